@@ -308,6 +308,7 @@ func (c *Controller) objection(h hello) refusal {
 		x.reason = "it belongs to cluster " + h.cluster + ", this is cluster " + c.cluster() + ": two clusters were initialised; move the store of the wrong one away"
 	case c.phase == phaseMember && len(c.state.Voters) > 0 && !known:
 		x.reason = "controller " + h.node + " is not a member of cluster " + c.cluster()
+	case c.phase == phaseMember && known && h.succeeds(v): // accepted: it may be the leader
 	case c.phase == phaseMember && known && v.Store != h.store:
 		x.lost = true
 		x.reason = "controller " + h.node + " came back without its store and lost its vote: " + readd
@@ -330,7 +331,7 @@ func (c *Controller) welcomed(p *peer, h hello) {
 // dialled session; false when there is none that the peer has accepted as a fellow member.
 func (c *Controller) sendPeer(to uint64, body []byte) bool {
 	p := c.peerWith(to)
-	if p == nil || !p.up || !p.welcome || p.heard.cluster != c.cluster() || p.heard.cluster == "" {
+	if p == nil || !p.up || !p.welcome || p.heard.cluster != c.cluster() || p.heard.cluster == "" || p.heard.raftID != to {
 		return false
 	}
 	c.out.Send(p.out, sealPeerFrame(frameRaft, body))

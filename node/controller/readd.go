@@ -21,6 +21,13 @@ const lifeStep = 1 << 16
 // numberOf is the configured number of a raft id, whatever life it is: "n0" is 1.
 func numberOf(id uint64) ha.BrokerID { return ha.BrokerID(id % lifeStep) }
 
+// succeeds reports whether the hello comes from a member that replaced v. A member number
+// is handed out only after its change is committed, so a later number proves a re-add that
+// this controller has not applied yet.
+func (h hello) succeeds(v Voter) bool {
+	return h.cluster != "" && h.raftID > v.RaftID && numberOf(h.raftID) == numberOf(v.RaftID)
+}
+
 // settleControllers proposes the next change of the controllers' membership, one at
 // a time: replace a member that lost its store, or give a vote to one that has
 // caught up. It reports whether it proposed.
