@@ -69,6 +69,7 @@ const (
 	SnapshotTaken     // Count=raft index
 	SnapshotInstalled // Count=raft index
 	MembersChanged    // Set=voters
+	LevelRaised       // Group ("" for the controllers), Text
 
 	// Name server.
 	RouteChanged        // Group, Broker=role id, Epoch, Text=address
@@ -96,7 +97,7 @@ var names = [numKinds]string{
 	"SetAdopted", "ConfirmFrozen", "ConfirmThawed", "Proven", "DiskFailed", "DiskFull", "DiskRoom",
 	"StoreSuspect", "ClaimBroken", "TablesFound", "Expired", "Rolled", "LeaderChanged", "BrokerRegistered", "RegisterRefused",
 	"BrokerSilent", "Elected", "ElectionFailed", "SetAltered", "AlterRefused", "LeaseGranted",
-	"RoleNotified", "SnapshotTaken", "SnapshotInstalled", "MembersChanged", "RouteChanged",
+	"RoleNotified", "SnapshotTaken", "SnapshotInstalled", "MembersChanged", "LevelRaised", "RouteChanged",
 	"RegistrationIgnored", "BrokerExpired", "RequestRefused", "FrameRejected", "RouteLearned",
 	"ClientRetry", "Mark",
 }

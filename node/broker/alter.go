@@ -200,6 +200,7 @@ func (b *Broker) alterDone(f *wire.Frame) {
 	}
 	v := b.view
 	v.set, v.setEpoch = ha.NewIDs(body.SyncStateSet...), max(h.NewSyncStateSetEpoch, body.SyncStateSetEpoch)
+	v.level = h.GroupLevel
 	if h.MinInSync > 0 {
 		v.minInSync, v.floor, v.retained = h.MinInSync, h.Floor, h.Retained
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"lockstep/internal/event"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node/wire"
 	"lockstep/storage"
@@ -26,6 +27,7 @@ type view struct {
 	unclean    bool
 	members    wire.Members
 	retained   ha.IDs
+	level      feature.Level
 	heard      bool // anything was heard in this life
 }
 
@@ -39,6 +41,7 @@ func viewOf(master ha.BrokerID, addr string, epoch ha.MasterEpoch, set wire.Sync
 		epoch: epoch, setEpoch: set.SyncStateSetEpoch, set: ha.NewIDs(set.SyncStateSet...),
 		master: master, masterAddr: addr, masterHA: m.HAAddress, store: m.Store, boot: m.Boot,
 		minInSync: m.MinInSync, floor: m.Floor, unclean: m.Unclean, members: m.Members, retained: m.Retained, heard: true,
+		level: m.GroupLevel,
 	}
 }
 

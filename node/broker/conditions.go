@@ -152,6 +152,7 @@ func (b *Broker) Gauges(report func(name string, value float64)) {
 	report("broker_master_epoch", float64(b.role.epoch))
 	report("broker_sync_state_set_epoch", float64(b.set.epoch))
 	report("broker_sync_state_set_size", float64(len(b.set.committed)))
+	report("broker_feature_level", float64(b.groupLevel()))
 	report("broker_is_master", gauge(b.role.serving()))
 	report("broker_is_writable", gauge(b.unwritable(b.now.Mono) == nil))
 	report("broker_waiting_producers", float64(b.waiters.queue.len()))

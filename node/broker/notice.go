@@ -97,6 +97,7 @@ func (b *Broker) noticeDeadline() node.Time {
 // believeAnswer takes into account what a controller answered.
 func (b *Broker) believeAnswer(v view) {
 	b.reg.told = max(b.reg.told, v.epoch)
+	b.reg.learnLevel(v.level)
 	b.believe(v)
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"lockstep/internal/event"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/wire"
@@ -32,6 +33,7 @@ type registrar struct {
 	lastPoll   node.Time
 	notice     notice
 	told       ha.MasterEpoch // highest epoch that a controller answered with
+	level      feature.Level  // see groupLevel
 	nextLookup node.Time
 	nextStep   node.Time
 	sequence   uint64
@@ -247,7 +249,7 @@ func (b *Broker) report() wire.ReplicaReport {
 	return wire.ReplicaReport{
 		Identity: b.identity(), Claim: claim, Ready: ready, LastEpoch: b.epochs.Last().Epoch, Durable: b.log.durable,
 		HighestEpoch: b.highest, MinInSync: int32(b.o.MinInSync()), TotalReplicas: int32(b.o.TotalReplicas),
-		Class: b.o.AckClass, Learner: b.o.AsyncLearner, HAAddress: b.o.HAAddress,
+		Class: b.o.AckClass, Learner: b.o.AsyncLearner, HAAddress: b.o.HAAddress, Level: feature.Supported,
 	}
 }
 
@@ -263,6 +265,7 @@ func (b *Broker) heartbeatAnswer(c *controllerConn, beat *call, f *wire.Frame) {
 		return
 	}
 	c.echo = h.Stamp
+	b.reg.learnLevel(h.GroupLevel)
 	if h.Again {
 		c.next, b.reg.news = min(c.next, b.now.Mono.Add(againPause)), true
 	}

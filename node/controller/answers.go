@@ -46,6 +46,7 @@ func (c *Controller) registerAnswer(now node.Now, r *read, cmd *register, out ou
 	if o := c.registeredLife(cmd.key, m); o == nil {
 		c.observe(now, r.session, k, observation{
 			life: m.Incarnation(), report: cmd.report, priority: priorityOf(cmd.priority), notBefore: r.at.Add(-c.o.BrokerHeartbeatInterval),
+			level: cmd.level,
 		})
 	}
 	h := wire.RegisterToControllerResponse{ClusterName: cmd.key.Cluster, BrokerName: cmd.key.Group, MasterBrokerID: ha.NoBroker, MasterView: c.view(rec)}
@@ -80,6 +81,7 @@ func (c *Controller) electAnswer(now node.Now, rec *Record, code int32, remark s
 func (c *Controller) view(rec *Record) wire.MasterView {
 	v := wire.MasterView{
 		MinInSync: rec.MinInSync, Floor: rec.Floor, Unclean: rec.Unclean, Retained: rec.electableRetained(), Term: c.term,
+		GroupLevel: rec.Level,
 	}
 	if rec.Elected() {
 		v.Store, v.Boot = rec.MasterAt.Store, rec.MasterAt.Boot

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/internal/varint"
 )
@@ -60,9 +61,12 @@ func (w *writer) ids(s ha.IDs) {
 }
 
 // reader is the inverse of writer. After the first error every value is zero.
-type reader struct{ varint.Reader }
+type reader struct {
+	varint.Reader
+	level feature.Level // of the command or snapshot: which fields it has
+}
 
-func newReader(b []byte) reader { return reader{varint.Reader{Rest: b}} }
+func newReader(b []byte) reader { return reader{Reader: varint.Reader{Rest: b}} }
 
 func (r *reader) uint() uint64 { return r.Uint(math.MaxUint64) }
 func (r *reader) text() string { return string(r.Bytes(maxText)) }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"lockstep/internal/event"
+	"lockstep/internal/feature"
 	"lockstep/node/wire"
 )
 
@@ -14,7 +15,7 @@ import (
 // who is alive, what candidates reported — is in the command: applying reads no
 // clock and gives the same result on every controller.
 
-// commandVersion is the first byte of every command.
+// commandVersion plus the feature level that a command needs is its first byte.
 const commandVersion = 1
 
 // commandKind is the second byte.
@@ -30,6 +31,9 @@ const (
 	kindWrite    commandKind = 6
 	kindSwap     commandKind = 7
 	kindPut      commandKind = 8 // a swap that makes what is missing
+
+	kindClusterLevel commandKind = 9
+	kindGroupLevel   commandKind = 10
 )
 
 // command is one conditional change of the state.
@@ -37,6 +41,15 @@ type command interface {
 	kind() commandKind
 	put(w *writer)
 	apply(s *State) outcome
+}
+
+// levelOf is the feature level that a controller needs to read c. A command that uses
+// no newer field keeps the layout of the base level.
+func levelOf(c command) feature.Level {
+	if c, ok := c.(interface{ needs() feature.Level }); ok {
+		return c.needs()
+	}
+	return feature.Base
 }
 
 // outcome is what a command did: a response code, a remark that says why not, and
@@ -69,7 +82,7 @@ type origin struct {
 
 // encodeCommand lays out an entry: version, kind, origin, body.
 func encodeCommand(o origin, c command) []byte {
-	w := writer{b: []byte{commandVersion, byte(c.kind())}}
+	w := writer{b: []byte{commandVersion + byte(levelOf(c)), byte(c.kind())}}
 	w.uint(o.node)
 	w.uint(o.term)
 	w.uint(o.sequence)
@@ -80,8 +93,10 @@ func encodeCommand(o origin, c command) []byte {
 // decodeCommand is the inverse of encodeCommand.
 func decodeCommand(b []byte) (origin, command, error) {
 	r := newReader(b)
-	if v := r.Byte(); v != commandVersion && r.Err == nil {
-		return origin{}, nil, fmt.Errorf("command of version %d, this build reads %d: upgrade every controller before using new features", v, commandVersion)
+	v := r.Byte()
+	r.level = feature.Level(v - commandVersion)
+	if r.level > feature.Supported && r.Err == nil {
+		return origin{}, nil, fmt.Errorf("command of version %d, this build reads up to %d: upgrade every controller before using new features", v, commandVersion+feature.Supported)
 	}
 	kind := commandKind(r.Byte())
 	o := origin{r.uint(), r.uint(), r.uint()}
@@ -101,6 +116,10 @@ func decodeCommand(b []byte) (origin, command, error) {
 		c = &writeRegister{r.text(), r.text()}
 	case kindSwap, kindPut:
 		c = &swapRegister{r.text(), r.text(), r.text(), kind == kindPut}
+	case kindClusterLevel:
+		c = &raiseClusterLevel{r.level}
+	case kindGroupLevel:
+		c = readRaiseGroupLevel(&r)
 	default:
 		return o, nil, fmt.Errorf("command of unknown kind %d", kind)
 	}

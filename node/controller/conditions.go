@@ -29,7 +29,7 @@ func (c *Controller) Conditions() []node.Condition {
 			out = append(out, node.Condition{Name: "group-" + c.state.Groups[i].Group, Detail: w.blocked})
 		}
 	}
-	return out
+	return append(out, c.levelConditions()...)
 }
 
 func (c *Controller) leaderDetail() string {
@@ -57,6 +57,7 @@ func (c *Controller) Gauges(report func(name string, value float64)) {
 	report("controller_leader", flag(c.ready()))
 	report("controller_term", float64(c.term))
 	report("controller_applied_index", float64(c.applied))
+	report("controller_feature_level", float64(c.state.Level))
 	report("controller_groups", float64(len(c.state.Groups)))
 	report("controller_pending_proposals", float64(len(c.pending)))
 	report("controller_pending_reads", float64(len(c.reads)))

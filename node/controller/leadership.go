@@ -3,6 +3,7 @@ package controller
 import (
 	"time"
 
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
 	"lockstep/node"
@@ -87,6 +88,7 @@ func (c *Controller) settleLeader(now node.Now) bool {
 	if !c.ready() || c.stopping || c.lead.calm && now.Mono < c.lead.nextScan {
 		return acted
 	}
+	acted = c.settleLevels(now) || acted
 	acted = c.settleElections(now) || acted
 	acted = c.settleControllers(now) || acted
 	c.settleNotices(now)
@@ -167,6 +169,7 @@ type observation struct {
 	handOver  bool           // it asks for a successor
 	unready   node.Time      // since when its store may not be promoted; 0 while it may
 	sequence  uint64         // of the heartbeat, in its life; 0 from a registration or Java
+	level     feature.Level  // that it announces
 }
 
 // Bounds of the time-out a heartbeat may ask for.
@@ -282,7 +285,7 @@ func (c *Controller) heartbeat(now node.Now, id node.SessionID, f *wire.Frame) {
 	o := observation{
 		life: h.Of(h.BrokerID), report: reportOf(&h.ReplicaReport), priority: priorityOf(h.ElectionPriority), epoch: h.Epoch,
 		fenced: h.Fenced, handOver: h.HandOver, timeout: millis(h.HeartbeatTimeoutMillis),
-		notBefore: c.sentAfter(now.Mono, &h), sequence: h.Sequence,
+		notBefore: c.sentAfter(now.Mono, &h), sequence: h.Sequence, level: h.Level,
 	}
 	if !h.Known() { // Java: its own fields
 		o.report.lastEpoch, o.report.end, o.report.highest = h.Epoch, h.MaxOffset, h.Epoch
@@ -322,6 +325,9 @@ func (c *Controller) sentAfter(now node.Time, h *wire.BrokerHeartbeat) node.Time
 
 func (c *Controller) answerHeartbeat(now node.Now, id node.SessionID, f *wire.Frame, h *wire.BrokerHeartbeat, g wire.LeaseGrant) {
 	r := wire.HeartbeatResponse{LeaseGrant: g, Sequence: h.Sequence, Term: c.term, Stamp: uint64(now.Mono)}
+	if rec := c.state.group(Key{h.ClusterName, h.BrokerName}); rec != nil {
+		r.GroupLevel = rec.Level
+	}
 	if c.lead != nil {
 		r.Again = c.lead.watch(Key{h.ClusterName, h.BrokerName}).awaited.Has(h.BrokerID)
 	}

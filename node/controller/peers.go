@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"lockstep/internal/event"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
 	"lockstep/internal/prng"
@@ -31,6 +32,8 @@ type peer struct {
 	objects string     // why this controller refused the peer last, for its event
 	spokeAt node.Time  // newest raft message of the member it is
 	rejoin  ha.StoreID // the new store of a peer that lost its own and asks to be taken in anew; "" none
+
+	in node.SessionID // carried its newest accepted hello
 }
 
 // session is one stream that is up.
@@ -40,6 +43,8 @@ type session struct {
 	peer   *peer  // of a raft session whose far end is known
 	dialed bool   // this node dialled
 	raftID uint64 // of an inbound raft session, once verified
+
+	level feature.Level // announced on an inbound raft session
 }
 
 func (c *Controller) addPeers() {
@@ -268,6 +273,7 @@ func (c *Controller) greeted(id node.SessionID, s *session, h hello) error {
 	p := c.peerOf(h.node)
 	invariant.That(p != nil, "hello of %q passed without a peer", h.node)
 	s.peer, p.objects, p.rejoin, p.claims = p, "", "", h
+	p.in = id
 	answer := c.helloTo(p)
 	if c.phase == phaseMember {
 		if v, ok := c.state.voterOf(h.node); ok && v.Store == h.store {

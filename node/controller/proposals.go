@@ -26,6 +26,7 @@ func (c *Controller) propose(now node.Now, cmd command, from *read) (sequence ui
 		}
 		return 0, false
 	}
+	invariant.That(levelOf(cmd) <= c.state.Level || cmd.kind() == kindClusterLevel, "command %d needs a feature level above %d", cmd.kind(), c.state.Level)
 	c.sequence++
 	p := &proposal{origin{c.raftID, c.term, c.sequence}, cmd, from, now.Mono.Add(c.o.RequestTimeout)}
 	data := encodeCommand(p.origin, cmd)

@@ -211,7 +211,7 @@ func (c *Controller) sendRaft(m *pb.Message) {
 	body, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend(room, m)
 	invariant.That(err == nil, "raft message does not encode: %v", err)
 	snap := m.GetType() == pb.MsgSnap
-	sent := c.sendPeer(m.GetTo(), body)
+	sent := c.sendPeer(m.GetTo(), c.announceLevel(body))
 	if !sent {
 		c.rn.ReportUnreachable(m.GetTo())
 	}
@@ -244,6 +244,7 @@ func (c *Controller) receiveRaft(s *session, body []byte) error {
 	if err := checkEntries(m); err != nil {
 		return err
 	}
+	c.noteLevel(s, m)
 	st := c.rn.BasicStatus()
 	last, err := c.log.LastIndex()
 	invariant.That(err == nil, "log end: %v", err)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"lockstep/internal/event"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node/wire"
 )
@@ -27,6 +28,8 @@ type register struct {
 	heard ha.LogOffset
 	// unknownClaim: a claim that says neither holds nor broken (Java) counts as holding.
 	unknownClaim bool
+	// level is what the broker announces, once the controllers store levels.
+	level feature.Level
 }
 
 // report is what a broker says of its own log: wire.ReplicaReport as it stands in
@@ -88,6 +91,13 @@ func priorityOf(p int32) int32 {
 
 func (c *register) kind() commandKind { return kindRegister }
 
+func (c *register) needs() feature.Level {
+	if c.level > feature.Base {
+		return feature.GroupLevels
+	}
+	return feature.Base
+}
+
 func (c *register) put(w *writer) {
 	w.key(c.key)
 	w.int(int64(c.id))
@@ -98,13 +108,20 @@ func (c *register) put(w *writer) {
 	w.bool(c.alive)
 	w.bool(c.unknownClaim)
 	w.int(int64(c.heard))
+	if c.needs() >= feature.GroupLevels {
+		w.uint(uint64(c.level))
+	}
 }
 
 func readRegister(r *reader) *register {
-	return &register{
+	c := &register{
 		key: r.key(), id: ha.BrokerID(r.Int()), addr: r.text(), haAddr: r.text(), priority: r.int32(),
 		report: r.report(), alive: r.bool(), unknownClaim: r.bool(), heard: ha.LogOffset(r.Int()),
 	}
+	if r.level >= feature.GroupLevels {
+		c.level = feature.Level(r.uint32())
+	}
+	return c
 }
 
 func (c *register) apply(s *State) outcome {
@@ -152,6 +169,8 @@ func (c *register) refusal(rec *Record, m *Member) string {
 	switch {
 	case !rec.believable(r.highest) || !rec.believable(r.lastEpoch):
 		return fmt.Sprintf("broker %d reports epoch %d, more than %d above the committed %d, or none that a group comes to: not believed", c.id, max(r.highest, r.lastEpoch), ha.MaxEpochJump, rec.Epoch)
+	case c.level < rec.Level:
+		return fmt.Sprintf("%s uses feature level %d and broker %d reads only level %d, so it would drop metadata: upgrade this broker", c.key, rec.Level, c.id, c.level)
 	case r.end < 0 || r.lastEpoch < 0 || r.highest < 0:
 		return fmt.Sprintf("broker %d reports a negative epoch or end", c.id)
 	case r.boot > ha.MaxBoot || m.Registered && m.Store == r.store && r.boot > m.BootFloor && r.boot-m.BootFloor > ha.MaxBootJump:

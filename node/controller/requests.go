@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"lockstep/internal/event"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/wire"
@@ -191,6 +192,9 @@ func (c *Controller) registerRequest(now node.Now, id node.SessionID, f *wire.Fr
 	}
 	if o := c.seen[memberKey{k, h.BrokerID}]; o != nil && h.Store != "" && o.life.Store == h.Store && o.life.Boot < h.Boot {
 		cmd.heard = o.report.end
+	}
+	if c.state.Level >= feature.GroupLevels {
+		cmd.level = h.Level
 	}
 	c.propose(now, cmd, &read{session: id, frame: f, kind: f.Head.Code, key: k, at: now.Mono})
 }

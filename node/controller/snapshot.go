@@ -3,12 +3,14 @@ package controller
 import (
 	"fmt"
 
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 )
 
 // The first byte of an encoded State. A later version must keep reading the earlier
 // ones. Registers came with the second, which is written only when there are some:
-// a build that does not know them reads everything else.
+// a build that does not know them reads everything else. Above the base feature level
+// the version is stateOfRegisters plus the level.
 const (
 	stateVersion     = 1
 	stateOfRegisters = 2
@@ -17,8 +19,8 @@ const (
 // encode lays the state out for a snapshot: equal states give equal bytes.
 func (s *State) encode() []byte {
 	w := writer{b: []byte{stateVersion}}
-	if len(s.Registers) > 0 {
-		w.b[0] = stateOfRegisters
+	if len(s.Registers) > 0 || s.Level > feature.Base {
+		w.b[0] = stateOfRegisters + byte(s.Level)
 	}
 	w.text(s.Cluster)
 	w.uint(uint64(len(s.Voters)))
@@ -29,7 +31,7 @@ func (s *State) encode() []byte {
 	}
 	w.uint(uint64(len(s.Groups)))
 	for i := range s.Groups {
-		w.record(&s.Groups[i])
+		w.record(&s.Groups[i], s.Level)
 	}
 	w.uint(uint64(len(s.Tombs)))
 	for _, t := range s.Tombs {
@@ -37,7 +39,7 @@ func (s *State) encode() []byte {
 		w.int(int64(t.Epoch))
 		w.int(int64(t.SetEpoch))
 	}
-	if len(s.Registers) > 0 {
+	if w.b[0] >= stateOfRegisters {
 		w.uint(uint64(len(s.Registers)))
 		for _, x := range s.Registers {
 			w.text(x.Name)
@@ -47,7 +49,7 @@ func (s *State) encode() []byte {
 	return w.b
 }
 
-func (w *writer) record(r *Record) {
+func (w *writer) record(r *Record, level feature.Level) {
 	w.key(r.Key)
 	w.int(int64(r.NextID))
 	w.int(int64(r.Master))
@@ -62,6 +64,9 @@ func (w *writer) record(r *Record) {
 	w.bool(r.Lost)
 	w.bool(r.Unclean)
 	w.bool(r.Gated)
+	if level >= feature.GroupLevels {
+		w.uint(uint64(r.Level))
+	}
 	w.uint(uint64(len(r.Members)))
 	for i := range r.Members {
 		w.memberRow(&r.Members[i])
@@ -95,10 +100,11 @@ func (w *writer) memberRow(m *Member) {
 func decodeState(b []byte) (State, error) {
 	r := newReader(b)
 	version := r.Byte()
-	if r.Err == nil && version != stateVersion && version != stateOfRegisters {
-		return State{}, fmt.Errorf("controller state has version %d, this build reads up to %d", version, stateOfRegisters)
+	r.level = feature.Level(max(version, stateOfRegisters) - stateOfRegisters)
+	if r.Err == nil && (version < stateVersion || r.level > feature.Supported) {
+		return State{}, fmt.Errorf("controller state has version %d, this build reads up to %d", version, stateOfRegisters+feature.Supported)
 	}
-	s := State{Cluster: r.text()}
+	s := State{Cluster: r.text(), Level: r.level}
 	for range r.count(maxControllers) {
 		s.Voters = append(s.Voters, Voter{r.uint(), r.text(), ha.StoreID(r.text())})
 	}
@@ -115,7 +121,7 @@ func decodeState(b []byte) (State, error) {
 	for range r.count(maxGroups) {
 		s.Tombs = append(s.Tombs, Tombstone{r.key(), ha.MasterEpoch(r.int32()), ha.SetEpoch(r.int32())})
 	}
-	if version == stateOfRegisters {
+	if version >= stateOfRegisters {
 		s.Registers = r.registers()
 	}
 	if err := r.end("controller state"); err != nil {
@@ -137,7 +143,7 @@ func (r *reader) registers() (out []Register) {
 		}
 		out = append(out, x)
 	}
-	if len(out) == 0 {
+	if len(out) == 0 && r.level == feature.Base {
 		r.Fail() // without registers the first version is written
 	}
 	return out
@@ -149,6 +155,9 @@ func (r *reader) record() Record {
 		Epoch: ha.MasterEpoch(r.int32()), SetEpoch: ha.SetEpoch(r.int32()), Set: r.ids(), Retained: r.ids(),
 		MinInSync: r.int32(), Floor: ha.LogOffset(r.Int()), Highest: ha.MasterEpoch(r.int32()),
 		Lost: r.bool(), Unclean: r.bool(), Gated: r.bool(),
+	}
+	if r.level >= feature.GroupLevels {
+		rec.Level = feature.Level(r.uint32())
 	}
 	for range r.count(maxMembers) {
 		m := r.memberRow()

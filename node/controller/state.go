@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
 )
@@ -91,6 +92,8 @@ type Record struct {
 	// Gated: when the current epoch was committed the previous authority's lease had
 	// surely ended, so its lease may be granted at once by any later leader.
 	Gated bool
+	// Level is the feature level of the group's log. No broker below it is registered.
+	Level feature.Level
 }
 
 // Elected reports whether the group ever had a master.
@@ -208,6 +211,8 @@ type State struct {
 	Tombs   []Tombstone
 	// Registers are ascending by name.
 	Registers []Register
+	// Level is the feature level of commands and snapshots.
+	Level feature.Level
 }
 
 // find returns the place of k among the groups, and whether it is there.

@@ -1,6 +1,9 @@
 package wire
 
-import "lockstep/internal/ha"
+import (
+	"lockstep/internal/feature"
+	"lockstep/internal/ha"
+)
 
 // Headers between brokers and controllers (HA contracts section 1). Fields whose
 // names begin with "ls" are Lockstep's own; Java peers ignore them and never
@@ -36,6 +39,7 @@ type ReplicaReport struct {
 	Class         ha.AckClass    `ext:"lsClass"`     // class of the acknowledgements it can give
 	Learner       bool           `ext:"lsLearner"`   // never to be elected or counted
 	HAAddress     string         `ext:"lsHaAddr"`    // host:port of its replication listener
+	Level         feature.Level  `ext:"lsLevel"`     // highest feature level it reads
 }
 
 // MasterView is what the controller adds to every answer and notice that names a
@@ -50,6 +54,8 @@ type MasterView struct {
 	Members   Members      `ext:"lsMembers"`   // registered incarnation of every member of the group
 	Retained  ha.IDs       `ext:"lsRetained"`  // still electable though outside the set (rule P6)
 	Term      uint64       `ext:"lsTerm"`      // controller term that answered
+	// GroupLevel is the committed feature level of the group.
+	GroupLevel feature.Level `ext:"lsGroupLevel"`
 }
 
 // BrokerHeartbeat is the header of code 904, to controllers and name servers.
@@ -91,6 +97,8 @@ type HeartbeatResponse struct {
 	Stamp uint64 `ext:"lsStamp"`
 	// Again asks for the next heartbeat at once: an election waits for what it reports.
 	Again bool `ext:"lsAgain"`
+	// GroupLevel is the committed feature level of the group.
+	GroupLevel feature.Level `ext:"lsGroupLevel"`
 }
 
 // LeaseGrant lets the authority (Broker, Boot, Epoch) write for Duration minus

@@ -1,0 +1,28 @@
+// Package feature numbers the formats that nodes write for each other, so that
+// different versions can share a cluster.
+//
+// Every node announces the Level it reads. The controllers commit one level for
+// themselves and one for each broker group, once every member has announced it. An
+// absent member holds the level back. A committed level never falls, and nothing is
+// written that needs a higher one. See docs/upgrades.md.
+package feature
+
+// Level is a set of formats. Each level includes all lower ones.
+type Level uint32
+
+// The level that each feature needs. Features of one release share a number, and the
+// numbers are part of the stored formats.
+const (
+	// Base is the level of a node that announces none: the first release, or RocketMQ.
+	Base Level = 0
+
+	// GroupLevels lets controllers store the level of each broker group.
+	GroupLevels Level = 1
+	// AckPolicy lets controllers store the acknowledgement policy of an epoch.
+	AckPolicy Level = 1
+	// QueueLocks lets a master write queue locks to the metadata log.
+	QueueLocks Level = 1
+
+	// Supported is the level that this build announces.
+	Supported Level = 1
+)
