@@ -229,14 +229,18 @@ func (o *osFS) SyncDir(dir string) error {
 	})
 }
 
-// Lock takes an flock: it ends with the process, however that ends.
+// Lock takes an flock, and the record lock that a Java broker takes. They end with the
+// process, however that ends.
 func (o *osFS) Lock(name string) (io.Closer, error) {
 	f, err := o.open(OpLock, name, os.O_CREATE)
 	if err != nil {
 		return nil, err
 	}
 	err = f.control(func(fd int) error { return unix.Flock(fd, unix.LOCK_EX|unix.LOCK_NB) })
-	if errors.Is(err, unix.EWOULDBLOCK) {
+	if err == nil {
+		err = f.control(lockRecord)
+	}
+	if errors.Is(err, unix.EWOULDBLOCK) || errors.Is(err, unix.EACCES) {
 		err = ErrLocked
 	}
 	if err != nil {

@@ -53,3 +53,9 @@ func (f *osFile) Written(off, end int64) (out []Range, err error) {
 	}
 	return out, nil
 }
+
+// lockRecord takes an fcntl lock on the whole file, which Linux keeps apart from flock. It
+// belongs to the descriptor, so closing another one in this process does not release it.
+func lockRecord(fd int) error {
+	return unix.FcntlFlock(uintptr(fd), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK})
+}

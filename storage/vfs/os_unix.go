@@ -13,3 +13,6 @@ func fallocate(int, int64) error { return unix.ENOSYS }
 
 // dropCache has no counterpart here.
 func dropCache(int, int64, int64) error { return unix.ENOSYS }
+
+// lockRecord has nothing to do: on macOS and the BSDs an flock excludes fcntl locks.
+func lockRecord(int) error { return nil }
