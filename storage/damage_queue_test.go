@@ -2,7 +2,6 @@ package storage
 
 import (
 	"errors"
-	"strings"
 	"testing"
 
 	"lockstep/internal/ha"
@@ -38,10 +37,10 @@ func (a *appender) consume(topic string, queue int32) (messages int, err error) 
 	}
 }
 
-// TestDamagedQueueIsNamed flips bytes of consume queue units. Whatever the unit then
-// says, no message is passed over and no consumer waits in front of it for ever: what
-// lies before it is served, and then the queue's directory is named as the remedy.
-func TestDamagedQueueIsNamed(t *testing.T) {
+// TestDamagedQueueIsRepaired flips bytes of consume queue units. Whatever the unit then
+// says, no message is passed over and no consumer waits in front of it for ever: the
+// unit is rebuilt from the log, whether it was damaged before the start or after.
+func TestDamagedQueueIsRepaired(t *testing.T) {
 	const messages = 20
 	o := testOptions(1)
 	fsys := vfs.NewMem(vfs.MemOptions{})
@@ -55,13 +54,18 @@ func TestDamagedQueueIsNamed(t *testing.T) {
 	for off := range int64(messages) {
 		for at := range 12 { // log offset and size; a tag leads to no wrong record
 			for _, mask := range []byte{0x01, 0x80, 0xFF} {
-				m := fsys.Clone()
-				b := openStore(t, m, testOptions(2))
-				flipUnit(t, m, o, queueDir("A", 0), off, at, mask)
-				n, err := b.consume("A", 0)
-				var damage *DamageError
-				if int64(n) != off || !errors.As(err, &damage) || !strings.Contains(damage.Remedy, queueDir("A", 0)+":") {
-					t.Fatalf("unit %d byte %d ^ %#x: %d messages, then %v", off, at, mask, n, err)
+				for _, running := range []bool{true, false} {
+					m := fsys.Clone()
+					if !running {
+						flipUnit(t, m, o, queueDir("A", 0), off, at, mask)
+					}
+					b := openStore(t, m, testOptions(2))
+					if running {
+						flipUnit(t, m, o, queueDir("A", 0), off, at, mask)
+					}
+					if n, err := b.consume("A", 0); n != messages || err != nil {
+						t.Fatalf("unit %d byte %d ^ %#x, running %v: %d messages, then %v", off, at, mask, running, n, err)
+					}
 				}
 			}
 		}
@@ -96,9 +100,6 @@ func TestDamagedMetaQueue(t *testing.T) {
 				m := fsys.Clone()
 				flipUnit(t, m, o, queueDir(topic, MetaQueue), off, at, 0x81)
 				s, rec, err := Open(m, testOptions(2))
-				if errors.Is(err, ErrCorrupt) && strings.Contains(err.Error(), queueDir(topic, MetaQueue)) {
-					continue
-				}
 				if err != nil || len(rec.Meta) != len(want.Meta) || len(rec.Epochs) != len(want.Epochs) {
 					t.Fatalf("%s unit %d byte %d: %d records, %d epochs, %v", topic, off, at, len(rec.Meta), len(rec.Epochs), err)
 				}

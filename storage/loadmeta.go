@@ -14,7 +14,15 @@ const maxMetaBytes = 1 << 30
 // loadMeta returns the records of MetaTopic that end at or below limit, in log
 // order, from the newest complete checkpoint on; all of them when there is no
 // complete checkpoint.
-func (p *puller) loadMeta(limit ha.LogOffset) ([][]byte, error) {
+func (p *puller) loadMeta(limit ha.LogOffset) (records [][]byte, err error) {
+	err = p.repairing(func() (err error) {
+		records, err = p.readMeta(limit)
+		return err
+	})
+	return records, err
+}
+
+func (p *puller) readMeta(limit ha.LogOffset) ([][]byte, error) {
 	q := p.queues.lookup(MetaTopic, MetaQueue)
 	if q == nil {
 		return nil, nil
@@ -77,6 +85,14 @@ func (p *puller) checkpointStart(q *queue, lo, hi int64) (int64, error) {
 // barriers derives the epoch list from the barrier records (rule P9): newest
 // first, as far back as each barrier's own list does not already tell.
 func (p *puller) barriers() (list ha.Epochs, newest []byte, err error) {
+	err = p.repairing(func() (err error) {
+		list, newest, err = p.readBarriers()
+		return err
+	})
+	return list, newest, err
+}
+
+func (p *puller) readBarriers() (list ha.Epochs, newest []byte, err error) {
 	q := p.queues.lookup(BarrierTopic, MetaQueue)
 	if q == nil {
 		return nil, nil, nil

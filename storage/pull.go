@@ -28,7 +28,10 @@ type puller struct {
 // record is returned even when it alone exceeds MaxBytes. What lies in front of
 // damage is returned; a pull that begins at the damage reports it.
 func (p *puller) pull(a PullArgs) (bytes []byte, res PullResult, err error) {
-	bytes, res, err = p.scan(a)
+	err = p.repairing(func() (err error) {
+		bytes, res, err = p.scan(a)
+		return err
+	})
 	switch {
 	case errors.Is(err, ErrCorrupt) && res.Scanned > 0:
 		return bytes, res, nil
@@ -95,6 +98,8 @@ func (p *puller) record(q *queue, off int64, u unit, w *logWindow) (Record, erro
 	switch {
 	case errors.Is(err, errNoRecord):
 		return Record{}, q.damagedAt(off, u, err.Error())
+	case errors.Is(err, ErrRange): // expired or cut meanwhile, unless the unit is damaged
+		return Record{}, &unitError{error: err, queue: q, offset: off}
 	case err != nil:
 		return Record{}, err
 	case r.QueueID != q.id || r.QueueOffset != off || string(r.Topic) != q.topic:
@@ -114,7 +119,11 @@ func (p *puller) seek(topic string, id int32, millis int64) (int64, error) {
 	lo, hi := q.bounds()
 	for lo < hi {
 		mid := lo + (hi-lo)/2
-		at, err := p.storeTime(q, mid)
+		var at int64
+		err := p.repairing(func() (err error) {
+			at, err = p.storeTime(q, mid)
+			return err
+		})
 		if err != nil {
 			return 0, err
 		}

@@ -155,10 +155,10 @@ func (q *queue) damagedAt(off int64, u unit, reason string) error {
 		return fmt.Errorf("%w: entry %d of %s/%d was removed meanwhile", ErrRange, off, q.topic, q.id)
 	}
 	pos := off * queueUnit
-	return &DamageError{
+	return &unitError{queue: q, offset: off, error: &DamageError{
 		File: q.fileName(pos - pos%q.set.fileBytes), Offset: pos % q.set.fileBytes, Log: logOff(u.log), Reason: reason,
 		Remedy: "stop the broker and remove the directory " + q.dir + ": it is rebuilt from the log",
-	}
+	}}
 }
 
 // unitAt reads one unit.
