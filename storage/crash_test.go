@@ -282,7 +282,7 @@ func crashCases() []crashCase {
 			}
 		}, extra: func(a *appender, h *history) error {
 			if len(a.rec.Config) > 0 {
-				return fmt.Errorf("our own table is taken for another broker's: %s", a.rec.Config)
+				return fmt.Errorf("our own table is taken for another broker's: %v", a.rec.Config)
 			}
 			return nil
 		}},

@@ -185,10 +185,17 @@ type Recovered struct {
 	// log when they were found.
 	Config      []ConfigFile
 	ConfigEpoch ha.MasterEpoch
+	// Pending counts the messages that a Java broker had yet to deliver.
+	Pending Pending
 }
 
 // ConfigFile is one JSON table of a Java broker.
 type ConfigFile struct {
 	Name string // NameTopicTable, NameGroupTable or NameOffsetTable
 	Text []byte
+	// Unexplained says that no file of the store shows another broker's run. Unless its
+	// data version does, the table is a damaged cache.
+	Unexplained bool
+	// Copy names the file that keeps Text once the table is replaced; "" on a full disk.
+	Copy string
 }

@@ -39,6 +39,7 @@ type recovery struct {
 
 	// What was judged.
 	foreign    bool // only a Java broker has used it
+	shared     bool // another broker ran on it since our last life
 	clean      bool
 	broken     string // why the claim does not hold
 	from       int64  // a record boundary: the log is read from here
@@ -152,6 +153,7 @@ func (r *recovery) judge() error {
 	if r.tail, err = findTail(r.reader, x); err != nil {
 		return fmt.Errorf("scan the log from %d: %w", r.from, err)
 	}
+	r.shared = r.visited() || r.marked && r.abort
 	if err := r.beginning(); err != nil {
 		return err
 	}

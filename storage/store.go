@@ -131,7 +131,8 @@ func (r *recovery) report(s *Store) (Recovered, error) {
 	if rec.Meta, err = s.puller.loadMeta(rec.End); err != nil {
 		return rec, err
 	}
-	rec.Config, rec.ConfigEpoch, err = s.changedTables(rec.Epochs.Last().Epoch, len(rec.Meta) == 0)
+	rec.Pending = s.pending(rec.End)
+	rec.Config, rec.ConfigEpoch, err = s.changedTables(rec.Epochs.Last().Epoch, len(rec.Meta) == 0, r.shared)
 	return rec, err
 }
 

@@ -66,40 +66,55 @@ func tableSum(text []byte) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// changedTables returns the tables that another broker wrote, and the last epoch of the
+// changedTables returns the tables that Lockstep did not write, and the last epoch of the
 // log when they were found: that is noted at once, because it tells later starts whether
 // the group's tables have gone on without them. last is the log's epoch now, empty says
-// that the log has no metadata records.
-func (s *Store) changedTables(last ha.MasterEpoch, empty bool) (files []ConfigFile, epoch ha.MasterEpoch, err error) {
+// that the log has no metadata records, visited that it shows another broker's run.
+func (s *Store) changedTables(last ha.MasterEpoch, empty, visited bool) (files []ConfigFile, epoch ha.MasterEpoch, err error) {
 	m, marked := readTablesMark(s.fsys)
-	news := false
+	news, epoch := false, last
 	for i, name := range tableFiles {
 		text, err := readTable(s.fsys, name)
-		if err != nil {
+		if err != nil && empty {
 			return nil, 0, err
 		}
 		if len(text) == 0 {
-			continue // a missing table says nothing
+			continue // a missing table says nothing, and the log rebuilds an unreadable one
+		}
+		// A Java broker leaves a backup whenever it writes a table; Lockstep leaves none.
+		backup, err := vfs.Exists(s.fsys, name+tableBackup)
+		if err != nil {
+			return nil, 0, err
 		}
 		sum := tableSum(text)
-		if !marked && !empty {
-			m.own[i] = sum // an older Lockstep wrote its caches without a mark
-		}
-		if strings.Contains(m.own[i], sum) {
+		foreign := visited || backup || m.found[i] == sum || empty && m.own[i] == ""
+		if strings.Contains(m.own[i], sum) || !marked && !foreign {
 			s.tables.own[i] = sum
 			continue
 		}
-		news = news || m.found[i] != sum
-		m.found[i] = sum
-		s.tables.own[i], s.tables.found[i] = m.own[i], sum
-		files = append(files, ConfigFile{Name: name, Text: text})
+		files = append(files, ConfigFile{Name: name, Text: text, Unexplained: !foreign, Copy: s.keepAside(name, text)})
+		if foreign {
+			news, epoch = news || m.found[i] != sum, m.epoch
+			m.found[i] = sum
+			s.tables.own[i], s.tables.found[i] = m.own[i], sum
+		}
 	}
 	if news {
-		m.epoch = last
+		m.epoch, epoch = last, last
 		err = m.write(s.fsys)
 	}
 	s.tables.epoch = m.epoch
-	return files, m.epoch, err
+	return files, epoch, err
+}
+
+// keepAside copies a table that is going to be replaced and returns the copy's name. A
+// copy that cannot be made is no reason to stay down.
+func (s *Store) keepAside(name string, text []byte) string {
+	name += ".aside"
+	if vfs.WriteAtomic(s.fsys, name, text) != nil {
+		return ""
+	}
+	return name
 }
 
 // readTable reads a JSON table, from its backup when the file itself is missing or
@@ -124,7 +139,7 @@ const tableBackup = ".bak"
 func (s *Store) saveTable(i int, text []byte) error {
 	sum, m := tableSum(text), s.tables
 	if m.own[i] == sum && m.found[i] == "" {
-		return nil
+		return s.failing(removeDurably(s.fsys, tableFiles[i]+tableBackup)) // a crash may have left it
 	}
 	present := m.own[i]
 	if m.found[i] != "" {

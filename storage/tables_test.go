@@ -49,6 +49,7 @@ func TestChangedTables(t *testing.T) {
 	save(NameOffsetTable, "{ours}")
 	again("")
 	leaveTable(t, fsys, NameOffsetTable, "{java}")
+	leaveTable(t, fsys, NameOffsetTable+tableBackup, "{ours}")
 	again("config/consumerOffset.json {java} in 3;")
 	h.change(a, 4)
 	again("config/consumerOffset.json {java} in 3;") // the same content is no new find
@@ -79,7 +80,7 @@ func TestTablesWithoutMark(t *testing.T) {
 	a.must(Op{Kind: OpSave, Name: NameGroupTable, Blob: []byte("{}")})
 	a.stop()
 	if a = openStore(t, fsys, testOptions(3)); len(a.rec.Config) != 0 {
-		t.Errorf("tables %s", a.rec.Config)
+		t.Errorf("tables %v", a.rec.Config)
 	}
 }
 
@@ -101,7 +102,7 @@ func TestTablesOnAFullDisk(t *testing.T) {
 		}
 		fsys.SetCapacity(1 << 30)
 		if b := openStore(t, fsys.Clone(), testOptions(2)); len(b.rec.Config) != 0 {
-			t.Fatalf("with room for %d pages: %s", 2*room, b.rec.Config)
+			t.Fatalf("with room for %d pages: %v", 2*room, b.rec.Config)
 		}
 	}
 }

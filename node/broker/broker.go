@@ -128,10 +128,11 @@ func New(o Options, r storage.Recovered) (*Broker, error) {
 	b.checkpoint.persisted(r.End, b.confirm, o.MappedFileSizeCommitLog)
 	b.services = newServices(o.ServiceOptions)
 	b.noteStarted(r)
+	b.resetMeta(r.Meta)
 	if err := b.importTables(r.Config, r.ConfigEpoch); err != nil {
 		return nil, err
 	}
-	b.resetMeta(r.Meta)
+	b.warnUndelivered(r.Pending)
 	b.reg.start(o.ControllerAddr)
 	b.ns.start(o.NamesrvAddr)
 	if r.Identity.Broker > 0 {

@@ -14,7 +14,8 @@ import (
 // importTables takes the JSON tables that a Java broker wrote into this store. They are
 // published at the next mastership; until then they change nothing, because the state
 // is a function of the log alone (M2). epoch is the log's last one when they were found.
-// A table that does not read is an error: going on without it would lose it for ever.
+// A table that does not read is an error only where the log has no tables of its own:
+// going on without it would lose it for ever.
 func (b *Broker) importTables(files []storage.ConfigFile, epoch ha.MasterEpoch) error {
 	b.imports, b.importsEpoch = nil, epoch
 	for _, file := range files {
@@ -22,10 +23,16 @@ func (b *Broker) importTables(files []storage.ConfigFile, epoch ha.MasterEpoch) 
 		if i := slices.IndexFunc(entries, func(e metaEntry) bool { return b.tooLarge(e) != "" }); i >= 0 {
 			err = fmt.Errorf("%s: %s", quoteShort(entries[i].name), b.tooLarge(entries[i]))
 		}
-		if err != nil {
+		switch {
+		case err != nil && b.meta.records == 0 && !file.Unexplained:
 			return fmt.Errorf("%s of the store cannot be read (repair it, or remove it to start without it): %w", file.Name, err)
+		case err != nil:
+			b.rejectTable(file, "it cannot be read: "+err.Error())
+		case file.Unexplained && !b.meta.olderThan(entries[len(entries)-1]):
+			b.rejectTable(file, "it has changed, and nothing shows that another broker ran on the store")
+		default:
+			b.imports = append(b.imports, entries...)
 		}
-		b.imports = append(b.imports, entries...)
 	}
 	b.imports = slices.DeleteFunc(b.imports, func(e metaEntry) bool {
 		return e.kind == metaPutTopic && b.systemTopic(e.name) || e.kind == metaPutGroup && systemGroup(e.name)
@@ -34,7 +41,40 @@ func (b *Broker) importTables(files []storage.ConfigFile, epoch ha.MasterEpoch) 
 		b.emit(event.Event{Kind: event.TablesFound, Broker: b.id.Broker, Epoch: epoch, Count: int64(len(b.imports)),
 			Text: "another broker changed the JSON tables in this store: they go into the log when this one is the next master"})
 	}
+	if b.meta.end > 0 {
+		b.outdatedImports(b.meta.end - 1)
+	}
 	return nil
+}
+
+// rejectTable warns that a JSON table is ignored.
+func (b *Broker) rejectTable(file storage.ConfigFile, why string) {
+	text := "table " + file.Name + " is ignored and will be rebuilt from the log: " + why
+	if file.Copy != "" {
+		text += "; a copy is kept as " + file.Copy
+	}
+	b.emit(event.Event{Kind: event.TablesFound, Broker: b.id.Broker, Text: text})
+}
+
+// olderThan reports whether a table's version entry shows a change that the log lacks. A
+// broker raises counter and time together; damage to one number does not.
+func (st *metaState) olderThan(e metaEntry) bool {
+	own := st.offsetsVersion
+	switch e.kind {
+	case metaTopicVersion:
+		own = st.topicsVersion
+	case metaGroupVersion:
+		own = st.groupsVersion
+	}
+	return st.records > 0 && e.version.Counter > own.Counter && e.version.Timestamp > own.Timestamp
+}
+
+// warnUndelivered warns of the messages that a Java broker had yet to deliver.
+func (b *Broker) warnUndelivered(p storage.Pending) {
+	if p.Total() > 0 {
+		b.emit(event.Event{Kind: event.TablesFound, Broker: b.id.Broker, Count: p.Total(), Text: "the store holds pending messages that this broker does not deliver: " +
+			p.String() + "; run RocketMQ on the store until they are delivered, or they expire with the log"})
+	}
 }
 
 // outdatedImports drops what importTables took once the group's tables have gone on
@@ -52,7 +92,7 @@ func (b *Broker) outdatedImports(at ha.LogOffset) {
 		Text: "what another broker changed in the JSON tables of this store is dropped: the group's own have changed since, under a later master"})
 }
 
-// importFile reads one JSON table as entries, in order of names.
+// importFile reads one JSON table as entries, in order of names; its version is the last.
 func importFile(file storage.ConfigFile) ([]metaEntry, error) {
 	switch file.Name {
 	case storage.NameTopicTable:

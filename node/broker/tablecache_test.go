@@ -1,0 +1,66 @@
+package broker
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"lockstep/internal/event"
+	"lockstep/storage"
+	"lockstep/storage/vfs"
+)
+
+// A changed table wins over the log only on evidence that another broker wrote it.
+func TestChangedOffsetTable(t *testing.T) {
+	const name = storage.NameOffsetTable
+	for what, c := range map[string]struct {
+		more func(h *bench)
+		want string
+	}{
+		"flipped bit":        {func(*bench) {}, "1"},
+		"flipped counter":    {func(h *bench) { h.edit(name, `"counter":`, `"counter":9`) }, "1"},
+		"garbage":            {func(h *bench) { h.edit(name, `"offsetTable"`, "\x00{") }, "1"},
+		"garbage and backup": {func(h *bench) { h.edit(name, `"offsetTable"`, "\x00{"); h.writeConfig(name+".bak", "{}") }, "1"},
+		"backup":             {func(h *bench) { h.writeConfig(name+".bak", "{}") }, "3"},
+		"newer version": {func(h *bench) {
+			h.edit(name, `"counter":`, `"counter":9`)
+			h.edit(name, `"timestamp":17`, `"timestamp":18`)
+		}, "3"},
+	} {
+		t.Run(what, func(t *testing.T) {
+			h := newBench(t, benchOptions())
+			for range 4 {
+				h.ok(h.send("T", 0, "a", "m"))
+			}
+			h.commit("cg", "T", 0, 1)
+			h.end(true)
+			h.edit(name, `"0":1`, `"0":3`)
+			c.more(h)
+			h.open(benchOptions())
+			h.restart(false, benchOptions()) // having seen it once is no evidence
+			h.lead()
+			if got := extInt(t, h.ok(h.query("cg", "T", 0)), "offset"); got != c.want {
+				t.Errorf("offset %s, want %s", got, c.want)
+			}
+			if warned := slices.ContainsFunc(h.events, func(e event.Event) bool { return strings.Contains(e.Text, name+" is ignored") }); warned != (c.want == "1") {
+				t.Errorf("warned: %v", warned)
+			}
+			h.end(true)
+			for file, want := range map[string]string{name: c.want, name + ".aside": "3"} {
+				if text, err := vfs.ReadFile(h.fs, file); err != nil || !strings.Contains(string(text), `"0":`+want) {
+					t.Errorf("%s: %s, %v", file, text, err)
+				}
+			}
+		})
+	}
+}
+
+func TestPendingJavaMessagesWarn(t *testing.T) {
+	h := &bench{t: t, fs: vfs.NewMem(vfs.MemOptions{})}
+	h.javaWrites(benchOptions(), 0, "SCHEDULE_TOPIC_XXXX", 4, 0, 3)
+	h.open(benchOptions())
+	h.run()
+	if !slices.ContainsFunc(h.events, func(e event.Event) bool { return strings.Contains(e.Text, "3 delayed") }) {
+		t.Errorf("no warning in %v", h.events)
+	}
+}
