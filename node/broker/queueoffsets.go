@@ -131,7 +131,7 @@ func (b *Broker) serveSearchOffset(now node.Now, s node.SessionID, f *wire.Frame
 		return
 	}
 	que := b.queueOf(h.Topic, h.QueueID)
-	if que == nil || b.minOf(que) >= b.visible(que) {
+	if que == nil {
 		b.replyOK(s, f, &wire.OffsetResponse{})
 		return
 	}

@@ -164,7 +164,8 @@ func (st *consumeStats) timesKnown(b *Broker, times []int64) {
 
 // statTopics are the topics a request for consume statistics means: those it
 // lists, the one it names, or all on which the group has offsets. What the group
-// no longer subscribes is left out while it is online, unless it was listed.
+// no longer subscribes is left out while it is online, unless it was listed. A group
+// whose consumers assign their queues subscribes nothing, and nothing is left out.
 func (b *Broker) statTopics(h *wire.ConsumeStatsRequest) []string {
 	var topics []string
 	switch {
@@ -187,7 +188,7 @@ func (b *Broker) statTopics(h *wire.ConsumeStatsRequest) []string {
 			}
 		}
 	}
-	if g := b.clients.consumers[h.ConsumerGroup]; g != nil {
+	if g := b.clients.consumers[h.ConsumerGroup]; g != nil && len(g.subs) > 0 {
 		topics = slices.DeleteFunc(topics, func(t string) bool { return g.subscription(t) == nil })
 	}
 	return topics
