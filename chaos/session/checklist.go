@@ -45,8 +45,7 @@ var Checklist = []Item{
 	{Step: "group changes are announced", From: "broker", To: "client", Request: wire.ReqConsumerIDsChanged},
 
 	{Step: "producer sends a batch", To: "broker", Request: wire.ReqSendBatch, Answers: []int32{0}, Ext: []string{"msgId", "queueId", "queueOffset"}},
-	{Step: "consumer gives a message back, which needs delay levels", To: "broker", Request: wire.ReqSendBack, Answers: []int32{wire.CodeRequestCodeNotSupported}},
-	{Step: "and sends it to the retry topic", To: "broker", Request: wire.ReqSendMessage, With: "reconsumeTimes", Answers: []int32{0}, Ext: []string{"msgId"}},
+	{Step: "consumer gives a message back", To: "broker", Request: wire.ReqSendBack, Answers: []int32{0}},
 	{Step: "orderly consumer locks its queues", To: "broker", Request: wire.ReqLockBatch, Answers: []int32{0}, Body: true},
 	{Step: "orderly consumer unlocks them", To: "broker", Request: wire.ReqUnlockBatch, Answers: []int32{0}},
 	{Step: "broadcasting consumer begins at a time", To: "broker", Request: wire.ReqSearchOffset, Answers: []int32{0}, Ext: []string{"offset"}},

@@ -46,6 +46,7 @@ type preparedSend struct {
 	messages []preparedMessage
 	single   [1]preparedMessage // backing of messages for the usual case
 	wait     bool               // waitStoreMsgOK
+	noRetry  bool               // the consumer that sends this back allows no retry
 	uniqKey  string             // transactionId of the answer
 	tag      int64              // hash of the newest message's
 	born     storage.Host
@@ -85,6 +86,9 @@ func (b *Broker) prepareSend(now node.Now, f *wire.Frame, peer node.Peer) *prepa
 	if why := checkTopicName(h.Topic); why != "" {
 		p.illegal = &refusal{wire.CodeInvalidParameter, why}
 		return p
+	}
+	if _, retry := retryGroup(h.Topic); retry {
+		p.noRetry = h.MaxReconsumeTimes == 0 && statesRetryLimit(f)
 	}
 	if h.Batch {
 		b.prepareBatch(p, f.Body)

@@ -15,9 +15,6 @@ import (
 // retryRest is RocketMQ's delay before the first retry.
 const retryRest = 10 * time.Second
 
-// sendBackRefused is the remark for code 36: it tells what becomes of the message.
-const sendBackRefused = " request type 36 not supported: send the message to the group's retry topic, as stock clients do now by themselves"
-
 // resting are messages of a retry topic that consumers do not see yet. Each replica
 // measures from when it saw them confirmed, so a new master knows what still rests;
 // after a restart or a truncation some come sooner.

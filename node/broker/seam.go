@@ -42,8 +42,10 @@ type refusal struct {
 type waitKind uint8
 
 const (
-	waitSend waitKind = iota // SEND_OK or a time-out class, with queue offset and message id
-	waitCode                 // a bare response code: metadata writes (M5)
+	waitSend    waitKind = iota // SEND_OK or a time-out class, with queue offset and message id
+	waitCode                    // a bare response code: metadata writes (M5)
+	waitResult                  // success with the waiter's body, or a system error
+	waitSuccess                 // success, or no answer at all
 )
 
 // waiter is a producer (or a metadata writer) waiting for confirmation up to end.
@@ -60,6 +62,7 @@ type waiter struct {
 	log         ha.LogOffset
 	count       int32 // messages of a batch
 	txid        string
+	body        []byte     // of a waitResult
 	batchIDs    string     // offset message ids of a batch, joined with commas; "" for a single message
 	sealed      bool       // the request carried an end-to-end checksum; so does the answer
 	durability  Durability // what proven rests on; 0 where nothing was waited for

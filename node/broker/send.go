@@ -143,7 +143,7 @@ func (b *Broker) checkRetry(now node.Now, p *preparedSend, t *sendTarget) *refus
 		return nil
 	}
 	limit := group.RetryMaxTimes
-	if h.MaxReconsumeTimes > 0 {
+	if h.MaxReconsumeTimes > 0 || p.noRetry {
 		limit = h.MaxReconsumeTimes
 	}
 	if h.ReconsumeTimes <= limit && !b.locks.holds(now, name) {
@@ -235,13 +235,19 @@ func (b *Broker) messageID(log ha.LogOffset) wire.OffsetMessageID {
 // outcomes that mean "stored here, the rest is unknown"; their fields are valid.
 func (b *Broker) answer(now node.Now, w waiter, v verdict) {
 	code := [...]int32{wire.CodeSuccess, wire.CodeFlushDiskTimeout, wire.CodeFlushSlaveTimeout}[v]
+	if v != proven && w.kind == waitSuccess {
+		return
+	}
 	out := b.respond(w.session, w.opaque, w.sealed, code, "")
 	if v == proven {
-		out.Before = b.lease.end()
+		out.Before, out.Frame.Body = b.lease.end(), w.body
 	} else {
 		out.Frame.Head.Remark = wire.ResponseName(code)
+		if w.kind == waitResult {
+			out.Frame.Head.Code = wire.CodeSystemError
+		}
 	}
-	if w.kind == waitCode {
+	if w.kind != waitSend {
 		return
 	}
 	r := b.newSendResponse()

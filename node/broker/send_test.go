@@ -89,7 +89,7 @@ func TestSendRefused(t *testing.T) {
 			t.Errorf("%s: refused, and %d bytes were appended", name, h.b.log.end-end)
 		}
 	}
-	for _, code := range []int32{wire.ReqSendBack, wire.ReqEndTransaction, wire.ReqRecallMessage} {
+	for _, code := range []int32{wire.ReqEndTransaction, wire.ReqRecallMessage} {
 		end := h.b.log.end
 		h.want(h.call(code, nil, nil), wire.CodeRequestCodeNotSupported, "not supported")
 		if h.b.log.end != end {

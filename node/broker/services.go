@@ -103,7 +103,7 @@ func (b *Broker) serveRare(now node.Now, s node.SessionID, f *wire.Frame) {
 	case wire.ReqUnlockBatch:
 		b.serveUnlock(now, s, f)
 	case wire.ReqSendBack:
-		b.reject(s, f, wire.CodeRequestCodeNotSupported, sendBackRefused)
+		b.serveSendBack(now, s, f)
 	case wire.ReqEndTransaction, wire.ReqRecallMessage:
 		b.reject(s, f, wire.CodeRequestCodeNotSupported, notYet(f.Head.Code))
 	default:

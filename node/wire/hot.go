@@ -87,6 +87,9 @@ func fillSend(h *SendMessageRequest, fields []Field, letters bool) bool {
 		}
 		fillSendField(&r, h, letter, fields[i].Value)
 	}
+	if h.ReconsumeTimes > 0 && h.MaxReconsumeTimes == 0 && r.seen&(1<<('l'-'a')) != 0 {
+		return false // the struct cannot tell a retry limit of 0 from none
+	}
 	return !r.bad && r.seen&sendRequired == sendRequired
 }
 
