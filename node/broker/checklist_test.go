@@ -13,6 +13,7 @@ import (
 
 	"lockstep/node"
 	"lockstep/node/wire"
+	"lockstep/storage"
 )
 
 // goClient writes frames exactly as the stock Go client does (wire contracts 1.3,
@@ -138,7 +139,7 @@ func TestGoClientChecklist(t *testing.T) {
 		"producer 4: send", "producer 5: batch", "producer 6: heartbeat", "producer 8: close",
 		"consumer 3: heartbeat creates group and retry topic", "consumer 5: consumer list", "consumer 6: offset of a new group",
 		"consumer 6: offset of a known group", "consumer 7: pull found", "consumer 7: pull held and woken", "consumer 7: pull timed out",
-		"consumer 8: notice when another joins", "consumer 9: commit", "consumer 10: a failed send back falls back to the retry topic",
+		"consumer 8: notice when another joins", "consumer 9: commit", "consumer 10: send back",
 		"consumer 10: the retry topic is consumed", "consumer 11: commit and close at once", "consumer: closed session leaves the group",
 		"ordered 5: lock", "ordered: unlock", "pull consumer: maxMsgNums 0 delivers", "pull consumer: 30 after 22",
 		"admin: create topic", "admin: all groups in strict JSON", "hours: nothing is lost or left behind",
@@ -212,13 +213,13 @@ func TestGoClientChecklist(t *testing.T) {
 	f = consumer.ask(14, `"bname":"broker-a","consumerGroup":"cg","topic":"TestTopic","queueId":"3"`, "")
 	list.tick("consumer 6: offset of a known group", f.Head.Code == 0 && extInt(t, f, "offset") == "4", "%v", f.ExtFields())
 
-	back := consumer.ask(36, `"bname":"broker-a","group":"cg","offset":"0","delayLevel":"0","originMsgId":"X","originTopic":"TestTopic","unitMode":"false","maxReconsumeTimes":"16"`, "")
-	f = consumer.ask(10, `"bname":"broker-a","producerGroup":"CLIENT_INNER_PRODUCER","topic":"%RETRY%cg","queueId":"0","sysFlag":"0","bornTimestamp":"1700000000000","flag":"0","properties":"RETRY_TOPIC\u0001TestTopic\u0002DELAY\u00013\u0002RECONSUME_TIME\u00011\u0002","reconsumeTimes":"1","unitMode":"false","maxReconsumeTimes":"16","defaultTopic":"TBW102","defaultTopicQueueNums":"4","batch":"false"`, "Hello 0")
-	list.tick("consumer 10: a failed send back falls back to the retry topic", back == nil && f.Head.Code == 0, "36: %+v, 10: %+v", back, f.Head)
+	failed, _ := storage.DecodeRecord(firstRecord(h.ok(h.pull("TestTopic", 3, 0, "*")).Body))
+	back := consumer.ask(36, `"bname":"broker-a","group":"cg","offset":"`+fmt.Sprint(int64(failed.Physical))+`","delayLevel":"0","originMsgId":"X","originTopic":"TestTopic","unitMode":"false","maxReconsumeTimes":"16"`, "")
+	list.tick("consumer 10: send back", back != nil && back.Head.Code == 0, "%+v", back)
 	op = consumer.send(11, `"bname":"broker-a","consumerGroup":"cg","topic":"%RETRY%cg","queueId":"0","queueOffset":"0","maxMsgNums":"32","sysFlag":"2","commitOffset":"-1","suspendTimeoutMillis":"20000","subscription":"","subVersion":"0","expressionType":"TAG"`, "")
 	h.pass(retryRest)
 	f = consumer.answer(op)
-	list.tick("consumer 10: the retry topic is consumed", f.Head.Code == 0 && slices.Equal(consumer.messages(f), []string{"Hello 0"}), "%+v", f.Head)
+	list.tick("consumer 10: the retry topic is consumed", f.Head.Code == 0 && slices.Equal(consumer.messages(f), []string{string(failed.Body)}), "%+v", f.Head)
 
 	mq := `"mqSet":[{"topic":"TestTopic","brokerName":"broker-a","queueId":3}]`
 	f = consumer.ask(41, "", `{"consumerGroup":"cg","clientId":"10.0.0.8@7#1",`+mq+`}`)

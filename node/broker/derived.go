@@ -25,6 +25,9 @@ func (b *Broker) Derived() []string {
 			}
 		}
 	}
+	for _, e := range b.meta.locks.entries() {
+		out = append(out, fmt.Sprintf("lock %s %s %d: %s", e.name, e.topic, e.queue, e.client))
+	}
 	for _, q := range b.queues.all {
 		out = append(out, fmt.Sprintf("queue %s %d ends at %d", q.topic, q.id, q.next))
 	}

@@ -1,18 +1,16 @@
 package broker
 
 import (
-	"fmt"
-
 	"lockstep/node"
-	"lockstep/node/wire"
 )
 
-// queueLocks are the locks of ordered consumers (codes 41, 42), held in memory on
-// the master. They are a courtesy between consumers: a new master starts without
-// any and grants them again as clients renew, every 20 s.
+// queueLocks are the locks of ordered consumers (codes 41, 42) with the time at which
+// each ends, in the master's memory. Their owners are in the log (lockOwners): a new master
+// gives each a full period, so the owner renews at once and nobody else gets the queue.
 type queueLocks struct {
-	groups map[string]*groupLocks
-	count  int
+	groups    map[string]*groupLocks
+	count     int
+	nextSweep node.Time // when ended locks are removed from the log
 }
 
 // groupLocks are the locks of one group.
@@ -27,7 +25,9 @@ type queueLock struct {
 	until  node.Time
 }
 
-func newQueueLocks() queueLocks { return queueLocks{groups: map[string]*groupLocks{}} }
+func newQueueLocks() queueLocks {
+	return queueLocks{groups: map[string]*groupLocks{}, nextSweep: node.Never}
+}
 
 // holds reports whether a group has any lock that has not ended.
 func (l *queueLocks) holds(now node.Now, group string) bool {
@@ -63,7 +63,7 @@ func (l *queueLocks) lock(now node.Now, b *Broker, group string, k queueKey, cli
 	}
 	until := now.Mono.Add(b.o.RebalanceLockMaxLiveTime)
 	g.table[k] = queueLock{client, until}
-	g.until = until
+	g.until, l.nextSweep = until, min(l.nextSweep, until)
 	return true
 }
 
@@ -82,6 +82,14 @@ func (l *queueLocks) sweep(now node.Now) {
 	}
 }
 
+// owner is the client that holds a lock or held it last, "" when there is none.
+func (l *queueLocks) owner(group string, k queueKey) string {
+	if g := l.groups[group]; g != nil {
+		return g.table[k].client
+	}
+	return ""
+}
+
 // unlock releases a queue if the client holds it.
 func (l *queueLocks) unlock(group string, k queueKey, client string) {
 	g := l.groups[group]
@@ -93,60 +101,4 @@ func (l *queueLocks) unlock(group string, k queueKey, client string) {
 	if len(g.table) == 0 {
 		delete(l.groups, group)
 	}
-}
-
-// lockBody reads and checks the body of 41 and 42.
-func (b *Broker) lockBody(s node.SessionID, f *wire.Frame) (body wire.LockBatchRequest, ok bool) {
-	if !b.body(s, f, &body) {
-		return body, false
-	}
-	why := checkGroupName(body.ConsumerGroup)
-	switch {
-	case why != "":
-	case body.ClientID == "" || len(body.ClientID) > maxClientID:
-		why = fmt.Sprintf("clientId of %d bytes, want 1 to %d", len(body.ClientID), maxClientID)
-	case len(body.Queues) > maxLockQueues:
-		why = fmt.Sprintf("%d queues in one request, at most %d", len(body.Queues), maxLockQueues)
-	}
-	for _, q := range body.Queues {
-		if why == "" && (q.QueueID < 0 || q.QueueID >= maxQueues || q.Topic == "" || len(q.Topic) > maxSystemTopicName) {
-			why = fmt.Sprintf("queue %d of topic %s is no queue", q.QueueID, quoteShort(q.Topic))
-		}
-	}
-	if why != "" {
-		b.reject(s, f, wire.CodeInvalidParameter, why)
-		return body, false
-	}
-	return body, true
-}
-
-// serveLock answers code 41 with the queues the client now holds.
-func (b *Broker) serveLock(now node.Now, s node.SessionID, f *wire.Frame) {
-	body, ok := b.lockBody(s, f)
-	if !ok {
-		return
-	}
-	if !b.isMaster() {
-		b.reject(s, f, wire.CodeSystemError, "this broker is no master: queue locks are held there")
-		return
-	}
-	out := wire.LockBatchResponse{Locked: []wire.MessageQueue{}}
-	for _, q := range body.Queues {
-		if b.locks.lock(now, b, body.ConsumerGroup, queueKey{q.Topic, q.QueueID}, body.ClientID) {
-			out.Locked = append(out.Locked, q)
-		}
-	}
-	b.replyBody(s, f, out)
-}
-
-// serveUnlock answers code 42.
-func (b *Broker) serveUnlock(now node.Now, s node.SessionID, f *wire.Frame) {
-	body, ok := b.lockBody(s, f)
-	if !ok {
-		return
-	}
-	for _, q := range body.Queues {
-		b.locks.unlock(body.ConsumerGroup, queueKey{q.Topic, q.QueueID}, body.ClientID)
-	}
-	b.replyOK(s, f, nil)
 }

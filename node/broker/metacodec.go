@@ -54,6 +54,7 @@ const (
 	metaPutFloor      metaKind = 10 // topic, queue, offset: messages below belong to a deleted topic
 	metaDropFloors    metaKind = 11 // topic: its floors are behind what is stored
 	metaQueueEnd      metaKind = 12 // topic, queue, offset: where the queue ended when the checkpoint was written
+	metaPutLock       metaKind = 13 // group, topic, queue, client; no client ends the lock. Needs feature.QueueLocks
 )
 
 // metaEntry is one change; which fields count depends on the kind.
@@ -61,6 +62,7 @@ type metaEntry struct {
 	kind    metaKind
 	name    string // topic or group
 	topic   string // of an offset
+	client  string // of a lock
 	queue   int32
 	offset  int64 // next queue offset to consume; never negative
 	config  wire.TopicConfig
@@ -87,6 +89,8 @@ func appendEntry(b []byte, e metaEntry) []byte {
 		}
 		payload = binary.AppendUvarint(payload, uint64(uint32(e.queue)))
 		payload = binary.AppendUvarint(payload, uint64(e.offset))
+	case metaPutLock:
+		payload = appendLock(nil, &e)
 	default:
 		payload = appendVersion(nil, e.version)
 	}
@@ -139,6 +143,8 @@ func decodeEntry(kind metaKind, p []byte) (e metaEntry, err error) {
 		e.name = string(p)
 	case metaPutOffset, metaPutFloor, metaQueueEnd:
 		return decodeOffset(e, p)
+	case metaPutLock:
+		return decodeLock(e, p)
 	case metaTopicVersion, metaGroupVersion, metaOffsetVersion:
 		return decodeVersion(e, p)
 	default:
@@ -237,7 +243,7 @@ func (st *metaState) dump() []metaEntry {
 			}
 		}
 	}
-	return out
+	return append(out, st.locks.entries()...)
 }
 
 // offsetKeys returns the keys of the offset table in order.

@@ -20,6 +20,7 @@ type metaState struct {
 	// floors are the queue ends of topics at the moment they were deleted, by queue
 	// id: a topic created again under the name does not show what was before.
 	floors map[string][]int64
+	locks  lockOwners
 	// ends are the queue ends that came with the newest checkpoint, until the broker
 	// has taken them in.
 	ends []metaEntry
@@ -60,7 +61,7 @@ const noOffset int64 = -1
 
 func newMetaState() metaState {
 	return metaState{topics: map[string]wire.TopicConfig{}, groups: map[string]wire.SubscriptionGroupConfig{},
-		offsets: map[offsetKey][]int64{}, floors: map[string][]int64{}}
+		offsets: map[offsetKey][]int64{}, floors: map[string][]int64{}, locks: lockOwners{}}
 }
 
 // apply brings the record body at log offset at into the state. On an error the
@@ -77,8 +78,8 @@ func (st *metaState) apply(body []byte, at, end ha.LogOffset) error {
 	st.records++
 	if !h.Checkpoint {
 		st.assembly = nil // a delta between two parts: the checkpoint was cut off
-		st.applyEntries(entries)
 		st.end = end
+		st.applyEntries(entries)
 		return nil
 	}
 	st.applyPart(h, entries, at, end)
@@ -105,6 +106,7 @@ func (st *metaState) applyPart(h storage.MetaHeader, entries []metaEntry, at, en
 	}
 	whole := a.state
 	whole.records, whole.previous, whole.checkpoint, whole.end = st.records, st.checkpoint, checkpointRange{a.start, end}, end
+	whole.locks.keepGrants(st.locks, end)
 	*st = whole
 }
 
@@ -129,6 +131,8 @@ func (st *metaState) applyEntries(entries []metaEntry) {
 			st.floors[e.name] = setOffset(st.floors[e.name], e.queue, e.offset)
 		case metaDropFloors:
 			delete(st.floors, e.name)
+		case metaPutLock:
+			st.locks.put(e, st.end)
 		case metaQueueEnd:
 			st.ends = append(st.ends, *e)
 		case metaTopicVersion:

@@ -169,6 +169,9 @@ func (b *Broker) settleServices(now node.Now) {
 	if now.Mono >= b.commits.due {
 		b.settleCommits(now)
 	}
+	if now.Mono >= b.locks.nextSweep {
+		b.settleLocks(now)
+	}
 	if b.checkpointDue() {
 		b.settleMetaCheckpoint(now)
 	}
@@ -194,7 +197,7 @@ func (b *Broker) settleServices(now node.Now) {
 
 // servicesDeadline is the next instant at which settleServices would act.
 func (b *Broker) servicesDeadline() node.Time {
-	d := min(b.metaDeadline(), b.queues.restDeadline(), b.clients.nextScan)
+	d := min(b.metaDeadline(), b.queues.restDeadline(), b.clients.nextScan, b.locks.nextSweep)
 	if b.pulls.first() < d {
 		d = min(d, b.pulls.deadline())
 	}
@@ -220,6 +223,7 @@ func (b *Broker) roleChangedServices(now node.Now) {
 		return
 	}
 	b.publishTables(now)
+	b.inheritLocks(now)
 }
 
 // servicesDiskDone routes the result of a disk operation of the services.
