@@ -32,7 +32,7 @@ type Pebble struct {
 	identity Identity
 	last     uint64
 	snapshot uint64
-	failed   error
+	failure  *pebbleFailure
 	closed   bool
 }
 
@@ -49,42 +49,45 @@ func OpenPebble(dir string, files pebblevfs.FS, o Options) (*Pebble, Recovered, 
 	if _, err := files.Stat(files.PathJoin(dir, "identity")); err == nil {
 		return nil, Recovered{}, fmt.Errorf("controller store %s was written with controllerStore=file: set that again, or choose an empty directory and re-add this controller", dir)
 	}
-	db, err := pebble.Open(dir, pebbleOptions(files))
+	s := &Pebble{failure: newPebbleFailure()}
+	err := s.failure.guard(func() (err error) {
+		s.db, err = pebble.Open(dir, pebbleOptions(files, s.failure))
+		return err
+	})
 	if errors.Is(err, syscall.EAGAIN) { // it locks its directory
 		return nil, Recovered{}, inUse(dir)
 	}
 	if err != nil {
 		return nil, Recovered{}, fmt.Errorf("controller store %s: %w; %s", dir, err, remedy)
 	}
-	s := &Pebble{db: db}
-	rec, err := s.open(dir, o)
+	var rec Recovered
+	err = s.failure.guard(func() (err error) {
+		rec, err = s.open(dir, o)
+		return err
+	})
+	if cause := s.Err(); cause != nil {
+		return nil, Recovered{}, fmt.Errorf("controller store %s: %w; %s", dir, cause, remedy)
+	}
 	if err != nil {
-		return nil, Recovered{}, errors.Join(err, db.Close())
+		return nil, Recovered{}, errors.Join(err, s.Close())
 	}
 	return s, rec, nil
 }
 
+// pebbleFormat is pinned because Pebble upgrades a store irreversibly when it opens it:
+// a newer library must not prevent a rollback.
+const pebbleFormat = pebble.FormatValueSeparation
+
 // pebbleOptions keeps the database small: a controller writes kilobytes.
-func pebbleOptions(files pebblevfs.FS) *pebble.Options {
+func pebbleOptions(files pebblevfs.FS, failure *pebbleFailure) *pebble.Options {
 	return &pebble.Options{
-		FS:                 files,
+		FS:                 walFS{files, failure},
 		MemTableSize:       1 << 20,
-		FormatMajorVersion: pebble.FormatNewest,
-		Logger:             silentLogger{},
+		FormatMajorVersion: pebbleFormat,
+		Logger:             failure,
+		EventListener:      &pebble.EventListener{BackgroundError: failure.backgroundError, WALCreated: failure.walCreated},
 	}
 }
-
-// silentLogger drops Pebble's chatter; its failures arrive as errors.
-type silentLogger struct{}
-
-// Infof drops a message.
-func (silentLogger) Infof(string, ...any) {}
-
-// Errorf drops a message: the operation that failed returns the error.
-func (silentLogger) Errorf(string, ...any) {}
-
-// Fatalf is called when Pebble cannot go on; nothing may continue past it.
-func (silentLogger) Fatalf(format string, args ...any) { panic(fmt.Sprintf(format, args...)) }
 
 func (s *Pebble) open(dir string, o Options) (Recovered, error) {
 	var rec Recovered
@@ -178,23 +181,25 @@ func (s *Pebble) do(op *storage.Op) error {
 	if !ok {
 		return fmt.Errorf("raft store: operation %d carries no request", op.ID)
 	}
-	if s.failed != nil {
-		return s.failed
-	}
-	if err := r.validate(s.last); err != nil {
+	if err := r.validate(s.last); err != nil && s.Err() == nil {
 		return err
 	}
+	if err := s.failure.guard(func() error { return s.commit(r) }); err != nil {
+		s.failure.record(err)
+		return fmt.Errorf("controller store failed and stays closed: %w", s.Err())
+	}
+	s.done(r)
+	return nil
+}
+
+// commit writes the request as one synced batch.
+func (s *Pebble) commit(r *Request) error {
 	b := s.db.NewBatch()
 	err := s.fill(b, r)
 	if err == nil {
 		err = b.Commit(pebble.Sync)
 	}
-	if err = errors.Join(err, b.Close()); err != nil {
-		s.failed = fmt.Errorf("controller store failed and stays closed: %w", err)
-		return s.failed
-	}
-	s.done(r)
-	return nil
+	return errors.Join(err, b.Close())
 }
 
 // fill puts the request's changes into b.
@@ -248,11 +253,12 @@ func (s *Pebble) done(r *Request) {
 	}
 }
 
-// Close closes the database; once more does nothing.
+// Close closes the database; once more does nothing. A failed database cannot be
+// closed: Close returns the failure, and the directory stays locked until the process ends.
 func (s *Pebble) Close() error {
 	if s.closed {
 		return nil
 	}
 	s.closed = true
-	return s.db.Close()
+	return s.failure.guard(s.db.Close)
 }
