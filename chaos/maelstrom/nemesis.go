@@ -37,16 +37,23 @@ func (a Act) String() string {
 	return strings.TrimRight(fmt.Sprintf("%7.3fs start %s %s %s", a.At.Seconds(), a.Kind, a.Shape, strings.Join(on, " ")), " ")
 }
 
+// firstPartition is the latest start of the first partition; Maelstrom cuts as early.
+const firstPartition = 500 * time.Millisecond
+
 // Plan draws the acts of a run: for each kind of fault start and stop alternate,
-// each after a random 0…2·interval, so that the first may come at once and a
-// fault lasts the interval on average. Kinds are independent of each other.
+// each after a random 0…2·interval, so that a fault lasts the interval on average.
+// The first partition comes within half a second. Kinds are independent of each other.
 func Plan(o *Options) []Act {
 	var acts []Act
 	for _, kind := range o.Nemesis {
 		src := prng.New(prng.Hash(o.Seed, prng.HashString("nemesis"), prng.HashString(kind)))
 		start := false
 		for at := time.Duration(0); ; {
-			at += time.Duration(src.Between(0, 2*int64(o.NemesisInterval)))
+			longest := 2 * o.NemesisInterval
+			if at == 0 && kind == "partition" {
+				longest = min(longest, firstPartition)
+			}
+			at += time.Duration(src.Between(0, int64(longest)))
 			if at >= o.TimeLimit {
 				break
 			}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
 	"lockstep/internal/prng"
 	"lockstep/node"
@@ -91,23 +92,35 @@ func (c *Controller) obstacle() string {
 // initialise makes the first state durable: a snapshot at index 1 whose membership
 // is every configured controller with the store it has now.
 func (c *Controller) initialise(now node.Now) {
-	self, _ := raftID(c.o.SelfID)
-	s := State{Voters: []Voter{{self, c.o.SelfID, c.identity.Store}}}
-	for _, p := range c.peers {
-		s.Voters = append(s.Voters, Voter{p.number, p.Node, p.heard.store})
+	h := prng.Hash(uint64(now.Wall), prng.HashString(c.o.ControllerGroup), prng.HashString(string(c.identity.Store)))
+	c.phase = phaseSaving
+	c.raftID, _ = raftID(c.o.SelfID)
+	c.issue(Bootstrap(fmt.Sprintf("%016x", h), c.o.Peers, func(id string) ha.StoreID {
+		if id == c.o.SelfID {
+			return c.identity.Store
+		}
+		return c.peerOf(id).heard.store
+	}), nil)
+}
+
+// Bootstrap returns the request that writes a new cluster's first state into an empty
+// store. A host may apply the same request to every controller's store, so that a majority
+// starts without the rest, provided that no identity from storeOf is ever given to a second store.
+func Bootstrap(cluster string, peers []Peer, storeOf func(id string) ha.StoreID) *raftstore.Request {
+	s := State{Cluster: cluster}
+	for _, p := range peers {
+		number, _ := raftID(p.Node)
+		s.Voters = append(s.Voters, Voter{number, p.Node, storeOf(p.Node)})
 	}
 	slices.SortFunc(s.Voters, func(a, b Voter) int { return cmp.Compare(a.RaftID, b.RaftID) })
-	h := prng.Hash(uint64(now.Wall), prng.HashString(c.o.ControllerGroup), prng.HashString(string(c.identity.Store)))
-	s.Cluster = fmt.Sprintf("%016x", h)
 	conf := raftstore.ConfState{}
 	for _, v := range s.Voters {
 		conf.Voters = append(conf.Voters, v.RaftID)
 	}
-	c.phase, c.raftID = phaseSaving, self
-	c.issue(&raftstore.Request{
+	return &raftstore.Request{
 		Kind: raftstore.KindAppend, Hard: &raftstore.HardState{Term: 1, Commit: 1},
 		Snapshot: &raftstore.Snapshot{Index: 1, Term: 1, Conf: conf, Data: s.encode()},
-	}, nil)
+	}
 }
 
 // joined starts raft once the membership is durable.

@@ -51,7 +51,7 @@ func DefaultProfile(scale int) Profile {
 		Lease: 3200 * ms, LeaseMargin: 500 * ms, ControllerCommit: 400 * ms, ControllerRequest: 1000 * ms,
 		Redial: 200 * ms, Metadata: 1000 * ms, HAHeartbeat: 500 * ms, HAHousekeeping: 2500 * ms,
 		NotCatchup: 1500 * ms, CheckSet: 250 * ms, Join: 1000 * ms, CommitOffsets: 5 * ms, Replicas: 4000 * ms,
-		Answer: 4500 * time.Millisecond, AnswerRegister: 950 * time.Millisecond,
+		Answer: 4500 * time.Millisecond, AnswerRegister: 700 * time.Millisecond,
 	}
 }
 

@@ -3,14 +3,12 @@ package maelstrom
 import (
 	"context"
 	"crypto/rand"
-	"encoding/hex"
 	"fmt"
 	"log/slog"
 	"os"
 	"time"
 
 	"lockstep/internal/event"
-	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker"
 	"lockstep/node/controller"
@@ -225,14 +223,12 @@ const queueUnits = 256
 // openController recovers the controller's raft log.
 func (h *Host) openController() (opened, error) {
 	o := h.o.Profile.controllerOptions(h.index, len(h.nodes))
-	id := make([]byte, 16)
-	rand.Read(id) // never fails: it would end the process
 	store, rec, err := raftstore.Open(raftstore.StoreFile, vfs.OS(h.dir.path), controllerFolder,
-		raftstore.Options{Node: o.SelfID, NewStore: ha.StoreID(hex.EncodeToString(id))})
+		raftstore.Options{Node: o.SelfID, NewStore: h.newControllerStore()})
 	if err != nil {
 		return opened{}, fmt.Errorf("open %s: %w", h.dir.file(controllerFolder), err)
 	}
-	m, err := controller.New(o, rec)
+	m, err := newController(o, store, rec)
 	if err != nil {
 		store.Close() // the reason to end is err
 		return opened{}, err
