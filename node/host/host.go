@@ -212,10 +212,7 @@ func (o Options) withDefaults() Options {
 		o.Listen = func(_ wire.Link, addr string) (net.Listener, error) { return net.Listen("tcp", addr) }
 	}
 	if o.Dial == nil {
-		d := &net.Dialer{Timeout: DialTimeout}
-		o.Dial = func(ctx context.Context, _ wire.Link, addr string) (net.Conn, error) {
-			return d.DialContext(ctx, "tcp", addr)
-		}
+		o.Dial = tcpDialer{net.DefaultResolver, new(net.Dialer).DialContext}.dial
 	}
 	return o
 }

@@ -37,11 +37,11 @@ const (
 	pingWait  = 5 * time.Second
 )
 
-// reconnect keeps attempts well below an election: the caller dials again at its
-// own pace anyway.
+// reconnect keeps the pause between attempts well below an election. One attempt covers
+// the name lookup, the connection and the handshake, so it may take much longer.
 var reconnect = grpc.ConnectParams{
 	Backoff:           backoff.Config{BaseDelay: 50 * time.Millisecond, Multiplier: 1.5, Jitter: 0.2, MaxDelay: 250 * time.Millisecond},
-	MinConnectTimeout: time.Second,
+	MinConnectTimeout: 20 * time.Second,
 }
 
 var desc = grpc.StreamDesc{StreamName: "Open", ServerStreams: true, ClientStreams: true}
