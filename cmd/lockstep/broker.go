@@ -1,8 +1,11 @@
 package main
 
 import (
+	"context"
 	"crypto/rand"
 	"fmt"
+	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -87,7 +90,10 @@ func loadBroker(c *conf, f *confFlags) (unit, []string, error) {
 	}
 	u := unit{name: o.BrokerName + "@" + o.Address, phase: "the store is being recovered", ports: "listenPort sets the port for remoting, haListenPort that for replication",
 		admin: p.admin(), idle: p.ServerChannelMaxIdleTimeSeconds,
-		open: func() (opened, error) { return openBroker(o, so, path) }}
+		open: func(ctx context.Context, log *slog.Logger) (opened, error) {
+			o.StoreHost = storeHost(ctx, net.DefaultResolver, &o, log)
+			return openBroker(o, so, path)
+		}}
 	return u, effective(nil, &p, &at, &o), c.finish(f.allowUnknown)
 }
 

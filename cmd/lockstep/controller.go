@@ -1,9 +1,11 @@
 package main
 
 import (
+	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
+	"log/slog"
 	"net"
 	"os"
 	"path/filepath"
@@ -34,7 +36,11 @@ A minimal file, here of the first of three:
 controllerDLegerPeers has the ports between controllers. controllerRPCAddrs has
 those for brokers, in the same order; brokers get them as controllerAddr.
 initialiseControllers lets empty controllers begin a new cluster; it does nothing
-once the cluster exists, and can be removed then.`, loadController)
+once the cluster exists, and can be removed then.
+
+A controller listens on its own entries of both lists. If such a host name does not
+resolve to this machine yet, it waits, and /readyz says so. If bindAddress is set,
+it listens there instead of waiting.`, loadController)
 }
 
 // controllerStore is where a controller keeps its raft log.
@@ -72,7 +78,10 @@ func loadController(c *conf, f *confFlags) (unit, []string, error) {
 	}
 	u := unit{name: "controller " + o.SelfID, phase: "the raft log is being opened", ports: "controllerRPCAddrs sets the port for remoting, controllerDLegerPeers that for raft",
 		admin: p.admin(), idle: p.ServerChannelMaxIdleTimeSeconds,
-		open: func() (opened, error) { return openController(o, s, path) }}
+		open: func(context.Context, *slog.Logger) (opened, error) { return openController(o, s, path) }}
+	if c.file.Has("bindAddress") {
+		u.bindAddress = p.BindAddress
+	}
 	return u, effective(lines, &p, &o, &s), c.finish(f.allowUnknown)
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -16,6 +17,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/host"
 	"lockstep/node/host/admin"
+	"lockstep/node/wire"
 	"lockstep/storage"
 	"lockstep/storage/vfs"
 )
@@ -104,12 +106,13 @@ const defaultAdminDistance = 1000
 
 // unit is the node that a process runs.
 type unit struct {
-	name  string
-	phase string // what opening does, for /readyz
-	ports string // which keys set the ports of the node's listeners
-	admin string // address of the admin port; "" for none
-	idle  time.Duration
-	open  func() (opened, error)
+	name        string
+	phase       string // what opening does, for /readyz
+	ports       string // which keys set the ports of the node's listeners
+	admin       string // address of the admin port; "" for none
+	idle        time.Duration
+	bindAddress string // bound in place of an own address that is not local; "" for none
+	open        func(context.Context, *slog.Logger) (opened, error)
 }
 
 // opened is a machine with what it works on.
@@ -117,6 +120,12 @@ type opened struct {
 	machine node.Machine
 	disk    host.Doer
 	close   func() error // releases the disk; nil when there is none
+}
+
+// backgroundDisk is a store that works between requests and can fail there.
+type backgroundDisk interface {
+	Failed() <-chan struct{}
+	Err() error
 }
 
 // running is a unit on its way from start to end.
@@ -135,10 +144,13 @@ type loader func(c *conf, f *confFlags) (unit, []string, error)
 func daemon(l *logging, kind, short, long string, load loader) *cobra.Command {
 	f := &confFlags{}
 	c := &cobra.Command{Use: kind + " -c FILE", Short: short, Long: long, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
-		log, err := l.logger(cmd.ErrOrStderr(), slog.LevelInfo)
+		signal.Ignore(syscall.SIGHUP)
+		stderr := bufferStderr(cmd)
+		log, err := l.logger(stderr, slog.LevelInfo)
 		if err != nil {
 			return err
 		}
+		stderr.ReportTo(log)
 		c, err := readConf(kind, f)
 		if err != nil {
 			return refused(err)
@@ -156,7 +168,7 @@ func daemon(l *logging, kind, short, long string, load loader) *cobra.Command {
 			}
 			return nil
 		}
-		return serve(log, u)
+		return serve(log, stderr, u)
 	}}
 	c.Flags().StringVarP(&f.path, "config", "c", "", "configuration `FILE`, key=value lines with RocketMQ's property names")
 	c.Flags().StringArrayVar(&f.set, "set", nil, "override one `KEY=VALUE` of the file; may be repeated")
@@ -168,29 +180,41 @@ func daemon(l *logging, kind, short, long string, load loader) *cobra.Command {
 // serve runs a unit until it ends or the process is told to stop. The first
 // SIGTERM or SIGINT asks the machine for a graceful end, a second one ends the
 // process at once, unless it is the echo of the first.
-func serve(log *slog.Logger, u unit) error {
+func serve(log *slog.Logger, stderr *host.LogBuffer, u unit) error {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
 	defer signal.Stop(signals)
-	stop := make(chan struct{})
+	ctx, stop := context.WithCancel(context.Background())
+	defer stop()
 	go func() {
 		clock := host.BootClock()
 		s := <-signals
 		first := firstSignal{s, clock().Mono}
 		log.Info("stopping", "node", u.name, "signal", s.String())
-		close(stop)
+		stop()
 		s = first.second(signals, clock)
 		log.Warn("stopping at once", "node", u.name, "signal", s.String())
+		stderr.Flush()
 		os.Exit(node.ExitFailed)
 	}()
 	r := &running{unit: u}
 	defer r.end(log)
-	if err := r.start(log); err != nil {
+	if err := r.start(ctx, log); errors.Is(err, context.Canceled) {
+		return nil // stopped while it waited for its name
+	} else if err != nil {
 		return err
 	}
 	go watch(log, u.name, r.node)
+	var diskFailed <-chan struct{}
+	disk, ok := r.disk.(backgroundDisk)
+	if ok {
+		diskFailed = disk.Failed()
+	}
 	select {
-	case <-stop: // also when it came while the store was being opened
+	case <-diskFailed:
+		r.node.Kill()
+		return &exitError{node.ExitSuspect, fmt.Errorf("%s: the store failed: %w", u.name, disk.Err())}
+	case <-ctx.Done(): // also when it came while the store was being opened
 		r.node.Stop()
 	case <-r.node.Done():
 	}
@@ -203,7 +227,7 @@ func serve(log *slog.Logger, u unit) error {
 }
 
 // start opens the store, before any listener of the node is bound, and runs it.
-func (r *running) start(log *slog.Logger) error {
+func (r *running) start(ctx context.Context, log *slog.Logger) error {
 	if r.admin != "" {
 		var err error
 		if r.port, err = admin.Listen(r.admin, r.phase, log); err != nil {
@@ -212,10 +236,15 @@ func (r *running) start(log *slog.Logger) error {
 	}
 	began := time.Now()
 	var err error
-	if r.opened, err = r.open(); err != nil {
+	if r.opened, err = r.open(ctx, log); err != nil {
 		return openError(fmt.Errorf("%s: %w", r.name, err))
 	}
-	r.node, err = host.Start(host.Options{Name: r.name, Machine: r.machine, Disk: r.disk, Idle: r.idle, Log: log})
+	b := binder{listen: net.Listen, fallback: r.bindAddress, log: log.With("node", r.name), waiting: func(string) {}}
+	if r.port != nil {
+		b.waiting = r.port.SetPhase
+	}
+	listen := func(_ wire.Link, addr string) (net.Listener, error) { return b.bind(ctx, addr) }
+	r.node, err = host.Start(host.Options{Name: r.name, Machine: r.machine, Disk: r.disk, Idle: r.idle, Log: log, Listen: listen})
 	if err != nil { // a listener's: all else was checked before
 		return refused(fmt.Errorf("%s: %w; %s", r.name, err, r.ports))
 	}

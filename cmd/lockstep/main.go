@@ -46,6 +46,8 @@ func run(args []string, stdout, stderr io.Writer) int {
 	root.SetOut(stdout)
 	root.SetErr(stderr)
 	err := root.Execute()
+	stderr = root.ErrOrStderr()
+	defer flushOutput(stderr)
 	if err == nil {
 		return node.ExitClean
 	}
@@ -98,6 +100,9 @@ Try it on this machine:
 
 Each daemon answers HTTP at its adminPort, by default its port + 1000: /livez,
 /readyz, /writable (a broker's only while it is master and takes sends), /metrics.
+
+Daemons ignore SIGHUP. While stderr is blocked they keep 1 MiB of log lines, then
+drop lines and report how many.
 
 Exit codes: 0 stopped as asked, 1 something failed, 64 the configuration or the
 store cannot be used (the message says what to change), 70 the disk failed. Do

@@ -1,6 +1,9 @@
 package main
 
 import (
+	"context"
+	"log/slog"
+
 	"github.com/spf13/cobra"
 
 	"lockstep/node/host"
@@ -31,7 +34,7 @@ func loadNamesrv(c *conf, f *confFlags) (unit, []string, error) {
 	refuseAccessControl(c)
 	c.problem(o.Validate())
 	u := unit{name: "namesrv " + o.ListenAddr, phase: "about to listen", ports: "listenPort sets the port", admin: p.admin(), idle: p.ServerChannelMaxIdleTimeSeconds,
-		open: func() (opened, error) {
+		open: func(context.Context, *slog.Logger) (opened, error) {
 			m, err := namesrv.New(o)
 			return opened{machine: m}, err
 		}}

@@ -52,7 +52,10 @@ it, such as --set flushDiskType=ASYNC_FLUSH.`, Args: cobra.NoArgs, RunE: func(cm
 				*n = 0 // the directory's number, if it has a cluster
 			}
 		}
-		return up(cmd.OutOrStdout(), f)
+		bufferStderr(cmd)
+		out := host.NewLogBuffer(cmd.OutOrStdout())
+		defer out.Flush()
+		return up(out, f)
 	}}
 	c.Flags().IntVar(&f.Groups, "groups", usual.Groups, "broker groups")
 	c.Flags().IntVar(&f.Replicas, "replicas", usual.Replicas, "brokers of each group")

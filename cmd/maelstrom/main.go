@@ -9,11 +9,14 @@ import (
 	"log"
 	"log/slog"
 	"os"
+	"os/signal"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"lockstep/node"
+	"lockstep/node/host"
 	"lockstep/node/host/maelstrom"
 	"lockstep/node/host/maelstrom/rpc"
 )
@@ -28,8 +31,12 @@ type flags struct {
 }
 
 func main() {
-	if err := newCommand(os.Stdin, os.Stdout, os.Stderr).Execute(); err != nil {
-		fmt.Fprintln(os.Stderr, "maelstrom: "+err.Error())
+	signal.Ignore(syscall.SIGPIPE, syscall.SIGHUP) // the node ends with its input
+	stderr := host.NewLogBuffer(os.Stderr)
+	defer stderr.Flush()
+	if err := newCommand(os.Stdin, os.Stdout, stderr).Execute(); err != nil {
+		fmt.Fprintln(stderr, "maelstrom: "+err.Error())
+		stderr.Flush()
 		os.Exit(exitCode(err))
 	}
 }

@@ -91,6 +91,9 @@ func (p *Port) Close() error {
 	return err
 }
 
+// SetPhase changes what /readyz answers until Attach.
+func (p *Port) SetPhase(phase string) { p.phase.Store(&phase) }
+
 // ask runs f on the node's loop; nil means that it ran.
 func (p *Port) ask(ctx context.Context, f func(m node.Machine)) error {
 	n := p.node.Load()
