@@ -1,0 +1,41 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"lockstep/scenarios"
+)
+
+// Plans saved by the released binary (.ci/release/fixtures) keep every line and still pass.
+func TestReleasedPlans(t *testing.T) {
+	files, err := filepath.Glob("testdata/release/*.plan")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no plans: %v", err)
+	}
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		drill, seed, plan, err := subject(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		run, report, err := scenarios.Execute(drill, seed, scenarios.RunOptions{Plan: plan})
+		if err != nil {
+			t.Fatalf("%s: %v", file, err)
+		}
+		if report.Verdict != scenarios.Pass {
+			t.Errorf("%s: %s: %s", file, report.Verdict, report.Reason)
+		}
+		_, body, _ := strings.Cut(string(text), "\n") // without the format version
+		for line := range strings.Lines(body) {
+			if !strings.Contains(run.Plan.Format(), line) {
+				t.Errorf("%s: the replay lacks %q", file, line)
+			}
+		}
+	}
+}
