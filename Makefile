@@ -1,5 +1,4 @@
-# Every target works on a bare clone with Go alone, except chaos, which builds the
-# nested module of the stock client.
+# HACKING.md describes the targets. "make test" needs Go alone.
 
 GO       ?= go
 SEEDS    ?= 1..20
@@ -7,20 +6,39 @@ SEED     ?= 1
 DRILL    ?= A3
 FUZZTIME ?= 20s
 
-.PHONY: test race drills live sweep replay bench fuzz tidy chaos maelstrom mutants
+# Property tests repeat unless another seed is given; 0 draws one.
+export RAPID_SEED ?= 1
+export CGO_ENABLED ?= 0
+
+.PHONY: test lint compat nightly race race-short drills live sweep replay bench fuzz tidy chaos maelstrom mutants
 
 # The package that takes longest is named first, so that it does not begin last.
 test:
 	$(GO) test ./scenarios ./...
 
+lint:
+	bash .ci/lint
+
+compat:
+	bash .ci/compat
+	$(GO) test -run TestReleased ./cmd/...
+
+nightly:
+	bash .ci/nightly
+
 # Left out is what runs in one goroutine, or takes long and adds no new ones. The
 # race detector needs cgo; "make tidy" vets.
-race: export CGO_ENABLED = 1
+race race-short: export CGO_ENABLED = 1
 race:
 	$(GO) test -race -vet=off -skip TestCuts ./node/host/... ./storage/vfs
 	$(GO) test -race -vet=off -skip 'Crash|TestFaultAtEveryStep' ./storage
 	$(GO) test -race -vet=off -skip Calibration ./chaos/maelstrom
 	$(GO) test -race -vet=off -skip 'A1|A4|IdleRejoin|Assertions' ./chaos/live
+
+# Only packages without Pebble, whose instrumented build takes minutes.
+race-short:
+	$(GO) test -race -vet=off ./node/host ./node/host/stream ./node/host/grpclink
+	$(GO) test -race -vet=off -run Lanes ./storage
 
 drills:
 	$(GO) run ./cmd/drill run --all

@@ -1,0 +1,95 @@
+// Command apidiff fails when the module in directory NEW breaks the exported API of the one
+// in OLD. Unlike golang.org/x/exp/cmd/apidiff, it accepts a type that moved to another
+// package and left an alias, and it still compares that type's fields and methods.
+package main
+
+import (
+	"fmt"
+	"go/types"
+	"log"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"golang.org/x/exp/apidiff"
+	"golang.org/x/tools/go/packages"
+)
+
+// module holds the importable packages of a module by path.
+type module map[string]*types.Package
+
+func main() {
+	log.SetFlags(0)
+	if len(os.Args) != 3 {
+		log.Fatal("usage: apidiff OLD NEW")
+	}
+	breaks, err := compare(os.Args[1], os.Args[2])
+	if err != nil {
+		log.Fatal(err)
+	}
+	if len(breaks) > 0 {
+		log.Fatalf("incompatible API changes:\n%s", strings.Join(breaks, "\n"))
+	}
+	fmt.Println("the exported API is compatible")
+}
+
+func compare(oldDir, newDir string) (breaks []string, err error) {
+	before, err := load(oldDir)
+	if err != nil {
+		return nil, err
+	}
+	after, err := load(newDir)
+	if err != nil {
+		return nil, err
+	}
+	paths := slices.Sorted(maps.Keys(before))
+	for _, path := range paths {
+		if after[path] != nil {
+			undoMoves(before[path], after[path])
+		}
+	}
+	for _, path := range paths {
+		if after[path] == nil {
+			breaks = append(breaks, path+": removed")
+			continue
+		}
+		for _, c := range apidiff.Changes(before[path], after[path]).Changes {
+			if !c.Compatible {
+				breaks = append(breaks, path+": "+c.Message)
+			}
+		}
+	}
+	return breaks, nil
+}
+
+func load(dir string) (module, error) {
+	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: packages.NeedName | packages.NeedTypes | packages.NeedImports}, "./...")
+	if err != nil {
+		return nil, err
+	}
+	if packages.PrintErrors(loaded) > 0 || len(loaded) == 0 {
+		return nil, fmt.Errorf("%s holds no module that compiles", dir)
+	}
+	m := module{}
+	for _, p := range loaded {
+		if p.Name != "main" && !strings.Contains(p.PkgPath+"/", "/internal/") {
+			m[p.PkgPath] = p.Types
+		}
+	}
+	return m, nil
+}
+
+// undoMoves gives each moved type its former package and name, by which apidiff matches types.
+func undoMoves(before, after *types.Package) {
+	for _, name := range before.Scope().Names() {
+		was, _ := before.Scope().Lookup(name).(*types.TypeName)
+		now, _ := after.Scope().Lookup(name).(*types.TypeName)
+		if was == nil || now == nil || was.IsAlias() || !now.IsAlias() {
+			continue
+		}
+		if moved, ok := types.Unalias(now.Type()).(*types.Named); ok && moved.Obj().Pkg() != after {
+			*moved.Obj() = *types.NewTypeName(now.Pos(), after, name, moved.Origin())
+		}
+	}
+}

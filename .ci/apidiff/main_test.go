@@ -1,0 +1,46 @@
+package main
+
+import (
+	"os"
+	"strings"
+	"testing"
+	"testing/fstest"
+)
+
+// writeModule makes a module with package p, its part sub, and a user of p.T.
+func writeModule(t *testing.T, p, sub string) string {
+	t.Helper()
+	dir := t.TempDir()
+	err := os.CopyFS(dir, fstest.MapFS{
+		"go.mod":                {Data: []byte("module m\ngo 1.26\n")},
+		"p/p.go":                {Data: []byte("package p; " + p)},
+		"p/internal/sub/sub.go": {Data: []byte("package sub; " + sub)},
+		"user/user.go":          {Data: []byte(`package user; import "m/p"; func Use(*p.T) {}`)},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
+func TestMovedTypes(t *testing.T) {
+	const (
+		defined = "type T struct{ A K }; func (*T) M() {}; type K int; const C K = 1; type I interface{ F(T) }"
+		aliases = `import "m/p/internal/sub"; type (T = sub.T; K = sub.K; I = sub.I); const C = sub.C`
+	)
+	released := writeModule(t, defined, "")
+	for _, c := range []struct{ from, to, want string }{
+		{"", "", ""},
+		{"A K", "A, B K", ""},
+		{"A K", "B K", "T.A: removed"},
+		{"A K", "A K; b []int", "comparable"},
+		{"M()", "M(int)", "M: changed"},
+		{"= 1", "= 2", "value changed"},
+		{"F(T)", "F(T); G()", "G: added"},
+	} {
+		breaks, err := compare(released, writeModule(t, aliases, strings.Replace(defined, c.from, c.to, 1)))
+		if got := strings.Join(breaks, "\n"); err != nil || (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
+			t.Errorf("%+v: got %q, %v", c, got, err)
+		}
+	}
+}

@@ -1,0 +1,10 @@
+# "make lint" applies this to the files that are new since the release.
+version: "2"
+run:
+  build-tags: [release]
+  allow-parallel-runners: true
+linters:
+  default: standard # errcheck, govet, ineffassign, staticcheck, unused
+issues:
+  max-issues-per-linter: 0
+  max-same-issues: 0
