@@ -58,8 +58,8 @@ func (r *recovery) takeOver() error {
 		if err := saveStoreFile(r.fsys, r.owner, r.o); err != nil {
 			return err
 		}
-		for _, g := range r.log.segs {
-			g.dirty = true // nobody knows what another broker has synced
+		if err := r.log.eachFile(0, vfs.File.Sync); err != nil { // nobody knows what another broker has synced
+			return err
 		}
 	}
 	r.reader.crcFrom.Store(int64(r.owner.crcFrom))
@@ -310,6 +310,11 @@ func (r *recovery) rewrite(f Found, at int64) error {
 		b = make([]byte, f.Size)
 		Blank(b)
 	}
+	if len(r.log.open) > r.log.maxOpen { // unsynced segments cannot be closed
+		if err := errors.Join(r.log.sync(), r.log.trim(0)); err != nil {
+			return err
+		}
+	}
 	return r.log.writeIn(at, b)
 }
 
@@ -317,8 +322,10 @@ func (r *recovery) rewrite(f Found, at int64) error {
 // when the next recovery would otherwise have too much to dispatch again.
 func (r *recovery) seal(s *Store) error {
 	r.queues.filed, r.queues.start = r.log.end, r.tail.start
-	for _, g := range r.log.segs {
-		g.dirty = g.dirty || r.foreign // nobody knows what another broker has synced
+	if r.foreign { // nobody knows what another broker has synced
+		if err := r.log.eachFile(0, vfs.File.Sync); err != nil {
+			return err
+		}
 	}
 	if err := r.log.sync(); err != nil {
 		return err

@@ -14,11 +14,13 @@ import (
 // meet in the positions and the list of segments, which mu guards. mu is never
 // held during a write, a sync or a read.
 type commitLog struct {
-	fsys vfs.FS
-	size int64 // bytes a segment
+	fsys    vfs.FS
+	size    int64 // bytes a segment
+	maxOpen int   // segments held open
 
 	mu      sync.Mutex
 	segs    []*segment // ascending and adjacent
+	open    []*segment // those with an open file, in order of opening
 	min     int64      // first byte held
 	end     int64      // after the last byte written
 	durable int64      // everything below was synced in this life or before

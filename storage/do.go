@@ -30,15 +30,16 @@ func (s *Store) Do(res *Result) {
 	case OpPrepare:
 		if res.Err = s.writable(); res.Err == nil {
 			res.Err = s.log.prepare(int64(op.Off))
+			s.keepReserve()
 		}
 	case OpQueue:
 		res.Err = s.dispatch(op)
 	case OpCheckpoint:
 		res.Err = s.checkpoint(op)
 	case OpSave:
-		res.Err = s.save(op.Name, op.Blob)
+		res.Err = s.saveWithReserve(op.Name, op.Blob)
 	case OpExpire:
-		if res.Offset, res.Err = s.expire(op); res.Err == nil {
+		if res.Offset, res.Err = s.expireWithReserve(op); res.Err == nil {
 			res.Queues, res.Err = s.queues.bounds(op.Confirm)
 		}
 	case OpRead:
@@ -55,6 +56,8 @@ func (s *Store) Do(res *Result) {
 		res.Err = s.cleanStop(op.Confirm)
 	case OpReset:
 		res.Err = s.reset(op)
+	case OpUsage:
+		res.Usage, res.Err = s.fsys.Usage(".")
 	case OpBoot:
 		res.Err = s.raiseBoot(op.Max)
 	default:

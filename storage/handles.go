@@ -36,6 +36,10 @@ func newFileHandles(fsys vfs.FS, limit int) *fileHandles {
 // get returns an open handle of name. With create the file is made, of the
 // given size in zeros, when it does not exist.
 func (h *fileHandles) get(name string, create bool, size int64) (*fileHandle, error) {
+	return withFiles(h.fsys, func(fsys vfs.FS) (*fileHandle, error) { return h.tryGet(fsys, name, create, size) })
+}
+
+func (h *fileHandles) tryGet(fsys vfs.FS, name string, create bool, size int64) (*fileHandle, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.clock++
@@ -47,14 +51,14 @@ func (h *fileHandles) get(name string, create bool, size int64) (*fileHandle, er
 	var f vfs.File
 	var err error
 	if create {
-		f, err = h.fsys.Create(name)
+		f, err = fsys.Create(name)
 		if err == nil {
 			if err = f.Truncate(size); err != nil {
 				err = errors.Join(err, f.Close())
 			}
 		}
 	} else {
-		f, err = h.fsys.Open(name)
+		f, err = fsys.Open(name)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", name, mapDisk(err))
@@ -62,7 +66,7 @@ func (h *fileHandles) get(name string, create bool, size int64) (*fileHandle, er
 	e := &fileHandle{name: name, file: f, refs: 1, used: h.clock}
 	h.byName[name] = e
 	h.all = append(h.all, e)
-	return e, h.evict()
+	return e, h.trim(h.limit)
 }
 
 // put gives a handle back.
@@ -76,22 +80,25 @@ func (h *fileHandles) put(e *fileHandle) error {
 	return nil
 }
 
-// evict closes the handle that was not used for longest. The caller holds mu.
-func (h *fileHandles) evict() error {
-	if len(h.all) <= h.limit {
-		return nil
-	}
-	var oldest *fileHandle
-	for _, e := range h.all {
-		if e.refs == 0 && (oldest == nil || e.used < oldest.used) {
-			oldest = e
+// trim closes the least recently used handles until at most keep are open. The caller
+// holds mu.
+func (h *fileHandles) trim(keep int) error {
+	for len(h.all) > keep {
+		var oldest *fileHandle
+		for _, e := range h.all {
+			if e.refs == 0 && (oldest == nil || e.used < oldest.used) {
+				oldest = e
+			}
+		}
+		if oldest == nil {
+			return nil // all in use: over the limit for a moment
+		}
+		h.drop(oldest)
+		if err := oldest.file.Close(); err != nil {
+			return err
 		}
 	}
-	if oldest == nil {
-		return nil // all in use: over the limit for a moment
-	}
-	h.drop(oldest)
-	return oldest.file.Close()
+	return nil
 }
 
 func (h *fileHandles) drop(e *fileHandle) {

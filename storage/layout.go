@@ -59,7 +59,10 @@ func (l *commitLog) loadSegment(base int64, mayBeShort, known bool) error {
 	case !mayBeShort:
 		err = l.damageAt(base+size, fmt.Sprintf("file ends at byte %d of %d and is not the last one", size, l.size))
 	default:
-		if err = f.Allocate(l.size); err == nil {
+		if err = f.Allocate(l.size); errors.Is(err, vfs.ErrNoSpace) {
+			err = f.Truncate(l.size) // a hole will do: writes into it report the full disk
+		}
+		if err == nil {
 			err = f.Sync()
 		}
 		err = mapDisk(err)
@@ -67,8 +70,7 @@ func (l *commitLog) loadSegment(base int64, mayBeShort, known bool) error {
 	if err != nil {
 		return errors.Join(err, f.Close())
 	}
-	l.segs = append(l.segs, &segment{base: base, file: f})
-	return nil
+	return l.add(base, f)
 }
 
 func (l *commitLog) wrongSize(base, size int64) error {

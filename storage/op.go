@@ -1,6 +1,9 @@
 package storage
 
-import "lockstep/internal/ha"
+import (
+	"lockstep/internal/ha"
+	"lockstep/storage/vfs"
+)
 
 // Lane is an ordered queue of blocking work: operations of one lane start and
 // finish in the order they were issued; lanes run beside each other. LaneRead
@@ -47,6 +50,8 @@ const (
 	// OpBoot, LaneMeta: raise the store's boot counter to Max, durably (P18); never
 	// lowers it.
 	OpBoot
+	// OpUsage, LaneRead: measure the disk.
+	OpUsage
 )
 
 // Op is one blocking operation, issued by a machine and performed by its host
@@ -92,6 +97,8 @@ type Result struct {
 	// Recovered.
 	Queues []QueueBounds
 	Raft   any
+	// Usage: OpUsage.
+	Usage vfs.Usage
 }
 
 // Doer performs operations: a broker's Store, or a controller's raft store.
@@ -176,6 +183,7 @@ type Recovered struct {
 	Claim        ha.Claim   // does this store still hold all it acknowledged? (P1)
 	Broken       string     // why it may not; "" when the claim holds
 	Suspect      string     // why the store is not promotable; "" when it is fine
+	Damage       Probe      // a read that failed before this start; "" for none
 	TornBytes    int64      // bytes of an incomplete last write that were cut
 	Queues       []QueueBounds
 	Meta         [][]byte // records of MetaTopic from the newest complete checkpoint on

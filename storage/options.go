@@ -45,7 +45,10 @@ type Options struct {
 	// consume queues, which bounds what recovery scans; default 256 MiB.
 	QueueSync int64
 	// OpenFiles limits the consume queue files held open, at least 4; default 1024.
+	// A quarter of the process's limit counts instead where that is lower.
 	OpenFiles int
+	// KeepReserve keeps a file of ReserveBytes, whose space is used when the disk is full.
+	KeepReserve bool
 	// ProcessID is the content of the native abort file.
 	ProcessID int
 	// Entropy gives the random bytes of store ids and boot nonces; it must not fail.

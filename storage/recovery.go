@@ -295,15 +295,7 @@ func (r *recovery) dropCaches() error {
 	if m, state, err := readFloor(r.fsys); err == nil && state == floorGood {
 		floor = int64(min(m.floor, m.dispatched))
 	}
-	for _, s := range r.log.segs {
-		if s.base+r.log.size <= floor {
-			continue
-		}
-		if err := s.file.DropCache(0, r.log.size); err != nil {
-			return fmt.Errorf("drop the cache of %s: %w", r.log.segmentFile(s.base), err)
-		}
-	}
-	return nil
+	return r.log.eachFile(floor, func(f vfs.File) error { return f.DropCache(0, r.log.size) })
 }
 
 // readEpochFile reads the native epoch file, or its backup when it is damaged.

@@ -12,7 +12,7 @@ import (
 // file itself may be used beside it while a reference is held.
 type segment struct {
 	base  int64
-	file  vfs.File // nil until first used
+	file  vfs.File // nil while closed; open while dirty or referenced
 	refs  int
 	dead  bool // removed: the last reference closes the file
 	dirty bool // written since the last sync started
@@ -23,6 +23,10 @@ func (l *commitLog) segmentFile(base int64) string { return segmentName(dirCommi
 // acquire returns the segment that holds off with one more reference, nil when
 // there is none.
 func (l *commitLog) acquire(off int64) (*segment, error) {
+	return withFiles(l.fsys, func(fsys vfs.FS) (*segment, error) { return l.tryAcquire(fsys, off) })
+}
+
+func (l *commitLog) tryAcquire(fsys vfs.FS, off int64) (*segment, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	s := l.find(off)
@@ -30,14 +34,16 @@ func (l *commitLog) acquire(off int64) (*segment, error) {
 		return nil, nil
 	}
 	if s.file == nil {
-		f, err := l.fsys.Open(l.segmentFile(s.base))
+		f, err := fsys.Open(l.segmentFile(s.base))
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil, l.missing(s.base)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("open %s: %w", l.segmentFile(s.base), err)
 		}
-		s.file = f
+		if err := l.opened(s, f); err != nil {
+			return nil, err
+		}
 	}
 	s.refs++
 	return s, nil
@@ -104,8 +110,31 @@ func (l *commitLog) prepare(base int64) error {
 		return err
 	}
 	l.mu.Lock()
-	l.segs = append(l.segs, &segment{base: base, file: f})
-	l.mu.Unlock()
+	defer l.mu.Unlock()
+	return l.add(base, f)
+}
+
+// add appends a segment whose file is open. The caller holds the lock, or is recovery.
+func (l *commitLog) add(base int64, f vfs.File) error {
+	s := &segment{base: base}
+	l.segs = append(l.segs, s)
+	return l.opened(s, f)
+}
+
+// eachFile calls do on the segments that end above off, one at a time. Only recovery
+// may call it.
+func (l *commitLog) eachFile(off int64, do func(vfs.File) error) error {
+	for _, s := range l.segs {
+		if s.base+l.size <= off {
+			continue
+		}
+		if _, err := l.acquire(s.base); err != nil {
+			return err
+		}
+		if err := errors.Join(do(s.file), l.release(s)); err != nil {
+			return fmt.Errorf("%s: %w", l.segmentFile(s.base), err)
+		}
+	}
 	return nil
 }
 

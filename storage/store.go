@@ -76,21 +76,38 @@ func Open(fsys vfs.FS, o Options) (*Store, Recovered, error) {
 }
 
 func open(fsys vfs.FS, o Options, lock closer) (*Store, Recovered, error) {
-	log := &commitLog{fsys: fsys, size: o.Segment}
+	files := &retryFS{FS: fsys}
+	log := &commitLog{fsys: files, size: o.Segment}
+	o.OpenFiles, log.maxOpen = fileBudget(fsys, o)
+	fsys = files
 	reader := &logReader{log: log, limit: storedLimit(o.Segment, o.MaxRecord), strict: o.RequirePropCRC}
 	queues := newQueueSet(fsys, o)
 	s := &Store{fsys: fsys, o: o, lock: lock, log: log, queues: queues, puller: &puller{queues: queues, reader: reader}}
 	r := &recovery{fsys: fsys, o: o, log: log, reader: reader, queues: queues}
+	files.closeIdle = s.closeIdle
+	if s.lacks(ReserveBytes(o.Segment) / 2) { // look may have to finish a cut
+		if err := s.spendReserve(); err != nil {
+			return s, Recovered{}, err
+		}
+	}
 	if err := r.look(); err != nil {
 		return s, Recovered{}, err
 	}
 	if err := r.judge(); err != nil {
 		return s, Recovered{}, err
 	}
+	if r.owned && r.tail.damage == nil {
+		if err := s.makeRoom(max(r.tail.end, r.tail.last)); err != nil {
+			return s, Recovered{}, err
+		}
+	}
 	if err := r.act(s); err != nil {
 		return s, Recovered{}, mapDisk(err)
 	}
 	rec, err := r.report(s)
+	rec.Damage = readDamage(fsys)
+	s.keepReserve()
+	files.waits = maxFileWaits
 	return s, rec, err
 }
 

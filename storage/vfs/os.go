@@ -100,6 +100,8 @@ func mapError(err error) error {
 	switch {
 	case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT):
 		mark = ErrNoSpace
+	case errors.Is(err, unix.EMFILE), errors.Is(err, unix.ENFILE):
+		mark = ErrTooManyFiles
 	case errors.Is(err, unix.EIO):
 		mark = ErrIO
 	case errors.Is(err, unix.EROFS):
@@ -249,7 +251,8 @@ func (o *osFS) Lock(name string) (io.Closer, error) {
 	return f.f, nil
 }
 
-// Usage returns what statfs says; Free is what an unprivileged process can use.
+// Usage returns what statfs says. Blocks reserved for root count neither as free nor in
+// the total, so the ratio is the one that df prints.
 func (o *osFS) Usage(dir string) (u Usage, err error) {
 	err = o.do(OpUsage, dir, func(root *os.Root, name string) error {
 		f, err := root.Open(name)
@@ -258,7 +261,7 @@ func (o *osFS) Usage(dir string) (u Usage, err error) {
 		}
 		var st unix.Statfs_t
 		err = retry(func() error { return unix.Fstatfs(int(f.Fd()), &st) })
-		u = Usage{Total: int64(st.Blocks) * int64(st.Bsize), Free: int64(st.Bavail) * int64(st.Bsize)}
+		u = Usage{Total: (int64(st.Blocks) - int64(st.Bfree) + int64(st.Bavail)) * int64(st.Bsize), Free: int64(st.Bavail) * int64(st.Bsize)}
 		return errors.Join(err, f.Close())
 	})
 	return u, err

@@ -64,6 +64,14 @@ type Range struct{ Off, End int64 }
 // Usage is the room on the disk that holds a directory, in bytes.
 type Usage struct{ Total, Free int64 }
 
+// Ratio is the used share of the disk from 0 to 1, or 0 when its size is unknown.
+func (u Usage) Ratio() float64 {
+	if u.Total <= 0 {
+		return 0
+	}
+	return float64(u.Total-u.Free) / float64(u.Total)
+}
+
 // FS is a file system. Names are slash-separated and relative to its root.
 // Missing files give errors that match fs.ErrNotExist.
 type FS interface {
