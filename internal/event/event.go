@@ -87,6 +87,9 @@ const (
 	// Mark is a named rare state a sweep must reach: Text=name.
 	Mark
 
+	DamageFound // Broker, Text=file, offset and remedy: stored data is unreadable; the broker keeps running
+	DamageGone  // Broker, Text=the read: the data is readable again, or was deleted
+
 	numKinds
 )
 
@@ -99,7 +102,7 @@ var names = [numKinds]string{
 	"BrokerSilent", "Elected", "ElectionFailed", "SetAltered", "AlterRefused", "LeaseGranted",
 	"RoleNotified", "SnapshotTaken", "SnapshotInstalled", "MembersChanged", "LevelRaised", "RouteChanged",
 	"RegistrationIgnored", "BrokerExpired", "RequestRefused", "FrameRejected", "RouteLearned",
-	"ClientRetry", "Mark",
+	"ClientRetry", "Mark", "DamageFound", "DamageGone",
 }
 
 // String returns the kind's name.

@@ -97,7 +97,8 @@ func (b *Broker) runtimeInfo(now node.Now, earliest int64) map[string]string {
 	number := func(key string, v int64) { t[key] = strconv.FormatInt(v, 10) }
 	t["brokerVersionDesc"] = "V5_3_3"
 	t["brokerActive"] = strconv.FormatBool(b.isMaster())
-	t["commitLogDiskRatio"], t["consumeQueueDiskRatio"] = "0.0", "0.0"
+	ratio := strconv.FormatFloat(b.space.usage.Ratio(), 'f', 4, 64)
+	t["commitLogDiskRatio"], t["consumeQueueDiskRatio"] = ratio, ratio
 	number("earliestMessageTimeStamp", earliest)
 	number("bootTimestamp", b.bootMillis(now))
 	t["runtime"] = runtimeText(int64(now.Mono.Sub(b.bootTime).Seconds()))

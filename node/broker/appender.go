@@ -39,11 +39,12 @@ type commitLog struct {
 	write, sync, prepare diskWork
 	data                 [][]byte // slices of the write under way, reused
 
-	// full is set by a write or allocation that found no room: sends are refused,
-	// reads go on, and the work is tried again at retry. While it is a segment that
-	// finds none (cramped), what succeeds in those that are there is no sign of room.
-	full, cramped bool
-	retry         node.Time
+	// full is set while the last operation of some owner found no room: sends are
+	// refused and reads go on. starved are those owners. An allocation is tried again at
+	// prepareRetry, other work on the log at retry.
+	full                bool
+	starved             ownerSet
+	retry, prepareRetry node.Time
 	// quietSince is the time of the last append, for releasing memory.
 	quietSince node.Time
 	// syncDue is when written bytes have to be synced under ASYNC_FLUSH.
@@ -136,7 +137,7 @@ func (b *Broker) settleLog() {
 		return
 	}
 	l := &b.log
-	if l.ready-l.end < b.halfSegment() || l.cramped {
+	if l.ready-l.end < b.halfSegment() || l.cramped() {
 		b.settlePrepare()
 	}
 	if l.issued < l.end && l.write.id == 0 {
@@ -159,7 +160,7 @@ func (b *Broker) halfSegment() ha.LogOffset {
 // next one, so that a roll never waits and never finds the disk full half way.
 func (b *Broker) settlePrepare() {
 	l := &b.log
-	if l.prepare.id != 0 || b.now.Mono < l.retry {
+	if l.prepare.id != 0 || b.now.Mono < l.prepareRetry {
 		return
 	}
 	room := ha.LogOffset(0) // wanted behind the end; what is there already has to be written
@@ -167,10 +168,7 @@ func (b *Broker) settlePrepare() {
 		room = b.halfSegment()
 	}
 	if l.ready-l.end >= room {
-		if l.cramped { // the log was cut, or this broker stops: it wants no more room
-			l.cramped = false
-			b.diskRoom()
-		}
+		b.diskRoom(ownerPrepare) // the log was cut, or this broker stops: it wants no more room
 		return
 	}
 	l.prepare = diskWork{to: l.ready + ha.LogOffset(b.o.MappedFileSizeCommitLog), at: b.now.Mono}
@@ -266,7 +264,6 @@ func (b *Broker) writeDone(r *storage.Result) {
 	if r.Op.Sync {
 		l.durable = w.to
 	}
-	b.diskRoom()
 }
 
 // prepareDone records that a segment is allocated.
@@ -274,15 +271,15 @@ func (b *Broker) prepareDone(r *storage.Result) {
 	l := &b.log
 	p := l.prepare
 	l.prepare = diskWork{}
-	if l.cramped = b.diskFull(r); l.cramped {
-		l.retry = b.now.Mono.Add(b.o.DiskRetryPause)
+	if b.diskFull(r) {
+		l.prepareRetry = b.now.Mono.Add(b.o.DiskRetryPause)
 		return
 	}
 	if b.diskFailed(r) {
 		return
 	}
 	l.ready = max(l.ready, p.to)
-	b.diskRoom()
+	b.space.invalidate()
 }
 
 // syncDone records the end of a sync. A failed sync is never tried again: nothing
@@ -303,6 +300,7 @@ func (b *Broker) diskFull(r *storage.Result) bool {
 	if r.Err == nil || !errors.Is(r.Err, storage.ErrDiskFull) {
 		return false
 	}
+	b.log.starved.add(ownerOf(r))
 	if !b.log.full {
 		b.log.full = true
 		b.emit(event.Event{Kind: event.DiskFull, Text: r.Err.Error()})
@@ -310,13 +308,19 @@ func (b *Broker) diskFull(r *storage.Result) bool {
 	return true
 }
 
-// diskRoom ends the full state after a write or an allocation succeeded.
-func (b *Broker) diskRoom() {
-	if b.log.full && !b.log.cramped {
-		b.log.full = false
+// diskRoom notes that an owner lacks no room, and ends the full state when none does.
+func (b *Broker) diskRoom(owner diskOwner) {
+	l := &b.log
+	l.starved.remove(owner)
+	if l.full && l.starved == 0 {
+		l.full = false
+		b.changed()
 		b.emit(event.Event{Kind: event.DiskRoom})
 	}
 }
+
+// cramped reports whether the next segment found no room.
+func (l *commitLog) cramped() bool { return l.starved.has(ownerPrepare) }
 
 // stuck is for how long the oldest unfinished write, or sync under SYNC_FLUSH, has
 // been under way: the measure of the queue in front of the disk.
@@ -343,6 +347,9 @@ func (b *Broker) logDeadline() node.Time {
 	d := node.Never
 	if l.retry > b.now.Mono {
 		d = l.retry
+	}
+	if l.prepareRetry > b.now.Mono {
+		d = min(d, l.prepareRetry)
 	}
 	if l.syncDue != 0 && l.sync.id == 0 {
 		d = min(d, l.syncDue)

@@ -56,6 +56,10 @@ type Broker struct {
 	cut           cut
 	stop          stopping
 	retention     retention
+	space         diskSpace
+	damage        damage
+	stepDown      stepDown
+	sendQueue     sendQueue
 	checkpoint    checkpoint
 	saves         saves
 	catchupReads  int
@@ -122,6 +126,7 @@ func New(o Options, r storage.Recovered) (*Broker, error) {
 		b.storeHost = host // a name that is no address leaves 0.0.0.0:0
 	}
 	b.fx = &b.out
+	b.damage.found = r.Damage
 	b.view.master, b.lease.mode = ha.NoBroker, o.WriteLease
 	b.log.opened(r, o.MappedFileSizeCommitLog)
 	b.queues.reset(r.Queues, r.End)
@@ -349,6 +354,9 @@ func (b *Broker) settle() {
 	if b.waiters.queue.len() > 0 {
 		b.settleWaiters()
 	}
+	if b.sendQueue.sends.len() > 0 {
+		b.settleSendQueue()
+	}
 	b.settleQueues()
 	b.settleServices(b.now)
 	b.settleLog()
@@ -357,6 +365,10 @@ func (b *Broker) settle() {
 		b.settleFollow()
 	}
 	b.settleCheckpoint()
+	b.settleDamage()
+	if b.now.Mono >= b.space.next {
+		b.measureDisk()
+	}
 	if b.tables.stale {
 		b.settleJSONTables()
 	}
@@ -414,7 +426,7 @@ func (b *Broker) settleLeaving() {
 
 // Deadline is the earliest instant at which Settle would do something by itself.
 func (b *Broker) Deadline() node.Time {
-	d := min(b.leaseDeadline(), b.checkpointDeadline(), b.uplinksDeadline(), b.servicesDeadline())
+	d := min(b.leaseDeadline(), b.checkpointDeadline(), b.uplinksDeadline(), b.servicesDeadline(), b.space.next, b.sendQueue.deadline())
 	if len(b.replicas) > 0 || b.idlers.count > 0 {
 		d = min(d, b.replicasDeadline())
 	}
@@ -430,7 +442,7 @@ func (b *Broker) Deadline() node.Time {
 	if b.stop.stage != stopNot {
 		d = min(d, b.stopDeadline())
 	}
-	if b.log.retry > b.now.Mono || b.log.syncDue != 0 {
+	if max(b.log.retry, b.log.prepareRetry) > b.now.Mono || b.log.syncDue != 0 {
 		d = min(d, b.logDeadline())
 	}
 	if b.saves.wanted {

@@ -1058,9 +1058,9 @@ func TestFlushTimeout(t *testing.T) {
 		t.Errorf("code %d %s, want FLUSH_DISK_TIMEOUT", a.code, a.remark)
 	}
 	c.send("busy")
-	w.run(10 * time.Millisecond)
-	if a := m.answers["busy"]; a.code != wire.CodeSystemBusy {
-		t.Errorf("code %d %s while the disk is stuck, want SYSTEM_BUSY", a.code, a.remark)
+	w.run(m.o.SendQueueTimeout + 10*time.Millisecond)
+	if a := m.answers["busy"]; a.code != wire.CodeServiceNotAvailable {
+		t.Errorf("code %d %s while the disk is stuck, want SERVICE_NOT_AVAILABLE", a.code, a.remark)
 	}
 }
 

@@ -15,9 +15,10 @@ func (b *Broker) promotable() bool {
 	return !b.failed() && b.suspect == "" && b.superseded == "" && b.stop.stage == stopNot && b.up.rebuild == "" && !b.cut.origin && b.raising == 0
 }
 
-// busy is a refusal for load: nothing happened, another broker may be tried.
+// busy is a refusal for load: nothing happened, another broker may be tried. The code is
+// not SYSTEM_BUSY, which the Go and Java 4.9 clients never retry.
 func busy(format string, arg int64) *refusal {
-	return &refusal{wire.CodeSystemBusy, fmt.Sprintf(format, arg)}
+	return &refusal{wire.CodeServiceNotAvailable, fmt.Sprintf(format, arg)}
 }
 
 // unwritable is why user records are not admitted now, or nil. The order is that
@@ -34,6 +35,10 @@ func (b *Broker) unwritable(now node.Time) *refusal {
 		return &refusal{wire.CodeServiceNotAvailable, "service not available: no write lease from the controllers"}
 	case b.log.full:
 		return &refusal{wire.CodeServiceNotAvailable, "service not available: the disk is full"}
+	case b.space.refusing:
+		return &refusal{wire.CodeServiceNotAvailable, "service not available: the disk is full (above diskSpaceWarningLevelRatio)"}
+	case b.stepDown.draining(b.role.epoch, now):
+		return &refusal{wire.CodeServiceNotAvailable, "service not available: the master hands over to a healthier replica"}
 	case b.set.least() < b.floor():
 		// Also while only a proposal is below it: a record stored now could not be
 		// acknowledged, and a client that asks again would store it again and again.
@@ -87,7 +92,7 @@ func (b *Broker) Conditions() []node.Condition {
 		{Name: "master", Writable: true, OK: b.role.serving(), Detail: fmt.Sprintf("%s of epoch %d", role, b.role.epoch)},
 		{Name: "lease", Writable: true, OK: b.lease.held(b.now.Mono), Detail: b.leaseDetail()},
 		{Name: "minInSyncReplicas", Writable: true, OK: b.set.least() >= b.floor(), Detail: set},
-		{Name: "disk", Writable: true, OK: !b.log.full, Detail: b.diskDetail()},
+		{Name: "disk", Writable: true, OK: !b.outOfSpace() && !b.stepDown.draining(b.role.epoch, b.now.Mono), Detail: b.diskDetail()},
 		{Name: "running", Ready: true, Writable: true, OK: b.stop.stage == stopNot, Detail: ""},
 	}
 }
@@ -96,6 +101,12 @@ func (b *Broker) Conditions() []node.Condition {
 func (b *Broker) diskDetail() string {
 	if b.log.full {
 		return "full: free space or shorten fileReservedTime"
+	}
+	if b.space.refusing {
+		return "full: " + b.watermarkDetail()
+	}
+	if b.stepDown.draining(b.role.epoch, b.now.Mono) {
+		return "handing over to a healthier replica"
 	}
 	return fmt.Sprintf("durable %d of %d", b.log.durable, b.log.end)
 }
@@ -138,6 +149,8 @@ func (b *Broker) storeDetail() string {
 		return "the log is being emptied"
 	case b.raising != 0:
 		return fmt.Sprintf("boot number %d is not durable yet", b.raising)
+	case b.damage.found != "":
+		return "damaged at " + string(b.damage.found) + ": restore the file, or move the store directory away while a healthy replica is master"
 	}
 	return ""
 }
@@ -161,6 +174,10 @@ func (b *Broker) Gauges(report func(name string, value float64)) {
 	report("broker_tail_bytes", float64(b.tail.held))
 	report("broker_unfiled_queue_entries", float64(b.queues.order.next-b.queues.done))
 	report("broker_disk_stuck_millis", float64(b.stuck().Milliseconds()))
+	report("broker_disk_used_ratio", b.space.usage.Ratio())
+	report("broker_disk_full", gauge(b.outOfSpace()))
+	report("broker_store_damaged", gauge(b.damage.found != ""))
+	report("broker_send_queue_bytes", float64(b.sendQueue.bytes))
 	b.serviceGauges(report)
 }
 

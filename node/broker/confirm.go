@@ -132,7 +132,6 @@ func (b *Broker) checkpointDone(r *storage.Result) {
 		return
 	}
 	c.persisted(c.asked.durable, max(c.confirm, c.asked.confirm), b.o.MappedFileSizeCommitLog)
-	b.diskRoom()
 }
 
 // checkpointDeadline is when the next checkpoint is due.

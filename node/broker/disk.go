@@ -1,12 +1,14 @@
 package broker
 
 import (
+	"errors"
 	"fmt"
 
 	"lockstep/internal/event"
 	"lockstep/internal/invariant"
 	"lockstep/node"
 	"lockstep/storage"
+	"lockstep/storage/vfs"
 )
 
 // diskOwner says which part of the broker an operation belongs to; its result
@@ -20,6 +22,7 @@ const (
 	ownerSync
 	ownerPrepare
 	ownerQueues
+	ownerUsage
 	ownerCheckpoint
 	ownerCut
 	ownerCatchup
@@ -29,9 +32,19 @@ const (
 	ownerStop
 	ownerBoot
 	ownerServices
+	ownerProbe
 )
 
 const ownerBits = 4
+
+func ownerOf(r *storage.Result) diskOwner { return diskOwner(r.Op.ID & (1<<ownerBits - 1)) }
+
+// ownerSet is a set of owners.
+type ownerSet uint16
+
+func (s *ownerSet) has(o diskOwner) bool { return *s&(1<<o) != 0 }
+func (s *ownerSet) add(o diskOwner)      { *s |= 1 << o }
+func (s *ownerSet) remove(o diskOwner)   { *s &^= 1 << o }
 
 // disk issues an operation in this Settle and returns its id.
 func (b *Broker) disk(op *storage.Op, owner diskOwner) uint64 {
@@ -43,14 +56,21 @@ func (b *Broker) disk(op *storage.Op, owner diskOwner) uint64 {
 
 // diskDone is the one switch from an operation's owner to its method.
 func (b *Broker) diskDone(r *storage.Result) {
-	owner := diskOwner(r.Op.ID & (1<<ownerBits - 1))
+	owner := ownerOf(r)
 	if owner != ownerCut && b.cut.emptying() && !b.failed() {
 		return // it met a store that was already gone, or is of one that will be
 	}
 	if owner > ownerCheckpoint {
 		b.reg.news = true
 	}
+	if r.Err == nil {
+		b.diskRoom(owner)
+	}
 	switch owner {
+	case ownerUsage:
+		b.usageDone(r)
+	case ownerProbe:
+		b.probeDone(r)
 	case ownerWrite:
 		b.writeDone(r)
 	case ownerSync:
@@ -76,6 +96,9 @@ func (b *Broker) diskDone(r *storage.Result) {
 	case ownerBoot:
 		b.bootDone(r)
 	case ownerServices:
+		if r.Op.Kind == storage.OpPull { // an OpRead begins wherever a client says
+			b.noteDamage(r)
+		}
 		b.servicesDiskDone(b.now, r)
 	default:
 		invariant.That(false, "disk result %d of unknown owner %d", r.Op.ID, owner)
@@ -88,6 +111,7 @@ type failure struct {
 	reason string
 	op     uint64 // outstanding OpSuspect
 	marked bool
+	intact bool // the process ran out of file descriptors: the store is not suspect
 }
 
 // failed reports whether the store's claim has ended.
@@ -111,7 +135,14 @@ func (b *Broker) diskFailed(r *storage.Result) bool {
 	if r.Err == nil {
 		return false
 	}
-	b.failStore(fmt.Sprintf("%s at %d: %v", opName(r.Op.Kind), r.Op.Off, r.Err))
+	reason := fmt.Sprintf("%s at %d: %v", opName(r.Op.Kind), r.Op.Off, r.Err)
+	if errors.Is(r.Err, vfs.ErrTooManyFiles) && !b.failed() {
+		// The store has waited for minutes. A restart frees descriptors and recovers as from a crash.
+		b.failure = failure{reason: reason, intact: true}
+		b.loseRole(reason)
+		return true
+	}
+	b.failStore(reason)
 	return true
 }
 
@@ -132,6 +163,10 @@ func (b *Broker) failStore(reason string) {
 func (b *Broker) settleFailure() {
 	f := &b.failure
 	if f.reason == "" {
+		return
+	}
+	if f.intact {
+		b.fx.Exit = &node.Exit{Code: node.ExitFailed, Reason: f.reason}
 		return
 	}
 	if f.op == 0 {

@@ -108,14 +108,17 @@ func (b *Broker) setHasAll() bool {
 	return true
 }
 
-// successor is the member to designate: the one that has most, then the smallest
-// id.
+// successor is the member to designate: the one that has most, then the healthiest,
+// then the smallest id.
 func (b *Broker) successor() ha.BrokerID {
 	best, end := ha.NoBroker, ha.LogOffset(-1)
 	for _, id := range b.set.committed {
 		if id != b.id.Broker && b.set.ackOf(id) > end {
 			best, end = id, b.set.ackOf(id)
 		}
+	}
+	if id := b.stepDown.advice.Successor; best != ha.NoBroker && b.set.committed.Has(id) && b.set.ackOf(id) == end {
+		return id
 	}
 	return best
 }
@@ -174,7 +177,7 @@ func (b *Broker) settleDraining() {
 		return
 	}
 	l, q := &b.log, &b.queues
-	if l.full && (!l.cramped || l.end > l.ready) {
+	if l.full && (l.starved != 1<<ownerPrepare || l.end > l.ready) {
 		b.stop.stage = stopDone
 		b.fx.Exit = &node.Exit{Code: node.ExitFailed, Reason: "stopped with a full disk: without a clean-stop mark"}
 		return

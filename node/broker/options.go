@@ -96,8 +96,13 @@ type Options struct {
 	// SyncFlushTimeout ends a producer's wait for the local disk alone.
 	SyncFlushTimeout time.Duration `key:"syncFlushTimeout"`
 	// WaitTimeMillsInSendQueue: when the disk has been stuck for this long, new
-	// sends are refused as busy instead of joining the queue.
+	// sends wait in the send queue instead of being appended.
 	WaitTimeMillsInSendQueue time.Duration `key:"waitTimeMillsInSendQueue"`
+	// SendQueueTimeout is how long a send waits in the send queue before it is refused.
+	// WaitTimeMillsInSendQueue counts instead where it is longer.
+	SendQueueTimeout time.Duration `key:"sendQueueTimeoutMillis"`
+	// MaxSendQueueBytes bounds the send queue. 0 refuses instead of queueing.
+	MaxSendQueueBytes int64 `key:"maxSendQueueBytes"`
 
 	// HATransferBatchSize is the largest body of one replication frame, bytes.
 	HATransferBatchSize int `key:"haTransferBatchSize"`
@@ -124,6 +129,15 @@ type Options struct {
 	FileReservedTime time.Duration `key:"fileReservedTime" unit:"h"`
 	// CleanResourceInterval is the time between looks for expired segments.
 	CleanResourceInterval time.Duration `key:"cleanResourceInterval"`
+	// DiskMaxUsedSpaceRatio: above it, expired segments are deleted without waiting for
+	// slaves in catch-up.
+	DiskMaxUsedSpaceRatio Percent `key:"diskMaxUsedSpaceRatio"`
+	// DiskSpaceCleanForciblyRatio: above it, CleanFileForciblyEnable takes effect.
+	DiskSpaceCleanForciblyRatio Percent `key:"diskSpaceCleanForciblyRatio"`
+	// DiskSpaceWarningLevelRatio: above it, the disk counts as full. Off by default.
+	DiskSpaceWarningLevelRatio Percent `key:"diskSpaceWarningLevelRatio"`
+	// CleanFileForciblyEnable allows deleting the oldest segments before they expire.
+	CleanFileForciblyEnable bool `key:"cleanFileForciblyEnable"`
 	// RetentionWait is how long removal waits for a slave in catch-up (P19).
 	RetentionWait time.Duration `key:"retentionWaitMillis"`
 	// MappedFileSizeCommitLog is the segment size of the commit log, bytes. It must
@@ -136,7 +150,7 @@ type Options struct {
 	// TailIdle: after this long without an append the tail's memory is released.
 	TailIdle time.Duration `key:"tailIdleMillis"`
 	// MaxUnwrittenBytes bounds appended bytes not yet handed to the disk; beyond it
-	// sends are refused as busy.
+	// sends wait in the send queue.
 	MaxUnwrittenBytes int64 `key:"maxUnwrittenBytes"`
 	// MaxSyncedWrite is up to how many bytes a write is synced by the same disk operation,
 	// where each write is synced at once; larger ones go on while a sync is under way. 0
@@ -237,6 +251,8 @@ func DefaultOptions() Options {
 		SlaveTimeout:                 3 * time.Second,
 		SyncFlushTimeout:             5 * time.Second,
 		WaitTimeMillsInSendQueue:     200 * time.Millisecond,
+		SendQueueTimeout:             2 * time.Second,
+		MaxSendQueueBytes:            32 << 20,
 		HATransferBatchSize:          128 << 10,
 		HATransferWindow:             8 << 20,
 		HASendHeartbeatInterval:      5 * time.Second,
@@ -246,6 +262,8 @@ func DefaultOptions() Options {
 		HandoverTimeout:              5 * time.Second,
 		FileReservedTime:             72 * time.Hour,
 		CleanResourceInterval:        10 * time.Second,
+		DiskMaxUsedSpaceRatio:        75,
+		DiskSpaceCleanForciblyRatio:  85,
 		RetentionWait:                10 * time.Minute,
 		MappedFileSizeCommitLog:      1 << 30,
 		EnabledAppendPropCRC:         true,

@@ -231,7 +231,7 @@ func (b *Broker) heartbeat(c *controllerConn) {
 		Epoch: b.currentEpoch(), MaxOffset: b.log.end, ConfirmOffset: b.confirm,
 		HeartbeatTimeoutMillis: b.o.ControllerHeartBeatTimeout.Milliseconds(), ElectionPriority: b.o.BrokerElectionPriority,
 		ReplicaReport: b.report(), LeaseWanted: b.role.master() && b.o.WriteLease != LeaseOff && b.stop.stage < stopHandover,
-		LeaseGeneration: b.lease.generation, Fenced: b.fenced, HandOver: b.stop.stage == stopHandover,
+		LeaseGeneration: b.lease.generation, Fenced: b.fenced, HandOver: b.handsOver(), HealthReport: b.healthReport(),
 		Sequence: b.reg.sequence, Echo: c.echo,
 	}, nil)
 }
@@ -243,7 +243,7 @@ func (b *Broker) report() wire.ReplicaReport {
 		ready = wire.ReadyNo
 	}
 	claim := b.claim
-	if b.failed() {
+	if b.failed() && !b.failure.intact {
 		claim = ha.ClaimBroken
 	}
 	return wire.ReplicaReport{
@@ -272,6 +272,9 @@ func (b *Broker) heartbeatAnswer(c *controllerConn, beat *call, f *wire.Frame) {
 	switch f.Head.Code {
 	case wire.CodeSuccess:
 		b.grant(h.LeaseGrant, beat.sent)
+		if c == b.reg.lead {
+			b.takeAdvice(h.HealthAdvice)
+		}
 	case wire.CodeBrokerNeedsRegister:
 		b.again()
 	}

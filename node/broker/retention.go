@@ -13,12 +13,14 @@ import (
 // retention removes whole segments older than fileReservedTime. Each node does so
 // on its own. A segment goes only when a complete confirmed metadata checkpoint
 // begins behind it, so that recovery and a new slave need the log alone (M3), and,
-// for a bounded time, not while a slave in catch-up still needs it (P19).
+// for a bounded time, not while a slave in catch-up still needs it (P19). A disk
+// short of space waits for no slave, and with cleanFileForciblyEnable not for the age.
 type retention struct {
-	next    node.Time // next look
-	op      uint64    // outstanding OpRead or OpExpire
-	through ha.LogOffset
-	waited  node.Time // since when a slave in catch-up holds it up; 0: nobody does
+	next     node.Time // next look
+	op       uint64    // outstanding OpRead or OpExpire
+	through  ha.LogOffset
+	readable ha.LogOffset // ages are read from here on: the segment before begins with damage
+	waited   node.Time    // since when a slave in catch-up holds it up; 0: nobody does
 }
 
 // settleRetention looks at the oldest segment at each interval. Its age is the
@@ -33,15 +35,24 @@ func (b *Broker) settleRetention() {
 	seg := ha.LogOffset(b.o.MappedFileSizeCommitLog)
 	through := b.log.min/seg*seg + seg
 	// The segment being written never goes, nor what consumers may not see yet.
-	if through >= b.log.durable/seg*seg || through > b.confirm {
+	// The one before it goes only when space is short.
+	short := b.outOfSpace() || b.space.above(b.o.DiskMaxUsedSpaceRatio) || b.cleansForcibly()
+	if through >= b.log.durable || !short && through >= b.log.durable/seg*seg || through > b.confirm {
 		return
 	}
 	start, end := b.metaCheckpoint()
-	if end == 0 || end > b.confirm || start < through || b.heldBySlave(through) {
+	if end == 0 || end > b.confirm || start < through || !short && b.heldBySlave(through) {
 		return
 	}
 	t.through = through
-	t.op = b.disk(&storage.Op{Lane: storage.LaneRead, Kind: storage.OpRead, Gen: b.log.gen, Off: through, Max: 1}, ownerRetention)
+	if b.cleansForcibly() {
+		b.expire("deleted regardless of age: the disk is short of space and cleanFileForciblyEnable is set")
+		return
+	}
+	if t.readable >= b.log.durable {
+		t.readable = 0
+	}
+	t.op = b.disk(&storage.Op{Lane: storage.LaneRead, Kind: storage.OpRead, Gen: b.log.gen, Off: max(through, t.readable), Max: 1}, ownerRetention)
 }
 
 // heldBySlave reports whether a slave in catch-up still needs bytes below off, and
@@ -68,21 +79,35 @@ func (b *Broker) retentionDone(r *storage.Result) {
 	switch {
 	case r.Err != nil && (errors.Is(r.Err, storage.ErrStale) || errors.Is(r.Err, storage.ErrRange)):
 		return
-	case b.diskFull(r) || b.diskFailed(r):
+	case r.Err != nil && r.Op.Kind == storage.OpRead:
+		b.noteDamage(r)
+		t.readable = r.Op.Off + ha.LogOffset(b.o.MappedFileSizeCommitLog)
+		return
+	case errors.Is(r.Err, storage.ErrDiskFull) || b.diskFailed(r):
 		return
 	case r.Op.Kind == storage.OpExpire:
+		if ha.LogOffset(r.Offset) <= b.log.min {
+			return // its queue entries are not written yet
+		}
+		b.space.invalidate()
 		b.log.min = max(b.log.min, ha.LogOffset(r.Offset))
 		b.queues.bounds(r.Queues)
 		b.pruneEpochs()
-		b.emit(event.Event{Kind: event.Expired, Off: b.log.min})
+		b.emit(event.Event{Kind: event.Expired, Off: b.log.min, Text: r.Op.Name})
 		t.next = b.now.Mono // there may be more
 		return
 	}
-	stored, ok := storeMillis(r.Bytes, t.through, b.check)
+	stored, ok := storeMillis(r.Bytes, r.Op.Off, b.check)
 	if !ok || b.now.Wall-stored < b.o.FileReservedTime.Milliseconds() {
 		return
 	}
-	t.op = b.disk(&storage.Op{Lane: storage.LaneLog, Kind: storage.OpExpire, Gen: b.log.gen, Off: t.through}, ownerRetention)
+	b.expire("")
+}
+
+// expire deletes the oldest segment. The remark goes into the event.
+func (b *Broker) expire(remark string) {
+	t := &b.retention
+	t.op = b.disk(&storage.Op{Lane: storage.LaneLog, Kind: storage.OpExpire, Gen: b.log.gen, Off: t.through, Name: remark}, ownerRetention)
 }
 
 // storeMillis is the store time of the first record in bytes that lie at off.

@@ -18,13 +18,14 @@ const (
 	saveHighest
 	saveReceived // the flag that bytes may be acknowledged before they are durable (P1)
 	saveBroken   // removal of the broken-claim mark
+	saveDamage   // the read that fails
 	saveTopics   // the JSON tables
 	saveGroups
 	saveOffsets
 	numSaves
 )
 
-var saveNames = [numSaves]string{storage.NameIdentity, storage.NameEpochFile, storage.NameHighestEpoch, storage.NameReceivedAcks, storage.NameBrokenClaim,
+var saveNames = [numSaves]string{storage.NameIdentity, storage.NameEpochFile, storage.NameHighestEpoch, storage.NameReceivedAcks, storage.NameBrokenClaim, storage.NameDamage,
 	storage.NameTopicTable, storage.NameGroupTable, storage.NameOffsetTable}
 
 // saves are the small files on their way to the disk.
@@ -95,7 +96,6 @@ func (b *Broker) saveDone(r *storage.Result) {
 			if !x.dirty {
 				x.blob = nil // tables can be large
 			}
-			b.diskRoom()
 		}
 		return
 	}

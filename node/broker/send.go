@@ -21,10 +21,16 @@ func (b *Broker) serveSend(now node.Now, s node.SessionID, f *wire.Frame) {
 	if !ok {
 		p = b.prepareSend(now, f, node.Peer{})
 	}
+	if !b.queueSend(s, f, p) {
+		b.storeSend(now, s, f, p)
+	}
+}
+
+// storeSend appends a send whose turn has come, or refuses it.
+func (b *Broker) storeSend(now node.Now, s node.SessionID, f *wire.Frame, p *preparedSend) {
 	t, r := b.admitSend(now, p)
 	if r != nil {
-		b.counts.sendsRefused++
-		b.reject(s, f, r.code, r.remark)
+		b.refuseSend(s, f, r)
 		return
 	}
 	target := t.config
@@ -50,12 +56,12 @@ type sendTarget struct {
 // flow control and role first, then name, topic, queue, group, the message
 // itself, and last what the store says.
 func (b *Broker) admitSend(now node.Now, p *preparedSend) (t sendTarget, r *refusal) {
-	if waited := now.Mono.Sub(p.arrived); waited > b.o.WaitTimeMillsInSendQueue {
-		return t, &refusal{wire.CodeSystemBusy, fmt.Sprintf("[TIMEOUT_CLEAN_QUEUE]broker busy, start flow control for a while, period in queue: %dms, size of queue: %d",
+	if waited := now.Mono.Sub(p.arrived); waited > b.o.maxSendWait() {
+		return t, &refusal{wire.CodeServiceNotAvailable, fmt.Sprintf("[TIMEOUT_CLEAN_QUEUE]broker busy, start flow control for a while, period in queue: %dms, size of queue: %d",
 			waited.Milliseconds(), b.waiters.queue.len())}
 	}
 	store := b.admit(now)
-	if store != nil && (store.code == wire.CodeSystemBusy || !b.isMaster()) {
+	if store != nil && !b.isMaster() {
 		return t, store
 	}
 	if p.malformed != "" {

@@ -251,11 +251,11 @@ func TestSendQueueWait(t *testing.T) {
 	h.topic("T", 2)
 	f := h.request(wire.ReqSendMessage, sendHeader("T", 0, ""), []byte("late"))
 	h.b.Prepare(h.now, &f, node.Peer{})
-	h.now.Mono += node.Time(201 * time.Millisecond)
+	h.now.Mono += node.Time(2001 * time.Millisecond)
 	end := h.b.log.end
 	h.b.Receive(h.now, 1, &f)
 	h.run()
-	h.want(h.answer(1, f.Head.Opaque), wire.CodeSystemBusy, "[TIMEOUT_CLEAN_QUEUE]")
+	h.want(h.answer(1, f.Head.Opaque), wire.CodeServiceNotAvailable, "[TIMEOUT_CLEAN_QUEUE]")
 	if h.b.log.end != end {
 		t.Error("a refused message was stored")
 	}
@@ -274,7 +274,7 @@ func TestSendOverload(t *testing.T) {
 		h.put(1, last)
 	}
 	h.run()
-	h.want(h.answer(1, last.Head.Opaque), wire.CodeSystemBusy, "[OVERLOAD]")
+	h.want(h.answer(1, last.Head.Opaque), wire.CodeServiceNotAvailable, "[OVERLOAD]")
 	h.unstick()
 	if got := h.b.queueOf("T", 0).next; got != 3 {
 		t.Errorf("%d stored, want 3", got)

@@ -78,6 +78,10 @@ func (b *Broker) settleFollow() {
 		return
 	}
 	u := &b.up
+	if u.phase != upIdle && b.tooFullToFollow() {
+		b.closeUpstream("the disk is full")
+		b.reg.pollNow() // the set may have shrunk, so that the group needs this slave
+	}
 	switch u.phase {
 	case upIdle:
 		if u.origin > 0 && !b.cut.wanted && !b.view.set.Has(b.id.Broker) {
@@ -107,7 +111,7 @@ func (b *Broker) settleFollow() {
 func (b *Broker) dialMaster() {
 	u := &b.up
 	// The Hello states the durable end as the end, so the log has to be quiet first.
-	if b.now.Mono < u.next || u.rebuild != "" || b.cut.wanted || !b.log.quiet() {
+	if b.now.Mono < u.next || u.rebuild != "" || b.cut.wanted || !b.log.quiet() || b.tooFullToFollow() {
 		return
 	}
 	u.heard = b.now.Mono
@@ -463,7 +467,7 @@ func (b *Broker) followDeadline() node.Time {
 	}
 	switch u.phase {
 	case upIdle:
-		if u.rebuild != "" || b.cut.wanted || !b.log.quiet() {
+		if u.rebuild != "" || b.cut.wanted || !b.log.quiet() || b.tooFullToFollow() {
 			return node.Never
 		}
 		return u.next

@@ -17,6 +17,7 @@ type transfer struct {
 	read   uint64 // outstanding OpRead: the slave is behind the tail
 	cold   []byte // bytes read, not yet sent
 	coldAt ha.LogOffset
+	retry  node.Time // no read before, after one that failed
 	// probing reads the segment from its start, from probe on, to find out whether a
 	// record begins where the slave said; trusted: it does.
 	probing bool
@@ -34,7 +35,7 @@ const (
 	// leaves the disk to live traffic.
 	maxCatchupReads = 2
 	// catchupReadBytes is the size of one cold read.
-	catchupReadBytes = 512 << 10
+	catchupReadBytes = storage.ProbeBytes
 	// confirmDelay is how long an idle session waits before it passes on a confirm
 	// offset that no data carried. Nobody waits for it: a slave persists it once a second,
 	// and consumers read there what is far behind.
@@ -129,7 +130,7 @@ func (b *Broker) chunk(r *replica, n int64) []byte {
 		t.cold, t.coldAt = t.cold[len(body):], t.coldAt+ha.LogOffset(len(body))
 		return body
 	}
-	if t.read != 0 || b.catchupReads >= maxCatchupReads || r.sent >= b.log.written || b.now.Mono < b.catchupRetry {
+	if t.read != 0 || b.catchupReads >= maxCatchupReads || r.sent >= b.log.written || b.now.Mono < max(b.catchupRetry, t.retry) {
 		return nil
 	}
 	from := r.sent
@@ -173,8 +174,8 @@ func (b *Broker) whole(r *replica, run []byte, n int64) []byte {
 }
 
 // catchupDone hands a cold read to the session that asked for it. Damage found
-// here is damage of the log: it is neither sent nor served, and ends the store's
-// claim. A read overtaken by retention ends the session: the slave asks again and
+// here is damage of the log: it is neither sent nor served.
+// A read overtaken by retention ends the session: the slave asks again and
 // is told that it is out of range (P19).
 func (b *Broker) catchupDone(r *storage.Result) {
 	b.catchupReads--
@@ -193,7 +194,7 @@ func (b *Broker) catchupDone(r *storage.Result) {
 		}
 	case errors.Is(r.Err, storage.ErrCorrupt) && b.doubtful(p, r.Op.Off):
 	case r.Err != nil:
-		b.diskFailed(r)
+		b.catchupFailed(p, r)
 	case p == nil || p.phase != replicaStarted:
 	case p.transfer.probing:
 		b.probed(p, r)
@@ -201,6 +202,20 @@ func (b *Broker) catchupDone(r *storage.Result) {
 		b.catchupRetry = b.now.Mono.Add(catchupPause)
 	case p.sent == r.Op.Off:
 		p.transfer.cold, p.transfer.coldAt = r.Bytes, r.Op.Off
+	}
+}
+
+// catchupFailed records damage that keeps slave p, which may be nil, from catching up.
+// Controllers that ignore health never advise a hand-over: under them, a master that has
+// a successor gives its store up.
+func (b *Broker) catchupFailed(p *replica, r *storage.Result) {
+	if !b.stepDown.advice.Advised && b.successor() != ha.NoBroker {
+		b.diskFailed(r)
+		return
+	}
+	b.noteDamage(r)
+	if p != nil {
+		p.transfer.retry = b.now.Mono.Add(damageRetry)
 	}
 }
 

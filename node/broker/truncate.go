@@ -89,7 +89,8 @@ func (b *Broker) cutDone(r *storage.Result) {
 		b.cut = cut{}
 		return
 	}
-	b.diskRoom()
+	b.diskRoom(ownerCheckpoint) // the cut wrote one
+	b.damage.next = 0           // before other records take the place of damaged ones
 	old := b.log.end
 	b.log.gen++
 	b.log.cutAt(c.at, b.o.MappedFileSizeCommitLog)

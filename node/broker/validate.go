@@ -126,6 +126,7 @@ func (o *Options) validateTimes(c *complaints) {
 		{"slaveTimeout", o.SlaveTimeout, time.Millisecond, time.Hour},
 		{"syncFlushTimeout", o.SyncFlushTimeout, time.Millisecond, time.Hour},
 		{"waitTimeMillsInSendQueue", o.WaitTimeMillsInSendQueue, time.Millisecond, time.Hour},
+		{"sendQueueTimeoutMillis", o.SendQueueTimeout, 0, time.Hour},
 		{"haSendHeartbeatInterval", o.HASendHeartbeatInterval, time.Millisecond, time.Hour},
 		{"haHousekeepingInterval", o.HAHousekeepingInterval, time.Millisecond, time.Hour},
 		{"haJoinTimeoutMillis", o.HAJoinTimeout, time.Millisecond, time.Minute},
@@ -165,6 +166,10 @@ func (o *Options) validateSizes(c *complaints) {
 		{"maxTailBytes", o.MaxTailBytes, 64 << 10, 64 << 30},
 		{"maxUnwrittenBytes", o.MaxUnwrittenBytes, 64 << 10, 64 << 30},
 		{"maxSyncedWriteBytes", o.MaxSyncedWrite, 0, maxWriteBytes},
+		{"maxSendQueueBytes", o.MaxSendQueueBytes, 0, 64 << 30},
+		{"diskMaxUsedSpaceRatio", int64(o.DiskMaxUsedSpaceRatio), 0, 100},
+		{"diskSpaceCleanForciblyRatio", int64(o.DiskSpaceCleanForciblyRatio), 0, 100},
+		{"diskSpaceWarningLevelRatio", int64(o.DiskSpaceWarningLevelRatio), 0, 100},
 		{"maxWaiters", int64(o.MaxWaiters), 1, 10_000_000},
 	} {
 		c.unless(s.value >= s.lo && s.value <= s.hi, "%s %d is not in %d..%d", s.name, s.value, s.lo, s.hi)

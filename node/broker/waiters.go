@@ -118,7 +118,7 @@ func (b *Broker) admit(now node.Now) *refusal {
 	if b.log.end-b.log.written > ha.LogOffset(b.o.MaxUnwrittenBytes) {
 		return busy("[PCBUSY_CLEAN_QUEUE]broker busy: %d bytes wait for the disk", int64(b.log.end-b.log.written))
 	}
-	if b.stuck() > b.o.WaitTimeMillsInSendQueue {
+	if b.stuck() > b.o.maxSendWait() {
 		return busy("[TIMEOUT_CLEAN_QUEUE]broker busy: the disk has not answered for %d ms", b.stuck().Milliseconds())
 	}
 	return nil

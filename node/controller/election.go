@@ -160,6 +160,7 @@ func (c *Controller) candidates(now node.Time, rec *Record, since node.Time, exc
 			out = append(out, x)
 		}
 	}
+	c.rankByHealth(rec, out)
 	return out, quiet, late
 }
 

@@ -164,6 +164,7 @@ type observation struct {
 	timeout   time.Duration
 	report    report
 	priority  int32
+	health    memberHealth
 	epoch     ha.MasterEpoch // of the role it plays
 	fenced    ha.MasterEpoch // authority it has given up for good
 	handOver  bool           // it asks for a successor
@@ -242,12 +243,15 @@ func (c *Controller) observe(now node.Now, id node.SessionID, k memberKey, o obs
 	}
 	o.timeout = min(max(o.timeout, minHeartbeatTimeout), maxHeartbeatTimeout)
 	old := c.seen[k]
+	var health memberHealth
 	if old != nil && old.life == o.life {
 		if o.sequence < old.sequence {
 			return // it was overtaken on another session
 		}
 		o.notBefore, o.unready = max(o.notBefore, old.notBefore), old.unready
+		health = old.health
 	}
+	o.health = o.health.after(health, now.Mono)
 	switch {
 	case o.report.ready != wire.ReadyNo:
 		o.unready = 0
@@ -286,6 +290,7 @@ func (c *Controller) heartbeat(now node.Now, id node.SessionID, f *wire.Frame) {
 		life: h.Of(h.BrokerID), report: reportOf(&h.ReplicaReport), priority: priorityOf(h.ElectionPriority), epoch: h.Epoch,
 		fenced: h.Fenced, handOver: h.HandOver, timeout: millis(h.HeartbeatTimeoutMillis),
 		notBefore: c.sentAfter(now.Mono, &h), sequence: h.Sequence, level: h.Level,
+		health: memberHealth{HealthReport: h.HealthReport},
 	}
 	if !h.Known() { // Java: its own fields
 		o.report.lastEpoch, o.report.end, o.report.highest = h.Epoch, h.MaxOffset, h.Epoch
@@ -330,6 +335,7 @@ func (c *Controller) answerHeartbeat(now node.Now, id node.SessionID, f *wire.Fr
 	}
 	if c.lead != nil {
 		r.Again = c.lead.watch(Key{h.ClusterName, h.BrokerName}).awaited.Has(h.BrokerID)
+		r.HealthAdvice = c.advise(now.Mono, Key{h.ClusterName, h.BrokerName}, h.BrokerID)
 	}
 	c.reply(id, f, answer{ext: wire.EncodeExt(r), remark: "Heart beat success"})
 }

@@ -154,7 +154,7 @@ func countName(k event.Kind) string {
 // levelOf is how much an event matters to whoever reads the log.
 func levelOf(e *event.Event) slog.Level {
 	switch e.Kind {
-	case event.DiskFailed, event.StoreSuspect, event.RebuildNeeded:
+	case event.DiskFailed, event.DamageFound, event.StoreSuspect, event.RebuildNeeded:
 		return slog.LevelError
 	case event.DiskFull, event.LeaseExpired, event.ElectionFailed, event.HandshakeRefused, event.ChunkRefused,
 		event.RegisterRefused, event.FrameRejected, event.ClaimBroken, event.TablesFound:

@@ -86,6 +86,7 @@ type BrokerHeartbeat struct {
 	// first: the controller thereby knows that this heartbeat was sent after it gave
 	// that answer, and so when the reported durable end was true (P12).
 	Echo uint64 `ext:"lsEcho"`
+	HealthReport
 }
 
 // HeartbeatResponse answers 904. A grant is present when Lease.Granted.
@@ -99,6 +100,7 @@ type HeartbeatResponse struct {
 	Again bool `ext:"lsAgain"`
 	// GroupLevel is the committed feature level of the group.
 	GroupLevel feature.Level `ext:"lsGroupLevel"`
+	HealthAdvice
 }
 
 // LeaseGrant lets the authority (Broker, Boot, Epoch) write for Duration minus

@@ -1,0 +1,40 @@
+package broker
+
+import (
+	"testing"
+	"time"
+
+	"lockstep/node"
+	"lockstep/node/wire"
+)
+
+// Under a local policy the master may hold the only copy of acknowledged messages.
+func TestStepDownWaitsForTheSet(t *testing.T) {
+	w := started(t, 3, func(_ int, o *Options) { o.AllAckInSyncStateSet = false })
+	m, slave := w.master(), w.slaves()[0]
+	w.ctl.noAnswer[wire.ReqBrokerHeartbeat] = true
+	advise := func() {
+		m.fact(m.life, func(node.Now) {
+			m.b.setDamage("0")
+			m.b.takeAdvice(wire.HealthAdvice{Advised: true, StepDown: true, Successor: slave.b.id.Broker})
+		})
+	}
+	slave.paused = true
+	w.client(m).send("not replicated")
+	w.run(100 * time.Millisecond)
+	advise()
+	advise()
+	if !m.b.isMaster() || w.writable() != nil {
+		t.Fatalf("role %s, want a master that refuses writes", m.b.role.String())
+	}
+	slave.resume()
+	w.run(100 * time.Millisecond)
+	advise()
+	if m.b.isMaster() || !m.b.handsOver() {
+		t.Fatal("no hand-over although the set has everything")
+	}
+	w.run(m.o.HandoverTimeout)
+	if m.b.handsOver() || !m.b.promotable() {
+		t.Error("nobody took over, and the old master is no candidate")
+	}
+}
