@@ -48,7 +48,7 @@ func (w *World) applyDisk(n *host, f *Fault, on bool) {
 	case DiskFull:
 		w.fill(n, f, on)
 	case DiskRot, DiskBad:
-		if on {
+		if on && !RotByte(n.disk, f) {
 			w.rot(n, f)
 		}
 	default:

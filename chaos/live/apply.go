@@ -180,7 +180,7 @@ func (w *World) applyDisk(n *Node, f *sim.Fault, on bool) {
 			m.SetCapacity(w.o.Sim.DiskBytes)
 		}
 	case sim.DiskRot, sim.DiskBad:
-		if on {
+		if on && !sim.RotByte(m, f) {
 			n.rot(f, w.rnd)
 		}
 	default:

@@ -1,0 +1,55 @@
+package mutants
+
+// What a group does about a full or damaged disk.
+
+var _ = add(
+	Mutant{
+		Name: "full-master-stays", Rule: "store health",
+		Why:  "a master does not report its full disk: the group refuses sends although two replicas have room",
+		File: "node/broker/stepdown.go",
+		Old:  "		return wire.HealthFull\n", New: "		return wire.HealthGood\n",
+		Drills: []string{"M-full-master"},
+	},
+	Mutant{
+		Name: "damaged-master-stays", Rule: "store health",
+		Why:  "a master does not report a damaged record: consumers stop there although a whole copy exists",
+		File: "node/broker/stepdown.go",
+		Old:  "		return wire.HealthDamaged\n", New: "		return wire.HealthGood\n",
+		Drills: []string{"M-damaged-master"},
+	},
+	Mutant{
+		Name: "full-slave-stays", Rule: "store health",
+		Why:  "a slave with a full disk stays connected: every send waits for it until it counts as lagging",
+		File: "node/broker/slave.go",
+		Old:  "u.phase != upIdle && b.tooFullToFollow()", New: "false",
+		Drills: []string{"M-full-slave"},
+	},
+	Mutant{
+		Name: "successor-no-healthier", Rule: "store health",
+		Why:  "a master hands over to a replica in the same state: mastership circles",
+		File: "node/controller/health.go",
+		Old:  "n.Health >= m.Health", New: "n.Health > m.Health",
+		Drills: []string{"M-all-full", "M-all-damaged"},
+	},
+	Mutant{
+		Name: "successor-just-recovered", Rule: "store health",
+		Why:  "a replica that got room a moment before its master takes over: every round of retention moves mastership",
+		File: "node/controller/health.go",
+		Old:  "recoveryBeats = 15", New: "recoveryBeats = 0",
+		Drills: []string{"M-all-full"},
+	},
+	Mutant{
+		Name: "successor-unverified", Rule: "store health",
+		Why:  "a slave vouches for a record without reading it: mastership moves to a copy with the same damage",
+		File: "node/broker/damage.go",
+		Old:  "d.asked, d.verified = p, \"\"", New: "d.asked, d.verified = p, p",
+		Drills: []string{"M-all-damaged"},
+	},
+	Mutant{
+		Name: "election-ignores-health", Rule: "store health",
+		Why:  "a damaged replica ranks before a whole one with the same log",
+		File: "node/controller/election.go",
+		Old:  "	c.rankByHealth(rec, out)\n", New: "",
+		Drills: []string{"M-damaged-master"},
+	},
+)
