@@ -25,7 +25,7 @@ func (r *recovery) act(s *Store) error {
 			from = logOff(r.tail.end)
 		}
 		var err error
-		if r.owner, err = createStore(r.fsys, r.o, from); err != nil {
+		if r.owner, err = r.writeOwner(from); err != nil {
 			return err
 		}
 		r.reader.crcFrom.Store(int64(from))
@@ -350,7 +350,7 @@ func (r *recovery) seal(s *Store) error {
 	if err := removeDurably(r.fsys, NameReceivedAcks); err != nil {
 		return err
 	}
-	boot, nonce, err := nextBoot(r.fsys, r.o.Entropy)
+	boot, nonce, err := nextBoot(r.fsys, r.o.Entropy, r.owner.id, r.last)
 	if err != nil {
 		return err
 	}

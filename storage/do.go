@@ -371,7 +371,7 @@ func (s *Store) raiseBoot(boot int) error {
 	if ha.Boot(boot) <= s.identity.Boot {
 		return nil
 	}
-	if err := saveBoot(s.fsys, ha.Boot(boot), s.identity.Nonce); err != nil {
+	if err := saveBoot(s.fsys, s.identity.Store, ha.Boot(boot), s.identity.Nonce); err != nil {
 		return err
 	}
 	s.identity.Boot = ha.Boot(boot)

@@ -138,16 +138,16 @@ func loadBrokerID(fsys vfs.FS, o Options) (ha.BrokerID, error) {
 	}
 	cluster, group, id, _, err := DecodeIdentity(b)
 	if err != nil {
-		return ha.NoBroker, damaged(NameIdentity, err.Error(), "restore the file, or remove it to ask the controller for a new id")
+		return ha.NoBroker, damaged(NameIdentity, err.Error(), "restore the file, or remove it: the broker then asks the controllers for the id of this store")
 	}
 	return id, checkOwner(NameIdentity, cluster, group, o)
 }
 
 // nextBoot reads the boot counter, raises it and makes the new value durable
-// with a fresh nonce (rule P1).
-func nextBoot(fsys vfs.FS, entropy io.Reader) (boot ha.Boot, nonce uint64, err error) {
+// with a fresh nonce (rule P1). Without the file it counts on from recalled.
+func nextBoot(fsys vfs.FS, entropy io.Reader, store ha.StoreID, recalled ha.Boot) (boot ha.Boot, nonce uint64, err error) {
 	s, found, err := readSide(fsys, nameBoot, "boot")
-	last := int64(0)
+	last := int64(recalled)
 	if err == nil && found {
 		last, err = s.number("boot")
 	}
@@ -160,11 +160,12 @@ func nextBoot(fsys vfs.FS, entropy io.Reader) (boot ha.Boot, nonce uint64, err e
 		return 0, 0, fmt.Errorf("draw the boot nonce: %w", err)
 	}
 	boot, nonce = ha.Boot(last+1), binary.BigEndian.Uint64(raw[:])
-	return boot, nonce, saveBoot(fsys, boot, nonce)
+	return boot, nonce, saveBoot(fsys, store, boot, nonce)
 }
 
-func saveBoot(fsys vfs.FS, boot ha.Boot, nonce uint64) error {
-	blob := encodeSide("boot", fieldInt("boot", int64(boot)), field("nonce", strconv.FormatUint(nonce, 16)))
+// saveBoot writes the counter with a copy of the store id, for recallStoreID.
+func saveBoot(fsys vfs.FS, store ha.StoreID, boot ha.Boot, nonce uint64) error {
+	blob := encodeSide("boot", fieldInt("boot", int64(boot)), field("nonce", strconv.FormatUint(nonce, 16)), field("store", string(store)))
 	if err := vfs.WriteAtomic(fsys, nameBoot, blob); err != nil {
 		return fmt.Errorf("write %s: %w", nameBoot, mapDisk(err))
 	}

@@ -101,6 +101,9 @@ func (r *recovery) lookAtMarks() (err error) {
 	}
 	r.suspect = readMark(r.fsys, nameSuspect, "suspect")
 	r.broken = readMark(r.fsys, NameBrokenClaim, "claim")
+	if err := r.recallIdentity(); err != nil {
+		return err
+	}
 	r.native, err = readNativeCheckpoint(r.fsys)
 	return err
 }

@@ -17,6 +17,9 @@ import (
 // nameReset is the mark of a reset under way.
 const nameReset = dirLockstep + "/reset"
 
+// rebuilding begins the reason of the broken claim that a reset leaves.
+const rebuilding = "rebuilding: "
+
 // reset empties the store; the log then begins at op.Off. With a reason it gets
 // a new id and a broken claim, and takes no more operations in this life.
 // Without one it only moves an empty log to where the master's begins.
@@ -83,7 +86,7 @@ func finishReset(fsys vfs.FS, o Options, off int64, reason string) error {
 	if _, err := createStore(fsys, o, from); err != nil {
 		return err
 	}
-	blob := encodeSide("claim", field("reason", "rebuilding: "+reason))
+	blob := encodeSide("claim", field("reason", rebuilding+reason))
 	if err := vfs.WriteAtomic(fsys, NameBrokenClaim, blob); err != nil {
 		return fmt.Errorf("write %s: %w", NameBrokenClaim, mapDisk(err))
 	}

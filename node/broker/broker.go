@@ -140,9 +140,7 @@ func New(o Options, r storage.Recovered) (*Broker, error) {
 	b.warnUndelivered(r.Pending)
 	b.reg.start(o.ControllerAddr)
 	b.ns.start(o.NamesrvAddr)
-	if r.Identity.Broker > 0 {
-		b.reg.step = stepRegister
-	}
+	b.reg.step = firstStep(r.Identity)
 	return b, nil
 }
 

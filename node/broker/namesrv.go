@@ -124,7 +124,7 @@ func (b *Broker) unregister() {
 // pause: the others wait for a file, a poll or another condition.
 func (b *Broker) stepWaitsForTime() bool {
 	switch b.reg.step {
-	case stepNextID, stepApplyID:
+	case stepNextID, stepRecallID, stepApplyID:
 		return true
 	case stepRegister:
 		return b.raising == 0

@@ -26,6 +26,7 @@ type registrar struct {
 	step       registrarStep
 	registered bool
 	applied    ha.BrokerID // id asked for by 1013
+	recalled   bool        // the controllers know this store under that id
 	main       call        // the request of step asked
 	asked      registrarStep
 	poll       call
@@ -51,6 +52,7 @@ type registrarStep uint8
 
 const (
 	stepNextID   registrarStep = iota // 1012: which id is free
+	stepRecallID                      // 1004: or which id this store had
 	stepApplyID                       // 1013: take it
 	stepSaveID                        // make it durable here
 	stepRegister                      // 1003: this life of the store is up
@@ -324,6 +326,8 @@ func (b *Broker) settleStep() {
 	switch g.step {
 	case stepNextID:
 		b.ask(wire.ReqGetNextBrokerID, wire.NextBrokerIDRequest{ClusterName: b.o.BrokerClusterName, BrokerName: b.o.BrokerName})
+	case stepRecallID:
+		b.ask(wire.ReqGetReplicaInfo, wire.ReplicaInfoRequest{BrokerName: b.o.BrokerName, ClusterName: b.o.BrokerClusterName})
 	case stepApplyID:
 		b.ask(wire.ReqApplyBrokerID, wire.ApplyBrokerIDRequest{ClusterName: b.o.BrokerClusterName, BrokerName: b.o.BrokerName,
 			AppliedBrokerID: g.applied, RegisterCheckCode: b.checkCode(), Identity: b.identity()})
@@ -374,6 +378,8 @@ func (b *Broker) stepAnswer(f *wire.Frame) {
 	case g.asked != g.step:
 	case g.step == stepNextID:
 		b.nextIDAnswer(f)
+	case g.step == stepRecallID:
+		b.recallAnswer(f)
 	case g.step == stepApplyID:
 		b.applyIDAnswer(code)
 	case g.step == stepRegister:
@@ -401,6 +407,10 @@ func (b *Broker) applyIDAnswer(code int32) {
 		b.save(saveIdentity, storage.EncodeIdentity(b.o.BrokerClusterName, b.o.BrokerName, b.id.Broker))
 		g.step, g.nextStep = stepSaveID, b.now.Mono
 	case wire.CodeBrokerIDInvalid:
+		if g.recalled {
+			b.recallRefused()
+			return
+		}
 		g.step, g.nextStep = stepNextID, b.now.Mono.Add(pollPause) // a neighbour was faster
 	}
 }

@@ -7,8 +7,8 @@ var _ = add(
 		Name: "start-fence-skipped", Rule: "13.9.1 start fence",
 		Why:    "a broker that starts takes up the role that the last barrier in its log gave it, before it has heard from the controllers: a restarted master acknowledges alone",
 		File:   "node/broker/broker.go",
-		Old:    "\t\tb.reg.step = stepRegister\n\t}\n\treturn b, nil\n",
-		New:    "\t\tb.reg.step = stepRegister\n\t}\n" + resumeRole + "\treturn b, nil\n",
+		Old:    "\tb.reg.step = firstStep(r.Identity)\n\treturn b, nil\n",
+		New:    "\tb.reg.step = firstStep(r.Identity)\n" + resumeRole + "\treturn b, nil\n",
 		Drills: []string{"M-fast-restart", "A3"},
 	},
 	Mutant{

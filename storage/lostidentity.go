@@ -1,0 +1,62 @@
+package storage
+
+import (
+	"fmt"
+	"strings"
+
+	"lockstep/internal/ha"
+	"lockstep/storage/vfs"
+)
+
+// recallIdentity makes up for a lost store file or boot counter from the other side
+// files. Without it the store would pass for a new one, or for a Java broker's, and a
+// group whose members all lost the file could elect nobody.
+func (r *recovery) recallIdentity() error {
+	if !r.owned {
+		if err := r.recallStoreID(); err != nil {
+			return err
+		}
+	}
+	if r.last > 0 || r.owner.id == "" {
+		return nil
+	}
+	if r.marked && r.mark.store == r.owner.id {
+		r.last = r.mark.boot
+		return nil
+	}
+	hadRole, err := vfs.Exists(r.fsys, NameHighestEpoch)
+	if err != nil {
+		return fmt.Errorf("look for %s: %w", NameHighestEpoch, err)
+	}
+	if hadRole {
+		r.last = 1 // the controllers raise a counter that repeats a boot (P18)
+	}
+	return nil
+}
+
+// recallStoreID takes the id from the boot file or the clean-stop mark.
+func (r *recovery) recallStoreID() error {
+	if strings.HasPrefix(r.broken, rebuilding) {
+		return nil // the boot file may still name the store that the reset emptied
+	}
+	boot, _, err := readSide(r.fsys, nameBoot, "boot")
+	if id := ha.StoreID(boot.get("store")); err == nil && ValidStoreID(id) {
+		r.owner.id = id
+	} else if r.marked && ValidStoreID(r.mark.store) {
+		r.owner.id = r.mark.store
+	} else if r.last > 0 {
+		return damaged(nameStore, "the file is missing, and no other file names the store",
+			"restore it from a backup of this store, or remove "+nameBoot+" to keep the log under a new store id: "+
+				"this replica then counts once it has caught up, and leads before that only with enableElectUncleanMaster=true")
+	}
+	return nil
+}
+
+// writeOwner writes the missing store file, with the recalled id or a new one.
+func (r *recovery) writeOwner(crcFrom ha.LogOffset) (storeFile, error) {
+	if r.owner.id == "" {
+		return createStore(r.fsys, r.o, crcFrom)
+	}
+	s := storeFile{id: r.owner.id, segment: r.o.Segment, crcFrom: crcFrom}
+	return s, saveStoreFile(r.fsys, s, r.o)
+}
