@@ -8,8 +8,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// MaxLinear is the largest queue, in entries and what contradicts them, that CheckLinear
-// looks at: beyond it the direct checker alone decides. A drill's is smaller.
+// MaxLinear is the longest stretch of overlapping operations that CheckLinear gives to
+// porcupine. A longer one is reported as undecided. Queues may have any length.
 const MaxLinear = 20_000
 
 // CheckLinear is the cross-check of the queues by porcupine: each is an append log where
@@ -20,12 +20,12 @@ func CheckLinear(h *History, limit time.Duration) (out []Finding) {
 	logs := linearLogs(h)
 	for _, queue := range sortedKeys(logs) {
 		l := logs[queue]
-		if l.phantom || len(l.ops) > MaxLinear {
+		if l.phantom {
 			continue
 		}
 		switch l.explained(limit) {
 		case porcupine.Unknown:
-			out = append(out, finding("queue", "undecided", 0, "%s: of its %d operations some are not decided in %v", queue, len(l.ops), limit))
+			out = append(out, finding("queue", "undecided", 0, "%s: of its %d operations some are not decided in %v, or more than %d overlap", queue, len(l.ops), limit, MaxLinear))
 		case porcupine.Illegal:
 			out = append(out, finding("queue", "not-linearizable", 0, "%s: no order explains its %d operations", queue, len(l.ops)))
 		}
@@ -113,9 +113,20 @@ func (l *linearLog) confirms(op *Op) bool {
 	return true
 }
 
+// boundOpenAppends ends each append that nobody saw when the next entry was seen: a log
+// grows in order. Left open, one such append would overlap the whole rest of the queue.
+func (l *linearLog) boundOpenAppends() {
+	for i := len(l.final) - 2; i >= 0; i-- {
+		if op := &l.ops[i]; op.Return == Open {
+			op.Return = max(op.Call, l.ops[i+1].Return)
+		}
+	}
+}
+
 // explained asks porcupine about each stretch of the history in which operations overlap.
 // What happened by itself must have been right at that moment.
 func (l *linearLog) explained(limit time.Duration) porcupine.CheckResult {
+	l.boundOpenAppends()
 	slices.SortFunc(l.ops, func(a, b porcupine.Operation) int { return cmp.Compare(a.Call, b.Call) })
 	there := l.first
 	for rest := l.ops; len(rest) > 0; {
@@ -123,6 +134,9 @@ func (l *linearLog) explained(limit time.Duration) porcupine.CheckResult {
 		for ; n < len(rest) && rest[n].Call <= end; n++ {
 			end = max(end, rest[n].Return)
 			there = l.after(there, rest[n].Input.(*Op))
+		}
+		if n > MaxLinear {
+			return porcupine.Unknown
 		}
 		if n > 1 || !l.legal(before, rest[0].Input.(*Op)) {
 			if r := porcupine.CheckOperationsTimeout(l.model(before), rest[:n], limit); r != porcupine.Ok {
