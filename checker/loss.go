@@ -2,6 +2,7 @@ package checker
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"lockstep/internal/ha"
@@ -113,6 +114,14 @@ type Promotion struct {
 	Unclean   bool   // the controller marked the election unclean
 	Electable ha.IDs // who could have been elected instead, at the election
 	At        int64
+	// Epochs are the newest epochs of the master's log, its own included; nil when unknown.
+	Epochs ha.Epochs
+}
+
+// forkedBefore reports whether a later epoch owns the message's place in the master's
+// log. The message was then never in that log, so it cannot have expired from it.
+func (p *Promotion) forkedBefore(m *message) bool {
+	return slices.ContainsFunc(p.Epochs, func(e ha.EpochStart) bool { return e.Epoch > m.ack.Epoch && e.Start <= m.ack.Log })
 }
 
 // Promoted compares the new master's log with every promise of the group.
@@ -177,7 +186,7 @@ func (l *Ledger) verify(m *message, p *Promotion) {
 	if l.holds(p, m) {
 		return
 	}
-	if l.expired(m, p.Master, p.At) {
+	if l.expired(m, p.Master, p.At) && !p.forkedBefore(m) {
 		m.expired = true
 		l.Counts.Expired++
 		return

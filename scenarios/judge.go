@@ -191,8 +191,10 @@ func (j *Judge) committed(e event.Event) {
 func (j *Judge) promoted(e event.Event) {
 	rec := j.truth.refresh(e.Group)
 	id := j.truth.ID(e.Node)
+	start := j.beginOf(electionID{e.Group, e.Epoch})
+	epochs := append(j.truth.Past(e.Group, id, start), ha.EpochStart{Epoch: e.Epoch, Start: start})
 	j.Ledger.Promoted(checker.Promotion{Group: e.Group, Master: id, Epoch: e.Epoch, Unclean: rec.Unclean,
-		Electable: j.electable[j.decisive(electionID{e.Group, e.Epoch}, id)].With(id), At: e.At})
+		Electable: j.electable[j.decisive(electionID{e.Group, e.Epoch}, id)].With(id), At: e.At, Epochs: epochs})
 	j.led[e.Group] = max(j.led[e.Group], e.Epoch) // one that was held up takes up its epoch late
 }
 
