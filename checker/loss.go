@@ -228,7 +228,7 @@ func (m *message) explained(p *Promotion) bool {
 	case policy.All:
 		return p.Unclean && !couldLead
 	case policy.Count > 1:
-		return !couldLead || m.outlived()
+		return p.Unclean && !couldLead || m.outlived()
 	}
 	// One copy: the master's own. It is gone, or the master was not electable.
 	return !p.Electable.Has(m.ack.Master) || m.copyOf(m.ack.Master).died != ""

@@ -12,7 +12,7 @@ import (
 )
 
 // downForGood says why a group can elect nobody by the rules any more, "" when it
-// can: no member of its set and its retained members is electable, and one that would
+// can: too few of its set and its retained members are electable (P21), and one that would
 // have to be back is on another disk than the one it was counted for (P16). Only an
 // operator can decide then. To stay down, and to say for whom one waits, is what the
 // protocol promises; whether it does is checked too.
@@ -21,6 +21,10 @@ func (r *Run) downForGood(g int) string {
 	rec := r.Truth.refresh(group)
 	why := ""
 	var gone []ha.BrokerID
+	mayLack := 0
+	if !r.Setup.All && r.Setup.Count > 1 { // the setup bounds what the record may claim
+		mayLack = min(int(rec.MayLack), len(rec.Set)+len(rec.Retained)-r.Setup.Count)
+	}
 	for i := range rec.Members {
 		m := &rec.Members[i]
 		if !rec.Set.Has(m.ID) && !rec.Retained.Has(m.ID) {
@@ -29,7 +33,9 @@ func (r *Run) downForGood(g int) string {
 		node := r.Truth.Node(group, m.ID)
 		switch {
 		case m.Electable && node != "" && m.Store == m.SetStore && r.sound(node):
-			return ""
+			if mayLack--; mayLack < 0 || m.ID == rec.Master {
+				return ""
+			}
 		case node == "" || m.Store != m.SetStore:
 			gone = append(gone, m.ID)
 			why = fmt.Sprintf("broker %d of set %v and retained %v lost its store", m.ID, rec.Set, rec.Retained)

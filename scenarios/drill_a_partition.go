@@ -212,7 +212,7 @@ var faultDomain = &Drill{
 	},
 	Least: checker.Activity{Before: 20, After: 20},
 	Assertions: append([]Assertion{
-		{"the majority elects", "somebody on the larger side, and nobody on the smaller, is elected while the master is isolated", majorityElects},
+		{"the majority elects", "somebody on the larger side, and nobody on the smaller, is elected while the master is isolated; nobody at all if the smaller side can meet a count of 2 or more", majorityElects},
 		{"the longer log does not win", "the isolated master leads no more before a later set names it, and begins to follow at or below the place where the new epoch began: what it appended alone is cut", longerLogCut},
 		{"business keys reconcile", "every key is acknowledged and present, or refused and absent, or unknown", func(r *Run) string {
 			for _, f := range r.Findings {
@@ -242,7 +242,17 @@ func majorityElects(r *Run) string {
 			return fmt.Sprintf("%s is elected at %s, on the side of %v", node, at(e.At), x.Fault.Sides[0])
 		}
 	}
-	if n == 0 {
+	isolated := 0
+	for _, node := range x.Fault.Sides[0] {
+		if isBroker(node) {
+			isolated++
+		}
+	}
+	s := r.Setup
+	switch waits := !s.All && !s.Unclean && s.Count > 1 && isolated >= s.Count; {
+	case waits && n > 0:
+		return "somebody was elected without a read quorum"
+	case !waits && n == 0:
 		return "nobody was elected"
 	}
 	return ""

@@ -102,6 +102,9 @@ func (w *Walk) propose(i int, b *broker) {
 		}
 		b.memberBoot[j] = b.sessionBoot[j]
 	}
+	if !w.keepsCopies(i, b, next) {
+		return
+	}
 	b.proposals = append(b.proposals, proposal{next})
 	boots := b.memberBoot
 	if !w.rules.ProvenBoot {
@@ -206,6 +209,9 @@ func (w *Walk) elect(int, *broker) {
 		eligible |= c.retained
 	}
 	candidates, allBack := w.candidates(eligible)
+	if w.rules.Count > 0 {
+		candidates = w.complete(candidates, eligible)
+	}
 	if len(candidates) == 0 && allBack && w.rules.ClassReceived {
 		candidates = w.bestOf(eligible) // P16: every electable member is back, nothing better exists
 	}

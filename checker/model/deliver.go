@@ -33,7 +33,7 @@ func (w *Walk) onAlter(m message) {
 		removed := c.set &^ m.set
 		c.retained = (c.retained | removed) &^ m.set
 		if m.set.size() >= w.rules.MinInSync {
-			c.retained = 0
+			c.retained, c.behind = 0, max(m.set.size()-w.rules.Count, 0)
 		}
 		c.broken &^= m.set
 		c.set = m.set

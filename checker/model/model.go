@@ -34,6 +34,11 @@ type Rules struct {
 	DropAcks      bool // a role change closes sessions and drops their acks (P13)
 	ClassReceived bool // acks mean received, not durable
 	MinInSync     int
+
+	Count         int  // acknowledge at this many durable copies; 0 asks the whole set
+	ReadQuorum    bool // count: an election hears enough members that one holds everything (P21)
+	IntactWitness bool // count: only members with an intact store are heard (P21)
+	KeepCopies    bool // count: a proposed set holds everything acknowledged Count times (P21)
 }
 
 // All returns every rule on, durable acks, floor 2.
@@ -86,6 +91,7 @@ type record struct {
 	set, retained             set
 	setEpoch                  int
 	broken                    set
+	behind                    int // count: how many of set and retained may lack a record
 	store, boot               [Brokers]int
 }
 
@@ -152,6 +158,7 @@ func Run(seed uint64, rules Rules, steps int) *Walk {
 		w.ctl.boot[i] = 1
 	}
 	w.ctl.masterBoot, w.ctl.epoch, w.ctl.set, w.ctl.setEpoch = 1, 1, 7, 3
+	w.ctl.behind = Brokers - rules.Count
 	m := &w.brokers[0]
 	m.role, m.set, m.setEpoch, m.log = master, 7, 3, []entry{{1, -1}}
 	m.sessionBoot = [Brokers]int{1, 1, 1}
@@ -196,7 +203,11 @@ func (w *Walk) settle(m int) {
 		}
 	}
 	if !w.rules.MinAtAck || b.set.size() >= w.rules.MinInSync {
-		w.acknowledge(m, b, mark)
+		end := mark
+		if w.rules.Count > 0 {
+			end = w.countedEnd(m, b)
+		}
+		w.acknowledge(m, b, end)
 	}
 	if (!w.rules.Freeze || b.set.size() >= w.rules.MinInSync) && mark > b.confirm {
 		b.confirm = mark

@@ -72,10 +72,13 @@ func (b *Broker) settleProposals() {
 	if b.now.Mono < s.retry || b.reg.leaderSession() == 0 || b.stop.stage >= stopHandover {
 		return
 	}
-	if len(s.proposals) == 0 && !b.setChanges() {
+	if len(s.proposals) == 0 && !b.setChanges() && !b.policyOutdated() {
 		return
 	}
 	want, members := b.desired()
+	if !b.keepsCopies(want) {
+		return
+	}
 	p := b.proposalFor(want, members)
 	p.open++
 	p.call.begin(b.nextOpaque(), b.reg.leaderSession(), b.now.Mono)
@@ -83,6 +86,7 @@ func (b *Broker) settleProposals() {
 	b.request(p.call.session, p.call.opaque, wire.ReqAlterSyncStateSet, wire.AlterSyncStateSetRequest{
 		BrokerName: b.o.BrokerName, ClusterName: b.o.BrokerClusterName, MasterBrokerID: b.id.Broker, MasterEpoch: b.role.epoch,
 		InvokeTime: b.now.Wall, Identity: b.identity(), Members: p.members, Floor: b.confirm, MinInSync: int32(b.o.MinInSync()),
+		Policy: b.policy.stated(),
 	}, wire.MarshalBody(wire.SyncStateSetBody{SyncStateSet: p.set, SyncStateSetEpoch: s.epoch}))
 	b.emit(event.Event{Kind: event.AlterProposed, Broker: b.id.Broker, Epoch: b.role.epoch, SetEpoch: s.epoch, Set: p.set})
 }
@@ -200,7 +204,7 @@ func (b *Broker) alterDone(f *wire.Frame) {
 	}
 	v := b.view
 	v.set, v.setEpoch = ha.NewIDs(body.SyncStateSet...), max(h.NewSyncStateSetEpoch, body.SyncStateSetEpoch)
-	v.level = h.GroupLevel
+	v.level, v.policyWanted = h.GroupLevel, h.PolicyWanted
 	if h.MinInSync > 0 {
 		v.minInSync, v.floor, v.retained = h.MinInSync, h.Floor, h.Retained
 	}

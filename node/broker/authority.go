@@ -29,6 +29,8 @@ type view struct {
 	retained   ha.IDs
 	level      feature.Level
 	heard      bool // anything was heard in this life
+
+	policyWanted bool // see policyOutdated
 }
 
 // viewOf puts an answer's fields together. An answer without a master has id 0 or
@@ -41,7 +43,7 @@ func viewOf(master ha.BrokerID, addr string, epoch ha.MasterEpoch, set wire.Sync
 		epoch: epoch, setEpoch: set.SyncStateSetEpoch, set: ha.NewIDs(set.SyncStateSet...),
 		master: master, masterAddr: addr, masterHA: m.HAAddress, store: m.Store, boot: m.Boot,
 		minInSync: m.MinInSync, floor: m.Floor, unclean: m.Unclean, members: m.Members, retained: m.Retained, heard: true,
-		level: m.GroupLevel,
+		level: m.GroupLevel, policyWanted: m.PolicyWanted,
 	}
 }
 

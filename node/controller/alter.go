@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"lockstep/internal/event"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node/wire"
 )
@@ -24,9 +25,17 @@ type alter struct {
 	floor     ha.LogOffset     // the master's confirm offset
 	minInSync int32            // the master's floor; 0 leaves the committed one
 	alive     ha.IDs           // members not proven silent when it was proposed
+	policy    ha.AckPolicy     // the master's, once the controllers store policies
 }
 
 func (c *alter) kind() commandKind { return kindAlter }
+
+func (c *alter) needs() feature.Level {
+	if c.policy != ha.AckUnknown {
+		return feature.AckPolicy
+	}
+	return feature.Base
+}
 
 func (c *alter) put(w *writer) {
 	w.key(c.key)
@@ -43,6 +52,9 @@ func (c *alter) put(w *writer) {
 	w.int(int64(c.floor))
 	w.int(int64(c.minInSync))
 	w.ids(c.alive)
+	if c.needs() >= feature.AckPolicy {
+		w.int(int64(c.policy))
+	}
 }
 
 func readAlter(r *reader) *alter {
@@ -54,6 +66,9 @@ func readAlter(r *reader) *alter {
 		c.members = append(c.members, r.member())
 	}
 	c.floor, c.minInSync, c.alive = ha.LogOffset(r.Int()), r.int32(), r.ids()
+	if r.level >= feature.AckPolicy {
+		c.policy = ha.AckPolicy(r.int32())
+	}
 	return c
 }
 
@@ -138,6 +153,7 @@ func (c *alter) commit(rec *Record) {
 		rec.Retained = removed
 	}
 	rec.Set = slices.Clone(c.set)
+	rec.commitPolicy(c.policy)
 	rec.SetEpoch++
 	rec.Floor = max(rec.Floor, c.floor)
 }

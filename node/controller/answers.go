@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"lockstep/internal/event"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/wire"
@@ -81,7 +82,7 @@ func (c *Controller) electAnswer(now node.Now, rec *Record, code int32, remark s
 func (c *Controller) view(rec *Record) wire.MasterView {
 	v := wire.MasterView{
 		MinInSync: rec.MinInSync, Floor: rec.Floor, Unclean: rec.Unclean, Retained: rec.electableRetained(), Term: c.term,
-		GroupLevel: rec.Level,
+		GroupLevel: rec.Level, PolicyWanted: c.state.Level >= feature.AckPolicy && rec.Policy == ha.AckUnknown,
 	}
 	if rec.Elected() {
 		v.Store, v.Boot = rec.MasterAt.Store, rec.MasterAt.Boot

@@ -115,11 +115,12 @@ func (c *elect) choose(rec *Record) choice {
 	if !rec.Elected() {
 		return c.first(rec, pool)
 	}
-	best := choice{why: "clean", winner: c.best(pool, func(x *candidate, m *Member) bool {
+	complete := c.complete(rec, pool)
+	best := choice{why: "clean", winner: c.best(complete, func(x *candidate, m *Member) bool {
 		return rec.Set.Has(m.ID) && m.Electable && x.end >= rec.Floor
 	}, rec)}
 	if best.winner == nil {
-		best = choice{why: "retained", winner: c.best(pool, func(x *candidate, m *Member) bool {
+		best = choice{why: "retained", winner: c.best(complete, func(x *candidate, m *Member) bool {
 			return rec.Retained.Has(m.ID) && m.Electable && x.end >= rec.Floor
 		}, rec)}
 	}
@@ -131,6 +132,9 @@ func (c *elect) choose(rec *Record) choice {
 		if anybody.winner != nil {
 			return anybody
 		}
+	}
+	if why := c.awaitQuorum(rec); best.winner == nil && why != "" {
+		return nobody("%s", why)
 	}
 	if best.winner == nil && c.designated != ha.NoBroker {
 		return nobody("broker %d is not electable: %s", c.designated, c.explain(rec, c.designated))
@@ -211,7 +215,7 @@ func (c *elect) allBack(rec *Record, pool []*candidate) choice {
 		}
 	}
 	if len(missing) > 0 {
-		return nobody("nobody of set %v and retained %v is electable; waiting for %s", rec.Set, rec.Retained, strings.Join(missing, ", "))
+		return nobody("nobody of set %v and retained %v is electable; waiting for %s; %s", rec.Set, rec.Retained, strings.Join(missing, ", "), uncleanRemedy)
 	}
 	win := c.best(pool, func(_ *candidate, m *Member) bool { return rec.history().Has(m.ID) }, rec)
 	return choice{winner: win, why: "all-back", unclean: true}
@@ -269,6 +273,7 @@ func (c *elect) install(rec *Record, ch choice) {
 	if rec.MinInSync > 1 && ch.why != "unclean" {
 		rec.Retained = others
 	}
+	rec.commitPolicy(ha.AckUnknown)
 	if ch.unclean {
 		// What the floor stood for is lost; keeping it would bar every later candidate.
 		rec.Floor = min(rec.Floor, win.end)

@@ -39,7 +39,7 @@ func (c *Controller) watchMaster(now node.Now, rec *Record, w *watch, look bool)
 	}
 	silent := c.silent(now.Mono, rec.Key, m)
 	if silent && look && !w.silent {
-		w.silent = true
+		w.silent, w.silentAt = true, now.Mono
 		c.emit(event.Event{Kind: event.BrokerSilent, Group: rec.Group, Broker: m.ID})
 	}
 	if !silent {
@@ -136,12 +136,12 @@ const missedBeats = 2
 
 // candidates are the members but exclude heard from whose newest report was sent at or
 // after since: out lately, quiet with heartbeats missing since. late are live members of
-// the history without such a report.
+// the history without such a report. Where a read quorum is needed, exclude stays as a witness.
 func (c *Controller) candidates(now node.Time, rec *Record, since node.Time, exclude ha.BrokerID) (out, quiet []candidate, late ha.IDs) {
 	for i := range rec.Members {
 		m := &rec.Members[i]
 		o := c.registeredLife(rec.Key, m)
-		if o == nil || m.ID == exclude || c.silent(now, rec.Key, m) {
+		if o == nil || m.ID == exclude && rec.MayLack == 0 || c.silent(now, rec.Key, m) {
 			continue
 		}
 		if o.notBefore < since {
@@ -151,7 +151,7 @@ func (c *Controller) candidates(now node.Time, rec *Record, since node.Time, exc
 			continue
 		}
 		x := candidate{
-			life: o.life, ready: o.report.ready, lastEpoch: o.report.lastEpoch, end: o.report.end,
+			life: o.life, ready: o.report.ready, lastEpoch: o.report.lastEpoch, end: o.reach(rec),
 			highest: max(o.report.highest, o.epoch), priority: o.priority,
 		}
 		if now > o.at.Add(missedBeats*c.o.BrokerHeartbeatInterval) {

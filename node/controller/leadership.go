@@ -35,6 +35,7 @@ func newLeadership(term uint64, now node.Time) *leadership {
 // watch is the leader's view of one group.
 type watch struct {
 	silent   bool      // the scan found the master silent
+	silentAt node.Time // when it did
 	unready  bool      // the master has said for a time-out that its store may not be promoted
 	blocked  string    // why a needed election does not happen, "" when none is needed
 	awaited  ha.IDs    // whose next report that is
@@ -171,6 +172,7 @@ type observation struct {
 	unready   node.Time      // since when its store may not be promoted; 0 while it may
 	sequence  uint64         // of the heartbeat, in its life; 0 from a registration or Java
 	level     feature.Level  // that it announces
+	appended  ha.LogOffset   // end of its log, synced or not
 }
 
 // Bounds of the time-out a heartbeat may ask for.
@@ -289,7 +291,7 @@ func (c *Controller) heartbeat(now node.Now, id node.SessionID, f *wire.Frame) {
 	o := observation{
 		life: h.Of(h.BrokerID), report: reportOf(&h.ReplicaReport), priority: priorityOf(h.ElectionPriority), epoch: h.Epoch,
 		fenced: h.Fenced, handOver: h.HandOver, timeout: millis(h.HeartbeatTimeoutMillis),
-		notBefore: c.sentAfter(now.Mono, &h), sequence: h.Sequence, level: h.Level,
+		notBefore: c.sentAfter(now.Mono, &h), sequence: h.Sequence, level: h.Level, appended: h.MaxOffset,
 		health: memberHealth{HealthReport: h.HealthReport},
 	}
 	if !h.Known() { // Java: its own fields

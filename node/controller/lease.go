@@ -74,6 +74,9 @@ func (c *Controller) leaseOver(now node.Time, rec *Record, w *watch) (over bool,
 		if rec.Lost {
 			return true, w.lostAt
 		}
+		if w.silent && rec.MayLack > 0 {
+			return true, w.silentAt
+		}
 		return true, -node.Never
 	}
 	end := max(c.lead.since.Add(c.o.LeaseDuration), w.until)

@@ -105,6 +105,7 @@ func TestLeveledFormatsRoundTrip(t *testing.T) {
 	for _, cmd := range []command{
 		&raiseClusterLevel{feature.Supported},
 		&raiseGroupLevel{gKey, feature.Supported, b.alter(1, 2, 3).members},
+		b.alterUnder(2, 1, 2, 3),
 		b.reg(2, "s", 2, ha.ClaimHolds, func(r *register) { r.level = feature.Supported }),
 	} {
 		data := encodeCommand(origin{}, cmd)

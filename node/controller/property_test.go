@@ -152,6 +152,8 @@ func FuzzCommand(f *testing.F) {
 	f.Add(encodeCommand(o, &register{key: gKey, id: 1, addr: "a", report: report{store: "s", boot: 1}}))
 	f.Add(encodeCommand(o, &alter{key: gKey, master: 1, set: ha.NewIDs(1, 2), members: []ha.Incarnation{{Broker: 1, Store: "s", Boot: 2}}}))
 	f.Add(encodeCommand(o, &elect{key: gKey, candidates: []candidate{{life: ha.Incarnation{Broker: 1, Store: "s", Boot: 1}, end: 9}}}))
+	f.Add(encodeCommand(o, &raiseGroupLevel{key: gKey, level: 1}))
+	f.Add(encodeCommand(o, &alter{key: gKey, policy: 2}))
 	f.Add(encodeCommand(o, &clean{key: gKey, ids: ha.NewIDs(1)}))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		from, c, err := decodeCommand(b)
@@ -175,6 +177,8 @@ func FuzzSnapshot(f *testing.F) {
 	s := State{Cluster: "c", Voters: []Voter{{1, "n0", "s"}}, Tombs: []Tombstone{{gKey, 4, 5}}}
 	s.apply(&applyID{gKey, 1, "a:1;2"})
 	s.apply(&register{key: gKey, id: 1, addr: "a", report: report{store: "s", boot: 1, claim: ha.ClaimHolds}})
+	f.Add(s.encode())
+	s.apply(&raiseClusterLevel{1})
 	f.Add(s.encode())
 	h := hello{group: "g", node: "n0", to: "n1", store: "s", cluster: "c", raftID: 1, yours: 2}
 	f.Add(h.encode())

@@ -245,9 +245,16 @@ func (c *Controller) alterRequest(now node.Now, id node.SessionID, f *wire.Frame
 		c.refuse(id, f, wire.CodeInvalidRequest, "request %d: set of %d, at most %d; floor %d, from 0; minInSyncReplicas %d, 0 to %d", f.Head.Code, len(set), maxMembers, h.Floor, h.MinInSync, maxReplicas)
 		return
 	}
+	if h.Policy < ha.AckAll || h.Policy > maxReplicas {
+		c.refuse(id, f, wire.CodeInvalidRequest, "request %d: acknowledgement policy %d: a count up to %d, or %d for the whole set", f.Head.Code, h.Policy, maxReplicas, ha.AckAll)
+		return
+	}
 	cmd := &alter{
 		key: k, master: h.MasterBrokerID, store: h.Store, boot: h.Boot, epoch: h.MasterEpoch, base: b.SyncStateSetEpoch,
 		set: set, members: h.Members, minInSync: h.MinInSync,
+	}
+	if c.state.Level >= feature.AckPolicy {
+		cmd.policy = h.Policy
 	}
 	if rec := c.state.group(k); rec != nil {
 		cmd.alive, cmd.floor = c.aliveIDs(now.Mono, rec), min(h.Floor, c.heardEnd(rec))

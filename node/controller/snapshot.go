@@ -67,6 +67,10 @@ func (w *writer) record(r *Record, level feature.Level) {
 	if level >= feature.GroupLevels {
 		w.uint(uint64(r.Level))
 	}
+	if level >= feature.AckPolicy {
+		w.int(int64(r.Policy))
+		w.int(int64(r.MayLack))
+	}
 	w.uint(uint64(len(r.Members)))
 	for i := range r.Members {
 		w.memberRow(&r.Members[i])
@@ -158,6 +162,9 @@ func (r *reader) record() Record {
 	}
 	if r.level >= feature.GroupLevels {
 		rec.Level = feature.Level(r.uint32())
+	}
+	if r.level >= feature.AckPolicy {
+		rec.Policy, rec.MayLack = ha.AckPolicy(r.int32()), r.int32()
 	}
 	for range r.count(maxMembers) {
 		m := r.memberRow()

@@ -94,6 +94,13 @@ type Record struct {
 	Gated bool
 	// Level is the feature level of the group's log. No broker below it is registered.
 	Level feature.Level
+	// Policy is how the master of this epoch acknowledges. It is unknown from the election
+	// until the master's first alter, so only while the master is alone in its set, unless
+	// a node of the base feature level takes part.
+	Policy ha.AckPolicy
+	// MayLack is how many of Set and Retained may lack a record that was acknowledged under
+	// a count of 2 or more. It outlasts the epoch while members are retained (P21).
+	MayLack int32
 }
 
 // Elected reports whether the group ever had a master.
@@ -288,6 +295,8 @@ func (r *Record) flaw() string {
 	switch {
 	case r.Epoch < 0 || r.SetEpoch < 0 || r.Floor < 0:
 		return "negative epoch or floor"
+	case r.MayLack < 0:
+		return "negative read quorum"
 	case r.Elected() && !r.Set.Has(r.Master):
 		return fmt.Sprintf("master %d is not in its set %v", r.Master, r.Set)
 	case r.Elected() != (r.Master >= 0):

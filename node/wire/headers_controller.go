@@ -56,6 +56,8 @@ type MasterView struct {
 	Term      uint64       `ext:"lsTerm"`      // controller term that answered
 	// GroupLevel is the committed feature level of the group.
 	GroupLevel feature.Level `ext:"lsGroupLevel"`
+	// PolicyWanted asks the master for an alter: the policy of its epoch is not committed.
+	PolicyWanted bool `ext:"lsPolicyWanted"`
 }
 
 // BrokerHeartbeat is the header of code 904, to controllers and name servers.
@@ -129,6 +131,7 @@ type AlterSyncStateSetRequest struct {
 	Members        Members        `ext:"lsMembers"`   // incarnation of each proposed member (P2)
 	Floor          ha.LogOffset   `ext:"lsFloor"`     // the master's confirm offset
 	MinInSync      int32          `ext:"lsMinInSync"` // the master's minInSyncReplicas
+	Policy         ha.AckPolicy   `ext:"lsPolicy"`    // how the master acknowledges
 	ClusterName    string         `ext:"lsCluster"`
 }
 

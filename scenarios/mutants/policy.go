@@ -1,0 +1,27 @@
+package mutants
+
+// The committed policy and floor, and the elections that rely on them.
+
+var _ = add(
+	Mutant{
+		Name: "p21-read-quorum", Rule: "P21",
+		Why:  "under a count policy the best member that is heard wins, although an absent one holds acknowledged messages",
+		File: "node/controller/quorum.go",
+		Old:  "return covered >= rec.readQuorum()", New: "return covered >= 1",
+		Drills: []string{"M-paused-holder"},
+	},
+	Mutant{
+		Name: "p21-keep-copies", Rule: "P21",
+		Why:  "a shrink drops the only slave that holds acknowledged messages, and the laggard becomes a read quorum",
+		File: "node/broker/policy.go",
+		Old:  "return copies >= min(b.policy.Count, len(set))", New: "return copies >= 1",
+		Drills: []string{"M-dropped-holder"},
+	},
+	Mutant{
+		Name: "floor-never-proposed", Rule: "P6",
+		Why:  "a changed floor is committed only with a changed set, which a broker that is alone never proposes",
+		File: "node/broker/alter.go",
+		Old:  " && !b.policyOutdated()", New: "",
+		Drills: []string{"M-changed-floor"},
+	},
+)
