@@ -1,0 +1,4 @@
+// Package mixed tests this build beside the first release, on real processes:
+//
+//	LOCKSTEP_RELEASE=/path/to/released/lockstep go test -tags release ./chaos/mixed
+package mixed
