@@ -10,7 +10,7 @@ FUZZTIME ?= 20s
 export RAPID_SEED ?= 1
 export CGO_ENABLED ?= 0
 
-.PHONY: test lint compat nightly race race-short drills live sweep replay bench fuzz tidy chaos maelstrom mutants
+.PHONY: test lint compat nightly race race-short drills live sweep replay bench fuzz tidy chaos interop interop-short maelstrom mutants
 
 # The package that takes longest is named first, so that it does not begin last.
 test:
@@ -67,6 +67,13 @@ tidy:
 
 chaos:
 	bash .ci/chaos
+
+interop:
+	bash chaos/interop/run
+	bash chaos/interop/run -- --restart
+
+interop-short:
+	bash chaos/interop/run --short
 
 maelstrom:
 	bash .ci/maelstrom
