@@ -124,7 +124,7 @@ func (c *Controller) prepare(now node.Now, rec *Record, w *watch, cause string, 
 	if ch.winner == nil {
 		return e, ch.why
 	}
-	return e, ""
+	return c.passOverSick(rec, e), ""
 }
 
 // missedBeats is how many heartbeats a candidate may have missed. What silences a master

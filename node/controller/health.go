@@ -9,7 +9,7 @@ import (
 	"lockstep/node/wire"
 )
 
-// Store health is soft state from heartbeats. It breaks ties in elections and tells a
+// Store health is soft state from heartbeats. It ranks candidates in elections and tells a
 // master when to step down. It never makes a member electable.
 
 const (
@@ -73,6 +73,27 @@ func (c *Controller) rankByHealth(rec *Record, candidates []candidate) {
 		x := &candidates[i]
 		x.priority = int32(slices.IndexFunc(ranked, func(y candidate) bool { return y.life == x.life }))
 	}
+}
+
+// passOverSick returns e without its less healthy candidates, if a member of the set still
+// wins. It needs all-in-sync: only then is a longer log sure to add nothing acknowledged.
+func (c *Controller) passOverSick(rec *Record, e *elect) *elect {
+	if rec.Policy != ha.AckAll || c.allHealthy(rec) {
+		return e
+	}
+	for worst := wire.HealthGood; worst < wire.HealthFullAndDamaged; worst++ {
+		healthier := *e
+		healthier.candidates = slices.Clone(e.candidates)
+		for i := range healthier.candidates {
+			if x := &healthier.candidates[i]; c.healthOf(rec, x.life.Broker) > worst {
+				x.ready = wire.ReadyNo
+			}
+		}
+		if ch := healthier.choose(rec); ch.winner != nil && !ch.unclean && rec.Set.Has(ch.winner.life.Broker) {
+			return &healthier
+		}
+	}
+	return e
 }
 
 // advise answers the health report of member id.

@@ -33,7 +33,7 @@ var _ = add(
 		File: "storage/recovery.go",
 		Old:  "	if !r.clean {\n		if err := r.dropCaches(); err != nil {\n			return err\n		}\n	}\n", New: "",
 		Edits: []Edit{{"storage/apply.go", "			if err := r.rewrite(f, at); err != nil {\n				return err\n			}\n",
-			"			r.log.mu.Lock()\n			for _, s := range r.log.segs {\n				s.dirty = true\n			}\n			r.log.mu.Unlock()\n"}},
+			"			r.log.mu.Lock()\n			for _, s := range r.log.segs {\n				s.dirty = s.file != nil\n			}\n			r.log.mu.Unlock()\n"}},
 		Drills: []string{"M-killed-unsynced", "P-fsync-lie-restart"},
 	},
 	Mutant{
