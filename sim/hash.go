@@ -239,6 +239,7 @@ func hashResult(r *storage.Result) uint64 {
 	if r.Err != nil {
 		h = sumString(h, r.Err.Error())
 	}
+	h = fold(fold(h, uint64(r.Usage.Total)), uint64(r.Usage.Free))
 	for _, b := range r.Records {
 		h = sum(h, b)
 	}
