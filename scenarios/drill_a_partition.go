@@ -103,7 +103,7 @@ var controlPlanePartition = &Drill{
 			limit := r.Judge.FirstFault + int64(r.Setup.LeaseDuration) + r.within(100*time.Millisecond)
 			old := r.epochAtFault()
 			for i := range r.Judge.AckLog {
-				if a := &r.Judge.AckLog[i]; a.Group == GroupName(0) && a.Epoch == old && a.At > limit {
+				if a := &r.Judge.AckLog[i]; a.Group == GroupName(0) && a.Epoch == old && a.At > limit && !r.mayResume(a.At) {
 					return fmt.Sprintf("acknowledged in epoch %d %.1fs after the cut, lease %v", old, float64(a.At-r.Judge.FirstFault)/1e9, r.Setup.LeaseDuration)
 				}
 			}
@@ -120,6 +120,16 @@ var controlPlanePartition = &Drill{
 		}},
 		{"loss is the oracle's", "fewer copies lose exactly what the ledger allows; two of three with a lease lose nothing when one broker is cut off", lossIsTheOracles},
 	},
+}
+
+// mayResume reports whether the isolated master may hold a new lease at an instant: the
+// cut has ended, and nobody was elected in its place.
+func (r *Run) mayResume(now int64) bool {
+	if e, elected := r.electedAfterFault(); elected && e.At <= now || len(r.Judge.Struck) == 0 {
+		return false
+	}
+	cut := r.Judge.Struck[0]
+	return cut.Fault.For > 0 && now >= cut.At+cut.Fault.For
 }
 
 // lossIsTheOracles compares what is lost with what the ledger allows, and with nothing
