@@ -20,6 +20,7 @@ var importRules = []rule{
 	{"internal", nil, nil},
 	{"storage", []string{"storage"}, []string{"github.com/cockroachdb/pebble", "golang.org/x/sys", "go.etcd.io/raft", "google.golang.org/protobuf"}},
 	{"node/wire", []string{"node/wire"}, nil},
+	{"node/broker", []string{"node/.", "node/wire", "node/broker/internal", "storage"}, nil},
 	{"node/controller", []string{"node/.", "node/wire", "storage"}, []string{"go.etcd.io/raft", "google.golang.org/protobuf"}},
 	{"node/raftlog", []string{"node/.", "node/wire", "storage"}, []string{"go.etcd.io/raft"}},
 	{"node/host", []string{"node", "storage"}, []string{"google.golang.org/grpc", "google.golang.org/protobuf", "github.com/prometheus", "golang.org/x/sys"}},

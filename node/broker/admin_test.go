@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"lockstep/node/broker/internal/names"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -29,19 +30,19 @@ func TestCreateTopic(t *testing.T) {
 		say    string
 	}{
 		"illegal name":     {change(func(c *wire.CreateTopicRequest) { c.Topic = "a.b" }), 29, "illegal"},
-		"system topic":     {change(func(c *wire.CreateTopicRequest) { c.Topic = templateTopic }), 29, "system topic"},
+		"system topic":     {change(func(c *wire.CreateTopicRequest) { c.Topic = names.TemplateTopic }), 29, "system topic"},
 		"own topic":        {change(func(c *wire.CreateTopicRequest) { c.Topic = storage.MetaTopic }), 29, "system topic"},
 		"negative queues":  {change(func(c *wire.CreateTopicRequest) { c.ReadQueueNums = -1 }), 29, "-1 queues"},
-		"too many queues":  {change(func(c *wire.CreateTopicRequest) { c.WriteQueueNums = maxQueues + 1 }), 29, "queues"},
+		"too many queues":  {change(func(c *wire.CreateTopicRequest) { c.WriteQueueNums = names.MaxQueues + 1 }), 29, "queues"},
 		"no queue":         {change(func(c *wire.CreateTopicRequest) { c.ReadQueueNums, c.WriteQueueNums = 0, 0 }), 29, "no queue"},
 		"illegal perm":     {change(func(c *wire.CreateTopicRequest) { c.Perm = 8 }), 29, "perm 8"},
 		"filter type":      {change(func(c *wire.CreateTopicRequest) { c.TopicFilterType = "ALL" }), 29, "ALL"},
 		"bad attribute":    {change(func(c *wire.CreateTopicRequest) { c.Attributes = "+message.type=ODD" }), 1, "message.type"},
 		"delete attribute": {change(func(c *wire.CreateTopicRequest) { c.Attributes = "-message.type" }), 1, "neither"},
 	} {
-		end := h.b.log.end
+		end := h.b.log.End()
 		f := h.call(wire.ReqCreateTopic, c.header, nil)
-		if f.Head.Code != c.code || !strings.Contains(f.Head.Remark, c.say) || h.b.log.end != end {
+		if f.Head.Code != c.code || !strings.Contains(f.Head.Remark, c.say) || h.b.log.End() != end {
 			t.Errorf("%s: %d %q, want %d with %q and nothing appended", name, f.Head.Code, f.Head.Remark, c.code, c.say)
 		}
 	}
@@ -54,16 +55,16 @@ func TestCreateTopic(t *testing.T) {
 	}
 	h.unstick()
 	h.ok(h.answer(1, req.Head.Opaque))
-	if c := h.b.topicTable().TopicConfigTable["T"]; c.Attributes["message.type"] != "FIFO" || c.Perm != 6 {
+	if c := h.b.metadata.TopicTable().TopicConfigTable["T"]; c.Attributes["message.type"] != "FIFO" || c.Perm != 6 {
 		t.Errorf("registered %+v", c)
 	}
-	records, version := h.metaRecords(), h.b.topicTable().DataVersion
+	records, version := h.metaRecords(), h.b.metadata.TopicTable().DataVersion
 	h.ok(h.call(wire.ReqCreateTopic, topicHeader("T", 4), nil)) // equal: attributes stay
-	if h.metaRecords() != records || h.b.topicTable().DataVersion != version {
+	if h.metaRecords() != records || h.b.metadata.TopicTable().DataVersion != version {
 		t.Error("an equal configuration made a record or a new version")
 	}
 	h.ok(h.call(wire.ReqCreateTopic, topicHeader("T", 8), nil))
-	if h.b.topicTable().DataVersion == version {
+	if h.b.metadata.TopicTable().DataVersion == version {
 		t.Error("a changed topic keeps the table's version (trap 42)")
 	}
 	h.topic("T2", 1)
@@ -90,7 +91,7 @@ func TestTopicRequests(t *testing.T) {
 	if err := wire.UnmarshalBody(f.Body, &table); err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"T", templateTopic, "broker-a", "DefaultCluster", selfTestTopic, offsetMoved} {
+	for _, name := range []string{"T", names.TemplateTopic, "broker-a", "DefaultCluster", names.SelfTestTopic, names.OffsetMoved} {
 		if _, ok := table.TopicConfigTable[name]; !ok {
 			t.Errorf("code 21 leaves out %s", name)
 		}
@@ -105,14 +106,14 @@ func TestTopicRequests(t *testing.T) {
 		t.Errorf("page of %d topics, %v", len(table.TopicConfigTable), err)
 	}
 	h.want(h.call(wire.ReqDeleteTopicInBroker, &wire.TopicRequest{Topic: " "}, nil), wire.CodeInvalidParameter, "blank")
-	h.want(h.call(wire.ReqDeleteTopicInBroker, &wire.TopicRequest{Topic: templateTopic}, nil), wire.CodeInvalidParameter, "system")
+	h.want(h.call(wire.ReqDeleteTopicInBroker, &wire.TopicRequest{Topic: names.TemplateTopic}, nil), wire.CodeInvalidParameter, "system")
 	h.ok(h.call(wire.ReqDeleteTopicInBroker, &wire.TopicRequest{Topic: "None"}, nil))
 	h.ok(h.call(wire.ReqDeleteTopicInBroker, &wire.TopicRequest{Topic: "T"}, nil))
 	h.want(config("T"), wire.CodeTopicNotExist, "")
 	h.sameMeta()
 	h.restart(false, h.b.o)
 	h.lead()
-	if _, ok := h.b.topic("T"); ok {
+	if _, ok := h.b.metadata.Topic("T"); ok {
 		t.Error("a deleted topic came back with a restart")
 	}
 }
@@ -131,7 +132,7 @@ func TestGroupRequests(t *testing.T) {
 	h.want(update(func(c *wire.SubscriptionGroupConfig) { c.BrokerID = -1 }), wire.CodeInvalidParameter, "brokerId")
 	h.want(update(func(c *wire.SubscriptionGroupConfig) { c.GroupRetryPolicy.Type = strings.Repeat("x", 300<<10) }), wire.CodeInvalidParameter, "takes 307")
 	h.want(h.call(wire.ReqUpdateGroup, nil, []byte("{")), wire.CodeSystemError, "body")
-	if len(h.b.meta.groups) != 0 {
+	if len(h.b.metadata.State().Groups) != 0 {
 		t.Error("a refused group was stored")
 	}
 	h.ok(update(func(c *wire.SubscriptionGroupConfig) { c.RetryMaxTimes = 3 }))
@@ -146,7 +147,7 @@ func TestGroupRequests(t *testing.T) {
 	h.want(get("none"), wire.CodeGroupNotExist, "none")
 	var all wire.GroupConfigWrapper
 	f := h.ok(h.call(wire.ReqGetAllGroupConfig, nil, nil))
-	if err := wire.UnmarshalBody(f.Body, &all); err != nil || len(all.Groups) != 1+len(systemGroups) || all.DataVersion.Counter == 0 {
+	if err := wire.UnmarshalBody(f.Body, &all); err != nil || len(all.Groups) != 1+len(names.SystemGroups) || all.DataVersion.Counter == 0 {
 		t.Errorf("%d groups, version %+v, %v", len(all.Groups), all.DataVersion, err)
 	}
 	h.want(h.call(wire.ReqDeleteGroup, &wire.DeleteGroupRequest{GroupName: "TOOLS_CONSUMER"}, nil), wire.CodeInvalidParameter, "cannot be deleted")
@@ -281,11 +282,11 @@ func TestDeletedTopicStaysGone(t *testing.T) {
 	h.restart(false, o)
 	h.lead()
 	check("after a restart", "new")
-	h.b.queueOf("T", 0).min = 3 // retention removed the old ones
+	h.expireBelow("T", 0, 3) // retention removed the old ones
 	for range 12 {
 		h.ok(h.send("T", 1, "a", strings.Repeat("x", 1<<10)))
 	}
-	if len(h.b.meta.floors) != 0 {
+	if h.b.metadata.Inspect().Floors != 0 {
 		t.Error("a floor below everything stored is kept for ever")
 	}
 	h.sameMeta()
@@ -297,9 +298,9 @@ func TestSlaveTakesDeletions(t *testing.T) {
 	h := newBench(t, benchOptions())
 	h.topic("T", 4)
 	h.follow()
-	end := h.b.log.end
+	end := h.b.log.End()
 	h.ok(h.call(wire.ReqDeleteTopicInBroker, &wire.TopicRequest{Topic: "T"}, nil))
-	if _, ok := h.b.topic("T"); !ok || h.b.log.end != end {
+	if _, ok := h.b.metadata.Topic("T"); !ok || h.b.log.End() != end {
 		t.Error("a slave deleted a topic by itself")
 	}
 	h.want(h.call(wire.ReqCreateTopic, topicHeader("T2", 4), nil), wire.CodeServiceNotAvailable, "no master")
@@ -319,7 +320,7 @@ func TestTopicLists(t *testing.T) {
 		t.Errorf("code 300: %s", f.Body)
 	}
 	f := h.ok(h.call(wire.ReqBrokerSystemTopics, nil, nil))
-	if text := string(f.Body); !strings.Contains(text, `"TBW102"`) || strings.Contains(text, `"T"`) || strings.Contains(text, retryPrefix) {
+	if text := string(f.Body); !strings.Contains(text, `"TBW102"`) || strings.Contains(text, `"T"`) || strings.Contains(text, names.RetryPrefix) {
 		t.Errorf("code 305: %s", text)
 	}
 }
@@ -397,6 +398,6 @@ func TestTraceTopic(t *testing.T) {
 	o := benchOptions()
 	o.AutoCreateTopicEnable, o.TraceTopicEnable = false, true
 	h := newBench(t, o)
-	h.ok(h.send(traceTopic, 0, "", "trace"))
-	h.want(h.call(wire.ReqCreateTopic, topicHeader(traceTopic, 4), nil), wire.CodeInvalidParameter, "system topic")
+	h.ok(h.send(names.TraceTopic, 0, "", "trace"))
+	h.want(h.call(wire.ReqCreateTopic, topicHeader(names.TraceTopic, 4), nil), wire.CodeInvalidParameter, "system topic")
 }

@@ -34,7 +34,7 @@ func newLoop(t failer) *loop {
 	c.send("makes the topic")
 	w.run(2 * time.Second)
 	l := &loop{m: w.master().b, s: w.slaves()[0].b, now: w.now, client: c.s.ids[1]}
-	l.up, l.down = l.s.up.session, l.m.replicas[0].session
+	l.up, l.down = l.s.slave.Session(), l.m.master.Inspect()[0].Session
 	return l
 }
 
@@ -66,7 +66,6 @@ func (l *loop) settle(b *Broker, side int) {
 func (l *loop) produce(frames []*wire.Frame) bool {
 	want := l.answers + len(frames)
 	for _, f := range frames {
-		f.Prepared.(*preparedSend).arrived = l.now
 		l.m.Receive(l.clock(), l.client, f)
 	}
 	for i := 0; l.answers < want; i++ {
@@ -81,11 +80,13 @@ func (l *loop) produce(frames []*wire.Frame) bool {
 }
 
 func prepared(l *loop, n, size int) []*wire.Frame {
+	arrival := l.clock()
+	arrival.Mono = node.Never // the frames are reused and must not time out
 	var out []*wire.Frame
 	for i := range n {
 		f := wire.NewRequest(wire.ReqSendMessageV2, int32(i+1), &wire.SendMessageRequest{ProducerGroup: "p", Topic: "T", DefaultTopic: "TBW102", DefaultTopicQueueNums: 4,
 			QueueID: int32(i % 4), BornTimestamp: 1}, make([]byte, size))
-		l.m.Prepare(l.clock(), &f, node.Peer{Link: wire.Remoting, Addr: "10.0.0.1:1"})
+		l.m.Prepare(arrival, &f, node.Peer{Link: wire.Remoting, Addr: "10.0.0.1:1"})
 		out = append(out, &f)
 	}
 	return out
@@ -116,9 +117,9 @@ func TestHotPathAllocates(t *testing.T) {
 // itself, into which a message was copied, and no copy of it.
 func TestPayloadIsPlacedOnce(t *testing.T) {
 	l := newLoop(t)
-	at := l.m.log.end
+	at := l.m.log.End()
 	l.m.Receive(l.clock(), l.client, prepared(l, 1, 1024)[0])
-	placed := &l.m.tail.run(at, 1)[0]
+	placed := &l.m.log.TailRun(at, 1)[0]
 	fx := &l.fx[0]
 	fx.Reset()
 	l.m.Settle(l.clock(), fx)

@@ -1,111 +1,64 @@
-// Package broker is the broker machine: the replicated log and the services that
-// RocketMQ clients see. It is a sans-I/O state machine (package node): facts only
-// record, Settle derives every effect in the order data flows.
-//
-// The core is split by noun: appender, tail and queues hold the log; registrar,
-// authority, lease and role decide who may write; promotion, demotion, master and
-// slave move the log between replicas; syncset, confirm and waiters decide what is
-// acknowledged and seen. Rule numbers in comments (P1–P20, M1–M10) are those of the
-// protocol rules listed in ARCHITECTURE.md.
 package broker
 
 import (
-	"lockstep/internal/event"
-	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
 	"lockstep/node"
+	"lockstep/node/broker/internal/admin"
+	"lockstep/node/broker/internal/authority"
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/consume"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/produce"
+	"lockstep/node/broker/internal/replication"
+	"lockstep/node/broker/internal/replog"
+	"lockstep/node/broker/internal/role"
+	"lockstep/node/broker/internal/routes"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
 
 // Broker is one broker machine. The zero value is not usable; see New.
 type Broker struct {
-	// What is looked at most comes first: it lies close together, and short instructions
-	// reach it.
-	now     node.Now
-	fx      *node.Effects // effects of the call under way: out during facts, the host's during Settle
-	role    role
-	confirm ha.LogOffset
-
-	// The log.
-	log     commitLog
-	waiters waiters
-	queues  queueTable
-	tail    tail
-	epochs  ha.Epochs
-	lineage ha.StoreID // the store in which this log began, "" when not known
-
-	// Authority.
-	lease lease
-	view  view
-
-	lastSettle node.Time
-	// turns counts changes of the structure (role, set, stop, cut): Settle goes
-	// through its list again when one happened below where it matters.
-	turns   int
-	leaving *node.Exit   // the life ends once its effects are performed
-	raising ha.Boot      // boot number to be made durable before registering
-	out     node.Effects // effects of facts, until the next Settle
-
-	// Upkeep.
-	writableKnown bool
-	notWritable   string // "" while writable
-	notMaster     roleRefusal
-	failure       failure
-	superseded    string // why another process is this broker now (P18)
-	cut           cut
-	stop          stopping
-	retention     retention
-	space         diskSpace
-	damage        damage
-	stepDown      stepDown
-	sendQueue     sendQueue
-	checkpoint    checkpoint
-	saves         saves
-	catchupReads  int
-	catchupRetry  node.Time
-	bootOp        uint64
-
-	// Other nodes.
-	replicas []*replica
-	idlers   idlers
-	up       upstream
-	set      syncSet
-	reg      registrar
-	ns       namesrvs
-	sessions map[node.SessionID]sessionKind // looked up, never ranged over
-	heads    []wire.Replica                 // block of headers, see replicaHead
-
-	services
-
-	// Who this is.
 	o         Options
-	policy    AckPolicy
-	check     storage.Check // how log bytes are judged
-	storeHost storage.Host
-	id        storage.Identity
-	claim     ha.Claim       // does the store hold all it acknowledged? (P1)
-	suspect   string         // why the store is not promotable; "" when it is fine
-	highest   ha.MasterEpoch // highest epoch ever seen: lower ones are ignored
-	fenced    ha.MasterEpoch // epoch whose authority was given up for good
-	refusal   string         // why the controllers do not register this broker
+	role      role.State
+	env       env.Env
+	log       commitlog.Log
+	store     commitlog.Store
+	authority authority.Authority
+	link      authority.Link
+	master    replication.Master
+	quorum    replication.Quorum
+	slave     replication.Slave
+	routes    routes.Registration
+	metadata  metadata.Tables
+	produce   produce.Service
+	consume   consume.Service
+	admin     admin.Service
 
-	lastOp     uint64
-	lastOpaque int32
-	lastDial   uint64
+	handlers   map[int32]*handler // looked up, never ranged over
+	lastSettle node.Time
+	due        node.Time // when controllers or name servers are owed something without news
+	checks     uint
 }
 
-// sessionKind says whose session an id is.
-type sessionKind uint8
-
-const (
-	sessionClient sessionKind = 1 + iota
-	sessionController
-	sessionNamesrv
-	sessionMasterAsk
-	sessionUpstream
-	sessionReplica
-)
+// connect gives each part the others that it needs. None gets the Broker.
+func (b *Broker) connect() {
+	log := replog.Log{Admitter: &b.authority, Appender: &b.log, Awaiter: &b.quorum, Reader: &b.log}
+	b.env.Connect(&b.o)
+	b.log.Connect(&b.o, &b.env, &b.role, &b.store, &b.master, &b.metadata)
+	b.store.Connect(&b.o, &b.env, &b.role, &b.log, &b.authority, &b.link, &b.metadata)
+	b.authority.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, &b.link, &b.master, &b.quorum, &b.slave, &b.routes, &b.metadata)
+	b.link.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, &b.authority, &b.quorum)
+	b.master.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, &b.authority, &b.link, &b.quorum, &b.slave)
+	b.quorum.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, &b.authority, &b.link, &b.master, &b.produce)
+	b.slave.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, &b.authority, &b.link, &b.master)
+	b.routes.Connect(&b.o, &b.env, &b.role, &b.store, &b.metadata)
+	b.metadata.Connect(&b.o, &b.env, log, &b.store, &b.consume)
+	b.produce.Connect(&b.o, &b.env, log, &b.metadata, &b.consume)
+	b.consume.Connect(&b.o, &b.env, log, &b.metadata, &b.produce)
+	b.admin.Connect(&b.o, &b.env, log, &b.store, &b.metadata, &b.produce, &b.consume)
+}
 
 // New returns the broker of a store that was opened as r. It starts fenced: no
 // role, no lease, nothing served for writing.
@@ -116,74 +69,52 @@ func New(o Options, r storage.Recovered) (*Broker, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
-	b := &Broker{
-		o: o, policy: o.policy(), id: r.Identity, claim: r.Claim, suspect: r.Suspect,
-		highest: max(r.HighestEpoch, r.Epochs.Last().Epoch), epochs: r.Epochs, lineage: r.Log, confirm: min(r.Confirm, r.End),
-		sessions: map[node.SessionID]sessionKind{},
+	b := &Broker{o: o, handlers: map[int32]*handler{}}
+	b.connect()
+	for _, h := range b.handlerTable() {
+		b.handlers[h.code] = &h
 	}
-	b.check = storage.Check{MaxRecord: o.MaxRecordBytes(), Segment: o.MappedFileSizeCommitLog}
-	if host, err := storage.ParseHost(o.StoreHost); err == nil {
-		b.storeHost = host // a name that is no address leaves 0.0.0.0:0
-	}
-	b.fx = &b.out
-	b.damage.found = r.Damage
-	b.view.master, b.lease.mode = ha.NoBroker, o.WriteLease
-	b.log.opened(r, o.MappedFileSizeCommitLog)
-	b.queues.reset(r.Queues, r.End)
-	b.checkpoint.persisted(r.End, b.confirm, o.MappedFileSizeCommitLog)
-	b.services = newServices(o.ServiceOptions)
-	b.noteStarted(r)
-	b.resetMeta(r.Meta)
-	if err := b.importTables(r.Config, r.ConfigEpoch); err != nil {
+	b.env.Open()
+	b.log.Open(r)
+	b.store.Open(r)
+	b.authority.Open(&b.metadata, &b.consume)
+	b.link.Open()
+	b.routes.Open()
+	b.produce.Open()
+	b.consume.Open()
+	if err := b.metadata.Open(r); err != nil {
 		return nil, err
 	}
-	b.warnUndelivered(r.Pending)
-	b.reg.start(o.ControllerAddr)
-	b.ns.start(o.NamesrvAddr)
-	b.reg.step = firstStep(r.Identity)
 	return b, nil
 }
 
 var _ node.Machine = (*Broker)(nil)
 
-// begin starts a call at now.
-func (b *Broker) begin(now node.Now) {
-	if now.Mono < b.now.Mono { // numbers are boxed only on failure: this runs for each fact
-		invariant.That(false, "the clock went back from %d to %d", b.now.Mono, now.Mono)
-	}
-	b.now = now
-}
-
 // SessionUp records a new stream.
 func (b *Broker) SessionUp(now node.Now, s node.SessionID, p node.Peer) {
-	b.begin(now)
-	b.reg.news = true
-	switch kind := b.sessions[s]; {
+	b.env.Begin(now)
+	b.env.News = true
+	switch kind := b.env.KindOf(s); {
 	case s&node.Dialled == 0 && p.Link == wire.Replication:
-		b.replicaUp(s, p.Addr)
+		b.master.ReplicaUp(s, p.Addr)
 	case s&node.Dialled == 0:
-		b.sessions[s] = sessionClient
-	case kind == sessionController:
-		if c := b.reg.conn(s); c != nil {
-			*c = controllerConn{uplink: b.uplinkUp(&c.uplink, s), listed: c.listed}
-			b.reg.nextLookup = min(b.reg.nextLookup, now.Mono)
-		}
-	case kind == sessionNamesrv:
-		if c := b.ns.conn(s); c != nil {
-			*c = namesrvConn{uplink: b.uplinkUp(&c.uplink, s)}
-		}
-	case kind == sessionMasterAsk:
-		b.askUp()
-	case kind == sessionUpstream:
-		b.upstreamUp()
+		b.env.Adopt(s, env.SessionClient)
+	case kind == env.SessionController:
+		b.link.ControllerUp(s)
+	case kind == env.SessionNamesrv:
+		b.routes.NamesrvUp(s)
+	case kind == env.SessionMasterAsk:
+		b.slave.AskUp()
+	case kind == env.SessionUpstream:
+		b.slave.UpstreamUp()
 	default:
-		b.fx.Closes = append(b.fx.Closes, s) // given up in the meantime
+		b.env.Fx.Closes = append(b.env.Fx.Closes, s) // given up in the meantime
 	}
 }
 
 // Receive records a frame: one switch from its session to its method.
 func (b *Broker) Receive(now node.Now, s node.SessionID, f *wire.Frame) {
-	b.begin(now)
+	b.env.Begin(now)
 	if f.Link == wire.Replication {
 		b.replicationFrame(s, f)
 		return
@@ -191,23 +122,19 @@ func (b *Broker) Receive(now node.Now, s node.SessionID, f *wire.Frame) {
 	if f.Link != wire.Remoting {
 		return
 	}
-	kind := b.sessions[s]
-	if kind == sessionClient {
-		if f.Head.Response() || !b.serveHA(s, f) {
-			b.serve(now, s, f)
-		}
+	kind := b.env.KindOf(s)
+	if kind == env.SessionClient {
+		b.serve(now, s, f)
 		return
 	}
-	b.reg.news = true
+	b.env.News = true
 	switch kind {
-	case sessionMasterAsk:
-		b.askAnswer(f)
-	case sessionController:
-		b.controllerFrame(s, f)
-	case sessionNamesrv:
-		if c := b.ns.conn(s); c != nil {
-			b.registerAnswered(c, f)
-		}
+	case env.SessionMasterAsk:
+		b.slave.AskAnswer(f)
+	case env.SessionController:
+		b.link.ControllerFrame(s, f)
+	case env.SessionNamesrv:
+		b.routes.NamesrvFrame(s, f)
 	}
 }
 
@@ -216,88 +143,47 @@ func (b *Broker) replicationFrame(s node.SessionID, f *wire.Frame) {
 	if f.Replica == nil {
 		return
 	}
-	if r := b.replicaOf(s); r != nil {
-		b.replicaFrame(r, f)
-	} else if s == b.up.session {
-		b.upstreamFrame(f)
-	}
-}
-
-// controllerFrame hands an answer to the request it answers; a late one finds none.
-func (b *Broker) controllerFrame(s node.SessionID, f *wire.Frame) {
-	c := b.reg.conn(s)
-	if c == nil {
-		return
-	}
-	c.asked = 0
-	if !f.Head.Response() {
-		if f.Head.Code == wire.ReqRoleChanged {
-			b.roleNotice(f) // one-way: a notice that cannot be read is none
-		}
-		return
-	}
-	for i := range c.beats {
-		if c.beats[i].answers(s, f) {
-			b.heartbeatAnswer(c, &c.beats[i], f)
-			return
-		}
-	}
-	switch {
-	case c.lookup.answers(s, f):
-		b.lookupAnswer(c, f)
-	case b.reg.main.answers(s, f):
-		b.stepAnswer(f)
-	case b.reg.poll.answers(s, f):
-		b.pollAnswer(f)
-	case b.stop.elect.answers(s, f):
-		b.handoverAnswer(f)
-	default:
-		b.alterAnswer(s, f)
+	if !b.master.SlaveFrame(s, f) && s == b.slave.Session() {
+		b.slave.UpstreamFrame(f)
 	}
 }
 
 // SessionDown records the end of a stream, or a dial that failed.
 func (b *Broker) SessionDown(now node.Now, s node.SessionID, reason string) {
-	b.begin(now)
-	b.reg.news = true
-	kind := b.sessions[s]
-	delete(b.sessions, s)
+	b.env.Begin(now)
+	b.env.News = true
+	kind := b.env.KindOf(s)
+	b.env.Forget(s)
 	switch kind {
-	case sessionClient:
-		b.servicesSessionDown(now, s)
-	case sessionReplica:
-		b.replicaDown(s, reason)
-	case sessionUpstream, sessionMasterAsk:
-		b.upstreamDown(s, reason)
-	case sessionController:
-		if c := b.reg.conn(s); c != nil {
-			if s == c.spare {
-				c.spare = 0
-			} else {
-				*c = controllerConn{uplink: b.uplinkDown(&c.uplink), listed: c.listed}
-			}
-		}
-	case sessionNamesrv:
-		if c := b.ns.conn(s); c != nil {
-			if s == c.spare {
-				c.spare = 0
-			} else {
-				*c = namesrvConn{uplink: b.uplinkDown(&c.uplink)}
-			}
-		}
+	case env.SessionClient:
+		b.consume.SessionDown(now, s)
+	case env.SessionReplica:
+		b.master.ReplicaDown(s, reason)
+	case env.SessionUpstream, env.SessionMasterAsk:
+		b.slave.UpstreamDown(s, reason)
+	case env.SessionController:
+		b.link.ControllerDown(s)
+	case env.SessionNamesrv:
+		b.routes.NamesrvDown(s)
 	}
 }
 
 // DiskDone records the end of an operation.
 func (b *Broker) DiskDone(now node.Now, r *storage.Result) {
-	b.begin(now)
-	b.diskDone(r)
+	b.env.Begin(now)
+	switch {
+	case b.log.DiskDone(r):
+	case env.OwnerOf(r) == env.OwnerCatchup:
+		b.master.CatchupDone(r)
+	default:
+		b.authority.StopDone(r)
+	}
 }
 
-// changed notes that the structure changed: parts further up have to look again.
-func (b *Broker) changed() {
-	b.turns++
-	b.reg.news = true
+// Stop begins a graceful stop; a second call ends the life at once.
+func (b *Broker) Stop(now node.Now) {
+	b.env.Begin(now)
+	b.authority.BeginStop(now)
 }
 
 // maxTurns bounds how often one Settle goes through its list; each further turn
@@ -306,24 +192,24 @@ const maxTurns = 16
 
 // Settle derives every effect from the state.
 func (b *Broker) Settle(now node.Now, fx *node.Effects) {
-	b.begin(now)
-	fx.Take(&b.out)
-	b.fx = fx
-	if b.role.serving() && b.lastSettle != 0 && now.Mono.Sub(b.lastSettle) > b.o.HAMaxTimeSlaveNotCatchup/2 {
-		b.settleStall()
+	b.env.Begin(now)
+	fx.Take(&b.env.Out)
+	b.env.Fx = fx
+	if b.role.Serving() && b.lastSettle != 0 && now.Mono.Sub(b.lastSettle) > b.o.HAMaxTimeSlaveNotCatchup/2 {
+		b.master.SettleStall()
 	}
 	b.lastSettle = now.Mono
 	for turn := 0; ; turn++ {
 		if turn == maxTurns {
-			invariant.That(false, "settle does not settle: role %s, stop %d, cut %v", b.role.String(), b.stop.stage, b.cut)
+			invariant.That(false, "settle does not settle: role %s, stop %d, cut %v", b.role.String(), b.role.Stop(), b.log.Cutting())
 		}
-		before := b.turns
+		before := b.env.Turns
 		b.settle()
-		if b.turns == before || fx.Exit != nil {
+		if b.env.Turns == before || fx.Exit != nil {
 			break
 		}
 	}
-	b.fx = &b.out
+	b.env.Fx = &b.env.Out
 }
 
 // settle is the broker, read from top to bottom in the order data flows: who may
@@ -332,134 +218,55 @@ func (b *Broker) Settle(now node.Now, fx *node.Effects) {
 // something for a few parts only, so a part that needs an occasion is entered when there
 // is one.
 func (b *Broker) settle() {
-	if b.moves() {
-		b.settleNotice()
-		b.settleRole()
-		b.settleStop()
-		b.settleCut()
-		b.settleDemotion()
-		b.settlePromotion()
-		b.settleLease()
-	}
-	b.settleSessions()
+	b.authority.Settle()
+	b.master.SettleSessions()
 	switch {
-	case b.role.serving():
-		b.settleSet()
-		b.settleConfirm()
-	case b.role.following(): // shows what its master has confirmed and its own disk holds
-		b.confirm = max(b.confirm, min(b.up.confirm, b.log.durable))
+	case b.role.Serving():
+		b.quorum.SettleSet()
+		b.quorum.SettleConfirm()
+	case b.role.Following():
+		b.slave.SettleShown()
 	}
-	if b.waiters.queue.len() > 0 {
-		b.settleWaiters()
+	if b.quorum.Waiting() > 0 {
+		b.quorum.SettleWaiters()
 	}
-	if b.sendQueue.sends.len() > 0 {
-		b.settleSendQueue()
+	b.produce.SettleSendQueue()
+	b.log.SettleQueues()
+	b.settleServices(b.env.Now)
+	b.log.Settle()
+	b.master.SettleTransfers()
+	if b.role.Following() {
+		b.slave.Settle()
 	}
-	b.settleQueues()
-	b.settleServices(b.now)
-	b.settleLog()
-	b.settleTransfers()
-	if b.role.following() {
-		b.settleFollow()
-	}
-	b.settleCheckpoint()
-	b.settleDamage()
-	if b.now.Mono >= b.space.next {
-		b.measureDisk()
-	}
-	if b.tables.stale {
-		b.settleJSONTables()
-	}
-	if b.raising != 0 {
-		b.settleBoot()
-	}
-	if b.saves.wanted {
-		b.settleSaves()
-	}
-	if b.now.Mono >= b.retention.next {
-		b.settleRetention()
-	}
-	if idle := b.now.Mono >= b.log.quietSince.Add(b.o.TailIdle); idle || b.tail.held > b.o.MaxTailBytes {
-		b.settleTail(idle)
-	}
-	b.settleWritable()
-	if b.reg.news || b.now.Mono >= b.reg.due {
+	b.log.SettleCheckpoint()
+	b.store.SettleDamage()
+	b.store.MeasureDisk()
+	b.metadata.SettleJSONTables()
+	b.log.SettleUpkeep()
+	b.authority.SettleWritable()
+	if b.env.News || b.env.Now.Mono >= b.due {
 		b.settleUplinks()
 	}
-	if b.failed() || b.superseded != "" || b.leaving != nil {
-		b.settleLeaving()
-	}
+	b.authority.SettleLeaving()
 }
 
-// moves reports whether something of what this broker is may have to change: its role, its
-// lease, its life or the end of its log.
-func (b *Broker) moves() bool {
-	return b.reg.notice.at != 0 || b.view.epoch > b.role.epoch || b.role.pending() ||
-		b.lease.open && !b.lease.held(b.now.Mono) || b.stop.stage != stopNot || b.cut.wanted
-}
-
-// settleStall gives every member a full period after this broker itself stood
-// still: its own pause looks like everybody else's (P15).
-func (b *Broker) settleStall() {
-	for i := range b.set.clocks {
-		b.set.clocks[i].caughtUp, b.set.clocks[i].lagging = b.now.Mono, false
-	}
-	for _, r := range b.replicas {
-		r.heard = b.now.Mono
-	}
-	b.emit(event.Event{Kind: event.Mark, Broker: b.id.Broker, Text: "stalled master gives its members time"})
-}
-
-// settleLeaving ends the life when something decided so.
-func (b *Broker) settleLeaving() {
-	b.settleFailure()
-	switch {
-	case b.fx.Exit != nil:
-	case b.superseded != "":
-		b.fx.Exit = &node.Exit{Code: node.ExitRefused, Reason: b.superseded}
-	case b.leaving != nil:
-		b.fx.Exit = b.leaving
-	}
+// settleServices derives what the request handlers owe. Records first, so that what this
+// batch asked for is already on its way when consumers wake up.
+func (b *Broker) settleServices(now node.Now) {
+	b.metadata.Settle(now)
+	b.consume.SettleLocks(now)
+	b.metadata.SettleMetaCheckpoint(now)
+	b.consume.Settle(now)
+	b.admin.Settle(now)
 }
 
 // Deadline is the earliest instant at which Settle would do something by itself.
 func (b *Broker) Deadline() node.Time {
-	d := min(b.leaseDeadline(), b.checkpointDeadline(), b.uplinksDeadline(), b.servicesDeadline(), b.space.next, b.sendQueue.deadline())
-	if len(b.replicas) > 0 || b.idlers.count > 0 {
-		d = min(d, b.replicasDeadline())
+	d := min(b.authority.Deadline(), b.master.Deadline(), b.uplinksDeadline(), b.produce.Deadline(), b.consume.Deadline())
+	if b.role.Following() {
+		d = min(d, b.slave.Deadline())
 	}
-	if b.waiters.queue.len() > 0 { // the oldest is answered without proof then
-		d = min(d, b.waiters.queue.front().deadline)
-	}
-	if b.role.serving() {
-		d = min(d, b.setDeadline())
-	}
-	if b.role.following() {
-		d = min(d, b.followDeadline())
-	}
-	if b.stop.stage != stopNot {
-		d = min(d, b.stopDeadline())
-	}
-	if max(b.log.retry, b.log.prepareRetry) > b.now.Mono || b.log.syncDue != 0 {
-		d = min(d, b.logDeadline())
-	}
-	if b.saves.wanted {
-		d = min(d, b.savesDeadline())
-	}
-	// These are far away most of the time, and then nobody asks whether they count.
-	if b.queues.since.Add(b.o.QueueFlushInterval) < d {
-		d = min(d, b.queuesDeadline())
-	}
-	if b.tables.stale && b.tables.due < d {
-		d = min(d, b.jsonTablesDeadline())
-	}
-	if b.retention.next < d {
-		d = min(d, b.retentionDeadline())
-	}
-	if b.log.quietSince.Add(b.o.TailIdle) < d {
-		d = min(d, b.tailDeadline())
-	}
-	return d
+	return b.metadata.Deadline(b.log.Deadline(d))
 }
 
 // Listeners are the remoting and the replication port.
@@ -476,15 +283,7 @@ func (b *Broker) Listeners() []node.Listener {
 
 // CheckInvariants runs the expensive assertions.
 func (b *Broker) CheckInvariants() {
-	b.log.check()
-	b.queues.check(b.confirm)
-	b.checkWaiters()
-	b.checkReplicas()
-	b.checkSet()
-	b.checkConfirm()
+	b.log.Check()
+	b.master.Check()
 	b.checkUplinks()
-	invariant.That(b.epochs.Valid(), "epoch list %v is out of order", b.epochs)
-	invariant.That(len(b.epochs) == 0 || b.epochs.Last().Start < b.log.end, "epoch %d starts at %d, the log ends at %d", b.epochs.Last().Epoch, b.epochs.Last().Start, b.log.end)
-	invariant.That(b.role.epoch <= b.highest, "role of epoch %d, highest seen %d", b.role.epoch, b.highest)
-	invariant.That(!b.role.serving() || b.epochs.Last().Epoch == b.role.epoch, "serving epoch %d, the log's last is %d", b.role.epoch, b.epochs.Last().Epoch)
 }

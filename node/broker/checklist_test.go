@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -172,8 +173,8 @@ func TestGoClientChecklist(t *testing.T) {
 		`{"classFilterMode":false,"topic":"TestTopic","subString":"TagA || 标签","tagsSet":["TagA","标签"],"codeSet":["2598919","12"],"subVersion":1700000000000000000,"expressionType":"TAG"},` +
 		`{"classFilterMode":false,"topic":"%RETRY%cg","subString":"*","tagsSet":[],"codeSet":[],"subVersion":1700000000000000001,"expressionType":"TAG"}],"unitMode":false}]}`
 	f = consumer.ask(34, "", subs)
-	_, retry := h.b.topic("%RETRY%cg")
-	_, stored := h.b.meta.groups["cg"]
+	_, retry := h.b.metadata.Topic("%RETRY%cg")
+	_, stored := h.b.metadata.State().Groups["cg"]
 	list.tick("consumer 3: heartbeat creates group and retry topic", f.Head.Code == 0 && retry && stored, "%+v", f.Head)
 	f = consumer.ask(38, `"consumerGroup":"cg"`, "")
 	var ids wire.ConsumerList
@@ -209,15 +210,15 @@ func TestGoClientChecklist(t *testing.T) {
 	op = consumer.send(15, `"bname":"broker-a","consumerGroup":"cg","topic":"TestTopic","queueId":"3","commitOffset":"4"`, "")
 	h.pass(5 * time.Second)
 	f = consumer.answer(op)
-	list.tick("consumer 9: commit", f != nil && f.Head.Code == 0 && h.b.meta.offset(offsetKey{"cg", "TestTopic"}, 3) == 4, "%+v", f)
+	list.tick("consumer 9: commit", f != nil && f.Head.Code == 0 && h.loggedOffset("cg", "TestTopic", 3) == 4, "%+v", f)
 	f = consumer.ask(14, `"bname":"broker-a","consumerGroup":"cg","topic":"TestTopic","queueId":"3"`, "")
 	list.tick("consumer 6: offset of a known group", f.Head.Code == 0 && extInt(t, f, "offset") == "4", "%v", f.ExtFields())
 
-	failed, _ := storage.DecodeRecord(firstRecord(h.ok(h.pull("TestTopic", 3, 0, "*")).Body))
+	failed, _ := storage.DecodeRecord(commitlog.FirstRecord(h.ok(h.pull("TestTopic", 3, 0, "*")).Body))
 	back := consumer.ask(36, `"bname":"broker-a","group":"cg","offset":"`+fmt.Sprint(int64(failed.Physical))+`","delayLevel":"0","originMsgId":"X","originTopic":"TestTopic","unitMode":"false","maxReconsumeTimes":"16"`, "")
 	list.tick("consumer 10: send back", back != nil && back.Head.Code == 0, "%+v", back)
 	op = consumer.send(11, `"bname":"broker-a","consumerGroup":"cg","topic":"%RETRY%cg","queueId":"0","queueOffset":"0","maxMsgNums":"32","sysFlag":"2","commitOffset":"-1","suspendTimeoutMillis":"20000","subscription":"","subVersion":"0","expressionType":"TAG"`, "")
-	h.pass(retryRest)
+	h.pass(commitlog.RetryRest)
 	f = consumer.answer(op)
 	list.tick("consumer 10: the retry topic is consumed", f.Head.Code == 0 && slices.Equal(consumer.messages(f), []string{string(failed.Body)}), "%+v", f.Head)
 
@@ -225,15 +226,14 @@ func TestGoClientChecklist(t *testing.T) {
 	f = consumer.ask(41, "", `{"consumerGroup":"cg","clientId":"10.0.0.8@7#1",`+mq+`}`)
 	list.tick("ordered 5: lock", f.Head.Code == 0 && strings.Contains(string(f.Body), `"lockOKMQSet":[{"brokerName":"broker-a","queueId":3,"topic":"TestTopic"}]`), "%s", f.Body)
 	f = consumer.ask(42, "", `{"consumerGroup":"cg","clientId":"10.0.0.8@7#1",`+mq+`}`)
-	list.tick("ordered: unlock", f.Head.Code == 0 && h.b.locks.count == 0, "%+v", f.Head)
+	list.tick("ordered: unlock", f.Head.Code == 0 && h.b.consume.Locks() == 0, "%+v", f.Head)
 
 	f = consumer.ask(11, `"bname":"broker-a","consumerGroup":"pullg","topic":"TestTopic","queueId":"3","queueOffset":"0","maxMsgNums":"0","sysFlag":"6","commitOffset":"0","suspendTimeoutMillis":"20000","subscription":"*","subVersion":"0","expressionType":"TAG"`, "")
 	list.tick("pull consumer: maxMsgNums 0 delivers", f.Head.Code == 0 && len(consumer.messages(f)) == 1, "%+v", f.Head)
-	h.b.queueOf("TestTopic", 3).min = 1 // the topic is old
+	h.expireBelow("TestTopic", 3, 1) // the topic is old
 	f = consumer.ask(14, `"bname":"broker-a","consumerGroup":"pullg","topic":"TestTopic","queueId":"3"`, "")
 	g := consumer.ask(30, `"bname":"broker-a","topic":"TestTopic","queueId":"3"`, "")
 	list.tick("pull consumer: 30 after 22", f.Head.Code == 22 && extInt(t, g, "offset") == "4", "%+v %v", f.Head, g.ExtFields())
-	h.b.queueOf("TestTopic", 3).min = 0
 	f = producer.ask(201, "", "")
 	list.tick("admin: all groups in strict JSON", json.Valid(f.Body), "%s", f.Body)
 
@@ -243,12 +243,12 @@ func TestGoClientChecklist(t *testing.T) {
 	consumer.send(15, `"bname":"broker-a","consumerGroup":"cg","topic":"TestTopic","queueId":"3","commitOffset":"3"`, "")
 	h.b.SessionDown(h.now, 2, "closed by the client")
 	h.pass(time.Second)
-	list.tick("consumer 11: commit and close at once", h.b.meta.offset(offsetKey{"cg", "TestTopic"}, 3) == 3, "offset %d", h.b.meta.offset(offsetKey{"cg", "TestTopic"}, 3))
+	list.tick("consumer 11: commit and close at once", h.loggedOffset("cg", "TestTopic", 3) == 3, "offset %d", h.loggedOffset("cg", "TestTopic", 3))
 	f = other.ask(38, `"consumerGroup":"cg"`, "")
 	list.tick("consumer: closed session leaves the group", !bytes.Contains(f.Body, []byte("10.0.0.8")), "%s", f.Body)
 	h.b.SessionDown(h.now, 1, "closed by the client")
 	h.run()
-	list.tick("producer 8: close", len(h.b.clients.producers) == 0, "the producer stays registered")
+	list.tick("producer 8: close", h.b.consume.Inspect().ProducerGroups == 0, "the producer stays registered")
 	if len(list.todo) > 0 {
 		t.Errorf("not ticked: %q", list.todo)
 	}
@@ -259,7 +259,7 @@ func TestGoClientChecklist(t *testing.T) {
 // pull each 10 s, commits each 5 s.
 func hours(t *testing.T, list *checklist, h *bench, producer, consumer *goClient, beat, subs string) {
 	next, received := int64(4), 0
-	start := h.b.queueOf("TestTopic", 3).next
+	start := h.b.log.QueueOf("TestTopic", 3).Next()
 	for second := 0; second < 3600; second += 10 {
 		if second%30 == 0 {
 			h.ok(producer.ask(34, "", beat))
@@ -287,7 +287,7 @@ func hours(t *testing.T, list *checklist, h *bench, producer, consumer *goClient
 	for s := range h.answers {
 		h.answers[s] = nil
 	}
-	left := h.b.pulls.live + len(h.b.reads.waiting) + len(h.b.commits.waiting) + h.b.waiters.queue.len()
+	left := h.b.consume.HeldPulls() + h.b.log.ReadsWaiting() + h.b.metadata.Inspect().WaitingCommits + h.b.quorum.Waiting()
 	list.tick("hours: nothing is lost or left behind", received == 360 && next == start+360 && left == 0,
 		"%d received, next %d, %d requests left", received, next, left)
 }

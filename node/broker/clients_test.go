@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"lockstep/node"
+	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/wire"
 )
 
@@ -37,10 +38,10 @@ func TestHeartbeat(t *testing.T) {
 	if got := h.consumers("cg"); !slices.Equal(got, []string{"c1"}) {
 		t.Errorf("consumers %q", got)
 	}
-	if _, ok := h.b.meta.groups["cg"]; !ok {
+	if _, ok := h.b.metadata.State().Groups["cg"]; !ok {
 		t.Error("the group is not in the replicated table")
 	}
-	if c, ok := h.b.meta.topics["%RETRY%cg"]; !ok || c.Perm != 6 || c.WriteQueueNums != 1 {
+	if c, ok := h.b.metadata.State().Topics["%RETRY%cg"]; !ok || c.Perm != 6 || c.WriteQueueNums != 1 {
 		t.Errorf("retry topic %+v", c)
 	}
 	if n := h.notices(1, wire.ReqConsumerIDsChanged); n != 1 {
@@ -59,11 +60,11 @@ func TestHeartbeat(t *testing.T) {
 	if h.notices(2, wire.ReqConsumerIDsChanged) != 1 {
 		t.Error("a changed subscription is not told (trap 39)")
 	}
-	if got := h.b.clients.consumers["cg"].subscription("T"); !got.filter.matches('b') || got.filter.matches('a') {
+	if got := h.b.consume.Inspect().Tags[metadata.OffsetKey{Group: "cg", Topic: "T"}]; !slices.Equal(got, []int64{'b'}) {
 		t.Error("the newer subscription does not count")
 	}
 	h.ok(h.heartbeat(2, "c2", "cg", sub("T", "a", 1)))
-	if got := h.b.clients.consumers["cg"].subscription("T"); !got.filter.matches('b') {
+	if got := h.b.consume.Inspect().Tags[metadata.OffsetKey{Group: "cg", Topic: "T"}]; !slices.Equal(got, []int64{'b'}) {
 		t.Error("an older subscription replaced a newer one")
 	}
 	h.sameMeta()
@@ -106,10 +107,10 @@ func TestClientsLeave(t *testing.T) {
 		t.Errorf("after 120 s of silence: %q", got)
 	}
 	h.pass(200 * time.Second)
-	if got := h.consumers("cg"); got != nil || h.b.clients.count != 0 || len(h.b.clients.sessions) != 0 {
-		t.Errorf("at the end: %q, %d members, %d sessions", got, h.b.clients.count, len(h.b.clients.sessions))
+	if got := h.consumers("cg"); got != nil || h.b.consume.Clients() != 0 || h.b.consume.Inspect().Sessions != 0 {
+		t.Errorf("at the end: %q, %d members, %d sessions", got, h.b.consume.Clients(), h.b.consume.Inspect().Sessions)
 	}
-	if h.b.clients.nextScan != node.Never {
+	if h.b.consume.Inspect().NextScan != node.Never {
 		t.Error("the broker wakes up for nobody")
 	}
 }
@@ -151,7 +152,7 @@ func TestHeartbeatV2(t *testing.T) {
 	if beat(77, false) != "false" || beat(77, true) != "false" {
 		t.Error("the full form is not remembered")
 	}
-	if h.b.clients.consumers["cg"].subscription("T") == nil {
+	if _, ok := h.b.consume.Inspect().Tags[metadata.OffsetKey{Group: "cg", Topic: "T"}]; !ok {
 		t.Error("a heartbeat without subscriptions removed them")
 	}
 	if beat(78, true) != "true" {
@@ -181,7 +182,7 @@ func TestHeartbeatRefused(t *testing.T) {
 		"illegal topic":          {consumer("c", "g", sub("a.b", "*", 1)), 29, "illegal"},
 	} {
 		h.want(h.call(wire.ReqHeartbeat, nil, c.body), c.code, c.say)
-		if h.b.clients.count != 0 {
+		if h.b.consume.Clients() != 0 {
 			t.Fatalf("%s: something was registered", name)
 		}
 	}
@@ -192,7 +193,7 @@ func TestHeartbeatRefused(t *testing.T) {
 	o.AutoCreateSubscriptionGroup = false
 	h = newBench(t, o)
 	h.ok(h.heartbeat(1, "c1", "cg", sub("T", "*", 1)))
-	if h.consumers("cg") != nil || len(h.b.meta.groups) != 0 {
+	if h.consumers("cg") != nil || len(h.b.metadata.State().Groups) != 0 {
 		t.Error("a group that may not be created was registered (trap 40)")
 	}
 }
@@ -203,17 +204,17 @@ func TestGroupsWait(t *testing.T) {
 	h := newBench(t, benchOptions())
 	h.b.o.MinInSyncReplicas = 2
 	h.ok(h.heartbeat(1, "c1", "cg", sub("T", "*", 1)))
-	if len(h.b.meta.groups) != 0 || h.consumers("cg") == nil {
+	if len(h.b.metadata.State().Groups) != 0 || h.consumers("cg") == nil {
 		t.Fatal("the group was written below minInSyncReplicas, or does not live in memory")
 	}
 	h.b.o.MinInSyncReplicas = 1
 	h.run()
-	if _, ok := h.b.meta.topics["%RETRY%cg"]; !ok || len(h.b.meta.groups) != 1 {
+	if _, ok := h.b.metadata.State().Topics["%RETRY%cg"]; !ok || len(h.b.metadata.State().Groups) != 1 {
 		t.Error("the group was not written once the log was writable")
 	}
 	h.follow()
 	h.ok(h.heartbeat(1, "c1", "other", sub("T", "*", 1)))
-	if len(h.b.groups.names) != 0 || h.consumers("other") == nil {
+	if h.b.metadata.Inspect().WantedGroups != 0 || h.consumers("other") == nil {
 		t.Error("a slave wants to create a group, or does not hold its members")
 	}
 }
@@ -226,8 +227,8 @@ func TestGroupLimit(t *testing.T) {
 	for i := range 5 {
 		h.ok(h.heartbeat(1, "c1", fmt.Sprint("g", i), sub("T", "*", 1)))
 	}
-	if len(h.b.meta.groups) != 3 || h.consumers("g4") == nil {
-		t.Errorf("%d groups stored, limit 3", len(h.b.meta.groups))
+	if len(h.b.metadata.State().Groups) != 3 || h.consumers("g4") == nil {
+		t.Errorf("%d groups stored, limit 3", len(h.b.metadata.State().Groups))
 	}
 	h.want(h.call(wire.ReqUpdateGroup, nil, wire.MarshalBody(wire.NewSubscriptionGroup("g9"))), wire.CodeSystemBusy, "maxGroups")
 }
@@ -290,7 +291,7 @@ func TestLocks(t *testing.T) {
 	h.want(h.call(wire.ReqLockBatch, nil, body("c", -1)), wire.CodeInvalidParameter, "no queue")
 	h.follow()
 	h.want(h.call(wire.ReqLockBatch, nil, body("c1", 0)), wire.CodeSystemError, "no master")
-	if h.b.locks.count != 0 {
+	if h.b.consume.Locks() != 0 {
 		t.Error("locks outlive the role")
 	}
 }
@@ -306,7 +307,7 @@ func TestClientsMove(t *testing.T) {
 		}
 		h.ok(h.callOn(2, wire.ReqUnregisterClient, &wire.UnregisterClientRequest{ClientID: id, ConsumerGroup: "cg"}, nil))
 	}
-	if n := len(h.b.clients.sessions); n != 0 || h.b.clients.count != 0 {
-		t.Errorf("%d clients, and %d sessions still remember %d of them", h.b.clients.count, n, len(h.b.clients.sessions[1]))
+	if n := h.b.consume.Inspect().Sessions; n != 0 || h.b.consume.Clients() != 0 {
+		t.Errorf("%d clients, and %d sessions still remember some", h.b.consume.Clients(), n)
 	}
 }

@@ -10,6 +10,8 @@ import (
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/broker/internal/authority"
+	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -54,24 +56,24 @@ func TestPromotionSteps(t *testing.T) {
 	w.ctl.nextID = 2
 	m.start()
 	w.run(3 * time.Second)
-	if m.happened(event.BarrierAppended) != 1 || m.b.role.serving() {
-		t.Fatalf("barrier appended %d times, serving %v while the epoch file is not durable", m.happened(event.BarrierAppended), m.b.role.serving())
+	if m.happened(event.BarrierAppended) != 1 || m.b.role.Serving() {
+		t.Fatalf("barrier appended %d times, serving %v while the epoch file is not durable", m.happened(event.BarrierAppended), m.b.role.Serving())
 	}
-	if m.b.log.durable != m.b.log.end {
-		t.Fatalf("barrier not durable: %d of %d", m.b.log.durable, m.b.log.end)
+	if m.b.log.Durable() != m.b.log.End() {
+		t.Fatalf("barrier not durable: %d of %d", m.b.log.Durable(), m.b.log.End())
 	}
-	if r := m.b.admit(w.clock()); r == nil || r.code != wire.CodeServiceNotAvailable {
+	if r := m.b.authority.Admit(w.clock()); r == nil || r.Code != wire.CodeServiceNotAvailable {
 		t.Fatalf("a broker in promotion admits: %+v", r)
 	}
 	held[storage.OpSave] = false
 	m.lanes[storage.LaneMeta] = 0
-	for s := range m.b.saves.slots { // what the held lane swallowed comes now
-		if x := &m.b.saves.slots[s]; x.op != 0 {
-			m.b.DiskDone(w.clock(), &storage.Result{Op: storage.Op{ID: x.op, Kind: storage.OpSave}})
+	for _, op := range m.b.log.Inspect().SaveOps { // what the held lane swallowed comes now
+		if op != 0 {
+			m.b.DiskDone(w.clock(), &storage.Result{Op: storage.Op{ID: op, Kind: storage.OpSave}})
 		}
 	}
 	m.settle()
-	w.until("serving", time.Second, func() bool { return m.b.role.serving() })
+	w.until("serving", time.Second, func() bool { return m.b.role.Serving() })
 	order := []event.Kind{event.PromotionBegun, event.BarrierAppended, event.RoleApplied, event.Serving}
 	i := 0
 	for _, e := range m.events {
@@ -94,19 +96,19 @@ func TestEpochFileFollowsLog(t *testing.T) {
 	m.store.drop[storage.OpSync] = struct{}{}
 	m.start()
 	w.run(5 * time.Second)
-	if m.happened(event.BarrierAppended) != 1 || m.b.role.serving() {
-		t.Fatalf("barrier appended %d times, serving %v", m.happened(event.BarrierAppended), m.b.role.serving())
+	if m.happened(event.BarrierAppended) != 1 || m.b.role.Serving() {
+		t.Fatalf("barrier appended %d times, serving %v", m.happened(event.BarrierAppended), m.b.role.Serving())
 	}
 	if f, ok := m.store.files[storage.NameEpochFile]; ok {
 		t.Errorf("the epoch file is ahead of its log: %q", f)
 	}
-	if !m.b.savesIdle() {
+	if !m.b.log.Inspect().SavesIdle {
 		t.Error("a stop would wait for it")
 	}
 	m.crash(true)
 	delete(m.store.drop, storage.OpSync)
 	m.start()
-	w.until("serving", 20*time.Second, func() bool { return m.b.role.serving() })
+	w.until("serving", 20*time.Second, func() bool { return m.b.role.Serving() })
 	if _, ok := m.store.files[storage.NameEpochFile]; !ok {
 		t.Error("served without an epoch file")
 	}
@@ -123,13 +125,14 @@ func TestPromotionWaitsForDisk(t *testing.T) {
 	slow.store.drop[storage.OpSync] = struct{}{} // its device never answers a sync again
 	w.run(20 * time.Millisecond)
 	stop()
-	end := slow.b.log.end
+	end := slow.b.log.End()
 	b := slow.b
-	v := b.view
-	v.epoch, v.master, v.masterAddr, v.store, v.boot, v.setEpoch = v.epoch+1, b.id.Broker, b.o.Address, b.id.Store, b.id.Boot, v.setEpoch+1
-	slow.fact(slow.life, func(now node.Now) { b.believe(v) })
+	was := b.authority.View()
+	v := authority.ViewOf(b.store.BrokerID(), b.o.Address, b.role.Epoch()+1, wire.SyncStateSetBody{SyncStateSet: was.Set, SyncStateSetEpoch: was.SetEpoch + 1},
+		wire.MasterView{Store: b.store.ID().Store, Boot: b.store.ID().Boot, MinInSync: was.MinInSync})
+	slow.fact(slow.life, func(now node.Now) { b.link.BelieveAnswer(v) })
 	w.run(time.Second)
-	if b.log.durable == end {
+	if b.log.Durable() == end {
 		t.Fatal("the slave had everything durable already: nothing is tested")
 	}
 	if slow.happened(event.BarrierAppended) != 0 {
@@ -146,13 +149,13 @@ func TestMasterCrash(t *testing.T) {
 			old := w.master()
 			stop, _ := w.load(old, "before", 16)
 			w.run(700 * time.Millisecond)
-			epoch := old.b.role.epoch
+			epoch := old.b.role.Epoch()
 			old.crash(power)
 			stop()
 			w.until("another master", 20*time.Second, func() bool { m := w.writable(); return m != nil && m != old })
 			m := w.master()
-			if m.b.role.epoch <= epoch {
-				t.Fatalf("epoch %d after %d", m.b.role.epoch, epoch)
+			if m.b.role.Epoch() <= epoch {
+				t.Fatalf("epoch %d after %d", m.b.role.Epoch(), epoch)
 			}
 			w.checkVisible(m)
 			stop, _ = w.load(m, "after", 8)
@@ -174,11 +177,11 @@ func TestMasterCrash(t *testing.T) {
 func TestRestartedMaster(t *testing.T) {
 	w := started(t, 3, nil)
 	m := w.master()
-	epoch := m.b.role.epoch
+	epoch := m.b.role.Epoch()
 	m.crash(true)
 	m.start()
 	w.until("a writable master", 20*time.Second, func() bool { return w.writable() != nil })
-	if got := w.master().b.role.epoch; got != epoch+1 {
+	if got := w.master().b.role.Epoch(); got != epoch+1 {
 		t.Errorf("epoch %d, want %d", got, epoch+1)
 	}
 	w.until("convergence", 20*time.Second, func() bool { return len(w.ctl.set) == 3 && w.converged() })
@@ -205,7 +208,7 @@ func TestSlaveCrash(t *testing.T) {
 	stop()
 	w.until("convergence", 10*time.Second, w.converged)
 	w.checkEqual()
-	if m.b.role.epoch != w.ctl.epoch || m.happened(event.Demoted) != 0 {
+	if m.b.role.Epoch() != w.ctl.epoch || m.happened(event.Demoted) != 0 {
 		t.Error("a slave's crash moved the epoch")
 	}
 }
@@ -222,8 +225,8 @@ func TestOldLife(t *testing.T) {
 	w.run(500 * time.Millisecond)
 	w.ctl.notify()
 	w.run(time.Second)
-	if m.b.role.master() || m.happened(event.PromotionBegun) != 1 {
-		t.Fatalf("role %s of epoch %d", m.b.role.String(), m.b.role.epoch)
+	if m.b.role.Master() || m.happened(event.PromotionBegun) != 1 {
+		t.Fatalf("role %s of epoch %d", m.b.role.String(), m.b.role.Epoch())
 	}
 }
 
@@ -236,7 +239,7 @@ func TestNewIncarnation(t *testing.T) {
 	w.ctl.ignore[wire.ReqAlterSyncStateSet] = true
 	a.crash(false)
 	a.start()
-	w.until("the new incarnation transfers", 5*time.Second, func() bool { return a.b.up.phase == upStarted && len(m.b.replicas) == 2 })
+	w.until("the new incarnation transfers", 5*time.Second, func() bool { return a.b.slave.Inspect().Started && m.b.master.Sessions() == 2 })
 	c := w.client(m)
 	c.send("not by a stranger")
 	w.until("an answer", 5*time.Second, func() bool { return len(m.answers) > 0 })
@@ -244,20 +247,22 @@ func TestNewIncarnation(t *testing.T) {
 		t.Errorf("code %d: an incarnation that no committed set names was counted", x.code)
 	}
 	delete(w.ctl.ignore, wire.ReqAlterSyncStateSet)
-	w.until("the set as it is", 20*time.Second, func() bool { return len(w.ctl.set) == 3 && m.b.set.provenAs(a.b.self()) })
+	w.until("the set as it is", 20*time.Second, func() bool {
+		return len(w.ctl.set) == 3 && slices.Contains(m.b.quorum.Inspect().Proven, a.b.store.Self())
+	})
 
 	// Again, but the new life cannot reach the master: an unrelated shrink must not
 	// carry it along.
-	id := a.b.id.Broker
+	id := a.b.store.BrokerID()
 	a.vanish() // the master takes its session for alive
 	w.cut = func(x, y string) bool { return x == a.host && y == m.host || x == m.host && y == a.host }
 	a.start()
 	w.ctl.named = nil
-	w.until("registered", 5*time.Second, func() bool { return a.b.reg.registered })
+	w.until("registered", 5*time.Second, func() bool { return a.b.authority.Inspect().Registered })
 	b.crash(false)
 	w.run(25 * time.Second)
 	for _, members := range w.ctl.named {
-		if x, ok := members.Find(id); ok && x == a.b.self() {
+		if x, ok := members.Find(id); ok && x == a.b.store.Self() {
 			t.Fatalf("a proposal names %v, which proved nothing", x)
 		}
 	}
@@ -281,7 +286,7 @@ func TestJoinNeedsProof(t *testing.T) {
 	x := w.fakeSlave(m)
 	x.say(h, nil)
 	w.until("welcome", time.Second, func() bool { return len(x.got) > 0 })
-	old := m.b.log.end
+	old := m.b.log.End()
 	x.say(wire.Replica{Kind: wire.ReplicaStart, Term: h.Term, Epoch: h.Term}, nil)
 	c.send("and more, which the others confirm")
 	w.until("an answer", 5*time.Second, func() bool { return len(m.answers) == 2 })
@@ -300,7 +305,7 @@ func TestJoinProvenAgain(t *testing.T) {
 	w := started(t, 3, func(n int, o *Options) { o.AllAckInSyncStateSet, o.InSyncReplicas = false, 2 })
 	m, s := w.master(), w.slaves()[0]
 	s.crash(false)
-	w.until("a smaller set", 20*time.Second, func() bool { return len(m.b.set.committed) == 2 })
+	w.until("a smaller set", 20*time.Second, func() bool { return len(m.b.quorum.Members()) == 2 })
 	w.ctl.ignore[wire.ReqAlterSyncStateSet] = true
 	s.start()
 	last := func() (n int, set ha.IDs) {
@@ -312,7 +317,7 @@ func TestJoinProvenAgain(t *testing.T) {
 		return n, set
 	}
 	n, set := 0, ha.IDs(nil)
-	w.until("a proposal that names it", 10*time.Second, func() bool { n, set = last(); return set.Has(s.b.id.Broker) })
+	w.until("a proposal that names it", 10*time.Second, func() bool { n, set = last(); return set.Has(s.b.store.BrokerID()) })
 	s.paused = true
 	c := w.client(m)
 	c.send("acknowledged without it")
@@ -321,12 +326,12 @@ func TestJoinProvenAgain(t *testing.T) {
 		t.Fatalf("code %d %s", a.code, a.remark)
 	}
 	w.until("the next proposal", 20*time.Second, func() bool { k, _ := last(); return k > n })
-	if _, set := last(); set.Has(s.b.id.Broker) {
+	if _, set := last(); set.Has(s.b.store.BrokerID()) {
 		t.Errorf("%v is proposed: it lacks what was acknowledged before", set)
 	}
 	s.resume()
 	delete(w.ctl.ignore, wire.ReqAlterSyncStateSet)
-	w.until("a full set", 20*time.Second, func() bool { return len(m.b.set.committed) == 3 })
+	w.until("a full set", 20*time.Second, func() bool { return len(m.b.quorum.Members()) == 3 })
 }
 
 // TestSilentSlave: a slave that hangs leaves the set after
@@ -361,14 +366,14 @@ func TestIdleRejoin(t *testing.T) {
 	slave.crash(true)
 	w.until("refused writes", 40*time.Second, func() bool { return len(w.ctl.set) == 1 })
 	w.run(100 * time.Millisecond)
-	if r := m.b.admit(w.clock()); r == nil || r.remark != wire.RemarkNotEnoughReplicas || r.code != wire.CodeSystemError {
+	if r := m.b.authority.Admit(w.clock()); r == nil || r.Remark != wire.RemarkNotEnoughReplicas || r.Code != wire.CodeSystemError {
 		t.Fatalf("below the floor: %+v", r)
 	}
-	end := m.b.log.end
+	end := m.b.log.End()
 	slave.start()
 	w.until("writable again", 10*time.Second, func() bool { return w.writable() == m })
-	if m.b.log.end != end {
-		t.Errorf("the log grew from %d to %d on an idle group", end, m.b.log.end)
+	if m.b.log.End() != end {
+		t.Errorf("the log grew from %d to %d on an idle group", end, m.b.log.End())
 	}
 }
 
@@ -385,11 +390,11 @@ func TestFrozenConfirm(t *testing.T) {
 	s[1].crash(false)
 	c.send("second") // in flight: admitted at three, acknowledged by nobody
 	w.run(100 * time.Millisecond)
-	confirm := m.b.confirm
+	confirm := m.b.log.Confirm()
 	w.until("a set of one", 60*time.Second, func() bool { return len(w.ctl.set) == 1 })
 	w.run(time.Second)
-	if m.b.confirm != confirm {
-		t.Errorf("confirm moved from %d to %d with a set of one", confirm, m.b.confirm)
+	if m.b.log.Confirm() != confirm {
+		t.Errorf("confirm moved from %d to %d with a set of one", confirm, m.b.log.Confirm())
 	}
 	if a, ok := m.answers["second"]; ok && a.code == 0 {
 		t.Error("acknowledged by one copy")
@@ -409,7 +414,7 @@ func TestFrozenConfirm(t *testing.T) {
 	id := w.ctl.retained[0]
 	m.crash(true)
 	w.nodes[id-1].start()
-	w.until("the retained member leads", 30*time.Second, func() bool { x := w.master(); return x != nil && x.b.id.Broker == id })
+	w.until("the retained member leads", 30*time.Second, func() bool { x := w.master(); return x != nil && x.b.store.BrokerID() == id })
 	m.start()
 	w.until("convergence", 30*time.Second, func() bool { return len(w.ctl.set) >= 2 && w.writable() != nil })
 }
@@ -421,17 +426,17 @@ func TestUnionRule(t *testing.T) {
 	m := w.master()
 	slave := w.slaves()[0]
 	slave.crash(false)
-	w.until("a smaller set", 5*time.Second, func() bool { return len(m.b.set.committed) == 2 })
+	w.until("a smaller set", 5*time.Second, func() bool { return len(m.b.quorum.Members()) == 2 })
 	w.ctl.ignore[wire.ReqAlterSyncStateSet] = true // the proposal is slow to commit
 	slave.start()
-	w.until("a proposal", 10*time.Second, func() bool { return len(m.b.set.proposals) > 0 })
-	w.until("its time-out", 10*time.Second, func() bool { return m.b.set.proposals[0].open > 1 })
+	w.until("a proposal", 10*time.Second, func() bool { return len(m.b.quorum.Inspect().Proposals) > 0 })
+	w.until("its time-out", 10*time.Second, func() bool { return m.b.quorum.Inspect().Proposals[0].Open > 1 })
 	w.run(6 * time.Second) // polls read the same set epoch over and over
-	if len(m.b.set.proposals) == 0 {
+	if len(m.b.quorum.Inspect().Proposals) == 0 {
 		t.Fatal("a read of the same set epoch ended the union")
 	}
-	if len(m.b.set.effective) != 3 || len(m.b.set.committed) != 2 {
-		t.Fatalf("effective %v of committed %v", m.b.set.effective, m.b.set.committed)
+	if len(m.b.quorum.Inspect().Effective) != 3 || len(m.b.quorum.Members()) != 2 {
+		t.Fatalf("effective %v of committed %v", m.b.quorum.Inspect().Effective, m.b.quorum.Members())
 	}
 	// The joining slave dies: nothing may be acknowledged without it, because the
 	// proposal may still commit.
@@ -445,7 +450,9 @@ func TestUnionRule(t *testing.T) {
 	}
 	// A proposal that commits, whichever, ends the union.
 	w.ctl.ignore = map[int32]bool{}
-	w.until("an end of the union", 20*time.Second, func() bool { return len(m.b.set.proposals) == 0 && len(m.b.set.effective) == 2 })
+	w.until("an end of the union", 20*time.Second, func() bool {
+		return len(m.b.quorum.Inspect().Proposals) == 0 && len(m.b.quorum.Inspect().Effective) == 2
+	})
 	c.send("two again")
 	w.until("an answer", 5*time.Second, func() bool { _, ok := m.answers["two again"]; return ok })
 	if a := m.answers["two again"]; a.code != 0 {
@@ -460,14 +467,14 @@ func TestLateAlterAnswer(t *testing.T) {
 	m := w.master()
 	w.ctl.noAnswer[wire.ReqAlterSyncStateSet] = true
 	w.slaves()[0].crash(false)
-	w.until("a proposal", 5*time.Second, func() bool { return len(m.b.set.proposals) > 0 })
+	w.until("a proposal", 5*time.Second, func() bool { return len(m.b.quorum.Inspect().Proposals) > 0 })
 	w.run(10 * time.Millisecond)
-	call := m.b.set.proposals[0].call
-	m.fact(m.life, func(now node.Now) { m.b.loseRole("test") })
-	f := wire.NewResponse(&wire.Head{Opaque: call.opaque}, 0, wire.AlterSyncStateSetResponse{NewSyncStateSetEpoch: 99},
+	call := m.b.quorum.Inspect().Proposals[0].Call
+	m.fact(m.life, func(now node.Now) { m.b.authority.LoseRole("test") })
+	f := wire.NewResponse(&wire.Head{Opaque: call.Opaque}, 0, wire.AlterSyncStateSetResponse{NewSyncStateSetEpoch: 99},
 		wire.MarshalBody(wire.SyncStateSetBody{SyncStateSet: ha.NewIDs(1, 2, 3), SyncStateSetEpoch: 99}))
-	m.fact(m.life, func(now node.Now) { m.b.Receive(now, call.session, &f) })
-	if m.b.set.epoch == 99 || m.b.view.setEpoch == 99 {
+	m.fact(m.life, func(now node.Now) { m.b.Receive(now, call.Session, &f) })
+	if m.b.quorum.SetEpoch() == 99 || m.b.authority.View().SetEpoch == 99 {
 		t.Error("a late answer was adopted")
 	}
 }
@@ -501,13 +508,13 @@ func TestRoleChangeDropsSessions(t *testing.T) {
 	c := w.client(m)
 	c.send("of the old epoch")
 	w.run(50 * time.Millisecond)
-	w.ctl.elect(m.b.id.Broker)
-	w.until("the new epoch", 5*time.Second, func() bool { return m.b.role.serving() && m.b.role.epoch == w.ctl.epoch })
+	w.ctl.elect(m.b.store.BrokerID())
+	w.until("the new epoch", 5*time.Second, func() bool { return m.b.role.Serving() && m.b.role.Epoch() == w.ctl.epoch })
 	if a := m.answers["of the old epoch"]; a.code != wire.CodeFlushSlaveTimeout {
 		t.Errorf("code %d, want unknown (12)", a.code)
 	}
-	if len(m.b.replicas) != 0 || len(m.b.set.acks) != 0 {
-		t.Errorf("%d sessions and %d acks outlived the epoch", len(m.b.replicas), len(m.b.set.acks))
+	if m.b.master.Sessions() != 0 || m.b.quorum.Inspect().Acks != 0 {
+		t.Errorf("%d sessions and %d acks outlived the epoch", m.b.master.Sessions(), m.b.quorum.Inspect().Acks)
 	}
 	for _, s := range w.slaves() {
 		s.resume()
@@ -529,7 +536,7 @@ func TestDemotionInFlight(t *testing.T) {
 	w.run(50 * time.Millisecond)
 	stop()
 	old.store.fail[storage.OpTruncate] = storage.ErrDiskFull
-	w.ctl.elect(w.slaves()[0].b.id.Broker)
+	w.ctl.elect(w.slaves()[0].b.store.BrokerID())
 	w.run(2 * time.Second)
 	w.cut = func(string, string) bool { return false }
 	w.until("convergence", 40*time.Second, func() bool { return len(w.ctl.set) == 3 && w.converged() })
@@ -552,14 +559,14 @@ func TestDemotionSettlesFirst(t *testing.T) {
 	}
 	w.load(old, "x", 32)
 	w.run(time.Second)
-	w.ctl.elect(w.slaves()[0].b.id.Broker)
-	w.until("the demotion", time.Second, func() bool { return !old.b.role.master() })
-	if old.b.log.quiet() {
+	w.ctl.elect(w.slaves()[0].b.store.BrokerID())
+	w.until("the demotion", time.Second, func() bool { return !old.b.role.Master() })
+	if old.b.log.Quiet() {
 		t.Fatal("nothing is under way: nothing is tested")
 	}
-	w.until("the next role", 5*time.Second, func() bool { return old.b.role.following() })
-	if !old.b.log.quiet() {
-		t.Errorf("it follows with a log durable up to %d of %d", old.b.log.durable, old.b.log.end)
+	w.until("the next role", 5*time.Second, func() bool { return old.b.role.Following() })
+	if !old.b.log.Quiet() {
+		t.Errorf("it follows with a log durable up to %d of %d", old.b.log.Durable(), old.b.log.End())
 	}
 }
 
@@ -571,10 +578,10 @@ func TestLeaseExpiry(t *testing.T) {
 	w.ctl.leases = false
 	at := w.now
 	w.run(5 * time.Second)
-	if m.b.unwritable(w.now) != nil {
+	if m.b.authority.Unwritable(w.now) != nil {
 		t.Fatal("fenced before the deadline")
 	}
-	w.until("the fence", 20*time.Second, func() bool { return m.b.unwritable(w.now) != nil })
+	w.until("the fence", 20*time.Second, func() bool { return m.b.authority.Unwritable(w.now) != nil })
 	w.run(time.Millisecond)
 	if took := w.now.Sub(at); took < 7*time.Second || took > 10*time.Second {
 		t.Errorf("fenced after %v, the grant was worth 9 s", took)
@@ -594,7 +601,7 @@ func TestLeaseExpiry(t *testing.T) {
 		}
 	}
 	w.ctl.leases = true
-	w.until("writable again", 5*time.Second, func() bool { return m.b.unwritable(w.now) == nil })
+	w.until("writable again", 5*time.Second, func() bool { return m.b.authority.Unwritable(w.now) == nil })
 }
 
 // TestLeaseEndsWait: a producer that waits when the lease ends is never told OK.
@@ -639,8 +646,8 @@ func TestNoticeOrPollAlone(t *testing.T) {
 			w.ctl.ignore[wire.ReqGetReplicaInfo] = notices
 			next := w.slaves()[0]
 			at := w.now
-			w.ctl.elect(next.b.id.Broker)
-			w.until("the new master", 15*time.Second, func() bool { return w.master() == next && !old.b.role.master() })
+			w.ctl.elect(next.b.store.BrokerID())
+			w.until("the new master", 15*time.Second, func() bool { return w.master() == next && !old.b.role.Master() })
 			if took := w.now.Sub(at); notices && took > time.Second || took > 6*time.Second {
 				t.Errorf("took %v", took)
 			}
@@ -662,7 +669,7 @@ func TestRoleNotices(t *testing.T) {
 		w.notice(m.o.Address, f)
 		w.run(10 * time.Millisecond)
 	}
-	epoch, set, self := b.role.epoch, b.set.epoch, b.id.Broker
+	epoch, set, self := b.role.Epoch(), b.quorum.SetEpoch(), b.store.BrokerID()
 	refused := m.happened(event.RequestRefused)
 	tell(self+1, epoch, set+1, self, self+1)
 	if m.happened(event.RequestRefused) != refused+1 {
@@ -671,14 +678,14 @@ func TestRoleNotices(t *testing.T) {
 	tell(self+1, epoch-1, set+5, self+1)
 	tell(self, epoch, set-1, self)
 	tell(self, epoch, set, self)
-	if b.role.epoch != epoch || !b.role.serving() || b.set.epoch != set || len(b.set.committed) != 3 {
-		t.Errorf("epoch %d role %s set %v@%d", b.role.epoch, b.role.String(), b.set.committed, b.set.epoch)
+	if b.role.Epoch() != epoch || !b.role.Serving() || b.quorum.SetEpoch() != set || len(b.quorum.Members()) != 3 {
+		t.Errorf("epoch %d role %s set %v@%d", b.role.Epoch(), b.role.String(), b.quorum.Members(), b.quorum.SetEpoch())
 	}
 	same := func(what string) {
 		t.Helper()
-		w.run(2 * noticePatience)
-		if b.role.epoch != epoch || !b.role.serving() || b.set.epoch != set || len(b.set.committed) != 3 || b.highest != epoch {
-			t.Errorf("%s: epoch %d role %s set %v@%d, highest %d", what, b.role.epoch, b.role.String(), b.set.committed, b.set.epoch, b.highest)
+		w.run(2 * authority.NoticePatience)
+		if b.role.Epoch() != epoch || !b.role.Serving() || b.quorum.SetEpoch() != set || len(b.quorum.Members()) != 3 || b.store.Highest() != epoch {
+			t.Errorf("%s: epoch %d role %s set %v@%d, highest %d", what, b.role.Epoch(), b.role.String(), b.quorum.Members(), b.quorum.SetEpoch(), b.store.Highest())
 		}
 	}
 	tell(self, epoch, set+1, self)
@@ -688,7 +695,7 @@ func TestRoleNotices(t *testing.T) {
 	tell(self+1, epoch+1, 0, self+1)
 	same("a forged epoch, which the controllers deny")
 	w.ctl.ignore = map[int32]bool{wire.ReqGetReplicaInfo: true}
-	for _, absurd := range []ha.MasterEpoch{epoch + maxNoticeJump + 1, ha.MaxEpoch, ha.MaxEpoch + 1, 1<<31 - 1, -1} {
+	for _, absurd := range []ha.MasterEpoch{epoch + authority.MaxNoticeJump + 1, ha.MaxEpoch, ha.MaxEpoch + 1, 1<<31 - 1, -1} {
 		tell(self+1, absurd, 0, self+1)
 		same("an absurd epoch, to which nobody speaks")
 	}
@@ -696,11 +703,11 @@ func TestRoleNotices(t *testing.T) {
 		wire.MarshalBody(wire.SyncStateSetBody{SyncStateSet: ha.NewIDs(self + 1)}))
 	w.notice(m.o.Address, f)
 	same("a floor that no group has")
-	tell(self+1, epoch+1, set+maxNoticeJump+1, self+1)
+	tell(self+1, epoch+1, set+authority.MaxNoticeJump+1, self+1)
 	same("an absurd set epoch of the next epoch")
 	tell(self+1, epoch+1, 0, self+1)
-	w.run(2 * noticePatience)
-	if b.role.master() {
+	w.run(2 * authority.NoticePatience)
+	if b.role.Master() {
 		t.Error("a higher epoch to which no controller speaks did not end the authority")
 	}
 }
@@ -719,12 +726,12 @@ func TestTruncationGuard(t *testing.T) {
 			w.run(2 * time.Second) // confirm is persisted
 			s := w.slaves()[0]
 			b := s.b
-			epochs := b.epochs.Append(ha.EpochStart{Epoch: b.role.epoch + 1, Start: b.checkpoint.confirm - 100, Unclean: unclean})
-			why := b.guardCut(b.checkpoint.confirm-100, epochs)
+			epochs := b.log.Epochs().Append(ha.EpochStart{Epoch: b.role.Epoch() + 1, Start: b.log.SavedConfirm() - 100, Unclean: unclean})
+			why := b.slave.GuardCut(b.log.SavedConfirm()-100, epochs)
 			if (why == "") != unclean {
 				t.Errorf("guard says %q", why)
 			}
-			if why := b.guardCut(b.up.promised-1, b.epochs); why == "" {
+			if why := b.slave.GuardCut(b.slave.Inspect().Promised-1, b.log.Epochs()); why == "" {
 				t.Error("may cut below what it acknowledged in this epoch")
 			}
 		})
@@ -742,7 +749,7 @@ func TestUncleanElection(t *testing.T) {
 	late.crash(false)
 	w.run(2 * time.Second)
 	stop()
-	w.until("quiet", 5*time.Second, func() bool { return old.b.waiters.queue.len() == 0 })
+	w.until("quiet", 5*time.Second, func() bool { return old.b.quorum.Waiting() == 0 })
 	w.run(2 * time.Second)
 	for _, m := range w.nodes {
 		m.crash(false)
@@ -774,7 +781,7 @@ func TestDiskFull(t *testing.T) {
 	stop, _ := w.load(m, "x", 8)
 	w.run(100 * time.Millisecond)
 	m.store.full = true
-	w.until("refusals", 5*time.Second, func() bool { return m.b.log.full })
+	w.until("refusals", 5*time.Second, func() bool { return m.b.log.Full() })
 	stop()
 	c := w.client(m)
 	c.send("no room")
@@ -791,8 +798,8 @@ func TestDiskFull(t *testing.T) {
 		t.Errorf("DiskFull reported %d times", m.happened(event.DiskFull))
 	}
 	m.store.full = false
-	w.until("room", 5*time.Second, func() bool { return m.b.unwritable(w.now) == nil })
-	if m.b.role.epoch != w.ctl.epoch || m.happened(event.Demoted) != 0 {
+	w.until("room", 5*time.Second, func() bool { return m.b.authority.Unwritable(w.now) == nil })
+	if m.b.role.Epoch() != w.ctl.epoch || m.happened(event.Demoted) != 0 {
 		t.Error("a full disk moved the role")
 	}
 	w.until("convergence", 10*time.Second, w.converged)
@@ -803,7 +810,7 @@ func TestDiskFull(t *testing.T) {
 // the controllers told, exit 70; another replica leads and nothing is lost.
 func TestDiskFailure(t *testing.T) {
 	for _, kind := range []storage.OpKind{storage.OpAppend, storage.OpSync, storage.OpCheckpoint} {
-		t.Run(opName(kind), func(t *testing.T) {
+		t.Run(commitlog.OpName(kind), func(t *testing.T) {
 			w := started(t, 3, nil)
 			m := w.master()
 			stop, _ := w.load(m, "x", 8)
@@ -825,7 +832,7 @@ func TestDiskFailure(t *testing.T) {
 			w.checkVisible(w.master())
 			m.start()
 			w.run(5 * time.Second)
-			if m.b.promotable() || m.b.role.master() {
+			if m.b.authority.Inspect().Promotable || m.b.role.Master() {
 				t.Error("a suspect store is promotable")
 			}
 		})
@@ -844,8 +851,8 @@ func TestDamagedStoreLeaves(t *testing.T) {
 	id, size := s.store.id.Store, len(s.store.cache)
 	s.store.ops = nil
 	s.start()
-	w.until("it follows", 20*time.Second, func() bool { return s.b.role.following() && s.b.up.phase == upStarted })
-	if s.b.promotable() || w.ctl.alive(s.b.id.Broker) {
+	w.until("it follows", 20*time.Second, func() bool { return s.b.role.Following() && s.b.slave.Inspect().Started })
+	if s.b.authority.Inspect().Promotable || w.ctl.alive(s.b.store.BrokerID()) {
 		t.Error("a damaged store may be promoted")
 	}
 	w.client(w.master()).send("a write")
@@ -910,7 +917,7 @@ func TestStopTogether(t *testing.T) {
 			stop := func(x *machine) { x.fact(x.life, func(now node.Now) { x.b.Stop(now) }) }
 			_, c := w.load(m, "x", 4)
 			w.run(50 * time.Millisecond)
-			at, id, epoch := w.now, m.b.id.Broker, m.b.role.epoch
+			at, id, epoch := w.now, m.b.store.BrokerID(), m.b.role.Epoch()
 			w.ctl.ignore[wire.ReqElectMaster] = lead == 20*time.Millisecond // the designation is lost
 			stop(m)
 			w.run(lead)
@@ -1151,10 +1158,10 @@ func TestAsyncFlush(t *testing.T) {
 	w.slaves()[0].crash(true)
 	s := w.slaves()[0]
 	s.start()
-	if s.b.claim != ha.ClaimBroken {
+	if s.b.store.Claim() != ha.ClaimBroken {
 		t.Error("an unclean stop with loose acknowledgements left the claim standing")
 	}
-	w.until("the slave proven again", 30*time.Second, func() bool { return len(w.ctl.set) == 3 && s.b.claim == ha.ClaimHolds })
+	w.until("the slave proven again", 30*time.Second, func() bool { return len(w.ctl.set) == 3 && s.b.store.Claim() == ha.ClaimHolds })
 	w.run(100 * time.Millisecond)
 	if _, ok := s.store.files[storage.NameBrokenClaim]; ok {
 		t.Error("the broken claim is still on disk")
@@ -1185,7 +1192,7 @@ func TestExpiredPrefix(t *testing.T) {
 	late := w.slaves()[1]
 	late.crash(false)
 	stop, _ := w.load(m, "x", 4)
-	w.until("expired segments", 120*time.Second, func() bool { return m.b.log.min > late.store.end() })
+	w.until("expired segments", 120*time.Second, func() bool { return m.b.log.Min() > late.store.end() })
 	store := late.store.id.Store
 	late.start()
 	w.until("the rebuild's exit", 30*time.Second, func() bool { return late.exit != nil })
@@ -1196,10 +1203,10 @@ func TestExpiredPrefix(t *testing.T) {
 	w.until("the rebuilt slave in the set", 60*time.Second, func() bool { return len(w.ctl.set) == 3 })
 	stop()
 	w.until("convergence", 20*time.Second, w.converged)
-	if late.store.base == 0 || late.b.log.min != late.store.base {
-		t.Errorf("the rebuilt log begins at %d", late.b.log.min)
+	if late.store.base == 0 || late.b.log.Min() != late.store.base {
+		t.Errorf("the rebuilt log begins at %d", late.b.log.Min())
 	}
-	if _, ok := late.b.topic("T"); !ok {
+	if _, ok := late.b.metadata.Topic("T"); !ok {
 		t.Error("the rebuilt slave does not know the topic")
 	}
 }
@@ -1213,21 +1220,21 @@ func TestRetentionWaitsForSlave(t *testing.T) {
 	})
 	m, late := w.master(), w.slaves()[1]
 	late.crash(false)
-	w.until("a smaller set", 5*time.Second, func() bool { return len(m.b.set.committed) == 2 })
+	w.until("a smaller set", 5*time.Second, func() bool { return len(m.b.quorum.Members()) == 2 })
 	stop, _ := w.load(m, "x", 4)
 	w.run(700 * time.Millisecond)
 	stop()
 	late.start()
-	w.until("a transfer", time.Second, func() bool { return late.b.up.phase == upStarted })
+	w.until("a transfer", time.Second, func() bool { return late.b.slave.Inspect().Started })
 	late.paused = true
 	end := late.store.end()
 	w.run(wait - time.Second)
-	if m.b.log.min > end {
-		t.Errorf("the log begins at %d, a slave has come to %d", m.b.log.min, end)
+	if m.b.log.Min() > end {
+		t.Errorf("the log begins at %d, a slave has come to %d", m.b.log.Min(), end)
 	}
 	w.run(5 * time.Second)
-	if m.b.log.min <= end {
-		t.Errorf("the log begins at %d, and a slave that stands still at %d holds it up for ever", m.b.log.min, end)
+	if m.b.log.Min() <= end {
+		t.Errorf("the log begins at %d, and a slave that stands still at %d holds it up for ever", m.b.log.Min(), end)
 	}
 }
 
@@ -1236,7 +1243,7 @@ func TestRetentionWaitsForSlave(t *testing.T) {
 func TestRestoredBackup(t *testing.T) {
 	w := started(t, 3, nil)
 	s := w.slaves()[0]
-	id := s.b.id.Broker
+	id := s.b.store.BrokerID()
 	s.crash(false)
 	w.run(time.Second)
 	w.ctl.members[id].inc.Boot = 9
@@ -1245,10 +1252,10 @@ func TestRestoredBackup(t *testing.T) {
 		if s.b == nil {
 			w.fail("the slave left: %+v", s.exit)
 		}
-		return s.store.id.Boot == 10 && s.b.reg.registered
+		return s.store.id.Boot == 10 && s.b.authority.Inspect().Registered
 	})
-	if s.b.id.Boot != 10 {
-		t.Errorf("boot %d", s.b.id.Boot)
+	if s.b.store.ID().Boot != 10 {
+		t.Errorf("boot %d", s.b.store.ID().Boot)
 	}
 	w.until("the slave in the set", 30*time.Second, func() bool { return len(w.ctl.set) == 3 })
 }
@@ -1263,7 +1270,7 @@ func TestClone(t *testing.T) {
 			m = w.slaves()[0]
 			w.ctl.ignore[wire.ReqRegisterToController] = true
 		}
-		w.ctl.members[m.b.id.Broker].inc.Boot = 77
+		w.ctl.members[m.b.store.BrokerID()].inc.Boot = 77
 		w.until("the exit", 20*time.Second, func() bool { return m.exit != nil })
 		if m.exit.Code != node.ExitRefused || !strings.Contains(m.exit.Reason, "boot 77") {
 			t.Errorf("exit %+v", m.exit)
@@ -1281,11 +1288,11 @@ func TestThrottle(t *testing.T) {
 	stop, _ := w.load(m, "x", 4)
 	w.run(700 * time.Millisecond)
 	stop()
-	behind := m.b.log.end - s.store.end()
+	behind := m.b.log.End() - s.store.end()
 	s.start()
-	w.until("following", 10*time.Second, func() bool { return s.b.up.phase == upStarted })
+	w.until("following", 10*time.Second, func() bool { return s.b.slave.Inspect().Started })
 	at := w.now
-	w.until("caught up", 120*time.Second, func() bool { return s.b.log.end == m.b.log.end })
+	w.until("caught up", 120*time.Second, func() bool { return s.b.log.End() == m.b.log.End() })
 	want := time.Duration(behind) * time.Second / (200 << 10)
 	if took := w.now.Sub(at); took < want*7/10 || took > want*2 {
 		t.Errorf("%d bytes took %v, at 200 KiB/s they need %v", behind, took, want)
@@ -1299,7 +1306,7 @@ func TestUnreadableNotices(t *testing.T) {
 	h.want(h.call(wire.ReqRoleChanged, wire.RoleChanged{MasterEpoch: 9, MasterBrokerID: 1}, nil), wire.CodeSystemError, "the body is empty")
 	h.want(h.call(wire.ReqRoleChanged, wire.RoleChanged{MasterBrokerID: 1}, set), wire.CodeSystemError, "masterEpoch 0")
 	h.want(h.call(wire.ReqRoleChanged, wire.RoleChanged{MasterEpoch: 9, BrokerName: "broker-z"}, set), wire.CodeSystemError, `for group "broker-z"`)
-	h.ok(h.call(wire.ReqRoleChanged, wire.RoleChanged{MasterEpoch: h.b.role.epoch, MasterBrokerID: 1}, set))
+	h.ok(h.call(wire.ReqRoleChanged, wire.RoleChanged{MasterEpoch: h.b.role.Epoch(), MasterBrokerID: 1}, set))
 }
 
 // TestReceivedIsWritten: bytes that are only on their way to the disk prove nothing, at

@@ -23,14 +23,14 @@ func TestDamageLastsUntilItExpires(t *testing.T) {
 	must(f.Close())
 	h.pass(time.Minute)
 	h.restart(true, h.b.o)
-	if h.b.health() != wire.HealthDamaged {
-		t.Fatalf("health %d after the restart", h.b.health())
+	if h.b.store.Health() != wire.HealthDamaged {
+		t.Fatalf("health %d after the restart", h.b.store.Health())
 	}
 	h.lead()
 	h.ok(h.send("T", 0, "a", "still served"))
 	h.pass(11 * time.Minute)
-	if h.b.health() != wire.HealthGood || h.b.log.min <= 32<<10 {
-		t.Errorf("health %d, the log begins at %d", h.b.health(), h.b.log.min)
+	if h.b.store.Health() != wire.HealthGood || h.b.log.Min() <= 32<<10 {
+		t.Errorf("health %d, the log begins at %d", h.b.store.Health(), h.b.log.Min())
 	}
 }
 

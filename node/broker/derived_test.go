@@ -4,22 +4,24 @@ import (
 	"slices"
 	"testing"
 
+	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/wire"
+	"lockstep/storage"
 )
 
 // TestDerivedIsSorted: equal tables give equal lines, whatever order they were
 // filled in, and a difference in any table shows.
 func TestDerivedIsSorted(t *testing.T) {
 	build := func(names ...string) *Broker {
-		b := new(Broker)
-		b.meta = newMetaState()
-		b.queues.table = map[queueKey]*queue{}
+		b, err := New(benchOptions(), storage.Recovered{})
+		if err != nil {
+			t.Fatal(err)
+		}
 		for _, n := range names {
-			b.meta.topics[n] = wire.TopicConfig{TopicName: n}
-			b.meta.groups[n] = wire.SubscriptionGroupConfig{GroupName: n}
-			b.meta.offsets[offsetKey{"g", n}] = []int64{noOffset, 7}
-			b.queues.table[queueKey{n, 1}] = &queue{topic: n, id: 1, next: 9}
-			b.queues.all = append(b.queues.all, b.queues.table[queueKey{n, 1}])
+			b.metadata.State().Topics[n] = wire.TopicConfig{TopicName: n}
+			b.metadata.State().Groups[n] = wire.SubscriptionGroupConfig{GroupName: n}
+			b.metadata.State().Offsets[metadata.OffsetKey{Group: "g", Topic: n}] = []int64{metadata.NoOffset, 7}
+			b.log.ContinueQueue(n, 1, 9)
 		}
 		return b
 	}
@@ -28,10 +30,10 @@ func TestDerivedIsSorted(t *testing.T) {
 		t.Fatalf("%q and %q", one.Derived(), other.Derived())
 	}
 	for name, change := range map[string]func(b *Broker){
-		"topic":  func(b *Broker) { b.meta.topics["A"] = wire.TopicConfig{TopicName: "A", Perm: 2} },
-		"group":  func(b *Broker) { delete(b.meta.groups, "B") },
-		"offset": func(b *Broker) { b.meta.offsets[offsetKey{"g", "C"}][1] = 8 },
-		"queue":  func(b *Broker) { b.queues.table[queueKey{"A", 1}].next++ },
+		"topic":  func(b *Broker) { b.metadata.State().Topics["A"] = wire.TopicConfig{TopicName: "A", Perm: 2} },
+		"group":  func(b *Broker) { delete(b.metadata.State().Groups, "B") },
+		"offset": func(b *Broker) { b.metadata.State().Offsets[metadata.OffsetKey{Group: "g", Topic: "C"}][1] = 8 },
+		"queue":  func(b *Broker) { b.log.ContinueQueue("A", 1, 10) },
 	} {
 		changed := build("A", "B", "C")
 		change(changed)

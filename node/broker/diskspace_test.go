@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/wire"
 )
 
@@ -30,25 +31,29 @@ func (h *bench) sendUntilRefused(n int) *wire.Frame {
 	return nil
 }
 
+func (h *bench) diskAbove(p Percent) bool { return 100*h.b.store.Usage().Ratio() > float64(p) }
+
 func TestDefaultWatermarksNeitherRefuseNorDelete(t *testing.T) {
 	h := smallDiskBench(t, func(*Options) {})
 	h.want(h.sendUntilRefused(500), wire.CodeServiceNotAvailable, "the disk is full")
 	h.pass(time.Minute)
-	if !h.b.space.above(95) || h.b.log.min != 0 {
-		t.Errorf("refused at %+v, the log begins at %d", h.b.space.usage, h.b.log.min)
+	if !h.diskAbove(95) || h.b.log.Min() != 0 {
+		t.Errorf("refused at %+v, the log begins at %d", h.b.store.Usage(), h.b.log.Min())
 	}
 }
 
 func TestWarningLevelRefusesAndResumes(t *testing.T) {
 	h := smallDiskBench(t, func(o *Options) { o.DiskSpaceWarningLevelRatio = 50 })
 	h.want(h.sendUntilRefused(500), wire.CodeServiceNotAvailable, "diskSpaceWarningLevelRatio")
-	if !h.b.space.above(50) || h.b.space.above(55) || h.b.health() != wire.HealthFull {
-		t.Errorf("refused at %+v with health %d", h.b.space.usage, h.b.health())
+	if !h.diskAbove(50) || h.diskAbove(55) || h.b.store.Health() != wire.HealthFull {
+		t.Errorf("refused at %+v with health %d", h.b.store.Usage(), h.b.store.Health())
 	}
 	h.pass(time.Minute)
-	h.fs.SetCapacity(4 * (h.b.space.usage.Total - h.b.space.usage.Free))
-	h.pass(usageInterval)
-	if got := h.b.runtimeInfo(h.now, 0)["commitLogDiskRatio"]; got != "0.2500" {
+	h.fs.SetCapacity(4 * (h.b.store.Usage().Total - h.b.store.Usage().Free))
+	h.pass(commitlog.UsageInterval)
+	var info wire.KVTable
+	must(wire.UnmarshalBody(h.ok(h.call(wire.ReqGetBrokerRuntimeInfo, nil, nil)).Body, &info))
+	if got := info.Table["commitLogDiskRatio"]; got != "0.2500" {
 		t.Errorf("commitLogDiskRatio %s of a disk that is a quarter full", got)
 	}
 	h.ok(h.send("T", 0, "a", "room"))
@@ -60,8 +65,8 @@ func TestForcedCleaningStopsAtItsWatermark(t *testing.T) {
 		t.Fatal(f.Head.Remark)
 	}
 	h.pass(time.Minute)
-	if h.b.space.above(85) || !h.b.space.above(80) {
-		t.Errorf("usage %+v, want just below 85%%", h.b.space.usage)
+	if h.diskAbove(85) || !h.diskAbove(80) {
+		t.Errorf("usage %+v, want just below 85%%", h.b.store.Usage())
 	}
 }
 

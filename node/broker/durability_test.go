@@ -8,17 +8,6 @@ import (
 	"lockstep/storage"
 )
 
-// TestDurabilityTexts: answers carry the names that the wire contract lists.
-func TestDurabilityTexts(t *testing.T) {
-	for d, want := range map[Durability]string{
-		Local: wire.DurabilityLocal, ReplicatedReceived: wire.DurabilityReceived, Replicated: wire.DurabilityReplicated,
-	} {
-		if d.String() != want {
-			t.Errorf("durability %d is %q, want %q", d, d, want)
-		}
-	}
-}
-
 // TestSendSaysWhatItProves: a SEND_OK of a set of one claims the master alone; an
 // answer that nobody waited for claims nothing.
 func TestSendSaysWhatItProves(t *testing.T) {
@@ -43,7 +32,7 @@ func TestFloorFollowsRolls(t *testing.T) {
 	o.MappedFileSizeCommitLog, o.CheckpointInterval = 32<<10, time.Hour
 	h := newBench(t, o)
 	h.topic("T", 1)
-	segment := func() int64 { return int64(h.b.log.end) / o.MappedFileSizeCommitLog }
+	segment := func() int64 { return int64(h.b.log.End()) / o.MappedFileSizeCommitLog }
 	for first := segment(); segment() < first+4; {
 		before, floors := segment(), h.done[storage.OpCheckpoint]
 		h.ok(h.send("T", 0, "a", string(make([]byte, 3<<10))))
@@ -51,12 +40,12 @@ func TestFloorFollowsRolls(t *testing.T) {
 			t.Fatalf("the floor was written %d times for %d rolls", wrote, rolled)
 		}
 	}
-	if h.b.checkpoint.durable == h.b.log.durable {
+	if h.b.log.Inspect().Floor == h.b.log.Durable() {
 		t.Fatal("nothing lies above the floor: the test shows no interval")
 	}
 	h.pass(o.CheckpointInterval)
-	if h.b.checkpoint.durable != h.b.log.durable {
-		t.Errorf("floor %d an interval after the log came to %d", h.b.checkpoint.durable, h.b.log.durable)
+	if h.b.log.Inspect().Floor != h.b.log.Durable() {
+		t.Errorf("floor %d an interval after the log came to %d", h.b.log.Inspect().Floor, h.b.log.Durable())
 	}
 	floors := h.done[storage.OpCheckpoint]
 	h.pass(10 * o.CheckpointInterval)

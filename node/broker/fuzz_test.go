@@ -83,9 +83,9 @@ func FuzzServe(f *testing.F) {
 		if oneway {
 			q.Head.Flag = wire.FlagOneway
 		}
-		end, records := h.b.log.end, h.metaRecords()
+		end, records := h.b.log.End(), h.metaRecords()
 		h.put(1, q)
-		appended := h.b.log.end - end // before any Settle: by the request itself
+		appended := h.b.log.End() - end // before any Settle: by the request itself
 		h.run()
 		h.checkFuzz(q, code, appended)
 		if !mayAppend(code) && appended != 0 {
@@ -94,8 +94,8 @@ func FuzzServe(f *testing.F) {
 		_ = records
 		h.b.SessionDown(h.now, 1, "done")
 		h.run()
-		if h.b.pulls.live != 0 || h.b.clients.count != 1 {
-			t.Fatalf("a closed session leaves %d pulls and %d clients beside the one of session 2", h.b.pulls.live, h.b.clients.count)
+		if h.b.consume.HeldPulls() != 0 || h.b.consume.Clients() != 1 {
+			t.Fatalf("a closed session leaves %d pulls and %d clients beside the one of session 2", h.b.consume.HeldPulls(), h.b.consume.Clients())
 		}
 		h.sameMeta()
 	})
@@ -112,7 +112,7 @@ func (h *bench) checkFuzz(q wire.Frame, code int32, appended ha.LogOffset) {
 			h.t.Fatalf("code %d: a one-way request was answered", code)
 		}
 		return
-	case a == nil && h.b.pulls.live == 1:
+	case a == nil && h.b.consume.HeldPulls() == 1:
 		return
 	case a == nil:
 		h.t.Fatalf("code %d was not answered", code)

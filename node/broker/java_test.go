@@ -11,6 +11,7 @@ import (
 
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
+	"lockstep/node/broker/internal/names"
 	"lockstep/node/wire"
 	"lockstep/storage"
 	"lockstep/storage/vfs"
@@ -75,7 +76,7 @@ func TestThereAndBack(t *testing.T) {
 	h.commit("cg", "T", 0, 1)
 	h.end(true)
 
-	end := h.javaWrites(o, h.b.log.end, "T", 0, 1, 3)
+	end := h.javaWrites(o, h.b.log.End(), "T", 0, 1, 3)
 	h.javaWrites(o, end, "New", 0, 0, 2)
 	h.edit(storage.NameTopicTable, `"Gone":`, `"New":`)
 	h.edit(storage.NameTopicTable, `"topicName":"Gone"`, `"topicName":"New"`)
@@ -84,16 +85,16 @@ func TestThereAndBack(t *testing.T) {
 	h.open(o)
 	h.restart(true, o)  // a clean stop leaves alone what exists nowhere else
 	h.restart(false, o) // and a crash forgets nothing
-	if got := sortedKeys(h.b.meta.topics); !slices.Equal(got, []string{"%RETRY%cg", "Gone", "T"}) || h.b.meta.offset(offsetKey{"cg", "T"}, 0) != 1 {
+	if got := names.SortedKeys(h.b.metadata.State().Topics); !slices.Equal(got, []string{"%RETRY%cg", "Gone", "T"}) || h.loggedOffset("cg", "T", 0) != 1 {
 		t.Fatalf("before mastership the state is not the log's: topics %q", got)
 	}
 	h.lead()
 	check := func() {
 		t.Helper()
-		if got := sortedKeys(h.b.meta.topics); !slices.Equal(got, []string{"%RETRY%cg", "Gone", "New", "T"}) {
+		if got := names.SortedKeys(h.b.metadata.State().Topics); !slices.Equal(got, []string{"%RETRY%cg", "Gone", "New", "T"}) {
 			t.Errorf("topics %q: want Java's too, and none removed by absence (M8)", got)
 		}
-		if a, b := h.b.meta.offset(offsetKey{"cg", "T"}, 0), h.b.meta.offset(offsetKey{"cg", "New"}, 0); a != 3 || b != 1 {
+		if a, b := h.loggedOffset("cg", "T", 0), h.loggedOffset("cg", "New", 0); a != 3 || b != 1 {
 			t.Errorf("offsets %d and %d, want 3 and 1", a, b)
 		}
 	}
@@ -106,7 +107,7 @@ func TestThereAndBack(t *testing.T) {
 	h.pass(time.Second)
 	h.restart(false, o) // before the files are replaced: the log has the truth now
 	h.lead()
-	if got := h.b.meta.offset(offsetKey{"cg", "T"}, 0); got != 4 || len(h.b.imports) > 0 {
+	if got := h.loggedOffset("cg", "T", 0); got != 4 || h.b.metadata.Inspect().Imports > 0 {
 		t.Errorf("offset %d, want 4: Java's tables were taken twice", got)
 	}
 }
@@ -117,7 +118,9 @@ func TestOutdatedImports(t *testing.T) {
 	w := started(t, 3, nil)
 	s := w.slaves()[1] // the other one becomes master
 	found := []storage.ConfigFile{{Name: storage.NameTopicTable, Text: []byte(javaTables[storage.NameTopicTable])}}
-	if err := s.b.importTables(found, s.b.epochs.Last().Epoch); err != nil {
+	meta := s.store.do(storage.Op{Kind: storage.OpLoadMeta, Off: s.b.log.End()})
+	must(meta.Err)
+	if err := s.b.metadata.Open(storage.Recovered{Meta: meta.Records, Config: found, ConfigEpoch: s.b.log.Epochs().Last().Epoch}); err != nil {
 		t.Fatal(err)
 	}
 	create := func(topic string) {
@@ -127,10 +130,10 @@ func TestOutdatedImports(t *testing.T) {
 		c.s.onRecv[0] = func(f *wire.Frame) { got = f }
 		c.s.send(false, wire.NewRequest(wire.ReqCreateTopic, 5, topicHeader(topic, 1), nil))
 		w.until("an answer", 5*time.Second, func() bool { return got != nil })
-		w.until("the slave's copy", 5*time.Second, func() bool { _, ok := s.b.meta.topics[topic]; return ok })
+		w.until("the slave's copy", 5*time.Second, func() bool { _, ok := s.b.metadata.State().Topics[topic]; return ok })
 	}
 	create("Same")
-	if len(s.b.imports) == 0 {
+	if s.b.metadata.Inspect().Imports == 0 {
 		t.Fatal("dropped in the epoch in which it was found")
 	}
 	w.master().crash(false)
@@ -140,8 +143,8 @@ func TestOutdatedImports(t *testing.T) {
 	}
 	before := s.happened(event.TablesFound)
 	create("Later")
-	if notices := s.happened(event.TablesFound) - before; len(s.b.imports) > 0 || notices != 1 {
-		t.Errorf("%d entries are still to be published, %d notices", len(s.b.imports), notices)
+	if notices := s.happened(event.TablesFound) - before; s.b.metadata.Inspect().Imports > 0 || notices != 1 {
+		t.Errorf("%d entries are still to be published, %d notices", s.b.metadata.Inspect().Imports, notices)
 	}
 }
 
@@ -151,7 +154,7 @@ func TestOutdatedImports(t *testing.T) {
 func TestCheckpointAfterSilentEpoch(t *testing.T) {
 	o := benchOptions()
 	h := newBench(t, o)
-	first := func() bool { return h.b.meta.checkpoint.start == h.b.role.barrierEnd }
+	first := func() bool { return h.b.metadata.Inspect().CheckpointStart == h.b.role.BarrierEnd() }
 	if !first() {
 		t.Fatal("a new log begins without a checkpoint")
 	}
@@ -161,18 +164,18 @@ func TestCheckpointAfterSilentEpoch(t *testing.T) {
 		t.Error("a checkpoint although the last epoch has metadata")
 	}
 	h.end(true)
-	end := h.javaWrites(o, h.b.log.end, "T", 0, 0, 2)
-	epochs := h.b.epochs.Append(ha.EpochStart{Epoch: 7, Start: h.b.log.end})
+	end := h.javaWrites(o, h.b.log.End(), "T", 0, 0, 2)
+	epochs := h.b.log.Epochs().Append(ha.EpochStart{Epoch: 7, Start: h.b.log.End()})
 	if err := vfs.WriteAtomic(h.fs, storage.NameEpochFile, storage.EncodeEpochFile(epochs)); err != nil {
 		t.Fatal(err)
 	}
 	h.open(o)
-	if h.b.log.end != end || h.b.epochs.Last().Epoch != 7 || len(h.b.imports) > 0 {
-		t.Fatalf("end %d of %d, epochs %v, %d imports", h.b.log.end, end, h.b.epochs, len(h.b.imports))
+	if h.b.log.End() != end || h.b.log.Epochs().Last().Epoch != 7 || h.b.metadata.Inspect().Imports > 0 {
+		t.Fatalf("end %d of %d, epochs %v, %d imports", h.b.log.End(), end, h.b.log.Epochs(), h.b.metadata.Inspect().Imports)
 	}
 	h.lead()
 	if !first() {
-		t.Errorf("behind the barrier, at %d, lies no checkpoint: the newest is at %d", h.b.role.barrierEnd, h.b.meta.checkpoint.start)
+		t.Errorf("behind the barrier, at %d, lies no checkpoint: the newest is at %d", h.b.role.BarrierEnd(), h.b.metadata.Inspect().CheckpointStart)
 	}
 	h.sameMeta()
 }
@@ -221,7 +224,7 @@ func TestJSONTablesFollow(t *testing.T) {
 	h.restart(false, o)
 	h.pass(time.Hour)
 	h.end(false)
-	if len(h.b.imports) > 0 {
+	if h.b.metadata.Inspect().Imports > 0 {
 		t.Error("its own tables are taken for a Java broker's")
 	}
 }
@@ -265,8 +268,8 @@ func TestPlainRecords(t *testing.T) {
 		if copied {
 			h.follow()
 			b := make([]byte, p.Size())
-			p.Place(b, 0, h.b.log.end, h.now.Wall)
-			if why := h.b.arrive(h.b.log.end, b); why != "" {
+			p.Place(b, 0, h.b.log.End(), h.now.Wall)
+			if _, why := h.b.log.Arrive(b); why != "" {
 				t.Fatal(why)
 			}
 			h.run()
@@ -276,10 +279,10 @@ func TestPlainRecords(t *testing.T) {
 			h.lead()
 			h.ok(h.send("T", 0, "a", "plain"))
 		}
-		end := h.b.log.end
+		end := h.b.log.End()
 		h.restart(false, benchOptions())
-		if h.b.log.end != end || h.b.claim != ha.ClaimHolds || h.b.suspect != "" {
-			t.Errorf("copied %v: end %d of %d, claim %v, suspect %q", copied, h.b.log.end, end, h.b.claim, h.b.suspect)
+		if h.b.log.End() != end || h.b.store.Claim() != ha.ClaimHolds || h.b.store.Suspect() != "" {
+			t.Errorf("copied %v: end %d of %d, claim %v, suspect %q", copied, h.b.log.End(), end, h.b.store.Claim(), h.b.store.Suspect())
 		}
 	}
 }

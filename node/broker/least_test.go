@@ -16,9 +16,9 @@ func TestFloorOfUnresolvedShrink(t *testing.T) {
 	w.cut = func(from, to string) bool { return from == "c1" } // what it proposes is applied, no answer comes
 	w.ctl.noNotice = true
 	slave.paused = true
-	w.until("a shrink that is not resolved", 60*time.Second, func() bool { return len(m.b.set.proposals) > 0 && len(w.ctl.set) == 1 })
-	if m.b.floor() != 2 || len(m.b.set.committed) != 2 {
-		t.Fatalf("floor %d, committed set as the master knows it %v", m.b.floor(), m.b.set.committed)
+	w.until("a shrink that is not resolved", 60*time.Second, func() bool { return len(m.b.quorum.Inspect().Proposals) > 0 && len(w.ctl.set) == 1 })
+	if m.b.authority.Floor() != 2 || len(m.b.quorum.Members()) != 2 {
+		t.Fatalf("floor %d, committed set as the master knows it %v", m.b.authority.Floor(), m.b.quorum.Members())
 	}
 	slave.resume()
 	before := len(w.promised)
@@ -42,23 +42,23 @@ func TestSendDuringUnresolvedShrink(t *testing.T) {
 	w.ctl.ignore[wire.ReqAlterSyncStateSet] = true
 	slave.paused = true
 	w.until("a time just before the shrink", 60*time.Second, func() bool {
-		k := m.b.set.clock(slave.b.id.Broker)
-		return w.now >= k.caughtUp.Add(m.o.HAMaxTimeSlaveNotCatchup-time.Second)
+		caughtUp := m.b.quorum.Inspect().CaughtUp[slave.b.store.BrokerID()]
+		return w.now >= caughtUp.Add(m.o.HAMaxTimeSlaveNotCatchup-time.Second)
 	})
 	c.send("under way")
-	w.until("a shrink that is not resolved", 10*time.Second, func() bool { return len(m.b.set.proposals) > 0 })
+	w.until("a shrink that is not resolved", 10*time.Second, func() bool { return len(m.b.quorum.Inspect().Proposals) > 0 })
 	w.run(100 * time.Millisecond)
 	if a, ok := m.answers["under way"]; ok {
 		t.Fatalf("answered with code %d %s before anything is known", a.code, a.remark)
 	}
-	end := m.b.log.end
+	end := m.b.log.End()
 	c.send("late")
 	w.run(100 * time.Millisecond)
 	if a := m.answers["late"]; a.code != wire.CodeSystemError || a.remark != wire.RemarkNotEnoughReplicas {
 		t.Errorf("code %d %s, want a refusal for the floor", a.code, a.remark)
 	}
-	if m.b.log.end != end {
-		t.Errorf("a send that could not be acknowledged was stored: the log grew from %d to %d", end, m.b.log.end)
+	if m.b.log.End() != end {
+		t.Errorf("a send that could not be acknowledged was stored: the log grew from %d to %d", end, m.b.log.End())
 	}
 	for _, x := range m.b.Conditions() {
 		if x.Name == "minInSyncReplicas" && x.OK {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lockstep/internal/feature"
+	"lockstep/node/broker/internal/authority"
 	"lockstep/node/wire"
 )
 
@@ -23,7 +24,7 @@ func TestLocksOutliveTheMaster(t *testing.T) {
 	if before := h.metaRecords(); !h.granted("owner", 0) || h.metaRecords() != before {
 		t.Fatal("with an old member, a lock is refused or written to the log")
 	}
-	h.b.reg.level = feature.QueueLocks
+	h.b.link.BelieveAnswer(authority.View{Level: feature.QueueLocks})
 	h.granted("expired", 3)
 	h.pass(2 * time.Minute)
 	for queue := range int32(3) {
@@ -34,7 +35,7 @@ func TestLocksOutliveTheMaster(t *testing.T) {
 		h.ok(h.send("T", 0, "a", strings.Repeat("x", 60_000)))
 	}
 	h.restart(false, benchOptions())
-	h.b.reg.level = feature.QueueLocks
+	h.b.link.BelieveAnswer(authority.View{Level: feature.QueueLocks})
 	h.lead()
 	if h.granted("rival", 0) || !h.granted("owner", 0) || !h.granted("rival", 2) || !h.granted("rival", 3) {
 		t.Fatal("the new master forgot a lock, or revived one that had ended")

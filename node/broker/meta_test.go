@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"lockstep/node/broker/internal/names"
 	"lockstep/node/wire"
 	"lockstep/storage"
 	"lockstep/storage/vfs"
@@ -25,15 +26,15 @@ func TestRestartKeepsTables(t *testing.T) {
 		h.pass(time.Second)
 		h.ok(h.answer(1, op))
 		h.commit("late", "T", 1, 1)
-		before := canonical(&h.b.meta)
+		before := canonical(h.b)
 		h.restart(clean, h.b.o)
-		if !clean && string(canonical(&h.b.meta)) != string(before) {
+		if !clean && string(canonical(h.b)) != string(before) {
 			t.Error("a crash changed the tables")
 		}
-		if got := h.b.meta.offset(offsetKey{"late", "T"}, 1); clean != (got == 1) {
+		if got := h.loggedOffset("late", "T", 1); clean != (got == 1) {
 			t.Errorf("clean %v: the commit in memory is %d afterwards", clean, got)
 		}
-		if c, ok := h.b.topic("T"); !ok || c.ReadQueueNums != 4 {
+		if c, ok := h.b.metadata.Topic("T"); !ok || c.ReadQueueNums != 4 {
 			t.Errorf("clean %v: topic %+v", clean, c)
 		}
 		h.lead()
@@ -85,29 +86,29 @@ func TestImportJava(t *testing.T) {
 	}
 	h.javaWrites(o, 0, "Orders", 3, 0, 6)
 	h.open(o)
-	if len(h.b.meta.topics) != 0 || len(h.b.imports) == 0 {
+	if len(h.b.metadata.State().Topics) != 0 || h.b.metadata.Inspect().Imports == 0 {
 		t.Fatal("imported before mastership, or not at all")
 	}
 	h.lead()
-	if c := h.b.meta.topics["Orders"]; c.WriteQueueNums != 8 {
+	if c := h.b.metadata.State().Topics["Orders"]; c.WriteQueueNums != 8 {
 		t.Errorf("topic %+v", c)
 	}
-	if _, ok := h.b.meta.topics[templateTopic]; ok {
+	if _, ok := h.b.metadata.State().Topics[names.TemplateTopic]; ok {
 		t.Error("a system topic was taken from the files")
 	}
-	if c := h.b.meta.groups["cg"]; c.RetryMaxTimes != 5 || !c.ConsumeEnable {
+	if c := h.b.metadata.State().Groups["cg"]; c.RetryMaxTimes != 5 || !c.ConsumeEnable {
 		t.Errorf("group %+v", c)
 	}
-	if got := h.b.meta.offset(offsetKey{"cg", "Orders"}, 3); got != 5 {
+	if got := h.loggedOffset("cg", "Orders", 3); got != 5 {
 		t.Errorf("offset %d, want 5", got)
 	}
-	if got := h.b.meta.offset(offsetKey{"cg", "Orders"}, 0); got != 0 {
+	if got := h.loggedOffset("cg", "Orders", 0); got != 0 {
 		t.Errorf("offset %d in an empty queue: the first messages would be missed", got)
 	}
-	if h.b.meta.topicsVersion.Counter != 8 {
-		t.Errorf("version %+v, want one after Java's", h.b.meta.topicsVersion)
+	if h.b.metadata.State().TopicsVersion.Counter != 8 {
+		t.Errorf("version %+v, want one after Java's", h.b.metadata.State().TopicsVersion)
 	}
-	if start, end := h.b.metaCheckpoint(); start == 0 && end == 0 {
+	if start, end := h.b.metadata.MetaCheckpoint(); start == 0 && end == 0 {
 		t.Error("no checkpoint")
 	}
 	h.sameMeta()
@@ -170,14 +171,14 @@ func TestCheckpoints(t *testing.T) {
 	var starts []int64
 	for i := range 100 {
 		h.ok(h.send("T", 0, "a", fmt.Sprint(i, strings.Repeat("x", 1<<10))))
-		if s := int64(h.b.meta.checkpoint.start); len(starts) == 0 || starts[len(starts)-1] != s {
+		if s := int64(h.b.metadata.Inspect().CheckpointStart); len(starts) == 0 || starts[len(starts)-1] != s {
 			starts = append(starts, s)
 		}
 	}
 	if len(starts) < 4 || len(starts) > 8 {
 		t.Errorf("checkpoints at %v: want one each 32 KiB of about 130", starts)
 	}
-	if start, end := h.b.metaCheckpoint(); int64(start) != starts[len(starts)-1] || end > h.b.confirmOffset() {
+	if start, end := h.b.metadata.MetaCheckpoint(); int64(start) != starts[len(starts)-1] || end > h.b.log.Confirm() {
 		t.Errorf("newest confirmed checkpoint [%d, %d)", start, end)
 	}
 	records := h.metaRecords()
@@ -187,13 +188,13 @@ func TestCheckpoints(t *testing.T) {
 	}
 	// The newest one counts only once it is confirmed; until then the one before.
 	h.stuck = true
-	last := h.b.meta.checkpoint
-	for h.b.meta.checkpoint == last {
+	last := h.b.metadata.Inspect().CheckpointStart
+	for h.b.metadata.Inspect().CheckpointStart == last {
 		h.put(1, h.request(wire.ReqSendMessage, sendHeader("T", 0, ""), make([]byte, 1<<10)))
 		h.run()
 	}
-	if start, _ := h.b.metaCheckpoint(); start != last.start {
-		t.Errorf("checkpoint at %d counts, want %d until the new one is confirmed", start, last.start)
+	if start, _ := h.b.metadata.MetaCheckpoint(); start != last {
+		t.Errorf("checkpoint at %d counts, want %d until the new one is confirmed", start, last)
 	}
 	h.unstick()
 	h.sameMeta()
@@ -208,16 +209,16 @@ func TestManyTopics(t *testing.T) {
 	for i := range 200 {
 		h.topic(fmt.Sprintf("Topic%03d", i), 4)
 	}
-	if len(checkpointBodies(&h.b.meta, 1, h.b.maxMetaBody())) < 3 {
+	if len(h.b.metadata.Inspect().Encoded) < 3 {
 		t.Fatal("the state fits in one part: the test shows nothing")
 	}
 	h.sameMeta()
-	if h.b.meta.checkpoint == (checkpointRange{}) {
+	if h.b.metadata.Inspect().CheckpointEnd == 0 {
 		t.Error("no complete checkpoint")
 	}
 	h.restart(false, o)
-	if len(h.b.meta.topics) != 200 {
-		t.Errorf("%d topics after a restart, want 200", len(h.b.meta.topics))
+	if len(h.b.metadata.State().Topics) != 200 {
+		t.Errorf("%d topics after a restart, want 200", len(h.b.metadata.State().Topics))
 	}
 }
 
@@ -226,21 +227,21 @@ func TestManyTopics(t *testing.T) {
 func TestTruncationUndoesTables(t *testing.T) {
 	h := newBench(t, benchOptions())
 	h.topic("Kept", 1)
-	cut := h.b.log.end
+	cut := h.b.log.End()
 	h.stuck = true
 	h.put(1, h.request(wire.ReqCreateTopic, topicHeader("Gone", 1), nil))
 	h.run()
-	if len(h.b.meta.topics) != 2 {
+	if len(h.b.metadata.State().Topics) != 2 {
 		t.Fatal("the state is not that of the log's end (M1)")
 	}
 	h.follow() // before anybody confirmed it
 	h.unstick()
-	h.b.wantCut(cut)
+	h.b.log.WantCut(cut)
 	h.run()
-	if h.b.log.end != cut {
-		t.Fatalf("end %d, want %d", h.b.log.end, cut)
+	if h.b.log.End() != cut {
+		t.Fatalf("end %d, want %d", h.b.log.End(), cut)
 	}
-	if names := sortedKeys(h.b.meta.topics); !slices.Equal(names, []string{"Kept"}) {
+	if names := names.SortedKeys(h.b.metadata.State().Topics); !slices.Equal(names, []string{"Kept"}) {
 		t.Errorf("topics %q after the cut", names)
 	}
 }

@@ -5,61 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"lockstep/internal/ha"
 	"lockstep/node/wire"
 )
-
-// TestAbsurdLeases: no grant is worth more than the longest lease, whatever its numbers
-// add up to.
-func TestAbsurdLeases(t *testing.T) {
-	o := benchOptions()
-	o.WriteLease = LeaseRequired
-	h := newBench(t, o)
-	margin := o.LeaseMargin.Milliseconds()
-	for _, c := range []struct {
-		duration, margin int64
-		taken            bool
-	}{
-		{margin + 1000, margin, true},
-		{maxLease.Milliseconds(), margin, true},
-		{maxLease.Milliseconds() + 1, margin, false},
-		{math.MaxInt64, margin, false},
-		{math.MaxInt64, math.MaxInt64 - 1000, false},
-		{1000, math.MinInt64, false},
-		{1000, -1, false},
-		{1000, 1001, false},
-		{math.MinInt64, margin, false}, // none
-		{math.MaxInt64 / 1_000_000, margin, false},
-	} {
-		h.b.lease = lease{mode: LeaseRequired}
-		h.b.grant(wire.LeaseGrant{Broker: h.b.id.Broker, Boot: h.b.id.Boot, Epoch: h.b.role.epoch, Generation: 1, DurationMillis: c.duration, MarginMillis: c.margin}, h.b.now.Mono)
-		if l := h.b.lease; (l.deadline != 0) != c.taken || l.deadline > h.b.now.Mono.Add(maxLease) {
-			t.Errorf("%d ms with a margin of %d: deadline %d at %d", c.duration, c.margin, l.deadline, h.b.now.Mono)
-		}
-	}
-}
-
-// TestBootsAreUsedUp: a boot number that cannot be raised is said to be so, and the
-// number does not begin again at 0, which would repeat names that were used.
-func TestBootsAreUsedUp(t *testing.T) {
-	h := newBench(t, benchOptions())
-	boot := h.b.id.Boot
-	for _, floor := range []ha.Boot{ha.MaxBoot, ha.MaxBoot - 1} {
-		f := wire.NewRequest(wire.ReqRegisterToController, 1, wire.RegisterToControllerResponse{BootFloor: floor}, nil)
-		f.Head.Code, f.Head.Flag = wire.CodeSuccess, wire.FlagResponse
-		h.b.registerAnswer(&f)
-		if want := floor == ha.MaxBoot; strings.Contains(h.b.refusal, "rebuild this replica") != want || (h.b.raising == 0) != want || h.b.id.Boot != boot {
-			t.Errorf("floor %d: raising to %d, %q", floor, h.b.raising, h.b.refusal)
-		}
-		h.b.refusal = ""
-	}
-	if h.b.raising != ha.MaxBoot {
-		t.Errorf("raising to %d", h.b.raising)
-	}
-	if store := h.b.Conditions()[0]; store.Name != "store" || store.OK || !strings.Contains(store.Detail, "boot number") {
-		t.Errorf("condition %+v", store)
-	}
-}
 
 // TestAbsurdRequests: numbers that no client means are refused with the field's name,
 // and change nothing.

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/wire"
 )
 
@@ -51,7 +52,7 @@ func TestCommitCoalesced(t *testing.T) {
 	for _, op := range ops {
 		h.ok(h.answer(1, op))
 	}
-	if h.b.meta.offset(offsetKey{"cg", "T"}, 3) != 7 {
+	if h.loggedOffset("cg", "T", 3) != 7 {
 		t.Error("the offset is not in the replicated table")
 	}
 	// Nothing new: a repeated commit is answered and writes nothing; idle writes nothing.
@@ -63,7 +64,7 @@ func TestCommitCoalesced(t *testing.T) {
 	}
 	h.sameMeta()
 	h.restart(false, h.b.o)
-	if got := h.b.meta.offset(offsetKey{"cg", "T"}, 1); got != 7 {
+	if got := h.loggedOffset("cg", "T", 1); got != 7 {
 		t.Errorf("after a crash the offset is %d, want 7: it was acknowledged", got)
 	}
 }
@@ -83,7 +84,7 @@ func TestCommitRefused(t *testing.T) {
 		say    string
 	}{
 		"unknown group":  {&wire.UpdateOffsetRequest{ConsumerGroup: "nobody", Topic: "T"}, 26, "nobody"},
-		"forged group":   {&wire.UpdateOffsetRequest{ConsumerGroup: sysGroupPrefix + strings.Repeat("x", 2000), Topic: "T"}, 26, "not exist"},
+		"forged group":   {&wire.UpdateOffsetRequest{ConsumerGroup: "CID_RMQ_SYS_" + strings.Repeat("x", 2000), Topic: "T"}, 26, "not exist"},
 		"unknown topic":  {&wire.UpdateOffsetRequest{ConsumerGroup: "cg", Topic: "None"}, 17, "None"},
 		"negative queue": {&wire.UpdateOffsetRequest{ConsumerGroup: "cg", Topic: "T", QueueID: -1}, 29, "QueueId -1"},
 		"huge queue":     {&wire.UpdateOffsetRequest{ConsumerGroup: "cg", Topic: "T", QueueID: 1 << 30}, 29, "QueueId"},
@@ -96,7 +97,7 @@ func TestCommitRefused(t *testing.T) {
 			t.Errorf("%s: %+v, want %d with %q", name, f, c.code, c.say)
 		}
 	}
-	if len(h.b.commits.dirty) != 0 {
+	if h.b.metadata.PendingCommits() != 0 {
 		t.Error("a refused commit was kept")
 	}
 	op := h.commit("cg", "T", 0, 1)
@@ -105,7 +106,7 @@ func TestCommitRefused(t *testing.T) {
 	h.want(h.call(wire.ReqUpdateConsumerOffset, &wire.UpdateOffsetRequest{ConsumerGroup: "cg", Topic: "U"}, nil), wire.CodeSystemBusy, "maxOffsetRows")
 	h.follow()
 	h.want(h.call(wire.ReqUpdateConsumerOffset, &wire.UpdateOffsetRequest{ConsumerGroup: "cg", Topic: "T", CommitOffset: 1}, nil), wire.CodeSlaveNotAvailable, "no master")
-	if len(h.b.commits.dirty) != 0 {
+	if h.b.metadata.PendingCommits() != 0 {
 		t.Error("a slave kept a commit (M7)")
 	}
 }
@@ -130,14 +131,14 @@ func TestCommitOverlay(t *testing.T) {
 	}
 	h.b.o.MinInSyncReplicas = 1
 	h.pass(time.Second)
-	if h.b.meta.offset(offsetKey{"cg", "T"}, 0) != 1 {
+	if h.loggedOffset("cg", "T", 0) != 1 {
 		t.Error("the overlay was not written once the log was writable")
 	}
 	h.b.o.MinInSyncReplicas = 2
 	op = h.commit("cg", "T", 0, 0)
 	h.follow()
 	h.want(h.answer(1, op), wire.CodeSlaveNotAvailable, "role")
-	if off := h.b.committed(offsetKey{"cg", "T"}, 0); off != 1 {
+	if off := h.b.metadata.Committed(metadata.OffsetKey{Group: "cg", Topic: "T"}, 0); off != 1 {
 		t.Errorf("offset %d after the role ended, want the log's 1", off)
 	}
 }
@@ -170,7 +171,7 @@ func TestQueryOffset(t *testing.T) {
 	if h.reads == 0 {
 		t.Error("the disk was never asked")
 	}
-	h.b.queueOf("T", 0).min = 1
+	h.expireBelow("T", 0, 1)
 	h.want(h.query("cg", "T", 0), wire.CodeQueryNotFound, "")
 }
 
@@ -196,10 +197,10 @@ func deleteForgets(t *testing.T, wait time.Duration) {
 	h.ok(h.call(wire.ReqDeleteGroup, &wire.DeleteGroupRequest{GroupName: "dg", CleanOffset: true}, nil))
 	h.pass(time.Second)
 	for _, c := range []struct {
-		key  offsetKey
+		key  metadata.OffsetKey
 		want int64
-	}{{offsetKey{"cg", "T"}, noOffset}, {offsetKey{"dg", "U"}, noOffset}, {offsetKey{"cg", "U"}, 1}} {
-		if got := h.b.committed(c.key, 0); got != c.want {
+	}{{metadata.OffsetKey{Group: "cg", Topic: "T"}, metadata.NoOffset}, {metadata.OffsetKey{Group: "dg", Topic: "U"}, metadata.NoOffset}, {metadata.OffsetKey{Group: "cg", Topic: "U"}, 1}} {
+		if got := h.b.metadata.Committed(c.key, 0); got != c.want {
 			t.Errorf("%v has offset %d, want %d", c.key, got, c.want)
 		}
 	}

@@ -5,11 +5,12 @@ import (
 	"testing"
 	"time"
 
+	"pgregory.net/rapid"
+
 	"lockstep/internal/ha"
 	"lockstep/internal/prng"
 	"lockstep/node/wire"
 	"lockstep/storage"
-	"pgregory.net/rapid"
 )
 
 // chaos draws a run: three brokers under load, with crashes, power cuts, pauses,
@@ -181,7 +182,7 @@ func newChaos(t *rapid.T, tune func(n int, o *Options)) *chaos {
 	for _, m := range w.nodes {
 		m.start()
 	}
-	w.until("a full set", 60*time.Second, func() bool { return w.writable() != nil && len(w.writable().b.set.committed) == 3 })
+	w.until("a full set", 60*time.Second, func() bool { return w.writable() != nil && len(w.writable().b.quorum.Members()) == 3 })
 	return c
 }
 

@@ -7,9 +7,9 @@ import (
 	"testing"
 	"time"
 
-	"pgregory.net/rapid"
-
 	"lockstep/node"
+	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/names"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -18,8 +18,8 @@ import (
 func (h *bench) cool() {
 	h.t.Helper()
 	h.pass(h.b.o.TailIdle + 2*h.b.o.QueueFlushInterval)
-	if len(h.b.tail.chunks) > 0 {
-		h.t.Fatalf("%d chunks are still in memory", len(h.b.tail.chunks))
+	if h.b.log.Inspect().TailChunks > 0 {
+		h.t.Fatalf("%d chunks are still in memory", h.b.log.Inspect().TailChunks)
 	}
 }
 
@@ -111,7 +111,7 @@ func TestPullRefused(t *testing.T) {
 		"unknown expression":  {func(p *wire.PullRequest) { p.ExpressionType = "XPATH" }, 23, "XPATH"},
 		"no tag at all":       {func(p *wire.PullRequest) { p.Subscription = "||" }, 23, "no tag"},
 		"group not online":    {func(p *wire.PullRequest) { p.SysFlag, p.ConsumerGroup = 0, "TOOLS_CONSUMER" }, 24, "group info"},
-		"topic not registerd": {func(p *wire.PullRequest) { p.SysFlag, p.Topic = 0, benchmarkTopic }, 24, "subscription not exist"},
+		"topic not registerd": {func(p *wire.PullRequest) { p.SysFlag, p.Topic = 0, names.BenchmarkTopic }, 24, "subscription not exist"},
 		"registered SQL92":    {func(p *wire.PullRequest) { p.SysFlag, p.Topic = 0, "S" }, 1, "SQL92"},
 		"broadcasting":        {func(p *wire.PullRequest) { p.SysFlag, p.ConsumerGroup = 0, "nobroad" }, 16, "broadcast"},
 	} {
@@ -206,7 +206,7 @@ func TestLargestMessage(t *testing.T) {
 	w := started(t, 3, func(_ int, o *Options) { tune(o) })
 	m := w.master()
 	w.client(m).send(body)
-	w.until("all have it", 10*time.Second, func() bool { return m.b != nil && m.b.confirm > largest && w.converged() })
+	w.until("all have it", 10*time.Second, func() bool { return m.b != nil && m.b.log.Confirm() > largest && w.converged() })
 	w.checkEqual()
 }
 
@@ -277,7 +277,7 @@ func TestLongPoll(t *testing.T) {
 	op = h.hold(2, suspended("T", 0, 3))
 	h.b.SessionDown(h.now, 2, "gone")
 	h.run()
-	if h.b.pulls.live != 0 || h.b.Deadline() == h.now.Mono {
+	if h.b.consume.HeldPulls() != 0 || h.b.Deadline() == h.now.Mono {
 		t.Error("the pulls of a closed session stay")
 	}
 }
@@ -305,7 +305,7 @@ func (h *bench) fillDisk() (sent int64) {
 		h.t.Fatal(err)
 	}
 	h.fs.SetCapacity(u.Total - u.Free)
-	for ; sent < 100 && !h.b.log.full; sent++ {
+	for ; sent < 100 && !h.b.log.Full(); sent++ {
 		h.put(1, h.request(wire.ReqSendMessage, sendHeader("T", 0, ""), make([]byte, 16<<10)))
 		h.run()
 	}
@@ -329,7 +329,7 @@ func TestPullOnAFullDisk(t *testing.T) {
 	h.fs.SetCapacity(1 << 40)
 	h.pass(h.b.o.DiskRetryPause)
 	h.ok(h.send("T", 0, "a", "room"))
-	if got := h.b.queueOf("T", 0).next; got != sent+1 {
+	if got := h.b.log.QueueOf("T", 0).Next(); got != sent+1 {
 		t.Errorf("%d messages are stored, want %d", got, sent+1)
 	}
 }
@@ -356,27 +356,31 @@ func TestPullUnproven(t *testing.T) {
 	h.ok(h.heartbeat(1, "c1", "cg", sub("T", "*", 1)))
 	for i := range 3 {
 		h.ok(h.send("T", 0, "a", fmt.Sprint("m", i)))
+		if i == 0 {
+			h.pass(2 * h.b.o.CheckpointInterval) // the saved confirm offset covers only this message
+		}
 	}
-	q := h.b.queueOf("T", 0)
 	// The state right after a failover: the tail is there, confirm is below it.
-	seen, confirm := q.seen, h.b.confirm
-	q.seen, h.b.confirm = 1, h.b.role.start-1
-	if !h.b.unproven() {
+	h.restart(false, benchOptions())
+	h.b.o.MinInSyncReplicas = 2
+	h.lead()
+	h.ok(h.heartbeat(1, "c1", "cg", sub("T", "*", 1)))
+	if !h.b.authority.Unproven() || h.b.log.QueueOf("T", 0).Confirmed() != 1 {
 		t.Fatal("not unproven")
 	}
 	for _, offset := range []int64{2, 3, 9} {
 		p := suspended("T", 0, offset)
 		f := h.request(wire.ReqPull, p, nil)
-		h.put(1, f)
-		if h.b.pulls.live != 1 {
+		h.put(2, f)
+		if h.b.consume.HeldPulls() != 1 {
 			t.Fatalf("offset %d: not held", offset)
 		}
-		h.b.pulls.dropSession(1)
+		h.b.consume.SessionDown(h.now, 2)
 		p.SysFlag = 0
 		f = h.request(wire.ReqPull, p, nil)
 		h.put(1, f)
 		h.fx.Reset()
-		h.fx.Take(&h.b.out)
+		h.fx.Take(&h.b.env.Out)
 		h.collect()
 		a := h.answer(1, f.Head.Opaque)
 		h.want(a, wire.CodePullNotFound, "")
@@ -385,10 +389,11 @@ func TestPullUnproven(t *testing.T) {
 		}
 	}
 	// Offsets are compared with the end, not with what is visible.
-	if r := h.b.checkCommit(offsetKey{"cg", "T"}, 0, 3); r != nil {
-		t.Errorf("commit at the queue's end refused: %s", r.remark)
+	if r := h.b.metadata.CheckCommit(metadata.OffsetKey{Group: "cg", Topic: "T"}, 0, 3); r != nil {
+		t.Errorf("commit at the queue's end refused: %s", r.Remark)
 	}
-	q.seen, h.b.confirm = seen, confirm
+	h.b.o.MinInSyncReplicas = 1
+	h.run()
 	if f := h.ok(h.pull("T", 0, 2, "*")); len(bodies(t, f)) != 1 {
 		t.Error("not served once proven")
 	}
@@ -541,39 +546,11 @@ func TestQueueOffsets(t *testing.T) {
 		h.want(h.call(wire.ReqSearchOffset, &wire.SearchOffsetRequest{Topic: "T", BoundaryType: "MIDDLE"}, nil), wire.CodeInvalidParameter, "MIDDLE")
 		for _, off := range []int64{-1, 7, 1 << 40} {
 			f := h.call(wire.ReqViewMessage, &wire.ViewMessageRequest{Offset: off}, nil)
-			if want := noMessageAt(off); f.Head.Code != wire.CodeSystemError || f.Head.Remark != want { // and no word of damage
+			if want := fmt.Sprintf("can not find message by the offset, %d", off); f.Head.Code != wire.CodeSystemError || f.Head.Remark != want { // and no word of damage
 				t.Errorf("cold %v, message at %d: %d %q, want %q", cold, off, f.Head.Code, f.Head.Remark, want)
 			}
 		}
 	}
-}
-
-// TestSeekTail: a search by time among messages in memory is the one that looks at
-// each of them from the newest on, and asks a few times only.
-func TestSeekTail(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		from := rapid.Int64Range(0, 1<<40).Draw(t, "from")
-		times := rapid.SliceOfN(rapid.Int64Range(0, 20), 1, 300).Draw(t, "times")
-		slices.Sort(times)
-		cold := rapid.IntRange(0, len(times)).Draw(t, "cold")
-		millis := rapid.Int64Range(-1, 22).Draw(t, "millis")
-		at := len(times)
-		for at > cold && times[at-1] >= millis {
-			at--
-		}
-		asked := 0
-		off, ok := seekTail(from, from+int64(len(times)), millis, func(off int64) (int64, bool) {
-			asked++
-			i := off - from
-			return times[i], i >= int64(cold)
-		})
-		if want := at > cold || cold == 0; ok != want || ok && off != from+int64(at) {
-			t.Errorf("%d, %v, want %d, %v", off-from, ok, at, want)
-		}
-		if asked > 20 {
-			t.Errorf("asked for %d of %d", asked, len(times))
-		}
-	})
 }
 
 // TestPullAllocations: a hot pull allocates its body, whatever the number of its
@@ -597,14 +574,14 @@ func TestPullAllocations(t *testing.T) {
 	measure := func(f *wire.Frame) float64 {
 		run := func() {
 			for range n {
-				h.b.Receive(h.now, 1, f)
+				h.b.Receive(h.now, 2, f)
 			}
 		}
 		run()
 		h.run()
-		h.b.pulls.dropSession(1)
+		h.b.consume.SessionDown(h.now, 2)
 		per := testing.AllocsPerRun(1, run) / n
-		h.b.pulls.dropSession(1)
+		h.b.consume.SessionDown(h.now, 2)
 		h.run()
 		return per
 	}

@@ -11,6 +11,8 @@ import (
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/broker/internal/replication"
+	"lockstep/node/broker/internal/role"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -42,8 +44,8 @@ func (x *stranger) say(h wire.Replica, body []byte) {
 // hello is what an honest slave says; cases bend it.
 func hello(w *world, m, slave *machine) wire.Replica {
 	b := slave.b
-	return wire.Replica{Kind: wire.ReplicaHello, Cluster: "c", Group: "g", Self: b.self(), Nonce: b.id.Nonce, Term: m.b.role.epoch, Epoch: m.b.role.epoch,
-		Offset: b.log.end, Min: b.log.min, Epochs: b.epochs, SegmentBytes: b.o.MappedFileSizeCommitLog, PropCRC: true, Class: ha.ClassDurable}
+	return wire.Replica{Kind: wire.ReplicaHello, Cluster: "c", Group: "g", Self: b.store.Self(), Nonce: b.store.ID().Nonce, Term: m.b.role.Epoch(), Epoch: m.b.role.Epoch(),
+		Offset: b.log.End(), Min: b.log.Min(), Epochs: b.log.Epochs(), SegmentBytes: b.o.MappedFileSizeCommitLog, PropCRC: true, Class: ha.ClassDurable}
 }
 
 func lastEvent(m *machine, k event.Kind) string {
@@ -66,8 +68,8 @@ func TestHelloRefused(t *testing.T) {
 	}{
 		{"other cluster", "slave of z/g", func(h *wire.Replica) { h.Cluster = "z" }},
 		{"other group", "slave of c/z", func(h *wire.Replica) { h.Group = "z" }},
-		{"the master's own id", "cannot be a slave of broker", func(h *wire.Replica) { h.Self.Broker = m.b.id.Broker }},
-		{"a copy of the master's store", "copied store", func(h *wire.Replica) { h.Self.Store = m.b.id.Store }},
+		{"the master's own id", "cannot be a slave of broker", func(h *wire.Replica) { h.Self.Broker = m.b.store.BrokerID() }},
+		{"a copy of the master's store", "copied store", func(h *wire.Replica) { h.Self.Store = m.b.store.ID().Store }},
 		{"no store", "cannot be a slave of store", func(h *wire.Replica) { h.Self.Store = "" }},
 		{"an older epoch", "slave follows epoch 0", func(h *wire.Replica) { h.Term, h.Epoch = 0, 0 }},
 		{"a newer epoch", "this is only epoch", func(h *wire.Replica) { h.Term += 4 }},
@@ -98,18 +100,8 @@ func TestHelloRefused(t *testing.T) {
 			}
 		})
 	}
-	known := m.b.epochs
-	t.Run("bytes older than the known epochs", func(t *testing.T) {
-		m.b.epochs = ha.Epochs{{Epoch: m.b.role.epoch, Start: m.b.log.end - 1}}
-		defer func() { m.b.epochs = known }()
-		h := hello(w, m, slave)
-		h.Epochs, h.Offset, h.Min = nil, 0, 0
-		if _, why := m.b.consistentPoint(&h); !strings.Contains(why, "no longer knows the epoch of") {
-			t.Errorf("an empty slave is sent bytes that no frame can label: %q", why)
-		}
-	})
-	if len(m.b.set.committed) != 3 || len(m.b.set.acks) != 2 {
-		t.Errorf("set %v, %d acks", m.b.set.committed, len(m.b.set.acks))
+	if len(m.b.quorum.Members()) != 3 || m.b.quorum.Inspect().Acks != 2 {
+		t.Errorf("set %v, %d acks", m.b.quorum.Members(), m.b.quorum.Inspect().Acks)
 	}
 }
 
@@ -146,20 +138,20 @@ func TestForgedAcks(t *testing.T) {
 			ack := wire.Replica{Kind: wire.ReplicaAck, Term: h.Term, Offset: h.Offset, Class: ha.ClassDurable}
 			c.bend(&ack)
 			p := w.client(m)
-			confirm := m.b.confirm
+			confirm := m.b.log.Confirm()
 			p.send("not proven by a lie")
 			w.run(time.Millisecond)
 			ack.Offset = max(ack.Offset, h.Offset)
 			if c.name == "beyond sent" {
-				ack.Offset = m.b.log.end + 1
+				ack.Offset = m.b.log.End() + 1
 			}
 			x.say(ack, nil)
 			w.run(20 * time.Millisecond)
 			if !x.s.dead || lastEvent(m, event.FrameRejected) == "" {
 				t.Errorf("the session lives, event %q", lastEvent(m, event.FrameRejected))
 			}
-			if m.b.confirm > max(confirm, m.b.log.end) {
-				t.Errorf("confirm %d", m.b.confirm)
+			if m.b.log.Confirm() > max(confirm, m.b.log.End()) {
+				t.Errorf("confirm %d", m.b.log.Confirm())
 			}
 		})
 	}
@@ -195,24 +187,24 @@ func TestSilentSessions(t *testing.T) {
 		return
 	}
 	var silent []*stranger
-	for range 2 * maxReplicaSessions {
+	for range 2 * replication.MaxReplicaSessions {
 		silent = append(silent, w.fakeSlave(m))
 	}
-	if n := len(m.b.replicas); n != maxReplicaSessions {
+	if n := m.b.master.Sessions(); n != replication.MaxReplicaSessions {
 		t.Fatalf("%d sessions", n)
 	}
 	slave.crash(false)
 	slave.start()
-	w.until("the slave is back", helloTimeout/2, w.converged)
-	w.until("the rest is closed", 2*helloTimeout, func() bool {
+	w.until("the slave is back", replication.HelloTimeout/2, w.converged)
+	w.until("the rest is closed", 2*replication.HelloTimeout, func() bool {
 		return !slices.ContainsFunc(silent, func(x *stranger) bool { return !x.s.dead })
 	})
-	w.until("all are told", 2*helloTimeout, func() bool { _, n := told(); return n == int64(len(silent)) })
+	w.until("all are told", 2*replication.HelloTimeout, func() bool { _, n := told(); return n == int64(len(silent)) })
 	if k, _ := told(); k > 3 {
 		t.Errorf("%d events", k)
 	}
-	if len(m.b.replicas) != 2 || !w.converged() {
-		t.Errorf("%d sessions, converged %v", len(m.b.replicas), w.converged())
+	if m.b.master.Sessions() != 2 || !w.converged() {
+		t.Errorf("%d sessions, converged %v", m.b.master.Sessions(), w.converged())
 	}
 }
 
@@ -225,15 +217,15 @@ func TestNewestSessionSpeaks(t *testing.T) {
 	x.say(hello(w, m, slave), nil)
 	w.until("welcome", time.Second, func() bool { return len(x.got) > 0 })
 	n := 0
-	for _, r := range m.b.replicas {
-		if r.self.Broker == slave.b.id.Broker {
+	for _, r := range m.b.master.Inspect() {
+		if r.Broker == slave.b.store.BrokerID() {
 			n++
 		}
 	}
 	if n != 1 {
 		t.Errorf("%d sessions of one broker", n)
 	}
-	w.until("the real slave back", 10*time.Second, func() bool { return x.s.dead || slave.b.up.phase == upStarted })
+	w.until("the real slave back", 10*time.Second, func() bool { return x.s.dead || slave.b.slave.Inspect().Started })
 }
 
 // TestBadChunks: towards a slave, a gap, an overlap, older bytes, a foreign term, a
@@ -268,12 +260,12 @@ func TestBadChunks(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			w.until("following", 10*time.Second, func() bool { return s.b.up.phase == upStarted && w.converged() })
+			w.until("following", 10*time.Second, func() bool { return s.b.slave.Inspect().Started && w.converged() })
 			b := s.b
-			end := b.log.end
-			h := wire.Replica{Kind: wire.ReplicaAppend, Term: b.role.epoch, Epoch: b.epochs.Last().Epoch, EpochStart: b.epochs.Last().Start, Offset: end}
+			end := b.log.End()
+			h := wire.Replica{Kind: wire.ReplicaAppend, Term: b.role.Epoch(), Epoch: b.log.Epochs().Last().Epoch, EpochStart: b.log.Epochs().Last().Start, Offset: end}
 			body := c.bend(&h, append([]byte(nil), rec...))
-			up := b.up.session
+			up := b.slave.Session()
 			s.fact(s.life, func(now node.Now) {
 				b.Receive(now, up, &wire.Frame{Link: wire.Replication, Replica: &h, Body: body})
 			})
@@ -284,8 +276,8 @@ func TestBadChunks(t *testing.T) {
 			if !strings.Contains(why, c.want) {
 				t.Errorf("refused with %q, want %q", why, c.want)
 			}
-			if b.log.end != end || b.up.session != 0 {
-				t.Errorf("end %d after %d, session %d", b.log.end, end, b.up.session)
+			if b.log.End() != end || b.slave.Session() != 0 {
+				t.Errorf("end %d after %d, session %d", b.log.End(), end, b.slave.Session())
 			}
 		})
 	}
@@ -303,20 +295,22 @@ func TestEpochWithoutARecord(t *testing.T) {
 	w.until("convergence", 5*time.Second, func() bool { return len(m.answers) == 1 && w.converged() })
 	rec := append([]byte(nil), m.store.cache[m.answers["a record"].log:]...) // in its place it is whole, elsewhere it is not
 	b := s.b
-	end, epochs, up := b.log.end, len(b.epochs), b.up.session
+	end, epochs, up := b.log.End(), len(b.log.Epochs()), b.slave.Session()
 	s.fact(s.life, func(now node.Now) {
-		b.role.epoch++
+		was := b.role
+		b.role.Take(role.Slave, was.Epoch()+1)
+		b.role.Enter(role.Following)
 		for _, body := range [][]byte{rec[:7], rec[7:]} {
-			h := wire.Replica{Kind: wire.ReplicaAppend, Term: b.role.epoch, Epoch: b.role.epoch, EpochStart: end, Offset: end + ha.LogOffset(len(b.up.partial))}
+			h := wire.Replica{Kind: wire.ReplicaAppend, Term: b.role.Epoch(), Epoch: b.role.Epoch(), EpochStart: end, Offset: end + ha.LogOffset(b.slave.Inspect().Partial)}
 			b.Receive(now, up, &wire.Frame{Link: wire.Replication, Replica: &h, Body: body})
-			if len(b.epochs) != epochs || b.log.end != end {
-				t.Errorf("after %d bytes: epochs %v, the log ends at %d", len(body), b.epochs, b.log.end)
+			if len(b.log.Epochs()) != epochs || b.log.End() != end {
+				t.Errorf("after %d bytes: epochs %v, the log ends at %d", len(body), b.log.Epochs(), b.log.End())
 			}
 		}
-		b.role.epoch--
+		b.role = was
 	})
-	if why := lastEvent(s, event.ChunkRefused); !strings.Contains(why, "physical offset") || b.up.begins.Epoch != 0 {
-		t.Errorf("refused with %q, epoch %d begins", why, b.up.begins.Epoch)
+	if why := lastEvent(s, event.ChunkRefused); !strings.Contains(why, "physical offset") || b.slave.Inspect().Begins.Epoch != 0 {
+		t.Errorf("refused with %q, epoch %d begins", why, b.slave.Inspect().Begins.Epoch)
 	}
 	w.until("the real master followed again", 10*time.Second, w.converged)
 }
@@ -333,15 +327,15 @@ func TestSplitRecords(t *testing.T) {
 		c.send(body)
 	}
 	w.run(100 * time.Millisecond)
-	end := b.log.end
+	end := b.log.End()
 	bytes := append([]byte(nil), m.store.cache[end:]...)
 	if len(bytes) < 400 {
 		t.Fatalf("the master holds only %d bytes more", len(bytes))
 	}
 	off := end
 	feed := func(n int) {
-		h := wire.Replica{Kind: wire.ReplicaAppend, Term: b.role.epoch, Epoch: b.epochs.Last().Epoch, EpochStart: b.epochs.Last().Start, Offset: off}
-		up := b.up.session
+		h := wire.Replica{Kind: wire.ReplicaAppend, Term: b.role.Epoch(), Epoch: b.log.Epochs().Last().Epoch, EpochStart: b.log.Epochs().Last().Start, Offset: off}
+		up := b.slave.Session()
 		body := bytes[:n]
 		s.fact(s.life, func(now node.Now) {
 			b.Receive(now, up, &wire.Frame{Link: wire.Replication, Replica: &h, Body: body})
@@ -357,17 +351,17 @@ func TestSplitRecords(t *testing.T) {
 	for len(bytes) > 0 {
 		feed(min(7, len(bytes)))
 		w.run(5 * time.Millisecond)
-		if !whole[b.log.end] || !whole[b.up.reported] {
-			t.Fatalf("end %d, acknowledged %d: inside a record", b.log.end, b.up.reported)
+		if !whole[b.log.End()] || !whole[b.slave.Inspect().Reported] {
+			t.Fatalf("end %d, acknowledged %d: inside a record", b.log.End(), b.slave.Inspect().Reported)
 		}
-		if len(bytes) < 100 && len(b.up.partial) > 0 {
+		if len(bytes) < 100 && b.slave.Inspect().Partial > 0 {
 			break // in the middle of the last one
 		}
 	}
-	last := b.log.end
-	s.fact(s.life, func(now node.Now) { b.closeUpstream("in the middle of a record") })
-	if b.log.end != last || len(b.up.partial) != 0 {
-		t.Errorf("end %d after %d, %d bytes kept", b.log.end, last, len(b.up.partial))
+	last := b.log.End()
+	s.fact(s.life, func(now node.Now) { b.slave.CloseUpstream("in the middle of a record") })
+	if b.log.End() != last || b.slave.Inspect().Partial != 0 {
+		t.Errorf("end %d after %d, %d bytes kept", b.log.End(), last, b.slave.Inspect().Partial)
 	}
 	w.cut = func(string, string) bool { return false }
 	w.until("convergence", 30*time.Second, w.converged)
@@ -383,7 +377,7 @@ func TestMisplacedSlave(t *testing.T) {
 				w := started(t, 3, nil)
 				m, slave := w.master(), w.slaves()[0]
 				stop, _ := w.load(m, "x", 8)
-				w.until("some segments", 10*time.Second, func() bool { return m.b.log.end > 3<<16 })
+				w.until("some segments", 10*time.Second, func() bool { return m.b.log.End() > 3<<16 })
 				stop()
 				w.until("convergence", 10*time.Second, w.converged)
 				h := hello(w, m, slave)
@@ -391,13 +385,13 @@ func TestMisplacedSlave(t *testing.T) {
 				w.run(time.Second)
 				if cold {
 					w.run(6 * time.Second)
-					if len(m.b.tail.chunks) != 0 {
+					if m.b.log.Inspect().TailChunks != 0 {
 						t.Fatal("the idle tail is still in memory")
 					}
 				}
 				h.Offset = ha.LogOffset(seg<<16 + 1000)
 				if !cold {
-					h.Offset = m.b.tail.start(m.b.log.end) + 100
+					h.Offset = m.b.log.Inspect().TailStart + 100
 				}
 				x := w.fakeSlave(m)
 				x.say(h, nil)
@@ -407,7 +401,7 @@ func TestMisplacedSlave(t *testing.T) {
 				if why := lastEvent(m, event.FrameRejected); !strings.Contains(why, "lies inside a record") {
 					t.Errorf("rejected with %q", why)
 				}
-				if m.b == nil || m.b.failed() || !m.b.role.serving() {
+				if m.b == nil || m.b.store.Failed() || !m.b.role.Serving() {
 					t.Error("a stranger ended the store's claim")
 				}
 			})
@@ -422,7 +416,7 @@ func TestColdDamage(t *testing.T) {
 	m, slave := w.master(), w.slaves()[0]
 	slave.crash(false)
 	stop, _ := w.load(m, "x", 8)
-	w.until("some segments", 10*time.Second, func() bool { return m.b.log.end > 3<<16 })
+	w.until("some segments", 10*time.Second, func() bool { return m.b.log.End() > 3<<16 })
 	stop()
 	w.run(8 * time.Second)
 	m.store.cache[slave.store.end()-m.store.base+5000] ^= 1
@@ -440,14 +434,14 @@ func TestFakeMaster(t *testing.T) {
 	w := started(t, 3, nil)
 	s := w.slaves()[0]
 	b := s.b
-	s.fact(s.life, func(now node.Now) { b.closeUpstream("test") })
-	w.until("greeted", 10*time.Second, func() bool { return b.up.phase == upGreeted })
-	end := b.log.end
+	s.fact(s.life, func(now node.Now) { b.slave.CloseUpstream("test") })
+	w.until("greeted", 10*time.Second, func() bool { return b.slave.Inspect().Greeted })
+	end := b.log.End()
 	s.fact(s.life, func(now node.Now) {
-		b.Receive(now, b.up.session, &wire.Frame{Link: wire.Replication, Replica: &wire.Replica{Kind: wire.ReplicaWelcome,
-			Self: ha.Incarnation{Broker: 9, Store: "x", Boot: 1}, Term: b.role.epoch, Epoch: b.role.epoch}})
+		b.Receive(now, b.slave.Session(), &wire.Frame{Link: wire.Replication, Replica: &wire.Replica{Kind: wire.ReplicaWelcome,
+			Self: ha.Incarnation{Broker: 9, Store: "x", Boot: 1}, Term: b.role.Epoch(), Epoch: b.role.Epoch()}})
 	})
-	if b.up.session != 0 || b.cut.wanted || b.log.end != end {
+	if b.slave.Session() != 0 || b.log.Cutting() || b.log.End() != end {
 		t.Error("a stranger was followed")
 	}
 	if !strings.Contains(lastEvent(s, event.FrameRejected), "broker 9 answers") {
@@ -465,7 +459,7 @@ func TestGreetedDuringPromotion(t *testing.T) {
 	m.store.drop[storage.OpSync] = struct{}{}
 	m.start()
 	w.run(5 * time.Second)
-	if !m.b.role.promoting() {
+	if !m.b.role.Promoting() {
 		t.Fatalf("role %s, want a promotion that waits for its disk", m.b.role.String())
 	}
 	x := w.fakeSlave(m)
@@ -477,7 +471,7 @@ func TestGreetedDuringPromotion(t *testing.T) {
 		t.Fatal("let go too soon")
 	}
 	for range 2000 { // by hand: the schedule of the world would not end
-		now := m.b.now
+		now := m.b.env.Now
 		now.Mono = max(now.Mono+1, m.b.Deadline())
 		if now.Mono > w.now.Add(2*time.Second) {
 			return
@@ -488,41 +482,7 @@ func TestGreetedDuringPromotion(t *testing.T) {
 			return
 		}
 	}
-	t.Errorf("not let go, and due in the past: %d, now %d", m.b.Deadline(), m.b.now.Mono)
-}
-
-// TestManyUnresolvedProposals: with as many proposals unresolved as are remembered, the
-// one that is sent can be accepted whatever became of the slaves that the others name:
-// otherwise a refusal would repeat for ever and the set never change again.
-func TestManyUnresolvedProposals(t *testing.T) {
-	b := &Broker{id: storage.Identity{Broker: 1, Store: "s1", Boot: 7}}
-	for boot := range ha.Boot(3 * maxProposals) {
-		p := b.proposalFor(ha.NewIDs(1, 2), wire.Members{b.self(), {Broker: 2, Store: "s2", Boot: boot + 1}})
-		p.open++
-		if len(b.set.proposals) > maxProposals {
-			t.Fatalf("%d proposals remembered", len(b.set.proposals))
-		}
-		if boot >= maxProposals-1 && !p.set.Equal(ha.NewIDs(1)) {
-			t.Fatalf("with all places taken %v is proposed as %v", p.set, p.members)
-		}
-	}
-}
-
-// TestCheckpointBehindCut: a checkpoint that was on its way when the log was cut says
-// nothing about the log after the cut: the store drops it, and so does this broker.
-func TestCheckpointBehindCut(t *testing.T) {
-	b := &Broker{o: testOptions(1), sessions: map[node.SessionID]sessionKind{}}
-	b.fx = &b.out
-	b.services = newServices(b.o.ServiceOptions)
-	b.log = commitLog{end: 200, issued: 200, written: 200, durable: 200}
-	b.queues.reset(nil, 200)
-	b.checkpoint = checkpoint{durable: 90, confirm: 90, op: 77, asked: checkpointed{200, 150}}
-	b.cut = cut{wanted: true, at: 100, step: cutLog, op: 78}
-	b.cutDone(&storage.Result{Op: storage.Op{ID: 78, Kind: storage.OpTruncate}})
-	b.checkpointDone(&storage.Result{Op: storage.Op{ID: 77, Kind: storage.OpCheckpoint}})
-	if c := b.checkpoint; c.confirm > 100 || c.durable > 100 {
-		t.Errorf("the log was cut at 100, and the checkpoint is taken to say durable %d, confirm %d", c.durable, c.confirm)
-	}
+	t.Errorf("not let go, and due in the past: %d, now %d", m.b.Deadline(), m.b.env.Now.Mono)
 }
 
 // TestLongRefusal: what a stranger says of itself may be as long as the wire allows; the
@@ -555,8 +515,8 @@ func TestLogOfAnotherCluster(t *testing.T) {
 		w.run(5 * time.Second)
 	}
 	w, s, other := worlds[0], worlds[0].slaves()[0], worlds[1].slaves()[0]
-	if s.n != other.n || s.b.log.end != other.b.log.end {
-		t.Fatalf("b%d ends at %d, b%d of the other cluster at %d", s.n, s.b.log.end, other.n, other.b.log.end)
+	if s.n != other.n || s.b.log.End() != other.b.log.End() {
+		t.Fatalf("b%d ends at %d, b%d of the other cluster at %d", s.n, s.b.log.End(), other.n, other.b.log.End())
 	}
 	s.crash(false)
 	w.until("a set of one", 30*time.Second, func() bool { return len(w.ctl.set) == 1 })
@@ -566,7 +526,7 @@ func TestLogOfAnotherCluster(t *testing.T) {
 	s.store.files[storage.NameHighestEpoch] = storage.EncodeHighestEpoch(1, elsewhere)
 	s.start()
 	w.run(20 * time.Second)
-	if len(w.ctl.set) != 1 || !strings.Contains(s.b.up.rebuild, "this log began in store "+string(elsewhere)) {
-		t.Errorf("set %v, rebuild %q", w.ctl.set, s.b.up.rebuild)
+	if len(w.ctl.set) != 1 || !strings.Contains(s.b.slave.Rebuild(), "this log began in store "+string(elsewhere)) {
+		t.Errorf("set %v, rebuild %q", w.ctl.set, s.b.slave.Rebuild())
 	}
 }

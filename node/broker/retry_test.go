@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/wire"
 )
 
@@ -27,7 +28,7 @@ func TestRetryRests(t *testing.T) {
 	h.ok(h.send(topic, 0, "", "first"))
 	h.pass(time.Second)
 	h.ok(h.send(topic, 0, "", "second"))
-	h.pass(retryRest - time.Second - time.Millisecond)
+	h.pass(commitlog.RetryRest - time.Second - time.Millisecond)
 	if f := h.answer(1, waits); f != nil {
 		t.Fatalf("woken before the rest was over: %+v", f.Head)
 	}
@@ -41,9 +42,9 @@ func TestRetryRests(t *testing.T) {
 	read("after the rest of both", "first", "second")
 
 	h.ok(h.send(topic, 0, "", "third"))
-	h.b.tail.forget()
+	h.cool()
 	read("from disk, while the third rests", "first", "second")
-	h.pass(retryRest)
+	h.pass(commitlog.RetryRest)
 	read("from disk", "first", "second", "third")
 }
 
@@ -61,7 +62,7 @@ func TestRetryOutlivesRoles(t *testing.T) {
 	if ahead.PullOK.NextBeginOffset != 1 {
 		t.Errorf("a consumer that had read the first goes on at %d", ahead.PullOK.NextBeginOffset)
 	}
-	h.pass(retryRest)
+	h.pass(commitlog.RetryRest)
 	if got := bodies(t, h.ok(h.pull(topic, 0, 0, "*"))); len(got) != 1 {
 		t.Errorf("after the roles changed: %q", got)
 	}

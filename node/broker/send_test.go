@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/names"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -67,8 +69,8 @@ func TestSendRefused(t *testing.T) {
 		"illegal topic name":               {sendHeader("a.b", 0, ""), "b", 29, "illegal characters"},
 		"blank topic name":                 {sendHeader("", 0, ""), "b", 29, "blank"},
 		"long topic name":                  {sendHeader(strings.Repeat("t", 128), 0, ""), "b", 29, "longer"},
-		"schedule topic":                   {sendHeader(scheduleTopic, 0, ""), "b", 16, "forbidden"},
-		"half topic":                       {sendHeader(halfTopic, 0, ""), "b", 16, "forbidden"},
+		"schedule topic":                   {sendHeader(names.ScheduleTopic, 0, ""), "b", 16, "forbidden"},
+		"half topic":                       {sendHeader(names.HalfTopic, 0, ""), "b", 16, "forbidden"},
 		"forged metadata":                  {sendHeader(storage.MetaTopic, 0, ""), "b", 16, "forbidden"},
 		"forged barrier":                   {sendHeader(storage.BarrierTopic, 0, ""), "b", 16, "forbidden"},
 		"unknown topic, no template":       {noTemplate, "b", 17, "apply first"},
@@ -80,19 +82,19 @@ func TestSendRefused(t *testing.T) {
 		"delayed":                          {sendHeader("T", 0, props("DELAY", "2")), "b", 13, "delayed"},
 		"transactional":                    {sendHeader("T", 0, props("TRAN_MSG", "true")), "b", 16, "transactional"},
 	} {
-		end := h.b.log.end
+		end := h.b.log.End()
 		f := h.call(wire.ReqSendMessage, c.header, []byte(c.body))
 		if f == nil || f.Head.Code != c.code || !strings.Contains(f.Head.Remark, c.say) {
 			t.Errorf("%s: %+v, want %d with %q", name, f, c.code, c.say)
 		}
-		if h.b.log.end != end {
-			t.Errorf("%s: refused, and %d bytes were appended", name, h.b.log.end-end)
+		if h.b.log.End() != end {
+			t.Errorf("%s: refused, and %d bytes were appended", name, h.b.log.End()-end)
 		}
 	}
 	for _, code := range []int32{wire.ReqEndTransaction, wire.ReqRecallMessage} {
-		end := h.b.log.end
+		end := h.b.log.End()
 		h.want(h.call(code, nil, nil), wire.CodeRequestCodeNotSupported, "not supported")
-		if h.b.log.end != end {
+		if h.b.log.End() != end {
 			t.Errorf("code %d appended something", code)
 		}
 	}
@@ -113,12 +115,12 @@ func TestSendRoles(t *testing.T) {
 	o := benchOptions()
 	o.TotalReplicas, o.MinInSyncReplicas = 3, 2
 	h := newBench(t, o)
-	end := h.b.log.end
+	end := h.b.log.End()
 	h.want(h.send("T", 0, "a", "x"), wire.CodeSystemError, wire.RemarkNotEnoughReplicas)
 	h.want(h.send("a.b", 0, "a", "x"), wire.CodeInvalidParameter, "illegal")
 	h.want(h.call(wire.ReqCreateTopic, topicHeader("T", 4), nil), wire.CodeSystemError, wire.RemarkNotEnoughReplicas)
 	h.want(h.call(wire.ReqUpdateGroup, nil, wire.MarshalBody(wire.NewSubscriptionGroup("g"))), wire.CodeSystemError, wire.RemarkNotEnoughReplicas)
-	if h.b.log.end != end || len(h.b.meta.topics) != 0 || len(h.b.meta.groups) != 0 {
+	if h.b.log.End() != end || len(h.b.metadata.State().Topics) != 0 || len(h.b.metadata.State().Groups) != 0 {
 		t.Error("a refused request changed the log or the tables")
 	}
 	h.follow()
@@ -131,14 +133,14 @@ func TestSendRoles(t *testing.T) {
 // before the message, and tells the name servers.
 func TestAutoCreate(t *testing.T) {
 	h := newBench(t, benchOptions())
-	gen := h.b.registrationGeneration()
-	version := h.b.topicTable().DataVersion
+	gen := h.b.metadata.RegistrationGeneration()
+	version := h.b.metadata.TopicTable().DataVersion
 	h.ok(h.send("New", 3, "a", "x"))
-	c, ok := h.b.topic("New")
+	c, ok := h.b.metadata.Topic("New")
 	if !ok || c.ReadQueueNums != 4 || c.WriteQueueNums != 4 || c.Perm != 6 {
 		t.Fatalf("created %+v", c)
 	}
-	if h.b.registrationGeneration() == gen || h.b.topicTable().DataVersion == version {
+	if h.b.metadata.RegistrationGeneration() == gen || h.b.metadata.TopicTable().DataVersion == version {
 		t.Error("a new topic does not make the table new")
 	}
 	h.want(h.send("New", 4, "a", "x"), wire.CodeInvalidParameter, "4 queues")
@@ -147,7 +149,7 @@ func TestAutoCreate(t *testing.T) {
 	o.AutoCreateTopicEnable = false
 	h = newBench(t, o)
 	h.want(h.send("New", 0, "a", "x"), wire.CodeTopicNotExist, "apply first")
-	if _, ok := h.b.topicTable().TopicConfigTable[templateTopic]; ok {
+	if _, ok := h.b.metadata.TopicTable().TopicConfigTable[names.TemplateTopic]; ok {
 		t.Error("the template is registered although auto-creation is off (trap 52)")
 	}
 }
@@ -162,7 +164,7 @@ func TestSendQueueChoice(t *testing.T) {
 			t.Errorf("message %d went to queue %d, want %d", i, r.QueueID, i%3)
 		}
 	}
-	if got := h.b.queueOf("T", 0).next; got != 3 {
+	if got := h.b.log.QueueOf("T", 0).Next(); got != 3 {
 		t.Errorf("queue 0 has %d messages, want 3", got)
 	}
 }
@@ -232,7 +234,7 @@ func TestSendTimeout(t *testing.T) {
 	f := h.request(wire.ReqSendMessage, sendHeader("T", 1, props("UNIQ_KEY", "U")), []byte("x"))
 	h.put(1, f)
 	h.run()
-	h.pass(h.b.o.waitTimeout() + time.Millisecond)
+	h.pass(h.b.o.WaitTimeout() + time.Millisecond)
 	a := h.answer(1, f.Head.Opaque)
 	if a == nil || a.Head.Code != wire.CodeFlushDiskTimeout && a.Head.Code != wire.CodeFlushSlaveTimeout {
 		t.Fatalf("answer %+v, want a flush time-out", a)
@@ -252,11 +254,11 @@ func TestSendQueueWait(t *testing.T) {
 	f := h.request(wire.ReqSendMessage, sendHeader("T", 0, ""), []byte("late"))
 	h.b.Prepare(h.now, &f, node.Peer{})
 	h.now.Mono += node.Time(2001 * time.Millisecond)
-	end := h.b.log.end
+	end := h.b.log.End()
 	h.b.Receive(h.now, 1, &f)
 	h.run()
 	h.want(h.answer(1, f.Head.Opaque), wire.CodeServiceNotAvailable, "[TIMEOUT_CLEAN_QUEUE]")
-	if h.b.log.end != end {
+	if h.b.log.End() != end {
 		t.Error("a refused message was stored")
 	}
 }
@@ -276,7 +278,7 @@ func TestSendOverload(t *testing.T) {
 	h.run()
 	h.want(h.answer(1, last.Head.Opaque), wire.CodeServiceNotAvailable, "[OVERLOAD]")
 	h.unstick()
-	if got := h.b.queueOf("T", 0).next; got != 3 {
+	if got := h.b.log.QueueOf("T", 0).Next(); got != 3 {
 		t.Errorf("%d stored, want 3", got)
 	}
 }
@@ -293,7 +295,7 @@ func TestRetryTopic(t *testing.T) {
 		return r
 	}
 	h.ok(h.call(wire.ReqSendMessage, retry(2), []byte("again")))
-	h.pass(retryRest)
+	h.pass(commitlog.RetryRest)
 	if got := bodies(t, h.ok(h.pull("%RETRY%cg", 0, 0, "*"))); len(got) != 1 || got[0] != "again" {
 		t.Errorf("retry topic has %q", got)
 	}
@@ -342,4 +344,24 @@ func TestSendAllocations(t *testing.T) {
 	if per > 0.1 {
 		t.Errorf("%.2f allocations a message in the machine, want none (blocks only)", per)
 	}
+}
+
+func props(pairs ...string) string {
+	var out []byte
+	for i := 0; i < len(pairs); i += 2 {
+		out = storage.AppendProperty(out, pairs[i], pairs[i+1])
+	}
+	return string(out)
+}
+
+// batchBody encodes entries as clients do.
+func batchBody(entries ...wire.BatchEntry) []byte {
+	var out []byte
+	for _, e := range entries {
+		var err error
+		if out, err = wire.AppendBatchEntry(out, e); err != nil {
+			panic(err)
+		}
+	}
+	return out
 }

@@ -5,13 +5,14 @@ import (
 	"slices"
 	"testing"
 
+	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
 
 func (h *bench) recordAt(topic string, offset int64) storage.Record {
 	h.t.Helper()
-	r, reason := storage.DecodeRecord(firstRecord(h.ok(h.pull(topic, 0, offset, "*")).Body))
+	r, reason := storage.DecodeRecord(commitlog.FirstRecord(h.ok(h.pull(topic, 0, offset, "*")).Body))
 	if reason != "" {
 		h.t.Fatal(reason)
 	}
@@ -23,7 +24,7 @@ func (h *bench) callAs(language string, f wire.Frame) *wire.Frame {
 	f.Head.Language = language
 	h.put(1, f)
 	h.run()
-	h.pass(retryRest)
+	h.pass(commitlog.RetryRest)
 	return h.answer(1, f.Head.Opaque)
 }
 

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"lockstep/node/broker/internal/produce"
 	"lockstep/node/wire"
 )
 
@@ -18,7 +19,7 @@ func TestSendQueue(t *testing.T) {
 	}{
 		{"served in order", 1 << 20, time.Second, []string{"a", "b", "c"}, ""},
 		{"bounded by time", 1 << 20, 2 * time.Second, []string{"a"}, "sendQueueTimeoutMillis"},
-		{"bounded by bytes", 2 * queuedSendOverhead, time.Second, []string{"a", "b"}, "maxSendQueueBytes"},
+		{"bounded by bytes", 2 * produce.QueuedSendOverhead, time.Second, []string{"a", "b"}, "maxSendQueueBytes"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			o := benchOptions()
@@ -43,8 +44,8 @@ func TestSendQueue(t *testing.T) {
 					h.want(h.answer(1, opaque), wire.CodeServiceNotAvailable, c.refusal)
 				}
 			}
-			if got := bodies(t, h.ok(h.pull("T", 0, 0, "*"))); !slices.Equal(got, c.stored) || h.b.sendQueue.bytes != 0 {
-				t.Errorf("stored %v, want %v; %d bytes still queued", got, c.stored, h.b.sendQueue.bytes)
+			if got := bodies(t, h.ok(h.pull("T", 0, 0, "*"))); !slices.Equal(got, c.stored) || h.b.produce.QueuedBytes() != 0 {
+				t.Errorf("stored %v, want %v; %d bytes still queued", got, c.stored, h.b.produce.QueuedBytes())
 			}
 		})
 	}

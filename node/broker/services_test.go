@@ -12,6 +12,11 @@ import (
 	"lockstep/internal/ha"
 	"lockstep/internal/prng"
 	"lockstep/node"
+	"lockstep/node/broker/internal/authority"
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/names"
 	"lockstep/node/wire"
 	"lockstep/storage"
 	"lockstep/storage/vfs"
@@ -81,24 +86,28 @@ func (h *bench) open(o Options) {
 	for s := range node.SessionID(9) {
 		h.b.SessionUp(h.now, s+1, node.Peer{Addr: fmt.Sprintf("10.0.1.%d:40000", s+1), Local: o.Address})
 	}
-	h.epoch = max(h.epoch, h.b.highest)
+	h.epoch = max(h.epoch, h.b.store.Highest())
+}
+
+// elect tells the broker who is master of the next epoch.
+func (h *bench) elect(master ha.BrokerID, addr, haAddr string) {
+	h.epoch++
+	set := wire.SyncStateSetBody{SyncStateSet: ha.NewIDs(master), SyncStateSetEpoch: ha.SetEpoch(h.epoch)}
+	h.b.link.BelieveAnswer(authority.ViewOf(master, addr, h.epoch, set, wire.MasterView{HAAddress: haAddr}))
+	h.run()
 }
 
 // lead makes the broker master of the next epoch.
 func (h *bench) lead() {
-	h.epoch++
-	h.b.believe(view{epoch: h.epoch, setEpoch: ha.SetEpoch(h.epoch), set: ha.NewIDs(1), master: 1, masterAddr: h.b.o.Address, heard: true})
-	h.run()
-	if !h.b.isMaster() {
+	h.elect(1, h.b.o.Address, "")
+	if !h.b.authority.IsMaster() {
 		h.t.Fatalf("not master: %s", h.b.role.String())
 	}
 }
 
 // follow makes another broker master of the next epoch.
 func (h *bench) follow() {
-	h.epoch++
-	h.b.believe(view{epoch: h.epoch, setEpoch: ha.SetEpoch(h.epoch), set: ha.NewIDs(2), master: 2, masterAddr: "10.0.0.2:10911", masterHA: "10.0.0.2:10912", heard: true})
-	h.run()
+	h.elect(2, "10.0.0.2:10911", "10.0.0.2:10912")
 }
 
 // run settles until nothing is left to do now.
@@ -273,7 +282,7 @@ func (h *bench) send(topic string, queue int32, tags, body string) *wire.Frame {
 }
 
 func sendHeader(topic string, queue int32, properties string) *wire.SendMessageRequest {
-	return &wire.SendMessageRequest{ProducerGroup: "pg", Topic: topic, DefaultTopic: templateTopic, DefaultTopicQueueNums: 4,
+	return &wire.SendMessageRequest{ProducerGroup: "pg", Topic: topic, DefaultTopic: names.TemplateTopic, DefaultTopicQueueNums: 4,
 		QueueID: queue, BornTimestamp: 1699999999000, Properties: properties}
 }
 
@@ -284,7 +293,7 @@ func (h *bench) topic(name string, queues int32) {
 }
 
 func topicHeader(name string, queues int32) *wire.CreateTopicRequest {
-	return &wire.CreateTopicRequest{Topic: name, DefaultTopic: templateTopic, ReadQueueNums: queues, WriteQueueNums: queues,
+	return &wire.CreateTopicRequest{Topic: name, DefaultTopic: names.TemplateTopic, ReadQueueNums: queues, WriteQueueNums: queues,
 		Perm: 6, TopicFilterType: wire.FilterTypeSingleTag}
 }
 
@@ -304,7 +313,7 @@ func bodies(t testing.TB, f *wire.Frame) []string {
 	t.Helper()
 	var out []string
 	for rest := f.Body; len(rest) > 0; {
-		r, reason := storage.DecodeRecord(firstRecord(rest))
+		r, reason := storage.DecodeRecord(commitlog.FirstRecord(rest))
 		if reason != "" {
 			t.Fatalf("pulled bytes do not decode: %s", reason)
 		}
@@ -359,29 +368,52 @@ func sub(topic, expression string, version int64) wire.SubscriptionData {
 
 // metaRecords counts the metadata records in the log.
 func (h *bench) metaRecords() int64 {
-	q := h.b.queueOf(storage.MetaTopic, storage.MetaQueue)
+	q := h.b.log.QueueOf(storage.MetaTopic, storage.MetaQueue)
 	if q == nil {
 		return 0
 	}
-	return q.next
+	return q.Next()
+}
+
+// loadMeta reads the metadata records that a restart would replay.
+func (h *bench) loadMeta() [][]byte {
+	h.t.Helper()
+	h.pass(2 * h.b.o.QueueFlushInterval) // storage finds the records by their queue entries
+	r := storage.Do(h.store, storage.Op{Kind: storage.OpLoadMeta, Off: h.b.log.End()})
+	if r.Err != nil {
+		h.t.Fatal(r.Err)
+	}
+	return r.Records
 }
 
 // sameMeta fails unless the state is what the log alone gives (M1, M2).
 func (h *bench) sameMeta() {
 	h.t.Helper()
-	h.pass(2 * h.b.o.QueueFlushInterval) // storage finds the records by their queue entries
-	r := storage.Do(h.store, storage.Op{Kind: storage.OpLoadMeta, Off: h.b.log.end})
-	if r.Err != nil {
-		h.t.Fatal(r.Err)
+	replayed, err := New(h.b.o, storage.Recovered{Meta: h.loadMeta()})
+	if err != nil {
+		h.t.Fatal(err)
 	}
-	st := newMetaState()
-	for _, record := range r.Records {
-		rec, _ := storage.DecodeRecord(record)
-		if err := st.apply(rec.Body, rec.Physical, rec.End()); err != nil {
-			h.t.Fatal(err)
-		}
+	if n := replayed.metadata.Unread(); n > 0 {
+		h.t.Fatalf("%d metadata records do not apply", n)
 	}
-	if !bytes.Equal(canonical(&st), canonical(&h.b.meta)) {
-		h.t.Fatalf("the state is not what the log says:\n%q\n%q", canonical(&h.b.meta), canonical(&st))
+	if !bytes.Equal(canonical(replayed), canonical(h.b)) {
+		h.t.Fatalf("the state is not what the log says:\n%q\n%q", canonical(h.b), canonical(replayed))
 	}
+}
+
+// canonical encodes the replicated tables for comparison.
+func canonical(b *Broker) []byte { return bytes.Join(b.metadata.Inspect().Encoded, nil) }
+
+// loggedOffset returns a group's offset in the replicated table, or metadata.NoOffset.
+func (h *bench) loggedOffset(group, topic string, queue int32) int64 {
+	if offset, _, ok := h.b.ConsumerOffset(group, topic, queue); ok {
+		return offset
+	}
+	return metadata.NoOffset
+}
+
+// expireBelow reports to the broker that retention removed a queue's messages below first.
+func (h *bench) expireBelow(topic string, queue int32, first int64) {
+	h.b.DiskDone(h.now, &storage.Result{Op: storage.Op{ID: uint64(env.OwnerRetention), Kind: storage.OpExpire},
+		Offset: int64(h.b.log.Min()) + 1, Queues: []storage.QueueBounds{{Topic: topic, Queue: queue, Min: first}}})
 }

@@ -1,6 +1,10 @@
 package broker
 
-import "lockstep/internal/ha"
+import (
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/broker/internal/metadata"
+)
 
 // Status is a read-only copy of where a broker stands, for judges, tools and
 // tests in the same process. It promises nothing: only the disks and the
@@ -22,8 +26,26 @@ type Status struct {
 // Status returns where the broker stands as of its last fact.
 func (b *Broker) Status() Status {
 	return Status{
-		Self: b.self(), Role: b.role.String(), Serving: b.role.serving(), Epoch: b.role.epoch,
-		Set: b.set.committed, SetEpoch: b.set.epoch, Min: b.log.min, End: b.log.end, Written: b.log.written,
-		Durable: b.log.durable, Confirm: b.confirm, Writable: b.unwritable(b.now.Mono) == nil,
+		Self: b.store.Self(), Role: b.role.String(), Serving: b.role.Serving(), Epoch: b.role.Epoch(),
+		Set: b.quorum.Members(), SetEpoch: b.quorum.SetEpoch(), Min: b.log.Min(), End: b.log.End(), Written: b.log.Written(),
+		Durable: b.log.Durable(), Confirm: b.log.Confirm(), Writable: b.authority.Unwritable(b.env.Now.Mono) == nil,
 	}
+}
+
+// Conditions lists what readiness and writability depend on.
+func (b *Broker) Conditions() []node.Condition { return b.authority.Conditions() }
+
+// Derived returns the replicated tables, one row a line in ascending order. Brokers with
+// the same log return the same lines. It is for judges, tools and tests in the same process.
+func (b *Broker) Derived() []string { return b.metadata.Rows() }
+
+// ConsumerOffset returns what the log says of a group's place in a queue, and where
+// the queue ends; ok is false while the log has no offset of the group.
+func (b *Broker) ConsumerOffset(group, topic string, queue int32) (offset, end int64, ok bool) {
+	end = b.log.QueueEnd(topic, queue)
+	row := b.metadata.State().Offsets[metadata.OffsetKey{Group: group, Topic: topic}]
+	if queue < 0 || int(queue) >= len(row) || row[queue] == metadata.NoOffset {
+		return 0, end, false
+	}
+	return row[queue], end, true
 }

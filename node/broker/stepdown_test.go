@@ -6,6 +6,7 @@ import (
 
 	"lockstep/node"
 	"lockstep/node/wire"
+	"lockstep/storage"
 )
 
 // Under a local policy the master may hold the only copy of acknowledged messages.
@@ -15,8 +16,8 @@ func TestStepDownWaitsForTheSet(t *testing.T) {
 	w.ctl.noAnswer[wire.ReqBrokerHeartbeat] = true
 	advise := func() {
 		m.fact(m.life, func(node.Now) {
-			m.b.setDamage("0")
-			m.b.takeAdvice(wire.HealthAdvice{Advised: true, StepDown: true, Successor: slave.b.id.Broker})
+			m.b.store.NoteDamage(&storage.Result{Op: storage.Op{Kind: storage.OpRead}, Err: storage.ErrInvalid})
+			m.b.authority.TakeAdvice(wire.HealthAdvice{Advised: true, StepDown: true, Successor: slave.b.store.BrokerID()})
 		})
 	}
 	slave.paused = true
@@ -24,17 +25,17 @@ func TestStepDownWaitsForTheSet(t *testing.T) {
 	w.run(100 * time.Millisecond)
 	advise()
 	advise()
-	if !m.b.isMaster() || w.writable() != nil {
+	if !m.b.authority.IsMaster() || w.writable() != nil {
 		t.Fatalf("role %s, want a master that refuses writes", m.b.role.String())
 	}
 	slave.resume()
 	w.run(100 * time.Millisecond)
 	advise()
-	if m.b.isMaster() || !m.b.handsOver() {
+	if m.b.authority.IsMaster() || !m.b.authority.Inspect().HandsOver {
 		t.Fatal("no hand-over although the set has everything")
 	}
 	w.run(m.o.HandoverTimeout)
-	if m.b.handsOver() || !m.b.promotable() {
+	if m.b.authority.Inspect().HandsOver || !m.b.authority.Inspect().Promotable {
 		t.Error("nobody took over, and the old master is no candidate")
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"lockstep/internal/ha"
+	"lockstep/node/broker/internal/commitlog"
 	"lockstep/storage"
 )
 
@@ -26,7 +27,7 @@ type memStore struct {
 	confirm ha.LogOffset
 	clean   bool
 	suspect string
-	queues  map[queueKey][]storage.QueueEntry
+	queues  map[commitlog.QueueKey][]storage.QueueEntry
 	stores  int
 
 	full    bool                        // no room for writes and allocations
@@ -38,7 +39,7 @@ type memStore struct {
 }
 
 func newMemStore(n int, segment int64) *memStore {
-	m := &memStore{segment: segment, files: map[string][]byte{}, queues: map[queueKey][]storage.QueueEntry{},
+	m := &memStore{segment: segment, files: map[string][]byte{}, queues: map[commitlog.QueueKey][]storage.QueueEntry{},
 		fail: map[storage.OpKind]error{}, drop: map[storage.OpKind]struct{}{}, stores: n * 100}
 	m.newID()
 	m.clean = true
@@ -97,7 +98,7 @@ func (m *memStore) open(cluster, group string) storage.Recovered {
 
 // scan walks whole records up to end and rebuilds everything derived.
 func (m *memStore) scan(end ha.LogOffset, r *storage.Recovered) ha.LogOffset {
-	m.queues = map[queueKey][]storage.QueueEntry{}
+	m.queues = map[commitlog.QueueKey][]storage.QueueEntry{}
 	off := m.base
 	for off < end {
 		f := storage.Next(m.cache[off-m.base:end-m.base], off, storage.Check{MaxRecord: int(m.segment), Segment: m.segment})
@@ -109,7 +110,7 @@ func (m *memStore) scan(end ha.LogOffset, r *storage.Recovered) ha.LogOffset {
 			break
 		}
 		if e, ok := storage.EntryOf(&f.Record); ok {
-			k := queueKey{e.Topic, e.Queue}
+			k := commitlog.QueueKey{Topic: e.Topic, ID: e.Queue}
 			m.queues[k] = append(m.queues[k], e)
 		}
 		switch string(f.Record.Topic) {
@@ -128,12 +129,12 @@ func (m *memStore) scan(end ha.LogOffset, r *storage.Recovered) ha.LogOffset {
 }
 
 func (m *memStore) bounds(confirm ha.LogOffset) []storage.QueueBounds {
-	var keys []queueKey
+	var keys []commitlog.QueueKey
 	for k := range m.queues {
 		keys = append(keys, k)
 	}
-	slices.SortFunc(keys, func(a, b queueKey) int {
-		return bytes.Compare(fmt.Appendf(nil, "%s/%05d", a.topic, a.id), fmt.Appendf(nil, "%s/%05d", b.topic, b.id))
+	slices.SortFunc(keys, func(a, b commitlog.QueueKey) int {
+		return bytes.Compare(fmt.Appendf(nil, "%s/%05d", a.Topic, a.ID), fmt.Appendf(nil, "%s/%05d", b.Topic, b.ID))
 	})
 	var out []storage.QueueBounds
 	for _, k := range keys {
@@ -141,7 +142,7 @@ func (m *memStore) bounds(confirm ha.LogOffset) []storage.QueueBounds {
 		if len(es) == 0 {
 			continue
 		}
-		b := storage.QueueBounds{Topic: k.topic, Queue: k.id, Min: es[0].Offset, Max: es[len(es)-1].Offset + 1, Visible: es[0].Offset}
+		b := storage.QueueBounds{Topic: k.Topic, Queue: k.ID, Min: es[0].Offset, Max: es[len(es)-1].Offset + 1, Visible: es[0].Offset}
 		for _, e := range es {
 			if e.Log+ha.LogOffset(e.Size) <= confirm {
 				b.Visible = e.Offset + 1
@@ -197,7 +198,7 @@ func (m *memStore) do(op storage.Op) storage.Result {
 		r.Queues = m.bounds(op.Confirm)
 	case storage.OpReset:
 		m.cache, m.platter, m.base, m.floor, m.confirm = nil, nil, op.Off, op.Off, op.Off
-		m.queues = map[queueKey][]storage.QueueEntry{}
+		m.queues = map[commitlog.QueueKey][]storage.QueueEntry{}
 		if op.Name != "" {
 			m.newID()
 		}

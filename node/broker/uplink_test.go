@@ -7,6 +7,7 @@ import (
 
 	"lockstep/internal/event"
 	"lockstep/node"
+	"lockstep/node/broker/internal/replog"
 	"lockstep/node/wire"
 )
 
@@ -21,8 +22,9 @@ func TestForgottenStream(t *testing.T) {
 		s.forgotten = true
 	}
 	before := w.ns.registers
-	m.b.tellAll()
-	w.run(m.o.controllerSilence() + 2*m.o.BrokerHeartbeatInterval)
+	m.b.link.Hurry()
+	m.b.routes.RegisterNow()
+	w.run(m.o.ControllerSilence() + 2*m.o.BrokerHeartbeatInterval)
 	for _, s := range w.uplinksOf(m) {
 		if s.forgotten {
 			t.Errorf("%s still goes over the forgotten stream", s.addr)
@@ -44,13 +46,13 @@ func TestAnswersLost(t *testing.T) {
 	m := w.writable()
 	w.cut = func(from, to string) bool { return from == "c1" && to == m.host }
 	w.run(2 * m.o.ControllerHeartBeatTimeout)
-	if seen := w.ctl.members[m.b.id.Broker].seen; w.now.Sub(seen) > 2*m.o.BrokerHeartbeatInterval {
+	if seen := w.ctl.members[m.b.store.BrokerID()].seen; w.now.Sub(seen) > 2*m.o.BrokerHeartbeatInterval {
 		t.Fatalf("last heard %v ago", w.now.Sub(seen))
 	}
 	w.cut = func(string, string) bool { return false }
 	w.run(3 * time.Second)
-	if c := m.b.reg.conns[0]; !c.up || c.spare != 0 || c.asked != 0 && w.now.Sub(c.asked) > time.Second {
-		t.Fatalf("the stream after the cut: %+v", c.uplink)
+	if c := m.b.authority.Inspect().Controllers[0]; !c.Up || c.Spare != 0 || c.Asked != 0 && w.now.Sub(c.Asked) > time.Second {
+		t.Fatalf("the stream after the cut: %+v", c)
 	}
 }
 
@@ -82,11 +84,11 @@ func TestRefusedByNameServer(t *testing.T) {
 		t.Fatalf("refused before: %q", got)
 	}
 	for i, c := range []struct {
-		refuse refusal
+		refuse replog.Refusal
 		want   string
 	}{
-		{refusal{wire.CodeInvalidParameter, "the group belongs to cluster C1"}, "name server n1:1 refuses this broker with code 29: the group belongs to cluster C1"},
-		{refusal{wire.CodeRequestCodeNotSupported, " request type 103 not supported"}, "namesrvAddr names n1:1, which is no name server: correct the address"},
+		{replog.Refusal{Code: wire.CodeInvalidParameter, Remark: "the group belongs to cluster C1"}, "name server n1:1 refuses this broker with code 29: the group belongs to cluster C1"},
+		{replog.Refusal{Code: wire.CodeRequestCodeNotSupported, Remark: " request type 103 not supported"}, "namesrvAddr names n1:1, which is no name server: correct the address"},
 	} {
 		w.ns.refuse = c.refuse
 		w.run(2 * m.o.RegisterNameServerPeriod)
@@ -104,7 +106,7 @@ func TestAskedAtTheWrongDoor(t *testing.T) {
 	m.start()
 	w.run(5 * time.Second)
 	const want = "controllerAddr names n1:1, which is no controller: correct the address"
-	if m.happened(event.RegisterRefused) != 1 || !strings.Contains(m.b.registeredDetail(), want) {
-		t.Errorf("%d events, readiness %q, want %q", m.happened(event.RegisterRefused), m.b.registeredDetail(), want)
+	if m.happened(event.RegisterRefused) != 1 || !strings.Contains(m.b.authority.Inspect().RegisteredDetail, want) {
+		t.Errorf("%d events, readiness %q, want %q", m.happened(event.RegisterRefused), m.b.authority.Inspect().RegisteredDetail, want)
 	}
 }

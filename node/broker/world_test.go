@@ -12,6 +12,8 @@ import (
 	"lockstep/internal/ha"
 	"lockstep/internal/prng"
 	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/replog"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -60,14 +62,19 @@ type scheduled struct {
 	seq uint64
 	run func()
 }
+
 type schedule []scheduled
 
 func (s schedule) Len() int { return len(s) }
+
 func (s schedule) Less(i, j int) bool {
 	return s[i].at < s[j].at || s[i].at == s[j].at && s[i].seq < s[j].seq
 }
+
 func (s schedule) Swap(i, j int) { s[i], s[j] = s[j], s[i] }
-func (s *schedule) Push(x any)   { *s = append(*s, x.(scheduled)) }
+
+func (s *schedule) Push(x any) { *s = append(*s, x.(scheduled)) }
+
 func (s *schedule) Pop() any {
 	o := *s
 	x := o[len(o)-1]
@@ -130,7 +137,7 @@ type nameServer struct {
 	masters   map[string]int64 // address → role id last registered
 	epochs    []ha.MasterEpoch
 	registers int
-	refuse    refusal // the answer to registrations; success at zero
+	refuse    replog.Refusal // the answer to registrations; success at zero
 	left      int
 }
 
@@ -186,7 +193,7 @@ func started(t failer, n int, tune func(n int, o *Options)) *world {
 		m.start()
 	}
 	w.until("a writable master", 30*time.Second, func() bool { return w.writable() != nil })
-	w.until("a full set", 30*time.Second, func() bool { return len(w.master().b.set.committed) == n && w.converged() })
+	w.until("a full set", 30*time.Second, func() bool { return len(w.master().b.quorum.Members()) == n && w.converged() })
 	return w
 }
 
@@ -194,7 +201,7 @@ func started(t failer, n int, tune func(n int, o *Options)) *world {
 func (w *world) master() *machine {
 	var best *machine
 	for _, m := range w.nodes {
-		if m.b != nil && m.b.role.serving() && (best == nil || m.b.role.epoch > best.b.role.epoch) {
+		if m.b != nil && m.b.role.Serving() && (best == nil || m.b.role.Epoch() > best.b.role.Epoch()) {
 			best = m
 		}
 	}
@@ -202,7 +209,7 @@ func (w *world) master() *machine {
 }
 
 func (w *world) writable() *machine {
-	if m := w.master(); m != nil && m.b.unwritable(w.now) == nil {
+	if m := w.master(); m != nil && m.b.authority.Unwritable(w.now) == nil {
 		return m
 	}
 	return nil
@@ -257,7 +264,7 @@ func (w *world) fail(format string, args ...any) {
 	}
 	for _, m := range w.nodes {
 		if m.b != nil {
-			w.t.Logf("b%d role %s epoch %d end %d durable %d confirm %d set %v@%d phase %d cut %v", m.n, m.b.role.String(), m.b.role.epoch, m.b.log.end, m.b.log.durable, m.b.confirm, m.b.set.committed, m.b.set.epoch, m.b.up.phase, m.b.cut)
+			w.t.Logf("b%d role %s epoch %d end %d durable %d confirm %d set %v@%d upstream %+v cut %v", m.n, m.b.role.String(), m.b.role.Epoch(), m.b.log.End(), m.b.log.Durable(), m.b.log.Confirm(), m.b.quorum.Members(), m.b.quorum.SetEpoch(), m.b.slave.Inspect(), m.b.log.Cutting())
 		}
 	}
 	w.t.Logf("controller: master %d epoch %d set %v@%d retained %v", w.ctl.master, w.ctl.epoch, w.ctl.set, w.ctl.setEpoch, w.ctl.retained)
@@ -394,9 +401,9 @@ func (m *machine) settle() {
 
 func (m *machine) deadlines() string {
 	b := m.b
-	return fmt.Sprint(b.waiters.queue.len(), " waiters, lease ", b.leaseDeadline(), " set ", b.setDeadline(), " replicas ", b.replicasDeadline(), " follow ", b.followDeadline(),
-		" log ", b.logDeadline(), " queues ", b.queuesDeadline(), " checkpoint ", b.checkpointDeadline(), " saves ", b.savesDeadline(), " retention ", b.retentionDeadline(),
-		" tail ", b.tailDeadline(), " registrar ", b.uplinksDue(), " stop ", b.stopDeadline(), " services ", b.servicesDeadline())
+	return fmt.Sprint(b.quorum.Waiting(), " waiters, authority ", b.authority.Deadline(), " master ", b.master.Deadline(), " slave ", b.slave.Deadline(),
+		" log ", b.log.Deadline(node.Never), " uplinks ", b.uplinksDue(), " metadata ", b.metadata.Deadline(node.Never),
+		" produce ", b.produce.Deadline(), " consume ", b.consume.Deadline())
 }
 
 func (m *machine) perform(fx *node.Effects) {
@@ -436,7 +443,7 @@ func (m *machine) perform(fx *node.Effects) {
 func (m *machine) disk(op storage.Op) {
 	w, life := m.w, m.life
 	if m.marked && op.Lane != storage.LaneRead && op.Kind != storage.OpSuspect {
-		w.fail("b%d: %s at %d after the clean-stop mark", m.n, opName(op.Kind), op.Off)
+		w.fail("b%d: %s at %d after the clean-stop mark", m.n, commitlog.OpName(op.Kind), op.Off)
 	}
 	m.marked = m.marked || op.Kind == storage.OpCleanStop
 	at := w.now
@@ -615,8 +622,8 @@ func (n *nameServer) receive(s *stream, f *wire.Frame) {
 		n.masters[h.BrokerAddr] = h.BrokerID
 		n.epochs = append(n.epochs, h.MasterEpoch)
 		n.registers++
-		answer := wire.NewResponse(&f.Head, n.refuse.code, wire.RegisterBrokerResponse{}, nil)
-		answer.Head.Remark = n.refuse.remark
+		answer := wire.NewResponse(&f.Head, n.refuse.Code, wire.RegisterBrokerResponse{}, nil)
+		answer.Head.Remark = n.refuse.Remark
 		s.send(true, answer)
 	case wire.ReqUnregisterBroker:
 		n.left++
@@ -682,7 +689,7 @@ func (w *world) promise(m *machine, body string, off ha.LogOffset) {
 		w.fail("b%d acknowledged %q at %d, which is not in its log", m.n, body, off)
 	}
 	w.promised = append(w.promised, p)
-	if m.o.policy().Kind != AllInSyncSet || m.o.AckClass != ha.ClassDurable || w.now.Sub(w.lastElection) < time.Second {
+	if m.o.Policy().Kind != AllInSyncSet || m.o.AckClass != ha.ClassDurable || w.now.Sub(w.lastElection) < time.Second {
 		return // what was emitted before an election may arrive after it
 	}
 	copies := 0
@@ -717,24 +724,24 @@ func (m *machine) holds(p promise, durable bool) bool {
 // the newest epoch has every acknowledged message and every byte ever shown.
 func (w *world) judge(m *machine) {
 	b := m.b
-	if !b.role.serving() || b.role.epoch < w.ctl.epoch || w.lostOK {
+	if !b.role.Serving() || b.role.Epoch() < w.ctl.epoch || w.lostOK {
 		return
 	}
-	if b.role.epoch != m.judgedIn || m.judgedLife != m.life {
-		m.judged, m.judgedIn, m.judgedLife = 0, b.role.epoch, m.life
+	if b.role.Epoch() != m.judgedIn || m.judgedLife != m.life {
+		m.judged, m.judgedIn, m.judgedLife = 0, b.role.Epoch(), m.life
 		w.checkVisible(m)
 	}
 	for ; m.judged < len(w.promised); m.judged++ {
 		if p := w.promised[m.judged]; !m.holds(p, false) {
-			w.fail("acknowledged %q at %d is not in the log of master b%d of epoch %d", p.body, p.log, m.n, b.role.epoch)
+			w.fail("acknowledged %q at %d is not in the log of master b%d of epoch %d", p.body, p.log, m.n, b.role.Epoch())
 		}
 	}
-	if b.confirm > w.shown {
-		n := int(b.confirm - m.store.base)
+	if b.log.Confirm() > w.shown {
+		n := int(b.log.Confirm() - m.store.base)
 		if from := len(w.shownBy); m.store.base == 0 && n <= len(m.store.cache) && from <= n {
 			w.shownBy = append(w.shownBy, m.store.cache[from:n]...)
 		}
-		w.shown = b.confirm
+		w.shown = b.log.Confirm()
 	}
 }
 
@@ -750,11 +757,11 @@ func (w *world) checkVisible(m *machine) {
 // converged reports that all running brokers have the same log, confirmed.
 func (w *world) converged() bool {
 	m := w.master()
-	if m == nil || m.b.confirm != m.b.log.end {
+	if m == nil || m.b.log.Confirm() != m.b.log.End() {
 		return false
 	}
 	for _, x := range w.nodes {
-		if x.b == nil || x.b.log.end != m.b.log.end || x.b.confirm != m.b.confirm || x.b.log.durable != x.b.log.end {
+		if x.b == nil || x.b.log.End() != m.b.log.End() || x.b.log.Confirm() != m.b.log.Confirm() || x.b.log.Durable() != x.b.log.End() {
 			return false
 		}
 	}
@@ -770,13 +777,13 @@ func (w *world) checkEqual() {
 		if !bytes.Equal(m.store.cache[from-m.store.base:], x.store.cache[from-x.store.base:]) {
 			w.fail("logs of b%d and b%d differ", m.n, x.n)
 		}
-		if !slices.EqualFunc(m.b.epochs, x.b.epochs, ha.EpochStart.Same) && m.store.base == x.store.base {
-			w.fail("epochs of b%d %v and b%d %v differ", m.n, m.b.epochs, x.n, x.b.epochs)
+		if !slices.EqualFunc(m.b.log.Epochs(), x.b.log.Epochs(), ha.EpochStart.Same) && m.store.base == x.store.base {
+			w.fail("epochs of b%d %v and b%d %v differ", m.n, m.b.log.Epochs(), x.n, x.b.log.Epochs())
 		}
-		for _, q := range m.b.queues.all {
-			o := x.b.queueOf(q.topic, q.id)
-			if o == nil || o.next != q.next || o.seen != q.seen {
-				w.fail("queue %s/%d differs between b%d and b%d: %+v", q.topic, q.id, m.n, x.n, o)
+		for _, q := range m.b.log.Queues() {
+			o := x.b.log.QueueOf(q.Topic(), q.ID())
+			if o == nil || o.Next() != q.Next() || o.Confirmed() != q.Confirmed() {
+				w.fail("queue %s/%d differs between b%d and b%d: %+v", q.Topic(), q.ID(), m.n, x.n, o)
 			}
 		}
 	}

@@ -7,35 +7,29 @@ var _ = add(
 		Name: "start-fence-skipped", Rule: "13.9.1 start fence",
 		Why:    "a broker that starts takes up the role that the last barrier in its log gave it, before it has heard from the controllers: a restarted master acknowledges alone",
 		File:   "node/broker/broker.go",
-		Old:    "\tb.reg.step = firstStep(r.Identity)\n\treturn b, nil\n",
-		New:    "\tb.reg.step = firstStep(r.Identity)\n" + resumeRole + "\treturn b, nil\n",
+		Old:    "\treturn b, nil\n",
+		New:    resumeRole + "\treturn b, nil\n",
 		Drills: []string{"M-fast-restart", "A3"},
 	},
 	Mutant{
 		Name: "equal-epoch-accepted", Rule: "13.9.1 rising epochs",
-		Why:  "a record of the epoch in force with another master is taken up instead of ignored: a role moves without a new epoch",
-		File: "node/broker/authority.go",
-		Old: `		b.emit(event.Event{Kind: event.RequestRefused, Epoch: v.epoch, Broker: v.master,
-			Text: fmt.Sprintf("epoch %d names master %d after master %d: ignored", v.epoch, v.master, old.master)})
-		return
-`,
-		New: `		b.emit(event.Event{Kind: event.Mark, Broker: v.master, Text: "the epoch has another master"})
-		b.loseRole(fmt.Sprintf("epoch %d has another master", v.epoch))
-		b.role.epoch = 0 // so that the same epoch is taken up once more
-`,
+		Why:    "a record of the epoch in force with another master is taken up instead of ignored: a role moves without a new epoch",
+		File:   "node/broker/internal/authority/view.go",
+		Old:    "\t\tau.env.Emit(event.Event{Kind: event.RequestRefused, Epoch: v.epoch, Broker: v.Master,\n\t\t\tText: fmt.Sprintf(\"epoch %d names master %d after master %d: ignored\", v.epoch, v.Master, old.Master)})\n\t\treturn\n",
+		New:    "\t\tau.env.Emit(event.Event{Kind: event.Mark, Broker: v.Master, Text: \"the epoch has another master\"})\n\t\tau.LoseRole(fmt.Sprintf(\"epoch %d has another master\", v.epoch))\n\t\tau.role.Take(0, 0) // so that the same epoch is taken up once more\n",
 		Drills: []string{"M-equal-epoch"},
 	},
 	Mutant{
 		Name: "lease-on-wall-clock", Rule: "P12",
 		Why:  "the lease ends by the wall clock: a clock that is set back leaves a deposed master writable",
-		File: "node/broker/lease.go",
-		Old:  "	deadline   node.Time // 0: none\n", New: "	deadline   node.Time // 0: none\n	until, wall int64\n",
+		File: "node/broker/internal/authority/lease.go",
+		Old:  "\tdeadline   node.Time // 0: none\n", New: "\tdeadline   node.Time // 0: none\n\tuntil int64\n\twall *int64\n",
 		Edits: []Edit{
-			{"node/broker/lease.go", "l.deadline != 0 && now < l.deadline", "l.wall < l.until"},
-			{"node/broker/lease.go", "	l.deadline = max(l.deadline, now.Add(left))\n", "	l.deadline, l.until = max(l.deadline, now.Add(left)), max(l.until, l.wall+left.Milliseconds())\n"},
-			{"node/broker/lease.go", "func (l *lease) fence() { l.deadline = 0 }", "func (l *lease) fence() { l.deadline, l.until = 0, 0 }"},
-			{"node/broker/lease.go", "if !b.lease.open || b.lease.deadline == 0 {", "if !b.lease.open || b.lease.deadline <= b.now.Mono {"},
-			{"node/broker/broker.go", "	b.now = now\n}", "	b.now, b.lease.wall = now, now.Wall\n}"},
+			{"node/broker/internal/authority/lease.go", "l.deadline != 0 && now < l.deadline", "*l.wall < l.until"},
+			{"node/broker/internal/authority/lease.go", "\tl.deadline = max(l.deadline, now.Add(left))\n", "\tl.deadline, l.until = max(l.deadline, now.Add(left)), max(l.until, *l.wall+left.Milliseconds())\n"},
+			{"node/broker/internal/authority/lease.go", "func (l *lease) fence() { l.deadline = 0 }", "func (l *lease) fence() { l.deadline, l.until = 0, 0 }"},
+			{"node/broker/internal/authority/lease.go", "if !au.lease.open || au.lease.deadline == 0 {", "if !au.lease.open || au.lease.deadline <= au.env.Now.Mono {"},
+			{"node/broker/internal/authority/authority.go", "au.o.WriteLease, listeners\n", "au.o.WriteLease, listeners\n\tau.lease.wall = &au.env.Now.Wall\n"},
 		},
 		Drills: []string{"M-wall-step"},
 	},
@@ -51,10 +45,13 @@ var _ = add(
 
 // resumeRole is the code of a broker that trusts its own log for its role.
 const resumeRole = `	if rec, bad := storage.DecodeRecord(r.LastBarrier); bad == "" {
-		if x, err := storage.DecodeBarrier(rec.Body); err == nil && x.Master == b.id.Broker {
-			b.view = view{epoch: x.Epoch, setEpoch: 1, set: ha.NewIDs(x.Master), master: x.Master, heard: true}
-			b.role = role{kind: roleMaster, phase: phaseServing, epoch: x.Epoch, start: x.Start, barrierEnd: r.End}
-			b.startSet()
+		if x, err := storage.DecodeBarrier(rec.Body); err == nil && x.Master == b.store.BrokerID() {
+			v := b.authority.View()
+			v.SetEpoch, v.Set, v.Master = 1, v.Set.With(x.Master), x.Master
+			b.role.Take(role.Master, x.Epoch)
+			b.role.Enter(role.Serving)
+			b.role.SetBarrier(x.Start, r.End)
+			b.quorum.StartSet()
 		}
 	}
 `

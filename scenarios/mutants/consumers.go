@@ -6,13 +6,13 @@ var _ = add(
 	Mutant{
 		Name: "locks-not-inherited", Rule: "queue locks",
 		Why:  "a new master starts without locks: two orderly consumers read one queue",
-		File: "node/broker/services.go", Old: "	b.inheritLocks(now)\n", New: "",
+		File: "node/broker/internal/consume/service.go", Old: "\tcs.inheritLocks(now)\n", New: "",
 		Drills: []string{"M-queue-lock"},
 	},
 	Mutant{
 		Name: "send-back-error-answered", Rule: "code 36",
 		Why:  "a Go client is told that its message was not stored, takes that as success and drops it",
-		File: "node/broker/sendback.go", Old: "Language == wire.LanguageGo }", New: `Language == "none" }`,
+		File: "node/broker/internal/produce/sendback.go", Old: "r.frame.Head.Language == wire.LanguageGo }", New: "r.frame.Head.Language == \"none\" }",
 		Drills: []string{"M-send-back"},
 	},
 	Mutant{

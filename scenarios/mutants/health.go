@@ -6,22 +6,22 @@ var _ = add(
 	Mutant{
 		Name: "full-master-stays", Rule: "store health",
 		Why:  "a master does not report its full disk: the group refuses sends although two replicas have room",
-		File: "node/broker/stepdown.go",
-		Old:  "		return wire.HealthFull\n", New: "		return wire.HealthGood\n",
+		File: "node/broker/internal/commitlog/damage.go",
+		Old:  "\t\treturn wire.HealthFull\n", New: "\t\treturn wire.HealthGood\n",
 		Drills: []string{"M-full-master"},
 	},
 	Mutant{
 		Name: "damaged-master-stays", Rule: "store health",
 		Why:  "a master does not report a damaged record: consumers stop there although a whole copy exists",
-		File: "node/broker/stepdown.go",
-		Old:  "		return wire.HealthDamaged\n", New: "		return wire.HealthGood\n",
+		File: "node/broker/internal/commitlog/damage.go",
+		Old:  "\t\treturn wire.HealthDamaged\n", New: "\t\treturn wire.HealthGood\n",
 		Drills: []string{"M-damaged-master"},
 	},
 	Mutant{
 		Name: "full-slave-stays", Rule: "store health",
 		Why:  "a slave with a full disk stays connected: every send waits for it until it counts as lagging",
-		File: "node/broker/slave.go",
-		Old:  "u.phase != upIdle && b.tooFullToFollow()", New: "false",
+		File: "node/broker/internal/replication/slave.go",
+		Old:  "u.phase != upIdle && sl.tooFullToFollow()", New: "false",
 		Drills: []string{"M-full-slave"},
 	},
 	Mutant{
@@ -41,7 +41,7 @@ var _ = add(
 	Mutant{
 		Name: "successor-unverified", Rule: "store health",
 		Why:  "a slave vouches for a record without reading it: mastership moves to a copy with the same damage",
-		File: "node/broker/damage.go",
+		File: "node/broker/internal/commitlog/damage.go",
 		Old:  "d.asked, d.verified = p, \"\"", New: "d.asked, d.verified = p, p",
 		Drills: []string{"M-all-damaged"},
 	},

@@ -13,15 +13,15 @@ var _ = add(
 	Mutant{
 		Name: "p21-keep-copies", Rule: "P21",
 		Why:  "a shrink drops the only slave that holds acknowledged messages, and the laggard becomes a read quorum",
-		File: "node/broker/policy.go",
-		Old:  "return copies >= min(b.policy.Count, len(set))", New: "return copies >= 1",
+		File: "node/broker/internal/replication/policy.go",
+		Old:  "return copies >= min(qm.env.Policy.Count, len(set))", New: "return copies >= 1",
 		Drills: []string{"M-dropped-holder"},
 	},
 	Mutant{
 		Name: "floor-never-proposed", Rule: "P6",
 		Why:  "a changed floor is committed only with a changed set, which a broker that is alone never proposes",
-		File: "node/broker/alter.go",
-		Old:  " && !b.policyOutdated()", New: "",
+		File: "node/broker/internal/replication/alter.go",
+		Old:  " && !qm.policyOutdated()", New: "",
 		Drills: []string{"M-changed-floor"},
 	},
 )

@@ -1,0 +1,56 @@
+package broker
+
+// serviceGauges reports the services' numbers, in a fixed order.
+func (b *Broker) serviceGauges(report func(name string, value float64)) {
+	report("broker_messages_in_total", float64(b.produce.Sent().Sends))
+	report("broker_messages_in_bytes_total", float64(b.produce.Sent().SendBytes))
+	report("broker_sends_refused_total", float64(b.produce.Sent().SendsRefused))
+	report("broker_pulls_total", float64(b.consume.Served().Pulls))
+	report("broker_messages_out_total", float64(b.consume.Served().Pulled))
+	report("broker_messages_out_bytes_total", float64(b.consume.Served().PulledBytes))
+	report("broker_pulls_held", float64(b.consume.HeldPulls()))
+	report("broker_pulls_held_total", float64(b.consume.Served().Held))
+	report("broker_pulls_from_disk_total", float64(b.consume.Served().Cold))
+	report("broker_disk_reads_waiting", float64(b.log.ReadsWaiting()))
+	report("broker_offset_commits_total", float64(b.metadata.Commits()))
+	report("broker_offset_commits_pending", float64(b.metadata.PendingCommits()))
+	report("broker_clients", float64(b.consume.Clients()))
+	report("broker_consumer_groups_online", float64(b.consume.OnlineGroups()))
+	report("broker_topics", float64(len(b.metadata.State().Topics)))
+	report("broker_subscription_groups", float64(len(b.metadata.State().Groups)))
+	report("broker_queue_locks", float64(b.consume.Locks()))
+	report("broker_metadata_records_unread_total", float64(b.metadata.Unread()))
+}
+
+// Gauges reports the broker's numbers, in a fixed order.
+func (b *Broker) Gauges(report func(name string, value float64)) {
+	report("broker_commitlog_min_offset", float64(b.log.Min()))
+	report("broker_commitlog_max_offset", float64(b.log.End()))
+	report("broker_commitlog_written_offset", float64(b.log.Written()))
+	report("broker_commitlog_durable_offset", float64(b.log.Durable()))
+	report("broker_confirm_offset", float64(b.log.Confirm()))
+	report("broker_master_epoch", float64(b.role.Epoch()))
+	report("broker_sync_state_set_epoch", float64(b.quorum.SetEpoch()))
+	report("broker_sync_state_set_size", float64(len(b.quorum.Members())))
+	report("broker_feature_level", float64(b.authority.GroupLevel()))
+	report("broker_is_master", gauge(b.role.Serving()))
+	report("broker_is_writable", gauge(b.authority.Unwritable(b.env.Now.Mono) == nil))
+	report("broker_waiting_producers", float64(b.quorum.Waiting()))
+	report("broker_replica_sessions", float64(b.master.Sessions()))
+	report("broker_replica_lag_bytes", float64(b.master.MaxLag()))
+	report("broker_tail_bytes", float64(b.log.TailBytes()))
+	report("broker_unfiled_queue_entries", float64(b.log.Unfiled()))
+	report("broker_disk_stuck_millis", float64(b.log.Stuck().Milliseconds()))
+	report("broker_disk_used_ratio", b.store.Usage().Ratio())
+	report("broker_disk_full", gauge(b.store.OutOfSpace()))
+	report("broker_store_damaged", gauge(b.store.Damage() != ""))
+	report("broker_send_queue_bytes", float64(b.produce.QueuedBytes()))
+	b.serviceGauges(report)
+}
+
+func gauge(ok bool) float64 {
+	if ok {
+		return 1
+	}
+	return 0
+}

@@ -1,0 +1,132 @@
+package admin
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+// ServeBrokerConfig answers code 26: the settings as "key=value" lines, those that
+// tools and operators ask for.
+func (ad *Service) ServeBrokerConfig(_ node.Now, s node.SessionID, f *wire.Frame) {
+	role := "SLAVE"
+	if ad.log.IsMaster() {
+		role = ad.o.BrokerRole.String()
+	}
+	var text strings.Builder
+	for _, p := range []struct{ key, value string }{
+		{"brokerName", ad.o.BrokerName},
+		{"brokerClusterName", ad.o.BrokerClusterName},
+		{"brokerAddr", ad.o.Address},
+		{"namesrvAddr", strings.Join(ad.o.NamesrvAddr, ";")},
+		{"controllerAddr", strings.Join(ad.o.ControllerAddr, ";")},
+		{"enableControllerMode", "true"},
+		{"brokerRole", role},
+		{"flushDiskType", ad.o.FlushDiskType.String()},
+		{"allAckInSyncStateSet", strconv.FormatBool(ad.o.AllAckInSyncStateSet)},
+		{"inSyncReplicas", strconv.Itoa(ad.o.InSyncReplicas)},
+		{"minInSyncReplicas", strconv.Itoa(ad.o.MinInSync())},
+		{"totalReplicas", strconv.Itoa(ad.o.TotalReplicas)},
+		{"writeLease", ad.o.WriteLease.String()},
+		{"mappedFileSizeCommitLog", strconv.FormatInt(ad.o.MappedFileSizeCommitLog, 10)},
+		{"maxMessageSize", strconv.Itoa(ad.o.MaxMessageSize)},
+		{"defaultTopicQueueNums", strconv.Itoa(int(ad.o.DefaultTopicQueueNums))},
+		{"autoCreateTopicEnable", strconv.FormatBool(ad.o.AutoCreateTopicEnable)},
+		{"autoCreateSubscriptionGroup", strconv.FormatBool(ad.o.AutoCreateSubscriptionGroup)},
+		{"brokerPermission", strconv.Itoa(int(ad.o.BrokerPermission))},
+		{"slaveReadEnable", strconv.FormatBool(ad.o.SlaveReadEnable)},
+		{"longPollingEnable", strconv.FormatBool(ad.o.LongPollingEnable)},
+		{"traceOn", strconv.FormatBool(ad.o.TraceOn)},
+		{"regionId", ad.o.RegionID},
+		{"fileReservedTime", strconv.FormatInt(int64(ad.o.FileReservedTime.Hours()), 10)},
+	} {
+		fmt.Fprintf(&text, "%s=%s\n", p.key, p.value)
+	}
+	// Settings are fixed for a broker's life, so their version never moves.
+	version := string(wire.MarshalBody(wire.DataVersion{}))
+	ad.env.Reply(s, f, wire.CodeSuccess, "", wire.EncodeExt(&wire.BrokerConfigResponse{Version: version}), []byte(text.String()))
+}
+
+// runtimeRead is a request 28 that waits for the log's first record.
+type runtimeRead struct {
+	session node.SessionID
+	frame   wire.Frame
+}
+
+// ServeRuntimeInfo answers code 28.
+func (ad *Service) ServeRuntimeInfo(now node.Now, s node.SessionID, f *wire.Frame) {
+	r := &runtimeRead{s, *f}
+	r.frame.Body = nil
+	if ad.log.Min() == ad.log.End() || ad.log.ReadsFull() {
+		r.done(ad, now, storage.Result{Err: storage.ErrRange})
+		return
+	}
+	ad.log.Read(storage.Op{Kind: storage.OpRead, Off: ad.log.Min(), Max: 1},
+		func(now node.Now, res storage.Result) { r.done(ad, now, res) })
+}
+
+func (r *runtimeRead) done(ad *Service, now node.Now, res storage.Result) {
+	earliest := now.Wall // an empty log, or one that cannot be read now
+	if rec, reason := storage.DecodeRecord(commitlog.FirstRecord(res.Bytes)); res.Err == nil && reason == "" {
+		earliest = rec.StoreMillis
+	}
+	ad.env.ReplyBody(r.session, &r.frame, wire.KVTable{Table: ad.runtimeInfo(now, earliest)})
+}
+
+// runtimeInfo are the numbers of code 28. clusterList aborts when
+// earliestMessageTimeStamp or commitLogDiskRatio is missing or no number
+// (trap 47); what this broker does not measure is 0.
+func (ad *Service) runtimeInfo(now node.Now, earliest int64) map[string]string {
+	t := map[string]string{}
+	for _, k := range []string{"getFoundTps", "getMissTps", "getTotalTps"} {
+		t[k] = "0 0 0"
+	}
+	t["putTps"] = ad.rates.text(ad.rateNow(now), func(s *rateSample) int64 { return s.put })
+	t["getTransferredTps"] = ad.rates.text(ad.rateNow(now), func(s *rateSample) int64 { return s.sent })
+	for _, k := range []string{"sendThreadPoolQueue", "pullThreadPoolQueue", "litePullThreadPoolQueue", "queryThreadPoolQueue", "ackThreadPoolQueue"} {
+		t[k+"Size"], t[k+"HeadWaitTimeMills"] = "0", "0"
+	}
+	for _, k := range []string{"timerReadBehind", "timerOffsetBehind", "timerCongestNum", "timerEnqueueTps", "timerDequeueTps",
+		"pageCacheLockTimeMills", "dispatchBehindBytes", "EndTransactionQueueSize",
+		"msgPutTotalYesterdayMorning", "msgPutTotalTodayMorning", "msgGetTotalYesterdayMorning", "msgGetTotalTodayMorning"} {
+		t[k] = "0"
+	}
+	number := func(key string, v int64) { t[key] = strconv.FormatInt(v, 10) }
+	t["brokerVersionDesc"] = "V5_3_3"
+	t["brokerActive"] = strconv.FormatBool(ad.log.IsMaster())
+	ratio := strconv.FormatFloat(ad.store.Usage().Ratio(), 'f', 4, 64)
+	t["commitLogDiskRatio"], t["consumeQueueDiskRatio"] = ratio, ratio
+	number("earliestMessageTimeStamp", earliest)
+	number("bootTimestamp", ad.bootMillis(now))
+	t["runtime"] = runtimeText(int64(now.Mono.Sub(ad.bootTime).Seconds()))
+	number("sendThreadPoolQueueSize", int64(ad.log.Waiting()))
+	number("sendThreadPoolQueueCapacity", int64(ad.o.MaxWaiters))
+	number("pullThreadPoolQueueSize", int64(ad.log.ReadsWaiting()))
+	number("pullThreadPoolQueueCapacity", int64(ad.o.MaxDiskReads))
+	number("putMessageTimesTotal", ad.produce.Sent().Sends)
+	number("putMessageFailedTimes", ad.produce.Sent().SendsRefused)
+	number("putMessageSizeTotal", ad.produce.Sent().SendBytes)
+	number("msgPutTotalTodayNow", ad.produce.Sent().Sends)
+	number("msgGetTotalTodayNow", ad.consume.Served().Pulled)
+	number("commitLogMinOffset", int64(ad.log.Min()))
+	number("commitLogMaxOffset", int64(ad.log.End()))
+	number("remainHowManyDataToCommit", 0)
+	number("remainHowManyDataToFlush", int64(ad.log.End()-ad.log.Durable()))
+	return t
+}
+
+// bootMillis is the wall time of the start, computed backwards because only
+// differences of the monotonic clock mean anything.
+func (ad *Service) bootMillis(now node.Now) int64 {
+	return now.Wall - now.Mono.Sub(ad.bootTime).Milliseconds()
+}
+
+// runtimeText is RocketMQ's spelling of a run time.
+func runtimeText(seconds int64) string {
+	return fmt.Sprintf("[ %d days, %d hours, %d minutes, %d seconds ]", seconds/86400, seconds/3600%24, seconds/60%60, seconds%60)
+}

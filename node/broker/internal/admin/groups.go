@@ -1,0 +1,146 @@
+package admin
+
+import (
+	"fmt"
+
+	"lockstep/node"
+	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/names"
+	"lockstep/node/broker/internal/replog"
+	"lockstep/node/wire"
+)
+
+// ServeUpdateGroup answers code 200.
+func (ad *Service) ServeUpdateGroup(now node.Now, s node.SessionID, f *wire.Frame) {
+	c := wire.NewSubscriptionGroup("")
+	if !ad.env.Body(s, f, &c) {
+		return
+	}
+	r := ad.checkGroup(&c)
+	if r == nil {
+		r = ad.log.Admit(now)
+	}
+	if r != nil {
+		ad.env.Reject(s, f, r.Code, r.Remark)
+		return
+	}
+	if old, ok := ad.metadata.State().Groups[c.GroupName]; !ok || !sameBody(old, c) {
+		ad.metadata.WriteMeta(now, []metadata.Entry{
+			{Kind: metadata.PutGroup, Name: c.GroupName, Group: c},
+			{Kind: metadata.GroupVersion, Version: ad.metadata.NextVersion(now, ad.metadata.State().GroupsVersion)},
+		})
+	}
+	ad.answerWhenProven(s, f)
+}
+
+// checkGroup returns why a group configuration is refused.
+func (ad *Service) checkGroup(c *wire.SubscriptionGroupConfig) *replog.Refusal {
+	if why := names.CheckGroupName(c.GroupName); why != "" {
+		return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: why}
+	}
+	switch {
+	case c.RetryQueueNums < 0 || c.RetryQueueNums > names.MaxQueues:
+		return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: fmt.Sprintf("retryQueueNums %d is not in 0..%d", c.RetryQueueNums, names.MaxQueues)}
+	case c.RetryMaxTimes < -1:
+		return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: fmt.Sprintf("retryMaxTimes %d is below -1", c.RetryMaxTimes)}
+	case c.BrokerID < 0 || c.WhichBrokerWhenConsumeSlowly < 0:
+		return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: "brokerId and whichBrokerWhenConsumeSlowly may not be negative"}
+	}
+	if why := checkAttributes(c.Attributes); why != "" {
+		return &replog.Refusal{Code: wire.CodeSystemError, Remark: why}
+	}
+	if why := ad.metadata.TooLarge(metadata.Entry{Kind: metadata.PutGroup, Group: *c}); why != "" {
+		return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: "group " + c.GroupName + ": " + why}
+	}
+	if _, ok := ad.metadata.State().Groups[c.GroupName]; !ok && len(ad.metadata.State().Groups) >= ad.o.MaxGroups {
+		return &replog.Refusal{Code: wire.CodeSystemBusy, Remark: fmt.Sprintf("this broker has %d groups (maxGroups)", ad.o.MaxGroups)}
+	}
+	return nil
+}
+
+// checkAttributes bounds attributes.
+func checkAttributes(attributes map[string]string) string {
+	if len(attributes) > names.MaxAttributes {
+		return fmt.Sprintf("%d attributes, at most %d", len(attributes), names.MaxAttributes)
+	}
+	for _, k := range names.SortedKeys(attributes) {
+		if len(k) > metadata.MaxMetaName || len(attributes[k]) > metadata.MaxMetaName {
+			return "attribute " + names.QuoteShort(k) + " is longer than " + fmt.Sprint(metadata.MaxMetaName) + " bytes"
+		}
+	}
+	return ""
+}
+
+// sameBody reports whether two rows have the same JSON.
+func sameBody(a, b any) bool { return string(wire.MarshalBody(a)) == string(wire.MarshalBody(b)) }
+
+// ServeDeleteGroup answers code 207. A group that does not exist is no error.
+func (ad *Service) ServeDeleteGroup(now node.Now, s node.SessionID, f *wire.Frame) {
+	var h wire.DeleteGroupRequest
+	if !ad.env.Header(s, f, &h) {
+		return
+	}
+	if h.GroupName == "" || len(h.GroupName) > names.MaxSystemTopicName || names.SystemGroup(h.GroupName) {
+		ad.env.Reject(s, f, wire.CodeInvalidParameter, "the group "+names.QuoteShort(h.GroupName)+" cannot be deleted")
+		return
+	}
+	if r := ad.log.Admit(now); r != nil {
+		ad.env.Reject(s, f, r.Code, r.Remark)
+		return
+	}
+	var entries []metadata.Entry
+	if _, ok := ad.metadata.State().Groups[h.GroupName]; ok {
+		entries = append(entries, metadata.Entry{Kind: metadata.DropGroup, Name: h.GroupName},
+			metadata.Entry{Kind: metadata.GroupVersion, Version: ad.metadata.NextVersion(now, ad.metadata.State().GroupsVersion)})
+	}
+	if h.CleanOffset {
+		ad.metadata.DropGroupCommits(h.GroupName)
+		entries = append(entries, metadata.Entry{Kind: metadata.DropOffsets, Name: h.GroupName},
+			metadata.Entry{Kind: metadata.OffsetVersion, Version: ad.metadata.NextVersion(now, ad.metadata.State().OffsetsVersion)})
+	}
+	if len(entries) > 0 {
+		ad.metadata.WriteMeta(now, entries)
+	}
+	ad.answerWhenProven(s, f)
+}
+
+// ServeGroupConfig answers code 352.
+func (ad *Service) ServeGroupConfig(_ node.Now, s node.SessionID, f *wire.Frame) {
+	var h wire.GroupConfigRequest
+	if !ad.env.Header(s, f, &h) {
+		return
+	}
+	c, ok := ad.metadata.State().Groups[h.Group]
+	if !ok && names.SystemGroup(h.Group) {
+		c, ok = ad.metadata.Group(h.Group)
+	}
+	if !ok {
+		ad.env.Reject(s, f, wire.CodeGroupNotExist, "No group in this broker. group: "+h.Group)
+		return
+	}
+	ad.env.ReplyBody(s, f, c)
+}
+
+// ServeAllGroups answers code 201, in pages when asked.
+func (ad *Service) ServeAllGroups(_ node.Now, s node.SessionID, f *wire.Frame) {
+	var h wire.AllGroupConfigRequest
+	if !ad.env.Header(s, f, &h) {
+		return
+	}
+	all := ad.metadata.GroupTable()
+	names := page(names.SortedKeys(all), h.GroupSeq, h.MaxGroupNum)
+	out := wire.GroupConfigWrapper{DataVersion: ad.metadata.State().GroupsVersion, Groups: map[string]wire.SubscriptionGroupConfig{}}
+	for _, name := range names {
+		out.Groups[name] = all[name]
+	}
+	ad.env.ReplyTyped(s, f, &wire.AllGroupConfigResponse{TotalGroupNum: int32(len(all))}, out)
+}
+
+// page cuts one page out of a sorted list; limit 0 means everything.
+func page(names []string, from, limit int32) []string {
+	names = names[min(int(max(from, 0)), len(names)):]
+	if limit > 0 && int(limit) < len(names) {
+		names = names[:limit]
+	}
+	return names
+}

@@ -1,0 +1,25 @@
+package admin
+
+import (
+	"lockstep/node/broker/internal/consume"
+	"lockstep/node/broker/internal/produce"
+	"lockstep/storage/vfs"
+)
+
+// Consumers is what this package needs of the connected consumers.
+type Consumers interface {
+	Served() consume.Counts
+	Subscribers(topic string) []string
+	Unsubscribed(group, topic string) bool
+}
+
+// Producers is what this package needs of the send handlers.
+type Producers interface {
+	ForgetTopic(topic string)
+	Sent() produce.Counts
+}
+
+// Store is what this package needs of the store around the log.
+type Store interface {
+	Usage() vfs.Usage
+}

@@ -1,0 +1,45 @@
+package authority
+
+import (
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/wire"
+)
+
+// Master is what this package needs of the master's side of replication.
+type Master interface {
+	CloseReplicas(reason string)
+}
+
+// Metadata is what this package needs of the metadata tables.
+type Metadata interface {
+	FlushCommits(now node.Now)
+	WriteJSONTables()
+}
+
+// Quorum is what this package needs of the SyncStateSet and its acknowledgements.
+type Quorum interface {
+	AckOf(id ha.BrokerID) ha.LogOffset
+	AdoptSet(set ha.IDs, epoch ha.SetEpoch)
+	AlterAnswer(s node.SessionID, f *wire.Frame) bool
+	DropSet()
+	Least() int
+	Members() ha.IDs
+	SetEpoch() ha.SetEpoch
+	SetHasAll() bool
+	StartSet()
+	Waiting() int
+}
+
+// Routes is what this package needs of the registration with the name servers.
+type Routes interface {
+	RegisterNow()
+	Unregister()
+}
+
+// Slave is what this package needs of the slave's side of replication.
+type Slave interface {
+	CloseUpstream(reason string)
+	Follow()
+	Rebuild() string
+}

@@ -1,0 +1,53 @@
+package authority
+
+import (
+	"fmt"
+
+	"lockstep/node"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+// A store that has run before and has no broker id may have lost its identity file. Under
+// a new id it would be a stranger to the set that waits for it. So it looks up its store
+// id in the group's record and applies again for the id found there. The application
+// succeeds only from the same address, which tells the store from a copy of it.
+
+// firstStep is where the registration of a store begins.
+func firstStep(id storage.Identity) registrarStep {
+	switch {
+	case id.Broker > 0:
+		return stepRegister
+	case id.Boot > 1:
+		return stepRecallID
+	}
+	return stepNextID
+}
+
+// recallAnswer looks for this store among the group's members. If it has registered under
+// several ids, one that may hold acknowledged records is preferred.
+func (ln *Link) recallAnswer(f *wire.Frame) {
+	var h wire.ReplicaInfoResponse
+	var set wire.SyncStateSetBody
+	read := f.Head.Code == wire.CodeSuccess && f.Header(&h) == nil && wire.UnmarshalBody(f.Body, &set) == nil
+	if !read && f.Head.Code != wire.CodeBrokerMetadataNotExist {
+		return
+	}
+	g := &ln.reg
+	g.step, g.nextStep = stepNextID, ln.env.Now.Mono
+	for _, m := range h.Members {
+		if m.Store == ln.store.ID().Store && (!g.recalled || set.SyncStateSet.Has(m.Broker) || h.Retained.Has(m.Broker)) {
+			g.step, g.applied, g.recalled = stepApplyID, m.Broker, true
+		}
+	}
+}
+
+// recallRefused stops the broker: only the operator knows whether the store was moved or
+// copied.
+func (ln *Link) recallRefused() {
+	id := ln.reg.applied
+	ln.env.Leaving = &node.Exit{Code: node.ExitRefused, Reason: fmt.Sprintf(
+		"%s is missing and the controllers know this store as broker %d, which got its id at another address or before a rebuild: "+
+			"if this is that broker, write %s into that file in storePathRootDir; if the store is a copy, start with an empty one",
+		storage.NameIdentity, id, storage.EncodeIdentity(ln.o.BrokerClusterName, ln.o.BrokerName, id))}
+}

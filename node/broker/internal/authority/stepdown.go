@@ -1,0 +1,76 @@
+package authority
+
+import (
+	"fmt"
+
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/broker/internal/ack"
+	"lockstep/node/broker/internal/role"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+// stepDown is the hand-over of a master whose disk is full or damaged. The controller
+// leader knows every member's health and advises it in heartbeat answers. On the first
+// such answer the master stops admitting writes. On a later one, when the set has its
+// whole log, it gives up its authority as in a graceful stop (P20) and keeps running.
+//
+// The times need no deadline of their own: heartbeats wake the broker.
+type stepDown struct {
+	advice   wire.HealthAdvice
+	epoch    ha.MasterEpoch // the authority that the times below belong to
+	drainEnd node.Time      // writes are refused until then
+	retry    node.Time      // no new attempt before
+	asideEnd node.Time      // until then the old master is no candidate; later it may succeed itself
+}
+
+// stepDownBackoff is the time from one attempt to the next, in time-outs of an attempt.
+const stepDownBackoff = 4
+
+func (s *stepDown) draining(epoch ha.MasterEpoch, now node.Time) bool {
+	return s.epoch == epoch && now < s.drainEnd
+}
+
+func (s *stepDown) standsAside(epoch ha.MasterEpoch, now node.Time) bool {
+	return s.epoch == epoch && now < s.asideEnd
+}
+
+// handsOver reports whether heartbeats ask for a successor other than this broker.
+func (au *Authority) handsOver() bool {
+	return au.role.Stop() == role.StopHandover || au.stepDown.standsAside(au.role.Epoch(), au.env.Now.Mono)
+}
+
+// TakeAdvice acts on the controller leader's answer to a heartbeat.
+func (au *Authority) TakeAdvice(a wire.HealthAdvice) {
+	s, now := &au.stepDown, au.env.Now.Mono
+	if s.epoch != au.role.Epoch() {
+		*s = stepDown{epoch: au.role.Epoch()}
+	}
+	s.advice = a
+	au.store.Verify(storage.Probe(a.Verify))
+	timeout := max(au.o.HandoverTimeout, 3*au.o.BrokerHeartbeatInterval)
+	switch {
+	case !a.StepDown || !au.mayStepDownFor(a.Successor):
+		s.drainEnd = 0
+	case now >= s.retry:
+		if au.Admit(au.env.Now) == nil {
+			au.metadata.FlushCommits(au.env.Now)
+		}
+		s.drainEnd, s.retry = now.Add(timeout), now.Add(stepDownBackoff*timeout)
+	case now < s.drainEnd && au.quorum.Waiting() == 0 && au.quorum.SetHasAll():
+		s.drainEnd, s.asideEnd = 0, now.Add(timeout)
+		cause := "the disk is full"
+		if au.store.Health() == wire.HealthDamaged {
+			cause = "the store is damaged"
+		}
+		au.LoseRole(fmt.Sprintf("%s: handing over, broker %d is healthier", cause, a.Successor))
+	}
+}
+
+// mayStepDownFor reports whether a hand-over is needed and loses nothing. A retained
+// member is sure to hold all acknowledged records only under all-in-sync (P6).
+func (au *Authority) mayStepDownFor(successor ha.BrokerID) bool {
+	return au.role.Master() && au.role.Stop() == role.StopNot && au.store.Health() != wire.HealthGood &&
+		(au.quorum.Members().Has(successor) || au.env.Policy.Kind == ack.AllInSyncSet)
+}

@@ -1,0 +1,99 @@
+package commitlog
+
+import (
+	"fmt"
+	"time"
+
+	"lockstep/internal/event"
+	"lockstep/node"
+	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/env"
+	"lockstep/storage"
+	"lockstep/storage/vfs"
+)
+
+// UsageInterval is the time between two measurements of the disk.
+const UsageInterval = time.Second
+
+// diskSpace is the measured use of the store's disk.
+type diskSpace struct {
+	usage    vfs.Usage // zero until measured
+	current  bool      // no segment was created or deleted since the measurement
+	refusing bool      // above diskSpaceWarningLevelRatio
+	op       uint64    // outstanding OpUsage
+	next     node.Time
+}
+
+// above reports whether the watermark is set and exceeded.
+func (d *diskSpace) above(p config.Percent) bool {
+	return p > 0 && d.usage.Total-d.usage.Free > d.usage.Total/100*int64(p)+d.usage.Total%100
+}
+
+// lacks reports whether less than so many bytes are known to be free.
+func (d *diskSpace) lacks(bytes int64) bool { return d.usage.Total > 0 && d.usage.Free < bytes }
+
+// invalidate asks for a new measurement, and discards one that is under way.
+func (d *diskSpace) invalidate() { d.current, d.op, d.next = false, 0, 0 }
+
+// measured records a measurement. Sends resume one point below the warning level, so
+// that a disk right at it does not flap.
+func (d *diskSpace) measured(u vfs.Usage, warning config.Percent) {
+	d.usage, d.current = u, true
+	d.refusing = d.above(warning) || d.refusing && d.above(warning-1)
+}
+
+// MeasureDisk starts a measurement.
+func (st *Store) MeasureDisk() {
+	if st.env.Now.Mono < st.space.next {
+		return
+	}
+	st.space.next = st.env.Now.Mono.Add(UsageInterval)
+	if st.space.op == 0 && !st.sealed() {
+		st.space.op = st.env.Disk(&storage.Op{Lane: storage.LaneRead, Kind: storage.OpUsage}, env.OwnerUsage)
+	}
+}
+
+// usageDone applies the watermarks. After an error the last measurement stays in force.
+func (st *Store) usageDone(r *storage.Result) {
+	d := &st.space
+	if r.Op.ID != d.op {
+		return
+	}
+	d.op = 0
+	if r.Err != nil {
+		return
+	}
+	was := st.OutOfSpace()
+	d.measured(r.Usage, st.o.DiskSpaceWarningLevelRatio)
+	switch is := st.OutOfSpace(); {
+	case is && !was:
+		st.env.Emit(event.Event{Kind: event.DiskFull, Text: st.WatermarkDetail()})
+	case was && !is:
+		st.env.Emit(event.Event{Kind: event.DiskRoom})
+	}
+	if st.cleansForcibly() {
+		st.log.retention.next = st.env.Now.Mono
+	}
+}
+
+// WatermarkDetail says why the watermark refuses sends, and what to do.
+func (st *Store) WatermarkDetail() string {
+	return fmt.Sprintf("the used share of the disk is %.3f and diskSpaceWarningLevelRatio is %d%%: free space, shorten fileReservedTime or raise the ratio",
+		st.space.usage.Ratio(), st.o.DiskSpaceWarningLevelRatio)
+}
+
+// OutOfSpace reports whether a write found no room or the warning level is exceeded.
+func (st *Store) OutOfSpace() bool { return st.log.marks.full || st.space.refusing }
+
+// cleansForcibly reports whether the oldest segment is deleted before it expires.
+func (st *Store) cleansForcibly() bool {
+	d := &st.space
+	return st.o.CleanFileForciblyEnable && d.current &&
+		(d.above(st.o.DiskSpaceCleanForciblyRatio) || d.refusing || st.log.marks.full && d.lacks(st.o.MappedFileSizeCommitLog))
+}
+
+// Shortage reports whether lack of room blocks the log, and whether it soon will.
+func (st *Store) Shortage() (blocked, short bool) {
+	l := &st.log.marks
+	return l.starved.has(env.OwnerWrite) || l.cramped() && l.end > l.ready, l.cramped() || l.starved.has(env.OwnerQueues) || st.space.refusing
+}

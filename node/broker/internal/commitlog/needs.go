@@ -1,0 +1,29 @@
+package commitlog
+
+import (
+	"lockstep/internal/ha"
+)
+
+// Authority is what this package needs of whoever decides the role.
+type Authority interface {
+	BootRaised()
+	LoseRole(reason string)
+}
+
+// Controllers is what this package needs of the link to the controllers.
+type Controllers interface {
+	Hurry()
+}
+
+// Master is what this package needs of the master's side of replication.
+type Master interface {
+	SlaveNeeds(off ha.LogOffset) bool
+}
+
+// Metadata is what this package needs of the metadata tables.
+type Metadata interface {
+	ApplyMeta(record []byte, at ha.LogOffset)
+	MetaCheckpoint() (start, end ha.LogOffset)
+	ResetMeta(records [][]byte)
+	TablesNotSaved()
+}

@@ -1,0 +1,141 @@
+package commitlog
+
+import (
+	"encoding/binary"
+	"errors"
+
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/role"
+	"lockstep/storage"
+)
+
+// retention removes whole segments older than fileReservedTime. Each node does so
+// on its own. A segment goes only when a complete confirmed metadata checkpoint
+// begins behind it, so that recovery and a new slave need the log alone (M3), and,
+// for a bounded time, not while a slave in catch-up still needs it (P19). A disk
+// short of space waits for no slave, and with cleanFileForciblyEnable not for the age.
+type retention struct {
+	next     node.Time // next look
+	op       uint64    // outstanding OpRead or OpExpire
+	through  ha.LogOffset
+	readable ha.LogOffset // ages are read from here on: the segment before begins with damage
+	waited   node.Time    // since when a slave in catch-up holds it up; 0: nobody does
+}
+
+// settleRetention looks at the oldest segment at each interval. Its age is the
+// store time of the first record behind it, which the segment's file time would
+// only approximate.
+func (cl *Log) settleRetention() {
+	t := &cl.retention
+	if t.op != 0 || cl.store.Failed() || cl.cut.wanted || cl.role.Stop() != role.StopNot {
+		return
+	}
+	t.next = cl.env.Now.Mono.Add(cl.o.CleanResourceInterval)
+	seg := ha.LogOffset(cl.o.MappedFileSizeCommitLog)
+	through := cl.marks.min/seg*seg + seg
+	// The segment being written never goes, nor what consumers may not see yet.
+	// The one before it goes only when space is short.
+	short := cl.store.OutOfSpace() || cl.store.space.above(cl.o.DiskMaxUsedSpaceRatio) || cl.store.cleansForcibly()
+	if through >= cl.marks.durable || !short && through >= cl.marks.durable/seg*seg || through > cl.confirm {
+		return
+	}
+	start, end := cl.metadata.MetaCheckpoint()
+	if end == 0 || end > cl.confirm || start < through || !short && cl.heldBySlave(through) {
+		return
+	}
+	t.through = through
+	if cl.store.cleansForcibly() {
+		cl.expire("deleted regardless of age: the disk is short of space and cleanFileForciblyEnable is set")
+		return
+	}
+	if t.readable >= cl.marks.durable {
+		t.readable = 0
+	}
+	t.op = cl.env.Disk(&storage.Op{Lane: storage.LaneRead, Kind: storage.OpRead, Gen: cl.marks.gen, Off: max(through, t.readable), Max: 1}, env.OwnerRetention)
+}
+
+// heldBySlave reports whether a slave in catch-up still needs bytes below off, and
+// its grace is not over.
+func (cl *Log) heldBySlave(off ha.LogOffset) bool {
+	t := &cl.retention
+	if !cl.master.SlaveNeeds(off) {
+		t.waited = 0
+		return false
+	}
+	if t.waited == 0 {
+		t.waited = max(cl.env.Now.Mono, 1)
+	}
+	return cl.env.Now.Mono < t.waited.Add(cl.o.RetentionWait)
+}
+
+// retentionDone looks at the age that was read, or takes the new minimum.
+func (cl *Log) retentionDone(r *storage.Result) {
+	t := &cl.retention
+	t.op = 0
+	switch {
+	case r.Err != nil && (errors.Is(r.Err, storage.ErrStale) || errors.Is(r.Err, storage.ErrRange)):
+		return
+	case r.Err != nil && r.Op.Kind == storage.OpRead:
+		cl.store.NoteDamage(r)
+		t.readable = r.Op.Off + ha.LogOffset(cl.o.MappedFileSizeCommitLog)
+		return
+	case errors.Is(r.Err, storage.ErrDiskFull) || cl.store.DiskFailed(r):
+		return
+	case r.Op.Kind == storage.OpExpire:
+		if ha.LogOffset(r.Offset) <= cl.marks.min {
+			return // its queue entries are not written yet
+		}
+		cl.store.space.invalidate()
+		cl.marks.min = max(cl.marks.min, ha.LogOffset(r.Offset))
+		cl.queues.bounds(r.Queues)
+		cl.pruneEpochs()
+		cl.env.Emit(event.Event{Kind: event.Expired, Off: cl.marks.min, Text: r.Op.Name})
+		t.next = cl.env.Now.Mono // there may be more
+		return
+	}
+	stored, ok := storeMillis(r.Bytes, r.Op.Off, cl.check)
+	if !ok || cl.env.Now.Wall-stored < cl.o.FileReservedTime.Milliseconds() {
+		return
+	}
+	cl.expire("")
+}
+
+// expire deletes the oldest segment. The remark goes into the event.
+func (cl *Log) expire(remark string) {
+	t := &cl.retention
+	t.op = cl.env.Disk(&storage.Op{Lane: storage.LaneLog, Kind: storage.OpExpire, Gen: cl.marks.gen, Off: t.through, Name: remark}, env.OwnerRetention)
+}
+
+// storeMillis is the store time of the first record in bytes that lie at off.
+func storeMillis(bytes []byte, off ha.LogOffset, c storage.Check) (int64, bool) {
+	if len(bytes) < 8 || binary.BigEndian.Uint32(bytes) == 0 {
+		return 0, false
+	}
+	f := storage.Next(bytes, off, c)
+	return f.Record.StoreMillis, f.Kind == storage.FoundRecord
+}
+
+// pruneEpochs forgets epochs that ended at or below the first byte: the entry that
+// contains it stays (HA contracts trap 25).
+func (cl *Log) pruneEpochs() {
+	n := 0
+	for n+1 < len(cl.epochs) && cl.epochs[n+1].Start <= cl.marks.min {
+		n++
+	}
+	if n > 0 {
+		cl.epochs = append(ha.Epochs(nil), cl.epochs[n:]...)
+		cl.saveEpochList()
+	}
+}
+
+// retentionDeadline is the next look.
+func (cl *Log) retentionDeadline() node.Time {
+	seg := ha.LogOffset(cl.o.MappedFileSizeCommitLog)
+	if cl.retention.op != 0 || cl.store.Failed() || cl.cut.wanted || cl.role.Stop() != role.StopNot || cl.marks.min/seg == cl.marks.durable/seg {
+		return node.Never
+	}
+	return cl.retention.next
+}

@@ -1,0 +1,134 @@
+package commitlog
+
+import (
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/internal/invariant"
+	"lockstep/node"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/role"
+	"lockstep/storage"
+)
+
+// cut is a truncation on its way (P10): everything under way is awaited, the log
+// is cut durably, and all derived state is loaded anew, because state is a
+// function of the log up to its end (M2). Nothing is undone by hand.
+type cut struct {
+	wanted bool
+	at     ha.LogOffset
+	origin bool   // the log is empty and begins at `at` instead (OpReset)
+	reason string // with origin: throw a whole log away and exit for a rebuild (P19)
+	op     uint64 // outstanding operation of the cut
+	step   cutStep
+}
+
+type cutStep uint8
+
+const (
+	cutDrain cutStep = iota // lanes run dry, queue entries are filed
+	cutLog                  // OpTruncate or OpReset under way, or to be tried again on a full disk
+	cutMeta                 // OpLoadMeta under way
+)
+
+// issued reports that the cut itself is on the disk's way: nothing else may touch
+// the log lane.
+func (c *cut) issued() bool { return c.wanted && c.step != cutDrain }
+
+// emptying reports that the whole store is being thrown away, with which this life
+// ends: whatever else was on its way to the disk means nothing any more.
+func (c *cut) emptying() bool { return c.issued() && c.reason != "" }
+
+// WantCut asks for a truncation at off.
+func (cl *Log) WantCut(off ha.LogOffset) {
+	invariant.That(!cl.cut.wanted && off < cl.marks.end, "cut at %d of a log that ends at %d", off, cl.marks.end)
+	cl.cut = cut{wanted: true, at: off}
+}
+
+// WantOrigin asks to empty the log and let it begin at off. A reason means that
+// data goes, so the store gets a new id and this life ends.
+func (cl *Log) WantOrigin(off ha.LogOffset, reason string) {
+	cl.cut = cut{wanted: true, at: off, origin: true, reason: reason}
+}
+
+// SettleCut advances the cut as far as its conditions hold.
+func (cl *Log) SettleCut() {
+	c := &cl.cut
+	if !c.wanted || cl.store.Failed() || cl.role.Stop() >= role.StopMark || c.op != 0 || cl.env.Now.Mono < cl.marks.retry {
+		return
+	}
+	switch c.step {
+	case cutDrain:
+		if !cl.marks.quiet() || cl.queues.op != 0 || cl.queues.done != cl.queues.order.Next {
+			return
+		}
+		c.step = cutLog
+		fallthrough
+	case cutLog:
+		op := storage.Op{Lane: storage.LaneLog, Kind: storage.OpTruncate, Off: c.at, Gen: cl.marks.gen + 1, Confirm: min(cl.confirm, c.at)}
+		if c.origin {
+			op.Kind, op.Name = storage.OpReset, c.reason
+		}
+		c.op = cl.env.Disk(&op, env.OwnerCut)
+	case cutMeta:
+		c.op = cl.env.Disk(&storage.Op{Lane: storage.LaneRead, Kind: storage.OpLoadMeta, Off: c.at, Gen: cl.marks.gen}, env.OwnerCut)
+	}
+}
+
+// cutDone records the end of one of the cut's operations.
+func (cl *Log) cutDone(r *storage.Result) {
+	c := &cl.cut
+	invariant.That(c.wanted && c.op == r.Op.ID, "result of cut operation %d, outstanding %d", r.Op.ID, c.op)
+	c.op = 0
+	if cl.store.diskFull(r) {
+		cl.marks.retry = cl.env.Now.Mono.Add(cl.o.DiskRetryPause)
+		return
+	}
+	if cl.store.DiskFailed(r) {
+		return
+	}
+	if c.step == cutMeta {
+		cl.metadata.ResetMeta(r.Records)
+		cl.cut = cut{}
+		return
+	}
+	cl.store.diskRoom(env.OwnerCheckpoint) // the cut wrote one
+	cl.store.damage.next = 0               // before other records take the place of damaged ones
+	old := cl.marks.end
+	cl.marks.gen++
+	cl.marks.cutAt(c.at, cl.o.MappedFileSizeCommitLog)
+	cl.tail.forget()
+	cl.queues.reset(r.Queues, c.at)
+	cl.confirm = min(cl.confirm, c.at)
+	cl.epochs = cl.epochs.CutAt(c.at)
+	if c.origin {
+		cl.marks.min, cl.confirm, cl.checkpoint.confirm = c.at, c.at, min(cl.checkpoint.confirm, c.at)
+		cl.epochs = nil
+	}
+	cl.saveEpochList()
+	cl.checkpoint.persisted(min(cl.checkpoint.durable, c.at), min(cl.checkpoint.confirm, c.at), cl.o.MappedFileSizeCommitLog)
+	// The store drops a checkpoint that the cut has overtaken, and lowered its own.
+	x := &cl.checkpoint.asked
+	x.durable, x.confirm = min(x.durable, cl.checkpoint.durable, c.at), min(x.confirm, cl.checkpoint.confirm)
+	cl.env.Emit(event.Event{Kind: event.Truncated, Off: c.at, Off2: old, Epoch: cl.role.Epoch(), Count: max(int64(old-c.at), 0)})
+	if c.reason != "" {
+		cl.env.Leaving = &node.Exit{Code: node.ExitFailed, Reason: "the store was emptied and has a new id: start again to rebuild it from the master (" + c.reason + ")"}
+		return
+	}
+	c.step = cutMeta
+}
+
+// maxEpochs bounds the epoch list kept and sent. A replica whose log parts from the
+// others before the oldest entry has to be rebuilt.
+const maxEpochs = 4096
+
+// AddEpoch records that an epoch begins.
+func (cl *Log) AddEpoch(e ha.EpochStart) {
+	cl.epochs = cl.epochs.Append(e)
+	if n := len(cl.epochs) - maxEpochs; n > 0 {
+		cl.epochs = cl.epochs[n:]
+	}
+	cl.saveEpochList()
+}
+
+// saveEpochList writes the epoch file, the cache of the list in the log (P9).
+func (cl *Log) saveEpochList() { cl.store.Save(SaveEpochs, storage.EncodeEpochFile(cl.epochs)) }

@@ -1,0 +1,2 @@
+// Package config holds the broker's options, their defaults and their limits.
+package config

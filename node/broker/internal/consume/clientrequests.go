@@ -1,0 +1,236 @@
+package consume
+
+import (
+	"fmt"
+
+	"lockstep/node"
+	"lockstep/node/broker/internal/names"
+	"lockstep/node/broker/internal/replog"
+	"lockstep/node/wire"
+)
+
+// preparedHeartbeat is the body of a heartbeat, decoded on the session's goroutine.
+type preparedHeartbeat struct {
+	data wire.HeartbeatData
+	err  error
+	addr string // of the client
+}
+
+// ServeHeartbeat answers code 34. Everything is checked before anything is
+// registered. A group that cannot be created is skipped silently with code 0, as
+// in RocketMQ.
+func (cs *Service) ServeHeartbeat(now node.Now, s node.SessionID, f *wire.Frame) {
+	p, ok := f.Prepared.(*preparedHeartbeat)
+	if !ok {
+		p = &preparedHeartbeat{}
+		p.err = wire.UnmarshalBody(f.Body, &p.data)
+	}
+	if p.err != nil {
+		cs.env.Reject(s, f, wire.CodeSystemError, p.err.Error())
+		return
+	}
+	if r := cs.checkHeartbeat(&p.data); r != nil {
+		cs.env.Reject(s, f, r.Code, r.Remark)
+		return
+	}
+	m := member{clientID: p.data.ClientID, session: s, addr: p.addr, language: f.Head.Language,
+		version: f.Head.Version, seen: now.Mono, fingerprint: p.data.HeartbeatFingerprint}
+	subChange := p.data.HeartbeatFingerprint == 0
+	for i := range p.data.ConsumerDataSet {
+		if cs.enterConsumer(m, &p.data.ConsumerDataSet[i], p.data.WithoutSub) {
+			subChange = true
+		}
+	}
+	for _, d := range p.data.ProducerDataSet {
+		cs.enterProducer(m, d.GroupName)
+	}
+	cs.clients.scanAt(now.Mono.Add(cs.o.ClientExpiry))
+	cs.env.ReplyOK(s, f, &wire.ClientHeartbeatResponse{HeartbeatV2: true, SubChange: subChange})
+}
+
+// checkHeartbeat returns why a heartbeat is refused as a whole.
+func (cs *Service) checkHeartbeat(d *wire.HeartbeatData) *replog.Refusal {
+	if d.ClientID == "" || len(d.ClientID) > names.MaxClientID {
+		return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: fmt.Sprintf("clientID of %d bytes, want 1 to %d", len(d.ClientID), names.MaxClientID)}
+	}
+	if n := len(d.ConsumerDataSet) + len(d.ProducerDataSet); cs.clients.count+n > cs.o.MaxClients && !cs.clients.knows(d) {
+		return &replog.Refusal{Code: wire.CodeSystemBusy, Remark: fmt.Sprintf("[OVERLOAD]system busy: this broker serves %d clients already (maxClients)", cs.clients.count)}
+	}
+	for i := range d.ConsumerDataSet {
+		c := &d.ConsumerDataSet[i]
+		if why := names.CheckGroupName(c.GroupName); why != "" {
+			return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: why}
+		}
+		if len(c.Subscriptions) > cs.o.MaxSubscriptions {
+			return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: fmt.Sprintf("group %s subscribes %d topics, at most %d (maxSubscriptions)", c.GroupName, len(c.Subscriptions), cs.o.MaxSubscriptions)}
+		}
+		for j := range c.Subscriptions {
+			if why := names.CheckTopicName(c.Subscriptions[j].Topic); why != "" {
+				return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: "group " + c.GroupName + ": " + why}
+			}
+		}
+	}
+	for _, p := range d.ProducerDataSet {
+		if p.GroupName == "" || len(p.GroupName) > names.MaxSystemTopicName {
+			return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: fmt.Sprintf("producer group of %d bytes, want 1 to %d", len(p.GroupName), names.MaxSystemTopicName)}
+		}
+	}
+	return nil
+}
+
+// knows reports whether a heartbeat only refreshes what is registered.
+func (t *clientTable) knows(d *wire.HeartbeatData) bool {
+	for i := range d.ConsumerDataSet {
+		g := t.consumers[d.ConsumerDataSet[i].GroupName]
+		if g == nil {
+			return false
+		}
+		if _, ok := g.members.find(d.ClientID); !ok {
+			return false
+		}
+	}
+	for _, p := range d.ProducerDataSet {
+		g := t.producers[p.GroupName]
+		if g == nil {
+			return false
+		}
+		if _, ok := g.members.find(d.ClientID); !ok {
+			return false
+		}
+	}
+	return true
+}
+
+// enterConsumer registers a client in a consumer group. It reports whether the
+// client has to send its full subscriptions: it left them out, and this broker
+// does not hold the ones it means.
+func (cs *Service) enterConsumer(m member, d *wire.ConsumerData, withoutSub bool) (subChange bool) {
+	if _, ok := cs.metadata.Group(d.GroupName); !ok {
+		return false // skipped silently (trap 40)
+	}
+	cs.metadata.WishConsumer(d.GroupName)
+	t := &cs.clients
+	g := t.consumers[d.GroupName]
+	if g == nil {
+		g = &consumerGroup{}
+		t.consumers[d.GroupName] = g
+	}
+	g.consumeType, g.model, g.from = d.ConsumeType, d.MessageModel, d.ConsumeFromWhere
+	if withoutSub {
+		i, known := g.members.find(m.clientID)
+		subChange = !known || g.members[i].fingerprint != m.fingerprint
+		if subChange {
+			m.fingerprint = 0 // not confirmed before the full form came
+		}
+	} else if g.subscribe(d.Subscriptions) {
+		t.change(d.GroupName)
+	}
+	if t.enter(&g.members, m, registration{group: d.GroupName, clientID: m.clientID}) {
+		t.change(d.GroupName)
+	}
+	return subChange
+}
+
+func (cs *Service) enterProducer(m member, group string) {
+	t := &cs.clients
+	g := t.producers[group]
+	if g == nil {
+		g = &producerGroup{}
+		t.producers[group] = g
+	}
+	t.enter(&g.members, m, registration{group: group, clientID: m.clientID, producer: true})
+}
+
+// ServeUnregister answers code 35.
+func (cs *Service) ServeUnregister(now node.Now, s node.SessionID, f *wire.Frame) {
+	var h wire.UnregisterClientRequest
+	if !cs.env.Header(s, f, &h) {
+		return
+	}
+	for _, r := range [...]registration{{h.ProducerGroup, h.ClientID, true}, {h.ConsumerGroup, h.ClientID, false}} {
+		if r.group != "" {
+			cs.clients.leave(r, s)
+			cs.clients.forget(s, r)
+		}
+	}
+	cs.env.ReplyOK(s, f, nil)
+}
+
+// ServeConsumerList answers code 38.
+func (cs *Service) ServeConsumerList(_ node.Now, s node.SessionID, f *wire.Frame) {
+	var h wire.ConsumerGroupRequest
+	if !cs.env.Header(s, f, &h) {
+		return
+	}
+	g := cs.clients.consumers[h.ConsumerGroup]
+	if g == nil {
+		cs.env.Reject(s, f, wire.CodeSystemError, "no consumer for this group, "+h.ConsumerGroup)
+		return
+	}
+	out := wire.ConsumerList{}
+	for _, m := range g.members {
+		out.ConsumerIDs = append(out.ConsumerIDs, m.clientID)
+	}
+	cs.env.ReplyBody(s, f, out)
+}
+
+// ServeCheckClient answers code 46: may a consumer use this expression.
+func (cs *Service) ServeCheckClient(_ node.Now, s node.SessionID, f *wire.Frame) {
+	var body wire.CheckClientRequest
+	if !cs.env.Body(s, f, &body) {
+		return
+	}
+	if d := body.Subscription; d != nil {
+		if d.ExpressionType == wire.ExpressionSQL92 {
+			cs.env.Reject(s, f, wire.CodeSystemError, sqlRefused)
+			return
+		}
+		if _, why := filterOf(d); why != "" || !tagExpression(d.ExpressionType) {
+			cs.env.Reject(s, f, wire.CodeSubscriptionParseFailed, "the expression "+names.QuoteShort(d.SubString)+" of type "+names.QuoteShort(d.ExpressionType)+" does not compile "+why)
+			return
+		}
+	}
+	cs.env.ReplyOK(s, f, nil)
+}
+
+// connections lists members as admin tools show them.
+func (m members) connections() []wire.Connection {
+	var out []wire.Connection
+	for _, x := range m {
+		out = append(out, wire.Connection{ClientAddr: x.addr, ClientID: x.clientID, Language: x.language, Version: x.version})
+	}
+	return out
+}
+
+// ServeConsumerConnections answers code 203.
+func (cs *Service) ServeConsumerConnections(_ node.Now, s node.SessionID, f *wire.Frame) {
+	var h wire.ConsumerGroupRequest
+	if !cs.env.Header(s, f, &h) {
+		return
+	}
+	g := cs.clients.consumers[h.ConsumerGroup]
+	if g == nil {
+		cs.env.Reject(s, f, wire.CodeConsumerNotOnline, "the consumer group["+h.ConsumerGroup+"] not online")
+		return
+	}
+	out := wire.ConsumerConnection{ConnectionSet: g.members.connections(), ConsumeFromWhere: g.from, ConsumeType: g.consumeType,
+		MessageModel: g.model, SubscriptionTable: map[string]wire.SubscriptionData{}}
+	for _, sub := range g.subs {
+		out.SubscriptionTable[sub.data.Topic] = sub.data
+	}
+	cs.env.ReplyBody(s, f, out)
+}
+
+// ServeProducerConnections answers code 204.
+func (cs *Service) ServeProducerConnections(_ node.Now, s node.SessionID, f *wire.Frame) {
+	var h wire.ProducerGroupRequest
+	if !cs.env.Header(s, f, &h) {
+		return
+	}
+	g := cs.clients.producers[h.ProducerGroup]
+	if g == nil {
+		cs.env.Reject(s, f, wire.CodeSystemError, "the producer group["+h.ProducerGroup+"] not exist")
+		return
+	}
+	cs.env.ReplyBody(s, f, wire.ProducerConnection{ConnectionSet: g.members.connections()})
+}

@@ -1,0 +1,2 @@
+// Package consume answers consumers: heartbeats, pulls, long polls, queue offsets and locks.
+package consume

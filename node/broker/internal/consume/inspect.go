@@ -1,0 +1,28 @@
+package consume
+
+import (
+	"slices"
+
+	"lockstep/node"
+	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/names"
+)
+
+// Snapshot is a copy of the state of the client table, for tests.
+type Snapshot struct {
+	Sessions, ProducerGroups int
+	NextScan                 node.Time                      // for expired clients
+	Tags                     map[metadata.OffsetKey][]int64 // tag hashes of each subscription; empty for "*"
+}
+
+// Inspect returns a snapshot.
+func (cs *Service) Inspect() Snapshot {
+	t := &cs.clients
+	s := Snapshot{Sessions: len(t.sessions), ProducerGroups: len(t.producers), NextScan: t.nextScan, Tags: map[metadata.OffsetKey][]int64{}}
+	for _, group := range names.SortedKeys(t.consumers) {
+		for _, sub := range t.consumers[group].subs {
+			s.Tags[metadata.OffsetKey{Group: group, Topic: sub.data.Topic}] = slices.Clone(sub.filter.tags)
+		}
+	}
+	return s
+}

@@ -1,0 +1,128 @@
+package consume
+
+import (
+	"fmt"
+
+	"lockstep/internal/feature"
+	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/names"
+	"lockstep/node/broker/internal/replog"
+	"lockstep/node/wire"
+)
+
+// lockBody reads and checks the body of 41 and 42.
+func (cs *Service) lockBody(s node.SessionID, f *wire.Frame) (body wire.LockBatchRequest, ok bool) {
+	if !cs.env.Body(s, f, &body) {
+		return body, false
+	}
+	why := names.CheckGroupName(body.ConsumerGroup)
+	switch {
+	case why != "":
+	case body.ClientID == "" || len(body.ClientID) > names.MaxClientID:
+		why = fmt.Sprintf("clientId of %d bytes, want 1 to %d", len(body.ClientID), names.MaxClientID)
+	case len(body.Queues) > names.MaxLockQueues:
+		why = fmt.Sprintf("%d queues in one request, at most %d", len(body.Queues), names.MaxLockQueues)
+	}
+	for _, q := range body.Queues {
+		if why == "" && (q.QueueID < 0 || q.QueueID >= names.MaxQueues || q.Topic == "" || len(q.Topic) > names.MaxSystemTopicName) {
+			why = fmt.Sprintf("queue %d of topic %s is no queue", q.QueueID, names.QuoteShort(q.Topic))
+		}
+	}
+	if why != "" {
+		cs.env.Reject(s, f, wire.CodeInvalidParameter, why)
+		return body, false
+	}
+	return body, true
+}
+
+// ServeLock answers code 41 with the queues the client now holds. A new lock is granted
+// when its record satisfies the policy. A renewal needs only the master's authority, so
+// owners go on while the log is not writable.
+func (cs *Service) ServeLock(now node.Now, s node.SessionID, f *wire.Frame) {
+	body, ok := cs.lockBody(s, f)
+	if !ok || f.Head.Oneway() {
+		return
+	}
+	if !cs.log.Leads(now.Mono) {
+		cs.env.Reject(s, f, wire.CodeSystemError, "this broker is no master, or is fenced: queue locks are held by the master")
+		return
+	}
+	// In a group with a member that cannot read lock entries, locks are in memory only.
+	replicated := cs.log.GroupLevel() >= feature.QueueLocks || len(cs.metadata.State().Locks) > 0
+	writable, wait := cs.log.Admit(now) == nil, false
+	out := wire.LockBatchResponse{Locked: []wire.MessageQueue{}}
+	var grants []metadata.Entry
+	for _, q := range body.Queues {
+		k := metadata.LockKey{Group: body.ConsumerGroup, Topic: q.Topic, Queue: q.QueueID}
+		owner := cs.metadata.State().Locks[k]
+		safe := !replicated || owner.Client == body.ClientID && owner.Granted <= cs.log.Confirm()
+		if !safe && !writable || !cs.locks.lock(now, cs, k.Group, commitlog.QueueKey{Topic: k.Topic, ID: k.Queue}, body.ClientID) {
+			continue
+		}
+		if !safe && owner.Client != body.ClientID {
+			grants = append(grants, k.Entry(body.ClientID))
+		}
+		out.Locked, wait = append(out.Locked, q), wait || !safe
+	}
+	if len(grants) > 0 {
+		cs.metadata.WriteMeta(now, grants)
+	}
+	w := replog.Waiter{End: cs.log.End(), Session: s, Opaque: f.Head.Opaque, Kind: replog.WaitResult, Epoch: cs.log.CurrentEpoch(),
+		Sealed: f.Head.Sealed, Body: wire.MarshalBody(out)}
+	if wait {
+		cs.log.Await(w)
+	} else {
+		cs.produce.Answer(now, w, replog.Proven)
+	}
+}
+
+// ServeUnlock answers code 42. It does not wait for its record: if a failover loses that,
+// the lock only lasts until it expires.
+func (cs *Service) ServeUnlock(now node.Now, s node.SessionID, f *wire.Frame) {
+	body, ok := cs.lockBody(s, f)
+	if !ok {
+		return
+	}
+	var ended []metadata.Entry
+	for _, q := range body.Queues {
+		cs.locks.unlock(body.ConsumerGroup, commitlog.QueueKey{Topic: q.Topic, ID: q.QueueID}, body.ClientID)
+		if k := (metadata.LockKey{Group: body.ConsumerGroup, Topic: q.Topic, Queue: q.QueueID}); cs.metadata.State().Locks[k].Client == body.ClientID {
+			ended = append(ended, k.Entry(""))
+		}
+	}
+	if len(ended) > 0 && cs.log.Admit(now) == nil {
+		cs.metadata.WriteMeta(now, ended)
+	}
+	cs.env.ReplyOK(s, f, nil)
+}
+
+// inheritLocks gives every lock in the log a full period on a new master.
+func (cs *Service) inheritLocks(now node.Now) {
+	for _, e := range cs.metadata.State().Locks.Entries() {
+		cs.locks.lock(now, cs, e.Name, commitlog.QueueKey{Topic: e.Topic, ID: e.Queue}, e.Client)
+	}
+}
+
+// SettleLocks removes ended locks from the log, so that no later master revives them.
+func (cs *Service) SettleLocks(now node.Now) {
+	if now.Mono < cs.locks.nextSweep {
+		return
+	}
+	cs.locks.sweep(now)
+	var ended []metadata.Entry
+	for _, e := range cs.metadata.State().Locks.Entries() {
+		if cs.locks.owner(e.Name, commitlog.QueueKey{Topic: e.Topic, ID: e.Queue}) == "" {
+			e.Client = ""
+			ended = append(ended, e)
+		}
+	}
+	if len(ended) > 0 && cs.log.Admit(now) == nil {
+		cs.metadata.WriteMeta(now, ended)
+	}
+	cs.locks.nextSweep = node.Never
+	if len(cs.metadata.State().Locks) > 0 {
+		cs.locks.nextSweep = now.Mono.Add(cs.o.RebalanceLockMaxLiveTime / 4)
+	}
+}

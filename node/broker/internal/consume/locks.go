@@ -1,0 +1,108 @@
+package consume
+
+import (
+	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
+)
+
+// queueLocks are the locks of ordered consumers (codes 41, 42) with the time at which
+// each ends, in the master's memory. Their owners are in the log (lockOwners): a new master
+// gives each a full period, so the owner renews at once and nobody else gets the queue.
+type queueLocks struct {
+	groups    map[string]*groupLocks
+	count     int
+	nextSweep node.Time // when ended locks are removed from the log
+}
+
+// groupLocks are the locks of one group.
+type groupLocks struct {
+	table map[commitlog.QueueKey]queueLock
+	// until is when the last of them ends.
+	until node.Time
+}
+
+type queueLock struct {
+	client string
+	until  node.Time
+}
+
+func newQueueLocks() queueLocks {
+	return queueLocks{groups: map[string]*groupLocks{}, nextSweep: node.Never}
+}
+
+// holds reports whether a group has any lock that has not ended.
+func (l *queueLocks) holds(now node.Now, group string) bool {
+	g := l.groups[group]
+	return g != nil && g.until > now.Mono
+}
+
+// lock takes or renews the lock of a queue for a client. It fails while another
+// client's lock lives, or when the table is full.
+func (l *queueLocks) lock(now node.Now, cs *Service, group string, k commitlog.QueueKey, client string) bool {
+	g := l.groups[group]
+	var held queueLock
+	var known bool
+	if g != nil {
+		held, known = g.table[k]
+	}
+	if known && held.client != client && held.until > now.Mono {
+		return false
+	}
+	if !known {
+		if l.count >= cs.o.MaxQueueLocks {
+			l.sweep(now)
+			g = l.groups[group]
+		}
+		if l.count >= cs.o.MaxQueueLocks {
+			return false
+		}
+		l.count++
+	}
+	if g == nil {
+		g = &groupLocks{table: map[commitlog.QueueKey]queueLock{}}
+		l.groups[group] = g
+	}
+	until := now.Mono.Add(cs.o.RebalanceLockMaxLiveTime)
+	g.table[k] = queueLock{client, until}
+	g.until, l.nextSweep = until, min(l.nextSweep, until)
+	return true
+}
+
+// sweep drops locks that have ended; they only take room.
+func (l *queueLocks) sweep(now node.Now) {
+	for name, g := range l.groups { // tidy:unordered each lock is judged alone
+		for k, lock := range g.table { // tidy:unordered each lock is judged alone
+			if lock.until <= now.Mono {
+				delete(g.table, k)
+				l.count--
+			}
+		}
+		if len(g.table) == 0 {
+			delete(l.groups, name)
+		}
+	}
+}
+
+// owner is the client that holds a lock or held it last, "" when there is none.
+func (l *queueLocks) owner(group string, k commitlog.QueueKey) string {
+	if g := l.groups[group]; g != nil {
+		return g.table[k].client
+	}
+	return ""
+}
+
+// unlock releases a queue if the client holds it.
+func (l *queueLocks) unlock(group string, k commitlog.QueueKey, client string) {
+	g := l.groups[group]
+	if g == nil || g.table[k].client != client {
+		return
+	}
+	delete(g.table, k)
+	l.count--
+	if len(g.table) == 0 {
+		delete(l.groups, group)
+	}
+}
+
+// HoldsLocks reports whether a group consumes in order: it has a lock that has not ended.
+func (cs *Service) HoldsLocks(now node.Now, group string) bool { return cs.locks.holds(now, group) }

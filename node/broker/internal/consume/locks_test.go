@@ -1,0 +1,42 @@
+package consume
+
+import (
+	"testing"
+
+	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/config"
+)
+
+// TestQueueLocks: a lock belongs to one client until it ends or is released.
+func TestQueueLocks(t *testing.T) {
+	o := config.DefaultOptions()
+	cs := &Service{o: &o}
+	cs.o.MaxQueueLocks = 3
+	l := newQueueLocks()
+	at := func(seconds int64) node.Now { return node.Now{Mono: node.Time(seconds * 1e9)} }
+	k := commitlog.QueueKey{Topic: "T", ID: 0}
+	if !l.lock(at(0), cs, "g", k, "c1") || l.lock(at(59), cs, "g", k, "c2") || !l.lock(at(59), cs, "g", k, "c1") {
+		t.Fatal("a living lock was taken, or its owner could not renew it")
+	}
+	if l.lock(at(118), cs, "g", k, "c2") || !l.lock(at(119), cs, "g", k, "c2") {
+		t.Fatal("the renewed lock did not live for 60 s, or lives longer")
+	}
+	l.unlock("g", k, "c1")
+	if l.lock(at(120), cs, "g", k, "c1") {
+		t.Fatal("a client released another client's lock")
+	}
+	l.unlock("g", k, "c2")
+	if !l.lock(at(120), cs, "g", k, "c1") || !l.holds(at(120), "g") || l.holds(at(120), "other") {
+		t.Fatal("a released lock cannot be taken")
+	}
+	for q := range int32(5) {
+		l.lock(at(121), cs, "h", commitlog.QueueKey{Topic: "T", ID: q}, "c")
+	}
+	if l.count != 3 {
+		t.Fatalf("%d locks, limit 3", l.count)
+	}
+	if !l.lock(at(500), cs, "h", commitlog.QueueKey{Topic: "U", ID: 9}, "c") || l.count != 1 {
+		t.Fatalf("ended locks keep the table full: %d", l.count)
+	}
+}

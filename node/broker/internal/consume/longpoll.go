@@ -1,0 +1,273 @@
+package consume
+
+import (
+	"slices"
+
+	"lockstep/internal/invariant"
+	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/wire"
+)
+
+// heldPulls are the pulls that found nothing and wait: by queue, so that a new
+// message finds them, and by deadline. Slots are reused; a slot's generation
+// tells a dead reference in the heap from a live one.
+type heldPulls struct {
+	slots   []heldPull
+	free    []int32
+	byQueue map[commitlog.QueueKey]*holdList
+	heap    []holdDeadline
+	live    int
+	scratch []int32
+}
+
+// holdList are the slots of the pulls held on one queue. It stays when it empties: most
+// consumers ask again at once.
+type holdList struct{ slots []int32 }
+
+// heldPull is one slot.
+type heldPull struct {
+	query pullQuery
+	list  *holdList // it stands in
+	// checked is the queue offset up to which nothing matched.
+	checked int64
+	gen     uint32
+	live    bool
+}
+
+// holdDeadline is one entry of the deadline heap.
+type holdDeadline struct {
+	at   node.Time
+	slot int32
+	gen  uint32
+}
+
+func newHeldPulls() heldPulls { return heldPulls{byQueue: map[commitlog.QueueKey]*holdList{}} }
+
+// hold parks q. It returns false when the table is full: the pull is then
+// answered at once, which only costs the client another request.
+func (h *heldPulls) hold(cs *Service, q *pullQuery) bool {
+	if h.live >= cs.o.MaxHeldPulls {
+		return false
+	}
+	var slot int32
+	if n := len(h.free); n > 0 {
+		slot, h.free = h.free[n-1], h.free[:n-1]
+	} else {
+		slot = int32(len(h.slots))
+		h.slots = append(h.slots, heldPull{})
+	}
+	p := &h.slots[slot]
+	p.query, p.list, p.checked, p.live = *q, h.listOf(q.key), q.offset, true
+	p.list.slots = append(p.list.slots, slot)
+	h.live++
+	h.push(holdDeadline{q.deadline, slot, p.gen})
+	return true
+}
+
+// listOf is the list of a queue. Empty ones go before they are the most.
+func (h *heldPulls) listOf(k commitlog.QueueKey) *holdList {
+	list := h.byQueue[k]
+	if list != nil {
+		return list
+	}
+	if len(h.byQueue) > 2*h.live+64 {
+		for k, x := range h.byQueue { // tidy:unordered each is judged alone
+			if len(x.slots) == 0 {
+				delete(h.byQueue, k)
+			}
+		}
+	}
+	list = &holdList{}
+	h.byQueue[k] = list
+	return list
+}
+
+// release takes a pull out of the table and returns it; it may not be held again
+// (wire contracts 2.2: the second attempt never suspends).
+func (h *heldPulls) release(slot int32) pullQuery {
+	p := &h.slots[slot]
+	invariant.That(p.live, "held pull %d released twice", slot)
+	q, list := p.query, p.list
+	i := slices.Index(list.slots, slot)
+	list.slots = slices.Delete(list.slots, i, i+1)
+	*p = heldPull{gen: p.gen + 1}
+	h.free = append(h.free, slot)
+	h.live--
+	q.suspend = 0
+	return q
+}
+
+// dropSession forgets the pulls of a session that is gone.
+func (h *heldPulls) dropSession(s node.SessionID) {
+	for slot := range h.slots {
+		if h.slots[slot].live && h.slots[slot].query.session == s {
+			h.release(int32(slot))
+		}
+	}
+}
+
+// wakeGrown serves the pulls held on queues that have something new for them.
+func (cs *Service) wakeGrown(now node.Now) {
+	for _, que := range cs.log.TakeGrown() {
+		if cs.pulls.live > 0 {
+			cs.wakePulls(now, que)
+		}
+	}
+	for que := cs.log.TakeRested(); que != nil; que = cs.log.TakeRested() {
+		cs.wakePulls(now, que)
+	}
+}
+
+// endHolds serves the held pulls whose time is over.
+func (cs *Service) endHolds(now node.Now) {
+	for {
+		slot, ok := cs.pulls.expired(now.Mono)
+		if !ok {
+			return
+		}
+		q := cs.pulls.release(slot)
+		cs.runPull(now, cs.log.QueueOf(q.key.Topic, q.key.ID), &q)
+	}
+}
+
+// wakePulls serves the pulls held on a queue whose visible end has moved, when a
+// new message carries a tag they want.
+func (cs *Service) wakePulls(now node.Now, que *commitlog.Queue) {
+	h := &cs.pulls
+	list := h.byQueue[commitlog.QueueKey{Topic: que.Topic(), ID: que.ID()}]
+	if list == nil || len(list.slots) == 0 {
+		return
+	}
+	h.scratch = append(h.scratch[:0], list.slots...) // releasing changes the list
+	for _, slot := range h.scratch {
+		if cs.wakes(&h.slots[slot], que) {
+			q := h.release(slot)
+			cs.runPull(now, que, &q)
+		}
+	}
+}
+
+// wakes reports whether p has something to find between what it checked last and
+// the visible end. An entry that is no longer in memory counts as a match: the
+// full pull will see.
+func (cs *Service) wakes(p *heldPull, que *commitlog.Queue) bool {
+	end := cs.log.Visible(que)
+	for ; p.checked < end; p.checked++ {
+		e, hot := que.Entry(p.checked)
+		if !hot || p.query.filter.matches(e.Tag) {
+			return true
+		}
+	}
+	return false
+}
+
+// answerHeldPulls ends every hold when this broker has become a slave: a consumer
+// that waited here would not hear of new messages. It asks the master next.
+func (cs *Service) answerHeldPulls(now node.Now) {
+	for slot := range cs.pulls.slots {
+		if !cs.pulls.slots[slot].live {
+			continue
+		}
+		q := cs.pulls.release(int32(slot))
+		if cs.o.SlaveReadEnable {
+			cs.runPull(now, cs.log.QueueOf(q.key.Topic, q.key.ID), &q)
+			continue
+		}
+		cs.failPull(&q, wire.CodeSystemBusy, "[REJECTREQUEST]system busy, start flow control for a while: this broker is no longer master")
+	}
+}
+
+// deadline is the earliest end of a hold.
+func (h *heldPulls) deadline() node.Time {
+	h.clean()
+	return h.first()
+}
+
+// first is when the first hold ends or would have ended.
+func (h *heldPulls) first() node.Time {
+	if len(h.heap) == 0 {
+		return node.Never
+	}
+	return h.heap[0].at
+}
+
+// expired returns a pull whose time is over.
+func (h *heldPulls) expired(now node.Time) (slot int32, ok bool) {
+	h.clean()
+	if len(h.heap) == 0 || h.heap[0].at > now {
+		return 0, false
+	}
+	return h.heap[0].slot, true
+}
+
+// clean drops dead entries from the top of the heap.
+func (h *heldPulls) clean() {
+	for len(h.heap) > 0 {
+		d := h.heap[0]
+		if p := &h.slots[d.slot]; p.live && p.gen == d.gen {
+			return
+		}
+		h.pop()
+	}
+}
+
+// less orders the heap by deadline; the slot breaks ties, so that a run repeats.
+func (d holdDeadline) less(e holdDeadline) bool {
+	return d.at < e.at || d.at == e.at && d.slot < e.slot
+}
+
+// push and pop keep a binary heap without boxing its values.
+func (h *heldPulls) push(d holdDeadline) {
+	// Dead entries are only dropped at the top; rebuild before they dominate.
+	if len(h.heap) > 2*len(h.slots)+64 {
+		h.compact()
+	}
+	h.heap = append(h.heap, d)
+	for i := len(h.heap) - 1; i > 0; {
+		up := (i - 1) / 2
+		if !h.heap[i].less(h.heap[up]) {
+			break
+		}
+		h.heap[i], h.heap[up] = h.heap[up], h.heap[i]
+		i = up
+	}
+}
+
+func (h *heldPulls) pop() {
+	n := len(h.heap) - 1
+	h.heap[0] = h.heap[n]
+	h.heap = h.heap[:n]
+	h.sift(0)
+}
+
+func (h *heldPulls) sift(i int) {
+	n := len(h.heap)
+	for {
+		least := i
+		for _, c := range [...]int{2*i + 1, 2*i + 2} {
+			if c < n && h.heap[c].less(h.heap[least]) {
+				least = c
+			}
+		}
+		if least == i {
+			return
+		}
+		h.heap[i], h.heap[least] = h.heap[least], h.heap[i]
+		i = least
+	}
+}
+
+// compact keeps only live entries.
+func (h *heldPulls) compact() {
+	keep := h.heap[:0]
+	for _, d := range h.heap {
+		if p := &h.slots[d.slot]; p.live && p.gen == d.gen {
+			keep = append(keep, d)
+		}
+	}
+	h.heap = keep
+	for i := len(h.heap)/2 - 1; i >= 0; i-- {
+		h.sift(i)
+	}
+}

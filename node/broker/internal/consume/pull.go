@@ -1,0 +1,245 @@
+package consume
+
+import (
+	"fmt"
+	"time"
+
+	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/names"
+	"lockstep/node/broker/internal/replog"
+	"lockstep/node/wire"
+)
+
+// pullQuery is a pull that passed the checks: a plain value that can be served
+// now, held, or served when the disk has answered.
+type pullQuery struct {
+	session  node.SessionID
+	opaque   int32
+	sealed   bool
+	key      commitlog.QueueKey
+	offset   int64
+	maxMsgs  int
+	maxBytes int // 0: no wish
+	filter   tagFilter
+	suspend  time.Duration // may be held for so long; 0: not at all
+	deadline node.Time     // end of the hold
+	slow     int64         // role id to suggest when data is far behind
+	usual    int64         // role id to suggest otherwise
+	topicSys int32
+	groupSys int32
+}
+
+// pullOutcome is the answer to a pull.
+type pullOutcome struct {
+	code    int32
+	remark  string // name of RocketMQ's store status
+	next    int64
+	suggest int64
+	body    []byte
+}
+
+// ServePull answers codes 11 and 361.
+func (cs *Service) ServePull(now node.Now, s node.SessionID, f *wire.Frame) {
+	h, err := f.PullRequest()
+	if err != nil {
+		cs.env.Reject(s, f, wire.CodeSystemError, err.Error())
+		return
+	}
+	if p, ok := f.Prepared.(*preparedPull); ok && now.Mono.Sub(p.arrived) > cs.o.WaitTimeMillsInPullQueue {
+		cs.env.Reject(s, f, wire.CodeSystemBusy, fmt.Sprintf("[TIMEOUT_CLEAN_QUEUE]broker busy, start flow control for a while, period in queue: %dms",
+			now.Mono.Sub(p.arrived).Milliseconds()))
+		return
+	}
+	q := pullQuery{session: s, opaque: f.Head.Opaque, sealed: f.Head.Sealed}
+	if r := cs.checkPull(now, &h, &q); r != nil {
+		cs.env.Reject(s, f, r.Code, r.Remark)
+		return
+	}
+	if h.SysFlag&wire.PullCommitOffset != 0 && cs.log.IsMaster() {
+		cs.metadata.CommitFromPull(now, &h)
+	}
+	if f.Head.Oneway() {
+		return
+	}
+	cs.served.Pulls++
+	cs.runPull(now, cs.log.QueueOf(q.key.Topic, q.key.ID), &q)
+}
+
+// checkPull checks a pull in the contract's order and fills q.
+func (cs *Service) checkPull(now node.Now, h *wire.PullRequest, q *pullQuery) *replog.Refusal {
+	if !cs.log.IsMaster() && !cs.o.SlaveReadEnable {
+		return &replog.Refusal{Code: wire.CodeSystemBusy, Remark: "[REJECTREQUEST]system busy, start flow control for a while: this broker is no master and slaveReadEnable is off"}
+	}
+	if cs.o.BrokerPermission&wire.PermRead == 0 {
+		return &replog.Refusal{Code: wire.CodeNoPermission, Remark: "the broker[" + cs.env.StoreAddress() + "] pulling message is forbidden"}
+	}
+	group, ok := cs.metadata.Group(h.ConsumerGroup)
+	if !ok {
+		return &replog.Refusal{Code: wire.CodeGroupNotExist, Remark: "subscription group [" + h.ConsumerGroup + "] does not exist"}
+	}
+	if !group.ConsumeEnable {
+		return &replog.Refusal{Code: wire.CodeNoPermission, Remark: "subscription group no permission, " + h.ConsumerGroup}
+	}
+	topic, ok := cs.metadata.Topic(h.Topic)
+	if !ok {
+		return &replog.Refusal{Code: wire.CodeTopicNotExist, Remark: "topic[" + h.Topic + "] not exist, apply first please!"}
+	}
+	if topic.Perm&wire.PermRead == 0 {
+		return &replog.Refusal{Code: wire.CodeNoPermission, Remark: "the topic[" + h.Topic + "] pulling message is forbidden"}
+	}
+	if h.QueueID < 0 || h.QueueID >= topic.ReadQueueNums {
+		return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: fmt.Sprintf("queueId[%d] is illegal, topic:[%s] topicConfig.readQueueNums:[%d] consumer:[%s]",
+			h.QueueID, h.Topic, topic.ReadQueueNums, h.ConsumerGroup)}
+	}
+	if r := cs.pullFilter(h, &group, q); r != nil {
+		return r
+	}
+	cs.metadata.WishGroup(h.ConsumerGroup)
+	q.key = commitlog.QueueKey{Topic: topic.TopicName, ID: h.QueueID} // not the frame's text, which would keep its whole buffer
+	q.offset, q.maxMsgs, q.maxBytes = h.QueueOffset, int(max(h.MaxMsgNums, 1)), int(max(h.MaxMsgBytes, 0))
+	q.usual, q.slow = group.BrokerID, group.WhichBrokerWhenConsumeSlowly
+	q.topicSys, q.groupSys = topic.TopicSysFlag, group.GroupSysFlag
+	if h.SysFlag&wire.PullSuspend != 0 {
+		q.suspend = cs.suspendFor(h.SuspendTimeoutMillis)
+		q.deadline = now.Mono.Add(q.suspend)
+	}
+	return nil
+}
+
+// suspendFor is how long a pull may be held.
+func (cs *Service) suspendFor(millis int64) time.Duration {
+	if !cs.o.LongPollingEnable {
+		return cs.o.ShortPollingTime
+	}
+	return time.Duration(max(0, min(millis, int64(names.MaxSuspend/time.Millisecond)))) * time.Millisecond
+}
+
+// pullFilter finds what the pull filters by: its own expression, or what its
+// group registered in heartbeats.
+func (cs *Service) pullFilter(h *wire.PullRequest, group *wire.SubscriptionGroupConfig, q *pullQuery) *replog.Refusal {
+	if h.SysFlag&wire.PullSubscription != 0 {
+		if h.ExpressionType == wire.ExpressionSQL92 {
+			return &replog.Refusal{Code: wire.CodeSystemError, Remark: sqlRefused}
+		}
+		if !tagExpression(h.ExpressionType) {
+			return &replog.Refusal{Code: wire.CodeSubscriptionParseFailed, Remark: "parse the consumer's subscription failed: unknown expression type " + names.QuoteShort(h.ExpressionType)}
+		}
+		filter, why := parseTags(h.Subscription)
+		if why != "" {
+			return &replog.Refusal{Code: wire.CodeSubscriptionParseFailed, Remark: why}
+		}
+		q.filter = filter
+		return nil
+	}
+	g := cs.clients.consumers[h.ConsumerGroup]
+	if g == nil {
+		return &replog.Refusal{Code: wire.CodeSubscriptionNotExist, Remark: "the consumer's group info not exist: no consumer of group " + names.QuoteShort(h.ConsumerGroup) + " has sent a heartbeat"}
+	}
+	if !group.ConsumeBroadcastEnable && g.broadcasting() {
+		return &replog.Refusal{Code: wire.CodeNoPermission, Remark: "the consumer group[" + h.ConsumerGroup + "] can not consume by broadcast way"}
+	}
+	sub := g.subscription(h.Topic)
+	switch {
+	case sub == nil:
+		return &replog.Refusal{Code: wire.CodeSubscriptionNotExist, Remark: "the consumer's subscription not exist"}
+	case sub.refused != "":
+		return &replog.Refusal{Code: wire.CodeSystemError, Remark: sub.refused}
+	case sub.data.SubVersion < h.SubVersion:
+		// RocketMQ refuses the pull (25) until the heartbeat with the newer expression
+		// comes. The Java client often does not send that of its first rebalance, because
+		// its timer is just sending another, and would consume nothing for 20 s. All
+		// clients look at the tags once more, so they may get every message instead.
+		q.filter = everything
+		return nil
+	}
+	q.filter = sub.filter
+	return nil
+}
+
+// runPull serves q by the result table of wire contracts 2.2. A pull that finds
+// nothing and may be held is held. que is its queue, nil when that has no record.
+func (cs *Service) runPull(now node.Now, que *commitlog.Queue, q *pullQuery) {
+	if out, empty := cs.pullNothing(que, q); empty {
+		if out.code == wire.CodePullNotFound && q.suspend > 0 && cs.pulls.hold(cs, q) {
+			cs.served.Held++
+			return
+		}
+		cs.answerPull(que, q, out)
+		return
+	}
+	if out, hot := cs.pullHot(que, q); hot {
+		cs.answerPull(que, q, out)
+		return
+	}
+	cs.pullCold(now, que, q)
+}
+
+// pullNothing decides whether there is nothing to read at the offset, and the
+// answer then. Offsets between the visible end and the queue's end are normal
+// for a while after a failover: the new master's confirm lags behind what the old
+// one had shown (P7). They wait; nothing is ever reset because of them.
+func (cs *Service) pullNothing(que *commitlog.Queue, q *pullQuery) (out pullOutcome, empty bool) {
+	out.suggest = q.usual
+	if que == nil || que.Next() == 0 {
+		out.remark = "NO_MESSAGE_IN_QUEUE"
+		if q.offset == 0 || cs.log.Unproven() {
+			out.code, out.next = wire.CodePullNotFound, q.offset
+			return out, true
+		}
+		return cs.moved(q, out), true
+	}
+	visible := cs.log.Visible(que)
+	switch {
+	case q.offset < cs.metadata.MinOf(que):
+		out.remark, out.next = "OFFSET_TOO_SMALL", cs.metadata.MinOf(que)
+		return cs.moved(q, out), true
+	case q.offset < visible:
+		return out, false
+	case q.offset <= que.Next() || cs.log.Unproven():
+		out.code, out.remark, out.next = wire.CodePullNotFound, "OFFSET_OVERFLOW_ONE", q.offset
+		return out, true
+	}
+	out.remark, out.next = "OFFSET_OVERFLOW_BADLY", visible
+	return cs.moved(q, out), true
+}
+
+// moved makes the answer for an offset outside the queue. A slave may simply be
+// behind: it sends the consumer back to the master with its offset unchanged.
+func (cs *Service) moved(q *pullQuery, out pullOutcome) pullOutcome {
+	out.code = wire.CodePullOffsetMoved
+	if !cs.log.IsMaster() {
+		out.code, out.next, out.suggest = wire.CodePullRetryImmediately, q.offset, 0
+	}
+	return out
+}
+
+// answerPull sends the answer. que may be nil: a queue without a record.
+func (cs *Service) answerPull(que *commitlog.Queue, q *pullQuery, out pullOutcome) {
+	r := cs.newPullResponse()
+	*r = wire.PullResponse{SuggestWhichBrokerID: out.suggest, NextBeginOffset: out.next,
+		TopicSysFlag: q.topicSys, GroupSysFlag: q.groupSys}
+	if que != nil {
+		r.MinOffset, r.MaxOffset = cs.metadata.MinOf(que), cs.log.Visible(que)
+	}
+	if !cs.o.SlaveReadEnable {
+		r.SuggestWhichBrokerID = 0
+	}
+	cs.served.PulledBytes += int64(len(out.body))
+	f := &cs.env.Respond(q.session, q.opaque, q.sealed, out.code, out.remark).Frame
+	f.Body, f.PullOK = out.body, r
+}
+
+// newPullResponse hands out an answer from a block, as newSendResponse does.
+func (cs *Service) newPullResponse() *wire.PullResponse {
+	if len(cs.pullSlab) == 0 {
+		cs.pullSlab = make([]wire.PullResponse, env.SendSlab)
+	}
+	r := &cs.pullSlab[0]
+	cs.pullSlab = cs.pullSlab[1:]
+	return r
+}
+
+// preparedPull carries when a pull arrived, for the queue-wait limit.
+type preparedPull struct{ arrived node.Time }

@@ -1,0 +1,103 @@
+package consume
+
+import (
+	"lockstep/node"
+	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/replog"
+	"lockstep/node/wire"
+)
+
+// Service serves consumers. All of its state is volatile.
+type Service struct {
+	o        *config.Options
+	env      *env.Env
+	log      replog.Log
+	metadata *metadata.Tables
+	produce  Answerer
+
+	clients  clientTable
+	pulls    heldPulls
+	locks    queueLocks
+	pullSlab []wire.PullResponse // pull answers, allocated in blocks
+	served   Counts
+}
+
+// Connect sets what this part works with. It comes before any other call.
+func (cs *Service) Connect(o *config.Options, e *env.Env, log replog.Log, tables *metadata.Tables, produce Answerer) {
+	cs.o, cs.env, cs.log, cs.metadata, cs.produce = o, e, log, tables, produce
+}
+
+// Counts are totals since the start, for code 28 and metrics.
+type Counts struct {
+	Pulls, Pulled, PulledBytes int64
+	Held, Cold                 int64
+}
+
+// Open starts without clients.
+func (cs *Service) Open() {
+	cs.clients, cs.pulls, cs.locks = newClientTable(), newHeldPulls(), newQueueLocks()
+}
+
+// Settle answers held pulls, expires clients and tells groups of changes.
+func (cs *Service) Settle(now node.Now) {
+	cs.wakeGrown(now)
+	if cs.pulls.first() <= now.Mono {
+		cs.endHolds(now)
+	}
+	if now.Mono >= cs.clients.nextScan {
+		cs.clients.expire(now.Mono, cs)
+	}
+	if len(cs.clients.changed) > 0 {
+		cs.notifyChanged()
+	}
+}
+
+// Deadline is when a hold, a client or a lock ends next.
+func (cs *Service) Deadline() node.Time {
+	return min(cs.clients.nextScan, cs.locks.nextSweep, cs.pulls.deadline())
+}
+
+// RoleChanged ends the held pulls of a former master; a new one inherits the locks.
+func (cs *Service) RoleChanged(now node.Now) {
+	cs.locks = newQueueLocks()
+	if !cs.log.IsMaster() {
+		cs.answerHeldPulls(now)
+		return
+	}
+	cs.inheritLocks(now)
+}
+
+// Prepare decodes a heartbeat or stamps a pull, on the session's goroutine.
+func (cs *Service) Prepare(now node.Now, f *wire.Frame, p node.Peer) {
+	if f.Head.Code != wire.ReqHeartbeat {
+		f.Prepared = &preparedPull{arrived: now.Mono}
+		return
+	}
+	h := &preparedHeartbeat{addr: p.Addr}
+	h.err = wire.UnmarshalBody(f.Body, &h.data)
+	f.Prepared = h
+}
+
+// SessionDown forgets a session: its client leaves its groups at once
+// (the Go client never unregisters), its held pulls have nobody to answer.
+func (cs *Service) SessionDown(now node.Now, s node.SessionID) {
+	cs.clients.sessionDown(s)
+	cs.pulls.dropSession(s)
+}
+
+// Served returns the totals since the start.
+func (cs *Service) Served() Counts { return cs.served }
+
+// HeldPulls counts the long polls.
+func (cs *Service) HeldPulls() int { return cs.pulls.live }
+
+// Clients counts the members of all groups.
+func (cs *Service) Clients() int { return cs.clients.count }
+
+// OnlineGroups counts the connected consumer groups.
+func (cs *Service) OnlineGroups() int { return len(cs.clients.consumers) }
+
+// Locks counts the queue locks.
+func (cs *Service) Locks() int { return cs.locks.count }

@@ -1,0 +1,42 @@
+package env
+
+import (
+	"lockstep/storage"
+)
+
+// DiskOwner says which part of the broker an operation belongs to; its result
+// goes to that part's method. The owner travels in the low bits of the id.
+type DiskOwner uint8
+
+// The owners. Those up to ownerCheckpoint only move the log: no controller or name
+// server need hear of it.
+const (
+	OwnerWrite DiskOwner = iota
+	OwnerSync
+	OwnerPrepare
+	OwnerQueues
+	OwnerUsage
+	OwnerCheckpoint
+	OwnerCut
+	OwnerCatchup
+	OwnerSave
+	OwnerRetention
+	OwnerSuspect
+	OwnerStop
+	OwnerBoot
+	OwnerServices
+	OwnerProbe
+)
+
+const ownerBits = 4
+
+// OwnerOf says who issued an operation.
+func OwnerOf(r *storage.Result) DiskOwner { return DiskOwner(r.Op.ID & (1<<ownerBits - 1)) }
+
+// Disk issues an operation in this Settle and returns its id.
+func (en *Env) Disk(op *storage.Op, owner DiskOwner) uint64 {
+	en.lastOp++
+	op.ID = en.lastOp<<ownerBits | uint64(owner)
+	en.Fx.Disk = append(en.Fx.Disk, *op)
+	return op.ID
+}

@@ -1,0 +1,2 @@
+// Package fifo is a queue in a ring buffer.
+package fifo

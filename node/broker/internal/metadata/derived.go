@@ -1,0 +1,36 @@
+package metadata
+
+import (
+	"fmt"
+	"sort"
+)
+
+// Rows returns the replicated tables, one row a line in ascending order: topics,
+// consumer groups, consumer offsets and queue ends. All of it is a function of the
+// log up to its end (M1), so brokers with the same log return the same lines. Commits
+// that wait for their record are not part of it. It is for judges, tools and tests in
+// the same process.
+func (md *Tables) Rows() []string {
+	var out []string
+	for _, t := range md.meta.Topics { // tidy:unordered sorted below
+		out = append(out, fmt.Sprintf("topic %+v", t))
+	}
+	for _, g := range md.meta.Groups { // tidy:unordered sorted below
+		out = append(out, fmt.Sprintf("group %+v", g))
+	}
+	for k, row := range md.meta.Offsets { // tidy:unordered sorted below
+		for queue, off := range row {
+			if off != NoOffset {
+				out = append(out, fmt.Sprintf("offset %s %s %d: %d", k.Group, k.Topic, queue, off))
+			}
+		}
+	}
+	for _, e := range md.meta.Locks.Entries() {
+		out = append(out, fmt.Sprintf("lock %s %s %d: %s", e.Name, e.Topic, e.Queue, e.Client))
+	}
+	for _, q := range md.log.Queues() {
+		out = append(out, fmt.Sprintf("queue %s %d ends at %d", q.Topic(), q.ID(), q.Next()))
+	}
+	sort.Strings(out)
+	return out
+}

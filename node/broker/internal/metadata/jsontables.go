@@ -1,0 +1,102 @@
+package metadata
+
+import (
+	"strconv"
+
+	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/wire"
+)
+
+// jsonTables are the tables as Java's files in the store (M10): caches, written so that
+// a Java broker finds them at most an interval old after a crash, and as new as the log
+// after a clean stop. No Lockstep broker reads what it wrote itself.
+type jsonTables struct {
+	stale   bool          // a metadata record has come since they were written
+	due     node.Time     // when they are written; 0 while they are not stale
+	written tableVersions // what they hold
+}
+
+// tableVersions tell whether a table has changed.
+type tableVersions struct{ topics, groups, offsets wire.DataVersion }
+
+// SettleJSONTables writes the tables that have changed, once in an interval and on
+// every role: whose store a Java broker opens next is not known.
+func (md *Tables) SettleJSONTables() {
+	t := &md.tables
+	if !t.stale {
+		return
+	}
+	if t.due == 0 {
+		t.due = md.env.Now.Mono.Add(md.o.FlushConsumerOffsetInterval)
+	}
+	if md.env.Now.Mono >= t.due && !md.jsonTablesWait() {
+		md.WriteJSONTables()
+	}
+}
+
+// jsonTablesWait reports that a fact has to come first. What a cut may still take back
+// is not written: a consumer's offset must not lie behind the end of its queue (M2).
+func (md *Tables) jsonTablesWait() bool {
+	return !md.store.TakesCaches() || md.meta.end > min(md.log.Confirm(), md.log.Durable())
+}
+
+// jsonTablesDeadline is when they are written next.
+func (md *Tables) jsonTablesDeadline() node.Time {
+	if !md.tables.stale || md.jsonTablesWait() {
+		return node.Never
+	}
+	return md.tables.due
+}
+
+// WriteJSONTables writes the tables that have changed. Those of a Java broker that are
+// not published yet exist nowhere else and stay, and a suspect store is left as it is.
+func (md *Tables) WriteJSONTables() {
+	t := &md.tables
+	t.stale, t.due = false, 0
+	if len(md.imports) > 0 || md.store.Suspect() != "" {
+		return
+	}
+	now := tableVersions{md.meta.TopicsVersion, md.meta.GroupsVersion, md.meta.OffsetsVersion}
+	if now.topics != t.written.topics {
+		md.store.Save(commitlog.SaveTopics, wire.MarshalBody(wire.TopicConfigWrapper{DataVersion: now.topics, TopicConfigTable: md.AllTopics()}))
+	}
+	if now.groups != t.written.groups {
+		md.store.Save(commitlog.SaveGroups, wire.MarshalBody(wire.GroupConfigWrapper{DataVersion: now.groups, Groups: md.GroupTable()}))
+	}
+	if now.offsets != t.written.offsets {
+		md.store.Save(commitlog.SaveOffsets, md.meta.offsetsText())
+	}
+	t.written = now
+}
+
+// offsetsText is the offset table in Java's layout. It changes all the time, and with
+// thousands of topics wire.MarshalBody would hold up the broker for tens of milliseconds.
+func (st *State) offsetsText() []byte {
+	keys := st.OffsetKeys()
+	b := append(make([]byte, 0, 128*(1+len(keys))), `{"dataVersion":`...)
+	b = append(append(b, wire.MarshalBody(st.OffsetsVersion)...), `,"offsetTable":{`...)
+	for i, k := range keys {
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = append(append(b, wire.MarshalBody(k.Topic+"@"+k.Group)...), ":{"...)
+		first := true
+		for queue, off := range st.Offsets[k] {
+			if off == NoOffset {
+				continue
+			}
+			if !first {
+				b = append(b, ',')
+			}
+			first = false
+			b = append(strconv.AppendInt(append(b, '"'), int64(queue), 10), `":`...)
+			b = strconv.AppendInt(b, off, 10)
+		}
+		b = append(b, '}')
+	}
+	return append(b, "}}"...)
+}
+
+// TablesNotSaved notes that a table found no room: all are written again later.
+func (md *Tables) TablesNotSaved() { md.tables = jsonTables{stale: true} }

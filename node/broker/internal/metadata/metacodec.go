@@ -1,0 +1,263 @@
+package metadata
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"lockstep/internal/varint"
+	"lockstep/node/broker/internal/names"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+// The body of a metadata record (rules M1, M3, M8):
+//
+//	21  storage.MetaHeader (version, delta or checkpoint part)
+//	then entries until the end:  1 kind   n length (uvarint)   n payload
+//
+// Payloads: topics and groups are RocketMQ's JSON of TopicConfig and
+// SubscriptionGroupConfig; tombstones are the name; offsets and data versions are
+// uvarints behind length-prefixed strings. A record is applied as a whole or not
+// at all. A reader that meets a newer version or an unknown kind refuses the
+// record: skipping one would silently make its state differ from its master's.
+
+// metaVersion is the format this broker writes.
+const metaVersion = 1
+
+// maxMetaBody bounds the body of one metadata record; larger deltas and
+// checkpoints are split at entry boundaries. Small segments bound it further.
+const maxMetaBody = 256 << 10
+
+// metaRecordRoom is what the record around a body may take, bytes.
+const metaRecordRoom = 512
+
+// MaxMetaName bounds each name inside an entry.
+const MaxMetaName = 1024
+
+// Kind says what an entry changes.
+type Kind uint8
+
+// The entry kinds; numbers are part of the format.
+const (
+	PutTopic      Kind = 1  // payload: TopicConfig JSON
+	DropTopic     Kind = 2  // payload: name; its offsets go too (M8)
+	PutGroup      Kind = 3  // payload: SubscriptionGroupConfig JSON
+	DropGroup     Kind = 4  // payload: name
+	PutOffset     Kind = 5  // group, topic, queue, offset
+	DropOffsets   Kind = 6  // group: all its offsets
+	TopicVersion  Kind = 7  // DataVersion of the topic table
+	GroupVersion  Kind = 8  // DataVersion of the group table
+	OffsetVersion Kind = 9  // DataVersion of the offset table
+	PutFloor      Kind = 10 // topic, queue, offset: messages below belong to a deleted topic
+	DropFloors    Kind = 11 // topic: its floors are behind what is stored
+	QueueEnd      Kind = 12 // topic, queue, offset: where the queue ended when the checkpoint was written
+	PutLock       Kind = 13 // group, topic, queue, client; no client ends the lock. Needs feature.QueueLocks
+)
+
+// Entry is one change; which fields count depends on the kind.
+type Entry struct {
+	Kind    Kind
+	Name    string // topic or group
+	Topic   string // of an offset
+	Client  string // of a lock
+	Queue   int32
+	offset  int64 // next queue offset to consume; never negative
+	config  wire.TopicConfig
+	Group   wire.SubscriptionGroupConfig
+	Version wire.DataVersion
+}
+
+var errMetaShort = errors.New("metadata entry is cut short")
+
+// appendEntry appends the encoding of e to b.
+func appendEntry(b []byte, e Entry) []byte {
+	var payload []byte
+	switch e.Kind {
+	case PutTopic:
+		payload = wire.MarshalBody(e.config)
+	case PutGroup:
+		payload = wire.MarshalBody(e.Group)
+	case DropTopic, DropGroup, DropOffsets, DropFloors:
+		payload = []byte(e.Name)
+	case PutOffset, PutFloor, QueueEnd:
+		payload = appendText(nil, e.Name)
+		if e.Kind == PutOffset {
+			payload = appendText(payload, e.Topic)
+		}
+		payload = binary.AppendUvarint(payload, uint64(uint32(e.Queue)))
+		payload = binary.AppendUvarint(payload, uint64(e.offset))
+	case PutLock:
+		payload = appendLock(nil, &e)
+	default:
+		payload = appendVersion(nil, e.Version)
+	}
+	b = append(b, byte(e.Kind))
+	b = binary.AppendUvarint(b, uint64(len(payload)))
+	return append(b, payload...)
+}
+
+func appendText(b []byte, s string) []byte {
+	return append(binary.AppendUvarint(b, uint64(len(s))), s...)
+}
+
+func appendVersion(b []byte, v wire.DataVersion) []byte {
+	b = binary.AppendUvarint(b, uint64(v.StateVersion))
+	b = binary.AppendUvarint(b, uint64(v.Timestamp))
+	return binary.AppendUvarint(b, uint64(v.Counter))
+}
+
+// decodeEntries reads every entry of a record body behind its header.
+func decodeEntries(version uint8, b []byte) ([]Entry, error) {
+	if version != metaVersion {
+		return nil, fmt.Errorf("metadata format %d, this broker reads %d: run the same version on all members", version, metaVersion)
+	}
+	var out []Entry
+	for r := (varint.Reader{Rest: b}); len(r.Rest) > 0; {
+		kind, payload := Kind(r.Byte()), r.Bytes(math.MaxUint64)
+		if r.Err != nil {
+			return nil, errMetaShort
+		}
+		e, err := decodeEntry(kind, payload)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, e)
+	}
+	return out, nil
+}
+
+func decodeEntry(kind Kind, p []byte) (e Entry, err error) {
+	e.Kind = kind
+	switch kind {
+	case PutTopic:
+		err = wire.UnmarshalBody(p, &e.config)
+		e.Name = e.config.TopicName
+	case PutGroup:
+		e.Group = wire.NewSubscriptionGroup("") // members an older version did not write keep their default
+		err = wire.UnmarshalBody(p, &e.Group)
+		e.Name = e.Group.GroupName
+	case DropTopic, DropGroup, DropOffsets, DropFloors:
+		e.Name = string(p)
+	case PutOffset, PutFloor, QueueEnd:
+		return decodeOffset(e, p)
+	case PutLock:
+		return decodeLock(e, p)
+	case TopicVersion, GroupVersion, OffsetVersion:
+		return decodeVersion(e, p)
+	default:
+		return e, fmt.Errorf("metadata entry kind %d is unknown to this version", kind)
+	}
+	if err == nil && (e.Name == "" || len(e.Name) > MaxMetaName) {
+		err = fmt.Errorf("metadata entry kind %d has a name of %d bytes", kind, len(e.Name))
+	}
+	return e, err
+}
+
+func decodeOffset(e Entry, p []byte) (Entry, error) {
+	r := varint.Reader{Rest: p}
+	e.Name = string(r.Bytes(MaxMetaName))
+	if e.Kind == PutOffset {
+		e.Topic = string(r.Bytes(MaxMetaName))
+	}
+	queue, offset := r.Uint(names.MaxQueues-1), r.Uint(math.MaxInt64)
+	if r.Err != nil || len(r.Rest) > 0 || e.Name == "" || e.Kind == PutOffset && e.Topic == "" {
+		return e, errMetaShort
+	}
+	e.Queue, e.offset = int32(queue), int64(offset)
+	return e, nil
+}
+
+func decodeVersion(e Entry, p []byte) (Entry, error) {
+	r := varint.Reader{Rest: p}
+	e.Version.StateVersion = int64(r.Uint(math.MaxUint64))
+	e.Version.Timestamp = int64(r.Uint(math.MaxUint64))
+	e.Version.Counter = int64(r.Uint(math.MaxUint64))
+	if r.Err != nil || len(r.Rest) > 0 {
+		return e, errMetaShort
+	}
+	return e, nil
+}
+
+// deltaBodies encodes entries as one or more delta bodies of at most limit bytes.
+// Splitting is harmless: entries are independent, and their records follow each
+// other in the log.
+func deltaBodies(entries []Entry, limit int) [][]byte {
+	return splitBodies(entries, storage.MetaHeader{Version: metaVersion}, limit)
+}
+
+// checkpointOf encodes a whole state, given as entries, as the parts of one checkpoint.
+// The id only has to differ between neighbouring checkpoints: the log offset it is
+// written at.
+func checkpointOf(entries []Entry, id uint64, limit int) [][]byte {
+	bodies := splitBodies(entries, storage.MetaHeader{Version: metaVersion, Checkpoint: true, ID: id, Part: 1, Parts: 1}, limit)
+	for i := range bodies { // the number of parts is known only now
+		h := storage.MetaHeader{Version: metaVersion, Checkpoint: true, ID: id, Part: uint32(i + 1), Parts: uint32(len(bodies))}
+		copy(bodies[i], h.Append(nil))
+	}
+	return bodies
+}
+
+func splitBodies(entries []Entry, h storage.MetaHeader, limit int) [][]byte {
+	var out [][]byte
+	body := h.Append(nil)
+	for _, e := range entries {
+		before := len(body)
+		body = appendEntry(body, e)
+		if len(body) > limit && before > storage.MetaHeaderBytes {
+			tail := slices.Clone(body[before:])
+			out = append(out, body[:before])
+			body = append(h.Append(nil), tail...)
+		}
+	}
+	return append(out, body)
+}
+
+// dump lists the state as entries in canonical order: equal states give equal
+// lists. It is what a checkpoint holds and what tests compare.
+func (st *State) dump() []Entry {
+	out := []Entry{
+		{Kind: TopicVersion, Version: st.TopicsVersion},
+		{Kind: GroupVersion, Version: st.GroupsVersion},
+		{Kind: OffsetVersion, Version: st.OffsetsVersion},
+	}
+	for _, name := range names.SortedKeys(st.Topics) {
+		out = append(out, Entry{Kind: PutTopic, Name: name, config: st.Topics[name]})
+	}
+	for _, name := range names.SortedKeys(st.Groups) {
+		out = append(out, Entry{Kind: PutGroup, Name: name, Group: st.Groups[name]})
+	}
+	for _, k := range st.OffsetKeys() {
+		for q, off := range st.Offsets[k] {
+			if off != NoOffset {
+				out = append(out, Entry{Kind: PutOffset, Name: k.Group, Topic: k.Topic, Queue: int32(q), offset: off})
+			}
+		}
+	}
+	for _, topic := range names.SortedKeys(st.floors) {
+		for q, off := range st.floors[topic] {
+			if off != NoOffset {
+				out = append(out, Entry{Kind: PutFloor, Name: topic, Queue: int32(q), offset: off})
+			}
+		}
+	}
+	return append(out, st.Locks.Entries()...)
+}
+
+// OffsetKeys returns the keys of the offset table in order.
+func (st *State) OffsetKeys() []OffsetKey {
+	keys := make([]OffsetKey, 0, len(st.Offsets))
+	for k := range st.Offsets { // tidy:unordered the keys are sorted below
+		keys = append(keys, k)
+	}
+	slices.SortFunc(keys, func(a, b OffsetKey) int {
+		if c := strings.Compare(a.Group, b.Group); c != 0 {
+			return c
+		}
+		return strings.Compare(a.Topic, b.Topic)
+	})
+	return keys
+}

@@ -1,0 +1,200 @@
+package metadata
+
+import (
+	"fmt"
+
+	"lockstep/internal/ha"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+// State is the replicated metadata of a broker group: topics, consumer groups
+// and consumer offsets. It is a pure function of the metadata records in the log
+// up to its end (M1): master, slave, recovery and truncation all arrive at it by
+// applying the same records, so nothing is ever copied between brokers and
+// nothing has to be undone (M2).
+type State struct {
+	Topics  map[string]wire.TopicConfig
+	Groups  map[string]wire.SubscriptionGroupConfig
+	Offsets map[OffsetKey][]int64 // by queue id; noOffset where nothing was committed
+	// floors are the queue ends of topics at the moment they were deleted, by queue
+	// id: a topic created again under the name does not show what was before.
+	floors map[string][]int64
+	Locks  lockOwners
+	// ends are the queue ends that came with the newest checkpoint, until the broker
+	// has taken them in.
+	ends []Entry
+
+	TopicsVersion  wire.DataVersion
+	GroupsVersion  wire.DataVersion
+	OffsetsVersion wire.DataVersion
+
+	// assembly is the checkpoint whose parts are arriving; nil between checkpoints.
+	assembly *checkpointAssembly
+	// checkpoint is the newest complete checkpoint in the log, previous the one
+	// before; zero when there is none.
+	checkpoint, previous checkpointRange
+	// end is behind the newest record that counts: parts of a checkpoint do when it is whole.
+	end ha.LogOffset
+	// records counts what was applied since the state was empty: 0 means the log
+	// holds no metadata (a new store, or one that Java wrote).
+	records int64
+}
+
+// checkpointRange is where a complete checkpoint lies: [start, end).
+type checkpointRange struct{ start, end ha.LogOffset }
+
+// checkpointAssembly collects the parts of one checkpoint.
+type checkpointAssembly struct {
+	id    uint64
+	next  uint32 // part expected
+	parts uint32
+	start ha.LogOffset
+	state State
+}
+
+// OffsetKey names a row of the offset table.
+type OffsetKey struct{ Group, Topic string }
+
+// NoOffset marks a queue without a committed offset.
+const NoOffset int64 = -1
+
+func newMetaState() State {
+	return State{Topics: map[string]wire.TopicConfig{}, Groups: map[string]wire.SubscriptionGroupConfig{},
+		Offsets: map[OffsetKey][]int64{}, floors: map[string][]int64{}, Locks: lockOwners{}}
+}
+
+// apply brings the record body at log offset at into the state. On an error the
+// state is as before: the record is newer than this broker, or no metadata.
+func (st *State) apply(body []byte, at, end ha.LogOffset) error {
+	h, rest, ok := storage.ParseMetaHeader(body)
+	if !ok {
+		return fmt.Errorf("record at %d has no metadata header", at)
+	}
+	entries, err := decodeEntries(h.Version, rest)
+	if err != nil {
+		return fmt.Errorf("metadata record at %d: %w", at, err)
+	}
+	st.records++
+	if !h.Checkpoint {
+		st.assembly = nil // a delta between two parts: the checkpoint was cut off
+		st.end = end
+		st.applyEntries(entries)
+		return nil
+	}
+	st.applyPart(h, entries, at, end)
+	return nil
+}
+
+// applyPart adds one part; the last one replaces the whole state. Parts that do
+// not continue the checkpoint under way end it without effect: its rest was cut
+// by a truncation.
+func (st *State) applyPart(h storage.MetaHeader, entries []Entry, at, end ha.LogOffset) {
+	a := st.assembly
+	switch {
+	case h.Part == 1:
+		a = &checkpointAssembly{id: h.ID, next: 1, parts: h.Parts, start: at, state: newMetaState()}
+	case a == nil || a.id != h.ID || a.next != h.Part || a.parts != h.Parts:
+		st.assembly = nil
+		return
+	}
+	a.state.applyEntries(entries)
+	a.next++
+	st.assembly = a
+	if h.Part < h.Parts {
+		return
+	}
+	whole := a.state
+	whole.records, whole.previous, whole.checkpoint, whole.end = st.records, st.checkpoint, checkpointRange{a.start, end}, end
+	whole.Locks.keepGrants(st.Locks, end)
+	*st = whole
+}
+
+// applyEntries changes the tables.
+func (st *State) applyEntries(entries []Entry) {
+	for i := range entries {
+		e := &entries[i]
+		switch e.Kind {
+		case PutTopic:
+			st.Topics[e.Name] = e.config
+		case DropTopic:
+			st.dropTopic(e.Name)
+		case PutGroup:
+			st.Groups[e.Name] = e.Group
+		case DropGroup:
+			delete(st.Groups, e.Name)
+		case PutOffset:
+			st.putOffset(OffsetKey{e.Name, e.Topic}, e.Queue, e.offset)
+		case DropOffsets:
+			st.dropOffsets(e.Name)
+		case PutFloor:
+			st.floors[e.Name] = setOffset(st.floors[e.Name], e.Queue, e.offset)
+		case DropFloors:
+			delete(st.floors, e.Name)
+		case PutLock:
+			st.Locks.put(e, st.end)
+		case QueueEnd:
+			st.ends = append(st.ends, *e)
+		case TopicVersion:
+			st.TopicsVersion = e.Version
+		case GroupVersion:
+			st.GroupsVersion = e.Version
+		case OffsetVersion:
+			st.OffsetsVersion = e.Version
+		}
+	}
+}
+
+// dropTopic removes a topic and every offset on it: a topic created again under
+// the same name must not inherit positions in queues that are gone.
+func (st *State) dropTopic(topic string) {
+	delete(st.Topics, topic)
+	for _, k := range st.OffsetKeys() {
+		if k.Topic == topic {
+			delete(st.Offsets, k)
+		}
+	}
+}
+
+// dropOffsets removes every offset of a group.
+func (st *State) dropOffsets(group string) {
+	for _, k := range st.OffsetKeys() {
+		if k.Group == group {
+			delete(st.Offsets, k)
+		}
+	}
+}
+
+func (st *State) putOffset(k OffsetKey, queue int32, offset int64) {
+	st.Offsets[k] = setOffset(st.Offsets[k], queue, offset)
+}
+
+// setOffset sets one queue's offset in a row, growing it.
+func setOffset(row []int64, queue int32, offset int64) []int64 {
+	for int(queue) >= len(row) {
+		row = append(row, NoOffset)
+	}
+	row[queue] = offset
+	return row
+}
+
+// Floor is the first offset of a queue that belongs to the topic as it is now.
+func (st *State) Floor(topic string, queue int32) int64 {
+	if len(st.floors) == 0 {
+		return 0
+	}
+	row := st.floors[topic]
+	if queue < 0 || int(queue) >= len(row) {
+		return 0
+	}
+	return max(row[queue], 0)
+}
+
+// offset returns what is committed, noOffset when nothing is.
+func (st *State) offset(k OffsetKey, queue int32) int64 {
+	row := st.Offsets[k]
+	if queue < 0 || int(queue) >= len(row) {
+		return NoOffset
+	}
+	return row[queue]
+}

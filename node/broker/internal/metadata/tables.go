@@ -1,0 +1,88 @@
+package metadata
+
+import (
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/replog"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+// Tables are topics, groups and offsets, and the changes on their way into the log.
+type Tables struct {
+	o       *config.Options
+	env     *env.Env
+	log     replog.Log
+	store   Store
+	consume Consumers
+
+	meta         State                       // a function of the log up to its end
+	imports      []Entry                     // tables of a Java broker, published at the next mastership (M2, M10)
+	importsEpoch ha.MasterEpoch              // the log's last one when they were found: later changes outdate them
+	tables       jsonTables                  // the tables as Java's files
+	commits      offsetCommits               // offset commits not yet in the log (M4, M6)
+	groups       groupWishes                 // groups met while the log was not writable (M6)
+	system       map[string]wire.TopicConfig // topics that exist by configuration, see systemTopics
+	topicsGen    uint64                      // rises when the topic table must be registered again
+	commitCount  int64
+	metaRefused  uint64 // metadata records of a version this broker cannot read
+}
+
+// Connect sets what this part works with. It comes before any other call.
+func (md *Tables) Connect(o *config.Options, e *env.Env, log replog.Log, store Store, consume Consumers) {
+	md.o, md.env, md.log, md.store, md.consume = o, e, log, store, consume
+}
+
+// Open derives the tables from the recovered log and looks at a Java broker's files.
+func (md *Tables) Open(r storage.Recovered) error {
+	md.commits = newOffsetCommits()
+	md.ResetMeta(r.Meta)
+	if err := md.importTables(r.Config, r.ConfigEpoch); err != nil {
+		return err
+	}
+	md.warnUndelivered(r.Pending)
+	return nil
+}
+
+// Settle writes the groups and offset commits that wait; none is written while user
+// records would be refused (M6).
+func (md *Tables) Settle(now node.Now) {
+	if len(md.groups.names) > 0 {
+		md.settleGroups(now)
+	}
+	if now.Mono >= md.commits.due {
+		md.settleCommits(now)
+	}
+}
+
+// Deadline is the earliest of d and the instants at which commits or JSON tables are due.
+func (md *Tables) Deadline(d node.Time) node.Time {
+	if d = min(d, md.commits.deadline()); md.tables.due < d {
+		return min(d, md.jsonTablesDeadline())
+	}
+	return d
+}
+
+// RoleChanged drops what was not written yet; a new master publishes the tables.
+func (md *Tables) RoleChanged(now node.Now) {
+	md.topicsChanged()
+	md.commits.drop(md)
+	md.groups.drop()
+	if md.log.IsMaster() {
+		md.publishTables(now)
+	}
+}
+
+// State is what the log says. It changes only through WriteMeta.
+func (md *Tables) State() *State { return &md.meta }
+
+// Commits counts offset commits since the start.
+func (md *Tables) Commits() int64 { return md.commitCount }
+
+// PendingCommits counts the offsets that are not in the log yet.
+func (md *Tables) PendingCommits() int { return len(md.commits.dirty) }
+
+// Unread counts the metadata records that this version cannot read.
+func (md *Tables) Unread() uint64 { return md.metaRefused }

@@ -1,0 +1,31 @@
+package names
+
+import (
+	"time"
+)
+
+// Fixed limits of the services.
+const (
+	// MaxQueues bounds the queues of one topic.
+	MaxQueues = 16384
+	// MaxTopicName and maxGroupName are in bytes; retry and dead-letter topics may
+	// reach maxSystemTopicName.
+	MaxTopicName       = 127
+	MaxSystemTopicName = 255
+	maxGroupName       = 120
+	// MaxClientID bounds client ids, bytes.
+	MaxClientID = 512
+	// MaxBatch bounds the messages of one batch: the ids of all of them have to fit
+	// the header of the answer.
+	MaxBatch = 8192
+	// MaxPullAnswerBytes caps a pull answer well below the frame limit of readers.
+	MaxPullAnswerBytes = 8 << 20
+	// MaxScanEntries bounds the queue entries looked at by one pull.
+	MaxScanEntries = 16000 / 20
+	// MaxAttributes bounds the attributes of a topic or group.
+	MaxAttributes = 64
+	// MaxLockQueues bounds the queues of one lock request.
+	MaxLockQueues = 4096
+	// MaxSuspend bounds how long a pull may ask to be held.
+	MaxSuspend = 10 * time.Minute
+)

@@ -1,0 +1,2 @@
+// Package produce answers sends and send-backs.
+package produce

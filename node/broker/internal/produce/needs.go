@@ -1,0 +1,10 @@
+package produce
+
+import (
+	"lockstep/node"
+)
+
+// Consumers is what this package needs of the connected consumers.
+type Consumers interface {
+	HoldsLocks(now node.Now, group string) bool
+}

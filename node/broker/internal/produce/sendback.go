@@ -1,0 +1,184 @@
+package produce
+
+import (
+	"fmt"
+	"math"
+
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/names"
+	"lockstep/node/broker/internal/replog"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+// Properties by which consumers recognise a retried message.
+const (
+	propRetryTopic = "RETRY_TOPIC"
+	propOriginID   = "ORIGIN_MESSAGE_ID"
+)
+
+// sendBack is a request 36: a consumer could not process a message, and a copy goes to
+// its group's retry or dead-letter topic.
+type sendBack struct {
+	session node.SessionID
+	frame   wire.Frame
+	header  wire.SendBackRequest
+}
+
+// ServeSendBack answers code 36 once the copy satisfies the acknowledgement policy.
+func (pr *Service) ServeSendBack(now node.Now, s node.SessionID, f *wire.Frame) {
+	r := &sendBack{session: s, frame: *f}
+	r.frame.Body = nil
+	if err := f.Header(&r.header); err != nil {
+		r.refuse(pr, &replog.Refusal{Code: wire.CodeSystemError, Remark: err.Error()})
+		return
+	}
+	if why := pr.log.Admit(now); why != nil {
+		r.refuse(pr, why)
+		return
+	}
+	// The bound is the log's end: after a failover a consumer may be ahead of confirm (P7).
+	at := ha.LogOffset(r.header.Offset)
+	if at < pr.log.Min() || at >= pr.log.End() {
+		r.refuse(pr, r.notFound())
+		return
+	}
+	switch record := pr.log.HotRecord(at); {
+	case record != nil:
+		r.store(pr, now, record)
+	case pr.log.ReadsFull():
+		r.refuse(pr, &replog.Refusal{Code: wire.CodeSystemBusy, Remark: env.Overloaded})
+	default:
+		pr.log.Read(storage.Op{Kind: storage.OpRead, Off: at, Max: 1},
+			func(now node.Now, res storage.Result) { r.done(pr, now, res) })
+	}
+}
+
+func (r *sendBack) done(pr *Service, now node.Now, res storage.Result) {
+	switch why := pr.log.Admit(now); {
+	case why != nil:
+		r.refuse(pr, why)
+	case res.Err != nil || res.Op.Gen != pr.log.Generation():
+		r.refuse(pr, r.notFound())
+	default:
+		r.store(pr, now, commitlog.FirstRecord(res.Bytes))
+	}
+}
+
+// ignoresErrors reports a client that must not be told of a failure. The Go client v2.1.2
+// takes any answer as success and drops the message; after a time-out it keeps it.
+func (r *sendBack) ignoresErrors() bool { return r.frame.Head.Language == wire.LanguageGo }
+
+func (r *sendBack) refuse(pr *Service, why *replog.Refusal) {
+	if r.ignoresErrors() {
+		r.frame.Head.Flag |= wire.FlagOneway
+	}
+	pr.env.Reject(r.session, &r.frame, why.Code, why.Remark)
+}
+
+func (r *sendBack) notFound() *replog.Refusal {
+	return &replog.Refusal{Code: wire.CodeSystemError, Remark: fmt.Sprintf("look message by offset failed, %d", r.header.Offset)}
+}
+
+// store appends the copy of record and queues the answer. The caller admitted.
+func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
+	original, reason := storage.DecodeRecord(record)
+	if reason != "" || original.Verify(ha.LogOffset(r.header.Offset), storage.PropCRCPresent) != "" || names.SendForbidden(string(original.Topic)) {
+		r.refuse(pr, r.notFound())
+		return
+	}
+	target, why := r.target(pr, original.ReconsumeTimes)
+	if why != nil {
+		r.refuse(pr, why)
+		return
+	}
+	topic, queue := target.config.TopicName, int32(original.QueueOffset%int64(target.config.WriteQueueNums))
+	again, err := storage.PrepareRecord(nil, &storage.Draft{
+		Topic: topic, QueueID: queue, Flag: original.Flag, SysFlag: original.SysFlag &^ storage.FlagTransactionMask,
+		BornMillis: original.BornMillis, BornHost: original.BornHost(), StoreHost: pr.env.StoreHost,
+		ReconsumeTimes: min(original.ReconsumeTimes, math.MaxInt32-1) + 1, Body: original.Body, Properties: retryProperties(&original),
+		PropCRC: pr.o.EnabledAppendPropCRC, MaxRecord: pr.o.MaxRecordBytes(),
+	})
+	if err != nil {
+		r.refuse(pr, &replog.Refusal{Code: wire.CodeMessageIllegal, Remark: err.Error()})
+		return
+	}
+	tag := storage.TagHash(original.Tag())
+	pr.metadata.WishGroup(r.header.Group)
+	if target.create {
+		pr.metadata.CreateTopics(now, target.config)
+	}
+	end := pr.log.Append(now, commitlog.Placement{Topic: topic, Queue: queue, Record: again, Tag: tag}).End
+	pr.sent.Sends++
+	pr.sent.SendBytes += int64(len(again.Bytes))
+	if r.frame.Head.Oneway() {
+		return
+	}
+	kind := replog.WaitResult
+	if r.ignoresErrors() {
+		kind = replog.WaitSuccess
+	}
+	pr.log.Await(replog.Waiter{End: end, Session: r.session, Opaque: r.frame.Head.Opaque, Kind: kind, Epoch: pr.log.CurrentEpoch(), Sealed: r.frame.Head.Sealed})
+}
+
+// target is the topic for a message that has been retried so often. A group without
+// retry queues gets a dead letter, where RocketMQ would drop the message.
+func (r *sendBack) target(pr *Service, retries int32) (t sendTarget, why *replog.Refusal) {
+	h := &r.header
+	group, ok := pr.metadata.Group(h.Group)
+	if !ok {
+		return t, &replog.Refusal{Code: wire.CodeGroupNotExist, Remark: "subscription group not exist, " + names.QuoteShort(h.Group)}
+	}
+	limit := group.RetryMaxTimes
+	if h.MaxReconsumeTimes != nil {
+		limit = *h.MaxReconsumeTimes
+	}
+	name, queues := names.RetryPrefix+h.Group, group.RetryQueueNums
+	if retries >= limit || h.DelayLevel < 0 || queues <= 0 {
+		name, queues = names.DLQPrefix+h.Group, 1
+	}
+	if t.config, ok = pr.metadata.Topic(name); !ok {
+		t = sendTarget{config: metadata.NewTopic(name, queues, wire.PermRead|wire.PermWrite), create: true}
+	}
+	switch {
+	case pr.o.BrokerPermission&wire.PermWrite == 0:
+		return t, &replog.Refusal{Code: wire.CodeNoPermission, Remark: "the broker[" + pr.env.StoreAddress() + "] sending message is forbidden"}
+	case t.config.Perm&wire.PermWrite == 0 || t.config.WriteQueueNums <= 0:
+		return t, &replog.Refusal{Code: wire.CodeNoPermission, Remark: "the topic[" + name + "] sending message is forbidden"}
+	case t.create && len(pr.metadata.State().Topics) >= pr.o.MaxTopics:
+		return t, &replog.Refusal{Code: wire.CodeTopicNotExist, Remark: fmt.Sprintf("topic[%s] not exist, and this broker already has %d topics (maxTopics)", name, pr.o.MaxTopics)}
+	}
+	return t, nil
+}
+
+// retryProperties are the properties of the copy: the original's, with the topic and id
+// that the message had at first.
+func retryProperties(original *storage.Record) []byte {
+	var out []byte
+	for rest := original.Properties; len(rest) > 0; {
+		name, value, next, good := storage.NextProperty(rest)
+		if rest = next; good && string(name) != storage.PropCRC && string(name) != storage.PropDelay {
+			out = storage.AppendProperty(out, string(name), string(value))
+		}
+	}
+	if _, ok := storage.Property(out, propRetryTopic); !ok {
+		out = storage.AppendProperty(out, propRetryTopic, string(original.Topic))
+	}
+	if _, ok := storage.Property(out, propOriginID); !ok {
+		out = storage.AppendProperty(out, propOriginID, original.MessageID())
+	}
+	return out
+}
+
+// statesRetryLimit reports whether a maxReconsumeTimes of 0 in a send means "no retry".
+// Go producers write 0 when they mean nothing.
+func statesRetryLimit(f *wire.Frame) bool {
+	ext := f.ExtFields()
+	_, long := ext.Get("maxReconsumeTimes")
+	_, short := ext.Get("l")
+	return (long || short) && f.Head.Language != wire.LanguageGo
+}

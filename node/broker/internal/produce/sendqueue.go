@@ -1,0 +1,91 @@
+package produce
+
+import (
+	"lockstep/node"
+	"lockstep/node/broker/internal/fifo"
+	"lockstep/node/broker/internal/replog"
+	"lockstep/node/wire"
+)
+
+// QueuedSendOverhead is what a queued message is charged beside its record, in bytes.
+const QueuedSendOverhead = 1 << 10
+
+// queuedSend is a send that waits for a slow disk. Nothing of it is stored yet.
+type queuedSend struct {
+	session node.SessionID
+	frame   wire.Frame
+	send    *preparedSend
+	bytes   int64
+	expires node.Time
+}
+
+// sendQueue holds sends in order of arrival, bounded by bytes and time. Appending them
+// instead would end in a flush time-out, which stock clients do not retry.
+type sendQueue struct {
+	sends fifo.Queue[queuedSend]
+	bytes int64
+}
+
+// push adds a send unless the queue would then exceed limit bytes.
+func (q *sendQueue) push(s queuedSend, limit int64) bool {
+	if q.bytes+s.bytes > limit {
+		return false
+	}
+	q.bytes += s.bytes
+	q.sends.Push(s)
+	return true
+}
+
+func (q *sendQueue) pop() queuedSend {
+	s := q.sends.Pop()
+	q.bytes -= s.bytes
+	return s
+}
+
+func (q *sendQueue) deadline() node.Time {
+	if q.sends.Len() == 0 {
+		return node.Never
+	}
+	return q.sends.Front().expires
+}
+
+// queueSend queues or refuses a send that cannot be appended now, and reports whether it did.
+func (pr *Service) queueSend(s node.SessionID, f *wire.Frame, p *preparedSend) bool {
+	if pr.sendQueue.sends.Len() == 0 && !pr.log.DiskBehind() {
+		return false
+	}
+	x := queuedSend{session: s, frame: *f, send: p, expires: pr.env.Now.Mono.Add(pr.o.MaxSendWait())}
+	x.frame.Body = nil
+	for i := range p.messages {
+		x.bytes += int64(p.messages[i].record.Size())
+	}
+	x.bytes = max(x.bytes, int64(len(f.Body))) + QueuedSendOverhead
+	if !pr.sendQueue.push(x, pr.o.MaxSendQueueBytes) {
+		pr.refuseSend(s, f, replog.Busy("[OVERLOAD]broker busy: %d bytes of sends wait for the disk (maxSendQueueBytes)", pr.sendQueue.bytes))
+	}
+	return true
+}
+
+// SettleSendQueue serves queued sends once the disk has caught up, and refuses those
+// that have waited too long.
+func (pr *Service) SettleSendQueue() {
+	q := &pr.sendQueue
+	for q.sends.Len() > 0 {
+		expired := pr.env.Now.Mono >= q.deadline()
+		if !expired && pr.log.DiskBehind() {
+			return
+		}
+		x := q.pop()
+		if expired {
+			pr.refuseSend(x.session, &x.frame, replog.Busy("[TIMEOUT_CLEAN_QUEUE]broker busy: the send waited %d ms for the disk (sendQueueTimeoutMillis)", pr.o.MaxSendWait().Milliseconds()))
+			continue
+		}
+		pr.storeSend(pr.env.Now, x.session, &x.frame, x.send)
+	}
+	q.sends.Shrink()
+}
+
+func (pr *Service) refuseSend(s node.SessionID, f *wire.Frame, r *replog.Refusal) {
+	pr.sent.SendsRefused++
+	pr.env.Reject(s, f, r.Code, r.Remark)
+}

@@ -1,0 +1,53 @@
+package produce
+
+import (
+	"lockstep/node"
+	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/replog"
+	"lockstep/node/wire"
+)
+
+// Service stores the messages that clients send.
+type Service struct {
+	o        *config.Options
+	env      *env.Env
+	log      replog.Log
+	metadata *metadata.Tables
+	consume  Consumers
+
+	sendQueue sendQueue
+	robin     map[string]uint32 // topic → next queue for sends that leave the choice to the broker
+	host      wire.OffsetMessageID
+	slab      []wire.SendMessageResponse // send answers, allocated in blocks
+	sent      Counts
+}
+
+// Connect sets what this part works with. It comes before any other call.
+func (pr *Service) Connect(o *config.Options, e *env.Env, log replog.Log, tables *metadata.Tables, consume Consumers) {
+	pr.o, pr.env, pr.log, pr.metadata, pr.consume = o, e, log, tables, consume
+}
+
+// Counts are totals since the start, for code 28 and metrics.
+type Counts struct{ Sends, SendBytes, SendsRefused int64 }
+
+// Open starts without sends.
+func (pr *Service) Open() { pr.robin = map[string]uint32{} }
+
+// Prepare lays a send out for the log, on the session's goroutine.
+func (pr *Service) Prepare(now node.Now, f *wire.Frame, p node.Peer) {
+	f.Prepared = pr.prepareSend(now, f, p)
+}
+
+// Deadline is when the oldest queued send expires.
+func (pr *Service) Deadline() node.Time { return pr.sendQueue.deadline() }
+
+// ForgetTopic drops what is kept for a deleted topic.
+func (pr *Service) ForgetTopic(topic string) { delete(pr.robin, topic) }
+
+// Sent returns the totals since the start.
+func (pr *Service) Sent() Counts { return pr.sent }
+
+// QueuedBytes is the size of the sends that wait for the disk.
+func (pr *Service) QueuedBytes() int64 { return pr.sendQueue.bytes }

@@ -1,0 +1,421 @@
+package replication
+
+import (
+	"time"
+
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/internal/invariant"
+	"lockstep/node"
+	"lockstep/node/broker/internal/ack"
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/role"
+	"lockstep/node/wire"
+)
+
+// Quorum keeps the SyncStateSet of a master and decides what is confirmed and acknowledged.
+type Quorum struct {
+	o         *config.Options
+	env       *env.Env
+	role      *role.State
+	log       *commitlog.Log
+	store     *commitlog.Store
+	authority Authority
+	link      Controllers
+	master    *Master
+	produce   Answerer
+
+	set     syncSet
+	waiters waiters
+}
+
+// Connect sets what this part works with. It comes before any other call.
+func (qm *Quorum) Connect(o *config.Options, e *env.Env, r *role.State, log *commitlog.Log, store *commitlog.Store, auth Authority, link Controllers, master *Master, produce Answerer) {
+	qm.o, qm.env, qm.role, qm.log, qm.store, qm.authority, qm.link, qm.master, qm.produce = o, e, r, log, store, auth, link, master, produce
+}
+
+// syncSet is the SyncStateSet as its master knows it.
+//
+// What counts is the effective set: the committed one and every proposal made at
+// its set epoch whose own refusal has not arrived. A proposal without an answer
+// may still commit, whatever a read of the same set epoch says, so only a higher
+// set epoch ends it (P3).
+type syncSet struct {
+	committed ha.IDs
+	epoch     ha.SetEpoch
+	// proven names the incarnation of each committed member that passed the join
+	// test here, in this epoch. Acks count from exactly these (P2).
+	proven    wire.Members
+	proposals []proposal
+	clocks    []memberClock
+	nextCheck node.Time
+	retry     node.Time // no new proposal before, after a refusal
+	frozen    bool      // confirm does not move: the committed set is below the floor
+	thaws     int64     // how often that has ended in this epoch
+	reached   bool      // confirm has reached the start of the epoch (P7)
+	// named are the members of the proposal whose success is being taken in: then it
+	// is known which proposal made the set.
+	named wire.Members
+
+	// Derived, and rebuilt only when dirty.
+	dirty     bool
+	effective ha.IDs // union: all of it must agree, and bounds confirm
+	certain   ha.IDs // intersection: may be counted under any outcome
+	acks      []ack.Ack
+}
+
+// proposal is one asked-for set at the current base.
+type proposal struct {
+	set     ha.IDs
+	members wire.Members
+	open    int // sends whose own refusal has not arrived
+	call    env.Call
+}
+
+// maxProposals bounds the distinct unresolved proposals of one base; the last of them
+// is the master alone.
+const maxProposals = 8
+
+// refusedProposalPause is the time before another proposal after a refusal.
+const refusedProposalPause = time.Second
+
+// memberClock is when a member was last known to have all of the log.
+type memberClock struct {
+	id       ha.BrokerID
+	caughtUp node.Time
+	lagging  bool // by the last periodic check
+	gone     bool // its session closed and none has come back
+}
+
+// progress measures a slave's lag in time: the instant at which it had everything
+// that existed then. Stamping "now" whenever nothing is left to send would call a
+// slave caught up that acknowledges nothing (HA contracts weakness 9).
+type progress struct {
+	markEnd  ha.LogOffset
+	markAt   node.Time
+	caughtUp node.Time
+}
+
+func (p *progress) begin(end ha.LogOffset, now node.Time) { p.markEnd, p.markAt = end, now }
+
+// joining is a slave on its way into the set (P14).
+type joining struct {
+	active bool      // it bounds confirm and acknowledgements already
+	passed bool      // it passes the join test now; a proposal made now names it
+	since  node.Time // when active began
+	pause  node.Time // not again before
+}
+
+// clear forgets the set: the authority ended.
+func (s *syncSet) clear() {
+	*s = syncSet{effective: s.effective[:0], certain: s.certain[:0], acks: s.acks[:0]}
+}
+
+// StartSet takes the set the election gave: the master alone, usually.
+func (qm *Quorum) StartSet() {
+	s := &qm.set
+	s.clear()
+	qm.waiters.acknowledged = qm.role.BarrierEnd()
+	s.committed, s.epoch, s.dirty = qm.authority.View().Set, qm.authority.View().SetEpoch, true
+	if !s.committed.Has(qm.store.BrokerID()) {
+		// A record that came without its set: only oneself is certain.
+		s.committed = ha.NewIDs(qm.store.BrokerID())
+	}
+	s.proven = wire.Members{qm.store.Self()}
+	qm.noteProven()
+	s.nextCheck = qm.env.Now.Mono.Add(qm.o.CheckSyncStateSetPeriod)
+	qm.resetClocks()
+	qm.env.Emit(event.Event{Kind: event.SetAdopted, Broker: qm.store.BrokerID(), Epoch: qm.role.Epoch(), SetEpoch: s.epoch, Set: s.committed})
+}
+
+// resetClocks gives every member a full period: at the start of an epoch, and when
+// this broker itself stood still (P15).
+func (qm *Quorum) resetClocks() {
+	s := &qm.set
+	s.clocks = s.clocks[:0]
+	for _, id := range s.committed {
+		if id != qm.store.BrokerID() {
+			s.clocks = append(s.clocks, memberClock{id: id, caughtUp: qm.env.Now.Mono})
+		}
+	}
+}
+
+func (s *syncSet) clock(id ha.BrokerID) *memberClock {
+	for i := range s.clocks {
+		if s.clocks[i].id == id {
+			return &s.clocks[i]
+		}
+	}
+	return nil
+}
+
+// provenAs reports whether m is the incarnation of a committed member that passed
+// the join test.
+func (s *syncSet) provenAs(m ha.Incarnation) bool {
+	p, ok := s.proven.Find(m.Broker)
+	return ok && p == m && s.committed.Has(m.Broker)
+}
+
+// noteProven tells the sessions whom the set names: they are asked for each frame.
+func (qm *Quorum) noteProven() {
+	for _, r := range qm.master.replicas {
+		r.proven = qm.set.provenAs(r.self)
+	}
+}
+
+// least is the size of the smallest set that may be the committed one: an unresolved
+// proposal may have committed (P3). It is asked for between two settles too, so it is
+// not kept.
+func (s *syncSet) least() int {
+	n := len(s.committed)
+	for i := range s.proposals {
+		n = min(n, len(s.proposals[i].set))
+	}
+	return n
+}
+
+// left records that a member's session ended.
+func (s *syncSet) left(m ha.Incarnation) {
+	if c := s.clock(m.Broker); c != nil && s.provenAs(m) {
+		c.gone = true
+	}
+}
+
+// returned records that a member's incarnation transfers again.
+func (s *syncSet) returned(m ha.Incarnation) {
+	if c := s.clock(m.Broker); c != nil && s.provenAs(m) {
+		c.gone = false
+	}
+}
+
+// noteProgress updates a slave's clock after it acknowledged something.
+func (qm *Quorum) noteProgress(r *replica) {
+	p := &r.progress
+	if r.acked >= p.markEnd {
+		p.caughtUp = p.markAt
+		p.begin(qm.log.End(), qm.env.Now.Mono)
+	}
+	if r.acked == qm.log.End() {
+		p.caughtUp = qm.env.Now.Mono
+	}
+	if c := qm.set.clock(r.self.Broker); c != nil && r.proven {
+		c.caughtUp = max(c.caughtUp, p.caughtUp)
+		if qm.env.Now.Mono < c.caughtUp.Add(qm.o.HAMaxTimeSlaveNotCatchup) {
+			c.lagging = false
+		}
+	}
+}
+
+// SettleSet keeps the committed set true: members that lag leave it, slaves that
+// have everything join it. Each step is a proposal to the controllers; nothing
+// here changes the committed set.
+func (qm *Quorum) SettleSet() {
+	if qm.env.Now.Mono >= qm.set.nextCheck {
+		qm.checkLag()
+	}
+	qm.settleJoins()
+	if qm.set.dirty {
+		qm.refreshSet()
+	}
+	qm.settleProposals()
+	if qm.set.dirty { // a proposal counts from the moment it is made
+		qm.refreshSet()
+	}
+	if qm.role.Stop() != role.StopNot && qm.authority.HandoverMoves() {
+		qm.env.Changed()
+	}
+}
+
+// checkLag marks members that have not been caught up for too long, at each
+// period.
+func (qm *Quorum) checkLag() {
+	s := &qm.set
+	s.nextCheck = qm.env.Now.Mono.Add(qm.o.CheckSyncStateSetPeriod)
+	for i := range s.clocks {
+		c := &s.clocks[i]
+		c.lagging = qm.env.Now.Mono >= c.caughtUp.Add(qm.o.HAMaxTimeSlaveNotCatchup)
+	}
+}
+
+// settleJoins moves slaves towards the set. One within reach first bounds confirm
+// and acknowledgements, always safe because it only asks for more; so the others
+// cannot run away from it, and it passes the test under any load (P14). A slave
+// that then stands still is let go, so that it holds up nobody for long.
+//
+// The test counts at the moment a proposal is made: a count or local policy goes on
+// acknowledging without the slave while no controller leads or a refusal is waited
+// out, and what was acknowledged before the proposal must be there.
+func (qm *Quorum) settleJoins() {
+	for _, r := range qm.master.replicas {
+		j := &r.joining
+		if r.phase != replicaStarted || r.learner || r.proven {
+			qm.stopJoining(r)
+			continue
+		}
+		if !j.active && qm.env.Now.Mono >= j.pause && qm.keepsUp(r) && int64(qm.log.End()-r.acked) <= qm.o.HAJoinLag {
+			*j = joining{active: true, since: qm.env.Now.Mono}
+			qm.set.dirty = true
+		}
+		if !j.active {
+			continue
+		}
+		j.passed = r.acked >= max(qm.log.Confirm(), qm.waiters.acknowledged, qm.role.BarrierEnd())
+		if r.acked < qm.log.End() && qm.env.Now.Mono >= qm.joinLimit(r) && !qm.proposes(r.self.Broker) {
+			qm.stopJoining(r)
+			j.pause = qm.env.Now.Mono.Add(qm.o.HAJoinTimeout)
+		}
+	}
+}
+
+// keepsUp reports whether a slave had everything within the time that a member is
+// allowed to lag. One that was removed for its silence, and whose session is still
+// open, would pass the join test by what it acknowledged before: confirm stood still
+// for its sake.
+func (qm *Quorum) keepsUp(r *replica) bool {
+	return r.progress.caughtUp != 0 && qm.env.Now.Mono < r.progress.caughtUp.Add(qm.o.HAMaxTimeSlaveNotCatchup)
+}
+
+// joinLimit is when a join that has not had everything since is given up.
+func (qm *Quorum) joinLimit(r *replica) node.Time {
+	return max(r.joining.since, r.progress.caughtUp).Add(qm.o.HAJoinTimeout)
+}
+
+// stopJoining ends a join that is over or given up.
+func (qm *Quorum) stopJoining(r *replica) {
+	if r.joining.active {
+		r.joining = joining{pause: r.joining.pause}
+		qm.set.dirty = true
+	}
+}
+
+// proposes reports whether an unresolved proposal names the broker.
+func (qm *Quorum) proposes(id ha.BrokerID) bool {
+	for i := range qm.set.proposals {
+		if qm.set.proposals[i].set.Has(id) {
+			return true
+		}
+	}
+	return false
+}
+
+// refreshSet derives the effective set, and the acknowledgements that count.
+func (qm *Quorum) refreshSet() {
+	s := &qm.set
+	s.dirty = false
+	s.effective, s.certain = s.committed, s.committed
+	for i := range s.proposals {
+		s.effective = s.effective.Union(s.proposals[i].set)
+		s.certain = intersect(s.certain, s.proposals[i].set)
+	}
+	for _, r := range qm.master.replicas {
+		if r.joining.active {
+			s.effective = s.effective.With(r.self.Broker)
+		}
+	}
+	s.acks = s.acks[:0]
+	for _, r := range qm.master.replicas {
+		if qm.votes(r) {
+			s.acks = append(s.acks, ack.Ack{Broker: r.self.Broker, Offset: r.acked, Class: r.class})
+		}
+	}
+}
+
+// votes reports whether a session's acknowledgements count: the proven incarnation
+// of a committed member, or an incarnation that is on its way in and whose id has
+// no committed member. Both have to have agreed where the transfer begins.
+func (qm *Quorum) votes(r *replica) bool {
+	if r.phase != replicaStarted {
+		return false
+	}
+	return r.proven || !qm.set.committed.Has(r.self.Broker) && !r.learner && qm.set.effective.Has(r.self.Broker)
+}
+
+func intersect(a, c ha.IDs) ha.IDs {
+	out := make(ha.IDs, 0, len(a))
+	for _, id := range a {
+		if c.Has(id) {
+			out = append(out, id)
+		}
+	}
+	return out
+}
+
+// setDeadline is when the set needs a look without a further fact.
+func (qm *Quorum) setDeadline() node.Time {
+	s := &qm.set
+	d := s.nextCheck
+	for i := range s.proposals {
+		d = min(d, s.proposals[i].call.Deadline(qm.o.ControllerRequestTimeout))
+	}
+	if s.retry > qm.env.Now.Mono {
+		d = min(d, s.retry)
+	}
+	for _, r := range qm.master.replicas {
+		switch j := &r.joining; {
+		case r.phase != replicaStarted || r.learner:
+		case j.active:
+			if t := qm.joinLimit(r); t > qm.env.Now.Mono && r.acked < qm.log.End() {
+				d = min(d, t)
+			}
+		case j.pause > qm.env.Now.Mono:
+			d = min(d, j.pause)
+		}
+	}
+	return d
+}
+
+// checkSet asserts the relations of the sets.
+func (qm *Quorum) checkSet() {
+	s := &qm.set
+	if !qm.role.Serving() {
+		invariant.That(len(s.proposals) == 0 && len(s.committed) == 0, "a set without authority")
+		return
+	}
+	invariant.That(s.committed.Has(qm.store.BrokerID()), "the committed set %v lacks its master %d", s.committed, qm.store.BrokerID())
+	for _, id := range s.committed {
+		invariant.That(s.dirty || s.effective.Has(id), "committed member %d is not in the effective set", id)
+	}
+	invariant.That(len(s.proposals) <= maxProposals, "%d unresolved proposals", len(s.proposals))
+	if s.dirty {
+		return
+	}
+	count := 0
+	for _, r := range qm.master.replicas {
+		if qm.votes(r) {
+			count++
+			invariant.That(s.ackOf(r.self.Broker) == r.acked, "slave %d acknowledged %d, %d counts", r.self.Broker, r.acked, s.ackOf(r.self.Broker))
+		}
+	}
+	invariant.That(count == len(s.acks), "%d acknowledgements count, of %d sessions", len(s.acks), count)
+}
+
+// DropSet forgets the set when the authority ends.
+func (qm *Quorum) DropSet() { qm.set.clear() }
+
+// AckOf is what a member has acknowledged, -1 when it has no vote.
+func (qm *Quorum) AckOf(id ha.BrokerID) ha.LogOffset { return qm.set.ackOf(id) }
+
+// SetHasAll reports whether a successor would lose nothing: every other member has
+// the whole log.
+func (qm *Quorum) SetHasAll() bool {
+	for _, id := range qm.set.effective {
+		if id != qm.store.BrokerID() && qm.set.ackOf(id) < qm.log.End() {
+			return false
+		}
+	}
+	return true
+}
+
+// Waiting counts the requests that wait for an acknowledgement.
+func (qm *Quorum) Waiting() int { return qm.waiters.queue.Len() }
+
+// Members is the committed SyncStateSet.
+func (qm *Quorum) Members() ha.IDs { return qm.set.committed }
+
+// SetEpoch is the epoch of the committed set.
+func (qm *Quorum) SetEpoch() ha.SetEpoch { return qm.set.epoch }
+
+// Least is the size of the smallest set that may be committed (P3).
+func (qm *Quorum) Least() int { return qm.set.least() }

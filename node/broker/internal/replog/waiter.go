@@ -1,0 +1,61 @@
+package replog
+
+import (
+	"fmt"
+
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/broker/internal/ack"
+	"lockstep/node/wire"
+)
+
+// Busy is a refusal for load: nothing happened, another broker may be tried. The code is
+// not SYSTEM_BUSY, which the Go and Java 4.9 clients never retry.
+func Busy(format string, arg int64) *Refusal {
+	return &Refusal{wire.CodeServiceNotAvailable, fmt.Sprintf(format, arg)}
+}
+
+// Refusal is an answer given before anything was appended: nothing happened.
+type Refusal struct {
+	Code   int32
+	Remark string
+}
+
+// WaitKind says which answer a waiter gets.
+type WaitKind uint8
+
+const (
+	WaitSend    WaitKind = iota // SEND_OK or a time-out class, with queue offset and message id
+	WaitCode                    // a bare response code: metadata writes (M5)
+	WaitResult                  // success with the waiter's body, or a system error
+	WaitSuccess                 // success, or no answer at all
+)
+
+// Waiter is a producer (or a metadata writer) waiting for confirmation up to end.
+// Waiters are values in a FIFO ordered by end; no pointer per message.
+type Waiter struct {
+	End         ha.LogOffset
+	Deadline    node.Time // slaveTimeout / syncFlushTimeout
+	Session     node.SessionID
+	Opaque      int32
+	Kind        WaitKind
+	Epoch       ha.MasterEpoch // acks for records of an earlier epoch are never sent (P7)
+	Queue       int32
+	QueueOffset int64
+	Log         ha.LogOffset
+	Count       int32 // messages of a batch
+	TxID        string
+	Body        []byte         // of a waitResult
+	BatchIDs    string         // offset message ids of a batch, joined with commas; "" for a single message
+	Sealed      bool           // the request carried an end-to-end checksum; so does the answer
+	Durability  ack.Durability // what proven rests on; 0 where nothing was waited for
+}
+
+// Verdict is how a waiter ends.
+type Verdict uint8
+
+const (
+	Proven       Verdict = iota // the policy is satisfied: SEND_OK
+	DiskTimeout                 // FLUSH_DISK_TIMEOUT: appended, local durability unproven
+	SlaveTimeout                // FLUSH_SLAVE_TIMEOUT: appended, replication unproven; also a Reject after the append
+)

@@ -1,0 +1,2 @@
+// Package routes registers a broker with the name servers.
+package routes

@@ -1,0 +1,195 @@
+package routes
+
+import (
+	"hash/crc32"
+
+	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/role"
+	"lockstep/node/wire"
+)
+
+// Registration keeps this broker in the routes of the name servers.
+type Registration struct {
+	o        *config.Options
+	env      *env.Env
+	role     *role.State
+	store    *commitlog.Store
+	metadata Metadata
+
+	ns namesrvs
+}
+
+// Connect sets what this part works with. It comes before any other call.
+func (rg *Registration) Connect(o *config.Options, e *env.Env, r *role.State, store *commitlog.Store, tables Metadata) {
+	rg.o, rg.env, rg.role, rg.store, rg.metadata = o, e, r, store, tables
+}
+
+// namesrvs keeps this broker registered with every name server: at each period, and
+// at once when its role or its topics change, so that a route never waits for the
+// period after a failover. A name server that is down costs the others nothing.
+type namesrvs struct {
+	conns []*namesrvConn
+	body  []byte // the registration body of generation
+	built builtBody
+	leave bool // unregister and register no more
+}
+
+// builtBody says what the cached body was made of.
+type builtBody struct {
+	valid      bool
+	generation uint64
+	roleID     int64
+}
+
+type namesrvConn struct {
+	env.Uplink // next is the next registration when up
+	call       env.Call
+	registered bool // an answer of success is known to this session
+}
+
+func (n *namesrvs) start(addrs []string) {
+	for _, a := range addrs {
+		n.conns = append(n.conns, &namesrvConn{Uplink: env.Uplink{Addr: a}})
+	}
+}
+
+// hurry makes registrations due now.
+func (n *namesrvs) hurry() {
+	for _, c := range n.conns {
+		if c.Up {
+			c.Next = 0
+		}
+	}
+}
+
+func (n *namesrvs) conn(s node.SessionID) *namesrvConn {
+	for _, c := range n.conns {
+		if c.Has(s) {
+			return c
+		}
+	}
+	return nil
+}
+
+// Settle registers where it is due. A broker without a role is nobody's
+// route: it does not register at all (fenced).
+func (rg *Registration) Settle() {
+	n := &rg.ns
+	if gen := rg.metadata.RegistrationGeneration(); n.built.valid && n.built.generation != gen && rg.listed() {
+		n.hurry()
+	}
+	for _, c := range n.conns {
+		if n.leave {
+			continue
+		}
+		rg.env.DialUplink(&c.Uplink, env.SessionNamesrv, rg.o.ControllerRequestTimeout)
+		if c.Up && rg.listed() && rg.env.Now.Mono >= c.Next {
+			rg.registerWith(c)
+		}
+	}
+}
+
+// listed reports whether clients should find this broker: it has taken up a role.
+func (rg *Registration) listed() bool { return rg.role.Serving() || rg.role.Following() }
+
+func (rg *Registration) registerWith(c *namesrvConn) {
+	n := &rg.ns
+	c.Next = rg.env.Now.Mono.Add(rg.o.RegisterNameServerPeriod)
+	want := builtBody{true, rg.metadata.RegistrationGeneration(), rg.roleID()}
+	if n.built != want {
+		n.built = want
+		n.body = wire.MarshalBody(wire.RegisterBrokerBody{FilterServerList: []string{}, Topics: rg.metadata.TopicTable()})
+	}
+	c.call.Begin(rg.env.NextOpaque(), c.Session, rg.env.Now.Mono)
+	c.Ask(rg.env.Now.Mono)
+	rg.env.Request(c.Session, c.call.Opaque, wire.ReqRegisterBroker, wire.RegisterBrokerRequest{
+		BrokerName: rg.o.BrokerName, BrokerAddr: rg.o.Address, ClusterName: rg.o.BrokerClusterName, HAServerAddr: rg.o.HAAddress,
+		BrokerID: rg.roleID(), BodyCRC32: int32(crc32.ChecksumIEEE(n.body) & 0x7fffffff),
+		Identity: rg.store.Identity(), MasterEpoch: rg.role.Epoch(), ControllerID: rg.store.BrokerID(),
+	}, n.body)
+}
+
+// registerAnswered takes a name server's answer; one that refused is asked again
+// soon, because its reason is usually a moment old.
+func (rg *Registration) registerAnswered(c *namesrvConn, f *wire.Frame) {
+	c.Asked = 0
+	if !c.call.Answers(c.Session, f) {
+		return
+	}
+	c.call.Open = false
+	c.registered = f.Head.Code == wire.CodeSuccess
+	rg.env.UplinkAnswered(&c.Uplink, f, rg.store.BrokerID(), "namesrvAddr", "name server")
+	if !c.registered {
+		c.Next = min(c.Next, rg.env.Now.Mono.Add(rg.o.RedialPause))
+	}
+}
+
+// Unregister takes this broker out of the routes before it stops.
+func (rg *Registration) Unregister() {
+	rg.ns.leave = true
+	for _, c := range rg.ns.conns {
+		if c.Up {
+			rg.env.Request(c.Session, rg.env.NextOpaque(), wire.ReqUnregisterBroker, wire.UnregisterBrokerRequest{
+				BrokerName: rg.o.BrokerName, BrokerAddr: rg.o.Address, ClusterName: rg.o.BrokerClusterName, BrokerID: rg.roleID(),
+				Identity: rg.store.Identity(), MasterEpoch: rg.role.Epoch(),
+			}, nil)
+		}
+	}
+}
+
+// Open lists the name servers.
+func (rg *Registration) Open() { rg.ns.start(rg.o.NamesrvAddr) }
+
+// RegisterNow makes registrations due now.
+func (rg *Registration) RegisterNow() { rg.ns.hurry() }
+
+// NamesrvUp records a new session to a name server.
+func (rg *Registration) NamesrvUp(s node.SessionID) {
+	if c := rg.ns.conn(s); c != nil {
+		*c = namesrvConn{Uplink: rg.env.UplinkUp(&c.Uplink, s)}
+	}
+}
+
+// NamesrvDown records the end of one.
+func (rg *Registration) NamesrvDown(s node.SessionID) {
+	if c := rg.ns.conn(s); c != nil {
+		if s == c.Spare {
+			c.Spare = 0
+		} else {
+			*c = namesrvConn{Uplink: rg.env.UplinkDown(&c.Uplink)}
+		}
+	}
+}
+
+// NamesrvFrame takes a name server's frame.
+func (rg *Registration) NamesrvFrame(s node.SessionID, f *wire.Frame) {
+	if c := rg.ns.conn(s); c != nil {
+		rg.registerAnswered(c, f)
+	}
+}
+
+// Deadline is when a name server is next owed something.
+func (rg *Registration) Deadline() node.Time {
+	d := node.Never
+	for _, c := range rg.ns.conns {
+		if rg.ns.leave {
+			break
+		}
+		if c.Session == 0 || c.Up && rg.listed() {
+			d = min(d, c.Next)
+		}
+		d = min(d, c.SpareDue(rg.o.ControllerRequestTimeout))
+	}
+	return d
+}
+
+// roleID is the id in name server registrations: 0 is the master.
+func (rg *Registration) roleID() int64 {
+	if rg.role.Serving() {
+		return 0
+	}
+	return int64(rg.store.BrokerID())
+}

@@ -1,0 +1,11 @@
+package routes
+
+import (
+	"lockstep/node/wire"
+)
+
+// Metadata is what this package needs of the metadata tables.
+type Metadata interface {
+	RegistrationGeneration() uint64
+	TopicTable() wire.TopicConfigWrapper
+}

@@ -1,0 +1,127 @@
+package broker
+
+import (
+	"strconv"
+
+	"lockstep/node"
+	"lockstep/node/wire"
+)
+
+// handler is one row of the dispatch table.
+type handler struct {
+	code    int32
+	name    string
+	serve   func(now node.Now, s node.SessionID, f *wire.Frame)
+	prepare func(now node.Now, f *wire.Frame, p node.Peer) // may be nil; see Prepare
+}
+
+// handlerTable lists every request that the remoting port serves.
+func (b *Broker) handlerTable() []handler {
+	return []handler{
+		{wire.ReqSendMessage, "send", b.produce.ServeSend, b.produce.Prepare},
+		{wire.ReqSendMessageV2, "send, short header", b.produce.ServeSend, b.produce.Prepare},
+		{wire.ReqSendBatch, "send a batch", b.produce.ServeSend, b.produce.Prepare},
+		{wire.ReqSendBack, "send back for a retry", b.produce.ServeSendBack, nil},
+
+		{wire.ReqPull, "pull", b.consume.ServePull, b.consume.Prepare},
+		{wire.ReqLitePull, "lite pull", b.consume.ServePull, b.consume.Prepare},
+		{wire.ReqHeartbeat, "heartbeat", b.consume.ServeHeartbeat, b.consume.Prepare},
+		{wire.ReqUnregisterClient, "unregister a client", b.consume.ServeUnregister, nil},
+		{wire.ReqGetConsumerList, "list a group's consumers", b.consume.ServeConsumerList, nil},
+		{wire.ReqCheckClientConfig, "check a subscription", b.consume.ServeCheckClient, nil},
+		{wire.ReqGetConsumerConnections, "consumer connections", b.consume.ServeConsumerConnections, nil},
+		{wire.ReqGetProducerConnections, "producer connections", b.consume.ServeProducerConnections, nil},
+		{wire.ReqLockBatch, "lock queues", b.consume.ServeLock, nil},
+		{wire.ReqUnlockBatch, "unlock queues", b.consume.ServeUnlock, nil},
+		{wire.ReqQueryConsumerOffset, "query a consumer offset", b.consume.ServeQueryOffset, nil},
+		{wire.ReqGetMaxOffset, "end of a queue", b.consume.ServeQueueOffset, nil},
+		{wire.ReqGetMinOffset, "start of a queue", b.consume.ServeQueueOffset, nil},
+		{wire.ReqGetEarliestStoreTime, "earliest store time", b.consume.ServeQueueOffset, nil},
+		{wire.ReqSearchOffset, "search an offset by time", b.consume.ServeSearchOffset, nil},
+		{wire.ReqViewMessage, "view a message by offset", b.consume.ServeViewMessage, nil},
+		{wire.ReqResetOffset, "reset consumer offsets", b.consume.ServeResetOffset, nil},
+
+		{wire.ReqUpdateConsumerOffset, "commit a consumer offset", b.metadata.ServeUpdateOffset, nil},
+		{wire.ReqGetAllConsumerOffset, "all consumer offsets", b.metadata.ServeAllOffsets, nil},
+
+		{wire.ReqCreateTopic, "create or update a topic", b.admin.ServeCreateTopic, nil},
+		{wire.ReqDeleteTopicInBroker, "delete a topic", b.admin.ServeDeleteTopic, nil},
+		{wire.ReqGetAllTopicConfig, "all topics", b.admin.ServeAllTopics, nil},
+		{wire.ReqGetTopicConfig, "one topic", b.admin.ServeTopicConfig, nil},
+		{wire.ReqBrokerSystemTopics, "system topics", b.admin.ServeSystemTopics, nil},
+		{wire.ReqTopicConsumeByWho, "groups of a topic", b.admin.ServeTopicGroups, nil},
+		{wire.ReqUpdateGroup, "create or update a group", b.admin.ServeUpdateGroup, nil},
+		{wire.ReqDeleteGroup, "delete a group", b.admin.ServeDeleteGroup, nil},
+		{wire.ReqGetAllGroupConfig, "all groups", b.admin.ServeAllGroups, nil},
+		{wire.ReqGetGroupConfig, "one group", b.admin.ServeGroupConfig, nil},
+		{wire.ReqGetTopicStats, "topic statistics", b.admin.ServeTopicStats, nil},
+		{wire.ReqGetConsumeStats, "consumer progress", b.admin.ServeConsumeStats, nil},
+		{wire.ReqGetBrokerConfig, "broker configuration", b.admin.ServeBrokerConfig, nil},
+		{wire.ReqGetBrokerRuntimeInfo, "runtime information", b.admin.ServeRuntimeInfo, nil},
+		{wire.ReqGetAllDelayOffset, "delay offsets (empty)", b.admin.ServeDelayOffsets, nil},
+		{wire.ReqGetAllMessageRequestMode, "request modes (empty)", b.admin.ServeRequestModes, nil},
+
+		{wire.ReqExchangeHAInfo, "replication address", b.master.ServeExchange, nil},
+		{wire.ReqGetHAStatus, "replication status", b.master.ServeHAStatus, nil},
+		{wire.ReqGetEpochCache, "epoch list", b.master.ServeEpochs, nil},
+		{wire.ReqRoleChanged, "role notice", b.link.ServeNotice, nil},
+
+		{wire.ReqEndTransaction, "end a transaction (refused)", b.serveUnavailable, nil},
+		{wire.ReqRecallMessage, "recall a message (refused)", b.serveUnavailable, nil},
+	}
+}
+
+// Request is a request code that brokers know, and what it asks for.
+type Request struct {
+	Code int32
+	Name string
+}
+
+// Requests lists the rows of the dispatch table.
+func Requests() []Request {
+	var out []Request
+	for _, h := range new(Broker).handlerTable() {
+		out = append(out, Request{h.code, h.name})
+	}
+	return out
+}
+
+// Prepare does the work of a request that needs no state of the machine on the
+// session's goroutine: decoding, checksums, and the layout of the stored record.
+// It reads only fixed options (node.Preparer). What is wrong with a request is
+// kept with it and answered by the machine, in the contract's order.
+func (b *Broker) Prepare(now node.Now, f *wire.Frame, p node.Peer) {
+	if f.Link != wire.Remoting || f.Head.Response() {
+		return
+	}
+	if h := b.handlers[f.Head.Code]; h != nil && h.prepare != nil {
+		h.prepare(now, f, p)
+	}
+}
+
+// serve answers one request of a client or an admin tool. Whatever is wrong with
+// a request is answered with RocketMQ's code and a remark, and changes nothing.
+func (b *Broker) serve(now node.Now, s node.SessionID, f *wire.Frame) {
+	switch h := b.handlers[f.Head.Code]; {
+	case f.Head.Response(): // answers to notices, which nobody waits for
+	case h == nil:
+		b.env.Reject(s, f, wire.CodeRequestCodeNotSupported, notSupported(f.Head.Code))
+	default:
+		h.serve(now, s, f)
+	}
+}
+
+func (b *Broker) serveUnavailable(_ node.Now, s node.SessionID, f *wire.Frame) {
+	b.env.Reject(s, f, wire.CodeRequestCodeNotSupported, notYet(f.Head.Code))
+}
+
+// notSupported is RocketMQ's remark for a request code without a handler.
+func notSupported(code int32) string {
+	return " request type " + strconv.Itoa(int(code)) + " not supported"
+}
+
+// notYet is the remark for codes of the protocol whose feature this broker does
+// not have; nothing was stored.
+func notYet(code int32) string {
+	return notSupported(code) + ": " + wire.RequestName(code) + " needs delayed or transactional messages, which this broker does not store"
+}

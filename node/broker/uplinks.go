@@ -1,0 +1,39 @@
+package broker
+
+import (
+	"lockstep/internal/invariant"
+	"lockstep/node"
+)
+
+// settleUplinks keeps controllers and name servers informed, and this broker by them.
+func (b *Broker) settleUplinks() {
+	b.env.News = false
+	b.link.Settle()
+	b.routes.Settle()
+	b.due = b.uplinksDue()
+}
+
+// uplinksDeadline is when settleUplinks has something to do.
+func (b *Broker) uplinksDeadline() node.Time {
+	if b.env.News {
+		return b.uplinksDue()
+	}
+	return b.due
+}
+
+// checkUplinks asserts that nobody was passed over: without news and before its time,
+// a look finds nothing to say. It costs as much as all other assertions, so not every
+// check has it.
+func (b *Broker) checkUplinks() {
+	if b.checks++; b.checks%8 != 0 || b.env.News || b.env.Now.Mono >= b.due || !b.env.Out.Empty() {
+		return
+	}
+	due := b.uplinksDue()
+	invariant.That(b.due == due, "controllers and name servers are due at %d, noted is %d", due, b.due)
+	b.link.Settle()
+	b.routes.Settle()
+	invariant.That(b.env.Out.Empty() && !b.env.News, "a controller or name server waited for no news")
+}
+
+// uplinksDue is when a controller or name server is next owed something.
+func (b *Broker) uplinksDue() node.Time { return min(b.link.Deadline(), b.routes.Deadline()) }
