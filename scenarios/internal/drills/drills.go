@@ -1,0 +1,16 @@
+// Package drills is the catalogue: importing it registers every drill.
+//
+// Each theme is a folder and each drill is one file in it, which calls harness.Register.
+// A new theme also needs a line here.
+package drills
+
+import (
+	_ "lockstep/scenarios/internal/drills/clients"
+	_ "lockstep/scenarios/internal/drills/controllers"
+	_ "lockstep/scenarios/internal/drills/disks"
+	_ "lockstep/scenarios/internal/drills/failover"
+	_ "lockstep/scenarios/internal/drills/fencing"
+	_ "lockstep/scenarios/internal/drills/identity"
+	_ "lockstep/scenarios/internal/drills/replication"
+	_ "lockstep/scenarios/internal/drills/worlds"
+)

@@ -1,0 +1,48 @@
+package failover
+
+import (
+	"fmt"
+
+	"lockstep/checker"
+	"lockstep/internal/prng"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/steps"
+)
+
+var _ = harness.Register(theme, masterCrashMin2)
+
+// masterCrashMin2 is A3 with a floor of two.
+var masterCrashMin2 = &harness.Drill{
+	ID: "A4", Name: "master-crash-min2",
+	Story: "The master dies with minInSyncReplicas 2: the new master is elected but not writable until a replica has re-entered the set.",
+	Needs: func(s *harness.Setup) string {
+		if s.Min < 2 {
+			return "minInSyncReplicas=2 or more: a new master alone may write otherwise"
+		}
+		return ""
+	},
+	Pin: func(rnd *prng.Source, s *harness.Setup) {
+		s.Replicas, s.Controllers, s.Min = max(3, s.Replicas), max(3, s.Controllers), 2
+		s.All = rnd.Chance(3, 4)
+		s.Throttle = 0
+	},
+	Begin:  func(r *harness.Run) { steps.StageInFlight(r) },
+	Faults: loseMasterInFlight,
+	Least:  checker.Activity{Before: 20, InFlight: 1, After: 20},
+	Assertions: append([]harness.Assertion{
+		{Name: "not writable below the floor", Text: "in the new epoch nothing is acknowledged before a set of two is committed", Check: func(r *harness.Run) string {
+			e, ok := steps.ElectedAfterFault(r)
+			if !ok {
+				return harness.Moot
+			}
+			grown := steps.FirstSetOf(r, e.Epoch, 2)
+			for i := range r.Judge.AckLog {
+				a := &r.Judge.AckLog[i]
+				if a.Group == harness.GroupName(0) && a.Epoch == e.Epoch && (grown == 0 || a.At < grown) {
+					return fmt.Sprintf("acknowledged at %.3fs, set of two committed at %.3fs", float64(a.At)/1e9, float64(grown)/1e9)
+				}
+			}
+			return ""
+		}},
+	}, recovery...),
+}

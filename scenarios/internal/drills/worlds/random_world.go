@@ -1,0 +1,176 @@
+package worlds
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"lockstep/checker"
+	"lockstep/internal/event"
+	"lockstep/internal/prng"
+	"lockstep/node"
+	"lockstep/node/broker"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/steps"
+	"lockstep/sim"
+)
+
+var _ = harness.Register(theme, randomWorld)
+
+// randomWorld is what a long sweep runs most: any setup, any faults within the budget.
+var randomWorld = &harness.Drill{
+	ID: "R", Name: "random-world", Vacant: true,
+	Story: "A drawn world and two to six drawn troubles of every kind: processes, disks, networks of all shapes, clocks; at drawn times, at the k-th moment of a protocol step, inside a disk operation, or as a swizzle that stops nodes one by one and starts them in another order. In some worlds messages expire while replicas are away. Only the victims of the era lose bytes; afterwards an operator replaces what was damaged, and everything must be there.",
+	Pin:   randomSetup,
+	Broker: func(r *harness.Run, _ sim.Life, o *broker.Options) {
+		if r.Setup.Reserved > 0 {
+			o.CleanResourceInterval, o.RetentionWait = time.Second, 2*time.Second
+		}
+	},
+	Begin: func(r *harness.Run) {
+		r.World.SetEra(&sim.Era{Victims: r.Setup.Victims(), PowerLoss: r.Setup.Lossy()})
+		for _, f := range r.Plan.Faults {
+			if text, ok := strings.CutPrefix(f.Text, harness.StagePrefix+"on "); ok {
+				r.Stage("on "+text, func(f *sim.Fault) { armed(r, f, text) })
+			}
+		}
+		r.Stage("repair", func(*sim.Fault) { repair(r) })
+	},
+	Faults: randomFaults,
+	Least:  checker.Activity{Before: 10, After: 10},
+	Rare: []string{"log cut", "set change refused", "confirm frozen", "lease expired", "nobody electable", "elected from the retained",
+		"elected when all were back", "disk replaced", "rebuild needed"},
+	Assertions: []harness.Assertion{
+		steps.NoLoss,
+		{Name: "loss is the ledger's", Text: "what is lost is exactly what policy and faults allow", Check: func(r *harness.Run) string {
+			if c := r.Judge.Ledger.Counts; c.Lost != c.LossAllowed {
+				return fmt.Sprintf("%d lost, %d allowed", c.Lost, c.LossAllowed)
+			}
+			return ""
+		}},
+		{Name: "within the budget", Text: "only victims of the era lost bytes", Check: func(r *harness.Run) string {
+			if !r.Setup.All {
+				return harness.Moot
+			}
+			for _, e := range r.Judge.Timeline {
+				kind, rest, _ := strings.Cut(e.What, " ")
+				if !sim.FaultKind(kind).Destructive() {
+					continue
+				}
+				for _, n := range strings.Split(strings.TrimSuffix(rest, " ends"), ",") {
+					if !slices.Contains(r.Setup.Victims(), n) {
+						return fmt.Sprintf("%s at %.3fs", e.What, e.At)
+					}
+				}
+			}
+			return ""
+		}},
+	},
+}
+
+// randomChaos is how long the faults of a random world last.
+const randomChaos = 60 * time.Second
+
+// randomSetup makes some worlds slow and lossy, and some forget: what replicas miss while
+// they are away may have expired when they are back. Some groups are a broker alone.
+func randomSetup(rnd *prng.Source, s *harness.Setup) {
+	if rnd.Chance(1, 4) {
+		s.World = sim.DrawOptions(rnd.Uint64())
+	}
+	if !rnd.Chance(1, 6) {
+		if rnd.Chance(1, 12) {
+			s.Replicas = 1
+		}
+		return
+	}
+	s.Reserved = harness.Pick(rnd, 6*time.Second, 8*time.Second, 12*time.Second)
+	s.SegmentBytes, s.BodyBytes, s.Rate, s.Groups = 64<<10, 2048, 50, 1
+}
+
+// randomFaults draws the plan: troubles, and the operator at the end.
+func randomFaults(c *harness.Cast) []*sim.Fault {
+	d := &troubles{Cast: c}
+	if d.storm = c.Rnd.Chance(1, 3); d.storm {
+		d.begin = c.Drawn(time.Second, 30*time.Second)
+	}
+	for range c.Rnd.Between(2, 6) {
+		d.draw()
+	}
+	if !slices.ContainsFunc(d.out, certain) {
+		d.process()
+	}
+	return append(d.out, harness.Stage("repair", harness.At(randomChaos-2*time.Second), 0, 0))
+}
+
+// armed waits for the step and strikes.
+func armed(r *harness.Run, f *sim.Fault, text string) {
+	words := strings.Fields(text)
+	delay, _ := strconv.ParseInt(words[1], 10, 64)
+	step, _ := strconv.Atoi(words[2])
+	kind, target := sim.FaultKind(words[3]), words[4]
+	match := func(e event.Event) bool { return e.Kind.String() == words[0] && e.Node != "" && r.Healed == 0 }
+	for _, k := range moments {
+		if k.String() != words[0] {
+			continue
+		}
+		left := f.Arg
+		r.Each(k, func(e event.Event) bool { return left > 0 && match(e) }, func(e event.Event) {
+			if left--; left < 0 {
+				return
+			}
+			r.After(time.Duration(delay), func() {
+				strikeAt(r, e.Node, target, &sim.Fault{Kind: kind, For: f.For, When: sim.Trigger{DiskStep: step}})
+			})
+		})
+	}
+}
+
+// strikeAt injects a fault at the node of an event or at the controllers' leader,
+// unless the time for faults is over.
+func strikeAt(r *harness.Run, node, target string, f *sim.Fault) {
+	if r.Healed > 0 {
+		return
+	}
+	if target == "@leader" {
+		node = r.One("@leader")
+	}
+	if node == "" {
+		return
+	}
+	f.Nodes = []string{node}
+	f.When.At = r.World.Now()
+	if err := r.World.Inject(f); err != nil {
+		r.Fail("plan", "stale", "%s: %v", f.Kind, err)
+	}
+}
+
+// repair is the operator at the end: every victim whose store was damaged or says
+// that it is gets an empty disk, with its identity if it still has one.
+func repair(r *harness.Run) {
+	for _, n := range r.Setup.Victims() {
+		if !damaged(r, n) {
+			continue
+		}
+		r.Mark("disk replaced")
+		r.Operator("replaces the disk of " + n)
+		r.Reinstall(n, 300*time.Millisecond)
+	}
+}
+
+// damaged reports whether a fault touched what a node's disk held, or its store gave up.
+func damaged(r *harness.Run, name string) bool {
+	for _, e := range r.Judge.Timeline {
+		kind, rest, _ := strings.Cut(e.What, " ")
+		if k := sim.FaultKind(kind); (k == sim.DiskRot || k == sim.DiskBad || k == sim.DiskLies || k == sim.DiskSyncDrop || k == sim.DiskEIO || k == sim.DiskReadOnly) && strings.HasPrefix(rest, name) {
+			return true
+		}
+	}
+	for _, l := range r.Judge.Lives {
+		if l.Node == name && (l.Code == node.ExitSuspect || l.Phase == sim.Refused) {
+			return true
+		}
+	}
+	return false
+}

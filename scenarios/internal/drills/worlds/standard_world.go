@@ -1,0 +1,19 @@
+package worlds
+
+import (
+	"lockstep/internal/prng"
+	"lockstep/scenarios/internal/harness"
+)
+
+var _ = harness.Register(theme, standardWorld())
+
+// standardWorld is what the simulator's speed is measured on (ARCHITECTURE.md,
+// determinism and replay): the standard setup under the troubles of a random world.
+func standardWorld() *harness.Drill {
+	d := *randomWorld
+	d.ID, d.Name = "S1", "standard-world"
+	d.Story = "The standard world, two groups of three replicas at 100 operations a second, under two to six drawn troubles of every kind."
+	d.Pin = func(_ *prng.Source, s *harness.Setup) { *s = harness.StandardSetup() }
+	d.Rare = []string{"log cut", "set change refused", "confirm frozen", "lease expired"}
+	return &d
+}

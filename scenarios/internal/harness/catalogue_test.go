@@ -1,0 +1,3 @@
+package harness_test
+
+import _ "lockstep/scenarios/internal/drills" // the tests look drills up by id

@@ -1,0 +1,158 @@
+package harness
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"lockstep/internal/prng"
+	"lockstep/internal/properties"
+	"lockstep/node/broker"
+)
+
+func parsed(t *testing.T, name, text string) *properties.File {
+	f, err := properties.Parse(name, []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return f
+}
+
+// TestConfigured: a run takes what the files of a broker and a controller say, the
+// defaults of what they leave out, and names what it has no use for.
+func TestConfigured(t *testing.T) {
+	got, err := Configured(false,
+		parsed(t, "broker.conf", "brokerName=broker-a\nbrokerIP1=10.0.0.1\nbrokerRole=ASYNC_MASTER\nflushDiskType=ASYNC_FLUSH\nslaveTimeout=1500\nhaJoinTimeoutMillis=700\ncontrollerAddr=a:1;b:1;c:1;d:1;e:1"),
+		parsed(t, "controller.conf", "scanNotActiveBrokerInterval=2000\nnotifyRetryMillis=900"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := []string{"brokerName", "brokerIP1"}; !slices.Equal(got.Without, want) {
+		t.Errorf("without effect: %v, want %v", got.Without, want)
+	}
+	s, _, err := arrange(mustFind(t, "R"), 1, RunOptions{Settings: got.Settings})
+	if err != nil {
+		t.Fatal(err)
+	}
+	o, c := s.BrokerOptions(0, "a1"), s.controllerOptions(0)
+	if o.FlushDiskType != broker.AsyncFlush || o.AllAckInSyncStateSet || o.InSyncReplicas != 1 || o.MinInSyncReplicas != 2 ||
+		o.SlaveTimeout != 1500*time.Millisecond || o.HAJoinTimeout != 700*time.Millisecond || o.HAMaxTimeSlaveNotCatchup != 15*time.Second {
+		t.Errorf("broker: %+v", o)
+	}
+	if len(c.Peers) != 5 || c.ScanNotActiveBrokerInterval != 2*time.Second || c.NotifyInterval != 900*time.Millisecond || c.HeartbeatTimeout != 10*time.Second {
+		t.Errorf("controller: %+v", c)
+	}
+}
+
+// TestConfiguredRefuses: what a daemon would not read, a run does not either.
+func TestConfiguredRefuses(t *testing.T) {
+	_, err := Configured(false, parsed(t, "broker.conf", "\nslaveTimeout=soon"))
+	if err == nil || !strings.Contains(err.Error(), "broker.conf:2: slaveTimeout=soon") {
+		t.Errorf("a bad value: %v", err)
+	}
+	for _, o := range []Option{{"haJoinTimeoutMillis", "soon"}, {"haJoinTimeoutMillis", "-5"}, {"brokerName", "b"}} {
+		if err := Check(mustFind(t, "R"), 1, []Option{o}); err == nil || !strings.Contains(err.Error(), o.Name) {
+			t.Errorf("%s=%s: %v", o.Name, o.Value, err)
+		}
+	}
+}
+
+// TestPatience: a drill waits for what a file configures, and no drawn setup is waited for.
+func TestPatience(t *testing.T) {
+	for seed := range uint64(500) {
+		if s := Draw(prng.New(seed)); s.Patience() > 0 {
+			t.Fatalf("seed %d: %v", seed, s.Patience())
+		}
+	}
+	for key, want := range map[string]time.Duration{"controllerHeartBeatTimeout": 20 * time.Second, "writeLeaseDuration": 20 * time.Second, "haMaxTimeSlaveNotCatchup": 15 * time.Second} {
+		s := StandardSetup()
+		if err := s.Apply(key, "30s"); err != nil {
+			t.Fatal(err)
+		}
+		if s.Patience() != want {
+			t.Errorf("%s=30s: %v, want %v", key, s.Patience(), want)
+		}
+	}
+}
+
+// TestConfiguredNotices: what a daemon would refuse or remark, whoever asks a drill is told.
+func TestConfiguredNotices(t *testing.T) {
+	const named = "controllerAddr=a:1;b:1;c:1\n"
+	for name, c := range map[string]struct {
+		files []string
+		fails string
+		note  string
+	}{
+		"a spelling mistake":    {[]string{named + "minInsyncReplicas=2"}, "f0.conf:4: unknown key minInsyncReplicas (did you mean minInSyncReplicas?)", ""},
+		"an impossible floor":   {[]string{named + "minInSyncReplicas=-1"}, "minInSyncReplicas -1", ""},
+		"contradictory role":    {[]string{named + "brokerRole=ASYNC_MASTER\nallAckInSyncStateSet=true"}, "ASYNC_MASTER contradicts allAckInSyncStateSet=true", ""},
+		"two clusters":          {[]string{named + "totalReplicas=3", "totalReplicas=2"}, "f1.conf:1: totalReplicas=2 contradicts 3 of f0.conf:4", ""},
+		"a count of nothing":    {[]string{named + "inSyncReplicas=2"}, "", "inSyncReplicas=2 has no effect"},
+		"no controllers":        {[]string{"brokerName=a\nminInSyncReplicas=1"}, "", "controllerAddr names no controllers"},
+		"master and slave":      {[]string{named + "enableControllerMode=false\nminInSyncReplicas=1"}, "", "no broker starts with enableControllerMode=false"},
+		"a name server's file":  {[]string{"listenPort=9876"}, "", "nothing in f0.conf has an effect"},
+		"two files that agree":  {[]string{named + "totalReplicas=3\nslaveTimeout=3000", "totalReplicas=3\nslaveTimeout=3s\ncontrollerAddr=a:1,b:1,c:1"}, "", ""},
+		"a controller's file":   {[]string{"controllerDLegerPeers=n0-a:1;n1-b:1;n2-c:1"}, "", ""},
+		"an access list":        {[]string{named + "aclEnable=TRUE"}, "", "no broker starts with aclEnable=TRUE"},
+		"a file without remark": {[]string{named + "allAckInSyncStateSet=true\nautoCreateSubscriptionGroup=false"}, "", ""},
+	} {
+		var files []*properties.File
+		for i, text := range c.files {
+			files = append(files, parsed(t, "f"+strconv.Itoa(i)+".conf", strings.Replace(text, named, "# "+name+"\n#\n"+named, 1)))
+		}
+		got, err := Configured(false, files...)
+		switch {
+		case c.fails != "":
+			if err == nil || !strings.Contains(err.Error(), c.fails) {
+				t.Errorf("%s: %v, want %s", name, err, c.fails)
+			}
+		case err != nil:
+			t.Errorf("%s: %v", name, err)
+		case c.note == "" && len(got.Notes) > 0 || !strings.Contains(strings.Join(got.Notes, "\n"), c.note):
+			t.Errorf("%s: %q, want %q", name, got.Notes, c.note)
+		}
+	}
+	if _, err := Configured(true, parsed(t, "f", named+"flyingSaucers=1")); err != nil {
+		t.Errorf("unknown and allowed: %v", err)
+	}
+}
+
+// TestDrawnOrDerived: what runs draw, or derive from other options, is as the daemons have
+// it where files do not say.
+func TestDrawnOrDerived(t *testing.T) {
+	got, err := Configured(false, parsed(t, "broker.conf", "controllerAddr=a:1;b:1;c:1"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for seed := range uint64(30) {
+		s, _, err := arrange(mustFind(t, "R"), seed, RunOptions{Settings: got.Settings})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if s.BrokerOptions(0, "a1").SlaveReadEnable || s.Silence() != 10*time.Second {
+			t.Fatalf("seed %d: slaves serve reads, or a master is silent for %v", seed, s.Silence())
+		}
+	}
+	s := StandardSetup()
+	if err := s.Apply("sessionCloseGraceMillis", "2000"); err != nil || s.Silence() != 2*time.Second {
+		t.Errorf("%v, %v", err, s.Silence())
+	}
+}
+
+// TestFileSpelling: --set takes the names and the plain numbers of configuration files.
+func TestFileSpelling(t *testing.T) {
+	s := StandardSetup()
+	for _, o := range []Option{{"totalReplicas", "5"}, {"writeLeaseMillis", "12000"}, {"controllerHeartBeatTimeoutMills", "8000"}, {"slaveTimeout", "1500"}, {"fileReservedTime", "48"}} {
+		if err := s.Apply(o.Name, o.Value); err != nil {
+			t.Error(err)
+		}
+	}
+	if s.Replicas != 5 || s.LeaseDuration != 12*time.Second || s.HeartbeatTimeout != 8*time.Second || s.SlaveTimeout != 1500*time.Millisecond || s.Reserved != 48*time.Hour {
+		t.Errorf("%+v", s)
+	}
+	if err := s.Apply("fileReservedTime", "9000000000000"); err == nil {
+		t.Error("a time beyond all bounds is taken")
+	}
+}

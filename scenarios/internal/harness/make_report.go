@@ -1,0 +1,113 @@
+package harness
+
+import (
+	"fmt"
+	"strings"
+
+	"lockstep/checker"
+)
+
+// report turns a judged run into the schema.
+func (r *Run) report() *Report {
+	c := r.Judge.Ledger.Counts
+	rep := &Report{
+		Seed: r.Seed, Drill: r.Drill.ID, Host: r.World.Host(), Hash: fmt.Sprintf("%016x", r.World.Hash()),
+		SimulatedSeconds: seconds(r.World.Now()), WallSeconds: r.wall.Seconds(), Events: r.World.Stats().Events,
+		Sent: r.Load.Sent, Acknowledged: r.Queue.Acknowledged, Unknown: r.Queue.Unknown, Refused: r.Queue.Refused,
+		Lost: c.Lost, LossAllowed: c.LossAllowed, Duplicates: r.Queue.Duplicates, Consumed: r.Load.Consumed,
+		ResultCodes:    r.Load.Codes(),
+		TruncatedBytes: r.Judge.Truncated, Options: r.Setup.Options(), Timeline: r.Judge.Timeline, Roles: r.Judge.Roles,
+		Marks: r.Judge.Marks, RTOMillis: map[string]int64{},
+	}
+	for _, rc := range r.Judge.Recoveries { // tidy:unordered a maximum
+		for s, ms := range rc.Millis() {
+			rep.RTOMillis[string(s)] = max(rep.RTOMillis[string(s)], ms)
+		}
+	}
+	rep.Measure(r.Load.Ops, r.Queue.Sends, Phases{r.Judge.FirstFault, r.Back})
+	r.assert(rep)
+	r.verdict(rep)
+	r.answer(rep)
+	return rep
+}
+
+// assert checks the drill's clauses; one that fails is a finding.
+func (r *Run) assert(rep *Report) {
+	if len(r.Findings) > 0 && r.Findings[0].Judge == "world" {
+		return // the run ended early: its clauses say nothing
+	}
+	for _, a := range r.Drill.Assertions {
+		detail := a.Check(r)
+		if detail == Moot {
+			rep.Assertions = append(rep.Assertions, AssertionMade{Name: a.Name, Holds: true, Moot: true})
+			continue
+		}
+		rep.Assertions = append(rep.Assertions, AssertionMade{Name: a.Name, Holds: detail == "", Detail: detail})
+		if detail != "" {
+			r.Findings = append(r.Findings, checker.Finding{Judge: "assertion", Name: a.Name, Text: detail, At: r.World.Now()})
+		}
+	}
+}
+
+func (r *Run) verdict(rep *Report) {
+	rep.Verdict = Pass
+	if r.Drill.Expect != "" {
+		r.expect()
+	}
+	quiet, stale, breach := 0, 0, -1
+	for i, f := range r.Findings {
+		rep.Findings = append(rep.Findings, f.String())
+		switch f.Name {
+		case "vacuous":
+			quiet++
+		case "stale":
+			stale++
+		default:
+			if breach < 0 {
+				breach = i
+			}
+		}
+	}
+	switch {
+	case breach >= 0:
+		rep.Verdict, rep.Reason = Fail, rep.Findings[breach]
+	case stale > 0:
+		rep.Verdict, rep.Reason = Stale, rep.Findings[0]
+	case quiet > 0:
+		rep.Verdict, rep.Reason = Vacuous, rep.Findings[0]
+	}
+}
+
+// expect turns the finding that had to be made into a pass, and its absence into
+// a finding.
+func (r *Run) expect() {
+	var rest []checker.Finding
+	found := false
+	for _, f := range r.Findings {
+		if f.Name == r.Drill.Expect {
+			found = true
+			continue
+		}
+		rest = append(rest, f)
+	}
+	r.Findings = rest
+	if !found {
+		r.Findings = append(r.Findings, checker.Finding{Judge: "expectation", Name: "not-found", At: r.World.Now(),
+			Text: "the run leaves the contract and " + r.Drill.Expect + " must be found, but was not"})
+	}
+}
+
+// answer puts the four questions of chapter 13.18 into words.
+func (r *Run) answer(rep *Report) {
+	s := &r.Setup
+	policy := fmt.Sprintf("%d of the set", s.Count)
+	if s.All {
+		policy = "every member of the committed set"
+	}
+	var lead []string
+	for g := range s.Groups {
+		rec := r.Truth.Refresh(GroupName(g))
+		lead = append(lead, fmt.Sprintf("%s: set %v, retained %v", GroupName(g), rec.Set, rec.Retained))
+	}
+	rep.Answer(fmt.Sprintf("%s, %v, floor %d", policy, s.Class, s.Min), strings.Join(lead, "; "))
+}
