@@ -1,6 +1,8 @@
 package broker
 
 import (
+	"cmp"
+
 	"lockstep/internal/invariant"
 	"lockstep/node"
 	"lockstep/node/broker/internal/admin"
@@ -20,21 +22,26 @@ import (
 
 // Broker is one broker machine. The zero value is not usable; see New.
 type Broker struct {
-	o         Options
-	role      role.State
-	env       env.Env
-	log       commitlog.Log
-	store     commitlog.Store
+	o        Options
+	role     role.State
+	env      env.Env
+	log      commitlog.Log
+	store    commitlog.Store
+	routes   routes.Registration
+	metadata metadata.Tables
+	produce  produce.Service
+	consume  consume.Service
+	admin    admin.Service
+
+	mode   mode
+	replog replog.Log
+
+	// The parts of masterSlave. Only modes use them.
 	authority authority.Authority
 	link      authority.Link
 	master    replication.Master
 	quorum    replication.Quorum
 	slave     replication.Slave
-	routes    routes.Registration
-	metadata  metadata.Tables
-	produce   produce.Service
-	consume   consume.Service
-	admin     admin.Service
 
 	handlers   map[int32]*handler // looked up, never ranged over
 	lastSettle node.Time
@@ -44,15 +51,12 @@ type Broker struct {
 
 // connect gives each part the others that it needs. None gets the Broker.
 func (b *Broker) connect() {
-	log := replog.Log{Admitter: &b.authority, Appender: &b.log, Awaiter: &b.quorum, Reader: &b.log}
+	w := b.mode.connect()
+	log := replog.Log{Admitter: w.admitter, Appender: &b.log, Awaiter: w.awaiter, Reader: &b.log}
+	b.replog = log
 	b.env.Connect(&b.o)
-	b.log.Connect(&b.o, &b.env, &b.role, &b.store, &b.master, &b.metadata)
-	b.store.Connect(&b.o, &b.env, &b.role, &b.log, &b.authority, &b.link, &b.metadata)
-	b.authority.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, &b.link, &b.master, &b.quorum, &b.slave, &b.routes, &b.metadata)
-	b.link.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, &b.authority, &b.quorum)
-	b.master.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, &b.authority, &b.link, &b.quorum, &b.slave)
-	b.quorum.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, &b.authority, &b.link, &b.master, &b.produce)
-	b.slave.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, &b.authority, &b.link, &b.master)
+	b.log.Connect(&b.o, &b.env, &b.role, &b.store, w.master, &b.metadata)
+	b.store.Connect(&b.o, &b.env, &b.role, &b.log, w.authority, w.link, &b.metadata)
 	b.routes.Connect(&b.o, &b.env, &b.role, &b.store, &b.metadata)
 	b.metadata.Connect(&b.o, &b.env, log, &b.store, &b.consume)
 	b.produce.Connect(&b.o, &b.env, log, &b.metadata, &b.consume)
@@ -70,6 +74,10 @@ func New(o Options, r storage.Recovered) (*Broker, error) {
 		return nil, err
 	}
 	b := &Broker{o: o, handlers: map[int32]*handler{}}
+	var err error
+	if b.mode, err = b.newMode(); err != nil {
+		return nil, err
+	}
 	b.connect()
 	for _, h := range b.handlerTable() {
 		b.handlers[h.code] = &h
@@ -77,12 +85,13 @@ func New(o Options, r storage.Recovered) (*Broker, error) {
 	b.env.Open()
 	b.log.Open(r)
 	b.store.Open(r)
-	b.authority.Open(&b.metadata, &b.consume)
-	b.link.Open()
 	b.routes.Open()
 	b.produce.Open()
 	b.consume.Open()
 	if err := b.metadata.Open(r); err != nil {
+		return nil, err
+	}
+	if err := b.mode.open(r); err != nil {
 		return nil, err
 	}
 	return b, nil
@@ -94,20 +103,12 @@ var _ node.Machine = (*Broker)(nil)
 func (b *Broker) SessionUp(now node.Now, s node.SessionID, p node.Peer) {
 	b.env.Begin(now)
 	b.env.News = true
-	switch kind := b.env.KindOf(s); {
-	case s&node.Dialled == 0 && p.Link == wire.Replication:
-		b.master.ReplicaUp(s, p.Addr)
-	case s&node.Dialled == 0:
+	switch {
+	case s&node.Dialled == 0 && p.Link == wire.Remoting:
 		b.env.Adopt(s, env.SessionClient)
-	case kind == env.SessionController:
-		b.link.ControllerUp(s)
-	case kind == env.SessionNamesrv:
+	case b.env.KindOf(s) == env.SessionNamesrv:
 		b.routes.NamesrvUp(s)
-	case kind == env.SessionMasterAsk:
-		b.slave.AskUp()
-	case kind == env.SessionUpstream:
-		b.slave.UpstreamUp()
-	default:
+	case !b.mode.sessionUp(s, p):
 		b.env.Fx.Closes = append(b.env.Fx.Closes, s) // given up in the meantime
 	}
 }
@@ -115,11 +116,8 @@ func (b *Broker) SessionUp(now node.Now, s node.SessionID, p node.Peer) {
 // Receive records a frame: one switch from its session to its method.
 func (b *Broker) Receive(now node.Now, s node.SessionID, f *wire.Frame) {
 	b.env.Begin(now)
-	if f.Link == wire.Replication {
-		b.replicationFrame(s, f)
-		return
-	}
 	if f.Link != wire.Remoting {
+		b.mode.receive(s, f)
 		return
 	}
 	kind := b.env.KindOf(s)
@@ -128,23 +126,10 @@ func (b *Broker) Receive(now node.Now, s node.SessionID, f *wire.Frame) {
 		return
 	}
 	b.env.News = true
-	switch kind {
-	case env.SessionMasterAsk:
-		b.slave.AskAnswer(f)
-	case env.SessionController:
-		b.link.ControllerFrame(s, f)
-	case env.SessionNamesrv:
+	if kind == env.SessionNamesrv {
 		b.routes.NamesrvFrame(s, f)
-	}
-}
-
-// replicationFrame hands a frame to the session it came on: a slave's, or the master's.
-func (b *Broker) replicationFrame(s node.SessionID, f *wire.Frame) {
-	if f.Replica == nil {
-		return
-	}
-	if !b.master.SlaveFrame(s, f) && s == b.slave.Session() {
-		b.slave.UpstreamFrame(f)
+	} else {
+		b.mode.receive(s, f)
 	}
 }
 
@@ -152,38 +137,29 @@ func (b *Broker) replicationFrame(s node.SessionID, f *wire.Frame) {
 func (b *Broker) SessionDown(now node.Now, s node.SessionID, reason string) {
 	b.env.Begin(now)
 	b.env.News = true
-	kind := b.env.KindOf(s)
-	b.env.Forget(s)
-	switch kind {
+	switch b.env.KindOf(s) {
 	case env.SessionClient:
 		b.consume.SessionDown(now, s)
-	case env.SessionReplica:
-		b.master.ReplicaDown(s, reason)
-	case env.SessionUpstream, env.SessionMasterAsk:
-		b.slave.UpstreamDown(s, reason)
-	case env.SessionController:
-		b.link.ControllerDown(s)
 	case env.SessionNamesrv:
 		b.routes.NamesrvDown(s)
+	default:
+		b.mode.sessionDown(s, reason)
 	}
+	b.env.Forget(s)
 }
 
 // DiskDone records the end of an operation.
 func (b *Broker) DiskDone(now node.Now, r *storage.Result) {
 	b.env.Begin(now)
-	switch {
-	case b.log.DiskDone(r):
-	case env.OwnerOf(r) == env.OwnerCatchup:
-		b.master.CatchupDone(r)
-	default:
-		b.authority.StopDone(r)
+	if !b.log.DiskDone(r) {
+		b.mode.diskDone(r)
 	}
 }
 
 // Stop begins a graceful stop; a second call ends the life at once.
 func (b *Broker) Stop(now node.Now) {
 	b.env.Begin(now)
-	b.authority.BeginStop(now)
+	b.mode.stop()
 }
 
 // maxTurns bounds how often one Settle goes through its list; each further turn
@@ -195,10 +171,6 @@ func (b *Broker) Settle(now node.Now, fx *node.Effects) {
 	b.env.Begin(now)
 	fx.Take(&b.env.Out)
 	b.env.Fx = fx
-	if b.role.Serving() && b.lastSettle != 0 && now.Mono.Sub(b.lastSettle) > b.o.HAMaxTimeSlaveNotCatchup/2 {
-		b.master.SettleStall()
-	}
-	b.lastSettle = now.Mono
 	for turn := 0; ; turn++ {
 		if turn == maxTurns {
 			invariant.That(false, "settle does not settle: role %s, stop %d, cut %v", b.role.String(), b.role.Stop(), b.log.Cutting())
@@ -218,36 +190,21 @@ func (b *Broker) Settle(now node.Now, fx *node.Effects) {
 // something for a few parts only, so a part that needs an occasion is entered when there
 // is one.
 func (b *Broker) settle() {
-	b.authority.Settle()
-	b.master.SettleSessions()
-	switch {
-	case b.role.Serving():
-		b.quorum.SettleSet()
-		b.quorum.SettleConfirm()
-	case b.role.Following():
-		b.slave.SettleShown()
-	}
-	if b.quorum.Waiting() > 0 {
-		b.quorum.SettleWaiters()
-	}
+	b.mode.settleAuthority()
 	b.produce.SettleSendQueue()
 	b.log.SettleQueues()
 	b.settleServices(b.env.Now)
 	b.log.Settle()
-	b.master.SettleTransfers()
-	if b.role.Following() {
-		b.slave.Settle()
-	}
+	b.mode.settleReplication()
 	b.log.SettleCheckpoint()
 	b.store.SettleDamage()
 	b.store.MeasureDisk()
 	b.metadata.SettleJSONTables()
 	b.log.SettleUpkeep()
-	b.authority.SettleWritable()
 	if b.env.News || b.env.Now.Mono >= b.due {
 		b.settleUplinks()
 	}
-	b.authority.SettleLeaving()
+	b.mode.settleOutcome()
 }
 
 // settleServices derives what the request handlers owe. Records first, so that what this
@@ -262,28 +219,18 @@ func (b *Broker) settleServices(now node.Now) {
 
 // Deadline is the earliest instant at which Settle would do something by itself.
 func (b *Broker) Deadline() node.Time {
-	d := min(b.authority.Deadline(), b.master.Deadline(), b.uplinksDeadline(), b.produce.Deadline(), b.consume.Deadline())
-	if b.role.Following() {
-		d = min(d, b.slave.Deadline())
-	}
+	d := min(b.mode.deadline(), b.uplinksDeadline(), b.produce.Deadline(), b.consume.Deadline())
 	return b.metadata.Deadline(b.log.Deadline(d))
 }
 
 // Listeners are the remoting and the replication port.
 func (b *Broker) Listeners() []node.Listener {
-	listen, haListen := b.o.Listen, b.o.HAListen
-	if listen == "" {
-		listen = b.o.Address
-	}
-	if haListen == "" {
-		haListen = b.o.HAAddress
-	}
-	return []node.Listener{{Link: wire.Remoting, Addr: listen}, {Link: wire.Replication, Addr: haListen}}
+	return append([]node.Listener{{Link: wire.Remoting, Addr: cmp.Or(b.o.Listen, b.o.Address)}}, b.mode.listeners()...)
 }
 
 // CheckInvariants runs the expensive assertions.
 func (b *Broker) CheckInvariants() {
 	b.log.Check()
-	b.master.Check()
+	b.mode.check()
 	b.checkUplinks()
 }

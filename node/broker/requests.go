@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"slices"
 	"strconv"
 
 	"lockstep/node"
@@ -17,7 +18,7 @@ type handler struct {
 
 // handlerTable lists every request that the remoting port serves.
 func (b *Broker) handlerTable() []handler {
-	return []handler{
+	return slices.Concat([]handler{
 		{wire.ReqSendMessage, "send", b.produce.ServeSend, b.produce.Prepare},
 		{wire.ReqSendMessageV2, "send, short header", b.produce.ServeSend, b.produce.Prepare},
 		{wire.ReqSendBatch, "send a batch", b.produce.ServeSend, b.produce.Prepare},
@@ -60,15 +61,10 @@ func (b *Broker) handlerTable() []handler {
 		{wire.ReqGetBrokerRuntimeInfo, "runtime information", b.admin.ServeRuntimeInfo, nil},
 		{wire.ReqGetAllDelayOffset, "delay offsets (empty)", b.admin.ServeDelayOffsets, nil},
 		{wire.ReqGetAllMessageRequestMode, "request modes (empty)", b.admin.ServeRequestModes, nil},
-
-		{wire.ReqExchangeHAInfo, "replication address", b.master.ServeExchange, nil},
-		{wire.ReqGetHAStatus, "replication status", b.master.ServeHAStatus, nil},
-		{wire.ReqGetEpochCache, "epoch list", b.master.ServeEpochs, nil},
-		{wire.ReqRoleChanged, "role notice", b.link.ServeNotice, nil},
-
+	}, b.mode.handlers(), []handler{
 		{wire.ReqEndTransaction, "end a transaction (refused)", b.serveUnavailable, nil},
 		{wire.ReqRecallMessage, "recall a message (refused)", b.serveUnavailable, nil},
-	}
+	})
 }
 
 // Request is a request code that brokers know, and what it asks for.
@@ -80,7 +76,9 @@ type Request struct {
 // Requests lists the rows of the dispatch table.
 func Requests() []Request {
 	var out []Request
-	for _, h := range new(Broker).handlerTable() {
+	b := new(Broker)
+	b.mode = controllerMode{masterSlave{b}}
+	for _, h := range b.handlerTable() {
 		out = append(out, Request{h.code, h.name})
 	}
 	return out

@@ -25,15 +25,16 @@ type Status struct {
 
 // Status returns where the broker stands as of its last fact.
 func (b *Broker) Status() Status {
+	m := b.mode.status()
 	return Status{
 		Self: b.store.Self(), Role: b.role.String(), Serving: b.role.Serving(), Epoch: b.role.Epoch(),
-		Set: b.quorum.Members(), SetEpoch: b.quorum.SetEpoch(), Min: b.log.Min(), End: b.log.End(), Written: b.log.Written(),
-		Durable: b.log.Durable(), Confirm: b.log.Confirm(), Writable: b.authority.Unwritable(b.env.Now.Mono) == nil,
+		Set: m.set, SetEpoch: m.setEpoch, Min: b.log.Min(), End: b.log.End(), Written: b.log.Written(),
+		Durable: b.log.Durable(), Confirm: b.log.Confirm(), Writable: m.writable,
 	}
 }
 
 // Conditions lists what readiness and writability depend on.
-func (b *Broker) Conditions() []node.Condition { return b.authority.Conditions() }
+func (b *Broker) Conditions() []node.Condition { return b.mode.conditions() }
 
 // Derived returns the replicated tables, one row a line in ascending order. Brokers with
 // the same log return the same lines. It is for judges, tools and tests in the same process.

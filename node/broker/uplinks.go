@@ -8,7 +8,7 @@ import (
 // settleUplinks keeps controllers and name servers informed, and this broker by them.
 func (b *Broker) settleUplinks() {
 	b.env.News = false
-	b.link.Settle()
+	b.mode.settleUplinks()
 	b.routes.Settle()
 	b.due = b.uplinksDue()
 }
@@ -30,10 +30,10 @@ func (b *Broker) checkUplinks() {
 	}
 	due := b.uplinksDue()
 	invariant.That(b.due == due, "controllers and name servers are due at %d, noted is %d", due, b.due)
-	b.link.Settle()
+	b.mode.settleUplinks()
 	b.routes.Settle()
 	invariant.That(b.env.Out.Empty() && !b.env.News, "a controller or name server waited for no news")
 }
 
 // uplinksDue is when a controller or name server is next owed something.
-func (b *Broker) uplinksDue() node.Time { return min(b.link.Deadline(), b.routes.Deadline()) }
+func (b *Broker) uplinksDue() node.Time { return min(b.mode.uplinksDue(), b.routes.Deadline()) }

@@ -36,6 +36,20 @@ type Options struct {
 	// NamesrvAddr lists the name servers.
 	NamesrvAddr []string `key:"namesrvAddr"`
 
+	// Mode is the replication mode. It has no key: a file selects it by its other keys.
+	Mode Mode
+	// BrokerID gives the role in classic mode: 0 is the master, any other a slave.
+	BrokerID ha.BrokerID `key:"brokerId"`
+	// HAMasterAddress is the master's replication address in classic mode. A slave
+	// without it asks the name servers.
+	HAMasterAddress string `key:"haMasterAddress"`
+	// DLegerGroup names the Raft group in DLedger mode. The spelling is RocketMQ's.
+	DLegerGroup string `key:"dLegerGroup"`
+	// DLegerPeers lists its members: n0-host:port;n1-host:port.
+	DLegerPeers string `key:"dLegerPeers"`
+	// DLegerSelfID is this broker's name among them.
+	DLegerSelfID string `key:"dLegerSelfId"`
+
 	// FlushDiskType decides what the local watermark is: durable or written (P11).
 	FlushDiskType FlushDiskType `key:"flushDiskType"`
 	// BrokerRole is how this broker leads: SYNC_MASTER waits for replicas, ASYNC_MASTER

@@ -47,7 +47,7 @@ func (o *Options) validateNames(c *complaints) {
 	c.unless(node.Dialable(o.HAAddress), "haServerAddr %q is nothing slaves can dial: set brokerIP2 to a host name or an IP address, and haListenPort", o.HAAddress)
 	c.unless(o.Address == "" || o.Address != o.HAAddress,
 		"brokerAddr and haServerAddr are both %s: replication needs a port of its own (haListenPort)", o.Address)
-	c.unless(len(o.ControllerAddr) > 0,
+	c.unless(len(o.ControllerAddr) > 0 || o.Mode != ModeController,
 		"controllerAddr is empty: list the controllers' broker-facing addresses, separated by ;")
 	c.unless(len(o.ControllerAddr) <= maxControllers, "controllerAddr lists %d controllers, at most %d", len(o.ControllerAddr), maxControllers)
 	c.unless(len(o.NamesrvAddr) <= maxNamesrvs, "namesrvAddr lists %d name servers, at most %d", len(o.NamesrvAddr), maxNamesrvs)

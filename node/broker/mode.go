@@ -1,0 +1,79 @@
+package broker
+
+import (
+	"fmt"
+
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/replog"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+// Mode says how a group replicates its log and who chooses the master.
+type Mode = config.Mode
+
+// The replication modes.
+const (
+	ModeController = config.ModeController
+	ModeClassic    = config.ModeClassic
+	ModeDLedger    = config.ModeDLedger
+)
+
+// mode decides the role, replicates the log and acknowledges writes. All modes share the
+// commit log, the routes and the request handlers, none of which knows the mode.
+type mode interface {
+	connect() wiring
+	open(r storage.Recovered) error // after the shared parts are open
+	listeners() []node.Listener     // besides the remoting port
+	handlers() []handler            // its rows of the dispatch table
+
+	// Facts that no shared part owns.
+	sessionUp(s node.SessionID, p node.Peer) (wanted bool)
+	receive(s node.SessionID, f *wire.Frame)
+	sessionDown(s node.SessionID, reason string) // env still knows the session's kind
+	diskDone(r *storage.Result)
+	stop()
+
+	// Steps of Broker.settle, in order.
+	settleAuthority()   // role, confirm offset and answers, before new requests are appended
+	settleReplication() // what goes to other replicas
+	settleUplinks()     // only on env.News or at uplinksDue
+	settleOutcome()     // writability and exit
+
+	deadline() node.Time
+	uplinksDue() node.Time
+	conditions() []node.Condition
+	status() modeStatus
+	check()
+}
+
+// wiring is what the shared parts need of a mode.
+type wiring struct {
+	admitter  replog.Admitter
+	awaiter   replog.Awaiter
+	authority commitlog.Authority
+	link      commitlog.Controllers
+	master    commitlog.Master
+}
+
+// modeStatus is a mode's share of Status and of the gauges.
+type modeStatus struct {
+	set      ha.IDs
+	setEpoch ha.SetEpoch
+	writable bool
+	sessions int
+	lagBytes int64
+}
+
+// newMode returns the mode that the options select.
+func (b *Broker) newMode() (mode, error) {
+	switch b.o.Mode {
+	case ModeController:
+		return controllerMode{masterSlave{b}}, nil
+	default:
+		return nil, fmt.Errorf("broker options: this build has no %v mode", b.o.Mode)
+	}
+}

@@ -1,0 +1,72 @@
+package broker
+
+import (
+	"lockstep/node"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+// controllerMode lets the controllers elect the master and commit the SyncStateSet.
+type controllerMode struct{ masterSlave }
+
+func (m controllerMode) connect() wiring { return m.connectTo(&m.b.authority) }
+
+func (m controllerMode) open(storage.Recovered) error {
+	m.b.authority.Open(&m.b.metadata, &m.b.consume)
+	m.b.link.Open()
+	return nil
+}
+
+func (m controllerMode) handlers() []handler {
+	return append(m.masterSlave.handlers(), handler{wire.ReqRoleChanged, "role notice", m.b.link.ServeNotice, nil})
+}
+
+func (m controllerMode) sessionUp(s node.SessionID, p node.Peer) bool {
+	if m.b.env.KindOf(s) != env.SessionController {
+		return m.masterSlave.sessionUp(s, p)
+	}
+	m.b.link.ControllerUp(s)
+	return true
+}
+
+func (m controllerMode) receive(s node.SessionID, f *wire.Frame) {
+	if f.Link == wire.Remoting && m.b.env.KindOf(s) == env.SessionController {
+		m.b.link.ControllerFrame(s, f)
+	} else {
+		m.masterSlave.receive(s, f)
+	}
+}
+
+func (m controllerMode) sessionDown(s node.SessionID, reason string) {
+	if m.b.env.KindOf(s) == env.SessionController {
+		m.b.link.ControllerDown(s)
+	} else {
+		m.masterSlave.sessionDown(s, reason)
+	}
+}
+
+func (m controllerMode) stop() { m.b.authority.BeginStop(m.b.env.Now) }
+
+func (m controllerMode) settleAuthority() {
+	b := m.b
+	m.settleStall()
+	b.authority.Settle()
+	b.master.SettleSessions()
+	switch {
+	case b.role.Serving():
+		b.quorum.SettleSet()
+		b.quorum.SettleConfirm()
+	case b.role.Following():
+		b.slave.SettleShown()
+	}
+	if b.quorum.Waiting() > 0 {
+		b.quorum.SettleWaiters()
+	}
+}
+
+func (m controllerMode) settleUplinks() { m.b.link.Settle() }
+
+func (m controllerMode) uplinksDue() node.Time { return m.b.link.Deadline() }
+
+func (m controllerMode) conditions() []node.Condition { return m.b.authority.Conditions() }
