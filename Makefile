@@ -14,7 +14,7 @@ export CGO_ENABLED ?= 0
 
 # The package that takes longest is named first, so that it does not begin last.
 test:
-	$(GO) test ./scenarios ./...
+	$(GO) test ./scenarios/internal/drills ./...
 
 lint:
 	bash .ci/lint

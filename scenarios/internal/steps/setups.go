@@ -25,6 +25,7 @@ func Replicas2(s *harness.Setup) string {
 	return ""
 }
 
+// QuickFailover pins a group that replaces a lost master quickly.
 func QuickFailover(rnd *prng.Source, s *harness.Setup) {
 	Trio(rnd, s, 3)
 	s.HeartbeatTimeout, s.ScanInterval = 3*time.Second, time.Second
