@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"lockstep/internal/prng"
+	"lockstep/node/broker"
 	"lockstep/sim"
 )
 
@@ -66,6 +67,7 @@ func arrange(d *Drill, seed uint64, o RunOptions) (*Setup, *prng.Source, error) 
 		s.Reserved = 0 // where logs part may have expired else, and only an operator helps then
 	}
 	s.Clamp(o.Settings...)
+	s.fitMode()
 	if err := s.Validate(); err != nil {
 		return nil, nil, fmt.Errorf("%s seed %d, where options that are not set are drawn or the drill's: %w", d.ID, seed, err)
 	}
@@ -79,7 +81,7 @@ func arrange(d *Drill, seed uint64, o RunOptions) (*Setup, *prng.Source, error) 
 
 // follow takes the options of a plan as they are: what they contradict is not drawn.
 func (s *Setup) follow(p *sim.Plan) error {
-	s.World, s.Daemons = sim.DefaultOptions(), nil // a plan names what differs
+	s.Mode, s.World, s.Daemons = broker.ModeController, sim.DefaultOptions(), nil // a plan names what differs
 	for _, x := range p.Settings {
 		if err := s.Apply(x.Name, x.Value); err != nil {
 			return err
@@ -120,7 +122,7 @@ func (s *Setup) Validate() error {
 	}{
 		{"groups", s.Groups, 1, maxGroups},
 		{"replicas", s.Replicas, 1, maxReplicas},
-		{"controllers", s.Controllers, 1, maxControllers},
+		{"controllers", s.Controllers, s.leastControllers(), maxControllers},
 		{"namesrvs", s.Namesrvs, 1, maxNamesrvs},
 		{"queues", s.Queues, 1, maxQueues},
 		{"clients", s.Clients, minClients, maxClients},
@@ -143,6 +145,9 @@ func (s *Setup) Validate() error {
 	}
 	if most := s.largestBody(); s.BodyBytes < 1 || s.BodyBytes > most {
 		return fmt.Errorf("bodyBytes %d is not in 1..%d, what a record can hold with mappedFileSizeCommitLog %d", s.BodyBytes, most, s.SegmentBytes)
+	}
+	if s.Controllers == 0 {
+		return nil
 	}
 	return s.controllerOptions(0).Validate()
 }

@@ -164,6 +164,7 @@ func (r *Run) BootClient(name string) func(l sim.Life) (node.Machine, sim.Doer, 
 // BrokerOptions is the configuration of a broker of the setup.
 func (s *Setup) BrokerOptions(g int, host string) broker.Options {
 	o := broker.DefaultOptions()
+	o.Mode = s.Mode
 	o.BrokerName, o.BrokerClusterName = GroupName(g), ClusterName
 	o.Listen, o.Address = Addr(host, BrokerPort), Addr(host, BrokerPort)
 	o.HAListen, o.HAAddress = Addr(host, HAPort), Addr(host, HAPort)

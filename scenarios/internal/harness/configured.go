@@ -32,7 +32,7 @@ var inFiles = map[string]string{"totalReplicas": "replicas", "writeLeaseMillis":
 // clients of a drill have to.
 var placed = []string{"brokerName", "brokerClusterName", "listenAddr", "haListenAddr", "brokerAddr", "haServerAddr", "storeHost", "fileReservedTime",
 	"mappedFileSizeCommitLog", "controllerDLegerGroup", "controllerDLegerSelfId", "controllerDLegerPeers", "initialiseControllers", "rejoinControllers", "writeLeaseGroups",
-	"autoCreateSubscriptionGroup", "brokerPermission"}
+	"autoCreateSubscriptionGroup", "brokerPermission", "brokerId", "haMasterAddress", "dLegerGroup", "dLegerPeers", "dLegerSelfId"}
 
 // ofDaemons reports whether a key configures brokers or controllers and has no option of
 // its own in a setup.

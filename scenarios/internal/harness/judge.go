@@ -190,6 +190,10 @@ func (j *Judge) committed(e event.Event) {
 
 // promoted checks the ledger against the log of a master that begins to serve.
 func (j *Judge) promoted(e event.Event) {
+	if j.truth.mode != broker.ModeController {
+		j.Ledger.Promoted(j.servesUnelected(e))
+		return
+	}
 	rec := j.truth.Refresh(e.Group)
 	id := j.truth.ID(e.Node)
 	start := j.beginOf(electionID{e.Group, e.Epoch})

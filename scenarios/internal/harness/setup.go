@@ -28,6 +28,8 @@ func (s *Setup) Victims() (out []string) {
 // configuration of its nodes and the load. It is printed first, kept in plans and
 // counted by sweeps.
 type Setup struct {
+	Mode broker.Mode
+
 	Groups      int // broker groups, 1–2
 	Replicas    int // per group, 2, 3 or 5; in some random worlds 1
 	Controllers int // 1, 3 or 5
@@ -289,6 +291,7 @@ func wordField[T interface {
 
 func (s *Setup) fields() []field {
 	return []field{
+		wordField("mode", &s.Mode, broker.ModeController, broker.ModeClassic, broker.ModeDLedger),
 		intField("groups", &s.Groups), intField("replicas", &s.Replicas), intField("controllers", &s.Controllers),
 		intField("namesrvs", &s.Namesrvs), boolField("allAckInSyncStateSet", &s.All), intField("inSyncReplicas", &s.Count),
 		intField("minInSyncReplicas", &s.Min), wordField("flushDiskType", &s.Flush, broker.SyncFlush, broker.AsyncFlush),

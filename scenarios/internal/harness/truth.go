@@ -11,6 +11,7 @@ import (
 
 	"lockstep/checker"
 	"lockstep/internal/ha"
+	"lockstep/node/broker"
 	"lockstep/node/controller"
 	"lockstep/sim"
 	"lockstep/storage"
@@ -21,6 +22,7 @@ import (
 // is what the ledger compares the product's words with.
 type Truth struct {
 	setup *Setup
+	mode  broker.Mode // in force: a drill may migrate
 	disk  func(node string) *vfs.Mem
 	up    func(node string) bool
 	// committed is the running controller that applied most of the log, and how far.
@@ -66,7 +68,7 @@ var _ checker.Truth = (*Truth)(nil)
 
 // NewTruth returns a Truth that is not yet attached to a world.
 func NewTruth(s *Setup) *Truth {
-	return &Truth{setup: s, IDs: map[string]ha.BrokerID{}, files: map[int64]string{},
+	return &Truth{setup: s, mode: s.Mode, IDs: map[string]ha.BrokerID{}, files: map[int64]string{},
 		unwell: map[*sim.Fault]bool{}, wellFrom: map[string]int64{}, healed: map[string]bool{}, liars: map[string]bool{}, lying: map[string]int{}}
 }
 
@@ -75,6 +77,9 @@ func GroupIndex(group string) int { return int(group[len(group)-1] - 'a') }
 
 // ID is the broker id in the node's identity file, 0 while it has none.
 func (t *Truth) ID(node string) ha.BrokerID {
+	if t.mode != broker.ModeController {
+		return nodeNumber(node)
+	}
 	if id := t.IDs[node]; id != 0 {
 		return id
 	}
