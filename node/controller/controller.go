@@ -22,10 +22,12 @@ import (
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
+	"go.etcd.io/raft/v3/tracker"
 
 	"lockstep/internal/event"
 	"lockstep/internal/invariant"
 	"lockstep/node"
+	"lockstep/node/internal/raftnode"
 	"lockstep/node/wire"
 	"lockstep/storage"
 	"lockstep/storage/raftstore"
@@ -54,7 +56,7 @@ type Controller struct {
 	appTerm  uint64 // term of that entry
 	replayed uint64 // entries up to here were applied in an earlier life: no events again
 
-	rn      *raft.RawNode
+	rn      *raftnode.Node
 	log     *raft.MemoryStorage
 	conf    *pb.ConfState
 	raftID  uint64
@@ -239,7 +241,7 @@ func (c *Controller) settleStop(now node.Now) {
 		return
 	}
 	if c.lead != nil && now.Mono < c.stopBy {
-		if to := c.transferee(); to != 0 {
+		if to := c.rn.Transferee(func(_ uint64, pr tracker.Progress) bool { return pr.RecentActive }); to != 0 {
 			if !c.lead.transferring {
 				c.lead.transferring = true
 				c.rn.TransferLeader(to)
@@ -250,19 +252,6 @@ func (c *Controller) settleStop(now node.Now) {
 		}
 	}
 	c.leave(node.ExitClean, "stopped")
-}
-
-// transferee is the voter best suited to lead next, or 0.
-func (c *Controller) transferee() uint64 {
-	st := c.rn.Status()
-	best, match := uint64(0), uint64(0)
-	for _, id := range c.conf.GetVoters() {
-		pr, ok := st.Progress[id]
-		if id != c.raftID && ok && pr.RecentActive && pr.Match >= match {
-			best, match = id, pr.Match
-		}
-	}
-	return best
 }
 
 // leave ends the node's life at the end of this batch.

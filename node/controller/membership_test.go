@@ -13,6 +13,7 @@ import (
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/internal/raftnode"
 	"lockstep/node/wire"
 	"lockstep/storage"
 	"lockstep/storage/raftstore"
@@ -365,12 +366,12 @@ func TestForeignFrames(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return peerFrame(frameRaft, body)
+		return raftnode.Frame(frameRaft, body)
 	}
 	beat := func(from, to, term uint64) *pb.Message {
 		return &pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(from), To: new(to), Term: new(term)}
 	}
-	damaged := peerFrame(frameHello, hi.encode())
+	damaged := raftnode.Frame(frameHello, hi.encode())
 	damaged.Body[9] ^= 1
 	cases := []struct {
 		name   string
@@ -382,12 +383,12 @@ func TestForeignFrames(t *testing.T) {
 		{"raft first", nil, raft(beat(1, 2, 9)), "before a hello", ""},
 		{"empty", nil, wire.Frame{Link: wire.Raft}, "of 0 bytes", ""},
 		{"damaged", nil, damaged, "wrong checksum", ""},
-		{"welcome", nil, peerFrame(frameWelcome, hi.encode()), "does not belong here", ""},
+		{"welcome", nil, raftnode.Frame(frameWelcome, hi.encode()), "does not belong here", ""},
 		{"another sender", &hi, raft(beat(3, 2, 9)), "on the session of", ""},
 		{"another receiver", &hi, raft(beat(1, 3, 9)), "on the session of", ""},
 		{"local message", &hi, raft(&pb.Message{Type: pb.MsgHup.Enum(), From: new(uint64(1)), To: new(uint64(2))}), "may not come from a peer", ""},
 		{"proposal", &hi, raft(&pb.Message{Type: pb.MsgProp.Enum(), From: new(uint64(1)), To: new(uint64(2))}), "may not come from a peer", ""},
-		{"garbage", &hi, peerFrame(frameRaft, []byte{0xff, 1, 2}), "does not decode", ""},
+		{"garbage", &hi, raftnode.Frame(frameRaft, []byte{0xff, 1, 2}), "does not decode", ""},
 		{"gap in entries", &hi, raft(&pb.Message{Type: pb.MsgApp.Enum(), From: new(uint64(1)), To: new(uint64(2)), Term: new(uint64(99)), Index: new(uint64(4)),
 			Entries: []*pb.Entry{{Index: new(uint64(7)), Term: new(uint64(1))}}}), "does not follow", ""},
 		{"bad snapshot", &hi, raft(&pb.Message{Type: pb.MsgSnap.Enum(), From: new(uint64(1)), To: new(uint64(2)), Term: new(uint64(99)),
@@ -406,7 +407,7 @@ func TestForeignFrames(t *testing.T) {
 			id := node.SessionID(1000 + i)
 			l.c.SessionUp(b.clock(), id, node.Peer{Link: wire.Raft, Addr: "x"})
 			if c.hello != nil {
-				f := peerFrame(frameHello, c.hello.encode())
+				f := raftnode.Frame(frameHello, c.hello.encode())
 				l.c.Receive(b.clock(), id, &f)
 			}
 			if c.frame.Link == wire.Raft && (c.hello == nil || len(c.frame.Body) > 0) {

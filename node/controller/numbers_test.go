@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"lockstep/internal/ha"
+	"lockstep/node/internal/raftnode"
 	"lockstep/node/wire"
 )
 
@@ -203,7 +204,7 @@ func TestAbsurdRaftNumbers(t *testing.T) {
 	term := c.rn.BasicStatus().HardState.GetTerm()
 	for name, mod := range map[string]func(*pb.Message){
 		"term":        func(m *pb.Message) { m.Term = new(uint64(math.MaxUint64)) },
-		"large term":  func(m *pb.Message) { m.Term = new(uint64(maxRaftNumber + 1)) },
+		"large term":  func(m *pb.Message) { m.Term = new(uint64(raftnode.MaxNumber + 1)) },
 		"commit":      func(m *pb.Message) { m.Commit = new(uint64(math.MaxUint64)) },
 		"index":       func(m *pb.Message) { m.Index = new(uint64(math.MaxUint64)) },
 		"log term":    func(m *pb.Message) { m.LogTerm = new(uint64(math.MaxUint64)) },

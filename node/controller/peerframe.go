@@ -1,17 +1,12 @@
 package controller
 
 import (
-	"encoding/binary"
 	"fmt"
-	"hash/crc32"
 
 	"lockstep/internal/ha"
-	"lockstep/node/wire"
 )
 
-// Bodies of frames between controllers:
-//
-//	1  kind   4  CRC-32C of kind and payload   n  payload
+// Kinds of frames between controllers.
 //
 // A session carries messages one way, from the controller that dialled. It opens
 // with a hello, answered by a welcome or a refusal, and a hello may come again
@@ -22,7 +17,6 @@ const (
 	frameRefuse  = 3
 	frameRaft    = 4
 
-	peerFrameHead = 5
 	// helloVersion is raised when the meaning of frames changes.
 	helloVersion = 1
 )
@@ -48,34 +42,6 @@ type refusal struct {
 	cluster string // of the refusing controller
 	lost    bool   // the receiver is known with another store: it lost its vote (P17)
 	reason  string
-}
-
-var castagnoli = crc32.MakeTable(crc32.Castagnoli)
-
-func peerFrame(kind byte, payload []byte) wire.Frame {
-	return sealPeerFrame(kind, append(make([]byte, peerFrameHead, peerFrameHead+len(payload)), payload...))
-}
-
-// sealPeerFrame completes a body whose payload begins behind room for the head.
-func sealPeerFrame(kind byte, b []byte) wire.Frame {
-	b[0] = kind
-	binary.BigEndian.PutUint32(b[1:], peerChecksum(b))
-	return wire.Frame{Link: wire.Raft, Body: b}
-}
-
-func peerChecksum(b []byte) uint32 {
-	return crc32.Update(crc32.Checksum(b[:1], castagnoli), castagnoli, b[peerFrameHead:])
-}
-
-func openPeerFrame(f *wire.Frame) (kind byte, payload []byte, err error) {
-	b := f.Body
-	if len(b) < peerFrameHead {
-		return 0, nil, fmt.Errorf("controller frame of %d bytes", len(b))
-	}
-	if binary.BigEndian.Uint32(b[1:]) != peerChecksum(b) {
-		return 0, nil, fmt.Errorf("controller frame with a wrong checksum")
-	}
-	return b[0], b[peerFrameHead:], nil
 }
 
 func (h *hello) encode() []byte {

@@ -12,6 +12,7 @@ import (
 	"lockstep/internal/invariant"
 	"lockstep/internal/prng"
 	"lockstep/node"
+	"lockstep/node/internal/raftnode"
 	"lockstep/node/wire"
 )
 
@@ -137,7 +138,7 @@ func (h hello) same(x hello) bool {
 
 func (c *Controller) sayHello(p *peer, h hello) {
 	p.said, p.welcome = h, false
-	c.out.Send(p.out, peerFrame(frameHello, h.encode()))
+	c.out.Send(p.out, raftnode.Frame(frameHello, h.encode()))
 }
 
 // SessionUp records a stream.
@@ -202,7 +203,7 @@ func (c *Controller) Receive(now node.Now, id node.SessionID, f *wire.Frame) {
 func (c *Controller) hangUp(id node.SessionID) { c.out.Closes = append(c.out.Closes, id) }
 
 func (c *Controller) peerFrame(now node.Now, id node.SessionID, s *session, f *wire.Frame) error {
-	kind, payload, err := openPeerFrame(f)
+	kind, payload, err := raftnode.Open(f)
 	if err != nil {
 		return err
 	}
@@ -261,7 +262,7 @@ func (c *Controller) greeted(id node.SessionID, s *session, h hello) error {
 				p.rejoin = h.store
 			}
 		}
-		c.out.Send(id, peerFrame(frameRefuse, x.encode()))
+		c.out.Send(id, raftnode.Frame(frameRefuse, x.encode()))
 		if p := c.peerOf(h.node); p == nil || p.objects != x.reason {
 			c.emit(event.Event{Kind: event.HandshakeRefused, Text: "controller " + h.node + ": " + x.reason})
 			if p != nil {
@@ -283,7 +284,7 @@ func (c *Controller) greeted(id node.SessionID, s *session, h hello) error {
 			s.raftID = h.raftID
 		}
 	}
-	c.out.Send(id, peerFrame(frameWelcome, answer.encode()))
+	c.out.Send(id, raftnode.Frame(frameWelcome, answer.encode()))
 	if p.up && p.outdated() {
 		c.sayHello(p, c.helloTo(p)) // it is somebody else than when it was last asked
 	}
@@ -340,7 +341,7 @@ func (c *Controller) sendPeer(to uint64, body []byte) bool {
 	if p == nil || !p.up || !p.welcome || p.heard.cluster != c.cluster() || p.heard.cluster == "" || p.heard.raftID != to {
 		return false
 	}
-	c.out.Send(p.out, sealPeerFrame(frameRaft, body))
+	c.out.Send(p.out, raftnode.Seal(frameRaft, body))
 	return true
 }
 

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"lockstep/internal/ha"
+	"lockstep/node/internal/raftnode"
 	"lockstep/node/wire"
 )
 
@@ -202,7 +203,7 @@ func FuzzSnapshot(f *testing.F) {
 			}
 		}
 		frame := wire.Frame{Link: wire.Raft, Body: b}
-		if _, _, err := openPeerFrame(&frame); err == nil && len(b) < peerFrameHead {
+		if _, _, err := raftnode.Open(&frame); err == nil && len(b) < raftnode.FrameHead {
 			t.Error("a short frame was opened")
 		}
 	})

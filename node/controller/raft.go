@@ -11,6 +11,7 @@ import (
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
 	"lockstep/node"
+	"lockstep/node/internal/raftnode"
 	"lockstep/storage/raftstore"
 )
 
@@ -20,8 +21,6 @@ const (
 	maxRaftMessage  = 256 << 10
 	maxRaftInflight = 16
 	maxUncommitted  = 4 << 20
-	// smallRaftMessage is the room for a message and its frame's head; most are heartbeats.
-	smallRaftMessage = 64
 )
 
 // startRaft makes the raft member from what the store holds.
@@ -42,12 +41,10 @@ func (c *Controller) startRaft(rec raftstore.Recovered) error {
 	}
 	c.replayed = rec.Hard.Commit
 	c.store.durable = rec.Hard
-	rn, err := raft.NewRawNode(&raft.Config{
+	rn, err := raftnode.New(raft.Config{
 		ID: c.raftID, ElectionTick: c.o.ElectionTicks, HeartbeatTick: c.o.HeartbeatTicks,
-		Storage: c.log, Applied: c.applied, AsyncStorageWrites: true,
+		Storage: c.log, Applied: c.applied,
 		MaxSizePerMsg: maxRaftMessage, MaxInflightMsgs: maxRaftInflight, MaxUncommittedEntriesSize: maxUncommitted,
-		CheckQuorum: true, PreVote: true, ReadOnlyOption: raft.ReadOnlySafe, Logger: raftLogger{},
-		DisableProposalForwarding: true, StepDownOnRemoval: true,
 	})
 	if err != nil {
 		return fmt.Errorf("controller raft: %w", err)
@@ -106,21 +103,7 @@ func (c *Controller) route(now node.Now, m *pb.Message) {
 }
 
 // respond delivers the messages that waited for a local write or an apply.
-func (c *Controller) respond(ms []*pb.Message) {
-	for _, m := range ms {
-		if m.GetTo() == c.raftID {
-			c.stepLocal(m)
-		} else {
-			c.sendRaft(m)
-		}
-	}
-}
-
-// stepLocal steps a message that this node made itself; raft accepts those.
-func (c *Controller) stepLocal(m *pb.Message) {
-	err := c.rn.Step(m)
-	invariant.That(err == nil, "raft refused its own %s: %v", m.GetType(), err)
-}
+func (c *Controller) respond(ms []*pb.Message) { c.rn.Deliver(ms, c.sendRaft) }
 
 // applyEntry applies one committed entry.
 func (c *Controller) applyEntry(now node.Now, e *pb.Entry) {
@@ -207,42 +190,21 @@ func (c *Controller) ready() bool {
 
 // sendRaft sends m to its peer, or tells raft that it could not.
 func (c *Controller) sendRaft(m *pb.Message) {
-	room := make([]byte, peerFrameHead, smallRaftMessage)
-	body, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend(room, m)
-	invariant.That(err == nil, "raft message does not encode: %v", err)
-	snap := m.GetType() == pb.MsgSnap
-	sent := c.sendPeer(m.GetTo(), c.announceLevel(body))
-	if !sent {
-		c.rn.ReportUnreachable(m.GetTo())
-	}
-	if snap {
-		status := raft.SnapshotFinish
-		if !sent {
-			status = raft.SnapshotFailure
-		}
-		c.rn.ReportSnapshot(m.GetTo(), status)
-	}
+	c.rn.ReportSent(m, c.sendPeer(m.GetTo(), c.announceLevel(raftnode.Encode(raftnode.NewBody(0), m))))
 }
 
 // receiveRaft steps a message of a verified peer. The message may still be
 // anything: its end points must be the session's, and it may not claim that this
 // node holds what it does not.
 func (c *Controller) receiveRaft(s *session, body []byte) error {
-	m := &pb.Message{}
-	if err := proto.Unmarshal(body, m); err != nil {
-		return fmt.Errorf("raft message does not decode: %w", err)
-	}
-	if m.GetFrom() != s.raftID || m.GetTo() != c.raftID {
-		return fmt.Errorf("raft message from %d to %d on the session of %d to %d", m.GetFrom(), m.GetTo(), s.raftID, c.raftID)
-	}
-	if raft.IsLocalMsg(m.GetType()) || len(m.GetResponses()) > 0 || m.GetType() == pb.MsgProp {
-		return fmt.Errorf("raft message %s may not come from a peer", m.GetType())
-	}
-	if high := max(m.GetTerm(), m.GetLogTerm(), m.GetIndex(), m.GetCommit(), m.GetRejectHint(), m.GetVote()); high > maxRaftNumber {
-		return fmt.Errorf("raft message %s names %d: terms and indexes are 0 to %d", m.GetType(), high, uint64(maxRaftNumber))
-	}
-	if err := checkEntries(m); err != nil {
+	m, err := raftnode.Decode(body, s.raftID, c.raftID)
+	if err != nil {
 		return err
+	}
+	if snap := m.GetSnapshot(); m.GetType() == pb.MsgSnap && snap != nil {
+		if _, err := decodeState(snap.GetData()); err != nil {
+			return err
+		}
 	}
 	c.noteLevel(s, m)
 	st := c.rn.BasicStatus()
@@ -254,7 +216,7 @@ func (c *Controller) receiveRaft(s *session, body []byte) error {
 		c.leave(node.ExitSuspect, fmt.Sprintf("the log ends at %d but entry %d was acknowledged: the disk lost confirmed writes; move the store away, start empty and re-add this controller", last, m.GetCommit()))
 		return nil
 	}
-	if m.GetFrom() == st.Lead && m.GetTerm() == st.HardState.GetTerm() && leads(m.GetType()) {
+	if m.GetFrom() == st.Lead && m.GetTerm() == st.HardState.GetTerm() && raftnode.FromLeader(m.GetType()) {
 		c.silence = 0
 	}
 	// What raft does not want (a response from a removed peer) it ignores by an error.
@@ -263,54 +225,3 @@ func (c *Controller) receiveRaft(s *session, body []byte) error {
 	}
 	return nil
 }
-
-// leads reports whether only a leader says such a thing; it ends a follower's wait.
-func leads(t pb.MessageType) bool {
-	return t == pb.MsgApp || t == pb.MsgHeartbeat || t == pb.MsgSnap
-}
-
-// maxRaftNumber bounds terms and indexes: each is believed by the highest and has to
-// have a successor.
-const maxRaftNumber = 1 << 62
-
-// checkEntries refuses entries that raft would panic on.
-func checkEntries(m *pb.Message) error {
-	for i, e := range m.GetEntries() {
-		if m.GetType() == pb.MsgApp && e.GetIndex() != m.GetIndex()+1+uint64(i) || len(e.GetData()) > raftstore.MaxEntryBytes {
-			return fmt.Errorf("raft message %s: entry %d does not follow", m.GetType(), e.GetIndex())
-		}
-		if e.GetTerm() > maxRaftNumber {
-			return fmt.Errorf("raft message %s: entry %d of term %d: terms are 0 to %d", m.GetType(), e.GetIndex(), e.GetTerm(), uint64(maxRaftNumber))
-		}
-	}
-	if s := m.GetSnapshot(); m.GetType() == pb.MsgSnap && s != nil {
-		if at := s.GetMetadata(); max(at.GetTerm(), at.GetIndex()) > maxRaftNumber {
-			return fmt.Errorf("raft snapshot of term %d at %d: both are 0 to %d", at.GetTerm(), at.GetIndex(), uint64(maxRaftNumber))
-		}
-		if _, err := decodeState(s.GetData()); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// raftLogger drops raft's chatter; the machine emits its own events. A panic of raft
-// is a broken invariant of this process.
-type raftLogger struct{}
-
-func (raftLogger) Debug(...any)            {}
-func (raftLogger) Debugf(string, ...any)   {}
-func (raftLogger) Error(...any)            {}
-func (raftLogger) Errorf(string, ...any)   {}
-func (raftLogger) Info(...any)             {}
-func (raftLogger) Infof(string, ...any)    {}
-func (raftLogger) Warning(...any)          {}
-func (raftLogger) Warningf(string, ...any) {}
-func (raftLogger) Fatal(v ...any)          { invariant.That(false, "raft: %s", fmt.Sprint(v...)) }
-func (raftLogger) Fatalf(f string, v ...any) {
-	invariant.That(false, "raft: %s", fmt.Sprintf(f, v...))
-}
-func (raftLogger) Panic(v ...any)            { invariant.That(false, "raft: %s", fmt.Sprint(v...)) }
-func (raftLogger) Panicf(f string, v ...any) { invariant.That(false, "raft: %s", fmt.Sprintf(f, v...)) }
-
-var _ raft.Logger = raftLogger{}
