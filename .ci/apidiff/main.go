@@ -89,7 +89,19 @@ func undoMoves(before, after *types.Package) {
 			continue
 		}
 		if moved, ok := types.Unalias(now.Type()).(*types.Named); ok && moved.Obj().Pkg() != after {
+			undoUnexportedMoves(before, after, moved.Obj().Pkg())
 			*moved.Obj() = *types.NewTypeName(now.Pos(), after, name, moved.Origin())
+		}
+	}
+}
+
+// undoUnexportedMoves does the same for unexported types that moved to part. Exported fields
+// and methods can expose them, but no caller can name them, so they leave no alias.
+func undoUnexportedMoves(before, after, part *types.Package) {
+	for _, name := range before.Scope().Names() {
+		moved, _ := part.Scope().Lookup(name).(*types.TypeName)
+		if moved != nil && !moved.Exported() && after.Scope().Lookup(name) == nil {
+			*moved = *types.NewTypeName(moved.Pos(), after, name, moved.Type())
 		}
 	}
 }

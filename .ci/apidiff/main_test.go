@@ -25,7 +25,7 @@ func writeModule(t *testing.T, p, sub string) string {
 
 func TestMovedTypes(t *testing.T) {
 	const (
-		defined = "type T struct{ A K }; func (*T) M() {}; type K int; const C K = 1; type I interface{ F(T) }"
+		defined = "type T struct{ A K }; func (*T) M() {}; type K int; const C K = 1; type I interface{ F(T) }; type u struct{ X int }; func (*T) U() *u { return nil }"
 		aliases = `import "m/p/internal/sub"; type (T = sub.T; K = sub.K; I = sub.I); const C = sub.C`
 	)
 	released := writeModule(t, defined, "")
@@ -35,6 +35,7 @@ func TestMovedTypes(t *testing.T) {
 		{"A K", "B K", "T.A: removed"},
 		{"A K", "A K; b []int", "comparable"},
 		{"M()", "M(int)", "M: changed"},
+		{"X int", "Y int", "X: removed"},
 		{"= 1", "= 2", "value changed"},
 		{"F(T)", "F(T); G()", "G: added"},
 	} {
