@@ -4,12 +4,14 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"strings"
 	"syscall" // tidy:import names of errors alone
 
 	"github.com/cockroachdb/pebble/v2"
 	pebblevfs "github.com/cockroachdb/pebble/v2/vfs"
 
 	"lockstep/storage"
+	"lockstep/storage/vfs"
 )
 
 // Keys of the Pebble store: "m/…" for the single values, "l/" and 8 bytes of index
@@ -34,6 +36,9 @@ type Pebble struct {
 	snapshot uint64
 	failure  *pebbleFailure
 	closed   bool
+
+	batch     batchNumber
+	watermark pebblevfs.File
 }
 
 // OpenPebble opens or creates the store in dir. files nil means the operating
@@ -49,6 +54,9 @@ func OpenPebble(dir string, files pebblevfs.FS, o Options) (*Pebble, Recovered, 
 	if _, err := files.Stat(files.PathJoin(dir, "identity")); err == nil {
 		return nil, Recovered{}, fmt.Errorf("controller store %s was written with controllerStore=file: set that again, or choose an empty directory and re-add this controller", dir)
 	}
+	if err := refuseForeign(files, dir); err != nil {
+		return nil, Recovered{}, err
+	}
 	s := &Pebble{failure: newPebbleFailure()}
 	err := s.failure.guard(func() (err error) {
 		s.db, err = pebble.Open(dir, pebbleOptions(files, s.failure))
@@ -58,20 +66,35 @@ func OpenPebble(dir string, files pebblevfs.FS, o Options) (*Pebble, Recovered, 
 		return nil, Recovered{}, inUse(dir)
 	}
 	if err != nil {
-		return nil, Recovered{}, fmt.Errorf("controller store %s: %w; %s", dir, err, remedy)
+		return nil, Recovered{}, openFailure(dir, err)
 	}
 	var rec Recovered
 	err = s.failure.guard(func() (err error) {
+		if err := s.checkWatermark(files, dir); err != nil {
+			return openFailure(dir, err)
+		}
 		rec, err = s.open(dir, o)
 		return err
 	})
 	if cause := s.Err(); cause != nil {
-		return nil, Recovered{}, fmt.Errorf("controller store %s: %w; %s", dir, cause, remedy)
+		return nil, Recovered{}, openFailure(dir, cause)
 	}
 	if err != nil {
 		return nil, Recovered{}, errors.Join(err, s.Close())
 	}
 	return s, rec, nil
+}
+
+// openFailure adds the remedy. A full disk or a missing permission is no reason to give the
+// store up. Pebble's fatal errors keep only the text of their cause.
+func openFailure(dir string, err error) error {
+	switch {
+	case strings.Contains(err.Error(), syscall.ENOSPC.Error()):
+		return fmt.Errorf("controller store %s: %w; free some space and start again (%w)", dir, vfs.ErrNoSpace, err)
+	case errors.Is(err, syscall.EACCES), errors.Is(err, syscall.EROFS):
+		return fmt.Errorf("controller store %s: %w; make the directory writable", dir, err)
+	}
+	return fmt.Errorf("controller store %s: %w; %s", dir, err, remedy)
 }
 
 // pebbleFormat is pinned because Pebble upgrades a store irreversibly when it opens it:
@@ -197,7 +220,7 @@ func (s *Pebble) commit(r *Request) error {
 	b := s.db.NewBatch()
 	err := s.fill(b, r)
 	if err == nil {
-		err = b.Commit(pebble.Sync)
+		err = s.commitNumbered(b)
 	}
 	return errors.Join(err, b.Close())
 }
@@ -260,5 +283,10 @@ func (s *Pebble) Close() error {
 		return nil
 	}
 	s.closed = true
-	return s.failure.guard(s.db.Close)
+	return s.failure.guard(func() error {
+		if s.watermark == nil {
+			return s.db.Close()
+		}
+		return errors.Join(s.watermark.Close(), s.db.Close())
+	})
 }

@@ -1,8 +1,8 @@
 // Package raftstore keeps what a controller must not forget: its identity, its
 // raft vote and term, its raft log, and the newest snapshot of the replicated
 // state. Three stores hold the same promise and pass one conformance suite:
-// File (deterministic over vfs.FS, the default and the one the simulator
-// sweeps), Pebble (for real hosts) and Memory (loses everything; unsafe).
+// File (deterministic over vfs.FS, the one the simulator sweeps most),
+// Pebble (the daemons' default) and Memory (loses everything; unsafe).
 //
 // The promise: when Do returns a result without error, what was asked is durable
 // and any crash afterwards recovers to a state that includes it; a crash during
