@@ -57,7 +57,7 @@ func (s *Store) Do(res *Result) {
 	case OpReset:
 		res.Err = s.reset(op)
 	case OpUsage:
-		res.Usage, res.Err = s.fsys.Usage(".")
+		res.Usage, res.Err = s.fsys.Usage(dirCommitLog)
 	case OpBoot:
 		res.Err = s.raiseBoot(op.Max)
 	default:

@@ -3,26 +3,30 @@ package main
 import (
 	"context"
 	"crypto/rand"
-	"fmt"
 	"log/slog"
 	"net"
 	"os"
-	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"lockstep/internal/properties"
 	"lockstep/node/broker"
 	"lockstep/node/host"
 	"lockstep/storage"
-	"lockstep/storage/vfs"
 )
 
 func newBroker(l *logging) *cobra.Command {
 	c := daemon(l, "broker", "Run a broker", `Run a broker: one replica of a broker group's log. The brokers of a group have the
-same brokerName; the controllers give them their ids and decide who is master.
+same brokerName. The file selects the mode:
+  controllerAddr=...           controllers elect the master
+  enableDLegerCommitLog=true   the brokers in dLegerPeers elect it with Raft
+  neither                      classic: brokerId=0 is the master; no automatic failover
 
-A minimal file of a group of three:
+With only -n ADDR it is a lone classic master. The log and -p say what SEND_OK proves.
+
+A minimal file of a group of three in controller mode:
   brokerClusterName=DefaultCluster
   brokerName=broker-a
   brokerIP1=10.0.0.11
@@ -49,17 +53,24 @@ type brokerPlace struct {
 	// MappedFileSizeConsumeQueue is the size of a consume queue file, bytes; a
 	// multiple of 20.
 	MappedFileSizeConsumeQueue int `key:"mappedFileSizeConsumeQueue"`
-	// EnableControllerMode must be true, and is the default.
-	EnableControllerMode bool `key:"enableControllerMode"`
+	// StorePathCommitLog holds the commit log instead of storePathRootDir/commitlog.
+	StorePathCommitLog string `key:"storePathCommitLog"`
+}
+
+// brokerSwitches are the keys that broker.Options.Configure reads beside the options.
+type brokerSwitches struct {
+	// Controller selects controller mode. It defaults to true if controllerAddr is given.
+	Controller bool `key:"enableControllerMode"`
+	// DLedger selects DLedger mode.
+	DLedger bool `key:"enableDLegerCommitLog"`
 }
 
 func loadBroker(c *conf, f *confFlags) (unit, []string, error) {
 	p := process{ListenPort: 10911, BindAddress: "0.0.0.0", ServerChannelMaxIdleTimeSeconds: host.DefaultIdle}
 	o := broker.DefaultOptions()
-	at := brokerPlace{StorePathRootDir: "${user.home}/store", MappedFileSizeConsumeQueue: storage.DefaultQueueUnits * 20, EnableControllerMode: true}
-	c.role()
+	at := brokerPlace{StorePathRootDir: "${user.home}/store", MappedFileSizeConsumeQueue: storage.DefaultQueueUnits * 20}
 	c.bind(&p)
-	c.bind(&o)
+	c.brokerOptions(&o)
 	c.bind(&at)
 	p.check(c)
 	ha := at.replicationPort(c, &p)
@@ -67,17 +78,7 @@ func loadBroker(c *conf, f *confFlags) (unit, []string, error) {
 	p.ListenPort = orDefault(p.ListenPort, 10911)
 	at.HAListenPort = orDefault(ha.port, p.ListenPort%65535+1)
 	c.addresses(&o, &at, &p)
-	path, err := absolute(at.StorePathRootDir)
-	c.problem(err)
-	if at.StorePathRootDir == "" {
-		c.problemf("storePathRootDir is empty: name the directory for this broker's log")
-	}
-	c.brokerModes(&at, path)
-	c.notes = append(c.notes, o.Chosen(c.file.Chose)...)
-	c.lease(o.LeaseDuration, o.WriteLease == broker.LeaseOff)
-	if o.NamesrvAddr == nil && !c.file.Has("namesrvAddr") {
-		o.NamesrvAddr = strings.FieldsFunc(os.Getenv("NAMESRV_ADDR"), func(r rune) bool { return r == ';' || r == ',' })
-	}
+	paths := c.storePaths(&at)
 	c.problem(o.Validate())
 	so := storage.Options{Cluster: o.BrokerClusterName, Group: o.BrokerName, Segment: o.MappedFileSizeCommitLog,
 		QueueUnits: at.MappedFileSizeConsumeQueue / 20, MaxRecord: o.MaxRecordBytes(),
@@ -89,18 +90,35 @@ func loadBroker(c *conf, f *confFlags) (unit, []string, error) {
 		c.problem(so.Validate())
 	}
 	u := unit{name: o.BrokerName + "@" + o.Address, phase: "the store is being recovered", ports: "listenPort sets the port for remoting, haListenPort that for replication",
-		admin: p.admin(), idle: p.ServerChannelMaxIdleTimeSeconds,
+		admin: p.admin(), idle: p.ServerChannelMaxIdleTimeSeconds, promise: o.Promise(),
 		open: func(ctx context.Context, log *slog.Logger) (opened, error) {
 			o.StoreHost = storeHost(ctx, net.DefaultResolver, &o, log)
-			return openBroker(o, so, path)
+			return openBroker(o, so, paths)
 		}}
-	return u, effective(nil, &p, &at, &o), c.finish(f.allowUnknown)
+	lines := effective(nil, &p, &at, &brokerSwitches{o.Mode == broker.ModeController, o.Mode == broker.ModeDLedger}, &o)
+	lines = slices.DeleteFunc(lines, func(line string) bool {
+		key, _, _ := strings.Cut(line, "=")
+		return o.Mode.Ignores(key)
+	})
+	return u, lines, c.finish(f.allowUnknown)
 }
 
-// role says what becomes of the SLAVE in RocketMQ's own files for controller mode.
-func (c *conf) role() {
-	if v, ok := c.file.Get("brokerRole"); ok && strings.EqualFold(v, "SLAVE") {
-		c.notes = append(c.notes, "brokerRole=SLAVE has no effect: the controllers decide who is master and who is slave")
+// brokerOptions reads the options, and adds the defaults that come from this machine.
+func (c *conf) brokerOptions(o *broker.Options) {
+	c.known = slices.Concat(c.known, properties.Keys(o), properties.Keys(&brokerSwitches{}), []string{"haFlowControlEnable"})
+	notes, err := o.Configure(c.file)
+	c.notes = append(c.notes, notes...)
+	c.problem(err)
+	c.lease(o.LeaseDuration, o.WriteLease == broker.LeaseOff)
+	if !c.file.Has("namesrvAddr") {
+		o.NamesrvAddr = properties.List(os.Getenv("NAMESRV_ADDR"))
+	}
+	if len(o.NamesrvAddr) == 0 {
+		c.notes = append(c.notes, "no name server is given, so no client can find this broker: pass -n ADDR, or set NAMESRV_ADDR or namesrvAddr")
+	}
+	if o.Mode == broker.ModeClassic && o.BrokerID == 0 && !c.file.Has("brokerName") {
+		o.BrokerName, _ = os.Hostname() // an empty name is refused later
+		c.notes = append(c.notes, "brokerName defaults to the host name, "+o.BrokerName+"; set it if that can change, because the store keeps it")
 	}
 }
 
@@ -139,45 +157,35 @@ func (c *conf) addresses(o *broker.Options, at *brokerPlace, p *process) {
 	}
 }
 
-// brokerModes refuses what would run the broker in another mode than its file
-// asks for, and names what RocketMQ needs and controller mode does not.
-func (c *conf) brokerModes(at *brokerPlace, root string) {
-	if !at.EnableControllerMode {
-		c.problemf("enableControllerMode=false: brokers run in controller mode only; set it to true and name the controllers in controllerAddr")
+// storePaths makes the broker's directories absolute.
+func (c *conf) storePaths(at *brokerPlace) storePaths {
+	if at.StorePathRootDir == "" {
+		c.problemf("storePathRootDir is empty: name the directory for this broker's log")
 	}
-	c.refuse("enableDLegerCommitLog", "true", "brokers run in controller mode; a DLedger log cannot be opened; remove the line and start with an empty storePathRootDir")
-	c.refuse("storeType", "defaultRocksDB", "consume queues are kept in files; remove the line")
-	c.refuse("isInBrokerContainer", "true", "run one process a broker")
-	c.refuse("fetchNamesrvAddrByAddressServer", "true", "list the name servers in namesrvAddr")
-	c.noEffect("brokerId", "in controller mode the controllers assign broker ids")
-	c.noEffect("haMasterAddress", "the controllers tell who is master")
-	if v, ok := c.take("storePathCommitLog"); ok {
-		if log, err := absolute(v); err != nil || log != filepath.Join(root, "commitlog") {
-			c.problemf("storePathCommitLog=%s: the commit log is at %s/commitlog; move it there and remove the line", v, root)
-		}
+	if strings.Contains(strings.TrimPrefix(at.StorePathCommitLog, at.StorePathRootDir), ",") {
+		c.problemf("storePathCommitLog=%s lists several directories: name one, on a volume that spans the disks", at.StorePathCommitLog)
 	}
-	refuseAccessControl(c)
+	at.StorePathRootDir = c.directory("storePathRootDir", at.StorePathRootDir)
+	at.StorePathCommitLog = c.directory("storePathCommitLog", at.StorePathCommitLog)
+	return storePaths{root: at.StorePathRootDir, commitLog: at.StorePathCommitLog}
 }
 
 // openBroker recovers the store and makes the machine. Meanwhile it looks whether
 // the controllers' addresses are what they should be.
-func openBroker(o broker.Options, so storage.Options, path string) (opened, error) {
+func openBroker(o broker.Options, so storage.Options, paths storePaths) (opened, error) {
 	wrong := make(chan error, 1)
 	go func() { wrong <- checkControllers(o.ControllerAddr) }()
-	if err := vfs.MakeDir(path); err != nil {
-		return opened{}, fmt.Errorf("storePathRootDir: %w", err)
-	}
-	store, rec, err := storage.Open(vfs.OS(path), so)
+	s, err := paths.open(so)
 	if err != nil {
-		return opened{}, fmt.Errorf("open storePathRootDir %s: %w", path, err)
+		return opened{}, err
 	}
-	m, err := broker.New(o, rec)
+	m, err := broker.New(o, s.recovered)
 	if err == nil {
 		err = <-wrong
 	}
 	if err != nil {
-		store.Close() // the reason to end is err
+		s.close() // the reason to end is err
 		return opened{}, err
 	}
-	return opened{m, store, store.Close}, nil
+	return opened{m, s.store, s.close}, nil
 }

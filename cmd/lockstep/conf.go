@@ -3,11 +3,12 @@ package main
 import (
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
+	"log/slog"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/spf13/cobra"
 
 	"lockstep/internal/properties"
 	"lockstep/internal/rocketmq"
@@ -19,12 +20,23 @@ type confFlags struct {
 	set          []string
 	print        bool
 	allowUnknown bool
+	namesrv      string // a broker's -n
+	initialise   bool   // a controller's --initialise
+}
+
+// add registers the flags that all daemons share.
+func (f *confFlags) add(c *cobra.Command) {
+	c.Flags().StringVarP(&f.path, "config", "c", "", "configuration `FILE`, key=value lines with RocketMQ's property names")
+	c.Flags().StringArrayVar(&f.set, "set", nil, "override one `KEY=VALUE` of the file; may be repeated")
+	c.Flags().BoolVarP(&f.print, "print", "p", false, "print the effective configuration and exit")
+	c.Flags().BoolVar(&f.allowUnknown, "allow-unknown", false, "warn about unknown keys instead of refusing to start")
 }
 
 // conf is a configuration file on its way into options. Each key ends as used,
 // known and without effect (one warning lists those), or unknown.
 type conf struct {
 	kind     string // "broker", …
+	embeds   string // another kind of daemon whose keys the file may have
 	file     *properties.File
 	known    []string // every key some part asked for
 	notes    []string // warnings, one a line
@@ -33,16 +45,18 @@ type conf struct {
 
 // readConf reads the file and applies the overrides.
 func readConf(kind string, f *confFlags) (*conf, error) {
-	if f.path == "" {
-		return nil, fmt.Errorf("%s: no configuration file; give one with -c FILE (lockstep %s --help shows a minimal one)", kind, kind)
+	file := &properties.File{Name: kind}
+	if f.path != "" {
+		var err error
+		if file, err = rocketmq.ReadFile(f.path, append(optionKeys(kind), optionKeys("controller")...)); err != nil {
+			return nil, fmt.Errorf("%s: read configuration: %w", kind, err)
+		}
 	}
-	text, err := os.ReadFile(f.path)
-	if err != nil {
-		return nil, fmt.Errorf("%s: read configuration: %w", kind, err)
+	if f.namesrv != "" {
+		file.Set("namesrvAddr", f.namesrv)
 	}
-	file, err := properties.Parse(f.path, text)
-	if err != nil {
-		return nil, err
+	if f.initialise {
+		file.Set("initialiseControllers", "true")
 	}
 	for _, s := range f.set {
 		key, value, ok := strings.Cut(s, "=")
@@ -86,11 +100,30 @@ func (c *conf) noEffect(key, why string) {
 	}
 }
 
-// refuse rejects a key's value for which the product has no safe meaning.
-func (c *conf) refuse(key, value, why string) {
-	c.known = append(c.known, key)
-	if v, ok := c.file.Get(key); ok && strings.EqualFold(v, value) {
-		c.problemf("%s=%s: %s", key, v, why)
+// byDefault gives a key a value unless the file does.
+func (c *conf) byDefault(key, value string) {
+	if !c.file.Has(key) {
+		c.file.Set(key, value)
+	}
+}
+
+// directory makes the value of a key an absolute path; "" stays.
+func (c *conf) directory(key, value string) string {
+	if value == "" {
+		return ""
+	}
+	path, err := absolute(value)
+	c.problem(err)
+	if e := c.file.Entry(key); e != nil && strings.Contains(strings.ReplaceAll(e.Raw, `\\`, ""), `\`) && e.Raw != e.Value {
+		c.notes = append(c.notes, fmt.Sprintf("%s: %s is %q, because a backslash starts an escape, as in Java", c.file.Where(e), key, path))
+	}
+	return path
+}
+
+// report logs the warnings about the file.
+func (c *conf) report(log *slog.Logger) {
+	for _, text := range slices.Concat(c.file.Warnings, c.notes) {
+		log.Warn(text)
 	}
 }
 
@@ -120,14 +153,24 @@ func (c *conf) problemf(format string, args ...any) {
 
 // finish accounts for the keys that nothing took and returns all problems.
 func (c *conf) finish(allowUnknown bool) error {
+	c.problem(rocketmq.Refuse(c.kind, c.file))
+	for _, r := range rocketmq.Refusals {
+		if r.Kind == "" || r.Kind == c.kind {
+			c.known = append(c.known, r.Key)
+		}
+	}
 	java := c.java()
+	if c.embeds != "" {
+		java = slices.Concat(java, rocketmq.Keys(c.embeds), optionKeys(c.embeds))
+	}
 	var ignored []string
 	others := map[string][]string{} // another kind of daemon → its keys
 	for _, e := range c.file.Unused() {
-		kind := c.kindOf(e.Key)
-		switch {
-		case slices.Contains(java, e.Key):
+		if slices.Contains(java, e.Key) {
 			ignored = append(ignored, e.Key)
+			continue
+		}
+		switch kind := c.kindOf(e.Key); {
 		case allowUnknown:
 			c.notes = append(c.notes, fmt.Sprintf("%s: %s is unknown and has no effect", c.file.Where(e), e.Key))
 		case kind != "":
@@ -186,17 +229,5 @@ func effective(lines []string, options ...any) []string {
 	})
 }
 
-// absolute makes a path of the configuration independent of the working
-// directory; "~" and RocketMQ's ${user.home} are the user's home.
-func absolute(path string) (string, error) {
-	for _, home := range []string{"~/", "${user.home}/"} {
-		if rest, ok := strings.CutPrefix(path, home); ok {
-			dir, err := os.UserHomeDir()
-			if err != nil {
-				return "", fmt.Errorf("path %s: %w", path, err)
-			}
-			return filepath.Join(dir, rest), nil
-		}
-	}
-	return filepath.Abs(path)
-}
+// absolute makes a path of the configuration independent of the working directory.
+func absolute(path string) (string, error) { return rocketmq.Absolute(path) }

@@ -38,8 +38,6 @@ func TestRefusedConfigurations(t *testing.T) {
 	}{
 		{"unknown key", "broker", brokerLines(dir, "brokerIp1=1.2.3.4"), []string{"daemon.conf:5: unknown key brokerIp1", "did you mean brokerIP1?", "--allow-unknown"}},
 		{"unknown without a guess", "namesrv", []string{"flyingSaucers=3"}, []string{"unknown key flyingSaucers; correct it"}},
-		{"twice", "broker", brokerLines(dir, "brokerName=broker-b"), []string{"brokerName is \"broker-b\" here and \"broker-a\" in line 1"}},
-		{"no separator", "namesrv", []string{"listenPort 9876"}, []string{"is not key=value"}},
 		{"bad number", "broker", brokerLines(dir, "listenPort=many"), []string{"listenPort=many", "whole number"}},
 		{"bad port", "namesrv", []string{"listenPort=70000"}, []string{"listenPort=70000 is no port"}},
 		{"bad address to bind", "namesrv", []string{"bindAddress=eth0"}, []string{"bindAddress=eth0 is no IP address"}},
@@ -55,12 +53,11 @@ func TestRefusedConfigurations(t *testing.T) {
 		{"admin port by default", "broker", brokerLines(dir, "listenPort=9912", "haListenPort=10912"), []string{"adminPort (by default listenPort + 1000) and haListenPort are both 10912"}},
 		{"negative hours", "broker", brokerLines(dir, "fileReservedTime=-1"), []string{"a plain number is hours"}},
 		{"a lease of a day", "broker", brokerLines(dir, "writeLeaseMillis=99999999"), []string{"writeLeaseMillis 27h46m39.999s is above 1h0m0s"}},
-		{"no controllers", "broker", []string{"brokerName=broker-a"}, []string{"controllerAddr is empty: list the controllers' broker-facing addresses"}},
+		{"no controllers", "broker", []string{"brokerName=broker-a", "enableControllerMode=true"}, []string{"controllerAddr is empty: list the controllers' broker-facing addresses"}},
 		{"several faults at once", "broker", brokerLines(dir, "listenPort=0", "totalReplicas=0", "nonsense=1"), []string{"listenPort=0", "totalReplicas 0", "unknown key nonsense"}},
 		{"floor above the replicas", "broker", brokerLines(dir, "totalReplicas=2", "minInSyncReplicas=3"), []string{"minInSyncReplicas 3 is above totalReplicas 2", "lower the floor or add replicas"}},
 		{"count above the replicas", "broker", brokerLines(dir, "allAckInSyncStateSet=false", "inSyncReplicas=4"), []string{"inSyncReplicas 4 is not in 1..totalReplicas 3"}},
 		{"lease shorter than an election", "broker", brokerLines(dir, "writeLeaseMillis=2000"), []string{"writeLeaseMillis 2s is too short", "controller election"}},
-		{"contradictory role", "broker", brokerLines(dir, "brokerRole=ASYNC_MASTER", "allAckInSyncStateSet=true"), []string{"ASYNC_MASTER contradicts allAckInSyncStateSet=true"}},
 		{"another daemon's file", "broker", brokerLines(dir, "controllerDLegerPeers=n0-127.0.0.1:9879", "controllerStorePath=/x"), []string{"a broker has no use for what configures a controller: controllerDLegerPeers, controllerStorePath; run lockstep controller"}},
 		{"a floor of nothing", "broker", brokerLines(dir, "minInSyncReplicas="), []string{"minInSyncReplicas=: write a whole number"}},
 		{"a count in words", "broker", brokerLines(dir, "inSyncReplicas=all"), []string{"inSyncReplicas=all: write a whole number"}},
@@ -68,11 +65,6 @@ func TestRefusedConfigurations(t *testing.T) {
 		{"a floor in words", "broker", brokerLines(dir, "minInSyncReplicas=two"), []string{"minInSyncReplicas=two: write a whole number"}},
 		{"a role that is none", "broker", brokerLines(dir, "brokerRole=LEADER"), []string{"brokerRole=LEADER: write SYNC_MASTER, ASYNC_MASTER or SLAVE"}},
 		{"no port behind the last", "broker", brokerLines(dir, "listenPort=65535", "adminPort=-1"), []string{"haListenPort (by default listenPort + 1) would be 65536"}},
-		{"a controller in the name server", "namesrv", []string{"enableControllerInNamesrv=true", "controllerDLegerSelfId=n0", "notifyBrokerRoleChanged=true"}, []string{"enableControllerInNamesrv=true: controllers are processes of their own here"}},
-		{"a controller by its old name", "namesrv", []string{"enableStartupController=true"}, []string{"enableStartupController=true: controllers are processes of their own here"}},
-		{"classic mode", "broker", brokerLines(dir, "enableControllerMode=false"), []string{"enableControllerMode=false", "set it to true"}},
-		{"dledger log", "broker", brokerLines(dir, "enableDLegerCommitLog=true"), []string{"enableDLegerCommitLog=true", "remove the line"}},
-		{"log elsewhere", "broker", brokerLines(dir, "storePathCommitLog=/elsewhere"), []string{"storePathCommitLog=/elsewhere: the commit log is at " + dir + "/commitlog"}},
 		{"access control", "broker", brokerLines(dir, "aclEnable=true"), []string{"aclEnable=true: this version has no access control"}},
 		{"one port twice", "broker", brokerLines(dir, "listenPort=10912", "haListenPort=10912"), []string{"replication needs a port of its own (haListenPort)"}},
 		{"own address as controller", "broker", brokerLines(dir, "listenPort=9878"), []string{"controllerAddr 127.0.0.1:9878 is this broker's own address"}},
@@ -80,12 +72,9 @@ func TestRefusedConfigurations(t *testing.T) {
 		{"consume queue files of nothing", "broker", brokerLines(dir, "mappedFileSizeConsumeQueue=0"), []string{"mappedFileSizeConsumeQueue=0 is not a multiple of 20 above 0"}},
 		{"store in the working directory", "broker", []string{"brokerName=broker-a", "controllerAddr=127.0.0.1:9878", "storePathRootDir="}, []string{"storePathRootDir is empty"}},
 		{"TLS that is not there", "broker", brokerLines(dir, "useTLS=true"), []string{"useTLS=true: this version has no TLS"}},
-		{"not UTF-8", "broker", brokerLines(dir, "regionId=\xff\xfe"), []string{":", "is not UTF-8"}},
 		{"tiny segments", "broker", brokerLines(dir, "mappedFileSizeCommitLog=100"), []string{"mappedFileSizeCommitLog 100"}},
 
 		{"no peers", "controller", controllerLines(dir), []string{"controllerDLegerPeers is missing"}},
-		{"no broker-facing list", "controller", controllerLines(dir, threeRaft), []string{"controllerRPCAddrs is missing"}},
-		{"no directory", "controller", []string{"controllerDLegerSelfId=n0", threeRaft, threeAddrs}, []string{"controllerStorePath is missing"}},
 		{"raft address for brokers", "controller", controllerLines(dir, threeRaft, "controllerRPCAddrs=127.0.0.1:9881;127.0.0.1:9872;127.0.0.1:9873"), []string{"127.0.0.1:9881 is both the", "controllers and brokers need ports of their own"}},
 		{"a raft address that is none", "controller", controllerLines(dir, "controllerDLegerPeers=n0-127.0.0.1:9881;n1-127.0.0.256:9882;n2-127.0.0.1:9883", threeAddrs), []string{"raft address \"127.0.0.256:9882\" of controller n1 is not host:port"}},
 		{"a lease of hours", "controller", controllerLines(dir, append(three, "writeLeaseMillis=9999999")...), []string{"writeLeaseMillis 2h46m39.999s is above 1h0m0s"}},
@@ -272,7 +261,7 @@ func TestFileForControllerMode(t *testing.T) {
 	if r.code != 0 || !strings.Contains(r.stdout, "\nhaListenPort=30922\n") || !strings.Contains(r.stdout, "\nbrokerRole=SYNC_MASTER\n") {
 		t.Errorf("code %d\n%s%s", r.code, r.stdout, r.stderr)
 	}
-	for _, note := range []string{"brokerRole=SLAVE has no effect: the controllers decide", "brokerId=-1 has no effect", "without effect here: storePathIndex"} {
+	for _, note := range []string{"brokerRole=SLAVE has no effect: in controller mode", "brokerId=-1 has no effect", "without effect here: storePathIndex"} {
 		if !strings.Contains(r.stderr, note) {
 			t.Errorf("no %q in\n%s", note, r.stderr)
 		}

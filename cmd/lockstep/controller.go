@@ -1,12 +1,14 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/hex"
 	"fmt"
 	"log/slog"
 	"net"
+	"net/url"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -15,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"lockstep/internal/ha"
+	"lockstep/internal/rocketmq"
 	"lockstep/node/controller"
 	"lockstep/node/host"
 	"lockstep/storage/raftstore"
@@ -28,15 +31,15 @@ tools, one for the other controllers.
 
 A minimal file, here of the first of three:
   controllerDLegerSelfId=n0
-  controllerDLegerPeers=n0-10.0.0.1:9879;n1-10.0.0.2:9879;n2-10.0.0.3:9879
-  controllerRPCAddrs=10.0.0.1:9878;10.0.0.2:9878;10.0.0.3:9878
+  controllerDLegerPeers=n0-10.0.0.1:9878;n1-10.0.0.2:9878;n2-10.0.0.3:9878
   controllerStorePath=/var/lib/lockstep/controller
-  initialiseControllers=true
 
-controllerDLegerPeers has the ports between controllers. controllerRPCAddrs has
-those for brokers, in the same order; brokers get them as controllerAddr.
-initialiseControllers lets empty controllers begin a new cluster; it does nothing
-once the cluster exists, and can be removed then.
+As in Java, the listed ports serve brokers. Controllers reach each other at those ports
++ 2000. To choose both, list the Raft addresses in controllerDLegerPeers and those for
+brokers in controllerRPCAddrs, in the same order.
+
+Several empty controllers form a new group only with --initialise or
+initialiseControllers=true on the lowest id. Remove it once the group exists.
 
 A controller listens on its own entries of both lists. If such a host name does not
 resolve to this machine yet, it waits, and /readyz says so. If bindAddress is set,
@@ -45,9 +48,10 @@ it listens there instead of waiting.`, loadController)
 
 // controllerStore is where a controller keeps its raft log.
 type controllerStore struct {
-	// ControllerStorePath is the directory of the raft log and snapshots.
+	// ControllerStorePath is the directory of the raft log and snapshots. The default
+	// ends in controllerDLegerGroup and controllerDLegerSelfId.
 	ControllerStorePath string `key:"controllerStorePath"`
-	// ControllerStore is file, pebble or memory.
+	// ControllerStore is pebble, file or memory. By default an existing directory keeps its store.
 	ControllerStore string `key:"controllerStore"`
 	// UnsafeMemoryStore confirms that a memory store may forget all votes.
 	UnsafeMemoryStore bool `key:"unsafeMemoryStore"`
@@ -55,22 +59,35 @@ type controllerStore struct {
 
 func loadController(c *conf, f *confFlags) (unit, []string, error) {
 	p := process{BindAddress: "0.0.0.0", ServerChannelMaxIdleTimeSeconds: host.DefaultIdle}
-	o, s := controller.DefaultOptions(), controllerStore{ControllerStore: raftstore.StoreFile}
 	c.bind(&p)
+	u, lines := c.controller(&p)
+	return u, lines, c.finish(f.allowUnknown)
+}
+
+// controller loads a stand-alone or embedded controller and sets p.ListenPort.
+func (c *conf) controller(p *process) (unit, []string) {
+	c.known = append(c.known, "controllerType")
+	jRaft, err := rocketmq.MapJRaft(c.file)
+	if err != nil {
+		c.problem(err)
+		c.embeds = "controller" // its other keys stay unread
+		return unit{}, nil
+	}
+	o, s := controller.DefaultOptions(), controllerStore{}
 	c.bind(&o)
 	c.bind(&s)
-	lines, listed := c.peers(&o)
-	self := peerOf(&o)
-	c.listenPort(&p, self)
-	if s.ControllerStorePath == "" && s.ControllerStore != raftstore.StoreMemory {
-		c.problemf("controllerStorePath is missing: name the directory for this controller's raft log")
+	if jRaft {
+		c.jRaftElection(&o)
 	}
-	path, err := absolute(s.ControllerStorePath)
-	c.problem(err)
-	c.refuse("controllerType", "jRaft", "Lockstep controllers only speak to each other; remove the line, and do not mix Java and Lockstep controllers in one list")
+	lines, javaStyle, listed := c.peers(&o)
+	c.listenPort(p, peerOf(&o), javaStyle || jRaft)
+	if s.ControllerStore != raftstore.StoreMemory {
+		s.ControllerStorePath = cmp.Or(s.ControllerStorePath, "~/lockstep-controller/"+url.PathEscape(o.ControllerGroup)+"/"+o.SelfID)
+	}
+	path := c.directory("controllerStorePath", s.ControllerStorePath)
+	s.ControllerStorePath, s.ControllerStore = path, cmp.Or(s.ControllerStore, raftstore.Detect(path))
 	lines = append(lines, c.groupLeases(&o)...)
 	c.lease(o.LeaseDuration, o.WriteLease == controller.LeaseOff && len(o.GroupLeases) == 0)
-	refuseAccessControl(c)
 	if listed {
 		c.problem(o.Validate())
 	} else { // what is wrong with the list was said; that it is empty is no news
@@ -78,30 +95,14 @@ func loadController(c *conf, f *confFlags) (unit, []string, error) {
 	}
 	u := unit{name: "controller " + o.SelfID, phase: "the raft log is being opened", ports: "controllerRPCAddrs sets the port for remoting, controllerDLegerPeers that for raft",
 		admin: p.admin(), idle: p.ServerChannelMaxIdleTimeSeconds,
-		open: func(context.Context, *slog.Logger) (opened, error) { return openController(o, s, path) }}
+		open: func(_ context.Context, log *slog.Logger) (opened, error) { return openController(o, s, path, log) }}
+	if javaStyle {
+		u.ports = fmt.Sprintf("controllerDLegerPeers sets the port for remoting, and that port + %d is for raft", defaultRaftDistance)
+	}
 	if c.file.Has("bindAddress") {
 		u.bindAddress = p.BindAddress
 	}
-	return u, effective(lines, &p, &o, &s), c.finish(f.allowUnknown)
-}
-
-// peers reads the two lists of controller addresses, and reports whether they could
-// be read.
-func (c *conf) peers(o *controller.Options) (lines []string, ok bool) {
-	raft, hasRaft := c.take("controllerDLegerPeers", "controllerPeers")
-	addrs, hasAddrs := c.take("controllerRPCAddrs", "controllerAddr", "jRaftControllerRPCAddr")
-	if !hasRaft {
-		c.problemf("controllerDLegerPeers is missing: list the controllers' raft addresses, such as n0-10.0.0.1:9879;n1-10.0.0.2:9879;n2-10.0.0.3:9879")
-		return nil, false
-	}
-	if !hasAddrs {
-		c.problemf("controllerRPCAddrs is missing: list the addresses for brokers, those in their controllerAddr, in the order of controllerDLegerPeers, whose ports are for the controllers alone")
-		return nil, false
-	}
-	peers, err := controller.ParsePeers(raft, strings.ReplaceAll(addrs, ",", ";"))
-	c.problem(err)
-	o.Peers = peers
-	return []string{"controllerDLegerPeers=" + raft, "controllerRPCAddrs=" + addrs}, err == nil
+	return u, effective(lines, p, &o, &s)
 }
 
 // peerOf is this controller's entry.
@@ -115,13 +116,15 @@ func peerOf(o *controller.Options) controller.Peer {
 }
 
 // listenPort derives the port from the list, which is what others dial.
-func (c *conf) listenPort(p *process, self controller.Peer) {
+func (c *conf) listenPort(p *process, self controller.Peer, javaStyle bool) {
 	_, port, err := net.SplitHostPort(self.Addr)
 	n, err2 := strconv.Atoi(port)
 	if err != nil || err2 != nil {
 		return // the list's own checks say so
 	}
-	if p.ListenPort != 0 && p.ListenPort != n {
+	if differs := p.ListenPort != 0 && p.ListenPort != n; differs && javaStyle {
+		c.noEffect("listenPort", "this controller is listed as "+self.Addr)
+	} else if differs {
 		c.problemf("listenPort=%d contradicts controllerRPCAddrs, which gives this controller %s", p.ListenPort, self.Addr)
 	}
 	p.ListenPort = n
@@ -154,7 +157,7 @@ func (c *conf) groupLeases(o *controller.Options) (lines []string) {
 	return []string{"writeLeaseGroups=" + text}
 }
 
-func openController(o controller.Options, s controllerStore, path string) (opened, error) {
+func openController(o controller.Options, s controllerStore, path string, log *slog.Logger) (opened, error) {
 	if at, err := os.Stat(path); err == nil && !at.IsDir() && s.ControllerStore != raftstore.StoreMemory {
 		return opened{}, fmt.Errorf("controllerStorePath %s is no directory: name one, which is made if it is missing", path)
 	}
@@ -164,6 +167,9 @@ func openController(o controller.Options, s controllerStore, path string) (opene
 	store, rec, err := raftstore.Open(s.ControllerStore, vfs.OS(filepath.Dir(path)), filepath.Base(path), ro)
 	if err != nil {
 		return opened{}, fmt.Errorf("open controllerStorePath %s: %w", path, err)
+	}
+	if rec.Empty() && len(o.Peers) > 1 && !o.Initialise && !o.Rejoin {
+		log.Warn("this controller is empty and waits: to form a new group, start the one with the lowest id with --initialise", "store", path)
 	}
 	m, err := controller.New(o, rec)
 	if err != nil {

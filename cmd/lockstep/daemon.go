@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/signal"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -104,7 +105,7 @@ func (p *process) admin() string {
 // defaultAdminDistance is from the remoting port to the admin port.
 const defaultAdminDistance = 1000
 
-// unit is the node that a process runs.
+// unit is a node that a process runs.
 type unit struct {
 	name        string
 	phase       string // what opening does, for /readyz
@@ -113,6 +114,9 @@ type unit struct {
 	idle        time.Duration
 	bindAddress string // bound in place of an own address that is not local; "" for none
 	open        func(context.Context, *slog.Logger) (opened, error)
+	promise     string                            // what SEND_OK proves; "" for other nodes than brokers
+	started     func(context.Context, *host.Node) // runs beside the node; may be nil
+	next        *unit                             // shares the process: it starts after this unit and stops before it
 }
 
 // opened is a machine with what it works on.
@@ -144,37 +148,51 @@ type loader func(c *conf, f *confFlags) (unit, []string, error)
 func daemon(l *logging, kind, short, long string, load loader) *cobra.Command {
 	f := &confFlags{}
 	c := &cobra.Command{Use: kind + " -c FILE", Short: short, Long: long, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
-		signal.Ignore(syscall.SIGHUP)
-		stderr := bufferStderr(cmd)
-		log, err := l.logger(stderr, slog.LevelInfo)
-		if err != nil {
-			return err
-		}
-		stderr.ReportTo(log)
-		c, err := readConf(kind, f)
-		if err != nil {
-			return refused(err)
-		}
-		u, effective, err := load(c, f)
-		for _, n := range c.notes {
-			log.Warn(n)
-		}
-		if err != nil {
-			return refused(err)
-		}
-		if f.print {
-			for _, line := range effective {
-				fmt.Fprintln(cmd.OutOrStdout(), line)
+		return runDaemon(cmd, l, f.print, func(log *slog.Logger) (unit, []string, error) {
+			// An empty -c is a script's unset variable, not a wish for the defaults.
+			if f.path == "" && (cmd.Flags().Changed("config") || kind != "namesrv" && f.namesrv == "" && len(f.set) == 0 && !f.print) {
+				return unit{}, nil, fmt.Errorf("%s: no configuration file; give one with -c FILE (lockstep %s --help shows a minimal one)", kind, kind)
 			}
-			return nil
-		}
-		return serve(log, stderr, u)
+			c, err := readConf(kind, f)
+			if err != nil {
+				return unit{}, nil, err
+			}
+			defer c.report(log)
+			return load(c, f)
+		})
 	}}
-	c.Flags().StringVarP(&f.path, "config", "c", "", "configuration `FILE`, key=value lines with RocketMQ's property names")
-	c.Flags().StringArrayVar(&f.set, "set", nil, "override one `KEY=VALUE` of the file; may be repeated")
-	c.Flags().BoolVarP(&f.print, "print", "p", false, "print the effective configuration and exit")
-	c.Flags().BoolVar(&f.allowUnknown, "allow-unknown", false, "warn about unknown keys instead of refusing to start")
+	f.add(c)
+	if kind == "broker" {
+		c.Flags().StringVarP(&f.namesrv, "namesrv", "n", "", "name servers, `ADDR`;ADDR; overrides namesrvAddr")
+	} else {
+		c.Flags().BoolVar(&f.initialise, "initialise", false, "let empty controllers form a new group, like initialiseControllers=true")
+	}
 	return c
+}
+
+// runDaemon loads a configuration, and prints or serves it.
+func runDaemon(cmd *cobra.Command, l *logging, printOnly bool, load func(*slog.Logger) (unit, []string, error)) error {
+	signal.Ignore(syscall.SIGHUP)
+	stderr := bufferStderr(cmd)
+	log, err := l.logger(stderr, slog.LevelInfo)
+	if err != nil {
+		return err
+	}
+	stderr.ReportTo(log)
+	first, effective, err := load(log)
+	if err != nil {
+		return refused(err)
+	}
+	for u := &first; u != nil; u = u.next {
+		if u.promise != "" {
+			log.Info(u.promise)
+		}
+	}
+	if printOnly {
+		_, err := fmt.Fprintln(cmd.OutOrStdout(), strings.Join(effective, "\n"))
+		return err
+	}
+	return serve(log, stderr, first)
 }
 
 // serve runs a unit until it ends or the process is told to stop. The first
@@ -197,6 +215,11 @@ func serve(log *slog.Logger, stderr *host.LogBuffer, u unit) error {
 		stderr.Flush()
 		os.Exit(node.ExitFailed)
 	}()
+	return u.run(ctx, log)
+}
+
+// run serves the unit and those after it until ctx ends or one of them does.
+func (u unit) run(ctx context.Context, log *slog.Logger) error {
 	r := &running{unit: u}
 	defer r.end(log)
 	if err := r.start(ctx, log); errors.Is(err, context.Canceled) {
@@ -205,6 +228,28 @@ func serve(log *slog.Logger, stderr *host.LogBuffer, u unit) error {
 		return err
 	}
 	go watch(log, u.name, r.node)
+	if u.started != nil {
+		go u.started(ctx, r.node)
+	}
+	if u.next == nil {
+		return r.await(ctx.Done(), log)
+	}
+	ctx, stopNext := context.WithCancel(ctx)
+	var nextErr error
+	nextEnded := make(chan struct{})
+	go func() {
+		defer close(nextEnded)
+		nextErr = u.next.run(ctx, log)
+	}()
+	err := r.await(nextEnded, log)
+	stopNext()
+	<-nextEnded
+	return errors.Join(err, nextErr)
+}
+
+// await waits for the node's end, which it asks for when stop is closed.
+func (r *running) await(stop <-chan struct{}, log *slog.Logger) error {
+	u := r.unit
 	var diskFailed <-chan struct{}
 	disk, ok := r.disk.(backgroundDisk)
 	if ok {
@@ -214,7 +259,7 @@ func serve(log *slog.Logger, stderr *host.LogBuffer, u unit) error {
 	case <-diskFailed:
 		r.node.Kill()
 		return &exitError{node.ExitSuspect, fmt.Errorf("%s: the store failed: %w", u.name, disk.Err())}
-	case <-ctx.Done(): // also when it came while the store was being opened
+	case <-stop: // also when it came while the store was being opened
 		r.node.Stop()
 	case <-r.node.Done():
 	}

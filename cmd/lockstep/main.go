@@ -94,6 +94,7 @@ A cluster has three kinds of daemons:
   broker      keeps messages; the brokers of a group hold copies of one log
 
 Try it on this machine:
+  lockstep standalone                              run one broker at 127.0.0.1:9876
   lockstep up                                      start a cluster of seven processes
   lockstep send --namesrv ADDR --topic T hello     send a message
   lockstep consume --namesrv ADDR --topic T        read it back
@@ -113,7 +114,7 @@ not restart automatically after 64 and 70.`,
 	root.PersistentFlags().StringVar(&l.format, "log-format", "text", "format of log lines on stderr: text or json")
 	root.PersistentFlags().StringVar(&l.level, "log-level", "", "least level of log lines: debug, info, warn or error (daemons info, tools warn)")
 	root.AddGroup(&cobra.Group{ID: "daemons", Title: "Daemons:"}, &cobra.Group{ID: "tools", Title: "Tools:"})
-	for _, c := range []*cobra.Command{newNamesrv(l), newController(l), newBroker(l)} {
+	for _, c := range []*cobra.Command{newNamesrv(l), newController(l), newBroker(l), newStandalone(l)} {
 		c.GroupID = "daemons"
 		root.AddCommand(failing(c))
 	}

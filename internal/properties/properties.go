@@ -12,68 +12,30 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	"unicode/utf8"
 )
 
 // Limits of a configuration file.
 const (
 	MaxBytes = 1 << 20
 	MaxLines = 10_000
-	// maxFaults bounds the messages about one file that is something else.
-	maxFaults = 20
 )
 
 // Entry is one key of a file.
 type Entry struct {
 	Key, Value string
-	Line       int // 1 for the first line, 0 for an override
+	Line       int    // 1 for the first line, 0 for an override
+	Raw        string // the value before its escapes were resolved
+	Bare       bool   // the line has neither = nor :
+	Commented  bool   // the line is a comment in another syntax, such as XML's
 	used       bool
 	refused    bool // Bind could not read the value
 }
 
 // File is a parsed configuration file.
 type File struct {
-	Name    string
-	Entries []*Entry
-}
-
-// Parse reads Java properties as RocketMQ writes them: key=value (or key:value),
-// # and ! comments, blanks around both parts ignored. A key given twice with
-// different values is an error, as is a line without a separator.
-func Parse(name string, text []byte) (*File, error) {
-	if len(text) > MaxBytes {
-		return nil, fmt.Errorf("%s: %d bytes, a configuration file has at most %d", name, len(text), MaxBytes)
-	}
-	f := &File{Name: name}
-	var errs []error
-	for i, line := range strings.Split(string(text), "\n") {
-		if i >= MaxLines {
-			return nil, fmt.Errorf("%s: more than %d lines", name, MaxLines)
-		}
-		line = strings.TrimSpace(strings.TrimPrefix(line, "\ufeff"))
-		if line == "" || line[0] == '#' || line[0] == '!' {
-			continue
-		}
-		if !utf8.ValidString(line) {
-			errs = append(errs, fmt.Errorf("%s:%d: %.80q is not UTF-8; save the file as UTF-8 text", name, i+1, line))
-			if len(errs) >= maxFaults {
-				return nil, errors.Join(append(errs, fmt.Errorf("%s: more faults are not listed; is it a configuration file?", name))...)
-			}
-			continue
-		}
-		at := strings.IndexAny(line, "=:")
-		if at <= 0 {
-			errs = append(errs, fmt.Errorf("%s:%d: %q is not key=value", name, i+1, line))
-			continue
-		}
-		e := &Entry{Key: strings.TrimSpace(line[:at]), Value: strings.TrimSpace(line[at+1:]), Line: i + 1}
-		if old := f.find(e.Key); old != nil && old.Value != e.Value {
-			errs = append(errs, fmt.Errorf("%s:%d: %s is %q here and %q in line %d; keep one", name, e.Line, e.Key, e.Value, old.Value, old.Line))
-			continue
-		}
-		f.Entries = append(f.Entries, e)
-	}
-	return f, errors.Join(errs...)
+	Name     string
+	Entries  []*Entry
+	Warnings []string // about lines that may not mean what their author thinks
 }
 
 func (f *File) find(key string) *Entry {
@@ -117,7 +79,7 @@ func Keys(options any) []string {
 // Set adds a key or replaces its value, as an override from a command line does.
 func (f *File) Set(key, value string) {
 	if e := f.find(key); e != nil {
-		e.Value, e.Line = value, 0
+		e.Value, e.Raw, e.Line = value, "", 0
 		return
 	}
 	f.Entries = append(f.Entries, &Entry{Key: key, Value: value})
@@ -156,8 +118,9 @@ func (f *File) Bind(options any) error {
 		}
 		e.used = true
 		if err := set(v, e.Value, unit); err != nil {
-			e.refused = true
-			errs = append(errs, fmt.Errorf("%s: %s=%s: %w", f.Where(e), key, e.Value, err))
+			errs = append(errs, f.invalid(e, err.Error()))
+		} else if pitfall := Pitfall(e.Value); pitfall != "" {
+			f.Warnings = append(f.Warnings, fmt.Sprintf("%s: %s=%s: %s", f.Where(e), key, e.Value, pitfall))
 		}
 	})
 	return errors.Join(errs...)
@@ -173,7 +136,7 @@ func Format(options any) []string {
 	var out []string
 	each(reflect.ValueOf(options).Elem(), func(key, unit string, v reflect.Value) {
 		if !listOfStructs(v.Type()) {
-			out = append(out, key+"="+text(v, unit))
+			out = append(out, key+"="+Escape(text(v, unit)))
 		}
 	})
 	return out
@@ -209,6 +172,9 @@ func each(v reflect.Value, visit func(key, unit string, v reflect.Value)) {
 
 var units = map[string]time.Duration{"": time.Millisecond, "ms": time.Millisecond, "s": time.Second, "m": time.Minute, "h": time.Hour}
 
+// unitNames spells out the `unit` tags of durations.
+var unitNames = map[string]string{"": "milliseconds", "ms": "milliseconds", "s": "seconds", "m": "minutes", "h": "hours"}
+
 func set(v reflect.Value, text, unit string) error {
 	if u, ok := v.Addr().Interface().(encoding.TextUnmarshaler); ok {
 		return u.UnmarshalText([]byte(text))
@@ -241,8 +207,7 @@ func set(v reflect.Value, text, unit string) error {
 		}
 		v.SetUint(n)
 	case v.Kind() == reflect.Slice && v.Type().Elem().Kind() == reflect.String:
-		parts := strings.FieldsFunc(text, func(r rune) bool { return r == ';' || r == ',' || r == ' ' })
-		v.Set(reflect.ValueOf(parts).Convert(v.Type()))
+		v.Set(reflect.ValueOf(List(text)).Convert(v.Type()))
 	default:
 		return fmt.Errorf("this kind of value (%v) cannot be configured", v.Type())
 	}
@@ -261,7 +226,7 @@ func setDuration(v reflect.Value, text, unit string) error {
 	}
 	d, err := time.ParseDuration(text)
 	if err != nil {
-		return errors.New("write a number of milliseconds, or a duration such as 3s")
+		return fmt.Errorf("write a number of %s, or a duration such as 3s or 72h", unitNames[unit])
 	}
 	v.SetInt(int64(d))
 	return nil

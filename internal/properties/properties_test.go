@@ -62,8 +62,9 @@ func TestBind(t *testing.T) {
 
 func TestBadInput(t *testing.T) {
 	cases := []struct{ text, want string }{
-		{"just words", `a.conf:1: "just words" is not key=value`},
-		{"x=1\nx=2", "a.conf:2: x is \"2\" here and \"1\" in line 1"},
+		{"x=1\ny=\x00", "a.conf:2: contains a NUL byte"},
+		{"fileReservedTime=3d", "write a number of hours"},
+		{"depth=1 # one", `the comment "# one" is part of the value`},
 		{"slaveTimeout=soon", "write a number of milliseconds"},
 		{"slaveTimeout=9223372036854775807", "too long"},
 		{"allAckInSyncStateSet=maybe", "write true or false"},

@@ -73,10 +73,10 @@ func (c *Controller) obstacle() string {
 	}
 	lowest := c.o.lowest()
 	if lowest != c.o.SelfID {
-		return fmt.Sprintf("waiting for %s to initialise the cluster (initialiseControllers=true there)", lowest)
+		return fmt.Sprintf("waiting for %s to initialise the cluster (--initialise or initialiseControllers=true there)", lowest)
 	}
 	if !c.o.Initialise {
-		return "not initialised: for a new cluster set initialiseControllers=true on " + lowest + "; if this cluster exists, this controller lost its store: " + readd
+		return "not initialised: for a new cluster pass --initialise or set initialiseControllers=true on " + lowest + "; if this cluster exists, this controller lost its store: " + readd
 	}
 	if missing := c.unanswered(); missing != "" {
 		return "waiting for " + missing + ": start them, or correct controllerDLegerPeers; a new cluster begins only while all its controllers are there, because one that cannot be asked may hold its state"

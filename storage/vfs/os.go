@@ -27,6 +27,9 @@ type osFS struct {
 	path string
 	mu   sync.Mutex
 	dir  *os.Root // opened at the first use, so that OS cannot fail
+
+	mountDir string // see OSWithMount
+	mounted  *osFS
 }
 
 // OS returns the file system below the directory root. The directory is opened at first
@@ -127,9 +130,10 @@ func (o *osFS) do(kind OpKind, name string, f func(root *os.Root, name string) e
 	if err != nil {
 		return err
 	}
-	root, err := o.root(kind == OpMkdir)
+	holder, inner := o.resolve(name)
+	root, err := holder.root(kind == OpMkdir)
 	if err == nil {
-		err = f(root, name)
+		err = f(root, inner)
 	}
 	if err != nil {
 		return opError(kind, name, mapError(err))
@@ -138,8 +142,8 @@ func (o *osFS) do(kind OpKind, name string, f func(root *os.Root, name string) e
 }
 
 func (o *osFS) open(kind OpKind, name string, flag int) (file *osFile, err error) {
-	err = o.do(kind, name, func(root *os.Root, name string) error {
-		f, err := root.OpenFile(name, flag|os.O_RDWR, fileMode)
+	err = o.do(kind, name, func(root *os.Root, inner string) error {
+		f, err := root.OpenFile(inner, flag|os.O_RDWR, fileMode)
 		if err != nil {
 			return err
 		}
@@ -181,6 +185,10 @@ func (o *osFS) Rename(oldName, newName string) error {
 	newName, err := checkName(OpRename, newName)
 	if err != nil {
 		return err
+	}
+	to, newName := o.resolve(newName)
+	if from, _ := o.resolve(oldName); from != to {
+		return opError(OpRename, oldName, unix.EXDEV)
 	}
 	return o.do(OpRename, oldName, func(root *os.Root, name string) error { return root.Rename(name, newName) })
 }

@@ -1,0 +1,47 @@
+package rocketmq
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"lockstep/internal/properties"
+)
+
+// Refusal is a setting that Lockstep can neither honour nor safely ignore.
+type Refusal struct {
+	Key, Value string
+	Kind       string // the daemon that has the key; "" for all
+	Why        string // cause and remedy
+}
+
+const noAccessControl = "this version has no access control: everybody could do everything; protect the ports otherwise and remove the line"
+
+// Refusals lists the settings with which no daemon starts.
+var Refusals = []Refusal{
+	{"aclEnable", "true", "", noAccessControl},
+	{"authenticationEnabled", "true", "", noAccessControl},
+	{"authorizationEnabled", "true", "", noAccessControl},
+	{"migrateAuthFromV1Enabled", "true", "", noAccessControl},
+	{"useTLS", "true", "", "this version has no TLS: all would travel in the clear; protect the network otherwise and remove the line"},
+	{"storeType", "defaultRocksDB", "broker", "consume queues are kept in files; remove the line"},
+	{"isInBrokerContainer", "true", "broker", "run one process per broker"},
+	{"fetchNamesrvAddrByAddressServer", "true", "broker", "list the name servers in namesrvAddr"},
+}
+
+// Refuse reports the Refusals that a daemon's file asks for, and marks their keys used.
+func Refuse(kind string, f *properties.File) error {
+	var errs []error
+	for _, r := range Refusals {
+		if r.Kind != "" && r.Kind != kind {
+			continue
+		}
+		if value, _ := f.Get(r.Key); strings.EqualFold(value, r.Value) {
+			errs = append(errs, fmt.Errorf("%s: %s=%s: %s", f.Where(f.Entry(r.Key)), r.Key, value, r.Why))
+		} else if r.Value == "true" {
+			_, err := f.Switch(r.Key)
+			errs = append(errs, err)
+		}
+	}
+	return errors.Join(errs...)
+}

@@ -1,0 +1,98 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"lockstep/internal/properties"
+)
+
+// modeKeys are the keys that only one mode reads.
+var modeKeys = [...][]string{
+	ModeController: {"controllerAddr"},
+	ModeClassic:    {"brokerId", "haMasterAddress"},
+	ModeDLedger:    {"dLegerGroup", "dLegerPeers", "dLegerSelfId"},
+}
+
+// Ignores reports whether a key belongs to another mode.
+func (m Mode) Ignores(key string) bool {
+	for other, keys := range modeKeys {
+		if Mode(other) != m && slices.Contains(keys, key) {
+			return true
+		}
+	}
+	return false
+}
+
+// Configure sets the options, Mode included, from a broker's file. The notes are warnings
+// for the operator. The caller adds the addresses and then calls Validate.
+func (o *Options) Configure(f *properties.File) (notes []string, err error) {
+	o.Mode, err = modeOf(f)
+	why := [...]string{"the controllers assign broker ids and choose the master", "brokerId gives the role", "the members of dLegerPeers elect the master"}[o.Mode]
+	own := &properties.File{Name: f.Name}
+	for _, e := range f.Entries {
+		idleRole := e.Key == "brokerRole" && o.Mode == ModeController && strings.EqualFold(e.Value, "SLAVE")
+		if !o.Mode.Ignores(e.Key) && !idleRole {
+			own.Entries = append(own.Entries, e)
+		} else if value, _ := f.Get(e.Key); value != "" {
+			notes = append(notes, fmt.Sprintf("%s=%s has no effect: in %v mode %s", e.Key, value, o.Mode, why))
+		}
+	}
+	throttled, throttleErr := f.Switch("haFlowControlEnable")
+	err = errors.Join(err, throttleErr, own.Bind(o))
+	switch {
+	case !throttled && f.Has("haFlowControlEnable"):
+		o.MaxHATransferByteInSecond = 0
+	case throttled && !f.Has("maxHaTransferByteInSecond"):
+		o.MaxHATransferByteInSecond = 100 << 20 // RocketMQ's default
+	}
+	notes = slices.Concat(notes, own.Warnings, o.overruleJavaDefaults(own))
+	return append(notes, o.Chosen(own.Chose)...), err
+}
+
+// modeOf differs from Java in one case: controllerAddr alone selects controller mode.
+func modeOf(f *properties.File) (Mode, error) {
+	dledger, dledgerErr := f.Switch("enableDLegerCommitLog")
+	controller := struct {
+		On bool `key:"enableControllerMode"`
+	}{!dledger && f.Value("controllerAddr") != ""}
+	err := errors.Join(dledgerErr, f.Bind(&controller))
+	switch {
+	case dledger && controller.On:
+		return ModeController, fmt.Errorf("%s: enableDLegerCommitLog=true and enableControllerMode=true select different modes: keep the one that wrote the store", f.Name)
+	case dledger:
+		return ModeDLedger, err
+	case controller.On:
+		return ModeController, err
+	case f.Has("controllerAddr") && !f.Has("enableControllerMode"): // an unset variable must not make every replica a master
+		return ModeController, err
+	case f.Value("dLegerPeers") != "" && !f.Has("enableDLegerCommitLog"):
+		return ModeClassic, fmt.Errorf("%s: dLegerPeers needs enableDLegerCommitLog=true; without it each of those brokers would be a master", f.Name)
+	}
+	return ModeClassic, err
+}
+
+// overruleJavaDefaults resolves the contradictions of a file that RocketMQ has rewritten,
+// which spells out totalReplicas=1 and brokerRole=ASYNC_MASTER whatever else it asks for.
+func (o *Options) overruleJavaDefaults(f *properties.File) (notes []string) {
+	allAck := o.AllAckInSyncStateSet && f.Chose("allAckInSyncStateSet")
+	need := o.MinInSyncReplicas
+	if !o.AllAckInSyncStateSet || o.Mode == ModeClassic {
+		need = max(need, o.InSyncReplicas)
+	}
+	if o.TotalReplicas == 1 && need > 1 {
+		o.TotalReplicas = max(need, DefaultOptions().TotalReplicas)
+		notes = append(notes, fmt.Sprintf("totalReplicas=1 is RocketMQ's default, but this file needs %d replicas: assuming %d; set it to the size of the group", need, o.TotalReplicas))
+	}
+	switch {
+	case o.Mode != ModeController || o.BrokerRole != AsyncMaster:
+	case allAck || o.InSyncReplicas > 1:
+		o.BrokerRole = SyncMaster
+		notes = append(notes, "brokerRole=ASYNC_MASTER has no effect: the file asks replicas to acknowledge, and Java ignores the role in controller mode")
+	default:
+		notes = append(notes, "brokerRole=ASYNC_MASTER: one copy acknowledges a send, so a failover can lose it; set allAckInSyncStateSet=true to wait for replicas")
+	}
+	return notes
+}

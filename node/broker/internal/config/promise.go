@@ -1,0 +1,34 @@
+package config
+
+import (
+	"fmt"
+
+	"lockstep/internal/ha"
+)
+
+// Promise says in one sentence what SEND_OK proves, if the whole group has these options.
+func (o *Options) Promise() string {
+	local, remote := "on disk", "on disk"
+	if o.FlushDiskType == AsyncFlush {
+		local = "in the page cache"
+	}
+	if o.AckClass == ha.ClassReceived {
+		remote = "in memory"
+	}
+	proves := fmt.Sprintf("In %v mode, SEND_OK proves that the message is ", o.Mode)
+	switch {
+	case o.Mode == ModeDLedger:
+		return proves + "committed: it is on disk at a majority of dLegerPeers."
+	case o.Mode == ModeClassic && o.BrokerID != 0:
+		return "In classic mode, a slave takes no sends: the master's file decides what SEND_OK proves."
+	case o.AsyncLearner:
+		return "SEND_OK proves nothing about this learner, which never counts for an acknowledgement."
+	case o.BrokerRole == AsyncMaster || !o.AllAckInSyncStateSet && o.InSyncReplicas <= 1:
+		return proves + local + " at the master only, so it can be lost with that machine."
+	case !o.AllAckInSyncStateSet:
+		return proves + fmt.Sprintf("%s at the master and %s at %d of its slaves.", local, remote, o.InSyncReplicas-1)
+	case o.MinInSync() == 1:
+		return proves + fmt.Sprintf("%s at the master and %s at every in-sync slave, of which there may be none.", local, remote)
+	}
+	return proves + fmt.Sprintf("%s at the master and %s at every in-sync slave, %d copies or more.", local, remote, o.MinInSync())
+}
