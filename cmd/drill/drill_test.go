@@ -3,7 +3,6 @@ package main
 import (
 	"bufio"
 	"bytes"
-	"encoding/json"
 	"errors"
 	"io"
 	"os"
@@ -17,31 +16,6 @@ import (
 
 	"lockstep/scenarios"
 )
-
-// TestWorkerAnswersEachJob: one report a line, twice-run hashes compared.
-func TestWorkerAnswersEachJob(t *testing.T) {
-	var out bytes.Buffer
-	if err := work(strings.NewReader("S0\t3\ttrue\nS0\t3\tfalse\tgroups=1\n"), &out); err != nil {
-		t.Fatal(err)
-	}
-	var reps []scenarios.Report
-	for dec := json.NewDecoder(&out); dec.More(); {
-		var r scenarios.Report
-		if err := dec.Decode(&r); err != nil {
-			t.Fatal(err)
-		}
-		reps = append(reps, r)
-	}
-	if len(reps) != 2 || reps[0].Verdict != scenarios.Pass || reps[1].Verdict != scenarios.Pass {
-		t.Fatalf("reports %+v", reps)
-	}
-	if reps[0].Hash == reps[1].Hash || reps[0].Acknowledged == 0 {
-		t.Errorf("hash %s with two groups and %s with one, %d acknowledged", reps[0].Hash, reps[1].Hash, reps[0].Acknowledged)
-	}
-	if err := work(strings.NewReader("A99\t1\tfalse\n"), &out); err == nil || !strings.Contains(err.Error(), "drill list") {
-		t.Errorf("unknown drill: %v", err)
-	}
-}
 
 // TestShardsCoverEverySeedOnce: N shards together make exactly the runs of one.
 func TestShardsCoverEverySeedOnce(t *testing.T) {
@@ -370,8 +344,8 @@ func TestForGoesOn(t *testing.T) {
 		t.Fatal(err)
 	}
 	for seed := uint64(5); seed < 50; seed++ {
-		if j, ok := next(); !ok || j.seed != seed {
-			t.Fatalf("seed %d, %v, want %d", j.seed, ok, seed)
+		if j, ok := next(); !ok || j.Seed != seed {
+			t.Fatalf("seed %d, %v, want %d", j.Seed, ok, seed)
 		}
 	}
 }

@@ -63,7 +63,7 @@ func replay(cmd *cobra.Command, what string, o replayOptions) error {
 	}
 	var rec *sim.Recorder
 	stop := patience(cmd.ErrOrStderr(), what, progressEvery)
-	run, rep, err := scenarios.Execute(d, seed, scenarios.RunOptions{Plan: plan, Settings: o.settings, Wall: wall, Observe: func(w *sim.World) {
+	run, rep, err := scenarios.Execute(d, seed, scenarios.RunOptions{Plan: plan, Settings: o.settings, Observe: func(w *sim.World) {
 		rec = sim.NewRecorder(w)
 		rec.Frames, rec.Disk = o.verbose, o.verbose
 	}})

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"lockstep/scenarios"
+	"lockstep/scenarios/pool"
 )
 
 // output is where reports go beside the table.
@@ -95,13 +96,13 @@ func runCommand() *cobra.Command {
 			defer stop()
 			t := newTable(cmd.OutOrStdout(), cmd.ErrOrStderr())
 			i := 0
-			p := &pool{workers: min(jobs, len(drills)), report: func(r *scenarios.Report) { t.add(r, out.write(r)) }}
-			err = p.run(ctx, func() (job, bool) {
+			p := &pool.Pool{Workers: min(jobs, len(drills)), Report: func(r *scenarios.Report) { t.add(r, out.write(r)) }}
+			err = p.Run(ctx, func() (pool.Job, bool) {
 				if i == len(drills) {
-					return job{}, false
+					return pool.Job{}, false
 				}
 				i++
-				return job{drill: drills[i-1], seed: seed, twice: all, settings: settings}, true
+				return pool.Job{Drill: drills[i-1], Seed: seed, Twice: all, Settings: settings}, true
 			})
 			if err != nil {
 				return err

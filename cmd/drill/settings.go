@@ -116,3 +116,11 @@ func checkSettings(d *scenarios.Drill, from, to uint64, settings []scenarios.Opt
 // seedsChecked is how many seeds of a sweep are looked at beforehand: each option is
 // drawn from few values, which this many seeds reach.
 const seedsChecked = 100
+
+// atLeast refuses a number of the command line that is too small.
+func atLeast(flag string, n, least int) error {
+	if n < least {
+		return fmt.Errorf("--%s %d: write %d or more", flag, n, least)
+	}
+	return nil
+}

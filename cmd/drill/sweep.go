@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"lockstep/scenarios"
+	"lockstep/scenarios/pool"
 )
 
 // sweepFlags say which runs a sweep makes.
@@ -77,16 +78,16 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 	t := newTable(cmd.OutOrStdout(), cmd.ErrOrStderr())
 	progress := newProgress(cmd.ErrOrStderr(), total, f.lasts)
 	var found atomic.Bool
-	p := &pool{workers: f.jobs, report: func(r *scenarios.Report) {
+	p := &pool.Pool{Workers: f.jobs, Report: func(r *scenarios.Report) {
 		t.add(r, f.out.write(r))
 		progress.step(len(t.failed))
 		if f.first && r.Breach() {
 			found.Store(true)
 		}
 	}}
-	err = p.run(ctx, func() (job, bool) {
+	err = p.Run(ctx, func() (pool.Job, bool) {
 		if found.Load() {
-			return job{}, false
+			return pool.Job{}, false
 		}
 		return next()
 	})
@@ -116,7 +117,7 @@ func (f *sweepFlags) notBackwards() error {
 }
 
 // jobsOf enumerates seeds, all drills of a seed before the next seed.
-func (f *sweepFlags) jobsOf(report io.Writer) (next func() (job, bool), total int, err error) {
+func (f *sweepFlags) jobsOf(report io.Writer) (next func() (pool.Job, bool), total int, err error) {
 	drills := scenarios.Drills()
 	if len(f.drill) > 0 {
 		if drills, err = chosen(f.drill, false); err != nil {
@@ -140,13 +141,13 @@ func (f *sweepFlags) jobsOf(report io.Writer) (next func() (job, bool), total in
 	}
 	end := time.Now().Add(f.lasts)
 	seed, i, n := from, 0, uint64(0)
-	next = func() (job, bool) {
+	next = func() (pool.Job, bool) {
 		for {
 			if i == len(drills) {
 				seed, i = seed+1, 0
 			}
 			if seed > to || f.lasts > 0 && time.Now().After(end) {
-				return job{}, false
+				return pool.Job{}, false
 			}
 			d := drills[i]
 			i++
@@ -154,7 +155,7 @@ func (f *sweepFlags) jobsOf(report io.Writer) (next func() (job, bool), total in
 			if n%parts != part {
 				continue
 			}
-			return job{drill: d, seed: seed, twice: f.twice > 0 && n%uint64(f.twice) == 0, settings: settings}, true
+			return pool.Job{Drill: d, Seed: seed, Twice: f.twice > 0 && n%uint64(f.twice) == 0, Settings: settings}, true
 		}
 	}
 	if f.lasts == 0 {

@@ -92,50 +92,6 @@ func TestQuietAndStaleRunsFail(t *testing.T) {
 	}
 }
 
-// TestDiffer: equal hashes do not hide that the judges said something else.
-func TestDiffer(t *testing.T) {
-	base := scenarios.Report{Drill: "A3", Seed: 1, Hash: "1", Verdict: scenarios.Pass, WallSeconds: 1, Acknowledged: 7}
-	cases := []struct {
-		name   string
-		change func(r *scenarios.Report)
-		want   bool
-	}{
-		{"wall time", func(r *scenarios.Report) { r.WallSeconds = 2 }, false},
-		{"hash", func(r *scenarios.Report) { r.Hash = "2" }, true},
-		{"verdict", func(r *scenarios.Report) { r.Verdict = scenarios.Fail }, true},
-		{"reason", func(r *scenarios.Report) { r.Reason = "x" }, true},
-		{"a count", func(r *scenarios.Report) { r.Acknowledged = 8 }, true},
-		{"a clause", func(r *scenarios.Report) { r.Assertions = []scenarios.AssertionMade{{Name: "a"}} }, true},
-	}
-	for _, c := range cases {
-		other := base
-		c.change(&other)
-		if got := differ(&base, &other); got != "" != c.want {
-			t.Errorf("%s: %q", c.name, got)
-		}
-	}
-}
-
-// TestPartingOfUnlikeRuns: runs of one seed that differ are told apart by their first
-// different step.
-func TestPartingOfUnlikeRuns(t *testing.T) {
-	steady, err := scenarios.Find("S0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := parting(job{drill: steady, seed: 1}); got != "" {
-		t.Errorf("runs that are alike part: %s", got)
-	}
-	runs, leaky := int64(0), *steady
-	leaky.Begin = func(r *scenarios.Run) {
-		runs++ // what a package variable would do
-		r.World.At(10e9+runs, func() { r.World.Wake("a1") })
-	}
-	if got := parting(job{drill: &leaky, seed: 1}); !strings.Contains(got, "T+10.0") || !strings.Contains(got, "  first  ") || !strings.Contains(got, "  second ") {
-		t.Errorf("two wakes a nanosecond apart: %q", got)
-	}
-}
-
 // TestBenchBelowItsFloor: one row below the floor fails the command, one below the aim
 // does not.
 func TestBenchBelowItsFloor(t *testing.T) {

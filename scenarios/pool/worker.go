@@ -1,0 +1,133 @@
+package pool
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+	"time"
+
+	"lockstep/scenarios"
+	"lockstep/sim"
+)
+
+// Job is one run to be done.
+type Job struct {
+	Drill    *scenarios.Drill
+	Seed     uint64
+	Twice    bool // run it a second time and compare hashes
+	Settings []scenarios.Option
+}
+
+// Work answers each line "drill seed twice [name=value …]" with one report line.
+func Work(in io.Reader, out io.Writer) error {
+	lines := bufio.NewScanner(in)
+	for lines.Scan() {
+		j, err := parseJob(lines.Text())
+		if err != nil {
+			return err
+		}
+		rep := runOnce(j)
+		if j.Twice {
+			if why := differ(rep, runOnce(j)); why != "" {
+				rep.Verdict, rep.Reason, rep.Unlike = scenarios.Broken, "two runs of one seed differ: "+why+parting(j), true
+			}
+		}
+		if err := rep.WriteJSON(out); err != nil {
+			return err
+		}
+	}
+	return lines.Err()
+}
+
+// differ says in what two reports of one seed differ, "" when in nothing but wall
+// time. Equal hashes mean that the world went the same way; the judges must have
+// said the same about it too.
+func differ(first, second *scenarios.Report) string {
+	a, b := *first, *second
+	a.WallSeconds, b.WallSeconds = 0, 0
+	x, err := json.Marshal(&a)
+	y, err2 := json.Marshal(&b)
+	switch {
+	case err != nil || err2 != nil:
+		return fmt.Sprintf("their reports do not encode: %v, %v", err, err2)
+	case a.Hash != b.Hash:
+		return fmt.Sprintf("hash %s and %s", a.Hash, b.Hash)
+	case a.Verdict != b.Verdict || a.Reason != b.Reason:
+		return fmt.Sprintf("%s (%s) and %s (%s)", a.Verdict, a.Reason, b.Verdict, b.Reason)
+	case !bytes.Equal(x, y):
+		return "the same hash and verdict, another report"
+	}
+	return ""
+}
+
+// parting runs a job twice more and tells the first step in which the two worlds differ,
+// with both sides; "" when these two agree.
+func parting(j Job) string {
+	log, world := &sim.StepLog{}, (*sim.World)(nil)
+	for _, observe := range []func(w *sim.World){
+		func(w *sim.World) { w.Keep(log) },
+		func(w *sim.World) { w.Compare(log); world = w },
+	} {
+		if _, _, err := scenarios.Execute(j.Drill, j.Seed, scenarios.RunOptions{Settings: j.Settings, Observe: observe}); err != nil {
+			return ""
+		}
+	}
+	if world == nil || world.Diverged() == nil {
+		return ""
+	}
+	return "\n" + world.Diverged().String()
+}
+
+// String is the line that a worker reads.
+func (j Job) String() string {
+	parts := []string{j.Drill.ID, strconv.FormatUint(j.Seed, 10), strconv.FormatBool(j.Twice)}
+	for _, s := range j.Settings {
+		parts = append(parts, s.Name+"="+s.Value)
+	}
+	return strings.Join(parts, "\t")
+}
+
+func parseJob(line string) (Job, error) {
+	f := strings.Split(line, "\t")
+	if len(f) < 3 {
+		return Job{}, fmt.Errorf("worker: %q is not a job", line)
+	}
+	d, err := scenarios.Find(f[0])
+	if err != nil {
+		return Job{}, err
+	}
+	seed, err := strconv.ParseUint(f[1], 10, 64)
+	if err != nil {
+		return Job{}, fmt.Errorf("worker: seed %q: %w", f[1], err)
+	}
+	var settings []scenarios.Option
+	for _, s := range f[3:] {
+		name, value, ok := strings.Cut(s, "=")
+		if !ok {
+			return Job{}, fmt.Errorf("worker: setting %q is not name=value", s)
+		}
+		settings = append(settings, scenarios.Option{Name: name, Value: value})
+	}
+	return Job{Drill: d, Seed: seed, Twice: f[2] == "true", Settings: settings}, nil
+}
+
+// began is where wall times count from.
+var began = time.Now()
+
+func wall() time.Duration { return time.Since(began) }
+
+func runOnce(j Job) *scenarios.Report {
+	_, rep, err := scenarios.Execute(j.Drill, j.Seed, scenarios.RunOptions{Settings: j.Settings, Wall: wall})
+	if err != nil {
+		return broken(j, err)
+	}
+	return rep
+}
+
+func broken(j Job, err error) *scenarios.Report {
+	return &scenarios.Report{Seed: j.Seed, Drill: j.Drill.ID, Host: "sim", Verdict: scenarios.Broken, Reason: err.Error(), Set: j.Settings}
+}
