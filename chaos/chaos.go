@@ -5,12 +5,10 @@
 package chaos
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -18,8 +16,8 @@ import (
 	"syscall"
 	"time"
 
-	"lockstep/internal/program"
 	"lockstep/node/host"
+	"lockstep/node/host/launcher"
 )
 
 // Options of a run.
@@ -71,10 +69,8 @@ type daemon struct {
 	name string
 	kind string
 	dir  string
-	port int // remoting; port+1 is replication or raft; port+2 admin
-	cmd  *exec.Cmd
-	done chan struct{}
-	out  *os.File
+	port int               // remoting; port+1 is replication or raft; port+2 admin
+	proc *launcher.Process // nil before the first start
 }
 
 // Cluster is a running set of daemons.
@@ -126,11 +122,11 @@ func (c *Cluster) up(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	for _, d := range c.daemons {
-		done := d.done
+		done := d.proc.Done()
 		go func() {
 			select {
 			case <-done:
-				cancel(fmt.Errorf("%s ended at its start: %s", d.name, lastLine(d.dir+".log")))
+				cancel(fmt.Errorf("%s ended at its start: %s", d.name, launcher.LastLine(d.dir+".log")))
 			case <-ctx.Done():
 			}
 		}()
@@ -210,36 +206,19 @@ func (c *Cluster) conf(d *daemon) string {
 
 // start runs a daemon; its log goes on where the last life's ended.
 func (c *Cluster) start(d *daemon) error {
-	out, err := os.OpenFile(d.dir+".log", os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o644)
+	proc, err := launcher.Start(exec.Command(c.o.Bin, d.kind, "-c", d.dir+".conf", "--log-format", "json"), launcher.Attrs{Log: d.dir + ".log"})
 	if err != nil {
-		return err
+		return fmt.Errorf("start %s: %w", d.name, err)
 	}
-	d.cmd = exec.Command(c.o.Bin, d.kind, "-c", d.dir+".conf", "--log-format", "json")
-	d.cmd.Stderr, d.cmd.Stdout = out, out
-	d.cmd.SysProcAttr = program.Tied(syscall.SIGKILL) // no orphan survives us
-	if err := d.cmd.Start(); err != nil {
-		return errors.Join(fmt.Errorf("start %s: %w", d.name, err), out.Close())
-	}
-	done := make(chan struct{})
-	cmd := d.cmd
-	go func() {
-		cmd.Wait() // the exit code is in the process state
-		out.Close()
-		close(done)
-	}()
-	d.done = done
+	d.proc = proc
 	return nil
 }
 
 // probe asks an admin port.
 func (d *daemon) probe(path string) bool {
-	client := http.Client{Timeout: time.Second}
-	resp, err := client.Get(fmt.Sprintf("http://127.0.0.1:%d%s", d.port+2, path))
-	if err != nil {
-		return false
-	}
-	defer resp.Body.Close()
-	return resp.StatusCode == http.StatusOK
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	return launcher.Probe(ctx, d.port+2, path) == ""
 }
 
 // until polls a condition.
@@ -292,16 +271,15 @@ func (c *Cluster) ready(ctx context.Context, limit time.Duration) error {
 
 // kill ends a process as kill -9 does.
 func (c *Cluster) kill(d *daemon) error {
-	if err := d.cmd.Process.Kill(); err != nil {
+	if err := d.proc.Kill(); err != nil {
 		return fmt.Errorf("kill -9 %s: %w", d.name, err)
 	}
-	<-d.done
 	return nil
 }
 
 // signal sends SIGSTOP or SIGCONT.
 func (c *Cluster) signal(d *daemon, s syscall.Signal) error {
-	if err := d.cmd.Process.Signal(s); err != nil {
+	if err := d.proc.Signal(s); err != nil {
 		return fmt.Errorf("%v %s: %w", s, d.name, err)
 	}
 	return nil
@@ -314,9 +292,9 @@ func (c *Cluster) Stop() error {
 	for _, kind := range []string{"broker", "controller", "namesrv"} {
 		ds := c.of(kind)
 		for _, d := range ds {
-			if d.cmd != nil && d.cmd.Process != nil {
-				d.cmd.Process.Signal(syscall.SIGCONT) // a stopped process hears no SIGTERM
-				d.cmd.Process.Signal(syscall.SIGTERM) // it may have ended already
+			if d.proc != nil {
+				d.proc.Signal(syscall.SIGCONT) // a stopped process hears no SIGTERM
+				d.proc.Signal(syscall.SIGTERM) // it may have ended already
 			}
 		}
 		for _, d := range ds {
@@ -329,30 +307,19 @@ func (c *Cluster) Stop() error {
 const stopLimit = 40 * time.Second
 
 func (c *Cluster) wait(d *daemon) error {
-	if d.done == nil {
+	if d.proc == nil {
 		return nil
 	}
 	timer := time.NewTimer(stopLimit)
 	defer timer.Stop()
 	select {
-	case <-d.done:
+	case <-d.proc.Done():
 	case <-timer.C:
-		d.cmd.Process.Kill() // reported below
-		<-d.done
+		d.proc.Kill() // reported below
 		return fmt.Errorf("%s did not stop within %v of SIGTERM", d.name, stopLimit)
 	}
-	if code := d.cmd.ProcessState.ExitCode(); code != 0 {
-		return fmt.Errorf("%s ended with %v after SIGTERM: %s", d.name, d.cmd.ProcessState, lastLine(d.dir+".log"))
+	if err := d.proc.Wait(); err != nil {
+		return fmt.Errorf("%s ended with %v after SIGTERM: %s", d.name, err, launcher.LastLine(d.dir+".log"))
 	}
 	return nil
-}
-
-// lastLine is the end of a log, for messages.
-func lastLine(name string) string {
-	text, err := os.ReadFile(name)
-	if err != nil {
-		return err.Error()
-	}
-	lines := bytes.Split(bytes.TrimSpace(text), []byte("\n"))
-	return string(lines[len(lines)-1])
 }

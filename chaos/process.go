@@ -20,7 +20,7 @@ type Process struct {
 }
 
 func (d *daemon) process() Process {
-	return Process{Name: d.name, Kind: d.kind, PID: d.cmd.Process.Pid, Addr: fmt.Sprintf("127.0.0.1:%d", d.port), port: d.port + 2}
+	return Process{Name: d.name, Kind: d.kind, PID: d.proc.PID(), Addr: fmt.Sprintf("127.0.0.1:%d", d.port), port: d.port + 2}
 }
 
 // Processes are the daemons of a kind in the order they were started; "" takes all.

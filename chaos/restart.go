@@ -15,7 +15,7 @@ func (c *Cluster) End(name string, s syscall.Signal) error {
 		return err
 	}
 	select {
-	case <-d.done:
+	case <-d.proc.Done():
 		return nil
 	default:
 	}
@@ -23,7 +23,7 @@ func (c *Cluster) End(name string, s syscall.Signal) error {
 		return err
 	}
 	if s == syscall.SIGKILL {
-		<-d.done
+		<-d.proc.Done()
 		return nil
 	}
 	return c.wait(d)

@@ -17,7 +17,7 @@ import (
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/internal/prng"
-	"lockstep/internal/program"
+	"lockstep/node/host/launcher"
 	"lockstep/scenarios"
 )
 
@@ -28,23 +28,24 @@ func parseTime(s string) (int64, error) {
 
 // load is the stock client as producer or consumer.
 type load struct {
-	cmd  *exec.Cmd
+	proc *launcher.Process
 	file string
 }
 
 func (c *Cluster) client(verb string, args ...string) (*load, error) {
 	l := &load{file: filepath.Join(c.o.Data, verb+".jsonl")}
 	args = append([]string{verb, "--namesrv", c.Namesrv(), "--topic", topic, "--out", l.file}, args...)
-	l.cmd = exec.Command(c.o.Client, args...)
-	l.cmd.Stderr = c.o.Log
-	l.cmd.SysProcAttr = program.Tied(syscall.SIGKILL)
-	return l, l.cmd.Start()
+	cmd := exec.Command(c.o.Client, args...)
+	cmd.Stderr = c.o.Log
+	var err error
+	l.proc, err = launcher.Start(cmd, launcher.Attrs{})
+	return l, err
 }
 
 // end asks the client to finish and waits.
 func (l *load) end() error {
-	l.cmd.Process.Signal(syscall.SIGTERM) // it may be done already
-	if err := l.cmd.Wait(); err != nil {
+	l.proc.Signal(syscall.SIGTERM) // it may be done already
+	if err := l.proc.Wait(); err != nil {
 		return fmt.Errorf("the stock client: %w", err)
 	}
 	return nil
@@ -103,7 +104,7 @@ func (c *Cluster) underLoad(ctx context.Context) ([]strike, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start the stock producer: %w", err)
 	}
-	defer producer.cmd.Process.Kill() // no effect once it has ended
+	defer producer.proc.Kill() // no effect once it has ended
 	if err := c.acknowledging(ctx, producer.file, 60*time.Second); err != nil {
 		return nil, err
 	}
@@ -111,7 +112,7 @@ func (c *Cluster) underLoad(ctx context.Context) ([]strike, error) {
 	if err != nil {
 		return nil, fmt.Errorf("start the stock consumer: %w", err)
 	}
-	defer consumer.cmd.Process.Kill() // no effect once it has ended
+	defer consumer.proc.Kill() // no effect once it has ended
 	strikes, err := c.strikeMasters(ctx, journals{producer.file, consumer.file})
 	if err != nil {
 		return nil, err

@@ -9,9 +9,8 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 
-	"lockstep/internal/program"
+	"lockstep/node/host/launcher"
 )
 
 // Hidden verbs of the drill command that run the processes of the baseline.
@@ -22,8 +21,8 @@ const (
 
 // servers are the three processes of the baseline.
 type servers struct {
-	addr string // of the leader
-	cmds []*exec.Cmd
+	addr  string // of the leader
+	procs []*launcher.Process
 }
 
 // startServers starts two followers and the leader by this program itself.
@@ -49,15 +48,15 @@ func startServers(ctx context.Context, self, dir string) (*servers, error) {
 func (s *servers) start(ctx context.Context, self string, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, self, args...)
 	cmd.Stderr = os.Stderr
-	cmd.SysProcAttr = program.Tied(syscall.SIGKILL)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		return "", err
 	}
-	if err := cmd.Start(); err != nil {
+	proc, err := launcher.Start(cmd, launcher.Attrs{})
+	if err != nil {
 		return "", err
 	}
-	s.cmds = append(s.cmds, cmd)
+	s.procs = append(s.procs, proc)
 	line, err := bufio.NewReader(out).ReadString('\n')
 	if err != nil {
 		return "", fmt.Errorf("%s said no address: %w", args[0], err)
@@ -68,11 +67,10 @@ func (s *servers) start(ctx context.Context, self string, args ...string) (strin
 // stop kills the processes: they hold nothing of worth.
 func (s *servers) stop() error {
 	var errs []error
-	for _, c := range s.cmds {
-		if err := c.Process.Kill(); err != nil && !errors.Is(err, os.ErrProcessDone) {
+	for _, c := range s.procs {
+		if err := c.Kill(); err != nil && !errors.Is(err, os.ErrProcessDone) {
 			errs = append(errs, err)
 		}
-		c.Wait() // killed: its exit code says so
 	}
 	return errors.Join(errs...)
 }

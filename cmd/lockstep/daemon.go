@@ -207,10 +207,10 @@ func serve(log *slog.Logger, stderr *host.LogBuffer, u unit) error {
 	go func() {
 		clock := host.BootClock()
 		s := <-signals
-		first := firstSignal{s, clock().Mono}
+		first := host.FirstSignal{Signal: s, At: clock().Mono}
 		log.Info("stopping", "node", u.name, "signal", s.String())
 		stop()
-		s = first.second(signals, clock)
+		s = first.Second(signals, clock)
 		log.Warn("stopping at once", "node", u.name, "signal", s.String())
 		stderr.Flush()
 		os.Exit(node.ExitFailed)

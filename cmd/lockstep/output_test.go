@@ -9,6 +9,8 @@ import (
 	"os/exec"
 	"syscall"
 	"testing"
+
+	"lockstep/node/host/launcher"
 )
 
 // brokenPipe returns the write end of a pipe that is "full" or "closed".
@@ -44,7 +46,7 @@ func TestDaemonSurvivesBrokenStderrAndHangup(t *testing.T) {
 			defer cancel()
 			port := ports(t, 3)
 			conf := write(t, controllerLines(t.TempDir(), "bindAddress=127.0.0.1", fmt.Sprint("adminPort=", port),
-				"controllerDLegerPeers=n0-"+join(localHost, port+1), "controllerRPCAddrs="+join(localHost, port+2))...)
+				"controllerDLegerPeers=n0-"+join(launcher.Host, port+1), "controllerRPCAddrs="+join(launcher.Host, port+2))...)
 			first, second := exec.CommandContext(ctx, binary, "controller", "-c", conf), exec.CommandContext(ctx, binary, "controller", "-c", conf)
 			first.Stderr, second.Stderr = brokenPipe(t, state), brokenPipe(t, state)
 			if err := first.Start(); err != nil {

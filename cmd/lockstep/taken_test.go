@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"lockstep/node/host"
+	"lockstep/node/host/launcher"
 )
 
 // hold takes a port without listening on it: who asks by connecting finds it free.
@@ -76,12 +77,12 @@ func TestPortsTaken(t *testing.T) {
 // A cluster's node that finds its port taken says the same through lockstep up, which could
 // not see it.
 func TestUpFindsAPortTakenLate(t *testing.T) {
-	small := shape{Groups: 1, Replicas: 1, Controllers: 1, Namesrvs: 1}
-	base := ports(t, newPlan(small, 1).ports())
-	port := newPlan(small, base).Nodes[0].Port
+	small := launcher.Shape{Groups: 1, Replicas: 1, Controllers: 1, Namesrvs: 1}
+	base := ports(t, launcher.NewPlan(small, 1).Ports())
+	port := launcher.NewPlan(small, base).Nodes[0].Port
 	hold(t, port)
 	r := command(t, "up", "--data", t.TempDir(), "--replicas", "1", "--controllers", "1", "--port-base", strconv.Itoa(base))
-	for _, w := range []string{"namesrv-0 ended with code 64", join(localHost, port), "another process uses the port", "listenPort sets the port"} {
+	for _, w := range []string{"namesrv-0 ended with code 64", join(launcher.Host, port), "another process uses the port", "listenPort sets the port"} {
 		if r.code != 64 || !strings.Contains(r.stdout, w) {
 			t.Errorf("code %d, want 64 with %q\n%s%s", r.code, w, r.stdout, r.stderr)
 		}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"lockstep/internal/ha"
+	"lockstep/node/host/launcher"
 	"lockstep/node/wire"
 )
 
@@ -43,7 +44,7 @@ func (x *liar) listen(t *testing.T, port int) string {
 			if err != nil {
 				return // the test is over
 			}
-			master, err := net.Dial("tcp", join(localHost, port))
+			master, err := net.Dial("tcp", join(launcher.Host, port))
 			if err != nil {
 				slave.Close()
 				continue
@@ -112,9 +113,9 @@ func (x *liar) bend(f *wire.Frame) *wire.Frame {
 func TestLyingReplicas(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	p, err := openPlan(dir, shape{Groups: 1, Replicas: 2, Controllers: 1, Namesrvs: 1}, 0)
+	p, err := launcher.OpenPlan(dir, launcher.Shape{Groups: 1, Replicas: 2, Controllers: 1, Namesrvs: 1}, 0)
 	if err == nil {
-		err = p.writeConfs()
+		err = p.WriteConfs()
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -124,7 +125,7 @@ func TestLyingReplicas(t *testing.T) {
 		if n.Kind != "broker" {
 			continue
 		}
-		if err := os.WriteFile(p.confPath(n), []byte(p.confText(n)+"haServerAddr="+x.listen(t, n.Second)+"\n"), 0o600); err != nil {
+		if err := os.WriteFile(p.ConfPath(n), []byte(p.ConfText(n)+"haServerAddr="+x.listen(t, n.Second)+"\n"), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}

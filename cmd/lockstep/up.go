@@ -1,30 +1,25 @@
 package main
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
-	"os/signal"
-	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"lockstep/internal/program"
 	"lockstep/internal/properties"
-	"lockstep/node"
 	"lockstep/node/host"
+	"lockstep/node/host/launcher"
 )
 
 // upFlags are the flags of lockstep up.
 type upFlags struct {
-	shape
+	launcher.Shape
 	data     string
 	portBase int
 	restart  bool
@@ -57,10 +52,10 @@ it, such as --set flushDiskType=ASYNC_FLUSH.`, Args: cobra.NoArgs, RunE: func(cm
 		defer out.Flush()
 		return up(out, f)
 	}}
-	c.Flags().IntVar(&f.Groups, "groups", usual.Groups, "broker groups")
-	c.Flags().IntVar(&f.Replicas, "replicas", usual.Replicas, "brokers of each group")
-	c.Flags().IntVar(&f.Controllers, "controllers", usual.Controllers, "controllers")
-	c.Flags().IntVar(&f.Namesrvs, "namesrvs", usual.Namesrvs, "name servers")
+	c.Flags().IntVar(&f.Groups, "groups", launcher.Usual.Groups, "broker groups")
+	c.Flags().IntVar(&f.Replicas, "replicas", launcher.Usual.Replicas, "brokers of each group")
+	c.Flags().IntVar(&f.Controllers, "controllers", launcher.Usual.Controllers, "controllers")
+	c.Flags().IntVar(&f.Namesrvs, "namesrvs", launcher.Usual.Namesrvs, "name servers")
 	c.Flags().StringVar(&f.data, "data", "lockstep-data", "`DIR` of configuration, data and logs")
 	c.Flags().IntVar(&f.portBase, "port-base", 0, "first of the consecutive ports of a new cluster; 0 finds free ones")
 	c.Flags().BoolVar(&f.restart, "restart", false, "start nodes that died again")
@@ -84,7 +79,7 @@ func known(kind, set string) bool {
 }
 
 func (f *upFlags) check() error {
-	errs := []error{f.shape.check()}
+	errs := []error{f.Shape.Check()}
 	for _, s := range f.set {
 		if !strings.Contains(s, "=") {
 			errs = append(errs, fmt.Errorf("--set %q is not key=value", s))
@@ -101,19 +96,6 @@ func (f *upFlags) check() error {
 	return errors.Join(errs...)
 }
 
-// supervisor runs the processes of a local cluster.
-type supervisor struct {
-	*upFlags
-	plan     *plan
-	out      io.Writer
-	children []*child
-	ended    chan exit
-	again    chan *child // to be started again
-	clock    host.Clock
-	usable   bool        // it has taken writes
-	first    firstSignal // asked to stop; zero when something else did
-}
-
 func up(out io.Writer, f *upFlags) error {
 	dir, err := absolute(f.data)
 	if err != nil {
@@ -122,187 +104,56 @@ func up(out io.Writer, f *upFlags) error {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return refused(fmt.Errorf("--data: %w", err))
 	}
-	lock, err := lockDir(dir)
+	lock, err := launcher.LockDir(dir)
 	if err != nil {
 		return refused(err)
 	}
 	defer lock.Close()
-	p, err := openPlan(dir, f.shape, f.portBase)
+	p, err := launcher.OpenPlan(dir, f.Shape, f.portBase)
 	if err == nil {
-		err = p.writeConfs()
+		err = p.WriteConfs()
 	}
 	if err != nil {
 		return refused(err)
 	}
-	s := &supervisor{upFlags: f, plan: p, out: out, ended: make(chan exit, len(p.Nodes)), again: make(chan *child, len(p.Nodes)), clock: host.BootClock()}
-	runtime.LockOSThread() // children live as long as the thread that started them
-	defer runtime.UnlockOSThread()
-	return s.run()
-}
-
-// lockDir keeps a second cluster from the directory.
-func lockDir(dir string) (*os.File, error) {
-	path := filepath.Join(dir, "up.lock")
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o640)
+	self, err := os.Executable()
 	if err != nil {
-		return nil, fmt.Errorf("lock %s: %w", dir, err)
+		return fmt.Errorf("find own program: %w", err)
 	}
-	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		f.Close() // nothing was written to it
-		return nil, fmt.Errorf("%s is in use by another lockstep up: stop that one, or give another --data directory", dir)
+	err = launcher.Supervise(p, launcher.Options{Bin: self, Set: f.setByKind(), Restart: f.restart, Wait: f.wait, Out: out,
+		Usable: func(children []*launcher.Child) { (&summary{p, children, out}).announce() }})
+	if errors.Is(err, launcher.ErrCannotStart) {
+		return refused(err)
 	}
-	return f, nil
+	return err
 }
 
-// run starts everything, waits until it is usable and then for a signal.
-func (s *supervisor) run() error {
-	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
-	defer signal.Stop(signals)
-	fmt.Fprintf(s.out, "starting %d processes, data in %s\n", len(s.plan.Nodes), s.plan.dir)
-	for _, n := range s.plan.Nodes {
-		c := &child{localNode: n, ended: true}
-		if err := c.start(s.plan, s.set, s.ended); err != nil {
-			return errors.Join(err, s.stop(signals))
-		}
-		s.children = append(s.children, c)
+// setByKind gives each kind of daemon the overrides that it knows.
+func (f *upFlags) setByKind() map[string][]string {
+	set := map[string][]string{}
+	for _, kind := range []string{"namesrv", "controller", "broker"} {
+		set[kind] = slices.DeleteFunc(slices.Clone(f.set), func(s string) bool { return !known(kind, s) })
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), s.wait)
-	defer cancel()
-	usable := make(chan error, 1)
-	go func() { usable <- s.awaitUsable(ctx, s.checks()) }()
-	for {
-		select {
-		case err := <-usable:
-			if err == nil {
-				err = s.plan.pin()
-			}
-			if err != nil {
-				return errors.Join(err, s.stop(signals))
-			}
-			s.usable = true
-			s.announce()
-		case e := <-s.ended:
-			if err := s.died(e); err != nil {
-				cancel()
-				return errors.Join(err, s.stop(signals))
-			}
-		case c := <-s.again:
-			if err := c.start(s.plan, s.set, s.ended); err != nil {
-				return errors.Join(err, s.stop(signals))
-			}
-			fmt.Fprintf(s.out, "%s runs again, pid %d\n", c.Name, c.pid())
-		case sig := <-signals:
-			cancel()
-			s.first = firstSignal{sig, s.clock().Mono}
-			fmt.Fprintf(s.out, "\nstopping (%s)\n", sig)
-			return s.stop(signals)
-		}
-	}
+	return set
 }
 
-// restartPause is the time before a node that died is started again.
-const restartPause = time.Second
-
-// died reports a node's end. It is an error while the cluster starts and the node's
-// configuration or store was refused: it would never be usable.
-func (s *supervisor) died(e exit) error {
-	e.child.ended = true
-	fmt.Fprintln(s.out, e.describe(s.plan))
-	code := e.cmd.ProcessState.ExitCode()
-	if code == node.ExitRefused && !s.usable {
-		return refused(fmt.Errorf("%s cannot start; its log is %s", e.Name, e.logPath(s.plan)))
-	}
-	if s.restart && code != node.ExitRefused && code != node.ExitSuspect {
-		time.AfterFunc(restartPause, func() { s.again <- e.child })
-		return nil
-	}
-	again := program.Call("lockstep")
-	for _, a := range e.args(s.plan, s.set) {
-		again += " " + program.Quoted(a)
-	}
-	fmt.Fprintln(s.out, "  start it again with: "+again)
-	return nil
-}
-
-// probePause is the time between two looks at the nodes.
-const probePause = 200 * time.Millisecond
-
-// check is one thing to wait for.
-type check struct {
-	what   string
-	reason func(ctx context.Context) string // "" when it holds
-	last   string
-}
-
-// checks are what makes the cluster usable: every node is ready, and one broker
-// of each group takes writes.
-func (s *supervisor) checks() []*check {
-	var out []*check
-	groups := map[string][]*child{}
-	for _, c := range s.children {
-		out = append(out, &check{what: c.Name + " is ready", reason: func(ctx context.Context) string { return c.probe(ctx, "/readyz") }})
-		if c.Kind == "broker" {
-			groups[c.Group] = append(groups[c.Group], c)
-		}
-	}
-	for _, c := range s.children {
-		members := groups[c.Group]
-		if c.Kind != "broker" || members[0] != c {
-			continue
-		}
-		out = append(out, &check{what: c.Group + " takes writes", reason: func(ctx context.Context) string {
-			var reasons []string
-			for _, m := range members {
-				r := m.probe(ctx, "/writable")
-				if r == "" {
-					return ""
-				}
-				reasons = append(reasons, m.Name+": "+r)
-			}
-			return strings.Join(reasons, " | ")
-		}})
-	}
-	return out
-}
-
-// awaitUsable returns when all checks hold; it prints each as it does.
-func (s *supervisor) awaitUsable(ctx context.Context, open []*check) error {
-	tick := time.NewTicker(probePause)
-	defer tick.Stop()
-	for {
-		open = slices.DeleteFunc(open, func(c *check) bool {
-			c.last = c.reason(ctx)
-			if c.last == "" {
-				fmt.Fprintln(s.out, "  "+c.what)
-			}
-			return c.last == ""
-		})
-		if len(open) == 0 {
-			return nil
-		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			var errs []error
-			for _, c := range open {
-				errs = append(errs, fmt.Errorf("not within %v: %s (%s)", s.wait, c.what, c.last))
-			}
-			return errors.Join(errs...)
-		}
-	}
+// summary describes a running cluster to its user.
+type summary struct {
+	plan     *launcher.Plan
+	children []*launcher.Child
+	out      io.Writer
 }
 
 // announce prints where everything is and what to try.
-func (s *supervisor) announce() {
-	namesrvs := strings.Join(s.plan.addrs("namesrv", false), ";")
+func (s *summary) announce() {
+	namesrvs := strings.Join(s.plan.Addrs("namesrv", false), ";")
 	fmt.Fprintf(s.out, "\n%-16s %-8s %-16s %-16s %-16s %s\n", "node", "pid", "address", "ha or raft", "admin", "log")
 	for _, c := range s.children {
 		second := "-"
 		if c.Second != 0 {
-			second = join(localHost, c.Second)
+			second = join(launcher.Host, c.Second)
 		}
-		fmt.Fprintf(s.out, "%-16s %-8d %-16s %-16s %-16s %s\n", c.Name, c.pid(), join(localHost, c.Port), second, join(localHost, c.Admin), c.logPath(s.plan))
+		fmt.Fprintf(s.out, "%-16s %-8d %-16s %-16s %-16s %s\n", c.Name, c.PID(), join(launcher.Host, c.Port), second, join(launcher.Host, c.Admin), c.LogPath(s.plan))
 	}
 	victim, what := s.firstBroker(), "a broker"
 	fmt.Fprintln(s.out)
@@ -312,7 +163,7 @@ func (s *supervisor) announce() {
 			fmt.Fprintf(s.out, "master of %s: none at the moment\n", g)
 			continue
 		}
-		fmt.Fprintf(s.out, "master of %s: %s, pid %d\n", g, m.Name, m.pid())
+		fmt.Fprintf(s.out, "master of %s: %s, pid %d\n", g, m.Name, m.PID())
 		if g == victim.Group {
 			victim, what = m, "the master of "+g
 		}
@@ -329,11 +180,11 @@ Try:
 With a stock RocketMQ Go client:
   rocketmq.NewProducer(producer.WithNameServer([]string{"%[4]s"}))
 Stop with Ctrl-C. Data stays in %[5]s.
-`, namesrvs, strings.Join(s.plan.addrs("controller", false), ";"), victim.pid(), s.plan.addrs("namesrv", false)[0], s.plan.dir, what, program.Call("lockstep"), s.goesOn(victim.Group))
+`, namesrvs, strings.Join(s.plan.Addrs("controller", false), ";"), victim.PID(), s.plan.Addrs("namesrv", false)[0], s.plan.Dir, what, program.Call("lockstep"), s.goesOn(victim.Group))
 }
 
 // groups are the names of the broker groups.
-func (s *supervisor) groups() []string {
+func (s *summary) groups() []string {
 	var out []string
 	for _, c := range s.children {
 		if c.Kind == "broker" && !slices.Contains(out, c.Group) {
@@ -345,12 +196,14 @@ func (s *supervisor) groups() []string {
 
 // masterOf is the broker that the controllers have made the master of a group, nil
 // when there is none or they do not say.
-func (s *supervisor) masterOf(group string) *child {
-	info, _, err := replicaInfo(s.plan.addrs("controller", false), group, routeTime)
+func (s *summary) masterOf(group string) *launcher.Child {
+	info, _, err := replicaInfo(s.plan.Addrs("controller", false), group, routeTime)
 	if err != nil || info.MasterBrokerID <= 0 {
 		return nil
 	}
-	i := slices.IndexFunc(s.children, func(c *child) bool { return c.Kind == "broker" && join(localHost, c.Port) == info.MasterAddress })
+	i := slices.IndexFunc(s.children, func(c *launcher.Child) bool {
+		return c.Kind == "broker" && join(launcher.Host, c.Port) == info.MasterAddress
+	})
 	if i < 0 {
 		return nil
 	}
@@ -359,7 +212,7 @@ func (s *supervisor) masterOf(group string) *child {
 
 // goesOn is when a group takes sends again whose master was killed: two brokers have to
 // hold each message, unless there is but one.
-func (s *supervisor) goesOn(group string) string {
+func (s *summary) goesOn(group string) string {
 	members := 0
 	for _, c := range s.children {
 		if c.Kind == "broker" && c.Group == group {
@@ -372,57 +225,7 @@ func (s *supervisor) goesOn(group string) string {
 	return "after the election"
 }
 
-func (s *supervisor) firstBroker() *child {
-	i := slices.IndexFunc(s.children, func(c *child) bool { return c.Kind == "broker" })
+func (s *summary) firstBroker() *launcher.Child {
+	i := slices.IndexFunc(s.children, func(c *launcher.Child) bool { return c.Kind == "broker" })
 	return s.children[i]
-}
-
-// stopTime is what each kind of node gets to end after SIGTERM.
-const stopTime = 20 * time.Second
-
-// stop ends the brokers first, which need controllers to hand over, then the
-// rest. A second signal kills.
-func (s *supervisor) stop(signals <-chan os.Signal) error {
-	brokers := func(c *child) bool { return c.Kind == "broker" }
-	return errors.Join(s.stopSome(signals, brokers), s.stopSome(signals, func(c *child) bool { return !brokers(c) }))
-}
-
-func (s *supervisor) stopSome(signals <-chan os.Signal, which func(*child) bool) error {
-	left := 0
-	all := func(sig syscall.Signal) {
-		for _, c := range s.children {
-			if which(c) && !c.ended {
-				c.signal(sig)
-			}
-		}
-	}
-	for _, c := range s.children {
-		if which(c) && !c.ended {
-			left++
-		}
-	}
-	all(syscall.SIGTERM)
-	limit := time.NewTimer(stopTime)
-	defer limit.Stop()
-	var errs []error
-	for left > 0 {
-		select {
-		case e := <-s.ended:
-			e.child.ended = true
-			if which(e.child) {
-				left--
-			}
-			if e.err != nil && !e.killedBy(syscall.SIGTERM) { // ours, to one that was only beginning
-				errs = append(errs, errors.New(e.describe(s.plan)))
-			}
-		case sig := <-signals:
-			if !s.first.echo(sig, s.clock().Mono) {
-				all(syscall.SIGKILL)
-			}
-		case <-limit.C:
-			errs = append(errs, fmt.Errorf("killing what has not stopped after %v", stopTime))
-			all(syscall.SIGKILL)
-		}
-	}
-	return errors.Join(errs...)
 }

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"lockstep/node/client"
+	"lockstep/node/host/launcher"
 )
 
 // shortTimers make a failover a matter of seconds, with all checks of the daemons
@@ -29,7 +30,7 @@ var shortTimers = []string{
 // cluster is a running lockstep up.
 type cluster struct {
 	*daemonProcess
-	plan plan
+	plan launcher.Plan
 }
 
 func startCluster(t *testing.T, dir string, args ...string) *cluster {
@@ -40,7 +41,7 @@ func startCluster(t *testing.T, dir string, args ...string) *cluster {
 	}
 	c := &cluster{daemonProcess: launch(t, all...)}
 	c.says("Stop with Ctrl-C")
-	text, err := os.ReadFile(filepath.Join(dir, planFile))
+	text, err := os.ReadFile(filepath.Join(dir, launcher.PlanFile))
 	if err == nil {
 		err = json.Unmarshal(text, &c.plan)
 	}
@@ -67,7 +68,7 @@ func (c *cluster) logs(dir string) {
 	}
 }
 
-func (c *cluster) namesrv() string { return strings.Join(c.plan.addrs("namesrv", false), ";") }
+func (c *cluster) namesrv() string { return strings.Join(c.plan.Addrs("namesrv", false), ";") }
 
 // pids are the process ids as announced, by node.
 func (c *cluster) pid(name string) int {
@@ -129,12 +130,12 @@ var statusLine = regexp.MustCompile(`(?m)^broker-a +(\d+|none) +(\S+) +(\d+) +(\
 // is none.
 func (c *cluster) master() (name string, set int) {
 	c.t.Helper()
-	r := command(c.t, "status", "-n", c.namesrv(), "--controller", strings.Join(c.plan.addrs("controller", false), ";"), "--group", "broker-a")
+	r := command(c.t, "status", "-n", c.namesrv(), "--controller", strings.Join(c.plan.Addrs("controller", false), ";"), "--group", "broker-a")
 	m := statusLine.FindStringSubmatch(r.stdout)
 	if r.code != 0 || m == nil {
 		return "", 0
 	}
-	i := slices.IndexFunc(c.plan.Nodes, func(n *localNode) bool { return join(localHost, n.Port) == m[2] })
+	i := slices.IndexFunc(c.plan.Nodes, func(n *launcher.Node) bool { return join(launcher.Host, n.Port) == m[2] })
 	if i < 0 {
 		return "", 0
 	}
@@ -312,16 +313,16 @@ func TestHandoverAndSecondSignal(t *testing.T) {
 // unknownNames asks for what does not exist: the tools name it once, with the remedy.
 func unknownNames(t *testing.T, c *cluster) {
 	t.Helper()
-	r := command(t, "status", "--controller", strings.Join(c.plan.addrs("controller", false), ";"), "--group", "nosuch")
+	r := command(t, "status", "--controller", strings.Join(c.plan.Addrs("controller", false), ";"), "--group", "nosuch")
 	if r.code != 1 || r.stderr != "lockstep: group nosuch: the controllers know no such group: check its name; without --group all groups are shown\n" {
 		t.Errorf("status of an unknown group: code %d\n%s", r.code, r.stderr)
 	}
 	for group, want := range map[string]int{"LocalCluster/broker-a": 0, "OtherCluster/broker-a": 1} { // clusters may share names of groups
-		if r := command(t, "status", "--controller", strings.Join(c.plan.addrs("controller", false), ";"), "--group", group); r.code != want {
+		if r := command(t, "status", "--controller", strings.Join(c.plan.Addrs("controller", false), ";"), "--group", group); r.code != want {
 			t.Errorf("status of %s: code %d, want %d\n%s%s", group, r.code, want, r.stdout, r.stderr)
 		}
 	}
-	broker, controller := c.plan.addrs("broker", false)[0], c.plan.addrs("controller", false)[0]
+	broker, controller := c.plan.Addrs("broker", false)[0], c.plan.Addrs("controller", false)[0]
 	for _, wrong := range [][]string{
 		{"send", "-n", broker, "-t", "orders", "--timeout", "300ms", "x"}, {"consume", "-n", controller, "-t", "orders", "--count", "1", "--timeout", "300ms"}, {"status", "-n", broker, "--controller", controller},
 		{"status", "--controller", c.namesrv(), "--group", "broker-a"},
@@ -369,7 +370,7 @@ func noise(t *testing.T, c *cluster) {
 				if port == 0 {
 					continue
 				}
-				conn, err := net.Dial("tcp", join(localHost, port))
+				conn, err := net.Dial("tcp", join(launcher.Host, port))
 				if err != nil {
 					t.Fatalf("%s no longer listens: %v", n.Name, err)
 				}
@@ -402,7 +403,7 @@ func logged(dir, name, text string) bool {
 // raftAddress gives a broker the port between controllers.
 func raftAddress(t *testing.T, c *cluster) {
 	t.Helper()
-	raft := c.plan.addrs("controller", true)[0]
+	raft := c.plan.Addrs("controller", true)[0]
 	base := ports(t, 3)
 	r := command(t, "broker", "-c", write(t, brokerLines(t.TempDir(), "bindAddress=127.0.0.1", fmt.Sprintf("listenPort=%d", base), fmt.Sprintf("haListenPort=%d", base+1),
 		fmt.Sprintf("adminPort=%d", base+2), "mappedFileSizeCommitLog=65536")...), "--set", "controllerAddr="+raft)
@@ -446,7 +447,7 @@ func TestStatusWithoutBrokers(t *testing.T) {
 	port := ports(t, 1)
 	n := launch(t, "namesrv", "-c", write(t, "bindAddress=127.0.0.1", fmt.Sprintf("listenPort=%d", port), "adminPort=-1", "waitSecondsForService=0"))
 	n.says("msg=serving")
-	if r := command(t, "status", "-n", join(localHost, port), "--controller", "127.0.0.1:1"); r.code != 1 || !strings.Contains(r.stderr, "know no broker group") || !strings.Contains(r.stderr, "--group") {
+	if r := command(t, "status", "-n", join(launcher.Host, port), "--controller", "127.0.0.1:1"); r.code != 1 || !strings.Contains(r.stderr, "know no broker group") || !strings.Contains(r.stderr, "--group") {
 		t.Errorf("code %d\n%s%s", r.code, r.stdout, r.stderr)
 	}
 	n.signal(syscall.SIGTERM)
@@ -500,7 +501,7 @@ func TestFewFiles(t *testing.T) {
 	const request = `{"code":106,"opaque":1}`
 	frame := append([]byte{0, 0, 0, byte(4 + len(request)), 0, 0, 0, byte(len(request))}, request...)
 	for range 200 {
-		c, err := net.Dial("tcp", join(localHost, base))
+		c, err := net.Dial("tcp", join(launcher.Host, base))
 		if err != nil {
 			t.Fatal(err)
 		}

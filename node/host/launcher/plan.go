@@ -1,4 +1,4 @@
-package main
+package launcher
 
 import (
 	"cmp"
@@ -6,27 +6,29 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"net"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"lockstep/node/host"
 )
 
-// shape is how many nodes of each kind a local cluster has.
-type shape struct {
+// Shape is how many nodes of each kind a local cluster has.
+type Shape struct {
 	Groups      int `json:"groups"`
 	Replicas    int `json:"replicas"`
 	Controllers int `json:"controllers"`
 	Namesrvs    int `json:"namesrvs"`
 }
 
-// usual is the shape of a new cluster where the command line says nothing.
-var usual = shape{Groups: 1, Replicas: 3, Controllers: 3, Namesrvs: 1}
+// Usual is the shape of a new cluster where the command line says nothing.
+var Usual = Shape{Groups: 1, Replicas: 3, Controllers: 3, Namesrvs: 1}
 
 // or takes from t the numbers that s leaves open, which are 0.
-func (s shape) or(t shape) shape {
-	return shape{cmp.Or(s.Groups, t.Groups), cmp.Or(s.Replicas, t.Replicas), cmp.Or(s.Controllers, t.Controllers), cmp.Or(s.Namesrvs, t.Namesrvs)}
+func (s Shape) or(t Shape) Shape {
+	return Shape{cmp.Or(s.Groups, t.Groups), cmp.Or(s.Replicas, t.Replicas), cmp.Or(s.Controllers, t.Controllers), cmp.Or(s.Namesrvs, t.Namesrvs)}
 }
 
 // Limits of a local cluster: it is for one machine.
@@ -35,7 +37,8 @@ const (
 	maxLocalNodes  = 9 // replicas of a group, controllers, name servers
 )
 
-func (s shape) check() error {
+// Check reports the numbers that a local cluster cannot have.
+func (s Shape) Check() error {
 	var errs []error
 	for _, f := range []struct {
 		flag string
@@ -51,8 +54,8 @@ func (s shape) check() error {
 	return errors.Join(errs...)
 }
 
-// localNode is one process of a local cluster.
-type localNode struct {
+// Node is one process of a local cluster.
+type Node struct {
 	Name  string `json:"name"`
 	Kind  string `json:"kind"`
 	Group string `json:"group,omitempty"`
@@ -63,29 +66,30 @@ type localNode struct {
 	Admin  int `json:"admin"`
 }
 
-// plan is a local cluster as it is kept in its directory, so that a restart finds
+// Plan is a local cluster as it is kept in its directory, so that a restart finds
 // the same nodes at the same ports.
-type plan struct {
-	shape
+type Plan struct {
+	Shape
 	// Unready says that the cluster has never taken writes: its ports may still change.
-	Unready bool         `json:"unready,omitempty"`
-	Nodes   []*localNode `json:"nodes"`
-	dir     string
-	moved   bool // its ports changed: configuration files with the old ones are written anew
+	Unready bool    `json:"unready,omitempty"`
+	Nodes   []*Node `json:"nodes"`
+	Dir     string  `json:"-"`
+	moved   bool    // its ports changed: configuration files with the old ones are written anew
 }
 
+// Where a local cluster keeps its plan, and where it listens.
 const (
-	planFile  = "cluster.json"
-	localHost = "127.0.0.1"
+	PlanFile = "cluster.json"
+	Host     = "127.0.0.1"
 )
 
-// newPlan names the nodes and gives them consecutive ports from base.
-func newPlan(s shape, base int) *plan {
-	p := &plan{shape: s}
+// NewPlan names the nodes and gives them consecutive ports from base.
+func NewPlan(s Shape, base int) *Plan {
+	p := &Plan{Shape: s}
 	next := base
 	port := func() int { next++; return next - 1 }
 	add := func(kind, name, group string) {
-		n := &localNode{Name: name, Kind: kind, Group: group, Port: port()}
+		n := &Node{Name: name, Kind: kind, Group: group, Port: port()}
 		if kind != "namesrv" {
 			n.Second = port()
 		}
@@ -107,9 +111,9 @@ func newPlan(s shape, base int) *plan {
 	return p
 }
 
-// openPlan reads the directory's plan, or makes one. Nothing is kept of a plan whose
+// OpenPlan reads the directory's plan, or makes one. Nothing is kept of a plan whose
 // ports are taken.
-func openPlan(dir string, s shape, base int) (*plan, error) {
+func OpenPlan(dir string, s Shape, base int) (*Plan, error) {
 	p, err := readPlan(dir, s)
 	if err != nil {
 		return nil, err
@@ -117,12 +121,12 @@ func openPlan(dir string, s shape, base int) (*plan, error) {
 	elsewhere := p != nil && base != 0 && base != p.Nodes[0].Port
 	switch {
 	case p == nil:
-		p, err = makePlan(dir, s.or(usual), base)
+		p, err = makePlan(dir, s.or(Usual), base)
 	case elsewhere && !p.Unready:
 		err = fmt.Errorf("%s holds a cluster whose ports begin at %d: leave --port-base away, or give another --data directory", dir, p.Nodes[0].Port)
 	default:
 		if err = p.checkPorts(); p.Unready && (elsewhere || err != nil && base == 0) {
-			if p, err = makePlan(dir, p.shape, base); err == nil {
+			if p, err = makePlan(dir, p.Shape, base); err == nil {
 				p.moved = true
 			}
 		}
@@ -137,8 +141,8 @@ func openPlan(dir string, s shape, base int) (*plan, error) {
 }
 
 // readPlan is the directory's plan, nil when it has none.
-func readPlan(dir string, s shape) (*plan, error) {
-	path := filepath.Join(dir, planFile)
+func readPlan(dir string, s Shape) (*Plan, error) {
+	path := filepath.Join(dir, PlanFile)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -146,11 +150,11 @@ func readPlan(dir string, s shape) (*plan, error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the cluster's plan: %w", err)
 	}
-	p := &plan{dir: dir}
+	p := &Plan{Dir: dir}
 	if err := json.Unmarshal(text, p); err != nil || len(p.Nodes) == 0 {
 		return nil, fmt.Errorf("%s is not a cluster's plan (%v): give another --data directory, or remove this one", path, err)
 	}
-	if s.or(p.shape) != p.shape {
+	if s.or(p.Shape) != p.Shape {
 		return nil, fmt.Errorf("%s holds a cluster of %d groups of %d replicas, %d controllers and %d name servers: leave the numbers away, or give another --data directory",
 			dir, p.Groups, p.Replicas, p.Controllers, p.Namesrvs)
 	}
@@ -158,8 +162,8 @@ func readPlan(dir string, s shape) (*plan, error) {
 }
 
 // makePlan is a new cluster's plan, with ports that are free.
-func makePlan(dir string, s shape, base int) (*plan, error) {
-	ports := newPlan(s, 1).ports()
+func makePlan(dir string, s Shape, base int) (*Plan, error) {
+	ports := NewPlan(s, 1).Ports()
 	if base+ports > 65536 {
 		return nil, fmt.Errorf("--port-base %d: the cluster needs %d ports from there, the last would be above 65535", base, ports)
 	}
@@ -170,16 +174,16 @@ func makePlan(dir string, s shape, base int) (*plan, error) {
 			return nil, err
 		}
 	}
-	p := newPlan(s, base)
-	p.dir, p.Unready = dir, true
+	p := NewPlan(s, base)
+	p.Dir, p.Unready = dir, true
 	if found {
 		return p, nil
 	}
 	return p, p.checkPorts()
 }
 
-// pin keeps the ports for good, once the cluster was usable at them.
-func (p *plan) pin() error {
+// Pin keeps the ports for good, once the cluster was usable at them.
+func (p *Plan) Pin() error {
 	if !p.Unready {
 		return nil
 	}
@@ -188,9 +192,9 @@ func (p *plan) pin() error {
 }
 
 // write replaces the directory's plan.
-func (p *plan) write() error {
+func (p *Plan) write() error {
 	text, err := json.MarshalIndent(p, "", "  ")
-	path := filepath.Join(p.dir, planFile)
+	path := filepath.Join(p.Dir, PlanFile)
 	if err == nil {
 		err = os.WriteFile(path+".new", append(text, '\n'), 0o640)
 	}
@@ -205,7 +209,7 @@ func (p *plan) write() error {
 
 // checkPorts looks whether something listens on a port of the plan. A taken one must be found
 // before any process starts: another cluster there would answer for this one.
-func (p *plan) checkPorts() error {
+func (p *Plan) checkPorts() error {
 	var errs []error
 	for _, n := range p.Nodes {
 		second := "haListenPort"
@@ -234,68 +238,68 @@ func (p *plan) checkPorts() error {
 	return errors.Join(append(errs, errors.New(remedy))...)
 }
 
-// ports is how many consecutive ports the plan takes.
-func (p *plan) ports() int {
+// Ports is how many consecutive ports the plan takes.
+func (p *Plan) Ports() int {
 	last := p.Nodes[len(p.Nodes)-1]
 	return last.Admin - p.Nodes[0].Port + 1
 }
 
-// addrs are the remoting addresses of all nodes of a kind, or the second ones.
-func (p *plan) addrs(kind string, second bool) []string {
+// Addrs are the remoting addresses of all nodes of a kind, or the second ones.
+func (p *Plan) Addrs(kind string, second bool) []string {
 	var out []string
 	for _, n := range p.Nodes {
 		switch {
 		case n.Kind != kind:
 		case second:
-			out = append(out, join(localHost, n.Second))
+			out = append(out, join(Host, n.Second))
 		default:
-			out = append(out, join(localHost, n.Port))
+			out = append(out, join(Host, n.Port))
 		}
 	}
 	return out
 }
 
-// confPath is a node's configuration file.
-func (p *plan) confPath(n *localNode) string { return filepath.Join(p.dir, n.Name+".conf") }
+// ConfPath is a node's configuration file.
+func (p *Plan) ConfPath(n *Node) string { return filepath.Join(p.Dir, n.Name+".conf") }
 
 // localSegment keeps a local cluster small: segments are allocated whole.
 const localSegment = 64 << 20
 
-// confText is a node's generated configuration file.
-func (p *plan) confText(n *localNode) string {
-	lines := []string{"# Written by lockstep up; edits are kept.", "bindAddress=" + localHost, fmt.Sprintf("listenPort=%d", n.Port), fmt.Sprintf("adminPort=%d", n.Admin)}
+// ConfText is a node's generated configuration file.
+func (p *Plan) ConfText(n *Node) string {
+	lines := []string{"# Written by lockstep up; edits are kept.", "bindAddress=" + Host, fmt.Sprintf("listenPort=%d", n.Port), fmt.Sprintf("adminPort=%d", n.Admin)}
 	switch n.Kind {
 	case "namesrv": // brokers of this cluster register within a second of their start
 		lines = append(lines, "waitSecondsForService=5")
 	case "controller":
 		var raft []string
-		for i, a := range p.addrs("controller", true) {
+		for i, a := range p.Addrs("controller", true) {
 			raft = append(raft, fmt.Sprintf("n%d-%s", i, a))
 		}
 		lines = append(lines, "controllerDLegerSelfId="+strings.TrimPrefix(n.Name, "controller-"), "controllerDLegerPeers="+strings.Join(raft, ";"),
-			"controllerRPCAddrs="+strings.Join(p.addrs("controller", false), ";"), "controllerStorePath="+filepath.Join(p.dir, n.Name, "raft"), "initialiseControllers=true")
+			"controllerRPCAddrs="+strings.Join(p.Addrs("controller", false), ";"), "controllerStorePath="+filepath.Join(p.Dir, n.Name, "raft"), "initialiseControllers=true")
 	case "broker":
-		lines = append(lines, "brokerClusterName=LocalCluster", "brokerName="+n.Group, "brokerIP1="+localHost, fmt.Sprintf("haListenPort=%d", n.Second),
-			"enableControllerMode=true", "controllerAddr="+strings.Join(p.addrs("controller", false), ";"), "namesrvAddr="+strings.Join(p.addrs("namesrv", false), ";"),
-			"storePathRootDir="+filepath.Join(p.dir, n.Name, "store"), fmt.Sprintf("totalReplicas=%d", p.Replicas), fmt.Sprintf("mappedFileSizeCommitLog=%d", localSegment))
+		lines = append(lines, "brokerClusterName=LocalCluster", "brokerName="+n.Group, "brokerIP1="+Host, fmt.Sprintf("haListenPort=%d", n.Second),
+			"enableControllerMode=true", "controllerAddr="+strings.Join(p.Addrs("controller", false), ";"), "namesrvAddr="+strings.Join(p.Addrs("namesrv", false), ";"),
+			"storePathRootDir="+filepath.Join(p.Dir, n.Name, "store"), fmt.Sprintf("totalReplicas=%d", p.Replicas), fmt.Sprintf("mappedFileSizeCommitLog=%d", localSegment))
 	}
 	return strings.Join(lines, "\n") + "\n"
 }
 
-// writeConfs writes the configuration files that are missing, and all of them when
+// WriteConfs writes the configuration files that are missing, and all of them when
 // the ports are no longer those of the files.
-func (p *plan) writeConfs() error {
+func (p *Plan) WriteConfs() error {
 	how := os.O_EXCL
 	if p.moved {
 		how = os.O_TRUNC
 	}
 	for _, n := range p.Nodes {
-		f, err := os.OpenFile(p.confPath(n), os.O_CREATE|os.O_WRONLY|how, 0o640)
+		f, err := os.OpenFile(p.ConfPath(n), os.O_CREATE|os.O_WRONLY|how, 0o640)
 		if errors.Is(err, fs.ErrExist) {
 			continue
 		}
 		if err == nil {
-			_, err = f.WriteString(p.confText(n))
+			_, err = f.WriteString(p.ConfText(n))
 			err = errors.Join(err, f.Close())
 		}
 		if err != nil {
@@ -304,3 +308,5 @@ func (p *plan) writeConfs() error {
 	}
 	return nil
 }
+
+func join(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }

@@ -1,4 +1,4 @@
-package main
+package host
 
 import (
 	"os"
@@ -26,8 +26,8 @@ func TestEcho(t *testing.T) {
 		{"another kind", syscall.SIGTERM, syscall.SIGINT, 0, false},
 		{"nobody asked before", nil, syscall.SIGTERM, 0, false},
 	} {
-		f := firstSignal{c.first, began}
-		if got := f.echo(c.then, began.Add(c.after)); got != c.echo {
+		f := FirstSignal{c.first, began}
+		if got := f.Echo(c.then, began.Add(c.after)); got != c.echo {
 			t.Errorf("%s: echo %v", c.name, got)
 		}
 	}
@@ -41,14 +41,14 @@ func TestSecondSignal(t *testing.T) {
 		return node.Now{Mono: at}
 	}
 	signals := make(chan os.Signal, 3)
-	first := firstSignal{syscall.SIGTERM, clock().Mono}
+	first := FirstSignal{syscall.SIGTERM, clock().Mono}
 	signals <- syscall.SIGTERM // half the time later
 	signals <- syscall.SIGINT
-	if s := first.second(signals, clock); s != syscall.SIGINT {
+	if s := first.Second(signals, clock); s != syscall.SIGINT {
 		t.Errorf("%v, want the other kind", s)
 	}
 	signals <- syscall.SIGTERM // by now it is late
-	if s := first.second(signals, clock); s != syscall.SIGTERM {
+	if s := first.Second(signals, clock); s != syscall.SIGTERM {
 		t.Errorf("%v, want the late one", s)
 	}
 }
