@@ -161,7 +161,10 @@ func bit(b bool) uint64 {
 
 // hashReplica folds the header of a replication frame.
 func hashReplica(h uint64, r *wire.Replica) uint64 {
-	flags := bit(r.Learner) | bit(r.PropCRC)<<1 | bit(r.OutOfRange)<<2 | bit(r.Member)<<3
+	flags := bit(r.Learner) | bit(r.PropCRC)<<1 | bit(r.OutOfRange)<<2 | bit(r.Member)<<3 | bit(r.Diverged)<<4 | uint64(r.Level)<<5
+	if r.Digest != 0 {
+		h = fold(h, uint64(r.Digest))
+	}
 	h = fold4(h, uint64(r.Kind), uint64(r.Term), uint64(r.Epoch), uint64(r.EpochStart))
 	h = fold4(h, uint64(r.Offset), uint64(r.Min), uint64(r.Confirm), uint64(r.Class))
 	h = fold4(fold(h, r.Nonce), flags, uint64(r.SegmentBytes), uint64(r.Self.Broker), uint64(r.Self.Boot))

@@ -104,7 +104,7 @@ func SafeTopic(topic string) bool {
 // checkSaveName refuses names that OpSave must not write.
 func checkSaveName(name string) error {
 	switch name {
-	case NameEpochFile, NameIdentity, NameIdentityTemp, NameHighestEpoch, NameReceivedAcks, NameBrokenClaim, NameDamage,
+	case NameEpochFile, NameIdentity, NameIdentityTemp, NameHighestEpoch, NameReceivedAcks, NameBrokenClaim, NameDamage, NameClassicRole,
 		NameTopicTable, NameGroupTable, NameOffsetTable:
 		return nil
 	}
@@ -113,5 +113,5 @@ func checkSaveName(name string) error {
 
 // removable reports whether a nil blob removes the file.
 func removable(name string) bool {
-	return name == NameDamage || name == NameBrokenClaim || name == NameIdentityTemp || name == NameReceivedAcks
+	return name == NameDamage || name == NameClassicRole || name == NameBrokenClaim || name == NameIdentityTemp || name == NameReceivedAcks
 }

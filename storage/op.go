@@ -182,9 +182,10 @@ type Recovered struct {
 	Clean        bool       // the last stop was clean
 	Claim        ha.Claim   // does this store still hold all it acknowledged? (P1)
 	Broken       string     // why it may not; "" when the claim holds
-	Suspect      string     // why the store is not promotable; "" when it is fine
-	Damage       Probe      // a read that failed before this start; "" for none
-	TornBytes    int64      // bytes of an incomplete last write that were cut
+	ClassicRole  ClassicRole
+	Suspect      string // why the store is not promotable; "" when it is fine
+	Damage       Probe  // a read that failed before this start; "" for none
+	TornBytes    int64  // bytes of an incomplete last write that were cut
 	Queues       []QueueBounds
 	Meta         [][]byte // records of MetaTopic from the newest complete checkpoint on
 	LastBarrier  []byte   // newest barrier record, nil when there is none

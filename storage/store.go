@@ -116,7 +116,7 @@ func (r *recovery) report(s *Store) (Recovered, error) {
 	lo, end, _ := r.log.bounds()
 	rec := Recovered{
 		Identity: s.identity, Min: logOff(lo), End: logOff(end), Confirm: s.floor.last.confirm,
-		Clean: r.clean, Claim: ha.ClaimHolds, TornBytes: r.tail.last - r.tail.end,
+		Clean: r.clean, Claim: ha.ClaimHolds, TornBytes: r.tail.last - r.tail.end, ClassicRole: loadClassicRole(r.fsys),
 	}
 	rec.Confirm = max(min(rec.Confirm, rec.End), rec.Min)
 	var err error

@@ -73,6 +73,8 @@ func (b *Broker) newMode() (mode, error) {
 	switch b.o.Mode {
 	case ModeController:
 		return controllerMode{masterSlave{b}}, nil
+	case ModeClassic:
+		return newClassicMode(b), nil
 	default:
 		return nil, fmt.Errorf("broker options: this build has no %v mode", b.o.Mode)
 	}

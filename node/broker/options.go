@@ -23,6 +23,7 @@ type Role = config.Role
 const (
 	SyncMaster  = config.SyncMaster
 	AsyncMaster = config.AsyncMaster
+	Slave       = config.Slave
 )
 
 // WriteLease says whether writing needs a lease.

@@ -20,6 +20,7 @@ package wire
 import (
 	"fmt"
 
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 )
 
@@ -152,12 +153,15 @@ const (
 	ReplicaAppend
 	// ReplicaAck, slave → master: Term, Offset (exclusive end), Class.
 	ReplicaAck
+	// ReplicaOffsets, slave to master in classic mode: the body lists consumer offsets
+	// that were committed at the slave.
+	ReplicaOffsets
 )
 
 // String names the frame.
 func (k ReplicaKind) String() string {
-	names := [...]string{"hello", "welcome", "refusal", "start", "append", "acknowledgement"}
-	if k < ReplicaHello || k > ReplicaAck {
+	names := [...]string{"hello", "welcome", "refusal", "start", "append", "acknowledgement", "Offsets"}
+	if k < ReplicaHello || k > ReplicaOffsets {
 		return fmt.Sprintf("frame of kind %d", uint8(k))
 	}
 	return names[k-ReplicaHello]
@@ -187,4 +191,11 @@ type Replica struct {
 	// Member, in appends: the receiving incarnation is in the committed set, so its
 	// claim holds again (P2).
 	Member bool
+
+	Level    feature.Level // in a classic Hello: what the slave reads
+	Digest   Digest        // in a Hello: evidence that the slave's log is a prefix of the master's
+	Diverged bool          // in a refusal: it is none, and trying again cannot help
 }
+
+// Digest is a checksum of commit log records. 0 means none.
+type Digest uint64

@@ -251,7 +251,7 @@ func TestDecodeRefuses(t *testing.T) {
 		{"another version", Replication, []byte("LSR\x02"), "no Lockstep broker"},
 		{"header limit", Replication, []byte("LSR\x01\x01\x00\x10\x00\x00\x00\x00\x00\x00"), "the limit is 262144"},
 		{"body limit", Replication, []byte("LSR\x01\x05\x00\x00\x00\x00\x01\x00\x00\x00"), "the limit is 12582912"},
-		{"kind", Replication, replica(func(b []byte) { b[4] = 7 }), "kind 7 is unknown"},
+		{"kind", Replication, replica(func(b []byte) { b[4] = 8 }), "kind 8 is unknown"},
 		{"negative term", Replication, replica(func(b []byte) { b[17] = 0x80 }), "term -2147483645, epoch 0: 0 to 2146435071"},
 		{"unknown field", Replication, replica(func(b []byte) { b[13] = 0x80 }), "malformed"},
 		{"missing field", Replication, replica(func(b []byte) { b[16] |= 1 }), "malformed"},

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/crc32"
 
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 )
 
@@ -39,6 +40,9 @@ const (
 	hasReason
 	hasMember
 	hasLog
+	hasLevel
+	hasDigest
+	hasDiverged
 	replicaFieldEnd
 )
 
@@ -66,10 +70,10 @@ func appendReplication(dst []byte, f *Frame) ([]byte, error) {
 // checkReplica refuses what no honest peer sends, on both sides of the wire.
 func checkReplica(r *Replica, body int) error {
 	switch {
-	case r.Kind < ReplicaHello || r.Kind > ReplicaAck:
+	case r.Kind < ReplicaHello || r.Kind > ReplicaOffsets:
 		return fmt.Errorf("kind %d is unknown", r.Kind)
-	case body > 0 && r.Kind != ReplicaAppend:
-		return fmt.Errorf("kind %d with a body of %d bytes: only appends have one", r.Kind, body)
+	case body > 0 && r.Kind != ReplicaAppend && r.Kind != ReplicaOffsets:
+		return fmt.Errorf("kind %d with a body of %d bytes: only appends and offsets have one", r.Kind, body)
 	case body > MaxReplicaBodyBytes:
 		return fmt.Errorf("body of %d bytes: the limit is %d", body, MaxReplicaBodyBytes)
 	case r.Term < 0 || r.Epoch < 0 || max(r.Term, r.Epoch) > ha.MaxEpoch:
@@ -126,6 +130,9 @@ func appendReplicaHeader(dst []byte, r *Replica) []byte {
 	w.text(hasReason, r.Reason)
 	w.has(hasMember, r.Member)
 	w.text(hasLog, string(r.Log))
+	w.word(hasLevel, uint32(r.Level))
+	w.long(hasDigest, int64(r.Digest))
+	w.has(hasDiverged, r.Diverged)
 	binary.BigEndian.PutUint32(w.dst[len(dst):], w.set)
 	return w.dst
 }
@@ -245,6 +252,9 @@ func (r *replicaReader) header(h *Replica) {
 	h.Reason = r.text(hasReason)
 	h.Member = r.set&hasMember != 0
 	h.Log = ha.StoreID(r.text(hasLog))
+	h.Level = feature.Level(r.word(hasLevel))
+	h.Digest = Digest(r.long(hasDigest))
+	h.Diverged = r.set&hasDiverged != 0
 }
 
 var noBytes [12]byte

@@ -10,12 +10,16 @@ import (
 	"lockstep/node/broker/internal/replog"
 	"lockstep/node/broker/internal/role"
 	"lockstep/node/wire"
+	"lockstep/storage"
 )
 
 // promotable reports whether this store may become a master's: recovered, not
 // suspect, not failing, not stopping, and not waiting for a rebuild. A lease has
 // nothing to do with it (HA contracts 6.4).
 func (au *Authority) promotable() bool {
+	if au.migratesAs(storage.ClassicSlave) {
+		return false
+	}
 	return !au.store.Failed() && au.store.Suspect() == "" && au.superseded == "" && au.role.Stop() == role.StopNot && au.slave.Rebuild() == "" && !au.log.Emptying() && au.store.Raising() == 0
 }
 
@@ -143,6 +147,8 @@ func (au *Authority) storeDetail() string {
 		return au.superseded
 	case au.slave.Rebuild() != "":
 		return "needs a rebuild: " + au.slave.Rebuild()
+	case au.migratesAs(storage.ClassicSlave):
+		return awaitsOldMaster
 	case au.log.Emptying():
 		return "the log is being emptied"
 	case au.store.Raising() != 0:

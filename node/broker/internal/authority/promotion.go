@@ -87,7 +87,8 @@ func (au *Authority) serveAsMaster() {
 	au.role.Enter(role.Serving)
 	au.env.Changed()
 	au.quorum.StartSet()
-	if au.store.BrokerID() > 0 && au.store.Claim() == ha.ClaimBroken {
+	au.store.EndMigration()
+	if au.store.Claim() == ha.ClaimBroken {
 		// Elected all the same: what it has is what there is (P16).
 		au.store.RestoreClaim()
 	}

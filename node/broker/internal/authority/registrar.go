@@ -13,6 +13,7 @@ import (
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/role"
 	"lockstep/node/wire"
+	"lockstep/storage"
 )
 
 // registrar keeps this broker known to the controllers, and what they decided
@@ -345,7 +346,7 @@ func (ln *Link) settleStep() {
 			return // the poll goes on
 		}
 		ln.ask(wire.ReqElectMaster, wire.ElectMasterRequest{ClusterName: ln.o.BrokerClusterName, BrokerName: ln.o.BrokerName,
-			BrokerID: ln.store.BrokerID(), InvokeTime: ln.env.Now.Wall, ReplicaReport: ln.report()})
+			BrokerID: ln.store.BrokerID(), DesignateElect: ln.authority.migratesAs(storage.ClassicMaster), InvokeTime: ln.env.Now.Wall, ReplicaReport: ln.report()})
 	}
 }
 

@@ -22,13 +22,14 @@ const (
 	saveReceived // the flag that bytes may be acknowledged before they are durable (P1)
 	saveBroken   // removal of the broken-claim mark
 	saveDamage   // the read that fails
+	SaveClassic  // the role in classic mode
 	SaveTopics   // the JSON tables
 	SaveGroups
 	SaveOffsets
 	numSaves
 )
 
-var saveNames = [numSaves]string{storage.NameIdentity, storage.NameEpochFile, storage.NameHighestEpoch, storage.NameReceivedAcks, storage.NameBrokenClaim, storage.NameDamage,
+var saveNames = [numSaves]string{storage.NameIdentity, storage.NameEpochFile, storage.NameHighestEpoch, storage.NameReceivedAcks, storage.NameBrokenClaim, storage.NameDamage, storage.NameClassicRole,
 	storage.NameTopicTable, storage.NameGroupTable, storage.NameOffsetTable}
 
 // saves are the small files on their way to the disk.

@@ -27,6 +27,7 @@ type Store struct {
 	highest ha.MasterEpoch // highest epoch ever seen: lower ones are ignored
 	lineage ha.StoreID     // the store in which this log began, "" when not known
 	raising ha.Boot        // boot number to be made durable before registering
+	classic storage.ClassicRole
 	bootOp  uint64
 	failure failure
 	saves   saves
@@ -43,6 +44,7 @@ func (st *Store) Connect(o *config.Options, e *env.Env, r *role.State, log *Log,
 func (st *Store) Open(r storage.Recovered) {
 	st.id, st.claim, st.suspect, st.lineage, st.damage.found = r.Identity, r.Claim, r.Suspect, r.Log, r.Damage
 	st.highest = max(r.HighestEpoch, r.Epochs.Last().Epoch)
+	st.classic = r.ClassicRole
 	st.noteStarted(r)
 }
 

@@ -10,6 +10,9 @@ import (
 // and which cost more than they seem to.
 func (o *Options) Chosen(chosen func(key string) bool) (notes []string) {
 	note := func(format string, args ...any) { notes = append(notes, fmt.Sprintf(format, args...)) }
+	if o.Mode == ModeClassic {
+		return o.chosenClassic(chosen)
+	}
 	byDefault := !chosen("allAckInSyncStateSet")
 	if byDefault && o.BrokerRole == AsyncMaster {
 		o.AllAckInSyncStateSet = false

@@ -41,7 +41,7 @@ func (o *Options) Configure(f *properties.File) (notes []string, err error) {
 		}
 	}
 	throttled, throttleErr := f.Switch("haFlowControlEnable")
-	err = errors.Join(err, throttleErr, own.Bind(o))
+	err = errors.Join(err, throttleErr, own.Bind(o), o.checkRole(f.Value("brokerRole")))
 	switch {
 	case !throttled && f.Has("haFlowControlEnable"):
 		o.MaxHATransferByteInSecond = 0

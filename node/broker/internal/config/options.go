@@ -206,10 +206,11 @@ type Role uint8
 const (
 	SyncMaster Role = iota
 	AsyncMaster
+	Slave // classic mode only; Chosen sets it for a brokerId above 0
 )
 
 // String is RocketMQ's spelling.
-func (r Role) String() string { return [...]string{"SYNC_MASTER", "ASYNC_MASTER"}[r%2] }
+func (r Role) String() string { return [...]string{"SYNC_MASTER", "ASYNC_MASTER", "SLAVE"}[r%3] }
 
 // UnmarshalText reads RocketMQ's spelling. SLAVE is what its files for controller mode
 // say of every broker: it does not mean how one leads, so that is SYNC_MASTER.
@@ -338,6 +339,9 @@ func (o *Options) AckInterval() time.Duration {
 func (o *Options) MinInSync() int {
 	if o.MinInSyncReplicas > 0 {
 		return o.MinInSyncReplicas
+	}
+	if o.Mode == ModeClassic && !o.AllAckInSyncStateSet {
+		return o.InSyncReplicas
 	}
 	return min(2, o.TotalReplicas)
 }

@@ -16,6 +16,7 @@ func (o Options) Validate() error {
 	var c complaints
 	o.validateNames(&c)
 	o.validateReplicas(&c)
+	o.validateClassic(&c)
 	o.validateLease(&c)
 	o.validateTimes(&c)
 	o.validateSizes(&c)

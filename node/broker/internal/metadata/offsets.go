@@ -177,6 +177,9 @@ func (md *Tables) Committed(k OffsetKey, queue int32) int64 {
 	if off := md.commits.get(k, queue); off != NoOffset {
 		return off
 	}
+	if h, ok := md.held[heldKey{k, queue}]; ok {
+		return max(h.offset, md.meta.offset(k, queue))
+	}
 	return md.meta.offset(k, queue)
 }
 
@@ -207,6 +210,10 @@ func (md *Tables) ServeUpdateOffset(now node.Now, s node.SessionID, f *wire.Fram
 	var h wire.UpdateOffsetRequest
 	if err := f.Header(&h); err != nil {
 		md.env.Reject(s, f, wire.CodeInvalidParameter, err.Error())
+		return
+	}
+	if md.held != nil && md.log.IsSlave() {
+		md.holdCommit(s, f, &h)
 		return
 	}
 	if !md.log.IsMaster() {

@@ -23,6 +23,7 @@ type Tables struct {
 	importsEpoch ha.MasterEpoch              // the log's last one when they were found: later changes outdate them
 	tables       jsonTables                  // the tables as Java's files
 	commits      offsetCommits               // offset commits not yet in the log (M4, M6)
+	held         map[heldKey]heldOffset      // commits at a classic slave; nil where slaves take none
 	groups       groupWishes                 // groups met while the log was not writable (M6)
 	system       map[string]wire.TopicConfig // topics that exist by configuration, see systemTopics
 	topicsGen    uint64                      // rises when the topic table must be registered again

@@ -59,6 +59,9 @@ type replica struct {
 	since   node.Time // when the phase began
 	hello   *wire.Replica
 
+	digest   *digest // of this log, to compare with the Hello's
+	diverged bool
+
 	self    ha.Incarnation
 	class   ha.AckClass // class of its acknowledgements, promised in the handshake
 	learner bool
@@ -282,10 +285,16 @@ func (ms *Master) welcome(r *replica) {
 	if ms.awaitMember(r) {
 		return
 	}
+	if ms.o.Mode == config.ModeClassic && !ms.admitsClassic(r) {
+		return
+	}
 	h := r.hello
 	point, why := ms.consistentPoint(h)
 	if why != "" {
 		ms.refuse(r, why, h.Offset < ms.log.Min())
+		return
+	}
+	if !ms.digestMatches(r, point) {
 		return
 	}
 	ms.replaceOlder(r)
@@ -297,7 +306,7 @@ func (ms *Master) welcome(r *replica) {
 
 // refuseHello is why a slave cannot follow this broker now, or "".
 func (ms *Master) refuseHello(h *wire.Replica) string {
-	term := max(h.Term, h.Epoch)
+	term := ms.termOf(h)
 	switch {
 	case !ms.role.Serving():
 		return fmt.Sprintf("broker %d is not the master", ms.store.BrokerID())
@@ -358,6 +367,8 @@ func (ms *Master) consistentPoint(h *wire.Replica) (ha.LogOffset, string) {
 			return 0, fmt.Sprintf("this log no longer knows the epoch of its byte %d: an empty slave can follow once retention has removed that part", h.Offset)
 		}
 		return h.Offset, "" // an empty log agrees with every log
+	case h.Digest != 0 && aligned(h.Epochs, h.Offset, ms.log.Epochs()):
+		return h.Offset, ""
 	case len(h.Epochs) == 0:
 		return 0, fmt.Sprintf("the slave holds %d bytes of unknown epochs: rebuild it, or start it as the group's first master", h.Offset-h.Min)
 	}
@@ -390,7 +401,7 @@ const maxReason = 512
 func (ms *Master) refuse(r *replica, why string, outOfRange bool) {
 	why = why[:min(len(why), maxReason)]
 	ms.env.Emit(event.Event{Kind: event.HandshakeRefused, Broker: r.hello.Self.Broker, Epoch: ms.role.Epoch(), Text: why + ", slave at " + r.addr})
-	ms.say(r, &wire.Replica{Kind: wire.ReplicaRefuse, Term: ms.role.Epoch(), Min: ms.log.Min(), Reason: why, OutOfRange: outOfRange}, nil)
+	ms.say(r, &wire.Replica{Kind: wire.ReplicaRefuse, Term: ms.role.Epoch(), Min: ms.log.Min(), Reason: why, OutOfRange: outOfRange, Diverged: r.diverged}, nil)
 	ms.closeReplica(r, why)
 }
 

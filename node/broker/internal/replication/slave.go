@@ -56,6 +56,7 @@ type upstream struct {
 	next     node.Time // earliest next attempt
 	heard    node.Time
 	spoken   node.Time
+	digest   *digest // of the log as it is, until a master welcomes it
 	welcome  *wire.Replica
 	point    ha.LogOffset
 	partial  []byte        // bytes of a record that has come in part
@@ -137,6 +138,9 @@ func (sl *Slave) dialMaster() {
 	if sl.env.Now.Mono < u.next || u.rebuild != "" || sl.log.Cutting() || !sl.log.Quiet() || sl.tooFullToFollow() {
 		return
 	}
+	if sl.waitsToDial() || !sl.digestReady() {
+		return
+	}
 	u.heard = sl.env.Now.Mono
 	if sl.authority.View().MasterHA != "" {
 		u.haAddr = sl.authority.View().MasterHA
@@ -173,7 +177,7 @@ func (sl *Slave) AskAnswer(f *wire.Frame) {
 func (sl *Slave) UpstreamUp() {
 	u := &sl.up
 	u.phase, u.heard = upGreeted, sl.env.Now.Mono
-	sl.tell(&wire.Replica{Kind: wire.ReplicaHello, Cluster: sl.o.BrokerClusterName, Group: sl.o.BrokerName, Self: sl.store.Self(), Nonce: sl.store.ID().Nonce,
+	sl.greet(&wire.Replica{Kind: wire.ReplicaHello, Cluster: sl.o.BrokerClusterName, Group: sl.o.BrokerName, Self: sl.store.Self(), Nonce: sl.store.ID().Nonce,
 		Term: sl.role.Epoch(), Epoch: sl.role.Epoch(), Offset: sl.log.Durable(), Min: sl.log.Min(), Epochs: sl.log.Epochs(),
 		SegmentBytes: sl.o.MappedFileSizeCommitLog, PropCRC: sl.o.EnabledAppendPropCRC, Class: sl.o.AckClass, Learner: sl.o.AsyncLearner})
 }
@@ -208,6 +212,9 @@ func (sl *Slave) refused(h *wire.Replica) {
 	u.next = sl.env.Now.Mono.Add(refusedPause)
 	sl.env.Emit(event.Event{Kind: event.HandshakeRefused, Broker: sl.authority.View().Master, Epoch: sl.role.Epoch(), Off: sl.log.End(), Text: h.Reason})
 	sl.link.PollNow()
+	if h.Diverged {
+		sl.needRebuild(h.Reason)
+	}
 	if !h.OutOfRange || h.Term != sl.role.Epoch() || int64(h.Min)%sl.o.MappedFileSizeCommitLog != 0 || h.Min <= sl.log.End() {
 		return
 	}
@@ -250,6 +257,10 @@ func (sl *Slave) welcomed(h *wire.Replica) {
 	if len(sl.log.Epochs()) > 0 || sl.log.Min() != sl.log.End() {
 		point, ok = ha.ConsistentPoint(sl.log.Epochs(), sl.log.End(), h.Epochs, h.Offset)
 	}
+	if u.digest != nil && aligned(sl.log.Epochs(), sl.log.End(), h.Epochs) {
+		point, ok = sl.log.End(), true
+	}
+	u.digest = nil
 	if !ok {
 		sl.CloseUpstream("no epoch in common")
 		sl.needRebuild("the log shares no epoch with the master's")
@@ -278,6 +289,9 @@ func (sl *Slave) welcomed(h *wire.Replica) {
 // effect of a bug somewhere, and must be loud.
 func (sl *Slave) GuardCut(point ha.LogOffset, master ha.Epochs) string {
 	limit := sl.log.SavedConfirm()
+	if sl.store.ClassicRole() != "" {
+		limit = sl.log.End() // any record of a classic log may be acknowledged
+	}
 	if sl.up.promisedIn == sl.role.Epoch() {
 		limit = max(limit, sl.up.promised)
 	}
@@ -305,6 +319,7 @@ func (sl *Slave) startTransfer() {
 	u.heard = sl.env.Now.Mono
 	sl.tell(&wire.Replica{Kind: wire.ReplicaStart, Term: sl.role.Epoch(), Epoch: sl.role.Epoch(), Offset: u.point})
 	sl.promise(u.point)
+	sl.store.EndMigration()
 	sl.env.Emit(event.Event{Kind: event.Following, Broker: sl.authority.View().Master, Epoch: sl.role.Epoch(), Off: u.point})
 }
 
@@ -486,7 +501,7 @@ func (sl *Slave) Deadline() node.Time {
 	}
 	switch u.phase {
 	case upIdle:
-		if u.rebuild != "" || sl.log.Cutting() || !sl.log.Quiet() || sl.tooFullToFollow() {
+		if u.rebuild != "" || sl.log.Cutting() || !sl.log.Quiet() || sl.tooFullToFollow() || sl.waitsToDial() {
 			return node.Never
 		}
 		return u.next

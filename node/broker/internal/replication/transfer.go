@@ -75,7 +75,7 @@ func (ms *Master) settleTransfer(r *replica) {
 // chunkLimit is how many bytes may go in the next frame: within the batch size,
 // the throttle, the epoch and the segment.
 func (ms *Master) chunkLimit(r *replica) int64 {
-	n := min(int64(ms.o.HATransferBatchSize), ms.throttle(r))
+	n := min(int64(ms.o.HATransferBatchSize), ms.throttle(r), int64(ms.sendable()-r.sent))
 	_, stop, ok := ms.log.Epochs().At(r.sent, ms.log.End())
 	if !ok {
 		return 0
@@ -292,7 +292,7 @@ func (ms *Master) replicasDeadline() node.Time {
 		if r.phase == replicaSilent {
 			d = min(d, r.heard.Add(HelloTimeout))
 		}
-		if r.phase == replicaGreeted && ms.role.Serving() {
+		if r.phase == replicaGreeted && r.digest == nil && ms.role.Serving() {
 			d = min(d, r.since.Add(ms.o.ControllerRequestTimeout))
 		}
 		if r.phase != replicaStarted {

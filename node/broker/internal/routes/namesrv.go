@@ -19,7 +19,8 @@ type Registration struct {
 	store    *commitlog.Store
 	metadata Metadata
 
-	ns namesrvs
+	ns       namesrvs
+	masterAt func(haAddr string) // set in classic mode, see Unfenced
 }
 
 // Connect sets what this part works with. It comes before any other call.
@@ -101,14 +102,14 @@ func (rg *Registration) registerWith(c *namesrvConn) {
 	want := builtBody{true, rg.metadata.RegistrationGeneration(), rg.roleID()}
 	if n.built != want {
 		n.built = want
-		n.body = wire.MarshalBody(wire.RegisterBrokerBody{FilterServerList: []string{}, Topics: rg.metadata.TopicTable()})
+		n.body = wire.MarshalBody(wire.RegisterBrokerBody{FilterServerList: []string{}, Topics: rg.topicTable()})
 	}
 	c.call.Begin(rg.env.NextOpaque(), c.Session, rg.env.Now.Mono)
 	c.Ask(rg.env.Now.Mono)
 	rg.env.Request(c.Session, c.call.Opaque, wire.ReqRegisterBroker, wire.RegisterBrokerRequest{
 		BrokerName: rg.o.BrokerName, BrokerAddr: rg.o.Address, ClusterName: rg.o.BrokerClusterName, HAServerAddr: rg.o.HAAddress,
 		BrokerID: rg.roleID(), BodyCRC32: int32(crc32.ChecksumIEEE(n.body) & 0x7fffffff),
-		Identity: rg.store.Identity(), MasterEpoch: rg.role.Epoch(), ControllerID: rg.store.BrokerID(),
+		Identity: rg.store.Identity(), MasterEpoch: rg.epoch(), ControllerID: rg.store.BrokerID(), EnableActingMaster: rg.actingMaster(),
 	}, n.body)
 }
 
@@ -122,6 +123,7 @@ func (rg *Registration) registerAnswered(c *namesrvConn, f *wire.Frame) {
 	c.call.Open = false
 	c.registered = f.Head.Code == wire.CodeSuccess
 	rg.env.UplinkAnswered(&c.Uplink, f, rg.store.BrokerID(), "namesrvAddr", "name server")
+	rg.learnMaster(f)
 	if !c.registered {
 		c.Next = min(c.Next, rg.env.Now.Mono.Add(rg.o.RedialPause))
 	}
@@ -134,7 +136,7 @@ func (rg *Registration) Unregister() {
 		if c.Up {
 			rg.env.Request(c.Session, rg.env.NextOpaque(), wire.ReqUnregisterBroker, wire.UnregisterBrokerRequest{
 				BrokerName: rg.o.BrokerName, BrokerAddr: rg.o.Address, ClusterName: rg.o.BrokerClusterName, BrokerID: rg.roleID(),
-				Identity: rg.store.Identity(), MasterEpoch: rg.role.Epoch(),
+				Identity: rg.store.Identity(), MasterEpoch: rg.epoch(),
 			}, nil)
 		}
 	}

@@ -1,0 +1,60 @@
+package config
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"lockstep/node"
+)
+
+// chosenClassic gives brokerRole its classic meaning. A master waits for nobody unless
+// the file asks for it, and SYNC_MASTER waits for one slave.
+func (o *Options) chosenClassic(chosen func(key string) bool) []string {
+	notes := []string{"classic master-slave mode has no automatic failover: while the master (brokerId=0) is down, its group takes no writes"}
+	o.WriteLease = LeaseOff
+	o.AllAckInSyncStateSet = o.AllAckInSyncStateSet && chosen("allAckInSyncStateSet")
+	switch {
+	case o.BrokerID != 0:
+		o.BrokerRole = Slave
+	case o.BrokerRole == AsyncMaster || o.AllAckInSyncStateSet || o.InSyncReplicas != 1:
+	case !chosen("brokerRole"):
+		o.BrokerRole = AsyncMaster
+	case chosen("inSyncReplicas") || o.TotalReplicas == 1:
+		notes = append(notes, "brokerRole=SYNC_MASTER waits for no slave with inSyncReplicas=1 or totalReplicas=1: set both to 2 or more")
+	default:
+		o.InSyncReplicas = 2
+	}
+	if o.MinInSyncReplicas == 0 {
+		o.MinInSyncReplicas = o.MinInSync()
+	}
+	return notes
+}
+
+// checkRole compares brokerRole, as a file spells it, with brokerId in classic mode.
+// Guessing which of the two is meant could start a second master.
+func (o *Options) checkRole(brokerRole string) error {
+	slave := strings.EqualFold(brokerRole, Slave.String())
+	switch {
+	case o.Mode != ModeClassic || brokerRole == "":
+	case slave && o.BrokerID == 0:
+		return errors.New("brokerRole=SLAVE needs a brokerId above 0: 0 is the master")
+	case !slave && o.BrokerID > 0:
+		return fmt.Errorf("brokerRole=%s contradicts brokerId=%d: a master has brokerId=0, a slave brokerRole=SLAVE", brokerRole, o.BrokerID)
+	}
+	return nil
+}
+
+func (o *Options) validateClassic(c *complaints) {
+	if o.Mode != ModeClassic {
+		return
+	}
+	c.unless(o.BrokerID >= 0, "brokerId %d is negative: write 0 for the master and 1 or more for a slave, or set controllerAddr for controller mode", o.BrokerID)
+	if o.BrokerID <= 0 {
+		c.unless(o.BrokerRole != Slave || o.BrokerID < 0, "brokerRole=SLAVE needs a brokerId above 0: 0 is the master")
+		c.unless(!o.AsyncLearner, "asyncLearner=true needs a brokerId above 0: 0 is the master")
+		return
+	}
+	c.unless(o.HAMasterAddress == "" || node.Dialable(o.HAMasterAddress), "haMasterAddress %q is not host:port", o.HAMasterAddress)
+	c.unless(o.HAMasterAddress != o.HAAddress, "haMasterAddress %s is this broker's own address", o.HAMasterAddress)
+}

@@ -1,0 +1,83 @@
+package metadata
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"lockstep/node"
+	"lockstep/node/wire"
+)
+
+// While a classic master is down, consumers commit their offsets at a slave. The slave
+// cannot write the log. It holds them in memory and forwards them until they come back
+// in the master's log.
+
+// maxHeldOffsets bounds the queues for which a slave holds a commit.
+const maxHeldOffsets = 1 << 16
+
+type heldKey struct {
+	OffsetKey
+	queue int32
+}
+
+type heldOffset struct {
+	offset int64
+	logged int64 // what the log said at the commit
+}
+
+// AcceptSlaveCommits lets consumers commit offsets while this broker is a slave.
+func (md *Tables) AcceptSlaveCommits() { md.held = map[heldKey]heldOffset{} }
+
+// HasSlaveCommits reports whether commits wait for the master.
+func (md *Tables) HasSlaveCommits() bool { return len(md.held) > 0 }
+
+// holdCommit answers code 15 at a slave.
+func (md *Tables) holdCommit(s node.SessionID, f *wire.Frame, h *wire.UpdateOffsetRequest) {
+	k := heldKey{OffsetKey{strings.Clone(h.ConsumerGroup), strings.Clone(h.Topic)}, h.QueueID}
+	if r := md.CheckCommit(k.OffsetKey, k.queue, h.CommitOffset); r != nil {
+		md.env.Reject(s, f, r.Code, r.Remark)
+		return
+	}
+	if _, known := md.held[k]; !known && len(md.held) >= maxHeldOffsets {
+		md.env.Reject(s, f, wire.CodeSystemBusy, "this slave holds as many offsets as it can: start the master")
+		return
+	}
+	md.commitCount++
+	md.held[k] = heldOffset{h.CommitOffset, md.meta.offset(k.OffsetKey, k.queue)}
+	md.env.Reply(s, f, wire.CodeSuccess, "", nil, nil)
+}
+
+// SlaveCommits encodes one batch of the commits that the log lacks. It drops those that
+// the log has reached, and those whose offset was reset or deleted at the master.
+func (md *Tables) SlaveCommits() (body []byte) {
+	keys := make([]heldKey, 0, len(md.held))
+	for k := range md.held { // tidy:unordered sorted below
+		keys = append(keys, k)
+	}
+	slices.SortFunc(keys, func(a, b heldKey) int {
+		return cmp.Or(cmp.Compare(a.Group, b.Group), cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.queue, b.queue))
+	})
+	for _, k := range keys {
+		h, logged := md.held[k], md.meta.offset(k.OffsetKey, k.queue)
+		if logged >= h.offset || logged < h.logged || md.CheckCommit(k.OffsetKey, k.queue, h.offset) != nil {
+			delete(md.held, k)
+		} else if len(body) < maxMetaBody {
+			body = appendEntry(body, Entry{Kind: PutOffset, Name: k.Group, Topic: k.Topic, Queue: k.queue, offset: h.offset})
+		}
+	}
+	return body
+}
+
+// MergeSlaveCommits takes a slave's batch at the master. Offsets only move forward.
+func (md *Tables) MergeSlaveCommits(now node.Now, body []byte) error {
+	entries, err := decodeEntries(metaVersion, body)
+	for _, e := range entries {
+		k := OffsetKey{e.Name, e.Topic}
+		if e.Kind == PutOffset && md.CheckCommit(k, e.Queue, e.offset) == nil && e.offset > md.Committed(k, e.Queue) {
+			md.WishGroup(e.Name)
+			md.commits.put(now, md, k, e.Queue, e.offset)
+		}
+	}
+	return err
+}

@@ -1,0 +1,45 @@
+package routes
+
+import (
+	"lockstep/internal/ha"
+	"lockstep/node/wire"
+)
+
+// Unfenced registers as RocketMQ's classic brokers do, without an epoch: a slave that the
+// operator promotes may know a lower one than the name servers. masterAt receives the
+// master's replication address from each answer.
+func (rg *Registration) Unfenced(masterAt func(haAddr string)) { rg.masterAt = masterAt }
+
+func (rg *Registration) epoch() ha.MasterEpoch {
+	if rg.masterAt != nil {
+		return 0
+	}
+	return rg.role.Epoch()
+}
+
+func (rg *Registration) topicTable() wire.TopicConfigWrapper {
+	table := rg.metadata.TopicTable()
+	if rg.masterAt != nil {
+		table.DataVersion.StateVersion = 0 // name servers read it as the epoch
+	}
+	return table
+}
+
+// actingMaster is stated in classic mode. A name server that knows no master then takes
+// the topics from a slave, so that consumers find it.
+func (rg *Registration) actingMaster() wire.Tristate {
+	if rg.masterAt != nil {
+		return wire.False
+	}
+	return wire.Absent
+}
+
+func (rg *Registration) learnMaster(f *wire.Frame) {
+	if rg.masterAt == nil {
+		return
+	}
+	var h wire.RegisterBrokerResponse
+	if f.Header(&h) == nil {
+		rg.masterAt(h.HAServerAddr)
+	}
+}
