@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"log/slog"
+	"slices"
 	"strings"
 	"time"
 
@@ -31,8 +32,11 @@ type readiness struct {
 // should say so, and whether a wait that was told of has ended.
 func (r *readiness) see(now time.Time, conditions []node.Condition) (awaited string, over bool) {
 	var open []string
+	master := slices.ContainsFunc(conditions, func(c node.Condition) bool { return c.Name == "master" && c.OK })
 	for _, c := range conditions {
 		switch {
+		case master && !c.OK && c.Name == "minInSyncReplicas": // it is ready, but refuses every send
+			open = append(open, c.Detail)
 		case c.OK || !c.Ready:
 		case c.Name == "running": // it is told to stop: nothing is awaited any more
 			return "", false

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -56,6 +57,9 @@ it, such as --set flushDiskType=ASYNC_FLUSH.`, Args: cobra.NoArgs, RunE: func(cm
 	c.Flags().IntVar(&f.Replicas, "replicas", launcher.Usual.Replicas, "brokers of each group")
 	c.Flags().IntVar(&f.Controllers, "controllers", launcher.Usual.Controllers, "controllers")
 	c.Flags().IntVar(&f.Namesrvs, "namesrvs", launcher.Usual.Namesrvs, "name servers")
+	c.Flags().StringVar((*string)(&f.Mode), "mode", "", "replication `MODE`: classic, dledger or controller (default controller)")
+	c.Flags().IntVar(&f.Learners, "learners", 0, "further brokers of each group that copy the log, but never acknowledge or lead")
+	c.Flags().BoolVar(&f.Embedded, "embedded-controller", false, "run each controller inside a name server")
 	c.Flags().StringVar(&f.data, "data", "lockstep-data", "`DIR` of configuration, data and logs")
 	c.Flags().IntVar(&f.portBase, "port-base", 0, "first of the consecutive ports of a new cluster; 0 finds free ones")
 	c.Flags().BoolVar(&f.restart, "restart", false, "start nodes that died again")
@@ -168,6 +172,10 @@ func (s *summary) announce() {
 			victim, what = m, "the master of "+g
 		}
 	}
+	status := ""
+	if controllers := s.plan.Addrs("controller", false); len(controllers) > 0 {
+		status = fmt.Sprintf("  %s status --namesrv '%s' --controller '%s'\n", program.Call("lockstep"), namesrvs, strings.Join(controllers, ";"))
+	}
 	fmt.Fprintf(s.out, `
 The cluster is up. Name servers, for RocketMQ clients and the commands below:
   %[1]s
@@ -175,12 +183,11 @@ The cluster is up. Name servers, for RocketMQ clients and the commands below:
 Try:
   %[7]s send --namesrv '%[1]s' --topic hello --key k1 'a message'
   %[7]s consume --namesrv '%[1]s' --topic hello --count 1
-  %[7]s status --namesrv '%[1]s' --controller '%[2]s'
-  kill -9 %[3]d      # %[6]s; sends go on %[8]s
+%[2]s  kill -9 %[3]d      # %[6]s; sends go on %[8]s
 With a stock RocketMQ Go client:
   rocketmq.NewProducer(producer.WithNameServer([]string{"%[4]s"}))
 Stop with Ctrl-C. Data stays in %[5]s.
-`, namesrvs, strings.Join(s.plan.Addrs("controller", false), ";"), victim.PID(), s.plan.Addrs("namesrv", false)[0], s.plan.Dir, what, program.Call("lockstep"), s.goesOn(victim.Group))
+`, namesrvs, status, victim.PID(), s.plan.Addrs("namesrv", false)[0], s.plan.Dir, what, program.Call("lockstep"), s.goesOn())
 }
 
 // groups are the names of the broker groups.
@@ -194,32 +201,19 @@ func (s *summary) groups() []string {
 	return out
 }
 
-// masterOf is the broker that the controllers have made the master of a group, nil
-// when there is none or they do not say.
+// masterOf is the broker of a group that takes writes, or nil.
 func (s *summary) masterOf(group string) *launcher.Child {
-	info, _, err := replicaInfo(s.plan.Addrs("controller", false), group, routeTime)
-	if err != nil || info.MasterBrokerID <= 0 {
-		return nil
-	}
-	i := slices.IndexFunc(s.children, func(c *launcher.Child) bool {
-		return c.Kind == "broker" && join(launcher.Host, c.Port) == info.MasterAddress
-	})
-	if i < 0 {
-		return nil
-	}
-	return s.children[i]
-}
-
-// goesOn is when a group takes sends again whose master was killed: two brokers have to
-// hold each message, unless there is but one.
-func (s *summary) goesOn(group string) string {
-	members := 0
 	for _, c := range s.children {
-		if c.Kind == "broker" && c.Group == group {
-			members++
+		if c.Group == group && launcher.Probe(context.Background(), c.Admin, "/writable") == "" {
+			return c
 		}
 	}
-	if members < 3 {
+	return nil
+}
+
+// goesOn is when a group takes sends again whose master was killed.
+func (s *summary) goesOn() string {
+	if s.plan.Replicas < 3 || s.plan.Mode == launcher.ModeClassic {
 		return "once it is back"
 	}
 	return "after the election"

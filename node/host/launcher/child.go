@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -44,7 +45,11 @@ func (c *Child) start(p *Plan, o *Options, ended chan<- exit) error {
 // args is the child's command line, with the overrides its kind takes.
 func (c *Child) args(p *Plan, o *Options) []string {
 	args := []string{c.Kind, "-c", p.ConfPath(c.Node)}
-	for _, s := range o.Set[c.Kind] {
+	set := o.Set[c.Kind]
+	if c.Controller != nil {
+		set = slices.Concat(set, o.Set[c.Controller.Kind])
+	}
+	for _, s := range set {
 		args = append(args, "--set", s)
 	}
 	return args

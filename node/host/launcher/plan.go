@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 
 	"lockstep/node/host"
 )
@@ -21,6 +20,7 @@ type Shape struct {
 	Replicas    int `json:"replicas"`
 	Controllers int `json:"controllers"`
 	Namesrvs    int `json:"namesrvs"`
+	Topology
 }
 
 // Usual is the shape of a new cluster where the command line says nothing.
@@ -28,7 +28,7 @@ var Usual = Shape{Groups: 1, Replicas: 3, Controllers: 3, Namesrvs: 1}
 
 // or takes from t the numbers that s leaves open, which are 0.
 func (s Shape) or(t Shape) Shape {
-	return Shape{cmp.Or(s.Groups, t.Groups), cmp.Or(s.Replicas, t.Replicas), cmp.Or(s.Controllers, t.Controllers), cmp.Or(s.Namesrvs, t.Namesrvs)}
+	return Shape{cmp.Or(s.Groups, t.Groups), cmp.Or(s.Replicas, t.Replicas), cmp.Or(s.Controllers, t.Controllers), cmp.Or(s.Namesrvs, t.Namesrvs), s.Topology.or(t.Topology)}
 }
 
 // Limits of a local cluster: it is for one machine.
@@ -39,7 +39,7 @@ const (
 
 // Check reports the numbers that a local cluster cannot have.
 func (s Shape) Check() error {
-	var errs []error
+	errs := []error{s.check()}
 	for _, f := range []struct {
 		flag string
 		v, n int
@@ -64,6 +64,8 @@ type Node struct {
 	Port   int `json:"port"`
 	Second int `json:"second,omitempty"`
 	Admin  int `json:"admin"`
+	// Controller runs inside this name server's process.
+	Controller *Node `json:"controller,omitempty"`
 }
 
 // Plan is a local cluster as it is kept in its directory, so that a restart finds
@@ -88,24 +90,28 @@ func NewPlan(s Shape, base int) *Plan {
 	p := &Plan{Shape: s}
 	next := base
 	port := func() int { next++; return next - 1 }
-	add := func(kind, name, group string) {
+	place := func(kind, name, group string) *Node {
 		n := &Node{Name: name, Kind: kind, Group: group, Port: port()}
 		if kind != "namesrv" {
 			n.Second = port()
 		}
 		n.Admin = port()
-		p.Nodes = append(p.Nodes, n)
+		return n
 	}
 	for i := range s.Namesrvs {
-		add("namesrv", fmt.Sprintf("namesrv-%d", i), "")
+		p.Nodes = append(p.Nodes, place("namesrv", fmt.Sprintf("namesrv-%d", i), ""))
 	}
 	for i := range s.Controllers {
-		add("controller", fmt.Sprintf("controller-n%d", i), "")
+		if c := place("controller", fmt.Sprintf("controller-n%d", i), ""); s.Embedded {
+			p.Nodes[i].Controller = c
+		} else {
+			p.Nodes = append(p.Nodes, c)
+		}
 	}
 	for g := range s.Groups {
 		group := "broker-" + string(rune('a'+g))
-		for i := range s.Replicas {
-			add("broker", fmt.Sprintf("%s-%d", group, i), group)
+		for i := range s.Replicas + s.Learners {
+			p.Nodes = append(p.Nodes, place("broker", fmt.Sprintf("%s-%d", group, i), group))
 		}
 	}
 	return p
@@ -121,7 +127,9 @@ func OpenPlan(dir string, s Shape, base int) (*Plan, error) {
 	elsewhere := p != nil && base != 0 && base != p.Nodes[0].Port
 	switch {
 	case p == nil:
-		p, err = makePlan(dir, s.or(Usual), base)
+		if s, err = s.withDefaults(); err == nil {
+			p, err = makePlan(dir, s, base)
+		}
 	case elsewhere && !p.Unready:
 		err = fmt.Errorf("%s holds a cluster whose ports begin at %d: leave --port-base away, or give another --data directory", dir, p.Nodes[0].Port)
 	default:
@@ -153,6 +161,9 @@ func readPlan(dir string, s Shape) (*Plan, error) {
 	p := &Plan{Dir: dir}
 	if err := json.Unmarshal(text, p); err != nil || len(p.Nodes) == 0 {
 		return nil, fmt.Errorf("%s is not a cluster's plan (%v): give another --data directory, or remove this one", path, err)
+	}
+	if s.Topology.or(p.Topology) != p.Topology {
+		return nil, fmt.Errorf("%s holds a cluster with %s: leave these flags out, or give another --data directory", dir, p.flags())
 	}
 	if s.or(p.Shape) != p.Shape {
 		return nil, fmt.Errorf("%s holds a cluster of %d groups of %d replicas, %d controllers and %d name servers: leave the numbers away, or give another --data directory",
@@ -211,9 +222,9 @@ func (p *Plan) write() error {
 // before any process starts: another cluster there would answer for this one.
 func (p *Plan) checkPorts() error {
 	var errs []error
-	for _, n := range p.Nodes {
+	for _, n := range p.servers() {
 		second := "haListenPort"
-		if n.Kind == "controller" {
+		if n.Kind == "controller" || p.Mode == ModeDLedger {
 			second = "raft port"
 		}
 		for _, use := range []struct {
@@ -247,7 +258,7 @@ func (p *Plan) Ports() int {
 // Addrs are the remoting addresses of all nodes of a kind, or the second ones.
 func (p *Plan) Addrs(kind string, second bool) []string {
 	var out []string
-	for _, n := range p.Nodes {
+	for _, n := range p.servers() {
 		switch {
 		case n.Kind != kind:
 		case second:
@@ -261,30 +272,6 @@ func (p *Plan) Addrs(kind string, second bool) []string {
 
 // ConfPath is a node's configuration file.
 func (p *Plan) ConfPath(n *Node) string { return filepath.Join(p.Dir, n.Name+".conf") }
-
-// localSegment keeps a local cluster small: segments are allocated whole.
-const localSegment = 64 << 20
-
-// ConfText is a node's generated configuration file.
-func (p *Plan) ConfText(n *Node) string {
-	lines := []string{"# Written by lockstep up; edits are kept.", "bindAddress=" + Host, fmt.Sprintf("listenPort=%d", n.Port), fmt.Sprintf("adminPort=%d", n.Admin)}
-	switch n.Kind {
-	case "namesrv": // brokers of this cluster register within a second of their start
-		lines = append(lines, "waitSecondsForService=5")
-	case "controller":
-		var raft []string
-		for i, a := range p.Addrs("controller", true) {
-			raft = append(raft, fmt.Sprintf("n%d-%s", i, a))
-		}
-		lines = append(lines, "controllerDLegerSelfId="+strings.TrimPrefix(n.Name, "controller-"), "controllerDLegerPeers="+strings.Join(raft, ";"),
-			"controllerRPCAddrs="+strings.Join(p.Addrs("controller", false), ";"), "controllerStorePath="+filepath.Join(p.Dir, n.Name, "raft"), "initialiseControllers=true")
-	case "broker":
-		lines = append(lines, "brokerClusterName=LocalCluster", "brokerName="+n.Group, "brokerIP1="+Host, fmt.Sprintf("haListenPort=%d", n.Second),
-			"enableControllerMode=true", "controllerAddr="+strings.Join(p.Addrs("controller", false), ";"), "namesrvAddr="+strings.Join(p.Addrs("namesrv", false), ";"),
-			"storePathRootDir="+filepath.Join(p.Dir, n.Name, "store"), fmt.Sprintf("totalReplicas=%d", p.Replicas), fmt.Sprintf("mappedFileSizeCommitLog=%d", localSegment))
-	}
-	return strings.Join(lines, "\n") + "\n"
-}
 
 // WriteConfs writes the configuration files that are missing, and all of them when
 // the ports are no longer those of the files.

@@ -85,6 +85,9 @@ func (au *Authority) Conditions() []node.Condition {
 	set := "the master alone keeps the committed set"
 	if au.role.Serving() {
 		set = fmt.Sprintf("%d of at least %d in the committed set", au.quorum.Least(), au.Floor())
+		if au.quorum.Least() == 1 && au.Floor() == 2 { // a group of two after every failover
+			set += ": writes need a second replica, or minInSyncReplicas=1"
+		}
 	}
 	return []node.Condition{
 		{Name: "store", Ready: true, Writable: true, OK: au.promotable() || au.role.Stop() != role.StopNot && !au.store.Failed() && au.store.Suspect() == "", Detail: au.storeDetail()},
