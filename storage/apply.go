@@ -12,6 +12,9 @@ import (
 // act makes true what was judged. Everything in it can be interrupted and done
 // again by the next start.
 func (r *recovery) act(s *Store) error {
+	if err := markMode(r.fsys, r.o); err != nil {
+		return err
+	}
 	if err := r.takeOver(); err != nil {
 		return err
 	}

@@ -104,7 +104,7 @@ func SafeTopic(topic string) bool {
 // checkSaveName refuses names that OpSave must not write.
 func checkSaveName(name string) error {
 	switch name {
-	case NameEpochFile, NameIdentity, NameIdentityTemp, NameHighestEpoch, NameReceivedAcks, NameBrokenClaim, NameDamage, NameClassicRole,
+	case NameEpochFile, NameIdentity, NameIdentityTemp, NameHighestEpoch, NameReceivedAcks, NameBrokenClaim, NameDamage, NameClassicRole, NameRaftVote,
 		NameTopicTable, NameGroupTable, NameOffsetTable:
 		return nil
 	}

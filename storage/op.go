@@ -196,6 +196,8 @@ type Recovered struct {
 	ConfigEpoch ha.MasterEpoch
 	// Pending counts the messages that a Java broker had yet to deliver.
 	Pending Pending
+	// Raft is nil unless Options.RaftMember is set.
+	Raft *RaftLog
 }
 
 // ConfigFile is one JSON table of a Java broker.

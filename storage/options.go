@@ -49,6 +49,9 @@ type Options struct {
 	OpenFiles int
 	// KeepReserve keeps a file of ReserveBytes, whose space is used when the disk is full.
 	KeepReserve bool
+	// RaftMember makes this a store of DLedger mode, and names its member and group. A store
+	// that was written with another value is refused; "" is a plain log.
+	RaftMember string
 	// ProcessID is the content of the native abort file.
 	ProcessID int
 	// Entropy gives the random bytes of store ids and boot nonces; it must not fail.

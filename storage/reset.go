@@ -56,6 +56,9 @@ func (s *Store) move(off int64) error {
 	if lo, end, _ := s.log.bounds(); lo != end {
 		return fmt.Errorf("%w: reset to %d without a reason: the log holds [%d, %d)", ErrInvalid, off, lo, end)
 	}
+	if err := s.dropQueues(); err != nil {
+		return err
+	}
 	if err := s.raiseBegin(logOff(off)); err != nil {
 		return err
 	}
@@ -63,6 +66,31 @@ func (s *Store) move(off int64) error {
 		return err
 	}
 	return s.log.prepare(off)
+}
+
+// dropQueues removes the expired units that a log leaves when it is truncated to its
+// start. The queues go on at later offsets, and their files may have no gap.
+func (s *Store) dropQueues() error {
+	queues := s.queues.snapshot()
+	if len(queues) == 0 {
+		return nil
+	}
+	if err := removeDurably(s.fsys, nameQueues); err != nil {
+		return err
+	}
+	for _, q := range queues {
+		var err error
+		q.mu.Lock()
+		if len(q.files) > 0 {
+			err = q.restart()
+		}
+		q.min, q.max = 0, 0
+		q.mu.Unlock()
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // readReset returns the target and reason of a reset under way.

@@ -61,6 +61,9 @@ func Open(fsys vfs.FS, o Options) (*Store, Recovered, error) {
 		return nil, Recovered{}, err
 	}
 	o = o.withDefaults()
+	if err := checkMode(fsys, o); err != nil {
+		return nil, Recovered{}, err
+	}
 	lock, err := fsys.Lock(nameLock)
 	if errors.Is(err, vfs.ErrLocked) {
 		return nil, Recovered{}, fmt.Errorf("%w: %s: stop the other broker, or give this one its own storePathRootDir", ErrInUse, nameLock)
@@ -105,6 +108,9 @@ func open(fsys vfs.FS, o Options, lock closer) (*Store, Recovered, error) {
 		return s, Recovered{}, mapDisk(err)
 	}
 	rec, err := r.report(s)
+	if err == nil && o.RaftMember != "" {
+		err = s.recoverRaft(&rec)
+	}
 	rec.Damage = readDamage(fsys)
 	s.keepReserve()
 	files.waits = maxFileWaits

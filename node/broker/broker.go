@@ -2,6 +2,7 @@ package broker
 
 import (
 	"cmp"
+	"errors"
 
 	"lockstep/internal/invariant"
 	"lockstep/node"
@@ -72,6 +73,12 @@ func New(o Options, r storage.Recovered) (*Broker, error) {
 	}
 	if err := o.Validate(); err != nil {
 		return nil, err
+	}
+	if (r.Raft != nil) != (o.Mode == ModeDLedger) {
+		return nil, errors.New("the store was opened for another mode: set storage.Options.RaftMember to Options.RaftMember()")
+	}
+	if r.Raft != nil {
+		r.Identity.Broker = o.DLedgerMember(o.DLegerSelfID).ID
 	}
 	b := &Broker{o: o, handlers: map[int32]*handler{}}
 	var err error
@@ -194,6 +201,7 @@ func (b *Broker) settle() {
 	b.produce.SettleSendQueue()
 	b.log.SettleQueues()
 	b.settleServices(b.env.Now)
+	b.mode.settleBatch()
 	b.log.Settle()
 	b.mode.settleReplication()
 	b.log.SettleCheckpoint()

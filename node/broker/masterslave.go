@@ -87,6 +87,8 @@ func (m masterSlave) settleStall() {
 	b.lastSettle = now.Mono
 }
 
+func (masterSlave) settleBatch() {}
+
 func (m masterSlave) settleReplication() {
 	m.b.master.SettleTransfers()
 	if m.b.role.Following() {

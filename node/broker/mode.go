@@ -39,6 +39,7 @@ type mode interface {
 
 	// Steps of Broker.settle, in order.
 	settleAuthority()   // role, confirm offset and answers, before new requests are appended
+	settleBatch()       // the records of this turn are appended and not yet written
 	settleReplication() // what goes to other replicas
 	settleUplinks()     // only on env.News or at uplinksDue
 	settleOutcome()     // writability and exit
@@ -75,6 +76,8 @@ func (b *Broker) newMode() (mode, error) {
 		return controllerMode{masterSlave{b}}, nil
 	case ModeClassic:
 		return newClassicMode(b), nil
+	case ModeDLedger:
+		return &dledgerMode{b: b}, nil
 	default:
 		return nil, fmt.Errorf("broker options: this build has no %v mode", b.o.Mode)
 	}

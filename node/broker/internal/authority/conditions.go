@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"lockstep/internal/event"
-	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker/internal/replog"
 	"lockstep/node/broker/internal/role"
@@ -181,8 +180,7 @@ func (au *Authority) Leads(now node.Time) bool {
 
 // DiskBehind reports whether only a slow disk keeps a send from being appended.
 func (au *Authority) DiskBehind() bool {
-	slow := au.log.Stuck() > au.o.WaitTimeMillsInSendQueue || int64(au.log.End()-au.log.Written()) > au.o.MaxUnwrittenBytes
-	return slow && au.Unwritable(au.env.Now.Mono) == nil
+	return replog.SlowDisk(au.o, au.log) && au.Unwritable(au.env.Now.Mono) == nil
 }
 
 // Admit says whether a user record may be appended now; nil means yes. Nothing
@@ -191,14 +189,5 @@ func (au *Authority) Admit(now node.Now) *replog.Refusal {
 	if why := au.Unwritable(now.Mono); why != nil {
 		return why
 	}
-	if au.quorum.Waiting() >= au.o.MaxWaiters {
-		return replog.Busy("[OVERLOAD]system busy, start flow control for a while: %d producers wait already", int64(au.o.MaxWaiters))
-	}
-	if au.log.End()-au.log.Written() > ha.LogOffset(au.o.MaxUnwrittenBytes) {
-		return replog.Busy("[PCBUSY_CLEAN_QUEUE]broker busy: %d bytes wait for the disk", int64(au.log.End()-au.log.Written()))
-	}
-	if au.log.Stuck() > au.o.MaxSendWait() {
-		return replog.Busy("[TIMEOUT_CLEAN_QUEUE]broker busy: the disk has not answered for %d ms", au.log.Stuck().Milliseconds())
-	}
-	return nil
+	return replog.Overload(au.o, au.log, au.quorum.Waiting())
 }

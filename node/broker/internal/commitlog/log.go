@@ -187,6 +187,12 @@ func (cl *Log) Epochs() ha.Epochs { return cl.epochs }
 // Cutting reports that a truncation is under way.
 func (cl *Log) Cutting() bool { return cl.cut.wanted }
 
+// Writing reports that a write is under way, so that new records wait for the next one.
+func (cl *Log) Writing() bool { return cl.marks.write.id != 0 }
+
+// Expiring reports that retention may be about to move Min.
+func (cl *Log) Expiring() bool { return cl.retention.op != 0 }
+
 // Emptying reports that the truncation empties the log.
 func (cl *Log) Emptying() bool { return cl.cut.origin }
 

@@ -23,13 +23,14 @@ const (
 	saveBroken   // removal of the broken-claim mark
 	saveDamage   // the read that fails
 	SaveClassic  // the role in classic mode
+	SaveVote     // DLedger mode
 	SaveTopics   // the JSON tables
 	SaveGroups
 	SaveOffsets
 	numSaves
 )
 
-var saveNames = [numSaves]string{storage.NameIdentity, storage.NameEpochFile, storage.NameHighestEpoch, storage.NameReceivedAcks, storage.NameBrokenClaim, storage.NameDamage, storage.NameClassicRole,
+var saveNames = [numSaves]string{storage.NameIdentity, storage.NameEpochFile, storage.NameHighestEpoch, storage.NameReceivedAcks, storage.NameBrokenClaim, storage.NameDamage, storage.NameClassicRole, storage.NameRaftVote,
 	storage.NameTopicTable, storage.NameGroupTable, storage.NameOffsetTable}
 
 // saves are the small files on their way to the disk.

@@ -13,6 +13,9 @@ func (o *Options) Chosen(chosen func(key string) bool) (notes []string) {
 	if o.Mode == ModeClassic {
 		return o.chosenClassic(chosen)
 	}
+	if o.Mode == ModeDLedger {
+		return o.chosenDLedger(chosen)
+	}
 	byDefault := !chosen("allAckInSyncStateSet")
 	if byDefault && o.BrokerRole == AsyncMaster {
 		o.AllAckInSyncStateSet = false

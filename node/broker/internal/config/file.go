@@ -13,7 +13,7 @@ import (
 var modeKeys = [...][]string{
 	ModeController: {"controllerAddr"},
 	ModeClassic:    {"brokerId", "haMasterAddress"},
-	ModeDLedger:    {"dLegerGroup", "dLegerPeers", "dLegerSelfId"},
+	ModeDLedger:    {"dLegerGroup", "dLegerPeers", "dLegerSelfId", "preferredLeaderId", "dLegerElectionTimeoutMillis"},
 }
 
 // Ignores reports whether a key belongs to another mode.

@@ -49,6 +49,10 @@ type Options struct {
 	DLegerPeers string `key:"dLegerPeers"`
 	// DLegerSelfID is this broker's name among them.
 	DLegerSelfID string `key:"dLegerSelfId"`
+	// PreferredLeaderID names the DLedger member that leads whenever it is healthy and caught up.
+	PreferredLeaderID string `key:"preferredLeaderId"`
+	// DLegerElectionTimeout is the least silence after which a DLedger follower campaigns.
+	DLegerElectionTimeout time.Duration `key:"dLegerElectionTimeoutMillis"`
 
 	// FlushDiskType decides what the local watermark is: durable or written (P11).
 	FlushDiskType FlushDiskType `key:"flushDiskType"`
@@ -255,6 +259,7 @@ func DefaultOptions() Options {
 		WriteLease:                   LeaseRequired,
 		LeaseDuration:                10 * time.Second,
 		ControllerElectionTimeout:    time.Second,
+		DLegerElectionTimeout:        defaultDLedgerElection,
 		LeaseMargin:                  time.Second,
 		HAMaxTimeSlaveNotCatchup:     15 * time.Second,
 		CheckSyncStateSetPeriod:      5 * time.Second,

@@ -19,6 +19,7 @@ func (o Options) Validate() error {
 	o.validateClassic(&c)
 	o.validateLease(&c)
 	o.validateTimes(&c)
+	o.validateDLedger(&c)
 	o.validateSizes(&c)
 	o.validateServices(&c)
 	if len(c) > 0 {

@@ -71,7 +71,7 @@ func NameByte(c byte) bool {
 // whole group.
 func SendForbidden(name string) bool {
 	switch name {
-	case ScheduleTopic, HalfTopic, OpHalfTopic, TransCheckTopic, SelfTestTopic, OffsetMoved, storage.MetaTopic, storage.BarrierTopic:
+	case ScheduleTopic, HalfTopic, OpHalfTopic, TransCheckTopic, SelfTestTopic, OffsetMoved, storage.MetaTopic, storage.BarrierTopic, storage.RaftTopic:
 		return true
 	}
 	return strings.HasPrefix(name, lockstepPrefix)

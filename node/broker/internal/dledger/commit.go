@@ -1,0 +1,60 @@
+package dledger
+
+import (
+	"lockstep/node/broker/internal/ack"
+	"lockstep/node/broker/internal/replog"
+)
+
+// settleConfirm shows consumers the entries that are committed and durable here.
+func (m *Member) settleConfirm() {
+	w := &m.window
+	if m.rewriting() {
+		return
+	}
+	for m.confirmed < w.commit && w.at(m.confirmed+1).End <= m.log.Durable() {
+		m.confirmed++
+	}
+	w.compact(m.confirmed)
+	if end := w.at(m.confirmed).End; end <= m.log.Durable() {
+		m.log.ConfirmTo(end)
+	}
+	if m.role.Promoting() && m.log.Confirm() >= m.role.BarrierEnd() {
+		m.serve()
+	}
+}
+
+// Await holds an answer until its records are committed, at most for slaveTimeout.
+func (m *Member) Await(w replog.Waiter) {
+	if w.Deadline == 0 {
+		w.Deadline = m.env.Now.Mono.Add(m.o.SlaveTimeout)
+	}
+	w.Durability = ack.Replicated
+	if len(m.peers) == 0 {
+		w.Durability = ack.Local
+	}
+	m.waiters.Push(w)
+	if w.End <= m.log.Confirm() {
+		m.env.Changed()
+	}
+}
+
+// Waiting counts the held answers.
+func (m *Member) Waiting() int { return m.waiters.Len() }
+
+// settleWaiters answers the producers whose records are committed or whose time is over.
+func (m *Member) settleWaiters() {
+	for m.waiters.Len() > 0 {
+		verdict := replog.SlaveTimeout
+		switch w := m.waiters.Front(); {
+		case w.Epoch != m.CurrentEpoch() || !m.role.Serving():
+		case w.End <= m.log.Confirm():
+			verdict = replog.Proven
+		case m.env.Now.Mono < w.Deadline:
+			return
+		case w.End > m.log.Durable():
+			verdict = replog.DiskTimeout
+		}
+		m.services.Producers.Answer(m.env.Now, m.waiters.Pop(), verdict)
+	}
+	m.waiters.Shrink()
+}

@@ -1,0 +1,71 @@
+package dledger
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"lockstep/internal/event"
+	"lockstep/node"
+	"lockstep/node/broker/internal/role"
+)
+
+// SettleOutcome reports a change of writability, and exits if the store has failed.
+func (m *Member) SettleOutcome() {
+	why := m.unwritable()
+	switch {
+	case why == nil && !m.wasWritable:
+		m.env.Emit(event.Event{Kind: event.Writable, Broker: m.id, Epoch: m.role.Epoch(), Off: m.log.End()})
+	case why != nil && m.wasWritable:
+		m.env.Emit(event.Event{Kind: event.NotWritable, Broker: m.id, Epoch: m.role.Epoch(), Text: why.Remark})
+	}
+	m.wasWritable = why == nil
+	m.store.SettleFailure()
+}
+
+// Conditions lists what readiness and writability depend on. A follower is ready and not writable.
+func (m *Member) Conditions() []node.Condition {
+	fault := cmp.Or(m.store.Failure(), m.store.Suspect())
+	damage, disk := "", fmt.Sprintf("durable %d of %d", m.log.Durable(), m.log.End())
+	if at := m.store.Damage(); at != "" {
+		damage = "damaged at " + string(at) + ": move the store directory away while the other members are healthy"
+	}
+	if m.store.OutOfSpace() {
+		disk = "full: free space or shorten fileReservedTime"
+	}
+	title := fmt.Sprintf("%s of epoch %d", m.role.String(), m.role.Epoch())
+	if m.leader == 0 {
+		title = "no leader is known"
+	}
+	return []node.Condition{
+		{Name: "store", Ready: true, Writable: true, OK: fault == "", Detail: cmp.Or(fault, damage)},
+		{Name: "voter", Ready: true, Writable: true, OK: m.window.vote.Intact, Detail: m.voterDetail()},
+		{Name: "majority", Ready: true, Writable: true, OK: 1+m.Reachable() >= m.majority(),
+			Detail: fmt.Sprintf("%d of %d members answer, %d are needed%s", 1+m.Reachable(), 1+len(m.peers), m.majority(), m.missing(m.reachable))},
+		{Name: "role", Ready: true, OK: m.role.Serving() || m.role.Following() && m.leader != 0, Detail: title},
+		{Name: "master", Writable: true, OK: m.role.Serving() && m.handover.to == nil, Detail: title},
+		{Name: "disk", Writable: true, OK: !m.store.OutOfSpace(), Detail: disk},
+		{Name: "running", Ready: true, Writable: true, OK: m.role.Stop() == role.StopNot},
+	}
+}
+
+func (m *Member) voterDetail() string {
+	switch {
+	case m.window.vote.Intact:
+		return m.o.RaftMember()
+	case m.raft != nil:
+		return fmt.Sprintf("catching up, at offset %d", m.log.Durable())
+	}
+	return "a new or damaged store joins once every member of dLegerPeers has answered: start them all" + m.missing(func(p *peer) bool { return p.report.known })
+}
+
+// missing lists the peers that are not present, each with its address and the cause.
+func (m *Member) missing(present func(*peer) bool) string {
+	var b strings.Builder
+	for _, p := range m.peers {
+		if !present(p) {
+			fmt.Fprintf(&b, "; %s at %s: %s", p.Name, p.Addr, cmp.Or(p.problem, "no answer"))
+		}
+	}
+	return b.String()
+}

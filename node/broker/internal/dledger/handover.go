@@ -1,0 +1,79 @@
+package dledger
+
+import (
+	"go.etcd.io/raft/v3/tracker"
+
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/wire"
+)
+
+// handoverBackoff is the time from one attempt to the next, in time-outs of an attempt.
+const handoverBackoff = 4
+
+// handover moves the leadership away from a member that stops, has a bad disk, or is not
+// the preferred leader. Writes are refused while it lasts.
+type handover struct {
+	to    *peer // nil: none is under way
+	began node.Time
+	asked bool // Raft was told to transfer
+	retry node.Time
+}
+
+func (m *Member) fitness() fitness {
+	switch {
+	case !m.eligible():
+		return ineligible
+	case m.store.Health() != wire.HealthGood || m.log.Stuck() > m.o.SlaveTimeout:
+		return impaired
+	}
+	return fit
+}
+
+// successor is the member that should lead instead of this one, or nil.
+func (m *Member) successor() *peer {
+	ready := func(p *peer) bool { return p.inSync && m.reachable(p) }
+	if p := m.peer(m.preferred); p != nil && ready(p) && p.status.fitness == fit {
+		return p
+	}
+	for want := fit; want > m.fitness(); want-- {
+		id := m.raft.Transferee(func(id uint64, _ tracker.Progress) bool {
+			p := m.peer(ha.BrokerID(id))
+			return ready(p) && p.status.fitness == want
+		})
+		if id != 0 {
+			return m.peer(ha.BrokerID(id))
+		}
+	}
+	return nil
+}
+
+// settleHandover lets the writes under way finish, for one election time-out at most, and
+// then transfers the leadership. Raft gives a transfer up after another one.
+func (m *Member) settleHandover() {
+	h, now, timeout := &m.handover, m.env.Now.Mono, m.o.DLegerElectionTimeout
+	if !m.role.Master() {
+		return
+	}
+	if h.to != nil && (now >= h.began.Add(2*timeout) || !m.reachable(h.to)) {
+		h.to = nil
+	}
+	if h.to == nil && now >= h.retry {
+		if to := m.successor(); to != nil {
+			m.flushOffsets()
+			*h = handover{to: to, began: now, retry: now.Add(handoverBackoff * 2 * timeout)}
+		}
+	}
+	if h.to != nil && !h.asked && (m.log.Confirm() == m.log.End() || now >= h.began.Add(timeout)) {
+		h.asked = true
+		m.raft.TransferLeader(uint64(h.to.ID))
+		m.drain()
+	}
+}
+
+// flushOffsets appends the consumer offsets that are only in memory.
+func (m *Member) flushOffsets() {
+	if m.Admit(m.env.Now) == nil {
+		m.services.Metadata.FlushCommits(m.env.Now)
+	}
+}
