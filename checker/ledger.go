@@ -20,6 +20,8 @@ type Policy struct {
 	Reserved int64
 	// Unclean is enableElectUncleanMaster: the operator takes losses for a master.
 	Unclean bool
+	// LocalReads is classic mode's rule: consumers see what the master alone has stored.
+	LocalReads bool
 }
 
 // own is what the master's copy must be.

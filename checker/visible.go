@@ -50,6 +50,12 @@ func (l *Ledger) confirmed(m *message) {
 	if epoch != a.Epoch {
 		return
 	}
+	if p := &m.account.policy; p.LocalReads {
+		if m.class(a.Master) < p.own() {
+			l.fail("served-unconfirmed", a.At, "broker %d serves %s (log %d), and holds it %v", a.Master, a.Key, a.Log, m.class(a.Master))
+		}
+		return
+	}
 	for _, b := range set {
 		if b != a.Master && m.class(b) < m.account.policy.Class && !l.damaged[replicaOf{a.Group, b}] {
 			l.fail("served-unconfirmed", a.At, "broker %d serves %s (log %d), and member %d of set %v holds it %v", a.Master, a.Key, a.Log, b, set, m.class(b))

@@ -53,6 +53,10 @@ func arrange(d *Drill, seed uint64, o RunOptions) (*Setup, *prng.Source, error) 
 		d.Pin(rnd, &s)
 	}
 	s.Clamp()
+	if given(o.Settings, "controllers") && d.runsIn(broker.ModeController, s.Mode) {
+		s.Mode = broker.ModeController // unless a setting names the mode too
+	}
+	drawn := s.Mode
 	if o.Plan != nil {
 		if err := s.follow(o.Plan); err != nil {
 			return nil, nil, fmt.Errorf("plan: %w", err)
@@ -70,6 +74,9 @@ func arrange(d *Drill, seed uint64, o RunOptions) (*Setup, *prng.Source, error) 
 	s.fitMode()
 	if err := s.Validate(); err != nil {
 		return nil, nil, fmt.Errorf("%s seed %d, where options that are not set are drawn or the drill's: %w", d.ID, seed, err)
+	}
+	if !d.runsIn(s.Mode, drawn) {
+		return nil, nil, &UnfitError{d.ID, fmt.Sprintf("%v mode, not %v mode: F1 drills classic mode, F3 DLedger mode, and R any", drawn, s.Mode)}
 	}
 	if d.Needs != nil {
 		if lack := d.Needs(&s); lack != "" {

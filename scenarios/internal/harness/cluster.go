@@ -197,6 +197,7 @@ func (r *Run) bootBroker(g, b int) func(l sim.Life) (node.Machine, sim.Doer, err
 		}
 		o := r.Setup.BrokerOptions(g, l.Node)
 		o.WaitTimeMillsInSendQueue += r.World.Slack() // a device that others use too is not a slow disk
+		r.configureClassic(l.Node, &o)
 		if r.Drill.Broker != nil {
 			r.Drill.Broker(r, l, &o)
 		}

@@ -54,6 +54,10 @@ type Drill struct {
 	// Expect names the finding that the run must make: a drill that leaves the
 	// contract on purpose passes only when its violation is found, and nothing else.
 	Expect string
+	// Implied names a second finding that is the same violation as Expect.
+	Implied string
+	// Modes lists the replication modes that settings may choose besides the one that Pin sets.
+	Modes []broker.Mode
 	// Pure is a drill without a world: it checks a function or a store by itself and
 	// returns what is wrong. Seeds vary its input.
 	Pure func(rnd *prng.Source) (checked int, findings []checker.Finding)

@@ -87,7 +87,7 @@ func NewJudge(s *Setup, t *Truth, now func() int64) *Judge {
 		Recoveries: map[string]*checker.Recovery{}, Records: newRecords(), Marks: map[string]int{},
 		brokers: map[string]*brokerSeen{}, epochStarts: map[string][]ha.EpochStart{}, electable: map[electionID]ha.IDs{}, winner: map[electionID]ha.BrokerID{}, led: map[string]ha.MasterEpoch{}, holding: newHolding(), sound: map[string]checker.Sound{}, healed: map[string]bool{}, dropping: map[string]int{}}
 	for g := range s.Groups {
-		j.Ledger.SetPolicy(GroupName(g), checker.Policy{All: s.All, Count: s.Count, Min: s.Min, Class: s.Class, Async: s.Flush == broker.AsyncFlush, Reserved: s.surelyKept(), Unclean: s.Unclean})
+		j.Ledger.SetPolicy(GroupName(g), s.policy())
 	}
 	return j
 }

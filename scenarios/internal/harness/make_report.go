@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"lockstep/checker"
+	"lockstep/node/broker"
 )
 
 // report turns a judged run into the schema.
@@ -84,6 +85,9 @@ func (r *Run) expect() {
 	var rest []checker.Finding
 	found := false
 	for _, f := range r.Findings {
+		if f.Name == r.Drill.Implied {
+			continue
+		}
 		if f.Name == r.Drill.Expect {
 			found = true
 			continue
@@ -108,6 +112,9 @@ func (r *Run) answer(rep *Report) {
 	for g := range s.Groups {
 		rec := r.Truth.Refresh(GroupName(g))
 		lead = append(lead, fmt.Sprintf("%s: set %v, retained %v", GroupName(g), rec.Set, rec.Retained))
+	}
+	if s.Mode == broker.ModeClassic {
+		policy, lead = fmt.Sprintf("%d of the replicas", s.policy().Count), []string{"nobody without an operator"}
 	}
 	rep.Answer(fmt.Sprintf("%s, %v, floor %d", policy, s.Class, s.Min), strings.Join(lead, "; "))
 }

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"slices"
 	"strconv"
 
 	"lockstep/checker"
@@ -41,11 +42,20 @@ func nodeNumber(node string) ha.BrokerID {
 // servesUnelected records a master that no controller elected.
 func (j *Judge) servesUnelected(e event.Event) checker.Promotion {
 	g, id, all := j.truth.Group(e.Group), j.truth.ID(e.Node), j.truth.Brokers(e.Group)
+	p := checker.Promotion{Group: e.Group, Master: id, Epoch: e.Epoch, Electable: all, At: e.At}
+	if j.truth.mode == broker.ModeClassic {
+		p.Unclean, p.Electable = true, j.classicChoice(e.Group, id, g.last.Master)
+	}
 	g.sets[e.Epoch] = all
 	if e.Epoch >= g.last.Epoch {
 		g.last = &controller.Record{Master: id, Epoch: e.Epoch, Set: all}
 	}
 	j.Roles = append(j.Roles, RoleChange{At: seconds(e.At), Group: e.Group, Master: int64(id), Epoch: int32(e.Epoch), Set: all.String(), Why: "serves"})
 	j.led[e.Group] = max(j.led[e.Group], e.Epoch)
-	return checker.Promotion{Group: e.Group, Master: id, Epoch: e.Epoch, Electable: all, At: e.At}
+	return p
+}
+
+// runsIn reports whether a drill that drew one mode makes sense in another.
+func (d *Drill) runsIn(mode, drawn broker.Mode) bool {
+	return mode == drawn || d.Pure != nil || slices.Contains(d.Modes, mode)
 }

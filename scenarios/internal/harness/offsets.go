@@ -7,6 +7,7 @@ import (
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/broker"
 	"lockstep/node/client"
 )
 
@@ -103,6 +104,9 @@ func (r *Run) watchOffsets() {
 // promisesOffsets says that the group's policy lets no election take back what was
 // answered: every member of the set has it, and it is in no unclean epoch.
 func (r *Run) promisesOffsets(group string) bool {
+	if r.Setup.Mode == broker.ModeClassic && r.Setup.Lossy() {
+		return false // a master that lost its page cache is master again
+	}
 	return r.Setup.All && !r.Drill.Beyond && !r.Truth.Refresh(group).Unclean
 }
 

@@ -299,6 +299,9 @@ func (r *Run) judge() {
 	r.Findings = append(r.Findings, found...)
 	r.Findings = append(r.Findings, checker.CheckLinear(h, linearLimit)...)
 	for g := range r.Setup.Groups {
+		if r.Setup.Controllers == 0 {
+			break // nobody keeps a record
+		}
 		name := GroupName(g)
 		r.Findings = append(r.Findings, checker.CheckRegister(name, r.Judge.Records.of(name, r.World.Host() == "sim"), registerLimit)...)
 	}

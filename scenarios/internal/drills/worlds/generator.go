@@ -97,7 +97,11 @@ func (d *troubles) slave(group string) string {
 
 // server draws any server.
 func (d *troubles) server() string {
-	switch d.Rnd.Intn(6) {
+	kind := d.Rnd.Intn(6)
+	if kind < 2 && d.Setup.Controllers == 0 {
+		return d.broker()
+	}
+	switch kind {
 	case 0:
 		return "@leader"
 	case 1:

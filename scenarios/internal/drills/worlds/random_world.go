@@ -24,6 +24,7 @@ var randomWorld = &harness.Drill{
 	ID: "R", Name: "random-world", Vacant: true,
 	Story: "A drawn world and two to six drawn troubles of every kind: processes, disks, networks of all shapes, clocks; at drawn times, at the k-th moment of a protocol step, inside a disk operation, or as a swizzle that stops nodes one by one and starts them in another order. In some worlds messages expire while replicas are away. Only the victims of the era lose bytes; afterwards an operator replaces what was damaged, and everything must be there.",
 	Pin:   randomSetup,
+	Modes: modes,
 	Broker: func(r *harness.Run, _ sim.Life, o *broker.Options) {
 		if r.Setup.Reserved > 0 {
 			o.CleanResourceInterval, o.RetentionWait = time.Second, 2*time.Second
@@ -76,6 +77,7 @@ const randomChaos = 60 * time.Second
 // randomSetup makes some worlds slow and lossy, and some forget: what replicas miss while
 // they are away may have expired when they are back. Some groups are a broker alone.
 func randomSetup(rnd *prng.Source, s *harness.Setup) {
+	s.Mode = drawMode(*rnd)
 	if rnd.Chance(1, 4) {
 		s.World = sim.DrawOptions(rnd.Uint64())
 	}

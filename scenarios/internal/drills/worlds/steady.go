@@ -15,6 +15,7 @@ var _ = harness.Register(theme, steady)
 // cost of running.
 var steady = &harness.Drill{
 	ID: "S0", Name: "steady",
+	Modes: modes,
 	Story: "The standard world without a fault: every send is acknowledged and read, nothing is elected twice.",
 	Pin:   func(_ *prng.Source, s *harness.Setup) { *s = harness.StandardSetup() },
 	Chaos: int64(60 * time.Second),
