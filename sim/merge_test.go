@@ -89,21 +89,21 @@ func toldRun() *told {
 const timelineGolden = `
           T+ n1 c1 c2 a1 p1 p2
    0.000000s ^  ^  ^  ^  ^  ^  6 nodes life 1 up
-   0.100000s *                 n1 RequestRefused count=105 code=1 text="name server not ready" (4 times until 1.500000s)
-   1.000000s    *  *           c1,c2 Elected group=g broker=1 epoch=1 set-epoch=1 set={1} text="first"
+   0.100000s *                 n1 RequestRefused request=105 code=1 reason="name server not ready" (4 times until 1.500000s)
+   1.000000s    *  *           c1,c2 Elected group=g broker=1 epoch=1 set-epoch=1 set={1} election="first"
    1.001000s          *        a1 Serving epoch=1
-   1.003000s             *  *  p1,p2 RouteLearned group=g text="a1:1"
+   1.003000s             *  *  p1,p2 RouteLearned group=g address="a1:1"
    2.000000s          !        FAULT crash a1 for 20s
    2.000000s          v        a1 life 1 down
-   2.001000s             *  *  p1,p2 ClientRetry group=g code=-1 text="send again after silent at a1:1: reset" (4 times until 2.901000s)
-   9.000000s *                 n1 RequestRefused count=105 code=1 text="name server not ready"
-   9.100000s             *     p1 ClientRetry group=g text="no number"
+   2.001000s             *  *  p1,p2 ClientRetry group=g code=-1 reason="send again after silent at a1:1: reset" (4 times until 2.901000s)
+   9.000000s *                 n1 RequestRefused request=105 code=1 reason="name server not ready"
+   9.100000s             *     p1 ClientRetry group=g reason="no number"
    9.200000s    *              c1 LeaseGranted group=g broker=1 (2 times until 9.300000s)
-   9.400000s          *        a1 Demoted epoch=1 text="twice"
-   9.400000s          *        a1 Demoted epoch=1 text="twice"
-   9.500000s          *        a1 Following broker=2 epoch=2 off=100 (5 times until 11.500000s)
+   9.400000s          *        a1 Demoted epoch=1 reason="twice"
+   9.400000s          *        a1 Demoted epoch=1 reason="twice"
+   9.500000s          *        a1 Following broker=2 epoch=2 from=100 (5 times until 11.500000s)
   12.000000s       ^           c2 life 2 up
-  12.001000s       *           c2 applies what others have, the first: Elected group=g broker=1 epoch=1 set-epoch=1 set={1} text="first"
+  12.001000s       *           c2 applies what others have, the first: Elected group=g broker=1 epoch=1 set-epoch=1 set={1} election="first"
   12.002000s    *  *           c1,c2 SetAltered group=g broker=1 epoch=1 set-epoch=2 set={1 2}
   22.000000s          !        FAULT crash a1 ends
 `

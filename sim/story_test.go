@@ -11,9 +11,9 @@ import (
 
 const storyGolden = `
           T+ n1 c1 c2 a1 p1 p2
-   1.000000s    *  *           c1,c2 Elected group=g broker=1 epoch=1 set-epoch=1 set={1} text="first"
+   1.000000s    *  *           c1,c2 Elected group=g broker=1 epoch=1 set-epoch=1 set={1} election="first"
    2.000000s          !        FAULT crash a1 for 20s
-   2.100000s             *  *  p1,p2 ClientRetry group=g text="silent at a1:1" (3 times until 2.300000s)
+   2.100000s             *  *  p1,p2 ClientRetry group=g reason="silent at a1:1" (3 times until 2.300000s)
    2.400000s          *        a1 Demoted epoch=1
    5.000000s    *              c1 SetAltered group=g broker=1 epoch=1 set-epoch=2 set={1 2}
   22.000000s          !        FAULT crash a1 ends

@@ -139,15 +139,16 @@ func (e Event) String() string {
 			fmt.Fprintf(&b, " %s=%v", name, v)
 		}
 	}
+	label := e.Kind.labels()
 	put("group", e.Group == "", e.Group)
 	put("broker", e.Broker == 0, int64(e.Broker))
 	put("epoch", e.Epoch == 0, int32(e.Epoch))
 	put("set-epoch", e.SetEpoch == 0, int32(e.SetEpoch))
 	put("set", len(e.Set) == 0, e.Set)
-	put("off", e.Off == 0, int64(e.Off))
-	put("off2", e.Off2 == 0, int64(e.Off2))
-	put("count", e.Count == 0, e.Count)
+	put(label.off, e.Off == 0 && e.Off2 == 0, int64(e.Off))
+	put(label.off2, e.Off2 == 0, int64(e.Off2))
+	put(label.count, e.Count == 0, e.Count)
 	put("code", e.Code == 0, e.Code)
-	put("text", e.Text == "", fmt.Sprintf("%q", e.Text))
+	put(label.text, e.Text == "", fmt.Sprintf("%q", e.Text))
 	return b.String()
 }

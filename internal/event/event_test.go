@@ -26,7 +26,7 @@ func TestNames(t *testing.T) {
 
 func TestString(t *testing.T) {
 	e := Event{Kind: Elected, Group: "broker-a", Broker: 2, Epoch: 3, SetEpoch: 7, Set: ha.NewIDs(2), Text: "clean"}
-	want := `Elected group=broker-a broker=2 epoch=3 set-epoch=7 set={2} text="clean"`
+	want := `Elected group=broker-a broker=2 epoch=3 set-epoch=7 set={2} election="clean"`
 	if e.String() != want {
 		t.Errorf("got %s, want %s", e, want)
 	}
