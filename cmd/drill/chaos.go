@@ -49,6 +49,7 @@ replica is catching up), stops one with SIGSTOP, and reconciles every key with t
 	c.Flags().IntVar(&o.Rate, "rate", 1200, "messages per second")
 	c.Flags().Uint64Var(&o.Seed, "seed", 1, "draws the moments of the kills")
 	c.Flags().StringVar(&o.Flush, "flush", "", "flushDiskType of the brokers (default SYNC_FLUSH)")
+	addWideFlag(c, &out.wide)
 	c.Flags().StringVar(&out.file, "json", "", "write the report to this file")
 	for _, f := range []string{"bin", "client", "data"} {
 		if err := c.MarkFlagRequired(f); err != nil {
@@ -83,7 +84,7 @@ func checkChaos(o *chaos.Options) error {
 }
 
 func finishChaos(cmd *cobra.Command, rep *scenarios.Report, out *output) error {
-	t := newTable(cmd.OutOrStdout(), cmd.ErrOrStderr())
+	t := out.table(cmd)
 	t.add(rep, out.write(rep))
 	w := cmd.OutOrStdout()
 	for _, e := range rep.Timeline {

@@ -218,7 +218,7 @@ func TestReplayIsAPage(t *testing.T) {
 	if !strings.HasPrefix(lines[0], "groups=1 replicas=") || len(lines) > 100 {
 		t.Errorf("%d lines, the first is %q", len(lines), lines[0])
 	}
-	for _, want := range []string{"T+ n1 ", " c1 c2 c3 a1 a2 ", "FAULT crash a", " Elected group=broker-a ", "true  a new epoch", "M-fast-restart fast-restart seed 1: pass, hash "} {
+	for _, want := range []string{"T+ n1 ", " c1 c2 c3 a1 a2 ", "FAULT crash a", " Elected group=broker-a ", "PASS  a new epoch", "M-fast-restart fast-restart seed 1: pass, hash "} {
 		if !strings.Contains(brief.String(), want) {
 			t.Errorf("no %q in\n%s", want, brief.String())
 		}
@@ -315,7 +315,7 @@ func TestReplayOfFunction(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, a := range d.Assertions {
-		if !strings.Contains(out.String(), "true  "+a.Name) {
+		if !strings.Contains(out.String(), "PASS  "+a.Name) {
 			t.Errorf("clause %q is not shown:\n%s", a.Name, out.String())
 		}
 	}

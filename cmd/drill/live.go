@@ -51,7 +51,7 @@ function or a store have no nodes; they run as they do in drill run.`,
 			}
 			ctx, stop := untilSignal(cmd)
 			defer stop()
-			l := &liveRuns{table: newTable(cmd.OutOrStdout(), cmd.ErrOrStderr()), out: &out, pure: map[string]bool{}, mapped: map[string]bool{}}
+			l := &liveRuns{table: out.table(cmd), out: &out, pure: map[string]bool{}, mapped: map[string]bool{}}
 			if err := l.run(ctx, drills, jobs, func(d *scenarios.Drill) (*scenarios.Report, error) { return live.Run(d, seed, s) }); err != nil {
 				return err
 			}
@@ -72,6 +72,7 @@ function or a store have no nodes; they run as they do in drill run.`,
 	c.Flags().IntVar(&jobs, "jobs", 1, "drills at once; they disturb each other's clocks")
 	c.Flags().StringVar(&s.Dir, "data", "", "where the files of the nodes go (default: the system's temporary directory)")
 	set.add(c)
+	addWideFlag(c, &out.wide)
 	c.Flags().StringVar(&out.file, "json", "", "write one report a line to this file")
 	c.ValidArgsFunction = completeDrills
 	return c

@@ -132,18 +132,24 @@ func outcome(cmd *cobra.Command, rep *scenarios.Report) error {
 func verdict(out io.Writer, d *scenarios.Drill, rep *scenarios.Report) {
 	findings(out, rep.Findings)
 	for _, a := range rep.Assertions {
-		holds := fmt.Sprint(a.Holds)
-		if a.Moot {
-			holds = "moot"
+		holds, detail := "FAIL", a.Detail
+		switch {
+		case a.Moot:
+			holds, detail = "SKIP", "(not put to the test)"
+		case a.Holds:
+			holds = "PASS"
 		}
-		fmt.Fprintf(out, "%-5s %s %s\n", holds, a.Name, a.Detail)
+		fmt.Fprintf(out, "%-5s %s %s\n", holds, a.Name, detail)
 	}
 	if d.Pure != nil {
 		fmt.Fprintf(out, "\n%s %s seed %d: %s, %d cases checked without a world\n", d.ID, d.Name, rep.Seed, rep.Verdict, rep.Acknowledged)
 		return
 	}
-	fmt.Fprintf(out, "\n%s %s seed %d: %s, hash %s, %d acknowledged, %d unknown, %d lost (%d allowed)\n", d.ID, d.Name, rep.Seed, rep.Verdict, rep.Hash,
-		rep.Acknowledged, rep.Unknown, rep.Lost, rep.LossAllowed)
+	fmt.Fprintf(out, "\n%s %s seed %d: %s, hash %s, %d acknowledged, %d unknown, %d lost\n", d.ID, d.Name, rep.Seed, rep.Verdict, rep.Hash,
+		rep.Acknowledged, rep.Unknown, rep.Lost)
+	if rep.LossAllowed > 0 {
+		fmt.Fprintf(out, "%d lost, expected %s\n", rep.LossAllowed, lossCause(rep))
+	}
 }
 
 // findings prints the first finding of each kind, and how many more there are.

@@ -12,10 +12,18 @@ import (
 	"lockstep/scenarios/pool"
 )
 
-// output is where reports go beside the table.
+// output is where reports go beside the table, and how wide the table is.
 type output struct {
 	file string
 	w    io.WriteCloser
+	wide bool
+}
+
+// table makes the table that the command prints.
+func (o *output) table(cmd *cobra.Command) *table {
+	t := newTable(cmd.OutOrStdout(), cmd.ErrOrStderr())
+	t.wide = o.wide
+	return t
 }
 
 func (o *output) open() error {
@@ -94,7 +102,7 @@ func runCommand() *cobra.Command {
 			}
 			ctx, stop := untilSignal(cmd)
 			defer stop()
-			t := newTable(cmd.OutOrStdout(), cmd.ErrOrStderr())
+			t := out.table(cmd)
 			i := 0
 			p := &pool.Pool{Workers: min(jobs, len(drills)), Report: func(r *scenarios.Report) { t.add(r, out.write(r)) }}
 			err = p.Run(ctx, func() (pool.Job, bool) {
@@ -121,6 +129,7 @@ func runCommand() *cobra.Command {
 	c.Flags().Uint64Var(&seed, "seed", 1, "the seed of the run")
 	c.Flags().IntVar(&jobs, "jobs", runtime.NumCPU(), "worker processes")
 	set.add(c)
+	addWideFlag(c, &out.wide)
 	c.Flags().StringVar(&out.file, "json", "", "write one report a line to this file")
 	c.ValidArgsFunction = completeDrills
 	return c

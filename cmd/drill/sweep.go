@@ -55,6 +55,7 @@ also after Ctrl-C.`,
 	c.Flags().BoolVar(&f.first, "first", false, "stop at the first breach")
 	c.Flags().BoolVar(&f.marks, "require-marks", false, "fail when no run put a clause to the test, or reached a rare state that its drill names")
 	f.set.add(c)
+	addWideFlag(c, &f.out.wide)
 	c.Flags().StringVar(&f.out.file, "json", "", "write one report a line to this file")
 	if err := c.RegisterFlagCompletionFunc("drill", completeDrills); err != nil {
 		panic(err) // the flag was defined above
@@ -75,7 +76,7 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 	}
 	ctx, stop := untilSignal(cmd)
 	defer stop()
-	t := newTable(cmd.OutOrStdout(), cmd.ErrOrStderr())
+	t := f.out.table(cmd)
 	progress := newProgress(cmd.ErrOrStderr(), total, f.lasts)
 	var found atomic.Bool
 	p := &pool.Pool{Workers: f.jobs, Report: func(r *scenarios.Report) {

@@ -14,12 +14,12 @@ import (
 
 // row sums the runs of one drill.
 type row struct {
-	id       string
 	runs     int
 	verdicts map[scenarios.Verdict]int
 	acked    int
 	lost     int
 	allowed  int
+	causes   map[string]int // why a loss was expected → messages
 	rto      map[checker.Stage][]int64
 	gaps     []int64 // longest time without an acknowledged send of each run, ms
 	simSec   float64
@@ -39,6 +39,7 @@ type table struct {
 	marks     map[string]int
 	began     time.Time
 	err       error
+	wide      bool // with the columns of --wide
 }
 
 // maxFailuresPrinted bounds the failures told in full.
@@ -54,7 +55,7 @@ func (t *table) add(r *scenarios.Report, err error) {
 	}
 	x := t.rows[r.Drill]
 	if x == nil {
-		x = &row{id: r.Drill, verdicts: map[scenarios.Verdict]int{}, rto: map[checker.Stage][]int64{}, tested: map[string]int{}, marks: map[string]int{}}
+		x = &row{causes: map[string]int{}, verdicts: map[scenarios.Verdict]int{}, rto: map[checker.Stage][]int64{}, tested: map[string]int{}, marks: map[string]int{}}
 		t.rows[r.Drill] = x
 	}
 	x.runs++
@@ -62,7 +63,12 @@ func (t *table) add(r *scenarios.Report, err error) {
 	x.acked += r.Acknowledged
 	x.lost += r.Lost
 	x.allowed += r.LossAllowed
-	x.gaps = append(x.gaps, r.WriteGapMillis)
+	if r.LossAllowed > 0 {
+		x.causes[lossCause(r)] += r.LossAllowed
+	}
+	if r.Host != "pure" {
+		x.gaps = append(x.gaps, r.WriteGapMillis)
+	}
 	x.simSec += r.SimulatedSeconds
 	x.wallSec += r.WallSeconds
 	x.frail = x.frail || len(r.Set) > 0 && r.OneCopy()
@@ -101,30 +107,7 @@ func (t *table) fail(r *scenarios.Report) {
 
 // finish prints the table and tells whether everything passed.
 func (t *table) finish() error {
-	ids := make([]string, 0, len(t.rows))
-	for id := range t.rows {
-		ids = append(ids, id)
-	}
-	order := map[string]int{}
-	for i, d := range scenarios.Drills() {
-		order[d.ID] = i
-	}
-	sort.Slice(ids, func(i, j int) bool { return order[ids[i]] < order[ids[j]] })
-	width := len("drill")
-	for _, id := range ids {
-		width = max(width, len(id))
-	}
-	fmt.Fprintf(t.out, "%*s  %-*s  no writes for s\n", width+39, "", 7*len(checker.Stages)-1, "RTO p50 by stage, s after the fault")
-	fmt.Fprintf(t.out, "%-*s %5s %-9s %8s %13s", width, "drill", "runs", "verdict", "acked", "RPO")
-	for _, s := range checker.Stages {
-		fmt.Fprintf(t.out, " %6s", stageShort[s])
-	}
-	fmt.Fprintf(t.out, "  %6s %6s %8s\n", "p50", "max", "sim s/s")
-	for _, id := range ids {
-		x := t.rows[id]
-		fmt.Fprintf(t.out, "%-*s %5d %-9s %8d %13s%s  %6.1f %6.1f %8.0f\n", width, x.id, x.runs, x.verdict(), x.acked, x.rpo(), x.recovery(),
-			float64(checker.Percentile(x.gaps, 50))/1e3, float64(checker.Percentile(x.gaps, 100))/1e3, x.speed())
-	}
+	t.print()
 	if n := len(t.failed) - maxFailuresPrinted; n > 0 {
 		fmt.Fprintf(t.errw, "%d more failed: --json keeps every report\n", n)
 	}
@@ -147,8 +130,9 @@ func (t *table) finish() error {
 
 // oneCopy is what a table with an RPO of 0 would hide.
 const oneCopy = `
-This configuration acknowledges a message that the master alone has. An RPO of 0 tells that replicas were quick in these runs,
-not that nothing can be lost: inSyncReplicas=2 waits for a second copy, allAckInSyncStateSet=true for one on every replica that can be elected.
+This configuration acknowledges a message that the master alone has. An RPO of 0 tells that replicas
+were quick in these runs, not that nothing can be lost: inSyncReplicas=2 waits for a second copy,
+allAckInSyncStateSet=true for one on every replica that can be elected.
 `
 
 // frail reports whether a row without a loss owes it to luck.
@@ -181,18 +165,6 @@ func (x *row) verdict() string {
 	return "?"
 }
 
-// rpo is acknowledged messages lost, and how many of them the policy allows where that
-// is not all of them.
-func (x *row) rpo() string {
-	switch {
-	case x.lost == 0:
-		return "0"
-	case x.lost == x.allowed:
-		return fmt.Sprintf("%d allowed", x.lost)
-	}
-	return fmt.Sprintf("%d, %d allowed", x.lost, x.allowed)
-}
-
 // holes lists what no run of the table reached: clauses whose premise never came
 // about, and rare states that a drill names. A handful of runs has holes by nature;
 // in a large sweep each is something that the drills only seem to test.
@@ -218,19 +190,6 @@ func (t *table) holes() (out []string) {
 
 var stageShort = map[checker.Stage]string{checker.Detect: "detect", checker.Elect: "elect", checker.ApplyRole: "role",
 	checker.CatchUp: "catch", checker.Route: "route", checker.FirstSend: "send", checker.FirstConsume: "read"}
-
-// recovery is a column for each stage, empty where no run had it.
-func (x *row) recovery() string {
-	var b strings.Builder
-	for _, s := range checker.Stages {
-		text := ""
-		if v := x.rto[s]; len(v) > 0 {
-			text = fmt.Sprintf("%.1f", float64(checker.Percentile(v, 50))/1e3)
-		}
-		fmt.Fprintf(&b, " %6s", text)
-	}
-	return b.String()
-}
 
 func (x *row) speed() float64 {
 	if x.wallSec == 0 {

@@ -1,0 +1,125 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"lockstep/checker"
+	"lockstep/scenarios"
+	"lockstep/sim"
+)
+
+const tableLegend = `
+acked   sends answered with SEND_OK (cases checked, for a drill without a cluster)
+lost    acknowledged messages missing after a failover (RPO); only an unexpected loss fails a run
+RTO     seconds from the first fault to a new master's first acknowledged send, median; - if none
+outage  a run's longest time without an acknowledged send in a group, seconds: median and worst
+`
+
+const wideLegend = `stages  median seconds from the first fault to detection, election, role applied, catch-up,
+        new route, first send and first read
+speed   simulated seconds per real second
+`
+
+func addWideFlag(c *cobra.Command, wide *bool) {
+	c.Flags().BoolVar(wide, "wide", false, "add recovery time by stage and simulation speed to the table")
+}
+
+// print writes the rows, grouped by theme, and the legend.
+func (t *table) print() {
+	drills := slices.DeleteFunc(slices.Clone(scenarios.Drills()), func(d *scenarios.Drill) bool { return t.rows[d.ID] == nil })
+	slices.SortStableFunc(drills, func(a, b *scenarios.Drill) int { return cmp.Compare(a.Theme, b.Theme) })
+	width := len("drill")
+	for _, d := range drills {
+		width = max(width, len(rowLabel(d)))
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "\n%-*s %6s  %-11s %10s %7s %6s %7s %6s", width+2, "drill", "runs", "verdict", "acked", "lost", "RTO", "outage", "worst")
+	if t.wide {
+		for _, s := range checker.Stages {
+			fmt.Fprintf(&b, " %6s", stageShort[s])
+		}
+		b.WriteString("  speed")
+	}
+	b.WriteByte('\n')
+	for i, d := range drills {
+		if i == 0 || d.Theme != drills[i-1].Theme {
+			fmt.Fprintln(&b, d.Theme)
+		}
+		x := t.rows[d.ID]
+		fmt.Fprintf(&b, "  %-*s %s\n%s", width, rowLabel(d), x.columns(t.wide), x.losses())
+	}
+	b.WriteString(tableLegend)
+	if t.wide {
+		b.WriteString(wideLegend)
+	}
+	_, err := fmt.Fprint(t.out, b.String())
+	t.err = cmp.Or(t.err, err)
+}
+
+// rowLabel is a drill's id and name, or the id alone where it spells the name out.
+func rowLabel(d *scenarios.Drill) string {
+	if strings.HasSuffix(d.ID, d.Name) {
+		return d.ID
+	}
+	return d.Title()
+}
+
+func (x *row) columns(wide bool) string {
+	text := fmt.Sprintf("%6d  %-11s %10d %7d %6s %7s %6s", x.runs, x.verdict(), x.acked, x.lost,
+		percentileSeconds(x.rto[checker.FirstSend], 50), percentileSeconds(x.gaps, 50), percentileSeconds(x.gaps, 100))
+	if wide {
+		for _, s := range checker.Stages {
+			text += fmt.Sprintf(" %6s", percentileSeconds(x.rto[s], 50))
+		}
+		text += fmt.Sprintf(" %6.0f", x.speed())
+	}
+	return text
+}
+
+func percentileSeconds(millis []int64, percent int) string {
+	if len(millis) == 0 {
+		return "-"
+	}
+	return fmt.Sprintf("%.1f", float64(checker.Percentile(millis, percent))/1e3)
+}
+
+// losses has a line for each cause of loss in the row's runs.
+func (x *row) losses() (lines string) {
+	if n := x.lost - x.allowed; n > 0 {
+		lines = fmt.Sprintf("    %d lost, NOT expected\n", n)
+	}
+	for _, cause := range sorted(x.causes) {
+		lines += fmt.Sprintf("    %d lost, expected %s\n", x.causes[cause], cause)
+	}
+	return lines
+}
+
+// lossCause names what left a run open to the loss that the ledger allowed. A report has no
+// cause per message, so where several settings permit a loss this names the weakest.
+func lossCause(r *scenarios.Report) string {
+	option := map[string]string{}
+	for _, o := range r.Options {
+		option[o.Name] = o.Value
+	}
+	counted := option["allAckInSyncStateSet"] == "false" && option["replicas"] != "1"
+	switch {
+	case slices.ContainsFunc(r.Roles, func(c scenarios.RoleChange) bool { return c.Why == "unclean" }):
+		return "after an unclean election: the new master was not in sync"
+	case r.OneCopy():
+		return "with inSyncReplicas=1: SEND_OK waits for the master alone"
+	case option["flushDiskType"] == "ASYNC_FLUSH" && powerLost(r):
+		return "with ASYNC_FLUSH: a power loss takes what is not yet on disk"
+	case counted:
+		return "with inSyncReplicas=" + option["inSyncReplicas"] + ": SEND_OK does not wait for every replica"
+	}
+	return "because faults destroyed every copy"
+}
+
+func powerLost(r *scenarios.Report) bool {
+	return slices.ContainsFunc(r.Timeline, func(e scenarios.TimelineEntry) bool { return strings.HasPrefix(e.What, string(sim.PowerLoss)) })
+}
