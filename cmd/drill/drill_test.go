@@ -215,7 +215,7 @@ func TestReplayIsAPage(t *testing.T) {
 		t.Fatal(err)
 	}
 	lines := strings.Split(brief.String(), "\n")
-	if !strings.HasPrefix(lines[0], "groups=1 replicas=") || len(lines) > 100 {
+	if !strings.HasPrefix(lines[0], "mode=controller groups=1 replicas=") || len(lines) > 100 {
 		t.Errorf("%d lines, the first is %q", len(lines), lines[0])
 	}
 	for _, want := range []string{"T+ n1 ", " c1 c2 c3 a1 a2 ", "FAULT crash a", " Elected group=broker-a ", "PASS  a new epoch", "M-fast-restart fast-restart seed 1: pass, hash "} {
