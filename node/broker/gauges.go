@@ -39,6 +39,7 @@ func (b *Broker) Gauges(report func(name string, value float64)) {
 	report("broker_waiting_producers", float64(b.replog.Waiting()))
 	report("broker_replica_sessions", float64(m.sessions))
 	report("broker_replica_lag_bytes", float64(m.lagBytes))
+	report("broker_replica_lag_millis", float64(m.lagTime.Milliseconds()))
 	report("broker_tail_bytes", float64(b.log.TailBytes()))
 	report("broker_unfiled_queue_entries", float64(b.log.Unfiled()))
 	report("broker_disk_stuck_millis", float64(b.log.Stuck().Milliseconds()))

@@ -112,7 +112,7 @@ func (m masterSlave) deadline() node.Time {
 func (m masterSlave) status() modeStatus {
 	b := m.b
 	return modeStatus{set: b.quorum.Members(), setEpoch: b.quorum.SetEpoch(), writable: b.authority.Unwritable(b.env.Now.Mono) == nil,
-		sessions: b.master.Sessions(), lagBytes: b.master.MaxLag()}
+		sessions: b.master.Sessions(), lagBytes: b.master.MaxLag(), lagTime: b.master.MaxLagTime()}
 }
 
 func (m masterSlave) check() { m.b.master.Check() }

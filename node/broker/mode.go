@@ -2,6 +2,7 @@ package broker
 
 import (
 	"fmt"
+	"time"
 
 	"lockstep/internal/ha"
 	"lockstep/node"
@@ -67,6 +68,7 @@ type modeStatus struct {
 	writable bool
 	sessions int
 	lagBytes int64
+	lagTime  time.Duration
 }
 
 // newMode returns the mode that the options select.

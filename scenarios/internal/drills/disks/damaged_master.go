@@ -20,4 +20,6 @@ var damagedMaster = healthDrill(harness.Drill{
 			return ""
 		}},
 	},
-}, func(r *harness.Run) { rotFirstMessage(r, r.Aim(r.One("@master/a")), r.One("@slave/a/0")) })
+}, func(r *harness.Run) {
+	steps.RotFirstMessage(r, sickFor, r.Aim(r.One("@master/a")), r.One("@slave/a/0"))
+})

@@ -7,12 +7,9 @@ import (
 	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/internal/prng"
-	"lockstep/node"
-	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/steps"
 	"lockstep/sim"
-	"lockstep/storage"
 )
 
 // sickFor is how long the faults of these drills last.
@@ -28,11 +25,9 @@ func healthDrill(d harness.Drill, fault func(r *harness.Run)) *harness.Drill {
 			pin(rnd, s)
 		}
 	}
-	d.Broker = func(_ *harness.Run, _ sim.Life, o *broker.Options) { o.MaxTailBytes = 64 << 10 } // old records come from the disk
+	d.Broker = steps.SmallTail
 	d.Begin = func(r *harness.Run) {
-		r.Add(sim.NodeSpec{Name: steps.LateNode, Late: true, Boot: r.BootClient(steps.LateNode), App: func(sim.Life, node.Machine) sim.App {
-			return r.Load.NewWatcher(steps.LateWatcher, true)
-		}})
+		steps.AddLateReader(r)
 		r.Stage(d.Name, func(*sim.Fault) {
 			r.Note("sick")
 			fault(r)
@@ -78,28 +73,4 @@ func electionsAfterFault(want int) harness.Assertion {
 		}
 		return ""
 	}}
-}
-
-// rotFirstMessage flips a bit of the oldest message on the nodes for sickFor, and starts
-// a consumer that reads from the beginning.
-func rotFirstMessage(r *harness.Run, nodes ...string) {
-	name := r.Truth.Segment(0)
-	log, _ := r.Disk(nodes[0]).DurableAt(name, 0, int(r.Setup.SegmentBytes))
-	check := storage.Check{MaxRecord: len(log), Segment: r.Setup.SegmentBytes}
-	f := storage.Next(log, 0, check)
-	for f.Kind == storage.FoundRecord && string(f.Record.Topic) != harness.Topic {
-		f = storage.Next(log[f.Record.End():], f.Record.End(), check)
-	}
-	if f.Kind != storage.FoundRecord {
-		r.Fail("plan", "stale", "no message in the first segment of %s", nodes[0])
-		return
-	}
-	place := fmt.Sprintf("%s@%d", name, int(f.Record.Physical)+f.Size/2)
-	flip := func() { r.Inject(&sim.Fault{Kind: sim.DiskRot, Nodes: nodes, Text: place}) }
-	flip()
-	r.Inject(&sim.Fault{Kind: sim.Start, Nodes: []string{steps.LateNode}})
-	r.After(sickFor, func() {
-		r.Operator("restores " + name)
-		flip()
-	})
 }

@@ -1,0 +1,68 @@
+package replication
+
+import (
+	"slices"
+	"time"
+
+	"lockstep/checker"
+	"lockstep/internal/event"
+	"lockstep/internal/prng"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/steps"
+	"lockstep/sim"
+)
+
+var _ = harness.Register(theme, longLag)
+
+const onlyLaggard = "only the laggard is up"
+
+var longLag = &harness.Drill{
+	ID: "A12", Name: "long-lag",
+	Story: "A slave stays alive but falls behind on a slow disk, a narrow link or repeated pauses, with or without huge messages and a replication throttle. It leaves the SyncStateSet and is not elected. Then it catches up without slowing producers, or rebuilds if retention has passed it.",
+	Needs: steps.Replicas2,
+	Pin: func(rnd *prng.Source, s *harness.Setup) {
+		s.Groups, s.Replicas, s.Controllers = 1, 3, 1
+		s.HeartbeatTimeout, s.ScanInterval, s.LeaseDuration = 7*time.Second, time.Second, 7*time.Second
+		steps.PinLag(rnd, s)
+	},
+	Broker: steps.PromptRetention,
+	Begin: func(r *harness.Run) {
+		steps.StageLag(r)
+		r.Stage("lose-the-others", func(f *sim.Fault) {
+			r.Note(onlyLaggard)
+			r.Strike(sim.CrashExit, time.Duration(f.For), steps.Others(r.Resolve("@brokers/a"), r.VictimNode)...)
+		})
+	},
+	Faults: func(c *harness.Cast) []*sim.Fault {
+		longer := max(0, c.Setup.NotCatchup+c.Setup.CheckSet-4*time.Second)
+		faults := []*sim.Fault{steps.SlaveLag(c.Rnd, c.Between(0, time.Second), 22*time.Second+longer)}
+		if c.Rnd.Chance(1, 3) {
+			faults = append(faults, harness.Stage("lose-the-others", harness.At(17*time.Second+longer), 10*time.Second, 0))
+		}
+		return faults
+	},
+	Chaos: int64(40 * time.Second),
+	Least: checker.Activity{Before: 20, After: 20, Marks: []string{steps.LagBegan}},
+	Rare:  []string{steps.LagPassed},
+	Assertions: slices.Concat([]harness.Assertion{
+		{Name: "leaves the set", Text: "a SyncStateSet without the slave is committed while it lags", Check: func(r *harness.Run) string {
+			if e, ok := steps.Shrunk(r); !ok || e.Set.Has(r.Victim) || e.At > r.Stamp(steps.LagEnded) {
+				return "it stayed in the set"
+			}
+			return ""
+		}},
+		{Name: "alive is not eligible", Text: "the laggard is not elected, even as the only broker that is up", Check: func(r *harness.Run) string {
+			if r.Stamp(onlyLaggard) == 0 || r.Setup.Unclean || r.Setup.Min >= r.Setup.Replicas {
+				return harness.Moot
+			}
+			return steps.ElectedWithout(r, harness.GroupName(0), r.Victim, r.Stamp(onlyLaggard))
+		}},
+		{Name: "rejoins the set", Text: "the slave is back in the set after it has caught up", Check: func(r *harness.Run) string {
+			if r.Judge.Count(event.SetAltered, func(e event.Event) bool { return e.At >= r.Stamp(steps.LagEnded) && e.Set.Has(r.Victim) }) == 0 {
+				return "no later set names it"
+			}
+			return ""
+		}},
+		steps.NoLoss,
+	}, steps.LagAssertions),
+}
