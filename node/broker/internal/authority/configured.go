@@ -30,7 +30,6 @@ func (c Configured) TakeRole(id storage.Identity) error {
 	}
 	c.lease.mode = config.LeaseOff
 	c.view.Master, c.view.MasterHA, c.view.SetEpoch = 0, c.o.HAMasterAddress, 1
-	c.store.UseID(c.o.BrokerID)
 	switch {
 	case c.store.Suspect() != "":
 	case c.o.BrokerID == 0:

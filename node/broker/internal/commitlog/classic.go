@@ -1,13 +1,9 @@
 package commitlog
 
 import (
-	"lockstep/internal/ha"
 	"lockstep/node/broker/internal/config"
 	"lockstep/storage"
 )
-
-// UseID sets a broker id that comes from the configuration. It is not stored.
-func (st *Store) UseID(id ha.BrokerID) { st.id.Broker = id }
 
 // ClassicRole is the role that the store has or last had in classic mode, or "".
 func (st *Store) ClassicRole() storage.ClassicRole { return st.classic }

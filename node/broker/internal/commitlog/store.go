@@ -45,6 +45,9 @@ func (st *Store) Open(r storage.Recovered) {
 	st.id, st.claim, st.suspect, st.lineage, st.damage.found = r.Identity, r.Claim, r.Suspect, r.Log, r.Damage
 	st.highest = max(r.HighestEpoch, r.Epochs.Last().Epoch)
 	st.classic = r.ClassicRole
+	if st.o.Mode == config.ModeClassic {
+		st.id.Broker = st.o.BrokerID // never stored
+	}
 	st.noteStarted(r)
 }
 

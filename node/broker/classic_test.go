@@ -1,0 +1,65 @@
+package broker
+
+import (
+	"cmp"
+	"errors"
+	"strings"
+	"testing"
+
+	"lockstep/internal/properties"
+	"lockstep/storage"
+)
+
+func classicOptions(lines string) (Options, error) {
+	o, f := testOptions(1), &properties.File{}
+	for line := range strings.FieldsSeq(lines) {
+		key, value, _ := strings.Cut(line, "=")
+		f.Set(key, value)
+	}
+	_, err := o.Configure(f)
+	return o, cmp.Or(err, o.Validate())
+}
+
+func TestClassicPolicy(t *testing.T) {
+	for lines, want := range map[string]struct {
+		policy AckPolicy
+		floor  int
+	}{
+		"":                        {AckPolicy{Kind: LocalDurable}, 1},
+		"brokerRole=ASYNC_MASTER": {AckPolicy{Kind: LocalDurable}, 1},
+		"brokerRole=SYNC_MASTER":  {AckPolicy{Kind: ReplicaCount, Count: 2}, 2},
+		"brokerRole=SYNC_MASTER inSyncReplicas=1":          {AckPolicy{Kind: LocalDurable}, 1},
+		"brokerRole=SYNC_MASTER inSyncReplicas=3":          {AckPolicy{Kind: ReplicaCount, Count: 3}, 3},
+		"brokerRole=SYNC_MASTER allAckInSyncStateSet=true": {AckPolicy{Kind: AllInSyncSet}, 2},
+	} {
+		if o, err := classicOptions(lines); err != nil || o.Policy() != want.policy || o.MinInSync() != want.floor {
+			t.Errorf("%q: policy %v, floor %d, error %v; want %v", lines, o.Policy(), o.MinInSync(), err, want)
+		}
+	}
+}
+
+func TestClassicRefusesContradictions(t *testing.T) {
+	for lines, want := range map[string]string{
+		"brokerRole=SLAVE":                  "needs a brokerId above 0",
+		"brokerId=1 brokerRole=SYNC_MASTER": "contradicts brokerId=1",
+		"brokerId=-1 brokerRole=SLAVE":      "is negative",
+		"asyncLearner=true":                 "needs a brokerId above 0",
+		"brokerId=1 haMasterAddress=b2":     "is not host:port",
+		"brokerId=1 haMasterAddress=b1:2":   "own address",
+	} {
+		if _, err := classicOptions(lines); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%q: error %v, want %q", lines, err, want)
+		}
+	}
+}
+
+// A file that has lost controllerAddr would otherwise make every replica a master.
+func TestClassicRefusesStoreOfControllerMode(t *testing.T) {
+	o, err := classicOptions("")
+	if err == nil {
+		_, err = New(o, storage.Recovered{Identity: storage.Identity{Broker: 2}})
+	}
+	if !errors.Is(err, storage.ErrForeignStore) {
+		t.Errorf("error %v, want a refusal of the store", err)
+	}
+}
