@@ -5,6 +5,7 @@
 package drills
 
 import (
+	_ "lockstep/scenarios/internal/drills/classic"
 	_ "lockstep/scenarios/internal/drills/clients"
 	_ "lockstep/scenarios/internal/drills/controllers"
 	_ "lockstep/scenarios/internal/drills/disks"
