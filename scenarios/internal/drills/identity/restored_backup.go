@@ -101,6 +101,6 @@ func member(r *harness.Run, node string) (controller.Member, bool) {
 func storeOf(incarnation string) (store string, boot int) {
 	_, rest, _ := strings.Cut(incarnation, "@")
 	store, text, _ := strings.Cut(rest, "/")
-	fmt.Sscanf(text, "%d", &boot)
+	_, _ = fmt.Sscanf(text, "%d", &boot) // boot stays 0 without a number
 	return store, boot
 }
