@@ -248,6 +248,7 @@ off. Without one nothing is remembered.`,
 			sub.NoCommit, sub.Confirm = group == "", group != ""
 			s, end, err := connect(cmd.Context(), log, &r, func(o *client.Options) {
 				o.ConsumerGroup = group
+				o.OffsetsAtSlave = true
 				if group == "" {
 					o.ConsumerGroup = fmt.Sprintf("lockstep-consume-%d", o.Seed)
 				}

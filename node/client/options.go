@@ -36,6 +36,10 @@ type Options struct {
 	// so that the broker creates the topic (wire contracts 4.10).
 	CreateTopicIfAbsent bool `key:"createTopicIfAbsent"`
 
+	// OffsetsAtSlave sends offset requests to a slave while a group has no master, as
+	// stock clients do. A lagging slave answers with older offsets.
+	OffsetsAtSlave bool `key:"offsetsAtSlave"`
+
 	// RequestTimeout is the total budget of offset requests and CreateTopic;
 	// RequestTryTimeout that of one try.
 	RequestTimeout    time.Duration `key:"requestTimeout"`

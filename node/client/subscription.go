@@ -330,7 +330,11 @@ func (c *Client) lastCommit(s *subscription) {
 		if q.phase != pulling || q.consumed == q.committed || s.seen == nil {
 			continue
 		}
-		k := c.byAddr[addrOf(s.seen, q.ref.Broker, masterRole)]
+		addr := addrOf(s.seen, q.ref.Broker, masterRole)
+		if addr == "" && c.opt.OffsetsAtSlave {
+			addr = c.leastSlave(&route{data: s.seen}, q.ref.Broker)
+		}
+		k := c.byAddr[addr]
 		if k == nil || !k.up {
 			continue
 		}

@@ -126,7 +126,7 @@ func (c *Client) chooseReplica(op *operation, r *route) (target, node.Time) {
 	if addr == "" {
 		addr = addrOf(r.data, op.out.Broker, masterRole)
 	}
-	if addr == "" && op.kind == OpPull {
+	if addr == "" && (op.kind == OpPull || c.opt.OffsetsAtSlave) {
 		addr = c.leastSlave(r, op.out.Broker)
 	}
 	if addr == "" {
