@@ -11,6 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 )
 
@@ -72,13 +73,14 @@ func drawRemoting(t *rapid.T) Frame {
 
 func drawReplication(t *rapid.T) Frame {
 	r := &Replica{
-		Kind: ReplicaKind(rapid.IntRange(1, 6).Draw(t, "kind")), Cluster: anyText.Draw(t, "cluster"), Group: anyText.Draw(t, "group"),
+		Kind: ReplicaKind(rapid.IntRange(1, 7).Draw(t, "kind")), Cluster: anyText.Draw(t, "cluster"), Group: anyText.Draw(t, "group"),
 		Self:  ha.Incarnation{Broker: ha.BrokerID(rapid.Int64().Draw(t, "id")), Store: ha.StoreID(anyWord.Draw(t, "store")), Boot: ha.Boot(rapid.Uint32Range(0, uint32(ha.MaxBoot)).Draw(t, "boot"))},
 		Nonce: rapid.Uint64().Draw(t, "nonce"), Term: ha.MasterEpoch(rapid.Int32Range(0, int32(ha.MaxEpoch)).Draw(t, "term")), Epoch: ha.MasterEpoch(rapid.Int32Range(0, int32(ha.MaxEpoch)).Draw(t, "epoch")),
 		EpochStart: anyOffset.Draw(t, "start"), Offset: anyOffset.Draw(t, "offset"), Min: anyOffset.Draw(t, "min"), Confirm: anyOffset.Draw(t, "confirm"),
 		Class: ha.AckClass(rapid.IntRange(0, 2).Draw(t, "class")), Learner: rapid.Bool().Draw(t, "learner"), PropCRC: rapid.Bool().Draw(t, "crc"),
 		OutOfRange: rapid.Bool().Draw(t, "range"), SegmentBytes: rapid.Int64Range(0, 1<<40).Draw(t, "segment"), Reason: anyText.Draw(t, "reason"),
 		Member: rapid.Bool().Draw(t, "member"), Log: ha.StoreID(anyText.Draw(t, "log")),
+		Level: feature.Level(rapid.Uint32().Draw(t, "level")), Digest: Digest(rapid.Uint64().Draw(t, "digest")), Diverged: rapid.Bool().Draw(t, "diverged"),
 	}
 	var last ha.EpochStart
 	for range rapid.IntRange(0, 5).Draw(t, "epochs") {
