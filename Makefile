@@ -71,6 +71,7 @@ chaos:
 interop:
 	bash chaos/interop/run
 	bash chaos/interop/run -- --restart
+	bash chaos/interop/run --short -- --mode classic --replicas 2 --restart
 
 interop-short:
 	bash chaos/interop/run --short
