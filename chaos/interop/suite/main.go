@@ -19,6 +19,8 @@ import (
 
 type options struct {
 	bin, data, clients string
+	conf               string
+	layouts            bool
 	short              bool
 	up                 []string
 }
@@ -42,6 +44,8 @@ func main() {
 	flag.StringVar(&o.data, "data", "", "empty folder for stores, events and logs")
 	flag.StringVar(&o.clients, "clients", "", "names of the peers, separated by spaces")
 	flag.BoolVar(&o.short, "short", false, "kill the master early, and leave out the orderly hand-over")
+	flag.BoolVar(&o.layouts, "layouts", false, "run RocketMQ's five sample layouts instead of lockstep up")
+	flag.StringVar(&o.conf, "conf", "", "with --layouts: absolute path of a RocketMQ distribution's conf folder, whose files are used")
 	flag.Parse()
 	o.up = flag.Args()
 	if err := run(o); err != nil {
@@ -56,6 +60,9 @@ func run(o options) (err error) {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	if o.layouts {
+		return runLayouts(ctx, o)
+	}
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
 
