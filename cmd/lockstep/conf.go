@@ -51,6 +51,9 @@ func readConf(kind string, f *confFlags) (*conf, error) {
 		if file, err = rocketmq.ReadFile(f.path, append(optionKeys(kind), optionKeys("controller")...)); err != nil {
 			return nil, fmt.Errorf("%s: read configuration: %w", kind, err)
 		}
+		if kind == "broker" && len(file.Entries)+len(f.set) == 0 { // a truncated file must not start a lone master
+			return nil, fmt.Errorf("%s has no settings: restore it, or leave -c out for the defaults", f.path)
+		}
 	}
 	if f.namesrv != "" {
 		file.Set("namesrvAddr", f.namesrv)

@@ -43,6 +43,10 @@ func TestJavaFilesAreAccepted(t *testing.T) {
 	t.Setenv("HOME", "/home/mq")
 	t.Setenv("NAMESRV_ADDR", "")
 	for _, c := range []struct{ kind, text, prints, says string }{
+		{"broker", anyBroker + "flushDiskType=ASYNC_FLUSH", "enableControllerMode=false|brokerId=0", "in the page cache at the master only"},
+		{"broker", managedBroker + "enableControllerMode=false|brokerRole=SYNC_MASTER", "inSyncReplicas=2", "In classic mode"},
+		{"broker", anyBroker + "brokerId=1|brokerRole=SLAVE", "brokerRole=SLAVE", "a slave takes no sends"},
+		{"broker", anyBroker + raftPeers + "enableDLegerCommitLog=true", "enableDLegerCommitLog=true|dLegerSelfId=n0", "a majority of dLegerPeers"},
 		{"broker", managedBroker + "brokerId=${ID}", "enableControllerMode=true", "on disk at the master and on disk at every in-sync slave, 2 copies or more"},
 		{"broker", managedBroker + "brokerRole=ASYNC_MASTER", "allAckInSyncStateSet=false", "one copy acknowledges"},
 		{"broker", managedBroker + "brokerRole=ASYNC_MASTER|allAckInSyncStateSet=true", "brokerRole=SYNC_MASTER|allAckInSyncStateSet=true", "Java ignores the role"},
@@ -94,6 +98,7 @@ func TestUnsafeOrMistypedFilesAreRefused(t *testing.T) {
 		{"broker", managedBroker + raftPeers + "enableControllerMode=true|enableDLegerCommitLog=true", "different modes"},
 		{"broker", anyBroker + raftPeers, "needs enableDLegerCommitLog=true"},
 		{"broker", anyBroker + "controllerAddr=", "controllerAddr is empty"},
+		{"broker", "# truncated", "has no settings"},
 		{"broker", "Dear reader", "is it a configuration file?"},
 		{"controller", "controllerDLegerPeers=n0-a:65000", "would be 67000"},
 		{"controller", "controllerDLegerPeers=a:9878", "not id-host:port"},

@@ -29,10 +29,14 @@ func consumeBody(t *testing.T, namesrv int) {
 
 // Each topology takes a message, and has it after a restart without the flags.
 func TestUpTopologies(t *testing.T) {
+	t.Parallel()
 	for flags, processes := range map[string]int{
 		"--embedded-controller --replicas 1 --learners 1": 5,
+		"--mode classic --replicas 2 --learners 1":        4,
+		"--mode dledger": 4,
 	} {
 		t.Run(flags, func(t *testing.T) {
+			t.Parallel()
 			base := ports(t, 24)
 			up := []string{"up", "--data", t.TempDir(), "--port-base", strconv.Itoa(base)}
 			for _, use := range []func(*testing.T, int){sendBody, consumeBody} {
