@@ -4,12 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"lockstep/internal/properties"
+	"lockstep/internal/rocketmq"
+	"lockstep/node/broker"
+	"lockstep/node/controller"
 	"lockstep/scenarios"
 )
 
@@ -35,13 +37,9 @@ func (f *settingFlags) read(report io.Writer) ([]scenarios.Option, error) {
 	}
 	var files []*properties.File
 	for _, name := range f.files {
-		text, err := os.ReadFile(name)
+		file, err := rocketmq.ReadFile(name, append(properties.Keys(&broker.Options{}), properties.Keys(&controller.Options{})...))
 		if err != nil {
 			return nil, fmt.Errorf("--config: %w", err)
-		}
-		file, err := properties.Parse(name, text)
-		if err != nil {
-			return nil, err
 		}
 		files = append(files, file)
 	}
@@ -79,7 +77,7 @@ func (f *settingFlags) fitting(drills []*scenarios.Drill, named bool, from, to u
 	}
 	var fit []*scenarios.Drill
 	arranged := 0
-	for _, d := range drills {
+	for _, d := range inMode(drills, settings, report) {
 		if !named && len(f.files) > 0 && d.Arranged() {
 			arranged++
 			continue

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -147,7 +148,7 @@ func (s *Setup) Validate() error {
 	if err := s.BrokerOptions(0, BrokerNode(0, 0)).Validate(); err != nil {
 		return err
 	}
-	if err := store.Validate(); err != nil {
+	if err := errors.Join(store.Validate(), s.validateLoad()); err != nil {
 		return err
 	}
 	if most := s.largestBody(); s.BodyBytes < 1 || s.BodyBytes > most {

@@ -16,10 +16,11 @@ import (
 // fromFiles are the options of a setup that configuration files decide, and fileKeys
 // the keys that do.
 var (
-	fromFiles = []string{"replicas", "controllers", "namesrvs", "allAckInSyncStateSet", "inSyncReplicas", "minInSyncReplicas", "flushDiskType",
+	fromFiles = []string{"mode", "replicas", "controllers", "namesrvs", "allAckInSyncStateSet", "inSyncReplicas", "minInSyncReplicas", "flushDiskType",
 		"ackClass", "writeLease", "enableElectUncleanMaster", "controllerHeartBeatTimeout", "scanNotActiveBrokerInterval", "haMaxTimeSlaveNotCatchup",
 		"checkSyncStateSetPeriod", "writeLeaseDuration", "slaveTimeout", "haTransferBatchSize", "maxHaTransferByteInSecond"}
-	fileKeys = []string{"totalReplicas", "controllerAddr", "namesrvAddr", "allAckInSyncStateSet", "inSyncReplicas", "minInSyncReplicas", "brokerRole", "flushDiskType",
+	fileKeys = []string{"enableControllerMode", "enableDLegerCommitLog", "dLegerPeers", "haFlowControlEnable",
+		"totalReplicas", "controllerAddr", "namesrvAddr", "allAckInSyncStateSet", "inSyncReplicas", "minInSyncReplicas", "brokerRole", "flushDiskType",
 		"ackClass", "writeLease", "enableElectUncleanMaster", "controllerHeartBeatTimeoutMills", "scanNotActiveBrokerInterval", "haMaxTimeSlaveNotCatchup",
 		"checkSyncStateSetPeriod", "writeLeaseMillis", "slaveTimeout", "haTransferBatchSize", "maxHaTransferByteInSecond"}
 )
@@ -32,7 +33,7 @@ var inFiles = map[string]string{"totalReplicas": "replicas", "writeLeaseMillis":
 // clients of a drill have to.
 var placed = []string{"brokerName", "brokerClusterName", "listenAddr", "haListenAddr", "brokerAddr", "haServerAddr", "storeHost", "fileReservedTime",
 	"mappedFileSizeCommitLog", "controllerDLegerGroup", "controllerDLegerSelfId", "controllerDLegerPeers", "initialiseControllers", "rejoinControllers", "writeLeaseGroups",
-	"autoCreateSubscriptionGroup", "brokerPermission", "brokerId", "haMasterAddress", "dLegerGroup", "dLegerPeers", "dLegerSelfId"}
+	"autoCreateSubscriptionGroup", "brokerPermission", "brokerId", "haMasterAddress", "dLegerGroup", "dLegerSelfId"}
 
 // ofDaemons reports whether a key configures brokers or controllers and has no option of
 // its own in a setup.
@@ -59,7 +60,7 @@ func (s *Setup) setDaemons(key, value string) error {
 }
 
 // ofHosts are the keys that the processes of daemons have beside their options.
-var ofHosts = []string{"adminPort", "bindAddress", "controllerStore", "controllerStorePath", "controllerRPCAddrs", "unsafeMemoryStore"}
+var ofHosts = []string{"adminPort", "controllerAdminPort", "enableStartupController", "bindAddress", "controllerStore", "controllerStorePath", "controllerRPCAddrs", "unsafeMemoryStore"}
 
 // Configuration is what files of brokers and controllers make of a run.
 type Configuration struct {
@@ -72,26 +73,38 @@ type Configuration struct {
 // defaults included. Each key counts: one that is unknown is an error unless it is
 // allowed, and so are files that contradict each other.
 func Configured(allowUnknown bool, files ...*properties.File) (*Configuration, error) {
-	b, c := broker.DefaultOptions(), controller.DefaultOptions()
-	all, out := merged{}, &Configuration{}
+	c, all, out := controller.DefaultOptions(), merged{}, &Configuration{}
+	var group groupFiles
 	var errs []error
 	for _, f := range files {
-		errs = append(errs, f.Bind(&b), f.Bind(&c), all.add(f), out.account(f, allowUnknown))
+		errs = append(errs, group.add(f))
+		out.Notes = append(out.Notes, f.Warnings...)
+	}
+	for _, f := range group.deciding {
+		errs = append(errs, f.Bind(&c), all.add(f), out.account(f, allowUnknown))
+	}
+	for _, f := range group.following {
+		errs = append(errs, new(Configuration).account(f, allowUnknown))
+		out.Notes = append(out.Notes, f.Name+": slaves run with the master's options, apart from slaveReadEnable; learners are left out")
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
-	out.Notes = append(out.Notes, b.Chosen(all.has)...)
+	b, notes, err := group.options()
+	if err != nil {
+		return nil, err
+	}
+	out.Notes = append(out.Notes, notes...)
 	s := StandardSetup()
 	if err := s.follows(&b, &c, all); err != nil {
 		return nil, err
 	}
-	if !all.has("controllerAddr") && !all.has(peersKey) {
-		out.Notes = append(out.Notes, "controllerAddr names no controllers, without which no broker starts: the runs have three")
+	if b.Mode != broker.ModeController {
+		out.Notes = append(out.Notes, b.Promise())
+	} else if !all.has("controllerAddr") && !all.has(peersKey) {
+		out.Notes = append(out.Notes, "controllerAddr names no controllers: the runs have three")
 	}
-	if !all.has("slaveReadEnable") { // runs draw it
-		out.Settings = append(out.Settings, Option{"slaveReadEnable", strconv.FormatBool(b.SlaveReadEnable)})
-	}
+	out.Settings = append(out.Settings, Option{"slaveReadEnable", strconv.FormatBool(b.SlaveReadEnable)}) // runs would draw it
 	for _, o := range s.Options() {
 		if slices.Contains(fromFiles, o.Name) {
 			out.Settings = append(out.Settings, o)
@@ -110,6 +123,7 @@ func (s *Setup) follows(b *broker.Options, c *controller.Options, all merged) er
 	if err := o.Validate(); err != nil {
 		return err
 	}
+	s.Mode = b.Mode
 	s.Replicas, s.All, s.Count, s.Min = b.TotalReplicas, b.AllAckInSyncStateSet, b.InSyncReplicas, b.MinInSync()
 	if b.BrokerRole == broker.AsyncMaster {
 		s.All, s.Count = false, 1
@@ -153,18 +167,12 @@ func (x *Configuration) account(f *properties.File, allowUnknown bool) error {
 			}
 			errs = append(errs, fmt.Errorf("%s: unknown key %s%s; correct it, remove it, or add --allow-unknown", f.Where(e), e.Key, meant))
 		}
-		if text := e.Key + "=" + e.Value; slices.ContainsFunc(refusedByBrokers, func(s string) bool { return strings.EqualFold(s, text) }) {
-			x.Notes = append(x.Notes, f.Where(e)+": no broker starts with "+text+" here; the runs are without it")
-		}
 	}
 	if !effect {
 		x.Notes = append(x.Notes, "nothing in "+f.Name+" has an effect in a drill")
 	}
 	return errors.Join(errs...)
 }
-
-// refusedByBrokers is what RocketMQ's files may ask for and no broker here does.
-var refusedByBrokers = []string{"enableControllerMode=false", "enableDLegerCommitLog=true", "storeType=defaultRocksDB", "isInBrokerContainer=true", "aclEnable=true"}
 
 // peersKey lists the controllers in their own files.
 const peersKey = "controllerDLegerPeers"
@@ -203,5 +211,6 @@ func sameValue(key, a, b string) bool {
 		}
 		return append(properties.Format(&x), properties.Format(&y)...)
 	}
-	return a == b || key != peersKey && slices.Equal(read(a), read(b))
+	switches := []string{"enableControllerMode", "enableDLegerCommitLog", "haFlowControlEnable"} // no field shows them
+	return strings.EqualFold(a, b) || key != peersKey && !slices.Contains(switches, key) && slices.Equal(read(a), read(b))
 }

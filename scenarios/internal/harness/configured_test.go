@@ -52,7 +52,7 @@ func TestConfiguredRefuses(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "broker.conf:2: slaveTimeout=soon") {
 		t.Errorf("a bad value: %v", err)
 	}
-	for _, o := range []Option{{"haJoinTimeoutMillis", "soon"}, {"haJoinTimeoutMillis", "-5"}, {"brokerName", "b"}} {
+	for _, o := range []Option{{"haJoinTimeoutMillis", "soon"}, {"haJoinTimeoutMillis", "-5"}, {"brokerName", "b"}, {"asyncLearner", "true"}, {"maxMessageSize", "1"}} {
 		if err := Check(mustFind(t, "R"), 1, []Option{o}); err == nil || !strings.Contains(err.Error(), o.Name) {
 			t.Errorf("%s=%s: %v", o.Name, o.Value, err)
 		}
@@ -87,15 +87,17 @@ func TestConfiguredNotices(t *testing.T) {
 	}{
 		"a spelling mistake":    {[]string{named + "minInsyncReplicas=2"}, "f0.conf:4: unknown key minInsyncReplicas (did you mean minInSyncReplicas?)", ""},
 		"an impossible floor":   {[]string{named + "minInSyncReplicas=-1"}, "minInSyncReplicas -1", ""},
-		"contradictory role":    {[]string{named + "brokerRole=ASYNC_MASTER\nallAckInSyncStateSet=true"}, "ASYNC_MASTER contradicts allAckInSyncStateSet=true", ""},
+		"contradictory role":    {[]string{named + "brokerRole=ASYNC_MASTER\nallAckInSyncStateSet=true"}, "", "ASYNC_MASTER has no effect"},
 		"two clusters":          {[]string{named + "totalReplicas=3", "totalReplicas=2"}, "f1.conf:1: totalReplicas=2 contradicts 3 of f0.conf:4", ""},
 		"a count of nothing":    {[]string{named + "inSyncReplicas=2"}, "", "inSyncReplicas=2 has no effect"},
-		"no controllers":        {[]string{"brokerName=a\nminInSyncReplicas=1"}, "", "controllerAddr names no controllers"},
-		"master and slave":      {[]string{named + "enableControllerMode=false\nminInSyncReplicas=1"}, "", "no broker starts with enableControllerMode=false"},
+		"no controllers":        {[]string{"brokerName=a\nenableControllerMode=true"}, "", "controllerAddr names no controllers"},
+		"master and slave":      {[]string{named + "enableControllerMode=false\nminInSyncReplicas=1"}, "", "In classic mode"},
+		"a slave alone":         {[]string{"brokerId=1\nbrokerRole=SLAVE"}, "add the master's file", ""},
+		"two modes":             {[]string{named + "brokerName=a", "brokerName=a"}, "f0.conf selects controller mode and f1.conf classic mode", ""},
 		"a name server's file":  {[]string{"listenPort=9876"}, "", "nothing in f0.conf has an effect"},
 		"two files that agree":  {[]string{named + "totalReplicas=3\nslaveTimeout=3000", "totalReplicas=3\nslaveTimeout=3s\ncontrollerAddr=a:1,b:1,c:1"}, "", ""},
 		"a controller's file":   {[]string{"controllerDLegerPeers=n0-a:1;n1-b:1;n2-c:1"}, "", ""},
-		"an access list":        {[]string{named + "aclEnable=TRUE"}, "", "no broker starts with aclEnable=TRUE"},
+		"an access list":        {[]string{named + "aclEnable=TRUE"}, "no access control", ""},
 		"a file without remark": {[]string{named + "allAckInSyncStateSet=true\nautoCreateSubscriptionGroup=false"}, "", ""},
 	} {
 		var files []*properties.File
@@ -154,5 +156,29 @@ func TestFileSpelling(t *testing.T) {
 	}
 	if err := s.Apply("fileReservedTime", "9000000000000"); err == nil {
 		t.Error("a time beyond all bounds is taken")
+	}
+}
+
+func TestFilesSelectTheMode(t *testing.T) {
+	for texts, want := range map[string]string{
+		"brokerName=a": "mode=classic replicas=2 inSyncReplicas=1 allAckInSyncStateSet=false",
+		"brokerRole=SYNC_MASTER|brokerId=1 brokerRole=SLAVE slaveReadEnable=true|brokerId=2":        "mode=classic replicas=3 inSyncReplicas=2 slaveReadEnable=true",
+		"enableDLegerCommitLog=true dLegerSelfId=n0 dLegerPeers=n0-a:1;n1-b:1;n2-c:1;n3-d:1;n4-e:1": "mode=dledger replicas=5",
+		"controllerAddr=a:1|haFlowControlEnable=false maxHaTransferByteInSecond=9":                  "mode=controller controllers=1 maxHaTransferByteInSecond=0",
+		"controllerType=jRaft": "mode=controller controllers=3",
+	} {
+		var files []*properties.File
+		for text := range strings.SplitSeq(texts, "|") {
+			files = append(files, parsed(t, "f", strings.ReplaceAll(text, " ", "\n")))
+		}
+		got, err := Configured(false, files...)
+		if err != nil {
+			t.Fatalf("%s: %v", texts, err)
+		}
+		for setting := range strings.FieldsSeq(want) {
+			if name, value, _ := strings.Cut(setting, "="); !slices.Contains(got.Settings, Option{name, value}) {
+				t.Errorf("%s: no %s in %v", texts, setting, got.Settings)
+			}
+		}
 	}
 }
