@@ -119,9 +119,10 @@ type Promotion struct {
 }
 
 // forkedBefore reports whether a later epoch owns the message's place in the master's
-// log. The message was then never in that log, so it cannot have expired from it.
+// log. The message was then never in that log, so it cannot have expired from it. A message
+// that is known only from a slave's delivery has no epoch to compare.
 func (p *Promotion) forkedBefore(m *message) bool {
-	return slices.ContainsFunc(p.Epochs, func(e ha.EpochStart) bool { return e.Epoch > m.ack.Epoch && e.Start <= m.ack.Log })
+	return m.ack.Epoch > 0 && slices.ContainsFunc(p.Epochs, func(e ha.EpochStart) bool { return e.Epoch > m.ack.Epoch && e.Start <= m.ack.Log })
 }
 
 // Promoted compares the new master's log with every promise of the group.

@@ -86,7 +86,7 @@ func (ln *Link) ControllerFrame(s node.SessionID, f *wire.Frame) {
 	c.Asked = 0
 	if !f.Head.Response() {
 		if f.Head.Code == wire.ReqRoleChanged {
-			ln.roleNotice(f) // one-way: a notice that cannot be read is none
+			_ = ln.roleNotice(f) // one-way: a notice that cannot be read is none
 		}
 		return
 	}
