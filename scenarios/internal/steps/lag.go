@@ -134,6 +134,9 @@ var LagAssertions = []harness.Assertion{
 			return harness.Moot
 		}
 		if _, ok := VictimEvent(r, event.RebuildNeeded, r.Stamp(LagBegan)); !ok {
+			if _, emptied := VictimEvent(r, event.Truncated, r.Stamp(LagBegan)); !emptied && r.Stamp(CaughtUp) > 0 {
+				return harness.Moot // the master still had the deleted segments in memory
+			}
 			return "it reported no rebuild"
 		}
 		return ""
