@@ -99,7 +99,22 @@ func (f *settingFlags) fitting(drills []*scenarios.Drill, named bool, from, to u
 	if len(fit) == 0 {
 		return nil, errors.New("no drill can be run with these settings")
 	}
+	if len(f.files) > 0 {
+		return fit, takesSends(fit[0], from, settings)
+	}
 	return fit, nil
+}
+
+// takesSends runs a drill's cluster without faults, to find limits that are valid but allow no send.
+func takesSends(d *scenarios.Drill, seed uint64, settings []scenarios.Option) error {
+	if d.Pure != nil {
+		return nil
+	}
+	_, rep, err := scenarios.Execute(&scenarios.Drill{ID: d.ID, Pin: d.Pin, Modes: d.Modes, Chaos: 1, Down: true}, seed, scenarios.RunOptions{Settings: settings})
+	if err == nil && strings.Contains(rep.Reason, "liveness/not-ready") {
+		return errors.New("--config: with these settings no send is acknowledged, even without faults; check their limits and time-outs (drill replay S0:1 with the same flags shows the start)")
+	}
+	return err
 }
 
 func checkSettings(d *scenarios.Drill, from, to uint64, settings []scenarios.Option) error {
