@@ -80,7 +80,7 @@ func (f *standaloneFlags) load(log *slog.Logger, out io.Writer) (unit, []string,
 	n.byDefault("needWaitForService", "false")
 	u, _, err := loadNamesrv(n, &confFlags{})
 	b.started = func(ctx context.Context, n *host.Node) {
-		if awaitWritable(ctx, n) {
+		if awaitClients(ctx, n, addr) {
 			_, _ = fmt.Fprintln(out, "ready: name server at "+addr) // nobody may be reading
 		}
 	}
@@ -88,8 +88,8 @@ func (f *standaloneFlags) load(log *slog.Logger, out io.Writer) (unit, []string,
 	return u, lines, err
 }
 
-// awaitWritable waits until a node is ready and takes writes. It returns false if the node ends first.
-func awaitWritable(ctx context.Context, n *host.Node) bool {
+// awaitClients waits until a broker takes writes and has a route. It returns false if the broker ends first.
+func awaitClients(ctx context.Context, n *host.Node, namesrv string) bool {
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
 	for waiting := true; waiting; <-tick.C {
@@ -97,6 +97,10 @@ func awaitWritable(ctx context.Context, n *host.Node) bool {
 			waiting = slices.ContainsFunc(m.Conditions(), func(c node.Condition) bool { return !c.OK && (c.Ready || c.Writable) })
 		}) != nil {
 			return false
+		}
+		if !waiting {
+			_, err := groupsOf([]string{namesrv}, time.Second)
+			waiting = err != nil
 		}
 	}
 	return true
