@@ -67,6 +67,7 @@ func (g *groupFiles) options() (broker.Options, []string, error) {
 	for _, f := range g.deciding {
 		for _, e := range f.Entries {
 			all.Set(e.Key, e.Value)
+			all.Entry(e.Key).Line = e.Line // it is no override
 		}
 	}
 	if !g.brokers {

@@ -82,7 +82,10 @@ func (o *Options) overruleJavaDefaults(f *properties.File) (notes []string) {
 	if !o.AllAckInSyncStateSet || o.Mode == ModeClassic {
 		need = max(need, o.InSyncReplicas)
 	}
-	if o.TotalReplicas == 1 && need > 1 {
+	overridden := slices.ContainsFunc([]string{"totalReplicas", "inSyncReplicas", "minInSyncReplicas"}, func(key string) bool {
+		return f.Has(key) && f.Entry(key).Line == 0 // RocketMQ did not write the command line
+	})
+	if o.TotalReplicas == 1 && need > 1 && !overridden {
 		o.TotalReplicas = max(need, DefaultOptions().TotalReplicas)
 		notes = append(notes, fmt.Sprintf("totalReplicas=1 is RocketMQ's default, but this file needs %d replicas: assuming %d; set it to the size of the group", need, o.TotalReplicas))
 	}
