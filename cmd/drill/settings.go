@@ -20,18 +20,26 @@ type settingFlags struct {
 	files        []string
 	allowUnknown bool
 	set          []string
+	profile      string
 }
 
 func (f *settingFlags) add(c *cobra.Command) {
 	c.Flags().StringArrayVarP(&f.files, "config", "c", nil, "take the options from this broker.conf, defaults included (may be repeated: a controller's `FILE` too)")
 	c.Flags().BoolVar(&f.allowUnknown, "allow-unknown", false, "take a --config with keys that no daemon knows")
 	c.Flags().StringArrayVar(&f.set, "set", nil, "override a drawn option, name=value")
+	c.Flags().StringVar(&f.profile, "client-profile", f.profile, "whose failover behaviour the clients have: java, go or lockstep")
 }
 
 // read returns the settings, those of files first, and tells which keys of the files
 // have no effect.
 func (f *settingFlags) read(report io.Writer) ([]scenarios.Option, error) {
 	set, err := parseSettings(f.set)
+	if f.profile != "" {
+		if new(scenarios.Setup).Apply("clientProfile", f.profile) != nil {
+			return nil, fmt.Errorf("--client-profile %s: write java, go or lockstep", f.profile)
+		}
+		set = append([]scenarios.Option{{Name: "clientProfile", Value: f.profile}}, set...)
+	}
 	if err != nil || len(f.files) == 0 {
 		return set, err
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"io"
 	"sort"
@@ -39,7 +40,8 @@ type table struct {
 	marks     map[string]int
 	began     time.Time
 	err       error
-	wide      bool // with the columns of --wide
+	client    string // the client profile of the runs
+	wide      bool   // with the columns of --wide
 }
 
 // maxFailuresPrinted bounds the failures told in full.
@@ -59,6 +61,7 @@ func (t *table) add(r *scenarios.Report, err error) {
 		t.rows[r.Drill] = x
 	}
 	x.runs++
+	t.client = cmp.Or(r.ClientProfile, t.client)
 	x.verdicts[r.Verdict]++
 	x.acked += r.Acknowledged
 	x.lost += r.Lost

@@ -54,6 +54,9 @@ func (t *table) print() {
 		fmt.Fprintf(&b, "  %-*s %s\n%s", width, rowLabel(d), x.columns(t.wide), x.losses())
 	}
 	b.WriteString(tableLegend)
+	if t.client != "" {
+		fmt.Fprintf(&b, "client  RTO and outage are those of the %s client profile\n", t.client)
+	}
 	if t.wide {
 		b.WriteString(wideLegend)
 	}

@@ -101,6 +101,9 @@ func (c *Client) connLost(k *conn, reason string) {
 	}
 	for _, opaque := range owed {
 		r := c.pending[opaque]
+		if r.op != nil && !c.opt.Profile.failsInFlight() {
+			continue
+		}
 		delete(c.pending, opaque)
 		if r.op != nil {
 			c.trySilent(r.op, r.try, "session lost: "+reason)

@@ -170,6 +170,10 @@ func (c *Client) advance(op *operation) {
 // beginTry chooses a target and starts a try at it. Not ok: nothing can be tried
 // before wait (or before a route arrives); the operation may also have ended.
 func (c *Client) beginTry(op *operation) (wait node.Time, ok bool) {
+	if c.imitates(op) && len(op.out.Tries) >= max(1, op.maxReach) { // a failed dial counts too
+		c.finish(op, "no tries left")
+		return node.Never, false
+	}
 	if op.maxReach > 0 && op.reached >= op.maxReach || len(op.out.Tries) >= maxTries {
 		if !op.outstanding() {
 			c.finish(op, "no tries left")

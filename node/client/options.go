@@ -22,6 +22,10 @@ type Options struct {
 	ConsumerGroup string `key:"consumerGroup"`
 	// Seed spreads clients over name servers and queues; equal seeds choose alike.
 	Seed uint64 `key:"seed"`
+	// Profile selects the behaviour in a failover. Profile.Options has the timers that go with it.
+	Profile Profile
+	// PollPhase is how much of a stock profile's poll interval has passed at a route's first use.
+	PollPhase time.Duration
 
 	// SendMsgTimeout is the total budget of one logical send, route look-up,
 	// connects and retries included.

@@ -38,6 +38,7 @@ type route struct {
 	paused    node.Time // beginning of the pause
 	notBefore node.Time // its end
 	pollAt    node.Time // refresh without a reason
+	firstPoll node.Time // from which a stock profile counts its polls
 	used      node.Time // last time an operation looked at it
 	learned   node.Time // last answer that was a route
 	ask       *question
@@ -135,7 +136,7 @@ func (op *operation) routeTopic() string {
 
 // wantRoute asks for a fresh route of an operation's topic.
 func (c *Client) wantRoute(op *operation) {
-	if r := c.routeOf(op.routeTopic()); r != nil {
+	if r := c.routeOf(op.routeTopic()); r != nil && !c.imitates(op) {
 		r.wanted = true
 	}
 }
@@ -265,6 +266,9 @@ func (c *Client) endRound(r *route) {
 		r.absentAt, r.wanted = c.now.Mono, false
 		c.touchTopic(r.topic)
 	}
+	if c.opt.Profile.Stock() && r.data != nil { // a failed poll is not repeated
+		r.wanted, r.pollAt = false, c.nextPoll(r)
+	}
 	r.newRound()
 	c.pauseRoute(r)
 }
@@ -305,7 +309,7 @@ func (c *Client) routeAnswered(r *route, f *wire.Frame) {
 	r.absentAt = 0
 	r.code, r.remark = wire.CodeSuccess, ""
 	r.wanted, r.learned = false, c.now.Mono
-	r.pollAt = c.now.Mono.Add(c.opt.PollNameServerInterval)
+	r.pollAt = c.nextPoll(r)
 	// News begin no short pauses again: two name servers that disagree have some each time.
 	c.pauseRoute(r)
 	c.touchTopic(r.topic)
@@ -417,7 +421,7 @@ func addrOf(d *wire.RouteData, broker string, role int64) string {
 // new messages, and may never answer.
 func (c *Client) leaveMaster(r *route) {
 	for _, op := range c.order {
-		if op.kind != OpPull || op.state != opInFlight || op.out.Topic != r.topic {
+		if op.kind != OpPull || op.state != opInFlight || op.out.Topic != r.topic || c.imitates(op) {
 			continue
 		}
 		t := op.current()

@@ -191,7 +191,7 @@ func (c *Client) judge(op *operation, t *Try, f *wire.Frame) verdict {
 	switch op.kind {
 	case OpSend:
 		r := ruleOfSend(code, f.Head.Remark)
-		v.end, v.final = r.end, !r.retry
+		v.end, v.final = r.end, !r.retry || !c.opt.Profile.retriesSend(code)
 		if r.end == TryDone || r.end == TryUnproven {
 			op.takeStored(t, f)
 		}

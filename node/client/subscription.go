@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -238,7 +239,7 @@ func (q *queue) finished(c *Client, op *operation) {
 	}
 	q.op = nil
 	if !done {
-		q.paused, q.from = c.now.Mono.Add(c.opt.RetryBackoffMax), masterRole
+		q.paused, q.from = c.now.Mono.Add(cmp.Or(c.opt.Profile.PullPause(), c.opt.RetryBackoffMax)), masterRole
 		return
 	}
 	switch op.kind {

@@ -19,6 +19,9 @@ func (c *Client) choose(op *operation) (t target, wait node.Time) {
 	if r.data == nil && r.info == nil {
 		return c.chooseUnrouted(op, r)
 	}
+	if c.imitates(op) {
+		return c.chooseStock(op, r), node.Never
+	}
 	switch op.kind {
 	case OpSend:
 		t, wait = c.chooseQueue(op, r)
@@ -119,6 +122,17 @@ func (op *operation) owed(addr string) bool {
 // for pulls the role that the broker suggested; without a master, the smallest
 // slave may have the data.
 func (c *Client) chooseReplica(op *operation, r *route) (target, node.Time) {
+	addr := c.replicaAddr(op, r)
+	if addr == "" {
+		return target{}, node.Never
+	}
+	if at := c.health.retryAt(addr); at > c.now.Mono {
+		return target{}, at
+	}
+	return target{op.out.Broker, addr, op.out.Queue}, node.Never
+}
+
+func (c *Client) replicaAddr(op *operation, r *route) string {
 	addr := ""
 	if op.kind == OpPull {
 		addr = addrOf(r.data, op.out.Broker, op.from)
@@ -129,13 +143,7 @@ func (c *Client) chooseReplica(op *operation, r *route) (target, node.Time) {
 	if addr == "" && (op.kind == OpPull || c.opt.OffsetsAtSlave) {
 		addr = c.leastSlave(r, op.out.Broker)
 	}
-	if addr == "" {
-		return target{}, node.Never
-	}
-	if at := c.health.retryAt(addr); at > c.now.Mono {
-		return target{}, at
-	}
-	return target{op.out.Broker, addr, op.out.Queue}, node.Never
+	return addr
 }
 
 func (c *Client) leastSlave(r *route, broker string) string {

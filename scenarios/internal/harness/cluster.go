@@ -150,7 +150,7 @@ func (r *Run) bootNamesrv(i int) func(l sim.Life) (node.Machine, sim.Doer, error
 // BootClient returns the boot function of a client node.
 func (r *Run) BootClient(name string) func(l sim.Life) (node.Machine, sim.Doer, error) {
 	return func(l sim.Life) (node.Machine, sim.Doer, error) {
-		o := client.DefaultOptions()
+		o := r.clientOptions()
 		o.ClientID = fmt.Sprintf("%s@%d", name, l.Ordinal)
 		o.NamesrvAddrs = r.Setup.namesrvAddrs()
 		o.ProducerGroup = "drill-producers"

@@ -18,7 +18,7 @@ func (r *Run) report() *Report {
 		Lost: c.Lost, LossAllowed: c.LossAllowed, Duplicates: r.Queue.Duplicates, Consumed: r.Load.Consumed,
 		ResultCodes:    r.Load.Codes(),
 		TruncatedBytes: r.Judge.Truncated, Options: r.Setup.Options(), Timeline: r.Judge.Timeline, Roles: r.Judge.Roles,
-		Marks: r.Judge.Marks, RTOMillis: map[string]int64{},
+		Marks: r.Judge.Marks, RTOMillis: map[string]int64{}, ClientProfile: r.Setup.Profile.String(),
 	}
 	for _, rc := range r.Judge.Recoveries { // tidy:unordered a maximum
 		for s, ms := range rc.Millis() {

@@ -47,11 +47,12 @@ type Report struct {
 	Rates            Rates            `json:"rates"`    // shares of sent
 	Consumed         int              `json:"consumed"` // deliveries
 	ResultCodes      map[string]int   `json:"resultCodes"`
-	RTOMillis        map[string]int64 `json:"rtoMillis"`        // by stage, since the first fault, of the slowest group; absent stages were not reached
-	SendMillis       Latencies        `json:"sendMillis"`       // of acknowledged sends
-	ConsumeMillis    Latencies        `json:"consumeMillis"`    // from the begin of a send to its first delivery
-	WriteGapMillis   int64            `json:"writeGapMillis"`   // longest time without an acknowledged send in one group
-	ConsumeGapMillis int64            `json:"consumeGapMillis"` // the same without a delivery
+	RTOMillis        map[string]int64 `json:"rtoMillis"`               // by stage, since the first fault, of the slowest group; absent stages were not reached
+	ClientProfile    string           `json:"clientProfile,omitempty"` // the client that the times were measured with
+	SendMillis       Latencies        `json:"sendMillis"`              // of acknowledged sends
+	ConsumeMillis    Latencies        `json:"consumeMillis"`           // from the begin of a send to its first delivery
+	WriteGapMillis   int64            `json:"writeGapMillis"`          // longest time without an acknowledged send in one group
+	ConsumeGapMillis int64            `json:"consumeGapMillis"`        // the same without a delivery
 	TruncatedBytes   int64            `json:"truncatedBytes"`
 	Options          []Option         `json:"options"`
 	Set              []Option         `json:"set,omitempty"` // those that the command line set

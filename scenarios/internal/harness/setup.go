@@ -9,6 +9,7 @@ import (
 	"lockstep/internal/ha"
 	"lockstep/internal/prng"
 	"lockstep/node/broker"
+	"lockstep/node/client"
 	"lockstep/sim"
 )
 
@@ -53,6 +54,8 @@ type Setup struct {
 	BatchBytes       int           // haTransferBatchSize
 	Throttle         int64         // maxHaTransferByteInSecond, 0 = none
 	Reserved         time.Duration // fileReservedTime of a drill about retention, 0: the default of days
+
+	Profile client.Profile // whose failover behaviour the clients have
 
 	Queues    int // of the drill's topic
 	Clients   int // producers; two consumers watch
@@ -173,7 +176,7 @@ func (s *Setup) Copies() int {
 // Patience is how much longer than any drawn setup this one waits before it replaces a
 // master or leaves a slave out: a drill lasts longer by as much.
 func (s *Setup) Patience() time.Duration {
-	return max(0, s.Replaced()-15*time.Second, s.NotCatchup+s.CheckSet-20*time.Second)
+	return max(0, s.Replaced()-15*time.Second, s.NotCatchup+s.CheckSet-20*time.Second) + s.ClientDelay()
 }
 
 // surelyKept is the age, nanoseconds, below which no clock of the run can make a
@@ -303,6 +306,7 @@ func (s *Setup) fields() []field {
 		timeField("slaveTimeout", &s.SlaveTimeout, time.Millisecond), intField("mappedFileSizeCommitLog", &s.SegmentBytes),
 		intField("haTransferBatchSize", &s.BatchBytes), intField("maxHaTransferByteInSecond", &s.Throttle), timeField("fileReservedTime", &s.Reserved, time.Hour),
 		intField("queues", &s.Queues), intField("clients", &s.Clients), intField("rate", &s.Rate), intField("bodyBytes", &s.BodyBytes),
+		wordField("clientProfile", &s.Profile, client.ProfileJava, client.ProfileGo, client.ProfileLockstep),
 		boolField("codecInLoop", &s.CodecInLoop), boolField("linger", &s.Linger), boolField("checkAll", &s.CheckAll),
 		boolField("watchAll", &s.WatchAll), boolField("skew", &s.Skew), boolField("wildClocks", &s.Wild), boolField("pebble", &s.Pebble),
 	}

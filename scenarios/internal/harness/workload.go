@@ -43,6 +43,8 @@ type Load struct {
 	OnDone func(o *client.Outcome, free bool, at int64)
 	OnRead func(m *client.Received, at int64)
 
+	pullPause time.Duration // of a watcher after a failed pull
+
 	open []openSend // oldest first
 	// GroupErrors counts, by group, tries of sends bound to that group that did not
 	// succeed; Moved are keys whose tries went to more than one group.
@@ -84,6 +86,7 @@ func NewLoad(s *Setup, clock Clock) *Load {
 			l.names[name] = append(l.names[name], QueueName(name, Topic, int32(q)))
 		}
 	}
+	l.pullPause = max(watchRetry, s.Profile.PullPause())
 	l.Interval = time.Duration(int64(time.Second) * int64(s.Clients) / int64(s.Rate))
 	return l
 }
@@ -383,7 +386,7 @@ func (w *watcher) take(now node.Now, o *client.Outcome) {
 	}
 	t.pull = 0
 	if o.Status != client.Done {
-		t.after = now.Mono.Add(watchRetry)
+		t.after = now.Mono.Add(w.l.pullPause)
 		return
 	}
 	at := w.l.Clock()

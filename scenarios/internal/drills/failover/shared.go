@@ -75,6 +75,9 @@ func stageWithin(r *harness.Run, stage checker.Stage, allowed time.Duration) str
 		return harness.Moot
 	}
 	due := r.Setup.Replaced() + allowed
+	if stage == checker.FirstSend || stage == checker.FirstConsume {
+		due += r.Setup.ClientDelay()
+	}
 	ms, ok := rec.Millis()[stage]
 	if !ok || ms > due.Milliseconds() {
 		return fmt.Sprintf("%s after %d ms (reached: %v), at most %v is allowed", stage, ms, ok, due)

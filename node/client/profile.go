@@ -1,0 +1,125 @@
+package client
+
+import (
+	"slices"
+	"time"
+
+	"lockstep/node"
+	"lockstep/node/wire"
+)
+
+// Profile selects whose failover behaviour a client has. docs/client-profiles.md compares them.
+type Profile uint8
+
+// The profiles.
+const (
+	ProfileLockstep Profile = iota // asks for a route after every failure
+	ProfileJava                    // RocketMQ's Java client 5.5
+	ProfileGo                      // RocketMQ's Go client v2.1.2
+)
+
+// String is the profile's name on a command line.
+func (p Profile) String() string {
+	switch p {
+	case ProfileJava:
+		return "java"
+	case ProfileGo:
+		return "go"
+	}
+	return "lockstep"
+}
+
+// Stock reports whether the profile imitates one of RocketMQ's clients.
+func (p Profile) Stock() bool { return p == ProfileJava || p == ProfileGo }
+
+// Options returns the default options of the profile's client.
+func (p Profile) Options() Options {
+	o := DefaultOptions()
+	if !p.Stock() {
+		return o
+	}
+	const requestTimeout, pullTimeout = 3 * time.Second, 30 * time.Second
+	o.Profile, o.OffsetsAtSlave = p, true
+	o.SendMsgMaxTimeoutPerRequest, o.ConnectTimeout, o.RouteTimeout = requestTimeout, requestTimeout, requestTimeout
+	o.RetryBackoffMax = 2 * o.RetryBackoffMin // it only paces questions to name servers
+	if p == ProfileGo {
+		o.SendMsgTimeout, o.BrokerSuspendMaxTime = 3*requestTimeout, 20*time.Second
+	}
+	o.PullGrace = pullTimeout - o.BrokerSuspendMaxTime
+	return o
+}
+
+// PullPause is how long a stock consumer waits after a failed pull; 0 for Lockstep's client.
+func (p Profile) PullPause() time.Duration {
+	switch p {
+	case ProfileJava:
+		return time.Second
+	case ProfileGo:
+		return 3 * time.Second
+	}
+	return 0
+}
+
+// retriesSend reports whether the client retries an answer that the Java client retries.
+func (p Profile) retriesSend(code int32) bool { return p != ProfileGo || code != wire.CodeSystemBusy }
+
+// failsInFlight reports whether requests fail with their connection, instead of timing out.
+func (p Profile) failsInFlight() bool { return p != ProfileGo }
+
+// imitates reports whether an operation follows a stock client's rules. Creating a topic is
+// an administrator's job and never does.
+func (c *Client) imitates(op *operation) bool {
+	return c.opt.Profile.Stock() && op.kind != OpCreateTopic
+}
+
+// nextPoll is when a route that was just fetched is fetched again. Stock clients poll at a
+// fixed rate, whatever they asked in between.
+func (c *Client) nextPoll(r *route) node.Time {
+	now, every := c.now.Mono, c.opt.PollNameServerInterval
+	if !c.opt.Profile.Stock() {
+		return now.Add(every)
+	}
+	if r.firstPoll == 0 {
+		r.firstPoll = now.Add(every - c.opt.PollPhase.Abs()%every)
+	}
+	if now < r.firstPoll {
+		return r.firstPoll
+	}
+	return now.Add(every - now.Sub(r.firstPoll)%every)
+}
+
+// chooseStock picks a target from the cached route, without a pause and regardless of earlier
+// failures. If there is none, the operation fails, after at most one look-up.
+func (c *Client) chooseStock(op *operation, r *route) target {
+	t := target{op.out.Broker, c.replicaAddr(op, r), op.out.Queue}
+	looksUp := true
+	if op.kind == OpSend {
+		t = r.nextQueue(op)
+		// A topic that was just created may not be registered by all its groups yet.
+		registering := op.fixed && c.now.Mono < r.firstPoll &&
+			!slices.ContainsFunc(r.data.BrokerDatas, func(b wire.BrokerData) bool { return b.BrokerName == op.out.Broker })
+		looksUp = registering || c.opt.Profile == ProfileJava && len(r.write) == 0
+	}
+	switch {
+	case t.addr != "":
+	case looksUp && r.learned < op.out.Started:
+		r.wanted = true
+	default:
+		c.finish(op, "the route has no broker for it")
+	}
+	return t
+}
+
+// nextQueue goes round the writable queues, preferring a group that did not just fail.
+func (r *route) nextQueue(op *operation) target {
+	for _, avoid := range [...]string{op.avoid, ""} {
+		for i := range r.write {
+			at := (r.next + i) % len(r.write)
+			if q := r.write[at]; q.broker != avoid && (!op.fixed || q.broker == op.out.Broker && q.id == op.out.Queue) {
+				r.next = at + 1
+				return target{q.broker, q.addr, q.id}
+			}
+		}
+	}
+	return target{}
+}

@@ -1,0 +1,77 @@
+package client
+
+import (
+	"testing"
+	"time"
+
+	"lockstep/node/wire"
+)
+
+func profileRig(t *testing.T, p Profile, master string) *rig {
+	r := newRig(t, func(o *Options) {
+		*o = p.Options()
+		o.NamesrvAddrs, o.ProducerGroup, o.ConsumerGroup, o.PollPhase = []string{ns1}, "pg", "cg", 10*time.Second
+	})
+	r.routes["T"] = routed(1, "ga", master)
+	return r
+}
+
+var profileMessage = Message{Topic: "T", Body: []byte("m")}
+
+func TestProfileKeepsDeadMasterUntilPoll(t *testing.T) {
+	for _, p := range []Profile{ProfileJava, ProfileGo} {
+		r := profileRig(t, p, addrA)
+		r.refuse[addrA] = true
+		for _, wait := range []time.Duration{19 * time.Second, time.Second} {
+			r.send(profileMessage)
+			r.want(r.outcome(), NotDone, NoCode, TryNeverSent, TryNeverSent, TryNeverSent)
+			r.routes["T"] = routed(1, "ga", addrB)
+			r.advance(wait)
+		}
+		r.send(profileMessage)
+		if f := r.next(); f.addr != addrB || len(r.asked) != 2 {
+			t.Errorf("%v: sent to %s after look-ups %v", p, f.addr, r.asked)
+		}
+	}
+}
+
+func TestProfileWithoutMaster(t *testing.T) {
+	for p, sends := range map[Profile]int{ProfileJava: 1, ProfileGo: 0} {
+		r := profileRig(t, p, "")
+		r.send(profileMessage)
+		r.want(r.outcome(), NotDone, NoCode)
+		r.routes["T"] = routed(1, "ga", addrB)
+		r.advance(time.Second)
+		r.send(profileMessage)
+		if len(r.sent) != sends {
+			t.Errorf("%v: %d sends before the next poll, want %d", p, len(r.sent), sends)
+		}
+	}
+}
+
+func TestProfileRetriesBusy(t *testing.T) {
+	for p, retries := range map[Profile]int{ProfileJava: 1, ProfileGo: 0} {
+		r := profileRig(t, p, addrA)
+		r.send(profileMessage)
+		r.answer(r.next(), wire.CodeSystemBusy, "", nil, nil)
+		if len(r.sent) != retries {
+			t.Errorf("%v: %d immediate retries, want %d", p, len(r.sent), retries)
+		}
+	}
+}
+
+func TestProfilePullOnDeadConnection(t *testing.T) {
+	for p, want := range map[Profile]time.Duration{ProfileJava: 0, ProfileGo: 30 * time.Second} {
+		r := profileRig(t, p, addrA)
+		if _, err := r.c.Pull(r.now, PullRequest{Topic: "T", Broker: "ga", Suspend: true}); err != nil {
+			t.Fatal(err)
+		}
+		r.settle()
+		r.routes["T"] = routed(1, "ga", addrB)
+		r.down(addrA)
+		r.advance(time.Minute)
+		if o := r.outcome(); o.Status != NotDone || o.Finished.Sub(o.Started) != want {
+			t.Errorf("%v: %v after %v, want a failure after %v", p, o.Status, o.Finished.Sub(o.Started), want)
+		}
+	}
+}
