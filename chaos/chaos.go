@@ -37,6 +37,8 @@ type Options struct {
 	Heartbeat time.Duration
 	// Broker are more lines of the brokers' configurations.
 	Broker []string
+	// DLedger runs the brokers in DLedger mode, without controllers.
+	DLedger bool
 }
 
 // withDefaults fills in what was left open.
@@ -95,7 +97,7 @@ func Start(ctx context.Context, o Options) (*Cluster, error) {
 	}
 	c := &Cluster{o: o.withDefaults(), base: base}
 	c.add("namesrv", "namesrv")
-	for i := range controllers {
+	for i := 0; i < controllers && !o.DLedger; i++ {
 		c.add(fmt.Sprintf("controller-%d", i), "controller")
 	}
 	for i := range replicas {
@@ -168,12 +170,8 @@ func (c *Cluster) conf(d *daemon) string {
 	case "namesrv":
 		put("waitSecondsForService=2")
 	case "controller":
-		var peers []string
-		for i, p := range c.of("controller") {
-			peers = append(peers, fmt.Sprintf("n%d-127.0.0.1:%d", i, p.port+1))
-		}
 		put("controllerDLegerSelfId=n%s", strings.TrimPrefix(d.name, "controller-"))
-		put("controllerDLegerPeers=%s", strings.Join(peers, ";"))
+		put("controllerDLegerPeers=%s", c.raftPeers("controller"))
 		put("controllerRPCAddrs=%s", addrs(c.of("controller"), 0))
 		put("controllerStorePath=%s", filepath.Join(d.dir, "raft"))
 		put("initialiseControllers=true")
@@ -185,8 +183,7 @@ func (c *Cluster) conf(d *daemon) string {
 		put("brokerName=%s", group)
 		put("brokerIP1=127.0.0.1")
 		put("haListenPort=%d", d.port+1)
-		put("enableControllerMode=true")
-		put("controllerAddr=%s", addrs(c.of("controller"), 0))
+		lines = append(lines, c.modeLines(d)...)
 		put("namesrvAddr=%s", c.Namesrv())
 		put("storePathRootDir=%s", filepath.Join(d.dir, "store"))
 		put("totalReplicas=%d", replicas)
@@ -322,4 +319,22 @@ func (c *Cluster) wait(d *daemon) error {
 		return fmt.Errorf("%s ended with %v after SIGTERM: %s", d.name, err, launcher.LastLine(d.dir+".log"))
 	}
 	return nil
+}
+
+// modeLines select a broker's replication mode.
+func (c *Cluster) modeLines(d *daemon) []string {
+	if !c.o.DLedger {
+		return []string{"enableControllerMode=true", "controllerAddr=" + addrs(c.of("controller"), 0)}
+	}
+	return []string{"enableDLegerCommitLog=true", "dLegerPeers=" + c.raftPeers("broker"), "dLegerSelfId=n" + strings.TrimPrefix(d.name, "broker-"),
+		fmt.Sprintf("dLegerElectionTimeoutMillis=%d", c.o.Heartbeat.Milliseconds()/5)}
+}
+
+// raftPeers lists the Raft addresses of the daemons of a kind.
+func (c *Cluster) raftPeers(kind string) string {
+	var peers []string
+	for i, p := range c.of(kind) {
+		peers = append(peers, fmt.Sprintf("n%d-127.0.0.1:%d", i, p.port+1))
+	}
+	return strings.Join(peers, ";")
 }

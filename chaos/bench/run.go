@@ -78,7 +78,7 @@ func Names() []string {
 			}
 		}
 	}
-	return out
+	return append(out, dledgerName)
 }
 
 // Run starts the daemons and the baseline and measures every wanted row.
@@ -86,7 +86,7 @@ func Run(ctx context.Context, o Options) error {
 	for _, flush := range []string{syncFlush, asyncFlush} {
 		wanted := false
 		for _, n := range Names() {
-			wanted = wanted || o.Wanted(n) && strings.HasPrefix(n, "async.") == (flush == asyncFlush)
+			wanted = wanted || o.Wanted(n) && n != dledgerName && strings.HasPrefix(n, "async.") == (flush == asyncFlush)
 		}
 		if !wanted {
 			continue
@@ -94,6 +94,9 @@ func Run(ctx context.Context, o Options) error {
 		if err := o.under(ctx, flush); err != nil {
 			return fmt.Errorf("%s: %w", flush, err)
 		}
+	}
+	if o.Wanted(dledgerName) {
+		return o.compareModes(ctx)
 	}
 	return nil
 }
