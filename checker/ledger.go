@@ -22,6 +22,8 @@ type Policy struct {
 	Unclean bool
 	// LocalReads is classic mode's rule: consumers see what the master alone has stored.
 	LocalReads bool
+	// Majority is a Raft group: a message is visible once Count members hold it, not all.
+	Majority bool
 }
 
 // own is what the master's copy must be.

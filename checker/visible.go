@@ -46,6 +46,10 @@ func (l *Ledger) Served(group string, master ha.BrokerID, epoch ha.MasterEpoch, 
 // shows is compared with the log of its successor.
 func (l *Ledger) confirmed(m *message) {
 	a := &m.ack
+	if p := &m.account.policy; p.Majority {
+		l.committed(m, p)
+		return
+	}
 	epoch, set := l.truth.Newest(a.Group)
 	if epoch != a.Epoch {
 		return
@@ -60,6 +64,19 @@ func (l *Ledger) confirmed(m *message) {
 		if b != a.Master && m.class(b) < m.account.policy.Class && !l.damaged[replicaOf{a.Group, b}] {
 			l.fail("served-unconfirmed", a.At, "broker %d serves %s (log %d), and member %d of set %v holds it %v", a.Master, a.Key, a.Log, b, set, m.class(b))
 		}
+	}
+}
+
+// committed demands that a majority holds, or held until a fault, what any member shows.
+func (l *Ledger) committed(m *message, p *Policy) {
+	a, copies := &m.ack, 0
+	for _, b := range l.truth.Brokers(a.Group) {
+		if m.class(b) >= p.Class || l.damaged[replicaOf{a.Group, b}] {
+			copies++
+		}
+	}
+	if copies < p.Count {
+		l.fail("served-uncommitted", a.At, "broker %d serves %s (log %d) with %d copies, a majority is %d", a.Master, a.Key, a.Log, copies, p.Count)
 	}
 }
 

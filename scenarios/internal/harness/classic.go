@@ -48,7 +48,7 @@ func (r *Run) SetMode(mode broker.Mode) {
 
 // policy is what the setup's acknowledgements promise.
 func (s *Setup) policy() checker.Policy {
-	p := checker.Policy{All: s.All, Count: s.Count, Min: s.Min, Class: s.Class, Async: s.Flush == broker.AsyncFlush, Reserved: s.surelyKept(), Unclean: s.Unclean}
+	p := checker.Policy{All: s.All, Count: s.Count, Min: s.Min, Class: s.Class, Async: s.Flush == broker.AsyncFlush, Reserved: s.surelyKept(), Unclean: s.Unclean, Majority: s.Mode == broker.ModeDLedger}
 	if s.Mode == broker.ModeClassic {
 		p.All, p.LocalReads = false, true
 		if s.All { // nobody commits the set, so only its floor is promised

@@ -169,6 +169,7 @@ func (s *Setup) BrokerOptions(g int, host string) broker.Options {
 	o.Listen, o.Address = Addr(host, BrokerPort), Addr(host, BrokerPort)
 	o.HAListen, o.HAAddress = Addr(host, HAPort), Addr(host, HAPort)
 	o.ControllerAddr, o.NamesrvAddr = s.controllerAddrs(), s.namesrvAddrs()
+	s.dledgerOptions(&o, g, host)
 	o.TotalReplicas, o.MinInSyncReplicas, o.InSyncReplicas, o.AllAckInSyncStateSet = s.Replicas, s.Min, s.Count, s.All
 	o.FlushDiskType, o.AckClass, o.WriteLease = s.Flush, s.Class, s.Lease
 	o.LeaseDuration, o.ControllerHeartBeatTimeout = s.LeaseDuration, s.HeartbeatTimeout
@@ -190,12 +191,12 @@ func (s *Setup) storeOptions(g int) storage.Options {
 func (r *Run) bootBroker(g, b int) func(l sim.Life) (node.Machine, sim.Doer, error) {
 	return func(l sim.Life) (node.Machine, sim.Doer, error) {
 		so := r.Setup.storeOptions(g)
-		so.Entropy = l.Rand
+		o := r.Setup.BrokerOptions(g, l.Node)
+		so.Entropy, so.RaftMember = l.Rand, o.RaftMember()
 		store, rec, err := storage.Open(l.Disk, so)
 		if err != nil {
 			return nil, nil, err
 		}
-		o := r.Setup.BrokerOptions(g, l.Node)
 		o.WaitTimeMillsInSendQueue += r.World.Slack() // a device that others use too is not a slow disk
 		r.configureClassic(l.Node, &o)
 		if r.Drill.Broker != nil {

@@ -17,6 +17,7 @@ import (
 
 // fitMode removes the controllers and their leases from a mode that has none.
 func (s *Setup) fitMode() {
+	s.fitDLedger()
 	if s.Mode != broker.ModeController {
 		s.Controllers, s.Lease, s.Unclean = 0, broker.LeaseOff, false
 	}

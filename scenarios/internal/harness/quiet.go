@@ -43,6 +43,9 @@ func (r *Run) some(list []string, n int) []string {
 // is needed (P16), otherwise one that may lead and enough others for the floor.
 func (r *Run) coreOf(g int) []string {
 	all := r.resolveBroker([]string{"brokers", string(rune('a' + g))})
+	if r.Setup.Mode == broker.ModeDLedger {
+		return r.dledgerCore(all)
+	}
 	rec := r.Truth.Refresh(GroupName(g))
 	lead := ""
 	for i := range rec.Members {
