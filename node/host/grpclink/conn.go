@@ -5,34 +5,44 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/encoding"
+	"google.golang.org/grpc/mem"
 )
 
 // codec passes bytes through: the stream's own frames are the only format.
 type codec struct{}
 
-var _ encoding.Codec = codec{}
+var _ encoding.CodecV2 = codec{}
 
-// Marshal returns the bytes of a *[]byte.
-func (codec) Marshal(v any) ([]byte, error) {
+// pooledBytes is a size class of gRPC's buffer pool, and the size of an HTTP/2 frame.
+const pooledBytes = 16 << 10
+
+// Marshal copies a *[]byte into pooled buffers, which gRPC keeps after SendMsg returns.
+func (codec) Marshal(v any) (mem.BufferSlice, error) {
 	b, ok := v.(*[]byte)
 	if !ok {
 		return nil, fmt.Errorf("a stream carries bytes, not %T", v)
 	}
-	return *b, nil
+	var out mem.BufferSlice
+	for part := range slices.Chunk(*b, pooledBytes) {
+		out = append(out, mem.Copy(part, mem.DefaultBufferPool()))
+	}
+	return out, nil
 }
 
 // Unmarshal copies the bytes into a *[]byte.
-func (codec) Unmarshal(data []byte, v any) error {
+func (codec) Unmarshal(data mem.BufferSlice, v any) error {
 	b, ok := v.(*[]byte)
 	if !ok {
 		return fmt.Errorf("a stream carries bytes, not %T", v)
 	}
-	*b = append((*b)[:0], data...)
+	*b = slices.Grow((*b)[:0], data.Len())[:data.Len()]
+	data.CopyTo(*b)
 	return nil
 }
 
@@ -73,8 +83,7 @@ func (c *conn) Read(b []byte) (int, error) {
 func (c *conn) Write(b []byte) (int, error) {
 	sent := 0
 	for sent < len(b) {
-		// gRPC keeps the message after SendMsg returns, the caller reuses b.
-		piece := append([]byte(nil), b[sent:min(len(b), sent+maxPiece)]...)
+		piece := b[sent:min(len(b), sent+maxPiece)]
 		if err := c.stream.SendMsg(&piece); err != nil {
 			return sent, plain(err)
 		}

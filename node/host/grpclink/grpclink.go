@@ -27,6 +27,9 @@ const (
 	method  = "/" + service + "/Open"
 	// maxPiece bounds one message, bytes; a longer write becomes several.
 	maxPiece = 256 << 10
+	// window bounds the unread bytes of an accepted stream. It is fixed, because gRPC's
+	// estimator costs a ping for nearly every message.
+	window = 4 << 20
 	// maxStreams bounds the streams of one connection.
 	maxStreams = 256
 	// idleTime is how long a connection may be without a stream, from its start too:
@@ -92,8 +95,8 @@ func (l *Link) Close() error {
 // on until they or the link are closed.
 func (l *Link) Listen(ln net.Listener) net.Listener {
 	out := &listener{ln: ln, streams: make(chan *conn), over: make(chan struct{})}
-	server := grpc.NewServer(grpc.ForceServerCodec(codec{}), grpc.MaxRecvMsgSize(2*maxPiece), grpc.MaxConcurrentStreams(maxStreams),
-		grpc.ConnectionTimeout(l.idle),
+	server := grpc.NewServer(grpc.ForceServerCodecV2(codec{}), grpc.MaxRecvMsgSize(2*maxPiece), grpc.MaxConcurrentStreams(maxStreams),
+		grpc.ConnectionTimeout(l.idle), grpc.StaticStreamWindowSize(window), grpc.StaticConnWindowSize(window),
 		grpc.KeepaliveParams(keepalive.ServerParameters{MaxConnectionIdle: l.idle, Time: pingEvery, Timeout: pingWait}),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{MinTime: pingEvery / 4, PermitWithoutStream: true}))
 	server.RegisterService(&grpc.ServiceDesc{ServiceName: service, HandlerType: (*any)(nil), Streams: []grpc.StreamDesc{{
@@ -137,8 +140,8 @@ func (l *Link) client(addr string) (*grpc.ClientConn, error) {
 		return c, nil
 	}
 	c, err := grpc.NewClient("passthrough:///"+addr, grpc.WithTransportCredentials(insecure.NewCredentials()),
-		grpc.WithDefaultCallOptions(grpc.ForceCodec(codec{}), grpc.MaxCallRecvMsgSize(2*maxPiece)),
-		grpc.WithContextDialer(l.dial), grpc.WithConnectParams(reconnect), grpc.WithDisableServiceConfig(), grpc.WithIdleTimeout(0),
+		grpc.WithDefaultCallOptions(grpc.ForceCodecV2(codec{}), grpc.MaxCallRecvMsgSize(2*maxPiece)),
+		grpc.WithContextDialer(l.dial), grpc.WithConnectParams(reconnect), grpc.WithDisableServiceConfig(), grpc.WithIdleTimeout(0), grpc.WithWriteBufferSize(maxPiece/2),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: pingEvery, Timeout: pingWait}))
 	if err != nil {
 		return nil, fmt.Errorf("gRPC connection to %s: %w", addr, err)
