@@ -26,6 +26,11 @@ func OpenFile(fsys vfs.FS, dir string, o Options) (*File, Recovered, error) {
 	if err := vfs.MkdirAllSync(fsys, dir); err != nil {
 		return nil, Recovered{}, fmt.Errorf("controller store %s: %w", dir, err)
 	}
+	if names, err := fsys.List(dir); err == nil { // a foreign directory does not even get a lock file
+		if _, err := s.survey(names); err != nil {
+			return nil, Recovered{}, err
+		}
+	}
 	lock, err := fsys.Lock(s.path("lock"))
 	if errors.Is(err, vfs.ErrLocked) {
 		return nil, Recovered{}, inUse(dir)
