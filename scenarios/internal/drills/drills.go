@@ -9,6 +9,7 @@ import (
 	_ "lockstep/scenarios/internal/drills/clients"
 	_ "lockstep/scenarios/internal/drills/controllers"
 	_ "lockstep/scenarios/internal/drills/disks"
+	_ "lockstep/scenarios/internal/drills/dledger"
 	_ "lockstep/scenarios/internal/drills/failover"
 	_ "lockstep/scenarios/internal/drills/fencing"
 	_ "lockstep/scenarios/internal/drills/identity"

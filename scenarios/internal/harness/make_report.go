@@ -116,5 +116,8 @@ func (r *Run) answer(rep *Report) {
 	if s.Mode == broker.ModeClassic {
 		policy, lead = fmt.Sprintf("%d of the replicas", s.policy().Count), []string{"nobody without an operator"}
 	}
+	if s.Mode == broker.ModeDLedger {
+		policy, lead = fmt.Sprintf("a majority, %d of %d", s.Count, s.Replicas), []string{"any member with every committed entry"}
+	}
 	rep.Answer(fmt.Sprintf("%s, %v, floor %d", policy, s.Class, s.Min), strings.Join(lead, "; "))
 }

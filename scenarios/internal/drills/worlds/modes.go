@@ -6,7 +6,7 @@ import (
 )
 
 // modes are the replication modes that worlds run in.
-var modes = []broker.Mode{broker.ModeController, broker.ModeClassic}
+var modes = []broker.Mode{broker.ModeController, broker.ModeClassic, broker.ModeDLedger}
 
 // drawMode gives each other mode one world in six. It draws from a copy of the source,
 // so the rest of a world does not depend on it.

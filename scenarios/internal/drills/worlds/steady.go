@@ -27,7 +27,11 @@ var steady = &harness.Drill{
 			return ""
 		}},
 		{Name: "one election a group", Text: "no election follows the first", Check: func(r *harness.Run) string {
-			if n := r.Judge.Count(event.Elected, nil); n != r.Setup.Groups {
+			kind := event.Elected
+			if r.Setup.Controllers == 0 {
+				kind = event.PromotionBegun
+			}
+			if n := r.Judge.Count(kind, nil); n != r.Setup.Groups {
 				return fmt.Sprintf("%d elections for %d groups", n, r.Setup.Groups)
 			}
 			return ""

@@ -1,0 +1,47 @@
+package mutants
+
+// DLedger mode.
+var _ = add(
+	Mutant{
+		Name: "raft-ack-before-sync", Rule: "P11",
+		Why:  "a follower acknowledges entries that are not on its disk",
+		File: "node/broker/internal/dledger/ready.go",
+		Old:  " && m.held.Front().end <= m.log.Durable()", New: "",
+		Drills: []string{"F3"},
+	},
+	Mutant{
+		Name: "raft-shows-uncommitted", Rule: "P7",
+		Why:  "the leader acknowledges and shows what only it has stored",
+		File: "node/broker/internal/dledger/commit.go",
+		Old:  "end := w.at(m.confirmed).End;", New: "end := w.last().End;",
+		Drills: []string{"F3"},
+	},
+	Mutant{
+		Name: "raft-recovers-alone", Rule: "P17",
+		Why:  "a wiped member votes without having heard from the holder of what it acknowledged",
+		File: "node/broker/internal/dledger/recovery.go",
+		Old:  "if !p.report.known {", New: "if false {",
+		Drills: []string{"M-wiped-voter"},
+	},
+	Mutant{
+		Name: "raft-votes-below-floor", Rule: "P17",
+		Why:  "a wiped member that has not caught up judges candidates by its own short log",
+		File: "node/broker/internal/dledger/recovery.go",
+		Old:  "m.window.vote.Intact || m.reachesFloor(last)", New: "true",
+		Drills: []string{"M-wiped-voter"},
+	},
+	Mutant{
+		Name: "raft-backup-unnoticed", Rule: "P1",
+		Why:  "a member that was restored from a backup keeps its full vote",
+		File: "node/broker/internal/dledger/follower.go",
+		Old:  "commit > m.window.last().Index && m.window.vote.Intact", New: "false",
+		Drills: []string{"M-raft-catch-up"},
+	},
+	Mutant{
+		Name: "raft-log-unmarked", Rule: "P1",
+		Why:  "a DLedger store carries no mark and opens in any mode",
+		File: "storage/apply.go",
+		Old:  "markMode(r.fsys, r.o)", New: "markMode(r.fsys, Options{})",
+		Drills: []string{"F4"},
+	},
+)
