@@ -1,7 +1,6 @@
 package harness
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -54,8 +53,8 @@ func arrange(d *Drill, seed uint64, o RunOptions) (*Setup, *prng.Source, error) 
 		d.Pin(rnd, &s)
 	}
 	s.Clamp()
-	if given(o.Settings, "controllers") && d.runsIn(broker.ModeController, s.Mode) {
-		s.Mode = broker.ModeController // unless a setting names the mode too
+	if (o.Plan != nil || given(o.Settings, "controllers")) && d.runsIn(broker.ModeController, s.Mode) {
+		s.Mode = broker.ModeController // unless the plan or a setting names the mode
 	}
 	drawn := s.Mode
 	if o.Plan != nil {
@@ -89,7 +88,7 @@ func arrange(d *Drill, seed uint64, o RunOptions) (*Setup, *prng.Source, error) 
 
 // follow takes the options of a plan as they are: what they contradict is not drawn.
 func (s *Setup) follow(p *sim.Plan) error {
-	s.Mode, s.World, s.Daemons = broker.ModeController, sim.DefaultOptions(), nil // a plan names what differs
+	s.World, s.Daemons = sim.DefaultOptions(), nil // a plan names what differs
 	for _, x := range p.Settings {
 		if err := s.Apply(x.Name, x.Value); err != nil {
 			return err
@@ -148,11 +147,14 @@ func (s *Setup) Validate() error {
 	if err := s.BrokerOptions(0, BrokerNode(0, 0)).Validate(); err != nil {
 		return err
 	}
-	if err := errors.Join(store.Validate(), s.validateLoad()); err != nil {
+	if err := store.Validate(); err != nil {
 		return err
 	}
 	if most := s.largestBody(); s.BodyBytes < 1 || s.BodyBytes > most {
 		return fmt.Errorf("bodyBytes %d is not in 1..%d, what a record can hold with mappedFileSizeCommitLog %d", s.BodyBytes, most, s.SegmentBytes)
+	}
+	if err := s.validateLoad(); err != nil {
+		return err
 	}
 	if s.Controllers == 0 {
 		return nil
