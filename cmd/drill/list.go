@@ -36,6 +36,9 @@ checks a function or a store without nodes, alike under run and live.`,
 					continue
 				}
 				fmt.Fprintf(out, "    %s\n", d.Story)
+				if len(d.Variants) > 0 {
+					fmt.Fprintf(out, "    variants (--set variant=NAME): %v\n", d.Variants)
+				}
 				for _, a := range d.Assertions {
 					fmt.Fprintf(out, "    - %s: %s\n", a.Name, a.Text)
 				}

@@ -118,7 +118,7 @@ func takesSends(d *scenarios.Drill, seed uint64, settings []scenarios.Option) er
 	if d.Pure != nil {
 		return nil
 	}
-	_, rep, err := scenarios.Execute(&scenarios.Drill{ID: d.ID, Pin: d.Pin, Modes: d.Modes, Chaos: 1, Down: true}, seed, scenarios.RunOptions{Settings: settings})
+	_, rep, err := scenarios.Execute(&scenarios.Drill{ID: d.ID, Pin: d.Pin, Modes: d.Modes, Variants: d.Variants, Chaos: 1, Down: true}, seed, scenarios.RunOptions{Settings: settings})
 	if err == nil && strings.Contains(rep.Reason, "liveness/not-ready") {
 		return errors.New("--config: with these settings no send is acknowledged, even without faults; check their limits and time-outs (drill replay S0:1 with the same flags shows the start)")
 	}

@@ -13,6 +13,7 @@ import (
 	_ "lockstep/scenarios/internal/drills/failover"
 	_ "lockstep/scenarios/internal/drills/fencing"
 	_ "lockstep/scenarios/internal/drills/identity"
+	_ "lockstep/scenarios/internal/drills/matrix"
 	_ "lockstep/scenarios/internal/drills/replication"
 	_ "lockstep/scenarios/internal/drills/worlds"
 )

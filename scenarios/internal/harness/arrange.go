@@ -49,6 +49,9 @@ func arrange(d *Drill, seed uint64, o RunOptions) (*Setup, *prng.Source, error) 
 	rnd := prng.New(prng.Hash(seed, prng.HashString(d.ID)))
 	s := Draw(rnd)
 	s.drawHost(prng.New(prng.Hash(seed, prng.HashString(d.ID), prng.HashString("host"))))
+	if err := s.chooseVariant(d, seed, o); err != nil {
+		return nil, nil, err
+	}
 	if d.Pin != nil {
 		d.Pin(rnd, &s)
 	}
@@ -127,6 +130,7 @@ func (s *Setup) Validate() error {
 		name          string
 		value, lo, hi int
 	}{
+		{"zones", s.Zones, 0, maxZones},
 		{"groups", s.Groups, 1, maxGroups},
 		{"replicas", s.Replicas, 1, maxReplicas},
 		{"controllers", s.Controllers, s.leastControllers(), maxControllers},

@@ -79,6 +79,7 @@ func (r *Run) build() {
 
 // Add adds a node to the world of the run.
 func (r *Run) Add(s sim.NodeSpec) {
+	s.Zone = r.Zone(s.Name)
 	if r.Drill.Node != nil {
 		r.Drill.Node(r, &s)
 	}

@@ -66,6 +66,8 @@ type Drill struct {
 	Down bool
 	// Theme is the group that the catalogue lists the drill under.
 	Theme Theme
+	// Variants names the cases of the drill. Seeds take them in turn, unless the setting "variant" names one.
+	Variants []Variant
 }
 
 // Theme names a group of related drills, such as "failover".

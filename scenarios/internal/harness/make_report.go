@@ -27,6 +27,7 @@ func (r *Run) report() *Report {
 	}
 	rep.Measure(r.Load.Ops, r.Queue.Sends, Phases{r.Judge.FirstFault, r.Back})
 	r.assert(rep)
+	rep.Figures = *State[figures](r)
 	r.verdict(rep)
 	r.answer(rep)
 	return rep

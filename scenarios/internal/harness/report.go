@@ -68,6 +68,8 @@ type Report struct {
 	Disturbed   []string    `json:"disturbed,omitempty"`
 	Unlike      bool        `json:"unlike,omitempty"` // the run was made twice and the two differ
 	Answers     FourAnswers `json:"answers"`
+	// Figures are the drill's own measurements; each name includes its unit.
+	Figures map[string]int64 `json:"figures,omitempty"`
 }
 
 // Option is one drawn option.

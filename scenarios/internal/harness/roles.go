@@ -16,6 +16,7 @@ import (
 //	@slaves/a      all replicas but the master  @brokers/a   all replicas
 //	@leader        the controllers' leader      @followers   the other controllers
 //	@follower/k    the k-th of them             @controllers, @namesrvs, @producers, @watchers, @clients
+//	@zone/ROLE     the servers in the zone of a role or node, as in @zone/@master/a or @zone/c1
 //	@rest          in a network fault: every node that the other side does not name
 func (r *Run) Resolve(target string) []string {
 	if !strings.HasPrefix(target, "@") {
@@ -27,6 +28,8 @@ func (r *Run) Resolve(target string) []string {
 		return r.resolveBroker(parts)
 	case "leader", "follower", "followers", "controllers":
 		return r.resolveController(parts)
+	case "zone":
+		return r.zoneMates(r.One(strings.Join(parts[1:], "/")))
 	case "namesrvs":
 		return Names(r.Setup.Namesrvs, NamesrvNode)
 	case "producers":

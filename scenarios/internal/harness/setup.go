@@ -2,6 +2,7 @@ package harness
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -29,7 +30,9 @@ func (s *Setup) Victims() (out []string) {
 // configuration of its nodes and the load. It is printed first, kept in plans and
 // counted by sweeps.
 type Setup struct {
-	Mode broker.Mode
+	Mode    broker.Mode
+	Variant Variant // one of the drill's, or empty
+	Zones   int     // servers of each kind are spread over them in turn; 0 for none
 
 	Groups      int // broker groups, 1–2
 	Replicas    int // per group, 2, 3 or 5; in some random worlds 1
@@ -200,6 +203,7 @@ func (s *Setup) Options() []Option {
 	for _, f := range s.fields() {
 		out = append(out, Option{f.name, f.get()})
 	}
+	out = slices.DeleteFunc(out, func(o Option) bool { return o == Option{"zones", "0"} || o == Option{variantOption, ""} })
 	usual := sim.DefaultOptions()
 	known := usual.Settings()
 	for i, x := range s.World.Settings() {
@@ -295,6 +299,7 @@ func wordField[T interface {
 func (s *Setup) fields() []field {
 	return []field{
 		wordField("mode", &s.Mode, broker.ModeController, broker.ModeClassic, broker.ModeDLedger),
+		variantField(&s.Variant), intField("zones", &s.Zones),
 		intField("groups", &s.Groups), intField("replicas", &s.Replicas), intField("controllers", &s.Controllers),
 		intField("namesrvs", &s.Namesrvs), boolField("allAckInSyncStateSet", &s.All), intField("inSyncReplicas", &s.Count),
 		intField("minInSyncReplicas", &s.Min), wordField("flushDiskType", &s.Flush, broker.SyncFlush, broker.AsyncFlush),

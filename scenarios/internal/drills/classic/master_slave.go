@@ -63,7 +63,7 @@ var masterSlave = &harness.Drill{
 		r.Post = r.AddPostman()
 		steps.StageDiskFaults(r)
 		steps.StageLag(r)
-		rebuildDiverged(r)
+		steps.RebuildDiverged(r)
 		r.Stage("slave-crash", func(f *sim.Fault) { crash(r, f, "@slave/a/0", slaveDown, slaveBack) })
 		r.Stage("master-crash", func(f *sim.Fault) {
 			r.Strike(sim.DiskStall, 400*time.Millisecond, r.One("@master/a")) // it dies with unwritten records
@@ -76,11 +76,11 @@ var masterSlave = &harness.Drill{
 	Faults: classicFaults,
 	Chaos:  int64(34 * time.Second),
 	Least:  checker.Activity{Before: 20, After: 20},
-	Rare:   []string{promoted, diverged, steps.LagPassed},
+	Rare:   []string{promoted, steps.Diverged, steps.LagPassed},
 	Assertions: slices.Concat([]harness.Assertion{
 		{Name: "no automatic failover", Text: "no slave becomes master before an operator promotes it", Check: func(r *harness.Run) string {
 			e, ok := r.Judge.First(event.PromotionBegun, func(e event.Event) bool { return e.Node != harness.BrokerNode(0, 0) })
-			return unless(!ok || r.Stamp(promoted) > 0 && e.At > r.Stamp(promoted), e.Node+" promoted itself")
+			return steps.Unless(!ok || r.Stamp(promoted) > 0 && e.At > r.Stamp(promoted), e.Node+" promoted itself")
 		}},
 		{Name: "SYNC_MASTER waits for a slave", Text: "while a slave is down, sends succeed exactly if enough replicas remain", Check: waitsForSlave},
 		{Name: "consumers read from a slave", Text: "while the master is down a slave serves pulls exactly if slaveReadEnable is set", Check: func(r *harness.Run) string {
@@ -88,7 +88,7 @@ var masterSlave = &harness.Drill{
 				return harness.Moot
 			}
 			read := harness.State[outage](r).read
-			return unless(read > 0 == r.Setup.BrokerOptions(0, "a2").SlaveReadEnable, fmt.Sprintf("%d messages were read", read))
+			return steps.Unless(read > 0 == r.Setup.BrokerOptions(0, "a2").SlaveReadEnable, fmt.Sprintf("%d messages were read", read))
 		}},
 		{Name: "progress survives the master's return", Text: "an offset committed at the slave reaches the master's log", Check: progressSurvives},
 		{Name: "exactly the tail is lost", Text: "a promotion loses the acknowledged messages beyond the slave's end, and none under SYNC_MASTER", Check: tailLost},
@@ -164,16 +164,16 @@ func waitsForSlave(r *harness.Run) string {
 		return harness.Moot
 	}
 	acks := steps.AcksBetween(r, harness.GroupName(0), from, to)
-	return unless(acks > 0 == (r.Setup.Copies() < r.Setup.Replicas), fmt.Sprintf("%d sends were acknowledged", acks))
+	return steps.Unless(acks > 0 == (r.Setup.Copies() < r.Setup.Replicas), fmt.Sprintf("%d sends were acknowledged", acks))
 }
 
 func progressSurvives(r *harness.Run) string {
 	read, master := harness.State[outage](r).read, r.BrokerAt(r.One("@master/a"))
-	if read == 0 || master == nil || r.Judge.Marks[diverged] > 0 {
+	if read == 0 || master == nil || r.Judge.Marks[steps.Diverged] > 0 {
 		return harness.Moot
 	}
 	offset, _, _ := master.ConsumerOffset(slaveGroup, harness.Topic, 0)
-	return unless(offset == read, fmt.Sprintf("the slave was told %d, the master has %d", read, offset))
+	return steps.Unless(offset == read, fmt.Sprintf("the slave was told %d, the master has %d", read, offset))
 }
 
 // tailLost compares the ledger with the old master's disk. An ASYNC_MASTER acknowledges
@@ -184,21 +184,21 @@ func tailLost(r *harness.Run) string {
 		return harness.Moot
 	}
 	if r.Setup.All || r.Setup.Count > 1 {
-		return unless(lost == 0, fmt.Sprintf("%d messages are lost", lost))
+		return steps.Unless(lost == 0, fmt.Sprintf("%d messages are lost", lost))
 	}
 	kept, _ := slices.BinarySearch(seen.oldLog, seen.promotedEnd)
 	want := seen.acknowledged - kept
-	return unless(lost == want && lost > 0, fmt.Sprintf("%d messages are lost, the tail held %d", lost, want))
+	return steps.Unless(lost == want && lost > 0, fmt.Sprintf("%d messages are lost, the tail held %d", lost, want))
 }
 
 func longerLog(r *harness.Run) string {
-	stopped := r.Judge.Marks[diverged]
+	stopped := r.Judge.Marks[steps.Diverged]
 	switch f := r.FirstFault(); {
 	case steps.Planned(r, "master-loss"):
 		e, _ := steps.VictimEvent(r, event.RebuildNeeded, 0)
-		return unless(stopped == 1 && isDivergence(e), fmt.Sprintf("%d slaves stopped; the old master said %q", stopped, e.Text))
+		return steps.Unless(stopped == 1 && steps.IsDivergence(e), fmt.Sprintf("%d slaves stopped; the old master said %q", stopped, e.Text))
 	case steps.Planned(r, "master-crash") && crashKind(&f) == sim.PowerLoss && r.Setup.Flush == broker.AsyncFlush:
 		return harness.Moot
 	}
-	return unless(stopped == 0, "a slave stopped although its master lost nothing")
+	return steps.Unless(stopped == 0, "a slave stopped although its master lost nothing")
 }

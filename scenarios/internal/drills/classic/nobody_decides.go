@@ -37,11 +37,11 @@ var nobodyDecides = &harness.Drill{
 		s.All, s.Count, s.Min, s.Throttle = false, 1, 1, 0
 	},
 	Needs: func(s *harness.Setup) string {
-		return unless(s.Replicas == 3 && s.Namesrvs >= 2 && s.Copies() == 1, "three replicas, two name servers, and a master that writes alone")
+		return steps.Unless(s.Replicas == 3 && s.Namesrvs >= 2 && s.Copies() == 1, "three replicas, two name servers, and a master that writes alone")
 	},
 	Begin: func(r *harness.Run) {
 		r.Post = r.AddPostman()
-		rebuildDiverged(r)
+		steps.RebuildDiverged(r)
 		r.Stage("two-scripts", func(f *sim.Fault) { twoScripts(r, time.Duration(f.For)) })
 	},
 	Faults: func(c *harness.Cast) []*sim.Fault {
@@ -57,7 +57,7 @@ var nobodyDecides = &harness.Drill{
 					return e.Node == referee && e.Broker == 0 && e.Text == harness.Addr(to, harness.BrokerPort)
 				}) > 0
 			}
-			return unless(routed(winner) && routed(rival), "it routed to only one")
+			return steps.Unless(routed(winner) && routed(rival), "it routed to only one")
 		}},
 		{Name: "one offset, two messages", Text: "each offset that the replaced master acknowledged holds another message in the surviving log", Check: func(r *harness.Run) string {
 			for _, offset := range *harness.State[rivalOffsets](r) {
@@ -70,8 +70,8 @@ var nobodyDecides = &harness.Drill{
 			return ""
 		}},
 		{Name: "the fork is detected", Text: "as a slave again the second master stops, although its epoch list equals the first one's", Check: func(r *harness.Run) string {
-			e, _ := r.Judge.First(event.RebuildNeeded, isDivergence)
-			return unless(e.Node == rival && r.Judge.Marks[diverged] == 1, "it did not stop")
+			e, _ := r.Judge.First(event.RebuildNeeded, steps.IsDivergence)
+			return steps.Unless(e.Node == rival && r.Judge.Marks[steps.Diverged] == 1, "it did not stop")
 		}},
 		neverTruncates,
 	},
@@ -86,11 +86,11 @@ func twoScripts(r *harness.Run, lasts time.Duration) {
 	r.After(time.Second, func() {
 		r.SetClassicRole(old, false)
 		r.Strike(sim.CrashExit, lasts+2*time.Second, old)
-		promote(r, rival)
+		steps.Promote(r, rival)
 	})
 	r.On(event.Serving, nil, func(event.Event) {
 		r.Load.Idle = false
-		promote(r, winner)
+		steps.Promote(r, winner)
 	})
 	send := wire.SendMessageRequest{ProducerGroup: "script", Topic: harness.Topic, DefaultTopic: "TBW102", DefaultTopicQueueNums: 1}
 	steps.EverySecond(r, 8*time.Second, 13*time.Second, func() {

@@ -30,7 +30,7 @@ var toController = &harness.Drill{
 	ID: "D2", Name: "classic-to-controller",
 	Story: "A classic group with data stops and restarts in controller mode. If the old master starts first, it is elected at once. If the slaves start first and lack its tail, nobody is elected until the old master is there.",
 	Needs: func(s *harness.Setup) string {
-		return unless(s.Groups == 1 && s.Replicas >= 2 && s.Replicas <= 3, "one group of two or three replicas")
+		return steps.Unless(s.Groups == 1 && s.Replicas >= 2 && s.Replicas <= 3, "one group of two or three replicas")
 	},
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		s.Groups, s.Replicas, s.Controllers, s.Rate, s.Unclean = 1, harness.Pick(rnd, 2, 3), 1, 20, rnd.Chance(1, 2)
@@ -55,21 +55,21 @@ var toController = &harness.Drill{
 	Assertions: []harness.Assertion{
 		{Name: "the old master is elected", Text: "it wins the first election, and needs no other broker for that", Check: func(r *harness.Run) string {
 			e, ok := r.Judge.First(event.Elected, nil)
-			return unless(ok && e.Broker == r.IDOf(oldMaster(r)) && (steps.Planned(r, slavesFirst) || e.At < r.Stamp(secondStarted)),
+			return steps.Unless(ok && e.Broker == r.IDOf(oldMaster(r)) && (steps.Planned(r, slavesFirst) || e.At < r.Stamp(secondStarted)),
 				fmt.Sprintf("broker %d was elected at %s", e.Broker, harness.Instant(e.At)))
 		}},
 		{Name: "the wrong order is refused", Text: "a slave that starts first is not ready and says to start the old master, also with unclean election on", Check: func(r *harness.Run) string {
 			if !steps.Planned(r, slavesFirst) {
 				return harness.Moot
 			}
-			return unless(r.Judge.Marks[slaveSaysWhy] > 0, "no condition says so")
+			return steps.Unless(r.Judge.Marks[slaveSaysWhy] > 0, "no condition says so")
 		}},
 		{Name: "every slave joins with its data", Text: "the SyncStateSet grows to all replicas without a rebuild", Check: func(r *harness.Run) string {
 			_, set := r.Truth.Newest(harness.GroupName(0))
-			return unless(len(set) == r.Setup.Replicas && r.Judge.Count(event.RebuildNeeded, nil) == 0, "the set is "+set.String())
+			return steps.Unless(len(set) == r.Setup.Replicas && r.Judge.Count(event.RebuildNeeded, nil) == 0, "the set is "+set.String())
 		}},
 		{Name: harness.NoLoss, Text: "the old master's tail survives", Check: func(r *harness.Run) string {
-			return unless(r.Judge.Ledger.Counts.Lost == 0, "acknowledged messages are lost")
+			return steps.Unless(r.Judge.Ledger.Counts.Lost == 0, "acknowledged messages are lost")
 		}},
 		neverTruncates,
 	},

@@ -1,0 +1,56 @@
+package matrix
+
+import (
+	"slices"
+	"time"
+
+	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/steps"
+)
+
+// Row is one single fault of the failure matrix.
+type Row struct {
+	Fault    string          // in words
+	Drill    *harness.Drill  // measures the row in every mode that has the fault
+	Variant  harness.Variant // of Drill; unique among the rows
+	Detail   string          // id of the drill that examines the fault in depth
+	Failover bool            // the fault takes the master away
+	Remedy   string          // what the operator does
+}
+
+// Settings adds the row's variant to the settings of a run of Drill.
+func (row Row) Settings(settings []harness.Option) []harness.Option {
+	return append(slices.Clone(settings), row.Variant.Option())
+}
+
+// Rows lists the failure matrix.
+func Rows() []Row {
+	return []Row{
+		{"A slave's host dies", singleFault, slaveCrash, "A1", false, "Restart it; it catches up and rejoins."},
+		{"The master's process exits", singleFault, masterExit, "A3", true, "Restart it. Resend unknown sends by key."},
+		{"The master's host loses power", singleFault, masterPowerLoss, "A3", true, "Restart it. Resend unknown sends by key."},
+		{"The master is cut off from the controllers", singleFault, controlPartition, "A5", true, "Repair the network. Never force a second master."},
+		{"The controller leader dies", singleFault, leaderCrash, "A7", false, "Restart it."},
+		{"The controllers lose their quorum", singleFault, quorumLoss, "A8", false, "Restore a majority first."},
+		{"The master's zone loses power", zoneOutage, spreadZones, "A9", true, "Start the zone's nodes with unchanged files."},
+		{"The master's disk is destroyed", singleFault, masterDiskLost, "A10", true, "Replace the disk. In classic mode, promote a slave first."},
+		{"A slave's disk is destroyed", slaveDiskFault, slaveDiskLost, "A11", false, "Replace the disk; the slave copies the log."},
+		{"A slave lags", singleFault, slaveLag, "A12", false, "Check its disk, its link and the replication throttle."},
+		{"A name server dies", namesrvCrash, oneNamesrv, "A13", false, "Restart it. Give clients several addresses."},
+	}
+}
+
+// Outcome is what one run of a row measured.
+type Outcome struct {
+	// Writable and Readable describe the group just before the fault was repaired.
+	Writable, Readable bool
+	// Lost counts acknowledged messages. A master fails while its slaves lag by 500 ms.
+	Lost int
+	// RTO is the longest time without an acknowledged send. Unless Writable, it includes the wait for the repair.
+	RTO time.Duration
+}
+
+// OutcomeOf reads the report of a row's run.
+func OutcomeOf(rep *harness.Report) Outcome {
+	return Outcome{rep.Marks[steps.Writable] > 0, rep.Marks[steps.Readable] > 0, rep.Lost, time.Duration(rep.WriteGapMillis) * time.Millisecond}
+}

@@ -1,0 +1,94 @@
+package matrix
+
+import (
+	"time"
+
+	"lockstep/internal/prng"
+	"lockstep/node/broker"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/steps"
+	"lockstep/sim"
+)
+
+var _ = harness.Register(theme, singleFault)
+
+const (
+	slaveCrash       harness.Variant = "slave-crash"
+	masterExit       harness.Variant = "master-exit"
+	masterPowerLoss  harness.Variant = "master-power-loss"
+	masterDiskLost   harness.Variant = "master-disk-lost"
+	controlPartition harness.Variant = "control-partition"
+	leaderCrash      harness.Variant = "leader-crash"
+	quorumLoss       harness.Variant = "quorum-loss"
+	slaveLag         harness.Variant = "slave-lag"
+)
+
+var singleFault = steps.Scripted(outage, injectSingleFault, harness.Drill{
+	ID: "A0", Name: "single-fault", Modes: anyMode,
+	Story:    "Exactly one fault of the failure matrix strikes a group of any mode. The group is writable before the repair exactly if its settings predict it.",
+	Variants: []harness.Variant{masterPowerLoss, masterExit, masterDiskLost, slaveCrash, slaveLag, controlPartition, leaderCrash, quorumLoss},
+	Pin: func(rnd *prng.Source, s *harness.Setup) {
+		s.Replicas, s.Controllers = harness.Pick(rnd, 2, 3, 3), 3
+		if !s.Is(controlPartition, leaderCrash, quorumLoss) {
+			drawMode(rnd, s)
+		}
+	},
+	Needs: func(s *harness.Setup) string {
+		switch s.Variant {
+		case controlPartition, leaderCrash, quorumLoss:
+			return needsControllers(s)
+		case masterExit, masterPowerLoss:
+			return ""
+		}
+		return steps.Replicas2(s)
+	},
+	Begin: steps.RebuildDiverged,
+	Assertions: []harness.Assertion{
+		steps.Assert("writable as predicted", "writes resume before the repair exactly if a master, its lease and enough replicas remain", func(r *harness.Run) string {
+			return steps.WritableIf(r, survives(&r.Setup))
+		}),
+		promisedLoss,
+	},
+})
+
+func injectSingleFault(r *harness.Run, lasts time.Duration) {
+	steps.ProbeAvailability(r, lasts)
+	master, slave, controllers := r.One("@master/a"), r.One("@slave/a/0"), r.Resolve("@controllers")
+	switch r.Setup.Variant {
+	case slaveCrash:
+		r.Strike(sim.CrashSilent, lasts, slave)
+	case slaveLag:
+		r.Strike(sim.DiskStall, lasts, slave)
+	case masterExit:
+		steps.WithLag(r, func() { r.Strike(sim.CrashExit, lasts, master) })
+	case masterPowerLoss:
+		steps.WithLag(r, func() { r.Strike(sim.PowerLoss, lasts, master) })
+	case masterDiskLost:
+		steps.WithLag(r, func() { steps.LoseHost(r, lasts, master) })
+		if r.Setup.Mode == broker.ModeClassic {
+			r.After(lasts, func() { steps.PromoteLongest(r) })
+		}
+	case controlPartition:
+		r.Sever(sim.Cut, lasts, []string{master}, controllers)
+	case leaderCrash:
+		r.Strike(sim.CrashSilent, lasts, controllers[0])
+	case quorumLoss:
+		r.Strike(sim.CrashSilent, lasts, controllers[:(len(controllers)+1)/2]...)
+	}
+}
+
+// survives predicts whether the group takes writes while the fault lasts.
+func survives(s *harness.Setup) bool {
+	leaseless := s.Lease != broker.LeaseRequired
+	switch s.Variant {
+	case slaveCrash, slaveLag:
+		return steps.SparesOne(s)
+	case leaderCrash:
+		return leaseless || s.Controllers >= 3
+	case quorumLoss:
+		return leaseless
+	case controlPartition:
+		return steps.SparesOne(s) || leaseless && s.Replicas == 1
+	}
+	return steps.SparesOne(s) && s.Mode != broker.ModeClassic
+}

@@ -1,0 +1,36 @@
+// Package matrix holds the rows of the failure matrix and the drills that measure them in every mode.
+package matrix
+
+import (
+	"fmt"
+	"time"
+
+	"lockstep/internal/prng"
+	"lockstep/node/broker"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/steps"
+)
+
+const theme harness.Theme = "matrix"
+
+// outage outlasts a failover, and the removal of a slave, under the default time-outs.
+const outage = 26 * time.Second
+
+var anyMode = []broker.Mode{broker.ModeController, broker.ModeClassic, broker.ModeDLedger}
+
+func drawMode(rnd *prng.Source, s *harness.Setup) {
+	s.Mode = harness.Pick(rnd, broker.ModeController, broker.ModeController, broker.ModeController, broker.ModeClassic, broker.ModeDLedger)
+	if s.Mode == broker.ModeClassic {
+		s.All, s.Min = false, s.Count
+	}
+}
+
+func needsControllers(s *harness.Setup) string {
+	return steps.Unless(s.Mode == broker.ModeController, fmt.Sprintf("controller mode for the variant %s", s.Variant))
+}
+
+// promisedLoss leaves the decision to the ledger, because users' settings may promise little.
+var promisedLoss = steps.Assert("loss stays within the promise", "a message is lost only if the fault took every electable copy that its SEND_OK stood for", func(r *harness.Run) string {
+	c := r.Judge.Ledger.Counts
+	return steps.Unless(c.Lost == c.LossAllowed, fmt.Sprintf("%d lost, %d of them allowed", c.Lost, c.LossAllowed))
+})

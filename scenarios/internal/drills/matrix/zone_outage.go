@@ -1,0 +1,94 @@
+package matrix
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"lockstep/internal/event"
+	"lockstep/internal/prng"
+	"lockstep/node/broker"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/steps"
+	"lockstep/sim"
+)
+
+var _ = harness.Register(theme, zoneOutage)
+
+const (
+	spreadZones    harness.Variant = "master-zone"
+	twoControllers harness.Variant = "two-controllers"
+	wholeSet       harness.Variant = "whole-set"
+)
+
+// darkZone is what A9 saw of the outage.
+type darkZone struct {
+	nodes   []string
+	reasons string // the surviving controllers' failed conditions
+}
+
+var zoneOutage = steps.Scripted(outage+6*time.Second, loseZone, harness.Drill{
+	ID: "A9", Name: "zone-outage", Modes: anyMode,
+	Story:    "The master's zone loses power, and later returns at once with its old files. With one broker, controller and name server in each zone the group fails over. With two controllers or the whole SyncStateSet in that zone it stays down and says why.",
+	Variants: []harness.Variant{spreadZones, twoControllers, wholeSet},
+	Pin: func(rnd *prng.Source, s *harness.Setup) {
+		s.Zones, s.Controllers, s.Namesrvs, s.NotCatchup = 3, 3, 3, 3*time.Second
+		if s.Is(spreadZones) {
+			drawMode(rnd, s)
+		}
+	},
+	Needs: func(s *harness.Setup) string {
+		if s.Is(spreadZones) {
+			return steps.Unless(s.Zones > 0, "at least one zone")
+		}
+		return cmp.Or(needsControllers(s), steps.Unless(s.Zones >= 3 && s.Replicas == 3 && s.Controllers == 3 && steps.SparesOne(s) && !s.Unclean,
+			"three zones, controllers and replicas, one replica to spare and clean elections, or variant=master-zone"))
+	},
+	Begin: steps.RebuildDiverged,
+	Assertions: []harness.Assertion{
+		steps.Assert("placement decides", "writes resume exactly if a controller majority, a name server and enough in-sync replicas are in other zones", placementDecides),
+		steps.Assert("refuses with the reason", "nobody is elected, and a surviving controller names what is missing", func(r *harness.Run) string {
+			reasons, want := harness.State[darkZone](r).reasons, "leader"
+			if r.Setup.Is(wholeSet) {
+				want = harness.GroupName(0)
+			}
+			return cmp.Or(steps.Never(event.Elected)(r), steps.Unless(strings.Contains(reasons, want), "the controllers say: "+reasons))
+		}, twoControllers, wholeSet),
+		steps.Assert("the zone returns as followers", "after a failover no returning broker takes the master's role", func(r *harness.Run) string {
+			if r.Judge.Marks[steps.Writable] == 0 {
+				return harness.Moot
+			}
+			e, took := r.Judge.First(event.Serving, func(e event.Event) bool { return steps.GroupIs(e, 0) && e.At > r.Stamp(steps.FaultEnded) })
+			return steps.Unless(!took, e.Node+" became master")
+		}),
+		steps.AllRejoin, promisedLoss,
+	},
+})
+
+func loseZone(r *harness.Run, lasts time.Duration) {
+	steps.ProbeAvailability(r, lasts)
+	dark, master, wait := harness.State[darkZone](r), r.One("@master/a"), time.Duration(0)
+	switch r.Setup.Variant {
+	case twoControllers:
+		r.Colocate(steps.Others(r.Resolve("@controllers"), r.Resolve("@zone/"+master)...)[0], master)
+	case wholeSet:
+		wait = r.Setup.NotCatchup + r.Setup.CheckSet + time.Second
+		r.Colocate(r.One("@slave/a/0"), master)
+		r.Sever(sim.Cut, wait+time.Second, []string{master}, r.Resolve("@slave/a/1"))
+	}
+	dark.nodes = r.Resolve("@zone/" + master)
+	r.After(wait, func() { steps.WithLag(r, func() { r.Strike(sim.PowerLoss, lasts-wait, dark.nodes...) }) })
+	r.After(lasts, func() { dark.reasons = steps.Complaints(r, r.Resolve("@controllers")...) })
+}
+
+func placementDecides(r *harness.Run) string {
+	s := &r.Setup
+	left := func(role string) int { return len(steps.Others(r.Resolve(role), harness.State[darkZone](r).nodes...)) }
+	brokers := left("@brokers/a")
+	elects := s.Mode == broker.ModeDLedger
+	if s.Mode == broker.ModeController {
+		heard := s.All || s.Count == 1 || s.Unclean || brokers > s.Replicas-s.Count // P21
+		elects = heard && left("@controllers") > s.Controllers/2 && !s.Is(wholeSet)
+	}
+	return steps.WritableIf(r, elects && brokers >= s.Copies() && left("@namesrvs") > 0)
+}

@@ -1,0 +1,128 @@
+package steps
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"lockstep/checker"
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/internal/prng"
+	"lockstep/node/broker"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/sim"
+)
+
+// Stamps of a scripted drill's fault.
+const (
+	FaultBegan = "fault began"
+	FaultEnded = "fault ended"
+)
+
+// Script injects a drill's faults, which end after lasts.
+type Script func(r *harness.Run, lasts time.Duration)
+
+// Scripted completes a drill whose plan is one stage. The drill's own Pin starts from one
+// group of three under a light load. The fault lasts longer under slower settings.
+func Scripted(lasts time.Duration, script Script, d harness.Drill) *harness.Drill {
+	pin, begin := d.Pin, d.Begin
+	d.Pin = func(rnd *prng.Source, s *harness.Setup) {
+		s.Groups, s.Replicas, s.Controllers, s.Namesrvs = 1, 3, 1, 1
+		s.Clients, s.Rate, s.Queues, s.BodyBytes, s.Throttle = 4, 8, 1, 128, 0
+		if pin != nil {
+			pin(rnd, s)
+		}
+	}
+	d.Begin = func(r *harness.Run) {
+		r.Post = r.AddPostman()
+		if begin != nil {
+			begin(r)
+		}
+		r.Stage(d.Name, func(f *sim.Fault) {
+			r.Note(FaultBegan)
+			r.Mark(FaultBegan)
+			r.After(time.Duration(f.For), func() { r.Note(FaultEnded) })
+			script(r, time.Duration(f.For))
+		})
+	}
+	d.Faults = func(c *harness.Cast) []*sim.Fault {
+		return []*sim.Fault{harness.Stage(d.Name, c.Between(0, 5*time.Second), lasts+c.Setup.Patience(), 0)} // any phase of the default scan
+	}
+	d.Chaos += int64(lasts + 7*time.Second)
+	d.Least = checker.Activity{Before: 20, After: 20, Marks: append(d.Least.Marks, FaultBegan)}
+	return &d
+}
+
+// ShortTimers pins time-outs under which a master is replaced within 8 s, and a slave dropped within 4 s.
+func ShortTimers(_ *prng.Source, s *harness.Setup) {
+	s.HeartbeatTimeout, s.ScanInterval, s.LeaseDuration = 3*time.Second, time.Second, 7*time.Second
+	s.NotCatchup, s.CheckSet, s.SlaveTimeout = 3*time.Second, time.Second, time.Second
+}
+
+// Durable pins acknowledgements that survive a power loss.
+func Durable(s *harness.Setup) { s.Flush, s.Class = broker.SyncFlush, ha.ClassDurable }
+
+// SetKey sets a key of the daemons, replacing a drawn value.
+func SetKey(s *harness.Setup, key, value string) {
+	s.Daemons = append(slices.DeleteFunc(s.Daemons, func(o harness.Option) bool { return o.Name == key }), harness.Option{Name: key, Value: value})
+}
+
+// Assert is an assertion of a scripted drill. If variants are given, it is moot in all others.
+func Assert(name, text string, check func(r *harness.Run) string, variants ...harness.Variant) harness.Assertion {
+	return harness.Assertion{Name: name, Text: text, Check: func(r *harness.Run) string {
+		if r.Stamp(FaultEnded) == 0 || len(variants) > 0 && !r.Setup.Is(variants...) {
+			return harness.Moot
+		}
+		return check(r)
+	}}
+}
+
+// Unless is the result of an assertion: the complaint, unless it holds.
+func Unless(holds bool, complaint string) string {
+	if holds {
+		return ""
+	}
+	return complaint
+}
+
+// During lists group a's events of a kind while the scripted fault lasted.
+func During(r *harness.Run, kind event.Kind) (out []event.Event) {
+	for i := range r.Judge.Events {
+		if e := &r.Judge.Events[i]; e.Kind == kind && GroupIs(*e, 0) && e.At >= r.Stamp(FaultBegan) && e.At < r.Stamp(FaultEnded) {
+			out = append(out, *e)
+		}
+	}
+	return out
+}
+
+// Never checks that no event of a kind happened while the fault lasted.
+func Never(kind event.Kind) func(r *harness.Run) string {
+	return func(r *harness.Run) string {
+		if seen := During(r, kind); len(seen) > 0 {
+			return fmt.Sprintf("%s at %s: %v", seen[0].Node, harness.Instant(seen[0].At), seen[0])
+		}
+		return ""
+	}
+}
+
+// ReplicationLag is how far WithLag leaves the slaves behind.
+const ReplicationLag = 500 * time.Millisecond
+
+// WithLag holds back the master's replication stream and then injects a fault, so that the
+// fault meets an unreplicated tail. Recovery is measured from the fault.
+func WithLag(r *harness.Run, fault func()) {
+	if slaves := r.Resolve("@slaves/a"); len(slaves) > 0 {
+		r.Sever(sim.Cut, ReplicationLag+time.Millisecond, r.Resolve("@master/a"), slaves)
+	}
+	r.After(ReplicationLag, func() {
+		r.MeasureFromNow()
+		fault()
+	})
+}
+
+// LoseHost silences a broker's host and destroys its disk. It returns empty.
+func LoseHost(r *harness.Run, lasts time.Duration, host string) {
+	r.Strike(sim.CrashSilent, lasts, host)
+	r.Strike(sim.WipeDisk, lasts, host)
+}
