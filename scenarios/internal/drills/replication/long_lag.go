@@ -41,7 +41,7 @@ var longLag = &harness.Drill{
 		}
 		return faults
 	},
-	Chaos: int64(40 * time.Second),
+	Chaos: int64(48 * time.Second), // also outlasts the faults under the default timers
 	Least: checker.Activity{Before: 20, After: 20, Marks: []string{steps.LagBegan}},
 	Rare:  []string{steps.LagPassed},
 	Assertions: slices.Concat([]harness.Assertion{
