@@ -7,6 +7,7 @@ import (
 	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/internal/prng"
+	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/steps"
 	"lockstep/sim"
@@ -25,7 +26,11 @@ var longLag = &harness.Drill{
 		s.HeartbeatTimeout, s.ScanInterval, s.LeaseDuration = 7*time.Second, time.Second, 7*time.Second
 		steps.PinLag(rnd, s)
 	},
-	Broker: steps.PromptRetention,
+	Broker: func(r *harness.Run, l sim.Life, o *broker.Options) {
+		// A frame keeps the arrival time that it got on the narrow link, so large ones would outlast the run.
+		o.HATransferBatchSize = min(o.HATransferBatchSize, 4<<10)
+		steps.PromptRetention(r, l, o)
+	},
 	Begin: func(r *harness.Run) {
 		steps.StageLag(r)
 		r.Stage("lose-the-others", func(f *sim.Fault) {
