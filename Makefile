@@ -66,7 +66,7 @@ tidy:
 	$(GO) test -count=1 ./internal/tidy
 
 chaos:
-	bash .ci/chaos
+	bash .ci/chaos --exercise all
 
 interop:
 	bash chaos/interop/run

@@ -73,6 +73,9 @@ type daemon struct {
 	dir  string
 	port int               // remoting; port+1 is replication or raft; port+2 admin
 	proc *launcher.Process // nil before the first start
+
+	relay *relay     // in front of port+1, if an exercise cuts it
+	disk  *smallDisk // behind dir, if an exercise fills it
 }
 
 // Cluster is a running set of daemons.
@@ -85,13 +88,25 @@ type Cluster struct {
 // Start writes configurations, starts every daemon and waits until a broker
 // accepts writes.
 func Start(ctx context.Context, o Options) (*Cluster, error) {
+	c, err := layOut(o)
+	if err != nil {
+		return nil, err
+	}
+	if err := c.boot(ctx); err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// layOut assigns directories and ports, with room for a second name server.
+func layOut(o Options) (*Cluster, error) {
 	if entries, err := os.ReadDir(o.Data); err == nil && len(entries) > 0 {
 		return nil, fmt.Errorf("%s is not empty: give another --data directory", o.Data)
 	}
 	if err := os.MkdirAll(o.Data, 0o755); err != nil {
 		return nil, err
 	}
-	base, err := host.FreePorts(3 * (1 + controllers + replicas))
+	base, err := host.FreePorts(3 * (2 + controllers + replicas))
 	if err != nil {
 		return nil, err
 	}
@@ -103,19 +118,23 @@ func Start(ctx context.Context, o Options) (*Cluster, error) {
 	for i := range replicas {
 		c.add(fmt.Sprintf("broker-%d", i), "broker")
 	}
+	return c, nil
+}
+
+func (c *Cluster) boot(ctx context.Context) error {
 	for _, d := range c.daemons {
 		if err := os.WriteFile(d.dir+".conf", []byte(c.conf(d)), 0o644); err != nil {
-			return nil, err
+			return err
 		}
 		if err := c.start(d); err != nil {
 			c.Stop()
-			return nil, err
+			return err
 		}
 	}
 	if err := c.up(ctx); err != nil {
-		return nil, errors.Join(err, c.Stop())
+		return errors.Join(err, c.Stop())
 	}
-	return c, nil
+	return nil
 }
 
 // up waits until a broker accepts writes. A daemon that ends instead, because of its
@@ -171,7 +190,7 @@ func (c *Cluster) conf(d *daemon) string {
 		put("waitSecondsForService=2")
 	case "controller":
 		put("controllerDLegerSelfId=n%s", strings.TrimPrefix(d.name, "controller-"))
-		put("controllerDLegerPeers=%s", c.raftPeers("controller"))
+		put("controllerDLegerPeers=%s", c.raftPeers(d))
 		put("controllerRPCAddrs=%s", addrs(c.of("controller"), 0))
 		put("controllerStorePath=%s", filepath.Join(d.dir, "raft"))
 		put("initialiseControllers=true")
@@ -184,6 +203,9 @@ func (c *Cluster) conf(d *daemon) string {
 		put("brokerIP1=127.0.0.1")
 		put("haListenPort=%d", d.port+1)
 		lines = append(lines, c.modeLines(d)...)
+		if d.relay != nil {
+			put("haServerAddr=%s", d.relay.addr())
+		}
 		put("namesrvAddr=%s", c.Namesrv())
 		put("storePathRootDir=%s", filepath.Join(d.dir, "store"))
 		put("totalReplicas=%d", replicas)
@@ -326,15 +348,15 @@ func (c *Cluster) modeLines(d *daemon) []string {
 	if !c.o.DLedger {
 		return []string{"enableControllerMode=true", "controllerAddr=" + addrs(c.of("controller"), 0)}
 	}
-	return []string{"enableDLegerCommitLog=true", "dLegerPeers=" + c.raftPeers("broker"), "dLegerSelfId=n" + strings.TrimPrefix(d.name, "broker-"),
+	return []string{"enableDLegerCommitLog=true", "dLegerPeers=" + c.raftPeers(d), "dLegerSelfId=n" + strings.TrimPrefix(d.name, "broker-"),
 		fmt.Sprintf("dLegerElectionTimeoutMillis=%d", c.o.Heartbeat.Milliseconds()/5)}
 }
 
-// raftPeers lists the Raft addresses of the daemons of a kind.
-func (c *Cluster) raftPeers(kind string) string {
+// raftPeers lists the daemons of d's kind, as d's file names them.
+func (c *Cluster) raftPeers(d *daemon) string {
 	var peers []string
-	for i, p := range c.of(kind) {
-		peers = append(peers, fmt.Sprintf("n%d-127.0.0.1:%d", i, p.port+1))
+	for i, p := range c.of(d.kind) {
+		peers = append(peers, fmt.Sprintf("n%d-%s", i, p.peerAddr(d)))
 	}
 	return strings.Join(peers, ";")
 }

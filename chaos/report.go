@@ -53,7 +53,7 @@ func (c *Cluster) report(h *checker.History, q checker.QueueReport, found []chec
 
 // newReport is a report of a run with these options.
 func (o Options) newReport() *scenarios.Report {
-	rep := &scenarios.Report{Seed: o.Seed, Drill: "A3", Host: "process", Verdict: scenarios.Pass, Set: []scenarios.Option{
+	rep := &scenarios.Report{Seed: o.Seed, Drill: "A3", Host: "process", ClientProfile: "go", Verdict: scenarios.Pass, Set: []scenarios.Option{
 		{Name: "bin", Value: o.Bin}, {Name: "client", Value: o.Client}, {Name: "rounds", Value: fmt.Sprint(o.Rounds)}, {Name: "rate", Value: fmt.Sprint(o.Rate)}}}
 	if o.Flush != "" {
 		rep.Set = append(rep.Set, scenarios.Option{Name: "flush", Value: o.Flush})

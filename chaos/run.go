@@ -81,7 +81,7 @@ func MasterCrash(ctx context.Context, o Options) (*scenarios.Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	strikes, err := c.underLoad(ctx)
+	strikes, err := c.underLoad(ctx, c.strikeMasters)
 	if stop := c.Stop(); err == nil {
 		err = stop
 	}
@@ -97,8 +97,8 @@ func MasterCrash(ctx context.Context, o Options) (*scenarios.Report, error) {
 	return rep, nil
 }
 
-// underLoad produces and consumes while masters die.
-func (c *Cluster) underLoad(ctx context.Context) ([]strike, error) {
+// underLoad produces and consumes during the faults.
+func (c *Cluster) underLoad(ctx context.Context, faults func(context.Context, journals) ([]strike, error)) ([]strike, error) {
 	lasts := time.Duration(c.o.Rounds+1)*2*roundLimit + time.Minute
 	producer, err := c.client("produce", "--rate", fmt.Sprint(c.o.Rate), "--workers", "32", "--for", lasts.String())
 	if err != nil {
@@ -113,7 +113,7 @@ func (c *Cluster) underLoad(ctx context.Context) ([]strike, error) {
 		return nil, fmt.Errorf("start the stock consumer: %w", err)
 	}
 	defer consumer.proc.Kill() // no effect once it has ended
-	strikes, err := c.strikeMasters(ctx, journals{producer.file, consumer.file})
+	strikes, err := faults(ctx, journals{producer.file, consumer.file})
 	if err != nil {
 		return nil, err
 	}

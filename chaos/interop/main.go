@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -114,7 +115,7 @@ func produce(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	p, err := rocketmq.NewProducer(producer.WithNameServer(primitive.NamesrvAddr{o.namesrv}), producer.WithGroupName("chaos-producers"),
+	p, err := rocketmq.NewProducer(producer.WithNameServer(strings.Split(o.namesrv, ";")), producer.WithGroupName("chaos-producers"),
 		producer.WithRetry(2), producer.WithInstanceName(o.prefix))
 	if err != nil {
 		return fmt.Errorf("producer: %w", err)
@@ -193,7 +194,7 @@ func consume(ctx context.Context, o options) error {
 	if err != nil {
 		return err
 	}
-	c, err := rocketmq.NewPushConsumer(consumer.WithNameServer(primitive.NamesrvAddr{o.namesrv}), consumer.WithGroupName("chaos-consumers"),
+	c, err := rocketmq.NewPushConsumer(consumer.WithNameServer(strings.Split(o.namesrv, ";")), consumer.WithGroupName("chaos-consumers"),
 		consumer.WithConsumerModel(consumer.Clustering), consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset),
 		consumer.WithInstance(o.prefix))
 	if err != nil {

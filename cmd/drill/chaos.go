@@ -15,31 +15,28 @@ import (
 func chaosCommand() *cobra.Command {
 	var o chaos.Options
 	var out output
+	var names []string
 	c := &cobra.Command{
-		Use:   "chaos --bin LOCKSTEP --client INTEROP --data DIR",
-		Short: "Drill A3 on real processes under a stock RocketMQ client",
+		Use:   "chaos",
+		Short: "Run seven failure exercises on real processes under a stock RocketMQ client",
 		Long: `chaos starts three brokers, three controllers and a name server as processes on loopback,
-produces and consumes with a stock client, kills the master with SIGKILL (also while another
-replica is catching up), stops one with SIGSTOP, and reconciles every key with the logs on disk.`,
+produces and consumes with a stock client, injects a fault, and reconciles every key with the
+logs on disk. In a checkout it builds what it needs. The exercises:
+` + exerciseHelp(),
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if err := checkChaos(&o); err != nil {
 				return err
 			}
+			exercises, err := chooseExercises(names, o)
+			if err != nil {
+				return err
+			}
 			if err := out.open(); err != nil {
 				return err
 			}
-			ctx, stop := untilSignal(cmd)
-			defer stop()
 			o.Log = cmd.ErrOrStderr()
-			rep, err := chaos.MasterCrash(ctx, o)
-			switch {
-			case ctx.Err() != nil:
-				return &exitError{exitInterrupted, "chaos: interrupted; logs and stores are in " + o.Data}
-			case err != nil: // the cluster did not do what it must: a failed run, too
-				rep = chaos.Failed(o, err)
-			}
-			return finishChaos(cmd, rep, &out)
+			return runExercises(cmd, exercises, o, &out)
 		},
 	}
 	c.Flags().StringVar(&o.Bin, "bin", "", "the lockstep binary")
@@ -51,11 +48,7 @@ replica is catching up), stops one with SIGSTOP, and reconciles every key with t
 	c.Flags().StringVar(&o.Flush, "flush", "", "flushDiskType of the brokers (default SYNC_FLUSH)")
 	addWideFlag(c, &out.wide)
 	c.Flags().StringVar(&out.file, "json", "", "write the report to this file")
-	for _, f := range []string{"bin", "client", "data"} {
-		if err := c.MarkFlagRequired(f); err != nil {
-			panic(err) // the flag was defined above
-		}
-	}
+	c.Flags().StringSliceVar(&names, "exercise", nil, "exercises to run (default all; master-crash if --bin, --client and --data are all given)")
 	return c
 }
 
@@ -72,6 +65,9 @@ func checkChaos(o *chaos.Options) error {
 		flag string
 		path *string
 	}{{"bin", &o.Bin}, {"client", &o.Client}} {
+		if *f.path == "" {
+			continue
+		}
 		if _, err := os.Stat(*f.path); err != nil {
 			return fmt.Errorf("--%s: %w", f.flag, err)
 		}
@@ -83,9 +79,7 @@ func checkChaos(o *chaos.Options) error {
 	return nil
 }
 
-func finishChaos(cmd *cobra.Command, rep *scenarios.Report, out *output) error {
-	t := out.table(cmd)
-	t.add(rep, out.write(rep))
+func printChaos(cmd *cobra.Command, rep *scenarios.Report) {
 	w := cmd.OutOrStdout()
 	for _, e := range rep.Timeline {
 		fmt.Fprintf(w, "T+%7.3f  %s\n", e.At, e.What)
@@ -102,8 +96,4 @@ func finishChaos(cmd *cobra.Command, rep *scenarios.Report, out *output) error {
 	fmt.Fprintf(w, "sent %d, acknowledged %d, unknown %d, lost %d, duplicates %d, consumed %d, longest gap %.1fs without a send and %.1fs without a delivery, send p50 %.1f ms p99 %.1f ms before\n\n",
 		rep.Sent, rep.Acknowledged, rep.Unknown, rep.Lost, rep.Duplicates, rep.Consumed, float64(rep.WriteGapMillis)/1e3, float64(rep.ConsumeGapMillis)/1e3,
 		rep.SendMillis.Before.P50, rep.SendMillis.Before.P99)
-	if err := out.close(); err != nil {
-		return err
-	}
-	return t.finish()
 }

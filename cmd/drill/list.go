@@ -2,10 +2,12 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"lockstep/chaos"
 	"lockstep/scenarios"
 )
 
@@ -28,7 +30,7 @@ checks a function or a store without nodes, alike under run and live.`,
 				if d.Pure != nil {
 					host = "pure"
 				}
-				if d.Real {
+				if d.Real || slices.ContainsFunc(chaos.Exercises(), func(e chaos.Exercise) bool { return e.Drill == d.ID }) {
 					host += ", real"
 				}
 				fmt.Fprintf(out, "%-*s %-28s %s\n", width, d.ID, d.Name, host)

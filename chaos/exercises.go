@@ -1,0 +1,91 @@
+package chaos
+
+import (
+	"os"
+
+	"lockstep/checker"
+	"lockstep/internal/event"
+)
+
+// Exercises lists what drill chaos can do; docs/chaos.md has the criteria.
+func Exercises() []Exercise {
+	return []Exercise{
+		{Name: "slave-exit", Drill: "A1", Fault: "kill -9 of an in-sync slave", script: slaveExit},
+		{Name: "master-crash", Drill: "A3", Fault: "kill -9 of --rounds masters, then SIGSTOP of one"},
+		{Name: "controller-leader", Drill: "A7", Fault: "kill -9 of the controllers' leader", script: controllerLeader},
+		{Name: "controller-quorum", Drill: "A8", Fault: "the Raft links between all controllers are cut", script: controllerQuorum,
+			prepare: func(c *Cluster) error { return c.relayPeerPorts("controller") }},
+		{Name: "replication-partition", Drill: "A14", Fault: "the master's replication port is cut", script: replicationPartition,
+			prepare: func(c *Cluster) error { return c.relayPeerPorts("broker") }},
+		{Name: "disk-full", Drill: "A10", Fault: "the master's disk is filled (needs root or user namespaces)", script: diskFull,
+			prepare: (*Cluster).useSmallDisks},
+		{Name: "zone-outage", Drill: "A9", Fault: "SIGSTOP of the master, the controllers' leader and a name server", script: zoneOutage,
+			prepare: func(c *Cluster) error { c.add("namesrv-1", "namesrv"); return nil }},
+	}
+}
+
+func cutRelay(d *daemon) error  { d.relay.setCut(true); return nil }
+func healRelay(d *daemon) error { d.relay.setCut(false); return nil }
+
+func slaveExit(t *trial) {
+	t.inject(kill, t.kill, t.slave)
+	t.await("the SyncStateSet shrinks", t.setSize(replicas-1))
+	t.clientsSucceed("clients succeed on two replicas")
+	t.never("the master stays", t.logged(isElection))
+	t.inject("start", t.start, t.slave)
+}
+
+func controllerLeader(t *trial) {
+	failed := t.sendEnds(checker.Unknown)
+	t.inject(kill, t.kill, t.leader)
+	t.await("another controller leads", t.logged(isLeader))
+	t.hold(t.o.Heartbeat + leaseOver) // the lease of the dead leader ends
+	t.clientsSucceed("clients succeed under the new leader")
+	t.never("no send fails", failed)
+	t.never("the master stays", t.logged(isElection))
+	t.inject("start", t.start, t.leader)
+	t.await("the old leader is ready again", func() bool { return t.leader.probe("/readyz") })
+}
+
+func controllerQuorum(t *trial) {
+	t.inject("cut the Raft port of", cutRelay, t.of("controller")...)
+	t.await("the master writes while its lease lasts", t.sendEnds(checker.Done))
+	t.await("the master's lease expires", t.logged(func(e event.Event) bool { return e.Kind == event.LeaseExpired }))
+	acknowledged := t.sendEnds(checker.Done)
+	t.await("sends fail without a lease", t.sendEnds(checker.Unknown))
+	t.hold(t.o.Heartbeat)
+	t.never("nothing is acknowledged without a lease", acknowledged)
+	t.never("no minority chooses a leader", t.logged(isLeader))
+	t.never("no minority elects a master", t.logged(isElection))
+	t.inject("heal the Raft port of", healRelay, t.of("controller")...)
+}
+
+func replicationPartition(t *trial) {
+	t.inject("cut the replication port of", cutRelay, t.master)
+	acknowledged := t.sendEnds(checker.Done)
+	t.await("the SyncStateSet shrinks to the master", t.setSize(1))
+	t.await("sends fail below minInSyncReplicas", t.sendEnds(checker.Unknown))
+	t.hold(t.o.Heartbeat)
+	t.never("the master acknowledges nothing alone", acknowledged)
+	t.inject("heal the replication port of", healRelay, t.master)
+}
+
+func diskFull(t *trial) {
+	t.inject("fill the disk of", func(d *daemon) error { return d.disk.fill() }, t.master)
+	t.await("the broker stays up and its metrics show the full disk", func() bool {
+		used, err := t.master.process().Gauge(t.ctx, "lockstep_broker_disk_used_ratio")
+		return err == nil && used > 0.95
+	})
+	t.await("a healthy replica takes over", t.logged(func(e event.Event) bool { return e.Kind == event.Serving && e.Node != t.master.name }))
+	t.clientsSucceed("clients succeed while the disk is full")
+	t.inject("free the disk of", func(d *daemon) error { return os.Remove(d.disk.ballast()) }, t.master)
+}
+
+func zoneOutage(t *trial) {
+	zone := []*daemon{t.of("namesrv")[0], t.leader, t.master}
+	t.inject(stand, t.freeze, zone...)
+	t.await("the other zones choose a controller leader", t.logged(isLeader))
+	t.await("the other zones elect a master", t.logged(isElection))
+	t.clientsSucceed("clients succeed without the zone")
+	t.inject(goOn, t.thaw, zone...)
+}
