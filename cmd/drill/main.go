@@ -39,11 +39,12 @@ simulated disks and networks. Every run is judged; the same seed gives the same 
   drill run A3               one drill, one seed
   drill run --all            every drill once: the table of verdicts
   drill sweep --seeds 1..200 many seeds
+  drill rehearse -c FILE     what your broker.conf promises, and what each fault costs
   drill replay A3:17         one run again: what went wrong`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
-	root.AddCommand(listCommand(), runCommand(), sweepCommand(), replayCommand(), mutantsCommand(), chaosCommand(), sessionCommand(), liveCommand(), workerCommand())
+	root.AddCommand(listCommand(), runCommand(), rehearseCommand(), sweepCommand(), replayCommand(), mutantsCommand(), chaosCommand(), sessionCommand(), liveCommand(), workerCommand())
 	root.AddCommand(append(baselineCommands(), benchCommand(), maelstromCommand())...)
 	err := root.Execute()
 	var exit *exitError

@@ -21,6 +21,7 @@ type settingFlags struct {
 	allowUnknown bool
 	set          []string
 	profile      string
+	loaded       []*properties.File // by read
 }
 
 func (f *settingFlags) add(c *cobra.Command) {
@@ -51,6 +52,7 @@ func (f *settingFlags) read(report io.Writer) ([]scenarios.Option, error) {
 		}
 		files = append(files, file)
 	}
+	f.loaded = files
 	conf, err := scenarios.Configured(f.allowUnknown, files...)
 	if err != nil {
 		return nil, err

@@ -1,0 +1,128 @@
+package main
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+
+	"github.com/spf13/cobra"
+
+	"lockstep/scenarios"
+	"lockstep/scenarios/pool"
+	"lockstep/scenarios/rehearse"
+)
+
+func rehearseCommand() *cobra.Command {
+	var f rehearseFlags
+	c := &cobra.Command{
+		Use:   "rehearse -c broker.conf [-c controller.conf]",
+		Short: "Review a configuration: its contract, and the loss and recovery time of each fault",
+		Long: `rehearse states what a configuration of any mode promises, runs each fault of the failure matrix
+against it in the simulator, and names the lines that cost safety or time. It dials no address
+in the files. It exits 1 if --require is not met or a run fails, and 2 on bad input.`,
+		Example: `  drill rehearse -c deploy/conf/orders.conf --require rpo=0,rto=45s
+  drill rehearse -c new.conf --compare old.conf --html report.html`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
+	}
+	f.add(c)
+	return c
+}
+
+func (f *rehearseFlags) run(cmd *cobra.Command) error {
+	if err := f.parse(cmd); err != nil {
+		return err
+	}
+	configurations := [][]string{f.settings.files}
+	if n := len(f.compare); n > 0 {
+		configurations = append(configurations, slices.Concat(f.compare, f.settings.files[min(n, len(f.settings.files)):]))
+	}
+	var rehearsals []*rehearse.Rehearsal
+	for _, files := range configurations {
+		r, err := f.review(files)
+		if err != nil {
+			return err
+		}
+		rehearsals = append(rehearsals, r)
+	}
+	if err := f.probeReports(); err != nil {
+		return err
+	}
+	for _, r := range rehearsals {
+		if err := f.measure(cmd, r); err != nil {
+			return err
+		}
+	}
+	rep := rehearse.Summarize(f.seeds, f.requirement, rehearsals...)
+	if err := errors.Join(rep.WriteText(cmd.OutOrStdout()), saveReport(f.html, rep.WriteHTML), saveReport(f.json, rep.WriteJSON)); err != nil {
+		return err
+	}
+	if !rep.Passed {
+		return errFailed
+	}
+	return nil
+}
+
+func (f *rehearseFlags) measure(cmd *cobra.Command, r *rehearse.Rehearsal) error {
+	ctx, stop := untilSignal(cmd)
+	defer stop()
+	faults := r.Measured()
+	total, begun, failed := len(faults)*int(f.lastSeed-f.firstSeed+1), 0, 0
+	cmd.PrintErrf("rehearsing %s: %d faults, %d runs\n", r.Name, len(faults), total)
+	progress := newProgress(cmd.ErrOrStderr(), total, 0)
+	workers := &pool.Pool{Workers: min(f.jobs, total), Report: func(rep *scenarios.Report) {
+		r.Add(rep)
+		if rep.Verdict != scenarios.Pass {
+			failed++
+		}
+		progress.step(failed)
+	}}
+	err := workers.Run(ctx, func() (pool.Job, bool) {
+		i := begun
+		begun++
+		return faults[i%len(faults)].Job(f.firstSeed + uint64(i/len(faults))), i < total
+	})
+	if ctx.Err() != nil {
+		return &exitError{exitInterrupted, "rehearse: interrupted; no report was written"}
+	}
+	return err
+}
+
+// probeReports refuses, before any run, a report file that cannot be written or would replace an input.
+func (f *rehearseFlags) probeReports() error {
+	taken := slices.Concat(f.settings.files, f.compare)
+	for _, name := range []string{f.html, f.json} {
+		if name == "" {
+			continue
+		}
+		file, err := os.OpenFile(name, os.O_CREATE|os.O_WRONLY, 0o666)
+		if err != nil {
+			return fmt.Errorf("cannot write the report: %w", err)
+		}
+		info, err := file.Stat()
+		if err := errors.Join(err, file.Close()); err != nil {
+			return err
+		}
+		for _, other := range taken {
+			if used, err := os.Stat(other); err == nil && info.Mode().IsRegular() && os.SameFile(info, used) {
+				return fmt.Errorf("the report would overwrite %s: choose another name", other)
+			}
+		}
+		taken = append(taken, name)
+	}
+	return nil
+}
+
+func saveReport(name string, render func(io.Writer) error) error {
+	if name == "" {
+		return nil
+	}
+	var b bytes.Buffer
+	if err := render(&b); err != nil {
+		return err
+	}
+	return os.WriteFile(name, b.Bytes(), 0o666)
+}

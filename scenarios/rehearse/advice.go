@@ -1,0 +1,118 @@
+package rehearse
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"lockstep/internal/ha"
+	"lockstep/internal/properties"
+	"lockstep/node/broker"
+)
+
+// Cost is what a setting gives up.
+type Cost string
+
+// The costs.
+const (
+	Safety   Cost = "safety"
+	Downtime Cost = "time"
+)
+
+// Advice is one change that would make the configuration safer or quicker to recover.
+type Advice struct {
+	Costs  Cost   `json:"costs"`
+	Why    string `json:"why"`
+	Where  string `json:"where"`  // file and line, or the place that lacks the line
+	Change string `json:"change"` // the line to write
+}
+
+// rule is advice with its condition.
+type rule struct {
+	applies     bool
+	change, why string
+}
+
+func (r *Rehearsal) advise() []Advice {
+	out := []Advice{}
+	add := func(cost Cost, rules []rule) {
+		for _, x := range rules {
+			if key, _, _ := strings.Cut(x.change, "="); x.applies {
+				out = append(out, Advice{cost, x.why, r.where(key), x.change})
+			}
+		}
+	}
+	add(Safety, r.safetyRules())
+	add(Downtime, r.timeRules())
+	s := &r.setup
+	if s.Replicas > s.Copies() && s.Replicas-inLargestZone(s, s.Replicas) < s.Copies() || s.Controllers >= 3 && 2*inLargestZone(s, s.Controllers) >= s.Controllers {
+		out = append(out, Advice{Downtime, "One zone holds so many servers that writes stop without it.", "placement", "--zones a,b,c"})
+	}
+	if s.Profile.Stock() && s.Mode != broker.ModeClassic && s.Replicas > 1 {
+		out = append(out, Advice{Downtime, "Stock clients keep a dead master's address for up to 30 s, however quick the election is.", "Java clients", "setPollNameServerInterval(5000)"})
+	}
+	return out
+}
+
+func (r *Rehearsal) safetyRules() []rule {
+	s := &r.setup
+	controlled, alone := s.Mode == broker.ModeController, holders(s) == 1 && s.Replicas > 1
+	role, count := r.value("brokerRole"), r.value("inSyncReplicas")
+	const noSlave = "SEND_OK waits for no slave, so the newest messages can be lost with the master. Waiting adds a round trip to each send."
+	return []rule{
+		{alone && (role == "ASYNC_MASTER" || role == "" && !controlled), "brokerRole=SYNC_MASTER", noSlave},
+		{alone && controlled && (role != "ASYNC_MASTER" || r.value("allAckInSyncStateSet") == "FALSE"), "allAckInSyncStateSet=true", noSlave},
+		{alone && !controlled && count == "1", "inSyncReplicas=2", noSlave},
+		{controlled && s.Copies() == 1 && s.Replicas > 1, "minInSyncReplicas=2", "Once the slaves drop out, the master goes on with the only copy. With a floor of 2 it refuses writes instead."},
+		{s.Flush == broker.AsyncFlush, "flushDiskType=SYNC_FLUSH", "A power cut at all holders of a message loses it. Flushing first adds a disk sync to each send."},
+		{s.Class == ha.ClassReceived && holders(s) > 1, "ackClass=durable", "Slaves acknowledge from memory, so their copies may not survive a power cut."},
+		{s.Unclean, "enableElectUncleanMaster=false", "A replica that lacks acknowledged messages can be elected without an operator's decision."},
+		{controlled && s.Lease != broker.LeaseRequired && holders(s) < s.Replicas, "writeLease=required", "A master that was replaced during a partition can go on acknowledging messages."},
+	}
+}
+
+func (r *Rehearsal) timeRules() []rule {
+	s, usual := &r.setup, broker.DefaultOptions()
+	controlled, noSpare := s.Mode == broker.ModeController, s.Replicas <= s.Copies()
+	blocked := "deliveries"
+	if s.All {
+		blocked = "every send"
+	}
+	const addReplica = "Writes need every replica, so any broker's failure stops them. Add brokers."
+	return []rule{
+		{noSpare && s.Mode != broker.ModeDLedger, fmt.Sprintf("totalReplicas=%d", max(3, s.Replicas+1)), addReplica},
+		{noSpare && s.Mode == broker.ModeDLedger, "dLegerPeers=<three members>", addReplica},
+		{s.Mode == broker.ModeClassic, "controllerAddr=<three controllers>", "Classic mode has no automatic failover. docs/modes.md describes the move to controller mode."},
+		{controlled && s.Controllers < 3, "controllerAddr=<three controllers>", "One controller's failure stops elections and lease renewals."},
+		{s.Namesrvs == 1, "namesrvAddr=<two or more name servers>", "While the only name server is down, clients cannot start or find a new master."},
+		{controlled && s.HeartbeatTimeout > usual.ControllerHeartBeatTimeout, fmt.Sprintf("controllerHeartBeatTimeoutMills=%d", usual.ControllerHeartBeatTimeout.Milliseconds()),
+			fmt.Sprintf("A silent master is noticed only after %v.", s.HeartbeatTimeout)},
+		{s.Lease == broker.LeaseRequired && s.LeaseDuration > usual.LeaseDuration, fmt.Sprintf("writeLeaseMillis=%d", usual.LeaseDuration.Milliseconds()),
+			fmt.Sprintf("A silent master is replaced only after its lease of %v.", s.LeaseDuration)},
+		{(s.All || controlled) && !noSpare && s.NotCatchup >= usual.HAMaxTimeSlaveNotCatchup, "haMaxTimeSlaveNotCatchup=8000",
+			fmt.Sprintf("One silent slave blocks %s for %v or more. A shorter limit also drops slaves that only stall briefly.", blocked, s.NotCatchup)},
+	}
+}
+
+// fileWith is the first file that sets a key, or nil.
+func (r *Rehearsal) fileWith(key string) *properties.File {
+	if i := slices.IndexFunc(r.in.Files, func(f *properties.File) bool { return f.Has(key) }); i >= 0 {
+		return r.in.Files[i]
+	}
+	return nil
+}
+
+// value is a key's value in upper case, or "".
+func (r *Rehearsal) value(key string) string {
+	if f := r.fileWith(key); f != nil {
+		return strings.ToUpper(f.Entry(key).Value)
+	}
+	return ""
+}
+
+func (r *Rehearsal) where(key string) string {
+	if f := r.fileWith(key); f != nil {
+		return f.Where(f.Entry(key))
+	}
+	return "add to " + r.Name
+}

@@ -1,0 +1,66 @@
+package rehearse
+
+import (
+	"strings"
+	"time"
+
+	"lockstep/node/broker"
+	"lockstep/scenarios"
+)
+
+// Term is one part of an estimated recovery time.
+type Term struct {
+	Name   string `json:"name"`
+	Millis Millis `json:"millis"`
+}
+
+// Formula estimates a recovery time from the settings alone, with each term at its longest.
+type Formula []Term
+
+// Total is the sum of the terms.
+func (f Formula) Total() (sum Millis) {
+	for _, t := range f {
+		sum += t.Millis
+	}
+	return sum
+}
+
+// String spells the sum out.
+func (f Formula) String() string {
+	var terms []string
+	for _, t := range f {
+		terms = append(terms, t.Name+" "+t.Millis.Duration().String())
+	}
+	return strings.Join(terms, " + ")
+}
+
+// formula is nil for a fault that interrupts nothing, or that only a repair ends.
+func formula(s *scenarios.Setup, row scenarios.MatrixRow) Formula {
+	term := func(name string, d time.Duration) Term { return Term{name, Millis(d.Milliseconds())} }
+	clients := s.Profile.Options()
+	retry := term("client retry", clients.SendMsgMaxTimeoutPerRequest+clients.RetryBackoffMax)
+	switch {
+	case s.Replicas <= s.Copies():
+		return nil
+	case s.All && (row.Variant == slaveCrash || row.Variant == slaveLag):
+		return Formula{term("catch-up time-out", s.NotCatchup), term("set check", s.CheckSet), retry}
+	case !row.Failover || s.Mode == broker.ModeClassic:
+		return nil
+	}
+	detect := term("heartbeat time-out", s.HeartbeatTimeout)
+	if s.Lease == broker.LeaseRequired && s.LeaseDuration > s.HeartbeatTimeout {
+		detect = term("lease", s.LeaseDuration)
+	}
+	f := Formula{detect, term("scan phase", s.ScanInterval)}
+	if s.Mode == broker.ModeDLedger {
+		f = Formula{term("election time-out", 2*brokerOptions(s).DLegerElectionTimeout)}
+	}
+	rtt := 2 * time.Duration(max(s.World.Net.Delay.Hi, s.World.Net.ZoneDelay.Hi))
+	commit := rtt + time.Duration(s.World.DiskSync.Hi)
+	const roleSteps = 4 // notice, barrier, a slave's handshake, its entry into the set
+	f = append(f, term("commit", commit), term("role switch", roleSteps*commit), term("route", rtt))
+	if s.Profile.Stock() {
+		f = append(f, term("route poll", clients.PollNameServerInterval))
+	}
+	return append(f, retry)
+}

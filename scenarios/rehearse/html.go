@@ -1,0 +1,52 @@
+package rehearse
+
+import (
+	_ "embed"
+	"fmt"
+	"io"
+	"slices"
+
+	"lockstep/checker"
+	"lockstep/internal/page"
+)
+
+//go:embed report.html
+var htmlTemplate string
+
+// WriteHTML writes the report as one self-contained page.
+func (rep *Report) WriteHTML(w io.Writer) error { return page.New(htmlTemplate).Execute(w, rep) }
+
+// RTOChart shows each fault's recovery time against the required one.
+func (r *Rehearsal) RTOChart(q Requirement) page.Chart {
+	c := page.Chart{Title: fmt.Sprintf("Time without an acknowledged send (%s client)", r.ClientProfile), Series: []string{"p50", "p99", "worst"}, Limit: q.RTO.Duration()}
+	if q.RTO > 0 {
+		c.Title += "; the dashed line is the required RTO"
+	}
+	for _, f := range r.Measured() {
+		lane := page.Lane{Label: f.label(), Note: "down " + untilRepair}
+		if f.RTO != nil {
+			lane.Note = f.RTO.Worst.String() + " s"
+			for i, end := range []Millis{f.RTO.P50, f.RTO.P99, f.RTO.Worst} {
+				lane.Spans = append(lane.Spans, page.Span{From: lane.End(), To: end.Duration(), Series: i})
+			}
+		}
+		c.Lanes = append(c.Lanes, lane)
+	}
+	return c
+}
+
+// StageChart shows where the time of each failover goes.
+func (r *Rehearsal) StageChart() page.Chart {
+	c := page.Chart{Title: fmt.Sprintf("Failover by stage, medians (%s client)", r.ClientProfile), Series: stageNames}
+	for _, f := range r.Faults {
+		lane := page.Lane{Label: f.Name}
+		for _, s := range f.Stages {
+			lane.Spans = append(lane.Spans, page.Span{From: lane.End(), To: s.P50.Duration(), Series: slices.Index(checker.Stages, s.Name)})
+		}
+		if lane.Spans != nil {
+			lane.Note = fmt.Sprintf("%.1f s", lane.End().Seconds())
+			c.Lanes = append(c.Lanes, lane)
+		}
+	}
+	return c
+}

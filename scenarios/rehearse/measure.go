@@ -1,0 +1,135 @@
+package rehearse
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"lockstep/checker"
+	"lockstep/scenarios"
+	"lockstep/scenarios/pool"
+)
+
+// Millis is a simulated time in milliseconds.
+type Millis int64
+
+// Duration converts the time.
+func (m Millis) Duration() time.Duration { return time.Duration(m) * time.Millisecond }
+
+// String is the time in seconds.
+func (m Millis) String() string { return fmt.Sprintf("%.1f", m.Duration().Seconds()) }
+
+// Spread summarizes one time over the seeds.
+type Spread struct {
+	P50   Millis `json:"p50"`
+	P99   Millis `json:"p99"`
+	Worst Millis `json:"worst"`
+}
+
+func spreadOf(millis []int64) Spread {
+	at := func(percent int) Millis { return Millis(checker.Percentile(millis, percent)) }
+	return Spread{at(50), at(99), at(100)}
+}
+
+// Stage is the time from the fault to the end of one stage of a failover.
+type Stage struct {
+	Name checker.Stage `json:"name"`
+	Spread
+}
+
+// Fault is one row of the failure matrix: what the contract says, and what the runs measured.
+type Fault struct {
+	ID      scenarios.Variant `json:"id"`
+	Name    string            `json:"name"`
+	Single  bool              `json:"single"` // requirements cover it
+	Remedy  string            `json:"remedy"`
+	CanLose string            `json:"canLose"` // by the contract; "" for nothing
+	Formula Formula           `json:"formula,omitempty"`
+	LeftOut string            `json:"leftOut,omitempty"` // why it was not run
+
+	Runs       int     `json:"runs"`
+	Unwritable int     `json:"unwritableRuns"` // writes waited for the repair
+	Unreadable int     `json:"unreadableRuns"`
+	LossyRuns  int     `json:"lossyRuns"`
+	Lost       int     `json:"lost"`                    // acknowledged messages, in the worst run
+	RTO        *Spread `json:"rtoMillis"`               // nil if a run waited for the repair
+	ConsumeGap *Spread `json:"consumeGapMillis"`        // the same for deliveries
+	Stages     []Stage `json:"stageMillis,omitempty"`   // of failovers
+	Slowest    string  `json:"replaySlowest,omitempty"` // commands
+	Lossiest   string  `json:"replayLoss,omitempty"`
+
+	row      scenarios.MatrixRow
+	settings []scenarios.Option
+	samples  []sample
+}
+
+// sample is what is kept of one run.
+type sample struct {
+	scenarios.MatrixOutcome
+	seed       uint64
+	consumeGap Millis
+	stages     map[string]int64
+	failure    string // of a run that did not pass
+}
+
+// Job is the fault's run with a seed.
+func (f *Fault) Job(seed uint64) pool.Job {
+	return pool.Job{Drill: f.row.Drill, Seed: seed, Settings: f.settings}
+}
+
+// Add takes the report of a Job, in any order.
+func (r *Rehearsal) Add(rep *scenarios.Report) {
+	s := sample{MatrixOutcome: scenarios.OutcomeOf(rep), seed: rep.Seed, consumeGap: Millis(rep.ConsumeGapMillis), stages: rep.RTOMillis}
+	if rep.Verdict != scenarios.Pass {
+		s.failure = fmt.Sprintf("%s: %s", rep.Verdict, rep.Reason)
+	}
+	for _, f := range r.Faults {
+		if slices.Equal(f.settings, rep.Set) {
+			f.samples = append(f.samples, s)
+		}
+	}
+}
+
+func (r *Rehearsal) replay(f *Fault, s sample) string {
+	return fmt.Sprintf("%s replay %s:%d --set variant=%s %s", r.in.Program, f.row.Drill.ID, s.seed, f.ID, r.in.Flags)
+}
+
+func (r *Rehearsal) summarize(f *Fault) {
+	if f.Runs = len(f.samples); f.Runs == 0 {
+		return
+	}
+	slices.SortFunc(f.samples, func(a, b sample) int { return cmp.Compare(a.seed, b.seed) })
+	var sends, reads []int64
+	for _, s := range f.samples {
+		sends, reads = append(sends, s.RTO.Milliseconds()), append(reads, int64(s.consumeGap))
+		f.LossyRuns += min(1, s.Lost)
+		if s.Lost > f.Lost {
+			f.Lost, f.Lossiest = s.Lost, r.replay(f, s)
+		}
+		if !s.Writable {
+			f.Unwritable++
+		}
+		if !s.Readable {
+			f.Unreadable++
+		}
+	}
+	f.Slowest = r.replay(f, slices.MaxFunc(f.samples, func(a, b sample) int { return cmp.Compare(a.RTO, b.RTO) }))
+	if i := slices.IndexFunc(f.samples, func(s sample) bool { return !s.Writable }); i >= 0 {
+		f.Slowest = r.replay(f, f.samples[i])
+		return // the times would only say how long the drill waits before it repairs
+	}
+	rto, consumeGap := spreadOf(sends), spreadOf(reads)
+	f.RTO, f.ConsumeGap = &rto, &consumeGap
+	for _, stage := range checker.Stages {
+		var times []int64
+		for _, s := range f.samples {
+			if ms, reached := s.stages[string(stage)]; reached {
+				times = append(times, ms)
+			}
+		}
+		if f.row.Failover && len(times) > 0 {
+			f.Stages = append(f.Stages, Stage{stage, spreadOf(times)})
+		}
+	}
+}

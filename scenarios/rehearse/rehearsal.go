@@ -1,0 +1,76 @@
+// Package rehearse reviews a configuration: it states the reliability contract, measures each
+// row of the failure matrix in the simulator, and checks both against requirements.
+package rehearse
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"lockstep/internal/properties"
+	"lockstep/node/broker"
+	"lockstep/scenarios"
+)
+
+// Input is a configuration to rehearse.
+type Input struct {
+	Files    []*properties.File // at least one; the first gives the rehearsal its name
+	Settings []scenarios.Option // of the files and the command line
+	Notes    []string           // what the runs leave out or assume
+	Program  string             // how drill is called
+	Flags    string             // that give drill replay the same settings
+}
+
+// Rehearsal is the review of one configuration.
+type Rehearsal struct {
+	Name          string    `json:"name"`
+	Cluster       string    `json:"cluster"`
+	ClientProfile string    `json:"clientProfile"`
+	Contract      []Clause  `json:"contract"`
+	Faults        []*Fault  `json:"faults"`
+	Advice        []Advice  `json:"advice"`
+	Defaults      []Default `json:"defaults"`
+	Notes         []string  `json:"notes,omitempty"`
+
+	in    Input
+	setup scenarios.Setup
+}
+
+// New reviews the settings. The caller then runs the Job of each fault that is not left out,
+// gives the reports to Add, and calls Summarize.
+func New(in Input) (*Rehearsal, error) {
+	r := &Rehearsal{Name: in.Files[0].Name, Notes: in.Notes, in: in, setup: scenarios.StandardSetup()}
+	rows := scenarios.FailureMatrix()
+	always := rows[slices.IndexFunc(rows, func(row scenarios.MatrixRow) bool { return row.Variant == masterExit })]
+	options, err := scenarios.Drawn(always.Drill, 1, always.Settings(in.Settings))
+	s := &r.setup
+	for _, o := range options {
+		err = errors.Join(err, s.Apply(o.Name, o.Value))
+	}
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", r.Name, err)
+	}
+	r.Cluster = fmt.Sprintf("%v mode; replicas %d, controllers %d, name servers %d, zones %d; %d sends/s", s.Mode, s.Replicas, s.Controllers, s.Namesrvs, s.Zones, s.Rate)
+	r.ClientProfile, r.Contract, r.Advice, r.Defaults = s.Profile.String(), contract(s), r.advise(), r.differingDefaults()
+	for _, row := range rows {
+		f := &Fault{ID: row.Variant, Name: row.Fault, Remedy: row.Remedy, CanLose: canLose(s, row), Formula: formula(s, row),
+			Single: row.Variant != quorumLoss || s.Controllers < 3, row: row, settings: row.Settings(in.Settings)}
+		var unfit *scenarios.UnfitError
+		if err := scenarios.Check(row.Drill, 1, f.settings); errors.As(err, &unfit) {
+			f.LeftOut = "needs " + unfit.Needs
+		} else if err != nil {
+			return nil, fmt.Errorf("%s: %w", r.Name, err)
+		}
+		r.Faults = append(r.Faults, f)
+	}
+	return r, nil
+}
+
+// Measured lists the faults that this configuration can be run with.
+func (r *Rehearsal) Measured() []*Fault {
+	return slices.DeleteFunc(slices.Clone(r.Faults), func(f *Fault) bool { return f.LeftOut != "" })
+}
+
+func brokerOptions(s *scenarios.Setup) broker.Options {
+	return s.BrokerOptions(0, scenarios.BrokerNode(0, 0))
+}
