@@ -55,7 +55,7 @@ func (w *Walk) replicate(i int, b *broker) {
 }
 
 func (w *Walk) sendAck(i int, b *broker) {
-	if !b.up || b.role != slave || b.mySession == 0 {
+	if !b.up || b.role != slave && !w.rules.KeepUpstream || b.mySession == 0 {
 		return
 	}
 	off := b.durable
@@ -219,6 +219,9 @@ func (w *Walk) elect(int, *broker) {
 		return
 	}
 	j := candidates[w.rnd.Intn(len(candidates))]
+	if w.waitsForLease() {
+		w.leaseEnded = c.epoch
+	}
 	old := c.set | c.retained
 	c.master, c.masterBoot = j, c.boot[j]
 	c.epoch++

@@ -2,7 +2,7 @@ package model
 
 // The count policy: a record is acknowledged once Rules.Count members hold it, so a
 // member of the set may lack it (P21). The policy needs a lease. The model has no clock,
-// so an election ends the old master's acknowledgements at once.
+// so an election that waits for it ends the old master's acknowledgements at once.
 
 // Counting returns every rule on, with acknowledgement by count members.
 func Counting(count int) Rules {
@@ -24,7 +24,7 @@ func (b *broker) copies(m int, members set, end int) (n int) {
 // countedEnd is how far master m may acknowledge. Only members of the committed set and
 // of every unresolved proposal count.
 func (w *Walk) countedEnd(m int, b *broker) int {
-	if b.epoch != w.ctl.epoch {
+	if b.epoch <= w.leaseEnded {
 		return 0
 	}
 	certain := b.set

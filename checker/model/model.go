@@ -39,6 +39,10 @@ type Rules struct {
 	ReadQuorum    bool // count: an election hears enough members that one holds everything (P21)
 	IntactWitness bool // count: only members with an intact store are heard (P21)
 	KeepCopies    bool // count: a proposed set holds everything acknowledged Count times (P21)
+
+	// These two remove a defence of P22.
+	SkipLease    bool // count: an election does not wait for the old master's lease
+	KeepUpstream bool // a new master goes on acknowledging to the old one
 }
 
 // All returns every rule on, durable acks, floor 2.
@@ -136,6 +140,9 @@ type Walk struct {
 	Loss     string // what was lost, "" when nothing was
 	Acks     int
 	Elected  int
+	LateAcks int // acknowledgements by a master whose successor was elected
+
+	leaseEnded int // count: the highest epoch whose lease an election waited for
 }
 
 func (w *Walk) tracef(format string, args ...any) {
@@ -216,6 +223,7 @@ func (w *Walk) settle(m int) {
 				w.visible[e.value] = true
 			}
 		}
+		w.checkSuccessor(b)
 	}
 }
 
@@ -225,6 +233,10 @@ func (w *Walk) acknowledge(m int, b *broker, mark int) {
 			w.acked[e.value] = true
 			w.Acks++
 			w.tracef("acknowledge %d by %d epoch %d", e.value, m, b.epoch)
+			if b.epoch < w.ctl.epoch {
+				w.LateAcks++
+			}
+			w.checkSuccessor(b)
 		}
 	}
 }
