@@ -21,6 +21,9 @@ type Invariants struct {
 	// rebuilt record set epochs begin anew, because no broker remembers them. Epochs
 	// still never go down.
 	Forgotten bool
+	// AllInSync exempts a master that an early election replaced from ExclusiveWriters.
+	// AcknowledgedAt judges it instead.
+	AllInSync bool
 
 	told   map[commit]string // committed changes, with what they make of the record
 	groups map[string]*groupFacts
@@ -37,6 +40,7 @@ type groupFacts struct {
 	serving  map[ha.MasterEpoch]string
 	writable map[string]ha.MasterEpoch // node → epoch
 	newest   ha.MasterEpoch            // highest epoch that was ever writable
+	overlaps []overlap
 }
 
 type nodeFacts struct {
@@ -106,7 +110,7 @@ func (v *Invariants) Thawed(node string) { delete(v.frozen, node) }
 // Acknowledged notes a SEND_OK at its emission: in true time none may come from
 // an older epoch once a newer one was writable.
 func (v *Invariants) Acknowledged(node, group string, epoch ha.MasterEpoch, at int64) {
-	if g := v.group(group); v.ExclusiveWriters && epoch < g.newest {
+	if g := v.group(group); v.ExclusiveWriters && epoch < g.newest && g.overlap(epoch) == nil {
 		v.fail(event.Event{At: at}, "lease-overlap", "%s acknowledges in epoch %d of %s, epoch %d was writable before", node, epoch, group, g.newest)
 	}
 }
@@ -136,6 +140,10 @@ func (v *Invariants) See(e event.Event) {
 	switch e.Kind {
 	case event.Elected:
 		v.elected(e)
+	case event.ElectedEarly:
+		v.electedEarly(e)
+	case event.BarrierAppended:
+		v.group(e.Group).succeed(e)
 	case event.SetAltered:
 		v.altered(e)
 	case event.RoleApplied:
@@ -241,7 +249,7 @@ func (v *Invariants) writable(e event.Event) {
 		}
 		if epoch == e.Epoch {
 			v.fail(e, "two-writers", "%s and %s are writable in epoch %d of %s", other, e.Node, epoch, e.Group)
-		} else if v.ExclusiveWriters && v.frozen[other] == 0 {
+		} else if v.ExclusiveWriters && v.frozen[other] == 0 && g.overlap(min(epoch, e.Epoch)) == nil {
 			v.fail(e, "lease-overlap", "%s (epoch %d) is writable while %s (epoch %d) still is, in %s", e.Node, e.Epoch, other, epoch, e.Group)
 		}
 	}

@@ -30,6 +30,11 @@ func TestCorpus(t *testing.T) {
 				t.Fatal(err)
 			}
 			_, rep, err := Execute(d, plan.Seed, RunOptions{Plan: plan})
+			if err == nil && rep.Verdict == Pass && rep.Marks["elected early"] > 0 {
+				// The plan's bug may need the wait that an early election skips.
+				t.Log("second run, with --set enableEarlyElection=false")
+				_, rep, err = Execute(d, plan.Seed, RunOptions{Plan: plan, Settings: []Option{{Name: "enableEarlyElection", Value: "false"}}})
+			}
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -90,6 +90,8 @@ const (
 	DamageFound // Broker, Text=file, offset and remedy: stored data is unreadable; the broker keeps running
 	DamageGone  // Broker, Text=the read: the data is readable again, or was deleted
 
+	ElectedEarly // Group, Broker and Epoch of the old master: its lease was not waited for
+
 	numKinds
 )
 
@@ -102,7 +104,7 @@ var names = [numKinds]string{
 	"BrokerSilent", "Elected", "ElectionFailed", "SetAltered", "AlterRefused", "LeaseGranted",
 	"RoleNotified", "SnapshotTaken", "SnapshotInstalled", "MembersChanged", "LevelRaised", "RouteChanged",
 	"RegistrationIgnored", "BrokerExpired", "RequestRefused", "FrameRejected", "RouteLearned",
-	"ClientRetry", "Mark", "DamageFound", "DamageGone",
+	"ClientRetry", "Mark", "DamageFound", "DamageGone", "ElectedEarly",
 }
 
 // String returns the kind's name.

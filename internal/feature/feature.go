@@ -22,6 +22,8 @@ const (
 	AckPolicy Level = 1
 	// QueueLocks lets a master write queue locks to the metadata log.
 	QueueLocks Level = 1
+	// EarlyElection lets controllers replace a master whose lease has not ended.
+	EarlyElection Level = 1
 
 	// Supported is the level that this build announces.
 	Supported Level = 1

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"lockstep/internal/event"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node/wire"
 )
@@ -34,10 +35,18 @@ type elect struct {
 	// unknownReady: a store that does not say whether it may be promoted (Java) counts
 	// as promotable.
 	unknownReady bool
-	gated        bool // the old authority's lease had surely ended at the proposal
+	gated        bool // the old authority's lease had surely ended at the proposal, or need not
+	early        bool // the old master may still hold a lease (P22)
 }
 
 func (c *elect) kind() commandKind { return kindElect }
+
+func (c *elect) needs() feature.Level {
+	if c.early {
+		return feature.EarlyElection
+	}
+	return feature.Base
+}
 
 func (c *elect) put(w *writer) {
 	w.key(c.key)
@@ -58,6 +67,9 @@ func (c *elect) put(w *writer) {
 	w.bool(c.unclean)
 	w.bool(c.unknownReady)
 	w.bool(c.gated)
+	if c.needs() >= feature.EarlyElection {
+		w.bool(c.early)
+	}
 }
 
 func readElect(r *reader) *elect {
@@ -71,6 +83,9 @@ func readElect(r *reader) *elect {
 	c.exclude, c.designated = ha.BrokerID(r.Int()), ha.BrokerID(r.Int())
 	c.cause = r.text()
 	c.unclean, c.unknownReady, c.gated = r.bool(), r.bool(), r.bool()
+	if r.level >= feature.EarlyElection {
+		c.early = r.bool()
+	}
 	return c
 }
 
@@ -88,8 +103,12 @@ func (c *elect) apply(s *State) outcome {
 			Kind: event.ElectionFailed, Group: c.key.Group, Epoch: rec.Epoch, Text: ch.why,
 		})
 	}
+	var out outcome
+	if c.early {
+		out = out.with(event.Event{Kind: event.ElectedEarly, Group: c.key.Group, Broker: rec.Master, Epoch: rec.Epoch})
+	}
 	c.install(rec, ch)
-	return outcome{}.with(event.Event{
+	return out.with(event.Event{
 		Kind: event.Elected, Group: c.key.Group, Broker: rec.Master, Epoch: rec.Epoch, SetEpoch: rec.SetEpoch,
 		Set: slices.Clone(rec.Set), Off: ch.winner.end, Text: ch.why,
 	})
@@ -110,6 +129,9 @@ func nobody(format string, args ...any) choice { return choice{why: fmt.Sprintf(
 func (c *elect) choose(rec *Record) choice {
 	if why := rec.usedUp(rec.nextEpoch(c.reported(rec))); why != "" {
 		return nobody("%s", why)
+	}
+	if c.early && !rec.fencedBySuccessor() {
+		return nobody("the master can acknowledge without its successor: waiting for its lease to end")
 	}
 	pool := c.pool(rec)
 	if !rec.Elected() {

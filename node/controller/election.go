@@ -9,25 +9,21 @@ import (
 )
 
 // settleElections looks at every group: level-triggered, so that no missed moment
-// leaves a group without a master. Silence of masters is only looked for at the scan
-// interval; everything else at once.
+// leaves a group without a master. The next look is due at the first heartbeat deadline
+// of a master, or after the scan interval.
 func (c *Controller) settleElections(now node.Now) (acted bool) {
-	scan := now.Mono >= c.lead.nextScan
-	if scan {
-		c.lead.nextScan = now.Mono.Add(c.o.ScanNotActiveBrokerInterval)
-	}
+	c.lead.nextScan = now.Mono.Add(c.o.ScanNotActiveBrokerInterval)
 	for i := range c.state.Groups {
 		rec := &c.state.Groups[i]
 		w := c.lead.watch(rec.Key)
-		c.watchMaster(now, rec, w, scan)
-		acted = c.consider(now, rec, w) || acted
+		c.watchMaster(now, rec, w)
+		acted = c.electEarly(now, rec, w) || c.consider(now, rec, w) || acted
 	}
 	return acted
 }
 
-// watchMaster follows whether the master restarted or is silent. A sign of life ends the silence
-// at once; it begins only when a scan, or a request to elect, looks.
-func (c *Controller) watchMaster(now node.Now, rec *Record, w *watch, look bool) {
+// watchMaster follows whether the master restarted or is silent.
+func (c *Controller) watchMaster(now node.Now, rec *Record, w *watch) {
 	m := rec.member(rec.Master)
 	if m == nil {
 		return
@@ -38,12 +34,13 @@ func (c *Controller) watchMaster(now node.Now, rec *Record, w *watch, look bool)
 		w.lostAt = max(now.Mono, 1)
 	}
 	silent := c.silent(now.Mono, rec.Key, m)
-	if silent && look && !w.silent {
+	if silent && !w.silent {
 		w.silent, w.silentAt = true, now.Mono
 		c.emit(event.Event{Kind: event.BrokerSilent, Group: rec.Group, Broker: m.ID})
 	}
 	if !silent {
 		w.silent = false
+		c.lead.nextScan = min(c.lead.nextScan, c.heartbeatDeadline(rec.Key, m)+1)
 	}
 	// A master that stops says so while it drains: that is no reason to hurry. One that
 	// goes on saying it is replaced like a silent one.
@@ -125,6 +122,23 @@ func (c *Controller) prepare(now node.Now, rec *Record, w *watch, cause string, 
 		return e, ch.why
 	}
 	return c.passOverSick(rec, e), ""
+}
+
+// reportIn is the time in milliseconds until an election will need a report of member id,
+// if the master stays silent. It is 0 when the next regular heartbeat comes before that.
+func (c *Controller) reportIn(now node.Time, rec *Record, id ha.BrokerID) int64 {
+	master, o := rec.member(rec.Master), c.seen[memberKey{rec.Key, id}]
+	if c.lead == nil || master == nil || o == nil || id == rec.Master {
+		return 0
+	}
+	_, due := c.leaseOver(now, rec, c.lead.watch(rec.Key))
+	if c.o.leaseOf(rec.Group) == LeaseOff && rec.MayLack > 0 {
+		due = c.heartbeatDeadline(rec.Key, master)
+	}
+	if o.notBefore >= due || due >= now.Add(c.o.BrokerHeartbeatInterval) {
+		return 0
+	}
+	return max(due.Sub(now).Milliseconds(), 0) + 1
 }
 
 // missedBeats is how many heartbeats a candidate may have missed. What silences a master

@@ -43,7 +43,7 @@ func (c *Controller) electAfterBarrier(now node.Now, r *read) {
 		return
 	}
 	w := c.lead.watch(k)
-	c.watchMaster(now, rec, w, true)
+	c.watchMaster(now, rec, w)
 	if h.DesignateElect {
 		c.designate(now, r, rec, w)
 		return

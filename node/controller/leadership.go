@@ -34,7 +34,7 @@ func newLeadership(term uint64, now node.Time) *leadership {
 
 // watch is the leader's view of one group.
 type watch struct {
-	silent   bool      // the scan found the master silent
+	silent   bool      // the master passed its heartbeat deadline
 	silentAt node.Time // when it did
 	unready  bool      // the master has said for a time-out that its store may not be promoted
 	blocked  string    // why a needed election does not happen, "" when none is needed
@@ -50,6 +50,7 @@ type watch struct {
 	fencedAt node.Time    // when that became known
 	lostAt   node.Time    // when a later life of the master was first seen; 0 while there is none
 
+	probe   probe
 	notices []*notice // ascending by broker id
 }
 
@@ -66,6 +67,7 @@ func (l *leadership) watch(k Key) *watch {
 // leader"; proposals stay, because they may still commit and be answered.
 func (c *Controller) endLeadership() {
 	for i := range c.state.Groups {
+		c.endProbe(&c.lead.watch(c.state.Groups[i].Key).probe)
 		for _, n := range c.lead.watch(c.state.Groups[i].Key).notices {
 			if n.session != 0 {
 				c.hangUp(n.session)
@@ -112,7 +114,7 @@ func (c *Controller) calm() bool {
 	for i := range c.state.Groups {
 		rec := &c.state.Groups[i]
 		w := c.lead.watch(rec.Key)
-		if cause, _ := c.need(rec, w); cause != "" || len(w.notices) > 0 {
+		if cause, _ := c.need(rec, w); cause != "" || len(w.notices) > 0 || c.suspect(rec) {
 			return false
 		}
 		if m := rec.member(rec.Master); m != nil {
@@ -173,6 +175,7 @@ type observation struct {
 	sequence  uint64         // of the heartbeat, in its life; 0 from a registration or Java
 	level     feature.Level  // that it announces
 	appended  ha.LogOffset   // end of its log, synced or not
+	detached  bool           // it has no stream from a master
 }
 
 // Bounds of the time-out a heartbeat may ask for.
@@ -202,15 +205,21 @@ func (c *Controller) silent(now node.Time, k Key, m *Member) bool {
 	if c.lead == nil || !m.Registered {
 		return !m.Registered
 	}
+	return now > c.heartbeatDeadline(k, m)
+}
+
+// heartbeatDeadline is the last instant at which m is not silent.
+func (c *Controller) heartbeatDeadline(k Key, m *Member) node.Time {
 	base := max(c.lead.since, c.awake)
 	o := c.registeredLife(k, m)
 	if o == nil {
-		return now > base.Add(c.o.HeartbeatTimeout)
+		return base.Add(c.o.HeartbeatTimeout)
 	}
-	if c.o.SessionCloseGrace >= 0 && o.closedAt > 0 && now > max(base, o.closedAt).Add(c.o.SessionCloseGrace) {
-		return true
+	deadline := max(base, o.at).Add(o.timeout)
+	if c.o.SessionCloseGrace >= 0 && o.closedAt > 0 {
+		return min(deadline, max(base, o.closedAt).Add(c.o.SessionCloseGrace))
 	}
-	return now > max(base, o.at).Add(o.timeout)
+	return deadline
 }
 
 // aliveIDs are the members not proven silent.
@@ -292,7 +301,7 @@ func (c *Controller) heartbeat(now node.Now, id node.SessionID, f *wire.Frame) {
 		life: h.Of(h.BrokerID), report: reportOf(&h.ReplicaReport), priority: priorityOf(h.ElectionPriority), epoch: h.Epoch,
 		fenced: h.Fenced, handOver: h.HandOver, timeout: millis(h.HeartbeatTimeoutMillis),
 		notBefore: c.sentAfter(now.Mono, &h), sequence: h.Sequence, level: h.Level, appended: h.MaxOffset,
-		health: memberHealth{HealthReport: h.HealthReport},
+		health: memberHealth{HealthReport: h.HealthReport}, detached: h.Detached,
 	}
 	if !h.Known() { // Java: its own fields
 		o.report.lastEpoch, o.report.end, o.report.highest = h.Epoch, h.MaxOffset, h.Epoch
@@ -333,7 +342,7 @@ func (c *Controller) sentAfter(now node.Time, h *wire.BrokerHeartbeat) node.Time
 func (c *Controller) answerHeartbeat(now node.Now, id node.SessionID, f *wire.Frame, h *wire.BrokerHeartbeat, g wire.LeaseGrant) {
 	r := wire.HeartbeatResponse{LeaseGrant: g, Sequence: h.Sequence, Term: c.term, Stamp: uint64(now.Mono)}
 	if rec := c.state.group(Key{h.ClusterName, h.BrokerName}); rec != nil {
-		r.GroupLevel = rec.Level
+		r.GroupLevel, r.ReportInMillis = rec.Level, c.reportIn(now.Mono, rec, h.BrokerID)
 	}
 	if c.lead != nil {
 		r.Again = c.lead.watch(Key{h.ClusterName, h.BrokerName}).awaited.Has(h.BrokerID)

@@ -12,8 +12,9 @@ import (
 // heartbeat only after a read-index round that began after the heartbeat arrived, so
 // every grant of an older leader counts from a moment before the present term began,
 // and "term start plus duration" bounds them all. What is replicated is the
-// authority: an election commits only when the old one's lease has surely ended,
-// hence the committed authority may be granted at once, also by a new leader.
+// authority: an election commits only when the old one's lease has surely ended or its
+// successor fences it (P22), hence the committed authority may be granted at once,
+// also by a new leader.
 
 // grant answers a master's heartbeat after its barrier.
 func (c *Controller) grant(now node.Now, r *read) wire.LeaseGrant {

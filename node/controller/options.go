@@ -59,7 +59,8 @@ type Options struct {
 	// store is there.
 	Rejoin bool `key:"rejoinControllers"`
 
-	// ScanNotActiveBrokerInterval is the time between looks for silent masters.
+	// ScanNotActiveBrokerInterval is the longest time between two checks of all groups. It
+	// delays no election: a silent master is noticed at its heartbeat deadline.
 	ScanNotActiveBrokerInterval time.Duration `key:"scanNotActiveBrokerInterval"`
 	// HeartbeatTimeout is how long a broker may be silent that does not say itself.
 	HeartbeatTimeout time.Duration `key:"controllerHeartBeatTimeoutMills"`
@@ -67,6 +68,9 @@ type Options struct {
 	// heartbeats came on has closed; -1, the default, is as long as ever: a broken
 	// connection alone is no failure.
 	SessionCloseGrace time.Duration `key:"sessionCloseGraceMillis"`
+	// EnableEarlyElection replaces an all-in-sync master as soon as its process has exited,
+	// without waiting for its heartbeat time-out or its lease.
+	EnableEarlyElection bool `key:"enableEarlyElection"`
 	// EnableElectUncleanMaster allows an election outside the electable members, which
 	// loses acknowledged messages.
 	EnableElectUncleanMaster bool `key:"enableElectUncleanMaster"`
@@ -136,6 +140,7 @@ func DefaultOptions() Options {
 		ScanNotActiveBrokerInterval: 5 * time.Second,
 		HeartbeatTimeout:            10 * time.Second,
 		SessionCloseGrace:           -time.Millisecond,
+		EnableEarlyElection:         true,
 		NotifyBrokerRoleChanged:     true,
 		NotifyInterval:              time.Second,
 		FirstElectionWait:           3 * time.Second,

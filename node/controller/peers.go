@@ -155,7 +155,9 @@ func (c *Controller) SessionUp(now node.Now, id node.SessionID, far node.Peer) {
 			return
 		}
 	}
-	c.noticeUp(id)
+	if c.probeOf(id) == nil {
+		c.noticeUp(id)
+	}
 }
 
 // SessionDown forgets a stream. A heartbeat session that closed starts the grace of
@@ -175,6 +177,7 @@ func (c *Controller) SessionDown(now node.Now, id node.SessionID, reason string)
 			}
 		}
 		c.noticeDown(now, id)
+		c.probeDown(now.Mono, id, reason)
 		return
 	}
 	c.brokerSessionDown(now, id)

@@ -722,6 +722,7 @@ func TestAnswers(t *testing.T) {
 	if r := reg(); r.MasterBrokerID != 1 || r.MasterEpoch != 1 || r.SyncStateSetEpoch != 2 {
 		t.Errorf("registration answered %+v", r)
 	}
+	brs[2].life.Ready = wire.ReadyNo // or it succeeds the master
 	brs[0].crash()
 	brs[1].crash()
 	b.run(11 * time.Second)

@@ -90,7 +90,8 @@ type Record struct {
 	// acknowledged (unclean election or all-back).
 	Unclean bool
 	// Gated: when the current epoch was committed the previous authority's lease had
-	// surely ended, so its lease may be granted at once by any later leader.
+	// surely ended, or the election was early (P22), so its lease may be granted at once
+	// by any later leader.
 	Gated bool
 	// Level is the feature level of the group's log. No broker below it is registered.
 	Level feature.Level

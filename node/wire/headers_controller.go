@@ -88,6 +88,8 @@ type BrokerHeartbeat struct {
 	// first: the controller thereby knows that this heartbeat was sent after it gave
 	// that answer, and so when the reported durable end was true (P12).
 	Echo uint64 `ext:"lsEcho"`
+	// Detached: this broker has no replication stream from a master (P22).
+	Detached bool `ext:"lsDetached"`
 	HealthReport
 }
 
@@ -100,6 +102,8 @@ type HeartbeatResponse struct {
 	Stamp uint64 `ext:"lsStamp"`
 	// Again asks for the next heartbeat at once: an election waits for what it reports.
 	Again bool `ext:"lsAgain"`
+	// ReportInMillis, when above 0, asks for a heartbeat after that time: an election is due then.
+	ReportInMillis int64 `ext:"lsReportInMillis"`
 	// GroupLevel is the committed feature level of the group.
 	GroupLevel feature.Level `ext:"lsGroupLevel"`
 	HealthAdvice

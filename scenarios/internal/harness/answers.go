@@ -175,7 +175,7 @@ func (j *Judge) acknowledged(from string, epoch ha.MasterEpoch, key string, f *w
 		j.Ledger.Acknowledged(checker.Ack{Key: key, Group: group, Log: -1, At: now})
 		return
 	}
-	j.Invariants.Acknowledged(from, group, epoch, now)
+	j.Invariants.AcknowledgedAt(from, group, epoch, logOf(&resp), now)
 	j.AckLog = append(j.AckLog, AckSeen{At: now, Group: group, Epoch: epoch, Node: from})
 	j.Ledger.Acknowledged(checker.Ack{Key: key, Group: group, Master: j.truth.ID(from), Epoch: epoch, Log: logOf(&resp), QueueOffset: resp.QueueOffset, Claim: resp.Durability, At: now})
 	if r := j.Recoveries[group]; r != nil {

@@ -86,6 +86,7 @@ func NewJudge(s *Setup, t *Truth, now func() int64) *Judge {
 	j := &Judge{setup: s, truth: t, now: now, AckLog: make([]AckSeen, 0, usualOps/2), Ledger: checker.NewLedger(t), Invariants: checker.NewInvariants(s.Lease == 0 && !s.wildClocks()),
 		Recoveries: map[string]*checker.Recovery{}, Records: newRecords(), Marks: map[string]int{},
 		brokers: map[string]*brokerSeen{}, epochStarts: map[string][]ha.EpochStart{}, electable: map[electionID]ha.IDs{}, winner: map[electionID]ha.BrokerID{}, led: map[string]ha.MasterEpoch{}, holding: newHolding(), sound: map[string]checker.Sound{}, healed: map[string]bool{}, dropping: map[string]int{}}
+	j.Invariants.AllInSync = s.All
 	for g := range s.Groups {
 		j.Ledger.SetPolicy(GroupName(g), s.policy())
 	}
@@ -159,6 +160,8 @@ func rareState(e *event.Event) string {
 		if e.Count > 0 {
 			return "log cut"
 		}
+	case event.ElectedEarly:
+		return "elected early"
 	case event.AlterRefused:
 		return "set change refused"
 	case event.RebuildNeeded:

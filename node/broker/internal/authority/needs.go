@@ -39,6 +39,7 @@ type Routes interface {
 
 // Slave is what this package needs of the slave's side of replication.
 type Slave interface {
+	Attached() bool
 	CloseUpstream(reason string)
 	Follow()
 	Rebuild() string

@@ -233,7 +233,7 @@ func (ln *Link) heartbeat(c *controllerConn) {
 		HeartbeatTimeoutMillis: ln.o.ControllerHeartBeatTimeout.Milliseconds(), ElectionPriority: ln.o.BrokerElectionPriority,
 		ReplicaReport: ln.report(), LeaseWanted: ln.role.Master() && ln.o.WriteLease != config.LeaseOff && ln.role.Stop() < role.StopHandover,
 		LeaseGeneration: ln.authority.lease.generation, Fenced: ln.authority.fenced, HandOver: ln.authority.handsOver(), HealthReport: ln.store.HealthReport(),
-		Sequence: ln.reg.sequence, Echo: c.echo,
+		Sequence: ln.reg.sequence, Echo: c.echo, Detached: !ln.role.Master() && !ln.authority.slave.Attached(),
 	}, nil)
 }
 
@@ -267,8 +267,9 @@ func (ln *Link) heartbeatAnswer(c *controllerConn, beat *env.Call, f *wire.Frame
 	}
 	c.echo = h.Stamp
 	ln.reg.learnLevel(h.GroupLevel)
-	if h.Again {
-		c.Next, ln.env.News = min(c.Next, ln.env.Now.Mono.Add(AgainPause)), true
+	if h.Again || h.ReportInMillis > 0 {
+		pause := max(AgainPause, time.Duration(h.ReportInMillis)*time.Millisecond)
+		c.Next, ln.env.News = min(c.Next, ln.env.Now.Mono.Add(pause)), true
 	}
 	switch f.Head.Code {
 	case wire.CodeSuccess:

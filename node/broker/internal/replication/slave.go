@@ -54,6 +54,7 @@ type upstream struct {
 	asked    env.Call
 	haAddr   string
 	next     node.Time // earliest next attempt
+	named    node.Time // when this master was named; 0 once it has welcomed this slave
 	heard    node.Time
 	spoken   node.Time
 	digest   *digest // of the log as it is, until a master welcomes it
@@ -76,12 +77,29 @@ type upstream struct {
 
 // begin follows a (new) master from now on.
 func (u *upstream) begin(now node.Time) {
-	*u = upstream{next: now, heard: now, promised: u.promised, promisedIn: u.promisedIn, bytes: u.bytes}
+	*u = upstream{next: now, named: now, heard: now, promised: u.promised, promisedIn: u.promisedIn, bytes: u.bytes}
+}
+
+// Attached reports whether a master has accepted this slave's present connection.
+func (sl *Slave) Attached() bool { return sl.up.phase >= upCutting }
+
+// firstRetryPause is the shortest pause between two attempts to reach a new master.
+const firstRetryPause = 10 * time.Millisecond
+
+// retrySoon shortens the pause for a new master, which may hear of its election after its
+// slaves do. The pause doubles with each attempt until it reaches the usual one.
+func (sl *Slave) retrySoon() {
+	if u, now := &sl.up, sl.env.Now.Mono; u.named != 0 && sl.o.Mode == config.ModeController {
+		u.next = min(u.next, now.Add(max(firstRetryPause, now.Sub(u.named))))
+	}
 }
 
 // CloseUpstream ends the session with the master.
 func (sl *Slave) CloseUpstream(reason string) {
 	u := &sl.up
+	if sl.Attached() {
+		sl.link.Hurry() // an early election waits for this report (P22)
+	}
 	if u.session != 0 {
 		sl.env.Fx.Closes = append(sl.env.Fx.Closes, u.session)
 		sl.env.Forget(u.session)
@@ -210,6 +228,9 @@ func (sl *Slave) refused(h *wire.Replica) {
 	u := &sl.up
 	sl.CloseUpstream("refused: " + h.Reason)
 	u.next = sl.env.Now.Mono.Add(refusedPause)
+	if h.Term < sl.role.Epoch() {
+		sl.retrySoon()
+	}
 	sl.env.Emit(event.Event{Kind: event.HandshakeRefused, Broker: sl.authority.View().Master, Epoch: sl.role.Epoch(), Off: sl.log.End(), Text: h.Reason})
 	sl.link.PollNow()
 	if h.Diverged {
@@ -278,6 +299,8 @@ func (sl *Slave) welcomed(h *wire.Replica) {
 		return
 	}
 	u.welcome, u.point, u.phase = h, point, upCutting
+	u.named = 0
+	sl.link.Hurry()
 	if point < sl.log.End() {
 		sl.log.WantCut(point)
 	}
@@ -486,6 +509,7 @@ func (sl *Slave) UpstreamDown(s node.SessionID, reason string) {
 		sl.up.session = 0
 		sl.up.haAddr = "" // the address may have moved: look again
 		sl.CloseUpstream(reason)
+		sl.retrySoon()
 	}
 	if s == sl.up.ask {
 		sl.up.ask = 0

@@ -24,6 +24,7 @@ var fastRestart = &harness.Drill{
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		s.Groups, s.Controllers, s.Throttle = 1, 3, 0
 		s.Replicas = harness.Pick(rnd, 2, 3, 3)
+		s.WaitForLease() // P-repeated-exits restarts masters with early elections
 		s.Clamp()
 	},
 	Faults: func(c *harness.Cast) []*sim.Fault {

@@ -23,10 +23,13 @@ var recovery = []harness.Assertion{
 	{Name: "old master returns fenced and follows", Text: "its first role after the restart is slave, unless it is elected anew", Check: returnsAsFollower},
 	{Name: "old master re-enters", Text: "it cuts what it alone has, catches up and is named by a set again", Check: returnsToTheSet},
 	{Name: "in-flight sends are sorted", Text: "what was in flight at the crash is refused and nowhere, acknowledged and stored, or unknown", Check: inFlightSorted},
-	{Name: "not before the heartbeat time-out", Text: "no election before the last heartbeat is older than the time-out, also when the sessions were seen to end", Check: func(r *harness.Run) string {
+	{Name: "not before the heartbeat time-out", Text: "no election before the last heartbeat is older than the time-out, unless the process exited under all-in-sync", Check: func(r *harness.Run) string {
 		e, ok := steps.ElectedAfterFault(r)
 		if !ok {
 			return "nobody was elected after the fault"
+		}
+		if exitedVisibly(r) {
+			return harness.Moot
 		}
 		if _, back := r.Judge.First(event.Started, func(s event.Event) bool {
 			return s.Node == steps.FirstDown(r) && s.At > r.Judge.FirstFault && s.At < e.At
@@ -45,7 +48,7 @@ var recovery = []harness.Assertion{
 		}
 		return ""
 	}},
-	{Name: "elected within one scan", Text: "the election is committed at most one scan after the time-out, or after the old lease", Check: func(r *harness.Run) string {
+	{Name: "elected when due", Text: "the election follows a process exit under all-in-sync at once, and otherwise the time-out or the old lease", Check: func(r *harness.Run) string {
 		return stageWithin(r, checker.Elect, 2*time.Second)
 	}},
 	{Name: "role and route in their windows", Text: "the new master applies its role and the route names it within seconds: by T+18 and T+20 under the chapter's figures", Check: func(r *harness.Run) string {
@@ -63,9 +66,14 @@ var recovery = []harness.Assertion{
 	}},
 }
 
+// exitedVisibly reports whether the first fault calls for an early election.
+func exitedVisibly(r *harness.Run) bool {
+	return r.Setup.ElectsEarly() && len(r.Judge.Struck) > 0 && r.Judge.Struck[0].Fault.Kind == sim.CrashExit
+}
+
 // stageWithin says which stage of group a's recovery came later than allowed after
 // the instant at which an election is due: the time-out of the heartbeat, or the end
-// of the old lease, and a scan.
+// of the old lease, or the fault itself where the election is early.
 func stageWithin(r *harness.Run, stage checker.Stage, allowed time.Duration) string {
 	rec := r.Judge.Recoveries[harness.GroupName(0)]
 	if rec == nil {
@@ -77,6 +85,11 @@ func stageWithin(r *harness.Run, stage checker.Stage, allowed time.Duration) str
 	due := r.Setup.Replaced() + allowed
 	if stage == checker.FirstSend || stage == checker.FirstConsume {
 		due += r.Setup.ClientDelay()
+	} else {
+		due -= r.Setup.ScanInterval
+		if exitedVisibly(r) {
+			due = time.Duration(r.Within(allowed))
+		}
 	}
 	ms, ok := rec.Millis()[stage]
 	if !ok || ms > due.Milliseconds() {

@@ -1,0 +1,46 @@
+package failover
+
+import (
+	"time"
+
+	"lockstep/checker"
+	"lockstep/internal/prng"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/steps"
+	"lockstep/sim"
+)
+
+var _ = harness.Register(theme, lanProfile)
+
+var lanProfile = &harness.Drill{
+	ID: "P-lan-profile", Name: "lan-profile",
+	Story: "The master's host falls silent under the settings of deploy/lan. A successor is writable within 3 s, whatever the scan interval.",
+	Pin: func(rnd *prng.Source, s *harness.Setup) {
+		defaultTrio(rnd, s)
+		s.All, s.Count = rnd.Chance(1, 2), 2
+		useLANProfile(s)
+	},
+	Needs: func(s *harness.Setup) string {
+		if max(s.HeartbeatTimeout, s.LeaseDuration) > lanTimeout {
+			return "the heartbeat time-out and the lease of deploy/lan"
+		}
+		return needsSpare(s)
+	},
+	Faults: func(c *harness.Cast) []*sim.Fault {
+		return []*sim.Fault{harness.Strike(harness.Pick(c.Rnd, sim.CrashSilent, sim.PowerLoss), c.Between(2*time.Second, 7*time.Second), 5*time.Second, "@master/a")}
+	},
+	Chaos:      int64(14 * time.Second),
+	Least:      checker.Activity{Before: 10, After: 10},
+	Assertions: []harness.Assertion{writableWithin(3 * time.Second), steps.NoLoss},
+}
+
+const lanTimeout = 2500 * time.Millisecond
+
+func useLANProfile(s *harness.Setup) {
+	s.HeartbeatTimeout, s.LeaseDuration = lanTimeout, lanTimeout
+	s.Daemons = append(s.Daemons,
+		harness.Option{Name: "brokerHeartbeatInterval", Value: "250"},
+		harness.Option{Name: "writeLeaseMarginMillis", Value: "400"},
+		harness.Option{Name: "controllerTickMillis", Value: "50"},
+		harness.Option{Name: "controllerElectionTimeoutMillis", Value: "500"})
+}
