@@ -39,6 +39,8 @@ type Options struct {
 	Broker []string
 	// DLedger runs the brokers in DLedger mode, without controllers.
 	DLedger bool
+	// DefaultTimes keeps the daemons' own time-outs; Heartbeat then has no effect.
+	DefaultTimes bool
 }
 
 // withDefaults fills in what was left open.
@@ -185,6 +187,11 @@ func (c *Cluster) Namesrv() string { return addrs(c.of("namesrv"), 0) }
 func (c *Cluster) conf(d *daemon) string {
 	lines := []string{"bindAddress=127.0.0.1", fmt.Sprintf("listenPort=%d", d.port), fmt.Sprintf("adminPort=%d", d.port+2)}
 	put := func(format string, args ...any) { lines = append(lines, fmt.Sprintf(format, args...)) }
+	putTime := func(key string, value time.Duration) {
+		if !c.o.DefaultTimes {
+			put("%s=%d", key, value.Milliseconds())
+		}
+	}
 	switch d.kind {
 	case "namesrv":
 		put("waitSecondsForService=2")
@@ -194,9 +201,9 @@ func (c *Cluster) conf(d *daemon) string {
 		put("controllerRPCAddrs=%s", addrs(c.of("controller"), 0))
 		put("controllerStorePath=%s", filepath.Join(d.dir, "raft"))
 		put("initialiseControllers=true")
-		put("scanNotActiveBrokerInterval=%d", scanInterval.Milliseconds())
-		put("controllerHeartBeatTimeoutMills=%d", c.o.Heartbeat.Milliseconds())
-		put("writeLeaseMillis=%d", (c.o.Heartbeat + leaseOver).Milliseconds())
+		putTime("scanNotActiveBrokerInterval", scanInterval)
+		putTime("controllerHeartBeatTimeoutMills", c.o.Heartbeat)
+		putTime("writeLeaseMillis", c.o.Heartbeat+leaseOver)
 	case "broker":
 		put("brokerClusterName=%s", cluster)
 		put("brokerName=%s", group)
@@ -211,10 +218,10 @@ func (c *Cluster) conf(d *daemon) string {
 		put("totalReplicas=%d", replicas)
 		put("minInSyncReplicas=%d", minInSync)
 		put("mappedFileSizeCommitLog=%d", c.o.Segment)
-		put("controllerHeartBeatTimeoutMills=%d", c.o.Heartbeat.Milliseconds())
-		put("haMaxTimeSlaveNotCatchup=%d", c.o.Heartbeat.Milliseconds())
-		put("checkSyncStateSetPeriod=1000")
-		put("writeLeaseMillis=%d", (c.o.Heartbeat + leaseOver).Milliseconds())
+		putTime("controllerHeartBeatTimeoutMills", c.o.Heartbeat)
+		putTime("haMaxTimeSlaveNotCatchup", c.o.Heartbeat)
+		putTime("checkSyncStateSetPeriod", time.Second)
+		putTime("writeLeaseMillis", c.o.Heartbeat+leaseOver)
 		if c.o.Flush != "" {
 			put("flushDiskType=%s", c.o.Flush)
 		}

@@ -68,7 +68,10 @@ func sendName(flush, load string) string {
 }
 
 // Names are all rows that Run can make.
-func Names() []string {
+func Names() []string { return append(loadNames(), failoverNames()...) }
+
+// loadNames are the rows of a cluster without faults.
+func loadNames() []string {
 	out := []string{idleName("namesrv"), idleName("controller"), idleName("broker"), sessionsName, logName}
 	for _, flush := range []string{syncFlush, asyncFlush} {
 		for _, a := range aims {
@@ -85,7 +88,7 @@ func Names() []string {
 func Run(ctx context.Context, o Options) error {
 	for _, flush := range []string{syncFlush, asyncFlush} {
 		wanted := false
-		for _, n := range Names() {
+		for _, n := range loadNames() {
 			wanted = wanted || o.Wanted(n) && n != dledgerName && strings.HasPrefix(n, "async.") == (flush == asyncFlush)
 		}
 		if !wanted {
@@ -94,6 +97,9 @@ func Run(ctx context.Context, o Options) error {
 		if err := o.under(ctx, flush); err != nil {
 			return fmt.Errorf("%s: %w", flush, err)
 		}
+	}
+	if err := o.failovers(ctx); err != nil {
+		return fmt.Errorf("failover: %w", err)
 	}
 	if o.Wanted(dledgerName) {
 		return o.compareModes(ctx)
@@ -159,18 +165,24 @@ func (r *running) prepare(ctx context.Context) (err error) {
 
 // call sends one request on a connection of its own and wants a success.
 func call(ctx context.Context, addr string, f *wire.Frame) error {
+	_, err := fetch(ctx, addr, f)
+	return err
+}
+
+// fetch is call with the body of the answer.
+func fetch(ctx context.Context, addr string, f *wire.Frame) ([]byte, error) {
 	conn, err := (&net.Dialer{Timeout: 5 * time.Second}).DialContext(ctx, "tcp", addr)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer conn.Close()
 	conn.SetDeadline(time.Now().Add(10 * time.Second)) // fails on a closed connection only
 	raw, err := wire.AppendFrame(nil, f, wire.JSON)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if _, err := conn.Write(raw); err != nil {
-		return err
+		return nil, err
 	}
 	d := wire.Decoder{Link: wire.Remoting}
 	var in []byte
@@ -178,18 +190,18 @@ func call(ctx context.Context, addr string, f *wire.Frame) error {
 	for {
 		n, err := conn.Read(part)
 		if err != nil {
-			return fmt.Errorf("request %d: %w", f.Head.Code, err)
+			return nil, fmt.Errorf("request %d: %w", f.Head.Code, err)
 		}
 		in = append(in, part[:n]...)
 		answer, used, err := d.DecodeCopy(in)
 		switch {
 		case err != nil:
-			return err
+			return nil, err
 		case used == 0:
 		case answer.Head.Code != wire.CodeSuccess:
-			return fmt.Errorf("request %d: code %d %s", f.Head.Code, answer.Head.Code, answer.Head.Remark)
+			return nil, fmt.Errorf("request %d: code %d %s", f.Head.Code, answer.Head.Code, answer.Head.Remark)
 		default:
-			return nil
+			return answer.Body, nil
 		}
 	}
 }

@@ -28,7 +28,7 @@ type cluster struct {
 	sent             []string
 }
 
-func startRelease(t *testing.T) *cluster {
+func startRelease(t *testing.T, brokerConf ...string) *cluster {
 	c := &cluster{t: t, dir: t.TempDir(), release: os.Getenv("LOCKSTEP_RELEASE"), current: filepath.Join(t.TempDir(), "lockstep")}
 	if c.release == "" {
 		t.Fatal("set LOCKSTEP_RELEASE to the absolute path of the released lockstep binary")
@@ -37,7 +37,7 @@ func startRelease(t *testing.T) *cluster {
 	var err error
 	c.Cluster, err = chaos.Start(t.Context(), chaos.Options{
 		Bin: c.release, Data: c.dir, Segment: 8 << 20,
-		Broker: []string{"allAckInSyncStateSet=false", "inSyncReplicas=2"},
+		Broker: brokerConf,
 	})
 	c.must(err)
 	t.Cleanup(func() {

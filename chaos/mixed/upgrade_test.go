@@ -13,16 +13,20 @@ import (
 )
 
 func TestRollingUpgrade(t *testing.T) {
-	c := startRelease(t)
+	c := startRelease(t, "allAckInSyncStateSet=false", "inSyncReplicas=2")
 	c.send("before the upgrade")
 	c.upgradeControllers()
 	c.upgradeBrokers()
 	c.downgrade()
+	c.checkSent()
+}
 
+// checkSent consumes every message that was sent.
+func (c *cluster) checkSent() {
 	got := c.run(c.current, "consume", "--namesrv", c.Namesrv(), "--topic", "T", "--count", strconv.Itoa(len(c.sent)), "--timeout", patience.String())
 	for _, body := range c.sent {
 		if !strings.Contains(got, body) {
-			t.Errorf("%q is missing from:\n%s", body, got)
+			c.t.Errorf("%q is missing from:\n%s", body, got)
 		}
 	}
 }
