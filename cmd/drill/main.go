@@ -46,6 +46,7 @@ simulated disks and networks. Every run is judged; the same seed gives the same 
 	}
 	root.AddCommand(listCommand(), runCommand(), rehearseCommand(), sweepCommand(), replayCommand(), mutantsCommand(), chaosCommand(), sessionCommand(), liveCommand(), workerCommand())
 	root.AddCommand(append(baselineCommands(), benchCommand(), maelstromCommand())...)
+	root.AddCommand(matrixCommand())
 	err := root.Execute()
 	var exit *exitError
 	switch {

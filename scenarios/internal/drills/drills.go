@@ -14,6 +14,8 @@ import (
 	_ "lockstep/scenarios/internal/drills/fencing"
 	_ "lockstep/scenarios/internal/drills/identity"
 	_ "lockstep/scenarios/internal/drills/matrix"
+	_ "lockstep/scenarios/internal/drills/network"
+	_ "lockstep/scenarios/internal/drills/promises"
 	_ "lockstep/scenarios/internal/drills/replication"
 	_ "lockstep/scenarios/internal/drills/worlds"
 )

@@ -74,3 +74,9 @@ func Complaints(r *harness.Run, nodes ...string) (out string) {
 	}
 	return out
 }
+
+// PromisedLoss leaves the decision to the ledger, because users' settings may promise little.
+var PromisedLoss = Assert("loss stays within the promise", "a message is lost only if the fault took every electable copy that its SEND_OK stood for", func(r *harness.Run) string {
+	c := r.Judge.Ledger.Counts
+	return Unless(c.Lost == c.LossAllowed, fmt.Sprintf("%d lost, %d of them allowed", c.Lost, c.LossAllowed))
+})

@@ -2,6 +2,8 @@ package steps
 
 import (
 	"encoding/binary"
+	"fmt"
+	"strings"
 	"time"
 
 	"lockstep/checker"
@@ -20,6 +22,7 @@ type Response struct {
 	Code   int32
 	Remark string
 	Pull   bool
+	Proves string // what a SEND_OK claims
 
 	Offset, Next int64        // queue offset that a pull asked for, and was told to continue at
 	End, Confirm ha.LogOffset // end of the last message pulled, and the broker's confirm offset
@@ -85,6 +88,11 @@ func (l *responseLog) OnSend(from string, s node.SessionID, f *wire.Frame) {
 			}
 		}
 	}
+	if !x.Pull && x.Code == wire.CodeSuccess {
+		if h, err := f.SendResponse(); err == nil {
+			x.Proves = h.Durability
+		}
+	}
 	l.done = append(l.done, x)
 }
 
@@ -99,4 +107,24 @@ func endOfRecords(body []byte) (end ha.LogOffset) {
 		end, body = rec.Log+ha.LogOffset(size), body[size:]
 	}
 	return end
+}
+
+// AllSends checks the answers to sends in an interval, measured from the start of a scripted fault. There must be some.
+func AllSends(r *harness.Run, from, to time.Duration, ok func(x Response) bool) string {
+	verdict := "no send was answered"
+	for _, x := range Responses(r) {
+		if at := time.Duration(x.At - r.Stamp(FaultBegan)); x.Pull || at < from || at > to {
+			continue
+		}
+		if !ok(x) {
+			return fmt.Sprintf("%s answered code %d %q at %s, after %v", x.Node, x.Code, x.Remark+x.Proves, harness.Instant(x.At), x.Took)
+		}
+		verdict = ""
+	}
+	return verdict
+}
+
+// BelowFloor reports whether a send was refused for lack of in-sync replicas.
+func BelowFloor(x Response) bool {
+	return x.Code == wire.CodeSystemError && strings.Contains(x.Remark, wire.RemarkNotEnoughReplicas)
 }

@@ -3,6 +3,7 @@ package steps
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"lockstep/checker"
@@ -47,15 +48,50 @@ func Scripted(lasts time.Duration, script Script, d harness.Drill) *harness.Dril
 		})
 	}
 	d.Faults = func(c *harness.Cast) []*sim.Fault {
-		return []*sim.Fault{harness.Stage(d.Name, c.Between(0, 5*time.Second), lasts+c.Setup.Patience(), 0)} // any phase of the default scan
+		return []*sim.Fault{harness.Stage(d.Name, c.Between(0, 5*time.Second), lasts+c.Setup.Patience(), c.Rnd.Between(0, 1<<20))} // any phase of the default scan
 	}
 	d.Chaos += int64(lasts + 7*time.Second)
 	d.Least = checker.Activity{Before: 20, After: 20, Marks: append(d.Least.Marks, FaultBegan)}
 	return &d
 }
 
+// Choice is a number below n that the plan holds for the script.
+func Choice(r *harness.Run, n uint64) int64 { return int64(uint64(StageOf(r, r.Drill.Name).Arg) % n) }
+
+// Fixed makes a drill an experiment on the options that fix sets, after ShortTimers and three
+// replicas. Settings that change one of them are refused as unfit.
+func Fixed(d *harness.Drill, fix func(s *harness.Setup)) *harness.Drill {
+	apply := func(s *harness.Setup) {
+		s.Groups, s.Replicas = 1, 3
+		ShortTimers(s)
+		fix(s)
+	}
+	pin := d.Pin
+	d.Pin = func(rnd *prng.Source, s *harness.Setup) {
+		pin(rnd, s)
+		apply(s)
+	}
+	d.Needs = func(s *harness.Setup) string {
+		want, have := *s, s.Options()
+		apply(&want)
+		var lacks []string
+		for _, o := range want.Options() {
+			if !slices.Contains(have, o) {
+				lacks = append(lacks, o.Name+"="+o.Value)
+			}
+		}
+		return strings.Join(lacks, ", ")
+	}
+	return d
+}
+
+// AcksIn counts group a's SEND_OKs in an interval, measured from the start of the fault.
+func AcksIn(r *harness.Run, from, to time.Duration) int {
+	return AcksBetween(r, harness.GroupName(0), r.Stamp(FaultBegan)+int64(from), r.Stamp(FaultBegan)+int64(to))
+}
+
 // ShortTimers pins time-outs under which a master is replaced within 8 s, and a slave dropped within 4 s.
-func ShortTimers(_ *prng.Source, s *harness.Setup) {
+func ShortTimers(s *harness.Setup) {
 	s.HeartbeatTimeout, s.ScanInterval, s.LeaseDuration = 3*time.Second, time.Second, 7*time.Second
 	s.NotCatchup, s.CheckSet, s.SlaveTimeout = 3*time.Second, time.Second, time.Second
 }
@@ -65,7 +101,7 @@ func Durable(s *harness.Setup) { s.Flush, s.Class = broker.SyncFlush, ha.ClassDu
 
 // SetKey sets a key of the daemons, replacing a drawn value.
 func SetKey(s *harness.Setup, key, value string) {
-	s.Daemons = append(slices.DeleteFunc(s.Daemons, func(o harness.Option) bool { return o.Name == key }), harness.Option{Name: key, Value: value})
+	s.Daemons = append(slices.DeleteFunc(slices.Clone(s.Daemons), func(o harness.Option) bool { return o.Name == key }), harness.Option{Name: key, Value: value})
 }
 
 // Assert is an assertion of a scripted drill. If variants are given, it is moot in all others.

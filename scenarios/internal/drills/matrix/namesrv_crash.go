@@ -57,7 +57,7 @@ var namesrvCrash = steps.Scripted(outage, crashNamesrvs, harness.Drill{
 		steps.Assert("routes return", "the restarted name server has the topic's route within 12 s", func(r *harness.Run) string {
 			return steps.Unless(slices.Contains(harness.State[routeCodes](r).known, wire.CodeSuccess), "it has no route")
 		}),
-		promisedLoss,
+		steps.PromisedLoss,
 	},
 })
 
@@ -68,7 +68,7 @@ func crashNamesrvs(r *harness.Run, lasts time.Duration) {
 	if r.Setup.Is(oneNamesrv) {
 		down = all[:1]
 	}
-	r.Strike(steps.PickKind(r.Stamp(steps.FaultBegan)), lasts, down...)
+	r.Strike(steps.PickKind(steps.Choice(r, 3)), lasts, down...)
 	ask := func(server int, topic string, codes *[]int32) {
 		addr := r.Setup.BrokerOptions(0, harness.BrokerNode(0, 0)).NamesrvAddr[server]
 		r.Post.Post(addr, wire.NewRequest(wire.ReqGetRoute, 0, &wire.RouteRequest{Topic: topic}, nil), func(f *wire.Frame) { *codes = append(*codes, f.Head.Code) })

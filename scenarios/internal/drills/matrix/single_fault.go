@@ -47,7 +47,7 @@ var singleFault = steps.Scripted(outage, injectSingleFault, harness.Drill{
 		steps.Assert("writable as predicted", "writes resume before the repair exactly if a master, its lease and enough replicas remain", func(r *harness.Run) string {
 			return steps.WritableIf(r, survives(&r.Setup))
 		}),
-		promisedLoss,
+		steps.PromisedLoss,
 	},
 })
 

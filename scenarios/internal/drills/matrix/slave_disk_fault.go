@@ -74,7 +74,7 @@ var slaveDiskFault = steps.Scripted(outage, breakSlaveDisk, harness.Drill{
 			}
 			return steps.Never(event.Serving)(r)
 		}, wipedHolder),
-		steps.AllRejoin, promisedLoss,
+		steps.AllRejoin, steps.PromisedLoss,
 	},
 })
 

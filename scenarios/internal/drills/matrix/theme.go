@@ -28,9 +28,3 @@ func drawMode(rnd *prng.Source, s *harness.Setup) {
 func needsControllers(s *harness.Setup) string {
 	return steps.Unless(s.Mode == broker.ModeController, fmt.Sprintf("controller mode for the variant %s", s.Variant))
 }
-
-// promisedLoss leaves the decision to the ledger, because users' settings may promise little.
-var promisedLoss = steps.Assert("loss stays within the promise", "a message is lost only if the fault took every electable copy that its SEND_OK stood for", func(r *harness.Run) string {
-	c := r.Judge.Ledger.Counts
-	return steps.Unless(c.Lost == c.LossAllowed, fmt.Sprintf("%d lost, %d of them allowed", c.Lost, c.LossAllowed))
-})

@@ -61,7 +61,7 @@ var zoneOutage = steps.Scripted(outage+6*time.Second, loseZone, harness.Drill{
 			e, took := r.Judge.First(event.Serving, func(e event.Event) bool { return steps.GroupIs(e, 0) && e.At > r.Stamp(steps.FaultEnded) })
 			return steps.Unless(!took, e.Node+" became master")
 		}),
-		steps.AllRejoin, promisedLoss,
+		steps.AllRejoin, steps.PromisedLoss,
 	},
 })
 

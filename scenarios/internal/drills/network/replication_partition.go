@@ -1,0 +1,40 @@
+package network
+
+import (
+	"slices"
+	"time"
+
+	"lockstep/internal/event"
+	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/steps"
+	"lockstep/sim"
+)
+
+var _ = harness.Register(theme, steps.Fixed(steps.Scripted(9*time.Second, cutReplication, harness.Drill{
+	ID: "A14", Name: "replication-partition",
+	Story: "Only the replication links of the master are cut. Sends time out until the SyncStateSet has shrunk to the master. Then minInSyncReplicas decides whether it writes alone or refuses.",
+	Begin: steps.RecordResponses,
+	Assertions: []harness.Assertion{
+		steps.Assert("acknowledgements time out", "before the set shrinks, every answer is FLUSH_SLAVE_TIMEOUT", func(r *harness.Run) string {
+			return steps.AllSends(r, 500*time.Millisecond, 2*time.Second, func(x steps.Response) bool { return x.Code == wire.CodeFlushSlaveTimeout })
+		}),
+		steps.Assert("the set shrinks to the master", "a set of one is committed during the partition", func(r *harness.Run) string {
+			return steps.Unless(slices.ContainsFunc(steps.During(r, event.SetAltered), func(e event.Event) bool { return len(e.Set) == 1 }), "it kept a slave")
+		}),
+		steps.Assert("the floor decides", "afterwards sends succeed with a floor of 1, and are refused with a higher one", func(r *harness.Run) string {
+			return steps.AllSends(r, 7*time.Second, 9*time.Second, func(x steps.Response) bool {
+				return r.Setup.Min == 1 && x.Code == wire.CodeSuccess || r.Setup.Min > 1 && steps.BelowFloor(x)
+			})
+		}),
+		steps.Assert("no election", "the controllers keep the master that they still hear", steps.Never(event.Elected)),
+		steps.AllRejoin, steps.NoLoss,
+	},
+}), func(s *harness.Setup) {
+	s.All = true
+}))
+
+// cutReplication cuts whole links: brokers use no other port of each other.
+func cutReplication(r *harness.Run, lasts time.Duration) {
+	r.Sever(sim.Cut, lasts, r.Resolve("@master/a"), r.Resolve("@slaves/a"))
+}

@@ -1,0 +1,35 @@
+package promises
+
+import (
+	"slices"
+	"time"
+
+	"lockstep/internal/ha"
+	"lockstep/node/broker"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/steps"
+)
+
+const (
+	received harness.Variant = "received"
+	durable  harness.Variant = "durable"
+)
+
+var _ = harness.Register(theme, steps.Fixed(steps.Scripted(8*time.Second, cutAllPower, harness.Drill{
+	ID: "B2", Name: "not-two-fsyncs", Beyond: true,
+	Story:    "Three replicas with ASYNC_FLUSH acknowledge a message and lose power together. The variant is ackClass: synchronous replication alone does not put a message on any disk.",
+	Variants: []harness.Variant{received, durable},
+	Assertions: []harness.Assertion{
+		steps.Assert("received is not durable", "messages that every replica had received are lost", func(r *harness.Run) string {
+			everywhere := func(x extent) bool { return x.end <= harness.State[snapshot](r).replicated }
+			return steps.Unless(slices.ContainsFunc(lostRecords(r), everywhere), "none is lost")
+		}, received),
+		steps.Assert("durable survives", "no acknowledged message is lost", steps.NoLoss.Check, durable),
+	},
+}), func(s *harness.Setup) {
+	lazyFlush(s)
+	s.All, s.Flush, s.Class = true, broker.AsyncFlush, ha.ClassDurable
+	if s.Is(received) {
+		s.Class = ha.ClassReceived
+	}
+}))

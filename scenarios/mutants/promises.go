@@ -1,0 +1,12 @@
+package mutants
+
+var _ = add(
+	Mutant{
+		Name: "priority-before-log", Rule: "P21",
+		Why:    "brokerElectionPriority beats a longer log",
+		File:   "node/controller/elect.go",
+		Old:    "cmp.Compare(y.lastEpoch, x.lastEpoch), cmp.Compare(y.end, x.end),",
+		New:    "cmp.Compare(x.priority, y.priority), cmp.Compare(y.lastEpoch, x.lastEpoch), cmp.Compare(y.end, x.end),",
+		Drills: []string{"B15"},
+	},
+)
