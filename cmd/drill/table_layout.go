@@ -111,7 +111,7 @@ func lossCause(r *scenarios.Report) string {
 	}
 	counted := option["allAckInSyncStateSet"] == "false" && option["replicas"] != "1"
 	switch {
-	case slices.ContainsFunc(r.Roles, func(c scenarios.RoleChange) bool { return c.Why == "unclean" }):
+	case slices.ContainsFunc(r.Roles, func(c scenarios.RoleChange) bool { return c.Why == "elected unclean" }):
 		return "after an unclean election: the new master was not in sync"
 	case r.OneCopy():
 		return "with inSyncReplicas=1: SEND_OK waits for the master alone"

@@ -43,7 +43,7 @@ func TestLossCause(t *testing.T) {
 	for want, r := range map[string]*scenarios.Report{
 		"inSyncReplicas=1": {Options: copies("1")},
 		"inSyncReplicas=2": {Options: copies("2")},
-		"unclean election": {Roles: []scenarios.RoleChange{{Why: "unclean"}}},
+		"unclean election": {Roles: []scenarios.RoleChange{{Why: "elected unclean"}}},
 		"ASYNC_FLUSH":      {Options: async, Timeline: []scenarios.TimelineEntry{{What: string(sim.PowerLoss) + " a1"}}},
 		"every copy":       {Options: async},
 	} {
