@@ -20,12 +20,18 @@ func newStatus() *cobra.Command {
 	var r remote
 	var controllers string
 	var groups []string
-	c := &cobra.Command{Use: "status --controller ADDR", Short: "Show who is master of each broker group", Long: `Show the controllers' leader and, for each broker group, its master, epoch, in-sync
+	c := &cobra.Command{Use: "status [--controller ADDR]", Short: "Show who is master of each broker group", Long: `Show the controllers' leader and, for each broker group, its master, epoch, in-sync
 set and members, as the controllers have committed them. The groups are those the
-name servers know, or the ones named by --group, as GROUP or CLUSTER/GROUP.`, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+name servers know, or the ones named by --group, as GROUP or CLUSTER/GROUP.
+
+Classic and DLedger groups have no controllers. With --namesrv alone, status asks each
+registered broker for its role and the end of its log.`, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 		addrs := splitAddrs(controllers)
+		if len(addrs) == 0 && r.namesrv != "" {
+			return brokerStatus(cmd.OutOrStdout(), splitAddrs(r.namesrv), groups, r.timeout)
+		}
 		if len(addrs) == 0 {
-			return refused(errors.New("no controller: give --controller HOST:PORT, an address for brokers"))
+			return refused(errors.New("no controller: give --controller HOST:PORT, an address for brokers, or --namesrv for groups without controllers"))
 		}
 		if len(groups) == 0 {
 			var err error
@@ -46,16 +52,12 @@ func groupsOf(namesrvs []string, timeout time.Duration) ([]string, error) {
 	if len(namesrvs) == 0 {
 		return nil, refused(errors.New("no group: give --group NAME, or --namesrv HOST:PORT to look them up"))
 	}
-	f, _, err := askAny(namesrvs, wire.ReqGetClusterInfo, nil, timeout)
+	table, err := brokerTable(namesrvs, timeout)
 	if err != nil {
-		return nil, fmt.Errorf("ask the name servers for broker groups: %w", err)
-	}
-	var info wire.ClusterInfo
-	if err := wire.UnmarshalBody(f.Body, &info); err != nil {
-		return nil, fmt.Errorf("answer of the name server: %w", err)
+		return nil, err
 	}
 	var out []string
-	for name, g := range info.BrokerAddrTable {
+	for name, g := range table {
 		out = append(out, g.Cluster+"/"+name)
 	}
 	if len(out) == 0 {

@@ -44,6 +44,9 @@ func TestUpTopologies(t *testing.T) {
 				d.says(fmt.Sprintf("starting %d processes", processes))
 				d.says("master of broker-a: broker-a-")
 				use(t, base)
+				if r := command(t, "status", "-n", join(launcher.Host, base)); r.code != 0 || !strings.Contains(r.stdout, ": master, log ends at") {
+					t.Errorf("status without controllers: %+v", r)
+				}
 				d.signal(syscall.SIGTERM)
 				d.ends(0)
 				flags = ""

@@ -172,7 +172,7 @@ func (s *summary) announce() {
 			victim, what = m, "the master of "+g
 		}
 	}
-	status := ""
+	status := fmt.Sprintf("  %s status --namesrv '%s'\n", program.Call("lockstep"), namesrvs)
 	if controllers := s.plan.Addrs("controller", false); len(controllers) > 0 {
 		status = fmt.Sprintf("  %s status --namesrv '%s' --controller '%s'\n", program.Call("lockstep"), namesrvs, strings.Join(controllers, ";"))
 	}
