@@ -72,6 +72,7 @@ interop:
 	bash chaos/interop/run
 	bash chaos/interop/run -- --restart
 	bash chaos/interop/run --short -- --mode classic --replicas 2 --restart
+	bash chaos/interop/run --short -- --mode dledger
 
 interop-short:
 	bash chaos/interop/run --short
