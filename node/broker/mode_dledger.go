@@ -43,7 +43,7 @@ func (m *dledgerMode) handlers() []handler {
 
 func (m *dledgerMode) status() modeStatus {
 	r := &m.member
-	return modeStatus{set: r.InSync(), writable: r.Writable(), sessions: r.Reachable(), lagBytes: r.MaxLag()}
+	return modeStatus{set: r.InSync(), writable: r.Writable(), sessions: r.Reachable(), lagBytes: r.MaxLag(), lagTime: r.MaxLagTime()}
 }
 
 func (m *dledgerMode) open(r storage.Recovered) error               { return m.member.Open(r.Raft) }

@@ -23,6 +23,7 @@ type testMember struct {
 	disk    *vfs.Mem
 	store   *storage.Store
 	broker  *broker.Broker // nil while it is down
+	stalled bool           // its disk never answers
 }
 
 type endpoint struct {
@@ -121,7 +122,9 @@ func (g *testGroup) settle(m *testMember) {
 		}
 	}
 	for _, op := range fx.Disk {
-		m.broker.DiskDone(g.now, new(storage.Do(m.store, op)))
+		if !m.stalled {
+			m.broker.DiskDone(g.now, new(storage.Do(m.store, op)))
+		}
 	}
 	for _, d := range fx.Dials {
 		g.sessions++

@@ -1,6 +1,8 @@
 package dledger
 
 import (
+	"time"
+
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/wire"
@@ -25,6 +27,16 @@ func (m *Member) MaxLag() (lag int64) {
 	for _, p := range m.peers {
 		if m.role.Serving() && m.reachable(p) {
 			lag = max(lag, int64(m.log.End()-m.acknowledged(p)))
+		}
+	}
+	return lag
+}
+
+// MaxLagTime is for how long the slowest connected follower has been behind.
+func (m *Member) MaxLagTime() (lag time.Duration) {
+	for _, p := range m.peers {
+		if m.role.Serving() && m.reachable(p) && p.match < p.goal {
+			lag = max(lag, m.env.Now.Mono.Sub(max(p.goalSet, m.electedAt)))
 		}
 	}
 	return lag

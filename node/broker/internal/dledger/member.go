@@ -47,6 +47,7 @@ type Member struct {
 	waiters     fifo.Queue[replog.Waiter]
 	handover    handover
 	stop        stopping
+	electedAt   node.Time
 	wasWritable bool
 }
 

@@ -52,6 +52,17 @@ func TestBatchIsOneEntry(t *testing.T) {
 	}
 }
 
+func TestLagOfAFollowerIsReported(t *testing.T) {
+	g := newGroup(t, 1).start(0, 1, 2)
+	g.members[2].stalled = true
+	g.send("orders", wire.CodeSuccess, body)
+	gauges := map[string]float64{}
+	g.members[0].broker.Gauges(func(name string, value float64) { gauges[name] = value })
+	if gauges["broker_replica_lag_millis"] < 3000 || gauges["broker_replica_lag_bytes"] == 0 || gauges["broker_sync_state_set_size"] != 2 {
+		t.Errorf("after 4 s of lag: %v", gauges)
+	}
+}
+
 func TestClientsCannotWriteTrailers(t *testing.T) {
 	newGroup(t, 1).start(0, 1, 2).send(storage.RaftTopic, wire.CodeNoPermission, body)
 }

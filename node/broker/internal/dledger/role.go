@@ -43,7 +43,7 @@ func (m *Member) promote() {
 	term := m.term()
 	m.role.Take(role.Master, term)
 	m.role.Enter(role.Barrier)
-	m.handover = handover{}
+	m.handover, m.electedAt = handover{}, m.env.Now.Mono
 	for _, p := range m.peers {
 		p.progress = progress{probe: true, goal: m.window.last().Index + 1}
 	}
