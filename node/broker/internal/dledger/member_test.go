@@ -122,3 +122,16 @@ func TestBadPeerLists(t *testing.T) {
 		}
 	}
 }
+
+func TestLeaderDoesNotFloodAWipedFollower(t *testing.T) {
+	g, copies := newGroup(t, 1).start(0, 1, 2), 0
+	g.send("orders", wire.CodeSuccess, make([]byte, 2<<20), make([]byte, 2<<20))
+	g.crash(2)
+	g.members[2].disk, g.members[2].options.MaxHATransferByteInSecond = vfs.NewMem(vfs.MemOptions{}), 1
+	g.start(2)
+	g.tamper = func(f *wire.Frame) { copies += bytes.Count(f.Body, body) }
+	g.send("orders", wire.CodeSuccess, body)
+	if copies > 25 {
+		t.Errorf("the entry was sent %d times within 20 heartbeats", copies)
+	}
+}

@@ -152,7 +152,9 @@ func (m *Member) receiveRaft(p *peer, e envelope) error {
 	case pb.MsgTimeoutNow, pb.MsgPreVoteResp, pb.MsgVoteResp:
 		wanted = msg.GetReject() || m.eligible() && !m.rewriting()
 	case pb.MsgAppResp:
-		wanted = index(msg.GetIndex()) <= m.window.last().Index
+		// A member that rejects what it once acknowledged has to fetch it. Raft would repeat its probe without a pause.
+		at := index(msg.GetIndex())
+		wanted = at <= m.window.last().Index && (!msg.GetReject() || at > p.match)
 		p.probe = p.probe || msg.GetReject()
 	case pb.MsgHeartbeatResp:
 		msg.Context, p.probe = nil, true
