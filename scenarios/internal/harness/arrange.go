@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -43,13 +44,23 @@ func Drawn(d *Drill, seed uint64, settings []Option) ([]Option, error) {
 	return s.Options(), nil
 }
 
-// arrange draws the setup of a run and lays the plan's and the command line's
+// arrange makes the setup of a run, for the seed's variant or the next that fits the settings.
+func arrange(d *Drill, seed uint64, o RunOptions) (s *Setup, rnd *prng.Source, err error) {
+	for skipped := range uint64(max(1, len(d.Variants))) {
+		if s, rnd, err = arrangeVariant(d, seed, seed-1+skipped, o); !errors.As(err, new(*UnfitError)) {
+			break
+		}
+	}
+	return s, rnd, err
+}
+
+// arrangeVariant draws the setup of a run and lays the plan's and the command line's
 // settings over it. The source goes on to draw the faults.
-func arrange(d *Drill, seed uint64, o RunOptions) (*Setup, *prng.Source, error) {
+func arrangeVariant(d *Drill, seed, turn uint64, o RunOptions) (*Setup, *prng.Source, error) {
 	rnd := prng.New(prng.Hash(seed, prng.HashString(d.ID)))
 	s := Draw(rnd)
 	s.drawHost(prng.New(prng.Hash(seed, prng.HashString(d.ID), prng.HashString("host"))))
-	if err := s.chooseVariant(d, seed, o); err != nil {
+	if err := s.chooseVariant(d, turn, o); err != nil {
 		return nil, nil, err
 	}
 	if d.Pin != nil {

@@ -24,9 +24,9 @@ func variantField(p *Variant) field {
 }
 
 // chooseVariant runs before Drill.Pin, which may depend on the variant.
-func (s *Setup) chooseVariant(d *Drill, seed uint64, o RunOptions) error {
+func (s *Setup) chooseVariant(d *Drill, turn uint64, o RunOptions) error {
 	if len(d.Variants) > 0 {
-		s.Variant = d.Variants[(seed-1)%uint64(len(d.Variants))]
+		s.Variant = d.Variants[turn%uint64(len(d.Variants))]
 	}
 	if o.Plan != nil {
 		if v, ok := o.Plan.Setting(variantOption); ok {

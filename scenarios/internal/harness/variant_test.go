@@ -31,3 +31,12 @@ func TestPlanKeepsItsVariant(t *testing.T) {
 		}
 	}
 }
+
+func TestSeedsSkipUnfitVariants(t *testing.T) {
+	d := mustFind(t, "A0")
+	for seed := range uint64(len(d.Variants)) {
+		if err := Check(d, seed, []Option{{"mode", "classic"}}); err != nil {
+			t.Errorf("seed %d: %v", seed, err)
+		}
+	}
+}
