@@ -1,6 +1,8 @@
 package dledger
 
 import (
+	"slices"
+
 	"go.etcd.io/raft/v3/tracker"
 
 	"lockstep/internal/ha"
@@ -28,6 +30,16 @@ func (m *Member) fitness() fitness {
 		return impaired
 	}
 	return fit
+}
+
+// yieldTimeouts is the head start of healthy members in an election, in election time-outs.
+const yieldTimeouts = 4
+
+// yields reports whether this member holds back its campaign because of its disk. The wait
+// is bounded, because it may have the only log that can win.
+func (m *Member) yields() bool {
+	return m.leader == 0 && m.fitness() == impaired && m.env.Now.Mono < m.ledAt.Add(yieldTimeouts*m.o.DLegerElectionTimeout) &&
+		slices.ContainsFunc(m.peers, func(p *peer) bool { return m.reachable(p) && p.status.fitness == fit })
 }
 
 // successor is the member that should lead instead of this one, or nil.

@@ -42,6 +42,7 @@ type Member struct {
 	confirmed index       // committed, and durable here
 	held      fifo.Queue[heldMessages]
 	nextTick  node.Time
+	ledAt     node.Time // the last tick at which a leader was known
 
 	follower    follower
 	waiters     fifo.Queue[replog.Waiter]
@@ -114,6 +115,9 @@ func (m *Member) active() bool { return !m.store.Failed() && m.role.Stop() < rol
 func (m *Member) tick() {
 	m.nextTick = m.env.Now.Mono.Add(m.o.DLegerElectionTimeout / electionTicks)
 	m.tickPeers()
+	if m.leader != 0 || m.ledAt == 0 {
+		m.ledAt = m.env.Now.Mono
+	}
 	// An election does not time out on this member's own disk.
 	if m.raft == nil || !m.role.Master() && m.store.Saving(commitlog.SaveVote) {
 		return

@@ -98,7 +98,7 @@ func (m *Member) route(msg *pb.Message) {
 }
 
 func (m *Member) hold(messages ...*pb.Message) {
-	if !m.eligible() {
+	if !m.eligible() || m.yields() {
 		messages = slices.DeleteFunc(messages, campaigns)
 	}
 	if len(messages) > 0 && (m.held.Len() < maxHeld || m.role.Master()) {

@@ -47,13 +47,19 @@ var slaveDiskFault = steps.Scripted(outage, breakSlaveDisk, harness.Drill{
 			s.NotCatchup = 3 * time.Second
 			steps.Durable(s)
 		case diskRot:
-			s.All = true
+			s.All, s.Mode = true, harness.Pick(rnd, broker.ModeController, broker.ModeDLedger)
 			steps.SetKey(s, "slaveReadEnable", "true")
 		default:
 			drawMode(rnd, s)
 		}
 	},
-	Needs: steps.Replicas2, Broker: steps.SmallTail, Begin: steps.AddLateReader,
+	Needs: func(s *harness.Setup) string {
+		if s.Is(diskRot) && (s.Mode == broker.ModeClassic || s.Replicas < 3 || !s.BrokerOptions(0, "a1").SlaveReadEnable) {
+			return "elections, three replicas and slaveReadEnable=true for disk-rot: only a read finds the damage"
+		}
+		return steps.Replicas2(s)
+	},
+	Broker: steps.SmallTail, Begin: steps.AddLateReader,
 	Assertions: []harness.Assertion{
 		steps.Assert("leaves the set", "a SyncStateSet without the slave is committed before the repair", func(r *harness.Run) string {
 			if r.Setup.Mode != broker.ModeController || !steps.SparesOne(&r.Setup) || mayKeepUp(&r.Setup) {
@@ -96,7 +102,11 @@ func breakSlaveDisk(r *harness.Run, lasts time.Duration) {
 	case diskRot:
 		steps.RotFirstMessage(r, lasts, slave)
 		r.Post.Post(harness.Addr(slave, harness.BrokerPort), steps.Pull(0), nil)
-		r.After(head, func() { r.Strike(sim.CrashSilent, lasts-head, master) })
+		r.Load.Idle = true // equal logs: a longer one may have to win, and hands over afterwards
+		r.After(head, func() {
+			r.Load.Idle = false
+			r.Strike(sim.CrashSilent, lasts-head, master)
+		})
 	case diskSlow:
 		r.Inject(&sim.Fault{Kind: sim.DiskSlow, Nodes: []string{slave}, For: int64(lasts), Arg: 5000})
 	default:
@@ -110,12 +120,9 @@ func breakSlaveDisk(r *harness.Run, lasts time.Duration) {
 }
 
 func damagedPassedOver(r *harness.Run) string {
-	if s := &r.Setup; s.Mode != broker.ModeController || !s.All || s.Replicas < 3 || !s.BrokerOptions(0, r.VictimNode).SlaveReadEnable {
-		return harness.Moot
-	}
 	_, found := steps.VictimEvent(r, event.DamageFound, 0)
-	e, elected := steps.ElectedAfterFault(r)
-	return steps.Unless(found && elected && e.Broker != r.Victim, fmt.Sprintf("broker %d reported damage: %v; broker %d was elected", r.Victim, found, e.Broker))
+	masters := steps.During(r, event.Serving)
+	return steps.Unless(found && len(masters) > 0 && masters[0].Node != r.VictimNode, fmt.Sprintf("broker %d reported damage: %v; then %v", r.Victim, found, masters))
 }
 
 // mayKeepUp reports whether the settings tolerate the slow disk, whose syncs take 2 to 10 s.
