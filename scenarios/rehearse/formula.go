@@ -51,7 +51,7 @@ func formula(s *scenarios.Setup, row scenarios.MatrixRow) Formula {
 	if s.Lease == broker.LeaseRequired && s.LeaseDuration > s.HeartbeatTimeout {
 		detect = term("lease", s.LeaseDuration)
 	}
-	f := Formula{detect, term("scan phase", s.ScanInterval)}
+	f := Formula{detect}
 	if s.Mode == broker.ModeDLedger {
 		f = Formula{term("election time-out", 2*brokerOptions(s).DLegerElectionTimeout)}
 	}
