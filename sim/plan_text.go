@@ -8,6 +8,7 @@ import (
 
 	"lockstep/internal/decide"
 	"lockstep/internal/event"
+	"lockstep/internal/plaintext"
 )
 
 // The text of a plan, one entry a line; '#' at the start of a word begins a
@@ -124,7 +125,7 @@ func ParsePlan(text string) (*Plan, error) {
 	if len(text) > maxPlanBytes {
 		return nil, fmt.Errorf("plan of %d bytes: at most %d", len(text), maxPlanBytes)
 	}
-	lines := strings.Split(text, "\n")
+	lines := strings.Split(plaintext.Normalize([]byte(text)), "\n")
 	if len(lines) > maxPlanLines {
 		return nil, fmt.Errorf("plan of %d lines: at most %d", len(lines), maxPlanLines)
 	}

@@ -1,14 +1,14 @@
 package properties
 
 import (
-	"bytes"
-	"encoding/binary"
 	"fmt"
 	"strconv"
 	"strings"
 	"unicode"
 	"unicode/utf16"
 	"unicode/utf8"
+
+	"lockstep/internal/plaintext"
 )
 
 // Verbatim decides about a line with a backslash, given its key, its value as written and the
@@ -24,7 +24,7 @@ func ParseWith(name string, text []byte, verbatim Verbatim) (*File, error) {
 	if len(text) > MaxBytes {
 		return nil, fmt.Errorf("%s: a configuration file has at most %d bytes", name, MaxBytes)
 	}
-	all := decodeUTF16(text)
+	all := plaintext.DecodeUTF16(text)
 	p := parser{file: &File{Name: name}, verbatim: verbatim}
 	p.lines = strings.Split(strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(all), "\n")
 	if len(p.lines) > MaxLines {
@@ -180,24 +180,6 @@ func Escape(value string) string {
 		}
 	}
 	return b.String()
-}
-
-// decodeUTF16 converts text that begins with a UTF-16 byte order mark.
-func decodeUTF16(text []byte) string {
-	var order binary.ByteOrder
-	switch {
-	case bytes.HasPrefix(text, []byte{0xff, 0xfe}):
-		order = binary.LittleEndian
-	case bytes.HasPrefix(text, []byte{0xfe, 0xff}):
-		order = binary.BigEndian
-	default:
-		return string(text)
-	}
-	units := make([]uint16, len(text)/2)
-	for i := range units {
-		units[i] = order.Uint16(text[2*i:])
-	}
-	return string(utf16.Decode(units))
 }
 
 // decodeLatin1 reads a line that is not UTF-8 as ISO 8859-1, which Java assumes for every line.
