@@ -39,6 +39,9 @@ type linearLog struct {
 	first   int64                 // offset of the first entry
 	ops     []porcupine.Operation // the append of each entry of final first
 	phantom bool                  // it holds a message that nobody sent: the direct checker has told it
+
+	rejected   []porcupine.Operation // the stretch that porcupine did not accept
+	rejectedAt int64                 // where the log ended before it
 }
 
 func (l *linearLog) add(op *Op, end int64) {
@@ -140,6 +143,7 @@ func (l *linearLog) explained(limit time.Duration) porcupine.CheckResult {
 		}
 		if n > 1 || !l.legal(before, rest[0].Input.(*Op)) {
 			if r := porcupine.CheckOperationsTimeout(l.model(before), rest[:n], limit); r != porcupine.Ok {
+				l.rejected, l.rejectedAt = rest[:n], before
 				return r
 			}
 		}

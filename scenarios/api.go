@@ -5,6 +5,7 @@ import (
 
 	"lockstep/internal/prng"
 	"lockstep/internal/properties"
+	"lockstep/scenarios/internal/drillfile"
 	_ "lockstep/scenarios/internal/drills" // registers the catalogue
 	"lockstep/scenarios/internal/drills/worlds"
 	"lockstep/scenarios/internal/harness"
@@ -186,8 +187,14 @@ func Configured(allowUnknown bool, files ...*properties.File) (*Configuration, e
 func Drills() []*Drill { return harness.Drills() }
 
 // Find returns the drills whose id or name matches, or whose title is the
-// given text; an unknown name is an error that lists what exists.
-func Find(name string) (*Drill, error) { return harness.Find(name) }
+// given text; an unknown name is an error that lists what exists. A name that ends
+// in .yaml or .yml is read as a drill file.
+func Find(name string) (*Drill, error) {
+	if drillfile.Named(name) {
+		return drillfile.Load(name)
+	}
+	return harness.Find(name)
+}
 
 // Stage is the plan entry of a stage. lasts and arg are the stage's to use.
 func Stage(name string, when sim.Trigger, lasts time.Duration, arg int64) *sim.Fault {

@@ -50,10 +50,7 @@ func (c Chart) Ticks() []time.Duration {
 	for _, l := range c.Lanes {
 		end = max(end, l.End())
 	}
-	step := time.Millisecond
-	for i := 0; step < end/maxTicks; i++ {
-		step = step / 2 * [...]time.Duration{4, 5, 4}[i%3] // 1, 2, 5, 10
-	}
+	step := TickStep(end)
 	ticks := []time.Duration{0}
 	for at := time.Duration(0); at < end; at += step {
 		ticks = append(ticks, at+step)
@@ -77,3 +74,12 @@ func (c Chart) Width(s Span) Pixels {
 
 // Y is the top of a lane. The axis is above lane 0.
 func (Chart) Y(lane int) Pixels { return Pixels(lane+1) * laneHeight }
+
+// TickStep is a round distance between the ticks of an axis of the given length.
+func TickStep(length time.Duration) time.Duration {
+	step := time.Millisecond
+	for i := 0; step < length/maxTicks; i++ {
+		step = step / 2 * [...]time.Duration{4, 5, 4}[i%3] // 1, 2, 5, 10
+	}
+	return step
+}

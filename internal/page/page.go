@@ -11,7 +11,7 @@ import (
 var frame string
 
 // New returns the template of a page. content defines "title" and "body", and may call
-// "chart" with a Chart. It panics if content does not parse.
+// "chart" with a Chart. It may add to the "head" and the "policy". New panics if content does not parse.
 func New(content string) *template.Template {
 	return template.Must(template.Must(template.New("page").Parse(frame)).Parse(content))
 }

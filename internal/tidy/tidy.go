@@ -105,7 +105,7 @@ func Parse(fset *token.FileSet, path string, src []byte) (*File, error) {
 }
 
 // Folders are the only top-level folders of the repository.
-var Folders = []string{".ci", "chaos", "checker", "cmd", "deploy", "docs", "internal", "netsim", "node", "scenarios", "sim", "storage"}
+var Folders = []string{".ci", ".github", "chaos", "checker", "cmd", "deploy", "docs", "internal", "netsim", "node", "scenarios", "sim", "storage"}
 
 // CheckFolders reports top-level folders that do not belong. Build output that
 // git ignores may stay.

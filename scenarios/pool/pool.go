@@ -56,32 +56,51 @@ func (p *Pool) Run(ctx context.Context, next func() (Job, bool)) error {
 }
 
 func (p *Pool) serve(ctx context.Context, next func() (Job, bool)) error {
-	var w *worker
-	defer func() { w.close() }()
+	var r Runner
+	defer r.Close()
 	for {
 		j, ok := next()
 		if !ok || ctx.Err() != nil {
 			return nil
 		}
-		if w == nil {
-			var err error
-			if w, err = startWorker(); err != nil {
-				return err
-			}
-		}
-		rep, err := w.do(ctx, j)
+		rep, err := r.Do(ctx, j)
 		if err != nil && ctx.Err() != nil {
 			return nil
 		}
 		if err != nil {
-			w.close()
-			w = nil
-			rep = broken(j, err)
+			return err
 		}
 		p.mu.Lock()
 		p.Report(rep)
 		p.mu.Unlock()
 	}
+}
+
+// Runner runs one job at a time in a worker process. The zero value is ready to use.
+type Runner struct{ w *worker }
+
+// Do runs a job. If the worker crashes or hangs, the verdict is Broken and the next job gets
+// a new worker. An error means that ctx ended or that no worker could be started.
+func (r *Runner) Do(ctx context.Context, j Job) (rep *scenarios.Report, err error) {
+	if r.w == nil {
+		if r.w, err = startWorker(); err != nil {
+			return nil, err
+		}
+	}
+	if rep, err = r.w.do(ctx, j); err == nil {
+		return rep, nil
+	}
+	r.Close()
+	if ctx.Err() != nil {
+		return nil, ctx.Err()
+	}
+	return broken(j, err), nil
+}
+
+// Close ends the worker.
+func (r *Runner) Close() {
+	r.w.close()
+	r.w = nil
 }
 
 // worker is one child process.

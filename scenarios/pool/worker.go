@@ -20,11 +20,18 @@ type Job struct {
 	Seed     uint64
 	Twice    bool // run it a second time and compare hashes
 	Settings []scenarios.Option
+	Plan     *sim.Plan // replaces the plan that the seed draws
 }
+
+const (
+	planField   = "@plan" // in a job's line, names the quoted plan
+	maxJobBytes = 256 << 20
+)
 
 // Work answers each line "drill seed twice [name=value …]" with one report line.
 func Work(in io.Reader, out io.Writer) error {
 	lines := bufio.NewScanner(in)
+	lines.Buffer(nil, maxJobBytes)
 	for lines.Scan() {
 		j, err := parseJob(lines.Text())
 		if err != nil {
@@ -72,7 +79,7 @@ func parting(j Job) string {
 		func(w *sim.World) { w.Keep(log) },
 		func(w *sim.World) { w.Compare(log); world = w },
 	} {
-		if _, _, err := scenarios.Execute(j.Drill, j.Seed, scenarios.RunOptions{Settings: j.Settings, Observe: observe}); err != nil {
+		if _, _, err := scenarios.Execute(j.Drill, j.Seed, scenarios.RunOptions{Plan: j.Plan, Settings: j.Settings, Observe: observe}); err != nil {
 			return ""
 		}
 	}
@@ -84,9 +91,12 @@ func parting(j Job) string {
 
 // String is the line that a worker reads.
 func (j Job) String() string {
-	parts := []string{j.Drill.ID, strconv.FormatUint(j.Seed, 10), strconv.FormatBool(j.Twice)}
+	parts := []string{j.Drill.Source(), strconv.FormatUint(j.Seed, 10), strconv.FormatBool(j.Twice)}
 	for _, s := range j.Settings {
 		parts = append(parts, s.Name+"="+s.Value)
+	}
+	if j.Plan != nil {
+		parts = append(parts, planField+"="+strconv.Quote(j.Plan.Format()))
 	}
 	return strings.Join(parts, "\t")
 }
@@ -105,14 +115,22 @@ func parseJob(line string) (Job, error) {
 		return Job{}, fmt.Errorf("worker: seed %q: %w", f[1], err)
 	}
 	var settings []scenarios.Option
+	var plan *sim.Plan
 	for _, s := range f[3:] {
 		name, value, ok := strings.Cut(s, "=")
 		if !ok {
 			return Job{}, fmt.Errorf("worker: setting %q is not name=value", s)
 		}
+		if name == planField {
+			text, _ := strconv.Unquote(value) // empty, and so no plan, if it is malformed
+			if plan, err = sim.ParsePlan(text); err != nil {
+				return Job{}, fmt.Errorf("worker: %w", err)
+			}
+			continue
+		}
 		settings = append(settings, scenarios.Option{Name: name, Value: value})
 	}
-	return Job{Drill: d, Seed: seed, Twice: f[2] == "true", Settings: settings}, nil
+	return Job{Drill: d, Seed: seed, Twice: f[2] == "true", Settings: settings, Plan: plan}, nil
 }
 
 // began is where wall times count from.
@@ -121,7 +139,7 @@ var began = time.Now()
 func wall() time.Duration { return time.Since(began) }
 
 func runOnce(j Job) *scenarios.Report {
-	_, rep, err := scenarios.Execute(j.Drill, j.Seed, scenarios.RunOptions{Settings: j.Settings, Wall: wall})
+	_, rep, err := scenarios.Execute(j.Drill, j.Seed, scenarios.RunOptions{Plan: j.Plan, Settings: j.Settings, Wall: wall})
 	if err != nil {
 		return broken(j, err)
 	}
@@ -129,5 +147,5 @@ func runOnce(j Job) *scenarios.Report {
 }
 
 func broken(j Job, err error) *scenarios.Report {
-	return &scenarios.Report{Seed: j.Seed, Drill: j.Drill.ID, Host: "sim", Verdict: scenarios.Broken, Reason: err.Error(), Set: j.Settings}
+	return &scenarios.Report{Seed: j.Seed, Drill: j.Drill.ID, File: j.Drill.File, Host: "sim", Verdict: scenarios.Broken, Reason: err.Error(), Set: j.Settings}
 }

@@ -154,6 +154,9 @@ func (s *Setup) Validate() error {
 			return fmt.Errorf("%s %d is not in %d..%d", x.name, x.value, x.lo, x.hi)
 		}
 	}
+	if s.FaultPhase < 0 || s.FaultPhase > MaxFaultPhase {
+		return fmt.Errorf("%s %v is not in 0s..%v", FaultPhaseOption, s.FaultPhase, MaxFaultPhase)
+	}
 	if s.Reserved < 0 {
 		return fmt.Errorf("fileReservedTime %v is negative; 0 means the default", s.Reserved)
 	}

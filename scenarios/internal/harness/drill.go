@@ -68,6 +68,8 @@ type Drill struct {
 	Theme Theme
 	// Variants names the cases of the drill. Seeds take them in turn, unless the setting "variant" names one.
 	Variants []Variant
+	// File is the path of a drill that was read from YAML.
+	File string
 }
 
 // Theme names a group of related drills, such as "failover".

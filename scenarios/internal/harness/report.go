@@ -70,6 +70,10 @@ type Report struct {
 	Answers     FourAnswers `json:"answers"`
 	// Figures are the drill's own measurements; each name includes its unit.
 	Figures map[string]int64 `json:"figures,omitempty"`
+
+	Version string `json:"version,omitempty"` // of the build that made the run
+	File    string `json:"file,omitempty"`    // of a drill that was read from YAML
+	Shard   *Shard `json:"shard,omitempty"`   // of a sweep's run
 }
 
 // Option is one drawn option.
@@ -175,9 +179,9 @@ func (r *Report) Repeat(drill string) string {
 	b.WriteString(drill)
 	switch {
 	case r.Unlike: // one run by itself may well pass
-		fmt.Fprintf(&b, " sweep --drill %s --seeds %d..%d --twice 1", r.Drill, r.Seed, r.Seed)
+		fmt.Fprintf(&b, " sweep --drill %s --seeds %d..%d --twice 1", program.Quoted(r.Source()), r.Seed, r.Seed)
 	case r.Host == "live":
-		fmt.Fprintf(&b, " live %s --seed %d", r.Drill, r.Seed)
+		fmt.Fprintf(&b, " live %s --seed %d", program.Quoted(r.Source()), r.Seed)
 	case r.Host == "process":
 		fmt.Fprintf(&b, ` chaos --data "$(mktemp -d)" --seed %d`, r.Seed)
 		for _, o := range r.Set {
@@ -185,7 +189,7 @@ func (r *Report) Repeat(drill string) string {
 		}
 		return b.String()
 	default:
-		fmt.Fprintf(&b, " run %s --seed %d", r.Drill, r.Seed)
+		fmt.Fprintf(&b, " run %s --seed %d", program.Quoted(r.Source()), r.Seed)
 	}
 	for _, o := range r.Set {
 		fmt.Fprintf(&b, " --set %s", program.Quoted(o.Name+"="+o.Value))

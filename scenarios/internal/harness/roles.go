@@ -52,6 +52,9 @@ func Names(n int, of func(int) string) []string {
 }
 
 func (r *Run) resolveBroker(parts []string) []string {
+	if len(parts) < 2 || parts[1] == "" {
+		return nil
+	}
 	g := int(parts[1][0] - 'a')
 	if g >= r.Setup.Groups {
 		return nil

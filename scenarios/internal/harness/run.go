@@ -95,7 +95,7 @@ func Execute(d *Drill, seed uint64, o RunOptions) (*Run, *Report, error) {
 		r.wall = o.Wall() - began
 	}
 	rep := r.report()
-	rep.Set = o.Settings
+	rep.Set, rep.File = o.Settings, d.File
 	return r, rep, nil
 }
 
@@ -140,7 +140,7 @@ func prepare(d *Drill, seed uint64, o RunOptions) (*Run, error) {
 	r := &Run{Drill: d, Seed: seed, Setup: *setup, Plan: o.Plan}
 	r.repairs = prng.New(prng.Hash(seed, prng.HashString(d.ID), prng.HashString("repairs")))
 	if r.Plan == nil {
-		r.Plan = &sim.Plan{Drill: d.ID, Seed: seed}
+		r.Plan = &sim.Plan{Drill: d.Source(), Seed: seed}
 		if d.Faults != nil {
 			r.Plan.Faults = d.Faults(NewCast(&r.Setup, rnd))
 		}
@@ -167,6 +167,9 @@ func (r *Run) FirstFault() sim.Fault {
 
 // chaos is how long the faults of the drill last.
 func (r *Run) chaos() int64 {
+	if r.Setup.FaultPhase > 0 {
+		return int64(r.Setup.FaultPhase)
+	}
 	lasts := r.Drill.Chaos
 	if lasts == 0 {
 		lasts = DefaultChaos

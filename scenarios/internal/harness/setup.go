@@ -78,6 +78,8 @@ type Setup struct {
 	// default there are neither printed nor kept in plans.
 	World sim.Options
 
+	FaultPhase time.Duration // from Ready until everything is healed; 0 leaves it to the drill
+
 	Daemons []Option // what else brokers and controllers are configured with, by their own keys
 }
 
@@ -211,6 +213,7 @@ func (s *Setup) Options() []Option {
 			out = append(out, Option(x))
 		}
 	}
+	out = slices.DeleteFunc(out, func(o Option) bool { return o == Option{FaultPhaseOption, "0s"} })
 	return append(out, s.Daemons...)
 }
 
@@ -314,5 +317,6 @@ func (s *Setup) fields() []field {
 		wordField("clientProfile", &s.Profile, client.ProfileJava, client.ProfileGo, client.ProfileLockstep),
 		boolField("codecInLoop", &s.CodecInLoop), boolField("linger", &s.Linger), boolField("checkAll", &s.CheckAll),
 		boolField("watchAll", &s.WatchAll), boolField("skew", &s.Skew), boolField("wildClocks", &s.Wild), boolField("pebble", &s.Pebble),
+		timeField(FaultPhaseOption, &s.FaultPhase, time.Millisecond),
 	}
 }

@@ -1,0 +1,194 @@
+// Package drillfile reads drills written in YAML. docs/drill-files.md describes the format.
+package drillfile
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"lockstep/checker"
+	"lockstep/internal/prng"
+	"lockstep/node/broker"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/sim"
+)
+
+const (
+	maxBytes = 256 << 10
+	// aftermath is how long a run continues after its last fault, unless it sets a duration.
+	aftermath = 30 * time.Second
+)
+
+var validName = regexp.MustCompile(`^\P{Cc}{1,100}$`)
+
+// Named reports whether name is that of a drill file.
+func Named(name string) bool {
+	ext := strings.ToLower(filepath.Ext(name))
+	return ext == ".yaml" || ext == ".yml"
+}
+
+// Load reads a drill file.
+func Load(path string) (*harness.Drill, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, fmt.Errorf("drill file: %w", err)
+	}
+	text, err := io.ReadAll(io.LimitReader(f, maxBytes+1))
+	if err = errors.Join(err, f.Close()); err != nil {
+		return nil, fmt.Errorf("drill file: %w", err)
+	}
+	d, err := parse(path, text)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return d, nil
+}
+
+// spec is a drill file as it is being read.
+type spec struct {
+	parser
+	drill         harness.Drill
+	options       []harness.Option
+	optionEntries []entry
+	faults        []fault
+	lasts         time.Duration // 0 if the file does not say
+	longestOutage time.Duration // that an expectation allows
+}
+
+func parse(path string, text []byte) (*harness.Drill, error) {
+	if len(text) > maxBytes {
+		return nil, fmt.Errorf("a drill file has at most %d bytes", maxBytes)
+	}
+	root, err := document(text)
+	if err != nil {
+		return nil, err
+	}
+	s := &spec{drill: harness.Drill{
+		ID: filepath.Base(path), File: path, Pin: defaults, Begin: begin, Least: checker.Activity{Before: 1, After: 1},
+		Modes: []broker.Mode{broker.ModeController, broker.ModeClassic, broker.ModeDLedger},
+	}}
+	for _, e := range s.mapping(root, "name", "description", "topology", "settings", "load", "duration", "faults", "expect") {
+		s.section(e)
+	}
+	if len(s.faults) == 0 {
+		s.fail(root, `list at least one fault under "faults"`)
+	}
+	s.checkOptions()
+	s.schedule()
+	if s.err != nil {
+		return nil, s.err
+	}
+	d := &s.drill
+	d.Pin, d.Needs = s.pin, s.needs
+	d.Faults = func(c *harness.Cast) (plan []*sim.Fault) {
+		for _, f := range s.faults {
+			plan = append(plan, f.draw(c))
+		}
+		return plan
+	}
+	return d, harness.Check(d, 1, nil)
+}
+
+func (s *spec) section(e entry) {
+	switch e.key {
+	case "name":
+		s.drill.ID = s.text(e)
+		if !validName.MatchString(s.drill.ID) {
+			s.fail(e, "write one line of up to 100 characters")
+		}
+		if other, err := harness.Find(s.drill.ID); err == nil && other.ID == s.drill.ID {
+			s.fail(e, "a built-in drill has this id; choose another name")
+		}
+	case "description":
+		s.drill.Story = s.text(e)
+	case "topology":
+		s.readOptions(e, "mode", "groups", "replicas", "controllers", "namesrvs", "zones")
+	case "load":
+		s.readOptions(e, "rate", "clients", "queues", "bodyBytes", "clientProfile")
+	case "settings":
+		s.readOptions(e)
+	case "duration":
+		s.lasts = s.duration(e)
+	case "faults":
+		s.readFaults(e)
+	case "expect":
+		s.readExpectations(e)
+	}
+}
+
+// defaults is one group of the standard world. The seed draws nothing of the configuration.
+func defaults(_ *prng.Source, setup *harness.Setup) {
+	*setup = harness.StandardSetup()
+	setup.Groups = 1
+}
+
+func (s *spec) pin(rnd *prng.Source, setup *harness.Setup) {
+	defaults(rnd, setup)
+	setup.FaultPhase = s.lasts
+	for _, o := range s.options {
+		_ = setup.Apply(o.Name, o.Value) // readOptions has applied it before
+	}
+}
+
+func (s *spec) readOptions(section entry, keys ...string) {
+	for _, e := range s.mapping(section, keys...) {
+		value, setup := s.text(e), harness.StandardSetup()
+		if err := setup.Apply(e.key, value); err != nil {
+			s.fail(e, err.Error())
+			return
+		}
+		if i := slices.IndexFunc(s.optionEntries, func(x entry) bool { return x.key == e.key }); i >= 0 {
+			s.fail(e, fmt.Sprintf("already set in line %d", s.optionEntries[i].line))
+		}
+		s.options, s.optionEntries = append(s.options, harness.Option{Name: e.key, Value: value}), append(s.optionEntries, e)
+	}
+}
+
+// checkOptions blames an invalid configuration on the option after its longest valid prefix.
+func (s *spec) checkOptions() {
+	var problem error
+	for n := len(s.options); n >= 0; n-- {
+		err := harness.Check(&s.drill, 1, s.options[:n])
+		if err == nil {
+			if problem != nil {
+				s.fail(s.optionEntries[n], problem.Error())
+			}
+			return
+		}
+		problem = cmp.Or(errors.Unwrap(err), err)
+	}
+}
+
+// schedule sets the length of the fault phase. By default, the final healing comes too late
+// to help a cluster meet an expectation.
+func (s *spec) schedule() {
+	for _, f := range s.faults {
+		start := f.at.hi + f.after.hi
+		if s.lasts > 0 && start >= s.lasts {
+			s.fail(f.entry, fmt.Sprintf("it may begin at %v, but the duration is %v", start, s.lasts))
+		}
+		if f.on != 0 {
+			start += aftermath
+		}
+		s.drill.Chaos = max(s.drill.Chaos, int64(start+f.lasts.hi+max(aftermath, s.longestOutage+time.Second)))
+	}
+}
+
+// needs names a target that the cluster does not have.
+func (s *spec) needs(setup *harness.Setup) string {
+	for _, f := range s.faults {
+		for _, t := range slices.Concat(f.sides...) {
+			if lack := t.lacks(setup); lack != "" {
+				return fmt.Sprintf("%s for the %s in line %d", lack, f.key, f.line)
+			}
+		}
+	}
+	return ""
+}
