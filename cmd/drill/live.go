@@ -56,7 +56,7 @@ function or a store have no nodes; they run as they do in drill run.`,
 				return err
 			}
 			if err := out.close(); err != nil {
-				return fmt.Errorf("--json: %w", err)
+				return err
 			}
 			err = l.finish()
 			if ctx.Err() != nil {
@@ -72,8 +72,7 @@ function or a store have no nodes; they run as they do in drill run.`,
 	c.Flags().IntVar(&jobs, "jobs", 1, "drills at once; they disturb each other's clocks")
 	c.Flags().StringVar(&s.Dir, "data", "", "where the files of the nodes go (default: the system's temporary directory)")
 	set.add(c)
-	addWideFlag(c, &out.wide)
-	c.Flags().StringVar(&out.file, "json", "", "write one report a line to this file")
+	out.addFlags(c)
 	c.ValidArgsFunction = completeDrills
 	return c
 }

@@ -9,6 +9,8 @@ import (
 	"runtime/debug"
 
 	"github.com/spf13/cobra"
+
+	"lockstep/internal/program"
 )
 
 // Exit codes.
@@ -40,13 +42,17 @@ simulated disks and networks. Every run is judged; the same seed gives the same 
   drill run --all            every drill once: the table of verdicts
   drill sweep --seeds 1..200 many seeds
   drill rehearse -c FILE     what your broker.conf promises, and what each fault costs
-  drill replay A3:17         one run again: what went wrong`,
+  drill replay A3:17         one run again: what went wrong
+  drill shrink R:17          reduce a failing run to a small plan
+  drill run my-drill.yaml    a drill of your own`,
 		SilenceUsage:  true,
 		SilenceErrors: true,
 	}
 	root.AddCommand(listCommand(), runCommand(), rehearseCommand(), sweepCommand(), replayCommand(), mutantsCommand(), chaosCommand(), sessionCommand(), liveCommand(), workerCommand())
 	root.AddCommand(append(baselineCommands(), benchCommand(), maelstromCommand())...)
 	root.AddCommand(matrixCommand())
+	root.AddCommand(shrinkCommand(), mergeCommand())
+	root.Version = program.Version()
 	err := root.Execute()
 	var exit *exitError
 	switch {

@@ -20,7 +20,8 @@ func TestReleasedPlans(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		drill, seed, plan, err := subject(file)
+		s, err := planSubject(file)
+		drill, seed, plan := s.drill, s.seed, s.Plan
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"lockstep/scenarios"
+	"lockstep/scenarios/timeline"
 	"lockstep/sim"
 )
 
@@ -18,7 +18,7 @@ func replayCommand() *cobra.Command {
 	var o replayOptions
 	var set settingFlags
 	c := &cobra.Command{
-		Use:   "replay DRILL:SEED | SEED | PLAN",
+		Use:   "replay DRILL:SEED | SEED | PLAN | REPORTS.jsonl",
 		Short: "Run one drill again and print what went wrong",
 		Long: `replay runs one seed of a drill, or a plan file, in this process. It prints the options, about a page of
 timeline that tells what went wrong, and the judges' findings. A line is a fault or what came of it; what happened at
@@ -39,6 +39,7 @@ operations (#).`,
 	c.Flags().BoolVar(&o.verbose, "verbose", false, "print each event by itself, and every frame and disk operation")
 	set.add(c)
 	c.Flags().StringVar(&o.save, "save", "", "write the run's plan to this file")
+	c.Flags().StringVar(&o.html, "html", "", "write the timeline to this `FILE` as a self-contained page")
 	return c
 }
 
@@ -47,11 +48,19 @@ type replayOptions struct {
 	verbose  bool
 	settings []scenarios.Option
 	save     string
+	html     string
 }
 
 func replay(cmd *cobra.Command, what string, o replayOptions) error {
-	d, seed, plan, err := subject(what)
+	s, err := readSubject(what, o.settings, cmd.ErrOrStderr())
 	if err != nil {
+		return err
+	}
+	d := s.drill
+	if o.html != "" && d.Pure != nil {
+		return fmt.Errorf("--html: %s has no cluster, and so no timeline", d.ID)
+	}
+	if err := probeFile("html", o.html); err != nil {
 		return err
 	}
 	save, err := saveTo(o.save, d)
@@ -63,7 +72,7 @@ func replay(cmd *cobra.Command, what string, o replayOptions) error {
 	}
 	var rec *sim.Recorder
 	stop := patience(cmd.ErrOrStderr(), what, progressEvery)
-	run, rep, err := scenarios.Execute(d, seed, scenarios.RunOptions{Plan: plan, Settings: o.settings, Observe: func(w *sim.World) {
+	run, rep, err := scenarios.Execute(d, s.seed, scenarios.RunOptions{Plan: s.Plan, Settings: s.Settings, Observe: func(w *sim.World) {
 		rec = sim.NewRecorder(w)
 		rec.Frames, rec.Disk = o.verbose, o.verbose
 	}})
@@ -85,8 +94,17 @@ func replay(cmd *cobra.Command, what string, o replayOptions) error {
 	}
 	verdict(out, d, rep)
 	if save != nil {
-		if err := write(save, run.Plan.Format()); err != nil {
+		if err := write(save, planText(run.Plan)); err != nil {
 			return fmt.Errorf("--save: %w", err)
+		}
+	}
+	if o.html != "" {
+		page, err := timeline.Page(run, rep, s.RunOptions)
+		if err == nil {
+			err = os.WriteFile(o.html, page, 0o666)
+		}
+		if err != nil {
+			return fmt.Errorf("--html: %w", err)
 		}
 	}
 	return outcome(cmd, rep)
@@ -145,7 +163,7 @@ func verdict(out io.Writer, d *scenarios.Drill, rep *scenarios.Report) {
 		fmt.Fprintf(out, "\n%s %s seed %d: %s, %d cases checked without a world\n", d.ID, d.Name, rep.Seed, rep.Verdict, rep.Acknowledged)
 		return
 	}
-	fmt.Fprintf(out, "\n%s %s seed %d: %s, hash %s, %d acknowledged, %d unknown, %d lost\n", d.ID, d.Name, rep.Seed, rep.Verdict, rep.Hash,
+	fmt.Fprintf(out, "\n%s seed %d: %s, hash %s, %d acknowledged, %d unknown, %d lost\n", strings.TrimSpace(d.Title()), rep.Seed, rep.Verdict, rep.Hash,
 		rep.Acknowledged, rep.Unknown, rep.Lost)
 	if rep.LossAllowed > 0 {
 		fmt.Fprintf(out, "%d lost, expected %s\n", rep.LossAllowed, lossCause(rep))
@@ -202,32 +220,3 @@ func write(f *os.File, text string) error {
 
 // randomWorld is the drill that a bare seed means.
 const randomWorld = "R"
-
-// subject reads DRILL:SEED, a seed of the random world, or the name of a plan file.
-func subject(what string) (*scenarios.Drill, uint64, *sim.Plan, error) {
-	if name, text, ok := strings.Cut(what, ":"); ok {
-		seed, err := strconv.ParseUint(text, 10, 64)
-		if err != nil {
-			return nil, 0, nil, fmt.Errorf("seed %q: %w", text, err)
-		}
-		d, err := scenarios.Find(name)
-		return d, seed, nil, err
-	}
-	if seed, err := strconv.ParseUint(what, 10, 64); err == nil {
-		d, err := scenarios.Find(randomWorld)
-		return d, seed, nil, err
-	}
-	text, err := os.ReadFile(what)
-	if err != nil {
-		return nil, 0, nil, fmt.Errorf("%q is neither DRILL:SEED, nor a seed, nor a plan file: %w", what, err)
-	}
-	plan, err := sim.ParsePlan(string(text))
-	if err != nil {
-		return nil, 0, nil, fmt.Errorf("%s: %w", what, err)
-	}
-	if plan.Drill == "" {
-		return nil, 0, nil, fmt.Errorf("%s: the plan names no drill: add the line, drill NAME; drill list shows the names", what)
-	}
-	d, err := scenarios.Find(plan.Drill)
-	return d, plan.Seed, plan, err
-}

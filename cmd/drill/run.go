@@ -1,13 +1,17 @@
 package main
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"runtime"
+	"slices"
 
 	"github.com/spf13/cobra"
 
+	"lockstep/internal/program"
 	"lockstep/scenarios"
 	"lockstep/scenarios/pool"
 )
@@ -17,6 +21,15 @@ type output struct {
 	file string
 	w    io.WriteCloser
 	wide bool
+
+	junit junitFile
+	shard *scenarios.Shard // of a sweep
+}
+
+func (o *output) addFlags(c *cobra.Command) {
+	addWideFlag(c, &o.wide)
+	c.Flags().StringVar(&o.file, "json", "", "write one report a line to this file")
+	o.junit.addFlag(c)
 }
 
 // table makes the table that the command prints.
@@ -27,6 +40,9 @@ func (o *output) table(cmd *cobra.Command) *table {
 }
 
 func (o *output) open() error {
+	if err := probeFile("junit", o.junit.path); err != nil {
+		return err
+	}
 	if o.file == "" {
 		return nil
 	}
@@ -51,6 +67,8 @@ func (o *output) probe() error {
 }
 
 func (o *output) write(r *scenarios.Report) error {
+	r.Version, r.Shard = cmp.Or(r.Version, program.Version()), cmp.Or(r.Shard, o.shard)
+	o.junit.add(r)
 	if o.w == nil {
 		return nil
 	}
@@ -59,9 +77,9 @@ func (o *output) write(r *scenarios.Report) error {
 
 func (o *output) close() error {
 	if o.w == nil {
-		return nil
+		return o.junit.write()
 	}
-	return o.w.Close()
+	return errors.Join(o.w.Close(), o.junit.write())
 }
 
 func runCommand() *cobra.Command {
@@ -71,7 +89,7 @@ func runCommand() *cobra.Command {
 	var set settingFlags
 	var out output
 	c := &cobra.Command{
-		Use:   "run NAME… | --all",
+		Use:   "run NAME… | FILE.yaml… | --all",
 		Short: "Run drills by name with one seed, or every drill",
 		Example: `  drill run A3 --seed 17
   drill run --all
@@ -116,7 +134,7 @@ func runCommand() *cobra.Command {
 				return err
 			}
 			if err := out.close(); err != nil {
-				return fmt.Errorf("--json: %w", err)
+				return err
 			}
 			err = t.finish()
 			if ctx.Err() != nil {
@@ -129,8 +147,7 @@ func runCommand() *cobra.Command {
 	c.Flags().Uint64Var(&seed, "seed", 1, "the seed of the run")
 	c.Flags().IntVar(&jobs, "jobs", runtime.NumCPU(), "worker processes")
 	set.add(c)
-	addWideFlag(c, &out.wide)
-	c.Flags().StringVar(&out.file, "json", "", "write one report a line to this file")
+	out.addFlags(c)
 	c.ValidArgsFunction = completeDrills
 	return c
 }
@@ -168,6 +185,9 @@ func chosen(names []string, all bool) ([]*scenarios.Drill, error) {
 		if err != nil {
 			return nil, err
 		}
+		if i := slices.IndexFunc(out, func(x *scenarios.Drill) bool { return x.ID == d.ID && x.File != d.File }); i >= 0 {
+			return nil, fmt.Errorf("%s and %s are both named %q: give each its own name", out[i].Source(), n, d.ID)
+		}
 		out = append(out, d)
 	}
 	return out, nil
@@ -178,5 +198,5 @@ func completeDrills(*cobra.Command, []string, string) ([]string, cobra.ShellComp
 	for _, d := range scenarios.Drills() {
 		out = append(out, d.ID+"\t"+d.Name)
 	}
-	return out, cobra.ShellCompDirectiveNoFileComp
+	return out, cobra.ShellCompDirectiveDefault
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -28,6 +29,8 @@ type sweepFlags struct {
 	set   settingFlags
 	marks bool
 	out   output
+
+	failures failureFlags
 }
 
 func sweepCommand() *cobra.Command {
@@ -48,7 +51,7 @@ also after Ctrl-C.`,
 	}
 	c.Flags().StringVar(&f.seeds, "seeds", "", "first and last seed, A..B")
 	c.Flags().DurationVar(&f.lasts, "for", 0, "go on for this long instead: of --seeds only the first counts (default 1)")
-	c.Flags().StringArrayVar(&f.drill, "drill", nil, "only this drill (may be repeated)")
+	c.Flags().StringArrayVar(&f.drill, "drill", nil, "only this drill or YAML file (may be repeated)")
 	c.Flags().IntVar(&f.jobs, "jobs", runtime.NumCPU(), "worker processes")
 	c.Flags().StringVar(&f.shard, "shard", "", "I/N: only the I-th of N parts, 1 ≤ I ≤ N")
 	c.Flags().IntVar(&f.twice, "twice", 20, "one run in this many is made twice and compared; 0 none")
@@ -57,6 +60,8 @@ also after Ctrl-C.`,
 	f.set.add(c)
 	addWideFlag(c, &f.out.wide)
 	c.Flags().StringVar(&f.out.file, "json", "", "write one report a line to this file")
+	f.out.junit.addFlag(c)
+	f.failures.add(c)
 	if err := c.RegisterFlagCompletionFunc("drill", completeDrills); err != nil {
 		panic(err) // the flag was defined above
 	}
@@ -64,7 +69,7 @@ also after Ctrl-C.`,
 }
 
 func sweep(cmd *cobra.Command, f *sweepFlags) error {
-	if err := errors.Join(atLeast("jobs", f.jobs, 1), atLeast("twice", f.twice, 0), f.notBackwards()); err != nil {
+	if err := errors.Join(atLeast("jobs", f.jobs, 1), atLeast("twice", f.twice, 0), f.notBackwards(), f.failures.check()); err != nil {
 		return err
 	}
 	next, total, err := f.jobsOf(cmd.ErrOrStderr())
@@ -96,13 +101,14 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 		return err
 	}
 	if err := f.out.close(); err != nil {
-		return fmt.Errorf("--json: %w", err)
+		return err
 	}
 	err = t.finish()
 	t.histogram()
 	if ctx.Err() != nil {
 		return cutShort(t.runs())
 	}
+	f.failures.report(ctx, cmd, t.failed)
 	if holes := t.holes(); err == nil && f.marks && len(holes) > 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "%d clauses or rare states were never reached\n", len(holes))
 		return errFailed
@@ -165,6 +171,7 @@ func (f *sweepFlags) jobsOf(report io.Writer) (next func() (pool.Job, bool), tot
 			return nil, 0, fmt.Errorf("--shard %s: there are %d runs, and this part has none of them", f.shard, runs)
 		}
 	}
+	f.out.shard = &scenarios.Shard{Sweep: sweepName(from, to, drills, settings), Index: cmp.Or(part, parts), Count: parts, Runs: total}
 	return next, total, nil
 }
 

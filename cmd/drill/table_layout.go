@@ -33,6 +33,11 @@ func addWideFlag(c *cobra.Command, wide *bool) {
 func (t *table) print() {
 	drills := slices.DeleteFunc(slices.Clone(scenarios.Drills()), func(d *scenarios.Drill) bool { return t.rows[d.ID] == nil })
 	slices.SortStableFunc(drills, func(a, b *scenarios.Drill) int { return cmp.Compare(a.Theme, b.Theme) })
+	for _, id := range sorted(t.rows) {
+		if !slices.ContainsFunc(drills, func(d *scenarios.Drill) bool { return d.ID == id }) {
+			drills = append(drills, &scenarios.Drill{ID: id, Theme: "drill files"})
+		}
+	}
 	width := len("drill")
 	for _, d := range drills {
 		width = max(width, len(rowLabel(d)))

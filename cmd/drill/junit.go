@@ -1,0 +1,104 @@
+package main
+
+import (
+	"cmp"
+	"encoding/xml"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"lockstep/scenarios"
+)
+
+// junitFile collects runs as JUnit XML: a suite for each drill, a case for each seed.
+type junitFile struct {
+	path   string
+	suites map[string]*junitSuite
+}
+
+type junitSuite struct {
+	Name     string      `xml:"name,attr"`
+	Tests    int         `xml:"tests,attr"`
+	Failures int         `xml:"failures,attr"`
+	Errors   int         `xml:"errors,attr"`
+	Cases    []junitCase `xml:"testcase"`
+}
+
+type junitCase struct {
+	seed    uint64
+	Class   string        `xml:"classname,attr"`
+	Name    string        `xml:"name,attr"`
+	Seconds string        `xml:"time,attr,omitempty"`
+	Failure *junitProblem `xml:"failure"` // the product broke a promise
+	Error   *junitProblem `xml:"error"`   // the run showed nothing
+}
+
+type junitProblem struct {
+	Type    scenarios.Signature `xml:"type,attr"`
+	Message string              `xml:"message,attr"`
+	Detail  string              `xml:",chardata"`
+}
+
+type junitRoot struct {
+	XMLName xml.Name      `xml:"testsuites"`
+	Suites  []*junitSuite `xml:"testsuite"`
+}
+
+func (j *junitFile) addFlag(c *cobra.Command) {
+	c.Flags().StringVar(&j.path, "junit", "", "write the verdicts to this `FILE` as JUnit XML")
+}
+
+func (j *junitFile) add(r *scenarios.Report) {
+	if j.path == "" {
+		return
+	}
+	c := junitCase{seed: r.Seed, Class: r.Drill, Name: fmt.Sprint("seed ", r.Seed), Seconds: fmt.Sprintf("%.3f", r.WallSeconds)}
+	if r.Verdict != scenarios.Pass {
+		var detail strings.Builder
+		findings(&detail, r.Findings)
+		fmt.Fprintf(&detail, "again: %s\nversion: %s\n", r.Repeat("drill"), r.Version)
+		if problem := (&junitProblem{r.Signature(), r.Reason, detail.String()}); r.Verdict == scenarios.Fail {
+			c.Failure = problem
+		} else {
+			c.Error = problem
+		}
+	}
+	j.addCase(c)
+}
+
+func (j *junitFile) addCase(c junitCase) {
+	if j.suites == nil {
+		j.suites = map[string]*junitSuite{}
+	}
+	s := cmp.Or(j.suites[c.Class], &junitSuite{Name: c.Class})
+	j.suites[c.Class], s.Cases = s, append(s.Cases, c)
+	s.Tests++
+	if c.Failure != nil {
+		s.Failures++
+	}
+	if c.Error != nil {
+		s.Errors++
+	}
+}
+
+func (j *junitFile) write() error {
+	if j.path == "" {
+		return nil
+	}
+	var root junitRoot
+	for _, name := range sorted(j.suites) {
+		slices.SortStableFunc(j.suites[name].Cases, func(a, b junitCase) int { return cmp.Compare(a.seed, b.seed) })
+		root.Suites = append(root.Suites, j.suites[name])
+	}
+	text, err := xml.MarshalIndent(root, "", "  ")
+	if err == nil {
+		err = os.WriteFile(j.path, []byte(xml.Header+string(text)+"\n"), 0o666)
+	}
+	if err != nil {
+		return fmt.Errorf("--junit: %w", err)
+	}
+	return nil
+}
