@@ -1,0 +1,92 @@
+name: simulator
+
+on:
+  push:
+  pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+env:
+  CGO_ENABLED: "0"
+
+jobs:
+  check:
+    if: github.event_name == 'push' || github.event_name == 'pull_request'
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the compatibility checks build the release
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - run: bash .ci/run
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: plans
+          path: out/plans
+          if-no-files-found: ignore
+
+  sweep:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        shard: [1, 2, 3, 4, 5, 6, 7, 8]
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - run: go build -o bin/drill ./cmd/drill
+      - name: Sweep fresh random worlds
+        env:
+          WORLDS: 100000
+          SHARD: ${{ matrix.shard }}
+          SHARDS: ${{ strategy.job-total }}
+        run: |
+          mkdir -p out
+          first=$((GITHUB_RUN_NUMBER * WORLDS))
+          bin/drill sweep --drill R --seeds "$first..$((first + WORLDS - 1))" --shard "$SHARD/$SHARDS" \
+            --json "out/shard-$SHARD.jsonl" --shrink-limit 5m
+      - name: Draw the failures
+        if: failure()
+        run: find out -name '*.plan' -exec bin/drill replay {} --html {}.html ';'
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: shard-${{ matrix.shard }}
+          path: out
+          overwrite: true
+          retention-days: 14
+
+  merge:
+    needs: sweep
+    if: ${{ !cancelled() && needs.sweep.result != 'skipped' }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - uses: actions/download-artifact@v4
+        with:
+          pattern: shard-*
+          merge-multiple: true
+          path: out
+      - run: go run ./cmd/drill merge out/shard-*.jsonl --junit sweep.xml
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: junit
+          path: sweep.xml
+          overwrite: true
