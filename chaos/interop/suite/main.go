@@ -21,6 +21,7 @@ type options struct {
 	bin, data, clients string
 	conf               string
 	layouts            bool
+	gaps               bool
 	short              bool
 	up                 []string
 }
@@ -46,6 +47,7 @@ func main() {
 	flag.BoolVar(&o.short, "short", false, "kill the master early, and leave out the orderly hand-over")
 	flag.BoolVar(&o.layouts, "layouts", false, "run RocketMQ's five sample layouts instead of lockstep up")
 	flag.StringVar(&o.conf, "conf", "", "with --layouts: absolute path of a RocketMQ distribution's conf folder, whose files are used")
+	flag.BoolVar(&o.gaps, "gaps", false, "only measure the outage of a plain producer and consumer")
 	flag.Parse()
 	o.up = flag.Args()
 	if err := run(o); err != nil {
@@ -83,7 +85,11 @@ func run(o options) (err error) {
 		defer c.stop(syscall.SIGKILL)
 		s.clients = append(s.clients, c)
 	}
-	for _, step := range s.failover(o.short) {
+	steps := s.failover(o.short)
+	if o.gaps {
+		steps = s.gaps()
+	}
+	for _, step := range steps {
 		if step.skip {
 			continue
 		}
