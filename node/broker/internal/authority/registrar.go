@@ -237,10 +237,14 @@ func (ln *Link) heartbeat(c *controllerConn) {
 	}, nil)
 }
 
+// hungDisk is how long a disk may keep the broker waiting before the controllers are told
+// not to use it as master. Its heartbeats alone would keep it master for ever.
+const hungDisk = 30 * time.Second
+
 // report is what this broker says about its log.
 func (ln *Link) report() wire.ReplicaReport {
 	ready := wire.ReadyYes
-	if !ln.authority.promotable() {
+	if !ln.authority.promotable() || max(ln.log.Stuck(), ln.env.DiskSilence()) > hungDisk {
 		ready = wire.ReadyNo
 	}
 	claim := ln.store.Claim()

@@ -1,6 +1,9 @@
 package env
 
 import (
+	"time"
+
+	"lockstep/node"
 	"lockstep/storage"
 )
 
@@ -35,8 +38,25 @@ func OwnerOf(r *storage.Result) DiskOwner { return DiskOwner(r.Op.ID & (1<<owner
 
 // Disk issues an operation in this Settle and returns its id.
 func (en *Env) Disk(op *storage.Op, owner DiskOwner) uint64 {
+	if en.lastOp == en.doneOps {
+		en.diskProgress = en.Now.Mono
+	}
 	en.lastOp++
 	op.ID = en.lastOp<<ownerBits | uint64(owner)
 	en.Fx.Disk = append(en.Fx.Disk, *op)
 	return op.ID
+}
+
+// DiskAnswered notes that an operation has finished.
+func (en *Env) DiskAnswered(now node.Time) {
+	en.doneOps++
+	en.diskProgress = now
+}
+
+// DiskSilence is for how long operations have been under way and none has finished.
+func (en *Env) DiskSilence() time.Duration {
+	if en.doneOps >= en.lastOp {
+		return 0
+	}
+	return en.Now.Mono.Sub(en.diskProgress)
 }

@@ -14,18 +14,20 @@ import (
 type Env struct {
 	o *config.Options
 
-	Now        node.Now
-	Fx         *node.Effects // effects of the call under way: Out during facts, the host's during Settle
-	Out        node.Effects  // effects of facts, until the next Settle
-	Turns      int           // changes of the structure (role, set, stop, cut): each makes Settle go through its list again
-	News       bool          // something happened that controllers or name servers may have to hear of
-	Leaving    *node.Exit    // the life ends once its effects are performed
-	Policy     ack.AckPolicy
-	StoreHost  storage.Host
-	sessions   map[node.SessionID]sessionKind // looked up, never ranged over
-	lastOp     uint64
-	lastOpaque int32
-	lastDial   uint64
+	Now          node.Now
+	Fx           *node.Effects // effects of the call under way: Out during facts, the host's during Settle
+	Out          node.Effects  // effects of facts, until the next Settle
+	Turns        int           // changes of the structure (role, set, stop, cut): each makes Settle go through its list again
+	News         bool          // something happened that controllers or name servers may have to hear of
+	Leaving      *node.Exit    // the life ends once its effects are performed
+	Policy       ack.AckPolicy
+	StoreHost    storage.Host
+	sessions     map[node.SessionID]sessionKind // looked up, never ranged over
+	lastOp       uint64
+	doneOps      uint64
+	diskProgress node.Time // see DiskSilence
+	lastOpaque   int32
+	lastDial     uint64
 }
 
 // Connect sets what this part works with. It comes before any other call.
