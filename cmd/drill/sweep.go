@@ -28,6 +28,7 @@ type sweepFlags struct {
 	first bool
 	set   settingFlags
 	marks bool
+	cover bool
 	out   output
 
 	failures failureFlags
@@ -57,6 +58,7 @@ also after Ctrl-C.`,
 	c.Flags().IntVar(&f.twice, "twice", 20, "one run in this many is made twice and compared; 0 none")
 	c.Flags().BoolVar(&f.first, "first", false, "stop at the first breach")
 	c.Flags().BoolVar(&f.marks, "require-marks", false, "fail when no run put a clause to the test, or reached a rare state that its drill names")
+	c.Flags().BoolVar(&f.cover, "coverage", false, "print how many runs reached each fault kind × role × protocol phase")
 	f.set.add(c)
 	addWideFlag(c, &f.out.wide)
 	c.Flags().StringVar(&f.out.file, "json", "", "write one report a line to this file")
@@ -83,9 +85,11 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 	defer stop()
 	t := f.out.table(cmd)
 	progress := newProgress(cmd.ErrOrStderr(), total, f.lasts)
+	coverage := scenarios.Coverage{}
 	var found atomic.Bool
 	p := &pool.Pool{Workers: f.jobs, Report: func(r *scenarios.Report) {
 		t.add(r, f.out.write(r))
+		coverage.Add(r)
 		progress.step(len(t.failed))
 		if f.first && r.Breach() {
 			found.Store(true)
@@ -105,6 +109,9 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 	}
 	err = t.finish()
 	t.histogram()
+	if f.cover {
+		fmt.Fprintf(cmd.OutOrStdout(), "\n%v\n", coverage)
+	}
 	if ctx.Err() != nil {
 		return cutShort(t.runs())
 	}

@@ -66,6 +66,7 @@ func arrangeVariant(d *Drill, seed, turn uint64, o RunOptions) (*Setup, *prng.So
 	if d.Pin != nil {
 		d.Pin(rnd, &s)
 	}
+	s.condense(d, seed, o)
 	s.Clamp()
 	if (o.Plan != nil || given(o.Settings, "controllers")) && d.runsIn(broker.ModeController, s.Mode) {
 		s.Mode = broker.ModeController // unless the plan or a setting names the mode
@@ -91,6 +92,9 @@ func arrangeVariant(d *Drill, seed, turn uint64, o RunOptions) (*Setup, *prng.So
 	}
 	if !d.runsIn(s.Mode, drawn) {
 		return nil, nil, &UnfitError{d.ID, fmt.Sprintf("%v mode, not %v mode: F1 drills classic mode, F3 DLedger mode, and R any", drawn, s.Mode)}
+	}
+	if s.Dense && d.Dense == nil {
+		return nil, nil, &UnfitError{d.ID, "dense=false: it has no dense form"}
 	}
 	if d.Needs != nil {
 		if lack := d.Needs(&s); lack != "" {

@@ -64,6 +64,8 @@ type Drill struct {
 	// Down says that the drill leaves a group without a master on purpose: it need
 	// not be writable at the end.
 	Down bool
+	// Dense turns a pinned setup into a short, cheap one. Most seeds use it, unless the setting "dense" decides.
+	Dense func(rnd *prng.Source, s *Setup)
 	// Theme is the group that the catalogue lists the drill under.
 	Theme Theme
 	// Variants names the cases of the drill. Seeds take them in turn, unless the setting "variant" names one.

@@ -275,7 +275,7 @@ func (j *Judge) OnFault(f *sim.Fault, ended bool) {
 		what += " ends"
 		j.LastHeal = at
 	}
-	if !strings.HasPrefix(f.Text, ActPrefix) { // the fault that it casts follows at once
+	if !strings.HasPrefix(f.Text, ActPrefix) && !strings.HasPrefix(f.Text, ChainPrefix) { // the fault that it casts has its own entry
 		j.Timeline = append(j.Timeline, TimelineEntry{At: seconds(at), What: what})
 	}
 	j.truth.fault(f, ended, at)
@@ -293,6 +293,9 @@ func (j *Judge) OnFault(f *sim.Fault, ended bool) {
 	}
 	if f.Kind != sim.Action {
 		j.Struck = append(j.Struck, Struck{at, f})
+		if r := j.hooks.r; r != nil {
+			r.cover(f)
+		}
 	}
 	for _, n := range f.Nodes {
 		if IsBroker(n) {

@@ -26,6 +26,7 @@ func (r *Run) report() *Report {
 		}
 	}
 	rep.Measure(r.Load.Ops, r.Queue.Sends, Phases{r.Judge.FirstFault, r.Back})
+	rep.Coverage = *State[[]Cell](r)
 	r.assert(rep)
 	rep.Figures = *State[figures](r)
 	r.verdict(rep)

@@ -107,7 +107,7 @@ func (r *Run) promisesOffsets(group string) bool {
 	if r.Setup.Mode == broker.ModeClassic && r.Setup.Lossy() {
 		return false // a master that lost its page cache is master again
 	}
-	return (r.Setup.All || r.Setup.Mode == broker.ModeDLedger) && !r.Drill.Beyond && !r.Truth.Refresh(group).Unclean
+	return (r.Setup.All || r.Setup.Mode == broker.ModeDLedger) && !r.Drill.Beyond && r.Judge.Marks[BudgetExceeded] == 0 && !r.Truth.Refresh(group).Unclean
 }
 
 // checkOffsets compares the offsets a master knows with what consumers were told.

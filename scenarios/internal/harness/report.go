@@ -68,6 +68,8 @@ type Report struct {
 	Disturbed   []string    `json:"disturbed,omitempty"`
 	Unlike      bool        `json:"unlike,omitempty"` // the run was made twice and the two differ
 	Answers     FourAnswers `json:"answers"`
+	// Coverage lists what the faults struck, and in which phase.
+	Coverage []Cell `json:"coverage,omitempty"`
 	// Figures are the drill's own measurements; each name includes its unit.
 	Figures map[string]int64 `json:"figures,omitempty"`
 

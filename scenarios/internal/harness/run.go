@@ -186,7 +186,7 @@ func (r *Run) act() {
 		}
 		return
 	}
-	if !w.Run(Ready + r.chaos()) {
+	if !r.runFaults() {
 		return
 	}
 	r.Healed = w.Now()
@@ -226,8 +226,7 @@ func (r *Run) recover() bool {
 	}
 	if w.RunWhile(r.Healed+bound, func() bool { return !back() }) {
 		r.Back = w.Now()
-		// Some more load on the healed cluster, so that "after" is not one message.
-		return w.Run(w.Now() + int64(10*time.Second))
+		return r.runCalm()
 	}
 	if len(w.Findings()) == 0 {
 		r.Fail("liveness", "not-writable", "%s: no acknowledged send in every group within %.1fs of healing", r.whoIsDown(), float64(bound)/1e9)

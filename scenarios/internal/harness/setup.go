@@ -33,6 +33,7 @@ type Setup struct {
 	Mode    broker.Mode
 	Variant Variant // one of the drill's, or empty
 	Zones   int     // servers of each kind are spread over them in turn; 0 for none
+	Dense   bool    // the run has its drill's dense form
 
 	Groups      int // broker groups, 1–2
 	Replicas    int // per group, 2, 3 or 5; in some random worlds 1
@@ -206,6 +207,7 @@ func (s *Setup) Options() []Option {
 		out = append(out, Option{f.name, f.get()})
 	}
 	out = slices.DeleteFunc(out, func(o Option) bool { return o == Option{"zones", "0"} || o == Option{variantOption, ""} })
+	out = slices.DeleteFunc(out, func(o Option) bool { return o == Option{denseOption, "false"} })
 	usual := sim.DefaultOptions()
 	known := usual.Settings()
 	for i, x := range s.World.Settings() {
@@ -315,7 +317,7 @@ func (s *Setup) fields() []field {
 		intField("haTransferBatchSize", &s.BatchBytes), intField("maxHaTransferByteInSecond", &s.Throttle), timeField("fileReservedTime", &s.Reserved, time.Hour),
 		intField("queues", &s.Queues), intField("clients", &s.Clients), intField("rate", &s.Rate), intField("bodyBytes", &s.BodyBytes),
 		wordField("clientProfile", &s.Profile, client.ProfileJava, client.ProfileGo, client.ProfileLockstep),
-		boolField("codecInLoop", &s.CodecInLoop), boolField("linger", &s.Linger), boolField("checkAll", &s.CheckAll),
+		boolField("codecInLoop", &s.CodecInLoop), boolField(denseOption, &s.Dense), boolField("linger", &s.Linger), boolField("checkAll", &s.CheckAll),
 		boolField("watchAll", &s.WatchAll), boolField("skew", &s.Skew), boolField("wildClocks", &s.Wild), boolField("pebble", &s.Pebble),
 		timeField(FaultPhaseOption, &s.FaultPhase, time.Millisecond),
 	}

@@ -45,6 +45,8 @@ type Load struct {
 
 	pullPause time.Duration // of a watcher after a failed pull
 
+	bursts int // see Run.Burst
+
 	open []openSend // oldest first
 	// GroupErrors counts, by group, tries of sends bound to that group that did not
 	// succeed; Moved are keys whose tries went to more than one group.
@@ -121,6 +123,7 @@ type producer struct {
 	made   bool // the topic exists as far as this producer knows
 	asked  client.Ticket
 	number int
+	bursts int    // the last one that it took part in
 	key    []byte // memory for the next one
 	body   []byte
 }
@@ -153,6 +156,10 @@ func (p *producer) Turn(now node.Now, m node.Machine) bool {
 		if t, err := c.CreateTopic(now, client.Topic{Name: Topic, ReadQueues: int32(p.l.Queues), WriteQueues: int32(p.l.Queues), Groups: p.l.Groups}); err == nil {
 			p.asked, work = t, true
 		}
+	}
+	if p.made && !p.l.Stopped && p.bursts < p.l.bursts {
+		p.bursts, work = p.l.bursts, true
+		p.send(c, now)
 	}
 	for p.made && !p.l.Stopped && p.next <= now.Mono {
 		p.next = p.next.Add(p.l.Interval)

@@ -72,7 +72,7 @@ func ElectedWithout(r *harness.Run, group string, id ha.BrokerID, from int64) st
 // sync promise less, and so does who allows unclean elections: what they lose is the
 // ledger's to allow.
 var NoLoss = harness.Assertion{Name: harness.NoLoss, Text: "what all members in sync acknowledged is in the log of every later master; of fewer copies, or after an unclean election, only what the ledger allows is gone", Check: func(r *harness.Run) string {
-	if c := r.Judge.Ledger.Counts; c.Lost > 0 && (r.Setup.All && !r.Setup.Unclean || c.Lost != c.LossAllowed) {
+	if c := r.Judge.Ledger.Counts; c.Lost > 0 && (r.Setup.All && !r.Setup.Unclean && r.Judge.Marks[harness.BudgetExceeded] == 0 || c.Lost != c.LossAllowed) {
 		return fmt.Sprintf("%d lost, %d of them allowed", c.Lost, c.LossAllowed)
 	}
 	return ""

@@ -22,8 +22,9 @@ var _ = harness.Register(theme, randomWorld)
 // randomWorld is what a long sweep runs most: any setup, any faults within the budget.
 var randomWorld = &harness.Drill{
 	ID: "R", Name: "random-world", Vacant: true,
-	Story: "A drawn world and two to six drawn troubles of every kind: processes, disks, networks of all shapes, clocks; at drawn times, at the k-th moment of a protocol step, inside a disk operation, or as a swizzle that stops nodes one by one and starts them in another order. In some worlds messages expire while replicas are away. Only the victims of the era lose bytes; afterwards an operator replaces what was damaged, and everything must be there.",
+	Story: "Most worlds are short and dense: a chain of faults and operator actions, each aimed into the recovery from the one before, and often a lasting fault during which a healthy quorum must make progress. The others are long, with two to six drawn troubles of every kind: processes, disks, networks of all shapes, clocks; at drawn times, at the k-th moment of a protocol step, inside a disk operation, or as a swizzle that stops nodes one by one and starts them in another order. In some worlds messages expire while replicas are away. Only the victims of the era lose bytes; afterwards an operator replaces what was damaged, and everything must be there.",
 	Pin:   randomSetup,
+	Dense: denseSetup,
 	Modes: modes,
 	Broker: func(r *harness.Run, _ sim.Life, o *broker.Options) {
 		if r.Setup.Reserved > 0 {
@@ -31,7 +32,10 @@ var randomWorld = &harness.Drill{
 		}
 	},
 	Begin: func(r *harness.Run) {
-		r.World.SetEra(&sim.Era{Victims: r.Setup.Victims(), PowerLoss: r.Setup.Lossy()})
+		r.World.SetEra(budget(&r.Setup))
+		if r.Setup.Dense {
+			beginChain(r)
+		}
 		for _, f := range r.Plan.Faults {
 			if text, ok := strings.CutPrefix(f.Text, harness.StagePrefix+"on "); ok {
 				r.Stage("on "+text, func(f *sim.Fault) { armed(r, f, text) })
@@ -42,7 +46,7 @@ var randomWorld = &harness.Drill{
 	Faults: randomFaults,
 	Least:  checker.Activity{Before: 10, After: 10},
 	Rare: []string{"log cut", "set change refused", "confirm frozen", "lease expired", "nobody electable", "elected from the retained",
-		"elected when all were back", "disk replaced", "rebuild needed"},
+		"elected when all were back", "disk replaced", "rebuild needed", liveMark},
 	Assertions: []harness.Assertion{
 		steps.NoLoss,
 		{Name: "loss is the ledger's", Text: "what is lost is exactly what policy and faults allow", Check: func(r *harness.Run) string {
@@ -71,6 +75,9 @@ var randomWorld = &harness.Drill{
 	},
 }
 
+// budget says who may lose acknowledged bytes.
+func budget(s *harness.Setup) *sim.Era { return &sim.Era{Victims: s.Victims(), PowerLoss: s.Lossy()} }
+
 // randomChaos is how long the faults of a random world last.
 const randomChaos = 60 * time.Second
 
@@ -93,6 +100,9 @@ func randomSetup(rnd *prng.Source, s *harness.Setup) {
 
 // randomFaults draws the plan: troubles, and the operator at the end.
 func randomFaults(c *harness.Cast) []*sim.Fault {
+	if c.Setup.Dense {
+		return denseFaults(c)
+	}
 	d := &troubles{Cast: c}
 	if d.storm = c.Rnd.Chance(1, 3); d.storm {
 		d.begin = c.Drawn(time.Second, 30*time.Second)

@@ -1,0 +1,78 @@
+package worlds
+
+import (
+	"fmt"
+	"time"
+
+	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/sim"
+)
+
+// Verbs of steps that are not plain faults.
+const (
+	burst       sim.FaultKind = "burst"        // every producer sends at once
+	idle        sim.FaultKind = "idle"         // the load pauses
+	elect       sim.FaultKind = "elect"        // an operator designates the target as master
+	updateTopic sim.FaultKind = "update-topic" // an operator creates or resizes a topic
+	deleteTopic sim.FaultKind = "delete-topic"
+	reinstall   sim.FaultKind = "reinstall" // the target gets an empty disk and keeps its identity
+	blackout    sim.FaultKind = "blackout"  // a power loss beyond the fault budget; the targets return one by one
+)
+
+var actions = map[sim.FaultKind]func(*chain, step){
+	burst: func(c *chain, _ step) { c.run.Burst() },
+	idle:  (*chain).idle, elect: (*chain).elect, updateTopic: (*chain).changeTopic, deleteTopic: (*chain).changeTopic,
+	reinstall: (*chain).reinstall, blackout: (*chain).blackout,
+}
+
+func (c *chain) idle(s step) {
+	c.run.Load.Idle = true
+	c.run.After(s.lasts, func() { c.run.Load.Idle = false })
+}
+
+func (c *chain) elect(s step) {
+	r := c.run
+	for _, n := range c.resolve(s.target) {
+		for _, to := range r.Resolve(leader) {
+			r.Operator("designates " + n)
+			h := &wire.ElectMasterRequest{ClusterName: harness.ClusterName, BrokerName: harness.GroupOf(n), BrokerID: r.IDOf(n), DesignateElect: true}
+			r.Post.Post(harness.Addr(to, harness.ControllerPort), wire.NewRequest(wire.ReqElectMaster, 0, h, nil), nil)
+		}
+	}
+}
+
+// changeTopic works on one of two topics without load. The replicas must end with equal tables.
+func (c *chain) changeTopic(s step) {
+	topic, queues := fmt.Sprintf("Side%d", s.arg&1), int32(1+s.arg&7)
+	for _, n := range c.resolve(s.target) {
+		f := wire.NewRequest(wire.ReqDeleteTopicInBroker, 0, &wire.TopicRequest{Topic: topic}, nil)
+		if s.verb == updateTopic {
+			f = wire.NewRequest(wire.ReqCreateTopic, 0, &wire.CreateTopicRequest{Topic: topic, DefaultTopic: "TBW102",
+				ReadQueueNums: queues, WriteQueueNums: queues, Perm: wire.PermRead | wire.PermWrite, TopicFilterType: "SINGLE_TAG"}, nil)
+		}
+		c.run.Operator(fmt.Sprintf("sends %s %s to %s", s.verb, topic, n))
+		c.run.Post.Post(harness.Addr(n, harness.BrokerPort), f, nil)
+	}
+}
+
+func (c *chain) reinstall(s step) {
+	for _, c.last = range c.resolve(s.target) {
+		c.run.Operator("replaces the disk of " + c.last)
+		c.run.Reinstall(c.last, max(s.lasts, time.Millisecond))
+		c.extend(s.lasts)
+	}
+}
+
+func (c *chain) blackout(s step) {
+	r, nodes := c.run, c.resolve(s.target)
+	if r.Setup.Lossy() {
+		r.Mark(harness.BudgetExceeded)
+	}
+	r.World.SetEra(nil)
+	for i, n := range nodes { // the first one returns last
+		c.faults = append(c.faults, r.Inject(&sim.Fault{Kind: sim.PowerLoss, Nodes: []string{n}, For: int64(s.lasts >> (2 * i)), Arg: s.arg}))
+	}
+	r.World.SetEra(budget(&r.Setup))
+	c.extend(s.lasts)
+}

@@ -1,0 +1,133 @@
+package worlds
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"lockstep/internal/event"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/sim"
+)
+
+// chain carries out the steps of a dense world, one after the other.
+type chain struct {
+	run    *harness.Run
+	steps  []step
+	faults []*sim.Fault // all that were injected
+
+	awaited cue    // count is what is still missing
+	subject string // the broker that the last cue was about
+	last    string // the node that was last struck
+	until   int64  // when the timed faults are over
+}
+
+// beginChain reads the plan's steps and takes over the run's fault phase.
+func beginChain(r *harness.Run) {
+	c := &chain{run: r}
+	for _, f := range r.Plan.Faults {
+		if !strings.HasPrefix(f.Text, harness.ChainPrefix) {
+			c.until = max(c.until, f.When.At+f.For)
+			continue
+		}
+		r.World.Handle(f.Text, func(*sim.Fault) {}) // its place in the plan times it
+		s, err := parseStep(f)
+		if err != nil {
+			r.Fail("plan", "stale", "%s: %v", f.Text, err)
+			continue
+		}
+		c.steps = append(c.steps, s)
+	}
+	r.Post = r.AddPostman()
+	r.ProbeRecords()
+	r.JudgeMembers()
+	for _, kind := range recoveryEvents {
+		r.Each(kind, nil, c.see)
+	}
+	r.Direct(c.play)
+}
+
+func (c *chain) see(e event.Event) {
+	if c.awaited.count == 0 || c.awaited.name != anyEvent && c.awaited.name != cueName(e.Kind.String()) {
+		return
+	}
+	c.awaited.count--
+	if c.subject = e.Node; !harness.IsBroker(e.Node) {
+		c.subject = c.run.Truth.Node(e.Group, e.Broker)
+	}
+}
+
+// play is the fault phase. A finding of the world ends it.
+func (c *chain) play() {
+	r, w := c.run, c.run.World
+	r.AwaitSends(r.Drill.Least.Before)
+	for _, s := range c.steps {
+		c.await(s.cue)
+		if !w.Run(w.Now() + int64(s.after)) {
+			return
+		}
+		if act := actions[s.verb]; act != nil {
+			act(c, s)
+		} else {
+			c.inject(s)
+		}
+	}
+	if !w.Run(max(w.Now(), c.until)) {
+		return
+	}
+	r.Load.Idle = false
+	c.judgeLiveness()
+	for _, f := range c.faults {
+		if f.Kind.Lasts() {
+			r.End(f)
+		}
+	}
+	repair(r)
+}
+
+func (c *chain) await(q cue) {
+	w, j := c.run.World, c.run.Judge
+	c.awaited = q
+	switch acks := len(j.AckLog) + q.count; q.name {
+	case "":
+	case acked:
+		w.RunWhile(w.Now()+int64(q.within), func() bool { return len(j.AckLog) < acks })
+	default:
+		w.RunWhile(w.Now()+int64(q.within), func() bool { return c.awaited.count > 0 })
+	}
+	c.awaited = cue{}
+}
+
+// inject starts a step's fault. A role that nobody plays is left out.
+func (c *chain) inject(s step) {
+	f := &sim.Fault{Kind: s.verb, For: int64(s.lasts), Arg: s.arg, Text: s.files, When: sim.Trigger{At: c.run.World.Now(), DiskStep: s.diskStep}}
+	if f.Kind.Network() {
+		if f.Shape, f.Sides = c.sides(s.target); len(f.Sides[0]) == 0 || len(f.Sides[1]) == 0 {
+			return
+		}
+		c.last = f.Sides[0][0]
+	} else {
+		if f.Nodes = c.resolve(s.target); len(f.Nodes) == 0 {
+			return
+		}
+		c.last = f.Nodes[0]
+		c.keepBudget(f)
+	}
+	if err := c.run.World.Inject(f); err != nil {
+		c.run.Fail("plan", "stale", "%s %s: %v", s.verb, s.target, err)
+		return
+	}
+	c.faults = append(c.faults, f)
+	c.extend(s.lasts)
+}
+
+// keepBudget spares the page cache of a node that may not lose acknowledged bytes.
+func (c *chain) keepBudget(f *sim.Fault) {
+	era := budget(&c.run.Setup)
+	if f.Kind == sim.PowerLoss && slices.ContainsFunc(f.Nodes, func(n string) bool { return era.Spares(f, n) }) {
+		f.Kind, f.Arg = sim.CrashSilent, 0
+	}
+}
+
+// extend makes the fault phase last for at least d more.
+func (c *chain) extend(d time.Duration) { c.until = max(c.until, c.run.World.Now()+int64(d)) }

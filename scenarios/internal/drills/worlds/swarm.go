@@ -1,0 +1,164 @@
+package worlds
+
+import (
+	"slices"
+	"time"
+
+	"lockstep/internal/event"
+	"lockstep/node/broker"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/sim"
+)
+
+// swarm draws the chain of a dense world from a random subset of the generator's features.
+// With all features in every world, they would mask each other.
+type swarm struct {
+	*harness.Cast
+	stops, partitions []sim.FaultKind
+	moves             []func() // single faults and operator actions
+	steps             []step
+	next              step // cue and delay of the step to come
+}
+
+// subset keeps each value with probability 1/2, and at least one.
+func subset[T any](c *harness.Cast, all ...T) []T {
+	return append([]T{harness.Pick(c.Rnd, all...)}, slices.DeleteFunc(all, func(T) bool { return c.Rnd.Chance(1, 2) })...)
+}
+
+// denseFaults draws a few episodes. Each disturbs the group and then strikes into its recovery.
+func denseFaults(c *harness.Cast) (plan []*sim.Fault) {
+	g := &swarm{Cast: c}
+	g.stops = subset(c, sim.CrashExit, sim.CrashExit, sim.CrashSilent, sim.PowerLoss, sim.PowerLoss, sim.Stop, sim.Pause, sim.Suspend)
+	g.partitions = subset(c, sim.Cut, sim.Cut, sim.Stall)
+	g.moves = subset(c, g.process, g.process, g.process, g.network, g.network, g.disk, g.damage, g.clock, g.operator)
+	openings := subset(c, g.loseMaster, g.loseMaster, g.loseSlave, g.bounce, g.loseBytes, g.lateProposal, g.loseLeader, g.loseAll)
+	for range c.Rnd.Between(2, 4) {
+		g.next = step{cue: cue{acked, int(c.Rnd.Between(1, 4)), g.failover()}, after: g.between(0, 300*time.Millisecond)}
+		g.prelude()
+		harness.Pick(c.Rnd, openings...)()
+		for range c.Rnd.Between(0, 3) {
+			harness.Pick(c.Rnd, g.moves...)()
+			g.next = step{cue: cue{anyEvent, int(c.Rnd.Between(1, 8)), time.Second}, after: g.moment()}
+		}
+	}
+	if c.Rnd.Chance(1, 2) {
+		g.lasting()
+	}
+	for _, s := range g.steps {
+		plan = append(plan, s.entry())
+	}
+	return plan
+}
+
+// add appends a step at the pending cue.
+func (g *swarm) add(s step) {
+	s.cue, s.after, g.next = g.next.cue, g.next.after, step{}
+	if actions[s.verb] == nil && !s.verb.Lasts() {
+		s.lasts = 0
+	}
+	g.steps = append(g.steps, s)
+}
+
+// on makes the next step wait for one of the events.
+func (g *swarm) on(within time.Duration, kinds ...event.Kind) {
+	g.next = step{cue: cue{cueName(harness.Pick(g.Rnd, kinds...).String()), 1, within}, after: g.moment()}
+	if g.Setup.Mode != broker.ModeController { // most of the events belong to that mode
+		g.next.cue = cue{anyEvent, int(g.Rnd.Between(1, 6)), within}
+	}
+}
+
+func (g *swarm) between(lo, hi time.Duration) time.Duration {
+	return g.Drawn(lo, hi).Truncate(100 * time.Microsecond)
+}
+
+// moment is no time, or about as long as a frame or a sync takes.
+func (g *swarm) moment() time.Duration {
+	return g.between(0, harness.Pick(g.Rnd, 0, 0, 2*time.Millisecond, 20*time.Millisecond))
+}
+
+// brief is too short for a time-out.
+func (g *swarm) brief() time.Duration { return g.between(10*time.Millisecond, 600*time.Millisecond) }
+
+// failover is long enough for a master to be replaced.
+func (g *swarm) failover() time.Duration {
+	return g.Setup.Replaced() + g.between(500*time.Millisecond, 2*time.Second)
+}
+
+func (g *swarm) duration() time.Duration {
+	return harness.Pick(g.Rnd, g.brief(), g.brief(), g.between(time.Second, 3*time.Second), g.failover())
+}
+
+func (g *swarm) broker() string {
+	return harness.Pick(g.Rnd, master, master, subject, subject, successor, laggard)
+}
+
+func (g *swarm) stop(target string, lasts time.Duration) {
+	g.add(step{verb: harness.Pick(g.Rnd, g.stops...), target: target, lasts: lasts})
+}
+
+func (g *swarm) partition(sides string, lasts time.Duration) {
+	g.add(step{verb: harness.Pick(g.Rnd, g.partitions...), target: sides, lasts: lasts})
+}
+
+func (g *swarm) process() {
+	switch g.Rnd.Intn(4) {
+	case 0:
+		g.add(step{verb: harness.Pick(g.Rnd, sim.CrashExit, sim.PowerLoss), target: subject, lasts: g.brief(), diskStep: int(g.Rnd.Between(1, 12))})
+	case 1:
+		g.stop(harness.Pick(g.Rnd, others, others, slaves, master+","+successor, lastStruck, leader, "@namesrvs"), g.duration())
+	default:
+		g.stop(g.broker(), g.duration())
+	}
+}
+
+func (g *swarm) network() {
+	one, far := g.broker(), harness.Pick(g.Rnd, controllers, brokers, servers, everyNode)
+	sides := harness.Pick(g.Rnd, one+"|"+far, one+">"+far, far+">"+one)
+	if g.Rnd.Chance(1, 2) {
+		g.partition(sides, g.duration())
+		return
+	}
+	s := harness.Pick(g.Rnd, step{verb: sim.Reset}, step{verb: sim.Reset}, step{verb: sim.Refuse}, step{verb: sim.HalfOpen},
+		step{verb: sim.Delay, arg: int64(g.brief())}, step{verb: sim.Loss, arg: g.Rnd.Between(5, 300)},
+		step{verb: sim.Corrupt, arg: g.Rnd.Between(1, 30)}, step{verb: sim.Bandwidth, arg: g.Rnd.Between(5_000, 100_000)})
+	s.target, s.lasts = sides, g.duration()
+	g.add(s)
+}
+
+func (g *swarm) disk() {
+	server := harness.Pick(g.Rnd, g.broker(), g.broker(), controllers)
+	s := harness.Pick(g.Rnd, step{verb: sim.DiskStall, target: server}, step{verb: sim.DiskSlow, target: server, arg: g.Rnd.Between(2, 50)},
+		step{verb: sim.DiskFull, target: g.broker(), arg: g.Rnd.Between(0, g.Setup.SegmentBytes)})
+	s.lasts = g.duration()
+	g.add(s)
+}
+
+// damage strikes the store of a broker that the fault budget allows to lose bytes.
+func (g *swarm) damage() {
+	if len(g.Setup.Victims()) == 0 {
+		g.process()
+		return
+	}
+	long := troubles{Cast: g.Cast}
+	long.damage()
+	f := long.out[0]
+	g.add(step{verb: f.Kind, target: f.Nodes[0], files: f.Text, arg: f.Arg, lasts: g.duration()})
+	if g.Rnd.Chance(1, 2) { // recovery has to read the damage
+		g.next.after = g.brief()
+		g.stop(lastStruck, g.brief())
+	}
+}
+
+func (g *swarm) clock() {
+	s := harness.Pick(g.Rnd, step{verb: sim.ClockDrift, arg: g.Rnd.Between(-20_000, 20_000)}, step{verb: sim.SlowCPU, arg: g.Rnd.Between(10, 3000)})
+	if g.Setup.Reserved == 0 && g.Rnd.Chance(2, 3) {
+		s = step{verb: sim.WallStep, arg: g.Rnd.Between(-7_200_000, 7_200_000)}
+	}
+	s.target, s.lasts = harness.Pick(g.Rnd, master, lastStruck, leader), g.duration()
+	g.add(s)
+}
+
+func (g *swarm) operator() {
+	g.add(harness.Pick(g.Rnd, step{verb: elect, target: harness.Pick(g.Rnd, successor, laggard)}, step{verb: sim.Stop, target: g.broker(), lasts: g.duration()},
+		step{verb: harness.Pick(g.Rnd, updateTopic, updateTopic, deleteTopic), target: master, arg: g.Rnd.Between(0, 7)}))
+}
