@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -23,14 +24,14 @@ import (
 func mutantsCommand() *cobra.Command {
 	var list bool
 	var share string
-	var jobs, seeds int
+	var t mutantTrial
 	c := &cobra.Command{
 		Use:   "mutants [NAME…]",
 		Short: "Build wrong variants of the product and check that the drills kill each",
-		Long: `mutants builds the drill binary once for each wrong variant (go build -overlay) and sweeps
-the drills that should notice, until the first failure. It prints the seeds it took and the
+		Long: `mutants builds the drill binary with the wrong variants (go build -overlay) and sweeps
+the drills that should notice, until the first failure. It prints the seeds, the CPU time and the
 judge that found it. A variant that survives fails the command. Needs the repository and Go.`,
-		Example: "  drill mutants --list\n  drill mutants\n  drill mutants --share 3/8",
+		Example: "  drill mutants --list\n  drill mutants\n  drill mutants --random\n  drill mutants --share 3/8",
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 			return mutantNames(), cobra.ShellCompDirectiveNoFileComp
 		},
@@ -45,17 +46,23 @@ judge that found it. A variant that survives fails the command. Needs the reposi
 				}
 				return nil
 			}
-			if err := errors.Join(atLeast("jobs", jobs, 1), atLeast("seeds", seeds, 0)); err != nil {
+			if err := errors.Join(atLeast("jobs", t.jobs, 1), atLeast("seeds", t.seeds, 0)); err != nil {
 				return err
+			}
+			if t.thenDrills && !t.random {
+				return errors.New("--then-drills needs --random")
 			}
 			ctx, stop := untilSignal(cmd)
 			defer stop()
-			return killAll(ctx, cmd, ms, sweepLimits{jobs, seeds})
+			return killAll(ctx, cmd, ms, &t)
 		},
 	}
 	c.Flags().BoolVar(&list, "list", false, "print the mutants and what each removes")
-	c.Flags().IntVar(&jobs, "jobs", runtime.NumCPU(), "worker processes of each sweep")
-	c.Flags().IntVar(&seeds, "seeds", 0, "at most this many seeds a drill; 0 takes the mutant's own number")
+	c.Flags().IntVar(&t.jobs, "jobs", runtime.NumCPU(), "worker processes of each sweep")
+	c.Flags().IntVar(&t.seeds, "seeds", 0, "at most this many seeds a drill; 0 takes the mutant's own number, or 100 random worlds")
+	c.Flags().BoolVar(&t.random, "random", false, "sweep random worlds instead of each mutant's own drills")
+	c.Flags().BoolVar(&t.thenDrills, "then-drills", false, "with --random: try each survivor against its own drills")
+	c.Flags().StringVar(&t.keep, "keep", "", "keep the binaries in this folder; "+mutants.Switch+"=NAME selects a mutant of the shared one")
 	c.Flags().StringVar(&share, "share", "", "I/N: only the I-th of N parts")
 	return c
 }
@@ -95,21 +102,20 @@ func chosenMutants(names []string, share string) ([]mutants.Mutant, error) {
 	return out, nil
 }
 
-func killAll(ctx context.Context, cmd *cobra.Command, ms []mutants.Mutant, limits sweepLimits) error {
-	root, err := repository()
-	if err != nil {
-		return err
-	}
+func killAll(ctx context.Context, cmd *cobra.Command, ms []mutants.Mutant, t *mutantTrial) error {
 	dir, err := os.MkdirTemp("", "lockstep-mutants-")
 	if err != nil {
 		return fmt.Errorf("scratch directory: %w", err)
 	}
 	defer os.RemoveAll(dir)
+	if err := t.open(ms, dir); err != nil {
+		return err
+	}
 	out := cmd.OutOrStdout()
-	fmt.Fprintf(out, "%-40s %-26s %6s  %s\n", "mutant", "killed by", "seeds", "finding")
+	fmt.Fprintf(out, "%-40s %-26s %6s %7s  %s\n", "mutant", "killed by", "seeds", "CPU s", "finding")
 	survived := 0
 	for i, m := range ms {
-		k, err := kill(ctx, root, dir, m, limits)
+		k, err := t.kill(ctx, m)
 		switch {
 		case ctx.Err() != nil || interrupted(err):
 			return &exitError{exitInterrupted, fmt.Sprintf("interrupted: %d of %d mutants were tried, %d survived", i, len(ms), survived)}
@@ -117,12 +123,15 @@ func killAll(ctx context.Context, cmd *cobra.Command, ms []mutants.Mutant, limit
 			return fmt.Errorf("mutant %s: %w", m.Name, err)
 		case k.report == nil:
 			survived++
-			fmt.Fprintf(out, "%-40s %-26s %6d\n", m.Name, "SURVIVED", k.seeds)
+			fmt.Fprintf(out, "%-40s %-26s %6d %7.2f\n", m.Name, "SURVIVED", k.seeds, k.cpu.Seconds())
 		default:
-			fmt.Fprintf(out, "%-40s %-26s %6d  %.110s\n", m.Name, k.report.Drill, k.seeds, k.report.Reason)
+			fmt.Fprintf(out, "%-40s %-26s %6d %7.2f  %.110s\n", m.Name, k.report.Drill, k.seeds, k.cpu.Seconds(), k.report.Reason)
 		}
 	}
 	fmt.Fprintf(out, "\n%d mutants, %d survived\n", len(ms), survived)
+	if t.random {
+		fmt.Fprintf(out, "%d killed by random worlds\n", t.byWorlds)
+	}
 	if survived > 0 || len(ms) == 0 {
 		return errFailed
 	}
@@ -153,6 +162,7 @@ func repository() (string, error) {
 // killed is how a mutant ended; report is nil when it survived.
 type killed struct {
 	seeds  int
+	cpu    time.Duration
 	report *scenarios.Report
 }
 
@@ -162,38 +172,11 @@ type sweepLimits struct {
 	seeds int // 0: the mutant's own
 }
 
-func kill(ctx context.Context, root, dir string, m mutants.Mutant, limits sweepLimits) (killed, error) {
-	texts, err := m.Apply(root)
-	if err != nil {
-		return killed{}, err
-	}
-	bin, err := build(ctx, root, dir, m, texts)
-	if err != nil {
-		return killed{}, err
-	}
-	defer os.Remove(bin)
-	total, seeds := 0, m.Seeds
-	if limits.seeds > 0 {
-		seeds = limits.seeds
-	}
-	for _, d := range m.Drills {
-		k, err := sweepMutant(ctx, bin, d, sweepLimits{limits.jobs, seeds})
-		if err != nil {
-			return killed{}, err
-		}
-		total += k.seeds
-		if k.report != nil {
-			return killed{total, k.report}, nil
-		}
-	}
-	return killed{seeds: total}, nil
-}
-
 // build compiles the drill binary with the mutant's files laid over the originals.
-func build(ctx context.Context, root, dir string, m mutants.Mutant, texts map[string]string) (string, error) {
+func build(ctx context.Context, root, dir, name string, texts map[string]string) (string, error) {
 	replace := map[string]string{}
 	for path, text := range texts {
-		file := filepath.Join(dir, m.Name+"."+strings.ReplaceAll(path, "/", "."))
+		file := filepath.Join(dir, name+"."+strings.ReplaceAll(path, "/", "."))
 		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 			return "", err
 		}
@@ -203,12 +186,12 @@ func build(ctx context.Context, root, dir string, m mutants.Mutant, texts map[st
 	if err != nil {
 		return "", err
 	}
-	over := filepath.Join(dir, m.Name+".json")
+	over := filepath.Join(dir, name+".json")
 	if err := os.WriteFile(over, overlay, 0o644); err != nil {
 		return "", err
 	}
-	bin := filepath.Join(dir, m.Name)
-	c := exec.CommandContext(ctx, "go", "build", "-overlay", over, "-o", bin, "./cmd/drill")
+	bin := filepath.Join(dir, name)
+	c := exec.CommandContext(ctx, "go", "build", "-ldflags=-s", "-overlay", over, "-o", bin, "./cmd/drill")
 	c.Dir = root
 	if msg, err := c.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build: %w\n%s", err, msg)
@@ -218,11 +201,12 @@ func build(ctx context.Context, root, dir string, m mutants.Mutant, texts map[st
 
 // sweepMutant runs seeds until the first failure that is a breach: a quiet or
 // stale run kills nothing.
-func sweepMutant(ctx context.Context, bin, drill string, limits sweepLimits) (killed, error) {
+func sweepMutant(ctx context.Context, bin, mutant, drill string, limits sweepLimits) (killed, error) {
 	if _, err := scenarios.Find(drill); err != nil {
 		return killed{}, err // a drill that does not exist kills nothing
 	}
 	c := exec.CommandContext(ctx, bin, "sweep", "--first", "--shrink=false", "--twice", "0", "--drill", drill, "--jobs", strconv.Itoa(limits.jobs), "--seeds", fmt.Sprintf("1..%d", limits.seeds), "--json", bin+".jsonl")
+	c.Env = append(os.Environ(), mutants.Switch+"="+mutant)
 	c.Stdout, c.Stderr = io.Discard, io.Discard
 	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) } // so that it ends its workers
 	err := c.Run()
@@ -234,8 +218,9 @@ func sweepMutant(ctx context.Context, bin, drill string, limits sweepLimits) (ki
 	if err != nil {
 		return killed{}, err
 	}
+	defer os.Remove(f.Name()) // the next mutant of this binary must not inherit it
 	defer f.Close()
-	k := killed{}
+	k := killed{cpu: c.ProcessState.UserTime() + c.ProcessState.SystemTime()}
 	for dec := json.NewDecoder(f); ; {
 		r := new(scenarios.Report)
 		if err := dec.Decode(r); err != nil {

@@ -4,6 +4,13 @@ package mutants
 
 var _ = add(
 	Mutant{
+		Name: "hung-master-stays", Rule: "store health",
+		Why:  "a master whose disk never answers goes on reporting itself fit: the group takes no writes",
+		File: "node/broker/internal/authority/registrar.go",
+		Old:  " || max(ln.log.Stuck(), ln.env.DiskSilence()) > hungDisk", New: "",
+		Drills: []string{"R"}, Seeds: 1000,
+	},
+	Mutant{
 		Name: "full-master-stays", Rule: "store health",
 		Why:  "a master does not report its full disk: the group refuses sends although two replicas have room",
 		File: "node/broker/internal/commitlog/damage.go",
@@ -35,7 +42,7 @@ var _ = add(
 		Name: "successor-just-recovered", Rule: "store health",
 		Why:  "a replica that got room a moment before its master takes over: every round of retention moves mastership",
 		File: "node/controller/health.go",
-		Old:  "recoveryBeats = 15", New: "recoveryBeats = 0",
+		Old:  "n.since.Add(recoveryBeats*beat)", New: "n.since",
 		Drills: []string{"M-all-full"},
 	},
 	Mutant{
