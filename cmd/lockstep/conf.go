@@ -196,6 +196,9 @@ func (c *conf) finish(allowUnknown bool) error {
 
 // java lists the keys that RocketMQ takes, or passes over, in such a file.
 func (c *conf) java() []string {
+	if !slices.Contains(rocketmq.Kinds, c.kind) {
+		return nil
+	}
 	return append(rocketmq.Keys(c.kind), rocketmq.Former()...)
 }
 

@@ -162,7 +162,7 @@ func daemon(l *logging, kind, short, long string, load loader) *cobra.Command {
 		})
 	}}
 	f.add(c)
-	if kind == "broker" {
+	if kind == "broker" || kind == "proxy" {
 		c.Flags().StringVarP(&f.namesrv, "namesrv", "n", "", "name servers, `ADDR`;ADDR; overrides namesrvAddr")
 	} else {
 		c.Flags().BoolVar(&f.initialise, "initialise", false, "let empty controllers form a new group, like initialiseControllers=true")

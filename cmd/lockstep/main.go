@@ -92,6 +92,7 @@ A cluster has three kinds of daemons:
   controller  three or five of them agree who is master of each broker group
   namesrv     tells clients where topics live; they are independent of each other
   broker      keeps messages; the brokers of a group hold copies of one log
+An optional proxy in front of them hides failovers from clients.
 
 Try it on this machine:
   lockstep standalone                              run one broker at 127.0.0.1:9876
@@ -114,7 +115,7 @@ not restart automatically after 64 and 70.`,
 	root.PersistentFlags().StringVar(&l.format, "log-format", "text", "format of log lines on stderr: text or json")
 	root.PersistentFlags().StringVar(&l.level, "log-level", "", "least level of log lines: debug, info, warn or error (daemons info, tools warn)")
 	root.AddGroup(&cobra.Group{ID: "daemons", Title: "Daemons:"}, &cobra.Group{ID: "tools", Title: "Tools:"})
-	for _, c := range []*cobra.Command{newNamesrv(l), newController(l), newBroker(l), newStandalone(l)} {
+	for _, c := range []*cobra.Command{newNamesrv(l), newController(l), newBroker(l), newProxy(l), newStandalone(l)} {
 		c.GroupID = "daemons"
 		root.AddCommand(failing(c))
 	}

@@ -59,6 +59,7 @@ it, such as --set flushDiskType=ASYNC_FLUSH.`, Args: cobra.NoArgs, RunE: func(cm
 	c.Flags().IntVar(&f.Namesrvs, "namesrvs", launcher.Usual.Namesrvs, "name servers")
 	c.Flags().StringVar((*string)(&f.Mode), "mode", "", "replication `MODE`: classic, dledger or controller (default controller)")
 	c.Flags().IntVar(&f.Learners, "learners", 0, "further brokers of each group that copy the log, but never acknowledge or lead")
+	c.Flags().IntVar(&f.Proxies, "proxies", 0, "proxies, which hide failovers from clients; may be raised for an existing cluster")
 	c.Flags().BoolVar(&f.Embedded, "embedded-controller", false, "run each controller inside a name server")
 	c.Flags().StringVar(&f.data, "data", "lockstep-data", "`DIR` of configuration, data and logs")
 	c.Flags().IntVar(&f.portBase, "port-base", 0, "first of the consecutive ports of a new cluster; 0 finds free ones")
@@ -71,7 +72,7 @@ it, such as --set flushDiskType=ASYNC_FLUSH.`, Args: cobra.NoArgs, RunE: func(cm
 // optionKeys are the property names that a kind of daemon asks its file for.
 func optionKeys(kind string) []string {
 	c := &conf{kind: kind, file: &properties.File{}}
-	load := map[string]loader{"broker": loadBroker, "controller": loadController, "namesrv": loadNamesrv}[kind]
+	load := map[string]loader{"broker": loadBroker, "controller": loadController, "namesrv": loadNamesrv, "proxy": loadProxy}[kind]
 	load(c, &confFlags{}) // that an empty file lacks something is no news
 	return c.known
 }
@@ -87,7 +88,7 @@ func (f *upFlags) check() error {
 	for _, s := range f.set {
 		if !strings.Contains(s, "=") {
 			errs = append(errs, fmt.Errorf("--set %q is not key=value", s))
-		} else if !known("namesrv", s) && !known("controller", s) && !known("broker", s) {
+		} else if !known("namesrv", s) && !known("controller", s) && !known("broker", s) && !known("proxy", s) {
 			errs = append(errs, fmt.Errorf("--set %s: no daemon has this property", s))
 		}
 	}
@@ -135,7 +136,7 @@ func up(out io.Writer, f *upFlags) error {
 // setByKind gives each kind of daemon the overrides that it knows.
 func (f *upFlags) setByKind() map[string][]string {
 	set := map[string][]string{}
-	for _, kind := range []string{"namesrv", "controller", "broker"} {
+	for _, kind := range []string{"namesrv", "controller", "broker", "proxy"} {
 		set[kind] = slices.DeleteFunc(slices.Clone(f.set), func(s string) bool { return !known(kind, s) })
 	}
 	return set
@@ -173,11 +174,15 @@ func (s *summary) announce() {
 		}
 	}
 	status := fmt.Sprintf("  %s status --namesrv '%s'\n", program.Call("lockstep"), namesrvs)
+	entry, kind := s.plan.ClientAddrs(), "Name servers"
+	if s.plan.Proxies > 0 {
+		kind = "Proxies, as namesrvAddr"
+	}
 	if controllers := s.plan.Addrs("controller", false); len(controllers) > 0 {
 		status = fmt.Sprintf("  %s status --namesrv '%s' --controller '%s'\n", program.Call("lockstep"), namesrvs, strings.Join(controllers, ";"))
 	}
 	fmt.Fprintf(s.out, `
-The cluster is up. Name servers, for RocketMQ clients and the commands below:
+The cluster is up. %[9]s, for RocketMQ clients and the commands below:
   %[1]s
 
 Try:
@@ -187,7 +192,7 @@ Try:
 With a stock RocketMQ Go client:
   rocketmq.NewProducer(producer.WithNameServer([]string{"%[4]s"}))
 Stop with Ctrl-C. Data stays in %[5]s.
-`, namesrvs, status, victim.PID(), s.plan.Addrs("namesrv", false)[0], s.plan.Dir, what, program.Call("lockstep"), s.goesOn())
+`, strings.Join(entry, ";"), status, victim.PID(), entry[0], s.plan.Dir, what, program.Call("lockstep"), s.goesOn(), kind)
 }
 
 // groups are the names of the broker groups.

@@ -91,6 +91,7 @@ const (
 	DamageGone  // Broker, Text=the read: the data is readable again, or was deleted
 
 	ElectedEarly // Group, Broker and Epoch of the old master: its lease was not waited for
+	SendResent   // Group, Text=UNIQ_KEY: a proxy repeated a send whose outcome is unknown
 
 	numKinds
 )
@@ -104,7 +105,7 @@ var names = [numKinds]string{
 	"BrokerSilent", "Elected", "ElectionFailed", "SetAltered", "AlterRefused", "LeaseGranted",
 	"RoleNotified", "SnapshotTaken", "SnapshotInstalled", "MembersChanged", "LevelRaised", "RouteChanged",
 	"RegistrationIgnored", "BrokerExpired", "RequestRefused", "FrameRejected", "RouteLearned",
-	"ClientRetry", "Mark", "DamageFound", "DamageGone", "ElectedEarly",
+	"ClientRetry", "Mark", "DamageFound", "DamageGone", "ElectedEarly", "SendResent",
 }
 
 // String returns the kind's name.

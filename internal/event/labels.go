@@ -41,6 +41,7 @@ var labelsByKind = map[Kind]fieldLabels{
 	BrokerExpired:       {text: "address"},
 	RouteLearned:        {text: "address"},
 	RequestRefused:      {count: "request", text: "reason"},
+	SendResent:          {text: "key"},
 	ClientRetry:         {count: "ticket", text: "reason"},
 	Mark:                {text: "name"},
 	Demoted:             {text: "reason"},

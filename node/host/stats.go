@@ -157,7 +157,7 @@ func levelOf(e *event.Event) slog.Level {
 	case event.DiskFailed, event.DamageFound, event.StoreSuspect, event.RebuildNeeded:
 		return slog.LevelError
 	case event.DiskFull, event.LeaseExpired, event.ElectionFailed, event.HandshakeRefused, event.ChunkRefused,
-		event.RegisterRefused, event.FrameRejected, event.ClaimBroken, event.TablesFound:
+		event.RegisterRefused, event.FrameRejected, event.ClaimBroken, event.TablesFound, event.SendResent:
 		return slog.LevelWarn
 	case event.ConfirmFrozen:
 		if e.Count > 0 {

@@ -129,10 +129,11 @@ type groupTable struct {
 	byName  map[string]*group
 	names   []string // sorted
 	members int
-	topics  int // (topic, group) pairs
+	topics  int    // (topic, group) pairs
+	version uint64 // grows when a member or its epoch changes
 }
 
-func newGroupTable() groupTable { return groupTable{byName: map[string]*group{}} }
+func newGroupTable() groupTable { return groupTable{byName: map[string]*group{}, version: 1} }
 
 // sorted lists the groups by name. The slice is fresh: callers may drop groups.
 func (t *groupTable) sorted() []*group {
@@ -170,6 +171,7 @@ func (t *groupTable) place(m *member) {
 	m.group.members = slices.Insert(m.group.members, i, m)
 	m.group.emptyUntil = 0
 	t.members++
+	t.version++
 }
 
 // take removes m from its slot.
@@ -179,6 +181,7 @@ func (t *groupTable) take(m *member) {
 	m.group.members = slices.Delete(m.group.members, i, i+1)
 	m.gone = true
 	t.members--
+	t.version++
 }
 
 // setTopic stores or replaces a topic's queues in g.

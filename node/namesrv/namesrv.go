@@ -32,6 +32,7 @@ type NameServer struct {
 	groups   groupTable
 	config   configTable
 	liveness liveness
+	watches  []watch // oldest first
 
 	out   node.Effects // until the end of the next Settle
 	stats counters
@@ -83,7 +84,7 @@ func (n *NameServer) SessionUp(now node.Now, s node.SessionID, p node.Peer) {
 func (n *NameServer) Receive(now node.Now, s node.SessionID, f *wire.Frame) {
 	n.tick(now)
 	from := n.sessions[s]
-	if from == nil || f.Link != wire.Remoting || f.Head.Response() {
+	if from == nil || f.Link != wire.Remoting || f.Head.Response() || n.holdWatch(s, f) {
 		return
 	}
 	a := n.serve(from, f)
@@ -133,6 +134,7 @@ func (n *NameServer) Settle(now node.Now, fx *node.Effects) {
 	n.tick(now)
 	n.settleReady()
 	n.settleExpiry()
+	n.settleWatches()
 	fx.Take(&n.out)
 }
 
@@ -147,6 +149,9 @@ func (n *NameServer) Deadline() node.Time {
 		return 0
 	}
 	d := n.liveness.earliest
+	if len(n.watches) > 0 {
+		d = min(d, n.watches[0].until)
+	}
 	if !n.ready {
 		d = min(d, n.readyAt)
 	}

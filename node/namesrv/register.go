@@ -262,6 +262,9 @@ func (n *NameServer) apply(g *group, r *registration, s *session) {
 		s.table.text = bytes.Clone(r.text)
 	}
 	newVersion := fresh || m.version != r.body.Topics.DataVersion
+	if m.claim.epoch != r.claim.epoch {
+		n.groups.version++
+	}
 	m.haAddr, m.claim, m.version = h.HAServerAddr, r.claim, r.body.Topics.DataVersion
 	if r.claim.epoch >= g.floor {
 		g.floor, g.floorUntil = r.claim.epoch, 0

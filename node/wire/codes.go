@@ -289,6 +289,7 @@ var requestNames = map[int32]string{
 	ReqCleanBrokerData:          "CLEAN_BROKER_DATA",
 	ReqGetNextBrokerID:          "CONTROLLER_GET_NEXT_BROKER_ID",
 	ReqApplyBrokerID:            "CONTROLLER_APPLY_BROKER_ID",
+	ReqRelayHello:               "LOCKSTEP_RELAY_HELLO",
 	ReqReadRegister:             "LOCKSTEP_READ_REGISTER",
 	ReqWriteRegister:            "LOCKSTEP_WRITE_REGISTER",
 	ReqSwapRegister:             "LOCKSTEP_SWAP_REGISTER",

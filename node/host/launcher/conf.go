@@ -24,6 +24,8 @@ func (p *Plan) ConfText(n *Node) string {
 		}
 	case "controller":
 		lines = append(lines, p.controllerLines(n)...)
+	case "proxy":
+		lines = append(lines, p.proxyLines()...)
 	case "broker":
 		lines = append(lines, "brokerClusterName=LocalCluster", "brokerName="+n.Group, "brokerIP1="+Host, "namesrvAddr="+strings.Join(p.Addrs("namesrv", false), ";"),
 			"storePathRootDir="+p.storePath(n, "store"), fmt.Sprintf("mappedFileSizeCommitLog=%d", localSegment))

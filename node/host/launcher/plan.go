@@ -114,6 +114,7 @@ func NewPlan(s Shape, base int) *Plan {
 			p.Nodes = append(p.Nodes, place("broker", fmt.Sprintf("%s-%d", group, i), group))
 		}
 	}
+	p.addProxies(next)
 	return p
 }
 
@@ -139,6 +140,9 @@ func OpenPlan(dir string, s Shape, base int) (*Plan, error) {
 			}
 		}
 	}
+	if err == nil {
+		err = p.growProxies(s.Proxies)
+	}
 	if err != nil {
 		return nil, err
 	}
@@ -162,6 +166,7 @@ func readPlan(dir string, s Shape) (*Plan, error) {
 	if err := json.Unmarshal(text, p); err != nil || len(p.Nodes) == 0 {
 		return nil, fmt.Errorf("%s is not a cluster's plan (%v): give another --data directory, or remove this one", path, err)
 	}
+	s.Proxies = min(s.Proxies, p.Proxies) // more may be added
 	if s.Topology.or(p.Topology) != p.Topology {
 		return nil, fmt.Errorf("%s holds a cluster with %s: leave these flags out, or give another --data directory", dir, p.flags())
 	}

@@ -21,6 +21,7 @@ type Topology struct {
 	Mode     Mode `json:"mode,omitempty"`
 	Learners int  `json:"learners,omitempty"` // of each group, beside its replicas
 	Embedded bool `json:"embeddedController,omitempty"`
+	Proxies  int  `json:"proxies,omitempty"`
 }
 
 func (t Topology) mode() Mode { return cmp.Or(t.Mode, ModeController) }
@@ -30,11 +31,11 @@ func (t Topology) or(u Topology) Topology {
 	if t.Mode == "" || t.Mode == u.mode() {
 		t.Mode = u.Mode
 	}
-	return Topology{t.Mode, cmp.Or(t.Learners, u.Learners), t.Embedded || u.Embedded}
+	return Topology{t.Mode, cmp.Or(t.Learners, u.Learners), t.Embedded || u.Embedded, cmp.Or(t.Proxies, u.Proxies)}
 }
 
 func (t Topology) flags() string {
-	return fmt.Sprintf("--mode %s --learners %d --embedded-controller=%t", t.mode(), t.Learners, t.Embedded)
+	return fmt.Sprintf("--mode %s --learners %d --embedded-controller=%t --proxies %d", t.mode(), t.Learners, t.Embedded, t.Proxies)
 }
 
 func (t Topology) check() error {
@@ -43,6 +44,8 @@ func (t Topology) check() error {
 		return fmt.Errorf("--mode %s: write classic, dledger or controller", mode)
 	case t.Learners < 0 || t.Learners > maxLocalNodes:
 		return fmt.Errorf("--learners %d: 0 to %d", t.Learners, maxLocalNodes)
+	case t.Proxies < 0 || t.Proxies > maxLocalNodes:
+		return fmt.Errorf("--proxies %d: 0 to %d", t.Proxies, maxLocalNodes)
 	case t.Learners > 0 && mode == ModeDLedger:
 		return errors.New("--learners: every member of a DLedger group votes; choose another --mode")
 	case t.Embedded && mode != ModeController:

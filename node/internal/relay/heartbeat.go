@@ -1,0 +1,67 @@
+package relay
+
+import (
+	"bytes"
+	"slices"
+	"strings"
+	"time"
+
+	"lockstep/node"
+	"lockstep/node/wire"
+)
+
+const (
+	maxHeartbeatBytes = 1 << 20           // a larger one is passed on and not saved
+	heartbeatLifetime = 120 * time.Second // brokers forget a silent client after this
+)
+
+// heartbeat is a client's last full heartbeat, less the groups that it has left since.
+type heartbeat struct {
+	head  wire.Head
+	data  *wire.HeartbeatData
+	bytes int64
+	seen  node.Time // of the last heartbeat of either form
+}
+
+func (h *heartbeat) live(now node.Time) bool {
+	return h.data != nil && now.Sub(h.seen) < heartbeatLifetime
+}
+
+// trackMembership follows codes 34 and 35. Malformed ones are for the broker to refuse.
+func (t *tunnel) trackMembership(f *wire.Frame) {
+	switch saved := t.heartbeat.data; {
+	case f.Head.Code == wire.ReqHeartbeat && t.target.Group != "":
+		t.saveHeartbeat(f)
+	case f.Head.Code == wire.ReqUnregisterClient && saved != nil:
+		var h wire.UnregisterClientRequest
+		if f.Header(&h) == nil && h.ClientID == saved.ClientID {
+			saved.ConsumerDataSet = slices.DeleteFunc(saved.ConsumerDataSet, func(d wire.ConsumerData) bool { return d.GroupName == h.ConsumerGroup })
+			saved.ProducerDataSet = slices.DeleteFunc(saved.ProducerDataSet, func(d wire.ProducerData) bool { return d.GroupName == h.ProducerGroup })
+		}
+	}
+}
+
+func (t *tunnel) saveHeartbeat(f *wire.Frame) {
+	h, data, size := &t.heartbeat, &wire.HeartbeatData{}, sizeOf(f)
+	if size <= maxHeartbeatBytes && (wire.UnmarshalBody(bytes.Clone(f.Body), data) != nil || data.ClientID == "") {
+		return
+	}
+	if data.WithoutSub && h.data != nil && data.HeartbeatFingerprint == h.data.HeartbeatFingerprint {
+		h.seen = t.relay.now
+		return
+	}
+	t.charge(-h.bytes)
+	*h = heartbeat{}
+	if size <= maxHeartbeatBytes && !data.WithoutSub && t.fits(size) {
+		head := wire.Head{Code: wire.ReqHeartbeat, Flag: wire.FlagOneway, Language: strings.Clone(f.Head.Language), Version: f.Head.Version, Sealed: f.Head.Sealed}
+		*h = heartbeat{head, data, size, t.relay.now}
+		t.charge(size)
+	}
+}
+
+// replayHeartbeat registers the client on a new connection, ahead of its pulls.
+func (t *tunnel) replayHeartbeat() {
+	if h := &t.heartbeat; h.live(t.relay.now) && t.client != 0 {
+		t.relay.out.Send(t.upstream, wire.Frame{Head: h.head, Body: wire.MarshalBody(h.data)})
+	}
+}

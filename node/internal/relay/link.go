@@ -1,0 +1,112 @@
+package relay
+
+import (
+	"time"
+
+	"lockstep/node"
+	"lockstep/node/wire"
+)
+
+const (
+	// switchGrace is how long a replaced master may still answer, which saves duplicates.
+	switchGrace = 100 * time.Millisecond
+	// rejoinTime is what all proxies get to replay heartbeats to a new master. Until then
+	// it may know only a part of a consumer group.
+	rejoinTime   = 300 * time.Millisecond
+	maxDialPause = time.Second
+)
+
+// link is a tunnel's upstream connection.
+type link struct {
+	upstream node.SessionID // 0: none
+	addr     string
+	up       bool
+	// writable says that the last send was not refused. Until then sends go one at a time,
+	// so that a later one cannot be stored ahead of a refused one.
+	writable bool
+	used     bool // there was an earlier connection
+	failures int  // connections in a row that answered nothing
+	dialAt   node.Time
+	leaveAt  node.Time // end of the switchGrace
+	rejoined node.Time // end of the rejoinTime
+}
+
+// connect dials if there is something to say.
+func (t *tunnel) connect() {
+	r := t.relay
+	switch {
+	case t.upstream != 0 || t.target.Addr == "" || len(t.held) == 0 && !t.heartbeat.live(r.now):
+	case r.now < t.dialAt:
+		t.wakeAt(t.dialAt)
+	default:
+		t.upstream, t.addr = r.dial(t.target.Addr), t.target.Addr
+		r.sessions[t.upstream] = t
+	}
+}
+
+func (t *tunnel) connected() {
+	r := t.relay
+	if t.addr == t.target.Addr {
+		t.target.unreachable = false
+	}
+	if t.target.Group != "" {
+		hello := wire.NewRequest(wire.ReqRelayHello, 0, nil, nil)
+		hello.Head.Flag = wire.FlagOneway
+		r.out.Send(t.upstream, hello)
+	}
+	t.replayHeartbeat()
+	if t.used {
+		t.rejoined = r.now.Add(min(rejoinTime, r.config.Hold/2))
+	}
+	t.up, t.used, t.retryAt = true, true, [classes]node.Time{}
+}
+
+func (t *tunnel) retargeted() {
+	t.dialAt, t.retryAt, t.failing = 0, [classes]node.Time{}, false
+	t.leaveAt = t.relay.now.Add(switchGrace)
+}
+
+// settleLink leaves a broker that was replaced, or that owes an answer for too long.
+func (t *tunnel) settleLink() {
+	now := t.relay.now
+	if t.upstream != 0 && t.addr != t.target.Addr {
+		if now >= t.leaveAt || len(t.inFlight) == t.flying[classPull] {
+			t.hangUp()
+		} else {
+			t.wakeAt(t.leaveAt)
+		}
+	}
+	if now < t.overdue {
+		return
+	}
+	t.overdue = node.Never
+	for _, q := range t.inFlight { // tidy:unordered a minimum
+		t.overdue = min(t.overdue, q.answerBy)
+	}
+	if now >= t.overdue {
+		t.hangUp()
+	}
+}
+
+// broken records a failed dial, or a connection that the other side ended.
+func (t *tunnel) broken() {
+	if t.addr == t.target.Addr {
+		t.target.unreachable = t.target.unreachable || !t.up
+		t.failures++
+		t.dialAt = t.relay.now.Add(min(time.Duration(t.failures)*2*tick, maxDialPause))
+	}
+	t.disconnect()
+}
+
+func (t *tunnel) hangUp() {
+	if t.upstream != 0 {
+		t.relay.out.Closes = append(t.relay.out.Closes, t.upstream)
+		t.disconnect()
+	}
+}
+
+func (t *tunnel) disconnect() {
+	delete(t.relay.sessions, t.upstream)
+	t.upstream, t.up, t.writable, t.overdue = 0, false, false, node.Never
+	t.recall(func(*request) bool { return true })
+}

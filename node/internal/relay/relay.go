@@ -1,0 +1,243 @@
+// Package relay carries clients' requests to whichever broker is master, and holds them
+// while none is. The proxy and a former master both use it; docs/proxy.md has the rules.
+//
+// Each client connection is a tunnel with its own upstream connection. Brokers therefore
+// see one connection per client, and no client waits behind another.
+package relay
+
+import (
+	"slices"
+	"time"
+
+	"lockstep/internal/invariant"
+	"lockstep/node"
+	"lockstep/node/wire"
+)
+
+// Config bounds what a relay keeps, and for how long.
+type Config struct {
+	Namesrvs      []string
+	Hold          time.Duration // how long a request waits for a master
+	AnswerTimeout time.Duration // a connection that owes an answer for so long is replaced
+	Resend        bool          // repeat a send whose connection broke
+	FailFast      bool          // stop holding sends once a hold has run out: clients have other groups
+	MaxBytes      int64         // of all unanswered requests and saved heartbeats
+	ClientBytes   int64         // the same for one client connection
+}
+
+// DefaultConfig holds for less than the 3 s that stock clients wait.
+func DefaultConfig() Config {
+	return Config{Hold: 2 * time.Second, AnswerTimeout: 15 * time.Second, MaxBytes: 256 << 20, ClientBytes: 64 << 20}
+}
+
+// Stats are totals since the start, except for Bytes.
+type Stats struct {
+	Requests int64
+	Resent   int64 // sends repeated with an unknown outcome: possible duplicates
+	Unknown  int64 // sends answered as "outcome unknown"
+	Expired  int64 // requests that found no master in time
+	Shed     int64 // requests refused at a byte limit
+	Bytes    int64 // charged now
+}
+
+// Rewrite edits a successful answer to a request of the given code.
+type Rewrite func(request int32, answer *wire.Frame)
+
+// Relay is a part of a machine: it takes facts, and Settle hands out its effects.
+type Relay struct {
+	config Config
+	now    node.Time
+	out    node.Effects
+	stats  Stats
+
+	namesrvs []*namesrv
+	lookup   Target // the name server that answers clients
+	groups   []*Target
+
+	tunnels  []*tunnel
+	sessions map[node.SessionID]*tunnel // by client and by upstream session
+	dirty    []*tunnel                  // have news for Settle
+	due      node.Time                  // not after any tunnel's timer
+	dials    node.SessionID
+	draining bool
+}
+
+// ownSessions marks the sessions that a relay dials, apart from its machine's.
+const ownSessions = node.Dialled | 1<<62
+
+// tick is the grain of timers. It bounds how often all tunnels are scanned.
+const tick = 10 * time.Millisecond
+
+// New returns a relay, which dials the name servers at its first Settle.
+func New(c Config) *Relay {
+	r := &Relay{config: c, sessions: map[node.SessionID]*tunnel{}, due: node.Never}
+	for _, addr := range c.Namesrvs {
+		r.namesrvs = append(r.namesrvs, &namesrv{addr: addr})
+	}
+	return r
+}
+
+// Dialled reports whether a relay opened the session.
+func Dialled(s node.SessionID) bool { return s&ownSessions == ownSessions }
+
+func (r *Relay) dial(addr string) node.SessionID {
+	r.dials++
+	r.out.Dials = append(r.out.Dials, node.Dial{Session: ownSessions | r.dials, Link: wire.Remoting, Addr: addr})
+	return ownSessions | r.dials
+}
+
+// Open relays a client's session to a target, unless it does already. rewrite may be nil.
+func (r *Relay) Open(client node.SessionID, to *Target, rewrite Rewrite) {
+	if r.sessions[client] == nil {
+		t := &tunnel{relay: r, index: len(r.tunnels), client: client, target: to, rewrite: rewrite, inFlight: map[int32]*request{}, due: node.Never, overdue: node.Never}
+		r.sessions[client], r.tunnels = t, append(r.tunnels, t)
+	}
+}
+
+func (r *Relay) remove(t *tunnel) {
+	last := len(r.tunnels) - 1
+	r.tunnels[t.index], r.tunnels[last].index = r.tunnels[last], t.index
+	r.tunnels = slices.Delete(r.tunnels, last, last+1)
+	r.stats.Bytes -= t.bytes
+}
+
+func (r *Relay) touch(t *tunnel) {
+	if !t.dirty {
+		t.dirty, r.dirty = true, append(r.dirty, t)
+	}
+}
+
+// SessionUp records that a dial of the relay succeeded.
+func (r *Relay) SessionUp(now node.Time, s node.SessionID) {
+	r.now = now
+	if t := r.sessions[s]; t != nil {
+		t.connected()
+		r.touch(t)
+	} else if n := r.namesrvOf(s); n != nil {
+		n.due = now
+	}
+}
+
+// Receive takes a frame of a client or of a session that the relay dialled.
+func (r *Relay) Receive(now node.Time, s node.SessionID, f *wire.Frame) {
+	r.now = now
+	t := r.sessions[s]
+	switch {
+	case t == nil:
+		if n := r.namesrvOf(s); n != nil {
+			r.watchAnswered(n, f)
+		}
+		return
+	case s == t.client && !f.Head.Response():
+		t.accept(f)
+	case s == t.client:
+		if t.up {
+			r.out.Send(t.upstream, *f)
+		}
+	case f.Head.Response():
+		t.answered(f)
+	case t.client != 0:
+		r.out.Send(t.client, *f)
+	}
+	r.touch(t)
+}
+
+// SessionDown records the end of any session.
+func (r *Relay) SessionDown(now node.Time, s node.SessionID) {
+	r.now = now
+	t := r.sessions[s]
+	switch {
+	case t == nil:
+		if n := r.namesrvOf(s); n != nil {
+			r.watchLost(n)
+		}
+		return
+	case s == t.client:
+		delete(r.sessions, s)
+		t.client = 0
+	default:
+		t.broken()
+	}
+	r.touch(t)
+}
+
+// Settle sends, dials and gives up what is due.
+func (r *Relay) Settle(now node.Time, fx *node.Effects) {
+	r.now = now
+	r.settleWatches()
+	if now >= r.due {
+		r.due = node.Never
+		for _, t := range r.tunnels {
+			if now >= t.due {
+				r.touch(t)
+			} else {
+				r.due = min(r.due, t.due)
+			}
+		}
+	}
+	for _, t := range r.dirty {
+		t.dirty = false
+		t.settle()
+		r.due = min(r.due, t.due)
+	}
+	clear(r.dirty)
+	r.dirty = r.dirty[:0]
+	fx.Take(&r.out)
+}
+
+// Deadline is when Settle has something to do without a fact.
+func (r *Relay) Deadline() node.Time {
+	d := r.due
+	for _, n := range r.namesrvs {
+		d = min(d, n.due)
+	}
+	return d
+}
+
+// Drain refuses new requests and ends the long polls, which Go and Java 4.9 clients would
+// otherwise wait out on a closed socket.
+func (r *Relay) Drain() {
+	r.draining = true
+	for _, t := range r.tunnels {
+		t.recall(func(q *request) bool { return q.class == classPull })
+		r.touch(t)
+	}
+}
+
+// Idle reports whether every request has been answered.
+func (r *Relay) Idle() bool {
+	return !slices.ContainsFunc(r.tunnels, func(t *tunnel) bool { return len(t.held)+len(t.inFlight) > 0 })
+}
+
+// Clients counts the tunnels.
+func (r *Relay) Clients() int { return len(r.tunnels) }
+
+// Held counts the requests that wait for a master.
+func (r *Relay) Held() (n int) {
+	for _, t := range r.tunnels {
+		n += len(t.held)
+	}
+	return n
+}
+
+// Stats returns the counters.
+func (r *Relay) Stats() Stats { return r.stats }
+
+// Check asserts the accounting.
+func (r *Relay) Check() {
+	var total int64
+	for _, t := range r.tunnels {
+		total += t.heartbeat.bytes
+		for _, q := range t.held {
+			total += q.bytes
+		}
+		sends := 0
+		for _, q := range t.inFlight { // tidy:unordered sums
+			if total += q.bytes; q.class == classSend {
+				sends++
+			}
+		}
+		invariant.That(sends == t.flying[classSend], "relay: %d sends in flight, %d counted", sends, t.flying[classSend])
+	}
+	invariant.That(total == r.stats.Bytes && total <= r.config.MaxBytes, "relay: keeps %d bytes, %d charged", total, r.stats.Bytes)
+}

@@ -1,0 +1,112 @@
+package relay
+
+import (
+	"strings"
+	"time"
+
+	"lockstep/node"
+	"lockstep/node/wire"
+)
+
+// class groups the requests that keep their order among each other. Refused sends must
+// not hold up pulls.
+type class uint8
+
+const (
+	classSend class = iota
+	classPull
+	classOther
+	classes
+)
+
+const (
+	requestOverhead = 1 << 10 // bytes charged for a request beside its texts and body
+	maxSuspend      = 10 * time.Minute
+)
+
+// request is a client's request that has no answer yet.
+type request struct {
+	frame    *wire.Frame // as it came; never changed
+	class    class
+	seq      uint64 // order of arrival
+	bytes    int64
+	arrived  node.Time
+	suspend  time.Duration // of a long poll
+	expires  node.Time     // not sent from here on
+	answerBy node.Time     // while in flight
+	tries    int
+	unknown  bool       // a broker may have executed it
+	broke    bool       // its latest try is the reason
+	refusal  *wire.Head // the latest one
+}
+
+func newRequest(f *wire.Frame, now node.Time) *request {
+	q := &request{frame: f, class: classOther, arrived: now, bytes: sizeOf(f)}
+	switch f.Head.Code {
+	case wire.ReqSendMessage, wire.ReqSendMessageV2, wire.ReqSendBatch, wire.ReqSendBack:
+		q.class = classSend
+	case wire.ReqPull, wire.ReqLitePull:
+		q.class = classPull
+		if h, err := f.PullRequest(); err == nil && h.SysFlag&wire.PullSuspend != 0 {
+			q.suspend = time.Duration(max(0, min(h.SuspendTimeoutMillis, maxSuspend.Milliseconds()))) * time.Millisecond
+		}
+	}
+	return q
+}
+
+func sizeOf(f *wire.Frame) int64 {
+	n := requestOverhead + len(f.Body) + len(f.Head.Remark) + len(f.Head.Language)
+	for _, field := range f.Head.Ext {
+		n += len(field.Key) + len(field.Value)
+	}
+	if h := f.Send; h != nil {
+		n += len(h.Properties) + len(h.Topic) + len(h.ProducerGroup) + len(h.DefaultTopic) + len(h.BrokerName)
+	}
+	if h := f.Pull; h != nil {
+		n += len(h.Subscription) + len(h.Topic) + len(h.ConsumerGroup) + len(h.ExpressionType) + len(h.BrokerName) + len(h.ProxyForwardClientID)
+	}
+	return int64(n)
+}
+
+// ignoresErrors reports a Go client's code 36. That client takes any answer as success.
+func (q *request) ignoresErrors() bool {
+	return q.frame.Head.Code == wire.ReqSendBack && q.frame.Head.Language == wire.LanguageGo
+}
+
+// outgoing fills f with the next try.
+func (q *request) outgoing(f *wire.Frame, now node.Time) {
+	*f = *q.frame
+	f.Prepared = nil
+	if q.ignoresErrors() {
+		f.Head.Language = "JAVA" // or the broker would keep its refusal from the relay too
+	}
+	if q.class != classPull || now == q.arrived {
+		return
+	}
+	if h, err := f.PullRequest(); err == nil {
+		h.SuspendTimeoutMillis = max(0, q.suspend-now.Sub(q.arrived)).Milliseconds()
+		if q.tries > 0 {
+			h.SysFlag &^= wire.PullCommitOffset // the client may have committed more since
+		}
+		f.SetHeader(&h)
+	}
+}
+
+// awaitsMaster reports a refusal that a change of master causes or cures. Nothing was
+// stored. Flow control, whose remarks begin with a bracket, is for the client to see.
+func (q *request) awaitsMaster(h *wire.Head) bool {
+	switch h.Code {
+	case wire.CodeServiceNotAvailable:
+		return !strings.HasPrefix(h.Remark, "[")
+	case wire.CodeSlaveNotAvailable:
+		return q.class != classSend
+	case wire.CodeSystemError, wire.CodeSystemBusy:
+		return strings.HasPrefix(h.Remark, wire.RemarkNotEnoughReplicas) || strings.Contains(h.Remark, "this broker is no ")
+	}
+	return false
+}
+
+// stored reports an answer to a send that has a place in the log.
+func stored(code int32) bool {
+	return code == wire.CodeSuccess || code == wire.CodeFlushDiskTimeout || code == wire.CodeFlushSlaveTimeout || code == wire.CodeSlaveNotAvailable
+}

@@ -1,0 +1,233 @@
+package relay
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"lockstep/internal/event"
+	"lockstep/node"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+const (
+	maxRetryPause = 250 * time.Millisecond
+	shortHold     = 50 * time.Millisecond // replaces Config.Hold when failing fast: time for a try
+)
+
+// tunnel is one client connection and its requests.
+type tunnel struct {
+	link
+	relay   *Relay
+	index   int            // in relay.tunnels
+	client  node.SessionID // 0 once the client has gone
+	target  *Target
+	rewrite Rewrite
+
+	held      []*request         // in order of arrival
+	inFlight  map[int32]*request // by upstream opaque
+	flying    [classes]int
+	retryAt   [classes]node.Time
+	overdue   node.Time // not after any answerBy
+	heartbeat heartbeat
+	seq       uint64
+	opaque    int32
+	bytes     int64
+	failing   bool // a send's hold ran out, and none was stored since
+
+	dirty bool
+	due   node.Time
+}
+
+// fits reports whether the limits allow more bytes. The last quarter of the total is kept
+// for clients that hold little.
+func (t *tunnel) fits(bytes int64) bool {
+	c := &t.relay.config
+	own, all := t.bytes+bytes, t.relay.stats.Bytes+bytes
+	return own <= c.ClientBytes && all <= c.MaxBytes && (all <= c.MaxBytes/4*3 || own <= c.MaxBytes/256)
+}
+
+func (t *tunnel) charge(bytes int64) {
+	t.bytes += bytes
+	t.relay.stats.Bytes += bytes
+}
+
+// accept queues a client's request.
+func (t *tunnel) accept(f *wire.Frame) {
+	r := t.relay
+	r.stats.Requests++
+	t.trackMembership(f)
+	q, hold := newRequest(f, r.now), r.config.Hold
+	if t.failing && q.class == classSend {
+		hold = min(hold, shortHold)
+	}
+	t.seq++
+	q.seq, q.expires = t.seq, r.now.Add(q.suspend+hold)
+	fits := t.fits(q.bytes)
+	t.charge(q.bytes)
+	switch {
+	case r.draining:
+		t.refuse(q, wire.CodeServiceNotAvailable, remarkStopping)
+	case !fits:
+		r.stats.Shed++
+		t.refuse(q, wire.CodeServiceNotAvailable, "[OVERLOAD]proxy busy: too many bytes of requests wait for an answer (proxyMaxClientBytes, proxyMaxHeldBytes)")
+	default:
+		t.held = append(t.held, q)
+	}
+}
+
+const remarkStopping = "service not available: this server is shutting down"
+
+// settle moves the tunnel on and sets its timer.
+func (t *tunnel) settle() {
+	t.due = node.Never
+	t.settleLink()
+	t.held = slices.DeleteFunc(t.held, t.release)
+	t.wakeAt(t.overdue)
+	if t.client == 0 && len(t.held)+t.flying[classSend] == 0 {
+		t.hangUp()
+		t.relay.remove(t)
+		return
+	}
+	t.connect()
+}
+
+// wakeAt brings the timer forward to the first tick after at.
+func (t *tunnel) wakeAt(at node.Time) {
+	if at < t.due {
+		t.due = min(t.due, (at - at%node.Time(tick)).Add(tick))
+	}
+}
+
+// release sends or ends a held request, and reports whether it did.
+func (t *tunnel) release(q *request) bool {
+	r, at := t.relay, t.retryAt[q.class]
+	if q.frame.Head.Code == wire.ReqGetConsumerList {
+		at = max(at, t.rejoined)
+	}
+	switch {
+	case t.client == 0 && !q.frame.Head.Oneway(), r.draining && q.class == classPull:
+		t.refuse(q, wire.CodeServiceNotAvailable, remarkStopping)
+	case r.now >= q.expires, q.unknown && q.class == classSend && (!r.config.Resend || q.frame.Head.Oneway()):
+		t.expire(q)
+	case r.now < at:
+		t.wakeAt(min(at, q.expires))
+		return false
+	case !t.up || t.addr != t.target.Addr, q.class == classSend && !t.writable && t.flying[classSend] > 0:
+		t.wakeAt(q.expires)
+		return false
+	default:
+		t.transmit(q)
+	}
+	return true
+}
+
+func (t *tunnel) transmit(q *request) {
+	r := t.relay
+	f := &r.out.Begin(t.upstream).Frame
+	q.outgoing(f, r.now)
+	if f.Head.Oneway() && (q.class != classSend || t.writable) {
+		t.charge(-q.bytes)
+		return
+	}
+	t.opaque++
+	f.Head.Opaque, f.Head.Flag = t.opaque, f.Head.Flag&^wire.FlagOneway // a first one-way send must show a refusal too
+	if q.broke && q.class == classSend {
+		r.stats.Resent++
+		h, _ := f.SendRequest() // code 36 has no key
+		key, _ := storage.Property([]byte(h.Properties), "UNIQ_KEY")
+		r.out.Emit(event.Event{Kind: event.SendResent, Group: t.target.Group, Text: string(key)})
+	}
+	q.tries++
+	q.broke, q.answerBy = false, max(r.now, q.arrived.Add(q.suspend)).Add(r.config.AnswerTimeout)
+	t.inFlight[t.opaque], t.overdue = q, min(t.overdue, q.answerBy)
+	t.flying[q.class]++
+}
+
+// answered passes an answer on, or holds the request for another try.
+func (t *tunnel) answered(f *wire.Frame) {
+	q, now := t.inFlight[f.Head.Opaque], t.relay.now
+	if q == nil {
+		return
+	}
+	delete(t.inFlight, f.Head.Opaque)
+	t.flying[q.class]--
+	t.failures = 0
+	again := q.awaitsMaster(&f.Head) || f.Head.Code == wire.CodeSubscriptionNotExist && now < t.rejoined
+	if q.class == classSend {
+		t.writable, t.failing = !again, t.failing && again
+	}
+	if !again {
+		t.finish(q, f)
+		return
+	}
+	q.refusal = &f.Head
+	t.retryAt[q.class] = now.Add(min(time.Duration(q.tries)*tick/2, maxRetryPause))
+	i, _ := slices.BinarySearchFunc(t.held, q, byArrival)
+	t.held = slices.Insert(t.held, i, q)
+}
+
+func byArrival(a, b *request) int { return cmp.Compare(a.seq, b.seq) }
+
+// recall takes requests in flight back. Their outcome is unknown.
+func (t *tunnel) recall(which func(*request) bool) {
+	for opaque, q := range t.inFlight { // tidy:unordered sorted below
+		if which(q) {
+			delete(t.inFlight, opaque)
+			t.flying[q.class]--
+			q.unknown, q.broke = true, true
+			t.held = append(t.held, q)
+		}
+	}
+	slices.SortFunc(t.held, byArrival)
+}
+
+func (t *tunnel) expire(q *request) {
+	r := t.relay
+	if r.now >= q.expires {
+		r.stats.Expired++
+		t.failing = t.failing || q.class == classSend && r.config.FailFast
+	}
+	switch {
+	case q.refusal != nil:
+		t.refuse(q, q.refusal.Code, q.refusal.Remark)
+	case t.target.Group == "":
+		t.refuse(q, wire.CodeSystemError, "name server not ready: the proxy reaches none of its namesrvAddr")
+	default:
+		t.refuse(q, wire.CodeServiceNotAvailable, "service not available: "+t.target.Group+" has no reachable master")
+	}
+}
+
+func (t *tunnel) refuse(q *request, code int32, remark string) {
+	f := wire.NewFailure(&q.frame.Head, code, remark)
+	t.finish(q, &f)
+}
+
+// finish is the only way by which an answer reaches the client.
+func (t *tunnel) finish(q *request, answer *wire.Frame) {
+	t.charge(-q.bytes)
+	asked, code := &q.frame.Head, answer.Head.Code
+	if t.client == 0 || asked.Oneway() || q.ignoresErrors() && code != wire.CodeSuccess {
+		return
+	}
+	f := &t.relay.out.Begin(t.client).Frame
+	if q.unknown && (q.class == classSend && !stored(code) || q.class == classOther && q.awaitsMaster(&answer.Head)) {
+		if q.class == classSend {
+			t.relay.stats.Unknown++
+		}
+		*f = wire.NewFailure(asked, wire.CodeSystemError, "outcome unknown: the connection to the master broke with this request in flight; it may have been stored")
+		return
+	}
+	*f = *answer
+	f.Head.Opaque = asked.Opaque
+	if code != wire.CodeSuccess {
+		return
+	}
+	if asked.Code == wire.ReqHeartbeat && t.heartbeat.data == nil {
+		f.SetHeader(&wire.ClientHeartbeatResponse{HeartbeatV2: true, SubChange: true}) // asks for the full form
+	}
+	if t.rewrite != nil {
+		t.rewrite(asked.Code, f)
+	}
+}

@@ -1,0 +1,165 @@
+// Package proxy is the stateless access layer for the remoting protocol. Clients use it as
+// their name server and get routes that name the proxy, so a change of master changes
+// nothing for them. See docs/proxy.md.
+package proxy
+
+import (
+	"cmp"
+	"fmt"
+
+	"lockstep/internal/event"
+	"lockstep/internal/invariant"
+	"lockstep/node"
+	"lockstep/node/internal/relay"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+// Proxy is the machine of a proxy.
+type Proxy struct {
+	o        Options
+	relay    *relay.Relay
+	groups   []group
+	out      node.Effects
+	stopBy   node.Time // Never until it is told to stop
+	bypassed int64     // times that a route named a group without a port here
+}
+
+// group is a broker group with a port on this proxy.
+type group struct {
+	*relay.Target
+	listen, advertised string
+	storeHost          storage.Host // zero if the proxy does not know its IP address
+}
+
+var _ node.Machine = (*Proxy)(nil)
+
+// New returns a proxy, or the faults of its options.
+func New(o Options) (*Proxy, error) {
+	if err := o.Validate(); err != nil {
+		return nil, fmt.Errorf("proxy options: %w", err)
+	}
+	p := &Proxy{o: o, stopBy: node.Never, relay: relay.New(relay.Config{Namesrvs: o.NamesrvAddr, Hold: o.Hold, AnswerTimeout: o.AnswerTimeout,
+		Resend: o.Resend, FailFast: len(o.Groups) > 1, MaxBytes: o.MaxHeldBytes, ClientBytes: o.MaxClientBytes})}
+	ports, err := o.GroupPorts()
+	for _, g := range ports {
+		host, _ := storage.ParseHost(hostPort(cmp.Or(o.StoreIP, o.Host), g.Port))
+		p.groups = append(p.groups, group{p.relay.Group(g.Group), hostPort(o.BindAddress, g.Port), hostPort(o.Host, g.Port), host})
+	}
+	return p, err
+}
+
+// Listeners are the port for route queries, then one for each group.
+func (p *Proxy) Listeners() []node.Listener {
+	out := []node.Listener{{Link: wire.Remoting, Addr: hostPort(p.o.BindAddress, p.o.ListenPort)}}
+	for _, g := range p.groups {
+		out = append(out, node.Listener{Link: wire.Remoting, Addr: g.listen})
+	}
+	return out
+}
+
+// SessionUp gives a client's connection to the target of the port that it came in on.
+func (p *Proxy) SessionUp(now node.Now, s node.SessionID, peer node.Peer) {
+	if relay.Dialled(s) {
+		p.relay.SessionUp(now.Mono, s)
+		return
+	}
+	if p.relay.Clients() >= p.o.MaxConnections {
+		p.out.Closes = append(p.out.Closes, s)
+		p.out.Emit(event.Event{Kind: event.FrameRejected, Text: fmt.Sprintf("connection limit %d reached (proxyMaxConnections)", p.o.MaxConnections)})
+		return
+	}
+	for _, g := range p.groups {
+		if g.listen == peer.Local {
+			p.relay.Open(s, g.Target, rewriteStoreHost(g.storeHost))
+			return
+		}
+	}
+	p.relay.Open(s, p.relay.Lookup(), p.rewriteRoute)
+}
+
+// Receive relays a frame.
+func (p *Proxy) Receive(now node.Now, s node.SessionID, f *wire.Frame) {
+	switch {
+	case !fromServer(f):
+		p.relay.Receive(now.Mono, s, f)
+	case !f.Head.Oneway():
+		p.out.Send(s, wire.NewFailure(&f.Head, wire.CodeRequestCodeNotSupported, "this is a proxy: the namesrvAddr of brokers and proxies must list name servers"))
+	}
+}
+
+// fromServer reports a request that only brokers and proxies make of a name server.
+func fromServer(f *wire.Frame) bool {
+	switch f.Head.Code {
+	case wire.ReqRegisterBroker, wire.ReqUnregisterBroker, wire.ReqBrokerHeartbeat, wire.ReqQueryDataVersion:
+		return true
+	case wire.ReqGetClusterInfo:
+		_, watch := f.Head.Ext.Get(wire.WatchField)
+		return watch
+	}
+	return false
+}
+
+// SessionDown records the end of a connection.
+func (p *Proxy) SessionDown(now node.Now, s node.SessionID, _ string) {
+	p.relay.SessionDown(now.Mono, s)
+}
+
+// DiskDone is never due: a proxy writes nothing.
+func (p *Proxy) DiskDone(node.Now, *storage.Result) {
+	invariant.That(false, "proxy: a disk result, but it has no disk")
+}
+
+// Stop gives open requests one hold time to end.
+func (p *Proxy) Stop(now node.Now) {
+	p.stopBy = min(p.stopBy, now.Mono.Add(p.o.Hold))
+	p.relay.Drain()
+}
+
+// Settle derives the effects.
+func (p *Proxy) Settle(now node.Now, fx *node.Effects) {
+	p.relay.Settle(now.Mono, fx)
+	fx.Take(&p.out)
+	if p.stopBy != node.Never && (now.Mono >= p.stopBy || p.relay.Idle()) {
+		fx.Exit = &node.Exit{Code: node.ExitClean, Reason: "stopped"}
+	}
+}
+
+// Deadline is when Settle has something to do without a fact.
+func (p *Proxy) Deadline() node.Time { return min(p.stopBy, p.relay.Deadline()) }
+
+// CheckInvariants asserts the accounting of held bytes.
+func (p *Proxy) CheckInvariants() { p.relay.Check() }
+
+// Conditions make a proxy ready once a name server has answered. It stays ready through
+// elections and name server outages, or a load balancer would drop all proxies together.
+func (p *Proxy) Conditions() []node.Condition {
+	condition := func(name string, ready, ok bool, fault string) node.Condition {
+		if ok {
+			fault = ""
+		}
+		return node.Condition{Name: name, Ready: ready, Writable: true, OK: ok, Detail: fault}
+	}
+	out := []node.Condition{
+		condition("running", true, p.stopBy == node.Never, "the proxy is stopping"),
+		condition("name server", true, p.relay.Lookup().Addr != "", "none has answered yet: check namesrvAddr"),
+	}
+	for _, g := range p.groups {
+		out = append(out, condition("master of "+g.Group, false, g.Listed, "no name server lists one: check the group and its name in proxyGroups"))
+	}
+	return out
+}
+
+// Gauges reports sizes and counts.
+func (p *Proxy) Gauges(report func(string, float64)) {
+	s := p.relay.Stats()
+	report("proxy_connections", float64(p.relay.Clients()))
+	report("proxy_held_requests", float64(p.relay.Held()))
+	report("proxy_held_bytes", float64(s.Bytes))
+	report("proxy_requests_total", float64(s.Requests))
+	report("proxy_sends_resent_total", float64(s.Resent))
+	report("proxy_sends_unknown_total", float64(s.Unknown))
+	report("proxy_requests_expired_total", float64(s.Expired))
+	report("proxy_requests_shed_total", float64(s.Shed))
+	report("proxy_routes_bypassed_total", float64(p.bypassed))
+}

@@ -1,0 +1,57 @@
+package proxy
+
+import (
+	"lockstep/node/internal/relay"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+// rewriteRoute puts the proxy in the brokers' place in a name server's answer.
+func (p *Proxy) rewriteRoute(request int32, f *wire.Frame) {
+	var err error
+	switch request {
+	case wire.ReqGetRoute:
+		var route wire.RouteData
+		err = wire.UnmarshalBody(f.Body, &route)
+		for i, d := range route.BrokerDatas {
+			route.BrokerDatas[i] = p.advertise(d)
+		}
+		f.Body = wire.MarshalBody(&route)
+	case wire.ReqGetClusterInfo:
+		var info wire.ClusterInfo
+		err = wire.UnmarshalBody(f.Body, &info)
+		for name, d := range info.BrokerAddrTable { // tidy:unordered each entry is replaced alone
+			info.BrokerAddrTable[name] = p.advertise(d)
+		}
+		f.Body = wire.MarshalBody(&info)
+	}
+	if err != nil {
+		*f = wire.NewFailure(&f.Head, wire.CodeSystemError, "the proxy cannot read the name server's answer: "+err.Error())
+	}
+}
+
+// advertise names the proxy as master even during an election: a Go producer that sees a
+// route without one sends nothing until its next poll.
+func (p *Proxy) advertise(d wire.BrokerData) wire.BrokerData {
+	for _, g := range p.groups {
+		if g.Group == d.BrokerName {
+			d.BrokerAddrs = map[int64]string{relay.MasterRole: g.advertised}
+			return d
+		}
+	}
+	p.bypassed++
+	return d
+}
+
+// rewriteStoreHost makes the proxy the store host of messages for a connection that has
+// locked queues. An orderly Go consumer sends code 36 to that address, and the broker that
+// stored the message may be dead.
+func rewriteStoreHost(host storage.Host) relay.Rewrite {
+	orderly := false
+	return func(request int32, f *wire.Frame) {
+		orderly = orderly || request == wire.ReqLockBatch
+		if orderly && request == wire.ReqPull && host.Port != 0 {
+			f.Body = storage.WithStoreHost(f.Body, host)
+		}
+	}
+}
