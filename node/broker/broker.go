@@ -33,6 +33,7 @@ type Broker struct {
 	produce  produce.Service
 	consume  consume.Service
 	admin    admin.Service
+	forward  forwarder
 
 	mode   mode
 	replog replog.Log
@@ -63,6 +64,7 @@ func (b *Broker) connect() {
 	b.produce.Connect(&b.o, &b.env, log, &b.metadata, &b.consume)
 	b.consume.Connect(&b.o, &b.env, log, &b.metadata, &b.produce)
 	b.admin.Connect(&b.o, &b.env, log, &b.store, &b.metadata, &b.produce, &b.consume)
+	b.forward = forwarder{o: &b.o, env: &b.env, role: &b.role, relays: map[node.SessionID]bool{}}
 }
 
 // New returns the broker of a store that was opened as r. It starts fenced: no
@@ -113,9 +115,11 @@ func (b *Broker) SessionUp(now node.Now, s node.SessionID, p node.Peer) {
 	switch {
 	case s&node.Dialled == 0 && p.Link == wire.Remoting:
 		b.env.Adopt(s, env.SessionClient)
+	case b.env.KindOf(s) == env.SessionForward:
+		b.forward.relay.SessionUp(now.Mono, s)
 	case b.env.KindOf(s) == env.SessionNamesrv:
 		b.routes.NamesrvUp(s)
-	case !b.mode.sessionUp(s, p):
+	case b.forward.lingering(), !b.mode.sessionUp(s, p):
 		b.env.Fx.Closes = append(b.env.Fx.Closes, s) // given up in the meantime
 	}
 }
@@ -123,7 +127,14 @@ func (b *Broker) SessionUp(now node.Now, s node.SessionID, p node.Peer) {
 // Receive records a frame: one switch from its session to its method.
 func (b *Broker) Receive(now node.Now, s node.SessionID, f *wire.Frame) {
 	b.env.Begin(now)
-	if f.Link != wire.Remoting {
+	switch {
+	case b.forward.relay != nil && b.env.KindOf(s) == env.SessionForward:
+		b.forward.relay.Receive(now.Mono, s, f)
+		return
+	case b.forward.lingering():
+		b.forward.receiveLingering(s, f)
+		return
+	case f.Link != wire.Remoting:
 		b.mode.receive(s, f)
 		return
 	}
@@ -144,10 +155,12 @@ func (b *Broker) Receive(now node.Now, s node.SessionID, f *wire.Frame) {
 func (b *Broker) SessionDown(now node.Now, s node.SessionID, reason string) {
 	b.env.Begin(now)
 	b.env.News = true
-	switch b.env.KindOf(s) {
-	case env.SessionClient:
+	b.forward.sessionDown(s)
+	switch kind := b.env.KindOf(s); {
+	case kind == env.SessionForward, b.forward.lingering():
+	case kind == env.SessionClient:
 		b.consume.SessionDown(now, s)
-	case env.SessionNamesrv:
+	case kind == env.SessionNamesrv:
 		b.routes.NamesrvDown(s)
 	default:
 		b.mode.sessionDown(s, reason)
@@ -159,7 +172,7 @@ func (b *Broker) SessionDown(now node.Now, s node.SessionID, reason string) {
 func (b *Broker) DiskDone(now node.Now, r *storage.Result) {
 	b.env.DiskAnswered(now.Mono)
 	b.env.Begin(now)
-	if !b.log.DiskDone(r) {
+	if !b.forward.lingering() && !b.log.DiskDone(r) {
 		b.mode.diskDone(r)
 	}
 }
@@ -167,6 +180,10 @@ func (b *Broker) DiskDone(now node.Now, r *storage.Result) {
 // Stop begins a graceful stop; a second call ends the life at once.
 func (b *Broker) Stop(now node.Now) {
 	b.env.Begin(now)
+	if b.forward.lingering() {
+		b.forward.exitAt = now.Mono
+		return
+	}
 	b.mode.stop()
 }
 
@@ -179,7 +196,7 @@ func (b *Broker) Settle(now node.Now, fx *node.Effects) {
 	b.env.Begin(now)
 	fx.Take(&b.env.Out)
 	b.env.Fx = fx
-	for turn := 0; ; turn++ {
+	for turn := 0; !b.forward.lingering(); turn++ {
 		if turn == maxTurns {
 			invariant.That(false, "settle does not settle: role %s, stop %d, cut %v", b.role.String(), b.role.Stop(), b.log.Cutting())
 		}
@@ -189,6 +206,7 @@ func (b *Broker) Settle(now node.Now, fx *node.Effects) {
 			break
 		}
 	}
+	b.forward.settle(fx)
 	b.env.Fx = &b.env.Out
 }
 
@@ -228,7 +246,10 @@ func (b *Broker) settleServices(now node.Now) {
 
 // Deadline is the earliest instant at which Settle would do something by itself.
 func (b *Broker) Deadline() node.Time {
-	d := min(b.mode.deadline(), b.uplinksDeadline(), b.produce.Deadline(), b.consume.Deadline())
+	if b.forward.lingering() {
+		return b.forward.deadline()
+	}
+	d := min(b.forward.deadline(), b.mode.deadline(), b.uplinksDeadline(), b.produce.Deadline(), b.consume.Deadline())
 	return b.metadata.Deadline(b.log.Deadline(d))
 }
 
@@ -239,6 +260,9 @@ func (b *Broker) Listeners() []node.Listener {
 
 // CheckInvariants runs the expensive assertions.
 func (b *Broker) CheckInvariants() {
+	if b.forward.lingering() {
+		return
+	}
 	b.log.Check()
 	b.mode.check()
 	b.checkUplinks()

@@ -20,6 +20,7 @@ func (b *Broker) serviceGauges(report func(name string, value float64)) {
 	report("broker_subscription_groups", float64(len(b.metadata.State().Groups)))
 	report("broker_queue_locks", float64(b.consume.Locks()))
 	report("broker_metadata_records_unread_total", float64(b.metadata.Unread()))
+	report("broker_requests_forwarded_total", float64(b.forward.forwarded()))
 }
 
 // Gauges reports the broker's numbers, in a fixed order.

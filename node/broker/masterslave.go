@@ -116,3 +116,5 @@ func (m masterSlave) status() modeStatus {
 }
 
 func (m masterSlave) check() { m.b.master.Check() }
+
+func (masterSlave) handingOver() bool { return false }

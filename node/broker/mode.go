@@ -45,6 +45,7 @@ type mode interface {
 	settleUplinks()     // only on env.News or at uplinksDue
 	settleOutcome()     // writability and exit
 
+	handingOver() bool // a healthy master refuses writes because it passes its role on
 	deadline() node.Time
 	uplinksDue() node.Time
 	conditions() []node.Condition

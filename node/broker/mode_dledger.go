@@ -61,3 +61,4 @@ func (m *dledgerMode) deadline() node.Time                          { return m.m
 func (m *dledgerMode) uplinksDue() node.Time                        { return node.Never }
 func (m *dledgerMode) conditions() []node.Condition                 { return m.member.Conditions() }
 func (m *dledgerMode) check()                                       { m.member.Check() }
+func (m *dledgerMode) handingOver() bool                            { return m.member.HandingOver() }

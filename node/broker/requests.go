@@ -23,6 +23,7 @@ func (b *Broker) handlerTable() []handler {
 		{wire.ReqSendMessageV2, "send, short header", b.produce.ServeSend, b.produce.Prepare},
 		{wire.ReqSendBatch, "send a batch", b.produce.ServeSend, b.produce.Prepare},
 		{wire.ReqSendBack, "send back for a retry", b.produce.ServeSendBack, nil},
+		{wire.ReqRelayHello, "mark the connection of a proxy or former master", b.forward.serveHello, nil},
 
 		{wire.ReqPull, "pull", b.consume.ServePull, b.consume.Prepare},
 		{wire.ReqLitePull, "lite pull", b.consume.ServePull, b.consume.Prepare},
@@ -102,6 +103,7 @@ func (b *Broker) Prepare(now node.Now, f *wire.Frame, p node.Peer) {
 func (b *Broker) serve(now node.Now, s node.SessionID, f *wire.Frame) {
 	switch h := b.handlers[f.Head.Code]; {
 	case f.Head.Response(): // answers to notices, which nobody waits for
+	case b.forward.take(s, f, b.mode.handingOver()):
 	case h == nil:
 		b.env.Reject(s, f, wire.CodeRequestCodeNotSupported, notSupported(f.Head.Code))
 	default:

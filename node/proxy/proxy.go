@@ -21,6 +21,7 @@ type Proxy struct {
 	relay    *relay.Relay
 	groups   []group
 	out      node.Effects
+	dials    node.SessionID
 	stopBy   node.Time // Never until it is told to stop
 	bypassed int64     // times that a route named a group without a port here
 }
@@ -39,14 +40,20 @@ func New(o Options) (*Proxy, error) {
 	if err := o.Validate(); err != nil {
 		return nil, fmt.Errorf("proxy options: %w", err)
 	}
-	p := &Proxy{o: o, stopBy: node.Never, relay: relay.New(relay.Config{Namesrvs: o.NamesrvAddr, Hold: o.Hold, AnswerTimeout: o.AnswerTimeout,
-		Resend: o.Resend, FailFast: len(o.Groups) > 1, MaxBytes: o.MaxHeldBytes, ClientBytes: o.MaxClientBytes})}
+	p := &Proxy{o: o, stopBy: node.Never}
+	p.relay = relay.New(relay.Config{Namesrvs: o.NamesrvAddr, Hold: o.Hold, AnswerTimeout: o.AnswerTimeout,
+		Resend: o.Resend, FailFast: len(o.Groups) > 1, MaxBytes: o.MaxHeldBytes, ClientBytes: o.MaxClientBytes}, p.newSession)
 	ports, err := o.GroupPorts()
 	for _, g := range ports {
 		host, _ := storage.ParseHost(hostPort(cmp.Or(o.StoreIP, o.Host), g.Port))
 		p.groups = append(p.groups, group{p.relay.Group(g.Group), hostPort(o.BindAddress, g.Port), hostPort(o.Host, g.Port), host})
 	}
 	return p, err
+}
+
+func (p *Proxy) newSession() node.SessionID {
+	p.dials++
+	return node.Dialled | p.dials
 }
 
 // Listeners are the port for route queries, then one for each group.
@@ -60,7 +67,7 @@ func (p *Proxy) Listeners() []node.Listener {
 
 // SessionUp gives a client's connection to the target of the port that it came in on.
 func (p *Proxy) SessionUp(now node.Now, s node.SessionID, peer node.Peer) {
-	if relay.Dialled(s) {
+	if s&node.Dialled != 0 {
 		p.relay.SessionUp(now.Mono, s)
 		return
 	}

@@ -8,7 +8,7 @@ import (
 
 // ReqRelayHello is the first, one-way request of a proxy or forwarding broker on a
 // connection to a broker. That broker forwards nothing from this connection.
-const ReqRelayHello int32 = 190101
+const ReqRelayHello int32 = 19101
 
 // WatchField turns code 106 into a long poll. The request has the version that the asker
 // knows, and the answer has the current one. A name server without watches leaves it out.

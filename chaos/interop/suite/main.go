@@ -24,12 +24,14 @@ type options struct {
 	gaps               bool
 	short              bool
 	up                 []string
+	kills              killOptions
 }
 
 // suite is one cluster and the clients that use it at the same time.
 type suite struct {
 	cluster cluster
 	clients []*client
+	front   *front // nil unless proxies are killed
 }
 
 // step is a part of a scenario. It ends on a condition, never after a fixed time.
@@ -48,8 +50,14 @@ func main() {
 	flag.BoolVar(&o.layouts, "layouts", false, "run RocketMQ's five sample layouts instead of lockstep up")
 	flag.StringVar(&o.conf, "conf", "", "with --layouts: absolute path of a RocketMQ distribution's conf folder, whose files are used")
 	flag.BoolVar(&o.gaps, "gaps", false, "only measure the outage of a plain producer and consumer")
+	flag.IntVar(&o.kills.count, "kills", 0, "kill the victim so many times and measure the gaps, instead of the failover scenario")
+	flag.StringVar(&o.kills.victim, "victim", "master", "with --kills: master, sidecar (a proxy) or balanced (one of two proxies)")
+	flag.BoolVar(&o.kills.term, "term", false, "with --kills: send SIGTERM instead of SIGKILL")
+	flag.DurationVar(&o.kills.maxGap, "max-gap", 0, "with --kills: fail unless each median gap is below this")
 	flag.Parse()
-	o.up = flag.Args()
+	if o.up = flag.Args(); o.kills.count > 0 {
+		o.up = append(o.up, "--restart")
+	}
 	if err := run(o); err != nil {
 		fmt.Fprintln(os.Stderr, "FAIL ", err)
 		os.Exit(1)
@@ -77,6 +85,18 @@ func run(o options) (err error) {
 	if err := await(ctx, s.cluster.discover); err != nil {
 		return err
 	}
+	switch o.kills.victim {
+	case "master":
+	case "sidecar", "balanced":
+		s.front = &front{options: o, namesrv: s.cluster.namesrv}
+		defer s.front.stop()
+		if err := s.front.start(ctx, o.kills.victim == "balanced"); err != nil {
+			return err
+		}
+		s.cluster.namesrv = s.front.addr()
+	default:
+		return fmt.Errorf("--victim %s: write master, sidecar or balanced", o.kills.victim)
+	}
 	for name := range strings.FieldsSeq(o.clients) {
 		c, err := startClient(o, name, s.cluster.namesrv, abort)
 		if err != nil {
@@ -88,6 +108,9 @@ func run(o options) (err error) {
 	steps := s.failover(o.short)
 	if o.gaps {
 		steps = s.gaps()
+	}
+	if o.kills.count > 0 {
+		steps = s.kills(o.kills)
 	}
 	for _, step := range steps {
 		if step.skip {

@@ -99,6 +99,7 @@ func addrOf(i, port int) string { return fmt.Sprintf("10.77.%d.%d:%d", i/250, i%
 // brokerOptions are those of node self of n.
 func (p Profile) brokerOptions(self, n int) broker.Options {
 	o := broker.DefaultOptions()
+	o.ForwardToMaster = false // the gateway finds the master itself
 	o.BrokerName, o.BrokerClusterName = group, group
 	o.Address, o.HAAddress = addrOf(self, portBroker), addrOf(self, portReplicas)
 	o.Listen, o.HAListen = o.Address, o.HAAddress

@@ -45,10 +45,11 @@ type Rewrite func(request int32, answer *wire.Frame)
 
 // Relay is a part of a machine: it takes facts, and Settle hands out its effects.
 type Relay struct {
-	config Config
-	now    node.Time
-	out    node.Effects
-	stats  Stats
+	config     Config
+	newSession func() node.SessionID
+	now        node.Time
+	out        node.Effects
+	stats      Stats
 
 	namesrvs []*namesrv
 	lookup   Target // the name server that answers clients
@@ -58,32 +59,26 @@ type Relay struct {
 	sessions map[node.SessionID]*tunnel // by client and by upstream session
 	dirty    []*tunnel                  // have news for Settle
 	due      node.Time                  // not after any tunnel's timer
-	dials    node.SessionID
 	draining bool
 }
-
-// ownSessions marks the sessions that a relay dials, apart from its machine's.
-const ownSessions = node.Dialled | 1<<62
 
 // tick is the grain of timers. It bounds how often all tunnels are scanned.
 const tick = 10 * time.Millisecond
 
-// New returns a relay, which dials the name servers at its first Settle.
-func New(c Config) *Relay {
-	r := &Relay{config: c, sessions: map[node.SessionID]*tunnel{}, due: node.Never}
+// New returns a relay, which dials the name servers at its first Settle. newSession
+// numbers the sessions that it dials.
+func New(c Config, newSession func() node.SessionID) *Relay {
+	r := &Relay{config: c, newSession: newSession, sessions: map[node.SessionID]*tunnel{}, due: node.Never}
 	for _, addr := range c.Namesrvs {
 		r.namesrvs = append(r.namesrvs, &namesrv{addr: addr})
 	}
 	return r
 }
 
-// Dialled reports whether a relay opened the session.
-func Dialled(s node.SessionID) bool { return s&ownSessions == ownSessions }
-
 func (r *Relay) dial(addr string) node.SessionID {
-	r.dials++
-	r.out.Dials = append(r.out.Dials, node.Dial{Session: ownSessions | r.dials, Link: wire.Remoting, Addr: addr})
-	return ownSessions | r.dials
+	s := r.newSession()
+	r.out.Dials = append(r.out.Dials, node.Dial{Session: s, Link: wire.Remoting, Addr: addr})
+	return s
 }
 
 // Open relays a client's session to a target, unless it does already. rewrite may be nil.

@@ -19,6 +19,7 @@ type brokerSeen struct {
 	last    ha.MasterEpoch // the one it served before,
 	until   int64          // and until when
 	asked   []asked        // sends and pulls under way
+	heard   []answerID     // from other brokers, not passed on yet
 }
 
 // asked is a request of one session with what it wants.
@@ -98,10 +99,11 @@ func (j *Judge) sendUnderWay(id requestID) string {
 
 // OnDeliver notes which request carries which message, and which asks for some.
 func (j *Judge) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
-	if f.Link != wire.Remoting {
+	if f.Link != wire.Remoting || isProxy(to) {
 		return
 	}
 	if f.Head.Response() {
+		j.heard(to, f)
 		j.Records.answer(to, s, f, j.now())
 		return
 	}
@@ -147,6 +149,7 @@ func (j *Judge) OnSend(from string, s node.SessionID, f *wire.Frame) {
 		return
 	}
 	if !f.Head.Response() {
+		j.hooks.sent(from, f)
 		j.Records.request(from, s, f, j.now())
 		return
 	}
@@ -158,6 +161,8 @@ func (j *Judge) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	want, ok := b.answered(s, f.Head.Opaque)
 	switch {
 	case !ok:
+	case b.forwards(f):
+		j.Marks[Forwarded]++
 	case f.Head.Code != wire.CodeSuccess:
 		j.RefusedLog = append(j.RefusedLog, RefusedSeen{j.now(), from, f.Head.Code})
 	case want.pull:

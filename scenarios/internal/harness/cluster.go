@@ -61,6 +61,7 @@ func (r *Run) build() {
 			r.Add(sim.NodeSpec{Name: BrokerNode(g, b), Boot: r.bootBroker(g, b)})
 		}
 	}
+	r.addProxies()
 	for i := range r.Setup.Clients {
 		r.Add(sim.NodeSpec{Name: ProducerNode(i), Boot: r.BootClient(ProducerNode(i)), App: func(l sim.Life, _ node.Machine) sim.App {
 			return r.Load.NewProducer(i, l.Ordinal, l.Rand)
@@ -153,7 +154,7 @@ func (r *Run) BootClient(name string) func(l sim.Life) (node.Machine, sim.Doer, 
 	return func(l sim.Life) (node.Machine, sim.Doer, error) {
 		o := r.clientOptions()
 		o.ClientID = fmt.Sprintf("%s@%d", name, l.Ordinal)
-		o.NamesrvAddrs = r.Setup.namesrvAddrs()
+		o.NamesrvAddrs = r.Setup.clientAddrs()
 		o.ProducerGroup = "drill-producers"
 		o.ConsumerGroup = watchGroup
 		o.Seed = l.Rand.Uint64()

@@ -59,10 +59,11 @@ type lifeHook struct {
 // What a hook does happens after the batch in which its event was seen, at the same
 // instant.
 type hooks struct {
-	r     *Run
-	list  []*hook
-	lives []*lifeHook
-	sends []*sendHook
+	r       *Run
+	list    []*hook
+	lives   []*lifeHook
+	sends   []*sendHook
+	proxied func(proxy, key string)
 }
 
 // event fires the hooks that wait for the event.

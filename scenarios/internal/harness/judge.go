@@ -37,6 +37,7 @@ type Judge struct {
 	AckLog     []AckSeen // every SEND_OK, whether or not a client heard it
 	RefusedLog []RefusedSeen
 
+	resent  map[string]int         // by key, how often proxies repeated a send
 	brokers map[string]*brokerSeen // by node
 	// epochStarts are the barriers of each group, in order of time.
 	epochStarts map[string][]ha.EpochStart
@@ -85,7 +86,7 @@ const maxEventsKept = 200_000
 func NewJudge(s *Setup, t *Truth, now func() int64) *Judge {
 	j := &Judge{setup: s, truth: t, now: now, AckLog: make([]AckSeen, 0, usualOps/2), Ledger: checker.NewLedger(t), Invariants: checker.NewInvariants(s.Lease == 0 && !s.wildClocks()),
 		Recoveries: map[string]*checker.Recovery{}, Records: newRecords(), Marks: map[string]int{},
-		brokers: map[string]*brokerSeen{}, epochStarts: map[string][]ha.EpochStart{}, electable: map[electionID]ha.IDs{}, winner: map[electionID]ha.BrokerID{}, led: map[string]ha.MasterEpoch{}, holding: newHolding(), sound: map[string]checker.Sound{}, healed: map[string]bool{}, dropping: map[string]int{}}
+		resent: map[string]int{}, brokers: map[string]*brokerSeen{}, epochStarts: map[string][]ha.EpochStart{}, electable: map[electionID]ha.IDs{}, winner: map[electionID]ha.BrokerID{}, led: map[string]ha.MasterEpoch{}, holding: newHolding(), sound: map[string]checker.Sound{}, healed: map[string]bool{}, dropping: map[string]int{}}
 	j.Invariants.AllInSync = s.All
 	for g := range s.Groups {
 		j.Ledger.SetPolicy(GroupName(g), s.policy())
@@ -133,6 +134,9 @@ func (j *Judge) see(e event.Event) {
 		j.cut(e)
 	case event.AlterProposed:
 		j.offered(e)
+	case event.SendResent:
+		j.resent[e.Text]++
+		j.Marks[Resent]++
 	case event.Mark:
 		j.Marks[e.Text]++
 	case event.Elected, event.SetAltered:

@@ -23,6 +23,7 @@ func (r *Run) core() []string {
 	out := append(Names(r.Setup.Clients, ProducerNode), Names(Watchers, WatcherNode)...)
 	out = append(out, r.some(Names(r.Setup.Controllers, ControllerNode), r.Setup.Controllers/2+1)...)
 	out = append(out, r.some(Names(r.Setup.Namesrvs, NamesrvNode), 1)...)
+	out = append(out, r.Setup.ProxyNodes()...)
 	for g := range r.Setup.Groups {
 		out = append(out, r.coreOf(g)...)
 	}

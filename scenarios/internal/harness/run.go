@@ -292,6 +292,7 @@ func (r *Run) judge() {
 	for g := range r.Setup.Groups {
 		r.finalOf(GroupName(g))
 	}
+	r.explainResends()
 	r.Judge.Ledger.Heard(r.Load.Ops)
 	r.Findings = append(r.Findings, r.Judge.Ledger.Findings()...)
 	r.Findings = append(r.Findings, r.Judge.Invariants.Findings()...)

@@ -39,6 +39,7 @@ type Setup struct {
 	Replicas    int // per group, 2, 3 or 5; in some random worlds 1
 	Controllers int // 1, 3 or 5
 	Namesrvs    int // 1–3
+	Proxies     int // between clients and the cluster; 0 for none
 
 	All     bool // allAckInSyncStateSet
 	Count   int  // inSyncReplicas when All is off
@@ -320,5 +321,6 @@ func (s *Setup) fields() []field {
 		boolField("codecInLoop", &s.CodecInLoop), boolField(denseOption, &s.Dense), boolField("linger", &s.Linger), boolField("checkAll", &s.CheckAll),
 		boolField("watchAll", &s.WatchAll), boolField("skew", &s.Skew), boolField("wildClocks", &s.Wild), boolField("pebble", &s.Pebble),
 		timeField(FaultPhaseOption, &s.FaultPhase, time.Millisecond),
+		intField("proxies", &s.Proxies),
 	}
 }

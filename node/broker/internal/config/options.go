@@ -144,6 +144,11 @@ type Options struct {
 	// HandoverTimeout bounds a graceful stop of a master: the wait for the set and
 	// for the election of a successor (P20).
 	HandoverTimeout time.Duration `key:"handoverTimeoutMillis"`
+	// ForwardToMaster lets a former master pass clients' requests on to the new one.
+	ForwardToMaster bool `key:"forwardToMaster"`
+	// ForwardAfterStop is how long it goes on with that after a graceful stop. Clients
+	// poll their routes every 30 s.
+	ForwardAfterStop time.Duration `key:"forwardAfterStopMillis"`
 
 	// FileReservedTime is the age at which log segments are removed.
 	FileReservedTime time.Duration `key:"fileReservedTime" unit:"h"`
@@ -281,6 +286,7 @@ func DefaultOptions() Options {
 		HAHousekeepingInterval:       20 * time.Second,
 		HAJoinLag:                    4 << 20,
 		HAJoinTimeout:                2 * time.Second,
+		ForwardToMaster:              true,
 		HandoverTimeout:              5 * time.Second,
 		FileReservedTime:             72 * time.Hour,
 		CleanResourceInterval:        10 * time.Second,

@@ -134,6 +134,7 @@ func (o *Options) validateTimes(c *complaints) {
 		{"haHousekeepingInterval", o.HAHousekeepingInterval, time.Millisecond, time.Hour},
 		{"haJoinTimeoutMillis", o.HAJoinTimeout, time.Millisecond, time.Minute},
 		{"handoverTimeoutMillis", o.HandoverTimeout, time.Millisecond, time.Hour},
+		{"forwardAfterStopMillis", o.ForwardAfterStop, 0, time.Hour},
 		{"fileReservedTime", o.FileReservedTime, time.Second, 100 * 365 * 24 * time.Hour},
 		{"cleanResourceInterval", o.CleanResourceInterval, time.Millisecond, 24 * time.Hour},
 		{"retentionWaitMillis", o.RetentionWait, 0, 24 * time.Hour},

@@ -174,6 +174,10 @@ func (cs *Service) answerHeldPulls(now node.Now) {
 			cs.runPull(now, cs.log.QueueOf(q.key.Topic, q.key.ID), &q)
 			continue
 		}
+		if cs.o.ForwardToMaster && cs.o.ForwardAfterStop > 0 { // an error would pause the consumer for seconds
+			cs.answerPull(cs.log.QueueOf(q.key.Topic, q.key.ID), &q, pullOutcome{code: wire.CodePullRetryImmediately, next: q.offset})
+			continue
+		}
 		cs.failPull(&q, wire.CodeSystemBusy, "[REJECTREQUEST]system busy, start flow control for a while: this broker is no longer master")
 	}
 }

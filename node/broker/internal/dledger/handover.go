@@ -89,3 +89,6 @@ func (m *Member) flushOffsets() {
 		m.services.Metadata.FlushCommits(m.env.Now)
 	}
 }
+
+// HandingOver reports whether this member leads and has chosen a successor.
+func (m *Member) HandingOver() bool { return m.role.Master() && m.handover.to != nil }

@@ -55,9 +55,15 @@ func (en *Env) Request(s node.SessionID, opaque, code int32, header any, body []
 
 // Dial opens an outgoing stream and returns its id.
 func (en *Env) Dial(link wire.Link, addr string, kind sessionKind) node.SessionID {
+	s := en.NewSession(kind)
+	en.Fx.Dials = append(en.Fx.Dials, node.Dial{Session: s, Link: link, Addr: addr})
+	return s
+}
+
+// NewSession numbers an outgoing stream.
+func (en *Env) NewSession(kind sessionKind) node.SessionID {
 	en.lastDial++
 	s := node.Dialled | node.SessionID(en.lastDial)
 	en.sessions[s] = kind
-	en.Fx.Dials = append(en.Fx.Dials, node.Dial{Session: s, Link: link, Addr: addr})
 	return s
 }

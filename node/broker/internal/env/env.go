@@ -1,6 +1,9 @@
 package env
 
 import (
+	"maps"
+	"slices"
+
 	"lockstep/internal/event"
 	"lockstep/internal/invariant"
 	"lockstep/node"
@@ -22,7 +25,7 @@ type Env struct {
 	Leaving      *node.Exit    // the life ends once its effects are performed
 	Policy       ack.AckPolicy
 	StoreHost    storage.Host
-	sessions     map[node.SessionID]sessionKind // looked up, never ranged over
+	sessions     map[node.SessionID]sessionKind
 	lastOp       uint64
 	doneOps      uint64
 	diskProgress node.Time // see DiskSilence
@@ -52,6 +55,16 @@ func (en *Env) KindOf(s node.SessionID) sessionKind { return en.sessions[s] }
 // Forget gives a session up: its later facts are ignored.
 func (en *Env) Forget(s node.SessionID) { delete(en.sessions, s) }
 
+// CloseServers closes and gives up every session that forwarding does not need.
+func (en *Env) CloseServers() {
+	for _, s := range slices.Sorted(maps.Keys(en.sessions)) {
+		if kind := en.sessions[s]; kind != SessionClient && kind != SessionForward {
+			en.Fx.Closes = append(en.Fx.Closes, s)
+			en.Forget(s)
+		}
+	}
+}
+
 // sessionKind says whose session an id is.
 type sessionKind uint8
 
@@ -63,6 +76,7 @@ const (
 	SessionMasterAsk
 	SessionUpstream
 	SessionReplica
+	SessionForward
 )
 
 // Begin starts a call at now.

@@ -37,6 +37,7 @@ func Rows() []Row {
 		{"A slave's disk is destroyed", slaveDiskFault, slaveDiskLost, "A11", false, "Replace the disk; the slave copies the log."},
 		{"A slave lags", singleFault, slaveLag, "A12", false, "Check its disk, its link and the replication throttle."},
 		{"A name server dies", namesrvCrash, oneNamesrv, "A13", false, "Restart it. Give clients several addresses."},
+		{"A proxy dies", proxyCrash, proxyExit, "A19", false, "Restart it. Put several behind one address."},
 	}
 }
 

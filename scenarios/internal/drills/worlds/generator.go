@@ -107,7 +107,7 @@ func (d *troubles) server() string {
 	case 1:
 		return harness.ControllerNode(d.Rnd.Intn(d.Setup.Controllers))
 	case 2:
-		return harness.NamesrvNode(d.Rnd.Intn(d.Setup.Namesrvs))
+		return harness.Pick(d.Rnd, append(harness.Names(d.Setup.Namesrvs, harness.NamesrvNode), d.Setup.ProxyNodes()...)...)
 	}
 	return d.broker()
 }
@@ -161,6 +161,7 @@ func (d *troubles) everybody() []string {
 			out = append(out, harness.BrokerNode(g, b))
 		}
 	}
+	out = append(out, s.ProxyNodes()...)
 	return append(append(out, harness.Names(s.Clients, harness.ProducerNode)...), harness.Names(harness.Watchers, harness.WatcherNode)...)
 }
 

@@ -85,6 +85,7 @@ const randomChaos = 60 * time.Second
 // they are away may have expired when they are back. Some groups are a broker alone.
 func randomSetup(rnd *prng.Source, s *harness.Setup) {
 	s.Mode = drawMode(*rnd)
+	drawAccess(*rnd, s)
 	if rnd.Chance(1, 4) {
 		s.World = sim.DrawOptions(rnd.Uint64())
 	}

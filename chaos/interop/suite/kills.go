@@ -1,0 +1,136 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"syscall"
+	"time"
+
+	"lockstep/chaos/interop/peer"
+)
+
+const quickPause peer.Millis = 20 // between sends: the resolution of the gaps
+
+// killOptions select the scenario of repeated kills.
+type killOptions struct {
+	count  int
+	term   bool
+	victim string
+	maxGap time.Duration
+}
+
+// kills measures what producers and push consumers see of each kill.
+func (s *suite) kills(o killOptions) []step {
+	signal, kill := syscall.SIGKILL, s.cluster.restartMaster
+	if o.term {
+		signal = syscall.SIGTERM
+	}
+	if s.front != nil {
+		kill = s.front.restartActive
+	}
+	flow := s.each(func(ctx context.Context, c *client) error { return awaitFlow(ctx, c, reader) })
+	var times []time.Time // before each kill
+	steps := []step{{name: "clients start", run: s.each(s.startPair)}, {name: "messages flow", run: flow}}
+	for i := range o.count {
+		steps = append(steps, step{name: fmt.Sprintf("%s %v, %d of %d", o.victim, signal, i+1, o.count), run: func(ctx context.Context) error {
+			times = append(times, time.Now())
+			if err := kill(ctx, signal); err != nil {
+				return err
+			}
+			return flow(ctx)
+		}})
+	}
+	return append(steps, step{name: "nothing is lost", run: s.each(func(ctx context.Context, c *client) error {
+		return errors.Join(c.stopActor(ctx, sender), awaitAll(ctx, c, reader))
+	})}, step{name: "gaps", run: s.each(func(_ context.Context, c *client) error { return judgeGaps(c, times, o.maxGap) })})
+}
+
+func (s *suite) startPair(ctx context.Context, c *client) error {
+	if err := s.cluster.tool(ctx, "send", "--topic", c.own("topic"), "first"); err != nil {
+		return err
+	}
+	if err := errors.Join(s.cluster.awaitMessage(ctx, c.own("topic")), c.tell(peer.Command{Op: peer.Consume, Actor: reader, MaxRetries: -1})); err != nil {
+		return err
+	}
+	return errors.Join(c.await(ctx, func(h history) error { return h.atLeast(1, peer.Consumed, reader) }),
+		c.tell(peer.Command{Op: peer.Produce, Actor: sender, Pause: quickPause}))
+}
+
+// gapsAfter returns, sorted, the longest gap that ends between each time and the next.
+func (h history) gapsAfter(times []time.Time) []time.Duration {
+	gaps := make([]time.Duration, len(times))
+	for i := 1; i < len(h); i++ {
+		if k, _ := slices.BinarySearchFunc(times, time.UnixMilli(int64(h[i].Time)), time.Time.Compare); k > 0 {
+			gaps[k-1] = max(gaps[k-1], h[i-1:i+1].longestGap())
+		}
+	}
+	slices.Sort(gaps)
+	return gaps
+}
+
+func judgeGaps(c *client, times []time.Time, limit time.Duration) error {
+	sent, consumed := c.history.of(peer.Sent, sender), c.history.of(peer.Consumed, reader)
+	sends, receives, mid, last := sent.gapsAfter(times), consumed.gapsAfter(times), len(times)/2, len(times)-1
+	keys := map[string]bool{}
+	for _, e := range consumed {
+		keys[e.Key] = true
+	}
+	fmt.Printf("       %-10s %d acknowledged, %d failed, %d duplicates; median (longest) gap %v (%v) in sends, %v (%v) in receives\n", c.name,
+		len(sent), len(c.history.of(peer.SendFailed, sender)), len(consumed)-len(keys), sends[mid], sends[last], receives[mid], receives[last])
+	if gap := max(sends[mid], receives[mid]); limit > 0 && gap >= limit {
+		return fmt.Errorf("the median gap is %v, want less than %v", gap, limit)
+	}
+	return nil
+}
+
+// pid is the process that runs a broker now.
+func (c *cluster) pid(b broker) (int, error) {
+	out, err := c.output()
+	if starts := regexp.MustCompile(b.name+` runs again, pid (\d+)`).FindAllSubmatch(out, -1); len(starts) > 0 {
+		return strconv.Atoi(string(starts[len(starts)-1][1]))
+	}
+	return b.pid, err
+}
+
+// restartMaster signals the master, and waits until it runs again and the set is whole.
+func (c *cluster) restartMaster(ctx context.Context, signal syscall.Signal) error {
+	old, err := c.master(ctx)
+	if err != nil {
+		return err
+	}
+	pid, err := c.pid(old)
+	if err != nil {
+		return err
+	}
+	if err := syscall.Kill(pid, signal); err != nil {
+		return err
+	}
+	return await(ctx, func() error {
+		if now, err := c.pid(old); err != nil || now == pid {
+			return errors.Join(err, errors.New(old.name+" has not restarted"))
+		}
+		return c.checkSet(ctx)
+	})
+}
+
+func (c *cluster) checkSet(ctx context.Context) error {
+	master, err := c.master(ctx)
+	if err != nil {
+		return err
+	}
+	res, err := (&http.Client{Timeout: 5 * time.Second}).Get("http://" + master.admin + "/metrics")
+	if err != nil {
+		return err
+	}
+	metrics, err := io.ReadAll(res.Body)
+	if !regexp.MustCompile(fmt.Sprintf(`broker_sync_state_set_size\S* %d\n`, len(c.brokers))).Match(metrics) {
+		err = errors.Join(err, errors.New("a replica is not in sync"))
+	}
+	return errors.Join(err, res.Body.Close())
+}

@@ -1,0 +1,141 @@
+package broker
+
+import (
+	"lockstep/node"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/role"
+	"lockstep/node/internal/relay"
+	"lockstep/node/wire"
+)
+
+// forwarder lets a former master pass requests on, until clients poll their routes again.
+// Heartbeats are not among them: consumers send those to every member of the group.
+type forwarder struct {
+	o    *Options
+	env  *env.Env
+	role *role.State
+
+	relay  *relay.Relay // nil until it is needed
+	master *relay.Target
+	relays map[node.SessionID]bool // sessions of proxies and other forwarders
+	led    bool                    // this process has been master,
+	ledAt  node.Time               // last at this time
+	exitAt node.Time               // set once the store is closed and only forwarding goes on
+}
+
+func (fw *forwarder) enabled() bool { return fw.o.ForwardToMaster && len(fw.o.NamesrvAddr) > 0 }
+
+// staysOn reports whether a stop leaves this process forwarding.
+func (fw *forwarder) staysOn() bool { return fw.enabled() && fw.led && fw.o.ForwardAfterStop > 0 }
+
+func (fw *forwarder) lingering() bool { return fw.exitAt != 0 }
+
+func (fw *forwarder) serveHello(_ node.Now, s node.SessionID, f *wire.Frame) {
+	fw.relays[s] = true
+	fw.env.ReplyOK(s, f, nil)
+}
+
+// wants reports whether a request is for the next master. A master that is merely fenced
+// refuses instead, so that clients try another group.
+func (fw *forwarder) wants(code int32, handingOver bool) bool {
+	stopping, slave := fw.role.Stop() != role.StopNot, fw.role.Kind() == role.Slave
+	justLed := !fw.role.Master() && fw.env.Now.Mono.Sub(fw.ledAt) < relay.DefaultConfig().Hold
+	former := fw.led && (slave || justLed || handingOver)
+	if stopping {
+		former = fw.staysOn()
+	}
+	switch code {
+	case wire.ReqSendBack: // orderly Go consumers send it to the store host, however long ago that led
+		return former || slave && !stopping
+	case wire.ReqSendMessage, wire.ReqSendMessageV2, wire.ReqSendBatch, wire.ReqUpdateConsumerOffset, wire.ReqLockBatch, wire.ReqUnlockBatch:
+		return former
+	case wire.ReqPull, wire.ReqLitePull:
+		return former && !fw.role.Serving() && (stopping || !fw.o.SlaveReadEnable)
+	case wire.ReqQueryConsumerOffset, wire.ReqGetConsumerList, wire.ReqGetMaxOffset, wire.ReqGetMinOffset, wire.ReqSearchOffset,
+		wire.ReqGetEarliestStoreTime, wire.ReqViewMessage, wire.ReqCheckClientConfig:
+		return fw.lingering()
+	}
+	return false
+}
+
+// take forwards a client's request if it should, and reports whether it did.
+func (fw *forwarder) take(s node.SessionID, f *wire.Frame, handingOver bool) bool {
+	if !fw.wants(f.Head.Code, handingOver) || !fw.enabled() || fw.relays[s] {
+		return false
+	}
+	fw.start()
+	fw.relay.Open(s, fw.master, nil)
+	fw.relay.Receive(fw.env.Now.Mono, s, f)
+	return true
+}
+
+func (fw *forwarder) start() {
+	if fw.relay == nil {
+		c := relay.DefaultConfig()
+		c.Namesrvs, c.FailFast = fw.o.NamesrvAddr, true
+		fw.relay = relay.New(c, func() node.SessionID { return fw.env.NewSession(env.SessionForward) })
+		fw.master = fw.relay.Group(fw.o.BrokerName)
+	}
+}
+
+// receiveLingering takes every frame once the other parts have stopped.
+func (fw *forwarder) receiveLingering(s node.SessionID, f *wire.Frame) {
+	switch code := f.Head.Code; {
+	case fw.env.KindOf(s) != env.SessionClient:
+		fw.env.Fx.Closes = append(fw.env.Fx.Closes, s)
+	case f.Head.Response(), fw.take(s, f, false):
+	case code == wire.ReqRelayHello:
+		fw.serveHello(fw.env.Now, s, f)
+	case code == wire.ReqHeartbeat, code == wire.ReqUnregisterClient:
+		fw.env.ReplyOK(s, f, nil)
+	default:
+		fw.env.Reject(s, f, wire.CodeServiceNotAvailable, "service not available: the broker has stopped and only forwards (forwardAfterStopMillis)")
+	}
+}
+
+func (fw *forwarder) sessionDown(s node.SessionID) {
+	delete(fw.relays, s)
+	if fw.relay != nil {
+		fw.relay.SessionDown(fw.env.Now.Mono, s)
+	}
+}
+
+// settle runs after the other parts, and puts off their clean exit if the options say so.
+func (fw *forwarder) settle(fx *node.Effects) {
+	now := fw.env.Now.Mono
+	if fw.role.Serving() {
+		fw.led, fw.ledAt = true, now
+	}
+	if fx.Exit != nil && fx.Exit.Code == node.ExitClean && fw.staysOn() {
+		fx.Exit, fw.exitAt = nil, now.Add(fw.o.ForwardAfterStop)
+		fw.env.CloseServers()
+		fw.start()
+	}
+	if fw.relay == nil {
+		return
+	}
+	if fw.lingering() && (now >= fw.exitAt || fw.master.Deserted) {
+		fx.Exit = &node.Exit{Code: node.ExitClean, Reason: "stopped"}
+	}
+	if fx.Exit != nil {
+		fw.relay.Drain()
+	}
+	fw.relay.Settle(now, fx)
+}
+
+func (fw *forwarder) deadline() node.Time {
+	switch {
+	case fw.relay == nil:
+		return node.Never
+	case fw.lingering():
+		return min(fw.exitAt, fw.relay.Deadline())
+	}
+	return fw.relay.Deadline()
+}
+
+func (fw *forwarder) forwarded() int64 {
+	if fw.relay == nil {
+		return 0
+	}
+	return fw.relay.Stats().Requests
+}
