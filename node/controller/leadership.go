@@ -360,6 +360,9 @@ func (c *Controller) noteFence(now node.Now, rec *Record, o *observation) {
 	w := c.lead.watch(rec.Key)
 	if a := (ha.Authority{Broker: rec.Master, Epoch: rec.Epoch}); w.fenced != a {
 		w.fenced, w.fencedAt = a, now.Mono
+		if o.handOver {
+			c.askForReports(rec)
+		}
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lockstep/internal/event"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/wire"
@@ -127,5 +128,16 @@ func (c *Controller) noticeDown(now node.Now, id node.SessionID) {
 	if n := c.noticeOf(id); n != nil {
 		n.session, n.up = 0, false
 		n.at = max(n.at, now.Mono.Add(c.o.RedialPause))
+	}
+}
+
+// askForReports keeps a hand-over from waiting for the slaves' next regular heartbeats.
+func (c *Controller) askForReports(rec *Record) {
+	for _, id := range rec.history().Without(rec.Master) {
+		if o := c.registeredLife(rec.Key, rec.member(id)); o != nil && o.closedAt == 0 && o.level >= feature.EarlyElection {
+			f := wire.NewRequest(wire.ReqReportNow, 0, nil, nil)
+			f.Head.Flag, f.Head.Sealed = wire.FlagOneway, true
+			c.out.Send(o.session, f)
+		}
 	}
 }

@@ -166,6 +166,9 @@ const (
 	ReqSwapRegister  int32 = 190003 // LOCKSTEP_SWAP_REGISTER: set the value if it is another one
 )
 
+// ReqReportNow is one-way, from the controller leader to a broker: an election waits for its heartbeat.
+const ReqReportNow int32 = 19102
+
 // requestNames are RocketMQ's names of the request codes.
 var requestNames = map[int32]string{
 	ReqSendMessage:              "SEND_MESSAGE",
@@ -290,6 +293,7 @@ var requestNames = map[int32]string{
 	ReqGetNextBrokerID:          "CONTROLLER_GET_NEXT_BROKER_ID",
 	ReqApplyBrokerID:            "CONTROLLER_APPLY_BROKER_ID",
 	ReqRelayHello:               "LOCKSTEP_RELAY_HELLO",
+	ReqReportNow:                "LOCKSTEP_REPORT_NOW",
 	ReqReadRegister:             "LOCKSTEP_READ_REGISTER",
 	ReqWriteRegister:            "LOCKSTEP_WRITE_REGISTER",
 	ReqSwapRegister:             "LOCKSTEP_SWAP_REGISTER",

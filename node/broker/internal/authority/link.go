@@ -85,7 +85,10 @@ func (ln *Link) ControllerFrame(s node.SessionID, f *wire.Frame) {
 	}
 	c.Asked = 0
 	if !f.Head.Response() {
-		if f.Head.Code == wire.ReqRoleChanged {
+		switch f.Head.Code {
+		case wire.ReqReportNow:
+			ln.Hurry()
+		case wire.ReqRoleChanged:
 			_ = ln.roleNotice(f) // one-way: a notice that cannot be read is none
 		}
 		return
