@@ -81,7 +81,7 @@ func loadNames() []string {
 			}
 		}
 	}
-	return append(out, dledgerName)
+	return append(out, proxyName, dledgerName)
 }
 
 // Run starts the daemons and the baseline and measures every wanted row.
@@ -129,6 +129,11 @@ func (o Options) under(ctx context.Context, flush string) (err error) {
 	}
 	if flush == syncFlush {
 		if err := r.memory(ctx); err != nil {
+			return err
+		}
+	}
+	if flush == syncFlush && o.Wanted(proxyName) {
+		if err := r.proxyCost(ctx); err != nil {
 			return err
 		}
 	}

@@ -23,7 +23,7 @@ const (
 type rehearseFlags struct {
 	settings                settingFlags
 	compare, require, zones []string
-	replicas, jobs          int
+	replicas, proxies, jobs int
 	rtt, diskP99            time.Duration
 	seeds, html, json       string
 
@@ -39,6 +39,7 @@ func (f *rehearseFlags) add(c *cobra.Command) {
 	flags.StringArrayVar(&f.compare, "compare", nil, "also rehearse with `FILE` in place of the first -c file (repeat it for the second)")
 	flags.StringArrayVar(&f.require, "require", nil, "exit 1 unless every single fault keeps `rpo=0,rto=45s`, or either part")
 	flags.IntVar(&f.replicas, "replicas", 0, "brokers in the group (default: from the files)")
+	flags.IntVar(&f.proxies, "proxies", 0, "proxies between the clients and the cluster")
 	flags.StringSliceVar(&f.zones, "zones", []string{"a", "b", "c"}, "zones over which each kind of server is spread in turn")
 	flags.DurationVar(&f.rtt, "rtt", 0, "mean round-trip time between zones (default 2.5ms)")
 	flags.DurationVar(&f.diskP99, "disk-p99", 0, "99th percentile of a disk sync (default 2ms)")
@@ -76,6 +77,9 @@ func (f *rehearseFlags) environment(given func(flag string) bool) ([]string, err
 	set, link := []string{fmt.Sprintf("zones=%d", len(f.zones))}, "net.zone-delay"
 	if len(f.zones) == 1 {
 		link = "net.delay"
+	}
+	if given("proxies") {
+		set = append(set, fmt.Sprintf("proxies=%d", f.proxies))
 	}
 	if given("replicas") {
 		set = append(set, fmt.Sprintf("replicas=%d", f.replicas))

@@ -17,6 +17,7 @@ const (
 	quorumLoss       scenarios.Variant = "quorum-loss"
 	slaveCrash       scenarios.Variant = "slave-crash"
 	slaveLag         scenarios.Variant = "slave-lag"
+	proxyExit        scenarios.Variant = "proxy-exit"
 )
 
 // Clause is one question of a configuration review, with its answer.

@@ -59,7 +59,7 @@ func formula(s *scenarios.Setup, row scenarios.MatrixRow) Formula {
 	commit := rtt + time.Duration(s.World.DiskSync.Hi)
 	const roleSteps = 4 // notice, barrier, a slave's handshake, its entry into the set
 	f = append(f, term("commit", commit), term("role switch", roleSteps*commit), term("route", rtt))
-	if s.Profile.Stock() {
+	if s.Profile.Stock() && s.Proxies == 0 {
 		f = append(f, term("route poll", clients.PollNameServerInterval))
 	}
 	return append(f, retry)

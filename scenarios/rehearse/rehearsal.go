@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"lockstep/internal/properties"
 	"lockstep/node/broker"
@@ -51,10 +52,16 @@ func New(in Input) (*Rehearsal, error) {
 		return nil, fmt.Errorf("%s: %w", r.Name, err)
 	}
 	r.Cluster = fmt.Sprintf("%v mode; replicas %d, controllers %d, name servers %d, zones %d; %d sends/s", s.Mode, s.Replicas, s.Controllers, s.Namesrvs, s.Zones, s.Rate)
+	if s.Proxies > 0 {
+		r.Cluster += fmt.Sprintf("; proxies %d", s.Proxies)
+	}
 	r.ClientProfile, r.Contract, r.Advice, r.Defaults = s.Profile.String(), contract(s), r.advise(), r.differingDefaults()
 	for _, row := range rows {
 		f := &Fault{ID: row.Variant, Name: row.Fault, Remedy: row.Remedy, CanLose: canLose(s, row), Formula: formula(s, row),
 			Single: row.Variant != quorumLoss || s.Controllers < 3, row: row, settings: row.Settings(in.Settings)}
+		if row.Variant == proxyExit {
+			f.settings = append(f.settings, scenarios.Option{Name: "proxies", Value: strconv.Itoa(s.Proxies)})
+		}
 		var unfit *scenarios.UnfitError
 		if err := scenarios.Check(row.Drill, 1, f.settings); errors.As(err, &unfit) {
 			f.LeftOut = "needs " + unfit.Needs

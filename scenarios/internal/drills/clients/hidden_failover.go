@@ -58,6 +58,13 @@ var hiddenFailover = steps.Scripted(4*time.Second, replaceMaster, harness.Drill{
 	},
 	Assertions: []harness.Assertion{
 		steps.Assert("clients resume at once", "a fresh message is consumed within 1 s of the group's becoming writable", resumesAtOnce, proxiedExit, proxiedStop, forwardedStop),
+		steps.Assert("the hand-over is prompt", "the successor is writable within 0.5 s of the stop", func(r *harness.Run) string {
+			stopped, writable := steps.During(r, event.NotWritable), steps.During(r, event.Writable)
+			if r.Setup.Mode == broker.ModeClassic {
+				return harness.Moot
+			}
+			return steps.Unless(len(stopped) > 0 && len(writable) > 0 && writable[0].At-stopped[0].At < r.Within(500*time.Millisecond), "it took longer")
+		}, proxiedStop, forwardedStop),
 		steps.Assert("no send fails", "every send during a planned change is acknowledged", noSendFails, proxiedStop, forwardedStop),
 		steps.Assert("sends keep their order", "pipelined sends of one connection get ascending offsets", keepsOrder),
 		steps.Assert("the subscription survives", "the new master serves a pull although the client sent it no heartbeat", func(r *harness.Run) string {
