@@ -146,7 +146,7 @@ type Options struct {
 	HandoverTimeout time.Duration `key:"handoverTimeoutMillis"`
 	// ForwardToMaster lets a former master pass clients' requests on to the new one.
 	ForwardToMaster bool `key:"forwardToMaster"`
-	// ForwardAfterStop is how long it goes on with that after a graceful stop. Clients
+	// ForwardAfterStop is how long a former master forwards after a graceful stop. Clients
 	// poll their routes every 30 s.
 	ForwardAfterStop time.Duration `key:"forwardAfterStopMillis"`
 
