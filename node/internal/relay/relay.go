@@ -227,7 +227,7 @@ func (r *Relay) Check() {
 			total += q.bytes
 		}
 		sends := 0
-		for _, q := range t.inFlight { // tidy:unordered sums
+		for _, q := range t.inFlight { // tidy:unordered only sums are made
 			if total += q.bytes; q.class == classSend {
 				sends++
 			}

@@ -142,7 +142,7 @@ func (r *Relay) followMaster(g *Target) {
 		}
 		heard = true
 		addrs, e := n.view.BrokerAddrTable[g.Group].BrokerAddrs, n.view.MasterEpochs[g.Group]
-		for _, role := range slices.Sorted(maps.Keys(addrs)) {
+		for _, role := range slices.Sorted(maps.Keys(addrs)) { // tidy:allow the keys are sorted
 			switch addr := addrs[role]; {
 			case !node.Dialable(addr):
 			case role == MasterRole && (e > epoch || e == epoch && (addr == g.Addr && !g.unreachable || master == g.Addr && g.unreachable)):

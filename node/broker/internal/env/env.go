@@ -57,7 +57,7 @@ func (en *Env) Forget(s node.SessionID) { delete(en.sessions, s) }
 
 // CloseServers closes and gives up every session that forwarding does not need.
 func (en *Env) CloseServers() {
-	for _, s := range slices.Sorted(maps.Keys(en.sessions)) {
+	for _, s := range slices.Sorted(maps.Keys(en.sessions)) { // tidy:allow the keys are sorted
 		if kind := en.sessions[s]; kind != SessionClient && kind != SessionForward {
 			en.Fx.Closes = append(en.Fx.Closes, s)
 			en.Forget(s)
