@@ -51,6 +51,9 @@ var schema = []string{"acknowledged", "answers", "assertions", "consumeGapMillis
 	"host", "lossAllowed", "lost", "marks", "options", "rates", "reason", "refused", "resultCodes", "roles", "rtoMillis", "seed", "sendMillis", "sent",
 	"simulatedSeconds", "stored", "timeline", "truncatedBytes", "unknown", "verdict", "wallSeconds", "writeGapMillis"}
 
+// optional are the fields that only some reports have.
+var optional = []string{"clientProfile", "version"}
+
 // TestReportsAreWhole: a report of whatever kind has every field of the schema, and no
 // list or table in it is null.
 func TestReportsAreWhole(t *testing.T) {
@@ -75,7 +78,7 @@ func TestReportsAreWhole(t *testing.T) {
 		if err := json.Unmarshal(b.Bytes(), &fields); err != nil {
 			t.Fatal(err)
 		}
-		names := slices.Sorted(maps.Keys(fields))
+		names := slices.DeleteFunc(slices.Sorted(maps.Keys(fields)), func(n string) bool { return slices.Contains(optional, n) })
 		if !slices.Equal(names, schema) {
 			t.Errorf("%s %s: fields %v, want %v", rep.Host, rep.Drill, names, schema)
 		}

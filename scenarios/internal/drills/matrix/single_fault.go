@@ -60,7 +60,13 @@ func injectSingleFault(r *harness.Run, lasts time.Duration) {
 	case slaveLag:
 		r.Strike(sim.DiskStall, lasts, slave)
 	case masterExit:
-		steps.WithLag(r, func() { r.Strike(sim.CrashExit, lasts, master) })
+		steps.WithLag(r, func() {
+			slaves := r.Resolve("@slaves/a")
+			r.Strike(sim.CrashExit, lasts, master)
+			if len(slaves) > 0 { // the cut that makes the lag must not hide the exit from them
+				r.After(2*time.Millisecond, func() { r.Sever(sim.Reset, 0, []string{master}, slaves) })
+			}
+		})
 	case masterPowerLoss:
 		steps.WithLag(r, func() { r.Strike(sim.PowerLoss, lasts, master) })
 	case masterDiskLost:
