@@ -207,6 +207,9 @@ type holding struct {
 // false when there is no room. Half of it is for frames that need it.
 func (r *reader) ordinary(size int) bool {
 	h, want := &r.held, int64(max(0, size-minReadBytes))
+	if h.frame && want > 0 && r.o.Room.Used()-h.bytes+want > r.o.Room.total/2 {
+		return false // a frame may have overdrawn the room; its buffer must not keep that
+	}
 	if more := want - h.bytes; more > 0 && !r.o.Room.try(more, r.o.Room.total/2) {
 		return false
 	} else if more < 0 {

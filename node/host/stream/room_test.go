@@ -193,3 +193,15 @@ func TestSlowFrameKeepsItsRoom(t *testing.T) {
 		t.Errorf("ended: %s", r.Reason())
 	}
 }
+
+// TestOverdraftEndsWithItsFrame: a reader that went over a full room keeps none of it.
+func TestOverdraftEndsWithItsFrame(t *testing.T) {
+	const total = 1 << 20
+	room := NewRoom(total)
+	room.used.Store(2 * total)
+	r := &reader{Stream: &Stream{o: Options{Room: room}}}
+	r.held.bytes, r.held.frame = total, true
+	if r.ordinary(maxReadBytes) || !r.ordinary(minReadBytes) || room.Used() != total {
+		t.Errorf("%d bytes are taken of %d", room.Used(), total)
+	}
+}
