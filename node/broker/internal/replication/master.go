@@ -291,7 +291,7 @@ func (ms *Master) welcome(r *replica) {
 	h := r.hello
 	point, why := ms.consistentPoint(h)
 	if why != "" {
-		ms.refuse(r, why, h.Offset < ms.log.Min())
+		ms.refuse(r, why, h.Offset < ms.log.Min() || ms.forkExpired(h))
 		return
 	}
 	if !ms.digestMatches(r, point) {
@@ -401,7 +401,7 @@ const maxReason = 512
 func (ms *Master) refuse(r *replica, why string, outOfRange bool) {
 	why = why[:min(len(why), maxReason)]
 	ms.env.Emit(event.Event{Kind: event.HandshakeRefused, Broker: r.hello.Self.Broker, Epoch: ms.role.Epoch(), Text: why + ", slave at " + r.addr})
-	ms.say(r, &wire.Replica{Kind: wire.ReplicaRefuse, Term: ms.role.Epoch(), Min: ms.log.Min(), Reason: why, OutOfRange: outOfRange, Diverged: r.diverged}, nil)
+	ms.say(r, &wire.Replica{Kind: wire.ReplicaRefuse, Term: ms.role.Epoch(), Min: ms.log.Min(), Reason: why, OutOfRange: outOfRange, Diverged: r.diverged, Log: ms.store.Lineage()}, nil)
 	ms.closeReplica(r, why)
 }
 

@@ -236,7 +236,7 @@ func (sl *Slave) refused(h *wire.Replica) {
 	if h.Diverged {
 		sl.needRebuild(h.Reason)
 	}
-	if !h.OutOfRange || h.Term != sl.role.Epoch() || int64(h.Min)%sl.o.MappedFileSizeCommitLog != 0 || h.Min <= sl.log.End() {
+	if !h.OutOfRange || h.Term != sl.role.Epoch() || int64(h.Min)%sl.o.MappedFileSizeCommitLog != 0 || !sl.outlived(h) {
 		return
 	}
 	if sl.log.Min() == sl.log.End() {
@@ -244,7 +244,7 @@ func (sl *Slave) refused(h *wire.Replica) {
 		u.next = sl.env.Now.Mono // at once: the master's retention does not wait for a slave it has not met
 		return
 	}
-	sl.needRebuild(fmt.Sprintf("the master's log begins at %d, this one ends at %d", h.Min, sl.log.End()))
+	sl.needRebuild(fmt.Sprintf("the master's log begins at %d, this one ends at %d and shares nothing with it", h.Min, sl.log.End()))
 	u.origin = h.Min
 }
 
