@@ -18,6 +18,7 @@ type brokerSeen struct {
 	serving ha.MasterEpoch // the epoch it serves, 0 while none
 	last    ha.MasterEpoch // the one it served before,
 	until   int64          // and until when
+	torn    tornEntry      // that its log ended in when it started
 	asked   []asked        // sends and pulls under way
 	heard   []answerID     // from other brokers, not passed on yet
 }

@@ -65,7 +65,7 @@ func (j *Judge) entered(e event.Event) {
 // cut lets the ledger look at a truncation by somebody the committed set names.
 func (j *Judge) cut(e event.Event) {
 	id := j.truth.ID(e.Node)
-	if rec := j.truth.Refresh(e.Group); rec.Set.Has(id) && !rec.Unclean && !j.discardsExpired(e) {
+	if rec := j.truth.Refresh(e.Group); rec.Set.Has(id) && !rec.Unclean && !j.discardsExpired(e) && !j.cutsTornEntry(e) {
 		j.Ledger.Cut(e.Group, id, e.Off, j.now())
 	}
 }

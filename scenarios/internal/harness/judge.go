@@ -121,6 +121,8 @@ func (j *Judge) see(e event.Event) {
 	case event.BrokerRegistered:
 		j.holding.registered[replicaID{e.Group, e.Broker}] = e.Text
 		j.truth.Refresh(e.Group)
+	case event.Started:
+		j.findTornEntry(e)
 	case event.BarrierAppended:
 		j.epochStarts[e.Group] = append(j.epochStarts[e.Group], ha.EpochStart{Epoch: e.Epoch, Start: e.Off})
 	case event.Serving:

@@ -67,12 +67,19 @@ func (r *Run) Rewipe(node string, lasts time.Duration) {
 // Reinstall gives a node an empty disk and keeps its identity if there is one to keep:
 // a replica whose disk was lost before it had registered again comes as a new one.
 func (r *Run) Reinstall(node string, lasts time.Duration) {
-	if _, err := EmptyBut(r.Disk(node), storage.NameIdentity); err != nil { // never written, or its sector failed
+	if _, err := EmptyBut(r.Disk(node), storage.NameIdentity); err != nil || r.identityRotted(node) { // never written, or damaged
 		r.Mark("joined as a new broker")
 		r.Strike(sim.WipeDisk, lasts, node)
 		return
 	}
 	r.Rewipe(node, lasts)
+}
+
+// identityRotted reports whether a node's identity file no longer names its broker.
+func (r *Run) identityRotted(node string) bool {
+	raw, _ := r.Disk(node).CachedFile(storage.NameIdentity)
+	cluster, group, id, _, err := storage.DecodeIdentity(raw)
+	return err != nil || cluster != ClusterName || group != GroupOf(node) || id != r.IDOf(node)
 }
 
 // EmptyBut is the image of an empty disk that keeps some files of another.

@@ -17,6 +17,7 @@ type past struct {
 	holder
 	node  string
 	disk  *vfs.Mem
+	liar  bool  // its broker had to take the cache for durable
 	until int64 // 0: as long as the node is down
 }
 
@@ -30,7 +31,7 @@ func (t *Truth) keep(node string) {
 	if id == 0 {
 		return
 	}
-	t.before = append(t.before, &past{holder: holder{GroupOf(node), id}, node: node, disk: t.disk(node).Clone()})
+	t.before = append(t.before, &past{holder: holder{GroupOf(node), id}, node: node, liar: t.liars[node], disk: t.disk(node).Clone()})
 }
 
 // pastLife lets go of a remembered disk some time after the node came up again.
@@ -77,7 +78,9 @@ func (t *Truth) Before(group string, b ha.BrokerID, off ha.LogOffset, n int) (du
 			durable = raw
 		}
 		if raw, ok := p.disk.CachedAt(name, int64(off)-start, n); ok && len(raw) == n {
-			cached = raw
+			if cached = raw; p.liar {
+				durable = raw // as in Durable
+			}
 		}
 	}
 	return durable, cached

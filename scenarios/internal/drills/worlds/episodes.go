@@ -124,8 +124,10 @@ func (g *swarm) loseLeader() {
 
 // loseAll cuts the power of the whole group.
 func (g *swarm) loseAll() {
-	if g.Setup.Mode == broker.ModeClassic && g.Setup.Lossy() {
-		g.loseBytes() // slaves that are ahead of such a master exit and wait for an operator
+	if g.Setup.Lossy() && (g.Setup.Mode == broker.ModeClassic || g.Setup.Reserved > 0) {
+		// A slave may end up with confirmed bytes that its master lacks. In classic mode, or once
+		// the fork has expired, it keeps them and waits for an operator.
+		g.loseBytes()
 		return
 	}
 	away := g.failover()
