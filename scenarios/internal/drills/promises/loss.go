@@ -93,8 +93,8 @@ func cutPower(r *harness.Run, lasts time.Duration, nodes ...string) {
 	r.Inject(&sim.Fault{Kind: sim.PowerLoss, Nodes: nodes, For: int64(lasts), Arg: -1})
 }
 
-// cutAllPower strikes all replicas as a SEND_OK arrives. For a second it holds out for
-// one whose message no replica has flushed.
+// cutAllPower strikes all replicas while an acknowledged message is on none of their disks,
+// or after a second without such a moment.
 func cutAllPower(r *harness.Run, lasts time.Duration) {
 	brokers, until := r.Resolve("@brokers/a"), r.World.Now()+int64(time.Second)
 	flushed := func(n string) bool {
@@ -102,11 +102,11 @@ func cutAllPower(r *harness.Run, lasts time.Duration) {
 		return b != nil && b.Status().Durable >= b.Status().Written
 	}
 	r.Load.OnDone = func(_ *client.Outcome, _ bool, at int64) {
-		if at < until && slices.ContainsFunc(brokers, flushed) {
-			return
-		}
-		r.Load.OnDone = nil
-		r.After(0, func() {
+		r.After(10*time.Millisecond, func() { // a flush that began with the send has ended by then
+			if r.Load.OnDone == nil || at < until && slices.ContainsFunc(brokers, flushed) {
+				return
+			}
+			r.Load.OnDone = nil
 			takeSnapshot(r)
 			cutPower(r, lasts/2, brokers...)
 		})

@@ -27,7 +27,9 @@ var _ = harness.Register(theme, steps.Fixed(steps.Scripted(8*time.Second, cutAll
 		steps.Assert("durable survives", "no acknowledged message is lost", steps.NoLoss.Check, durable),
 	},
 }), func(s *harness.Setup) {
-	lazyFlush(s)
+	// Neither a flush nor a new segment coincides with the blackout.
+	steps.SetKey(s, "flushIntervalCommitLog", "15000")
+	s.SegmentBytes = 1 << 20
 	s.All, s.Flush, s.Class = true, broker.AsyncFlush, ha.ClassDurable
 	if s.Is(received) {
 		s.Class = ha.ClassReceived
