@@ -16,7 +16,7 @@ import (
 
 func draw(r *recorder, w window, violation *checker.Finding) *figure {
 	f := newFigure(w)
-	if timed(violation) {
+	if timed(violation) && time.Duration(violation.At) <= w.to {
 		f.Violation = w.x(time.Duration(violation.At))
 	}
 	f.faults(r)

@@ -126,7 +126,7 @@ func (r *recorder) look(name string) {
 	case s.Role == "slave":
 		r.enter(name, following, text)
 	default:
-		r.enter(name, running, s.Role)
+		r.enter(name, running, strings.Replace(s.Role, "none", "up", 1))
 	}
 	next, list := sample{r.now(), true, s.End, s.Confirm}, r.samples[name]
 	if n := len(list); n > 1 && list[n-1].up {

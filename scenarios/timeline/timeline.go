@@ -32,12 +32,13 @@ const (
 // view is what the template shows.
 type view struct {
 	*harness.Report
-	Build, Key, Brokers, Story, Plan string
-	Violation                        *checker.Finding
-	Drawings                         []*figure
-	History, Before                  []row
-	Listed                           []string // the first findings
-	Objections                       []checker.Objection
+	Build, Key, Brokers, Story, Plan, Stack string
+	FromPlan                                bool
+	Violation                               *checker.Finding
+	Drawings                                []*figure
+	History, Before                         []row
+	Listed                                  []string // the first findings
+	Objections                              []checker.Objection
 }
 
 // row is a line of a table of events.
@@ -78,7 +79,10 @@ func Page(run *harness.Run, rep *harness.Report, o harness.RunOptions) ([]byte, 
 			v.Brokers += fmt.Sprintf(" %s=%d", n, run.Truth.ID(n))
 		}
 	}
-	v.Story = trace.Story()
+	v.Story, v.FromPlan = trace.Story(), o.Plan != nil
+	if found := run.World.Findings(); len(found) > 0 {
+		v.Stack = found[0].Stack
+	}
 	var marked []row
 	if f := v.Violation; timed(f) {
 		marked = []row{{At: time.Duration(f.At), Text: f.Judge + "/" + f.Name, Bad: true}}
@@ -124,6 +128,10 @@ func windows(run *harness.Run, f *checker.Finding, msg *message) []window {
 	whole := window{"The whole run", 0, max(time.Duration(run.World.Now()), time.Millisecond)}
 	if !timed(f) {
 		return []window{whole}
+	}
+	if struck := run.Judge.Struck; f.Judge == "liveness" && len(struck) > 0 { // reported long after its cause
+		last := time.Duration(struck[len(struck)-1].At)
+		return []window{whole, {"Around the last fault", max(0, last-closeUp), min(whole.to, last+3*closeUp)}}
 	}
 	at := time.Duration(f.At)
 	from := at - closeUp
