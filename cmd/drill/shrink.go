@@ -121,5 +121,5 @@ func servers(p *sim.Plan) int {
 		n, _ := strconv.Atoi(text) // PlanOf wrote it
 		return n
 	}
-	return count("groups")*count("replicas") + count("controllers") + count("namesrvs")
+	return count("groups")*count("replicas") + count("controllers") + count("namesrvs") + count("proxies")
 }

@@ -64,7 +64,7 @@ var sizes = []struct {
 	values []int
 }{
 	{"groups", []int{1}}, {"rate", []int{5, 10, 20, 50}}, {"controllers", []int{1, 3}}, {"replicas", []int{1, 2, 3}},
-	{"namesrvs", []int{1, 2}}, {"clients", []int{4}}, {"queues", []int{1, 2}}, {"bodyBytes", []int{64, 256}},
+	{"proxies", []int{0, 1}}, {"namesrvs", []int{1, 2}}, {"clients", []int{4}}, {"queues", []int{1, 2}}, {"bodyBytes", []int{64, 256}},
 }
 
 func (s *search) shrinkCluster() {
@@ -91,7 +91,7 @@ func (s *search) dropNoise() {
 }
 
 // refinements are the optional parts of an action's text: further targets, and a chained step's timing.
-var refinements = regexp.MustCompile(`[@\w/]+,|,[@\w/]+$| on=\S+ within=\S+| (after|disk)=\S+`)
+var refinements = []*regexp.Regexp{regexp.MustCompile(`[@\w/]+,`), regexp.MustCompile(`,[@\w/]+| on=\S+ within=\S+| (after|disk)=\S+`)}
 
 // narrowFaults removes targets and conditions from each fault.
 func (s *search) narrowFaults() {
@@ -109,8 +109,10 @@ func (s *search) narrowFaults() {
 				})
 			}
 		}
-		for _, at := range slices.Backward(refinements.FindAllStringIndex(f.Text, -1)) {
-			edit(func(f *sim.Fault) { f.Text = f.Text[:at[0]] + f.Text[at[1]:] })
+		for _, part := range refinements {
+			for _, at := range slices.Backward(part.FindAllStringIndex(s.Plan.Faults[i].Text, -1)) {
+				edit(func(f *sim.Fault) { f.Text = f.Text[:at[0]] + f.Text[at[1]:] })
+			}
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -107,5 +108,13 @@ func TestRefusesAPass(t *testing.T) {
 	})
 	if !errors.Is(err, ErrNoFailure) {
 		t.Fatal(err)
+	}
+}
+
+func TestNarrowsRoles(t *testing.T) {
+	plan := &sim.Plan{Faults: []*sim.Fault{{Kind: sim.Action, Text: "do:then cut c1,@master/a,p3|@rest after=1s"}}}
+	got, err := Minimize(t.Context(), &harness.Drill{}, plan, failsIf(loss, func(p *sim.Plan) bool { return strings.Contains(p.Format(), "@master") }))
+	if err != nil || got.Plan.Faults[0].Text != "do:then cut @master/a|@rest" {
+		t.Fatalf("%v: %s", err, got.Plan.Format())
 	}
 }

@@ -21,7 +21,7 @@ func draw(r *recorder, w window, violation *checker.Finding) *figure {
 	}
 	f.faults(r)
 	setup := &r.run.Setup
-	f.nodes(r, append(harness.Names(setup.Namesrvs, harness.NamesrvNode), harness.Names(setup.Controllers, harness.ControllerNode)...))
+	f.nodes(r, slices.Concat(setup.ProxyNodes(), harness.Names(setup.Namesrvs, harness.NamesrvNode), harness.Names(setup.Controllers, harness.ControllerNode)))
 	for g := range setup.Groups {
 		replicas := harness.Names(setup.Replicas, func(b int) string { return harness.BrokerNode(g, b) })
 		f.Height += laneHeight / 2

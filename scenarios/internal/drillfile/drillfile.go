@@ -109,7 +109,7 @@ func (s *spec) section(e entry) {
 	case "description":
 		s.drill.Story = s.text(e)
 	case "topology":
-		s.readOptions(e, "mode", "groups", "replicas", "controllers", "namesrvs", "zones")
+		s.readOptions(e, "mode", "groups", "replicas", "controllers", "namesrvs", "zones", "proxies")
 	case "load":
 		s.readOptions(e, "rate", "clients", "queues", "bodyBytes", "clientProfile")
 	case "settings":

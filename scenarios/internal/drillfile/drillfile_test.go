@@ -18,6 +18,7 @@ const crash = "faults: [crash: master]\n"
 var mistakes = map[string]string{
 	"":                                            "line 1: the file is empty",
 	"```yaml":                                     "line 1",
+	"faults: [crash: proxy1]":                     "proxies: 1 or more",
 	"name: x":                                     "at least one fault",
 	"faults:\n - crash: @master":                  "line 2",
 	"faults:\n - crush: master":                   "line 2: fault: write",

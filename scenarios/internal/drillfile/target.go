@@ -14,7 +14,7 @@ import (
 type target struct {
 	name string
 	// The smallest topology that has it.
-	groups, replicas, controllers, namesrvs, clients, zones int
+	groups, replicas, controllers, namesrvs, clients, zones, proxies int
 }
 
 const (
@@ -27,7 +27,7 @@ var (
 	groupRole    = regexp.MustCompile(`^(master|slaves|brokers)(?:/([a-z]))?$`)
 	slaveRole    = regexp.MustCompile(`^slave(?:/([a-z]))?(?:/(\d\d?))?$`)
 	followerRole = regexp.MustCompile(`^follower(?:/(\d\d?))?$`)
-	nodeName     = regexp.MustCompile(`^([abcnp][1-9]\d?|w[12])$`)
+	nodeName     = regexp.MustCompile(`^([abcnp][1-9]\d?|w[12]|proxy[1-9])$`)
 )
 
 // number reads digits that a pattern has matched; none are 0.
@@ -68,6 +68,9 @@ func parseTarget(text string) (t target, ok bool) {
 }
 
 func nodeTarget(name string) target {
+	if k, isProxy := strings.CutPrefix(name, "proxy"); isProxy {
+		return target{name: name, proxies: number(k)}
+	}
 	t, n := target{name: name}, number(name[1:])
 	switch name[0] {
 	case 'a', 'b':
@@ -88,7 +91,7 @@ func (t target) lacks(s *harness.Setup) string {
 		need, have int
 	}{
 		{"groups", t.groups, s.Groups}, {"replicas", t.replicas, s.Replicas}, {"controllers", t.controllers, s.Controllers},
-		{"namesrvs", t.namesrvs, s.Namesrvs}, {"clients", t.clients, s.Clients}, {"zones", t.zones, s.Zones},
+		{"namesrvs", t.namesrvs, s.Namesrvs}, {"clients", t.clients, s.Clients}, {"zones", t.zones, s.Zones}, {"proxies", t.proxies, s.Proxies},
 	} {
 		if x.have < x.need {
 			return fmt.Sprintf("%s: %d or more", x.key, x.need)
