@@ -135,7 +135,7 @@ func (l *Ledger) Promoted(p Promotion) {
 
 // Final checks every promise of the group on the last master.
 func (l *Ledger) Final(p Promotion) {
-	p.Epoch = 1<<31 - 1
+	p.Epoch = finalEpoch
 	l.check(p)
 }
 
@@ -190,6 +190,9 @@ func (l *Ledger) verify(m *message, p *Promotion) {
 	if l.expired(m, p.Master, p.At) && !p.forkedBefore(m) {
 		m.expired = true
 		l.Counts.Expired++
+		return
+	}
+	if l.damagedInPlace(m, p) {
 		return
 	}
 	m.lost = true

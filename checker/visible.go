@@ -37,7 +37,9 @@ func (l *Ledger) Served(group string, master ha.BrokerID, epoch ha.MasterEpoch, 
 		l.fail("served-unstored", at, "broker %d serves %s (log %d), and its disk does not hold it", master, m.ack.Key, r.Log)
 	}
 	l.confirmed(m)
-	l.overtaken(m)
+	if epoch > 0 || !m.account.policy.Majority { // followers can commit an entry before their leader has written it
+		l.overtaken(m)
+	}
 }
 
 // confirmed demands that every member of the set in force holds what a consumer is given,

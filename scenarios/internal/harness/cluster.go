@@ -187,7 +187,7 @@ func (s *Setup) BrokerOptions(g int, host string) broker.Options {
 // storeOptions is the store of that broker.
 func (s *Setup) storeOptions(g int) storage.Options {
 	return storage.Options{Cluster: ClusterName, Group: GroupName(g), Segment: s.SegmentBytes, QueueUnits: 1000,
-		MaxRecord: int(min(s.SegmentBytes/4, 1<<20)), RequirePropCRC: true}
+		MaxRecord: int(min(s.SegmentBytes/4, 1<<20)), RequirePropCRC: true, KeepReserve: s.KeepReserve}
 }
 
 func (r *Run) bootBroker(g, b int) func(l sim.Life) (node.Machine, sim.Doer, error) {

@@ -28,7 +28,7 @@ type committed struct {
 	doubt []doubtful
 }
 
-// doubtful is a commit that ended without success.
+// doubtful is a commit that ended without success, or left an unanswered try behind.
 type doubtful struct{ offset, at int64 }
 
 // commit begins the commits of a watcher that are due. Each queue has one consumer
@@ -80,7 +80,8 @@ func (w *watcher) committedNow(o *client.Outcome) {
 	}
 	if o.Status == client.Done {
 		t.stored, q.done = o.Offset, o.Offset
-	} else {
+	}
+	if o.Status != client.Done || o.UnknownTries() > 0 {
 		q.doubt = append(q.doubt, doubtful{o.Offset, w.l.Clock()})
 	}
 }

@@ -74,6 +74,7 @@ type Setup struct {
 	Silent      bool // consumers never commit offsets
 	Skew        bool // clocks differ and drift
 	Wild        bool // the drill lets clocks leave the drift bound
+	KeepReserve bool // stores keep a reserve file for a full disk, as the daemons do
 	Pebble      bool // controllers keep their raft log in Pebble
 
 	// World is how the simulated computers, disks and links behave. Options that are the
@@ -208,7 +209,7 @@ func (s *Setup) Options() []Option {
 		out = append(out, Option{f.name, f.get()})
 	}
 	out = slices.DeleteFunc(out, func(o Option) bool { return o == Option{"zones", "0"} || o == Option{variantOption, ""} })
-	out = slices.DeleteFunc(out, func(o Option) bool { return o == Option{denseOption, "false"} })
+	out = slices.DeleteFunc(out, func(o Option) bool { return o == Option{denseOption, "false"} || o == Option{"keepReserve", "false"} })
 	usual := sim.DefaultOptions()
 	known := usual.Settings()
 	for i, x := range s.World.Settings() {
@@ -318,7 +319,7 @@ func (s *Setup) fields() []field {
 		intField("haTransferBatchSize", &s.BatchBytes), intField("maxHaTransferByteInSecond", &s.Throttle), timeField("fileReservedTime", &s.Reserved, time.Hour),
 		intField("queues", &s.Queues), intField("clients", &s.Clients), intField("rate", &s.Rate), intField("bodyBytes", &s.BodyBytes),
 		wordField("clientProfile", &s.Profile, client.ProfileJava, client.ProfileGo, client.ProfileLockstep),
-		boolField("codecInLoop", &s.CodecInLoop), boolField(denseOption, &s.Dense), boolField("linger", &s.Linger), boolField("checkAll", &s.CheckAll),
+		boolField("codecInLoop", &s.CodecInLoop), boolField(denseOption, &s.Dense), boolField("keepReserve", &s.KeepReserve), boolField("linger", &s.Linger), boolField("checkAll", &s.CheckAll),
 		boolField("watchAll", &s.WatchAll), boolField("skew", &s.Skew), boolField("wildClocks", &s.Wild), boolField("pebble", &s.Pebble),
 		timeField(FaultPhaseOption, &s.FaultPhase, time.Millisecond),
 		intField("proxies", &s.Proxies),

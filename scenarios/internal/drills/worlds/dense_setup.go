@@ -24,6 +24,7 @@ func denseSetup(rnd *prng.Source, s *harness.Setup) {
 	if s.Reserved > 0 {
 		s.Reserved, s.SegmentBytes, s.BodyBytes = 4*time.Second, 16<<10, 3072
 	}
+	s.KeepReserve = true
 	steps.ShortTimers(s)
 	if usual := sim.DefaultOptions(); s.World.Net != usual.Net {
 		return // latency alone would exceed shorter timers

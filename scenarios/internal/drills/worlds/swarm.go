@@ -142,6 +142,9 @@ func (g *swarm) damage() {
 	long := troubles{Cast: g.Cast}
 	long.damage()
 	f := long.out[0]
+	if f.Kind == sim.DiskLies { // together with the loss of the master it exceeds any budget: see docs/search.md
+		f.Kind = sim.DiskSyncDrop
+	}
 	g.add(step{verb: f.Kind, target: f.Nodes[0], files: f.Text, arg: f.Arg, lasts: g.duration()})
 	if g.Rnd.Chance(1, 2) { // recovery has to read the damage
 		g.next.after = g.brief()
