@@ -31,7 +31,7 @@ const LossPredicted = "loss predicted"
 const dropped = 5 * time.Second
 
 // lazyFlush makes ASYNC_FLUSH leave a tail for a power loss to take.
-func lazyFlush(s *harness.Setup) { steps.SetKey(s, "flushIntervalCommitLog", "5000") }
+func lazyFlush(s *harness.Setup) { steps.SetKey(s, "flushIntervalCommitLog", "15000") }
 
 // spareOne keeps the group writable without one replica.
 func spareOne(s *harness.Setup) { s.Min, s.Count = min(s.Min, 2), min(s.Count, 2) }
