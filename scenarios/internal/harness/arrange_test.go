@@ -145,7 +145,15 @@ func TestPlanWithoutFaults(t *testing.T) {
 		if d.Pure != nil {
 			continue
 		}
-		if _, _, err := Execute(d, 1, RunOptions{Plan: &sim.Plan{}}); err != nil {
+		drawn, err := Drawn(d, 1, nil)
+		if err != nil {
+			t.Fatalf("%s: %v", d.ID, err)
+		}
+		plan := &sim.Plan{}
+		for _, o := range drawn {
+			plan.Settings = append(plan.Settings, sim.Setting(o))
+		}
+		if _, _, err := Execute(d, 1, RunOptions{Plan: plan}); err != nil {
 			t.Errorf("%s: %v", d.ID, err)
 		}
 	}
