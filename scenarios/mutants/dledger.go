@@ -13,7 +13,7 @@ var _ = add(
 		Name: "raft-shows-uncommitted", Rule: "P7",
 		Why:  "the leader acknowledges and shows what only it has stored",
 		File: "node/broker/internal/dledger/commit.go",
-		Old:  "end := w.at(m.confirmed).End;", New: "end := w.last().End;",
+		Old:  "end := w.at(w.confirmed).End;", New: "end := w.last().End;",
 		Drills: []string{"F3"},
 	},
 	Mutant{
@@ -27,14 +27,14 @@ var _ = add(
 		Name: "raft-votes-below-floor", Rule: "P17",
 		Why:  "a wiped member that has not caught up judges candidates by its own short log",
 		File: "node/broker/internal/dledger/recovery.go",
-		Old:  "m.window.vote.Intact || m.reachesFloor(last)", New: "true",
+		Old:  "m.window.vote.Intact || m.peers.reachesFloor(last)", New: "true",
 		Drills: []string{"M-wiped-voter"},
 	},
 	Mutant{
 		Name: "raft-backup-unnoticed", Rule: "P1",
 		Why:  "a member that was restored from a backup keeps its full vote",
 		File: "node/broker/internal/dledger/follower.go",
-		Old:  "commit > m.window.last().Index && m.window.vote.Intact", New: "false",
+		Old:  "commit > f.window.last().Index && f.window.vote.Intact", New: "false",
 		Drills: []string{"M-raft-catch-up"},
 	},
 	Mutant{

@@ -32,7 +32,7 @@ func (m *Member) unwritable() *replog.Refusal {
 		return refuseFull
 	case m.handover.to != nil:
 		return refuseHandover
-	case 1+m.Reachable() < m.majority():
+	case 1+m.peers.countReachable() < m.peers.majority():
 		return refuseMinority
 	}
 	return nil
@@ -64,7 +64,7 @@ func (m *Member) CurrentEpoch() ha.MasterEpoch {
 }
 
 // GroupLevel is the feature level of the newest confirmed entry.
-func (m *Member) GroupLevel() feature.Level { return m.window.at(m.confirmed).Level }
+func (m *Member) GroupLevel() feature.Level { return m.window.at(m.window.confirmed).Level }
 
 // IsMaster reports whether this broker leads and has committed an entry of its term.
 func (m *Member) IsMaster() bool { return m.role.Serving() }

@@ -26,13 +26,9 @@ type fetch struct {
 	next    node.Time // of the next request; a time-out while one is open
 }
 
-// unanchored reports a log that begins inside an entry and does not know its index yet.
-func (m *Member) unanchored() bool { return m.window.last().Index == 0 && m.window.last().End > 0 }
-
 // fetchOffset is the first byte that the follower lacks.
-func (m *Member) fetchOffset() ha.LogOffset {
-	f := &m.follower
-	if start := m.window.at(f.matched).End; f.fetch.partial.start != start {
+func (f *follower) fetchOffset() ha.LogOffset {
+	if start := f.window.at(f.matched).End; f.fetch.partial.start != start {
 		f.fetch.partial = batch{start: start}
 	}
 	return f.fetch.partial.end()
@@ -40,101 +36,100 @@ func (m *Member) fetchOffset() ha.LogOffset {
 
 // SettleFetch asks the leader for the next chunk.
 func (m *Member) SettleFetch() {
-	f, leader := &m.follower.fetch, m.peer(m.leader)
-	if m.follower.matched >= f.target && !m.unanchored() {
+	f, leader := &m.follower.fetch, m.peers.byID(m.leader)
+	if m.follower.matched >= f.target && !m.window.unanchored() {
 		f.partial = batch{}
-	} else if leader != nil && m.raft != nil && m.active() && m.env.Now.Mono >= f.next && !m.congested() {
+	} else if leader != nil && m.raft != nil && m.active() && m.env.Now.Mono >= f.next && !m.follower.congested() {
 		f.next = m.env.Now.Mono.Add(2 * m.o.DLegerElectionTimeout)
-		m.send(leader, frameFetch, envelope{offset: m.fetchOffset()})
+		m.peers.send(leader, frameFetch, envelope{offset: m.follower.fetchOffset()})
 	}
 }
 
 // serveFetch answers from memory, or starts a read.
-func (m *Member) serveFetch(p *peer, off ha.LogOffset) {
-	switch run := m.log.TailRun(off, math.MaxInt64); {
-	case off < m.log.Min():
-		m.send(p, frameExpired, envelope{offset: m.log.Min()})
+func (r *replicator) serveFetch(p *peer, off ha.LogOffset) {
+	switch run := r.log.TailRun(off, math.MaxInt64); {
+	case off < r.log.Min():
+		r.peers.send(p, frameExpired, envelope{offset: r.log.Min()})
 	case run != nil:
-		m.send(p, frameChunk, envelope{index: m.window.commit, offset: off, records: run})
-	case p.read == 0 && off < m.log.Written():
-		p.read = m.env.Disk(&storage.Op{Lane: storage.LaneRead, Kind: storage.OpRead, Gen: m.log.Generation(), Off: off,
-			Max: min(chunkBatches*m.o.HATransferBatchSize, maxPushBytes)}, env.OwnerCatchup)
+		r.peers.send(p, frameChunk, envelope{index: r.window.commit, offset: off, records: run})
+	case p.read == 0 && off < r.log.Written():
+		p.read = r.env.Disk(&storage.Op{Lane: storage.LaneRead, Kind: storage.OpRead, Gen: r.log.Generation(), Off: off,
+			Max: min(chunkBatches*r.o.HATransferBatchSize, maxPushBytes)}, env.OwnerCatchup)
 	}
 }
 
 // chunkRead sends what was read, if this member has been the leader since.
-func (m *Member) chunkRead(r *storage.Result) {
-	for _, p := range m.peers {
-		if p.read != r.Op.ID || !m.role.Master() {
+func (r *replicator) chunkRead(res *storage.Result) {
+	for _, p := range r.peers.all {
+		if p.read != res.Op.ID || !r.role.Master() {
 			continue
 		}
 		p.read = 0
-		if r.Err != nil {
-			m.store.NoteDamage(r)
+		if res.Err != nil {
+			r.store.NoteDamage(res)
 		} else {
-			m.send(p, frameChunk, envelope{index: m.window.commit, offset: r.Op.Off, records: r.Bytes})
+			r.peers.send(p, frameChunk, envelope{index: r.window.commit, offset: res.Op.Off, records: res.Bytes})
 		}
 	}
 }
 
 // receiveChunk appends the entries that a chunk completes.
-func (m *Member) receiveChunk(e envelope) error {
-	f := &m.follower.fetch
-	if e.offset != m.fetchOffset() || m.congested() {
+func (f *follower) receiveChunk(e envelope) error {
+	if e.offset != f.fetchOffset() || f.congested() {
 		return nil
 	}
 	chunk, err := parseBatch(e.offset, e.records)
 	if err != nil {
 		return err
 	}
-	f.next = m.env.Now.Mono
-	if rate := m.o.MaxHATransferByteInSecond; rate > 0 {
-		f.next = f.next.Add(time.Duration(int64(len(e.records)) * int64(time.Second) / rate))
+	f.fetch.next = f.env.Now.Mono
+	if rate := f.o.MaxHATransferByteInSecond; rate > 0 {
+		f.fetch.next = f.fetch.next.Add(time.Duration(int64(len(e.records)) * int64(time.Second) / rate))
 	}
-	b := batch{f.partial.start, append(f.partial.bytes, e.records...), chunk.entries}
-	if b, f.partial = b.split(len(b.entries)); len(b.entries) == 0 {
+	b := batch{f.fetch.partial.start, append(f.fetch.partial.bytes, e.records...), chunk.entries}
+	if b, f.fetch.partial = b.split(len(b.entries)); len(b.entries) == 0 {
 		return nil
 	}
-	if m.unanchored() {
+	if f.window.unanchored() {
 		var first batch
-		if first, b = b.split(1); first.entries[0].Term > m.term() || !m.place(first) {
-			m.cutTornEntry()
+		if first, b = b.split(1); first.entries[0].Term > f.window.term() || !f.place(first) {
+			f.cutTornEntry()
 			return fmt.Errorf("the entry at %d is malformed", first.start)
 		}
-		m.resetWindow(first.entries[0]) // retention cuts only into committed entries
-		m.startRaft()
+		f.window.reset(first.entries[0]) // retention cuts only into committed entries
+		f.raft.startRaft()
 	}
-	prev := m.window.at(m.follower.matched)
-	return m.receiveAppend(&pb.Message{
-		Type: pb.MsgApp.Enum(), From: new(uint64(m.leader)), To: new(uint64(m.id)), Term: new(uint64(e.term)),
+	prev := f.window.at(f.matched)
+	return f.receiveAppend(&pb.Message{
+		Type: pb.MsgApp.Enum(), From: new(uint64(f.raft.leaderID())), To: new(uint64(f.id)), Term: new(uint64(e.term)),
 		Index: new(uint64(prev.Index)), LogTerm: new(uint64(prev.Term)), Commit: new(uint64(e.index)),
 	}, b)
 }
 
 // receiveExpired gives up a log that the leader's retention has passed.
-func (m *Member) receiveExpired(origin ha.LogOffset) {
-	if m.rewriting() || origin <= m.fetchOffset() || int64(origin)%m.o.MappedFileSizeCommitLog != 0 {
+func (f *follower) receiveExpired(origin ha.LogOffset) {
+	if f.rewriting() || origin <= f.fetchOffset() || int64(origin)%f.o.MappedFileSizeCommitLog != 0 {
 		return
 	}
-	if m.log.Min() < m.log.End() {
-		m.env.Emit(event.Event{Kind: event.RebuildNeeded, Broker: m.id, Epoch: m.term(), Off: m.log.End(),
+	if f.log.Min() < f.log.End() {
+		f.env.Emit(event.Event{Kind: event.RebuildNeeded, Broker: f.id, Epoch: f.window.term(), Off: f.log.End(),
 			Text: fmt.Sprintf("the leader's log begins at %d: discarding this log and copying the leader's", origin)})
 	}
-	m.rememberLog()
-	m.follower.origin, m.follower.fetch.next = origin, 0
+	f.raft.rememberLog()
+	f.origin, f.fetch.next = origin, 0
 }
 
 // settleDiscard empties the log and moves it to the leader's first offset, after the vote
 // file says that the store is no longer intact.
-func (m *Member) settleDiscard() {
-	switch f := &m.follower; {
-	case m.log.Cutting() || m.log.Expiring() || m.store.Saving(commitlog.SaveVote):
-	case m.log.Min() < m.log.End():
-		m.log.WantCut(m.log.Min())
+func (f *follower) settleDiscard() {
+	switch {
+	case f.log.Cutting() || f.log.Expiring() || f.store.Saving(commitlog.SaveVote):
+	case f.log.Min() < f.log.End():
+		f.log.WantCut(f.log.Min())
 	default:
-		m.log.WantOrigin(f.origin, "")
-		m.resetWindow(entry{End: f.origin})
+		f.log.WantOrigin(f.origin, "")
+		f.window.reset(entry{End: f.origin})
 		f.origin = 0
-		m.startRaft()
+		f.raft.startRaft()
 	}
 }

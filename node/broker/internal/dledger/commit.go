@@ -8,14 +8,14 @@ import (
 // settleConfirm shows consumers the entries that are committed and durable here.
 func (m *Member) settleConfirm() {
 	w := &m.window
-	if m.rewriting() {
+	if m.follower.rewriting() {
 		return
 	}
-	for m.confirmed < w.commit && w.at(m.confirmed+1).End <= m.log.Durable() {
-		m.confirmed++
+	for w.confirmed < w.commit && w.at(w.confirmed+1).End <= m.log.Durable() {
+		w.confirmed++
 	}
-	w.compact(m.confirmed)
-	if end := w.at(m.confirmed).End; end <= m.log.Durable() {
+	w.compact(w.confirmed)
+	if end := w.at(w.confirmed).End; end <= m.log.Durable() {
 		m.log.ConfirmTo(end)
 	}
 	if m.role.Promoting() && m.log.Confirm() >= m.role.BarrierEnd() {
@@ -29,7 +29,7 @@ func (m *Member) Await(w replog.Waiter) {
 		w.Deadline = m.env.Now.Mono.Add(m.o.SlaveTimeout)
 	}
 	w.Durability = ack.Replicated
-	if len(m.peers) == 0 {
+	if len(m.peers.all) == 0 {
 		w.Durability = ack.Local
 	}
 	m.waiters.Push(w)

@@ -3,7 +3,6 @@ package dledger
 import (
 	"cmp"
 	"fmt"
-	"strings"
 
 	"lockstep/internal/event"
 	"lockstep/node"
@@ -40,8 +39,8 @@ func (m *Member) Conditions() []node.Condition {
 	return []node.Condition{
 		{Name: "store", Ready: true, Writable: true, OK: fault == "", Detail: cmp.Or(fault, damage)},
 		{Name: "voter", Ready: true, Writable: true, OK: m.window.vote.Intact, Detail: m.voterDetail()},
-		{Name: "majority", Ready: true, Writable: true, OK: 1+m.Reachable() >= m.majority(),
-			Detail: fmt.Sprintf("%d of %d members answer, %d are needed%s", 1+m.Reachable(), 1+len(m.peers), m.majority(), m.missing(m.reachable))},
+		{Name: "majority", Ready: true, Writable: true, OK: 1+m.peers.countReachable() >= m.peers.majority(),
+			Detail: fmt.Sprintf("%d of %d members answer, %d are needed%s", 1+m.peers.countReachable(), 1+len(m.peers.all), m.peers.majority(), m.peers.missing((*peer).reachable))},
 		{Name: "role", Ready: true, OK: m.role.Serving() || m.role.Following() && m.leader != 0, Detail: title},
 		{Name: "master", Writable: true, OK: m.role.Serving() && m.handover.to == nil, Detail: title},
 		{Name: "disk", Writable: true, OK: !m.store.OutOfSpace(), Detail: disk},
@@ -56,16 +55,5 @@ func (m *Member) voterDetail() string {
 	case m.raft != nil:
 		return fmt.Sprintf("catching up, at offset %d", m.log.Durable())
 	}
-	return "a new or damaged store joins once every member of dLegerPeers has answered: start them all" + m.missing(func(p *peer) bool { return p.report.known })
-}
-
-// missing lists the peers that are not present, each with its address and the cause.
-func (m *Member) missing(present func(*peer) bool) string {
-	var b strings.Builder
-	for _, p := range m.peers {
-		if !present(p) {
-			fmt.Fprintf(&b, "; %s at %s: %s", p.Name, p.Addr, cmp.Or(p.problem, "no answer"))
-		}
-	}
-	return b.String()
+	return "a new or damaged store joins once every member of dLegerPeers has answered: start them all" + m.peers.missing(func(p *peer) bool { return p.report.known })
 }

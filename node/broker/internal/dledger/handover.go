@@ -39,22 +39,22 @@ const yieldTimeouts = 4
 // is bounded, because it may have the only log that can win.
 func (m *Member) yields() bool {
 	return m.leader == 0 && m.fitness() == impaired && m.env.Now.Mono < m.ledAt.Add(yieldTimeouts*m.o.DLegerElectionTimeout) &&
-		slices.ContainsFunc(m.peers, func(p *peer) bool { return m.reachable(p) && p.status.fitness == fit })
+		slices.ContainsFunc(m.peers.all, func(p *peer) bool { return p.reachable() && p.status.fitness == fit })
 }
 
 // successor is the member that should lead instead of this one, or nil.
 func (m *Member) successor() *peer {
-	ready := func(p *peer) bool { return p.inSync && m.reachable(p) }
-	if p := m.peer(m.preferred); p != nil && ready(p) && p.status.fitness == fit {
+	ready := func(p *peer) bool { return p.inSync && p.reachable() }
+	if p := m.peers.byID(m.preferred); p != nil && ready(p) && p.status.fitness == fit {
 		return p
 	}
 	for want := fit; want > m.fitness(); want-- {
 		id := m.raft.Transferee(func(id uint64, _ tracker.Progress) bool {
-			p := m.peer(ha.BrokerID(id))
+			p := m.peers.byID(ha.BrokerID(id))
 			return ready(p) && p.status.fitness == want
 		})
 		if id != 0 {
-			return m.peer(ha.BrokerID(id))
+			return m.peers.byID(ha.BrokerID(id))
 		}
 	}
 	return nil
@@ -67,7 +67,7 @@ func (m *Member) settleHandover() {
 	if !m.role.Master() {
 		return
 	}
-	if h.to != nil && (now >= h.began.Add(2*timeout) || !m.reachable(h.to)) {
+	if h.to != nil && (now >= h.began.Add(2*timeout) || !h.to.reachable()) {
 		h.to = nil
 	}
 	if h.to == nil && now >= h.retry {

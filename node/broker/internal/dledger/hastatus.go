@@ -14,7 +14,7 @@ func (m *Member) InSync() ha.IDs {
 		return nil
 	}
 	ids := ha.IDs{m.id}
-	for _, p := range m.peers {
+	for _, p := range m.peers.all {
 		if p.inSync {
 			ids = ids.With(p.ID)
 		}
@@ -24,9 +24,9 @@ func (m *Member) InSync() ha.IDs {
 
 // MaxLag is how many bytes the slowest connected follower lacks.
 func (m *Member) MaxLag() (lag int64) {
-	for _, p := range m.peers {
-		if m.role.Serving() && m.reachable(p) {
-			lag = max(lag, int64(m.log.End()-m.acknowledged(p)))
+	for _, p := range m.peers.all {
+		if m.role.Serving() && p.reachable() {
+			lag = max(lag, int64(m.log.End()-m.replicator.acknowledged(p)))
 		}
 	}
 	return lag
@@ -34,9 +34,9 @@ func (m *Member) MaxLag() (lag int64) {
 
 // MaxLagTime is for how long the slowest connected follower has been behind.
 func (m *Member) MaxLagTime() (lag time.Duration) {
-	for _, p := range m.peers {
-		if m.role.Serving() && m.reachable(p) && p.match < p.goal {
-			lag = max(lag, m.env.Now.Mono.Sub(max(p.goalSet, m.electedAt)))
+	for _, p := range m.peers.all {
+		if m.role.Serving() && p.reachable() && p.match < p.goal {
+			lag = max(lag, m.env.Now.Mono.Sub(max(p.goalSet, m.replicator.electedAt)))
 		}
 	}
 	return lag
@@ -45,13 +45,13 @@ func (m *Member) MaxLagTime() (lag time.Duration) {
 // ServeHAStatus answers code 907.
 func (m *Member) ServeHAStatus(_ node.Now, s node.SessionID, f *wire.Frame) {
 	st := wire.HARuntimeInfo{Master: m.role.Serving(), MasterCommitLogMaxOffset: m.log.End(), InSyncSlaveNums: int32(max(len(m.InSync())-1, 0)), Connections: []wire.HAConnectionInfo{}}
-	for _, p := range m.peers {
-		if end := m.acknowledged(p); st.Master && m.reachable(p) {
+	for _, p := range m.peers.all {
+		if end := m.replicator.acknowledged(p); st.Master && p.reachable() {
 			st.Connections = append(st.Connections, wire.HAConnectionInfo{Addr: p.Addr, SlaveAckOffset: end, Diff: int64(m.log.End() - end), InSync: p.inSync, TransferFromWhere: end})
 		}
 	}
-	if p := m.peer(m.leader); p != nil {
-		st.Client = wire.HAClientInfo{MasterAddr: p.Addr, MaxOffset: m.log.End(), MasterFlushOffset: m.log.Confirm(), Activated: m.reachable(p)}
+	if p := m.peers.byID(m.leader); p != nil {
+		st.Client = wire.HAClientInfo{MasterAddr: p.Addr, MaxOffset: m.log.End(), MasterFlushOffset: m.log.Confirm(), Activated: p.reachable()}
 	}
 	m.env.ReplyBody(s, f, st)
 }

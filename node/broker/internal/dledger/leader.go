@@ -32,6 +32,21 @@ type progress struct {
 	inSync  bool
 }
 
+// replicator is the leader's side: it writes entries, sends them and tracks each follower's progress.
+type replicator struct {
+	*replica
+	peers     *peerSet
+	electedAt node.Time
+}
+
+// newTerm forgets the followers' progress when this member is elected.
+func (r *replicator) newTerm() {
+	r.electedAt = r.env.Now.Mono
+	for _, p := range r.peers.all {
+		p.progress = progress{probe: true, goal: r.window.last().Index + 1}
+	}
+}
+
 // Propose closes the records appended since the last entry into a new one. While the
 // disk is busy they accumulate, which is the group commit.
 func (m *Member) Propose() {
@@ -46,104 +61,99 @@ func (m *Member) Propose() {
 }
 
 // appendTrailer ends the open entry.
-func (m *Member) appendTrailer() {
-	prev := m.window.last()
-	e := entry{Index: prev.Index + 1, Term: m.term(), TermStart: m.role.Start(), Log: cmp.Or(prev.Log, storage.RaftLogID(m.store.ID().Nonce|1)), Level: feature.Supported}
-	for _, p := range m.peers {
+func (r *replicator) appendTrailer() {
+	prev := r.window.last()
+	e := entry{Index: prev.Index + 1, Term: r.window.term(), TermStart: r.role.Start(), Log: cmp.Or(prev.Log, storage.RaftLogID(r.store.ID().Nonce|1)), Level: feature.Supported}
+	for _, p := range r.peers.all {
 		e.Level = min(e.Level, max(prev.Level, p.status.level))
 	}
-	at := m.log.Append(m.env.Now, m.systemRecord(storage.RaftTopic, storage.EncodeTrailer(e)))
+	at := r.log.Append(r.env.Now, r.systemRecord(storage.RaftTopic, storage.EncodeTrailer(e)))
 	invariant.That(index(at.QueueOffset) == prev.Index, "entry %d has its trailer at queue offset %d", e.Index, at.QueueOffset)
 	e.End = at.End
-	m.window.entries = append(m.window.entries, e)
+	r.window.entries = append(r.window.entries, e)
 }
 
-func (m *Member) systemRecord(topic string, body []byte) commitlog.Placement {
-	r, err := storage.PrepareRecord(nil, &storage.Draft{
-		Topic: topic, QueueID: storage.MetaQueue, BornMillis: m.env.Now.Wall, BornHost: m.env.StoreHost, StoreHost: m.env.StoreHost,
-		Body: body, PropCRC: m.o.EnabledAppendPropCRC, MaxRecord: m.o.MaxRecordBytes(),
+func (r *replicator) systemRecord(topic string, body []byte) commitlog.Placement {
+	record, err := storage.PrepareRecord(nil, &storage.Draft{
+		Topic: topic, QueueID: storage.MetaQueue, BornMillis: r.env.Now.Wall, BornHost: r.env.StoreHost, StoreHost: r.env.StoreHost,
+		Body: body, PropCRC: r.o.EnabledAppendPropCRC, MaxRecord: r.o.MaxRecordBytes(),
 	})
 	invariant.That(err == nil, "a system record has no stored form: %v", err)
-	return commitlog.Placement{Topic: topic, Queue: storage.MetaQueue, Record: r, System: true}
-}
-
-// sendRaft sends a message to its peer, or tells Raft that it could not.
-func (m *Member) sendRaft(msg *pb.Message) {
-	switch p := m.peer(ha.BrokerID(msg.GetTo())); {
-	case !p.up:
-		m.raft.ReportSent(msg, false)
-	case msg.GetType() == pb.MsgApp:
-		m.push(p, msg)
-	default:
-		m.send(p, frameRaft, envelope{index: p.fetchTo, message: raftnode.Encode(nil, msg)})
-	}
+	return commitlog.Placement{Topic: topic, Queue: storage.MetaQueue, Record: record, System: true}
 }
 
 // push sends an append with the bytes of its entries. If they have left memory, the
 // follower is told to fetch them.
-func (m *Member) push(p *peer, msg *pb.Message) {
+func (r *replicator) push(p *peer, msg *pb.Message) {
 	prev, count := index(msg.GetIndex()), index(len(msg.GetEntries()))
 	if count == 0 && !p.probe {
 		return // the next append or heartbeat carries the commit index
 	}
 	p.probe = false
-	from, to := m.window.at(prev).End, m.window.at(prev+count).End
-	if count > 0 && (to-from > maxPushBytes || m.log.TailRun(from, 1) == nil) {
+	from, to := r.window.at(prev).End, r.window.at(prev+count).End
+	if count > 0 && (to-from > maxPushBytes || r.log.TailRun(from, 1) == nil) {
 		p.fetchTo = max(p.fetchTo, prev+count)
-		m.send(p, frameBehind, envelope{index: p.fetchTo})
+		r.peers.send(p, frameBehind, envelope{index: p.fetchTo})
 		return
 	}
 	msg.Entries = nil // the follower reads them from the trailers
 	body := envelope{offset: from, message: raftnode.Encode(nil, msg)}.body(int(to - from))
 	for from < to {
-		run := m.log.TailRun(from, int64(to-from))
+		run := r.log.TailRun(from, int64(to-from))
 		body, from = append(body, run...), from+ha.LogOffset(len(run))
 	}
-	m.env.Fx.Send(p.out, raftnode.Seal(frameRaft, body))
+	r.env.Fx.Send(p.out, raftnode.Seal(frameRaft, body))
 }
 
-// tickFollowers finds out who has to fetch and who keeps up.
-func (m *Member) tickFollowers() {
-	m.raft.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
-		p := m.peer(ha.BrokerID(id))
+// tick finds out who has to fetch and who keeps up.
+func (r *replicator) tick(n *raftnode.Node) {
+	n.WithProgress(func(id uint64, _ raft.ProgressType, pr tracker.Progress) {
+		p := r.peers.byID(ha.BrokerID(id))
 		if p == nil {
 			return
 		}
 		// Raft never sends again what was acknowledged, even to a member that has lost it.
 		p.match, p.fetchTo = index(pr.Match), max(p.fetchTo, index(pr.Match))
-		if index(pr.Next) <= m.window.first().Index {
-			p.fetchTo = m.window.last().Index
+		if index(pr.Next) <= r.window.first().Index {
+			p.fetchTo = r.window.last().Index
 		}
-		m.trackSync(p)
+		r.trackSync(p)
 	})
 }
 
 // trackSync reports a follower that begins or ceases to keep up. Commits do not depend on it.
-func (m *Member) trackSync(p *peer) {
+func (r *replicator) trackSync(p *peer) {
 	reached := p.match >= p.goal
-	timely := m.env.Now.Mono.Sub(p.goalSet) < m.o.SlaveTimeout
+	timely := r.env.Now.Mono.Sub(p.goalSet) < r.o.SlaveTimeout
 	if reached {
-		p.goal, p.goalSet = m.window.last().Index, m.env.Now.Mono
+		p.goal, p.goalSet = r.window.last().Index, r.env.Now.Mono
 	}
 	was := p.inSync
-	p.inSync = m.reachable(p) && p.status.fitness != ineligible && timely && (was || reached)
+	p.inSync = p.reachable() && p.status.fitness != ineligible && timely && (was || reached)
 	switch {
 	case p.inSync && !was:
-		m.env.Emit(event.Event{Kind: event.SlaveJoined, Broker: p.ID, Epoch: m.term(), Off: m.acknowledged(p)})
+		r.env.Emit(event.Event{Kind: event.SlaveJoined, Broker: p.ID, Epoch: r.window.term(), Off: r.acknowledged(p)})
 	case was && !p.inSync:
-		m.env.Emit(event.Event{Kind: event.SlaveLeft, Broker: p.ID, Epoch: m.term(), Text: cmp.Or(p.problem, "it does not keep up")})
+		r.env.Emit(event.Event{Kind: event.SlaveLeft, Broker: p.ID, Epoch: r.window.term(), Text: cmp.Or(p.problem, "it does not keep up")})
 	}
 }
 
 // acknowledged is the end of a follower's log as far as the leader knows.
-func (m *Member) acknowledged(p *peer) ha.LogOffset {
-	if p.inSync && m.window.has(p.match) {
-		return m.window.at(p.match).End
+func (r *replicator) acknowledged(p *peer) ha.LogOffset {
+	if p.inSync && r.window.has(p.match) {
+		return r.window.at(p.match).End
 	}
-	return min(p.status.end, m.log.End())
+	return min(p.status.end, r.log.End())
 }
 
 // SlaveNeeds reports whether a connected follower still needs bytes below off.
 func (m *Member) SlaveNeeds(off ha.LogOffset) bool {
-	return m.role.Master() && slices.ContainsFunc(m.peers, func(p *peer) bool { return m.reachable(p) && m.acknowledged(p) < off })
+	return m.role.Master() && slices.ContainsFunc(m.peers.all, func(p *peer) bool { return p.reachable() && m.replicator.acknowledged(p) < off })
+}
+
+func (r *replicator) barrier() commitlog.Placement {
+	id := r.store.ID()
+	return r.systemRecord(storage.BarrierTopic, storage.EncodeBarrier(storage.Barrier{
+		Epoch: r.window.term(), Master: r.id, Boot: id.Boot, Store: id.Store, Start: r.log.End(), Clean: true, Recent: r.log.Epochs(),
+	}))
 }

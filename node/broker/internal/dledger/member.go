@@ -3,6 +3,7 @@ package dledger
 import (
 	"fmt"
 
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
 	"lockstep/node"
@@ -22,39 +23,44 @@ const (
 	heartbeatTicks = 2
 )
 
+// replica is the local log and its surroundings, shared by Member, follower and replicator.
+type replica struct {
+	o      *config.Options
+	env    *env.Env
+	role   *role.State
+	log    *commitlog.Log
+	store  *commitlog.Store
+	id     ha.BrokerID
+	window window
+}
+
 // Member is one broker's part in its Raft group.
 type Member struct {
-	o        *config.Options
-	env      *env.Env
-	role     *role.State
-	log      *commitlog.Log
-	store    *commitlog.Store
-	services Services
+	replica
+	services  Services
+	preferred ha.BrokerID
 
-	id, preferred ha.BrokerID
-	group         string // see status.group
-	peers         []*peer
-	inbound       map[node.SessionID]*peer // nil until a hello is accepted; never ranged over
+	raft     *raftnode.Node // nil until recovery allows this member to take part
+	leader   ha.BrokerID    // 0: unknown
+	held     fifo.Queue[heldMessages]
+	nextTick node.Time
+	ledAt    node.Time // the last tick at which a leader was known
 
-	raft      *raftnode.Node // nil until recovery allows this member to take part
-	window    window
-	leader    ha.BrokerID // 0: unknown
-	confirmed index       // committed, and durable here
-	held      fifo.Queue[heldMessages]
-	nextTick  node.Time
-	ledAt     node.Time // the last tick at which a leader was known
-
+	peers       peerSet
 	follower    follower
+	replicator  replicator
 	waiters     fifo.Queue[replog.Waiter]
 	handover    handover
 	stop        stopping
-	electedAt   node.Time
 	wasWritable bool
 }
 
 // Connect sets what this part works with. It comes before any other call.
 func (m *Member) Connect(o *config.Options, e *env.Env, r *role.State, log *commitlog.Log, store *commitlog.Store, s Services) {
 	m.o, m.env, m.role, m.log, m.store, m.services = o, e, r, log, store, s
+	m.peers = peerSet{o: o, env: e, window: &m.window, ownStatus: m.status}
+	m.follower = follower{replica: &m.replica, raft: m}
+	m.replicator = replicator{replica: &m.replica, peers: &m.peers}
 }
 
 // Open takes over the recovered Raft state.
@@ -64,36 +70,30 @@ func (m *Member) Open(r *storage.RaftLog) error {
 		return err
 	}
 	m.id, m.preferred = m.o.DLedgerMember(m.o.DLegerSelfID).ID, m.o.DLedgerMember(m.o.PreferredLeaderID).ID
-	m.group = fmt.Sprintf("%s/%s, Raft group %s, segments of %d bytes", m.o.BrokerClusterName, m.o.BrokerName, m.o.RaftGroup(), m.o.MappedFileSizeCommitLog)
-	m.inbound = map[node.SessionID]*peer{}
+	m.peers.group = fmt.Sprintf("%s/%s, Raft group %s, segments of %d bytes", m.o.BrokerClusterName, m.o.BrokerName, m.o.RaftGroup(), m.o.MappedFileSizeCommitLog)
+	m.peers.inbound = map[node.SessionID]*peer{}
 	w := &m.window
 	for _, p := range members {
 		w.voters = append(w.voters, uint64(p.ID))
 		if p.ID != m.id {
-			m.peers = append(m.peers, &peer{DLedgerPeer: p})
+			m.peers.all = append(m.peers.all, &peer{DLedgerPeer: p})
 		}
 	}
-	m.resetWindow(r.Entries...)
-	m.recordEpochs(r.Entries)
+	m.window.reset(r.Entries...)
+	m.follower.recordEpochs(r.Entries)
 	w.vote = r.Vote
 	w.vote.Intact = r.Vote.Intact && m.store.Claim() == ha.ClaimHolds
 	if term := w.last().Term; term > w.vote.Term { // the entries reached the disk before the vote file
 		w.vote.Term, w.vote.For = term, 0
 	}
-	m.cutTornEntry()
+	m.follower.cutTornEntry()
 	return nil
-}
-
-// resetWindow starts the window at a committed entry.
-func (m *Member) resetWindow(entries ...entry) {
-	first := entries[0].Index
-	m.window.entries, m.window.commit, m.confirmed = entries, first, first
 }
 
 // Settle moves Raft, the role and the confirm offset on, and answers producers.
 func (m *Member) Settle() {
 	if m.active() {
-		m.placePending()
+		m.follower.placePending()
 		m.settleRecovery()
 		if m.env.Now.Mono >= m.nextTick {
 			m.tick()
@@ -114,7 +114,7 @@ func (m *Member) active() bool { return !m.store.Failed() && m.role.Stop() < rol
 // they are no evidence that the others were silent.
 func (m *Member) tick() {
 	m.nextTick = m.env.Now.Mono.Add(m.o.DLegerElectionTimeout / electionTicks)
-	m.tickPeers()
+	m.peers.tick()
 	if m.leader != 0 || m.ledAt == 0 {
 		m.ledAt = m.env.Now.Mono
 	}
@@ -125,7 +125,7 @@ func (m *Member) tick() {
 	m.raft.Tick()
 	m.drain()
 	if m.role.Master() {
-		m.tickFollowers()
+		m.replicator.tick(m.raft)
 	}
 }
 
@@ -143,7 +143,7 @@ func (m *Member) Deadline() node.Time {
 // DiskDone takes the result of a read for a follower, or of the clean-stop mark.
 func (m *Member) DiskDone(r *storage.Result) {
 	if env.OwnerOf(r) == env.OwnerCatchup {
-		m.chunkRead(r)
+		m.replicator.chunkRead(r)
 	} else {
 		m.stopDone(r)
 	}
@@ -152,13 +152,28 @@ func (m *Member) DiskDone(r *storage.Result) {
 // Check runs the assertions.
 func (m *Member) Check() {
 	w := &m.window
-	invariant.That(w.has(m.confirmed) && w.has(w.commit) && m.confirmed <= w.commit, "entries %d to %d, confirmed %d, committed %d", w.first().Index, w.last().Index, m.confirmed, w.commit)
-	invariant.That(m.confirmed-w.first().Index <= keptEntries, "the window keeps %d confirmed entries", m.confirmed-w.first().Index)
-	if m.active() && !m.rewriting() && !m.role.Master() {
+	invariant.That(w.has(w.confirmed) && w.has(w.commit) && w.confirmed <= w.commit, "entries %d to %d, confirmed %d, committed %d", w.first().Index, w.last().Index, w.confirmed, w.commit)
+	invariant.That(w.confirmed-w.first().Index <= keptEntries, "the window keeps %d confirmed entries", w.confirmed-w.first().Index)
+	if m.active() && !m.follower.rewriting() && !m.role.Master() {
 		invariant.That(m.log.End() == w.last().End, "the log ends at %d, its last entry at %d", m.log.End(), w.last().End)
 	}
 }
 
-func (m *Member) term() ha.MasterEpoch { return m.window.vote.Term }
+func (m *Member) status() status {
+	return status{group: m.peers.group, id: m.id, log: m.window.at(m.window.confirmed).Log, level: feature.Supported,
+		term: m.window.term(), last: positionOf(m.window.last()), end: m.log.Durable(), fitness: m.fitness()}
+}
 
-func (m *Member) majority() int { return len(m.window.voters)/2 + 1 }
+// SessionUp records a connection, and reports whether it is still wanted.
+func (m *Member) SessionUp(s node.SessionID) bool { return m.peers.sessionUp(s) }
+
+// SessionDown records the end of a connection, or a dial that failed.
+func (m *Member) SessionDown(s node.SessionID, reason string) { m.peers.sessionDown(s, reason) }
+
+// Reachable counts the other members that answer.
+func (m *Member) Reachable() int { return m.peers.countReachable() }
+
+// Hurry tells the peers of a change in this member's fitness at the next tick.
+func (m *Member) Hurry() { m.peers.hurry() }
+
+func (m *Member) leaderID() ha.BrokerID { return m.leader }

@@ -38,7 +38,7 @@ func (m *Member) startRaft() {
 	})
 	invariant.That(err == nil, "raft does not start: %v", err)
 	m.held, m.follower.matched = fifo.Queue[heldMessages]{}, m.window.commit
-	if len(m.peers) == 0 && m.raft.Campaign() == nil {
+	if len(m.peers.all) == 0 && m.raft.Campaign() == nil {
 		m.drain()
 	}
 }
@@ -55,7 +55,7 @@ func (m *Member) drain() {
 	for m.active() && m.raft.HasReady() {
 		rd := m.raft.Ready()
 		if hard := rd.HardState; !raft.IsEmptyHardState(hard) {
-			if ha.MasterEpoch(hard.GetTerm()) != m.term() {
+			if ha.MasterEpoch(hard.GetTerm()) != m.window.term() {
 				m.follower.newTerm(m.window.commit)
 			}
 			m.saveVote(storage.RaftVote{Term: ha.MasterEpoch(hard.GetTerm()), For: ha.BrokerID(hard.GetVote()), Intact: m.window.vote.Intact})
@@ -67,10 +67,10 @@ func (m *Member) drain() {
 		m.followRole()
 		if m.role.Master() {
 			for range rd.Entries {
-				m.appendTrailer()
+				m.replicator.appendTrailer()
 			}
 		} else if len(rd.Entries) > 0 {
-			m.accept(index(rd.Entries[0].GetIndex()))
+			m.follower.accept(index(rd.Entries[0].GetIndex()))
 		}
 		for _, msg := range rd.Messages {
 			m.route(msg)
@@ -106,6 +106,8 @@ func (m *Member) hold(messages ...*pb.Message) {
 	}
 }
 
+func (m *Member) dropHeld() { m.held = fifo.Queue[heldMessages]{} }
+
 // campaigns reports whether a message opens an election for its sender.
 func campaigns(msg *pb.Message) bool {
 	return msg.GetType() == pb.MsgPreVote || msg.GetType() == pb.MsgPreVoteResp && msg.GetTo() == msg.GetFrom()
@@ -113,7 +115,7 @@ func campaigns(msg *pb.Message) bool {
 
 // releaseHeld delivers the messages whose promises are durable.
 func (m *Member) releaseHeld() {
-	for m.raft != nil && m.held.Len() > 0 && !m.rewriting() && !m.store.Saving(commitlog.SaveVote) && m.held.Front().end <= m.log.Durable() {
+	for m.raft != nil && m.held.Len() > 0 && !m.follower.rewriting() && !m.store.Saving(commitlog.SaveVote) && m.held.Front().end <= m.log.Durable() {
 		m.raft.Deliver(m.held.Pop().messages, m.sendRaft)
 		m.drain()
 	}
@@ -143,14 +145,14 @@ func (m *Member) receiveRaft(p *peer, e envelope) error {
 		if err != nil {
 			return err
 		}
-		return m.receiveAppend(msg, b)
+		return m.follower.receiveAppend(msg, b)
 	case pb.MsgHeartbeat:
-		m.receiveHeartbeat(msg, e.index)
+		m.follower.receiveHeartbeat(msg, e.index)
 		return nil
 	case pb.MsgPreVote, pb.MsgVote:
 		wanted = m.mayVoteFor(position{ha.MasterEpoch(msg.GetLogTerm()), index(msg.GetIndex())})
 	case pb.MsgTimeoutNow, pb.MsgPreVoteResp, pb.MsgVoteResp:
-		wanted = msg.GetReject() || m.eligible() && !m.rewriting()
+		wanted = msg.GetReject() || m.eligible() && !m.follower.rewriting()
 	case pb.MsgAppResp:
 		// A member that rejects what it once acknowledged has to fetch it. Raft would repeat its probe without a pause.
 		at := index(msg.GetIndex())
@@ -165,4 +167,16 @@ func (m *Member) receiveRaft(p *peer, e envelope) error {
 		m.step(msg)
 	}
 	return nil
+}
+
+// sendRaft sends a message to its peer, or tells Raft that it could not.
+func (m *Member) sendRaft(msg *pb.Message) {
+	switch p := m.peers.byID(ha.BrokerID(msg.GetTo())); {
+	case !p.up:
+		m.raft.ReportSent(msg, false)
+	case msg.GetType() == pb.MsgApp:
+		m.replicator.push(p, msg)
+	default:
+		m.peers.send(p, frameRaft, envelope{index: p.fetchTo, message: raftnode.Encode(nil, msg)})
+	}
 }

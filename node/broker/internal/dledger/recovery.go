@@ -39,7 +39,7 @@ func (r *report) add(last position) {
 func (m *Member) settleRecovery() {
 	v := m.window.vote
 	if m.raft == nil && !v.Intact {
-		for _, p := range m.peers {
+		for _, p := range m.peers.all {
 			if !p.report.known {
 				return
 			}
@@ -48,16 +48,16 @@ func (m *Member) settleRecovery() {
 		v.For = m.id
 		m.follower.newTerm(m.window.commit)
 	}
-	if !v.Intact && !m.rewriting() && m.floorDurable() {
+	if !v.Intact && !m.follower.rewriting() && m.floorDurable() {
 		v.Intact = true
-		m.Hurry()
+		m.peers.hurry()
 	}
 	m.saveVote(v)
 	if m.raft == nil {
 		m.startRaft()
 	}
 	if m.follower.origin != 0 {
-		m.settleDiscard()
+		m.follower.settleDiscard()
 	}
 	if v.Intact && m.store.Claim() == ha.ClaimBroken && m.store.Saved(commitlog.SaveVote) {
 		m.store.RestoreClaim()
@@ -68,22 +68,24 @@ func (m *Member) settleRecovery() {
 func (m *Member) floorDurable() bool {
 	for _, e := range slices.Backward(m.window.entries) {
 		if e.End <= m.log.Durable() {
-			return m.reachesFloor(positionOf(e))
+			return m.peers.reachesFloor(positionOf(e))
 		}
 	}
 	return false
 }
 
-func (m *Member) reachesFloor(last position) bool {
-	return !slices.ContainsFunc(m.peers, func(p *peer) bool { return last.before(p.report.last) })
+func (ps *peerSet) reachesFloor(last position) bool {
+	return !slices.ContainsFunc(ps.all, func(p *peer) bool { return last.before(p.report.last) })
 }
 
 // mayVoteFor reports whether Raft may judge a candidate by this member's own log.
-func (m *Member) mayVoteFor(last position) bool { return m.window.vote.Intact || m.reachesFloor(last) }
+func (m *Member) mayVoteFor(last position) bool {
+	return m.window.vote.Intact || m.peers.reachesFloor(last)
+}
 
 // eligible reports whether this member may become the leader.
 func (m *Member) eligible() bool {
-	return m.window.vote.Intact && !m.unanchored() && m.store.Suspect() == "" && m.role.Stop() == role.StopNot
+	return m.window.vote.Intact && !m.window.unanchored() && m.store.Suspect() == "" && m.role.Stop() == role.StopNot
 }
 
 // lostEntries begins a recovery because the leader holds an acknowledgement beyond this log.
@@ -93,7 +95,7 @@ func (m *Member) lostEntries(acknowledged index) {
 	if m.role.Master() {
 		m.LoseRole("the log has lost entries")
 	}
-	m.saveVote(storage.RaftVote{Term: m.term(), For: m.window.vote.For})
+	m.saveVote(storage.RaftVote{Term: m.window.term(), For: m.window.vote.For})
 	m.raft, m.leader = nil, 0
 }
 
@@ -101,10 +103,10 @@ func (m *Member) lostEntries(acknowledged index) {
 // knows what it held, so it need not wait for reports.
 func (m *Member) rememberLog() {
 	last := positionOf(m.window.last())
-	for _, p := range m.peers {
+	for _, p := range m.peers.all {
 		if p.report.last.before(last) {
 			p.report = report{true, last}
 		}
 	}
-	m.saveVote(storage.RaftVote{Term: m.term(), For: m.window.vote.For})
+	m.saveVote(storage.RaftVote{Term: m.window.term(), For: m.window.vote.For})
 }

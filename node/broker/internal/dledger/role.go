@@ -5,7 +5,6 @@ import (
 
 	"lockstep/internal/event"
 	"lockstep/internal/invariant"
-	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/replog"
 	"lockstep/node/broker/internal/role"
 	"lockstep/storage"
@@ -13,7 +12,7 @@ import (
 
 // followRole makes Raft's leader the master. A follower stays a slave during an election.
 func (m *Member) followRole() {
-	term := m.term()
+	term := m.window.term()
 	if m.role.Master() && (m.leader != m.id || m.role.Epoch() != term) {
 		reason := "a majority of the group does not answer"
 		if m.role.Epoch() != term {
@@ -39,39 +38,30 @@ func (m *Member) followRole() {
 
 // promote opens the term's first entry with the epoch's barrier record.
 func (m *Member) promote() {
-	invariant.That(!m.rewriting() && m.log.End() == m.window.last().End, "elected while the log is being truncated")
-	term := m.term()
+	invariant.That(!m.follower.rewriting() && m.log.End() == m.window.last().End, "elected while the log is being truncated")
+	term := m.window.term()
 	m.role.Take(role.Master, term)
 	m.role.Enter(role.Barrier)
-	m.handover, m.electedAt = handover{}, m.env.Now.Mono
-	for _, p := range m.peers {
-		p.progress = progress{probe: true, goal: m.window.last().Index + 1}
-	}
+	m.handover = handover{}
+	m.replicator.newTerm()
 	m.env.Emit(event.Event{Kind: event.PromotionBegun, Broker: m.id, Epoch: term, Off: m.log.End()})
-	barrier := m.barrier()
+	barrier := m.replicator.barrier()
 	if rest, blank := storage.NeedsBlank(m.log.End(), barrier.Record.Size(), m.o.MappedFileSizeCommitLog); blank {
 		m.log.AppendBlank(rest)
-		barrier = m.barrier() // it names its own offset
+		barrier = m.replicator.barrier() // it names its own offset
 	}
 	at := m.log.Append(m.env.Now, barrier)
 	m.role.SetBarrier(at.Log, at.End)
 	m.env.Emit(event.Event{Kind: event.BarrierAppended, Broker: m.id, Epoch: term, Off: at.Log, Off2: at.End})
-	m.recordEpochs([]entry{{Term: term, TermStart: at.Log}})
-}
-
-func (m *Member) barrier() commitlog.Placement {
-	id := m.store.ID()
-	return m.systemRecord(storage.BarrierTopic, storage.EncodeBarrier(storage.Barrier{
-		Epoch: m.term(), Master: m.id, Boot: id.Boot, Store: id.Store, Start: m.log.End(), Clean: true, Recent: m.log.Epochs(),
-	}))
+	m.follower.recordEpochs([]entry{{Term: term, TermStart: at.Log}})
 }
 
 // serve opens the master for clients. Its first entry is committed, and so is all before.
 func (m *Member) serve() {
 	m.role.Enter(role.Serving)
 	m.env.Changed()
-	m.env.Emit(event.Event{Kind: event.RoleApplied, Broker: m.id, Epoch: m.term(), Text: "master"})
-	m.env.Emit(event.Event{Kind: event.Serving, Broker: m.id, Epoch: m.term(), Off: m.role.BarrierEnd()})
+	m.env.Emit(event.Event{Kind: event.RoleApplied, Broker: m.id, Epoch: m.window.term(), Text: "master"})
+	m.env.Emit(event.Event{Kind: event.Serving, Broker: m.id, Epoch: m.window.term(), Off: m.role.BarrierEnd()})
 	m.announceRole()
 }
 
@@ -87,7 +77,7 @@ func (m *Member) LoseRole(reason string) {
 		m.services.Producers.Answer(m.env.Now, m.waiters.Pop(), replog.SlaveTimeout)
 	}
 	m.env.Emit(event.Event{Kind: event.Demoted, Broker: m.id, Epoch: was.Epoch(), Text: reason})
-	m.cutTornEntry()
+	m.follower.cutTornEntry()
 	m.announceRole()
 }
 

@@ -24,7 +24,7 @@ func (m *Member) BeginStop() {
 	m.flushOffsets()
 	m.role.SetStop(role.StopSet)
 	if m.role.Master() {
-		m.stop = stopping{deadline: m.env.Now.Mono.Add(m.o.HandoverTimeout), led: m.term()}
+		m.stop = stopping{deadline: m.env.Now.Mono.Add(m.o.HandoverTimeout), led: m.window.term()}
 		m.handover.retry = 0
 	}
 }
@@ -32,7 +32,7 @@ func (m *Member) BeginStop() {
 // needed reports whether a stopping leader should stay: to commit, or to vote for its successor.
 func (m *Member) needed() bool {
 	switch {
-	case m.env.Now.Mono >= m.stop.deadline || 1+m.Reachable() < m.majority():
+	case m.env.Now.Mono >= m.stop.deadline || 1+m.peers.countReachable() < m.peers.majority():
 		return false
 	case m.role.Master():
 		return m.handover.to != nil || m.log.Confirm() < m.log.End()

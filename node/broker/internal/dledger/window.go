@@ -1,9 +1,13 @@
 package dledger
 
 import (
+	"fmt"
+	"slices"
+
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 
+	"lockstep/internal/ha"
 	"lockstep/storage"
 )
 
@@ -17,10 +21,11 @@ const keptEntries = 256
 
 // window holds the positions of the newest entries, and is Raft's view of the log.
 type window struct {
-	entries []entry // consecutive; the first is committed and counts as compacted
-	commit  index
-	vote    storage.RaftVote
-	voters  []uint64
+	entries   []entry // consecutive; the first is committed and counts as compacted
+	commit    index
+	confirmed index // committed, and durable here
+	vote      storage.RaftVote
+	voters    []uint64
 }
 
 func (w *window) first() entry     { return w.entries[0] }
@@ -83,4 +88,26 @@ func toRaft(entries []entry) []*pb.Entry {
 		out[i] = &pb.Entry{Index: new(uint64(e.Index)), Term: new(uint64(e.Term))}
 	}
 	return out
+}
+
+func (w *window) term() ha.MasterEpoch { return w.vote.Term }
+
+// reset starts the window at a committed entry.
+func (w *window) reset(entries ...entry) {
+	first := entries[0].Index
+	w.entries, w.commit, w.confirmed = entries, first, first
+}
+
+// unanchored reports a log that begins inside an entry and does not know its index yet.
+func (w *window) unanchored() bool { return w.last().Index == 0 && w.last().End > 0 }
+
+// sameOffsets checks that entries with equal index and term lie at equal offsets.
+func (w *window) sameOffsets(prev index, b batch) error {
+	differs := func(e entry) bool {
+		return w.has(e.Index) && w.at(e.Index).Term == e.Term && w.at(e.Index) != e
+	}
+	if w.at(prev).End != b.start || slices.ContainsFunc(b.entries, differs) {
+		return fmt.Errorf("the leader has other records around entry %d: move this store directory away and start empty", prev)
+	}
+	return nil
 }
