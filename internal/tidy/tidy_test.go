@@ -31,6 +31,7 @@ func TestRepository(t *testing.T) {
 		problems = append(problems, CheckImports(f)...)
 	}
 	problems = append(problems, CheckPackageDocs(files)...)
+	problems = append(problems, CheckMethods(files)...)
 	typed, err := CheckTyped(root, files)
 	if err != nil {
 		t.Fatal(err)
