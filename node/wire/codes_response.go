@@ -71,6 +71,10 @@ const (
 	CodeRegistersFull    int32 = 19003 // LOCKSTEP_REGISTERS_FULL: no room for another register; nothing was done
 )
 
+// RemarkHeldBySlave goes with the success of an offset commit that a classic slave keeps
+// in memory. Unlike a master's answer, it promises no durability.
+const RemarkHeldBySlave = "held by a slave until the master returns"
+
 // RemarkNotEnoughReplicas is the remark that goes with CodeSystemError when a
 // send was refused before it was stored.
 const RemarkNotEnoughReplicas = "in-sync replicas not enough"

@@ -9,6 +9,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker"
 	"lockstep/node/client"
+	"lockstep/node/wire"
 )
 
 // Watchers commit how far they have read, as stock consumers do. A commit that was
@@ -78,7 +79,7 @@ func (w *watcher) committedNow(o *client.Outcome) {
 		q = &committed{done: -1}
 		w.l.Offsets[t.name] = q
 	}
-	if o.Status == client.Done {
+	if o.Status == client.Done && o.Remark != wire.RemarkHeldBySlave {
 		t.stored, q.done = o.Offset, o.Offset
 	}
 	if o.Status != client.Done || o.UnknownTries() > 0 {

@@ -45,7 +45,7 @@ func (md *Tables) holdCommit(s node.SessionID, f *wire.Frame, h *wire.UpdateOffs
 	}
 	md.commitCount++
 	md.held[k] = heldOffset{h.CommitOffset, md.meta.offset(k.OffsetKey, k.queue)}
-	md.env.Reply(s, f, wire.CodeSuccess, "", nil, nil)
+	md.env.Reply(s, f, wire.CodeSuccess, wire.RemarkHeldBySlave, nil, nil)
 }
 
 // SlaveCommits encodes one batch of the commits that the log lacks. It drops those that
