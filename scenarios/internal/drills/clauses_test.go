@@ -153,20 +153,20 @@ func TestClientsMoveClausesFail(t *testing.T) {
 
 // TestRecoveryClausesFail: a stage that comes late, or never, is told.
 func TestRecoveryClausesFail(t *testing.T) {
-	elect, role, success := clauseOf(t, "A3", "elected within one scan"), clauseOf(t, "A3", "role and route in their windows"), clauseOf(t, "A3", "first success in its window")
-	s := harness.StandardSetup() // time-out 10 s, scan 5 s
+	elect, role, success := clauseOf(t, "A3", "elected when due"), clauseOf(t, "A3", "role and route in their windows"), clauseOf(t, "A3", "first success in its window")
+	s := harness.StandardSetup() // time-out 10 s
 	s.Lease = broker.LeaseOff
 	for _, c := range []struct {
 		name                           string
 		elected, serving, route, acked int64 // seconds after the fault, 0 never
 		elect, role, success           bool
 	}{
-		{"in time", 16, 17, 19, 29, true, true, true},
-		{"elected late", 18, 17, 19, 29, false, true, true},
-		{"role late", 16, 19, 19, 29, true, false, true},
-		{"route late", 16, 17, 21, 29, true, false, true},
-		{"no success", 16, 17, 19, 0, true, true, false},
-		{"success late", 16, 17, 19, 31, true, true, false},
+		{"in time", 11, 12, 14, 29, true, true, true},
+		{"elected late", 13, 12, 14, 29, false, true, true},
+		{"role late", 11, 14, 14, 29, true, false, true},
+		{"route late", 11, 12, 16, 29, true, false, true},
+		{"no success", 11, 12, 14, 0, true, true, false},
+		{"success late", 11, 12, 14, 31, true, true, false},
 		{"nothing", 0, 0, 0, 0, false, false, false},
 	} {
 		r := seen(s, nil)

@@ -28,7 +28,7 @@ var required = map[string][]clause{
 	"A3": {
 		{"no election before last heartbeat + time-out", "not before the heartbeat time-out"},
 		{"committed with set = {new}", "set of the new epoch is its master"},
-		{"committed at most one scan later", "elected within one scan"},
+		{"elected at once after an exit, else at the deadline", "elected when due"},
 		{"role by T+18, route by T+20", "role and route in their windows"},
 		{"first client success", "clients succeed again"},
 		{"first client success by T+30", "first success in its window"},
@@ -40,7 +40,7 @@ var required = map[string][]clause{
 		{"not writable until a replica has re-entered", "not writable below the floor"},
 		{"no election before last heartbeat + time-out", "not before the heartbeat time-out"},
 		{"committed with set = {new}", "set of the new epoch is its master"},
-		{"committed at most one scan later", "elected within one scan"},
+		{"elected at once after an exit, else at the deadline", "elected when due"},
 		{"role and route as in A3", "role and route in their windows"},
 		{"first client success", "clients succeed again"},
 		{"in-flight sends as in A3", "in-flight sends are sorted"},
@@ -225,6 +225,26 @@ var required = map[string][]clause{
 		{"joining succeeds under load", "joins within a bounded time"},
 		{"stalls acks by milliseconds", "acks stall for milliseconds"},
 		{"under load", "load never paused"},
+		{"no loss", steps.NoLoss.Name},
+	},
+	"P-lan-profile": {
+		{"a silent master is replaced in 3 s", "writable in time"},
+		{"no loss", steps.NoLoss.Name},
+	},
+	"P-looks-dead": {
+		{"only all-in-sync skips the lease", "early only under all-in-sync"},
+		{"lock grants wait for the set", "no second lock owner"},
+	},
+	"P-looks-dead-count": {
+		{"only all-in-sync skips the lease", "early only under all-in-sync"},
+		{"lock grants wait for the set", "no second lock owner"},
+	},
+	"P-repeated-exits": {
+		{"writable within 1 s of each exit", "writable in time"},
+		{"no loss", steps.NoLoss.Name},
+	},
+	"P-reset-connections": {
+		{"a reset alone elects nobody", "epoch unchanged"},
 		{"no loss", steps.NoLoss.Name},
 	},
 	"P-expired-prefix-bootstrap": {
