@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"lockstep/checker"
+	"lockstep/internal/prng"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/steps"
@@ -16,7 +17,12 @@ var _ = harness.Register(theme, sendBackFailover)
 var sendBackFailover = &harness.Drill{
 	ID: "M-send-back", Name: "send-back",
 	Story: "A Go consumer, which takes any answer as success, sends a message back to every broker while the master dies. Each answer has its copy in the retry topic.",
-	Pin:   steps.QuickFailover,
+	Pin: func(rnd *prng.Source, s *harness.Setup) {
+		steps.QuickFailover(rnd, s)
+		if rnd.Chance(1, 2) { // a slave that forwards never has to refuse
+			steps.SetKey(s, "forwardToMaster", "false")
+		}
+	},
 	Begin: func(r *harness.Run) {
 		r.Post = r.AddPostman()
 		r.Stage("send-back", func(f *sim.Fault) {
