@@ -240,13 +240,23 @@ func (ms *Master) SettleSessions() {
 	for i := len(ms.replicas) - 1; i >= 0; i-- {
 		r := ms.replicas[i]
 		late := ms.env.Now.Mono >= r.heard.Add(ms.o.HAHousekeepingInterval)
-		if late || r.phase < replicaWelcomed || r.misplaced {
+		if late || r.phase < replicaWelcomed || r.misplaced || ms.epochExpired(r) {
 			ms.settleSession(r, late)
 		}
 	}
 	if ms.idlers.count > 0 {
 		ms.settleIdlers()
 	}
+}
+
+// epochExpired reports whether retention has removed the epoch of a slave's position.
+// Nothing can be sent to that slave, not even a heartbeat.
+func (ms *Master) epochExpired(r *replica) bool {
+	if r.phase != replicaStarted || r.sent >= ms.log.Min() {
+		return false
+	}
+	_, _, ok := ms.log.Epochs().At(r.sent, ms.log.End())
+	return !ok
 }
 
 // settleSession answers a slave that has greeted, and ends what leads nowhere.
@@ -256,6 +266,8 @@ func (ms *Master) settleSession(r *replica, late bool) {
 		ms.welcome(r)
 	case r.misplaced:
 		ms.misplaced(r)
+	case ms.epochExpired(r):
+		ms.closeReplica(r, "the log was expired below the slave's position")
 	case r.phase == replicaSilent && ms.env.Now.Mono >= r.heard.Add(HelloTimeout):
 		ms.turnAway(r, fmt.Sprintf("no Hello within %v", HelloTimeout))
 	case late: // also of a slave that waits for a promotion: it has given up by now
