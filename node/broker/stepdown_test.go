@@ -39,3 +39,24 @@ func TestStepDownWaitsForTheSet(t *testing.T) {
 		t.Error("nobody took over, and the old master is no candidate")
 	}
 }
+
+func TestIsolatedMasterStepsDownOnlyWithoutLoss(t *testing.T) {
+	for _, allInSync := range []bool{true, false} {
+		w := started(t, 3, func(_ int, o *Options) { o.AllAckInSyncStateSet = allInSync })
+		m := w.master()
+		handsOver := func() bool {
+			m.fact(m.life, func(node.Now) { m.b.authority.TakeAdvice(wire.HealthAdvice{Advised: true, Isolated: true}) })
+			return m.b.authority.Inspect().HandsOver
+		}
+		if handsOver() {
+			t.Fatal("a master with slaves hands over")
+		}
+		for _, slave := range w.slaves() {
+			slave.paused = true
+		}
+		w.run(m.o.HAMaxTimeSlaveNotCatchup + 2*m.o.CheckSyncStateSetPeriod)
+		if got := handsOver(); got != allInSync {
+			t.Errorf("allAckInSyncStateSet=%v: hands over is %v", allInSync, got)
+		}
+	}
+}

@@ -75,6 +75,7 @@ type Controller struct {
 	dials    uint64 // of this life, for session ids
 
 	seen     map[memberKey]*observation
+	contact  node.Time   // newest contact with any broker; 0 none
 	pending  []*proposal // in order of proposal
 	sequence uint64
 	reads    []*read // waiting for a read barrier, in order of arrival

@@ -22,6 +22,7 @@ type leadership struct {
 	watches      map[Key]*watch
 	grants       uint64    // lease grants given, for generations
 	transferring bool      // a stop hands leadership on
+	nextTransfer node.Time // no transfer for lack of brokers before
 	changeAt     node.Time // next proposal of a membership change not before
 	// calm: the last look at groups and controllers found nothing to do and nothing that
 	// time alone would bring; only the scan, or news, can change that.
@@ -49,6 +50,8 @@ type watch struct {
 	fenced   ha.Authority // authority whose holder confirmed to have stopped
 	fencedAt node.Time    // when that became known
 	lostAt   node.Time    // when a later life of the master was first seen; 0 while there is none
+
+	isolation isolation
 
 	probe   probe
 	notices []*notice // ascending by broker id
@@ -287,6 +290,7 @@ func (c *Controller) heartbeat(now node.Now, id node.SessionID, f *wire.Frame) {
 		c.reply(id, f, answer{code: wire.CodeInvalidRequest, remark: "Heart beat with empty brokerId"})
 		return
 	}
+	c.noteHeartbeat(now.Mono, &h)
 	k := memberKey{Key{h.ClusterName, h.BrokerName}, h.BrokerID}
 	rec := c.state.group(k.Key)
 	var m *Member
@@ -347,6 +351,7 @@ func (c *Controller) answerHeartbeat(now node.Now, id node.SessionID, f *wire.Fr
 	if c.lead != nil {
 		r.Again = c.lead.watch(Key{h.ClusterName, h.BrokerName}).awaited.Has(h.BrokerID)
 		r.HealthAdvice = c.advise(now.Mono, Key{h.ClusterName, h.BrokerName}, h.BrokerID)
+		r.Isolated = c.adviseIsolated(now.Mono, Key{h.ClusterName, h.BrokerName}, h.BrokerID)
 	}
 	c.reply(id, f, answer{ext: wire.EncodeExt(r), remark: "Heart beat success"})
 }

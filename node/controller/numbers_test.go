@@ -216,7 +216,7 @@ func TestAbsurdRaftNumbers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := c.receiveRaft(s, body); err == nil || !strings.Contains(err.Error(), "terms and indexes are 0 to") {
+		if err := c.receiveRaft(c.settled, s, body); err == nil || !strings.Contains(err.Error(), "terms and indexes are 0 to") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -45,7 +45,8 @@ type session struct {
 	dialed bool   // this node dialled
 	raftID uint64 // of an inbound raft session, once verified
 
-	level feature.Level // announced on an inbound raft session
+	level        feature.Level // announced on an inbound raft session
+	contactSince node.Time     // since when the peer reports contact with brokers; 0 while it does not
 }
 
 func (c *Controller) addPeers() {
@@ -237,7 +238,7 @@ func (c *Controller) peerFrame(now node.Now, id node.SessionID, s *session, f *w
 	case kind == frameRaft && !s.dialed && s.raftID != 0 && c.rn != nil:
 		s.peer.spokeAt = now.Mono
 		c.tickIdle(now.Mono)
-		return c.receiveRaft(s, payload)
+		return c.receiveRaft(now.Mono, s, payload)
 	case kind == frameRaft && !s.dialed:
 		return errNotGreeted
 	}

@@ -190,13 +190,13 @@ func (c *Controller) ready() bool {
 
 // sendRaft sends m to its peer, or tells raft that it could not.
 func (c *Controller) sendRaft(m *pb.Message) {
-	c.rn.ReportSent(m, c.sendPeer(m.GetTo(), c.announceLevel(raftnode.Encode(raftnode.NewBody(0), m))))
+	c.rn.ReportSent(m, c.sendPeer(m.GetTo(), c.announceContact(m, c.announceLevel(raftnode.Encode(raftnode.NewBody(0), m)))))
 }
 
 // receiveRaft steps a message of a verified peer. The message may still be
 // anything: its end points must be the session's, and it may not claim that this
 // node holds what it does not.
-func (c *Controller) receiveRaft(s *session, body []byte) error {
+func (c *Controller) receiveRaft(now node.Time, s *session, body []byte) error {
 	m, err := raftnode.Decode(body, s.raftID, c.raftID)
 	if err != nil {
 		return err
@@ -223,5 +223,6 @@ func (c *Controller) receiveRaft(s *session, body []byte) error {
 	if err := c.rn.Step(m); err != nil {
 		return nil
 	}
+	c.considerTransfer(now, s, m)
 	return nil
 }

@@ -78,6 +78,7 @@ func (c *Controller) request(now node.Now, id node.SessionID, f *wire.Frame) {
 		c.heartbeat(now, id, f)
 		return
 	case wire.ReqGetControllerMetadata:
+		c.noteLookup(now.Mono, f)
 		c.metadata(id, f)
 		return
 	}

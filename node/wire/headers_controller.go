@@ -60,6 +60,12 @@ type MasterView struct {
 	PolicyWanted bool `ext:"lsPolicyWanted"`
 }
 
+// LeaderLookup is the optional header of a broker's ReqGetControllerMetadata.
+type LeaderLookup struct {
+	// Unregistered: the broker sends no heartbeats yet, so this is its only sign of life.
+	Unregistered bool `ext:"lsUnregistered"`
+}
+
 // BrokerHeartbeat is the header of code 904, to controllers and name servers.
 // One-way from Java; between Lockstep nodes it is answered with HeartbeatResponse.
 type BrokerHeartbeat struct {

@@ -33,6 +33,8 @@ type HealthAdvice struct {
 	Successor ha.BrokerID `ext:"lsSuccessor"`
 	// StepDown tells the master that Successor is in better health.
 	StepDown bool `ext:"lsStepDown"`
+	// Isolated tells the master that no slave reaches it, and that they could write without it.
+	Isolated bool `ext:"lsIsolated"`
 	// Verify asks a slave to try the read that fails on its master.
 	Verify string `ext:"lsVerify"`
 }

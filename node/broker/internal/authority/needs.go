@@ -23,6 +23,7 @@ type Quorum interface {
 	AdoptSet(set ha.IDs, epoch ha.SetEpoch)
 	AlterAnswer(s node.SessionID, f *wire.Frame) bool
 	DropSet()
+	InSync() int
 	Least() int
 	Members() ha.IDs
 	SetEpoch() ha.SetEpoch

@@ -166,7 +166,7 @@ func (ln *Link) lookup() {
 	for _, c := range g.conns {
 		if c.Up && (!c.lookup.Open || c.lookup.Expired(ln.env.Now.Mono, ln.o.ControllerRequestTimeout)) {
 			c.lookup.Begin(ln.env.NextOpaque(), c.Session, ln.env.Now.Mono)
-			ln.env.Request(c.Session, c.lookup.Opaque, wire.ReqGetControllerMetadata, nil, nil)
+			ln.env.Request(c.Session, c.lookup.Opaque, wire.ReqGetControllerMetadata, wire.LeaderLookup{Unregistered: !g.registered}, nil)
 			asked = true
 			c.Ask(ln.env.Now.Mono)
 		}

@@ -15,6 +15,7 @@ import (
 // leader knows every member's health and advises it in heartbeat answers. On the first
 // such answer the master stops admitting writes. On a later one, when the set has its
 // whole log, it gives up its authority as in a graceful stop (P20) and keeps running.
+// A master that no slave reaches cannot drain, and gives up on the first answer.
 //
 // The times need no deadline of their own: heartbeats wake the broker.
 type stepDown struct {
@@ -51,6 +52,9 @@ func (au *Authority) TakeAdvice(a wire.HealthAdvice) {
 	au.store.Verify(storage.Probe(a.Verify))
 	timeout := max(au.o.HandoverTimeout, 3*au.o.BrokerHeartbeatInterval)
 	switch {
+	case a.Isolated && au.mayStepDownIsolated():
+		s.drainEnd, s.asideEnd = 0, now.Add(timeout)
+		au.LoseRole("no slave reaches this master: handing over")
 	case !a.StepDown || !au.mayStepDownFor(a.Successor):
 		s.drainEnd = 0
 	case now >= s.retry:
@@ -73,4 +77,11 @@ func (au *Authority) TakeAdvice(a wire.HealthAdvice) {
 func (au *Authority) mayStepDownFor(successor ha.BrokerID) bool {
 	return au.role.Master() && au.role.Stop() == role.StopNot && au.store.Health() != wire.HealthGood &&
 		(au.quorum.Members().Has(successor) || au.env.Policy.Kind == ack.AllInSyncSet)
+}
+
+// mayStepDownIsolated reports whether this master lacks the slaves to write, and its policy
+// has put every acknowledged record on a slave.
+func (au *Authority) mayStepDownIsolated() bool {
+	policy := au.env.Policy.Stated()
+	return au.role.Serving() && au.role.Stop() == role.StopNot && (policy == ha.AckAll || policy >= 2) && au.quorum.InSync() < au.Floor()
 }

@@ -419,3 +419,9 @@ func (qm *Quorum) SetEpoch() ha.SetEpoch { return qm.set.epoch }
 
 // Least is the size of the smallest set that may be committed (P3).
 func (qm *Quorum) Least() int { return qm.set.least() }
+
+// InSync counts the replicas that keep up, with the master. The committed set may be larger.
+func (qm *Quorum) InSync() int {
+	want, _ := qm.desired()
+	return len(want)
+}
