@@ -143,10 +143,9 @@ func (g *swarm) lasting() {
 	}
 	switch g.Rnd.Intn(4) {
 	case 0:
-		// A master or leader that still reaches the controllers keeps its role: see the limits in docs/search.md.
 		far := harness.Pick(g.Rnd, servers, controllers, everyNode)
-		if target == successor && g.Rnd.Chance(1, 2) {
-			far = master
+		if g.Rnd.Chance(1, 2) { // a partial partition: the target still reaches the controllers
+			far = map[string]string{successor: master, master: slaves, leader: brokers}[target]
 		}
 		g.add(step{verb: sim.Cut, target: target + harness.Pick(g.Rnd, "|", ">") + far})
 	case 1:

@@ -25,6 +25,11 @@ func (c *chain) judgeLiveness() {
 	if len(faulty) == 0 {
 		return
 	}
+	// A lease from before the fault would hide that no controller renews it.
+	controllerFaulty := len(steps.Others(faulty, r.Resolve(controllers)...)) < len(faulty)
+	if controllerFaulty && !r.World.Run(r.World.Now()+int64(r.Setup.LeaseDuration)) {
+		return
+	}
 	offered := r.Setup.Rate * int(livenessWindow/time.Second) / r.Setup.Groups
 	for limit := r.World.Now() + r.RecoveryBound(); healthyQuorum(r, faulty); {
 		before, acks := len(r.Judge.AckLog), 0
