@@ -56,9 +56,24 @@ func (f *follower) receiveHeartbeat(msg *pb.Message, fetchTo index) {
 		msg.Commit = new(uint64(min(commit, f.matched)))
 	}
 	f.raft.step(msg)
-	if term == f.window.term() {
-		f.fetch.target = fetchTo
+	if term != f.window.term() {
+		return
 	}
+	f.fetch.target = fetchTo
+	if commit < fetchTo && fetchTo <= f.matched {
+		f.repeatAck(msg)
+	}
+}
+
+// repeatAck acknowledges the matched entries again, by stepping an empty append. Raft recovers
+// from a lost acknowledgement by resending, but the leader cannot resend what has left its memory.
+func (f *follower) repeatAck(heartbeat *pb.Message) {
+	if f.rewriting() || f.window.unanchored() {
+		return
+	}
+	last := f.window.at(f.matched)
+	f.raft.step(&pb.Message{Type: pb.MsgApp.Enum(), From: heartbeat.From, To: heartbeat.To, Term: heartbeat.Term,
+		Index: new(uint64(last.Index)), LogTerm: new(uint64(last.Term))})
 }
 
 // receiveAppend steps an append whose entries are in b.
