@@ -115,6 +115,7 @@ type account struct {
 	messages []*message // promised to producers, in order of acknowledgement
 	reads    []*message // promised to consumers, in order of reading
 	promoted Promotion  // the newest
+	wiped    bool       // its master has lost its store since
 	terms    map[ha.MasterEpoch]*term
 }
 

@@ -11,6 +11,9 @@ import (
 // StoreLost notes that a broker's disk was wiped, replaced or rolled back.
 func (l *Ledger) StoreLost(group string, b ha.BrokerID, why string) {
 	l.damaged[replicaOf{group, b}] = true
+	if a := l.account(group); a.promoted.Master == b {
+		a.wiped = true
+	}
 	delete(l.latent, replicaOf{group, b})
 	delete(l.rotted, replicaOf{group, b})
 	delete(l.unreadable, replicaOf{group, b})
@@ -128,7 +131,7 @@ func (p *Promotion) forkedBefore(m *message) bool {
 // Promoted compares the new master's log with every promise of the group.
 func (l *Ledger) Promoted(p Promotion) {
 	if a := l.account(p.Group); p.Epoch >= a.promoted.Epoch { // one that takes up its epoch late decides nothing later
-		a.promoted = p
+		a.promoted, a.wiped = p, false
 	}
 	l.check(p)
 }
@@ -164,6 +167,12 @@ func (l *Ledger) overtaken(m *message) {
 		return
 	}
 	p := m.account.promoted
+	// A store that was lost since says nothing of the log that was promoted. If Raft or the
+	// epochs place the message in that log, the next promotion and the final check demand it.
+	inherited := m.account.policy.Majority || m.ack.Epoch > 0 && p.Epochs != nil && !p.forkedBefore(m)
+	if m.account.wiped && inherited {
+		return
+	}
 	p.At = m.ack.At
 	l.verify(m, &p)
 }

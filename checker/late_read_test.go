@@ -1,0 +1,38 @@
+package checker
+
+import (
+	"testing"
+
+	"lockstep/internal/ha"
+)
+
+// A deposed master serves a message that is not on the disk of its successor, broker 3.
+func TestLateReadAfterWipe(t *testing.T) {
+	raft := Policy{Majority: true, Count: 2, Min: 2, Class: ha.ClassDurable}
+	for _, c := range []struct {
+		name        string
+		policy      Policy
+		epochs      ha.Epochs
+		wiped, last ha.BrokerID
+		want        string
+	}{
+		{"successor wiped", raft, nil, 3, 2, ""},
+		{"another broker wiped", raft, nil, 4, 2, "seen-lost"},
+		{"last master lacks it", raft, nil, 3, 3, "seen-lost"},
+		{"epoch began behind it", all, ha.Epochs{{Epoch: 2, Start: 4096}}, 3, 2, ""},
+		{"epoch began in its place", all, ha.Epochs{{Epoch: 2}}, 3, 2, "seen-lost"},
+	} {
+		rec, w := record("a", 0, 0), newWorld()
+		w.put(1, rec, true)
+		w.put(2, rec, true)
+		l := NewLedger(w)
+		l.SetPolicy("g", c.policy)
+		l.Promoted(Promotion{Group: "g", Master: 3, Epoch: 2, Epochs: c.epochs})
+		l.StoreLost("g", c.wiped, "wipe")
+		l.Served("g", 1, 1, rec, 1e9)
+		l.Final(Promotion{Group: "g", Master: c.last})
+		if got := names(l.Findings()); got != c.want {
+			t.Errorf("%s: %q, want %q", c.name, got, c.want)
+		}
+	}
+}
