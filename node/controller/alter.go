@@ -126,7 +126,7 @@ func (c *alter) checkMembers(rec *Record) outcome {
 		case m.Reused:
 			return refused(wire.CodeInvalidReplicas, "broker %d repeats boot %d of its store: it must raise its boot above %d and register again", id, m.Boot, m.BootFloor)
 		case id != c.master && !c.alive.Has(id):
-			return refused(wire.CodeBrokerNotAlive, "broker %d of %s is not alive", id, c.key)
+			return refused(wire.CodeBrokerNotAlive, wire.RemarkNotAlive, id, c.key)
 		}
 	}
 	return outcome{}

@@ -41,7 +41,7 @@ func (qm *Quorum) desired() (ha.IDs, wire.Members) {
 			want, members = want.With(r.self.Broker), replaceMember(members, r.self)
 		}
 	}
-	return want, members
+	return s.unheard.leaveOut(qm.env.Now.Mono, want, members, max(qm.authority.Floor(), qm.env.Policy.Count))
 }
 
 // replaceMember names m as its broker's incarnation.
@@ -181,6 +181,9 @@ func (qm *Quorum) AlterAnswer(s node.SessionID, f *wire.Frame) bool {
 		return true
 	}
 	qm.env.Emit(event.Event{Kind: event.AlterRefused, Broker: qm.store.BrokerID(), Epoch: qm.role.Epoch(), SetEpoch: qm.set.epoch, Code: code, Text: f.Head.Remark})
+	if id, ok := wire.NotAliveBroker(&f.Head); ok && id != qm.store.BrokerID() {
+		qm.set.unheard.add(qm.env.Now.Mono, id)
+	}
 	if definiteRefusal(code) {
 		qm.alterRefused(p)
 	}

@@ -54,7 +54,8 @@ type syncSet struct {
 	retry     node.Time // no new proposal before, after a refusal
 	frozen    bool      // confirm does not move: the committed set is below the floor
 	thaws     int64     // how often that has ended in this epoch
-	reached   bool      // confirm has reached the start of the epoch (P7)
+	unheard   unheard
+	reached   bool // confirm has reached the start of the epoch (P7)
 	// named are the members of the proposal whose success is being taken in: then it
 	// is known which proposal made the set.
 	named wire.Members
