@@ -285,6 +285,7 @@ func (j *Judge) OnFault(f *sim.Fault, ended bool) {
 		j.Timeline = append(j.Timeline, TimelineEntry{At: seconds(at), What: what})
 	}
 	j.truth.fault(f, ended, at)
+	j.truth.noteFreeze(f, !ended)
 	for _, n := range f.Nodes {
 		if !j.healed[n] { // else it ended when the core was healed
 			j.lasting(f, n, ended)

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"lockstep/checker"
@@ -25,6 +26,31 @@ type past struct {
 // earlier life may still arrive somewhere.
 const pastGrace = int64(time.Second)
 
+// freeze is a time in which a broker stood still, with acknowledgements in its sockets.
+type freeze struct {
+	fault    *sim.Fault
+	from, to int64 // to is 0 while it lasts
+}
+
+// noteFreeze follows the pauses and suspends of brokers.
+func (t *Truth) noteFreeze(f *sim.Fault, begins bool) {
+	if f.Kind != sim.Pause && f.Kind != sim.Suspend || !slices.ContainsFunc(f.Nodes, IsBroker) {
+		return
+	}
+	if begins {
+		t.freezes = append(t.freezes, freeze{fault: f, from: t.now()})
+	} else if i := slices.IndexFunc(t.freezes, func(x freeze) bool { return x.fault == f }); i >= 0 {
+		t.freezes[i].to = t.now()
+	}
+}
+
+// counts reports whether acknowledgements that rest on p may still be read by a master.
+func (t *Truth) counts(p *past, at int64) bool {
+	return p.until == 0 || p.until > at || slices.ContainsFunc(t.freezes, func(x freeze) bool {
+		return x.from < p.until && (x.to == 0 || at < x.to+pastGrace)
+	})
+}
+
 // keep remembers the disk of a broker that a fault is about to strike.
 func (t *Truth) keep(node string) {
 	id := t.ID(node)
@@ -44,7 +70,7 @@ func (t *Truth) pastLife(l sim.LifeChange, at int64) {
 		if p.node == l.Node && p.until == 0 {
 			p.until = at + pastGrace
 		}
-		if p.until == 0 || p.until > at {
+		if t.counts(p, at) {
 			keep = append(keep, p)
 		}
 	}
@@ -58,7 +84,7 @@ func (t *Truth) Gone(group string) ha.IDs {
 	}
 	var out ha.IDs
 	for _, p := range t.before {
-		if p.group == group && (p.until == 0 || p.until > t.now()) {
+		if p.group == group && t.counts(p, t.now()) {
 			out = append(out, p.id)
 		}
 	}
@@ -71,7 +97,7 @@ func (t *Truth) Before(group string, b ha.BrokerID, off ha.LogOffset, n int) (du
 	start := int64(off) / seg * seg
 	name := fmt.Sprintf("commitlog/%020d", start)
 	for _, p := range t.before {
-		if p.group != group || p.id != b || p.until != 0 && p.until <= t.now() {
+		if p.group != group || p.id != b || !t.counts(p, t.now()) {
 			continue
 		}
 		if raw, ok := p.disk.DurableAt(name, int64(off)-start, n); ok && len(raw) == n {

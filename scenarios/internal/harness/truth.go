@@ -33,9 +33,10 @@ type Truth struct {
 	wellFrom map[string]int64    // node → since when none has touched it and it runs
 	healed   map[string]bool     // nodes of the core: no fault of their own touches them
 
-	before []*past         // disks as they were before faults that were a short time ago
-	liars  map[string]bool // nodes whose disk said "synced" and did not
-	lying  map[string]int  // how many faults make them lie now
+	before  []*past // disks as they were before faults that were a short time ago
+	freezes []freeze
+	liars   map[string]bool // nodes whose disk said "synced" and did not
+	lying   map[string]int  // how many faults make them lie now
 
 	IDs    map[string]ha.BrokerID // node → id, read from the node's own disk
 	groups []*groupTruth          // few: the right one is found at once
