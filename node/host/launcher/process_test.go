@@ -25,7 +25,7 @@ func TestRestartAppendsToTheLog(t *testing.T) {
 }
 
 func TestKillReapsTheProcess(t *testing.T) {
-	p, err := Start(exec.Command("tail", "-f", os.DevNull), Attrs{})
+	p, err := Start(exec.Command("sh", "-c", "kill -STOP $$"), Attrs{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -68,7 +68,7 @@ func arrangeVariant(d *Drill, seed, turn uint64, o RunOptions) (*Setup, *prng.So
 	}
 	s.condense(d, seed, o)
 	s.Clamp()
-	if (o.Plan != nil || given(o.Settings, "controllers")) && d.runsIn(broker.ModeController, s.Mode) {
+	if (o.Plan != nil || s.contradictsMode(o.Settings)) && d.runsIn(broker.ModeController, s.Mode) {
 		s.Mode = broker.ModeController // unless the plan or a setting names the mode
 	}
 	drawn := s.Mode

@@ -22,7 +22,7 @@ func TestDrawnSetupsAreValid(t *testing.T) {
 // option and with what to write instead; also in a plan and for a drill without a world.
 func TestSettingsThatNobodyTakes(t *testing.T) {
 	for _, c := range []struct{ name, value, want string }{
-		{"foo", "1", `no option is called "foo"; there are mode, groups, replicas, `},
+		{"foo", "1", `no option is called "foo"; there are mode, variant, zones, groups, replicas, `},
 		{"writeLease", "bogus", "writeLease=bogus: write one of [required off offered]"},
 		{"writeLease", "offered", "use required or off"},
 		{"skew", "maybe", "skew=maybe: write true or false"},

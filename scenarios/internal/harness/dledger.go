@@ -48,3 +48,10 @@ func (j *Judge) discardsExpired(e event.Event) bool {
 	_, announced := j.First(event.RebuildNeeded, func(x event.Event) bool { return x.Node == e.Node && x.Off == e.Off2 })
 	return announced && slices.ContainsFunc(j.truth.Brokers(e.Group), func(id ha.BrokerID) bool { return j.truth.MinOffset(e.Group, id) > e.Off })
 }
+
+// contradictsMode reports a setting that the drawn mode would ignore.
+func (s *Setup) contradictsMode(set []Option) bool {
+	fixedByRaft := []string{"allAckInSyncStateSet", "inSyncReplicas", "minInSyncReplicas", "flushDiskType", "ackClass"}
+	return given(set, "controllers") ||
+		s.Mode == broker.ModeDLedger && slices.ContainsFunc(fixedByRaft, func(name string) bool { return given(set, name) })
+}
