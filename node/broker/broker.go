@@ -184,6 +184,7 @@ func (b *Broker) Stop(now node.Now) {
 		b.forward.exitAt = now.Mono
 		return
 	}
+	b.env.News = true // a stopping broker is no candidate
 	b.mode.stop()
 }
 
