@@ -167,9 +167,9 @@ func (l *Ledger) overtaken(m *message) {
 		return
 	}
 	p := m.account.promoted
-	// A store that was lost since says nothing of the log that was promoted. If Raft or the
-	// epochs place the message in that log, the next promotion and the final check demand it.
-	inherited := m.account.policy.Majority || m.ack.Epoch > 0 && p.Epochs != nil && !p.forkedBefore(m)
+	// A store that was lost since says nothing of the log that was promoted. If Raft, the
+	// epochs or a slave's delivery place the message in that log, the next promotion and the final check demand it.
+	inherited := m.account.policy.Majority || m.ack.Epoch == 0 || p.Epochs != nil && !p.forkedBefore(m)
 	if m.account.wiped && inherited {
 		return
 	}

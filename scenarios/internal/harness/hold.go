@@ -12,6 +12,7 @@ import (
 type holding struct {
 	registered map[replicaID]string              // its newest life, in the order of the controllers' log
 	lives      map[string]map[ha.BrokerID]string // by group, of the newest committed set
+	detached   map[replicaID]bool                // restarted, and has not followed a master since
 	proposed   map[string]int                    // proposal → messages acknowledged when it was first made
 }
 
@@ -22,7 +23,7 @@ type replicaID struct {
 }
 
 func newHolding() holding {
-	return holding{registered: map[replicaID]string{}, lives: map[string]map[ha.BrokerID]string{}, proposed: map[string]int{}}
+	return holding{detached: map[replicaID]bool{}, registered: map[replicaID]string{}, lives: map[string]map[ha.BrokerID]string{}, proposed: map[string]int{}}
 }
 
 // proposal names what a conditional write would make of the set.
@@ -38,7 +39,10 @@ func (j *Judge) offered(e event.Event) {
 	}
 	j.holding.proposed[key] = j.Ledger.Acked(e.Group)
 	for _, id := range e.Set {
-		j.Ledger.Proposed(e.Group, id)
+		// Over a half-open connection, the join test rests on an incarnation that has ended.
+		if id == e.Broker || !j.holding.detached[replicaID{e.Group, id}] {
+			j.Ledger.Proposed(e.Group, id)
+		}
 	}
 }
 

@@ -123,6 +123,9 @@ func (j *Judge) see(e event.Event) {
 		j.truth.Refresh(e.Group)
 	case event.Started:
 		j.findTornEntry(e)
+		j.holding.detached[replicaID{e.Group, e.Broker}] = true
+	case event.Following:
+		delete(j.holding.detached, replicaID{e.Group, j.truth.ID(e.Node)})
 	case event.BarrierAppended:
 		j.epochStarts[e.Group] = append(j.epochStarts[e.Group], ha.EpochStart{Epoch: e.Epoch, Start: e.Off})
 	case event.Serving:
