@@ -18,6 +18,7 @@ import (
 // It is no drill of the table: what it shows is not in its verdict.
 func Hours(lasts time.Duration) *harness.Drill {
 	d := *randomWorld
+	d.Dense = nil // a benchmark needs the same world each time
 	d.ID, d.Name, d.Story = "hours", "hours", "Hours of a light load with deaths of every kind of node."
 	d.Chaos = int64(lasts)
 	d.Pin = func(_ *prng.Source, s *harness.Setup) {

@@ -11,6 +11,7 @@ var _ = harness.Register(theme, standardWorld())
 // determinism and replay): the standard setup under the troubles of a random world.
 func standardWorld() *harness.Drill {
 	d := *randomWorld
+	d.Dense = nil // a benchmark needs the same world each time
 	d.ID, d.Name = "S1", "standard-world"
 	d.Story = "The standard world, two groups of three replicas at 100 operations a second, under two to six drawn troubles of every kind."
 	d.Pin = func(_ *prng.Source, s *harness.Setup) { *s = harness.StandardSetup() }
