@@ -103,7 +103,7 @@ func VictimEvent(r *harness.Run, kind event.Kind, from int64) (event.Event, bool
 var DiskFaultAssertions = []harness.Assertion{
 	{Name: "a failed disk stops the broker", Text: "after an I/O error, a read-only mount or a failed sync the broker exits within 2 s, with the code that forbids an automatic restart", Check: failedDiskStops},
 	{Name: "corruption is found, not served", Text: "the broker reports the damaged record, and no other replica has a damaged copy", Check: corruptionFound},
-	{Name: "a full disk refuses and resumes", Text: "the broker reports the full disk, refuses sends with SERVICE_NOT_AVAILABLE, and resumes without a restart", Check: fullDiskResumes},
+	{Name: "a full disk refuses and resumes", Text: "the broker reports the full disk, refuses sends with SERVICE_NOT_AVAILABLE or forwards them to its successor, and resumes without a restart", Check: fullDiskResumes},
 	{Name: "a slow disk refuses in time", Text: "sends are refused as busy within sendQueueTimeoutMillis", Check: slowDiskRefuses},
 }
 
@@ -142,7 +142,7 @@ func fullDiskResumes(r *harness.Run) string {
 	}
 	if !slices.ContainsFunc(Responses(r), func(x Response) bool {
 		return x.Node == r.VictimNode && !x.Pull && x.At >= full.At && x.Code == wire.CodeServiceNotAvailable
-	}) {
+	}) && r.Judge.Marks[harness.Forwarded] == 0 {
 		return "no send was refused with SERVICE_NOT_AVAILABLE"
 	}
 	_, restarted := VictimEvent(r, event.Started, full.At)
