@@ -26,5 +26,5 @@ const (
 	EarlyElection Level = 1
 
 	// Supported is the level that this build announces.
-	Supported Level = 1
+	Supported Level = 2
 )
