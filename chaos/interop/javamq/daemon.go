@@ -1,0 +1,142 @@
+package javamq
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+)
+
+// Kind is a daemon's main class.
+type Kind string
+
+// The daemons.
+const (
+	NameServer Kind = "org.apache.rocketmq.namesrv.NamesrvStartup"
+	Controller Kind = "org.apache.rocketmq.controller.ControllerStartup"
+	Broker     Kind = "org.apache.rocketmq.broker.BrokerStartup"
+)
+
+// NameServerAddr is where a name server listens and a broker registers, unless Properties say otherwise.
+const NameServerAddr = "127.0.0.1:9876"
+
+const (
+	startLimit = 5 * time.Minute
+	stopLimit  = 2 * time.Minute
+)
+
+// Spec describes a daemon. Starting the same Spec again restarts it on its data.
+type Spec struct {
+	Kind       Kind
+	Home       string   // gets daemon.conf, daemon.out, logs/ and, by default, store/
+	Properties []string // key=value; a later one overrides an earlier one
+	JVMFlags   []string // nil selects a small JVM that starts quickly and is unfit for benchmarks
+}
+
+// Daemon is a running JVM. It dies with this program.
+type Daemon struct {
+	cmd    *exec.Cmd
+	output string
+	exited chan struct{}
+}
+
+// Start runs a daemon and waits until it reports that it has booted.
+func Start(ctx context.Context, spec Spec) (*Daemon, error) {
+	if err := checkIsolated(); err != nil {
+		return nil, err
+	}
+	cmd, err := spec.command(ctx)
+	if err != nil {
+		return nil, err
+	}
+	d := &Daemon{cmd: cmd, output: filepath.Join(cmd.Dir, "daemon.out"), exited: make(chan struct{})}
+	out, err := os.Create(d.output)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = out.Close() }() // the child has its own descriptor
+	cmd.Stdout, cmd.Stderr = out, out
+	if err := cmd.Start(); err != nil {
+		return nil, err
+	}
+	go func() {
+		_ = cmd.Wait() // ProcessState has the result
+		close(d.exited)
+	}()
+	if err := d.awaitBoot(ctx); err != nil {
+		d.Kill()
+		return nil, fmt.Errorf("%s did not boot: %w: see %s", spec.Kind, err, d.output)
+	}
+	return d, nil
+}
+
+// command writes the daemon's files and returns its command line.
+func (s Spec) command(ctx context.Context) (*exec.Cmd, error) {
+	jars, jarsErr := Classpath(ctx)
+	home, homeErr := filepath.Abs(s.Home)
+	host, hostErr := os.Hostname()
+	if err := errors.Join(jarsErr, homeErr, hostErr); err != nil {
+		return nil, err
+	}
+	if s.Kind == Broker {
+		s.Properties = append([]string{"brokerName=broker-a", "namesrvAddr=" + NameServerAddr, "brokerIP1=127.0.0.1", "brokerIP2=127.0.0.1"}, s.Properties...)
+	}
+	if s.JVMFlags == nil {
+		s.JVMFlags = []string{"-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData", "-Xms256m", "-Xmx1g"}
+	}
+	args := slices.Clone(s.JVMFlags)
+	for _, pkg := range []string{"java.nio", "sun.nio.ch", "jdk.internal.ref", "jdk.internal.misc", "java.lang"} {
+		args = append(args, "--add-opens=java.base/"+pkg+"=ALL-UNNAMED")
+	}
+	cmd := exec.Command("java", append(args, "-Duser.home="+home, "-Djdk.net.hosts.file=hosts", string(s.Kind), "-c", "daemon.conf")...)
+	cmd.Dir, cmd.Env, cmd.SysProcAttr = home, append(os.Environ(), "ROCKETMQ_HOME="+home, "CLASSPATH="+jars), tied()
+	return cmd, errors.Join(
+		os.MkdirAll(filepath.Join(home, "conf"), 0o750),
+		os.WriteFile(filepath.Join(home, "hosts"), []byte("127.0.0.1 localhost "+host+"\n"), 0o600),
+		os.WriteFile(filepath.Join(home, "daemon.conf"), []byte(strings.Join(s.Properties, "\n")+"\n"), 0o600))
+}
+
+func (d *Daemon) awaitBoot(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, startLimit)
+	defer cancel()
+	for {
+		if out, err := os.ReadFile(d.output); err != nil || bytes.Contains(out, []byte("boot success")) {
+			return err
+		}
+		select {
+		case <-d.exited:
+			return errors.New(d.cmd.ProcessState.String())
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		case <-time.After(50 * time.Millisecond):
+		}
+	}
+}
+
+// Pid returns the JVM's process id.
+func (d *Daemon) Pid() int { return d.cmd.Process.Pid }
+
+// Stop shuts the daemon down cleanly. If that takes too long, it kills the daemon and fails.
+func (d *Daemon) Stop() error {
+	_ = d.cmd.Process.Signal(syscall.SIGTERM) // it may have exited
+	select {
+	case <-d.exited:
+		return nil
+	case <-time.After(stopLimit):
+		d.Kill()
+		return fmt.Errorf("no clean shutdown within %v: see %s", stopLimit, d.output)
+	}
+}
+
+// Kill sends SIGKILL and waits for the exit. It may be called again.
+func (d *Daemon) Kill() {
+	_ = d.cmd.Process.Kill() // it may have exited
+	<-d.exited
+}
