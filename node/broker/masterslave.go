@@ -7,6 +7,7 @@ import (
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/replication"
 	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
 	"lockstep/storage"
 )
 
@@ -30,9 +31,9 @@ func (m masterSlave) listeners() []node.Listener {
 
 func (m masterSlave) handlers() []handler {
 	return []handler{
-		{wire.ReqExchangeHAInfo, "replication address", m.b.master.ServeExchange, nil},
-		{wire.ReqGetHAStatus, "replication status", m.b.master.ServeHAStatus, nil},
-		{wire.ReqGetEpochCache, "epoch list", m.b.master.ServeEpochs, nil},
+		{wire.ReqExchangeHAInfo, "replication address", acl.Node, m.b.master.ServeExchange, nil},
+		{wire.ReqGetHAStatus, "replication status", acl.Cluster(acl.Get), m.b.master.ServeHAStatus, nil},
+		{wire.ReqGetEpochCache, "epoch list", acl.Cluster(acl.Get), m.b.master.ServeEpochs, nil},
 	}
 }
 

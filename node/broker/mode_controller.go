@@ -4,6 +4,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
 	"lockstep/storage"
 )
 
@@ -19,7 +20,7 @@ func (m controllerMode) open(storage.Recovered) error {
 }
 
 func (m controllerMode) handlers() []handler {
-	return append(m.masterSlave.handlers(), handler{wire.ReqRoleChanged, "role notice", m.b.link.ServeNotice, nil})
+	return append(m.masterSlave.handlers(), handler{wire.ReqRoleChanged, "role notice", acl.Node, m.b.link.ServeNotice, nil})
 }
 
 func (m controllerMode) sessionUp(s node.SessionID, p node.Peer) bool {

@@ -7,6 +7,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/dledger"
 	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
 	"lockstep/storage"
 )
 
@@ -36,8 +37,8 @@ func (m *dledgerMode) listeners() []node.Listener {
 
 func (m *dledgerMode) handlers() []handler {
 	return []handler{
-		{wire.ReqGetHAStatus, "replication status", m.member.ServeHAStatus, nil},
-		{wire.ReqGetEpochCache, "epoch list", m.member.ServeEpochs, nil},
+		{wire.ReqGetHAStatus, "replication status", acl.Cluster(acl.Get), m.member.ServeHAStatus, nil},
+		{wire.ReqGetEpochCache, "epoch list", acl.Cluster(acl.Get), m.member.ServeEpochs, nil},
 	}
 }
 

@@ -6,12 +6,14 @@ import (
 
 	"lockstep/node"
 	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
 )
 
 // handler is one row of the dispatch table.
 type handler struct {
 	code    int32
 	name    string
+	right   acl.Right
 	serve   func(now node.Now, s node.SessionID, f *wire.Frame)
 	prepare func(now node.Now, f *wire.Frame, p node.Peer) // may be nil; see Prepare
 }
@@ -19,60 +21,57 @@ type handler struct {
 // handlerTable lists every request that the remoting port serves.
 func (b *Broker) handlerTable() []handler {
 	return slices.Concat([]handler{
-		{wire.ReqSendMessage, "send", b.produce.ServeSend, b.produce.Prepare},
-		{wire.ReqSendMessageV2, "send, short header", b.produce.ServeSend, b.produce.Prepare},
-		{wire.ReqSendBatch, "send a batch", b.produce.ServeSend, b.produce.Prepare},
-		{wire.ReqSendBack, "send back for a retry", b.produce.ServeSendBack, nil},
-		{wire.ReqRelayHello, "mark the connection of a proxy or former master", b.forward.serveHello, nil},
+		{wire.ReqSendMessage, "send", acl.Send, b.produce.ServeSend, b.produce.Prepare},
+		{wire.ReqSendMessageV2, "send, short header", acl.Send, b.produce.ServeSend, b.produce.Prepare},
+		{wire.ReqSendBatch, "send a batch", acl.Send, b.produce.ServeSend, b.produce.Prepare},
+		{wire.ReqSendBack, "send back for a retry", acl.Group("group", acl.Sub), b.produce.ServeSendBack, nil},
+		{wire.ReqRelayHello, "mark the connection of a proxy or former master", acl.Node, b.forward.serveHello, nil},
 
-		{wire.ReqPull, "pull", b.consume.ServePull, b.consume.Prepare},
-		{wire.ReqLitePull, "lite pull", b.consume.ServePull, b.consume.Prepare},
-		{wire.ReqHeartbeat, "heartbeat", b.consume.ServeHeartbeat, b.consume.Prepare},
-		{wire.ReqUnregisterClient, "unregister a client", b.consume.ServeUnregister, nil},
-		{wire.ReqGetConsumerList, "list a group's consumers", b.consume.ServeConsumerList, nil},
-		{wire.ReqCheckClientConfig, "check a subscription", b.consume.ServeCheckClient, nil},
-		{wire.ReqGetConsumerConnections, "consumer connections", b.consume.ServeConsumerConnections, nil},
-		{wire.ReqGetProducerConnections, "producer connections", b.consume.ServeProducerConnections, nil},
-		{wire.ReqLockBatch, "lock queues", b.consume.ServeLock, nil},
-		{wire.ReqUnlockBatch, "unlock queues", b.consume.ServeUnlock, nil},
-		{wire.ReqQueryConsumerOffset, "query a consumer offset", b.consume.ServeQueryOffset, nil},
-		{wire.ReqGetMaxOffset, "end of a queue", b.consume.ServeQueueOffset, nil},
-		{wire.ReqGetMinOffset, "start of a queue", b.consume.ServeQueueOffset, nil},
-		{wire.ReqGetEarliestStoreTime, "earliest store time", b.consume.ServeQueueOffset, nil},
-		{wire.ReqSearchOffset, "search an offset by time", b.consume.ServeSearchOffset, nil},
-		{wire.ReqViewMessage, "view a message by offset", b.consume.ServeViewMessage, nil},
-		{wire.ReqResetOffset, "reset consumer offsets", b.consume.ServeResetOffset, nil},
+		{wire.ReqPull, "pull", acl.Consume, b.consume.ServePull, b.consume.Prepare},
+		{wire.ReqLitePull, "lite pull", acl.Consume, b.consume.ServePull, b.consume.Prepare},
+		{wire.ReqHeartbeat, "heartbeat", acl.Heartbeat, b.consume.ServeHeartbeat, b.consume.Prepare},
+		{wire.ReqUnregisterClient, "unregister a client", acl.Unregister, b.consume.ServeUnregister, nil},
+		{wire.ReqGetConsumerList, "list a group's consumers", acl.Group("consumerGroup", acl.Sub|acl.Get), b.consume.ServeConsumerList, nil},
+		{wire.ReqCheckClientConfig, "check a subscription", acl.CheckSubscription, b.consume.ServeCheckClient, nil},
+		{wire.ReqGetConsumerConnections, "consumer connections", acl.Group("consumerGroup", acl.Sub|acl.Get), b.consume.ServeConsumerConnections, nil},
+		{wire.ReqGetProducerConnections, "producer connections", acl.Cluster(acl.Get), b.consume.ServeProducerConnections, nil},
+		{wire.ReqLockBatch, "lock queues", acl.Lock, b.consume.ServeLock, nil},
+		{wire.ReqUnlockBatch, "unlock queues", acl.Lock, b.consume.ServeUnlock, nil},
+		{wire.ReqQueryConsumerOffset, "query a consumer offset", acl.Topic("topic", acl.Sub|acl.Get).And(acl.Group("consumerGroup", acl.Sub|acl.Get)), b.consume.ServeQueryOffset, nil},
+		{wire.ReqGetMaxOffset, "end of a queue", acl.Topic("topic", acl.Sub|acl.Get), b.consume.ServeQueueOffset, nil},
+		{wire.ReqGetMinOffset, "start of a queue", acl.Topic("topic", acl.Sub|acl.Get), b.consume.ServeQueueOffset, nil},
+		{wire.ReqGetEarliestStoreTime, "earliest store time", acl.Topic("topic", acl.Sub|acl.Get), b.consume.ServeQueueOffset, nil},
+		{wire.ReqSearchOffset, "search an offset by time", acl.Topic("topic", acl.Sub|acl.Get), b.consume.ServeSearchOffset, nil},
+		{wire.ReqViewMessage, "view a message by offset", acl.Topic("topic", acl.Sub|acl.Get), b.consume.ServeViewMessage, nil},
+		{wire.ReqResetOffset, "reset consumer offsets", acl.Topic("topic", acl.Update).And(acl.Group("group", acl.Update)), b.consume.ServeResetOffset, nil},
 
-		{wire.ReqUpdateConsumerOffset, "commit a consumer offset", b.metadata.ServeUpdateOffset, nil},
-		{wire.ReqGetAllConsumerOffset, "all consumer offsets", b.metadata.ServeAllOffsets, nil},
+		{wire.ReqUpdateConsumerOffset, "commit a consumer offset", acl.Topic("topic", acl.Sub|acl.Update).And(acl.Group("consumerGroup", acl.Sub|acl.Update)), b.metadata.ServeUpdateOffset, nil},
+		{wire.ReqGetAllConsumerOffset, "all consumer offsets", acl.Cluster(acl.Get | acl.List), b.metadata.ServeAllOffsets, nil},
 
-		{wire.ReqCreateTopic, "create or update a topic", b.admin.ServeCreateTopic, nil},
-		{wire.ReqDeleteTopicInBroker, "delete a topic", b.admin.ServeDeleteTopic, nil},
-		{wire.ReqGetAllTopicConfig, "all topics", b.admin.ServeAllTopics, nil},
-		{wire.ReqGetTopicConfig, "one topic", b.admin.ServeTopicConfig, nil},
-		{wire.ReqBrokerSystemTopics, "system topics", b.admin.ServeSystemTopics, nil},
-		{wire.ReqTopicConsumeByWho, "groups of a topic", b.admin.ServeTopicGroups, nil},
-		{wire.ReqUpdateGroup, "create or update a group", b.admin.ServeUpdateGroup, nil},
-		{wire.ReqDeleteGroup, "delete a group", b.admin.ServeDeleteGroup, nil},
-		{wire.ReqGetAllGroupConfig, "all groups", b.admin.ServeAllGroups, nil},
-		{wire.ReqGetGroupConfig, "one group", b.admin.ServeGroupConfig, nil},
-		{wire.ReqGetTopicStats, "topic statistics", b.admin.ServeTopicStats, nil},
-		{wire.ReqGetConsumeStats, "consumer progress", b.admin.ServeConsumeStats, nil},
-		{wire.ReqGetBrokerConfig, "broker configuration", b.admin.ServeBrokerConfig, nil},
-		{wire.ReqGetBrokerRuntimeInfo, "runtime information", b.admin.ServeRuntimeInfo, nil},
-		{wire.ReqGetAllDelayOffset, "delay offsets (empty)", b.admin.ServeDelayOffsets, nil},
-		{wire.ReqGetAllMessageRequestMode, "request modes (empty)", b.admin.ServeRequestModes, nil},
+		{wire.ReqCreateTopic, "create or update a topic", acl.Topic("topic", acl.Create), b.admin.ServeCreateTopic, nil},
+		{wire.ReqDeleteTopicInBroker, "delete a topic", acl.Topic("topic", acl.Delete), b.admin.ServeDeleteTopic, nil},
+		{wire.ReqGetAllTopicConfig, "all topics", acl.Cluster(acl.Get | acl.List), b.admin.ServeAllTopics, nil},
+		{wire.ReqGetTopicConfig, "one topic", acl.Topic("topic", acl.Get), b.admin.ServeTopicConfig, nil},
+		{wire.ReqBrokerSystemTopics, "system topics", acl.Cluster(acl.Get | acl.List), b.admin.ServeSystemTopics, nil},
+		{wire.ReqTopicConsumeByWho, "groups of a topic", acl.Topic("topic", acl.Get), b.admin.ServeTopicGroups, nil},
+		{wire.ReqUpdateGroup, "create or update a group", acl.CreateGroup, b.admin.ServeUpdateGroup, nil},
+		{wire.ReqDeleteGroup, "delete a group", acl.Group("groupName", acl.Delete), b.admin.ServeDeleteGroup, nil},
+		{wire.ReqGetAllGroupConfig, "all groups", acl.Cluster(acl.Get | acl.List), b.admin.ServeAllGroups, nil},
+		{wire.ReqGetGroupConfig, "one group", acl.Group("group", acl.Get), b.admin.ServeGroupConfig, nil},
+		{wire.ReqGetTopicStats, "topic statistics", acl.Topic("topic", acl.Get), b.admin.ServeTopicStats, nil},
+		{wire.ReqGetConsumeStats, "consumer progress", acl.Group("consumerGroup", acl.Get), b.admin.ServeConsumeStats, nil},
+		{wire.ReqGetBrokerConfig, "broker configuration", acl.Cluster(acl.Get), b.admin.ServeBrokerConfig, nil},
+		{wire.ReqGetBrokerRuntimeInfo, "runtime information", acl.Cluster(acl.Get), b.admin.ServeRuntimeInfo, nil},
+		{wire.ReqGetAllDelayOffset, "delay offsets (empty)", acl.Cluster(acl.Get), b.admin.ServeDelayOffsets, nil},
+		{wire.ReqGetAllMessageRequestMode, "request modes (empty)", acl.Cluster(acl.Get), b.admin.ServeRequestModes, nil},
 	}, b.mode.handlers(), []handler{
-		{wire.ReqEndTransaction, "end a transaction (refused)", b.serveUnavailable, nil},
-		{wire.ReqRecallMessage, "recall a message (refused)", b.serveUnavailable, nil},
+		{wire.ReqEndTransaction, "end a transaction (refused)", acl.AnyUser, b.serveUnavailable, nil},
+		{wire.ReqRecallMessage, "recall a message (refused)", acl.Topic("topic", acl.Pub), b.serveUnavailable, nil},
 	})
 }
 
 // Request is a request code that brokers know, and what it asks for.
-type Request struct {
-	Code int32
-	Name string
-}
+type Request = acl.Request
 
 // Requests lists the rows of the dispatch table.
 func Requests() []Request {
@@ -80,7 +79,7 @@ func Requests() []Request {
 	b := new(Broker)
 	b.mode = controllerMode{masterSlave{b}}
 	for _, h := range b.handlerTable() {
-		out = append(out, Request{h.code, h.name})
+		out = append(out, Request{Code: h.code, Name: h.name, Right: h.right})
 	}
 	return out
 }

@@ -44,6 +44,8 @@ const (
 
 // Controller is one controller. See node.Machine for who calls what.
 type Controller struct {
+	handlers []handler
+
 	o    Options
 	self Peer
 

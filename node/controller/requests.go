@@ -71,49 +71,6 @@ func (c *Controller) leaderNode() string {
 	return v.Node
 }
 
-// request serves one request of a broker or tool.
-func (c *Controller) request(now node.Now, id node.SessionID, f *wire.Frame) {
-	switch f.Head.Code {
-	case wire.ReqBrokerHeartbeat:
-		c.heartbeat(now, id, f)
-		return
-	case wire.ReqGetControllerMetadata:
-		c.noteLookup(now.Mono, f)
-		c.metadata(id, f)
-		return
-	}
-	serve := c.handler(f.Head.Code)
-	switch {
-	case serve == nil:
-		c.refuse(id, f, wire.CodeRequestCodeNotSupported, " request type %d not supported", f.Head.Code)
-	case !c.ready() || c.stopping:
-		c.notLeader(id, f)
-	default:
-		serve(now, id, f)
-	}
-}
-
-// handler is who serves a request of the leader, nil for one nobody serves.
-func (c *Controller) handler(code int32) func(node.Now, node.SessionID, *wire.Frame) {
-	switch code {
-	case wire.ReqAlterSyncStateSet:
-		return c.alterRequest
-	case wire.ReqElectMaster:
-		return c.electRequest
-	case wire.ReqRegisterToController:
-		return c.registerRequest
-	case wire.ReqGetReplicaInfo:
-		return c.replicaInfoRequest
-	case wire.ReqGetNextBrokerID:
-		return c.nextIDRequest
-	case wire.ReqApplyBrokerID:
-		return c.applyIDRequest
-	case wire.ReqReadRegister, wire.ReqWriteRegister, wire.ReqSwapRegister:
-		return c.registersRequest
-	}
-	return nil
-}
-
 // checkNames refuses names and addresses that are empty or too long.
 func (c *Controller) checkNames(id node.SessionID, f *wire.Frame, names ...string) bool {
 	for _, n := range names {

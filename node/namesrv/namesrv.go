@@ -28,6 +28,7 @@ type NameServer struct {
 	readyAt  node.Time
 	ready    bool
 	sessions map[node.SessionID]*session
+	handlers []handler
 	nextGen  uint64
 	groups   groupTable
 	config   configTable

@@ -59,7 +59,12 @@ type Frame struct {
 	// Prepared is what the receiving machine's Prepare made of the frame on the
 	// session's goroutine; nil when it has nothing to prepare.
 	Prepared any
+	// Caller is set by the receiving machine's access check; nil on an unprotected node.
+	Caller Caller
 }
+
+// Caller is the verified sender of a request. Package acl has the implementation.
+type Caller interface{ Name() string }
 
 // Head is a remoting header.
 type Head struct {

@@ -1,0 +1,39 @@
+package acl
+
+import "strings"
+
+// Action is a set of the actions of ACL 2.0.
+type Action uint8
+
+// The actions. Their values are stored in the replicated log.
+const (
+	Pub Action = 1 << iota
+	Sub
+	Create
+	Update
+	Delete
+	Get
+	List
+	// LoseData overrides a safeguard for acknowledged messages. All does not include it.
+	LoseData
+
+	All = Pub | Sub | Create | Update | Delete | Get | List
+)
+
+var actionNames = [...]string{"Pub", "Sub", "Create", "Update", "Delete", "Get", "List", "LoseData"}
+
+// Names lists the actions as mqadmin spells them.
+func (a Action) Names() (names []string) {
+	if a&All == All {
+		names, a = []string{"All"}, a&^All
+	}
+	for i, name := range actionNames {
+		if a&(1<<i) != 0 {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// String lists the actions as alternatives.
+func (a Action) String() string { return strings.Join(a.Names(), " or ") }

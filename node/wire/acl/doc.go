@@ -1,0 +1,3 @@
+// Package acl decides who may send which request: RocketMQ's access-key signatures, users
+// and their rules, and the rights that dispatch tables name. See docs/security.md.
+package acl
