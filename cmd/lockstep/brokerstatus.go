@@ -7,27 +7,14 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
+	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/node/wire"
 )
 
-// brokerTable asks the name servers for the registered brokers of each group.
-func brokerTable(namesrvs []string, timeout time.Duration) (map[string]wire.BrokerData, error) {
-	f, _, err := askAny(namesrvs, wire.ReqGetClusterInfo, nil, timeout)
-	if err != nil {
-		return nil, fmt.Errorf("ask the name servers for broker groups: %w", err)
-	}
-	var info wire.ClusterInfo
-	if err := wire.UnmarshalBody(f.Body, &info); err != nil {
-		return nil, fmt.Errorf("answer of the name server: %w", err)
-	}
-	return info.BrokerAddrTable, nil
-}
-
 // brokerStatus prints what the registered brokers of the groups say of themselves.
-func brokerStatus(w io.Writer, namesrvs, groups []string, timeout time.Duration) error {
-	table, err := brokerTable(namesrvs, timeout)
+func brokerStatus(w io.Writer, r *remoting.Client, groups []string) error {
+	table, err := r.Brokers()
 	if err != nil {
 		return err
 	}
@@ -47,7 +34,7 @@ func brokerStatus(w io.Writer, namesrvs, groups []string, timeout time.Duration)
 		}
 		fmt.Fprintf(&out, "%s/%s\n", g.Cluster, g.BrokerName)
 		for _, id := range slices.Sorted(maps.Keys(g.BrokerAddrs)) {
-			fmt.Fprintf(&out, "  id %d at %s: %s\n", id, g.BrokerAddrs[id], replicationOf(g.BrokerAddrs[id], timeout))
+			fmt.Fprintf(&out, "  id %d at %s: %s\n", id, g.BrokerAddrs[id], replicationOf(r, g.BrokerAddrs[id]))
 		}
 	}
 	_, err = io.WriteString(w, out.String())
@@ -55,9 +42,9 @@ func brokerStatus(w io.Writer, namesrvs, groups []string, timeout time.Duration)
 }
 
 // replicationOf describes a broker's role and log, or why it does not answer.
-func replicationOf(addr string, timeout time.Duration) string {
+func replicationOf(r *remoting.Client, addr string) string {
 	var info wire.HARuntimeInfo
-	f, _, err := askAny([]string{addr}, wire.ReqGetHAStatus, nil, timeout)
+	f, _, err := r.CallAny([]string{addr}, wire.NewRequest(wire.ReqGetHAStatus, 0, nil, nil))
 	if err == nil {
 		err = wire.UnmarshalBody(f.Body, &info)
 	}

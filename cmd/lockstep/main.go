@@ -14,6 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"lockstep/cmd/lockstep/internal/admincmd"
+	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/node"
 )
 
@@ -119,7 +121,7 @@ not restart automatically after 64 and 70.`,
 		c.GroupID = "daemons"
 		root.AddCommand(failing(c))
 	}
-	for _, c := range []*cobra.Command{newUp(l), newSend(l), newConsume(l), newStatus()} {
+	for _, c := range []*cobra.Command{newUp(l), newSend(l), newConsume(l), newStatus(), admincmd.New()} {
 		c.GroupID = "tools"
 		root.AddCommand(failing(c))
 	}
@@ -138,9 +140,18 @@ func version() string {
 // failing gives a command's own errors the exit code of a failure; what cobra
 // finds wrong with the command line before it runs keeps that of a refusal.
 func failing(c *cobra.Command) *cobra.Command {
+	for _, sub := range c.Commands() {
+		failing(sub)
+	}
 	inner := c.RunE
+	if inner == nil {
+		return c
+	}
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		err := inner(cmd, args)
+		if _, ok := errors.AsType[remoting.UsageError](err); ok {
+			return refused(err)
+		}
 		var e *exitError
 		if err != nil && !errors.As(err, &e) {
 			err = &exitError{node.ExitFailed, err}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/internal/properties"
 	"lockstep/node"
 	"lockstep/node/host"
@@ -99,7 +100,7 @@ func awaitClients(ctx context.Context, n *host.Node, namesrv string) bool {
 			return false
 		}
 		if !waiting {
-			_, err := groupsOf([]string{namesrv}, time.Second)
+			_, err := groupsOf(&remoting.Client{Namesrv: namesrv, Timeout: time.Second})
 			waiting = err != nil
 		}
 	}

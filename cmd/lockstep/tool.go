@@ -14,29 +14,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/node"
 	"lockstep/node/client"
 	"lockstep/node/host"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
-
-// remote are the flags of tools that speak to a cluster.
-type remote struct {
-	namesrv string
-	timeout time.Duration
-}
-
-func (r *remote) flags(c *cobra.Command, timeout time.Duration) {
-	c.Flags().StringVarP(&r.namesrv, "namesrv", "n", namesrvDefault(), "name servers, `ADDR`;ADDR (default from NAMESRV_ADDR)")
-	c.Flags().DurationVar(&r.timeout, "timeout", timeout, "how long to try")
-}
-
-func namesrvDefault() string { return os.Getenv("NAMESRV_ADDR") }
-
-func splitAddrs(list string) []string {
-	return strings.FieldsFunc(list, func(r rune) bool { return r == ';' || r == ',' || r == ' ' })
-}
 
 // outcomes hands what a client machine finished to the command's goroutine.
 type outcomes struct{ list chan client.Outcome }
@@ -58,18 +42,18 @@ func (o *outcomes) Deadline() node.Time { return node.Never }
 
 // session is a client on a running host.
 type session struct {
-	remote   *remote
+	remote   *remoting.Client
 	node     *host.Node
 	outcomes *outcomes
 	ctx      context.Context
 }
 
 // connect runs a client machine until the returned function is called.
-func connect(ctx context.Context, log *slog.Logger, r *remote, adjust func(o *client.Options)) (*session, func(), error) {
+func connect(ctx context.Context, log *slog.Logger, r *remoting.Client, adjust func(o *client.Options)) (*session, func(), error) {
 	o := client.DefaultOptions()
-	o.NamesrvAddrs = splitAddrs(r.namesrv)
+	o.NamesrvAddrs = r.Namesrvs()
 	if len(o.NamesrvAddrs) == 0 {
-		return nil, nil, refused(errors.New("no name server: give --namesrv HOST:PORT, or set NAMESRV_ADDR"))
+		return nil, nil, remoting.ErrNoNamesrv
 	}
 	o.ClientID = fmt.Sprintf("%s@lockstep#%d", firstIP(), os.Getpid())
 	o.Seed = uint64(time.Now().UnixNano())
@@ -79,12 +63,12 @@ func connect(ctx context.Context, log *slog.Logger, r *remote, adjust func(o *cl
 		return nil, nil, refused(err)
 	}
 	app := &outcomes{list: make(chan client.Outcome, maxOutcomes)}
-	n, err := host.Start(host.Options{Name: "client", Machine: m, App: app, Log: log})
+	n, err := r.StartHost(host.Options{Name: "client", Machine: m, App: app, Log: log})
 	if err != nil {
 		return nil, nil, err
 	}
 	ctx, release := signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM)
-	ctx, cancel := context.WithTimeout(ctx, r.timeout+answerGrace)
+	ctx, cancel := context.WithTimeout(ctx, r.Timeout+answerGrace)
 	return &session{r, n, app, ctx}, func() {
 		defer release()
 		defer cancel()
@@ -123,7 +107,7 @@ func (s *session) next() (client.Outcome, error) {
 }
 
 func newSend(l *logging) *cobra.Command {
-	var r remote
+	var r remoting.Client
 	var m client.Message
 	var keys string
 	var count int
@@ -143,8 +127,8 @@ line says whether it was refused (not-done) or may yet exist (unknown).`,
 			}
 			s, end, err := connect(cmd.Context(), log, &r, func(o *client.Options) {
 				o.ProducerGroup, o.CreateTopicIfAbsent = "lockstep-send", true
-				o.SendMsgTimeout, o.RetryTimesWhenSendFailed, o.MaxQueued = r.timeout, 64, max(len(bodies), 1)
-				o.SendMsgMaxTimeoutPerRequest = min(o.SendMsgMaxTimeoutPerRequest, r.timeout)
+				o.SendMsgTimeout, o.RetryTimesWhenSendFailed, o.MaxQueued = r.Timeout, 64, max(len(bodies), 1)
+				o.SendMsgMaxTimeoutPerRequest = min(o.SendMsgMaxTimeoutPerRequest, r.Timeout)
 			})
 			if err != nil {
 				return err
@@ -152,7 +136,7 @@ line says whether it was refused (not-done) or may yet exist (unknown).`,
 			defer end()
 			return send(cmd.OutOrStdout(), s, m, keys, bodies)
 		}}
-	r.flags(c, 30*time.Second)
+	r.Flags(c.Flags(), 30*time.Second)
 	c.Flags().StringVarP(&m.Topic, "topic", "t", "", "`TOPIC`; created if the brokers allow it")
 	c.Flags().StringVar(&m.Tag, "tag", "", "`TAG` of the messages, for consumers that filter")
 	c.Flags().StringVarP(&keys, "key", "k", "", "`KEY` of the messages")
@@ -213,8 +197,8 @@ func send(w io.Writer, s *session, m client.Message, keys string, bodies []strin
 		fmt.Fprintf(w, "SEND_OK key=%s msgId=%s broker=%s queue=%d offset=%d\n", o.Key, o.MsgID(), o.Broker, o.Queue, o.Offset)
 	}
 	if bad > 0 {
-		_, _, err := askAny(splitAddrs(s.remote.namesrv), wire.ReqGetRoute, wire.RouteRequest{Topic: m.Topic}, routeTime)
-		if _, ok := errors.AsType[*wrongServerError](err); ok {
+		_, err := s.remote.WithTimeout(routeTime).Route(m.Topic)
+		if remoting.Unsupported(err) {
 			return fmt.Errorf("%d of %d messages were not acknowledged: %w", bad, len(bodies), err)
 		}
 		return fmt.Errorf("%d of %d messages were not acknowledged", bad, len(bodies))
@@ -223,7 +207,7 @@ func send(w io.Writer, s *session, m client.Message, keys string, bodies []strin
 }
 
 func newConsume(l *logging) *cobra.Command {
-	var r remote
+	var r remoting.Client
 	var group, from string
 	sub := client.Subscription{}
 	var count int
@@ -259,7 +243,7 @@ off. Without one nothing is remembered.`,
 			defer end()
 			return consume(cmd.OutOrStdout(), s, sub, count)
 		}}
-	r.flags(c, time.Hour)
+	r.Flags(c.Flags(), time.Hour)
 	c.Flags().StringVarP(&sub.Topic, "topic", "t", "", "`TOPIC`")
 	c.Flags().StringVarP(&group, "group", "g", "", "consumer `GROUP` whose offsets are used and kept")
 	c.Flags().StringVar(&sub.Tags, "tags", "*", "`TAGS` to take, joined with ||")
@@ -311,9 +295,8 @@ func keysOf(m *client.Received) string {
 // failure, unless there never was such a topic.
 func (s *session) ended(topic string, got, count int) error {
 	if got == 0 {
-		_, _, err := askAny(splitAddrs(s.remote.namesrv), wire.ReqGetRoute, wire.RouteRequest{Topic: topic}, routeTime)
-		var answer *answerError
-		if errors.As(err, &answer) && answer.code == wire.CodeTopicNotExist {
+		_, err := s.remote.WithTimeout(routeTime).Route(topic)
+		if remoting.HasCode(err, wire.CodeTopicNotExist) {
 			return fmt.Errorf("0 messages came: the name servers know no topic %s: check its name, or create it by sending to it (lockstep send --topic %s)", topic, topic)
 		}
 		if err != nil {
@@ -324,7 +307,7 @@ func (s *session) ended(topic string, got, count int) error {
 	case count == 0:
 		return nil
 	case errors.Is(s.ctx.Err(), context.DeadlineExceeded):
-		return fmt.Errorf("%d of %d messages came of topic %s within %v: it has no more, or its broker does not answer; --timeout waits longer", got, count, topic, s.remote.timeout)
+		return fmt.Errorf("%d of %d messages came of topic %s within %v: it has no more, or its broker does not answer; --timeout waits longer", got, count, topic, s.remote.Timeout)
 	}
 	return fmt.Errorf("%d of %d messages came of topic %s before the interruption", got, count, topic)
 }

@@ -1,0 +1,94 @@
+package remoting
+
+import (
+	"net"
+	"slices"
+	"time"
+
+	"lockstep/node/wire"
+)
+
+// Conn is a connection to one server. One goroutine may send while another receives.
+type Conn struct {
+	client  *Client
+	conn    net.Conn
+	decoder wire.Decoder
+	in, out []byte
+	opaque  int32
+}
+
+// Dial connects to a name server, controller, broker or proxy.
+func (c *Client) Dial(addr string) (*Conn, error) {
+	conn, err := net.DialTimeout("tcp", addr, c.Timeout)
+	if err != nil {
+		return nil, err
+	}
+	return &Conn{client: c, conn: conn, decoder: wire.Decoder{Link: wire.Remoting}}, nil
+}
+
+// Close closes the connection.
+func (c *Conn) Close() { _ = c.conn.Close() } // no data is buffered
+
+// Send seals the requests and sends them in one write.
+func (c *Conn) Send(requests ...wire.Frame) (err error) {
+	c.out = c.out[:0]
+	for _, request := range requests {
+		wire.Seal(&request)
+		if c.out, err = wire.AppendFrame(c.out, &request, wire.JSON); err != nil {
+			return err
+		}
+	}
+	if err := c.conn.SetWriteDeadline(time.Now().Add(c.client.Timeout)); err != nil {
+		return err
+	}
+	_, err = c.conn.Write(c.out)
+	return err
+}
+
+// Receive returns the next response, whatever its code. It skips the server's requests.
+func (c *Conn) Receive() (wire.Frame, error) {
+	err := c.conn.SetReadDeadline(time.Now().Add(c.client.Timeout))
+	for {
+		f, used, bad := c.decoder.DecodeCopy(c.in)
+		c.in = c.in[used:]
+		switch {
+		case bad != nil || used > 0 && f.Head.Response():
+			return f, bad
+		case used > 0:
+		case err != nil:
+			return f, err
+		default:
+			err = c.fill()
+		}
+	}
+}
+
+func (c *Conn) fill() error {
+	if len(c.in) == cap(c.in) {
+		c.in = slices.Grow(c.in, 64<<10)
+	}
+	n, err := c.conn.Read(c.in[len(c.in):cap(c.in)])
+	c.in = c.in[:len(c.in)+n]
+	return err
+}
+
+// Call numbers and sends a request and waits for its response. A response other than
+// success is returned together with a *ResponseError or an *UnsupportedError.
+func (c *Conn) Call(request wire.Frame) (wire.Frame, error) {
+	c.opaque++
+	request.Head.Opaque = c.opaque
+	if err := c.Send(request); err != nil {
+		return wire.Frame{}, err
+	}
+	f, err := c.Receive()
+	for late := c.opaque - 1; late > 0 && err == nil && f.Head.Opaque != c.opaque; late-- {
+		f, err = c.Receive() // skip the responses to calls that timed out
+	}
+	switch {
+	case err != nil || f.Head.Code == wire.CodeSuccess:
+		return f, err
+	case f.Head.Code == wire.CodeRequestCodeNotSupported:
+		return f, &UnsupportedError{request.Head.Code}
+	}
+	return f, &ResponseError{f.Head.Code, f.Head.Remark}
+}

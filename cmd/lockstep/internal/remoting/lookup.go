@@ -1,0 +1,84 @@
+package remoting
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"lockstep/node/wire"
+)
+
+// CallNamesrv sends a request to the name servers until one answers with success.
+func (c *Client) CallNamesrv(request wire.Frame) (wire.Frame, error) {
+	if len(c.Namesrvs()) == 0 {
+		return wire.Frame{}, ErrNoNamesrv
+	}
+	f, _, err := c.CallAny(c.Namesrvs(), request)
+	return f, err
+}
+
+// Brokers returns the registered brokers by group. Id 0 is the master.
+func (c *Client) Brokers() (map[string]wire.BrokerData, error) {
+	var info wire.ClusterInfo
+	f, err := c.CallNamesrv(wire.NewRequest(wire.ReqGetClusterInfo, 0, nil, nil))
+	if err == nil {
+		err = wire.UnmarshalBody(f.Body, &info)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("ask the name servers for broker groups: %w", err)
+	}
+	return info.BrokerAddrTable, nil
+}
+
+// Route returns a topic's queues and brokers.
+func (c *Client) Route(topic string) (route wire.RouteData, err error) {
+	f, err := c.CallNamesrv(wire.NewRequest(wire.ReqGetRoute, 0, wire.RouteRequest{Topic: topic}, nil))
+	if err == nil {
+		err = wire.UnmarshalBody(f.Body, &route)
+	}
+	return route, err
+}
+
+// Leader returns the view of the first controller that knows a leader.
+func (c *Client) Leader() (wire.ControllerMetadata, error) {
+	if len(c.Controllers()) == 0 {
+		return wire.ControllerMetadata{}, ErrNoController
+	}
+	var errs []error
+	for _, addr := range c.Controllers() {
+		var meta wire.ControllerMetadata
+		f, err := c.Call(addr, wire.NewRequest(wire.ReqGetControllerMetadata, 0, nil, nil))
+		if err == nil {
+			err = f.Header(&meta)
+		}
+		if err == nil && meta.LeaderAddress != "" {
+			return meta, nil
+		}
+		if err == nil {
+			err = errors.New("knows no leader; a majority of the controllers must run")
+		}
+		errs = append(errs, fmt.Errorf("controller %s: %w", addr, err))
+	}
+	return wire.ControllerMetadata{}, errors.Join(errs...)
+}
+
+// CallLeader sends a request to the controllers' leader, exactly once.
+func (c *Client) CallLeader(request wire.Frame) (wire.Frame, error) {
+	meta, err := c.Leader()
+	if err != nil {
+		return wire.Frame{}, err
+	}
+	f, err := c.Call(meta.LeaderAddress, request)
+	if err != nil {
+		return f, fmt.Errorf("controller %s: %w", meta.LeaderAddress, err)
+	}
+	return f, nil
+}
+
+// SplitGroup reads GROUP or CLUSTER/GROUP. The cluster is empty in the first form.
+func SplitGroup(name string) (cluster, group string) {
+	if cluster, group, ok := strings.Cut(name, "/"); ok {
+		return cluster, group
+	}
+	return "", name
+}
