@@ -5,16 +5,24 @@ SEEDS    ?= 1..20
 SEED     ?= 1
 DRILL    ?= A3
 FUZZTIME ?= 20s
+PREFIX   ?= /usr/local
 
 # Property tests repeat unless another seed is given; 0 draws one.
 export RAPID_SEED ?= 1
 export CGO_ENABLED ?= 0
 
-.PHONY: test lint compat nightly race race-short drills live sweep replay bench fuzz tidy chaos interop interop-short maelstrom mutants
+.PHONY: install dist test lint compat nightly race race-short drills live sweep replay bench fuzz tidy chaos interop interop-short maelstrom mutants
 
 # The package that takes longest is named first, so that it does not begin last.
 test:
 	$(GO) test ./scenarios/internal/drills ./...
+
+install:
+	$(GO) build -trimpath -ldflags=-s -o "$(DESTDIR)$(PREFIX)/bin/" ./cmd/lockstep ./cmd/drill
+	$(GO) build -trimpath -ldflags=-s -o "$(DESTDIR)$(PREFIX)/bin/lockstep-maelstrom" ./cmd/maelstrom
+
+dist:
+	"$$(bash .ci/tool goreleaser)" release --snapshot --clean --config deploy/package/goreleaser.yaml
 
 lint:
 	bash .ci/lint

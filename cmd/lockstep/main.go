@@ -9,13 +9,13 @@ import (
 	"io"
 	"log/slog"
 	"os"
-	"runtime/debug"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"lockstep/cmd/lockstep/internal/admincmd"
 	"lockstep/cmd/lockstep/internal/remoting"
+	"lockstep/internal/program"
 	"lockstep/node"
 )
 
@@ -111,7 +111,7 @@ drop lines and report how many.
 Exit codes: 0 stopped as asked, 1 something failed, 64 the configuration or the
 store cannot be used (the message says what to change), 70 the disk failed. Do
 not restart automatically after 64 and 70.`,
-		Version: version(), SilenceUsage: true, SilenceErrors: true,
+		Version: program.Version(), SilenceUsage: true, SilenceErrors: true,
 	}
 	l := &logging{}
 	root.PersistentFlags().StringVar(&l.format, "log-format", "text", "format of log lines on stderr: text or json")
@@ -126,15 +126,6 @@ not restart automatically after 64 and 70.`,
 		root.AddCommand(failing(c))
 	}
 	return root
-}
-
-// version is the commit that the program was built from, as the go command notes it.
-func version() string {
-	b, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "unknown"
-	}
-	return b.Main.Version
 }
 
 // failing gives a command's own errors the exit code of a failure; what cobra

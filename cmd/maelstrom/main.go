@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"lockstep/internal/program"
 	"lockstep/node"
 	"lockstep/node/host"
 	"lockstep/node/host/maelstrom"
@@ -92,7 +93,7 @@ The node ends when standard input does. Standard error has the timers at the sta
 and then log lines; nothing but messages goes to standard output.
 
 Exit codes: 0 the input ended, 1 the node failed, 64 the command line cannot be used.`,
-		Args: cobra.NoArgs, SilenceUsage: true, SilenceErrors: true,
+		Version: program.Version(), Args: cobra.NoArgs, SilenceUsage: true, SilenceErrors: true,
 		RunE: func(*cobra.Command, []string) error { return f.run(in, out, report) },
 	}
 	d := maelstrom.DefaultProfile(1)

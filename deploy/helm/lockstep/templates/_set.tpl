@@ -1,0 +1,119 @@
+{{/*
+The objects of one set of daemons. Takes a dict:
+root, set (its name), daemon, ports (name to number), config, and podConfig (a KEY=VALUE that differs by pod).
+*/}}
+{{- define "lockstep.set" }}
+{{- $all := .root.Values }}
+{{- $own := index $all .daemon }}
+{{- $name := printf "%s-%s" .root.Release.Name .set }}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,50}[a-z0-9]$" $name) }}
+{{- fail (printf "%q is no StatefulSet name: use lower-case letters, digits and dashes, 52 at most, for the release and the group together" $name) }}
+{{- end }}
+{{- $labels := dict "app.kubernetes.io/name" "lockstep" "app.kubernetes.io/instance" .root.Release.Name "app.kubernetes.io/component" .set | toJson }}
+{{- $file := include "lockstep.properties" (mergeOverwrite (dict "bindAddress" "0.0.0.0") .config $all.config $own.config) }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: {{ $name }}, labels: {{ $labels }}}
+data:
+  {{ .daemon }}.conf: | {{- trim $file | nindent 4 }}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: {{ $name }}, labels: {{ $labels }}}
+spec:
+  {{- if $own.storage }}
+  clusterIP: None
+  publishNotReadyAddresses: true # nodes become ready by reaching each other
+  {{- end }}
+  selector: {{ $labels }}
+  ports:
+    {{- range $port, $number := .ports }}
+    - {name: {{ $port }}, port: {{ $number }}}
+    {{- end }}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: {{ $name }}, labels: {{ $labels }}}
+spec:
+  maxUnavailable: 1
+  selector: {matchLabels: {{ $labels }}}
+---
+apiVersion: apps/v1
+kind: {{ if $own.storage }}StatefulSet{{ else }}Deployment{{ end }}
+metadata: {name: {{ $name }}, labels: {{ $labels }}}
+spec:
+  replicas: {{ $own.replicas }}
+  minReadySeconds: 10
+  selector: {matchLabels: {{ $labels }}}
+  {{- if $own.storage }}
+  serviceName: {{ $name }}
+  podManagementPolicy: Parallel
+  volumeClaimTemplates:
+    - metadata: {name: data}
+      spec:
+        accessModes: [ReadWriteOnce]
+        resources: {requests: {storage: {{ $own.storage }}}}
+        {{- with $all.storageClass }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+  {{- end }}
+  template:
+    metadata:
+      labels: {{ $labels }}
+      annotations:
+        checksum/config: {{ sha256sum $file | quote }}
+        prometheus.io/scrape: "true"
+        prometheus.io/port: {{ quote .ports.admin }}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 120
+      imagePullSecrets: {{ toJson $all.imagePullSecrets }}
+      securityContext:
+        runAsNonRoot: true
+        fsGroup: 65532
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile: {type: RuntimeDefault}
+      topologySpreadConstraints:
+        {{- range list $all.zoneLabel "kubernetes.io/hostname" | uniq }}
+        - {topologyKey: {{ quote . }}, maxSkew: 1, whenUnsatisfiable: DoNotSchedule, labelSelector: {matchLabels: {{ $labels }}}}
+        {{- end }}
+      containers:
+        - name: {{ .daemon }}
+          image: {{ quote $all.image }}
+          args: [{{ .daemon }}, -c, /etc/lockstep/{{ .daemon }}.conf{{ with .podConfig }}, --set, {{ quote . }}{{ end }}]
+          {{- if .podConfig }}
+          env:
+            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+            - {name: POD_INDEX, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
+          {{- end }}
+          ports:
+            {{- range $port, $number := .ports }}
+            - {name: {{ $port }}, containerPort: {{ $number }}}
+            {{- end }}
+          livenessProbe: # succeeds during recovery too
+            httpGet: {path: /livez, port: {{ .ports.admin }}, scheme: {{ $all.probeScheme }}}
+            timeoutSeconds: 5
+            failureThreshold: 6
+          readinessProbe:
+            httpGet: {path: /readyz, port: {{ .ports.admin }}, scheme: {{ $all.probeScheme }}}
+            timeoutSeconds: 3
+            periodSeconds: 3
+          resources: {{ toJson $own.resources }}
+          terminationMessagePolicy: FallbackToLogsOnError
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          volumeMounts:
+            - {name: config, mountPath: /etc/lockstep}
+            {{- if $own.storage }}
+            - {name: data, mountPath: /var/lib/lockstep}
+            {{- end }}
+            {{- if $all.secretName }}
+            - {name: secrets, mountPath: /etc/lockstep-secrets}
+            {{- end }}
+      volumes:
+        - {name: config, configMap: {name: {{ $name }}}}
+        {{- with $all.secretName }}
+        - {name: secrets, secret: {secretName: {{ quote . }}, defaultMode: 0440}}
+        {{- end }}
+{{- end }}

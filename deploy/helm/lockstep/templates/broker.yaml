@@ -1,0 +1,12 @@
+{{- range .Values.broker.groups }}
+{{ include "lockstep.set" (dict "root" $ "set" . "daemon" "broker"
+  "ports" (dict "remoting" 10911 "replication" 10912 "admin" 11911)
+  "podConfig" (printf "brokerIP1=$(POD_NAME).%s" (include "lockstep.host" (list $ .)))
+  "config" (dict
+    "brokerName" .
+    "storePathRootDir" "/var/lib/lockstep/broker"
+    "namesrvAddr" (include "lockstep.addresses" (list $ "namesrv" 9876))
+    "enableControllerMode" true
+    "controllerAddr" (include "lockstep.addresses" (list $ "controller" 9878))
+    "totalReplicas" $.Values.broker.replicas)) }}
+{{- end }}

@@ -1,0 +1,41 @@
+# Build it from deploy/Dockerfile, and push it to your registry.
+image: lockstep:dev
+imagePullSecrets: []
+clusterDomain: cluster.local
+storageClass: "" # the cluster's default
+
+# The pods of each set are spread over this node label. Without zones, use kubernetes.io/hostname.
+zoneLabel: topology.kubernetes.io/zone
+
+# A Secret with certificates and credentials, mounted at /etc/lockstep-secrets in every pod.
+secretName: ""
+probeScheme: HTTP # HTTPS if the admin ports enforce TLS
+
+# Each "config" takes the keys of docs/configuration.md. This one applies to all daemons.
+config: {}
+
+namesrv:
+  replicas: 2
+  storage: 1Gi
+  config: {}
+  resources: {requests: {cpu: 100m, memory: 128Mi}}
+
+controller:
+  replicas: 3 # changing it later also needs "lockstep admin controller add" or "remove"
+  # Lets empty controllers form a quorum. Set it to false once they have.
+  initialise: true
+  storage: 2Gi
+  config: {}
+  resources: {requests: {cpu: 100m, memory: 128Mi}}
+
+broker:
+  groups: [broker-a] # add at the end: the order decides the proxy's ports
+  replicas: 3
+  storage: 100Gi
+  config: {}
+  resources: {requests: {cpu: "1", memory: 1Gi}}
+
+proxy:
+  replicas: 2 # 0 for none
+  config: {}
+  resources: {requests: {cpu: 500m, memory: 512Mi}}

@@ -1,0 +1,43 @@
+# Used by "make dist".
+version: 2
+project_name: lockstep
+dist: out/dist
+snapshot:
+  # The commit time makes dpkg order snapshots correctly.
+  version_template: "{{ .RawVersion }}+git{{ .CommitTimestamp }}.{{ .ShortCommit }}"
+
+builds:
+  - &build
+    id: lockstep
+    main: ./cmd/lockstep
+    binary: lockstep
+    env: [CGO_ENABLED=0]
+    goos: [linux, darwin]
+    goarch: [amd64, arm64]
+    flags: [-trimpath]
+    ldflags: [-s]
+    mod_timestamp: "{{ .CommitTimestamp }}"
+  - {<<: *build, id: drill, main: ./cmd/drill, binary: drill}
+  - {<<: *build, id: maelstrom, main: ./cmd/maelstrom, binary: lockstep-maelstrom}
+
+archives:
+  - wrap_in_directory: true
+    files: [LICENSE, README*.md, CHANGELOG.md, docs, deploy]
+
+nfpms:
+  - formats: [deb]
+    maintainer: The Lockstep project
+    description: RocketMQ-compatible, highly available message broker and its simulator
+    license: Apache-2.0
+    section: net
+    dependencies: [passwd]
+    conflicts: [ldnsutils] # it also has a /usr/bin/drill
+    contents:
+      - {src: deploy/package/*.conf, dst: /etc/lockstep/, type: config|noreplace}
+      - {src: deploy/systemd/*.service, dst: /usr/lib/systemd/system/}
+      - {src: deploy/conf/*, dst: /usr/share/lockstep/conf/}
+      - {src: docs/*, dst: /usr/share/doc/lockstep/}
+      - {src: LICENSE, dst: /usr/share/doc/lockstep/copyright}
+    scripts:
+      postinstall: deploy/package/postinst
+      preremove: deploy/package/prerm
