@@ -11,7 +11,7 @@ PREFIX   ?= /usr/local
 export RAPID_SEED ?= 1
 export CGO_ENABLED ?= 0
 
-.PHONY: install dist test lint compat nightly race race-short drills live sweep replay bench fuzz tidy chaos interop interop-short maelstrom mutants
+.PHONY: install dist test lint compat nightly race race-short drills live sweep replay bench bench-peers fuzz tidy chaos interop interop-short maelstrom mutants
 
 # The package that takes longest is named first, so that it does not begin last.
 test:
@@ -62,6 +62,10 @@ replay:
 
 bench:
 	$(GO) run ./cmd/drill bench --quick
+
+bench-peers:
+	$(GO) build -o bin/ ./cmd/lockstep
+	$(GO) run -C chaos/interop ./benchpeers --lockstep "$(CURDIR)/bin/lockstep" $(ARGS)
 
 mutants:
 	$(GO) run ./cmd/drill mutants

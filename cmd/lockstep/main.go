@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"lockstep/cmd/lockstep/internal/admincmd"
+	"lockstep/cmd/lockstep/internal/benchcmd"
 	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/internal/program"
 	"lockstep/node"
@@ -121,7 +122,7 @@ not restart automatically after 64 and 70.`,
 		c.GroupID = "daemons"
 		root.AddCommand(failing(c))
 	}
-	for _, c := range []*cobra.Command{newUp(l), newSend(l), newConsume(l), newStatus(), admincmd.New()} {
+	for _, c := range []*cobra.Command{newUp(l), newSend(l), newConsume(l), newStatus(), benchcmd.New(failing), admincmd.New()} {
 		c.GroupID = "tools"
 		root.AddCommand(failing(c))
 	}

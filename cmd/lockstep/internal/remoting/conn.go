@@ -15,6 +15,7 @@ type Conn struct {
 	decoder wire.Decoder
 	in, out []byte
 	opaque  int32
+	reused  []byte // see ForLoad
 }
 
 // Dial connects to a name server, controller, broker or proxy.
@@ -33,7 +34,7 @@ func (c *Conn) Close() { _ = c.conn.Close() } // no data is buffered
 func (c *Conn) Send(requests ...wire.Frame) (err error) {
 	c.out = c.out[:0]
 	for _, request := range requests {
-		wire.Seal(&request)
+		request.Head.Sealed = c.reused == nil
 		if c.out, err = wire.AppendFrame(c.out, &request, wire.JSON); err != nil {
 			return err
 		}
@@ -49,7 +50,7 @@ func (c *Conn) Send(requests ...wire.Frame) (err error) {
 func (c *Conn) Receive() (wire.Frame, error) {
 	err := c.conn.SetReadDeadline(time.Now().Add(c.client.Timeout))
 	for {
-		f, used, bad := c.decoder.DecodeCopy(c.in)
+		f, used, bad := c.decoder.Decode(c.in)
 		c.in = c.in[used:]
 		switch {
 		case bad != nil || used > 0 && f.Head.Response():
@@ -63,9 +64,18 @@ func (c *Conn) Receive() (wire.Frame, error) {
 	}
 }
 
+// ForLoad makes the connection fit for measuring. Requests are not sealed, like those of stock
+// clients, and a response is valid only until the next Receive.
+func (c *Conn) ForLoad() { c.reused = make([]byte, 0, 1024) }
+
 func (c *Conn) fill() error {
+	if len(c.in) == 0 && c.reused != nil {
+		c.in = c.reused
+	}
 	if len(c.in) == cap(c.in) {
-		c.in = slices.Grow(c.in, 64<<10)
+		if c.in = slices.Grow(c.in, 64<<10); c.reused != nil {
+			c.reused = c.in[:0]
+		}
 	}
 	n, err := c.conn.Read(c.in[len(c.in):cap(c.in)])
 	c.in = c.in[:len(c.in)+n]
