@@ -92,6 +92,7 @@ const (
 
 	ElectedEarly // Group, Broker and Epoch of the old master: its lease was not waited for
 	SendResent   // Group, Text=UNIQ_KEY: a proxy repeated a send whose outcome is unknown
+	Audited      // Text=an operator's action
 
 	numKinds
 )
@@ -105,7 +106,7 @@ var names = [numKinds]string{
 	"BrokerSilent", "Elected", "ElectionFailed", "SetAltered", "AlterRefused", "LeaseGranted",
 	"RoleNotified", "SnapshotTaken", "SnapshotInstalled", "MembersChanged", "LevelRaised", "RouteChanged",
 	"RegistrationIgnored", "BrokerExpired", "RequestRefused", "FrameRejected", "RouteLearned",
-	"ClientRetry", "Mark", "DamageFound", "DamageGone", "ElectedEarly", "SendResent",
+	"ClientRetry", "Mark", "DamageFound", "DamageGone", "ElectedEarly", "SendResent", "Audited",
 }
 
 // String returns the kind's name.

@@ -24,6 +24,9 @@ const (
 	QueueLocks Level = 1
 	// EarlyElection lets controllers replace a master whose lease has not ended.
 	EarlyElection Level = 1
+	// Operations lets controllers store an audit log, run-time settings and membership
+	// changes. A broker that announces it takes orders to switch over and to rebuild.
+	Operations Level = 2
 
 	// Supported is the level that this build announces.
 	Supported Level = 2

@@ -33,6 +33,7 @@ func (m masterSlave) handlers() []handler {
 	return []handler{
 		{wire.ReqExchangeHAInfo, "replication address", acl.Node, m.b.master.ServeExchange, nil},
 		{wire.ReqGetHAStatus, "replication status", acl.Cluster(acl.Get), m.b.master.ServeHAStatus, nil},
+		{wire.ReqSwitchMaster, "move the master (DLedger mode)", acl.Cluster(acl.Update), m.refuseSwitch, nil},
 		{wire.ReqGetEpochCache, "epoch list", acl.Cluster(acl.Get), m.b.master.ServeEpochs, nil},
 	}
 }
@@ -118,4 +119,4 @@ func (m masterSlave) status() modeStatus {
 
 func (m masterSlave) check() { m.b.master.Check() }
 
-func (masterSlave) handingOver() bool { return false }
+func (m masterSlave) handingOver() bool { return m.b.authority.Switching() }

@@ -13,7 +13,11 @@ import (
 // answerCommand answers the requester of an applied command.
 func (c *Controller) answerCommand(now node.Now, p *proposal, out outcome) {
 	var a answer
-	switch cmd := p.cmd.(type) {
+	switch cmd := unwrap(p.cmd).(type) {
+	case nil: // an order takes effect once its audit record is committed
+		if p.from.rebuild != nil && c.lead != nil {
+			c.lead.watch(p.from.key).rebuild = p.from.rebuild
+		}
 	case *applyID:
 		a.ext = wire.EncodeExt(wire.ApplyBrokerIDResponse{ClusterName: cmd.key.Cluster, BrokerName: cmd.key.Group})
 	case *register:

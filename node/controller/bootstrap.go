@@ -131,4 +131,8 @@ func (c *Controller) joined(rec raftstore.Recovered) {
 		return
 	}
 	c.announceStart()
+	if r := c.recovering; r != nil {
+		c.recovering = nil
+		c.reply(r.session, r.frame, answer{})
+	}
 }

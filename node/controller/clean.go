@@ -38,7 +38,7 @@ func (c *clean) apply(s *State) outcome {
 	rec := &s.Groups[i]
 	for _, id := range c.alive {
 		if !c.living && rec.member(id) != nil && (len(c.ids) == 0 || c.ids.Has(id)) {
-			return refused(wire.CodeInvalidCleanBrokerData, "broker %d of %s is alive", id, c.key)
+			return refused(wire.CodeInvalidCleanBrokerData, "broker %d of %s is alive: stop it first", id, c.key)
 		}
 	}
 	if len(c.ids) > 0 {
@@ -61,7 +61,7 @@ func (c *clean) cleanMembers(rec *Record) outcome {
 		case rec.member(id) == nil:
 			return refused(wire.CodeInvalidCleanBrokerData, "broker %d of %s is unknown", id, c.key)
 		case rec.history().Has(id):
-			return refused(wire.CodeInvalidCleanBrokerData, "broker %d of %s is in the set or may hold acknowledged data", id, c.key)
+			return refused(wire.CodeInvalidCleanBrokerData, "broker %d of %s is in the set or may hold acknowledged data: wait until the SyncStateSet has minInSyncReplicas members without it", id, c.key)
 		}
 	}
 	rec.Members = slices.DeleteFunc(rec.Members, func(m Member) bool { return c.ids.Has(m.ID) })

@@ -34,6 +34,10 @@ const (
 
 	kindClusterLevel commandKind = 9
 	kindGroupLevel   commandKind = 10
+
+	kindAudited   commandKind = 11
+	kindConfigure commandKind = 12
+	kindMember    commandKind = 13
 )
 
 // command is one conditional change of the state.
@@ -120,6 +124,12 @@ func decodeCommand(b []byte) (origin, command, error) {
 		c = &raiseClusterLevel{r.level}
 	case kindGroupLevel:
 		c = readRaiseGroupLevel(&r)
+	case kindAudited:
+		c = readAudited(&r)
+	case kindConfigure:
+		c = &configure{r.settings()}
+	case kindMember:
+		c = readChangeMember(&r)
 	default:
 		return o, nil, fmt.Errorf("command of unknown kind %d", kind)
 	}

@@ -12,7 +12,7 @@ import (
 func (c *Controller) Conditions() []node.Condition {
 	out := []node.Condition{
 		{Name: "initialised", Ready: true, Writable: true, OK: c.phase == phaseMember, Detail: c.why},
-		{Name: "leader-known", Ready: true, Writable: true, OK: c.leader != 0, Detail: c.leaderDetail()},
+		{Name: "leader-known", Ready: true, Writable: true, OK: c.leader != 0 && !c.removed(), Detail: c.leaderDetail()},
 		{Name: "leading", Writable: true, OK: c.ready(), Detail: c.leaderDetail()},
 		{Name: "running", Ready: true, Writable: true, OK: !c.stopping && c.exit == nil},
 	}
@@ -36,6 +36,8 @@ func (c *Controller) leaderDetail() string {
 	switch {
 	case c.phase != phaseMember:
 		return c.why
+	case c.removed():
+		return c.o.SelfID + " " + removedRemedy
 	case c.leader == 0:
 		why := fmt.Sprintf("no leader in term %d: a quorum of %d controllers may be missing", c.term, len(c.conf.GetVoters())/2+1)
 		if missing := c.unanswered(); missing != "" {

@@ -49,6 +49,9 @@ type Controller struct {
 	o    Options
 	self Peer
 
+	configured Options // o without the run-time settings
+	recovering *read   // answered when the new cluster is durable
+
 	identity raftstore.Identity
 	phase    phase
 	why      string // what an empty controller waits for, or why it is refused
@@ -70,7 +73,7 @@ type Controller struct {
 	snapped uint64 // index of its newest durable snapshot
 	changed uint64 // index of the newest membership change applied
 
-	peers    []*peer // configured others, ascending by raft id
+	peers    []*peer // the other controllers, configured or added
 	met      bool    // all of them are connected and heard what there is to say, until there is news
 	list     uint64  // hash of the configured ids
 	sessions map[node.SessionID]*session
@@ -108,7 +111,7 @@ func New(o Options, rec raftstore.Recovered) (*Controller, error) {
 		return nil, err
 	}
 	c := &Controller{
-		o: o, self: o.self(), identity: rec.Identity,
+		o: o, configured: o, self: o.self(), identity: rec.Identity,
 		sessions: map[node.SessionID]*session{}, seen: map[memberKey]*observation{},
 	}
 	if rec.Identity.Node != o.SelfID {
@@ -134,6 +137,9 @@ func (c *Controller) load(rec raftstore.Recovered) error {
 			return fmt.Errorf("controller store: snapshot at %d: %w", rec.Snapshot.Index, err)
 		}
 		v, ok := state.voterOf(c.o.SelfID)
+		if !ok && state.removedAs(c.o.SelfID) != 0 {
+			return fmt.Errorf("controller %s %s", c.o.SelfID, removedRemedy)
+		}
 		if !ok || v.Store != rec.Identity.Store {
 			return fmt.Errorf("controller store: the cluster knows %s with another store than this one (%s): it was replaced; start empty and re-add it", c.o.SelfID, rec.Identity.Store)
 		}
@@ -150,8 +156,8 @@ func (c *Controller) load(rec raftstore.Recovered) error {
 }
 
 // sameNodes refuses a configuration that names other controllers than the cluster
-// has. Their names never change, only their stores do; a controller that looked for
-// the wrong ones would wait for a quorum for ever.
+// has, unless an operator has changed them: a controller that looked for the wrong
+// ones would wait for a quorum for ever.
 func (c *Controller) sameNodes(s *State) error {
 	var members, configured []string
 	for _, v := range s.Voters {
@@ -162,10 +168,10 @@ func (c *Controller) sameNodes(s *State) error {
 	}
 	slices.Sort(members)
 	slices.Sort(configured)
-	if slices.Equal(members, configured) {
+	if s.reconfigured() || slices.Equal(members, configured) {
 		return nil
 	}
-	return fmt.Errorf("controllerDLegerPeers names %s, the cluster of this controller's store has %s: name exactly those",
+	return fmt.Errorf("controllerDLegerPeers names %s, the cluster of this controller's store has %s: name exactly those; it learns of added and removed controllers from the others",
 		strings.Join(configured, ", "), strings.Join(members, ", "))
 }
 
@@ -299,6 +305,8 @@ func (c *Controller) State() (State, uint64) {
 	s := c.state
 	s.Voters, s.Tombs = slices.Clone(s.Voters), slices.Clone(s.Tombs)
 	s.Registers = slices.Clone(s.Registers)
+	s.Audit, s.Settings = slices.Clone(s.Audit), slices.Clone(s.Settings)
+	s.Added, s.Removed = slices.Clone(s.Added), slices.Clone(s.Removed)
 	s.Groups = slices.Clone(s.Groups)
 	for i := range s.Groups {
 		s.Groups[i] = s.Groups[i].clone()

@@ -37,11 +37,15 @@ type elect struct {
 	unknownReady bool
 	gated        bool // the old authority's lease had surely ended at the proposal, or need not
 	early        bool // the old master may still hold a lease (P22)
+	forced       bool // an operator accepted the loss
 }
 
 func (c *elect) kind() commandKind { return kindElect }
 
 func (c *elect) needs() feature.Level {
+	if c.forced {
+		return feature.Operations
+	}
 	if c.early {
 		return feature.EarlyElection
 	}
@@ -70,6 +74,9 @@ func (c *elect) put(w *writer) {
 	if c.needs() >= feature.EarlyElection {
 		w.bool(c.early)
 	}
+	if c.needs() >= feature.Operations {
+		w.bool(c.forced)
+	}
 }
 
 func readElect(r *reader) *elect {
@@ -85,6 +92,9 @@ func readElect(r *reader) *elect {
 	c.unclean, c.unknownReady, c.gated = r.bool(), r.bool(), r.bool()
 	if r.level >= feature.EarlyElection {
 		c.early = r.bool()
+	}
+	if r.level >= feature.Operations {
+		c.forced = r.bool()
 	}
 	return c
 }
@@ -106,6 +116,10 @@ func (c *elect) apply(s *State) outcome {
 	var out outcome
 	if c.early {
 		out = out.with(event.Event{Kind: event.ElectedEarly, Group: c.key.Group, Broker: rec.Master, Epoch: rec.Epoch})
+	}
+	if c.forced && !rec.Elected() {
+		rec.Highest = max(rec.Highest, c.reported(rec))
+		rec.skipEpochs()
 	}
 	c.install(rec, ch)
 	return out.with(event.Event{
@@ -134,6 +148,9 @@ func (c *elect) choose(rec *Record) choice {
 		return nobody("the master can acknowledge without its successor: waiting for its lease to end")
 	}
 	pool := c.pool(rec)
+	if c.forced {
+		return c.force(rec, pool)
+	}
 	if !rec.Elected() {
 		return c.first(rec, pool)
 	}

@@ -17,6 +17,7 @@ func (c *Controller) settleElections(now node.Now) (acted bool) {
 		rec := &c.state.Groups[i]
 		w := c.lead.watch(rec.Key)
 		c.watchMaster(now, rec, w)
+		c.settleSwitch(now, rec, w)
 		acted = c.electEarly(now, rec, w) || c.consider(now, rec, w) || acted
 	}
 	return acted
@@ -121,6 +122,9 @@ func (c *Controller) prepare(now node.Now, rec *Record, w *watch, cause string, 
 	if ch.winner == nil {
 		return e, ch.why
 	}
+	if preferred := c.preferTarget(rec, w.switchover, e); preferred != nil {
+		return preferred, ""
+	}
 	return c.passOverSick(rec, e), ""
 }
 
@@ -215,7 +219,7 @@ func (c *Controller) block(rec *Record, w *watch, why string, failed bool) {
 // proposeElection writes the command to the log. While it has no result no lease of
 // the old authority is granted, also after the requester was told "unknown".
 func (c *Controller) proposeElection(now node.Now, rec *Record, w *watch, e *elect, from *read) bool {
-	seq, ok := c.propose(now, e, from)
+	seq, ok := c.propose(now, c.auditElection(now, rec, w, e, from), from)
 	if ok {
 		w.electing, w.blocked = seq, ""
 	}

@@ -74,13 +74,16 @@ func (c *Controller) electRefused(r *read, why string) {
 	c.refuse(r.session, r.frame, code, "%s", why)
 }
 
-// designate serves an operator's choice. While the present master may still hold a
-// lease it is refused with the way to go: stopping the master hands over without a
-// wait.
+// designate serves an operator's choice. A live master is asked to hand over. One that
+// cannot be asked is not replaced while it may hold a lease.
 func (c *Controller) designate(now node.Now, r *read, rec *Record, w *watch) {
 	id := r.elect.BrokerID
 	if rec.Elected() && rec.Master == id && !rec.Lost {
 		c.reply(r.session, r.frame, c.electAnswer(now, rec, wire.CodeMasterStillExist, "it is the master"))
+		return
+	}
+	if !r.elect.Known() && c.hasLiveMaster(rec) && c.takesOrders(rec, rec.Master) {
+		c.beginSwitch(now, r, rec, id, wire.Consent{})
 		return
 	}
 	over, since := c.leaseOver(now.Mono, rec, w)

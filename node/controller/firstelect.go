@@ -17,6 +17,12 @@ import (
 //   - several logs without epochs are not empty: nobody can tell which is right;
 //     the operator designates.
 func (c *elect) first(rec *Record, pool []*candidate) choice {
+	if rec.distrusted() {
+		if c.designated != ha.NoBroker {
+			return nobody("the controllers were recovered and wait for every replica of %s; %s", c.key, forceRemedy)
+		}
+		return c.reconstruct(rec, pool, reportedEpochs(rec, pool))
+	}
 	if c.designated != ha.NoBroker {
 		win := c.best(pool, func(*candidate, *Member) bool { return true }, rec)
 		if win == nil {
@@ -83,7 +89,7 @@ func (c *elect) reconstruct(rec *Record, pool []*candidate, epochs ha.MasterEpoc
 		if len(missing) > 0 {
 			text += "; missing " + strings.Join(missing, ", ")
 		}
-		return nobody("%s; or designate one", text)
+		return nobody("%s; %s", text, forceRemedy)
 	}
 	win := c.best(pool, func(*candidate, *Member) bool { return true }, rec)
 	if win == nil {

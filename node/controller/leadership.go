@@ -51,7 +51,9 @@ type watch struct {
 	fencedAt node.Time    // when that became known
 	lostAt   node.Time    // when a later life of the master was first seen; 0 while there is none
 
-	isolation isolation
+	isolation  isolation
+	switchover *switchover
+	rebuild    *rebuildOrder
 
 	probe   probe
 	notices []*notice // ascending by broker id
@@ -70,6 +72,7 @@ func (l *leadership) watch(k Key) *watch {
 // leader"; proposals stay, because they may still commit and be answered.
 func (c *Controller) endLeadership() {
 	for i := range c.state.Groups {
+		c.endSwitch(c.lead.watch(c.state.Groups[i].Key), answer{code: wire.CodeSystemError, remark: "the leading controller changed and the outcome is unknown: check lockstep status"})
 		c.endProbe(&c.lead.watch(c.state.Groups[i].Key).probe)
 		for _, n := range c.lead.watch(c.state.Groups[i].Key).notices {
 			if n.session != 0 {
@@ -117,7 +120,7 @@ func (c *Controller) calm() bool {
 	for i := range c.state.Groups {
 		rec := &c.state.Groups[i]
 		w := c.lead.watch(rec.Key)
-		if cause, _ := c.need(rec, w); cause != "" || len(w.notices) > 0 || c.suspect(rec) {
+		if cause, _ := c.need(rec, w); cause != "" || len(w.notices) > 0 || c.suspect(rec) || w.switchover != nil {
 			return false
 		}
 		if m := rec.member(rec.Master); m != nil {
@@ -352,6 +355,7 @@ func (c *Controller) answerHeartbeat(now node.Now, id node.SessionID, f *wire.Fr
 		r.Again = c.lead.watch(Key{h.ClusterName, h.BrokerName}).awaited.Has(h.BrokerID)
 		r.HealthAdvice = c.advise(now.Mono, Key{h.ClusterName, h.BrokerName}, h.BrokerID)
 		r.Isolated = c.adviseIsolated(now.Mono, Key{h.ClusterName, h.BrokerName}, h.BrokerID)
+		c.addOrders(now.Mono, h, &r)
 	}
 	c.reply(id, f, answer{ext: wire.EncodeExt(r), remark: "Heart beat success"})
 }

@@ -63,6 +63,10 @@ func (c *Controller) gateOpen(now node.Time, rec *Record, w *watch, a ha.Authori
 // since when: only then may a successor be elected, and reports of candidates sent
 // after that moment say all that was acknowledged under it.
 func (c *Controller) leaseOver(now node.Time, rec *Record, w *watch) (over bool, since node.Time) {
+	if !rec.Elected() && c.state.Recovered && rec.Highest > 0 {
+		end := c.lead.since.Add(c.o.LeaseDuration) // of a lease from the lost controllers
+		return now >= end, end
+	}
 	if !rec.Elected() {
 		return true, -node.Never
 	}

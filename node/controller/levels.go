@@ -25,7 +25,7 @@ const levelField protowire.Number = 1000
 // announceLevel adds this build's level to an encoded raft message, until that level
 // is committed.
 func (c *Controller) announceLevel(message []byte) []byte {
-	if c.state.Level >= feature.Supported {
+	if c.state.Level >= feature.Supported || c.o.HoldFeatureLevel {
 		return message
 	}
 	message = protowire.AppendTag(message, levelField, protowire.VarintType)
@@ -55,7 +55,7 @@ func (c *Controller) noteLevel(s *session, m *pb.Message) {
 func (c *Controller) controllersLevel() (level feature.Level, behind []string) {
 	level = feature.Supported
 	for _, v := range c.state.Voters {
-		if v.RaftID == c.raftID {
+		if v.RaftID == c.raftID && !c.o.HoldFeatureLevel {
 			continue
 		}
 		announced := feature.Base
@@ -105,8 +105,8 @@ func (c *Controller) nextRaise() command {
 		if rec.Level >= feature.Supported || forming {
 			continue
 		}
-		if level, _ := c.brokersLevel(rec); level > rec.Level {
-			return &raiseGroupLevel{key: rec.Key, level: level, announced: c.view(rec).Members}
+		if level, _ := c.brokersLevel(rec); min(level, c.state.Level) > rec.Level {
+			return &raiseGroupLevel{key: rec.Key, level: min(level, c.state.Level), announced: c.view(rec).Members}
 		}
 	}
 	return nil
@@ -126,7 +126,7 @@ func (c *Controller) settleLevels(now node.Now) bool {
 func (c *Controller) levelConditions() (out []node.Condition) {
 	const waiting = "feature level %d of %d: upgrade or start %s"
 	if _, behind := c.controllersLevel(); c.state.Level < feature.Supported && len(behind) > 0 {
-		detail := fmt.Sprintf(waiting, c.state.Level, feature.Supported, "controllers "+strings.Join(behind, ", "))
+		detail := fmt.Sprintf(waiting, c.state.Level, feature.Supported, "(without holdFeatureLevel) controllers "+strings.Join(behind, ", "))
 		out = append(out, node.Condition{Name: "feature-level", Detail: detail})
 	}
 	for i := range c.state.Groups {

@@ -35,9 +35,6 @@ func (w *watch) notice(id ha.BrokerID) *notice {
 // settleNotices tells every live member whose heartbeat does not show the committed
 // epoch yet, and ends the sessions of those who know.
 func (c *Controller) settleNotices(now node.Now) {
-	if !c.o.NotifyBrokerRoleChanged {
-		return
-	}
 	for i := range c.state.Groups {
 		rec := &c.state.Groups[i]
 		if !rec.Elected() {
@@ -50,7 +47,7 @@ func (c *Controller) settleNotices(now node.Now) {
 			if o == nil {
 				continue
 			}
-			if o.epoch >= rec.Epoch || rec.Lost || c.silent(now.Mono, rec.Key, m) {
+			if !c.o.NotifyBrokerRoleChanged || o.epoch >= rec.Epoch || rec.Lost || c.silent(now.Mono, rec.Key, m) {
 				c.endNotice(w, m.ID)
 				continue
 			}
@@ -134,10 +131,14 @@ func (c *Controller) noticeDown(now node.Now, id node.SessionID) {
 // askForReports keeps a hand-over from waiting for the slaves' next regular heartbeats.
 func (c *Controller) askForReports(rec *Record) {
 	for _, id := range rec.history().Without(rec.Master) {
-		if o := c.registeredLife(rec.Key, rec.member(id)); o != nil && o.closedAt == 0 && o.level >= feature.EarlyElection {
-			f := wire.NewRequest(wire.ReqReportNow, 0, nil, nil)
-			f.Head.Flag, f.Head.Sealed = wire.FlagOneway, true
-			c.out.Send(o.session, f)
-		}
+		c.askForReport(rec, id)
+	}
+}
+
+func (c *Controller) askForReport(rec *Record, id ha.BrokerID) {
+	if o := c.registeredLife(rec.Key, rec.member(id)); o != nil && o.closedAt == 0 && o.level >= feature.EarlyElection {
+		f := wire.NewRequest(wire.ReqReportNow, 0, nil, nil)
+		f.Head.Flag, f.Head.Sealed = wire.FlagOneway, true
+		c.out.Send(o.session, f)
 	}
 }

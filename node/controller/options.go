@@ -58,6 +58,9 @@ type Options struct {
 	// member: it catches up without a vote and gets one then. It does nothing while the
 	// store is there.
 	Rejoin bool `key:"rejoinControllers"`
+	// HoldFeatureLevel keeps all feature levels where they are, so that an upgrade can be
+	// rolled back. One controller with this key is enough.
+	HoldFeatureLevel bool `key:"holdFeatureLevel"`
 
 	// ScanNotActiveBrokerInterval is the longest time between two checks of all groups. It
 	// delays no election: a silent master is noticed at its heartbeat deadline.

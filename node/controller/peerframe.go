@@ -16,6 +16,8 @@ const (
 	frameWelcome = 2
 	frameRefuse  = 3
 	frameRaft    = 4
+	// frameSettings carries a follower's configure command to the leader.
+	frameSettings = 5
 
 	// helloVersion is raised when the meaning of frames changes.
 	helloVersion = 1
@@ -35,6 +37,9 @@ type hello struct {
 	yours uint64
 	// rejoin: my operator confirmed that I lost my store and shall be taken in anew.
 	rejoin bool
+	// raft and addr are my addresses. They are sent once the membership has been changed,
+	// which needs a feature level at which every controller reads them.
+	raft, addr string
 }
 
 // refusal is the payload of a refuse frame.
@@ -55,6 +60,10 @@ func (h *hello) encode() []byte {
 	w.uint(h.raftID)
 	w.uint(h.yours)
 	w.bool(h.rejoin)
+	if h.raft != "" {
+		w.text(h.raft)
+		w.text(h.addr)
+	}
 	return w.b
 }
 
@@ -66,6 +75,11 @@ func decodeHello(b []byte) (hello, error) {
 	h := hello{
 		group: r.text(), list: r.fixed(), node: r.text(), to: r.text(), store: ha.StoreID(r.text()),
 		cluster: r.text(), raftID: r.uint(), yours: r.uint(), rejoin: r.bool(),
+	}
+	if len(r.Rest) > 0 {
+		if h.raft, h.addr = r.text(), r.text(); h.raft == "" {
+			r.Fail()
+		}
 	}
 	return h, r.end("hello")
 }

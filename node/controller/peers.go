@@ -45,6 +45,7 @@ type session struct {
 	dialed bool   // this node dialled
 	raftID uint64 // of an inbound raft session, once verified
 
+	objects      string        // why its last hello was refused
 	level        feature.Level // announced on an inbound raft session
 	contactSince node.Time     // since when the peer reports contact with brokers; 0 while it does not
 }
@@ -98,6 +99,9 @@ func (c *Controller) helloTo(p *peer) hello {
 		h.cluster, h.raftID = c.cluster(), c.raftID
 	} else {
 		h.rejoin = c.o.Rejoin
+	}
+	if c.state.reconfigured() {
+		h.raft, h.addr = c.self.Raft, c.self.Addr
 	}
 	return h
 }
@@ -239,6 +243,8 @@ func (c *Controller) peerFrame(now node.Now, id node.SessionID, s *session, f *w
 		s.peer.spokeAt = now.Mono
 		c.tickIdle(now.Mono)
 		return c.receiveRaft(now.Mono, s, payload)
+	case kind == frameSettings && !s.dialed && s.raftID != 0:
+		return c.receiveSettings(s, payload)
 	case kind == frameRaft && !s.dialed:
 		return errNotGreeted
 	}
@@ -259,6 +265,7 @@ const (
 // greeted answers a hello on an inbound session.
 func (c *Controller) greeted(id node.SessionID, s *session, h hello) error {
 	s.raftID = 0
+	c.learnPeer(h)
 	if x := c.objection(h); x.reason != "" {
 		if p := c.peerOf(h.node); p != nil {
 			p.rejoin = ""
@@ -267,7 +274,8 @@ func (c *Controller) greeted(id node.SessionID, s *session, h hello) error {
 			}
 		}
 		c.out.Send(id, raftnode.Frame(frameRefuse, x.encode()))
-		if p := c.peerOf(h.node); p == nil || p.objects != x.reason {
+		if p := c.peerOf(h.node); p == nil && s.objects != x.reason || p != nil && p.objects != x.reason {
+			s.objects = x.reason
 			c.emit(event.Event{Kind: event.HandshakeRefused, Text: "controller " + h.node + ": " + x.reason})
 			if p != nil {
 				p.objects = x.reason
@@ -307,8 +315,10 @@ func (c *Controller) objection(h hello) refusal {
 		x.reason = "it belongs to controller group " + h.group + ", this is " + c.o.ControllerGroup
 	case h.to != c.o.SelfID:
 		x.reason = "it looks for controller " + h.to + " and reached " + c.o.SelfID + ": check the raft addresses in controllerDLegerPeers"
+	case h.cluster == c.cluster() && h.raftID != 0 && h.raftID <= c.state.removedAs(h.node):
+		x.reason = "controller " + h.node + " " + removedRemedy
 	case c.peerOf(h.node) == nil:
-		x.reason = "controller " + h.node + " is not in this controller's controllerDLegerPeers"
+		x.reason = "controller " + h.node + " is not in this controller's controllerDLegerPeers; " + addRemedy
 	case h.store == "" || h.store == c.identity.Store:
 		x.reason = "its store is a copy of " + c.o.SelfID + "'s, or has no identity: every controller needs a store of its own"
 	case c.phase == phaseEmpty && h.cluster == "" && h.list != c.list:
@@ -317,8 +327,8 @@ func (c *Controller) objection(h hello) refusal {
 		x.reason = c.o.SelfID + " is being taken into a cluster right now"
 	case c.phase == phaseMember && h.cluster != "" && h.cluster != c.cluster():
 		x.reason = "it belongs to cluster " + h.cluster + ", this is cluster " + c.cluster() + ": two clusters were initialised; move the store of the wrong one away"
-	case c.phase == phaseMember && len(c.state.Voters) > 0 && !known:
-		x.reason = "controller " + h.node + " is not a member of cluster " + c.cluster()
+	case c.phase == phaseMember && len(c.state.Voters) > 0 && !known && !c.joinedLater(h):
+		x.reason = "controller " + h.node + " is not a member of cluster " + c.cluster() + "; " + addRemedy
 	case c.phase == phaseMember && known && h.succeeds(v): // accepted: it may be the leader
 	case c.phase == phaseMember && known && v.Store != h.store:
 		x.lost = true

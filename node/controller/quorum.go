@@ -15,7 +15,7 @@ import (
 // complete when it reaches as far as the logs of MayLack+1 of them, or as the master's.
 
 // uncleanRemedy ends the reason of an election that waits for members.
-const uncleanRemedy = "if they are gone for good, enableElectUncleanMaster=true elects without them and may lose messages"
+const uncleanRemedy = "if they are gone for good, lockstep admin elect or enableElectUncleanMaster=true elects without them and may lose messages"
 
 // commitPolicy records the master's policy with the set that was just committed. The
 // master proposes only sets that hold every acknowledged record as often as its policy

@@ -66,6 +66,8 @@ func (c *Controller) restore(s *pb.Snapshot) error {
 	c.state = state
 	c.applied, c.appTerm = s.GetMetadata().GetIndex(), s.GetMetadata().GetTerm()
 	c.conf = s.GetMetadata().GetConfState()
+	c.followSettings()
+	c.followMembers()
 	return nil
 }
 
@@ -111,17 +113,22 @@ func (c *Controller) applyEntry(now node.Now, e *pb.Entry) {
 	c.applied, c.appTerm = e.GetIndex(), e.GetTerm()
 	c.news()
 	if e.GetType() != pb.EntryNormal {
-		c.applyMembership(e)
+		c.applyMembership(now, e)
 		return
 	}
 	if len(e.GetData()) == 0 {
 		return // a new leader's first entry
 	}
-	o, cmd, err := decodeCommand(e.GetData())
+	c.applyCommand(now, e, e.GetData())
+}
+
+// applyCommand applies the command that an entry carries and reports whether it took effect.
+func (c *Controller) applyCommand(now node.Now, e *pb.Entry, data []byte) bool {
+	o, cmd, err := decodeCommand(data)
 	if err != nil {
 		// Every controller meets the same bytes; going on would let them differ.
 		c.leave(node.ExitRefused, fmt.Sprintf("log entry %d: %v", e.GetIndex(), err))
-		return
+		return false
 	}
 	out := c.state.apply(cmd)
 	if e.GetIndex() > c.replayed {
@@ -130,12 +137,28 @@ func (c *Controller) applyEntry(now node.Now, e *pb.Entry) {
 			c.emit(ev)
 		}
 	}
-	c.recordApplied(now, cmd, out)
+	if out.ok() {
+		c.followCommand(unwrap(cmd))
+	}
+	c.recordApplied(now, unwrap(cmd), out)
 	c.resolve(now, o, out)
+	return out.ok()
+}
+
+// followCommand updates what this controller derives from the replicated state.
+func (c *Controller) followCommand(cmd command) {
+	switch cmd := cmd.(type) {
+	case *configure:
+		c.followSettings()
+	case *changeMember:
+		c.followMembers()
+	case *clean:
+		c.forgetCleaned(cmd)
+	}
 }
 
 // applyMembership follows a committed change of the voters.
-func (c *Controller) applyMembership(e *pb.Entry) {
+func (c *Controller) applyMembership(now node.Now, e *pb.Entry) {
 	var cc pb.ConfChangeI
 	if e.GetType() == pb.EntryConfChange {
 		cc = &pb.ConfChange{}
@@ -146,7 +169,11 @@ func (c *Controller) applyMembership(e *pb.Entry) {
 		c.leave(node.ExitRefused, fmt.Sprintf("log entry %d: membership change: %v", e.GetIndex(), err))
 		return
 	}
-	if err := c.state.admitController(cc.AsV2().GetContext()); err != nil {
+	if context := cc.AsV2().GetContext(); len(context) > 0 && context[0] == commandContext {
+		if !c.applyCommand(now, e, context[1:]) {
+			return
+		}
+	} else if err := c.state.admitController(context); err != nil {
 		c.leave(node.ExitRefused, fmt.Sprintf("log entry %d: membership change: %v", e.GetIndex(), err))
 		return
 	}

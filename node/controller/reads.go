@@ -22,6 +22,7 @@ type read struct {
 	round     uint64    // the round that serves it, 0 while none has begun
 	heartbeat *wire.BrokerHeartbeat
 	elect     *wire.ElectMasterRequest
+	rebuild   *rebuildOrder
 	register  string // name of the register to read
 }
 
@@ -97,6 +98,10 @@ func (c *Controller) answerRead(now node.Now, r *read) {
 		c.answerReplicaInfo(r)
 	case wire.ReqGetNextBrokerID:
 		c.answerNextID(r)
+	case wire.ReqGetSyncStateData:
+		c.answerSyncStateData(now.Mono, r)
+	case wire.ReqBackupControllers:
+		c.answerBackup(now, r)
 	case wire.ReqReadRegister:
 		c.answerRegister(r)
 	}

@@ -84,11 +84,11 @@ func (c *Controller) checkNames(id node.SessionID, f *wire.Frame, names ...strin
 
 func (c *Controller) metadata(id node.SessionID, f *wire.Frame) {
 	m := wire.ControllerMetadata{Group: c.o.ControllerGroup, IsLeader: c.ready(), Term: c.term}
-	if c.leader != 0 {
+	if c.leader != 0 && !c.removed() {
 		m.LeaderID = c.leaderNode()
 	}
 	var peers []string
-	for _, p := range c.o.Peers {
+	for _, p := range c.members() {
 		peers = append(peers, p.Node+":"+p.Addr)
 		if p.Node == m.LeaderID && m.LeaderID != "" {
 			m.LeaderAddress = p.Addr

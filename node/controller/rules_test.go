@@ -581,7 +581,7 @@ func TestResponseCodes(t *testing.T) {
 	}{
 		{"metadata", wire.CodeSuccess, func() (int32, any, []byte) { return wire.ReqGetControllerMetadata, nil, nil }, ""},
 		{"unsupported", wire.CodeRequestCodeNotSupported, func() (int32, any, []byte) { return 10, nil, nil }, "request type 10 not supported"},
-		{"clean is for later", wire.CodeRequestCodeNotSupported, func() (int32, any, []byte) { return wire.ReqCleanBrokerData, nil, nil }, ""},
+		{"clean without a group", wire.CodeSystemError, func() (int32, any, []byte) { return wire.ReqCleanBrokerData, nil, nil }, ""},
 		{"missing field", wire.CodeSystemError, func() (int32, any, []byte) {
 			return wire.ReqRegisterToController, wire.ReplicaInfoRequest{BrokerName: "g"}, nil
 		}, "required field"},

@@ -46,7 +46,41 @@ func (s *State) encode() []byte {
 			w.text(x.Value)
 		}
 	}
+	if s.Level >= feature.Operations {
+		w.operations(s)
+	}
 	return w.b
+}
+
+func (w *writer) operations(s *State) {
+	w.uint(uint64(len(s.Audit)))
+	for i := range s.Audit {
+		w.auditRecord(&s.Audit[i])
+	}
+	w.settings(s.Settings)
+	w.uint(uint64(len(s.Added)))
+	for _, p := range s.Added {
+		w.peer(p)
+	}
+	w.uint(uint64(len(s.Removed)))
+	for _, id := range s.Removed {
+		w.uint(id)
+	}
+	w.bool(s.Recovered)
+}
+
+func (r *reader) operations(s *State) {
+	for range r.count(2 * maxAudit) {
+		s.Audit = append(s.Audit, r.auditRecord())
+	}
+	s.Settings = r.settings()
+	for range r.count(maxControllers) {
+		s.Added = append(s.Added, r.peer())
+	}
+	for range r.count(lifeStep) {
+		s.Removed = append(s.Removed, r.uint())
+	}
+	s.Recovered = r.bool()
 }
 
 func (w *writer) record(r *Record, level feature.Level) {
@@ -127,6 +161,9 @@ func decodeState(b []byte) (State, error) {
 	}
 	if version >= stateOfRegisters {
 		s.Registers = r.registers()
+	}
+	if r.level >= feature.Operations {
+		r.operations(&s)
 	}
 	if err := r.end("controller state"); err != nil {
 		return State{}, err

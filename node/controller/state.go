@@ -9,6 +9,7 @@ import (
 	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
+	"lockstep/node/wire"
 )
 
 // Key names a broker group: two clusters may use one group name (HA contracts
@@ -221,6 +222,12 @@ type State struct {
 	Registers []Register
 	// Level is the feature level of commands and snapshots.
 	Level feature.Level
+
+	Audit     []wire.AuditRecord // oldest first
+	Settings  []Setting
+	Added     []Peer   // addresses of the voters that an operator added
+	Removed   []uint64 // the last member number of each controller id that was removed
+	Recovered bool     // the cluster was founded by a recovery
 }
 
 // find returns the place of k among the groups, and whether it is there.

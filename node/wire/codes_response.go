@@ -141,6 +141,7 @@ var responseNames = map[int32]string{
 	CodePolicyNotExist:          "POLICY_NOT_EXIST",
 	CodeRegisterNotExist:        "LOCKSTEP_REGISTER_NOT_EXIST",
 	CodeRegisterDiffers:         "LOCKSTEP_REGISTER_DIFFERS",
+	CodeLossNotAccepted:         "LOCKSTEP_LOSS_NOT_ACCEPTED",
 	CodeRegistersFull:           "LOCKSTEP_REGISTERS_FULL",
 }
 

@@ -35,6 +35,10 @@ type HealthAdvice struct {
 	StepDown bool `ext:"lsStepDown"`
 	// Isolated tells the master that no slave reaches it, and that they could write without it.
 	Isolated bool `ext:"lsIsolated"`
+	// SwitchTo tells the master to hand over to this broker, if it is positive.
+	SwitchTo ha.BrokerID `ext:"lsSwitchTo"`
+	// Rebuild tells a slave to discard its log.
+	Rebuild bool `ext:"lsRebuild"`
 	// Verify asks a slave to try the read that fails on its master.
 	Verify string `ext:"lsVerify"`
 }

@@ -38,6 +38,8 @@ func (au *Authority) Unwritable(now node.Time) *replog.Refusal {
 		return &replog.Refusal{Code: wire.CodeServiceNotAvailable, Remark: "service not available: the disk is full"}
 	case au.store.AboveWatermark():
 		return &replog.Refusal{Code: wire.CodeServiceNotAvailable, Remark: "service not available: the disk is full (above diskSpaceWarningLevelRatio)"}
+	case au.Switching():
+		return &replog.Refusal{Code: wire.CodeServiceNotAvailable, Remark: "service not available: the master hands over to another member"}
 	case au.stepDown.draining(au.role.Epoch(), now):
 		return &replog.Refusal{Code: wire.CodeServiceNotAvailable, Remark: "service not available: the master hands over to a healthier replica"}
 	case au.quorum.Least() < au.Floor():
@@ -108,6 +110,9 @@ func (au *Authority) diskDetail() string {
 	}
 	if au.store.AboveWatermark() {
 		return "full: " + au.store.WatermarkDetail()
+	}
+	if au.Switching() {
+		return "draining for a planned switchover"
 	}
 	if au.stepDown.draining(au.role.Epoch(), au.env.Now.Mono) {
 		return "handing over to a healthier replica"

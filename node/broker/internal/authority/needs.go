@@ -43,5 +43,6 @@ type Slave interface {
 	Attached() bool
 	CloseUpstream(reason string)
 	Follow()
+	OrderRebuild(ordered bool)
 	Rebuild() string
 }

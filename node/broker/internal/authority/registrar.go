@@ -280,6 +280,8 @@ func (ln *Link) heartbeatAnswer(c *controllerConn, beat *env.Call, f *wire.Frame
 		ln.authority.grant(h.LeaseGrant, beat.Sent)
 		if c == ln.reg.lead {
 			ln.authority.TakeAdvice(h.HealthAdvice)
+		} else if h.SwitchTo > 0 || h.Rebuild {
+			ln.SuspectLeader() // only a leader gives orders
 		}
 	case wire.CodeBrokerNeedsRegister:
 		ln.again()

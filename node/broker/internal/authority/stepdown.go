@@ -50,8 +50,11 @@ func (au *Authority) TakeAdvice(a wire.HealthAdvice) {
 	}
 	s.advice = a
 	au.store.Verify(storage.Probe(a.Verify))
+	au.slave.OrderRebuild(a.Rebuild)
 	timeout := max(au.o.HandoverTimeout, 3*au.o.BrokerHeartbeatInterval)
 	switch {
+	case a.SwitchTo > 0:
+		au.switchTo(a.SwitchTo, timeout)
 	case a.Isolated && au.mayStepDownIsolated():
 		s.drainEnd, s.asideEnd = 0, now.Add(timeout)
 		au.LoseRole("no slave reaches this master: handing over")

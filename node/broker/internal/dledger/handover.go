@@ -72,8 +72,7 @@ func (m *Member) settleHandover() {
 	}
 	if h.to == nil && now >= h.retry {
 		if to := m.successor(); to != nil {
-			m.flushOffsets()
-			*h = handover{to: to, began: now, retry: now.Add(handoverBackoff * 2 * timeout)}
+			m.beginHandover(to)
 		}
 	}
 	if h.to != nil && !h.asked && (m.log.Confirm() == m.log.End() || now >= h.began.Add(timeout)) {
@@ -81,6 +80,12 @@ func (m *Member) settleHandover() {
 		m.raft.TransferLeader(uint64(h.to.ID))
 		m.drain()
 	}
+}
+
+func (m *Member) beginHandover(to *peer) {
+	m.flushOffsets()
+	now := m.env.Now.Mono
+	m.handover = handover{to: to, began: now, retry: now.Add(handoverBackoff * 2 * m.o.DLegerElectionTimeout)}
 }
 
 // flushOffsets appends the consumer offsets that are only in memory.

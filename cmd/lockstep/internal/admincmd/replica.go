@@ -1,0 +1,111 @@
+package admincmd
+
+import (
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"lockstep/cmd/lockstep/internal/remoting"
+	"lockstep/internal/ha"
+	"lockstep/node/wire"
+)
+
+func init() {
+	register(func(t *tool) *cobra.Command {
+		return parent("replica", "Remove or rebuild a broker of a group", newReplicaRemove(t), newReplicaRebuild(t))
+	})
+}
+
+// parseReplica reads GROUP and an optional ID.
+func parseReplica(args []string) (h wire.ReplicaAction, err error) {
+	if h.ClusterName, h.BrokerName = remoting.SplitGroup(args[0]); h.BrokerName == "" {
+		return h, remoting.UsageError("name a broker group, as GROUP or CLUSTER/GROUP")
+	}
+	if len(args) > 1 {
+		id, err := strconv.ParseInt(args[1], 10, 32)
+		if err != nil || id < 1 {
+			return h, remoting.UsageError(fmt.Sprintf("%q is no broker id: give a number from 1, as lockstep status shows it", args[1]))
+		}
+		h.BrokerID = ha.BrokerID(id)
+	}
+	return h, nil
+}
+
+func showReplicaChange(cmd *cobra.Command, t *tool, h wire.ReplicaAction, state string) error {
+	result := struct {
+		Group  string      `json:"group"`
+		Broker ha.BrokerID `json:"broker"`
+		State  string      `json:"state"`
+	}{h.BrokerName, h.BrokerID, state}
+	return show(cmd, t, result, newTable(fmt.Sprintf("broker %d of %s: %s", h.BrokerID, h.BrokerName, state)))
+}
+
+func newReplicaRemove(t *tool) *cobra.Command {
+	var k consent
+	c := &cobra.Command{Use: "remove GROUP ID", Short: "Forget a stopped broker that is outside the SyncStateSet", Args: cobra.ExactArgs(2), RunE: func(cmd *cobra.Command, args []string) error {
+		h, err := parseReplica(args)
+		if err != nil {
+			return err
+		}
+		if _, err := k.call(cmd, func(given wire.Consent) (wire.Frame, error) {
+			clean := wire.CleanBrokerDataRequest{ClusterName: h.ClusterName, BrokerName: h.BrokerName, IDs: number(h.BrokerID), Consent: given}
+			return t.command(wire.NewRequest(wire.ReqCleanBrokerData, 0, clean, nil))
+		}); err != nil {
+			return err
+		}
+		return showReplicaChange(cmd, t, h, "removed")
+	}}
+	k.flags(c)
+	return c
+}
+
+func newReplicaRebuild(t *tool) *cobra.Command {
+	var k consent
+	var wait time.Duration
+	c := &cobra.Command{Use: "rebuild GROUP ID", Short: "Delete a slave's log and copy the master's (can lose data)", Long: `Make a running slave leave the SyncStateSet, delete its log and exit with code 1. When its
+supervisor or you start it again, it copies the master's log under the same broker id.`, Args: cobra.ExactArgs(2), RunE: func(cmd *cobra.Command, args []string) error {
+		h, err := parseReplica(args)
+		if err != nil {
+			return err
+		}
+		old, err := t.registeredStore(h)
+		if err != nil {
+			return err
+		}
+		if _, err := k.call(cmd, func(given wire.Consent) (wire.Frame, error) {
+			h.Consent = given
+			return t.command(wire.NewRequest(wire.ReqRebuildReplica, 0, h, nil))
+		}); err != nil {
+			return err
+		}
+		if wait <= 0 {
+			return showReplicaChange(cmd, t, h, "ordered")
+		}
+		cmd.PrintErrf("Waiting for broker %d to exit and start again. Start it yourself if it has no supervisor.\n", h.BrokerID)
+		if err := awaitSuccess(wait, func() error {
+			if store, err := t.registeredStore(h); err != nil || store != old {
+				return err
+			}
+			return errors.New("the broker has not returned with an empty store: start it if it has exited; if it still runs, a failover may have cancelled the order, so repeat it")
+		}); err != nil {
+			return err
+		}
+		return showReplicaChange(cmd, t, h, "copying")
+	}}
+	k.flags(c)
+	c.Flags().DurationVar(&wait, "wait", 2*time.Minute, "how long to wait for the restart; 0 returns at once")
+	return c
+}
+
+func (t *tool) registeredStore(h wire.ReplicaAction) (ha.StoreID, error) {
+	var info wire.ReplicaInfoResponse
+	f, err := t.command(wire.NewRequest(wire.ReqGetReplicaInfo, 0, wire.ReplicaInfoRequest{ClusterName: h.ClusterName, BrokerName: h.BrokerName}, nil))
+	if err == nil {
+		err = f.Header(&info)
+	}
+	m, _ := info.Members.Find(h.BrokerID)
+	return m.Store, err
+}

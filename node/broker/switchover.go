@@ -1,0 +1,15 @@
+package broker
+
+import (
+	"lockstep/node"
+	"lockstep/node/wire"
+)
+
+// refuseSwitch answers a switchover in the modes where brokers do not choose the master.
+func (m masterSlave) refuseSwitch(_ node.Now, s node.SessionID, f *wire.Frame) {
+	why := "controllers choose this group's master: give --controller"
+	if m.b.o.Mode == ModeClassic {
+		why = "a classic group's roles are fixed by brokerId and brokerRole, so its master cannot move while it runs: see docs/modes.md"
+	}
+	m.b.env.Reject(s, f, wire.CodeInvalidRequest, why)
+}
