@@ -34,6 +34,7 @@ type Broker struct {
 	consume  consume.Service
 	admin    admin.Service
 	forward  forwarder
+	monitor  monitoring
 
 	mode   mode
 	replog replog.Log
@@ -233,6 +234,7 @@ func (b *Broker) settle() {
 		b.settleUplinks()
 	}
 	b.mode.settleOutcome()
+	b.settleMonitoring()
 }
 
 // settleServices derives what the request handlers owe. Records first, so that what this

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"lockstep/internal/ha"
+	"lockstep/internal/health"
 	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/config"
@@ -50,6 +51,7 @@ type mode interface {
 	uplinksDue() node.Time
 	conditions() []node.Condition
 	status() modeStatus
+	report(now node.Time) health.Master // only while it serves as master
 	check()
 }
 

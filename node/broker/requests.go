@@ -26,6 +26,8 @@ func (b *Broker) handlerTable() []handler {
 		{wire.ReqSendBatch, "send a batch", acl.Send, b.produce.ServeSend, b.produce.Prepare},
 		{wire.ReqSendBack, "send back for a retry", acl.Group("group", acl.Sub), b.produce.ServeSendBack, nil},
 		{wire.ReqRelayHello, "mark the connection of a proxy or former master", acl.Node, b.forward.serveHello, nil},
+		{wire.ReqGetHealth, "health report", acl.Cluster(acl.Get), b.serveHealth, nil},
+		{wire.ReqGetUsage, "largest topics and consumer lags", acl.Cluster(acl.Get), b.serveUsage, nil},
 
 		{wire.ReqPull, "pull", acl.Consume, b.consume.ServePull, b.consume.Prepare},
 		{wire.ReqLitePull, "lite pull", acl.Consume, b.consume.ServePull, b.consume.Prepare},

@@ -45,6 +45,7 @@ const (
 // Controller is one controller. See node.Machine for who calls what.
 type Controller struct {
 	handlers []handler
+	timings  timings
 
 	o    Options
 	self Peer

@@ -29,6 +29,7 @@ func (c *Controller) handlerTable() []handler {
 	return []handler{
 		{wire.ReqBrokerHeartbeat, "broker heartbeat", acl.Node, anyController, c.heartbeat},
 		{wire.ReqGetControllerMetadata, "the controllers and their leader", get.OrNode(), anyController, c.metadataRequest},
+		{wire.ReqGetHealth, "health report", get, anyController, c.healthRequest},
 		{wire.ReqAlterSyncStateSet, "change a SyncStateSet", acl.Node, leaderOnly, c.alterRequest},
 		{wire.ReqElectMaster, "elect a master", update.OrNode(), leaderOnly, c.electRequest},
 		{wire.ReqRegisterToController, "register a broker's address", acl.Node, leaderOnly, c.registerRequest},

@@ -222,6 +222,7 @@ func (c *Controller) proposeElection(now node.Now, rec *Record, w *watch, e *ele
 	seq, ok := c.propose(now, c.auditElection(now, rec, w, e, from), from)
 	if ok {
 		w.electing, w.blocked = seq, ""
+		c.timeDetection(now.Mono, rec)
 	}
 	return ok
 }

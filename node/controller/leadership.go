@@ -354,6 +354,7 @@ func (c *Controller) answerHeartbeat(now node.Now, id node.SessionID, f *wire.Fr
 	if c.lead != nil {
 		r.Again = c.lead.watch(Key{h.ClusterName, h.BrokerName}).awaited.Has(h.BrokerID)
 		r.HealthAdvice = c.advise(now.Mono, Key{h.ClusterName, h.BrokerName}, h.BrokerID)
+		c.adviseOnSet(now.Mono, Key{h.ClusterName, h.BrokerName}, h.BrokerID, &r.HealthAdvice)
 		r.Isolated = c.adviseIsolated(now.Mono, Key{h.ClusterName, h.BrokerName}, h.BrokerID)
 		c.addOrders(now.Mono, h, &r)
 	}

@@ -60,6 +60,7 @@ func (c *Controller) resolve(now node.Now, o origin, out outcome) {
 		return
 	}
 	p := c.pending[i]
+	c.timings.commits.Observe(c.o.RequestTimeout - p.deadline.Sub(now.Mono))
 	c.pending = slices.Delete(c.pending, i, i+1)
 	if p.from != nil {
 		c.answerCommand(now, p, out)

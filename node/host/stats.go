@@ -18,6 +18,7 @@ type counters struct {
 	withheld                      atomic.Int64
 	streams                       stream.Counters
 	events                        [256]atomic.Int64
+	recovery                      recovery
 }
 
 // slowBatch is a batch that is worth a warning: a lease's margin has to cover the
@@ -74,6 +75,7 @@ func (n *Node) Events(report func(k event.Kind, count int64)) {
 func (n *Node) report(now node.Now, e event.Event) {
 	e.Node, e.At = n.o.Name, int64(now.Mono)
 	n.counters.events[e.Kind].Add(1)
+	n.counters.recovery.observe(&e)
 	if level := levelOf(&e); n.o.Log.Enabled(context.Background(), level) {
 		n.log(now.Mono, level, &e)
 	}

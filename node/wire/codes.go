@@ -292,6 +292,8 @@ var requestNames = map[int32]string{
 	ReqCleanBrokerData:          "CLEAN_BROKER_DATA",
 	ReqGetNextBrokerID:          "CONTROLLER_GET_NEXT_BROKER_ID",
 	ReqApplyBrokerID:            "CONTROLLER_APPLY_BROKER_ID",
+	ReqGetHealth:                "LOCKSTEP_GET_HEALTH",
+	ReqGetUsage:                 "LOCKSTEP_GET_USAGE",
 	ReqRelayHello:               "LOCKSTEP_RELAY_HELLO",
 	ReqSwitchMaster:             "LOCKSTEP_SWITCH_MASTER",
 	ReqForceElection:            "LOCKSTEP_FORCE_ELECTION",

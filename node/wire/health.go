@@ -41,4 +41,8 @@ type HealthAdvice struct {
 	Rebuild bool `ext:"lsRebuild"`
 	// Verify asks a slave to try the read that fails on its master.
 	Verify string `ext:"lsVerify"`
+	// Unelectable tells the master which members of its set could not be elected now.
+	Unelectable IDList `ext:"lsUnelectable"`
+	// Impaired tells it which ones have a full or damaged disk.
+	Impaired IDList `ext:"lsImpaired"`
 }

@@ -44,6 +44,9 @@ type Port struct {
 	node   atomic.Pointer[host.Node] // nil until the node runs
 	phase  atomic.Pointer[string]    // what the process does until then
 	over   chan struct{}
+
+	began   time.Time
+	opening time.Duration // from Listen to Attach
 }
 
 // Listen opens the port. phase is what /readyz answers until Attach.
@@ -52,7 +55,7 @@ func Listen(addr, phase string, log *slog.Logger) (*Port, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%w; adminPort sets the port of the probes", host.ListenError("probes", addr, err))
 	}
-	p := &Port{ln: ln, over: make(chan struct{})}
+	p := &Port{ln: ln, began: time.Now(), over: make(chan struct{})}
 	p.phase.Store(&phase)
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /livez", p.livez)
@@ -79,7 +82,10 @@ func Listen(addr, phase string, log *slog.Logger) (*Port, error) {
 }
 
 // Attach names the running node; from now on it answers.
-func (p *Port) Attach(n *host.Node) { p.node.Store(n) }
+func (p *Port) Attach(n *host.Node) {
+	p.opening = time.Since(p.began)
+	p.node.Store(n)
+}
 
 // Addr is the bound address.
 func (p *Port) Addr() string { return p.ln.Addr().String() }

@@ -1,12 +1,10 @@
 package admin
 
 import (
-	"context"
-
 	"github.com/prometheus/client_golang/prometheus"
 
 	"lockstep/internal/event"
-	"lockstep/node"
+	"lockstep/internal/metric"
 )
 
 // collector reads the host's counters and the machine's gauges at each scrape.
@@ -48,25 +46,10 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	n.Events(func(k event.Kind, count int64) {
 		send(out, prometheus.CounterValue, "events_total", "Events by kind.", float64(count), k.String())
 	})
-	c.gauges(out)
-}
-
-func (c *collector) gauges(out chan<- prometheus.Metric) {
-	type gauge struct {
-		name  string
-		value float64
-	}
-	got := make(chan []gauge, 1) // the loop may run it after we gave up
-	err := c.p.ask(context.Background(), func(m node.Machine) {
-		var gs []gauge
-		m.Gauges(func(name string, v float64) { gs = append(gs, gauge{name, v}) })
-		got <- gs
-	})
-	if err != nil {
-		return // /livez says so
-	}
-	for _, g := range <-got {
-		send(out, prometheus.GaugeValue, g.name, "Of the machine: "+g.name+".", g.value, "")
+	samples := append(machineSamples(n), n.RecoveryMetrics()...)
+	samples.AddStage(metric.StageStoreOpen, c.p.opening)
+	for _, s := range samples {
+		out <- toPrometheus(s)
 	}
 }
 

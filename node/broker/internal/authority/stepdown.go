@@ -3,6 +3,7 @@ package authority
 import (
 	"fmt"
 
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker/internal/ack"
@@ -24,6 +25,8 @@ type stepDown struct {
 	drainEnd node.Time      // writes are refused until then
 	retry    node.Time      // no new attempt before
 	asideEnd node.Time      // until then the old master is no candidate; later it may succeed itself
+
+	advisedAt node.Time // when a leader last answered
 }
 
 // stepDownBackoff is the time from one attempt to the next, in time-outs of an attempt.
@@ -49,6 +52,9 @@ func (au *Authority) TakeAdvice(a wire.HealthAdvice) {
 		*s = stepDown{epoch: au.role.Epoch()}
 	}
 	s.advice = a
+	if a.Advised || au.view.Level == feature.Base { // controllers of the base level never advise
+		s.advisedAt = now
+	}
 	au.store.Verify(storage.Probe(a.Verify))
 	au.slave.OrderRebuild(a.Rebuild)
 	timeout := max(au.o.HandoverTimeout, 3*au.o.BrokerHeartbeatInterval)

@@ -13,6 +13,7 @@ import (
 func (o *Options) chosenClassic(chosen func(key string) bool) []string {
 	notes := []string{"classic master-slave mode has no automatic failover: while the master (brokerId=0) is down, its group takes no writes"}
 	o.WriteLease = LeaseOff
+	o.TotalReplicasUnset = !chosen("totalReplicas")
 	o.AllAckInSyncStateSet = o.AllAckInSyncStateSet && chosen("allAckInSyncStateSet")
 	switch {
 	case o.BrokerID != 0:

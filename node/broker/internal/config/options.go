@@ -70,6 +70,8 @@ type Options struct {
 	MinInSyncReplicas int `key:"minInSyncReplicas"`
 	// TotalReplicas is the size of the group, this broker counted. 1..64.
 	TotalReplicas int `key:"totalReplicas"`
+	// TotalReplicasUnset says that a classic file lacks totalReplicas, so monitoring ignores it.
+	TotalReplicasUnset bool
 	// AsyncLearner makes this a replica that is never elected and never counted.
 	AsyncLearner bool `key:"asyncLearner"`
 	// AckClass is what this broker's acknowledgements promise as a slave, and the

@@ -189,7 +189,7 @@ func (pr *Service) pickQueue(c *wire.TopicConfig) int32 {
 
 // appendSend appends the messages of an admitted send and queues its answer.
 func (pr *Service) appendSend(now node.Now, s node.SessionID, f *wire.Frame, p *preparedSend, c *wire.TopicConfig, queue int32) {
-	w := replog.Waiter{Session: s, Opaque: f.Head.Opaque, Kind: replog.WaitSend,
+	w := replog.Waiter{Session: s, Opaque: f.Head.Opaque, Kind: replog.WaitSend, Arrived: p.arrived,
 		Epoch: pr.log.CurrentEpoch(), Queue: queue, Count: int32(len(p.messages)), TxID: p.uniqKey, Sealed: f.Head.Sealed}
 	multi := c.TopicFilterType == wire.FilterTypeMultiTag
 	var ids []byte
@@ -261,6 +261,7 @@ func (pr *Service) Answer(now node.Now, w replog.Waiter, v replog.Verdict) {
 	if w.Kind != replog.WaitSend {
 		return
 	}
+	pr.results.stored(v, now.Mono.Sub(w.Arrived))
 	r := pr.newSendResponse()
 	r.QueueID, r.QueueOffset, r.TransactionID = w.Queue, w.QueueOffset, w.TxID
 	r.Region, r.TraceOn = pr.o.RegionID, strconv.FormatBool(pr.o.TraceOn)

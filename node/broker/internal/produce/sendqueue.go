@@ -87,5 +87,6 @@ func (pr *Service) SettleSendQueue() {
 
 func (pr *Service) refuseSend(s node.SessionID, f *wire.Frame, r *replog.Refusal) {
 	pr.sent.SendsRefused++
+	pr.results.refused(r)
 	pr.env.Reject(s, f, r.Code, r.Remark)
 }

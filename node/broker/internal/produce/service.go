@@ -22,6 +22,7 @@ type Service struct {
 	host      wire.OffsetMessageID
 	slab      []wire.SendMessageResponse // send answers, allocated in blocks
 	sent      Counts
+	results   results
 }
 
 // Connect sets what this part works with. It comes before any other call.

@@ -36,6 +36,7 @@ const (
 type Waiter struct {
 	End         ha.LogOffset
 	Deadline    node.Time // slaveTimeout / syncFlushTimeout
+	Arrived     node.Time // when a send was read
 	Session     node.SessionID
 	Opaque      int32
 	Kind        WaitKind

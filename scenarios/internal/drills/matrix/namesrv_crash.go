@@ -57,12 +57,12 @@ var namesrvCrash = steps.Scripted(outage, crashNamesrvs, harness.Drill{
 		steps.Assert("routes return", "the restarted name server has the topic's route within 12 s", func(r *harness.Run) string {
 			return steps.Unless(slices.Contains(harness.State[routeCodes](r).known, wire.CodeSuccess), "it has no route")
 		}),
-		steps.PromisedLoss,
+		steps.PromisedLoss, reportsState(intact),
 	},
 })
 
 func crashNamesrvs(r *harness.Run, lasts time.Duration) {
-	steps.ProbeAvailability(r, lasts)
+	probe(r, lasts)
 	all, got := r.Resolve("@namesrvs"), harness.State[routeCodes](r)
 	down := all
 	if r.Setup.Is(oneNamesrv) {

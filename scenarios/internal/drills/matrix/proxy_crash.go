@@ -47,12 +47,12 @@ var proxyCrash = steps.Scripted(outage, killProxy, harness.Drill{
 			return steps.WritableIf(r, r.Setup.Proxies > 1)
 		}),
 		steps.Assert("the master stays", "no broker changes its role", steps.Never(event.Demoted)),
-		steps.NoLoss,
+		steps.NoLoss, reportsState(intact),
 	},
 })
 
 func killProxy(r *harness.Run, lasts time.Duration) {
-	steps.ProbeAvailability(r, lasts)
+	probe(r, lasts)
 	kind := sim.CrashExit
 	if r.Setup.Is(proxyPowerLoss) {
 		kind = sim.PowerLoss

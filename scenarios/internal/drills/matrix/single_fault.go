@@ -47,12 +47,12 @@ var singleFault = steps.Scripted(outage, injectSingleFault, harness.Drill{
 		steps.Assert("writable as predicted", "writes resume before the repair exactly if a master, its lease and enough replicas remain", func(r *harness.Run) string {
 			return steps.WritableIf(r, survives(&r.Setup))
 		}),
-		steps.PromisedLoss,
+		steps.PromisedLoss, reportsState(singleFaultState),
 	},
 })
 
 func injectSingleFault(r *harness.Run, lasts time.Duration) {
-	steps.ProbeAvailability(r, lasts)
+	probe(r, lasts)
 	master, slave, controllers := r.One("@master/a"), r.One("@slave/a/0"), r.Resolve("@controllers")
 	switch r.Setup.Variant {
 	case slaveCrash:

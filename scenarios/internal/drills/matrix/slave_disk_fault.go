@@ -80,12 +80,12 @@ var slaveDiskFault = steps.Scripted(outage, breakSlaveDisk, harness.Drill{
 			}
 			return steps.Never(event.Serving)(r)
 		}, wipedHolder),
-		steps.AllRejoin, steps.PromisedLoss,
+		steps.AllRejoin, steps.PromisedLoss, reportsState(slaveDiskState),
 	},
 })
 
 func breakSlaveDisk(r *harness.Run, lasts time.Duration) {
-	steps.ProbeAvailability(r, lasts)
+	probe(r, lasts)
 	master, slave := r.One("@master/a"), r.Aim(r.One("@slave/a/0"))
 	const head = 2 * time.Second // before the master dies too
 	switch r.Setup.Variant {

@@ -61,12 +61,12 @@ var zoneOutage = steps.Scripted(outage+6*time.Second, loseZone, harness.Drill{
 			e, took := r.Judge.First(event.Serving, func(e event.Event) bool { return steps.GroupIs(e, 0) && e.At > r.Stamp(steps.FaultEnded) })
 			return steps.Unless(!took, e.Node+" became master")
 		}),
-		steps.AllRejoin, steps.PromisedLoss,
+		steps.AllRejoin, steps.PromisedLoss, reportsState(zoneState),
 	},
 })
 
 func loseZone(r *harness.Run, lasts time.Duration) {
-	steps.ProbeAvailability(r, lasts)
+	probe(r, lasts)
 	dark, master, wait := harness.State[darkZone](r), r.One("@master/a"), time.Duration(0)
 	switch r.Setup.Variant {
 	case twoControllers:

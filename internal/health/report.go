@@ -1,0 +1,118 @@
+// Package health holds the reports that nodes give of themselves, and Assess, which
+// derives a broker group's state from them. See docs/monitoring.md.
+package health
+
+import (
+	"time"
+
+	"lockstep/internal/ha"
+)
+
+// Millis is a duration in milliseconds.
+type Millis int64
+
+// MillisOf converts a duration.
+func MillisOf(d time.Duration) Millis { return Millis(d.Milliseconds()) }
+
+// Duration converts back.
+func (m Millis) Duration() time.Duration { return time.Duration(m) * time.Millisecond }
+
+// UnixMillis is a wall-clock time.
+type UnixMillis int64
+
+// Mode is a replication mode.
+type Mode string
+
+// The modes.
+const (
+	ModeController Mode = "controller"
+	ModeClassic    Mode = "classic"
+	ModeDLedger    Mode = "dledger"
+)
+
+// Broker is a broker's report.
+type Broker struct {
+	Group           string         `json:"group"`
+	ID              ha.BrokerID    `json:"id"`
+	Mode            Mode           `json:"mode"`
+	Epoch           ha.MasterEpoch `json:"epoch"`
+	End             ha.LogOffset   `json:"endOffset"`
+	Learner         bool           `json:"learner"`
+	Controllers     []string       `json:"controllers,omitempty"`
+	Unready         string         `json:"unready,omitempty"` // the first failed condition of /readyz
+	DiskProblem     string         `json:"diskProblem,omitempty"`
+	DiskUsedPercent int64          `json:"diskUsedPercent"`
+	Master          *Master        `json:"master,omitempty"` // nil unless it serves as master
+}
+
+// Master is a master's view of its group. All counts include the master.
+type Master struct {
+	Since           UnixMillis `json:"sinceUnixMillis"`
+	Refusal         string     `json:"refusal,omitempty"` // why sends are refused
+	OutOfSpace      bool       `json:"outOfSpace"`
+	ControllersLost bool       `json:"controllersLost"`
+	DiskWait        Millis     `json:"diskWaitMillis"` // age of the oldest unfinished write
+	Timeout         Millis     `json:"timeoutMillis"`  // how long a send waits for its acknowledgements
+	Expected        int        `json:"expected"`       // replicas that the group should have, without learners
+	Floor           int        `json:"floor"`          // in-sync replicas below which sends are refused
+	AllAck          bool       `json:"allAck"`         // a send waits for every in-sync replica
+	Acks            int        `json:"acks"`           // otherwise it waits for this many
+	Replicas        []Replica  `json:"replicas"`       // the others, ascending by id
+}
+
+// Replica is a slave or follower as its master sees it.
+type Replica struct {
+	ID          ha.BrokerID  `json:"id"`
+	Connected   bool         `json:"connected"` // if not, offset and lag are unknown
+	InSync      bool         `json:"inSync"`
+	Learner     bool         `json:"learner"`
+	Unelectable bool         `json:"unelectable"` // it has not rejoined since a restart, or the controllers miss it
+	Impaired    bool         `json:"impaired"`    // its disk is full or damaged
+	Acked       ha.LogOffset `json:"ackOffset"`
+	LagBytes    int64        `json:"lagBytes"`
+	Lag         Millis       `json:"lagMillis"` // age of the oldest byte that it lacks
+}
+
+// Controller is a controller's report.
+type Controller struct {
+	Voter   bool          `json:"voter"`
+	Voters  int           `json:"voters"`
+	Applied uint64        `json:"appliedIndex"`
+	Groups  []GroupRecord `json:"groups,omitempty"`
+}
+
+// GroupRecord is what the controllers have committed of a group.
+type GroupRecord struct {
+	Cluster string                 `json:"cluster"`
+	Name    string                 `json:"name"`
+	Epoch   ha.MasterEpoch         `json:"epoch"`
+	Members map[ha.BrokerID]string `json:"members"`           // addresses
+	Blocked string                 `json:"blocked,omitempty"` // why a needed election does not happen
+}
+
+// MaxRows bounds each list of Usage.
+const MaxRows = 100
+
+// Usage lists a broker's largest topics and the subscriptions that lag most.
+type Usage struct {
+	Topics            []Topic        `json:"topics"`
+	Subscriptions     []Subscription `json:"subscriptions"`
+	TopicCount        int            `json:"topicCount"`
+	SubscriptionCount int            `json:"subscriptionCount"`
+	Backlog           int64          `json:"backlog"` // lag of all subscriptions, listed or not
+}
+
+// Topic is a topic's size.
+type Topic struct {
+	Name     string `json:"name"`
+	Queues   int32  `json:"queues"`
+	Messages int64  `json:"messages"`
+}
+
+// Subscription is a consumer group's progress in a topic.
+type Subscription struct {
+	Group  string `json:"consumerGroup"`
+	Topic  string `json:"topic"`
+	Lag    int64  `json:"lag"` // stored messages after the committed offsets
+	Online bool   `json:"online"`
+}

@@ -1,0 +1,16 @@
+package dledger
+
+import "lockstep/internal/health"
+
+// Report is the leader's view of its group.
+func (m *Member) Report() health.Master {
+	report := health.Master{Expected: 1 + len(m.peers.all), Floor: m.peers.majority(), Acks: m.peers.majority()}
+	if why := m.unwritable(); why != nil {
+		report.Refusal = why.Remark
+	}
+	for _, p := range m.peers.all {
+		report.Replicas = append(report.Replicas, health.Replica{ID: p.ID, Connected: p.reachable(), InSync: p.inSync,
+			Impaired: p.status.fitness == impaired, Acked: m.replicator.acknowledged(p)})
+	}
+	return report
+}

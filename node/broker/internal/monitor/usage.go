@@ -1,0 +1,100 @@
+package monitor
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"lockstep/internal/health"
+	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/metadata"
+)
+
+// A scan runs on the broker's loop. A large one is reused for a time that grows with its
+// size, so scrapes cost about a thousandth of the loop's time, however frequent they are.
+const (
+	freeQueues    = 1000
+	reusePerQueue = 100 * time.Microsecond
+)
+
+// Usage computes topic sizes and consumer lag.
+type Usage struct {
+	last  health.Usage
+	until node.Time
+}
+
+// Get returns a recent result. Callers must not change it.
+func (u *Usage) Get(now node.Time, log *commitlog.Log, tables *metadata.Tables, online func(group string) bool) health.Usage {
+	if now < u.until {
+		return u.last
+	}
+	s := scan{log: log, tables: tables}
+	s.topics()
+	s.subscriptions(online)
+	u.last, u.until = s.Usage, now.Add(time.Duration(s.queues-freeQueues)*reusePerQueue)
+	return u.last
+}
+
+type scan struct {
+	health.Usage
+	log    *commitlog.Log
+	tables *metadata.Tables
+	queues int
+}
+
+// stored counts a queue's readable messages from an offset on.
+func (s *scan) stored(topic string, id int32, from int64) int64 {
+	s.queues++
+	q := s.log.QueueOf(topic, id)
+	if q == nil {
+		return 0
+	}
+	return max(0, s.log.Visible(q)-max(from, s.tables.MinOf(q)))
+}
+
+func (s *scan) topics() {
+	for name, c := range s.tables.State().Topics { // tidy:unordered keepTop sorts
+		if s.tables.SystemTopic(name) {
+			continue
+		}
+		t := health.Topic{Name: name, Queues: max(c.ReadQueueNums, c.WriteQueueNums)}
+		for id := range t.Queues {
+			t.Messages += s.stored(name, id, 0)
+		}
+		s.TopicCount++
+		s.Topics = keepTop(s.Topics, t, func(a, b health.Topic) int {
+			return cmp.Or(cmp.Compare(b.Messages, a.Messages), cmp.Compare(a.Name, b.Name))
+		})
+	}
+}
+
+func (s *scan) subscriptions(online func(group string) bool) {
+	for k := range s.tables.State().Offsets { // tidy:unordered keepTop sorts
+		c, ok := s.tables.Topic(k.Topic)
+		if !ok {
+			continue
+		}
+		sub := health.Subscription{Group: k.Group, Topic: k.Topic, Online: online(k.Group)}
+		for id := range c.ReadQueueNums {
+			sub.Lag += s.stored(k.Topic, id, s.tables.Committed(k, id))
+		}
+		s.SubscriptionCount++
+		s.Backlog += sub.Lag
+		s.Subscriptions = keepTop(s.Subscriptions, sub, func(a, b health.Subscription) int {
+			return cmp.Or(cmp.Compare(b.Lag, a.Lag), cmp.Compare(a.Group, b.Group), cmp.Compare(a.Topic, b.Topic))
+		})
+	}
+}
+
+// keepTop inserts a row into a sorted list of at most health.MaxRows.
+func keepTop[Row health.Topic | health.Subscription](top []Row, row Row, order func(a, b Row) int) []Row {
+	if len(top) == health.MaxRows {
+		if order(row, top[len(top)-1]) > 0 {
+			return top
+		}
+		top = top[:len(top)-1]
+	}
+	i, _ := slices.BinarySearchFunc(top, row, order)
+	return slices.Insert(top, i, row)
+}

@@ -1,0 +1,62 @@
+package broker
+
+import (
+	"strconv"
+
+	"lockstep/internal/ha"
+	"lockstep/internal/health"
+	"lockstep/internal/metric"
+	"lockstep/node"
+)
+
+// Metrics returns the series that have labels or buckets. Only a master describes its
+// group, so that sums over all brokers count nothing twice.
+func (b *Broker) Metrics(now node.Now) (s metric.Samples) {
+	r := b.report(now.Mono)
+	s.Add("broker_info", "The broker's group, id and replication mode.", 1, b.labels(idLabel(r.ID), metric.Label{Name: "mode", Value: string(r.Mode)})...)
+	s.Add("broker_disk_size_bytes", "Size of the store's file system.", float64(b.store.Usage().Total))
+	s.Add("broker_disk_free_bytes", "Free space on the store's file system.", float64(b.store.Usage().Free))
+	b.produce.AddMetrics(&s)
+	if d := b.monitor.term.FirstSend; d > 0 {
+		s.AddStage(metric.StageFirstSend, d)
+	}
+	if r.Master != nil {
+		b.addGroupMetrics(&s, r)
+		b.addConsumerMetrics(&s, b.usage(now.Mono))
+	}
+	return s
+}
+
+func (b *Broker) addGroupMetrics(s *metric.Samples, r *health.Broker) {
+	v := health.Assess(r)
+	s.Add("group_state", "0 healthy, 1 slow, 2 degraded, 3 no safe successor, 4 unwritable.", float64(v.State.Severity()), b.labels()...)
+	s.Add("group_state_info", "The group's state and its cause.", 1,
+		b.labels(metric.Label{Name: "state", Value: string(v.State)}, metric.Label{Name: "cause", Value: string(v.Cause)})...)
+	for _, x := range r.Master.Replicas {
+		labels := b.labels(idLabel(x.ID))
+		s.AddBool("replica_connected", "Whether the replica has a stream from the master.", x.Connected, labels...)
+		s.AddBool("replica_in_sync", "Whether the replica is in the SyncStateSet.", x.InSync, labels...)
+		if x.Connected {
+			s.Add("replica_ack_offset", "Log offset that the replica has acknowledged.", float64(x.Acked), labels...)
+			s.Add("replica_lag_bytes", "Bytes that the replica has not acknowledged.", float64(x.LagBytes), labels...)
+			s.Add("replica_lag_seconds", "Age of the oldest byte that the replica has not acknowledged.", x.Lag.Duration().Seconds(), labels...)
+		}
+	}
+}
+
+func (b *Broker) addConsumerMetrics(s *metric.Samples, u health.Usage) {
+	s.Add("consumer_backlog_messages", "Lag of all subscriptions.", float64(u.Backlog), b.labels()...)
+	s.Add("consumer_subscriptions", "Pairs of consumer group and topic with committed offsets.", float64(u.SubscriptionCount), b.labels()...)
+	for _, sub := range u.Subscriptions {
+		s.Add("consumer_lag_messages", "Messages after the committed offsets, for the 100 subscriptions that lag most.", float64(sub.Lag),
+			b.labels(metric.Label{Name: "consumer_group", Value: sub.Group}, metric.Label{Name: "topic", Value: sub.Topic})...)
+	}
+}
+
+func (b *Broker) labels(more ...metric.Label) []metric.Label {
+	return metric.Group(b.o.BrokerClusterName, b.o.BrokerName, more...)
+}
+
+func idLabel(id ha.BrokerID) metric.Label {
+	return metric.Label{Name: "broker_id", Value: strconv.FormatInt(int64(id), 10)}
+}

@@ -1,0 +1,112 @@
+package broker
+
+import (
+	"cmp"
+	"encoding/json"
+	"strings"
+
+	"lockstep/internal/health"
+	"lockstep/internal/invariant"
+	"lockstep/node"
+	"lockstep/node/broker/internal/ack"
+	"lockstep/node/broker/internal/monitor"
+	"lockstep/node/wire"
+)
+
+// monitoring is state that only reports and metrics read.
+type monitoring struct {
+	timeline monitor.Timeline
+	term     monitor.Term
+	usage    monitor.Usage
+}
+
+func (b *Broker) settleMonitoring() {
+	b.monitor.timeline.Note(b.env.Now.Mono, b.log.End())
+	if b.role.Serving() {
+		b.monitor.term.Note(b.env.Now, b.role.Epoch(), len(b.quorum.Members()), b.produce.Acknowledged())
+	}
+}
+
+// Health returns the broker's report as of its last fact.
+func (b *Broker) Health() *health.Broker { return b.report(b.env.Now.Mono) }
+
+var diskProblems = map[wire.Health]string{
+	wire.HealthDamaged: "damaged", wire.HealthFull: "full or nearly full", wire.HealthFullAndDamaged: "full and damaged",
+}
+
+func (b *Broker) report(now node.Time) *health.Broker {
+	disk := b.store.Usage()
+	r := &health.Broker{Group: b.o.BrokerName, ID: b.store.BrokerID(), Mode: health.Mode(b.o.Mode.String()), Epoch: b.role.Epoch(), End: b.log.End(), Learner: b.o.AsyncLearner,
+		DiskProblem: diskProblems[b.store.Health()], DiskUsedPercent: 100 * (disk.Total - disk.Free) / max(1, disk.Total)}
+	if b.o.Mode == ModeController {
+		r.Controllers = b.o.ControllerAddr
+	}
+	for _, c := range b.Conditions() {
+		if c.Ready && !c.OK {
+			r.Unready = cmp.Or(r.Unready, strings.TrimSuffix(c.Name+": "+c.Detail, ": "))
+		}
+	}
+	if !b.role.Serving() {
+		return r
+	}
+	m := b.mode.report(now)
+	m.Since, m.OutOfSpace = health.UnixMillis(b.monitor.term.Began.Wall), b.store.OutOfSpace()
+	m.DiskWait, m.Timeout = health.MillisOf(b.log.Stuck()), health.MillisOf(b.o.WaitTimeout())
+	m.Expected = max(m.Expected, 1+m.Count(func(x health.Replica) bool { return x.InSync || x.Connected && !x.Learner }))
+	for i := range m.Replicas {
+		if x := &m.Replicas[i]; x.Connected {
+			x.LagBytes, x.Lag = int64(r.End-x.Acked), health.MillisOf(b.monitor.timeline.Age(now, x.Acked))
+		}
+	}
+	r.Master = &m
+	return r
+}
+
+func (m masterSlave) report(now node.Time) health.Master {
+	b := m.b
+	r := health.Master{Expected: b.o.TotalReplicas, Floor: b.authority.Floor(), Replicas: b.master.Replicas(),
+		AllAck: b.env.Policy.Kind == ack.AllInSyncSet, Acks: max(1, b.env.Policy.Count)}
+	if why := b.authority.Unwritable(now); why != nil {
+		r.Refusal = why.Remark
+	}
+	return r
+}
+
+func (m controllerMode) report(now node.Time) health.Master {
+	r := m.masterSlave.report(now)
+	m.b.authority.AddAdvice(now, &r)
+	if r.Expected == 1 { // RocketMQ's default, which says nothing of the group
+		r.Expected += r.Count(func(x health.Replica) bool { return !x.Learner })
+	}
+	return r
+}
+
+// report expects the slaves that have been in sync, because a classic master has no member list.
+func (m *classicMode) report(now node.Time) health.Master {
+	r := m.masterSlave.report(now)
+	if m.b.o.TotalReplicasUnset {
+		r.Expected = r.Needed()
+	}
+	r.Expected = max(r.Expected, m.b.monitor.term.PeakSet)
+	return r
+}
+
+func (m *dledgerMode) report(node.Time) health.Master { return m.member.Report() }
+
+func (b *Broker) usage(now node.Time) health.Usage {
+	return b.monitor.usage.Get(now, &b.log, &b.metadata, b.consume.Online)
+}
+
+func (b *Broker) serveHealth(now node.Now, s node.SessionID, f *wire.Frame) {
+	b.env.Reply(s, f, wire.CodeSuccess, "", nil, encodeReport(b.report(now.Mono)))
+}
+
+func (b *Broker) serveUsage(now node.Now, s node.SessionID, f *wire.Frame) {
+	b.env.Reply(s, f, wire.CodeSuccess, "", nil, encodeReport(b.usage(now.Mono)))
+}
+
+func encodeReport[Report *health.Broker | health.Usage](r Report) []byte {
+	body, err := json.Marshal(r)
+	invariant.That(err == nil, "encode a report: %v", err)
+	return body
+}
