@@ -32,5 +32,8 @@ func entryTag(r *Record) int64 {
 			}
 		}
 	}
+	if string(r.Topic) == PendingTopic {
+		return TicketOf(r)
+	}
 	return TagHash(r.Tag())
 }

@@ -50,6 +50,10 @@ func (s *Store) Do(res *Result) {
 		res.Offset, res.Err = s.puller.seek(op.Pull.Topic, op.Pull.Queue, op.WallMillis)
 	case OpLoadMeta:
 		res.Records, res.Err = s.puller.loadMeta(op.Off)
+	case OpEntries:
+		res.Entries, res.Err = s.queues.entries(op.Pull)
+	case OpJavaPending:
+		res.Entries, res.Err = s.listPending(op.Off)
 	case OpSuspect:
 		res.Err = s.suspect(op.Name)
 	case OpCleanStop:

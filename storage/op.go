@@ -52,6 +52,11 @@ const (
 	OpBoot
 	// OpUsage, LaneRead: measure the disk.
 	OpUsage
+	// OpEntries, LaneRead: up to Pull.MaxMsgs entries of a consume queue from Pull.Offset.
+	OpEntries
+	// OpJavaPending, LaneRead: topic, queue and offset of each message below Off that a Java
+	// broker left pending.
+	OpJavaPending
 )
 
 // Op is one blocking operation, issued by a machine and performed by its host
@@ -89,6 +94,8 @@ type Result struct {
 	Bytes []byte
 	// Records: OpLoadMeta, one stored record each.
 	Records [][]byte
+	// Entries: OpEntries and OpJavaPending.
+	Entries []QueueEntry
 	// Pull outcome.
 	Pull PullResult
 	// Offset: OpSeek queue offset; OpExpire new minimum log offset.

@@ -1,10 +1,12 @@
 package storage
 
 import (
-	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
+	"math"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -39,71 +41,157 @@ func (p Pending) String() string {
 	return fmt.Sprintf("%d delayed, %d retried, %d timer, %d half (open transactions)", p.Delayed, p.Retried, p.Timer, p.Half)
 }
 
+// pendingScan finds the undelivered messages in the log up to end.
+type pendingScan struct {
+	store *Store
+	end   ha.LogOffset
+	limit int64 // of the records read in one queue
+
+	counts Pending
+	found  []QueueEntry // those within the limit
+	err    error        // a read that may succeed later
+}
+
 // pending counts the undelivered messages in the log up to end.
-func (s *Store) pending(end ha.LogOffset) (p Pending) {
-	for _, q := range s.queues.snapshot() {
+func (s *Store) pending(end ha.LogOffset) Pending {
+	scan := pendingScan{store: s, end: end, limit: maxPendingScan}
+	scan.run()
+	return scan.counts
+}
+
+// listPending lists them, however many they are.
+func (s *Store) listPending(end ha.LogOffset) ([]QueueEntry, error) {
+	scan := pendingScan{store: s, end: end, limit: math.MaxInt64}
+	scan.run()
+	return scan.found, scan.err
+}
+
+func (p *pendingScan) run() {
+	for _, q := range p.store.queues.snapshot() {
 		switch q.topic {
 		case scheduleTopic:
-			all, retried := s.countRecords(q, s.javaProgress(nameDelayOffsets, "offsetTable", q.id+1), end, func(r *Record) bool {
-				topic, _ := Property(r.Properties, "REAL_TOPIC")
-				return bytes.HasPrefix(topic, []byte("%RETRY%"))
-			})
-			p.Delayed, p.Retried = p.Delayed+all-retried, p.Retried+retried
+			p.delayed(q)
 		case timerTopic:
-			p.Timer += s.pendingTimers(q, end)
+			p.counts.Timer += p.timers(q)
 		case halfTopic:
-			p.Half += s.openTransactions(q, end)
+			p.counts.Half += p.transactions(q)
 		}
 	}
-	return p
 }
 
-// pendingTimers counts the timer messages that the wheel has not passed or not taken in.
-func (s *Store) pendingTimers(q *queue, end ha.LogOffset) int64 {
+func propertyText(r *Record, name string) string {
+	value, _ := Property(r.Properties, name)
+	return string(value)
+}
+
+func (p *pendingScan) delayed(q *queue) {
+	var retried int64
+	all := p.collect(q, p.store.javaProgress(nameDelayOffsets, "offsetTable", q.id+1), func(r *Record) bool {
+		if strings.HasPrefix(propertyText(r, "REAL_TOPIC"), "%RETRY%") {
+			retried++
+		}
+		return true
+	})
+	p.counts.Delayed += all - retried
+	p.counts.Retried += retried
+}
+
+// timers finds the timer messages that the wheel has not passed or not taken in. A recall
+// is a later record that names the message. A long timer is copied when the wheel wraps.
+func (p *pendingScan) timers(q *queue) int64 {
 	var passedMillis, enqueued int64
-	if b, err := vfs.ReadFile(s.fsys, nameTimerCheck); err == nil && len(b) >= 24 {
+	if b, err := vfs.ReadFile(p.store.fsys, nameTimerCheck); err == nil && len(b) >= 24 {
 		passedMillis, enqueued = int64(binary.BigEndian.Uint64(b)), int64(binary.BigEndian.Uint64(b[16:]))
 	}
-	all, delivered := s.countRecords(q, 0, end, func(r *Record) bool {
-		text, _ := Property(r.Properties, "TIMER_OUT_MS")
-		due, err := strconv.ParseInt(string(text), 10, 64)
-		return err == nil && due < passedMillis && r.QueueOffset < enqueued
+	type timer struct{ key, due string }
+	superseded := map[timer]bool{}
+	return p.collect(q, 0, func(r *Record) bool {
+		key, due := propertyText(r, "UNIQ_KEY"), propertyText(r, "TIMER_OUT_MS")
+		if recalled := propertyText(r, "TIMER_DEL_UNIQKEY"); recalled != "" {
+			superseded[timer{recalled, due}] = true
+			return false
+		}
+		if millis, err := strconv.ParseInt(due, 10, 64); err == nil && millis < passedMillis && r.QueueOffset < enqueued {
+			return false
+		}
+		id := timer{propertyText(r, "REAL_TOPIC") + "+" + key, due}
+		live := !superseded[id] && !superseded[timer{key, due}]
+		if key != "" && propertyText(r, "TIMER_ROLL_TIMES") != "" {
+			superseded[id] = true
+		}
+		return live
 	})
-	return all - delivered
 }
 
-// openTransactions counts the half messages that were neither committed nor rolled back.
-func (s *Store) openTransactions(q *queue, end ha.LogOffset) int64 {
-	settled := map[string]bool{}
-	if ops := s.queues.lookup(halfOpTopic, q.id); ops != nil {
-		s.countRecords(ops, 0, end, func(r *Record) bool {
-			for offset := range strings.SplitSeq(string(r.Body), ",") {
-				settled[offset] = true
+// transactions finds the half messages that were neither committed nor rolled back. Each
+// check copies a half message, and the decision may name any of the copies.
+func (p *pendingScan) transactions(q *queue) int64 {
+	settled := map[int64]bool{}
+	if ops := p.store.queues.lookup(halfOpTopic, q.id); ops != nil {
+		p.visit(ops, 0, func(r *Record) {
+			for word := range strings.SplitSeq(string(r.Body), ",") {
+				if offset, err := strconv.ParseInt(word, 10, 64); err == nil {
+					settled[offset] = true
+				}
 			}
-			return false
 		})
 	}
-	all, closed := s.countRecords(q, s.javaProgress(NameOffsetTable, halfProgressRow, q.id), end, func(r *Record) bool {
-		return settled[strconv.FormatInt(r.QueueOffset, 10)]
+	from := p.store.javaProgress(NameOffsetTable, halfProgressRow, q.id)
+	newest := map[string]int64{} // by id, the offset of the last copy; -1 once decided
+	p.visit(q, 0, func(r *Record) {
+		id := propertyText(r, "UNIQ_KEY")
+		switch _, known := newest[id]; {
+		case !known && r.QueueOffset < from:
+		case settled[r.QueueOffset]:
+			newest[id] = -1
+		case !known:
+			newest[id] = r.QueueOffset
+		}
 	})
-	return all - closed
+	return p.collect(q, from, func(r *Record) bool {
+		id := propertyText(r, "UNIQ_KEY")
+		return !settled[r.QueueOffset] && (id == "" || newest[id] == r.QueueOffset)
+	})
 }
 
-// countRecords counts a queue's records from an offset on, and those of the newest
-// maxPendingScan that match.
-func (s *Store) countRecords(q *queue, from int64, end ha.LogOffset, match func(*Record) bool) (all, matched int64) {
+// collect adds a queue's pending records from an offset on to found, and counts them.
+func (p *pendingScan) collect(q *queue, from int64, pending func(*Record) bool) int64 {
+	var offsets []int64
+	unreadable, skipped := p.visit(q, from, func(r *Record) {
+		if pending(r) {
+			offsets = append(offsets, r.QueueOffset)
+		}
+	})
+	offsets = append(offsets, unreadable...)
+	slices.Sort(offsets)
+	for _, off := range offsets {
+		p.found = append(p.found, QueueEntry{Topic: q.topic, Queue: q.id, Offset: off})
+	}
+	return int64(len(offsets)) + skipped
+}
+
+// visit reads a queue's records from the newest back to an offset, or to the limit.
+func (p *pendingScan) visit(q *queue, from int64, see func(*Record)) (unreadable []int64, skipped int64) {
 	lo, hi := q.bounds()
 	from = min(max(from, lo), hi)
-	for off := max(from, hi-maxPendingScan); off < hi; off++ {
+	skipped = max(hi-from-p.limit, 0)
+	var window logWindow
+	for off := hi - 1; off >= from+skipped; off-- {
 		u, err := q.checkedUnit(off)
-		if err != nil || !u.message() || !u.endsBy(int64(end)) {
-			continue
+		if err == nil && u.message() && u.endsBy(int64(p.end)) {
+			var r Record
+			if r, err = p.store.puller.record(q, off, u, &window); err == nil {
+				see(&r)
+			}
 		}
-		if r, err := s.puller.record(q, off, u, &logWindow{}); err == nil && match(&r) {
-			matched++
+		if err != nil {
+			unreadable = append(unreadable, off)
+			if !errors.Is(err, ErrCorrupt) {
+				p.err = err
+			}
 		}
 	}
-	return hi - from, matched
+	return unreadable, skipped
 }
 
 // javaProgress reads one offset of a row in a JSON table, 0 when it is not there. Java

@@ -106,7 +106,7 @@ func (d *laneDoer) least(op *storage.Op) time.Duration {
 		if op.Sync {
 			nanos += draw(o.DiskSync)
 		}
-	case storage.OpRead, storage.OpPull, storage.OpSeek, storage.OpLoadMeta, storage.OpUsage:
+	case storage.OpRead, storage.OpPull, storage.OpSeek, storage.OpLoadMeta, storage.OpEntries, storage.OpJavaPending, storage.OpUsage:
 		nanos = draw(o.DiskRead)
 	case storage.OpSync:
 		nanos = draw(o.DiskSync)

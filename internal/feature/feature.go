@@ -27,6 +27,10 @@ const (
 	// Operations lets controllers store an audit log, run-time settings and membership
 	// changes. A broker that announces it takes orders to switch over and to rebuild.
 	Operations Level = 2
+	// PendingMessages lets a master store delayed, timer and half messages.
+	PendingMessages Level = 2
+	// DLedger is the level of the first release with that mode, so every member reads it.
+	DLedger Level = 2
 
 	// Supported is the level that this build announces.
 	Supported Level = 2

@@ -9,14 +9,18 @@ import (
 	"lockstep/node/broker/internal/admin"
 	"lockstep/node/broker/internal/authority"
 	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/consume"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/pending"
 	"lockstep/node/broker/internal/produce"
 	"lockstep/node/broker/internal/replication"
 	"lockstep/node/broker/internal/replog"
 	"lockstep/node/broker/internal/role"
 	"lockstep/node/broker/internal/routes"
+	"lockstep/node/broker/internal/timer"
+	"lockstep/node/broker/internal/transaction"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -35,6 +39,10 @@ type Broker struct {
 	admin    admin.Service
 	forward  forwarder
 	monitor  monitoring
+
+	pending      pending.Store
+	timers       timer.Service
+	transactions transaction.Service
 
 	mode   mode
 	replog replog.Log
@@ -62,7 +70,10 @@ func (b *Broker) connect() {
 	b.store.Connect(&b.o, &b.env, &b.role, &b.log, w.authority, w.link, &b.metadata)
 	b.routes.Connect(&b.o, &b.env, &b.role, &b.store, &b.metadata)
 	b.metadata.Connect(&b.o, &b.env, log, &b.store, &b.consume)
-	b.produce.Connect(&b.o, &b.env, log, &b.metadata, &b.consume)
+	b.pending.Connect(&b.o, &b.env, log, &b.log, &b.metadata, &b.timers, &b.transactions)
+	b.timers.Connect(&b.o, &b.env, log, &b.pending)
+	b.transactions.Connect(&b.o, &b.env, log, &b.metadata, &b.pending, &b.timers, &b.consume)
+	b.produce.Connect(&b.o, &b.env, log, &b.metadata, &b.consume, produce.Holders{Store: &b.pending, Timers: &b.timers, Transactions: &b.transactions})
 	b.consume.Connect(&b.o, &b.env, log, &b.metadata, &b.produce)
 	b.admin.Connect(&b.o, &b.env, log, &b.store, &b.metadata, &b.produce, &b.consume)
 	b.forward = forwarder{o: &b.o, env: &b.env, role: &b.role, relays: map[node.SessionID]bool{}}
@@ -74,6 +85,7 @@ func New(o Options, r storage.Recovered) (*Broker, error) {
 	if o.StoreHost == "" {
 		o.StoreHost = o.Address
 	}
+	config.FillPending(&o.PendingOptions)
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
@@ -242,6 +254,7 @@ func (b *Broker) settle() {
 func (b *Broker) settleServices(now node.Now) {
 	b.metadata.Settle(now)
 	b.consume.SettleLocks(now)
+	b.pending.Settle()
 	b.metadata.SettleMetaCheckpoint(now)
 	b.consume.Settle(now)
 	b.admin.Settle(now)
@@ -252,7 +265,7 @@ func (b *Broker) Deadline() node.Time {
 	if b.forward.lingering() {
 		return b.forward.deadline()
 	}
-	d := min(b.forward.deadline(), b.mode.deadline(), b.uplinksDeadline(), b.produce.Deadline(), b.consume.Deadline())
+	d := min(b.forward.deadline(), b.mode.deadline(), b.uplinksDeadline(), b.produce.Deadline(), b.pending.Deadline(), b.consume.Deadline())
 	return b.metadata.Deadline(b.log.Deadline(d))
 }
 

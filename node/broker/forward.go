@@ -49,6 +49,8 @@ func (fw *forwarder) wants(code int32, handingOver bool) bool {
 		return former || slave && !stopping
 	case wire.ReqSendMessage, wire.ReqSendMessageV2, wire.ReqSendBatch, wire.ReqUpdateConsumerOffset, wire.ReqLockBatch, wire.ReqUnlockBatch:
 		return former
+	case wire.ReqEndTransaction, wire.ReqRecallMessage:
+		return former
 	case wire.ReqPull, wire.ReqLitePull:
 		return former && !fw.role.Serving() && (stopping || !fw.o.SlaveReadEnable)
 	case wire.ReqQueryConsumerOffset, wire.ReqGetConsumerList, wire.ReqGetMaxOffset, wire.ReqGetMinOffset, wire.ReqSearchOffset,

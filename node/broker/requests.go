@@ -67,8 +67,8 @@ func (b *Broker) handlerTable() []handler {
 		{wire.ReqGetAllDelayOffset, "delay offsets (empty)", acl.Cluster(acl.Get), b.admin.ServeDelayOffsets, nil},
 		{wire.ReqGetAllMessageRequestMode, "request modes (empty)", acl.Cluster(acl.Get), b.admin.ServeRequestModes, nil},
 	}, b.mode.handlers(), []handler{
-		{wire.ReqEndTransaction, "end a transaction (refused)", acl.AnyUser, b.serveUnavailable, nil},
-		{wire.ReqRecallMessage, "recall a message (refused)", acl.Topic("topic", acl.Pub), b.serveUnavailable, nil},
+		{wire.ReqEndTransaction, "end a transaction", acl.AnyUser, b.transactions.ServeEnd, nil},
+		{wire.ReqRecallMessage, "recall a timer message", acl.Topic("topic", acl.Pub), b.timers.ServeRecall, nil},
 	})
 }
 
@@ -112,17 +112,7 @@ func (b *Broker) serve(now node.Now, s node.SessionID, f *wire.Frame) {
 	}
 }
 
-func (b *Broker) serveUnavailable(_ node.Now, s node.SessionID, f *wire.Frame) {
-	b.env.Reject(s, f, wire.CodeRequestCodeNotSupported, notYet(f.Head.Code))
-}
-
 // notSupported is RocketMQ's remark for a request code without a handler.
 func notSupported(code int32) string {
 	return " request type " + strconv.Itoa(int(code)) + " not supported"
-}
-
-// notYet is the remark for codes of the protocol whose feature this broker does
-// not have; nothing was stored.
-func notYet(code int32) string {
-	return notSupported(code) + ": " + wire.RequestName(code) + " needs delayed or transactional messages, which this broker does not store"
 }

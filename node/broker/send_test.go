@@ -93,7 +93,7 @@ func TestSendRefused(t *testing.T) {
 	}
 	for _, code := range []int32{wire.ReqEndTransaction, wire.ReqRecallMessage} {
 		end := h.b.log.End()
-		h.want(h.call(code, nil, nil), wire.CodeRequestCodeNotSupported, "not supported")
+		h.want(h.call(code, nil, nil), wire.CodeSystemError, "")
 		if h.b.log.End() != end {
 			t.Errorf("code %d appended something", code)
 		}

@@ -116,6 +116,7 @@ func (cl *Log) SettleUpkeep() {
 	if cl.store.saves.wanted {
 		cl.store.settleSaves()
 	}
+	cl.settlePin()
 	if cl.env.Now.Mono >= cl.retention.next {
 		cl.settleRetention()
 	}

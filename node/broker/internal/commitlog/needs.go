@@ -23,6 +23,8 @@ type Master interface {
 // Metadata is what this package needs of the metadata tables.
 type Metadata interface {
 	ApplyMeta(record []byte, at ha.LogOffset)
+	HoldsPending() bool
+	KeepFrom() ha.LogOffset
 	MetaCheckpoint() (start, end ha.LogOffset)
 	ResetMeta(records [][]byte)
 	TablesNotSaved()

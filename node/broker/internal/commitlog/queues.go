@@ -288,14 +288,15 @@ func (cl *Log) Visible(q *Queue) int64 {
 }
 
 // TakeGrown returns the queues whose visible end moved since the last call; the slice is
-// valid until the next. What is new in a retry topic begins its rest instead.
+// valid until the next. What is new in a retry topic may begin its rest instead.
 func (cl *Log) TakeGrown() []*Queue {
 	t := &cl.queues
 	t.taken = t.taken[:0]
 	for _, q := range t.growing {
-		if q.grown = false; q.retry {
+		if q.grown = false; q.retry && !cl.metadata.HoldsPending() {
 			t.rest(cl.env.Now, q)
 		} else {
+			q.rested = q.seen
 			t.taken = append(t.taken, q)
 		}
 	}

@@ -21,6 +21,7 @@ type retention struct {
 	next     node.Time // next look
 	op       uint64    // outstanding OpRead or OpExpire
 	through  ha.LogOffset
+	pinned   ha.LogOffset // see Log.Pinned
 	readable ha.LogOffset // ages are read from here on: the segment before begins with damage
 	waited   node.Time    // since when a slave in catch-up holds it up; 0: nobody does
 }
@@ -106,6 +107,11 @@ func (cl *Log) retentionDone(r *storage.Result) {
 // expire deletes the oldest segment. The remark goes into the event.
 func (cl *Log) expire(remark string) {
 	t := &cl.retention
+	if cl.metadata.KeepFrom() < t.through {
+		t.pinned = t.through
+		cl.env.Turns++ // pending messages are settled before retention
+		return
+	}
 	t.op = cl.env.Disk(&storage.Op{Lane: storage.LaneLog, Kind: storage.OpExpire, Gen: cl.marks.gen, Off: t.through, Name: remark}, env.OwnerRetention)
 }
 

@@ -6,11 +6,8 @@ import (
 	"lockstep/node"
 )
 
-// A message that a consumer could not process comes back through its group's retry
-// topic. The delay level it is sent with is not kept: all messages of a retry topic
-// rest equally long, so that they are due in the order of their queue. Without the
-// rest a message would use up its tries within milliseconds, and be a dead letter
-// before whatever the consumer lacked is back.
+// A group below feature.PendingMessages cannot store delay levels. There, every message of
+// a retry topic is hidden for a fixed time, or it would use up its retries within milliseconds.
 
 // RetryRest is RocketMQ's delay before the first retry.
 const RetryRest = 10 * time.Second
@@ -45,6 +42,6 @@ func (cl *Log) TakeRested() *Queue {
 	}
 	r := cl.queues.resting.Pop()
 	cl.queues.resting.Shrink()
-	r.queue.rested = r.end
+	r.queue.rested = max(r.queue.rested, r.end)
 	return r.queue
 }

@@ -87,11 +87,14 @@ type ServiceOptions struct {
 	MaxDiskReads int `key:"maxDiskReads"`
 	// MaxQueueLocks bounds the queue locks of all groups.
 	MaxQueueLocks int `key:"maxQueueLocks"`
+
+	PendingOptions
 }
 
 // DefaultServiceOptions are RocketMQ's defaults where it has the property.
 func DefaultServiceOptions() ServiceOptions {
 	return ServiceOptions{
+		PendingOptions:                    defaultPendingOptions(),
 		RegionID:                          "DefaultRegion",
 		TraceOn:                           true,
 		BrokerPermission:                  6,
@@ -126,6 +129,7 @@ func DefaultServiceOptions() ServiceOptions {
 
 // validateServices adds what is wrong with the service options.
 func (o *ServiceOptions) validateServices(c *complaints) {
+	o.validatePending(c)
 	c.unless(o.BrokerPermission == 2 || o.BrokerPermission == 4 || o.BrokerPermission == 6,
 		"brokerPermission %d is not 6 (read and write), 4 (read) or 2 (write)", o.BrokerPermission)
 	for _, t := range []struct {

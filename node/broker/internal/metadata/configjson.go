@@ -70,11 +70,11 @@ func (st *State) olderThan(e Entry) bool {
 	return st.records > 0 && e.Version.Counter > own.Counter && e.Version.Timestamp > own.Timestamp
 }
 
-// warnUndelivered warns of the messages that a Java broker had yet to deliver.
-func (md *Tables) warnUndelivered(p storage.Pending) {
-	if p.Total() > 0 {
-		md.env.Emit(event.Event{Kind: event.TablesFound, Broker: md.store.BrokerID(), Count: p.Total(), Text: "the store holds pending messages that this broker does not deliver: " +
-			p.String() + "; run RocketMQ on the store until they are delivered, or they expire with the log"})
+// noteJavaPending reports the messages that a Java broker had yet to deliver.
+func (md *Tables) noteJavaPending(p storage.Pending) {
+	if md.javaPending = p.Total() > 0 && md.JavaUnlisted(); md.javaPending {
+		md.env.Emit(event.Event{Kind: event.TablesFound, Broker: md.store.BrokerID(), Count: p.Total(), Text: "the store holds pending messages of a Java broker: " +
+			p.String() + "; the master takes them over once all members of the group run this release, and no segment expires before that"})
 	}
 }
 

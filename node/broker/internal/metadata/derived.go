@@ -28,6 +28,9 @@ func (md *Tables) Rows() []string {
 	for _, e := range md.meta.Locks.Entries() {
 		out = append(out, fmt.Sprintf("lock %s %s %d: %s", e.Name, e.Topic, e.Queue, e.Client))
 	}
+	for _, e := range md.meta.pending.entries() {
+		out = append(out, fmt.Sprintf("pending %s %d, kind %d: %v", e.Name, e.Queue, e.Kind, e.numbers))
+	}
 	for _, q := range md.log.Queues() {
 		out = append(out, fmt.Sprintf("queue %s %d ends at %d", q.Topic(), q.ID(), q.Next()))
 	}

@@ -94,6 +94,7 @@ func (md *Tables) checkpointDue() bool {
 // writeCheckpoint appends the whole state st as a checkpoint. Its parts follow
 // each other: nothing else is appended in between.
 func (md *Tables) writeCheckpoint(now node.Now, st *State) ha.LogOffset {
+	md.sealBacklogs(st)
 	entries := append(st.dump(), md.queueEnds()...)
 	return md.appendMeta(now, checkpointOf(entries, uint64(md.log.End())+1, md.maxMetaBody()))
 }

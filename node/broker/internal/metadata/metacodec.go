@@ -69,6 +69,7 @@ type Entry struct {
 	config  wire.TopicConfig
 	Group   wire.SubscriptionGroupConfig
 	Version wire.DataVersion
+	numbers []uint64 // of a kind in pendingcodec.go
 }
 
 var errMetaShort = errors.New("metadata entry is cut short")
@@ -90,6 +91,8 @@ func appendEntry(b []byte, e Entry) []byte {
 		}
 		payload = binary.AppendUvarint(payload, uint64(uint32(e.Queue)))
 		payload = binary.AppendUvarint(payload, uint64(e.offset))
+	case releasePending, restorePending, backlogKnown, backlogWords, backlogSpan, clockStamp:
+		payload = appendPending(nil, &e)
 	case PutLock:
 		payload = appendLock(nil, &e)
 	default:
@@ -144,6 +147,8 @@ func decodeEntry(kind Kind, p []byte) (e Entry, err error) {
 		e.Name = string(p)
 	case PutOffset, PutFloor, QueueEnd:
 		return decodeOffset(e, p)
+	case releasePending, restorePending, backlogKnown, backlogWords, backlogSpan, clockStamp:
+		return decodePending(e, p)
 	case PutLock:
 		return decodeLock(e, p)
 	case TopicVersion, GroupVersion, OffsetVersion:
@@ -224,6 +229,7 @@ func (st *State) dump() []Entry {
 		{Kind: GroupVersion, Version: st.GroupsVersion},
 		{Kind: OffsetVersion, Version: st.OffsetsVersion},
 	}
+	out = append(out, st.pending.entries()...)
 	for _, name := range names.SortedKeys(st.Topics) {
 		out = append(out, Entry{Kind: PutTopic, Name: name, config: st.Topics[name]})
 	}

@@ -19,8 +19,9 @@ type State struct {
 	Offsets map[OffsetKey][]int64 // by queue id; noOffset where nothing was committed
 	// floors are the queue ends of topics at the moment they were deleted, by queue
 	// id: a topic created again under the name does not show what was before.
-	floors map[string][]int64
-	Locks  lockOwners
+	floors  map[string][]int64
+	Locks   lockOwners
+	pending pendingState
 	// ends are the queue ends that came with the newest checkpoint, until the broker
 	// has taken them in.
 	ends []Entry
@@ -42,7 +43,8 @@ type State struct {
 }
 
 // checkpointRange is where a complete checkpoint lies: [start, end).
-type checkpointRange struct{ start, end ha.LogOffset }
+// Its pending messages lie at or above keep.
+type checkpointRange struct{ start, end, keep ha.LogOffset }
 
 // checkpointAssembly collects the parts of one checkpoint.
 type checkpointAssembly struct {
@@ -79,6 +81,7 @@ func (st *State) apply(body []byte, at, end ha.LogOffset) error {
 	if !h.Checkpoint {
 		st.assembly = nil // a delta between two parts: the checkpoint was cut off
 		st.end = end
+		st.pending.released = st.pending.released[:0]
 		st.applyEntries(entries)
 		return nil
 	}
@@ -105,7 +108,7 @@ func (st *State) applyPart(h storage.MetaHeader, entries []Entry, at, end ha.Log
 		return
 	}
 	whole := a.state
-	whole.records, whole.previous, whole.checkpoint, whole.end = st.records, st.checkpoint, checkpointRange{a.start, end}, end
+	whole.records, whole.previous, whole.checkpoint, whole.end = st.records, st.checkpoint, checkpointRange{a.start, end, whole.pending.keepFrom(a.start)}, end
 	whole.Locks.keepGrants(st.Locks, end)
 	*st = whole
 }
@@ -133,6 +136,8 @@ func (st *State) applyEntries(entries []Entry) {
 			delete(st.floors, e.Name)
 		case PutLock:
 			st.Locks.put(e, st.end)
+		case releasePending, restorePending, backlogKnown, backlogWords, backlogSpan, clockStamp:
+			st.pending.apply(e)
 		case QueueEnd:
 			st.ends = append(st.ends, *e)
 		case TopicVersion:

@@ -27,6 +27,7 @@ type Tables struct {
 	groups       groupWishes                 // groups met while the log was not writable (M6)
 	system       map[string]wire.TopicConfig // topics that exist by configuration, see systemTopics
 	topicsGen    uint64                      // rises when the topic table must be registered again
+	javaPending  bool                        // a Java broker left pending messages in this store
 	commitCount  int64
 	metaRefused  uint64 // metadata records of a version this broker cannot read
 }
@@ -43,7 +44,7 @@ func (md *Tables) Open(r storage.Recovered) error {
 	if err := md.importTables(r.Config, r.ConfigEpoch); err != nil {
 		return err
 	}
-	md.warnUndelivered(r.Pending)
+	md.noteJavaPending(r.Pending)
 	return nil
 }
 
@@ -72,6 +73,7 @@ func (md *Tables) RoleChanged(now node.Now) {
 	md.commits.drop(md)
 	md.groups.drop()
 	if md.log.IsMaster() {
+		md.restoreTornRelease(now)
 		md.publishTables(now)
 	}
 }

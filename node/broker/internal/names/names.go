@@ -20,6 +20,7 @@ const (
 	BenchmarkTopic  = "BenchmarkTest"
 	OffsetMoved     = "OFFSET_MOVED_EVENT"
 	ScheduleTopic   = "SCHEDULE_TOPIC_XXXX"
+	TimerTopic      = "rmq_sys_wheel_timer"
 	HalfTopic       = "RMQ_SYS_TRANS_HALF_TOPIC"
 	OpHalfTopic     = "RMQ_SYS_TRANS_OP_HALF_TOPIC"
 	TransCheckTopic = "TRANS_CHECK_MAX_TIME_TOPIC"
@@ -71,7 +72,7 @@ func NameByte(c byte) bool {
 // whole group.
 func SendForbidden(name string) bool {
 	switch name {
-	case ScheduleTopic, HalfTopic, OpHalfTopic, TransCheckTopic, SelfTestTopic, OffsetMoved, storage.MetaTopic, storage.BarrierTopic, storage.RaftTopic:
+	case ScheduleTopic, TimerTopic, HalfTopic, OpHalfTopic, TransCheckTopic, SelfTestTopic, OffsetMoved, storage.MetaTopic, storage.BarrierTopic, storage.RaftTopic:
 		return true
 	}
 	return strings.HasPrefix(name, lockstepPrefix)

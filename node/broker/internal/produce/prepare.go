@@ -9,6 +9,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/replog"
+	"lockstep/node/broker/internal/timer"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -26,8 +27,9 @@ type preparedSend struct {
 	single   [1]preparedMessage // backing of messages for the usual case
 	wait     bool               // waitStoreMsgOK
 	noRetry  bool               // the consumer that sends this back allows no retry
-	uniqKey  string             // transactionId of the answer
-	tag      int64              // hash of the newest message's
+	hold     holdRequest
+	uniqKey  string // transactionId of the answer
+	tag      int64  // hash of the newest message's
 	born     storage.Host
 }
 
@@ -71,9 +73,16 @@ func (pr *Service) prepareSend(now node.Now, f *wire.Frame, peer node.Peer) *pre
 	}
 	if h.Batch {
 		pr.prepareBatch(p, f.Body)
-		return p
+	} else {
+		pr.prepareSingle(now, p, f)
 	}
-	pr.prepareSingle(now, p, f)
+	switch flag := h.SysFlag & storage.FlagTransactionMask; {
+	case p.illegal != nil:
+	case flag != 0 && (flag != storage.FlagPrepared || !p.hold.half):
+		p.illegal = &replog.Refusal{Code: wire.CodeNoPermission, Remark: "a transactional send needs the property TRAN_MSG=true and the sysFlag of a prepared message"}
+	case h.Batch && p.hold != (holdRequest{}):
+		p.illegalf("a batch cannot hold delayed, timer or transactional messages: send them one by one")
+	}
 	return p
 }
 
@@ -91,8 +100,6 @@ func (pr *Service) checkSizes(p *preparedSend, body []byte, properties string) b
 		p.illegalf("message body of %d bytes exceeds maxMessageSize %d", len(body), pr.o.MaxMessageSize)
 	case len(properties) > storage.MaxProperties:
 		p.illegalf("message properties of %d bytes exceed %d", len(properties), storage.MaxProperties)
-	case p.header.SysFlag&storage.FlagTransactionMask != 0:
-		p.illegal = &replog.Refusal{Code: wire.CodeNoPermission, Remark: "the broker does not store transactional messages"}
 	case p.header.SysFlag&innerBatchFlags != 0:
 		p.illegalf("the broker does not store inner batches (sysFlag %d)", p.header.SysFlag)
 	}
@@ -180,18 +187,14 @@ func (pr *Service) prepareBatch(p *preparedSend, body []byte) {
 
 // Property names that sending reads.
 const (
-	propUniqKey   = "UNIQ_KEY"
-	propTransMsg  = "TRAN_MSG"
-	propWait      = "WAIT"
-	propTimerSec  = "TIMER_DELAY_SEC"
-	propTimerMs   = "TIMER_DELAY_MS"
-	propDeliverMs = "TIMER_DELIVER_MS"
+	propUniqKey  = "UNIQ_KEY"
+	propTransMsg = "TRAN_MSG"
+	propWait     = "WAIT"
 )
 
 // edit copies the well-formed pairs of a properties text to dst, without those
 // only a broker may set: a client's POP_CK or property CRC would be believed later.
-// A delay level is not kept: whoever sends a dead letter on with its properties
-// would be refused for it.
+// A delay level is added again if the message is held, so a dead letter has none.
 func (pr *Service) edit(p *preparedSend, dst []byte, text string) []byte {
 	p.tag = 0
 	pr.scanProperties(p, text, func(name, value string) {
@@ -221,10 +224,8 @@ func (pr *Service) scanProperties(p *preparedSend, text string, keep func(name, 
 	}
 }
 
-// note records what a property asks for. Delay levels are accepted on retry
-// topics only: there the stock Go client falls back to a plain send when it
-// cannot send a message back, and refusing it would lose the redelivery. The
-// message then rests as long as all of its topic (retry.go).
+// note records what a property asks for. A retry may still carry the timer or transaction
+// properties of its first send; only its delay level counts.
 func (p *preparedSend) note(name, value string) {
 	switch name {
 	case propUniqKey:
@@ -234,17 +235,15 @@ func (p *preparedSend) note(name, value string) {
 	case propWait:
 		p.wait = !strings.EqualFold(value, "false")
 	case propTransMsg:
-		if strings.EqualFold(value, "true") {
-			p.illegal = &replog.Refusal{Code: wire.CodeNoPermission, Remark: "the broker does not store transactional messages"}
-		}
-	case propTimerSec, propTimerMs, propDeliverMs:
-		p.illegalf("the broker does not store timer messages (property %s)", name)
+		p.hold.half = strings.EqualFold(value, "true") && !strings.HasPrefix(p.header.Topic, names.RetryPrefix) || p.hold.half
+	case timer.PropDelaySec, timer.PropDelayMs, timer.PropDeliverMs:
+		p.hold.timer = !strings.HasPrefix(p.header.Topic, names.RetryPrefix)
 	case storage.PropDelay:
-		level, err := strconv.Atoi(value)
-		_, retry := names.RetryGroup(p.header.Topic)
-		if err != nil || level > 0 && !retry {
-			p.illegalf("the broker does not store delayed messages (property DELAY %.20s)", value)
+		level, err := strconv.ParseInt(value, 10, 32)
+		if err != nil {
+			p.illegalf("property DELAY of a delayed message is %.20q, which is no delay level", value)
 		}
+		p.hold.level = max(p.hold.level, int32(level))
 	}
 }
 

@@ -48,6 +48,9 @@ func (pr *Service) storeSend(now node.Now, s node.SessionID, f *wire.Frame, p *p
 	if queue < 0 {
 		queue = pr.pickQueue(&target)
 	}
+	if p.hold != (holdRequest{}) && pr.holdSend(now, s, f, p, &target, queue) {
+		return
+	}
 	pr.appendSend(now, s, f, p, &target, queue)
 }
 
@@ -169,7 +172,7 @@ func (pr *Service) redirect(p *preparedSend, t *sendTarget, topic string) *replo
 	invariant.That(reason == "", "prepared record does not decode: %s", reason)
 	// Edited properties end in a separator; what follows is room for the property CRC.
 	props := old.Properties[:bytes.LastIndexByte(old.Properties, storage.PropertySeparator)+1]
-	p.header.Topic, p.header.QueueID = topic, 0
+	p.header.Topic, p.header.QueueID, p.hold = topic, 0, holdRequest{}
 	p.messages = p.single[:0]
 	pr.layOut(p, nil, old.Body, props)
 	if t.config, t.create = pr.metadata.Topic(topic); !t.create {
@@ -211,12 +214,17 @@ func (pr *Service) appendSend(now node.Now, s node.SessionID, f *wire.Frame, p *
 	}
 	pr.sent.Sends += int64(len(p.messages))
 	w.BatchIDs = string(ids)
+	pr.acknowledge(now, f, p, &w)
+}
+
+// acknowledge answers an appended send when the producer wants it.
+func (pr *Service) acknowledge(now node.Now, f *wire.Frame, p *preparedSend, w *replog.Waiter) {
 	switch {
 	case f.Head.Oneway(): // nobody waits
 	case p.wait:
-		pr.log.Await(w)
+		pr.log.Await(*w)
 	default: // waitStoreMsgOK=false: appended under authority, nothing more is promised
-		pr.Answer(now, w, replog.Proven)
+		pr.Answer(now, *w, replog.Proven)
 	}
 }
 
@@ -259,6 +267,9 @@ func (pr *Service) Answer(now node.Now, w replog.Waiter, v replog.Verdict) {
 		}
 	}
 	if w.Kind != replog.WaitSend {
+		if w.Recall != nil {
+			out.Frame.SetHeader(&wire.RecallResponse{MsgID: w.Recall.MessageID})
+		}
 		return
 	}
 	pr.results.stored(v, now.Mono.Sub(w.Arrived))
@@ -272,6 +283,9 @@ func (pr *Service) Answer(now node.Now, w replog.Waiter, v replog.Verdict) {
 		r.MsgID = w.BatchIDs
 	} else {
 		r.Stored = pr.messageID(w.Log)
+	}
+	if w.Recall != nil {
+		r.RecallHandle = w.Recall.Handle
 	}
 	out.Frame.SendOK = r
 }

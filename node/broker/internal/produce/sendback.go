@@ -87,7 +87,7 @@ func (r *sendBack) notFound() *replog.Refusal {
 // store appends the copy of record and queues the answer. The caller admitted.
 func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
 	original, reason := storage.DecodeRecord(record)
-	if reason != "" || original.Verify(ha.LogOffset(r.header.Offset), storage.PropCRCPresent) != "" || names.SendForbidden(string(original.Topic)) {
+	if reason != "" || original.Verify(ha.LogOffset(r.header.Offset), storage.PropCRCPresent) != "" || !consumable(string(original.Topic)) {
 		r.refuse(pr, r.notFound())
 		return
 	}
@@ -112,7 +112,11 @@ func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
 	if target.create {
 		pr.metadata.CreateTopics(now, target.config)
 	}
-	end := pr.log.Append(now, commitlog.Placement{Topic: topic, Queue: queue, Record: again, Tag: tag}).End
+	at, why := pr.appendRetry(now, commitlog.Placement{Topic: topic, Queue: queue, Record: again, Tag: tag}, int64(r.header.DelayLevel), int64(original.ReconsumeTimes))
+	if why != nil {
+		r.refuse(pr, why)
+		return
+	}
 	pr.sent.Sends++
 	pr.sent.SendBytes += int64(len(again.Bytes))
 	if r.frame.Head.Oneway() {
@@ -122,7 +126,7 @@ func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
 	if r.ignoresErrors() {
 		kind = replog.WaitSuccess
 	}
-	pr.log.Await(replog.Waiter{End: end, Session: r.session, Opaque: r.frame.Head.Opaque, Kind: kind, Epoch: pr.log.CurrentEpoch(), Sealed: r.frame.Head.Sealed})
+	pr.log.Await(replog.Waiter{End: at.End, Session: r.session, Opaque: r.frame.Head.Opaque, Kind: kind, Epoch: pr.log.CurrentEpoch(), Sealed: r.frame.Head.Sealed})
 }
 
 // target is the topic for a message that has been retried so often. A group without
@@ -181,4 +185,9 @@ func statesRetryLimit(f *wire.Frame) bool {
 	_, long := ext.Get("maxReconsumeTimes")
 	_, short := ext.Get("l")
 	return (long || short) && f.Head.Language != wire.LanguageGo
+}
+
+// consumable reports whether consumers may have a message of the topic.
+func consumable(topic string) bool {
+	return !names.SendForbidden(topic) || topic == names.TransCheckTopic
 }

@@ -16,6 +16,7 @@ type Service struct {
 	log      replog.Log
 	metadata *metadata.Tables
 	consume  Consumers
+	holders  Holders
 
 	sendQueue sendQueue
 	robin     map[string]uint32 // topic → next queue for sends that leave the choice to the broker
@@ -26,7 +27,8 @@ type Service struct {
 }
 
 // Connect sets what this part works with. It comes before any other call.
-func (pr *Service) Connect(o *config.Options, e *env.Env, log replog.Log, tables *metadata.Tables, consume Consumers) {
+func (pr *Service) Connect(o *config.Options, e *env.Env, log replog.Log, tables *metadata.Tables, consume Consumers, holders Holders) {
+	pr.holders = holders
 	pr.o, pr.env, pr.log, pr.metadata, pr.consume = o, e, log, tables, consume
 }
 

@@ -48,6 +48,7 @@ type Waiter struct {
 	TxID        string
 	Body        []byte         // of a waitResult
 	BatchIDs    string         // offset message ids of a batch, joined with commas; "" for a single message
+	Recall      *Recall        // nil for a plain send
 	Sealed      bool           // the request carried an end-to-end checksum; so does the answer
 	Durability  ack.Durability // what proven rests on; 0 where nothing was waited for
 }
@@ -60,3 +61,9 @@ const (
 	DiskTimeout                 // FLUSH_DISK_TIMEOUT: appended, local durability unproven
 	SlaveTimeout                // FLUSH_SLAVE_TIMEOUT: appended, replication unproven; also a Reject after the append
 )
+
+// Recall is what an answer says about a timer message.
+type Recall struct {
+	Handle    string // to its send
+	MessageID string // to its recall
+}

@@ -1,0 +1,193 @@
+// Package pending holds messages back until they are due or decided, and then moves each
+// to its queue exactly once. Timers and transactions are built on it.
+//
+// A pending message is a record of storage.PendingTopic, and the metadata says which of
+// those are still pending. Only a master has a schedule. See docs/messages.md.
+package pending
+
+import (
+	"fmt"
+	"time"
+
+	"lockstep/internal/event"
+	"lockstep/internal/feature"
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/replog"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+// Store keeps the pending messages of a broker.
+type Store struct {
+	o        *config.Options
+	env      *env.Env
+	log      replog.Log
+	disk     Disk
+	metadata *metadata.Tables
+	handlers [2]Handler // by queue of storage.PendingTopic
+
+	clock clock
+	term  *term // nil unless this broker is master
+}
+
+// term is the volatile state of one mastership.
+type term struct {
+	epoch   ha.MasterEpoch
+	lanes   []*lane // by queue of storage.PendingTopic, then those of a Java broker
+	java    takeOver
+	stamped bool // the log has this master's clock
+	idle    bool // nothing is pending
+	wake    node.Time
+}
+
+// Connect sets what this part works with. It comes before any other call.
+func (s *Store) Connect(o *config.Options, e *env.Env, log replog.Log, disk Disk, tables *metadata.Tables, timers, halves Handler) {
+	s.o, s.env, s.log, s.disk, s.metadata = o, e, log, disk, tables
+	s.handlers = [...]Handler{storage.TimerQueue: timers, storage.HalfQueue: halves}
+}
+
+func ownQueue(id int32) commitlog.QueueKey {
+	return commitlog.QueueKey{Topic: storage.PendingTopic, ID: id}
+}
+
+// follow catches up with the log's clock and the broker's role.
+func (s *Store) follow() {
+	if stamp := s.metadata.State().Stamp(); stamp != s.clock.stamp || !s.clock.started {
+		s.clock.follow(s.env.Now, stamp, s.o.TimerCountDowntime)
+	}
+	switch {
+	case !s.log.IsMaster():
+		s.term = nil
+	case s.term == nil || s.term.epoch != s.log.CurrentEpoch():
+		s.term = &term{epoch: s.log.CurrentEpoch(), wake: node.Never}
+		for id, h := range s.handlers {
+			s.term.lanes = append(s.term.lanes, &lane{store: s, key: ownQueue(int32(id)), handle: h.Due})
+		}
+	}
+}
+
+// Now reads the group clock.
+func (s *Store) Now() Millis {
+	s.follow()
+	return s.clock.read(s.env.Now.Mono)
+}
+
+// TicketIn returns a ticket for the next message of a queue, due after at least delay.
+func (s *Store) TicketIn(queue int32, delay time.Duration) Ticket {
+	delay = min(max(delay, 0), config.MaxDelay)
+	return newTicket(s.Now()+Millis(delay.Milliseconds())+1, Seq(s.log.QueueEnd(storage.PendingTopic, queue)))
+}
+
+// Count is the number of pending messages in a queue of storage.PendingTopic.
+func (s *Store) Count(queue int32) int64 { return (&lane{store: s, key: ownQueue(queue)}).count() }
+
+// Unsupported is the refusal for a kind of message while the group's level is too low, or nil.
+func (s *Store) Unsupported(code int32, kind string) *replog.Refusal {
+	if s.metadata.HoldsPending() {
+		return nil
+	}
+	return &replog.Refusal{Code: code, Remark: fmt.Sprintf("%s messages need feature level %d and group %s is at level %d, so an older member could lose them as master: "+
+		"upgrade and start all its brokers and all controllers", kind, feature.PendingMessages, s.o.BrokerName, s.log.GroupLevel())}
+}
+
+// Hold appends the result of Message.Held, or refuses it. The caller admitted.
+func (s *Store) Hold(held *Message) (commitlog.Placed, *replog.Refusal) {
+	if n := s.Count(held.QueueID); n >= s.o.MaxPendingMessages {
+		return commitlog.Placed{}, replog.Busy("[OVERLOAD]broker busy: %d messages of this kind are pending (maxPendingMessages)", n)
+	}
+	p, err := s.LayOut(held)
+	if err != nil || p.Record.Size()+headroom > s.o.MaxRecordBytes() || len(held.Properties)+headroom > storage.MaxProperties {
+		return commitlog.Placed{}, &replog.Refusal{Code: wire.CodeMessageIllegal, Remark: fmt.Sprintf(
+			"a delayed or transactional message may take %d bytes, %d of them properties", s.o.MaxRecordBytes()-headroom, storage.MaxProperties-headroom)}
+	}
+	s.follow()
+	s.stamp()
+	s.term.idle = false
+	return s.log.Append(s.env.Now, p), nil
+}
+
+func (s *Store) stamp() {
+	if !s.term.stamped || s.clock.stale(s.env.Now) {
+		s.term.stamped = true
+		s.metadata.WriteStamp(s.env.Now, s.clock.take(s.env.Now))
+	}
+}
+
+// release plans the end of m. next takes its place, unless it is nil.
+func (s *Store) release(m, next *Message) metadata.Release {
+	if next == nil {
+		return metadata.Release{From: m.From, Seq: m.Seq}
+	}
+	p, err := s.LayOut(next)
+	if err != nil {
+		return s.abandon(m.From, m.Seq, err)
+	}
+	return metadata.Release{From: m.From, Seq: m.Seq, Copy: p}
+}
+
+// abandon plans the end of a message that can never be delivered, and reports it.
+func (s *Store) abandon(from commitlog.QueueKey, seq Seq, why error) metadata.Release {
+	s.env.Emit(event.Event{Kind: event.TablesFound, Text: fmt.Sprintf("pending message %d of %s/%d is dropped: %v", seq, from.Topic, from.ID, why)})
+	return metadata.Release{From: from, Seq: seq}
+}
+
+func (s *Store) write(batch ...metadata.Release) {
+	s.term.stamped = true
+	s.metadata.WriteReleases(s.env.Now, s.clock.take(s.env.Now), batch)
+}
+
+// Settle hands due messages to their handlers, and moves those that hold up retention.
+func (s *Store) Settle() {
+	s.follow()
+	t, now := s.term, s.env.Now
+	if t == nil || t.idle && s.disk.Pinned() == 0 {
+		return
+	}
+	t.wake = node.Never
+	if !s.metadata.HoldsPending() || !s.writable() {
+		return
+	}
+	s.settleTakeOver()
+	for again := true; again; { // a release may add to another lane
+		again = false
+		for _, l := range t.lanes {
+			again = s.writable() && l.step() || again
+		}
+	}
+	var count int64
+	for _, l := range t.lanes {
+		count += l.count()
+		s.wakeAt(l.deadline())
+	}
+	if t.idle = count == 0 && t.java.done; count > 0 {
+		s.stamp()
+		s.wakeAt(s.clock.when(s.clock.stamp.Clock + stampInterval))
+	}
+	s.metadata.Unpin(now, s.disk.Pinned())
+}
+
+// writable reports whether records may be appended. A disk that refuses sends still takes
+// those that let retention free it.
+func (s *Store) writable() bool {
+	return s.log.Admit(s.env.Now) == nil || s.disk.FullWhilePinned() && s.log.Leads(s.env.Now.Mono)
+}
+
+// wakeAt asks for a Settle at a future time. What is overdue waits for the disk instead.
+func (s *Store) wakeAt(at node.Time) {
+	if at > s.env.Now.Mono {
+		s.term.wake = min(s.term.wake, at)
+	}
+}
+
+// Deadline is when the next message or stamp is due.
+func (s *Store) Deadline() node.Time {
+	if s.term == nil {
+		return node.Never
+	}
+	return s.term.wake
+}

@@ -1,0 +1,161 @@
+// Package transaction implements half messages, their commit and rollback, and check-back.
+package transaction
+
+import (
+	"fmt"
+	"strconv"
+	"time"
+
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/pending"
+	"lockstep/node/broker/internal/replog"
+	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
+	"lockstep/storage"
+)
+
+const (
+	propGroup    = "PGROUP"
+	propID       = "__transactionId__"
+	propImmunity = "CHECK_IMMUNITY_TIME_IN_SECONDS"
+	propChecks   = "TRANSACTION_CHECK_TIMES"
+)
+
+// Service decides the fate of half messages.
+type Service struct {
+	o         *config.Options
+	env       *env.Env
+	log       replog.Log
+	metadata  *metadata.Tables
+	store     *pending.Store
+	timers    Timers
+	producers Producers
+
+	counts Counts
+}
+
+// Counts are totals since the start.
+type Counts struct{ Committed, RolledBack, Checks, Discarded int64 }
+
+// Connect sets what this part works with. It comes before any other call.
+func (t *Service) Connect(o *config.Options, e *env.Env, log replog.Log, tables *metadata.Tables, store *pending.Store, timers Timers, producers Producers) {
+	t.o, t.env, t.log, t.metadata, t.store, t.timers, t.producers = o, e, log, tables, store, timers, producers
+}
+
+// Counts returns the totals since the start.
+func (t *Service) Counts() Counts { return t.counts }
+
+// Begin returns the half message for a send of a producer group, or why it is refused.
+func (t *Service) Begin(m *pending.Message, group string) (*pending.Message, *replog.Refusal) {
+	if t.o.RejectTransactionMessage {
+		return nil, &replog.Refusal{Code: wire.CodeNoPermission, Remark: "the broker[" + t.env.StoreAddress() + "] sending transaction message is forbidden (rejectTransactionMessage)"}
+	}
+	if why := t.store.Unsupported(wire.CodeNoPermission, "transactional"); why != nil {
+		return nil, why
+	}
+	if m.Get(propGroup) == "" {
+		if !storage.ValidProperty(propGroup, group) {
+			return nil, &replog.Refusal{Code: wire.CodeMessageIllegal, Remark: "a transactional message needs a producer group (property PGROUP)"}
+		}
+		m.Set(propGroup, group)
+	}
+	m.Set(propID, m.Get(pending.PropUniqueKey))
+	return t.half(m, 0), nil
+}
+
+// Adopt keeps a Java broker's transaction open. Check-back tells the producer its new offsets.
+func (t *Service) Adopt(m *pending.Message) pending.Outcome {
+	age := min(max(t.env.Now.Wall-m.BornMillis, 0), config.MaxDelay.Milliseconds())
+	return pending.Outcome{Next: t.half(m, time.Duration(age)*time.Millisecond)}
+}
+
+func (t *Service) half(m *pending.Message, age time.Duration) *pending.Message {
+	wait := t.o.TransactionTimeOut
+	if seconds, err := strconv.ParseUint(m.Get(propImmunity), 10, 32); err == nil {
+		wait = time.Duration(seconds) * time.Second
+	}
+	m.SysFlag &^= storage.FlagTransactionMask
+	return m.Held(storage.HalfQueue, t.store.TicketIn(storage.HalfQueue, wait-age))
+}
+
+// ServeEnd answers code 37. The first commit or rollback in the log decides.
+func (t *Service) ServeEnd(_ node.Now, s node.SessionID, f *wire.Frame) {
+	var h wire.EndTransactionRequest
+	if !t.env.Header(s, f, &h) {
+		return
+	}
+	switch h.CommitOrRollback {
+	case wire.TransactionUnknown:
+		t.env.ReplyOK(s, f, nil)
+	case wire.TransactionCommit, wire.TransactionRollback:
+		t.end(s, &wire.Frame{Head: f.Head, Caller: f.Caller}, &h)
+	default:
+		t.env.Reject(s, f, wire.CodeSystemError, fmt.Sprintf("commitOrRollback %d is not 0 (unknown), 8 (commit) or 12 (rollback)", h.CommitOrRollback))
+	}
+}
+
+func (t *Service) end(s node.SessionID, f *wire.Frame, h *wire.EndTransactionRequest) {
+	q := pending.Query{Queue: storage.HalfQueue, Seq: pending.Seq(h.TranStateTableOffset), Match: func(*pending.Message) bool { return true }}
+	q.Done = func(m *pending.Message, why *replog.Refusal) {
+		if wrong := mismatch(m, h); why == nil && wrong != "" {
+			why = &replog.Refusal{Code: wire.CodeSystemError, Remark: wrong}
+		}
+		switch {
+		case why != nil:
+			t.env.Reject(s, f, why.Code, why.Remark)
+			return
+		case !mayPublish(f, m.Topic):
+			t.env.Reject(s, f, wire.CodeNoPermission, "ending a transaction needs the right to publish to its topic")
+			return
+		case h.CommitOrRollback == wire.TransactionCommit:
+			t.counts.Committed++
+			t.store.End(m, t.committed(m))
+		default:
+			t.counts.RolledBack++
+			t.store.End(m, nil)
+		}
+		if !f.Head.Oneway() {
+			t.log.Await(replog.Waiter{End: t.log.End(), Session: s, Opaque: f.Head.Opaque, Kind: replog.WaitResult, Epoch: t.log.CurrentEpoch(), Sealed: f.Head.Sealed})
+		}
+	}
+	t.store.Find(q)
+}
+
+// mayPublish checks the right on the stored topic: older clients name none in code 37.
+func mayPublish(f *wire.Frame, topic string) bool {
+	asked := wire.Frame{Caller: f.Caller, Head: wire.Head{Code: f.Head.Code, Ext: wire.Ext{{Key: "topic", Value: topic}}}}
+	return acl.Holds(&asked, acl.Topic("topic", acl.Pub))
+}
+
+// mismatch says why a request is not about m, or "". The id counts too, because after a
+// failover another half message may lie at the same offsets.
+func mismatch(m *pending.Message, h *wire.EndTransactionRequest) string {
+	if m == nil {
+		return "Find prepared transaction message failed: no open transaction has this offset; it may have ended already"
+	}
+	switch id := m.Get(pending.PropUniqueKey); {
+	case m.Get(propGroup) != h.ProducerGroup:
+		return "The producer group wrong"
+	case m.Log != ha.LogOffset(h.CommitLogOffset):
+		return "The commit log offset wrong"
+	case id != "" && id != h.MsgID && id != h.TransactionID:
+		return "The message id wrong"
+	case h.Topic != "" && h.Topic != m.Topic:
+		return "The topic wrong"
+	}
+	return ""
+}
+
+// committed is what replaces a half message. A delay counts from the commit.
+func (t *Service) committed(m *pending.Message) *pending.Message {
+	m.SysFlag |= storage.FlagCommit
+	m.PreparedOffset = int64(m.Log)
+	if held := t.timers.Schedule(m); held != nil {
+		return held
+	}
+	return m
+}
