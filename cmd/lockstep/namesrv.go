@@ -33,13 +33,12 @@ func loadNamesrv(c *conf, f *confFlags) (unit, []string, error) {
 		o.ListenAddr = p.bind(p.ListenPort)
 	}
 	embedded, embeddedLines := c.embeddedController(&p)
-	c.noEffect("kvConfigPath", "the KV configuration lives in memory; put it again after a restart")
+	kv := c.kvStore(p.ListenPort)
 	c.problem(o.Validate())
 	u := unit{name: "namesrv " + o.ListenAddr, phase: "about to listen", ports: "listenPort sets the port", admin: p.admin(), idle: p.ServerChannelMaxIdleTimeSeconds,
-		open: func(context.Context, *slog.Logger) (opened, error) {
-			m, err := namesrv.New(o)
-			return opened{machine: m}, err
+		open: func(_ context.Context, log *slog.Logger) (opened, error) {
+			return kv.open(o, effective(nil, &p, kv), log)
 		}}
 	u.next = embedded
-	return u, effective(append(effective(nil, &p, &o), embeddedLines...)), c.finish(f.allowUnknown)
+	return u, effective(append(effective(nil, &p, kv, &o), embeddedLines...)), c.finish(f.allowUnknown)
 }

@@ -7,9 +7,8 @@ import (
 	"lockstep/node/wire"
 )
 
-// configTable is the KV store of codes 100–102 and 219: namespaces of keys. It
-// lives in memory like everything here; whoever needs an entry (ordered topics)
-// writes it to every name server.
+// configTable is the KV store of codes 100–102 and 219: namespaces of keys.
+// Whoever needs an entry (ordered topics) writes it to every name server.
 type configTable struct {
 	spaces  map[string]map[string]string
 	entries int
@@ -55,12 +54,15 @@ func (n *NameServer) keyValue(f *wire.Frame) answer {
 	if h.Namespace == "" || h.Key == "" && f.Head.Code != wire.ReqGetKVList {
 		return *refuse(wire.CodeInvalidParameter, "KV config refused: namespace and key must not be empty")
 	}
+	if len(n.kv.waiting) >= maxKVWaiters && (f.Head.Code == wire.ReqPutKV || f.Head.Code == wire.ReqDeleteKV) {
+		return *refuse(wire.CodeSystemBusy, "KV config refused: %d changes wait for the disk", maxKVWaiters)
+	}
 	switch f.Head.Code {
 	case wire.ReqPutKV:
 		return n.putConfig(&h)
 	case wire.ReqDeleteKV:
 		n.config.remove(h.Namespace, h.Key)
-		return success()
+		return answer{changedKV: true}
 	case wire.ReqGetKV:
 		value, found := n.config.namespace(h.Namespace)[h.Key]
 		if !found {
@@ -86,5 +88,5 @@ func (n *NameServer) putConfig(h *wire.KVRequest) answer {
 		return *refuse(wire.CodeSystemError, "KV config refused: %d entries, the limit (maxConfigEntries)", n.opt.MaxConfigEntries)
 	}
 	n.config.put(h.Namespace, h.Key, h.Value)
-	return success()
+	return answer{changedKV: true}
 }

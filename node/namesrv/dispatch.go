@@ -35,6 +35,8 @@ func (n *NameServer) handlerTable() []handler {
 		{wire.ReqWipeWritePerm, "remove a broker's write permission", update, n.wipeWritePerm},
 		{wire.ReqAddWritePerm, "restore a broker's write permission", update, n.addWritePerm},
 
+		{wire.ReqGetNamesrvConfig, "name server configuration", read, listing(n.configuration)},
+		{wire.ReqUpdateNamesrvConfig, "change the configuration (refused)", update, listing(fixedConfiguration)},
 		{wire.ReqPutKV, "store a key", update, byFrame(n.keyValue)},
 		{wire.ReqGetKV, "read a key", read, byFrame(n.keyValue)},
 		{wire.ReqDeleteKV, "remove a key", update, byFrame(n.keyValue)},

@@ -1,6 +1,6 @@
 // Package namesrv is the name server: the one place where clients learn which
 // broker group carries a topic and at which address its master listens. It keeps
-// everything in memory; a restarted name server is filled again by the brokers'
+// routes in memory; a restarted name server is filled again by the brokers'
 // registrations and says "not ready" until then.
 //
 // It elects nobody. It only refuses to be fooled: a registration is compared with
@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"lockstep/internal/event"
-	"lockstep/internal/invariant"
 	"lockstep/node"
 	"lockstep/node/wire"
 	"lockstep/storage"
@@ -32,6 +31,8 @@ type NameServer struct {
 	nextGen  uint64
 	groups   groupTable
 	config   configTable
+	kv       kvFile
+	settings []string // see ShowSettings
 	liveness liveness
 	watches  []watch // oldest first
 
@@ -93,7 +94,7 @@ func (n *NameServer) Receive(now node.Now, s node.SessionID, f *wire.Frame) {
 		n.stats.refused++
 		n.emit(event.Event{Kind: event.RequestRefused, Code: a.code, Count: int64(f.Head.Code), Text: a.remark})
 	}
-	if f.Head.Oneway() {
+	if a.changedKV && n.awaitSave(s, &f.Head) || f.Head.Oneway() {
 		return
 	}
 	reply := wire.NewResponse(&f.Head, a.code, nil, a.body)
@@ -118,10 +119,10 @@ func (n *NameServer) SessionDown(now node.Now, s node.SessionID, reason string) 
 	}
 }
 
-// DiskDone is never due: a name server writes nothing.
+// DiskDone ends a save of the KV table.
 func (n *NameServer) DiskDone(now node.Now, r *storage.Result) {
 	n.tick(now)
-	invariant.That(false, "name server: result of operation %d, but it issues none", r.Op.ID)
+	n.saveDone(r.Err)
 }
 
 // Stop exits at once; brokers and clients have other name servers.
@@ -136,6 +137,7 @@ func (n *NameServer) Settle(now node.Now, fx *node.Effects) {
 	n.settleReady()
 	n.settleExpiry()
 	n.settleWatches()
+	n.settleSave()
 	fx.Take(&n.out)
 }
 

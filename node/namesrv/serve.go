@@ -12,6 +12,8 @@ type answer struct {
 	remark string
 	ext    wire.Ext
 	body   []byte
+
+	changedKV bool // the answer waits until the KV table is saved
 }
 
 func success() answer { return answer{code: wire.CodeSuccess} }

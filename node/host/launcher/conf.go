@@ -17,7 +17,7 @@ func (p *Plan) ConfText(n *Node) string {
 	lines := []string{"# Written by lockstep up; edits are kept.", "bindAddress=" + Host, fmt.Sprintf("listenPort=%d", n.Port), fmt.Sprintf("adminPort=%d", n.Admin)}
 	switch n.Kind {
 	case "namesrv": // brokers of this cluster register within a second of their start
-		lines = append(lines, "waitSecondsForService=5")
+		lines = append(lines, "waitSecondsForService=5", "kvConfigPath="+p.storePath(n, "kvConfig.json"))
 		if c := n.Controller; c != nil {
 			lines = append(lines, "enableControllerInNamesrv=true", fmt.Sprintf("controllerAdminPort=%d", c.Admin))
 			lines = append(lines, p.controllerLines(c)...)

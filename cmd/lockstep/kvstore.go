@@ -1,0 +1,78 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+
+	"lockstep/node/namesrv"
+	"lockstep/storage"
+	"lockstep/storage/vfs"
+)
+
+// kvStore is the file of a name server's KV table.
+type kvStore struct {
+	// KVConfigPath is the file of the KV table. The default has the port in its name unless that is 9876.
+	KVConfigPath string `key:"kvConfigPath"`
+
+	// required is false for the default path: a name server must also run without a usable home directory.
+	required bool
+	log      *slog.Logger
+}
+
+func (c *conf) kvStore(port int) *kvStore {
+	kv := &kvStore{}
+	c.bind(kv)
+	if kv.required = kv.KVConfigPath != ""; kv.required {
+		kv.KVConfigPath = c.directory("kvConfigPath", kv.KVConfigPath)
+		return kv
+	}
+	name := "kvConfig.json"
+	if port != 9876 { // name servers on one host must not share a file
+		name = fmt.Sprintf("kvConfig-%d.json", port)
+	}
+	if path, err := absolute("${user.home}/namesrv/" + name); err == nil {
+		kv.KVConfigPath = path
+	}
+	return kv
+}
+
+// open makes a name server with the saved table.
+func (kv *kvStore) open(o namesrv.Options, settings []string, log *slog.Logger) (opened, error) {
+	m, err := namesrv.New(o)
+	if err != nil {
+		return opened{}, err
+	}
+	m.ShowSettings(settings)
+	content, err := os.ReadFile(kv.KVConfigPath)
+	if kv.KVConfigPath != "" && errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	if err != nil && !kv.required {
+		log.Warn("KV entries will not survive a restart: set kvConfigPath", "error", err)
+		return opened{machine: m}, nil
+	}
+	if err = errors.Join(err, m.PersistKV(content)); err != nil {
+		return opened{}, fmt.Errorf("kvConfigPath %s: %w; copy another name server's file there, or remove it to start without KV entries", kv.KVConfigPath, err)
+	}
+	kv.log = log
+	return opened{machine: m, disk: kv}, nil
+}
+
+// Do replaces the file atomically.
+func (kv *kvStore) Do(r *storage.Result) {
+	dir := filepath.Dir(kv.KVConfigPath)
+	err := vfs.MakeDir(dir)
+	if err == nil {
+		err = vfs.WriteAtomic(vfs.OS(dir), filepath.Base(kv.KVConfigPath), r.Op.Blob)
+	}
+	if err != nil {
+		kv.log.Error("KV entries will not survive a restart: set kvConfigPath to a writable place", "file", kv.KVConfigPath, "error", err)
+	}
+	if kv.required {
+		r.Err = err
+	}
+}

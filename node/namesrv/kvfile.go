@@ -1,0 +1,81 @@
+package namesrv
+
+import (
+	"encoding/json"
+	"errors"
+
+	"lockstep/node"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+const maxKVWaiters = 1024
+
+// kvDocument is RocketMQ's kvConfig.json.
+type kvDocument struct {
+	Table map[string]map[string]string `json:"configTable"`
+}
+
+// kvFile holds back the answers to KV changes until the table is saved. One save runs at a time.
+type kvFile struct {
+	enabled bool
+	waiting []kvWaiter // for the next save
+	saving  []kvWaiter
+	saves   uint64
+}
+
+type kvWaiter struct {
+	session node.SessionID
+	request wire.Head
+}
+
+// PersistKV loads the KV table from its file's content, which may be empty. From then on every change
+// issues a storage.OpSave with the new content. It must precede the first fact.
+func (n *NameServer) PersistKV(content []byte) error {
+	n.kv.enabled = true
+	if len(content) == 0 {
+		return nil
+	}
+	var doc kvDocument
+	if err := json.Unmarshal(content, &doc); err != nil {
+		return err
+	}
+	if doc.Table == nil {
+		return errors.New("it has no configTable")
+	}
+	for space, entries := range doc.Table { // tidy:unordered copied into another table
+		for key, value := range entries { // tidy:unordered copied into another table
+			n.config.put(space, key, value)
+		}
+	}
+	return nil
+}
+
+// awaitSave reports whether a change has to wait, and queues its answer if so.
+func (n *NameServer) awaitSave(s node.SessionID, h *wire.Head) bool {
+	if n.kv.enabled {
+		n.kv.waiting = append(n.kv.waiting, kvWaiter{s, wire.Head{Opaque: h.Opaque, Flag: h.Flag, Sealed: h.Sealed}})
+	}
+	return n.kv.enabled
+}
+
+func (n *NameServer) settleSave() {
+	if kv := &n.kv; len(kv.saving) == 0 && len(kv.waiting) > 0 {
+		kv.saving, kv.waiting = kv.waiting, nil
+		kv.saves++
+		n.out.Disk = append(n.out.Disk, storage.Op{ID: kv.saves, Lane: storage.LaneMeta, Kind: storage.OpSave, Blob: wire.MarshalBody(kvDocument{n.config.spaces})})
+	}
+}
+
+func (n *NameServer) saveDone(err error) {
+	code, remark := wire.CodeSuccess, ""
+	if err != nil {
+		code, remark = wire.CodeSystemError, "the change is in force, but a restart would lose it: fix kvConfigPath and repeat the change: "+err.Error()
+	}
+	for _, w := range n.kv.saving {
+		if !w.request.Oneway() && n.sessions[w.session] != nil {
+			n.out.Send(w.session, wire.NewFailure(&w.request, code, remark))
+		}
+	}
+	n.kv.saving = nil
+}

@@ -1,0 +1,22 @@
+package namesrv
+
+import (
+	"slices"
+	"strings"
+
+	"lockstep/internal/properties"
+	"lockstep/node/wire"
+)
+
+// ShowSettings adds key=value lines of the process to the answer to code 319. They must hold no secret.
+func (n *NameServer) ShowSettings(lines []string) { n.settings = lines }
+
+// configuration answers code 319.
+func (n *NameServer) configuration() answer {
+	return answer{body: []byte(strings.Join(slices.Concat(n.settings, properties.Format(&n.opt)), "\n") + "\n")}
+}
+
+// fixedConfiguration answers code 318.
+func fixedConfiguration() answer {
+	return *refuse(wire.CodeRequestCodeNotSupported, " request type 318 not supported: no name server key can change at run time: edit the configuration file and restart")
+}
