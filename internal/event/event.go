@@ -94,6 +94,8 @@ const (
 	SendResent   // Group, Text=UNIQ_KEY: a proxy repeated a send whose outcome is unknown
 	Audited      // Text=an operator's action
 
+	ConfigOverridden // Text=the run-time settings that replace those of the file
+
 	numKinds
 )
 
@@ -107,6 +109,7 @@ var names = [numKinds]string{
 	"RoleNotified", "SnapshotTaken", "SnapshotInstalled", "MembersChanged", "LevelRaised", "RouteChanged",
 	"RegistrationIgnored", "BrokerExpired", "RequestRefused", "FrameRejected", "RouteLearned",
 	"ClientRetry", "Mark", "DamageFound", "DamageGone", "ElectedEarly", "SendResent", "Audited",
+	"ConfigOverridden",
 }
 
 // String returns the kind's name.

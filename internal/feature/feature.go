@@ -31,6 +31,10 @@ const (
 	PendingMessages Level = 2
 	// DLedger is the level of the first release with that mode, so every member reads it.
 	DLedger Level = 2
+	// PropertyFilters lets a master accept SQL92 subscriptions, which its successor must serve.
+	PropertyFilters Level = 2
+	// ConfigOverrides lets a master write configuration changes to the metadata log.
+	ConfigOverrides Level = 2
 
 	// Supported is the level that this build announces.
 	Supported Level = 2

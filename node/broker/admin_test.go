@@ -182,7 +182,7 @@ func TestStats(t *testing.T) {
 		h := behind(t, 3, cold)
 		f := h.ok(h.call(wire.ReqGetTopicStats, &wire.TopicRequest{Topic: "T"}, nil))
 		want := `{"offsetTable":{{"brokerName":"broker-a","queueId":0,"topic":"T"}:{"lastUpdateTimestamp":1700000002000,"maxOffset":3,"minOffset":0},` +
-			`{"brokerName":"broker-a","queueId":1,"topic":"T"}:{"lastUpdateTimestamp":0,"maxOffset":0,"minOffset":0}},"topicPutTps":0`
+			`{"brokerName":"broker-a","queueId":1,"topic":"T"}:{"lastUpdateTimestamp":0,"maxOffset":0,"minOffset":0}},"topicPutTps":` + map[bool]string{false: "3}", true: "0.375}"}[cold]
 		if !strings.HasPrefix(string(f.Body), want) {
 			t.Errorf("cold %v, code 202:\n%s\nwant\n%s", cold, f.Body, want)
 		}
@@ -228,7 +228,7 @@ func TestBrokerState(t *testing.T) {
 	}
 	h.ok(h.call(wire.ReqGetAllDelayOffset, nil, nil))
 	h.ok(h.call(wire.ReqGetAllMessageRequestMode, nil, nil))
-	for _, code := range []int32{0, 13, 25, 324, 2001, 200050, -5, 1 << 30} {
+	for _, code := range []int32{0, 13, 513, 2001, 200050, -5, 1 << 30} {
 		h.want(h.call(code, nil, nil), wire.CodeRequestCodeNotSupported, " request type "+strconv.Itoa(int(code))+" not supported")
 	}
 	oneway := h.request(9999, nil, nil)

@@ -49,7 +49,9 @@ func (fw *forwarder) wants(code int32, handingOver bool) bool {
 		return former || slave && !stopping
 	case wire.ReqSendMessage, wire.ReqSendMessageV2, wire.ReqSendBatch, wire.ReqUpdateConsumerOffset, wire.ReqLockBatch, wire.ReqUnlockBatch:
 		return former
-	case wire.ReqEndTransaction, wire.ReqRecallMessage:
+	case wire.ReqUpdateBrokerConfig: // mqadmin may address any member
+		return slave && !stopping
+	case wire.ReqEndTransaction, wire.ReqRecallMessage, wire.ReqSendReply, wire.ReqSendReplyV2:
 		return former
 	case wire.ReqPull, wire.ReqLitePull:
 		return former && !fw.role.Serving() && (stopping || !fw.o.SlaveReadEnable)

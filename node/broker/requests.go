@@ -37,6 +37,11 @@ func (b *Broker) handlerTable() []handler {
 		{wire.ReqCheckClientConfig, "check a subscription", acl.CheckSubscription, b.consume.ServeCheckClient, nil},
 		{wire.ReqGetConsumerConnections, "consumer connections", acl.Group("consumerGroup", acl.Sub|acl.Get), b.consume.ServeConsumerConnections, nil},
 		{wire.ReqGetProducerConnections, "producer connections", acl.Cluster(acl.Get), b.consume.ServeProducerConnections, nil},
+		{wire.ReqAllProducerInfo, "all producers", acl.Cluster(acl.Get), b.consume.ServeAllProducers, nil},
+		{wire.ReqGetConsumerRunningInfo, "ask a consumer for its status", acl.Group("consumerGroup", acl.Get), b.consume.ServeRunningInfo, nil},
+		{wire.ReqQueryConsumeQueue, "consume queue entries", acl.Topic("topic", acl.Get).And(acl.Cluster(acl.Get)), b.consume.ServeConsumeQueue, nil},
+		{wire.ReqSendReply, "reply to a request", acl.Send, b.consume.ServeReply, b.consume.PrepareReply},
+		{wire.ReqSendReplyV2, "reply to a request, short header", acl.Send, b.consume.ServeReply, b.consume.PrepareReply},
 		{wire.ReqLockBatch, "lock queues", acl.Lock, b.consume.ServeLock, nil},
 		{wire.ReqUnlockBatch, "unlock queues", acl.Lock, b.consume.ServeUnlock, nil},
 		{wire.ReqQueryConsumerOffset, "query a consumer offset", acl.Topic("topic", acl.Sub|acl.Get).And(acl.Group("consumerGroup", acl.Sub|acl.Get)), b.consume.ServeQueryOffset, nil},
@@ -62,11 +67,16 @@ func (b *Broker) handlerTable() []handler {
 		{wire.ReqGetGroupConfig, "one group", acl.Group("group", acl.Get), b.admin.ServeGroupConfig, nil},
 		{wire.ReqGetTopicStats, "topic statistics", acl.Topic("topic", acl.Get), b.admin.ServeTopicStats, nil},
 		{wire.ReqGetConsumeStats, "consumer progress", acl.Group("consumerGroup", acl.Get), b.admin.ServeConsumeStats, nil},
+		{wire.ReqBrokerConsumeStats, "progress of all groups", acl.Cluster(acl.Get), b.admin.ServeBrokerConsumeStats, nil},
+		{wire.ReqViewBrokerStats, "traffic of a topic or group", acl.Cluster(acl.Get), b.admin.ServeBrokerStats, nil},
+		{wire.ReqCleanExpiredQueue, "delete expired consume queue files", acl.Cluster(acl.Update), b.admin.ServeExpire, nil},
+		{wire.ReqDeleteExpiredLog, "delete expired segments", acl.Cluster(acl.Update), b.admin.ServeExpire, nil},
+		{wire.ReqUpdateBrokerConfig, "change the group's configuration", acl.Cluster(acl.Update), b.admin.ServeUpdateConfig, nil},
 		{wire.ReqGetBrokerConfig, "broker configuration", acl.Cluster(acl.Get), b.admin.ServeBrokerConfig, nil},
 		{wire.ReqGetBrokerRuntimeInfo, "runtime information", acl.Cluster(acl.Get), b.admin.ServeRuntimeInfo, nil},
 		{wire.ReqGetAllDelayOffset, "delay offsets (empty)", acl.Cluster(acl.Get), b.admin.ServeDelayOffsets, nil},
 		{wire.ReqGetAllMessageRequestMode, "request modes (empty)", acl.Cluster(acl.Get), b.admin.ServeRequestModes, nil},
-	}, b.mode.handlers(), []handler{
+	}, b.popHandlers(), b.mode.handlers(), []handler{
 		{wire.ReqEndTransaction, "end a transaction", acl.AnyUser, b.transactions.ServeEnd, nil},
 		{wire.ReqRecallMessage, "recall a timer message", acl.Topic("topic", acl.Pub), b.timers.ServeRecall, nil},
 	})
@@ -103,8 +113,9 @@ func (b *Broker) Prepare(now node.Now, f *wire.Frame, p node.Peer) {
 // a request is answered with RocketMQ's code and a remark, and changes nothing.
 func (b *Broker) serve(now node.Now, s node.SessionID, f *wire.Frame) {
 	switch h := b.handlers[f.Head.Code]; {
-	case f.Head.Response(): // answers to notices, which nobody waits for
-	case b.forward.take(s, f, b.mode.handingOver()):
+	case f.Head.Response():
+		b.consume.ClientAnswered(s, f)
+	case !b.consume.DeliversReply(f) && b.forward.take(s, f, b.mode.handingOver()):
 	case h == nil:
 		b.env.Reject(s, f, wire.CodeRequestCodeNotSupported, notSupported(f.Head.Code))
 	default:

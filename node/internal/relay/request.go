@@ -106,6 +106,11 @@ func (q *request) awaitsMaster(h *wire.Head) bool {
 	return false
 }
 
+// awaitsHeartbeat reports a refusal that another client's replayed heartbeat may cure.
+func awaitsHeartbeat(h *wire.Head) bool {
+	return h.Code == wire.CodeSubscriptionNotExist || h.Code == wire.CodeSubscriptionNotLatest || strings.HasPrefix(h.Remark, wire.RemarkNoRequester)
+}
+
 // stored reports an answer to a send that has a place in the log.
 func stored(code int32) bool {
 	return code == wire.CodeSuccess || code == wire.CodeFlushDiskTimeout || code == wire.CodeFlushSlaveTimeout || code == wire.CodeSlaveNotAvailable

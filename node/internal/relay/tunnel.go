@@ -154,7 +154,7 @@ func (t *tunnel) answered(f *wire.Frame) {
 	delete(t.inFlight, f.Head.Opaque)
 	t.flying[q.class]--
 	t.failures = 0
-	again := q.awaitsMaster(&f.Head) || f.Head.Code == wire.CodeSubscriptionNotExist && now < t.rejoined
+	again := q.awaitsMaster(&f.Head) || now < t.rejoined && awaitsHeartbeat(&f.Head)
 	if q.class == classSend {
 		t.writable, t.failing = !again, t.failing && again
 	}

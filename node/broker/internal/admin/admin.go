@@ -7,6 +7,7 @@ import (
 
 	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/config"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -25,7 +26,9 @@ func (ad *Service) ServeBrokerConfig(_ node.Now, s node.SessionID, f *wire.Frame
 		{"brokerAddr", ad.o.Address},
 		{"namesrvAddr", strings.Join(ad.o.NamesrvAddr, ";")},
 		{"controllerAddr", strings.Join(ad.o.ControllerAddr, ";")},
-		{"enableControllerMode", "true"},
+		{"enableControllerMode", strconv.FormatBool(ad.o.Mode == config.ModeController)},
+		{"enableDLegerCommitLog", strconv.FormatBool(ad.o.Mode == config.ModeDLedger)},
+		{"runtimeOverrides", string(ad.overrides)},
 		{"brokerRole", role},
 		{"flushDiskType", ad.o.FlushDiskType.String()},
 		{"allAckInSyncStateSet", strconv.FormatBool(ad.o.AllAckInSyncStateSet)},
@@ -35,20 +38,13 @@ func (ad *Service) ServeBrokerConfig(_ node.Now, s node.SessionID, f *wire.Frame
 		{"writeLease", ad.o.WriteLease.String()},
 		{"mappedFileSizeCommitLog", strconv.FormatInt(ad.o.MappedFileSizeCommitLog, 10)},
 		{"maxMessageSize", strconv.Itoa(ad.o.MaxMessageSize)},
-		{"defaultTopicQueueNums", strconv.Itoa(int(ad.o.DefaultTopicQueueNums))},
-		{"autoCreateTopicEnable", strconv.FormatBool(ad.o.AutoCreateTopicEnable)},
-		{"autoCreateSubscriptionGroup", strconv.FormatBool(ad.o.AutoCreateSubscriptionGroup)},
-		{"brokerPermission", strconv.Itoa(int(ad.o.BrokerPermission))},
-		{"slaveReadEnable", strconv.FormatBool(ad.o.SlaveReadEnable)},
-		{"longPollingEnable", strconv.FormatBool(ad.o.LongPollingEnable)},
 		{"traceOn", strconv.FormatBool(ad.o.TraceOn)},
 		{"regionId", ad.o.RegionID},
-		{"fileReservedTime", strconv.FormatInt(int64(ad.o.FileReservedTime.Hours()), 10)},
 	} {
 		fmt.Fprintf(&text, "%s=%s\n", p.key, p.value)
 	}
-	// Settings are fixed for a broker's life, so their version never moves.
-	version := string(wire.MarshalBody(wire.DataVersion{}))
+	fmt.Fprintln(&text, strings.ReplaceAll(string(config.Values(ad.o, config.RuntimeKeys)), " ", "\n"))
+	version := string(wire.MarshalBody(ad.metadata.State().TopicsVersion)) // each override moves it
 	ad.env.Reply(s, f, wire.CodeSuccess, "", wire.EncodeExt(&wire.BrokerConfigResponse{Version: version}), []byte(text.String()))
 }
 
@@ -83,17 +79,16 @@ func (r *runtimeRead) done(ad *Service, now node.Now, res storage.Result) {
 // (trap 47); what this broker does not measure is 0.
 func (ad *Service) runtimeInfo(now node.Now, earliest int64) map[string]string {
 	t := map[string]string{}
-	for _, k := range []string{"getFoundTps", "getMissTps", "getTotalTps"} {
-		t[k] = "0 0 0"
-	}
+	t["getFoundTps"] = ad.rates.text(ad.rateNow(now), func(s *rateSample) int64 { return s.found })
+	t["getMissTps"] = ad.rates.text(ad.rateNow(now), func(s *rateSample) int64 { return s.missed })
+	t["getTotalTps"] = ad.rates.text(ad.rateNow(now), func(s *rateSample) int64 { return s.found + s.missed })
 	t["putTps"] = ad.rates.text(ad.rateNow(now), func(s *rateSample) int64 { return s.put })
 	t["getTransferredTps"] = ad.rates.text(ad.rateNow(now), func(s *rateSample) int64 { return s.sent })
 	for _, k := range []string{"sendThreadPoolQueue", "pullThreadPoolQueue", "litePullThreadPoolQueue", "queryThreadPoolQueue", "ackThreadPoolQueue"} {
 		t[k+"Size"], t[k+"HeadWaitTimeMills"] = "0", "0"
 	}
 	for _, k := range []string{"timerReadBehind", "timerOffsetBehind", "timerCongestNum", "timerEnqueueTps", "timerDequeueTps",
-		"pageCacheLockTimeMills", "dispatchBehindBytes", "EndTransactionQueueSize",
-		"msgPutTotalYesterdayMorning", "msgPutTotalTodayMorning", "msgGetTotalYesterdayMorning", "msgGetTotalTodayMorning"} {
+		"dispatchBehindBytes", "EndTransactionQueueSize"} {
 		t[k] = "0"
 	}
 	number := func(key string, v int64) { t[key] = strconv.FormatInt(v, 10) }
@@ -111,6 +106,17 @@ func (ad *Service) runtimeInfo(now node.Now, earliest int64) map[string]string {
 	number("putMessageTimesTotal", ad.produce.Sent().Sends)
 	number("putMessageFailedTimes", ad.produce.Sent().SendsRefused)
 	number("putMessageSizeTotal", ad.produce.Sent().SendBytes)
+	number("putMessageAverageSize", ad.produce.Sent().SendBytes/max(ad.produce.Sent().Sends, 1))
+	number("pageCacheLockTimeMills", ad.env.DiskSilence().Milliseconds())
+	if expires := ad.produce.Deadline(); expires != node.Never {
+		number("sendThreadPoolQueueHeadWaitTimeMills", max(0, ad.o.MaxSendWait()-expires.Sub(now.Mono)).Milliseconds())
+	}
+	t["commitLogDirCapacity"] = fmt.Sprintf("Total : %d MiB, Free : %d MiB.", ad.store.Usage().Total>>20, ad.store.Usage().Free>>20)
+	ad.days.note(now, ad.rateNow(now))
+	number("msgPutTotalYesterdayMorning", ad.days.yesterday.put)
+	number("msgGetTotalYesterdayMorning", ad.days.yesterday.sent)
+	number("msgPutTotalTodayMorning", ad.days.today.put)
+	number("msgGetTotalTodayMorning", ad.days.today.sent)
 	number("msgPutTotalTodayNow", ad.produce.Sent().Sends)
 	number("msgGetTotalTodayNow", ad.consume.Served().Pulled)
 	number("commitLogMinOffset", int64(ad.log.Min()))

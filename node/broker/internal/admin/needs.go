@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"lockstep/node"
 	"lockstep/node/broker/internal/consume"
 	"lockstep/node/broker/internal/produce"
 	"lockstep/storage/vfs"
@@ -8,6 +9,7 @@ import (
 
 // Consumers is what this package needs of the connected consumers.
 type Consumers interface {
+	Online(group string) bool
 	Served() consume.Counts
 	Subscribers(topic string) []string
 	Unsubscribed(group, topic string) bool
@@ -15,11 +17,13 @@ type Consumers interface {
 
 // Producers is what this package needs of the send handlers.
 type Producers interface {
+	Deadline() node.Time
 	ForgetTopic(topic string)
 	Sent() produce.Counts
 }
 
 // Store is what this package needs of the store around the log.
 type Store interface {
+	ExpireNow()
 	Usage() vfs.Usage
 }

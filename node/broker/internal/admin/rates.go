@@ -18,8 +18,9 @@ type rates struct {
 
 // rateSample is what had been stored and delivered at an instant, messages.
 type rateSample struct {
-	at        node.Time
-	put, sent int64
+	at            node.Time
+	put, sent     int64
+	found, missed int64 // pulls
 }
 
 // rateWindows are those of RocketMQ's text, the longest last.
@@ -56,5 +57,6 @@ func (r *rates) text(s rateSample, total func(s *rateSample) int64) string {
 
 // rateNow is the sample of this instant.
 func (ad *Service) rateNow(now node.Now) rateSample {
-	return rateSample{now.Mono, ad.produce.Sent().Sends, ad.consume.Served().Pulled}
+	served := ad.consume.Served()
+	return rateSample{now.Mono, ad.produce.Sent().Sends, served.Pulled, served.Found, served.Missed}
 }

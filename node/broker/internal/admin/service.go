@@ -22,6 +22,10 @@ type Service struct {
 	rates    rates
 	bootTime node.Time // of the first settle
 	booted   bool
+	days     midnights
+
+	overrides  config.Overrides // in force
+	fileValues config.Overrides // what they replace
 }
 
 // Connect sets what this part works with. It comes before any other call.
@@ -29,7 +33,7 @@ func (ad *Service) Connect(o *config.Options, e *env.Env, log replog.Log, store 
 	ad.o, ad.env, ad.log, ad.store, ad.metadata, ad.produce, ad.consume = o, e, log, store, tables, produce, consume
 }
 
-// Settle samples the rates.
+// Settle applies configuration changes and samples the rates.
 func (ad *Service) Settle(now node.Now) {
 	if !ad.booted {
 		ad.booted, ad.bootTime = true, now.Mono
@@ -37,6 +41,8 @@ func (ad *Service) Settle(now node.Now) {
 	if now.Mono >= ad.rates.next {
 		ad.rates.note(ad.rateNow(now))
 	}
+	ad.days.note(now, ad.rateNow(now))
+	ad.settleOverrides()
 }
 
 // ServeDelayOffsets answers code 45 with an empty table.

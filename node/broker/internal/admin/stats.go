@@ -6,7 +6,7 @@ import (
 
 	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
-	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/traffic"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -109,59 +109,13 @@ func (ad *Service) ServeTopicStats(now node.Now, s node.SessionID, f *wire.Frame
 }
 
 func (st *topicStats) timesKnown(ad *Service, times []int64) {
-	out := wire.TopicStats{OffsetTable: map[wire.MessageQueue]wire.TopicOffset{}}
+	out := wire.TopicStats{OffsetTable: map[wire.MessageQueue]wire.TopicOffset{}, TopicPutTPS: ad.traffic(traffic.Minute, traffic.Key{Topic: st.topic}).PerSecond}
 	for id, w := range st.queues {
 		row := wire.TopicOffset{LastUpdateTimestamp: times[id]}
 		if w.que != nil {
 			row.MinOffset, row.MaxOffset = ad.metadata.MinOf(w.que), ad.log.Visible(w.que)
 		}
 		out.OffsetTable[wire.MessageQueue{BrokerName: ad.o.BrokerName, QueueID: int32(id), Topic: st.topic}] = row
-	}
-	ad.env.ReplyBody(st.session, &st.frame, out)
-}
-
-// consumeStats is a request 208 that waits for store times.
-type consumeStats struct {
-	session node.SessionID
-	frame   wire.Frame
-	queues  []wire.MessageQueue
-	rows    []wire.ConsumeOffset // one a queue
-}
-
-// ServeConsumeStats answers code 208. An unknown group has an empty table.
-func (ad *Service) ServeConsumeStats(now node.Now, s node.SessionID, f *wire.Frame) {
-	var h wire.ConsumeStatsRequest
-	if !ad.env.Header(s, f, &h) {
-		return
-	}
-	st := &consumeStats{session: s, frame: *f}
-	st.frame.Body = nil
-	var wanted []timeWanted
-	for _, topic := range ad.statTopics(&h) {
-		c, ok := ad.metadata.Topic(topic)
-		if !ok {
-			continue
-		}
-		for id := range c.ReadQueueNums {
-			que := ad.log.QueueOf(topic, id)
-			row := wire.ConsumeOffset{ConsumerOffset: max(ad.metadata.Committed(metadata.OffsetKey{Group: h.ConsumerGroup, Topic: topic}, id), 0)}
-			if que != nil {
-				row.BrokerOffset = ad.log.Visible(que)
-			}
-			row.PullOffset = row.ConsumerOffset
-			st.queues = append(st.queues, wire.MessageQueue{BrokerName: ad.o.BrokerName, QueueID: id, Topic: topic})
-			st.rows = append(st.rows, row)
-			wanted = append(wanted, timeWanted{que, row.ConsumerOffset - 1})
-		}
-	}
-	ad.readTimes(wanted, st)
-}
-
-func (st *consumeStats) timesKnown(ad *Service, times []int64) {
-	out := wire.ConsumeStats{OffsetTable: map[wire.MessageQueue]wire.ConsumeOffset{}}
-	for i, q := range st.queues {
-		st.rows[i].LastTimestamp = times[i]
-		out.OffsetTable[q] = st.rows[i]
 	}
 	ad.env.ReplyBody(st.session, &st.frame, out)
 }

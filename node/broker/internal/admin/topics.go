@@ -151,6 +151,7 @@ func (ad *Service) ServeDeleteTopic(now node.Now, s node.SessionID, f *wire.Fram
 	if _, ok := ad.metadata.State().Topics[h.Topic]; ok {
 		ad.metadata.DropTopicCommits(h.Topic)
 		ad.produce.ForgetTopic(h.Topic)
+		ad.env.Traffic.ForgetTopic(h.Topic)
 		entries := []metadata.Entry{
 			{Kind: metadata.DropTopic, Name: h.Topic},
 			{Kind: metadata.TopicVersion, Version: ad.metadata.NextVersion(now, ad.metadata.State().TopicsVersion)},

@@ -145,3 +145,6 @@ func (cl *Log) retentionDeadline() node.Time {
 	}
 	return cl.retention.next
 }
+
+// ExpireNow makes the next look for expired segments due at once.
+func (st *Store) ExpireNow() { st.log.retention.next = st.env.Now.Mono }

@@ -34,6 +34,8 @@ type ServiceOptions struct {
 	// SlaveReadEnable lets slaves answer pulls, bounded by the confirm offset they
 	// were told; off, as in RocketMQ, a slave refuses them.
 	SlaveReadEnable bool `key:"slaveReadEnable"`
+	// EnablePropertyFilter allows SQL92 subscriptions. RocketMQ's default is false.
+	EnablePropertyFilter bool `key:"enablePropertyFilter"`
 	// LongPollingEnable holds a pull that found nothing for as long as it allows;
 	// off, it is held for ShortPollingTime.
 	LongPollingEnable bool          `key:"longPollingEnable"`
@@ -102,6 +104,7 @@ func DefaultServiceOptions() ServiceOptions {
 		AutoCreateSubscriptionGroup:       true,
 		DefaultTopicQueueNums:             8,
 		MaxMessageSize:                    4 << 20,
+		EnablePropertyFilter:              true,
 		LongPollingEnable:                 true,
 		ShortPollingTime:                  time.Second,
 		WaitTimeMillsInPullQueue:          5 * time.Second,

@@ -1,6 +1,7 @@
 package consume
 
 import (
+	"cmp"
 	"fmt"
 
 	"lockstep/node"
@@ -138,6 +139,9 @@ func (cs *Service) enterProducer(m member, group string) {
 		g = &producerGroup{}
 		t.producers[group] = g
 	}
+	if _, known := g.members.find(m.clientID); !known {
+		t.producerGroups[m.clientID] = append(t.producerGroups[m.clientID], group)
+	}
 	t.enter(&g.members, m, registration{group: group, clientID: m.clientID, producer: true})
 }
 
@@ -181,12 +185,13 @@ func (cs *Service) ServeCheckClient(_ node.Now, s node.SessionID, f *wire.Frame)
 		return
 	}
 	if d := body.Subscription; d != nil {
-		if d.ExpressionType == wire.ExpressionSQL92 {
-			cs.env.Reject(s, f, wire.CodeSystemError, sqlRefused)
+		sql := d.ExpressionType == wire.ExpressionSQL92
+		if r := cs.refuseSelectors(); sql && r != nil {
+			cs.env.Reject(s, f, r.Code, r.Remark)
 			return
 		}
-		if _, why := filterOf(d); why != "" || !tagExpression(d.ExpressionType) {
-			cs.env.Reject(s, f, wire.CodeSubscriptionParseFailed, "the expression "+names.QuoteShort(d.SubString)+" of type "+names.QuoteShort(d.ExpressionType)+" does not compile "+why)
+		if _, why := filterOf(d); why != "" || !sql && !tagExpression(d.ExpressionType) {
+			cs.env.Reject(s, f, wire.CodeSubscriptionParseFailed, "the expression "+names.QuoteShort(d.SubString)+" of type "+names.QuoteShort(d.ExpressionType)+" does not compile: "+cmp.Or(why, "the types are TAG and SQL92"))
 			return
 		}
 	}

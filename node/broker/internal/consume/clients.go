@@ -17,6 +17,8 @@ import (
 type clientTable struct {
 	consumers map[string]*consumerGroup
 	producers map[string]*producerGroup
+	// producerGroups lists the groups of each client id, so that a reply finds its requester.
+	producerGroups map[string][]string
 	// sessions lists what each session registered, so that its end finds it.
 	sessions map[node.SessionID][]registration
 	count    int       // members of all groups
@@ -113,7 +115,7 @@ func (g *consumerGroup) subscribe(subs []wire.SubscriptionData) (changed bool) {
 
 func newClientTable() clientTable {
 	return clientTable{consumers: map[string]*consumerGroup{}, producers: map[string]*producerGroup{},
-		sessions: map[node.SessionID][]registration{}, nextScan: node.Never}
+		producerGroups: map[string][]string{}, sessions: map[node.SessionID][]registration{}, nextScan: node.Never}
 }
 
 // enter adds or refreshes m in list and reports whether the client or its session
@@ -144,9 +146,7 @@ func (t *clientTable) scanAt(at node.Time) { t.nextScan = min(t.nextScan, at) }
 // when s is 0), and notes that its group must be told.
 func (t *clientTable) leave(r registration, s node.SessionID) {
 	if r.producer {
-		if g := t.producers[r.group]; g != nil && t.remove(&g.members, r.clientID, s) && len(g.members) == 0 {
-			delete(t.producers, r.group)
-		}
+		t.leaveProducer(r, s)
 		return
 	}
 	g := t.consumers[r.group]
@@ -158,6 +158,20 @@ func (t *clientTable) leave(r registration, s node.SessionID) {
 		return
 	}
 	t.change(r.group)
+}
+
+func (t *clientTable) leaveProducer(r registration, s node.SessionID) {
+	g := t.producers[r.group]
+	if g == nil || !t.remove(&g.members, r.clientID, s) {
+		return
+	}
+	if len(g.members) == 0 {
+		delete(t.producers, r.group)
+	}
+	left := slices.DeleteFunc(t.producerGroups[r.clientID], func(group string) bool { return group == r.group })
+	if t.producerGroups[r.clientID] = left; len(left) == 0 {
+		delete(t.producerGroups, r.clientID)
+	}
 }
 
 func (t *clientTable) remove(list *members, clientID string, s node.SessionID) bool {

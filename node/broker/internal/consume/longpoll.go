@@ -152,6 +152,9 @@ func (cs *Service) wakePulls(now node.Now, que *commitlog.Queue) {
 // the visible end. An entry that is no longer in memory counts as a match: the
 // full pull will see.
 func (cs *Service) wakes(p *heldPull, que *commitlog.Queue) bool {
+	if p.query.filter.selector != nil {
+		return cs.selectorWakes(p, que)
+	}
 	end := cs.log.Visible(que)
 	for ; p.checked < end; p.checked++ {
 		e, hot := que.Entry(p.checked)

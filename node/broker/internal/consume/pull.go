@@ -1,6 +1,7 @@
 package consume
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/replog"
+	"lockstep/node/broker/internal/traffic"
 	"lockstep/node/wire"
 )
 
@@ -29,15 +31,17 @@ type pullQuery struct {
 	usual    int64         // role id to suggest otherwise
 	topicSys int32
 	groupSys int32
+	flow     *traffic.Flow // may be nil
 }
 
 // pullOutcome is the answer to a pull.
 type pullOutcome struct {
-	code    int32
-	remark  string // name of RocketMQ's store status
-	next    int64
-	suggest int64
-	body    []byte
+	code     int32
+	remark   string // name of RocketMQ's store status
+	next     int64
+	suggest  int64
+	body     []byte
+	messages int // in body
 }
 
 // ServePull answers codes 11 and 361.
@@ -64,6 +68,7 @@ func (cs *Service) ServePull(now node.Now, s node.SessionID, f *wire.Frame) {
 		return
 	}
 	cs.served.Pulls++
+	q.flow = cs.env.Traffic.Open(now.Mono, traffic.Key{Topic: h.Topic, Group: h.ConsumerGroup})
 	cs.runPull(now, cs.log.QueueOf(q.key.Topic, q.key.ID), &q)
 }
 
@@ -121,7 +126,8 @@ func (cs *Service) suspendFor(millis int64) time.Duration {
 func (cs *Service) pullFilter(h *wire.PullRequest, group *wire.SubscriptionGroupConfig, q *pullQuery) *replog.Refusal {
 	if h.SysFlag&wire.PullSubscription != 0 {
 		if h.ExpressionType == wire.ExpressionSQL92 {
-			return &replog.Refusal{Code: wire.CodeSystemError, Remark: sqlRefused}
+			filter, why := compileSelector(h.Subscription)
+			return cs.useSelector(q, filter, why)
 		}
 		if !tagExpression(h.ExpressionType) {
 			return &replog.Refusal{Code: wire.CodeSubscriptionParseFailed, Remark: "parse the consumer's subscription failed: unknown expression type " + names.QuoteShort(h.ExpressionType)}
@@ -144,6 +150,10 @@ func (cs *Service) pullFilter(h *wire.PullRequest, group *wire.SubscriptionGroup
 	switch {
 	case sub == nil:
 		return &replog.Refusal{Code: wire.CodeSubscriptionNotExist, Remark: "the consumer's subscription not exist"}
+	case sub.data.SubVersion < h.SubVersion && cmp.Or(h.ExpressionType, sub.data.ExpressionType) == wire.ExpressionSQL92:
+		return &replog.Refusal{Code: wire.CodeSubscriptionNotLatest, Remark: "the consumer's subscription not latest"}
+	case sub.data.SubVersion >= h.SubVersion && sub.data.ExpressionType == wire.ExpressionSQL92:
+		return cs.useSelector(q, sub.filter, sub.refused)
 	case sub.refused != "":
 		return &replog.Refusal{Code: wire.CodeSystemError, Remark: sub.refused}
 	case sub.data.SubVersion < h.SubVersion:
@@ -167,6 +177,10 @@ func (cs *Service) runPull(now node.Now, que *commitlog.Queue, q *pullQuery) {
 			return
 		}
 		cs.answerPull(que, q, out)
+		return
+	}
+	if q.filter.selector != nil {
+		cs.pullSelected(que, *q)
 		return
 	}
 	if out, hot := cs.pullHot(que, q); hot {
@@ -226,6 +240,13 @@ func (cs *Service) answerPull(que *commitlog.Queue, q *pullQuery, out pullOutcom
 	if !cs.o.SlaveReadEnable {
 		r.SuggestWhichBrokerID = 0
 	}
+	if out.messages > 0 {
+		cs.served.Found++
+	} else {
+		cs.served.Missed++
+	}
+	q.flow.Pulled(cs.env.Now.Mono, q.key.ID, out.next, out.messages)
+	cs.served.Pulled += int64(out.messages)
 	cs.served.PulledBytes += int64(len(out.body))
 	f := &cs.env.Respond(q.session, q.opaque, q.sealed, out.code, out.remark).Frame
 	f.Body, f.PullOK = out.body, r

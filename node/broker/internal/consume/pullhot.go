@@ -40,7 +40,7 @@ func (cs *Service) pullHot(que *commitlog.Queue, q *pullQuery) (out pullOutcome,
 		out.code, out.remark = wire.CodePullRetryImmediately, "NO_MATCHED_MESSAGE"
 		return out, true
 	}
-	cs.served.Pulled += int64(count)
+	out.messages = count
 	out.body = make([]byte, 0, size)
 	for off := q.offset; off < next; off++ {
 		if e, _ := que.Entry(off); q.filter.matches(e.Tag) {
@@ -98,7 +98,7 @@ func (c *coldPull) done(cs *Service, now node.Now, r storage.Result) {
 		return
 	case r.Pull.Matched > 0:
 		out.code, out.remark, out.next, out.body = wire.CodeSuccess, "FOUND", r.Pull.Next, r.Bytes
-		cs.served.Pulled += int64(r.Pull.Matched)
+		out.messages = r.Pull.Matched
 	case r.Pull.Scanned > 0:
 		out.next = r.Pull.Next
 	default: // nothing below the confirm offset yet

@@ -18,6 +18,7 @@ type Service struct {
 	produce  Answerer
 
 	clients  clientTable
+	calls    clientCalls
 	pulls    heldPulls
 	locks    queueLocks
 	pullSlab []wire.PullResponse // pull answers, allocated in blocks
@@ -32,6 +33,7 @@ func (cs *Service) Connect(o *config.Options, e *env.Env, log replog.Log, tables
 // Counts are totals since the start, for code 28 and metrics.
 type Counts struct {
 	Pulls, Pulled, PulledBytes int64
+	Found, Missed              int64 // answers with and without messages
 	Held, Cold                 int64
 }
 
@@ -49,6 +51,9 @@ func (cs *Service) Settle(now node.Now) {
 	if now.Mono >= cs.clients.nextScan {
 		cs.clients.expire(now.Mono, cs)
 	}
+	if now.Mono >= cs.calls.deadline() {
+		cs.failCalls(0)
+	}
 	if len(cs.clients.changed) > 0 {
 		cs.notifyChanged()
 	}
@@ -56,7 +61,7 @@ func (cs *Service) Settle(now node.Now) {
 
 // Deadline is when a hold, a client or a lock ends next.
 func (cs *Service) Deadline() node.Time {
-	return min(cs.clients.nextScan, cs.locks.nextSweep, cs.pulls.deadline())
+	return min(cs.clients.nextScan, cs.locks.nextSweep, cs.pulls.deadline(), cs.calls.deadline())
 }
 
 // RoleChanged ends the held pulls of a former master; a new one inherits the locks.
@@ -85,6 +90,7 @@ func (cs *Service) Prepare(now node.Now, f *wire.Frame, p node.Peer) {
 func (cs *Service) SessionDown(now node.Now, s node.SessionID) {
 	cs.clients.sessionDown(s)
 	cs.pulls.dropSession(s)
+	cs.failCalls(s)
 }
 
 // Served returns the totals since the start.

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"lockstep/node/broker/internal/names"
+	"lockstep/node/broker/internal/sql92"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -14,6 +15,8 @@ import (
 type tagFilter struct {
 	all  bool
 	tags []int64 // hashes wanted, ascending
+	// selector is set, with all, for an SQL92 subscription. Consumers do not evaluate it again.
+	selector *sql92.Selector
 }
 
 // everything matches each message.
@@ -54,16 +57,13 @@ func parseTags(expression string) (t tagFilter, why string) {
 // come as texts (trap 15).
 func filterOf(d *wire.SubscriptionData) (tagFilter, string) {
 	if d.ExpressionType == wire.ExpressionSQL92 {
-		return tagFilter{}, sqlRefused
+		return compileSelector(d.SubString)
 	}
 	if len(d.TagsSet) == 0 || d.SubString == "*" || d.SubString == "" {
 		return parseTags(d.SubString)
 	}
 	return parseTags(strings.Join(d.TagsSet, "||"))
 }
-
-// sqlRefused is the remark for SQL92 expressions (enablePropertyFilter is off).
-const sqlRefused = "The broker does not support consumer to filter message by SQL92"
 
 // tagExpression reports whether an expression type is TAG, which may be unset.
 func tagExpression(kind string) bool { return kind == "" || kind == wire.ExpressionTag }

@@ -9,6 +9,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/ack"
 	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/traffic"
 	"lockstep/storage"
 )
 
@@ -25,6 +26,7 @@ type Env struct {
 	Leaving      *node.Exit    // the life ends once its effects are performed
 	Policy       ack.AckPolicy
 	StoreHost    storage.Host
+	Traffic      traffic.Table
 	sessions     map[node.SessionID]sessionKind
 	lastOp       uint64
 	doneOps      uint64

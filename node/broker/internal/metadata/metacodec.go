@@ -58,6 +58,9 @@ const (
 	PutLock       Kind = 13 // group, topic, queue, client; no client ends the lock. Needs feature.QueueLocks
 )
 
+// PutOverrides replaces the configuration overrides with Name. It needs feature.ConfigOverrides.
+const PutOverrides Kind = 28
+
 // Entry is one change; which fields count depends on the kind.
 type Entry struct {
 	Kind    Kind
@@ -82,7 +85,7 @@ func appendEntry(b []byte, e Entry) []byte {
 		payload = wire.MarshalBody(e.config)
 	case PutGroup:
 		payload = wire.MarshalBody(e.Group)
-	case DropTopic, DropGroup, DropOffsets, DropFloors:
+	case DropTopic, DropGroup, DropOffsets, DropFloors, PutOverrides:
 		payload = []byte(e.Name)
 	case PutOffset, PutFloor, QueueEnd:
 		payload = appendText(nil, e.Name)
@@ -145,6 +148,8 @@ func decodeEntry(kind Kind, p []byte) (e Entry, err error) {
 		e.Name = e.Group.GroupName
 	case DropTopic, DropGroup, DropOffsets, DropFloors:
 		e.Name = string(p)
+	case PutOverrides:
+		return Entry{Kind: kind, Name: string(p)}, nil
 	case PutOffset, PutFloor, QueueEnd:
 		return decodeOffset(e, p)
 	case releasePending, restorePending, backlogKnown, backlogWords, backlogSpan, clockStamp:
@@ -230,6 +235,9 @@ func (st *State) dump() []Entry {
 		{Kind: OffsetVersion, Version: st.OffsetsVersion},
 	}
 	out = append(out, st.pending.entries()...)
+	if st.Overrides != "" {
+		out = append(out, Entry{Kind: PutOverrides, Name: string(st.Overrides)})
+	}
 	for _, name := range names.SortedKeys(st.Topics) {
 		out = append(out, Entry{Kind: PutTopic, Name: name, config: st.Topics[name]})
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"lockstep/internal/ha"
+	"lockstep/node/broker/internal/config"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -29,6 +30,8 @@ type State struct {
 	TopicsVersion  wire.DataVersion
 	GroupsVersion  wire.DataVersion
 	OffsetsVersion wire.DataVersion
+
+	Overrides config.Overrides // set by updateBrokerConfig
 
 	// assembly is the checkpoint whose parts are arriving; nil between checkpoints.
 	assembly *checkpointAssembly
@@ -140,6 +143,8 @@ func (st *State) applyEntries(entries []Entry) {
 			st.pending.apply(e)
 		case QueueEnd:
 			st.ends = append(st.ends, *e)
+		case PutOverrides:
+			st.Overrides = config.Overrides(e.Name)
 		case TopicVersion:
 			st.TopicsVersion = e.Version
 		case GroupVersion:

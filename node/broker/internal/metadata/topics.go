@@ -25,6 +25,12 @@ func (md *Tables) topicsChanged() {
 	md.env.News = true
 }
 
+// OptionsChanged derives the system topics anew, and has the table registered again.
+func (md *Tables) OptionsChanged() {
+	md.system = nil
+	md.topicsChanged()
+}
+
 // RegistrationGeneration rises whenever the table has to be registered again.
 func (md *Tables) RegistrationGeneration() uint64 { return md.topicsGen }
 
@@ -114,6 +120,7 @@ func (md *Tables) systemTopics() map[string]wire.TopicConfig {
 		NewTopic(names.SelfTestTopic, 1, rw),
 		NewTopic(names.BenchmarkTopic, 1024, rw),
 		NewTopic(names.OffsetMoved, 1, rw),
+		NewTopic(md.o.BrokerClusterName+"_REPLY_TOPIC", 1, rw),
 		NewTopic(md.o.BrokerClusterName, 16, rw|wire.PermInherit),
 		NewTopic(md.o.BrokerName, 1, rw|wire.PermInherit),
 	} {

@@ -213,6 +213,7 @@ func (pr *Service) appendSend(now node.Now, s node.SessionID, f *wire.Frame, p *
 		pr.sent.SendBytes += int64(len(m.record.Bytes))
 	}
 	pr.sent.Sends += int64(len(p.messages))
+	pr.env.Traffic.Sent(now.Mono, c.TopicName, len(p.messages))
 	w.BatchIDs = string(ids)
 	pr.acknowledge(now, f, p, &w)
 }

@@ -22,6 +22,12 @@ func (rg *Registration) topicTable() wire.TopicConfigWrapper {
 	if rg.masterAt != nil {
 		table.DataVersion.StateVersion = 0 // name servers read it as the epoch
 	}
+	if denied := (wire.PermRead | wire.PermWrite) &^ rg.o.BrokerPermission; denied != 0 {
+		for name, c := range table.TopicConfigTable { // tidy:unordered each is changed alone
+			c.Perm &^= denied
+			table.TopicConfigTable[name] = c
+		}
+	}
 	return table
 }
 

@@ -1,0 +1,114 @@
+package admin
+
+import (
+	"fmt"
+	"maps"
+
+	"lockstep/node"
+	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/traffic"
+	"lockstep/node/wire"
+)
+
+// maxProgressQueues keeps an answer within a frame.
+const maxProgressQueues = 30_000
+
+// progress is a request for consumer progress that waits for store times.
+type progress struct {
+	keys   []traffic.Key
+	stats  []wire.ConsumeStats // one for each key
+	answer func(*progress)
+}
+
+// ServeConsumeStats answers code 208. An unknown group has an empty table.
+func (ad *Service) ServeConsumeStats(_ node.Now, s node.SessionID, f *wire.Frame) {
+	var h wire.ConsumeStatsRequest
+	if !ad.env.Header(s, f, &h) {
+		return
+	}
+	var keys []traffic.Key
+	for _, topic := range ad.statTopics(&h) {
+		keys = append(keys, traffic.Key{Topic: topic, Group: h.ConsumerGroup})
+	}
+	request := wire.Frame{Head: f.Head}
+	ad.readProgress(keys, func(p *progress) {
+		out := wire.ConsumeStats{OffsetTable: map[wire.MessageQueue]wire.ConsumeOffset{}, ConsumeTPS: ad.traffic(traffic.Minute, keys...).PerSecond}
+		for _, stats := range p.stats {
+			maps.Copy(out.OffsetTable, stats.OffsetTable)
+		}
+		ad.env.ReplyBody(s, &request, out)
+	})
+}
+
+// ServeBrokerConsumeStats answers code 317: the progress of every group that has offsets.
+func (ad *Service) ServeBrokerConsumeStats(_ node.Now, s node.SessionID, f *wire.Frame) {
+	var h wire.BrokerConsumeStatsRequest
+	if !ad.env.Header(s, f, &h) {
+		return
+	}
+	var keys []traffic.Key
+	queues := 0
+	for _, k := range ad.metadata.State().OffsetKeys() {
+		if c, ok := ad.metadata.Topic(k.Topic); ok && (c.Order || !h.OrderedOnly) && !ad.consume.Unsubscribed(k.Group, k.Topic) {
+			keys, queues = append(keys, traffic.Key{Topic: k.Topic, Group: k.Group}), queues+int(c.ReadQueueNums)
+		}
+	}
+	if queues > maxProgressQueues {
+		ad.env.Reject(s, f, wire.CodeSystemError, fmt.Sprintf("the groups read %d queues, and one answer holds %d: ask for one group at a time (consumerProgress)", queues, maxProgressQueues))
+		return
+	}
+	request := wire.Frame{Head: f.Head}
+	ad.readProgress(keys, func(p *progress) { ad.env.ReplyBody(s, &request, p.byGroup(ad.o.Address)) })
+}
+
+// byGroup needs the keys in order of their groups.
+func (p *progress) byGroup(addr string) wire.BrokerConsumeStats {
+	out := wire.BrokerConsumeStats{BrokerAddr: addr, Groups: []map[string][]wire.ConsumeStats{}}
+	for i, k := range p.keys {
+		if i == 0 || k.Group != p.keys[i-1].Group {
+			out.Groups = append(out.Groups, map[string][]wire.ConsumeStats{})
+		}
+		group := out.Groups[len(out.Groups)-1]
+		group[k.Group] = append(group[k.Group], p.stats[i])
+		for _, row := range p.stats[i].OffsetTable { // tidy:unordered only sums are made
+			out.TotalLag += row.BrokerOffset - row.ConsumerOffset
+			out.TotalInflight += row.PullOffset - row.ConsumerOffset
+		}
+	}
+	return out
+}
+
+func (ad *Service) readProgress(keys []traffic.Key, answer func(*progress)) {
+	p := &progress{keys: keys, answer: answer}
+	var wanted []timeWanted
+	for _, k := range keys {
+		stats := wire.ConsumeStats{OffsetTable: map[wire.MessageQueue]wire.ConsumeOffset{}, ConsumeTPS: ad.traffic(traffic.Minute, k).PerSecond}
+		topic, _ := ad.metadata.Topic(k.Topic) // an unknown one has no queues
+		for id := range topic.ReadQueueNums {
+			que := ad.log.QueueOf(k.Topic, id)
+			row := wire.ConsumeOffset{ConsumerOffset: max(ad.metadata.Committed(metadata.OffsetKey{Group: k.Group, Topic: k.Topic}, id), 0)}
+			if que != nil {
+				row.BrokerOffset = ad.log.Visible(que)
+			}
+			if row.PullOffset = row.ConsumerOffset; ad.consume.Online(k.Group) {
+				row.PullOffset = max(row.PullOffset, min(row.BrokerOffset, ad.env.Traffic.PullOffset(k, id)))
+			}
+			stats.OffsetTable[wire.MessageQueue{BrokerName: ad.o.BrokerName, QueueID: id, Topic: k.Topic}] = row
+			wanted = append(wanted, timeWanted{que, row.ConsumerOffset - 1})
+		}
+		p.stats = append(p.stats, stats)
+	}
+	ad.readTimes(wanted, p)
+}
+
+func (p *progress) timesKnown(ad *Service, times []int64) {
+	for i, stats := range p.stats {
+		for id := range int32(len(stats.OffsetTable)) {
+			queue := wire.MessageQueue{BrokerName: ad.o.BrokerName, QueueID: id, Topic: p.keys[i].Topic}
+			row := stats.OffsetTable[queue]
+			row.LastTimestamp, times = times[0], times[1:]
+			stats.OffsetTable[queue] = row
+		}
+	}
+	p.answer(p)
+}

@@ -1,0 +1,134 @@
+package consume
+
+import (
+	"lockstep/internal/feature"
+	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/names"
+	"lockstep/node/broker/internal/replog"
+	"lockstep/node/broker/internal/sql92"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+const (
+	// selectorBudget bounds the evaluation of one pull, in units of Selector.Cost, because it runs
+	// in the broker's loop. The first message is always evaluated.
+	selectorBudget = 1 << 20
+	// selectorReadBytes is what a filtered pull reads from disk.
+	selectorReadBytes = 128 << 10
+)
+
+// compileSelector returns the filter of an SQL92 expression, or what is wrong with it.
+func compileSelector(expression string) (f tagFilter, why string) {
+	selector, err := sql92.Compile(expression)
+	if err != nil {
+		return f, err.Error()
+	}
+	return tagFilter{all: true, selector: selector}, ""
+}
+
+// refuseSelectors says why this broker evaluates no SQL92 expression, or returns nil.
+func (cs *Service) refuseSelectors() *replog.Refusal {
+	const refused = "The broker does not support consumer to filter message by SQL92: "
+	switch {
+	case !cs.o.EnablePropertyFilter:
+		return &replog.Refusal{Code: wire.CodeSystemError, Remark: refused + "set enablePropertyFilter=true"}
+	case cs.log.IsMaster() && cs.log.GroupLevel() < feature.PropertyFilters:
+		return &replog.Refusal{Code: wire.CodeSystemError, Remark: refused + "the group is below feature level 2, and an older member would stall this consumer as master; upgrade every broker and controller"}
+	}
+	return nil
+}
+
+// useSelector gives a pull the result of compileSelector.
+func (cs *Service) useSelector(q *pullQuery, f tagFilter, why string) *replog.Refusal {
+	if r := cs.refuseSelectors(); r != nil {
+		return r
+	}
+	if why != "" {
+		return &replog.Refusal{Code: wire.CodeSubscriptionParseFailed, Remark: why}
+	}
+	q.filter = f
+	return nil
+}
+
+// selection builds the answer to a filtered pull.
+type selection struct {
+	pullOutcome
+	selector *sql92.Selector
+	limits   pullLimits
+	cost     int
+}
+
+// offer considers the queue's next record. It returns false if that is left for another pull.
+func (s *selection) offer(record []byte) bool {
+	r, reason := storage.DecodeRecord(record)
+	if reason != "" || s.cost >= selectorBudget || s.messages == s.limits.msgs {
+		return false
+	}
+	s.cost += s.selector.Cost(r.Properties)
+	if s.selector.Matches(r.Properties) {
+		if s.messages > 0 && len(s.body)+len(record) > s.limits.bytes {
+			return false
+		}
+		s.code, s.remark, s.body = wire.CodeSuccess, "FOUND", append(s.body, record...)
+		s.messages++
+	}
+	s.next = r.QueueOffset + 1
+	return true
+}
+
+func newSelection(q *pullQuery, from int64, limits pullLimits) selection {
+	out := pullOutcome{code: wire.CodePullRetryImmediately, remark: "NO_MATCHED_MESSAGE", next: from, suggest: q.usual}
+	return selection{pullOutcome: out, selector: q.filter.selector, limits: limits}
+}
+
+// selectHot filters the visible messages that are in memory.
+func (cs *Service) selectHot(que *commitlog.Queue, q *pullQuery, from int64) pullOutcome {
+	s := newSelection(q, from, cs.limits(q, cs.o.MaxTransferCountOnMessageInMemory, cs.o.MaxTransferBytesOnMessageInMemory))
+	for off := from; off < cs.log.Visible(que); off++ {
+		if e, hot := que.Entry(off); !hot || !s.offer(cs.log.Hot(e.Log, e.Size)) {
+			break
+		}
+	}
+	return s.pullOutcome
+}
+
+// selectorWakes reports whether a held pull may have a match among the new messages.
+func (cs *Service) selectorWakes(p *heldPull, que *commitlog.Queue) bool {
+	out := cs.selectHot(que, &p.query, p.checked)
+	p.checked = out.next
+	return out.messages > 0 || out.next < cs.log.Visible(que)
+}
+
+// pullSelected serves a pull with an SQL92 expression, from memory or else from disk.
+func (cs *Service) pullSelected(que *commitlog.Queue, q pullQuery) {
+	if out := cs.selectHot(que, &q, q.offset); out.next > q.offset {
+		cs.answerPull(que, &q, out)
+		return
+	}
+	if cs.log.ReadsFull() {
+		cs.failPull(&q, wire.CodeSystemBusy, env.Overloaded)
+		return
+	}
+	cs.served.Cold++
+	args := storage.PullArgs{Topic: q.key.Topic, Queue: q.key.ID, Offset: q.offset, Limit: cs.log.Confirm(),
+		MaxMsgs: int(min(cs.log.Visible(que)-q.offset, names.MaxScanEntries)), MaxBytes: selectorReadBytes}
+	cold := &coldPull{query: q}
+	cs.log.Read(storage.Op{Kind: storage.OpPull, Pull: args}, func(now node.Now, r storage.Result) {
+		if r.Err == nil && r.Pull.Matched > 0 {
+			cs.selectRead(&cold.query, &r)
+		}
+		cold.done(cs, now, r)
+	})
+}
+
+// selectRead reduces what the disk returned to the selected messages.
+func (cs *Service) selectRead(q *pullQuery, r *storage.Result) {
+	s := newSelection(q, q.offset, cs.limits(q, cs.o.MaxTransferCountOnMessageInDisk, cs.o.MaxTransferBytesOnMessageInDisk))
+	for rest := r.Bytes; s.offer(commitlog.FirstRecord(rest)); {
+		rest = rest[len(commitlog.FirstRecord(rest)):]
+	}
+	r.Bytes, r.Pull.Matched, r.Pull.Next = s.body, s.messages, s.next
+}
