@@ -119,7 +119,8 @@ func (w *World) latency(n *host, op *storage.Op, k decide.Key) int64 {
 		if op.Sync {
 			nanos += w.decider.Decide(siteSync, k, w.opts.DiskSync)
 		}
-	case storage.OpRead, storage.OpPull, storage.OpSeek, storage.OpLoadMeta, storage.OpEntries, storage.OpJavaPending, storage.OpUsage:
+	case storage.OpRead, storage.OpPull, storage.OpSeek, storage.OpLoadMeta, storage.OpEntries, storage.OpJavaPending, storage.OpUsage,
+		storage.OpIndex, storage.OpLookup, storage.OpScrub:
 		nanos = w.decider.Decide(siteRead, k, w.opts.DiskRead)
 		size += int64(op.Max + op.Pull.MaxBytes)
 	case storage.OpSync:

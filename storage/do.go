@@ -62,6 +62,14 @@ func (s *Store) Do(res *Result) {
 		res.Err = s.reset(op)
 	case OpUsage:
 		res.Usage, res.Err = s.fsys.Usage(dirCommitLog)
+	case OpIndex:
+		if res.Err = s.writable(); res.Err == nil {
+			res.Offset, res.Err = s.keys.advance(int64(op.Off), op.Max)
+		}
+	case OpLookup:
+		res.Err = s.keys.lookup(res)
+	case OpScrub:
+		res.Err = s.scrub(res)
 	case OpBoot:
 		res.Err = s.raiseBoot(op.Max)
 	default:

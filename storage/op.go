@@ -57,6 +57,15 @@ const (
 	// OpJavaPending, LaneRead: topic, queue and offset of each message below Off that a Java
 	// broker left pending.
 	OpJavaPending
+	// OpIndex, LaneRead: add about Max log bytes below Off to the key index. Result.Offset is
+	// where the index's first gap begins.
+	OpIndex
+	// OpLookup, LaneRead: search the log below Off for Key. Result.Bytes are the matches that
+	// end at or below Confirm, in log order; Result.Offset is as for OpIndex.
+	OpLookup
+	// OpScrub, LaneRead: verify about Max log bytes from Off, below Dispatched, and repair what
+	// is derived from them. Result.Offset is where to go on.
+	OpScrub
 )
 
 // Op is one blocking operation, issued by a machine and performed by its host
@@ -78,6 +87,7 @@ type Op struct {
 	Max        int
 	Entries    []QueueEntry
 	Pull       PullArgs
+	Key        *KeyQuery
 	Name       string
 	Blob       []byte
 	Confirm    ha.LogOffset
@@ -106,6 +116,10 @@ type Result struct {
 	Raft   any
 	// Usage: OpUsage.
 	Usage vfs.Usage
+	// Key: OpLookup, unless it failed.
+	Key *KeyResult
+	// Scrub: OpScrub.
+	Scrub *ScrubResult
 }
 
 // Doer performs operations: a broker's Store, or a controller's raft store.

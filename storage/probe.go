@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -21,12 +20,14 @@ const ProbeBytes = 512 << 10
 // or "TOPIC/QUEUE/OFFSET" in a queue. The empty Probe names none.
 type Probe string
 
-// ProbeOf names the place at which an OpRead or OpPull found unreadable data. It is
+// ProbeOf names the place at which an OpRead, OpPull or OpScrub found unreadable data. It is
 // empty for other operations, and for errors that say nothing about the data.
 func ProbeOf(r *Result) Probe {
 	switch {
-	case r.Err == nil, errors.Is(r.Err, ErrRange), errors.Is(r.Err, ErrStale), errors.Is(r.Err, vfs.ErrTooManyFiles):
+	case !unreadable(r.Err):
 		return ""
+	case r.Scrub != nil:
+		return r.Scrub.Damage
 	case r.Op.Kind == OpRead:
 		return Probe(strconv.FormatInt(int64(r.Op.Off), 10))
 	case r.Op.Kind == OpPull:

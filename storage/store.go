@@ -28,6 +28,7 @@ type Store struct {
 	log      *commitLog
 	queues   *queueSet
 	puller   *puller
+	keys     *keyIndex
 	identity Identity
 
 	readOnly error // damage: nothing is written to the log (set by Open only)
@@ -87,6 +88,7 @@ func open(fsys vfs.FS, o Options, lock closer) (*Store, Recovered, error) {
 	queues := newQueueSet(fsys, o)
 	s := &Store{fsys: fsys, o: o, lock: lock, log: log, queues: queues, puller: &puller{queues: queues, reader: reader}}
 	r := &recovery{fsys: fsys, o: o, log: log, reader: reader, queues: queues}
+	s.keys = &keyIndex{fsys: fsys, reader: reader, lacks: s.lacks}
 	files.closeIdle = s.closeIdle
 	if s.lacks(ReserveBytes(o.Segment) / 2) { // look may have to finish a cut
 		if err := s.spendReserve(); err != nil {

@@ -106,7 +106,8 @@ func (d *laneDoer) least(op *storage.Op) time.Duration {
 		if op.Sync {
 			nanos += draw(o.DiskSync)
 		}
-	case storage.OpRead, storage.OpPull, storage.OpSeek, storage.OpLoadMeta, storage.OpEntries, storage.OpJavaPending, storage.OpUsage:
+	case storage.OpRead, storage.OpPull, storage.OpSeek, storage.OpLoadMeta, storage.OpEntries, storage.OpJavaPending, storage.OpUsage,
+		storage.OpIndex, storage.OpLookup, storage.OpScrub:
 		nanos = draw(o.DiskRead)
 	case storage.OpSync:
 		nanos = draw(o.DiskSync)

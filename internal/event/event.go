@@ -96,6 +96,8 @@ const (
 
 	ConfigOverridden // Text=the run-time settings that replace those of the file
 
+	DamageRepaired // Broker, Count=entries and files, Text=the first: the scrub replaced derived data
+
 	numKinds
 )
 
@@ -110,6 +112,7 @@ var names = [numKinds]string{
 	"RegistrationIgnored", "BrokerExpired", "RequestRefused", "FrameRejected", "RouteLearned",
 	"ClientRetry", "Mark", "DamageFound", "DamageGone", "ElectedEarly", "SendResent", "Audited",
 	"ConfigOverridden",
+	DamageRepaired: "DamageRepaired",
 }
 
 // String returns the kind's name.

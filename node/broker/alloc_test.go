@@ -46,7 +46,7 @@ func (l *loop) settle(b *Broker, side int) {
 	fx.Reset()
 	b.Settle(l.clock(), fx)
 	for i := range fx.Disk {
-		b.DiskDone(l.clock(), &storage.Result{Op: fx.Disk[i]})
+		b.DiskDone(l.clock(), &storage.Result{Op: fx.Disk[i], Offset: int64(fx.Disk[i].Off)})
 	}
 	for i := range fx.Sends {
 		s := &fx.Sends[i]

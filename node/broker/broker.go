@@ -12,6 +12,7 @@ import (
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/consume"
 	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/keyquery"
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/pending"
 	"lockstep/node/broker/internal/produce"
@@ -36,6 +37,7 @@ type Broker struct {
 	metadata metadata.Tables
 	produce  produce.Service
 	consume  consume.Service
+	keys     keyquery.Service
 	admin    admin.Service
 	forward  forwarder
 	monitor  monitoring
@@ -68,6 +70,7 @@ func (b *Broker) connect() {
 	b.env.Connect(&b.o)
 	b.log.Connect(&b.o, &b.env, &b.role, &b.store, w.master, &b.metadata)
 	b.store.Connect(&b.o, &b.env, &b.role, &b.log, w.authority, w.link, &b.metadata)
+	b.keys.Connect(&b.o, &b.env, log, &b.log)
 	b.routes.Connect(&b.o, &b.env, &b.role, &b.store, &b.metadata)
 	b.metadata.Connect(&b.o, &b.env, log, &b.store, &b.consume)
 	b.pending.Connect(&b.o, &b.env, log, &b.log, &b.metadata, &b.timers, &b.transactions)
@@ -242,6 +245,7 @@ func (b *Broker) settle() {
 	b.store.MeasureDisk()
 	b.metadata.SettleJSONTables()
 	b.log.SettleUpkeep()
+	b.keys.Settle()
 	if b.env.News || b.env.Now.Mono >= b.due {
 		b.settleUplinks()
 	}
@@ -265,7 +269,7 @@ func (b *Broker) Deadline() node.Time {
 	if b.forward.lingering() {
 		return b.forward.deadline()
 	}
-	d := min(b.forward.deadline(), b.mode.deadline(), b.uplinksDeadline(), b.produce.Deadline(), b.pending.Deadline(), b.consume.Deadline())
+	d := min(b.forward.deadline(), b.mode.deadline(), b.uplinksDeadline(), b.produce.Deadline(), b.pending.Deadline(), b.consume.Deadline(), b.keys.Deadline())
 	return b.metadata.Deadline(b.log.Deadline(d))
 }
 

@@ -53,6 +53,8 @@ func (fw *forwarder) wants(code int32, handingOver bool) bool {
 		return slave && !stopping
 	case wire.ReqEndTransaction, wire.ReqRecallMessage, wire.ReqSendReply, wire.ReqSendReplyV2:
 		return former
+	case wire.ReqQueryMessage:
+		return former && !fw.role.Serving()
 	case wire.ReqPull, wire.ReqLitePull:
 		return former && !fw.role.Serving() && (stopping || !fw.o.SlaveReadEnable)
 	case wire.ReqQueryConsumerOffset, wire.ReqGetConsumerList, wire.ReqGetMaxOffset, wire.ReqGetMinOffset, wire.ReqSearchOffset,

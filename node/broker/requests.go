@@ -50,6 +50,7 @@ func (b *Broker) handlerTable() []handler {
 		{wire.ReqGetEarliestStoreTime, "earliest store time", acl.Topic("topic", acl.Sub|acl.Get), b.consume.ServeQueueOffset, nil},
 		{wire.ReqSearchOffset, "search an offset by time", acl.Topic("topic", acl.Sub|acl.Get), b.consume.ServeSearchOffset, nil},
 		{wire.ReqViewMessage, "view a message by offset", acl.Topic("topic", acl.Sub|acl.Get), b.consume.ServeViewMessage, nil},
+		{wire.ReqQueryMessage, "query messages by key", acl.Topic("topic", acl.Sub|acl.Get), b.keys.ServeQuery, nil},
 		{wire.ReqResetOffset, "reset consumer offsets", acl.Topic("topic", acl.Update).And(acl.Group("group", acl.Update)), b.consume.ServeResetOffset, nil},
 
 		{wire.ReqUpdateConsumerOffset, "commit a consumer offset", acl.Topic("topic", acl.Sub|acl.Update).And(acl.Group("consumerGroup", acl.Sub|acl.Update)), b.metadata.ServeUpdateOffset, nil},

@@ -12,6 +12,8 @@ import (
 
 // Log is the commit log: its tail in memory, its watermarks, epochs and consume queues.
 type Log struct {
+	Scrub Scrubber
+
 	o        *config.Options
 	env      *env.Env
 	role     *role.State
@@ -34,6 +36,7 @@ type Log struct {
 // Connect sets what this part works with. It comes before any other call.
 func (cl *Log) Connect(o *config.Options, e *env.Env, r *role.State, store *Store, master Master, tables Metadata) {
 	cl.o, cl.env, cl.role, cl.store, cl.master, cl.metadata = o, e, r, store, master, tables
+	cl.Scrub.log = cl
 }
 
 // Open takes over the recovered log.
@@ -120,6 +123,7 @@ func (cl *Log) SettleUpkeep() {
 	if cl.env.Now.Mono >= cl.retention.next {
 		cl.settleRetention()
 	}
+	cl.Scrub.settle()
 	if idle := cl.env.Now.Mono >= cl.marks.quietSince.Add(cl.o.TailIdle); idle || cl.tail.held > cl.o.MaxTailBytes {
 		cl.settleTail(idle)
 	}
@@ -137,6 +141,9 @@ func (cl *Log) Deadline(d node.Time) node.Time {
 	// These are far away most of the time, and then nobody asks whether they count.
 	if cl.queues.since.Add(cl.o.QueueFlushInterval) < d {
 		d = min(d, cl.queuesDeadline())
+	}
+	if cl.Scrub.next < d {
+		d = min(d, cl.Scrub.deadline())
 	}
 	if cl.retention.next < d {
 		d = min(d, cl.retentionDeadline())

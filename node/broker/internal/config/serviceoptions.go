@@ -58,6 +58,13 @@ type ServiceOptions struct {
 	// It stands for the memory window of RocketMQ.
 	YoungTopicBytes int64 `key:"youngTopicBytes"`
 
+	// MessageIndexEnable keeps the index that queries by key need.
+	MessageIndexEnable bool `key:"messageIndexEnable"`
+	// ScrubBytesPerSecond limits how fast the background scrub reads the log. 0 switches it off.
+	ScrubBytesPerSecond int64 `key:"scrubBytesPerSecond"`
+	// ScrubInterval is the pause between two passes of the scrub.
+	ScrubInterval time.Duration `key:"scrubIntervalMillis"`
+
 	// CommitOffsetInterval is how long offset commits are collected before they go into
 	// the log as one record (rule M4).
 	CommitOffsetInterval time.Duration `key:"commitOffsetInterval"`
@@ -114,6 +121,9 @@ func DefaultServiceOptions() ServiceOptions {
 		MaxTransferCountOnMessageInMemory: 32,
 		MaxTransferCountOnMessageInDisk:   8,
 		YoungTopicBytes:                   1 << 30,
+		MessageIndexEnable:                true,
+		ScrubBytesPerSecond:               4 << 20,
+		ScrubInterval:                     time.Hour,
 		CommitOffsetInterval:              200 * time.Millisecond,
 		FlushConsumerOffsetInterval:       5 * time.Second,
 		MetaCheckpointBytes:               64 << 20,
@@ -135,6 +145,8 @@ func (o *ServiceOptions) validateServices(c *complaints) {
 	o.validatePending(c)
 	c.unless(o.BrokerPermission == 2 || o.BrokerPermission == 4 || o.BrokerPermission == 6,
 		"brokerPermission %d is not 6 (read and write), 4 (read) or 2 (write)", o.BrokerPermission)
+	c.unless(o.ScrubBytesPerSecond == 0 || o.ScrubInterval >= time.Second && o.ScrubInterval <= 365*24*time.Hour,
+		"scrubIntervalMillis %v is not between a second and a year", o.ScrubInterval)
 	for _, t := range []struct {
 		name          string
 		value, lo, hi time.Duration
@@ -160,6 +172,7 @@ func (o *ServiceOptions) validateServices(c *complaints) {
 		{"maxTransferCountOnMessageInMemory", int64(o.MaxTransferCountOnMessageInMemory), 1, 32768},
 		{"maxTransferCountOnMessageInDisk", int64(o.MaxTransferCountOnMessageInDisk), 1, 32768},
 		{"youngTopicBytes", o.YoungTopicBytes, 0, 1 << 50},
+		{"scrubBytesPerSecond", o.ScrubBytesPerSecond, 0, 1 << 40},
 		{"metaCheckpointBytes", o.MetaCheckpointBytes, 4 << 10, 16 << 30},
 		{"maxTopics", int64(o.MaxTopics), 1, 1_000_000},
 		{"maxGroups", int64(o.MaxGroups), 1, 1_000_000},

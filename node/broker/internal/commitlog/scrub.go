@@ -1,0 +1,93 @@
+package commitlog
+
+import (
+	"time"
+
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/broker/internal/role"
+	"lockstep/storage"
+)
+
+const (
+	scrubStepBytes = 1 << 20
+	// scrubStartDelay leaves the disk to catch-up after a start.
+	scrubStartDelay = time.Minute
+)
+
+// ScrubStats count what the scrub has done since the broker started.
+type ScrubStats struct {
+	Bytes, Passes, Repairs, Errors int64
+	// FinishedMillis is the wall time at which the last pass ended; 0 before the first.
+	FinishedMillis int64
+}
+
+// Scrubber reads the whole log at a limited rate, pass after pass, to find damage before a
+// consumer or an election does.
+type Scrubber struct {
+	log        *Log
+	at, end    ha.LogOffset // what is left of this pass; end is 0 between passes
+	generation uint32       // of the log in which they are record boundaries
+	next       node.Time    // 0 before the first Settle
+	busy       bool
+	stats      ScrubStats
+}
+
+// Steady reports that no truncation, stop or failure keeps background work off the store.
+func (cl *Log) Steady() bool {
+	return !cl.cut.wanted && !cl.store.Failed() && cl.store.suspect == "" && cl.role.Stop() == role.StopNot
+}
+
+// Stats returns the counters.
+func (s *Scrubber) Stats() ScrubStats { return s.stats }
+
+func (s *Scrubber) deadline() node.Time {
+	if s.busy || s.log.o.ScrubBytesPerSecond == 0 || !s.log.Steady() {
+		return node.Never
+	}
+	return s.next
+}
+
+func (s *Scrubber) settle() {
+	cl := s.log
+	if s.next == 0 {
+		s.next = cl.env.Now.Mono.Add(min(scrubStartDelay, cl.o.ScrubInterval))
+	}
+	if cl.env.Now.Mono < s.deadline() {
+		return
+	}
+	if s.end == 0 || s.generation != cl.marks.gen {
+		s.end, s.generation = min(cl.marks.durable, cl.queues.filed(cl.marks.durable)), cl.marks.gen
+		s.at -= s.at % ha.LogOffset(cl.o.MappedFileSizeCommitLog)
+	}
+	if s.at = max(s.at, cl.marks.min); s.at >= s.end {
+		s.at, s.end, s.next = 0, 0, cl.env.Now.Mono.Add(cl.o.ScrubInterval)
+		s.stats.Passes++
+		s.stats.FinishedMillis = cl.env.Now.Wall
+		return
+	}
+	s.busy = true
+	step := min(scrubStepBytes, cl.o.ScrubBytesPerSecond, int64(s.end-s.at))
+	cl.Read(storage.Op{Kind: storage.OpScrub, Off: s.at, Dispatched: s.end, Max: int(step)}, s.stepDone)
+}
+
+func (s *Scrubber) stepDone(now node.Now, r storage.Result) {
+	cl := s.log
+	s.busy, s.next = false, now.Mono.Add(cl.o.DiskRetryPause)
+	if r.Scrub != nil && r.Scrub.Repaired > 0 {
+		s.stats.Repairs += int64(r.Scrub.Repaired)
+		cl.env.Emit(event.Event{Kind: event.DamageRepaired, Broker: cl.store.id.Broker, Count: int64(r.Scrub.Repaired), Text: r.Scrub.FirstRepair})
+	}
+	damaged := storage.ProbeOf(&r) != ""
+	if r.Op.Gen != cl.marks.gen || cl.cut.issued() || r.Err != nil && !damaged {
+		return
+	}
+	if damaged {
+		s.stats.Errors++
+		cl.store.NoteDamage(&r)
+	}
+	read := max(0, r.Offset-int64(max(s.at, cl.marks.min)))
+	s.stats.Bytes += read
+	s.at, s.next = ha.LogOffset(r.Offset), now.Mono.Add(time.Duration(read*1e6/cl.o.ScrubBytesPerSecond+1)*time.Microsecond)
+}

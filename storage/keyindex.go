@@ -1,0 +1,229 @@
+package storage
+
+import (
+	"bytes"
+	"cmp"
+	"hash/crc32"
+	"math"
+	"slices"
+	"sync"
+
+	"lockstep/storage/vfs"
+)
+
+// PropUniqueKey names the id that a producer gives its message.
+const PropUniqueKey = "UNIQ_KEY"
+
+// keyIndex follows the log by reading it, so appends do nothing for it. Keys collect in
+// memory and are written as one run at a time.
+//
+// A run is trusted only while the log holds its last record unchanged: logs that agree on
+// a record agree on all before it. So truncation, recovery and other programs need not know
+// of the index, and deleting one of its files need not be durable.
+type keyIndex struct {
+	fsys   vfs.FS
+	reader *logReader
+	lacks  func(bytes int64) bool // whether the disk has less room
+
+	mu      sync.Mutex
+	loaded  bool
+	cuts    uint64         // truncations of the log when the runs were loaded
+	ranges  []indexedRange // ascending and disjoint; a gap is not indexed yet
+	active  keyRun         // the run in memory, at the start of the first gap
+	entries []keyEntry     // its keys
+}
+
+// indexedRange is a run, or unreadable log bytes that the indexer has skipped.
+type indexedRange struct {
+	keyRun
+	skipped bool
+}
+
+// messageKeys returns a record's unique key and its blank-separated other keys.
+func messageKeys(r *Record) (unique, keys []byte) {
+	if t := r.SysFlag & FlagTransactionMask; t == FlagPrepared || t == FlagRollback {
+		return nil, nil
+	}
+	for rest := r.Properties; len(rest) > 0; {
+		var name, value []byte
+		switch name, value, rest, _ = NextProperty(rest); string(name) {
+		case PropUniqueKey:
+			unique = value
+		case PropKeys:
+			keys = value
+		}
+	}
+	return unique, keys
+}
+
+var keySeparator = []byte{' '}
+
+// refresh drops what the log no longer holds.
+func (x *keyIndex) refresh() error {
+	lo, _, cuts := x.reader.log.bounds()
+	if !x.loaded || cuts != x.cuts {
+		if err := x.load(); err != nil {
+			return err
+		}
+		x.loaded, x.cuts = true, cuts
+	}
+	for len(x.ranges) > 0 && x.ranges[0].from < lo {
+		x.drop(x.ranges[0].from)
+	}
+	if from, _ := x.firstGap(); from != x.active.from {
+		x.begin(from)
+	}
+	return nil
+}
+
+// load keeps the runs that match the log and deletes all other files.
+func (x *keyIndex) load() error {
+	names, err := listDir(x.fsys, dirKeyIndex)
+	if err != nil {
+		return err
+	}
+	x.ranges = nil
+	covered, _, _ := x.reader.log.bounds()
+	x.begin(covered)
+	for _, name := range names {
+		from, ok := parseSegmentName(name)
+		run := keyRun{from: from}
+		if ok && from >= covered && run.withFile(x.fsys, run.readHeader) == nil && x.matchesLog(&run) {
+			x.ranges, covered = append(x.ranges, indexedRange{keyRun: run}), run.to
+		} else {
+			_ = x.fsys.Remove(dirKeyIndex + "/" + name) // a file that stays is refused again
+		}
+	}
+	return nil
+}
+
+func (x *keyIndex) matchesLog(run *keyRun) bool {
+	_, end, _ := x.reader.log.bounds()
+	sum, err := x.fingerprint(run)
+	return run.to <= end && err == nil && sum == run.fingerprint
+}
+
+// fingerprint is the checksum of a run's last record and of any that follow it within the run.
+func (x *keyIndex) fingerprint(run *keyRun) (sum uint32, err error) {
+	_, err = x.reader.walk(run.last, run.to, vfs.PageSize, func(f *Found, _ int64) bool {
+		sum = crc32.Update(sum, castagnoli, f.Record.Raw)
+		return true
+	})
+	return sum, err
+}
+
+func (x *keyIndex) find(from int64) (int, bool) {
+	return slices.BinarySearchFunc(x.ranges, from, func(r indexedRange, from int64) int { return cmp.Compare(r.from, from) })
+}
+
+// drop turns the range that begins at from into a gap.
+func (x *keyIndex) drop(from int64) {
+	if i, ok := x.find(from); ok {
+		_ = x.fsys.Remove(x.ranges[i].fileName()) // a file that stays is replaced, or refused by load
+		x.ranges = slices.Delete(x.ranges, i, i+1)
+	}
+}
+
+// insert adds a range and moves the active run to the next gap.
+func (x *keyIndex) insert(r indexedRange) {
+	i, _ := x.find(r.from)
+	x.ranges = slices.Insert(x.ranges, i, r)
+	from, _ := x.firstGap()
+	x.begin(from)
+}
+
+// firstGap is the first part of the log outside all ranges, up to the end of its segment.
+func (x *keyIndex) firstGap() (from, to int64) {
+	from, _, _ = x.reader.log.bounds()
+	to = math.MaxInt64
+	for i := range x.ranges {
+		if x.ranges[i].from > from {
+			to = x.ranges[i].from
+			break
+		}
+		from = max(from, x.ranges[i].to)
+	}
+	size := x.reader.log.size
+	return from, min(to, from-from%size+size)
+}
+
+func (x *keyIndex) begin(from int64) {
+	x.active, x.entries = keyRun{from: from, to: from, last: from, oldest: math.MaxInt64}, x.entries[:0]
+}
+
+func (x *keyIndex) full() bool {
+	return len(x.entries) >= maxRunKeys || x.active.to-x.active.from >= maxRunBytes
+}
+
+// add enters a record or a blank into the active run.
+func (x *keyIndex) add(f *Found, at int64) {
+	run, r := &x.active, &f.Record
+	run.to = at + int64(f.Size)
+	if f.Kind != FoundRecord {
+		return
+	}
+	run.last, run.oldest, run.newest = at, min(run.oldest, r.StoreMillis), max(run.newest, r.StoreMillis)
+	unique, keys := messageKeys(r)
+	if len(unique) > 0 {
+		x.entries = append(x.entries, keyEntry{hashKey(r.Topic, unique), uint32(at - run.from)})
+	}
+	for len(keys) > 0 {
+		var key []byte
+		if key, keys, _ = bytes.Cut(keys, keySeparator); len(key) > 0 && !bytes.Equal(key, unique) {
+			x.entries = append(x.entries, keyEntry{hashKey(r.Topic, key), uint32(at - run.from)})
+		}
+	}
+}
+
+// advance indexes about budget more bytes below end, and returns the offset below which
+// nothing is left to index.
+func (x *keyIndex) advance(end int64, budget int) (through int64, err error) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if err := x.refresh(); err != nil {
+		return 0, err
+	}
+	from, gapEnd := x.firstGap()
+	_, written, _ := x.reader.log.bounds()
+	if from != x.active.from {
+		return 0, ErrRange // its segment has just expired
+	}
+	stop := min(gapEnd, end, written)
+	if !x.full() {
+		_, err = x.reader.walk(x.active.to, stop, windowBytes, func(f *Found, at int64) bool {
+			x.add(f, at)
+			budget -= f.Size
+			return budget > 0 && !x.full()
+		})
+	}
+	switch err = x.reader.overtaken(x.cuts, err); {
+	case unreadable(err) && x.active.to == from:
+		x.insert(indexedRange{keyRun: keyRun{from: from, to: x.reader.skipDamage(from, stop)}, skipped: true})
+		err = nil
+	case unreadable(err), err == nil && (x.full() || x.active.to == gapEnd):
+		err = x.flush()
+	}
+	return x.active.to, err
+}
+
+// flush writes the active run. It leaves the last free space to the log's small files.
+func (x *keyIndex) flush() (err error) {
+	run := x.active
+	run.keys = uint32(len(x.entries))
+	run.fingerprint, err = x.fingerprint(&run)
+	if err = x.reader.overtaken(x.cuts, err); err != nil {
+		x.begin(run.from)
+		return err
+	}
+	if x.lacks(run.entryPosition(run.keys) + 2*ReserveBytes(x.reader.log.size)) {
+		return ErrDiskFull
+	}
+	if err := x.fsys.MkdirAll(dirKeyIndex); err != nil {
+		return mapDisk(err)
+	}
+	if err := vfs.WriteAtomic(x.fsys, run.fileName(), run.encode(x.entries)); err != nil {
+		return mapDisk(err)
+	}
+	x.insert(indexedRange{keyRun: run})
+	return nil
+}

@@ -1,0 +1,185 @@
+package storage
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"lockstep/internal/prng"
+	"lockstep/storage/vfs"
+)
+
+func keyed(keys string, size int) Draft {
+	d := message("A", 0, strings.Repeat("x", size))
+	d.Properties = AppendProperty(d.Properties, PropKeys, keys)
+	return d
+}
+
+func (a *appender) indexAll() {
+	a.t.Helper()
+	for range 1000 {
+		if a.must(Op{Kind: OpIndex, Off: a.end, Max: 1 << 20}).Offset >= int64(a.end) {
+			return
+		}
+	}
+	a.t.Fatal("the index does not reach the end of the log")
+}
+
+func (a *appender) lookUp(key string) Result {
+	a.t.Helper()
+	return a.must(Op{Kind: OpLookup, Off: a.end, Confirm: a.synced, Key: &KeyQuery{Topic: "A", Key: key, EndMillis: math.MaxInt64, MaxMsgs: 1000, MaxBytes: 1 << 20}})
+}
+
+func succeed(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// flipByte damages a file on the device and in the cache.
+func flipByte(t *testing.T, fsys vfs.FS, name string, at int64) {
+	t.Helper()
+	f, err := fsys.Open(name)
+	succeed(t, err)
+	b := []byte{0}
+	succeed(t, readFullAt(f, b, at))
+	b[0] ^= 0x10
+	_, err = f.WriteAt(b, at)
+	succeed(t, errors.Join(err, f.Sync(), f.Close()))
+}
+
+// Records have one size, so a truncated log grows back to the same boundaries. A truncation
+// and a restart without indexing in between are what a program that knows no index leaves.
+func TestKeyLookupsEqualTheLog(t *testing.T) {
+	for seed := range uint64(12) {
+		rnd, fsys := prng.New(seed), vfs.NewMem(vfs.MemOptions{})
+		draw := func(n int) int { return int(rnd.Uint64() % uint64(n)) }
+		a := openStore(t, fsys, testOptions(seed))
+		for step := range 120 {
+			lo, _, _ := a.s.log.bounds()
+			stored := records(t, a.readLog(), logOff(lo), testSegment)
+			files, err := listDir(fsys, dirKeyIndex)
+			succeed(t, err)
+			switch n := draw(12); {
+			case n < 4 || len(stored) < 2:
+				for range draw(20) {
+					a.append(keyed(fmt.Sprintf("k%d k%d", draw(10), draw(10)), 1000))
+				}
+				a.sync()
+				a.file()
+			case n == 4:
+				a.truncate(physical(stored[1+draw(len(stored)-1)]))
+			case n == 5:
+				fsys.StopAfter(fsys.OpCount() + uint64(draw(20)))
+				a.do(Op{Kind: OpIndex, Off: a.end, Max: testSegment})
+				fsys.Crash(vfs.PowerLoss, vfs.KeepNothing)
+				fsys.StopAfter(math.MaxUint64)
+				wall := a.wall
+				a = openStore(t, fsys, testOptions(seed))
+				a.wall = wall
+			case n == 6:
+				a.rec.Min = logOff(a.must(Op{Kind: OpExpire, Off: logOff(lo + testSegment)}).Offset)
+			case n == 7 && len(files) > 0 && !vfs.IsAside(files[0]):
+				flipByte(t, fsys, dirKeyIndex+"/"+files[0], int64(draw(runHeaderBytes+runSlotBytes+keyEntryBytes)))
+			case n < 10:
+				a.indexAll()
+			default:
+				key := fmt.Sprintf("k%d", draw(10))
+				want := slices.DeleteFunc(stored, func(raw []byte) bool {
+					r, _ := DecodeRecord(raw)
+					return !bytes.Contains(r.Properties, []byte(key))
+				})
+				if r := a.lookUp(key); *r.Key != (KeyResult{}) || !bytes.Equal(r.Bytes, bytes.Join(want, nil)) {
+					t.Fatalf("seed %d, step %d: %s has %d messages; got %d bytes, %+v", seed, step, key, len(want), len(r.Bytes), r.Key)
+				}
+			}
+		}
+		a.indexAll()
+		lo, end, _ := a.s.log.bounds()
+		if files, _ := listDir(fsys, dirKeyIndex); int64(len(files)) != (end-lo)/testSegment {
+			t.Fatalf("seed %d: the log [%d, %d) has the index files %v", seed, lo, end, files)
+		}
+	}
+}
+
+func TestKeyLookupSaysWhatItCannotKnow(t *testing.T) {
+	fsys, o := vfs.NewMem(vfs.MemOptions{}), testOptions(1)
+	o.Segment, o.MaxRecord = 16<<20, 2<<20
+	a := openStore(t, fsys, o)
+	a.append(keyed("before", 100), keyed("damaged", 100), keyed("after", 100))
+	for a.end <= MaxLookupScan {
+		a.append(keyed("filler", 1<<20))
+	}
+	a.sync()
+	a.append(keyed("unconfirmed", 100))
+	if r := a.lookUp("before"); !strings.Contains(r.Key.Incomplete, "being built") {
+		t.Fatalf("without an index: %+v", r.Key)
+	}
+	segment, at := segmentName(dirCommitLog, 0), int64(physical(a.stored[1]))+100
+	flipByte(t, fsys, segment, at)
+	a.indexAll()
+	for key, want := range map[string][]byte{"before": a.stored[0], "damaged": nil, "after": a.stored[2], "unconfirmed": nil} {
+		if r := a.lookUp(key); !bytes.Equal(r.Bytes, want) || !strings.Contains(r.Key.Incomplete, segment) || r.Key.Unconfirmed != (key == "unconfirmed") {
+			t.Errorf("%s: %d bytes, %+v", key, len(r.Bytes), r.Key)
+		}
+	}
+	flipByte(t, fsys, segment, at)
+	if r := a.lookUp("damaged"); !bytes.Equal(r.Bytes, a.stored[1]) || r.Key.Incomplete != "" {
+		t.Errorf("after the log was restored: %d bytes, %+v", len(r.Bytes), r.Key)
+	}
+}
+
+func TestKeyIndexBoundsItsMemory(t *testing.T) {
+	o := testOptions(1)
+	o.Segment, o.MaxRecord = 4<<20, 64<<10
+	a := openStore(t, vfs.NewMem(vfs.MemOptions{}), o)
+	for i := range 60 {
+		a.append(keyed(strings.Repeat("a ", 10_000)+fmt.Sprint(i), 1))
+	}
+	a.sync()
+	a.indexAll()
+	if n := len(a.s.keys.entries); n != 10*10_001 {
+		t.Errorf("%d keys are in memory, want those of the last 10 messages", n)
+	}
+	for i, want := range a.stored {
+		if !bytes.Equal(a.lookUp(fmt.Sprint(i)).Bytes, want) {
+			t.Errorf("message %d is not found", i)
+		}
+	}
+}
+
+func sampleRun() []byte {
+	entries := make([]keyEntry, 300)
+	for i := range entries {
+		entries[i] = keyEntry{keyHash(i * 7), uint32(i)}
+	}
+	return (&keyRun{to: 400, last: 299, keys: 300}).encode(entries)
+}
+
+func TestKeyRunChecksEveryByte(t *testing.T) {
+	file := sampleRun()
+	succeed(t, new(keyRun).verify(bytes.NewReader(file)))
+	for i := range file {
+		flipped := slices.Clone(file)
+		flipped[i] ^= 1 << (i % 8)
+		for _, b := range [][]byte{flipped, file[:i]} {
+			if err := new(keyRun).verify(bytes.NewReader(b)); !errors.Is(err, ErrCorrupt) {
+				t.Fatalf("byte %d of %d: %v", i, len(b), err)
+			}
+		}
+	}
+}
+
+func FuzzKeyRun(f *testing.F) {
+	f.Add(sampleRun())
+	f.Fuzz(func(t *testing.T, file []byte) {
+		if err := new(keyRun).verify(bytes.NewReader(file)); err != nil && !errors.Is(err, ErrCorrupt) {
+			t.Fatal(err)
+		}
+	})
+}
