@@ -57,6 +57,14 @@ type Peer struct {
 	Addr string // host:port of the far end (the dialled address when dialled)
 	// Local is the listener the session came in on; "" when dialled.
 	Local string
+	// Trust is what the far end's certificate has proved.
+	Trust wire.Trust
+}
+
+// Authenticator is a machine that checks credentials. Its host keeps a session under small
+// limits until Authenticated is true.
+type Authenticator interface {
+	Authenticated(s SessionID) bool
 }
 
 // Machine is one broker, controller, name server or client. The host calls it
@@ -192,6 +200,8 @@ type Dial struct {
 	Session SessionID
 	Link    wire.Link
 	Addr    string
+	// Relayed marks a stream for a client's requests. It gets none of this node's rights.
+	Relayed bool
 }
 
 // Exit ends the node's life. All earlier effects of the batch are performed first.

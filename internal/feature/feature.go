@@ -35,6 +35,8 @@ const (
 	PropertyFilters Level = 2
 	// ConfigOverrides lets a master write configuration changes to the metadata log.
 	ConfigOverrides Level = 2
+	// Users lets a master write users and their rules to the metadata log.
+	Users Level = 2
 
 	// Supported is the level that this build announces.
 	Supported Level = 2

@@ -23,6 +23,7 @@ import (
 	"lockstep/node/broker/internal/timer"
 	"lockstep/node/broker/internal/transaction"
 	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
 	"lockstep/storage"
 )
 
@@ -46,6 +47,7 @@ type Broker struct {
 	timers       timer.Service
 	transactions transaction.Service
 
+	guard  acl.Guard[node.SessionID]
 	mode   mode
 	replog replog.Log
 
@@ -79,7 +81,7 @@ func (b *Broker) connect() {
 	b.produce.Connect(&b.o, &b.env, log, &b.metadata, &b.consume, produce.Holders{Store: &b.pending, Timers: &b.timers, Transactions: &b.transactions})
 	b.consume.Connect(&b.o, &b.env, log, &b.metadata, &b.produce)
 	b.admin.Connect(&b.o, &b.env, log, &b.store, &b.metadata, &b.produce, &b.consume)
-	b.forward = forwarder{o: &b.o, env: &b.env, role: &b.role, relays: map[node.SessionID]bool{}}
+	b.forward = forwarder{o: &b.o, env: &b.env, role: &b.role, addrOf: b.guard.Addr, relays: map[node.SessionID]bool{}}
 }
 
 // New returns the broker of a store that was opened as r. It starts fenced: no
@@ -131,6 +133,7 @@ func (b *Broker) SessionUp(now node.Now, s node.SessionID, p node.Peer) {
 	switch {
 	case s&node.Dialled == 0 && p.Link == wire.Remoting:
 		b.env.Adopt(s, env.SessionClient)
+		b.guard.Open(s, p.Addr, p.Trust)
 	case b.env.KindOf(s) == env.SessionForward:
 		b.forward.relay.SessionUp(now.Mono, s)
 	case b.env.KindOf(s) == env.SessionNamesrv:
@@ -146,6 +149,8 @@ func (b *Broker) Receive(now node.Now, s node.SessionID, f *wire.Frame) {
 	switch {
 	case b.forward.relay != nil && b.env.KindOf(s) == env.SessionForward:
 		b.forward.relay.Receive(now.Mono, s, f)
+		return
+	case f.Link == wire.Remoting && !b.permit(s, f):
 		return
 	case b.forward.lingering():
 		b.forward.receiveLingering(s, f)
@@ -172,6 +177,7 @@ func (b *Broker) SessionDown(now node.Now, s node.SessionID, reason string) {
 	b.env.Begin(now)
 	b.env.News = true
 	b.forward.sessionDown(s)
+	b.guard.Close(s)
 	switch kind := b.env.KindOf(s); {
 	case kind == env.SessionForward, b.forward.lingering():
 	case kind == env.SessionClient:

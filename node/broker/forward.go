@@ -4,6 +4,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/role"
+	"lockstep/node/broker/internal/users"
 	"lockstep/node/internal/relay"
 	"lockstep/node/wire"
 )
@@ -14,6 +15,8 @@ type forwarder struct {
 	o    *Options
 	env  *env.Env
 	role *role.State
+
+	addrOf func(node.SessionID) string // of a client
 
 	relay  *relay.Relay // nil until it is needed
 	master *relay.Target
@@ -66,11 +69,13 @@ func (fw *forwarder) wants(code int32, handingOver bool) bool {
 
 // take forwards a client's request if it should, and reports whether it did.
 func (fw *forwarder) take(s node.SessionID, f *wire.Frame, handingOver bool) bool {
-	if !fw.wants(f.Head.Code, handingOver) || !fw.enabled() || fw.relays[s] {
+	// mqadmin sends each change of a user to the slaves too.
+	userChange := users.IsChange(f.Head.Code) && !fw.role.Master() && len(fw.o.NamesrvAddr) > 0
+	if !userChange && (!fw.wants(f.Head.Code, handingOver) || !fw.enabled()) || fw.relays[s] {
 		return false
 	}
 	fw.start()
-	fw.relay.Open(s, fw.master, nil)
+	fw.relay.Open(s, fw.addrOf(s), fw.master, nil)
 	fw.relay.Receive(fw.env.Now.Mono, s, f)
 	return true
 }

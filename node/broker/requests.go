@@ -25,7 +25,7 @@ func (b *Broker) handlerTable() []handler {
 		{wire.ReqSendMessageV2, "send, short header", acl.Send, b.produce.ServeSend, b.produce.Prepare},
 		{wire.ReqSendBatch, "send a batch", acl.Send, b.produce.ServeSend, b.produce.Prepare},
 		{wire.ReqSendBack, "send back for a retry", acl.Group("group", acl.Sub), b.produce.ServeSendBack, nil},
-		{wire.ReqRelayHello, "mark the connection of a proxy or former master", acl.Node, b.forward.serveHello, nil},
+		{wire.ReqRelayHello, "mark the connection of a proxy or former master", acl.Relay, b.forward.serveHello, nil},
 		{wire.ReqGetHealth, "health report", acl.Cluster(acl.Get), b.serveHealth, nil},
 		{wire.ReqGetUsage, "largest topics and consumer lags", acl.Cluster(acl.Get), b.serveUsage, nil},
 
@@ -77,7 +77,7 @@ func (b *Broker) handlerTable() []handler {
 		{wire.ReqGetBrokerRuntimeInfo, "runtime information", acl.Cluster(acl.Get), b.admin.ServeRuntimeInfo, nil},
 		{wire.ReqGetAllDelayOffset, "delay offsets (empty)", acl.Cluster(acl.Get), b.admin.ServeDelayOffsets, nil},
 		{wire.ReqGetAllMessageRequestMode, "request modes (empty)", acl.Cluster(acl.Get), b.admin.ServeRequestModes, nil},
-	}, b.popHandlers(), b.mode.handlers(), []handler{
+	}, b.popHandlers(), b.userHandlers(), b.mode.handlers(), []handler{
 		{wire.ReqEndTransaction, "end a transaction", acl.AnyUser, b.transactions.ServeEnd, nil},
 		{wire.ReqRecallMessage, "recall a timer message", acl.Topic("topic", acl.Pub), b.timers.ServeRecall, nil},
 	})

@@ -29,6 +29,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/internal/raftnode"
 	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
 	"lockstep/storage"
 	"lockstep/storage/raftstore"
 )
@@ -46,6 +47,7 @@ const (
 type Controller struct {
 	handlers []handler
 	timings  timings
+	guard    acl.Guard[node.SessionID]
 
 	o    Options
 	self Peer

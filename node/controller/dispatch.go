@@ -60,6 +60,7 @@ func (c *Controller) handlerTable() []handler {
 // request serves one request of a broker or tool.
 func (c *Controller) request(now node.Now, id node.SessionID, f *wire.Frame) {
 	switch h := c.handler(f.Head.Code); {
+	case !c.permit(id, f, h):
 	case h == nil:
 		c.refuse(id, f, wire.CodeRequestCodeNotSupported, " request type %d not supported", f.Head.Code)
 	case h.by == leaderOnly && (!c.ready() || c.stopping):

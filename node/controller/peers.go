@@ -151,6 +151,7 @@ func (c *Controller) SessionUp(now node.Now, id node.SessionID, far node.Peer) {
 	c.news()
 	s := &session{link: far.Link, addr: far.Addr, dialed: id&node.Dialled != 0}
 	c.sessions[id] = s
+	c.guard.Open(id, far.Addr, far.Trust)
 	if !s.dialed {
 		return
 	}
@@ -169,6 +170,7 @@ func (c *Controller) SessionUp(now node.Now, id node.SessionID, far node.Peer) {
 // its brokers; it is no failure by itself.
 func (c *Controller) SessionDown(now node.Now, id node.SessionID, reason string) {
 	delete(c.sessions, id)
+	c.guard.Close(id)
 	c.news()
 	if id&node.Dialled != 0 {
 		for _, p := range c.peers {

@@ -25,6 +25,7 @@ import (
 	"lockstep/internal/event"
 	"lockstep/node"
 	"lockstep/node/host/grpclink"
+	"lockstep/node/host/mtls"
 	"lockstep/node/host/stream"
 	"lockstep/node/wire"
 )
@@ -78,6 +79,15 @@ type Options struct {
 	Listen func(link wire.Link, addr string) (net.Listener, error)
 	// Dial opens the socket of an outgoing stream; nil means TCP with DialTimeout.
 	Dial func(ctx context.Context, link wire.Link, addr string) (net.Conn, error)
+
+	// TLS secures the listeners and outgoing streams; nil means plaintext.
+	TLS *mtls.Identity
+	// Authenticate keeps remoting sessions under small limits until a node certificate or the
+	// machine, a node.Authenticator, has authenticated them. They get AuthenticateTime for it.
+	Authenticate     bool
+	AuthenticateTime time.Duration
+	// LookupAddr is the listener that serves route lookups, which need no credentials.
+	LookupAddr string
 }
 
 // Defaults and limits of the host.
@@ -128,11 +138,13 @@ type Node struct {
 	mu       sync.Mutex // guards the six below
 	live     map[*session]struct{}
 	accepted int
-	silent   list.List // of *session: accepted, no frame yet, the oldest in front
+	silent   list.List // of *session: accepted, no frame yet or not authenticated, the oldest in front
 	crowd    crowd
 	lastID   node.SessionID
 	closing  bool
 	work     sync.WaitGroup // goroutines of sessions and listeners
+
+	largeRequests chan struct{} // a token for each unauthenticated session that reads a large frame
 
 	counters counters
 	room     *stream.Room // of frames under way
@@ -160,9 +172,12 @@ func Start(o Options) (*Node, error) {
 	n := &Node{o: o.withDefaults(), sessions: map[node.SessionID]*session{}, live: map[*session]struct{}{}, done: make(chan struct{})}
 	n.room, n.taken = stream.NewRoom(int64(n.o.InTotal)), stream.NewRoom(int64(n.o.InTotal))
 	n.box.wake = make(chan struct{}, 1)
+	n.largeRequests = make(chan struct{}, largeRequests)
 	n.gate.init()
 	n.ctx, n.cancel = context.WithCancel(context.Background())
-	n.grpc = grpclink.New(func(ctx context.Context, addr string) (net.Conn, error) { return n.o.Dial(ctx, wire.Raft, addr) })
+	n.grpc = grpclink.New(func(ctx context.Context, addr string) (net.Conn, error) {
+		return n.connect(ctx, node.Dial{Link: wire.Raft, Addr: addr})
+	})
 	n.grpc.Stranger = n.stranger
 	if err := n.bind(); err != nil {
 		n.cancel()
@@ -248,6 +263,7 @@ func (n *Node) bind() error {
 		if err != nil {
 			return ListenError(fmt.Sprint(l.Link), l.Addr, err)
 		}
+		ln = n.secure(ln, l)
 		if l.Link == wire.Raft {
 			ln = n.grpc.Listen(ln)
 		}

@@ -123,6 +123,7 @@ func (n *Node) tell(now node.Now, f *fact) {
 				n.o.OnDeliver(s.id, f.frame)
 			}
 			m.Receive(now, s.id, f.frame)
+			s.review()
 		}
 	case factDown:
 		if f.rejected {
@@ -150,6 +151,7 @@ func (n *Node) perform(now node.Now) {
 	}
 	n.sendAll()
 	for _, s := range n.touched { // the writers wake when all of the batch is theirs
+		s.review()
 		s.Send(&s.pending)
 	}
 	clear(n.touched)

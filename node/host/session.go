@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"lockstep/node"
+	"lockstep/node/host/mtls"
 	"lockstep/node/host/stream"
 	"lockstep/node/wire"
 )
@@ -25,6 +26,8 @@ type session struct {
 	heard bool          // a frame came; the reader's
 	place *list.Element // in the node's silent list; nil when it is in none. Guarded by the node's mu
 	freed bool          // its place went to a newer one; guarded by the node's mu
+
+	limited *limitedConn // nil unless the peer had to authenticate
 
 	// Loop state.
 	up      bool
@@ -116,7 +119,9 @@ func (s *session) dialled() bool { return s.id&node.Dialled != 0 }
 
 // Deliver prepares frames on the reader's goroutine and gives them to the loop.
 func (s *session) Deliver(batch []stream.Received) {
-	if !s.heard {
+	if s.limited != nil {
+		s.limited.delivered()
+	} else if !s.heard {
 		s.heard = true
 		s.n.mu.Lock()
 		s.leave()
@@ -170,12 +175,12 @@ func (n *Node) accept(l listener) {
 			}
 			continue
 		}
-		s := n.newSession(0, node.Peer{Link: l.at.Link, Addr: conn.RemoteAddr().String(), Local: l.at.Addr})
+		s := n.newSession(0, node.Peer{Link: l.at.Link, Addr: conn.RemoteAddr().String(), Local: l.at.Addr, Trust: mtls.TrustOf(conn)})
 		if s == nil {
 			conn.Close() // refused: nothing was read from it
 			continue
 		}
-		s.run(conn)
+		s.run(s.limit(conn))
 	}
 }
 
@@ -213,7 +218,7 @@ func (n *Node) open(ctx context.Context, d node.Dial) (net.Conn, error) {
 	if d.Link == wire.Raft {
 		return n.grpc.Dial(ctx, d.Addr)
 	}
-	return n.o.Dial(ctx, d.Link, d.Addr)
+	return n.connect(ctx, d)
 }
 
 // finish closes the session once what was handed over is written.

@@ -16,6 +16,7 @@ import (
 	"lockstep/internal/event"
 	"lockstep/node"
 	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
 	"lockstep/storage"
 )
 
@@ -28,6 +29,7 @@ type NameServer struct {
 	ready    bool
 	sessions map[node.SessionID]*session
 	handlers []handler
+	guard    acl.Guard[node.SessionID]
 	nextGen  uint64
 	groups   groupTable
 	config   configTable
@@ -77,6 +79,7 @@ func (n *NameServer) SessionUp(now node.Now, s node.SessionID, p node.Peer) {
 		n.emit(event.Event{Kind: event.FrameRejected, Text: fmt.Sprintf("session limit %d reached (maxSessions)", n.opt.MaxSessions)})
 		return
 	}
+	n.guard.Open(s, p.Addr, p.Trust)
 	n.nextGen++
 	n.sessions[s] = &session{id: s, gen: n.nextGen, peer: p}
 }
@@ -112,6 +115,7 @@ func (n *NameServer) SessionDown(now node.Now, s node.SessionID, reason string) 
 		return
 	}
 	delete(n.sessions, s)
+	n.guard.Close(s)
 	for _, m := range from.bound {
 		if m.session == s && !m.gone {
 			n.remove(m, "connection closed: "+reason)

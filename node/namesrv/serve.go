@@ -36,7 +36,11 @@ func (a answer) withBody(v any) answer {
 
 // serve passes a request to its handler.
 func (n *NameServer) serve(s *session, f *wire.Frame) answer {
-	if h := n.handler(f.Head.Code); h != nil {
+	h := n.handler(f.Head.Code)
+	if refusal := n.deny(s, f, h); refusal != nil {
+		return *refusal
+	}
+	if h != nil {
 		return h.serve(s, f)
 	}
 	return *refuse(wire.CodeRequestCodeNotSupported, " request type %d not supported", f.Head.Code)

@@ -78,11 +78,11 @@ func (p *Proxy) SessionUp(now node.Now, s node.SessionID, peer node.Peer) {
 	}
 	for _, g := range p.groups {
 		if g.listen == peer.Local {
-			p.relay.Open(s, g.Target, rewriteStoreHost(g.storeHost))
+			p.relay.Open(s, peer.Addr, g.Target, rewriteStoreHost(g.storeHost))
 			return
 		}
 	}
-	p.relay.Open(s, p.relay.Lookup(), p.rewriteRoute)
+	p.relay.Open(s, peer.Addr, p.relay.Lookup(), p.rewriteRoute)
 }
 
 // Receive relays a frame.
@@ -95,10 +95,10 @@ func (p *Proxy) Receive(now node.Now, s node.SessionID, f *wire.Frame) {
 	}
 }
 
-// fromServer reports a request that only brokers and proxies make of a name server.
+// fromServer reports a request that only brokers and proxies make.
 func fromServer(f *wire.Frame) bool {
 	switch f.Head.Code {
-	case wire.ReqRegisterBroker, wire.ReqUnregisterBroker, wire.ReqBrokerHeartbeat, wire.ReqQueryDataVersion:
+	case wire.ReqRegisterBroker, wire.ReqUnregisterBroker, wire.ReqBrokerHeartbeat, wire.ReqQueryDataVersion, wire.ReqRelayHello:
 		return true
 	case wire.ReqGetClusterInfo:
 		_, watch := f.Head.Ext.Get(wire.WatchField)
@@ -111,6 +111,9 @@ func fromServer(f *wire.Frame) bool {
 func (p *Proxy) SessionDown(now node.Now, s node.SessionID, _ string) {
 	p.relay.SessionDown(now.Mono, s)
 }
+
+// Authenticated implements node.Authenticator. The brokers check the signatures.
+func (p *Proxy) Authenticated(s node.SessionID) bool { return p.relay.Authenticated(s) }
 
 // DiskDone is never due: a proxy writes nothing.
 func (p *Proxy) DiskDone(node.Now, *storage.Result) {

@@ -86,6 +86,9 @@ func (f *Frame) SendRequest() (SendMessageRequest, error) {
 	if f.Send != nil {
 		return *f.Send, nil
 	}
+	if h, ok := f.signedSend(); ok {
+		return h, nil
+	}
 	var h SendMessageRequest
 	err := decodeExt(f.Head.Ext, &h, letterCode(f.Head.Code))
 	return h, err
@@ -118,6 +121,7 @@ func (f *Frame) PullRequest() (PullRequest, error) {
 	}
 	var h PullRequest
 	err := DecodeExt(f.ExtFields(), &h)
+	h.amend(f.Head.Remark)
 	return h, err
 }
 

@@ -223,7 +223,7 @@ func TestDecodeRefuses(t *testing.T) {
 		in   []byte
 		want string
 	}{
-		{"TLS", Remoting, []byte{TLSHandshake}, "this version has no TLS"},
+		{"TLS", Remoting, []byte{TLSHandshake}, "TLS is off on this port"},
 		{"HTTP", Remoting, []byte("GET / HTTP/1.1"), "does not speak remoting"},
 		{"too short", Remoting, []byte{0, 0, 0, 3}, "the least is 4"},
 		{"too long", Remoting, []byte{0, 0xff, 0xff, 0xff, 0, 0, 0, 0}, "the limit is 16777216"},

@@ -21,6 +21,9 @@ type heartbeat struct {
 	data  *wire.HeartbeatData
 	bytes int64
 	seen  node.Time // of the last heartbeat of either form
+	// signed is replayed in place of data, which cannot be signed here: the heartbeat as it
+	// came, then the requests by which the client left groups.
+	signed []wire.Frame
 }
 
 func (h *heartbeat) live(now node.Time) bool {
@@ -35,8 +38,12 @@ func (t *tunnel) trackMembership(f *wire.Frame) {
 	case f.Head.Code == wire.ReqUnregisterClient && saved != nil:
 		var h wire.UnregisterClientRequest
 		if f.Header(&h) == nil && h.ClientID == saved.ClientID {
+			groups := len(saved.ConsumerDataSet) + len(saved.ProducerDataSet)
 			saved.ConsumerDataSet = slices.DeleteFunc(saved.ConsumerDataSet, func(d wire.ConsumerData) bool { return d.GroupName == h.ConsumerGroup })
 			saved.ProducerDataSet = slices.DeleteFunc(saved.ProducerDataSet, func(d wire.ProducerData) bool { return d.GroupName == h.ProducerGroup })
+			if t.heartbeat.signed != nil && len(saved.ConsumerDataSet)+len(saved.ProducerDataSet) < groups {
+				t.saveSigned(f)
+			}
 		}
 	}
 }
@@ -54,14 +61,39 @@ func (t *tunnel) saveHeartbeat(f *wire.Frame) {
 	*h = heartbeat{}
 	if size <= maxHeartbeatBytes && !data.WithoutSub && t.fits(size) {
 		head := wire.Head{Code: wire.ReqHeartbeat, Flag: wire.FlagOneway, Language: strings.Clone(f.Head.Language), Version: f.Head.Version, Sealed: f.Head.Sealed}
-		*h = heartbeat{head, data, size, t.relay.now}
+		*h = heartbeat{head, data, size, t.relay.now, nil}
 		t.charge(size)
+		if f.Signed() {
+			t.saveSigned(f)
+		}
 	}
+}
+
+// saveSigned adds a request to the replay. If it does not fit, nothing is replayed.
+func (t *tunnel) saveSigned(f *wire.Frame) {
+	h, size := &t.heartbeat, sizeOf(f)
+	if !t.fits(size) {
+		t.charge(-h.bytes)
+		*h = heartbeat{}
+		return
+	}
+	saved := wire.Frame{Head: h.head, Body: bytes.Clone(f.Body)}
+	saved.Head.Code, saved.Head.Remark = f.Head.Code, t.from
+	for _, field := range f.Head.Ext {
+		saved.Head.Ext.Set(strings.Clone(field.Key), strings.Clone(field.Value))
+	}
+	h.signed, h.bytes = append(h.signed, saved), h.bytes+size
+	t.charge(size)
 }
 
 // replayHeartbeat registers the client on a new connection, ahead of its pulls.
 func (t *tunnel) replayHeartbeat() {
 	if h := &t.heartbeat; h.live(t.relay.now) && t.client != 0 {
-		t.relay.out.Send(t.upstream, wire.Frame{Head: h.head, Body: wire.MarshalBody(h.data)})
+		for _, f := range h.signed {
+			t.relay.out.Send(t.upstream, f)
+		}
+		if h.signed == nil {
+			t.relay.out.Send(t.upstream, wire.Frame{Head: h.head, Body: wire.MarshalBody(h.data)})
+		}
 	}
 }

@@ -39,7 +39,7 @@ func (t *tunnel) connect() {
 	case r.now < t.dialAt:
 		t.wakeAt(t.dialAt)
 	default:
-		t.upstream, t.addr = r.dial(t.target.Addr), t.target.Addr
+		t.upstream, t.addr = r.dial(t.target.Addr, true), t.target.Addr
 		r.sessions[t.upstream] = t
 	}
 }

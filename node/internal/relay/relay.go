@@ -75,16 +75,17 @@ func New(c Config, newSession func() node.SessionID) *Relay {
 	return r
 }
 
-func (r *Relay) dial(addr string) node.SessionID {
+func (r *Relay) dial(addr string, relayed bool) node.SessionID {
 	s := r.newSession()
-	r.out.Dials = append(r.out.Dials, node.Dial{Session: s, Link: wire.Remoting, Addr: addr})
+	r.out.Dials = append(r.out.Dials, node.Dial{Session: s, Link: wire.Remoting, Addr: addr, Relayed: relayed})
 	return s
 }
 
-// Open relays a client's session to a target, unless it does already. rewrite may be nil.
-func (r *Relay) Open(client node.SessionID, to *Target, rewrite Rewrite) {
+// Open relays a client's session to a target, unless it does already. from is the client's
+// address. rewrite may be nil.
+func (r *Relay) Open(client node.SessionID, from string, to *Target, rewrite Rewrite) {
 	if r.sessions[client] == nil {
-		t := &tunnel{relay: r, index: len(r.tunnels), client: client, target: to, rewrite: rewrite, inFlight: map[int32]*request{}, due: node.Never, overdue: node.Never}
+		t := &tunnel{relay: r, index: len(r.tunnels), client: client, from: from, target: to, rewrite: rewrite, inFlight: map[int32]*request{}, due: node.Never, overdue: node.Never}
 		r.sessions[client], r.tunnels = t, append(r.tunnels, t)
 	}
 }
@@ -202,6 +203,12 @@ func (r *Relay) Drain() {
 // Idle reports whether every request has been answered.
 func (r *Relay) Idle() bool {
 	return !slices.ContainsFunc(r.tunnels, func(t *tunnel) bool { return len(t.held)+len(t.inFlight) > 0 })
+}
+
+// Authenticated reports whether a broker has accepted a client's signature.
+func (r *Relay) Authenticated(client node.SessionID) bool {
+	t := r.sessions[client]
+	return t != nil && t.authenticated
 }
 
 // Clients counts the tunnels.

@@ -74,16 +74,22 @@ func (q *request) ignoresErrors() bool {
 }
 
 // outgoing fills f with the next try.
-func (q *request) outgoing(f *wire.Frame, now node.Time) {
+func (q *request) outgoing(f *wire.Frame, from string, now node.Time) {
 	*f = *q.frame
-	f.Prepared = nil
+	f.Prepared, f.Caller = nil, nil
+	signed := f.Signed()
+	if signed {
+		f.Head.Remark = from
+	}
 	if q.ignoresErrors() {
 		f.Head.Language = "JAVA" // or the broker would keep its refusal from the relay too
 	}
 	if q.class != classPull || now == q.arrived {
 		return
 	}
-	if h, err := f.PullRequest(); err == nil {
+	if signed {
+		f.AmendPull(max(0, q.suspend-now.Sub(q.arrived)), q.tries > 0)
+	} else if h, err := f.PullRequest(); err == nil {
 		h.SuspendTimeoutMillis = max(0, q.suspend-now.Sub(q.arrived)).Milliseconds()
 		if q.tries > 0 {
 			h.SysFlag &^= wire.PullCommitOffset // the client may have committed more since

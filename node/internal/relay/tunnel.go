@@ -25,6 +25,9 @@ type tunnel struct {
 	target  *Target
 	rewrite Rewrite
 
+	from          string // the client's address
+	authenticated bool
+
 	held      []*request         // in order of arrival
 	inFlight  map[int32]*request // by upstream opaque
 	flying    [classes]int
@@ -126,7 +129,7 @@ func (t *tunnel) release(q *request) bool {
 func (t *tunnel) transmit(q *request) {
 	r := t.relay
 	f := &r.out.Begin(t.upstream).Frame
-	q.outgoing(f, r.now)
+	q.outgoing(f, t.from, r.now)
 	if f.Head.Oneway() && (q.class != classSend || t.writable) {
 		t.charge(-q.bytes)
 		return
@@ -154,6 +157,7 @@ func (t *tunnel) answered(f *wire.Frame) {
 	delete(t.inFlight, f.Head.Opaque)
 	t.flying[q.class]--
 	t.failures = 0
+	t.authenticated = t.authenticated || t.target.Group != "" && f.Head.Code != wire.CodeNoPermission
 	again := q.awaitsMaster(&f.Head) || now < t.rejoined && awaitsHeartbeat(&f.Head)
 	if q.class == classSend {
 		t.writable, t.failing = !again, t.failing && again

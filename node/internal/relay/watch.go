@@ -71,7 +71,7 @@ func (r *Relay) settleWatches() {
 		switch {
 		case r.now < n.due:
 		case n.session == 0:
-			n.session, n.due = r.dial(n.addr), node.Never
+			n.session, n.due = r.dial(n.addr, false), node.Never
 		case n.asked:
 			r.out.Closes = append(r.out.Closes, n.session)
 			r.watchLost(n)

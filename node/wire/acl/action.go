@@ -1,11 +1,15 @@
 package acl
 
-import "strings"
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
 
 // Action is a set of the actions of ACL 2.0.
 type Action uint8
 
-// The actions. Their values are stored in the replicated log.
+// The actions.
 const (
 	Pub Action = 1 << iota
 	Sub
@@ -37,3 +41,19 @@ func (a Action) Names() (names []string) {
 
 // String lists the actions as alternatives.
 func (a Action) String() string { return strings.Join(a.Names(), " or ") }
+
+// ParseActions reads action names in any letter case.
+func ParseActions(names []string) (a Action, err error) {
+	for _, name := range names {
+		name = strings.TrimSpace(name)
+		switch i := slices.IndexFunc(actionNames[:], func(n string) bool { return strings.EqualFold(n, name) }); {
+		case i >= 0:
+			a |= 1 << i
+		case strings.EqualFold(name, "All"):
+			a |= All
+		default:
+			return 0, fmt.Errorf("action %.40q is unknown: write All, %s", name, strings.Join(actionNames[:], ", "))
+		}
+	}
+	return a, nil
+}

@@ -23,6 +23,7 @@ const (
 	usersAndNodes
 	superUsers
 	nodes
+	relays
 )
 
 // source says where a request names its topics and groups.
@@ -48,6 +49,8 @@ var (
 	Super = Right{holder: superUsers}
 	// Node needs a node's certificate. No user holds it.
 	Node = Right{holder: nodes}
+	// Relay needs a node's certificate, on a connection that carries a client's requests.
+	Relay = Right{holder: relays}
 	// DataLoss is for operator actions that can lose acknowledged messages.
 	DataLoss = Cluster(LoseData)
 
@@ -101,7 +104,7 @@ func (r Right) String() string {
 		}
 	}
 	text := cmp.Or(strings.Join(parts, ", and "), "any user")
-	return [...]string{nobody: "denied", everyone: "public", users: text, usersAndNodes: text + ", or node", superUsers: "super user", nodes: "node"}[r.holder]
+	return [...]string{nobody: "denied", everyone: "public", users: text, usersAndNodes: text + ", or node", superUsers: "super user", nodes: "node", relays: "relaying node"}[r.holder]
 }
 
 // Request describes a row of a dispatch table.

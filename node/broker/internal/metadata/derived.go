@@ -18,6 +18,9 @@ func (md *Tables) Rows() []string {
 	for _, g := range md.meta.Groups { // tidy:unordered sorted below
 		out = append(out, fmt.Sprintf("group %+v", g))
 	}
+	for _, e := range md.meta.userEntries() {
+		out = append(out, fmt.Sprintf("user %+v %+v", e.User.Info(), e.User.ACL("").Policies))
+	}
 	for k, row := range md.meta.Offsets { // tidy:unordered sorted below
 		for queue, off := range row {
 			if off != NoOffset {

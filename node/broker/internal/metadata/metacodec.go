@@ -11,6 +11,7 @@ import (
 	"lockstep/internal/varint"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
 	"lockstep/storage"
 )
 
@@ -70,6 +71,7 @@ type Entry struct {
 	Queue   int32
 	offset  int64 // next queue offset to consume; never negative
 	config  wire.TopicConfig
+	User    *acl.User
 	Group   wire.SubscriptionGroupConfig
 	Version wire.DataVersion
 	numbers []uint64 // of a kind in pendingcodec.go
@@ -83,9 +85,11 @@ func appendEntry(b []byte, e Entry) []byte {
 	switch e.Kind {
 	case PutTopic:
 		payload = wire.MarshalBody(e.config)
+	case PutUser:
+		payload = e.User.Encode()
 	case PutGroup:
 		payload = wire.MarshalBody(e.Group)
-	case DropTopic, DropGroup, DropOffsets, DropFloors, PutOverrides:
+	case DropTopic, DropGroup, DropOffsets, DropFloors, PutOverrides, DropUser:
 		payload = []byte(e.Name)
 	case PutOffset, PutFloor, QueueEnd:
 		payload = appendText(nil, e.Name)
@@ -142,11 +146,13 @@ func decodeEntry(kind Kind, p []byte) (e Entry, err error) {
 	case PutTopic:
 		err = wire.UnmarshalBody(p, &e.config)
 		e.Name = e.config.TopicName
+	case PutUser:
+		return decodeUser(e, p)
 	case PutGroup:
 		e.Group = wire.NewSubscriptionGroup("") // members an older version did not write keep their default
 		err = wire.UnmarshalBody(p, &e.Group)
 		e.Name = e.Group.GroupName
-	case DropTopic, DropGroup, DropOffsets, DropFloors:
+	case DropTopic, DropGroup, DropOffsets, DropFloors, DropUser:
 		e.Name = string(p)
 	case PutOverrides:
 		return Entry{Kind: kind, Name: string(p)}, nil
@@ -244,6 +250,7 @@ func (st *State) dump() []Entry {
 	for _, name := range names.SortedKeys(st.Groups) {
 		out = append(out, Entry{Kind: PutGroup, Name: name, Group: st.Groups[name]})
 	}
+	out = append(out, st.userEntries()...)
 	for _, k := range st.OffsetKeys() {
 		for q, off := range st.Offsets[k] {
 			if off != NoOffset {

@@ -6,6 +6,7 @@ import (
 	"lockstep/internal/ha"
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
 	"lockstep/storage"
 )
 
@@ -16,6 +17,7 @@ import (
 // nothing has to be undone (M2).
 type State struct {
 	Topics  map[string]wire.TopicConfig
+	Users   acl.Users
 	Groups  map[string]wire.SubscriptionGroupConfig
 	Offsets map[OffsetKey][]int64 // by queue id; noOffset where nothing was committed
 	// floors are the queue ends of topics at the moment they were deleted, by queue
@@ -125,6 +127,10 @@ func (st *State) applyEntries(entries []Entry) {
 			st.Topics[e.Name] = e.config
 		case DropTopic:
 			st.dropTopic(e.Name)
+		case PutUser:
+			st.putUser(e.User)
+		case DropUser:
+			delete(st.Users, e.Name)
 		case PutGroup:
 			st.Groups[e.Name] = e.Group
 		case DropGroup:

@@ -1,0 +1,57 @@
+package broker
+
+import (
+	"lockstep/node"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/users"
+	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
+)
+
+// Protect sets the access policy. The first call must precede all sessions.
+func (b *Broker) Protect(p *acl.Policy) { b.guard.Protect(p) }
+
+// Authenticated implements node.Authenticator.
+func (b *Broker) Authenticated(s node.SessionID) bool { return b.guard.Authenticated(s) }
+
+// permit checks a client's request against its row, and refuses it if it fails. A code
+// without a row passes for any user, to be answered as unsupported.
+func (b *Broker) permit(s node.SessionID, f *wire.Frame) bool {
+	if f.Head.Response() || b.env.KindOf(s) != env.SessionClient {
+		return true
+	}
+	right := acl.AnyUser
+	if h := b.handlers[f.Head.Code]; h != nil {
+		right = h.right
+	}
+	err := b.guard.Check(s, f, right, b.metadata.State().Users)
+	if err == nil {
+		return true
+	}
+	refused := *f
+	if f.Head.Code == wire.ReqSendBack && f.Head.Language == wire.LanguageGo {
+		refused.Head.Flag |= wire.FlagOneway // that client takes any answer as success and drops the message
+	}
+	b.env.Reject(s, &refused, wire.CodeNoPermission, b.guard.Remark(s, err))
+	return false
+}
+
+// userHandlers are the rows for mqadmin's user and ACL commands.
+func (b *Broker) userHandlers() []handler {
+	u := users.Service{Env: &b.env, Log: b.replog, Metadata: &b.metadata, Configured: b.guard.Configured}
+	return []handler{
+		{wire.ReqCreateUser, "create a user", acl.Super, u.ServeChange, nil},
+		{wire.ReqUpdateUser, "update a user", acl.Super, u.ServeChange, nil},
+		{wire.ReqDeleteUser, "delete a user", acl.Super, u.ServeChange, nil},
+		{wire.ReqGetUser, "one user, without the secret", acl.Super, u.ServeGetUser, nil},
+		{wire.ReqListUsers, "all users, without secrets", acl.Super, u.ServeListUsers, nil},
+		{wire.ReqCreateACL, "add rules to a user", acl.Super, u.ServeChange, nil},
+		{wire.ReqUpdateACL, "replace rules of a user", acl.Super, u.ServeChange, nil},
+		{wire.ReqDeleteACL, "delete rules of a user", acl.Super, u.ServeChange, nil},
+		{wire.ReqGetACL, "rules of a user", acl.Super, u.ServeGetACL, nil},
+		{wire.ReqListACLs, "rules of all users", acl.Super, u.ServeListACLs, nil},
+	}
+}
+
+// Denied counts the requests that access control has refused.
+func (b *Broker) Denied() int64 { return b.guard.Denied() }

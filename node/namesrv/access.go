@@ -1,0 +1,28 @@
+package namesrv
+
+import (
+	"lockstep/node"
+	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
+)
+
+// Protect sets the access policy. The first call must precede all sessions.
+func (n *NameServer) Protect(p *acl.Policy) { n.guard.Protect(p) }
+
+// Authenticated implements node.Authenticator.
+func (n *NameServer) Authenticated(s node.SessionID) bool { return n.guard.Authenticated(s) }
+
+// deny returns the refusal of a request that lacks the right of its row, which may be nil.
+func (n *NameServer) deny(s *session, f *wire.Frame, h *handler) *answer {
+	right := acl.AnyUser // to be answered as unsupported
+	if h != nil {
+		right = h.right
+	}
+	if err := n.guard.Check(s.id, f, right, nil); err != nil {
+		return refuse(wire.CodeNoPermission, "%s", n.guard.Remark(s.id, err))
+	}
+	return nil
+}
+
+// Denied counts the requests that access control has refused.
+func (n *NameServer) Denied() int64 { return n.guard.Denied() }
