@@ -58,3 +58,6 @@ func show[Result any](cmd *cobra.Command, t *tool, result Result, text *table) e
 	}
 	return w.Flush()
 }
+
+// blank adds an empty line. Columns are aligned anew after it.
+func (t *table) blank() { t.row() }

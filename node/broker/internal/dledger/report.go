@@ -9,8 +9,13 @@ func (m *Member) Report() health.Master {
 		report.Refusal = why.Remark
 	}
 	for _, p := range m.peers.all {
-		report.Replicas = append(report.Replicas, health.Replica{ID: p.ID, Connected: p.reachable(), InSync: p.inSync,
-			Impaired: p.status.fitness == impaired, Acked: m.replicator.acknowledged(p)})
+		r := health.Replica{ID: p.ID, Connected: p.reachable(), InSync: p.inSync,
+			Impaired: p.status.fitness == impaired, Acked: m.replicator.acknowledged(p)}
+		// inSync changes on ticks, so it trails a follower that has just caught up.
+		if r.Connected && p.status.fitness != ineligible && p.match >= m.window.confirmed && m.window.has(p.match) {
+			r.InSync, r.Acked = true, m.window.at(p.match).End
+		}
+		report.Replicas = append(report.Replicas, r)
 	}
 	return report
 }

@@ -1,0 +1,36 @@
+package admincmd
+
+import (
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"lockstep/cmd/lockstep/internal/remoting"
+	"lockstep/cmd/lockstep/internal/survey"
+)
+
+const checkPeriod = 250 * time.Millisecond
+
+// check repeats a test of the cluster until it passes or --wait is over.
+type check struct{ wait time.Duration }
+
+func (k *check) flags(c *cobra.Command) *cobra.Command {
+	c.Flags().DurationVar(&k.wait, "wait", 0, "repeat the check for up to `DURATION` until it passes")
+	return c
+}
+
+func (k *check) run(t *tool, passes func(*survey.Cluster) bool) error {
+	if len(t.Namesrvs()) == 0 {
+		return remoting.ErrNoNamesrv
+	}
+	if k.wait < 0 {
+		return remoting.UsageError("--wait is negative: give a duration such as 2m")
+	}
+	var cluster *survey.Cluster
+	for end := time.Now().Add(k.wait); ; time.Sleep(checkPeriod) {
+		cluster = survey.Take(&t.Client, cluster)
+		if passes(cluster) || !time.Now().Before(end) {
+			return nil
+		}
+	}
+}

@@ -1,0 +1,67 @@
+package admincmd
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"lockstep/cmd/lockstep/internal/survey"
+)
+
+func init() { register(newDoctor) }
+
+type diagnosis struct {
+	Healthy  bool             `json:"healthy"`
+	Findings []survey.Finding `json:"findings"`
+	*survey.Cluster
+}
+
+func newDoctor(t *tool) *cobra.Command {
+	var k check
+	return k.flags(&cobra.Command{Use: "doctor", Short: "Say what is wrong and what to do next", Long: `Ask every node for its state, and list the problems in the order of repair: the
+controllers' quorum, the broker groups, then the routes. Exit code 0 means that all
+is healthy. Without --controller, the controllers are found through the brokers.`,
+		Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+			var d diagnosis
+			err := k.run(t, func(c *survey.Cluster) bool {
+				findings := c.Diagnose()
+				d = diagnosis{len(findings) == 0, findings, c}
+				return d.Healthy
+			})
+			if err != nil {
+				return err
+			}
+			if err := show(cmd, t, d, d.table()); err != nil || d.Healthy {
+				return err
+			}
+			return errors.New("the cluster is not healthy")
+		}})
+}
+
+func (d *diagnosis) table() *table {
+	text := newTable("NODE", "ADDRESS", "ROLE", "DETAIL")
+	for _, x := range d.Controllers {
+		text.row(x.ID, x.Addr, "controller", d.Describe(x))
+	}
+	for _, g := range d.Groups {
+		for _, b := range g.Brokers {
+			text.row(g.Name+"/"+number(b.ID), b.Addr, g.Role(b), g.Describe(b))
+		}
+	}
+	for _, n := range d.Namesrvs {
+		text.row("", n.Addr, "name server", n.Describe())
+	}
+	text.blank()
+	text.row("GROUP", "MODE", "STATE", "REASON")
+	for _, g := range d.Groups {
+		text.row(g.Name, string(g.Mode()), string(g.State), g.Reason)
+	}
+	for i, f := range d.Findings {
+		text.blank()
+		text.row(fmt.Sprintf("%d. %s: %s", i+1, f.Subject, f.Problem))
+		text.row("   Next: " + f.Next)
+		text.row("   See " + f.Runbook)
+	}
+	return text
+}

@@ -1,0 +1,46 @@
+package admincmd
+
+import (
+	"errors"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"lockstep/cmd/lockstep/internal/survey"
+)
+
+func init() { register(newOKToStop) }
+
+type stopVerdict struct {
+	OK         bool     `json:"ok"`
+	Objections []string `json:"objections"`
+}
+
+func newOKToStop(t *tool) *cobra.Command {
+	var k check
+	return k.flags(&cobra.Command{Use: "ok-to-stop NODE...", Short: "Check that the cluster can spare a node", Long: `Exit with 0 if sends, elections and route lookups can go on after the nodes get SIGTERM.
+NODE is an address, a controller's id or GROUP/ID, as doctor shows them. Name all nodes
+that stop together, such as a name server and its embedded controller.
+
+The answer reserves nothing: run one rolling restart at a time.`,
+		Args: cobra.MinimumNArgs(1), RunE: func(cmd *cobra.Command, nodes []string) error {
+			var v stopVerdict
+			err := k.run(t, func(c *survey.Cluster) bool {
+				v.Objections = c.Objections(nodes)
+				v.OK = len(v.Objections) == 0
+				return v.OK
+			})
+			if err != nil {
+				return err
+			}
+			names := strings.Join(nodes, ", ")
+			if v.OK {
+				return show(cmd, t, v, newTable("ok to stop "+names))
+			}
+			text := &table{}
+			for _, why := range v.Objections {
+				text.row(why)
+			}
+			return errors.Join(show(cmd, t, v, text), errors.New("not ok to stop "+names))
+		}})
+}

@@ -1,0 +1,165 @@
+// Package survey asks every node of a cluster for its state, and draws the conclusions
+// that doctor, ok-to-stop and the web page show.
+package survey
+
+import (
+	"slices"
+
+	"lockstep/internal/ha"
+	"lockstep/internal/health"
+)
+
+// Cluster is the result of one survey.
+type Cluster struct {
+	Groups      []*Group      `json:"groups"`
+	Controllers []*Controller `json:"controllers"`
+	Namesrvs    []*Namesrv    `json:"nameServers"`
+}
+
+// Node is a server that was asked.
+type Node struct {
+	Addr  string `json:"address"`
+	Error string `json:"error,omitempty"` // why it gave no report
+}
+
+// Up reports whether the node answered.
+func (n *Node) Up() bool { return n.Error == "" }
+
+func (n *Node) note(err error) {
+	if err != nil {
+		n.Error = err.Error()
+	}
+}
+
+// Namesrv is a name server and the master that it lists for each group.
+type Namesrv struct {
+	Node
+	Masters map[string]string `json:"masters"`
+}
+
+// Controller is a controller's view of its Raft group.
+type Controller struct {
+	Node
+	ID       string             `json:"id"`
+	Leads    bool               `json:"leads"`
+	LeaderID string             `json:"leaderId"`
+	Term     uint64             `json:"term"`
+	Report   *health.Controller `json:"-"` // nil from the first release
+	peers    string
+}
+
+// Group is a broker group.
+type Group struct {
+	Cluster string `json:"cluster"`
+	Name    string `json:"name"`
+	health.Verdict
+	Brokers []*Broker `json:"brokers"`
+	Master  *Broker   `json:"-"` // nil if there is none
+	record  health.GroupRecord
+}
+
+// Broker is a broker and its report.
+type Broker struct {
+	Node
+	health.Broker
+	legacy *legacyBroker
+}
+
+// Leader returns the leading controller, or nil.
+func (c *Cluster) Leader() (leader *Controller) {
+	for _, x := range c.Controllers {
+		if x.Leads && (leader == nil || x.Term > leader.Term) {
+			leader = x
+		}
+	}
+	return leader
+}
+
+// maxRaftLag allows for entries that are committed while the survey runs.
+const maxRaftLag = 64
+
+// Votes reports whether a controller counts towards the leader's quorum.
+func (c *Cluster) Votes(x *Controller) bool {
+	leader := c.Leader()
+	if leader == nil || !x.Up() || x.LeaderID != leader.ID || x.Term != leader.Term {
+		return false
+	}
+	return x.Report == nil || x.Report.Voter && (leader.Report == nil || x.Report.Applied+maxRaftLag >= leader.Report.Applied)
+}
+
+// Majority is the controllers' quorum.
+func (c *Cluster) Majority() int {
+	if leader := c.Leader(); leader != nil && leader.Report != nil {
+		return leader.Report.Voters/2 + 1
+	}
+	return len(c.Controllers)/2 + 1
+}
+
+// Route returns the master's address as clients learn it, or "".
+func (c *Cluster) Route(g *Group) (addr string) {
+	for _, n := range c.Namesrvs {
+		if addr == "" || n.routes(g) {
+			addr = n.Masters[g.Name]
+		}
+	}
+	return addr
+}
+
+func (n *Namesrv) routes(g *Group) bool { return g.Master != nil && n.Masters[g.Name] == g.Master.Addr }
+
+// Replica returns the master's view of another broker, or nil.
+func (g *Group) Replica(id ha.BrokerID) *health.Replica {
+	if g.Master == nil {
+		return nil
+	}
+	list := g.Master.Master.Replicas
+	if i := slices.IndexFunc(list, func(r health.Replica) bool { return r.ID == id }); i >= 0 {
+		return &list[i]
+	}
+	return nil
+}
+
+// Role describes a broker's part in its group.
+func (g *Group) Role(b *Broker) string {
+	switch {
+	case !b.Up():
+		return "no answer"
+	case b == g.Master:
+		return "master"
+	case b.Master != nil:
+		return "stale master"
+	case b.Learner:
+		return "learner"
+	}
+	return "slave"
+}
+
+// assess ignores a master that the controllers have replaced.
+func (g *Group) assess() {
+	var reports []*health.Broker
+	for _, b := range g.Brokers {
+		if b.Up() && (b.Mode != health.ModeController || b.Epoch >= g.record.Epoch) {
+			reports = append(reports, &b.Broker)
+		}
+	}
+	g.Verdict = health.Assess(reports...)
+	leader := health.Leader(reports...)
+	for _, b := range g.Brokers {
+		if &b.Broker == leader {
+			g.Master = b
+		}
+	}
+	if leader == nil && g.record.Blocked != "" {
+		g.Reason += "; the controllers say: " + g.record.Blocked
+	}
+}
+
+// Mode returns the replication mode, or "" if no broker answers.
+func (g *Group) Mode() health.Mode {
+	for _, b := range g.Brokers {
+		if b.Up() {
+			return b.Mode
+		}
+	}
+	return ""
+}

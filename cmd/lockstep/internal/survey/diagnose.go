@@ -1,0 +1,128 @@
+package survey
+
+import (
+	"fmt"
+	"slices"
+
+	"lockstep/internal/health"
+)
+
+// Finding is a problem and the next step.
+type Finding struct {
+	Subject string `json:"subject"`
+	Problem string `json:"problem"`
+	Next    string `json:"next"`
+	Runbook string `json:"runbook"`
+}
+
+type remedy struct{ next, section string }
+
+var (
+	restoreQuorum   = remedy{"Start a majority of the controllers, or repair the network between them, before touching any broker.", "the-controllers-lose-their-quorum"}
+	startController = remedy{"Start the controller with its old store. If it runs, read its /readyz.", "the-controller-leader-dies"}
+	startNamesrv    = remedy{"Start the name server, or correct --namesrv.", "a-name-server-dies"}
+	checkRoute      = remedy{"Check that the master runs, lists this name server in namesrvAddr and reaches it.", "a-name-server-dies"}
+	startBroker     = remedy{"Start the broker, or read its /readyz. If it is gone for good, use lockstep admin replica remove.", "a-slaves-host-dies"}
+
+	// noMaster depends on the mode, which is unknown if no broker answers.
+	noMaster = map[health.Mode]string{
+		"":                    "Start the group's brokers with their old stores.",
+		health.ModeController: "Wait for the election, about 10 s by default. If none follows, start the old master or another member of the SyncStateSet.",
+		health.ModeClassic:    "Start the master. Classic mode has no automatic failover.",
+		health.ModeDLedger:    "Start a majority of dLegerPeers, or repair the network between them.",
+	}
+
+	remedies = map[health.Cause]remedy{
+		health.CauseNoMaster:    {"", "the-masters-process-exits"},
+		health.CauseControllers: {"Restore the controllers' quorum, then the network between them and the master.", "the-master-is-cut-off-from-the-controllers"},
+		health.CauseMasterDisk:  {"Check the master's disk for space, errors and latency. Move the master to a healthy replica.", "a-disk-is-full-slow-or-damaged"},
+		health.CauseRefusing:    {"Wait for the hand-over or lease renewal to finish. The master's /writable lists what is missing.", "sends-fail-or-are-slow"},
+		health.CauseReplicaDown: {"Start the missing broker, or repair its link to the master. If the group is meant to be smaller, lower totalReplicas.", "a-slaves-host-dies"},
+		health.CauseReplicaLag: {"See whether the lag shrinks. If not, check for reconnects and the replication throttle, then the replica's disk, link and CPU. " +
+			"Then slow the producers or rebuild the replica.", "a-slave-lags"},
+		health.CauseReplicaDisk: {"Free space on the replica's disk, or replace the disk and let it copy the log.", "a-disk-is-full-slow-or-damaged"},
+		health.CauseUnelectable: {"Wait for the replica to rejoin. If it does not, read its /readyz and check that it reaches the controllers.", "a-slaves-host-dies"},
+	}
+)
+
+func (r remedy) finding(subject, problem string) Finding {
+	return Finding{subject, problem, r.next, "docs/runbook.md#" + r.section}
+}
+
+// Diagnose lists what is wrong in the order of repair: controllers, groups from the worst
+// to the best, and routes.
+func (c *Cluster) Diagnose() []Finding {
+	list := append([]Finding{}, c.diagnoseControllers()...)
+	for _, g := range c.WorstFirst() {
+		list = append(list, g.diagnose()...)
+	}
+	return append(list, c.diagnoseRoutes()...)
+}
+
+// WorstFirst returns the groups by descending severity.
+func (c *Cluster) WorstFirst() []*Group {
+	return slices.SortedStableFunc(slices.Values(c.Groups), func(a, b *Group) int { return b.State.Severity() - a.State.Severity() })
+}
+
+func (c *Cluster) diagnoseControllers() (list []Finding) {
+	up := 0
+	for _, x := range c.Controllers {
+		if !x.Up() {
+			list = append(list, startController.finding("controller "+x.Addr, x.Error))
+			continue
+		}
+		up++
+		if c.Leader() != nil && !c.Votes(x) {
+			list = append(list, startController.finding("controller "+x.Addr, "it is not an up-to-date voter of the leader's term"))
+		}
+	}
+	if len(c.Controllers) > 0 && (c.Leader() == nil || up < c.Majority()) {
+		list = slices.Insert(list, 0, restoreQuorum.finding("controllers", fmt.Sprintf("no quorum: %d of %d answer, and a leader needs %d", up, len(c.Controllers), c.Majority())))
+	}
+	return list
+}
+
+func (g *Group) diagnose() (list []Finding) {
+	if g.State != health.Healthy {
+		r := remedies[g.Cause]
+		if g.Cause == health.CauseNoMaster {
+			r.next = noMaster[g.Mode()]
+		}
+		list = append(list, r.finding("group "+g.Name, string(g.State)+": "+g.Reason))
+	}
+	for _, b := range g.Brokers {
+		subject := fmt.Sprintf("broker %s/%d at %s", g.Name, b.ID, b.Addr)
+		switch r := g.Replica(b.ID); {
+		case !b.Up():
+			list = append(list, startBroker.finding(subject, b.Error))
+		case b == g.Master:
+		case b.Master != nil:
+			list = append(list, remedies[health.CauseControllers].finding(subject, fmt.Sprintf("it still acts as master of epoch %d", b.Epoch)))
+		case b.DiskProblem != "":
+			list = append(list, remedies[health.CauseReplicaDisk].finding(subject, "its disk is "+b.DiskProblem))
+		case b.Unready != "":
+			list = append(list, remedies[health.CauseUnelectable].finding(subject, "not ready: "+b.Unready))
+		case g.Master != nil && (r == nil || !r.Connected):
+			list = append(list, remedies[health.CauseReplicaDown].finding(subject, "it runs, but has no replication stream from the master"))
+		}
+	}
+	return list
+}
+
+func (c *Cluster) diagnoseRoutes() (list []Finding) {
+	for _, n := range c.Namesrvs {
+		subject := "name server " + n.Addr
+		switch {
+		case !n.Up():
+			list = append(list, startNamesrv.finding(subject, n.Error))
+		case len(c.Groups) == 0:
+			list = append(list, checkRoute.finding(subject, "no broker has registered"))
+		}
+		for _, g := range c.Groups {
+			if n.Up() && g.Master != nil && !n.routes(g) {
+				list = append(list, checkRoute.finding(subject, fmt.Sprintf("it does not list %s as master of %s", g.Master.Addr, g.Name)))
+			}
+		}
+	}
+	return list
+}

@@ -1,0 +1,221 @@
+package survey
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"lockstep/cmd/lockstep/internal/remoting"
+	"lockstep/internal/ha"
+	"lockstep/internal/health"
+	"lockstep/node/wire"
+)
+
+// Take surveys a cluster. It finds brokers through name servers and controllers, and
+// controllers through brokers. An earlier survey, which may be nil, adds the nodes that
+// nobody lists any more.
+func Take(client *remoting.Client, earlier *Cluster) *Cluster {
+	c := &Cluster{Groups: []*Group{}, Controllers: []*Controller{}, Namesrvs: []*Namesrv{}}
+	c.askNamesrvs(client)
+	seeds := client.Controllers()
+	if earlier != nil {
+		for _, x := range earlier.Controllers {
+			seeds = append(seeds, x.Addr)
+		}
+	}
+	c.askControllers(client, seeds)
+	c.recall(earlier)
+	c.askBrokers(client)
+	if len(seeds) == 0 {
+		c.askControllers(client, c.configuredControllers())
+		c.askBrokers(client)
+	}
+	for _, g := range c.Groups {
+		slices.SortFunc(g.Brokers, func(a, b *Broker) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Addr, b.Addr)) })
+		g.completeLegacy(client, c.Leader())
+		g.assess()
+	}
+	slices.SortFunc(c.Groups, func(a, b *Group) int { return cmp.Or(cmp.Compare(a.Cluster, b.Cluster), cmp.Compare(a.Name, b.Name)) })
+	return c
+}
+
+// maxParallel bounds the connections of a survey.
+const maxParallel = 64
+
+func parallel(n int, ask func(i int)) {
+	var wg sync.WaitGroup
+	slots := make(chan struct{}, maxParallel)
+	for i := range n {
+		slots <- struct{}{}
+		wg.Go(func() {
+			ask(i)
+			<-slots
+		})
+	}
+	wg.Wait()
+}
+
+func request(code int32) wire.Frame { return wire.NewRequest(code, 0, nil, nil) }
+
+func askReport[Report health.Broker | health.Controller | health.Usage](client *remoting.Client, addr string, code int32) (r Report, err error) {
+	f, err := client.Call(addr, request(code))
+	if err == nil {
+		err = json.Unmarshal(f.Body, &r)
+	}
+	return r, err
+}
+
+func distinct(addrs []string) []string { return slices.Compact(slices.Sorted(slices.Values(addrs))) }
+
+func (c *Cluster) group(cluster, name string) *Group {
+	for _, g := range c.Groups {
+		if g.Name == name && g.Cluster == cluster {
+			return g
+		}
+	}
+	g := &Group{Cluster: cluster, Name: name}
+	c.Groups = append(c.Groups, g)
+	return g
+}
+
+// add notes a broker to ask. The id only matters if it does not answer.
+func (g *Group) add(addr string, id ha.BrokerID) {
+	for _, b := range g.Brokers {
+		if b.Addr == addr {
+			b.ID = max(b.ID, id)
+			return
+		}
+	}
+	g.Brokers = append(g.Brokers, &Broker{Node: Node{Addr: addr}, Broker: health.Broker{ID: id}})
+}
+
+// recall keeps earlier brokers until their group is healthy without them. Groups that the
+// controllers list need no memory.
+func (c *Cluster) recall(earlier *Cluster) {
+	if earlier == nil {
+		return
+	}
+	for _, g := range earlier.Groups {
+		if g.record.Name != "" && c.Leader() != nil {
+			continue
+		}
+		for _, b := range g.Brokers {
+			if b.Up() || g.State != health.Healthy {
+				c.group(g.Cluster, g.Name).add(b.Addr, b.ID)
+			}
+		}
+	}
+}
+
+func (c *Cluster) askNamesrvs(client *remoting.Client) {
+	for _, addr := range distinct(client.Namesrvs()) {
+		c.Namesrvs = append(c.Namesrvs, &Namesrv{Node{Addr: addr}, map[string]string{}})
+	}
+	tables := make([]wire.ClusterInfo, len(c.Namesrvs))
+	parallel(len(tables), func(i int) {
+		var err error
+		tables[i], err = remoting.Body[wire.ClusterInfo](client.Call(c.Namesrvs[i].Addr, request(wire.ReqGetClusterInfo)))
+		c.Namesrvs[i].note(err)
+	})
+	for i, table := range tables {
+		for name, data := range table.BrokerAddrTable {
+			for id, addr := range data.BrokerAddrs {
+				c.group(data.Cluster, name).add(addr, ha.BrokerID(id))
+				if id == 0 {
+					c.Namesrvs[i].Masters[name] = addr
+				}
+			}
+		}
+	}
+}
+
+// askControllers asks the seeds, and then the members that the best-informed seed lists.
+func (c *Cluster) askControllers(client *remoting.Client, seeds []string) {
+	for _, addr := range distinct(seeds) {
+		c.Controllers = append(c.Controllers, &Controller{Node: Node{Addr: addr}})
+	}
+	asked := c.Controllers
+	parallel(len(asked), func(i int) { asked[i].note(asked[i].ask(client)) })
+	first := slices.IndexFunc(asked, func(x *Controller) bool { return x.peers != "" })
+	if first < 0 {
+		return
+	}
+	source := cmp.Or(c.Leader(), asked[first])
+	peers := remoting.SplitAddrs(source.peers)
+	c.Controllers = make([]*Controller, len(peers))
+	parallel(len(peers), func(i int) {
+		id, addr, _ := strings.Cut(peers[i], ":")
+		x := Controller{Node: Node{Addr: addr}}
+		if j := slices.IndexFunc(asked, func(x *Controller) bool { return x.Addr == addr }); j >= 0 {
+			x = *asked[j]
+		} else {
+			x.note(x.ask(client))
+		}
+		x.ID, c.Controllers[i] = id, &x
+	})
+	if report := cmp.Or(c.Leader(), source).Report; report != nil {
+		for _, record := range report.Groups {
+			g := c.group(record.Cluster, record.Name)
+			g.record = record
+			for id, addr := range record.Members {
+				g.add(addr, id)
+			}
+		}
+	}
+}
+
+func (x *Controller) ask(client *remoting.Client) error {
+	meta, err := remoting.Header[wire.ControllerMetadata](client.Call(x.Addr, request(wire.ReqGetControllerMetadata)))
+	if err != nil {
+		return err
+	}
+	report, err := askReport[health.Controller](client, x.Addr, wire.ReqGetHealth)
+	if err == nil {
+		x.Report = &report
+	} else if !remoting.Unsupported(err) {
+		return err
+	}
+	x.Leads, x.LeaderID, x.Term, x.peers = meta.IsLeader, meta.LeaderID, meta.Term, meta.Peers
+	return nil
+}
+
+func (c *Cluster) configuredControllers() []string {
+	var addrs []string
+	for _, g := range c.Groups {
+		for _, b := range g.Brokers {
+			addrs = append(addrs, b.Controllers...)
+		}
+	}
+	return addrs
+}
+
+// askBrokers asks those that have not been asked.
+func (c *Cluster) askBrokers(client *remoting.Client) {
+	var brokers []*Broker
+	for _, g := range c.Groups {
+		for _, b := range g.Brokers {
+			if b.Group == "" {
+				b.Group, brokers = g.Name, append(brokers, b)
+			}
+		}
+	}
+	parallel(len(brokers), func(i int) { brokers[i].note(brokers[i].ask(client)) })
+}
+
+func (b *Broker) ask(client *remoting.Client) error {
+	report, err := askReport[health.Broker](client, b.Addr, wire.ReqGetHealth)
+	if remoting.Unsupported(err) {
+		report, b.legacy, err = askLegacy(client, b.Addr)
+	}
+	if err != nil {
+		return err
+	}
+	if report.Group != b.Group {
+		return fmt.Errorf("the address belongs to group %q", report.Group)
+	}
+	b.Broker = report
+	return nil
+}
