@@ -127,6 +127,7 @@ line says whether it was refused (not-done) or may yet exist (unknown).`,
 			}
 			s, end, err := connect(cmd.Context(), log, &r, func(o *client.Options) {
 				o.ProducerGroup, o.CreateTopicIfAbsent = "lockstep-send", true
+				o.CreateTopicDuringWarmUp = createDuringWarmUp(cmd, &r, m.Topic)
 				o.SendMsgTimeout, o.RetryTimesWhenSendFailed, o.MaxQueued = r.Timeout, 64, max(len(bodies), 1)
 				o.SendMsgMaxTimeoutPerRequest = min(o.SendMsgMaxTimeoutPerRequest, r.Timeout)
 			})
@@ -241,6 +242,9 @@ off. Without one nothing is remembered.`,
 				return err
 			}
 			defer end()
+			if warmingUp(&r, sub.Topic) {
+				explainWarmUp(cmd, sub.Topic)
+			}
 			return consume(cmd.OutOrStdout(), s, sub, count)
 		}}
 	r.Flags(c.Flags(), time.Hour)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"os"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/internal/program"
 	"lockstep/internal/properties"
 	"lockstep/node/host"
@@ -26,6 +28,7 @@ type upFlags struct {
 	restart  bool
 	set      []string
 	wait     time.Duration
+	web      string
 }
 
 func newUp(*logging) *cobra.Command {
@@ -65,6 +68,7 @@ it, such as --set flushDiskType=ASYNC_FLUSH.`, Args: cobra.NoArgs, RunE: func(cm
 	c.Flags().IntVar(&f.portBase, "port-base", 0, "first of the consecutive ports of a new cluster; 0 finds free ones")
 	c.Flags().BoolVar(&f.restart, "restart", false, "start nodes that died again")
 	c.Flags().StringArrayVar(&f.set, "set", nil, "`KEY=VALUE` for every daemon that knows the key; may be repeated")
+	c.Flags().StringVar(&f.web, "web", "127.0.0.1:0", "`HOST:PORT` of the status page, or off; port 0 finds a free one")
 	c.Flags().DurationVar(&f.wait, "wait", 2*time.Minute, "how long the cluster may take to accept writes")
 	return c
 }
@@ -125,8 +129,14 @@ func up(out io.Writer, f *upFlags) error {
 	if err != nil {
 		return fmt.Errorf("find own program: %w", err)
 	}
+	var page net.Listener
+	if f.web != "off" {
+		if page, err = listenWeb("--web", f.web); err != nil {
+			return err
+		}
+	}
 	err = launcher.Supervise(p, launcher.Options{Bin: self, Set: f.setByKind(), Restart: f.restart, Wait: f.wait, Out: out,
-		Usable: func(children []*launcher.Child) { (&summary{p, children, out}).announce() }})
+		Usable: func(children []*launcher.Child) { (&summary{p, children, out, page}).announce() }})
 	if errors.Is(err, launcher.ErrCannotStart) {
 		return refused(err)
 	}
@@ -147,6 +157,7 @@ type summary struct {
 	plan     *launcher.Plan
 	children []*launcher.Child
 	out      io.Writer
+	page     net.Listener // nil without a status page
 }
 
 // announce prints where everything is and what to try.
@@ -172,6 +183,9 @@ func (s *summary) announce() {
 		if g == victim.Group {
 			victim, what = m, "the master of "+g
 		}
+	}
+	if s.page != nil {
+		startWeb(s.out, s.page, &remoting.Client{Namesrv: namesrvs, Controller: strings.Join(s.plan.Addrs("controller", false), ";"), Timeout: webTimeout})
 	}
 	status := fmt.Sprintf("  %s status --namesrv '%s'\n", program.Call("lockstep"), namesrvs)
 	entry, kind := s.plan.ClientAddrs(), "Name servers"

@@ -39,6 +39,8 @@ type Options struct {
 	// CreateTopicIfAbsent lets sends to an unknown topic use the route of TBW102,
 	// so that the broker creates the topic (wire contracts 4.10).
 	CreateTopicIfAbsent bool `key:"createTopicIfAbsent"`
+	// CreateTopicDuringWarmUp takes the answer "name server not ready" for "no such topic".
+	CreateTopicDuringWarmUp bool
 
 	// OffsetsAtSlave sends offset requests to a slave while a group has no master, as
 	// stock clients do. A lagging slave answers with older offsets.

@@ -294,7 +294,7 @@ func (c *Client) routeAnswered(r *route, f *wire.Frame) {
 	c.stats.routes++
 	if f.Head.Code != wire.CodeSuccess {
 		r.code, r.remark = f.Head.Code, f.Head.Remark
-		if f.Head.Code == wire.CodeTopicNotExist {
+		if f.Head.Code == wire.CodeTopicNotExist || c.opt.CreateTopicDuringWarmUp && f.Head.Code == wire.CodeSystemError && r.topic != templateTopic {
 			r.absent++
 		}
 		c.nextServer(r)

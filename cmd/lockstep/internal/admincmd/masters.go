@@ -55,7 +55,13 @@ func (s *scope) masters() ([]master, error) {
 	if len(s.Namesrvs()) == 0 {
 		return nil, remoting.ErrNoNamesrv
 	}
-	list, err := s.selected(survey.Take(&s.Client, nil))
+	cluster := survey.Take(&s.Client, nil)
+	if s.Controller == "" { // so that audit records are kept without the flag
+		for _, x := range cluster.Controllers {
+			s.Controller += x.Addr + ";"
+		}
+	}
+	list, err := s.selected(cluster)
 	for _, m := range list {
 		if m.addr == "" {
 			return nil, fmt.Errorf("broker group %s has no master: run lockstep admin doctor, or name the other groups with --broker-group", m.group)

@@ -1,0 +1,145 @@
+package admincmd
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"lockstep/cmd/lockstep/internal/remoting"
+	"lockstep/node/wire"
+)
+
+func init() {
+	register(func(t *tool) *cobra.Command {
+		s := &scope{tool: t}
+		return s.flags(parent("group", "List, show, create, update and delete consumer groups",
+			newGroupList(s), newOffsetShow(s), newGroupCreate(s), newGroupDelete(s)))
+	})
+}
+
+// groupPage bounds one response.
+const groupPage = 2000
+
+func (m master) consumerGroups() (map[string]wire.SubscriptionGroupConfig, error) {
+	all := map[string]wire.SubscriptionGroupConfig{}
+	for {
+		had := len(all)
+		page, err := remoting.Body[wire.GroupConfigWrapper](m.call(wire.NewRequest(wire.ReqGetAllGroupConfig, 0, wire.AllGroupConfigRequest{GroupSeq: int32(had), MaxGroupNum: groupPage}, nil)))
+		maps.Copy(all, page.Groups)
+		if err != nil || len(page.Groups) < groupPage || len(all) == had {
+			return all, err
+		}
+	}
+}
+
+func (m master) consumerGroup(name string) (wire.SubscriptionGroupConfig, error) {
+	return remoting.Body[wire.SubscriptionGroupConfig](m.call(wire.NewRequest(wire.ReqGetGroupConfig, 0, wire.GroupConfigRequest{Group: name}, nil)))
+}
+
+// requireGroup fails unless some broker group knows the consumer group.
+func requireGroup(masters []master, name string) error {
+	for _, m := range masters {
+		if _, err := m.consumerGroup(name); !remoting.HasCode(err, wire.CodeGroupNotExist) {
+			return err
+		}
+	}
+	return fmt.Errorf("no consumer group %q: see lockstep admin group list, or create it", name)
+}
+
+// requireOffline fails while consumers run, because their next commit would undo a change.
+func requireOffline(masters []master, name string) error {
+	for _, m := range masters {
+		_, err := m.call(wire.NewRequest(wire.ReqGetConsumerConnections, 0, wire.ConsumerGroupRequest{ConsumerGroup: name}, nil))
+		if err == nil {
+			return errors.New("consumers of group " + name + " are connected to " + m.group + " and would overwrite the change: stop them first")
+		}
+		if !remoting.HasCode(err, wire.CodeConsumerNotOnline) {
+			return err
+		}
+	}
+	return nil
+}
+
+type consumerGroupRow struct {
+	Name       string `json:"consumerGroup"`
+	Group      string `json:"brokerGroup"`
+	Enabled    bool   `json:"enabled"`
+	MaxRetries int32  `json:"maxRetries"`
+}
+
+func newGroupList(s *scope) *cobra.Command {
+	return &cobra.Command{Use: "list", Short: "List the consumer groups", Args: cobra.NoArgs, RunE: s.run(func(cmd *cobra.Command, _ []string, masters []master) error {
+		rows, text := []consumerGroupRow{}, newTable("CONSUMER GROUP", "BROKER GROUP", "ENABLED", "MAX RETRIES")
+		for _, m := range masters {
+			groups, err := m.consumerGroups()
+			if err != nil {
+				return err
+			}
+			for _, name := range slices.Sorted(maps.Keys(groups)) {
+				g := groups[name]
+				rows = append(rows, consumerGroupRow{name, m.group, g.ConsumeEnable, g.RetryMaxTimes})
+				text.row(name, m.group, strconv.FormatBool(g.ConsumeEnable), number(g.RetryMaxTimes))
+			}
+		}
+		return show(cmd, s.tool, rows, text)
+	})}
+}
+
+func newGroupCreate(s *scope) *cobra.Command {
+	given := wire.NewSubscriptionGroup("")
+	c := &cobra.Command{Use: "create GROUP", Aliases: []string{"update"}, Short: "Create a consumer group, or update the settings that are given",
+		Args: cobra.ExactArgs(1), RunE: s.run(func(cmd *cobra.Command, args []string, masters []master) error {
+			if cmd.CalledAs() == "update" {
+				if err := requireGroup(masters, args[0]); err != nil {
+					return err
+				}
+			}
+			return s.apply(cmd, masters, "saved", func(m master) error {
+				g, err := m.consumerGroup(args[0])
+				if remoting.HasCode(err, wire.CodeGroupNotExist) {
+					g = wire.NewSubscriptionGroup(args[0])
+				} else if err != nil {
+					return err
+				}
+				if cmd.Flags().Changed("enabled") {
+					g.ConsumeEnable = given.ConsumeEnable
+				}
+				if cmd.Flags().Changed("max-retries") {
+					g.RetryMaxTimes = given.RetryMaxTimes
+				}
+				_, err = m.call(wire.NewRequest(wire.ReqUpdateGroup, 0, nil, wire.MarshalBody(g)))
+				return err
+			})
+		})}
+	c.Flags().BoolVar(&given.ConsumeEnable, "enabled", given.ConsumeEnable, "whether the group may pull; --enabled=false pauses it")
+	c.Flags().Int32Var(&given.RetryMaxTimes, "max-retries", given.RetryMaxTimes, "`N` retries before a message goes to the dead-letter topic")
+	return c
+}
+
+func newGroupDelete(s *scope) *cobra.Command {
+	var k consent
+	c := &cobra.Command{Use: "delete GROUP", Short: "Delete a consumer group and its offsets", Args: cobra.ExactArgs(1), RunE: s.run(func(cmd *cobra.Command, args []string, masters []master) error {
+		name := args[0]
+		if err := requireOffline(masters, name); err != nil {
+			return err
+		}
+		queues, err := groupProgress(masters, name, "")
+		if err != nil {
+			return err
+		}
+		risk := fmt.Sprintf("group %s loses its offsets in %d queues, which hold %d messages that it has not consumed", name, len(queues), totalLag(queues))
+		if err := k.confirm(cmd, s.tool, "group delete", name, risk); err != nil {
+			return err
+		}
+		return s.apply(cmd, masters, "deleted", func(m master) error {
+			_, err := m.call(wire.NewRequest(wire.ReqDeleteGroup, 0, wire.DeleteGroupRequest{GroupName: name, CleanOffset: true}, nil))
+			return err
+		})
+	})}
+	k.flags(c)
+	return c
+}

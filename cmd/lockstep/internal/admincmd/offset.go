@@ -1,0 +1,208 @@
+package admincmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"lockstep/cmd/lockstep/internal/remoting"
+	"lockstep/node/wire"
+)
+
+func init() {
+	register(func(t *tool) *cobra.Command {
+		s := &scope{tool: t}
+		return s.flags(parent("offset", "Show and reset a consumer group's offsets", newOffsetShow(s), newOffsetReset(s)))
+	})
+}
+
+// queueProgress is a consumer group's position in a queue.
+type queueProgress struct {
+	Topic string `json:"topic"`
+	queueRange
+	Offset int64 `json:"offset"`
+	Lag    int64 `json:"lag"`
+	master master
+}
+
+func compareQueues(a, b wire.MessageQueue) int {
+	return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.QueueID, b.QueueID))
+}
+
+// before counts the stored messages between the group's offset and another.
+func (q *queueProgress) before(offset int64) int64 { return max(0, offset-max(q.Offset, q.First)) }
+
+func totalLag(queues []queueProgress) (n int64) {
+	for _, q := range queues {
+		n += q.Lag
+	}
+	return n
+}
+
+// groupProgress covers one topic, or with "" all in which the group has offsets.
+func groupProgress(masters []master, group, topic string) ([]queueProgress, error) {
+	if err := requireGroup(masters, group); err != nil {
+		return nil, err
+	}
+	if topic != "" {
+		if _, err := findTopic(masters, topic); err != nil {
+			return nil, err
+		}
+	}
+	list := []queueProgress{}
+	for _, m := range masters {
+		stats, err := remoting.Body[wire.ConsumeStats](m.call(wire.NewRequest(wire.ReqGetConsumeStats, 0, wire.ConsumeStatsRequest{ConsumerGroup: group, TopicList: topic}, nil)))
+		if err != nil {
+			return nil, err
+		}
+		ranges := map[string][]queueRange{}
+		for _, q := range slices.SortedFunc(maps.Keys(stats.OffsetTable), compareQueues) {
+			if ranges[q.Topic] == nil {
+				if ranges[q.Topic], err = queueRanges([]master{m}, q.Topic); err != nil {
+					return nil, err
+				}
+			}
+			if i := slices.IndexFunc(ranges[q.Topic], func(r queueRange) bool { return r.Queue == q.QueueID }); i >= 0 {
+				p := queueProgress{Topic: q.Topic, queueRange: ranges[q.Topic][i], Offset: stats.OffsetTable[q].ConsumerOffset, master: m}
+				p.Lag = p.before(p.End)
+				list = append(list, p)
+			}
+		}
+	}
+	return list, nil
+}
+
+func newOffsetShow(s *scope) *cobra.Command {
+	return &cobra.Command{Use: "show GROUP [TOPIC]", Short: "Show a consumer group's offsets and lag", Args: cobra.RangeArgs(1, 2), RunE: s.run(func(cmd *cobra.Command, args []string, masters []master) error {
+		args = append(args, "") // all topics
+		queues, err := groupProgress(masters, args[0], args[1])
+		if err != nil {
+			return err
+		}
+		text := newTable("TOPIC", "BROKER GROUP", "QUEUE", "OFFSET", "END", "LAG")
+		for _, q := range queues {
+			text.row(q.Topic, q.Group, number(q.Queue), number(q.Offset), number(q.End), number(q.Lag))
+		}
+		text.row("total lag: " + number(totalLag(queues)))
+		return show(cmd, s.tool, queues, text)
+	})}
+}
+
+// resetTarget finds a queue's new offset.
+type resetTarget func(queueProgress) (int64, error)
+
+func parseResetTarget(text string) (resetTarget, error) {
+	switch text {
+	case "first":
+		return func(q queueProgress) (int64, error) { return q.First, nil }, nil
+	case "last":
+		return func(q queueProgress) (int64, error) { return q.End, nil }, nil
+	}
+	if offset, err := strconv.ParseInt(text, 10, 64); err == nil {
+		return func(q queueProgress) (int64, error) {
+			if offset < q.First || offset > q.End {
+				return 0, fmt.Errorf("offset %d is outside %d..%d of queue %d on %s; --queue selects one queue", offset, q.First, q.End, q.Queue, q.Group)
+			}
+			return offset, nil
+		}, nil
+	}
+	at, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		return nil, remoting.UsageError(fmt.Sprintf("--to %q: write first, last, an offset, or a time such as 2026-01-31T09:00:00Z", text))
+	}
+	return func(q queueProgress) (int64, error) {
+		found, err := remoting.Header[wire.OffsetResponse](q.master.call(wire.NewRequest(wire.ReqSearchOffset, 0,
+			wire.SearchOffsetRequest{Topic: q.Topic, QueueID: q.Queue, Timestamp: max(0, at.UnixMilli())}, nil)))
+		return found.Offset, err
+	}, nil
+}
+
+// offsetMove is a planned reset of one queue.
+type offsetMove struct {
+	queueProgress
+	To int64 `json:"newOffset"`
+}
+
+type offsetReset struct {
+	*scope
+	consent consent
+	to      string
+	queue   int32
+	dryRun  bool
+}
+
+func newOffsetReset(s *scope) *cobra.Command {
+	r := &offsetReset{scope: s}
+	c := &cobra.Command{Use: "reset GROUP TOPIC --to WHERE", Short: "Move a consumer group's offsets", Long: `Move a consumer group's offsets in a topic. Its consumers must be stopped.
+Moving back delivers messages again. Moving forward skips them, and needs --accept-loss.`, Args: cobra.ExactArgs(2), RunE: s.run(r.reset)}
+	c.Flags().StringVar(&r.to, "to", "", "`WHERE` to continue: first, last, an offset, or a time such as 2026-01-31T09:00:00Z")
+	c.Flags().Int32Var(&r.queue, "queue", 0, "only the queue with this `ID` (default all)")
+	c.Flags().BoolVar(&r.dryRun, "dry-run", false, "only show the new offsets")
+	r.consent.flags(c)
+	return c
+}
+
+func (r *offsetReset) plan(masters []master, group, topic string, oneQueue bool) (moves []offsetMove, skipped int64, err error) {
+	target, err := parseResetTarget(r.to)
+	if err != nil {
+		return nil, 0, err
+	}
+	queues, err := groupProgress(masters, group, topic)
+	if err != nil {
+		return nil, 0, err
+	}
+	for _, q := range queues {
+		if oneQueue && q.Queue != r.queue {
+			continue
+		}
+		to, err := target(q)
+		if err != nil {
+			return nil, 0, err
+		}
+		moves, skipped = append(moves, offsetMove{q, to}), skipped+q.before(to)
+	}
+	if len(moves) == 0 {
+		return nil, 0, fmt.Errorf("topic %s has no readable queue %d: see lockstep admin topic show", topic, r.queue)
+	}
+	return moves, skipped, nil
+}
+
+func (r *offsetReset) reset(cmd *cobra.Command, args []string, masters []master) error {
+	group, topic := args[0], args[1]
+	moves, skipped, err := r.plan(masters, group, topic, cmd.Flags().Changed("queue"))
+	if err != nil {
+		return err
+	}
+	if r.dryRun {
+		return r.showMoves(cmd, moves)
+	}
+	if err := requireOffline(masters, group); err != nil {
+		return err
+	}
+	if skipped > 0 {
+		if err := r.consent.confirm(cmd, r.tool, "offset reset", group, fmt.Sprintf("group %s skips %d messages of topic %s", group, skipped, topic)); err != nil {
+			return err
+		}
+	}
+	for i, m := range moves {
+		commit := wire.UpdateOffsetRequest{ConsumerGroup: group, Topic: topic, QueueID: m.Queue, CommitOffset: m.To}
+		if _, err := m.master.call(wire.NewRequest(wire.ReqUpdateConsumerOffset, 0, commit, nil)); err != nil {
+			return errors.Join(r.showMoves(cmd, moves[:i]), fmt.Errorf("%d of %d queues were reset: %w", i, len(moves), err))
+		}
+	}
+	return r.showMoves(cmd, moves)
+}
+
+func (r *offsetReset) showMoves(cmd *cobra.Command, moves []offsetMove) error {
+	text := newTable("BROKER GROUP", "QUEUE", "FROM", "TO", "END")
+	for _, m := range moves {
+		text.row(m.Group, number(m.Queue), number(m.Offset), number(m.To), number(m.End))
+	}
+	return show(cmd, r.tool, moves, text)
+}

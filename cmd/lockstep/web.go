@@ -1,0 +1,70 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"os/signal"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"lockstep/cmd/lockstep/internal/remoting"
+	"lockstep/cmd/lockstep/internal/web"
+)
+
+// webTimeout is short, because a silent node delays every update of the page by it.
+const webTimeout = 2 * time.Second
+
+func newWeb() *cobra.Command {
+	var client remoting.Client
+	var addr string
+	c := &cobra.Command{Use: "web", Short: "Serve a live, read-only status page", Long: `Serve a live, read-only page of a cluster: groups, roles, lag, elections, topics and
+consumer lag. /status.json has the same data.
+
+The page has no login. Keep it on loopback, or behind a reverse proxy that has one.`, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+		if len(client.Namesrvs()) == 0 {
+			return remoting.ErrNoNamesrv
+		}
+		if client.Timeout <= 0 {
+			return remoting.UsageError("--timeout must be positive, such as 2s")
+		}
+		ln, err := listenWeb("--listen", addr)
+		if err != nil {
+			return err
+		}
+		ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGINT, syscall.SIGTERM)
+		defer stop()
+		announceWeb(cmd.OutOrStdout(), ln)
+		return web.Serve(ctx, ln, &client)
+	}}
+	client.Flags(c.Flags(), webTimeout)
+	client.ControllerFlag(c.Flags())
+	c.Flags().StringVar(&addr, "listen", "127.0.0.1:8080", "`HOST:PORT` of the page")
+	return c
+}
+
+func listenWeb(flag, addr string) (ln net.Listener, err error) {
+	if _, _, err = net.SplitHostPort(addr); err == nil { // an empty address would bind every interface
+		ln, err = net.Listen("tcp", addr)
+	}
+	if err != nil {
+		return nil, refused(fmt.Errorf("%s %q: %w; give a free HOST:PORT", flag, addr, err))
+	}
+	return ln, nil
+}
+
+func announceWeb(out io.Writer, ln net.Listener) {
+	_, _ = fmt.Fprintf(out, "Status page: http://%s/\n", ln.Addr()) // nobody may be reading
+}
+
+// startWeb serves the page of lockstep up until the process ends.
+func startWeb(out io.Writer, ln net.Listener, client *remoting.Client) {
+	announceWeb(out, ln)
+	go func() {
+		err := web.Serve(context.Background(), ln, client)
+		_, _ = fmt.Fprintln(out, "the status page has stopped:", err) // nobody may be reading
+	}()
+}
