@@ -101,7 +101,8 @@ func loadBroker(c *conf, f *confFlags) (unit, []string, error) {
 		key, _, _ := strings.Cut(line, "=")
 		return o.Mode.Ignores(key)
 	})
-	return u, lines, c.finish(f.allowUnknown)
+	u.cluster = o.BrokerClusterName
+	return c.finishUnit(u, lines, f)
 }
 
 // brokerOptions reads the options, and adds the defaults that come from this machine.

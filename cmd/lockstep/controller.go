@@ -61,7 +61,7 @@ func loadController(c *conf, f *confFlags) (unit, []string, error) {
 	p := process{BindAddress: "0.0.0.0", ServerChannelMaxIdleTimeSeconds: host.DefaultIdle}
 	c.bind(&p)
 	u, lines := c.controller(&p)
-	return u, lines, c.finish(f.allowUnknown)
+	return c.finishUnit(u, lines, f)
 }
 
 // controller loads a stand-alone or embedded controller and sets p.ListenPort.

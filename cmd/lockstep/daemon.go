@@ -117,6 +117,10 @@ type unit struct {
 	promise     string                            // what SEND_OK proves; "" for other nodes than brokers
 	started     func(context.Context, *host.Node) // runs beside the node; may be nil
 	next        *unit                             // shares the process: it starts after this unit and stops before it
+
+	protection *protection
+	cluster    string // the name that rules for the cluster must match; "" if the node serves several
+	lookups    bool   // its first listener serves route lookups
 }
 
 // opened is a machine with what it works on.
@@ -275,7 +279,7 @@ func (r *running) await(stop <-chan struct{}, log *slog.Logger) error {
 func (r *running) start(ctx context.Context, log *slog.Logger) error {
 	if r.admin != "" {
 		var err error
-		if r.port, err = admin.Listen(r.admin, r.phase, log); err != nil {
+		if r.port, err = admin.ListenSecure(r.admin, r.phase, log, r.protection.adminPort()); err != nil {
 			return refused(fmt.Errorf("%s: %w", r.name, err))
 		}
 	}
@@ -289,7 +293,7 @@ func (r *running) start(ctx context.Context, log *slog.Logger) error {
 		b.waiting = r.port.SetPhase
 	}
 	listen := func(_ wire.Link, addr string) (net.Listener, error) { return b.bind(ctx, addr) }
-	r.node, err = host.Start(host.Options{Name: r.name, Machine: r.machine, Disk: r.disk, Idle: r.idle, Log: log, Listen: listen})
+	r.node, err = r.protection.startHost(host.Options{Name: r.name, Machine: r.machine, Disk: r.disk, Idle: r.idle, Log: log, Listen: listen}, r.lookups)
 	if err != nil { // a listener's: all else was checked before
 		return refused(fmt.Errorf("%s: %w; %s", r.name, err, r.ports))
 	}
@@ -298,6 +302,7 @@ func (r *running) start(ctx context.Context, log *slog.Logger) error {
 		r.port.Attach(r.node)
 		adminAddr = r.port.Addr()
 	}
+	r.protection.warnIfExposed(log, append(r.node.Addrs(), adminAddr))
 	log.Info("serving", "node", r.name, "addrs", r.node.Addrs(), "admin", adminAddr, "opened", time.Since(began).Round(time.Millisecond))
 	return nil
 }

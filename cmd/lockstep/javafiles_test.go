@@ -90,7 +90,7 @@ func TestJavaFilesAreAccepted(t *testing.T) {
 func TestUnsafeOrMistypedFilesAreRefused(t *testing.T) {
 	for _, c := range []struct{ kind, text, says string }{
 		{"broker", managedBroker + "aclEnable=true # on", `:5: aclEnable=true # on: write true or false (the comment "# on"`},
-		{"broker", managedBroker + "<!--|aclEnable=true|-->", "no access control"},
+		{"broker", managedBroker + "<!--|aclEnable=true|-->", "anyone can pose as a replica"},
 		{"broker", managedBroker + "aclEnable＝true", "unknown key"},
 		{"broker", managedBroker + "export aclEnable=true", "unknown key export"},
 		{"broker", managedBroker + "flushDiskTyp SYNC_FLUSH", "did you mean flushDiskType"},

@@ -40,5 +40,6 @@ func loadNamesrv(c *conf, f *confFlags) (unit, []string, error) {
 			return kv.open(o, effective(nil, &p, kv), log)
 		}}
 	u.next = embedded
-	return u, effective(append(effective(nil, &p, kv, &o), embeddedLines...)), c.finish(f.allowUnknown)
+	u.lookups = true
+	return c.finishUnit(u, effective(append(effective(nil, &p, kv, &o), embeddedLines...)), f)
 }

@@ -63,5 +63,6 @@ func loadProxy(c *conf, f *confFlags) (unit, []string, error) {
 			m, err := proxy.New(o)
 			return opened{machine: m}, err
 		}}
-	return u, effective(nil, &p, &o), c.finish(f.allowUnknown)
+	u.lookups = true
+	return c.finishUnit(u, effective(nil, &p, &o), f)
 }

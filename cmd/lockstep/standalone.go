@@ -81,16 +81,17 @@ func (f *standaloneFlags) load(log *slog.Logger, out io.Writer) (unit, []string,
 	n.byDefault("needWaitForService", "false")
 	u, _, err := loadNamesrv(n, &confFlags{})
 	b.started = func(ctx context.Context, n *host.Node) {
-		if awaitClients(ctx, n, addr) {
+		if awaitClients(ctx, n, &remoting.Client{Namesrv: addr, Timeout: time.Second, Node: b.protection.tls}) {
 			_, _ = fmt.Fprintln(out, "ready: name server at "+addr) // nobody may be reading
 		}
 	}
+	u.protection = b.protection
 	u.ports, u.next = "--namesrv-port sets the port", &b
 	return u, lines, err
 }
 
 // awaitClients waits until a broker takes writes and has a route. It returns false if the broker ends first.
-func awaitClients(ctx context.Context, n *host.Node, namesrv string) bool {
+func awaitClients(ctx context.Context, n *host.Node, namesrv *remoting.Client) bool {
 	tick := time.NewTicker(10 * time.Millisecond)
 	defer tick.Stop()
 	for waiting := true; waiting; <-tick.C {
@@ -100,7 +101,7 @@ func awaitClients(ctx context.Context, n *host.Node, namesrv string) bool {
 			return false
 		}
 		if !waiting {
-			_, err := groupsOf(&remoting.Client{Namesrv: namesrv, Timeout: time.Second})
+			_, err := groupsOf(namesrv)
 			waiting = err != nil
 		}
 	}

@@ -64,6 +64,7 @@ it, such as --set flushDiskType=ASYNC_FLUSH.`, Args: cobra.NoArgs, RunE: func(cm
 	c.Flags().IntVar(&f.Learners, "learners", 0, "further brokers of each group that copy the log, but never acknowledge or lead")
 	c.Flags().IntVar(&f.Proxies, "proxies", 0, "proxies, which hide failovers from clients; may be raised for an existing cluster")
 	c.Flags().BoolVar(&f.Embedded, "embedded-controller", false, "run each controller inside a name server")
+	c.Flags().BoolVar(&f.Secure, "secure", false, "make a CA, certificates and an administrator, and require TLS and credentials")
 	c.Flags().StringVar(&f.data, "data", "lockstep-data", "`DIR` of configuration, data and logs")
 	c.Flags().IntVar(&f.portBase, "port-base", 0, "first of the consecutive ports of a new cluster; 0 finds free ones")
 	c.Flags().BoolVar(&f.restart, "restart", false, "start nodes that died again")
@@ -160,6 +161,16 @@ type summary struct {
 	page     net.Listener // nil without a status page
 }
 
+const secureHelp = `
+Clients need TLS and credentials. For the lockstep commands below, first run:
+  export LOCKSTEP_CREDENTIALS='%s'
+That file has the administrator's keys; mqadmin reads a copy at $ROCKETMQ_HOME/conf/tools.yml.
+Java clients and mqadmin also need:
+  -Dtls.enable=true -Dtls.test.mode.enable=false -Dtls.client.authServer=true -Dtls.client.trustCertPath='%s'
+The Go client v2.1.2 needs WithCredentials, and has no TLS: add --set tls.server.mode=permissive.
+Add users with mqadmin createUser, or in %s.
+`
+
 // announce prints where everything is and what to try.
 func (s *summary) announce() {
 	namesrvs := strings.Join(s.plan.Addrs("namesrv", false), ";")
@@ -194,6 +205,9 @@ func (s *summary) announce() {
 	}
 	if controllers := s.plan.Addrs("controller", false); len(controllers) > 0 {
 		status = fmt.Sprintf("  %s status --namesrv '%s' --controller '%s'\n", program.Call("lockstep"), namesrvs, strings.Join(controllers, ";"))
+	}
+	if secrets := s.plan.Secrets(); s.plan.Secure {
+		fmt.Fprintf(s.out, secureHelp, secrets.Credentials(), secrets.CA().Cert(), secrets.Accounts())
 	}
 	fmt.Fprintf(s.out, `
 The cluster is up. %[9]s, for RocketMQ clients and the commands below:

@@ -2,6 +2,7 @@ package properties
 
 import (
 	"fmt"
+	"regexp"
 	"strconv"
 	"strings"
 	"unicode"
@@ -51,7 +52,13 @@ type parser struct {
 	inXML    bool // between <!-- and -->
 }
 
+// secretKey matches the keys whose values no message may quote.
+var secretKey = regexp.MustCompile(`(?i)password|secret|credentials|AuthenticationUser`)
+
 func (p *parser) warn(e *Entry, text string) {
+	if secretKey.MatchString(e.Key) {
+		text = e.Key + " is given twice or has a stray backslash"
+	}
 	p.file.Warnings = append(p.file.Warnings, p.file.Where(e)+": "+text)
 }
 

@@ -15,15 +15,8 @@ type Refusal struct {
 	Why        string // cause and remedy
 }
 
-const noAccessControl = "this version has no access control: everybody could do everything; protect the ports otherwise and remove the line"
-
 // Refusals lists the settings with which no daemon starts.
 var Refusals = []Refusal{
-	{"aclEnable", "true", "", noAccessControl},
-	{"authenticationEnabled", "true", "", noAccessControl},
-	{"authorizationEnabled", "true", "", noAccessControl},
-	{"migrateAuthFromV1Enabled", "true", "", noAccessControl},
-	{"useTLS", "true", "", "this version has no TLS: all would travel in the clear; protect the network otherwise and remove the line"},
 	{"storeType", "defaultRocksDB", "broker", "consume queues are kept in files; remove the line"},
 	{"isInBrokerContainer", "true", "broker", "run one process per broker"},
 	{"fetchNamesrvAddrByAddressServer", "true", "broker", "list the name servers in namesrvAddr"},

@@ -52,6 +52,3 @@ func (b *Broker) userHandlers() []handler {
 		{wire.ReqListACLs, "rules of all users", acl.Super, u.ServeListACLs, nil},
 	}
 }
-
-// Denied counts the requests that access control has refused.
-func (b *Broker) Denied() int64 { return b.guard.Denied() }

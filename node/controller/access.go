@@ -24,6 +24,3 @@ func (c *Controller) permit(id node.SessionID, f *wire.Frame, h *handler) bool {
 	}
 	return err == nil
 }
-
-// Denied counts the requests that access control has refused.
-func (c *Controller) Denied() int64 { return c.guard.Denied() }

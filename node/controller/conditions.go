@@ -50,6 +50,7 @@ func (c *Controller) leaderDetail() string {
 
 // Gauges reports the numbers for metrics.
 func (c *Controller) Gauges(report func(name string, value float64)) {
+	c.guard.Gauges(report)
 	flag := func(on bool) float64 {
 		if on {
 			return 1

@@ -23,6 +23,3 @@ func (n *NameServer) deny(s *session, f *wire.Frame, h *handler) *answer {
 	}
 	return nil
 }
-
-// Denied counts the requests that access control has refused.
-func (n *NameServer) Denied() int64 { return n.guard.Denied() }

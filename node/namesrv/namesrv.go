@@ -181,6 +181,7 @@ func (n *NameServer) Conditions() []node.Condition {
 
 // Gauges reports sizes and counts.
 func (n *NameServer) Gauges(report func(string, float64)) {
+	n.guard.Gauges(report)
 	report("namesrv_sessions", float64(len(n.sessions)))
 	report("namesrv_broker_groups", float64(len(n.groups.names)))
 	report("namesrv_brokers", float64(n.groups.members))

@@ -51,6 +51,11 @@ type Port struct {
 
 // Listen opens the port. phase is what /readyz answers until Attach.
 func Listen(addr, phase string, log *slog.Logger) (*Port, error) {
+	return ListenSecure(addr, phase, log, Security{})
+}
+
+// ListenSecure is Listen for a protected node.
+func ListenSecure(addr, phase string, log *slog.Logger, security Security) (*Port, error) {
 	ln, err := net.Listen("tcp", addr)
 	if err != nil {
 		return nil, fmt.Errorf("%w; adminPort sets the port of the probes", host.ListenError("probes", addr, err))
@@ -70,7 +75,8 @@ func Listen(addr, phase string, log *slog.Logger) (*Port, error) {
 	mux.Handle("GET /metrics", promhttp.HandlerFor(reg, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes}))
 	p.server = &http.Server{Handler: mux, ReadHeaderTimeout: AnswerTimeout, ReadTimeout: writeTime, WriteTimeout: writeTime, IdleTimeout: time.Minute, MaxHeaderBytes: 16 << 10,
 		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug)}
-	room := newPlaces(ln)
+	security.register(reg)
+	room := newPlaces(security.protect(p.server, ln, log))
 	p.server.ConnState = room.changed
 	go func() {
 		defer close(p.over)

@@ -31,6 +31,9 @@ func (p *Plan) ConfText(n *Node) string {
 			"storePathRootDir="+p.storePath(n, "store"), fmt.Sprintf("mappedFileSizeCommitLog=%d", localSegment))
 		lines = append(lines, p.replicationLines(n)...)
 	}
+	if p.Secure {
+		lines = append(lines, p.Secrets().ConfLines(n.Name)...)
+	}
 	return strings.Join(lines, "\n") + "\n"
 }
 

@@ -286,6 +286,11 @@ func (p *Plan) WriteConfs() error {
 		how = os.O_TRUNC
 	}
 	for _, n := range p.Nodes {
+		if p.Secure {
+			if err := p.Secrets().Provide(n.Name); err != nil {
+				return err
+			}
+		}
 		f, err := os.OpenFile(p.ConfPath(n), os.O_CREATE|os.O_WRONLY|how, 0o640)
 		if errors.Is(err, fs.ErrExist) {
 			continue

@@ -22,6 +22,7 @@ type Topology struct {
 	Learners int  `json:"learners,omitempty"` // of each group, beside its replicas
 	Embedded bool `json:"embeddedController,omitempty"`
 	Proxies  int  `json:"proxies,omitempty"`
+	Secure   bool `json:"secure,omitempty"`
 }
 
 func (t Topology) mode() Mode { return cmp.Or(t.Mode, ModeController) }
@@ -31,11 +32,11 @@ func (t Topology) or(u Topology) Topology {
 	if t.Mode == "" || t.Mode == u.mode() {
 		t.Mode = u.Mode
 	}
-	return Topology{t.Mode, cmp.Or(t.Learners, u.Learners), t.Embedded || u.Embedded, cmp.Or(t.Proxies, u.Proxies)}
+	return Topology{t.Mode, cmp.Or(t.Learners, u.Learners), t.Embedded || u.Embedded, cmp.Or(t.Proxies, u.Proxies), t.Secure || u.Secure}
 }
 
 func (t Topology) flags() string {
-	return fmt.Sprintf("--mode %s --learners %d --embedded-controller=%t --proxies %d", t.mode(), t.Learners, t.Embedded, t.Proxies)
+	return fmt.Sprintf("--mode %s --learners %d --embedded-controller=%t --proxies %d --secure=%t", t.mode(), t.Learners, t.Embedded, t.Proxies, t.Secure)
 }
 
 func (t Topology) check() error {

@@ -81,6 +81,12 @@ func TrustOf(c net.Conn) wire.Trust {
 	return wire.TrustNone
 }
 
+// Encrypted reports whether a connection uses TLS.
+func Encrypted(c net.Conn) bool {
+	_, ok := c.(*conn)
+	return ok
+}
+
 // Read returns data or an error, like a socket. crypto/tls repeats the error at the next call.
 func (c *conn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)

@@ -83,8 +83,12 @@ func (g *Guard[S]) Authenticated(id S) bool {
 	return s != nil && (s.caller != nil || s.node)
 }
 
-// Denied counts the refused requests.
-func (g *Guard[S]) Denied() int64 { return g.denied }
+// Gauges reports the metrics of a protected node.
+func (g *Guard[S]) Gauges(report func(string, float64)) {
+	if g.policy != nil {
+		report("access_denied_total", float64(g.denied))
+	}
+}
 
 var (
 	errUnsigned  = errors.New("the request is not signed: give the client an access key and a secret key")

@@ -41,8 +41,11 @@ func NewSigner(accessKey string, secret Secret) *Signer {
 	return &Signer{accessKey: accessKey, mac: hmac.New(sha1.New, []byte(secret))}
 }
 
-// Sign adds the access key and the signature to a request.
+// Sign adds the access key and the signature to a request. A nil Signer does nothing.
 func (s *Signer) Sign(f *wire.Frame) {
+	if s == nil {
+		return
+	}
 	fields := f.ExtFields()
 	f.SetHeader(nil)
 	f.Head.Ext = append(make(wire.Ext, 0, len(fields)+2), fields...)

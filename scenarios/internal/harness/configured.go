@@ -9,6 +9,7 @@ import (
 
 	"lockstep/internal/properties"
 	"lockstep/internal/rocketmq"
+	"lockstep/internal/security"
 	"lockstep/node/broker"
 	"lockstep/node/controller"
 )
@@ -146,11 +147,12 @@ func (s *Setup) follows(b *broker.Options, c *controller.Options, all merged) er
 // account sorts the keys of a file: those that configure the run, those without effect,
 // and those that no daemon knows.
 func (x *Configuration) account(f *properties.File, allowUnknown bool) error {
-	known := slices.Concat(fileKeys, placed, ofHosts, rocketmq.Former(), properties.Keys(&broker.Options{}), properties.Keys(&controller.Options{}))
+	known := slices.Concat(fileKeys, placed, ofHosts, security.Keys(), rocketmq.Former(), properties.Keys(&broker.Options{}), properties.Keys(&controller.Options{}))
 	for _, kind := range rocketmq.Kinds {
 		known = append(known, rocketmq.Keys(kind)...)
 	}
-	var errs []error
+	_, err := security.Read(f)
+	errs := []error{err}
 	effect := false
 	for _, e := range f.Entries {
 		switch {

@@ -97,7 +97,7 @@ func TestConfiguredNotices(t *testing.T) {
 		"a name server's file":  {[]string{"listenPort=9876"}, "", "nothing in f0.conf has an effect"},
 		"two files that agree":  {[]string{named + "totalReplicas=3\nslaveTimeout=3000", "totalReplicas=3\nslaveTimeout=3s\ncontrollerAddr=a:1,b:1,c:1"}, "", ""},
 		"a controller's file":   {[]string{"controllerDLegerPeers=n0-a:1;n1-b:1;n2-c:1"}, "", ""},
-		"an access list":        {[]string{named + "aclEnable=TRUE"}, "no access control", ""},
+		"an access list":        {[]string{named + "aclEnable=ture"}, "write true or false", ""},
 		"a file without remark": {[]string{named + "allAckInSyncStateSet=true\nautoCreateSubscriptionGroup=false"}, "", ""},
 	} {
 		var files []*properties.File

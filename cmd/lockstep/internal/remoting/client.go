@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/pflag"
 
-	"lockstep/node/host"
+	"lockstep/node/host/mtls"
 	"lockstep/node/wire"
 )
 
@@ -21,12 +21,16 @@ type Client struct {
 	Namesrv    string        // name servers, ADDR;ADDR
 	Controller string        // controllers, ADDR;ADDR
 	Timeout    time.Duration // for one connection attempt or one request
+
+	Credentials func() (Credentials, error) // nil for none
+	Node        *mtls.Identity              // set instead when a daemon connects as a node
 }
 
 // Flags adds the flags that all tools share.
 func (c *Client) Flags(flags *pflag.FlagSet, timeout time.Duration) {
 	flags.StringVarP(&c.Namesrv, "namesrv", "n", os.Getenv("NAMESRV_ADDR"), "name servers, `ADDR`;ADDR (default from NAMESRV_ADDR)")
 	flags.DurationVar(&c.Timeout, "timeout", timeout, "how long to try")
+	c.credentialsFlag(flags)
 }
 
 // ControllerFlag adds --controller.
@@ -51,9 +55,6 @@ func (c *Client) WithTimeout(timeout time.Duration) *Client {
 	other.Timeout = timeout
 	return &other
 }
-
-// StartHost runs a client machine.
-func (c *Client) StartHost(o host.Options) (*host.Node, error) { return host.Start(o) }
 
 // Call sends one request over a new connection. See Conn.Call.
 func (c *Client) Call(addr string, request wire.Frame) (wire.Frame, error) {

@@ -1,17 +1,20 @@
 package remoting
 
 import (
+	"context"
 	"net"
 	"slices"
 	"time"
 
 	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
 )
 
 // Conn is a connection to one server. One goroutine may send while another receives.
 type Conn struct {
 	client  *Client
 	conn    net.Conn
+	signer  *acl.Signer
 	decoder wire.Decoder
 	in, out []byte
 	opaque  int32
@@ -20,11 +23,15 @@ type Conn struct {
 
 // Dial connects to a name server, controller, broker or proxy.
 func (c *Client) Dial(addr string) (*Conn, error) {
-	conn, err := net.DialTimeout("tcp", addr, c.Timeout)
+	as, err := c.credentials()
 	if err != nil {
 		return nil, err
 	}
-	return &Conn{client: c, conn: conn, decoder: wire.Decoder{Link: wire.Remoting}}, nil
+	conn, err := c.connect(context.Background(), as, addr)
+	if err != nil {
+		return nil, err
+	}
+	return &Conn{client: c, conn: conn, signer: as.signer(), decoder: wire.Decoder{Link: wire.Remoting}}, nil
 }
 
 // Close closes the connection.
@@ -34,6 +41,7 @@ func (c *Conn) Close() { _ = c.conn.Close() } // no data is buffered
 func (c *Conn) Send(requests ...wire.Frame) (err error) {
 	c.out = c.out[:0]
 	for _, request := range requests {
+		c.signer.Sign(&request)
 		request.Head.Sealed = c.reused == nil
 		if c.out, err = wire.AppendFrame(c.out, &request, wire.JSON); err != nil {
 			return err
@@ -59,7 +67,7 @@ func (c *Conn) Receive() (wire.Frame, error) {
 		case err != nil:
 			return f, err
 		default:
-			err = c.fill()
+			err = c.explainClose(c.fill())
 		}
 	}
 }

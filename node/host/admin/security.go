@@ -1,0 +1,85 @@
+package admin
+
+import (
+	"context"
+	"log/slog"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"lockstep/node/host/mtls"
+	"lockstep/node/wire/acl"
+)
+
+// Security protects every route but the three probes. The zero value protects nothing.
+type Security struct {
+	TLS       *mtls.Identity
+	Enforcing bool
+	Policy    func() *acl.Policy // the current one, or nil
+	Stale     func() bool        // whether the last reload failed
+}
+
+type encryptedKey struct{}
+
+// protect wraps the server's handler and listener.
+func (s Security) protect(server *http.Server, ln net.Listener, log *slog.Logger) net.Listener {
+	routes := server.Handler
+	server.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		status, why := s.refusal(r)
+		if status == http.StatusOK {
+			routes.ServeHTTP(w, r)
+			return
+		}
+		if status == http.StatusUnauthorized {
+			w.Header().Set("WWW-Authenticate", `Basic realm="lockstep", charset="UTF-8"`)
+		}
+		http.Error(w, why, status)
+	})
+	server.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
+		return context.WithValue(ctx, encryptedKey{}, mtls.Encrypted(c))
+	}
+	return s.TLS.Listen(ln, mtls.Port{Audience: mtls.HTTP, FirstByte: AnswerTimeout, Pending: maxConns,
+		Refused: func(from net.Addr, err error) { log.Debug("admin port", "from", from, "error", err) }})
+}
+
+func (s Security) policy() *acl.Policy {
+	if s.Policy == nil {
+		return nil
+	}
+	return s.Policy()
+}
+
+func (s Security) refusal(r *http.Request) (status int, why string) {
+	policy := s.policy()
+	needsUser := policy != nil && policy.Authenticate
+	encrypted, _ := r.Context().Value(encryptedKey{}).(bool)
+	name, password, _ := r.BasicAuth()
+	switch path := r.URL.Path; {
+	case path == "/readyz" && s.TLS != nil && time.Now().After(s.TLS.Expiry()):
+		return http.StatusServiceUnavailable, "certificate: it has expired; replace the files"
+	case path == "/livez", path == "/readyz", path == "/writable":
+	case !encrypted && (s.Enforcing || needsUser && s.TLS != nil):
+		return http.StatusForbidden, "this page needs https"
+	case needsUser && !policy.MayMonitor(name, acl.Secret(password)):
+		return http.StatusUnauthorized, "give the accessKey and secretKey of an account in aclFile that has clusterPerm: Get"
+	}
+	return http.StatusOK, ""
+}
+
+// register adds the metrics of a protected node.
+func (s Security) register(reg *prometheus.Registry) {
+	if s.TLS != nil {
+		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "lockstep_tls_certificate_expiry_timestamp_seconds", Help: "When the first certificate in this node's chains expires."},
+			func() float64 { return float64(s.TLS.Expiry().Unix()) }))
+	}
+	if s.Stale != nil {
+		reg.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "lockstep_security_reload_failed", Help: "1 while a certificate or account file cannot be used."}, func() float64 {
+			if s.Stale() {
+				return 1
+			}
+			return 0
+		}))
+	}
+}
