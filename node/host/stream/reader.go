@@ -258,7 +258,7 @@ func (r *reader) deliver(b []byte) (used int, err error) {
 	for used < len(b) {
 		f, k, err := r.dec.Decode(b[used:])
 		if err != nil {
-			return used, fmt.Errorf("%w: %w", errNoFrame, err)
+			return used, fmt.Errorf("%w: %w", errNoFrame, r.refuseGRPC(b, err))
 		}
 		if k == 0 {
 			break
