@@ -96,3 +96,13 @@ func TestPopIsRefusedWithTheRemedy(t *testing.T) {
 		h.want(h.call(code, nil, nil), wire.CodeRequestCodeNotSupported, "clientRebalance=true")
 	}
 }
+
+func TestTimerFigures(t *testing.T) {
+	h := benchWithTopic(t)
+	for _, seconds := range []string{"1", "60", "60"} {
+		h.ok(h.call(wire.ReqSendMessage, sendHeader("T", 0, props("TIMER_DELAY_SEC", seconds)), []byte("m")))
+	}
+	h.pass(5 * time.Second)
+	h.wantBody(h.call(wire.ReqGetBrokerRuntimeInfo, nil, nil), `"timerCongestNum":"2"`, `"timerEnqueueTps":"0.60"`, `"timerDequeueTps":"0.20"`, `"msgPutTotalTodayNow":"3"`)
+	h.wantBody(h.call(wire.ReqViewBrokerStats, &wire.BrokerStatsRequest{Name: "TOPIC_PUT_NUMS", Key: "T"}, nil), `"sum":3`)
+}

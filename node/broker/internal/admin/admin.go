@@ -87,10 +87,10 @@ func (ad *Service) runtimeInfo(now node.Now, earliest int64) map[string]string {
 	for _, k := range []string{"sendThreadPoolQueue", "pullThreadPoolQueue", "litePullThreadPoolQueue", "queryThreadPoolQueue", "ackThreadPoolQueue"} {
 		t[k+"Size"], t[k+"HeadWaitTimeMills"] = "0", "0"
 	}
-	for _, k := range []string{"timerReadBehind", "timerOffsetBehind", "timerCongestNum", "timerEnqueueTps", "timerDequeueTps",
-		"dispatchBehindBytes", "EndTransactionQueueSize"} {
+	for _, k := range []string{"timerOffsetBehind", "dispatchBehindBytes", "EndTransactionQueueSize"} {
 		t[k] = "0"
 	}
+	ad.timerInfo(now, t)
 	number := func(key string, v int64) { t[key] = strconv.FormatInt(v, 10) }
 	t["brokerVersionDesc"] = "V5_3_3"
 	t["brokerActive"] = strconv.FormatBool(ad.log.IsMaster())
@@ -112,7 +112,7 @@ func (ad *Service) runtimeInfo(now node.Now, earliest int64) map[string]string {
 		number("sendThreadPoolQueueHeadWaitTimeMills", max(0, ad.o.MaxSendWait()-expires.Sub(now.Mono)).Milliseconds())
 	}
 	t["commitLogDirCapacity"] = fmt.Sprintf("Total : %d MiB, Free : %d MiB.", ad.store.Usage().Total>>20, ad.store.Usage().Free>>20)
-	ad.days.note(now, ad.rateNow(now))
+	ad.noteDay(now)
 	number("msgPutTotalYesterdayMorning", ad.days.yesterday.put)
 	number("msgGetTotalYesterdayMorning", ad.days.yesterday.sent)
 	number("msgPutTotalTodayMorning", ad.days.today.put)

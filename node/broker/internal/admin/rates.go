@@ -21,6 +21,7 @@ type rateSample struct {
 	at            node.Time
 	put, sent     int64
 	found, missed int64 // pulls
+	timers        timerTotals
 }
 
 // rateWindows are those of RocketMQ's text, the longest last.
@@ -41,22 +42,31 @@ func (r *rates) note(s rateSample) {
 
 // text is a total's growth a second over each window up to s, blank-separated.
 func (r *rates) text(s rateSample, total func(s *rateSample) int64) string {
-	r.note(s)
 	var out []string
 	for _, window := range rateWindows {
-		i := r.samples.Next - 1
-		for i > r.samples.First && r.samples.At(i).at.Add(window) > s.at {
-			i--
-		}
-		from := r.samples.At(i)
-		hundredths := (total(&s) - total(from)) * 100_000 / max(s.at.Sub(from.at).Milliseconds(), 1000)
-		out = append(out, fmt.Sprintf("%d.%02d", hundredths/100, hundredths%100))
+		from := r.before(s, window)
+		out = append(out, rateText(total(&s)-total(from), s.at.Sub(from.at)))
 	}
 	return strings.Join(out, " ")
+}
+
+// before returns the sample at the start of the window that ends with s.
+func (r *rates) before(s rateSample, window time.Duration) *rateSample {
+	r.note(s)
+	i := r.samples.Next - 1
+	for i > r.samples.First && r.samples.At(i).at.Add(window) > s.at {
+		i--
+	}
+	return r.samples.At(i)
+}
+
+func rateText(growth int64, period time.Duration) string {
+	hundredths := growth * 100_000 / max(period.Milliseconds(), 1000)
+	return fmt.Sprintf("%d.%02d", hundredths/100, hundredths%100)
 }
 
 // rateNow is the sample of this instant.
 func (ad *Service) rateNow(now node.Now) rateSample {
 	served := ad.consume.Served()
-	return rateSample{now.Mono, ad.produce.Sent().Sends, served.Pulled, served.Found, served.Missed}
+	return rateSample{now.Mono, ad.produce.Sent().Sends, served.Pulled, served.Found, served.Missed, ad.timerTotals()}
 }

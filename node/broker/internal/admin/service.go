@@ -18,6 +18,8 @@ type Service struct {
 	metadata *metadata.Tables
 	produce  Producers
 	consume  Consumers
+	timers   Timers
+	backlog  Backlog
 
 	rates    rates
 	bootTime node.Time // of the first settle
@@ -41,7 +43,7 @@ func (ad *Service) Settle(now node.Now) {
 	if now.Mono >= ad.rates.next {
 		ad.rates.note(ad.rateNow(now))
 	}
-	ad.days.note(now, ad.rateNow(now))
+	ad.noteDay(now)
 	ad.settleOverrides()
 }
 

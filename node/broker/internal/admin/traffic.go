@@ -44,16 +44,17 @@ func quotient(a, b int64) float64 {
 // midnights holds the totals at the last two midnights, UTC.
 type midnights struct {
 	day                      int64 // since 1970
-	latest, today, yesterday rateSample
+	latest, today, yesterday struct{ put, sent int64 }
 }
 
-// note takes the totals of each Settle. Those of the previous one held until now.
-func (m *midnights) note(now node.Now, totals rateSample) {
+// noteDay takes the totals of each Settle. Those of the previous one held until now.
+func (ad *Service) noteDay(now node.Now) {
+	m := &ad.days
 	if day := now.Wall / (24 * time.Hour).Milliseconds(); day > m.day {
 		if day > m.day+1 {
 			m.today = m.latest
 		}
 		m.day, m.yesterday, m.today = day, m.today, m.latest
 	}
-	m.latest = totals
+	m.latest.put, m.latest.sent = ad.produce.Sent().Sends, ad.consume.Served().Pulled
 }

@@ -75,6 +75,7 @@ func (pr *Service) holdSend(now node.Now, s node.SessionID, f *wire.Frame, p *pr
 		return false
 	}
 	pr.sent.Sends++
+	pr.env.Traffic.Sent(now.Mono, c.TopicName, 1)
 	pr.sent.SendBytes += int64(at.End - at.Log)
 	pr.acknowledge(now, f, p, &replog.Waiter{
 		Session: s, Opaque: f.Head.Opaque, Kind: replog.WaitSend, Epoch: pr.log.CurrentEpoch(), Queue: queue, Count: 1, TxID: p.uniqKey, Sealed: f.Head.Sealed,

@@ -1,0 +1,45 @@
+package admin
+
+import (
+	"strconv"
+
+	"lockstep/node"
+	"lockstep/node/broker/internal/timer"
+	"lockstep/storage"
+)
+
+// Timers is what this package needs of the delayed messages.
+type Timers interface {
+	Counts() timer.Counts
+}
+
+// Backlog counts the pending messages of a kind.
+type Backlog interface {
+	Count(queue int32) int64
+}
+
+// ConnectTimers sets the sources of the timer figures.
+func (ad *Service) ConnectTimers(timers Timers, backlog Backlog) {
+	ad.timers, ad.backlog = timers, backlog
+}
+
+// timerTotals are cumulative.
+type timerTotals struct {
+	timer.Counts
+	scheduled int64
+}
+
+func (ad *Service) timerTotals() timerTotals {
+	return timerTotals{ad.timers.Counts(), ad.log.QueueEnd(storage.PendingTopic, storage.TimerQueue)}
+}
+
+// timerInfo adds the timer figures of code 28, over the shortest rate window.
+func (ad *Service) timerInfo(now node.Now, table map[string]string) {
+	to := ad.rateNow(now)
+	from := ad.rates.before(to, rateWindows[0])
+	delivered, period := to.timers.Delivered-from.timers.Delivered, to.at.Sub(from.at)
+	table["timerCongestNum"] = strconv.FormatInt(ad.backlog.Count(storage.TimerQueue), 10)
+	table["timerEnqueueTps"] = rateText(max(0, to.timers.scheduled-from.timers.scheduled), period) // a truncation lowers it
+	table["timerDequeueTps"] = rateText(delivered, period)
+	table["timerReadBehind"] = strconv.FormatInt(int64(to.timers.Lateness-from.timers.Lateness)/max(delivered, 1)/1000, 10)
+}
