@@ -212,6 +212,9 @@ func (c *Controller) Settle(now node.Now, fx *node.Effects) {
 		c.settlePeers(now)
 		for c.settleLeader(now) || c.drainRaft(now) {
 		}
+		if c.state.reconfigured() {
+			c.settlePeers(now) // an applied entry may have added a peer
+		}
 		c.expire(now)
 		c.settleSnapshot()
 		c.settleStop(now)

@@ -166,6 +166,8 @@ func (c *Controller) removeControllerRequest(now node.Now, id node.SessionID, f 
 		c.reply(id, f, answer{})
 	case !member:
 		c.refuse(id, f, wire.CodeInvalidRequest, "%s is not a member: lockstep admin controller list shows the ids", h.ID)
+	case 2*live <= total && now.Mono < c.lead.since.Add(c.o.electionTimeout()):
+		c.refuse(id, f, wire.CodeSystemBusy, "this leader is new and has not heard from enough voters: ask again")
 	case 2*live <= total:
 		c.refuse(id, f, wire.CodeInvalidRequest, "without %s, %d of %d voters are reachable, which is no majority: start, remove or add other controllers first", h.ID, live, total)
 	case v.RaftID == c.raftID:

@@ -15,6 +15,7 @@ import (
 	_ "lockstep/scenarios/internal/drills/identity"
 	_ "lockstep/scenarios/internal/drills/matrix"
 	_ "lockstep/scenarios/internal/drills/network"
+	_ "lockstep/scenarios/internal/drills/operations"
 	_ "lockstep/scenarios/internal/drills/promises"
 	_ "lockstep/scenarios/internal/drills/replication"
 	_ "lockstep/scenarios/internal/drills/worlds"

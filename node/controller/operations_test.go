@@ -1,0 +1,213 @@
+package controller
+
+import (
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"pgregory.net/rapid"
+
+	"lockstep/internal/feature"
+	"lockstep/internal/ha"
+	"lockstep/node/wire"
+)
+
+var consent = wire.Consent{AcceptLoss: true, Reason: "test", Login: "alice"}
+
+// answered sends a request to a controller, and checks the code and a part of the remark.
+func answered[Header any](b *bench, at string, code int32, h Header, body string, want int32, remark string) *wire.Frame {
+	b.t.Helper()
+	f, ok := b.brokers[0].askAt(at, code, h, []byte(body), 8*time.Second)
+	if !ok || f.Head.Code != want || !strings.Contains(f.Head.Remark, remark) {
+		b.t.Fatalf("%s %+v %.40q: got %+v, want code %d about %q", wire.RequestName(code), h, body, f, want, remark)
+	}
+	return f
+}
+
+func restartControllers(b *bench) {
+	for _, n := range b.names {
+		b.nodes[n].crash()
+	}
+	b.startAll().needLeader()
+	b.run(3 * time.Second)
+}
+
+func TestRuntimeSettings(t *testing.T) {
+	for _, every := range []int{1, 5000} {
+		b := newBench(t, 3, func(o *Options) { o.SnapshotEvery = every }).startAll()
+		b.group()
+		inForce := func(line string) {
+			t.Helper()
+			for _, n := range b.names {
+				if f := answered(b, n, wire.ReqGetControllerConfig, consent, "", wire.CodeSuccess, ""); !strings.Contains(string(f.Body), line+"\n") {
+					t.Fatalf("%s lacks %s:\n%s", n, line, f.Body)
+				}
+			}
+		}
+		for i, n := range b.names {
+			answered(b, n, wire.ReqUpdateControllerConfig, consent, fmt.Sprint("scanNotActiveBrokerInterval=", 700+i), wire.CodeSuccess, "")
+		}
+		for _, key := range []string{"controllerStorePath", "controllerDLegerSelfId", "configStorePath", "writeLeaseMillis"} {
+			answered(b, "n0", wire.ReqUpdateControllerConfig, consent, "scanNotActiveBrokerInterval=9\n"+key+"=1", wire.CodeNoPermission, key)
+		}
+		for _, value := range []string{"", "0", "soon", "99999999999999999999"} {
+			answered(b, "n0", wire.ReqUpdateControllerConfig, consent, "scanNotActiveBrokerInterval="+value, wire.CodeSystemError, "scanNotActiveBrokerInterval")
+		}
+		restartControllers(b)
+		inForce("scanNotActiveBrokerInterval=702")
+		answered(b, "n1", wire.ReqUpdateControllerConfig, consent, "scanNotActiveBrokerInterval=default", wire.CodeSuccess, "")
+		b.run(time.Second)
+		inForce("scanNotActiveBrokerInterval=5000")
+		if log := b.leader().c.state.Audit; len(log) != 4 {
+			t.Errorf("audit log after four changes: %+v", log)
+		}
+	}
+}
+
+func TestRemovedBrokerReleasesTheLevel(t *testing.T) {
+	b := newBench(t, 1, nil).startAll()
+	brokers := b.group()
+	brokers[0].life.Level, brokers[1].life.Level = feature.Supported, feature.Supported
+	clean := func(ids string, want int32, remark string) {
+		t.Helper()
+		answered(b, "n0", wire.ReqCleanBrokerData, wire.CleanBrokerDataRequest{BrokerName: "g", IDs: ids}, "", want, remark)
+	}
+	for ids, remark := range map[string]string{"3": "alive", "": "alive", ";": "not a list", "x": "not a list", "9": "unknown"} {
+		clean(ids, wire.CodeInvalidCleanBrokerData, remark)
+	}
+	brokers[2].crash()
+	clean("3", wire.CodeInvalidCleanBrokerData, "in the set")
+	b.fill()
+	b.run(2 * time.Second)
+
+	var data wire.SyncStateData
+	err := wire.UnmarshalBody(answered(b, "n0", wire.ReqGetSyncStateData, consent, `["g","other"]`, wire.CodeSuccess, "").Body, &data)
+	g := data.ReplicasInfoTable["g"]
+	if err != nil || len(data.ReplicasInfoTable) != 1 || len(g.InSync) != 2 || !g.InSync[0].Alive || len(g.NotInSync) != 1 || g.NotInSync[0].Alive || b.record().Level != feature.Base {
+		t.Fatalf("before the removal: %+v, level %d, %v", data, b.record().Level, err)
+	}
+	clean("3", wire.CodeSuccess, "")
+	b.until("the level rises", time.Second, func() bool { return b.record().Level == feature.Supported })
+}
+
+func TestForcedElectionWaitsForTheLease(t *testing.T) {
+	b := newBench(t, 1, func(o *Options) { o.LeaseDuration = 20 * time.Second }).startAll()
+	outsider := b.addBroker(3, 0)
+	master, slave := b.addBroker(1, 0), b.addBroker(2, 0)
+	b.until("a master", 10*time.Second, func() bool { return master.epoch > 0 })
+	master.life.Durable = 500
+	master.alter(b.record().SetEpoch, 0, 1, 2)
+	b.run(2 * time.Second)
+	h := wire.ReplicaAction{BrokerName: "g", Consent: consent}
+	answered(b, "n0", wire.ReqForceElection, h, "", wire.CodeMasterStillExist, "switch")
+	master.crash()
+	slave.crash()
+	b.run(12 * time.Second)
+	answered(b, "n0", wire.ReqForceElection, h, "", wire.CodeElectMasterFailed, "lease")
+	b.run(12 * time.Second)
+	answered(b, "n0", wire.ReqForceElection, wire.ReplicaAction{BrokerName: "g"}, "", wire.CodeLossNotAccepted, "at least 500 bytes")
+	answered(b, "n0", wire.ReqForceElection, h, "", wire.CodeSuccess, "")
+	restartControllers(b)
+	if rec, log := b.record(), b.leader().c.state.Audit; rec.Master != outsider.id || !rec.Unclean || len(log) != 1 || log[0].Reason != consent.Reason {
+		t.Errorf("record %+v, audit log %+v", rec, log)
+	}
+}
+
+func TestHeldLevelRefusesNewFormats(t *testing.T) {
+	b := newBench(t, 3, func(o *Options) { o.HoldFeatureLevel = o.SelfID == "n1" }).startAll()
+	b.group()
+	at := b.leader().name
+	answered(b, at, wire.ReqUpdateControllerConfig, consent, "enableEarlyElection=false", wire.CodeInvalidRequest, "holdFeatureLevel")
+	answered(b, at, wire.ReqAddController, wire.ControllerAction{ID: "n3", Address: "h:1", RaftAddress: "h:2", Store: "s"}, "", wire.CodeInvalidRequest, "holdFeatureLevel")
+	answered(b, at, wire.ReqForceElection, wire.ReplicaAction{BrokerName: "g", Consent: consent}, "", wire.CodeInvalidRequest, "holdFeatureLevel")
+}
+
+func TestRecoveredClusterKeepsOldControllersOut(t *testing.T) {
+	b := newBench(t, 3, nil).startAll()
+	b.group()
+	b.nodes["n1"].crash()
+	b.nodes["n2"].crash()
+	b.run(5 * time.Second)
+	answered(b, "n0", wire.ReqRecoverControllers, consent, "", wire.CodeSuccess, "")
+	b.nodes["n1"].start()
+	b.run(5 * time.Second)
+	if old := b.nodes["n1"].c; old.Leader() != "" || b.leader() != b.nodes["n0"] {
+		t.Errorf("the old controller follows %q", old.Leader())
+	}
+	answered(b, "n1", wire.ReqRecoverControllers, consent, "", wire.CodeInvalidRequest, "n0")
+}
+
+func TestRestoringTwiceLowersNoEpoch(t *testing.T) {
+	b := newBench(t, 1, nil).startAll()
+	b.group()
+	backup := string(answered(b, "n0", wire.ReqBackupControllers, consent, "", wire.CodeSuccess, "").Body)
+	for _, wipe := range []bool{false, false, true} {
+		before := b.record().Epoch
+		if wipe {
+			b.nodes["n0"].wipe()
+		}
+		restartControllers(b)
+		answered(b, "n0", wire.ReqRecoverControllers, consent, backup, wire.CodeSuccess, "")
+		b.fill()
+		if after := b.record().Epoch; after <= before {
+			t.Errorf("epoch %d follows %d", after, before)
+		}
+	}
+}
+
+func TestRoutineActionsKeepLossyRecords(t *testing.T) {
+	var s State
+	s.appendAudit(wire.AuditRecord{Risk: "loss"})
+	for i := range int64(3 * maxAudit) {
+		s.appendAudit(wire.AuditRecord{UnixMillis: i})
+	}
+	if len(s.Audit) != maxAudit+1 || s.Audit[0].Risk == "" || s.Audit[1].UnixMillis != 2*maxAudit {
+		t.Errorf("%d records, beginning with %+v", len(s.Audit), s.Audit[:2])
+	}
+}
+
+func sampleBackup(text string) Backup {
+	return Backup{UnixMillis: 7, Term: 3, State: State{
+		Cluster: text, Level: feature.Operations, Recovered: true, Removed: []uint64{2}, Added: []Peer{{"n3", text, "h:1"}},
+		Groups: []Record{{Key: Key{"c", text}, Master: ha.NoBroker, Epoch: 4}},
+		Audit:  []wire.AuditRecord{{User: text, Reason: "r"}}, Settings: []Setting{{"enableEarlyElection", "false"}},
+	}}
+}
+
+func TestBackupRoundTripAndDamage(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		want := sampleBackup(rapid.StringN(0, 100, maxText).Draw(t, "text"))
+		data := want.encode()
+		if got, err := DecodeBackup(data); err != nil || !cmp.Equal(got, want) {
+			t.Fatal(err, cmp.Diff(want, got))
+		}
+		at := rapid.IntRange(0, len(data)-1).Draw(t, "at")
+		data[at] ^= rapid.ByteMin(1).Draw(t, "bits")
+		for _, bad := range [][]byte{data, data[:at]} {
+			if _, err := DecodeBackup(bad); err == nil {
+				t.Fatalf("%q decodes", bad)
+			}
+		}
+	})
+}
+
+func FuzzBackup(f *testing.F) {
+	sample := sampleBackup("g")
+	data := sample.encode()
+	f.Add(data[:len(data)-crc32.Size])
+	f.Fuzz(func(t *testing.T, content []byte) {
+		old, err := DecodeBackup(binary.BigEndian.AppendUint32(slices.Clone(content), crc32.ChecksumIEEE(content)))
+		merged := sampleBackup("g")
+		if err != nil || merged.merge(&old) != nil {
+			return
+		}
+		if _, err := DecodeBackup(merged.encode()); err != nil {
+			t.Fatal(err)
+		}
+	})
+}

@@ -1,0 +1,69 @@
+package mutants
+
+// Operators' actions.
+
+var _ = add(
+	Mutant{
+		Name: "switch-undrained", Rule: "P20",
+		Why:  "a master gives up for a switchover before its slaves have its log",
+		File: "node/broker/internal/authority/switchover.go",
+		Old:  "au.quorum.Waiting() == 0 && au.quorum.SetHasAll()", New: "au.quorum.Waiting() >= 0",
+		Drills: []string{"D3"},
+	},
+	Mutant{
+		Name: "rebuild-in-set", Rule: "P19",
+		Why:  "a slave deletes its log on an order while the SyncStateSet counts on it",
+		File: "node/broker/internal/replication/rebuild.go",
+		Old:  "case sl.authority.View().Set.Has(sl.store.BrokerID()):", New: "case false:",
+		Drills: []string{"D4"},
+	},
+	Mutant{
+		Name: "hold-ignored-by-leader",
+		Why:  "a leader with holdFeatureLevel raises the level, which ends the rollback",
+		File: "node/controller/levels.go",
+		Old:  "v.RaftID == c.raftID && !c.o.HoldFeatureLevel", New: "v.RaftID == c.raftID",
+		Drills: []string{"D1"},
+	},
+	Mutant{
+		Name: "removal-costs-quorum",
+		Why:  "a controller is removed although the rest have no majority",
+		File: "node/controller/members.go",
+		Old:  "case 2*live <= total:", New: "case total == 0:",
+		Drills: []string{"D5"},
+	},
+	Mutant{
+		Name: "added-leader-refused",
+		Why:  "a controller that missed an addition refuses the new leader and never catches up",
+		File: "node/controller/peers.go",
+		Old:  "\tc.learnPeer(h)\n", New: "",
+		Drills: []string{"D5"},
+	},
+	Mutant{
+		Name: "recovery-trusts-set", Rule: "P23",
+		Why:  "recovered controllers elect from an outdated SyncStateSet",
+		File: "node/controller/recover.go",
+		Old:  "s.Groups[i].distrust()", New: "s.Groups[i].skipEpochs()",
+		Drills: []string{"D6", "D8"},
+	},
+	Mutant{
+		Name: "recovery-reuses-epoch", Rule: "P23",
+		Why:  "a forced election without a record takes an epoch that an absent replica has used",
+		File: "node/controller/elect.go",
+		Old:  "if c.forced && !rec.Elected() {", New: "if false {",
+		Drills: []string{"D6"},
+	},
+	Mutant{
+		Name: "recovery-skips-lease", Rule: "P23",
+		Why:  "recovered controllers elect while a lease of the lost ones may last",
+		File: "node/controller/lease.go",
+		Old:  "c.state.Recovered && rec.Highest > 0", New: "false",
+		Drills: []string{"D6", "D8"},
+	},
+	Mutant{
+		Name: "loss-without-reason",
+		Why:  "an action that loses data is accepted without a reason",
+		File: "node/controller/audit.go",
+		Old:  "|| strings.TrimSpace(k.Reason) == \"\"", New: "&& strings.TrimSpace(k.Reason) == \"\"",
+		Drills: []string{"D4"},
+	},
+)
