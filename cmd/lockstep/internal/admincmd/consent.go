@@ -73,7 +73,7 @@ func (k *consent) confirm(cmd *cobra.Command, t *tool, action, target, risk stri
 		return err
 	}
 	if len(t.Controllers()) == 0 {
-		cmd.PrintErrln("warning: without --controller, no audit record is kept")
+		cmd.PrintErrln("warning: no controller is known, so no audit record is kept")
 		return nil
 	}
 	note := wire.AuditNote{Action: action, Target: target, Risk: risk, Consent: h}

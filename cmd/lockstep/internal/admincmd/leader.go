@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"lockstep/cmd/lockstep/internal/remoting"
+	"lockstep/cmd/lockstep/internal/survey"
 	"lockstep/node/wire"
 )
 
@@ -31,10 +32,19 @@ func awaitSuccess(limit time.Duration, check func() error) error {
 	})
 }
 
+// findControllers takes the controllers from the brokers if --controller is missing.
+func (t *tool) findControllers() {
+	if t.Controller == "" && len(t.Namesrvs()) > 0 {
+		for _, x := range survey.Take(&t.Client, nil).Controllers {
+			t.Controller += x.Addr + ";"
+		}
+	}
+}
+
 // command sends a request to the leading controller. It waits out a change of leader, and
 // repeats the request only if it surely had no effect.
 func (t *tool) command(request wire.Frame) (f wire.Frame, err error) {
-	if len(t.Controllers()) == 0 {
+	if t.findControllers(); len(t.Controllers()) == 0 {
 		return f, remoting.ErrNoController
 	}
 	err = retryFor(t.Timeout, func() (bool, error) {
@@ -57,6 +67,7 @@ func (t *tool) command(request wire.Frame) (f wire.Frame, err error) {
 
 // readControllers asks the leader, or any controller if there is none.
 func readControllers[Body any](t *tool, code int32) (body Body, err error) {
+	t.findControllers()
 	request := wire.NewRequest(code, 0, nil, nil)
 	f, err := t.CallLeader(request)
 	if err != nil && len(t.Controllers()) > 0 {

@@ -101,6 +101,7 @@ func newRecover(t *tool) *cobra.Command {
 
 func recoverAt(cmd *cobra.Command, t *tool, k *consent, addr string, backup []byte) error {
 	// The controller itself cannot tell a lost majority from one that it does not reach.
+	t.findControllers()
 	for _, other := range t.Controllers() {
 		if s, err := readNode[wire.ControllerStatus](t, other, wire.ReqControllerStatus); err == nil && s.Self.Role == wire.ControllerLeader && other != addr && s.Self.Address != addr {
 			return fmt.Errorf("%s at %s leads a quorum: replace lost controllers with lockstep admin controller remove and add", s.Self.ID, other)

@@ -29,7 +29,8 @@ func newSwitch(t *tool) *cobra.Command {
 	c := &cobra.Command{Use: "switch GROUP [--to ID]", Short: "Move a live master without losing a message", Long: `Move a group's master to a slave that is in sync. The master stops taking writes, waits
 until its slaves have the whole log, and goes on as a slave.
 
-Controller mode needs --controller, and DLedger mode --namesrv. A classic master cannot move.`}
+Controller mode needs --controller or --namesrv, and DLedger mode --namesrv.
+A classic master cannot move.`}
 	k.reasonFlag(c)
 	return electionCommand(c, t, func(h wire.ReplicaAction) (wire.Frame, error) {
 		h.Consent = k.header()
