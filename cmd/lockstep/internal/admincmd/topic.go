@@ -245,24 +245,50 @@ func (s *scope) confirmResize(cmd *cobra.Command, k *consent, masters []master, 
 func newTopicDelete(s *scope) *cobra.Command {
 	var k consent
 	c := &cobra.Command{Use: "delete TOPIC", Short: "Delete a topic with its messages and offsets", Args: cobra.ExactArgs(1), RunE: s.run(func(cmd *cobra.Command, args []string, masters []master) error {
+		if len(s.only) > 0 {
+			return remoting.UsageError("name servers can only delete a topic's whole route: omit --broker-group, or use topic update --perm none")
+		}
 		topic := args[0]
-		p, err := findTopic(masters, topic)
+		risk, err := s.deletionRisk(masters, topic)
 		if err != nil {
 			return err
 		}
-		queues, err := queueRanges(p.masters, topic)
-		if err != nil {
-			return err
-		}
-		risk := fmt.Sprintf("%d stored messages of topic %s, its pending delayed and transactional messages, and all consumer offsets in it", storedFrom(queues, 0), topic)
 		if err := k.confirm(cmd, s.tool, "topic delete", topic, risk); err != nil {
 			return err
 		}
-		return s.apply(cmd, p.masters, "deleted", func(m master) error {
+		err = s.apply(cmd, masters, "deleted", func(m master) error {
 			_, err := m.call(wire.NewRequest(wire.ReqDeleteTopicInBroker, 0, wire.TopicRequest{Topic: topic}, nil))
 			return err
 		})
+		if err != nil {
+			return err
+		}
+		return s.deleteRoute(topic)
 	})}
 	k.flags(c)
 	return c
+}
+
+func (s *scope) deletionRisk(masters []master, topic string) (string, error) {
+	p, err := findTopic(masters, topic)
+	if errors.Is(err, errNoTopic) {
+		if _, err := s.Route(topic); err == nil {
+			return "only the route that an unfinished deletion left behind", nil
+		}
+	}
+	if err != nil {
+		return "", err
+	}
+	queues, err := queueRanges(p.masters, topic)
+	return fmt.Sprintf("%d stored messages of topic %s, its pending messages, and all consumer offsets in it", storedFrom(queues, 0), topic), err
+}
+
+func (s *scope) deleteRoute(topic string) error {
+	var errs []error
+	for _, addr := range s.Namesrvs() {
+		if _, err := s.Call(addr, wire.NewRequest(wire.ReqDeleteTopicInNamesrv, 0, wire.DeleteTopicInNamesrvRequest{Topic: topic}, nil)); err != nil {
+			errs = append(errs, fmt.Errorf("name server %s may keep the route until it restarts or the command is repeated: %w", addr, err))
+		}
+	}
+	return errors.Join(errs...)
 }
