@@ -22,14 +22,14 @@ var (
 	startController = remedy{"Start the controller with its old store. If it runs, read its /readyz.", "the-controller-leader-dies"}
 	startNamesrv    = remedy{"Start the name server, or correct --namesrv.", "a-name-server-dies"}
 	checkRoute      = remedy{"Check that the master runs, lists this name server in namesrvAddr and reaches it.", "a-name-server-dies"}
-	startBroker     = remedy{"Start the broker, or read its /readyz. If it is gone for good, use lockstep admin replica remove.", "a-slaves-host-dies"}
+	startBroker     = remedy{"Start the broker, or read its /readyz. In controller mode, lockstep admin replica remove drops one that is gone for good.", "a-slaves-host-dies"}
 
 	// noMaster depends on the mode, which is unknown if no broker answers.
 	noMaster = map[health.Mode]string{
 		"":                    "Start the group's brokers with their old stores.",
 		health.ModeController: "Wait for the election, about 10 s by default. If none follows, start the old master or another member of the SyncStateSet.",
 		health.ModeClassic:    "Start the master. Classic mode has no automatic failover.",
-		health.ModeDLedger:    "Start a majority of dLegerPeers, or repair the network between them.",
+		health.ModeDLedger:    "Wait a few seconds for the election. If none follows, start a majority of dLegerPeers, or repair the network between them.",
 	}
 
 	remedies = map[health.Cause]remedy{
@@ -91,7 +91,7 @@ func (g *Group) diagnose() (list []Finding) {
 		list = append(list, r.finding("group "+g.Name, string(g.State)+": "+g.Reason))
 	}
 	for _, b := range g.Brokers {
-		subject := fmt.Sprintf("broker %s/%d at %s", g.Name, b.ID, b.Addr)
+		subject := fmt.Sprintf("%s/%d at %s", g.Name, b.ID, b.Addr)
 		switch r := g.Replica(b.ID); {
 		case !b.Up():
 			list = append(list, startBroker.finding(subject, b.Error))

@@ -1,0 +1,104 @@
+package survey
+
+import (
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"lockstep/internal/ha"
+	"lockstep/internal/health"
+	"lockstep/node/wire"
+)
+
+// sample has name servers s1 to s3, controllers c1 to c3, and brokers b1 to b3 of group a. c1 and b1 lead.
+func sample(change func(*Cluster, *health.Master)) *Cluster {
+	c := &Cluster{}
+	g, m := c.group("C", "a"), &health.Master{Timeout: 3000, Expected: 3, Floor: 2, AllAck: true}
+	for id := ha.BrokerID(1); id <= 3; id++ {
+		c.Namesrvs = append(c.Namesrvs, &Namesrv{Node{Addr: fmt.Sprint("s", id)}, map[string]string{"a": "b1"}})
+		c.Controllers = append(c.Controllers, &Controller{Node: Node{Addr: fmt.Sprint("c", id)}, ID: fmt.Sprint("n", id), Leads: id == 1, LeaderID: "n1",
+			Report: &health.Controller{Voter: true, Voters: 3, Applied: 1000}})
+		g.Brokers = append(g.Brokers, &Broker{Node: Node{Addr: fmt.Sprint("b", id)}, Broker: health.Broker{ID: id, Mode: health.ModeController}})
+		m.Replicas = append(m.Replicas, health.Replica{ID: id, Connected: true, InSync: true})
+	}
+	g.Brokers[0].Master, m.Replicas = m, m.Replicas[1:]
+	if change != nil {
+		change(c, m)
+	}
+	g.assess()
+	return c
+}
+
+func TestObjections(t *testing.T) {
+	for i, c := range []struct {
+		stop, want string
+		change     func(*Cluster, *health.Master)
+	}{
+		{"a/1 n1 s1 s2", "", nil},
+		{"b2 a/2", "", nil},
+		{"b2 b3", "needs 2 in-sync", nil},
+		{"c2 c3", "would have 1", nil},
+		{"b9", "not a node", nil},
+		{"b3", "", func(_ *Cluster, m *health.Master) { m.Replicas[1].InSync = false }},
+		{"b2", "needs 2 in-sync", func(_ *Cluster, m *health.Master) { m.Replicas[1].InSync = false }},
+		{"b1", "needs 2 in-sync", func(_ *Cluster, m *health.Master) { m.Replicas[1].Unelectable = true }},
+		{"b2", "needs 2 in-sync", func(c *Cluster, _ *health.Master) { c.Groups[0].Brokers[2].Error = "not yet missed by the master" }},
+		{"b1", "classic", func(c *Cluster, _ *health.Master) { c.Groups[0].Brokers[0].Mode = health.ModeClassic }},
+		{"b2", "unwritable", func(c *Cluster, _ *health.Master) { c.Groups[0].record.Epoch = 5 }},
+		{"b2", "controller quorum", func(c *Cluster, _ *health.Master) { c.Controllers[0].Leads = false }},
+		{"c2", "", func(c *Cluster, _ *health.Master) { c.Controllers[2].Report = nil }},
+		{"c2", "would have 1", func(c *Cluster, _ *health.Master) { c.Controllers[2].Report.Applied = 5 }},
+		{"c2", "would have 1", func(c *Cluster, _ *health.Master) { c.Controllers[2].Report.Voter = false }},
+		{"s1 s2", "no other name server", func(c *Cluster, _ *health.Master) { clear(c.Namesrvs[2].Masters) }},
+	} {
+		got := strings.Join(sample(c.change).Objections(strings.Fields(c.stop)), "\n")
+		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
+			t.Errorf("case %d, stopping %s: %q, want %q", i, c.stop, got, c.want)
+		}
+	}
+}
+
+func TestLegacyMemberMustHaveRejoined(t *testing.T) {
+	for _, rejoined := range []bool{false, true} {
+		c := sample(func(c *Cluster, m *health.Master) {
+			g := c.Groups[0]
+			g.Brokers[0].legacy = &legacyBroker{status: wire.HARuntimeInfo{Connections: []wire.HAConnectionInfo{{InSync: true}, {InSync: rejoined}}}}
+			m.Replicas = g.legacyReplicas(g.Brokers[0], ha.IDs{1, 2, 3})
+		})
+		if got := c.Objections([]string{"b2"}); (len(got) == 0) != rejoined {
+			t.Errorf("rejoined=%v: %q", rejoined, got)
+		}
+	}
+}
+
+func TestZoneOutageIsDiagnosedInOrder(t *testing.T) {
+	var got []string
+	for _, f := range sample(func(c *Cluster, _ *health.Master) {
+		c.Controllers[0].Leads = false
+		c.Namesrvs[0].Error, c.Controllers[0].Error, c.Controllers[1].Error, c.Groups[0].Brokers[0].Error = "down", "down", "down", "down"
+	}).Diagnose() {
+		got = append(got, f.Subject)
+	}
+	if want := []string{"controllers", "controller c1", "controller c2", "group a", "a/1 at b1", "name server s1"}; !slices.Equal(got, want) {
+		t.Errorf("findings %q, want %q", got, want)
+	}
+}
+
+func TestRemediesLinkToTheRunbook(t *testing.T) {
+	text, err := os.ReadFile("../../../../docs/runbook.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	anchors := strings.NewReplacer(" ", "-", "'", "", ",", "").Replace(strings.ToLower(string(text)))
+	all := []remedy{restoreQuorum, startController, startNamesrv, checkRoute, startBroker}
+	for _, r := range remedies {
+		all = append(all, r)
+	}
+	for _, r := range all {
+		if !strings.Contains(anchors, "#-"+r.section+"\n") {
+			t.Errorf("the runbook has no section %s", r.section)
+		}
+	}
+}

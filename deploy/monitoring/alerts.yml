@@ -1,0 +1,142 @@
+# Prometheus rules; see docs/monitoring.md. Test them with: promtool test rules alerts_test.yml
+groups:
+  - name: lockstep
+    rules:
+      # Only a master reports its group's state. A group that was seen within a day and has
+      # no master is unwritable. The minimum ignores a replaced master that still runs.
+      - record: lockstep:group_state
+        expr: >-
+          min by (broker_cluster, broker_group) (lockstep_group_state)
+          or 4 * max by (broker_cluster, broker_group) (max_over_time(lockstep_broker_info[1d]))
+
+      - record: lockstep:consumer_lag_messages
+        expr: sum by (broker_cluster, consumer_group, topic) (min without (instance) (lockstep_consumer_lag_messages))
+
+      - alert: LockstepGroupUnwritable
+        expr: lockstep:group_state == 4
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Group {{ $labels.broker_group }} takes no sends."
+          runbook_url: docs/runbook.md#the-masters-process-exits
+
+      - alert: LockstepNoSafeSuccessor
+        expr: lockstep:group_state == 3
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Group {{ $labels.broker_group }} could not replace its master safely."
+          runbook_url: docs/runbook.md#a-slaves-host-dies
+
+      - alert: LockstepGroupDegraded
+        expr: lockstep:group_state == 2
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.broker_group }} has lost redundancy."
+          runbook_url: docs/runbook.md#a-slaves-host-dies
+
+      - alert: LockstepGroupSlow
+        expr: lockstep:group_state == 1 or changes(lockstep:group_state[5m]) > 4
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.broker_group }} is slow or keeps changing its state."
+          runbook_url: docs/runbook.md#a-slave-lags
+
+      - alert: LockstepControllerWithoutLeader
+        expr: lockstep_controller_has_leader == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Controller {{ $labels.instance }} knows no leader."
+          runbook_url: docs/runbook.md#the-controllers-lose-their-quorum
+
+      - alert: LockstepControllerElections
+        expr: changes(lockstep_controller_term[15m]) > 3
+        labels: {severity: warning}
+        annotations:
+          summary: "Controller {{ $labels.instance }} sees frequent leader changes."
+          runbook_url: docs/runbook.md#the-controller-leader-dies
+
+      - alert: LockstepMasterCutOff
+        expr: max by (broker_cluster, broker_group) (lockstep_group_state_info{cause="controllers"})
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.broker_group }} has a master that hears no controller."
+          runbook_url: docs/runbook.md#the-master-is-cut-off-from-the-controllers
+
+      - alert: LockstepUncleanElection
+        expr: >-
+          max by (broker_cluster, broker_group) (lockstep_controller_group_unclean) == 1
+          unless max by (broker_cluster, broker_group) (lockstep_controller_group_master_epoch)
+          == max by (broker_cluster, broker_group) (lockstep_controller_group_master_epoch offset 1h)
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.broker_group }} elected a master that may lack acknowledged messages."
+          runbook_url: docs/runbook.md#the-masters-disk-is-destroyed
+
+      - alert: LockstepNodeDown
+        expr: up{job="lockstep"} == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer."
+          runbook_url: docs/runbook.md#first-steps
+
+      - alert: LockstepSendsFailing
+        expr: >-
+          sum by (broker_cluster, broker_group) (rate(lockstep_broker_sends_total{status!~"SEND_OK|REJECTED"}[2m]))
+          / sum by (broker_cluster, broker_group) (rate(lockstep_broker_sends_total[2m])) > 0.05
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.broker_group }} fails over 5% of its sends."
+          runbook_url: docs/runbook.md#sends-fail-or-are-slow
+
+      - alert: LockstepSendLatency
+        expr: histogram_quantile(0.99, sum by (broker_cluster, broker_group, le) (rate(lockstep_broker_send_duration_seconds_bucket[5m]))) > 0.5
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Group {{ $labels.broker_group }} takes over 500 ms for 1% of its sends."
+          runbook_url: docs/runbook.md#sends-fail-or-are-slow
+
+      - alert: LockstepDiskFilling
+        expr: lockstep_broker_disk_used_ratio > 0.85
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is over 85% full."
+          runbook_url: docs/runbook.md#a-disk-is-full-slow-or-damaged
+
+      - alert: LockstepStoreDamaged
+        expr: lockstep_broker_store_damaged == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} cannot read part of its log."
+          runbook_url: docs/runbook.md#a-disk-is-full-slow-or-damaged
+
+      - alert: LockstepRetentionPinned
+        expr: lockstep_broker_retention_pinned == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Pending messages keep {{ $labels.instance }} from deleting old segments."
+          runbook_url: docs/runbook.md#a-disk-is-full-slow-or-damaged
+
+      - alert: LockstepTransactionsDiscarded
+        expr: increase(lockstep_broker_transactions_discarded_total[30m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} gave up on undecided transactions."
+          runbook_url: docs/runbook.md#transactions-are-discarded
+
+      - alert: LockstepConsumerLag
+        expr: lockstep:consumer_lag_messages > 10000 and delta(lockstep:consumer_lag_messages[10m]) >= 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.consumer_group }} is not catching up on {{ $labels.topic }}."
+          runbook_url: docs/runbook.md#consumers-lag

@@ -1,0 +1,10 @@
+# List the admin port of every node: adminPort, by default listenPort + 1000.
+# The rules and the dashboard expect the job name "lockstep".
+global:
+  scrape_interval: 15s
+  evaluation_interval: 15s
+rule_files: [alerts.yml]
+scrape_configs:
+  - job_name: lockstep
+    static_configs:
+      - targets: ["127.0.0.1:11911"]
