@@ -18,6 +18,8 @@ type commitLog struct {
 	size    int64 // bytes a segment
 	maxOpen int   // segments held open
 
+	prefilled int64 // see prefill; only the writing lane uses it
+
 	mu      sync.Mutex
 	segs    []*segment // ascending and adjacent
 	open    []*segment // those with an open file, in order of opening

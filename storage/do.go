@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -19,7 +20,7 @@ func (s *Store) Do(res *Result) {
 	switch op.Kind {
 	case OpAppend:
 		if res.Err = s.append(op); res.Err == nil && op.Sync {
-			res.Err = s.log.sync()
+			res.Err = cmp.Or(s.log.prefill(int64(op.Off)), s.log.sync())
 		}
 	case OpSync:
 		res.Err = s.log.sync()

@@ -65,9 +65,6 @@ func (p *puller) scan(a PullArgs) (bytes []byte, res PullResult, err error) {
 			return bytes, res, err
 		}
 		window.through = 0
-		if last := decodeUnit(units[(n-1)*queueUnit:]); last.message() {
-			window.through = last.log + int64(last.size)
-		}
 		for i := range n {
 			u := decodeUnit(units[i*queueUnit:])
 			if !u.endsBy(int64(a.Limit)) {
@@ -77,9 +74,15 @@ func (p *puller) scan(a PullArgs) (bytes []byte, res PullResult, err error) {
 				if res.Matched >= maxMsgs || (res.Matched > 0 && len(bytes)+int(u.size) > maxBytes) {
 					return bytes, res, nil
 				}
+				if u.log >= window.through {
+					window.through = denseEnd(units[i*queueUnit : n*queueUnit])
+				}
 				r, err := p.record(q, res.Next, u, window)
 				if err != nil {
 					return bytes, res, err
+				}
+				if bytes == nil && len(a.Tags) == 0 {
+					bytes = make([]byte, 0, max(0, min(maxBytes, totalSize(units[i*queueUnit:n*queueUnit]))))
 				}
 				bytes = append(bytes, r.Raw...)
 				res.Matched++

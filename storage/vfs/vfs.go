@@ -58,6 +58,12 @@ type Sparse interface {
 	Written(off, end int64) ([]Range, error)
 }
 
+// Prefiller is a File that syncs faster in blocks that were written before.
+type Prefiller interface {
+	// Prefill may write zeros to [off, end).
+	Prefill(off, end int64) error
+}
+
 // Range is [Off, End) of a file, in bytes.
 type Range struct{ Off, End int64 }
 
