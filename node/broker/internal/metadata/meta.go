@@ -27,7 +27,7 @@ func (md *Tables) ApplyMeta(record []byte, at ha.LogOffset) {
 		return
 	}
 	if md.meta.TopicsVersion != before {
-		md.topicsChanged()
+		md.noteTopicRecord(r.Body)
 	}
 	md.tables.stale = true
 	if md.meta.end == r.End() {

@@ -26,6 +26,7 @@ type Tables struct {
 	held         map[heldKey]heldOffset      // commits at a classic slave; nil where slaves take none
 	groups       groupWishes                 // groups met while the log was not writable (M6)
 	system       map[string]wire.TopicConfig // topics that exist by configuration, see systemTopics
+	topicUpdates []wire.TopicConfigWrapper   // see TakeTopicUpdates
 	topicsGen    uint64                      // rises when the topic table must be registered again
 	javaPending  bool                        // a Java broker left pending messages in this store
 	commitCount  int64

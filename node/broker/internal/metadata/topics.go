@@ -14,7 +14,11 @@ import (
 // replicated topics and those that exist by configuration. A table that another
 // master of the group registered must not look newer than this one's.
 func (md *Tables) TopicTable() wire.TopicConfigWrapper {
-	out := wire.TopicConfigWrapper{DataVersion: md.meta.TopicsVersion, TopicConfigTable: md.AllTopics()}
+	return md.versioned(md.AllTopics())
+}
+
+func (md *Tables) versioned(topics map[string]wire.TopicConfig) wire.TopicConfigWrapper {
+	out := wire.TopicConfigWrapper{DataVersion: md.meta.TopicsVersion, TopicConfigTable: topics}
 	out.DataVersion.StateVersion = max(out.DataVersion.StateVersion, int64(md.log.CurrentEpoch()))
 	return out
 }
@@ -22,6 +26,7 @@ func (md *Tables) TopicTable() wire.TopicConfigWrapper {
 // topicsChanged notes that the table has to be registered again.
 func (md *Tables) topicsChanged() {
 	md.topicsGen++
+	md.topicUpdates = nil
 	md.env.News = true
 }
 

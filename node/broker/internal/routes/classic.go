@@ -17,8 +17,7 @@ func (rg *Registration) epoch() ha.MasterEpoch {
 	return rg.role.Epoch()
 }
 
-func (rg *Registration) topicTable() wire.TopicConfigWrapper {
-	table := rg.metadata.TopicTable()
+func (rg *Registration) encode(table wire.TopicConfigWrapper) []byte {
 	if rg.masterAt != nil {
 		table.DataVersion.StateVersion = 0 // name servers read it as the epoch
 	}
@@ -28,7 +27,7 @@ func (rg *Registration) topicTable() wire.TopicConfigWrapper {
 			table.TopicConfigTable[name] = c
 		}
 	}
-	return table
+	return wire.MarshalBody(wire.RegisterBrokerBody{FilterServerList: []string{}, Topics: table})
 }
 
 // actingMaster is stated in classic mode. A name server that knows no master then takes

@@ -49,6 +49,9 @@ type namesrvConn struct {
 	env.Uplink // next is the next registration when up
 	call       env.Call
 	registered bool // an answer of success is known to this session
+	// takesUpdates is false for RocketMQ's name server, which can be configured to delete
+	// the topics that a registration leaves out.
+	takesUpdates bool
 }
 
 func (n *namesrvs) start(addrs []string) {
@@ -82,6 +85,9 @@ func (rg *Registration) Settle() {
 	if gen := rg.metadata.RegistrationGeneration(); n.built.valid && n.built.generation != gen && rg.listed() {
 		n.hurry()
 	}
+	for _, update := range rg.metadata.TakeTopicUpdates() {
+		rg.registerUpdate(update)
+	}
 	for _, c := range n.conns {
 		if n.leave {
 			continue
@@ -100,17 +106,35 @@ func (rg *Registration) registerWith(c *namesrvConn) {
 	n := &rg.ns
 	c.Next = rg.env.Now.Mono.Add(rg.o.RegisterNameServerPeriod)
 	want := builtBody{true, rg.metadata.RegistrationGeneration(), rg.roleID()}
-	if n.built != want {
+	if n.built != want || n.body == nil {
 		n.built = want
-		n.body = wire.MarshalBody(wire.RegisterBrokerBody{FilterServerList: []string{}, Topics: rg.topicTable()})
+		n.body = rg.encode(rg.metadata.TopicTable())
 	}
+	rg.send(c, n.body)
+}
+
+// registerUpdate sends one changed topic to the name servers that have the rest of the table.
+func (rg *Registration) registerUpdate(update wire.TopicConfigWrapper) {
+	rg.ns.body = nil
+	for _, c := range rg.ns.conns {
+		switch {
+		case !c.Up || rg.ns.leave:
+		case c.takesUpdates && rg.listed() && rg.env.Now.Mono < c.Next:
+			rg.send(c, rg.encode(update))
+		default:
+			c.Next = 0
+		}
+	}
+}
+
+func (rg *Registration) send(c *namesrvConn, body []byte) {
 	c.call.Begin(rg.env.NextOpaque(), c.Session, rg.env.Now.Mono)
 	c.Ask(rg.env.Now.Mono)
 	rg.env.Request(c.Session, c.call.Opaque, wire.ReqRegisterBroker, wire.RegisterBrokerRequest{
 		BrokerName: rg.o.BrokerName, BrokerAddr: rg.o.Address, ClusterName: rg.o.BrokerClusterName, HAServerAddr: rg.o.HAAddress,
-		BrokerID: rg.roleID(), BodyCRC32: int32(crc32.ChecksumIEEE(n.body) & 0x7fffffff),
+		BrokerID: rg.roleID(), BodyCRC32: int32(crc32.ChecksumIEEE(body) & 0x7fffffff),
 		Identity: rg.store.Identity(), MasterEpoch: rg.epoch(), ControllerID: rg.store.BrokerID(), EnableActingMaster: rg.actingMaster(),
-	}, n.body)
+	}, body)
 }
 
 // registerAnswered takes a name server's answer; one that refused is asked again
@@ -122,6 +146,7 @@ func (rg *Registration) registerAnswered(c *namesrvConn, f *wire.Frame) {
 	}
 	c.call.Open = false
 	c.registered = f.Head.Code == wire.CodeSuccess
+	c.takesUpdates = c.registered && f.Head.Language == wire.LanguageGo
 	rg.env.UplinkAnswered(&c.Uplink, f, rg.store.BrokerID(), "namesrvAddr", "name server")
 	rg.learnMaster(f)
 	if !c.registered {
