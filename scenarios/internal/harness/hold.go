@@ -40,7 +40,7 @@ func (j *Judge) offered(e event.Event) {
 	j.holding.proposed[key] = j.Ledger.Acked(e.Group)
 	for _, id := range e.Set {
 		// Over a half-open connection, the join test rests on an incarnation that has ended.
-		if id == e.Broker || !j.holding.detached[replicaID{e.Group, id}] {
+		if id == e.Broker || !j.holding.detached[replicaID{e.Group, id}] && j.truth.up(j.truth.Node(e.Group, id)) {
 			j.Ledger.Proposed(e.Group, id)
 		}
 	}
