@@ -70,4 +70,6 @@ func (m controllerMode) settleUplinks() { m.b.link.Settle() }
 
 func (m controllerMode) uplinksDue() node.Time { return m.b.link.Deadline() }
 
-func (m controllerMode) conditions() []node.Condition { return m.b.authority.Conditions() }
+func (m controllerMode) conditions() []node.Condition {
+	return append(m.b.authority.Conditions(), node.Condition{Name: "inSync", OK: m.b.role.Serving() || m.b.slave.InSync()})
+}

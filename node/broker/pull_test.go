@@ -143,7 +143,7 @@ func TestPullQueueWait(t *testing.T) {
 func TestPullLimits(t *testing.T) {
 	for _, cold := range []bool{false, true} {
 		o := benchOptions()
-		o.MappedFileSizeCommitLog = 8 << 20
+		o.MappedFileSizeCommitLog, o.MaxTransferBytesOnMessageInDisk = 8<<20, 64<<10
 		h := newBench(t, o)
 		h.topic("T", 1)
 		for i := range 50 {

@@ -130,17 +130,16 @@ func TestSendRoles(t *testing.T) {
 }
 
 // TestAutoCreate: the first send makes the topic after its template, in the log
-// before the message, and tells the name servers.
+// before the message.
 func TestAutoCreate(t *testing.T) {
 	h := newBench(t, benchOptions())
-	gen := h.b.metadata.RegistrationGeneration()
 	version := h.b.metadata.TopicTable().DataVersion
 	h.ok(h.send("New", 3, "a", "x"))
 	c, ok := h.b.metadata.Topic("New")
 	if !ok || c.ReadQueueNums != 4 || c.WriteQueueNums != 4 || c.Perm != 6 {
 		t.Fatalf("created %+v", c)
 	}
-	if h.b.metadata.RegistrationGeneration() == gen || h.b.metadata.TopicTable().DataVersion == version {
+	if h.b.metadata.TopicTable().DataVersion == version {
 		t.Error("a new topic does not make the table new")
 	}
 	h.want(h.send("New", 4, "a", "x"), wire.CodeInvalidParameter, "4 queues")

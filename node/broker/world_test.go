@@ -137,7 +137,8 @@ type nameServer struct {
 	masters   map[string]int64 // address → role id last registered
 	epochs    []ha.MasterEpoch
 	registers int
-	refuse    replog.Refusal // the answer to registrations; success at zero
+	topics    map[string]wire.TopicConfig // of the last registration
+	refuse    replog.Refusal              // the answer to registrations; success at zero
 	left      int
 }
 
@@ -622,6 +623,7 @@ func (n *nameServer) receive(s *stream, f *wire.Frame) {
 		n.masters[h.BrokerAddr] = h.BrokerID
 		n.epochs = append(n.epochs, h.MasterEpoch)
 		n.registers++
+		n.topics = body.Topics.TopicConfigTable
 		answer := wire.NewResponse(&f.Head, n.refuse.Code, wire.RegisterBrokerResponse{}, nil)
 		answer.Head.Remark = n.refuse.Remark
 		s.send(true, answer)

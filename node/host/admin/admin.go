@@ -65,7 +65,7 @@ func ListenSecure(addr, phase string, log *slog.Logger, security Security) (*Por
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /livez", p.livez)
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
-		p.probe(w, r, func(c node.Condition) bool { return c.Ready })
+		p.probe(w, r, func(c node.Condition) bool { return c.Ready || r.URL.Query().Has(c.Name) })
 	})
 	mux.HandleFunc("GET /writable", func(w http.ResponseWriter, r *http.Request) {
 		p.probe(w, r, func(c node.Condition) bool { return c.Writable })

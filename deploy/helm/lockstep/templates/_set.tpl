@@ -96,8 +96,8 @@ spec:
             httpGet: {path: /livez, port: {{ .ports.admin }}, scheme: {{ $all.probeScheme }}}
             timeoutSeconds: 5
             failureThreshold: 6
-          readinessProbe:
-            httpGet: {path: /readyz, port: {{ .ports.admin }}, scheme: {{ $all.probeScheme }}}
+          readinessProbe: # a rollout or a drain waits until the last broker has caught up
+            httpGet: {path: "/readyz?inSync", port: {{ .ports.admin }}, scheme: {{ $all.probeScheme }}}
             timeoutSeconds: 3
             periodSeconds: 3
           resources: {{ toJson $own.resources }}

@@ -72,3 +72,6 @@ func (sl *Slave) Inspect() SlaveSnapshot {
 	return SlaveSnapshot{Greeted: u.phase == upGreeted, Started: u.phase == upStarted,
 		Partial: len(u.partial), Begins: u.begins, Reported: u.reported, Promised: u.promised}
 }
+
+// InSync reports whether the master's last frame counted this slave in the SyncStateSet.
+func (sl *Slave) InSync() bool { return sl.up.phase == upStarted && sl.up.member }

@@ -65,6 +65,7 @@ type upstream struct {
 	confirm  ha.LogOffset  // as the master says
 	reported ha.LogOffset  // last acknowledgement sent
 	bytes    int64
+	member   bool // the master counts this slave in the SyncStateSet
 	// promised is the highest end acknowledged in epoch promisedIn: the log is never
 	// cut below it while that epoch lasts (P10).
 	promised   ha.LogOffset
@@ -381,7 +382,7 @@ func (sl *Slave) receive(h *wire.Replica, body []byte) {
 		return
 	}
 	u.confirm = max(u.confirm, h.Confirm)
-	if h.Member {
+	if u.member = h.Member; u.member {
 		sl.memberAgain()
 	}
 	if len(body) == 0 {

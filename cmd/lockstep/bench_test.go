@@ -1,0 +1,19 @@
+package main
+
+import (
+	"strconv"
+	"testing"
+)
+
+func TestBenchReadsWhatItSent(t *testing.T) {
+	base := ports(t, 3)
+	d := launch(t, "standalone", "--data", t.TempDir(), "--namesrv-port", strconv.Itoa(base), "--broker-port", strconv.Itoa(base+1),
+		"--set", "adminPort=-1", "--set", "mappedFileSizeCommitLog=1048576")
+	d.says("ready: name server at 127.0.0.1:")
+	at := "--namesrv=127.0.0.1:" + strconv.Itoa(base)
+	wantCommand(t, 1, "writes a backlog", "bench", "read", at)
+	wantCommand(t, 0, "300 messages", "bench", "send", at, "--count", "300")
+	wantCommand(t, 0, "50 messages", "bench", "latency", at, "--count", "50")
+	wantCommand(t, 0, `"messages":350,`, "bench", "read", at, "--json")
+	wantCommand(t, 64, "use 1 to 20000", "bench", "send", at, "--producers", "0")
+}
