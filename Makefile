@@ -18,11 +18,13 @@ test:
 	$(GO) test ./scenarios/internal/drills ./...
 
 install:
-	$(GO) build -trimpath -ldflags=-s -o "$(DESTDIR)$(PREFIX)/bin/" ./cmd/lockstep ./cmd/drill
-	$(GO) build -trimpath -ldflags=-s -o "$(DESTDIR)$(PREFIX)/bin/lockstep-maelstrom" ./cmd/maelstrom
+	$(GO) build -buildvcs=auto -trimpath -ldflags=-s -o "$(DESTDIR)$(PREFIX)/bin/" ./cmd/lockstep ./cmd/drill
+	$(GO) build -buildvcs=auto -trimpath -ldflags=-s -o "$(DESTDIR)$(PREFIX)/bin/lockstep-maelstrom" ./cmd/maelstrom
 
+# The commit time makes dpkg order the versions correctly.
 dist:
-	"$$(bash .ci/tool goreleaser)" release --snapshot --clean --config deploy/package/goreleaser.yaml
+	VERSION="$(or $(VERSION),$$(git log -1 --format=0.0.0+git%ct.%h))" \
+	  "$$(bash .ci/tool goreleaser)" release --snapshot --clean --config deploy/package/goreleaser.yaml
 
 lint:
 	bash .ci/lint

@@ -3,8 +3,7 @@ version: 2
 project_name: lockstep
 dist: out/dist
 snapshot:
-  # The commit time makes dpkg order snapshots correctly.
-  version_template: "{{ .RawVersion }}+git{{ .CommitTimestamp }}.{{ .ShortCommit }}"
+  version_template: "{{ .Env.VERSION }}"
 
 builds:
   - &build
@@ -14,9 +13,8 @@ builds:
     env: [CGO_ENABLED=0]
     goos: [linux, darwin]
     goarch: [amd64, arm64]
-    flags: [-trimpath]
+    flags: [-trimpath, -buildvcs=true]
     ldflags: [-s]
-    mod_timestamp: "{{ .CommitTimestamp }}"
   - {<<: *build, id: drill, main: ./cmd/drill, binary: drill}
   - {<<: *build, id: maelstrom, main: ./cmd/maelstrom, binary: lockstep-maelstrom}
 
@@ -36,6 +34,7 @@ nfpms:
       - {src: deploy/package/*.conf, dst: /etc/lockstep/, type: config|noreplace}
       - {src: deploy/systemd/*.service, dst: /usr/lib/systemd/system/}
       - {src: deploy/conf/*, dst: /usr/share/lockstep/conf/}
+      - {src: deploy/monitoring/*, dst: /usr/share/lockstep/monitoring/}
       - {src: docs/*, dst: /usr/share/doc/lockstep/}
       - {src: LICENSE, dst: /usr/share/doc/lockstep/copyright}
     scripts:
