@@ -77,15 +77,19 @@ func (c *Controller) electionRisk(rec *Record, win *candidate) string {
 	return risk
 }
 
-// auditElection attaches a record to a switchover, and to an election that enableElectUncleanMaster allows.
+// auditElection attaches a record to a switchover, and to an election that can lose messages.
 func (c *Controller) auditElection(now node.Now, rec *Record, w *watch, e *elect, from *read) command {
-	if ch := e.choose(rec); ch.why == "unclean" {
+	recordLost := !rec.Elected() && rec.Highest > 0
+	if ch := e.choose(rec); ch.why == "unclean" || ch.why == "designated" && recordLost {
 		record := wire.AuditRecord{UnixMillis: now.Wall, User: "controller " + c.o.SelfID}
 		if from != nil && from.elect.DesignateElect {
 			record = c.auditRecord(now, from, wire.Consent{}, "", "")
 		}
 		record.Action, record.Target = "elect", clip(fmt.Sprintf("%s broker %d", rec.Key, ch.winner.life.Broker), maxText)
 		record.Reason, record.Risk = "enableElectUncleanMaster=true", clip(c.electionRisk(rec, ch.winner), maxText)
+		if recordLost {
+			record.Reason = "designated after the group's record was lost"
+		}
 		return c.withAudit(e, record)
 	}
 	if s := w.switchover; s != nil && s.to == e.designated {

@@ -45,7 +45,7 @@ func (t *tool) findControllers() {
 // repeats the request only if it surely had no effect.
 func (t *tool) command(request wire.Frame) (f wire.Frame, err error) {
 	if t.findControllers(); len(t.Controllers()) == 0 {
-		return f, remoting.ErrNoController
+		return f, fmt.Errorf("%w; classic and DLedger groups have none", remoting.ErrNoController)
 	}
 	err = retryFor(t.Timeout, func() (bool, error) {
 		meta, err := t.Leader()
