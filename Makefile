@@ -87,6 +87,8 @@ interop:
 	bash chaos/interop/run -- --restart
 	bash chaos/interop/run --short -- --mode classic --replicas 2 --restart
 	bash chaos/interop/run --short -- --mode dledger
+	bash chaos/interop/run --features rocketmq,mqadmin
+	bash chaos/interop/run --features steady,controller,proxy,classic,dledger
 
 interop-short:
 	bash chaos/interop/run --short

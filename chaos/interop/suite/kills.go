@@ -120,17 +120,22 @@ func (c *cluster) restartMaster(ctx context.Context, signal syscall.Signal) erro
 }
 
 func (c *cluster) checkSet(ctx context.Context) error {
+	metrics, err := c.masterMetrics(ctx)
+	if !regexp.MustCompile(fmt.Sprintf(`broker_sync_state_set_size\S* %d\n`, len(c.brokers))).Match(metrics) {
+		return errors.Join(err, errors.New("a replica is not in sync"))
+	}
+	return err
+}
+
+func (c *cluster) masterMetrics(ctx context.Context) ([]byte, error) {
 	master, err := c.master(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	res, err := (&http.Client{Timeout: 5 * time.Second}).Get("http://" + master.admin + "/metrics")
 	if err != nil {
-		return err
+		return nil, err
 	}
 	metrics, err := io.ReadAll(res.Body)
-	if !regexp.MustCompile(fmt.Sprintf(`broker_sync_state_set_size\S* %d\n`, len(c.brokers))).Match(metrics) {
-		err = errors.Join(err, errors.New("a replica is not in sync"))
-	}
-	return errors.Join(err, res.Body.Close())
+	return metrics, errors.Join(err, res.Body.Close())
 }

@@ -12,7 +12,6 @@ import (
 	"os/signal"
 	"path/filepath"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 )
@@ -20,6 +19,7 @@ import (
 type options struct {
 	bin, data, clients string
 	conf               string
+	features           string
 	layouts            bool
 	gaps               bool
 	short              bool
@@ -49,6 +49,7 @@ func main() {
 	flag.BoolVar(&o.short, "short", false, "kill the master early, and leave out the orderly hand-over")
 	flag.BoolVar(&o.layouts, "layouts", false, "run RocketMQ's five sample layouts instead of lockstep up")
 	flag.StringVar(&o.conf, "conf", "", "with --layouts: absolute path of a RocketMQ distribution's conf folder, whose files are used")
+	flag.StringVar(&o.features, "features", "", "run these instead, separated by commas: rocketmq, steady, controller, proxy, classic, dledger, mqadmin")
 	flag.BoolVar(&o.gaps, "gaps", false, "only measure the outage of a plain producer and consumer")
 	flag.IntVar(&o.kills.count, "kills", 0, "kill the victim so many times and measure the gaps, instead of the failover scenario")
 	flag.StringVar(&o.kills.victim, "victim", "master", "with --kills: master, sidecar (a proxy) or balanced (one of two proxies)")
@@ -70,6 +71,9 @@ func run(o options) (err error) {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
+	if o.features != "" {
+		return runFeatures(ctx, o)
+	}
 	if o.layouts {
 		return runLayouts(ctx, o)
 	}
@@ -128,16 +132,11 @@ func run(o options) (err error) {
 // each runs do for all clients in parallel.
 func (s *suite) each(do func(context.Context, *client) error) func(context.Context) error {
 	return func(ctx context.Context) error {
-		errs := make([]error, len(s.clients))
-		var wg sync.WaitGroup
-		for i, c := range s.clients {
-			wg.Go(func() {
-				if err := do(ctx, c); err != nil {
-					errs[i] = fmt.Errorf("%s: %w", c.name, err)
-				}
-			})
-		}
-		wg.Wait()
-		return errors.Join(errs...)
+		return inParallel(s.clients, func(c *client) error {
+			if err := do(ctx, c); err != nil {
+				return fmt.Errorf("%s: %w", c.name, err)
+			}
+			return nil
+		})
 	}
 }

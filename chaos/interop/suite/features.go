@@ -1,0 +1,205 @@
+package main
+
+import (
+	"context"
+	"embed"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"lockstep/chaos/interop/javamq"
+)
+
+// expectations holds each application's results, which RocketMQ and Lockstep must both give, and the mqadmin script.
+//
+//go:embed testdata/*.txt
+var expectations embed.FS
+
+var (
+	javaFeatures = application{"java-features", "Features"}
+	springShop   = application{"spring", "shop.Shop"}
+	goFeatures   = application{"go-features", ""}
+)
+
+// featureKeys configure both products. The applications rely on the delay levels.
+var featureKeys = []string{"messageDelayLevel=1s 2s 3s 4s 5s 12s", "transactionTimeOut=1000", "transactionCheckInterval=2000", "transactionCheckMax=200",
+	"enablePropertyFilter=true", "traceTopicEnable=true", "recallMessageEnable=true"}
+
+const featureLimit = 8 * time.Minute
+
+// featureRun is a scenario on a cluster of its own.
+type featureRun struct {
+	up  []string
+	run func(context.Context, options, *cluster) error
+}
+
+var featureRuns = map[string]featureRun{
+	"steady":     {nil, func(ctx context.Context, o options, c *cluster) error { return runApplications(ctx, o, c.namesrv) }},
+	"controller": {nil, featuresAcrossKill},
+	"proxy":      {[]string{"--proxies", "1"}, featuresAcrossKill},
+	"classic":    {[]string{"--mode", "classic", "--replicas", "2", "--restart"}, featuresAcrossKill},
+	"dledger":    {[]string{"--mode", "dledger"}, featuresAcrossKill},
+	"mqadmin":    {[]string{"--restart"}, runMqadminScript},
+}
+
+// runFeatures runs the named scenarios in parallel.
+func runFeatures(ctx context.Context, o options) error {
+	ctx, cancel := context.WithTimeout(ctx, featureLimit)
+	defer cancel()
+	names := strings.Split(o.features, ",")
+	if slices.Contains(names, "rocketmq") {
+		if _, err := javamq.Classpath(ctx); err != nil {
+			return err
+		}
+		if err := javamq.Isolate(); err != nil {
+			return err
+		}
+	}
+	return inParallel(names, func(name string) (err error) {
+		own, start := o, time.Now()
+		own.data = filepath.Join(o.data, name)
+		switch r, known := featureRuns[name]; {
+		case name == "rocketmq":
+			err = onRocketMQ(ctx, own)
+		case known:
+			err = r.onLockstep(ctx, own)
+		default:
+			err = errors.New("no such scenario: see --help")
+		}
+		if err != nil {
+			return fmt.Errorf("features, %s: %w", name, err)
+		}
+		fmt.Printf("PASS  features, %s (%.0f s)\n", name, time.Since(start).Seconds())
+		return nil
+	})
+}
+
+func inParallel[T comparable](items []T, do func(T) error) error {
+	errs := make([]error, len(items))
+	var wg sync.WaitGroup
+	for i, item := range items {
+		wg.Go(func() { errs[i] = do(item) })
+	}
+	wg.Wait()
+	return errors.Join(errs...)
+}
+
+// choosingPorts lets one cluster start at a time, so that no two pick the same free ports.
+var choosingPorts sync.Mutex
+
+func onRocketMQ(ctx context.Context, o options) error {
+	const namesrvPort = "29876" // away from the ports of "lockstep up"
+	namesrv := "127.0.0.1:" + namesrvPort
+	for _, spec := range []javamq.Spec{
+		{Kind: javamq.NameServer, Home: filepath.Join(o.data, "namesrv"), Properties: []string{"listenPort=" + namesrvPort}},
+		{Kind: javamq.Broker, Home: filepath.Join(o.data, "broker"), Properties: slices.Concat(featureKeys,
+			[]string{"namesrvAddr=" + namesrv, "listenPort=30911", "brokerClusterName=LocalCluster", "brokerFastFailureEnable=false", "mappedFileSizeCommitLog=67108864"})},
+	} {
+		d, err := javamq.Start(ctx, spec)
+		if err != nil {
+			return err
+		}
+		defer d.Kill()
+	}
+	return runApplications(ctx, o, namesrv)
+}
+
+func (r featureRun) onLockstep(ctx context.Context, o options) (err error) {
+	ctx, abort := context.WithCancelCause(ctx)
+	defer abort(nil)
+	args := slices.Concat([]string{"up", "--data", filepath.Join(o.data, "cluster")}, r.up, o.up)
+	for _, key := range featureKeys {
+		args = append(args, "--set", key)
+	}
+	if err := os.MkdirAll(o.data, 0o750); err != nil {
+		return err
+	}
+	var c cluster
+	choosingPorts.Lock()
+	if c.process, err = startProcess(exec.Command(filepath.Join(o.bin, "lockstep"), args...), filepath.Join(o.data, "up"), abort); err == nil {
+		defer c.stop(syscall.SIGTERM)
+		err = await(ctx, c.discover)
+	}
+	choosingPorts.Unlock()
+	if err != nil {
+		return err
+	}
+	return r.run(ctx, o, &c)
+}
+
+// runApplications runs every application, without a fault.
+func runApplications(ctx context.Context, o options, namesrv string) error {
+	admin, err := startMqadmin(ctx, o, namesrv)
+	if err != nil {
+		return err
+	}
+	defer admin.kill()
+	for _, topic := range []string{"ShopOrders", "ShopQuotes", "GoOrders"} {
+		if err := admin.play(ctx, "? updateTopic -c LocalCluster -r 1 -w 1 -t "+topic+"\nsuccess\n? topicRoute -t "+topic+"\nqueueDatas\n"); err != nil {
+			return err
+		}
+	}
+	return inParallel([]application{javaFeatures, springShop, goFeatures}, func(a application) error {
+		return a.check(ctx, o, namesrv, func() error { return nil })
+	})
+}
+
+var pendingGauges = regexp.MustCompile(`(?m)^\w*broker_(timers_pending|transactions_open)\S* [1-9]`)
+
+func featuresAcrossKill(ctx context.Context, o options, c *cluster) error {
+	return javaFeatures.check(ctx, o, c.namesrv, func() error {
+		if metrics, err := c.masterMetrics(ctx); err != nil || len(pendingGauges.FindAll(metrics, -1)) != 2 {
+			return errors.Join(err, errors.New("the master lacks a pending timer or an open transaction"))
+		}
+		return c.killMaster(ctx)
+	})
+}
+
+// check runs an application and compares its results, the lines that begin with "= ", in any order.
+func (a application) check(ctx context.Context, o options, namesrv string, whilePending func() error) error {
+	p, err := a.start(ctx, o, namesrv)
+	if err != nil {
+		return err
+	}
+	defer p.kill()
+	out, paused := p.readUntil("pending")
+	if paused {
+		if err := whilePending(); err != nil {
+			return err
+		}
+		if _, err := fmt.Fprintln(p.input); err != nil {
+			return err
+		}
+		rest, _ := p.readUntil("pending")
+		out += rest
+	}
+	want, err := expectations.ReadFile("testdata/" + a.built + ".txt")
+	if err := errors.Join(err, p.wait()); err != nil {
+		return err
+	}
+	return compareResults(out, string(want))
+}
+
+func compareResults(out, want string) (err error) {
+	missing := slices.Collect(strings.Lines(want))
+	for line := range strings.Lines(out) {
+		result, isResult := strings.CutPrefix(line, "= ")
+		if i := slices.Index(missing, result); isResult && i >= 0 {
+			missing = slices.Delete(missing, i, i+1)
+		} else if isResult {
+			err = errors.Join(err, errors.New("unexpected: "+strings.TrimSpace(result)))
+		}
+	}
+	for _, result := range missing {
+		err = errors.Join(err, errors.New("missing: "+strings.TrimSpace(result)))
+	}
+	return err
+}
