@@ -107,7 +107,7 @@ func arrangeVariant(d *Drill, seed, turn uint64, o RunOptions) (*Setup, *prng.So
 // follow takes the options of a plan as they are: what they contradict is not drawn.
 func (s *Setup) follow(p *sim.Plan) error {
 	s.World, s.Daemons = sim.DefaultOptions(), nil // a plan names what differs
-	s.Proxies = 0
+	s.Proxies, s.PendingRate = 0, 0
 	for _, x := range p.Settings {
 		if err := s.Apply(x.Name, x.Value); err != nil {
 			return err
@@ -152,6 +152,7 @@ func (s *Setup) Validate() error {
 		{"controllers", s.Controllers, s.leastControllers(), maxControllers},
 		{"namesrvs", s.Namesrvs, 1, maxNamesrvs},
 		{"proxies", s.Proxies, 0, maxProxies},
+		{pendingOption, s.PendingRate, 0, 100},
 		{"queues", s.Queues, 1, maxQueues},
 		{"clients", s.Clients, minClients, maxClients},
 		{"rate", s.Rate, 1, maxRate},

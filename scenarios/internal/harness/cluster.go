@@ -73,6 +73,7 @@ func (r *Run) build() {
 		}})
 	}
 	r.watchOffsets()
+	r.addPendingLoad()
 	if r.Drill.Begin != nil {
 		r.Drill.Begin(r)
 	}

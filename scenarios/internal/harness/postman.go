@@ -16,7 +16,9 @@ const PostmanNode = "x1"
 // Postman is a node that sends frames of a drill's making: copies of what others
 // sent, late, twice or in another order, and forgeries. It keeps no protocol.
 type Postman struct {
-	wake   func() // makes the world look at the postman at once
+	wake   func()                           // makes the world look at the postman at once
+	serve  func(addr string, f *wire.Frame) // takes requests; may be nil
+	closes []node.SessionID
 	seen   node.Time
 	lines  []*line
 	dials  uint64
@@ -64,6 +66,15 @@ func (p *Postman) line(addr string) *line {
 	return p.lines[len(p.lines)-1]
 }
 
+// hangUp closes the connection to an address and drops what was not sent.
+func (p *Postman) hangUp(addr string) {
+	if l := p.line(addr); l.session != 0 {
+		p.closes = append(p.closes, l.session)
+		*l = line{addr: addr}
+		p.wake()
+	}
+}
+
 func (p *Postman) of(s node.SessionID) *line {
 	for _, l := range p.lines {
 		if l.session == s {
@@ -88,7 +99,10 @@ func (p *Postman) SessionDown(_ node.Now, s node.SessionID, _ string) {
 }
 
 // Receive hands an answer to who waits for it.
-func (p *Postman) Receive(_ node.Now, _ node.SessionID, f *wire.Frame) {
+func (p *Postman) Receive(_ node.Now, s node.SessionID, f *wire.Frame) {
+	if l := p.of(s); l != nil && p.serve != nil && !f.Head.Response() {
+		p.serve(l.addr, f)
+	}
 	if answer := p.awaits[f.Head.Opaque]; answer != nil && f.Head.Response() {
 		delete(p.awaits, f.Head.Opaque)
 		answer(f)
@@ -98,6 +112,7 @@ func (p *Postman) Receive(_ node.Now, _ node.SessionID, f *wire.Frame) {
 // Settle dials and sends.
 func (p *Postman) Settle(now node.Now, fx *node.Effects) {
 	p.seen = now.Mono
+	fx.Closes, p.closes = append(fx.Closes, p.closes...), nil
 	for _, l := range p.lines {
 		switch {
 		case len(l.letters) == 0:

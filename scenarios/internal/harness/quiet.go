@@ -122,6 +122,11 @@ func (r *Run) unsettledGroup(g int) string {
 	if s := r.behind(g); s != "" {
 		return s
 	}
+	if g == 0 && r.Pending != nil {
+		if s := r.Pending.unsettled(m); s != "" {
+			return s
+		}
+	}
 	return r.underived(g)
 }
 

@@ -45,6 +45,7 @@ type Run struct {
 	raftDisks   []raftDisk            // of each controller
 	states      sync.Map              // by type, see State
 	Post        *Postman              // of drills that send frames of their own
+	Pending     *PendingLoad          // nil unless Setup.PendingRate is set
 	Sends       []SendEnded           // how sends ended, of drills that ask
 	Victim      ha.BrokerID           // the broker that the drill is about,
 	VictimNode  string                // and its node
@@ -197,6 +198,9 @@ func (r *Run) act() {
 	if !r.Drill.Down && !r.recover() {
 		return
 	}
+	if r.Pending != nil && !r.Pending.drain() {
+		return
+	}
 	r.Load.Stopped = true
 	r.quiesce()
 }
@@ -291,6 +295,9 @@ func (r *Run) judge() {
 	}
 	for g := range r.Setup.Groups {
 		r.finalOf(GroupName(g))
+	}
+	if r.Pending != nil {
+		r.Findings = append(r.Findings, r.Pending.judge()...)
 	}
 	r.explainResends()
 	r.Judge.Ledger.Heard(r.Load.Ops)

@@ -39,6 +39,7 @@ type Setup struct {
 	Replicas    int // per group, 2, 3 or 5; in some random worlds 1
 	Controllers int // 1, 3 or 5
 	Namesrvs    int // 1–3
+	PendingRate int // delayed and transactional messages a second; see UsePending
 	Proxies     int // between clients and the cluster; 0 for none
 
 	All     bool // allAckInSyncStateSet
@@ -210,6 +211,7 @@ func (s *Setup) Options() []Option {
 	}
 	out = slices.DeleteFunc(out, func(o Option) bool { return o == Option{"zones", "0"} || o == Option{variantOption, ""} })
 	out = slices.DeleteFunc(out, func(o Option) bool { return o == Option{denseOption, "false"} || o == Option{"keepReserve", "false"} })
+	out = slices.DeleteFunc(out, func(o Option) bool { return o == Option{pendingOption, "0"} })
 	usual := sim.DefaultOptions()
 	known := usual.Settings()
 	for i, x := range s.World.Settings() {
@@ -322,6 +324,6 @@ func (s *Setup) fields() []field {
 		boolField("codecInLoop", &s.CodecInLoop), boolField(denseOption, &s.Dense), boolField("keepReserve", &s.KeepReserve), boolField("linger", &s.Linger), boolField("checkAll", &s.CheckAll),
 		boolField("watchAll", &s.WatchAll), boolField("skew", &s.Skew), boolField("wildClocks", &s.Wild), boolField("pebble", &s.Pebble),
 		timeField(FaultPhaseOption, &s.FaultPhase, time.Millisecond),
-		intField("proxies", &s.Proxies),
+		intField("proxies", &s.Proxies), intField(pendingOption, &s.PendingRate),
 	}
 }

@@ -46,7 +46,7 @@ var randomWorld = &harness.Drill{
 	Faults: randomFaults,
 	Least:  checker.Activity{Before: 10, After: 10},
 	Rare: []string{"log cut", "set change refused", "confirm frozen", "lease expired", "nobody electable", "elected from the retained",
-		"elected when all were back", "disk replaced", "rebuild needed", liveMark},
+		"elected when all were back", "disk replaced", "rebuild needed", liveMark, harness.PendingJudged, harness.Moved},
 	Assertions: []harness.Assertion{
 		steps.NoLoss,
 		{Name: "loss is the ledger's", Text: "what is lost is exactly what policy and faults allow", Check: func(r *harness.Run) string {
@@ -86,6 +86,7 @@ const randomChaos = 60 * time.Second
 func randomSetup(rnd *prng.Source, s *harness.Setup) {
 	s.Mode = drawMode(*rnd)
 	drawAccess(*rnd, s)
+	drawPending(*rnd, s)
 	if rnd.Chance(1, 4) {
 		s.World = sim.DrawOptions(rnd.Uint64())
 	}
