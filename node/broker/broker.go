@@ -131,6 +131,9 @@ var _ node.Machine = (*Broker)(nil)
 func (b *Broker) SessionUp(now node.Now, s node.SessionID, p node.Peer) {
 	b.env.Begin(now)
 	b.env.News = true
+	if p.Link != wire.Remoting {
+		b.pending.ReplicaConnected()
+	}
 	switch {
 	case s&node.Dialled == 0 && p.Link == wire.Remoting:
 		b.env.Adopt(s, env.SessionClient)

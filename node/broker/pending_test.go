@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -153,7 +154,8 @@ func TestRecall(t *testing.T) {
 	}
 	h.want(h.call(wire.ReqRecallMessage, &wire.RecallRequest{Topic: "U", RecallHandle: kept.SendOK.RecallHandle}, nil), wire.CodeIllegalOperation, "topic")
 	h.want(h.call(wire.ReqRecallMessage, &wire.RecallRequest{Topic: "T", RecallHandle: "?"}, nil), wire.CodeIllegalOperation, "invalid")
-	h.pass(6 * time.Second)
+	h.ok(h.recall(h.sendWith("last", "TIMER_DELAY_SEC", "6"))) // its time passes while nothing is pending
+	h.pass(7 * time.Second)
 	h.want(h.recall(kept), wire.CodeIllegalOperation, "has passed")
 	h.wantQueue("T", "kept")
 	h.follow()
@@ -288,5 +290,32 @@ func TestJavaPendingIsTakenOverOnce(t *testing.T) {
 	h.wantQueue("T", "level", "timer")
 	if n := h.b.pending.Count(storage.HalfQueue); n != 1 {
 		t.Errorf("%d open transactions, want 1", n)
+	}
+}
+
+func TestFullDiskRecoversDespiteAFarTimer(t *testing.T) {
+	for _, watermark := range []Percent{0, 50} {
+		h := smallDiskBench(t, func(o *Options) { o.DiskSpaceWarningLevelRatio, o.FileReservedTime = watermark, time.Minute })
+		h.raiseLevel()
+		h.ok(h.call(wire.ReqSendMessage, sendHeader("Far", 0, props("TIMER_DELAY_SEC", "300")), []byte("m")))
+		h.want(h.sendUntilRefused(500), wire.CodeServiceNotAvailable, "the disk is full")
+		h.pass(2 * time.Minute)
+		h.ok(h.send("T", 0, "a", "room"))
+		h.pass(3 * time.Minute)
+		h.wantQueue("Far", "m")
+	}
+}
+
+func TestDamagedQueueEntryKeepsTheDueTime(t *testing.T) {
+	for at := range int64(20) {
+		h := newPendingBench(t, benchOptions())
+		h.ok(h.sendWith("m", "TIMER_DELAY_SEC", "5"))
+		h.restart(true, h.b.o)
+		file, err := h.fs.Open("consumequeue/" + storage.PendingTopic + "/0/00000000000000000000")
+		must(err)
+		_, err = file.WriteAt([]byte{0x55}, at)
+		must(errors.Join(err, file.Close()))
+		h.lead()
+		h.wantDueIn("T", 5*time.Second)
 	}
 }

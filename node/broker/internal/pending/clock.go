@@ -13,7 +13,8 @@ type Millis = metadata.Millis
 
 const (
 	// stampInterval is how often a master logs the clock while messages are pending.
-	stampInterval Millis = 2000
+	// It exceeds the default tailIdleMillis, so an idle broker still frees its memory.
+	stampInterval Millis = 10_000
 	// wallStep is the jump of the wall clock that is logged at once.
 	wallStep Millis = 20
 	// rounding is what two readings in whole milliseconds can overstate.

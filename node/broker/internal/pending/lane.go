@@ -101,7 +101,6 @@ func (l *lane) load() {
 // unreadable, reading the message itself repairs them or reports the damage.
 func (l *lane) loadCold(first Seq) {
 	l.loading = true
-	l.schedule = slices.Grow(l.schedule, max(0, int(l.count())-len(l.schedule)))
 	args := storage.PullArgs{Topic: l.key.Topic, Queue: l.key.ID, Offset: int64(first), MaxMsgs: indexChunk}
 	l.store.log.Read(storage.Op{Kind: storage.OpEntries, Pull: args}, func(_ node.Now, r storage.Result) {
 		if l.loading = false; len(r.Entries) == 0 {
@@ -120,14 +119,13 @@ func (l *lane) loadCold(first Seq) {
 
 // compact frees the memory of messages that have ended.
 func (l *lane) compact() {
-	const slack = 1024
-	if cap(l.schedule) <= slack || int64(cap(l.schedule)) <= 3*l.count()+slack {
+	if spare := len(l.schedule.pages) - 1; spare <= 0 || int64(spare*pageItems) <= 2*l.count() {
 		return
 	}
 	old, b := l.schedule, l.backlog()
-	l.schedule = make(schedule, 0, l.count())
-	for _, it := range old {
-		if b.Has(it.seq) {
+	l.schedule = schedule{}
+	for i := range old.len {
+		if it := *old.at(i); b.Has(it.seq) {
 			l.schedule.push(it)
 		}
 	}
@@ -139,7 +137,7 @@ func (l *lane) hasRoom() bool {
 }
 
 func (l *lane) takeDue() {
-	for now := l.store.Now(); len(l.schedule) > 0 && l.schedule[0].due <= now && l.hasRoom(); {
+	for now := l.store.Now(); l.schedule.len > 0 && l.schedule.at(0).due <= now && l.hasRoom(); {
 		if it := l.schedule.pop(); l.has(it.seq) {
 			l.begin(&job{item: it})
 		}
@@ -243,8 +241,8 @@ func (l *lane) postpone(it item, by time.Duration) {
 }
 
 func (l *lane) deadline() node.Time {
-	if len(l.schedule) == 0 {
+	if l.schedule.len == 0 {
 		return node.Never
 	}
-	return l.store.clock.when(l.schedule[0].due)
+	return l.store.clock.when(l.schedule.at(0).due)
 }

@@ -73,8 +73,8 @@ func (l *lane) candidate(q *Query) (Seq, bool) {
 		return q.Seq, direct
 	}
 	l.load()
-	for _, it := range l.schedule {
-		if it.mayHave(q.Ticket) && untried(it.seq) {
+	for i := range l.schedule.len {
+		if it := l.schedule.at(i); it.mayHave(q.Ticket) && untried(it.seq) {
 			return it.seq, true
 		}
 	}

@@ -31,30 +31,39 @@ func (it item) before(other item) bool {
 	return it.due < other.due || it.due == other.due && it.seq < other.seq
 }
 
-// schedule is a binary min-heap. container/heap would allocate for each item.
-type schedule []item
+// schedule is a binary min-heap in pages, so that growing never copies it.
+type schedule struct {
+	pages []*[pageItems]item
+	len   int
+}
+
+const pageItems = 1024
+
+func (s *schedule) at(i int) *item { return &s.pages[i/pageItems][i%pageItems] }
 
 func (s *schedule) push(it item) {
-	h := append(*s, it)
-	for i := len(h) - 1; i > 0 && h[i].before(h[(i-1)/2]); i = (i - 1) / 2 {
-		h[i], h[(i-1)/2] = h[(i-1)/2], h[i]
+	if s.len == len(s.pages)*pageItems {
+		s.pages = append(s.pages, new([pageItems]item))
 	}
-	*s = h
+	i := s.len
+	for s.len++; i > 0 && it.before(*s.at((i - 1) / 2)); i = (i - 1) / 2 {
+		*s.at(i) = *s.at((i - 1) / 2)
+	}
+	*s.at(i) = it
 }
 
 func (s *schedule) pop() item {
-	h := *s
-	first := h[0]
-	h[0], h = h[len(h)-1], h[:len(h)-1]
-	for i, child := 0, 1; child < len(h); i, child = child, 2*child+1 {
-		if child+1 < len(h) && h[child+1].before(h[child]) {
+	s.len--
+	first, last, i := *s.at(0), *s.at(s.len), 0
+	for child := 1; child < s.len; i, child = child, 2*child+1 {
+		if child+1 < s.len && s.at(child+1).before(*s.at(child)) {
 			child++
 		}
-		if !h[child].before(h[i]) {
+		if !s.at(child).before(last) {
 			break
 		}
-		h[i], h[child] = h[child], h[i]
+		*s.at(i) = *s.at(child)
 	}
-	*s = h
+	*s.at(i) = last
 	return first
 }

@@ -107,8 +107,15 @@ func (s *Store) Hold(held *Message) (commitlog.Placed, *replog.Refusal) {
 	}
 	s.follow()
 	s.stamp()
-	s.term.idle = false
+	s.term.idle, s.term.wake = false, node.Never
 	return s.log.Append(s.env.Now, p), nil
+}
+
+// ReplicaConnected makes a stamp due: the replica cannot know the age of those that it missed.
+func (s *Store) ReplicaConnected() {
+	if s.term != nil {
+		s.term.stamped = false
+	}
 }
 
 func (s *Store) stamp() {
@@ -186,7 +193,7 @@ func (s *Store) wakeAt(at node.Time) {
 
 // Deadline is when the next message or stamp is due.
 func (s *Store) Deadline() node.Time {
-	if s.term == nil {
+	if s.term == nil || s.term.idle {
 		return node.Never
 	}
 	return s.term.wake

@@ -18,7 +18,7 @@ const (
 
 func newTicket(due Millis, seq Seq) Ticket {
 	payload := uint64(min(due, maxDue))<<serialBits | uint64(seq)%(1<<serialBits)
-	const prime = 2039 // below 1<<checkBits; any change within one byte alters the remainder
+	const prime = 2039 // below 1<<checkBits; any flipped bit alters the remainder
 	return Ticket(payload<<checkBits | (payload%prime + 1))
 }
 

@@ -1,0 +1,38 @@
+package pending
+
+import (
+	"testing"
+
+	"pgregory.net/rapid"
+)
+
+func TestScheduleOrdersByDueThenSeq(t *testing.T) {
+	const n = 3*pageItems + 7
+	var s schedule
+	for seq := range Seq(n) {
+		s.push(item{due: Millis(seq * 7919 % 101), seq: seq})
+	}
+	last := s.pop()
+	for range n - 1 {
+		next := s.pop()
+		if !last.before(next) {
+			t.Fatalf("%+v came before %+v", last, next)
+		}
+		last = next
+	}
+}
+
+func TestTicketDetectsAFlippedBit(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		due := Millis(rapid.Int64Range(0, maxDue).Draw(t, "due"))
+		ticket := newTicket(due, Seq(rapid.Int64Min(0).Draw(t, "seq")))
+		if !ticket.Valid() || ticket.Due() != due {
+			t.Fatalf("ticket %x: valid %v, due %d", ticket, ticket.Valid(), ticket.Due())
+		}
+		for bit := range 64 {
+			if (ticket ^ 1<<bit).Valid() {
+				t.Fatalf("ticket %x is valid with bit %d flipped", ticket, bit)
+			}
+		}
+	})
+}
