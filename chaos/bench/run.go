@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -68,7 +69,7 @@ func sendName(flush, load string) string {
 }
 
 // Names are all rows that Run can make.
-func Names() []string { return append(loadNames(), failoverNames()...) }
+func Names() []string { return slices.Concat(loadNames(), failoverNames(), timerNames()) }
 
 // loadNames are the rows of a cluster without faults.
 func loadNames() []string {
@@ -100,6 +101,9 @@ func Run(ctx context.Context, o Options) error {
 	}
 	if err := o.failovers(ctx); err != nil {
 		return fmt.Errorf("failover: %w", err)
+	}
+	if err := o.timers(ctx); err != nil {
+		return fmt.Errorf("timers: %w", err)
 	}
 	if o.Wanted(dledgerName) {
 		return o.compareModes(ctx)
