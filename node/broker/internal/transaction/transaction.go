@@ -108,7 +108,7 @@ func (t *Service) end(s node.SessionID, f *wire.Frame, h *wire.EndTransactionReq
 		case why != nil:
 			t.env.Reject(s, f, why.Code, why.Remark)
 			return
-		case !mayPublish(f, m.Topic):
+		case !acl.May(f.Caller, acl.Pub, m.Topic): // older clients name no topic in code 37
 			t.env.Reject(s, f, wire.CodeNoPermission, "ending a transaction needs the right to publish to its topic")
 			return
 		case h.CommitOrRollback == wire.TransactionCommit:
@@ -123,12 +123,6 @@ func (t *Service) end(s node.SessionID, f *wire.Frame, h *wire.EndTransactionReq
 		}
 	}
 	t.store.Find(q)
-}
-
-// mayPublish checks the right on the stored topic: older clients name none in code 37.
-func mayPublish(f *wire.Frame, topic string) bool {
-	asked := wire.Frame{Caller: f.Caller, Head: wire.Head{Code: f.Head.Code, Ext: wire.Ext{{Key: "topic", Value: topic}}}}
-	return acl.Holds(&asked, acl.Topic("topic", acl.Pub))
 }
 
 // mismatch says why a request is not about m, or "". The id counts too, because after a
