@@ -166,9 +166,9 @@ func TestToolsDuringWarmUp(t *testing.T) {
 		waiting := launch(t, append(tool, "-n", addr, "-t", "early")...)
 		waiting.says(`waiting for a route to topic "early"`)
 	}
-	launch(t, "broker", "-n", addr, "-c", write(t, local, fmt.Sprint("listenPort=", port+1), "brokerName=lone", "brokerIP1=127.0.0.1",
+	launch(t, "broker", "-n", addr, "-c", write(t, local, fmt.Sprint("listenPort=", port+1), "brokerName=lone.example", "brokerIP1=127.0.0.1",
 		"mappedFileSizeCommitLog=65536", "storePathRootDir="+t.TempDir()))
-	for _, args := range [][]string{{"admin", "doctor", "--wait", "50s"}, {"send", "-t", "fresh", "x"}} {
+	for _, args := range [][]string{{"admin", "doctor", "--wait", "50s"}, {"admin", "probe"}, {"send", "-t", "fresh", "x"}} {
 		if r := command(t, append(args, "-n", addr)...); r.code != 0 {
 			t.Fatalf("%v: %+v", args, r)
 		}

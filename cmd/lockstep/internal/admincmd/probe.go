@@ -17,6 +17,9 @@ import (
 
 func init() { register(newProbe) }
 
+// fallbackProbeTopic serves a group without a topic of its name, such as one named after a host.
+const fallbackProbeTopic = "BenchmarkTest"
+
 type probeResult struct {
 	Group      string        `json:"brokerGroup"`
 	Master     string        `json:"master"`
@@ -57,7 +60,11 @@ func (s *scope) probe(c *survey.Cluster, topic string) (results []probeResult, f
 	masters, failed := s.selected(c)
 	for _, m := range masters {
 		r := probeResult{Group: m.group, Master: m.addr}
-		if err := r.roundTrip(m.client, cmp.Or(topic, m.group)); err != nil {
+		err := r.roundTrip(m.client, cmp.Or(topic, m.group))
+		if topic == "" && (remoting.HasCode(err, wire.CodeInvalidParameter) || remoting.HasCode(err, wire.CodeTopicNotExist)) {
+			err = r.roundTrip(m.client, fallbackProbeTopic)
+		}
+		if err != nil {
 			r.Error, failed = err.Error(), errors.New("the probe failed: lockstep admin doctor may name the cause")
 		}
 		results = append(results, r)
