@@ -82,7 +82,7 @@ func loadNames() []string {
 			}
 		}
 	}
-	return append(out, proxyName, dledgerName)
+	return append(out, proxyName, secureName, dledgerName)
 }
 
 // Run starts the daemons and the baseline and measures every wanted row.
@@ -90,7 +90,7 @@ func Run(ctx context.Context, o Options) error {
 	for _, flush := range []string{syncFlush, asyncFlush} {
 		wanted := false
 		for _, n := range loadNames() {
-			wanted = wanted || o.Wanted(n) && n != dledgerName && strings.HasPrefix(n, "async.") == (flush == asyncFlush)
+			wanted = wanted || o.Wanted(n) && n != dledgerName && n != secureName && strings.HasPrefix(n, "async.") == (flush == asyncFlush)
 		}
 		if !wanted {
 			continue
@@ -104,6 +104,11 @@ func Run(ctx context.Context, o Options) error {
 	}
 	if err := o.timers(ctx); err != nil {
 		return fmt.Errorf("timers: %w", err)
+	}
+	if o.Wanted(secureName) {
+		if err := o.compareSecurity(ctx); err != nil {
+			return fmt.Errorf("%s: %w", secureName, err)
+		}
 	}
 	if o.Wanted(dledgerName) {
 		return o.compareModes(ctx)

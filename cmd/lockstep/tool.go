@@ -46,6 +46,7 @@ type session struct {
 	node     *host.Node
 	outcomes *outcomes
 	ctx      context.Context
+	denied   <-chan error
 }
 
 // connect runs a client machine until the returned function is called.
@@ -63,13 +64,14 @@ func connect(ctx context.Context, log *slog.Logger, r *remoting.Client, adjust f
 		return nil, nil, refused(err)
 	}
 	app := &outcomes{list: make(chan client.Outcome, maxOutcomes)}
-	n, err := r.StartHost(host.Options{Name: "client", Machine: m, App: app, Log: log})
+	denied := make(chan error, 1)
+	n, err := r.StartHost(host.Options{Name: "client", Machine: m, App: app, Log: log, OnDeliver: remoting.WatchDenials(denied)})
 	if err != nil {
 		return nil, nil, err
 	}
 	ctx, release := signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM)
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout+answerGrace)
-	return &session{r, n, app, ctx}, func() {
+	return &session{r, n, app, ctx, denied}, func() {
 		defer release()
 		defer cancel()
 		n.Stop()
@@ -101,6 +103,8 @@ func (s *session) next() (client.Outcome, error) {
 	select {
 	case o := <-s.outcomes.list:
 		return o, nil
+	case err := <-s.denied:
+		return client.Outcome{}, err
 	case <-s.ctx.Done():
 		return client.Outcome{}, s.ctx.Err()
 	}
@@ -188,7 +192,7 @@ func send(w io.Writer, s *session, m client.Message, keys string, bodies []strin
 		}
 		var o client.Outcome
 		if o, err = s.next(); err != nil {
-			return fmt.Errorf("no outcome of the send: %w", err)
+			return fmt.Errorf("the send did not finish: %w", err)
 		}
 		if o.Status != client.Done {
 			bad++
@@ -199,7 +203,7 @@ func send(w io.Writer, s *session, m client.Message, keys string, bodies []strin
 	}
 	if bad > 0 {
 		_, err := s.remote.WithTimeout(routeTime).Route(m.Topic)
-		if remoting.Unsupported(err) {
+		if remoting.Unsupported(err) || errors.Is(err, remoting.ErrMaybeTLS) {
 			return fmt.Errorf("%d of %d messages were not acknowledged: %w", bad, len(bodies), err)
 		}
 		return fmt.Errorf("%d of %d messages were not acknowledged", bad, len(bodies))
@@ -267,6 +271,9 @@ func consume(w io.Writer, s *session, sub client.Subscription, count int) error 
 	}
 	for got := 0; count == 0 || got < count; {
 		o, err := s.next()
+		if remoting.HasCode(err, wire.CodeNoPermission) {
+			return err
+		}
 		if err != nil {
 			return s.ended(sub.Topic, got, count)
 		}

@@ -196,7 +196,11 @@ func (s *summary) announce() {
 		}
 	}
 	if s.page != nil {
-		startWeb(s.out, s.page, &remoting.Client{Namesrv: namesrvs, Controller: strings.Join(s.plan.Addrs("controller", false), ";"), Timeout: webTimeout})
+		client := &remoting.Client{Namesrv: namesrvs, Controller: strings.Join(s.plan.Addrs("controller", false), ";"), Timeout: webTimeout}
+		if s.plan.Secure {
+			client.Credentials = remoting.CredentialsAt(new(s.plan.Secrets().Credentials()))
+		}
+		startWeb(s.out, s.page, client)
 	}
 	status := fmt.Sprintf("  %s status --namesrv '%s'\n", program.Call("lockstep"), namesrvs)
 	entry, kind := s.plan.ClientAddrs(), "Name servers"

@@ -24,7 +24,8 @@ func newWeb() *cobra.Command {
 	c := &cobra.Command{Use: "web", Short: "Serve a live, read-only status page", Long: `Serve a live, read-only page of a cluster: groups, roles, lag, elections, topics and
 consumer lag. /status.json has the same data.
 
-The page has no login. Keep it on loopback, or behind a reverse proxy that has one.`, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+With credentials, viewers log in with the same keys. Without them the page has no login:
+keep it on loopback, or behind a reverse proxy that has one.`, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 		if len(client.Namesrvs()) == 0 {
 			return remoting.ErrNoNamesrv
 		}
@@ -37,7 +38,7 @@ The page has no login. Keep it on loopback, or behind a reverse proxy that has o
 		}
 		ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGINT, syscall.SIGTERM)
 		defer stop()
-		announceWeb(cmd.OutOrStdout(), ln)
+		announceWeb(cmd.OutOrStdout(), ln, &client)
 		return web.Serve(ctx, ln, &client)
 	}}
 	client.Flags(c.Flags(), webTimeout)
@@ -56,13 +57,15 @@ func listenWeb(flag, addr string) (ln net.Listener, err error) {
 	return ln, nil
 }
 
-func announceWeb(out io.Writer, ln net.Listener) {
-	_, _ = fmt.Fprintf(out, "Status page: http://%s/\n", ln.Addr()) // nobody may be reading
+func announceWeb(out io.Writer, ln net.Listener, client *remoting.Client) {
+	if access, err := web.AccessOf(ln, client); err == nil { // web.Serve reports the error
+		_, _ = fmt.Fprintln(out, "Status page:", access.Link(ln.Addr())) // nobody may be reading
+	}
 }
 
 // startWeb serves the page of lockstep up until the process ends.
 func startWeb(out io.Writer, ln net.Listener, client *remoting.Client) {
-	announceWeb(out, ln)
+	announceWeb(out, ln, client)
 	go func() {
 		err := web.Serve(context.Background(), ln, client)
 		_, _ = fmt.Fprintln(out, "the status page has stopped:", err) // nobody may be reading

@@ -130,7 +130,7 @@ func (c *Controller) accepted(r *read, k wire.Consent, record *wire.AuditRecord,
 func (c *Controller) mayLoseData(r *read) bool {
 	ok := acl.Holds(r.frame, acl.DataLoss)
 	if !ok {
-		c.refuse(r.session, r.frame, wire.CodeNoPermission, "this action can lose data, and user %s lacks the right to that", acl.UserName(r.frame))
+		c.refuse(r.session, r.frame, wire.CodeNoPermission, "this action can lose data, and user %s lacks the right to that (clusterPerm: LoseData in aclFile)", acl.UserName(r.frame))
 	}
 	return ok
 }

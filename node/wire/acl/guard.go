@@ -172,10 +172,13 @@ func (s *session) authenticate(f *wire.Frame, p *Policy, replicated Users) error
 	return nil
 }
 
+// DeniedRemark starts the text of every refusal.
+const DeniedRemark = "access denied"
+
 // Remark is the text of a refusal.
 func (g *Guard[S]) Remark(id S, err error) string {
 	if addr := g.Addr(id); addr != "" {
-		return "access denied for " + addr + ": " + err.Error()
+		return DeniedRemark + " for " + addr + ": " + err.Error()
 	}
-	return "access denied: " + err.Error()
+	return DeniedRemark + ": " + err.Error()
 }

@@ -209,6 +209,9 @@ func (r *Run) bootBroker(g, b int) func(l sim.Life) (node.Machine, sim.Doer, err
 		if err != nil {
 			return nil, nil, err
 		}
+		if r.Drill.Booted != nil {
+			r.Drill.Booted(m)
+		}
 		return m, store, nil
 	}
 }

@@ -42,6 +42,8 @@ type Drill struct {
 	// Begin prepares a run whose world is built and not yet started: what actions of
 	// the plan do, more nodes, observers.
 	Begin func(r *Run)
+	// Booted sees each new broker before its first fact.
+	Booted func(b *broker.Broker)
 	// Broker and Controller adjust the configuration of one life of a node, Node how a
 	// node is added to the world.
 	Broker     func(r *Run, l sim.Life, o *broker.Options)

@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"syscall"
 
@@ -35,7 +36,12 @@ type Credentials struct {
 // credentialsFlag adds --credentials. No flag takes a secret, because ps shows arguments.
 func (c *Client) credentialsFlag(flags *pflag.FlagSet) {
 	path := flags.String("credentials", "", "YAML `FILE` with accessKey, secretKey and, for TLS, caFile (default from LOCKSTEP_CREDENTIALS,\nor LOCKSTEP_ACCESS_KEY, LOCKSTEP_SECRET_KEY and LOCKSTEP_CA_FILE)")
-	c.Credentials = sync.OnceValues(func() (Credentials, error) {
+	c.Credentials = CredentialsAt(path)
+}
+
+// CredentialsAt loads the credentials at their first use, after the flags were parsed.
+func CredentialsAt(path *string) func() (Credentials, error) {
+	return sync.OnceValues(func() (Credentials, error) {
 		loaded, err := LoadCredentials(*path)
 		if err != nil {
 			return loaded, UsageError("credentials: " + err.Error())
@@ -155,10 +161,26 @@ func (c *Client) StartHost(o host.Options) (*host.Node, error) {
 	return host.Start(o)
 }
 
+// WatchDenials returns a host's OnDeliver that reports denied access, which a client machine
+// would retry in silence.
+func WatchDenials(denied chan<- error) func(node.SessionID, *wire.Frame) {
+	return func(_ node.SessionID, f *wire.Frame) {
+		if f.Head.Code == wire.CodeNoPermission && strings.HasPrefix(f.Head.Remark, acl.DeniedRemark) {
+			select {
+			case denied <- &ResponseError{f.Head.Code, f.Head.Remark}:
+			default: // one is enough
+			}
+		}
+	}
+}
+
+// ErrMaybeTLS is the hint that explainClose adds.
+var ErrMaybeTLS = errors.New("if the server enforces TLS, give --credentials with a caFile")
+
 // explainClose adds the likely cause when a server closes a plaintext connection at once.
 func (c *Conn) explainClose(err error) error {
 	if c.opaque == 1 && !mtls.Encrypted(c.conn) && (errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)) {
-		return fmt.Errorf("%w (if the server enforces TLS, give --credentials with a caFile)", err)
+		return fmt.Errorf("%w (%w)", err, ErrMaybeTLS)
 	}
 	return err
 }

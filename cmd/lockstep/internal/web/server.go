@@ -40,6 +40,11 @@ func Serve(ctx context.Context, ln net.Listener, client *remoting.Client) error 
 	addr, _ := ln.Addr().(*net.TCPAddr)
 	server := &http.Server{Handler: handler(latest.Load, addr != nil && addr.IP.IsLoopback()),
 		ReadTimeout: httpTimeout, WriteTimeout: httpTimeout, IdleTimeout: time.Minute, MaxHeaderBytes: 16 << 10}
+	access, err := AccessOf(ln, client)
+	if err != nil {
+		return errors.Join(err, ln.Close())
+	}
+	ln = access.protect(server, ln)
 	ended, template := make(chan error, 1), page.New(content)
 	for v := (view{}); ; {
 		v.update(survey.Take(client, v.Cluster), time.Now())

@@ -10,6 +10,7 @@ import (
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
 )
 
 // ServeUpdateConfig answers code 25. The change goes into the log, so it holds for the whole group.
@@ -21,6 +22,8 @@ func (ad *Service) ServeUpdateConfig(now node.Now, s node.SessionID, f *wire.Fra
 		ad.env.Reject(s, f, wire.CodeNoPermission, err.Error())
 	case err != nil:
 		ad.env.Reject(s, f, wire.CodeInvalidParameter, err.Error())
+	case state.Overrides.ChangesRetention(next) && !acl.Holds(f, acl.DataLoss):
+		ad.env.Reject(s, f, wire.CodeNoPermission, "a change of retention can delete messages: it needs LoseData on the cluster")
 	case r != nil:
 		ad.env.Reject(s, f, r.Code, r.Remark+"; a configuration change needs a writable master")
 	case ad.log.GroupLevel() < feature.ConfigOverrides:

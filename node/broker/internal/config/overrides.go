@@ -79,3 +79,9 @@ func (v Overrides) Update(o Options, text []byte) (Overrides, error) {
 	}
 	return Values(&o, slices.DeleteFunc(slices.Clone(RuntimeKeys), func(key string) bool { return !changes.Has(key) })), nil
 }
+
+// ChangesRetention reports whether next differs from v in a key that can delete messages.
+func (v Overrides) ChangesRetention(next Overrides) bool {
+	before, after := v.file(), next.file()
+	return slices.ContainsFunc([]string{"fileReservedTime", "diskMaxUsedSpaceRatio"}, func(key string) bool { return before.Value(key) != after.Value(key) })
+}

@@ -34,7 +34,7 @@ func (cs *Service) ServeHeartbeat(now node.Now, s node.SessionID, f *wire.Frame)
 		cs.env.Reject(s, f, r.Code, r.Remark)
 		return
 	}
-	m := member{clientID: p.data.ClientID, session: s, addr: p.addr, language: f.Head.Language,
+	m := member{clientID: p.data.ClientID, session: s, addr: p.addr, caller: f.Caller, language: f.Head.Language,
 		version: f.Head.Version, seen: now.Mono, fingerprint: p.data.HeartbeatFingerprint}
 	subChange := p.data.HeartbeatFingerprint == 0
 	for i := range p.data.ConsumerDataSet {

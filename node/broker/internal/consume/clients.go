@@ -39,6 +39,7 @@ type member struct {
 	clientID    string
 	session     node.SessionID
 	addr        string
+	caller      wire.Caller // of the last heartbeat
 	language    string
 	version     int32
 	seen        node.Time // last heartbeat

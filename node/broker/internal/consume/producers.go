@@ -1,13 +1,22 @@
 package consume
 
-import "lockstep/node"
+import (
+	"lockstep/node"
+	"lockstep/node/wire/acl"
+)
 
 // ProducerSession returns the connection of a producer in a group. Successive turns choose
-// its members in rotation.
-func (cs *Service) ProducerSession(group string, turn uint64) (node.SessionID, bool) {
+// its members in rotation. Anyone can join a group, so the member must have Pub on the topic.
+func (cs *Service) ProducerSession(group, topic string, turn uint64) (node.SessionID, bool) {
 	g := cs.clients.producers[group]
-	if g == nil || len(g.members) == 0 {
+	if g == nil {
 		return 0, false
 	}
-	return g.members[turn%uint64(len(g.members))].session, true
+	n := uint64(len(g.members))
+	for i := range n {
+		if m := &g.members[(turn+i)%n]; acl.May(m.caller, acl.Pub, topic) {
+			return m.session, true
+		}
+	}
+	return 0, false
 }

@@ -13,6 +13,7 @@ import (
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
 	"lockstep/storage"
 )
 
@@ -273,7 +274,7 @@ func (r *viewRead) answer(cs *Service, record []byte) {
 	if reason == "" {
 		reason = rec.Verify(r.at, storage.PropCRCPresent)
 	}
-	if reason != "" || rec.End() > cs.log.Confirm() {
+	if reason != "" || rec.End() > cs.log.Confirm() || rec.Overruns() || !acl.MayRead(&r.frame, string(rec.Topic)) {
 		cs.env.Reject(r.session, &r.frame, wire.CodeSystemError, noMessageAt(int64(r.at)))
 		return
 	}

@@ -12,6 +12,7 @@ import (
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/replog"
 	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
 	"lockstep/storage"
 )
 
@@ -87,7 +88,8 @@ func (r *sendBack) notFound() *replog.Refusal {
 // store appends the copy of record and queues the answer. The caller admitted.
 func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
 	original, reason := storage.DecodeRecord(record)
-	if reason != "" || original.Verify(ha.LogOffset(r.header.Offset), storage.PropCRCPresent) != "" || !consumable(string(original.Topic)) {
+	if reason != "" || original.Verify(ha.LogOffset(r.header.Offset), storage.PropCRCPresent) != "" || !consumable(string(original.Topic)) ||
+		original.Overruns() || !acl.MayRead(&r.frame, string(original.Topic)) {
 		r.refuse(pr, r.notFound())
 		return
 	}

@@ -26,7 +26,7 @@ func (t *Service) Due(m *pending.Message) pending.Outcome {
 	if int(m.Tries) >= t.o.TransactionCheckMax {
 		return t.discard(m)
 	}
-	s, connected := t.producers.ProducerSession(m.Get(propGroup), uint64(m.Seq)+uint64(m.Tries))
+	s, connected := t.producers.ProducerSession(m.Get(propGroup), m.Topic, uint64(m.Seq)+uint64(m.Tries))
 	if !connected && t.store.Now()-m.Ticket.Due() < pending.Millis(producerWait.Milliseconds()) {
 		return pending.Outcome{Again: min(producerPoll, t.o.TransactionCheckInterval)}
 	}

@@ -7,7 +7,7 @@ import (
 
 // Producers is what this package needs of the connected clients.
 type Producers interface {
-	ProducerSession(group string, turn uint64) (node.SessionID, bool)
+	ProducerSession(group, topic string, turn uint64) (node.SessionID, bool)
 }
 
 // Timers delays a committed message that asks for it.
