@@ -18,21 +18,21 @@ var _ = add(
 		Drills: []string{"D4"},
 	},
 	Mutant{
-		Name: "hold-ignored-by-leader",
+		Name: "hold-ignored-by-leader", Rule: "feature levels",
 		Why:  "a leader with holdFeatureLevel raises the level, which ends the rollback",
 		File: "node/controller/levels.go",
 		Old:  "v.RaftID == c.raftID && !c.o.HoldFeatureLevel", New: "v.RaftID == c.raftID",
 		Drills: []string{"D1"},
 	},
 	Mutant{
-		Name: "removal-costs-quorum",
+		Name: "removal-costs-quorum", Rule: "membership",
 		Why:  "a controller is removed although the rest have no majority",
 		File: "node/controller/members.go",
 		Old:  "case 2*live <= total:", New: "case total == 0:",
 		Drills: []string{"D5"},
 	},
 	Mutant{
-		Name: "added-leader-refused",
+		Name: "added-leader-refused", Rule: "membership",
 		Why:  "a controller that missed an addition refuses the new leader and never catches up",
 		File: "node/controller/peers.go",
 		Old:  "\tc.learnPeer(h)\n", New: "",
@@ -60,7 +60,7 @@ var _ = add(
 		Drills: []string{"D6", "D8"},
 	},
 	Mutant{
-		Name: "loss-without-reason",
+		Name: "loss-without-reason", Rule: "audit",
 		Why:  "an action that loses data is accepted without a reason",
 		File: "node/controller/audit.go",
 		Old:  "|| strings.TrimSpace(k.Reason) == \"\"", New: "&& strings.TrimSpace(k.Reason) == \"\"",
