@@ -149,7 +149,7 @@ func (g *Group) assess() {
 			g.Master = b
 		}
 	}
-	if leader == nil && g.record.Blocked != "" {
+	if g.record.Blocked != "" {
 		g.Reason += "; the controllers say: " + g.record.Blocked
 	}
 }
