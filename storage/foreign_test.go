@@ -49,7 +49,7 @@ func (j *javaStore) add(n int) {
 		b := make([]byte, p.Size())
 		j.wall += 10
 		p.Place(b, int64(len(j.stored)), ha.LogOffset(len(j.log)), j.wall)
-		u := unit{log: int64(len(j.log)), size: int32(len(b)), tag: TagHash([]byte("t1"))}
+		u := unit{log: int64(len(j.log)), size: int32(len(b)), tag: TagHash([]byte{'t', d.Body[0]})}
 		j.units = u.append(j.units)
 		j.log, j.stored = append(j.log, b...), append(j.stored, b)
 	}

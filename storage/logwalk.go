@@ -2,6 +2,7 @@ package storage
 
 import (
 	"errors"
+	"io"
 
 	"lockstep/storage/vfs"
 )
@@ -35,8 +36,11 @@ func (r *logReader) skipDamage(off, stop int64) int64 {
 	stop = min(stop, off-off%r.log.size+r.log.size)
 	t := tail{end: off, later: -1}
 	for ; off < stop; off += vfs.PageSize {
-		if err := t.lookAt(r, off, min(stop, off+vfs.PageSize+headOverlap)); err == nil && t.later >= 0 {
+		switch err := t.lookAt(r, off, min(stop, off+vfs.PageSize+headOverlap)); {
+		case err == nil && t.later >= 0:
 			return t.later
+		case errors.Is(err, ErrMissingSegment), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, ErrRange):
+			return stop
 		}
 	}
 	return stop

@@ -122,7 +122,7 @@ not restart automatically after 64 and 70.`,
 		c.GroupID = "daemons"
 		root.AddCommand(failing(c))
 	}
-	for _, c := range []*cobra.Command{newUp(l), newSend(l), newConsume(l), newStatus(), newWeb(), benchcmd.New(failing), admincmd.New()} {
+	for _, c := range []*cobra.Command{newUp(l), newSend(l), newConsume(l), newStatus(), newWeb(), benchcmd.New(failing), admincmd.New(), admincmd.NewStore()} {
 		c.GroupID = "tools"
 		root.AddCommand(failing(c))
 	}

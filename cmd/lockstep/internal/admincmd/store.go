@@ -1,0 +1,134 @@
+package admincmd
+
+import (
+	"bufio"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"lockstep/cmd/lockstep/internal/remoting"
+	"lockstep/internal/ha"
+	"lockstep/storage"
+	"lockstep/storage/vfs"
+)
+
+// dumpPageRows is how many rows of a dump are aligned and printed together.
+const dumpPageRows = 1000
+
+// storeTool holds the flags of lockstep store.
+type storeTool struct {
+	tool
+	queueFileBytes int64
+	topic          string
+	from, limit    uint64
+}
+
+// NewStore returns the store command, which works on the files of a stopped broker.
+func NewStore() *cobra.Command {
+	t := &storeTool{}
+	verify := t.command("verify", "Check the log, the consume queues and the key index; exit 1 on damage", t.verify)
+	rebuild := t.command("rebuild", "Rebuild the consume queues and the key index; never changes the log", t.rebuild)
+	for _, c := range []*cobra.Command{verify, rebuild} {
+		c.Flags().Int64Var(&t.queueFileBytes, "queue-file-size", 0, "mappedFileSizeConsumeQueue (default: that of the existing files, else 6000000)")
+	}
+	dump := t.command("dump", "Print the log's records; with --json, one object a line with the whole body", t.dump)
+	dump.Flags().StringVarP(&t.topic, "topic", "t", "", "only this topic")
+	dump.Flags().Uint64Var(&t.from, "from", 0, "first log offset")
+	dump.Flags().Uint64Var(&t.limit, "limit", 0, "stop after so many records (default: all)")
+	c := parent("store", "Verify, dump or rebuild the store of a stopped broker", verify, dump, rebuild)
+	c.PersistentFlags().BoolVar(&t.json, "json", false, "print JSON instead of tables")
+	return c
+}
+
+func (t *storeTool) command(name, short string, run func(*cobra.Command, *storage.Offline) error) *cobra.Command {
+	return &cobra.Command{Use: name + " DIR", Short: short, Long: short + ".\n\nDIR is the broker's storePathRootDir. A store in use is refused.",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) != 1 || args[0] == "" {
+				return remoting.UsageError("give one directory: the broker's storePathRootDir")
+			}
+			fsys := vfs.OS(args[0])
+			if log, err := filepath.EvalSymlinks(filepath.Join(args[0], "commitlog")); err == nil { // storePathCommitLog
+				fsys = vfs.OSWithMount(args[0], "commitlog", log)
+			}
+			store, err := storage.OpenOffline(fsys, t.queueFileBytes)
+			if err != nil {
+				return remoting.UsageError(args[0] + ": " + err.Error())
+			}
+			return errors.Join(run(cmd, store), store.Close())
+		}}
+}
+
+func (t *storeTool) verify(cmd *cobra.Command, store *storage.Offline) error {
+	r, err := store.Verify()
+	if err != nil {
+		return err
+	}
+	text := newTable("PART", "FINDINGS", "CHECKED")
+	text.row("log", number(r.Damaged[storage.PartLog]), fmt.Sprintf("%d records, offsets %d to %d", r.Records, r.MinOffset, r.EndOffset))
+	text.row("queue", number(r.Damaged[storage.PartQueue]), fmt.Sprintf("%d correct entries in %d queues", r.QueueEntries, r.Queues))
+	text.row("index", number(r.Damaged[storage.PartIndex]), fmt.Sprintf("%d files", r.IndexFiles))
+	text.row("state", number(r.Damaged[storage.PartState]), "identity, checkpoint and marks")
+	if r.TornBytes > 0 || r.StaleEntries > 0 || !r.CleanStop {
+		text.row(fmt.Sprintf("The last stop was not clean. The next start cuts %d torn bytes and fixes %d queue entries.", r.TornBytes, r.StaleEntries))
+	}
+	if len(r.Findings) == 0 {
+		text.row("No damage found.")
+	} else {
+		text.row()
+		text.row("PART", "FILE", "BYTE", "PROBLEM")
+	}
+	for _, f := range r.Findings {
+		if f.More > 0 {
+			f.Reason += fmt.Sprintf(", and %d more entries", f.More)
+		}
+		text.row(string(f.Part), f.File, number(f.Byte), f.Reason)
+	}
+	err = show(cmd, &t.tool, r, text)
+	if r.Damaged[storage.PartLog] > 0 {
+		err = errors.Join(err, errors.New("the log is damaged: copy these segments from another replica, or move the store away while a healthy replica is master"))
+	}
+	if r.Damaged[storage.PartState] > 0 {
+		err = errors.Join(err, errors.New("the store's state is damaged: check the disk, and move the store away while a healthy replica is master"))
+	}
+	if r.Damaged[storage.PartQueue]+r.Damaged[storage.PartIndex] > 0 {
+		err = errors.Join(err, errors.New("derived data is damaged: run `lockstep store rebuild`"))
+	}
+	return err
+}
+
+func (t *storeTool) rebuild(cmd *cobra.Command, store *storage.Offline) error {
+	r, err := store.Rebuild()
+	if err != nil {
+		return err
+	}
+	text := newTable("records read", number(r.Records))
+	text.row("queue entries rewritten", number(r.QueueEntries))
+	text.row("queue file size", number(r.QueueFileBytes))
+	text.row("index files written", number(r.IndexFiles))
+	return show(cmd, &t.tool, r, text)
+}
+
+func (t *storeTool) dump(cmd *cobra.Command, store *storage.Offline) (err error) {
+	out := bufio.NewWriter(cmd.OutOrStdout())
+	lines, page, count := json.NewEncoder(out), newMessageTable("LOG OFFSET"), uint64(0)
+	damage := store.Records(ha.LogOffset(min(t.from, math.MaxInt64)), func(r *storage.Record) bool {
+		if t.topic != "" && string(r.Topic) != t.topic {
+			return true
+		}
+		m := messageOf(r)
+		if count++; t.json {
+			err = lines.Encode(m)
+		} else if m.addTo(page, number(m.LogOffset)); count%dumpPageRows == 0 {
+			err, page = show(cmd, &t.tool, count, page), &table{}
+		}
+		return err == nil && count != t.limit
+	})
+	if !t.json && err == nil {
+		err = show(cmd, &t.tool, count, page)
+	}
+	return errors.Join(err, out.Flush(), damage)
+}

@@ -1,0 +1,125 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"testing"
+
+	"lockstep/storage/vfs"
+)
+
+// indexedStore has 120 messages in A/0, of which the first segment's have expired.
+func indexedStore(t *testing.T) (*vfs.Mem, *appender) {
+	fsys := vfs.NewMem(vfs.MemOptions{})
+	a := openStore(t, fsys, testOptions(1))
+	a.append(message("Expired", 0, "x"))
+	for i := range 120 {
+		a.append(keyed(fmt.Sprint(i), 500))
+	}
+	a.sync()
+	a.file()
+	a.rec.Min = logOff(a.must(Op{Kind: OpExpire, Off: testSegment}).Offset)
+	a.indexAll()
+	return fsys, a
+}
+
+func verifyStore(t *testing.T, fsys vfs.FS) Report {
+	t.Helper()
+	o, err := OpenOffline(fsys, 0)
+	succeed(t, err)
+	r, err := o.Verify()
+	succeed(t, errors.Join(err, o.Close()))
+	return r
+}
+
+func TestOfflineVerifyAndRebuild(t *testing.T) {
+	whole, a := indexedStore(t)
+	if _, err := OpenOffline(whole, 0); !errors.Is(err, ErrInUse) {
+		t.Fatalf("a store in use: %v", err)
+	}
+	live := records(t, a.readLog(), testSegment, testSegment)
+	a.stop()
+	queueFile := func(i int64) string { return segmentName(queueDir("A", 0), i*16*queueUnit) }
+	faults := map[string]func(*vfs.Mem, string){
+		"flipped": func(m *vfs.Mem, name string) { flipByte(t, m, name, 15*queueUnit-25) },
+		"removed": func(m *vfs.Mem, name string) { succeed(t, removeDurably(m, name)) },
+		"short":   func(m *vfs.Mem, name string) { succeed(t, vfs.WriteAtomic(m, name, make([]byte, 30))) },
+	}
+	for _, c := range []struct {
+		part   Part
+		file   string
+		faults []string
+	}{
+		{PartLog, segmentName(dirCommitLog, testSegment), []string{"flipped", "removed", "short"}},
+		{PartLog, segmentName(dirCommitLog, 4*testSegment), []string{"flipped", "removed", "short"}},
+		{PartQueue, queueFile(1), []string{"flipped", "removed", "short"}},
+		{PartQueue, queueFile(3), []string{"flipped", "removed", "short"}},
+		{PartQueue, nameQueues, []string{"short"}},
+		{PartIndex, segmentName(dirKeyIndex, testSegment), []string{"short"}},
+		{PartState, nameBoot, []string{"short"}},
+	} {
+		for _, fault := range c.faults {
+			t.Run(c.file+" "+fault, func(t *testing.T) {
+				fsys := whole.Clone()
+				faults[fault](fsys, c.file)
+				if r := verifyStore(t, fsys); len(r.Damaged) != 1 || r.Findings[0].Part != c.part || r.Findings[0].File != c.file {
+					t.Fatalf("%+v", r)
+				}
+				o, err := OpenOffline(fsys, 0)
+				succeed(t, err)
+				_, err = o.Rebuild()
+				succeed(t, o.Close())
+				fsys.Crash(vfs.PowerLoss, vfs.KeepNothing)
+				derived := c.part == PartQueue || c.part == PartIndex
+				if r := verifyStore(t, fsys); (err != nil) != (c.part == PartLog) || (len(r.Findings) == 0) != derived {
+					t.Fatalf("rebuild: %v; then %+v", err, r)
+				}
+				if !derived {
+					return
+				}
+				b := openStore(t, fsys, testOptions(2))
+				if !b.rec.Clean || b.next[queueKey{"Expired", 0}] != 1 || len(b.pullAll("A", 0, b.end)) != len(live) {
+					t.Fatalf("after the rebuild: %+v", b.rec)
+				}
+			})
+		}
+	}
+}
+
+func TestOfflineTellsACrashFromDamage(t *testing.T) {
+	fsys, a := indexedStore(t)
+	a.append(keyed("unfiled", 10))
+	end := a.end
+	a.must(Op{Kind: OpAppend, Off: end, Data: [][]byte{a.build(keyed("torn", 200))[0][:150]}, Sync: true})
+	fsys.Crash(vfs.PowerLoss, vfs.KeepNothing)
+	if r := verifyStore(t, fsys); len(r.Findings) > 0 || r.CleanStop || r.EndOffset != end || r.TornBytes != 150 || r.StaleEntries != 1 {
+		t.Fatalf("%+v", r)
+	}
+}
+
+func TestOfflineReadsAJavaStore(t *testing.T) {
+	j := newJavaStore(t)
+	j.add(100)
+	j.write(true, 100)
+	if r := verifyStore(t, j.fsys); len(r.Findings) > 0 || r.Records != 100 || r.QueueEntries != 100 {
+		t.Fatalf("%+v", r)
+	}
+}
+
+func TestScrubRepairsEveryByteOfAnEntry(t *testing.T) {
+	fsys, a := indexedStore(t)
+	for i := range queueUnit {
+		flipUnit(t, fsys, testOptions(1), queueDir("A", 0), int64(100+i), i, 0x10)
+	}
+	flipByte(t, fsys, segmentName(dirKeyIndex, testSegment), 100)
+	repaired := 0
+	for at := logOff(0); at < a.end; {
+		r := a.must(Op{Kind: OpScrub, Off: at, Dispatched: a.end, Max: 5000})
+		at, repaired = logOff(r.Offset), repaired+r.Scrub.Repaired
+	}
+	a.indexAll()
+	a.stop()
+	if r := verifyStore(t, fsys); repaired != queueUnit+1 || len(r.Findings) > 0 || r.IndexFiles != 3 {
+		t.Fatalf("%d repairs, then %+v", repaired, r)
+	}
+}

@@ -1,0 +1,143 @@
+package storage
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+
+	"lockstep/internal/ha"
+	"lockstep/storage/vfs"
+)
+
+// Part names a kind of file in a store.
+type Part string
+
+// The parts. Queues and the index are derived from the log.
+const (
+	PartLog   Part = "log"
+	PartQueue Part = "queue"
+	PartIndex Part = "index"
+	PartState Part = "state" // identity, checkpoint and marks
+)
+
+// MaxFindings bounds the findings that a Report lists for each part.
+const MaxFindings = 1000
+
+// Finding is damage in one file.
+type Finding struct {
+	Part   Part   `json:"part"`
+	File   string `json:"file"`
+	Byte   int64  `json:"byte"`
+	Reason string `json:"reason"`
+	// More counts further damaged entries of the same consume queue file.
+	More int64 `json:"more,omitempty"`
+}
+
+// Report is the outcome of Offline.Verify.
+type Report struct {
+	CleanStop    bool         `json:"cleanStop"`
+	MinOffset    ha.LogOffset `json:"minOffset"`
+	EndOffset    ha.LogOffset `json:"endOffset"`
+	Records      int64        `json:"records"`
+	Queues       int          `json:"queues"`
+	QueueEntries int64        `json:"queueEntries"`
+	IndexFiles   int          `json:"indexFiles"`
+	// TornBytes and StaleEntries are what a crash leaves: an incomplete last write, and consume
+	// queue entries behind the last checkpoint that are missing or wrong. A start fixes both.
+	TornBytes    int64 `json:"tornBytes"`
+	StaleEntries int64 `json:"staleEntries"`
+	// Damaged counts the findings by part, listed or not.
+	Damaged  map[Part]int `json:"damaged"`
+	Findings []Finding    `json:"findings"`
+}
+
+func (r *Report) add(part Part, d *DamageError) (listed bool) {
+	if r.Damaged[part]++; r.Damaged[part] > MaxFindings {
+		return false
+	}
+	r.Findings = append(r.Findings, Finding{Part: part, File: d.File, Byte: d.Offset, Reason: d.Reason})
+	return true
+}
+
+func (r *Report) addError(part Part, file string, err error) {
+	if d, ok := errors.AsType[*DamageError](err); ok {
+		r.add(part, d)
+	} else if err != nil {
+		r.add(part, &DamageError{File: file, Reason: err.Error()})
+	}
+}
+
+// Verify checks every record, its consume queue entry, the key index and the store's state
+// files. It changes nothing. Damage is in the report and is no error.
+func (o *Offline) Verify() (Report, error) {
+	for _, name := range []string{nameCut, nameReset} {
+		if found, err := vfs.Exists(o.fsys, name); found || err != nil {
+			return Report{}, cmp.Or(err, fmt.Errorf("%s marks an interrupted truncation: start the broker once to finish it", name))
+		}
+	}
+	queues, err := o.loadQueues()
+	if err != nil {
+		return Report{}, err
+	}
+	log := o.reader.log
+	for _, s := range log.segs {
+		_ = log.dropCache(s.base, s.base+log.size) // best effort
+	}
+	r := Report{CleanStop: o.clean, MinOffset: logOff(log.min), Queues: len(queues.snapshot()), Damaged: map[Part]int{}, Findings: []Finding{}}
+	units, listed := unitChecker{puller: &puller{queues: queues, reader: o.reader}}, map[string]int{}
+	end, torn := o.scan(log.min, func(f *Found) bool {
+		if f.Kind != FoundRecord {
+			return true
+		}
+		r.Records++
+		switch bad := units.check(f); {
+		case bad == nil:
+			r.QueueEntries++
+		case int64(f.Record.End()) > o.queued:
+			r.StaleEntries++
+		case listed[bad.File] > 0:
+			r.Findings[listed[bad.File]-1].More++
+		case r.add(PartQueue, &bad.DamageError):
+			listed[bad.File] = len(r.Findings)
+		}
+		return true
+	}, func(d *DamageError) { r.add(PartLog, d) })
+	r.EndOffset, r.TornBytes = logOff(end), torn
+	o.verifyState(&r)
+	err = errors.Join(o.verifyIndex(&r), queues.handles.close())
+	return r, err
+}
+
+func (o *Offline) verifyIndex(r *Report) error {
+	names, err := listDir(o.fsys, dirKeyIndex)
+	for _, name := range names {
+		if from, ok := parseSegmentName(name); ok {
+			run := keyRun{from: from}
+			r.IndexFiles++
+			r.addError(PartIndex, run.fileName(), run.withFile(o.fsys, run.verify))
+		}
+	}
+	return err
+}
+
+func (o *Offline) verifyState(r *Report) {
+	for _, kind := range []string{"store", "boot", "epoch", "clean", "mode", "vote", "classic"} {
+		name := dirLockstep + "/" + kind
+		_, _, err := readSide(o.fsys, name, kind)
+		r.addError(PartState, name, err)
+	}
+	if _, state, _ := readFloor(o.fsys); state == floorDamaged {
+		r.addError(PartState, nameFloor, errors.New("checksums of both slots differ"))
+	}
+	if reason := readMark(o.fsys, nameSuspect, "suspect"); reason != "" {
+		r.addError(PartState, nameSuspect, errors.New("the broker marked its disk as failed: "+reason))
+	}
+	if text, err := vfs.ReadFile(o.fsys, NameIdentity); err == nil {
+		_, _, _, _, err = DecodeIdentity(text)
+		r.addError(PartState, NameIdentity, err)
+	}
+	if text, err := vfs.ReadFile(o.fsys, nameQueues); err == nil {
+		_, err = decodeQueueList(text)
+		r.addError(PartQueue, nameQueues, err)
+	}
+}
