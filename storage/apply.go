@@ -195,11 +195,8 @@ func (r *recovery) settleQueues() error {
 	for _, l := range r.list.queues {
 		r.ends[queueKey{l.Topic, l.Queue}] = l.Max
 	}
-	for _, q := range r.queues.snapshot() {
-		if err := q.settle(r.trust(q), !r.clean && r.tail.damage == nil); err != nil {
-			return err
-		}
-		r.queues.dirty = true
+	if err := r.queues.settleAll(r.trust, !r.clean && r.tail.damage == nil); err != nil {
+		return err
 	}
 	if len(r.queues.snapshot()) == 0 {
 		r.redo = r.dispatched > r.log.min

@@ -104,6 +104,19 @@ func (r *retryFS) SyncDir(dir string) error {
 	return r.do(func(f vfs.FS) error { return f.SyncDir(dir) })
 }
 
+// SyncAll implements vfs.Batcher.
+func (r *retryFS) SyncAll(files, dirs []string) error {
+	if batch, ok := r.FS.(vfs.Batcher); ok {
+		if err := batch.SyncAll(files, dirs); !errors.Is(err, vfs.ErrTooManyFiles) {
+			return err
+		}
+	}
+	return vfs.SyncEach(r, files, dirs)
+}
+
+// Each implements vfs.Batcher.
+func (r *retryFS) Each(n int, work func(int) error) error { return vfs.Each(r.FS, n, work) }
+
 // closeIdle closes every cached file that nobody uses.
 func (s *Store) closeIdle() error {
 	s.log.mu.Lock()

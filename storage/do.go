@@ -36,7 +36,7 @@ func (s *Store) Do(res *Result) {
 	case OpQueue:
 		res.Err = s.dispatch(op)
 	case OpCheckpoint:
-		res.Err = s.checkpoint(op)
+		res.Err = s.checkpoint(res)
 	case OpSave:
 		res.Err = s.saveWithReserve(op.Name, op.Blob)
 	case OpExpire:
@@ -140,7 +140,7 @@ func (s *Store) truncate(op *Op) error {
 	if off < lo {
 		return fmt.Errorf("%w: truncate at %d, the log begins at %d: the replica has to be rebuilt", ErrRange, off, lo)
 	}
-	s.cutID, s.cutAt = op.ID, op.Off
+	s.noteCut(op)
 	c := cutter{fsys: s.fsys, log: s.log, queues: s.queues, lower: s.lowerMarks}
 	if off == end {
 		if _, pending, err := readCut(s.fsys); err != nil || !pending {
@@ -149,6 +149,13 @@ func (s *Store) truncate(op *Op) error {
 		return c.finish(off) // the first try ran out of space half-way
 	}
 	return c.cut(off)
+}
+
+// noteCut makes older operations stale. The caller holds meta.
+func (s *Store) noteCut(op *Op) {
+	s.cutMu.Lock()
+	defer s.cutMu.Unlock()
+	s.cutID, s.cutAt, s.syncing = op.ID, op.Off, nil
 }
 
 // lowerMarks is the cutter's view of the floor and of the list of queues. The
@@ -167,11 +174,11 @@ func (s *Store) dispatch(op *Op) error {
 		return s.writable()
 	}
 	_, end, _ := s.log.bounds()
-	s.meta.Lock()
+	s.cutMu.Lock()
 	if op.ID < s.cutID {
 		end = min(end, int64(s.cutAt))
 	}
-	s.meta.Unlock()
+	s.cutMu.Unlock()
 	return s.queues.append(op.Entries, logOff(end))
 }
 
@@ -237,7 +244,8 @@ func (s *Store) failing(err error) error {
 
 // checkpoint records the durable floor. Queues are synced only now and then: the
 // mark keeps the offset up to which they were.
-func (s *Store) checkpoint(op *Op) error {
+func (s *Store) checkpoint(res *Result) error {
+	op := &res.Op
 	if err := s.writable(); err != nil {
 		return err
 	}
@@ -251,11 +259,12 @@ func (s *Store) checkpoint(op *Op) error {
 	m := s.floor.last
 	m.floor, m.confirm = min(op.Off, durable), min(op.Confirm, logOff(end))
 	dispatched := min(op.Dispatched, logOff(end))
-	syncQueues := int64(dispatched-m.dispatched) >= s.o.QueueSync
-	if syncQueues {
-		m.dispatched, m.anchor = dispatched, s.anchor(dispatched)
+	synced, err := s.advanceQueueSync(&m, dispatched, op.WallMillis)
+	if err != nil {
+		return s.failing(err)
 	}
-	return s.saveFloor(m, op.WallMillis, syncQueues)
+	res.More = s.syncing != nil
+	return s.writeMarks(m, op.WallMillis, synced)
 }
 
 // anchor is the start of a record below off: of the last one that was filed, or
@@ -277,29 +286,20 @@ func segmentBefore(off ha.LogOffset, segment int64) ha.LogOffset {
 // is recovery.
 func (s *Store) saveFloor(m floorMark, wall int64, syncQueues bool) error {
 	if syncQueues {
-		lo, _, _ := s.log.bounds()
-		list := queueList{dispatched: m.dispatched, logMin: logOff(lo)}
-		var err error
-		// Before the sync: what another lane adds during it may not be covered.
-		if list.queues, err = s.queues.bounds(m.dispatched); err != nil {
-			return s.failing(err)
-		}
-		for i := range list.queues {
-			list.queues[i].Max = list.queues[i].Visible
-		}
-		if err := s.failing(s.queues.sync()); err != nil {
+		if err := s.failing(s.syncQueues(m.dispatched, wall)); err != nil {
 			return err
 		}
-		if err := vfs.WriteAtomic(s.fsys, nameQueues, list.encode()); err != nil {
-			return s.failing(fmt.Errorf("write %s: %w", nameQueues, mapDisk(err)))
-		}
-		s.logics = wall
 	}
+	return s.writeMarks(m, wall, syncQueues)
+}
+
+// writeMarks writes the floor and the native checkpoint.
+func (s *Store) writeMarks(m floorMark, wall int64, queuesSynced bool) error {
 	if err := s.failing(s.floor.write(m)); err != nil {
 		return err
 	}
 	s.wall = wall
-	return s.failing(s.writeNative(m, syncQueues))
+	return s.failing(s.writeNative(m, queuesSynced))
 }
 
 // writeNative updates the native checkpoint in place, as Java does. Only Java

@@ -34,7 +34,7 @@ const (
 	OpQueue             // LaneQueue: append Entries to their consume queues
 	OpCheckpoint        // LaneMeta: record Off = durable floor, Confirm, Dispatched, WallMillis (P5c)
 	OpSave              // LaneMeta: replace small file Name with Blob atomically and durably
-	OpExpire            // LaneLog: remove whole segments that end at or below Off, and queue files below them
+	OpExpire            // LaneMeta, or LaneLog on a full disk: remove whole segments that end at or below Off, and queue files below them
 	OpRead              // LaneRead: up to Max verified log bytes from Off, ending at a record's end and inside one segment
 	OpPull              // LaneRead: Pull
 	OpSeek              // LaneRead: Pull names the queue, WallMillis the store time to look for (code 29)
@@ -116,6 +116,8 @@ type Result struct {
 	Raft   any
 	// Usage: OpUsage.
 	Usage vfs.Usage
+	// More: OpCheckpoint has synced a part of the consume queues; the next one goes on.
+	More bool
 	// Key: OpLookup, unless it failed.
 	Key *KeyResult
 	// Scrub: OpScrub.

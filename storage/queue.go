@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"math"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -193,12 +195,29 @@ func (s *queueSet) sync() error {
 	if !dirty {
 		return nil
 	}
-	for _, q := range s.snapshot() {
-		if err := q.sync(); err != nil {
-			return err
+	_, err := s.syncSome(s.snapshot(), math.MaxInt)
+	return err
+}
+
+// syncSome syncs queues from the front of a list, about limit files and directories of them,
+// and returns the rest.
+func (s *queueSet) syncSome(queues []*queue, limit int) (rest []*queue, err error) {
+	var files, dirs []string
+	for rest = queues; len(rest) > 0 && len(files)+len(dirs) < limit; rest = rest[1:] {
+		q := rest[0]
+		var newNames bool
+		if files, newNames = q.takeUnsynced(files); newNames {
+			dirs = append(dirs, q.dir, path.Dir(q.dir))
 		}
 	}
-	return nil
+	if len(dirs) > 0 {
+		dirs = append(dirs, ".", dirConsumeQueue)
+	}
+	slices.Sort(dirs)
+	if err := vfs.SyncAll(s.fsys, files, slices.Compact(dirs)); err != nil {
+		return rest, fmt.Errorf("sync %s: %w", dirConsumeQueue, err)
+	}
+	return rest, nil
 }
 
 // bounds lists the queues by topic and id, and what of each is visible below
@@ -259,6 +278,7 @@ func (s *queueSet) load() error {
 	if err != nil {
 		return err
 	}
+	var found []queueKey
 	for _, topic := range topics {
 		if !SafeTopic(topic) {
 			continue // not a queue's directory; left alone
@@ -272,12 +292,10 @@ func (s *queueSet) load() error {
 			if err != nil || id < 0 || strconv.FormatInt(id, 10) != name {
 				continue
 			}
-			if err := s.loadQueue(topic, int32(id)); err != nil {
-				return err
-			}
+			found = append(found, queueKey{topic, int32(id)})
 		}
 	}
-	return nil
+	return vfs.Each(s.fsys, len(found), func(i int) error { return s.loadQueue(found[i].topic, found[i].id) })
 }
 
 // loadQueue lists one queue's files. Files behind a gap are not the queue's: the

@@ -136,6 +136,25 @@ type trust struct {
 	proves     prover // after a crash; nil: every unit of a record below dispatched is good
 }
 
+// settleAll settles every queue, and makes the removal of files durable.
+func (s *queueSet) settleAll(trustOf func(*queue) trust, drop bool) error {
+	queues := s.snapshot()
+	s.dirty = s.dirty || len(queues) > 0
+	shrunk := make([]string, len(queues))
+	err := vfs.Each(s.fsys, len(queues), func(i int) error {
+		q, files := queues[i], len(queues[i].files)
+		err := q.settle(trustOf(q), drop)
+		if len(q.files) < files {
+			shrunk[i] = q.dir
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return vfs.SyncAll(s.fsys, nil, slices.DeleteFunc(shrunk, func(dir string) bool { return dir == "" }))
+}
+
 // settle finds out where a queue ends. After a crash there can be anything behind
 // its last synced unit: lost pages of zeros in front of whole ones, stale units
 // of a cut that was lost, sectors with a mixture that looks like a unit. A search
@@ -167,7 +186,7 @@ func (q *queue) settle(t trust, drop bool) error {
 	}
 	// Names that only a cache holds look like any other: the next sync covers them.
 	q.newNames = true
-	return q.dropBehind(end * queueUnit)
+	return q.clearBehind(end * queueUnit)
 }
 
 // adopt makes [first, end) the queue's units, and those of records that the log

@@ -191,16 +191,21 @@ func (q *queue) cut(log ha.LogOffset) error {
 // made durable at once: a file that came back after a crash would pass for
 // data once the log has grown past the cut again.
 func (q *queue) dropBehind(pos int64) error {
-	removed := false
+	files := len(q.files)
+	if err := q.clearBehind(pos); err != nil || len(q.files) == files {
+		return err
+	}
+	if err := q.set.fsys.SyncDir(q.dir); err != nil {
+		return fmt.Errorf("sync %s: %w", q.dir, err)
+	}
+	return nil
+}
+
+// clearBehind is dropBehind for a caller that syncs the directory.
+func (q *queue) clearBehind(pos int64) error {
 	for len(q.files) > 0 && q.files[len(q.files)-1] >= pos {
 		if err := q.removeFile(len(q.files) - 1); err != nil {
 			return err
-		}
-		removed = true
-	}
-	if removed {
-		if err := q.set.fsys.SyncDir(q.dir); err != nil {
-			return fmt.Errorf("sync %s: %w", q.dir, err)
 		}
 	}
 	if len(q.files) == 0 {
@@ -214,13 +219,31 @@ func (q *queue) dropBehind(pos int64) error {
 	if !slices.Contains(q.dirty, base) {
 		q.dirty = append(q.dirty, base)
 	}
-	if err = h.file.Truncate(max(pos-base, 0)); err == nil {
-		err = h.file.Truncate(q.set.fileBytes)
-	}
-	if err != nil {
+	if err = zeroFrom(h.file, max(pos-base, 0), q.set.fileBytes); err != nil {
 		err = fmt.Errorf("cut %s at byte %d: %w", h.name, pos-base, err)
 	}
 	return errors.Join(err, q.set.handles.put(h))
+}
+
+// zeroFrom makes a file read as zeros from off to its size. Within one page, overwriting is
+// much cheaper than two truncations.
+func zeroFrom(f vfs.File, off, size int64) error {
+	if sparse, ok := f.(vfs.Sparse); ok {
+		if data, err := sparse.Written(off, size); err == nil && len(data) == 1 && data[0].End-off <= vfs.PageSize {
+			b := make([]byte, data[0].End-off)
+			if readFullAt(f, b, off) == nil && allZero(b) {
+				return nil
+			}
+			clear(b)
+			if _, err := f.WriteAt(b, off); !errors.Is(err, vfs.ErrNoSpace) {
+				return err
+			}
+		}
+	}
+	if err := f.Truncate(off); err != nil {
+		return err
+	}
+	return f.Truncate(size)
 }
 
 func (q *queue) removeFile(i int) error {
@@ -254,31 +277,13 @@ func (q *queue) expire(log ha.LogOffset) error {
 	return nil
 }
 
-// sync makes the queue's written units and names durable.
-func (q *queue) sync() error {
+// takeUnsynced appends the files written since the last call, and reports whether names changed.
+func (q *queue) takeUnsynced(files []string) (_ []string, newNames bool) {
 	q.mu.Lock()
-	dirty, names := q.dirty, q.newNames
-	q.dirty, q.newNames = nil, false
-	q.mu.Unlock()
-	for _, base := range dirty {
-		h, err := q.set.handles.get(q.fileName(base), false, 0)
-		if err != nil {
-			if err = q.removed(base, err); errors.Is(err, ErrRange) {
-				continue
-			}
-			return err
-		}
-		if err = h.file.Sync(); err != nil {
-			err = fmt.Errorf("sync %s: %w", h.name, err)
-		}
-		if err = errors.Join(err, q.set.handles.put(h)); err != nil {
-			return err
-		}
+	defer q.mu.Unlock()
+	for _, base := range q.dirty {
+		files = append(files, q.fileName(base))
 	}
-	if names {
-		if err := vfs.MkdirAllSync(q.set.fsys, q.dir); err != nil {
-			return fmt.Errorf("sync %s: %w", q.dir, err)
-		}
-	}
-	return nil
+	newNames, q.dirty, q.newNames = q.newNames, nil, false
+	return files, newNames
 }

@@ -87,7 +87,7 @@ func (l *commitLog) deallocate(end, n int64) (all bool, err error) {
 // expireWithReserve is expire that also works on a full disk.
 func (s *Store) expireWithReserve(op *Op) (int64, error) {
 	lo, err := s.expire(op)
-	if errors.Is(err, ErrDiskFull) {
+	if errors.Is(err, ErrDiskFull) && op.Lane == LaneLog { // makeRoom needs a log that stands still
 		_, end, _ := s.log.bounds()
 		if err = s.makeRoom(end); err == nil {
 			lo, err = s.expire(op)

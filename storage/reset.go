@@ -36,7 +36,7 @@ func (s *Store) reset(op *Op) error {
 	if off%s.o.Segment != 0 || off < 0 {
 		return fmt.Errorf("%w: reset to %d: not a multiple of the segment size %d", ErrInvalid, off, s.o.Segment)
 	}
-	s.cutID, s.cutAt = op.ID, op.Off
+	s.noteCut(op)
 	if op.Name == "" {
 		return s.move(off)
 	}

@@ -39,8 +39,10 @@ type Store struct {
 	nativeBlock [nativeCheckpointBytes]byte // what is written to it
 	wall        int64                       // store time of the last checkpoint, ms
 	logics      int64                       // the same for the last one that synced the queues
+	syncing     *queueSync                  // under way, or nil
 	owner       storeFile
 	tables      tablesMark // what the JSON tables hold now
+	cutMu       sync.Mutex // with meta to write the next two; dispatch must not wait for a checkpoint
 	cutID       uint64     // id of the last truncation: older operations are stale
 	cutAt       ha.LogOffset
 	stopped     atomic.Bool // a clean stop or a reset ended this life

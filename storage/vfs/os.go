@@ -27,6 +27,8 @@ type osFS struct {
 	path string
 	mu   sync.Mutex
 	dir  *os.Root // opened at the first use, so that OS cannot fail
+	// witness is the same directory. syncfs reports the write errors since it was opened.
+	witness *os.File
 
 	mountDir string // see OSWithMount
 	mounted  *osFS
@@ -52,6 +54,9 @@ func (o *osFS) root(create bool) (*os.Root, error) {
 	dir, err := os.OpenRoot(o.path)
 	if err != nil {
 		return nil, err
+	}
+	if o.witness, err = dir.Open("."); err != nil {
+		return nil, errors.Join(err, dir.Close())
 	}
 	o.dir = dir
 	return dir, nil
@@ -143,7 +148,7 @@ func (o *osFS) do(kind OpKind, name string, f func(root *os.Root, name string) e
 
 func (o *osFS) open(kind OpKind, name string, flag int) (file *osFile, err error) {
 	err = o.do(kind, name, func(root *os.Root, inner string) error {
-		f, err := root.OpenFile(inner, flag|os.O_RDWR, fileMode)
+		f, err := o.openIn(root, inner, flag|os.O_RDWR)
 		if err != nil {
 			return err
 		}
@@ -201,7 +206,7 @@ func (o *osFS) MkdirAll(dir string) error {
 // List returns the names in dir, ascending.
 func (o *osFS) List(dir string) (names []string, err error) {
 	err = o.do(OpList, dir, func(root *os.Root, name string) error {
-		f, err := root.Open(name)
+		f, err := o.openIn(root, name, os.O_RDONLY)
 		if err != nil {
 			return err
 		}
@@ -224,7 +229,7 @@ func (o *osFS) Stat(name string) (info fs.FileInfo, err error) {
 // SyncDir makes the names in dir durable.
 func (o *osFS) SyncDir(dir string) error {
 	return o.do(OpSyncDir, dir, func(root *os.Root, name string) error {
-		f, err := root.Open(name)
+		f, err := o.openIn(root, name, os.O_RDONLY)
 		if err != nil {
 			return err
 		}

@@ -2,7 +2,11 @@
 
 package vfs
 
-import "golang.org/x/sys/unix"
+import (
+	"os"
+
+	"golang.org/x/sys/unix"
+)
 
 // datasync makes a file durable with the strongest call the system has (F_FULLFSYNC on
 // darwin), which package os knows.
@@ -16,3 +20,10 @@ func dropCache(int, int64, int64) error { return unix.ENOSYS }
 
 // lockRecord has nothing to do: on macOS and the BSDs an flock excludes fcntl locks.
 func lockRecord(int) error { return nil }
+
+// syncFileSystem has no counterpart that waits and reports errors.
+func (*osFS) syncFileSystem(_, _ []string) (done bool, err error) { return false, nil }
+
+func (*osFS) openIn(root *os.Root, name string, flag int) (*os.File, error) {
+	return root.OpenFile(name, flag, fileMode)
+}

@@ -1,6 +1,8 @@
 package commitlog
 
 import (
+	"time"
+
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
 	"lockstep/node"
@@ -15,9 +17,13 @@ type checkpoint struct {
 	durable, confirm ha.LogOffset // as persisted
 	roll             ha.LogOffset // end of the segment that durable lies in
 	op               uint64
+	more             bool         // the store has more consume queues to sync
 	asked            checkpointed // what the outstanding operation persists
 	since            node.Time    // when something newer than the persisted first existed; 0: nothing
 }
+
+// queueSyncPause leaves the device to the log between two batches of consume queues.
+const queueSyncPause = 20 * time.Millisecond
 
 type checkpointed struct{ durable, confirm ha.LogOffset }
 
@@ -31,7 +37,7 @@ func (c *checkpoint) persisted(durable, confirm ha.LogOffset, segment int64) {
 func (cl *Log) SettleCheckpoint() {
 	c := &cl.checkpoint
 	confirm := min(cl.confirm, cl.marks.durable)
-	if c.durable == cl.marks.durable && c.confirm >= confirm {
+	if c.durable == cl.marks.durable && c.confirm >= confirm && (!c.more || cl.role.Stop() != role.StopNot) {
 		c.since = 0
 		return
 	}
@@ -58,13 +64,16 @@ func (cl *Log) floorDue() node.Time {
 	if cl.marks.durable >= c.roll {
 		return c.since
 	}
+	if c.more {
+		return c.since.Add(queueSyncPause)
+	}
 	return c.since.Add(cl.o.CheckpointInterval)
 }
 
 // checkpointDone records what is persisted now.
 func (cl *Log) checkpointDone(r *storage.Result) {
 	c := &cl.checkpoint
-	c.op = 0
+	c.op, c.more = 0, r.More
 	if cl.store.diskFull(r) {
 		c.since = cl.env.Now.Mono.Add(cl.o.DiskRetryPause)
 		return

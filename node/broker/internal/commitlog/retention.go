@@ -21,6 +21,7 @@ type retention struct {
 	next     node.Time // next look
 	op       uint64    // outstanding OpRead or OpExpire
 	through  ha.LogOffset
+	noRoom   bool         // the last deletion found the disk full
 	pinned   ha.LogOffset // see Log.Pinned
 	readable ha.LogOffset // ages are read from here on: the segment before begins with damage
 	waited   node.Time    // since when a slave in catch-up holds it up; 0: nobody does
@@ -76,6 +77,9 @@ func (cl *Log) heldBySlave(off ha.LogOffset) bool {
 func (cl *Log) retentionDone(r *storage.Result) {
 	t := &cl.retention
 	t.op = 0
+	if r.Op.Kind == storage.OpExpire {
+		t.noRoom = errors.Is(r.Err, storage.ErrDiskFull)
+	}
 	switch {
 	case r.Err != nil && (errors.Is(r.Err, storage.ErrStale) || errors.Is(r.Err, storage.ErrRange)):
 		return
@@ -98,7 +102,7 @@ func (cl *Log) retentionDone(r *storage.Result) {
 		return
 	}
 	stored, ok := storeMillis(r.Bytes, r.Op.Off, cl.check)
-	if !ok || cl.env.Now.Wall-stored < cl.o.FileReservedTime.Milliseconds() {
+	if !ok || cl.cut.wanted || cl.env.Now.Wall-stored < cl.o.FileReservedTime.Milliseconds() {
 		return
 	}
 	cl.expire("")
@@ -112,7 +116,11 @@ func (cl *Log) expire(remark string) {
 		cl.env.Turns++ // pending messages are settled before retention
 		return
 	}
-	t.op = cl.env.Disk(&storage.Op{Lane: storage.LaneLog, Kind: storage.OpExpire, Gen: cl.marks.gen, Off: t.through, Name: remark}, env.OwnerRetention)
+	lane := storage.LaneMeta // it visits every queue, which must not hold up appends
+	if t.noRoom || cl.store.OutOfSpace() {
+		lane = storage.LaneLog
+	}
+	t.op = cl.env.Disk(&storage.Op{Lane: lane, Kind: storage.OpExpire, Gen: cl.marks.gen, Off: t.through, Name: remark}, env.OwnerRetention)
 }
 
 // storeMillis is the store time of the first record in bytes that lie at off.

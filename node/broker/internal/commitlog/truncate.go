@@ -58,7 +58,7 @@ func (cl *Log) SettleCut() {
 	}
 	switch c.step {
 	case cutDrain:
-		if !cl.marks.quiet() || cl.queues.op != 0 || cl.queues.done != cl.queues.order.Next {
+		if !cl.marks.quiet() || cl.retention.op != 0 || cl.queues.op != 0 || cl.queues.done != cl.queues.order.Next {
 			return
 		}
 		c.step = cutLog

@@ -1,0 +1,75 @@
+package storage
+
+import (
+	"fmt"
+
+	"lockstep/internal/ha"
+	"lockstep/storage/vfs"
+)
+
+// queueSyncBatch bounds the files and directories that one checkpoint syncs. All of many
+// thousands at once would keep the device from the log for seconds.
+const queueSyncBatch = 256
+
+// queueSync is a sync of all consume queues, spread over several checkpoints. Nothing relies
+// on it until it is complete.
+type queueSync struct {
+	list   queueList // what will be durable
+	anchor ha.LogOffset
+	wall   int64
+	left   []*queue
+}
+
+// listQueues returns the queues' ends below a log offset. It comes before their sync, which
+// may not cover what another lane adds meanwhile.
+func (s *Store) listQueues(dispatched ha.LogOffset) (list queueList, err error) {
+	lo, _, _ := s.log.bounds()
+	list = queueList{dispatched: dispatched, logMin: logOff(lo)}
+	list.queues, err = s.queues.bounds(dispatched)
+	for i := range list.queues {
+		list.queues[i].Max = list.queues[i].Visible
+	}
+	return list, err
+}
+
+func (s *Store) saveQueueList(list queueList, wall int64) error {
+	if err := vfs.WriteAtomic(s.fsys, nameQueues, list.encode()); err != nil {
+		return fmt.Errorf("write %s: %w", nameQueues, mapDisk(err))
+	}
+	s.logics = wall
+	return nil
+}
+
+// syncQueues syncs every queue now. The caller holds meta, or is recovery.
+func (s *Store) syncQueues(dispatched ha.LogOffset, wall int64) error {
+	s.syncing = nil
+	list, err := s.listQueues(dispatched)
+	if err == nil {
+		err = s.queues.sync()
+	}
+	if err != nil {
+		return err
+	}
+	return s.saveQueueList(list, wall)
+}
+
+// advanceQueueSync syncs the next batch of queues, if a sync is due or under way. After the
+// last batch it raises m and reports done. The caller holds meta.
+func (s *Store) advanceQueueSync(m *floorMark, dispatched ha.LogOffset, wall int64) (done bool, err error) {
+	if s.syncing == nil {
+		if int64(dispatched-m.dispatched) < s.o.QueueSync {
+			return false, nil
+		}
+		list, err := s.listQueues(dispatched)
+		if err != nil {
+			return false, err
+		}
+		s.syncing = &queueSync{list: list, anchor: s.anchor(dispatched), wall: wall, left: s.queues.snapshot()}
+	}
+	work := s.syncing
+	if work.left, err = s.queues.syncSome(work.left, queueSyncBatch); err != nil || len(work.left) > 0 {
+		return false, err
+	}
+	s.syncing, m.dispatched, m.anchor = nil, work.list.dispatched, work.anchor
+	return true, s.saveQueueList(work.list, work.wall)
+}
