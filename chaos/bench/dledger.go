@@ -17,17 +17,22 @@ const (
 )
 
 // compareModes measures DLedger mode's send rate as a share of controller mode's.
-func (o Options) compareModes(ctx context.Context) (err error) {
+func (o Options) compareModes(ctx context.Context) error {
+	return o.compare(ctx, Row{Name: dledgerName, What: "DLedger mode's send rate over controller mode's", Aim: dledgerAim}, chaos.Options{}, chaos.Options{DLedger: true})
+}
+
+// compare reports one cluster's send rate as a share of another's.
+func (o Options) compare(ctx context.Context, row Row, base, other chaos.Options) (err error) {
 	var masters [2]string
-	for i, mode := range []string{"controller", "dledger"} {
+	for i, c := range []chaos.Options{base, other} {
 		r := &running{Options: o}
-		r.cluster, err = chaos.Start(ctx, chaos.Options{Bin: o.Bin, Data: filepath.Join(o.Data, mode), Flush: syncFlush, Segment: segment, Heartbeat: heartbeat, Log: o.Log, DLedger: mode == "dledger"})
+		r.cluster, err = chaos.Start(ctx, chaos.Options{Bin: o.Bin, Data: filepath.Join(o.Data, fmt.Sprint(row.Name, i)), Flush: syncFlush, Segment: segment, Heartbeat: heartbeat, Log: o.Log, DLedger: c.DLedger, Broker: c.Broker})
 		if err == nil {
 			defer func() { err = errors.Join(err, r.cluster.Stop()) }()
 			err = r.prepare(ctx)
 		}
 		if err != nil {
-			return fmt.Errorf("%s mode: %w", mode, err)
+			return fmt.Errorf("%s: %w", row.Name, err)
 		}
 		masters[i] = r.master.Addr
 	}
@@ -42,7 +47,7 @@ func (o Options) compareModes(ctx context.Context) (err error) {
 			return err
 		}
 		if got.Refused > 0 || got.PerSecond == 0 {
-			return fmt.Errorf("%s: %.0f sends a second and %d answers that were no SEND_OK: %s", dledgerName, got.PerSecond, got.Refused, got.Remark)
+			return fmt.Errorf("%s: %.0f sends a second and %d answers that were no SEND_OK: %s", row.Name, got.PerSecond, got.Refused, got.Remark)
 		}
 		rates[turn%2] += got.PerSecond / modeRounds
 	}
@@ -50,7 +55,7 @@ func (o Options) compareModes(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	o.Report(Row{Name: dledgerName, What: "DLedger mode's send rate over controller mode's: " + describe(&aims[0], syncFlush), Unit: "ratio",
-		Measured: rates[1] / rates[0], Aim: dledgerAim, Busy: after.Busy(before), Note: fmt.Sprintf("%.0f against %.0f msg/s", rates[1], rates[0])})
+	o.Report(Row{Name: row.Name, What: row.What + ": " + describe(&aims[0], syncFlush), Unit: "ratio",
+		Measured: rates[1] / rates[0], Aim: row.Aim, Busy: after.Busy(before), Note: fmt.Sprintf("%.0f against %.0f msg/s", rates[1], rates[0])})
 	return nil
 }

@@ -69,7 +69,9 @@ func sendName(flush, load string) string {
 }
 
 // Names are all rows that Run can make.
-func Names() []string { return slices.Concat(loadNames(), failoverNames(), timerNames()) }
+func Names() []string {
+	return slices.Concat(loadNames(), failoverNames(), timerNames(), []string{indexLookupName, indexSendsName})
+}
 
 // loadNames are the rows of a cluster without faults.
 func loadNames() []string {
@@ -109,6 +111,9 @@ func Run(ctx context.Context, o Options) error {
 		if err := o.compareSecurity(ctx); err != nil {
 			return fmt.Errorf("%s: %w", secureName, err)
 		}
+	}
+	if err := o.keyIndex(ctx); err != nil {
+		return fmt.Errorf("key index: %w", err)
 	}
 	if o.Wanted(dledgerName) {
 		return o.compareModes(ctx)

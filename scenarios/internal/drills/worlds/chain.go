@@ -40,6 +40,7 @@ func beginChain(r *harness.Run) {
 	}
 	r.Post = r.AddPostman()
 	r.ProbeRecords()
+	r.ProbeKeys()
 	r.JudgeMembers()
 	for _, kind := range recoveryEvents {
 		r.Each(kind, nil, c.see)

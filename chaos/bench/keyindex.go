@@ -1,0 +1,114 @@
+package bench
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"lockstep/chaos"
+	"lockstep/internal/ha"
+	"lockstep/storage"
+	"lockstep/storage/vfs"
+)
+
+const (
+	indexSendsName  = "index.sends"
+	indexLookupName = "index.lookup"
+	// lookupScale times Options.Messages are searched: 10 million in a full run.
+	lookupScale = 50
+	lookups     = 500
+)
+
+// keyIndex measures the wanted rows of the key index.
+func (o Options) keyIndex(ctx context.Context) error {
+	if o.Wanted(indexLookupName) {
+		row, err := measureLookups(ctx, filepath.Join(o.Data, "keys"), int64(o.Messages)*lookupScale)
+		if err != nil {
+			return err
+		}
+		o.Report(row)
+	}
+	if !o.Wanted(indexSendsName) {
+		return nil
+	}
+	return o.compare(ctx, Row{Name: indexSendsName, What: "send rate with the key index over that without", Aim: 0.9},
+		chaos.Options{Broker: []string{"messageIndexEnable=false"}}, chaos.Options{})
+}
+
+// measureLookups fills a store with messages that have two keys each, and looks some up.
+func measureLookups(ctx context.Context, dir string, messages int64) (row Row, err error) {
+	if err := vfs.MakeDir(dir); err != nil {
+		return row, err
+	}
+	s, _, err := storage.Open(vfs.OS(dir), storage.Options{Cluster: "bench", Group: "bench", Segment: segment, RequirePropCRC: true, Entropy: rand.Reader})
+	if err != nil {
+		return row, err
+	}
+	defer func() { err = errors.Join(err, s.Close(), os.RemoveAll(dir)) }()
+	end, err := writeKeyedLog(ctx, s, messages)
+	if err != nil {
+		return row, err
+	}
+	began := time.Now()
+	for at := int64(0); at < int64(end); {
+		r := storage.Do(s, storage.Op{Kind: storage.OpIndex, Off: end, Max: 8 << 20})
+		if at = r.Offset; r.Err != nil {
+			return row, r.Err
+		}
+	}
+	indexing := time.Since(began)
+	took := make([]time.Duration, lookups)
+	for i := range took {
+		query := &storage.KeyQuery{Topic: topic, Key: orderKey(messages * int64(i) / lookups), EndMillis: math.MaxInt64, MaxMsgs: 64, MaxBytes: 1 << 20}
+		began = time.Now()
+		r := storage.Do(s, storage.Op{Kind: storage.OpLookup, Key: query, Off: end, Confirm: end})
+		took[i] = time.Since(began)
+		if _, reason := storage.DecodeRecord(r.Bytes); r.Err != nil || reason != "" || r.Key.Incomplete != "" {
+			return row, errors.Join(r.Err, fmt.Errorf("%s was not found exactly once", query.Key))
+		}
+	}
+	slices.Sort(took)
+	p99 := millis(took[lookups*99/100])
+	return Row{Name: indexLookupName, What: fmt.Sprintf("99th percentile of a store's look-up by key among %d messages", messages), Unit: "ms",
+		Measured: p99, Aim: 10, Less: true, P50: millis(took[lookups/2]), P99: p99,
+		Note: fmt.Sprintf("indexing took %d ns a message", indexing.Nanoseconds()/messages)}, nil
+}
+
+func orderKey(i int64) string { return "order-" + strconv.FormatInt(i, 10) }
+
+func writeKeyedLog(ctx context.Context, s *storage.Store, messages int64) (end ha.LogOffset, err error) {
+	var batch []byte
+	extend := func(n int) []byte {
+		batch, end = append(batch, make([]byte, n)...), end+ha.LogOffset(n)
+		return batch[len(batch)-n:]
+	}
+	d := storage.Draft{Topic: topic, Body: []byte("x"), PropCRC: true}
+	for i := range messages {
+		d.Properties = storage.AppendProperty(d.Properties[:0], storage.PropKeys, orderKey(i))
+		d.Properties = storage.AppendProperty(d.Properties, storage.PropUniqueKey, "7F00000100010000"+strconv.FormatInt(1<<60+i, 16))
+		p, err := storage.PrepareRecord(nil, &d)
+		if err != nil {
+			return 0, err
+		}
+		if rest, blank := storage.NeedsBlank(end, p.Size(), segment); blank {
+			storage.Blank(extend(int(rest)))
+		}
+		at := end
+		p.Place(extend(p.Size()), i, at, 1)
+		if len(batch) >= markEvery || i == messages-1 {
+			r := storage.Do(s, storage.Op{Kind: storage.OpAppend, Off: end - ha.LogOffset(len(batch)), Data: [][]byte{batch}, Sync: true})
+			if err := errors.Join(r.Err, ctx.Err()); err != nil {
+				return 0, err
+			}
+			batch = batch[:0]
+		}
+	}
+	return end, nil
+}
