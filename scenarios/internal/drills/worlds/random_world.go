@@ -27,6 +27,9 @@ var randomWorld = &harness.Drill{
 	Dense: denseSetup,
 	Modes: modes,
 	Broker: func(r *harness.Run, _ sim.Life, o *broker.Options) {
+		if r.Setup.Dense && r.Seed%4 == 3 {
+			o.ScrubInterval = min(o.ScrubInterval, 2*time.Second)
+		}
 		if r.Setup.Reserved > 0 {
 			o.CleanResourceInterval, o.RetentionWait = time.Second, 2*time.Second
 		}
@@ -46,7 +49,7 @@ var randomWorld = &harness.Drill{
 	Faults: randomFaults,
 	Least:  checker.Activity{Before: 10, After: 10},
 	Rare: []string{"log cut", "set change refused", "confirm frozen", "lease expired", "nobody electable", "elected from the retained",
-		"elected when all were back", "disk replaced", "rebuild needed", liveMark, harness.PendingJudged, harness.Moved},
+		"elected when all were back", "disk replaced", "rebuild needed", liveMark, harness.PendingJudged, harness.Moved, harness.KeyFound, harness.KeyAbsent},
 	Assertions: []harness.Assertion{
 		steps.NoLoss,
 		{Name: "loss is the ledger's", Text: "what is lost is exactly what policy and faults allow", Check: func(r *harness.Run) string {
