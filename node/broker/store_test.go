@@ -222,6 +222,8 @@ func (m *memStore) do(op storage.Op) storage.Result {
 		r.Records = rec.Meta
 	case storage.OpRead:
 		m.read(op, &r)
+	case storage.OpIndex, storage.OpScrub:
+		r.Offset = int64(max(op.Off, op.Dispatched))
 	case storage.OpExpire:
 		m.cache = bytes.Clone(m.cache[op.Off-m.base:])
 		m.platter = bytes.Clone(m.platter[op.Off-m.base:])

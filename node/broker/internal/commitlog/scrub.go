@@ -87,7 +87,10 @@ func (s *Scrubber) stepDone(now node.Now, r storage.Result) {
 		s.stats.Errors++
 		cl.store.NoteDamage(&r)
 	}
-	read := max(0, r.Offset-int64(max(s.at, cl.marks.min)))
+	read := r.Offset - int64(max(s.at, cl.marks.min))
+	if read <= 0 {
+		return
+	}
 	s.stats.Bytes += read
 	s.at, s.next = ha.LogOffset(r.Offset), now.Mono.Add(time.Duration(read*1e6/cl.o.ScrubBytesPerSecond+1)*time.Microsecond)
 }

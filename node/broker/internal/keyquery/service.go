@@ -108,6 +108,9 @@ func (s *Service) index() {
 		s.resume = now.Mono.Add(min(now.Mono.Sub(began), maxPause))
 		switch {
 		case r.Err == nil:
+			if ha.LogOffset(r.Offset) == s.indexed {
+				s.resume = now.Mono.Add(retryPause) // no progress
+			}
 			s.indexed, s.checked = ha.LogOffset(r.Offset), shape
 		case errors.Is(r.Err, storage.ErrStale), errors.Is(r.Err, storage.ErrRange):
 			s.resume = now.Mono.Add(retryPause)
