@@ -6,6 +6,7 @@ import (
 
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/steps"
 	"lockstep/sim"
 )
 
@@ -13,6 +14,7 @@ import (
 const (
 	burst       sim.FaultKind = "burst"        // every producer sends at once
 	idle        sim.FaultKind = "idle"         // the load pauses
+	filter      sim.FaultKind = "filter"       // a consumer with an SQL92 filter starts
 	elect       sim.FaultKind = "elect"        // an operator designates the target as master
 	updateTopic sim.FaultKind = "update-topic" // an operator creates or resizes a topic
 	deleteTopic sim.FaultKind = "delete-topic"
@@ -21,8 +23,9 @@ const (
 )
 
 var actions = map[sim.FaultKind]func(*chain, step){
-	burst: func(c *chain, _ step) { c.run.Burst() },
-	idle:  (*chain).idle, elect: (*chain).elect, updateTopic: (*chain).changeTopic, deleteTopic: (*chain).changeTopic,
+	burst:  func(c *chain, _ step) { c.run.Burst() },
+	filter: func(c *chain, _ step) { steps.ReadFiltered(c.run) },
+	idle:   (*chain).idle, elect: (*chain).elect, updateTopic: (*chain).changeTopic, deleteTopic: (*chain).changeTopic,
 	reinstall: (*chain).reinstall, blackout: (*chain).blackout,
 }
 

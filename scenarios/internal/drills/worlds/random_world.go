@@ -52,6 +52,7 @@ var randomWorld = &harness.Drill{
 		"elected when all were back", "disk replaced", "rebuild needed", liveMark, harness.PendingJudged, harness.Moved, harness.KeyFound, harness.KeyAbsent},
 	Assertions: []harness.Assertion{
 		steps.NoLoss,
+		steps.FilterIsExact,
 		{Name: "loss is the ledger's", Text: "what is lost is exactly what policy and faults allow", Check: func(r *harness.Run) string {
 			if c := r.Judge.Ledger.Counts; c.Lost != c.LossAllowed {
 				return fmt.Sprintf("%d lost, %d allowed", c.Lost, c.LossAllowed)

@@ -44,6 +44,9 @@ func denseFaults(c *harness.Cast) (plan []*sim.Fault) {
 	if c.Rnd.Chance(1, 2) {
 		g.lasting()
 	}
+	if c.Rnd.Chance(1, 4) {
+		plan = append(plan, step{verb: filter, target: "@clients"}.entry())
+	}
 	for _, s := range g.steps {
 		plan = append(plan, s.entry())
 	}
