@@ -51,11 +51,11 @@ func (kv *kvStore) open(o namesrv.Options, settings []string, log *slog.Logger) 
 	if kv.KVConfigPath != "" && errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
-	if err != nil && !kv.required {
-		log.Warn("KV entries will not survive a restart: set kvConfigPath", "error", err)
+	if err != nil { // the first release ignored the key, so a working file may name any path
+		log.Warn("KV entries will not survive a restart: set kvConfigPath to a readable place", "error", err)
 		return opened{machine: m}, nil
 	}
-	if err = errors.Join(err, m.PersistKV(content)); err != nil {
+	if err := m.PersistKV(content); err != nil {
 		return opened{}, fmt.Errorf("kvConfigPath %s: %w; copy another name server's file there, or remove it to start without KV entries", kv.KVConfigPath, err)
 	}
 	kv.log = log
