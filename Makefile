@@ -89,6 +89,7 @@ interop:
 	bash chaos/interop/run --short -- --mode dledger
 	bash chaos/interop/run --features rocketmq,mqadmin
 	bash chaos/interop/run --features steady,controller,proxy,classic,dledger
+	bash chaos/interop/run --features tls,acl
 
 interop-short:
 	bash chaos/interop/run --short

@@ -78,7 +78,9 @@ func TestPrometheusAcrossFailover(t *testing.T) {
 	await("lockstep:consumer_lag_messages == 40")
 	await("count(count by (stage) (lockstep_recovery_stage_seconds)) == 6")
 	for _, name := range regexp.MustCompile(`lockstep[_:]\w+`).FindAllString(monitoringFile(t, "alerts.yml"), -1) {
-		await(name)
+		if !strings.HasPrefix(name, "lockstep_tls_") { // TestSecureCluster reads it
+			await(name)
+		}
 	}
 	var dashboard struct {
 		Panels []struct{ Targets []struct{ Expr string } }

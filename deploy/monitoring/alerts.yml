@@ -140,3 +140,19 @@ groups:
         annotations:
           summary: "{{ $labels.consumer_group }} is not catching up on {{ $labels.topic }}."
           runbook_url: docs/runbook.md#consumers-lag
+
+      - alert: LockstepCertificateExpires
+        expr: lockstep_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} expires within 14 days."
+          runbook_url: docs/runbook.md#a-certificate-expires-or-a-reload-fails
+
+      - alert: LockstepSecurityReloadFails
+        expr: lockstep_security_reload_failed == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use its new certificates or accounts."
+          runbook_url: docs/runbook.md#a-certificate-expires-or-a-reload-fails

@@ -222,3 +222,21 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, broker_cluster: c, broker_group: a}
             exp_annotations: {summary: "Group a is slow or keeps changing its state.", runbook_url: "docs/runbook.md#a-slave-lags"}
+  - name: certificates
+    interval: 1m
+    input_series:
+      - {series: 'lockstep_tls_certificate_expiry_timestamp_seconds{instance="x"}', values: 86400x30}
+      - {series: 'lockstep_tls_certificate_expiry_timestamp_seconds{instance="y"}', values: 8640000x30}
+      - {series: 'lockstep_security_reload_failed{instance="x"}', values: 1x30}
+      - {series: 'lockstep_security_reload_failed{instance="y"}', values: 1 0x29}
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: LockstepCertificateExpires
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: x}
+            exp_annotations: {summary: "The certificate of x expires within 14 days.", runbook_url: "docs/runbook.md#a-certificate-expires-or-a-reload-fails"}
+      - eval_time: 20m
+        alertname: LockstepSecurityReloadFails
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: x}
+            exp_annotations: {summary: "x cannot use its new certificates or accounts.", runbook_url: "docs/runbook.md#a-certificate-expires-or-a-reload-fails"}

@@ -6,5 +6,9 @@ global:
 rule_files: [alerts.yml]
 scrape_configs:
   - job_name: lockstep
+    # With security on (docs/security.md):
+    # scheme: https
+    # tls_config: {ca_file: ca.pem}
+    # basic_auth: {username: prometheus, password_file: secret.txt}
     static_configs:
       - targets: ["127.0.0.1:11911"]

@@ -38,7 +38,7 @@ type limitedConn struct {
 
 // limit wraps an accepted connection if its peer has yet to authenticate.
 func (s *session) limit(conn net.Conn) net.Conn {
-	if !s.n.o.Authenticate || s.peer.Link != wire.Remoting || s.peer.Trust != wire.TrustNone {
+	if !s.n.o.Authenticate || s.peer.Link != wire.Remoting || s.peer.Trust == wire.TrustNode {
 		return conn
 	}
 	s.limited = &limitedConn{Conn: conn, s: s, lookup: s.peer.Local == s.n.o.LookupAddr, lift: make(chan struct{}), left: unauthenticatedBytes}

@@ -47,6 +47,8 @@ var featureRuns = map[string]featureRun{
 	"proxy":      {[]string{"--proxies", "1"}, featuresAcrossKill},
 	"classic":    {[]string{"--mode", "classic", "--replicas", "2", "--restart"}, featuresAcrossKill},
 	"dledger":    {[]string{"--mode", "dledger"}, featuresAcrossKill},
+	"tls":        {[]string{"--secure", "--proxies", "1"}, secureRun()},
+	"acl":        {[]string{"--secure", "--set", "tls.server.mode=permissive"}, secureRun(goSecure)},
 	"mqadmin":    {[]string{"--restart"}, runMqadminScript},
 }
 

@@ -123,7 +123,7 @@ func (g *Guard[S]) check(s *session, f *wire.Frame, r Right, replicated Users) e
 	case r.holder == everyone:
 		return nil
 	case r.holder == relays && (node || s.trust == wire.TrustRelay):
-		s.trust, s.node = wire.TrustRelay, true
+		s.trust = wire.TrustRelay
 		return nil
 	case r.holder == relays, r.holder == nodes && !node:
 		return errNoNode
