@@ -5,7 +5,7 @@ var _ = add(Mutant{
 	Why:  "the index is kept when the log is truncated: it lacks the messages that take the place of the cut ones",
 	File: "storage/keyindex.go",
 	Old:  "if !x.loaded || cuts != x.cuts {", New: "if x.cuts = cuts; !x.loaded {",
-	Drills: []string{"R"}, Seeds: 1500,
+	Drills: []string{"R"}, Seeds: 300,
 }, Mutant{
 	Name: "key-query-above-confirm", Rule: "key index",
 	Why:  "a query returns a message that a failover may take back",

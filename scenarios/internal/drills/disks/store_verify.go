@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"lockstep/checker"
@@ -70,10 +71,10 @@ func rotUnreadData(r *harness.Run, lasts time.Duration) {
 	}
 	r.OnLife(stopped.node, sim.Down, func(sim.LifeChange) {
 		stopped.disk = r.Disk(stopped.node).CrashClone(vfs.PowerLoss, vfs.KeepNothing)
+		flip(stopped.node, firstQueue, tagHashByte) // now, or a dirty page would hide it
 	})
 	r.Strike(sim.Stop, time.Second, stopped.node)
 	r.After(4*time.Second, func() {
-		flip(stopped.node, firstQueue, tagHashByte)
 		flip(stopped.node, firstRun, 100)
 		flip(master, firstSegment, 8000)
 	})
@@ -87,6 +88,9 @@ func derivedDataRestored(r *harness.Run) string {
 	stopped := harness.State[stoppedStore](r)
 	if stopped.disk == nil {
 		return "the slave did not stop"
+	}
+	if _, ok := r.Judge.First(event.DamageRepaired, func(e event.Event) bool { return strings.Contains(e.Text, "tag hash") }); !ok {
+		return "no repair of the tag hash is reported"
 	}
 	for _, file := range []string{firstQueue, firstRun} {
 		want, _ := stopped.disk.CachedAt(file, 0, 120)
