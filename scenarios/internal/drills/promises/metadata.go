@@ -76,6 +76,7 @@ func metadataSetup(s *harness.Setup) {
 		s.BatchBytes = 1024
 	case shortRetention:
 		s.Reserved, s.SegmentBytes, s.BodyBytes = 6*time.Second, 16<<10, 1024
+		fallthrough
 	case allPowerLost:
 		s.Skew = false // the wall clocks measure the downtime
 	case behindProxy:
@@ -107,7 +108,7 @@ func metadataScript(r *harness.Run, _ time.Duration) {
 			})
 		case handOver:
 			r.Strike(sim.Stop, metadataOutage, master)
-		case allPowerLost, standalone:
+		case allPowerLost, standalone, shortRetention: // no broker keeps a deleted segment in memory
 			r.Strike(sim.PowerLoss, time.Second, r.Resolve("@brokers/a")...)
 		default:
 			r.Strike(sim.CrashExit, metadataOutage, master)
