@@ -35,7 +35,9 @@ func (md *Tables) Rows() []string {
 		out = append(out, fmt.Sprintf("pending %s %d, kind %d: %v", e.Name, e.Queue, e.Kind, e.numbers))
 	}
 	for _, q := range md.log.Queues() {
-		out = append(out, fmt.Sprintf("queue %s %d ends at %d", q.Topic(), q.ID(), q.Next()))
+		if q.Next() > 0 { // a queue that a truncation emptied equals one that never existed
+			out = append(out, fmt.Sprintf("queue %s %d ends at %d", q.Topic(), q.ID(), q.Next()))
+		}
 	}
 	sort.Strings(out)
 	return out
