@@ -75,9 +75,12 @@ func (o *operator) strike(kind sim.FaultKind, lasts time.Duration, nodes ...stri
 
 // restart stops a node with SIGTERM and waits for its next incarnation.
 func (o *operator) restart(node string) {
-	up := false
+	down, up := false, false
+	o.OnLife(node, sim.Down, func(sim.LifeChange) { down = true })
 	o.OnLife(node, sim.Up, func(sim.LifeChange) { up = true })
-	o.strike(sim.Stop, 300*time.Millisecond, node)
+	o.strike(sim.Stop, 0, node)
+	o.await(node+" to stop", func() bool { return down })
+	o.strike(sim.Start, 0, node)
 	o.await(node+" to restart", func() bool { return up })
 }
 
