@@ -38,6 +38,7 @@ final class Clients {
 
     static <T extends DefaultMQProducer> T start(T producer) throws Exception {
         tuned(producer).setSendMsgTimeout(20_000);
+        producer.setDefaultTopicQueueNums(1); // a producer whose route look-up times out assumes this many
         producer.start();
         return producer;
     }
