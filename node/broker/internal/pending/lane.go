@@ -125,7 +125,7 @@ func (l *lane) compact() {
 	old, b := l.schedule, l.backlog()
 	l.schedule = schedule{}
 	for i := range old.len {
-		if it := *old.at(i); b.Has(it.seq) {
+		if it := old.at(i).item(); b.Has(it.seq) {
 			l.schedule.push(it)
 		}
 	}
@@ -137,7 +137,7 @@ func (l *lane) hasRoom() bool {
 }
 
 func (l *lane) takeDue() {
-	for now := l.store.Now(); l.schedule.len > 0 && l.schedule.at(0).due <= now && l.hasRoom(); {
+	for now := l.store.Now(); l.schedule.len > 0 && l.schedule.at(0).item().due <= now && l.hasRoom(); {
 		if it := l.schedule.pop(); l.has(it.seq) {
 			l.begin(&job{item: it})
 		}
@@ -244,5 +244,5 @@ func (l *lane) deadline() node.Time {
 	if l.schedule.len == 0 {
 		return node.Never
 	}
-	return l.store.clock.when(l.schedule.at(0).due)
+	return l.store.clock.when(l.schedule.at(0).item().due)
 }

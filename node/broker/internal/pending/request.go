@@ -74,7 +74,7 @@ func (l *lane) candidate(q *Query) (Seq, bool) {
 	}
 	l.load()
 	for i := range l.schedule.len {
-		if it := l.schedule.at(i); it.mayHave(q.Ticket) && untried(it.seq) {
+		if it := l.schedule.at(i).item(); it.mayHave(q.Ticket) && untried(it.seq) {
 			return it.seq, true
 		}
 	}

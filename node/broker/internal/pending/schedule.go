@@ -1,6 +1,8 @@
 package pending
 
-// item is a pending message in a master's memory: 24 bytes.
+import "math/bits"
+
+// item is a pending message in a master's memory.
 type item struct {
 	due    Millis
 	seq    Seq
@@ -27,29 +29,40 @@ func (it item) mayHave(t Ticket) bool {
 	return it.serial == anySerial || it.due == t.Due() && it.serial == t.serial()
 }
 
-func (it item) before(other item) bool {
-	return it.due < other.due || it.due == other.due && it.seq < other.seq
+// packed is an item in 16 bytes that sort by due time, then offset: due (42 bits), seq (54),
+// the size rounded up to a power of two (5), serial (11) and tries (16).
+type packed struct{ hi, lo uint64 }
+
+func (it item) pack() packed {
+	log2 := uint64(min(bits.Len32(uint32(it.size-1)), 30))
+	return packed{uint64(min(it.due, maxDue))<<22 | uint64(it.seq)>>32, uint64(it.seq)<<32 | log2<<27 | uint64(it.serial)<<16 | uint64(it.tries)}
 }
+
+func (p packed) item() item {
+	return item{due: Millis(p.hi >> 22), seq: Seq(p.hi%(1<<22)<<32 | p.lo>>32), size: 1 << (p.lo >> 27 % 32), serial: uint16(p.lo>>16) % (1 << 11), tries: uint16(p.lo)}
+}
+
+func (p packed) before(q packed) bool { return p.hi < q.hi || p.hi == q.hi && p.lo < q.lo }
 
 // schedule is a binary min-heap in pages, so that growing never copies it.
 type schedule struct {
-	pages []*[pageItems]item
+	pages []*[pageItems]packed
 	len   int
 }
 
 const pageItems = 1024
 
-func (s *schedule) at(i int) *item { return &s.pages[i/pageItems][i%pageItems] }
+func (s *schedule) at(i int) *packed { return &s.pages[i/pageItems][i%pageItems] }
 
 func (s *schedule) push(it item) {
 	if s.len == len(s.pages)*pageItems {
-		s.pages = append(s.pages, new([pageItems]item))
+		s.pages = append(s.pages, new([pageItems]packed))
 	}
-	i := s.len
-	for s.len++; i > 0 && it.before(*s.at((i - 1) / 2)); i = (i - 1) / 2 {
+	i, p := s.len, it.pack()
+	for s.len++; i > 0 && p.before(*s.at((i - 1) / 2)); i = (i - 1) / 2 {
 		*s.at(i) = *s.at((i - 1) / 2)
 	}
-	*s.at(i) = it
+	*s.at(i) = p
 }
 
 func (s *schedule) pop() item {
@@ -65,5 +78,5 @@ func (s *schedule) pop() item {
 		*s.at(i) = *s.at(child)
 	}
 	*s.at(i) = last
-	return first
+	return first.item()
 }

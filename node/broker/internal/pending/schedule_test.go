@@ -15,7 +15,7 @@ func TestScheduleOrdersByDueThenSeq(t *testing.T) {
 	last := s.pop()
 	for range n - 1 {
 		next := s.pop()
-		if !last.before(next) {
+		if next.due < last.due || next.due == last.due && next.seq <= last.seq {
 			t.Fatalf("%+v came before %+v", last, next)
 		}
 		last = next
@@ -33,6 +33,16 @@ func TestTicketDetectsAFlippedBit(t *testing.T) {
 			if (ticket ^ 1<<bit).Valid() {
 				t.Fatalf("ticket %x is valid with bit %d flipped", ticket, bit)
 			}
+		}
+	})
+}
+
+func TestPackingKeepsAnItem(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		upTo := func(n int64) int64 { return rapid.Int64Range(0, n).Draw(t, "field") }
+		want := item{Millis(upTo(maxDue)), Seq(upTo(1<<54 - 1)), 1 << upTo(30), uint16(upTo(anySerial)), uint16(upTo(1<<16 - 1))}
+		if got := want.pack().item(); got != want {
+			t.Fatalf("got %+v, want %+v", got, want)
 		}
 	})
 }
