@@ -140,6 +140,9 @@ func (w *Walk) deliverOne(int, *broker) {
 
 func (w *Walk) sendInfo(i int, b *broker) {
 	c := &w.ctl
+	if c.recovered {
+		return
+	}
 	w.send(message{kind: info, to: i, boot: b.boot, master: c.master, masterBoot: c.masterBoot, epoch: c.epoch, setEpoch: c.setEpoch, set: c.set})
 }
 
@@ -204,6 +207,10 @@ func (w *Walk) send(m message) { w.inFlight = append(w.inFlight, m) }
 
 func (w *Walk) elect(int, *broker) {
 	c := &w.ctl
+	if c.recovered {
+		w.electRecovered()
+		return
+	}
 	eligible := c.set
 	if w.rules.Retained {
 		eligible |= c.retained

@@ -55,11 +55,10 @@ func (w *Walk) complete(candidates []int, eligible set) (out []int) {
 		heard = eligible
 	}
 	heard &^= 1 << w.rnd.Intn(Brokers+1) // at most one is paused
-	synced := func(j int) []entry { return w.brokers[j].log[:w.brokers[j].durable] }
 	for _, j := range candidates {
 		var covered set
 		for k := range Brokers {
-			if heard.has(k) && !longer(synced(k), synced(j)) {
+			if heard.has(k) && !longer(w.brokers[k].synced(), w.brokers[j].synced()) {
 				covered |= 1 << k
 			}
 		}

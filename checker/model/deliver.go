@@ -23,7 +23,7 @@ func (w *Walk) deliver(m message) {
 
 func (w *Walk) onAlter(m message) {
 	c := &w.ctl
-	ok := m.from == c.master && m.epoch == c.epoch && m.setEpoch == c.setEpoch && m.set.has(m.from)
+	ok := !c.recovered && m.from == c.master && m.epoch == c.epoch && m.setEpoch == c.setEpoch && m.set.has(m.from)
 	if w.rules.MemberBoot {
 		for j := range c.boot {
 			ok = ok && !(m.set.has(j) && m.boots[j] != c.boot[j])

@@ -43,6 +43,12 @@ type Rules struct {
 	// These two remove a defence of P22.
 	SkipLease    bool // count: an election does not wait for the old master's lease
 	KeepUpstream bool // a new master goes on acknowledging to the old one
+
+	Recover    bool // the controllers are sometimes restored from an older record
+	DiscardSet bool // recovery: the restored set does not limit the election (P23)
+	SkipEpochs bool // recovery: epochs continue above any that no broker has heard of (P23)
+	AwaitLease bool // recovery: the election waits for the lost controllers' leases (P23)
+	AwaitAll   bool // recovery: the election waits for every replica (P17, P23)
 }
 
 // All returns every rule on, durable acks, floor 2.
@@ -97,6 +103,7 @@ type record struct {
 	broken                    set
 	behind                    int // count: how many of set and retained may lack a record
 	store, boot               [Brokers]int
+	recovered                 bool // nobody was elected since a recovery
 }
 
 type kind uint8
@@ -141,7 +148,9 @@ type Walk struct {
 	Acks     int
 	Elected  int
 	LateAcks int // acknowledgements by a master whose successor was elected
+	Rebuilt  int // first elections after a recovery
 
+	recovery   recovery
 	leaseEnded int // count: the highest epoch whose lease an election waited for
 }
 
@@ -170,6 +179,7 @@ func Run(seed uint64, rules Rules, steps int) *Walk {
 	m.role, m.set, m.setEpoch, m.log = master, 7, 3, []entry{{1, -1}}
 	m.sessionBoot = [Brokers]int{1, 1, 1}
 	m.memberBoot = m.sessionBoot
+	w.recovery.backup = w.ctl
 	for s := 0; s < steps && w.Loss == ""; s++ {
 		w.step()
 	}
@@ -177,6 +187,9 @@ func Run(seed uint64, rules Rules, steps int) *Walk {
 }
 
 func (w *Walk) step() {
+	if w.rules.Recover {
+		w.operate()
+	}
 	i, x, k := w.rnd.Intn(Brokers), w.rnd.Intn(w.total), 0
 	for x >= w.weights[k] {
 		x -= w.weights[k]
@@ -191,7 +204,7 @@ func (w *Walk) step() {
 // settle is the master's confirmation rule.
 func (w *Walk) settle(m int) {
 	b := &w.brokers[m]
-	if !b.up || b.role != master {
+	if !b.up || b.role != master || b.epoch <= w.recovery.fenced {
 		return
 	}
 	effective := b.set
