@@ -95,10 +95,18 @@ func (s *Store) Unsupported(code int32, kind string) *replog.Refusal {
 		"upgrade and start all its brokers and all controllers", kind, feature.PendingMessages, s.o.BrokerName, s.log.GroupLevel())}
 }
 
+// Full is the refusal for a queue that has maxPendingMessages, or nil.
+func (s *Store) Full(queue int32) *replog.Refusal {
+	if n := s.Count(queue); n >= s.o.MaxPendingMessages {
+		return replog.Busy("[OVERLOAD]broker busy: %d messages of this kind are pending (maxPendingMessages)", n)
+	}
+	return nil
+}
+
 // Hold appends the result of Message.Held, or refuses it. The caller admitted.
 func (s *Store) Hold(held *Message) (commitlog.Placed, *replog.Refusal) {
-	if n := s.Count(held.QueueID); n >= s.o.MaxPendingMessages {
-		return commitlog.Placed{}, replog.Busy("[OVERLOAD]broker busy: %d messages of this kind are pending (maxPendingMessages)", n)
+	if why := s.Full(held.QueueID); why != nil {
+		return commitlog.Placed{}, why
 	}
 	p, err := s.LayOut(held)
 	if err != nil || p.Record.Size()+headroom > s.o.MaxRecordBytes() || len(held.Properties)+headroom > storage.MaxProperties {

@@ -55,6 +55,10 @@ func (pr *Service) heldForm(p *preparedSend, c *wire.TopicConfig, queue int32) (
 		return nil, why
 	}
 	if p.hold.half {
+		// The commit will add a timer, and cannot be refused.
+		if why := pr.holders.Store.Full(storage.TimerQueue); why != nil && (p.hold.timer || p.hold.level > 0) {
+			return nil, why
+		}
 		return pr.holders.Transactions.Begin(m, p.header.ProducerGroup)
 	}
 	return pr.holders.Timers.Schedule(m), nil
@@ -79,7 +83,7 @@ func (pr *Service) holdSend(now node.Now, s node.SessionID, f *wire.Frame, p *pr
 	pr.sent.SendBytes += int64(at.End - at.Log)
 	pr.acknowledge(now, f, p, &replog.Waiter{
 		Session: s, Opaque: f.Head.Opaque, Kind: replog.WaitSend, Epoch: pr.log.CurrentEpoch(), Queue: queue, Count: 1, TxID: p.uniqKey, Sealed: f.Head.Sealed,
-		Log: at.Log, End: at.End, QueueOffset: at.QueueOffset,
+		Log: at.Log, End: at.End, QueueOffset: at.QueueOffset, Arrived: p.arrived,
 		Recall: &replog.Recall{Handle: pr.holders.Timers.RecallHandle(c.TopicName, held, pending.Seq(at.QueueOffset))},
 	})
 	return true
