@@ -6,6 +6,7 @@ import (
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
 )
 
 // electRequest handles code 1002: a broker that finds no master, or an operator that
@@ -84,6 +85,10 @@ func (c *Controller) designate(now node.Now, r *read, rec *Record, w *watch) {
 	}
 	if !r.elect.Known() && c.hasLiveMaster(rec) && c.takesOrders(rec, rec.Master) {
 		c.beginSwitch(now, r, rec, id, wire.Consent{})
+		return
+	}
+	// Without a record, a designation does not wait for the other replicas (P17).
+	if !rec.Elected() && rec.Highest > 0 && !acl.Holds(r.frame, acl.Node) && !c.mayLoseData(r) {
 		return
 	}
 	over, since := c.leaseOver(now.Mono, rec, w)
