@@ -19,6 +19,8 @@ type heldPulls struct {
 	heap    []holdDeadline
 	live    int
 	scratch []int32
+	// newest is the head of each session's list, so that a disconnect visits only its own pulls.
+	newest map[node.SessionID]int32
 }
 
 // holdList are the slots of the pulls held on one queue. It stays when it empties: most
@@ -33,7 +35,12 @@ type heldPull struct {
 	checked int64
 	gen     uint32
 	live    bool
+	// older and newer link the pulls of a session.
+	older, newer int32
 }
+
+// noSlot ends a session's list.
+const noSlot = -1
 
 // holdDeadline is one entry of the deadline heap.
 type holdDeadline struct {
@@ -42,7 +49,9 @@ type holdDeadline struct {
 	gen  uint32
 }
 
-func newHeldPulls() heldPulls { return heldPulls{byQueue: map[commitlog.QueueKey]*holdList{}} }
+func newHeldPulls() heldPulls {
+	return heldPulls{byQueue: map[commitlog.QueueKey]*holdList{}, newest: map[node.SessionID]int32{}}
+}
 
 // hold parks q. It returns false when the table is full: the pull is then
 // answered at once, which only costs the client another request.
@@ -60,6 +69,11 @@ func (h *heldPulls) hold(cs *Service, q *pullQuery) bool {
 	p := &h.slots[slot]
 	p.query, p.list, p.checked, p.live = *q, h.listOf(q.key), q.offset, true
 	p.list.slots = append(p.list.slots, slot)
+	p.older, p.newer = noSlot, noSlot
+	if head, ok := h.newest[q.session]; ok {
+		p.older, h.slots[head].newer = head, slot
+	}
+	h.newest[q.session] = slot
 	h.live++
 	h.push(holdDeadline{q.deadline, slot, p.gen})
 	return true
@@ -91,6 +105,7 @@ func (h *heldPulls) release(slot int32) pullQuery {
 	q, list := p.query, p.list
 	i := slices.Index(list.slots, slot)
 	list.slots = slices.Delete(list.slots, i, i+1)
+	h.unlink(p)
 	*p = heldPull{gen: p.gen + 1}
 	h.free = append(h.free, slot)
 	h.live--
@@ -98,12 +113,25 @@ func (h *heldPulls) release(slot int32) pullQuery {
 	return q
 }
 
+// unlink removes a pull from its session's list.
+func (h *heldPulls) unlink(p *heldPull) {
+	if p.older != noSlot {
+		h.slots[p.older].newer = p.newer
+	}
+	switch {
+	case p.newer != noSlot:
+		h.slots[p.newer].older = p.older
+	case p.older != noSlot:
+		h.newest[p.query.session] = p.older
+	default:
+		delete(h.newest, p.query.session)
+	}
+}
+
 // dropSession forgets the pulls of a session that is gone.
 func (h *heldPulls) dropSession(s node.SessionID) {
-	for slot := range h.slots {
-		if h.slots[slot].live && h.slots[slot].query.session == s {
-			h.release(int32(slot))
-		}
+	for slot, ok := h.newest[s]; ok; slot, ok = h.newest[s] {
+		h.release(slot)
 	}
 }
 
