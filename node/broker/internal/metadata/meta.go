@@ -17,7 +17,7 @@ import (
 func (md *Tables) ApplyMeta(record []byte, at ha.LogOffset) {
 	r, reason := storage.DecodeRecord(record)
 	invariant.That(reason == "", "metadata record at %d does not decode: %s", int64(at), reason)
-	before := md.meta.TopicsVersion
+	before, topics := md.meta.TopicsVersion, len(md.meta.Topics)
 	if err := md.meta.apply(r.Body, at, r.End()); err != nil {
 		// Only a newer version writes what this one cannot read. Guessing would make
 		// this replica's tables differ from its master's, so the record is left out
@@ -27,7 +27,7 @@ func (md *Tables) ApplyMeta(record []byte, at ha.LogOffset) {
 		return
 	}
 	if md.meta.TopicsVersion != before {
-		md.noteTopicRecord(r.Body)
+		md.noteTopicRecord(r.Body, len(md.meta.Topics)-topics)
 	}
 	md.tables.stale = true
 	if md.meta.end == r.End() {

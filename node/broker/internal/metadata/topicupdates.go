@@ -1,6 +1,8 @@
 package metadata
 
 import (
+	"slices"
+
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -8,18 +10,26 @@ import (
 // maxTopicUpdates bounds the updates of one batch. Beyond it, the whole table is registered.
 const maxTopicUpdates = 1024
 
-// noteTopicRecord queues an update for an applied record that puts exactly one topic. Other
-// changes need the whole table, because a name server takes one change for each data version.
-func (md *Tables) noteTopicRecord(body []byte) {
+// noteTopicRecord queues updates for an applied record that puts one topic, or only new ones,
+// such as the retry topics of new groups. Other changes need the whole table, because a name
+// server takes one change of a known topic for each data version.
+func (md *Tables) noteTopicRecord(body []byte, added int) {
 	h, rest, _ := storage.ParseMetaHeader(body)
-	if !h.Checkpoint && len(md.topicUpdates) < maxTopicUpdates {
-		if e, err := decodeEntries(h.Version, rest); err == nil && len(e) == 2 && e[0].Kind == PutTopic {
-			md.topicUpdates = append(md.topicUpdates, md.versioned(map[string]wire.TopicConfig{e[0].Name: e[0].config}))
-			md.env.News = true
-			return
-		}
+	if h.Checkpoint {
+		md.topicsChanged()
+		return
 	}
-	md.topicsChanged()
+	entries, err := decodeEntries(h.Version, rest)
+	drops := slices.ContainsFunc(entries, func(e Entry) bool { return e.Kind == DropTopic })
+	puts := slices.DeleteFunc(entries, func(e Entry) bool { return e.Kind != PutTopic })
+	if err != nil || drops || len(puts) != max(added, 1) || len(md.topicUpdates)+len(puts) > maxTopicUpdates {
+		md.topicsChanged()
+		return
+	}
+	for _, e := range puts {
+		md.topicUpdates = append(md.topicUpdates, md.versioned(map[string]wire.TopicConfig{e.Name: e.config}))
+	}
+	md.env.News = true
 }
 
 // TakeTopicUpdates returns the changes since the last call that did not raise

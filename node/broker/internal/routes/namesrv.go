@@ -52,6 +52,9 @@ type namesrvConn struct {
 	// takesUpdates is false for RocketMQ's name server, which can be configured to delete
 	// the topics that a registration leaves out.
 	takesUpdates bool
+	// outdated says that the whole table follows the open call's answer. A table for each
+	// change would keep a slow name server from ever catching up.
+	outdated bool
 }
 
 func (n *namesrvs) start(addrs []string) {
@@ -104,7 +107,7 @@ func (rg *Registration) listed() bool { return rg.role.Serving() || rg.role.Foll
 
 func (rg *Registration) registerWith(c *namesrvConn) {
 	n := &rg.ns
-	c.Next = rg.env.Now.Mono.Add(rg.o.RegisterNameServerPeriod)
+	c.Next, c.outdated = rg.env.Now.Mono.Add(rg.o.RegisterNameServerPeriod), false
 	want := builtBody{true, rg.metadata.RegistrationGeneration(), rg.roleID()}
 	if n.built != want || n.body == nil {
 		n.built = want
@@ -121,6 +124,8 @@ func (rg *Registration) registerUpdate(update wire.TopicConfigWrapper) {
 		case !c.Up || rg.ns.leave:
 		case c.takesUpdates && rg.listed() && rg.env.Now.Mono < c.Next:
 			rg.send(c, rg.encode(update))
+		case c.call.Open:
+			c.outdated = true
 		default:
 			c.Next = 0
 		}
@@ -151,6 +156,8 @@ func (rg *Registration) registerAnswered(c *namesrvConn, f *wire.Frame) {
 	rg.learnMaster(f)
 	if !c.registered {
 		c.Next = min(c.Next, rg.env.Now.Mono.Add(rg.o.RedialPause))
+	} else if c.outdated {
+		c.Next = 0
 	}
 }
 
