@@ -20,6 +20,7 @@ func (c *Controller) forceRequest(now node.Now, id node.SessionID, f *wire.Frame
 		return
 	}
 	w := c.lead.watch(rec.Key)
+	c.watchMaster(now, rec, w)
 	over, since := c.leaseOver(now.Mono, rec, w)
 	e := &elect{key: rec.Key, base: rec.Epoch, exclude: ha.NoBroker, designated: h.BrokerID, cause: "forced", forced: true,
 		unknownReady: c.o.ElectUnknownReadiness, gated: rec.Elected() && c.o.leaseOf(rec.Group) != LeaseOff}

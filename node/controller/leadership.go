@@ -19,6 +19,7 @@ type leadership struct {
 	since        node.Time // the term began, on this node's clock
 	ticks        int       // of the term
 	nextScan     node.Time
+	pace         scanPace
 	watches      map[Key]*watch
 	grants       uint64    // lease grants given, for generations
 	transferring bool      // a stop hands leadership on
@@ -95,6 +96,10 @@ func (c *Controller) settleLeader(now node.Now) bool {
 	}
 	acted := c.settleReads(now)
 	if !c.ready() || c.stopping || c.lead.calm && now.Mono < c.lead.nextScan {
+		return acted
+	}
+	if !c.lead.pace.allows(now.Mono, len(c.state.Groups)) {
+		c.lead.calm = false
 		return acted
 	}
 	acted = c.settleLevels(now) || acted
@@ -383,7 +388,7 @@ func (c *Controller) recordApplied(now node.Now, cmd command, out outcome) {
 		return
 	}
 	w := c.lead.watch(e.key)
-	w.silent, w.blocked = false, ""
+	w.silent, w.blocked, w.lostAt = false, "", 0
 	for _, n := range w.notices {
 		n.at, n.pause = 0, 0
 	}

@@ -65,6 +65,8 @@ func (c *Controller) Deadline() node.Time {
 		return node.Never
 	case !c.first:
 		return 0
+	case c.lead != nil && c.lead.pace.deferred > c.settled:
+		return min(c.nextTick, c.lead.pace.deferred)
 	case c.rn == nil || c.stopping || !c.met || c.lead != nil && !c.lead.calm:
 		return c.nextTick
 	}
