@@ -91,7 +91,7 @@ func loadBroker(c *conf, f *confFlags) (unit, []string, error) {
 		c.problem(so.Validate())
 	}
 	u := unit{name: o.BrokerName + "@" + o.Address, phase: "the store is being recovered", ports: "listenPort sets the port for remoting, haListenPort that for replication",
-		admin: p.admin(), idle: p.ServerChannelMaxIdleTimeSeconds, promise: o.Promise(),
+		admin: p.admin(), idle: p.ServerChannelMaxIdleTimeSeconds, connections: p.MaxConnections, promise: o.Promise(),
 		open: func(ctx context.Context, log *slog.Logger) (opened, error) {
 			o.StoreHost = storeHost(ctx, net.DefaultResolver, &o, log)
 			return openBroker(o, so, paths)

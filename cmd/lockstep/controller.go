@@ -94,7 +94,7 @@ func (c *conf) controller(p *process) (unit, []string) {
 		c.problem(o.ValidateRest())
 	}
 	u := unit{name: "controller " + o.SelfID, phase: "the raft log is being opened", ports: "controllerRPCAddrs sets the port for remoting, controllerDLegerPeers that for raft",
-		admin: p.admin(), idle: p.ServerChannelMaxIdleTimeSeconds,
+		admin: p.admin(), idle: p.ServerChannelMaxIdleTimeSeconds, connections: p.MaxConnections,
 		open: func(_ context.Context, log *slog.Logger) (opened, error) { return openController(o, s, path, log) }}
 	if javaStyle {
 		u.ports = fmt.Sprintf("controllerDLegerPeers sets the port for remoting, and that port + %d is for raft", defaultRaftDistance)

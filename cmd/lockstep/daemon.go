@@ -35,13 +35,22 @@ type process struct {
 	// ServerChannelMaxIdleTimeSeconds closes a remoting session that is silent both
 	// ways.
 	ServerChannelMaxIdleTimeSeconds time.Duration `key:"serverChannelMaxIdleTimeSeconds" unit:"s"`
+	// MaxConnections bounds the accepted connections, those of other nodes included. 0 is
+	// 10000, or half of ulimit -n if that is less.
+	MaxConnections int `key:"maxConnections"`
 }
+
+// minConnections leaves room for a node's peers.
+const minConnections = 16
 
 func (p *process) check(c *conf) {
 	c.port("listenPort", p.ListenPort, 1)
 	c.port("adminPort", p.AdminPort, -1)
 	if p.ServerChannelMaxIdleTimeSeconds < time.Second {
 		c.problemf("serverChannelMaxIdleTimeSeconds=%v: at least 1", p.ServerChannelMaxIdleTimeSeconds)
+	}
+	if most := host.PossibleSessions(); p.MaxConnections != 0 && (p.MaxConnections < minConnections || p.MaxConnections > most) {
+		c.problemf("maxConnections=%d: write %d to %d, which is half of ulimit -n, or raise that limit", p.MaxConnections, minConnections, most)
 	}
 	if net.ParseIP(p.BindAddress) == nil {
 		c.problemf("bindAddress=%s is no IP address; 0.0.0.0 binds all", p.BindAddress)
@@ -112,6 +121,7 @@ type unit struct {
 	ports       string // which keys set the ports of the node's listeners
 	admin       string // address of the admin port; "" for none
 	idle        time.Duration
+	connections int    // 0: the host's default
 	bindAddress string // bound in place of an own address that is not local; "" for none
 	open        func(context.Context, *slog.Logger) (opened, error)
 	promise     string                            // what SEND_OK proves; "" for other nodes than brokers
@@ -293,7 +303,7 @@ func (r *running) start(ctx context.Context, log *slog.Logger) error {
 		b.waiting = r.port.SetPhase
 	}
 	listen := func(_ wire.Link, addr string) (net.Listener, error) { return b.bind(ctx, addr) }
-	r.node, err = r.protection.startHost(host.Options{Name: r.name, Machine: r.machine, Disk: r.disk, Idle: r.idle, Log: log, Listen: listen}, r.lookups)
+	r.node, err = r.protection.startHost(host.Options{Name: r.name, Machine: r.machine, Disk: r.disk, Idle: r.idle, MaxSessions: r.connections, Log: log, Listen: listen}, r.lookups)
 	if err != nil { // a listener's: all else was checked before
 		return refused(fmt.Errorf("%s: %w; %s", r.name, err, r.ports))
 	}

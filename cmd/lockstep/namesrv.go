@@ -35,7 +35,7 @@ func loadNamesrv(c *conf, f *confFlags) (unit, []string, error) {
 	embedded, embeddedLines := c.embeddedController(&p)
 	kv := c.kvStore(p.ListenPort)
 	c.problem(o.Validate())
-	u := unit{name: "namesrv " + o.ListenAddr, phase: "about to listen", ports: "listenPort sets the port", admin: p.admin(), idle: p.ServerChannelMaxIdleTimeSeconds,
+	u := unit{name: "namesrv " + o.ListenAddr, phase: "about to listen", ports: "listenPort sets the port", admin: p.admin(), idle: p.ServerChannelMaxIdleTimeSeconds, connections: p.MaxConnections,
 		open: func(_ context.Context, log *slog.Logger) (opened, error) {
 			return kv.open(o, effective(nil, &p, kv), log)
 		}}

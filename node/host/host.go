@@ -234,12 +234,15 @@ func (o Options) withDefaults() Options {
 
 // maxSessions leaves half of the files that the process may open to the store: a new
 // segment that finds none left would look like a failed disk.
-func maxSessions() int {
+func maxSessions() int { return min(DefaultMaxSessions, PossibleSessions()) }
+
+// PossibleSessions is the largest MaxSessions that the limit of open files allows.
+func PossibleSessions() int {
 	var l unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_NOFILE, &l); err != nil {
 		return DefaultMaxSessions
 	}
-	return int(min(DefaultMaxSessions, l.Cur/2))
+	return int(min(1<<30, l.Cur/2))
 }
 
 // alone is the Turn of a node that shares it with nobody.

@@ -61,7 +61,7 @@ func (s *Setup) setDaemons(key, value string) error {
 }
 
 // ofHosts are the keys that the processes of daemons have beside their options.
-var ofHosts = []string{"adminPort", "controllerAdminPort", "enableStartupController", "bindAddress", "controllerStore", "controllerStorePath", "controllerRPCAddrs", "unsafeMemoryStore"}
+var ofHosts = []string{"maxConnections", "adminPort", "controllerAdminPort", "enableStartupController", "bindAddress", "controllerStore", "controllerStorePath", "controllerRPCAddrs", "unsafeMemoryStore"}
 
 // Configuration is what files of brokers and controllers make of a run.
 type Configuration struct {
