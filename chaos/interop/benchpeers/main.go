@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"lockstep/chaos/interop/javamq"
+	"lockstep/chaos/interop/twin"
 )
 
 type options struct {
@@ -47,11 +48,11 @@ func compare(o options) error {
 	if err := javamq.Isolate(); err != nil {
 		return err
 	}
-	theirs, err := measure(ctx, o, startRocketMQ)
+	theirs, err := measure(ctx, o, twin.RocketMQ("-XX:+UseG1GC", "-Xmx2g"))
 	if err != nil {
 		return fmt.Errorf("measure RocketMQ: %w", err)
 	}
-	ours, err := measure(ctx, o, o.startLockstep)
+	ours, err := measure(ctx, o, twin.Lockstep(o.lockstep, os.Stderr, "--log-level", "error"))
 	if err != nil {
 		return fmt.Errorf("measure Lockstep: %w", err)
 	}

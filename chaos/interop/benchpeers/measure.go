@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"lockstep/chaos/interop/javamq"
+	"lockstep/chaos/interop/twin"
 )
 
 // result is the output of "lockstep bench --json".
@@ -23,23 +24,23 @@ type trial struct {
 	options
 	ctx     context.Context
 	fail    context.CancelCauseFunc
-	cluster cluster
+	cluster twin.Group
 	samples samples
 }
 
-func measure(ctx context.Context, o options, start starter) (_ samples, err error) {
+func measure(ctx context.Context, o options, start twin.Starter) (_ samples, err error) {
 	dir, err := os.MkdirTemp("", "bench-peers-")
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	t := &trial{options: o, cluster: newCluster(dir), samples: samples{}}
+	t := &trial{options: o, cluster: twin.New(dir), samples: samples{}}
 	t.ctx, t.fail = context.WithCancelCause(ctx)
 	defer t.fail(nil)
 	for _, m := range t.cluster {
-		defer m.kill()
+		defer m.Kill()
 	}
-	if _, err := t.cluster.start(t.ctx, start); err != nil {
+	if _, err := t.cluster.Start(t.ctx, start); err != nil {
 		return nil, err
 	}
 	t.warmUp()
@@ -47,7 +48,7 @@ func measure(ctx context.Context, o options, start starter) (_ samples, err erro
 		t.loads()
 	}
 	for range o.runs {
-		master, err := t.cluster.start(t.ctx, start)
+		master, err := t.cluster.Start(t.ctx, start)
 		if t.check(err) {
 			t.failover(master)
 		}
@@ -99,9 +100,9 @@ func (t *trial) warmUp() {
 func (t *trial) loads() {
 	t.samples.add(send1, t.timed("send --producers 1").PerSecond)
 	t.samples.add(send16, t.timed("send --producers 16").PerSecond)
-	before, beforeErr := t.cluster.usage()
+	before, beforeErr := usageOf(t.cluster)
 	r := t.timed("send --producers 64")
-	after, afterErr := t.cluster.usage()
+	after, afterErr := usageOf(t.cluster)
 	t.check(errors.Join(beforeErr, afterErr))
 	t.samples.add(send64, r.PerSecond)
 	t.samples.add(sendP99, r.P99Millis)
@@ -116,10 +117,10 @@ func (t *trial) loads() {
 	end(true)
 }
 
-func (t *trial) failover(master *member) {
+func (t *trial) failover(master *twin.Member) {
 	end := t.begin("send --producers 4 --rate 200 --duration 5m")
 	time.Sleep(t.duration)
-	master.kill()
+	master.Kill()
 	t.run("send --producers 1 --count 1")
 	time.Sleep(time.Second)
 	t.samples.add(gap, end(true).LongestGapMillis)

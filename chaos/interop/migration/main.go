@@ -1,0 +1,61 @@
+// Command migration follows docs/migration.md on real daemons: from RocketMQ to Lockstep,
+// back, and to Lockstep again. After every step it verifies all data and writes more.
+package main
+
+import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"log"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"syscall"
+	"time"
+
+	"lockstep/chaos/interop/javamq"
+	"lockstep/chaos/interop/twin"
+)
+
+// brokerProperties make the log span several segments, and shorten RocketMQ's waits.
+var brokerProperties = []string{"mappedFileSizeCommitLog=1048576", "maxMessageSize=65536", "mappedFileSizeConsumeQueue=2000",
+	"autoCreateTopicEnable=false", "autoCreateSubscriptionGroup=false", "checkSyncStateSetPeriod=1000", "syncBrokerMetadataPeriod=1000"}
+
+func main() {
+	binary := flag.String("lockstep", "lockstep", "the lockstep binary")
+	flag.Parse()
+	if err := run(*binary); err != nil {
+		log.Fatal("FAIL ", err)
+	}
+}
+
+func run(binary string) error {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	defer stop()
+	ctx, cancel := context.WithTimeout(ctx, 30*time.Minute)
+	defer cancel()
+	if _, err := javamq.Classpath(ctx); err != nil {
+		return err
+	}
+	if err := javamq.Isolate(); err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp("", "lockstep-migration-")
+	if err != nil {
+		return err
+	}
+	output, err := os.Create(filepath.Join(dir, "lockstep.log"))
+	if err != nil {
+		return err
+	}
+	t := trip{group: twin.New(dir, brokerProperties...), lockstep: twin.Lockstep(binary, output)}
+	err = t.run(ctx)
+	for _, m := range t.group {
+		m.Kill()
+	}
+	if err := errors.Join(err, output.Close()); err != nil {
+		return fmt.Errorf("%w\nstores and logs are in %s", err, dir)
+	}
+	return os.RemoveAll(dir)
+}

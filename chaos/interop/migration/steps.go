@@ -1,0 +1,189 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"lockstep/chaos/interop/twin"
+)
+
+// trip is a group that moves between the systems.
+type trip struct {
+	group            twin.Group
+	lockstep, system twin.Starter
+	master           *twin.Member
+	ledger           ledger
+	savedEpochs      []byte // Lockstep's epoch file, while RocketMQ runs
+}
+
+func (t *trip) run(ctx context.Context) error {
+	t.master = t.brokers()[0]
+	for _, step := range []struct {
+		name string
+		do   func(context.Context) error
+	}{
+		{"start on RocketMQ", t.startRocketMQ},
+		{"move to Lockstep", t.toLockstep},
+		{"Lockstep failover", t.failover},
+		{"an empty replica copies the log", t.replaceMissing},
+		{"Lockstep failover", t.failover},
+		{"the old master rejoins", t.startMissing},
+		{"move back to RocketMQ", t.toRocketMQ},
+		{"RocketMQ failover", t.rocketMQFailover},
+		{"the old master rejoins", t.startMissing},
+		{"move to Lockstep again", t.toLockstep},
+		{"Lockstep failover", t.failover},
+		{"an empty replica copies the log", t.replaceMissing},
+	} {
+		err := step.do(ctx)
+		if err == nil {
+			err = t.ledger.verifyAndExtend(ctx, t.master.Addr)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", step.name, err)
+		}
+		log.Printf("PASS %s: %v", step.name, t.ledger)
+	}
+	return nil
+}
+
+func (t *trip) brokers() twin.Group { return t.group[2:] }
+
+func (t *trip) slaves() twin.Group {
+	return slices.DeleteFunc(slices.Clone(t.brokers()), func(m *twin.Member) bool { return m == t.master })
+}
+
+func inParallel(members twin.Group, do func(*twin.Member) error) error {
+	errs := make([]error, len(members))
+	var work sync.WaitGroup
+	for i, m := range members {
+		work.Go(func() { errs[i] = do(m) })
+	}
+	work.Wait()
+	return errors.Join(errs...)
+}
+
+// stop ends the slaves first, so that nobody is elected, and discards the controller's store.
+func (t *trip) stop() error {
+	err := errors.Join(inParallel(t.slaves(), (*twin.Member).Stop), t.master.Stop())
+	t.group[0].Kill()
+	t.group[1].Kill()
+	return errors.Join(err, os.RemoveAll(t.group[1].Spec.Home))
+}
+
+func (t *trip) toLockstep(ctx context.Context) error {
+	if err := t.stop(); err != nil {
+		return err
+	}
+	if t.savedEpochs != nil {
+		if err := t.writeEpochs(t.savedEpochs); err != nil {
+			return err
+		}
+	}
+	former, properties := t.master, t.master.Spec.Properties
+	former.Spec.Properties = append(properties, "brokerElectionPriority=0")
+	defer func() { former.Spec.Properties = properties }()
+	t.system = t.lockstep
+	if err := t.startMissing(ctx); err != nil || t.master == former {
+		return err
+	}
+	return fmt.Errorf("%s leads instead of the former master %s", t.master.Addr, former.Addr)
+}
+
+func (t *trip) toRocketMQ(ctx context.Context) (err error) {
+	if err := errors.Join(t.awaitSlaveTables(ctx), t.stop()); err != nil {
+		return err
+	}
+	t.savedEpochs, err = os.ReadFile(storeFile(t.master, epochFile))
+	for _, m := range t.brokers() {
+		err = errors.Join(err, os.Remove(storeFile(m, "brokerIdentity")))
+	}
+	// One entry, no checksum: epoch 0 starts at offset 0. A new controller continues with epoch 1.
+	if err := errors.Join(err, t.writeEpochs([]byte("1\n0\n0-0\n"))); err != nil {
+		return err
+	}
+	if err := t.startRocketMQ(ctx); err != nil {
+		return err
+	}
+	return t.awaitSlaveTables(ctx)
+}
+
+const epochFile = "epochFileCheckpoint"
+
+func storeFile(m *twin.Member, name string) string { return filepath.Join(m.Spec.Home, "store", name) }
+
+func (t *trip) writeEpochs(content []byte) (err error) {
+	for _, m := range t.brokers() {
+		err = errors.Join(err, os.WriteFile(storeFile(m, epochFile), content, 0o600))
+	}
+	return err
+}
+
+// startRocketMQ starts the master before its slaves: RocketMQ elects the first broker that asks.
+func (t *trip) startRocketMQ(ctx context.Context) error {
+	t.system = twin.RocketMQ()
+	if err := t.start(ctx, t.group[:2]); err != nil {
+		return err
+	}
+	if err := t.master.Start(ctx, t.system); err != nil {
+		return err
+	}
+	if _, err := t.group.Master(ctx, 1); err != nil {
+		return err
+	}
+	return t.startMissing(ctx)
+}
+
+func (t *trip) start(ctx context.Context, members twin.Group) error {
+	return inParallel(members, func(m *twin.Member) error { return m.Start(ctx, t.system) })
+}
+
+func (t *trip) startMissing(ctx context.Context) (err error) {
+	if err = t.start(ctx, t.group); err == nil {
+		t.master, err = t.group.Master(ctx, twin.Replicas)
+	}
+	return err
+}
+
+func (t *trip) replaceMissing(ctx context.Context) error {
+	down := slices.IndexFunc(t.group, func(m *twin.Member) bool { return m.Daemon == nil })
+	if err := os.RemoveAll(t.group[down].Spec.Home); err != nil {
+		return err
+	}
+	return t.startMissing(ctx)
+}
+
+// awaitSlaveTables waits until the slaves have all groups and offsets.
+func (t *trip) awaitSlaveTables(ctx context.Context) error {
+	return inParallel(t.slaves(), func(m *twin.Member) error {
+		return twin.Eventually(ctx, func() error { return t.ledger.verifyGroups(m.Addr) })
+	})
+}
+
+// rocketMQFailover first commits the offsets on the slaves too. RocketMQ 5.5.0's slaves fail
+// to parse their master's offset table, and log "SyncConsumerOffset Exception".
+func (t *trip) rocketMQFailover(ctx context.Context) error {
+	for _, m := range t.slaves() {
+		for _, topic := range t.ledger {
+			if err := twin.Eventually(ctx, func() error { return topic.commit(m.Addr) }); err != nil {
+				return err
+			}
+		}
+	}
+	return t.failover(ctx)
+}
+
+func (t *trip) failover(ctx context.Context) (err error) {
+	if err := t.awaitSlaveTables(ctx); err != nil {
+		return err
+	}
+	t.master.Kill()
+	t.master, err = t.group.Master(ctx, twin.Replicas-1)
+	return err
+}
