@@ -50,3 +50,11 @@ func (c *Cluster) named(name string) (*daemon, error) {
 	}
 	return nil, fmt.Errorf("no daemon is called %q", name)
 }
+
+// Kill ends every daemon with SIGKILL.
+func (c *Cluster) Kill() (err error) {
+	for _, d := range c.daemons {
+		err = errors.Join(err, c.End(d.name, syscall.SIGKILL))
+	}
+	return err
+}

@@ -34,18 +34,21 @@ func processorTime(pid int) (time.Duration, error) {
 }
 
 // resident is the resident memory of a process in MiB.
-func resident(pid int) (float64, error) {
+func resident(pid int) (float64, error) { return statusMiB(pid, "VmRSS") }
+
+// statusMiB reads a memory field of a process's status.
+func statusMiB(pid int, field string) (float64, error) {
 	raw, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
 		return 0, err
 	}
 	for _, line := range bytes.Split(raw, []byte("\n")) {
-		if f := bytes.Fields(line); len(f) == 3 && string(f[0]) == "VmRSS:" {
+		if f := bytes.Fields(line); len(f) == 3 && string(f[0]) == field+":" {
 			kib, err := strconv.ParseInt(string(f[1]), 10, 64)
 			return float64(kib) / 1024, err
 		}
 	}
-	return 0, fmt.Errorf("/proc/%d/status says no VmRSS", pid)
+	return 0, fmt.Errorf("/proc/%d/status says no %s", pid, field)
 }
 
 // Machine is what the processors of this machine have done since it started.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"lockstep/chaos"
+	"lockstep/chaos/internal/remoting"
 	"lockstep/node/wire"
 )
 
@@ -70,7 +70,7 @@ func sendName(flush, load string) string {
 
 // Names are all rows that Run can make.
 func Names() []string {
-	return slices.Concat(loadNames(), failoverNames(), timerNames(), []string{indexLookupName, indexSendsName})
+	return slices.Concat(loadNames(), failoverNames(), timerNames(), []string{indexLookupName, indexSendsName}, Topics.Names(), Connections.Names())
 }
 
 // loadNames are the rows of a cluster without faults.
@@ -114,6 +114,12 @@ func Run(ctx context.Context, o Options) error {
 	}
 	if err := o.keyIndex(ctx); err != nil {
 		return fmt.Errorf("key index: %w", err)
+	}
+	if err := o.scale(ctx, Topics, scaleTopics, (*running).useTopics); err != nil {
+		return err
+	}
+	if err := o.scale(ctx, Connections, possibleConnections(), (*running).useConnections); err != nil {
+		return err
 	}
 	if o.Wanted(dledgerName) {
 		return o.compareModes(ctx)
@@ -190,37 +196,6 @@ func call(ctx context.Context, addr string, f *wire.Frame) error {
 
 // fetch is call with the body of the answer.
 func fetch(ctx context.Context, addr string, f *wire.Frame) ([]byte, error) {
-	conn, err := (&net.Dialer{Timeout: 5 * time.Second}).DialContext(ctx, "tcp", addr)
-	if err != nil {
-		return nil, err
-	}
-	defer conn.Close()
-	conn.SetDeadline(time.Now().Add(10 * time.Second)) // fails on a closed connection only
-	raw, err := wire.AppendFrame(nil, f, wire.JSON)
-	if err != nil {
-		return nil, err
-	}
-	if _, err := conn.Write(raw); err != nil {
-		return nil, err
-	}
-	d := wire.Decoder{Link: wire.Remoting}
-	var in []byte
-	part := make([]byte, 4096)
-	for {
-		n, err := conn.Read(part)
-		if err != nil {
-			return nil, fmt.Errorf("request %d: %w", f.Head.Code, err)
-		}
-		in = append(in, part[:n]...)
-		answer, used, err := d.DecodeCopy(in)
-		switch {
-		case err != nil:
-			return nil, err
-		case used == 0:
-		case answer.Head.Code != wire.CodeSuccess:
-			return nil, fmt.Errorf("request %d: code %d %s", f.Head.Code, answer.Head.Code, answer.Head.Remark)
-		default:
-			return answer.Body, nil
-		}
-	}
+	answer, err := remoting.Call(ctx, addr, *f)
+	return answer.Body, err
 }

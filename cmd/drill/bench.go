@@ -55,7 +55,7 @@ machine that also does other things absolute figures mean little, ratios still s
 		},
 	}
 	c.Flags().StringSliceVar(&f.only, "only", nil, "rows to measure, by name or by a name's beginning")
-	c.Flags().BoolVar(&f.quick, "quick", false, "short loads: under three minutes in all")
+	c.Flags().BoolVar(&f.quick, "quick", false, "short loads: about five minutes in all")
 	c.Flags().BoolVar(&f.full, "full", false, "recover a log of 10 GiB instead of 1 GiB")
 	c.Flags().StringVar(&f.bin, "bin", "", "the lockstep binary (default: built into a temporary directory)")
 	c.Flags().StringVar(&f.data, "data", "", "directory on the disk to measure (default: a temporary one, removed afterwards)")
@@ -64,7 +64,7 @@ machine that also does other things absolute figures mean little, ratios still s
 }
 
 // simulatedNames are the rows that need no processes.
-func simulatedNames() []string { return []string{simName, hoursName} }
+func simulatedNames() []string { return append([]string{simName, hoursName}, fleetNames()...) }
 
 // benchNames are all rows in the order they are measured.
 func benchNames() []string {
@@ -109,6 +109,9 @@ func (f *benchFlags) measure(ctx context.Context, errw io.Writer, report func(be
 			return err
 		}
 		report(row)
+	}
+	if err := f.fleets(report); err != nil {
+		return err
 	}
 	if !slices.ContainsFunc(benchNames()[len(simulatedNames()):], f.wanted) {
 		return nil

@@ -50,7 +50,7 @@ simulated disks and networks. Every run is judged; the same seed gives the same 
 	}
 	root.AddCommand(listCommand(), runCommand(), rehearseCommand(), sweepCommand(), replayCommand(), mutantsCommand(), chaosCommand(), sessionCommand(), liveCommand(), workerCommand())
 	root.AddCommand(append(baselineCommands(), benchCommand(), maelstromCommand())...)
-	root.AddCommand(matrixCommand())
+	root.AddCommand(matrixCommand(), soakCommand())
 	root.AddCommand(shrinkCommand(), mergeCommand())
 	root.Version = program.Version()
 	err := root.Execute()

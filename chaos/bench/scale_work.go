@@ -1,0 +1,146 @@
+package bench
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"lockstep/chaos/internal/remoting"
+	"lockstep/node/host"
+	"lockstep/node/wire"
+)
+
+const (
+	scaleTopics      = 10_000
+	scaleConnections = 10_000
+	inFlight         = 100 // requests
+	groupMembers     = 10
+	smallBody        = "scale"
+)
+
+// pipeline sends n requests on one connection. All must succeed.
+func pipeline(ctx context.Context, addr string, n int, request func(i int) wire.Frame) error {
+	c, err := remoting.Dial(ctx, addr)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	requests := make([]wire.Frame, n)
+	for i := range requests {
+		requests[i] = request(i)
+		requests[i].Head.Opaque = int32(i)
+	}
+	for batch := range slices.Chunk(requests, inFlight) {
+		if err := errors.Join(ctx.Err(), c.Send(batch...)); err != nil {
+			return err
+		}
+		for _, sent := range batch {
+			if _, err := c.Receive(); err != nil {
+				return fmt.Errorf("request %d: %w", sent.Head.Code, err)
+			}
+		}
+	}
+	return nil
+}
+
+// useTopics creates topics, and for each sends, pulls, commits an offset and looks the route up.
+func (r *running) useTopics(ctx context.Context, n int) error {
+	name := func(i int) remoting.Topic { return remoting.Topic(fmt.Sprint("topic-", i)) }
+	send := func(i int) wire.Frame { return name(i).Send("", []byte(smallBody)) }
+	for _, request := range []func(int) wire.Frame{
+		func(i int) wire.Frame { return name(i).Create() }, send, send,
+		func(i int) wire.Frame { return name(i).Pull("readers", 1, time.Second) },
+	} {
+		if err := pipeline(ctx, r.master.Addr, n, request); err != nil {
+			return err
+		}
+	}
+	if err := r.awaitGauge(ctx, "lockstep_broker_unfiled_queue_entries", 0); err != nil {
+		return err
+	}
+	return retry(ctx, func() error {
+		return pipeline(ctx, r.cluster.Namesrv(), n, func(i int) wire.Frame { return name(i).Route() })
+	})
+}
+
+// possibleConnections is scaleConnections, or fewer where the limit of open files is low.
+func possibleConnections() int {
+	const peers = 10
+	return min(scaleConnections, (host.PossibleSessions()-peers)/ScaleFactor*ScaleFactor)
+}
+
+// useConnections connects consumers, serves them and disconnects them with pulls held.
+func (r *running) useConnections(ctx context.Context, n int) (err error) {
+	const held remoting.Topic = "Held"
+	_, err = remoting.Call(ctx, r.master.Addr, held.Create())
+	var conns []*remoting.Conn
+	for err == nil && len(conns) < n {
+		var c *remoting.Conn
+		if c, err = remoting.Dial(ctx, r.master.Addr); err == nil {
+			conns = append(conns, c)
+		}
+	}
+	if err == nil {
+		err = r.holdAndWake(ctx, conns, held, 0)
+	}
+	if err == nil {
+		err = r.hold(ctx, conns, held, 1)
+	}
+	for _, c := range conns {
+		c.Close()
+	}
+	if err != nil {
+		return err
+	}
+	return r.awaitGauge(ctx, "lockstep_broker_clients", 0)
+}
+
+// hold has every consumer send a heartbeat and a pull. The pulls are held while as many
+// messages go to another topic.
+func (r *running) hold(ctx context.Context, conns []*remoting.Conn, held remoting.Topic, offset int64) error {
+	client := 0
+	for batch := range slices.Chunk(conns, inFlight) {
+		err := ctx.Err()
+		for _, c := range batch {
+			group := fmt.Sprint("group-", client/groupMembers)
+			err = cmp.Or(err, c.Send(held.Heartbeat(group, fmt.Sprint("client-", client)), held.Pull(group, offset, startWait)))
+			client++
+		}
+		for i := 0; err == nil && i < len(batch); i++ {
+			_, err = batch[i].Receive()
+		}
+		if err != nil {
+			return fmt.Errorf("heartbeat of one of the first %d clients: %w", client, err)
+		}
+	}
+	if err := pipeline(ctx, r.master.Addr, len(conns), func(int) wire.Frame { return remoting.Topic(topic).Send("", []byte(smallBody)) }); err != nil {
+		return err
+	}
+	return r.awaitGauge(ctx, "lockstep_broker_pulls_held", len(conns))
+}
+
+// holdAndWake answers all held pulls with one message.
+func (r *running) holdAndWake(ctx context.Context, conns []*remoting.Conn, held remoting.Topic, offset int64) error {
+	if err := r.hold(ctx, conns, held, offset); err != nil {
+		return err
+	}
+	_, err := remoting.Call(ctx, r.master.Addr, held.Send("", []byte(smallBody)))
+	for i := 0; err == nil && i < len(conns); i++ {
+		_, err = conns[i].Receive()
+	}
+	return err
+}
+
+// awaitGauge scrapes the master once a second, because scrapes add to the measured CPU time.
+func (r *running) awaitGauge(ctx context.Context, name string, want int) error {
+	return retry(ctx, func() error {
+		got, err := r.master.Gauge(ctx, name)
+		if err == nil && int(got) != want {
+			err = errors.Join(fmt.Errorf("%s is %.0f, want %d", name, got, want), wait(ctx, time.Second))
+		}
+		return err
+	})
+}
