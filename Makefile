@@ -5,13 +5,14 @@ SEEDS    ?= 1..20
 SEED     ?= 1
 DRILL    ?= A3
 FUZZTIME ?= 20s
+SOAK     ?= 30m
 PREFIX   ?= /usr/local
 
 # Property tests repeat unless another seed is given; 0 draws one.
 export RAPID_SEED ?= 1
 export CGO_ENABLED ?= 0
 
-.PHONY: install dist test lint compat nightly race race-short drills live sweep replay bench bench-peers fuzz tidy chaos interop interop-short maelstrom mutants
+.PHONY: install dist test lint compat nightly race race-short drills live sweep replay bench bench-peers fuzz tidy chaos interop interop-short maelstrom mutants migration soak
 
 # The package that takes longest is named first, so that it does not begin last.
 test:
@@ -68,6 +69,14 @@ bench:
 bench-peers:
 	$(GO) build -o bin/ ./cmd/lockstep
 	$(GO) run -C chaos/interop ./benchpeers --lockstep "$(CURDIR)/bin/lockstep" $(ARGS)
+
+migration:
+	$(GO) build -o bin/ ./cmd/lockstep
+	$(GO) run -C chaos/interop ./migration --lockstep "$(CURDIR)/bin/lockstep"
+
+soak:
+	$(GO) build -o bin/ ./cmd/lockstep ./cmd/drill
+	bin/drill soak --bin bin/lockstep --duration $(SOAK)
 
 mutants:
 	$(GO) run ./cmd/drill mutants
