@@ -86,14 +86,14 @@ func (t *trip) toLockstep(ctx context.Context) error {
 			return err
 		}
 	}
-	former, properties := t.master, t.master.Spec.Properties
-	former.Spec.Properties = append(properties, "brokerElectionPriority=0")
-	defer func() { former.Spec.Properties = properties }()
-	t.system = t.lockstep
-	if err := t.startMissing(ctx); err != nil || t.master == former {
-		return err
+	for _, m := range t.slaves() {
+		tables := storeFile(m, "config")
+		if err := errors.Join(os.RemoveAll(tables), os.CopyFS(tables, os.DirFS(storeFile(t.master, "config")))); err != nil {
+			return err
+		}
 	}
-	return fmt.Errorf("%s leads instead of the former master %s", t.master.Addr, former.Addr)
+	t.system = t.lockstep
+	return t.startMissing(ctx)
 }
 
 func (t *trip) toRocketMQ(ctx context.Context) (err error) {
