@@ -26,6 +26,9 @@ var actions = [numActions]struct {
 
 func (w *Walk) append(i int, b *broker) {
 	if b.up && b.role == master && b.set.size() >= w.rules.MinInSync {
+		if w.rules.BarrierRoom {
+			w.pad(b)
+		}
 		w.values++
 		b.log = append(b.log, entry{b.epoch, w.values})
 		w.tracef("append %d at %d", w.values, i)
@@ -78,6 +81,7 @@ func (w *Walk) handshake(i int, b *broker) {
 		w.tracef("truncate %d: %d to %d", i, len(b.log), p)
 	}
 	b.log = b.log[:p]
+	w.checkPrefix(i, b, m)
 	b.durable, b.platter, b.confirm = min(b.durable, p), min(b.platter, p), min(b.confirm, p)
 	w.sessions++
 	b.mySession = w.sessions

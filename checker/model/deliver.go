@@ -72,6 +72,7 @@ func (w *Walk) applyRole(b *broker, m message) {
 	w.tracef("master %d epoch %d length %d", m.to, m.epoch, len(b.log))
 	w.checkLoss(m.to)
 	if lastEpoch(b.log) < m.epoch {
+		w.pad(b)
 		b.start = len(b.log)
 		b.log = append(b.log[:len(b.log):len(b.log)], entry{m.epoch, -m.epoch})
 	}

@@ -49,6 +49,9 @@ type Rules struct {
 	SkipEpochs bool // recovery: epochs continue above any that no broker has heard of (P23)
 	AwaitLease bool // recovery: the election waits for the lost controllers' leases (P23)
 	AwaitAll   bool // recovery: the election waits for every replica (P17, P23)
+
+	Segment     int  // entries in a segment, whose last place is too small for a barrier; 0: no segments
+	BarrierRoom bool // no record starts where a barrier does not fit (P24)
 }
 
 // All returns every rule on, durable acks, floor 2.
