@@ -197,7 +197,7 @@ func (t *Truth) Durable(group string, b ha.BrokerID, off ha.LogOffset, n int) []
 }
 
 // Past are the epochs before the one that begins at start, as its barrier in the
-// broker's log lists them; nil when no barrier lies there.
+// broker's log and the epoch file list them; nil when no barrier lies there.
 func (t *Truth) Past(group string, b ha.BrokerID, start ha.LogOffset) ha.Epochs {
 	size := t.Cached(group, b, start, 4)
 	if size == nil {
@@ -211,7 +211,13 @@ func (t *Truth) Past(group string, b ha.BrokerID, start ha.LogOffset) ha.Epochs 
 	if err != nil {
 		return nil
 	}
-	return barrier.Recent
+	// A barrier at the end of a segment lists only the epochs that fit.
+	raw, _ := t.seat(group, b).disk.CachedFile(storage.NameEpochFile)
+	cached, err := storage.DecodeEpochFile(raw)
+	if err != nil {
+		return barrier.Recent
+	}
+	return storage.MergeEpochs(barrier.Recent, cached, start)
 }
 
 // DurableIs compares what Durable returns, without a copy.

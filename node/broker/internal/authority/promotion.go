@@ -55,22 +55,7 @@ func (au *Authority) settlePromotion() {
 func (au *Authority) appendBarrier() {
 	r := au.role
 	invariant.That(au.log.Epochs().Last().Epoch < r.Epoch(), "epoch %d after %d in the log", r.Epoch(), au.log.Epochs().Last().Epoch)
-	// A blank record that would stand before the barrier belongs to the old epoch's
-	// segment; the epoch starts at the barrier itself.
-	draft := storage.BarrierDraft(storage.Barrier{
-		Epoch: r.Epoch(), Master: au.store.BrokerID(), Boot: au.store.ID().Boot, Store: au.store.ID().Store,
-		Start: au.log.End(), Clean: !au.view.unclean, Recent: au.log.Epochs(),
-	}, au.env.StoreHost, au.env.Now.Wall)
-	draft.PropCRC = au.o.EnabledAppendPropCRC
-	draft.MaxRecord = au.o.MaxRecordBytes()
-	rec, err := storage.PrepareRecord(nil, &draft)
-	if err == nil {
-		if rest, blank := storage.NeedsBlank(au.log.End(), rec.Size(), au.o.MappedFileSizeCommitLog); blank {
-			au.log.AppendBlank(rest)
-			au.appendBarrier()
-			return
-		}
-	}
+	rec, err := au.fitBarrier()
 	if err != nil {
 		au.store.FailStore("the barrier record does not fit: " + err.Error())
 		return
@@ -80,6 +65,38 @@ func (au *Authority) appendBarrier() {
 	au.log.AddEpoch(ha.EpochStart{Epoch: r.Epoch(), Start: r.Start(), Unclean: au.view.unclean})
 	au.env.Emit(event.Event{Kind: event.BarrierAppended, Broker: au.store.BrokerID(), Epoch: r.Epoch(), Off: r.Start(), Off2: r.BarrierEnd()})
 	au.env.Emit(event.Event{Kind: event.EpochRecorded, Broker: au.store.BrokerID(), Epoch: r.Epoch(), Off: r.Start()})
+}
+
+// fitBarrier prepares a barrier that fits at the end of the log. It leaves out the oldest
+// epochs as needed: earlier barriers and the epoch file list them. It pads the segment only
+// if no barrier fits, where no replica can hold a record of the old epoch (P24).
+func (au *Authority) fitBarrier() (storage.Prepared, error) {
+	all := au.log.Epochs()
+	for n := min(len(all), storage.MaxBarrierEpochs); ; n-- {
+		rec, err := au.prepareBarrier(all[len(all)-n:])
+		if err != nil {
+			return rec, err
+		}
+		rest, blank := storage.NeedsBlank(au.log.End(), rec.Size(), au.o.MappedFileSizeCommitLog)
+		if !blank {
+			return rec, nil
+		}
+		if n == 0 {
+			au.log.AppendBlank(rest)
+			return au.prepareBarrier(all)
+		}
+	}
+}
+
+// prepareBarrier lays out a barrier that starts at the end of the log.
+func (au *Authority) prepareBarrier(recent ha.Epochs) (storage.Prepared, error) {
+	draft := storage.BarrierDraft(storage.Barrier{
+		Epoch: au.role.Epoch(), Master: au.store.BrokerID(), Boot: au.store.ID().Boot, Store: au.store.ID().Store,
+		Start: au.log.End(), Clean: !au.view.unclean, Recent: recent,
+	}, au.env.StoreHost, au.env.Now.Wall)
+	draft.PropCRC = au.o.EnabledAppendPropCRC
+	draft.MaxRecord = au.o.MaxRecordBytes()
+	return storage.PrepareRecord(nil, &draft)
 }
 
 // serveAsMaster opens the broker for writes, as far as lease and floor allow them.

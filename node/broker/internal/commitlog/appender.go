@@ -101,7 +101,7 @@ func (cl *Log) Append(now node.Now, p Placement) Placed {
 	if size > cl.o.MaxRecordBytes() {
 		invariant.That(false, "record of %d bytes was admitted, limit %d", size, cl.o.MaxRecordBytes())
 	}
-	if rest, blank := storage.NeedsBlank(cl.marks.end, size, cl.o.MappedFileSizeCommitLog); blank {
+	if rest, blank := storage.NeedsBlank(cl.marks.end, size, cl.o.MappedFileSizeCommitLog); blank || reserved(rest, p.Topic) {
 		cl.AppendBlank(rest)
 	}
 	q := cl.queues.open(p.Topic, p.Queue)
