@@ -119,6 +119,9 @@ type Node struct {
 	// Loop state, touched by the loop goroutine alone.
 	fx       node.Effects
 	sessions map[node.SessionID]*session // known to the machine, those being dialled included
+	driver   sync.Mutex                  // held by the goroutine that runs batches
+	wakeBy   node.Time                   // of the sleeping loop
+	scratch  []byte                      // for direct writes
 	touched  []*session                  // given frames in this batch
 	urgent   bool                        // the next batch must not wait for facts
 	warnings [256]spate                  // by kind of event
@@ -174,6 +177,7 @@ func Start(o Options) (*Node, error) {
 	n.box.wake = make(chan struct{}, 1)
 	n.largeRequests = make(chan struct{}, largeRequests)
 	n.gate.init()
+	n.driver.Lock() // for the loop
 	n.ctx, n.cancel = context.WithCancel(context.Background())
 	n.grpc = grpclink.New(func(ctx context.Context, addr string) (net.Conn, error) {
 		return n.connect(ctx, node.Dial{Link: wire.Raft, Addr: addr})

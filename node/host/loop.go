@@ -3,7 +3,6 @@ package host
 import (
 	"fmt"
 	"math"
-	"runtime"
 	"runtime/debug"
 	"time"
 
@@ -13,7 +12,7 @@ import (
 	"lockstep/node/host/stream"
 )
 
-// loop is the one goroutine that touches the machine.
+// loop runs the machine. It holds driver except while it sleeps, and keeps it when it ends.
 func (n *Node) loop() {
 	defer close(n.done)
 	defer n.finish()
@@ -29,9 +28,6 @@ func (n *Node) loop() {
 		}
 		if wait > 0 {
 			n.sleep(timer, wait)
-			// Readers that became ready together with the one that woke us go first: their
-			// facts share this batch, one settle and one wake-up of each writer.
-			runtime.Gosched()
 		}
 	}
 }
@@ -47,10 +43,10 @@ func (n *Node) turn() (wait time.Duration, over bool) {
 	}
 	now := n.o.Clock()
 	if len(facts) == 0 && !n.urgent {
-		if due := n.deadline(); due == node.Never {
+		if n.wakeBy = n.deadline(); n.wakeBy == node.Never {
 			return forever, false
-		} else if due > now.Mono {
-			return due.Sub(now.Mono), false
+		} else if n.wakeBy > now.Mono {
+			return n.wakeBy.Sub(now.Mono), false
 		}
 	}
 	if n.urgent = n.batch(now, facts); n.fx.Exit != nil {
@@ -74,6 +70,8 @@ func (n *Node) deadline() node.Time {
 
 // sleep waits for a fact, at most so long.
 func (n *Node) sleep(timer *time.Timer, wait time.Duration) {
+	n.driver.Unlock()
+	defer n.driver.Lock()
 	if wait == forever {
 		<-n.box.wake
 		return
@@ -152,6 +150,9 @@ func (n *Node) perform(now node.Now) {
 	n.sendAll()
 	for _, s := range n.touched { // the writers wake when all of the batch is theirs
 		s.review()
+		if len(n.touched) <= maxDirectWrites {
+			s.WriteNow(&s.pending, &n.scratch)
+		}
 		s.Send(&s.pending)
 	}
 	clear(n.touched)

@@ -42,10 +42,14 @@ type mailbox struct {
 }
 
 func (b *mailbox) put(facts ...fact) {
+	b.add(facts...)
+	b.signal()
+}
+
+func (b *mailbox) add(facts ...fact) {
 	b.mu.Lock()
 	b.in = append(b.in, facts...)
 	b.mu.Unlock()
-	b.signal()
 }
 
 // signal wakes the loop.

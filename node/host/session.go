@@ -136,7 +136,11 @@ func (s *session) Deliver(batch []stream.Received) {
 	for _, r := range batch {
 		s.facts = append(s.facts, fact{kind: factReceive, session: s, frame: r.Frame, size: r.Size})
 	}
-	s.n.box.put(s.facts...)
+	if s.peer.Link == wire.Replication {
+		s.n.putInline(s.facts...)
+	} else {
+		s.n.box.put(s.facts...)
+	}
 	clear(s.facts)
 	s.facts = s.facts[:0]
 }

@@ -23,6 +23,7 @@ const (
 // outbox is what waits to be written to one stream.
 type outbox struct {
 	mu        sync.Mutex
+	rest      []byte // what WriteNow left unwritten; it precedes frames
 	frames    []wire.Frame
 	bytes     int // of frames, those being written included
 	finishing bool
@@ -42,11 +43,12 @@ func (o *outbox) signal() {
 }
 
 // take returns what waits, in exchange for an empty slice.
-func (o *outbox) take(spare []wire.Frame) (frames []wire.Frame, last bool) {
+func (o *outbox) take(spare []wire.Frame) (rest []byte, frames []wire.Frame, last bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	frames, o.frames = o.frames, spare
-	return frames, o.finishing
+	rest, o.rest = o.rest, nil
+	return rest, frames, o.finishing
 }
 
 // waits adds to what waits for the peer. The caller holds mu.
@@ -147,10 +149,13 @@ func (s *Stream) write() {
 		case <-s.done:
 			return
 		}
-		var last bool
-		frames, last = s.out.take(frames)
-		var err error
-		if buf, err = s.writeAll(buf, frames); err != nil {
+		rest, taken, last := s.out.take(frames)
+		frames = taken
+		err := s.flush(rest, len(rest))
+		if err == nil {
+			buf, err = s.writeAll(buf, frames)
+		}
+		if err != nil {
 			s.Close(err)
 			return
 		}
@@ -178,21 +183,36 @@ func (s *Stream) writeAll(buf []byte, frames []wire.Frame) ([]byte, error) {
 		if len(buf) < writeBytes && i < len(frames)-1 {
 			continue
 		}
-		if _, err := s.conn.Write(buf); errors.Is(err, os.ErrDeadlineExceeded) {
-			return buf, s.tooSlow()
-		} else if err != nil {
+		if err := s.flush(buf, held); err != nil {
 			return buf, err
 		}
-		s.active.Add(1)
-		s.o.Counters.BytesOut.Add(int64(len(buf)))
-		s.o.Counters.Writes.Add(1)
-		s.out.mu.Lock()
-		if !s.out.over {
-			s.waits(-held)
-			s.fill()
-		}
-		s.out.mu.Unlock()
 		buf, held = buf[:0], 0
 	}
 	return buf, nil
+}
+
+// flush writes buf, which was counted as held waiting bytes.
+func (s *Stream) flush(buf []byte, held int) error {
+	if len(buf) == 0 {
+		return nil
+	}
+	if _, err := s.conn.Write(buf); errors.Is(err, os.ErrDeadlineExceeded) {
+		return s.tooSlow()
+	} else if err != nil {
+		return err
+	}
+	s.wrote(len(buf))
+	s.out.mu.Lock()
+	defer s.out.mu.Unlock()
+	if !s.out.over {
+		s.waits(-held)
+		s.fill()
+	}
+	return nil
+}
+
+func (s *Stream) wrote(bytes int) {
+	s.active.Add(1)
+	s.o.Counters.BytesOut.Add(int64(bytes))
+	s.o.Counters.Writes.Add(1)
 }
