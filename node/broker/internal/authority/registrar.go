@@ -230,7 +230,7 @@ func (ln *Link) heartbeat(c *controllerConn) {
 	ln.env.Request(c.Session, beat.Opaque, wire.ReqBrokerHeartbeat, wire.BrokerHeartbeat{
 		ClusterName: ln.o.BrokerClusterName, BrokerAddr: ln.o.Address, BrokerName: ln.o.BrokerName, BrokerID: ln.store.BrokerID(),
 		Epoch: ln.authority.CurrentEpoch(), MaxOffset: ln.log.End(), ConfirmOffset: ln.log.Confirm(),
-		HeartbeatTimeoutMillis: ln.o.ControllerHeartBeatTimeout.Milliseconds(), ElectionPriority: ln.o.BrokerElectionPriority,
+		HeartbeatTimeoutMillis: ln.o.ControllerHeartBeatTimeout.Milliseconds(), ElectionPriority: wirePriority(ln.o.BrokerElectionPriority),
 		ReplicaReport: ln.report(), LeaseWanted: ln.role.Master() && ln.o.WriteLease != config.LeaseOff && ln.role.Stop() < role.StopHandover,
 		LeaseGeneration: ln.authority.lease.generation, Fenced: ln.authority.fenced, HandOver: ln.authority.handsOver(), HealthReport: ln.store.HealthReport(),
 		Sequence: ln.reg.sequence, Echo: c.echo, Detached: !ln.role.Master() && !ln.authority.slave.Attached(),
@@ -347,7 +347,7 @@ func (ln *Link) settleStep() {
 			return
 		}
 		ln.ask(wire.ReqRegisterToController, wire.RegisterToControllerRequest{ClusterName: ln.o.BrokerClusterName, BrokerName: ln.o.BrokerName,
-			BrokerID: ln.store.BrokerID(), BrokerAddress: ln.o.Address, InvokeTime: ln.env.Now.Wall, ElectionPriority: ln.o.BrokerElectionPriority, ReplicaReport: ln.report()})
+			BrokerID: ln.store.BrokerID(), BrokerAddress: ln.o.Address, InvokeTime: ln.env.Now.Wall, ElectionPriority: wirePriority(ln.o.BrokerElectionPriority), ReplicaReport: ln.report()})
 	case stepElect:
 		if !ln.authority.promotable() || ln.o.AsyncLearner {
 			return // the poll goes on
