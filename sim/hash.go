@@ -217,11 +217,12 @@ func hashOp(op *storage.Op) uint64 {
 	for _, d := range op.Data {
 		h = sum(h, d)
 	}
-	for i := range op.Entries {
-		e := &op.Entries[i]
-		h = sumString(fold4(h, pair(e.Queue, e.Size), uint64(e.Offset), uint64(e.Log), uint64(e.Tag)), e.Topic)
+	h = sumEntries(h, op.Entries)
+	if k := op.Key; k != nil {
+		h = fold4(fold(h, bit(k.Unique)), uint64(k.BeginMillis), uint64(k.EndMillis), uint64(k.MaxMsgs), uint64(k.MaxBytes))
+		h = sumString(sumString(h, k.Topic), k.Key)
 	}
-	if p := &op.Pull; op.Kind == storage.OpPull || op.Kind == storage.OpSeek {
+	if p := &op.Pull; op.Kind == storage.OpPull || op.Kind == storage.OpSeek || op.Kind == storage.OpEntries {
 		h = sumString(fold(fold4(h, uint64(uint32(p.Queue)), uint64(p.Offset), uint64(p.MaxMsgs), uint64(p.MaxBytes)), uint64(p.Limit)), p.Topic)
 		for _, tag := range p.Tags {
 			h = fold(h, uint64(tag))
@@ -236,6 +237,14 @@ func hashOp(op *storage.Op) uint64 {
 	return sum(h, op.Blob)
 }
 
+func sumEntries(h uint64, entries []storage.QueueEntry) uint64 {
+	for i := range entries {
+		e := &entries[i]
+		h = sumString(fold4(h, pair(e.Queue, e.Size), uint64(e.Offset), uint64(e.Log), uint64(e.Tag)), e.Topic)
+	}
+	return h
+}
+
 // hashResult is a hash of what an operation brought.
 func hashResult(r *storage.Result) uint64 {
 	h := fold4(r.Op.ID, uint64(r.Offset), uint64(r.Pull.Next), uint64(r.Pull.Matched), uint64(r.Pull.Scanned))
@@ -243,6 +252,13 @@ func hashResult(r *storage.Result) uint64 {
 		h = sumString(h, r.Err.Error())
 	}
 	h = fold(fold(h, uint64(r.Usage.Total)), uint64(r.Usage.Free))
+	h = sumEntries(fold(h, bit(r.More)), r.Entries)
+	if k := r.Key; k != nil {
+		h = sumString(fold(h, bit(k.Unconfirmed)), k.Incomplete)
+	}
+	if s := r.Scrub; s != nil {
+		h = sumString(sumString(fold(h, uint64(s.Repaired)), s.FirstRepair), string(s.Damage))
+	}
 	for _, b := range r.Records {
 		h = sum(h, b)
 	}

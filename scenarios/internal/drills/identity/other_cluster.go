@@ -74,7 +74,9 @@ func foreign(img *vfs.Image) (*vfs.Image, error) {
 	const own = "lockstep"
 	names, err := disk.List(own)
 	for _, name := range names {
-		err = errors.Join(err, disk.Remove(own+"/"+name))
+		if name != "index" { // derived from the log, which stays
+			err = errors.Join(err, disk.Remove(own+"/"+name))
+		}
 	}
 	elsewhere := ha.StoreID(strings.Repeat("e", 32))
 	err = errors.Join(err, vfs.WriteAtomic(disk, storage.NameHighestEpoch, storage.EncodeHighestEpoch(1, elsewhere)))

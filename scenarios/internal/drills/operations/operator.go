@@ -195,5 +195,13 @@ func (o *operator) aboutReplica(code int32, node string, k wire.Consent) wire.Fr
 	return wire.NewRequest(code, 0, wire.ReplicaAction{BrokerName: group, BrokerID: o.IDOf(node), Consent: k}, nil)
 }
 
-// anySlave draws a slave.
-func (o *operator) anySlave() string { return harness.Pick(o.rnd, o.Resolve("@slaves/a")...) }
+// slaves is never empty. Without a slave it fails the run, so that the remaining steps do nothing.
+func (o *operator) slaves() []string {
+	if slaves := o.Resolve("@slaves/a"); len(slaves) > 0 {
+		return slaves
+	}
+	o.Fail("plan", "stale", "the group has no slave")
+	return []string{"a1"}
+}
+
+func (o *operator) anySlave() string { return harness.Pick(o.rnd, o.slaves()...) }

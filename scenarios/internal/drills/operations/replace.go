@@ -56,7 +56,7 @@ func removal(id ha.BrokerID) wire.Frame {
 
 func replace(o *operator) {
 	// The judges take the first node with an id for its owner.
-	other, slave := slices.Min(o.Resolve("@slaves/a")), slices.Max(o.Resolve("@slaves/a"))
+	other, slave := slices.Min(o.slaves()), slices.Max(o.slaves())
 	id := o.IDOf(slave)
 	f := o.ask(o.leader(), removal(id))
 	o.expect(removalGuarded, f.Head.Code == wire.CodeInvalidCleanBrokerData, fmt.Sprint("code ", f.Head.Code))
