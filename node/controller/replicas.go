@@ -131,7 +131,7 @@ func (c *Controller) cleanRequest(now node.Now, id node.SessionID, f *wire.Frame
 		c.refuse(id, f, wire.CodeInvalidCleanBrokerData, "%s is alive: stop its brokers and wait %v, or name the ids to remove", rec.Key, c.o.LeaseDuration)
 		return
 	case len(ids) == 0:
-		record.Target = rec.Key.String()
+		record.Target = rec.String()
 	case !rec.Elected():
 		risk := fmt.Sprintf("%s has no SyncStateSet yet, so brokers %v may hold the only copy of acknowledged messages. Its election would no longer wait for them.", rec.Key, ids)
 		if !c.upgraded(r) || !c.accepted(r, h.Consent, &record, risk) {

@@ -82,7 +82,7 @@ func outcome(m *primitive.Message) primitive.LocalTransactionState {
 // ExecuteLocalTransaction leaves some transactions to the check-back.
 func (byBody) ExecuteLocalTransaction(m *primitive.Message) primitive.LocalTransactionState {
 	if strings.HasSuffix(string(m.Body), "at-check") {
-		return primitive.UnknowState
+		return primitive.RollbackMessageState + 1 // unknown; the client's versions spell its name differently
 	}
 	return outcome(m)
 }
