@@ -9,7 +9,6 @@ zoneLabel: topology.kubernetes.io/zone
 
 # A Secret with certificates and credentials, mounted at /etc/lockstep-secrets in every pod.
 secretName: ""
-probeScheme: HTTP # HTTPS if the admin ports enforce TLS
 
 # Each "config" takes the keys of docs/configuration.md. This one applies to all daemons.
 config: {}

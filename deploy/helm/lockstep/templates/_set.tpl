@@ -93,11 +93,11 @@ spec:
             - {name: {{ $port }}, containerPort: {{ $number }}}
             {{- end }}
           livenessProbe: # succeeds during recovery too
-            httpGet: {path: /livez, port: {{ .ports.admin }}, scheme: {{ $all.probeScheme }}}
+            httpGet: {path: /livez, port: {{ .ports.admin }}}
             timeoutSeconds: 5
             failureThreshold: 6
           readinessProbe: # a rollout or a drain waits until the last broker has caught up
-            httpGet: {path: "/readyz?inSync", port: {{ .ports.admin }}, scheme: {{ $all.probeScheme }}}
+            httpGet: {path: "/readyz?inSync", port: {{ .ports.admin }}}
             timeoutSeconds: 3
             periodSeconds: 3
           resources: {{ toJson $own.resources }}
