@@ -105,8 +105,8 @@ func (f *file) DropCache(off, n int64) error {
 
 // resurface makes bytes of the real file what the shadow reads there now.
 func (f *file) resurface(off int64, n int) error {
-	f.life.disk.sides.RLock()
-	defer f.life.disk.sides.RUnlock()
+	f.life.disk.sides.Lock() // or it could undo a concurrent write
+	defer f.life.disk.sides.Unlock()
 	if f.life.over() {
 		return vfs.ErrStale
 	}
