@@ -44,6 +44,8 @@ type groupFacts struct {
 }
 
 type nodeFacts struct {
+	descheduled bool
+
 	group   string
 	epoch   ha.MasterEpoch
 	started bool           // its life was seen from the beginning
@@ -102,6 +104,12 @@ func (v *Invariants) Frozen(node string, on bool) {
 	} else {
 		v.frozen[node]--
 	}
+}
+
+// Descheduled notes that a real host holds a node's loop back between two batches. As with
+// Frozen, the node cannot report the end of its lease meanwhile. Its acknowledgements are still judged.
+func (v *Invariants) Descheduled(node string, on bool) {
+	v.node(event.Event{Node: node}).descheduled = on
 }
 
 // Thawed notes that nothing keeps a node from running any more.
@@ -249,7 +257,7 @@ func (v *Invariants) writable(e event.Event) {
 		}
 		if epoch == e.Epoch {
 			v.fail(e, "two-writers", "%s and %s are writable in epoch %d of %s", other, e.Node, epoch, e.Group)
-		} else if v.ExclusiveWriters && v.frozen[other] == 0 && g.overlap(min(epoch, e.Epoch)) == nil {
+		} else if v.ExclusiveWriters && v.frozen[other] == 0 && !v.node(event.Event{Node: other}).descheduled && g.overlap(min(epoch, e.Epoch)) == nil {
 			v.fail(e, "lease-overlap", "%s (epoch %d) is writable while %s (epoch %d) still is, in %s", e.Node, e.Epoch, other, epoch, e.Group)
 		}
 	}

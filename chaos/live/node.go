@@ -315,6 +315,13 @@ func (t *turn) Unlock() {
 		t.live(t.check)
 	}
 	times := n.cpuTimes
+	t.live(func() {
+		for _, o := range w.observers {
+			if j, ok := o.(interface{ OnDescheduled(node string, on bool) }); ok {
+				j.OnDescheduled(n.spec.Name, times > 1)
+			}
+		}
+	})
 	w.release()
 	if times > 1 {
 		time.Sleep(time.Duration(times-1) * max(cost, leastCost))

@@ -314,6 +314,10 @@ func (j *Judge) OnFault(f *sim.Fault, ended bool) {
 	}
 }
 
+// OnDescheduled is called by live worlds, where a slow processor multiplies a batch's real
+// time, which can exceed a lease.
+func (j *Judge) OnDescheduled(node string, on bool) { j.Invariants.Descheduled(node, on) }
+
 // lasting follows what a fault does to a node for as long as it lasts.
 func (j *Judge) lasting(f *sim.Fault, n string, ended bool) {
 	switch {
