@@ -291,11 +291,17 @@ func lateAnswer(r *harness.Run, f *sim.Fault) {
 	rest := steps.Others(r.Resolve("@controllers"), leader)
 	r.On(event.AlterProposed, func(e event.Event) bool { return e.Node == m }, func(e event.Event) {
 		epoch := e.Epoch
+		// Under a count policy, the election waits for this slave.
+		r.On(event.ElectionFailed, func(event.Event) bool { return r.BrokerAt(b) == nil }, func(event.Event) { r.Strike(sim.Start, 0, b) })
 		r.Strike(sim.Pause, time.Duration(f.For), leader)
 		r.Sever(sim.Cut, 20*time.Second+r.Setup.Patience(), []string{m}, rest)
 		r.On(event.Demoted, func(e event.Event) bool { return e.Node == m && e.Epoch == epoch }, func(event.Event) {
 			r.Mark("deposed before the answer")
 		})
 	})
-	r.Strike(sim.CrashExit, 25*time.Second+r.Setup.Patience(), b)
+	kind := sim.CrashExit
+	if !r.Setup.All && r.Setup.Count > 1 {
+		kind = sim.Stop // a crash can break its claim, and then no election deposes the master
+	}
+	r.Strike(kind, 25*time.Second+r.Setup.Patience(), b)
 }

@@ -1,8 +1,11 @@
 package worlds
 
 import (
+	"slices"
+
 	"lockstep/internal/prng"
 	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/steps"
 )
 
 var _ = harness.Register(theme, standardWorld())
@@ -16,5 +19,7 @@ func standardWorld() *harness.Drill {
 	d.Story = "The standard world, two groups of three replicas at 100 operations a second, under two to six drawn troubles of every kind."
 	d.Pin = func(_ *prng.Source, s *harness.Setup) { *s = harness.StandardSetup() }
 	d.Rare = []string{"log cut", "set change refused", "confirm frozen", "lease expired"}
+	// Only dense worlds have a filtering consumer.
+	d.Assertions = slices.DeleteFunc(slices.Clone(d.Assertions), func(a harness.Assertion) bool { return a.Name == steps.FilterIsExact.Name })
 	return &d
 }
