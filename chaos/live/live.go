@@ -24,9 +24,9 @@ const (
 	// times and the computer held it up.
 	tries = 3
 	// stall is how long the computer may stand still, real time, in a run whose times
-	// are judged: at the default pace that is 400 ms for the nodes, and some
-	// drills give a restarted node little more to come back before somebody else leads.
-	stall = 50 * time.Millisecond
+	// are judged: at the default pace that is 240 ms for the nodes. A send that rolls a segment
+	// waits for several syncs in a row, and some worlds give it only 1 s.
+	stall = 30 * time.Millisecond
 )
 
 // Run runs a drill and judges it. A drill of a function or a store has no nodes to host:
