@@ -138,6 +138,13 @@ func (l *Ledger) errorUnderWay(m *message, b ha.BrokerID) bool {
 	return true
 }
 
+// onBadSector reports whether the record's segment exists and a read of its place fails, as it
+// does once the scrub has dropped the cached page. A place that was never written reads as zeros.
+func (l *Ledger) onBadSector(m *message, b ha.BrokerID) bool {
+	a := &m.ack
+	return l.unreadable[replicaOf{a.Group, b}] && l.truth.Durable(a.Group, b, a.Log, 0) != nil && l.truth.Cached(a.Group, b, a.Log, m.size) == nil
+}
+
 // maxRot is how many bytes of one record a fault changes at most.
 const maxRot = 3
 

@@ -287,7 +287,7 @@ func (l *Ledger) gather(m *message) {
 			m.copies = append(m.copies, copyState{broker: b, class: ha.ClassDurable, died: "rot"})
 			continue
 		}
-		if c == ha.ClassReceived && l.errorUnderWay(m, b) {
+		if (c == ha.ClassReceived || c == ha.ClassUnknown && l.onBadSector(m, b)) && l.errorUnderWay(m, b) {
 			m.copies = append(m.copies, copyState{broker: b, class: ha.ClassDurable, died: "latent error"})
 			continue
 		}
