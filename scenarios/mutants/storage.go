@@ -66,7 +66,7 @@ var _ = add(
 		File:   "storage/queuewrite.go",
 		Old:    "unit{log: log, size: e.Size, tag: e.Tag}.append(q.pending)",
 		New:    "unit{log: log, size: e.Size * int32(min(1, e.Offset%101)), tag: e.Tag}.append(q.pending)",
-		Drills: []string{"M-fresh-reader"},
+		Drills: []string{"R", "M-fresh-reader"},
 	},
 	Mutant{
 		Name: "m3-checkpoint-expires", Rule: "M3",
