@@ -80,6 +80,9 @@ func FuzzServe(f *testing.F) {
 		code := fuzzCodes[int(which)%len(fuzzCodes)]
 		q := h.request(code, nil, body)
 		q.Head.Ext = fuzzExt(ext)
+		if code == wire.ReqSendBack {
+			q.Head.Language = "JAVA" // a Go client's is refused by not answering
+		}
 		if oneway {
 			q.Head.Flag = wire.FlagOneway
 		}
