@@ -103,15 +103,24 @@ func (s *Store) Full(queue int32) *replog.Refusal {
 	return nil
 }
 
-// Hold appends the result of Message.Held, or refuses it. The caller admitted.
-func (s *Store) Hold(held *Message) (commitlog.Placed, *replog.Refusal) {
+// Check lays out the result of Message.Held, or says why Hold would refuse it. It changes nothing.
+func (s *Store) Check(held *Message) (commitlog.Placement, *replog.Refusal) {
 	if why := s.Full(held.QueueID); why != nil {
-		return commitlog.Placed{}, why
+		return commitlog.Placement{}, why
 	}
 	p, err := s.LayOut(held)
 	if err != nil || p.Record.Size()+headroom > s.o.MaxRecordBytes() || len(held.Properties)+headroom > storage.MaxProperties {
-		return commitlog.Placed{}, &replog.Refusal{Code: wire.CodeMessageIllegal, Remark: fmt.Sprintf(
+		return commitlog.Placement{}, &replog.Refusal{Code: wire.CodeMessageIllegal, Remark: fmt.Sprintf(
 			"a delayed or transactional message may take %d bytes, %d of them properties", s.o.MaxRecordBytes()-headroom, storage.MaxProperties-headroom)}
+	}
+	return p, nil
+}
+
+// Hold appends the result of Message.Held, or refuses it. The caller admitted.
+func (s *Store) Hold(held *Message) (commitlog.Placed, *replog.Refusal) {
+	p, why := s.Check(held)
+	if why != nil {
+		return commitlog.Placed{}, why
 	}
 	s.follow()
 	s.stamp()

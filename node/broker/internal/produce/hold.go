@@ -64,6 +64,15 @@ func (pr *Service) heldForm(p *preparedSend, c *wire.TopicConfig, queue int32) (
 	return pr.holders.Timers.Schedule(m), nil
 }
 
+// checkHold returns the refusal that holdSend would give, so that a refused send creates no topic.
+func (pr *Service) checkHold(p *preparedSend, c *wire.TopicConfig) *replog.Refusal {
+	held, why := pr.heldForm(p, c, max(p.header.QueueID, 0))
+	if held != nil {
+		_, why = pr.holders.Store.Check(held)
+	}
+	return why
+}
+
 // holdSend stores or refuses an admitted send that has to wait, and reports whether it did.
 func (pr *Service) holdSend(now node.Now, s node.SessionID, f *wire.Frame, p *preparedSend, c *wire.TopicConfig, queue int32) bool {
 	var at commitlog.Placed

@@ -34,6 +34,9 @@ func (pr *Service) ServeSend(now node.Now, s node.SessionID, f *wire.Frame) {
 // storeSend appends a send whose turn has come, or refuses it.
 func (pr *Service) storeSend(now node.Now, s node.SessionID, f *wire.Frame, p *preparedSend) {
 	t, r := pr.admitSend(now, p)
+	if r == nil && t.create && p.hold != (holdRequest{}) {
+		r = pr.checkHold(p, &t.config)
+	}
 	if r != nil {
 		pr.refuseSend(s, f, r)
 		return
