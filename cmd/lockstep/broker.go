@@ -43,8 +43,9 @@ SIGTERM hands the mastership over first; a second one ends the process at once.`
 
 // brokerPlace is where a broker listens and keeps its data.
 type brokerPlace struct {
-	// BrokerIP1 is the address clients dial, BrokerIP2 the one replicas dial.
+	// BrokerIP1 is the address that clients dial.
 	BrokerIP1 string `key:"brokerIP1"`
+	// BrokerIP2 is the address that replicas dial.
 	BrokerIP2 string `key:"brokerIP2"`
 	// HAListenPort is the replication port; 0 means listenPort + 1, as with RocketMQ.
 	HAListenPort int `key:"haListenPort"`
@@ -61,7 +62,7 @@ type brokerPlace struct {
 type brokerSwitches struct {
 	// Controller selects controller mode. It defaults to true if controllerAddr is given.
 	Controller bool `key:"enableControllerMode"`
-	// DLedger selects DLedger mode.
+	// DLedger selects the mode in which the brokers replicate with Raft.
 	DLedger bool `key:"enableDLegerCommitLog"`
 }
 

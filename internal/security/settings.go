@@ -61,9 +61,9 @@ type Settings struct {
 	ClientAuth ClientAuth `key:"tls.server.need.client.auth"`
 	// Outgoing uses mutual TLS for connections to other nodes. It is on by default with enforcing or VerifyNodes.
 	Outgoing bool `key:"tls.enable"`
-	// DialCert is the certificate for those connections; by default ServerCert.
+	// DialCert is the certificate for connections to other nodes; by default ServerCert.
 	DialCert string `key:"tls.client.certPath"`
-	// DialKey is its key; by default ServerKey.
+	// DialKey is the key of DialCert; by default ServerKey.
 	DialKey string `key:"tls.client.keyPath"`
 	// NodeCAs holds the CAs of node certificates; by default ClientCAs.
 	NodeCAs string `key:"tls.client.trustCertPath"`

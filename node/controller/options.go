@@ -54,9 +54,8 @@ type Options struct {
 	// acts on it, only when every configured controller is there and empty; committed
 	// state is never initialised again.
 	Initialise bool `key:"initialiseControllers"`
-	// Rejoin confirms that this controller lost its store and shall be taken in as a new
-	// member: it catches up without a vote and gets one then. It does nothing while the
-	// store is there.
+	// Rejoin confirms that this controller lost its store. It joins as a new member and votes once
+	// it has caught up. The key has no effect while the store exists.
 	Rejoin bool `key:"rejoinControllers"`
 	// HoldFeatureLevel keeps all feature levels where they are, so that an upgrade can be
 	// rolled back. One controller with this key is enough.
@@ -65,11 +64,10 @@ type Options struct {
 	// ScanNotActiveBrokerInterval is the longest time between two checks of all groups. It
 	// delays no election: a silent master is noticed at its heartbeat deadline.
 	ScanNotActiveBrokerInterval time.Duration `key:"scanNotActiveBrokerInterval"`
-	// HeartbeatTimeout is how long a broker may be silent that does not say itself.
+	// HeartbeatTimeout is the heartbeat time-out for brokers that do not send their own.
 	HeartbeatTimeout time.Duration `key:"controllerHeartBeatTimeoutMills"`
-	// SessionCloseGrace is how long a broker may be silent once the session its
-	// heartbeats came on has closed; -1, the default, is as long as ever: a broken
-	// connection alone is no failure.
+	// SessionCloseGrace is how long a broker may be silent after its heartbeat connection has
+	// closed. With -1, the heartbeat time-out applies.
 	SessionCloseGrace time.Duration `key:"sessionCloseGraceMillis"`
 	// EnableEarlyElection replaces an all-in-sync master as soon as its process has exited,
 	// without waiting for its heartbeat time-out or its lease.
@@ -77,32 +75,30 @@ type Options struct {
 	// EnableElectUncleanMaster allows an election outside the electable members, which
 	// loses acknowledged messages.
 	EnableElectUncleanMaster bool `key:"enableElectUncleanMaster"`
-	// ElectUnknownReadiness lets brokers that say neither whether their store may be
-	// promoted nor whether it holds what it acknowledged (Java) be elected.
+	// ElectUnknownReadiness allows electing brokers that do not report whether their store is
+	// promotable and intact, such as Java brokers.
 	ElectUnknownReadiness bool `key:"electUnknownReadiness"`
 	// NotifyBrokerRoleChanged pushes elections to the brokers (code 1008).
 	NotifyBrokerRoleChanged bool `key:"notifyBrokerRoleChanged"`
-	// NotifyInterval is the first pause before a notice is repeated; it doubles up to
-	// maxNotifyPause.
+	// NotifyInterval is the first pause before a role notice is repeated; it doubles up to 10 s.
 	NotifyInterval time.Duration `key:"notifyRetryMillis"`
 	// FirstElectionWait is how long the first election of a group waits for the rest
 	// of its replicas to register.
 	FirstElectionWait time.Duration `key:"firstElectionWaitMillis"`
 
-	// WriteLease is the lease mode of every group not named in GroupLeases.
+	// WriteLease is required, offered or off, for every group not named in GroupLeases.
 	WriteLease LeaseMode `key:"writeLease"`
-	// GroupLeases are the exceptions.
+	// GroupLeases overrides WriteLease for single groups: broker-a=off;broker-b=required.
 	GroupLeases []GroupLease `key:"writeLeaseGroups"`
-	// LeaseDuration is the length of a grant.
+	// LeaseDuration is the length of a write lease.
 	LeaseDuration time.Duration `key:"writeLeaseMillis"`
 	// LeaseMargin is the part of a grant the broker may not use: twice the clock drift
 	// over a grant, and the longest batch of its loop.
 	LeaseMargin time.Duration `key:"writeLeaseMarginMillis"`
-	// BrokerHeartbeatInterval is what brokers are configured to; known here to check
-	// the lease and to judge how old a report can be.
+	// BrokerHeartbeatInterval is the interval set on the brokers, used to check the lease and to
+	// bound the age of a report.
 	BrokerHeartbeatInterval time.Duration `key:"brokerHeartbeatInterval"`
-	// CommitTimeout is how long a commit among the controllers may take in normal
-	// service; known here only to check the lease.
+	// CommitTimeout is how long a Raft commit may normally take, used only to check the lease.
 	CommitTimeout time.Duration `key:"controllerCommitMillis"`
 
 	// Tick is the unit of raft time.

@@ -13,12 +13,12 @@ import (
 type Options struct {
 	// ListenAddr is the served address, host:port.
 	ListenAddr string `key:"listenAddr"`
-	// NeedWaitForService answers "name server not ready" instead of "no such topic"
-	// for WaitSecondsForService after the start, because the topic's broker may not
-	// have come by yet. RocketMQ's default is false; a topic that is known is
-	// answered at once either way.
+	// NeedWaitForService answers "name server not ready" instead of "no such topic" for
+	// WaitSecondsForService after the start, because the topic's broker may not have registered
+	// yet. Known topics are served at once. RocketMQ's default is false.
 	NeedWaitForService bool `key:"needWaitForService"`
-	// WaitSecondsForService: a Java broker registers each 30 s. 0 to 24 h.
+	// WaitSecondsForService is how long NeedWaitForService applies, up to 24 h. A Java broker
+	// registers every 30 s.
 	WaitSecondsForService time.Duration `key:"waitSecondsForService" unit:"s"`
 	// BrokerExpiry is how long a registration without heartbeatTimeoutMillis lives
 	// without a sign of its broker. 100 ms to 24 h.
@@ -26,25 +26,31 @@ type Options struct {
 	// DeleteTopicWithBrokerRegistration lets a master's full registration remove
 	// the topics that it does not name.
 	DeleteTopicWithBrokerRegistration bool `key:"deleteTopicWithBrokerRegistration"`
-	// SupportActingMaster presents the smallest slave as role 0 of a group without
-	// a master, for topics that cannot be written there.
+	// SupportActingMaster presents the slave with the lowest id as broker 0 of a group without a
+	// master, for topics that cannot be written there.
 	SupportActingMaster bool `key:"supportActingMaster"`
-	// NotifyMinBrokerIDChanged sends 905 when the smallest role id of a group of
-	// acting masters changes.
+	// NotifyMinBrokerIDChanged notifies a group of acting masters when its lowest broker id
+	// changes (code 905).
 	NotifyMinBrokerIDChanged bool `key:"notifyMinBrokerIdChanged"`
 	// OrderMessageEnable adds the ORDER_TOPIC_CONFIG of a topic to its route.
 	OrderMessageEnable bool `key:"orderMessageEnable"`
-	// EnableAllTopicList allows 206, EnableTopicList the lists of one cluster.
+	// EnableAllTopicList allows listing all topics (code 206).
 	EnableAllTopicList bool `key:"enableAllTopicList"`
-	EnableTopicList    bool `key:"enableTopicList"`
+	// EnableTopicList allows listing a cluster's topics (code 224).
+	EnableTopicList bool `key:"enableTopicList"`
 
-	// Limits, each against a peer that asks for too much.
-	MaxSessions      int `key:"maxSessions"`      // open streams; one more is closed at once
-	MaxGroups        int `key:"maxGroups"`        // broker groups
-	MaxGroupMembers  int `key:"maxGroupMembers"`  // role ids in one group
-	MaxTopics        int `key:"maxTopics"`        // (topic, group) pairs over all groups
-	MaxConfigEntries int `key:"maxConfigEntries"` // keys of the KV store over all namespaces
-	MaxConfigBytes   int `key:"maxConfigBytes"`   // bytes of one key or value
+	// MaxSessions bounds the open connections; a further one is closed at once.
+	MaxSessions int `key:"maxSessions"`
+	// MaxGroups bounds the broker groups.
+	MaxGroups int `key:"maxGroups"`
+	// MaxGroupMembers bounds the brokers of one group.
+	MaxGroupMembers int `key:"maxGroupMembers"`
+	// MaxTopics bounds the pairs of topic and broker group.
+	MaxTopics int `key:"maxTopics"`
+	// MaxConfigEntries bounds the keys of the KV table, over all namespaces.
+	MaxConfigEntries int `key:"maxConfigEntries"`
+	// MaxConfigBytes bounds one key or value of the KV table.
+	MaxConfigBytes int `key:"maxConfigBytes"`
 }
 
 // Hard bounds of options.

@@ -31,7 +31,7 @@ type Options struct {
 	HAAddress string `key:"haServerAddr"`
 	// StoreHost is the host:port written into records; Address when empty.
 	StoreHost string `key:"storeHost"`
-	// ControllerAddr lists the controllers' broker-facing addresses.
+	// ControllerAddr lists the controllers' broker-facing addresses, at most 16.
 	ControllerAddr []string `key:"controllerAddr"`
 	// NamesrvAddr lists the name servers.
 	NamesrvAddr []string `key:"namesrvAddr"`
@@ -45,19 +45,21 @@ type Options struct {
 	HAMasterAddress string `key:"haMasterAddress"`
 	// DLegerGroup names the Raft group in DLedger mode. The spelling is RocketMQ's.
 	DLegerGroup string `key:"dLegerGroup"`
-	// DLegerPeers lists its members: n0-host:port;n1-host:port.
+	// DLegerPeers lists the 1 to 9 members of the Raft group: n0-host:port;n1-host:port.
 	DLegerPeers string `key:"dLegerPeers"`
-	// DLegerSelfID is this broker's name among them.
+	// DLegerSelfID is this broker's name in DLegerPeers.
 	DLegerSelfID string `key:"dLegerSelfId"`
 	// PreferredLeaderID names the DLedger member that leads whenever it is healthy and caught up.
 	PreferredLeaderID string `key:"preferredLeaderId"`
-	// DLegerElectionTimeout is the least silence after which a DLedger follower campaigns.
+	// DLegerElectionTimeout is the least silence after which a DLedger follower campaigns: 100 ms
+	// to 1 min, by default 1 s.
 	DLegerElectionTimeout time.Duration `key:"dLegerElectionTimeoutMillis"`
 
-	// FlushDiskType decides what the local watermark is: durable or written (P11).
+	// FlushDiskType says when a local append counts: once synced (SYNC_FLUSH), or once written to
+	// the page cache (ASYNC_FLUSH) (P11).
 	FlushDiskType FlushDiskType `key:"flushDiskType"`
-	// BrokerRole is how this broker leads: SYNC_MASTER waits for replicas, ASYNC_MASTER
-	// never does.
+	// BrokerRole is SYNC_MASTER, which waits for replicas, ASYNC_MASTER, which does not, or SLAVE
+	// in classic mode.
 	BrokerRole Role `key:"brokerRole"`
 	// AllAckInSyncStateSet makes each member of the SyncStateSet acknowledge a
 	// write; it overrides InSyncReplicas.
@@ -80,12 +82,14 @@ type Options struct {
 	// BrokerElectionPriority breaks ties in elections; smaller wins.
 	BrokerElectionPriority int32 `key:"brokerElectionPriority"`
 
-	// WriteLease says whether writes need a lease from the controllers.
+	// WriteLease says whether writes need a lease from the controllers: required, off, or offered
+	// (required once a controller has offered one).
 	WriteLease WriteLease `key:"writeLease"`
-	// LeaseDuration is the grant the controllers are configured to give; it is
-	// known here only to refuse a lease shorter than a controller election.
+	// LeaseDuration is the lease length set on the controllers. The broker only checks that it
+	// outlasts a controller election.
 	LeaseDuration time.Duration `key:"writeLeaseMillis"`
-	// ControllerElectionTimeout is the controllers' election time-out, likewise.
+	// ControllerElectionTimeout is the election time-out set on the controllers, used only to
+	// check LeaseDuration.
 	ControllerElectionTimeout time.Duration `key:"controllerElectionTimeoutMillis"`
 	// LeaseMargin is the least safety margin accepted in a grant: the longest time
 	// from checking the lease to the acknowledgement leaving (P12). ≥ 100 ms.
@@ -98,8 +102,8 @@ type Options struct {
 	CheckSyncStateSetPeriod time.Duration `key:"checkSyncStateSetPeriod"`
 	// BrokerHeartbeatInterval is the time between heartbeats to controllers.
 	BrokerHeartbeatInterval time.Duration `key:"brokerHeartbeatInterval"`
-	// ControllerHeartBeatTimeout is after how long of silence the controllers take
-	// this broker for dead (RocketMQ spells it controllerHeartBeatTimeoutMills).
+	// ControllerHeartBeatTimeout is how long this broker may be silent before the controllers
+	// consider it dead.
 	ControllerHeartBeatTimeout time.Duration `key:"controllerHeartBeatTimeoutMills"`
 	// SyncBrokerMetadataPeriod is the time between polls of the controller's record.
 	SyncBrokerMetadataPeriod time.Duration `key:"syncBrokerMetadataPeriod"`
@@ -154,7 +158,7 @@ type Options struct {
 
 	// FileReservedTime is the age at which log segments are removed.
 	FileReservedTime time.Duration `key:"fileReservedTime" unit:"h"`
-	// CleanResourceInterval is the time between looks for expired segments.
+	// CleanResourceInterval is the time between checks for expired segments.
 	CleanResourceInterval time.Duration `key:"cleanResourceInterval"`
 	// DiskMaxUsedSpaceRatio: above it, expired segments are deleted without waiting for
 	// slaves in catch-up.
@@ -170,7 +174,8 @@ type Options struct {
 	// MappedFileSizeCommitLog is the segment size of the commit log, bytes. It must
 	// be the same on all replicas and never changes for a store.
 	MappedFileSizeCommitLog int64 `key:"mappedFileSizeCommitLog"`
-	// EnabledAppendPropCRC says that records carry the property CRC.
+	// EnabledAppendPropCRC adds the property CRC to each record. It must be the same on all
+	// replicas.
 	EnabledAppendPropCRC bool `key:"enabledAppendPropCRC"`
 	// MaxTailBytes bounds the newest part of the log kept in memory.
 	MaxTailBytes int64 `key:"maxTailBytes"`
@@ -179,9 +184,8 @@ type Options struct {
 	// MaxUnwrittenBytes bounds appended bytes not yet handed to the disk; beyond it
 	// sends wait in the send queue.
 	MaxUnwrittenBytes int64 `key:"maxUnwrittenBytes"`
-	// MaxSyncedWrite is up to how many bytes a write is synced by the same disk operation,
-	// where each write is synced at once; larger ones go on while a sync is under way. 0
-	// never joins them.
+	// MaxSyncedWrite is the largest write that one disk operation both writes and syncs, if every
+	// write needs a sync. Larger writes overlap with syncs. 0 always separates the two.
 	MaxSyncedWrite int64 `key:"maxSyncedWriteBytes"`
 	// MaxWaiters bounds the producers waiting for an answer.
 	MaxWaiters int `key:"maxWaiters"`
@@ -190,9 +194,8 @@ type Options struct {
 	FlushIntervalCommitLog time.Duration `key:"flushIntervalCommitLog"`
 	// CheckpointInterval is the time between checkpoints of the durable floor (P5c).
 	CheckpointInterval time.Duration `key:"flushCheckpointInterval"`
-	// QueueFlushInterval is how long consume queue entries are collected. Less than
-	// CheckpointInterval buys nothing: recovery makes the entries anew from the place that
-	// the checkpoint names.
+	// QueueFlushInterval is how long consume queue entries are buffered. A value below
+	// CheckpointInterval gains nothing, because recovery rebuilds the entries from the checkpoint.
 	QueueFlushInterval time.Duration `key:"flushIntervalConsumeQueue"`
 	// DiskRetryPause is the time between attempts to write to a full disk.
 	DiskRetryPause time.Duration `key:"diskRetryPauseMillis"`

@@ -13,19 +13,18 @@ type ServiceOptions struct {
 	RegionID string `key:"regionId"`
 	// TraceOn tells clients whether to send message traces.
 	TraceOn bool `key:"traceOn"`
-	// TraceTopicEnable has the topic that clients write message traces to,
-	// RMQ_SYS_TRACE_TOPIC. The Java client makes it by sending, the Go client does not.
+	// TraceTopicEnable creates RMQ_SYS_TRACE_TOPIC, the topic for message traces. The Java client
+	// creates it by sending; the Go client does not.
 	TraceTopicEnable bool `key:"traceTopicEnable"`
 	// BrokerPermission is the broker-wide permission: 6 read and write, 4 read only,
 	// 2 write only.
 	BrokerPermission int32 `key:"brokerPermission"`
 
-	// AutoCreateTopicEnable creates a topic at the first send, after the template
-	// TBW102 (wire contracts 4.10).
+	// AutoCreateTopicEnable creates a topic at the first send, from the template TBW102.
 	AutoCreateTopicEnable bool `key:"autoCreateTopicEnable"`
 	// AutoCreateSubscriptionGroup creates a consumer group at first use.
 	AutoCreateSubscriptionGroup bool `key:"autoCreateSubscriptionGroup"`
-	// DefaultTopicQueueNums is the template's number of queues. 1..1024.
+	// DefaultTopicQueueNums is the number of queues of the template topic TBW102. 1..1024.
 	DefaultTopicQueueNums int32 `key:"defaultTopicQueueNums"`
 
 	// MaxMessageSize bounds the body of a message or batch, bytes.
@@ -36,23 +35,25 @@ type ServiceOptions struct {
 	SlaveReadEnable bool `key:"slaveReadEnable"`
 	// EnablePropertyFilter allows SQL92 subscriptions. RocketMQ's default is false.
 	EnablePropertyFilter bool `key:"enablePropertyFilter"`
-	// LongPollingEnable holds a pull that found nothing for as long as it allows;
-	// off, it is held for ShortPollingTime.
-	LongPollingEnable bool          `key:"longPollingEnable"`
-	ShortPollingTime  time.Duration `key:"shortPollingTimeMills"`
+	// LongPollingEnable holds a pull that found nothing for as long as the client allows.
+	LongPollingEnable bool `key:"longPollingEnable"`
+	// ShortPollingTime is how long an empty pull is held when LongPollingEnable is off.
+	ShortPollingTime time.Duration `key:"shortPollingTimeMills"`
 	// WaitTimeMillsInPullQueue: a pull that waited longer for this broker's loop is
 	// refused as busy.
 	WaitTimeMillsInPullQueue time.Duration `key:"waitTimeMillsInPullQueue"`
-	// MaxMsgsNumBatch bounds the messages of one pull answer, whatever was asked.
+	// MaxMsgsNumBatch bounds the messages in the answer to a pull or a query by key.
 	MaxMsgsNumBatch int `key:"maxMsgsNumBatch"`
-	// MaxTransferBytesOnMessageInMemory and MaxTransferBytesOnMessageInDisk bound the
-	// body of one pull answer, bytes; the first message always fits.
+	// MaxTransferBytesOnMessageInMemory bounds the bytes of a pull answered from memory. The first
+	// message always fits.
 	MaxTransferBytesOnMessageInMemory int `key:"maxTransferBytesOnMessageInMemory"`
-	MaxTransferBytesOnMessageInDisk   int `key:"maxTransferBytesOnMessageInDisk"`
-	// MaxTransferCountOnMessageInMemory and MaxTransferCountOnMessageInDisk bound the
-	// number of its messages.
+	// MaxTransferBytesOnMessageInDisk bounds the bytes of a pull answered from disk. The first
+	// message always fits.
+	MaxTransferBytesOnMessageInDisk int `key:"maxTransferBytesOnMessageInDisk"`
+	// MaxTransferCountOnMessageInMemory bounds the messages of a pull answered from memory.
 	MaxTransferCountOnMessageInMemory int `key:"maxTransferCountOnMessageInMemory"`
-	MaxTransferCountOnMessageInDisk   int `key:"maxTransferCountOnMessageInDisk"`
+	// MaxTransferCountOnMessageInDisk bounds the messages of a pull answered from disk.
+	MaxTransferCountOnMessageInDisk int `key:"maxTransferCountOnMessageInDisk"`
 	// YoungTopicBytes: a group without an offset starts a queue at 0 while the
 	// queue's first message lies within this many bytes of the log's end (code 14).
 	// It stands for the memory window of RocketMQ.
@@ -79,14 +80,15 @@ type ServiceOptions struct {
 	// RebalanceLockMaxLiveTime is how long a queue lock lives without renewal.
 	RebalanceLockMaxLiveTime time.Duration `key:"rebalanceLockMaxLiveTime"`
 
-	// MaxTopics, MaxGroups and MaxOffsetRows (group and topic pairs) bound the
-	// replicated tables.
-	MaxTopics     int `key:"maxTopics"`
-	MaxGroups     int `key:"maxGroups"`
+	// MaxTopics bounds the topics.
+	MaxTopics int `key:"maxTopics"`
+	// MaxGroups bounds the consumer groups.
+	MaxGroups int `key:"maxGroups"`
+	// MaxOffsetRows bounds the pairs of group and topic that have consumer offsets.
 	MaxOffsetRows int `key:"maxOffsetRows"`
-	// MaxClients bounds the registrations of clients in groups; MaxSubscriptions the
-	// subscriptions of one group.
-	MaxClients       int `key:"maxClients"`
+	// MaxClients bounds the registrations of clients in groups.
+	MaxClients int `key:"maxClients"`
+	// MaxSubscriptions bounds the subscriptions of one group.
 	MaxSubscriptions int `key:"maxSubscriptions"`
 	// MaxHeldPulls bounds the pulls held in long polling; beyond it a pull that
 	// found nothing is answered at once.
