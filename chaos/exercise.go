@@ -55,7 +55,7 @@ func (e Exercise) run(ctx context.Context, o Options) (*scenarios.Report, error)
 		return nil, err
 	}
 	t := &trial{Cluster: c}
-	strikes, err := c.underLoad(ctx, func(ctx context.Context, j journals) ([]strike, error) {
+	strikes, err := c.underLoad(ctx, func(ctx context.Context, j *progress) ([]strike, error) {
 		t.ctx, t.journals = ctx, j
 		t.play(e.script)
 		return t.strikes, t.err

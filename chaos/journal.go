@@ -86,11 +86,25 @@ func resultCodes(name string) (map[string]int, error) {
 
 // eachOutcome shows every whole line of a journal.
 func eachOutcome(name string, see func(o *outcome)) error {
-	f, err := os.Open(name)
+	return (&journalTail{name: name}).advance(see)
+}
+
+// journalTail reads a journal that is still growing.
+type journalTail struct {
+	name string
+	next int64 // the first byte not yet parsed
+}
+
+// advance shows the whole lines that were appended since the last call.
+func (t *journalTail) advance(see func(o *outcome)) error {
+	f, err := os.Open(t.name)
 	if err != nil {
 		return err
 	}
 	defer f.Close()
+	if _, err := f.Seek(t.next, io.SeekStart); err != nil {
+		return err
+	}
 	lines := bufio.NewReaderSize(f, 1<<16)
 	for {
 		line, err := lines.ReadBytes('\n')
@@ -98,12 +112,13 @@ func eachOutcome(name string, see func(o *outcome)) error {
 			return nil // a last line without its end is still being written
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %w", name, err)
+			return fmt.Errorf("%s: %w", t.name, err)
 		}
 		var o outcome
 		if err := json.Unmarshal(line, &o); err != nil {
-			return fmt.Errorf("%s: %w", name, err)
+			return fmt.Errorf("%s: %w", t.name, err)
 		}
+		t.next += int64(len(line))
 		see(&o)
 	}
 }

@@ -32,8 +32,11 @@ type load struct {
 	file string
 }
 
+// journal is the file in which the stock client records what it does.
+func (c *Cluster) journal(verb string) string { return filepath.Join(c.o.Data, verb+".jsonl") }
+
 func (c *Cluster) client(verb string, args ...string) (*load, error) {
-	l := &load{file: filepath.Join(c.o.Data, verb+".jsonl")}
+	l := &load{file: c.journal(verb)}
 	args = append([]string{verb, "--namesrv", c.Namesrv(), "--topic", topic, "--out", l.file}, args...)
 	cmd := exec.Command(c.o.Client, args...)
 	cmd.Stderr = c.o.Log
@@ -98,14 +101,15 @@ func MasterCrash(ctx context.Context, o Options) (*scenarios.Report, error) {
 }
 
 // underLoad produces and consumes during the faults.
-func (c *Cluster) underLoad(ctx context.Context, faults func(context.Context, journals) ([]strike, error)) ([]strike, error) {
+func (c *Cluster) underLoad(ctx context.Context, faults func(context.Context, *progress) ([]strike, error)) ([]strike, error) {
 	lasts := time.Duration(c.o.Rounds+1)*2*roundLimit + time.Minute
 	producer, err := c.client("produce", "--rate", fmt.Sprint(c.o.Rate), "--workers", "32", "--for", lasts.String())
 	if err != nil {
 		return nil, fmt.Errorf("start the stock producer: %w", err)
 	}
 	defer producer.proc.Kill() // no effect once it has ended
-	if err := c.acknowledging(ctx, producer.file, 60*time.Second); err != nil {
+	j := newProgress(producer.file, c.journal("consume"))
+	if err := j.acknowledging(ctx, 60*time.Second); err != nil {
 		return nil, err
 	}
 	consumer, err := c.client("consume", "--for", (lasts + 2*time.Minute).String())
@@ -113,14 +117,14 @@ func (c *Cluster) underLoad(ctx context.Context, faults func(context.Context, jo
 		return nil, fmt.Errorf("start the stock consumer: %w", err)
 	}
 	defer consumer.proc.Kill() // no effect once it has ended
-	strikes, err := faults(ctx, journals{producer.file, consumer.file})
+	strikes, err := faults(ctx, j)
 	if err != nil {
 		return nil, err
 	}
 	if err := producer.end(); err != nil {
 		return nil, err
 	}
-	if err := c.caughtUp(ctx, producer.file, consumer.file); err != nil {
+	if err := j.caughtUp(ctx); err != nil {
 		return nil, err
 	}
 	return strikes, consumer.end()
@@ -130,10 +134,7 @@ func (c *Cluster) underLoad(ctx context.Context, faults func(context.Context, jo
 // they refresh their routes every 30 s.
 const roundLimit = 60 * time.Second
 
-// journals are the files of the stock clients.
-type journals struct{ sent, read string }
-
-func (c *Cluster) strikeMasters(ctx context.Context, j journals) ([]strike, error) {
+func (c *Cluster) strikeMasters(ctx context.Context, j *progress) ([]strike, error) {
 	rnd := prng.New(c.o.Seed)
 	var strikes []strike
 	var down *daemon
@@ -161,7 +162,7 @@ func (c *Cluster) strikeMasters(ctx context.Context, j journals) ([]strike, erro
 		if err := c.kill(m); err != nil {
 			return nil, err
 		}
-		if err := c.succeeding(ctx, j); err != nil {
+		if err := j.succeeding(ctx); err != nil {
 			return nil, fmt.Errorf("round %d, %s killed: %w", round+1, m.name, err)
 		}
 		down = m
@@ -177,7 +178,7 @@ func (c *Cluster) strikeMasters(ctx context.Context, j journals) ([]strike, erro
 
 // standStill stops the master for longer than time-out and lease; it must not
 // succeed with anything when it wakes up.
-func (c *Cluster) standStill(ctx context.Context, j journals, strikes []strike) ([]strike, error) {
+func (c *Cluster) standStill(ctx context.Context, j *progress, strikes []strike) ([]strike, error) {
 	m, err := c.Master(ctx, roundLimit)
 	if err != nil {
 		return nil, err
@@ -186,7 +187,7 @@ func (c *Cluster) standStill(ctx context.Context, j journals, strikes []strike) 
 	if err := c.signal(m, syscall.SIGSTOP); err != nil {
 		return nil, err
 	}
-	err = c.succeeding(ctx, j)
+	err = j.succeeding(ctx)
 	strikes = append(strikes, c.note(goOn, m))
 	if cont := c.signal(m, syscall.SIGCONT); err == nil {
 		err = cont
@@ -235,68 +236,6 @@ func (c *Cluster) startBehind(ctx context.Context, d *daemon) error {
 		}
 	}
 	return fmt.Errorf("%s follows nobody within %v of its start", d.name, roundLimit)
-}
-
-// succeeding waits until a send that began from now on is acknowledged, and one that
-// began no sooner delivered.
-func (c *Cluster) succeeding(ctx context.Context, j journals) error {
-	from := time.Now().UnixNano()
-	if err := c.acknowledging(ctx, j.sent, roundLimit); err != nil {
-		return err
-	}
-	return until(ctx, roundLimit, "a send of after the fault delivered", func() bool {
-		sends, err := readJournal(j.sent)
-		reads, err2 := readJournal(j.read)
-		if err != nil || err2 != nil {
-			return false
-		}
-		late := map[string]bool{}
-		for i := range sends {
-			late[sends[i].Key] = sends[i].Invoke > from
-		}
-		return slices.ContainsFunc(reads, func(op checker.Op) bool { return late[op.Key] })
-	})
-}
-
-// acknowledging waits until a send that began from now on is acknowledged.
-func (c *Cluster) acknowledging(ctx context.Context, journal string, limit time.Duration) error {
-	from := time.Now().UnixNano()
-	return until(ctx, limit, "a send acknowledged", func() bool {
-		ops, err := readJournal(journal)
-		if err != nil {
-			return false // it may be in the middle of a line
-		}
-		for i := len(ops) - 1; i >= 0; i-- {
-			if ops[i].Status == checker.Done && ops[i].Invoke > from {
-				return true
-			}
-		}
-		return false
-	})
-}
-
-// caughtUp waits until the consumer has every acknowledged key.
-func (c *Cluster) caughtUp(ctx context.Context, sent, read string) error {
-	return until(ctx, 2*roundLimit, "the consumer to read everything acknowledged", func() bool {
-		sends, err := readJournal(sent)
-		if err != nil {
-			return false
-		}
-		reads, err := readJournal(read)
-		if err != nil {
-			return false
-		}
-		have := map[string]bool{}
-		for i := range reads {
-			have[reads[i].Key] = true
-		}
-		for i := range sends {
-			if sends[i].Status == checker.Done && !have[sends[i].Key] {
-				return false
-			}
-		}
-		return true
-	})
 }
 
 // judge reconciles by key and measures the recoveries.

@@ -18,7 +18,7 @@ import (
 type trial struct {
 	*Cluster
 	ctx      context.Context
-	journals journals
+	journals *progress
 
 	master, slave, leader *daemon // before the fault
 
@@ -104,7 +104,7 @@ func (t *trial) never(name string, happened func() bool) {
 }
 
 func (t *trial) clientsSucceed(name string) {
-	t.criterion(name, func() error { return t.succeeding(t.ctx, t.journals) })
+	t.criterion(name, func() error { return t.journals.succeeding(t.ctx) })
 }
 
 func (t *trial) events() (events []event.Event) {
@@ -137,11 +137,10 @@ func (t *trial) setSize(n int) func() bool {
 
 // sendEnds is the condition that a send which begins from now on has ended with the status.
 func (t *trial) sendEnds(status checker.Status) func() bool {
-	from := time.Now().UnixNano()
+	from := time.Now()
 	return func() bool {
-		ops, err := readJournal(t.journals.sent)
-		t.do(func() error { return err })
-		return slices.ContainsFunc(ops, func(op checker.Op) bool { return op.Invoke > from && op.Status == status })
+		t.do(t.journals.update)
+		return t.journals.ended[status].After(from)
 	}
 }
 
