@@ -14,19 +14,19 @@ const (
 	Readable = "readable during the fault"
 )
 
-// probeWindow is the last part of a fault, by which automatic recovery must be complete.
-const probeWindow = 2 * time.Second
+// ProbeWindow is the last part of a fault, by which automatic recovery must be complete.
+const ProbeWindow = 2 * time.Second
 
 // ProbeAvailability marks whether group a acknowledges sends and serves pulls just before a fault ends.
 func ProbeAvailability(r *harness.Run, lasts time.Duration) {
-	r.After(max(0, lasts-probeWindow), func() {
+	r.After(max(0, lasts-ProbeWindow), func() {
 		from := r.World.Now()
 		AskBrokers(r, Pull(0), func(_ string, f *wire.Frame) {
 			if f.Head.Code == wire.CodeSuccess && r.Stamp(FaultEnded) == 0 {
 				r.Mark(Readable)
 			}
 		})
-		r.After(probeWindow-time.Millisecond, func() {
+		r.After(ProbeWindow-time.Millisecond, func() {
 			if AcksBetween(r, harness.GroupName(0), from, r.World.Now()) > 0 {
 				r.Mark(Writable)
 			}

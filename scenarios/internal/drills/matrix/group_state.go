@@ -73,7 +73,7 @@ func singleFaultState(r *harness.Run) []health.State {
 }
 
 func slaveDiskState(r *harness.Run) []health.State {
-	if !r.Setup.Is(disabling...) || mayKeepUp(&r.Setup) {
+	if !r.Setup.Is(disabling...) || mayKeepUp(&r.Setup) || backAtProbe(r) {
 		return nil
 	}
 	return afterLosing(r, 1)

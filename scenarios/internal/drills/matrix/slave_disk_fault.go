@@ -68,7 +68,7 @@ var slaveDiskFault = steps.Scripted(outage, breakSlaveDisk, harness.Drill{
 			return steps.Unless(slices.ContainsFunc(steps.During(r, event.SetAltered), func(e event.Event) bool { return !e.Set.Has(r.Victim) }), "it stayed")
 		}, disabling...),
 		steps.Assert("the master goes on", "writes continue exactly if enough replicas remain", func(r *harness.Run) string {
-			if mayKeepUp(&r.Setup) {
+			if mayKeepUp(&r.Setup) || backAtProbe(r) {
 				return harness.Moot
 			}
 			return steps.WritableIf(r, steps.SparesOne(&r.Setup))
@@ -128,4 +128,17 @@ func damagedPassedOver(r *harness.Run) string {
 // mayKeepUp reports whether the settings tolerate the slow disk, whose syncs take 2 to 10 s.
 func mayKeepUp(s *harness.Setup) bool {
 	return s.Is(diskSlow) && (s.Lossy() || s.NotCatchup > 3*time.Second)
+}
+
+// backAtProbe reports whether a slow slave that writes depend on was back in the SyncStateSet
+// during the probe. Writes stop when it leaves, so it catches up, rejoins and falls behind again.
+func backAtProbe(r *harness.Run) bool {
+	if !r.Setup.Is(diskSlow) || steps.SparesOne(&r.Setup) {
+		return false
+	}
+	back, probed := false, r.Stamp(steps.FaultEnded)-int64(steps.ProbeWindow)
+	for _, e := range steps.During(r, event.SetAltered) {
+		back = e.Set.Has(r.Victim) || back && e.At >= probed
+	}
+	return back
 }
