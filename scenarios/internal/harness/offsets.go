@@ -25,7 +25,7 @@ const doubtLasts = int64(60 * time.Second)
 
 // committed is what the consumers were told about a queue's offset.
 type committed struct {
-	done  int64 // newest answered with success; -1 none
+	done  int64 // newest answered with success, or what an unclean election left of it; -1 none
 	doubt []doubtful
 }
 
@@ -127,6 +127,9 @@ func (r *Run) checkOffsets(group, name string, epoch ha.MasterEpoch) {
 			r.Fail("offsets", "beyond-end", "%s, master of epoch %d, knows offset %d of queue %d, which ends at %d", name, epoch, offset, q, end)
 		}
 		told := r.Load.Offsets[r.Load.queueName(group, Topic, q)]
+		if rec := r.Truth.Refresh(group); told != nil && rec.Unclean && rec.Epoch == epoch {
+			told.done = min(told.done, offset) // this election lost the rest; later masters owe what it kept
+		}
 		if told == nil || told.done < 0 || !r.promisesOffsets(group) || epoch < r.Judge.led[group] {
 			continue // one that takes up its epoch late does not know what a later master was told
 		}

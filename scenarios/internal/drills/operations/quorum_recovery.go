@@ -69,9 +69,7 @@ func recoverQuorum(o *operator) {
 	for _, n := range others {
 		o.addController(n)
 	}
-	if !o.Setup.Is(forcedSurvivor, forcedEmpty) { // a clean epoch would be blamed for the offsets that the forced one lost
-		expectFailover(o, seed)
-	}
+	expectFailover(o, seed)
 	o.expectAudit("controller recover", accepted)
 }
 
