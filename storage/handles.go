@@ -1,9 +1,9 @@
 package storage
 
 import (
+	"container/list"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 
 	"lockstep/storage/vfs"
@@ -17,16 +17,17 @@ type fileHandles struct {
 
 	mu     sync.Mutex
 	byName map[string]*fileHandle
-	all    []*fileHandle
-	clock  uint64 // of the last use: the lowest goes first
+	all    list.List // of *fileHandle, least recently used first
+	// removals counts the calls of forget: a file opened across one may have lost its name.
+	removals uint64
 }
 
 type fileHandle struct {
-	name string
-	file vfs.File
-	refs int
-	used uint64
-	gone bool // forgotten while in use: the last user closes it
+	name  string
+	file  vfs.File
+	refs  int
+	place *list.Element // in all
+	gone  bool          // forgotten while in use: the last user closes it
 }
 
 func newFileHandles(fsys vfs.FS, limit int) *fileHandles {
@@ -42,10 +43,14 @@ func (h *fileHandles) get(name string, create bool, size int64) (*fileHandle, er
 func (h *fileHandles) tryGet(fsys vfs.FS, name string, create bool, size int64) (*fileHandle, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.clock++
+	if h.byName[name] == nil && !create {
+		if e, err := h.openUnlocked(fsys, name); e != nil || err != nil {
+			return e, err
+		}
+	}
 	if e := h.byName[name]; e != nil {
 		e.refs++
-		e.used = h.clock
+		h.all.MoveToBack(e.place)
 		return e, nil
 	}
 	var f vfs.File
@@ -63,9 +68,29 @@ func (h *fileHandles) tryGet(fsys vfs.FS, name string, create bool, size int64) 
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", name, mapDisk(err))
 	}
-	e := &fileHandle{name: name, file: f, refs: 1, used: h.clock}
+	return h.add(name, f)
+}
+
+// openUnlocked releases mu while it opens a file, which may wait for the device. It returns no
+// handle if this file was opened, or any was removed, meanwhile.
+func (h *fileHandles) openUnlocked(fsys vfs.FS, name string) (*fileHandle, error) {
+	removals := h.removals
+	h.mu.Unlock()
+	f, err := fsys.Open(name)
+	h.mu.Lock()
+	if err != nil {
+		return nil, fmt.Errorf("open %s: %w", name, mapDisk(err))
+	}
+	if h.byName[name] != nil || h.removals != removals {
+		return nil, f.Close()
+	}
+	return h.add(name, f)
+}
+
+func (h *fileHandles) add(name string, f vfs.File) (*fileHandle, error) {
+	e := &fileHandle{name: name, file: f, refs: 1}
 	h.byName[name] = e
-	h.all = append(h.all, e)
+	e.place = h.all.PushBack(e)
 	return e, h.trim(h.limit)
 }
 
@@ -83,15 +108,10 @@ func (h *fileHandles) put(e *fileHandle) error {
 // trim closes the least recently used handles until at most keep are open. The caller
 // holds mu.
 func (h *fileHandles) trim(keep int) error {
-	for len(h.all) > keep {
-		var oldest *fileHandle
-		for _, e := range h.all {
-			if e.refs == 0 && (oldest == nil || e.used < oldest.used) {
-				oldest = e
-			}
-		}
-		if oldest == nil {
-			return nil // all in use: over the limit for a moment
+	for next := h.all.Front(); next != nil && h.all.Len() > keep; {
+		oldest := next.Value.(*fileHandle)
+		if next = next.Next(); oldest.refs > 0 {
+			continue // if all are in use: over the limit for a moment
 		}
 		h.drop(oldest)
 		if err := oldest.file.Close(); err != nil {
@@ -103,14 +123,15 @@ func (h *fileHandles) trim(keep int) error {
 
 func (h *fileHandles) drop(e *fileHandle) {
 	delete(h.byName, e.name)
-	i := slices.Index(h.all, e)
-	h.all = slices.Delete(h.all, i, i+1)
+	h.all.Remove(e.place)
 }
 
-// forget drops the handle of a file that is removed or replaced.
+// forget drops the handle of a file that has been removed. Called earlier, it would let a reader
+// cache the file again.
 func (h *fileHandles) forget(name string) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	h.removals++
 	e := h.byName[name]
 	if e == nil {
 		return nil
@@ -128,10 +149,10 @@ func (h *fileHandles) close() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	var errs []error
-	for _, e := range h.all {
+	for h.all.Len() > 0 {
+		e := h.all.Front().Value.(*fileHandle)
+		h.drop(e)
 		errs = append(errs, e.file.Close())
 	}
-	clear(h.byName)
-	h.all = nil
 	return errors.Join(errs...)
 }

@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"slices"
 	"sync"
+
+	"lockstep/internal/ha"
 )
 
 // queueUnit is the size of a consume queue unit in bytes: log offset 8, record
@@ -77,6 +79,10 @@ type queue struct {
 	newNames bool    // files or directories were created since the last sync
 	writing  string  // name of the file written last, "" while there is none
 	startsAt int64   // its byte position
+
+	// ceiling is a log offset that no unit's record passes. Unlike through it is never read
+	// from a unit, which may be damaged. The set's batch guards it.
+	ceiling ha.LogOffset
 
 	pending     []byte // units of the batch in hand: only the queue lane looks at it
 	at          int64  // queue offset of the first pending unit

@@ -161,6 +161,7 @@ func (s *queueSet) settleAll(trustOf func(*queue) trust, drop bool) error {
 // among them ends anywhere, so that the last unit has to prove itself. In front
 // of a synced unit all are synced. What is behind it may be dropped.
 func (q *queue) settle(t trust, drop bool) error {
+	q.ceiling = logOff(t.dispatched)
 	if err := q.wholeFiles(); err != nil {
 		return err
 	}

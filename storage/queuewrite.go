@@ -71,7 +71,7 @@ func (q *queue) flush() error {
 		q.min = q.at
 	}
 	q.max = q.at + int64(len(q.pending)/queueUnit)
-	q.through = q.pendingEnd
+	q.through, q.ceiling = q.pendingEnd, logOff(q.pendingEnd)
 	return nil
 }
 
@@ -168,6 +168,9 @@ func (q *queue) writeFile(base, at int64, b []byte) error {
 // cut drops every unit whose record lies at or above log and zeroes what is
 // left behind the new end, so that no later search can take it for data.
 func (q *queue) cut(log ha.LogOffset) error {
+	if q.ceiling <= log {
+		return nil
+	}
 	lo, hi := q.bounds()
 	end, err := q.search(lo, hi, func(u unit) bool { return u.before(int64(log)) })
 	if err != nil || end == hi {
@@ -248,7 +251,7 @@ func zeroFrom(f vfs.File, off, size int64) error {
 
 func (q *queue) removeFile(i int) error {
 	name := q.fileName(q.files[i])
-	if err := errors.Join(q.set.handles.forget(name), q.set.fsys.Remove(name)); err != nil {
+	if err := errors.Join(q.set.fsys.Remove(name), q.set.handles.forget(name)); err != nil {
 		return fmt.Errorf("remove %s: %w", name, err)
 	}
 	base := q.files[i]

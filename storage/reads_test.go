@@ -447,7 +447,7 @@ func TestOpenFilesAreBounded(t *testing.T) {
 	a.file()
 	a.rec.Queues = nil
 	a.checkContents(a.stored)
-	if n := len(a.s.queues.handles.all); n > 4 || n != len(a.s.queues.handles.byName) {
+	if n := a.s.queues.handles.all.Len(); n > 4 || n != len(a.s.queues.handles.byName) {
 		t.Errorf("%d queue files are open, the limit is 4", n)
 	}
 }
