@@ -68,8 +68,11 @@ var slaveDiskFault = steps.Scripted(outage, breakSlaveDisk, harness.Drill{
 			return steps.Unless(slices.ContainsFunc(steps.During(r, event.SetAltered), func(e event.Event) bool { return !e.Set.Has(r.Victim) }), "it stayed")
 		}, disabling...),
 		steps.Assert("the master goes on", "writes continue exactly if enough replicas remain", func(r *harness.Run) string {
-			if mayKeepUp(&r.Setup) || backAtProbe(r) {
+			if mayKeepUp(&r.Setup) {
 				return harness.Moot
+			}
+			if backAtProbe(r) {
+				return noAcksWithoutVictim(r)
 			}
 			return steps.WritableIf(r, steps.SparesOne(&r.Setup))
 		}, disabling...),
@@ -141,4 +144,16 @@ func backAtProbe(r *harness.Run) bool {
 		back = e.Set.Has(r.Victim) || back && e.At >= probed
 	}
 	return back
+}
+
+// noAcksWithoutVictim checks that no send succeeded while the slave was outside the SyncStateSet.
+func noAcksWithoutVictim(r *harness.Run) string {
+	until := r.Stamp(steps.FaultEnded)
+	for _, e := range slices.Backward(steps.During(r, event.SetAltered)) {
+		if !e.Set.Has(r.Victim) && steps.AcksBetween(r, harness.GroupName(0), e.At, until) > 0 {
+			return "a send succeeded after the slave left the set at " + harness.Instant(e.At)
+		}
+		until = e.At
+	}
+	return ""
 }

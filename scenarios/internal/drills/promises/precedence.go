@@ -33,7 +33,7 @@ var _ = harness.Register(theme, steps.Fixed(steps.Scripted(14*time.Second, cutSl
 			return steps.AllSends(r, secondCut+500*time.Millisecond, 2*secondCut, func(x steps.Response) bool { return x.Code != wire.CodeSuccess })
 		}, floorTwo),
 		steps.Assert("the floor applies at admission", "later sends are refused", func(r *harness.Run) string {
-			return steps.AllSends(r, secondCut+dropped+time.Second, 2*secondCut, steps.BelowFloor)
+			return steps.AllSends(r, secondCut+dropped, 2*secondCut, steps.BelowFloor)
 		}, floorTwo),
 		steps.Assert("a set of one says local", "its SEND_OK claims the master's copy only", func(r *harness.Run) string {
 			return steps.AllSends(r, secondCut+dropped, 2*secondCut, func(x steps.Response) bool { return x.Proves == checker.ClaimLocal })
