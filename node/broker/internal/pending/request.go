@@ -73,8 +73,8 @@ func (l *lane) candidate(q *Query) (Seq, bool) {
 		return q.Seq, direct
 	}
 	l.load()
-	for i := range l.schedule.len {
-		if it := l.schedule.at(i).item(); it.mayHave(q.Ticket) && untried(it.seq) {
+	for it := range l.schedule.search(q.Ticket) {
+		if it.mayHave(q.Ticket) && untried(it.seq) {
 			return it.seq, true
 		}
 	}

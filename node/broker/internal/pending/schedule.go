@@ -1,6 +1,9 @@
 package pending
 
-import "math/bits"
+import (
+	"iter"
+	"math/bits"
+)
 
 // item is a pending message in a master's memory.
 type item struct {
@@ -48,6 +51,8 @@ func (p packed) before(q packed) bool { return p.hi < q.hi || p.hi == q.hi && p.
 type schedule struct {
 	pages []*[pageItems]packed
 	len   int
+	// lastAnySerial is the latest due time of the items with anySerial pushed so far.
+	lastAnySerial Millis
 }
 
 const pageItems = 1024
@@ -57,6 +62,9 @@ func (s *schedule) at(i int) *packed { return &s.pages[i/pageItems][i%pageItems]
 func (s *schedule) push(it item) {
 	if s.len == len(s.pages)*pageItems {
 		s.pages = append(s.pages, new([pageItems]packed))
+	}
+	if it.serial == anySerial {
+		s.lastAnySerial = max(s.lastAnySerial, it.due)
 	}
 	i, p := s.len, it.pack()
 	for s.len++; i > 0 && p.before(*s.at((i - 1) / 2)); i = (i - 1) / 2 {
@@ -79,4 +87,21 @@ func (s *schedule) pop() item {
 	}
 	*s.at(i) = last
 	return first.item()
+}
+
+// search yields a prefix of the heap that holds every item that may have the ticket. An
+// item's children are due no earlier, so a search for a delivered message ends at the root.
+func (s *schedule) search(t Ticket) iter.Seq[item] {
+	return func(yield func(item) bool) {
+		latest := max(t.Due(), s.lastAnySerial)
+		for i, last := 0, 0; i <= last && i < s.len; i++ {
+			it := s.at(i).item()
+			if it.due <= latest {
+				last = 2*i + 2
+			}
+			if !yield(it) {
+				return
+			}
+		}
+	}
 }

@@ -1,6 +1,7 @@
 package pending
 
 import (
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -45,4 +46,36 @@ func TestPackingKeepsAnItem(t *testing.T) {
 			t.Fatalf("got %+v, want %+v", got, want)
 		}
 	})
+}
+
+func TestSearchMissesNoCandidate(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		var s schedule
+		var tickets []Ticket
+		for seq := range Seq(rapid.IntRange(1, 60).Draw(t, "messages")) {
+			tickets = append(tickets, newTicket(Millis(rapid.IntRange(0, 50).Draw(t, "due")), seq))
+			s.push(newItem(seq, tickets[seq], 1))
+		}
+		for _, delay := range rapid.SliceOfN(rapid.IntRange(1, 50), 0, 3).Draw(t, "postponed") {
+			it := s.pop()
+			it.due, it.serial = it.due+Millis(delay), anySerial
+			s.push(it)
+		}
+		for seq, ticket := range tickets {
+			if !slices.ContainsFunc(slices.Collect(s.search(ticket)), func(it item) bool { return it.seq == Seq(seq) }) {
+				t.Fatalf("message %d, due at %d, was not found", seq, ticket.Due())
+			}
+		}
+	})
+}
+
+func TestSearchForADeliveredMessageEndsAtTheRoot(t *testing.T) {
+	var s schedule
+	for seq := range Seq(3 * pageItems) {
+		s.push(newItem(seq, newTicket(Millis(seq), seq), 1))
+	}
+	delivered := s.pop()
+	if n := len(slices.Collect(s.search(newTicket(delivered.due, delivered.seq)))); n != 1 {
+		t.Fatalf("the search read %d items, want 1", n)
+	}
 }
