@@ -51,16 +51,16 @@ func maelstromCommand() *cobra.Command {
 		Use:   "maelstrom -w WORKLOAD --bin PROGRAM [flags] [-- ARG…]",
 		Short: "Test any node that speaks Maelstrom's protocol, with Maelstrom's rules and more faults",
 		Long: `maelstrom starts nodes that speak Maelstrom's JSON lines on stdin and stdout, joins them by
-a simulated network, sends the requests of a workload, breaks things and judges what the
+a simulated network, sends the requests of a workload, injects faults and checks what the
 clients saw. Options, delivery, strictness, timing, names of anomalies and exit codes are
-Maelstrom's. Beyond it: kill -9 with restart, SIGSTOP, duplicated messages, checks of
+Maelstrom's. It adds kill -9 with restart, SIGSTOP, duplicated messages, checks of
 committed offsets, a seed that repeats the schedule, and a space-time diagram.
 
 Everything after -- goes to each node. A node runs in a folder of its own below --data and
 is started again there after a kill, with a new init; its stderr is beside it.
 
 Exit codes: 0 valid, 1 invalid, 2 unknown, 254 bad arguments, 255 a node crashed,
-closed its stdout, wrote a line that is no message, or did not initialise. Ctrl-C ends the
+closed its stdout, wrote a malformed message, or did not initialise. Ctrl-C ends the
 nodes, prints what was seen until then, and exits with 130.`,
 		Example: `  drill maelstrom -w echo --bin ./node --time-limit 5
   drill maelstrom -w kafka --bin ./node --node-count 5 --rate 200 --latency 50 --latency-dist exponential --nemesis partition,kill
@@ -100,7 +100,7 @@ func (f *maelstromFlags) define(c *cobra.Command) {
 	fs.StringVar(&f.LatencyDist, "latency-dist", f.LatencyDist, "one of "+strings.Join(maelstrom.Dists, ", "))
 	fs.StringVar(&f.nemesis, "nemesis", "", "any of "+strings.Join(maelstrom.Faults, ",")+"; only partition is Maelstrom's own")
 	fs.Float64Var(&f.interval, "nemesis-interval", f.NemesisInterval.Seconds(), "mean seconds between starts and stops of a fault")
-	fs.Uint64Var(&f.Seed, "seed", f.Seed, "repeats operations, latencies and acts of the nemesis")
+	fs.Uint64Var(&f.Seed, "seed", f.Seed, "seed for operations, latencies and faults")
 	fs.StringVar(&f.Topology, "topology", f.Topology, "neighbours that broadcast nodes are told: "+strings.Join(maelstrom.Topologies, ", "))
 	fs.IntVar(&f.KeyCount, "key-count", f.KeyCount, "kafka: active keys, each twice as likely as its neighbour")
 	fs.IntVar(&f.MaxWritesPerKey, "max-writes-per-key", f.MaxWritesPerKey, "kafka: sends to a key before a fresh one replaces it")

@@ -40,9 +40,9 @@ func sweepCommand() *cobra.Command {
 		Use:   "sweep --seeds A..B | --for DURATION",
 		Short: "Run drills over many seeds",
 		Long: `sweep runs every drill (or those named with --drill) over a range of seeds, or for a
-time, in worker processes. A share of the runs is made twice and must give the same hash.
-A failure prints the command that brings it back; the table and what was drawn come last,
-also after Ctrl-C.`,
+time, in worker processes. Some runs are repeated and must give the same hash.
+Each failure prints the command that reproduces it. A summary of the results and the
+drawn options follows at the end, or after Ctrl-C.`,
 		Example: `  drill sweep --seeds 1..200 --drill A3
   drill sweep --seeds 1..1000 --drill A3 --config broker.conf
   drill sweep --for 5m
@@ -51,13 +51,13 @@ also after Ctrl-C.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return sweep(cmd, &f) },
 	}
 	c.Flags().StringVar(&f.seeds, "seeds", "", "first and last seed, A..B")
-	c.Flags().DurationVar(&f.lasts, "for", 0, "go on for this long instead: of --seeds only the first counts (default 1)")
+	c.Flags().DurationVar(&f.lasts, "for", 0, "run for this long, starting at the first seed of --seeds or at seed 1")
 	c.Flags().StringArrayVar(&f.drill, "drill", nil, "only this drill or YAML file (may be repeated)")
 	c.Flags().IntVar(&f.jobs, "jobs", runtime.NumCPU(), "worker processes")
 	c.Flags().StringVar(&f.shard, "shard", "", "I/N: only the I-th of N parts, 1 ≤ I ≤ N")
-	c.Flags().IntVar(&f.twice, "twice", 20, "one run in this many is made twice and compared; 0 none")
-	c.Flags().BoolVar(&f.first, "first", false, "stop at the first breach")
-	c.Flags().BoolVar(&f.marks, "require-marks", false, "fail when no run put a clause to the test, or reached a rare state that its drill names")
+	c.Flags().IntVar(&f.twice, "twice", 20, "repeat one run in this many to check determinism; 0 repeats none")
+	c.Flags().BoolVar(&f.first, "first", false, "stop at the first failure")
+	c.Flags().BoolVar(&f.marks, "require-marks", false, "fail if a drill has an assertion or a rare state that no run reached")
 	c.Flags().BoolVar(&f.cover, "coverage", false, "print how many runs reached each fault kind × role × protocol phase")
 	f.set.add(c)
 	addWideFlag(c, &f.out.wide)

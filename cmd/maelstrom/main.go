@@ -65,7 +65,7 @@ func newCommand(in io.Reader, out, report io.Writer) *cobra.Command {
 		Long: `Run one node of a Maelstrom test (https://github.com/jepsen-io/maelstrom): JSON
 messages, one a line, on standard input and output. Each node holds a controller
 and a broker of one group; everything between nodes goes through the network of
-the test. Workloads, known by the requests that come: echo, unique-ids, broadcast,
+the test. The requests determine the workload: echo, unique-ids, broadcast,
 kafka (replicated queues) and lin-kv (the controllers' committed state).
 
 With Maelstrom, from its folder, and this program built as /tmp/node:
@@ -74,7 +74,7 @@ With Maelstrom, from its folder, and this program built as /tmp/node:
   ./maelstrom test -w lin-kv --bin /tmp/node --node-count 3 --concurrency 6n \
       --time-limit 60 --nemesis partition
 
-What is given to a node follows two dashes: … -- --data /tmp/run1 --log-level debug
+Flags for the node follow two dashes: … -- --data /tmp/run1 --log-level debug
 
 By hand, one line in, one line out:
   {"src":"c1","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0"]}}
@@ -83,8 +83,8 @@ By hand, one line in, one line out:
 
 Data: each node uses a folder named after itself inside --data. A node that was
 killed and starts again with the same --data has everything it acknowledged.
-Without --data the folder is made from the process that started the node, when that
-began, and the working folder: a node restarted by the same harness finds its data,
+Without --data the folder's name is derived from the parent process, its start time
+and the working folder: a node restarted by the same harness finds its data,
 the next run begins empty, and folders of harnesses that are gone are removed. Give
 each run a folder of its own where one harness runs several tests in turn
 (--test-count).
@@ -98,10 +98,10 @@ Exit codes: 0 the input ended, 1 the node failed, 64 the command line cannot be 
 	}
 	d := maelstrom.DefaultProfile(1)
 	c.Flags().StringVar(&f.data, "data", "", "`DIR`ectory of all nodes of the run; empty: derived from the harness process")
-	c.Flags().IntVar(&f.scale, "scale", 1, "multiplies every timer but the answers'; above 1 for mean latencies above 100 ms")
-	c.Flags().DurationVar(&f.answer, "answer", d.Answer, "kafka: an error is answered after so long; keep it below the client's 5s")
+	c.Flags().IntVar(&f.scale, "scale", 1, "multiplies every timer except --answer and --answer-register; raise it for mean latencies above 100 ms")
+	c.Flags().DurationVar(&f.answer, "answer", d.Answer, "kafka: timeout after which a request gets an error; keep it below the client's 5s")
 	c.Flags().DurationVar(&f.answerRegister, "answer-register", d.AnswerRegister, "lin-kv: the same; the client's limit is 10 times the mean latency, at least 1s")
-	c.Flags().StringVar(&f.level, "log-level", "warn", "least level of log lines: debug, info, warn or error")
+	c.Flags().StringVar(&f.level, "log-level", "warn", "minimum log level: debug, info, warn or error")
 	return c
 }
 
