@@ -186,7 +186,7 @@ func TestPauseHoldsEverything(t *testing.T) {
 	p := connect(t, n.Addrs()[0], wire.Remoting)
 	p.send(request(1, "x"))
 	p.expect(1, "x")
-	n.Pause()
+	pause(t, n)
 	before := n.Stats().Batches
 	due := n.o.Clock().Mono.Add(20 * time.Millisecond)
 	p.send(request(2, "y"))

@@ -71,7 +71,7 @@ func TestAnswersOfABatchAreOneWrite(t *testing.T) {
 	p.expect(0, "")
 	// A write is counted after it was made: the answer may be here before the count.
 	eventually(t, "the first write is counted", func() bool { return n.Stats().Writes == 1 })
-	n.Pause()
+	pause(t, n)
 	const frames = 100
 	for i := range frames {
 		p.send(request(i, body(i)))
@@ -123,7 +123,7 @@ func TestCreditHoldsTheReader(t *testing.T) {
 			p := connect(t, n.Addrs()[0], wire.Remoting)
 			p.send(request(0, "x"))
 			p.expect(0, "x")
-			n.Pause()
+			pause(t, n)
 			const frames = 2000
 			text := strings.Repeat("y", 10<<10)
 			var all []wire.Frame
@@ -363,6 +363,7 @@ func TestIdleSessionIsClosed(t *testing.T) {
 		busy.expect(i, "x")
 		select {
 		case <-ended:
+			when(t, n, "the machine is told", func() bool { return len(m.downs) > 0 })
 			look(t, n, func() {
 				if len(m.downs) != 1 || m.downs[0] != "idle for 60ms" {
 					t.Errorf("ended: %v", m.downs)

@@ -171,6 +171,18 @@ func look(t testing.TB, n *Node, f func()) {
 	}
 }
 
+// pause returns once the node stands still. Pause alone lets the turn under way finish, and
+// a batch's answers can arrive before it has ended.
+func pause(t testing.TB, n *Node) {
+	t.Helper()
+	var before Stats
+	look(t, n, func() {
+		before = n.Stats()
+		n.Pause()
+	})
+	eventually(t, "the last batch ends", func() bool { return n.Stats().Batches > before.Batches })
+}
+
 // when waits for a condition on the loop.
 func when(t testing.TB, n *Node, what string, ok func() bool) {
 	t.Helper()

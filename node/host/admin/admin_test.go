@@ -110,7 +110,9 @@ func TestProbeOfAStuckLoop(t *testing.T) {
 		t.Fatal(err)
 	}
 	p.Attach(n)
-	n.Pause()
+	if err := n.Call(t.Context(), func(node.Now, node.Machine) { n.Pause() }); err != nil {
+		t.Fatal(err)
+	}
 	if c, body := get(t, p, "/livez"); c != 503 || !strings.Contains(body, "the loop of still does not answer: "+context.DeadlineExceeded.Error()) {
 		t.Errorf("%d %q", c, body)
 	}

@@ -253,8 +253,13 @@ func TestRPC(t *testing.T) {
 	n.Stdin, n.Stdout, n.Log = in, out, log.New(io.Discard, "", 0)
 	ran := make(chan error, 1)
 	go func() { ran <- n.Run() }()
+	// The pipes have no buffer: an answer to a call made before init_ok would block both ends.
+	io.WriteString(feed, initLine+"\n")
+	r := bufio.NewScanner(lines)
+	if !r.Scan() || !strings.Contains(r.Text(), `"init_ok"`) {
+		t.Fatalf("the answer to init is %q", r.Text())
+	}
 	go func() { // the service
-		r := bufio.NewScanner(lines)
 		for r.Scan() {
 			var m struct {
 				Dest string
@@ -286,11 +291,8 @@ func TestRPC(t *testing.T) {
 			}
 		}
 	}()
-	io.WriteString(feed, initLine+"\n")
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
-	for n.ID() == "" && ctx.Err() == nil {
-	}
 	kv := NewLinKV(n)
 	if v, err := kv.Read(ctx, "k"); err != nil || v != 9007199254740993 {
 		t.Errorf("%v (%T), %v", v, v, err)
