@@ -1,4 +1,4 @@
-# "make lint" applies this to the files that are new since the release.
+# "make lint" applies this to the files that are new since the first release.
 version: "2"
 run:
   build-tags: [monitoring, release]

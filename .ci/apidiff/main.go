@@ -49,6 +49,13 @@ func compare(oldDir, newDir string) (breaks []string, err error) {
 			undoMoves(before[path], after[path])
 		}
 	}
+	hidden := types.NewPackage("internal", "internal")
+	for _, m := range []module{before, after} {
+		seen := map[*types.Package]bool{}
+		for _, p := range m {
+			mergeInternal(p, hidden, seen)
+		}
+	}
 	for _, path := range paths {
 		if after[path] == nil {
 			breaks = append(breaks, path+": removed")
@@ -73,7 +80,7 @@ func load(dir string) (module, error) {
 	}
 	m := module{}
 	for _, p := range loaded {
-		if p.Name != "main" && !strings.Contains(p.PkgPath+"/", "/internal/") {
+		if p.Name != "main" && !internal(p.Types) {
 			m[p.PkgPath] = p.Types
 		}
 	}
@@ -85,7 +92,11 @@ func undoMoves(before, after *types.Package) {
 	for _, name := range before.Scope().Names() {
 		was, _ := before.Scope().Lookup(name).(*types.TypeName)
 		now, _ := after.Scope().Lookup(name).(*types.TypeName)
-		if was == nil || now == nil || was.IsAlias() || !now.IsAlias() {
+		if was == nil || now == nil || !now.IsAlias() {
+			continue
+		}
+		if was.IsAlias() {
+			undoRetarget(was, now)
 			continue
 		}
 		if moved, ok := types.Unalias(now.Type()).(*types.Named); ok && moved.Obj().Pkg() != after {
@@ -94,6 +105,35 @@ func undoMoves(before, after *types.Package) {
 		}
 	}
 }
+
+// undoRetarget handles an alias whose target moved from one package to another.
+func undoRetarget(was, now *types.TypeName) {
+	old, _ := types.Unalias(was.Type()).(*types.Named)
+	moved, _ := types.Unalias(now.Type()).(*types.Named)
+	if old != nil && moved != nil && internal(old.Obj().Pkg()) && internal(moved.Obj().Pkg()) {
+		*old.Obj() = *types.NewTypeName(was.Pos(), was.Pkg(), was.Name(), old.Origin())
+		*moved.Obj() = *types.NewTypeName(now.Pos(), now.Pkg(), now.Name(), moved.Origin())
+	}
+}
+
+// mergeInternal puts the remaining types of internal packages into one. No caller can name
+// their package, so a move between two of them breaks nothing.
+func mergeInternal(p, hidden *types.Package, seen map[*types.Package]bool) {
+	if seen[p] {
+		return
+	}
+	seen[p] = true
+	for _, imported := range p.Imports() {
+		mergeInternal(imported, hidden, seen)
+	}
+	for _, name := range p.Scope().Names() {
+		if t, _ := p.Scope().Lookup(name).(*types.TypeName); t != nil && internal(t.Pkg()) {
+			*t = *types.NewTypeName(t.Pos(), hidden, name, t.Type())
+		}
+	}
+}
+
+func internal(p *types.Package) bool { return p != nil && strings.Contains(p.Path()+"/", "/internal/") }
 
 // undoUnexportedMoves does the same for unexported types that moved to part. Exported fields
 // and methods can expose them, but no caller can name them, so they leave no alias.

@@ -3,17 +3,20 @@
 package mixed
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
 	"lockstep/chaos"
+	"lockstep/internal/feature"
 )
 
 // patience bounds each wait; only a failing test uses it up.
@@ -24,12 +27,21 @@ type cluster struct {
 	*chaos.Cluster
 	t                *testing.T
 	dir              string
-	release, current string // binaries
+	release, current string        // binaries
+	level            feature.Level // the release's
 	sent             []string
 }
 
+func releasedLevel(t *testing.T) feature.Level {
+	level, err := strconv.ParseUint(cmp.Or(os.Getenv("LOCKSTEP_RELEASE_LEVEL"), "0"), 10, 32)
+	if err != nil {
+		t.Fatalf("LOCKSTEP_RELEASE_LEVEL: %v", err)
+	}
+	return feature.Level(level)
+}
+
 func startRelease(t *testing.T, brokerConf ...string) *cluster {
-	c := &cluster{t: t, dir: t.TempDir(), release: os.Getenv("LOCKSTEP_RELEASE"), current: filepath.Join(t.TempDir(), "lockstep")}
+	c := &cluster{t: t, dir: t.TempDir(), release: os.Getenv("LOCKSTEP_RELEASE"), current: filepath.Join(t.TempDir(), "lockstep"), level: releasedLevel(t)}
 	if c.release == "" {
 		t.Fatal("set LOCKSTEP_RELEASE to the absolute path of the released lockstep binary")
 	}
@@ -50,6 +62,11 @@ func startRelease(t *testing.T, brokerConf ...string) *cluster {
 			}
 		}
 	})
+	if c.level > feature.Base {
+		for _, p := range append(c.Processes("controller"), c.Processes("broker")...) {
+			c.awaitLevel(p, c.level)
+		}
+	}
 	// From their next start, controllers bring each other up to date with snapshots.
 	for _, p := range c.Processes("controller") {
 		conf := c.read(p.Name+".conf") + "controllerSnapshotEntries=2\ncontrollerKeepEntries=1\n"

@@ -14,6 +14,9 @@ import (
 
 // The released master keeps its queue locks in memory, so its lease must be waited for.
 func TestEarlyElectionNeedsEveryBrokerUpgraded(t *testing.T) {
+	if releasedLevel(t) >= feature.EarlyElection {
+		t.Skip("this release elects early itself")
+	}
 	c := startRelease(t, "allAckInSyncStateSet=true")
 	old, slaves := c.roles(3)
 	for _, p := range append(c.Processes("controller"), slaves...) {

@@ -30,7 +30,7 @@ func TestUpgradeUnderLoad(t *testing.T) {
 	c.rollAll(c.current, hold)
 	c.admin("switch", "broker-a")
 	for _, p := range append(c.Processes("controller"), c.Processes("broker")...) {
-		c.awaitLevel(p, feature.Base)
+		c.awaitLevel(p, c.level)
 	}
 	c.rollAll(c.release, "")
 	c.rollAll(c.current, hold)

@@ -17,7 +17,9 @@ func TestRollingUpgrade(t *testing.T) {
 	c.send("before the upgrade")
 	c.upgradeControllers()
 	c.upgradeBrokers()
-	c.downgrade()
+	if c.level < feature.Supported {
+		c.downgrade()
+	}
 	c.checkSent()
 }
 
@@ -32,7 +34,7 @@ func (c *cluster) checkSent() {
 }
 
 // awaitLevel waits until a daemon reports the level. Levels never fall, so waiting for
-// feature.Base fails if the gate has opened.
+// the release's level fails if the gate has opened.
 func (c *cluster) awaitLevel(p chaos.Process, level feature.Level) {
 	c.t.Helper()
 	c.until(p.Name+" reports feature level "+strconv.Itoa(int(level)), func() bool { return c.gauge(p, "feature_level") == int(level) })
@@ -51,12 +53,12 @@ func (c *cluster) upgradeControllers() {
 	c.roles(2)
 	c.must(c.Restart(slaves[0].Name, c.current))
 	c.roles(3)
-	c.awaitLevel(first, feature.Base)
+	c.awaitLevel(first, c.level)
 
 	c.must(c.Restart(last.Name, c.release))
 	c.until("the old controller catches up", func() bool { return c.gauge(last, "applied_index") >= max(c.gauge(first, "applied_index"), 1) })
 	c.send("mixed controllers")
-	c.awaitLevel(first, feature.Base)
+	c.awaitLevel(first, c.level)
 
 	c.must(c.Restart(last.Name, c.current))
 	c.awaitLevel(last, feature.Supported)
@@ -74,7 +76,7 @@ func (c *cluster) upgradeBrokers() {
 	c.must(c.Restart(last.Name, c.release))
 	c.roles(3)
 	c.send("mixed brokers")
-	c.awaitLevel(master, feature.Base)
+	c.awaitLevel(master, c.level)
 
 	c.must(c.Restart(last.Name, c.current))
 	c.awaitLevel(master, feature.Supported)

@@ -15,7 +15,8 @@ func TestReleasedPlans(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no plans: %v", err)
 	}
-	for _, file := range files {
+	later, _ := filepath.Glob("testdata/release/*/*.plan")
+	for _, file := range append(files, later...) {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -34,9 +35,25 @@ func TestReleasedPlans(t *testing.T) {
 		}
 		_, body, _ := strings.Cut(string(text), "\n") // without the format version
 		for line := range strings.Lines(body) {
-			if !strings.Contains(run.Plan.Format(), line) {
+			if !strings.HasPrefix(line, "#") && !strings.Contains(run.Plan.Format(), line) {
 				t.Errorf("%s: the replay lacks %q", file, line)
 			}
+		}
+	}
+}
+
+func TestReleasedDrillFiles(t *testing.T) {
+	files, err := filepath.Glob("testdata/release/*/*.yaml")
+	if err != nil || len(files) == 0 {
+		t.Fatalf("no drill files: %v", err)
+	}
+	for _, file := range files {
+		drill, err := scenarios.Find(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, report, err := scenarios.Execute(drill, 1, scenarios.RunOptions{}); err != nil || report.Verdict != scenarios.Pass {
+			t.Errorf("%s: %v, %+v", file, err, report)
 		}
 	}
 }

@@ -30,10 +30,18 @@ var releasedFolders = []struct {
 	{raftstore.StorePebble, true, raftstore.HardState{Term: 3, Vote: 2, Commit: 17}, 18},
 }
 
+// fixturePort is the first port in a fixture's configuration.
+const fixturePort = 11700
+
 func unpackRelease(t *testing.T, store string) string {
 	t.Helper()
+	return unzip(t, "testdata/release/up-"+store+".zip")
+}
+
+func unzip(t *testing.T, path string) string {
+	t.Helper()
 	dir := t.TempDir()
-	archive, err := zip.OpenReader("testdata/release/up-" + store + ".zip")
+	archive, err := zip.OpenReader(path)
 	if err == nil {
 		err = errors.Join(os.CopyFS(dir, archive), archive.Close())
 	}
@@ -46,10 +54,10 @@ func unpackRelease(t *testing.T, store string) string {
 // relocate points an unpacked folder's configuration to its new path and to free ports.
 func relocate(t *testing.T, dir string) {
 	t.Helper()
-	const firstPort, count = 11700, 20
+	const count = 20
 	pairs, base := []string{"@DATA@", dir}, ports(t, count)
 	for i := range count {
-		pairs = append(pairs, strconv.Itoa(firstPort+i), strconv.Itoa(base+i))
+		pairs = append(pairs, strconv.Itoa(fixturePort+i), strconv.Itoa(base+i))
 	}
 	files, _ := filepath.Glob(filepath.Join(dir, "*.conf"))
 	for _, file := range append(files, filepath.Join(dir, "cluster.json")) {
