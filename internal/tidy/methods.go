@@ -3,11 +3,14 @@ package tidy
 import (
 	"go/ast"
 	"go/types"
+	"slices"
 	"strings"
 )
 
-// MaxMethods limits the methods declared on one type under node/broker. Tests are exempt.
+// MaxMethods limits the methods declared on one type under methodLimited. Tests are exempt.
 const MaxMethods = 90
+
+var methodLimited = []string{"node/broker", "scenarios/internal/harness"}
 
 // CheckMethods reports each type with too many methods, at the first one over the limit.
 func CheckMethods(files []*File) []Problem {
@@ -15,7 +18,7 @@ func CheckMethods(files []*File) []Problem {
 	counts := map[typeID]int{}
 	var out []Problem
 	for _, f := range files {
-		if f.Test() || !under(f.Dir(), "node/broker") {
+		if f.Test() || !slices.ContainsFunc(methodLimited, func(dir string) bool { return under(f.Dir(), dir) }) {
 			continue
 		}
 		for _, d := range f.AST.Decls {

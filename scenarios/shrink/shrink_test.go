@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"pgregory.net/rapid"
 
@@ -118,3 +119,5 @@ func TestNarrowsRoles(t *testing.T) {
 		t.Fatalf("%v: %s", err, got.Plan.Format())
 	}
 }
+
+const second = int64(time.Second)

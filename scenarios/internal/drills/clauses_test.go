@@ -37,6 +37,7 @@ func seen(s harness.Setup, faults []*sim.Fault, events ...event.Event) *harness.
 	r := &harness.Run{Setup: s, Plan: &sim.Plan{Faults: faults}, World: harness.Simulated{}}
 	r.Truth = harness.NewTruth(&r.Setup)
 	r.Judge = harness.NewJudge(&r.Setup, r.Truth, func() int64 { return 0 })
+	r.Cluster = &harness.Cluster{Setup: &r.Setup, World: r.World, Truth: r.Truth, Judge: r.Judge}
 	r.Judge.Events, r.Judge.FirstFault = events, 20e9
 	return r
 }

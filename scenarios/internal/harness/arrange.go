@@ -4,26 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"lockstep/internal/prng"
 	"lockstep/node/broker"
-	"lockstep/sim"
-)
-
-// Limits of a world. Nodes have names of one letter and a number, and the letters of
-// brokers end before those of controllers.
-const (
-	maxGroups      = 2
-	maxReplicas    = 16
-	maxControllers = 15
-	maxNamesrvs    = 8
-	maxQueues      = 64
-	minClients     = 4 // fewer cannot show an order
-	maxClients     = 64
-	maxRate        = 10_000 // sends a second
-	// recordRoom is what a record takes beside its body, bytes, at most.
-	recordRoom = 512
+	"lockstep/scenarios/internal/harness/setup"
 )
 
 // Check reports what is wrong with settings of the command line for one run, before
@@ -59,21 +43,21 @@ func arrange(d *Drill, seed uint64, o RunOptions) (s *Setup, rnd *prng.Source, e
 func arrangeVariant(d *Drill, seed, turn uint64, o RunOptions) (*Setup, *prng.Source, error) {
 	rnd := prng.New(prng.Hash(seed, prng.HashString(d.ID)))
 	s := Draw(rnd)
-	s.drawHost(prng.New(prng.Hash(seed, prng.HashString(d.ID), prng.HashString("host"))))
-	if err := s.chooseVariant(d, turn, o); err != nil {
+	s.DrawHost(prng.New(prng.Hash(seed, prng.HashString(d.ID), prng.HashString("host"))))
+	if err := chooseVariant(&s, d, turn, o); err != nil {
 		return nil, nil, err
 	}
 	if d.Pin != nil {
 		d.Pin(rnd, &s)
 	}
-	s.condense(d, seed, o)
+	condense(&s, d, seed, o)
 	s.Clamp()
-	if (o.Plan != nil || s.contradictsMode(o.Settings)) && d.runsIn(broker.ModeController, s.Mode) {
+	if (o.Plan != nil || s.ContradictsMode(o.Settings)) && d.runsIn(broker.ModeController, s.Mode) {
 		s.Mode = broker.ModeController // unless the plan or a setting names the mode
 	}
 	drawn := s.Mode
 	if o.Plan != nil {
-		if err := s.follow(o.Plan); err != nil {
+		if err := s.Follow(o.Plan); err != nil {
 			return nil, nil, fmt.Errorf("plan: %w", err)
 		}
 	}
@@ -82,11 +66,11 @@ func arrangeVariant(d *Drill, seed, turn uint64, o RunOptions) (*Setup, *prng.So
 			return nil, nil, fmt.Errorf("--set: %w", err)
 		}
 	}
-	if s.Unclean && o.Plan == nil && !given(o.Settings, "fileReservedTime") {
+	if s.Unclean && o.Plan == nil && !setup.Given(o.Settings, "fileReservedTime") {
 		s.Reserved = 0 // where logs part may have expired else, and only an operator helps then
 	}
 	s.Clamp(o.Settings...)
-	s.fitMode()
+	s.FitMode()
 	if err := s.Validate(); err != nil {
 		return nil, nil, fmt.Errorf("%s seed %d, where options that are not set are drawn or the drill's: %w", d.ID, seed, err)
 	}
@@ -104,85 +88,50 @@ func arrangeVariant(d *Drill, seed, turn uint64, o RunOptions) (*Setup, *prng.So
 	return &s, rnd, nil
 }
 
-// follow takes the options of a plan as they are: what they contradict is not drawn.
-func (s *Setup) follow(p *sim.Plan) error {
-	s.World, s.Daemons = sim.DefaultOptions(), nil // a plan names what differs
-	s.Proxies, s.PendingRate = 0, 0
-	for _, x := range p.Settings {
-		if err := s.Apply(x.Name, x.Value); err != nil {
-			return err
+// chooseVariant runs before Drill.Pin, which may depend on the variant.
+func chooseVariant(s *Setup, d *Drill, turn uint64, o RunOptions) error {
+	if len(d.Variants) > 0 {
+		s.Variant = d.Variants[turn%uint64(len(d.Variants))]
+	}
+	if o.Plan != nil {
+		if v, ok := o.Plan.Setting(setup.VariantOption); ok {
+			s.Variant = Variant(v)
 		}
 	}
-	return s.Validate()
-}
-
-// Clamp makes drawn values fit the others; what was set stays as it is, to be refused
-// if it does not fit.
-func (s *Setup) Clamp(set ...Option) {
-	drawn := func(name string) bool { return !given(set, name) }
-	if drawn("minInSyncReplicas") {
-		s.Min = max(1, min(s.Min, s.Replicas))
-	}
-	if drawn("inSyncReplicas") {
-		s.Count = max(1, min(s.Count, s.Replicas))
-	}
-	if drawn("bodyBytes") {
-		s.BodyBytes = max(1, min(s.BodyBytes, s.largestBody()))
-	}
-}
-
-// given reports whether a setting is on the list.
-func given(set []Option, name string) bool {
-	return slices.ContainsFunc(set, func(o Option) bool { return o.Name == name })
-}
-
-// largestBody is the largest body that fits a record of the store.
-func (s *Setup) largestBody() int { return s.storeOptions(0).MaxRecord - recordRoom }
-
-// Validate reports what no run can be made of: numbers of the world out of range, and
-// options that the broker, its store or the controller refuses, in their own words.
-func (s *Setup) Validate() error {
-	for _, x := range []struct {
-		name          string
-		value, lo, hi int
-	}{
-		{"zones", s.Zones, 0, maxZones},
-		{"groups", s.Groups, 1, maxGroups},
-		{"replicas", s.Replicas, 1, maxReplicas},
-		{"controllers", s.Controllers, s.leastControllers(), maxControllers},
-		{"namesrvs", s.Namesrvs, 1, maxNamesrvs},
-		{"proxies", s.Proxies, 0, maxProxies},
-		{pendingOption, s.PendingRate, 0, 100},
-		{"queues", s.Queues, 1, maxQueues},
-		{"clients", s.Clients, minClients, maxClients},
-		{"rate", s.Rate, 1, maxRate},
-	} {
-		if x.value < x.lo || x.value > x.hi {
-			return fmt.Errorf("%s %d is not in %d..%d", x.name, x.value, x.lo, x.hi)
+	for _, x := range o.Settings {
+		if x.Name == setup.VariantOption {
+			s.Variant = Variant(x.Value)
 		}
 	}
-	if s.FaultPhase < 0 || s.FaultPhase > MaxFaultPhase {
-		return fmt.Errorf("%s %v is not in 0s..%v", FaultPhaseOption, s.FaultPhase, MaxFaultPhase)
+	switch {
+	case len(d.Variants) == 0 && s.Variant != "":
+		return &UnfitError{d.ID, "no variant: it has none"}
+	case len(d.Variants) > 0 && !s.Is(d.Variants...):
+		return &UnfitError{d.ID, fmt.Sprintf("one of the variants %v, not %q", d.Variants, s.Variant)}
 	}
-	if s.Reserved < 0 {
-		return fmt.Errorf("fileReservedTime %v is negative; 0 means the default", s.Reserved)
-	}
-	store := s.storeOptions(0)
-	store.Entropy = strings.NewReader("") // each life brings its own
-	if err := s.BrokerOptions(0, BrokerNode(0, 0)).Validate(); err != nil {
-		return err
-	}
-	if err := store.Validate(); err != nil {
-		return err
-	}
-	if most := s.largestBody(); s.BodyBytes < 1 || s.BodyBytes > most {
-		return fmt.Errorf("bodyBytes %d is not in 1..%d, what a record can hold with mappedFileSizeCommitLog %d", s.BodyBytes, most, s.SegmentBytes)
-	}
-	if err := s.validateLoad(); err != nil {
-		return err
-	}
-	if s.Controllers == 0 {
-		return nil
-	}
-	return s.controllerOptions(0).Validate()
+	return nil
 }
+
+// condense gives a drawn setup the drill's dense form. A plan says for itself which form it has.
+func condense(s *Setup, d *Drill, seed uint64, o RunOptions) {
+	if d.Dense == nil || o.Plan != nil {
+		return
+	}
+	rnd := prng.New(prng.Hash(seed, prng.HashString(setup.DenseOption)))
+	dense := *s
+	dense.Dense, dense.Daemons = !rnd.Chance(1, longShare), slices.Clone(s.Daemons)
+	d.Dense(rnd, &dense)
+	trial := dense // settings that contradict the short timers get the long form
+	for _, x := range o.Settings {
+		if trial.Apply(x.Name, x.Value) != nil {
+			return
+		}
+	}
+	trial.Clamp(o.Settings...)
+	if trial.Dense && (len(o.Settings) == 0 || trial.Validate() == nil) {
+		*s = dense
+	}
+}
+
+// longShare: of a drill with a dense form, one seed in this many keeps the long form.
+const longShare = 32

@@ -52,10 +52,10 @@ func TestSettingsThatNobodyTakes(t *testing.T) {
 				t.Fatal(err)
 			}
 			// Drills draw allAckInSyncStateSet, under which the count is without effect.
-			base := []Option{{"writeLease", "required"}, {"allAckInSyncStateSet", "false"}}
-			set := Option{c.name, c.value}
+			base := []Option{{Name: "writeLease", Value: "required"}, {Name: "allAckInSyncStateSet", Value: "false"}}
+			set := Option{Name: c.name, Value: c.value}
 			if c.name == "writeLeaseDuration" { // a lease that is off may be as short as it likes
-				if err := Check(d, 1, []Option{{"writeLease", "off"}, set}); err != nil {
+				if err := Check(d, 1, []Option{{Name: "writeLease", Value: "off"}, set}); err != nil {
 					t.Errorf("%s with the lease off: %v", id, err)
 				}
 			}
@@ -78,7 +78,7 @@ func TestSettingsThatNobodyTakes(t *testing.T) {
 		if d.Pure == nil {
 			continue
 		}
-		if _, _, err := Execute(d, 1, RunOptions{Settings: []Option{{"foo", "1"}}}); err == nil {
+		if _, _, err := Execute(d, 1, RunOptions{Settings: []Option{{Name: "foo", Value: "1"}}}); err == nil {
 			t.Errorf("%s has no world and takes an option that does not exist", d.ID)
 		}
 	}
@@ -91,11 +91,11 @@ func TestDrawnValuesGiveWay(t *testing.T) {
 		t.Fatal(err)
 	}
 	for seed := range uint64(50) {
-		s, _, err := arrange(d, seed, RunOptions{Settings: []Option{{"replicas", "1"}, {"mappedFileSizeCommitLog", "4096"}}})
+		s, _, err := arrange(d, seed, RunOptions{Settings: []Option{{Name: "replicas", Value: "1"}, {Name: "mappedFileSizeCommitLog", Value: "4096"}}})
 		if err != nil || s.Replicas != 1 || s.SegmentBytes != 4096 || s.Min != 1 || s.Count != 1 || s.BodyBytes > 1024 {
 			t.Fatalf("seed %d: %+v, %v", seed, s, err)
 		}
-		s, _, err = arrange(d, seed, RunOptions{Settings: []Option{{"replicas", "3"}, {"minInSyncReplicas", "3"}}})
+		s, _, err = arrange(d, seed, RunOptions{Settings: []Option{{Name: "replicas", Value: "3"}, {Name: "minInSyncReplicas", Value: "3"}}})
 		if err != nil || s.Replicas != 3 || s.Min != 3 {
 			t.Fatalf("seed %d: %+v, %v", seed, s, err)
 		}

@@ -36,7 +36,7 @@ func TestConfigured(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	o, c := s.BrokerOptions(0, "a1"), s.controllerOptions(0)
+	o, c := s.BrokerOptions(0, "a1"), s.ControllerOptions(0)
 	if o.FlushDiskType != broker.AsyncFlush || o.AllAckInSyncStateSet || o.InSyncReplicas != 1 || o.MinInSyncReplicas != 2 ||
 		o.SlaveTimeout != 1500*time.Millisecond || o.HAJoinTimeout != 700*time.Millisecond || o.HAMaxTimeSlaveNotCatchup != 15*time.Second {
 		t.Errorf("broker: %+v", o)
@@ -52,7 +52,7 @@ func TestConfiguredRefuses(t *testing.T) {
 	if err == nil || !strings.Contains(err.Error(), "broker.conf:2: slaveTimeout=soon") {
 		t.Errorf("a bad value: %v", err)
 	}
-	for _, o := range []Option{{"haJoinTimeoutMillis", "soon"}, {"haJoinTimeoutMillis", "-5"}, {"brokerName", "b"}, {"asyncLearner", "true"}, {"maxMessageSize", "1"}} {
+	for _, o := range []Option{{Name: "haJoinTimeoutMillis", Value: "soon"}, {Name: "haJoinTimeoutMillis", Value: "-5"}, {Name: "brokerName", Value: "b"}, {Name: "asyncLearner", Value: "true"}, {Name: "maxMessageSize", Value: "1"}} {
 		if err := Check(mustFind(t, "R"), 1, []Option{o}); err == nil || !strings.Contains(err.Error(), o.Name) {
 			t.Errorf("%s=%s: %v", o.Name, o.Value, err)
 		}
@@ -146,7 +146,7 @@ func TestDrawnOrDerived(t *testing.T) {
 // TestFileSpelling: --set takes the names and the plain numbers of configuration files.
 func TestFileSpelling(t *testing.T) {
 	s := StandardSetup()
-	for _, o := range []Option{{"totalReplicas", "5"}, {"writeLeaseMillis", "12000"}, {"controllerHeartBeatTimeoutMills", "8000"}, {"slaveTimeout", "1500"}, {"fileReservedTime", "48"}} {
+	for _, o := range []Option{{Name: "totalReplicas", Value: "5"}, {Name: "writeLeaseMillis", Value: "12000"}, {Name: "controllerHeartBeatTimeoutMills", Value: "8000"}, {Name: "slaveTimeout", Value: "1500"}, {Name: "fileReservedTime", Value: "48"}} {
 		if err := s.Apply(o.Name, o.Value); err != nil {
 			t.Error(err)
 		}
@@ -176,7 +176,7 @@ func TestFilesSelectTheMode(t *testing.T) {
 			t.Fatalf("%s: %v", texts, err)
 		}
 		for setting := range strings.FieldsSeq(want) {
-			if name, value, _ := strings.Cut(setting, "="); !slices.Contains(got.Settings, Option{name, value}) {
+			if name, value, _ := strings.Cut(setting, "="); !slices.Contains(got.Settings, Option{Name: name, Value: value}) {
 				t.Errorf("%s: no %s in %v", texts, setting, got.Settings)
 			}
 		}

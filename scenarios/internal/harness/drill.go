@@ -2,8 +2,10 @@ package harness
 
 import (
 	"fmt"
+	"slices"
 	"sort"
 	"strings"
+	"time"
 
 	"lockstep/checker"
 	"lockstep/internal/prng"
@@ -141,3 +143,37 @@ func drillOrder(id string) string {
 	}
 	return fmt.Sprintf("%-24s%s", id[:i], fmt.Sprintf("%6s", id[i:]))
 }
+
+// runsIn reports whether a drill that drew one mode makes sense in another.
+func (d *Drill) runsIn(mode, drawn broker.Mode) bool {
+	return mode == drawn || d.Pure != nil || slices.Contains(d.Modes, mode)
+}
+
+// Cast is what a drill's fault plan is written with: the setup, a keyed source,
+// and verbs that make entries. Times count from Ready.
+type Cast struct {
+	Setup *Setup
+	Rnd   *prng.Source
+}
+
+// NewCast returns the Cast from which a drill draws its faults.
+func NewCast(s *Setup, rnd *prng.Source) *Cast { return &Cast{Setup: s, Rnd: rnd} }
+
+// Between draws a trigger in [lo, hi] after Ready.
+func (c *Cast) Between(lo, hi time.Duration) sim.Trigger {
+	return At(time.Duration(c.Rnd.Between(int64(lo), int64(hi))))
+}
+
+// Drawn draws a duration in [lo, hi].
+func (c *Cast) Drawn(lo, hi time.Duration) time.Duration {
+	return time.Duration(c.Rnd.Between(int64(lo), int64(hi)))
+}
+
+// Outage draws how long a fault lasts that a successor is expected in: as much longer as
+// the setup waits longer than usual.
+func (c *Cast) Outage(lo, hi time.Duration) time.Duration {
+	return c.Drawn(lo, hi) + c.Setup.Patience()
+}
+
+// NoLoss is the name of the clause that no policy and no time excuses.
+const NoLoss = "nothing acknowledged is lost"

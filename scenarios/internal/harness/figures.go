@@ -12,4 +12,4 @@ func (r *Run) Figure(name string, value int64) {
 }
 
 // MeasureFromNow restarts the recovery clock: earlier faults only prepared the one that comes now.
-func (r *Run) MeasureFromNow() { r.Judge.firstFault(r.World.Now()) }
+func (r *Run) MeasureFromNow() { r.Judge.MeasureFrom(r.World.Now()) }

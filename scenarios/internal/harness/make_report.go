@@ -6,6 +6,7 @@ import (
 
 	"lockstep/checker"
 	"lockstep/node/broker"
+	"lockstep/scenarios/internal/report"
 )
 
 // report turns a judged run into the schema.
@@ -13,7 +14,7 @@ func (r *Run) report() *Report {
 	c := r.Judge.Ledger.Counts
 	rep := &Report{
 		Seed: r.Seed, Drill: r.Drill.ID, Host: r.World.Host(), Hash: fmt.Sprintf("%016x", r.World.Hash()),
-		SimulatedSeconds: seconds(r.World.Now()), WallSeconds: r.wall.Seconds(), Events: r.World.Stats().Events,
+		SimulatedSeconds: report.Seconds(r.World.Now()), WallSeconds: r.wall.Seconds(), Events: r.World.Stats().Events,
 		Sent: r.Load.Sent, Acknowledged: r.Queue.Acknowledged, Unknown: r.Queue.Unknown, Refused: r.Queue.Refused,
 		Lost: c.Lost, LossAllowed: c.LossAllowed, Duplicates: r.Queue.Duplicates, Consumed: r.Load.Consumed,
 		ResultCodes:    r.Load.Codes(),
@@ -25,8 +26,8 @@ func (r *Run) report() *Report {
 			rep.RTOMillis[string(s)] = max(rep.RTOMillis[string(s)], ms)
 		}
 	}
-	rep.Measure(r.Load.Ops, r.Queue.Sends, Phases{r.Judge.FirstFault, r.Back})
-	rep.Coverage = *State[[]Cell](r)
+	rep.Measure(r.Load.Ops, r.Queue.Sends, Phases{Fault: r.Judge.FirstFault, Back: r.Back})
+	rep.Coverage = r.Covered
 	r.assert(rep)
 	rep.Figures = *State[figures](r)
 	r.verdict(rep)
@@ -116,10 +117,20 @@ func (r *Run) answer(rep *Report) {
 		lead = append(lead, fmt.Sprintf("%s: set %v, retained %v", GroupName(g), rec.Set, rec.Retained))
 	}
 	if s.Mode == broker.ModeClassic {
-		policy, lead = fmt.Sprintf("%d of the replicas", s.policy().Count), []string{"nobody without an operator"}
+		policy, lead = fmt.Sprintf("%d of the replicas", s.Policy().Count), []string{"nobody without an operator"}
 	}
 	if s.Mode == broker.ModeDLedger {
 		policy, lead = fmt.Sprintf("a majority, %d of %d", s.Count, s.Replicas), []string{"any member with every committed entry"}
 	}
 	rep.Answer(fmt.Sprintf("%s, %v, floor %d", policy, s.Class, s.Min), strings.Join(lead, "; "))
+}
+
+// Objections draws the histories of a finished run that porcupine rejected.
+func (r *Run) Objections() (out []checker.Objection) {
+	for g := range r.Setup.Groups {
+		if name := GroupName(g); r.Setup.Controllers > 0 {
+			out = append(out, checker.ExplainRegister(name, r.Judge.Records.Of(name, r.World.Host() == "sim"), registerLimit)...)
+		}
+	}
+	return append(out, checker.ExplainLinear(&checker.History{Ops: r.Load.Ops, Final: r.Final, LossAllowed: r.Judge.Ledger.LossAllowed}, linearLimit)...)
 }

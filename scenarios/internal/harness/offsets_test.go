@@ -4,14 +4,15 @@ import (
 	"testing"
 
 	"lockstep/internal/ha"
+	"lockstep/scenarios/internal/harness/setup"
 )
 
 // TestOffsetsAfterUncleanElection: an unclean election excuses what it lost, and nothing else.
 func TestOffsetsAfterUncleanElection(t *testing.T) {
 	corrupted(t, func(r *Run) {
 		group, master := GroupName(0), r.One("@master/a")
-		told := r.Load.Offsets[r.Load.queueName(group, Topic, 0)]
-		kept, _, _ := r.BrokerAt(master).ConsumerOffset(watchGroup, Topic, 0)
+		told := r.Load.Offsets[r.Load.QueueName(group, Topic, 0)]
+		kept, _, _ := r.BrokerAt(master).ConsumerOffset(setup.WatchGroup, Topic, 0)
 		if kept <= 1 {
 			t.Fatalf("the master knows offset %d", kept)
 		}
@@ -31,15 +32,15 @@ func TestOffsetsAfterUncleanElection(t *testing.T) {
 			{"so the commit is still owed", 0, 8, 8, false, kept + 1, true},
 		} {
 			if step.commit != 0 {
-				*told = committed{done: step.commit}
+				told.Done = step.commit
 			}
-			rec := *r.Truth.Refresh(group)
+			rec := r.Truth.Refresh(group)
 			rec.Epoch, rec.Unclean = step.elected, step.unclean
-			r.Truth.Group(group).last, r.Findings = &rec, nil
-			r.checkOffsets(group, master, step.serving)
+			r.Findings = nil
+			r.offsets.CheckOffsets(group, master, step.serving)
 			lost := len(r.Findings) > 0
-			if lost != step.lost || lost && r.Findings[0].Name != "offset-lost" || told.done != step.owed {
-				t.Errorf("%s: findings %v, offset %d owed; want lost %v, %d owed", step.name, r.Findings, told.done, step.lost, step.owed)
+			if lost != step.lost || lost && r.Findings[0].Name != "offset-lost" || told.Done != step.owed {
+				t.Errorf("%s: findings %v, offset %d owed; want lost %v, %d owed", step.name, r.Findings, told.Done, step.lost, step.owed)
 			}
 		}
 	})

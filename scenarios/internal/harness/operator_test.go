@@ -115,7 +115,7 @@ func TestRolesThatNobodyPlays(t *testing.T) {
 	if testing.Short() {
 		t.Skip("worlds take a second each")
 	}
-	set := []Option{{"replicas", "1"}, {"minInSyncReplicas", "1"}, {"inSyncReplicas", "1"}, {"rate", "5"}}
+	set := []Option{{Name: "replicas", Value: "1"}, {Name: "minInSyncReplicas", Value: "1"}, {Name: "inSyncReplicas", Value: "1"}, {Name: "rate", Value: "5"}}
 	for _, d := range Drills() {
 		if d.Pure != nil {
 			continue
@@ -138,9 +138,9 @@ func TestMasterWithoutANode(t *testing.T) {
 		if node := r.Truth.Node(GroupName(0), 1); node != "" && master == "a1" {
 			t.Errorf("broker 1 is still at %s", node)
 		}
-		why, down = r.unsettledGroup(0), r.whoIsDown()
-		if d := r.diverged(0); d != "" {
-			t.Errorf("nobody leads, and yet %s", d)
+		why, down = r.healing.Unsettled(), r.healing.WhoIsDown()
+		if r.healing.Converged(); len(r.Findings) > 0 {
+			t.Errorf("nobody leads, and yet %v", r.Findings)
 		}
 	})
 	if got := stale(r); len(got) > 0 || why == "" || !strings.Contains(down, ": down") {

@@ -3,17 +3,8 @@ package harness
 import (
 	"cmp"
 	"fmt"
-	"slices"
-	"time"
 
 	"lockstep/sim"
-)
-
-const (
-	// FaultPhaseOption is the option that sets Setup.FaultPhase.
-	FaultPhaseOption = "faultPhase"
-	// MaxFaultPhase is its largest value.
-	MaxFaultPhase = time.Hour
 )
 
 // Source is how commands and plans name the drill: by its file or id.
@@ -35,10 +26,5 @@ func PlanOf(d *Drill, seed uint64, o RunOptions) (*sim.Plan, error) {
 // HealsAt is when a fault phase of fixed length ends.
 func (r *Run) HealsAt() int64 { return Ready + r.chaos() }
 
-// Act carries out an entry made by Strike or Sever now.
-func (r *Run) Act(entry *sim.Fault) { r.actAs(entry) }
-
 // WasHealed reports whether the final healing covered every node of a fault.
-func (r *Run) WasHealed(f *sim.Fault) bool {
-	return !slices.ContainsFunc(append(slices.Concat(f.Sides...), f.Nodes...), func(n string) bool { return !slices.Contains(r.healed, n) })
-}
+func (r *Run) WasHealed(f *sim.Fault) bool { return r.healing.WasHealed(f) }

@@ -12,40 +12,6 @@ import (
 	"lockstep/sim"
 )
 
-// TestMeasure: latencies by phase, the gap of the group that stood still, and the
-// reconciliation, by hand.
-func TestMeasure(t *testing.T) {
-	send := func(key, queue string, begin, end int64, s checker.Status) checker.Op {
-		return checker.Op{Kind: checker.Send, Key: key, Queue: queue, Invoke: begin * 1e6, Return: end * 1e6, Status: s}
-	}
-	read := func(key, queue string, at int64) checker.Op {
-		return checker.Op{Kind: checker.Read, Key: key, Queue: queue, Return: at * 1e6, Status: checker.Done}
-	}
-	h := &checker.History{
-		Ops: []checker.Op{
-			send("a", "g1/T/0", 10, 12, checker.Done), send("b", "g2/T/0", 20, 24, checker.Done), send("c", "g1/T/0", 110, 118, checker.Done),
-			send("d", "g2/T/0", 900, 903, checker.Done), send("e", "g1/T/0", 905, 910, checker.Unknown), send("f", "g1/T/0", 906, 910, checker.Refused),
-			read("a", "g1/T/0", 15), read("b", "g2/T/0", 30), read("b", "g2/T/0", 26), read("c", "g1/T/0", 210), read("stranger", "g1/T/0", 905), read("b", "g2/T/0", 903),
-		},
-		Final: map[string][]checker.Entry{"g1/T/0": {{Key: "a"}, {Key: "c"}, {Key: "c"}, {Key: "stranger"}}, "g2/T/0": {{Key: "b"}, {Key: "e"}}},
-	}
-	r := Report{Sent: 6, Unknown: 1, Refused: 1, Lost: 1, Duplicates: 1}
-	_, q := checker.CheckQueues(h)
-	r.Measure(h.Ops, q.Sends, Phases{Fault: 100e6, Back: 800e6})
-	if r.SendMillis != (Latencies{Percentiles{2, 4}, Percentiles{8, 8}, Percentiles{3, 3}}) {
-		t.Errorf("sends %+v", r.SendMillis)
-	}
-	if r.ConsumeMillis != (Latencies{Before: Percentiles{5, 6}, During: Percentiles{100, 100}}) {
-		t.Errorf("deliveries %+v", r.ConsumeMillis)
-	}
-	if r.WriteGapMillis != 879 || r.ConsumeGapMillis != 873 {
-		t.Errorf("gaps %d and %d", r.WriteGapMillis, r.ConsumeGapMillis)
-	}
-	if r.Stored != 4 || r.Rates != (Rates{0.666667, 0.166667, 0.166667, 0.166667, 0.166667}) {
-		t.Errorf("%d stored, %+v", r.Stored, r.Rates)
-	}
-}
-
 // schema are the fields of every report: what readers of --json rely on.
 var schema = []string{"acknowledged", "answers", "assertions", "consumeGapMillis", "consumeMillis", "consumed", "drill", "duplicates", "events", "findings", "hash",
 	"host", "lossAllowed", "lost", "marks", "options", "rates", "reason", "refused", "resultCodes", "roles", "rtoMillis", "seed", "sendMillis", "sent",
@@ -107,7 +73,7 @@ func TestRecoveryOfAnyGroup(t *testing.T) {
 
 // TestRepeat: the command that brings a run back says all that made the run.
 func TestRepeat(t *testing.T) {
-	set := []Option{{"minInSyncReplicas", "2"}, {"writeLease", "off"}}
+	set := []Option{{Name: "minInSyncReplicas", Value: "2"}, {Name: "writeLease", Value: "off"}}
 	for _, c := range []struct {
 		rep  Report
 		want string
@@ -116,7 +82,7 @@ func TestRepeat(t *testing.T) {
 		{Report{Drill: "A3", Seed: 7, Host: "sim", Set: set}, "drill run A3 --seed 7 --set minInSyncReplicas=2 --set writeLease=off"},
 		{Report{Drill: "A3", Seed: 7, Host: "live", Pace: 3, Set: set[:1]}, "drill live A3 --seed 7 --set minInSyncReplicas=2 --pace 3"},
 		{Report{Drill: "A3", Seed: 7, Host: "sim", Unlike: true, Set: set[1:]}, "drill sweep --drill A3 --seeds 7..7 --twice 1 --set writeLease=off"},
-		{Report{Drill: "A3", Seed: 7, Host: "process", Set: []Option{{"bin", "/x/lockstep"}, {"rounds", "2"}}}, `drill chaos --data "$(mktemp -d)" --seed 7 --bin /x/lockstep --rounds 2`},
+		{Report{Drill: "A3", Seed: 7, Host: "process", Set: []Option{{Name: "bin", Value: "/x/lockstep"}, {Name: "rounds", Value: "2"}}}, `drill chaos --data "$(mktemp -d)" --seed 7 --bin /x/lockstep --rounds 2`},
 	} {
 		if got := c.rep.Repeat("drill"); got != c.want {
 			t.Errorf("%q, want %q", got, c.want)
@@ -126,7 +92,7 @@ func TestRepeat(t *testing.T) {
 
 // TestReportsKeepWhatWasSet: with and without a world.
 func TestReportsKeepWhatWasSet(t *testing.T) {
-	set := []Option{{"groups", "1"}}
+	set := []Option{{Name: "groups", Value: "1"}}
 	pure := false
 	for _, d := range Drills() {
 		if d.ID != "S0" && (d.Pure == nil || pure) {

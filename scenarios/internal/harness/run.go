@@ -10,22 +10,16 @@ import (
 	"lockstep/checker"
 	"lockstep/internal/ha"
 	"lockstep/internal/prng"
+	"lockstep/scenarios/internal/harness/boot"
+	"lockstep/scenarios/internal/harness/healing"
+	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/scenarios/internal/harness/workload"
 	"lockstep/sim"
-	"lockstep/storage/vfs"
-)
-
-// Times of a run, simulated nanoseconds.
-const (
-	// Ready is when faults may begin: by then every group must acknowledge sends.
-	Ready = int64(20 * time.Second)
-	// DefaultChaos is how long the faults last.
-	DefaultChaos = int64(60 * time.Second)
-	// quietAfter is how long the load has stopped before anybody looks whether it has ended.
-	quietAfter = int64(2 * time.Second)
 )
 
 // Run is one run of a drill: what was set up, the world, and what the judges saw.
 type Run struct {
+	*Cluster
 	Drill *Drill
 	Seed  uint64
 	Setup Setup
@@ -35,25 +29,23 @@ type Run struct {
 	Judge *Judge
 	Truth *Truth
 	// Final is each queue as the last master's log holds it.
-	Final       map[string][]checker.Entry
-	Findings    []checker.Finding
-	Queue       checker.QueueReport
-	Healed      int64 // when the healed phase began
-	Back        int64 // when every group acknowledged again after it; 0 never
-	wall        time.Duration
-	controllers []Node
-	raftDisks   []raftDisk            // of each controller
-	states      sync.Map              // by type, see State
-	Post        *Postman              // of drills that send frames of their own
-	Pending     *PendingLoad          // nil unless Setup.PendingRate is set
-	Sends       []SendEnded           // how sends ended, of drills that ask
-	Victim      ha.BrokerID           // the broker that the drill is about,
-	VictimNode  string                // and its node
-	ends        map[string]*queueEnds // by group, see behind
-	Stamps      map[string]int64      // when named points were reached
-	Nodes       []string              // every node, in the order they were added
-	healed      []string              // the core of the healed phase
-	repairs     *prng.Source          // draws that core, alike whether the plan was drawn or read
+	Final      map[string][]checker.Entry
+	Findings   []checker.Finding
+	Queue      checker.QueueReport
+	Healed     int64 // when the healed phase began
+	Back       int64 // when every group acknowledged again after it; 0 never
+	wall       time.Duration
+	boot       *boot.Loader
+	healing    *healing.Healing
+	offsets    *workload.OffsetJudge
+	states     sync.Map         // by type, see State
+	Post       *Postman         // of drills that send frames of their own
+	Pending    *PendingLoad     // nil unless Setup.PendingRate is set
+	Sends      []SendEnded      // how sends ended, of drills that ask
+	Victim     ha.BrokerID      // the broker that the drill is about,
+	VictimNode string           // and its node
+	Stamps     map[string]int64 // when named points were reached
+	Nodes      []string         // every node, in the order they were added
 }
 
 // RunOptions are what a run takes beside drill and seed.
@@ -88,7 +80,7 @@ func Execute(d *Drill, seed uint64, o RunOptions) (*Run, *Report, error) {
 	if o.Wall != nil {
 		began = o.Wall()
 	}
-	defer r.closeRaft() // after the world
+	defer r.boot.Close() // after the world
 	defer r.World.Close()
 	r.act()
 	r.judge()
@@ -139,7 +131,6 @@ func prepare(d *Drill, seed uint64, o RunOptions) (*Run, error) {
 		return nil, err
 	}
 	r := &Run{Drill: d, Seed: seed, Setup: *setup, Plan: o.Plan}
-	r.repairs = prng.New(prng.Hash(seed, prng.HashString(d.ID), prng.HashString("repairs")))
 	if r.Plan == nil {
 		r.Plan = &sim.Plan{Drill: d.Source(), Seed: seed}
 		if d.Faults != nil {
@@ -192,13 +183,11 @@ func (r *Run) act() {
 	}
 	r.Healed = w.Now()
 	r.Judge.LastHeal = max(r.Judge.LastHeal, r.Healed)
-	r.healed = r.core()
-	w.Heal(r.healed)
-	r.Judge.Healed(r.healed)
+	r.healing.Begin(r.Drill.Down)
 	if !r.Drill.Down && !r.recover() {
 		return
 	}
-	if r.Pending != nil && !r.Pending.drain() {
+	if r.Pending != nil && !r.Pending.Drain() {
 		return
 	}
 	r.Load.Stopped = true
@@ -210,7 +199,7 @@ func (r *Run) act() {
 func (r *Run) recover() bool {
 	w := r.World
 	before := len(r.Judge.AckLog)
-	bound := r.bound()
+	bound := r.Setup.RecoveryBound()
 	look, given := r.Healed+bound/2, 0 // groups that wait for an operator are looked for late
 	acks := -1
 	back := func() bool {
@@ -224,7 +213,7 @@ func (r *Run) recover() bool {
 		}
 		if len(seen) < len(r.Load.Groups) && w.Now() >= look {
 			look = w.Now() + int64(time.Second)
-			given = r.givenUp(seen)
+			given = r.GivenUp(seen)
 		}
 		return len(seen)+given == len(r.Load.Groups)
 	}
@@ -233,20 +222,9 @@ func (r *Run) recover() bool {
 		return r.runCalm()
 	}
 	if len(w.Findings()) == 0 {
-		r.Fail("liveness", "not-writable", "%s: no acknowledged send in every group within %.1fs of healing", r.whoIsDown(), float64(bound)/1e9)
+		r.Fail("liveness", "not-writable", "%s: no acknowledged send in every group within %.1fs of healing", r.healing.WhoIsDown(), float64(bound)/1e9)
 	}
 	return false
-}
-
-// bound is how long recovery may take, from the options: time-out, scan, raft
-// elections, the rest of a lease, shrink and join, route and client back-off.
-func (r *Run) bound() int64 {
-	s := &r.Setup
-	d := 2*s.HeartbeatTimeout + 2*s.ScanInterval + s.LeaseDuration + 2*s.NotCatchup + 2*s.CheckSet + s.SlaveTimeout
-	if s.Throttle > 0 {
-		d += time.Duration(int64(time.Second) * (64 << 20) / s.Throttle / 8)
-	}
-	return int64(d + 60*time.Second)
 }
 
 // quiesce waits until every send has ended, everything is confirmed everywhere in
@@ -256,11 +234,11 @@ func (r *Run) quiesce() {
 	if !w.Run(w.Now() + quietAfter) {
 		return
 	}
-	limit := w.Now() + r.bound()
+	limit := w.Now() + r.Setup.RecoveryBound()
 	if w.RunWhile(limit, func() bool { return r.Load.Open() > 0 }) {
-		for limit = w.Now() + r.bound(); w.Now() < limit; {
-			if r.unsettled() == "" {
-				r.converged()
+		for limit = w.Now() + r.Setup.RecoveryBound(); w.Now() < limit; {
+			if r.healing.Unsettled() == "" {
+				r.healing.Converged()
 				return
 			}
 			if !w.Run(w.Now() + int64(250*time.Millisecond)) {
@@ -271,21 +249,7 @@ func (r *Run) quiesce() {
 	if len(w.Findings()) > 0 || r.Drill.Down {
 		return
 	}
-	r.Fail("liveness", "not-quiet", "after healing and %.1fs without load: %d sends open; %s", float64(r.bound())/1e9, r.Load.Open(), r.unsettled())
-}
-
-// converged compares the replicas once everything is quiet.
-func (r *Run) converged() {
-	for g := range r.Setup.Groups {
-		if d := r.diverged(g); d != "" && r.downForGood(g) == "" {
-			r.Fail("convergence", "diverged", "%s", d)
-		}
-	}
-}
-
-// Fail records a finding at the current time.
-func (r *Run) Fail(judge, name, format string, args ...any) {
-	r.Findings = append(r.Findings, checker.Finding{Judge: judge, Name: name, Text: fmt.Sprintf(format, args...), At: r.World.Now()})
+	r.Fail("liveness", "not-quiet", "after healing and %.1fs without load: %d sends open; %s", float64(r.Setup.RecoveryBound())/1e9, r.Load.Open(), r.healing.Unsettled())
 }
 
 // judge collects every judge's findings and the drill's assertions.
@@ -297,13 +261,13 @@ func (r *Run) judge() {
 		r.finalOf(GroupName(g))
 	}
 	if r.Pending != nil {
-		r.Findings = append(r.Findings, r.Pending.judge()...)
+		r.Findings = append(r.Findings, r.Pending.Judge()...)
 	}
-	r.explainResends()
+	r.Judge.ExplainResends(r.Load.Ops)
 	r.Judge.Ledger.Heard(r.Load.Ops)
 	r.Findings = append(r.Findings, r.Judge.Ledger.Findings()...)
 	r.Findings = append(r.Findings, r.Judge.Invariants.Findings()...)
-	h := &checker.History{Ops: r.Load.Ops, Final: r.Final, LossAllowed: r.Judge.Ledger.LossAllowed, MinClients: minClients, MinOverlap: 10, Expires: r.Setup.Reserved > 0, FromFirst: r.Setup.Reserved == 0}
+	h := &checker.History{Ops: r.Load.Ops, Final: r.Final, LossAllowed: r.Judge.Ledger.LossAllowed, MinClients: setup.MinClients, MinOverlap: 10, Expires: r.Setup.Reserved > 0, FromFirst: r.Setup.Reserved == 0}
 	found, rep := checker.CheckQueues(h)
 	r.Queue = rep
 	r.Findings = append(r.Findings, found...)
@@ -313,14 +277,14 @@ func (r *Run) judge() {
 			break // nobody keeps a record
 		}
 		name := GroupName(g)
-		r.Findings = append(r.Findings, checker.CheckRegister(name, r.Judge.Records.of(name, r.World.Host() == "sim"), registerLimit)...)
+		r.Findings = append(r.Findings, checker.CheckRegister(name, r.Judge.Records.Of(name, r.World.Host() == "sim"), registerLimit)...)
 	}
 	at := checker.Instants{FirstFault: r.Judge.FirstFault, LastHeal: r.Judge.LastHeal}
 	if r.Healed > 0 { // what ends later is outside the core
 		at.LastHeal = min(at.LastHeal, r.Healed)
 	}
 	least := r.Drill.Least
-	if r.anyDownForGood() {
+	if r.AnyDownForGood() {
 		least.After = 0
 	}
 	r.Findings = append(r.Findings, checker.CheckActivity(least, r.Load.Ops, at, r.Judge.Marks)...)
@@ -345,9 +309,9 @@ func (r *Run) finalOf(group string) {
 	}
 	rec := r.Truth.Refresh(group)
 	master := rec.Master
-	down := r.downForGood(GroupIndex(group)) != ""
+	down := r.DownForGood(GroupIndex(group)) != ""
 	if down {
-		master = r.fullest(group)
+		master = r.Fullest(group)
 	}
 	if master <= 0 || r.Truth.Node(group, master) == "" {
 		return
@@ -360,7 +324,7 @@ func (r *Run) finalOf(group string) {
 		r.Judge.Ledger.Final(checker.Promotion{Group: group, Master: master, Electable: could, Unclean: rec.Unclean, At: r.World.Now()})
 	}
 	if len(r.World.Findings()) == 0 && !down {
-		r.checkOffsets(group, r.Truth.Node(group, master), math.MaxInt32)
+		r.offsets.CheckOffsets(group, r.Truth.Node(group, master), math.MaxInt32)
 	}
 	for q, entries := range r.readLog(group, master) {
 		sort.Slice(entries, func(i, j int) bool { return entries[i].Offset < entries[j].Offset })
@@ -372,67 +336,30 @@ func (r *Run) finalOf(group string) {
 func (r *Run) readLog(group string, b ha.BrokerID) map[string][]checker.Entry {
 	out := map[string][]checker.Entry{}
 	r.ScanLog(group, b, r.Truth.MinOffset(group, b), func(rec *checker.Record) {
-		q := r.Load.queueName(group, Topic, rec.Queue)
+		q := r.Load.QueueName(group, Topic, rec.Queue)
 		out[q] = append(out[q], checker.Entry{Offset: rec.QueueOffset, Key: rec.Key(), Sum: checker.Sum(rec.Body)})
 	})
 	return out
 }
 
-// ScanLog shows every message of the drill's topic on a broker's disk from off, and
-// returns where the log ended.
-func (r *Run) ScanLog(group string, b ha.BrokerID, off ha.LogOffset, see func(rec *checker.Record)) ha.LogOffset {
-	return r.scanRecords(group, b, off, func(rec *checker.Record) {
-		if string(rec.Topic) == Topic {
-			see(rec)
-		}
-	})
-}
+// quietAfter is how long the load has stopped before anybody looks whether it has ended.
+const quietAfter = int64(2 * time.Second)
 
-// scanRecords decodes the commit log by the judge's own decoder.
-func (r *Run) scanRecords(group string, b ha.BrokerID, off ha.LogOffset, see func(rec *checker.Record)) ha.LogOffset {
-	seg := ha.LogOffset(r.Setup.SegmentBytes)
-	win := window{read: func(off ha.LogOffset, n int) []byte { return r.Truth.Cached(group, b, off, n) }, segment: seg}
-	var rec checker.Record
-	var err error
-	for {
-		head := win.at(off, 8)
-		if head == nil {
-			return off
+// Note remembers when the run first reached a named point.
+func (r *Run) Note(name string) {
+	if _, ok := r.Stamps[name]; !ok {
+		if r.Stamps == nil {
+			r.Stamps = map[string]int64{}
 		}
-		size := ha.LogOffset(head[0])<<24 | ha.LogOffset(head[1])<<16 | ha.LogOffset(head[2])<<8 | ha.LogOffset(head[3])
-		if head[4] == 0xCB && head[5] == 0xD4 { // padding to the end of the segment
-			off = (off/seg + 1) * seg
-			continue
-		}
-		if rec, err = checker.ParseRecord(win.at(off, int(size))); err != nil || rec.Log != off {
-			return off
-		}
-		see(&rec)
-		off += size
+		r.Stamps[name] = r.World.Now()
 	}
 }
 
-// window reads a log page by page: of one page a simulated disk shows its own bytes,
-// without a copy.
-type window struct {
-	read    func(off ha.LogOffset, n int) []byte
-	segment ha.LogOffset
-	off     ha.LogOffset
-	bytes   []byte
-}
+// Stamp is when the run reached a named point, 0 never.
+func (r *Run) Stamp(name string) int64 { return r.Stamps[name] }
 
-// at returns n bytes at off, nil when they are not all there. They are valid until
-// the next call.
-func (w *window) at(off ha.LogOffset, n int) []byte {
-	if i := int(off - w.off); off >= w.off && n >= 0 && n <= len(w.bytes)-i {
-		return w.bytes[i : i+n]
-	}
-	ahead := min(vfs.PageSize-int(off%w.segment)%vfs.PageSize, int((off/w.segment+1)*w.segment-off))
-	if n < ahead {
-		if piece := w.read(off, ahead); piece != nil {
-			w.off, w.bytes = off, piece
-			return piece[:n]
-		}
-	}
-	return w.read(off, n) // the file ends sooner, or part of the piece cannot be read
+// Aim makes a node the one that the drill is about.
+func (r *Run) Aim(node string) string {
+	r.Victim, r.VictimNode = r.IDOf(node), node
+	return node
 }

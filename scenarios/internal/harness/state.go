@@ -1,8 +1,6 @@
 package harness
 
-import (
-	"reflect"
-)
+import "reflect"
 
 // State returns the run's one value of type T, which starts as zero. A drill declares its own T
 // for what its stages record and its assertions read. Nodes of a live world may call it concurrently.

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
 )
 
@@ -16,7 +17,7 @@ func TestUnfitSettingsNameTheNeed(t *testing.T) {
 		{"B4", "allAckInSyncStateSet", "false", "allAckInSyncStateSet=true"},
 	} {
 		var unfit *UnfitError
-		if err := Check(mustFind(t, c.drill), 1, []Option{{c.name, c.value}}); !errors.As(err, &unfit) || !strings.Contains(unfit.Needs, c.want) {
+		if err := Check(mustFind(t, c.drill), 1, []Option{{Name: c.name, Value: c.value}}); !errors.As(err, &unfit) || !strings.Contains(unfit.Needs, c.want) {
 			t.Errorf("%s with %s=%s: %v", c.drill, c.name, c.value, err)
 		}
 	}
@@ -24,7 +25,7 @@ func TestUnfitSettingsNameTheNeed(t *testing.T) {
 
 func TestPlanKeepsItsVariant(t *testing.T) {
 	plan := &sim.Plan{}
-	plan.Set(variantOption, "all-of-2")
+	plan.Set(setup.VariantOption, "all-of-2")
 	for seed := range uint64(3) {
 		if s, _, err := arrange(mustFind(t, "B13"), seed, RunOptions{Plan: plan}); err != nil || s.Replicas != 2 {
 			t.Errorf("seed %d: %+v, %v", seed, s, err)
@@ -35,7 +36,7 @@ func TestPlanKeepsItsVariant(t *testing.T) {
 func TestSeedsSkipUnfitVariants(t *testing.T) {
 	d := mustFind(t, "A0")
 	for seed := range uint64(len(d.Variants)) {
-		if err := Check(d, seed, []Option{{"mode", "classic"}}); err != nil {
+		if err := Check(d, seed, []Option{{Name: "mode", Value: "classic"}}); err != nil {
 			t.Errorf("seed %d: %v", seed, err)
 		}
 	}

@@ -1,0 +1,150 @@
+package boot
+
+import (
+	"fmt"
+	"time"
+
+	"lockstep/internal/ha"
+	"lockstep/internal/prng"
+	"lockstep/node"
+	"lockstep/node/broker"
+	"lockstep/node/client"
+	"lockstep/node/controller"
+	"lockstep/node/namesrv"
+	"lockstep/node/proxy"
+	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/sim"
+	"lockstep/storage"
+	"lockstep/storage/raftstore"
+)
+
+// Loader makes the machines of a setup, and opens their stores.
+type Loader struct {
+	Setup *setup.Setup
+	Seed  uint64
+	Mode  broker.Mode   // in which brokers start: a drill may migrate
+	Slack time.Duration // of the world
+	// OnBroker and OnController adjust the options of one start, and Booted sees each new broker. Each may be nil.
+	OnBroker     func(l sim.Life, o *broker.Options)
+	OnController func(l sim.Life, o *controller.Options)
+	Booted       func(b *broker.Broker)
+
+	masters   map[string]bool // classic brokers whose role the operator has changed
+	raftDisks []raftDisk      // of each controller
+}
+
+// New returns the loader of a run.
+func New(s *setup.Setup, seed uint64) *Loader {
+	return &Loader{Setup: s, Seed: seed, Mode: s.Mode, masters: map[string]bool{}, raftDisks: make([]raftDisk, s.Controllers)}
+}
+
+// Namesrv returns the boot function of a name server.
+func (ld *Loader) Namesrv(i int) func(l sim.Life) (node.Machine, sim.Doer, error) {
+	return func(l sim.Life) (node.Machine, sim.Doer, error) {
+		o := namesrv.DefaultOptions()
+		o.ListenAddr = setup.Addr(l.Node, setup.NamesrvPort)
+		m, err := namesrv.New(o)
+		return m, nil, err
+	}
+}
+
+// Client returns the boot function of a client node.
+func (ld *Loader) Client(name string) func(l sim.Life) (node.Machine, sim.Doer, error) {
+	return func(l sim.Life) (node.Machine, sim.Doer, error) {
+		o := ld.clientOptions()
+		o.ClientID = fmt.Sprintf("%s@%d", name, l.Ordinal)
+		o.NamesrvAddrs = ld.Setup.ClientAddrs()
+		o.ProducerGroup = "drill-producers"
+		o.ConsumerGroup = setup.WatchGroup
+		o.Seed = l.Rand.Uint64()
+		m, err := client.New(o)
+		return m, nil, err
+	}
+}
+
+// Broker returns the boot function of a broker of group g.
+func (ld *Loader) Broker(g, b int) func(l sim.Life) (node.Machine, sim.Doer, error) {
+	return func(l sim.Life) (node.Machine, sim.Doer, error) {
+		so := ld.Setup.StoreOptions(g)
+		o := ld.Setup.BrokerOptions(g, l.Node)
+		so.Entropy, so.RaftMember = l.Rand, o.RaftMember()
+		store, rec, err := storage.Open(l.Disk, so)
+		if err != nil {
+			return nil, nil, err
+		}
+		o.WaitTimeMillsInSendQueue += ld.Slack // a device that others use too is not a slow disk
+		ld.configureClassic(l.Node, &o)
+		if ld.OnBroker != nil {
+			ld.OnBroker(l, &o)
+		}
+		m, err := broker.New(o, rec)
+		if err != nil {
+			return nil, nil, err
+		}
+		if ld.Booted != nil {
+			ld.Booted(m)
+		}
+		return m, store, nil
+	}
+}
+
+// Controller returns the boot function of the i-th controller.
+func (ld *Loader) Controller(i int) func(l sim.Life) (node.Machine, sim.Doer, error) {
+	return func(l sim.Life) (node.Machine, sim.Doer, error) {
+		o := ld.Setup.ControllerOptions(i)
+		if ld.OnController != nil {
+			ld.OnController(l, &o)
+		}
+		store, rec, err := ld.openRaft(i, l, raftstore.Options{
+			Node: o.SelfID, NewStore: drawStoreID(l.Rand), SegmentBytes: 64 << 10})
+		if err != nil {
+			return nil, nil, err
+		}
+		m, err := controller.New(o, rec)
+		if err != nil {
+			return nil, nil, err
+		}
+		return m, store, nil
+	}
+}
+
+// drawStoreID draws the identity a new store gets.
+func drawStoreID(rnd *prng.Source) ha.StoreID {
+	return ha.StoreID(fmt.Sprintf("%016x%016x", rnd.Uint64(), rnd.Uint64()))
+}
+
+// clientOptions are the defaults of the run's client profile. All clients poll in one drawn
+// phase, like those of one process. Otherwise the luckiest of them would decide the RTO.
+func (ld *Loader) clientOptions() client.Options {
+	o := ld.Setup.Profile.Options()
+	o.PollPhase = time.Duration(prng.Hash(ld.Seed, prng.HashString("poll phase")) % uint64(o.PollNameServerInterval))
+	return o
+}
+
+// SetClassicRole changes a broker's file. It takes effect at the next start.
+func (ld *Loader) SetClassicRole(node string, master bool) {
+	ld.masters[node] = master
+}
+
+// configureClassic gives a broker its role. A slave's brokerId is the number of its node.
+func (ld *Loader) configureClassic(node string, o *broker.Options) {
+	if ld.Mode != broker.ModeClassic {
+		return
+	}
+	o.Mode, o.BrokerID = broker.ModeClassic, setup.NodeNumber(node)
+	if master, changed := ld.masters[node]; master || !changed && o.BrokerID == 1 {
+		o.BrokerID = 0
+	}
+	if ld.Setup.Mode != broker.ModeClassic { // see SetMode
+		o.BrokerRole, o.AllAckInSyncStateSet, o.InSyncReplicas, o.MinInSyncReplicas = broker.AsyncMaster, false, 1, 1
+	}
+}
+
+// Proxy starts a proxy.
+func (ld *Loader) Proxy(l sim.Life) (node.Machine, sim.Doer, error) {
+	o := proxy.DefaultOptions()
+	o.BindAddress, o.Host, o.ListenPort = l.Node, l.Node, setup.ProxyPort
+	o.NamesrvAddr, o.Groups = ld.Setup.NamesrvAddrs(), setup.Names(ld.Setup.Groups, setup.GroupName)
+	m, err := proxy.New(o)
+	return m, nil, err
+}

@@ -1,0 +1,33 @@
+package cluster
+
+import (
+	"slices"
+	"strconv"
+
+	"lockstep/scenarios/internal/harness/setup"
+)
+
+// Zone is the zone of a node: of three zones, a1, c1, n1 and a4 are in z1. Links between
+// zones have the latency net.zone-delay. Clients are in no zone, and survive every outage.
+func (c *Cluster) Zone(node string) string {
+	if zone, moved := c.moved[node]; moved {
+		return zone
+	}
+	i := int(setup.NodeNumber(node)) - 1
+	if c.Setup.Zones == 0 || i < 0 || !setup.IsBroker(node) && node != setup.ControllerNode(i) && node != setup.NamesrvNode(i) {
+		return ""
+	}
+	return "z" + strconv.Itoa(i%c.Setup.Zones+1)
+}
+
+// Colocate makes a node fail with the zone of another, for placements that depend on
+// who was elected. The latency of its links does not change.
+func (c *Cluster) Colocate(node, with string) {
+	c.moved[node] = c.Zone(with)
+}
+
+// zoneMates lists the nodes that fail together with a node, itself included.
+func (c *Cluster) zoneMates(node string) []string {
+	zone := c.Zone(node)
+	return slices.DeleteFunc(slices.Clone(c.Nodes), func(n string) bool { return n != node && (zone == "" || c.Zone(n) != zone) })
+}

@@ -1,0 +1,2 @@
+// Package healing ends the faults of a run and judges whether the cluster converges.
+package healing

@@ -1,0 +1,258 @@
+package healing
+
+import (
+	"bytes"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"lockstep/checker"
+	"lockstep/internal/ha"
+	"lockstep/internal/prng"
+	"lockstep/node/broker"
+	"lockstep/scenarios/internal/harness/cluster"
+	"lockstep/scenarios/internal/harness/judge"
+	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/sim"
+	"lockstep/storage/vfs"
+)
+
+// Healing is the last phase of a run: it ends the faults of a core of the cluster, and judges whether that core converges.
+type Healing struct {
+	*cluster.Cluster
+	// HeldBack says what the first group's master still has to release, or "". It may be nil.
+	HeldBack func(master *broker.Broker) string
+
+	healed  []string              // the core
+	repairs *prng.Source          // draws that core, alike whether the plan was drawn or read
+	ends    map[string]*queueEnds // by group, see behind
+}
+
+// New returns the phase before it begins.
+func New(c *cluster.Cluster, repairs *prng.Source) *Healing {
+	return &Healing{Cluster: c, repairs: repairs}
+}
+
+// Begin heals all nodes, or a drawn core.
+func (h *Healing) Begin(all bool) {
+	h.Healing, h.healed = true, h.core(all)
+	h.World.Heal(h.healed)
+	h.Judge.Healed(h.healed)
+}
+
+// core draws what the healed phase repairs: a majority of controllers, for each
+// group an electable replica and enough others to be writable, one name server at
+// least, and all clients. The rest stays as broken as it is.
+func (h *Healing) core(all bool) []string {
+	if h.repairs.Chance(1, 2) || all {
+		return slices.Clone(h.Nodes)
+	}
+	out := append(setup.Names(h.Setup.Clients, setup.ProducerNode), setup.Names(setup.Watchers, setup.WatcherNode)...)
+	out = append(out, h.some(setup.Names(h.Setup.Controllers, setup.ControllerNode), h.Setup.Controllers/2+1)...)
+	out = append(out, h.some(setup.Names(h.Setup.Namesrvs, setup.NamesrvNode), 1)...)
+	out = append(out, h.Setup.ProxyNodes()...)
+	for g := range h.Setup.Groups {
+		out = append(out, h.coreOf(g)...)
+	}
+	return out
+}
+
+// some draws at least n of the list.
+func (h *Healing) some(list []string, n int) []string {
+	list = slices.Clone(list)
+	for len(list) > n && h.repairs.Chance(1, 2) {
+		i := h.repairs.Intn(len(list))
+		list = slices.Delete(list, i, i+1)
+	}
+	return list
+}
+
+// coreOf chooses by the committed record: without an electable life every replica
+// is needed (P16), otherwise one that may lead and enough others for the floor.
+func (h *Healing) coreOf(g int) []string {
+	all := h.Resolve("@brokers/" + string(rune('a'+g)))
+	if h.Setup.Mode == broker.ModeDLedger {
+		return h.dledgerCore(all)
+	}
+	rec := h.Truth.Refresh(setup.GroupName(g))
+	lead := ""
+	for i := range rec.Members {
+		m := &rec.Members[i]
+		if m.Electable && (rec.Set.Has(m.ID) || rec.Retained.Has(m.ID)) {
+			if n := h.Truth.Node(setup.GroupName(g), m.ID); n != "" && (lead == "" || h.repairs.Chance(1, 2)) {
+				lead = n
+			}
+		}
+	}
+	if lead == "" || len(rec.Set) < len(all) && h.Setup.Min == 1 {
+		return all
+	}
+	out := []string{lead}
+	for _, n := range all {
+		if n != lead && (len(out) < h.Setup.Min || h.repairs.Chance(1, 2)) {
+			out = append(out, n)
+		}
+	}
+	return out
+}
+
+// Unsettled says what keeps the core from being quiet: "" when every group's
+// confirm offset is its end on all healed members, the watchers have read everything,
+// and all have derived the same from their logs.
+func (h *Healing) Unsettled() string {
+	var why []string
+	for g := range h.Setup.Groups {
+		if s := h.unsettledGroup(g); s != "" {
+			why = append(why, setup.GroupName(g)+": "+s)
+		}
+	}
+	return strings.Join(why, "; ")
+}
+
+func (h *Healing) unsettledGroup(g int) string {
+	if h.DownForGood(g) != "" {
+		return ""
+	}
+	rec := h.Truth.Refresh(setup.GroupName(g))
+	node := h.Truth.Node(setup.GroupName(g), rec.Master)
+	m := h.BrokerAt(node)
+	if m == nil {
+		return fmt.Sprintf("master %d is not up", rec.Master)
+	}
+	st := m.Status()
+	if st.Confirm != st.End {
+		return fmt.Sprintf("master %s: confirm %d, end %d, set %v", node, st.Confirm, st.End, st.Set)
+	}
+	for i := range h.Setup.Replicas {
+		n := setup.BrokerNode(g, i)
+		if n == node || !slices.Contains(h.healed, n) {
+			continue
+		}
+		b := h.BrokerAt(n)
+		if b == nil {
+			return n + " is not up"
+		}
+		if s := b.Status(); s.Durable != st.End || s.Confirm != st.End {
+			return fmt.Sprintf("%s: durable %d, confirm %d, master's end %d", n, s.Durable, s.Confirm, st.End)
+		}
+	}
+	if s := h.behind(g); s != "" {
+		return s
+	}
+	if g == 0 && h.HeldBack != nil {
+		if s := h.HeldBack(m); s != "" {
+			return s
+		}
+	}
+	return h.underived(g)
+}
+
+// queueEnds is where the queues of a master's log end, as far as it was read.
+type queueEnds struct {
+	master ha.BrokerID
+	life   int // lives seen when it was read: a new one may have cut the log
+	off    ha.LogOffset
+	next   map[string]int64
+}
+
+// behind compares the watchers' positions with the queues' ends. It is asked again
+// and again, so each look reads only what is new.
+func (h *Healing) behind(g int) string {
+	group := setup.GroupName(g)
+	master := h.Truth.Refresh(group).Master
+	e := h.ends[group]
+	if e == nil || e.master != master || e.life != len(h.Judge.Lives) {
+		e = &queueEnds{master: master, life: len(h.Judge.Lives), off: h.Truth.MinOffset(group, master), next: map[string]int64{}}
+		if h.ends == nil {
+			h.ends = map[string]*queueEnds{}
+		}
+		h.ends[group] = e
+	}
+	e.off = h.ScanLog(group, master, e.off, func(rec *checker.Record) {
+		e.next[h.Load.QueueName(group, setup.Topic, rec.Queue)] = rec.QueueOffset + 1
+	})
+	for _, q := range slices.Sorted(maps.Keys(e.next)) {
+		if at := h.Load.Position(q); at < e.next[q] {
+			return fmt.Sprintf("watchers are at %d of %s, which ends at %d", at, q, e.next[q])
+		}
+	}
+	return ""
+}
+
+// diverged compares the logs of the healed replicas byte for byte from the larger
+// minimum offset; "" when they agree.
+func (h *Healing) diverged(g int) string {
+	group := setup.GroupName(g)
+	rec := h.Truth.Refresh(group)
+	m := h.BrokerAt(h.Truth.Node(group, rec.Master))
+	if m == nil {
+		return ""
+	}
+	type slave struct {
+		node  string
+		id    ha.BrokerID
+		first ha.LogOffset
+	}
+	var slaves []slave
+	for i := range h.Setup.Replicas {
+		n := setup.BrokerNode(g, i)
+		if id := h.Truth.ID(n); id != rec.Master && slices.Contains(h.healed, n) {
+			slaves = append(slaves, slave{n, id, h.Truth.MinOffset(group, id)})
+		}
+	}
+	end, seg, k := m.Status().End, ha.LogOffset(h.Setup.SegmentBytes), ha.LogOffset(0)
+	for off := h.Truth.MinOffset(group, rec.Master); off < end; off += k {
+		k = min(vfs.PageSize, end-off, seg-off%seg)
+		theirs := h.Truth.Cached(group, rec.Master, off, int(k))
+		for _, s := range slaves {
+			if off >= s.first && (theirs == nil || !bytes.Equal(h.Truth.Cached(group, s.id, off, int(k)), theirs)) {
+				return fmt.Sprintf("%s differs from master %d within [%d, %d)", s.node, rec.Master, off, off+k)
+			}
+		}
+	}
+	return ""
+}
+
+// WhoIsDown describes the groups that do not serve, for liveness findings.
+func (h *Healing) WhoIsDown() string {
+	var why []string
+	for g := range h.Setup.Groups {
+		rec := h.Truth.Refresh(setup.GroupName(g))
+		node := h.Truth.Node(setup.GroupName(g), rec.Master)
+		state := "down"
+		if b := h.BrokerAt(node); b != nil {
+			st := b.Status()
+			state = fmt.Sprintf("%v epoch %d set %v end %d confirm %d", st.Role, st.Epoch, st.Set, st.End, st.Confirm)
+			for _, c := range b.Conditions() {
+				if c.Writable && !c.OK {
+					state += ", " + c.Name + ": " + c.Detail
+				}
+			}
+		}
+		why = append(why, fmt.Sprintf("%s master %d (%s) epoch %d set %v retained %v: %s", setup.GroupName(g), rec.Master, node, rec.Epoch, rec.Set, rec.Retained, state))
+	}
+	return strings.Join(why, "; ")
+}
+
+// dledgerCore is any majority of a group, or all of it if a member may have to recover its vote.
+func (h *Healing) dledgerCore(all []string) []string {
+	if h.Setup.Reserved > 0 || slices.ContainsFunc(h.Judge.Struck, func(s judge.Struck) bool { return s.Fault.Kind == sim.PowerLoss || s.Fault.Kind.Destructive() }) {
+		return all
+	}
+	return h.some(all, h.Setup.Count)
+}
+
+// Converged compares the replicas once everything is quiet.
+func (h *Healing) Converged() {
+	for g := range h.Setup.Groups {
+		if d := h.diverged(g); d != "" && h.DownForGood(g) == "" {
+			h.Fail("convergence", "diverged", "%s", d)
+		}
+	}
+}
+
+// WasHealed reports whether the final healing covered every node of a fault.
+func (h *Healing) WasHealed(f *sim.Fault) bool {
+	return !slices.ContainsFunc(append(slices.Concat(f.Sides...), f.Nodes...), func(n string) bool { return !slices.Contains(h.healed, n) })
+}

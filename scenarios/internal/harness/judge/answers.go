@@ -1,0 +1,237 @@
+package judge
+
+import (
+	"encoding/binary"
+	"strings"
+
+	"lockstep/checker"
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/setup"
+)
+
+// Judge follows what brokers are asked and what they answer: a SEND_OK, and a message
+// that a consumer is given, is checked at the instant it leaves the broker.
+
+// brokerSeen is what the judge has seen of one broker.
+type brokerSeen struct {
+	serving ha.MasterEpoch // the epoch it serves, 0 while none
+	last    ha.MasterEpoch // the one it served before,
+	until   int64          // and until when
+	torn    tornEntry      // that its log ended in when it started
+	asked   []asked        // sends and pulls under way
+	heard   []answerID     // from other brokers, not passed on yet
+}
+
+// asked is a request of one session with what it wants.
+type asked struct {
+	session node.SessionID
+	opaque  int32
+	pull    bool
+	key     string // of a send
+}
+
+// requestID names a request that reached a node, or that one made.
+type requestID struct {
+	node    string
+	session node.SessionID
+	opaque  int32
+}
+
+func (j *Judge) broker(name string) *brokerSeen {
+	b := j.brokers[name]
+	if b == nil {
+		b = &brokerSeen{}
+		j.brokers[name] = b
+	}
+	return b
+}
+
+// epochAt is the epoch a broker answers in. What it decided before it gave its
+// authority up leaves in the same batch, at the same instant.
+func (b *brokerSeen) epochAt(now int64) ha.MasterEpoch {
+	if b.serving == 0 && b.until == now {
+		return b.last
+	}
+	return b.serving
+}
+
+// ask notes a request.
+func (b *brokerSeen) ask(a asked) {
+	if i := b.find(a.session, a.opaque); i >= 0 {
+		b.asked[i] = a
+		return
+	}
+	b.asked = append(b.asked, a)
+}
+
+// answered takes a request off the list; ok is false when it is not there.
+func (b *brokerSeen) answered(s node.SessionID, opaque int32) (a asked, ok bool) {
+	i := b.find(s, opaque)
+	if i < 0 {
+		return asked{}, false
+	}
+	last := len(b.asked) - 1
+	a, b.asked[i] = b.asked[i], b.asked[last]
+	b.asked[last] = asked{}
+	b.asked = b.asked[:last]
+	return a, true
+}
+
+// find is the index of a request, -1 when it is not under way.
+func (b *brokerSeen) find(s node.SessionID, opaque int32) int {
+	for i := range b.asked {
+		if a := &b.asked[i]; a.opaque == opaque && a.session == s {
+			return i
+		}
+	}
+	return -1
+}
+
+// sendUnderWay is the key of the message that a request carries which a broker has not
+// answered, "" without one.
+func (j *Judge) sendUnderWay(id requestID) string {
+	b := j.broker(id.node)
+	if i := b.find(id.session, id.opaque); i >= 0 {
+		return b.asked[i].key
+	}
+	return ""
+}
+
+// OnDeliver notes which request carries which message, and which asks for some.
+func (j *Judge) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
+	if f.Link != wire.Remoting || setup.IsProxy(to) {
+		return
+	}
+	if f.Head.Response() {
+		j.heard(to, f)
+		j.Records.answer(to, s, f, j.now())
+		return
+	}
+	switch f.Head.Code {
+	case wire.ReqPull, wire.ReqLitePull:
+		j.broker(to).ask(asked{session: s, opaque: f.Head.Opaque, pull: true})
+	case wire.ReqSendMessage, wire.ReqSendMessageV2, wire.ReqSendBatch:
+		if key := keyOfSend(f); key != "" {
+			j.broker(to).ask(asked{session: s, opaque: f.Head.Opaque, key: key})
+			j.Ledger.Began(setup.GroupOf(to), key, j.now())
+		}
+	}
+	if id := (requestID{to, s, f.Head.Opaque}); len(j.hooks.sends) > 0 {
+		j.hooks.request(id, j.sendUnderWay(id))
+	}
+}
+
+// keyOfSend is the key of the message that a send carries, "" without one.
+func keyOfSend(f *wire.Frame) string {
+	if f.Send != nil {
+		return keyOf(f.Send.Properties)
+	}
+	req, err := f.SendRequest()
+	if err != nil {
+		return ""
+	}
+	return keyOf(req.Properties)
+}
+
+// keyOf reads KEYS from a properties string.
+func keyOf(props string) string {
+	for len(props) > 0 {
+		var pair string
+		pair, props, _ = strings.Cut(props, "\x02")
+		if v, ok := strings.CutPrefix(pair, "KEYS\x01"); ok {
+			return v
+		}
+	}
+	return ""
+}
+
+// OnSend checks every SEND_OK at the instant it leaves the broker.
+func (j *Judge) OnSend(from string, s node.SessionID, f *wire.Frame) {
+	if f.Link != wire.Remoting {
+		return
+	}
+	if !f.Head.Response() {
+		j.hooks.sent(from, f)
+		j.Records.request(from, s, f, j.now())
+		return
+	}
+	j.settleRot()
+	b := j.brokers[from]
+	if b == nil {
+		return
+	}
+	want, ok := b.answered(s, f.Head.Opaque)
+	switch {
+	case !ok:
+	case b.forwards(f):
+		j.Marks[Forwarded]++
+	case f.Head.Code != wire.CodeSuccess:
+		j.RefusedLog = append(j.RefusedLog, RefusedSeen{j.now(), from, f.Head.Code})
+	case want.pull:
+		j.served(from, b.serving, f.Body)
+	default:
+		j.acknowledged(from, b.epochAt(j.now()), want.key, f)
+	}
+}
+
+// acknowledged takes a SEND_OK.
+func (j *Judge) acknowledged(from string, epoch ha.MasterEpoch, key string, f *wire.Frame) {
+	group, now := setup.GroupOf(from), j.now()
+	resp, err := AnswerOf(f)
+	if err != nil {
+		j.Ledger.Acknowledged(checker.Ack{Key: key, Group: group, Log: -1, At: now})
+		return
+	}
+	j.Invariants.AcknowledgedAt(from, group, epoch, LogOf(&resp), now)
+	j.AckLog = append(j.AckLog, AckSeen{At: now, Group: group, Epoch: epoch, Node: from})
+	j.Ledger.Acknowledged(checker.Ack{Key: key, Group: group, Master: j.truth.ID(from), Epoch: epoch, Log: LogOf(&resp), QueueOffset: resp.QueueOffset, Claim: resp.Durability, At: now})
+	if r := j.Recoveries[group]; r != nil {
+		r.Acknowledged(epoch, now)
+	}
+}
+
+// served enters what a pull is answered with: records, one behind the other.
+func (j *Judge) served(from string, epoch ha.MasterEpoch, body []byte) {
+	group, id := setup.GroupOf(from), j.truth.ID(from)
+	for len(body) >= 4 {
+		size := int(binary.BigEndian.Uint32(body))
+		if size <= 0 || size > len(body) {
+			size = len(body) // no message: the ledger says so
+		}
+		j.Ledger.Served(group, id, epoch, body[:size], j.now())
+		body = body[size:]
+	}
+}
+
+// Read ends the last stage of a recovery: a message stored in a new epoch was
+// consumed. The newest barrier at or below its place tells the epoch.
+func (j *Judge) Read(group string, at int64, log ha.LogOffset) {
+	r := j.Recoveries[group]
+	if r == nil {
+		return
+	}
+	if starts := j.epochStarts[group]; len(starts) > 0 && log >= starts[len(starts)-1].Start {
+		r.Consumed(starts[len(starts)-1].Epoch, at)
+	}
+}
+
+// AnswerOf reads the answer to a send; its message id may not be a text yet.
+func AnswerOf(f *wire.Frame) (wire.SendMessageResponse, error) {
+	if f.SendOK != nil {
+		return *f.SendOK, nil
+	}
+	return f.SendResponse()
+}
+
+// LogOf is the commit log offset that an answer names, -1 without one.
+func LogOf(resp *wire.SendMessageResponse) ha.LogOffset {
+	if resp.MsgID == "" && resp.Stored.IPLen > 0 { // not made into a text yet
+		return ha.LogOffset(resp.Stored.Offset)
+	}
+	if m, err := wire.ParseOffsetMessageID(resp.MsgID); err == nil {
+		return ha.LogOffset(m.Offset)
+	}
+	return -1
+}

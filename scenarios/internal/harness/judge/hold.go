@@ -1,0 +1,75 @@
+package judge
+
+import (
+	"fmt"
+
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+)
+
+// holding follows who counts for the acknowledged messages: which life of which
+// replica the committed set names, and when it was proposed.
+type holding struct {
+	registered map[replicaID]string              // its newest life, in the order of the controllers' log
+	lives      map[string]map[ha.BrokerID]string // by group, of the newest committed set
+	detached   map[replicaID]bool                // restarted, and has not followed a master since
+	proposed   map[string]int                    // proposal → messages acknowledged when it was first made
+}
+
+// replicaID is a broker of a group.
+type replicaID struct {
+	group  string
+	broker ha.BrokerID
+}
+
+func newHolding() holding {
+	return holding{detached: map[replicaID]bool{}, registered: map[replicaID]string{}, lives: map[string]map[ha.BrokerID]string{}, proposed: map[string]int{}}
+}
+
+// proposal names what a conditional write would make of the set.
+func proposal(e event.Event, base ha.SetEpoch) string {
+	return fmt.Sprintf("%s/%d/%d/%s", e.Group, e.Epoch, base, e.Set)
+}
+
+// offered notes a proposal; copies of it count from the first.
+func (j *Judge) offered(e event.Event) {
+	key := proposal(e, e.SetEpoch)
+	if _, again := j.holding.proposed[key]; again {
+		return
+	}
+	j.holding.proposed[key] = j.Ledger.Acked(e.Group)
+	for _, id := range e.Set {
+		// Over a half-open connection, the join test rests on an incarnation that has ended.
+		if id == e.Broker || !j.holding.detached[replicaID{e.Group, id}] && j.truth.up(j.truth.Node(e.Group, id)) {
+			j.Ledger.Proposed(e.Group, id)
+		}
+	}
+}
+
+// entered lets the ledger look at every life that a committed set names anew. It is the
+// one that was registered when the set was committed: the record may be further by now.
+func (j *Judge) entered(e event.Event) {
+	old, now := j.holding.lives[e.Group], map[ha.BrokerID]string{}
+	for _, id := range e.Set {
+		now[id] = j.holding.registered[replicaID{e.Group, id}]
+	}
+	j.holding.lives[e.Group] = now
+	j.Ledger.Committed(e.Group, e.Epoch, e.Set)
+	if e.Kind != event.SetAltered {
+		return
+	}
+	proposed, known := j.holding.proposed[proposal(e, e.SetEpoch-1)]
+	for _, id := range e.Set {
+		if known && id != e.Broker && old[id] != now[id] && j.truth.up(j.truth.Node(e.Group, id)) {
+			j.Ledger.Joined(e.Group, id, proposed, j.now())
+		}
+	}
+}
+
+// cut lets the ledger look at a truncation by somebody the committed set names.
+func (j *Judge) cut(e event.Event) {
+	id := j.truth.ID(e.Node)
+	if rec := j.truth.Refresh(e.Group); rec.Set.Has(id) && !rec.Unclean && !j.discardsExpired(e) && !j.cutsTornEntry(e) {
+		j.Ledger.Cut(e.Group, id, e.Off, j.now())
+	}
+}

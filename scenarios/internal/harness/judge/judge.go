@@ -1,0 +1,463 @@
+package judge
+
+import (
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"lockstep/checker"
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/node/broker"
+	"lockstep/scenarios/internal/harness/load"
+	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/scenarios/internal/report"
+	"lockstep/scenarios/internal/script"
+	"lockstep/sim"
+)
+
+// Judge wires the judges to a simulated world: it watches frames, events, faults
+// and lives, and keeps what reports and assertions need.
+type Judge struct {
+	sim.Deaf
+	setup *setup.Setup
+	truth *Truth
+	now   func() int64
+
+	Ledger     *checker.Ledger
+	Invariants *checker.Invariants
+	Recoveries map[string]*checker.Recovery // by group, from the first fault on
+	Records    records
+	Events     []event.Event // all but the most frequent kinds
+	Timeline   []report.TimelineEntry
+	Roles      []report.RoleChange
+	Marks      map[string]int
+	Truncated  int64
+	FirstFault int64    // 0 while none
+	Struck     []Struck // every fault that began, actions left out
+	LastHeal   int64
+	Lives      []sim.LifeChange
+	LivesAt    []int64   // when each of Lives happened
+	AckLog     []AckSeen // every SEND_OK, whether or not a client heard it
+	RefusedLog []RefusedSeen
+
+	Resent  map[string]int         // by key, how often proxies repeated a send
+	brokers map[string]*brokerSeen // by node
+	// epochStarts are the barriers of each group, in order of time.
+	epochStarts map[string][]ha.EpochStart
+	// electable is who could have been elected, at each election.
+	electable map[electionID]ha.IDs
+	winner    map[electionID]ha.BrokerID
+	Led       map[string]ha.MasterEpoch // newest epoch of a group whose master took its role
+	rotten    []string                  // brokers whose disk has just begun to rot
+	sound     map[string]checker.Sound  // of brokers some of whose sectors have just become unreadable
+	healed    map[string]bool
+	dropping  map[string]int // node → faults under way that make its syncs fail
+	holding   holding
+	hooks     Hooks
+	struck    func(f *sim.Fault)
+}
+
+// AckSeen is one SEND_OK at its emission.
+type AckSeen struct {
+	At    int64
+	Group string
+	Epoch ha.MasterEpoch
+	Node  string
+}
+
+// RefusedSeen is the answer to a send that is no SEND_OK, at its emission.
+type RefusedSeen struct {
+	At   int64
+	Node string
+	Code int32
+}
+
+// Struck is one fault as it began, with the nodes that then played its roles.
+type Struck struct {
+	At    int64
+	Fault *sim.Fault
+}
+
+type electionID struct {
+	group string
+	epoch ha.MasterEpoch
+}
+
+// maxEventsKept bounds the events of one run kept for assertions.
+const maxEventsKept = 200_000
+
+// NewJudge returns a Judge that has seen nothing yet.
+func NewJudge(s *setup.Setup, t *Truth, now func() int64) *Judge {
+	j := &Judge{setup: s, truth: t, now: now, AckLog: make([]AckSeen, 0, load.UsualOps/2), Ledger: checker.NewLedger(t), Invariants: checker.NewInvariants(s.Lease == 0 && !s.Wild),
+		Recoveries: map[string]*checker.Recovery{}, Records: newRecords(), Marks: map[string]int{},
+		Resent: map[string]int{}, brokers: map[string]*brokerSeen{}, epochStarts: map[string][]ha.EpochStart{}, electable: map[electionID]ha.IDs{}, winner: map[electionID]ha.BrokerID{}, Led: map[string]ha.MasterEpoch{}, holding: newHolding(), sound: map[string]checker.Sound{}, healed: map[string]bool{}, dropping: map[string]int{}}
+	j.Invariants.AllInSync = s.All
+	for g := range s.Groups {
+		j.Ledger.SetPolicy(setup.GroupName(g), s.Policy())
+	}
+	return j
+}
+
+// OnEvent feeds the event judges, then whoever waits for the event.
+func (j *Judge) OnEvent(e event.Event) {
+	j.see(e)
+	j.hooks.event(e)
+}
+
+func (j *Judge) see(e event.Event) {
+	j.settleRot()
+	if e.Group == "" && setup.IsBroker(e.Node) {
+		e.Group = setup.GroupOf(e.Node)
+	}
+	if j.Invariants.Again(e) {
+		return
+	}
+	j.Invariants.See(e)
+	for g := range j.setup.Groups {
+		if r := j.Recoveries[setup.GroupName(g)]; r != nil {
+			r.See(e)
+		}
+	}
+	switch e.Kind {
+	case event.BrokerRegistered:
+		j.holding.registered[replicaID{e.Group, e.Broker}] = e.Text
+		j.truth.Refresh(e.Group)
+	case event.Started:
+		j.findTornEntry(e)
+		j.holding.detached[replicaID{e.Group, e.Broker}] = true
+	case event.Following:
+		delete(j.holding.detached, replicaID{e.Group, j.truth.ID(e.Node)})
+	case event.BarrierAppended:
+		j.epochStarts[e.Group] = append(j.epochStarts[e.Group], ha.EpochStart{Epoch: e.Epoch, Start: e.Off})
+	case event.Serving:
+		j.broker(e.Node).serving = e.Epoch
+		j.promoted(e)
+	case event.Demoted:
+		b := j.broker(e.Node)
+		b.last, b.until, b.serving = b.serving, e.At, 0
+	case event.Truncated:
+		j.Truncated += e.Count
+		j.cut(e)
+	case event.AlterProposed:
+		j.offered(e)
+	case event.SendResent:
+		j.Resent[e.Text]++
+		j.Marks[Resent]++
+	case event.Mark:
+		j.Marks[e.Text]++
+	case event.Elected, event.SetAltered:
+		if e.Kind == event.Elected {
+			j.electable[electionID{e.Group, e.Epoch}], j.winner[electionID{e.Group, e.Epoch}] = j.couldLead(e), e.Broker
+			j.deposed(e)
+		}
+		j.committed(e)
+	}
+	if m := rareState(&e); m != "" {
+		j.Marks[m]++
+	}
+	if len(j.Events) < maxEventsKept && e.Kind != event.LeaseInstalled && e.Kind != event.LeaseGranted {
+		j.Events = append(j.Events, e)
+	}
+}
+
+// rareState names the state that an event shows, of those that few runs reach and
+// that a sweep must have seen; "" for all others.
+func rareState(e *event.Event) string {
+	switch e.Kind {
+	case event.Elected:
+		return rareElected[e.Text]
+	case event.Truncated:
+		if e.Count > 0 {
+			return "log cut"
+		}
+	case event.ElectedEarly:
+		return "elected early"
+	case event.AlterRefused:
+		return "set change refused"
+	case event.RebuildNeeded:
+		return "rebuild needed"
+	case event.ConfirmFrozen:
+		return "confirm frozen"
+	case event.LeaseExpired:
+		return "lease expired"
+	case event.ElectionFailed:
+		return "nobody electable"
+	}
+	return ""
+}
+
+// rareElected names elections that are not the usual ones.
+var rareElected = map[string]string{"retained": "elected from the retained", "all-back": "elected when all were back", "unclean": ElectedUncleanly}
+
+// ElectedUncleanly marks an unclean election.
+const ElectedUncleanly = "elected uncleanly"
+
+func (j *Judge) committed(e event.Event) {
+	why := "set changed"
+	if e.Kind == event.Elected {
+		why = "elected " + e.Text
+	}
+	j.Records.committed(e, j.Invariants.Forgotten && e.Text == "rebuilt")
+	rec := j.truth.Refresh(e.Group)
+	j.entered(e)
+	j.Roles = append(j.Roles, report.RoleChange{At: report.Seconds(e.At), Group: e.Group, Master: int64(rec.Master), Epoch: int32(e.Epoch), SetEpoch: int32(e.SetEpoch),
+		Set: e.Set.String(), Why: why})
+}
+
+// promoted checks the ledger against the log of a master that begins to serve.
+func (j *Judge) promoted(e event.Event) {
+	if j.truth.mode != broker.ModeController {
+		j.Ledger.Promoted(j.servesUnelected(e))
+		return
+	}
+	rec := j.truth.Refresh(e.Group)
+	id := j.truth.ID(e.Node)
+	start := j.beginOf(electionID{e.Group, e.Epoch})
+	epochs := append(j.truth.Past(e.Group, id, start), ha.EpochStart{Epoch: e.Epoch, Start: start})
+	j.Ledger.Promoted(checker.Promotion{Group: e.Group, Master: id, Epoch: e.Epoch, Unclean: rec.Unclean,
+		Electable: j.electable[j.decisive(electionID{e.Group, e.Epoch}, id)].With(id), At: e.At, Epochs: epochs})
+	j.Led[e.Group] = max(j.Led[e.Group], e.Epoch) // one that was held up takes up its epoch late
+}
+
+// decisive is the election that made a broker the master it is now: one that is elected,
+// stops before it takes its role and is elected again was chosen the first time, by who
+// could lead then. So was one whose log has that epoch, whoever else was elected in
+// between and stopped too: nobody wins against a newer epoch.
+func (j *Judge) decisive(now electionID, master ha.BrokerID) electionID {
+	first, again := now, true
+	var past ha.Epochs
+	for e := now.epoch - 1; e > j.Led[now.group]; e-- {
+		before := electionID{now.group, e}
+		if j.winner[before] != master {
+			if again {
+				again, past = false, j.truth.Past(now.group, master, j.beginOf(now))
+			}
+			continue
+		}
+		if again || slices.ContainsFunc(past, func(s ha.EpochStart) bool { return s.Epoch == e }) {
+			first = before
+		}
+	}
+	return first
+}
+
+// beginOf is where an epoch's barrier was last appended.
+func (j *Judge) beginOf(e electionID) ha.LogOffset {
+	for _, s := range slices.Backward(j.epochStarts[e.group]) {
+		if s.Epoch == e.epoch {
+			return s.Start
+		}
+	}
+	return 0
+}
+
+// deposed tells the ledger of a master that serves on while another is elected, which
+// only a lease prevents.
+func (j *Judge) deposed(e event.Event) {
+	old := j.truth.Group(e.Group).last
+	if j.setup.Lease == broker.LeaseOff && old.Elected() && j.broker(j.truth.Node(e.Group, old.Master)).serving == old.Epoch {
+		j.Ledger.Deposed(e.Group, old.Epoch, j.now())
+	}
+}
+
+// couldLead are those who could have been elected at an election. When a group is
+// back as a whole nobody is electable by the record, and whoever is there could lead:
+// the best log must have been taken.
+func (j *Judge) couldLead(e event.Event) ha.IDs {
+	if e.Text == "all-back" {
+		return j.truth.Present(e.Group)
+	}
+	return j.truth.Electable(e.Group)
+}
+
+// faultName is a fault as the timeline shows it: a step of the drill, such as what an
+// operator does, by its name.
+func faultName(f *sim.Fault) string {
+	if f.Kind == sim.Action {
+		return "step: " + strings.TrimPrefix(f.Text, script.StagePrefix)
+	}
+	return string(f.Kind) + " " + f.Target()
+}
+
+// OnFault tells the ledger what a fault destroys and starts the stop-watches.
+func (j *Judge) OnFault(f *sim.Fault, ended bool) {
+	j.settleRot()
+	at := j.now()
+	what := faultName(f)
+	if ended {
+		what += " ends"
+		j.LastHeal = at
+	}
+	if !strings.HasPrefix(f.Text, script.ActPrefix) && !strings.HasPrefix(f.Text, script.ChainPrefix) { // the fault that it casts has its own entry
+		j.Timeline = append(j.Timeline, report.TimelineEntry{At: report.Seconds(at), What: what})
+	}
+	j.truth.fault(f, ended, at)
+	j.truth.noteFreeze(f, !ended)
+	for _, n := range f.Nodes {
+		if !j.healed[n] { // else it ended when the core was healed
+			j.lasting(f, n, ended)
+		}
+	}
+	if ended {
+		return
+	}
+	j.LastHeal = max(j.LastHeal, at)
+	if j.FirstFault == 0 && f.Kind != sim.Action {
+		j.MeasureFrom(at)
+	}
+	if f.Kind != sim.Action {
+		j.Struck = append(j.Struck, Struck{at, f})
+		if j.struck != nil {
+			j.struck(f)
+		}
+	}
+	for _, n := range f.Nodes {
+		if setup.IsBroker(n) {
+			j.damage(f, n)
+		}
+	}
+}
+
+// OnDescheduled is called by live worlds, where a slow processor multiplies a batch's real
+// time, which can exceed a lease.
+func (j *Judge) OnDescheduled(node string, on bool) { j.Invariants.Descheduled(node, on) }
+
+// lasting follows what a fault does to a node for as long as it lasts.
+func (j *Judge) lasting(f *sim.Fault, n string, ended bool) {
+	switch {
+	case f.Kind == sim.Pause || f.Kind == sim.Suspend:
+		j.Invariants.Frozen(n, !ended)
+	case ended && f.Kind == sim.DiskLies:
+		j.truth.lying[n]--
+	case f.Kind == sim.DiskSyncDrop && !ended:
+		j.dropping[n]++
+	case f.Kind == sim.DiskSyncDrop && setup.IsBroker(n):
+		j.dropping[n]--
+		j.Ledger.SyncDropped(setup.GroupOf(n), j.truth.ID(n)) // of what came to it since the fault began
+	}
+}
+
+// Healed notes that all faults at the nodes of the core are over, whatever their plan
+// says: from now on they excuse nothing.
+func (j *Judge) Healed(core []string) {
+	for _, n := range core {
+		if setup.IsBroker(n) && j.dropping[n] > 0 {
+			j.Ledger.SyncDropped(setup.GroupOf(n), j.truth.ID(n))
+		}
+		j.healed[n], j.truth.healed[n] = true, true
+		j.Invariants.Thawed(n)
+		j.truth.lying[n] = 0
+	}
+}
+
+// MeasureFrom starts the recovery clocks.
+func (j *Judge) MeasureFrom(at int64) {
+	j.FirstFault = at
+	for g := range j.setup.Groups {
+		epoch, _ := j.truth.Newest(setup.GroupName(g))
+		j.Recoveries[setup.GroupName(g)] = checker.NewRecovery(setup.GroupName(g), at, epoch, j.setup.Min)
+	}
+}
+
+func (j *Judge) damage(f *sim.Fault, n string) {
+	id := j.truth.ID(n)
+	switch f.Kind {
+	case sim.PowerLoss:
+		j.truth.keep(n)
+		j.Ledger.PowerLost(setup.GroupOf(n), id)
+		if j.truth.liars[n] {
+			j.truth.liars[n] = j.truth.lying[n] > 0 // what is on the platter is all there is now
+			j.Ledger.LiarLost(setup.GroupOf(n), id)
+		}
+	case sim.WipeDisk:
+		j.truth.keep(n)
+		j.Ledger.StoreLost(setup.GroupOf(n), id, string(f.Kind))
+		j.truth.forget(n)
+	case sim.DiskLies:
+		j.truth.liars[n] = true
+		j.truth.lying[n]++
+	case sim.DiskRot:
+		j.rotten = append(j.rotten, n)
+	case sim.DiskBad:
+		j.sound[n] = j.Ledger.Sound(setup.GroupOf(n), id)
+	case sim.DiskSyncDrop:
+		j.Ledger.SyncDropped(setup.GroupOf(n), id)
+	}
+}
+
+// settleRot lets the ledger look at disks that a fault has damaged: a fault is told
+// before it happens, and nothing else happens before the next thing that is told.
+func (j *Judge) settleRot() {
+	for _, n := range j.rotten {
+		j.Ledger.Rotted(setup.GroupOf(n), j.truth.ID(n))
+	}
+	j.rotten = j.rotten[:0]
+	if len(j.sound) == 0 {
+		return
+	}
+	for _, n := range slices.Sorted(maps.Keys(j.sound)) {
+		j.Ledger.Unreadable(setup.GroupOf(n), j.truth.ID(n), j.sound[n])
+		delete(j.sound, n)
+	}
+}
+
+// OnLife keeps track of who runs.
+func (j *Judge) OnLife(l sim.LifeChange) {
+	j.settleRot()
+	j.Lives, j.LivesAt = append(j.Lives, l), append(j.LivesAt, j.now())
+	j.truth.life(l, j.now())
+	b := j.brokers[l.Node]
+	if b != nil && l.Phase == sim.Booting {
+		b.asked = nil // numbers of sessions begin anew
+	}
+	if l.Phase == sim.Down {
+		j.Invariants.NodeDown(l.Node)
+		j.Records.down(l.Node)
+		if b != nil {
+			b.serving = 0
+		}
+	}
+	j.hooks.life(l)
+}
+
+// Count is how many kept events match; zero fields match anything.
+func (j *Judge) Count(kind event.Kind, match func(e event.Event) bool) int {
+	n := 0
+	for i := range j.Events {
+		if j.Events[i].Kind == kind && (match == nil || match(j.Events[i])) {
+			n++
+		}
+	}
+	return n
+}
+
+// First returns the first kept event of the kind that matches.
+func (j *Judge) First(kind event.Kind, match func(e event.Event) bool) (event.Event, bool) {
+	for i := range j.Events {
+		if j.Events[i].Kind == kind && (match == nil || match(j.Events[i])) {
+			return j.Events[i], true
+		}
+	}
+	return event.Event{}, false
+}
+
+// Attach gives the judge a scheduler, and returns its hooks. struck sees each fault before it strikes.
+func (j *Judge) Attach(after func(d time.Duration, do func()), struck func(f *sim.Fault)) *Hooks {
+	j.hooks.after, j.hooks.underWay, j.struck = after, j.sendUnderWay, struck
+	return &j.hooks
+}
+
+// Serving is the epoch that a broker serves, 0 if none, and when it last stopped serving.
+func (j *Judge) Serving(node string) (epoch ha.MasterEpoch, until int64) {
+	b := j.broker(node)
+	return b.serving, b.until
+}
+
+// Replaced tells ledger and truth that a broker's disk is about to be replaced.
+func (j *Judge) Replaced(node, why string) {
+	j.truth.keep(node)
+	j.Ledger.StoreLost(setup.GroupOf(node), j.truth.ID(node), why)
+	j.truth.forget(node)
+}

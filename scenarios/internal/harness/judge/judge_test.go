@@ -1,0 +1,73 @@
+package judge
+
+import (
+	"testing"
+	"time"
+
+	"lockstep/internal/event"
+	"lockstep/node/controller"
+	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/sim"
+	"lockstep/storage/vfs"
+)
+
+// testJudge is a judge of a world that never runs.
+func testJudge() (*Judge, *int64) {
+	s, now := &setup.Setup{Groups: 1, Replicas: 3, Controllers: 1, SegmentBytes: 1 << 20}, new(int64)
+	t := NewTruth(s)
+	t.disk = func(string) *vfs.Mem { return vfs.NewMem(vfs.MemOptions{}) }
+	t.up = func(string) bool { return true }
+	t.now = func() int64 { return *now }
+	t.committed = func() (*controller.Controller, uint64) { return nil, 0 }
+	return NewJudge(s, t, t.now), now
+}
+
+// TestHealedFaultsExcuseNothing: what the healed phase ends is over for the judges too,
+// though the plan of the fault goes on.
+func TestHealedFaultsExcuseNothing(t *testing.T) {
+	for _, healed := range []bool{false, true} {
+		j, now := testJudge()
+		*now = int64(time.Minute)
+		pause := &sim.Fault{Kind: sim.Pause, Nodes: []string{"a1", "a2"}, For: int64(time.Hour)}
+		lies := &sim.Fault{Kind: sim.DiskLies, Nodes: []string{"a1"}, For: int64(time.Hour)}
+		j.OnEvent(event.Event{Kind: event.Writable, Node: "a1", Group: "broker-a", Epoch: 1})
+		j.OnFault(pause, false)
+		j.OnFault(lies, false)
+		if healed {
+			j.Healed([]string{"a1"})
+		}
+		*now += int64(10 * time.Second)
+		if j.truth.reaches("a1") != healed || j.truth.reaches("a2") || (j.truth.lying["a1"] > 0) == healed {
+			t.Errorf("healed %v: reaches a1 %v, a2 %v, lying %d", healed, j.truth.reaches("a1"), j.truth.reaches("a2"), j.truth.lying["a1"])
+		}
+		j.OnEvent(event.Event{Kind: event.Writable, Node: "a3", Group: "broker-a", Epoch: 2})
+		if found := len(j.Invariants.Findings()) > 0; found != healed {
+			t.Errorf("healed %v: a second writer is found %v: %v", healed, found, j.Invariants.Findings())
+		}
+		j.OnFault(pause, true)
+		j.OnFault(lies, true)
+		if j.truth.lying["a1"] != 0 || healed && !j.truth.reaches("a1") {
+			t.Errorf("healed %v: the end of a fault that was over changed something", healed)
+		}
+	}
+}
+
+// TestLookingUsesUpNoFault: a fault that hits the next read waits for the node's.
+func TestLookingUsesUpNoFault(t *testing.T) {
+	j, _ := testJudge()
+	disk, asked := vfs.NewMem(vfs.MemOptions{}), 0
+	if err := vfs.WriteAtomic(disk, "brokerIdentity", []byte("cluster#broker-a#7#x")); err != nil {
+		t.Fatal(err)
+	}
+	disk.SetFaults(vfs.FaultFunc(func(op vfs.Op) (f vfs.Fault) {
+		if op.Kind == vfs.OpRead {
+			asked++
+			f.Err = vfs.ErrIO
+		}
+		return f
+	}))
+	j.truth.disk = func(string) *vfs.Mem { return disk }
+	if id := j.truth.ID("a1"); id != 7 || asked != 0 {
+		t.Errorf("broker %d, %d faults used", id, asked)
+	}
+}

@@ -1,0 +1,83 @@
+package judge
+
+import (
+	"slices"
+	"strings"
+
+	"lockstep/internal/event"
+	"lockstep/node/broker"
+	"lockstep/scenarios/internal/script"
+	"lockstep/sim"
+)
+
+// JudgeMembers checks whom the committed record trusts. It reports a wrong record at once,
+// where the ledger would need further faults to turn it into a loss.
+func (j *Judge) JudgeMembers(brokerAt func(node string) *broker.Broker, fail func(judge, name, format string, args ...any)) {
+	m := &memberJudge{j, brokerAt, fail}
+	if m.setup.Mode != broker.ModeController {
+		return
+	}
+	m.hooks.EachCommit(event.SetAltered, m.checkProposedIncarnations)
+	if m.setup.All {
+		m.hooks.EachCommit(event.BrokerRegistered, m.checkElectable)
+		m.hooks.EachCommit(event.Elected, m.checkAllBack)
+	}
+}
+
+// checkElectable checks P1: a restarted member that stays electable holds what was acknowledged.
+func (m *memberJudge) checkElectable(e event.Event) {
+	rec, node := m.truth.Refresh(e.Group), m.truth.Node(e.Group, e.Broker)
+	b := m.brokerAt(node)
+	if b == nil || b.Status().Self.String() != e.Text || rec.Unclean || rec.Epoch > m.Led[e.Group] || m.silentlyDamaged(node) {
+		return
+	}
+	for i := range rec.Members {
+		if x := &rec.Members[i]; x.ID == e.Broker && x.Electable && rec.Set.Union(rec.Retained).Has(x.ID) {
+			m.Ledger.StaysElectable(e.Group, x.ID, e.At)
+		}
+	}
+}
+
+// silentlyDamaged reports whether a node may have lost bytes without any way to know it.
+func (m *memberJudge) silentlyDamaged(node string) bool {
+	return slices.ContainsFunc(m.Struck, func(s Struck) bool {
+		return s.Fault.Kind.Destructive() && s.Fault.Kind != sim.WipeDisk && slices.Contains(s.Fault.Nodes, node)
+	})
+}
+
+// checkProposedIncarnations checks P2: a set names no incarnation that started after it was last proposed.
+func (m *memberJudge) checkProposedIncarnations(e event.Event) {
+	var late *event.Event
+	for i := range slices.Backward(m.Events) {
+		switch x := &m.Events[i]; {
+		case x.Group != e.Group:
+		case x.Kind == event.Started && e.Set.Has(x.Broker) && strings.HasPrefix(x.Text, m.holding.lives[e.Group][x.Broker]+" "):
+			late = x
+		case x.Kind == event.AlterProposed && proposal(*x, x.SetEpoch) == proposal(e, e.SetEpoch-1):
+			if late != nil {
+				m.fail("members", "untested-incarnation", "set %v, proposed at %s, admits the incarnation of %s that started at %s", e.Set, script.Instant(x.At), late.Node, script.Instant(late.At))
+			}
+			return
+		}
+	}
+}
+
+// checkAllBack checks P16: a broken claim wins no election while a member with an intact one is away.
+func (m *memberJudge) checkAllBack(e event.Event) {
+	rec := m.truth.Refresh(e.Group)
+	if e.Text != "all-back" || rec.SetEpoch != e.SetEpoch {
+		return
+	}
+	for i := range rec.Members {
+		x := &rec.Members[i]
+		if node := m.truth.Node(e.Group, x.ID); x.Electable && rec.Retained.Has(x.ID) && !m.truth.up(node) && !m.silentlyDamaged(node) {
+			m.fail("members", "not-all-back", "broker %d is elected as if all were back, but the electable broker %d is down", e.Broker, x.ID)
+		}
+	}
+}
+
+type memberJudge struct {
+	*Judge
+	brokerAt func(node string) *broker.Broker
+	fail     func(judge, name, format string, args ...any)
+}

@@ -1,0 +1,122 @@
+package judge
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"lockstep/checker"
+	"lockstep/internal/ha"
+	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/sim"
+	"lockstep/storage/vfs"
+)
+
+var _ checker.Past = (*Truth)(nil)
+
+// past is a disk as it was just before a fault took it or what it cached.
+type past struct {
+	holder
+	node  string
+	disk  *vfs.Mem
+	liar  bool  // its broker had to take the cache for durable
+	until int64 // 0: as long as the node is down
+}
+
+// pastGrace is how long after the node came up again acknowledgements of its
+// earlier life may still arrive somewhere.
+const pastGrace = int64(time.Second)
+
+// freeze is a time in which a broker stood still, with acknowledgements in its sockets.
+type freeze struct {
+	fault    *sim.Fault
+	from, to int64 // to is 0 while it lasts
+}
+
+// noteFreeze follows the pauses and suspends of brokers.
+func (t *Truth) noteFreeze(f *sim.Fault, begins bool) {
+	if f.Kind != sim.Pause && f.Kind != sim.Suspend || !slices.ContainsFunc(f.Nodes, setup.IsBroker) {
+		return
+	}
+	if begins {
+		t.freezes = append(t.freezes, freeze{fault: f, from: t.now()})
+	} else if i := slices.IndexFunc(t.freezes, func(x freeze) bool { return x.fault == f }); i >= 0 {
+		t.freezes[i].to = t.now()
+	}
+}
+
+// counts reports whether acknowledgements that rest on p may still be read by a master.
+func (t *Truth) counts(p *past, at int64) bool {
+	return p.until == 0 || p.until > at || slices.ContainsFunc(t.freezes, func(x freeze) bool {
+		return x.from < p.until && (x.to == 0 || at < x.to+pastGrace)
+	})
+}
+
+// keep remembers the disk of a broker that a fault is about to strike.
+func (t *Truth) keep(node string) {
+	id := t.ID(node)
+	if id == 0 {
+		return
+	}
+	t.before = append(t.before, &past{holder: holder{setup.GroupOf(node), id}, node: node, liar: t.liars[node], disk: t.disk(node).Clone()})
+}
+
+// pastLife lets go of a remembered disk some time after the node came up again.
+func (t *Truth) pastLife(l sim.LifeChange, at int64) {
+	if l.Phase != sim.Up {
+		return
+	}
+	keep := t.before[:0]
+	for _, p := range t.before {
+		if p.node == l.Node && p.until == 0 {
+			p.until = at + pastGrace
+		}
+		if t.counts(p, at) {
+			keep = append(keep, p)
+		}
+	}
+	t.before = keep
+}
+
+// Gone are the brokers whose disk or cache a fault took a short time ago.
+func (t *Truth) Gone(group string) ha.IDs {
+	if len(t.before) == 0 {
+		return nil
+	}
+	var out ha.IDs
+	for _, p := range t.before {
+		if p.group == group && t.counts(p, t.now()) {
+			out = append(out, p.id)
+		}
+	}
+	return ha.NewIDs(out...)
+}
+
+// Before is what such a broker held just before.
+func (t *Truth) Before(group string, b ha.BrokerID, off ha.LogOffset, n int) (durable, cached []byte) {
+	seg := t.setup.SegmentBytes
+	start := int64(off) / seg * seg
+	name := fmt.Sprintf("commitlog/%020d", start)
+	for _, p := range t.before {
+		if p.group != group || p.id != b || !t.counts(p, t.now()) {
+			continue
+		}
+		if raw, ok := p.disk.DurableAt(name, int64(off)-start, n); ok && len(raw) == n {
+			durable = raw
+		}
+		if raw, ok := p.disk.CachedAt(name, int64(off)-start, n); ok && len(raw) == n {
+			if cached = raw; p.liar {
+				durable = raw // as in Durable
+			}
+		}
+	}
+	return durable, cached
+}
+
+// Forgotten says that the controllers lost their data: what they come to hold is
+// another log.
+func (t *Truth) Forgotten() {
+	for _, g := range t.groups {
+		g.seen = 0
+	}
+}

@@ -1,0 +1,56 @@
+package judge
+
+import (
+	"lockstep/checker"
+	"lockstep/internal/ha"
+	"lockstep/storage/vfs"
+)
+
+// Scan decodes the commit log by the judge's own decoder.
+func (t *Truth) Scan(group string, b ha.BrokerID, off ha.LogOffset, see func(rec *checker.Record)) ha.LogOffset {
+	seg := ha.LogOffset(t.setup.SegmentBytes)
+	win := Window{Read: func(off ha.LogOffset, n int) []byte { return t.Cached(group, b, off, n) }, Segment: seg}
+	var rec checker.Record
+	var err error
+	for {
+		head := win.At(off, 8)
+		if head == nil {
+			return off
+		}
+		size := ha.LogOffset(head[0])<<24 | ha.LogOffset(head[1])<<16 | ha.LogOffset(head[2])<<8 | ha.LogOffset(head[3])
+		if head[4] == 0xCB && head[5] == 0xD4 { // padding to the end of the segment
+			off = (off/seg + 1) * seg
+			continue
+		}
+		if rec, err = checker.ParseRecord(win.At(off, int(size))); err != nil || rec.Log != off {
+			return off
+		}
+		see(&rec)
+		off += size
+	}
+}
+
+// Window reads a log page by page: of one page a simulated disk shows its own bytes,
+// without a copy.
+type Window struct {
+	Read    func(off ha.LogOffset, n int) []byte
+	Segment ha.LogOffset
+	off     ha.LogOffset
+	bytes   []byte
+}
+
+// At returns n bytes at off, nil when they are not all there. They are valid until
+// the next call.
+func (w *Window) At(off ha.LogOffset, n int) []byte {
+	if i := int(off - w.off); off >= w.off && n >= 0 && n <= len(w.bytes)-i {
+		return w.bytes[i : i+n]
+	}
+	ahead := min(vfs.PageSize-int(off%w.Segment)%vfs.PageSize, int((off/w.Segment+1)*w.Segment-off))
+	if n < ahead {
+		if piece := w.Read(off, ahead); piece != nil {
+			w.off, w.bytes = off, piece
+			return piece[:n]
+		}
+	}
+	return w.Read(off, n) // the file ends sooner, or part of the piece cannot be read
+}

@@ -1,0 +1,394 @@
+package judge
+
+import (
+	"bytes"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"lockstep/checker"
+	"lockstep/internal/ha"
+	"lockstep/node/broker"
+	"lockstep/node/controller"
+	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/sim"
+	"lockstep/storage"
+	"lockstep/storage/vfs"
+)
+
+// Truth looks at the simulated disks and at the committed controller record: it
+// is what the ledger compares the product's words with.
+type Truth struct {
+	setup *setup.Setup
+	mode  broker.Mode // in force: a drill may migrate
+	disk  func(node string) *vfs.Mem
+	up    func(node string) bool
+	// committed is the running controller that applied most of the log, and how far.
+	committed func() (*controller.Controller, uint64)
+
+	now      func() int64
+	unwell   map[*sim.Fault]bool // faults under way that keep nodes from the controllers
+	wellFrom map[string]int64    // node → since when none has touched it and it runs
+	healed   map[string]bool     // nodes of the core: no fault of their own touches them
+
+	before  []*past // disks as they were before faults that were a short time ago
+	freezes []freeze
+	liars   map[string]bool // nodes whose disk said "synced" and did not
+	lying   map[string]int  // how many faults make them lie now
+
+	IDs    map[string]ha.BrokerID // node → id, read from the node's own disk
+	groups []*groupTruth          // few: the right one is found at once
+	files  map[int64]string       // names of segments by their start
+}
+
+// groupTruth is what is known of one group.
+type groupTruth struct {
+	name string
+	At   [maxPlaces]Seat // by broker id
+	all  ha.IDs          // once every replica has its id
+	sets map[ha.MasterEpoch]ha.IDs
+	last *controller.Record // replaced, never changed
+	seen uint64             // log index that last covers
+}
+
+// Group returns what is known about a broker group.
+func (t *Truth) Group(name string) *groupTruth {
+	for _, g := range t.groups {
+		if g.name == name {
+			return g
+		}
+	}
+	g := &groupTruth{name: name, sets: map[ha.MasterEpoch]ha.IDs{}, last: &controller.Record{}}
+	t.groups = append(t.groups, g)
+	return g
+}
+
+var _ checker.Truth = (*Truth)(nil)
+
+// NewTruth returns a Truth that is not yet attached to a world.
+func NewTruth(s *setup.Setup) *Truth {
+	return &Truth{setup: s, mode: s.Mode, IDs: map[string]ha.BrokerID{}, files: map[int64]string{},
+		unwell: map[*sim.Fault]bool{}, wellFrom: map[string]int64{}, healed: map[string]bool{}, liars: map[string]bool{}, lying: map[string]int{}}
+}
+
+// ID is the broker id in the node's identity file, 0 while it has none.
+func (t *Truth) ID(node string) ha.BrokerID {
+	if t.mode != broker.ModeController {
+		return setup.NodeNumber(node)
+	}
+	if id := t.IDs[node]; id != 0 {
+		return id
+	}
+	raw, ok := t.disk(node).CachedFile("brokerIdentity") // a judge's look must not use up a fault
+	if !ok {
+		return 0
+	}
+	parts := strings.Split(strings.TrimSpace(string(raw)), "#")
+	if len(parts) < 3 {
+		return 0
+	}
+	n, err := strconv.ParseInt(parts[2], 10, 64)
+	if err != nil {
+		return 0
+	}
+	t.IDs[node] = ha.BrokerID(n)
+	return t.IDs[node]
+}
+
+// holder names a broker of a group.
+type holder struct {
+	group string
+	id    ha.BrokerID
+}
+
+// Seat is the node of a broker id, and its disk.
+type Seat struct {
+	Node string
+	disk *vfs.Mem
+}
+
+// maxPlaces bounds the ids that are remembered; others are looked for.
+const maxPlaces = 64
+
+// forget drops what was known of a node whose disk was replaced.
+func (t *Truth) forget(node string) {
+	delete(t.IDs, node)
+	t.liars[node] = t.lying[node] > 0
+	for _, g := range t.groups {
+		clear(g.At[:])
+		g.all = nil
+	}
+}
+
+// Node is the node that holds the broker id of the group; "" when none does.
+func (t *Truth) Node(group string, b ha.BrokerID) string { return t.seat(group, b).Node }
+
+// seat finds who holds the broker id; nobody when no node does.
+func (t *Truth) seat(group string, b ha.BrokerID) Seat {
+	if group == "" { // where a role is that nobody plays
+		return Seat{}
+	}
+	known := t.Group(group)
+	placed := b >= 0 && b < maxPlaces
+	if placed && known.At[b].Node != "" {
+		return known.At[b]
+	}
+	g := setup.GroupIndex(group)
+	for i := range t.setup.Replicas {
+		n := setup.BrokerNode(g, i)
+		if t.ID(n) != b {
+			continue
+		}
+		h := Seat{n, t.disk(n)}
+		if placed {
+			known.At[b] = h
+		}
+		return h
+	}
+	return Seat{}
+}
+
+type reader func(m *vfs.Mem, name string, off int64, n int) ([]byte, bool)
+
+func (t *Truth) log(group string, b ha.BrokerID, off ha.LogOffset, n int, read reader) []byte {
+	h := t.seat(group, b)
+	if h.Node == "" {
+		return nil
+	}
+	start := t.start(off)
+	raw, ok := read(h.disk, t.Segment(start), int64(off)-start, n)
+	if !ok || len(raw) < n {
+		return nil
+	}
+	return raw
+}
+
+// start is where the segment of an offset begins.
+func (t *Truth) start(off ha.LogOffset) int64 {
+	return int64(off) / t.setup.SegmentBytes * t.setup.SegmentBytes
+}
+
+// Segment is the file name of the segment that starts at an offset.
+func (t *Truth) Segment(start int64) string {
+	name := t.files[start]
+	if name == "" {
+		name = fmt.Sprintf("commitlog/%020d", start)
+		t.files[start] = name
+	}
+	return name
+}
+
+// Cached is what the broker's operating system would read now.
+func (t *Truth) Cached(group string, b ha.BrokerID, off ha.LogOffset, n int) []byte {
+	return t.log(group, b, off, n, (*vfs.Mem).CachedAt)
+}
+
+// Durable is what a power loss now would leave.
+func (t *Truth) Durable(group string, b ha.BrokerID, off ha.LogOffset, n int) []byte {
+	if len(t.liars) > 0 && t.liars[t.Node(group, b)] { // nobody above the device can tell
+		return t.Cached(group, b, off, n)
+	}
+	return t.log(group, b, off, n, (*vfs.Mem).DurableAt)
+}
+
+// Past are the epochs before the one that begins at start, as its barrier in the
+// broker's log and the epoch file list them; nil when no barrier lies there.
+func (t *Truth) Past(group string, b ha.BrokerID, start ha.LogOffset) ha.Epochs {
+	size := t.Cached(group, b, start, 4)
+	if size == nil {
+		return nil
+	}
+	rec, bad := storage.DecodeRecord(t.Cached(group, b, start, int(binary.BigEndian.Uint32(size))))
+	if bad != "" {
+		return nil
+	}
+	barrier, err := storage.DecodeBarrier(rec.Body)
+	if err != nil {
+		return nil
+	}
+	// A barrier at the end of a segment lists only the epochs that fit.
+	raw, _ := t.seat(group, b).disk.CachedFile(storage.NameEpochFile)
+	cached, err := storage.DecodeEpochFile(raw)
+	if err != nil {
+		return barrier.Recent
+	}
+	return storage.MergeEpochs(barrier.Recent, cached, start)
+}
+
+// DurableIs compares what Durable returns, without a copy.
+func (t *Truth) DurableIs(group string, b ha.BrokerID, off ha.LogOffset, want []byte) bool {
+	h := t.seat(group, b)
+	if len(t.liars) > 0 && t.liars[h.Node] {
+		return bytes.Equal(t.Cached(group, b, off, len(want)), want)
+	}
+	start := t.start(off)
+	return h.Node != "" && h.disk.DurableEqual(t.Segment(start), int64(off)-start, want)
+}
+
+// MinOffset is the start of the oldest segment on the broker's disk.
+func (t *Truth) MinOffset(group string, b ha.BrokerID) ha.LogOffset {
+	node := t.Node(group, b)
+	if node == "" {
+		return 0
+	}
+	names, err := t.disk(node).List("commitlog")
+	if err != nil || len(names) == 0 {
+		return 0
+	}
+	n, err := strconv.ParseInt(names[0], 10, 64)
+	if err != nil {
+		return 0
+	}
+	return ha.LogOffset(n)
+}
+
+// Refresh takes the committed record of a group and remembers its set by epoch.
+func (t *Truth) Refresh(group string) *controller.Record {
+	g := t.Group(group)
+	c, index := t.committed()
+	if c == nil || index <= g.seen {
+		return g.last
+	}
+	rec, ok := c.Record(group)
+	if !ok || rec.Epoch < g.last.Epoch || rec.Epoch == g.last.Epoch && rec.SetEpoch < g.last.SetEpoch {
+		return g.last
+	}
+	g.last, g.seen = &rec, index
+	if rec.Epoch > 0 {
+		g.sets[rec.Epoch] = slices.Clone(rec.Set)
+	}
+	return g.last
+}
+
+// Set is the newest committed set of the epoch.
+func (t *Truth) Set(group string, epoch ha.MasterEpoch) ha.IDs {
+	t.Refresh(group)
+	return t.Group(group).sets[epoch]
+}
+
+// Newest is the epoch in force and its set.
+func (t *Truth) Newest(group string) (ha.MasterEpoch, ha.IDs) {
+	rec := t.Refresh(group)
+	return rec.Epoch, rec.Set
+}
+
+// Brokers are the ids of the group's replicas.
+func (t *Truth) Brokers(group string) ha.IDs {
+	known := t.Group(group)
+	if known.all != nil {
+		return known.all
+	}
+	var out ha.IDs
+	for i := range t.setup.Replicas {
+		if id := t.ID(setup.BrokerNode(setup.GroupIndex(group), i)); id != 0 {
+			out = append(out, id)
+		}
+	}
+	ids := ha.NewIDs(out...)
+	if len(ids) == t.setup.Replicas {
+		known.all = ids
+	}
+	return ids
+}
+
+// settled is how long a broker must have run, reachable for the controllers,
+// before they can be blamed for not electing it: start, registration, heartbeat.
+const settled = int64(5 * time.Second)
+
+// Electable are the replicas that the committed record allows and that have been
+// running, unpaused and in reach of a majority of the controllers for a while. It
+// must be asked before the record moves on, at an election.
+func (t *Truth) Electable(group string) ha.IDs {
+	rec := t.Group(group).last
+	var out ha.IDs
+	for i := range rec.Members {
+		m := &rec.Members[i]
+		in := rec.Set.Has(m.ID) || rec.Retained.Has(m.ID)
+		if n := t.Node(group, m.ID); in && m.Electable && t.up(n) && t.reaches(n) {
+			out = append(out, m.ID)
+		}
+	}
+	return ha.NewIDs(out...)
+}
+
+// Present are the members and retained members that run.
+func (t *Truth) Present(group string) ha.IDs {
+	rec := t.Group(group).last
+	var out ha.IDs
+	for _, id := range t.Brokers(group) {
+		if (rec.Set.Has(id) || rec.Retained.Has(id)) && t.up(t.Node(group, id)) {
+			out = append(out, id)
+		}
+	}
+	return ha.NewIDs(out...)
+}
+
+// fault keeps track of who is out of the controllers' reach.
+func (t *Truth) fault(f *sim.Fault, ended bool, at int64) {
+	switch f.Kind {
+	case sim.Cut, sim.Stall, sim.HalfOpen, sim.Refuse, sim.Loss, sim.Delay, sim.Corrupt, sim.Reset, sim.Bandwidth,
+		sim.Pause, sim.Suspend, sim.SlowCPU, sim.DiskStall, sim.DiskSlow, sim.ClockFreeze, sim.ClockDrift:
+	default:
+		return
+	}
+	if ended {
+		delete(t.unwell, f)
+	} else if f.For > 0 {
+		t.unwell[f] = true
+	}
+	if f.Kind == sim.HalfOpen {
+		at += halfOpen
+	}
+	for _, n := range touched(f) {
+		if f.Kind.Network() || !t.healed[n] {
+			t.wellFrom[n] = at
+		}
+	}
+}
+
+// halfOpen is how long a stream that fell silent may look open to both ends.
+const halfOpen = int64(30 * time.Second)
+
+// touched are all nodes a fault names.
+func touched(f *sim.Fault) []string {
+	out := slices.Clone(f.Nodes)
+	for _, s := range f.Sides {
+		out = append(out, s...)
+	}
+	return out
+}
+
+func (t *Truth) life(l sim.LifeChange, at int64) {
+	if l.Phase == sim.Up {
+		t.wellFrom[l.Node] = at
+	}
+	t.pastLife(l, at)
+}
+
+// reaches reports whether the node has been well for a while and no fault keeps
+// it, or a majority of the controllers, apart.
+func (t *Truth) reaches(node string) bool {
+	if t.now()-t.wellFrom[node] < settled {
+		return false
+	}
+	well := 0
+	for i := range t.setup.Controllers {
+		if c := setup.ControllerNode(i); t.up(c) && t.now()-t.wellFrom[c] >= settled {
+			well++
+		}
+	}
+	for f := range t.unwell {
+		if slices.Contains(touched(f), node) && (f.Kind.Network() || !t.healed[node]) {
+			return false
+		}
+	}
+	return well > t.setup.Controllers/2
+}
+
+// Attach lets the truth look at a world.
+func (t *Truth) Attach(now func() int64, disk func(node string) *vfs.Mem, up func(node string) bool, committed func() (*controller.Controller, uint64)) {
+	t.now, t.disk, t.up, t.committed = now, disk, up, committed
+}

@@ -1,0 +1,48 @@
+package setup
+
+import (
+	"errors"
+	"slices"
+
+	"lockstep/internal/properties"
+	"lockstep/node/broker"
+	"lockstep/node/controller"
+	"lockstep/scenarios/internal/report"
+)
+
+// fromFiles are the options of a setup that configuration files decide, and fileKeys
+// the keys that do.
+var (
+	fromFiles = []string{"mode", "replicas", "controllers", "namesrvs", "allAckInSyncStateSet", "inSyncReplicas", "minInSyncReplicas", "flushDiskType",
+		"ackClass", "writeLease", "enableElectUncleanMaster", "controllerHeartBeatTimeout", "scanNotActiveBrokerInterval", "haMaxTimeSlaveNotCatchup",
+		"checkSyncStateSetPeriod", "writeLeaseDuration", "slaveTimeout", "haTransferBatchSize", "maxHaTransferByteInSecond"}
+	fileKeys = []string{"enableControllerMode", "enableDLegerCommitLog", "dLegerPeers", "haFlowControlEnable",
+		"totalReplicas", "controllerAddr", "namesrvAddr", "allAckInSyncStateSet", "inSyncReplicas", "minInSyncReplicas", "brokerRole", "flushDiskType",
+		"ackClass", "writeLease", "enableElectUncleanMaster", "controllerHeartBeatTimeoutMills", "scanNotActiveBrokerInterval", "haMaxTimeSlaveNotCatchup",
+		"checkSyncStateSetPeriod", "writeLeaseMillis", "slaveTimeout", "haTransferBatchSize", "maxHaTransferByteInSecond"}
+)
+
+// inFiles are options of a setup that have another name in configuration files.
+var inFiles = map[string]string{"totalReplicas": "replicas", "writeLeaseMillis": "writeLeaseDuration", "controllerHeartBeatTimeoutMills": "controllerHeartBeatTimeout"}
+
+// placed are the daemons' keys that say where a node is and who it is, which is the
+// world's to say, how large the files of a real disk are, or what clients may do, which the
+// clients of a drill have to.
+var placed = []string{"brokerName", "brokerClusterName", "listenAddr", "haListenAddr", "brokerAddr", "haServerAddr", "storeHost", "fileReservedTime",
+	"mappedFileSizeCommitLog", "controllerDLegerGroup", "controllerDLegerSelfId", "controllerDLegerPeers", "initialiseControllers", "rejoinControllers", "writeLeaseGroups",
+	"autoCreateSubscriptionGroup", "brokerPermission", "brokerId", "haMasterAddress", "dLegerGroup", "dLegerSelfId"}
+
+// ofDaemons reports whether a key configures brokers or controllers and has no option of
+// its own in a setup.
+func ofDaemons(key string) bool {
+	if slices.Contains(fileKeys, key) || slices.Contains(placed, key) {
+		return false
+	}
+	return slices.Contains(properties.Keys(&broker.Options{}), key) || slices.Contains(properties.Keys(&controller.Options{}), key)
+}
+
+// setDaemons sets a key of brokers and controllers.
+func (s *Setup) setDaemons(key, value string) error {
+	s.Daemons = append(slices.DeleteFunc(slices.Clone(s.Daemons), func(o report.Option) bool { return o.Name == key }), report.Option{Name: key, Value: value})
+	return errors.Join(s.bind(&broker.Options{}), s.bind(&controller.Options{}))
+}

@@ -1,0 +1,131 @@
+package setup
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"lockstep/internal/decide"
+	"lockstep/internal/invariant"
+	"lockstep/internal/properties"
+	"lockstep/node/broker"
+	"lockstep/node/controller"
+	"lockstep/sim"
+	"lockstep/storage"
+)
+
+// NamesrvAddrs lists the name servers' addresses.
+func (s *Setup) NamesrvAddrs() []string {
+	var out []string
+	for i := range s.Namesrvs {
+		out = append(out, Addr(NamesrvNode(i), NamesrvPort))
+	}
+	return out
+}
+
+// ControllerAddrs lists the controllers' addresses.
+func (s *Setup) ControllerAddrs() []string {
+	var out []string
+	for i := range s.Controllers {
+		out = append(out, Addr(ControllerNode(i), ControllerPort))
+	}
+	return out
+}
+
+// BrokerOptions is the configuration of a broker of the setup.
+func (s *Setup) BrokerOptions(g int, host string) broker.Options {
+	o := broker.DefaultOptions()
+	o.Mode = s.Mode
+	o.BrokerName, o.BrokerClusterName = GroupName(g), ClusterName
+	o.Listen, o.Address = Addr(host, BrokerPort), Addr(host, BrokerPort)
+	o.HAListen, o.HAAddress = Addr(host, HAPort), Addr(host, HAPort)
+	o.ControllerAddr, o.NamesrvAddr = s.ControllerAddrs(), s.NamesrvAddrs()
+	s.dledgerOptions(&o, g, host)
+	o.TotalReplicas, o.MinInSyncReplicas, o.InSyncReplicas, o.AllAckInSyncStateSet = s.Replicas, s.Min, s.Count, s.All
+	o.FlushDiskType, o.AckClass, o.WriteLease = s.Flush, s.Class, s.Lease
+	o.LeaseDuration, o.ControllerHeartBeatTimeout = s.LeaseDuration, s.HeartbeatTimeout
+	o.HAMaxTimeSlaveNotCatchup, o.CheckSyncStateSetPeriod, o.SlaveTimeout = s.NotCatchup, s.CheckSet, s.SlaveTimeout
+	if s.Reserved > 0 {
+		o.FileReservedTime = s.Reserved
+	}
+	o.MappedFileSizeCommitLog, o.HATransferBatchSize, o.MaxHATransferByteInSecond = s.SegmentBytes, s.BatchBytes, s.Throttle
+	invariant.That(s.bind(&o) == nil, "a key of a broker was set to what it cannot be")
+	return o
+}
+
+// StoreOptions is the store of that broker.
+func (s *Setup) StoreOptions(g int) storage.Options {
+	return storage.Options{Cluster: ClusterName, Group: GroupName(g), Segment: s.SegmentBytes, QueueUnits: 1000,
+		MaxRecord: int(min(s.SegmentBytes/4, 1<<20)), RequirePropCRC: true, KeepReserve: s.KeepReserve}
+}
+
+// ControllerOptions is the configuration of the i-th controller.
+func (s *Setup) ControllerOptions(i int) controller.Options {
+	o := controller.DefaultOptions()
+	o.SelfID = fmt.Sprintf("n%d", i)
+	o.Initialise = true
+	for k := range s.Controllers {
+		o.Peers = append(o.Peers, controller.Peer{Node: fmt.Sprintf("n%d", k), Raft: Addr(ControllerNode(k), raftPort), Addr: Addr(ControllerNode(k), ControllerPort)})
+	}
+	o.ScanNotActiveBrokerInterval = s.ScanInterval
+	o.HeartbeatTimeout = s.HeartbeatTimeout
+	o.EnableElectUncleanMaster = s.Unclean
+	o.LeaseDuration = s.LeaseDuration
+	o.WriteLease = controller.LeaseRequired
+	if s.Lease == broker.LeaseOff {
+		o.WriteLease = controller.LeaseOff
+	}
+	invariant.That(s.bind(&o) == nil, "a key of a controller was set to what it cannot be")
+	return o
+}
+
+// dledgerOptions makes the broker a1 member n0 of its group, and so on.
+func (s *Setup) dledgerOptions(o *broker.Options, g int, host string) {
+	if s.Mode != broker.ModeDLedger {
+		return
+	}
+	peers := Names(s.Replicas, func(i int) string { return fmt.Sprintf("n%d-%s", i, Addr(BrokerNode(g, i), HAPort)) })
+	o.DLegerGroup, o.DLegerPeers, o.DLegerSelfID = GroupName(g), strings.Join(peers, ";"), fmt.Sprintf("n%d", NodeNumber(host)-1)
+}
+
+// ClientAddrs is the clients' namesrvAddr.
+func (s *Setup) ClientAddrs() []string {
+	if s.Proxies == 0 {
+		return s.NamesrvAddrs()
+	}
+	return Names(s.Proxies, func(i int) string { return Addr(ProxyNode(i), ProxyPort) })
+}
+
+// ProxyNodes lists the proxies.
+func (s *Setup) ProxyNodes() []string { return Names(s.Proxies, ProxyNode) }
+
+// bind sets options of a daemon by what the setup has for it.
+func (s *Setup) bind(options any) error {
+	f := &properties.File{Name: "--set"}
+	for _, o := range s.Daemons {
+		f.Set(o.Name, o.Value)
+	}
+	return f.Bind(options)
+}
+
+// checkEvery is how many batches of a machine lie between two looks at all of its
+// invariants, except in runs that look after each.
+const checkEvery = 16
+
+// Hardware is how the world behaves under the setup.
+func (s *Setup) Hardware() sim.Options {
+	o := s.World
+	o.Net.Codec = o.Net.Codec || s.CodecInLoop
+	if s.Linger {
+		o.Linger = decide.Dist{Lo: 0, Hi: int64(200 * time.Microsecond)}
+	}
+	if !s.CheckAll {
+		o.CheckEvery = checkEvery
+	}
+	if s.Skew {
+		o.ClockOffset = int64(time.Hour)
+		o.WallOffsetMillis = 60_000
+		o.DriftPPM = 200
+	}
+	return o
+}

@@ -1,0 +1,184 @@
+package setup
+
+import (
+	"time"
+
+	"lockstep/internal/ha"
+	"lockstep/internal/prng"
+	"lockstep/node/broker"
+	"lockstep/node/client"
+	"lockstep/scenarios/internal/report"
+	"lockstep/sim"
+)
+
+// Victims are the replicas that may lose bytes in this run: one less than the floor in
+// each group, fixed for the whole run.
+func (s *Setup) Victims() (out []string) {
+	for g := range s.Groups {
+		for k := range min(s.Min, s.Replicas) - 1 {
+			// The last ones by name: no role favours them for long.
+			out = append(out, BrokerNode(g, s.Replicas-1-k))
+		}
+	}
+	return out
+}
+
+// Setup is what a run draws from its seed: the shape of the cluster, the
+// configuration of its nodes and the load. It is printed first, kept in plans and
+// counted by sweeps.
+type Setup struct {
+	Mode    broker.Mode
+	Variant Variant // one of the drill's, or empty
+	Zones   int     // servers of each kind are spread over them in turn; 0 for none
+	Dense   bool    // the run has its drill's dense form
+
+	Groups      int // broker groups, 1–2
+	Replicas    int // per group, 2, 3 or 5; in some random worlds 1
+	Controllers int // 1, 3 or 5
+	Namesrvs    int // 1–3
+	PendingRate int // delayed and transactional messages a second; see UsePending
+	Proxies     int // between clients and the cluster; 0 for none
+
+	All     bool // allAckInSyncStateSet
+	Count   int  // inSyncReplicas when All is off
+	Min     int  // minInSyncReplicas
+	Flush   broker.FlushDiskType
+	Class   ha.AckClass
+	Lease   broker.WriteLease
+	Unclean bool // enableElectUncleanMaster
+
+	HeartbeatTimeout time.Duration // controllerHeartBeatTimeoutMills
+	ScanInterval     time.Duration // scanNotActiveBrokerInterval
+	NotCatchup       time.Duration // haMaxTimeSlaveNotCatchup
+	CheckSet         time.Duration // checkSyncStateSetPeriod
+	LeaseDuration    time.Duration
+	SlaveTimeout     time.Duration
+	SegmentBytes     int64
+	BatchBytes       int           // haTransferBatchSize
+	Throttle         int64         // maxHaTransferByteInSecond, 0 = none
+	Reserved         time.Duration // fileReservedTime of a drill about retention, 0: the default of days
+
+	Profile client.Profile // whose failover behaviour the clients have
+
+	Queues    int // of the drill's topic
+	Clients   int // producers; two consumers watch
+	Rate      int // sends per second over all producers and groups
+	BodyBytes int // largest body
+
+	CodecInLoop bool // every frame is encoded and decoded
+	Linger      bool // idle machines wait a drawn moment before they settle
+	CheckAll    bool // invariants of a machine after each of its batches, not every 16th
+	WatchAll    bool // each watcher reads every queue, not its share of them
+	Silent      bool // consumers never commit offsets
+	Skew        bool // clocks differ and drift
+	Wild        bool // the drill lets clocks leave the drift bound
+	KeepReserve bool // stores keep a reserve file for a full disk, as the daemons do
+	Pebble      bool // controllers keep their raft log in Pebble
+
+	// World is how the simulated computers, disks and links behave. Options that are the
+	// default there are neither printed nor kept in plans.
+	World sim.Options
+
+	FaultPhase time.Duration // from Ready until everything is healed; 0 leaves it to the drill
+
+	Daemons []report.Option // what else brokers and controllers are configured with, by their own keys
+}
+
+// StandardSetup is the standard world (ARCHITECTURE.md, determinism and replay). It
+// has 100 operations a second: 50 sends, and the reads of the 50 messages by the
+// consumer that has their queue.
+func StandardSetup() Setup {
+	return Setup{
+		Groups: 2, Replicas: 3, Controllers: 3, Namesrvs: 2,
+		All: true, Count: 1, Min: 2, Flush: broker.SyncFlush, Class: ha.ClassDurable, Lease: broker.LeaseRequired,
+		HeartbeatTimeout: 10 * time.Second, ScanInterval: 5 * time.Second, NotCatchup: 15 * time.Second, CheckSet: 5 * time.Second,
+		LeaseDuration: 10 * time.Second, SlaveTimeout: 3 * time.Second, SegmentBytes: 1 << 20, BatchBytes: 32 << 10,
+		Queues: 4, Clients: 4, Rate: 50, BodyBytes: 256, World: sim.DefaultOptions(),
+	}
+}
+
+// Draw makes a setup from a seed, every field within its range. Drills pin what
+// they are about afterwards.
+func Draw(rnd *prng.Source) Setup {
+	s := StandardSetup()
+	s.Groups = Pick(rnd, 1, 1, 2)
+	s.Replicas = Pick(rnd, 2, 3, 3, 3, 5)
+	s.Controllers = Pick(rnd, 1, 3, 3, 3, 5)
+	s.Namesrvs = Pick(rnd, 1, 2, 2, 3)
+	s.drawPolicy(rnd)
+	s.HeartbeatTimeout = Pick(rnd, 3*time.Second, 5*time.Second, 10*time.Second)
+	s.ScanInterval = Pick(rnd, time.Second, 2*time.Second, 5*time.Second)
+	s.NotCatchup = Pick(rnd, 3*time.Second, 8*time.Second, 15*time.Second)
+	s.CheckSet = Pick(rnd, time.Second, 5*time.Second)
+	s.LeaseDuration = Pick(rnd, 7*time.Second, 10*time.Second)
+	s.SlaveTimeout = Pick(rnd, time.Second, 3*time.Second)
+	s.SegmentBytes = Pick(rnd, int64(64<<10), int64(256<<10), int64(1<<20))
+	s.BatchBytes = Pick(rnd, 4<<10, 32<<10, 256<<10)
+	s.Throttle = Pick(rnd, int64(0), int64(0), int64(256<<10))
+	s.Queues = Pick(rnd, 1, 4, 8)
+	s.Clients = Pick(rnd, 4, 4, 6)
+	s.Rate = Pick(rnd, 20, 50, 100)
+	s.BodyBytes = Pick(rnd, 64, 256, 2048)
+	s.CodecInLoop = rnd.Chance(1, 4)
+	s.Skew = rnd.Chance(1, 2)
+	return s
+}
+
+// DrawHost draws how closely a run looks, how its machines are driven and who serves
+// reads. It draws by itself, so that what else a seed means does not depend on it.
+func (s *Setup) DrawHost(rnd *prng.Source) {
+	s.Linger = rnd.Chance(1, 4)
+	s.CheckAll = rnd.Chance(1, 4)
+	s.WatchAll = rnd.Chance(1, 4)
+	s.Pebble = rnd.Chance(1, 8)
+	s.World.SettleTwice = rnd.Chance(1, 4)
+	s.World.Poison = rnd.Chance(1, 4)
+	if rnd.Chance(1, 8) {
+		s.Daemons = append(s.Daemons, report.Option{Name: "slaveReadEnable", Value: "true"})
+	}
+	if rnd.Chance(1, 3) { // in no run is a write large enough to be synced apart by itself
+		s.Daemons = append(s.Daemons, report.Option{Name: "maxSyncedWriteBytes", Value: "0"})
+	}
+}
+
+func (s *Setup) drawPolicy(rnd *prng.Source) {
+	s.All = rnd.Chance(3, 4)
+	s.Count = Pick(rnd, 1, 2)
+	s.Min = Pick(rnd, 1, 2, 2)
+	s.Flush = Pick(rnd, broker.SyncFlush, broker.SyncFlush, broker.AsyncFlush)
+	s.Class = Pick(rnd, ha.ClassDurable, ha.ClassDurable, ha.ClassReceived)
+	s.Lease = Pick(rnd, broker.LeaseRequired, broker.LeaseOff)
+	s.Clamp()
+}
+
+// Lossy reports whether a power loss can cost a replica what was acknowledged.
+func (s *Setup) Lossy() bool { return s.Class == ha.ClassReceived || s.Flush == broker.AsyncFlush }
+
+// Copies is how many replicas have to be there for a send to succeed.
+func (s *Setup) Copies() int {
+	if s.All {
+		return s.Min
+	}
+	return max(s.Min, s.Count)
+}
+
+// surelyKept is the age, nanoseconds, below which no clock of the run can make a
+// message old enough for retention; 0 when nothing grows old in it.
+func (s *Setup) surelyKept() int64 {
+	switch {
+	case s.Reserved == 0:
+		return 0
+	case s.Skew || s.World.WallOffsetMillis > 0: // wall clocks of two masters are minutes apart
+		return 1
+	}
+	return int64(s.Reserved - time.Second)
+}
+
+// Pick draws one of the values.
+func Pick[T any](rnd *prng.Source, options ...T) T { return options[rnd.Intn(len(options))] }
+
+// UsePending adds so many pending messages a second to the load, with short delays.
+func (s *Setup) UsePending(rate int) {
+	s.PendingRate = rate
+	s.Daemons = append(s.Daemons, report.Option{Name: "transactionTimeOut", Value: "1000"}, report.Option{Name: "transactionCheckInterval", Value: "1000"}, report.Option{Name: "transactionCheckMax", Value: "1000"})
+}

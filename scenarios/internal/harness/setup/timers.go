@@ -1,0 +1,60 @@
+package setup
+
+import (
+	"time"
+
+	"lockstep/node/broker"
+	"lockstep/scenarios/internal/report"
+)
+
+// ElectsEarly reports whether a master whose process exits is replaced at once (P22).
+func (s *Setup) ElectsEarly() bool {
+	return s.All && s.Replicas > 1 && s.Controllers > 0 && s.ControllerOptions(0).EnableEarlyElection
+}
+
+// WaitForLease turns early elections off, for a drill that needs the time between a
+// master's exit and the election.
+func (s *Setup) WaitForLease() {
+	s.Daemons = append(s.Daemons, report.Option{Name: "enableEarlyElection", Value: "false"})
+}
+
+// Silence is how long a master is silent at least before it counts as dead.
+func (s *Setup) Silence() time.Duration {
+	if grace := s.ControllerOptions(0).SessionCloseGrace; grace >= 0 {
+		return min(grace, s.HeartbeatTimeout)
+	}
+	return s.HeartbeatTimeout
+}
+
+// Replaced is how long after its last heartbeat a master is replaced at the latest.
+func (s *Setup) Replaced() time.Duration {
+	due := s.HeartbeatTimeout
+	if s.Lease == broker.LeaseRequired {
+		due = max(due, s.LeaseDuration)
+	}
+	return due + s.ScanInterval
+}
+
+// Patience is how much longer than any drawn setup this one waits before it replaces a
+// master or leaves a slave out: a drill lasts longer by as much.
+func (s *Setup) Patience() time.Duration {
+	return max(0, s.Replaced()-15*time.Second, s.NotCatchup+s.CheckSet-20*time.Second) + s.ClientDelay()
+}
+
+// ClientDelay is how much later than Lockstep's own client the setup's clients may find a new master.
+func (s *Setup) ClientDelay() time.Duration {
+	if !s.Profile.Stock() {
+		return 0
+	}
+	return s.Profile.Options().PollNameServerInterval + s.Profile.PullPause()
+}
+
+// RecoveryBound is how long recovery may take, from the options: time-out, scan, raft
+// elections, the rest of a lease, shrink and join, route and client back-off.
+func (s *Setup) RecoveryBound() int64 {
+	d := 2*s.HeartbeatTimeout + 2*s.ScanInterval + s.LeaseDuration + 2*s.NotCatchup + 2*s.CheckSet + s.SlaveTimeout
+	if s.Throttle > 0 {
+		d += time.Duration(int64(time.Second) * (64 << 20) / s.Throttle / 8)
+	}
+	return int64(d + 60*time.Second)
+}

@@ -1,0 +1,124 @@
+package setup
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"lockstep/scenarios/internal/report"
+	"lockstep/sim"
+)
+
+// Limits of a world. Nodes have names of one letter and a number, and the letters of
+// brokers end before those of controllers.
+const (
+	maxGroups      = 2
+	maxReplicas    = 16
+	maxControllers = 15
+	maxNamesrvs    = 8
+	maxQueues      = 64
+	MinClients     = 4 // fewer cannot show an order
+	maxClients     = 64
+	maxRate        = 10_000 // sends a second
+	// recordRoom is what a record takes beside its body, bytes, at most.
+	recordRoom = 512
+)
+
+// Clamp makes drawn values fit the others; what was set stays as it is, to be refused
+// if it does not fit.
+func (s *Setup) Clamp(set ...report.Option) {
+	drawn := func(name string) bool { return !Given(set, name) }
+	if drawn("minInSyncReplicas") {
+		s.Min = max(1, min(s.Min, s.Replicas))
+	}
+	if drawn("inSyncReplicas") {
+		s.Count = max(1, min(s.Count, s.Replicas))
+	}
+	if drawn("bodyBytes") {
+		s.BodyBytes = max(1, min(s.BodyBytes, s.largestBody()))
+	}
+}
+
+// Given reports whether a setting is on the list.
+func Given(set []report.Option, name string) bool {
+	return slices.ContainsFunc(set, func(o report.Option) bool { return o.Name == name })
+}
+
+// largestBody is the largest body that fits a record of the store.
+func (s *Setup) largestBody() int { return s.StoreOptions(0).MaxRecord - recordRoom }
+
+// Validate reports what no run can be made of: numbers of the world out of range, and
+// options that the broker, its store or the controller refuses, in their own words.
+func (s *Setup) Validate() error {
+	for _, x := range []struct {
+		name          string
+		value, lo, hi int
+	}{
+		{"zones", s.Zones, 0, maxZones},
+		{"groups", s.Groups, 1, maxGroups},
+		{"replicas", s.Replicas, 1, maxReplicas},
+		{"controllers", s.Controllers, s.leastControllers(), maxControllers},
+		{"namesrvs", s.Namesrvs, 1, maxNamesrvs},
+		{"proxies", s.Proxies, 0, maxProxies},
+		{PendingOption, s.PendingRate, 0, 100},
+		{"queues", s.Queues, 1, maxQueues},
+		{"clients", s.Clients, MinClients, maxClients},
+		{"rate", s.Rate, 1, maxRate},
+	} {
+		if x.value < x.lo || x.value > x.hi {
+			return fmt.Errorf("%s %d is not in %d..%d", x.name, x.value, x.lo, x.hi)
+		}
+	}
+	if s.FaultPhase < 0 || s.FaultPhase > MaxFaultPhase {
+		return fmt.Errorf("%s %v is not in 0s..%v", FaultPhaseOption, s.FaultPhase, MaxFaultPhase)
+	}
+	if s.Reserved < 0 {
+		return fmt.Errorf("fileReservedTime %v is negative; 0 means the default", s.Reserved)
+	}
+	store := s.StoreOptions(0)
+	store.Entropy = strings.NewReader("") // each life brings its own
+	if err := s.BrokerOptions(0, BrokerNode(0, 0)).Validate(); err != nil {
+		return err
+	}
+	if err := store.Validate(); err != nil {
+		return err
+	}
+	if most := s.largestBody(); s.BodyBytes < 1 || s.BodyBytes > most {
+		return fmt.Errorf("bodyBytes %d is not in 1..%d, what a record can hold with mappedFileSizeCommitLog %d", s.BodyBytes, most, s.SegmentBytes)
+	}
+	if err := s.validateLoad(); err != nil {
+		return err
+	}
+	if s.Controllers == 0 {
+		return nil
+	}
+	return s.ControllerOptions(0).Validate()
+}
+
+// validateLoad refuses options that a daemon takes, but under which no drill's clients can work.
+func (s *Setup) validateLoad() error {
+	switch o := s.BrokerOptions(0, BrokerNode(0, 0)); {
+	case o.AsyncLearner:
+		return errors.New("asyncLearner=true on every broker leaves none to be master: B6 drills a learner")
+	case o.MaxMessageSize < s.BodyBytes:
+		return fmt.Errorf("maxMessageSize %d refuses the drill's messages of up to %d bytes: raise it, or lower bodyBytes", o.MaxMessageSize, s.BodyBytes)
+	}
+	return nil
+}
+
+// Follow takes the options of a plan as they are: what they contradict is not drawn.
+func (s *Setup) Follow(p *sim.Plan) error {
+	s.World, s.Daemons = sim.DefaultOptions(), nil // a plan names what differs
+	s.Proxies, s.PendingRate = 0, 0
+	for _, x := range p.Settings {
+		if err := s.Apply(x.Name, x.Value); err != nil {
+			return err
+		}
+	}
+	return s.Validate()
+}
+
+const maxProxies = 8
+
+const maxZones = 16

@@ -1,0 +1,94 @@
+package workload
+
+import (
+	"bytes"
+	"math"
+	"time"
+
+	"lockstep/checker"
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/internal/prng"
+	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/cluster"
+	"lockstep/scenarios/internal/harness/load"
+	"lockstep/scenarios/internal/harness/setup"
+)
+
+// Marks of ProbeKeys.
+const (
+	KeyFound  = "message found by key"
+	KeyAbsent = "key known to be absent"
+)
+
+const keyProbePeriod = time.Second
+
+// keyProbe looks up keys that it reads from the brokers' disks.
+type keyProbe struct {
+	run  *cluster.Cluster
+	post *load.Postman
+	rnd  *prng.Source
+	cuts int
+	// cutAt is where each node last truncated its log: a stale index misses what follows.
+	cutAt map[string]ha.LogOffset
+}
+
+// ProbeKeys has the postman query brokers by key until the load stops, and judges the answers.
+func ProbeKeys(r *cluster.Cluster, post *load.Postman) {
+	p := &keyProbe{run: r, post: post, rnd: prng.New(prng.Hash(r.Seed, prng.HashString("keys"))), cutAt: map[string]ha.LogOffset{}}
+	r.Each(event.Truncated, nil, func(e event.Event) { p.cuts, p.cutAt[e.Node] = p.cuts+1, e.Off })
+	r.Each(event.Serving, nil, func(e event.Event) {
+		if off, ok := p.cutAt[e.Node]; ok {
+			p.ask(e.Node, off, 0)
+		}
+	})
+	r.After(keyProbePeriod, p.tick)
+}
+
+func (p *keyProbe) tick() {
+	r := p.run
+	if r.Load.Stopped {
+		return
+	}
+	r.After(keyProbePeriod, p.tick)
+	node := setup.BrokerNode(p.rnd.Intn(r.Setup.Groups), p.rnd.Intn(r.Setup.Replicas))
+	if b := r.BrokerAt(node); b != nil {
+		status := b.Status()
+		if status.Confirm < status.End {
+			p.ask(node, status.Confirm, 0)
+			return
+		}
+		off := ha.LogOffset(p.rnd.Between(0, int64(status.End)))
+		p.ask(node, off-off%ha.LogOffset(r.Setup.SegmentBytes), off)
+	}
+}
+
+// ask looks up the first message at or behind least, reading from the record boundary from.
+// If there is none, it asks for a key that nobody sent.
+func (p *keyProbe) ask(node string, from, least ha.LogOffset) {
+	r := p.run
+	group, id := setup.GroupOf(node), r.IDOf(node)
+	key, at, stored := "never-sent", ha.LogOffset(0), []byte(nil)
+	r.ScanLog(group, id, from, func(rec *checker.Record) {
+		if stored == nil && rec.Log >= least {
+			key, at, stored = rec.Key(), rec.Log, bytes.Clone(r.Truth.Cached(group, id, rec.Log, rec.Size))
+		}
+	})
+	asked, cuts, machine := r.World.Now(), p.cuts, r.BrokerAt(node)
+	query := &wire.QueryMessageRequest{Topic: setup.Topic, Key: key, MaxNum: 32, EndTimestamp: math.MaxInt64, Unique: p.rnd.Chance(1, 2)}
+	addr := setup.Addr(node, setup.BrokerPort)
+	p.post.Post(addr, wire.NewRequest(wire.ReqRelayHello, 0, nil, nil), nil) // so that the query is not forwarded
+	p.post.Post(addr, wire.NewRequest(wire.ReqQueryMessage, 0, query, nil), func(f *wire.Frame) {
+		mark := map[int32]string{wire.CodeSuccess: KeyFound, wire.CodeQueryNotFound: KeyAbsent}[f.Head.Code]
+		if mark == "" || machine == nil || machine != r.BrokerAt(node) || cuts != p.cuts {
+			return
+		}
+		r.Mark(mark)
+		serving, until := r.Judge.Serving(node)
+		l := checker.Lookup{Key: key, Messages: f.Body, Master: serving != 0 || until >= asked, Confirm: machine.Status().Confirm,
+			Stored: stored != nil && bytes.Equal(stored, r.Truth.Cached(group, id, at, len(stored))) && r.Load.Used(key)}
+		if name, text := l.Check(); name != "" {
+			r.Fail("keys", name, "%s %s", node, text)
+		}
+	})
+}

@@ -1,0 +1,428 @@
+package workload
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"lockstep/checker"
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/internal/prng"
+	"lockstep/node"
+	"lockstep/node/broker"
+	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/cluster"
+	"lockstep/scenarios/internal/harness/judge"
+	"lockstep/scenarios/internal/harness/load"
+	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/sim"
+	"lockstep/storage"
+)
+
+const (
+	// PendingTopic receives the delayed and transactional messages, in the first group.
+	PendingTopic = "DrillPending"
+
+	pendingNode  = "x2"
+	pendingGroup = "drill-transactions"
+	retryPrefix  = "%RETRY%"
+	maxSendBacks = 3 // each makes a topic and a group
+	pendingTick  = 100 * time.Millisecond
+	pendingBeat  = 2 * time.Second
+)
+
+// PendingLoad sends delayed, timer, retried and transactional messages. It never repeats a
+// send, so a second copy is the broker's. Faults do not strike its node.
+type PendingLoad struct {
+	run       *cluster.Cluster
+	post      *load.Postman
+	rnd       *prng.Source
+	messages  []*pendingMessage
+	byKey     map[string]*pendingMessage
+	sendBacks int
+	log       pendingLog
+}
+
+type pendingMessage struct {
+	checker.Pending
+	body  []byte // nil for a message that was sent back
+	queue int32
+}
+
+// StartPending starts the workload. It returns nil if the setup has none.
+func StartPending(r *cluster.Cluster) *PendingLoad {
+	if r.Setup.PendingRate == 0 {
+		return nil
+	}
+	l := &PendingLoad{run: r, rnd: prng.New(prng.Hash(r.Seed, prng.HashString(setup.PendingOption))), byKey: map[string]*pendingMessage{}}
+	l.post = load.NewPostman(func() { r.World.Wake(pendingNode) }, l.answerCheck)
+	r.World.Add(sim.NodeSpec{Name: pendingNode, Steady: true, Boot: func(sim.Life) (node.Machine, sim.Doer, error) { return l.post, nil, nil }})
+	l.every(pendingTick, l.readLog)
+	l.every(pendingBeat, l.heartbeat)
+	l.every(time.Second/time.Duration(r.Setup.PendingRate), l.sendOne)
+	return l
+}
+
+func (l *PendingLoad) every(d time.Duration, do func()) {
+	l.run.After(d, func() {
+		do()
+		l.every(d, do)
+	})
+}
+
+func (l *PendingLoad) now() time.Duration { return time.Duration(l.run.World.Now()) }
+
+func (l *PendingLoad) upTo(d time.Duration) time.Duration {
+	return time.Duration(l.rnd.Between(1, d.Milliseconds())) * time.Millisecond
+}
+
+// address is a proxy's, or mostly the master's. Other brokers refuse or forward.
+func (l *PendingLoad) address() string {
+	s, master := l.run.Setup, l.run.One("@master/a")
+	switch {
+	case s.Proxies > 0:
+		return setup.Addr(setup.ProxyNode(l.rnd.Intn(s.Proxies)), setup.ProxyPort+1)
+	case master == "" || l.rnd.Chance(1, 5):
+		return setup.Addr(setup.BrokerNode(0, l.rnd.Intn(s.Replicas)), setup.BrokerPort)
+	}
+	return setup.Addr(master, setup.BrokerPort)
+}
+
+// heartbeat registers the producer, and replaces a connection that does not answer.
+func (l *PendingLoad) heartbeat() {
+	addr, answered := l.address(), false
+	body := wire.MarshalBody(wire.HeartbeatData{ClientID: pendingNode, ProducerDataSet: []wire.ProducerData{{GroupName: pendingGroup}}})
+	l.post.Post(addr, wire.NewRequest(wire.ReqHeartbeat, 0, nil, body), func(*wire.Frame) { answered = true })
+	l.run.After(pendingBeat*3/2, func() {
+		if !answered {
+			l.post.HangUp(addr)
+		}
+	})
+}
+
+// ask calls done if a request succeeds.
+func (l *PendingLoad) ask(addr string, f wire.Frame, done func(*wire.Frame)) {
+	l.post.Post(addr, f, func(f *wire.Frame) {
+		if f.Head.Code == wire.CodeSuccess {
+			done(f)
+		}
+	})
+}
+
+func (l *PendingLoad) add(delay time.Duration, size int) *pendingMessage {
+	n := len(l.messages)
+	m := &pendingMessage{Pending: checker.Pending{Key: "pending-" + strconv.Itoa(n), Sent: l.now(), Delay: delay}, body: bytes.Repeat([]byte{byte(n)}, size)}
+	l.messages, l.byKey[m.Key] = append(l.messages, m), m
+	return m
+}
+
+func (l *PendingLoad) sendOne() {
+	if load := l.run.Load; !load.Ready() || l.run.Healing || load.Idle {
+		return
+	}
+	m := l.add(0, 1+l.rnd.Intn(l.run.Setup.BodyBytes))
+	m.queue = int32(l.rnd.Intn(2))
+	switch kind := l.rnd.Intn(10); {
+	case kind < 4:
+		l.transact(m)
+	case kind < 8:
+		l.sendTimer(m)
+	case kind == 8 && l.sendBacks < maxSendBacks && l.log.lastCopy > 0:
+		l.sendBacks++
+		m.Delay, m.body = l.levelDelay(2), nil
+		h := &wire.SendBackRequest{Offset: int64(l.log.lastCopy), Group: m.Key, DelayLevel: 2}
+		l.ask(l.address(), wire.NewRequest(wire.ReqSendBack, 0, h, nil), func(*wire.Frame) { m.Accepted = true })
+	default:
+		level := l.rnd.Between(1, 2)
+		m.Delay = l.levelDelay(level)
+		l.send(l.address(), m, storage.AppendProperty(nil, "DELAY", strconv.FormatInt(level, 10)), nil)
+	}
+}
+
+func (l *PendingLoad) levelDelay(level int64) time.Duration {
+	return l.run.Setup.BrokerOptions(0, setup.BrokerNode(0, 0)).MessageDelayLevel.Delay(level)
+}
+
+func timerProperty(delay time.Duration) []byte {
+	return storage.AppendProperty(nil, "TIMER_DELAY_MS", strconv.FormatInt(delay.Milliseconds(), 10))
+}
+
+func (l *PendingLoad) send(addr string, m *pendingMessage, properties []byte, then func(*wire.SendMessageResponse)) {
+	h := &wire.SendMessageRequest{ProducerGroup: pendingGroup, Topic: PendingTopic, DefaultTopic: "TBW102", DefaultTopicQueueNums: 2, QueueID: m.queue,
+		Properties: string(storage.AppendProperty(properties, "UNIQ_KEY", m.Key))}
+	l.ask(addr, wire.NewRequest(wire.ReqSendMessage, 0, h, m.body), func(f *wire.Frame) {
+		m.Accepted = true
+		if answer, err := judge.AnswerOf(f); err == nil && then != nil {
+			then(&answer)
+		}
+	})
+}
+
+// Burst sends n timer messages with one delay to the master, and returns their keys in order.
+func (l *PendingLoad) Burst(n, size int, delay time.Duration) (keys []string) {
+	for range n {
+		m := l.add(delay, size)
+		l.send(setup.Addr(l.run.One("@master/a"), setup.BrokerPort), m, timerProperty(delay), nil)
+		keys = append(keys, m.Key)
+	}
+	return keys
+}
+
+// sendTimer sends a timer that may outlast the retention time. Some are recalled, a few too late.
+func (l *PendingLoad) sendTimer(m *pendingMessage) {
+	m.Delay = l.upTo(5*time.Second + min(2*l.run.Setup.Reserved, 25*time.Second))
+	l.send(l.address(), m, timerProperty(m.Delay), func(answer *wire.SendMessageResponse) {
+		recall := wire.NewRequest(wire.ReqRecallMessage, 0, &wire.RecallRequest{Topic: PendingTopic, RecallHandle: answer.RecallHandle}, nil)
+		for range setup.Pick(l.rnd, 0, 0, 0, 1, 2) {
+			l.run.After(l.upTo(m.Delay*5/4), func() {
+				m.Withdrawn = true
+				l.ask(l.address(), recall, func(*wire.Frame) {
+					m.Recalled = true
+					l.run.Mark(Recalled)
+				})
+			})
+		}
+	})
+}
+
+// transact sends a half message, and its decision never, once or twice.
+func (l *PendingLoad) transact(m *pendingMessage) {
+	m.Half, m.Withdrawn = true, l.rnd.Chance(1, 3)
+	var properties []byte
+	if l.rnd.Chance(1, 5) {
+		m.Delay = l.upTo(2 * time.Second)
+		properties = timerProperty(m.Delay)
+	}
+	l.send(l.address(), m, storage.AppendProperty(properties, "TRAN_MSG", "true"), func(answer *wire.SendMessageResponse) {
+		h := wire.EndTransactionRequest{TranStateTableOffset: answer.QueueOffset, CommitLogOffset: int64(judge.LogOf(answer))}
+		for range l.rnd.Intn(3) {
+			l.run.After(l.upTo(1500*time.Millisecond), func() { l.decide(l.address(), m, h) })
+		}
+	})
+}
+
+func (l *PendingLoad) decide(addr string, m *pendingMessage, h wire.EndTransactionRequest) {
+	h.ProducerGroup, h.MsgID, h.CommitOrRollback = pendingGroup, m.Key, wire.TransactionCommit
+	if m.Withdrawn {
+		h.CommitOrRollback = wire.TransactionRollback
+	} else if m.Committed == 0 {
+		m.Committed = l.now()
+	}
+	f := wire.NewRequest(wire.ReqEndTransaction, 0, &h, nil)
+	f.Head.Flag = wire.FlagOneway
+	l.post.Post(addr, f, nil)
+}
+
+// answerCheck answers most check-backs.
+func (l *PendingLoad) answerCheck(addr string, f *wire.Frame) {
+	var h wire.CheckTransactionRequest
+	if f.Head.Code != wire.ReqCheckTransaction || f.Header(&h) != nil || l.byKey[h.MsgID] == nil || l.rnd.Chance(1, 4) {
+		return
+	}
+	l.run.Mark(CheckedBack)
+	l.decide(addr, l.byKey[h.MsgID], wire.EndTransactionRequest{TranStateTableOffset: h.TranStateTableOffset, CommitLogOffset: h.CommitLogOffset, FromTransactionCheck: true})
+}
+
+// Marks of pending messages.
+const (
+	Recalled      = "timer recalled"
+	CheckedBack   = "transaction checked back"
+	Moved         = "pending message outlived its segment"
+	TornRelease   = "torn release restored" // set by the broker
+	PendingJudged = "all pending messages accounted for"
+)
+
+// pendingLog is what the judge has read in the masters' confirmed logs. It reads along,
+// because retention deletes the evidence.
+type pendingLog struct {
+	master   *broker.Broker
+	epoch    ha.MasterEpoch
+	next     ha.LogOffset
+	records  []pendingRecord
+	lastCopy ha.LogOffset
+	gap      bool // a part expired before it was read intact
+	awaited  bool // the healed group was otherwise quiet
+}
+
+type pendingRecord struct {
+	message         *pendingMessage
+	at              ha.LogOffset
+	queued, changed bool
+}
+
+func (l *PendingLoad) struck(kinds ...sim.FaultKind) bool {
+	return slices.ContainsFunc(l.run.Judge.Struck, func(s judge.Struck) bool { return slices.Contains(kinds, s.Fault.Kind) })
+}
+
+// readLog reads what the master has confirmed since the last call. A new master's log
+// replaces what was read before.
+func (l *PendingLoad) readLog() {
+	r, g, group, name := l.run, &l.log, setup.GroupName(0), l.run.One("@master/a")
+	b := r.BrokerAt(name)
+	if serving, _ := r.Judge.Serving(name); b == nil || serving == 0 {
+		return
+	}
+	id, status := r.Truth.ID(name), b.Status()
+	first := r.Truth.MinOffset(group, id)
+	g.gap = g.gap || g.next < first || first > 0 && l.struck(sim.DiskRot)
+	if b != g.master || status.Epoch != g.epoch || g.next < first {
+		g.master, g.epoch, g.next = b, status.Epoch, first
+		g.records = slices.DeleteFunc(g.records, func(x pendingRecord) bool { return x.at >= first })
+	}
+	if g.next >= status.Confirm {
+		return
+	}
+	r.Truth.Scan(group, id, g.next, func(rec *checker.Record) {
+		if end := rec.Log + ha.LogOffset(rec.Size); end <= status.Confirm {
+			g.next = end
+			l.see(rec, id)
+		}
+	})
+}
+
+func (l *PendingLoad) see(rec *checker.Record, holder ha.BrokerID) {
+	topic := string(rec.Property("REAL_TOPIC"))
+	key, retried := strings.CutPrefix(topic, retryPrefix)
+	if group, ok := strings.CutPrefix(string(rec.Topic), retryPrefix); ok {
+		key, retried = group, true
+	} else if !retried {
+		key = string(rec.Property("UNIQ_KEY"))
+	}
+	m := l.byKey[key]
+	if m == nil || !intact(l.run.Truth.Cached(setup.GroupName(0), holder, rec.Log, rec.Size), rec.Log) {
+		return
+	}
+	x := pendingRecord{message: m, at: rec.Log, queued: string(rec.Topic) == PendingTopic || string(rec.Topic) == retryPrefix+key}
+	if x.queued && m.Visible == 0 {
+		m.Visible = l.now()
+	}
+	if x.queued && !retried {
+		x.changed, l.log.lastCopy = rec.Queue != m.queue || !bytes.Equal(rec.Body, m.body), rec.Log
+	}
+	l.log.records = append(l.log.records, x)
+}
+
+// intact reports whether a record has not rotted. Brokers serve no other.
+func intact(raw []byte, at ha.LogOffset) bool {
+	r, reason := storage.DecodeRecord(raw)
+	return reason == "" && r.Verify(at, storage.PropCRCRequired) == ""
+}
+
+// Delivered lists the keys in the order in which they entered their queues.
+func (l *PendingLoad) Delivered() (keys []string) {
+	for _, x := range l.log.records {
+		if x.queued {
+			keys = append(keys, x.message.Key)
+		}
+	}
+	return keys
+}
+
+// Lateness is the longest time by which a delayed message was overdue.
+func (l *PendingLoad) Lateness() (worst time.Duration) {
+	for _, m := range l.messages {
+		if !m.Half {
+			worst = max(worst, m.Visible-m.Sent-m.Delay)
+		}
+	}
+	return worst
+}
+
+// Unsettled says what the master of an otherwise quiet group still holds back, or "".
+func (l *PendingLoad) Unsettled(master *broker.Broker) string {
+	l.log.awaited = true
+	return heldBack(master)
+}
+
+// Drain waits for the pending messages while the plain load goes on, whose queues could
+// otherwise expire entirely. It reports whether the world found nothing.
+func (l *PendingLoad) Drain() bool {
+	r := l.run
+	for limit := r.World.Now() + r.Setup.RecoveryBound(); r.World.Now() < limit && r.DownForGood(0) == ""; {
+		if b := r.BrokerAt(r.One("@master/a")); b != nil && heldBack(b) == "" {
+			break
+		}
+		if !r.World.Run(r.World.Now() + int64(time.Second)) {
+			return false
+		}
+	}
+	return true
+}
+
+func heldBack(master *broker.Broker) (why string) {
+	master.Gauges(func(name string, value float64) {
+		if (name == "broker_timers_pending" || name == "broker_transactions_open") && int64(value) > 0 {
+			why = fmt.Sprintf("%s is %v", name, value)
+		}
+	})
+	return why
+}
+
+// leastDelay is the true time that a message must have waited. A fast clock shortens it.
+// With timerCountDowntime, so does a wrong wall clock when a restarted broker becomes master.
+func (l *PendingLoad) leastDelay(m *pendingMessage, restartedMasters []time.Duration) time.Duration {
+	if slices.ContainsFunc(restartedMasters, func(at time.Duration) bool { return m.Sent <= at && at <= m.Visible }) {
+		return 0
+	}
+	ppm := int64(l.run.Hardware.DriftPPM)
+	for _, s := range l.run.Judge.Struck {
+		if s.Fault.Kind == sim.ClockDrift {
+			ppm += max(s.Fault.Arg, 0)
+		}
+	}
+	return m.Delay - m.Delay/1_000_000*time.Duration(ppm)
+}
+
+// wrongDowntimes lists when a broker began to serve that may have misjudged its downtime.
+func (l *PendingLoad) wrongDowntimes() (out []time.Duration) {
+	r, world := l.run, l.run.Hardware
+	agree := world.WallOffsetMillis == 0 && world.DriftPPM == 0 && !l.struck(sim.WallStep, sim.ClockDrift, sim.ClockFreeze)
+	if agree || !r.Setup.BrokerOptions(0, setup.BrokerNode(0, 0)).TimerCountDowntime {
+		return nil
+	}
+	restarted := map[string]bool{}
+	for i := range r.Judge.Events {
+		switch e := &r.Judge.Events[i]; {
+		case e.Kind == event.Started:
+			restarted[e.Node] = e.Off > 0
+		case e.Kind == event.Serving && restarted[e.Node] && e.Group == setup.GroupName(0):
+			out = append(out, time.Duration(e.At))
+		}
+	}
+	return out
+}
+
+// Judge checks the pending messages at the end of the run.
+func (l *PendingLoad) Judge() []checker.Finding {
+	r := l.run
+	l.readLog()
+	for _, x := range l.log.records {
+		switch m := x.message; {
+		case x.queued:
+			m.Copies, m.Changed = m.Copies+1, m.Changed || x.changed
+		case m.Stored && !m.Half && r.Setup.Reserved > 0:
+			r.Mark(Moved)
+		default:
+			m.Stored = true
+		}
+	}
+	durable, restarts := promisesOffsets(r, setup.GroupName(0)) && r.Judge.Marks[judge.ElectedUncleanly] == 0, l.wrongDowntimes()
+	var history []*checker.Pending
+	for _, m := range l.messages {
+		p := m.Pending
+		p.Accepted, p.Recalled, p.Delay, p.Resends = p.Accepted && durable, p.Recalled && durable, l.leastDelay(m, restarts), r.Judge.Resent[m.Key]
+		if m.body == nil {
+			p.Resends = r.Judge.Resent[""] // code 36 has no key
+		}
+		history = append(history, &p)
+	}
+	complete := l.log.awaited && !l.log.gap && len(r.World.Findings()) == 0 && r.DownForGood(0) == ""
+	if complete && l.log.lastCopy > 0 {
+		r.Mark(PendingJudged)
+	}
+	return checker.CheckPending(history, complete)
+}

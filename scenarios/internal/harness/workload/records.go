@@ -1,0 +1,26 @@
+package workload
+
+import (
+	"time"
+
+	"lockstep/internal/event"
+	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/cluster"
+	"lockstep/scenarios/internal/harness/load"
+	"lockstep/scenarios/internal/harness/setup"
+)
+
+// ProbeRecords has the postman read a group's record from every controller just after each
+// commit. Brokers ask only one controller, and rarely, so porcupine would not see a deposed
+// leader's stale answer in their reads.
+func ProbeRecords(r *cluster.Cluster, post *load.Postman) {
+	probe := func(e event.Event) {
+		r.After(time.Microsecond, func() { // a read at the instant of the commit could be ordered before it
+			for _, addr := range r.Setup.ControllerAddrs() {
+				post.Post(addr, wire.NewRequest(wire.ReqGetReplicaInfo, 0, &wire.ReplicaInfoRequest{BrokerName: e.Group, ClusterName: setup.ClusterName}, nil), nil)
+			}
+		})
+	}
+	r.EachCommit(event.Elected, probe)
+	r.EachCommit(event.SetAltered, probe)
+}

@@ -1,0 +1,107 @@
+package report
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"lockstep/checker"
+)
+
+// Phases are when a run's trouble began and ended, in the time of its operations; 0 is
+// never.
+type Phases struct{ Fault, Back int64 }
+
+// Measure fills in what clients saw, from their history and what became of their sends
+// alone, so that every host measures alike: latencies, availability, and the reconciliation
+// by key as shares of what was sent. The counts of sends must be in the report.
+func (r *Report) Measure(ops []checker.Op, sends []checker.Sent, p Phases) {
+	acked, read := map[string][]int64{}, map[string][]int64{} // by group
+	for i := range ops {
+		op := &ops[i]
+		group, _, _ := strings.Cut(op.Queue, "/")
+		switch {
+		case op.Kind != checker.Send:
+			read[group] = append(read[group], op.Return)
+		case op.Status == checker.Done:
+			acked[group] = append(acked[group], op.Return)
+		}
+	}
+	var send, consume [3][]int64
+	r.Stored = 0
+	for _, s := range sends {
+		phase := p.of(s.Op.Invoke)
+		if s.Op.Status == checker.Done {
+			send[phase] = append(send[phase], s.Op.Return-s.Op.Invoke)
+		}
+		if s.Read != checker.Open {
+			consume[phase] = append(consume[phase], max(s.Read-s.Op.Invoke, 0))
+		}
+		if s.Copies > 0 {
+			r.Stored++
+		}
+	}
+	r.SendMillis, r.ConsumeMillis = latencies(send), latencies(consume)
+	r.WriteGapMillis, r.ConsumeGapMillis = longestGap(acked)/1e6, longestGap(read)/1e6
+	r.Rates = r.rates()
+}
+
+// of is the phase of an instant: before the fault, until all was back, and after.
+func (p Phases) of(at int64) int {
+	switch {
+	case p.Fault == 0 || at < p.Fault:
+		return 0
+	case p.Back == 0 || at < p.Back:
+		return 1
+	}
+	return 2
+}
+
+func latencies(nanos [3][]int64) Latencies {
+	return Latencies{Before: percentiles(nanos[0]), During: percentiles(nanos[1]), After: percentiles(nanos[2])}
+}
+
+func percentiles(nanos []int64) Percentiles {
+	return Percentiles{P50: float64(checker.Percentile(nanos, 50)/1e3) / 1e3, P99: float64(checker.Percentile(nanos, 99)/1e3) / 1e3}
+}
+
+// longestGap is the longest time between two neighbours in one group.
+func longestGap(groups map[string][]int64) (gap int64) {
+	for _, at := range groups { // tidy:unordered a maximum
+		slices.Sort(at)
+		for i := 1; i < len(at); i++ {
+			gap = max(gap, at[i]-at[i-1])
+		}
+	}
+	return gap
+}
+
+func (r *Report) rates() Rates {
+	share := func(n int) float64 {
+		if r.Sent == 0 {
+			return 0
+		}
+		return math.Round(1e6*float64(n)/float64(r.Sent)) / 1e6
+	}
+	return Rates{Stored: share(r.Stored), Unknown: share(r.Unknown), Refused: share(r.Refused), Lost: share(r.Lost), Duplicates: share(r.Duplicates)}
+}
+
+// Answer puts the four questions of chapter 13.18 into words: where acknowledgements
+// reach and who could lead are the caller's to say, the rest is in the report.
+func (r *Report) Answer(ackReached, couldLead string) {
+	var stages []string
+	for _, st := range checker.Stages {
+		if ms, ok := r.RTOMillis[string(st)]; ok {
+			stages = append(stages, fmt.Sprintf("%s T+%.1fs", st, float64(ms)/1e3))
+		}
+	}
+	cut := "no data was cut"
+	if r.TruncatedBytes > 0 {
+		cut = fmt.Sprintf("%d unproven bytes were cut; %d acknowledged messages lost, %d of them allowed", r.TruncatedBytes, r.Lost, r.LossAllowed)
+	}
+	r.Answers = FourAnswers{AckReached: ackReached, CouldLead: couldLead, WasCut: cut, TimeItems: strings.Join(stages, ", ")}
+}
+
+// Seconds converts nanoseconds, to the millisecond.
+func Seconds(nanos int64) float64 { return float64(nanos/1e6) / 1e3 }
