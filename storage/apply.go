@@ -6,32 +6,39 @@ import (
 
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
+	"lockstep/storage/internal/checkpoint"
+	"lockstep/storage/internal/commitlog"
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/identity"
+	"lockstep/storage/internal/record"
+	"lockstep/storage/internal/sidefile"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
 // act makes true what was judged. Everything in it can be interrupted and done
 // again by the next start.
 func (r *recovery) act(s *Store) error {
-	if err := markMode(r.fsys, r.o); err != nil {
+	if err := identity.MarkMode(r.fsys, r.o.owner()); err != nil {
 		return err
 	}
 	if err := r.takeOver(); err != nil {
 		return err
 	}
 	// The mark is consumed before the first write, or it would vouch for that too.
-	if err := removeDurably(r.fsys, nameClean); err != nil {
+	if err := storefs.RemoveDurably(r.fsys, storefs.NameClean); err != nil {
 		return err
 	}
 	if !r.owned {
 		from := ha.LogOffset(-1)
 		if r.o.RequirePropCRC {
-			from = logOff(r.tail.end)
+			from = storefs.LogOff(r.tail.End)
 		}
 		var err error
 		if r.owner, err = r.writeOwner(from); err != nil {
 			return err
 		}
-		r.reader.crcFrom.Store(int64(from))
+		r.reader.CRCFrom.Store(int64(from))
 	}
 	if err := r.openFloor(s); err != nil {
 		return err
@@ -57,16 +64,16 @@ func (r *recovery) act(s *Store) error {
 // another broker wrote them. It comes before the marks go that tell so.
 func (r *recovery) takeOver() error {
 	if r.visited() {
-		r.owner.crcFrom = logOff(r.tail.end)
-		if err := saveStoreFile(r.fsys, r.owner, r.o); err != nil {
+		r.owner.CRCFrom = storefs.LogOff(r.tail.End)
+		if err := identity.SaveStoreFile(r.fsys, r.owner, r.o.owner()); err != nil {
 			return err
 		}
-		if err := r.log.eachFile(0, vfs.File.Sync); err != nil { // nobody knows what another broker has synced
+		if err := r.log.EachFile(0, vfs.File.Sync); err != nil { // nobody knows what another broker has synced
 			return err
 		}
 	}
-	r.reader.crcFrom.Store(int64(r.owner.crcFrom))
-	r.reader.others = 0
+	r.reader.CRCFrom.Store(int64(r.owner.CRCFrom))
+	r.reader.Others = 0
 	return nil
 }
 
@@ -74,15 +81,15 @@ func (r *recovery) takeOver() error {
 // found while queues were rebuilt. Nothing is cut, neither log nor queue.
 func (r *recovery) endAt(s *Store, damage *DamageError) error {
 	at := int64(damage.Log)
-	r.tail = tail{end: at, last: at, start: -1, later: -1, reason: damage.Reason, damage: damage}
+	r.tail = commitlog.Tail{End: at, Last: at, Start: -1, Later: -1, Reason: damage.Reason, Damage: damage}
 	if r.broken == "" {
 		r.broken = fmt.Sprintf("damaged log at %d: %s", at, damage.Reason)
 	}
 	s.readOnly = fmt.Errorf("%w: %w", ErrReadOnly, damage)
-	r.log.end, r.log.durable = at, at
+	r.log.EndAt(at)
 	r.dispatched, r.listed = at, false
-	for _, q := range r.queues.snapshot() {
-		if err := q.settle(r.trust(q), false); err != nil {
+	for _, q := range r.queues.Snapshot() {
+		if err := q.Settle(r.trust(q), false); err != nil {
 			return err
 		}
 	}
@@ -91,16 +98,16 @@ func (r *recovery) endAt(s *Store, damage *DamageError) error {
 
 // openFloor opens the floor file. A new one says what recovery starts from.
 func (r *recovery) openFloor(s *Store) (err error) {
-	if r.floorState == floorDamaged {
+	if r.floorState == checkpoint.FloorDamaged {
 		// Both slots are unreadable. The broken claim goes to disk first.
 		if err := r.saveClaim(); err != nil {
 			return err
 		}
-		if err := removeDurably(r.fsys, nameFloor); err != nil {
+		if err := storefs.RemoveDurably(r.fsys, storefs.NameFloor); err != nil {
 			return err
 		}
 	}
-	s.floor, err = openFloor(r.fsys, r.floor)
+	s.floor, err = checkpoint.OpenFloor(r.fsys, r.floor)
 	return err
 }
 
@@ -108,71 +115,65 @@ func (r *recovery) openFloor(s *Store) (err error) {
 // alone in a damaged store, which then takes no writes.
 func (r *recovery) settleLog(s *Store) error {
 	t := r.tail
-	if t.damage != nil {
-		s.readOnly = fmt.Errorf("%w: %w", ErrReadOnly, t.damage)
+	if t.Damage != nil {
+		s.readOnly = fmt.Errorf("%w: %w", ErrReadOnly, t.Damage)
 	}
-	cutting := t.damage == nil && t.last > t.end
+	cutting := t.Damage == nil && t.Last > t.End
 	if cutting {
 		// The claim first: after the cut nothing would show what is missing.
 		if err := errors.Join(r.saveClaim(), r.salvage()); err != nil {
 			return err
 		}
-		c := cutter{fsys: r.fsys, log: r.log, queues: newQueueSet(r.fsys, r.o), lower: s.lowerMarks}
-		if err := c.cut(t.end); err != nil {
+		c := cutter{fsys: r.fsys, log: r.log, queues: consumequeue.NewSet(r.fsys, r.o.QueueUnits, r.o.OpenFiles), lower: s.lowerMarks}
+		if err := c.cut(t.End); err != nil {
 			return err
 		}
 	}
-	r.log.end, r.log.durable = t.end, t.end
-	if len(r.log.segs) == 0 {
-		r.log.min, r.log.end, r.log.durable = 0, 0, 0
-	}
-	r.dispatched = min(r.dispatched, t.end)
-	r.from = min(r.from, t.end)
+	r.log.EndAt(t.End)
+	r.dispatched = min(r.dispatched, t.End)
+	r.from = min(r.from, t.End)
 	return r.lowerList(cutting)
 }
 
 // lowerList brings the list down to a log that ends below it: cut, or without
 // the zeros that a crash left of its tail. A damaged store is left as it is.
 func (r *recovery) lowerList(cut bool) (err error) {
-	end := logOff(r.tail.end)
+	end := storefs.LogOff(r.tail.End)
 	switch {
-	case !r.listed || !cut && r.list.dispatched <= end:
+	case !r.listed || !cut && r.list.Dispatched <= end:
 		return nil
-	case r.tail.damage != nil:
-		r.list, r.listed = r.list.lowered(r.queues, end)
+	case r.tail.Damage != nil:
+		r.list, r.listed = r.list.Lowered(r.queues, end)
 		return nil
 	}
-	if err = lowerQueueList(r.fsys, r.queues, end); err == nil {
-		r.list, r.listed, err = readQueueList(r.fsys)
+	if err = consumequeue.LowerList(r.fsys, r.queues, end); err == nil {
+		r.list, r.listed, err = consumequeue.ReadList(r.fsys)
 	}
 	return err
 }
 
 // nameSalvaged holds what the last doubtful cut removed: a text line with the log
 // offset, then the bytes.
-const nameSalvaged = dirLockstep + "/salvaged"
-
-// maxSalvage bounds it, in bytes.
-const maxSalvage = 64 << 20
+const nameSalvaged = storefs.DirLockstep + "/salvaged"
 
 // salvage keeps the bytes of a doubtful cut aside: if everything else fails, an
 // operator may still find acknowledged records in them.
 func (r *recovery) salvage() error {
 	t := r.tail
-	if r.foreign || !t.doubtful() {
+	if r.foreign || !t.Doubtful() {
 		return nil
 	}
-	b := fmt.Appendf(nil, "lockstep salvaged v1 offset=%d reason=%s\n", t.end, t.reason)
-	for off := t.end; off < t.last; {
-		n := min(t.last, off-off%r.log.size+r.log.size) - off
+	b := fmt.Appendf(nil, "lockstep salvaged v1 offset=%d reason=%s\n", t.End, t.Reason)
+	for off := t.End; off < t.Last; {
+		n := min(t.Last, off-off%r.log.SegmentSize()+r.log.SegmentSize()) - off
 		b = append(b, make([]byte, n)...)
-		if err := r.reader.fill(b[int64(len(b))-n:], off); err != nil {
+		if err := r.reader.Fill(b[int64(len(b))-n:], off); err != nil {
 			return err
 		}
 		off += n
 	}
 	if err := vfs.WriteAtomic(r.fsys, nameSalvaged, b); err != nil {
-		return fmt.Errorf("write %s: %w", nameSalvaged, mapDisk(err))
+		return fmt.Errorf("write %s: %w", nameSalvaged, storefs.MapDisk(err))
 	}
 	return nil
 }
@@ -181,9 +182,9 @@ func (r *recovery) saveClaim() error {
 	if r.broken == "" {
 		return nil
 	}
-	blob := encodeSide("claim", field("reason", r.broken))
+	blob := sidefile.Encode("claim", sidefile.Field("reason", r.broken))
 	if err := vfs.WriteAtomic(r.fsys, NameBrokenClaim, blob); err != nil {
-		return fmt.Errorf("write %s: %w", NameBrokenClaim, mapDisk(err))
+		return fmt.Errorf("write %s: %w", NameBrokenClaim, storefs.MapDisk(err))
 	}
 	return nil
 }
@@ -191,15 +192,15 @@ func (r *recovery) saveClaim() error {
 // settleQueues finds the queues' ends and decides whether one of them misses
 // units that it had.
 func (r *recovery) settleQueues() error {
-	r.ends = make(map[queueKey]int64, len(r.list.queues))
-	for _, l := range r.list.queues {
-		r.ends[queueKey{l.Topic, l.Queue}] = l.Max
+	r.ends = make(map[consumequeue.Key]int64, len(r.list.Queues))
+	for _, l := range r.list.Queues {
+		r.ends[consumequeue.Key{Topic: l.Topic, ID: l.Queue}] = l.Max
 	}
-	if err := r.queues.settleAll(r.trust, !r.clean && r.tail.damage == nil); err != nil {
+	if err := r.queues.SettleAll(r.trust, !r.clean && r.tail.Damage == nil); err != nil {
 		return err
 	}
-	if len(r.queues.snapshot()) == 0 {
-		r.redo = r.dispatched > r.log.min
+	if len(r.queues.Snapshot()) == 0 {
+		r.redo = r.dispatched > r.log.MinOffset()
 	}
 	if !r.listed {
 		// After a crash of ours nothing tells a queue that is short. Another broker never
@@ -207,16 +208,20 @@ func (r *recovery) settleQueues() error {
 		r.redo = r.redo || !r.clean && !r.foreign
 		return nil
 	}
-	for _, want := range r.list.queues {
-		q := r.queues.lookup(want.Topic, want.Queue)
+	for _, want := range r.list.Queues {
+		q := r.queues.Lookup(want.Topic, want.Queue)
+		var lo, hi int64
+		if q != nil {
+			lo, hi = q.Bounds()
+		}
 		switch {
 		case want.Min == want.Max:
-		case q == nil || q.max < want.Max:
+		case q == nil || hi < want.Max:
 			r.redo = true
-		case q.min > want.Min && logOff(r.log.min) == r.list.logMin:
+		case lo > want.Min && storefs.LogOff(r.log.MinOffset()) == r.list.LogMin:
 			// Its beginning is gone, and not because the log's is: start it anew.
 			r.redo = true
-			if err := q.restart(); err != nil {
+			if err := q.Restart(); err != nil {
 				return err
 			}
 		}
@@ -225,14 +230,14 @@ func (r *recovery) settleQueues() error {
 }
 
 // trust is what may be believed of a queue.
-func (r *recovery) trust(q *queue) trust {
-	t := trust{dispatched: r.dispatched, logMin: r.log.min, end: maxQueueOffset}
+func (r *recovery) trust(q *consumequeue.Queue) consumequeue.Trust {
+	t := consumequeue.Trust{Dispatched: r.dispatched, LogMin: r.log.MinOffset(), End: consumequeue.MaxOffset}
 	// A list that ends in front of the log says nothing of expired records.
-	if r.listed && int64(r.list.dispatched) >= r.log.min {
-		t.end = r.ends[queueKey{q.topic, q.id}]
+	if r.listed && int64(r.list.Dispatched) >= r.log.MinOffset() {
+		t.End = r.ends[consumequeue.Key{Topic: q.Topic, ID: q.ID}]
 	}
 	if !r.clean {
-		t.proves = func(off int64, u unit) bool { return r.proves(q, off, u) }
+		t.Proves = func(off int64, u consumequeue.Unit) bool { return r.proves(q, off, u) }
 	}
 	return t
 }
@@ -240,36 +245,36 @@ func (r *recovery) trust(q *queue) trust {
 // proves reports whether a queue unit points to its own record, and this to the
 // synced part of the queue. One whose record has expired can no longer be asked;
 // settle has not looked behind what is listed, and it serves none of them.
-func (r *recovery) proves(q *queue, off int64, u unit) bool {
-	if !u.message() || u.log >= r.dispatched {
+func (r *recovery) proves(q *consumequeue.Queue, off int64, u consumequeue.Unit) bool {
+	if !u.Message() || u.Log >= r.dispatched {
 		return false
 	}
-	if u.log < r.log.min {
-		return u.log >= 0
+	if u.Log < r.log.MinOffset() {
+		return u.Log >= 0
 	}
-	rec, err := r.reader.record(u.log, int(u.size), &logWindow{})
-	return err == nil && rec.QueueOffset == off && rec.QueueID == q.id && string(rec.Topic) == q.topic
+	rec, err := r.reader.Record(u.Log, int(u.Size), &commitlog.Window{})
+	return err == nil && rec.QueueOffset == off && rec.QueueID == q.ID && string(rec.Topic) == q.Topic
 }
 
 // replay reads the verified log once more: bytes above the floor are written
 // again, so that the sync that follows covers what only a cache may have held
 // (rule P5a), and records are dispatched to the queues that lack them.
 func (r *recovery) replay() error {
-	from, floor := min(r.from, r.tail.end), int64(r.floor.floor)
+	from, floor := min(r.from, r.tail.End), int64(r.floor.Durable)
 	if r.redo {
-		from, r.dispatched = r.log.min, r.log.min
+		from, r.dispatched = r.log.MinOffset(), r.log.MinOffset()
 	}
-	rewrite := !r.clean && r.tail.damage == nil
-	s := logScanner{reader: r.reader, off: from, stop: r.tail.end, chunk: chunkBytes(r.log.size)}
+	rewrite := !r.clean && r.tail.Damage == nil
+	s := r.reader.Scanner(from, r.tail.End, commitlog.ChunkBytes(r.log.SegmentSize()))
 	var batch []QueueEntry
 	for {
-		f, at, done, err := s.next()
+		f, at, done, err := s.Next()
 		if err != nil { // the device cannot read what it could a moment ago, or what lies below
-			f = corrupt(err.Error())
+			f = record.Corrupt(err.Error())
 		}
 		bad := !done && f.Kind != FoundRecord && f.Kind != FoundBlank
 		if len(batch) > 0 && (done || bad || len(batch) >= 8192) {
-			if err := r.queues.append(batch, logOff(r.tail.end)); err != nil {
+			if err := r.queues.Append(batch, storefs.LogOff(r.tail.End)); err != nil {
 				return err
 			}
 			batch = batch[:0]
@@ -300,7 +305,7 @@ func (r *recovery) changed(at int64, f Found) error {
 	if f.Kind == FoundUnwritten {
 		reason = "zeros where a record was written"
 	}
-	return r.log.damageAt(at, reason)
+	return r.log.DamageAt(at, reason)
 }
 
 // rewrite puts a record, or a blank's header, where it is.
@@ -310,47 +315,42 @@ func (r *recovery) rewrite(f Found, at int64) error {
 		b = make([]byte, f.Size)
 		Blank(b)
 	}
-	if len(r.log.open) > r.log.maxOpen { // unsynced segments cannot be closed
-		if err := errors.Join(r.log.sync(), r.log.trim(0)); err != nil {
-			return err
-		}
-	}
-	return r.log.writeIn(at, b)
+	return r.log.Rewrite(at, b)
 }
 
 // seal makes the outcome durable and starts the new life. Queues are synced only
 // when the next recovery would otherwise have too much to dispatch again.
 func (r *recovery) seal(s *Store) error {
-	r.queues.filed, r.queues.start = r.log.end, r.tail.start
+	r.queues.SetFiled(r.log.EndOffset(), r.tail.Start)
 	if r.foreign { // nobody knows what another broker has synced
-		if err := r.log.eachFile(0, vfs.File.Sync); err != nil {
+		if err := r.log.EachFile(0, vfs.File.Sync); err != nil {
 			return err
 		}
 	}
-	if err := r.log.sync(); err != nil {
+	if err := r.log.Sync(); err != nil {
 		return err
 	}
 	if err := r.saveClaim(); err != nil {
 		return err
 	}
-	if r.tail.damage == nil {
-		end := logOff(r.log.end)
-		confirm := max(min(r.confirm(), end), logOff(r.log.min))
-		m := floorMark{floor: end, confirm: confirm, dispatched: logOff(r.dispatched), anchor: min(r.floor.anchor, logOff(r.dispatched)), begin: r.floor.begin}
-		syncQueues := r.redo || !r.listed || r.log.end-r.dispatched >= r.o.QueueSync
+	if r.tail.Damage == nil {
+		end := storefs.LogOff(r.log.EndOffset())
+		confirm := max(min(r.confirm(), end), storefs.LogOff(r.log.MinOffset()))
+		m := checkpoint.Floor{Durable: end, Confirm: confirm, Dispatched: storefs.LogOff(r.dispatched), Anchor: min(r.floor.Anchor, storefs.LogOff(r.dispatched)), Begin: r.floor.Begin}
+		syncQueues := r.redo || !r.listed || r.log.EndOffset()-r.dispatched >= r.o.QueueSync
 		if syncQueues {
-			m.dispatched, m.anchor = end, s.anchor(end)
+			m.Dispatched, m.Anchor = end, s.anchor(end)
 		}
-		if err := s.saveFloor(m, r.native.physicMillis, syncQueues); err != nil {
+		if err := s.saveFloor(m, r.native.PhysicMillis, syncQueues); err != nil {
 			return err
 		}
 	}
 	// The flag of received acknowledgements has become a broken claim, or a clean
 	// stop has made good on it; either way this life starts without it.
-	if err := removeDurably(r.fsys, NameReceivedAcks); err != nil {
+	if err := storefs.RemoveDurably(r.fsys, NameReceivedAcks); err != nil {
 		return err
 	}
-	boot, nonce, err := nextBoot(r.fsys, r.o.Entropy, r.owner.id, r.last)
+	boot, nonce, err := identity.NextBoot(r.fsys, r.o.Entropy, r.owner.ID, r.last)
 	if err != nil {
 		return err
 	}
@@ -360,17 +360,17 @@ func (r *recovery) seal(s *Store) error {
 	s.owner = r.owner
 	s.identity = Identity{
 		Cluster: r.o.Cluster, Group: r.o.Group, Broker: r.broker,
-		Store: r.owner.id, Boot: boot, Nonce: nonce,
+		Store: r.owner.ID, Boot: boot, Nonce: nonce,
 	}
-	invariant.That(r.log.min <= r.log.end, "log [%d, %d)", r.log.min, r.log.end)
+	invariant.That(r.log.MinOffset() <= r.log.EndOffset(), "log [%d, %d)", r.log.MinOffset(), r.log.EndOffset())
 	return nil
 }
 
 // confirm is the persisted confirm offset: ours, or the native one of a store
 // that only a Java broker has used.
 func (r *recovery) confirm() ha.LogOffset {
-	if r.floorState == floorGood {
-		return r.floor.confirm
+	if r.floorState == checkpoint.FloorGood {
+		return r.floor.Confirm
 	}
-	return max(r.native.confirm, 0)
+	return max(r.native.Confirm, 0)
 }

@@ -5,6 +5,9 @@ import (
 	"strconv"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/checkpoint"
+	"lockstep/storage/internal/sidefile"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -22,28 +25,28 @@ type cleanMark struct {
 }
 
 func (m cleanMark) encode() []byte {
-	return encodeSide("clean", field("store", string(m.store)), fieldInt("boot", int64(m.boot)), fieldInt("end", int64(m.end)))
+	return sidefile.Encode("clean", sidefile.Field("store", string(m.store)), sidefile.FieldInt("boot", int64(m.boot)), sidefile.FieldInt("end", int64(m.end)))
 }
 
 // readCleanMark returns the mark. One that cannot be read counts as absent: the
 // stop is then taken for unclean.
 func readCleanMark(fsys vfs.FS) (m cleanMark, found bool) {
-	s, found, err := readSide(fsys, nameClean, "clean")
+	s, found, err := sidefile.Read(fsys, storefs.NameClean, "clean")
 	if err != nil || !found {
 		return m, false
 	}
-	boot, err1 := s.number("boot")
-	end, err2 := s.number("end")
+	boot, err1 := s.Number("boot")
+	end, err2 := s.Number("end")
 	if err1 != nil || err2 != nil {
 		return m, false
 	}
-	return cleanMark{store: ha.StoreID(s.get("store")), boot: ha.Boot(boot), end: ha.LogOffset(end)}, true
+	return cleanMark{store: ha.StoreID(s.Get("store")), boot: ha.Boot(boot), end: ha.LogOffset(end)}, true
 }
 
 // writeAbort makes the native abort file, whose content is the process id.
 func writeAbort(fsys vfs.FS, pid int) error {
-	if err := vfs.WriteAtomic(fsys, nameAbort, strconv.AppendInt(nil, int64(pid), 10)); err != nil {
-		return fmt.Errorf("write %s: %w", nameAbort, mapDisk(err))
+	if err := vfs.WriteAtomic(fsys, storefs.NameAbort, strconv.AppendInt(nil, int64(pid), 10)); err != nil {
+		return fmt.Errorf("write %s: %w", storefs.NameAbort, storefs.MapDisk(err))
 	}
 	return nil
 }
@@ -56,26 +59,26 @@ func (s *Store) cleanStop(confirm ha.LogOffset) error {
 	if err := s.writable(); err != nil {
 		return err
 	}
-	if err := s.log.sync(); err != nil {
+	if err := s.log.Sync(); err != nil {
 		return err
 	}
 	s.meta.Lock()
 	defer s.meta.Unlock()
-	end := logOff(s.log.durableEnd())
-	filed, _ := s.queues.filedTo()
-	m := floorMark{floor: end, confirm: min(confirm, end), dispatched: min(end, filed), begin: s.floor.last.begin}
-	m.anchor = s.anchor(m.dispatched)
+	end := storefs.LogOff(s.log.DurableEnd())
+	filed, _ := s.queues.FiledTo()
+	m := checkpoint.Floor{Durable: end, Confirm: min(confirm, end), Dispatched: min(end, filed), Begin: s.floor.Mark().Begin}
+	m.Anchor = s.anchor(m.Dispatched)
 	if err := s.saveFloor(m, s.wall, true); err != nil {
 		return err
 	}
-	for _, name := range []string{NameReceivedAcks, nameAbort} {
-		if err := removeDurably(s.fsys, name); err != nil {
-			return s.log.fail(err)
+	for _, name := range []string{NameReceivedAcks, storefs.NameAbort} {
+		if err := storefs.RemoveDurably(s.fsys, name); err != nil {
+			return s.log.Fail(err)
 		}
 	}
 	mark := cleanMark{store: s.identity.Store, boot: s.identity.Boot, end: end}
-	if err := vfs.WriteAtomic(s.fsys, nameClean, mark.encode()); err != nil {
-		return fmt.Errorf("write %s: %w", nameClean, mapDisk(err))
+	if err := vfs.WriteAtomic(s.fsys, storefs.NameClean, mark.encode()); err != nil {
+		return fmt.Errorf("write %s: %w", storefs.NameClean, storefs.MapDisk(err))
 	}
 	s.stopped.Store(true)
 	return nil

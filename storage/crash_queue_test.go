@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/checkpoint"
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 	"lockstep/storage/vfs/crashenum"
 )
@@ -149,7 +152,7 @@ func checkNext(t tester, a *appender, got [][]byte) {
 
 // unlist makes a store know nothing of its queues.
 func unlist(t tester, fsys vfs.FS) {
-	if err := errors.Join(removeDurably(fsys, nameQueues), lowerFloor(fsys, 0, testSegment)); err != nil {
+	if err := errors.Join(storefs.RemoveDurably(fsys, consumequeue.NameQueues), checkpoint.LowerFloor(fsys, 0, testSegment)); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -170,7 +173,7 @@ func tornQueue(t *testing.T, listed bool) (*vfs.Mem, *appender) {
 	if err := a.s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	f, err := fsys.Open(segmentName(dirConsumeQueue+"/A/0", 0))
+	f, err := fsys.Open(storefs.SegmentName(storefs.DirConsumeQueue+"/A/0", 0))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -179,14 +182,14 @@ func tornQueue(t *testing.T, listed bool) (*vfs.Mem, *appender) {
 	for i := range int64(40) {
 		switch {
 		case i < 10:
-			b = unit{}.append(b)
+			b = consumequeue.Unit{}.Append(b)
 		case i < 20:
-			b = unit{log: 1<<40 - i, size: 60_000, tag: 7}.append(b)
+			b = consumequeue.Unit{Log: 1<<40 - i, Size: 60_000, Tag: 7}.Append(b)
 		default:
-			b = unit{log: lo - 100*(60-i), size: 30_000, tag: 7}.append(b) // expired, and one too long
+			b = consumequeue.Unit{Log: lo - 100*(60-i), Size: 30_000, Tag: 7}.Append(b) // expired, and one too long
 		}
 	}
-	if _, err := f.WriteAt(b, int64(first-5)*queueUnit); err != nil {
+	if _, err := f.WriteAt(b, int64(first-5)*consumequeue.UnitBytes); err != nil {
 		t.Fatal(err)
 	}
 	if err := f.Sync(); err != nil {
@@ -194,7 +197,7 @@ func tornQueue(t *testing.T, listed bool) (*vfs.Mem, *appender) {
 	}
 	unlist(t, fsys)
 	if listed { // by a release that let the log's beginning go without its queues
-		if err := vfs.WriteAtomic(fsys, nameQueues, queueList{}.encode()); err != nil {
+		if err := vfs.WriteAtomic(fsys, consumequeue.NameQueues, consumequeue.List{}.Encode()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -231,7 +234,7 @@ func TestHoleBehindSyncedUnits(t *testing.T) {
 	if err := a.s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	f, err := fsys.Open(segmentName(dirConsumeQueue+"/A/0", 0))
+	f, err := fsys.Open(storefs.SegmentName(storefs.DirConsumeQueue+"/A/0", 0))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -239,16 +242,16 @@ func TestHoleBehindSyncedUnits(t *testing.T) {
 	for _, at := range []int64{10, 63, 64, 95} {
 		var b []byte
 		for range 3 {
-			b = unit{log: -1, size: 1}.append(b) // before everything
+			b = consumequeue.Unit{Log: -1, Size: 1}.Append(b) // before everything
 		}
-		if _, err := f.WriteAt(b, at*queueUnit); err != nil {
+		if _, err := f.WriteAt(b, at*consumequeue.UnitBytes); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := f.WriteAt(make([]byte, 20*queueUnit), 20*queueUnit); err != nil {
+	if _, err := f.WriteAt(make([]byte, 20*consumequeue.UnitBytes), 20*consumequeue.UnitBytes); err != nil {
 		t.Fatal(err)
 	}
-	if err := vfs.WriteAtomic(fsys, nameQueues, []byte("damaged")); err != nil {
+	if err := vfs.WriteAtomic(fsys, consumequeue.NameQueues, []byte("damaged")); err != nil {
 		t.Fatal(err)
 	}
 	b := openStore(t, fsys, queueOptions(2))
@@ -268,15 +271,17 @@ func TestQueueThatNeverWas(t *testing.T) {
 	if err := a.s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	h := newFileHandles(fsys, 4)
-	if err := fsys.MkdirAll(queueDir("B", 7)); err != nil {
+	if err := fsys.MkdirAll(consumequeue.Dir("B", 7)); err != nil {
 		t.Fatal(err)
 	}
-	f, err := h.get(segmentName(queueDir("B", 7), 128*queueUnit), true, 128*queueUnit)
+	f, err := fsys.Create(storefs.SegmentName(consumequeue.Dir("B", 7), 128*consumequeue.UnitBytes))
+	if err == nil {
+		err = f.Truncate(128 * consumequeue.UnitBytes)
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := f.file.WriteAt(unit{log: 5, size: 200}.append(nil), 0); err != nil {
+	if _, err := f.WriteAt(consumequeue.Unit{Log: 5, Size: 200}.Append(nil), 0); err != nil {
 		t.Fatal(err)
 	}
 	b := openStore(t, fsys, queueOptions(2))
@@ -309,19 +314,19 @@ func TestGarbageBehindSyncedUnits(t *testing.T) {
 			if err := a.s.Close(); err != nil {
 				t.Fatal(err)
 			}
-			f, err := fsys.Open(segmentName(dirConsumeQueue+"/A/0", 0))
+			f, err := fsys.Open(storefs.SegmentName(storefs.DirConsumeQueue+"/A/0", 0))
 			if err != nil {
 				t.Fatal(err)
 			}
 			var b []byte
 			for i := range int64(4) { // the search probes the first of them
-				b = unit{log: lo - 100 + i, size: 90}.append(b)
+				b = consumequeue.Unit{Log: lo - 100 + i, Size: 90}.Append(b)
 			}
-			if _, err := f.WriteAt(b, 120*queueUnit); err != nil {
+			if _, err := f.WriteAt(b, 120*consumequeue.UnitBytes); err != nil {
 				t.Fatal(err)
 			}
 			if !list {
-				if err := fsys.Remove(nameQueues); err != nil {
+				if err := fsys.Remove(consumequeue.NameQueues); err != nil {
 					t.Fatal(err)
 				}
 			}

@@ -5,14 +5,16 @@ import (
 	"testing"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
 // flipUnit damages a byte of a consume queue unit, on the device and in the cache.
 func flipUnit(t *testing.T, fsys *vfs.Mem, o Options, dir string, off int64, at int, mask byte) {
 	t.Helper()
-	pos, size := off*queueUnit+int64(at), int64(o.QueueUnits)*queueUnit
-	f, err := fsys.Open(segmentName(dir, pos/size*size))
+	pos, size := off*consumequeue.UnitBytes+int64(at), int64(o.QueueUnits)*consumequeue.UnitBytes
+	f, err := fsys.Open(storefs.SegmentName(dir, pos/size*size))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,11 +59,11 @@ func TestDamagedQueueIsRepaired(t *testing.T) {
 				for _, running := range []bool{true, false} {
 					m := fsys.Clone()
 					if !running {
-						flipUnit(t, m, o, queueDir("A", 0), off, at, mask)
+						flipUnit(t, m, o, consumequeue.Dir("A", 0), off, at, mask)
 					}
 					b := openStore(t, m, testOptions(2))
 					if running {
-						flipUnit(t, m, o, queueDir("A", 0), off, at, mask)
+						flipUnit(t, m, o, consumequeue.Dir("A", 0), off, at, mask)
 					}
 					if n, err := b.consume("A", 0); n != messages || err != nil {
 						t.Fatalf("unit %d byte %d ^ %#x, running %v: %d messages, then %v", off, at, mask, running, n, err)
@@ -71,8 +73,8 @@ func TestDamagedQueueIsRepaired(t *testing.T) {
 		}
 	}
 	// The remedy helps.
-	flipUnit(t, fsys, o, queueDir("A", 0), 3, 0, 0x80)
-	if err := removeTree(fsys, queueDir("A", 0), 0); err != nil {
+	flipUnit(t, fsys, o, consumequeue.Dir("A", 0), 3, 0, 0x80)
+	if err := storefs.RemoveTree(fsys, consumequeue.Dir("A", 0), 0); err != nil {
 		t.Fatal(err)
 	}
 	b := openStore(t, fsys, testOptions(2))
@@ -98,7 +100,7 @@ func TestDamagedMetaQueue(t *testing.T) {
 		for off := range units {
 			for at := range 12 {
 				m := fsys.Clone()
-				flipUnit(t, m, o, queueDir(topic, MetaQueue), off, at, 0x81)
+				flipUnit(t, m, o, consumequeue.Dir(topic, MetaQueue), off, at, 0x81)
 				s, rec, err := Open(m, testOptions(2))
 				if err != nil || len(rec.Meta) != len(want.Meta) || len(rec.Epochs) != len(want.Epochs) {
 					t.Fatalf("%s unit %d byte %d: %d records, %d epochs, %v", topic, off, at, len(rec.Meta), len(rec.Epochs), err)

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -34,7 +36,7 @@ func crashedStore(t *testing.T, n int) (*vfs.Mem, *appender) {
 func rot(t *testing.T, fsys *vfs.Mem, a *appender, i int, at int) {
 	t.Helper()
 	off := int64(physical(a.stored[i])) + int64(at)
-	if err := fsys.Rot(segmentName(dirCommitLog, off/testSegment*testSegment), off%testSegment, 0x10); err != nil {
+	if err := fsys.Rot(storefs.SegmentName(storefs.DirCommitLog, off/testSegment*testSegment), off%testSegment, 0x10); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -50,7 +52,7 @@ func TestRotBelowTheFloor(t *testing.T) {
 	if b.rec.Suspect == "" || b.rec.Claim != ha.ClaimBroken || b.rec.End != at || b.rec.TornBytes != 0 {
 		t.Fatalf("%+v, want it suspect and ending at %d", b.rec, at)
 	}
-	for _, part := range []string{dirCommitLog + "/00000000000000000000", "below the durable floor", "nothing was deleted"} {
+	for _, part := range []string{storefs.DirCommitLog + "/00000000000000000000", "below the durable floor", "nothing was deleted"} {
 		if !strings.Contains(b.rec.Suspect, part) {
 			t.Errorf("reason %q does not say %q", b.rec.Suspect, part)
 		}
@@ -85,12 +87,12 @@ func TestRotBelowTheFloor(t *testing.T) {
 
 func segmentBytes(t *testing.T, fsys *vfs.Mem) (all []byte) {
 	t.Helper()
-	names, err := fsys.List(dirCommitLog)
+	names, err := fsys.List(storefs.DirCommitLog)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, n := range names {
-		b, err := vfs.ReadFile(fsys, dirCommitLog+"/"+n)
+		b, err := vfs.ReadFile(fsys, storefs.DirCommitLog+"/"+n)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -141,14 +143,14 @@ func TestLostTail(t *testing.T) {
 	fsys, a := crashedStore(t, 40)
 	// The device forgot everything from before the floor on.
 	at := int64(physical(a.stored[15]))
-	f, err := fsys.Open(segmentName(dirCommitLog, 0))
+	f, err := fsys.Open(storefs.SegmentName(storefs.DirCommitLog, 0))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := errors.Join(f.Truncate(at), f.Allocate(testSegment), f.Sync(), f.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if err := fsys.Remove(segmentName(dirCommitLog, testSegment)); err != nil && a.end > testSegment {
+	if err := fsys.Remove(storefs.SegmentName(storefs.DirCommitLog, testSegment)); err != nil && a.end > testSegment {
 		t.Fatal(err)
 	}
 	b := openStore(t, fsys, testOptions(2))
@@ -172,8 +174,8 @@ func TestDamagedBytesAreNeverServed(t *testing.T) {
 		b := openStore(t, m, testOptions(2))
 		at := i * 7 % len(a.stored[i])
 		rot(t, m, a, i, at) // of a store that runs and knows nothing of it
-		for _, s := range b.s.log.segs {
-			if err := s.file.DropCache(0, testSegment); err != nil {
+		for _, base := range b.s.log.Segments() {
+			if err := b.s.log.DropCache(base, base+testSegment); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -200,7 +202,7 @@ func TestDamagedBytesAreNeverServed(t *testing.T) {
 func TestUnreadableSector(t *testing.T) {
 	fsys, a := crashedStore(t, 40)
 	off := int64(physical(a.stored[30]))
-	if err := fsys.BadSector(segmentName(dirCommitLog, off/testSegment*testSegment), off%testSegment); err != nil {
+	if err := fsys.BadSector(storefs.SegmentName(storefs.DirCommitLog, off/testSegment*testSegment), off%testSegment); err != nil {
 		t.Fatal(err)
 	}
 	b := openStore(t, fsys, testOptions(2))
@@ -216,13 +218,13 @@ func TestQueuesAreRebuilt(t *testing.T) {
 		clean bool
 		harm  func(fsys *vfs.Mem) error
 	}{
-		{"all, clean", true, func(m *vfs.Mem) error { return removeTree(m, dirConsumeQueue, 2) }},
-		{"all, unclean", false, func(m *vfs.Mem) error { return removeTree(m, dirConsumeQueue, 2) }},
-		{"one queue", true, func(m *vfs.Mem) error { return removeTree(m, dirConsumeQueue+"/A/0", 0) }},
-		{"last file", true, func(m *vfs.Mem) error { return m.Remove(segmentName(dirConsumeQueue+"/A/0", 320)) }},
-		{"first file", true, func(m *vfs.Mem) error { return m.Remove(segmentName(dirConsumeQueue+"/B/1", 0)) }},
-		{"list", false, func(m *vfs.Mem) error { return m.Remove(nameQueues) }},
-		{"list damaged", true, func(m *vfs.Mem) error { return vfs.WriteAtomic(m, nameQueues, []byte("LSQUEUE1x")) }},
+		{"all, clean", true, func(m *vfs.Mem) error { return storefs.RemoveTree(m, storefs.DirConsumeQueue, 2) }},
+		{"all, unclean", false, func(m *vfs.Mem) error { return storefs.RemoveTree(m, storefs.DirConsumeQueue, 2) }},
+		{"one queue", true, func(m *vfs.Mem) error { return storefs.RemoveTree(m, storefs.DirConsumeQueue+"/A/0", 0) }},
+		{"last file", true, func(m *vfs.Mem) error { return m.Remove(storefs.SegmentName(storefs.DirConsumeQueue+"/A/0", 320)) }},
+		{"first file", true, func(m *vfs.Mem) error { return m.Remove(storefs.SegmentName(storefs.DirConsumeQueue+"/B/1", 0)) }},
+		{"list", false, func(m *vfs.Mem) error { return m.Remove(consumequeue.NameQueues) }},
+		{"list damaged", true, func(m *vfs.Mem) error { return vfs.WriteAtomic(m, consumequeue.NameQueues, []byte("LSQUEUE1x")) }},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			fsys := vfs.NewMem(vfs.MemOptions{})
@@ -273,7 +275,7 @@ func TestVanishedLog(t *testing.T) {
 			if err := a.s.Close(); err != nil {
 				t.Fatal(err)
 			}
-			if err := removeTree(fsys, dirCommitLog, 0); err != nil {
+			if err := storefs.RemoveTree(fsys, storefs.DirCommitLog, 0); err != nil {
 				t.Fatal(err)
 			}
 			b := openStore(t, fsys, testOptions(2))
@@ -294,8 +296,8 @@ func TestVanishedLog(t *testing.T) {
 // file's name, or does without it, and never forgets who it is.
 func TestDamagedSideFiles(t *testing.T) {
 	for name, refused := range map[string]bool{
-		nameStore: true, nameBoot: true, NameHighestEpoch: true, NameIdentity: true,
-		nameFloor: false, nameQueues: false, NameEpochFile: false, nameClean: false, nameCheckpoint: false,
+		storefs.NameStore: true, storefs.NameBoot: true, NameHighestEpoch: true, NameIdentity: true,
+		storefs.NameFloor: false, consumequeue.NameQueues: false, NameEpochFile: false, storefs.NameClean: false, storefs.NameCheckpoint: false,
 	} {
 		fsys := vfs.NewMem(vfs.MemOptions{})
 		a := openStore(t, fsys, testOptions(1))
@@ -327,7 +329,7 @@ func TestDamagedSideFiles(t *testing.T) {
 			t.Errorf("%s damaged: %v, end %d", name, err, rec.End)
 			continue
 		}
-		if name == nameFloor && rec.Claim != ha.ClaimBroken {
+		if name == storefs.NameFloor && rec.Claim != ha.ClaimBroken {
 			t.Error("a damaged floor did not cost the claim")
 		}
 		newAppender(t, s, rec, testOptions(2)).checkContents(a.stored)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -21,9 +22,11 @@ type limitedFile struct {
 }
 
 func (l *limitedFS) FileLimit() int { return 64 }
-func (l *limitedFS) AwaitFiles()    { l.pauses++ }
 
-func (l *limitedFS) Open(name string) (vfs.File, error)   { return l.count(l.FS.Open(name)) }
+func (l *limitedFS) AwaitFiles() { l.pauses++ }
+
+func (l *limitedFS) Open(name string) (vfs.File, error) { return l.count(l.FS.Open(name)) }
+
 func (l *limitedFS) Create(name string) (vfs.File, error) { return l.count(l.FS.Create(name)) }
 
 func (l *limitedFS) count(f vfs.File, err error) (vfs.File, error) {
@@ -90,7 +93,7 @@ func TestStoreWaitsForDescriptors(t *testing.T) {
 	m.SetFaults(vfs.NewRules(vfs.Rule{Kind: vfs.OpOpen, Fault: vfs.Fault{Err: vfs.ErrTooManyFiles}}))
 	l.pauses = 0
 	r := a.do(Op{Kind: OpRead, Off: testSegment, Max: 1})
-	if !errors.Is(r.Err, vfs.ErrTooManyFiles) || ProbeOf(&r) != "" || l.pauses != maxFileWaits {
+	if !errors.Is(r.Err, vfs.ErrTooManyFiles) || ProbeOf(&r) != "" || l.pauses != storefs.MaxFileWaits {
 		t.Errorf("%v after %d pauses, damage %q", r.Err, l.pauses, ProbeOf(&r))
 	}
 	m.SetFaults(nil)

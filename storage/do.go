@@ -9,6 +9,14 @@ import (
 
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
+	"lockstep/storage/internal/checkpoint"
+	"lockstep/storage/internal/commitlog"
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/identity"
+	"lockstep/storage/internal/javapending"
+	"lockstep/storage/internal/storefs"
+	"lockstep/storage/internal/sysrecord"
+	"lockstep/storage/internal/tables"
 	"lockstep/storage/vfs"
 )
 
@@ -20,17 +28,17 @@ func (s *Store) Do(res *Result) {
 	switch op.Kind {
 	case OpAppend:
 		if res.Err = s.append(op); res.Err == nil && op.Sync {
-			res.Err = cmp.Or(s.log.prefill(int64(op.Off)), s.log.sync())
+			res.Err = cmp.Or(s.log.Prefill(int64(op.Off)), s.log.Sync())
 		}
 	case OpSync:
-		res.Err = s.log.sync()
+		res.Err = s.log.Sync()
 	case OpTruncate:
 		if res.Err = s.truncate(op); res.Err == nil {
-			res.Queues, res.Err = s.queues.bounds(op.Confirm)
+			res.Queues, res.Err = s.queues.Bounds(op.Confirm)
 		}
 	case OpPrepare:
 		if res.Err = s.writable(); res.Err == nil {
-			res.Err = s.log.prepare(int64(op.Off))
+			res.Err = s.log.Prepare(int64(op.Off))
 			s.keepReserve()
 		}
 	case OpQueue:
@@ -41,20 +49,20 @@ func (s *Store) Do(res *Result) {
 		res.Err = s.saveWithReserve(op.Name, op.Blob)
 	case OpExpire:
 		if res.Offset, res.Err = s.expireWithReserve(op); res.Err == nil {
-			res.Queues, res.Err = s.queues.bounds(op.Confirm)
+			res.Queues, res.Err = s.queues.Bounds(op.Confirm)
 		}
 	case OpRead:
-		res.Bytes, res.Err = s.puller.reader.span(int64(op.Off), min(op.Max, maxReadBytes))
+		res.Bytes, res.Err = s.puller.Reader.Span(int64(op.Off), min(op.Max, maxReadBytes))
 	case OpPull:
-		res.Bytes, res.Pull, res.Err = s.puller.pull(op.Pull)
+		res.Bytes, res.Pull, res.Err = s.puller.Pull(op.Pull)
 	case OpSeek:
-		res.Offset, res.Err = s.puller.seek(op.Pull.Topic, op.Pull.Queue, op.WallMillis)
+		res.Offset, res.Err = s.puller.Seek(op.Pull.Topic, op.Pull.Queue, op.WallMillis)
 	case OpLoadMeta:
-		res.Records, res.Err = s.puller.loadMeta(op.Off)
+		res.Records, res.Err = sysrecord.LoadMeta(s.puller, op.Off)
 	case OpEntries:
-		res.Entries, res.Err = s.queues.entries(op.Pull)
+		res.Entries, res.Err = s.queues.Entries(op.Pull)
 	case OpJavaPending:
-		res.Entries, res.Err = s.listPending(op.Off)
+		res.Entries, res.Err = javapending.List(s.fsys, s.puller, op.Off)
 	case OpSuspect:
 		res.Err = s.suspect(op.Name)
 	case OpCleanStop:
@@ -62,13 +70,13 @@ func (s *Store) Do(res *Result) {
 	case OpReset:
 		res.Err = s.reset(op)
 	case OpUsage:
-		res.Usage, res.Err = s.fsys.Usage(dirCommitLog)
+		res.Usage, res.Err = s.fsys.Usage(storefs.DirCommitLog)
 	case OpIndex:
 		if res.Err = s.writable(); res.Err == nil {
-			res.Offset, res.Err = s.keys.advance(int64(op.Off), op.Max)
+			res.Offset, res.Err = s.keys.Advance(int64(op.Off), op.Max)
 		}
 	case OpLookup:
-		res.Err = s.keys.lookup(res)
+		res.Bytes, res.Key, res.Offset, res.Err = s.keys.Lookup(op.Key, op.Off, op.Confirm)
 	case OpScrub:
 		res.Err = s.scrub(res)
 	case OpBoot:
@@ -90,7 +98,7 @@ func (s *Store) writable() error {
 	if s.stopped.Load() {
 		return fmt.Errorf("%w: the store was stopped cleanly", ErrInvalid)
 	}
-	return s.log.usable()
+	return s.log.Usable()
 }
 
 func (s *Store) append(op *Op) error {
@@ -102,7 +110,7 @@ func (s *Store) append(op *Op) error {
 			return err
 		}
 	}
-	return s.log.append(int64(op.Off), op.Data)
+	return s.log.Append(int64(op.Off), op.Data)
 }
 
 // allowPlain lets records lack the property CRC up to the end of the segment that op ends
@@ -113,17 +121,17 @@ func (s *Store) allowPlain(op *Op) error {
 	for _, b := range op.Data {
 		end += int64(len(b))
 	}
-	from := &s.puller.reader.crcFrom
+	from := &s.puller.Reader.CRCFrom
 	if old := from.Load(); old < 0 || end <= old {
 		return nil
 	}
 	s.meta.Lock()
 	defer s.meta.Unlock()
-	s.owner.crcFrom = segmentBefore(logOff(end), s.o.Segment) + logOff(s.o.Segment)
-	if err := saveStoreFile(s.fsys, s.owner, s.o); err != nil {
+	s.owner.CRCFrom = commitlog.SegmentBefore(storefs.LogOff(end), s.o.Segment) + storefs.LogOff(s.o.Segment)
+	if err := identity.SaveStoreFile(s.fsys, s.owner, s.o.owner()); err != nil {
 		return s.failing(err)
 	}
-	from.Store(int64(s.owner.crcFrom))
+	from.Store(int64(s.owner.CRCFrom))
 	return nil
 }
 
@@ -134,7 +142,7 @@ func (s *Store) truncate(op *Op) error {
 	}
 	s.meta.Lock()
 	defer s.meta.Unlock()
-	lo, end, _ := s.log.bounds()
+	lo, end, _ := s.log.Bounds()
 	off := int64(op.Off)
 	invariant.That(off <= end, "truncate at %d, the log ends at %d", off, end)
 	if off < lo {
@@ -161,10 +169,10 @@ func (s *Store) noteCut(op *Op) {
 // lowerMarks is the cutter's view of the floor and of the list of queues. The
 // caller holds meta, or is recovery.
 func (s *Store) lowerMarks(off ha.LogOffset) error {
-	if err := s.failing(s.floor.write(s.floor.last.lowered(off, s.o.Segment))); err != nil {
+	if err := s.failing(s.floor.Write(s.floor.Mark().Lowered(off, s.o.Segment))); err != nil {
 		return err
 	}
-	return s.failing(lowerQueueList(s.fsys, s.queues, off))
+	return s.failing(consumequeue.LowerList(s.fsys, s.queues, off))
 }
 
 // dispatch appends queue entries. Entries above the end are those of an
@@ -173,13 +181,13 @@ func (s *Store) dispatch(op *Op) error {
 	if s.stopped.Load() {
 		return s.writable()
 	}
-	_, end, _ := s.log.bounds()
+	_, end, _ := s.log.Bounds()
 	s.cutMu.Lock()
 	if op.ID < s.cutID {
 		end = min(end, int64(s.cutAt))
 	}
 	s.cutMu.Unlock()
-	return s.queues.append(op.Entries, logOff(end))
+	return s.queues.Append(op.Entries, storefs.LogOff(end))
 }
 
 // expire removes old segments and the queue entries that point to them.
@@ -191,14 +199,14 @@ func (s *Store) expire(op *Op) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if err := s.beginBy(off / logOff(s.o.Segment) * logOff(s.o.Segment)); err != nil {
+	if err := s.beginBy(off / storefs.LogOff(s.o.Segment) * storefs.LogOff(s.o.Segment)); err != nil {
 		return 0, err
 	}
-	lo, err := s.log.expire(int64(off))
+	lo, err := s.log.Expire(int64(off))
 	if err != nil {
 		return lo, err
 	}
-	return lo, s.queues.expire(logOff(lo))
+	return lo, s.queues.Expire(storefs.LogOff(lo))
 }
 
 // beginBy makes durable that the log may begin as late as off.
@@ -210,12 +218,12 @@ func (s *Store) beginBy(off ha.LogOffset) error {
 
 // raiseBegin is beginBy for who holds meta.
 func (s *Store) raiseBegin(off ha.LogOffset) error {
-	m := s.floor.last
-	if off <= m.begin {
+	m := s.floor.Mark()
+	if off <= m.Begin {
 		return nil
 	}
-	m.begin = off
-	return s.failing(s.floor.write(m))
+	m.Begin = off
+	return s.failing(s.floor.Write(m))
 }
 
 // syncQueuesTo makes the queue units of records below off durable and returns
@@ -224,14 +232,14 @@ func (s *Store) raiseBegin(off ha.LogOffset) error {
 func (s *Store) syncQueuesTo(off ha.LogOffset) (ha.LogOffset, error) {
 	s.meta.Lock()
 	defer s.meta.Unlock()
-	filed, _ := s.queues.filedTo()
-	m := s.floor.last
-	if off = min(off, filed); off <= m.dispatched {
+	filed, _ := s.queues.FiledTo()
+	m := s.floor.Mark()
+	if off = min(off, filed); off <= m.Dispatched {
 		return off, nil
 	}
-	m.dispatched = min(filed, logOff(s.log.durableEnd()))
-	m.anchor = s.anchor(m.dispatched)
-	return min(off, m.dispatched), s.saveFloor(m, s.wall, true)
+	m.Dispatched = min(filed, storefs.LogOff(s.log.DurableEnd()))
+	m.Anchor = s.anchor(m.Dispatched)
+	return min(off, m.Dispatched), s.saveFloor(m, s.wall, true)
 }
 
 // failing makes the failure of a synced write sticky, except a full disk.
@@ -239,7 +247,7 @@ func (s *Store) failing(err error) error {
 	if err == nil || errors.Is(err, ErrDiskFull) || errors.Is(err, ErrFailed) {
 		return err
 	}
-	return s.log.fail(err)
+	return s.log.Fail(err)
 }
 
 // checkpoint records the durable floor. Queues are synced only now and then: the
@@ -254,11 +262,11 @@ func (s *Store) checkpoint(res *Result) error {
 	if op.ID < s.cutID {
 		return nil // issued before the cut: its offsets belong to the other history
 	}
-	durable := logOff(s.log.durableEnd())
-	_, end, _ := s.log.bounds()
-	m := s.floor.last
-	m.floor, m.confirm = min(op.Off, durable), min(op.Confirm, logOff(end))
-	dispatched := min(op.Dispatched, logOff(end))
+	durable := storefs.LogOff(s.log.DurableEnd())
+	_, end, _ := s.log.Bounds()
+	m := s.floor.Mark()
+	m.Durable, m.Confirm = min(op.Off, durable), min(op.Confirm, storefs.LogOff(end))
+	dispatched := min(op.Dispatched, storefs.LogOff(end))
 	synced, err := s.advanceQueueSync(&m, dispatched, op.WallMillis)
 	if err != nil {
 		return s.failing(err)
@@ -270,23 +278,18 @@ func (s *Store) checkpoint(res *Result) error {
 // anchor is the start of a record below off: of the last one that was filed, or
 // of the segment before off.
 func (s *Store) anchor(off ha.LogOffset) ha.LogOffset {
-	if _, start := s.queues.filedTo(); start >= 0 && start < off {
+	if _, start := s.queues.FiledTo(); start >= 0 && start < off {
 		return start
 	}
-	return segmentBefore(off, s.o.Segment)
-}
-
-// segmentBefore is the start of the segment that holds the byte before off.
-func segmentBefore(off ha.LogOffset, segment int64) ha.LogOffset {
-	return logOff(max(int64(off)-1, 0) / segment * segment)
+	return commitlog.SegmentBefore(off, s.o.Segment)
 }
 
 // saveFloor makes a mark durable, after the queues when it raises what they
 // cover, and brings the native checkpoint up to date. The caller holds meta, or
 // is recovery.
-func (s *Store) saveFloor(m floorMark, wall int64, syncQueues bool) error {
+func (s *Store) saveFloor(m checkpoint.Floor, wall int64, syncQueues bool) error {
 	if syncQueues {
-		if err := s.failing(s.syncQueues(m.dispatched, wall)); err != nil {
+		if err := s.failing(s.syncQueues(m.Dispatched, wall)); err != nil {
 			return err
 		}
 	}
@@ -294,8 +297,8 @@ func (s *Store) saveFloor(m floorMark, wall int64, syncQueues bool) error {
 }
 
 // writeMarks writes the floor and the native checkpoint.
-func (s *Store) writeMarks(m floorMark, wall int64, queuesSynced bool) error {
-	if err := s.failing(s.floor.write(m)); err != nil {
+func (s *Store) writeMarks(m checkpoint.Floor, wall int64, queuesSynced bool) error {
+	if err := s.failing(s.floor.Write(m)); err != nil {
 		return err
 	}
 	s.wall = wall
@@ -304,26 +307,26 @@ func (s *Store) writeMarks(m floorMark, wall int64, queuesSynced bool) error {
 
 // writeNative updates the native checkpoint in place, as Java does. Only Java
 // reads it, so it is synced together with the queues and not each time.
-func (s *Store) writeNative(m floorMark, sync bool) error {
+func (s *Store) writeNative(m checkpoint.Floor, sync bool) error {
 	if s.native == nil {
-		f, err := s.fsys.Open(nameCheckpoint)
+		f, err := s.fsys.Open(storefs.NameCheckpoint)
 		if errors.Is(err, fs.ErrNotExist) {
-			if f, err = s.fsys.Create(nameCheckpoint); err == nil {
+			if f, err = s.fsys.Create(storefs.NameCheckpoint); err == nil {
 				err = s.fsys.SyncDir(".")
 			}
 		}
 		if err != nil {
-			return fmt.Errorf("open %s: %w", nameCheckpoint, mapDisk(err))
+			return fmt.Errorf("open %s: %w", storefs.NameCheckpoint, storefs.MapDisk(err))
 		}
 		s.native = f
 	}
-	c := nativeCheckpoint{physicMillis: s.wall, logicsMillis: s.logics, indexMillis: s.logics, masterFlushed: m.floor, confirm: m.confirm}
-	if _, err := s.native.WriteAt(c.encode(s.nativeBlock[:]), 0); err != nil {
-		return fmt.Errorf("write %s: %w", nameCheckpoint, mapDisk(err))
+	c := checkpoint.Native{PhysicMillis: s.wall, LogicsMillis: s.logics, IndexMillis: s.logics, MasterFlushed: m.Durable, Confirm: m.Confirm}
+	if _, err := s.native.WriteAt(c.Encode(s.nativeBlock[:]), 0); err != nil {
+		return fmt.Errorf("write %s: %w", storefs.NameCheckpoint, storefs.MapDisk(err))
 	}
 	if sync {
 		if err := s.native.Sync(); err != nil {
-			return fmt.Errorf("sync %s: %w", nameCheckpoint, err)
+			return fmt.Errorf("sync %s: %w", storefs.NameCheckpoint, err)
 		}
 	}
 	return nil
@@ -340,10 +343,10 @@ func (s *Store) save(name string, blob []byte) error {
 		return s.writable()
 	}
 	if len(blob) == 0 && removable(name) {
-		return removeDurably(s.fsys, name)
+		return storefs.RemoveDurably(s.fsys, name)
 	}
-	if i := slices.Index(tableFiles[:], name); i >= 0 {
-		return s.saveTable(i, blob)
+	if i := slices.Index(tables.Files[:], name); i >= 0 {
+		return s.failing(s.tables.Save(s.fsys, i, blob))
 	}
 	if name == NameEpochFile {
 		if err := s.backUpEpochs(); err != nil {
@@ -351,7 +354,7 @@ func (s *Store) save(name string, blob []byte) error {
 		}
 	}
 	if err := vfs.WriteAtomic(s.fsys, name, blob); err != nil {
-		return mapDisk(err)
+		return storefs.MapDisk(err)
 	}
 	return nil
 }
@@ -363,10 +366,10 @@ func (s *Store) backUpEpochs() error {
 		return nil
 	}
 	if err == nil {
-		err = vfs.WriteAtomic(s.fsys, nameEpochBackup, old)
+		err = vfs.WriteAtomic(s.fsys, storefs.NameEpochBackup, old)
 	}
 	if err != nil {
-		return fmt.Errorf("back up %s: %w", NameEpochFile, mapDisk(err))
+		return fmt.Errorf("back up %s: %w", NameEpochFile, storefs.MapDisk(err))
 	}
 	return nil
 }
@@ -384,7 +387,7 @@ func (s *Store) raiseBoot(boot int) error {
 	if ha.Boot(boot) <= s.identity.Boot {
 		return nil
 	}
-	if err := saveBoot(s.fsys, s.identity.Store, ha.Boot(boot), s.identity.Nonce); err != nil {
+	if err := identity.SaveBoot(s.fsys, s.identity.Store, ha.Boot(boot), s.identity.Nonce); err != nil {
 		return err
 	}
 	s.identity.Boot = ha.Boot(boot)
@@ -400,7 +403,22 @@ func (s *Store) suspect(reason string) error {
 		if err := s.writable(); err != nil {
 			return err
 		}
-		return removeDurably(s.fsys, nameSuspect)
+		return storefs.RemoveDurably(s.fsys, storefs.NameSuspect)
 	}
 	return markSuspect(s.fsys, reason)
+}
+
+// checkSaveName refuses names that OpSave must not write.
+func checkSaveName(name string) error {
+	switch name {
+	case NameEpochFile, NameIdentity, NameIdentityTemp, NameHighestEpoch, NameReceivedAcks, NameBrokenClaim, NameDamage, NameClassicRole, NameRaftVote,
+		NameTopicTable, NameGroupTable, NameOffsetTable:
+		return nil
+	}
+	return fmt.Errorf("%w: save %.80q: not a file the store keeps", ErrInvalid, name)
+}
+
+// removable reports whether a nil blob removes the file.
+func removable(name string) bool {
+	return name == NameDamage || name == NameClassicRole || name == NameBrokenClaim || name == NameIdentityTemp || name == NameReceivedAcks
 }

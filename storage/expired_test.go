@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -61,9 +63,9 @@ func TestExpiredMeanwhile(t *testing.T) {
 	between := &betweenFS{FS: vfs.NewMem(vfs.MemOptions{})}
 	var a *appender
 	expireAll := func() { // OpExpire, from where it gives the small files to others
-		lo, err := a.s.log.expire(int64(a.end))
+		lo, err := a.s.log.Expire(int64(a.end))
 		if err == nil {
-			err = a.s.queues.expire(logOff(lo))
+			err = a.s.queues.Expire(storefs.LogOff(lo))
 		}
 		if err != nil || lo == 0 {
 			t.Fatalf("expired to %d: %v", lo, err)
@@ -74,23 +76,23 @@ func TestExpiredMeanwhile(t *testing.T) {
 		do     func() error
 		want   error // nil: the operation succeeds
 	}{
-		"read of a record longer than the limit": {dirCommitLog, func() error {
+		"read of a record longer than the limit": {storefs.DirCommitLog, func() error {
 			return a.do(Op{Kind: OpRead, Off: 0, Max: BlankHeader}).Err
 		}, ErrRange},
-		"pull, units": {dirConsumeQueue, func() error {
+		"pull, units": {storefs.DirConsumeQueue, func() error {
 			return a.do(Op{Kind: OpPull, Pull: PullArgs{Topic: "A", MaxMsgs: 4096, MaxBytes: MaxPullBytes, Limit: a.end}}).Err
 		}, ErrRange},
-		"pull, records": {dirCommitLog, func() error {
+		"pull, records": {storefs.DirCommitLog, func() error {
 			return a.do(Op{Kind: OpPull, Pull: PullArgs{Topic: "A", MaxMsgs: 4096, MaxBytes: MaxPullBytes, Limit: a.end}}).Err
 		}, ErrRange},
-		"seek": {dirConsumeQueue, func() error {
+		"seek": {storefs.DirConsumeQueue, func() error {
 			return a.do(Op{Kind: OpSeek, Pull: PullArgs{Topic: "A"}, WallMillis: 1}).Err
 		}, nil},
-		"checkpoint, ends of queues": {dirConsumeQueue, func() error {
+		"checkpoint, ends of queues": {storefs.DirConsumeQueue, func() error {
 			half := ha.LogOffset(int64(a.filed) / 2)
 			return a.do(Op{Kind: OpCheckpoint, Off: half, Confirm: half, Dispatched: half}).Err
 		}, nil},
-		"checkpoint, sync of queues": {queueDir("A", 0) + "/", func() error {
+		"checkpoint, sync of queues": {consumequeue.Dir("A", 0) + "/", func() error {
 			return a.do(Op{Kind: OpCheckpoint, Off: a.synced, Confirm: a.synced, Dispatched: a.filed}).Err
 		}, nil},
 	} {

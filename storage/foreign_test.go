@@ -9,6 +9,9 @@ import (
 	"testing"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/checkpoint"
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 	"lockstep/storage/vfs/crashenum"
 )
@@ -49,8 +52,8 @@ func (j *javaStore) add(n int) {
 		b := make([]byte, p.Size())
 		j.wall += 10
 		p.Place(b, int64(len(j.stored)), ha.LogOffset(len(j.log)), j.wall)
-		u := unit{log: int64(len(j.log)), size: int32(len(b)), tag: TagHash([]byte{'t', d.Body[0]})}
-		j.units = u.append(j.units)
+		u := consumequeue.Unit{Log: int64(len(j.log)), Size: int32(len(b)), Tag: TagHash([]byte{'t', d.Body[0]})}
+		j.units = u.Append(j.units)
 		j.log, j.stored = append(j.log, b...), append(j.stored, b)
 	}
 }
@@ -76,23 +79,23 @@ func (j *javaStore) file(name string, b []byte, size int) {
 // write puts the files down. queues is how many of the records have their unit.
 func (j *javaStore) write(clean bool, queues int) {
 	j.writeLog(queues)
-	cp := nativeCheckpoint{physicMillis: j.wall, logicsMillis: j.wall, indexMillis: j.wall, confirm: ha.LogOffset(len(j.log) / 2)}
-	j.file(nameCheckpoint, cp.encode(make([]byte, nativeCheckpointBytes)), nativeCheckpointBytes)
+	cp := checkpoint.Native{PhysicMillis: j.wall, LogicsMillis: j.wall, IndexMillis: j.wall, Confirm: ha.LogOffset(len(j.log) / 2)}
+	j.file(storefs.NameCheckpoint, cp.Encode(make([]byte, checkpoint.NativeBytes)), checkpoint.NativeBytes)
 	j.file(NameEpochFile, EncodeEpochFile(ha.Epochs{{Epoch: 2, Start: 0}, {Epoch: 5, Start: 1000}}), len(EncodeEpochFile(ha.Epochs{{Epoch: 2, Start: 0}, {Epoch: 5, Start: 1000}})))
 	j.file("config/topics.json.bak", []byte(`{"topicConfigTable":{}}`), 23)
 	if !clean {
-		j.file(nameAbort, []byte("123"), 3)
+		j.file(storefs.NameAbort, []byte("123"), 3)
 	}
 }
 
 // writeLog puts down segments and queue files.
 func (j *javaStore) writeLog(queues int) {
 	for base := 0; base < len(j.log); base += testSegment {
-		j.file(segmentName(dirCommitLog, int64(base)), j.log[base:min(base+testSegment, len(j.log))], testSegment)
+		j.file(storefs.SegmentName(storefs.DirCommitLog, int64(base)), j.log[base:min(base+testSegment, len(j.log))], testSegment)
 	}
-	per := 16 * queueUnit
-	for base := 0; base < queues*queueUnit; base += per {
-		j.file(segmentName(queueDir("J", 0), int64(base)), j.units[base:min(base+per, queues*queueUnit)], per)
+	per := 16 * consumequeue.UnitBytes
+	for base := 0; base < queues*consumequeue.UnitBytes; base += per {
+		j.file(storefs.SegmentName(consumequeue.Dir("J", 0), int64(base)), j.units[base:min(base+per, queues*consumequeue.UnitBytes)], per)
 	}
 }
 
@@ -100,7 +103,7 @@ func (j *javaStore) writeLog(queues int) {
 func (j *javaStore) goOn(fsys *vfs.Mem, end ha.LogOffset) {
 	j.fsys = fsys
 	for base := int64(0); base < int64(end); base += testSegment {
-		b, err := vfs.ReadFile(fsys, segmentName(dirCommitLog, base))
+		b, err := vfs.ReadFile(fsys, storefs.SegmentName(storefs.DirCommitLog, base))
 		if err != nil {
 			j.t.Fatal(err)
 		}
@@ -203,7 +206,7 @@ func TestJavaReadsIt(t *testing.T) {
 	o := testOptions(1)
 	o.ProcessID = 4711
 	a := openStore(t, fsys, o)
-	if b, err := vfs.ReadFile(fsys, nameAbort); err != nil || string(b) != "4711" {
+	if b, err := vfs.ReadFile(fsys, storefs.NameAbort); err != nil || string(b) != "4711" {
 		t.Errorf("abort file %q %v", b, err)
 	}
 	a.fill(100)
@@ -211,27 +214,27 @@ func TestJavaReadsIt(t *testing.T) {
 	a.file()
 	a.checkpoint()
 	a.stop()
-	if ok, err := vfs.Exists(fsys, nameAbort); ok || err != nil {
+	if ok, err := vfs.Exists(fsys, storefs.NameAbort); ok || err != nil {
 		t.Errorf("abort file after a clean stop: %v %v", ok, err)
 	}
-	for dir, size := range map[string]int64{dirCommitLog: testSegment, queueDir("A", 0): 320} {
+	for dir, size := range map[string]int64{storefs.DirCommitLog: testSegment, consumequeue.Dir("A", 0): 320} {
 		names, err := fsys.List(dir)
 		if err != nil || len(names) == 0 {
 			t.Fatalf("%s: %v %v", dir, names, err)
 		}
 		for i, n := range names {
 			st, err := fsys.Stat(dir + "/" + n)
-			if err != nil || st.Size() != size || n != segmentName("", int64(i)*size)[1:] {
+			if err != nil || st.Size() != size || n != storefs.SegmentName("", int64(i)*size)[1:] {
 				t.Errorf("%s/%s: %v %v", dir, n, st, err)
 			}
 		}
 	}
-	b, err := vfs.ReadFile(fsys, nameCheckpoint)
-	if err != nil || len(b) != nativeCheckpointBytes {
+	b, err := vfs.ReadFile(fsys, storefs.NameCheckpoint)
+	if err != nil || len(b) != checkpoint.NativeBytes {
 		t.Fatalf("checkpoint of %d bytes: %v", len(b), err)
 	}
-	c, _ := decodeNativeCheckpoint(b)
-	if c.confirm != a.end || c.masterFlushed != a.end || c.physicMillis != a.wall || c.logicsMillis != a.wall {
+	c, _ := checkpoint.DecodeNative(b)
+	if c.Confirm != a.end || c.MasterFlushed != a.end || c.PhysicMillis != a.wall || c.LogicsMillis != a.wall {
 		t.Errorf("checkpoint %+v, want end %d and time %d", c, a.end, a.wall)
 	}
 }
@@ -243,7 +246,7 @@ func TestJavaCrashedAfterUs(t *testing.T) {
 	a := openStore(t, fsys, testOptions(1))
 	a.fill(10)
 	a.stop()
-	if err := vfs.WriteAtomic(fsys, nameAbort, []byte("1")); err != nil {
+	if err := vfs.WriteAtomic(fsys, storefs.NameAbort, []byte("1")); err != nil {
 		t.Fatal(err)
 	}
 	if b := openStore(t, fsys, testOptions(2)); b.rec.Clean || b.rec.Claim != ha.ClaimBroken {
@@ -278,7 +281,7 @@ func TestJavaRanAfterUs(t *testing.T) {
 			a.checkpoint()
 			if tc.ours {
 				a.stop()
-			} else if err := errors.Join(a.s.Close(), fsys.Remove(nameAbort)); err != nil { // as a Java broker's clean stop does
+			} else if err := errors.Join(a.s.Close(), fsys.Remove(storefs.NameAbort)); err != nil { // as a Java broker's clean stop does
 				t.Fatal(err)
 			}
 			j := newJavaStore(t)
@@ -286,12 +289,12 @@ func TestJavaRanAfterUs(t *testing.T) {
 			j.add(60)
 			j.writeLog(tc.units)
 			for i := range tc.expired {
-				if err := fsys.Remove(segmentName(dirCommitLog, int64(i*testSegment))); err != nil {
+				if err := fsys.Remove(storefs.SegmentName(storefs.DirCommitLog, int64(i*testSegment))); err != nil {
 					t.Fatal(err)
 				}
 			}
 			if !tc.java {
-				j.file(nameAbort, []byte("123"), 3)
+				j.file(storefs.NameAbort, []byte("123"), 3)
 			}
 			s, rec, err := Open(fsys, testOptions(2))
 			if err != nil {
@@ -314,7 +317,7 @@ func TestJavaRanAfterUs(t *testing.T) {
 				t.Fatalf("second start ends at %d, want %d: %v", rec.End, b.end, err)
 			}
 			j.check(rec, s, kept)
-			if c := s.puller.reader.check(int64(b.end)); c.PropCRC != PropCRCRequired {
+			if c := s.puller.Reader.Check(int64(b.end)); c.PropCRC != PropCRCRequired {
 				t.Error("our own records no longer need their checksum")
 			}
 		})
@@ -382,7 +385,7 @@ func TestPlainRecords(t *testing.T) {
 	}
 	j.check(rec, s, j.stored)
 	for off, want := range map[int64]PropCRCRule{int64(rec.End): PropCRCPresent, int64(rec.End) + testSegment: PropCRCRequired} {
-		if got := s.puller.reader.check(off).PropCRC; got != want {
+		if got := s.puller.Reader.Check(off).PropCRC; got != want {
 			t.Errorf("at %d rule %d, want %d", off, got, want)
 		}
 	}

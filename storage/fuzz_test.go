@@ -2,11 +2,13 @@ package storage
 
 import (
 	"bytes"
-	"encoding/binary"
 	"errors"
 	"testing"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/identity"
+	"lockstep/storage/internal/sidefile"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -120,11 +122,11 @@ func FuzzRecovery(f *testing.F) {
 			}
 		}
 		for _, q := range rec.Queues {
-			if u, err := s.queues.lookup(q.Topic, q.Queue).unitAt(max(q.Max-1, 0)); err == nil && q.Max > q.Min && u.log+int64(u.size) > int64(rec.End) {
+			if u, err := s.queues.Lookup(q.Topic, q.Queue).UnitAt(max(q.Max-1, 0)); err == nil && q.Max > q.Min && u.Log+int64(u.Size) > int64(rec.End) {
 				t.Fatalf("queue %s/%d points beyond the end %d: %+v", q.Topic, q.Queue, rec.End, u)
 			}
 		}
-		if rec.End < a.end && rec.Claim == ha.ClaimHolds && int64(rec.End) < int64(s.floor.last.floor) {
+		if rec.End < a.end && rec.Claim == ha.ClaimHolds && int64(rec.End) < int64(s.floor.Mark().Durable) {
 			t.Fatalf("ends at %d, below the floor, and claims all", rec.End)
 		}
 		if err := s.Close(); err != nil {
@@ -143,7 +145,7 @@ func logBytes(t *testing.T, m *vfs.Mem, off int64, n int) []byte {
 	t.Helper()
 	var out []byte
 	for n > 0 {
-		b, err := vfs.ReadFile(m, segmentName(dirCommitLog, off/testSegment*testSegment))
+		b, err := vfs.ReadFile(m, storefs.SegmentName(storefs.DirCommitLog, off/testSegment*testSegment))
 		if err != nil {
 			return out
 		}
@@ -158,7 +160,7 @@ func logBytes(t *testing.T, m *vfs.Mem, off int64, n int) []byte {
 func overwrite(t *testing.T, m *vfs.Mem, off int64, b []byte) {
 	t.Helper()
 	for len(b) > 0 {
-		f, err := m.Open(segmentName(dirCommitLog, off/testSegment*testSegment))
+		f, err := m.Open(storefs.SegmentName(storefs.DirCommitLog, off/testSegment*testSegment))
 		if err != nil {
 			return
 		}
@@ -201,8 +203,8 @@ func FuzzIdentity(f *testing.F) {
 	f.Add([]byte("c#g#1#10.0.0.1:10911;1700000000000\n"))
 	f.Add([]byte("c#g"))
 	f.Add([]byte("c#g#-1"))
-	f.Add(encodeStoreFile(storeFile{id: "00112233445566778899aabbccddeeff", segment: 1 << 30, crcFrom: -1}, testOptions(1)))
-	f.Add(encodeSide("boot", fieldInt("boot", 3), field("nonce", "ff")))
+	f.Add(identity.EncodeStoreFile(identity.StoreFile{ID: "00112233445566778899aabbccddeeff", Segment: 1 << 30, CRCFrom: -1}, testOptions(1).owner()))
+	f.Add(sidefile.Encode("boot", sidefile.FieldInt("boot", 3), sidefile.Field("nonce", "ff")))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		if cluster, group, id, rest, err := DecodeIdentity(b); err == nil {
 			again := EncodeIdentity(cluster, group, id)
@@ -211,10 +213,10 @@ func FuzzIdentity(f *testing.F) {
 				t.Fatalf("%q became %q (rest %q): %v", b, again, rest, err)
 			}
 		}
-		if s, _, _, err := decodeStoreFile(b); err == nil && (!ValidStoreID(s.id) || s.segment < 0 || s.crcFrom < -1) {
+		if s, _, _, err := identity.DecodeStoreFile(b); err == nil && (!ValidStoreID(s.ID) || s.Segment < 0 || s.CRCFrom < -1) {
 			t.Fatalf("decoded %+v", s)
 		}
-		if s, err := decodeSide("boot", b); err == nil && len(s) > len(b) {
+		if s, err := sidefile.Decode("boot", b); err == nil && len(s) > len(b) {
 			t.Fatal("more fields than bytes")
 		}
 	})
@@ -234,26 +236,6 @@ func FuzzBarrier(f *testing.F) {
 		enc := EncodeBarrier(x)
 		if y, err := DecodeBarrier(enc); err != nil || y.Epoch != x.Epoch || len(y.Recent) != len(x.Recent) || len(enc) > len(b) {
 			t.Fatalf("%+v became %+v: %v", x, y, err)
-		}
-	})
-}
-
-// FuzzQueueList and the floor: derived or checked files must never be trusted
-// when damaged.
-func FuzzQueueList(f *testing.F) {
-	f.Add(queueList{dispatched: 5, queues: []QueueBounds{{Topic: "T", Queue: 1, Min: 2, Max: 3}}}.encode())
-	f.Add([]byte(queueListMagic))
-	f.Add(floorMark{floor: 1, confirm: 2, dispatched: 3, seq: 4}.encode())
-	f.Fuzz(func(t *testing.T, b []byte) {
-		if l, err := decodeQueueList(b); err == nil {
-			for _, q := range l.queues {
-				if q.Queue < 0 || q.Max < 0 {
-					t.Fatalf("decoded %+v", q)
-				}
-			}
-		}
-		if m, ok := decodeFloor(b); ok && (m.floor < 0 || binary.BigEndian.Uint64(m.encode()[8:]) != m.seq) {
-			t.Fatalf("decoded %+v", m)
 		}
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -15,7 +16,7 @@ type interleavedFS struct {
 }
 
 func runOnce(step *func(), name string) {
-	if f := *step; f != nil && strings.HasPrefix(name, dirConsumeQueue) {
+	if f := *step; f != nil && strings.HasPrefix(name, storefs.DirConsumeQueue) {
 		*step = nil
 		f()
 	}
@@ -28,7 +29,7 @@ func (f *interleavedFS) Remove(name string) error {
 
 func (f *interleavedFS) Open(name string) (vfs.File, error) {
 	file, err := f.FS.Open(name)
-	if strings.HasPrefix(name, dirConsumeQueue) {
+	if strings.HasPrefix(name, storefs.DirConsumeQueue) {
 		f.opens++
 	}
 	runOnce(&f.afterOpen, name)
@@ -44,8 +45,8 @@ func TestRemovedQueueFileIsNotWrittenAgain(t *testing.T) {
 			a := openStore(t, fsys, testOptions(1))
 			a.writeToQueues(2)
 			succeed(t, a.s.closeIdle())
-			q := a.s.queues.lookup("A", 1)
-			read := func() { _, _ = q.unitAt(0) } // the entry or ErrRange
+			q := a.s.queues.Lookup("A", 1)
+			read := func() { _, _ = q.UnitAt(0) } // the entry or ErrRange
 			remove := func() { a.truncate(physical(a.stored[1])) }
 			if order == "read inside removal" {
 				fsys.beforeRemove = read

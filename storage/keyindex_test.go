@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"lockstep/internal/prng"
+	"lockstep/storage/internal/keyindex"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -47,7 +49,7 @@ func flipByte(t *testing.T, fsys vfs.FS, name string, at int64) {
 	f, err := fsys.Open(name)
 	succeed(t, err)
 	b := []byte{0}
-	succeed(t, readFullAt(f, b, at))
+	succeed(t, storefs.ReadFullAt(f, b, at))
 	b[0] ^= 0x10
 	_, err = f.WriteAt(b, at)
 	succeed(t, errors.Join(err, f.Sync(), f.Close()))
@@ -61,9 +63,9 @@ func TestKeyLookupsEqualTheLog(t *testing.T) {
 		draw := func(n int) int { return int(rnd.Uint64() % uint64(n)) }
 		a := openStore(t, fsys, testOptions(seed))
 		for step := range 120 {
-			lo, _, _ := a.s.log.bounds()
-			stored := records(t, a.readLog(), logOff(lo), testSegment)
-			files, err := listDir(fsys, dirKeyIndex)
+			lo, _, _ := a.s.log.Bounds()
+			stored := records(t, a.readLog(), storefs.LogOff(lo), testSegment)
+			files, err := storefs.ListDir(fsys, keyindex.Dir)
 			succeed(t, err)
 			switch n := draw(12); {
 			case n < 4 || len(stored) < 2:
@@ -83,9 +85,9 @@ func TestKeyLookupsEqualTheLog(t *testing.T) {
 				a = openStore(t, fsys, testOptions(seed))
 				a.wall = wall
 			case n == 6:
-				a.rec.Min = logOff(a.must(Op{Kind: OpExpire, Off: logOff(lo + testSegment)}).Offset)
+				a.rec.Min = storefs.LogOff(a.must(Op{Kind: OpExpire, Off: storefs.LogOff(lo + testSegment)}).Offset)
 			case n == 7 && len(files) > 0 && !vfs.IsAside(files[0]):
-				flipByte(t, fsys, dirKeyIndex+"/"+files[0], int64(draw(runHeaderBytes+runSlotBytes+keyEntryBytes)))
+				flipByte(t, fsys, keyindex.Dir+"/"+files[0], int64(draw(60+12+8)))
 			case n < 10:
 				a.indexAll()
 			default:
@@ -100,8 +102,8 @@ func TestKeyLookupsEqualTheLog(t *testing.T) {
 			}
 		}
 		a.indexAll()
-		lo, end, _ := a.s.log.bounds()
-		if files, _ := listDir(fsys, dirKeyIndex); int64(len(files)) != (end-lo)/testSegment {
+		lo, end, _ := a.s.log.Bounds()
+		if files, _ := storefs.ListDir(fsys, keyindex.Dir); int64(len(files)) != (end-lo)/testSegment {
 			t.Fatalf("seed %d: the log [%d, %d) has the index files %v", seed, lo, end, files)
 		}
 	}
@@ -120,7 +122,7 @@ func TestKeyLookupSaysWhatItCannotKnow(t *testing.T) {
 	if r := a.lookUp("before"); !strings.Contains(r.Key.Incomplete, "being built") {
 		t.Fatalf("without an index: %+v", r.Key)
 	}
-	segment, at := segmentName(dirCommitLog, 0), int64(physical(a.stored[1]))+100
+	segment, at := storefs.SegmentName(storefs.DirCommitLog, 0), int64(physical(a.stored[1]))+100
 	flipByte(t, fsys, segment, at)
 	a.indexAll()
 	for key, want := range map[string][]byte{"before": a.stored[0], "damaged": nil, "after": a.stored[2], "unconfirmed": nil} {
@@ -143,7 +145,7 @@ func TestKeyIndexBoundsItsMemory(t *testing.T) {
 	}
 	a.sync()
 	a.indexAll()
-	if n := len(a.s.keys.entries); n != 10*10_001 {
+	if n := a.s.keys.Unwritten(); n != 10*10_001 {
 		t.Errorf("%d keys are in memory, want those of the last 10 messages", n)
 	}
 	for i, want := range a.stored {
@@ -151,35 +153,4 @@ func TestKeyIndexBoundsItsMemory(t *testing.T) {
 			t.Errorf("message %d is not found", i)
 		}
 	}
-}
-
-func sampleRun() []byte {
-	entries := make([]keyEntry, 300)
-	for i := range entries {
-		entries[i] = keyEntry{keyHash(i * 7), uint32(i)}
-	}
-	return (&keyRun{to: 400, last: 299, keys: 300}).encode(entries)
-}
-
-func TestKeyRunChecksEveryByte(t *testing.T) {
-	file := sampleRun()
-	succeed(t, new(keyRun).verify(bytes.NewReader(file)))
-	for i := range file {
-		flipped := slices.Clone(file)
-		flipped[i] ^= 1 << (i % 8)
-		for _, b := range [][]byte{flipped, file[:i]} {
-			if err := new(keyRun).verify(bytes.NewReader(b)); !errors.Is(err, ErrCorrupt) {
-				t.Fatalf("byte %d of %d: %v", i, len(b), err)
-			}
-		}
-	}
-}
-
-func FuzzKeyRun(f *testing.F) {
-	f.Add(sampleRun())
-	f.Fuzz(func(t *testing.T, file []byte) {
-		if err := new(keyRun).verify(bytes.NewReader(file)); err != nil && !errors.Is(err, ErrCorrupt) {
-			t.Fatal(err)
-		}
-	})
 }

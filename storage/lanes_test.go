@@ -79,7 +79,7 @@ func TestLanesRunBesideEachOther(t *testing.T) {
 	for range 2 {
 		lane(func() {
 			n := cutting.Load()
-			lo, end, _ := a.s.log.bounds()
+			lo, end, _ := a.s.log.Bounds()
 			r := Do(a.s, Op{Kind: OpRead, Off: ha.LogOffset(lo), Max: 5000})
 			if n != cutting.Load() || int64(r.Op.Off) >= end {
 				return // its offset was of the log before the cut
@@ -145,38 +145,5 @@ func TestCheckpointCostsOneSync(t *testing.T) {
 	a.checkpoint()
 	if syncs != 1 {
 		t.Errorf("a checkpoint that syncs no queues makes %d syncs", syncs)
-	}
-}
-
-// TestBatchesLeaveNoMemory: the room for a batch is lent to its queues, whatever their
-// number, and that of a large one, as a recovery has them, is not kept.
-func TestBatchesLeaveNoMemory(t *testing.T) {
-	a := openStore(t, vfs.NewMem(vfs.MemOptions{}), testOptions(1))
-	var data [][]byte
-	off := a.end
-	for range 2 * spareRoom / queueUnit {
-		data = append(data, a.build(message("A", 0, "x"))...)
-	}
-	for q := range int32(2 * maxSpares) {
-		data = append(data, a.build(message("B", q, "x"))...)
-	}
-	a.must(Op{Kind: OpAppend, Off: off, Data: data})
-	a.file()
-	s := a.s.queues
-	if q := s.lookup("A", 0); q.max != 2*spareRoom/queueUnit {
-		t.Errorf("A holds %d units", q.max)
-	}
-	for _, q := range s.snapshot() {
-		if q.pending != nil {
-			t.Fatalf("queue %s/%d keeps room for %d bytes", q.topic, q.id, cap(q.pending))
-		}
-	}
-	if len(s.spare) != maxSpares {
-		t.Errorf("%d spare rooms, want %d", len(s.spare), maxSpares)
-	}
-	for _, room := range s.spare {
-		if len(room) > 0 || cap(room) == 0 || cap(room) > spareRoom {
-			t.Errorf("a spare room of %d bytes holds %d", cap(room), len(room))
-		}
 	}
 }

@@ -5,6 +5,9 @@ import (
 	"strings"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/identity"
+	"lockstep/storage/internal/sidefile"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -17,10 +20,10 @@ func (r *recovery) recallIdentity() error {
 			return err
 		}
 	}
-	if r.last > 0 || r.owner.id == "" {
+	if r.last > 0 || r.owner.ID == "" {
 		return nil
 	}
-	if r.marked && r.mark.store == r.owner.id {
+	if r.marked && r.mark.store == r.owner.ID {
 		r.last = r.mark.boot
 		return nil
 	}
@@ -39,24 +42,24 @@ func (r *recovery) recallStoreID() error {
 	if strings.HasPrefix(r.broken, rebuilding) {
 		return nil // the boot file may still name the store that the reset emptied
 	}
-	boot, _, err := readSide(r.fsys, nameBoot, "boot")
-	if id := ha.StoreID(boot.get("store")); err == nil && ValidStoreID(id) {
-		r.owner.id = id
+	boot, _, err := sidefile.Read(r.fsys, storefs.NameBoot, "boot")
+	if id := ha.StoreID(boot.Get("store")); err == nil && ValidStoreID(id) {
+		r.owner.ID = id
 	} else if r.marked && ValidStoreID(r.mark.store) {
-		r.owner.id = r.mark.store
+		r.owner.ID = r.mark.store
 	} else if r.last > 0 {
-		return damaged(nameStore, "the file is missing, and no other file names the store",
-			"restore it from a backup of this store, or remove "+nameBoot+" to keep the log under a new store id: "+
+		return storefs.Damaged(storefs.NameStore, "the file is missing, and no other file names the store",
+			"restore it from a backup of this store, or remove "+storefs.NameBoot+" to keep the log under a new store id: "+
 				"this replica then counts once it has caught up, and leads before that only with enableElectUncleanMaster=true")
 	}
 	return nil
 }
 
 // writeOwner writes the missing store file, with the recalled id or a new one.
-func (r *recovery) writeOwner(crcFrom ha.LogOffset) (storeFile, error) {
-	if r.owner.id == "" {
-		return createStore(r.fsys, r.o, crcFrom)
+func (r *recovery) writeOwner(crcFrom ha.LogOffset) (identity.StoreFile, error) {
+	if r.owner.ID == "" {
+		return identity.CreateStore(r.fsys, r.o.owner(), crcFrom)
 	}
-	s := storeFile{id: r.owner.id, segment: r.o.Segment, crcFrom: crcFrom}
-	return s, saveStoreFile(r.fsys, s, r.o)
+	s := identity.StoreFile{ID: r.owner.ID, Segment: r.o.Segment, CRCFrom: crcFrom}
+	return s, identity.SaveStoreFile(r.fsys, s, r.o.owner())
 }

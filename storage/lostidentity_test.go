@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/sidefile"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -37,8 +39,8 @@ func TestIdentitySurvivesLostFile(t *testing.T) {
 		clean bool
 		lost  []string
 	}{
-		{false, []string{nameStore}}, {false, []string{nameBoot}}, {false, []string{NameHighestEpoch}},
-		{true, []string{nameStore}}, {true, []string{nameBoot}}, {true, []string{nameStore, nameBoot}},
+		{false, []string{storefs.NameStore}}, {false, []string{storefs.NameBoot}}, {false, []string{NameHighestEpoch}},
+		{true, []string{storefs.NameStore}}, {true, []string{storefs.NameBoot}}, {true, []string{storefs.NameStore, storefs.NameBoot}},
 	} {
 		t.Run(fmt.Sprint(c), func(t *testing.T) {
 			fsys, a := storeWithout(t, c.clean, c.lost...)
@@ -56,14 +58,14 @@ func TestIdentitySurvivesLostFile(t *testing.T) {
 
 // The boot file of the first release does not name its store.
 func TestUnknownStoreIDStopsWithRemedy(t *testing.T) {
-	fsys, a := storeWithout(t, false, nameStore)
-	if err := vfs.WriteAtomic(fsys, nameBoot, encodeSide("boot", fieldInt("boot", 1))); err != nil {
+	fsys, a := storeWithout(t, false, storefs.NameStore)
+	if err := vfs.WriteAtomic(fsys, storefs.NameBoot, sidefile.Encode("boot", sidefile.FieldInt("boot", 1))); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := Open(fsys, testOptions(2)); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "remove "+nameBoot) {
+	if _, _, err := Open(fsys, testOptions(2)); !errors.Is(err, ErrCorrupt) || !strings.Contains(err.Error(), "remove "+storefs.NameBoot) {
 		t.Fatalf("got %v, want a refusal with its remedy", err)
 	}
-	if err := fsys.Remove(nameBoot); err != nil {
+	if err := fsys.Remove(storefs.NameBoot); err != nil {
 		t.Fatal(err)
 	}
 	openStore(t, fsys, testOptions(3)).checkContents(a.stored)

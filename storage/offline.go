@@ -7,6 +7,11 @@ import (
 	"io"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/checkpoint"
+	"lockstep/storage/internal/commitlog"
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/identity"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -18,7 +23,9 @@ const maxOfflineSegments = 1 << 20
 type Offline struct {
 	fsys   vfs.FS
 	lock   io.Closer
-	reader *logReader
+	reader *commitlog.Reader
+	size   int64 // of a segment; 0 when no mark says
+	begin  int64 // of the log; -1 when no mark says
 	clean  bool
 	synced int64 // the log is known to reach this far
 	queued int64 // consume queues are known to be complete below
@@ -32,10 +39,10 @@ func OpenOffline(fsys vfs.FS, queueFileBytes int64) (*Offline, error) {
 	if n := queueFileBytes; n != 0 && !validQueueFileSize(n) {
 		return nil, fmt.Errorf("%w: consume queue file size %d: want 160 to 2000000000 bytes, a multiple of 20", ErrInvalid, n)
 	}
-	if _, err := fsys.List(dirCommitLog); err != nil {
+	if _, err := fsys.List(storefs.DirCommitLog); err != nil {
 		return nil, fmt.Errorf("no broker store, give a broker's storePathRootDir: %w", err)
 	}
-	lock, err := fsys.Lock(nameLock)
+	lock, err := fsys.Lock(storefs.NameLock)
 	if errors.Is(err, vfs.ErrLocked) {
 		return nil, fmt.Errorf("%w: stop the broker first", ErrInUse)
 	}
@@ -43,7 +50,7 @@ func OpenOffline(fsys vfs.FS, queueFileBytes int64) (*Offline, error) {
 		return nil, err
 	}
 	o := &Offline{fsys: fsys, lock: lock, queueFileBytes: queueFileBytes,
-		reader: &logReader{log: &commitLog{fsys: fsys, maxOpen: minOpenFiles}}}
+		reader: &commitlog.Reader{Log: commitlog.New(fsys, 0, storefs.MinOpenFiles)}}
 	if err := errors.Join(o.loadMarks(), o.loadLog()); err != nil {
 		return nil, errors.Join(err, o.Close())
 	}
@@ -51,75 +58,71 @@ func OpenOffline(fsys vfs.FS, queueFileBytes int64) (*Offline, error) {
 }
 
 // Close releases the store.
-func (o *Offline) Close() error { return errors.Join(o.reader.log.close(), o.lock.Close()) }
+func (o *Offline) Close() error { return errors.Join(o.reader.Log.Close(), o.lock.Close()) }
 
 // loadMarks reads what the last broker said of the store. Verify reports damaged marks.
 func (o *Offline) loadMarks() error {
-	running, errAbort := vfs.Exists(o.fsys, nameAbort)
-	floor, state, errFloor := readFloor(o.fsys)
-	list, _, errList := readQueueList(o.fsys)
-	o.clean, o.synced, o.queued = !running, int64(floor.floor), int64(max(floor.dispatched, list.dispatched))
-	if o.clean && state == floorAbsent { // RocketMQ's
-		o.queued = maxQueueOffset
+	running, errAbort := vfs.Exists(o.fsys, storefs.NameAbort)
+	floor, state, errFloor := checkpoint.ReadFloor(o.fsys)
+	list, _, errList := consumequeue.ReadList(o.fsys)
+	o.clean, o.synced, o.queued = !running, int64(floor.Durable), int64(max(floor.Dispatched, list.Dispatched))
+	if o.clean && state == checkpoint.FloorAbsent { // RocketMQ's
+		o.queued = consumequeue.MaxOffset
 	}
-	text, _ := vfs.ReadFile(o.fsys, nameStore)
-	if owner, _, _, err := decodeStoreFile(text); err == nil {
+	text, _ := vfs.ReadFile(o.fsys, storefs.NameStore)
+	if owner, _, _, err := identity.DecodeStoreFile(text); err == nil {
 		// RocketMQ may have written behind the floor, without a property checksum.
-		o.reader.log.size, o.reader.strict, o.reader.others = owner.segment, floor.floor > 0, floor.floor
-		o.reader.crcFrom.Store(int64(owner.crcFrom))
+		o.size, o.reader.Strict, o.reader.Others = owner.Segment, floor.Durable > 0, floor.Durable
+		o.reader.CRCFrom.Store(int64(owner.CRCFrom))
 	}
-	o.reader.log.min = -1
-	if state == floorGood {
-		o.reader.log.min = int64(floor.begin)
+	o.begin = -1
+	if state == checkpoint.FloorGood {
+		o.begin = int64(floor.Begin)
 	}
 	return errors.Join(errAbort, errFloor, errList)
 }
 
 // loadLog lists the segments that should exist. A read reports one that is missing or short.
 func (o *Offline) loadLog() error {
-	names, err := listDir(o.fsys, dirCommitLog)
+	names, err := storefs.ListDir(o.fsys, storefs.DirCommitLog)
 	if err != nil {
 		return err
 	}
-	log, largest, last := o.reader.log, int64(MinSegment), int64(-1)
+	largest, last := int64(MinSegment), int64(-1)
 	for _, name := range names {
-		if base, ok := parseSegmentName(name); ok {
-			info, err := o.fsys.Stat(dirCommitLog + "/" + name)
+		if base, ok := storefs.ParseSegmentName(name); ok {
+			info, err := o.fsys.Stat(storefs.DirCommitLog + "/" + name)
 			if err != nil {
 				return err
 			}
-			if log.min < 0 || base < log.min {
-				log.min = base
+			if o.begin < 0 || base < o.begin {
+				o.begin = base
 			}
 			largest, last = max(largest, info.Size()), base
 		}
 	}
-	log.size, log.min, last = cmp.Or(log.size, largest), max(log.min, 0), max(last, o.synced-1)
-	if log.min%log.size != 0 || (last-log.min)/log.size > maxOfflineSegments {
-		return fmt.Errorf("%w: the names in %s do not fit segments of %d bytes: move foreign files away", ErrForeignStore, dirCommitLog, log.size)
+	o.size, o.begin, last = cmp.Or(o.size, largest), max(o.begin, 0), max(last, o.synced-1)
+	if o.begin%o.size != 0 || (last-o.begin)/o.size > maxOfflineSegments {
+		return fmt.Errorf("%w: the names in %s do not fit segments of %d bytes: move foreign files away", ErrForeignStore, storefs.DirCommitLog, o.size)
 	}
-	for log.end = log.min; log.end <= last; log.end += log.size {
-		log.segs = append(log.segs, &segment{base: log.end})
-	}
-	o.reader.limit = storedLimit(log.size, 0)
+	o.reader.Log.ExpectSegments(o.size, o.begin, last)
+	o.reader.Limit = commitlog.StoredLimit(o.size, 0)
 	return nil
 }
 
 func validQueueFileSize(n int64) bool {
-	return n%queueUnit == 0 && n >= minQueueUnits*queueUnit && n <= MaxQueueUnits*queueUnit
+	return n%consumequeue.UnitBytes == 0 && n >= minQueueUnits*consumequeue.UnitBytes && n <= MaxQueueUnits*consumequeue.UnitBytes
 }
 
 // loadQueues opens the consume queues. Each holds every unit that its files have room for.
-func (o *Offline) loadQueues() (*queueSet, error) {
-	size := cmp.Or(o.queueFileBytes, o.largestQueueFile(dirConsumeQueue, 3), DefaultQueueUnits*queueUnit)
-	files, _ := fileBudget(o.fsys, Options{OpenFiles: DefaultOpenFiles})
-	queues := newQueueSet(o.fsys, Options{QueueUnits: int(size / queueUnit), OpenFiles: files})
-	if err := queues.load(); err != nil {
+func (o *Offline) loadQueues() (*consumequeue.Set, error) {
+	size := cmp.Or(o.queueFileBytes, o.largestQueueFile(storefs.DirConsumeQueue, 3), DefaultQueueUnits*consumequeue.UnitBytes)
+	files, _ := storefs.FileBudget(o.fsys, DefaultOpenFiles)
+	queues := consumequeue.NewSet(o.fsys, int(size/consumequeue.UnitBytes), files)
+	if err := queues.Load(); err != nil {
 		return nil, err
 	}
-	for _, q := range queues.snapshot() {
-		q.min, q.max = q.files[0]/queueUnit, (q.files[len(q.files)-1]+size)/queueUnit
-	}
+	queues.SpanFiles()
 	return queues, nil
 }
 
@@ -144,48 +147,48 @@ func (o *Offline) largestQueueFile(path string, depth int) (size int64) {
 // scan walks the log from a segment's start to its end, and goes on behind damage. torn are
 // the bytes of an incomplete last write.
 func (o *Offline) scan(at int64, visit func(*Found) bool, damage func(*DamageError)) (end, torn int64) {
-	log := o.reader.log
+	log := o.reader.Log
 	for {
 		var err error
-		at, err = o.reader.walk(at, log.end, chunkBytes(log.size), func(f *Found, _ int64) bool { return visit(f) })
+		at, err = o.reader.Walk(at, log.EndOffset(), commitlog.ChunkBytes(log.SegmentSize()), func(f *Found, _ int64) bool { return visit(f) })
 		if err == nil {
 			return at, 0
 		}
 		bad, ok := errors.AsType[*DamageError](err)
 		if !ok {
-			bad = log.damageAt(at, err.Error())
+			bad = log.DamageAt(at, err.Error())
 		}
 		if at < o.synced {
 			damage(bad)
-			at = o.reader.skipDamage(at, o.synced)
+			at = o.reader.SkipDamage(at, o.synced)
 			continue
 		}
-		t := tail{end: at, last: at, later: -1}
-		if err := t.judge(o.reader, extent{stop: o.filesEnd(), foreign: true}); err == nil && t.damage == nil && !t.doubtful() {
-			return at, t.last - at
+		t := commitlog.Tail{End: at, Last: at, Later: -1}
+		if err := t.Judge(o.reader, commitlog.Extent{Stop: o.filesEnd(), Foreign: true}); err == nil && t.Damage == nil && !t.Doubtful() {
+			return at, t.Last - at
 		}
 		damage(bad)
-		if t.later < 0 {
+		if t.Later < 0 {
 			return at, 0
 		}
-		at = t.later
+		at = t.Later
 	}
 }
 
 // filesEnd is where the last segment's file ends: a crash during allocation leaves it short.
 func (o *Offline) filesEnd() int64 {
-	log := o.reader.log
-	if info, err := o.fsys.Stat(log.segmentFile(log.end - log.size)); err == nil {
-		return min(log.end, log.end-log.size+info.Size())
+	log := o.reader.Log
+	if info, err := o.fsys.Stat(log.SegmentFile(log.EndOffset() - log.SegmentSize())); err == nil {
+		return min(log.EndOffset(), log.EndOffset()-log.SegmentSize()+info.Size())
 	}
-	return log.end
+	return log.EndOffset()
 }
 
 // Records calls visit for each record that begins at or behind from, until it returns false.
 // The record is valid during the call. Damage is skipped, and the first is returned.
 func (o *Offline) Records(from ha.LogOffset, visit func(*Record) bool) (err error) {
-	log := o.reader.log
-	o.scan(max(int64(from)-int64(from)%log.size, log.min), func(f *Found) bool {
+	log := o.reader.Log
+	o.scan(max(int64(from)-int64(from)%log.SegmentSize(), log.MinOffset()), func(f *Found) bool {
 		return f.Kind != FoundRecord || f.Record.Physical < from || visit(&f.Record)
 	}, func(bad *DamageError) {
 		if err == nil && bad.Log >= from {

@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"testing"
 
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/keyindex"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -18,7 +21,7 @@ func indexedStore(t *testing.T) (*vfs.Mem, *appender) {
 	}
 	a.sync()
 	a.file()
-	a.rec.Min = logOff(a.must(Op{Kind: OpExpire, Off: testSegment}).Offset)
+	a.rec.Min = storefs.LogOff(a.must(Op{Kind: OpExpire, Off: testSegment}).Offset)
 	a.indexAll()
 	return fsys, a
 }
@@ -39,10 +42,12 @@ func TestOfflineVerifyAndRebuild(t *testing.T) {
 	}
 	live := records(t, a.readLog(), testSegment, testSegment)
 	a.stop()
-	queueFile := func(i int64) string { return segmentName(queueDir("A", 0), i*16*queueUnit) }
+	queueFile := func(i int64) string {
+		return storefs.SegmentName(consumequeue.Dir("A", 0), i*16*consumequeue.UnitBytes)
+	}
 	faults := map[string]func(*vfs.Mem, string){
-		"flipped": func(m *vfs.Mem, name string) { flipByte(t, m, name, 15*queueUnit-25) },
-		"removed": func(m *vfs.Mem, name string) { succeed(t, removeDurably(m, name)) },
+		"flipped": func(m *vfs.Mem, name string) { flipByte(t, m, name, 15*consumequeue.UnitBytes-25) },
+		"removed": func(m *vfs.Mem, name string) { succeed(t, storefs.RemoveDurably(m, name)) },
 		"short":   func(m *vfs.Mem, name string) { succeed(t, vfs.WriteAtomic(m, name, make([]byte, 30))) },
 	}
 	for _, c := range []struct {
@@ -50,13 +55,13 @@ func TestOfflineVerifyAndRebuild(t *testing.T) {
 		file   string
 		faults []string
 	}{
-		{PartLog, segmentName(dirCommitLog, testSegment), []string{"flipped", "removed", "short"}},
-		{PartLog, segmentName(dirCommitLog, 4*testSegment), []string{"flipped", "removed", "short"}},
+		{PartLog, storefs.SegmentName(storefs.DirCommitLog, testSegment), []string{"flipped", "removed", "short"}},
+		{PartLog, storefs.SegmentName(storefs.DirCommitLog, 4*testSegment), []string{"flipped", "removed", "short"}},
 		{PartQueue, queueFile(1), []string{"flipped", "removed", "short"}},
 		{PartQueue, queueFile(3), []string{"flipped", "removed", "short"}},
-		{PartQueue, nameQueues, []string{"short"}},
-		{PartIndex, segmentName(dirKeyIndex, testSegment), []string{"short"}},
-		{PartState, nameBoot, []string{"short"}},
+		{PartQueue, consumequeue.NameQueues, []string{"short"}},
+		{PartIndex, storefs.SegmentName(keyindex.Dir, testSegment), []string{"short"}},
+		{PartState, storefs.NameBoot, []string{"short"}},
 	} {
 		for _, fault := range c.faults {
 			t.Run(c.file+" "+fault, func(t *testing.T) {
@@ -78,7 +83,7 @@ func TestOfflineVerifyAndRebuild(t *testing.T) {
 					return
 				}
 				b := openStore(t, fsys, testOptions(2))
-				if !b.rec.Clean || b.next[queueKey{"Expired", 0}] != 1 || len(b.pullAll("A", 0, b.end)) != len(live) {
+				if !b.rec.Clean || b.next[consumequeue.Key{Topic: "Expired", ID: 0}] != 1 || len(b.pullAll("A", 0, b.end)) != len(live) {
 					t.Fatalf("after the rebuild: %+v", b.rec)
 				}
 			})
@@ -108,18 +113,18 @@ func TestOfflineReadsAJavaStore(t *testing.T) {
 
 func TestScrubRepairsEveryByteOfAnEntry(t *testing.T) {
 	fsys, a := indexedStore(t)
-	for i := range queueUnit {
-		flipUnit(t, fsys, testOptions(1), queueDir("A", 0), int64(100+i), i, 0x10)
+	for i := range consumequeue.UnitBytes {
+		flipUnit(t, fsys, testOptions(1), consumequeue.Dir("A", 0), int64(100+i), i, 0x10)
 	}
-	flipByte(t, fsys, segmentName(dirKeyIndex, testSegment), 100)
+	flipByte(t, fsys, storefs.SegmentName(keyindex.Dir, testSegment), 100)
 	repaired := 0
-	for at := logOff(0); at < a.end; {
+	for at := storefs.LogOff(0); at < a.end; {
 		r := a.must(Op{Kind: OpScrub, Off: at, Dispatched: a.end, Max: 5000})
-		at, repaired = logOff(r.Offset), repaired+r.Scrub.Repaired
+		at, repaired = storefs.LogOff(r.Offset), repaired+r.Scrub.Repaired
 	}
 	a.indexAll()
 	a.stop()
-	if r := verifyStore(t, fsys); repaired != queueUnit+1 || len(r.Findings) > 0 || r.IndexFiles != 3 {
+	if r := verifyStore(t, fsys); repaired != consumequeue.UnitBytes+1 || len(r.Findings) > 0 || r.IndexFiles != 3 {
 		t.Fatalf("%d repairs, then %+v", repaired, r)
 	}
 }

@@ -137,52 +137,6 @@ func Do(d Doer, op Op) Result {
 	return r
 }
 
-// QueueEntry is one consume queue unit together with its place.
-type QueueEntry struct {
-	Topic  string
-	Queue  int32
-	Offset int64        // index in the queue
-	Log    ha.LogOffset // physical offset of the record
-	Size   int32        // record size, bytes
-	Tag    int64        // tag hash, or delivery time of a delayed message
-}
-
-// PullArgs asks for messages of one queue.
-type PullArgs struct {
-	Topic    string
-	Queue    int32
-	Offset   int64 // first queue offset wanted
-	MaxMsgs  int
-	MaxBytes int
-	Limit    ha.LogOffset // records that end above it are not served (confirm)
-	Tags     []int64      // wanted tag hashes; empty means all
-}
-
-// PullResult says what a cold pull found.
-type PullResult struct {
-	Next    int64 // queue offset after the last entry scanned
-	Matched int   // messages in Bytes
-	Scanned int   // entries looked at
-}
-
-// QueueBounds is the range of offsets a consume queue holds: [Min, Max), and
-// Visible, the offset after the last entry whose record ends at or below the
-// confirm offset that the store was opened or cut with (Recovered.Confirm,
-// Op.Confirm): what consumers may see before confirm has moved again.
-type QueueBounds struct {
-	Topic    string
-	Queue    int32
-	Min, Max int64
-	Visible  int64
-}
-
-// System topics of Lockstep's own records. They are ordinary native records
-// under RocketMQ's system prefix.
-const (
-	MetaTopic    = "rmq_sys_LOCKSTEP_META"  // metadata deltas and checkpoints (M1–M10)
-	BarrierTopic = "rmq_sys_LOCKSTEP_EPOCH" // the first record of each epoch (P7)
-)
-
 // Identity is who a store belongs to and which life this is (P1).
 type Identity struct {
 	Cluster string
@@ -221,15 +175,4 @@ type Recovered struct {
 	Pending Pending
 	// Raft is nil unless Options.RaftMember is set.
 	Raft *RaftLog
-}
-
-// ConfigFile is one JSON table of a Java broker.
-type ConfigFile struct {
-	Name string // NameTopicTable, NameGroupTable or NameOffsetTable
-	Text []byte
-	// Unexplained says that no file of the store shows another broker's run. Unless its
-	// data version does, the table is a damaged cache.
-	Unexplained bool
-	// Copy names the file that keeps Text once the table is replaced; "" on a full disk.
-	Copy string
 }

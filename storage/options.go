@@ -3,23 +3,23 @@ package storage
 import (
 	"fmt"
 	"io"
-	"strings"
+
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/identity"
+	"lockstep/storage/internal/storefs"
 )
 
 // Limits and defaults of options.
 const (
-	DefaultSegment     = 1 << 30 // bytes (mappedFileSizeCommitLog)
-	MinSegment         = 4 << 10
-	MaxSegment         = 1 << 40
-	DefaultQueueUnits  = 300_000 // units a file (mappedFileSizeConsumeQueue / 20)
-	MaxQueueUnits      = 100_000_000
-	DefaultQueueSync   = 256 << 20
-	DefaultOpenFiles   = 1024
-	maxNameBytes       = 127
-	minQueueUnits      = 8
-	minOpenFiles       = 4
-	maxRecordLimit     = 1 << 30
-	recoveryChunkBytes = 1 << 20
+	DefaultSegment    = 1 << 30 // bytes (mappedFileSizeCommitLog)
+	MinSegment        = 4 << 10
+	MaxSegment        = 1 << 40
+	DefaultQueueUnits = 300_000 // units a file (mappedFileSizeConsumeQueue / 20)
+	MaxQueueUnits     = 100_000_000
+	DefaultQueueSync  = 256 << 20
+	DefaultOpenFiles  = 1024
+	minQueueUnits     = 8
+	maxRecordLimit    = 1 << 30
 )
 
 // Options describe a store. Cluster, Group and Entropy are required; a zero
@@ -78,19 +78,19 @@ func setDefault[T int | int64](v *T, d T) {
 func (o Options) Validate() error {
 	o = o.withDefaults()
 	switch {
-	case !validOwner(o.Cluster):
+	case !identity.ValidOwner(o.Cluster):
 		return o.bad("brokerClusterName", o.Cluster, "1 to 127 bytes without '#' or line breaks")
-	case !validOwner(o.Group):
+	case !identity.ValidOwner(o.Group):
 		return o.bad("brokerName", o.Group, "1 to 127 bytes without '#' or line breaks")
 	case o.Segment < MinSegment || o.Segment > MaxSegment:
 		return o.bad("mappedFileSizeCommitLog", o.Segment, "4096 to 1099511627776 bytes")
 	case o.QueueUnits < minQueueUnits || o.QueueUnits > MaxQueueUnits:
-		return o.bad("mappedFileSizeConsumeQueue", o.QueueUnits*queueUnit, "160 to 2000000000 bytes, a multiple of 20")
+		return o.bad("mappedFileSizeConsumeQueue", o.QueueUnits*consumequeue.UnitBytes, "160 to 2000000000 bytes, a multiple of 20")
 	case o.MaxRecord < MinRecord || o.MaxRecord > maxRecordLimit || int64(o.MaxRecord) > o.Segment-BlankHeader:
 		return o.bad("largest record", o.MaxRecord, "91 bytes to 1 GiB, and to the segment size less 8")
 	case o.QueueSync < 0:
 		return o.bad("queue sync distance", o.QueueSync, "a positive number of bytes")
-	case o.OpenFiles < minOpenFiles:
+	case o.OpenFiles < storefs.MinOpenFiles:
 		return o.bad("open consume queue files", o.OpenFiles, "at least 4")
 	case o.Entropy == nil:
 		return fmt.Errorf("%w: options: a source of random bytes is missing", ErrInvalid)
@@ -102,6 +102,6 @@ func (o Options) bad(key string, v any, want string) error {
 	return fmt.Errorf("%w: %s = %v: want %s", ErrInvalid, key, v, want)
 }
 
-func validOwner(s string) bool {
-	return s != "" && len(s) <= maxNameBytes && !strings.ContainsAny(s, "#\r\n")
+func (o Options) owner() identity.Owner {
+	return identity.Owner{Cluster: o.Cluster, Group: o.Group, Segment: o.Segment, RaftMember: o.RaftMember, Entropy: o.Entropy}
 }

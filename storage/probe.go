@@ -6,12 +6,11 @@ import (
 	"strings"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/commitlog"
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/sidefile"
 	"lockstep/storage/vfs"
 )
-
-// NameDamage records a read that failed, so that the next start tries it again. Its
-// blob comes from EncodeDamage; an empty Blob removes it.
-const NameDamage = dirLockstep + "/damage"
 
 // ProbeBytes is the most that a Probe reads.
 const ProbeBytes = 512 << 10
@@ -24,7 +23,7 @@ type Probe string
 // empty for other operations, and for errors that say nothing about the data.
 func ProbeOf(r *Result) Probe {
 	switch {
-	case !unreadable(r.Err):
+	case !commitlog.Unreadable(r.Err):
 		return ""
 	case r.Scrub != nil:
 		return r.Scrub.Damage
@@ -48,7 +47,7 @@ func (p Probe) Op(end ha.LogOffset) (op Op, ok bool) {
 		return Op{Lane: LaneRead, Kind: OpRead, Off: ha.LogOffset(off), Max: ProbeBytes}, ha.LogOffset(off) < end
 	}
 	queue, err := strconv.ParseUint(parts[1], 10, 31)
-	args := PullArgs{Topic: parts[0], Queue: int32(queue), Offset: int64(off), MaxMsgs: pullChunk, MaxBytes: ProbeBytes, Limit: end}
+	args := PullArgs{Topic: parts[0], Queue: int32(queue), Offset: int64(off), MaxMsgs: consumequeue.PullChunk, MaxBytes: ProbeBytes, Limit: end}
 	return Op{Lane: LaneRead, Kind: OpPull, Pull: args}, err == nil && SafeTopic(args.Topic)
 }
 
@@ -57,15 +56,15 @@ func EncodeDamage(p Probe) []byte {
 	if p == "" {
 		return nil
 	}
-	return encodeSide("damage", field("read", string(p)))
+	return sidefile.Encode("damage", sidefile.Field("read", string(p)))
 }
 
 // readDamage returns the recorded Probe. An unreadable record counts as none: the next
 // reader finds the damage again.
 func readDamage(fsys vfs.FS) Probe {
-	s, _, err := readSide(fsys, NameDamage, "damage")
+	s, _, err := sidefile.Read(fsys, NameDamage, "damage")
 	if err != nil {
 		return ""
 	}
-	return Probe(s.get("read"))
+	return Probe(s.Get("read"))
 }

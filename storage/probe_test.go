@@ -6,17 +6,18 @@ import (
 
 	"lockstep/internal/ha"
 	"lockstep/internal/prng"
+	"lockstep/storage/internal/storefs"
 )
 
 func TestProbeNamesTheFailedRead(t *testing.T) {
 	rnd := prng.New(1)
 	for range 200 {
 		off, queue := rnd.Between(0, 1<<50), int32(rnd.Intn(1024))
-		read := ProbeOf(&Result{Op: Op{Kind: OpRead, Off: logOff(off)}, Err: ErrCorrupt})
-		if op, ok := read.Op(logOff(off + 1)); !ok || op.Kind != OpRead || op.Off != logOff(off) {
+		read := ProbeOf(&Result{Op: Op{Kind: OpRead, Off: storefs.LogOff(off)}, Err: ErrCorrupt})
+		if op, ok := read.Op(storefs.LogOff(off + 1)); !ok || op.Kind != OpRead || op.Off != storefs.LogOff(off) {
 			t.Fatalf("%q is %+v", read, op)
 		}
-		if _, ok := read.Op(logOff(off)); ok {
+		if _, ok := read.Op(storefs.LogOff(off)); ok {
 			t.Fatalf("%q is read in a log that ends there", read)
 		}
 		pull := ProbeOf(&Result{Op: Op{Kind: OpPull, Pull: PullArgs{Topic: "%RETRY%g", Queue: queue}}, Pull: PullResult{Next: off}, Err: ErrCorrupt})

@@ -3,6 +3,7 @@ package storage
 import (
 	"testing"
 
+	"lockstep/storage/internal/consumequeue"
 	"lockstep/storage/vfs"
 )
 
@@ -32,7 +33,7 @@ func TestQueuesAreSyncedInBatches(t *testing.T) {
 		}
 		openStore(t, crashed, testOptions(2)).checkContents(a.stored)
 	}
-	if got := a.s.floor.last.dispatched; batches != 3 || got != began {
+	if got := a.s.floor.Mark().Dispatched; batches != 3 || got != began {
 		t.Fatalf("%d batches synced the queues up to %d; want 3 and %d", batches, got, began)
 	}
 }
@@ -45,7 +46,7 @@ func TestTruncationRestartsAQueueSync(t *testing.T) {
 	for range 3 {
 		a.checkpointHasMore()
 	}
-	if got := a.s.floor.last.dispatched; got != a.end {
+	if got := a.s.floor.Mark().Dispatched; got != a.end {
 		t.Fatalf("queues count as synced up to %d, the log ends at %d", got, a.end)
 	}
 }
@@ -62,7 +63,7 @@ func TestManyQueuesOnRealFiles(t *testing.T) {
 	succeed(t, b.s.Close())
 	c := openStore(t, fsys, o)
 	c.checkContents(append(a.stored, b.stored...))
-	if u, err := c.s.queues.lookup("A", 30).unitAt(1); err != nil || u != (unit{}) {
+	if u, err := c.s.queues.Lookup("A", 30).UnitAt(1); err != nil || u != (consumequeue.Unit{}) {
 		t.Errorf("a truncated entry is still there: %+v, %v", u, err)
 	}
 	succeed(t, c.s.Close())

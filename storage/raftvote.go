@@ -5,11 +5,10 @@ import (
 	"strconv"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/sidefile"
+	"lockstep/storage/internal/sysrecord"
 	"lockstep/storage/vfs"
 )
-
-// NameRaftVote is a DLedger broker's Raft state; its blob comes from EncodeRaftVote.
-const NameRaftVote = dirLockstep + "/vote"
 
 // RaftVote is what a Raft member keeps beside its log.
 type RaftVote struct {
@@ -29,25 +28,25 @@ type RaftLog struct {
 
 // EncodeRaftVote returns the blob of NameRaftVote.
 func EncodeRaftVote(v RaftVote) []byte {
-	return encodeSide("vote", fieldInt("term", int64(v.Term)), fieldInt("for", int64(v.For)), field("intact", strconv.FormatBool(v.Intact)))
+	return sidefile.Encode("vote", sidefile.FieldInt("term", int64(v.Term)), sidefile.FieldInt("for", int64(v.For)), sidefile.Field("intact", strconv.FormatBool(v.Intact)))
 }
 
 // readRaftVote returns a vote that is not Intact if the file is missing or unreadable.
 func readRaftVote(fsys vfs.FS) RaftVote {
-	s, _, err := readSide(fsys, NameRaftVote, "vote")
-	term, termErr := s.number("term")
-	id, idErr := s.number("for")
+	s, _, err := sidefile.Read(fsys, NameRaftVote, "vote")
+	term, termErr := s.Number("term")
+	id, idErr := s.Number("for")
 	if errors.Join(err, termErr, idErr) != nil || term > int64(ha.MaxEpoch) {
 		return RaftVote{}
 	}
-	return RaftVote{ha.MasterEpoch(term), ha.BrokerID(id), s.get("intact") == "true"}
+	return RaftVote{ha.MasterEpoch(term), ha.BrokerID(id), s.Get("intact") == "true"}
 }
 
 // recoverRaft fills in rec.Raft.
 func (s *Store) recoverRaft(rec *Recovered) error {
 	rec.Raft = &RaftLog{Vote: readRaftVote(s.fsys)}
-	return s.puller.repairing(func() (err error) {
-		rec.Raft.Entries, err = s.puller.raftEntries(rec.Min, rec.Confirm, rec.End)
+	return s.puller.Repairing(func() (err error) {
+		rec.Raft.Entries, err = sysrecord.RaftEntries(s.puller, rec.Min, rec.Confirm, rec.End)
 		return err
 	})
 }

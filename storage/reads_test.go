@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/consumequeue"
 	"lockstep/storage/vfs"
 )
 
@@ -262,7 +263,7 @@ func TestEpochsComeFromBarriers(t *testing.T) {
 		// The body holds the start, so it is laid out again at its place.
 		a.end -= ha.LogOffset(len(bytes[len(bytes)-1]))
 		a.stored, a.entry = a.stored[:len(a.stored)-1], a.entry[:len(a.entry)-1]
-		a.next[queueKey{BarrierTopic, MetaQueue}]--
+		a.next[consumequeue.Key{Topic: BarrierTopic, ID: MetaQueue}]--
 		off := a.end
 		if len(bytes) > 1 {
 			off -= ha.LogOffset(len(bytes[0]))
@@ -372,12 +373,12 @@ func TestQueueRestartsWithItsTopic(t *testing.T) {
 		a.append(message("T", 0, "old"))
 	}
 	a.file()
-	a.next[queueKey{"T", 0}] = 0 // the topic was deleted and made again
+	a.next[consumequeue.Key{Topic: "T", ID: 0}] = 0 // the topic was deleted and made again
 	for range 3 {
 		a.append(message("T", 0, "new"))
 	}
 	a.file()
-	if lo, hi := a.s.queues.lookup("T", 0).bounds(); lo != 0 || hi != 3 {
+	if lo, hi := a.s.queues.Lookup("T", 0).Bounds(); lo != 0 || hi != 3 {
 		t.Fatalf("queue holds [%d, %d)", lo, hi)
 	}
 	got := a.pullAll("T", 0, a.end)
@@ -385,7 +386,7 @@ func TestQueueRestartsWithItsTopic(t *testing.T) {
 		t.Errorf("%d records", len(got))
 	}
 	a.entry = append(a.entry, QueueEntry{Topic: "T", Offset: 2, Log: a.end - 120, Size: 120})
-	a.next[queueKey{"T", 0}] = 1
+	a.next[consumequeue.Key{Topic: "T", ID: 0}] = 1
 	a.append(message("T", 0, "wrong offset"))
 	if r := a.do(Op{Kind: OpQueue, Entries: a.entry[1:]}); !errors.Is(r.Err, ErrInvalid) {
 		t.Errorf("an offset that was taken: %v", r.Err)
@@ -427,7 +428,7 @@ func TestStaleOperations(t *testing.T) {
 	if r := Do(a.s, stale); r.Err != nil {
 		t.Fatal(r.Err)
 	}
-	if m := a.s.floor.last; m.floor > at || m.dispatched > at {
+	if m := a.s.floor.Mark(); m.Durable > at || m.Dispatched > at {
 		t.Errorf("a checkpoint from before the cut raised the floor to %+v", m)
 	}
 	if r := Do(a.s, Op{ID: stale.ID, Kind: OpQueue, Entries: entries}); r.Err != nil {
@@ -447,7 +448,7 @@ func TestOpenFilesAreBounded(t *testing.T) {
 	a.file()
 	a.rec.Queues = nil
 	a.checkContents(a.stored)
-	if n := a.s.queues.handles.all.Len(); n > 4 || n != len(a.s.queues.handles.byName) {
+	if n := a.s.queues.OpenFiles(); n > 4 {
 		t.Errorf("%d queue files are open, the limit is 4", n)
 	}
 }

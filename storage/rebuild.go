@@ -4,7 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"lockstep/storage/vfs"
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/keyindex"
 )
 
 // Rebuilt is the outcome of Offline.Rebuild.
@@ -33,74 +34,13 @@ func (o *Offline) Rebuild() (Rebuilt, error) {
 	if err != nil {
 		return Rebuilt{}, err
 	}
-	out := Rebuilt{Records: report.Records, QueueFileBytes: queues.fileBytes}
-	out.QueueEntries, err = o.rebuildQueues(queues, int64(report.EndOffset))
-	if err = errors.Join(err, queues.handles.close()); err != nil {
+	out := Rebuilt{Records: report.Records, QueueFileBytes: queues.FileSize()}
+	out.QueueEntries, err = (&consumequeue.Puller{Queues: queues, Reader: o.reader}).Rebuild(int64(report.EndOffset))
+	if err = errors.Join(err, queues.Close()); err != nil {
 		return out, fmt.Errorf("rebuild the consume queues: %w", err)
 	}
-	if out.IndexFiles, err = o.rebuildIndex(int64(report.EndOffset)); err != nil {
+	if out.IndexFiles, err = keyindex.Rebuild(o.fsys, o.reader, int64(report.EndOffset)); err != nil {
 		return out, fmt.Errorf("rebuild the key index: %w", err)
 	}
 	return out, nil
-}
-
-// rebuildQueues works in place: a queue whose records have all expired keeps its next offset.
-func (o *Offline) rebuildQueues(queues *queueSet, end int64) (written int64, err error) {
-	for _, q := range queues.snapshot() {
-		if err := q.wholeFiles(); err != nil {
-			return 0, err
-		}
-		q.max = (q.files[len(q.files)-1] + queues.fileBytes) / queueUnit
-	}
-	units, log := unitChecker{puller: &puller{queues: queues, reader: o.reader}}, o.reader.log
-	_, walkErr := o.reader.walk(log.min, end, chunkBytes(log.size), func(f *Found, _ int64) bool {
-		if bad := units.check(f); bad != nil {
-			written++
-			err = queues.restore(&f.Record, bad.want)
-		}
-		return err == nil
-	})
-	queues.dirty = true
-	if err := errors.Join(err, walkErr, queues.sync()); err != nil {
-		return written, err
-	}
-	if _, valid, err := readQueueList(o.fsys); valid || err != nil {
-		return written, err
-	}
-	return written, removeDurably(o.fsys, nameQueues) // the next start writes it
-}
-
-// restore writes a record's unit, and fillers over the zeros in front of it.
-func (s *queueSet) restore(r *Record, u unit) error {
-	q, err := s.ensure(string(r.Topic), r.QueueID)
-	if err != nil {
-		return err
-	}
-	at := r.QueueOffset * queueUnit
-	if err := q.write(at, u.append(nil)); err != nil {
-		return err
-	}
-	from, filler := at, unit{size: fillerSize}
-	for ; from%s.fileBytes > 0; from -= queueUnit {
-		before, err := q.unitAt(from/queueUnit - 1)
-		if err != nil {
-			return err
-		}
-		if before != (unit{}) {
-			filler.log = before.log // log offsets never descend
-			break
-		}
-	}
-	return q.fill(from, at, filler)
-}
-
-func (o *Offline) rebuildIndex(end int64) (files int, err error) {
-	if err := errors.Join(vfs.MkdirAllSync(o.fsys, dirKeyIndex), removeTree(o.fsys, dirKeyIndex, 0)); err != nil {
-		return 0, err
-	}
-	index := keyIndex{fsys: o.fsys, reader: o.reader, lacks: func(int64) bool { return false }}
-	for at := o.reader.log.min; at < end && err == nil; {
-		at, err = index.advance(end, maxRunBytes)
-	}
-	return len(index.ranges), err
 }

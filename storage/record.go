@@ -1,237 +1,183 @@
 package storage
 
 import (
-	"encoding/binary"
-	"hash/crc32"
-
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/record"
 )
+
+// Host is the address of a producer or a broker as records store it: four or
+// sixteen address bytes and a 32-bit port. The zero value is 0.0.0.0:0.
+type Host = record.Host
+
+// ParseHost reads "1.2.3.4:10911" or "[2001:db8::1]:10911". IPv4 addresses
+// written as IPv6 become IPv4, as Java's socket addresses do.
+func ParseHost(s string) (Host, error) { return record.ParseHost(s) }
+
+// MessageID is the offset message id: store host address, port and physical
+// offset in upper-case hex, 32 or 56 characters (wire contract 4.5).
+func MessageID(store Host, physical ha.LogOffset) string { return record.MessageID(store, physical) }
+
+// ParseMessageID splits an offset message id; it is the inverse of MessageID
+// and accepts both letter cases.
+func ParseMessageID(id string) (Host, ha.LogOffset, error) { return record.ParseMessageID(id) }
+
+// SafeTopic reports whether a topic can be a directory name on any supported file
+// system without leaving its parent: RocketMQ's characters and limits (wire
+// contract 4.8), wherever the name came from.
+func SafeTopic(topic string) bool { return record.SafeTopic(topic) }
+
+// Draft is a message on its way into the log: everything but the three values
+// that only the appender knows (queue offset, physical offset, store time).
+type Draft = record.Draft
+
+// Prepared is a stored record with three holes. It is a plain value: the bytes
+// may be shared and are not changed by Place.
+type Prepared = record.Prepared
+
+// PrepareRecord lays out the stored record of a draft behind buf, which may be
+// nil, and returns it. It is the work of a session's goroutine; the loop then
+// only copies and fills holes (performance list, item 5). A draft that has no
+// stored form is refused with the reason.
+func PrepareRecord(buf []byte, d *Draft) (Prepared, error) { return record.PrepareRecord(buf, d) }
+
+// Blank fills dst with a blank record: its size, its magic, then zeros, so that
+// replicas are equal byte for byte (rule P20). dst is the rest of a segment and
+// holds at least BlankHeader bytes.
+func Blank(dst []byte) { record.Blank(dst) }
+
+// NeedsBlank reports whether a record of size bytes no longer fits at off and
+// the rest of off's segment has to become a blank record: a record is placed
+// only where it leaves room for a blank header behind it (HA contract 5.2).
+func NeedsBlank(off ha.LogOffset, size int, segment int64) (rest int, blank bool) {
+	return record.NeedsBlank(off, size, segment)
+}
+
+// The separators of the properties text (wire contract 4.4). Neither can occur
+// inside a name or a value: there is no escaping.
+const (
+	NameValueSeparator = record.NameValueSeparator
+	PropertySeparator  = record.PropertySeparator
+)
+
+// Property names that the store itself reads.
+const (
+	PropTags  = record.PropTags
+	PropKeys  = record.PropKeys
+	PropDelay = record.PropDelay
+	PropCRC   = record.PropCRC
+)
+
+// MaxProperties is the largest properties text in bytes: its stored length is a
+// signed 16-bit number.
+const MaxProperties = record.MaxProperties
+
+// AppendProperty appends one pair to a properties text. Calling it for each
+// pair in order gives the text that RocketMQ's encoders write.
+func AppendProperty(dst []byte, name, value string) []byte {
+	return record.AppendProperty(dst, name, value)
+}
+
+// Property returns the value of name, the last one when it occurs more than
+// once, as Java's decoder does. It does not allocate.
+func Property(props []byte, name string) (value []byte, ok bool) { return record.Property(props, name) }
+
+// NextProperty splits the first pair off a properties text. good is false for
+// an entry Java's decoder skips: shorter than three bytes, or without both a
+// name and a value. A missing final separator is accepted.
+func NextProperty(props []byte) (name, value, rest []byte, good bool) {
+	return record.NextProperty(props)
+}
+
+// ValidProperty reports whether name and value survive a round trip through the
+// properties text: non-empty UTF-8 without separators.
+func ValidProperty(name, value string) bool { return record.ValidProperty(name, value) }
+
+// TagHash is Java's String.hashCode of tag, sign-extended: what consume queues
+// store and pull filters compare (wire contract 4.6). It is 0 for an empty tag.
+// The hash runs over UTF-16 code units; bytes that are not UTF-8 count as
+// U+FFFD, as Java's decoder makes of them.
+func TagHash(tag []byte) int64 { return record.TagHash(tag) }
 
 // Magic codes of the commit log (HA contract 5.2). Version 2 differs only in a
 // two-byte topic length, for topics longer than 127 bytes.
 const (
-	MagicV1    uint32 = 0xDAA320A7
-	MagicV2    uint32 = 0xDAA320AB
-	MagicBlank uint32 = 0xCBD43194 // padding to the end of a segment
+	MagicV1    = record.MagicV1
+	MagicV2    = record.MagicV2
+	MagicBlank = record.MagicBlank
 )
 
 // Bits of a record's SYSFLAG (wire contract 4.2).
 const (
-	FlagCompressed      = 0x1
-	FlagMultiTags       = 0x2
-	FlagPrepared        = 0x4
-	FlagCommit          = 0x8
-	FlagRollback        = 0xC
-	FlagTransactionMask = 0xC
-	FlagBornHostV6      = 0x10
-	FlagStoreHostV6     = 0x20
+	FlagCompressed      = record.FlagCompressed
+	FlagMultiTags       = record.FlagMultiTags
+	FlagPrepared        = record.FlagPrepared
+	FlagCommit          = record.FlagCommit
+	FlagRollback        = record.FlagRollback
+	FlagTransactionMask = record.FlagTransactionMask
+	FlagBornHostV6      = record.FlagBornHostV6
+	FlagStoreHostV6     = record.FlagStoreHostV6
 )
 
 // Sizes and fixed positions of a record, in bytes.
 const (
-	MinRecord    = 91 // IPv4 hosts, everything else empty
-	BlankHeader  = 8  // size and magic of a blank record
-	MaxTopic     = 255
-	posMagic     = 4
-	posBodyCRC   = 8
-	posQueueID   = 12
-	posFlag      = 16
-	posQueueOff  = 20
-	posPhysical  = 28
-	posSysFlag   = 36
-	posBornTime  = 40
-	posBornHost  = 48
-	hostV4Bytes  = 8
-	hostV6Bytes  = 20
-	crcTailBytes = len(PropCRC) + 1 + crcDigits + 1
-	crcDigits    = 10
-	maxV1Topic   = 127
+	MinRecord   = record.MinRecord
+	BlankHeader = record.BlankHeader
+	MaxTopic    = record.MaxTopic
 )
 
 // DefaultMaxRecord is the largest record in bytes that a store takes unless its
 // options say otherwise: RocketMQ's 4 MiB body limit and 64 KiB for the rest.
-const DefaultMaxRecord = 4<<20 + 64<<10
+const DefaultMaxRecord = record.DefaultMaxRecord
 
 // Record is a decoded view of one stored message. Its byte slices alias the
 // bytes it was decoded from: they are valid as long as those are, and must not
 // be changed.
-type Record struct {
-	Raw            []byte // the whole stored record
-	Magic          uint32
-	BodyCRC        uint32
-	QueueID        int32
-	Flag           int32
-	QueueOffset    int64
-	Physical       ha.LogOffset
-	SysFlag        int32
-	BornMillis     int64
-	StoreMillis    int64
-	ReconsumeTimes int32
-	PreparedOffset int64
-	Body           []byte
-	Topic          []byte
-	Properties     []byte
-}
-
-// Size is the stored size in bytes.
-func (r *Record) Size() int { return len(r.Raw) }
-
-// End is the log offset after the record.
-func (r *Record) End() ha.LogOffset { return r.Physical + ha.LogOffset(len(r.Raw)) }
-
-// BornHost is the address of the producer.
-func (r *Record) BornHost() Host { return decodeHost(r.Raw[posBornHost:], r.bornV6()) }
-
-// StoreHost is the address of the broker that stored the record.
-func (r *Record) StoreHost() Host {
-	return decodeHost(r.Raw[posBornHost+hostWidth(r.bornV6())+8:], r.storeV6())
-}
-
-func (r *Record) bornV6() bool  { return r.SysFlag&FlagBornHostV6 != 0 }
-func (r *Record) storeV6() bool { return r.SysFlag&FlagStoreHostV6 != 0 }
-
-// MessageID is the record's offset message id.
-func (r *Record) MessageID() string { return MessageID(r.StoreHost(), r.Physical) }
-
-// Tag is the value of the TAGS property, nil when there is none.
-func (r *Record) Tag() []byte {
-	tag, _ := Property(r.Properties, PropTags)
-	return tag
-}
+type Record = record.Record
 
 // DecodeRecord reads the record that fills b exactly. It checks lengths and
 // bounds only; checksums and position are Verify's. The reason is "" on success
 // and a constant text otherwise, so that scanning damaged bytes is cheap.
-func DecodeRecord(b []byte) (r Record, reason string) {
-	reason = r.decode(b)
-	return r, reason
-}
-
-// decode is DecodeRecord into an empty r.
-func (r *Record) decode(b []byte) string {
-	if len(b) < MinRecord {
-		return "shorter than the smallest record"
-	}
-	if int64(binary.BigEndian.Uint32(b)) != int64(len(b)) {
-		return "size field differs from the record's length"
-	}
-	r.Raw = b
-	r.Magic = binary.BigEndian.Uint32(b[posMagic:])
-	if r.Magic != MagicV1 && r.Magic != MagicV2 {
-		return "unknown magic code"
-	}
-	r.BodyCRC = binary.BigEndian.Uint32(b[posBodyCRC:])
-	r.QueueID = int32(binary.BigEndian.Uint32(b[posQueueID:]))
-	r.Flag = int32(binary.BigEndian.Uint32(b[posFlag:]))
-	r.QueueOffset = int64(binary.BigEndian.Uint64(b[posQueueOff:]))
-	r.Physical = ha.LogOffset(binary.BigEndian.Uint64(b[posPhysical:]))
-	r.SysFlag = int32(binary.BigEndian.Uint32(b[posSysFlag:]))
-	r.BornMillis = int64(binary.BigEndian.Uint64(b[posBornTime:]))
-	if reason := r.decodeBehindHosts(); reason != "" {
-		return reason
-	}
-	if r.QueueID < 0 || r.QueueOffset < 0 || r.Physical < 0 {
-		return "negative queue id or offset"
-	}
-	return ""
-}
-
-// decodeBehindHosts reads the part whose positions depend on the address families,
-// then the variable parts behind it.
-func (r *Record) decodeBehindHosts() string {
-	born, store := hostWidth(r.bornV6()), hostWidth(r.storeV6())
-	b := r.Raw
-	// Everything up to the body length has to be there before it is read.
-	if len(b) < posBornHost+born+8+store+4+8+4 {
-		return "shorter than its hosts need"
-	}
-	p := posBornHost + born
-	r.StoreMillis = int64(binary.BigEndian.Uint64(b[p:]))
-	p += 8 + store
-	r.ReconsumeTimes = int32(binary.BigEndian.Uint32(b[p:]))
-	r.PreparedOffset = int64(binary.BigEndian.Uint64(b[p+4:]))
-	return r.decodeVariable(p + 12)
-}
-
-// decodeVariable reads body, topic and properties, which must end exactly at
-// the record's end.
-func (r *Record) decodeVariable(p int) string {
-	b := r.Raw
-	n := int64(binary.BigEndian.Uint32(b[p:]))
-	p += 4
-	if n > int64(len(b)-p) {
-		return "body runs over the record's end"
-	}
-	r.Body, p = b[p:p+int(n):p+int(n)], p+int(n)
-	width := 1
-	if r.Magic == MagicV2 {
-		width = 2
-	}
-	if len(b)-p < width {
-		return "topic length is missing"
-	}
-	t := int(b[p])
-	if width == 2 {
-		t = t<<8 | int(b[p+1])
-	}
-	p += width
-	if t == 0 || t > MaxTopic || (width == 1 && t > maxV1Topic) || t > len(b)-p {
-		return "topic length out of range"
-	}
-	r.Topic, p = b[p:p+t:p+t], p+t
-	if len(b)-p < 2 {
-		return "properties length is missing"
-	}
-	q := int(binary.BigEndian.Uint16(b[p:]))
-	p += 2
-	if q > MaxProperties || q != len(b)-p {
-		return "properties do not end at the record's end"
-	}
-	r.Properties = b[p:]
-	return ""
-}
-
-func hostWidth(v6 bool) int {
-	if v6 {
-		return hostV6Bytes
-	}
-	return hostV4Bytes
-}
+func DecodeRecord(b []byte) (r Record, reason string) { return record.DecodeRecord(b) }
 
 // CRC is the checksum of bodies and records: CRC-32 (IEEE) without the top bit,
 // because Java keeps it in a signed int.
-func CRC(b []byte) uint32 { return crc32.ChecksumIEEE(b) & 0x7FFFFFFF }
+func CRC(b []byte) uint32 { return record.CRC(b) }
 
-// HasPropCRC reports whether the record carries a property CRC.
-func (r *Record) HasPropCRC() bool {
-	n := len(r.Properties)
-	return n >= crcTailBytes && string(r.Properties[n-crcTailBytes:n-crcTailBytes+len(PropCRC)]) == PropCRC &&
-		r.Properties[n-crcDigits-2] == NameValueSeparator && r.Properties[n-1] == PropertySeparator
-}
+// FoundKind classifies the bytes at a log position.
+type FoundKind = record.FoundKind
 
-// propCRC returns the stored property CRC; ok is false when its digits are not
-// ten decimal digits of a 31-bit number.
-func (r *Record) propCRC() (sum uint32, ok bool) {
-	digits := r.Raw[len(r.Raw)-crcDigits-1 : len(r.Raw)-1]
-	var v uint64
-	for i := crcDigits - 1; i >= 0; i-- { // least significant first
-		if digits[i] < '0' || digits[i] > '9' {
-			return 0, false
-		}
-		v = v*10 + uint64(digits[i]-'0')
-	}
-	return uint32(v), v <= 0x7FFFFFFF
-}
+// What Next can find.
+const (
+	FoundRecord    = record.FoundRecord
+	FoundBlank     = record.FoundBlank
+	FoundMore      = record.FoundMore
+	FoundUnwritten = record.FoundUnwritten
+	FoundCorrupt   = record.FoundCorrupt
+)
 
-// putPropCRC writes the property CRC over the last bytes of a placed record.
-func putPropCRC(rec []byte) {
-	n := len(rec) - crcTailBytes
-	sum := CRC(rec[:n])
-	tail := append(rec[:n], PropCRC...)
-	tail = append(tail, NameValueSeparator)
-	for range crcDigits {
-		tail = append(tail, byte('0'+sum%10))
-		sum /= 10
-	}
-	_ = append(tail, PropertySeparator)
-}
+// PropCRCRule says how the property CRC of records is judged.
+type PropCRCRule = record.PropCRCRule
+
+// The rules. Under PropCRCRequired every single byte of a record is covered;
+// the others are for records that other brokers wrote.
+const (
+	PropCRCPresent  = record.PropCRCPresent
+	PropCRCRequired = record.PropCRCRequired
+	PropCRCIgnored  = record.PropCRCIgnored
+)
+
+// Check says what Next verifies beside lengths and the body CRC.
+type Check = record.Check
+
+// Found is what Next saw.
+type Found = record.Found
+
+// Next judges the bytes b that lie at log offset at. It is the only reader of
+// stored records: recovery, replication, pulls and verification all use it. The
+// record's own PHYSICALOFFSET must equal at, so that stale bytes of a recycled
+// or truncated region are never taken for data.
+func Next(b []byte, at ha.LogOffset, c Check) (f Found) { return record.Next(b, at, c) }
+
+// WithStoreHost returns a copy of consecutive records that name h as their store host.
+// Records that are damaged, or whose host is of the other IP family, stay as they are.
+func WithStoreHost(records []byte, h Host) []byte { return record.WithStoreHost(records, h) }

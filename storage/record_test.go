@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/record"
 )
 
 // goldenV4 is a version 1 record with IPv4 hosts, written by hand from the
@@ -250,7 +251,7 @@ func TestPrepareRefuses(t *testing.T) {
 		{"no topic", func(d *Draft) { d.Topic = "" }, "want 1 to 255"},
 		{"long topic", func(d *Draft) { d.Topic = strings.Repeat("x", 256) }, "want 1 to 255"},
 		{"queue", func(d *Draft) { d.QueueID = -1 }, "negative"},
-		{"properties", func(d *Draft) { d.Properties = make([]byte, MaxProperties-crcTailBytes) }, "exceed the limit of 32767"},
+		{"properties", func(d *Draft) { d.Properties = make([]byte, MaxProperties-record.CRCTailBytes) }, "exceed the limit of 32767"},
 		{"size", func(d *Draft) { d.MaxRecord = 136 }, "maxMessageSize"},
 	} {
 		d := draftV4(t)

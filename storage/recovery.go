@@ -4,9 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"slices"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/checkpoint"
+	"lockstep/storage/internal/commitlog"
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/identity"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -17,24 +21,24 @@ import (
 type recovery struct {
 	fsys   vfs.FS
 	o      Options
-	log    *commitLog
-	reader *logReader
-	queues *queueSet
+	log    *commitlog.Log
+	reader *commitlog.Reader
+	queues *consumequeue.Set
 
 	// What was found.
-	owner      storeFile
+	owner      identity.StoreFile
 	owned      bool    // the store file exists
 	last       ha.Boot // 0: no life of Lockstep got as far as registering
 	broker     ha.BrokerID
 	mark       cleanMark
 	marked     bool
 	abort      bool
-	floor      floorMark
-	floorState floorState
-	native     nativeCheckpoint
-	list       queueList
+	floor      checkpoint.Floor
+	floorState checkpoint.FloorState
+	native     checkpoint.Native
+	list       consumequeue.List
 	listed     bool
-	ends       map[queueKey]int64 // of the list, when the queues are settled
+	ends       map[consumequeue.Key]int64 // of the list, when the queues are settled
 	suspect    string
 
 	// What was judged.
@@ -45,13 +49,13 @@ type recovery struct {
 	from       int64  // a record boundary: the log is read from here
 	dispatched int64  // queue units of records below are trusted
 	redo       bool   // a queue is missing or short: dispatch the whole log again
-	tail       tail
+	tail       commitlog.Tail
 }
 
 // look reads every mark and lists every file. The only things it writes are the
 // directories, an unfinished reset or cut, and zeros behind a short last file.
 func (r *recovery) look() (err error) {
-	if err := syncDirs(r.fsys); err != nil {
+	if err := storefs.SyncDirs(r.fsys); err != nil {
 		return err
 	}
 	off, reason, found, err := readReset(r.fsys)
@@ -67,10 +71,10 @@ func (r *recovery) look() (err error) {
 	if err := r.lookAtFiles(); err != nil {
 		return err
 	}
-	if r.floor, r.floorState, err = readFloor(r.fsys); err != nil {
+	if r.floor, r.floorState, err = checkpoint.ReadFloor(r.fsys); err != nil {
 		return err
 	}
-	r.list, r.listed, err = readQueueList(r.fsys)
+	r.list, r.listed, err = consumequeue.ReadList(r.fsys)
 	return err
 }
 
@@ -78,33 +82,33 @@ func (r *recovery) look() (err error) {
 // moved say so beforehand, so it was somebody else; a broker that went on in this store
 // has a retention of its own.
 func (r *recovery) beginning() error {
-	lo := logOff(r.log.min)
-	if r.floorState == floorGood && len(r.log.segs) > 0 && lo > r.floor.begin && !r.visited() {
-		return fmt.Errorf("%w; if it was removed on purpose, remove %s too: this replica then counts again once it has caught up", r.log.missing(int64(r.floor.begin)), nameFloor)
+	lo := storefs.LogOff(r.log.MinOffset())
+	if r.floorState == checkpoint.FloorGood && len(r.log.Segments()) > 0 && lo > r.floor.Begin && !r.visited() {
+		return fmt.Errorf("%w; if it was removed on purpose, remove %s too: this replica then counts again once it has caught up", r.log.Missing(int64(r.floor.Begin)), storefs.NameFloor)
 	}
-	r.floor.begin = lo
+	r.floor.Begin = lo
 	return nil
 }
 
 // lookAtMarks reads who the store belongs to and how its last life ended.
 func (r *recovery) lookAtMarks() (err error) {
-	if r.owner, r.owned, err = loadStoreFile(r.fsys, r.o); err != nil {
+	if r.owner, r.owned, err = identity.LoadStoreFile(r.fsys, r.o.owner()); err != nil {
 		return err
 	}
-	if r.broker, err = loadBrokerID(r.fsys, r.o); err != nil {
+	if r.broker, err = identity.LoadBrokerID(r.fsys, r.o.owner()); err != nil {
 		return err
 	}
-	r.last = lastBoot(r.fsys)
+	r.last = identity.LastBoot(r.fsys)
 	r.mark, r.marked = readCleanMark(r.fsys)
-	if r.abort, err = vfs.Exists(r.fsys, nameAbort); err != nil {
-		return fmt.Errorf("look for %s: %w", nameAbort, err)
+	if r.abort, err = vfs.Exists(r.fsys, storefs.NameAbort); err != nil {
+		return fmt.Errorf("look for %s: %w", storefs.NameAbort, err)
 	}
-	r.suspect = readMark(r.fsys, nameSuspect, "suspect")
+	r.suspect = readMark(r.fsys, storefs.NameSuspect, "suspect")
 	r.broken = readMark(r.fsys, NameBrokenClaim, "claim")
 	if err := r.recallIdentity(); err != nil {
 		return err
 	}
-	r.native, err = readNativeCheckpoint(r.fsys)
+	r.native, err = checkpoint.ReadNative(r.fsys)
 	return err
 }
 
@@ -115,14 +119,14 @@ func (r *recovery) lookAtFiles() error {
 		return err
 	}
 	if cutting {
-		if err := dropSegmentsAbove(r.fsys, cutAt); err != nil {
+		if err := commitlog.DropSegmentsAbove(r.fsys, cutAt); err != nil {
 			return err
 		}
 	}
-	if err := r.log.loadSegments(r.owned); err != nil {
+	if err := r.log.LoadSegments(r.owned); err != nil {
 		return err
 	}
-	if err := r.queues.load(); err != nil || !cutting {
+	if err := r.queues.Load(); err != nil || !cutting {
 		return err
 	}
 	return r.finishCut(cutAt)
@@ -131,14 +135,14 @@ func (r *recovery) lookAtFiles() error {
 // judge decides what may be believed and where the log ends.
 func (r *recovery) judge() error {
 	r.foreign = r.last == 0
-	r.clean = r.marked && !r.abort && r.mark.boot == r.last && r.mark.store == r.owner.id
+	r.clean = r.marked && !r.abort && r.mark.boot == r.last && r.mark.store == r.owner.ID
 	if r.foreign {
 		r.clean = !r.abort
 	}
-	r.reader.crcFrom.Store(-1)
+	r.reader.CRCFrom.Store(-1)
 	if r.owned {
-		r.reader.crcFrom.Store(int64(r.owner.crcFrom))
-		r.reader.others = r.others()
+		r.reader.CRCFrom.Store(int64(r.owner.CRCFrom))
+		r.reader.Others = r.others()
 	}
 	if !r.clean {
 		if err := r.dropCaches(); err != nil {
@@ -148,12 +152,12 @@ func (r *recovery) judge() error {
 	if err := r.startingPoint(); err != nil {
 		return err
 	}
-	x := extent{from: r.from, stop: r.log.end, floor: int64(r.floor.floor), sealed: -1, foreign: r.foreign}
+	x := commitlog.Extent{From: r.from, Stop: r.log.EndOffset(), Floor: int64(r.floor.Durable), Sealed: -1, Foreign: r.foreign}
 	if r.clean && r.marked {
-		x.sealed = int64(r.mark.end)
+		x.Sealed = int64(r.mark.end)
 	}
 	var err error
-	if r.tail, err = findTail(r.reader, x); err != nil {
+	if r.tail, err = commitlog.FindTail(r.reader, x); err != nil {
 		return fmt.Errorf("scan the log from %d: %w", r.from, err)
 	}
 	r.shared = r.visited() || r.marked && r.abort
@@ -177,17 +181,17 @@ func (r *recovery) judge() error {
 // crashed has gone, somewhere behind its floor. 0 when nobody did.
 func (r *recovery) others() ha.LogOffset {
 	switch {
-	case r.marked && r.mark.boot == r.last && r.mark.store == r.owner.id:
+	case r.marked && r.mark.boot == r.last && r.mark.store == r.owner.ID:
 		return r.mark.end
 	case !r.abort:
-		return r.floor.floor
+		return r.floor.Durable
 	}
 	return 0
 }
 
 // visited reports that another broker has written to this store of ours.
 func (r *recovery) visited() bool {
-	return r.reader.others > 0 && r.tail.end > int64(r.reader.others)
+	return r.reader.Others > 0 && r.tail.End > int64(r.reader.Others)
 }
 
 // judgeClaim decides whether the store still holds all it acknowledged, by rule
@@ -204,41 +208,41 @@ func (r *recovery) judgeClaim(received bool, epochs ha.Epochs) {
 		}
 	}
 	reason(r.suspect != "", "the store is suspect: %s", r.suspect)
-	reason(t.damage != nil, "damaged log at %d: %s", t.end, t.reason)
-	reason(t.end < int64(r.floor.floor), "the log ends at %d, below the durable floor %d", t.end, r.floor.floor)
-	reason(!r.foreign && t.end == r.log.min && len(epochs) > 0, "the log is empty, and was not in epoch %d", epochs.Last().Epoch)
+	reason(t.Damage != nil, "damaged log at %d: %s", t.End, t.Reason)
+	reason(t.End < int64(r.floor.Durable), "the log ends at %d, below the durable floor %d", t.End, r.floor.Durable)
+	reason(!r.foreign && t.End == r.log.MinOffset() && len(epochs) > 0, "the log is empty, and was not in epoch %d", epochs.Last().Epoch)
 	reason(!r.clean && r.foreign, "unclean stop of a broker whose acknowledgements are unknown")
 	reason(r.marked && r.abort, "another broker ran on the store and crashed")
 	reason(!r.clean && received, "unclean stop after acknowledging bytes that were only received")
-	reason(!r.foreign && r.floorState != floorGood, "the durable floor is missing or damaged")
-	reason(!r.foreign && t.doubtful() && t.later >= 0, "a bad record at %d (%s) in front of a valid one at %d", t.end, t.reason, t.later)
-	reason(!r.foreign && t.doubtful(), "bytes at %d are not what a torn write leaves: %s", t.end, t.reason)
+	reason(!r.foreign && r.floorState != checkpoint.FloorGood, "the durable floor is missing or damaged")
+	reason(!r.foreign && t.Doubtful() && t.Later >= 0, "a bad record at %d (%s) in front of a valid one at %d", t.End, t.Reason, t.Later)
+	reason(!r.foreign && t.Doubtful(), "bytes at %d are not what a torn write leaves: %s", t.End, t.Reason)
 }
 
 // startingPoint chooses where to read from and which queue units to trust.
 func (r *recovery) startingPoint() error {
-	lo, end := r.log.min, r.log.end
+	lo, end := r.log.MinOffset(), r.log.EndOffset()
 	switch {
 	case r.foreign && r.clean:
-		through, err := r.lastQueued(end)
+		through, err := r.queues.LastQueued(lo, end)
 		if err != nil {
 			return err
 		}
 		r.from, r.dispatched = through, through
-		r.floor.floor = logOff(through)
+		r.floor.Durable = storefs.LogOff(through)
 	case r.foreign:
 		base, err := r.startByTime()
 		if err != nil {
 			return err
 		}
 		r.from, r.dispatched = base, base
-		r.floor.floor = logOff(base)
+		r.floor.Durable = storefs.LogOff(base)
 	default:
-		r.dispatched = int64(r.floor.dispatched)
+		r.dispatched = int64(r.floor.Dispatched)
 		if r.listed {
-			r.dispatched = int64(r.list.dispatched)
+			r.dispatched = int64(r.list.Dispatched)
 		}
-		r.from = min(r.dispatched, int64(r.floor.anchor), r.boundary(int64(r.floor.floor)))
+		r.from = min(r.dispatched, int64(r.floor.Anchor), r.boundary(int64(r.floor.Durable)))
 	}
 	r.dispatched = min(max(r.dispatched, lo), end)
 	r.from = min(max(r.from, lo), end)
@@ -249,37 +253,23 @@ func (r *recovery) startingPoint() error {
 // of its segment, which always is a record boundary, otherwise: a replica of a
 // Java master can be synced up to the middle of a record.
 func (r *recovery) boundary(off int64) int64 {
-	s := logScanner{reader: r.reader, off: off, stop: r.log.end, chunk: windowBytes}
-	f, _, done, err := s.next()
+	s := r.reader.Scanner(off, r.log.EndOffset(), commitlog.WindowBytes)
+	f, _, done, err := s.Next()
 	if done || err == nil && f.Kind != FoundCorrupt {
 		return off
 	}
-	return off - off%r.log.size
-}
-
-// lastQueued is the log offset behind the newest record that any queue of a
-// cleanly stopped Java broker shows.
-func (r *recovery) lastQueued(end int64) (int64, error) {
-	through := r.log.min
-	for _, q := range r.queues.snapshot() {
-		if err := q.settle(trust{dispatched: end, logMin: r.log.min, end: maxQueueOffset}, false); err != nil {
-			return 0, err
-		}
-		// Nobody knows what of another broker's queues was synced.
-		q.dirty, q.newNames = slices.Clone(q.files), true
-		through = max(through, min(q.through, end))
-	}
-	return through, nil
+	return off - off%r.log.SegmentSize()
 }
 
 // startByTime walks back to the newest segment whose first record was stored
 // before the native checkpoint's bound, as RocketMQ's recovery does.
 func (r *recovery) startByTime() (int64, error) {
-	bound := r.native.bound()
-	for i := len(r.log.segs) - 1; i > 0; i-- {
-		base := r.log.segs[i].base
-		s := logScanner{reader: r.reader, off: base, stop: r.log.end, chunk: windowBytes}
-		f, _, _, err := s.next()
+	bound := r.native.Bound()
+	bases := r.log.Segments()
+	for i := len(bases) - 1; i > 0; i-- {
+		base := bases[i]
+		s := r.reader.Scanner(base, r.log.EndOffset(), commitlog.WindowBytes)
+		f, _, _, err := s.Next()
 		if err != nil {
 			return 0, err
 		}
@@ -287,7 +277,7 @@ func (r *recovery) startByTime() (int64, error) {
 			return base, nil
 		}
 	}
-	return r.log.min, nil
+	return r.log.MinOffset(), nil
 }
 
 // dropCaches drops what the operating system keeps of the tail, so that the scan
@@ -295,16 +285,16 @@ func (r *recovery) startByTime() (int64, error) {
 // got (rule P5a).
 func (r *recovery) dropCaches() error {
 	floor := int64(0)
-	if m, state, err := readFloor(r.fsys); err == nil && state == floorGood {
-		floor = int64(min(m.floor, m.dispatched))
+	if m, state, err := checkpoint.ReadFloor(r.fsys); err == nil && state == checkpoint.FloorGood {
+		floor = int64(min(m.Durable, m.Dispatched))
 	}
-	return r.log.eachFile(floor, func(f vfs.File) error { return f.DropCache(0, r.log.size) })
+	return r.log.EachFile(floor, func(f vfs.File) error { return f.DropCache(0, r.log.SegmentSize()) })
 }
 
 // readEpochFile reads the native epoch file, or its backup when it is damaged.
 // It is a cache (rule P9): without either the barrier records must do.
 func readEpochFile(fsys vfs.FS) (ha.Epochs, error) {
-	for _, name := range []string{NameEpochFile, nameEpochBackup} {
+	for _, name := range []string{NameEpochFile, storefs.NameEpochBackup} {
 		b, err := vfs.ReadFile(fsys, name)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue
@@ -331,7 +321,7 @@ func readHighestEpoch(fsys vfs.FS) (ha.MasterEpoch, ha.StoreID, error) {
 	}
 	epoch, log, err := DecodeHighestEpoch(b)
 	if err != nil {
-		err = damaged(NameHighestEpoch, err.Error(), "move the store directory away and start empty, so that the broker rebuilds from its master")
+		err = storefs.Damaged(NameHighestEpoch, err.Error(), "move the store directory away and start empty, so that the broker rebuilds from its master")
 	}
 	return epoch, log, err
 }

@@ -2,8 +2,8 @@ package storage
 
 import (
 	"errors"
-	"fmt"
 
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -12,15 +12,15 @@ import (
 // take it from the allocated but unwritten end of the last segment.
 
 // nameReserve is a file of zeros that only holds space.
-const nameReserve = dirLockstep + "/reserve"
+const nameReserve = storefs.DirLockstep + "/reserve"
 
 // ReserveBytes is the space kept for small files by a store with the given segment
 // size: a quarter of a segment, from 64 KiB to 4 MiB.
 func ReserveBytes(segment int64) int64 { return min(max(segment/4, 64<<10), 4<<20) }
 
 // lacks reports whether the disk is known to have less than so many bytes free.
-func (s *Store) lacks(bytes int64) bool {
-	u, err := s.fsys.Usage(".")
+func lacks(fsys vfs.FS, bytes int64) bool {
+	u, err := fsys.Usage(".")
 	return err == nil && u.Total > 0 && u.Free < bytes
 }
 
@@ -28,7 +28,7 @@ func (s *Store) lacks(bytes int64) bool {
 // without it, so a failure is left to the next call.
 func (s *Store) keepReserve() {
 	size := ReserveBytes(s.o.Segment)
-	if !s.o.KeepReserve || s.lacks(3*size) {
+	if !s.o.KeepReserve || lacks(s.fsys, 3*size) {
 		return
 	}
 	if info, err := s.fsys.Stat(nameReserve); err == nil && info.Size() == size {
@@ -41,54 +41,32 @@ func (s *Store) keepReserve() {
 
 // spendReserve frees the reserve file's space. It syncs, because a journaling file
 // system reuses blocks only after their release is committed.
-func (s *Store) spendReserve() error { return removeDurably(s.fsys, nameReserve) }
+func (s *Store) spendReserve() error { return storefs.RemoveDurably(s.fsys, nameReserve) }
 
 // makeRoom frees space for the small files and one page of each queue, as far as it
 // can. The log holds nothing at or above end, and nobody appends meanwhile.
 func (s *Store) makeRoom(end int64) error {
-	want := ReserveBytes(s.o.Segment)/2 + int64(len(s.queues.snapshot()))*vfs.PageSize
-	if !s.lacks(want) {
+	want := ReserveBytes(s.o.Segment)/2 + int64(len(s.queues.Snapshot()))*vfs.PageSize
+	if !lacks(s.fsys, want) {
 		return nil
 	}
 	if err := s.spendReserve(); err != nil {
 		return err
 	}
 	// An earlier call may have freed the last bytes already, so reach further each time.
-	for n := want; s.lacks(want); n *= 2 {
-		if all, err := s.log.deallocate(end, n); all || err != nil {
+	for n := want; lacks(s.fsys, want); n *= 2 {
+		if all, err := s.log.Deallocate(end, n); all || err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// deallocate turns up to n bytes at the end of the last segment into a hole, none of
-// them below end. all reports that no more can be freed. A later write into the hole
-// may fail with ErrDiskFull, after which it can be repeated.
-func (l *commitLog) deallocate(end, n int64) (all bool, err error) {
-	base := int64(-1)
-	l.mu.Lock()
-	if len(l.segs) > 0 {
-		base = l.segs[len(l.segs)-1].base
-	}
-	l.mu.Unlock()
-	seg, err := l.acquire(base)
-	if seg == nil {
-		return true, err
-	}
-	used := min(max(end-base, 0), l.size)
-	keep := max(used, l.size-n)
-	if err = errors.Join(seg.file.Truncate(keep), seg.file.Truncate(l.size), seg.file.Sync()); err != nil {
-		err = l.fail(fmt.Errorf("free the unused end of %s: %w", l.segmentFile(base), err))
-	}
-	return keep == used, errors.Join(err, l.release(seg))
-}
-
 // expireWithReserve is expire that also works on a full disk.
 func (s *Store) expireWithReserve(op *Op) (int64, error) {
 	lo, err := s.expire(op)
 	if errors.Is(err, ErrDiskFull) && op.Lane == LaneLog { // makeRoom needs a log that stands still
-		_, end, _ := s.log.bounds()
+		_, end, _ := s.log.Bounds()
 		if err = s.makeRoom(end); err == nil {
 			lo, err = s.expire(op)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -42,7 +43,7 @@ func TestFullDiskOpensAndExpires(t *testing.T) {
 				}
 			}
 			useUpDisk(t, m)
-			if r := a.must(Op{Kind: OpExpire, Off: logOff(o.Segment)}); r.Offset != o.Segment {
+			if r := a.must(Op{Kind: OpExpire, Off: storefs.LogOff(o.Segment)}); r.Offset != o.Segment {
 				t.Errorf("the log begins at %d", r.Offset)
 			}
 			if has, err := vfs.Exists(m, nameReserve); has != reserve || err != nil {

@@ -3,9 +3,13 @@ package storage
 import (
 	"errors"
 	"fmt"
-	"io/fs"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/commitlog"
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/identity"
+	"lockstep/storage/internal/sidefile"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -15,7 +19,7 @@ import (
 // the emptied store for the old one (rule P1).
 
 // nameReset is the mark of a reset under way.
-const nameReset = dirLockstep + "/reset"
+const nameReset = storefs.DirLockstep + "/reset"
 
 // rebuilding begins the reason of the broken claim that a reset leaves.
 const rebuilding = "rebuilding: "
@@ -24,7 +28,7 @@ const rebuilding = "rebuilding: "
 // a new id and a broken claim, and takes no more operations in this life.
 // Without one it only moves an empty log to where the master's begins.
 func (s *Store) reset(op *Op) error {
-	if err := s.log.usable(); err != nil {
+	if err := s.log.Usable(); err != nil {
 		return err
 	}
 	s.meta.Lock()
@@ -40,9 +44,9 @@ func (s *Store) reset(op *Op) error {
 	if op.Name == "" {
 		return s.move(off)
 	}
-	blob := encodeSide("reset", fieldInt("offset", off), field("reason", op.Name))
+	blob := sidefile.Encode("reset", sidefile.FieldInt("offset", off), sidefile.Field("reason", op.Name))
 	if err := vfs.WriteAtomic(s.fsys, nameReset, blob); err != nil {
-		return fmt.Errorf("write %s: %w", nameReset, mapDisk(err))
+		return fmt.Errorf("write %s: %w", nameReset, storefs.MapDisk(err))
 	}
 	if err := s.failing(finishReset(s.fsys, s.o, off, op.Name)); err != nil {
 		return err
@@ -53,106 +57,57 @@ func (s *Store) reset(op *Op) error {
 
 // move lets an empty log begin at off.
 func (s *Store) move(off int64) error {
-	if lo, end, _ := s.log.bounds(); lo != end {
+	if lo, end, _ := s.log.Bounds(); lo != end {
 		return fmt.Errorf("%w: reset to %d without a reason: the log holds [%d, %d)", ErrInvalid, off, lo, end)
 	}
-	if err := s.dropQueues(); err != nil {
+	if err := s.queues.DropAll(); err != nil {
 		return err
 	}
-	if err := s.raiseBegin(logOff(off)); err != nil {
+	if err := s.raiseBegin(storefs.LogOff(off)); err != nil {
 		return err
 	}
-	if err := s.log.rebase(off); err != nil {
+	if err := s.log.Rebase(off); err != nil {
 		return err
 	}
-	return s.log.prepare(off)
-}
-
-// dropQueues removes the expired units that a log leaves when it is truncated to its
-// start. The queues go on at later offsets, and their files may have no gap.
-func (s *Store) dropQueues() error {
-	queues := s.queues.snapshot()
-	if len(queues) == 0 {
-		return nil
-	}
-	if err := removeDurably(s.fsys, nameQueues); err != nil {
-		return err
-	}
-	for _, q := range queues {
-		var err error
-		q.mu.Lock()
-		if len(q.files) > 0 {
-			err = q.restart()
-		}
-		q.min, q.max = 0, 0
-		q.mu.Unlock()
-		if err != nil {
-			return err
-		}
-	}
-	return nil
+	return s.log.Prepare(off)
 }
 
 // readReset returns the target and reason of a reset under way.
 func readReset(fsys vfs.FS) (off int64, reason string, found bool, err error) {
-	s, found, err := readSide(fsys, nameReset, "reset")
+	s, found, err := sidefile.Read(fsys, nameReset, "reset")
 	if err == nil && found {
-		off, err = s.number("offset")
+		off, err = s.Number("offset")
 	}
 	if err != nil {
-		return 0, "", true, damaged(nameReset, err.Error(), "move the store directory away and start empty")
+		return 0, "", true, storefs.Damaged(nameReset, err.Error(), "move the store directory away and start empty")
 	}
-	return off, s.get("reason"), found, nil
+	return off, s.Get("reason"), found, nil
 }
 
 // finishReset does what follows the mark; it may be repeated.
 func finishReset(fsys vfs.FS, o Options, off int64, reason string) error {
 	from := ha.LogOffset(-1)
 	if o.RequirePropCRC {
-		from = logOff(off)
+		from = storefs.LogOff(off)
 	}
-	if _, err := createStore(fsys, o, from); err != nil {
+	if _, err := identity.CreateStore(fsys, o.owner(), from); err != nil {
 		return err
 	}
-	blob := encodeSide("claim", field("reason", rebuilding+reason))
+	blob := sidefile.Encode("claim", sidefile.Field("reason", rebuilding+reason))
 	if err := vfs.WriteAtomic(fsys, NameBrokenClaim, blob); err != nil {
-		return fmt.Errorf("write %s: %w", NameBrokenClaim, mapDisk(err))
+		return fmt.Errorf("write %s: %w", NameBrokenClaim, storefs.MapDisk(err))
 	}
-	if err := errors.Join(removeTree(fsys, dirCommitLog, 0), removeTree(fsys, dirConsumeQueue, 2)); err != nil {
+	if err := errors.Join(storefs.RemoveTree(fsys, storefs.DirCommitLog, 0), storefs.RemoveTree(fsys, storefs.DirConsumeQueue, 2)); err != nil {
 		return err
 	}
-	for _, name := range []string{nameFloor, nameCut, nameQueues, nameSuspect, nameClean, NameEpochFile, nameEpochBackup, NameReceivedAcks} {
-		if err := removeDurably(fsys, name); err != nil {
+	for _, name := range []string{storefs.NameFloor, storefs.NameCut, consumequeue.NameQueues, storefs.NameSuspect, storefs.NameClean, NameEpochFile, storefs.NameEpochBackup, NameReceivedAcks} {
+		if err := storefs.RemoveDurably(fsys, name); err != nil {
 			return err
 		}
 	}
-	log := commitLog{fsys: fsys, size: o.Segment}
-	if err := errors.Join(log.prepare(off), log.close()); err != nil {
+	log := commitlog.New(fsys, o.Segment, 0)
+	if err := errors.Join(log.Prepare(off), log.Close()); err != nil {
 		return err
 	}
-	return removeDurably(fsys, nameReset)
-}
-
-// removeTree removes the files in a directory and depth levels below it; the
-// directories stay.
-func removeTree(fsys vfs.FS, dir string, depth int) error {
-	names, err := listDir(fsys, dir)
-	if err != nil {
-		return err
-	}
-	for _, name := range names {
-		path := dir + "/" + name
-		if depth > 0 {
-			err = removeTree(fsys, path, depth-1)
-		} else {
-			err = fsys.Remove(path)
-		}
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return fmt.Errorf("remove %s: %w", path, err)
-		}
-	}
-	if err := fsys.SyncDir(dir); err != nil {
-		return fmt.Errorf("sync %s: %w", dir, err)
-	}
-	return nil
+	return storefs.RemoveDurably(fsys, nameReset)
 }

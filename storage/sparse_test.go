@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -34,7 +35,7 @@ func TestRecordBehindAHole(t *testing.T) {
 		if err := a.s.Close(); err != nil {
 			t.Fatal(err)
 		}
-		f, err := fsys.Open(segmentName(dirCommitLog, 0))
+		f, err := fsys.Open(storefs.SegmentName(storefs.DirCommitLog, 0))
 		if err != nil {
 			t.Fatal(err)
 		}

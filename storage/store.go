@@ -16,6 +16,15 @@ import (
 	"sync/atomic"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/checkpoint"
+	"lockstep/storage/internal/commitlog"
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/identity"
+	"lockstep/storage/internal/javapending"
+	"lockstep/storage/internal/keyindex"
+	"lockstep/storage/internal/storefs"
+	"lockstep/storage/internal/sysrecord"
+	"lockstep/storage/internal/tables"
 	"lockstep/storage/vfs"
 )
 
@@ -25,25 +34,25 @@ type Store struct {
 	fsys     vfs.FS
 	o        Options
 	lock     closer
-	log      *commitLog
-	queues   *queueSet
-	puller   *puller
-	keys     *keyIndex
+	log      *commitlog.Log
+	queues   *consumequeue.Set
+	puller   *consumequeue.Puller
+	keys     *keyindex.Index
 	identity Identity
 
 	readOnly error // damage: nothing is written to the log (set by Open only)
 
 	meta        sync.Mutex // small files, floor and cuts
-	floor       *floorWriter
-	native      vfs.File                    // opened at the first checkpoint
-	nativeBlock [nativeCheckpointBytes]byte // what is written to it
-	wall        int64                       // store time of the last checkpoint, ms
-	logics      int64                       // the same for the last one that synced the queues
-	syncing     *queueSync                  // under way, or nil
-	owner       storeFile
-	tables      tablesMark // what the JSON tables hold now
-	cutMu       sync.Mutex // with meta to write the next two; dispatch must not wait for a checkpoint
-	cutID       uint64     // id of the last truncation: older operations are stale
+	floor       *checkpoint.FloorWriter
+	native      vfs.File                     // opened at the first checkpoint
+	nativeBlock [checkpoint.NativeBytes]byte // what is written to it
+	wall        int64                        // store time of the last checkpoint, ms
+	logics      int64                        // the same for the last one that synced the queues
+	syncing     *queueSync                   // under way, or nil
+	owner       identity.StoreFile
+	tables      tables.Cache // what the JSON tables hold now
+	cutMu       sync.Mutex   // with meta to write the next two; dispatch must not wait for a checkpoint
+	cutID       uint64       // id of the last truncation: older operations are stale
 	cutAt       ha.LogOffset
 	stopped     atomic.Bool // a clean stop or a reset ended this life
 }
@@ -64,15 +73,15 @@ func Open(fsys vfs.FS, o Options) (*Store, Recovered, error) {
 		return nil, Recovered{}, err
 	}
 	o = o.withDefaults()
-	if err := checkMode(fsys, o); err != nil {
+	if err := identity.CheckMode(fsys, o.owner()); err != nil {
 		return nil, Recovered{}, err
 	}
-	lock, err := fsys.Lock(nameLock)
+	lock, err := fsys.Lock(storefs.NameLock)
 	if errors.Is(err, vfs.ErrLocked) {
-		return nil, Recovered{}, fmt.Errorf("%w: %s: stop the other broker, or give this one its own storePathRootDir", ErrInUse, nameLock)
+		return nil, Recovered{}, fmt.Errorf("%w: %s: stop the other broker, or give this one its own storePathRootDir", ErrInUse, storefs.NameLock)
 	}
 	if err != nil {
-		return nil, Recovered{}, fmt.Errorf("lock %s: %w", nameLock, err)
+		return nil, Recovered{}, fmt.Errorf("lock %s: %w", storefs.NameLock, err)
 	}
 	s, rec, err := open(fsys, o, lock)
 	if err != nil {
@@ -82,17 +91,18 @@ func Open(fsys vfs.FS, o Options) (*Store, Recovered, error) {
 }
 
 func open(fsys vfs.FS, o Options, lock closer) (*Store, Recovered, error) {
-	files := &retryFS{FS: fsys}
-	log := &commitLog{fsys: files, size: o.Segment}
-	o.OpenFiles, log.maxOpen = fileBudget(fsys, o)
+	files := &storefs.RetryFS{FS: fsys}
+	var openSegments int
+	o.OpenFiles, openSegments = storefs.FileBudget(fsys, o.OpenFiles)
+	log := commitlog.New(files, o.Segment, openSegments)
 	fsys = files
-	reader := &logReader{log: log, limit: storedLimit(o.Segment, o.MaxRecord), strict: o.RequirePropCRC}
-	queues := newQueueSet(fsys, o)
-	s := &Store{fsys: fsys, o: o, lock: lock, log: log, queues: queues, puller: &puller{queues: queues, reader: reader}}
+	reader := &commitlog.Reader{Log: log, Limit: commitlog.StoredLimit(o.Segment, o.MaxRecord), Strict: o.RequirePropCRC}
+	queues := consumequeue.NewSet(fsys, o.QueueUnits, o.OpenFiles)
+	s := &Store{fsys: fsys, o: o, lock: lock, log: log, queues: queues, puller: &consumequeue.Puller{Queues: queues, Reader: reader}}
 	r := &recovery{fsys: fsys, o: o, log: log, reader: reader, queues: queues}
-	s.keys = &keyIndex{fsys: fsys, reader: reader, lacks: s.lacks}
-	files.closeIdle = s.closeIdle
-	if s.lacks(ReserveBytes(o.Segment) / 2) { // look may have to finish a cut
+	s.keys = keyindex.New(fsys, reader, func(bytes int64) bool { return lacks(fsys, bytes+2*ReserveBytes(o.Segment)) })
+	files.CloseIdle = s.closeIdle
+	if lacks(s.fsys, ReserveBytes(o.Segment)/2) { // look may have to finish a cut
 		if err := s.spendReserve(); err != nil {
 			return s, Recovered{}, err
 		}
@@ -103,13 +113,13 @@ func open(fsys vfs.FS, o Options, lock closer) (*Store, Recovered, error) {
 	if err := r.judge(); err != nil {
 		return s, Recovered{}, err
 	}
-	if r.owned && r.tail.damage == nil {
-		if err := s.makeRoom(max(r.tail.end, r.tail.last)); err != nil {
+	if r.owned && r.tail.Damage == nil {
+		if err := s.makeRoom(max(r.tail.End, r.tail.Last)); err != nil {
 			return s, Recovered{}, err
 		}
 	}
 	if err := r.act(s); err != nil {
-		return s, Recovered{}, mapDisk(err)
+		return s, Recovered{}, storefs.MapDisk(err)
 	}
 	rec, err := r.report(s)
 	if err == nil && o.RaftMember != "" {
@@ -117,32 +127,32 @@ func open(fsys vfs.FS, o Options, lock closer) (*Store, Recovered, error) {
 	}
 	rec.Damage = readDamage(fsys)
 	s.keepReserve()
-	files.waits = maxFileWaits
+	files.Waits = storefs.MaxFileWaits
 	return s, rec, err
 }
 
 // report collects what the machine needs to know.
 func (r *recovery) report(s *Store) (Recovered, error) {
-	lo, end, _ := r.log.bounds()
+	lo, end, _ := r.log.Bounds()
 	rec := Recovered{
-		Identity: s.identity, Min: logOff(lo), End: logOff(end), Confirm: s.floor.last.confirm,
-		Clean: r.clean, Claim: ha.ClaimHolds, TornBytes: r.tail.last - r.tail.end, ClassicRole: loadClassicRole(r.fsys),
+		Identity: s.identity, Min: storefs.LogOff(lo), End: storefs.LogOff(end), Confirm: s.floor.Mark().Confirm,
+		Clean: r.clean, Claim: ha.ClaimHolds, TornBytes: r.tail.Last - r.tail.End, ClassicRole: identity.LoadClassicRole(r.fsys),
 	}
 	rec.Confirm = max(min(rec.Confirm, rec.End), rec.Min)
 	var err error
-	if rec.Queues, err = r.queues.bounds(rec.Confirm); err != nil {
+	if rec.Queues, err = r.queues.Bounds(rec.Confirm); err != nil {
 		return rec, err
 	}
 	if r.broken != "" {
 		rec.Claim, rec.Broken = ha.ClaimBroken, r.broken
 	}
 	switch {
-	case r.tail.damage != nil:
-		rec.Suspect, rec.TornBytes = r.tail.damage.Error(), 0
+	case r.tail.Damage != nil:
+		rec.Suspect, rec.TornBytes = r.tail.Damage.Error(), 0
 	case r.suspect != "":
 		rec.Suspect = r.suspect
 	}
-	derived, newest, err := s.puller.barriers()
+	derived, newest, err := sysrecord.LoadBarriers(s.puller)
 	if err != nil {
 		return rec, err
 	}
@@ -155,11 +165,11 @@ func (r *recovery) report(s *Store) (Recovered, error) {
 		return rec, err
 	}
 	rec.HighestEpoch = max(rec.HighestEpoch, rec.Epochs.Last().Epoch)
-	if rec.Meta, err = s.puller.loadMeta(rec.End); err != nil {
+	if rec.Meta, err = sysrecord.LoadMeta(s.puller, rec.End); err != nil {
 		return rec, err
 	}
-	rec.Pending = s.pending(rec.End)
-	rec.Config, rec.ConfigEpoch, err = s.changedTables(rec.Epochs.Last().Epoch, len(rec.Meta) == 0, r.shared)
+	rec.Pending = javapending.Count(s.fsys, s.puller, rec.End)
+	rec.Config, rec.ConfigEpoch, err = s.tables.Changed(s.fsys, rec.Epochs.Last().Epoch, len(rec.Meta) == 0, r.shared)
 	return rec, err
 }
 
@@ -171,14 +181,17 @@ func (s *Store) Identity() Identity {
 	return s.identity
 }
 
+// closeIdle closes every cached file that nobody uses.
+func (s *Store) closeIdle() error { return errors.Join(s.log.CloseIdle(), s.queues.CloseIdle()) }
+
 // Close closes every file and gives up the lock. It writes and syncs nothing:
 // without OpCleanStop before it, it is a crash as far as the next start can see.
 func (s *Store) Close() error {
 	s.meta.Lock()
 	defer s.meta.Unlock()
-	err := errors.Join(s.log.close(), s.queues.handles.close())
+	err := errors.Join(s.log.Close(), s.queues.Close())
 	if s.floor != nil {
-		err = errors.Join(err, s.floor.close())
+		err = errors.Join(err, s.floor.Close())
 	}
 	if s.native != nil {
 		err = errors.Join(err, s.native.Close())

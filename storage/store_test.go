@@ -10,6 +10,9 @@ import (
 
 	"lockstep/internal/ha"
 	"lockstep/internal/prng"
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/record"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -38,7 +41,7 @@ type appender struct {
 	end    ha.LogOffset
 	synced ha.LogOffset
 	filed  ha.LogOffset
-	next   map[queueKey]int64
+	next   map[consumequeue.Key]int64
 	wall   int64
 	id     uint64
 	seg    int64
@@ -58,9 +61,9 @@ func openStore(t tester, fsys vfs.FS, o Options) *appender {
 }
 
 func newAppender(t tester, s *Store, rec Recovered, o Options) *appender {
-	a := &appender{t: t, s: s, rec: rec, end: rec.End, synced: rec.End, filed: rec.End, next: map[queueKey]int64{}, wall: 1_000_000, seg: o.withDefaults().Segment}
+	a := &appender{t: t, s: s, rec: rec, end: rec.End, synced: rec.End, filed: rec.End, next: map[consumequeue.Key]int64{}, wall: 1_000_000, seg: o.withDefaults().Segment}
 	for _, q := range rec.Queues {
-		a.next[queueKey{q.Topic, q.Queue}] = q.Max
+		a.next[consumequeue.Key{Topic: q.Topic, ID: q.Queue}] = q.Max
 	}
 	return a
 }
@@ -99,7 +102,7 @@ func (a *appender) build(d Draft) [][]byte {
 		Blank(b)
 		out, a.end = append(out, b), a.end+ha.LogOffset(rest)
 	}
-	k := queueKey{d.Topic, d.QueueID}
+	k := consumequeue.Key{Topic: d.Topic, ID: d.QueueID}
 	b := make([]byte, p.Size())
 	a.wall++
 	p.Place(b, a.next[k], a.end, a.wall)
@@ -163,10 +166,10 @@ func (a *appender) truncate(off ha.LogOffset) Result {
 	clear(a.next)
 	for _, b := range a.stored {
 		r, _ := DecodeRecord(b)
-		a.next[queueKey{string(r.Topic), r.QueueID}] = r.QueueOffset + 1
+		a.next[consumequeue.Key{Topic: string(r.Topic), ID: r.QueueID}] = r.QueueOffset + 1
 	}
 	for _, q := range r.Queues {
-		k := queueKey{q.Topic, q.Queue}
+		k := consumequeue.Key{Topic: q.Topic, ID: q.Queue}
 		a.next[k] = max(a.next[k], q.Max)
 	}
 	return r
@@ -215,11 +218,11 @@ func records(t tester, b []byte, off ha.LogOffset, segment int64) (out [][]byte)
 // pullAll returns the records of a queue through OpPull.
 func (a *appender) pullAll(topic string, queue int32, limit ha.LogOffset) (out [][]byte) {
 	a.t.Helper()
-	q := a.s.queues.lookup(topic, queue)
+	q := a.s.queues.Lookup(topic, queue)
 	if q == nil {
 		return nil
 	}
-	lo, hi := q.bounds()
+	lo, hi := q.Bounds()
 	for lo < hi {
 		r := a.must(Op{Lane: LaneRead, Kind: OpPull, Pull: PullArgs{Topic: topic, Queue: queue, Offset: lo, MaxMsgs: 7, MaxBytes: 4096, Limit: limit}})
 		for b := r.Bytes; len(b) > 0; {
@@ -239,7 +242,7 @@ func (a *appender) pullAll(topic string, queue int32, limit ha.LogOffset) (out [
 
 func physical(b []byte) ha.LogOffset {
 	var v uint64
-	for _, c := range b[posPhysical : posPhysical+8] {
+	for _, c := range b[record.PosPhysical : record.PosPhysical+8] {
 		v = v<<8 | uint64(c)
 	}
 	return ha.LogOffset(v)
@@ -252,17 +255,17 @@ func (a *appender) checkContents(want [][]byte) {
 	if len(got) != len(want) {
 		a.t.Fatalf("log has %d records, want %d", len(got), len(want))
 	}
-	perQueue := map[queueKey][][]byte{}
+	perQueue := map[consumequeue.Key][][]byte{}
 	for i := range want {
 		if !bytes.Equal(got[i], want[i]) {
 			a.t.Fatalf("record %d differs", i)
 		}
 		r, _ := DecodeRecord(want[i])
-		k := queueKey{string(r.Topic), r.QueueID}
+		k := consumequeue.Key{Topic: string(r.Topic), ID: r.QueueID}
 		perQueue[k] = append(perQueue[k], want[i])
 	}
 	for k, list := range perQueue {
-		pulled := a.pullAll(k.topic, k.id, a.end)
+		pulled := a.pullAll(k.Topic, k.ID, a.end)
 		if len(pulled) != len(list) {
 			a.t.Fatalf("queue %v gives %d records, want %d", k, len(pulled), len(list))
 		}
@@ -273,7 +276,7 @@ func (a *appender) checkContents(want [][]byte) {
 		}
 	}
 	for _, q := range a.rec.Queues {
-		if n := len(perQueue[queueKey{q.Topic, q.Queue}]); int64(n) != q.Max-q.Min && q.Max != q.Min {
+		if n := len(perQueue[consumequeue.Key{Topic: q.Topic, ID: q.Queue}]); int64(n) != q.Max-q.Min && q.Max != q.Min {
 			a.t.Fatalf("queue %s/%d holds [%d, %d), the log has %d of its records", q.Topic, q.Queue, q.Min, q.Max, n)
 		}
 	}
@@ -423,11 +426,11 @@ func TestMissingSegment(t *testing.T) {
 	a.fill(200)
 	a.sync()
 	a.stop()
-	names, err := fsys.List(dirCommitLog)
+	names, err := fsys.List(storefs.DirCommitLog)
 	if err != nil || len(names) < 4 {
 		t.Fatalf("segments %v %v", names, err)
 	}
-	if err := fsys.Remove(dirCommitLog + "/" + names[1]); err != nil {
+	if err := fsys.Remove(storefs.DirCommitLog + "/" + names[1]); err != nil {
 		t.Fatal(err)
 	}
 	_, _, err = Open(fsys, testOptions(2))
@@ -435,15 +438,15 @@ func TestMissingSegment(t *testing.T) {
 		t.Fatalf("gap: %v", err)
 	}
 	// Without the first one too there is no gap, but the log did not begin here.
-	if err := fsys.Remove(dirCommitLog + "/" + names[0]); err != nil {
+	if err := fsys.Remove(storefs.DirCommitLog + "/" + names[0]); err != nil {
 		t.Fatal(err)
 	}
 	_, _, err = Open(fsys, testOptions(3))
-	if !errors.Is(err, ErrMissingSegment) || !strings.Contains(err.Error(), names[0]) || !strings.Contains(err.Error(), nameFloor) {
+	if !errors.Is(err, ErrMissingSegment) || !strings.Contains(err.Error(), names[0]) || !strings.Contains(err.Error(), storefs.NameFloor) {
 		t.Fatalf("first segments gone: %v", err)
 	}
 	// The remedy that the error names, for who removed them to get room.
-	if err := fsys.Remove(nameFloor); err != nil {
+	if err := fsys.Remove(storefs.NameFloor); err != nil {
 		t.Fatal(err)
 	}
 	b := openStore(t, fsys, testOptions(4))
@@ -531,7 +534,7 @@ func TestNewReplicaStartsInTheMiddle(t *testing.T) {
 		t.Errorf("reset into a segment: %v", r.Err)
 	}
 	a.end, a.rec.Min = 5*testSegment, 5*testSegment
-	a.next[queueKey{"A", 0}] = 1000
+	a.next[consumequeue.Key{Topic: "A", ID: 0}] = 1000
 	a.fill(30)
 	a.sync()
 	a.file()
@@ -594,7 +597,7 @@ func TestSave(t *testing.T) {
 	a.must(Op{Kind: OpSave, Name: NameEpochFile, Blob: EncodeEpochFile(one)})
 	a.must(Op{Kind: OpSave, Name: NameEpochFile, Blob: EncodeEpochFile(one.Append(ha.EpochStart{Epoch: 3, Start: 1 << 40}))})
 	a.must(Op{Kind: OpSave, Name: NameHighestEpoch, Blob: EncodeHighestEpoch(9, "")})
-	if old, err := vfs.ReadFile(fsys, nameEpochBackup); err != nil || !bytes.Equal(old, EncodeEpochFile(one)) {
+	if old, err := vfs.ReadFile(fsys, storefs.NameEpochBackup); err != nil || !bytes.Equal(old, EncodeEpochFile(one)) {
 		t.Errorf("epoch backup %q %v", old, err)
 	}
 	a.stop()
@@ -666,7 +669,7 @@ func TestDiskFull(t *testing.T) {
 	if r := a.do(Op{Kind: OpQueue, Entries: a.entry}); !errors.Is(r.Err, ErrDiskFull) || strings.Count(r.Err.Error(), "disk full") != 1 {
 		t.Errorf("%d entries on a full disk: %v; want it told once, not for each queue", len(a.entry), r.Err)
 	}
-	if ok, err := vfs.Exists(fsys, segmentName(dirCommitLog, testSegment)); ok || err != nil {
+	if ok, err := vfs.Exists(fsys, storefs.SegmentName(storefs.DirCommitLog, testSegment)); ok || err != nil {
 		t.Errorf("a segment without space is left behind: %v %v", ok, err)
 	}
 	a.checkContentsLogOnly()
@@ -687,7 +690,7 @@ func (a *appender) checkContentsLogOnly() {
 }
 
 func TestFailedSyncIsFinal(t *testing.T) {
-	rules := vfs.NewRules(vfs.Rule{Kind: vfs.OpSync, Prefix: dirCommitLog, From: 2, Count: 1, Fault: vfs.Fault{Err: errors.New("EIO"), Drop: true}})
+	rules := vfs.NewRules(vfs.Rule{Kind: vfs.OpSync, Prefix: storefs.DirCommitLog, From: 2, Count: 1, Fault: vfs.Fault{Err: errors.New("EIO"), Drop: true}})
 	fsys := vfs.NewMem(vfs.MemOptions{Faults: rules})
 	a := openStore(t, fsys, testOptions(1))
 	a.fill(3)

@@ -3,6 +3,8 @@ package storage
 import (
 	"fmt"
 
+	"lockstep/storage/internal/sidefile"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -13,8 +15,8 @@ const maxSuspectReason = 1 << 10
 // promotable until it was verified in full or rebuilt (DESIGN 4).
 func markSuspect(fsys vfs.FS, reason string) error {
 	reason = reason[:min(len(reason), maxSuspectReason)]
-	if err := vfs.WriteAtomic(fsys, nameSuspect, encodeSide("suspect", field("reason", reason))); err != nil {
-		return fmt.Errorf("write %s: %w", nameSuspect, mapDisk(err))
+	if err := vfs.WriteAtomic(fsys, storefs.NameSuspect, sidefile.Encode("suspect", sidefile.Field("reason", reason))); err != nil {
+		return fmt.Errorf("write %s: %w", storefs.NameSuspect, storefs.MapDisk(err))
 	}
 	return nil
 }
@@ -22,14 +24,14 @@ func markSuspect(fsys vfs.FS, reason string) error {
 // readMark returns the reason in a mark file: "" when there is no mark. A mark
 // that cannot be read still is a mark.
 func readMark(fsys vfs.FS, name, kind string) string {
-	s, found, err := readSide(fsys, name, kind)
+	s, found, err := sidefile.Read(fsys, name, kind)
 	switch {
 	case !found && err == nil:
 		return ""
 	case err != nil:
 		return name + " is damaged: " + err.Error()
-	case s.get("reason") == "":
+	case s.Get("reason") == "":
 		return name + " is set"
 	}
-	return s.get("reason")
+	return s.Get("reason")
 }

@@ -5,13 +5,15 @@ import (
 	"fmt"
 	"testing"
 
+	"lockstep/storage/internal/storefs"
+	"lockstep/storage/internal/tables"
 	"lockstep/storage/vfs"
 )
 
 // leaveTable is what a Java broker does to a table while Lockstep is stopped; "" removes it.
 func leaveTable(t *testing.T, fsys *vfs.Mem, name, text string) {
 	t.Helper()
-	err := fsys.MkdirAll(dirConfig)
+	err := fsys.MkdirAll(storefs.DirConfig)
 	if text == "" {
 		err = errors.Join(err, fsys.Remove(name))
 	} else {
@@ -49,7 +51,7 @@ func TestChangedTables(t *testing.T) {
 	save(NameOffsetTable, "{ours}")
 	again("")
 	leaveTable(t, fsys, NameOffsetTable, "{java}")
-	leaveTable(t, fsys, NameOffsetTable+tableBackup, "{ours}")
+	leaveTable(t, fsys, NameOffsetTable+tables.Backup, "{ours}")
 	again("config/consumerOffset.json {java} in 3;")
 	h.change(a, 4)
 	again("config/consumerOffset.json {java} in 3;") // the same content is no new find
@@ -59,7 +61,7 @@ func TestChangedTables(t *testing.T) {
 	again("config/consumerOffset.json {java again} in 4;")
 	save(NameOffsetTable, "{ours}")
 	again("")
-	leaveTable(t, fsys, NameOffsetTable+tableBackup, "{old}")
+	leaveTable(t, fsys, NameOffsetTable+tables.Backup, "{old}")
 	save(NameOffsetTable, "{new}")
 	leaveTable(t, fsys, NameOffsetTable, "")
 	again("") // neither the table nor an old backup of it

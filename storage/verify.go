@@ -6,6 +6,11 @@ import (
 	"fmt"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/checkpoint"
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/keyindex"
+	"lockstep/storage/internal/sidefile"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -70,7 +75,7 @@ func (r *Report) addError(part Part, file string, err error) {
 // Verify checks every record, its consume queue entry, the key index and the store's state
 // files. It changes nothing. Damage is in the report and is no error.
 func (o *Offline) Verify() (Report, error) {
-	for _, name := range []string{nameCut, nameReset} {
+	for _, name := range []string{storefs.NameCut, nameReset} {
 		if found, err := vfs.Exists(o.fsys, name); found || err != nil {
 			return Report{}, cmp.Or(err, fmt.Errorf("%s marks an interrupted truncation: start the broker once to finish it", name))
 		}
@@ -79,18 +84,18 @@ func (o *Offline) Verify() (Report, error) {
 	if err != nil {
 		return Report{}, err
 	}
-	log := o.reader.log
-	for _, s := range log.segs {
-		_ = log.dropCache(s.base, s.base+log.size) // best effort
+	log := o.reader.Log
+	for _, base := range log.Segments() {
+		_ = log.DropCache(base, base+log.SegmentSize()) // best effort
 	}
-	r := Report{CleanStop: o.clean, MinOffset: logOff(log.min), Queues: len(queues.snapshot()), Damaged: map[Part]int{}, Findings: []Finding{}}
-	units, listed := unitChecker{puller: &puller{queues: queues, reader: o.reader}}, map[string]int{}
-	end, torn := o.scan(log.min, func(f *Found) bool {
+	r := Report{CleanStop: o.clean, MinOffset: storefs.LogOff(log.MinOffset()), Queues: len(queues.Snapshot()), Damaged: map[Part]int{}, Findings: []Finding{}}
+	units, listed := consumequeue.UnitChecker{Puller: &consumequeue.Puller{Queues: queues, Reader: o.reader}}, map[string]int{}
+	end, torn := o.scan(log.MinOffset(), func(f *Found) bool {
 		if f.Kind != FoundRecord {
 			return true
 		}
 		r.Records++
-		switch bad := units.check(f); {
+		switch bad := units.Check(f); {
 		case bad == nil:
 			r.QueueEntries++
 		case int64(f.Record.End()) > o.queued:
@@ -102,42 +107,34 @@ func (o *Offline) Verify() (Report, error) {
 		}
 		return true
 	}, func(d *DamageError) { r.add(PartLog, d) })
-	r.EndOffset, r.TornBytes = logOff(end), torn
+	r.EndOffset, r.TornBytes = storefs.LogOff(end), torn
 	o.verifyState(&r)
-	err = errors.Join(o.verifyIndex(&r), queues.handles.close())
+	err = keyindex.Verify(o.fsys, func(file string, err error) {
+		r.IndexFiles++
+		r.addError(PartIndex, file, err)
+	})
+	err = errors.Join(err, queues.Close())
 	return r, err
-}
-
-func (o *Offline) verifyIndex(r *Report) error {
-	names, err := listDir(o.fsys, dirKeyIndex)
-	for _, name := range names {
-		if from, ok := parseSegmentName(name); ok {
-			run := keyRun{from: from}
-			r.IndexFiles++
-			r.addError(PartIndex, run.fileName(), run.withFile(o.fsys, run.verify))
-		}
-	}
-	return err
 }
 
 func (o *Offline) verifyState(r *Report) {
 	for _, kind := range []string{"store", "boot", "epoch", "clean", "mode", "vote", "classic"} {
-		name := dirLockstep + "/" + kind
-		_, _, err := readSide(o.fsys, name, kind)
+		name := storefs.DirLockstep + "/" + kind
+		_, _, err := sidefile.Read(o.fsys, name, kind)
 		r.addError(PartState, name, err)
 	}
-	if _, state, _ := readFloor(o.fsys); state == floorDamaged {
-		r.addError(PartState, nameFloor, errors.New("checksums of both slots differ"))
+	if _, state, _ := checkpoint.ReadFloor(o.fsys); state == checkpoint.FloorDamaged {
+		r.addError(PartState, storefs.NameFloor, errors.New("checksums of both slots differ"))
 	}
-	if reason := readMark(o.fsys, nameSuspect, "suspect"); reason != "" {
-		r.addError(PartState, nameSuspect, errors.New("the broker marked its disk as failed: "+reason))
+	if reason := readMark(o.fsys, storefs.NameSuspect, "suspect"); reason != "" {
+		r.addError(PartState, storefs.NameSuspect, errors.New("the broker marked its disk as failed: "+reason))
 	}
 	if text, err := vfs.ReadFile(o.fsys, NameIdentity); err == nil {
 		_, _, _, _, err = DecodeIdentity(text)
 		r.addError(PartState, NameIdentity, err)
 	}
-	if text, err := vfs.ReadFile(o.fsys, nameQueues); err == nil {
-		_, err = decodeQueueList(text)
-		r.addError(PartQueue, nameQueues, err)
+	if text, err := vfs.ReadFile(o.fsys, consumequeue.NameQueues); err == nil {
+		_, err = consumequeue.DecodeList(text)
+		r.addError(PartQueue, consumequeue.NameQueues, err)
 	}
 }

@@ -18,7 +18,7 @@ var _ = add(
 	Mutant{
 		Name: "table-imported-without-evidence", Rule: "M2",
 		Why:  "a damaged JSON table overrides the log: consumers skip messages",
-		File: "storage/tables.go", Old: "Unexplained: !foreign", New: "Unexplained: false",
+		File: "storage/internal/tables/tables.go", Old: "Unexplained: !foreign", New: "Unexplained: false",
 		Drills: []string{"M-damaged-table"},
 	},
 )

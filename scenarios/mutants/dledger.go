@@ -41,7 +41,7 @@ var _ = add(
 		Name: "raft-log-unmarked", Rule: "P1",
 		Why:  "a DLedger store carries no mark and opens in any mode",
 		File: "storage/apply.go",
-		Old:  "markMode(r.fsys, r.o)", New: "markMode(r.fsys, Options{})",
+		Old:  "MarkMode(r.fsys, r.o.owner())", New: "MarkMode(r.fsys, identity.Owner{})",
 		Drills: []string{"F4"},
 	},
 )

@@ -3,19 +3,19 @@ package mutants
 var _ = add(Mutant{
 	Name: "key-index-survives-truncation", Rule: "key index",
 	Why:  "the index is kept when the log is truncated: it lacks the messages that take the place of the cut ones",
-	File: "storage/keyindex.go",
+	File: "storage/internal/keyindex/keyindex.go",
 	Old:  "if !x.loaded || cuts != x.cuts {", New: "if x.cuts = cuts; !x.loaded {",
 	Drills: []string{"R"}, Seeds: 300,
 }, Mutant{
 	Name: "key-query-above-confirm", Rule: "key index",
 	Why:  "a query returns a message that a failover may take back",
-	File: "storage/keylookup.go",
+	File: "storage/internal/keyindex/keylookup.go",
 	Old:  "case r.End() > s.confirm:", New: "case false:",
 	Drills: []string{"R"}, Seeds: 300,
 }, Mutant{
 	Name: "key-query-skips-tail", Rule: "key index",
 	Why:  "a query ignores what is not indexed yet, and denies a stored message",
-	File: "storage/keylookup.go",
+	File: "storage/internal/keyindex/keylookup.go",
 	Old:  "s.scan(r.to, above)", New: "s.scan(above, above)",
 	Drills: []string{"R"}, Seeds: 300,
 }, Mutant{
@@ -33,7 +33,7 @@ var _ = add(Mutant{
 }, Mutant{
 	Name: "scrub-ignores-tag-hash", Rule: "scrub",
 	Why:  "a flipped tag hash stays, and hides its message from filtering consumers",
-	File: "storage/queuecheck.go",
+	File: "storage/internal/consumequeue/queuecheck.go",
 	Old:  "if e.Topic == ScheduleTopic {", New: "if true {",
 	Drills: []string{"D7"},
 }, Mutant{

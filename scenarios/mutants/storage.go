@@ -7,15 +7,15 @@ var _ = add(
 		Name: "truncation-not-durable", Rule: "P10",
 		Why:  "a cut leaves no mark and syncs nothing: a crash in the middle leaves some of the removed segments",
 		File: "storage/cut.go",
-		Old: `	if err := vfs.WriteAtomic(c.fsys, nameCut, encodeCut(off)); err != nil {
-		return fmt.Errorf("write %s: %w", nameCut, mapDisk(err))
+		Old: `	if err := vfs.WriteAtomic(c.fsys, storefs.NameCut, encodeCut(off)); err != nil {
+		return fmt.Errorf("write %s: %w", storefs.NameCut, storefs.MapDisk(err))
 	}
 	return c.finish(off)
 `,
 		New: "	return c.finish(off)\n",
 		Edits: []Edit{
-			{"storage/commitlog.go", "	if err := l.cutSegment(off); err != nil {\n		return err\n	}\n	if err := l.fsys.SyncDir(dirCommitLog); err != nil {\n		return l.fail(fmt.Errorf(\"sync %s: %w\", dirCommitLog, err))\n	}\n	return nil\n", "	return l.cutSegment(off)\n"},
-			{"storage/commitlog.go", "		if err = seg.file.Allocate(l.size); err == nil {\n			err = seg.file.Sync()\n		}\n", "		err = seg.file.Allocate(l.size)\n"},
+			{"storage/internal/commitlog/commitlog.go", "	if err := l.cutSegment(off); err != nil {\n		return err\n	}\n	if err := l.fsys.SyncDir(storefs.DirCommitLog); err != nil {\n		return l.Fail(fmt.Errorf(\"sync %s: %w\", storefs.DirCommitLog, err))\n	}\n	return nil\n", "	return l.cutSegment(off)\n"},
+			{"storage/internal/commitlog/commitlog.go", "		if err = seg.file.Allocate(l.size); err == nil {\n			err = seg.file.Sync()\n		}\n", "		err = seg.file.Allocate(l.size)\n"},
 		},
 		Drills: []string{"M-cut-crash"},
 	},
@@ -24,7 +24,7 @@ var _ = add(
 		Why:    "recovery does not dispatch the records that the queue files lack: the replica goes on with queues that begin where it came back, and hides what lies before when it leads",
 		File:   "storage/apply.go",
 		Old:    "if f.Kind == FoundRecord && at >= r.dispatched {",
-		New:    "if f.Kind == FoundRecord && at >= r.tail.end {",
+		New:    "if f.Kind == FoundRecord && at >= r.tail.End {",
 		Drills: []string{"M-fresh-reader"},
 	},
 	Mutant{
@@ -33,23 +33,23 @@ var _ = add(
 		File: "storage/recovery.go",
 		Old:  "	if !r.clean {\n		if err := r.dropCaches(); err != nil {\n			return err\n		}\n	}\n", New: "",
 		Edits: []Edit{{"storage/apply.go", "			if err := r.rewrite(f, at); err != nil {\n				return err\n			}\n",
-			"			r.log.mu.Lock()\n			for _, s := range r.log.segs {\n				s.dirty = s.file != nil\n			}\n			r.log.mu.Unlock()\n"}},
+			"			if err := r.log.EachFile(floor, vfs.File.Sync); err != nil {\n				return err\n			}\n			rewrite = false\n"}},
 		Drills: []string{"M-killed-unsynced", "P-fsync-lie-restart"},
 	},
 	Mutant{
 		Name: "p5-rewrite", Rule: "P5",
 		Why:    "what recovery reads counts as durable although only the page cache may hold it: a kill, a restart and a power loss undo acknowledgements",
 		File:   "storage/apply.go",
-		Old:    "rewrite := !r.clean && r.tail.damage == nil",
+		Old:    "rewrite := !r.clean && r.tail.Damage == nil",
 		New:    "rewrite := false",
 		Drills: []string{"M-killed-unsynced", "P-fsync-lie-restart"},
 	},
 	Mutant{
 		Name: "p5-torn-tail", Rule: "P5",
 		Why:    "every bad record is taken for a torn tail: recovery cuts acknowledged data behind a rotten byte",
-		File:   "storage/tail.go",
-		Old:    "		return t, t.judge(r, x)\n",
-		New:    "		err = t.lookBehind(r, x.stop)\n		t.later, t.lost = -1, true\n		return t, err\n",
+		File:   "storage/internal/commitlog/tail.go",
+		Old:    "		return t, t.Judge(r, x)\n",
+		New:    "		err = t.lookBehind(r, x.Stop)\n		t.Later, t.lost = -1, true\n		return t, err\n",
 		Drills: []string{"P-rot-then-crash"},
 	},
 	Mutant{
@@ -63,9 +63,9 @@ var _ = add(
 	Mutant{
 		Name: "queue-entry-dropped", Rule: "P7, M1",
 		Why:    "one queue entry in a hundred reaches the disk empty: what is read from the files, and not from memory, lacks messages",
-		File:   "storage/queuewrite.go",
-		Old:    "unit{log: log, size: e.Size, tag: e.Tag}.append(q.pending)",
-		New:    "unit{log: log, size: e.Size * int32(min(1, e.Offset%101)), tag: e.Tag}.append(q.pending)",
+		File:   "storage/internal/consumequeue/queuewrite.go",
+		Old:    "Unit{Log: log, Size: e.Size, Tag: e.Tag}.Append(q.pending)",
+		New:    "Unit{Log: log, Size: e.Size * int32(min(1, e.Offset%101)), Tag: e.Tag}.Append(q.pending)",
 		Drills: []string{"R", "M-fresh-reader"},
 	},
 	Mutant{

@@ -1,0 +1,54 @@
+package commitlog
+
+import (
+	"errors"
+	"io"
+
+	"lockstep/storage/internal/record"
+	"lockstep/storage/internal/storefs"
+	"lockstep/storage/vfs"
+)
+
+// Walk calls visit for each record and blank in [from, stop) until it returns false. It
+// returns the offset behind the last one visited, which after an error is the unreadable one.
+func (r *Reader) Walk(from, stop int64, chunk int, visit func(f *record.Found, at int64) bool) (next int64, err error) {
+	s := logScanner{reader: r, off: from, stop: stop, chunk: chunk}
+	var f record.Found
+	for {
+		var at int64
+		var done bool
+		switch f, at, done, err = s.Next(); {
+		case err != nil && s.chunk > 0:
+			s.chunk = 0 // the bad sector may belong to a later record
+		case err != nil || done:
+			return at, err
+		case f.Kind == record.FoundUnwritten:
+			return at, r.Log.DamageAt(at, "zeros where a record was written")
+		case f.Kind == record.FoundCorrupt:
+			return at, r.Log.DamageAt(at, f.Reason)
+		case !visit(&f, at):
+			return s.off, nil
+		}
+	}
+}
+
+// SkipDamage returns the start of the first valid record behind the unreadable one at off,
+// at most stop or the end of the segment.
+func (r *Reader) SkipDamage(off, stop int64) int64 {
+	stop = min(stop, off-off%r.Log.size+r.Log.size)
+	t := Tail{End: off, Later: -1}
+	for ; off < stop; off += vfs.PageSize {
+		switch err := t.lookAt(r, off, min(stop, off+vfs.PageSize+headOverlap)); {
+		case err == nil && t.Later >= 0:
+			return t.Later
+		case errors.Is(err, storefs.ErrMissingSegment), errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, storefs.ErrRange):
+			return stop
+		}
+	}
+	return stop
+}
+
+// Unreadable reports whether a read failed because of the data or the device.
+func Unreadable(err error) bool {
+	return err != nil && !errors.Is(err, storefs.ErrRange) && !errors.Is(err, storefs.ErrStale) && !errors.Is(err, vfs.ErrTooManyFiles)
+}

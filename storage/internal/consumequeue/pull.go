@@ -1,0 +1,180 @@
+package consumequeue
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"lockstep/internal/ha"
+	"lockstep/storage/internal/commitlog"
+	"lockstep/storage/internal/record"
+	"lockstep/storage/internal/storefs"
+)
+
+// Limits of one pull.
+const (
+	// MaxPullScan is how many queue entries one pull looks at before it answers with
+	// what it has, so that a filter that matches nothing cannot hold a lane.
+	MaxPullScan = 16_000
+	// MaxPullBytes and MaxPullMsgs bound the answer whatever was asked for.
+	MaxPullBytes = 32 << 20
+	MaxPullMsgs  = 4096
+	PullChunk    = 256 // units read at once
+)
+
+// Puller performs cold pulls.
+type Puller struct {
+	Queues *Set
+	Reader *commitlog.Reader
+}
+
+// Pull scans a queue from a.Offset, keeps the entries whose tag is wanted, and
+// returns their records, verified and whole, up to the limits. The first wanted
+// record is returned even when it alone exceeds MaxBytes. What lies in front of
+// damage is returned; a pull that begins at the damage reports it.
+func (p *Puller) Pull(a PullArgs) (bytes []byte, res PullResult, err error) {
+	err = p.Repairing(func() (err error) {
+		bytes, res, err = p.scan(a)
+		return err
+	})
+	switch {
+	case errors.Is(err, storefs.ErrCorrupt) && res.Scanned > 0:
+		return bytes, res, nil
+	case err != nil:
+		return nil, res, err
+	}
+	return bytes, res, nil
+}
+
+func (p *Puller) scan(a PullArgs) (bytes []byte, res PullResult, err error) {
+	q := p.Queues.Lookup(a.Topic, a.Queue)
+	res.Next = a.Offset
+	if q == nil {
+		return nil, res, fmt.Errorf("%w: no queue %s/%d", storefs.ErrRange, a.Topic, a.Queue)
+	}
+	lo, hi := q.Bounds()
+	if a.Offset < lo || a.Offset > hi {
+		return nil, res, fmt.Errorf("%w: queue offset %d, %s/%d holds [%d, %d)", storefs.ErrRange, a.Offset, a.Topic, a.Queue, lo, hi)
+	}
+	maxBytes, maxMsgs := min(a.MaxBytes, MaxPullBytes), min(a.MaxMsgs, MaxPullMsgs)
+	window := commitlog.BorrowWindow()
+	defer window.Free()
+	chunk := min(PullChunk, max(hi-a.Offset, 1))
+	if len(a.Tags) == 0 {
+		chunk = min(chunk, int64(max(maxMsgs, 1))) // every message is wanted
+	}
+	units := make([]byte, chunk*UnitBytes)
+	for res.Next < hi && res.Scanned < MaxPullScan {
+		n, err := q.read(units[:min(int64(len(units)), (hi-res.Next)*UnitBytes)], res.Next)
+		if err != nil {
+			return bytes, res, err
+		}
+		window.Through = 0
+		for i := range n {
+			u := decodeUnit(units[i*UnitBytes:])
+			if !u.EndsBy(int64(a.Limit)) {
+				return bytes, res, q.check(res.Next, u)
+			}
+			if u.Message() && (len(a.Tags) == 0 || slices.Contains(a.Tags, u.Tag)) {
+				if res.Matched >= maxMsgs || (res.Matched > 0 && len(bytes)+int(u.Size) > maxBytes) {
+					return bytes, res, nil
+				}
+				if u.Log >= window.Through {
+					window.Through = denseEnd(units[i*UnitBytes : n*UnitBytes])
+				}
+				r, err := p.Record(q, res.Next, u, window)
+				if err != nil {
+					return bytes, res, err
+				}
+				if bytes == nil && len(a.Tags) == 0 {
+					bytes = make([]byte, 0, max(0, min(maxBytes, totalSize(units[i*UnitBytes:n*UnitBytes]))))
+				}
+				bytes = append(bytes, r.Raw...)
+				res.Matched++
+			}
+			res.Next++
+			res.Scanned++
+		}
+	}
+	return bytes, res, nil
+}
+
+// Record returns the record a unit points to, once it proved to be that queue's. It is
+// valid until the window is used again.
+func (p *Puller) Record(q *Queue, off int64, u Unit, w *commitlog.Window) (record.Record, error) {
+	r, err := p.Reader.Record(u.Log, int(u.Size), w)
+	switch {
+	case errors.Is(err, commitlog.ErrNoRecord):
+		return record.Record{}, q.damagedAt(off, u, err.Error())
+	case errors.Is(err, storefs.ErrRange): // expired or cut meanwhile, unless the unit is damaged
+		return record.Record{}, &unitError{error: err, queue: q, offset: off}
+	case err != nil:
+		return record.Record{}, err
+	case r.QueueID != q.ID || r.QueueOffset != off || string(r.Topic) != q.Topic:
+		return record.Record{}, q.damagedAt(off, u, fmt.Sprintf("entry points to the record of %s/%d offset %d", r.Topic, r.QueueID, r.QueueOffset))
+	}
+	return r, nil
+}
+
+// Seek returns the smallest offset of a queue whose record was stored at or after
+// millis: the queue's end when there is none, its start when all are later
+// (code 29, boundary LOWER). An unknown queue is 0.
+func (p *Puller) Seek(topic string, id int32, millis int64) (int64, error) {
+	q := p.Queues.Lookup(topic, id)
+	if q == nil {
+		return 0, nil
+	}
+	lo, hi := q.Bounds()
+	for lo < hi {
+		mid := lo + (hi-lo)/2
+		var at int64
+		err := p.Repairing(func() (err error) {
+			at, err = p.storeTime(q, mid)
+			return err
+		})
+		if err != nil {
+			return 0, err
+		}
+		if at < millis {
+			lo = mid + 1
+		} else {
+			hi = mid
+		}
+	}
+	return lo, nil
+}
+
+// storeTime is the store time of a queue's record. An entry without a record
+// (filler, or expired meanwhile) counts as older than anything.
+func (p *Puller) storeTime(q *Queue, off int64) (int64, error) {
+	u, err := q.CheckedUnit(off)
+	if errors.Is(err, storefs.ErrRange) {
+		return -1, nil
+	}
+	if err != nil || !u.Message() {
+		return -1, err
+	}
+	r, err := p.Record(q, off, u, &commitlog.Window{})
+	if errors.Is(err, storefs.ErrRange) {
+		return -1, nil
+	}
+	return r.StoreMillis, err
+}
+
+// PullArgs asks for messages of one queue.
+type PullArgs struct {
+	Topic    string
+	Queue    int32
+	Offset   int64 // first queue offset wanted
+	MaxMsgs  int
+	MaxBytes int
+	Limit    ha.LogOffset // records that end above it are not served (confirm)
+	Tags     []int64      // wanted tag hashes; empty means all
+}
+
+// PullResult says what a cold pull found.
+type PullResult struct {
+	Next    int64 // queue offset after the last entry scanned
+	Matched int   // messages in Bytes
+	Scanned int   // entries looked at
+}

@@ -1,0 +1,154 @@
+package consumequeue
+
+import (
+	"errors"
+
+	"lockstep/storage/internal/commitlog"
+	"lockstep/storage/internal/record"
+	"lockstep/storage/internal/storefs"
+)
+
+// maxRepairs bounds the runs of damaged units that one read repairs.
+const maxRepairs = 1024
+
+// unitError is a consume queue unit that does not lead to its record.
+type unitError struct {
+	error
+	queue  *Queue
+	offset int64
+}
+
+func (e *unitError) Unwrap() error { return e.error }
+
+// Repairing runs read. When that meets damaged consume queue units, it rebuilds them from
+// the log and runs read again. Damage that the log cannot repair is returned.
+func (p *Puller) Repairing(read func() error) error {
+	err := read()
+	for range maxRepairs {
+		var bad *unitError
+		if !errors.As(err, &bad) || !p.repair(bad.queue, bad.offset) {
+			break
+		}
+		err = read()
+	}
+	return err
+}
+
+// repair rewrites the run of damaged units around off, and reports whether it changed any.
+func (p *Puller) repair(q *Queue, off int64) (changed bool) {
+	lo, hi := q.Bounds()
+	if _, ok := p.recordEnd(q, off); ok {
+		off = hi - 1 // a whole unit is refused when the last one points before it
+	}
+	from, stop, _ := p.Reader.Log.Bounds()
+	for ; off > lo; off-- {
+		if end, ok := p.recordEnd(q, off-1); ok {
+			from = end
+			break
+		}
+	}
+	s := p.Reader.Scanner(from, stop, commitlog.WindowBytes)
+	for off < hi {
+		f, _, done, err := s.Next()
+		if err != nil || done || f.Kind != record.FoundRecord && f.Kind != record.FoundBlank {
+			break
+		}
+		if f.Kind != record.FoundRecord || f.Record.QueueID != q.ID || f.Record.QueueOffset < off || string(f.Record.Topic) != q.Topic {
+			continue
+		}
+		e, ok := EntryOf(&f.Record)
+		if !ok || !p.RewriteUnit(q, f.Record.QueueOffset, Unit{Log: int64(e.Log), Size: e.Size, Tag: e.Tag}) {
+			break
+		}
+		off, changed = f.Record.QueueOffset+1, true
+	}
+	return changed
+}
+
+// recordEnd is the log offset behind the record of a unit; ok is false for a damaged unit.
+func (p *Puller) recordEnd(q *Queue, off int64) (end int64, ok bool) {
+	u, err := q.UnitAt(off)
+	if err != nil || !u.Message() {
+		return 0, false
+	}
+	_, err = p.Record(q, off, u, &commitlog.Window{})
+	return u.Log + int64(u.Size), err == nil
+}
+
+// RewriteUnit replaces the unit at off when it differs from u. The write is not synced: a
+// repair that a crash loses is made again.
+func (p *Puller) RewriteUnit(q *Queue, off int64, u Unit) (changed bool) {
+	q.set.batch.Lock()
+	defer q.set.batch.Unlock()
+	lo, hi := q.Bounds()
+	if old, err := q.UnitAt(off); err != nil || old == u || off < lo || off >= hi {
+		return false
+	}
+	if _, err := p.Record(q, off, u, &commitlog.Window{}); err != nil {
+		return false // the log was truncated since the scan
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	pos := off * UnitBytes
+	h, err := q.set.handles.get(q.fileName(pos-pos%q.set.fileBytes), false, 0)
+	if err != nil {
+		return false
+	}
+	_, err = h.file.WriteAt(u.Append(nil), pos%q.set.fileBytes)
+	if off == hi-1 {
+		q.through = u.Log + int64(u.Size)
+	}
+	return errors.Join(err, q.set.handles.put(h)) == nil
+}
+
+// Rebuild makes the queues agree with the log below end. It works in place:
+// a queue whose records have all expired keeps its next offset.
+func (p *Puller) Rebuild(end int64) (written int64, err error) {
+	queues := p.Queues
+	for _, q := range queues.Snapshot() {
+		if err := q.wholeFiles(); err != nil {
+			return 0, err
+		}
+		q.max = (q.files[len(q.files)-1] + queues.fileBytes) / UnitBytes
+	}
+	units, log := UnitChecker{Puller: p}, p.Reader.Log
+	_, walkErr := p.Reader.Walk(log.MinOffset(), end, commitlog.ChunkBytes(log.SegmentSize()), func(f *record.Found, _ int64) bool {
+		if bad := units.Check(f); bad != nil {
+			written++
+			err = queues.restore(&f.Record, bad.Want)
+		}
+		return err == nil
+	})
+	queues.dirty = true
+	if err := errors.Join(err, walkErr, queues.Sync()); err != nil {
+		return written, err
+	}
+	if _, valid, err := ReadList(queues.fsys); valid || err != nil {
+		return written, err
+	}
+	return written, storefs.RemoveDurably(queues.fsys, NameQueues) // the next start writes it
+}
+
+// restore writes a record's unit, and fillers over the zeros in front of it.
+func (s *Set) restore(r *record.Record, u Unit) error {
+	q, err := s.ensure(string(r.Topic), r.QueueID)
+	if err != nil {
+		return err
+	}
+	at := r.QueueOffset * UnitBytes
+	if err := q.write(at, u.Append(nil)); err != nil {
+		return err
+	}
+	from, filler := at, Unit{Size: fillerSize}
+	for ; from%s.fileBytes > 0; from -= UnitBytes {
+		before, err := q.UnitAt(from/UnitBytes - 1)
+		if err != nil {
+			return err
+		}
+		if before != (Unit{}) {
+			filler.Log = before.Log // log offsets never descend
+			break
+		}
+	}
+	return q.fill(from, at, filler)
+}

@@ -1,0 +1,70 @@
+package identity
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"lockstep/storage/internal/sidefile"
+	"lockstep/storage/internal/storefs"
+	"lockstep/storage/vfs"
+)
+
+// nameMode marks the store of a DLedger broker. Classic and controller mode share the
+// plain log and have no mark.
+const nameMode = storefs.DirLockstep + "/mode"
+
+// noConversion is the remedy for a log of another format.
+const noConversion = "start with an empty storePathRootDir and let consumers drain the old group: logs are not converted in place"
+
+// CheckMode refuses a store of another replication mode or Raft member. It only reads.
+func CheckMode(fsys vfs.FS, o Owner) error {
+	names, err := storefs.ListDir(fsys, ".")
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		if !strings.HasPrefix(name, "dledger-") {
+			continue
+		}
+		if _, err := fsys.List(name + "/data"); err == nil {
+			return fmt.Errorf("%w: %s is a log of Java's DLedger, whose format Lockstep does not read: %s", storefs.ErrForeignStore, name, noConversion)
+		}
+	}
+	mark, marked, err := sidefile.Read(fsys, nameMode, "mode")
+	if err != nil {
+		return storefs.Damaged(nameMode, err.Error(), "check dLegerSelfId and dLegerPeers, then remove the file")
+	}
+	voted, err := vfs.Exists(fsys, storefs.NameRaftVote)
+	if err != nil {
+		return fmt.Errorf("look for %s: %w", storefs.NameRaftVote, err)
+	}
+	switch dledger := marked || voted; {
+	case dledger && o.RaftMember == "":
+		return fmt.Errorf("%w: it was written in DLedger mode: set enableDLegerCommitLog=true, or %s", storefs.ErrForeignStore, noConversion)
+	case marked && mark.Get("member") != o.RaftMember:
+		return fmt.Errorf("%w: it belongs to %s, and this broker is %s: correct dLegerSelfId, dLegerGroup and dLegerPeers, or storePathRootDir; addresses may change, members may not",
+			storefs.ErrForeignStore, mark.Get("member"), o.RaftMember)
+	case dledger || o.RaftMember == "":
+		return nil
+	}
+	segments, err := storefs.ListDir(fsys, storefs.DirCommitLog)
+	if slices.ContainsFunc(segments, func(name string) bool { _, ok := storefs.ParseSegmentName(name); return ok }) {
+		return fmt.Errorf("%w: it was written in classic or controller mode: remove enableDLegerCommitLog, or %s", storefs.ErrForeignStore, noConversion)
+	}
+	return err
+}
+
+// MarkMode marks a DLedger store before it gets its first segment.
+func MarkMode(fsys vfs.FS, o Owner) error {
+	if o.RaftMember == "" {
+		return nil
+	}
+	if marked, err := vfs.Exists(fsys, nameMode); marked || err != nil {
+		return err
+	}
+	if err := vfs.WriteAtomic(fsys, nameMode, sidefile.Encode("mode", sidefile.Field("mode", "dledger"), sidefile.Field("member", o.RaftMember))); err != nil {
+		return fmt.Errorf("write %s: %w", nameMode, storefs.MapDisk(err))
+	}
+	return nil
+}

@@ -1,0 +1,28 @@
+package record
+
+import (
+	"bytes"
+	"encoding/binary"
+)
+
+// WithStoreHost returns a copy of consecutive records that name h as their store host.
+// Records that are damaged, or whose host is of the other IP family, stay as they are.
+func WithStoreHost(records []byte, h Host) []byte {
+	out := bytes.Clone(records)
+	for rest := out; len(rest) >= MinRecord; {
+		size := min(int64(binary.BigEndian.Uint32(rest)), int64(len(rest)))
+		r, reason := DecodeRecord(rest[:size])
+		if reason != "" {
+			break
+		}
+		rest = rest[size:]
+		if r.storeV6() != h.V6 || r.Verify(r.Physical, PropCRCPresent) != "" {
+			continue
+		}
+		h.append(r.Raw[:posBornHost+hostWidth(r.bornV6())+8])
+		if r.HasPropCRC() {
+			putPropCRC(r.Raw)
+		}
+	}
+	return out
+}
