@@ -34,7 +34,7 @@ type daemonReference struct {
 
 var daemonReferences = []daemonReference{
 	{"broker", "Broker", "../../node/broker/internal/config/*.go", "brokerName=g|brokerIP1=HOST|controllerAddr=a:1"},
-	{"controller", "Controller", "../../node/controller/options.go", "controllerDLegerPeers=n0-a:1|controllerDLegerSelfId=n0|listenPort=1"},
+	{"controller", "Controller", "../../node/controller/internal/config/options.go", "controllerDLegerPeers=n0-a:1|controllerDLegerSelfId=n0|listenPort=1"},
 	{"namesrv", "Name server", "../../node/namesrv/options.go", ""},
 }
 

@@ -1,9 +1,8 @@
 package controller
 
 import (
-	"fmt"
-
 	"lockstep/node"
+	"lockstep/node/controller/internal/peers"
 )
 
 // Conditions are the lines of /readyz: in a cluster, a leader known (which takes a
@@ -11,63 +10,40 @@ import (
 // cannot get one are listed with the reason; they do not make the controller unready.
 func (c *Controller) Conditions() []node.Condition {
 	out := []node.Condition{
-		{Name: "initialised", Ready: true, Writable: true, OK: c.phase == phaseMember, Detail: c.why},
-		{Name: "leader-known", Ready: true, Writable: true, OK: c.leader != 0 && !c.removed(), Detail: c.leaderDetail()},
-		{Name: "leading", Writable: true, OK: c.ready(), Detail: c.leaderDetail()},
-		{Name: "running", Ready: true, Writable: true, OK: !c.stopping && c.exit == nil},
+		{Name: "initialised", Ready: true, Writable: true, OK: c.mesh.Local.Phase == peers.PhaseMember, Detail: c.raft.Why},
+		{Name: "leader-known", Ready: true, Writable: true, OK: c.raft.Leader != 0 && !c.mesh.Removed(), Detail: c.raft.LeaderDetail()},
+		{Name: "leading", Writable: true, OK: c.raft.Ready(), Detail: c.raft.LeaderDetail()},
+		{Name: "running", Ready: true, Writable: true, OK: !c.env.Stopping && c.env.Exit == nil},
 	}
-	for _, p := range c.peers {
-		if p.refused.reason != "" {
-			out = append(out, node.Condition{Name: "peer-" + p.Node, Detail: p.refused.reason})
+	for _, p := range c.mesh.Peers {
+		if p.Refused.Reason != "" {
+			out = append(out, node.Condition{Name: "peer-" + p.Node, Detail: p.Refused.Reason})
 		}
 	}
-	if !c.ready() {
+	if !c.raft.Ready() {
 		return out
 	}
 	for i := range c.state.Groups {
-		if w := c.lead.watch(c.state.Groups[i].Key); w.blocked != "" {
-			out = append(out, node.Condition{Name: "group-" + c.state.Groups[i].Group, Detail: w.blocked})
+		if why := c.elections.BlockedBy(c.state.Groups[i].Key); why != "" {
+			out = append(out, node.Condition{Name: "group-" + c.state.Groups[i].Group, Detail: why})
 		}
 	}
 	return append(out, c.levelConditions()...)
 }
 
-func (c *Controller) leaderDetail() string {
-	switch {
-	case c.phase != phaseMember:
-		return c.why
-	case c.removed():
-		return c.o.SelfID + " " + removedRemedy
-	case c.leader == 0:
-		why := fmt.Sprintf("no leader in term %d: a quorum of %d controllers may be missing", c.term, len(c.conf.GetVoters())/2+1)
-		if missing := c.unanswered(); missing != "" {
-			why += "; no answer from " + missing
-		}
-		return why
-	}
-	return fmt.Sprintf("%s leads term %d", c.leaderNode(), c.term)
-}
-
 // Gauges reports the numbers for metrics.
 func (c *Controller) Gauges(report func(name string, value float64)) {
-	c.guard.Gauges(report)
+	c.env.Guard.Gauges(report)
 	flag := func(on bool) float64 {
 		if on {
 			return 1
 		}
 		return 0
 	}
-	report("controller_leader", flag(c.ready()))
-	report("controller_term", float64(c.term))
-	report("controller_applied_index", float64(c.applied))
+	report("controller_leader", flag(c.raft.Ready()))
 	report("controller_feature_level", float64(c.state.Level))
 	report("controller_groups", float64(len(c.state.Groups)))
-	report("controller_pending_proposals", float64(len(c.pending)))
-	report("controller_pending_reads", float64(len(c.reads)))
-	report("controller_store_operations", float64(len(c.store.inFlight)))
-	if c.conf != nil {
-		report("controller_voters", float64(len(c.conf.GetVoters())))
-	}
+	c.raft.RaftGauges(report)
 	masterless, below := 0, 0
 	for i := range c.state.Groups {
 		rec := &c.state.Groups[i]

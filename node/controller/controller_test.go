@@ -15,11 +15,11 @@ import (
 
 // lastBeat is when the leader last heard the broker.
 func (b *bench) lastBeat(br *broker) node.Time {
-	o := b.needLeader().c.seen[memberKey{Key{"c", "g"}, br.id}]
+	o := b.needLeader().c.brokers.Newest(Key{Cluster: "c", Group: "g"}, br.id)
 	if o == nil {
 		b.t.Fatalf("broker %d was never heard", br.id)
 	}
-	return o.at
+	return o.At
 }
 
 // TestElection: three controllers initialise, brokers get ids, register, one is
@@ -223,7 +223,7 @@ func TestFollowersRefuse(t *testing.T) {
 	for _, n := range b.names {
 		f, ok := brs[0].askAt(n, wire.ReqGetControllerMetadata, nil, nil, time.Second)
 		var m wire.ControllerMetadata
-		if !ok || wire.DecodeExt(f.Head.Ext, &m) != nil || m.LeaderID != lead.name || m.LeaderAddress != lead.o.self().Addr || m.IsLeader != (n == lead.name) {
+		if !ok || wire.DecodeExt(f.Head.Ext, &m) != nil || m.LeaderID != lead.name || m.LeaderAddress != lead.o.Self().Addr || m.IsLeader != (n == lead.name) {
 			t.Fatalf("%s: metadata %+v", n, m)
 		}
 		f, ok = brs[0].askAt(n, wire.ReqGetReplicaInfo, wire.ReplicaInfoRequest{BrokerName: "g"}, nil, time.Second)
@@ -269,7 +269,7 @@ func TestLeaderCrash(t *testing.T) {
 func TestFollowerReturns(t *testing.T) {
 	b := newBench(t, 3, nil).startAll()
 	lead := b.needLeader()
-	term := lead.c.term
+	term := lead.c.raft.CurrentTerm()
 	for _, n := range b.names {
 		if n != lead.name {
 			b.isolate(n)
@@ -278,8 +278,8 @@ func TestFollowerReturns(t *testing.T) {
 			b.run(5 * time.Second)
 		}
 	}
-	if b.leader() != lead || lead.c.term != term {
-		t.Errorf("term %d, was %d\n%s", lead.c.term, term, b.tail(10))
+	if b.leader() != lead || lead.c.raft.CurrentTerm() != term {
+		t.Errorf("term %d, was %d\n%s", lead.c.raft.CurrentTerm(), term, b.tail(10))
 	}
 }
 
@@ -301,10 +301,10 @@ func TestSlowDisksElect(t *testing.T) {
 		led := 0
 		for _, name := range b.names {
 			c := b.nodes[name].c
-			if c.ready() {
+			if leads, _ := c.Leading(); leads {
 				led++
 			}
-			if n := len(c.store.inFlight); n > 4 {
+			if n := gauge(c, "controller_store_operations"); n > 4 {
 				t.Errorf("round %d: %d operations wait for the disk of %s", round, n, name)
 			}
 		}
@@ -485,7 +485,7 @@ func TestLeaseGenerationsRise(t *testing.T) {
 func TestLeaseByGroup(t *testing.T) {
 	for _, c := range []struct{ all, group LeaseMode }{{LeaseRequired, LeaseOff}, {LeaseOff, LeaseRequired}} {
 		b := newBench(t, 3, func(o *Options) {
-			o.WriteLease, o.GroupLeases = c.all, []GroupLease{{"other", c.all}, {"g", c.group}}
+			o.WriteLease, o.GroupLeases = c.all, []GroupLease{{Group: "other", Mode: c.all}, {Group: "g", Mode: c.group}}
 		}).startAll()
 		b.group()
 		b.run(12 * time.Second)
@@ -518,7 +518,7 @@ func TestFreshReports(t *testing.T) {
 		for _, n := range b.names {
 			m.unseen[n] = true
 		}
-		end := b.leader().c.lead.watch(gKey).until
+		end := b.lastBeat(m).Add(b.leader().o.LeaseDuration)
 		b.run(end.Sub(b.now) - 50*time.Millisecond)
 		brs[2].life.Durable = 300 // acknowledged to the old master in the last moment of its lease
 		b.until("election", 20*time.Second, func() bool { return b.record().Epoch == 2 })
@@ -542,7 +542,7 @@ func TestNoGrantDuringElection(t *testing.T) {
 	for _, l := range b.nodes {
 		l.slow = 4 * time.Second
 	}
-	b.until("an election is proposed", 30*time.Second, func() bool { return lead.c.lead.watch(gKey).electing != 0 })
+	b.until("an election is proposed", 30*time.Second, func() bool { return gauge(lead.c, "controller_pending_proposals") > 0 })
 	m.silent, m.nextHB = false, b.now
 	grants := len(m.grants)
 	b.run(3 * time.Second)
@@ -568,9 +568,15 @@ func TestGateAfterUngatedElection(t *testing.T) {
 		b.nodes[n].start()
 	}
 	lead := b.needLeader()
+	var since node.Time
+	for _, e := range b.events {
+		if e.Kind == event.LeaderChanged && e.Node == lead.name {
+			since = node.Time(e.At)
+		}
+	}
 	m := b.master()
 	b.until("first lease", 30*time.Second, func() bool { return len(m.grants) > 0 })
-	if took := b.now.Sub(lead.c.lead.since); took < 10*time.Second {
+	if took := b.now.Sub(since); took < 10*time.Second {
 		t.Fatalf("leased %v after the term began", took)
 	}
 }

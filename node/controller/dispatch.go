@@ -27,52 +27,47 @@ const (
 func (c *Controller) handlerTable() []handler {
 	get, update := acl.Cluster(acl.Get), acl.Cluster(acl.Update)
 	return []handler{
-		{wire.ReqBrokerHeartbeat, "broker heartbeat", acl.Node, anyController, c.heartbeat},
-		{wire.ReqGetControllerMetadata, "the controllers and their leader", get.OrNode(), anyController, c.metadataRequest},
+		{wire.ReqBrokerHeartbeat, "broker heartbeat", acl.Node, anyController, c.service.Heartbeat},
+		{wire.ReqGetControllerMetadata, "the controllers and their leader", get.OrNode(), anyController, c.raft.MetadataRequest},
 		{wire.ReqGetHealth, "health report", get, anyController, c.healthRequest},
-		{wire.ReqAlterSyncStateSet, "change a SyncStateSet", acl.Node, leaderOnly, c.alterRequest},
-		{wire.ReqElectMaster, "elect a master", update.OrNode(), leaderOnly, c.electRequest},
-		{wire.ReqRegisterToController, "register a broker's address", acl.Node, leaderOnly, c.registerRequest},
-		{wire.ReqGetReplicaInfo, "master and SyncStateSet of a group", get.OrNode(), leaderOnly, c.replicaInfoRequest},
-		{wire.ReqGetNextBrokerID, "the next free broker id", acl.Node, leaderOnly, c.nextIDRequest},
-		{wire.ReqApplyBrokerID, "take a broker id", acl.Node, leaderOnly, c.applyIDRequest},
-		{wire.ReqGetSyncStateData, "SyncStateSets of several groups", get.OrNode(), leaderOnly, c.readRequest},
-		{wire.ReqGetControllerConfig, "controller configuration", get, anyController, c.getConfigRequest},
-		{wire.ReqUpdateControllerConfig, "change run-time settings", update, anyController, c.updateConfigRequest},
-		{wire.ReqCleanBrokerData, "remove brokers", update, leaderOnly, c.cleanRequest},
-		{wire.ReqSwitchMaster, "move a live master", update, leaderOnly, c.switchRequest},
-		{wire.ReqForceElection, "force an election", acl.DataLoss, leaderOnly, c.forceRequest},
-		{wire.ReqRebuildReplica, "rebuild a slave", acl.DataLoss, leaderOnly, c.rebuildRequest},
-		{wire.ReqControllerStatus, "members and their roles", get.OrNode(), anyController, c.statusRequest},
-		{wire.ReqAddController, "add a controller", acl.DataLoss, leaderOnly, c.addControllerRequest},
-		{wire.ReqRemoveController, "remove a controller", acl.DataLoss, leaderOnly, c.removeControllerRequest},
-		{wire.ReqTransferLeader, "transfer the leadership", update, leaderOnly, c.transferLeaderRequest},
-		{wire.ReqBackupControllers, "back up the state", update, leaderOnly, c.readRequest},
-		{wire.ReqRecoverControllers, "recover, or restore a backup", acl.DataLoss, anyController, c.recoverRequest},
-		{wire.ReqGetAudit, "read the audit log", get, anyController, c.auditRequest},
-		{wire.ReqAppendAudit, "record a tool's action", acl.DataLoss, leaderOnly, c.appendAuditRequest},
-		{wire.ReqReadRegister, "read a register", get, leaderOnly, c.registersRequest},
-		{wire.ReqWriteRegister, "write a register", update, leaderOnly, c.registersRequest},
-		{wire.ReqSwapRegister, "compare and swap a register", update, leaderOnly, c.registersRequest},
+		{wire.ReqAlterSyncStateSet, "change a SyncStateSet", acl.Node, leaderOnly, c.service.AlterRequest},
+		{wire.ReqElectMaster, "elect a master", update.OrNode(), leaderOnly, c.elections.ElectRequest},
+		{wire.ReqRegisterToController, "register a broker's address", acl.Node, leaderOnly, c.service.RegisterRequest},
+		{wire.ReqGetReplicaInfo, "master and SyncStateSet of a group", get.OrNode(), leaderOnly, c.service.ReplicaInfoRequest},
+		{wire.ReqGetNextBrokerID, "the next free broker id", acl.Node, leaderOnly, c.service.NextIDRequest},
+		{wire.ReqApplyBrokerID, "take a broker id", acl.Node, leaderOnly, c.service.ApplyIDRequest},
+		{wire.ReqGetSyncStateData, "SyncStateSets of several groups", get.OrNode(), leaderOnly, c.service.SyncStateDataRequest},
+		{wire.ReqGetControllerConfig, "controller configuration", get, anyController, c.raft.GetConfigRequest},
+		{wire.ReqUpdateControllerConfig, "change run-time settings", update, anyController, c.raft.UpdateConfigRequest},
+		{wire.ReqCleanBrokerData, "remove brokers", update, leaderOnly, c.service.CleanRequest},
+		{wire.ReqSwitchMaster, "move a live master", update, leaderOnly, c.elections.SwitchRequest},
+		{wire.ReqForceElection, "force an election", acl.DataLoss, leaderOnly, c.elections.ForceRequest},
+		{wire.ReqRebuildReplica, "rebuild a slave", acl.DataLoss, leaderOnly, c.elections.RebuildRequest},
+		{wire.ReqControllerStatus, "members and their roles", get.OrNode(), anyController, c.raft.StatusRequest},
+		{wire.ReqAddController, "add a controller", acl.DataLoss, leaderOnly, c.raft.AddControllerRequest},
+		{wire.ReqRemoveController, "remove a controller", acl.DataLoss, leaderOnly, c.raft.RemoveControllerRequest},
+		{wire.ReqTransferLeader, "transfer the leadership", update, leaderOnly, c.raft.TransferLeaderRequest},
+		{wire.ReqBackupControllers, "back up the state", update, leaderOnly, c.service.BackupRequest},
+		{wire.ReqRecoverControllers, "recover, or restore a backup", acl.DataLoss, anyController, c.raft.RecoverRequest},
+		{wire.ReqGetAudit, "read the audit log", get, anyController, c.service.AuditRequest},
+		{wire.ReqAppendAudit, "record a tool's action", acl.DataLoss, leaderOnly, c.service.AppendAuditRequest},
+		{wire.ReqReadRegister, "read a register", get, leaderOnly, c.service.RegistersRequest},
+		{wire.ReqWriteRegister, "write a register", update, leaderOnly, c.service.RegistersRequest},
+		{wire.ReqSwapRegister, "compare and swap a register", update, leaderOnly, c.service.RegistersRequest},
 	}
 }
 
-// request serves one request of a broker or tool.
-func (c *Controller) request(now node.Now, id node.SessionID, f *wire.Frame) {
+// dispatch serves one request of a broker or tool.
+func (c *Controller) dispatch(now node.Now, id node.SessionID, f *wire.Frame) {
 	switch h := c.handler(f.Head.Code); {
 	case !c.permit(id, f, h):
 	case h == nil:
-		c.refuse(id, f, wire.CodeRequestCodeNotSupported, " request type %d not supported", f.Head.Code)
-	case h.by == leaderOnly && (!c.ready() || c.stopping):
-		c.notLeader(id, f)
+		c.env.Refuse(id, f, wire.CodeRequestCodeNotSupported, " request type %d not supported", f.Head.Code)
+	case h.by == leaderOnly && (!c.raft.Ready() || c.env.Stopping):
+		c.raft.NotLeader(id, f)
 	default:
 		h.serve(now, id, f)
 	}
-}
-
-func (c *Controller) metadataRequest(now node.Now, id node.SessionID, f *wire.Frame) {
-	c.noteLookup(now.Mono, f)
-	c.metadata(id, f)
 }
 
 // Requests lists the rows of the dispatch table.
@@ -94,4 +89,23 @@ func (c *Controller) handler(code int32) *handler {
 		}
 	}
 	return nil
+}
+
+// Protect sets the access policy. The first call must precede all sessions.
+func (c *Controller) Protect(p *acl.Policy) { c.env.Guard.Protect(p) }
+
+// Authenticated implements node.Authenticator.
+func (c *Controller) Authenticated(s node.SessionID) bool { return c.env.Guard.Authenticated(s) }
+
+// permit checks a request against its row, which may be nil, and refuses it if it fails.
+func (c *Controller) permit(id node.SessionID, f *wire.Frame, h *handler) bool {
+	right := acl.AnyUser // to be answered as unsupported
+	if h != nil {
+		right = h.right
+	}
+	err := c.env.Guard.Check(id, f, right, nil)
+	if err != nil {
+		c.env.Refuse(id, f, wire.CodeNoPermission, "%s", c.env.Guard.Remark(id, err))
+	}
+	return err == nil
 }

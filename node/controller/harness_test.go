@@ -699,4 +699,14 @@ func raftOp(r *raftstore.Request) storage.Op {
 type failingStore struct{}
 
 func (failingStore) Do(r *storage.Result) { r.Err = fmt.Errorf("sync: EIO") }
-func (failingStore) Close() error         { return nil }
+
+func (failingStore) Close() error { return nil }
+
+func gauge(c *Controller, name string) (value int) {
+	c.Gauges(func(n string, v float64) {
+		if n == name {
+			value = int(v)
+		}
+	})
+	return value
+}

@@ -13,6 +13,8 @@ import (
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/controller/internal/peers"
+	"lockstep/node/controller/internal/state"
 	"lockstep/node/internal/raftnode"
 	"lockstep/node/wire"
 	"lockstep/storage"
@@ -43,7 +45,7 @@ func TestInitialiseOrders(t *testing.T) {
 		}
 		b.needLeader()
 		b.until("one cluster", 5*time.Second, func() bool {
-			id := b.nodes["n0"].c.cluster()
+			id := b.nodes["n0"].c.mesh.Cluster()
 			return id != "" && !slices.ContainsFunc(b.names, func(n string) bool { return b.nodes[n].c.state.Cluster != id })
 		})
 	}
@@ -78,7 +80,7 @@ func TestOnlyLowestInitialises(t *testing.T) {
 func TestListsDiffer(t *testing.T) {
 	b := newBench(t, 3, func(o *Options) {
 		if o.SelfID == "n2" {
-			o.Peers = append(slices.Clone(o.Peers), Peer{"n7", "10.0.0.7:9880", "10.0.0.7:9770"})
+			o.Peers = append(slices.Clone(o.Peers), Peer{Node: "n7", Raft: "10.0.0.7:9880", Addr: "10.0.0.7:9770"})
 			o.AllowEvenPeers = true
 		}
 	}).startAll()
@@ -145,7 +147,7 @@ func TestWipedController(t *testing.T) {
 		v.wipe()
 		v.start()
 		b.run(10 * time.Second)
-		if v.c.rn != nil {
+		if v.c.raft.Running() {
 			t.Fatalf("%s takes part in raft without its store", victim)
 		}
 		if c := v.condition("initialised"); c.OK || !strings.Contains(c.Detail, "re-add") || !strings.Contains(c.Detail, id) {
@@ -185,7 +187,7 @@ func TestRejoin(t *testing.T) {
 		v.start()
 		b.until(victim+" votes again", 30*time.Second, func() bool {
 			l := b.leader()
-			return l != nil && len(l.c.conf.GetVoters()) == 3 && len(l.c.conf.GetVotersOutgoing()) == 0 && v.c.raftID > lifeStep && v.c.applied >= l.c.applied
+			return l != nil && len(l.c.raft.Conf.GetVoters()) == 3 && len(l.c.raft.Conf.GetVotersOutgoing()) == 0 && v.c.mesh.Local.RaftID > state.LifeStep && v.c.Applied() >= l.c.Applied()
 		})
 		if r, ok := v.c.Record("g"); !ok || r.Epoch != 1 {
 			t.Fatalf("round %d: %s has record %+v", round, victim, r)
@@ -214,14 +216,14 @@ func TestRejoin(t *testing.T) {
 func TestRejoinOfTheLiving(t *testing.T) {
 	b := newBench(t, 3, nil).startAll()
 	lead := b.needLeader()
-	p := lead.c.peers[0]
+	p := lead.c.mesh.Peers[0]
 	b.run(2 * time.Second)
 	for range 50 {
-		p.rejoin = "impostor"
-		lead.c.news()
+		p.Rejoin = "impostor"
+		lead.c.env.News()
 		b.run(100 * time.Millisecond)
 	}
-	if v, _ := lead.c.state.voterOf(p.Node); v.Store == "impostor" || len(lead.c.conf.GetVoters()) != 3 {
+	if v, _ := lead.c.state.VoterOf(p.Node); v.Store == "impostor" || len(lead.c.raft.Conf.GetVoters()) != 3 {
 		t.Fatalf("a living controller was replaced: %+v", lead.c.state.Voters)
 	}
 }
@@ -348,8 +350,11 @@ func TestLaggingFollower(t *testing.T) {
 		t.Errorf("after a restart: %+v", r)
 	}
 	b.until("caught up again", 10*time.Second, func() bool { r, _ := away.c.Record("g"); return r.SetEpoch == want })
-	if first, _ := b.leader().c.log.FirstIndex(); first < 20 {
-		t.Errorf("the log still begins at %d", first)
+	lead := b.leader()
+	lead.crash()
+	_, stored, err := raftstore.OpenMemory(lead.mem, raftstore.Options{Node: lead.name, NewStore: "unused", UnsafeMemory: true})
+	if err != nil || len(stored.Entries) > 20 {
+		t.Errorf("the log still has %d entries: %v", len(stored.Entries), err)
 	}
 }
 
@@ -359,23 +364,22 @@ func TestForeignFrames(t *testing.T) {
 	b := newBench(t, 3, nil).startAll()
 	b.needLeader()
 	l := b.nodes["n1"]
-	good := l.c.peers[0] // n0
-	hi := hello{group: l.o.ControllerGroup, list: l.c.listHash(), node: "n0", to: "n1", store: b.nodes["n0"].c.identity.Store, cluster: l.c.cluster(), raftID: 1}
+	hi := peers.Hello{Group: l.o.ControllerGroup, Node: "n0", To: "n1", Store: b.nodes["n0"].c.mesh.Local.Identity.Store, Cluster: l.c.mesh.Cluster(), RaftID: 1}
 	raft := func(m *pb.Message) wire.Frame {
 		body, err := proto.Marshal(m)
 		if err != nil {
 			t.Fatal(err)
 		}
-		return raftnode.Frame(frameRaft, body)
+		return raftnode.Frame(peers.FrameRaft, body)
 	}
 	beat := func(from, to, term uint64) *pb.Message {
 		return &pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(from), To: new(to), Term: new(term)}
 	}
-	damaged := raftnode.Frame(frameHello, hi.encode())
+	damaged := raftnode.Frame(peers.FrameHello, hi.Encode())
 	damaged.Body[9] ^= 1
 	cases := []struct {
 		name   string
-		hello  *hello
+		hello  *peers.Hello
 		frame  wire.Frame
 		closed string // text of the FrameRejected event; "" when refused in words
 		refuse string
@@ -383,37 +387,36 @@ func TestForeignFrames(t *testing.T) {
 		{"raft first", nil, raft(beat(1, 2, 9)), "before a hello", ""},
 		{"empty", nil, wire.Frame{Link: wire.Raft}, "of 0 bytes", ""},
 		{"damaged", nil, damaged, "wrong checksum", ""},
-		{"welcome", nil, raftnode.Frame(frameWelcome, hi.encode()), "does not belong here", ""},
+		{"welcome", nil, raftnode.Frame(peers.FrameWelcome, hi.Encode()), "does not belong here", ""},
 		{"another sender", &hi, raft(beat(3, 2, 9)), "on the session of", ""},
 		{"another receiver", &hi, raft(beat(1, 3, 9)), "on the session of", ""},
 		{"local message", &hi, raft(&pb.Message{Type: pb.MsgHup.Enum(), From: new(uint64(1)), To: new(uint64(2))}), "may not come from a peer", ""},
 		{"proposal", &hi, raft(&pb.Message{Type: pb.MsgProp.Enum(), From: new(uint64(1)), To: new(uint64(2))}), "may not come from a peer", ""},
-		{"garbage", &hi, raftnode.Frame(frameRaft, []byte{0xff, 1, 2}), "does not decode", ""},
+		{"garbage", &hi, raftnode.Frame(peers.FrameRaft, []byte{0xff, 1, 2}), "does not decode", ""},
 		{"gap in entries", &hi, raft(&pb.Message{Type: pb.MsgApp.Enum(), From: new(uint64(1)), To: new(uint64(2)), Term: new(uint64(99)), Index: new(uint64(4)),
 			Entries: []*pb.Entry{{Index: new(uint64(7)), Term: new(uint64(1))}}}), "does not follow", ""},
 		{"bad snapshot", &hi, raft(&pb.Message{Type: pb.MsgSnap.Enum(), From: new(uint64(1)), To: new(uint64(2)), Term: new(uint64(99)),
 			Snapshot: &pb.Snapshot{Data: []byte{9}, Metadata: &pb.SnapshotMetadata{Index: new(uint64(999)), Term: new(uint64(9))}}}), "version", ""},
-		{"foreign cluster", &hello{group: hi.group, node: "n0", to: "n1", store: "x", cluster: "other", raftID: 1}, wire.Frame{}, "", "two clusters"},
-		{"foreign group", &hello{group: "java", node: "n0", to: "n1", store: "x"}, wire.Frame{}, "", "controller group"},
-		{"wrong port", &hello{group: hi.group, node: "n0", to: "n2", store: "x"}, wire.Frame{}, "", "check the raft addresses"},
-		{"stranger", &hello{group: hi.group, node: "n8", to: "n1", store: "x"}, wire.Frame{}, "", "not in this controller's"},
-		{"copied store", &hello{group: hi.group, node: "n0", to: "n1", store: l.c.identity.Store}, wire.Frame{}, "", "copy of"},
-		{"amnesiac", &hello{group: hi.group, node: "n0", to: "n1", store: "fresh"}, wire.Frame{}, "", "lost its vote"},
-		{"wrong number", &hello{group: hi.group, node: "n0", to: "n1", store: hi.store, cluster: hi.cluster, raftID: 3}, wire.Frame{}, "", "member number"},
+		{"foreign cluster", &peers.Hello{Group: hi.Group, Node: "n0", To: "n1", Store: "x", Cluster: "other", RaftID: 1}, wire.Frame{}, "", "two clusters"},
+		{"foreign group", &peers.Hello{Group: "java", Node: "n0", To: "n1", Store: "x"}, wire.Frame{}, "", "controller group"},
+		{"wrong port", &peers.Hello{Group: hi.Group, Node: "n0", To: "n2", Store: "x"}, wire.Frame{}, "", "check the raft addresses"},
+		{"stranger", &peers.Hello{Group: hi.Group, Node: "n8", To: "n1", Store: "x"}, wire.Frame{}, "", "not in this controller's"},
+		{"copied store", &peers.Hello{Group: hi.Group, Node: "n0", To: "n1", Store: l.c.mesh.Local.Identity.Store}, wire.Frame{}, "", "copy of"},
+		{"amnesiac", &peers.Hello{Group: hi.Group, Node: "n0", To: "n1", Store: "fresh"}, wire.Frame{}, "", "lost its vote"},
+		{"wrong number", &peers.Hello{Group: hi.Group, Node: "n0", To: "n1", Store: hi.Store, Cluster: hi.Cluster, RaftID: 3}, wire.Frame{}, "", "member number"},
 	}
 	for i, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			good.objects = ""
 			id := node.SessionID(1000 + i)
 			l.c.SessionUp(b.clock(), id, node.Peer{Link: wire.Raft, Addr: "x"})
 			if c.hello != nil {
-				f := raftnode.Frame(frameHello, c.hello.encode())
+				f := raftnode.Frame(peers.FrameHello, c.hello.Encode())
 				l.c.Receive(b.clock(), id, &f)
 			}
 			if c.frame.Link == wire.Raft && (c.hello == nil || len(c.frame.Body) > 0) {
 				l.c.Receive(b.clock(), id, &c.frame)
 			}
-			term := l.c.term
+			term := l.c.raft.CurrentTerm()
 			var fx node.Effects
 			l.c.Settle(b.clock(), &fx)
 			l.c.CheckInvariants()
@@ -423,12 +426,12 @@ func TestForeignFrames(t *testing.T) {
 				}
 			} else {
 				i := slices.IndexFunc(fx.Sends, func(s node.Send) bool { return s.To == id })
-				if i < 0 || fx.Sends[i].Frame.Body[0] != frameRefuse || !strings.Contains(string(fx.Sends[i].Frame.Body), c.refuse) {
+				if i < 0 || fx.Sends[i].Frame.Body[0] != peers.FrameRefuse || !strings.Contains(string(fx.Sends[i].Frame.Body), c.refuse) {
 					t.Errorf("sends %+v", fx.Sends)
 				}
 			}
-			if l.c.term != term || l.c.exit != nil {
-				t.Errorf("term %d, was %d; exit %v", l.c.term, term, l.c.exit)
+			if l.c.raft.CurrentTerm() != term || l.c.env.Exit != nil {
+				t.Errorf("term %d, was %d; exit %v", l.c.raft.CurrentTerm(), term, l.c.env.Exit)
 			}
 		})
 	}
@@ -489,14 +492,14 @@ func TestDiskFailure(t *testing.T) {
 // another controller, is refused at the start.
 func TestStoreOfAnother(t *testing.T) {
 	o := newBench(t, 1, nil).nodes["n0"].o
-	s := State{Cluster: "c", Voters: []Voter{{1, "n0", "right"}}}
-	snap := &raftstore.Snapshot{Index: 1, Term: 1, Conf: raftstore.ConfState{Voters: []uint64{1}}, Data: s.encode()}
+	s := State{Cluster: "c", Voters: []Voter{{RaftID: 1, Node: "n0", Store: "right"}}}
+	snap := &raftstore.Snapshot{Index: 1, Term: 1, Conf: raftstore.ConfState{Voters: []uint64{1}}, Data: s.Encode()}
 	of := func(names ...string) *raftstore.Snapshot {
 		s := State{Cluster: "c"}
 		for i, n := range names {
-			s.Voters = append(s.Voters, Voter{uint64(i + 1), n, "right"})
+			s.Voters = append(s.Voters, Voter{RaftID: uint64(i + 1), Node: n, Store: "right"})
 		}
-		return &raftstore.Snapshot{Index: 1, Term: 1, Conf: raftstore.ConfState{Voters: []uint64{1, 2, 3}}, Data: s.encode()}
+		return &raftstore.Snapshot{Index: 1, Term: 1, Conf: raftstore.ConfState{Voters: []uint64{1, 2, 3}}, Data: s.Encode()}
 	}
 	for _, c := range []struct {
 		rec  raftstore.Recovered
@@ -518,7 +521,7 @@ func TestStoreOfAnother(t *testing.T) {
 func TestOptions(t *testing.T) {
 	peers := func(n int) (out []Peer) {
 		for i := range n {
-			out = append(out, Peer{fmt.Sprintf("n%d", i), fmt.Sprintf("h%d:1", i), fmt.Sprintf("h%d:2", i)})
+			out = append(out, Peer{Node: fmt.Sprintf("n%d", i), Raft: fmt.Sprintf("h%d:1", i), Addr: fmt.Sprintf("h%d:2", i)})
 		}
 		return out
 	}
@@ -553,7 +556,7 @@ func TestOptions(t *testing.T) {
 		}
 	}
 	got, err := ParsePeers("n0-a:1;n1-b:1;n2-c:1", "a:2; b:2;c:2")
-	if err != nil || len(got) != 3 || got[2] != (Peer{"n2", "c:1", "c:2"}) {
+	if err != nil || len(got) != 3 || got[2] != (Peer{Node: "n2", Raft: "c:1", Addr: "c:2"}) {
 		t.Errorf("parsed %v, %v", got, err)
 	}
 	for _, bad := range [][2]string{{"n0:1", "a:2"}, {"n0-a:1;n1-b:1", "a:2"}, {"n0-a:1", "a:2;b:2"}} {

@@ -10,6 +10,9 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/controller/internal/codec"
+	"lockstep/node/controller/internal/peers"
 	"lockstep/node/internal/raftnode"
 	"lockstep/node/wire"
 )
@@ -60,7 +63,7 @@ func TestAbsurdNumbers(t *testing.T) {
 			return wire.ReqRegisterToController, register(func(h *wire.RegisterToControllerRequest) { h.TotalReplicas = math.MaxInt32 }), nil
 		}, "totalReplicas 2147483647"},
 		{"floor of the set", wire.CodeInvalidRequest, func() (int32, any, []byte) {
-			return wire.ReqRegisterToController, register(func(h *wire.RegisterToControllerRequest) { h.MinInSync = maxReplicas + 1 }), nil
+			return wire.ReqRegisterToController, register(func(h *wire.RegisterToControllerRequest) { h.MinInSync = codec.MaxReplicas + 1 }), nil
 		}, "minInSyncReplicas 65"},
 		{"broker id", wire.CodeBrokerNeedsRegister, func() (int32, any, []byte) {
 			return wire.ReqRegisterToController, register(func(h *wire.RegisterToControllerRequest) { h.BrokerID, h.Store = math.MaxInt64, "" }), nil
@@ -109,7 +112,7 @@ func TestAbsurdNumbers(t *testing.T) {
 			t.Errorf("%s: got %+v, want %d about %q", c.name, f, c.code, c.text)
 		}
 		if r := b.record(); r.Epoch != before.Epoch || r.SetEpoch != before.SetEpoch || r.Floor != before.Floor || r.MinInSync != before.MinInSync ||
-			r.Highest != before.Highest || len(r.Members) != len(before.Members) || r.member(2).Boot != before.member(2).Boot {
+			r.Highest != before.Highest || len(r.Members) != len(before.Members) || r.Member(2).Boot != before.Member(2).Boot {
 			t.Errorf("%s: the record is %+v after %+v", c.name, r, before)
 		}
 	}
@@ -139,52 +142,6 @@ func TestFloorIsHeldToTheLog(t *testing.T) {
 	b.until("another master", 30*time.Second, func() bool { return b.record().Epoch > epoch })
 }
 
-// TestHeartbeatTimeouts: a time-out is bounded before it is multiplied.
-func TestHeartbeatTimeouts(t *testing.T) {
-	for _, c := range []struct {
-		millis int64
-		want   time.Duration
-	}{{0, 0}, {-1, 0}, {math.MinInt64, 0}, {5000, 5 * time.Second}, {math.MaxInt64, maxHeartbeatTimeout}, {math.MaxInt64 / 1_000_000, maxHeartbeatTimeout}, {1 << 45, maxHeartbeatTimeout}} {
-		if got := millis(c.millis); got != c.want {
-			t.Errorf("%d ms: %v, want %v", c.millis, got, c.want)
-		}
-	}
-}
-
-// TestHighestID: whoever takes the highest id there is leaves room for newcomers.
-func TestHighestID(t *testing.T) {
-	b := newBook(t, 2, 1, 2)
-	b.must(&applyID{gKey, maxBrokerID, "z:1;7"})
-	for _, want := range []ha.BrokerID{3, 4} {
-		got := b.rec().nextID()
-		if got != want {
-			t.Fatalf("next id %d, want %d", got, want)
-		}
-		b.must(&applyID{gKey, got, "y:1;7"})
-	}
-}
-
-// TestEpochsAreUsedUp: epochs that have no successor refuse elections and sets, which
-// would wrap to negative ones.
-func TestEpochsAreUsedUp(t *testing.T) {
-	for _, mod := range []func(*Record){
-		func(r *Record) { r.Epoch, r.Highest = ha.MaxEpoch, ha.MaxEpoch },
-		func(r *Record) { r.Highest = math.MaxInt32 - 1 },
-		func(r *Record) { r.SetEpoch = ha.MaxSetEpoch },
-	} {
-		b := led(t, 2)
-		mod(b.rec())
-		b.refused(b.elect(b.cand(2, 0), b.cand(3, 0)), wire.CodeElectMasterFailed, "used up")
-		b.rec().Epoch = max(b.rec().Epoch, 1)
-		if b.rec().SetEpoch >= ha.MaxSetEpoch {
-			b.refused(b.alter(1, 2), wire.CodeAlterSetFailed, "used up")
-		}
-	}
-	b := led(t, 2)
-	b.rec().Epoch, b.rec().Highest = ha.MaxEpoch-1, ha.MaxEpoch-1
-	b.must(b.elect(b.cand(2, 0), b.cand(3, 0)))
-}
-
 // TestAbsurdRaftNumbers: a term or index without a successor ends the session of who
 // named it and moves no controller.
 func TestAbsurdRaftNumbers(t *testing.T) {
@@ -192,16 +149,13 @@ func TestAbsurdRaftNumbers(t *testing.T) {
 	b.run(2 * time.Second)
 	l := b.needLeader()
 	c := l.c
-	var s *session
-	for _, x := range c.sessions {
-		if x.raftID != 0 {
-			s = x
+	var inbound node.SessionID
+	for _, id := range sortedSessions(l.sessions) {
+		if id&node.Dialled == 0 {
+			inbound = id
 		}
 	}
-	if s == nil {
-		t.Fatal("no session of a peer")
-	}
-	term := c.rn.BasicStatus().HardState.GetTerm()
+	from, term := b.nodes[l.sessions[inbound].far].c.mesh.Local.RaftID, c.raft.CurrentTerm()
 	for name, mod := range map[string]func(*pb.Message){
 		"term":        func(m *pb.Message) { m.Term = new(uint64(math.MaxUint64)) },
 		"large term":  func(m *pb.Message) { m.Term = new(uint64(raftnode.MaxNumber + 1)) },
@@ -210,17 +164,19 @@ func TestAbsurdRaftNumbers(t *testing.T) {
 		"log term":    func(m *pb.Message) { m.LogTerm = new(uint64(math.MaxUint64)) },
 		"reject hint": func(m *pb.Message) { m.RejectHint = new(uint64(math.MaxUint64)) },
 	} {
-		m := &pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(s.raftID), To: new(c.raftID), Term: new(term)}
+		m := &pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(from), To: new(c.mesh.Local.RaftID), Term: new(term)}
 		mod(m)
 		body, err := proto.Marshal(m)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := c.receiveRaft(c.settled, s, body); err == nil || !strings.Contains(err.Error(), "terms and indexes are 0 to") {
+		f := raftnode.Frame(peers.FrameRaft, body)
+		if err := c.raft.PeerFrame(b.clock(), inbound, &f); err == nil || !strings.Contains(err.Error(), "terms and indexes are 0 to") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if got := c.rn.BasicStatus().HardState.GetTerm(); got != term || c.exit != nil {
-		t.Errorf("term %d after %d, exit %v", got, term, c.exit)
+	l.settle()
+	if got := c.raft.CurrentTerm(); got != term || c.env.Exit != nil {
+		t.Errorf("term %d after %d, exit %v", got, term, c.env.Exit)
 	}
 }

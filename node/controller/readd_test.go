@@ -22,7 +22,7 @@ func TestMissedReadd(t *testing.T) {
 			readded.wipe()
 			readded.o.Rejoin = true
 			readded.start()
-			b.until("n1 votes again", 30*time.Second, func() bool { return slices.Contains(readded.c.conf.GetVoters(), readded.c.raftID) })
+			b.until("n1 votes again", 30*time.Second, func() bool { return slices.Contains(readded.c.raft.Conf.GetVoters(), readded.c.mesh.Local.RaftID) })
 			b.run(time.Second)
 		}
 		// Only n1 can win now, and it needs the vote of n4.
@@ -35,7 +35,7 @@ func TestMissedReadd(t *testing.T) {
 		}
 		rejected := b.count(event.FrameRejected, "")
 		b.until("n4 follows n1", 30*time.Second, func() bool {
-			return b.leader() == readded && absent.c.Leader() == "n1" && absent.c.applied == readded.c.applied
+			return b.leader() == readded && absent.c.Leader() == "n1" && absent.c.Applied() == readded.c.Applied()
 		})
 		if b.count(event.FrameRejected, "") != rejected {
 			t.Errorf("%+v: messages for the replaced member reached its successor:\n%s", c, b.tail(20))

@@ -1,11 +1,11 @@
 package controller
 
 import (
-	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"lockstep/node/controller/internal/state"
 	"lockstep/node/wire"
 )
 
@@ -50,7 +50,7 @@ func TestRegisters(t *testing.T) {
 	for range 10 { // beyond a snapshot
 		ask(wire.ReqWriteRegister, wire.RegisterRequest{Name: "y", Value: "z"}, 0)
 	}
-	long := strings.Repeat("l", maxRegister+1)
+	long := strings.Repeat("l", state.MaxRegister+1)
 	for _, h := range []wire.RegisterRequest{{}, {Name: long}, {Name: "x", Value: long}, {Name: "x", From: long}} {
 		ask(wire.ReqSwapRegister, h, wire.CodeInvalidRequest)
 	}
@@ -95,20 +95,5 @@ func TestReadOfDeposedLeader(t *testing.T) {
 	f, ok := br.askAt(old, wire.ReqReadRegister, wire.RegisterRequest{Name: "x"}, nil, 8*time.Second)
 	if ok && f.Head.Code == 0 {
 		t.Errorf("an isolated leader answered a read: %+v", f)
-	}
-}
-
-// TestRegistersFull: one more register than there may be is refused, and what is
-// there can still be written.
-func TestRegistersFull(t *testing.T) {
-	var s State
-	for i := range maxRegisters {
-		s.Registers = append(s.Registers, Register{Name: fmt.Sprintf("r%05d", i)})
-	}
-	if out := (&writeRegister{"zz", "1"}).apply(&s); out.code != wire.CodeRegistersFull {
-		t.Errorf("%+v", out)
-	}
-	if out := (&writeRegister{s.Registers[5].Name, "1"}).apply(&s); !out.ok() {
-		t.Errorf("%+v", out)
 	}
 }

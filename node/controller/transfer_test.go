@@ -23,7 +23,7 @@ func TestLeadershipFollowsTheBrokers(t *testing.T) {
 			brokers := b.group()
 			b.run(15 * time.Second)
 			old := b.needLeader()
-			term := old.c.term
+			term := old.c.raft.CurrentTerm()
 			for _, br := range brokers[:x.cut] {
 				br.unseen[old.name] = true
 			}
@@ -37,7 +37,7 @@ func TestLeadershipFollowsTheBrokers(t *testing.T) {
 				}
 			}
 			b.run(time.Minute)
-			if got := b.needLeader().c.term - term; got != x.transfers {
+			if got := b.needLeader().c.raft.CurrentTerm() - term; got != x.transfers {
 				t.Errorf("%d changes of leader, want %d", got, x.transfers)
 			}
 			if b.master().lease <= b.now {

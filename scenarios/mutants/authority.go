@@ -36,8 +36,8 @@ var _ = add(
 	Mutant{
 		Name: "new-authority-granted-at-once", Rule: "P12",
 		Why:    "an election does not wait for the old authority's lease, and the new one gets its lease at once: two masters are writable",
-		File:   "node/controller/lease.go",
-		Old:    "	end := max(c.lead.since.Add(c.o.LeaseDuration), w.until)\n	return now >= end, end\n",
+		File:   "node/controller/internal/election/lease.go",
+		Old:    "\tend := max(el.lead.since.Add(el.o.LeaseDuration), w.until)\n\treturn now >= end, end\n",
 		New:    "	return true, -node.Never\n",
 		Drills: []string{"A5"},
 	},

@@ -34,15 +34,15 @@ var _ = add(
 	Mutant{
 		Name: "successor-no-healthier", Rule: "store health",
 		Why:  "a master hands over to a replica in the same state: mastership circles",
-		File: "node/controller/health.go",
+		File: "node/controller/internal/election/health.go",
 		Old:  "n.Health >= m.Health", New: "n.Health > m.Health",
 		Drills: []string{"M-all-full", "M-all-damaged"},
 	},
 	Mutant{
 		Name: "successor-just-recovered", Rule: "store health",
 		Why:  "a replica that got room a moment before its master takes over: every round of retention moves mastership",
-		File: "node/controller/health.go",
-		Old:  "n.since.Add(recoveryBeats*beat)", New: "n.since",
+		File: "node/controller/internal/election/health.go",
+		Old:  "n.Since.Add(recoveryBeats*beat)", New: "n.Since",
 		Drills: []string{"M-all-full"},
 	},
 	Mutant{
@@ -55,8 +55,8 @@ var _ = add(
 	Mutant{
 		Name: "election-ignores-health", Rule: "store health",
 		Why:  "a damaged replica ranks before a whole one with the same log",
-		File: "node/controller/election.go",
-		Old:  "	c.rankByHealth(rec, out)\n", New: "",
+		File: "node/controller/internal/election/election.go",
+		Old:  "\tel.rankByHealth(rec, out)\n", New: "",
 		Drills: []string{"M-damaged-master"},
 	},
 )

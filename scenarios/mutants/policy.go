@@ -6,8 +6,8 @@ var _ = add(
 	Mutant{
 		Name: "p21-read-quorum", Rule: "P21",
 		Why:  "under a count policy the best member that is heard wins, although an absent one holds acknowledged messages",
-		File: "node/controller/quorum.go",
-		Old:  "return covered >= rec.readQuorum()", New: "return covered >= 1",
+		File: "node/controller/internal/election/ballot/quorum.go",
+		Old:  "return covered >= rec.ReadQuorum()", New: "return covered >= 1",
 		Drills: []string{"M-paused-holder"},
 	},
 	Mutant{

@@ -4,9 +4,9 @@ var _ = add(
 	Mutant{
 		Name: "priority-before-log", Rule: "P21",
 		Why:    "brokerElectionPriority beats a longer log",
-		File:   "node/controller/elect.go",
-		Old:    "cmp.Compare(y.lastEpoch, x.lastEpoch), cmp.Compare(y.end, x.end),",
-		New:    "cmp.Compare(x.priority, y.priority), cmp.Compare(y.lastEpoch, x.lastEpoch), cmp.Compare(y.end, x.end),",
+		File:   "node/controller/internal/election/ballot/elect.go",
+		Old:    "cmp.Compare(y.LastEpoch, x.LastEpoch), cmp.Compare(y.End, x.End),",
+		New:    "cmp.Compare(x.Priority, y.Priority), cmp.Compare(y.LastEpoch, x.LastEpoch), cmp.Compare(y.End, x.End),",
 		Drills: []string{"B15"},
 	},
 	Mutant{

@@ -1,0 +1,183 @@
+// Package consensus replicates the state with Raft: the log and its store, proposals, read
+// barriers, and how controllers found, join, leave and recover a cluster.
+package consensus
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+	"go.etcd.io/raft/v3/tracker"
+
+	"lockstep/internal/invariant"
+	"lockstep/internal/metric"
+	"lockstep/node"
+	"lockstep/node/controller/internal/codec"
+	"lockstep/node/controller/internal/config"
+	"lockstep/node/controller/internal/env"
+	"lockstep/node/controller/internal/peers"
+	"lockstep/node/controller/internal/state"
+	"lockstep/node/internal/raftnode"
+	"lockstep/storage/raftstore"
+)
+
+// Raft is this controller's member of the Raft group. It alone changes the replicated state.
+type Raft struct {
+	env    *env.Env
+	o      *config.Options
+	state  *state.State
+	Local  *peers.Membership
+	mesh   *peers.Mesh
+	duties Duties
+
+	configured config.Options // o without the run-time settings
+	recovering *env.Request   // answered when the new cluster is durable
+	Why        string         // what an empty controller waits for, or why it is refused
+
+	Applied  uint64 // log index the state covers
+	appTerm  uint64 // term of that entry
+	replayed uint64 // entries up to here were applied in an earlier life: no events again
+
+	rn      *raftnode.Node
+	log     *raft.MemoryStorage
+	Conf    *pb.ConfState
+	Leader  uint64 // raft id of the leader, 0 unknown
+	term    uint64
+	lead    *leadership // nil unless this node leads
+	store   storeLane
+	saving  bool   // a snapshot of this node is being written
+	snapped uint64 // index of its newest durable snapshot
+	changed uint64 // index of the newest membership change applied
+
+	contact  node.Time   // newest contact with any broker; 0 none
+	pending  []*proposal // in order of proposal
+	sequence uint64
+	Commits  metric.Histogram
+	reads    []*read // waiting for a read barrier, in order of arrival
+	rounds   []round // read barriers under way
+	roundSeq uint64
+
+	NextTick node.Time
+	silence  int // ticks since the leader was heard, or more
+}
+
+// NewRaft returns a member that knows no cluster yet.
+func NewRaft(en *env.Env, mesh *peers.Mesh, duties Duties) *Raft {
+	return &Raft{env: en, o: en.Options, state: en.State, Local: mesh.Local, mesh: mesh, duties: duties, configured: *en.Options}
+}
+
+// Load restores a member from its store.
+func (rf *Raft) Load(rec raftstore.Recovered) error {
+	id := rec.Identity.RaftID
+	if rec.Snapshot != nil {
+		stored, err := state.DecodeState(rec.Snapshot.Data)
+		if err != nil {
+			return fmt.Errorf("controller store: snapshot at %d: %w", rec.Snapshot.Index, err)
+		}
+		v, ok := stored.VoterOf(rf.o.SelfID)
+		if !ok && stored.RemovedAs(rf.o.SelfID) != 0 {
+			return fmt.Errorf("controller %s %s", rf.o.SelfID, peers.RemovedRemedy)
+		}
+		if !ok || v.Store != rec.Identity.Store {
+			return fmt.Errorf("controller store: the cluster knows %s with another store than this one (%s): it was replaced; start empty and re-add it", rf.o.SelfID, rec.Identity.Store)
+		}
+		if err := rf.sameNodes(&stored); err != nil {
+			return err
+		}
+		id = v.RaftID
+	}
+	if id == 0 {
+		return fmt.Errorf("controller store: it holds a log but no membership: move it away, start empty and re-add this controller")
+	}
+	rf.Local.RaftID = id
+	return rf.startRaft(rec)
+}
+
+// sameNodes refuses a configuration that names other controllers than the cluster
+// has, unless an operator has changed them: a controller that looked for the wrong
+// ones would wait for a quorum for ever.
+func (rf *Raft) sameNodes(s *state.State) error {
+	var members, configured []string
+	for _, v := range s.Voters {
+		members = append(members, v.Node)
+	}
+	for _, p := range rf.o.Peers {
+		configured = append(configured, p.Node)
+	}
+	slices.Sort(members)
+	slices.Sort(configured)
+	if s.Reconfigured() || slices.Equal(members, configured) {
+		return nil
+	}
+	return fmt.Errorf("controllerDLegerPeers names %s, the cluster of this controller's store has %s: name exactly those; it learns of added and removed controllers from the others",
+		strings.Join(configured, ", "), strings.Join(members, ", "))
+}
+
+// announceStart stands for election at once when nobody else could: a cluster of
+// one need not wait for a silence.
+func (rf *Raft) announceStart() {
+	if rf.rn != nil && len(rf.Conf.GetVoters()) == 1 && rf.Conf.GetVoters()[0] == rf.Local.RaftID {
+		rf.campaign()
+	}
+}
+
+func (rf *Raft) campaign() {
+	err := rf.rn.Campaign()
+	invariant.That(err == nil, "raft refused to campaign: %v", err)
+}
+
+// SettleStop exits once leadership is somebody else's, or after a bound.
+func (rf *Raft) SettleStop(now node.Now) {
+	if !rf.env.Stopping || rf.env.Exit != nil {
+		return
+	}
+	if rf.lead != nil && now.Mono < rf.env.StopBy {
+		if to := rf.rn.Transferee(func(_ uint64, pr tracker.Progress) bool { return pr.RecentActive }); to != 0 {
+			if !rf.lead.transferring {
+				rf.lead.transferring = true
+				rf.rn.TransferLeader(to)
+				for rf.DrainRaft(now) {
+				}
+			}
+			return
+		}
+	}
+	rf.env.Leave(node.ExitClean, "stopped")
+}
+
+// CheckRaft asserts what must hold of Raft between batches.
+func (rf *Raft) CheckRaft() {
+	invariant.That(len(rf.pending) <= config.MaxPending+codec.MaxGroups, "%d proposals pending", len(rf.pending))
+	invariant.That(len(rf.reads) <= config.MaxReads, "%d reads waiting", len(rf.reads))
+	if rf.rn != nil {
+		st := rf.rn.BasicStatus()
+		invariant.That(rf.Applied <= st.HardState.GetCommit(), "applied %d beyond committed %d", rf.Applied, st.HardState.GetCommit())
+		invariant.That((rf.lead != nil) == (st.RaftState == raft.StateLeader), "leadership does not follow raft")
+	}
+	for _, p := range rf.pending {
+		invariant.That(p.origin.Sequence <= rf.sequence, "proposal from the future")
+	}
+}
+
+// leadership is Raft's side of one term of leading.
+type leadership struct {
+	term         uint64
+	since        node.Time // the term began, on this node's clock
+	ticks        int       // of the term
+	transferring bool      // a stop hands leadership on
+	nextTransfer node.Time // no transfer for lack of brokers before
+	changeAt     node.Time // next proposal of a membership change not before
+}
+
+// endLeadership forgets a term. Requests that wait for a barrier are answered "not
+// leader"; proposals stay, because they may still commit and be answered.
+func (rf *Raft) endLeadership() {
+	rf.duties.EndTerm()
+	rf.lead = nil
+	for _, r := range rf.reads {
+		rf.NotLeader(r.Session, r.Frame)
+	}
+	rf.reads, rf.rounds = nil, nil
+}

@@ -1,0 +1,17 @@
+package consensus
+
+import (
+	"lockstep/node"
+	"lockstep/node/controller/internal/state"
+)
+
+// Duties is the leader's work beside Raft.
+type Duties interface {
+	// BeginTerm and endTerm enclose a term of leading.
+	BeginTerm(term uint64, now node.Time)
+	EndTerm()
+	// RecordApplied follows every applied command, on every controller.
+	RecordApplied(cmd state.Command, out state.Outcome)
+	// Unlock follows an applied command that this leader proposed in this term.
+	Unlock(sequence uint64, out state.Outcome)
+}

@@ -1,0 +1,290 @@
+package consensus
+
+import (
+	"fmt"
+
+	"go.etcd.io/raft/v3"
+	pb "go.etcd.io/raft/v3/raftpb"
+	"google.golang.org/protobuf/proto"
+
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/internal/invariant"
+	"lockstep/node"
+	"lockstep/node/controller/internal/peers"
+	"lockstep/node/controller/internal/state"
+	"lockstep/node/internal/raftnode"
+	"lockstep/node/wire"
+	"lockstep/storage/raftstore"
+)
+
+// Bounds of raft traffic, so that one append always fits the store's and the
+// frame's limits.
+const (
+	maxRaftMessage  = 256 << 10
+	maxRaftInflight = 16
+	maxUncommitted  = 4 << 20
+)
+
+// startRaft makes the raft member from what the store holds.
+func (rf *Raft) startRaft(rec raftstore.Recovered) error {
+	rf.log = raft.NewMemoryStorage()
+	rf.Conf = &pb.ConfState{}
+	if s := rec.Snapshot; s != nil {
+		if err := rf.restore(snapshotToRaft(s)); err != nil {
+			return err
+		}
+		rf.snapped = s.Index
+	}
+	if err := rf.log.SetHardState(hardToRaft(rec.Hard)); err != nil {
+		return fmt.Errorf("controller log: %w", err)
+	}
+	if err := rf.log.Append(entriesToRaft(rec.Entries)); err != nil {
+		return fmt.Errorf("controller log: %w", err)
+	}
+	rf.replayed = rec.Hard.Commit
+	rf.store.durable = rec.Hard
+	rn, err := raftnode.New(raft.Config{
+		ID: rf.Local.RaftID, ElectionTick: rf.o.ElectionTicks, HeartbeatTick: rf.o.HeartbeatTicks,
+		Storage: rf.log, Applied: rf.Applied,
+		MaxSizePerMsg: maxRaftMessage, MaxInflightMsgs: maxRaftInflight, MaxUncommittedEntriesSize: maxUncommitted,
+	})
+	if err != nil {
+		return fmt.Errorf("controller raft: %w", err)
+	}
+	rf.rn, rf.Local.Phase, rf.Why = rn, peers.PhaseMember, ""
+	rf.term = rec.Hard.Term
+	return nil
+}
+
+// restore replaces state and log by a snapshot.
+func (rf *Raft) restore(s *pb.Snapshot) error {
+	restored, err := state.DecodeState(s.GetData())
+	if err != nil {
+		return fmt.Errorf("controller snapshot at %d: %w", s.GetMetadata().GetIndex(), err)
+	}
+	if err := rf.log.ApplySnapshot(s); err != nil {
+		return fmt.Errorf("controller snapshot at %d: %w", s.GetMetadata().GetIndex(), err)
+	}
+	*rf.state = restored
+	rf.Applied, rf.appTerm = s.GetMetadata().GetIndex(), s.GetMetadata().GetTerm()
+	rf.Conf = s.GetMetadata().GetConfState()
+	rf.followSettings()
+	rf.mesh.FollowMembers()
+	return nil
+}
+
+// DrainRaft performs everything raft wants and reports whether there was anything.
+func (rf *Raft) DrainRaft(now node.Now) bool {
+	if rf.rn == nil || rf.env.Exit != nil || !rf.rn.HasReady() {
+		return false
+	}
+	for rf.rn.HasReady() && rf.env.Exit == nil {
+		rd := rf.rn.Ready()
+		rf.followRole(now)
+		for _, rs := range rd.ReadStates {
+			rf.barrierReached(rs)
+		}
+		for _, m := range rd.Messages {
+			rf.route(now, m)
+		}
+	}
+	return true
+}
+
+// route delivers a message of raft: to the store, to the state, or to a peer.
+func (rf *Raft) route(now node.Now, m *pb.Message) {
+	switch m.GetTo() {
+	case raft.LocalAppendThread:
+		rf.storeAppend(m)
+	case raft.LocalApplyThread:
+		for _, e := range m.GetEntries() {
+			rf.applyEntry(now, e)
+		}
+		rf.respond(m.GetResponses())
+	default:
+		rf.sendRaft(m)
+	}
+}
+
+// respond delivers the messages that waited for a local write or an apply.
+func (rf *Raft) respond(ms []*pb.Message) { rf.rn.Deliver(ms, rf.sendRaft) }
+
+// applyEntry applies one committed entry.
+func (rf *Raft) applyEntry(now node.Now, e *pb.Entry) {
+	invariant.That(e.GetIndex() == rf.Applied+1, "entry %d applied after %d", e.GetIndex(), rf.Applied)
+	rf.Applied, rf.appTerm = e.GetIndex(), e.GetTerm()
+	rf.env.News()
+	if e.GetType() != pb.EntryNormal {
+		rf.applyMembership(now, e)
+		return
+	}
+	if len(e.GetData()) == 0 {
+		return // a new leader's first entry
+	}
+	rf.applyCommand(now, e, e.GetData())
+}
+
+// applyCommand applies the command that an entry carries and reports whether it took effect.
+func (rf *Raft) applyCommand(now node.Now, e *pb.Entry, data []byte) bool {
+	o, cmd, err := state.DecodeCommand(data)
+	if err != nil {
+		// Every controller meets the same bytes; going on would let them differ.
+		rf.env.Leave(node.ExitRefused, fmt.Sprintf("log entry %d: %v", e.GetIndex(), err))
+		return false
+	}
+	out := rf.state.Apply(cmd)
+	if e.GetIndex() > rf.replayed {
+		for _, ev := range out.Events {
+			ev.Count = int64(e.GetIndex())
+			rf.env.Emit(ev)
+		}
+	}
+	if out.OK() {
+		rf.followCommand(state.Unwrap(cmd))
+	}
+	rf.duties.RecordApplied(state.Unwrap(cmd), out)
+	rf.resolve(now, o, out)
+	return out.OK()
+}
+
+// followCommand updates what this controller derives from the replicated state.
+func (rf *Raft) followCommand(cmd state.Command) {
+	switch cmd.(type) {
+	case *state.Configure:
+		rf.followSettings()
+	case *state.ChangeMember:
+		rf.mesh.FollowMembers()
+	}
+}
+
+// applyMembership follows a committed change of the voters.
+func (rf *Raft) applyMembership(now node.Now, e *pb.Entry) {
+	var cc pb.ConfChangeI
+	if e.GetType() == pb.EntryConfChange {
+		cc = &pb.ConfChange{}
+	} else {
+		cc = &pb.ConfChangeV2{}
+	}
+	if err := proto.Unmarshal(e.GetData(), cc.(proto.Message)); err != nil {
+		rf.env.Leave(node.ExitRefused, fmt.Sprintf("log entry %d: membership change: %v", e.GetIndex(), err))
+		return
+	}
+	if context := cc.AsV2().GetContext(); len(context) > 0 && context[0] == state.CommandContext {
+		if !rf.applyCommand(now, e, context[1:]) {
+			return
+		}
+	} else if err := rf.state.AdmitController(context); err != nil {
+		rf.env.Leave(node.ExitRefused, fmt.Sprintf("log entry %d: membership change: %v", e.GetIndex(), err))
+		return
+	}
+	rf.Conf, rf.changed = rf.rn.ApplyConfChange(cc), e.GetIndex()
+	if rf.lead != nil {
+		rf.lead.changeAt = 0
+	}
+	rf.env.Emit(event.Event{Kind: event.MembersChanged, Set: rf.voterNumbers(), Count: int64(e.GetIndex())})
+}
+
+func (rf *Raft) voterNumbers() ha.IDs {
+	ids := make([]ha.BrokerID, 0, len(rf.Conf.GetVoters()))
+	for _, v := range rf.Conf.GetVoters() {
+		ids = append(ids, state.NumberOf(v))
+	}
+	return ha.NewIDs(ids...)
+}
+
+// followRole compares raft's role with the machine's and starts or ends a term of
+// leadership.
+func (rf *Raft) followRole(now node.Now) {
+	st := rf.rn.BasicStatus()
+	leads := st.RaftState == raft.StateLeader
+	if rf.lead != nil && (!leads || rf.lead.term != st.HardState.GetTerm()) {
+		rf.endLeadership()
+	}
+	if leads && rf.lead == nil {
+		rf.lead = &leadership{term: st.HardState.GetTerm(), since: now.Mono}
+		rf.duties.BeginTerm(rf.lead.term, now.Mono)
+	}
+	if st.Lead != rf.Leader || st.HardState.GetTerm() != rf.term && st.Lead != 0 {
+		rf.env.Emit(event.Event{Kind: event.LeaderChanged, Broker: state.NumberOf(st.Lead), Count: int64(st.HardState.GetTerm())})
+	}
+	rf.Leader, rf.term = st.Lead, st.HardState.GetTerm()
+}
+
+// Ready reports whether this node may act and answer as the leader: everything
+// committed before its term is applied.
+func (rf *Raft) Ready() bool {
+	return rf.lead != nil && rf.env.Exit == nil && rf.appTerm == rf.lead.term
+}
+
+// sendRaft sends m to its peer, or tells raft that it could not.
+func (rf *Raft) sendRaft(m *pb.Message) {
+	rf.rn.ReportSent(m, rf.mesh.SendPeer(m.GetTo(), rf.announceContact(m, rf.announceLevel(raftnode.Encode(raftnode.NewBody(0), m)))))
+}
+
+// receiveRaft steps a message of a verified peer. The message may still be
+// anything: its end points must be the session's, and it may not claim that this
+// node holds what it does not.
+func (rf *Raft) receiveRaft(now node.Time, s *peers.Session, body []byte) error {
+	m, err := raftnode.Decode(body, s.RaftID, rf.Local.RaftID)
+	if err != nil {
+		return err
+	}
+	if snap := m.GetSnapshot(); m.GetType() == pb.MsgSnap && snap != nil {
+		if _, err := state.DecodeState(snap.GetData()); err != nil {
+			return err
+		}
+	}
+	rf.noteLevel(s, m)
+	st := rf.rn.BasicStatus()
+	last, err := rf.log.LastIndex()
+	invariant.That(err == nil, "log end: %v", err)
+	if m.GetType() == pb.MsgHeartbeat && m.GetTerm() >= st.HardState.GetTerm() && m.GetCommit() > max(last, st.HardState.GetCommit()) {
+		// The leader knows that this node acknowledged more than it holds: its disk lost
+		// what it had confirmed. Going on could vote away committed entries.
+		rf.env.Leave(node.ExitSuspect, fmt.Sprintf("the log ends at %d but entry %d was acknowledged: the disk lost confirmed writes; move the store away, start empty and re-add this controller", last, m.GetCommit()))
+		return nil
+	}
+	if m.GetFrom() == st.Lead && m.GetTerm() == st.HardState.GetTerm() && raftnode.FromLeader(m.GetType()) {
+		rf.silence = 0
+	}
+	// What raft does not want (a response from a removed peer) it ignores by an error.
+	if err := rf.rn.Step(m); err != nil {
+		return nil
+	}
+	rf.considerTransfer(now, s, m)
+	return nil
+}
+
+// Leads reports whether Raft has made this node the leader. It may still be catching up.
+func (rf *Raft) Leads() bool { return rf.lead != nil }
+
+// Running reports whether this node takes part in Raft.
+func (rf *Raft) Running() bool { return rf.rn != nil }
+
+// CurrentTerm is the newest Raft term that this node knows.
+func (rf *Raft) CurrentTerm() uint64 { return rf.term }
+
+// PeerFrame takes a frame of another controller. After an error the session has to end.
+func (rf *Raft) PeerFrame(now node.Now, id node.SessionID, f *wire.Frame) error {
+	s := rf.mesh.Sessions[id]
+	if s == nil {
+		return nil
+	}
+	kind, payload, err := raftnode.Open(f)
+	if err != nil {
+		return err
+	}
+	if kind != peers.FrameRaft {
+		rf.env.News()
+	}
+	switch verified := !s.Dialed && s.RaftID != 0; {
+	case kind == peers.FrameRaft && verified && rf.rn != nil:
+		s.Peer.SpokeAt = now.Mono
+		rf.tickIdle(now.Mono)
+		return rf.receiveRaft(now.Mono, s, payload)
+	case kind == peers.FrameSettings && verified:
+		return rf.receiveSettings(s, payload)
+	}
+	return rf.mesh.Handshake(id, s, kind, payload)
+}

@@ -1,0 +1,83 @@
+package ballot
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"lockstep/internal/ha"
+	"lockstep/node/controller/internal/group"
+	"lockstep/node/wire"
+)
+
+// The read quorum of an election (P21). Under a count policy, up to Record.MayLack of
+// the set and the retained members lack any one acknowledged record. A log is therefore
+// complete when it reaches as far as the logs of MayLack+1 of them, or as the master's.
+
+// uncleanRemedy ends the reason of an election that waits for members.
+const uncleanRemedy = "if they are gone for good, lockstep admin elect or enableElectUncleanMaster=true elects without them and may lose messages"
+
+// witnesses are the members whose reports count: they may hold acknowledged records and
+// their stores are intact. The master knows where its log ends even while it stops.
+func (c *Ballot) witnesses(rec *group.Record) (out []*Candidate) {
+	history := rec.History()
+	for i := range c.Candidates {
+		x := &c.Candidates[i]
+		m := rec.Member(x.Life.Broker)
+		if m == nil || m.Incarnation() != x.Life || !history.Has(m.ID) {
+			continue
+		}
+		if m.Electable && x.End >= rec.Floor && (x.Ready != wire.ReadyNo || x.Life == rec.MasterAt) {
+			out = append(out, x)
+		}
+	}
+	return out
+}
+
+// complete keeps the candidates whose logs the witnesses prove complete.
+func (c *Ballot) complete(rec *group.Record, pool []*Candidate) []*Candidate {
+	if rec.MayLack == 0 {
+		return pool
+	}
+	witnesses := c.witnesses(rec)
+	return slices.DeleteFunc(slices.Clone(pool), func(x *Candidate) bool { return !x.provenBy(witnesses, rec) })
+}
+
+func (x *Candidate) provenBy(witnesses []*Candidate, rec *group.Record) bool {
+	covered := 0
+	for _, w := range witnesses {
+		if cmp.Or(cmp.Compare(x.LastEpoch, w.LastEpoch), cmp.Compare(x.End, w.End)) < 0 {
+			continue
+		}
+		// A master that restarted before its barrier may have lost the tail it won with.
+		if w.Life == rec.MasterAt || w.Life.Broker == rec.Master && w.LastEpoch == rec.Epoch {
+			return true
+		}
+		covered++
+	}
+	return covered >= rec.ReadQuorum()
+}
+
+// awaitQuorum says for whom the election waits, or "" when the read quorum is not what
+// stops it.
+func (c *Ballot) awaitQuorum(rec *group.Record) string {
+	var heard ha.IDs
+	for _, w := range c.witnesses(rec) {
+		heard = append(heard, w.Life.Broker)
+	}
+	if rec.MayLack == 0 || len(heard) == 0 || c.Designated != ha.NoBroker && !heard.Has(c.Designated) {
+		return ""
+	}
+	var missing []string
+	for _, id := range rec.History() {
+		if !heard.Has(id) {
+			missing = append(missing, fmt.Sprintf("%d (%s)", id, c.explain(rec, id)))
+		}
+	}
+	why := fmt.Sprintf("others may hold acknowledged messages: a clean election needs a log as long as the master's or as those of %d of %v", rec.ReadQuorum(), rec.History())
+	if len(missing) == 0 {
+		return why
+	}
+	return fmt.Sprintf("%s; waiting for %s; %s", why, strings.Join(missing, ", "), uncleanRemedy)
+}

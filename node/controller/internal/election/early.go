@@ -1,0 +1,128 @@
+package election
+
+import (
+	"slices"
+
+	"lockstep/internal/event"
+	"lockstep/internal/feature"
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/controller/internal/config"
+	"lockstep/node/controller/internal/election/ballot"
+	"lockstep/node/controller/internal/group"
+	"lockstep/node/wire"
+)
+
+// Early elections (P22) replace a master whose process has exited without waiting for its
+// heartbeat time-out or its lease. Closed and refused connections only prevent needless
+// failovers. Safety comes from fencedBySuccessor, and holds if the master is still running.
+
+// suspect reports whether the group allows an early election, and its master's incarnation
+// has no connection to this controller.
+func (el *Elections) suspect(rec *group.Record) bool {
+	m := rec.Member(rec.Master)
+	if m == nil || !el.o.EnableEarlyElection || rec.Level < feature.EarlyElection || !rec.FencedBySuccessor() {
+		return false
+	}
+	o := el.brokers.RegisteredLife(rec.Key, m)
+	return rec.Lost || o == nil || o.ClosedAt > 0
+}
+
+// electEarly probes a suspect master, and reports whether it proposed an election.
+func (el *Elections) electEarly(now node.Now, rec *group.Record, w *watch) bool {
+	e := el.prepareEarly(now.Mono, rec, w)
+	if e != nil && !rec.Lost && !w.probe.refused {
+		el.dialProbe(now.Mono, &w.probe, rec.Member(rec.Master).Addr)
+		return false
+	}
+	el.endProbe(&w.probe)
+	if e == nil || !el.proposeElection(now, rec, w, e, nil) {
+		return false
+	}
+	el.env.Emit(event.Event{Kind: event.BrokerSilent, Group: rec.Group, Broker: rec.Master, Text: e.Cause})
+	return true
+}
+
+// prepareEarly returns the election that a refused probe would start, or nil.
+func (el *Elections) prepareEarly(now node.Time, rec *group.Record, w *watch) *ballot.Ballot {
+	if w.electing != 0 || !el.suspect(rec) {
+		return nil
+	}
+	cause, _ := el.need(rec, w)
+	if over, _ := el.leaseOver(now, rec, w); over && cause != "" {
+		return nil // an ordinary election is due
+	}
+	detached := el.detachedSlaves(now, rec)
+	// The master is excluded even after a restart: a copy of its store would not fence it.
+	// That also rules out an all-back election.
+	e := &ballot.Ballot{
+		Key: rec.Key, Base: rec.Epoch, Exclude: rec.Master, Designated: ha.NoBroker, Cause: "the master's process exited",
+		Gated: el.o.LeaseOf(rec.Group) != config.LeaseOff, Early: true,
+	}
+	heard, _, _ := el.candidates(now, rec, -node.Never, rec.Master)
+	e.Candidates = slices.DeleteFunc(heard, func(x ballot.Candidate) bool { return !detached.Has(x.Life.Broker) })
+	if e.Choose(rec).Winner == nil {
+		return nil
+	}
+	return el.passOverSick(rec, e)
+}
+
+// detachedSlaves are the live slaves of the set and the retained members, or nil while one
+// of them still has a stream from the master.
+func (el *Elections) detachedSlaves(now node.Time, rec *group.Record) (out ha.IDs) {
+	for _, id := range rec.History().Without(rec.Master) {
+		m := rec.Member(id)
+		switch o := el.brokers.RegisteredLife(rec.Key, m); {
+		case el.brokers.Silent(now, rec.Key, m), o != nil && o.ClosedAt > 0:
+		case o == nil || !o.Detached:
+			return nil
+		default:
+			out = append(out, id)
+		}
+	}
+	return out
+}
+
+// probe is a connection to a suspect master's client port. It stays open once accepted:
+// an exiting process may close its listener last, and resets the probe when it does.
+type probe struct {
+	session node.SessionID // 0: none
+	next    node.Time      // earliest next dial; 0 until a probe has ended
+	refused bool
+}
+
+func (el *Elections) dialProbe(now node.Time, p *probe, addr string) {
+	if p.session == 0 && now >= p.next {
+		p.session = el.env.Dial(wire.Remoting, addr)
+	}
+}
+
+func (el *Elections) endProbe(p *probe) {
+	if p.session != 0 {
+		el.env.HangUp(p.session)
+	}
+	*p = probe{}
+}
+
+// probeOf finds the probe that dialled a session, or nil.
+func (el *Elections) probeOf(id node.SessionID) *probe {
+	if el.lead == nil {
+		return nil
+	}
+	for i := range el.state.Groups {
+		if p := &el.lead.watch(el.state.Groups[i].Key).probe; p.session == id {
+			return p
+		}
+	}
+	return nil
+}
+
+// probeDown records how a probe ended. The first retry is immediate, later ones wait a tick.
+func (el *Elections) probeDown(now node.Time, id node.SessionID, reason string) {
+	if p := el.probeOf(id); p != nil {
+		if p.next != 0 {
+			now = now.Add(el.o.Tick)
+		}
+		*p = probe{next: max(now, 1), refused: node.DialRefused(reason)}
+	}
+}

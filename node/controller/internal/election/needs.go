@@ -1,0 +1,18 @@
+package election
+
+import (
+	"lockstep/node"
+	"lockstep/node/controller/internal/env"
+	"lockstep/node/controller/internal/state"
+)
+
+// Log is the replicated log.
+type Log interface {
+	// Ready reports whether this node leads and has applied all earlier terms.
+	Ready() bool
+	CurrentTerm() uint64
+	// Propose writes a command, and answers from with its outcome. from and describe may be nil.
+	Propose(now node.Now, cmd state.Command, from *env.Request, describe func(node.Now, state.Outcome) env.Answer) (sequence uint64, ok bool)
+	// QueueRead calls serve when the state covers everything committed before now.
+	QueueRead(now node.Now, r *env.Request, serve, expired func(node.Now))
+}

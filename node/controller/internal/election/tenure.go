@@ -1,0 +1,174 @@
+// Package election decides when a group gets a new master, and grants leases, orders
+// hand-overs and tells brokers their roles. Package ballot decides whom. Neither knows Raft.
+package election
+
+import (
+	"time"
+
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/controller/internal/config"
+	"lockstep/node/controller/internal/env"
+	"lockstep/node/controller/internal/group"
+	"lockstep/node/controller/internal/liveness"
+	"lockstep/node/controller/internal/state"
+	"lockstep/node/wire"
+)
+
+// Elections decides when a group gets a new master, and grants the leases in between.
+type Elections struct {
+	env     *env.Env
+	o       *config.Options
+	state   *state.State
+	brokers *liveness.View
+	raft    Log
+
+	lead      *tenure       // nil unless this node leads
+	Detection time.Duration // of the last election; 0 if there was none
+}
+
+// NewElections returns the elections of a controller that does not lead. Connect must follow.
+func NewElections(en *env.Env, brokers *liveness.View) *Elections {
+	return &Elections{env: en, o: en.Options, state: en.State, brokers: brokers}
+}
+
+// Connect sets the log to which elections are proposed.
+func (el *Elections) Connect(log Log) { el.raft = log }
+
+// tenure is everything that belongs to one term of leading and ends with it.
+// None of it is replicated: a new leader starts from "everybody is alive until
+// proven silent" and from "the old leader may have granted a lease until my term
+// began".
+type tenure struct {
+	term     uint64
+	since    node.Time // the term began, on this node's clock
+	nextScan node.Time
+	pace     scanPace
+	watches  map[group.Key]*watch
+	grants   uint64 // lease grants given, for generations
+	// calm: the last look at groups and controllers found nothing to do and nothing that
+	// time alone would bring; only the scan, or news, can change that.
+	calm env.Mark
+}
+
+// watch is the leader's view of one group.
+type watch struct {
+	silent   bool      // the master passed its heartbeat deadline
+	silentAt node.Time // when it did
+	unready  bool      // the master has said for a time-out that its store may not be promoted
+	blocked  string    // why a needed election does not happen, "" when none is needed
+	awaited  ha.IDs    // whose next report that is
+	electing uint64    // sequence of an election command without result, 0 none
+	firstAt  node.Time // when the group was first seen with a registered member; 0 not yet
+
+	// Lease of the authority below, as granted in this term.
+	granted ha.Authority
+	until   node.Time // it has surely ended then
+
+	fenced   ha.Authority // authority whose holder confirmed to have stopped
+	fencedAt node.Time    // when that became known
+	lostAt   node.Time    // when a later life of the master was first seen; 0 while there is none
+
+	isolation  isolation
+	switchover *switchover
+	rebuild    *rebuildOrder
+
+	probe   probe
+	notices []*notice // ascending by broker id
+}
+
+func (l *tenure) watch(k group.Key) *watch {
+	w := l.watches[k]
+	if w == nil {
+		w = &watch{}
+		l.watches[k] = w
+	}
+	return w
+}
+
+// BeginTerm starts a term of leading.
+func (el *Elections) BeginTerm(term uint64, now node.Time) {
+	el.lead = &tenure{term: term, since: now, nextScan: now, watches: map[group.Key]*watch{}}
+	el.brokers.BeginJudging(now)
+}
+
+// EndTerm ends the switchovers, probes and notices of a term.
+func (el *Elections) EndTerm() {
+	for i := range el.state.Groups {
+		el.endSwitch(el.lead.watch(el.state.Groups[i].Key), env.Answer{Code: wire.CodeSystemError, Remark: "the leading controller changed and the outcome is unknown: check lockstep status"})
+		el.endProbe(&el.lead.watch(el.state.Groups[i].Key).probe)
+		for _, n := range el.lead.watch(el.state.Groups[i].Key).notices {
+			if n.session != 0 {
+				el.env.HangUp(n.session)
+			}
+		}
+	}
+	el.lead = nil
+	el.brokers.EndJudging()
+}
+
+// RecordApplied keeps the leader's view in step with a command that was applied.
+func (el *Elections) RecordApplied(cmd state.Command, out state.Outcome) {
+	if cleaned, ok := cmd.(*state.Clean); ok && out.OK() {
+		el.forgetCleaned(cleaned)
+	}
+	e, ok := cmd.(*state.Elect)
+	if !ok || !out.OK() || el.lead == nil {
+		return
+	}
+	w := el.lead.watch(e.Key)
+	w.silent, w.blocked, w.lostAt = false, "", 0
+	for _, n := range w.notices {
+		n.at, n.pause = 0, 0
+	}
+}
+
+// Unlock frees a group whose election command has its result, also one whose
+// requester was already told "unknown".
+func (el *Elections) Unlock(sequence uint64, out state.Outcome) {
+	for i := range el.state.Groups {
+		w := el.lead.watch(el.state.Groups[i].Key)
+		if w.electing == sequence {
+			w.electing = 0
+			if !out.OK() {
+				w.blocked = out.Remark
+			}
+		}
+	}
+}
+
+// forgetCleaned drops the soft state of removed brokers.
+func (el *Elections) forgetCleaned(cmd *state.Clean) {
+	removed := func(id ha.BrokerID) bool { return len(cmd.IDs) == 0 || cmd.IDs.Has(id) }
+	el.brokers.Forget(cmd.Key, removed)
+	if el.lead == nil {
+		return
+	}
+	w := el.lead.watch(cmd.Key)
+	for i := len(w.notices) - 1; i >= 0; i-- {
+		if id := w.notices[i].id; removed(id) {
+			el.endNotice(w, id)
+		}
+	}
+	if len(cmd.IDs) == 0 {
+		el.endProbe(&w.probe)
+		el.endSwitch(w, env.Answer{Code: wire.CodeElectMasterFailed, Remark: "the group was removed"})
+		delete(el.lead.watches, cmd.Key)
+	}
+}
+
+// DialUp takes a dialled session for a probe or a notice, or closes it.
+func (el *Elections) DialUp(id node.SessionID) {
+	if el.probeOf(id) == nil {
+		el.noticeUp(id)
+	}
+}
+
+// DialDown records the end of a probe's or a notice's session.
+func (el *Elections) DialDown(now node.Now, id node.SessionID, reason string) {
+	el.noticeDown(now, id)
+	el.probeDown(now.Mono, id, reason)
+}
+
+// BlockedBy says why a group that needs an election gets none, or "".
+func (el *Elections) BlockedBy(k group.Key) string { return el.lead.watch(k).blocked }

@@ -1,0 +1,103 @@
+package state
+
+import (
+	"slices"
+
+	"lockstep/internal/event"
+	"lockstep/internal/feature"
+	"lockstep/internal/ha"
+	"lockstep/node/controller/internal/codec"
+	"lockstep/node/controller/internal/election/ballot"
+	"lockstep/node/wire"
+)
+
+// Elect commits an election. The ballot is evaluated when it is applied.
+type Elect struct{ *ballot.Ballot }
+
+func (c *Elect) kind() commandKind { return kindElect }
+
+func (c *Elect) needs() feature.Level {
+	if c.Forced {
+		return feature.Operations
+	}
+	if c.Early {
+		return feature.EarlyElection
+	}
+	return feature.Base
+}
+
+func (c *Elect) put(w *writer) {
+	w.key(c.Key)
+	w.Int(int64(c.Base))
+	w.Uint64(uint64(len(c.Candidates)))
+	for i := range c.Candidates {
+		x := &c.Candidates[i]
+		w.Member(x.Life)
+		w.Byte(byte(x.Ready))
+		w.Int(int64(x.LastEpoch))
+		w.Int(int64(x.End))
+		w.Int(int64(x.Highest))
+		w.Int(int64(x.Priority))
+	}
+	w.Int(int64(c.Exclude))
+	w.Int(int64(c.Designated))
+	w.Text(c.Cause)
+	w.Bool(c.Unclean)
+	w.Bool(c.UnknownReady)
+	w.Bool(c.Gated)
+	if c.needs() >= feature.EarlyElection {
+		w.Bool(c.Early)
+	}
+	if c.needs() >= feature.Operations {
+		w.Bool(c.Forced)
+	}
+}
+
+func readElect(r *reader) *Elect {
+	c := &ballot.Ballot{Key: r.key(), Base: ha.MasterEpoch(r.Int32())}
+	for range r.Count(codec.MaxMembers) {
+		c.Candidates = append(c.Candidates, ballot.Candidate{
+			Life: r.Member(), Ready: wire.Readiness(r.Enum(byte(wire.ReadyNo))), LastEpoch: ha.MasterEpoch(r.Int32()),
+			End: ha.LogOffset(r.Int()), Highest: ha.MasterEpoch(r.Int32()), Priority: r.Int32(),
+		})
+	}
+	c.Exclude, c.Designated = ha.BrokerID(r.Int()), ha.BrokerID(r.Int())
+	c.Cause = r.Text()
+	c.Unclean, c.UnknownReady, c.Gated = r.Bool(), r.Bool(), r.Bool()
+	if r.level >= feature.EarlyElection {
+		c.Early = r.Bool()
+	}
+	if r.level >= feature.Operations {
+		c.Forced = r.Bool()
+	}
+	return &Elect{c}
+}
+
+func (c *Elect) apply(s *State) Outcome {
+	rec := s.Group(c.Key)
+	if rec == nil {
+		return refused(wire.CodeBrokerNeedsRegister, "broker group %s is unknown", c.Key)
+	}
+	if rec.Epoch != c.Base {
+		return refused(wire.CodeMasterStillExist, "the epoch of %s is %d by now, the election was for %d", c.Key, rec.Epoch, c.Base)
+	}
+	ch := c.Choose(rec)
+	if ch.Winner == nil {
+		return refused(wire.CodeElectMasterFailed, "%s", ch.Why).with(event.Event{
+			Kind: event.ElectionFailed, Group: c.Key.Group, Epoch: rec.Epoch, Text: ch.Why,
+		})
+	}
+	var out Outcome
+	if c.Early {
+		out = out.with(event.Event{Kind: event.ElectedEarly, Group: c.Key.Group, Broker: rec.Master, Epoch: rec.Epoch})
+	}
+	if c.Forced && !rec.Elected() {
+		rec.Highest = max(rec.Highest, c.Reported(rec))
+		rec.SkipEpochs()
+	}
+	c.Install(rec, ch)
+	return out.with(event.Event{
+		Kind: event.Elected, Group: c.Key.Group, Broker: rec.Master, Epoch: rec.Epoch, SetEpoch: rec.SetEpoch,
+		Set: slices.Clone(rec.Set), Off: ch.Winner.End, Text: ch.Why,
+	})
+}
