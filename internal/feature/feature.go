@@ -37,7 +37,11 @@ const (
 	ConfigOverrides Level = 2
 	// Users lets a master write users and their rules to the metadata log.
 	Users Level = 2
+	// OffsetResets lets a master write open resets of consumer offsets to the metadata log.
+	OffsetResets Level = 3
+	// PendingDeletion lets a master record that pending messages went with their topic or group.
+	PendingDeletion Level = 3
 
 	// Supported is the level that this build announces.
-	Supported Level = 2
+	Supported Level = 3
 )

@@ -336,7 +336,6 @@ func TestResetOffset(t *testing.T) {
 			change(&r)
 			return h.call(wire.ReqResetOffset, &r, nil)
 		}
-		h.want(reset(func(r *wire.ResetOffsetRequest) {}), wire.CodeConsumerNotOnline, "cg")
 		h.want(reset(func(r *wire.ResetOffsetRequest) { r.Topic = "None" }), wire.CodeTopicNotExist, "None")
 		h.ok(h.heartbeat(2, "c1", "cg", sub("T", "*", 1)))
 		h.ok(h.heartbeat(3, "c2", "cg", sub("T", "*", 1)))
@@ -351,7 +350,8 @@ func TestResetOffset(t *testing.T) {
 			"the end":              {func(r *wire.ResetOffsetRequest) { r.Timestamp = -1 }, map[int32]int64{0: 5, 1: 0}},
 			"one queue, an offset": {func(r *wire.ResetOffsetRequest) { r.QueueID, r.Offset = ptr(0), &to }, map[int32]int64{0: 4}},
 		} {
-			h.answers[2] = nil
+			h.ok(h.resetTo(2))
+			h.answers[2], h.answers[3] = nil, nil
 			f := h.ok(reset(c.change))
 			want := map[wire.MessageQueue]int64{}
 			for id, off := range c.want {

@@ -72,7 +72,7 @@ func (b *Broker) connect() {
 	b.env.Connect(&b.o)
 	b.log.Connect(&b.o, &b.env, &b.role, &b.store, w.master, &b.metadata)
 	b.store.Connect(&b.o, &b.env, &b.role, &b.log, w.authority, w.link, &b.metadata)
-	b.keys.Connect(&b.o, &b.env, log, &b.log)
+	b.keys.Connect(&b.o, &b.env, log, &b.log, &b.metadata)
 	b.routes.Connect(&b.o, &b.env, &b.role, &b.store, &b.metadata)
 	b.metadata.Connect(&b.o, &b.env, log, &b.store, &b.consume)
 	b.pending.Connect(&b.o, &b.env, log, &b.log, &b.metadata, &b.timers, &b.transactions)

@@ -54,7 +54,7 @@ func (fw *forwarder) wants(code int32, handingOver bool) bool {
 		return former
 	case wire.ReqUpdateBrokerConfig: // mqadmin may address any member
 		return slave && !stopping
-	case wire.ReqEndTransaction, wire.ReqRecallMessage, wire.ReqSendReply, wire.ReqSendReplyV2:
+	case wire.ReqEndTransaction, wire.ReqRecallMessage, wire.ReqResetOffset, wire.ReqSendReply, wire.ReqSendReplyV2:
 		return former
 	case wire.ReqQueryMessage:
 		return former && !fw.role.Serving()

@@ -19,13 +19,14 @@ var fuzzCodes = []int32{
 	wire.ReqGetTopicStats, wire.ReqGetConsumeStats, wire.ReqGetBrokerConfig, wire.ReqGetBrokerRuntimeInfo,
 	wire.ReqGetAllConsumerOffset, wire.ReqGetAllDelayOffset, wire.ReqGetAllMessageRequestMode, 25, 324, 9999,
 	wire.ReqResetOffset, wire.ReqTopicConsumeByWho, wire.ReqBrokerSystemTopics,
+	wire.ReqCreateTopicList, wire.ReqUpdateGroupList, wire.ReqCleanUnusedTopic, wire.ReqReplayDeadLetter,
 }
 
 // mayAppend are the codes whose success, or a skipped part of it, writes to the log.
 func mayAppend(code int32) bool {
 	switch code {
 	case wire.ReqSendMessage, wire.ReqSendMessageV2, wire.ReqSendBatch, wire.ReqCreateTopic, wire.ReqDeleteTopicInBroker,
-		wire.ReqUpdateGroup, wire.ReqDeleteGroup:
+		wire.ReqUpdateGroup, wire.ReqDeleteGroup, wire.ReqResetOffset, wire.ReqCreateTopicList, wire.ReqUpdateGroupList, wire.ReqReplayDeadLetter:
 		return true
 	}
 	return false
@@ -72,6 +73,8 @@ func FuzzServe(f *testing.F) {
 	add(wire.ReqLockBatch, nil, wire.MarshalBody(wire.LockBatchRequest{ConsumerGroup: "cg", ClientID: "c", Queues: []wire.MessageQueue{{Topic: "T"}}}))
 	add(wire.ReqGetConsumeStats, &wire.ConsumeStatsRequest{ConsumerGroup: "cg", TopicList: "T;U"}, nil)
 	add(wire.ReqResetOffset, &wire.ResetOffsetRequest{Topic: "T", Group: "cg", Timestamp: 1700000000000, Force: true}, nil)
+	add(wire.ReqCreateTopicList, nil, []byte(`{"topicConfigList":[{"topicName":"A","attributes":{"+message.type":"FIFO"}}]}`))
+	add(wire.ReqUpdateGroupList, nil, []byte(`{"groupConfigList":[{"groupName":"a"}]}`))
 	add(wire.ReqTopicConsumeByWho, &wire.TopicRequest{Topic: "T"}, nil)
 	add(wire.ReqUnregisterClient, &wire.UnregisterClientRequest{ClientID: "c", ConsumerGroup: "cg"}, nil)
 

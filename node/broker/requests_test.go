@@ -4,8 +4,10 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"strings"
 	"testing"
 
+	"lockstep/node/broker/internal/fields"
 	"lockstep/node/controller"
 	"lockstep/node/namesrv"
 	"lockstep/node/wire"
@@ -21,6 +23,14 @@ func fileText(t *testing.T, name string) string {
 		t.Fatal(err)
 	}
 	return string(text)
+}
+
+func fieldTable(rows []fields.Field) string {
+	table := "\n| Name | Treatment | Note |\n|---|---|---|\n"
+	for _, f := range rows {
+		table += fmt.Sprintf("| `%s` | %s | %s |\n", strings.Join(f.Names, "`, `"), f.Treatment, f.Note)
+	}
+	return table
 }
 
 func TestRequestsPage(t *testing.T) {
@@ -43,6 +53,8 @@ func TestRequestsPage(t *testing.T) {
 			page += fmt.Sprintf("| %d | `%s` | %s | %v |\n", r.Code, wire.RequestName(r.Code), r.Name, r.Right)
 		}
 	}
+	page += "\n## Message properties\n\nThese are the properties that RocketMQ 5.5's broker acts on. Any other is stored and delivered unchanged. A send with a refused one gets code 13.\n" + fieldTable(fields.Properties)
+	page += "\n## Request fields\n\nAny other field that RocketMQ 5.5's broker reads in the requests above is honoured. Booleans may be `0` and `1`, and enumerations their ordinals.\n" + fieldTable(fields.Headers)
 	if *update {
 		if err := os.WriteFile(file, []byte(page), 0o644); err != nil {
 			t.Fatal(err)

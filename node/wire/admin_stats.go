@@ -79,3 +79,18 @@ type ConsumerRunningInfoRequest struct {
 	ClientID      string `ext:"clientId,required"`
 	StackTraces   bool   `ext:"jstackEnable"`
 }
+
+// ConsumeDirectlyRequest is the header of code 309. Towards the consumer, the body is the message.
+type ConsumeDirectlyRequest struct {
+	ConsumerGroup string `ext:"consumerGroup,required"`
+	ClientID      string `ext:"clientId"`
+	MsgID         string `ext:"msgId,required"` // offset message id
+	BrokerName    string `ext:"brokerName"`
+	Topic         string `ext:"topic"`
+	TopicSysFlag  int32  `ext:"topicSysFlag,always"`
+	GroupSysFlag  int32  `ext:"groupSysFlag,always"`
+}
+
+// ReqReplayDeadLetter copies a dead letter to its group's retry topic, with no retries counted.
+// The header is a SendBackRequest with the offset and the group.
+const ReqReplayDeadLetter = ReqRelayHello + 59

@@ -303,6 +303,7 @@ var requestNames = map[int32]string{
 	ReqGetNextBrokerID:          "CONTROLLER_GET_NEXT_BROKER_ID",
 	ReqApplyBrokerID:            "CONTROLLER_APPLY_BROKER_ID",
 	ReqGetHealth:                "LOCKSTEP_GET_HEALTH",
+	ReqReplayDeadLetter:         "LOCKSTEP_REPLAY_DEAD_LETTER",
 	ReqGetUsage:                 "LOCKSTEP_GET_USAGE",
 	ReqRelayHello:               "LOCKSTEP_RELAY_HELLO",
 	ReqSwitchMaster:             "LOCKSTEP_SWITCH_MASTER",

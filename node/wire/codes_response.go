@@ -75,6 +75,9 @@ const (
 // in memory. Unlike a master's answer, it promises no durability.
 const RemarkHeldBySlave = "held by a slave until the master returns"
 
+// RemarkOffsetWasReset goes with the answer to an offset commit that a reset has overtaken.
+const RemarkOffsetWasReset = "Offset has been previously reset"
+
 // RemarkNotEnoughReplicas is the remark that goes with CodeSystemError when a
 // send was refused before it was stored.
 const RemarkNotEnoughReplicas = "in-sync replicas not enough"

@@ -399,12 +399,12 @@ func (f *extField) setNamed(v reflect.Value, text string) {
 	}
 }
 
-// parseBool reads true and false in any case of letters.
+// parseBool reads true and false in any case of letters, and the 1 and 0 of the C++ client.
 func parseBool(s string) (value, ok bool) {
 	switch {
-	case s == "true" || strings.EqualFold(s, "true"):
+	case s == "true" || s == "1" || strings.EqualFold(s, "true"):
 		return true, true
-	case s == "false" || strings.EqualFold(s, "false"):
+	case s == "false" || s == "0" || strings.EqualFold(s, "false"):
 		return false, true
 	}
 	return false, false

@@ -198,6 +198,9 @@ func (a *assigner) list(v reflect.Value, n *node) error {
 	}
 	out := reflect.MakeSlice(v.Type(), len(n.kids), len(n.kids))
 	for i := range n.kids {
+		if row, ok := out.Index(i).Addr().Interface().(defaulted); ok {
+			row.setDefaults()
+		}
 		if err := a.assign(out.Index(i), &n.kids[i]); err != nil {
 			return a.below("["+strconv.Itoa(i)+"]", err)
 		}
@@ -260,14 +263,11 @@ func integerText(n *node) string {
 }
 
 func setBool(v reflect.Value, n *node) error {
-	switch b, ok := parseBool(n.text); {
-	case ok:
-		v.SetBool(b)
-	case n.text == "1" || n.text == "0" || n.text == "":
-		v.SetBool(n.text == "1")
-	default:
+	b, ok := parseBool(n.text)
+	if !ok && n.text != "" {
 		return fmt.Errorf("want true or false, have %q", cutText(n.text))
 	}
+	v.SetBool(b)
 	return nil
 }
 

@@ -141,6 +141,20 @@ func namesInBody(body []byte, from source) (groups, topics []string, err error) 
 			topics = append(topics, q.Topic)
 		}
 		return []string{b.ConsumerGroup}, topics, err
+	case groupListBody:
+		var b wire.GroupConfigList
+		err = wire.UnmarshalBody(body, &b)
+		for _, g := range b.Groups {
+			groups = append(groups, g.GroupName)
+		}
+		return groups, nil, err
+	case topicListBody:
+		var b wire.TopicConfigList
+		err = wire.UnmarshalBody(body, &b)
+		for _, t := range b.Topics {
+			topics = append(topics, t.TopicName)
+		}
+		return nil, topics, err
 	case checkBody:
 		var b wire.CheckClientRequest
 		err = wire.UnmarshalBody(body, &b)

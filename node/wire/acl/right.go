@@ -35,6 +35,8 @@ const (
 	heartbeatBody
 	lockBody
 	groupBody
+	groupListBody
+	topicListBody
 	checkBody
 	unregisterHeader
 )
@@ -68,6 +70,10 @@ var (
 	CheckSubscription = Right{holder: users, group: Sub, from: checkBody}
 	// CreateGroup is Create on the group in the body.
 	CreateGroup = Right{holder: users, group: Create, from: groupBody}
+	// CreateGroups is Create on each group in the body.
+	CreateGroups = Right{holder: users, group: Create, from: groupListBody}
+	// CreateTopics is Create on each topic in the body.
+	CreateTopics = Right{holder: users, topic: Create, from: topicListBody}
 )
 
 // Cluster needs one of the actions on the cluster.

@@ -131,7 +131,7 @@ func newGroupDelete(s *scope) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		risk := fmt.Sprintf("group %s loses its offsets in %d queues, which hold %d messages that it has not consumed", name, len(queues), totalLag(queues))
+		risk := fmt.Sprintf("group %s loses its pending retries, and its offsets in %d queues, which hold %d messages that it has not consumed", name, len(queues), totalLag(queues))
 		if err := k.confirm(cmd, s.tool, "group delete", name, risk); err != nil {
 			return err
 		}

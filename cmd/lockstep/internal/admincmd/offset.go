@@ -191,12 +191,21 @@ func (r *offsetReset) reset(cmd *cobra.Command, args []string, masters []master)
 		}
 	}
 	for i, m := range moves {
-		commit := wire.UpdateOffsetRequest{ConsumerGroup: group, Topic: topic, QueueID: m.Queue, CommitOffset: m.To}
-		if _, err := m.master.call(wire.NewRequest(wire.ReqUpdateConsumerOffset, 0, commit, nil)); err != nil {
+		if err := m.store(group); err != nil {
 			return errors.Join(r.showMoves(cmd, moves[:i]), fmt.Errorf("%d of %d queues were reset: %w", i, len(moves), err))
 		}
 	}
 	return r.showMoves(cmd, moves)
+}
+
+// store resets one queue. A master of an earlier release refuses that for a group without
+// consumers, and takes a commit instead.
+func (m *offsetMove) store(group string) error {
+	_, err := m.master.call(wire.NewRequest(wire.ReqResetOffset, 0, wire.ResetOffsetRequest{Group: group, Topic: m.Topic, QueueID: &m.Queue, Offset: &m.To, Force: true}, nil))
+	if remoting.HasCode(err, wire.CodeConsumerNotOnline) {
+		_, err = m.master.call(wire.NewRequest(wire.ReqUpdateConsumerOffset, 0, wire.UpdateOffsetRequest{ConsumerGroup: group, Topic: m.Topic, QueueID: m.Queue, CommitOffset: m.To}, nil))
+	}
+	return err
 }
 
 func (r *offsetReset) showMoves(cmd *cobra.Command, moves []offsetMove) error {

@@ -13,24 +13,9 @@ import (
 // ServeUpdateGroup answers code 200.
 func (ad *Service) ServeUpdateGroup(now node.Now, s node.SessionID, f *wire.Frame) {
 	c := wire.NewSubscriptionGroup("")
-	if !ad.env.Body(s, f, &c) {
-		return
+	if ad.env.Body(s, f, &c) {
+		ad.updateGroups(now, s, f, []wire.SubscriptionGroupConfig{c})
 	}
-	r := ad.checkGroup(&c)
-	if r == nil {
-		r = ad.log.Admit(now)
-	}
-	if r != nil {
-		ad.env.Reject(s, f, r.Code, r.Remark)
-		return
-	}
-	if old, ok := ad.metadata.State().Groups[c.GroupName]; !ok || !sameBody(old, c) {
-		ad.metadata.WriteMeta(now, []metadata.Entry{
-			{Kind: metadata.PutGroup, Name: c.GroupName, Group: c},
-			{Kind: metadata.GroupVersion, Version: ad.metadata.NextVersion(now, ad.metadata.State().GroupsVersion)},
-		})
-	}
-	ad.answerWhenProven(s, f)
 }
 
 // checkGroup returns why a group configuration is refused.
@@ -95,6 +80,7 @@ func (ad *Service) ServeDeleteGroup(now node.Now, s node.SessionID, f *wire.Fram
 	}
 	if h.CleanOffset {
 		ad.metadata.DropGroupCommits(h.GroupName)
+		entries = append(entries, ad.metadata.DropPending(names.RetryPrefix+h.GroupName)...)
 		entries = append(entries, metadata.Entry{Kind: metadata.DropOffsets, Name: h.GroupName},
 			metadata.Entry{Kind: metadata.OffsetVersion, Version: ad.metadata.NextVersion(now, ad.metadata.State().OffsetsVersion)})
 	}

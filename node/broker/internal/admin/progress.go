@@ -6,8 +6,10 @@ import (
 
 	"lockstep/node"
 	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/traffic"
 	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
 )
 
 // maxProgressQueues keeps an answer within a frame.
@@ -27,8 +29,20 @@ func (ad *Service) ServeConsumeStats(_ node.Now, s node.SessionID, f *wire.Frame
 		return
 	}
 	var keys []traffic.Key
+	queues := 0
 	for _, topic := range ad.statTopics(&h) {
-		keys = append(keys, traffic.Key{Topic: topic, Group: h.ConsumerGroup})
+		c, exists := ad.metadata.Topic(topic)
+		switch readable := acl.May(f.Caller, acl.Sub|acl.Get, topic); {
+		case !readable && (h.Topic != "" || h.TopicList != ""):
+			ad.env.Reject(s, f, wire.CodeNoPermission, acl.DeniedRemark+": user "+acl.UserName(f)+" needs Sub or Get on topic "+names.QuoteShort(topic))
+			return
+		case readable && exists:
+			keys, queues = append(keys, traffic.Key{Topic: topic, Group: h.ConsumerGroup}), queues+int(c.ReadQueueNums)
+		}
+	}
+	if queues > maxProgressQueues {
+		ad.env.Reject(s, f, wire.CodeSystemError, fmt.Sprintf("the topics have %d queues, and one answer holds %d: ask for fewer topics at a time", queues, maxProgressQueues))
+		return
 	}
 	request := wire.Frame{Head: f.Head}
 	ad.readProgress(keys, func(p *progress) {

@@ -128,10 +128,7 @@ func (ad *Service) statTopics(h *wire.ConsumeStatsRequest) []string {
 	var topics []string
 	switch {
 	case h.TopicList != "":
-		for topic := range strings.SplitSeq(h.TopicList, ";") {
-			topics = append(topics, topic)
-		}
-		return topics
+		return slices.Compact(slices.Sorted(strings.FieldsFuncSeq(h.TopicList, func(r rune) bool { return r == ';' })))
 	case h.Topic != "":
 		topics = []string{h.Topic}
 	default:

@@ -157,7 +157,7 @@ func (ad *Service) ServeDeleteTopic(now node.Now, s node.SessionID, f *wire.Fram
 			{Kind: metadata.TopicVersion, Version: ad.metadata.NextVersion(now, ad.metadata.State().TopicsVersion)},
 			{Kind: metadata.OffsetVersion, Version: ad.metadata.NextVersion(now, ad.metadata.State().OffsetsVersion)},
 		}
-		ad.metadata.WriteMeta(now, append(entries, ad.metadata.FloorsOf(h.Topic)...))
+		ad.metadata.WriteMeta(now, slices.Concat(ad.metadata.DropPending(h.Topic), entries, ad.metadata.FloorsOf(h.Topic)))
 	}
 	ad.answerWhenProven(s, f)
 }

@@ -1,8 +1,6 @@
 package consume
 
 import (
-	"fmt"
-
 	"lockstep/node"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/wire"
@@ -26,11 +24,7 @@ func (cs *Service) ServeRunningInfo(_ node.Now, s node.SessionID, f *wire.Frame)
 	if !cs.env.Header(s, f, &h) {
 		return
 	}
-	if g := cs.clients.consumers[h.ConsumerGroup]; g != nil {
-		if i, ok := g.members.find(h.ClientID); ok {
-			cs.callClient(s, f, &g.members[i], wire.NewRequest(wire.ReqGetConsumerRunningInfo, 0, &h, nil), nil)
-			return
-		}
+	if to := cs.consumer(s, f, h.ConsumerGroup, h.ClientID); to != nil {
+		cs.callClient(s, f, to, wire.NewRequest(wire.ReqGetConsumerRunningInfo, 0, &h, nil), nil)
 	}
-	cs.env.Reject(s, f, wire.CodeSystemError, fmt.Sprintf("The Consumer <%.255s> <%.255s> not online", h.ConsumerGroup, h.ClientID))
 }

@@ -3,6 +3,7 @@ package consume
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 
 	"lockstep/node"
 	"lockstep/node/broker/internal/names"
@@ -54,7 +55,11 @@ func (cs *Service) checkHeartbeat(d *wire.HeartbeatData) *replog.Refusal {
 	if d.ClientID == "" || len(d.ClientID) > names.MaxClientID {
 		return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: fmt.Sprintf("clientID of %d bytes, want 1 to %d", len(d.ClientID), names.MaxClientID)}
 	}
-	if n := len(d.ConsumerDataSet) + len(d.ProducerDataSet); cs.clients.count+n > cs.o.MaxClients && !cs.clients.knows(d) {
+	n := len(d.ConsumerDataSet) + len(d.ProducerDataSet)
+	if n > names.MaxHeartbeatGroups {
+		return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: fmt.Sprintf("%d groups in one heartbeat, at most %d: spread them over several clients", n, names.MaxHeartbeatGroups)}
+	}
+	if cs.clients.count+n > cs.o.MaxClients && !cs.clients.knows(d) {
 		return &replog.Refusal{Code: wire.CodeSystemBusy, Remark: fmt.Sprintf("[OVERLOAD]system busy: this broker serves %d clients already (maxClients)", cs.clients.count)}
 	}
 	for i := range d.ConsumerDataSet {
@@ -102,6 +107,24 @@ func (t *clientTable) knows(d *wire.HeartbeatData) bool {
 	return true
 }
 
+// Java's enumerations, by ordinal.
+var (
+	consumeTypes   = []string{wire.ConsumeActively, wire.ConsumePassively}
+	messageModels  = []string{wire.ModelBroadcasting, wire.ModelClustering}
+	startingPoints = []string{wire.ConsumeFromLast, "CONSUME_FROM_LAST_OFFSET_AND_FROM_MIN_WHEN_BOOT_FIRST", "CONSUME_FROM_MIN_OFFSET",
+		"CONSUME_FROM_MAX_OFFSET", wire.ConsumeFromFirst, wire.ConsumeFromTime}
+)
+
+// enumName replaces an ordinal, which the C++ client sends, with its name.
+func enumName(text string, byOrdinal []string) string {
+	if len(text) == 1 {
+		if i, err := strconv.Atoi(text); err == nil && i < len(byOrdinal) {
+			return byOrdinal[i]
+		}
+	}
+	return text
+}
+
 // enterConsumer registers a client in a consumer group. It reports whether the
 // client has to send its full subscriptions: it left them out, and this broker
 // does not hold the ones it means.
@@ -116,14 +139,18 @@ func (cs *Service) enterConsumer(m member, d *wire.ConsumerData, withoutSub bool
 		g = &consumerGroup{}
 		t.consumers[d.GroupName] = g
 	}
-	g.consumeType, g.model, g.from = d.ConsumeType, d.MessageModel, d.ConsumeFromWhere
+	g.consumeType, g.model, g.from = enumName(d.ConsumeType, consumeTypes), enumName(d.MessageModel, messageModels), enumName(d.ConsumeFromWhere, startingPoints)
+	m.subs = d.Subscriptions
 	if withoutSub {
 		i, known := g.members.find(m.clientID)
+		if m.subs = nil; known {
+			m.subs = g.members[i].subs
+		}
 		subChange = !known || g.members[i].fingerprint != m.fingerprint
 		if subChange {
 			m.fingerprint = 0 // not confirmed before the full form came
 		}
-	} else if g.subscribe(d.Subscriptions) {
+	} else if g.subscribe(m.clientID, d.Subscriptions) {
 		t.change(d.GroupName)
 	}
 	if t.enter(&g.members, m, registration{group: d.GroupName, clientID: m.clientID}) {

@@ -42,8 +42,9 @@ type member struct {
 	caller      wire.Caller // of the last heartbeat
 	language    string
 	version     int32
-	seen        node.Time // last heartbeat
-	fingerprint int64     // of its subscriptions, heartbeat version 2; 0 unknown
+	seen        node.Time               // last heartbeat
+	fingerprint int64                   // of its subscriptions, heartbeat version 2; 0 unknown
+	subs        []wire.SubscriptionData // of a consumer
 }
 
 // members are kept in order of their client ids.
@@ -64,6 +65,7 @@ type consumerGroup struct {
 	model       string
 	from        string
 	subs        []subscription // by topic, in order
+	refiltered  bool           // an expression changed, and held pulls still have the old one
 }
 
 // subscription is one topic of a group with its filter, computed once.
@@ -71,6 +73,7 @@ type subscription struct {
 	data    wire.SubscriptionData
 	filter  tagFilter
 	refused string // why pulls through it are refused: an expression that is not served
+	owner   string // the client that sent it; "" once that has left
 }
 
 func (g *consumerGroup) broadcasting() bool { return g.model == wire.ModelBroadcasting }
@@ -87,31 +90,55 @@ func (g *consumerGroup) findSub(topic string) (int, bool) {
 	return slices.BinarySearchFunc(g.subs, topic, func(x subscription, t string) int { return strings.Compare(x.data.Topic, t) })
 }
 
-// subscribe makes subs the group's subscriptions and reports whether that changed
+// subscribe makes a client's subs the group's subscriptions and reports whether that changed
 // anything: a newer version wins, what is absent is removed. Two clients of one
 // group with different subscriptions therefore take turns, as in RocketMQ.
-func (g *consumerGroup) subscribe(subs []wire.SubscriptionData) (changed bool) {
+func (g *consumerGroup) subscribe(clientID string, subs []wire.SubscriptionData) (changed bool) {
+	listed := make(map[string]bool, len(subs))
 	for i := range subs {
-		d := &subs[i]
-		at, known := g.findSub(d.Topic)
-		if known && g.subs[at].data.SubVersion >= d.SubVersion {
-			continue
-		}
-		filter, why := filterOf(d)
-		s := subscription{data: *d, filter: filter, refused: why}
-		if !known {
-			g.subs = slices.Insert(g.subs, at, s)
-			changed = true
-			continue
-		}
-		changed = changed || g.subs[at].data.SubString != d.SubString || g.subs[at].data.ExpressionType != d.ExpressionType
-		g.subs[at] = s
+		listed[subs[i].Topic] = true
+		changed = g.offer(clientID, &subs[i]) || changed
 	}
 	before := len(g.subs)
-	g.subs = slices.DeleteFunc(g.subs, func(s subscription) bool {
-		return !slices.ContainsFunc(subs, func(d wire.SubscriptionData) bool { return d.Topic == s.data.Topic })
-	})
+	g.subs = slices.DeleteFunc(g.subs, func(s subscription) bool { return !listed[s.data.Topic] })
 	return changed || len(g.subs) < before
+}
+
+// offer takes a subscription if it is the newest, or replaces the same client's. Versions are
+// wall clocks, so a client's next one may be lower.
+func (g *consumerGroup) offer(clientID string, d *wire.SubscriptionData) (changed bool) {
+	at, known := g.findSub(d.Topic)
+	if !known {
+		g.subs = slices.Insert(g.subs, at, subscription{})
+	}
+	old := &g.subs[at]
+	changed = !known || old.data.SubString != d.SubString || old.data.ExpressionType != d.ExpressionType
+	own := old.owner == "" || old.owner == clientID && (changed || old.data.SubVersion != d.SubVersion)
+	if !own && old.data.SubVersion >= d.SubVersion {
+		return false
+	}
+	g.refiltered = g.refiltered || known && changed
+	filter, why := filterOf(d)
+	*old = subscription{data: *d, filter: filter, refused: why, owner: clientID}
+	return changed
+}
+
+// disown replaces the subscriptions of a client that has left with those of the others.
+func (g *consumerGroup) disown(clientID string) {
+	owned := false
+	for i := range g.subs {
+		if g.subs[i].owner == clientID {
+			g.subs[i].owner, owned = "", true
+		}
+	}
+	if !owned {
+		return
+	}
+	for _, m := range g.members {
+		for i := range m.subs {
+			g.offer(m.clientID, &m.subs[i])
+		}
+	}
 }
 
 func newClientTable() clientTable {
@@ -158,6 +185,7 @@ func (t *clientTable) leave(r registration, s node.SessionID) {
 		delete(t.consumers, r.group) // its subscriptions go with the last client
 		return
 	}
+	g.disown(r.clientID)
 	t.change(r.group)
 }
 
@@ -204,8 +232,21 @@ func (t *clientTable) sessionDown(s node.SessionID) {
 func (cs *Service) notifyChanged() {
 	for _, group := range cs.clients.changed {
 		cs.notifyGroup(group)
+		cs.refilter(group)
 	}
 	cs.clients.changed = cs.clients.changed[:0]
+}
+
+// refilter ends the held pulls of a group whose expression changed, so that none skips a message.
+func (cs *Service) refilter(group string) {
+	g := cs.clients.consumers[group]
+	if g == nil || !g.refiltered {
+		return
+	}
+	g.refiltered = false
+	for _, q := range cs.pulls.releaseIf(func(q *pullQuery) bool { return q.group == group }) {
+		cs.answerPull(cs.log.QueueOf(q.key.Topic, q.key.ID), &q, pullOutcome{code: wire.CodePullRetryImmediately, remark: "NO_MATCHED_MESSAGE", next: q.offset, suggest: q.usual})
+	}
 }
 
 // expire drops clients that have been silent for too long and sets the next scan
@@ -248,12 +289,12 @@ func (cs *Service) notifyGroup(name string) {
 	if g == nil || g.broadcasting() || ok && !config.NotifyConsumerIDsChangedEnable {
 		return
 	}
-	cs.notify(g, wire.ReqConsumerIDsChanged, &wire.ConsumerGroupRequest{ConsumerGroup: name}, nil)
+	cs.notify(g.members, wire.ReqConsumerIDsChanged, &wire.ConsumerGroupRequest{ConsumerGroup: name}, nil)
 }
 
-// notify sends a one-way request to each client of a group.
-func (cs *Service) notify(g *consumerGroup, code int32, header any, body []byte) {
-	for _, m := range g.members {
+// notify sends a one-way request to each client.
+func (cs *Service) notify(to members, code int32, header any, body []byte) {
+	for _, m := range to {
 		cs.env.Fx.Send(m.session, wire.Frame{Link: wire.Remoting, Body: body, Head: wire.Head{Code: code,
 			Language: wire.LanguageGo, Version: env.BrokerVersion, Opaque: cs.env.NextOpaque(), Flag: wire.FlagOneway, Ext: wire.EncodeExt(header)}})
 	}

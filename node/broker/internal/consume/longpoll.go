@@ -113,6 +113,16 @@ func (h *heldPulls) release(slot int32) pullQuery {
 	return q
 }
 
+// releaseIf releases the pulls that match.
+func (h *heldPulls) releaseIf(match func(*pullQuery) bool) (released []pullQuery) {
+	for slot := range h.slots {
+		if p := &h.slots[slot]; p.live && match(&p.query) {
+			released = append(released, h.release(int32(slot)))
+		}
+	}
+	return released
+}
+
 // unlink removes a pull from its session's list.
 func (h *heldPulls) unlink(p *heldPull) {
 	if p.older != noSlot {

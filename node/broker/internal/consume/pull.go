@@ -8,6 +8,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/fields"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/replog"
 	"lockstep/node/broker/internal/traffic"
@@ -20,6 +21,7 @@ type pullQuery struct {
 	session  node.SessionID
 	opaque   int32
 	sealed   bool
+	group    string
 	key      commitlog.QueueKey
 	offset   int64
 	maxMsgs  int
@@ -56,9 +58,15 @@ func (cs *Service) ServePull(now node.Now, s node.SessionID, f *wire.Frame) {
 			now.Mono.Sub(p.arrived).Milliseconds()))
 		return
 	}
+	if cs.refuseLiteTopic(s, f) {
+		return
+	}
 	q := pullQuery{session: s, opaque: f.Head.Opaque, sealed: f.Head.Sealed}
 	if r := cs.checkPull(now, &h, &q); r != nil {
 		cs.env.Reject(s, f, r.Code, r.Remark)
+		return
+	}
+	if !f.Head.Oneway() && cs.redirect(now, &q) {
 		return
 	}
 	if h.SysFlag&wire.PullCommitOffset != 0 && cs.log.IsMaster() {
@@ -70,6 +78,15 @@ func (cs *Service) ServePull(now node.Now, s node.SessionID, f *wire.Frame) {
 	cs.served.Pulls++
 	q.flow = cs.env.Traffic.Open(now.Mono, traffic.Key{Topic: h.Topic, Group: h.ConsumerGroup})
 	cs.runPull(now, cs.log.QueueOf(q.key.Topic, q.key.ID), &q)
+}
+
+// refuseLiteTopic refuses a request for a lite topic, which would get its parent's messages.
+func (cs *Service) refuseLiteTopic(s node.SessionID, f *wire.Frame) bool {
+	name, _ := f.Head.Ext.Get(fields.LiteTopic)
+	if name != "" {
+		cs.env.Reject(s, f, wire.CodeInvalidParameter, fields.LiteTopicRefusal)
+	}
+	return name != ""
 }
 
 // checkPull checks a pull in the contract's order and fills q.
@@ -102,6 +119,7 @@ func (cs *Service) checkPull(now node.Now, h *wire.PullRequest, q *pullQuery) *r
 		return r
 	}
 	cs.metadata.WishGroup(h.ConsumerGroup)
+	q.group = group.GroupName
 	q.key = commitlog.QueueKey{Topic: topic.TopicName, ID: h.QueueID} // not the frame's text, which would keep its whole buffer
 	q.offset, q.maxMsgs, q.maxBytes = h.QueueOffset, int(max(h.MaxMsgNums, 1)), int(max(h.MaxMsgBytes, 0))
 	q.usual, q.slow = group.BrokerID, group.WhichBrokerWhenConsumeSlowly
@@ -246,6 +264,7 @@ func (cs *Service) answerPull(que *commitlog.Queue, q *pullQuery, out pullOutcom
 		cs.served.Missed++
 	}
 	q.flow.Pulled(cs.env.Now.Mono, q.key.ID, out.next, out.messages)
+	cs.metadata.Served(q.groupQueue(), out.next)
 	cs.served.Pulled += int64(out.messages)
 	cs.served.PulledBytes += int64(len(out.body))
 	f := &cs.env.Respond(q.session, q.opaque, q.sealed, out.code, out.remark).Frame

@@ -119,6 +119,9 @@ func (cs *Service) ServeSearchOffset(now node.Now, s node.SessionID, f *wire.Fra
 	if !cs.env.Header(s, f, &h) {
 		return
 	}
+	if cs.refuseLiteTopic(s, f) {
+		return
+	}
 	upper := strings.EqualFold(h.BoundaryType, "UPPER")
 	if !upper && h.BoundaryType != "" && !strings.EqualFold(h.BoundaryType, "LOWER") {
 		cs.env.Reject(s, f, wire.CodeInvalidParameter, "boundaryType "+names.QuoteShort(h.BoundaryType)+" is neither LOWER nor UPPER")
@@ -226,16 +229,20 @@ func (cs *Service) ServeViewMessage(now node.Now, s node.SessionID, f *wire.Fram
 	if !cs.env.Header(s, f, &h) {
 		return
 	}
-	at := ha.LogOffset(h.Offset)
+	cs.view(s, f, ha.LogOffset(h.Offset), func(f *wire.Frame, record []byte) { cs.env.Reply(s, f, wire.CodeSuccess, "", nil, record) })
+}
+
+// view gives found a copy of the record at a log offset, or refuses the request.
+func (cs *Service) view(s node.SessionID, f *wire.Frame, at ha.LogOffset, found func(f *wire.Frame, record []byte)) {
 	if at < cs.log.Min() || at >= cs.log.Confirm() {
-		cs.env.Reject(s, f, wire.CodeSystemError, noMessageAt(h.Offset))
+		cs.env.Reject(s, f, wire.CodeSystemError, noMessageAt(int64(at)))
 		return
 	}
 	if cs.log.ReadsFull() {
 		cs.env.Reject(s, f, wire.CodeSystemBusy, env.Overloaded)
 		return
 	}
-	view := &viewRead{session: s, frame: *f, at: at}
+	view := &viewRead{session: s, frame: *f, at: at, found: found}
 	view.frame.Body = nil
 	if record := cs.log.HotRecord(at); record != nil {
 		view.answer(cs, record)
@@ -254,6 +261,7 @@ type viewRead struct {
 	session node.SessionID
 	frame   wire.Frame
 	at      ha.LogOffset
+	found   func(f *wire.Frame, record []byte)
 }
 
 func (r *viewRead) done(cs *Service, now node.Now, res storage.Result) {
@@ -274,11 +282,11 @@ func (r *viewRead) answer(cs *Service, record []byte) {
 	if reason == "" {
 		reason = rec.Verify(r.at, storage.PropCRCPresent)
 	}
-	if reason != "" || rec.End() > cs.log.Confirm() || rec.Overruns() || !acl.MayRead(&r.frame, string(rec.Topic)) {
+	if reason != "" || rec.End() > cs.log.Confirm() || rec.Overruns() || cs.metadata.State().Deleted(&rec) || !acl.MayRead(&r.frame, string(rec.Topic)) {
 		cs.env.Reject(r.session, &r.frame, wire.CodeSystemError, noMessageAt(int64(r.at)))
 		return
 	}
-	cs.env.Reply(r.session, &r.frame, wire.CodeSuccess, "", nil, append([]byte(nil), record...))
+	r.found(&r.frame, append([]byte(nil), record...))
 }
 
 // ServeQueryOffset answers code 14. A group without an offset starts at 0 (where

@@ -3,118 +3,211 @@ package consume
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"lockstep/node"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/names"
+	"lockstep/node/broker/internal/replog"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
 
-// offsetReset is a request 222 that waits for searches by time.
+// offsetReset is a request 222 that may wait for searches by time.
 type offsetReset struct {
 	session node.SessionID
 	frame   wire.Frame
 	header  wire.ResetOffsetRequest
-	table   map[wire.MessageQueue]int64
-	left    int   // searches under way, and one while they are started
+	targets []metadata.QueueOffset
+	next    int   // first target that was not looked for
+	waiting int   // searches under way
 	failed  error // of a search
 }
 
-// resetQueue is the part of one queue.
-type resetQueue struct {
-	all *offsetReset
-	id  int32
-}
+// maxResetSearches leaves most of maxDiskReads to consumers.
+const maxResetSearches = 16
 
-// ServeResetOffset answers code 222: it tells the consumers of a group (code 220)
-// where to go on. The offsets are theirs, they commit them. For a group without
-// consumers tools do that themselves when they are answered 206.
+// ServeResetOffset answers code 222 once the new offsets satisfy the acknowledgement policy.
 func (cs *Service) ServeResetOffset(now node.Now, s node.SessionID, f *wire.Frame) {
-	r := &offsetReset{session: s, frame: *f, table: map[wire.MessageQueue]int64{}, left: 1}
+	r := &offsetReset{session: s, frame: *f}
 	r.frame.Body = nil
 	h := &r.header
 	if !cs.env.Header(s, f, h) {
 		return
 	}
-	topic, ok := cs.metadata.Topic(h.Topic)
-	if !ok {
-		cs.env.Reject(s, f, wire.CodeTopicNotExist, "topic["+h.Topic+"] not exist")
-		return
-	}
-	if !cs.Online(h.Group) {
-		cs.env.Reject(s, f, wire.CodeConsumerNotOnline, "no consumer of group "+h.Group+" is online: commit the offsets for it")
+	topic, why := cs.admitReset(now, h)
+	if why != nil {
+		cs.env.Reject(s, f, why.Code, why.Remark)
 		return
 	}
 	for id := range topic.ReadQueueNums {
 		if h.QueueID == nil || *h.QueueID < 0 || *h.QueueID == id {
-			q := &resetQueue{r, id}
-			q.find(cs)
+			r.targets = append(r.targets, metadata.QueueOffset{Queue: id})
 		}
 	}
-	r.one(cs)
+	r.search(cs, now)
 }
 
-// find finds where the queue goes on, at once or by a search on disk.
-func (q *resetQueue) find(cs *Service) {
-	h, que := &q.all.header, cs.log.QueueOf(q.all.header.Topic, q.id)
+func (cs *Service) admitReset(now node.Now, h *wire.ResetOffsetRequest) (topic wire.TopicConfig, why *replog.Refusal) {
+	if why := cs.log.Admit(now); why != nil {
+		return topic, why
+	}
+	topic, exists := cs.metadata.Topic(h.Topic)
+	_, stored := cs.metadata.State().Groups[h.Group]
+	switch {
+	case !exists:
+		why = &replog.Refusal{Code: wire.CodeTopicNotExist, Remark: "topic " + names.QuoteShort(h.Topic) + " does not exist"}
+	case !stored && !cs.Online(h.Group) && !names.SystemGroup(h.Group) && len(cs.metadata.TopicsOf(h.Group)) == 0:
+		why = &replog.Refusal{Code: wire.CodeGroupNotExist, Remark: "group " + names.QuoteShort(h.Group) + " does not exist: check its name, or create it"}
+	case topic.ReadQueueNums == 0 || h.QueueID != nil && *h.QueueID >= topic.ReadQueueNums:
+		why = &replog.Refusal{Code: wire.CodeSystemError, Remark: fmt.Sprintf("no queue to reset: topic %s has %d read queues", h.Topic, topic.ReadQueueNums)}
+	case h.QueueID != nil && *h.QueueID >= 0 && h.Offset != nil && *h.Offset != -1:
+		// RocketMQ allows one more than the end.
+		if first, end := cs.bounds(h.Topic, *h.QueueID); *h.Offset < first || *h.Offset > end+1 {
+			why = &replog.Refusal{Code: wire.CodeSystemError, Remark: fmt.Sprintf("offset %d is outside the queue's range %d..%d", *h.Offset, first, end)}
+		}
+	}
+	return topic, why
+}
+
+// bounds are the offsets at which a consumer may continue.
+func (cs *Service) bounds(topic string, id int32) (first, end int64) {
+	if que := cs.log.QueueOf(topic, id); que != nil {
+		return cs.metadata.MinOf(que), cs.log.Visible(que)
+	}
+	return 0, 0
+}
+
+// search finds the remaining targets, a few at a time, and stores them after the last.
+func (r *offsetReset) search(cs *Service, now node.Now) {
+	for ; r.next < len(r.targets) && r.waiting < maxResetSearches && r.failed == nil; r.next++ {
+		r.find(cs, &r.targets[r.next])
+	}
+	if r.waiting > 0 {
+		return
+	}
+	if why := r.store(cs, now); why != nil {
+		cs.env.Reject(r.session, &r.frame, why.Code, "the offsets stay: "+why.Remark)
+	}
+}
+
+func (r *offsetReset) find(cs *Service, t *metadata.QueueOffset) {
+	h, que := &r.header, cs.log.QueueOf(r.header.Topic, t.Queue)
+	known := true
 	switch {
 	case que == nil:
-		q.found(cs, 0)
 	case h.Offset != nil && *h.Offset >= 0:
-		q.found(cs, *h.Offset)
+		t.Offset = *h.Offset
 	case h.Timestamp < 0:
-		q.found(cs, cs.log.Visible(que))
+		t.Offset = cs.log.Visible(que)
 	default:
-		if off, ok := cs.seekHot(que, h.Timestamp); ok {
-			q.found(cs, off)
-			return
-		}
-		if cs.log.ReadsFull() {
-			q.all.failed = errors.New(env.Overloaded)
-			return
-		}
-		q.all.left++
-		cs.log.Read(storage.Op{Kind: storage.OpSeek, WallMillis: h.Timestamp,
-			Pull: storage.PullArgs{Topic: h.Topic, Queue: q.id, Offset: cs.metadata.MinOf(que), Limit: cs.log.Confirm()}},
-			func(now node.Now, res storage.Result) { q.done(cs, now, res) })
+		t.Offset, known = cs.seekHot(que, h.Timestamp)
+	}
+	switch {
+	case known:
+	case cs.log.ReadsFull():
+		r.failed = errors.New(env.Overloaded)
+	default:
+		r.waiting++
+		args := storage.PullArgs{Topic: h.Topic, Queue: t.Queue, Offset: cs.metadata.MinOf(que), Limit: cs.log.Confirm()}
+		cs.log.Read(storage.Op{Kind: storage.OpSeek, WallMillis: h.Timestamp, Pull: args}, func(now node.Now, res storage.Result) {
+			if t.Offset = res.Offset; res.Err != nil {
+				r.failed = res.Err
+			}
+			r.waiting--
+			r.search(cs, now)
+		})
 	}
 }
 
-func (q *resetQueue) done(cs *Service, now node.Now, r storage.Result) {
-	if r.Err != nil {
-		q.all.failed = r.Err
-	} else {
-		q.found(cs, r.Offset)
-	}
-	q.all.one(cs)
-}
-
-// found notes where the queue goes on; only a forced reset skips messages.
-func (q *resetQueue) found(cs *Service, off int64) {
-	h := &q.all.header
-	if que := cs.log.QueueOf(h.Topic, q.id); que != nil {
-		off = max(cs.metadata.MinOf(que), min(off, cs.log.Visible(que)))
-	}
-	if held := cs.metadata.Committed(metadata.OffsetKey{Group: h.Group, Topic: h.Topic}, q.id); !h.Force && held != metadata.NoOffset {
-		off = min(off, held)
-	}
-	q.all.table[wire.MessageQueue{BrokerName: cs.o.BrokerName, QueueID: q.id, Topic: h.Topic}] = off
-}
-
-// one counts one more part done; after the last the consumers and the tool hear
-// of the offsets.
-func (r *offsetReset) one(cs *Service) {
-	if r.left--; r.left > 0 {
-		return
-	}
+// store writes the offsets and tells the consumers. Only a forced reset skips messages.
+func (r *offsetReset) store(cs *Service, now node.Now) *replog.Refusal {
+	h := &r.header
 	if r.failed != nil {
-		cs.env.Reject(r.session, &r.frame, wire.CodeSystemError, fmt.Sprintf("the offsets of group %s stay: %v", r.header.Group, r.failed))
+		return &replog.Refusal{Code: wire.CodeSystemError, Remark: r.failed.Error()}
+	}
+	if _, why := cs.admitReset(now, h); why != nil { // much can change during a search
+		return why
+	}
+	key, table := metadata.OffsetKey{Group: h.Group, Topic: h.Topic}, map[wire.MessageQueue]int64{}
+	// mqadmin's reset of one queue names an offset and leaves isForce false.
+	forced := h.Force || h.Offset != nil && *h.Offset >= 0
+	for i := range r.targets {
+		t := &r.targets[i]
+		if held := cs.metadata.Committed(key, t.Queue); !forced && held != metadata.NoOffset {
+			t.Offset = min(t.Offset, held)
+		}
+		first, end := cs.bounds(h.Topic, t.Queue)
+		t.Offset = max(first, min(t.Offset, end))
+		if why := cs.metadata.CheckCommit(key, t.Queue, t.Offset); why != nil {
+			return why
+		}
+		table[wire.MessageQueue{BrokerName: cs.o.BrokerName, QueueID: t.Queue, Topic: h.Topic}] = t.Offset
+	}
+	cs.metadata.ResetOffsets(now, key, r.targets)
+	body := wire.MarshalBody(wire.ResetOffsets{OffsetTable: table})
+	cs.announceReset(r, body)
+	for _, q := range cs.pulls.releaseIf(func(q *pullQuery) bool {
+		_, reset := table[wire.MessageQueue{BrokerName: cs.o.BrokerName, QueueID: q.key.ID, Topic: q.key.Topic}]
+		return reset && q.group == h.Group
+	}) {
+		if !cs.redirect(now, &q) {
+			cs.runPull(now, cs.log.QueueOf(q.key.Topic, q.key.ID), &q)
+		}
+	}
+	if !r.frame.Head.Oneway() {
+		cs.log.Await(replog.Waiter{End: cs.log.End(), Session: r.session, Opaque: r.frame.Head.Opaque, Kind: replog.WaitResult,
+			Epoch: cs.log.CurrentEpoch(), Sealed: r.frame.Head.Sealed, Body: body})
+	}
+	return nil
+}
+
+// announceReset sends code 220, on which push consumers drop what they have fetched. The C++
+// client reads another form of it, and needs none: it follows the redirect.
+func (cs *Service) announceReset(r *offsetReset, body []byte) {
+	g := cs.clients.consumers[r.header.Group]
+	if g == nil {
 		return
 	}
-	body := wire.MarshalBody(wire.ResetOffsets{OffsetTable: r.table})
-	if g := cs.clients.consumers[r.header.Group]; g != nil {
-		cs.notify(g, wire.ReqResetClientOffset, &r.header, body)
+	readers := slices.DeleteFunc(slices.Clone(g.members), func(m member) bool { return m.language == languageCPP })
+	cs.notify(readers, wire.ReqResetClientOffset, &r.header, body)
+	if !g.broadcasting() {
+		return
 	}
-	cs.env.Reply(r.session, &r.frame, wire.CodeSuccess, "", nil, body)
+	group, topic := strings.Clone(r.header.Group), strings.Clone(r.header.Topic)
+	for _, m := range g.members {
+		if cs.unmoved[m.session] == nil {
+			cs.unmoved[m.session] = map[metadata.GroupQueue]int64{}
+		}
+		for _, t := range r.targets {
+			cs.unmoved[m.session][metadata.GroupQueue{Group: group, Topic: topic, Queue: t.Queue}] = t.Offset
+		}
+	}
+}
+
+const languageCPP = "CPP"
+
+// unmovedMembers holds the resets that each connection of a broadcasting group has yet to
+// follow. Such consumers keep their own offsets.
+type unmovedMembers map[node.SessionID]map[metadata.GroupQueue]int64
+
+// redirect answers a pull that an offset reset sends elsewhere, and reports whether it did.
+func (cs *Service) redirect(now node.Now, q *pullQuery) bool {
+	k := q.groupQueue()
+	target, moved := cs.metadata.Redirect(now, k, q.offset)
+	if own, ok := cs.unmoved[q.session][k]; ok && own == q.offset {
+		delete(cs.unmoved[q.session], k)
+	} else if ok {
+		target, moved = own, true
+	}
+	if moved {
+		cs.answerPull(cs.log.QueueOf(k.Topic, k.Queue), q, pullOutcome{code: wire.CodePullOffsetMoved, remark: "OFFSET_RESET", next: target})
+	}
+	return moved
+}
+
+func (q *pullQuery) groupQueue() metadata.GroupQueue {
+	return metadata.GroupQueue{Group: q.group, Topic: q.key.Topic, Queue: q.key.ID}
 }

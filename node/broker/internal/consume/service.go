@@ -21,6 +21,7 @@ type Service struct {
 	calls    clientCalls
 	pulls    heldPulls
 	locks    queueLocks
+	unmoved  unmovedMembers
 	pullSlab []wire.PullResponse // pull answers, allocated in blocks
 	served   Counts
 }
@@ -40,6 +41,7 @@ type Counts struct {
 // Open starts without clients.
 func (cs *Service) Open() {
 	cs.clients, cs.pulls, cs.locks = newClientTable(), newHeldPulls(), newQueueLocks()
+	cs.unmoved = unmovedMembers{}
 }
 
 // Settle answers held pulls, expires clients and tells groups of changes.
@@ -91,6 +93,7 @@ func (cs *Service) SessionDown(now node.Now, s node.SessionID) {
 	cs.clients.sessionDown(s)
 	cs.pulls.dropSession(s)
 	cs.failCalls(s)
+	delete(cs.unmoved, s)
 }
 
 // Served returns the totals since the start.

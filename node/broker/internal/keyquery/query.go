@@ -7,6 +7,7 @@ import (
 
 	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/wire"
@@ -107,6 +108,7 @@ func (s *Service) lookUp(q *query) {
 		if r.Err == nil {
 			s.indexed = ha.LogOffset(r.Offset)
 		}
+		r.Bytes = s.withoutDeleted(r.Bytes)
 		q.doubt, q.retry = s.doubtOf(&r), now.Mono.Add(retryPause)
 		switch {
 		case q.doubt != "" && q.retry < q.expires:
@@ -117,6 +119,18 @@ func (s *Service) lookUp(q *query) {
 			s.answer(q, &r)
 		}
 	})
+}
+
+// withoutDeleted skips the matches that went with their topic. They are the oldest.
+func (s *Service) withoutDeleted(records []byte) []byte {
+	for len(records) > 0 {
+		first := commitlog.FirstRecord(records)
+		if r, reason := storage.DecodeRecord(first); reason != "" || !s.tables.State().Deleted(&r) {
+			break
+		}
+		records = records[len(first):]
+	}
+	return records
 }
 
 // doubtOf says why the log may hold more matches than a look-up returned.

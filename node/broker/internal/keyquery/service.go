@@ -9,6 +9,7 @@ import (
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/replog"
 	"lockstep/storage"
 )
@@ -24,10 +25,11 @@ const (
 
 // Service has at most one disk operation under way, so that it cannot crowd out pulls.
 type Service struct {
-	o    *config.Options
-	env  *env.Env
-	role replog.Admitter
-	log  *commitlog.Log
+	o      *config.Options
+	env    *env.Env
+	role   replog.Admitter
+	log    *commitlog.Log
+	tables *metadata.Tables
 
 	busy    bool
 	indexed ha.LogOffset // nothing below is left to index
@@ -46,8 +48,8 @@ type logShape struct {
 }
 
 // Connect sets what this part works with. It comes before any other call.
-func (s *Service) Connect(o *config.Options, e *env.Env, role replog.Admitter, log *commitlog.Log) {
-	s.o, s.env, s.role, s.log = o, e, role, log
+func (s *Service) Connect(o *config.Options, e *env.Env, role replog.Admitter, log *commitlog.Log, tables *metadata.Tables) {
+	s.o, s.env, s.role, s.log, s.tables = o, e, role, log, tables
 }
 
 func (s *Service) shape() logShape {

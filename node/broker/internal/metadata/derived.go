@@ -31,6 +31,9 @@ func (md *Tables) Rows() []string {
 	for _, e := range md.meta.Locks.Entries() {
 		out = append(out, fmt.Sprintf("lock %s %s %d: %s", e.Name, e.Topic, e.Queue, e.Client))
 	}
+	for _, e := range append(md.meta.resetEntries(), md.meta.droppedEntries()...) {
+		out = append(out, fmt.Sprintf("kind %d: %s %s %d: %d %v", e.Kind, e.Name, e.Topic, e.Queue, e.offset, e.numbers))
+	}
 	for _, e := range md.meta.pending.entries() {
 		out = append(out, fmt.Sprintf("pending %s %d, kind %d: %v", e.Name, e.Queue, e.Kind, e.numbers))
 	}

@@ -74,7 +74,7 @@ type Entry struct {
 	User    *acl.User
 	Group   wire.SubscriptionGroupConfig
 	Version wire.DataVersion
-	numbers []uint64 // of a kind in pendingcodec.go
+	numbers []uint64 // of a kind in pendingcodec.go or resets.go
 }
 
 var errMetaShort = errors.New("metadata entry is cut short")
@@ -91,7 +91,9 @@ func appendEntry(b []byte, e Entry) []byte {
 		payload = wire.MarshalBody(e.Group)
 	case DropTopic, DropGroup, DropOffsets, DropFloors, PutOverrides, DropUser:
 		payload = []byte(e.Name)
-	case PutOffset, PutFloor, QueueEnd:
+	case putReset:
+		payload = appendReset(nil, &e)
+	case PutOffset, PutFloor, QueueEnd, dropPending:
 		payload = appendText(nil, e.Name)
 		if e.Kind == PutOffset {
 			payload = appendText(payload, e.Topic)
@@ -156,7 +158,9 @@ func decodeEntry(kind Kind, p []byte) (e Entry, err error) {
 		e.Name = string(p)
 	case PutOverrides:
 		return Entry{Kind: kind, Name: string(p)}, nil
-	case PutOffset, PutFloor, QueueEnd:
+	case putReset:
+		return decodeReset(e, p)
+	case PutOffset, PutFloor, QueueEnd, dropPending:
 		return decodeOffset(e, p)
 	case releasePending, restorePending, backlogKnown, backlogWords, backlogSpan, clockStamp:
 		return decodePending(e, p)
@@ -265,7 +269,7 @@ func (st *State) dump() []Entry {
 			}
 		}
 	}
-	return append(out, st.Locks.Entries()...)
+	return slices.Concat(out, st.Locks.Entries(), st.resetEntries(), st.droppedEntries())
 }
 
 // OffsetKeys returns the keys of the offset table in order.

@@ -2,6 +2,7 @@ package metadata
 
 import (
 	"fmt"
+	"maps"
 
 	"lockstep/internal/ha"
 	"lockstep/node/broker/internal/config"
@@ -25,6 +26,8 @@ type State struct {
 	floors  map[string][]int64
 	Locks   lockOwners
 	pending pendingState
+	resets  map[GroupQueue]loggedReset
+	dropped map[string]ha.LogOffset // by topic; see dropPending
 	// ends are the queue ends that came with the newest checkpoint, until the broker
 	// has taken them in.
 	ends []Entry
@@ -68,7 +71,8 @@ const NoOffset int64 = -1
 
 func newMetaState() State {
 	return State{Topics: map[string]wire.TopicConfig{}, Groups: map[string]wire.SubscriptionGroupConfig{},
-		Offsets: map[OffsetKey][]int64{}, floors: map[string][]int64{}, Locks: lockOwners{}}
+		Offsets: map[OffsetKey][]int64{}, floors: map[string][]int64{}, Locks: lockOwners{},
+		resets: map[GroupQueue]loggedReset{}, dropped: map[string]ha.LogOffset{}}
 }
 
 // apply brings the record body at log offset at into the state. On an error the
@@ -137,6 +141,11 @@ func (st *State) applyEntries(entries []Entry) {
 			delete(st.Groups, e.Name)
 		case PutOffset:
 			st.putOffset(OffsetKey{e.Name, e.Topic}, e.Queue, e.offset)
+			delete(st.resets, GroupQueue{e.Name, e.Topic, e.Queue})
+		case putReset:
+			st.putReset(e)
+		case dropPending:
+			st.dropPending(e)
 		case DropOffsets:
 			st.dropOffsets(e.Name)
 		case PutFloor:
@@ -165,6 +174,7 @@ func (st *State) applyEntries(entries []Entry) {
 // the same name must not inherit positions in queues that are gone.
 func (st *State) dropTopic(topic string) {
 	delete(st.Topics, topic)
+	maps.DeleteFunc(st.resets, func(k GroupQueue, _ loggedReset) bool { return k.Topic == topic })
 	for _, k := range st.OffsetKeys() {
 		if k.Topic == topic {
 			delete(st.Offsets, k)
@@ -174,6 +184,7 @@ func (st *State) dropTopic(topic string) {
 
 // dropOffsets removes every offset of a group.
 func (st *State) dropOffsets(group string) {
+	maps.DeleteFunc(st.resets, func(k GroupQueue, _ loggedReset) bool { return k.Group == group })
 	for _, k := range st.OffsetKeys() {
 		if k.Group == group {
 			delete(st.Offsets, k)

@@ -156,6 +156,7 @@ func (md *Tables) FlushCommits(now node.Now) {
 		invariant.That(offset >= 0, "dirty offset of queue %d has no value", int64(d.queue))
 		if offset != md.meta.offset(k, d.queue) {
 			entries = append(entries, Entry{Kind: PutOffset, Name: k.Group, Topic: k.Topic, Queue: d.queue, offset: offset})
+			delete(md.resets, GroupQueue{k.Group, k.Topic, d.queue})
 		}
 	}
 	if len(entries) > 0 {
@@ -177,7 +178,7 @@ func (md *Tables) Committed(k OffsetKey, queue int32) int64 {
 	if off := md.commits.get(k, queue); off != NoOffset {
 		return off
 	}
-	if h, ok := md.held[heldKey{k, queue}]; ok {
+	if h, ok := md.held[heldKey{k, queue}]; ok && !md.outdated(k, queue, h.offset) {
 		return max(h.offset, md.meta.offset(k, queue))
 	}
 	return md.meta.offset(k, queue)
@@ -229,6 +230,9 @@ func (md *Tables) ServeUpdateOffset(now node.Now, s node.SessionID, f *wire.Fram
 		md.env.Reject(s, f, r.Code, r.Remark)
 		return
 	}
+	if md.ignoreOutdated(s, f, &h) {
+		return
+	}
 	md.WishGroup(h.ConsumerGroup)
 	md.commitCount++
 	md.commits.put(now, md, k, h.QueueID, h.CommitOffset)
@@ -237,11 +241,26 @@ func (md *Tables) ServeUpdateOffset(now node.Now, s node.SessionID, f *wire.Fram
 	}
 }
 
+// ignoreOutdated answers a commit that an offset reset has overtaken, and reports whether it
+// did. Stock clients get RocketMQ's answer. Lockstep's own, which seal their requests, may
+// be an operator's tool and are told.
+func (md *Tables) ignoreOutdated(s node.SessionID, f *wire.Frame, h *wire.UpdateOffsetRequest) bool {
+	switch {
+	case !md.outdated(OffsetKey{h.ConsumerGroup, h.Topic}, h.QueueID, h.CommitOffset):
+		return false
+	case f.Head.Sealed:
+		md.env.Reject(s, f, wire.CodeInvalidParameter, wire.RemarkOffsetWasReset+": pull from the new offset first, or reset it again")
+	default:
+		md.env.Reply(s, f, wire.CodeSuccess, wire.RemarkOffsetWasReset, nil, nil)
+	}
+	return true
+}
+
 // CommitFromPull stores the offset that rides on a pull: no promise, and a bad
 // value is not the pull's fault.
 func (md *Tables) CommitFromPull(now node.Now, h *wire.PullRequest) {
 	k := OffsetKey{h.ConsumerGroup, h.Topic}
-	if md.Committed(k, h.QueueID) == h.CommitOffset || md.CheckCommit(k, h.QueueID, h.CommitOffset) != nil {
+	if md.Committed(k, h.QueueID) == h.CommitOffset || md.CheckCommit(k, h.QueueID, h.CommitOffset) != nil || md.outdated(k, h.QueueID, h.CommitOffset) {
 		return
 	}
 	md.commitCount++
@@ -274,7 +293,13 @@ func (md *Tables) TopicsOf(group string) (topics []string) {
 }
 
 // DropTopicCommits drops the pending offsets of a deleted topic.
-func (md *Tables) DropTopicCommits(topic string) { md.commits.forgetTopic(topic) }
+func (md *Tables) DropTopicCommits(topic string) {
+	md.commits.forgetTopic(topic)
+	md.forgetResets(func(k GroupQueue) bool { return k.Topic == topic })
+}
 
 // DropGroupCommits drops the pending offsets of a deleted group.
-func (md *Tables) DropGroupCommits(group string) { md.commits.forgetGroup(group) }
+func (md *Tables) DropGroupCommits(group string) {
+	md.commits.forgetGroup(group)
+	md.forgetResets(func(k GroupQueue) bool { return k.Group == group })
+}

@@ -39,6 +39,9 @@ func (md *Tables) holdCommit(s node.SessionID, f *wire.Frame, h *wire.UpdateOffs
 		md.env.Reject(s, f, r.Code, r.Remark)
 		return
 	}
+	if md.ignoreOutdated(s, f, h) {
+		return
+	}
 	if _, known := md.held[k]; !known && len(md.held) >= maxHeldOffsets {
 		md.env.Reject(s, f, wire.CodeSystemBusy, "this slave holds as many offsets as it can: start the master")
 		return
@@ -60,7 +63,7 @@ func (md *Tables) SlaveCommits() (body []byte) {
 	})
 	for _, k := range keys {
 		h, logged := md.held[k], md.meta.offset(k.OffsetKey, k.queue)
-		if logged >= h.offset || logged < h.logged || md.CheckCommit(k.OffsetKey, k.queue, h.offset) != nil {
+		if logged >= h.offset || logged < h.logged || md.CheckCommit(k.OffsetKey, k.queue, h.offset) != nil || md.outdated(k.OffsetKey, k.queue, h.offset) {
 			delete(md.held, k)
 		} else if len(body) < maxMetaBody {
 			body = appendEntry(body, Entry{Kind: PutOffset, Name: k.Group, Topic: k.Topic, Queue: k.queue, offset: h.offset})
@@ -74,7 +77,7 @@ func (md *Tables) MergeSlaveCommits(now node.Now, body []byte) error {
 	entries, err := decodeEntries(metaVersion, body)
 	for _, e := range entries {
 		k := OffsetKey{e.Name, e.Topic}
-		if e.Kind == PutOffset && md.CheckCommit(k, e.Queue, e.offset) == nil && e.offset > md.Committed(k, e.Queue) {
+		if e.Kind == PutOffset && md.CheckCommit(k, e.Queue, e.offset) == nil && e.offset > md.Committed(k, e.Queue) && !md.outdated(k, e.Queue, e.offset) {
 			md.WishGroup(e.Name)
 			md.commits.put(now, md, k, e.Queue, e.offset)
 		}

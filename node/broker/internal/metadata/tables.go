@@ -24,6 +24,7 @@ type Tables struct {
 	tables       jsonTables                  // the tables as Java's files
 	commits      offsetCommits               // offset commits not yet in the log (M4, M6)
 	held         map[heldKey]heldOffset      // commits at a classic slave; nil where slaves take none
+	resets       map[GroupQueue]*openReset   // see openReset
 	groups       groupWishes                 // groups met while the log was not writable (M6)
 	system       map[string]wire.TopicConfig // topics that exist by configuration, see systemTopics
 	topicUpdates []wire.TopicConfigWrapper   // see TakeTopicUpdates
@@ -40,7 +41,7 @@ func (md *Tables) Connect(o *config.Options, e *env.Env, log replog.Log, store S
 
 // Open derives the tables from the recovered log and looks at a Java broker's files.
 func (md *Tables) Open(r storage.Recovered) error {
-	md.commits = newOffsetCommits()
+	md.commits, md.resets = newOffsetCommits(), map[GroupQueue]*openReset{}
 	md.ResetMeta(r.Meta)
 	if err := md.importTables(r.Config, r.ConfigEpoch); err != nil {
 		return err
@@ -73,6 +74,7 @@ func (md *Tables) RoleChanged(now node.Now) {
 	md.topicsChanged()
 	md.commits.drop(md)
 	md.groups.drop()
+	clear(md.resets)
 	if md.log.IsMaster() {
 		md.restoreTornRelease(now)
 		md.publishTables(now)

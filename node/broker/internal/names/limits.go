@@ -26,6 +26,8 @@ const (
 	MaxAttributes = 64
 	// MaxLockQueues bounds the queues of one lock request.
 	MaxLockQueues = 4096
+	// MaxHeartbeatGroups bounds the producer and consumer groups of one heartbeat.
+	MaxHeartbeatGroups = 4096
 	// MaxSuspend bounds how long a pull may ask to be held.
 	MaxSuspend = 10 * time.Minute
 )

@@ -219,6 +219,8 @@ func (l *lane) decide(batch []metadata.Release, j *job) []metadata.Release {
 	switch m, err := decode(j.record); {
 	case err != nil:
 		return append(batch, s.abandon(l.key, j.seq, err))
+	case s.dropped(m):
+		return append(batch, s.release(m, nil))
 	case j.move:
 		return append(batch, s.release(m, m.Held(l.key.ID, m.Ticket)))
 	case m.Ticket.Valid() && m.Ticket.Due() > s.Now(): // its queue entry was damaged

@@ -47,7 +47,7 @@ func (s *Store) Find(q Query) {
 				q.Done(nil, unavailable("the broker stopped taking writes"))
 			case l.has(seq) && err != nil:
 				q.Done(nil, &replog.Refusal{Code: wire.CodeSystemError, Remark: "the pending message cannot be read from the disk"})
-			case l.has(seq) && q.Match(m):
+			case l.has(seq) && q.Match(m) && !s.dropped(m):
 				q.Done(m, nil)
 			default:
 				q.tried = append(q.tried, seq)

@@ -6,6 +6,7 @@
 package pending
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -147,11 +148,24 @@ func (s *Store) release(m, next *Message) metadata.Release {
 	if next == nil {
 		return metadata.Release{From: m.From, Seq: m.Seq}
 	}
+	next.QueueID = s.existingQueue(next)
 	p, err := s.LayOut(next)
 	if err != nil {
 		return s.abandon(m.From, m.Seq, err)
 	}
 	return metadata.Release{From: m.From, Seq: m.Seq, Copy: p}
+}
+
+// dropped reports whether a message went with its topic or group.
+func (s *Store) dropped(m *Message) bool { return s.metadata.State().Dropped(m.Topic, m.Log) }
+
+// existingQueue is the message's queue, or another one if the topic has lost it since.
+func (s *Store) existingQueue(m *Message) int32 {
+	c, ok := s.metadata.State().Topics[m.Topic]
+	if !ok || m.QueueID < max(c.ReadQueueNums, c.WriteQueueNums) {
+		return m.QueueID
+	}
+	return m.QueueID % cmp.Or(min(c.ReadQueueNums, c.WriteQueueNums), max(c.ReadQueueNums, c.WriteQueueNums, 1))
 }
 
 // abandon plans the end of a message that can never be delivered, and reports it.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"lockstep/node"
+	"lockstep/node/broker/internal/fields"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/replog"
 	"lockstep/node/broker/internal/timer"
@@ -22,15 +23,17 @@ type preparedSend struct {
 	malformed string
 	// illegal is what is wrong with the message itself: code 13, 16 for kinds this
 	// broker does not store, 29 for a name that nothing can be stored under.
-	illegal  *replog.Refusal
-	messages []preparedMessage
-	single   [1]preparedMessage // backing of messages for the usual case
-	wait     bool               // waitStoreMsgOK
-	noRetry  bool               // the consumer that sends this back allows no retry
-	hold     holdRequest
-	uniqKey  string // transactionId of the answer
-	tag      int64  // hash of the newest message's
-	born     storage.Host
+	illegal              *replog.Refusal
+	messages             []preparedMessage
+	single               [1]preparedMessage // backing of messages for the usual case
+	wait                 bool               // waitStoreMsgOK
+	noRetry              bool               // the consumer that sends this back allows no retry
+	hold                 holdRequest
+	sharded, prioritised bool
+	priority             int32
+	uniqKey              string // transactionId of the answer
+	tag                  int64  // hash of the newest message's
+	born                 storage.Host
 }
 
 // preparedMessage is one record with holes for what the appender assigns.
@@ -244,6 +247,17 @@ func (p *preparedSend) note(name, value string) {
 			p.illegalf("property DELAY of a delayed message is %.20q, which is no delay level", value)
 		}
 		p.hold.level = max(p.hold.level, int32(level))
+	case fields.ShardingKey:
+		p.sharded = true
+	case fields.Priority:
+		if n, err := strconv.ParseUint(value, 10, 31); err == nil {
+			p.priority, p.prioritised = int32(n), true
+		}
+	case storage.PropKeys:
+	default:
+		if why := fields.PropertyRefusal(name); why != "" && !strings.HasPrefix(p.header.Topic, names.RetryPrefix) {
+			p.illegalf("the property %s", why)
+		}
 	}
 }
 

@@ -48,7 +48,9 @@ func (pr *Service) storeSend(now node.Now, s node.SessionID, f *wire.Frame, p *p
 		target, _ = pr.metadata.Topic(target.TopicName)
 	}
 	queue := p.header.QueueID
-	if queue < 0 {
+	if p.prioritised && !p.sharded && !p.header.Batch && p.hold == (holdRequest{}) && target.WriteQueueNums > 0 {
+		queue = min(p.priority, target.WriteQueueNums-1)
+	} else if queue < 0 {
 		queue = pr.pickQueue(&target)
 	}
 	if p.hold != (holdRequest{}) && pr.holdSend(now, s, f, p, &target, queue) {

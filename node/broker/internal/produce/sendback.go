@@ -34,6 +34,9 @@ type sendBack struct {
 func (pr *Service) ServeSendBack(now node.Now, s node.SessionID, f *wire.Frame) {
 	r := &sendBack{session: s, frame: *f}
 	r.frame.Body = nil
+	if r.replays() {
+		r.frame.Head.Language = "" // the admin tool is written in Go, and heeds errors
+	}
 	if err := f.Header(&r.header); err != nil {
 		r.refuse(pr, &replog.Refusal{Code: wire.CodeSystemError, Remark: err.Error()})
 		return
@@ -74,6 +77,9 @@ func (r *sendBack) done(pr *Service, now node.Now, res storage.Result) {
 // takes any answer as success and drops the message; after a time-out it keeps it.
 func (r *sendBack) ignoresErrors() bool { return r.frame.Head.Language == wire.LanguageGo }
 
+// replays reports an operator's request to deliver a dead letter again, at once and with all retries.
+func (r *sendBack) replays() bool { return r.frame.Head.Code == wire.ReqReplayDeadLetter }
+
 func (r *sendBack) refuse(pr *Service, why *replog.Refusal) {
 	if r.ignoresErrors() {
 		r.frame.Head.Flag |= wire.FlagOneway
@@ -93,6 +99,13 @@ func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
 		r.refuse(pr, r.notFound())
 		return
 	}
+	retries := min(original.ReconsumeTimes, math.MaxInt32-1) + 1
+	if r.replays() {
+		if retries = 0; string(original.Topic) != names.DLQPrefix+r.header.Group || pr.metadata.State().Deleted(&original) {
+			r.refuse(pr, &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: "the message is no dead letter of group " + names.QuoteShort(r.header.Group)})
+			return
+		}
+	}
 	target, why := r.target(pr, original.ReconsumeTimes)
 	if why != nil {
 		r.refuse(pr, why)
@@ -102,7 +115,7 @@ func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
 	again, err := storage.PrepareRecord(nil, &storage.Draft{
 		Topic: topic, QueueID: queue, Flag: original.Flag, SysFlag: original.SysFlag &^ storage.FlagTransactionMask,
 		BornMillis: original.BornMillis, BornHost: original.BornHost(), StoreHost: pr.env.StoreHost,
-		ReconsumeTimes: min(original.ReconsumeTimes, math.MaxInt32-1) + 1, Body: original.Body, Properties: retryProperties(&original),
+		ReconsumeTimes: retries, Body: original.Body, Properties: retryProperties(&original),
 		PropCRC: pr.o.EnabledAppendPropCRC, MaxRecord: pr.o.MaxRecordBytes(),
 	})
 	if err != nil {
@@ -114,8 +127,10 @@ func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
 	if target.create {
 		pr.metadata.CreateTopics(now, target.config)
 	}
-	at, why := pr.appendRetry(now, commitlog.Placement{Topic: topic, Queue: queue, Record: again, Tag: tag}, int64(r.header.DelayLevel), int64(original.ReconsumeTimes))
-	if why != nil {
+	var at commitlog.Placed
+	if p := (commitlog.Placement{Topic: topic, Queue: queue, Record: again, Tag: tag}); r.replays() {
+		at = pr.log.Append(now, p)
+	} else if at, why = pr.appendRetry(now, p, int64(r.header.DelayLevel), int64(original.ReconsumeTimes)); why != nil {
 		r.refuse(pr, why)
 		return
 	}
@@ -144,7 +159,9 @@ func (r *sendBack) target(pr *Service, retries int32) (t sendTarget, why *replog
 		limit = *h.MaxReconsumeTimes
 	}
 	name, queues := names.RetryPrefix+h.Group, group.RetryQueueNums
-	if retries >= limit || h.DelayLevel < 0 || queues <= 0 {
+	if r.replays() {
+		queues = max(queues, 1)
+	} else if retries >= limit || h.DelayLevel < 0 || queues <= 0 {
 		name, queues = names.DLQPrefix+h.Group, 1
 	}
 	if t.config, ok = pr.metadata.Topic(name); !ok {

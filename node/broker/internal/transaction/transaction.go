@@ -19,6 +19,7 @@ import (
 )
 
 const (
+	propPrepared = "TRAN_MSG"
 	propGroup    = "PGROUP"
 	propID       = "__transactionId__"
 	propImmunity = "CHECK_IMMUNITY_TIME_IN_SECONDS"
@@ -126,7 +127,8 @@ func (t *Service) end(s node.SessionID, f *wire.Frame, h *wire.EndTransactionReq
 }
 
 // mismatch says why a request is not about m, or "". The id counts too, because after a
-// failover another half message may lie at the same offsets.
+// failover another half message may lie at the same offsets. The topic does not: a producer
+// with a namespace sends it without that.
 func mismatch(m *pending.Message, h *wire.EndTransactionRequest) string {
 	if m == nil {
 		return "Find prepared transaction message failed: no open transaction has this offset; it may have ended already"
@@ -138,14 +140,13 @@ func mismatch(m *pending.Message, h *wire.EndTransactionRequest) string {
 		return "The commit log offset wrong"
 	case id != "" && id != h.MsgID && id != h.TransactionID:
 		return "The message id wrong"
-	case h.Topic != "" && h.Topic != m.Topic:
-		return "The topic wrong"
 	}
 	return ""
 }
 
 // committed is what replaces a half message. A delay counts from the commit.
 func (t *Service) committed(m *pending.Message) *pending.Message {
+	m.Remove(propPrepared) // or a consumer that sends the message on would open a transaction
 	m.SysFlag |= storage.FlagCommit
 	m.PreparedOffset = int64(m.Log)
 	if held := t.timers.Schedule(m); held != nil {

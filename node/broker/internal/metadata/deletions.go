@@ -1,0 +1,64 @@
+package metadata
+
+import (
+	"lockstep/internal/feature"
+	"lockstep/internal/ha"
+	"lockstep/node/broker/internal/names"
+	"lockstep/storage"
+)
+
+// dropPending says that the pending messages for a topic that lie below a log offset are never
+// delivered. Offset 0 ends the entry. It has the payload of PutFloor, and needs
+// feature.PendingDeletion.
+const dropPending Kind = 30
+
+// DropPending returns the entry that ends the messages that are now pending for a topic. They
+// leave the backlog when they fall due.
+func (md *Tables) DropPending(topic string) []Entry {
+	if md.log.GroupLevel() < feature.PendingDeletion || md.meta.pending.stamp == (Stamp{}) && len(md.JavaQueues()) == 0 {
+		return nil
+	}
+	return []Entry{{Kind: dropPending, Name: topic, offset: int64(md.log.End())}}
+}
+
+// Dropped reports whether a pending message at a log offset went with its topic or group.
+func (st *State) Dropped(topic string, at ha.LogOffset) bool { return at < st.dropped[topic] }
+
+// Deleted reports whether a stored message went with its topic.
+func (st *State) Deleted(r *storage.Record) bool {
+	return r.QueueOffset < st.Floor(string(r.Topic), r.QueueID)
+}
+
+func (st *State) dropPending(e *Entry) {
+	if st.dropped[e.Name] = ha.LogOffset(e.offset); e.offset == 0 {
+		delete(st.dropped, e.Name)
+	}
+}
+
+func (st *State) droppedEntries() (out []Entry) {
+	for _, topic := range names.SortedKeys(st.dropped) {
+		out = append(out, Entry{Kind: dropPending, Name: topic, offset: int64(st.dropped[topic])})
+	}
+	return out
+}
+
+// spentDrops ends the entries below which no message is pending any more.
+func (md *Tables) spentDrops() (out []Entry) {
+	for _, e := range md.meta.droppedEntries() {
+		if ha.LogOffset(e.offset) <= md.KeepFrom() {
+			out = append(out, Entry{Kind: dropPending, Name: e.Name})
+		}
+	}
+	return out
+}
+
+// UnusedFloors hides the messages of the queues that belong to no topic.
+func (md *Tables) UnusedFloors() (out []Entry) {
+	for _, q := range md.log.Queues() {
+		_, used := md.Topic(q.Topic())
+		if !used && !md.SystemTopic(q.Topic()) && q.ID() < names.MaxQueues && q.Next() > max(q.Min(), md.meta.Floor(q.Topic(), q.ID())) {
+			out = append(out, Entry{Kind: PutFloor, Name: q.Topic(), Queue: q.ID(), offset: q.Next()})
+		}
+	}
+	return out
+}
