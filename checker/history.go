@@ -83,6 +83,8 @@ type History struct {
 	// FromFirst says that consumers read each queue from its beginning and had the chance
 	// to read all of it.
 	FromFirst bool
+	// Excused counts what was let pass. It may be nil.
+	Excused *Excused
 }
 
 func (h *History) allowed(key string) bool { return h.LossAllowed != nil && h.LossAllowed(key) }

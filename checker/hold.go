@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"fmt"
 	"slices"
 
 	"lockstep/internal/ha"
@@ -27,7 +28,8 @@ func (l *Ledger) Acked(group string) int { return len(l.account(group).messages)
 // that proposes may acknowledge more at the same instant. What it holds it answers for
 // from now on like those who held it when it was acknowledged.
 func (l *Ledger) Joined(group string, b ha.BrokerID, before int, at int64) {
-	if l.damaged[replicaOf{group, b}] {
+	if l.damaged[replicaOf{group, b}] > 0 {
+		l.Excused.Use(DamagedMember, fmt.Sprintf("broker %d of %s joins", b, group))
 		return // a fault came between the proposal and its commit
 	}
 	a, floor := l.account(group), l.truth.MinOffset(group, b)
@@ -76,9 +78,9 @@ func (m *message) copied(b ha.BrokerID, class ha.AckClass) {
 // noteLatent notes which messages rot has damaged in a store that goes on: until it
 // reads them, or its disk is replaced, nobody above the device can know.
 func (l *Ledger) noteLatent(group string, b ha.BrokerID) {
-	for _, m := range l.account(group).messages {
+	for _, m := range l.account(group).all() {
 		raw := l.truth.Durable(group, b, m.ack.Log, m.size)
-		if raw != nil && hashOf(raw) != m.hash && !blank(raw) {
+		if m.kind != toConsumer && raw != nil && hashOf(raw) != m.hash && !blank(raw) {
 			l.hide(replicaOf{group, b}, m)
 		}
 	}
@@ -104,7 +106,8 @@ type Sound map[*message]bool
 // device knows before somebody reads them.
 func (l *Ledger) Unreadable(group string, b ha.BrokerID, before Sound) {
 	r := replicaOf{group, b}
-	l.damaged[r], l.unreadable[r] = true, true
+	l.rob(r)
+	l.unreadable[r] = true
 	gone := func(m *message) bool { return before[m] && l.truth.Durable(group, b, m.ack.Log, m.size) == nil }
 	for _, m := range l.account(group).all() {
 		if gone(m) {

@@ -24,6 +24,8 @@ type Invariants struct {
 	// AllInSync exempts a master that an early election replaced from ExclusiveWriters.
 	// AcknowledgedAt judges it instead.
 	AllInSync bool
+	// Excused counts what was let pass. It may be nil.
+	Excused *Excused
 
 	told   map[commit]string // committed changes, with what they make of the record
 	groups map[string]*groupFacts
@@ -257,7 +259,9 @@ func (v *Invariants) writable(e event.Event) {
 		}
 		if epoch == e.Epoch {
 			v.fail(e, "two-writers", "%s and %s are writable in epoch %d of %s", other, e.Node, epoch, e.Group)
-		} else if v.ExclusiveWriters && v.frozen[other] == 0 && !v.node(event.Event{Node: other}).descheduled && g.overlap(min(epoch, e.Epoch)) == nil {
+		} else if v.ExclusiveWriters && (v.frozen[other] != 0 || v.node(event.Event{Node: other}).descheduled) {
+			v.Excused.Use(Paused, fmt.Sprintf("%s in epoch %d", other, epoch))
+		} else if v.ExclusiveWriters && g.overlap(min(epoch, e.Epoch)) == nil {
 			v.fail(e, "lease-overlap", "%s (epoch %d) is writable while %s (epoch %d) still is, in %s", e.Node, e.Epoch, other, epoch, e.Group)
 		}
 	}

@@ -10,5 +10,5 @@ const finalEpoch ha.MasterEpoch = 1<<31 - 1
 // must hold the message, and no member may cut it.
 func (l *Ledger) damagedInPlace(m *message, p *Promotion) bool {
 	hidden := l.latent[replicaOf{p.Group, p.Master}][m] || m.copyOf(p.Master).died == "rot"
-	return hidden && p.Epoch != finalEpoch && !p.forkedBefore(m) && !m.explained(p)
+	return hidden && p.Epoch != finalEpoch && !p.forkedBefore(m) && m.excuse(p) == ""
 }

@@ -103,9 +103,10 @@ type message struct {
 type promise uint8
 
 const (
-	toNobody   promise = iota // a SEND_OK said so, and the message was not there
-	toProducer                // by a SEND_OK
-	toConsumer                // by letting it be read before, or without, a SEND_OK
+	toNobody    promise = iota // a SEND_OK said so, and the message was not there
+	toProducer                 // by a SEND_OK
+	toConsumer                 // by letting it be read before, or without, a SEND_OK
+	toRequester                // by the answer to another request, see Stored
 )
 
 // account is what the ledger has of one group.
@@ -113,7 +114,7 @@ type account struct {
 	group    string
 	policy   Policy
 	messages []*message // promised to producers, in order of acknowledgement
-	reads    []*message // promised to consumers, in order of reading
+	reads    []*message // promised to consumers and by Stored, in order
 	promoted Promotion  // the newest
 	wiped    bool       // its master has lost its store since
 	terms    map[ha.MasterEpoch]*term
@@ -148,12 +149,17 @@ type Ledger struct {
 	room       []message                       // for the next ones
 	lostKeys   map[string]bool                 // keys of which an acknowledged copy is lost; true when all such losses are allowed
 	latent     map[replicaOf]map[*message]bool // rotten places in a store that nobody has read since
-	damaged    map[replicaOf]bool              // replicas that a fault robbed after they were last proposed
+	damaged    map[replicaOf]int               // replicas that a fault robbed after they were last proposed, with the number of that fault
+	faults     int                             // how many have robbed a replica
+	sentAfter  map[string]int                  // key → faults when it was first sent
 	rotted     map[replicaOf]bool              // disks on which bytes have changed
 	unreadable map[replicaOf]bool              // disks with sectors that cannot be read
 	began      map[string]int64                // key → when its message may have been stored, where messages expire
 	out        []Finding
 	Counts     Counts
+	// Excused counts what was let pass, also by the judges that ask the ledger.
+	Excused Excused
+	stored  map[storedRecord]*message
 }
 
 // Counts is what the ledger measured.
@@ -172,7 +178,7 @@ const usualAcks = 4096
 
 // NewLedger returns an empty ledger over the truth.
 func NewLedger(t Truth) *Ledger {
-	return &Ledger{truth: t, newest: make(map[string]*message, usualAcks), lostKeys: map[string]bool{}, damaged: map[replicaOf]bool{},
+	return &Ledger{truth: t, stored: map[storedRecord]*message{}, newest: make(map[string]*message, usualAcks), lostKeys: map[string]bool{}, damaged: map[replicaOf]int{}, sentAfter: map[string]int{},
 		rotted: map[replicaOf]bool{}, unreadable: map[replicaOf]bool{}, began: map[string]int64{}, latent: map[replicaOf]map[*message]bool{}}
 }
 
@@ -285,10 +291,12 @@ func (l *Ledger) gather(m *message) {
 		c := l.classAt(m, b)
 		if c < ha.ClassDurable && l.rotUnderWay(m, b) {
 			m.copies = append(m.copies, copyState{broker: b, class: ha.ClassDurable, died: "rot"})
+			l.Excused.Use(CopyDiedInFlight, m.ack.Key)
 			continue
 		}
 		if (c == ha.ClassReceived || c == ha.ClassUnknown && l.onBadSector(m, b)) && l.errorUnderWay(m, b) {
 			m.copies = append(m.copies, copyState{broker: b, class: ha.ClassDurable, died: "latent error"})
+			l.Excused.Use(CopyDiedInFlight, m.ack.Key)
 			continue
 		}
 		if c < ha.ClassDurable && l.expired(m, b, m.ack.At) {
@@ -362,6 +370,9 @@ func (l *Ledger) evidence(m *message) {
 	}
 	switch {
 	case !m.tooFew(p, set): // the usual case
+		if len(set) < p.Min || !p.All && holders < p.Count {
+			l.Excused.Use(EarlierSet, a.Key)
+		}
 	case len(set) < p.Min:
 		l.fail("below-min", a.At, "%s is acknowledged with set %v below minInSyncReplicas %d", a.Key, set, p.Min)
 	default:

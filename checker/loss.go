@@ -10,7 +10,7 @@ import (
 
 // StoreLost notes that a broker's disk was wiped, replaced or rolled back.
 func (l *Ledger) StoreLost(group string, b ha.BrokerID, why string) {
-	l.damaged[replicaOf{group, b}] = true
+	l.rob(replicaOf{group, b})
 	if a := l.account(group); a.promoted.Master == b {
 		a.wiped = true
 	}
@@ -23,7 +23,7 @@ func (l *Ledger) StoreLost(group string, b ha.BrokerID, why string) {
 // PowerLost notes a power loss: copies that were only received are gone.
 func (l *Ledger) PowerLost(group string, b ha.BrokerID) {
 	if p := &l.account(group).policy; min(p.Class, p.own()) < ha.ClassDurable {
-		l.damaged[replicaOf{group, b}] = true
+		l.rob(replicaOf{group, b})
 	}
 	l.unsynced(group, b, ha.ClassReceived, "power loss before it was durable")
 }
@@ -31,14 +31,14 @@ func (l *Ledger) PowerLost(group string, b ha.BrokerID) {
 // SyncDropped notes that a sync failed and the system dropped the pages: copies that
 // were only received are gone. Nothing that was durable is.
 func (l *Ledger) SyncDropped(group string, b ha.BrokerID) {
-	l.damaged[replicaOf{group, b}] = true
+	l.rob(replicaOf{group, b})
 	l.unsynced(group, b, ha.ClassReceived, "a failed sync dropped its pages")
 }
 
 // LiarLost notes a power loss of a disk whose syncs had made nothing durable; the
 // truth must say what really is on the platter.
 func (l *Ledger) LiarLost(group string, b ha.BrokerID) {
-	l.damaged[replicaOf{group, b}] = true
+	l.rob(replicaOf{group, b})
 	l.unsynced(group, b, ha.ClassDurable, "power loss of a disk that lied")
 }
 
@@ -58,7 +58,8 @@ func (l *Ledger) unsynced(group string, b ha.BrokerID, upTo ha.AckClass, why str
 // Rotted looks for durable copies of a broker whose bytes have changed on the platter.
 // It must be asked before the broker can have cut or written anything since.
 func (l *Ledger) Rotted(group string, b ha.BrokerID) {
-	l.damaged[replicaOf{group, b}], l.rotted[replicaOf{group, b}] = true, true
+	l.rob(replicaOf{group, b})
+	l.rotted[replicaOf{group, b}] = true
 	l.noteLatent(group, b)
 	l.each(group, b, func(m *message, c *copyState) {
 		if raw := l.truth.Durable(group, b, m.ack.Log, m.size); raw != nil && hashOf(raw) != m.hash {
@@ -67,9 +68,12 @@ func (l *Ledger) Rotted(group string, b ha.BrokerID) {
 	})
 }
 
-// Began notes that a send reached a broker: its message may be that old. Only where
-// messages expire does it matter.
+// Began notes that a send reached a broker: its message may be that old. No earlier fault
+// can have taken a copy of it.
 func (l *Ledger) Began(group, key string, at int64) {
+	if _, known := l.sentAfter[key]; !known {
+		l.sentAfter[key] = l.faults
+	}
 	if l.account(group).policy.Reserved == 0 {
 		return
 	}
@@ -171,6 +175,7 @@ func (l *Ledger) overtaken(m *message) {
 	// epochs or a slave's delivery place the message in that log, the next promotion and the final check demand it.
 	inherited := m.account.policy.Majority || m.ack.Epoch == 0 || p.Epochs != nil && !p.forkedBefore(m)
 	if m.account.wiped && inherited {
+		l.Excused.Use(SuccessorWiped, m.ack.Key)
 		return
 	}
 	p.At = m.ack.At
@@ -183,6 +188,7 @@ func (l *Ledger) overtaken(m *message) {
 func (l *Ledger) vacated(m *message, p *Promotion) {
 	if _, known := l.lostKeys[m.ack.Key]; !known && !l.holds(p, m) {
 		l.lostKeys[m.ack.Key] = true
+		l.Excused.Use(ExpiredBeforeFork, m.ack.Key)
 	}
 }
 
@@ -198,16 +204,29 @@ func (l *Ledger) verify(m *message, p *Promotion) {
 	}
 	if l.expired(m, p.Master, p.At) && !p.forkedBefore(m) {
 		m.expired = true
-		l.Counts.Expired++
+		l.Excused.Use(Expired, m.ack.Key)
+		if m.kind != toRequester {
+			l.Counts.Expired++
+		}
 		return
 	}
 	if l.damagedInPlace(m, p) {
+		l.Excused.Use(LatentDamage, m.ack.Key)
 		return
 	}
 	m.lost = true
-	m.allowed = m.explained(p)
+	if why := m.excuse(p); why != "" {
+		m.allowed = true
+		l.Excused.Use(why, m.ack.Key)
+	}
 	before, seen := l.lostKeys[m.ack.Key]
 	l.lostKeys[m.ack.Key] = m.allowed && (before || !seen)
+	if m.kind == toRequester {
+		if !m.allowed {
+			l.fail("change-lost", p.At, "%s: %s", m.ack.Key, m.story(p))
+		}
+		return
+	}
 	if m.kind == toConsumer {
 		l.Counts.SeenLost++
 		if !m.allowed {
@@ -224,9 +243,9 @@ func (l *Ledger) verify(m *message, p *Promotion) {
 	l.fail("lost", p.At, "%s: %s", m.ack.Key, m.story(p))
 }
 
-// explained decides whether exactly this loss is allowed. Truncation by the
+// excuse says why exactly this loss is allowed, or "". Truncation by the
 // product is never an excuse.
-func (m *message) explained(p *Promotion) bool {
+func (m *message) excuse(p *Promotion) Excuse {
 	policy := &m.account.policy
 	living, couldLead := 0, false
 	for _, c := range m.copies {
@@ -237,14 +256,18 @@ func (m *message) explained(p *Promotion) bool {
 	}
 	switch {
 	case living == 0:
-		return true // every copy that stood behind the promise died of a fault
+		return CopiesDestroyed
+	case (policy.All || policy.Count > 1) && p.Unclean && !couldLead:
+		return NoHolderCouldLead
 	case policy.All:
-		return p.Unclean && !couldLead
 	case policy.Count > 1:
-		return p.Unclean && !couldLead || m.outlived()
+		if m.outlived() {
+			return NoLease
+		}
+	case !p.Electable.Has(m.ack.Master) || m.copyOf(m.ack.Master).died != "":
+		return SingleCopy
 	}
-	// One copy: the master's own. It is gone, or the master was not electable.
-	return !p.Electable.Has(m.ack.Master) || m.copyOf(m.ack.Master).died != ""
+	return ""
 }
 
 // reportAge is how old the reports that an election compares may be, nanoseconds: two
@@ -291,4 +314,19 @@ func (m *message) story(p *Promotion) string {
 	}
 	fmt.Fprintf(&b, "; broker %d, master of epoch %d, lacks it", p.Master, p.Epoch)
 	return b.String()
+}
+
+// rob notes that a fault may have taken bytes from a replica.
+func (l *Ledger) rob(r replicaOf) {
+	l.faults++
+	l.damaged[r] = l.faults
+}
+
+// robbed reports whether a fault may have taken a replica's copy after it had acknowledged it.
+func (l *Ledger) robbed(m *message, b ha.BrokerID) bool {
+	if l.damaged[replicaOf{m.ack.Group, b}] <= l.sentAfter[m.ack.Key] {
+		return false
+	}
+	l.Excused.Use(DamagedMember, m.ack.Key)
+	return true
 }

@@ -279,6 +279,7 @@ func (c *queueCheck) copies() {
 			}
 			if s.Copies++; s.Copies > 1 {
 				c.rep.Duplicates++
+				c.h.Excused.Use(UnknownOutcome, e.Key)
 			}
 			if s.Copies > max(s.explained(), 1) {
 				wrong = append(wrong, e.Key)

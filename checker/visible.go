@@ -63,7 +63,7 @@ func (l *Ledger) confirmed(m *message) {
 		return
 	}
 	for _, b := range set {
-		if b != a.Master && m.class(b) < m.account.policy.Class && !l.damaged[replicaOf{a.Group, b}] {
+		if b != a.Master && m.class(b) < m.account.policy.Class && !l.robbed(m, b) {
 			l.fail("served-unconfirmed", a.At, "broker %d serves %s (log %d), and member %d of set %v holds it %v", a.Master, a.Key, a.Log, b, set, m.class(b))
 		}
 	}
@@ -73,7 +73,7 @@ func (l *Ledger) confirmed(m *message) {
 func (l *Ledger) committed(m *message, p *Policy) {
 	a, copies := &m.ack, 0
 	for _, b := range l.truth.Brokers(a.Group) {
-		if m.class(b) >= p.Class || l.damaged[replicaOf{a.Group, b}] {
+		if m.class(b) >= p.Class || l.robbed(m, b) {
 			copies++
 		}
 	}

@@ -29,6 +29,12 @@ type Observer interface {
 	OnLife(l LifeChange)
 }
 
+// ClockObserver is an Observer that also sees each frame by its sender's monotonic clock.
+type ClockObserver interface {
+	// OnSendAt follows OnSend. The host would have withheld the frame from s.Before on.
+	OnSendAt(from string, s *node.Send, now node.Time)
+}
+
 // Phase is a step of a node's life.
 type Phase uint8
 

@@ -120,6 +120,9 @@ func (w *World) send(n *host, at int64, s *node.Send) {
 	for _, o := range w.observers {
 		o.OnSend(n.spec.Name, s.To, &s.Frame)
 	}
+	for _, o := range w.clockObservers {
+		o.OnSendAt(n.spec.Name, s, n.clock.now(at).Mono)
+	}
 	w.net.SendOn(at, end, &s.Frame)
 }
 

@@ -14,22 +14,23 @@ import (
 
 // World is one simulated run. What every event looks at comes first.
 type World struct {
-	now       int64
-	agenda    agenda
-	nodes     []*host
-	ready     []*host
-	running   bool // inside the loop
-	stopped   bool
-	prepared  bool
-	closed    bool
-	current   *host // whose code runs, for crypto/rand
-	decider   *decide.Decider
-	net       *netsim.Net
-	hash      hashes
-	observers []Observer
-	watching  []watch
-	due       []*Fault
-	stats     Stats
+	now            int64
+	agenda         agenda
+	nodes          []*host
+	ready          []*host
+	running        bool // inside the loop
+	stopped        bool
+	prepared       bool
+	closed         bool
+	current        *host // whose code runs, for crypto/rand
+	decider        *decide.Decider
+	net            *netsim.Net
+	hash           hashes
+	observers      []Observer
+	clockObservers []ClockObserver
+	watching       []watch
+	due            []*Fault
+	stats          Stats
 
 	opts      Options
 	plan      *Plan
@@ -124,7 +125,12 @@ func (w *World) Nodes() []Node {
 }
 
 // Observe adds a judge or recorder.
-func (w *World) Observe(o Observer) { w.observers = append(w.observers, o) }
+func (w *World) Observe(o Observer) {
+	w.observers = append(w.observers, o)
+	if c, ok := o.(ClockObserver); ok {
+		w.clockObservers = append(w.clockObservers, c)
+	}
+}
 
 // Handle registers what an Action fault with Text name does.
 func (w *World) Handle(name string, do func(w *World, f *Fault)) { w.handlers[name] = do }

@@ -62,7 +62,7 @@ func (t *mutantTrial) kill(ctx context.Context, m mutants.Mutant) (total killed,
 		limits.seeds = m.Seeds
 	}
 	for _, d := range m.Drills {
-		k, err := sweepMutant(ctx, bin, m.Name, d, limits)
+		k, err := sweepMutant(ctx, bin, m.Name, mutants.DrillIn(t.root, d), limits)
 		total = killed{total.seeds + k.seeds, total.cpu + k.cpu, k.report}
 		if err != nil || k.report != nil {
 			return total, err

@@ -85,11 +85,12 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 	defer stop()
 	t := f.out.table(cmd)
 	progress := newProgress(cmd.ErrOrStderr(), total, f.lasts)
-	coverage := scenarios.Coverage{}
+	coverage, excuses := scenarios.Coverage{}, scenarios.Excuses{}
 	var found atomic.Bool
 	p := &pool.Pool{Workers: f.jobs, Report: func(r *scenarios.Report) {
 		t.add(r, f.out.write(r))
 		coverage.Add(r)
+		excuses.Add(r)
 		progress.step(len(t.failed))
 		if f.first && r.Breach() {
 			found.Store(true)
@@ -109,6 +110,9 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 	}
 	err = t.finish()
 	t.histogram()
+	if len(excuses) > 0 {
+		fmt.Fprintf(cmd.OutOrStdout(), "\n%v\n", excuses)
+	}
 	if f.cover {
 		fmt.Fprintf(cmd.OutOrStdout(), "\n%v\n", coverage)
 	}

@@ -67,3 +67,6 @@ func DecodeBackup(data []byte) (Backup, error) { return state.DecodeBackup(data)
 func Bootstrap(cluster string, peers []Peer, storeOf func(id string) ha.StoreID) *raftstore.Request {
 	return consensus.Bootstrap(cluster, peers, storeOf)
 }
+
+// ReadSnapshot decodes the data of a Raft snapshot.
+func ReadSnapshot(data []byte) (State, error) { return state.DecodeState(data) }

@@ -30,7 +30,7 @@ type Mutant struct {
 	Old   string
 	New   string
 	Edits []Edit
-	// Drills that are expected to kill it, in the order they are tried.
+	// Drills that are expected to kill it, in the order they are tried. A drill file is named by its path from the root.
 	Drills []string
 	// Seeds tried per drill before it counts as surviving.
 	Seeds int
@@ -96,4 +96,12 @@ func (m Mutant) Apply(root string) (map[string]string, error) {
 		texts[e.File] = strings.Replace(text, e.Old, e.New, 1)
 	}
 	return texts, nil
+}
+
+// DrillIn names one of a mutant's drills for a command that runs anywhere. root is the repository.
+func DrillIn(root, drill string) string {
+	if strings.HasSuffix(drill, ".yaml") {
+		return filepath.Join(root, filepath.FromSlash(drill))
+	}
+	return drill
 }

@@ -27,7 +27,7 @@ func TestMutantsApply(t *testing.T) {
 			continue
 		}
 		for _, d := range m.Drills {
-			if _, err := scenarios.Find(d); err != nil {
+			if _, err := scenarios.Find(DrillIn("../..", d)); err != nil {
 				t.Errorf("mutant %s: %v", m.Name, err)
 			}
 		}

@@ -31,7 +31,7 @@ func (r *Run) open(o RunOptions) (err error) {
 // build makes the nodes of the run's setup and wires judges and load to them.
 func (r *Run) build() {
 	c := cluster.New(r.World, &r.Setup, r.Plan, &r.Findings)
-	c.Seed, c.Hardware, c.Vacant, c.Beyond = r.Seed, r.simOptions(), r.Drill.Vacant, r.Drill.Beyond
+	c.Seed, c.Hardware, c.Vacant = r.Seed, r.simOptions(), r.Drill.Vacant
 	r.Cluster, r.Truth, r.Judge, r.Load, r.boot = c, c.Truth, c.Judge, c.Load, r.loader()
 	r.healing = healing.New(c, prng.New(prng.Hash(r.Seed, prng.HashString(r.Drill.ID), prng.HashString("repairs"))))
 	for i := range r.Setup.Namesrvs {
@@ -58,7 +58,6 @@ func (r *Run) build() {
 			return r.Load.NewWatcher(i, r.Setup.WatchAll)
 		}})
 	}
-	r.offsets = workload.WatchOffsets(c)
 	if r.Pending = workload.StartPending(c); r.Pending != nil {
 		r.healing.HeldBack = r.Pending.Unsettled
 	}

@@ -49,33 +49,7 @@ func TestJudgesSeeDamage(t *testing.T) {
 		if why := r.healing.Unsettled(); why != "" {
 			t.Errorf("undamaged: %s", why)
 		}
-		group := GroupName(0)
-		rec := r.Truth.Refresh(group)
-		master, slave := r.Truth.Node(group, rec.Master), r.One("@slave/a/0")
-		queue := r.Load.QueueName(group, Topic, 0)
-		told := r.Load.Offsets[queue]
-		if told == nil || told.Done <= 0 {
-			t.Fatalf("nothing was committed: %+v", told)
-		}
-		r.offsets.CheckOffsets(group, master, 2)
-		if len(r.Findings) != 0 || r.Judge.Marks["committed offset kept across a failover"] == 0 {
-			t.Errorf("kept offsets: %v, marks %v", r.Findings, r.Judge.Marks)
-		}
-		told.Done += 1000
-		r.offsets.CheckOffsets(group, master, 2)
-		if len(r.Findings) != 1 || r.Findings[0].Name != "offset-lost" {
-			t.Errorf("a commit that was answered and is not there: %v", r.Findings)
-		}
-		r.Judge.Led[group] = 3
-		r.offsets.CheckOffsets(group, master, 2)
-		if len(r.Findings) != 1 {
-			t.Errorf("a master that another has replaced: %v", r.Findings)
-		}
-		r.offsets.CheckOffsets(group, master, 3)
-		if len(r.Findings) != 2 {
-			t.Errorf("a commit that is not there at the newest master: %v", r.Findings)
-		}
-		told.Done -= 1000
+		slave := r.One("@slave/a/0")
 		if err := entry(r.World.Node(slave).Disk()); err != nil {
 			t.Fatal(err)
 		}

@@ -27,7 +27,7 @@ func (r *Run) report() *Report {
 		}
 	}
 	rep.Measure(r.Load.Ops, r.Queue.Sends, Phases{Fault: r.Judge.FirstFault, Back: r.Back})
-	rep.Coverage = r.Covered
+	rep.Coverage, rep.Excuses = r.Covered, r.Judge.Ledger.Excused.Uses()
 	r.assert(rep)
 	rep.Figures = *State[figures](r)
 	r.verdict(rep)

@@ -13,7 +13,6 @@ import (
 	"lockstep/scenarios/internal/harness/boot"
 	"lockstep/scenarios/internal/harness/healing"
 	"lockstep/scenarios/internal/harness/setup"
-	"lockstep/scenarios/internal/harness/workload"
 	"lockstep/sim"
 )
 
@@ -37,7 +36,6 @@ type Run struct {
 	wall       time.Duration
 	boot       *boot.Loader
 	healing    *healing.Healing
-	offsets    *workload.OffsetJudge
 	states     sync.Map         // by type, see State
 	Post       *Postman         // of drills that send frames of their own
 	Pending    *PendingLoad     // nil unless Setup.PendingRate is set
@@ -267,7 +265,8 @@ func (r *Run) judge() {
 	r.Judge.Ledger.Heard(r.Load.Ops)
 	r.Findings = append(r.Findings, r.Judge.Ledger.Findings()...)
 	r.Findings = append(r.Findings, r.Judge.Invariants.Findings()...)
-	h := &checker.History{Ops: r.Load.Ops, Final: r.Final, LossAllowed: r.Judge.Ledger.LossAllowed, MinClients: setup.MinClients, MinOverlap: 10, Expires: r.Setup.Reserved > 0, FromFirst: r.Setup.Reserved == 0}
+	h := &checker.History{Ops: r.Load.Ops, Final: r.Final, LossAllowed: r.Judge.Ledger.LossAllowed, MinClients: setup.MinClients, MinOverlap: 10, Expires: r.Setup.Reserved > 0, FromFirst: r.Setup.Reserved == 0,
+		Excused: &r.Judge.Ledger.Excused}
 	found, rep := checker.CheckQueues(h)
 	r.Queue = rep
 	r.Findings = append(r.Findings, found...)
@@ -312,19 +311,20 @@ func (r *Run) finalOf(group string) {
 	down := r.DownForGood(GroupIndex(group)) != ""
 	if down {
 		master = r.Fullest(group)
+		r.Judge.Ledger.Excused.Use(checker.NeedsOperator, group)
 	}
 	if master <= 0 || r.Truth.Node(group, master) == "" {
 		return
 	}
-	if len(r.Findings) == 0 {
+	if len(r.World.Findings()) == 0 {
 		could := r.Truth.Electable(group).With(master)
 		if down { // an operator may go on with any replica: only copies that died excuse a loss
 			could = r.Truth.Brokers(group)
 		}
-		r.Judge.Ledger.Final(checker.Promotion{Group: group, Master: master, Electable: could, Unclean: rec.Unclean, At: r.World.Now()})
+		r.Judge.Ledger.Final(checker.Promotion{Group: group, Master: master, Electable: could, Unclean: r.Judge.Unclean(group), At: r.World.Now()})
 	}
 	if len(r.World.Findings()) == 0 && !down {
-		r.offsets.CheckOffsets(group, r.Truth.Node(group, master), math.MaxInt32)
+		r.Promises.CheckOffsets(r.Truth.Node(group, master), math.MaxInt32)
 	}
 	for q, entries := range r.readLog(group, master) {
 		sort.Slice(entries, func(i, j int) bool { return entries[i].Offset < entries[j].Offset })

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"lockstep/checker"
 	"lockstep/internal/program"
 )
 
@@ -70,6 +71,8 @@ type Report struct {
 	Answers     FourAnswers `json:"answers"`
 	// Coverage lists what the faults struck, and in which phase.
 	Coverage []Cell `json:"coverage,omitempty"`
+	// Excuses lists what the judges let pass, and why.
+	Excuses []checker.ExcuseUse `json:"excuses,omitempty"`
 	// Figures are the drill's own measurements; each name includes its unit.
 	Figures map[string]int64 `json:"figures,omitempty"`
 

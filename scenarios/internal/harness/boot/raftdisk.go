@@ -1,6 +1,7 @@
 package boot
 
 import (
+	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
 	"lockstep/storage/raftstore"
 	"lockstep/storage/vfs"
@@ -21,7 +22,7 @@ const pebbleMark = "controller-pebble"
 // openRaft opens the raft store of one life of the i-th controller.
 func (ld *Loader) openRaft(i int, l sim.Life, o raftstore.Options) (raftstore.Store, raftstore.Recovered, error) {
 	if !ld.Setup.Pebble {
-		return raftstore.Open(raftstore.StoreFile, l.Disk, "controller", o)
+		return raftstore.Open(raftstore.StoreFile, l.Disk, setup.ControllerDir, o)
 	}
 	d := &ld.raftDisks[i]
 	old, err := vfs.Exists(l.Disk, pebbleMark)

@@ -5,11 +5,13 @@ import (
 	"time"
 
 	"lockstep/checker"
+	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node/client"
 	"lockstep/node/controller"
 	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/load"
+	"lockstep/scenarios/internal/harness/promise"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/scenarios/internal/report"
 	"lockstep/sim"
@@ -25,10 +27,10 @@ type Cluster struct {
 	Truth    *judge.Truth
 	Judge    *judge.Judge
 	Load     *load.Load
+	Promises *promise.Watch
 	Nodes    []string      // in the order in which they were added
 	Covered  []report.Cell // what the faults struck
 	Vacant   bool          // see Drill.Vacant
-	Beyond   bool          // see Drill.Beyond
 	Healing  bool          // the fault phase is over
 
 	controllers []Node
@@ -46,6 +48,8 @@ func New(w World, s *setup.Setup, plan *sim.Plan, findings *[]checker.Finding) *
 	c.Judge = judge.NewJudge(s, c.Truth, w.Now)
 	c.Hooks = c.Judge.Attach(func(d time.Duration, do func()) { w.At(w.Now()+int64(d), do) }, c.cover)
 	w.Observe(c.Judge)
+	c.Promises = promise.Start(w, s, c.Judge, c.Truth, c.Disk, c.Fail)
+	c.watchTables()
 	c.Load.OnRead = func(m *client.Received, at int64) { c.Judge.Read(m.Broker, at, m.Log) }
 	c.handleActions(plan)
 	return c
@@ -92,3 +96,20 @@ func (c *Cluster) Mark(name string) { c.Judge.Marks[name]++ }
 
 // Within is a limit of milliseconds, widened by what the world itself may be late.
 func (c *Cluster) Within(d time.Duration) int64 { return int64(d + c.World.Slack()) }
+
+// watchTables checks a broker's tables whenever it takes up a role.
+func (c *Cluster) watchTables() {
+	const retries, pause = 5, 20 * time.Millisecond
+	var check func(node string, left int)
+	check = func(node string, left int) {
+		if c.World.Host() == "sim" && !c.Promises.CheckTables(node) && left > 0 {
+			c.After(pause, func() { check(node, left-1) })
+		}
+	}
+	ofBroker := func(e event.Event) bool { return setup.IsBroker(e.Node) }
+	c.Each(event.Following, ofBroker, func(e event.Event) { check(e.Node, retries) })
+	c.Each(event.Serving, ofBroker, func(e event.Event) {
+		c.Promises.CheckOffsets(e.Node, e.Epoch)
+		check(e.Node, retries)
+	})
+}

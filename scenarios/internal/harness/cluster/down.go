@@ -33,11 +33,11 @@ func (c *Cluster) DownForGood(g int) string {
 		}
 		node := c.Truth.Node(group, m.ID)
 		switch {
-		case m.Electable && node != "" && m.Store == m.SetStore && c.sound(node):
+		case node != "" && (!c.Truth.AtRisk(node) || m.Electable && m.Store == m.SetStore && c.sound(node)):
 			if mayLack--; mayLack < 0 || m.ID == rec.Master {
 				return ""
 			}
-		case node == "" || m.Store != m.SetStore:
+		case node == "" || m.Store != m.SetStore && c.Judge.Emptied(node):
 			gone = append(gone, m.ID)
 			why = fmt.Sprintf("broker %d of set %v and retained %v lost its store", m.ID, rec.Set, rec.Retained)
 		}

@@ -245,6 +245,11 @@ func (h *Healing) dledgerCore(all []string) []string {
 
 // Converged compares the replicas once everything is quiet.
 func (h *Healing) Converged() {
+	for _, n := range h.healed {
+		if setup.IsBroker(n) && h.World.Host() == "sim" {
+			h.Promises.CheckTables(n)
+		}
+	}
 	for g := range h.Setup.Groups {
 		if d := h.diverged(g); d != "" && h.DownForGood(g) == "" {
 			h.Fail("convergence", "diverged", "%s", d)

@@ -101,7 +101,10 @@ func (j *Judge) sendUnderWay(id requestID) string {
 
 // OnDeliver notes which request carries which message, and which asks for some.
 func (j *Judge) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
-	if f.Link != wire.Remoting || setup.IsProxy(to) {
+	if f.Link != wire.Remoting {
+		return
+	}
+	if j.relayed(to, s, f); setup.IsProxy(to) {
 		return
 	}
 	if f.Head.Response() {
@@ -110,6 +113,8 @@ func (j *Judge) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 		return
 	}
 	switch f.Head.Code {
+	case wire.ReqForceElection, wire.ReqRecoverControllers, wire.ReqUpdateControllerConfig, wire.ReqCleanBrokerData:
+		j.overruled = true
 	case wire.ReqPull, wire.ReqLitePull:
 		j.broker(to).ask(asked{session: s, opaque: f.Head.Opaque, pull: true})
 	case wire.ReqSendMessage, wire.ReqSendMessageV2, wire.ReqSendBatch:
@@ -126,25 +131,13 @@ func (j *Judge) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 // keyOfSend is the key of the message that a send carries, "" without one.
 func keyOfSend(f *wire.Frame) string {
 	if f.Send != nil {
-		return keyOf(f.Send.Properties)
+		return Property(f.Send.Properties, "KEYS")
 	}
 	req, err := f.SendRequest()
 	if err != nil {
 		return ""
 	}
-	return keyOf(req.Properties)
-}
-
-// keyOf reads KEYS from a properties string.
-func keyOf(props string) string {
-	for len(props) > 0 {
-		var pair string
-		pair, props, _ = strings.Cut(props, "\x02")
-		if v, ok := strings.CutPrefix(pair, "KEYS\x01"); ok {
-			return v
-		}
-	}
-	return ""
+	return Property(req.Properties, "KEYS")
 }
 
 // OnSend checks every SEND_OK at the instant it leaves the broker.
@@ -154,6 +147,7 @@ func (j *Judge) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	}
 	if !f.Head.Response() {
 		j.hooks.sent(from, f)
+		j.relay(from, s, f)
 		j.Records.request(from, s, f, j.now())
 		return
 	}
@@ -234,4 +228,16 @@ func LogOf(resp *wire.SendMessageResponse) ha.LogOffset {
 		return ha.LogOffset(m.Offset)
 	}
 	return -1
+}
+
+// Property reads one value from a properties string.
+func Property(props, name string) string {
+	for len(props) > 0 {
+		var pair string
+		pair, props, _ = strings.Cut(props, "\x02")
+		if key, v, _ := strings.Cut(pair, "\x01"); key == name {
+			return v
+		}
+	}
+	return ""
 }

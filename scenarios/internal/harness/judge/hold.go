@@ -42,6 +42,7 @@ func (j *Judge) offered(e event.Event) {
 		// Over a half-open connection, the join test rests on an incarnation that has ended.
 		if id == e.Broker || !j.holding.detached[replicaID{e.Group, id}] && j.truth.up(j.truth.Node(e.Group, id)) {
 			j.Ledger.Proposed(e.Group, id)
+			j.truth.harmOf(j.truth.Node(e.Group, id)).shaken = false
 		}
 	}
 }
@@ -58,6 +59,10 @@ func (j *Judge) entered(e event.Event) {
 	if e.Kind != event.SetAltered {
 		return
 	}
+	for _, id := range e.Set {
+		h := j.truth.harmOf(j.truth.Node(e.Group, id))
+		h.rejoining = h.rejoining && (h.shaken || old[id] == now[id])
+	}
 	proposed, known := j.holding.proposed[proposal(e, e.SetEpoch-1)]
 	for _, id := range e.Set {
 		if known && id != e.Broker && old[id] != now[id] && j.truth.up(j.truth.Node(e.Group, id)) {
@@ -69,7 +74,7 @@ func (j *Judge) entered(e event.Event) {
 // cut lets the ledger look at a truncation by somebody the committed set names.
 func (j *Judge) cut(e event.Event) {
 	id := j.truth.ID(e.Node)
-	if rec := j.truth.Refresh(e.Group); rec.Set.Has(id) && !rec.Unclean && !j.discardsExpired(e) && !j.cutsTornEntry(e) {
+	if rec := j.truth.Refresh(e.Group); rec.Set.Has(id) && !j.Unclean(e.Group) && !j.discardsExpired(e) && !j.cutsTornEntry(e) {
 		j.Ledger.Cut(e.Group, id, e.Off, j.now())
 	}
 }

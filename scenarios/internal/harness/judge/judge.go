@@ -47,16 +47,19 @@ type Judge struct {
 	// epochStarts are the barriers of each group, in order of time.
 	epochStarts map[string][]ha.EpochStart
 	// electable is who could have been elected, at each election.
-	electable map[electionID]ha.IDs
-	winner    map[electionID]ha.BrokerID
-	Led       map[string]ha.MasterEpoch // newest epoch of a group whose master took its role
-	rotten    []string                  // brokers whose disk has just begun to rot
-	sound     map[string]checker.Sound  // of brokers some of whose sectors have just become unreadable
-	healed    map[string]bool
-	dropping  map[string]int // node → faults under way that make its syncs fail
-	holding   holding
-	hooks     Hooks
-	struck    func(f *sim.Fault)
+	electable      map[electionID]ha.IDs
+	winner         map[electionID]ha.BrokerID
+	Led            map[string]ha.MasterEpoch // newest epoch of a group whose master took its role
+	rotten         []string                  // brokers whose disk has just begun to rot
+	sound          map[string]checker.Sound  // of brokers some of whose sectors have just become unreadable
+	healed         map[string]bool
+	dropping       map[string]int // node → faults under way that make its syncs fail
+	holding        holding
+	relays         relays
+	overruled      bool            // an operator has asked for what may be an unclean election
+	uncleanAllowed map[string]bool // by group, at its last election
+	hooks          Hooks
+	struck         func(f *sim.Fault)
 }
 
 // AckSeen is one SEND_OK at its emission.
@@ -92,8 +95,8 @@ const maxEventsKept = 200_000
 func NewJudge(s *setup.Setup, t *Truth, now func() int64) *Judge {
 	j := &Judge{setup: s, truth: t, now: now, AckLog: make([]AckSeen, 0, load.UsualOps/2), Ledger: checker.NewLedger(t), Invariants: checker.NewInvariants(s.Lease == 0 && !s.Wild),
 		Recoveries: map[string]*checker.Recovery{}, Records: newRecords(), Marks: map[string]int{},
-		Resent: map[string]int{}, brokers: map[string]*brokerSeen{}, epochStarts: map[string][]ha.EpochStart{}, electable: map[electionID]ha.IDs{}, winner: map[electionID]ha.BrokerID{}, Led: map[string]ha.MasterEpoch{}, holding: newHolding(), sound: map[string]checker.Sound{}, healed: map[string]bool{}, dropping: map[string]int{}}
-	j.Invariants.AllInSync = s.All
+		Resent: map[string]int{}, brokers: map[string]*brokerSeen{}, epochStarts: map[string][]ha.EpochStart{}, electable: map[electionID]ha.IDs{}, winner: map[electionID]ha.BrokerID{}, Led: map[string]ha.MasterEpoch{}, holding: newHolding(), relays: relays{}, uncleanAllowed: map[string]bool{}, sound: map[string]checker.Sound{}, healed: map[string]bool{}, dropping: map[string]int{}}
+	j.Invariants.AllInSync, j.Invariants.Excused = s.All, &j.Ledger.Excused
 	for g := range s.Groups {
 		j.Ledger.SetPolicy(setup.GroupName(g), s.Policy())
 	}
@@ -143,7 +146,6 @@ func (j *Judge) see(e event.Event) {
 	case event.AlterProposed:
 		j.offered(e)
 	case event.SendResent:
-		j.Resent[e.Text]++
 		j.Marks[Resent]++
 	case event.Mark:
 		j.Marks[e.Text]++
@@ -151,6 +153,7 @@ func (j *Judge) see(e event.Event) {
 		if e.Kind == event.Elected {
 			j.electable[electionID{e.Group, e.Epoch}], j.winner[electionID{e.Group, e.Epoch}] = j.couldLead(e), e.Broker
 			j.deposed(e)
+			j.noteElection(e)
 		}
 		j.committed(e)
 	}
@@ -189,10 +192,7 @@ func rareState(e *event.Event) string {
 }
 
 // rareElected names elections that are not the usual ones.
-var rareElected = map[string]string{"retained": "elected from the retained", "all-back": "elected when all were back", "unclean": ElectedUncleanly}
-
-// ElectedUncleanly marks an unclean election.
-const ElectedUncleanly = "elected uncleanly"
+var rareElected = map[string]string{"retained": "elected from the retained", "all-back": "elected when all were back", "unclean": "elected uncleanly"}
 
 func (j *Judge) committed(e event.Event) {
 	why := "set changed"
@@ -212,11 +212,10 @@ func (j *Judge) promoted(e event.Event) {
 		j.Ledger.Promoted(j.servesUnelected(e))
 		return
 	}
-	rec := j.truth.Refresh(e.Group)
 	id := j.truth.ID(e.Node)
 	start := j.beginOf(electionID{e.Group, e.Epoch})
 	epochs := append(j.truth.Past(e.Group, id, start), ha.EpochStart{Epoch: e.Epoch, Start: start})
-	j.Ledger.Promoted(checker.Promotion{Group: e.Group, Master: id, Epoch: e.Epoch, Unclean: rec.Unclean,
+	j.Ledger.Promoted(checker.Promotion{Group: e.Group, Master: id, Epoch: e.Epoch, Unclean: j.Unclean(e.Group),
 		Electable: j.electable[j.decisive(electionID{e.Group, e.Epoch}, id)].With(id), At: e.At, Epochs: epochs})
 	j.Led[e.Group] = max(j.Led[e.Group], e.Epoch) // one that was held up takes up its epoch late
 }
@@ -304,6 +303,7 @@ func (j *Judge) OnFault(f *sim.Fault, ended bool) {
 		return
 	}
 	j.LastHeal = max(j.LastHeal, at)
+	j.truth.noteHarm(f)
 	if j.FirstFault == 0 && f.Kind != sim.Action {
 		j.MeasureFrom(at)
 	}
@@ -415,6 +415,7 @@ func (j *Judge) OnLife(l sim.LifeChange) {
 	if l.Phase == sim.Down {
 		j.Invariants.NodeDown(l.Node)
 		j.Records.down(l.Node)
+		delete(j.relays, l.Node)
 		if b != nil {
 			b.serving = 0
 		}
@@ -460,4 +461,8 @@ func (j *Judge) Replaced(node, why string) {
 	j.truth.keep(node)
 	j.Ledger.StoreLost(setup.GroupOf(node), j.truth.ID(node), why)
 	j.truth.forget(node)
+	j.truth.emptied(node)
 }
+
+// Answering is the epoch in which a broker answers now, 0 if none.
+func (j *Judge) Answering(node string) ha.MasterEpoch { return j.broker(node).epochAt(j.now()) }

@@ -18,6 +18,7 @@ func (j *Judge) JudgeMembers(brokerAt func(node string) *broker.Broker, fail fun
 		return
 	}
 	m.hooks.EachCommit(event.SetAltered, m.checkProposedIncarnations)
+	m.hooks.EachCommit(event.BrokerRegistered, m.checkUnelectable)
 	if m.setup.All {
 		m.hooks.EachCommit(event.BrokerRegistered, m.checkElectable)
 		m.hooks.EachCommit(event.Elected, m.checkAllBack)
@@ -80,4 +81,14 @@ type memberJudge struct {
 	*Judge
 	brokerAt func(node string) *broker.Broker
 	fail     func(judge, name, format string, args ...any)
+}
+
+// checkUnelectable demands a fault behind each member that loses its right to lead.
+func (m *memberJudge) checkUnelectable(e event.Event) {
+	rec := m.truth.Refresh(e.Group)
+	for i := range rec.Members {
+		if x := &rec.Members[i]; x.ID == e.Broker && rec.Set.Has(x.ID) && !x.Electable && m.truth.Intact(e.Group, x) {
+			m.fail("members", "unelectable-without-cause", "broker %d of set %v may not lead (%s), and no fault has touched its store", x.ID, rec.Set, x.Why)
+		}
+	}
 }

@@ -34,6 +34,9 @@ type Truth struct {
 	wellFrom map[string]int64    // node → since when none has touched it and it runs
 	healed   map[string]bool     // nodes of the core: no fault of their own touches them
 
+	harms      map[string]*harm
+	diskFaults []*sim.Fault // that damage
+
 	before  []*past // disks as they were before faults that were a short time ago
 	freezes []freeze
 	liars   map[string]bool // nodes whose disk said "synced" and did not
@@ -71,7 +74,7 @@ var _ checker.Truth = (*Truth)(nil)
 // NewTruth returns a Truth that is not yet attached to a world.
 func NewTruth(s *setup.Setup) *Truth {
 	return &Truth{setup: s, mode: s.Mode, IDs: map[string]ha.BrokerID{}, files: map[int64]string{},
-		unwell: map[*sim.Fault]bool{}, wellFrom: map[string]int64{}, healed: map[string]bool{}, liars: map[string]bool{}, lying: map[string]int{}}
+		harms: map[string]*harm{}, unwell: map[*sim.Fault]bool{}, wellFrom: map[string]int64{}, healed: map[string]bool{}, liars: map[string]bool{}, lying: map[string]int{}}
 }
 
 // ID is the broker id in the node's identity file, 0 while it has none.
@@ -298,7 +301,7 @@ func (t *Truth) Brokers(group string) ha.IDs {
 // before they can be blamed for not electing it: start, registration, heartbeat.
 const settled = int64(5 * time.Second)
 
-// Electable are the replicas that the committed record allows and that have been
+// Electable are the intact members of the committed record that have been
 // running, unpaused and in reach of a majority of the controllers for a while. It
 // must be asked before the record moves on, at an election.
 func (t *Truth) Electable(group string) ha.IDs {
@@ -307,7 +310,7 @@ func (t *Truth) Electable(group string) ha.IDs {
 	for i := range rec.Members {
 		m := &rec.Members[i]
 		in := rec.Set.Has(m.ID) || rec.Retained.Has(m.ID)
-		if n := t.Node(group, m.ID); in && m.Electable && t.up(n) && t.reaches(n) {
+		if n := t.Node(group, m.ID); in && t.Intact(group, m) && t.up(n) && t.reaches(n) {
 			out = append(out, m.ID)
 		}
 	}

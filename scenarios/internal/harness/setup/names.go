@@ -106,3 +106,9 @@ const WatchGroup = "drill-watch"
 func QueueName(group, topic string, queue int32) string {
 	return fmt.Sprintf("%s/%s/%d", group, topic, queue)
 }
+
+// ControllerDir is the folder of a controller's store.
+const ControllerDir = "controller"
+
+// ControllerID is the controllerDLegerSelfId of a node: "n0" for "c1".
+func ControllerID(node string) string { return fmt.Sprintf("n%d", NodeNumber(node)-1) }

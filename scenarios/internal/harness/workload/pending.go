@@ -2,6 +2,7 @@ package workload
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -18,6 +19,7 @@ import (
 	"lockstep/scenarios/internal/harness/cluster"
 	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/load"
+	"lockstep/scenarios/internal/harness/promise"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
 	"lockstep/storage"
@@ -49,8 +51,9 @@ type PendingLoad struct {
 
 type pendingMessage struct {
 	checker.Pending
-	body  []byte // nil for a message that was sent back
-	queue int32
+	body    []byte // nil for a message that was sent back
+	queue   int32
+	recalls int // that have or may have succeeded
 }
 
 // StartPending starts the workload. It returns nil if the setup has none.
@@ -176,15 +179,23 @@ func (l *PendingLoad) Burst(n, size int, delay time.Duration) (keys []string) {
 func (l *PendingLoad) sendTimer(m *pendingMessage) {
 	m.Delay = l.upTo(5*time.Second + min(2*l.run.Setup.Reserved, 25*time.Second))
 	l.send(l.address(), m, timerProperty(m.Delay), func(answer *wire.SendMessageResponse) {
-		recall := wire.NewRequest(wire.ReqRecallMessage, 0, &wire.RecallRequest{Topic: PendingTopic, RecallHandle: answer.RecallHandle}, nil)
 		for range setup.Pick(l.rnd, 0, 0, 0, 1, 2) {
 			l.run.After(l.upTo(m.Delay*5/4), func() {
-				m.Withdrawn = true
-				l.ask(l.address(), recall, func(*wire.Frame) {
-					m.Recalled = true
-					l.run.Mark(Recalled)
-				})
+				l.recall(m, answer.RecallHandle)
 			})
+		}
+	})
+}
+
+// recall withdraws a timer. If the only try is refused, the timer is owed again.
+func (l *PendingLoad) recall(m *pendingMessage, handle string) {
+	m.recalls++
+	l.post.Post(l.address(), wire.NewRequest(wire.ReqRecallMessage, 0, &wire.RecallRequest{Topic: PendingTopic, RecallHandle: handle}, nil), func(f *wire.Frame) {
+		if f.Head.Code == wire.CodeSuccess {
+			m.Recalled = true
+			l.run.Mark(Recalled)
+		} else if f.Head.Code == wire.CodeIllegalOperation && l.run.Judge.Resent[handle] == 0 {
+			m.recalls--
 		}
 	})
 }
@@ -213,7 +224,9 @@ func (l *PendingLoad) decide(addr string, m *pendingMessage, h wire.EndTransacti
 		m.Committed = l.now()
 	}
 	f := wire.NewRequest(wire.ReqEndTransaction, 0, &h, nil)
-	f.Head.Flag = wire.FlagOneway
+	if m.queue == 0 { // stock clients ask for no answer
+		f.Head.Flag = wire.FlagOneway
+	}
 	l.post.Post(addr, f, nil)
 }
 
@@ -244,18 +257,14 @@ type pendingLog struct {
 	next     ha.LogOffset
 	records  []pendingRecord
 	lastCopy ha.LogOffset
-	gap      bool // a part expired before it was read intact
-	awaited  bool // the healed group was otherwise quiet
+	gap      time.Duration // when a part last expired before it was read intact
+	awaited  bool          // the healed group was otherwise quiet
 }
 
 type pendingRecord struct {
 	message         *pendingMessage
 	at              ha.LogOffset
 	queued, changed bool
-}
-
-func (l *PendingLoad) struck(kinds ...sim.FaultKind) bool {
-	return slices.ContainsFunc(l.run.Judge.Struck, func(s judge.Struck) bool { return slices.Contains(kinds, s.Fault.Kind) })
 }
 
 // readLog reads what the master has confirmed since the last call. A new master's log
@@ -268,7 +277,9 @@ func (l *PendingLoad) readLog() {
 	}
 	id, status := r.Truth.ID(name), b.Status()
 	first := r.Truth.MinOffset(group, id)
-	g.gap = g.gap || g.next < first || first > 0 && l.struck(sim.DiskRot)
+	if g.next < first || first > 0 && r.Judge.Damaged(name) {
+		g.gap = l.now()
+	}
 	if b != g.master || status.Epoch != g.epoch || g.next < first {
 		g.master, g.epoch, g.next = b, status.Epoch, first
 		g.records = slices.DeleteFunc(g.records, func(x pendingRecord) bool { return x.at >= first })
@@ -362,40 +373,6 @@ func heldBack(master *broker.Broker) (why string) {
 	return why
 }
 
-// leastDelay is the true time that a message must have waited. A fast clock shortens it.
-// With timerCountDowntime, so does a wrong wall clock when a restarted broker becomes master.
-func (l *PendingLoad) leastDelay(m *pendingMessage, restartedMasters []time.Duration) time.Duration {
-	if slices.ContainsFunc(restartedMasters, func(at time.Duration) bool { return m.Sent <= at && at <= m.Visible }) {
-		return 0
-	}
-	ppm := int64(l.run.Hardware.DriftPPM)
-	for _, s := range l.run.Judge.Struck {
-		if s.Fault.Kind == sim.ClockDrift {
-			ppm += max(s.Fault.Arg, 0)
-		}
-	}
-	return m.Delay - m.Delay/1_000_000*time.Duration(ppm)
-}
-
-// wrongDowntimes lists when a broker began to serve that may have misjudged its downtime.
-func (l *PendingLoad) wrongDowntimes() (out []time.Duration) {
-	r, world := l.run, l.run.Hardware
-	agree := world.WallOffsetMillis == 0 && world.DriftPPM == 0 && !l.struck(sim.WallStep, sim.ClockDrift, sim.ClockFreeze)
-	if agree || !r.Setup.BrokerOptions(0, setup.BrokerNode(0, 0)).TimerCountDowntime {
-		return nil
-	}
-	restarted := map[string]bool{}
-	for i := range r.Judge.Events {
-		switch e := &r.Judge.Events[i]; {
-		case e.Kind == event.Started:
-			restarted[e.Node] = e.Off > 0
-		case e.Kind == event.Serving && restarted[e.Node] && e.Group == setup.GroupName(0):
-			out = append(out, time.Duration(e.At))
-		}
-	}
-	return out
-}
-
 // Judge checks the pending messages at the end of the run.
 func (l *PendingLoad) Judge() []checker.Finding {
 	r := l.run
@@ -410,19 +387,74 @@ func (l *PendingLoad) Judge() []checker.Finding {
 			m.Stored = true
 		}
 	}
-	durable, restarts := promisesOffsets(r, setup.GroupName(0)) && r.Judge.Marks[judge.ElectedUncleanly] == 0, l.wrongDowntimes()
-	var history []*checker.Pending
-	for _, m := range l.messages {
-		p := m.Pending
-		p.Accepted, p.Recalled, p.Delay, p.Resends = p.Accepted && durable, p.Recalled && durable, l.leastDelay(m, restarts), r.Judge.Resent[m.Key]
-		if m.body == nil {
-			p.Resends = r.Judge.Resent[""] // code 36 has no key
-		}
-		history = append(history, &p)
-	}
-	complete := l.log.awaited && !l.log.gap && len(r.World.Findings()) == 0 && r.DownForGood(0) == ""
-	if complete && l.log.lastCopy > 0 {
+	complete := l.log.awaited && len(r.World.Findings()) == 0 && r.DownForGood(0) == ""
+	if complete && l.log.gap == 0 && l.log.lastCopy > 0 {
 		r.Mark(PendingJudged)
 	}
-	return checker.CheckPending(history, complete)
+	var found []checker.Finding
+	clocks := l.clockErrors()
+	for _, m := range l.messages {
+		p := m.Pending
+		p.Accepted, p.Recalled = p.Accepted && r.Promises.Stands(m.Key), p.Recalled && r.Promises.Stands(promise.RecallOf(m.Key))
+		p.Withdrawn, p.Delay, p.Resends = p.Withdrawn || m.recalls > 0, l.leastDelay(m, clocks), r.Judge.Resent[m.Key]
+		unread := m.Sent <= l.log.gap
+		if complete && unread && p.Owed() {
+			r.Judge.Ledger.Excused.Use(checker.ExpiredUnread, m.Key)
+		}
+		found = append(found, checker.CheckPending([]*checker.Pending{&p}, complete && !unread)...)
+	}
+	return found
+}
+
+// clockErrors bounds how wrong the injected faults make the brokers' clocks.
+type clockErrors struct {
+	driftPPM time.Duration
+	wall     time.Duration   // between any two wall clocks
+	restarts []time.Duration // when a restarted broker began to serve, if it counts its downtime
+}
+
+func (l *PendingLoad) clockErrors() clockErrors {
+	r := l.run
+	c := clockErrors{driftPPM: time.Duration(r.Hardware.DriftPPM), wall: 2 * time.Duration(r.Hardware.WallOffsetMillis) * time.Millisecond}
+	slow := c.driftPPM
+	for _, s := range r.Judge.Struck {
+		switch arg := time.Duration(s.Fault.Arg); {
+		case s.Fault.Kind == sim.ClockDrift:
+			c.driftPPM, slow = c.driftPPM+max(arg, 0), slow+max(-arg, 0)
+		case s.Fault.Kind == sim.WallStep:
+			c.wall += arg.Abs() * time.Millisecond
+		case s.Fault.Kind == sim.ClockFreeze && slices.ContainsFunc(s.Fault.Nodes, setup.IsBroker):
+			c.wall += cmp.Or(time.Duration(s.Fault.For), l.now())
+		}
+	}
+	c.wall += l.now() / 1_000_000 * (c.driftPPM + slow)
+	if !r.Setup.BrokerOptions(0, setup.BrokerNode(0, 0)).TimerCountDowntime {
+		return c
+	}
+	restarted := map[string]bool{}
+	for i := range r.Judge.Events {
+		switch e := &r.Judge.Events[i]; {
+		case e.Kind == event.Started:
+			restarted[e.Node] = e.Off > 0
+		case e.Kind == event.Serving && restarted[e.Node] && e.Group == setup.GroupName(0):
+			c.restarts = append(c.restarts, time.Duration(e.At))
+		}
+	}
+	return c
+}
+
+// leastDelay is the true time that a message must have waited. A fast clock shortens it. So does a
+// wrong wall clock, each time that a restarted broker becomes master and counts its downtime.
+func (l *PendingLoad) leastDelay(m *pendingMessage, c clockErrors) time.Duration {
+	exact := m.Delay - m.Delay/1_000_000*c.driftPPM
+	least := exact
+	for _, at := range c.restarts {
+		if m.Sent <= at && at <= m.Visible {
+			least = max(0, least-c.wall)
+		}
+	}
+	if least < exact && m.Visible < max(m.Sent, m.Committed)+exact {
+		l.run.Judge.Ledger.Excused.Use(checker.WrongWallClock, m.Key)
+	}
+	return least
 }

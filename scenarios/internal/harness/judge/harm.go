@@ -1,0 +1,83 @@
+package judge
+
+import (
+	"slices"
+
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/node/controller"
+	"lockstep/sim"
+)
+
+// harm is what the injected faults have done to one node's store. Excuses start from here, never from
+// what the node says of itself.
+type harm struct {
+	damaged   bool // its bytes may differ from what was written, until the disk is replaced
+	emptied   bool // its disk was replaced or rolled back at some time
+	shaken    bool // it may have lost unsynced bytes or its disk, and has not been proposed for the set since
+	rejoining bool // it was shaken, and no set with it has been committed since
+}
+
+func (t *Truth) harmOf(node string) *harm {
+	if t.harms[node] == nil {
+		t.harms[node] = &harm{}
+	}
+	return t.harms[node]
+}
+
+// noteHarm classifies a fault. A kind that is not listed counts as damage.
+func (t *Truth) noteHarm(f *sim.Fault) {
+	for _, n := range f.Nodes {
+		switch h := t.harmOf(n); f.Kind {
+		case sim.Action, sim.Start, sim.Pause, sim.Suspend, sim.SlowCPU, sim.DiskSlow, sim.DiskStall, sim.DiskFull, sim.WallStep, sim.ClockDrift, sim.ClockFreeze:
+		case sim.Stop, sim.CrashExit, sim.CrashSilent:
+			// A store cannot tell a crash from a power loss, and a crash can tear a write.
+			if t.setup.Lossy() || f.When.DiskStep > 0 {
+				h.shaken, h.rejoining = true, true
+			}
+		case sim.PowerLoss:
+			h.shaken, h.rejoining = true, true
+		case sim.WipeDisk:
+			t.emptied(n)
+		default:
+			h.damaged, t.diskFaults = true, append(t.diskFaults, f)
+		}
+	}
+}
+
+// emptied notes a disk that was replaced. Faults that last go on to strike the new one.
+func (t *Truth) emptied(node string) {
+	lasting := slices.ContainsFunc(t.diskFaults, func(f *sim.Fault) bool { return f.Kind.Lasts() && !f.Ended && slices.Contains(f.Nodes, node) })
+	*t.harmOf(node) = harm{damaged: lasting, emptied: true, shaken: true, rejoining: true}
+}
+
+// Damaged reports whether a fault may have changed or hidden bytes on a node's present disk.
+func (j *Judge) Damaged(node string) bool { return j.truth.harmOf(node).damaged }
+
+// Emptied reports whether a node's disk was ever replaced or rolled back.
+func (j *Judge) Emptied(node string) bool { return j.truth.harmOf(node).emptied }
+
+// AtRisk reports whether faults explain why a member's store would not count as intact.
+func (t *Truth) AtRisk(node string) bool {
+	h := t.harmOf(node)
+	return node == "" || h.damaged || h.rejoining
+}
+
+// Intact reports whether a member of a group may win a clean election. The record is believed where it
+// says yes. Where it says no, a fault must explain that.
+func (t *Truth) Intact(group string, m *controller.Member) bool {
+	return m.Electable || !t.AtRisk(t.Node(group, m.ID))
+}
+
+// noteElection records whether settings, an operator or faults explain an unclean election.
+func (j *Judge) noteElection(e event.Event) {
+	atRisk := slices.ContainsFunc(j.truth.Brokers(e.Group), func(id ha.BrokerID) bool { return j.truth.AtRisk(j.truth.Node(e.Group, id)) })
+	// An epoch that nobody took up passes its mark on to the next.
+	inherited := j.uncleanAllowed[e.Group] && j.Led[e.Group] < e.Epoch-1
+	j.uncleanAllowed[e.Group] = j.setup.Unclean || j.overruled || j.Invariants.Forgotten || atRisk || inherited
+}
+
+// Unclean reports whether a group's epoch began with an unclean election that something explains.
+func (j *Judge) Unclean(group string) bool {
+	return j.truth.Refresh(group).Unclean && j.uncleanAllowed[group]
+}

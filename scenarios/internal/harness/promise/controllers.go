@@ -1,0 +1,211 @@
+package promise
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"lockstep/checker"
+	"lockstep/node"
+	"lockstep/node/controller"
+	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/sim"
+	"lockstep/storage"
+	"lockstep/storage/raftstore"
+	"lockstep/storage/vfs"
+)
+
+var _ = observe(func(w *Watch) sim.Observer {
+	return &controllers{w: w, members: map[string]*member{}, states: map[logPlace]*controller.State{}}
+})
+
+// controllers checks what the controllers' answers rest on. A controller applies an entry only when a
+// majority holds it durably. All controllers have one state at one index, also after a restart or from a
+// snapshot. A success shows no epoch that is not in that state.
+type controllers struct {
+	sim.Deaf
+	w       *Watch
+	members map[string]*member
+	states  map[logPlace]*controller.State
+}
+
+type member struct {
+	applied uint64
+	state   *controller.State
+	asked   map[askedAt]string // the group of each request for a change
+}
+
+type askedAt struct {
+	session node.SessionID
+	opaque  int32
+}
+
+type logPlace struct {
+	cluster string
+	index   uint64
+}
+
+// raftDisk is a controller's store as a restart after a power loss would find it.
+type raftDisk struct {
+	ops    uint64 // of the disk when it was read
+	stored raftstore.Recovered
+	err    error
+}
+
+// raftStore opens a copy of a controller's disk without its unsynced writes. Pebble's files are not on that disk.
+func (w *Watch) raftStore(name string) (stored *raftstore.Recovered, ok bool) {
+	if w.setup.Pebble {
+		return nil, false
+	}
+	disk, d := w.disk(name), w.raftDisks[name]
+	if d == nil || d.ops != disk.OpCount() {
+		d = &raftDisk{ops: disk.OpCount()}
+		o := raftstore.Options{Node: setup.ControllerID(name), NewStore: "unused"}
+		_, d.stored, d.err = raftstore.Open(raftstore.StoreFile, disk.CrashClone(vfs.PowerLoss, vfs.KeepNothing), setup.ControllerDir, o)
+		w.raftDisks[name] = d
+		if d.err != nil && !w.judge.Damaged(name) {
+			w.fail("store-unreadable", "%s could not start after a power loss now: %v", name, d.err)
+		}
+	}
+	return &d.stored, d.err == nil
+}
+
+// look checks a controller whose state has advanced. It returns nil for other nodes.
+func (c *controllers) look(name string) *member {
+	if name[0] != 'c' {
+		return nil
+	}
+	machine, _ := c.w.world.Machine(name).(*controller.Controller)
+	if machine == nil {
+		return nil
+	}
+	m := c.members[name]
+	if m == nil {
+		m = &member{state: &controller.State{}, asked: map[askedAt]string{}}
+		c.members[name] = m
+	}
+	if machine.Applied() != m.applied {
+		state, applied := machine.State()
+		m.state, m.applied = &state, applied
+		if c.states[logPlace{state.Cluster, applied}] == nil {
+			c.checkCommitted(name, m)
+		}
+		c.checkState(name, &state, applied)
+	}
+	return m
+}
+
+// pipelined bounds the entries that a leader commits before it has applied the first of them.
+const pipelined = 8
+
+func (c *controllers) checkCommitted(name string, m *member) {
+	holders, damaged := 0, 0
+	for _, other := range c.w.controllerNodes {
+		switch stored, ok := c.w.raftStore(other); {
+		case ok && stored.LastIndex() >= m.applied:
+			holders++
+		case c.w.judge.Damaged(other) || c.w.judge.Emptied(other):
+			damaged++
+		}
+	}
+	voters := len(m.state.Voters)
+	for back := range min(pipelined, m.applied) { // the former members commit their change, and entries close behind it
+		if s := c.states[logPlace{m.state.Cluster, m.applied - back}]; s != nil {
+			voters = min(voters, len(s.Voters))
+		}
+	}
+	switch {
+	case c.w.setup.Pebble || holders > voters/2 || m.applied <= 1:
+	case holders+damaged > voters/2:
+		c.w.excuse(checker.DamagedVoter, "entry %d", m.applied)
+	default:
+		c.w.fail("applied-uncommitted", "%s applies entry %d, which is durable on %d of %d controllers", name, m.applied, holders, voters)
+	}
+}
+
+func (c *controllers) checkState(who string, state *controller.State, index uint64) {
+	at := logPlace{state.Cluster, index}
+	first := c.states[at]
+	if first == nil {
+		c.states[at] = state
+		return
+	}
+	// Printing makes an empty list equal to none.
+	if a, b := fmt.Sprintf("%+v", *first), fmt.Sprintf("%+v", *state); a != b {
+		i := 0
+		for i < min(len(a), len(b)) && a[i] == b[i] {
+			i++
+		}
+		near := func(s string) string { return s[max(0, i-60):min(len(s), i+40)] }
+		c.w.fail("state-differs", "%s has %q at entry %d, where the first to apply it had %q", who, near(b), index, near(a))
+	}
+}
+
+// OnDisk checks each snapshot that a controller stores.
+func (c *controllers) OnDisk(name string, r *storage.Result) {
+	request, _ := r.Op.Raft.(*raftstore.Request)
+	if request == nil {
+		return
+	}
+	if !slices.Contains(c.w.controllerNodes, name) {
+		c.w.controllerNodes = append(c.w.controllerNodes, name)
+	}
+	if c.look(name); request.Kind != raftstore.KindSave {
+		return
+	}
+	if state, err := controller.ReadSnapshot(request.Snapshot.Data); err != nil {
+		c.w.fail("snapshot-unreadable", "%s at entry %d: %v", name, request.Snapshot.Index, err)
+	} else {
+		c.checkState("the snapshot of "+name, &state, request.Snapshot.Index)
+		c.w.judge.Marks["promise kept: snapshot"]++
+	}
+}
+
+// OnDeliver notes the requests whose answers tell a group's epochs.
+func (c *controllers) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
+	m := c.look(to)
+	if m == nil || f.Link != wire.Remoting || f.Head.Response() {
+		return
+	}
+	switch f.Head.Code {
+	case wire.ReqAlterSyncStateSet, wire.ReqElectMaster, wire.ReqRegisterToController, wire.ReqGetReplicaInfo, wire.ReqSwitchMaster, wire.ReqForceElection:
+		group, _ := f.Head.Ext.Get("brokerName")
+		m.asked[askedAt{s, f.Head.Opaque}] = strings.Clone(group)
+	}
+}
+
+// OnSend compares an answer with the applied state.
+func (c *controllers) OnSend(from string, s node.SessionID, f *wire.Frame) {
+	m := c.look(from)
+	if m == nil || f.Link != wire.Remoting || !f.Head.Response() {
+		return
+	}
+	group, asked := m.asked[askedAt{s, f.Head.Opaque}]
+	delete(m.asked, askedAt{s, f.Head.Opaque})
+	if !asked || f.Head.Code != wire.CodeSuccess {
+		return
+	}
+	var rec controller.Record
+	if i := slices.IndexFunc(m.state.Groups, func(r controller.Record) bool { return r.Group == group }); i >= 0 {
+		rec = m.state.Groups[i]
+	}
+	for _, x := range []struct {
+		field   string
+		applied int
+	}{{"masterEpoch", int(rec.Epoch)}, {"syncStateSetEpoch", int(rec.SetEpoch)}, {"newSyncStateSetEpoch", int(rec.SetEpoch)}} {
+		text, _ := f.Head.Ext.Get(x.field)
+		if told, err := strconv.Atoi(text); err == nil && told > x.applied {
+			c.w.fail("answer-uncommitted", "%s answers %s=%d for %s, and has applied %d", from, x.field, told, group, x.applied)
+		}
+	}
+}
+
+// OnLife forgets an incarnation.
+func (c *controllers) OnLife(l sim.LifeChange) {
+	if l.Phase == sim.Booting {
+		delete(c.members, l.Node)
+		delete(c.w.raftDisks, l.Node)
+	}
+}

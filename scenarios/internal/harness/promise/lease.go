@@ -1,0 +1,129 @@
+package promise
+
+import (
+	"slices"
+	"time"
+
+	"lockstep/checker"
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/broker"
+	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/sim"
+)
+
+var _ = observe(func(w *Watch) sim.Observer {
+	return &leases{w: w, brokers: map[string]*lessee{}, granted: map[string][]*lease{}}
+})
+
+// leases checks both sides of a write lease (P12) from the heartbeats and their answers. The master must
+// stop within the time that it was granted, counted from its heartbeat. The controllers must grant no
+// later epoch within that time.
+type leases struct {
+	sim.Deaf
+	w       *Watch
+	brokers map[string]*lessee
+	granted map[string][]*lease // by group
+}
+
+type lessee struct {
+	beats []heartbeat // without an answer
+	until node.Time   // by its own clock
+}
+
+type heartbeat struct {
+	session node.SessionID
+	opaque  int32
+	sent    node.Time
+	at      int64 // true time
+}
+
+// lease is the grants to one epoch.
+type lease struct {
+	node     string
+	epoch    ha.MasterEpoch
+	until    int64 // true time
+	resigned bool
+}
+
+// maxBeats bounds the unanswered heartbeats that are remembered.
+const maxBeats = 1024
+
+func (l *leases) lessee(name string) *lessee {
+	if l.brokers[name] == nil {
+		l.brokers[name] = &lessee{}
+	}
+	return l.brokers[name]
+}
+
+// OnSendAt notes heartbeats, and checks the deadline of each answer.
+func (l *leases) OnSendAt(from string, s *node.Send, now node.Time) {
+	if l.w.setup.Lease != broker.LeaseRequired || s.Frame.Link != wire.Remoting || !setup.IsBroker(from) {
+		return
+	}
+	b, head := l.lessee(from), &s.Frame.Head
+	switch {
+	case head.Response() && s.Before > b.until:
+		l.w.fail("lease-stretched", "%s would answer for %v longer than its grants allow", from, s.Before.Sub(b.until))
+	case !head.Response() && head.Code == wire.ReqBrokerHeartbeat:
+		b.beats = append(b.beats[max(0, len(b.beats)+1-maxBeats):], heartbeat{s.To, head.Opaque, now, l.w.world.Now()})
+	}
+}
+
+// OnEvent notes a master that gives up its epoch.
+func (l *leases) OnEvent(e event.Event) {
+	if e.Kind != event.Demoted {
+		return
+	}
+	for _, old := range l.granted[setup.GroupOf(e.Node)] {
+		old.resigned = old.resigned || old.node == e.Node
+	}
+}
+
+// OnDeliver takes the answer to a heartbeat.
+func (l *leases) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
+	if f.Link != wire.Remoting || !f.Head.Response() || l.brokers[to] == nil {
+		return
+	}
+	b := l.brokers[to]
+	i := slices.IndexFunc(b.beats, func(h heartbeat) bool { return h.session == s && h.opaque == f.Head.Opaque })
+	if i < 0 {
+		return
+	}
+	beat := b.beats[i]
+	b.beats = slices.Delete(b.beats, i, i+1)
+	var g wire.LeaseGrant
+	if _, has := f.Head.Ext.Get("lsLeaseMillis"); !has || wire.DecodeExt(f.Head.Ext, &g) != nil || !g.Granted() {
+		return
+	}
+	worth := time.Duration(g.DurationMillis-g.MarginMillis) * time.Millisecond
+	b.until = max(b.until, beat.sent.Add(worth))
+	l.grant(to, g.Epoch, beat.at+int64(worth))
+}
+
+func (l *leases) grant(to string, epoch ha.MasterEpoch, until int64) {
+	group, s := setup.GroupOf(to), l.w.setup
+	if i := slices.IndexFunc(l.granted[group], func(x *lease) bool { return x.epoch == epoch }); i >= 0 {
+		l.granted[group][i].until = max(l.granted[group][i].until, until)
+		return
+	}
+	for _, old := range l.granted[group] {
+		switch left := time.Duration(old.until - l.w.world.Now()); {
+		case left <= 0 || old.resigned || old.epoch > epoch || s.Wild:
+		case s.ControllerOptions(0).EnableEarlyElection && (s.All || len(l.w.truth.Set(group, old.epoch)) < s.Min):
+			l.w.excuse(checker.FencedBySuccessor, "%s in epoch %d", old.node, old.epoch)
+		default:
+			l.w.fail("lease-granted-twice", "%s gets a lease for epoch %d, and that of %s for epoch %d lasts %v more", to, epoch, old.node, old.epoch, left)
+		}
+	}
+	l.granted[group] = append(l.granted[group], &lease{node: to, epoch: epoch, until: until})
+}
+
+// OnLife forgets an incarnation's heartbeats.
+func (l *leases) OnLife(c sim.LifeChange) {
+	if c.Phase == sim.Booting {
+		delete(l.brokers, c.Node)
+	}
+}

@@ -1,0 +1,96 @@
+package promise
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"lockstep/checker"
+	"lockstep/internal/feature"
+	"lockstep/internal/ha"
+	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/scenarios/internal/script"
+)
+
+// A queue lock is in the log when it is granted, and has one owner at a time. An unlock promises nothing.
+var _ = declare(
+	Promise{"lock", []int32{wire.ReqLockBatch}, readLock},
+	Promise{"unlock", []int32{wire.ReqUnlockBatch}, func(*wire.Frame) *Claim { return &Claim{} }},
+)
+
+// lockHistory holds what each client was last told of each lock.
+type lockHistory map[groupRowKey][]*lockOwner
+
+type lockOwner struct {
+	client   string
+	granted  Arrival // of the request that last got the lock
+	released int     // arrival of its last unlock
+	record   string  // the ledger's key of the grant
+}
+
+func (h lockHistory) owner(k groupRowKey, client string) *lockOwner {
+	i := slices.IndexFunc(h[k], func(o *lockOwner) bool { return o.client == client })
+	if i < 0 {
+		i, h[k] = len(h[k]), append(h[k], &lockOwner{client: client})
+	}
+	return h[k][i]
+}
+
+func (h lockHistory) release(group string, f *wire.Frame, arrival int) {
+	asked := fromJSON[wire.LockBatchRequest](string(f.Body))
+	for _, q := range asked.Queues {
+		h.owner(groupRowKey{group, queueRow("lock", asked.ConsumerGroup, q.Topic, q.QueueID)}, asked.ClientID).released = arrival
+	}
+}
+
+func readLock(f *wire.Frame) *Claim {
+	asked := fromJSON[wire.LockBatchRequest](string(f.Body))
+	granted := func(answer *wire.Frame) (rows []Row) {
+		for _, q := range fromJSON[wire.LockBatchResponse](string(answer.Body)).Locked {
+			rows = append(rows, queueRow("lock", asked.ConsumerGroup, q.Topic, q.QueueID))
+		}
+		return rows
+	}
+	return &Claim{About: "of " + asked.ClientID, Renews: true,
+		Witnesses: func(answer *wire.Frame, log View) (all []ha.LogOffset, ok bool) {
+			for _, row := range granted(answer) {
+				at, ok := log.Sets(row, is(asked.ClientID))
+				if !ok {
+					return nil, false
+				}
+				all = append(all, at...)
+			}
+			return all, true
+		},
+		Kept: func(w *Watch, made Made) {
+			for i, row := range granted(made.Answer) {
+				w.checkOwner(groupRowKey{setup.GroupOf(made.Node), row}, asked.ClientID, made, made.Keys[i])
+			}
+		}}
+}
+
+// checkOwner demands that the other owners have released a lock or let it expire. A master may answer
+// late, so the two periods are compared by when the requests arrived.
+func (w *Watch) checkOwner(k groupRowKey, client string, made Made, record string) {
+	if made.Epoch < made.Arrival.Newest {
+		w.excuse(checker.DeposedGrant, "%s for %s in epoch %d", k.row, client, made.Epoch)
+		return
+	}
+	lasts := int64(w.setup.BrokerOptions(0, made.Node).RebalanceLockMaxLiveTime) * 9 / 10 // clocks drift
+	for _, o := range w.locks[k] {
+		held := o.granted.Number > o.released && o.granted.Number < made.Arrival.Number && w.world.Now() < o.granted.At+lasts
+		if o.client != client && held && !w.setup.Wild && !w.judge.Ledger.LossAllowed(o.record) {
+			w.fail("two-lock-owners", "%s grants %s to %s, and %s holds it since %s", made.Node, k.row, client, o.client, script.Instant(o.granted.At))
+		}
+	}
+	if o := w.locks.owner(k, client); made.Arrival.Number > o.granted.Number {
+		o.granted, o.record = made.Arrival, record
+	}
+}
+
+// locksInMemory reports whether a group may still keep its locks out of the log, for the sake of an older member.
+func (w *Watch) locksInMemory(name string) bool {
+	logged := slices.ContainsFunc(slices.Sorted(maps.Keys(w.Log(name).tables.rows)), func(row Row) bool { return strings.HasPrefix(string(row), "lock ") })
+	return !logged && w.truth.Refresh(setup.GroupOf(name)).Level < feature.QueueLocks
+}

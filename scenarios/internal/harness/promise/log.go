@@ -1,0 +1,124 @@
+package promise
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+
+	"lockstep/checker"
+	"lockstep/internal/ha"
+	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/judge"
+	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/storage"
+)
+
+// Log is what the judge has read of one broker's commit log.
+type Log struct {
+	Records []Record // all but those of the plain load and the metadata
+	Changes []Change
+
+	truth      *judge.Truth
+	group      string
+	id         ha.BrokerID
+	first, end ha.LogOffset
+	last       ha.LogOffset // the last record
+	head       []byte       // and its first bytes: if they are gone, the log was cut
+	tables     tables
+	trailers   map[storage.RaftIndex]ha.LogOffset
+}
+
+// Record is a message in the log.
+type Record struct {
+	At             ha.LogOffset
+	Topic          string
+	Queue          int32
+	QueueOffset    int64
+	Key, RealTopic string // the properties UNIQ_KEY and REAL_TOPIC
+	Sum            uint64 // of the body
+}
+
+// headBytes of a record cover its size, checksum, offsets and time of birth.
+const headBytes = 64
+
+// refresh reads what is new on the disk. It describes a checkpoint that contradicts the records before it.
+func (l *Log) refresh(t *judge.Truth, name string) (differs string) {
+	group, id := setup.GroupOf(name), t.ID(name)
+	if l.head == nil || l.id != id || !bytes.Equal(l.head, t.Cached(group, id, l.last, headBytes)) {
+		first := t.MinOffset(group, id)
+		*l = Log{truth: t, group: group, id: id, first: first, end: first, tables: tables{rows: map[Row]string{}, complete: first == 0}, trailers: map[storage.RaftIndex]ha.LogOffset{}}
+	}
+	last := ha.LogOffset(-1)
+	l.end = t.Scan(group, id, l.end, func(rec *checker.Record) {
+		last = rec.Log
+		switch string(rec.Topic) {
+		case setup.Topic, storage.BarrierTopic:
+		case storage.RaftTopic:
+			l.trailers[storage.RaftIndex(rec.QueueOffset+1)] = rec.Log
+		case storage.MetaTopic:
+			changes, wrong := l.tables.apply(rec.Log, rec.Body)
+			l.Changes, differs = append(l.Changes, changes...), cmp.Or(differs, wrong)
+		default:
+			l.Records = append(l.Records, Record{rec.Log, string(rec.Topic), rec.Queue, rec.QueueOffset,
+				string(rec.Property("UNIQ_KEY")), string(rec.Property("REAL_TOPIC")), checker.Sum(rec.Body)})
+		}
+	})
+	if last >= 0 {
+		l.last, l.head = last, bytes.Clone(t.Cached(group, id, last, headBytes))
+	}
+	return differs
+}
+
+// raw is the record at an offset, or nil.
+func (l *Log) raw(at ha.LogOffset) []byte {
+	size := l.truth.Cached(l.group, l.id, at, 4)
+	if size == nil {
+		return nil
+	}
+	return l.truth.Cached(l.group, l.id, at, int(binary.BigEndian.Uint32(size)))
+}
+
+func (l *Log) intact(at ha.LogOffset) bool {
+	r, reason := storage.DecodeRecord(l.raw(at))
+	return reason == "" && r.Verify(at, storage.PropCRCRequired) == ""
+}
+
+// View is a log as one request sees it.
+type View struct {
+	*Log
+	From  ha.LogOffset // where it ended when the request arrived
+	Later []string     // values that later requests asked for the claim's row
+}
+
+// Sets finds the record that gave a row an acceptable value, which it had when the request arrived or
+// at some time since. An absent row has the value "", and needs no record if it never existed.
+func (v View) Sets(row Row, accept func(value string) bool) (at []ha.LogOffset, ok bool) {
+	ok = accept("")
+	for _, c := range v.Changes {
+		switch {
+		case c.Row != row:
+		case ok && c.At >= v.From:
+			return at, true
+		default:
+			at, ok = []ha.LogOffset{c.At}, accept(c.Value)
+		}
+	}
+	return at, ok
+}
+
+// Holds finds the first message that matches.
+func (v View) Holds(match func(r *Record) bool) (at []ha.LogOffset, ok bool) {
+	for i := range v.Records {
+		if match(&v.Records[i]) {
+			return []ha.LogOffset{v.Records[i].At}, true
+		}
+	}
+	return nil, false
+}
+
+// setsRow is the claim that a row gets an acceptable value.
+func setsRow(row Row, accept func(value string) bool) *Claim {
+	return &Claim{About: string(row), Witnesses: func(_ *wire.Frame, log View) ([]ha.LogOffset, bool) { return log.Sets(row, accept) }}
+}
+
+func is(want string) func(string) bool { return func(value string) bool { return value == want } }

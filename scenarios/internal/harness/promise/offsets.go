@@ -1,0 +1,102 @@
+package promise
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"lockstep/internal/ha"
+	"lockstep/node/broker"
+	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/setup"
+)
+
+// A commit that is answered is in the log (M5), unless a later one for the same queue took its place in
+// the record. One that rides on a pull promises nothing, but can take that place.
+var _ = declare(
+	Promise{"offset commit", []int32{wire.ReqUpdateConsumerOffset}, withHeader(readCommit)},
+	Promise{"pull", []int32{wire.ReqPull, wire.ReqLitePull}, func(f *wire.Frame) *Claim {
+		if h, err := f.PullRequest(); err == nil && h.SysFlag&wire.PullCommitOffset != 0 {
+			return &Claim{Row: queueRow("offset", h.ConsumerGroup, h.Topic, h.QueueID), Value: strconv.FormatInt(h.CommitOffset, 10)}
+		}
+		return nil
+	}},
+)
+
+func readCommit(h *wire.UpdateOffsetRequest) *Claim {
+	row, want := queueRow("offset", h.ConsumerGroup, h.Topic, h.QueueID), strconv.FormatInt(h.CommitOffset, 10)
+	return &Claim{About: strings.TrimPrefix(string(row), "offset ") + "=" + want, Row: row, Value: want,
+		Witnesses: func(_ *wire.Frame, log View) ([]ha.LogOffset, bool) {
+			return log.Sets(row, func(value string) bool { return value == want || slices.Contains(log.Later, value) })
+		},
+		Kept: func(w *Watch, made Made) { w.offsets.kept(row, made) },
+	}
+}
+
+// offsetHistory holds every commit that reached a broker, in order.
+type offsetHistory map[groupRowKey][]commit
+
+type groupRowKey struct {
+	group string
+	row   Row
+}
+
+type commit struct {
+	arrival int
+	offset  int64
+	epoch   ha.MasterEpoch // that answered it with success, or 0
+	record  string         // the ledger's key
+}
+
+func (h offsetHistory) asked(group string, r *request) {
+	if offset, err := strconv.ParseInt(r.Value, 10, 64); err == nil {
+		k := groupRowKey{group, r.Row}
+		h[k] = append(h[k], commit{arrival: r.Number, offset: offset})
+	}
+}
+
+func (h offsetHistory) kept(row Row, made Made) {
+	list := h[groupRowKey{setup.GroupOf(made.Node), row}]
+	for i := range slices.Backward(list) {
+		if list[i].arrival == made.Arrival.Number && len(made.Keys) > 0 {
+			list[i].epoch, list[i].record = made.Epoch, made.Keys[0]
+			return
+		}
+	}
+}
+
+// leastOffset is the smallest offset that a master of an epoch may know, or -1. It owes the newest answered
+// commit whose loss the ledger does not excuse. Only a commit that arrived later can set that back.
+func leastOffset(list []commit, epoch ha.MasterEpoch, excused func(record string) bool) int64 {
+	least := int64(math.MaxInt64)
+	for _, c := range slices.Backward(list) {
+		if least = min(least, c.offset); c.epoch > 0 && c.epoch <= epoch && !excused(c.record) {
+			return least
+		}
+	}
+	return -1
+}
+
+// CheckOffsets compares the offsets that a master knows with what the watchers were told.
+func (w *Watch) CheckOffsets(name string, epoch ha.MasterEpoch) {
+	b, _ := w.world.Machine(name).(*broker.Broker)
+	if b == nil {
+		return
+	}
+	for q := range int32(w.setup.Queues) {
+		offset, end, ok := b.ConsumerOffset(setup.WatchGroup, setup.Topic, q)
+		if !ok {
+			offset = -1
+		}
+		least := leastOffset(w.offsets[groupRowKey{setup.GroupOf(name), queueRow("offset", setup.WatchGroup, setup.Topic, q)}], epoch, w.judge.Ledger.LossAllowed)
+		switch {
+		case offset > end:
+			w.report("offsets", "beyond-end", "%s, master of epoch %d, knows offset %d of queue %d, which ends at %d", name, epoch, offset, q, end)
+		case offset < least:
+			w.report("offsets", "offset-lost", "%s, master of epoch %d, knows offset %d of queue %d; a commit of %d was answered", name, epoch, offset, q, least)
+		case epoch > 1 && least > 0 && epoch != math.MaxInt32:
+			w.judge.Marks["committed offset kept across a failover"]++
+		}
+	}
+}

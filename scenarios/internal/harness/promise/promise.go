@@ -1,0 +1,275 @@
+// Package promise compares what nodes promise with their disks, at the instant of the promise.
+//
+// A broker's request that changes state is one Promise: it names the records on which a success rests.
+// The ledger then demands the policy's copies of those records, and finds them again on every later
+// master. Promises that no log record backs, such as votes and leases, each have an observer.
+package promise
+
+import (
+	"fmt"
+	"slices"
+
+	"lockstep/checker"
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/judge"
+	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/sim"
+	"lockstep/storage/vfs"
+)
+
+// Promise says what a broker's success means for some request codes.
+type Promise struct {
+	Name  string
+	Codes []int32
+	// Read takes a request as it arrives. It returns nil if the request promises nothing.
+	Read func(request *wire.Frame) *Claim
+}
+
+// Claim is the promise to one request.
+type Claim struct {
+	About string // what the request names, for findings
+	// Witnesses returns the records on which a success rests. ok is false if the log lacks one.
+	Witnesses func(answer *wire.Frame, log View) (at []ha.LogOffset, ok bool)
+	// Row and Value are set by requests that the broker may merge into one record: the last one wins.
+	Row   Row
+	Value string
+	// Renews allows an answer from a record that is confirmed, while the log takes no writes.
+	Renews bool
+	// Kept is called after a success, with the ledger's key of each witness. It may be nil.
+	Kept func(w *Watch, made Made)
+}
+
+// Made is a promise that was made.
+type Made struct {
+	Node    string
+	Epoch   ha.MasterEpoch
+	Arrival Arrival
+	Answer  *wire.Frame
+	Keys    []string
+}
+
+// Arrival is when a request reached a broker.
+type Arrival struct {
+	Number  int // rises with each request of the run
+	At      int64
+	Session node.SessionID
+	Newest  ha.MasterEpoch // of the group
+}
+
+var (
+	promises  = map[int32]*Promise{}
+	observers []func(w *Watch) sim.Observer
+)
+
+// declare registers a promise. Its result lets a file call it from a variable declaration.
+func declare(all ...Promise) bool {
+	for i := range all {
+		for _, code := range all[i].Codes {
+			promises[code] = &all[i]
+		}
+	}
+	return true
+}
+
+// observe registers an observer for simulated worlds.
+func observe(start func(w *Watch) sim.Observer) bool {
+	observers = append(observers, start)
+	return true
+}
+
+// World is what a Watch needs of the world.
+type World interface {
+	Host() string
+	Now() int64
+	Machine(name string) node.Machine
+	Observe(o sim.Observer)
+}
+
+// Watch follows the promises of one run.
+type Watch struct {
+	sim.Deaf
+	world  World
+	setup  *setup.Setup
+	judge  *judge.Judge
+	truth  *judge.Truth
+	disk   func(node string) *vfs.Mem
+	report func(judge, name, format string, args ...any)
+
+	brokers         map[string]*brokerState
+	arrivals        int
+	found           map[string]int
+	offsets         offsetHistory
+	locks           lockHistory
+	order           sendOrder
+	raftDisks       map[string]*raftDisk
+	controllerNodes []string            // that have written to their stores
+	records         map[string][]string // see Stands
+}
+
+// brokerState is what is known of one incarnation of a broker.
+type brokerState struct {
+	log  Log
+	open []*request
+}
+
+// request is one that has arrived and has no answer yet.
+type request struct {
+	*Claim
+	Arrival
+	promise      *Promise
+	code, opaque int32
+	from         ha.LogOffset // where the log ended
+	later        []string     // values that later requests asked for the same row
+	forwarded    bool
+}
+
+// Start lets a Watch observe a world. The judge must observe it already.
+func Start(world World, s *setup.Setup, j *judge.Judge, t *judge.Truth, disk func(node string) *vfs.Mem, fail func(judge, name, format string, args ...any)) *Watch {
+	w := &Watch{world: world, setup: s, judge: j, truth: t, disk: disk, report: fail, brokers: map[string]*brokerState{}, found: map[string]int{},
+		offsets: offsetHistory{}, locks: lockHistory{}, order: sendOrder{}, raftDisks: map[string]*raftDisk{}, records: map[string][]string{}}
+	world.Observe(w)
+	if world.Host() == "sim" { // elsewhere frames, disks and machines are not seen at one instant
+		for _, start := range observers {
+			world.Observe(start(w))
+		}
+	}
+	return w
+}
+
+// maxRepeats bounds the findings of one name.
+const maxRepeats = 3
+
+func (w *Watch) fail(name, format string, args ...any) {
+	if w.found[name]++; w.found[name] <= maxRepeats {
+		w.report("promise", name, format, args...)
+	}
+}
+
+func (w *Watch) excuse(name checker.Excuse, format string, args ...any) {
+	w.judge.Ledger.Excused.Use(name, fmt.Sprintf(format, args...))
+}
+
+func (w *Watch) broker(name string) *brokerState {
+	b := w.brokers[name]
+	if b == nil {
+		b = &brokerState{}
+		w.brokers[name] = b
+	}
+	return b
+}
+
+// Log returns a broker's log as its disk holds it now.
+func (w *Watch) Log(name string) *Log {
+	l := &w.broker(name).log
+	if differs := l.refresh(w.truth, name); differs != "" && !w.judge.Damaged(name) {
+		w.fail("checkpoint-differs", "%s: %s", name, differs)
+	}
+	return l
+}
+
+// OnDeliver reads a request that reaches a broker.
+func (w *Watch) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
+	if f.Link != wire.Remoting || f.Head.Response() || !setup.IsBroker(to) {
+		return
+	}
+	p := promises[f.Head.Code]
+	if p == nil {
+		return
+	}
+	claim := p.Read(f)
+	if claim == nil {
+		return
+	}
+	w.arrivals++
+	r := &request{Claim: claim, promise: p, code: f.Head.Code, opaque: f.Head.Opaque, Arrival: Arrival{Number: w.arrivals, At: w.world.Now(), Session: s}}
+	r.Newest, _ = w.truth.Newest(setup.GroupOf(to))
+	b := w.broker(to)
+	if claim.Row != "" {
+		w.offsets.asked(setup.GroupOf(to), r)
+		for _, earlier := range b.open {
+			if earlier.Row == claim.Row {
+				earlier.later = append(earlier.later, claim.Value)
+			}
+		}
+	}
+	if f.Head.Code == wire.ReqUnlockBatch {
+		w.locks.release(setup.GroupOf(to), f, r.Number)
+	}
+	if f.Head.Oneway() || claim.Witnesses == nil && claim.Kept == nil {
+		return
+	}
+	if claim.Witnesses != nil {
+		r.from = w.Log(to).end
+	}
+	b.open = append(b.open, r)
+}
+
+// OnSend judges a broker's answer as it leaves.
+func (w *Watch) OnSend(from string, s node.SessionID, f *wire.Frame) {
+	if f.Link != wire.Remoting || !setup.IsBroker(from) {
+		return
+	}
+	b := w.broker(from)
+	if !f.Head.Response() {
+		for _, r := range b.open { // the master's own answer is judged
+			r.forwarded = r.forwarded || r.code == f.Head.Code
+		}
+		return
+	}
+	i := slices.IndexFunc(b.open, func(r *request) bool { return r.Session == s && r.opaque == f.Head.Opaque })
+	if i < 0 {
+		return
+	}
+	r := b.open[i]
+	b.open = slices.Delete(b.open, i, i+1)
+	if f.Head.Code == wire.CodeSuccess && !r.forwarded && f.Head.Remark != wire.RemarkHeldBySlave {
+		w.answered(from, r, f)
+	}
+}
+
+func (w *Watch) answered(from string, r *request, answer *wire.Frame) {
+	made := Made{Node: from, Epoch: w.judge.Answering(from), Arrival: r.Arrival, Answer: answer}
+	if r.Witnesses != nil && !w.witness(r, &made) {
+		return
+	}
+	if r.Kept != nil {
+		r.Kept(w, made)
+	}
+}
+
+// witness hands the records behind a success to the ledger, and reports whether it found them.
+func (w *Watch) witness(r *request, made *Made) bool {
+	what, log := r.promise.Name+" "+r.About, w.Log(made.Node)
+	group, id := setup.GroupOf(made.Node), w.truth.ID(made.Node)
+	at, ok := r.Witnesses(made.Answer, View{Log: log, From: r.from, Later: r.later})
+	switch {
+	case w.judge.Damaged(made.Node) && (!ok || slices.ContainsFunc(at, func(off ha.LogOffset) bool { return !log.intact(off) })):
+		w.excuse(checker.DamagedLog, "%s at %s", what, made.Node)
+		return false
+	case !ok && r.Renews && w.locksInMemory(made.Node):
+		w.excuse(checker.LockInMemory, "%s", what)
+		return false
+	case !ok:
+		w.fail("not-in-log", "%s answers %s with success, and its disk holds no such record", made.Node, what)
+		return false
+	}
+	for _, off := range at {
+		key := ""
+		if log.raw(off) != nil { // else it has expired, behind a confirmed checkpoint
+			key = w.judge.Ledger.Stored(checker.Ack{Key: what, Group: group, Master: id, Epoch: made.Epoch, Log: off, At: w.world.Now()}, r.Renews)
+		}
+		made.Keys = append(made.Keys, key)
+	}
+	w.judge.Marks["promise kept: "+r.promise.Name]++
+	return true
+}
+
+// OnLife forgets the requests of an incarnation that has ended.
+func (w *Watch) OnLife(l sim.LifeChange) {
+	if l.Phase == sim.Booting {
+		delete(w.brokers, l.Node)
+		delete(w.order, l.Node)
+	}
+}

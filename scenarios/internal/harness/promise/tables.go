@@ -1,0 +1,228 @@
+package promise
+
+import (
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"lockstep/internal/ha"
+	"lockstep/internal/varint"
+	"lockstep/node/broker"
+	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
+	"lockstep/storage"
+)
+
+// Row names a row of a broker's tables, such as "topic orders".
+type Row string
+
+// Change is a row that a metadata record changed. The value "" removes it.
+type Change struct {
+	At    ha.LogOffset
+	Row   Row
+	Value string
+}
+
+func topicRow(name string) Row { return Row("topic " + name) }
+func groupRow(name string) Row { return Row("group " + name) }
+func userRow(name string) Row  { return Row("user " + name) }
+
+// queueRow is the "offset" or "lock" of a group on a queue.
+func queueRow(kind, group, topic string, queue int32) Row {
+	return Row(kind + " " + group + " " + topic + " " + strconv.Itoa(int(queue)))
+}
+
+// releaseRow is the end of a pending message. Its value is the place of the copy, or dropped.
+func releaseRow(topic string, queue int32, offset int64) Row {
+	return Row("release " + place(topic, queue, offset))
+}
+
+func place(topic string, queue int32, offset int64) string {
+	return fmt.Sprintf("%s %d %d", topic, queue, offset)
+}
+
+const (
+	overridesRow Row = "overrides"
+	dropped          = "dropped"
+)
+
+// tables is the judge's own model of the metadata records, written apart from the broker's.
+type tables struct {
+	rows     map[Row]string
+	complete bool    // the log was read from its start or from a checkpoint
+	partial  *tables // the checkpoint whose parts are being read
+	nextPart uint32
+	at       ha.LogOffset
+	changes  []Change
+}
+
+// entryKind is the number of a metadata entry in the log.
+type entryKind byte
+
+// entryKinds says what each entry does. Kinds that are not listed change no row.
+var entryKinds = map[entryKind]func(t *tables, payload []byte){
+	1: func(t *tables, p []byte) { t.set(topicRow(fromJSON[wire.TopicConfig](string(p)).TopicName), string(p)) },
+	2: func(t *tables, p []byte) {
+		t.set(topicRow(string(p)), "")
+		t.dropOffsets(func(_, topic string) bool { return topic == string(p) })
+	},
+	3: func(t *tables, p []byte) {
+		t.set(groupRow(fromJSON[wire.SubscriptionGroupConfig](string(p)).GroupName), string(p))
+	},
+	4: func(t *tables, p []byte) { t.set(groupRow(string(p)), "") },
+	5: func(t *tables, p []byte) {
+		r := fields{varint.Reader{Rest: p}}
+		t.set(queueRow("offset", r.text(), r.text(), r.queue()), strconv.FormatInt(r.offset(), 10))
+	},
+	6: func(t *tables, p []byte) { t.dropOffsets(func(group, _ string) bool { return group == string(p) }) },
+	13: func(t *tables, p []byte) {
+		r := fields{varint.Reader{Rest: p}}
+		t.set(queueRow("lock", r.text(), r.text(), r.queue()), r.text())
+	},
+	14: func(t *tables, p []byte) {
+		r := fields{varint.Reader{Rest: p}}
+		holder, queue, target := r.text(), r.queue(), r.text()
+		c := Change{t.at, releaseRow(holder, queue, r.offset()), dropped}
+		if target != "" {
+			c.Value = place(target, r.queue(), r.offset())
+		}
+		t.changes = append(t.changes, c)
+	},
+	24: func(t *tables, p []byte) {
+		if u, err := acl.DecodeUser(p); err == nil {
+			t.set(userRow(u.Name), string(p))
+		}
+	},
+	25: func(t *tables, p []byte) { t.set(userRow(string(p)), "") },
+	28: func(t *tables, p []byte) { t.set(overridesRow, string(p)) },
+}
+
+type fields struct{ varint.Reader }
+
+func (f *fields) text() string  { return string(f.Bytes(math.MaxInt32)) }
+func (f *fields) queue() int32  { return int32(f.Uint(math.MaxInt32)) }
+func (f *fields) offset() int64 { return int64(f.Uint(math.MaxInt64)) }
+
+// fromJSON returns the zero value for a text that does not decode.
+func fromJSON[T any](text string) (v T) {
+	if wire.UnmarshalBody([]byte(text), &v) != nil {
+		return *new(T)
+	}
+	return v
+}
+
+func (t *tables) set(row Row, value string) {
+	if t.rows[row] == value && t.complete {
+		return
+	}
+	if t.rows[row] = value; value == "" {
+		delete(t.rows, row)
+	}
+	t.changes = append(t.changes, Change{t.at, row, value})
+}
+
+func (t *tables) dropOffsets(gone func(group, topic string) bool) {
+	for _, row := range slices.Sorted(maps.Keys(t.rows)) {
+		if words := strings.Fields(string(row)); words[0] == "offset" && len(words) == 4 && gone(words[1], words[2]) {
+			t.set(row, "")
+		}
+	}
+}
+
+// apply takes the body of the metadata record at an offset. A checkpoint must repeat the rows as they are.
+func (t *tables) apply(at ha.LogOffset, body []byte) (changes []Change, differs string) {
+	h, entries, ok := storage.ParseMetaHeader(body)
+	t.at, t.changes = at, nil
+	switch {
+	case !ok:
+	case !h.Checkpoint:
+		t.partial = nil
+		t.read(entries)
+	case h.Part == 1 || t.partial != nil && h.Part == t.nextPart:
+		if h.Part == 1 {
+			t.partial = &tables{rows: map[Row]string{}}
+		}
+		t.partial.read(entries)
+		if t.nextPart = h.Part + 1; h.Part == h.Parts {
+			differs = t.replace(t.partial.rows)
+		}
+	}
+	return t.changes, differs
+}
+
+func (t *tables) read(entries []byte) {
+	for r := (varint.Reader{Rest: entries}); len(r.Rest) > 0 && r.Err == nil; {
+		if do, payload := entryKinds[entryKind(r.Byte())], r.Bytes(math.MaxInt32); do != nil && r.Err == nil {
+			do(t, payload)
+		}
+	}
+}
+
+func (t *tables) replace(rows map[Row]string) (differs string) {
+	both := maps.Clone(t.rows)
+	maps.Copy(both, rows)
+	for _, row := range slices.Sorted(maps.Keys(both)) {
+		if t.rows[row] != rows[row] {
+			if t.complete && differs == "" {
+				differs = fmt.Sprintf("the checkpoint at %d says that %s is %q, the records before it say %q", t.at, row, rows[row], t.rows[row])
+			}
+			t.set(row, rows[row])
+		}
+	}
+	t.partial, t.complete = nil, true
+	return differs
+}
+
+// describe prints a row as Broker.Derived does, or "" if that has no such row.
+func describe(row Row, value string) string {
+	switch kind, _, _ := strings.Cut(string(row), " "); kind {
+	case "topic":
+		return fmt.Sprintf("topic %+v", fromJSON[wire.TopicConfig](value))
+	case "group":
+		return fmt.Sprintf("group %+v", fromJSON[wire.SubscriptionGroupConfig](value))
+	case "user":
+		u := storedUser(value)
+		return fmt.Sprintf("user %+v %+v", u.Info(), u.ACL("").Policies)
+	case "offset", "lock":
+		return string(row) + ": " + value
+	}
+	return ""
+}
+
+// CheckTables demands that a broker's tables are what the log on its disk says (M1). It reports false
+// if the disk has yet to catch up with the broker.
+func (w *Watch) CheckTables(name string) bool {
+	b, _ := w.world.Machine(name).(*broker.Broker)
+	if b == nil || w.judge.Damaged(name) {
+		return true
+	}
+	log, status := w.Log(name), b.Status()
+	if log.end != status.End || status.Written != status.End {
+		return false
+	}
+	if !log.tables.complete {
+		return true
+	}
+	var want []string
+	for _, row := range slices.Sorted(maps.Keys(log.tables.rows)) {
+		if text := describe(row, log.tables.rows[row]); text != "" {
+			want = append(want, text)
+		}
+	}
+	for _, text := range b.Derived() {
+		kind, _, _ := strings.Cut(text, " ")
+		if i := slices.Index(want, text); i >= 0 {
+			want = slices.Delete(want, i, i+1)
+		} else if slices.Contains([]string{"topic", "group", "user", "offset", "lock"}, kind) {
+			w.fail("tables-differ", "%s has the row %q, and its log does not", name, text)
+			return true
+		}
+	}
+	if len(want) > 0 {
+		w.fail("tables-differ", "%s lacks the row %q of its log", name, want[0])
+	}
+	return true
+}
