@@ -24,6 +24,8 @@ const (
 	FencedBySuccessor Excuse = "fenced-by-successor"
 	Paused            Excuse = "paused"
 	LockInMemory      Excuse = "lock-in-memory"
+	AnsweredBySlave   Excuse = "answered-by-slave"
+	OvertakenByReset  Excuse = "overtaken-by-reset"
 	DeposedGrant      Excuse = "deposed-grant"
 	WrongWallClock    Excuse = "wrong-wall-clock"
 	ExpiredUnread     Excuse = "expired-unread"
@@ -55,6 +57,8 @@ var ExcuseTable = []ExcuseRule{
 	{FencedBySuccessor, "Two masters with a lease", "`enableEarlyElection` under all-in-sync or below the floor. The successor must hold all that the old master acknowledges."},
 	{Paused, "An old master that has not said that it is fenced", "A fault keeps it from running. Its acknowledgements are still judged."},
 	{LockInMemory, "A queue lock that is not in the log", "The log holds no lock, and the controllers have not committed feature level 1."},
+	{AnsweredBySlave, "A topic deletion, or a commit in classic mode, that is in no log", "The broker that answered is no master. Stock clients and tools need that answer."},
+	{OvertakenByReset, "A commit that is in no log", "An operator has reset the group's offsets, and the answer says so."},
 	{DeposedGrant, "A queue lock that overlaps another", "A later master had been elected when it was requested."},
 	{WrongWallClock, "An early timer", "`timerCountDowntime`, and a restart while it was pending. It may be early by the injected clock errors."},
 	{ExpiredUnread, "A pending message that was never seen in its queue", "A segment expired, or was damaged, between its send and the judge's look at it."},

@@ -16,6 +16,9 @@ func (l *Ledger) Served(group string, master ha.BrokerID, epoch ha.MasterEpoch, 
 		return
 	}
 	raw = raw[:r.Size]
+	if string(r.key()) == "" && l.stored[storedRecord{group, r.Log, hashOf(raw)}] != nil {
+		return // it is followed already
+	}
 	known := l.newest[string(r.key())]
 	for _, m := range [2]*message{known.find(group, r.Log, toProducer), known.find(group, r.Log, toConsumer)} {
 		if m == nil || m.lost { // another copy may have come to a place whose message is lost

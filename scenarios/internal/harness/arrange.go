@@ -8,6 +8,7 @@ import (
 	"lockstep/internal/prng"
 	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/scenarios/internal/harness/workload"
 )
 
 // Check reports what is wrong with settings of the command line for one run, before
@@ -71,11 +72,14 @@ func arrangeVariant(d *Drill, seed, turn uint64, o RunOptions) (*Setup, *prng.So
 	}
 	s.Clamp(o.Settings...)
 	s.FitMode()
-	if err := s.Validate(); err != nil {
+	if err := errors.Join(s.Validate(), workload.Check(s.Workloads)); err != nil {
 		return nil, nil, fmt.Errorf("%s seed %d, where options that are not set are drawn or the drill's: %w", d.ID, seed, err)
 	}
 	if !d.runsIn(s.Mode, drawn) {
 		return nil, nil, &UnfitError{d.ID, fmt.Sprintf("%v mode, not %v mode: F1 drills classic mode, F3 DLedger mode, and R any", drawn, s.Mode)}
+	}
+	if key := prng.Hash(seed, prng.HashString("thresholds")); d.Thresholds && s.Dense && o.Plan == nil && key%4 > 0 {
+		s.DrawThresholds(key)
 	}
 	if s.Dense && d.Dense == nil {
 		return nil, nil, &UnfitError{d.ID, "dense=false: it has no dense form"}

@@ -37,11 +37,11 @@ func (r *Run) build() {
 	for i := range r.Setup.Namesrvs {
 		r.Add(sim.NodeSpec{Name: NamesrvNode(i), Boot: r.boot.Namesrv(i)})
 	}
-	for i := range r.Setup.Controllers {
+	for i := range r.Setup.Controllers + r.Setup.Spares() {
 		r.Add(sim.NodeSpec{Name: ControllerNode(i), Boot: r.boot.Controller(i)})
 	}
 	for g := range r.Setup.Groups {
-		for b := range r.Setup.Replicas {
+		for b := range r.Setup.Brokers() {
 			r.Add(sim.NodeSpec{Name: BrokerNode(g, b), Boot: r.boot.Broker(g, b)})
 		}
 	}
@@ -61,6 +61,7 @@ func (r *Run) build() {
 	if r.Pending = workload.StartPending(c); r.Pending != nil {
 		r.healing.HeldBack = r.Pending.Unsettled
 	}
+	workload.Start(c)
 	if r.Drill.Begin != nil {
 		r.Drill.Begin(r)
 	}

@@ -70,6 +70,8 @@ type Drill struct {
 	Down bool
 	// Dense turns a pinned setup into a short, cheap one. Most seeds use it, unless the setting "dense" decides.
 	Dense func(rnd *prng.Source, s *Setup)
+	// Thresholds lets three dense runs in four draw small values for the daemons' numeric keys.
+	Thresholds bool
 	// Theme is the group that the catalogue lists the drill under.
 	Theme Theme
 	// Variants names the cases of the drill. Seeds take them in turn, unless the setting "variant" names one.

@@ -232,9 +232,9 @@ func (r *Run) quiesce() {
 	if !w.Run(w.Now() + quietAfter) {
 		return
 	}
-	limit := w.Now() + r.Setup.RecoveryBound()
+	limit := w.Now() + r.Setup.SettleBound()
 	if w.RunWhile(limit, func() bool { return r.Load.Open() > 0 }) {
-		for limit = w.Now() + r.Setup.RecoveryBound(); w.Now() < limit; {
+		for limit = w.Now() + r.Setup.SettleBound(); w.Now() < limit; {
 			if r.healing.Unsettled() == "" {
 				r.healing.Converged()
 				return
@@ -247,7 +247,7 @@ func (r *Run) quiesce() {
 	if len(w.Findings()) > 0 || r.Drill.Down {
 		return
 	}
-	r.Fail("liveness", "not-quiet", "after healing and %.1fs without load: %d sends open; %s", float64(r.Setup.RecoveryBound())/1e9, r.Load.Open(), r.healing.Unsettled())
+	r.Fail("liveness", "not-quiet", "after healing and %.1fs without load: %d sends open; %s", float64(r.Setup.SettleBound())/1e9, r.Load.Open(), r.healing.Unsettled())
 }
 
 // judge collects every judge's findings and the drill's assertions.

@@ -100,9 +100,7 @@ func ShortTimers(s *harness.Setup) {
 func Durable(s *harness.Setup) { s.Flush, s.Class = broker.SyncFlush, ha.ClassDurable }
 
 // SetKey sets a key of the daemons, replacing a drawn value.
-func SetKey(s *harness.Setup, key, value string) {
-	s.Daemons = append(slices.DeleteFunc(slices.Clone(s.Daemons), func(o harness.Option) bool { return o.Name == key }), harness.Option{Name: key, Value: value})
-}
+func SetKey(s *harness.Setup, key, value string) { s.SetKey(key, value) }
 
 // Assert is an assertion of a scripted drill. If variants are given, it is moot in all others.
 func Assert(name, text string, check func(r *harness.Run) string, variants ...harness.Variant) harness.Assertion {

@@ -52,7 +52,7 @@ func (c *chain) role(target string) []string {
 		return append(r.Resolve(brokers), r.Resolve(controllers)...)
 	case everyNode:
 		return steps.Others(r.Nodes, harness.PostmanNode)
-	case master, slaves, brokers, leader, controllers, "@namesrvs", "@clients":
+	case master, slaves, brokers, leader, controllers, "@namesrvs", "@clients", "@proxies", "@zone/" + master:
 		return r.Resolve(target)
 	}
 	if !slices.Contains(r.Nodes, target) {

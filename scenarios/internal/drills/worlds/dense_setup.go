@@ -10,21 +10,21 @@ import (
 	"lockstep/sim"
 )
 
-// denseSetup makes a drawn setup cheap: one group, a light load and short timers. Slow
+// denseSetup makes a drawn setup cheap: mostly one group, a light load and short timers. Slow
 // syncs and small segments keep the windows open that a heavy load would open.
 func denseSetup(rnd *prng.Source, s *harness.Setup) {
 	s.Groups, s.Namesrvs, s.Clients, s.Rate = 1, min(s.Namesrvs, 2), 4, 6
-	s.Controllers, s.Queues = harness.Pick(rnd, 1, 1, 3), harness.Pick(rnd, 1, 1, 2)
+	s.Queues = harness.Pick(rnd, 1, 1, 2)
 	if s.Replicas != 3 && rnd.Chance(1, 2) {
 		s.Replicas = 3
 	}
-	s.Count = harness.Pick(rnd, 1, 2, 2, 3)
 	s.Pebble, s.CodecInLoop = s.Pebble && rnd.Chance(1, 4), s.CodecInLoop && rnd.Chance(1, 2)
 	s.SegmentBytes, s.BodyBytes = harness.Pick[int64](rnd, 16<<10, 64<<10), harness.Pick(rnd, 64, 256, 2048)
 	if s.Reserved > 0 {
 		s.Reserved, s.SegmentBytes, s.BodyBytes = 4*time.Second, 16<<10, 3072
 	}
 	s.KeepReserve = true
+	drawVariants(rnd.Uint64(), s)
 	steps.ShortTimers(s)
 	if usual := sim.DefaultOptions(); s.World.Net != usual.Net {
 		return // latency alone would exceed shorter timers

@@ -41,7 +41,7 @@ func (g *swarm) intoRejoin(away time.Duration) {
 func (g *swarm) loseMaster() {
 	away := g.failover()
 	if g.Rnd.Chance(1, 2) {
-		g.stop(harness.Pick(g.Rnd, master, master, master+","+successor), away)
+		g.stop(harness.Pick(g.Rnd, master, master, master+","+successor, master+","+leader), away)
 	} else {
 		g.partition(master+harness.Pick(g.Rnd, "|", ">")+harness.Pick(g.Rnd, servers, servers, controllers), away)
 	}

@@ -31,7 +31,7 @@ func (c *chain) judgeLiveness() {
 		return
 	}
 	offered := r.Setup.Rate * int(livenessWindow/time.Second) / r.Setup.Groups
-	for limit := r.World.Now() + r.RecoveryBound(); healthyQuorum(r, faulty); {
+	for limit := r.World.Now() + r.Setup.SettleBound(); healthyQuorum(r, faulty); {
 		before, acks := len(r.Judge.AckLog), 0
 		if !r.World.Run(r.World.Now() + int64(livenessWindow)) {
 			return
@@ -46,7 +46,7 @@ func (c *chain) judgeLiveness() {
 			return
 		}
 		if r.World.Now() > limit {
-			r.Fail("liveness", "starved", "only %v are faulty, but after %v the group acknowledges %d of %d sends", faulty, time.Duration(r.RecoveryBound()), acks, offered)
+			r.Fail("liveness", "starved", "only %v are faulty, but after %v the group acknowledges %d of %d sends", faulty, time.Duration(r.Setup.SettleBound()), acks, offered)
 			return
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"lockstep/internal/prng"
 	"lockstep/node"
 	"lockstep/node/broker"
+	"lockstep/node/controller"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/steps"
 	"lockstep/sim"
@@ -21,7 +22,7 @@ var _ = harness.Register(theme, randomWorld)
 
 // randomWorld is what a long sweep runs most: any setup, any faults within the budget.
 var randomWorld = &harness.Drill{
-	ID: "R", Name: "random-world", Vacant: true,
+	ID: "R", Name: "random-world", Vacant: true, Thresholds: true,
 	Story: "Most worlds are short and dense: a chain of faults and operator actions, each aimed into the recovery from the one before, and often a lasting fault during which a healthy quorum must make progress. The others are long, with two to six drawn troubles of every kind: processes, disks, networks of all shapes, clocks; at drawn times, at the k-th moment of a protocol step, inside a disk operation, or as a swizzle that stops nodes one by one and starts them in another order. In some worlds messages expire while replicas are away. Only the victims of the era lose bytes; afterwards an operator replaces what was damaged, and everything must be there.",
 	Pin:   randomSetup,
 	Dense: denseSetup,
@@ -33,6 +34,9 @@ var randomWorld = &harness.Drill{
 		if r.Setup.Reserved > 0 {
 			o.CleanResourceInterval, o.RetentionWait = time.Second, 2*time.Second
 		}
+	},
+	Controller: func(_ *harness.Run, l sim.Life, o *controller.Options) {
+		o.HoldFeatureLevel = o.HoldFeatureLevel && l.Ordinal == 1
 	},
 	Begin: func(r *harness.Run) {
 		r.World.SetEra(budget(&r.Setup))

@@ -104,7 +104,9 @@ func (g *swarm) partition(sides string, lasts time.Duration) {
 }
 
 func (g *swarm) process() {
-	switch g.Rnd.Intn(4) {
+	switch g.Rnd.Intn(5) {
+	case 4:
+		g.stop(g.bystander(), g.duration())
 	case 0:
 		g.add(step{verb: harness.Pick(g.Rnd, sim.CrashExit, sim.PowerLoss), target: subject, lasts: g.brief(), diskStep: int(g.Rnd.Between(1, 12))})
 	case 1:
@@ -167,4 +169,20 @@ func (g *swarm) clock() {
 func (g *swarm) operator() {
 	g.add(harness.Pick(g.Rnd, step{verb: elect, target: harness.Pick(g.Rnd, successor, laggard)}, step{verb: sim.Stop, target: g.broker(), lasts: g.duration()},
 		step{verb: harness.Pick(g.Rnd, updateTopic, updateTopic, deleteTopic), target: master, arg: g.Rnd.Between(0, 7)}))
+}
+
+// bystander draws nodes that the episodes do not aim at.
+func (g *swarm) bystander() string {
+	s := g.Setup
+	targets := []string{harness.ProducerNode(g.Rnd.Intn(s.Clients)), harness.WatcherNode(g.Rnd.Intn(harness.Watchers)), controllers}
+	if s.Proxies > 0 {
+		targets = append(targets, "@proxies", harness.ProxyNode(0))
+	}
+	if s.Zones > 0 {
+		targets = append(targets, "@zone/"+master, "@zone/"+master)
+	}
+	if s.Learners > 0 || s.Groups > 1 {
+		targets = append(targets, harness.BrokerNode(s.Groups-1, s.Brokers()-1), harness.BrokerNode(s.Groups-1, 0))
+	}
+	return harness.Pick(g.Rnd, targets...)
 }

@@ -35,7 +35,7 @@ type Loader struct {
 
 // New returns the loader of a run.
 func New(s *setup.Setup, seed uint64) *Loader {
-	return &Loader{Setup: s, Seed: seed, Mode: s.Mode, masters: map[string]bool{}, raftDisks: make([]raftDisk, s.Controllers)}
+	return &Loader{Setup: s, Seed: seed, Mode: s.Mode, masters: map[string]bool{}, raftDisks: make([]raftDisk, s.Controllers+s.Spares())}
 }
 
 // Namesrv returns the boot function of a name server.

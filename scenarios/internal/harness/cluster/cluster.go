@@ -49,7 +49,7 @@ func New(w World, s *setup.Setup, plan *sim.Plan, findings *[]checker.Finding) *
 	c.Hooks = c.Judge.Attach(func(d time.Duration, do func()) { w.At(w.Now()+int64(d), do) }, c.cover)
 	w.Observe(c.Judge)
 	c.Promises = promise.Start(w, s, c.Judge, c.Truth, c.Disk, c.Fail)
-	c.watchTables()
+	c.watchMasters()
 	c.Load.OnRead = func(m *client.Received, at int64) { c.Judge.Read(m.Broker, at, m.Log) }
 	c.handleActions(plan)
 	return c
@@ -59,7 +59,7 @@ func New(w World, s *setup.Setup, plan *sim.Plan, findings *[]checker.Finding) *
 func (c *Cluster) Add(s sim.NodeSpec) {
 	c.Nodes = append(c.Nodes, s.Name)
 	c.World.Add(s)
-	if s.Name == setup.ControllerNode(len(c.controllers)) && len(c.controllers) < c.Setup.Controllers {
+	if s.Name == setup.ControllerNode(len(c.controllers)) && len(c.controllers) < c.Setup.Controllers+c.Setup.Spares() {
 		c.controllers = append(c.controllers, c.World.Node(s.Name))
 	}
 }
@@ -97,19 +97,18 @@ func (c *Cluster) Mark(name string) { c.Judge.Marks[name]++ }
 // Within is a limit of milliseconds, widened by what the world itself may be late.
 func (c *Cluster) Within(d time.Duration) int64 { return int64(d + c.World.Slack()) }
 
-// watchTables checks a broker's tables whenever it takes up a role.
-func (c *Cluster) watchTables() {
+// watchMasters checks the tables of each new master.
+func (c *Cluster) watchMasters() {
 	const retries, pause = 5, 20 * time.Millisecond
-	var check func(node string, left int)
-	check = func(node string, left int) {
-		if c.World.Host() == "sim" && !c.Promises.CheckTables(node) && left > 0 {
-			c.After(pause, func() { check(node, left-1) })
+	var check func(e event.Event, left int)
+	check = func(e event.Event, left int) {
+		serving, _ := c.Judge.Serving(e.Node)
+		if c.World.Host() == "sim" && serving == e.Epoch && !c.Promises.CheckTables(e.Node) && left > 0 {
+			c.After(pause, func() { check(e, left-1) })
 		}
 	}
-	ofBroker := func(e event.Event) bool { return setup.IsBroker(e.Node) }
-	c.Each(event.Following, ofBroker, func(e event.Event) { check(e.Node, retries) })
-	c.Each(event.Serving, ofBroker, func(e event.Event) {
+	c.Each(event.Serving, func(e event.Event) bool { return setup.IsBroker(e.Node) }, func(e event.Event) {
 		c.Promises.CheckOffsets(e.Node, e.Epoch)
-		check(e.Node, retries)
+		check(e, retries)
 	})
 }

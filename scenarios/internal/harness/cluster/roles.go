@@ -32,6 +32,8 @@ func (c *Cluster) Resolve(target string) []string {
 		return c.resolveController(parts)
 	case "zone":
 		return c.zoneMates(c.One(strings.Join(parts[1:], "/")))
+	case "proxies":
+		return c.Setup.ProxyNodes()
 	case "namesrvs":
 		return setup.Names(c.Setup.Namesrvs, setup.NamesrvNode)
 	case "producers":

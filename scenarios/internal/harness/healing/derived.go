@@ -27,7 +27,7 @@ func (h *Healing) underived(g int) string {
 		return "no master"
 	}
 	want, nodes := m.Derived(), []string{}
-	for i := range h.Setup.Replicas {
+	for i := range h.Setup.Brokers() {
 		n := setup.BrokerNode(g, i)
 		if n != master && !slices.Contains(h.healed, n) {
 			continue

@@ -54,6 +54,12 @@ func (h *Healing) core(all bool) []string {
 	out = append(out, h.Setup.ProxyNodes()...)
 	for g := range h.Setup.Groups {
 		out = append(out, h.coreOf(g)...)
+		for i := range h.Setup.Learners {
+			out = append(out, setup.BrokerNode(g, h.Setup.Replicas+i))
+		}
+	}
+	for i := range h.Setup.Spares() { // it may be a voter by now
+		out = append(out, setup.ControllerNode(h.Setup.Controllers+i))
 	}
 	return out
 }
@@ -124,7 +130,7 @@ func (h *Healing) unsettledGroup(g int) string {
 	if st.Confirm != st.End {
 		return fmt.Sprintf("master %s: confirm %d, end %d, set %v", node, st.Confirm, st.End, st.Set)
 	}
-	for i := range h.Setup.Replicas {
+	for i := range h.Setup.Brokers() {
 		n := setup.BrokerNode(g, i)
 		if n == node || !slices.Contains(h.healed, n) {
 			continue
@@ -195,7 +201,7 @@ func (h *Healing) diverged(g int) string {
 		first ha.LogOffset
 	}
 	var slaves []slave
-	for i := range h.Setup.Replicas {
+	for i := range h.Setup.Brokers() {
 		n := setup.BrokerNode(g, i)
 		if id := h.Truth.ID(n); id != rec.Master && slices.Contains(h.healed, n) {
 			slaves = append(slaves, slave{n, id, h.Truth.MinOffset(group, id)})

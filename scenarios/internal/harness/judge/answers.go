@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"bytes"
 	"encoding/binary"
 	"strings"
 
@@ -113,8 +114,10 @@ func (j *Judge) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 		return
 	}
 	switch f.Head.Code {
-	case wire.ReqForceElection, wire.ReqRecoverControllers, wire.ReqUpdateControllerConfig, wire.ReqCleanBrokerData:
+	case wire.ReqForceElection, wire.ReqRecoverControllers, wire.ReqCleanBrokerData:
 		j.overruled = true
+	case wire.ReqUpdateControllerConfig:
+		j.overruled = j.overruled || bytes.Contains(f.Body, []byte("enableElectUncleanMaster"))
 	case wire.ReqPull, wire.ReqLitePull:
 		j.broker(to).ask(asked{session: s, opaque: f.Head.Opaque, pull: true})
 	case wire.ReqSendMessage, wire.ReqSendMessageV2, wire.ReqSendBatch:

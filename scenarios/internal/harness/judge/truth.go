@@ -140,7 +140,7 @@ func (t *Truth) seat(group string, b ha.BrokerID) Seat {
 		return known.At[b]
 	}
 	g := setup.GroupIndex(group)
-	for i := range t.setup.Replicas {
+	for i := range t.setup.Brokers() {
 		n := setup.BrokerNode(g, i)
 		if t.ID(n) != b {
 			continue
@@ -285,13 +285,13 @@ func (t *Truth) Brokers(group string) ha.IDs {
 		return known.all
 	}
 	var out ha.IDs
-	for i := range t.setup.Replicas {
+	for i := range t.setup.Brokers() {
 		if id := t.ID(setup.BrokerNode(setup.GroupIndex(group), i)); id != 0 {
 			out = append(out, id)
 		}
 	}
 	ids := ha.NewIDs(out...)
-	if len(ids) == t.setup.Replicas {
+	if len(ids) == t.setup.Brokers() {
 		known.all = ids
 	}
 	return ids
@@ -395,3 +395,6 @@ func (t *Truth) reaches(node string) bool {
 func (t *Truth) Attach(now func() int64, disk func(node string) *vfs.Mem, up func(node string) bool, committed func() (*controller.Controller, uint64)) {
 	t.now, t.disk, t.up, t.committed = now, disk, up, committed
 }
+
+// Mode is the replication mode in force.
+func (t *Truth) Mode() broker.Mode { return t.mode }

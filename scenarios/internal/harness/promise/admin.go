@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"lockstep/checker"
 	"lockstep/node/wire"
 	"lockstep/node/wire/acl"
 )
@@ -19,7 +20,14 @@ var _ = declare(
 		})
 	})},
 	Promise{"topic deletion", []int32{wire.ReqDeleteTopicInBroker}, withHeader(func(h *wire.TopicRequest) *Claim {
-		return setsRow(topicRow(h.Topic), is(""))
+		claim := setsRow(topicRow(h.Topic), is(""))
+		claim.Excuse = func(_ *Watch, made Made) checker.Excuse { // mqadmin asks every broker, and stops at a refusal
+			if made.Epoch == 0 {
+				return checker.AnsweredBySlave
+			}
+			return ""
+		}
+		return claim
 	})},
 	Promise{"group update", []int32{wire.ReqUpdateGroup}, readGroupUpdate},
 	Promise{"group deletion", []int32{wire.ReqDeleteGroup}, withHeader(func(h *wire.DeleteGroupRequest) *Claim {

@@ -16,7 +16,7 @@ import (
 // A queue lock is in the log when it is granted, and has one owner at a time. An unlock promises nothing.
 var _ = declare(
 	Promise{"lock", []int32{wire.ReqLockBatch}, readLock},
-	Promise{"unlock", []int32{wire.ReqUnlockBatch}, func(*wire.Frame) *Claim { return &Claim{} }},
+	Promise{"unlock", []int32{wire.ReqUnlockBatch}, readUnlock},
 )
 
 // lockHistory holds what each client was last told of each lock.
@@ -37,11 +37,13 @@ func (h lockHistory) owner(k groupRowKey, client string) *lockOwner {
 	return h[k][i]
 }
 
-func (h lockHistory) release(group string, f *wire.Frame, arrival int) {
+func readUnlock(f *wire.Frame) *Claim {
 	asked := fromJSON[wire.LockBatchRequest](string(f.Body))
-	for _, q := range asked.Queues {
-		h.owner(groupRowKey{group, queueRow("lock", asked.ConsumerGroup, q.Topic, q.QueueID)}, asked.ClientID).released = arrival
-	}
+	return &Claim{Arrived: func(w *Watch, group string, at Arrival) {
+		for _, q := range asked.Queues {
+			w.locks.owner(groupRowKey{group, queueRow("lock", asked.ConsumerGroup, q.Topic, q.QueueID)}, asked.ClientID).released = at.Number
+		}
+	}}
 }
 
 func readLock(f *wire.Frame) *Claim {

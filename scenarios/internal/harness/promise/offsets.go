@@ -1,11 +1,14 @@
 package promise
 
 import (
+	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
 
+	"lockstep/checker"
 	"lockstep/internal/ha"
 	"lockstep/node/broker"
 	"lockstep/node/wire"
@@ -16,6 +19,7 @@ import (
 // the record. One that rides on a pull promises nothing, but can take that place.
 var _ = declare(
 	Promise{"offset commit", []int32{wire.ReqUpdateConsumerOffset}, withHeader(readCommit)},
+	Promise{"offset reset", []int32{wire.ReqResetOffset}, withHeader(readReset)},
 	Promise{"pull", []int32{wire.ReqPull, wire.ReqLitePull}, func(f *wire.Frame) *Claim {
 		if h, err := f.PullRequest(); err == nil && h.SysFlag&wire.PullCommitOffset != 0 {
 			return &Claim{Row: queueRow("offset", h.ConsumerGroup, h.Topic, h.QueueID), Value: strconv.FormatInt(h.CommitOffset, 10)}
@@ -28,10 +32,43 @@ func readCommit(h *wire.UpdateOffsetRequest) *Claim {
 	row, want := queueRow("offset", h.ConsumerGroup, h.Topic, h.QueueID), strconv.FormatInt(h.CommitOffset, 10)
 	return &Claim{About: strings.TrimPrefix(string(row), "offset ") + "=" + want, Row: row, Value: want,
 		Witnesses: func(_ *wire.Frame, log View) ([]ha.LogOffset, bool) {
-			return log.Sets(row, func(value string) bool { return value == want || slices.Contains(log.Later, value) })
+			if at, ok := log.Sets(row, func(value string) bool { return value == want || slices.Contains(log.Later, value) }); ok {
+				return at, true
+			}
+			for _, c := range log.Changes { // a deletion takes the commits that wait with it
+				if c.At >= log.From && (c.Row == offsetsRow(h.ConsumerGroup) || c.Row == topicRow(h.Topic) && c.Value == "") {
+					return []ha.LogOffset{c.At}, true
+				}
+			}
+			return nil, false
+		},
+		Excuse: func(w *Watch, made Made) checker.Excuse {
+			switch remark := made.Answer.Head.Remark; {
+			case remark == wire.RemarkHeldBySlave && made.Epoch == 0 && w.truth.Mode() == broker.ModeClassic:
+				return checker.AnsweredBySlave
+			case remark == wire.RemarkOffsetWasReset && w.resets[h.ConsumerGroup]:
+				return checker.OvertakenByReset
+			}
+			return ""
 		},
 		Kept: func(w *Watch, made Made) { w.offsets.kept(row, made) },
 	}
+}
+
+// readReset claims the offsets that the answer lists (M11).
+func readReset(h *wire.ResetOffsetRequest) *Claim {
+	return &Claim{About: h.Group + " " + h.Topic, Arrived: func(w *Watch, _ string, _ Arrival) { w.resets[h.Group] = true },
+		Witnesses: func(answer *wire.Frame, log View) (all []ha.LogOffset, ok bool) {
+			table := fromJSON[wire.ResetOffsets](string(answer.Body)).OffsetTable
+			for _, q := range slices.SortedFunc(maps.Keys(table), func(a, b wire.MessageQueue) int { return cmp.Compare(a.QueueID, b.QueueID) }) {
+				at, ok := log.Sets(queueRow("offset", h.Group, h.Topic, q.QueueID), is(strconv.FormatInt(table[q], 10)))
+				if !ok {
+					return nil, false
+				}
+				all = append(all, at...)
+			}
+			return all, len(table) > 0
+		}}
 }
 
 // offsetHistory holds every commit that reached a broker, in order.
@@ -93,7 +130,7 @@ func (w *Watch) CheckOffsets(name string, epoch ha.MasterEpoch) {
 		switch {
 		case offset > end:
 			w.report("offsets", "beyond-end", "%s, master of epoch %d, knows offset %d of queue %d, which ends at %d", name, epoch, offset, q, end)
-		case offset < least:
+		case offset < least && !w.resets[setup.WatchGroup]:
 			w.report("offsets", "offset-lost", "%s, master of epoch %d, knows offset %d of queue %d; a commit of %d was answered", name, epoch, offset, q, least)
 		case epoch > 1 && least > 0 && epoch != math.MaxInt32:
 			w.judge.Marks["committed offset kept across a failover"]++

@@ -35,8 +35,12 @@ type Claim struct {
 	// Row and Value are set by requests that the broker may merge into one record: the last one wins.
 	Row   Row
 	Value string
+	// Arrived is called when the request reaches a broker. It may be nil.
+	Arrived func(w *Watch, group string, at Arrival)
 	// Renews allows an answer from a record that is confirmed, while the log takes no writes.
 	Renews bool
+	// Excuse says why a success promises nothing, or "". It may be nil.
+	Excuse func(w *Watch, made Made) checker.Excuse
 	// Kept is called after a success, with the ledger's key of each witness. It may be nil.
 	Kept func(w *Watch, made Made)
 }
@@ -101,6 +105,7 @@ type Watch struct {
 	arrivals        int
 	found           map[string]int
 	offsets         offsetHistory
+	resets          map[string]bool // consumer groups for which one was asked
 	locks           lockHistory
 	order           sendOrder
 	raftDisks       map[string]*raftDisk
@@ -128,7 +133,7 @@ type request struct {
 // Start lets a Watch observe a world. The judge must observe it already.
 func Start(world World, s *setup.Setup, j *judge.Judge, t *judge.Truth, disk func(node string) *vfs.Mem, fail func(judge, name, format string, args ...any)) *Watch {
 	w := &Watch{world: world, setup: s, judge: j, truth: t, disk: disk, report: fail, brokers: map[string]*brokerState{}, found: map[string]int{},
-		offsets: offsetHistory{}, locks: lockHistory{}, order: sendOrder{}, raftDisks: map[string]*raftDisk{}, records: map[string][]string{}}
+		offsets: offsetHistory{}, resets: map[string]bool{}, locks: lockHistory{}, order: sendOrder{}, raftDisks: map[string]*raftDisk{}, records: map[string][]string{}}
 	world.Observe(w)
 	if world.Host() == "sim" { // elsewhere frames, disks and machines are not seen at one instant
 		for _, start := range observers {
@@ -194,8 +199,8 @@ func (w *Watch) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 			}
 		}
 	}
-	if f.Head.Code == wire.ReqUnlockBatch {
-		w.locks.release(setup.GroupOf(to), f, r.Number)
+	if claim.Arrived != nil {
+		claim.Arrived(w, setup.GroupOf(to), r.Arrival)
 	}
 	if f.Head.Oneway() || claim.Witnesses == nil && claim.Kept == nil {
 		return
@@ -224,13 +229,19 @@ func (w *Watch) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	}
 	r := b.open[i]
 	b.open = slices.Delete(b.open, i, i+1)
-	if f.Head.Code == wire.CodeSuccess && !r.forwarded && f.Head.Remark != wire.RemarkHeldBySlave {
+	if f.Head.Code == wire.CodeSuccess && !r.forwarded {
 		w.answered(from, r, f)
 	}
 }
 
 func (w *Watch) answered(from string, r *request, answer *wire.Frame) {
 	made := Made{Node: from, Epoch: w.judge.Answering(from), Arrival: r.Arrival, Answer: answer}
+	if r.Excuse != nil {
+		if why := r.Excuse(w, made); why != "" {
+			w.excuse(why, "%s %s at %s", r.promise.Name, r.About, from)
+			return
+		}
+	}
 	if r.Witnesses != nil && !w.witness(r, &made) {
 		return
 	}

@@ -30,6 +30,9 @@ func topicRow(name string) Row { return Row("topic " + name) }
 func groupRow(name string) Row { return Row("group " + name) }
 func userRow(name string) Row  { return Row("user " + name) }
 
+// offsetsRow stands for all offsets of a group.
+func offsetsRow(group string) Row { return Row("offsets " + group) }
+
 // queueRow is the "offset" or "lock" of a group on a queue.
 func queueRow(kind, group, topic string, queue int32) Row {
 	return Row(kind + " " + group + " " + topic + " " + strconv.Itoa(int(queue)))
@@ -77,7 +80,10 @@ var entryKinds = map[entryKind]func(t *tables, payload []byte){
 		r := fields{varint.Reader{Rest: p}}
 		t.set(queueRow("offset", r.text(), r.text(), r.queue()), strconv.FormatInt(r.offset(), 10))
 	},
-	6: func(t *tables, p []byte) { t.dropOffsets(func(group, _ string) bool { return group == string(p) }) },
+	6: func(t *tables, p []byte) {
+		t.dropOffsets(func(group, _ string) bool { return group == string(p) })
+		t.changes = append(t.changes, Change{t.at, offsetsRow(string(p)), dropped})
+	},
 	13: func(t *tables, p []byte) {
 		r := fields{varint.Reader{Rest: p}}
 		t.set(queueRow("lock", r.text(), r.text(), r.queue()), r.text())

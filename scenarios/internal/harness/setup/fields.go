@@ -20,13 +20,7 @@ func (s *Setup) Options() []report.Option {
 	for _, f := range s.fields() {
 		out = append(out, report.Option{Name: f.name, Value: f.get()})
 	}
-	out = slices.DeleteFunc(out, func(o report.Option) bool {
-		return o == report.Option{Name: "zones", Value: "0"} || o == report.Option{Name: VariantOption, Value: ""}
-	})
-	out = slices.DeleteFunc(out, func(o report.Option) bool {
-		return o == report.Option{Name: DenseOption, Value: "false"} || o == report.Option{Name: "keepReserve", Value: "false"}
-	})
-	out = slices.DeleteFunc(out, func(o report.Option) bool { return o == report.Option{Name: PendingOption, Value: "0"} })
+	out = slices.DeleteFunc(out, func(o report.Option) bool { v, ok := unprinted[o.Name]; return ok && v == o.Value })
 	usual := sim.DefaultOptions()
 	known := usual.Settings()
 	for i, x := range s.World.Settings() {
@@ -34,7 +28,6 @@ func (s *Setup) Options() []report.Option {
 			out = append(out, report.Option(x))
 		}
 	}
-	out = slices.DeleteFunc(out, func(o report.Option) bool { return o == report.Option{Name: FaultPhaseOption, Value: "0s"} })
 	return append(out, s.Daemons...)
 }
 
@@ -139,6 +132,7 @@ func (s *Setup) fields() []field {
 		boolField("codecInLoop", &s.CodecInLoop), boolField(DenseOption, &s.Dense), boolField("keepReserve", &s.KeepReserve), boolField("linger", &s.Linger), boolField("checkAll", &s.CheckAll),
 		boolField("watchAll", &s.WatchAll), boolField("skew", &s.Skew), boolField("wildClocks", &s.Wild), boolField("pebble", &s.Pebble),
 		timeField(FaultPhaseOption, &s.FaultPhase, time.Millisecond),
+		intField("learners", &s.Learners), boolField("spareController", &s.SpareController), listField("workloads", &s.Workloads),
 		intField("proxies", &s.Proxies), intField(PendingOption, &s.PendingRate),
 	}
 }
@@ -162,3 +156,14 @@ const (
 	PendingOption = "pendingRate"
 	DenseOption   = "dense"
 )
+
+// unprinted are the values that reports and plans leave out.
+var unprinted = map[string]string{"zones": "0", VariantOption: "", DenseOption: "false", "keepReserve": "false", PendingOption: "0",
+	FaultPhaseOption: "0s", "learners": "0", "spareController": "false", "workloads": ""}
+
+func listField(name string, p *[]string) field {
+	return field{name, func() string { return strings.Join(*p, ",") }, func(v string) error {
+		*p = strings.FieldsFunc(v, func(r rune) bool { return r == ',' })
+		return nil
+	}}
+}

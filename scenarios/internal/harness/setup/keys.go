@@ -7,7 +7,6 @@ import (
 	"lockstep/internal/properties"
 	"lockstep/node/broker"
 	"lockstep/node/controller"
-	"lockstep/scenarios/internal/report"
 )
 
 // fromFiles are the options of a setup that configuration files decide, and fileKeys
@@ -43,6 +42,6 @@ func ofDaemons(key string) bool {
 
 // setDaemons sets a key of brokers and controllers.
 func (s *Setup) setDaemons(key, value string) error {
-	s.Daemons = append(slices.DeleteFunc(slices.Clone(s.Daemons), func(o report.Option) bool { return o.Name == key }), report.Option{Name: key, Value: value})
+	s.SetKey(key, value)
 	return errors.Join(s.bind(&broker.Options{}), s.bind(&controller.Options{}))
 }

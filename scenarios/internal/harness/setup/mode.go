@@ -13,7 +13,7 @@ import (
 func (s *Setup) FitMode() {
 	s.fitDLedger()
 	if s.Mode != broker.ModeController {
-		s.Controllers, s.Lease, s.Unclean = 0, broker.LeaseOff, false
+		s.Controllers, s.Learners, s.Lease, s.Unclean = 0, 0, broker.LeaseOff, false
 	}
 }
 

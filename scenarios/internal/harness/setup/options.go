@@ -26,7 +26,7 @@ func (s *Setup) NamesrvAddrs() []string {
 // ControllerAddrs lists the controllers' addresses.
 func (s *Setup) ControllerAddrs() []string {
 	var out []string
-	for i := range s.Controllers {
+	for i := range s.Controllers + s.Spares() {
 		out = append(out, Addr(ControllerNode(i), ControllerPort))
 	}
 	return out
@@ -42,6 +42,7 @@ func (s *Setup) BrokerOptions(g int, host string) broker.Options {
 	o.ControllerAddr, o.NamesrvAddr = s.ControllerAddrs(), s.NamesrvAddrs()
 	s.dledgerOptions(&o, g, host)
 	o.TotalReplicas, o.MinInSyncReplicas, o.InSyncReplicas, o.AllAckInSyncStateSet = s.Replicas, s.Min, s.Count, s.All
+	o.AsyncLearner = s.Learners > 0 && int(NodeNumber(host)) > s.Replicas
 	o.FlushDiskType, o.AckClass, o.WriteLease = s.Flush, s.Class, s.Lease
 	o.LeaseDuration, o.ControllerHeartBeatTimeout = s.LeaseDuration, s.HeartbeatTimeout
 	o.HAMaxTimeSlaveNotCatchup, o.CheckSyncStateSetPeriod, o.SlaveTimeout = s.NotCatchup, s.CheckSet, s.SlaveTimeout
@@ -64,7 +65,8 @@ func (s *Setup) ControllerOptions(i int) controller.Options {
 	o := controller.DefaultOptions()
 	o.SelfID = fmt.Sprintf("n%d", i)
 	o.Initialise = true
-	for k := range s.Controllers {
+	o.AllowEvenPeers = i >= s.Controllers // a spare lists the members and itself
+	for k := range max(s.Controllers, i+1) {
 		o.Peers = append(o.Peers, controller.Peer{Node: fmt.Sprintf("n%d", k), Raft: Addr(ControllerNode(k), raftPort), Addr: Addr(ControllerNode(k), ControllerPort)})
 	}
 	o.ScanNotActiveBrokerInterval = s.ScanInterval

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"slices"
 	"time"
 
 	"lockstep/internal/ha"
@@ -32,12 +33,15 @@ type Setup struct {
 	Zones   int     // servers of each kind are spread over them in turn; 0 for none
 	Dense   bool    // the run has its drill's dense form
 
-	Groups      int // broker groups, 1–2
-	Replicas    int // per group, 2, 3 or 5; in some random worlds 1
-	Controllers int // 1, 3 or 5
-	Namesrvs    int // 1–3
-	PendingRate int // delayed and transactional messages a second; see UsePending
-	Proxies     int // between clients and the cluster; 0 for none
+	Groups          int      // broker groups, 1–2
+	Replicas        int      // per group, 2, 3 or 5; in some random worlds 1
+	Controllers     int      // 1, 3 or 5
+	Namesrvs        int      // 1–3
+	Learners        int      // more brokers in each group, which are never counted or elected; controller mode only
+	SpareController bool     // one more controller runs, and waits to be added
+	Workloads       []string // beside the plain load; see package workload
+	PendingRate     int      // delayed and transactional messages a second; see UsePending
+	Proxies         int      // between clients and the cluster; 0 for none
 
 	All     bool // allAckInSyncStateSet
 	Count   int  // inSyncReplicas when All is off
@@ -181,4 +185,20 @@ func Pick[T any](rnd *prng.Source, options ...T) T { return options[rnd.Intn(len
 func (s *Setup) UsePending(rate int) {
 	s.PendingRate = rate
 	s.Daemons = append(s.Daemons, report.Option{Name: "transactionTimeOut", Value: "1000"}, report.Option{Name: "transactionCheckInterval", Value: "1000"}, report.Option{Name: "transactionCheckMax", Value: "1000"})
+}
+
+// Brokers is the number of a group's nodes: its replicas, then its learners.
+func (s *Setup) Brokers() int { return s.Replicas + s.Learners }
+
+// Spares is the number of controllers that are no members at the start.
+func (s *Setup) Spares() int {
+	if s.SpareController && s.Controllers >= 3 {
+		return 1
+	}
+	return 0
+}
+
+// SetKey sets a key of the daemons, replacing a drawn value.
+func (s *Setup) SetKey(key, value string) {
+	s.Daemons = append(slices.DeleteFunc(slices.Clone(s.Daemons), func(o report.Option) bool { return o.Name == key }), report.Option{Name: key, Value: value})
 }

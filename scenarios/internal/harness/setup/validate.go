@@ -15,6 +15,7 @@ import (
 const (
 	maxGroups      = 2
 	maxReplicas    = 16
+	maxLearners    = 2
 	maxControllers = 15
 	maxNamesrvs    = 8
 	maxQueues      = 64
@@ -58,6 +59,7 @@ func (s *Setup) Validate() error {
 		{"zones", s.Zones, 0, maxZones},
 		{"groups", s.Groups, 1, maxGroups},
 		{"replicas", s.Replicas, 1, maxReplicas},
+		{"learners", s.Learners, 0, maxLearners},
 		{"controllers", s.Controllers, s.leastControllers(), maxControllers},
 		{"namesrvs", s.Namesrvs, 1, maxNamesrvs},
 		{"proxies", s.Proxies, 0, maxProxies},
@@ -110,7 +112,7 @@ func (s *Setup) validateLoad() error {
 // Follow takes the options of a plan as they are: what they contradict is not drawn.
 func (s *Setup) Follow(p *sim.Plan) error {
 	s.World, s.Daemons = sim.DefaultOptions(), nil // a plan names what differs
-	s.Proxies, s.PendingRate = 0, 0
+	s.Proxies, s.PendingRate, s.Learners, s.SpareController, s.Workloads = 0, 0, 0, false, nil
 	for _, x := range p.Settings {
 		if err := s.Apply(x.Name, x.Value); err != nil {
 			return err

@@ -83,18 +83,6 @@ func (l *PendingLoad) upTo(d time.Duration) time.Duration {
 	return time.Duration(l.rnd.Between(1, d.Milliseconds())) * time.Millisecond
 }
 
-// address is a proxy's, or mostly the master's. Other brokers refuse or forward.
-func (l *PendingLoad) address() string {
-	s, master := l.run.Setup, l.run.One("@master/a")
-	switch {
-	case s.Proxies > 0:
-		return setup.Addr(setup.ProxyNode(l.rnd.Intn(s.Proxies)), setup.ProxyPort+1)
-	case master == "" || l.rnd.Chance(1, 5):
-		return setup.Addr(setup.BrokerNode(0, l.rnd.Intn(s.Replicas)), setup.BrokerPort)
-	}
-	return setup.Addr(master, setup.BrokerPort)
-}
-
 // heartbeat registers the producer, and replaces a connection that does not answer.
 func (l *PendingLoad) heartbeat() {
 	addr, answered := l.address(), false
@@ -353,7 +341,7 @@ func (l *PendingLoad) Unsettled(master *broker.Broker) string {
 // otherwise expire entirely. It reports whether the world found nothing.
 func (l *PendingLoad) Drain() bool {
 	r := l.run
-	for limit := r.World.Now() + r.Setup.RecoveryBound(); r.World.Now() < limit && r.DownForGood(0) == ""; {
+	for limit := r.World.Now() + r.Setup.SettleBound(); r.World.Now() < limit && r.DownForGood(0) == ""; {
 		if b := r.BrokerAt(r.One("@master/a")); b != nil && heldBack(b) == "" {
 			break
 		}
@@ -458,3 +446,5 @@ func (l *PendingLoad) leastDelay(m *pendingMessage, c clockErrors) time.Duration
 	}
 	return least
 }
+
+func (l *PendingLoad) address() string { return brokerAddress(l.run, l.rnd) }

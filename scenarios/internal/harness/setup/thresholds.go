@@ -1,0 +1,87 @@
+package setup
+
+import (
+	"reflect"
+	"slices"
+	"strconv"
+	"time"
+
+	"lockstep/internal/prng"
+	"lockstep/node/broker"
+	"lockstep/node/controller"
+)
+
+// Thresholds that no run of seconds would reach are drawn small, from the daemons' tables of options. A
+// new numeric key is drawn without an edit here, unless it needs a floor.
+
+// floors are the least values under which the load of a world can work. 0 keeps a key at its default.
+var floors = map[string]int64{
+	"maxTopics": 64, "maxGroups": 64, "maxOffsetRows": 64, "maxClients": 64, "maxSubscriptions": 4, "maxMessageSize": 4096,
+	"transactionCheckMax": 0, "timerMaxDelaySec": 0, "brokerElectionPriority": 0, "maxWaiters": 16,
+	"haTransferWindowBytes": 4096, "scrubBytesPerSecond": 4096,
+	// Daemons must agree on these, and a lease must outlast them.
+	"controllerTickMillis": 0, "controllerElectionTicks": 0, "controllerElectionTimeoutMillis": 0, "writeLeaseMarginMillis": 0,
+}
+
+// smallCounts are the values drawn for a count or a size, and smallPeriods those for a duration, in milliseconds.
+var (
+	smallCounts  = []int64{1, 2, 3, 8, 64, 512, 4 << 10, 32 << 10, 256 << 10}
+	smallPeriods = []int64{50, 500, 1000, 2000, 5000}
+)
+
+// threshold is a numeric key with its default.
+type threshold struct {
+	key    string
+	usual  int64
+	period bool
+}
+
+var thresholds = slices.Concat(thresholdsOf(reflect.ValueOf(broker.DefaultOptions())), thresholdsOf(reflect.ValueOf(controller.DefaultOptions())))
+
+func thresholdsOf(options reflect.Value) (out []threshold) {
+	for _, f := range reflect.VisibleFields(options.Type()) {
+		key := f.Tag.Get("key")
+		if key == "" || !ofDaemons(key) || f.Tag.Get("unit") != "" {
+			continue
+		}
+		switch v := options.FieldByIndex(f.Index); {
+		case f.Type == reflect.TypeFor[time.Duration]():
+			out = append(out, threshold{key, v.Int() / int64(time.Millisecond), true})
+		case v.CanInt() && f.Type.PkgPath() == "": // a named type is an enumeration or a percentage
+			out = append(out, threshold{key, v.Int(), false})
+		}
+	}
+	return out
+}
+
+// values are those below the default that a world may draw. A duration shrinks to a quarter at most, or to seconds.
+func (t threshold) values() []int64 {
+	floor, listed := floors[t.key]
+	ladder := smallCounts
+	if t.period {
+		ladder, floor = smallPeriods, max(floor, min(t.usual/4, 2000))
+	}
+	return slices.DeleteFunc(slices.Clone(ladder), func(v int64) bool { return v >= t.usual || v < floor || listed && floors[t.key] == 0 })
+}
+
+// DrawThresholds makes some counts, sizes and durations small. It keeps the keys that are set, and takes
+// only values that the daemons accept. A new key does not change what the others draw.
+func (s *Setup) DrawThresholds(seed uint64) {
+	for _, t := range thresholds {
+		rnd, oneIn := prng.New(prng.Hash(seed, prng.HashString(t.key))), 4
+		if t.period {
+			oneIn = 10
+		}
+		values := t.values()
+		if !rnd.Chance(1, oneIn) || len(values) == 0 || Given(s.Daemons, t.key) {
+			continue
+		}
+		before := s.Daemons
+		for _, v := range values[min(rnd.Intn(len(values)), rnd.Intn(len(values))):] { // the smaller ones more often
+			if s.setDaemons(t.key, strconv.FormatInt(v, 10)) == nil && s.Validate() == nil {
+				break
+			}
+			s.Daemons = before
+		}
+	}
+}

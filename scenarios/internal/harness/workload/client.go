@@ -1,0 +1,103 @@
+package workload
+
+import (
+	"slices"
+	"time"
+
+	"lockstep/internal/prng"
+	"lockstep/node"
+	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/cluster"
+	"lockstep/scenarios/internal/harness/load"
+	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/sim"
+)
+
+// Client is a workload's node. No fault strikes it, so it also reaches servers that are cut off.
+type Client struct {
+	*cluster.Cluster
+	Rnd   *prng.Source
+	post  *load.Postman
+	heard map[string]int64 // when each address last answered
+}
+
+// silence is how long a connection may leave a request without any answer before it is replaced.
+const silence = 4 * time.Second
+
+func newClient(c *cluster.Cluster, name string) *Client {
+	own, client := "x-"+name, &Client{Cluster: c, Rnd: prng.New(prng.Hash(c.Seed, prng.HashString(name))), heard: map[string]int64{}}
+	client.post = load.NewPostman(func() { c.World.Wake(own) }, func(addr string, f *wire.Frame) {
+		if !f.Head.Oneway() {
+			client.post.Reply(addr, f)
+		}
+	})
+	c.World.Add(sim.NodeSpec{Name: own, Steady: true, Boot: func(sim.Life) (node.Machine, sim.Doer, error) { return client.post, nil, nil }})
+	return client
+}
+
+// Every calls do at drawn intervals with a mean of period, while the plain load runs.
+func (c *Client) Every(period time.Duration, do func()) {
+	c.After(time.Duration(c.Rnd.Between(0, int64(2*period))), func() {
+		if c.Load.Stopped {
+			return
+		}
+		if c.Load.Ready() && !c.Load.Idle {
+			do()
+		}
+		c.Every(period, do)
+	})
+}
+
+// Ask sends a request. done is called with a success, and may be nil.
+func (c *Client) Ask(addr string, f wire.Frame, done func(answer *wire.Frame)) {
+	asked := c.World.Now()
+	c.post.Post(addr, f, func(answer *wire.Frame) {
+		if c.heard[addr] = c.World.Now(); done != nil && answer.Head.Code == wire.CodeSuccess {
+			done(answer)
+		}
+	})
+	c.After(silence, func() {
+		if c.heard[addr] < asked {
+			c.heard[addr] = c.World.Now()
+			c.post.HangUp(addr)
+		}
+	})
+}
+
+// Broker draws an address of the first group.
+func (c *Client) Broker() string { return brokerAddress(c.Cluster, c.Rnd) }
+
+// Controller is mostly the leader's address. Other controllers refuse, or do not know yet that they should.
+func (c *Client) Controller() string {
+	name := c.One("@leader")
+	if name == "" || c.Rnd.Chance(1, 4) {
+		name = setup.ControllerNode(c.Rnd.Intn(c.Setup.Controllers))
+	}
+	return setup.Addr(name, setup.ControllerPort)
+}
+
+// brokerAddress is a proxy's, or mostly the master's. Other brokers refuse or forward.
+func brokerAddress(c *cluster.Cluster, rnd *prng.Source) string {
+	switch s, master := c.Setup, c.One("@master/a"); {
+	case s.Proxies > 0:
+		return setup.Addr(setup.ProxyNode(rnd.Intn(s.Proxies)), setup.ProxyPort+1)
+	case master == "" || rnd.Chance(1, 5):
+		return setup.Addr(setup.BrokerNode(0, rnd.Intn(s.Replicas)), setup.BrokerPort)
+	default:
+		return setup.Addr(master, setup.BrokerPort)
+	}
+}
+
+// request builds a request from pairs of header field and value.
+func request(code int32, body []byte, fields ...string) wire.Frame {
+	f := wire.NewRequest(code, 0, nil, body)
+	for pair := range slices.Chunk(fields, 2) {
+		f.Head.Ext.Set(pair[0], pair[1])
+	}
+	return f
+}
+
+func topicUpdate(topic string, queues int32) wire.Frame {
+	return wire.NewRequest(wire.ReqCreateTopic, 0, &wire.CreateTopicRequest{Topic: topic, DefaultTopic: "TBW102",
+		ReadQueueNums: queues, WriteQueueNums: queues, Perm: wire.PermRead | wire.PermWrite, TopicFilterType: "SINGLE_TAG"}, nil)
+}

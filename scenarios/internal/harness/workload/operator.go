@@ -1,0 +1,102 @@
+package workload
+
+import (
+	"time"
+
+	"lockstep/internal/prng"
+	"lockstep/node/broker"
+	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/setup"
+)
+
+// An operator does what must lose nothing, whatever else is going on: moves the master and the
+// controllers' leader, changes a setting, adds and removes a controller, and reads reports and backups.
+var _ = register(Workload{Name: "operator",
+	SetUp: func(rnd *prng.Source, s *setup.Setup) bool {
+		s.SpareController = s.Controllers == 3 && rnd.Chance(1, 2)
+		return s.Mode != broker.ModeClassic
+	},
+	Start: func(c *Client) {
+		o := &operator{Client: c}
+		c.Every(8*time.Second, o.duringFaults(o.switchMaster))
+		if c.Setup.Controllers == 0 {
+			return
+		}
+		c.Every(6*time.Second, o.duringFaults(o.administer))
+		c.Every(time.Second, o.inspect)
+		if c.Setup.Spares() > 0 {
+			c.Every(2*time.Second, o.duringFaults(o.changeMembers))
+		}
+	},
+})
+
+type operator struct {
+	*Client
+	added bool // the spare controller
+}
+
+var consent = wire.Consent{Login: "drill"}
+
+func (o *operator) duringFaults(do func()) func() {
+	return func() {
+		if o.Judge.FirstFault > 0 && !o.Healing {
+			do()
+		}
+	}
+}
+
+func (o *operator) do(what, addr string, f wire.Frame) {
+	o.Ask(addr, f, func(*wire.Frame) {
+		o.Operator(what)
+		o.Mark("operator " + what)
+	})
+}
+
+func (o *operator) switchMaster() {
+	h := wire.ReplicaAction{BrokerName: setup.GroupName(0), BrokerID: o.IDOf(setup.BrokerNode(0, o.Rnd.Intn(o.Setup.Replicas))), Consent: consent}
+	addr := o.Broker
+	if o.Setup.Controllers > 0 {
+		addr = o.Controller
+	}
+	o.do("moves the master", addr(), wire.NewRequest(wire.ReqSwitchMaster, 0, h, nil))
+}
+
+func (o *operator) administer() {
+	if o.Rnd.Chance(1, 3) {
+		o.do("changes a controller setting", o.Controller(), request(wire.ReqUpdateControllerConfig, []byte("notifyBrokerRoleChanged=true")))
+		return
+	}
+	h := wire.ControllerAction{ID: setup.ControllerID(setup.ControllerNode(o.Rnd.Intn(o.Setup.Controllers))), Consent: consent}
+	o.do("moves the leadership", o.Controller(), wire.NewRequest(wire.ReqTransferLeader, 0, h, nil))
+}
+
+func (o *operator) inspect() {
+	code := setup.Pick[int32](o.Rnd, wire.ReqGetHealth, wire.ReqGetSyncStateData, wire.ReqGetControllerConfig, wire.ReqControllerStatus, wire.ReqGetAudit, wire.ReqBackupControllers)
+	var body []byte
+	if code == wire.ReqGetSyncStateData {
+		body = wire.MarshalBody([]string{setup.GroupName(0)})
+	}
+	o.Ask(o.Controller(), request(code, body), nil)
+}
+
+// changeMembers adds the spare controller, and later removes it.
+func (o *operator) changeMembers() {
+	spare := setup.ControllerNode(o.Setup.Controllers)
+	if o.added {
+		if o.Rnd.Chance(1, 3) {
+			o.do("removes a controller", o.Controller(), wire.NewRequest(wire.ReqRemoveController, 0, wire.ControllerAction{ID: setup.ControllerID(spare), Consent: consent}, nil))
+		}
+		return
+	}
+	o.Ask(setup.Addr(spare, setup.ControllerPort), request(wire.ReqControllerStatus, nil), func(f *wire.Frame) {
+		var status wire.ControllerStatus
+		if wire.UnmarshalBody(f.Body, &status) != nil {
+			return
+		}
+		self := status.Self
+		if o.added = o.added || self.Role == wire.ControllerVoter || self.Role == wire.ControllerLeader; !o.added {
+			h := wire.ControllerAction{ID: self.ID, Address: self.Address, RaftAddress: self.RaftAddress, Store: self.Store, Consent: consent}
+			o.do("adds a controller", o.Controller(), wire.NewRequest(wire.ReqAddController, 0, h, nil))
+		}
+	})
+}

@@ -1,0 +1,73 @@
+package workload
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"lockstep/node/broker"
+	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
+	"lockstep/scenarios/internal/harness/setup"
+)
+
+// A tool sends every request of the brokers' dispatch table, so a new one is tried without an edit here.
+// The headers name a topic and a group that nothing else uses. The broker must keep its invariants and
+// its promises.
+var _ = register(Workload{Name: "requests", Start: func(c *Client) {
+	var codes []int32
+	for _, r := range broker.Requests() {
+		if !slices.Contains(ofServers, r.Code) {
+			codes = append(codes, r.Code)
+		}
+	}
+	c.Every(2*time.Second, func() {
+		addr := c.Broker()
+		c.Ask(addr, topicUpdate(toolTopic, 2), nil)
+		for _, code := range []int32{wire.ReqHeartbeat, wire.ReqSendMessage} {
+			c.Ask(addr, anyRequest(c, code), nil)
+		}
+		for range 10 {
+			c.Ask(addr, anyRequest(c, setup.Pick(c.Rnd, codes...)), nil)
+		}
+	})
+}})
+
+const (
+	toolTopic = "DrillTool"
+	toolGroup = "drill-tool"
+)
+
+// ofServers are the requests that only another server may send.
+var ofServers = []int32{wire.ReqRelayHello, wire.ReqRoleChanged, wire.ReqExchangeHAInfo}
+
+// anyRequest has the fields of all requests, each with a plausible value.
+func anyRequest(c *Client, code int32) wire.Frame {
+	small := func() string { return strconv.Itoa(c.Rnd.Intn(3)) }
+	var wall int64
+	if c.Rnd.Chance(1, 2) {
+		wall = math.MaxInt64 / 2
+	}
+	fields := []string{"defaultTopic", "TBW102", "defaultTopicQueueNums", "2", "readQueueNums", "2", "writeQueueNums", "2", "perm", "6", "topicFilterType", "SINGLE_TAG",
+		"topic", toolTopic, "brokerName", setup.GroupName(0), "clusterName", setup.ClusterName, "username", "tool", "subject", acl.SubjectPrefix + "tool",
+		"queueId", "0", "offset", small(), "queueOffset", small(), "commitOffset", small(), "index", small(), "delayLevel", "1", "count", "8", "maxNum", "8", "maxMsgNums", "8",
+		"timestamp", strconv.FormatInt(wall, 10), "beginTimestamp", "0", "endTimestamp", strconv.FormatInt(math.MaxInt64, 10), "isForce", strconv.FormatBool(c.Rnd.Chance(1, 2)),
+		"sysFlag", "0", "flag", "0", "bornTimestamp", "0", "subVersion", "0", "suspendTimeoutMillis", "0", "key", "tool", "statsName", "TOPIC_PUT_NUMS", "statsKey", toolTopic}
+	for _, name := range []string{"consumerGroup", "producerGroup", "group", "groupName", "clientId", "clientID"} {
+		fields = append(fields, name, toolGroup)
+	}
+	return request(code, anyBody(code), fields...)
+}
+
+func anyBody(code int32) []byte {
+	switch code {
+	case wire.ReqHeartbeat:
+		consumer := wire.ConsumerData{GroupName: toolGroup, ConsumeType: "CONSUME_PASSIVELY", MessageModel: "CLUSTERING", ConsumeFromWhere: "CONSUME_FROM_FIRST_OFFSET",
+			Subscriptions: []wire.SubscriptionData{{Topic: toolTopic, SubString: "*", ExpressionType: "TAG"}}}
+		return wire.MarshalBody(wire.HeartbeatData{ClientID: toolGroup, ProducerDataSet: []wire.ProducerData{{GroupName: toolGroup}}, ConsumerDataSet: []wire.ConsumerData{consumer}})
+	case wire.ReqUpdateBrokerConfig:
+		return nil
+	}
+	return []byte("{}")
+}

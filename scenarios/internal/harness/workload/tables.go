@@ -1,0 +1,75 @@
+package workload
+
+import (
+	"fmt"
+	"math"
+	"strconv"
+	"time"
+
+	"lockstep/internal/prng"
+	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
+	"lockstep/scenarios/internal/harness/load"
+	"lockstep/scenarios/internal/harness/setup"
+)
+
+// An operator changes topics, groups, offsets, users and settings. Tools repeat a request for each
+// replica, so some come twice.
+var _ = register(Workload{Name: "tables", Start: func(c *Client) {
+	c.Every(300*time.Millisecond, func() {
+		f, addr := setup.Pick(c.Rnd, topicChange, groupChange, offsetChange, userChange, ruleChange, settingChange)(c.Rnd), c.Broker()
+		if c.Ask(addr, f, nil); c.Rnd.Chance(1, 4) {
+			c.Ask(addr, load.KeepFrame(&f), nil)
+		}
+	})
+}})
+
+func oneOfTwo(rnd *prng.Source, prefix string) string { return prefix + strconv.Itoa(rnd.Intn(2)) }
+
+func topicChange(rnd *prng.Source) wire.Frame {
+	topic := oneOfTwo(rnd, "Table")
+	if rnd.Chance(1, 3) {
+		return request(wire.ReqDeleteTopicInBroker, nil, "topic", topic)
+	}
+	return topicUpdate(topic, int32(rnd.Between(1, 8)))
+}
+
+func groupChange(rnd *prng.Source) wire.Frame {
+	group := wire.NewSubscriptionGroup(oneOfTwo(rnd, "table-group"))
+	if rnd.Chance(1, 3) {
+		return wire.NewRequest(wire.ReqDeleteGroup, 0, &wire.DeleteGroupRequest{GroupName: group.GroupName, CleanOffset: rnd.Chance(1, 2)}, nil)
+	}
+	group.RetryMaxTimes = int32(rnd.Between(0, 100))
+	return request(wire.ReqUpdateGroup, wire.MarshalBody(group))
+}
+
+// offsetChange commits or resets an offset, forward or back.
+func offsetChange(rnd *prng.Source) wire.Frame {
+	h := &wire.UpdateOffsetRequest{ConsumerGroup: oneOfTwo(rnd, "table-group"), Topic: oneOfTwo(rnd, "Table")}
+	if rnd.Chance(2, 3) {
+		h.Topic, h.CommitOffset = setup.Topic, rnd.Between(0, 8)
+	}
+	if rnd.Chance(1, 4) {
+		reset := &wire.ResetOffsetRequest{Topic: h.Topic, Group: h.ConsumerGroup, Timestamp: setup.Pick[int64](rnd, -1, 0, math.MaxInt64/2), Force: rnd.Chance(1, 2)}
+		return wire.NewRequest(wire.ReqResetOffset, 0, reset, nil)
+	}
+	return wire.NewRequest(wire.ReqUpdateConsumerOffset, 0, h, nil)
+}
+
+func userChange(rnd *prng.Source) wire.Frame {
+	user := wire.UserInfo{Username: oneOfTwo(rnd, "user"), Password: fmt.Sprint("a-long-secret-", rnd.Intn(4)), UserStatus: setup.Pick(rnd, "enable", "disable")}
+	code := setup.Pick[int32](rnd, wire.ReqCreateUser, wire.ReqCreateUser, wire.ReqUpdateUser, wire.ReqDeleteUser)
+	return request(code, wire.MarshalBody(user), "username", user.Username)
+}
+
+func ruleChange(rnd *prng.Source) wire.Frame {
+	subject, rule := acl.SubjectPrefix+oneOfTwo(rnd, "user"), wire.PolicyEntry{Resource: oneOfTwo(rnd, "Topic:Table"), Actions: []string{"Pub"}, Decision: "Allow"}
+	body := wire.ACLInfo{Subject: subject, Policies: []wire.PolicyInfo{{PolicyType: "Custom", Entries: []wire.PolicyEntry{rule}}}}
+	code := setup.Pick[int32](rnd, wire.ReqCreateACL, wire.ReqUpdateACL, wire.ReqDeleteACL)
+	return request(code, wire.MarshalBody(body), "subject", subject, "resource", rule.Resource, "policyType", "Custom")
+}
+
+func settingChange(rnd *prng.Source) wire.Frame {
+	key := setup.Pick(rnd, "maxMsgsNumBatch", "maxTransferCountOnMessageInMemory", "defaultTopicQueueNums")
+	return request(wire.ReqUpdateBrokerConfig, fmt.Appendf(nil, "%s=%d", key, rnd.Between(8, 32)))
+}

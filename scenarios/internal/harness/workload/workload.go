@@ -1,0 +1,62 @@
+package workload
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"lockstep/internal/prng"
+	"lockstep/scenarios/internal/harness/cluster"
+	"lockstep/scenarios/internal/harness/setup"
+)
+
+// Workload is one feature under test. Random worlds draw each registered workload, and the option
+// "workloads" names those of a run.
+type Workload struct {
+	Name string
+	// SetUp adjusts a drawn setup, and reports whether the workload fits it. It may be nil.
+	SetUp func(rnd *prng.Source, s *setup.Setup) bool
+	// Start begins the load. Package promise judges the answers; what else must hold, it checks itself.
+	Start func(c *Client)
+}
+
+var registry []Workload
+
+// register adds a workload. Its result lets a file call it from a variable declaration.
+func register(w Workload) bool {
+	registry = append(registry, w)
+	return true
+}
+
+// Draw gives a setup each workload with probability 1/3. A new one does not change which others a key draws.
+func Draw(key uint64, s *setup.Setup) {
+	for _, w := range registry {
+		rnd := prng.New(prng.Hash(key, prng.HashString(w.Name)))
+		if rnd.Chance(1, 3) && (w.SetUp == nil || w.SetUp(rnd, s)) {
+			s.Workloads = append(s.Workloads, w.Name)
+		}
+	}
+}
+
+// Check reports a name that no workload has.
+func Check(names []string) error {
+	var known []string
+	for _, w := range registry {
+		known = append(known, w.Name)
+	}
+	for _, name := range names {
+		if !slices.Contains(known, name) {
+			return fmt.Errorf("no workload is called %q; there are %s", name, strings.Join(known, ", "))
+		}
+	}
+	return nil
+}
+
+// Start starts the workloads of the cluster's setup.
+func Start(c *cluster.Cluster) {
+	for _, w := range registry {
+		if slices.Contains(c.Setup.Workloads, w.Name) {
+			w.Start(newClient(c, w.Name))
+		}
+	}
+}
