@@ -220,6 +220,9 @@ func (w *Walk) elect(int, *broker) {
 		eligible |= c.retained
 	}
 	candidates, allBack := w.candidates(eligible)
+	if w.rules.AwaitWitness {
+		candidates = w.witnessed(candidates)
+	}
 	if w.rules.Count > 0 {
 		candidates = w.complete(candidates, eligible)
 	}
@@ -242,6 +245,7 @@ func (w *Walk) elect(int, *broker) {
 		c.retained = old &^ c.set
 	}
 	c.broken &^= 1 << j
+	c.admit()
 	w.Elected++
 	w.tracef("elect %d epoch %d retained %03b", j, c.epoch, c.retained)
 }

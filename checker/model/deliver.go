@@ -37,6 +37,7 @@ func (w *Walk) onAlter(m message) {
 		}
 		c.broken &^= m.set
 		c.set = m.set
+		c.admit()
 		c.setEpoch++
 		w.tracef("commit set %03b epoch %d retained %03b", c.set, c.setEpoch, c.retained)
 	}

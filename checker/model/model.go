@@ -50,6 +50,10 @@ type Rules struct {
 	AwaitLease bool // recovery: the election waits for the lost controllers' leases (P23)
 	AwaitAll   bool // recovery: the election waits for every replica (P17, P23)
 
+	Rollback     bool // the victim's disk may lose synced entries, and nothing shows it
+	AwaitWitness bool // a restarted candidate needs another intact member's report (P25)
+	SetWitness   bool // that member is in the set or retained (P25)
+
 	Segment     int  // entries in a segment, whose last place is too small for a barrier; 0: no segments
 	BarrierRoom bool // no record starts where a barrier does not fit (P24)
 }
@@ -106,7 +110,8 @@ type record struct {
 	broken                    set
 	behind                    int // count: how many of set and retained may lack a record
 	store, boot               [Brokers]int
-	recovered                 bool // nobody was elected since a recovery
+	admitted                  [Brokers]int // the boot that was last in the set
+	recovered                 bool         // nobody was elected since a recovery
 }
 
 type kind uint8
@@ -174,7 +179,7 @@ func Run(seed uint64, rules Rules, steps int) *Walk {
 	}
 	for i := range w.brokers {
 		w.brokers[i] = broker{up: true, boot: 1, role: slave, epoch: 1}
-		w.ctl.boot[i] = 1
+		w.ctl.boot[i], w.ctl.admitted[i] = 1, 1
 	}
 	w.ctl.masterBoot, w.ctl.epoch, w.ctl.set, w.ctl.setEpoch = 1, 1, 7, 3
 	w.ctl.behind = Brokers - rules.Count
@@ -192,6 +197,9 @@ func Run(seed uint64, rules Rules, steps int) *Walk {
 func (w *Walk) step() {
 	if w.rules.Recover {
 		w.operate()
+	}
+	if w.rules.Rollback && w.rnd.Intn(rollbackPeriod) == 0 {
+		w.rollBack(&w.brokers[w.victim])
 	}
 	i, x, k := w.rnd.Intn(Brokers), w.rnd.Intn(w.total), 0
 	for x >= w.weights[k] {
