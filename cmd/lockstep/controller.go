@@ -144,14 +144,14 @@ func (c *conf) groupLeases(o *controller.Options) (lines []string) {
 	for part := range strings.SplitSeq(text, ";") {
 		group, mode, _ := strings.Cut(strings.TrimSpace(part), "=")
 		known := false
-		for _, m := range []controller.LeaseMode{controller.LeaseRequired, controller.LeaseOffered, controller.LeaseOff} {
+		for _, m := range []controller.LeaseMode{controller.LeaseRequired, controller.LeaseOffered, controller.LeaseOff, controller.LeaseReplicas} {
 			if strings.EqualFold(mode, m.String()) {
 				o.GroupLeases = append(o.GroupLeases, controller.GroupLease{Group: group, Mode: m})
 				known = true
 			}
 		}
 		if !known {
-			c.problemf("writeLeaseGroups: %q is not group=required, group=offered or group=off", part)
+			c.problemf("writeLeaseGroups: %q is not group=required, group=replicas, group=offered or group=off", part)
 		}
 	}
 	return []string{"writeLeaseGroups=" + text}

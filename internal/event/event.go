@@ -98,6 +98,9 @@ const (
 
 	DamageRepaired // Broker, Count=entries and files, Text=the first: the scrub replaced derived data
 
+	SlaveSuspected    // Broker=slave, Text=why it left the set before it lagged
+	LeadershipOffered // Text=to which controller, and why
+
 	numKinds
 )
 
@@ -112,7 +115,9 @@ var names = [numKinds]string{
 	"RegistrationIgnored", "BrokerExpired", "RequestRefused", "FrameRejected", "RouteLearned",
 	"ClientRetry", "Mark", "DamageFound", "DamageGone", "ElectedEarly", "SendResent", "Audited",
 	"ConfigOverridden",
-	DamageRepaired: "DamageRepaired",
+	DamageRepaired:    "DamageRepaired",
+	SlaveSuspected:    "SlaveSuspected",
+	LeadershipOffered: "LeadershipOffered",
 }
 
 // String returns the kind's name.

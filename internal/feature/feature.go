@@ -41,6 +41,13 @@ const (
 	OffsetResets Level = 3
 	// PendingDeletion lets a master record that pending messages went with their topic or group.
 	PendingDeletion Level = 3
+	// SilentElection lets controllers replace a silent master before its lease has ended. A
+	// master of that level confirms its authority before it renews a queue lock.
+	SilentElection Level = 3
+	// LongestLog lets an election prefer a longer log to that of a restarted member.
+	LongestLog Level = 3
+	// ReplicaLease lets controllers store that a master's set prolongs its lease.
+	ReplicaLease Level = 3
 
 	// Supported is the level that this build announces.
 	Supported Level = 3

@@ -70,15 +70,19 @@ type Replica struct {
 	Impaired    bool         `json:"impaired"`    // its disk is full or damaged
 	Acked       ha.LogOffset `json:"ackOffset"`
 	LagBytes    int64        `json:"lagBytes"`
-	Lag         Millis       `json:"lagMillis"` // age of the oldest byte that it lacks
+	Lag         Millis       `json:"lagMillis"`               // age of the oldest byte that it lacks
+	DiskWait    Millis       `json:"diskWaitMillis"`          // of its recent writes and syncs
+	RoundTrip   Millis       `json:"roundTripMillis"`         // from a frame to its answer
+	Silence     Millis       `json:"silenceMillis,omitempty"` // since its last answer, if that is overdue
 }
 
 // Controller is a controller's report.
 type Controller struct {
-	Voter   bool          `json:"voter"`
-	Voters  int           `json:"voters"`
-	Applied uint64        `json:"appliedIndex"`
-	Groups  []GroupRecord `json:"groups,omitempty"`
+	Voter    bool          `json:"voter"`
+	Voters   int           `json:"voters"`
+	Applied  uint64        `json:"appliedIndex"`
+	SlowDisk bool          `json:"slowDisk,omitempty"` // its store is too slow for it to lead
+	Groups   []GroupRecord `json:"groups,omitempty"`
 }
 
 // GroupRecord is what the controllers have committed of a group.

@@ -196,7 +196,7 @@ func (b *Broker) SessionDown(now node.Now, s node.SessionID, reason string) {
 
 // DiskDone records the end of an operation.
 func (b *Broker) DiskDone(now node.Now, r *storage.Result) {
-	b.env.DiskAnswered(now.Mono)
+	b.env.DiskAnswered(now.Mono, r)
 	b.env.Begin(now)
 	if !b.forward.lingering() && !b.log.DiskDone(r) {
 		b.mode.diskDone(r)

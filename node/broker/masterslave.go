@@ -83,8 +83,12 @@ func (m masterSlave) diskDone(r *storage.Result) {
 // settleStall keeps a master that was paused from blaming its slaves (P15).
 func (m masterSlave) settleStall() {
 	b, now := m.b, m.b.env.Now
-	if b.role.Serving() && b.lastSettle != 0 && now.Mono.Sub(b.lastSettle) > b.o.HAMaxTimeSlaveNotCatchup/2 {
+	switch gap := now.Mono.Sub(b.lastSettle); {
+	case !b.role.Serving() || b.lastSettle == 0:
+	case gap > b.o.HAMaxTimeSlaveNotCatchup/2:
 		b.master.SettleStall()
+	case b.o.HASuspectSlave > 0 && gap > b.o.HASuspectSlave/3:
+		b.master.ExcuseSlaves()
 	}
 	b.lastSettle = now.Mono
 }

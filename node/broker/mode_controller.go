@@ -20,15 +20,20 @@ func (m controllerMode) open(storage.Recovered) error {
 }
 
 func (m controllerMode) handlers() []handler {
-	return append(m.masterSlave.handlers(), handler{wire.ReqRoleChanged, "role notice", acl.Node, m.b.link.ServeNotice, nil})
+	return append(m.masterSlave.handlers(),
+		handler{wire.ReqRoleChanged, "role notice", acl.Node, m.b.link.ServeNotice, nil})
 }
 
 func (m controllerMode) sessionUp(s node.SessionID, p node.Peer) bool {
-	if m.b.env.KindOf(s) != env.SessionController {
-		return m.masterSlave.sessionUp(s, p)
+	switch m.b.env.KindOf(s) {
+	case env.SessionController:
+		m.b.link.ControllerUp(s)
+		return true
+	case env.SessionProbe:
+		m.b.link.ProbeEnded(s, true)
+		return false
 	}
-	m.b.link.ControllerUp(s)
-	return true
+	return m.masterSlave.sessionUp(s, p)
 }
 
 func (m controllerMode) receive(s node.SessionID, f *wire.Frame) {
@@ -40,9 +45,12 @@ func (m controllerMode) receive(s node.SessionID, f *wire.Frame) {
 }
 
 func (m controllerMode) sessionDown(s node.SessionID, reason string) {
-	if m.b.env.KindOf(s) == env.SessionController {
+	switch m.b.env.KindOf(s) {
+	case env.SessionController:
 		m.b.link.ControllerDown(s)
-	} else {
+	case env.SessionProbe:
+		m.b.link.ProbeEnded(s, false)
+	default:
 		m.masterSlave.sessionDown(s, reason)
 	}
 }
@@ -64,6 +72,7 @@ func (m controllerMode) settleAuthority() {
 	if b.quorum.Waiting() > 0 {
 		b.quorum.SettleWaiters()
 	}
+	b.authority.SettleUnconfirmed()
 }
 
 func (m controllerMode) settleUplinks() { m.b.link.Settle() }
@@ -72,4 +81,11 @@ func (m controllerMode) uplinksDue() node.Time { return m.b.link.Deadline() }
 
 func (m controllerMode) conditions() []node.Condition {
 	return append(m.b.authority.Conditions(), node.Condition{Name: "inSync", OK: m.b.role.Serving() || m.b.slave.InSync()})
+}
+
+// serveLock grants or renews queue locks only under an authority that outlasts the request (P22).
+func (b *Broker) serveLock(now node.Now, s node.SessionID, f *wire.Frame) {
+	if b.o.Mode != ModeController || !b.authority.AwaitConfirmation(s, f, b.consume.ServeLock) {
+		b.consume.ServeLock(now, s, f)
+	}
 }

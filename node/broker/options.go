@@ -33,6 +33,7 @@ type WriteLease = config.WriteLease
 const (
 	LeaseRequired = config.LeaseRequired
 	LeaseOff      = config.LeaseOff
+	LeaseReplicas = config.LeaseReplicas
 	LeaseOffered  = config.LeaseOffered
 )
 

@@ -125,7 +125,7 @@ func TestConditions(t *testing.T) {
 		t.Errorf("not ready for %q", got)
 	}
 	w.ctl.up, w.ctl.leases = true, false
-	w.until("a set of three", 30*time.Second, func() bool { return len(w.ctl.set) == 3 && w.master() != nil && w.converged() })
+	w.until("a set of three", 30*time.Second, func() bool { return w.master() != nil && len(w.master().b.Status().Set) == 3 && w.converged() })
 	if got := strings.Join(failing(w.master(), true), " "); got != "lease" {
 		t.Errorf("not writable for %q", got)
 	}

@@ -45,6 +45,7 @@ const (
 	LeaseRequired = config.LeaseRequired
 	LeaseOffered  = config.LeaseOffered
 	LeaseOff      = config.LeaseOff
+	LeaseReplicas = config.LeaseReplicas
 )
 
 // MaxBackupBytes bounds an encoded Backup.

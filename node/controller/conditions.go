@@ -13,6 +13,7 @@ func (c *Controller) Conditions() []node.Condition {
 		{Name: "initialised", Ready: true, Writable: true, OK: c.mesh.Local.Phase == peers.PhaseMember, Detail: c.raft.Why},
 		{Name: "leader-known", Ready: true, Writable: true, OK: c.raft.Leader != 0 && !c.mesh.Removed(), Detail: c.raft.LeaderDetail()},
 		{Name: "leading", Writable: true, OK: c.raft.Ready(), Detail: c.raft.LeaderDetail()},
+		c.diskSpeed(),
 		{Name: "running", Ready: true, Writable: true, OK: !c.env.Stopping && c.env.Exit == nil},
 	}
 	for _, p := range c.mesh.Peers {
@@ -56,4 +57,11 @@ func (c *Controller) Gauges(report func(name string, value float64)) {
 	}
 	report("controller_groups_without_master", float64(masterless))
 	report("controller_groups_below_min_in_sync", float64(below))
+}
+
+func (c *Controller) diskSpeed() node.Condition {
+	if now := c.env.Settled; c.raft.SlowDisk(now) {
+		return node.Condition{Name: "diskSpeed", Ready: true, Detail: "the store is too slow for this controller to lead: check the disk of controllerStorePath"}
+	}
+	return node.Condition{Name: "diskSpeed", Ready: true, OK: true}
 }

@@ -99,7 +99,7 @@ func (c *Controller) DiskDone(now node.Now, r *storage.Result) {
 		return
 	}
 	c.env.News()
-	c.raft.StoreDone(r)
+	c.raft.StoreDone(now.Mono, r)
 }
 
 // Settle derives every effect; see the package comment for the order.
@@ -108,6 +108,7 @@ func (c *Controller) Settle(now node.Now, fx *node.Effects) {
 		c.beginSettle(now)
 		c.raft.SettleMembership(now)
 		c.mesh.SettlePeers(now)
+		c.raft.SettleDisk(now.Mono)
 		for c.settleLeader(now) || c.raft.DrainRaft(now) {
 		}
 		if c.state.Reconfigured() {
@@ -126,8 +127,10 @@ func (c *Controller) beginSettle(now node.Now) {
 		c.first, c.env.Started, c.env.Awake, c.env.Settled = true, now.Mono, now.Mono, now.Mono
 		c.raft.Begin(now.Mono)
 	}
-	if gap := now.Mono.Sub(c.env.Settled); gap > max(c.o.HeartbeatTimeout/2, time.Duration(2+c.raft.IdleTicks())*c.o.Tick) {
-		c.env.Awake = now.Mono
+	if gap := now.Mono.Sub(c.env.Settled); gap > time.Duration(2+c.raft.IdleTicks())*c.o.Tick {
+		if c.env.Stalled = now.Mono; gap > c.o.HeartbeatTimeout/2 {
+			c.env.Awake = now.Mono
+		}
 		c.env.News()
 	}
 	c.env.Settled = now.Mono

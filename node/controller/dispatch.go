@@ -28,7 +28,7 @@ func (c *Controller) handlerTable() []handler {
 	get, update := acl.Cluster(acl.Get), acl.Cluster(acl.Update)
 	return []handler{
 		{wire.ReqBrokerHeartbeat, "broker heartbeat", acl.Node, anyController, c.service.Heartbeat},
-		{wire.ReqGetControllerMetadata, "the controllers and their leader", get.OrNode(), anyController, c.raft.MetadataRequest},
+		{wire.ReqGetControllerMetadata, "the controllers and their leader", get.OrNode(), anyController, c.service.MetadataRequest},
 		{wire.ReqGetHealth, "health report", get, anyController, c.healthRequest},
 		{wire.ReqAlterSyncStateSet, "change a SyncStateSet", acl.Node, leaderOnly, c.service.AlterRequest},
 		{wire.ReqElectMaster, "elect a master", update.OrNode(), leaderOnly, c.elections.ElectRequest},

@@ -15,9 +15,10 @@ import (
 )
 
 // healthRequest answers from local state, so that it works without a quorum.
-func (c *Controller) healthRequest(_ node.Now, id node.SessionID, f *wire.Frame) {
+func (c *Controller) healthRequest(now node.Now, id node.SessionID, f *wire.Frame) {
 	voters := c.raft.Conf.GetVoters()
-	report := health.Controller{Voter: slices.Contains(voters, c.mesh.Local.RaftID) && !c.env.Stopping, Voters: len(voters), Applied: c.raft.Applied}
+	report := health.Controller{Voter: slices.Contains(voters, c.mesh.Local.RaftID) && !c.env.Stopping, Voters: len(voters), Applied: c.raft.Applied,
+		SlowDisk: c.raft.SlowDisk(now.Mono)}
 	for i := range c.state.Groups {
 		rec := &c.state.Groups[i]
 		g := health.GroupRecord{Cluster: rec.Cluster, Name: rec.Group, Epoch: rec.Epoch, Members: map[ha.BrokerID]string{}}
@@ -41,6 +42,7 @@ func (c *Controller) healthRequest(_ node.Now, id node.SessionID, f *wire.Frame)
 // Metrics returns the series that have labels or buckets.
 func (c *Controller) Metrics(now node.Now) (s metric.Samples) {
 	s.AddBool("controller_has_leader", "Whether this controller knows a leader.", c.raft.Leader != 0)
+	s.Add("controller_disk_wait_seconds", "Age of the oldest unfinished write to the store.", c.raft.DiskWait(now.Mono).Seconds())
 	s.AddHistogram("controller_commit_duration_seconds", "Time from proposing a change to applying it.", c.raft.Commits)
 	if c.elections.Detection > 0 {
 		s.AddStage(metric.StageDetection, c.elections.Detection)

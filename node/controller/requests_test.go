@@ -125,7 +125,7 @@ func TestResponseCodes(t *testing.T) {
 	}
 	// A dead member, and nobody to elect.
 	brs[2].crash()
-	b.run(16 * time.Second)
+	b.run(30 * time.Second)
 	if h, bd := alter(func(*wire.AlterSyncStateSetRequest) {}); true {
 		if f, ok := m.ask(wire.ReqAlterSyncStateSet, h, bd); !ok || f.Head.Code != wire.CodeBrokerNotAlive {
 			t.Errorf("dead member: %+v", f)

@@ -15,7 +15,8 @@ func TestLeadershipFollowsTheBrokers(t *testing.T) {
 		transfers uint64
 	}{
 		{"no broker reaches the leader", 3, false, 1},
-		{"one broker reaches it", 2, false, 0},
+		{"one broker reaches it", 2, false, 1},
+		{"one broker does not", 1, false, 1},
 		{"all brokers stop and return", 0, true, 0},
 	} {
 		t.Run(x.name, func(t *testing.T) {

@@ -150,7 +150,8 @@ const (
 	// below Min (P19). The master closes.
 	ReplicaRefuse
 	// ReplicaStart, slave → master: Epoch (term), Offset = durable end after
-	// truncation = where the transfer begins. The verified prefix (P8).
+	// truncation = where the transfer begins. The verified prefix (P8). A Nonce other than 0
+	// asks for stamps.
 	ReplicaStart
 	// ReplicaAppend, master → slave: Term, Epoch and EpochStart of the bytes, Offset
 	// of the first byte, Confirm, Body. An empty body is a heartbeat. A chunk never
@@ -200,6 +201,18 @@ type Replica struct {
 	Level    feature.Level // in a classic Hello: what the slave reads
 	Digest   Digest        // in a Hello: evidence that the slave's log is a prefix of the master's
 	Diverged bool          // in a refusal: it is none, and trying again cannot help
+
+	// The fields below are sent only to a slave whose Start had a Nonce, and by a slave that
+	// has received a Stamp. Released brokers reject them.
+
+	// Stamp is the master's clock in an append. An acknowledgement echoes the newest one.
+	Stamp uint64
+	// IntervalMillis is the sender's longest silence on this session.
+	IntervalMillis uint32
+	// DiskMillis, in an acknowledgement: see ReachReport.
+	DiskMillis uint32
+	// Confirms, in an acknowledgement: the echo prolongs the master's lease (P27).
+	Confirms bool
 }
 
 // Digest is a checksum of commit log records. 0 means none.

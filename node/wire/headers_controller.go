@@ -58,6 +58,8 @@ type MasterView struct {
 	GroupLevel feature.Level `ext:"lsGroupLevel"`
 	// PolicyWanted asks the master for an alter: the policy of its epoch is not committed.
 	PolicyWanted bool `ext:"lsPolicyWanted"`
+	// ReplicaLease: the record says that the set prolongs its master's lease (P27).
+	ReplicaLease bool `ext:"lsReplicaLease"`
 }
 
 // LeaderLookup is the optional header of a broker's ReqGetControllerMetadata.
@@ -97,6 +99,7 @@ type BrokerHeartbeat struct {
 	// Detached: this broker has no replication stream from a master (P22).
 	Detached bool `ext:"lsDetached"`
 	HealthReport
+	ReachReport
 }
 
 // HeartbeatResponse answers 904. A grant is present when Lease.Granted.
@@ -113,6 +116,7 @@ type HeartbeatResponse struct {
 	// GroupLevel is the committed feature level of the group.
 	GroupLevel feature.Level `ext:"lsGroupLevel"`
 	HealthAdvice
+	ReachAdvice
 }
 
 // LeaseGrant lets the authority (Broker, Boot, Epoch) write for Duration minus
@@ -138,10 +142,11 @@ type AlterSyncStateSetRequest struct {
 	MasterEpoch    ha.MasterEpoch `ext:"masterEpoch,required"`
 	InvokeTime     int64          `ext:"invokeTime"`
 	Identity                      // the master's own
-	Members        Members        `ext:"lsMembers"`   // incarnation of each proposed member (P2)
-	Floor          ha.LogOffset   `ext:"lsFloor"`     // the master's confirm offset
-	MinInSync      int32          `ext:"lsMinInSync"` // the master's minInSyncReplicas
-	Policy         ha.AckPolicy   `ext:"lsPolicy"`    // how the master acknowledges
+	Members        Members        `ext:"lsMembers"`      // incarnation of each proposed member (P2)
+	Floor          ha.LogOffset   `ext:"lsFloor"`        // the master's confirm offset
+	MinInSync      int32          `ext:"lsMinInSync"`    // the master's minInSyncReplicas
+	Policy         ha.AckPolicy   `ext:"lsPolicy"`       // how the master acknowledges
+	ReplicaLease   bool           `ext:"lsReplicaLease"` // this set is to prolong the lease (P27)
 	ClusterName    string         `ext:"lsCluster"`
 }
 

@@ -39,6 +39,8 @@ type ReplicaAction struct {
 	ClusterName string      `ext:"clusterName"`
 	BrokerName  string      `ext:"brokerName,required"`
 	BrokerID    ha.BrokerID `ext:"brokerId"`
+	// Fenced: the operator has stopped the old master, so a forced election need not fence it (P27).
+	Fenced bool `ext:"fenced"`
 	Consent
 }
 

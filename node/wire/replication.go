@@ -43,6 +43,10 @@ const (
 	hasLevel
 	hasDigest
 	hasDiverged
+	hasStamp
+	hasInterval
+	hasDiskMillis
+	hasConfirms
 	replicaFieldEnd
 )
 
@@ -133,6 +137,10 @@ func appendReplicaHeader(dst []byte, r *Replica) []byte {
 	w.word(hasLevel, uint32(r.Level))
 	w.long(hasDigest, int64(r.Digest))
 	w.has(hasDiverged, r.Diverged)
+	w.long(hasStamp, int64(r.Stamp))
+	w.word(hasInterval, r.IntervalMillis)
+	w.word(hasDiskMillis, r.DiskMillis)
+	w.has(hasConfirms, r.Confirms)
 	binary.BigEndian.PutUint32(w.dst[len(dst):], w.set)
 	return w.dst
 }
@@ -255,6 +263,10 @@ func (r *replicaReader) header(h *Replica) {
 	h.Level = feature.Level(r.word(hasLevel))
 	h.Digest = Digest(r.long(hasDigest))
 	h.Diverged = r.set&hasDiverged != 0
+	h.Stamp = uint64(r.long(hasStamp))
+	h.IntervalMillis = r.word(hasInterval)
+	h.DiskMillis = r.word(hasDiskMillis)
+	h.Confirms = r.set&hasConfirms != 0
 }
 
 var noBytes [12]byte

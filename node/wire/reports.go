@@ -26,3 +26,20 @@ func (l IDList) With(id ha.BrokerID) IDList {
 func (l IDList) Has(id ha.BrokerID) bool {
 	return slices.Contains(strings.Fields(string(l)), strconv.FormatInt(int64(id), 10))
 }
+
+// ListOf spells a set of ids.
+func ListOf(ids ha.IDs) (l IDList) {
+	for _, id := range ids {
+		l = l.With(id)
+	}
+	return l
+}
+
+// IDs returns the ids in the order of the list. A word that is no id gives 0.
+func (l IDList) IDs() (ids []ha.BrokerID) {
+	for word := range strings.FieldsSeq(string(l)) {
+		id, _ := strconv.ParseInt(word, 10, 32)
+		ids = append(ids, ha.BrokerID(id))
+	}
+	return ids
+}

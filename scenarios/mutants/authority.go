@@ -23,7 +23,7 @@ var _ = add(
 		Name: "lease-on-wall-clock", Rule: "P12",
 		Why:  "the lease ends by the wall clock: a clock that is set back leaves a deposed master writable",
 		File: "node/broker/internal/authority/lease.go",
-		Old:  "\tdeadline   node.Time // 0: none\n", New: "\tdeadline   node.Time // 0: none\n\tuntil int64\n\twall *int64\n",
+		Old:  "type lease struct {\n", New: "type lease struct {\n\tuntil int64\n\twall *int64\n",
 		Edits: []Edit{
 			{"node/broker/internal/authority/lease.go", "l.deadline != 0 && now < l.deadline", "*l.wall < l.until"},
 			{"node/broker/internal/authority/lease.go", "\tl.deadline = max(l.deadline, now.Add(left))\n", "\tl.deadline, l.until = max(l.deadline, now.Add(left)), max(l.until, *l.wall+left.Milliseconds())\n"},

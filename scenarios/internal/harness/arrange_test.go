@@ -23,8 +23,8 @@ func TestDrawnSetupsAreValid(t *testing.T) {
 func TestSettingsThatNobodyTakes(t *testing.T) {
 	for _, c := range []struct{ name, value, want string }{
 		{"foo", "1", `no option is called "foo"; there are mode, variant, zones, groups, replicas, `},
-		{"writeLease", "bogus", "writeLease=bogus: write one of [required off offered]"},
-		{"writeLease", "offered", "use required or off"},
+		{"writeLease", "bogus", "writeLease=bogus: write one of [required off offered replicas]"},
+		{"writeLease", "offered", "use required, replicas or off"},
 		{"skew", "maybe", "skew=maybe: write true or false"},
 		{"rate", "fast", "rate=fast: write a whole number"},
 		{"slaveTimeout", "soon", "slaveTimeout=soon: write a time, such as 500ms, or a plain number as files have it"},

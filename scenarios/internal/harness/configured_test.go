@@ -41,7 +41,7 @@ func TestConfigured(t *testing.T) {
 		o.SlaveTimeout != 1500*time.Millisecond || o.HAJoinTimeout != 700*time.Millisecond || o.HAMaxTimeSlaveNotCatchup != 15*time.Second {
 		t.Errorf("broker: %+v", o)
 	}
-	if len(c.Peers) != 5 || c.ScanNotActiveBrokerInterval != 2*time.Second || c.NotifyInterval != 900*time.Millisecond || c.HeartbeatTimeout != 10*time.Second {
+	if len(c.Peers) != 5 || c.ScanNotActiveBrokerInterval != 2*time.Second || c.NotifyInterval != 900*time.Millisecond || c.HeartbeatTimeout != 1500*time.Millisecond {
 		t.Errorf("controller: %+v", c)
 	}
 }
@@ -133,7 +133,7 @@ func TestDrawnOrDerived(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if s.BrokerOptions(0, "a1").SlaveReadEnable || s.Silence() != 10*time.Second {
+		if s.BrokerOptions(0, "a1").SlaveReadEnable || s.Silence() != 1500*time.Millisecond {
 			t.Fatalf("seed %d: slaves serve reads, or a master is silent for %v", seed, s.Silence())
 		}
 	}

@@ -31,6 +31,8 @@ type Authority struct {
 	stepDown      stepDown
 	fenced        ha.MasterEpoch // epoch whose authority was given up for good
 	superseded    string         // why another process is this broker now (P18)
+	served        bool           // this process has been master
+	unconfirmed   []unconfirmed  // in order of arrival
 	writableKnown bool
 	notWritable   string // "" while writable
 	notMaster     roleRefusal
@@ -48,6 +50,9 @@ func (au *Authority) Open(listeners ...RoleListener) {
 
 // Settle moves role, stop, truncation and lease on.
 func (au *Authority) Settle() {
+	if au.lease.mode == config.LeaseReplicas {
+		au.prolongLease()
+	}
 	if au.moves() {
 		au.link.settleNotice()
 		au.settleRole()
@@ -62,9 +67,9 @@ func (au *Authority) Settle() {
 // Deadline is when the lease ends or a stop goes on.
 func (au *Authority) Deadline() node.Time {
 	if au.role.Stop() != role.StopNot {
-		return min(au.leaseDeadline(), au.stopDeadline())
+		return min(au.leaseDeadline(), au.unconfirmedDeadline(), au.stopDeadline())
 	}
-	return au.leaseDeadline()
+	return min(au.leaseDeadline(), au.unconfirmedDeadline())
 }
 
 // BootRaised registers again under the new boot number.

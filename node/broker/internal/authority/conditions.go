@@ -3,6 +3,7 @@ package authority
 import (
 	"fmt"
 	"strings"
+	"time"
 
 	"lockstep/internal/event"
 	"lockstep/node"
@@ -99,6 +100,7 @@ func (au *Authority) Conditions() []node.Condition {
 		{Name: "lease", Writable: true, OK: au.lease.held(au.env.Now.Mono), Detail: au.leaseDetail()},
 		{Name: "minInSyncReplicas", Writable: true, OK: au.quorum.Least() >= au.Floor(), Detail: set},
 		{Name: "disk", Writable: true, OK: !au.store.OutOfSpace() && !au.stepDown.draining(au.role.Epoch(), au.env.Now.Mono), Detail: au.diskDetail()},
+		au.diskSpeed(),
 		{Name: "running", Ready: true, Writable: true, OK: au.role.Stop() == role.StopNot, Detail: ""},
 	}
 }
@@ -195,4 +197,13 @@ func (au *Authority) Admit(now node.Now) *replog.Refusal {
 		return why
 	}
 	return replog.Overload(au.o, au.log, au.quorum.Waiting())
+}
+
+// diskSpeed fails while the disk keeps this broker from doing its part for as long as it may be silent.
+func (au *Authority) diskSpeed() node.Condition {
+	c := node.Condition{Name: "diskSpeed", Ready: true, OK: true}
+	if delay := au.stalled(au.env.Now.Mono); delay >= au.o.ControllerHeartBeatTimeout {
+		c.OK, c.Detail = false, fmt.Sprintf("a write or sync takes %v: check the disk of storePathRootDir", delay.Round(100*time.Millisecond))
+	}
+	return c
 }

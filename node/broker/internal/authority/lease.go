@@ -20,8 +20,10 @@ type lease struct {
 	mode       config.WriteLease
 	authority  ha.Authority
 	generation uint64
-	deadline   node.Time // 0: none
-	open       bool      // the last LeaseInstalled was not yet followed by LeaseExpired
+	deadline   node.Time     // 0: none
+	granted    node.Time     // when the heartbeat of the newest grant was sent
+	length     time.Duration // of that grant, without its margin
+	open       bool          // the last LeaseInstalled was not yet followed by LeaseExpired
 }
 
 // held reports whether writing is allowed as far as leases go.
@@ -58,6 +60,7 @@ func (l *lease) install(g wire.LeaseGrant, a ha.Authority, sent, now node.Time) 
 		return false
 	}
 	l.authority, l.generation = a, g.Generation
+	l.granted, l.length = max(l.granted, sent), remaining(g, 0)
 	l.deadline = max(l.deadline, now.Add(left))
 	return true
 }
@@ -79,10 +82,15 @@ func (au *Authority) grant(g wire.LeaseGrant, sent node.Time) {
 		return
 	}
 	if au.lease.install(g, au.role.AuthorityOf(au.store.BrokerID()), sent, au.env.Now.Mono) {
-		if !au.lease.open {
-			au.lease.open = true
-			au.env.Emit(event.Event{Kind: event.LeaseInstalled, Broker: au.store.BrokerID(), Epoch: g.Epoch, Count: int64(g.Generation)})
-		}
+		au.leaseOpened()
+	}
+}
+
+// leaseOpened says once that a lease is held.
+func (au *Authority) leaseOpened() {
+	if l := &au.lease; !l.open {
+		l.open = true
+		au.env.Emit(event.Event{Kind: event.LeaseInstalled, Broker: au.store.BrokerID(), Epoch: l.authority.Epoch, Count: int64(l.generation)})
 	}
 }
 

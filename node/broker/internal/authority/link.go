@@ -19,8 +19,10 @@ type Link struct {
 	authority *Authority
 	quorum    Quorum
 
-	reg     registrar
-	refusal string // why the controllers do not register this broker
+	reg      registrar
+	probes   probes
+	withheld withheld
+	refusal  string // why the controllers do not register this broker
 }
 
 // Connect sets what this part works with. It comes before any other call.
@@ -65,7 +67,7 @@ func (ln *Link) Deadline() node.Time {
 		}
 		d = min(d, c.SpareDue(ln.o.ControllerSilence()))
 	}
-	d = min(d, ln.noticeDeadline(), g.nextLookup, g.main.Deadline(ln.o.ControllerRequestTimeout), g.poll.Deadline(ln.o.ControllerRequestTimeout))
+	d = min(d, ln.probes.deadline(), ln.noticeDeadline(), g.nextLookup, g.main.Deadline(ln.o.ControllerRequestTimeout), g.poll.Deadline(ln.o.ControllerRequestTimeout))
 	if g.leaderSession() != 0 && !ln.store.Failed() {
 		if !g.main.Open && ln.stepWaitsForTime() {
 			d = min(d, g.nextStep)

@@ -8,7 +8,9 @@ import (
 
 // Master is what this package needs of the master's side of replication.
 type Master interface {
+	AskConfirmation()
 	CloseReplicas(reason string)
+	Reached() ha.IDs
 }
 
 // Metadata is what this package needs of the metadata tables.
@@ -22,10 +24,11 @@ type Quorum interface {
 	AckOf(id ha.BrokerID) ha.LogOffset
 	AdoptSet(set ha.IDs, epoch ha.SetEpoch)
 	AlterAnswer(s node.SessionID, f *wire.Frame) bool
+	Confirmed() node.Time
 	DropSet()
-	InSync() int
 	Least() int
 	Members() ha.IDs
+	Needed() int
 	SetEpoch() ha.SetEpoch
 	SetHasAll() bool
 	StartSet()
@@ -40,9 +43,10 @@ type Routes interface {
 
 // Slave is what this package needs of the slave's side of replication.
 type Slave interface {
-	Attached() bool
 	CloseUpstream(reason string)
 	Follow()
+	HearsMaster() bool
+	Joined() bool
 	OrderRebuild(ordered bool)
 	Rebuild() string
 }

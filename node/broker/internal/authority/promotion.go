@@ -102,6 +102,7 @@ func (au *Authority) prepareBarrier(recent ha.Epochs) (storage.Prepared, error) 
 // serveAsMaster opens the broker for writes, as far as lease and floor allow them.
 func (au *Authority) serveAsMaster() {
 	au.role.Enter(role.Serving)
+	au.served = true
 	au.env.Changed()
 	au.quorum.StartSet()
 	au.store.EndMigration()

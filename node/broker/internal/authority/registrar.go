@@ -70,7 +70,7 @@ type controllerConn struct {
 // maxBeats bounds the unanswered heartbeats remembered on one session: an answer
 // slower than the interval must still be matched with its own send time, from
 // which its lease counts.
-const maxBeats = 4
+const maxBeats = 16
 
 // maxUnlisted bounds leader addresses learned at run time.
 const maxUnlisted = 8
@@ -138,6 +138,7 @@ func (g *registrar) conn(s node.SessionID) *controllerConn {
 // current step needs.
 func (ln *Link) Settle() {
 	g := &ln.reg
+	ln.settleProbes()
 	for _, c := range g.conns {
 		ln.env.DialUplink(&c.Uplink, env.SessionController, ln.o.ControllerSilence())
 		if c.Up {
@@ -233,7 +234,8 @@ func (ln *Link) heartbeat(c *controllerConn) {
 		HeartbeatTimeoutMillis: ln.o.ControllerHeartBeatTimeout.Milliseconds(), ElectionPriority: wirePriority(ln.o.BrokerElectionPriority),
 		ReplicaReport: ln.report(), LeaseWanted: ln.role.Master() && ln.o.WriteLease != config.LeaseOff && ln.role.Stop() < role.StopHandover,
 		LeaseGeneration: ln.authority.lease.generation, Fenced: ln.authority.fenced, HandOver: ln.authority.handsOver(), HealthReport: ln.store.HealthReport(),
-		Sequence: ln.reg.sequence, Echo: c.echo, Detached: !ln.role.Master() && !ln.authority.slave.Attached(),
+		Sequence: ln.reg.sequence, Echo: c.echo, Detached: !ln.role.Master() && !ln.authority.slave.HearsMaster(),
+		ReachReport: ln.reachReport(),
 	}, nil)
 }
 
@@ -280,8 +282,9 @@ func (ln *Link) heartbeatAnswer(c *controllerConn, beat *env.Call, f *wire.Frame
 		ln.authority.grant(h.LeaseGrant, beat.Sent)
 		if c == ln.reg.lead {
 			ln.authority.TakeAdvice(h.HealthAdvice)
-		} else if h.SwitchTo > 0 || h.Rebuild {
-			ln.SuspectLeader() // only a leader gives orders
+			ln.takeReachAdvice(&h)
+		} else if h.Advised && h.Term >= ln.reg.term {
+			ln.SuspectLeader() // only a leader gives advice
 		}
 	case wire.CodeBrokerNeedsRegister:
 		ln.again()

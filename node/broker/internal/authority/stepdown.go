@@ -2,6 +2,7 @@ package authority
 
 import (
 	"fmt"
+	"time"
 
 	"lockstep/internal/feature"
 	"lockstep/internal/ha"
@@ -16,7 +17,7 @@ import (
 // leader knows every member's health and advises it in heartbeat answers. On the first
 // such answer the master stops admitting writes. On a later one, when the set has its
 // whole log, it gives up its authority as in a graceful stop (P20) and keeps running.
-// A master that no slave reaches cannot drain, and gives up on the first answer.
+// A master that lacks slaves, or whose disk is slow, cannot drain and gives up on the first answer.
 //
 // The times need no deadline of their own: heartbeats wake the broker.
 type stepDown struct {
@@ -63,7 +64,7 @@ func (au *Authority) TakeAdvice(a wire.HealthAdvice) {
 		au.switchTo(a.SwitchTo, timeout)
 	case a.Isolated && au.mayStepDownIsolated():
 		s.drainEnd, s.asideEnd = 0, now.Add(timeout)
-		au.LoseRole("no slave reaches this master: handing over")
+		au.LoseRole("too few slaves reach this master: handing over")
 	case !a.StepDown || !au.mayStepDownFor(a.Successor):
 		s.drainEnd = 0
 	case now >= s.retry:
@@ -88,9 +89,27 @@ func (au *Authority) mayStepDownFor(successor ha.BrokerID) bool {
 		(au.quorum.Members().Has(successor) || au.env.Policy.Kind == ack.AllInSyncSet)
 }
 
-// mayStepDownIsolated reports whether this master lacks the slaves to write, and its policy
-// has put every acknowledged record on a slave.
+// mayStepDownIsolated reports whether this master lacks the slaves to write, and need not drain.
 func (au *Authority) mayStepDownIsolated() bool {
+	return au.role.Serving() && au.role.Stop() == role.StopNot && au.slavesHoldAll() && 1+len(au.master.Reached()) < au.quorum.Needed()
+}
+
+// slavesHoldAll reports whether the policy has put every acknowledged record on a slave.
+func (au *Authority) slavesHoldAll() bool {
 	policy := au.env.Policy.Stated()
-	return au.role.Serving() && au.role.Stop() == role.StopNot && (policy == ha.AckAll || policy >= 2) && au.quorum.InSync() < au.Floor()
+	return policy == ha.AckAll || policy >= 2
+}
+
+// stepDownSlow gives up the authority of a master whose disk is slow. One that acknowledges
+// alone waits until the set has its whole log, which it sends without waiting for the disk.
+func (au *Authority) stepDownSlow() {
+	s, now := &au.stepDown, au.env.Now.Mono
+	if !au.role.Master() || au.role.Stop() != role.StopNot {
+		return
+	}
+	timeout := max(au.o.HandoverTimeout, 3*au.o.BrokerHeartbeatInterval)
+	if s.drainEnd = now.Add(timeout); au.slavesHoldAll() || !au.role.Serving() || au.quorum.SetHasAll() {
+		s.drainEnd, s.asideEnd = 0, now.Add(timeout)
+		au.LoseRole(fmt.Sprintf("the disk takes %v, far longer than the other replicas' disks: handing over", au.stalled(now).Round(time.Millisecond)))
+	}
 }

@@ -31,6 +31,7 @@ type View struct {
 	heard      bool // anything was heard in this life
 
 	PolicyWanted bool // see policyOutdated
+	ReplicaLease bool // the set prolongs the lease (P27)
 }
 
 // ViewOf puts an answer's fields together. An answer without a master has id 0 or
@@ -43,7 +44,7 @@ func ViewOf(master ha.BrokerID, addr string, epoch ha.MasterEpoch, set wire.Sync
 		epoch: epoch, SetEpoch: set.SyncStateSetEpoch, Set: ha.NewIDs(set.SyncStateSet...),
 		Master: master, MasterAddr: addr, MasterHA: m.HAAddress, store: m.Store, boot: m.Boot,
 		MinInSync: m.MinInSync, Floor: m.Floor, unclean: m.Unclean, Members: m.Members, Retained: m.Retained, heard: true,
-		Level: m.GroupLevel, PolicyWanted: m.PolicyWanted,
+		Level: m.GroupLevel, PolicyWanted: m.PolicyWanted, ReplicaLease: m.ReplicaLease,
 	}
 }
 

@@ -20,6 +20,7 @@ func (o *Options) Chosen(chosen func(key string) bool) (notes []string) {
 	if byDefault && o.BrokerRole == AsyncMaster {
 		o.AllAckInSyncStateSet = false
 	}
+	o.deriveTimes(chosen)
 	if o.AllAckInSyncStateSet && chosen("inSyncReplicas") {
 		switch {
 		case o.InSyncReplicas < 1 || o.InSyncReplicas > o.TotalReplicas:

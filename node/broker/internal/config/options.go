@@ -82,8 +82,8 @@ type Options struct {
 	// BrokerElectionPriority breaks ties in elections; smaller wins.
 	BrokerElectionPriority int32 `key:"brokerElectionPriority"`
 
-	// WriteLease says whether writes need a lease from the controllers: required, off, or offered
-	// (required once a controller has offered one).
+	// WriteLease says whether writes need a lease from the controllers: required, off, replicas (the
+	// whole SyncStateSet can prolong it) or offered (required once a controller has offered one).
 	WriteLease WriteLease `key:"writeLease"`
 	// LeaseDuration is the lease length set on the controllers. The broker only checks that it
 	// outlasts a controller election.
@@ -98,6 +98,10 @@ type Options struct {
 	// HAMaxTimeSlaveNotCatchup: a member that has not been caught up for this long
 	// leaves the set.
 	HAMaxTimeSlaveNotCatchup time.Duration `key:"haMaxTimeSlaveNotCatchup"`
+	// HASuspectSlave: a member that is silent, or whose disk is far slower than the others', for this
+	// long leaves the set, but never below the floor. So does one that stays an eighth of it behind
+	// another slave. 0 leaves all that to haMaxTimeSlaveNotCatchup.
+	HASuspectSlave time.Duration `key:"haSuspectSlaveMillis"`
 	// CheckSyncStateSetPeriod is how often lagging members are looked for.
 	CheckSyncStateSetPeriod time.Duration `key:"checkSyncStateSetPeriod"`
 	// BrokerHeartbeatInterval is the time between heartbeats to controllers.
@@ -105,6 +109,8 @@ type Options struct {
 	// ControllerHeartBeatTimeout is how long this broker may be silent before the controllers
 	// consider it dead.
 	ControllerHeartBeatTimeout time.Duration `key:"controllerHeartBeatTimeoutMills"`
+	// MaxHeartBeatTimeout is up to where false suspicions double ControllerHeartBeatTimeout. 0 keeps it fixed.
+	MaxHeartBeatTimeout time.Duration `key:"maxHeartbeatTimeoutMillis"`
 	// SyncBrokerMetadataPeriod is the time between polls of the controller's record.
 	SyncBrokerMetadataPeriod time.Duration `key:"syncBrokerMetadataPeriod"`
 	// SyncControllerMetadataPeriod is the time between look-ups of the leader.
@@ -248,13 +254,16 @@ const (
 	LeaseRequired WriteLease = iota // no lease, no write
 	LeaseOff                        // a healthy master goes on without controllers
 	LeaseOffered                    // required once a controller offered one
+	LeaseReplicas                   // required, and prolonged while the whole SyncStateSet confirms the master
 )
 
 // String is the spelling of configuration.
-func (w WriteLease) String() string { return [...]string{"required", "off", "offered"}[w%3] }
+func (w WriteLease) String() string {
+	return [...]string{"required", "off", "offered", "replicas"}[w%4]
+}
 
 // DefaultOptions are the safe defaults for a group of three; addresses and names
-// are the caller's.
+// are the caller's. Chosen shortens the times of failure detection that nobody has set.
 func DefaultOptions() Options {
 	return Options{
 		ServiceOptions:               DefaultServiceOptions(),

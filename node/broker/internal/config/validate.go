@@ -7,6 +7,7 @@ import (
 
 	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/broker/internal/ack"
 	"lockstep/node/broker/internal/names"
 )
 
@@ -94,11 +95,14 @@ func (o *Options) validateLease(c *complaints) {
 	case LeaseOff:
 		return
 	case LeaseOffered:
-		c.addf("writeLease=offered is for groups under Java controllers, which this version does not join: use required or off")
+		c.addf("writeLease=offered is for groups under Java controllers, which this version does not join: use required, replicas or off")
 		return
 	case LeaseRequired:
+	case LeaseReplicas:
+		c.unless(o.Mode != ModeController || o.Policy().Kind == ack.AllInSyncSet,
+			"writeLease=replicas needs allAckInSyncStateSet=true, because only then does every election stop the old master: set it, or use writeLease=required")
 	default:
-		c.addf("writeLease %d is unknown: use required or off", o.WriteLease)
+		c.addf("writeLease %d is unknown: use required, replicas or off", o.WriteLease)
 		return
 	}
 	c.unless(o.LeaseDuration <= MaxLease, "writeLeaseMillis %v is above %v: a master that dies is replaced only after its lease", o.LeaseDuration, MaxLease)
@@ -118,6 +122,8 @@ func (o *Options) validateTimes(c *complaints) {
 		lo, hi time.Duration
 	}{
 		{"haMaxTimeSlaveNotCatchup", o.HAMaxTimeSlaveNotCatchup, time.Millisecond, time.Hour},
+		{"haSuspectSlaveMillis", o.HASuspectSlave, 0, time.Hour},
+		{"maxHeartbeatTimeoutMillis", o.MaxHeartBeatTimeout, 0, time.Hour},
 		{"checkSyncStateSetPeriod", o.CheckSyncStateSetPeriod, time.Millisecond, time.Hour},
 		{"brokerHeartbeatInterval", o.BrokerHeartbeatInterval, time.Millisecond, time.Minute},
 		{"controllerHeartBeatTimeoutMills", o.ControllerHeartBeatTimeout, time.Millisecond, time.Hour},

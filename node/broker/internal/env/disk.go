@@ -42,13 +42,15 @@ func (en *Env) Disk(op *storage.Op, owner DiskOwner) uint64 {
 		en.diskProgress = en.Now.Mono
 	}
 	en.lastOp++
+	en.delays[owner].begin(en.Now.Mono)
 	op.ID = en.lastOp<<ownerBits | uint64(owner)
 	en.Fx.Disk = append(en.Fx.Disk, *op)
 	return op.ID
 }
 
 // DiskAnswered notes that an operation has finished.
-func (en *Env) DiskAnswered(now node.Time) {
+func (en *Env) DiskAnswered(now node.Time, r *storage.Result) {
+	en.delays[OwnerOf(r)].end(now)
 	en.doneOps++
 	en.diskProgress = now
 }

@@ -31,6 +31,7 @@ type Env struct {
 	lastOp       uint64
 	doneOps      uint64
 	diskProgress node.Time // see DiskSilence
+	delays       [1 << ownerBits]diskDelay
 	lastOpaque   int32
 	lastDial     uint64
 }
@@ -79,6 +80,7 @@ const (
 	SessionUpstream
 	SessionReplica
 	SessionForward
+	SessionProbe
 )
 
 // Begin starts a call at now.

@@ -30,7 +30,7 @@ func (qm *Quorum) desired() (ha.IDs, wire.Members) {
 		if !ok {
 			continue // named by somebody else; it has to pass the join test first
 		}
-		if c.gone && stay-1 >= qm.authority.Floor() {
+		if c.gone && stay > qm.authority.Floor() || c.suspect != "" && stay > qm.Needed() {
 			stay--
 			continue
 		}
@@ -41,7 +41,7 @@ func (qm *Quorum) desired() (ha.IDs, wire.Members) {
 			want, members = want.With(r.self.Broker), replaceMember(members, r.self)
 		}
 	}
-	return s.unheard.leaveOut(qm.env.Now.Mono, want, members, max(qm.authority.Floor(), qm.env.Policy.Count))
+	return s.unheard.leaveOut(qm.env.Now.Mono, want, members, qm.Needed())
 }
 
 // replaceMember names m as its broker's incarnation.
@@ -87,7 +87,7 @@ func (qm *Quorum) settleProposals() {
 	qm.env.Request(p.call.Session, p.call.Opaque, wire.ReqAlterSyncStateSet, wire.AlterSyncStateSetRequest{
 		BrokerName: qm.o.BrokerName, ClusterName: qm.o.BrokerClusterName, MasterBrokerID: qm.store.BrokerID(), MasterEpoch: qm.role.Epoch(),
 		InvokeTime: qm.env.Now.Wall, Identity: qm.store.Identity(), Members: p.members, Floor: qm.log.Confirm(), MinInSync: int32(qm.o.MinInSync()),
-		Policy: qm.env.Policy.Stated(),
+		Policy: qm.env.Policy.Stated(), ReplicaLease: qm.wantsReplicaLease(p.set),
 	}, wire.MarshalBody(wire.SyncStateSetBody{SyncStateSet: p.set, SyncStateSetEpoch: s.epoch}))
 	qm.env.Emit(event.Event{Kind: event.AlterProposed, Broker: qm.store.BrokerID(), Epoch: qm.role.Epoch(), SetEpoch: s.epoch, Set: p.set})
 }
@@ -97,7 +97,7 @@ func (qm *Quorum) settleProposals() {
 func (qm *Quorum) setChanges() bool {
 	s := &qm.set
 	for i := range s.clocks {
-		if c := &s.clocks[i]; c.lagging || c.gone {
+		if c := &s.clocks[i]; c.lagging || c.gone || c.suspect != "" {
 			return qm.wantsOther()
 		}
 	}
@@ -208,7 +208,7 @@ func (qm *Quorum) alterDone(f *wire.Frame) {
 	}
 	v := *qm.authority.View()
 	v.Set, v.SetEpoch = ha.NewIDs(body.SyncStateSet...), max(h.NewSyncStateSetEpoch, body.SyncStateSetEpoch)
-	v.Level, v.PolicyWanted = h.GroupLevel, h.PolicyWanted
+	v.Level, v.PolicyWanted, v.ReplicaLease = h.GroupLevel, h.PolicyWanted, h.ReplicaLease
 	if h.MinInSync > 0 {
 		v.MinInSync, v.Floor, v.Retained = h.MinInSync, h.Floor, h.Retained
 	}
@@ -279,6 +279,8 @@ func (qm *Quorum) AdoptSet(set ha.IDs, epoch ha.SetEpoch) {
 	for _, c := range clocks {
 		if n := s.clock(c.id); n != nil && old.Has(c.id) {
 			*n = c
+		} else if n == nil && c.suspect != "" {
+			qm.noteDropped(c.id, c.suspect)
 		}
 	}
 	for i := range s.clocks {

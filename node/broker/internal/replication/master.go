@@ -81,6 +81,8 @@ type replica struct {
 	transfer transfer
 	progress progress
 	joining  joining
+	pace     pace
+	told     bool // the last append said that it is a member
 }
 
 const (
@@ -191,6 +193,7 @@ func (ms *Master) start(r *replica, h *wire.Replica) {
 	r.phase, r.since = replicaStarted, ms.env.Now.Mono
 	r.verified, r.sent, r.acked = h.Offset, h.Offset, h.Offset
 	r.progress.begin(ms.log.End(), ms.env.Now.Mono)
+	r.pace = pace{stamped: h.Nonce != 0, echoed: ms.env.Now.Mono, answered: ms.env.Now.Mono}
 	ms.quorum.set.returned(r.self)
 	ms.quorum.set.dirty = true
 	ms.env.Emit(event.Event{Kind: event.SlaveJoined, Broker: r.self.Broker, Epoch: ms.role.Epoch(), Off: r.verified, Text: r.self.String()})
@@ -213,6 +216,7 @@ func (ms *Master) acked(r *replica, h *wire.Replica) {
 		return
 	}
 	r.acked, ms.quorum.set.dirty = max(r.acked, h.Offset), true
+	r.pace.acknowledged(ms.env.Now.Mono, h)
 	ms.quorum.noteProgress(r)
 }
 
@@ -488,6 +492,7 @@ func (ms *Master) Check() {
 // SettleStall gives every member a full period after this broker itself stood
 // still: its own pause looks like everybody else's (P15).
 func (ms *Master) SettleStall() {
+	ms.ExcuseSlaves()
 	for i := range ms.quorum.set.clocks {
 		ms.quorum.set.clocks[i].caughtUp, ms.quorum.set.clocks[i].lagging = ms.env.Now.Mono, false
 	}

@@ -30,4 +30,5 @@ type Controllers interface {
 	LeaderSession() node.SessionID
 	PollNow()
 	SuspectLeader()
+	Withholds() bool
 }

@@ -1,8 +1,10 @@
 package replication
 
 import (
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node/broker/internal/ack"
+	"lockstep/node/broker/internal/config"
 )
 
 // policyOutdated reports whether the controllers lack this master's floor or policy.
@@ -10,7 +12,13 @@ import (
 // policy of a master that is alone can wait for the first join.
 func (qm *Quorum) policyOutdated() bool {
 	v := qm.authority.View()
-	return v.MinInSync > 0 && int(v.MinInSync) != qm.o.MinInSync() || v.PolicyWanted && len(qm.set.committed) > 1
+	return v.MinInSync > 0 && int(v.MinInSync) != qm.o.MinInSync() || v.PolicyWanted && len(qm.set.committed) > 1 ||
+		len(qm.set.committed) >= qm.authority.Floor() && v.ReplicaLease != qm.wantsReplicaLease(qm.set.committed)
+}
+
+// wantsReplicaLease reports whether a set is to prolong this master's lease (P27).
+func (qm *Quorum) wantsReplicaLease(set ha.IDs) bool {
+	return qm.o.WriteLease == config.LeaseReplicas && qm.authority.View().Level >= feature.ReplicaLease && len(set) > 1
 }
 
 // keepsCopies reports whether a set may be proposed under a count policy: it must hold

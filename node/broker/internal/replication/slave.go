@@ -12,6 +12,7 @@ import (
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/role"
+	"lockstep/node/internal/suspicion"
 	"lockstep/node/wire"
 )
 
@@ -26,7 +27,9 @@ type Slave struct {
 	link      Controllers
 	master    *Master
 
-	up upstream
+	up      upstream
+	joined  bool              // this process has been in the SyncStateSet
+	redials suspicion.Backoff // sessions that were given up for the master's silence
 }
 
 // Connect sets what this part works with. It comes before any other call.
@@ -65,7 +68,11 @@ type upstream struct {
 	confirm  ha.LogOffset  // as the master says
 	reported ha.LogOffset  // last acknowledgement sent
 	bytes    int64
-	member   bool // the master counts this slave in the SyncStateSet
+	member   bool          // the master counts this slave in the SyncStateSet
+	stamp    uint64        // newest of the master on this session; a released master sends none
+	interval time.Duration // the master's longest silence
+	owed     bool          // an answer to a heartbeat
+	silent   bool          // the master has been silent for its time-out
 	// promised is the highest end acknowledged in epoch promisedIn: the log is never
 	// cut below it while that epoch lasts (P10).
 	promised   ha.LogOffset
@@ -110,6 +117,7 @@ func (sl *Slave) CloseUpstream(reason string) {
 		sl.env.Forget(u.ask)
 	}
 	u.session, u.ask, u.asked = 0, 0, env.Call{}
+	u.stamp, u.owed, u.silent = 0, false, false
 	u.phase, u.partial, u.begins, u.welcome = upIdle, nil, ha.EpochStart{}, nil
 	u.next = sl.env.Now.Mono.Add(sl.o.RedialPause)
 }
@@ -142,9 +150,7 @@ func (sl *Slave) Settle() {
 		sl.startTransfer()
 	case upStarted:
 		sl.settleAck()
-		if sl.env.Now.Mono >= u.heard.Add(sl.o.HAHousekeepingInterval) {
-			sl.CloseUpstream("the master is silent")
-		}
+		sl.settleSilence()
 	}
 }
 
@@ -204,7 +210,10 @@ func (sl *Slave) UpstreamUp() {
 // UpstreamFrame records what the master says.
 func (sl *Slave) UpstreamFrame(f *wire.Frame) {
 	u, h := &sl.up, f.Replica
-	u.heard = sl.env.Now.Mono
+	if u.heard = sl.env.Now.Mono; u.silent {
+		u.silent = false
+		sl.link.Hurry()
+	}
 	switch {
 	case h.Kind == wire.ReplicaWelcome && u.phase == upGreeted:
 		sl.welcomed(h)
@@ -341,7 +350,7 @@ func (sl *Slave) startTransfer() {
 	sl.env.Changed() // consumers may see more now
 	u.reported = u.point
 	u.heard = sl.env.Now.Mono
-	sl.tell(&wire.Replica{Kind: wire.ReplicaStart, Term: sl.role.Epoch(), Epoch: sl.role.Epoch(), Offset: u.point})
+	sl.tell(&wire.Replica{Kind: wire.ReplicaStart, Term: sl.role.Epoch(), Epoch: sl.role.Epoch(), Offset: u.point, Nonce: 1})
 	sl.promise(u.point)
 	sl.store.EndMigration()
 	sl.env.Emit(event.Event{Kind: event.Following, Broker: sl.authority.View().Master, Epoch: sl.role.Epoch(), Off: u.point})
@@ -382,6 +391,7 @@ func (sl *Slave) receive(h *wire.Replica, body []byte) {
 		return
 	}
 	u.confirm = max(u.confirm, h.Confirm)
+	u.stamp, u.interval, u.owed = h.Stamp, duration(h.IntervalMillis), u.owed || h.Stamp != 0 && len(body) == 0
 	if u.member = h.Member; u.member {
 		sl.memberAgain()
 	}
@@ -470,13 +480,17 @@ func (sl *Slave) settleAck() {
 	if sl.o.AckClass == ha.ClassReceived && sl.store.LooseAllowed() {
 		end = sl.log.Written()
 	}
-	if end <= u.reported && sl.env.Now.Mono < u.spoken.Add(sl.o.AckInterval()) {
+	if end <= u.reported && !u.owed && sl.env.Now.Mono < u.spoken.Add(sl.o.AckInterval()) {
 		return
 	}
 	u.reported = max(u.reported, end)
 	sl.promise(u.reported)
 	h := sl.master.replicaHead(wire.ReplicaAck)
 	h.Offset, h.Class = u.reported, sl.o.AckClass
+	if u.owed = false; u.stamp != 0 {
+		h.Stamp, h.Confirms = u.stamp, !sl.link.Withholds()
+		h.IntervalMillis, h.DiskMillis = millis(sl.o.AckInterval()), millis(sl.env.DiskDelay(sl.env.Now.Mono))
+	}
 	sl.tell(h)
 }
 
@@ -491,6 +505,10 @@ func (sl *Slave) promise(end ha.LogOffset) {
 // memberAgain ends a broken claim: this incarnation passed the join test and the
 // set that names it is committed (P2).
 func (sl *Slave) memberAgain() {
+	if !sl.joined {
+		sl.joined = true
+		sl.link.Hurry()
+	}
 	if sl.store.Claim() == ha.ClaimBroken {
 		sl.store.RestoreClaim()
 		sl.link.Hurry()
@@ -531,7 +549,7 @@ func (sl *Slave) Deadline() node.Time {
 		}
 		return u.next
 	case upStarted:
-		return min(u.heard.Add(sl.o.HAHousekeepingInterval), u.spoken.Add(sl.o.AckInterval()))
+		return min(sl.silenceDeadline(), u.spoken.Add(sl.o.AckInterval()))
 	case upCutting:
 		return node.Never
 	}

@@ -47,15 +47,18 @@ type syncSet struct {
 	epoch     ha.SetEpoch
 	// proven names the incarnation of each committed member that passed the join
 	// test here, in this epoch. Acks count from exactly these (P2).
-	proven    wire.Members
-	proposals []proposal
-	clocks    []memberClock
-	nextCheck node.Time
-	retry     node.Time // no new proposal before, after a refusal
-	frozen    bool      // confirm does not move: the committed set is below the floor
-	thaws     int64     // how often that has ended in this epoch
-	unheard   unheard
-	reached   bool // confirm has reached the start of the epoch (P7)
+	proven      wire.Members
+	proposals   []proposal
+	clocks      []memberClock
+	nextCheck   node.Time
+	conducts    []*conduct
+	compared    node.Time // see checkSuspects
+	nextCompare node.Time
+	retry       node.Time // no new proposal before, after a refusal
+	frozen      bool      // confirm does not move: the committed set is below the floor
+	thaws       int64     // how often that has ended in this epoch
+	unheard     unheard
+	reached     bool // confirm has reached the start of the epoch (P7)
 	// named are the members of the proposal whose success is being taken in: then it
 	// is known which proposal made the set.
 	named wire.Members
@@ -86,8 +89,9 @@ const refusedProposalPause = time.Second
 type memberClock struct {
 	id       ha.BrokerID
 	caughtUp node.Time
-	lagging  bool // by the last periodic check
-	gone     bool // its session closed and none has come back
+	lagging  bool   // by the last periodic check
+	gone     bool   // its session closed and none has come back
+	suspect  string // why it should leave although it does not lag yet (P26)
 }
 
 // progress measures a slave's lag in time: the instant at which it had everything
@@ -187,7 +191,7 @@ func (s *syncSet) left(m ha.Incarnation) {
 // returned records that a member's incarnation transfers again.
 func (s *syncSet) returned(m ha.Incarnation) {
 	if c := s.clock(m.Broker); c != nil && s.provenAs(m) {
-		c.gone = false
+		c.gone, c.suspect = false, ""
 	}
 }
 
@@ -215,6 +219,9 @@ func (qm *Quorum) noteProgress(r *replica) {
 func (qm *Quorum) SettleSet() {
 	if qm.env.Now.Mono >= qm.set.nextCheck {
 		qm.checkLag()
+	}
+	if qm.o.HASuspectSlave > 0 && qm.env.Now.Mono >= qm.set.nextCompare {
+		qm.checkSuspects()
 	}
 	qm.settleJoins()
 	if qm.set.dirty {
@@ -255,7 +262,7 @@ func (qm *Quorum) settleJoins() {
 			qm.stopJoining(r)
 			continue
 		}
-		if !j.active && qm.env.Now.Mono >= j.pause && qm.keepsUp(r) && int64(qm.log.End()-r.acked) <= qm.o.HAJoinLag {
+		if !j.active && qm.env.Now.Mono >= j.pause && qm.keepsUp(r) && int64(qm.log.End()-r.acked) <= qm.o.HAJoinLag && qm.welcomeBack(r) {
 			*j = joining{active: true, since: qm.env.Now.Mono}
 			qm.set.dirty = true
 		}
@@ -347,6 +354,9 @@ func intersect(a, c ha.IDs) ha.IDs {
 func (qm *Quorum) setDeadline() node.Time {
 	s := &qm.set
 	d := s.nextCheck
+	if qm.o.HASuspectSlave > 0 && len(qm.master.replicas) > 0 {
+		d = min(d, s.nextCompare)
+	}
 	for i := range s.proposals {
 		d = min(d, s.proposals[i].call.Deadline(qm.o.ControllerRequestTimeout))
 	}
@@ -420,9 +430,3 @@ func (qm *Quorum) SetEpoch() ha.SetEpoch { return qm.set.epoch }
 
 // Least is the size of the smallest set that may be committed (P3).
 func (qm *Quorum) Least() int { return qm.set.least() }
-
-// InSync counts the replicas that keep up, with the master. The committed set may be larger.
-func (qm *Quorum) InSync() int {
-	want, _ := qm.desired()
-	return len(want)
-}

@@ -21,10 +21,11 @@ const (
 	LeaseRequired LeaseMode = iota // grants are given, elections wait for the old lease to end
 	LeaseOffered                   // the same from this side; brokers start without
 	LeaseOff                       // no grants, no waiting
+	LeaseReplicas                  // as required; a group's SyncStateSet may prolong the lease (P27)
 )
 
 // String is the text in configuration.
-func (m LeaseMode) String() string { return [...]string{"required", "offered", "off"}[m%3] }
+func (m LeaseMode) String() string { return [...]string{"required", "offered", "off", "replicas"}[m%4] }
 
 // Peer is one configured controller. The list gives addresses only; who may vote is
 // in the committed membership.
@@ -88,8 +89,11 @@ type Options struct {
 	// FirstElectionWait is how long the first election of a group waits for the rest
 	// of its replicas to register.
 	FirstElectionWait time.Duration `key:"firstElectionWaitMillis"`
+	// RestartedElectionWait is how long an election waits for the rest of the SyncStateSet when
+	// every member that has reported was restarted (P25).
+	RestartedElectionWait time.Duration `key:"restartedElectionWaitMillis"`
 
-	// WriteLease is required, offered or off, for every group not named in GroupLeases.
+	// WriteLease is required, replicas, offered or off, for every group not named in GroupLeases.
 	WriteLease LeaseMode `key:"writeLease"`
 	// GroupLeases overrides WriteLease for single groups: broker-a=off;broker-b=required.
 	GroupLeases []GroupLease `key:"writeLeaseGroups"`
@@ -98,8 +102,8 @@ type Options struct {
 	// LeaseMargin is the part of a grant the broker may not use: twice the clock drift
 	// over a grant, and the longest batch of its loop.
 	LeaseMargin time.Duration `key:"writeLeaseMarginMillis"`
-	// BrokerHeartbeatInterval is the interval set on the brokers, used to check the lease and to
-	// bound the age of a report.
+	// BrokerHeartbeatInterval is the longest interval set on the brokers, used to check the lease and
+	// for brokers that do not announce their own.
 	BrokerHeartbeatInterval time.Duration `key:"brokerHeartbeatInterval"`
 	// CommitTimeout is how long a Raft commit may normally take, used only to check the lease.
 	CommitTimeout time.Duration `key:"controllerCommitMillis"`
@@ -146,6 +150,7 @@ func DefaultOptions() Options {
 		NotifyBrokerRoleChanged:     true,
 		NotifyInterval:              time.Second,
 		FirstElectionWait:           3 * time.Second,
+		RestartedElectionWait:       30 * time.Second,
 		WriteLease:                  LeaseRequired,
 		LeaseDuration:               10 * time.Second,
 		LeaseMargin:                 2 * time.Second,
@@ -304,6 +309,7 @@ func (o *Options) validateTimes(c *complaints) {
 	positive("controllerHeartBeatTimeoutMills", o.HeartbeatTimeout, time.Millisecond, time.Hour)
 	c.unless(o.SessionCloseGrace >= -time.Millisecond && o.SessionCloseGrace <= time.Hour, "sessionCloseGraceMillis is %v: use 0 to 1h0m0s, or -1 for no shorter time than a heartbeat's", o.SessionCloseGrace)
 	positive("firstElectionWaitMillis", o.FirstElectionWait, 0, time.Hour)
+	positive("restartedElectionWaitMillis", o.RestartedElectionWait, 0, 24*time.Hour)
 	positive("notifyRetryMillis", o.NotifyInterval, time.Millisecond, MaxNotifyPause)
 	positive("brokerHeartbeatInterval", o.BrokerHeartbeatInterval, time.Millisecond, time.Minute)
 	positive("controllerTickMillis", o.Tick, time.Millisecond, 10*time.Second)
@@ -323,9 +329,9 @@ func (o *Options) validateLease(c *complaints) {
 	used := o.WriteLease != LeaseOff
 	for _, g := range o.GroupLeases {
 		used = used || g.Mode != LeaseOff
-		c.unless(g.Group != "" && g.Mode <= LeaseOff, "writeLeaseGroups: group %q with mode %d", g.Group, g.Mode)
+		c.unless(g.Group != "" && g.Mode <= LeaseReplicas, "writeLeaseGroups: group %q with mode %d", g.Group, g.Mode)
 	}
-	c.unless(o.WriteLease <= LeaseOff, "writeLease has an unknown value: use required, offered or off")
+	c.unless(o.WriteLease <= LeaseReplicas, "writeLease has an unknown value: use required, replicas, offered or off")
 	if !used {
 		return
 	}

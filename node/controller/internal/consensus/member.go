@@ -20,6 +20,7 @@ import (
 	"lockstep/node/controller/internal/peers"
 	"lockstep/node/controller/internal/state"
 	"lockstep/node/internal/raftnode"
+	"lockstep/node/internal/suspicion"
 	"lockstep/storage/raftstore"
 )
 
@@ -51,13 +52,13 @@ type Raft struct {
 	snapped uint64 // index of its newest durable snapshot
 	changed uint64 // index of the newest membership change applied
 
-	contact  node.Time   // newest contact with any broker; 0 none
-	pending  []*proposal // in order of proposal
-	sequence uint64
-	Commits  metric.Histogram
-	reads    []*read // waiting for a read barrier, in order of arrival
-	rounds   []round // read barriers under way
-	roundSeq uint64
+	transfers suspicion.Backoff // of the leadership to followers that hear more
+	pending   []*proposal       // in order of proposal
+	sequence  uint64
+	Commits   metric.Histogram
+	reads     []*read // waiting for a read barrier, in order of arrival
+	rounds    []round // read barriers under way
+	roundSeq  uint64
 
 	NextTick node.Time
 	silence  int // ticks since the leader was heard, or more
@@ -167,7 +168,7 @@ type leadership struct {
 	since        node.Time // the term began, on this node's clock
 	ticks        int       // of the term
 	transferring bool      // a stop hands leadership on
-	nextTransfer node.Time // no transfer for lack of brokers before
+	nextTransfer node.Time // no further transfer before
 	changeAt     node.Time // next proposal of a membership change not before
 }
 

@@ -14,4 +14,9 @@ type Duties interface {
 	RecordApplied(cmd state.Command, out state.Outcome)
 	// Unlock follows an applied command that this leader proposed in this term.
 	Unlock(sequence uint64, out state.Outcome)
+	// Heard lists the brokers that this controller hears.
+	Heard(now node.Time) []byte
+	// BetterLeader reports whether a follower that hears those brokers should lead, and whether
+	// it hears all that this leader does.
+	BetterLeader(now node.Time, heard []byte) (better, sure bool)
 }

@@ -219,7 +219,7 @@ func (rf *Raft) Ready() bool {
 
 // sendRaft sends m to its peer, or tells raft that it could not.
 func (rf *Raft) sendRaft(m *pb.Message) {
-	rf.rn.ReportSent(m, rf.mesh.SendPeer(m.GetTo(), rf.announceContact(m, rf.announceLevel(raftnode.Encode(raftnode.NewBody(0), m)))))
+	rf.rn.ReportSent(m, rf.mesh.SendPeer(m.GetTo(), rf.announceHeard(m, rf.announceLevel(raftnode.Encode(raftnode.NewBody(0), m)))))
 }
 
 // receiveRaft steps a message of a verified peer. The message may still be

@@ -32,7 +32,8 @@ func (rf *Raft) LeaderNode() string {
 	return v.Node
 }
 
-func (rf *Raft) metadata(id node.SessionID, f *wire.Frame) {
+// Metadata answers with the controllers and their leader.
+func (rf *Raft) Metadata(id node.SessionID, f *wire.Frame) {
 	m := wire.ControllerMetadata{Group: rf.o.ControllerGroup, IsLeader: rf.Ready(), Term: rf.term}
 	if rf.Leader != 0 && !rf.mesh.Removed() {
 		m.LeaderID = rf.LeaderNode()
@@ -46,12 +47,6 @@ func (rf *Raft) metadata(id node.SessionID, f *wire.Frame) {
 	}
 	m.Peers = strings.Join(peers, ";")
 	rf.env.Reply(id, f, env.Answer{Ext: wire.EncodeExt(m)})
-}
-
-// MetadataRequest names the controllers and their leader.
-func (rf *Raft) MetadataRequest(now node.Now, id node.SessionID, f *wire.Frame) {
-	rf.noteLookup(now.Mono, f)
-	rf.metadata(id, f)
 }
 
 // LeaderDetail says who leads, or why nobody does.

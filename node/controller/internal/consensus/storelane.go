@@ -2,6 +2,7 @@ package consensus
 
 import (
 	"slices"
+	"time"
 
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
@@ -22,20 +23,25 @@ type storeLane struct {
 	// commit is a commit index that raft wants kept but nothing waits for; it travels
 	// with the next write instead of costing an fsync of its own.
 	commit uint64
+
+	took     time.Duration // by the last operation
+	finished node.Time
 }
 
 // storeOp is one operation under way.
 type storeOp struct {
-	id      uint64
-	request *raftstore.Request
-	message *pb.Message   // of an append: what to do when it is durable
-	after   []*pb.Message // of later appends with nothing to write: leave behind it
+	id        uint64
+	request   *raftstore.Request
+	message   *pb.Message   // of an append: what to do when it is durable
+	after     []*pb.Message // of later appends with nothing to write: leave behind it
+	issued    node.Time
+	overtaken node.Time // when its entries were first seen committed without it; 0 not yet
 }
 
 // issue queues a request to the store.
 func (rf *Raft) issue(r *raftstore.Request, m *pb.Message) {
 	rf.store.nextID++
-	rf.store.inFlight = append(rf.store.inFlight, storeOp{id: rf.store.nextID, request: r, message: m})
+	rf.store.inFlight = append(rf.store.inFlight, storeOp{id: rf.store.nextID, request: r, message: m, issued: rf.env.Settled})
 	rf.env.Out.Disk = append(rf.env.Out.Disk, storage.Op{ID: rf.store.nextID, Lane: storage.LaneRaft, Kind: storage.OpRaft, Raft: r})
 }
 
@@ -78,10 +84,11 @@ func (rf *Raft) storeAppend(m *pb.Message) {
 }
 
 // StoreDone handles the end of the oldest operation.
-func (rf *Raft) StoreDone(res *storage.Result) {
+func (rf *Raft) StoreDone(now node.Time, res *storage.Result) {
 	invariant.That(len(rf.store.inFlight) > 0 && rf.store.inFlight[0].id == res.Op.ID, "store operation %d ended out of order", res.Op.ID)
 	op := rf.store.inFlight[0]
 	rf.store.inFlight = slices.Delete(rf.store.inFlight, 0, 1)
+	rf.store.took, rf.store.finished = now.Sub(max(op.issued, rf.store.finished)), now
 	rf.stored(op)
 	if rf.env.Exit == nil {
 		rf.respond(op.after)

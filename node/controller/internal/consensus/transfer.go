@@ -1,79 +1,119 @@
 package consensus
 
 import (
+	"time"
+
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
+	"go.etcd.io/raft/v3/tracker"
 	"google.golang.org/protobuf/encoding/protowire"
 
+	"lockstep/internal/event"
 	"lockstep/node"
 	"lockstep/node/controller/internal/peers"
-	"lockstep/node/wire"
+	"lockstep/node/internal/suspicion"
 )
 
-// A leader that no broker reaches transfers its leadership to a follower that brokers do
-// reach. Followers report that in their raft heartbeat responses. When all brokers are down,
-// no follower reports it and the leader stays.
+// A leader gives way to a follower that would serve the brokers better: one that hears brokers
+// which the leader misses, or whose disk is far faster (P26).
 
 const (
-	// contactField is present while the sender hears brokers. Older controllers skip it, like levelField.
-	contactField protowire.Number = 1001
-	// contactBeats is for how many heartbeat intervals a contact counts. An echo is up to two old.
-	contactBeats = 3
-	// transferBeats is the shortest wait for a transfer. It outlasts the last contact of a dead broker.
-	transferBeats = 2 * contactBeats
+	// heardField of a Raft heartbeat response lists the brokers that its sender hears. Released
+	// controllers skip it, like levelField.
+	heardField protowire.Number = 1002
+	// maxTransferWait bounds the wait between two transfers that bring no end to the trouble.
+	maxTransferWait = 5 * time.Minute
 )
 
-// NoteContact records contact with a broker.
-func (rf *Raft) NoteContact(at node.Time) { rf.contact = max(rf.contact, at) }
+// patience is how long a reason to give way must last: as long as followers wait for a leader.
+func (rf *Raft) patience() time.Duration { return time.Duration(rf.o.ElectionTicks) * rf.o.Tick }
 
-// noteLookup records contact with a broker that sends no heartbeats yet.
-func (rf *Raft) noteLookup(now node.Time, f *wire.Frame) {
-	var h wire.LeaderLookup
-	if f.Header(&h) == nil && h.Unregistered {
-		rf.contact = now
+// DiskWait is how long the oldest store operation has been waiting.
+func (rf *Raft) DiskWait(now node.Time) time.Duration {
+	if len(rf.store.inFlight) == 0 {
+		return 0
 	}
+	return now.Sub(rf.store.inFlight[0].issued)
 }
 
-// announceContact adds contactField to the encoded form of m, where it is due.
-func (rf *Raft) announceContact(m *pb.Message, message []byte) []byte {
-	recent := rf.contact > 0 && rf.env.Settled <= rf.contact.Add(contactBeats*rf.o.BrokerHeartbeatInterval)
-	if m.GetType() != pb.MsgHeartbeatResp || !recent || rf.env.Stopping {
+// SlowDisk reports whether the store keeps this controller from leading.
+func (rf *Raft) SlowDisk(now node.Time) bool {
+	return rf.DiskWait(now) >= rf.patience() || rf.store.took >= rf.patience() && now < rf.store.finished.Add(2*rf.store.took)
+}
+
+// announceHeard adds heardField to the encoded form of m, if this controller could lead.
+func (rf *Raft) announceHeard(m *pb.Message, message []byte) []byte {
+	if m.GetType() != pb.MsgHeartbeatResp || rf.env.Stopping || rf.SlowDisk(rf.env.Settled) {
 		return message
 	}
-	return protowire.AppendVarint(protowire.AppendTag(message, contactField, protowire.VarintType), 1)
+	return protowire.AppendBytes(protowire.AppendTag(message, heardField, protowire.BytesType), rf.duties.Heard(rf.env.Settled))
 }
 
-func announcesContact(m *pb.Message) bool {
+func announcedHeard(m *pb.Message) []byte {
 	for rest := m.ProtoReflect().GetUnknown(); len(rest) > 0; {
-		field, _, n := protowire.ConsumeField(rest)
+		field, kind, tag := protowire.ConsumeTag(rest)
+		_, _, n := protowire.ConsumeField(rest)
 		if n < 0 {
-			return false
+			return nil
 		}
-		if field == contactField {
-			return true
+		if field == heardField && kind == protowire.BytesType {
+			heard, _ := protowire.ConsumeBytes(rest[tag:])
+			return heard
 		}
 		rest = rest[n:]
 	}
-	return false
+	return nil
 }
 
-// considerTransfer offers the leadership to the sender of m, if it has heard brokers for a
-// whole heartbeat time-out in which this leader heard none.
+// considerTransfer offers the leadership to the sender of m, if it has been the better leader for a while.
 func (rf *Raft) considerTransfer(now node.Time, s *peers.Session, m *pb.Message) {
 	if m.GetType() != pb.MsgHeartbeatResp || m.GetTerm() != rf.term || !rf.Ready() || rf.env.Stopping {
 		return
 	}
-	wait := max(rf.o.HeartbeatTimeout, transferBeats*rf.o.BrokerHeartbeatInterval)
+	better, sure := rf.duties.BetterLeader(now, announcedHeard(m))
+	wait := rf.transfers.Scale(now, rf.patience(), maxTransferWait)
+	if !sure {
+		wait *= 3
+	}
 	switch {
-	case !announcesContact(m):
-		s.ContactSince = 0
-	case s.ContactSince == 0:
-		s.ContactSince = now
-	case now > max(s.ContactSince, rf.contact, rf.lead.since, rf.env.Awake).Add(wait) && now >= rf.lead.nextTransfer:
-		// If the transfer fails, another follower is tried first.
-		s.ContactSince, rf.lead.nextTransfer = now, now.Add(2*rf.o.ElectionTimeout())
-		if rf.rn.BasicStatus().RaftState == raft.StateLeader { // rf.lead lags within a batch
-			rf.rn.TransferLeader(s.RaftID)
+	case !better:
+		s.BetterSince = 0
+	case s.BetterSince == 0:
+		s.BetterSince = now
+	case now > max(s.BetterSince, rf.lead.since, rf.env.Stalled).Add(wait) && now >= rf.lead.nextTransfer:
+		s.BetterSince = 0 // if the transfer fails, another follower is tried first
+		rf.transfers.Strike(now)
+		rf.giveWay(now, s.RaftID, "it hears brokers that this controller misses")
+	}
+}
+
+// SettleDisk gives way if a quorum of followers has stored an entry for which this leader's disk
+// has taken far longer. Raft commits without the leader's copy, but cannot apply without it.
+func (rf *Raft) SettleDisk(now node.Time) {
+	if rf.lead == nil || len(rf.store.inFlight) == 0 || now < rf.lead.nextTransfer {
+		return
+	}
+	commit := rf.rn.BasicStatus().HardState.GetCommit()
+	for i := range rf.store.inFlight {
+		op := &rf.store.inFlight[i]
+		if len(op.request.Entries) == 0 || op.request.Entries[0].Index > commit {
+			continue
 		}
+		if op.overtaken == 0 {
+			op.overtaken = max(now, 1)
+		}
+		if suspicion.Stalled(now.Sub(op.issued), op.overtaken.Sub(op.issued), rf.patience()) {
+			to := rf.rn.Transferee(func(id uint64, _ tracker.Progress) bool { return rf.reachable(now, id) })
+			rf.giveWay(now, to, "this controller's disk has not answered for "+now.Sub(op.issued).Round(time.Millisecond).String())
+		}
+		return
+	}
+}
+
+func (rf *Raft) giveWay(now node.Time, to uint64, why string) {
+	if v, ok := rf.state.Voter(to); ok && rf.rn.BasicStatus().RaftState == raft.StateLeader { // rf.lead lags within a batch
+		rf.lead.nextTransfer = now.Add(2 * rf.o.ElectionTimeout())
+		rf.env.Emit(event.Event{Kind: event.LeadershipOffered, Text: "to " + v.Node + ": " + why})
+		rf.rn.TransferLeader(to)
 	}
 }

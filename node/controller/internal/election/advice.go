@@ -19,7 +19,10 @@ func (el *Elections) Instruct(now node.Time, h *wire.BrokerHeartbeat, r *wire.He
 	r.Again = el.lead.watch(k).awaited.Has(h.BrokerID)
 	r.HealthAdvice = el.advise(now, k, h.BrokerID)
 	el.adviseOnSet(now, k, h.BrokerID, &r.HealthAdvice)
-	r.Isolated = el.adviseIsolated(now, k, h.BrokerID)
+	if rec := el.state.Group(k); rec != nil && r.Advised {
+		el.adviseOnReach(now, rec, h.BrokerID, r)
+		r.Withhold = el.lead.watch(k).fence.order
+	}
 	el.addOrders(now, h, r)
 }
 

@@ -1,7 +1,9 @@
 package election
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
@@ -10,6 +12,7 @@ import (
 	"lockstep/node/controller/internal/election/ballot"
 	"lockstep/node/controller/internal/env"
 	"lockstep/node/controller/internal/group"
+	"lockstep/node/controller/internal/liveness"
 )
 
 // SettleElections looks at every group: level-triggered, so that no missed moment
@@ -82,7 +85,10 @@ func (el *Elections) need(rec *group.Record, w *watch) (cause string, exclude ha
 func (el *Elections) consider(now node.Now, rec *group.Record, w *watch) bool {
 	cause, exclude := el.need(rec, w)
 	if cause == "" {
-		w.blocked, w.awaited = "", nil
+		w.blocked, w.awaited, w.witnessesSince = "", nil, 0
+		if w.electing == 0 {
+			w.fence = fence{}
+		}
 		return false
 	}
 	if w.electing != 0 {
@@ -104,6 +110,9 @@ func (el *Elections) prepare(now node.Now, rec *group.Record, w *watch, cause st
 	if !over {
 		return nil, cause + ": waiting for its lease to end"
 	}
+	if el.mayBeThisLink(now.Mono, rec, w) {
+		return nil, cause + ": its slaves still hear it"
+	}
 	if why := el.awaitFirst(now, rec, w); why != "" {
 		return nil, why
 	}
@@ -119,6 +128,7 @@ func (el *Elections) prepare(now node.Now, rec *group.Record, w *watch, cause st
 		w.awaited = late
 		return nil, fmt.Sprintf("%s: waiting for a report of %v sent after its authority ended", cause, late)
 	}
+	el.preferLongest(rec, e)
 	ch := e.Choose(rec)
 	if id := e.Outdone(rec, ch, quiet); id != ha.NoBroker {
 		return nil, fmt.Sprintf("%s: waiting for a heartbeat of %d, or for its time-out", cause, id)
@@ -126,10 +136,22 @@ func (el *Elections) prepare(now node.Now, rec *group.Record, w *watch, cause st
 	if ch.Winner == nil {
 		return e, ch.Why
 	}
-	if preferred := el.preferTarget(rec, w.switchover, e); preferred != nil {
-		return preferred, ""
+	if why := cmp.Or(el.awaitWitnesses(now.Mono, rec, w, e), el.awaitFence(now.Mono, rec, w, e)); why != "" {
+		return e, why
 	}
-	return el.passOverSick(rec, e), ""
+	return cmp.Or(el.preferTarget(rec, w.switchover, e), el.preferSuccessor(rec, &w.reach, e), el.passOverSick(rec, e)), ""
+}
+
+// mayBeThisLink reports whether a silent master gets more time, because a slave still hears it:
+// another controller may hear it too, and take over. It matters without leases, and only where
+// the time-out was not set.
+func (el *Elections) mayBeThisLink(now node.Time, rec *group.Record, w *watch) bool {
+	if !w.silent || rec.Lost {
+		return false
+	}
+	o := el.brokers.RegisteredLife(rec.Key, rec.Member(rec.Master))
+	return o != nil && now < o.At.Add(min(3*o.Timeout, liveness.Millis(o.Reach.MaxTimeoutMillis))) &&
+		slices.ContainsFunc(el.peers(now, rec), func(p peer) bool { return !p.Detached })
 }
 
 // reportIn is the time in milliseconds until an election will need a report of member id,
@@ -173,10 +195,10 @@ func (el *Elections) candidates(now node.Time, rec *group.Record, since node.Tim
 			continue
 		}
 		x := ballot.Candidate{
-			Life: o.Life, Ready: o.Report.Ready, LastEpoch: o.Report.LastEpoch, End: o.Reach(rec),
+			Life: o.Life, Ready: o.Report.Ready, LastEpoch: o.Report.LastEpoch, End: o.LogEnd(rec),
 			Highest: max(o.Report.Highest, o.Epoch), Priority: o.Priority,
 		}
-		if now > o.At.Add(missedBeats*el.o.BrokerHeartbeatInterval) {
+		if now > o.At.Add(missedBeats*el.brokers.Interval(o)) {
 			quiet = append(quiet, x)
 		} else {
 			out = append(out, x)

@@ -1,6 +1,7 @@
 package election
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -129,6 +130,10 @@ func (el *Elections) designate(now node.Now, r *electAsk, rec *group.Record, w *
 	case better != ha.NoBroker && !e.Unclean:
 		el.electRefused(r, fmt.Sprintf("broker %d may hold acknowledged messages that %d lacks: designate it, or wait until both hold the same", better, id))
 	default:
+		if why := cmp.Or(el.awaitWitnesses(now.Mono, rec, w, e), el.awaitFence(now.Mono, rec, w, e)); why != "" {
+			el.electRefused(r, why)
+			return
+		}
 		el.proposeElection(now, rec, w, e, r.Request)
 	}
 }

@@ -40,8 +40,15 @@ func (el *Elections) ForceRequest(now node.Now, id node.SessionID, f *wire.Frame
 		el.env.Refuse(id, f, wire.CodeElectMasterFailed, "%s", ch.Why)
 	default:
 		e.Designated = ch.Winner.Life.Broker
+		risk := el.electionRisk(rec, ch.Winner)
+		if why := el.awaitFence(now.Mono, rec, w, e); why != "" && !h.Fenced {
+			el.env.Refuse(id, f, wire.CodeElectMasterFailed, "%s; otherwise ask again", why)
+			return
+		} else if why != "" {
+			e.Fenced, risk = rec.History(), "If the old master still runs, the group has two masters. "+risk
+		}
 		record := el.env.AuditRecord(now, r, h.Consent, "elect", fmt.Sprintf("%s broker %d", rec.Key, e.Designated))
-		if el.env.Accepted(r, h.Consent, &record, el.electionRisk(rec, ch.Winner)) {
+		if el.env.Accepted(r, h.Consent, &record, risk) {
 			w.electing, _ = el.raft.Propose(now, &state.Audited{Record: record, Inner: &state.Elect{Ballot: e}}, r, el.describeElection(rec.Key))
 		}
 	}

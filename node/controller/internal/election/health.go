@@ -27,12 +27,12 @@ const (
 // rankByHealth replaces the candidates' priorities by their rank in (health, priority).
 // The election command keeps its format, so every controller version applies it alike.
 func (el *Elections) rankByHealth(rec *group.Record, candidates []ballot.Candidate) {
-	if el.brokers.AllHealthy(rec) {
+	if el.brokers.AllFit(rec) {
 		return
 	}
 	ranked := slices.Clone(candidates)
 	slices.SortStableFunc(ranked, func(x, y ballot.Candidate) int {
-		return cmp.Or(cmp.Compare(el.brokers.HealthOf(rec, x.Life.Broker), el.brokers.HealthOf(rec, y.Life.Broker)), cmp.Compare(x.Priority, y.Priority))
+		return cmp.Or(cmp.Compare(el.brokers.SicknessOf(rec, x.Life.Broker), el.brokers.SicknessOf(rec, y.Life.Broker)), cmp.Compare(x.Priority, y.Priority))
 	})
 	for i := range candidates {
 		x := &candidates[i]
@@ -43,18 +43,18 @@ func (el *Elections) rankByHealth(rec *group.Record, candidates []ballot.Candida
 // passOverSick returns e without its less healthy candidates, if a member of the set still
 // wins. It needs all-in-sync: only then is a longer log sure to add nothing acknowledged.
 func (el *Elections) passOverSick(rec *group.Record, e *ballot.Ballot) *ballot.Ballot {
-	if rec.Policy != ha.AckAll || el.brokers.AllHealthy(rec) {
+	if rec.Policy != ha.AckAll || el.brokers.AllFit(rec) {
 		return e
 	}
-	for worst := wire.HealthGood; worst < wire.HealthFullAndDamaged; worst++ {
+	for worst := range liveness.MaxSickness {
 		healthier := *e
 		healthier.Candidates = slices.Clone(e.Candidates)
 		for i := range healthier.Candidates {
-			if x := &healthier.Candidates[i]; el.brokers.HealthOf(rec, x.Life.Broker) > worst {
+			if x := &healthier.Candidates[i]; el.brokers.SicknessOf(rec, x.Life.Broker) > worst {
 				x.Ready = wire.ReadyNo
 			}
 		}
-		if ch := healthier.Choose(rec); ch.Winner != nil && !ch.Unclean && rec.Set.Has(ch.Winner.Life.Broker) {
+		if ch := healthier.Choose(rec); ch.Winner != nil && !ch.Unclean && rec.Set.Has(ch.Winner.Life.Broker) && !el.brokers.Restarted(rec, ch.Winner.Life.Broker) {
 			return &healthier
 		}
 	}

@@ -27,7 +27,8 @@ func (el *Elections) Grant(now node.Now, k group.Key, h *wire.BrokerHeartbeat, a
 	}
 	w := el.lead.watch(k)
 	a := ha.Authority{Broker: rec.Master, Epoch: rec.Epoch}
-	if w.electing != 0 || w.fenced == a || !el.gateOpen(now.Mono, rec, w, a) {
+	deaf := h.IntervalMillis > 0 && el.brokers.Silent(now.Mono, k, rec.Member(rec.Master)) // it has missed the last answers
+	if w.electing != 0 || w.fenced == a || deaf || !el.gateOpen(now.Mono, rec, w, a) {
 		return wire.LeaseGrant{}
 	}
 	first := w.granted != a

@@ -96,7 +96,7 @@ func (el *Elections) preferTarget(rec *group.Record, s *switchover, e *ballot.Ba
 	master, target := el.brokers.RegisteredLife(rec.Key, rec.Member(rec.Master)), el.brokers.RegisteredLife(rec.Key, rec.Member(s.to))
 	preferred := *e
 	preferred.Designated, preferred.Unclean = s.to, false
-	if master == nil || target == nil || target.Appended < master.Appended || preferred.Choose(rec).Winner == nil {
+	if master == nil || target == nil || target.Appended < master.Appended || !el.winsCleanly(rec, &preferred) {
 		return nil
 	}
 	return &preferred

@@ -69,7 +69,10 @@ type watch struct {
 	fencedAt node.Time    // when that became known
 	lostAt   node.Time    // when a later life of the master was first seen; 0 while there is none
 
-	isolation  isolation
+	witnessesSince node.Time // since when the election waits for members that have not restarted; 0 not yet
+	fence          fence
+
+	reach      reach
 	switchover *switchover
 	rebuild    *rebuildOrder
 
@@ -112,12 +115,18 @@ func (el *Elections) RecordApplied(cmd state.Command, out state.Outcome) {
 	if cleaned, ok := cmd.(*state.Clean); ok && out.OK() {
 		el.forgetCleaned(cleaned)
 	}
+	if a, ok := cmd.(*state.Alter); ok && out.OK() {
+		el.brokers.Admit(el.state.Group(a.Key))
+	}
 	e, ok := cmd.(*state.Elect)
-	if !ok || !out.OK() || el.lead == nil {
+	if !ok || !out.OK() {
+		return
+	}
+	if el.brokers.Admit(el.state.Group(e.Key)); el.lead == nil {
 		return
 	}
 	w := el.lead.watch(e.Key)
-	w.silent, w.blocked, w.lostAt = false, "", 0
+	w.silent, w.blocked, w.lostAt, w.witnessesSince, w.fence = false, "", 0, 0, fence{}
 	for _, n := range w.notices {
 		n.at, n.pause = 0, 0
 	}

@@ -26,6 +26,7 @@ type Env struct {
 	Started node.Time // first Settle
 	Settled node.Time // newest Settle
 	Awake   node.Time // the loop was not running just before; silence is counted from here (P15)
+	Stalled node.Time // the same for a shorter pause, which only puts deadlines off
 
 	Stopping bool
 	StopBy   node.Time

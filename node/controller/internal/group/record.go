@@ -105,6 +105,9 @@ type Record struct {
 	// MayLack is how many of Set and Retained may lack a record that was acknowledged under
 	// a count of 2 or more. It outlasts the epoch while members are retained (P21).
 	MayLack int32
+	// ReplicaLease: the set may prolong a master's lease without the controllers. It outlasts the
+	// epoch until the next master changes the set, because the winner may not have heard (P27).
+	ReplicaLease bool
 }
 
 // Elected reports whether the group ever had a master.

@@ -13,6 +13,7 @@ import (
 	"lockstep/node/controller/internal/env"
 	"lockstep/node/controller/internal/group"
 	"lockstep/node/controller/internal/state"
+	"lockstep/node/internal/suspicion"
 	"lockstep/node/wire"
 )
 
@@ -22,9 +23,10 @@ type View struct {
 	o     *config.Options
 	state *state.State
 
-	seen    map[memberKey]*Observation
-	Leading bool
-	since   node.Time // the term of leading began
+	seen     map[memberKey]*Observation
+	stranger node.Time // newest look-up of a broker that is not registered; 0 none
+	Leading  bool
+	since    node.Time // the term of leading began
 }
 
 // NewView returns a view that has heard nobody.
@@ -64,6 +66,12 @@ type Observation struct {
 	Level     feature.Level  // that it announces
 	Appended  ha.LogOffset   // end of its log, synced or not
 	Detached  bool           // it has no stream from a master
+
+	Reach    wire.ReachReport
+	Echo     uint64 // of the heartbeat
+	Admitted bool   // an applied command has put this life into the set
+
+	mistakes suspicion.Backoff // silences that ended soon after the time-out
 }
 
 // Bounds of the time-out a heartbeat may ask for.
@@ -107,6 +115,9 @@ func (lv *View) HeartbeatDeadline(k group.Key, m *group.Member) node.Time {
 		return base.Add(lv.o.HeartbeatTimeout)
 	}
 	deadline := max(base, o.At).Add(o.Timeout)
+	if o.Reach.IntervalMillis > 0 { // a short stall of this controller may hide a heartbeat
+		deadline = max(deadline, lv.env.Stalled.Add(lv.Interval(o)))
+	}
 	if lv.o.SessionCloseGrace >= 0 && o.ClosedAt > 0 {
 		return min(deadline, max(base, o.ClosedAt).Add(lv.o.SessionCloseGrace))
 	}
@@ -163,7 +174,9 @@ func (lv *View) Observe(now node.Now, id node.SessionID, key group.Key, o Observ
 		}
 		o.NotBefore, o.Unready = max(o.NotBefore, old.NotBefore), old.Unready
 		health = old.Health
+		lv.follow(&o, old)
 	}
+	o.Timeout = o.mistakes.Scale(now.Mono, o.Timeout, Millis(o.Reach.MaxTimeoutMillis))
 	o.Health = o.Health.after(health, now.Mono)
 	switch {
 	case o.Report.Ready != wire.ReadyNo:
@@ -197,10 +210,10 @@ func (lv *View) SentAfter(now node.Time, h *wire.BrokerHeartbeat) node.Time {
 	return now.Add(-lv.o.BrokerHeartbeatInterval)
 }
 
-// Reach is the end of a member's log as an election compares it. A durable end says too
+// LogEnd is the end of a member's log as an election compares it. A durable end says too
 // little of a member that acknowledges before it syncs, and a crash ends such a
 // member's claim. A master that cannot win is taken at its whole log too.
-func (o *Observation) Reach(rec *group.Record) ha.LogOffset {
+func (o *Observation) LogEnd(rec *group.Record) ha.LogOffset {
 	leaving := o.Life == rec.MasterAt && (o.HandOver || o.Report.Ready == wire.ReadyNo)
 	if rec.MayLack > 0 && (o.Report.Class == ha.ClassReceived || leaving) {
 		return max(o.Report.End, o.Appended)

@@ -85,9 +85,9 @@ type Session struct {
 	Dialed bool   // this node dialled
 	RaftID uint64 // of an inbound raft session, once verified
 
-	objects      string        // why its last hello was refused
-	Level        feature.Level // announced on an inbound raft session
-	ContactSince node.Time     // since when the peer reports contact with brokers; 0 while it does not
+	objects     string        // why its last hello was refused
+	Level       feature.Level // announced on an inbound raft session
+	BetterSince node.Time     // since when the peer would be the better leader; 0 while it would not
 }
 
 func (ms *Mesh) addPeers() {

@@ -140,6 +140,7 @@ func (sv *Service) AlterRequest(now node.Now, id node.SessionID, f *wire.Frame) 
 	if sv.state.Level >= feature.AckPolicy {
 		cmd.Policy = h.Policy
 	}
+	cmd.ReplicaLease = h.ReplicaLease && h.Policy == ha.AckAll && sv.state.Level >= feature.ReplicaLease
 	if rec := sv.state.Group(k); rec != nil {
 		cmd.Alive, cmd.Floor = sv.brokers.AliveIDs(now.Mono, rec), min(h.Floor, sv.heardEnd(rec))
 	}

@@ -21,9 +21,6 @@ func (sv *Service) Heartbeat(now node.Now, id node.SessionID, f *wire.Frame) {
 		sv.env.Reply(id, f, env.Answer{Code: wire.CodeInvalidRequest, Remark: "Heart beat with empty brokerId"})
 		return
 	}
-	if h.Echo != 0 || !h.Known() { // the echo proves that answers arrive too
-		sv.raft.NoteContact(sv.brokers.SentAfter(now.Mono, &h))
-	}
 	k := group.Key{Cluster: h.ClusterName, Group: h.BrokerName}
 	rec := sv.state.Group(k)
 	var m *group.Member
@@ -38,7 +35,7 @@ func (sv *Service) Heartbeat(now node.Now, id node.SessionID, f *wire.Frame) {
 		Life: h.Of(h.BrokerID), Report: group.ReportOf(&h.ReplicaReport), Priority: group.PriorityOf(h.ElectionPriority), Epoch: h.Epoch,
 		Fenced: h.Fenced, HandOver: h.HandOver, Timeout: liveness.Millis(h.HeartbeatTimeoutMillis),
 		NotBefore: sv.brokers.SentAfter(now.Mono, &h), Sequence: h.Sequence, Level: h.Level, Appended: h.MaxOffset,
-		Health: liveness.MemberHealth{HealthReport: h.HealthReport}, Detached: h.Detached,
+		Health: liveness.MemberHealth{HealthReport: h.HealthReport}, Detached: h.Detached, Reach: h.ReachReport, Echo: h.Echo,
 	}
 	if !h.Known() { // Java: its own fields
 		o.Report.LastEpoch, o.Report.End, o.Report.Highest = h.Epoch, h.MaxOffset, h.Epoch
@@ -75,4 +72,14 @@ func (sv *Service) answerHeartbeat(now node.Now, id node.SessionID, f *wire.Fram
 	}
 	sv.elections.Instruct(now.Mono, h, &r)
 	sv.env.Reply(id, f, env.Answer{Ext: wire.EncodeExt(r), Remark: "Heart beat success"})
+}
+
+// MetadataRequest names the controllers and their leader. It is the only sign of life of a
+// broker that has not registered.
+func (sv *Service) MetadataRequest(now node.Now, id node.SessionID, f *wire.Frame) {
+	var h wire.LeaderLookup
+	if f.Header(&h) == nil && h.Unregistered {
+		sv.brokers.NoteStranger(now.Mono)
+	}
+	sv.raft.Metadata(id, f)
 }

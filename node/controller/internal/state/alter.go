@@ -16,23 +16,27 @@ import (
 // allowed and raises the set epoch, which is how a master ends an unresolved
 // proposal (P3).
 type Alter struct {
-	Key       group.Key
-	Master    ha.BrokerID
-	Store     ha.StoreID // the master's own life
-	Boot      ha.Boot
-	Epoch     ha.MasterEpoch
-	Base      ha.SetEpoch
-	Set       ha.IDs
-	Members   []ha.Incarnation // the life of each proposed member (P2)
-	Floor     ha.LogOffset     // the master's confirm offset
-	MinInSync int32            // the master's floor; 0 leaves the committed one
-	Alive     ha.IDs           // members not proven silent when it was proposed
-	Policy    ha.AckPolicy     // the master's, once the controllers store policies
+	Key          group.Key
+	Master       ha.BrokerID
+	Store        ha.StoreID // the master's own life
+	Boot         ha.Boot
+	Epoch        ha.MasterEpoch
+	Base         ha.SetEpoch
+	Set          ha.IDs
+	Members      []ha.Incarnation // the life of each proposed member (P2)
+	Floor        ha.LogOffset     // the master's confirm offset
+	MinInSync    int32            // the master's floor; 0 leaves the committed one
+	Alive        ha.IDs           // members not proven silent when it was proposed
+	Policy       ha.AckPolicy     // the master's, once the controllers store policies
+	ReplicaLease bool             // the set is to prolong the lease (P27)
 }
 
 func (c *Alter) kind() commandKind { return kindAlter }
 
 func (c *Alter) needs() feature.Level {
+	if c.ReplicaLease {
+		return feature.ReplicaLease
+	}
 	if c.Policy != ha.AckUnknown {
 		return feature.AckPolicy
 	}
@@ -57,6 +61,9 @@ func (c *Alter) put(w *writer) {
 	if c.needs() >= feature.AckPolicy {
 		w.Int(int64(c.Policy))
 	}
+	if c.needs() >= feature.ReplicaLease {
+		w.Bool(c.ReplicaLease)
+	}
 }
 
 func readAlter(r *reader) *Alter {
@@ -70,6 +77,9 @@ func readAlter(r *reader) *Alter {
 	c.Floor, c.MinInSync, c.Alive = ha.LogOffset(r.Int()), r.Int32(), r.IDs()
 	if r.level >= feature.AckPolicy {
 		c.Policy = ha.AckPolicy(r.Int32())
+	}
+	if r.level >= feature.ReplicaLease {
+		c.ReplicaLease = r.Bool()
 	}
 	return c
 }
@@ -156,6 +166,7 @@ func (c *Alter) commit(rec *group.Record) {
 	}
 	rec.Set = slices.Clone(c.Set)
 	rec.CommitPolicy(c.Policy)
+	rec.ReplicaLease = c.ReplicaLease
 	rec.SetEpoch++
 	rec.Floor = max(rec.Floor, c.Floor)
 }

@@ -71,6 +71,7 @@ func (b *Backup) Merge(older *Backup) error {
 			rec.Members, rec.MinInSync = from.Members, from.MinInSync
 		}
 		rec.Highest, rec.SetEpoch = max(rec.Highest, from.Highest, from.Epoch), max(rec.SetEpoch, from.SetEpoch)
+		rec.ReplicaLease = rec.ReplicaLease || from.ReplicaLease
 		rec.NextID, rec.Level = max(rec.NextID, from.NextID), max(rec.Level, from.Level)
 	}
 	for _, x := range s.Registers {

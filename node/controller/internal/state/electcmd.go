@@ -17,6 +17,9 @@ type Elect struct{ *ballot.Ballot }
 func (c *Elect) kind() commandKind { return kindElect }
 
 func (c *Elect) needs() feature.Level {
+	if c.Longest || len(c.Fenced) > 0 {
+		return max(feature.LongestLog, feature.ReplicaLease)
+	}
 	if c.Forced {
 		return feature.Operations
 	}
@@ -51,6 +54,10 @@ func (c *Elect) put(w *writer) {
 	if c.needs() >= feature.Operations {
 		w.Bool(c.Forced)
 	}
+	if c.needs() >= feature.LongestLog {
+		w.Bool(c.Longest)
+		w.IDs(c.Fenced)
+	}
 }
 
 func readElect(r *reader) *Elect {
@@ -70,6 +77,9 @@ func readElect(r *reader) *Elect {
 	if r.level >= feature.Operations {
 		c.Forced = r.Bool()
 	}
+	if r.level >= feature.LongestLog {
+		c.Longest, c.Fenced = r.Bool(), r.IDs()
+	}
 	return &Elect{c}
 }
 
@@ -82,6 +92,9 @@ func (c *Elect) apply(s *State) Outcome {
 		return refused(wire.CodeMasterStillExist, "the epoch of %s is %d by now, the election was for %d", c.Key, rec.Epoch, c.Base)
 	}
 	ch := c.Choose(rec)
+	if ch.Winner != nil && c.NeedsFence(rec, ch) && !c.HasFence(rec) {
+		ch = ballot.Choice{Why: "the set can prolong the old master's lease, and none of its members is fenced"}
+	}
 	if ch.Winner == nil {
 		return refused(wire.CodeElectMasterFailed, "%s", ch.Why).with(event.Event{
 			Kind: event.ElectionFailed, Group: c.Key.Group, Epoch: rec.Epoch, Text: ch.Why,

@@ -107,6 +107,9 @@ func (w *writer) record(r *group.Record, level feature.Level) {
 		w.Int(int64(r.Policy))
 		w.Int(int64(r.MayLack))
 	}
+	if level >= feature.ReplicaLease {
+		w.Bool(r.ReplicaLease)
+	}
 	w.Uint64(uint64(len(r.Members)))
 	for i := range r.Members {
 		w.memberRow(&r.Members[i])
@@ -204,6 +207,9 @@ func (r *reader) record() group.Record {
 	}
 	if r.level >= feature.AckPolicy {
 		rec.Policy, rec.MayLack = ha.AckPolicy(r.Int32()), r.Int32()
+	}
+	if r.level >= feature.ReplicaLease {
+		rec.ReplicaLease = r.Bool()
 	}
 	for range r.Count(codec.MaxMembers) {
 		m := r.memberRow()

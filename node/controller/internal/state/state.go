@@ -138,6 +138,7 @@ func (s *State) MasterView(rec *group.Record, term uint64) wire.MasterView {
 	v := wire.MasterView{
 		MinInSync: rec.MinInSync, Floor: rec.Floor, Unclean: rec.Unclean, Retained: rec.ElectableRetained(), Term: term,
 		GroupLevel: rec.Level, PolicyWanted: s.Level >= feature.AckPolicy && rec.Policy == ha.AckUnknown,
+		ReplicaLease: rec.ReplicaLease,
 	}
 	if rec.Elected() {
 		v.Store, v.Boot = rec.MasterAt.Store, rec.MasterAt.Boot

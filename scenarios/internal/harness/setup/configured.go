@@ -61,6 +61,11 @@ func Configured(allowUnknown bool, files ...*properties.File) (*Configuration, e
 		out.Notes = append(out.Notes, "controllerAddr names no controllers: the runs have three")
 	}
 	out.Settings = append(out.Settings, report.Option{Name: "slaveReadEnable", Value: strconv.FormatBool(b.SlaveReadEnable)}) // runs would draw it
+	for _, o := range derivedTimes(&b) {
+		if b.Mode == broker.ModeController && !all.has(o.Name) {
+			out.Settings = append(out.Settings, o)
+		}
+	}
 	for _, o := range s.Options() {
 		if slices.Contains(fromFiles, o.Name) {
 			out.Settings = append(out.Settings, o)
@@ -85,7 +90,7 @@ func (s *Setup) follows(b *broker.Options, c *controller.Options, all merged) er
 		s.All, s.Count = false, 1
 	}
 	s.Flush, s.Class, s.Lease, s.LeaseDuration = b.FlushDiskType, b.AckClass, b.WriteLease, b.LeaseDuration
-	s.Unclean, s.HeartbeatTimeout, s.ScanInterval = c.EnableElectUncleanMaster, c.HeartbeatTimeout, c.ScanNotActiveBrokerInterval
+	s.Unclean, s.HeartbeatTimeout, s.ScanInterval = c.EnableElectUncleanMaster, b.ControllerHeartBeatTimeout, c.ScanNotActiveBrokerInterval
 	s.NotCatchup, s.CheckSet, s.SlaveTimeout = b.HAMaxTimeSlaveNotCatchup, b.CheckSyncStateSetPeriod, b.SlaveTimeout
 	s.BatchBytes, s.Throttle = b.HATransferBatchSize, b.MaxHATransferByteInSecond
 	if n := len(b.ControllerAddr); n > 0 {

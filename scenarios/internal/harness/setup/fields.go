@@ -121,7 +121,7 @@ func (s *Setup) fields() []field {
 		intField("namesrvs", &s.Namesrvs), boolField("allAckInSyncStateSet", &s.All), intField("inSyncReplicas", &s.Count),
 		intField("minInSyncReplicas", &s.Min), wordField("flushDiskType", &s.Flush, broker.SyncFlush, broker.AsyncFlush),
 		wordField("ackClass", &s.Class, ha.ClassReceived, ha.ClassDurable),
-		wordField("writeLease", &s.Lease, broker.LeaseRequired, broker.LeaseOff, broker.LeaseOffered),
+		wordField("writeLease", &s.Lease, broker.LeaseRequired, broker.LeaseOff, broker.LeaseOffered, broker.LeaseReplicas),
 		boolField("enableElectUncleanMaster", &s.Unclean), timeField("controllerHeartBeatTimeout", &s.HeartbeatTimeout, time.Millisecond),
 		timeField("scanNotActiveBrokerInterval", &s.ScanInterval, time.Millisecond), timeField("haMaxTimeSlaveNotCatchup", &s.NotCatchup, time.Millisecond),
 		timeField("checkSyncStateSetPeriod", &s.CheckSet, time.Millisecond), timeField("writeLeaseDuration", &s.LeaseDuration, time.Millisecond),

@@ -77,6 +77,9 @@ func (s *Setup) ControllerOptions(i int) controller.Options {
 	if s.Lease == broker.LeaseOff {
 		o.WriteLease = controller.LeaseOff
 	}
+	if s.Lease == broker.LeaseReplicas {
+		o.WriteLease = controller.LeaseReplicas
+	}
 	invariant.That(s.bind(&o) == nil, "a key of a controller was set to what it cannot be")
 	return o
 }

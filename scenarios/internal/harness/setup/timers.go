@@ -29,7 +29,7 @@ func (s *Setup) Silence() time.Duration {
 // Replaced is how long after its last heartbeat a master is replaced at the latest.
 func (s *Setup) Replaced() time.Duration {
 	due := s.HeartbeatTimeout
-	if s.Lease == broker.LeaseRequired {
+	if s.Leased() {
 		due = max(due, s.LeaseDuration)
 	}
 	return due + s.ScanInterval

@@ -30,7 +30,7 @@ type Ballot struct {
 	Base       ha.MasterEpoch // committed epoch when it was proposed
 	Candidates []Candidate    // ascending by id; only members heard from
 	Exclude    ha.BrokerID    // a master that hands over, or NoBroker
-	Designated ha.BrokerID    // the operator's choice, or NoBroker
+	Designated ha.BrokerID    // the operator's Choice, or NoBroker
 	Cause      string         // why the present master ends, for the log
 	Unclean    bool           // enableElectUncleanMaster
 	// UnknownReady: a store that does not say whether it may be promoted (Java) counts
@@ -39,21 +39,25 @@ type Ballot struct {
 	Gated        bool // the old authority's lease had surely ended at the proposal, or need not
 	Early        bool // the old master may still hold a lease (P22)
 	Forced       bool // an operator accepted the loss
+	// Longest: a longer log of a member beats the clean winner, which has restarted (P25).
+	Longest bool
+	// Fenced members have confirmed no master for the length of a lease (P27).
+	Fenced ha.IDs
 }
 
-// choice is who wins and by which rule, or why nobody does.
-type choice struct {
+// Choice is who wins and by which rule, or why nobody does.
+type Choice struct {
 	Winner  *Candidate
 	Why     string // "clean", "retained", "all-back", "unclean", "designated", "first"; else the reason for nobody
 	Unclean bool
 }
 
-func nobody(format string, args ...any) choice { return choice{Why: fmt.Sprintf(format, args...)} }
+func nobody(format string, args ...any) Choice { return Choice{Why: fmt.Sprintf(format, args...)} }
 
 // Choose evaluates the election on the record. The leader also calls it before it
 // proposes, so that elections that would fail are not written to the log; what
 // counts is the evaluation when the command is applied.
-func (c *Ballot) Choose(rec *group.Record) choice {
+func (c *Ballot) Choose(rec *group.Record) Choice {
 	if why := rec.UsedUp(rec.NextEpoch(c.Reported(rec))); why != "" {
 		return nobody("%s", why)
 	}
@@ -68,19 +72,22 @@ func (c *Ballot) Choose(rec *group.Record) choice {
 		return c.first(rec, pool)
 	}
 	complete := c.complete(rec, pool)
-	best := choice{Why: "clean", Winner: c.best(complete, func(x *Candidate, m *group.Member) bool {
+	best := Choice{Why: "clean", Winner: c.best(complete, func(x *Candidate, m *group.Member) bool {
 		return rec.Set.Has(m.ID) && m.Electable && x.End >= rec.Floor
 	}, rec)}
 	if best.Winner == nil {
-		best = choice{Why: "retained", Winner: c.best(complete, func(x *Candidate, m *group.Member) bool {
+		best = Choice{Why: "retained", Winner: c.best(complete, func(x *Candidate, m *group.Member) bool {
 			return rec.Retained.Has(m.ID) && m.Electable && x.End >= rec.Floor
 		}, rec)}
+	}
+	if best.Winner != nil && c.Longest {
+		best = c.longest(rec, pool, best)
 	}
 	if best.Winner == nil && c.Designated == ha.NoBroker {
 		best = c.allBack(rec, pool)
 	}
 	if best.Winner == nil && c.Unclean {
-		anybody := choice{Why: "unclean", Unclean: true, Winner: c.best(pool, func(*Candidate, *group.Member) bool { return true }, rec)}
+		anybody := Choice{Why: "unclean", Unclean: true, Winner: c.best(pool, func(*Candidate, *group.Member) bool { return true }, rec)}
 		if anybody.Winner != nil {
 			return anybody
 		}
@@ -140,7 +147,7 @@ func (x *Candidate) better(y *Candidate) bool {
 // Outdone is who of the quiet would be chosen before ch by what it holds, or by the rule
 // that lets it win: under a count of replicas it may be the only one with a record that
 // was acknowledged. NoBroker when nobody would.
-func (c *Ballot) Outdone(rec *group.Record, ch choice, quiet []Candidate) ha.BrokerID {
+func (c *Ballot) Outdone(rec *group.Record, ch Choice, quiet []Candidate) ha.BrokerID {
 	all := *c
 	all.Candidates, all.Designated = slices.Concat(c.Candidates, quiet), ha.NoBroker
 	best := all.Choose(rec)
@@ -158,7 +165,7 @@ func (c *Ballot) Outdone(rec *group.Record, ch choice, quiet []Candidate) ha.Bro
 // (P16): a blackout of the whole group under received acknowledgements. The new
 // epoch is marked unclean, so that the loss is counted. With one missing the group
 // stays down and the missing are named.
-func (c *Ballot) allBack(rec *group.Record, pool []*Candidate) choice {
+func (c *Ballot) allBack(rec *group.Record, pool []*Candidate) Choice {
 	var missing []string
 	for _, id := range rec.History() {
 		i := slices.IndexFunc(pool, func(x *Candidate) bool { return x.Life.Broker == id })
@@ -167,10 +174,10 @@ func (c *Ballot) allBack(rec *group.Record, pool []*Candidate) choice {
 		}
 	}
 	if len(missing) > 0 {
-		return nobody("nobody of set %v and retained %v is electable; waiting for %s; %s", rec.Set, rec.Retained, strings.Join(missing, ", "), uncleanRemedy)
+		return nobody("nobody of set %v and retained %v is electable; waiting for %s; %s", rec.Set, rec.Retained, strings.Join(missing, ", "), UncleanRemedy)
 	}
 	win := c.best(pool, func(_ *Candidate, m *group.Member) bool { return rec.History().Has(m.ID) }, rec)
-	return choice{Winner: win, Why: "all-back", Unclean: true}
+	return Choice{Winner: win, Why: "all-back", Unclean: true}
 }
 
 // explain says why a member is no candidate.
@@ -213,7 +220,7 @@ func (c *Ballot) Reported(rec *group.Record) ha.MasterEpoch {
 
 // Install makes the winner master: new epoch above everything ever reported, new
 // set {winner}; the others stay electable while the set is below the floor (P6).
-func (c *Ballot) Install(rec *group.Record, ch choice) {
+func (c *Ballot) Install(rec *group.Record, ch Choice) {
 	win := ch.Winner
 	others := rec.History().Without(win.Life.Broker)
 	rec.Epoch = rec.NextEpoch(c.Reported(rec))

@@ -17,7 +17,7 @@ import (
 //   - exactly one log is not empty: it is the data, so its owner leads.
 //   - several logs without epochs are not empty: nobody can tell which is right;
 //     the operator designates.
-func (c *Ballot) first(rec *group.Record, pool []*Candidate) choice {
+func (c *Ballot) first(rec *group.Record, pool []*Candidate) Choice {
 	if rec.Distrusted() {
 		if c.Designated != ha.NoBroker {
 			return nobody("the controllers were recovered and wait for every replica of %s; %s", c.Key, forceRemedy)
@@ -29,7 +29,7 @@ func (c *Ballot) first(rec *group.Record, pool []*Candidate) choice {
 		if win == nil {
 			return nobody("broker %d cannot be the first master: %s", c.Designated, c.explain(rec, c.Designated))
 		}
-		return choice{Winner: win, Why: "designated"}
+		return Choice{Winner: win, Why: "designated"}
 	}
 	if epochs := reportedEpochs(rec, pool); epochs > 0 {
 		return c.reconstruct(rec, pool, epochs)
@@ -56,7 +56,7 @@ func (c *Ballot) first(rec *group.Record, pool []*Candidate) choice {
 	if win == nil {
 		return nobody("no registered broker of %s is alive with a promotable store", c.Key)
 	}
-	return choice{Winner: win, Why: "first"}
+	return Choice{Winner: win, Why: "first"}
 }
 
 // reportedEpochs is the highest epoch that any member of a group without record
@@ -74,7 +74,7 @@ func reportedEpochs(rec *group.Record, pool []*Candidate) ha.MasterEpoch {
 
 // reconstruct elects the best log of a group whose record was lost, once all its
 // replicas are there.
-func (c *Ballot) reconstruct(rec *group.Record, pool []*Candidate, epochs ha.MasterEpoch) choice {
+func (c *Ballot) reconstruct(rec *group.Record, pool []*Candidate, epochs ha.MasterEpoch) Choice {
 	var missing []string
 	broken := false
 	for i := range rec.Members {
@@ -96,5 +96,5 @@ func (c *Ballot) reconstruct(rec *group.Record, pool []*Candidate, epochs ha.Mas
 	if win == nil {
 		return nobody("no registered broker of %s is alive with a promotable store", c.Key)
 	}
-	return choice{Winner: win, Why: "rebuilt", Unclean: broken}
+	return Choice{Winner: win, Why: "rebuilt", Unclean: broken}
 }

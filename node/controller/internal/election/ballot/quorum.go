@@ -1,7 +1,6 @@
 package ballot
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,12 +14,12 @@ import (
 // the set and the retained members lack any one acknowledged record. A log is therefore
 // complete when it reaches as far as the logs of MayLack+1 of them, or as the master's.
 
-// uncleanRemedy ends the reason of an election that waits for members.
-const uncleanRemedy = "if they are gone for good, lockstep admin elect or enableElectUncleanMaster=true elects without them and may lose messages"
+// UncleanRemedy ends the reason of an election that waits for members.
+const UncleanRemedy = "if they are gone for good, lockstep admin elect or enableElectUncleanMaster=true elects without them and may lose messages"
 
-// witnesses are the members whose reports count: they may hold acknowledged records and
+// Witnesses are the members whose reports count: they may hold acknowledged records and
 // their stores are intact. The master knows where its log ends even while it stops.
-func (c *Ballot) witnesses(rec *group.Record) (out []*Candidate) {
+func (c *Ballot) Witnesses(rec *group.Record) (out []*Candidate) {
 	history := rec.History()
 	for i := range c.Candidates {
 		x := &c.Candidates[i]
@@ -40,14 +39,14 @@ func (c *Ballot) complete(rec *group.Record, pool []*Candidate) []*Candidate {
 	if rec.MayLack == 0 {
 		return pool
 	}
-	witnesses := c.witnesses(rec)
+	witnesses := c.Witnesses(rec)
 	return slices.DeleteFunc(slices.Clone(pool), func(x *Candidate) bool { return !x.provenBy(witnesses, rec) })
 }
 
 func (x *Candidate) provenBy(witnesses []*Candidate, rec *group.Record) bool {
 	covered := 0
 	for _, w := range witnesses {
-		if cmp.Or(cmp.Compare(x.LastEpoch, w.LastEpoch), cmp.Compare(x.End, w.End)) < 0 {
+		if !x.Covers(w) {
 			continue
 		}
 		// A master that restarted before its barrier may have lost the tail it won with.
@@ -63,7 +62,7 @@ func (x *Candidate) provenBy(witnesses []*Candidate, rec *group.Record) bool {
 // stops it.
 func (c *Ballot) awaitQuorum(rec *group.Record) string {
 	var heard ha.IDs
-	for _, w := range c.witnesses(rec) {
+	for _, w := range c.Witnesses(rec) {
 		heard = append(heard, w.Life.Broker)
 	}
 	if rec.MayLack == 0 || len(heard) == 0 || c.Designated != ha.NoBroker && !heard.Has(c.Designated) {
@@ -79,5 +78,5 @@ func (c *Ballot) awaitQuorum(rec *group.Record) string {
 	if len(missing) == 0 {
 		return why
 	}
-	return fmt.Sprintf("%s; waiting for %s; %s", why, strings.Join(missing, ", "), uncleanRemedy)
+	return fmt.Sprintf("%s; waiting for %s; %s", why, strings.Join(missing, ", "), UncleanRemedy)
 }

@@ -1,0 +1,113 @@
+package authority
+
+import (
+	"slices"
+
+	"lockstep/internal/feature"
+	"lockstep/node"
+	"lockstep/node/broker/internal/ack"
+	"lockstep/node/broker/internal/config"
+	"lockstep/node/wire"
+)
+
+// A lease does not show that no successor exists: an early election may have passed it (P22).
+// Only a confirmation does, and only up to its time. It is a grant, or an answer of every
+// member that could have won.
+
+// maxUnconfirmed bounds the requests that wait for a confirmation.
+const maxUnconfirmed = 4096
+
+// unconfirmed is a request that waits until this master is confirmed after its arrival.
+type unconfirmed struct {
+	session node.SessionID
+	frame   *wire.Frame
+	arrived node.Time
+	serve   func(node.Now, node.SessionID, *wire.Frame)
+}
+
+// AwaitConfirmation keeps a request that a replaced master must not serve, and reports whether
+// it did. It does not where no election can overlap with the lease.
+func (au *Authority) AwaitConfirmation(s node.SessionID, f *wire.Frame, serve func(node.Now, node.SessionID, *wire.Frame)) bool {
+	now, belowFloor := au.env.Now.Mono, au.quorum.Least() < au.Floor()
+	overlaps := au.env.Policy.Kind == ack.AllInSyncSet || belowFloor
+	switch {
+	case !au.Leads(now) || au.GroupLevel() < feature.SilentElection || !overlaps:
+		return false
+	case au.lease.mode == config.LeaseOff && belowFloor: // nobody could confirm
+		return false
+	case len(au.unconfirmed) >= maxUnconfirmed:
+		au.env.Reject(s, f, wire.CodeSystemBusy, "too many requests wait until this master is confirmed: ask again")
+	default:
+		au.unconfirmed = append(au.unconfirmed, unconfirmed{s, f, now, serve})
+		au.master.AskConfirmation()
+		au.link.hurryLeader()
+	}
+	return true
+}
+
+// SettleUnconfirmed serves the requests that a confirmation has overtaken. If the authority is
+// over, their handlers refuse them.
+func (au *Authority) SettleUnconfirmed() {
+	if len(au.unconfirmed) == 0 {
+		return
+	}
+	now, confirmed := au.env.Now, au.lease.granted
+	if au.env.Policy.Kind == ack.AllInSyncSet {
+		confirmed = max(confirmed, au.quorum.Confirmed())
+	}
+	au.unconfirmed = slices.DeleteFunc(au.unconfirmed, func(q unconfirmed) bool {
+		switch {
+		case confirmed >= q.arrived || !au.Leads(now.Mono):
+			q.serve(now, q.session, q.frame)
+			au.env.Changed() // it may wait for a record that is already acknowledged
+		case now.Mono >= q.arrived.Add(au.o.SlaveTimeout):
+			au.env.Reject(q.session, q.frame, wire.CodeSystemError, "neither the controllers nor the SyncStateSet confirm this master: it may have been replaced")
+		default:
+			return false
+		}
+		return true
+	})
+}
+
+func (au *Authority) unconfirmedDeadline() node.Time {
+	if len(au.unconfirmed) == 0 {
+		return node.Never
+	}
+	return au.unconfirmed[0].arrived.Add(au.o.SlaveTimeout)
+}
+
+// hurryLeader brings the next heartbeat to the leading controller forward.
+func (ln *Link) hurryLeader() {
+	if c := ln.reg.lead; c != nil && c.Up {
+		c.Next, ln.env.News = min(c.Next, ln.env.Now.Mono.Add(AgainPause)), true
+	}
+}
+
+// prolongLease extends a granted lease to the set's confirmation plus the grant's length (P27).
+func (au *Authority) prolongLease() {
+	l := &au.lease
+	if !au.view.ReplicaLease || l.deadline == 0 || l.authority.Epoch != au.role.Epoch() || au.link.Withholds() || au.quorum.Least() < 2 {
+		return
+	}
+	if confirmed := au.quorum.Confirmed(); confirmed > 0 && confirmed.Add(l.length) > max(l.deadline, au.env.Now.Mono) {
+		l.deadline = confirmed.Add(l.length)
+		au.leaseOpened()
+	}
+}
+
+// withheld is a leading controller's order to take no part in confirmations.
+type withheld struct {
+	order uint64 // 0 none
+	term  uint64 // of the leader that was last obeyed
+}
+
+// Withholds reports whether this broker is ordered neither to give nor to use confirmations.
+func (ln *Link) Withholds() bool { return ln.withheld.order != 0 }
+
+// takeWithhold follows a leader's order or its end. An earlier leader cannot end a later one's.
+func (ln *Link) takeWithhold(h *wire.HeartbeatResponse) {
+	if w := &ln.withheld; h.Withhold != w.order && (h.Withhold != 0 || h.Term >= w.term) {
+		*w = withheld{h.Withhold, h.Term}
+		ln.Hurry()
+	}
+}

@@ -1,0 +1,56 @@
+package env
+
+import (
+	"time"
+
+	"lockstep/node"
+)
+
+// delayMemory is the least time for which a finished operation describes the disk.
+const delayMemory = time.Second
+
+// diskDelay times the operations of one owner, which finish in order.
+type diskDelay struct {
+	open     int
+	since    node.Time // the oldest unfinished one got its turn
+	took     time.Duration
+	finished node.Time
+}
+
+func (d *diskDelay) begin(now node.Time) {
+	if d.open++; d.open == 1 {
+		d.since = now
+	}
+}
+
+func (d *diskDelay) end(now node.Time) {
+	if d.open > 0 {
+		d.open, d.took, d.finished, d.since = d.open-1, now.Sub(d.since), now, now
+	}
+}
+
+// at remembers a slow operation for twice its duration, so that equally slow disks look
+// alike whenever they are compared.
+func (d *diskDelay) at(now node.Time) (delay time.Duration) {
+	if d.open > 0 {
+		delay = now.Sub(d.since)
+	}
+	if now < d.finished.Add(max(delayMemory, 2*d.took)) {
+		delay = max(delay, d.took)
+	}
+	return delay
+}
+
+// DelayOf is the longest that the newest operations of these owners took, or have taken so far.
+func (en *Env) DelayOf(now node.Time, owners ...DiskOwner) (delay time.Duration) {
+	for _, owner := range owners {
+		delay = max(delay, en.delays[owner].at(now))
+	}
+	return delay
+}
+
+// DiskDelay is DelayOf the small writes and syncs. A checkpoint follows the last append, so a
+// disk that hangs shows it even if no further message arrives.
+func (en *Env) DiskDelay(now node.Time) time.Duration {
+	return en.DelayOf(now, OwnerWrite, OwnerSync, OwnerSave, OwnerCheckpoint)
+}

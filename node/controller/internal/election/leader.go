@@ -1,0 +1,40 @@
+package election
+
+import (
+	"lockstep/node"
+	"lockstep/node/controller/internal/group"
+	"lockstep/node/controller/internal/liveness"
+)
+
+// Heard lists the brokers that this controller hears.
+func (el *Elections) Heard(now node.Time) []byte { return el.brokers.Heard(now) }
+
+// BetterLeader reports whether a follower that hears those brokers should lead. It surely should
+// if it hears all that this leader does, and more. Otherwise it is worth a try if it hears another
+// member of a group that is stuck, and all that the other groups have here.
+func (el *Elections) BetterLeader(now node.Time, heard []byte) (better, sure bool) {
+	own, theirs := el.brokers.Heard(now), liveness.Heard(heard)
+	if len(own) != len(theirs) {
+		return false, false
+	}
+	bit, gains, loses, helps, harms := 0, false, false, false, false
+	for i := range el.state.Groups {
+		rec := &el.state.Groups[i]
+		stuck := el.stuck(rec)
+		for range rec.Members {
+			gain, loss := theirs.Has(bit) && !own.Has(bit), own.Has(bit) && !theirs.Has(bit)
+			gains, loses, helps, harms = gains || gain, loses || loss, helps || gain && stuck, harms || loss && !stuck
+			bit++
+		}
+	}
+	if stranger := theirs.Has(bit) && !own.Has(bit); stranger && !gains && !loses {
+		return true, false
+	}
+	sure = gains && !loses
+	return sure || helps && !harms, sure
+}
+
+// stuck reports whether a group has no master, or its master lacks the slaves to write.
+func (el *Elections) stuck(rec *group.Record) bool {
+	return !el.hasLiveMaster(rec) || el.lead.watch(rec.Key).reach.short != 0 || int32(len(rec.Set)) < rec.MinInSync
+}

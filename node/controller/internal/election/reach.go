@@ -1,0 +1,216 @@
+package election
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"lockstep/internal/feature"
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/controller/internal/election/ballot"
+	"lockstep/node/controller/internal/group"
+	"lockstep/node/controller/internal/liveness"
+	"lockstep/node/internal/suspicion"
+	"lockstep/node/wire"
+)
+
+// Who reaches whom, and how fast (P26). A member can lead if enough fit members reach it. A live
+// master that cannot hands over to a member that can, and that would win a clean election.
+// Masters report the slaves that answer them. While those are too few, the slaves probe each other.
+
+const (
+	// streamWait is how long a slave that can connect to its master may take to follow it.
+	streamWait = 20 * time.Second
+	// maxHandOverWait bounds how long a master's trouble must last, after many hand-overs.
+	maxHandOverWait = 30 * time.Second
+	// slowDiskBar is how long a master that gave way for its disk is no successor.
+	slowDiskBar = 10 * time.Second
+	// noStreamBar is the same for one that slaves could connect to, and still did not follow.
+	noStreamBar = 5 * time.Minute
+)
+
+// reach is the leader's judgement of a group's master.
+type reach struct {
+	epoch     ha.MasterEpoch // that the next four fields belong to
+	short     node.Time      // since when the master lacks the slaves to write; 0 while it does not
+	probing   bool
+	disk      suspicion.Trend
+	successor ha.BrokerID // 0 until the master was told to hand over
+
+	handOvers suspicion.Backoff
+	barred    map[ha.BrokerID]node.Time // no successor before
+}
+
+// peer is a live member that could take part in writes.
+type peer struct {
+	id ha.BrokerID
+	*liveness.Observation
+}
+
+// peers lists the live members other than the master whose stores are in order.
+func (el *Elections) peers(now node.Time, rec *group.Record) (out []peer) {
+	for i := range rec.Members {
+		m := &rec.Members[i]
+		o := el.brokers.RegisteredLife(rec.Key, m)
+		if o != nil && m.ID != rec.Master && !m.Learner && !el.brokers.Silent(now, rec.Key, m) &&
+			o.Report.Ready != wire.ReadyNo && o.Health.Health <= wire.HealthGood {
+			out = append(out, peer{m.ID, o})
+		}
+	}
+	return out
+}
+
+// needed is how many replicas, with the master, a write needs.
+func needed(rec *group.Record) int { return int(max(rec.MinInSync, int32(rec.Policy), 1)) }
+
+// follows reports whether p has a working stream from the master. A released master does not say.
+func (p peer) follows(master *liveness.Observation) bool {
+	if master.Reach.IntervalMillis == 0 {
+		return !p.Detached
+	}
+	return master.Reach.Reached.Has(p.id)
+}
+
+// connects reports whether p can connect to a member. A released broker does not probe, and is
+// taken to reach everybody.
+func (p peer) connects(id ha.BrokerID) bool {
+	return p.Reach.IntervalMillis == 0 || p.Reach.Probed && p.Reach.Reached.Has(id)
+}
+
+func count(peers []peer, pass func(peer) bool) (n int) {
+	for _, p := range peers {
+		if pass(p) {
+			n++
+		}
+	}
+	return n
+}
+
+// adviseOnReach answers the heartbeat of member id. The master's heartbeats drive the judgement.
+func (el *Elections) adviseOnReach(now node.Time, rec *group.Record, id ha.BrokerID, r *wire.HeartbeatResponse) {
+	w := el.lead.watch(rec.Key)
+	if w.reach.epoch != rec.Epoch {
+		w.reach = reach{epoch: rec.Epoch, handOvers: w.reach.handOvers, barred: w.reach.barred}
+	}
+	if !el.hasLiveMaster(rec) {
+		return
+	}
+	master := el.brokers.RegisteredLife(rec.Key, rec.Member(rec.Master))
+	switch {
+	case master == nil || master.Epoch != rec.Epoch:
+	case id == rec.Master:
+		peers := el.peers(now, rec)
+		r.SlowDisk = el.slowMaster(now, rec, &w.reach, master, peers)
+		r.Isolated = !r.SlowDisk && el.isolatedMaster(now, rec, &w.reach, master, peers)
+	case w.reach.probing:
+		var addrs []string
+		for i := range rec.Members {
+			if m := &rec.Members[i]; m.ID != id && m.HAAddr != "" && !m.Learner && !strings.Contains(m.HAAddr, ";") {
+				r.Probe, addrs = r.Probe.With(m.ID), append(addrs, m.HAAddr)
+			}
+		}
+		r.ProbeAddrs = strings.Join(addrs, ";")
+	}
+}
+
+// slowMaster reports whether the master's disk is far slower than those of enough other members.
+func (el *Elections) slowMaster(now node.Time, rec *group.Record, st *reach, master *liveness.Observation, peers []peer) bool {
+	own, limit := liveness.Millis(master.Reach.StalledMillis), st.handOvers.Scale(now, master.Timeout, maxHandOverWait)
+	if own < master.Timeout/8 {
+		st.disk = suspicion.Trend{}
+		return false
+	}
+	peers = slices.DeleteFunc(slices.Clone(peers), func(p peer) bool { return p.Reach.IntervalMillis == 0 || p.Detached && master.Reach.Probed })
+	if len(peers) < needed(rec) {
+		return false
+	}
+	slices.SortStableFunc(peers, func(p, q peer) int { return cmp.Compare(p.Reach.DiskMillis, q.Reach.DiskMillis) })
+	others := liveness.Millis(peers[needed(rec)-1].Reach.DiskMillis)
+	if persists := st.disk.Add(now, own, others, master.Timeout); !persists && !suspicion.Stalled(own, others, limit) {
+		return false
+	}
+	fast := func(p peer) bool {
+		return !suspicion.Slower(liveness.Millis(p.Reach.DiskMillis), others, master.Timeout)
+	}
+	return el.handOver(now, rec, st, peers, fast, slowDiskBar)
+}
+
+// isolatedMaster reports whether too few members follow the master, and enough can follow another.
+func (el *Elections) isolatedMaster(now node.Time, rec *group.Record, st *reach, master *liveness.Observation, peers []peer) bool {
+	if 1+count(peers, func(p peer) bool { return p.follows(master) }) >= needed(rec) {
+		st.short, st.probing = 0, false
+		return false
+	}
+	if st.short == 0 {
+		st.short = max(now, 1)
+	}
+	// Without a committed policy, a clean election does not prove the winner's log complete.
+	if len(peers) < needed(rec) || rec.Level < feature.AckPolicy || rec.Policy == 1 || rec.Policy == ha.AckUnknown && len(rec.Set) > 1 {
+		return false
+	}
+	waited := now.Sub(st.short)
+	if !st.probing && waited >= el.brokers.Interval(master) {
+		st.probing = true
+		el.askForReports(rec)
+	}
+	// A slave that can connect to the master is expected to follow it, for a while.
+	cutOff := func(p peer) bool { return !p.follows(master) && p.Reach.Probed && !p.Reach.Reached.Has(rec.Master) }
+	stays := func(p peer) bool { return p.follows(master) || !cutOff(p) && (waited < streamWait || !p.Detached) }
+	if waited < st.handOvers.Scale(now, master.Timeout*2/3, maxHandOverWait) || 1+count(peers, stays) >= needed(rec) {
+		return false
+	}
+	bar := noStreamBar
+	if len(peers)-count(peers, cutOff)+1 < needed(rec) {
+		bar = 0 // the probes will show when it can lead again
+	}
+	leads := func(x peer) bool {
+		return 1+count(peers, func(p peer) bool { return p.id != x.id && p.connects(x.id) }) >= needed(rec)
+	}
+	return el.handOver(now, rec, st, peers, leads, bar)
+}
+
+// handOver chooses a successor among the peers that pass, and reports whether there is one. The
+// old master is no successor itself for the time of bar.
+func (el *Elections) handOver(now node.Time, rec *group.Record, st *reach, peers []peer, pass func(peer) bool, bar time.Duration) bool {
+	e := ballot.Ballot{Exclude: rec.Master, Designated: ha.NoBroker}
+	e.Candidates, _, _ = el.candidates(now, rec, -node.Never, rec.Master)
+	pool := e.Pool(rec)
+	slices.SortStableFunc(pool, func(x, y *ballot.Candidate) int { return cmp.Compare(x.Priority, y.Priority) })
+	for _, x := range pool {
+		id := x.Life.Broker
+		i := slices.IndexFunc(peers, func(p peer) bool { return p.id == id })
+		if e.Designated = id; i < 0 || !pass(peers[i]) || now < st.barred[id] || !el.winsCleanly(rec, &e) {
+			continue
+		}
+		if st.successor == 0 {
+			st.handOvers.Strike(now)
+		}
+		if st.barred == nil {
+			st.barred = map[ha.BrokerID]node.Time{}
+		}
+		st.successor, st.barred[rec.Master] = id, now.Add(bar)
+		return true
+	}
+	return false
+}
+
+func (el *Elections) winsCleanly(rec *group.Record, e *ballot.Ballot) bool {
+	ch := e.Choose(rec)
+	return ch.Winner != nil && !ch.Unclean && len(el.unheardWitnesses(rec, e, ch)) == 0
+}
+
+// preferSuccessor designates the member for which the master has handed over. Where the policy
+// does not prove its log complete, that must be as long as the best one.
+func (el *Elections) preferSuccessor(rec *group.Record, st *reach, e *ballot.Ballot) *ballot.Ballot {
+	if st.epoch != rec.Epoch || st.successor == 0 || e.Exclude != rec.Master {
+		return nil
+	}
+	preferred := *e
+	preferred.Designated, preferred.Unclean = st.successor, false
+	if !el.winsCleanly(rec, &preferred) || !rec.FencedBySuccessor() && rec.Policy < 2 && !preferred.Choose(rec).Winner.Covers(e.Choose(rec).Winner) {
+		return nil
+	}
+	return &preferred
+}

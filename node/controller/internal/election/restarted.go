@@ -1,0 +1,83 @@
+package election
+
+import (
+	"fmt"
+	"slices"
+
+	"lockstep/internal/feature"
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/controller/internal/election/ballot"
+	"lockstep/node/controller/internal/group"
+)
+
+// A restarted member's own word is not enough (P25). A disk that lies about syncs, or an older
+// copy of a disk, loses acknowledged records and leaves every mark of the store in order.
+
+// unheardWitnesses lists the members that must report before a clean choice can be trusted. It
+// is empty if members that have not restarted prove the winner's log complete.
+func (el *Elections) unheardWitnesses(rec *group.Record, e *ballot.Ballot, ch ballot.Choice) (missing ha.IDs) {
+	if ch.Winner == nil || ch.Unclean || !rec.Elected() {
+		return nil
+	}
+	restarted, running := false, 0
+	for _, x := range e.Witnesses(rec) {
+		switch {
+		case el.brokers.Restarted(rec, x.Life.Broker):
+			restarted = true
+		case !ch.Winner.Covers(x) && el.brokers.Restarted(rec, ch.Winner.Life.Broker):
+		case x.Life == rec.MasterAt:
+			return nil
+		default:
+			running++
+		}
+	}
+	if !restarted || running >= rec.ReadQuorum() {
+		return nil
+	}
+	for _, id := range rec.History() {
+		if el.mayHoldMore(rec, e, id, ch.Winner) {
+			missing = append(missing, id)
+		}
+	}
+	return missing
+}
+
+// mayHoldMore reports whether a member may hold more than the winner: it has not reported, or it
+// reports a longer log on its old store.
+func (el *Elections) mayHoldMore(rec *group.Record, e *ballot.Ballot, id ha.BrokerID, win *ballot.Candidate) bool {
+	m := rec.Member(id)
+	if i := slices.IndexFunc(e.Candidates, func(x ballot.Candidate) bool { return x.Life.Broker == id }); i >= 0 {
+		return m.Store == m.SetStore && !win.Covers(&e.Candidates[i])
+	}
+	o := el.brokers.RegisteredLife(rec.Key, m)
+	excluded := id == e.Exclude && o != nil && o.Fenced >= rec.Epoch // a master that hands over
+	return !excluded || !win.Covers(&ballot.Candidate{LastEpoch: o.Report.LastEpoch, End: o.Report.End})
+}
+
+// preferLongest lets a longer log beat a clean winner that has restarted.
+func (el *Elections) preferLongest(rec *group.Record, e *ballot.Ballot) {
+	if ch := e.Choose(rec); ch.Winner != nil && !ch.Unclean && rec.Elected() && el.state.Level >= feature.LongestLog {
+		e.Longest = e.Designated == ha.NoBroker && el.brokers.Restarted(rec, ch.Winner.Life.Broker)
+	}
+}
+
+// awaitWitnesses says for whom a clean election waits, or "". The wait ends after
+// restartedElectionWaitMillis, unless the members that are here could not write anyway.
+func (el *Elections) awaitWitnesses(now node.Time, rec *group.Record, w *watch, e *ballot.Ballot) string {
+	missing := el.unheardWitnesses(rec, e, e.Choose(rec))
+	if len(missing) == 0 {
+		return ""
+	}
+	if w.witnessesSince == 0 {
+		w.witnessesSince = max(now, 1)
+	}
+	why := fmt.Sprintf("the members that have reported were restarted, and their disks may have lost synced writes: waiting for %v", missing)
+	switch {
+	case len(e.Pool(rec)) < int(rec.MinInSync) && !e.Unclean:
+		return why + "; " + ballot.UncleanRemedy
+	case now < w.witnessesSince.Add(el.o.RestartedElectionWait):
+		return fmt.Sprintf("%s, for up to %v (restartedElectionWaitMillis)", why, el.o.RestartedElectionWait)
+	}
+	return ""
+}

@@ -1,0 +1,37 @@
+package wire
+
+// ReachReport is what a heartbeat says of the broker's times, its disk's speed and its links.
+// Released brokers send none of it.
+type ReachReport struct {
+	// IntervalMillis is the time between two heartbeats.
+	IntervalMillis int64 `ext:"lsIntervalMillis"`
+	// MaxTimeoutMillis is up to where false suspicions may lengthen the heartbeat time-out.
+	MaxTimeoutMillis int64 `ext:"lsMaxTimeoutMillis"`
+	// DiskMillis is how long the disk's recent writes and syncs took, or have taken so far.
+	DiskMillis int64 `ext:"lsDiskMillis"`
+	// StalledMillis is the same for those that a master's acknowledgements or promotion wait for.
+	StalledMillis int64 `ext:"lsStalledMillis"`
+	// Reached are the slaves that answer a master, or the members that a slave could connect to
+	// when it was asked to. It counts only with Probed.
+	Reached IDList `ext:"lsReached"`
+	Probed  bool   `ext:"lsProbed"`
+	// Restarted: this process has not been in the SyncStateSet yet (P25).
+	Restarted bool `ext:"lsRestarted"`
+	// ReplicaLease: the broker runs with writeLease=replicas.
+	ReplicaLease bool `ext:"lsReplicaLease"`
+	// Withheld is the ReachAdvice.Withhold that the broker obeys.
+	Withheld uint64 `ext:"lsWithheld"`
+}
+
+// ReachAdvice is the leading controller's answer to a ReachReport.
+type ReachAdvice struct {
+	// Probe asks a slave which of these members it can connect to. ProbeAddrs has their
+	// replication addresses in the same order, separated by semicolons.
+	Probe      IDList `ext:"lsProbe"`
+	ProbeAddrs string `ext:"lsProbeAddrs"`
+	// SlowDisk tells the master that its disk is far slower than those of members who could
+	// write without it.
+	SlowDisk bool `ext:"lsSlowDisk"`
+	// Withhold, unless 0, names an order to neither give nor use confirmations of a lease (P27).
+	Withhold uint64 `ext:"lsWithhold"`
+}

@@ -1,0 +1,43 @@
+package setup
+
+import (
+	"slices"
+	"strconv"
+	"time"
+
+	"lockstep/node/broker"
+	"lockstep/scenarios/internal/report"
+)
+
+// Leased reports whether masters write under a lease.
+func (s *Setup) Leased() bool {
+	return s.Lease == broker.LeaseRequired || s.Lease == broker.LeaseReplicas
+}
+
+// SuspectAfter is haSuspectSlaveMillis: 0 if only haMaxTimeSlaveNotCatchup drops a slave.
+func (s *Setup) SuspectAfter() time.Duration {
+	return s.BrokerOptions(0, BrokerNode(0, 0)).HASuspectSlave
+}
+
+// UseDefaultTimes gives the setup the times of failure detection that daemons derive when their
+// files set none. A setup otherwise has fixed, longer ones.
+func (s *Setup) UseDefaultTimes() {
+	o, usual := s.BrokerOptions(0, BrokerNode(0, 0)), broker.DefaultOptions()
+	o.ControllerHeartBeatTimeout, o.HAMaxTimeSlaveNotCatchup = usual.ControllerHeartBeatTimeout, usual.HAMaxTimeSlaveNotCatchup
+	o.Chosen(func(string) bool { return false })
+	s.HeartbeatTimeout, s.NotCatchup = o.ControllerHeartBeatTimeout, o.HAMaxTimeSlaveNotCatchup
+	for _, x := range derivedTimes(&o) {
+		s.Daemons = append(slices.DeleteFunc(slices.Clone(s.Daemons), func(old report.Option) bool { return old.Name == x.Name }), x)
+	}
+}
+
+// derivedTimes lists the keys that a broker derives and that have no option in a setup.
+func derivedTimes(o *broker.Options) []report.Option {
+	millis := func(key string, d time.Duration) report.Option {
+		return report.Option{Name: key, Value: strconv.FormatInt(d.Milliseconds(), 10)}
+	}
+	return []report.Option{
+		millis("brokerHeartbeatInterval", o.BrokerHeartbeatInterval), millis("maxHeartbeatTimeoutMillis", o.MaxHeartBeatTimeout),
+		millis("haSendHeartbeatInterval", o.HASendHeartbeatInterval), millis("haSuspectSlaveMillis", o.HASuspectSlave),
+	}
+}
