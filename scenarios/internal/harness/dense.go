@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"slices"
 	"time"
 
 	"lockstep/checker"
@@ -31,7 +32,13 @@ func (r *Run) runCalm() bool {
 }
 
 // RecoveryBound is how long a recovery may take under the run's options, in nanoseconds.
-func (r *Run) RecoveryBound() int64 { return r.Setup.RecoveryBound() }
+// A member whose disk was replaced may never report under its id, so restarted ones wait for it (P25).
+func (r *Run) RecoveryBound() int64 {
+	if r.Setup.Controllers > 0 && slices.ContainsFunc(r.Nodes, r.Judge.Emptied) {
+		return r.Setup.RecoveryBound() + int64(r.Setup.ControllerOptions(0).RestartedElectionWait)
+	}
+	return r.Setup.RecoveryBound()
+}
 
 // Burst makes every producer send one extra message now.
 func (r *Run) Burst() {
@@ -44,7 +51,7 @@ func (r *Run) Burst() {
 // AwaitSends runs until n new sends of several producers have succeeded, or the recovery bound has passed. It
 // reports whether the world found nothing.
 func (r *Run) AwaitSends(n int) bool {
-	first, limit := len(r.Load.Ops), r.World.Now()+r.Setup.RecoveryBound()
+	first, limit := len(r.Load.Ops), r.World.Now()+r.RecoveryBound()
 	producers := map[int]bool{}
 	for round, done := 0, 0; (done < n || len(producers) < setup.MinClients) && r.World.Now() < limit && !r.AnyDownForGood(); round++ {
 		if round*r.Setup.Clients < n {

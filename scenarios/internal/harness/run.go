@@ -197,7 +197,7 @@ func (r *Run) act() {
 func (r *Run) recover() bool {
 	w := r.World
 	before := len(r.Judge.AckLog)
-	bound := r.Setup.RecoveryBound()
+	bound := r.RecoveryBound()
 	look, given := r.Healed+bound/2, 0 // groups that wait for an operator are looked for late
 	acks := -1
 	back := func() bool {

@@ -31,7 +31,7 @@ func (c *chain) judgeLiveness() {
 		return
 	}
 	offered := r.Setup.Rate * int(livenessWindow/time.Second) / r.Setup.Groups
-	for limit := r.World.Now() + r.Setup.SettleBound(); healthyQuorum(r, faulty); {
+	for limit := r.World.Now() + r.Setup.SettleBound() + int64(r.Setup.ControllerOptions(0).RestartedElectionWait); healthyQuorum(r, faulty); {
 		before, acks := len(r.Judge.AckLog), 0
 		if !r.World.Run(r.World.Now() + int64(livenessWindow)) {
 			return
