@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -49,6 +50,9 @@ type brokerPlace struct {
 	BrokerIP2 string `key:"brokerIP2"`
 	// HAListenPort is the replication port; 0 means listenPort + 1, as with RocketMQ.
 	HAListenPort int `key:"haListenPort"`
+	// ListenOnVipPort also serves listenPort - 2, where clients with vipChannelEnabled send. Unless
+	// it is given, it is on only for port 10911, and a busy port is then only a warning.
+	ListenOnVipPort bool `key:"listenOnVipPort"`
 	// StorePathRootDir holds the commit log and everything derived from it.
 	StorePathRootDir string `key:"storePathRootDir"`
 	// MappedFileSizeConsumeQueue is the size of a consume queue file, bytes; a
@@ -73,12 +77,16 @@ func loadBroker(c *conf, f *confFlags) (unit, []string, error) {
 	c.bind(&p)
 	c.brokerOptions(&o)
 	c.bind(&at)
+	prom := exporter{Type: "DISABLE", Port: 5557}
+	c.bind(&prom)
 	p.check(c)
 	ha := at.replicationPort(c, &p)
 	c.adminApart(&p, ha)
 	p.ListenPort = orDefault(p.ListenPort, 10911)
 	at.HAListenPort = orDefault(ha.port, p.ListenPort%65535+1)
 	c.addresses(&o, &at, &p)
+	optional := c.vipPort(&o, &at, &p)
+	metrics := prom.endpoint(c, &o, &p)
 	paths := c.storePaths(&at)
 	c.problem(o.Validate())
 	so := storage.Options{Cluster: o.BrokerClusterName, Group: o.BrokerName, Segment: o.MappedFileSizeCommitLog,
@@ -91,13 +99,13 @@ func loadBroker(c *conf, f *confFlags) (unit, []string, error) {
 	if len(c.problems) == 0 {
 		c.problem(so.Validate())
 	}
-	u := unit{name: o.BrokerName + "@" + o.Address, phase: "the store is being recovered", ports: "listenPort sets the port for remoting, haListenPort that for replication",
-		admin: p.admin(), idle: p.ServerChannelMaxIdleTimeSeconds, connections: p.MaxConnections, promise: o.Promise(),
+	u := unit{name: o.BrokerName + "@" + o.Address, phase: "the store is being recovered", ports: "listenPort sets the port for remoting, haListenPort that for replication, and listenOnVipPort adds listenPort - 2",
+		optional: optional, exporter: metrics, admin: p.admin(), idle: p.ServerChannelMaxIdleTimeSeconds, connections: p.MaxConnections, promise: o.Promise(),
 		open: func(ctx context.Context, log *slog.Logger) (opened, error) {
 			o.StoreHost = storeHost(ctx, net.DefaultResolver, &o, log)
 			return openBroker(o, so, paths)
 		}}
-	lines := effective(nil, &p, &at, &brokerSwitches{o.Mode == broker.ModeController, o.Mode == broker.ModeDLedger}, &o)
+	lines := effective(nil, &p, &at, &prom, &brokerSwitches{o.Mode == broker.ModeController, o.Mode == broker.ModeDLedger}, &o)
 	lines = slices.DeleteFunc(lines, func(line string) bool {
 		key, _, _ := strings.Cut(line, "=")
 		return o.Mode.Ignores(key)
@@ -158,6 +166,27 @@ func (c *conf) addresses(o *broker.Options, at *brokerPlace, p *process) {
 			*a.addr = join(a.host, a.port)
 		}
 	}
+}
+
+// vipPort adds the listener of RocketMQ's VIP channel. It returns its address if nobody asked for it.
+func (c *conf) vipPort(o *broker.Options, at *brokerPlace, p *process) (optional string) {
+	const distance, usualPort = 2, 10911
+	ip, text, _ := net.SplitHostPort(o.Listen) // a bad address is refused with the options
+	port, _ := strconv.Atoi(text)
+	vip, asked := port-distance, c.file.Has("listenOnVipPort")
+	if !asked {
+		at.ListenOnVipPort = port == usualPort && vip != at.HAListenPort && vip != p.AdminPort
+	}
+	if !at.ListenOnVipPort {
+		return ""
+	}
+	if vip < 1 || vip == at.HAListenPort || vip == p.AdminPort {
+		c.problemf("listenOnVipPort needs port %d, which is listenPort - 2: choose other ports, or set it to false", vip)
+	}
+	if o.VIPListen = join(ip, vip); asked {
+		return ""
+	}
+	return o.VIPListen
 }
 
 // storePaths makes the broker's directories absolute.

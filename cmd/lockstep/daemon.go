@@ -121,6 +121,8 @@ type unit struct {
 	ports       string // which keys set the ports of the node's listeners
 	admin       string // address of the admin port; "" for none
 	idle        time.Duration
+	optional    string // a listener that may fail to open
+	exporter    endpoint
 	connections int    // 0: the host's default
 	bindAddress string // bound in place of an own address that is not local; "" for none
 	open        func(context.Context, *slog.Logger) (opened, error)
@@ -150,8 +152,9 @@ type backgroundDisk interface {
 type running struct {
 	unit
 	opened
-	port *admin.Port
-	node *host.Node
+	port    *admin.Port
+	metrics *admin.Port // of the exporter
+	node    *host.Node
 }
 
 // loader reads the configuration of a kind of daemon. It opens nothing, and returns the
@@ -290,11 +293,16 @@ func (r *running) start(ctx context.Context, log *slog.Logger) error {
 	if r.admin != "" {
 		var err error
 		if r.port, err = admin.ListenSecure(r.admin, r.phase, log, r.protection.adminPort()); err != nil {
-			return refused(fmt.Errorf("%s: %w", r.name, err))
+			return listenError(fmt.Errorf("%s: %w", r.name, err))
 		}
 	}
 	began := time.Now()
 	var err error
+	if r.exporter.addr != "" {
+		if r.metrics, err = admin.ListenRocketMQ(r.exporter.addr, r.exporter.labels, log, r.protection.adminPort()); err != nil {
+			return listenError(fmt.Errorf("%s: %w", r.name, err))
+		}
+	}
 	if r.opened, err = r.open(ctx, log); err != nil {
 		return openError(fmt.Errorf("%s: %w", r.name, err))
 	}
@@ -302,19 +310,38 @@ func (r *running) start(ctx context.Context, log *slog.Logger) error {
 	if r.port != nil {
 		b.waiting = r.port.SetPhase
 	}
-	listen := func(_ wire.Link, addr string) (net.Listener, error) { return b.bind(ctx, addr) }
+	listen := func(_ wire.Link, addr string) (net.Listener, error) {
+		ln, err := b.bind(ctx, addr)
+		if err != nil && addr == r.optional {
+			log.Warn("clients with vipChannelEnabled cannot send to this broker; free the port, or set listenOnVipPort=false", "node", r.name, "error", err)
+			return nil, host.ErrSkipListener
+		}
+		return ln, err
+	}
 	r.node, err = r.protection.startHost(host.Options{Name: r.name, Machine: r.machine, Disk: r.disk, Idle: r.idle, MaxSessions: r.connections, Log: log, Listen: listen}, r.lookups)
 	if err != nil { // a listener's: all else was checked before
-		return refused(fmt.Errorf("%s: %w; %s", r.name, err, r.ports))
+		return listenError(fmt.Errorf("%s: %w; %s", r.name, err, r.ports))
+	}
+	if r.metrics != nil {
+		r.metrics.Attach(r.node)
 	}
 	adminAddr := "off"
 	if r.port != nil {
 		r.port.Attach(r.node)
 		adminAddr = r.port.Addr()
 	}
-	r.protection.warnIfExposed(log, append(r.node.Addrs(), adminAddr))
+	r.protection.warnIfExposed(log, append(r.node.Addrs(), adminAddr, r.exporter.addr))
 	log.Info("serving", "node", r.name, "addrs", r.node.Addrs(), "admin", adminAddr, "opened", time.Since(began).Round(time.Millisecond))
 	return nil
+}
+
+// listenError gives the exit code of a port that did not open. A port can become free and an
+// address can come up, so a supervisor should try again.
+func listenError(err error) error {
+	if errors.Is(err, syscall.EADDRINUSE) || errors.Is(err, syscall.EADDRNOTAVAIL) {
+		return &exitError{node.ExitFailed, err}
+	}
+	return refused(err)
 }
 
 // openError gives the exit code of a store that did not open: restarting helps
@@ -337,6 +364,9 @@ func (r *running) end(log *slog.Logger) {
 	var errs []error
 	if r.port != nil {
 		errs = append(errs, r.port.Close())
+	}
+	if r.metrics != nil {
+		errs = append(errs, r.metrics.Close())
 	}
 	if r.close != nil {
 		errs = append(errs, r.close())

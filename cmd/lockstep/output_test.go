@@ -57,8 +57,8 @@ func TestDaemonSurvivesBrokenStderrAndHangup(t *testing.T) {
 			if err := first.Process.Signal(syscall.SIGHUP); err != nil {
 				t.Fatal(err)
 			}
-			if err := second.Run(); second.ProcessState.ExitCode() != 64 {
-				t.Errorf("a second daemon on the same ports: %v, want exit code 64", err)
+			if err := second.Run(); second.ProcessState.ExitCode() != 1 {
+				t.Errorf("a second daemon on the same ports: %v, want exit code 1", err)
 			}
 			until(t, "the controller still leads", leads)
 			if err := errors.Join(first.Process.Signal(syscall.SIGTERM), first.Wait()); err != nil {

@@ -74,6 +74,9 @@ func (p *protection) readAccounts(warn func(string)) (changed bool, err error) {
 		if file.Whitelists {
 			warn(s.ACLFile + ": address whitelists have no effect: every client must sign its requests")
 		}
+		for _, warning := range file.Warnings {
+			warn(s.ACLFile + ": " + warning)
+		}
 		p.accounts, users = text, file.Users
 	}
 	if u := p.initUser; u != nil && users[u.Name] == nil {

@@ -62,7 +62,7 @@ func TestPortsTaken(t *testing.T) {
 			{"controller", raft(free, taken), "remoting", "controllerRPCAddrs sets the port for remoting"},
 		} {
 			r := command(t, c.kind, "-c", write(t, c.lines...))
-			if r.code != 64 {
+			if r.code != 1 { // systemd restarts after it
 				t.Errorf("%v: code %d\n%s", c.lines, r.code, r.stderr)
 			}
 			for _, w := range []string{"listen for " + c.what + " on 127.0.0.1:" + taken, "address already in use", "another process uses the port: stop it or configure another port", c.key} {
@@ -82,7 +82,7 @@ func TestUpFindsAPortTakenLate(t *testing.T) {
 	port := launcher.NewPlan(small, base).Nodes[0].Port
 	hold(t, port)
 	r := command(t, "up", "--data", t.TempDir(), "--replicas", "1", "--controllers", "1", "--port-base", strconv.Itoa(base))
-	for _, w := range []string{"namesrv-0 ended with code 64", join(launcher.Host, port), "another process uses the port", "listenPort sets the port"} {
+	for _, w := range []string{"namesrv-0 ended with code 1", join(launcher.Host, port), "another process uses the port", "listenPort sets the port"} {
 		if r.code != 64 || !strings.Contains(r.stdout, w) {
 			t.Errorf("code %d, want 64 with %q\n%s%s", r.code, w, r.stdout, r.stderr)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"lockstep/cmd/lockstep/internal/remoting"
+	"lockstep/internal/program"
 	"lockstep/node"
 	"lockstep/node/client"
 	"lockstep/node/host"
@@ -196,10 +197,10 @@ func send(w io.Writer, s *session, m client.Message, keys string, bodies []strin
 		}
 		if o.Status != client.Done {
 			bad++
-			fmt.Fprintf(w, "%s key=%s code=%d %s\n", o.Status, o.Key, o.Code, o.Remark)
+			fmt.Fprintf(w, "%s key=%s code=%d %s\n", o.Status, program.Printable(o.Key), o.Code, program.Printable(o.Remark))
 			continue
 		}
-		fmt.Fprintf(w, "SEND_OK key=%s msgId=%s broker=%s queue=%d offset=%d\n", o.Key, o.MsgID(), o.Broker, o.Queue, o.Offset)
+		fmt.Fprintf(w, "SEND_OK key=%s msgId=%s broker=%s queue=%d offset=%d\n", program.Printable(o.Key), o.MsgID(), o.Broker, o.Queue, o.Offset)
 	}
 	if bad > 0 {
 		_, err := s.remote.WithTimeout(routeTime).Route(m.Topic)
@@ -216,8 +217,10 @@ func newConsume(l *logging) *cobra.Command {
 	var group, from string
 	sub := client.Subscription{}
 	var count int
+	var raw bool
 	c := &cobra.Command{Use: "consume --topic TOPIC", Short: "Print the messages of a topic", Long: `Print the messages of a topic, one line each: queue, offset, key and body, separated
-by tabs. It ends after --count messages, or after --timeout.
+by tabs. A key or body with control characters, or that is not UTF-8, is quoted with
+backslash escapes. It ends after --count messages, or after --timeout.
 
 A group remembers how far it has come; --group continues where that group left
 off. Without one nothing is remembered.`,
@@ -249,19 +252,24 @@ off. Without one nothing is remembered.`,
 			if warmingUp(&r, sub.Topic) {
 				explainWarmUp(cmd, sub.Topic)
 			}
-			return consume(cmd.OutOrStdout(), s, sub, count)
+			format := program.Printable
+			if raw {
+				format = func(text string) string { return text }
+			}
+			return consume(cmd.OutOrStdout(), s, sub, count, format)
 		}}
 	r.Flags(c.Flags(), time.Hour)
 	c.Flags().StringVarP(&sub.Topic, "topic", "t", "", "`TOPIC`")
 	c.Flags().StringVarP(&group, "group", "g", "", "consumer `GROUP` whose offsets are used and kept")
 	c.Flags().StringVar(&sub.Tags, "tags", "*", "`TAGS` to take, joined with ||")
 	c.Flags().StringVar(&from, "from", "first", "where a group without offsets starts: first or last")
+	c.Flags().BoolVar(&raw, "raw", false, "print keys and bodies unescaped")
 	c.Flags().IntVar(&count, "count", 0, "end after `N` messages; 0 is without end")
 	c.MarkFlagRequired("topic")
 	return c
 }
 
-func consume(w io.Writer, s *session, sub client.Subscription, count int) error {
+func consume(w io.Writer, s *session, sub client.Subscription, count int, format func(string) string) error {
 	err := s.do(func(now node.Now, c *client.Client) error {
 		_, err := c.Subscribe(now, sub)
 		return refused(err)
@@ -282,7 +290,7 @@ func consume(w io.Writer, s *session, sub client.Subscription, count int) error 
 			printed = printed[:min(len(printed), count-got)]
 		}
 		for _, m := range printed {
-			if _, err := fmt.Fprintf(w, "%s/%d\t%d\t%s\t%s\n", o.Broker, m.Queue, m.QueueOffset, keysOf(&m), m.Body); err != nil {
+			if _, err := fmt.Fprintf(w, "%s/%d\t%d\t%s\t%s\n", o.Broker, m.Queue, m.QueueOffset, format(keysOf(&m)), format(bodyOf(&m))); err != nil {
 				return fmt.Errorf("print a message of %s: %w", sub.Topic, err)
 			}
 		}

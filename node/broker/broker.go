@@ -182,6 +182,7 @@ func (b *Broker) SessionDown(now node.Now, s node.SessionID, reason string) {
 	b.env.News = true
 	b.forward.sessionDown(s)
 	b.guard.Close(s)
+	b.env.Totals.SessionDown(s)
 	switch kind := b.env.KindOf(s); {
 	case kind == env.SessionForward, b.forward.lingering():
 	case kind == env.SessionClient:
@@ -283,9 +284,13 @@ func (b *Broker) Deadline() node.Time {
 	return b.metadata.Deadline(b.log.Deadline(d))
 }
 
-// Listeners are the remoting and the replication port.
+// Listeners are the remoting, the replication and the VIP port.
 func (b *Broker) Listeners() []node.Listener {
-	return append([]node.Listener{{Link: wire.Remoting, Addr: cmp.Or(b.o.Listen, b.o.Address)}}, b.mode.listeners()...)
+	all := append([]node.Listener{{Link: wire.Remoting, Addr: cmp.Or(b.o.Listen, b.o.Address)}}, b.mode.listeners()...)
+	if b.o.VIPListen != "" {
+		all = append(all, node.Listener{Link: wire.Remoting, Addr: b.o.VIPListen})
+	}
+	return all
 }
 
 // CheckInvariants runs the expensive assertions.

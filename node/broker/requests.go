@@ -125,6 +125,9 @@ func (b *Broker) serve(now node.Now, s node.SessionID, f *wire.Frame) {
 	case h == nil:
 		b.env.Reject(s, f, wire.CodeRequestCodeNotSupported, notSupported(f.Head.Code))
 	default:
+		if b.env.Totals != nil {
+			b.timeRequest(now, s, f)
+		}
 		h.serve(now, s, f)
 	}
 }

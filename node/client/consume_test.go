@@ -135,11 +135,11 @@ func TestCompressedBody(t *testing.T) {
 	if err != nil || string(got[0].Body) != strings.Repeat("lock", 100) {
 		t.Fatalf("%v %v", got, err)
 	}
-	if _, err = decodeMessages(stored(t, 0, 1, "", "no zlib", storage.FlagCompressed), "ga", "T"); err == nil {
-		t.Fatal("a body that does not inflate was taken")
+	if got, err = decodeMessages(stored(t, 0, 1, "", "no zlib", storage.FlagCompressed), "ga", "T"); err != nil || got[0].Compression != Zlib {
+		t.Fatalf("a body that does not inflate: %v %v", got, err)
 	}
-	if _, err = decodeMessages(stored(t, 0, 1, "", b.String(), storage.FlagCompressed|2<<8), "ga", "T"); err == nil || !strings.Contains(err.Error(), "compression type 2") {
-		t.Fatalf("error %v", err)
+	if got, err = decodeMessages(stored(t, 0, 1, "", b.String(), storage.FlagCompressed|2<<8), "ga", "T"); err != nil || got[0].Compression != Zstd || string(got[0].Body) != b.String() {
+		t.Fatalf("another encoding: %v %v", got, err)
 	}
 }
 

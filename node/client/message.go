@@ -37,12 +37,25 @@ type Received struct {
 	Log         ha.LogOffset
 	Key         string // UNIQ_KEY
 	Tag         string
-	Body        []byte // decompressed
+	Body        []byte // decompressed, unless Compression says otherwise
 	Properties  string // as stored; see Property
 	// BornMillis and StoreMillis are the wall clocks of sender and broker.
 	BornMillis, StoreMillis int64
 	ReconsumeTimes          int32
+	// Compression is what Body still has. The client undoes only zlib, if that decodes.
+	Compression Compression
 }
+
+// Compression is RocketMQ's number of a body's encoding.
+type Compression uint8
+
+// The encodings.
+const (
+	Uncompressed Compression = iota
+	LZ4
+	Zstd
+	Zlib
+)
 
 // Property returns the value of name; the last wins when it occurs twice.
 func (r *Received) Property(name string) (value string, ok bool) {

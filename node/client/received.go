@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"compress/zlib"
 	"encoding/binary"
 	"fmt"
@@ -14,10 +15,7 @@ import (
 
 // Compression of bodies in SYSFLAG bits 8–10 (wire contracts 4.2). 0 is what
 // clients write that know no other than zlib.
-const (
-	compressionMask = 0x700
-	compressionZlib = 3 << 8
-)
+const compressionMask = 0x700
 
 // maxInflated bounds one body after decompression.
 const maxInflated = wire.MaxFrameBytes
@@ -84,12 +82,11 @@ func received(rec *storage.Record, broker, topic string) (Received, error) {
 	if rec.SysFlag&storage.FlagCompressed == 0 {
 		return m, nil
 	}
-	if kind := rec.SysFlag & compressionMask; kind != 0 && kind != compressionZlib {
-		return m, fmt.Errorf("pulled message at log offset %d: compression type %d is not known; zlib is", rec.Physical, kind>>8)
-	}
-	var err error
-	if m.Body, err = inflate(rec.Body); err != nil {
-		return m, fmt.Errorf("pulled message at log offset %d: %w", rec.Physical, err)
+	// A body that does not decode is its producer's fault, and must not hold up the queue.
+	if m.Compression = cmp.Or(Compression(rec.SysFlag&compressionMask>>8), Zlib); m.Compression == Zlib {
+		if body, err := inflate(rec.Body); err == nil {
+			m.Body, m.Compression = body, Uncompressed
+		}
 	}
 	return m, nil
 }

@@ -267,6 +267,9 @@ func (n *Node) stranger(from string, first []byte) {
 func (n *Node) bind() error {
 	for _, l := range n.o.Machine.Listeners() {
 		ln, err := n.o.Listen(l.Link, l.Addr)
+		if errors.Is(err, ErrSkipListener) {
+			continue
+		}
 		if err != nil {
 			return ListenError(fmt.Sprint(l.Link), l.Addr, err)
 		}

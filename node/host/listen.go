@@ -6,6 +6,9 @@ import (
 	"syscall"
 )
 
+// ErrSkipListener from Options.Listen starts the node without that listener.
+var ErrSkipListener = errors.New("the listener is optional")
+
 // ListenError adds to the error of listening on an address what to do about it.
 func ListenError(what, addr string, err error) error {
 	remedy := ""

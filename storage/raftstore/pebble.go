@@ -33,6 +33,7 @@ type Pebble struct {
 	db       *pebble.DB
 	identity Identity
 	last     uint64
+	loaded   uint64 // the last entry found at the start, which may have been discarded
 	snapshot uint64
 	failure  *pebbleFailure
 	closed   bool
@@ -191,7 +192,7 @@ func (s *Pebble) load(rec *Recovered) error {
 		if n := len(rec.Entries); n > 0 && es[0].Index != rec.Entries[n-1].Index+1 {
 			return errors.Join(fmt.Errorf("entry %d is missing", rec.Entries[n-1].Index+1), it.Close())
 		}
-		rec.Entries = append(rec.Entries, es[0])
+		rec.Entries, s.loaded = append(rec.Entries, es[0]), es[0].Index
 	}
 	return errors.Join(it.Error(), it.Close())
 }
@@ -236,7 +237,9 @@ func (s *Pebble) fill(b *pebble.Batch, r *Request) error {
 			put(keySnapshot, encodeSnapshot(*r.Snapshot))
 			cut(entryKey(0), keyLogEnd)
 		}
-		if len(r.Entries) > 0 {
+		// Pebble's memory grows with the square of overlapping range deletions, so only an append
+		// that replaces entries writes one.
+		if len(r.Entries) > 0 && r.Entries[0].Index <= max(s.last, s.loaded) {
 			cut(entryKey(r.Entries[0].Index), keyLogEnd)
 		}
 		for _, e := range r.Entries {

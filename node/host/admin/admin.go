@@ -60,8 +60,7 @@ func ListenSecure(addr, phase string, log *slog.Logger, security Security) (*Por
 	if err != nil {
 		return nil, fmt.Errorf("%w; adminPort sets the port of the probes", host.ListenError("probes", addr, err))
 	}
-	p := &Port{ln: ln, began: time.Now(), over: make(chan struct{})}
-	p.phase.Store(&phase)
+	p := newPort(ln, phase)
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /livez", p.livez)
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
@@ -73,18 +72,28 @@ func ListenSecure(addr, phase string, log *slog.Logger, security Security) (*Por
 	reg := prometheus.NewRegistry()
 	reg.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), &collector{p})
 	mux.Handle("GET /metrics", promhttp.HandlerFor(reg, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes}))
+	security.register(reg)
+	p.serve(mux, log, security)
+	return p, nil
+}
+
+func newPort(ln net.Listener, phase string) *Port {
+	p := &Port{ln: ln, began: time.Now(), over: make(chan struct{})}
+	p.phase.Store(&phase)
+	return p
+}
+
+func (p *Port) serve(mux *http.ServeMux, log *slog.Logger, security Security) {
 	p.server = &http.Server{Handler: mux, ReadHeaderTimeout: AnswerTimeout, ReadTimeout: writeTime, WriteTimeout: writeTime, IdleTimeout: time.Minute, MaxHeaderBytes: 16 << 10,
 		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug)}
-	security.register(reg)
-	room := newPlaces(security.protect(p.server, ln, log))
+	room := newPlaces(security.protect(p.server, p.ln, log))
 	p.server.ConnState = room.changed
 	go func() {
 		defer close(p.over)
 		if err := p.server.Serve(room); !errors.Is(err, http.ErrServerClosed) {
-			log.Error("the admin port ended", "addr", addr, "error", err)
+			log.Error("the admin port ended", "addr", p.Addr(), "error", err)
 		}
 	}()
-	return p, nil
 }
 
 // Attach names the running node; from now on it answers.

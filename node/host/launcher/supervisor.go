@@ -114,12 +114,13 @@ func (s *supervisor) run() error {
 const restartPause = time.Second
 
 // died reports a node's end. It is an error while the cluster starts and the node's
-// configuration or store was refused: it would never be usable.
+// configuration, store or port was refused: it would never be usable.
 func (s *supervisor) died(e exit) error {
 	e.Child.ended = true
 	fmt.Fprintln(s.Out, e.describe(s.plan))
 	code := e.process.ExitCode()
-	if code == node.ExitRefused && !s.usable {
+	portTaken := code == node.ExitFailed && strings.Contains(LastLine(e.LogPath(s.plan)), "listen for ")
+	if (code == node.ExitRefused || portTaken) && !s.usable {
 		return fmt.Errorf("%s %w; its log is %s", e.Name, ErrCannotStart, e.LogPath(s.plan))
 	}
 	if s.Restart && code != node.ExitRefused && code != node.ExitSuspect {

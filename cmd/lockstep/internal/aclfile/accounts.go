@@ -16,6 +16,8 @@ type Accounts struct {
 	Users acl.Users
 	// Whitelists says that the file exempts addresses from signing, which has no effect.
 	Whitelists bool
+	// Warnings name the lines that allow more than they do in RocketMQ 4.9.
+	Warnings []string
 }
 
 // traceRule lets every account send message traces, as in RocketMQ.
@@ -66,7 +68,33 @@ func (all *Accounts) add(n *yaml.Node) error {
 		return fmt.Errorf("the account at line %d: %w", n.Line, err)
 	}
 	all.Users[u.Name], all.Whitelists = u, all.Whitelists || whitelist != ""
+	if why := widerThanRocketMQ(u.Super, []string{topicDefault, groupDefault}, slices.Concat(topics, groups)); why != "" {
+		all.Warnings = append(all.Warnings, fmt.Sprintf("account %s at line %d: %s", u.Name, n.Line, why))
+	}
 	return nil
+}
+
+// widerThanRocketMQ says how an account's permissions allow more than in RocketMQ 4.9, or "".
+// That release reads any permission but PUB, SUB and their two joins as DENY, and limits an
+// administrator who has a list of permissions.
+func widerThanRocketMQ(admin bool, defaults, items []string) string {
+	var unknown []string
+	denies := len(items) > 0
+	for _, item := range slices.Concat(defaults, items) {
+		switch perm := strings.TrimSpace(item[strings.IndexByte(item, '=')+1:]); {
+		case strings.EqualFold(perm, "DENY"):
+			denies = true
+		case !slices.Contains([]string{"", "PUB", "SUB", "PUB|SUB", "SUB|PUB"}, perm):
+			unknown = append(unknown, item)
+		}
+	}
+	switch {
+	case admin && (denies || len(unknown) > 0):
+		return "admin: true allows every topic and group, so a DENY or any other permission of this account has no effect, unlike in RocketMQ 4.9; to limit it, set admin: false"
+	case len(unknown) > 0:
+		return fmt.Sprintf("%.80q allows access here, but RocketMQ 4.9 reads it as DENY; if this file comes from there, write DENY, PUB, SUB or PUB|SUB", unknown[:min(len(unknown), 8)])
+	}
+	return ""
 }
 
 // grant adds the rules for one kind of resource. A "name=PERM" item replaces the default

@@ -83,3 +83,24 @@ func FuzzAccounts(f *testing.F) {
 		}
 	})
 }
+
+func TestWarnsOfWhatRocketMQDenies(t *testing.T) {
+	for lines, want := range map[string]string{
+		"defaultTopicPerm: SUB|PUB, defaultGroupPerm: deny, topicPerms: [a = PUB, b=DENY]": "",
+		"admin: true, clusterPerm: LoseData":                                               "",
+		"defaultTopicPerm: ANY":                                                            "ANY",
+		"groupPerms: [g=ALL]":                                                              "g=ALL",
+		"topicPerms: [a=pub]":                                                              "a=pub",
+		"topicPerms: [a=PUB | SUB]":                                                        "PUB | SUB",
+		"admin: true, topicPerms: [a=DENY]":                                                "admin: true",
+		"admin: true, defaultGroupPerm: DENY":                                              "admin: true",
+	} {
+		file, err := ParseAccounts([]byte("accounts: [{accessKey: billing, secretKey: the-secret, " + lines + "}]"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(file.Warnings, ""); (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("%s: %q, want %q", lines, got, want)
+		}
+	}
+}

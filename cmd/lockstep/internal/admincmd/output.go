@@ -5,11 +5,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"strconv"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/spf13/cobra"
+
+	"lockstep/internal/program"
 )
 
 // table is text in aligned columns. A row with one cell is a plain line.
@@ -34,13 +35,7 @@ func (t *table) row(cells ...string) {
 }
 
 // printable escapes control characters, so that a client's text cannot steer the terminal.
-func printable(s string) string {
-	s = strings.ToValidUTF8(s, "\ufffd")
-	if strings.ContainsFunc(s, func(r rune) bool { return !strconv.IsGraphic(r) }) {
-		return strconv.QuoteToGraphic(s)
-	}
-	return s
-}
+func printable(s string) string { return program.Printable(s) }
 
 // number formats an integer for a cell.
 func number[N ~int | ~int32 | ~int64 | ~uint32 | ~uint64](n N) string { return fmt.Sprintf("%d", n) }

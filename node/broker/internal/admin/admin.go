@@ -8,6 +8,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/env"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -48,30 +49,28 @@ func (ad *Service) ServeBrokerConfig(_ node.Now, s node.SessionID, f *wire.Frame
 	ad.env.Reply(s, f, wire.CodeSuccess, "", wire.EncodeExt(&wire.BrokerConfigResponse{Version: version}), []byte(text.String()))
 }
 
-// runtimeRead is a request 28 that waits for the log's first record.
-type runtimeRead struct {
-	session node.SessionID
-	frame   wire.Frame
-}
-
 // ServeRuntimeInfo answers code 28.
 func (ad *Service) ServeRuntimeInfo(now node.Now, s node.SessionID, f *wire.Frame) {
-	r := &runtimeRead{s, *f}
-	r.frame.Body = nil
-	if ad.log.Min() == ad.log.End() || ad.log.ReadsFull() {
-		r.done(ad, now, storage.Result{Err: storage.ErrRange})
-		return
-	}
-	ad.log.Read(storage.Op{Kind: storage.OpRead, Off: ad.log.Min(), Max: 1},
-		func(now node.Now, res storage.Result) { r.done(ad, now, res) })
+	request := wire.Frame{Head: f.Head}
+	ad.readEarliest(now, func(now node.Now, earliest int64) {
+		ad.env.ReplyBody(s, &request, wire.KVTable{Table: ad.runtimeInfo(now, earliest)})
+	})
 }
 
-func (r *runtimeRead) done(ad *Service, now node.Now, res storage.Result) {
-	earliest := now.Wall // an empty log, or one that cannot be read now
-	if rec, reason := storage.DecodeRecord(commitlog.FirstRecord(res.Bytes)); res.Err == nil && reason == "" {
-		earliest = rec.StoreMillis
+// readEarliest finds the store time of the log's first record: the present one for a log that
+// is empty or cannot be read now.
+func (ad *Service) readEarliest(now node.Now, done func(now node.Now, earliest int64)) {
+	if ad.log.Min() == ad.log.End() || ad.log.ReadsFull() {
+		done(now, now.Wall)
+		return
 	}
-	ad.env.ReplyBody(r.session, &r.frame, wire.KVTable{Table: ad.runtimeInfo(now, earliest)})
+	ad.log.Read(storage.Op{Kind: storage.OpRead, Off: ad.log.Min(), Max: 1}, func(now node.Now, res storage.Result) {
+		earliest := now.Wall
+		if rec, reason := storage.DecodeRecord(commitlog.FirstRecord(res.Bytes)); res.Err == nil && reason == "" {
+			earliest = rec.StoreMillis
+		}
+		done(now, earliest)
+	})
 }
 
 // runtimeInfo are the numbers of code 28. clusterList aborts when
@@ -87,12 +86,15 @@ func (ad *Service) runtimeInfo(now node.Now, earliest int64) map[string]string {
 	for _, k := range []string{"sendThreadPoolQueue", "pullThreadPoolQueue", "litePullThreadPoolQueue", "queryThreadPoolQueue", "ackThreadPoolQueue"} {
 		t[k+"Size"], t[k+"HeadWaitTimeMills"] = "0", "0"
 	}
-	for _, k := range []string{"timerOffsetBehind", "dispatchBehindBytes", "EndTransactionQueueSize"} {
+	for _, k := range []string{"timerOffsetBehind", "dispatchBehindBytes", "EndTransactionQueueSize", "dispatchMaxBuffer", "remainTransientStoreBufferNumbs", "startAcceptSendRequestTimeStamp"} {
 		t[k] = "0"
 	}
 	ad.timerInfo(now, t)
+	ad.latencyInfo(now, t)
 	number := func(key string, v int64) { t[key] = strconv.FormatInt(v, 10) }
 	t["brokerVersionDesc"] = "V5_3_3"
+	number("brokerVersion", env.BrokerVersion)
+	number("queryThreadPoolQueueCapacity", int64(ad.o.MaxDiskReads))
 	t["brokerActive"] = strconv.FormatBool(ad.log.IsMaster())
 	ratio := strconv.FormatFloat(ad.store.Usage().Ratio(), 'f', 4, 64)
 	t["commitLogDiskRatio"], t["consumeQueueDiskRatio"] = ratio, ratio

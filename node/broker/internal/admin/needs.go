@@ -3,12 +3,15 @@ package admin
 import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/consume"
+	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/produce"
 	"lockstep/storage/vfs"
 )
 
 // Consumers is what this package needs of the connected consumers.
 type Consumers interface {
+	CountClients() map[consume.ClientKind]int64
+	Subscriptions() []metadata.OffsetKey
 	Online(group string) bool
 	Served() consume.Counts
 	Subscribers(topic string) []string
@@ -19,6 +22,7 @@ type Consumers interface {
 type Producers interface {
 	Deadline() node.Time
 	ForgetTopic(topic string)
+	Latency() produce.Latency
 	Sent() produce.Counts
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"lockstep/node"
 	"lockstep/node/broker/internal/fifo"
+	"lockstep/node/broker/internal/produce"
 )
 
 // rates remembers totals of the last minutes, for the rates that tools show. It
@@ -22,6 +23,7 @@ type rateSample struct {
 	put, sent     int64
 	found, missed int64 // pulls
 	timers        timerTotals
+	latency       produce.Latency
 }
 
 // rateWindows are those of RocketMQ's text, the longest last.
@@ -68,5 +70,5 @@ func rateText(growth int64, period time.Duration) string {
 // rateNow is the sample of this instant.
 func (ad *Service) rateNow(now node.Now) rateSample {
 	served := ad.consume.Served()
-	return rateSample{now.Mono, ad.produce.Sent().Sends, served.Pulled, served.Found, served.Missed, ad.timerTotals()}
+	return rateSample{now.Mono, ad.produce.Sent().Sends, served.Pulled, served.Found, served.Missed, ad.timerTotals(), ad.produce.Latency()}
 }

@@ -41,5 +41,12 @@ func (ad *Service) timerInfo(now node.Now, table map[string]string) {
 	table["timerCongestNum"] = strconv.FormatInt(ad.backlog.Count(storage.TimerQueue), 10)
 	table["timerEnqueueTps"] = rateText(max(0, to.timers.scheduled-from.timers.scheduled), period) // a truncation lowers it
 	table["timerDequeueTps"] = rateText(delivered, period)
-	table["timerReadBehind"] = strconv.FormatInt(int64(to.timers.Lateness-from.timers.Lateness)/max(delivered, 1)/1000, 10)
+	table["timerReadBehind"] = strconv.FormatInt(ad.timerLateness(now)/1000, 10)
+}
+
+// timerLateness is the mean over the shortest rate window, in milliseconds.
+func (ad *Service) timerLateness(now node.Now) int64 {
+	to := ad.rateNow(now)
+	from := ad.rates.before(to, rateWindows[0])
+	return int64(to.timers.Lateness-from.timers.Lateness) / max(to.timers.Delivered-from.timers.Delivered, 1)
 }

@@ -152,6 +152,7 @@ func (ad *Service) ServeDeleteTopic(now node.Now, s node.SessionID, f *wire.Fram
 		ad.metadata.DropTopicCommits(h.Topic)
 		ad.produce.ForgetTopic(h.Topic)
 		ad.env.Traffic.ForgetTopic(h.Topic)
+		ad.env.Totals.ForgetTopic(h.Topic)
 		entries := []metadata.Entry{
 			{Kind: metadata.DropTopic, Name: h.Topic},
 			{Kind: metadata.TopicVersion, Version: ad.metadata.NextVersion(now, ad.metadata.State().TopicsVersion)},

@@ -47,3 +47,11 @@ func TestAttributes(t *testing.T) {
 		t.Error("the old attributes were changed in place")
 	}
 }
+
+func TestVersionName(t *testing.T) {
+	for ordinal, want := range map[int32]string{399: "v4_9_3", 412: "v5_0_0_snapshot", 479: "v5_3_3", 63: "63"} {
+		if got := versionName(ordinal); got != want {
+			t.Errorf("%d is %s, want %s", ordinal, got, want)
+		}
+	}
+}

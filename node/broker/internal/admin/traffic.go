@@ -16,25 +16,55 @@ func (ad *Service) ServeBrokerStats(_ node.Now, s node.SessionID, f *wire.Frame)
 	if !ad.env.Header(s, f, &h) {
 		return
 	}
-	var k traffic.Key
-	k.Topic, k.Group, _ = strings.Cut(h.Key, "@")
-	if sends, pulls := h.Name == "TOPIC_PUT_NUMS" && k.Group == "", h.Name == "GROUP_GET_NUMS" && k.Group != ""; !sends && !pulls {
-		ad.env.Reject(s, f, wire.CodeSystemError, "The stats "+names.QuoteShort(h.Name)+" not exist: ask for TOPIC_PUT_NUMS of a topic or GROUP_GET_NUMS of topic@group")
+	counter, ok := ad.statsCounter(h.Name, h.Key)
+	if !ok {
+		ad.env.Reject(s, f, wire.CodeSystemError, "The stats "+names.QuoteShort(h.Name)+" of "+names.QuoteShort(h.Key)+" not exist: ask for TOPIC_PUT_NUMS or TOPIC_PUT_SIZE of a topic, "+
+			"GROUP_GET_NUMS, GROUP_GET_SIZE or SNDBCK_PUT_NUMS of topic@group, or BROKER_PUT_NUMS or BROKER_GET_NUMS of the cluster")
 		return
 	}
-	ad.env.ReplyBody(s, f, wire.BrokerStats{Minute: ad.traffic(traffic.Minute, k), Hour: ad.traffic(traffic.Hour, k), Day: ad.traffic(traffic.Day, k)})
+	bytes := strings.HasSuffix(h.Name, "_SIZE")
+	ad.env.ReplyBody(s, f, wire.BrokerStats{Minute: ad.sum(traffic.Minute, bytes, counter), Hour: ad.sum(traffic.Hour, bytes, counter), Day: ad.sum(traffic.Day, bytes, counter)})
 }
 
-// traffic sums flows over a window, or over the uptime if that is shorter.
+// statsCounter finds the counter of a figure. It is nil while there was no such traffic.
+func (ad *Service) statsCounter(name, key string) (c *traffic.Counter, known bool) {
+	table, k := &ad.env.Traffic, traffic.Key{SentBack: name == "SNDBCK_PUT_NUMS"}
+	k.Topic, k.Group, _ = strings.Cut(key, "@")
+	switch name {
+	case "TOPIC_PUT_NUMS", "TOPIC_PUT_SIZE":
+		return table.Counter(k), k.Group == ""
+	case "GROUP_GET_NUMS", "GROUP_GET_SIZE", "SNDBCK_PUT_NUMS":
+		return table.Counter(k), k.Group != ""
+	case "BROKER_PUT_NUMS":
+		return &table.In, key == ad.o.BrokerClusterName
+	case "BROKER_GET_NUMS":
+		return &table.Out, key == ad.o.BrokerClusterName
+	}
+	return nil, false
+}
+
+// traffic sums the messages of flows.
 func (ad *Service) traffic(w traffic.Window, keys ...traffic.Key) wire.BrokerStatsItem {
+	counters := make([]*traffic.Counter, len(keys))
+	for i, k := range keys {
+		counters[i] = ad.env.Traffic.Counter(k)
+	}
+	return ad.sum(w, false, counters...)
+}
+
+// sum adds messages or bytes over a window, or over the uptime if that is shorter.
+func (ad *Service) sum(w traffic.Window, bytes bool, counters ...*traffic.Counter) wire.BrokerStatsItem {
 	now := ad.env.Now.Mono
 	period := now.Sub(ad.bootTime)
-	var messages, requests int64
-	for _, k := range keys {
-		count, covered := ad.env.Traffic.Counter(k).Sum(now, w)
-		messages, requests, period = messages+count.Messages, requests+count.Requests, min(period, covered)
+	var sum, requests int64
+	for _, c := range counters {
+		count, covered := c.Sum(now, w)
+		if bytes {
+			count.Messages = count.Bytes
+		}
+		sum, requests, period = sum+count.Messages, requests+count.Requests, min(period, covered)
 	}
-	return wire.BrokerStatsItem{Sum: messages, PerRequest: quotient(messages, requests), PerSecond: quotient(1000*messages, max(period, time.Second).Milliseconds())}
+	return wire.BrokerStatsItem{Sum: sum, PerRequest: quotient(sum, requests), PerSecond: quotient(1000*sum, max(period, time.Second).Milliseconds())}
 }
 
 func quotient(a, b int64) float64 {

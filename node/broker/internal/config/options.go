@@ -23,6 +23,10 @@ type Options struct {
 	BrokerClusterName string `key:"brokerClusterName"`
 	// Listen is the remoting listener, host:port.
 	Listen string `key:"listenAddr"`
+	// VIPListen is a second remoting listener, host:port; "" for none.
+	VIPListen string
+	// CountForRocketMQ keeps the counters of Broker.RocketMQMetrics, at some cost for each request.
+	CountForRocketMQ bool
 	// HAListen is the replication listener, host:port.
 	HAListen string `key:"haListenAddr"`
 	// Address is what others dial for remoting, host:port (brokerIP1:listenPort).

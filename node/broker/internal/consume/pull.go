@@ -192,6 +192,7 @@ func (cs *Service) runPull(now node.Now, que *commitlog.Queue, q *pullQuery) {
 	if out, empty := cs.pullNothing(que, q); empty {
 		if out.code == wire.CodePullNotFound && q.suspend > 0 && cs.pulls.hold(cs, q) {
 			cs.served.Held++
+			cs.env.Totals.Held(q.session, q.opaque)
 			return
 		}
 		cs.answerPull(que, q, out)
@@ -260,10 +261,12 @@ func (cs *Service) answerPull(que *commitlog.Queue, q *pullQuery, out pullOutcom
 	}
 	if out.messages > 0 {
 		cs.served.Found++
+		cs.env.Traffic.Out.Add(cs.env.Now.Mono, out.messages, len(out.body))
+		cs.env.Totals.Add(traffic.Series{Subject: traffic.Out, Topic: q.key.Topic, Group: q.group}, out.messages, int64(len(out.body)))
 	} else {
 		cs.served.Missed++
 	}
-	q.flow.Pulled(cs.env.Now.Mono, q.key.ID, out.next, out.messages)
+	q.flow.Pulled(cs.env.Now.Mono, q.key.ID, out.next, out.messages, len(out.body))
 	cs.metadata.Served(q.groupQueue(), out.next)
 	cs.served.Pulled += int64(out.messages)
 	cs.served.PulledBytes += int64(len(out.body))

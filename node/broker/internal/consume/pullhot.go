@@ -73,18 +73,22 @@ func (cs *Service) pullCold(now node.Now, que *commitlog.Queue, q *pullQuery) {
 	limits.msgs = int(min(int64(limits.msgs), cs.log.Visible(que)-q.offset))
 	args := storage.PullArgs{Topic: q.key.Topic, Queue: q.key.ID, Offset: q.offset, MaxMsgs: limits.msgs,
 		MaxBytes: limits.bytes, Limit: cs.log.Confirm(), Tags: q.filter.tags}
-	cold := &coldPull{query: *q}
+	cold := &coldPull{query: *q, began: now.Mono}
 	cs.log.Read(storage.Op{Kind: storage.OpPull, Pull: args},
 		func(now node.Now, res storage.Result) { cold.done(cs, now, res) })
 }
 
 // coldPull is a pull that waits for the disk.
-type coldPull struct{ query pullQuery }
+type coldPull struct {
+	query pullQuery
+	began node.Time
+}
 
 // done answers with what the disk found. A log that was cut meanwhile may have
 // given records that exist no more: the consumer asks again.
 func (c *coldPull) done(cs *Service, now node.Now, r storage.Result) {
 	q := &c.query
+	cs.served.LongestRead = max(cs.served.LongestRead, now.Mono.Sub(c.began))
 	que := cs.log.QueueOf(q.key.Topic, q.key.ID)
 	out := pullOutcome{suggest: q.slow, next: q.offset, code: wire.CodePullRetryImmediately, remark: "NO_MATCHED_MESSAGE"}
 	switch {

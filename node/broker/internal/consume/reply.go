@@ -47,6 +47,9 @@ func (cs *Service) ServeReply(now node.Now, s node.SessionID, f *wire.Frame) {
 func (cs *Service) admitReply(h *wire.SendMessageRequest, body []byte) (*member, *replog.Refusal) {
 	id, named := storage.Property([]byte(h.Properties), wire.PropReplyTo)
 	_, exists := cs.metadata.Topic(h.Topic)
+	if template, ok := cs.metadata.Topic(h.DefaultTopic); ok && template.Perm&wire.PermInherit != 0 {
+		exists = true // RocketMQ would create it. A replier with a namespace has a reply topic of its own.
+	}
 	to := cs.clients.producerByID(string(id))
 	switch {
 	case !exists:

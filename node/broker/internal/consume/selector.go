@@ -115,7 +115,7 @@ func (cs *Service) pullSelected(que *commitlog.Queue, q pullQuery) {
 	cs.served.Cold++
 	args := storage.PullArgs{Topic: q.key.Topic, Queue: q.key.ID, Offset: q.offset, Limit: cs.log.Confirm(),
 		MaxMsgs: int(min(cs.log.Visible(que)-q.offset, names.MaxScanEntries)), MaxBytes: selectorReadBytes}
-	cold := &coldPull{query: q}
+	cold := &coldPull{query: q, began: cs.env.Now.Mono}
 	cs.log.Read(storage.Op{Kind: storage.OpPull, Pull: args}, func(now node.Now, r storage.Result) {
 		if r.Err == nil && r.Pull.Matched > 0 {
 			cs.selectRead(&cold.query, &r)

@@ -1,6 +1,8 @@
 package consume
 
 import (
+	"time"
+
 	"lockstep/node"
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/env"
@@ -36,6 +38,7 @@ type Counts struct {
 	Pulls, Pulled, PulledBytes int64
 	Found, Missed              int64 // answers with and without messages
 	Held, Cold                 int64
+	LongestRead                time.Duration // of a pull from the disk
 }
 
 // Open starts without clients.

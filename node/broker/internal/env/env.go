@@ -27,6 +27,7 @@ type Env struct {
 	Policy       ack.AckPolicy
 	StoreHost    storage.Host
 	Traffic      traffic.Table
+	Totals       *traffic.Totals // nil unless RocketMQ's metrics are served
 	sessions     map[node.SessionID]sessionKind
 	lastOp       uint64
 	doneOps      uint64
@@ -44,6 +45,9 @@ func (en *Env) Connect(o *config.Options) {
 // Open starts the environment of a broker with the options o.
 func (en *Env) Open() {
 	en.Fx, en.sessions, en.Policy, en.News = &en.Out, map[node.SessionID]sessionKind{}, en.o.Policy(), true
+	if en.o.CountForRocketMQ {
+		en.Totals = traffic.NewTotals()
+	}
 	if host, err := storage.ParseHost(en.o.StoreHost); err == nil {
 		en.StoreHost = host // a name that is no address leaves 0.0.0.0:0
 	}

@@ -17,6 +17,9 @@ func (en *Env) Reply(s node.SessionID, f *wire.Frame, code int32, remark string,
 
 // Respond begins the answer to a request of a session.
 func (en *Env) Respond(s node.SessionID, opaque int32, sealed bool, code int32, remark string) *node.Send {
+	if en.Totals != nil {
+		en.Totals.Answered(en.Now.Mono, s, opaque, code)
+	}
 	out := en.Fx.Begin(s)
 	h := &out.Frame.Head
 	h.Code, h.Remark, h.Flag, h.Opaque, h.Sealed = code, remark, wire.FlagResponse, opaque, sealed

@@ -10,6 +10,7 @@ import (
 	"lockstep/node/broker/internal/pending"
 	"lockstep/node/broker/internal/replog"
 	"lockstep/node/broker/internal/timer"
+	"lockstep/node/broker/internal/traffic"
 	"lockstep/node/broker/internal/transaction"
 	"lockstep/node/wire"
 	"lockstep/storage"
@@ -87,9 +88,9 @@ func (pr *Service) holdSend(now node.Now, s node.SessionID, f *wire.Frame, p *pr
 	if held == nil {
 		return false
 	}
-	pr.sent.Sends++
-	pr.env.Traffic.Sent(now.Mono, c.TopicName, 1)
-	pr.sent.SendBytes += int64(at.End - at.Log)
+	pr.holders.Timers.Count(c.TopicName, held)
+	pr.count(c.TopicName, 1, int(at.End-at.Log))
+	pr.env.Totals.Add(traffic.Series{Subject: traffic.In, Topic: c.TopicName, Type: p.messageType()}, 1, int64(at.End-at.Log))
 	pr.acknowledge(now, f, p, &replog.Waiter{
 		Session: s, Opaque: f.Head.Opaque, Kind: replog.WaitSend, Epoch: pr.log.CurrentEpoch(), Queue: queue, Count: 1, TxID: p.uniqKey, Sealed: f.Head.Sealed,
 		Log: at.Log, End: at.End, QueueOffset: at.QueueOffset, Arrived: p.arrived,

@@ -29,6 +29,7 @@ type preparedSend struct {
 	wait                 bool               // waitStoreMsgOK
 	noRetry              bool               // the consumer that sends this back allows no retry
 	hold                 holdRequest
+	gaveUp               string // the first topic of a retry that became a dead letter
 	sharded, prioritised bool
 	priority             int32
 	uniqKey              string // transactionId of the answer

@@ -4,7 +4,9 @@ import (
 	"time"
 
 	"lockstep/internal/metric"
+	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/replog"
+	"lockstep/node/broker/internal/traffic"
 	"lockstep/node/wire"
 )
 
@@ -30,12 +32,14 @@ var statusNames = [...]string{
 
 // results counts the answers to sends.
 type results struct {
-	counts  [len(statusNames)]int64
-	latency [statusSlaveTimeout + 1]metric.Histogram
+	counts       [len(statusNames)]int64
+	latency      [statusSlaveTimeout + 1]metric.Histogram
+	distribution Latency
 }
 
 func (r *results) stored(v replog.Verdict, took time.Duration) {
 	r.counts[v]++
+	r.distribution.observe(took)
 	r.latency[v].Observe(took)
 }
 
@@ -62,4 +66,36 @@ func (pr *Service) AddMetrics(s *metric.Samples) {
 			s.AddHistogram("broker_send_duration_seconds", "Time from reading a stored send to answering it.", pr.results.latency[i], labels...)
 		}
 	}
+}
+
+// count records stored messages.
+func (pr *Service) count(topic string, messages, bytes int) {
+	pr.sent.Sends += int64(messages)
+	pr.sent.SendBytes += int64(bytes)
+	pr.env.Traffic.Sent(pr.env.Now.Mono, topic, messages, bytes)
+}
+
+// countSendBack records that a group failed to consume a message of a topic.
+func (pr *Service) countSendBack(topic, group string, dead bool) {
+	if names.CheckTopicName(topic) != "" { // it comes from a property
+		return
+	}
+	if f := pr.env.Traffic.Open(pr.env.Now.Mono, traffic.Key{Topic: topic, Group: group, SentBack: true}); f != nil {
+		f.Add(pr.env.Now.Mono, 1, 0)
+	}
+	if dead {
+		pr.env.Totals.Add(traffic.Series{Subject: traffic.DeadLetters, Topic: topic, Group: group}, 1, 0)
+	}
+}
+
+func (p *preparedSend) messageType() traffic.MessageType {
+	switch {
+	case p.hold.half:
+		return traffic.Transaction
+	case p.sharded:
+		return traffic.FIFO
+	case p.hold != holdRequest{}:
+		return traffic.Delay
+	}
+	return traffic.Normal
 }

@@ -2,6 +2,7 @@ package produce
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/replog"
+	"lockstep/node/broker/internal/traffic"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -177,6 +179,8 @@ func (pr *Service) redirect(p *preparedSend, t *sendTarget, topic string) *replo
 	invariant.That(reason == "", "prepared record does not decode: %s", reason)
 	// Edited properties end in a separator; what follows is room for the property CRC.
 	props := old.Properties[:bytes.LastIndexByte(old.Properties, storage.PropertySeparator)+1]
+	origin, _ := storage.Property(props, propRetryTopic)
+	p.gaveUp = cmp.Or(string(origin), p.header.Topic)
 	p.header.Topic, p.header.QueueID, p.hold = topic, 0, holdRequest{}
 	p.messages = p.single[:0]
 	pr.layOut(p, nil, old.Body, props)
@@ -201,6 +205,7 @@ func (pr *Service) appendSend(now node.Now, s node.SessionID, f *wire.Frame, p *
 		Epoch: pr.log.CurrentEpoch(), Queue: queue, Count: int32(len(p.messages)), TxID: p.uniqKey, Sealed: f.Head.Sealed}
 	multi := c.TopicFilterType == wire.FilterTypeMultiTag
 	var ids []byte
+	size := 0
 	for i := range p.messages {
 		m := &p.messages[i]
 		m.setQueue(queue)
@@ -215,10 +220,13 @@ func (pr *Service) appendSend(now node.Now, s node.SessionID, f *wire.Frame, p *
 			ids = pr.appendID(ids, at.Log)
 		}
 		w.End = at.End
-		pr.sent.SendBytes += int64(len(m.record.Bytes))
+		size += len(m.record.Bytes)
+		pr.env.Totals.Add(traffic.Series{Subject: traffic.In, Topic: c.TopicName, Type: p.messageType()}, 1, int64(len(m.record.Bytes)))
 	}
-	pr.sent.Sends += int64(len(p.messages))
-	pr.env.Traffic.Sent(now.Mono, c.TopicName, len(p.messages))
+	pr.count(c.TopicName, len(p.messages), size)
+	if p.gaveUp != "" {
+		pr.countSendBack(p.gaveUp, strings.TrimPrefix(c.TopicName, names.DLQPrefix), true)
+	}
 	w.BatchIDs = string(ids)
 	pr.acknowledge(now, f, p, &w)
 }

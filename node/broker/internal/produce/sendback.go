@@ -1,6 +1,7 @@
 package produce
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 
@@ -11,6 +12,7 @@ import (
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/replog"
+	"lockstep/node/broker/internal/traffic"
 	"lockstep/node/wire"
 	"lockstep/node/wire/acl"
 	"lockstep/storage"
@@ -134,8 +136,7 @@ func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
 		r.refuse(pr, why)
 		return
 	}
-	pr.sent.Sends++
-	pr.sent.SendBytes += int64(len(again.Bytes))
+	r.count(pr, &original, topic, len(again.Bytes))
 	if r.frame.Head.Oneway() {
 		return
 	}
@@ -144,6 +145,19 @@ func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
 		kind = replog.WaitSuccess
 	}
 	pr.log.Await(replog.Waiter{End: at.End, Session: r.session, Opaque: r.frame.Head.Opaque, Kind: kind, Epoch: pr.log.CurrentEpoch(), Sealed: r.frame.Head.Sealed})
+}
+
+func (r *sendBack) count(pr *Service, original *storage.Record, topic string, size int) {
+	pr.count(topic, 1, size)
+	_, retry := names.RetryGroup(topic)
+	kind := traffic.Normal
+	if retry && !r.replays() {
+		kind = traffic.Delay
+	}
+	pr.env.Totals.Add(traffic.Series{Subject: traffic.In, Topic: topic, Type: kind}, 1, int64(size))
+	if origin, _ := storage.Property(original.Properties, propRetryTopic); !r.replays() {
+		pr.countSendBack(cmp.Or(string(origin), string(original.Topic)), r.header.Group, !retry)
+	}
 }
 
 // target is the topic for a message that has been retried so often. A group without

@@ -11,6 +11,7 @@ import (
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/pending"
 	"lockstep/node/broker/internal/replog"
+	"lockstep/node/broker/internal/traffic"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -126,9 +127,17 @@ func (t *Service) held(m *pending.Message, delay time.Duration) *pending.Message
 	return m.Held(storage.TimerQueue, t.store.TicketIn(storage.TimerQueue, delay))
 }
 
+// Count records a message that has been stored in its held form, if it is a timer.
+func (t *Service) Count(topic string, held *pending.Message) {
+	if t.env.Totals != nil && held.QueueID == storage.TimerQueue && held.Get(propOut) != "" {
+		t.env.Totals.Add(traffic.Series{Subject: traffic.TimersSet, Topic: topic}, 1, int64(held.Ticket.Due()-t.store.Now())/1000)
+	}
+}
+
 // Due delivers a message.
 func (t *Service) Due(m *pending.Message) pending.Outcome {
 	if m.Get(propOut) != "" {
+		t.env.Totals.Add(traffic.Series{Subject: traffic.TimersFired, Topic: m.Topic}, 1, 0)
 		m.Set(propDequeue, strconv.FormatInt(t.env.Now.Wall, 10))
 	}
 	t.counts.Delivered++

@@ -23,11 +23,12 @@ const buckets = 12
 
 var bucketLength = [...]time.Duration{time.Minute / buckets, time.Hour / buckets, 24 * time.Hour / buckets}
 
-// Count is a number of messages, and of the requests that carried them.
-type Count struct{ Messages, Requests int64 }
+// Count is a number of messages, their bytes, and the requests that carried them.
+type Count struct{ Messages, Bytes, Requests int64 }
 
 func (c *Count) add(more Count) {
 	c.Messages += more.Messages
+	c.Bytes += more.Bytes
 	c.Requests += more.Requests
 }
 
@@ -39,11 +40,11 @@ type Counter struct {
 }
 
 // Add counts one request.
-func (c *Counter) Add(now node.Time, messages int) {
+func (c *Counter) Add(now node.Time, messages, bytes int) {
 	if now.Sub(c.at) >= bucketLength[Minute] {
 		c.advance(now)
 	}
-	c.recent.add(Count{int64(messages), 1})
+	c.recent.add(Count{int64(messages), int64(bytes), 1})
 }
 
 func (c *Counter) advance(now node.Time) {

@@ -16,7 +16,7 @@ func TestSumCountsWhatItsWindowCovers(t *testing.T) {
 		var added []node.Time
 		for _, pause := range rapid.SliceOf(rapid.IntRange(0, 200_000)).Draw(t, "pauses") {
 			if now = now.Add(time.Duration(pause) * time.Second); rapid.Bool().Draw(t, "add") {
-				c.Add(now, 3)
+				c.Add(now, 3, 700)
 				added = append(added, now)
 				continue
 			}
@@ -25,7 +25,7 @@ func TestSumCountsWhatItsWindowCovers(t *testing.T) {
 				var want Count
 				for _, at := range added {
 					if now.Sub(at) <= covered {
-						want.add(Count{3, 1})
+						want.add(Count{3, 700, 1})
 					}
 				}
 				if got != want {

@@ -12,7 +12,10 @@ import (
 const maxFlows = 50_000
 
 // Key names a group's pulls from a topic or, without a group, the sends to it.
-type Key struct{ Topic, Group string }
+type Key struct {
+	Topic, Group string
+	SentBack     bool // the group's retries and dead letters instead
+}
 
 // Flow is the traffic of one Key.
 type Flow struct {
@@ -21,7 +24,7 @@ type Flow struct {
 }
 
 // Pulled records a pull's answer. f may be nil.
-func (f *Flow) Pulled(now node.Time, queue int32, next int64, messages int) {
+func (f *Flow) Pulled(now node.Time, queue int32, next int64, messages, bytes int) {
 	if f == nil {
 		return
 	}
@@ -29,12 +32,13 @@ func (f *Flow) Pulled(now node.Time, queue int32, next int64, messages int) {
 		f.pulled = append(f.pulled, make([]int64, missing)...)
 	}
 	if f.pulled[queue] = next; messages > 0 {
-		f.Add(now, messages)
+		f.Add(now, messages, bytes)
 	}
 }
 
 // Table holds the flows. The zero value is empty.
 type Table struct {
+	In, Out   Counter // of the whole broker
 	flows     map[Key]*Flow
 	nextSweep node.Time
 }
@@ -56,14 +60,15 @@ func (t *Table) Open(now node.Time, k Key) *Flow {
 	}
 	f := &Flow{}
 	f.advance(now)
-	t.flows[Key{strings.Clone(k.Topic), strings.Clone(k.Group)}] = f // a frame's text would keep its buffer alive
+	t.flows[Key{strings.Clone(k.Topic), strings.Clone(k.Group), k.SentBack}] = f // a frame's text would keep its buffer alive
 	return f
 }
 
 // Sent records a stored send.
-func (t *Table) Sent(now node.Time, topic string, messages int) {
+func (t *Table) Sent(now node.Time, topic string, messages, bytes int) {
+	t.In.Add(now, messages, bytes)
 	if f := t.Open(now, Key{Topic: topic}); f != nil {
-		f.Add(now, messages)
+		f.Add(now, messages, bytes)
 	}
 }
 

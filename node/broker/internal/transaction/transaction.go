@@ -13,6 +13,7 @@ import (
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/pending"
 	"lockstep/node/broker/internal/replog"
+	"lockstep/node/broker/internal/traffic"
 	"lockstep/node/wire"
 	"lockstep/node/wire/acl"
 	"lockstep/storage"
@@ -114,9 +115,11 @@ func (t *Service) end(s node.SessionID, f *wire.Frame, h *wire.EndTransactionReq
 			return
 		case h.CommitOrRollback == wire.TransactionCommit:
 			t.counts.Committed++
+			t.env.Totals.Add(traffic.Series{Subject: traffic.Commits, Topic: m.Topic}, 1, max(0, t.env.Now.Wall-int64(m.Stored)))
 			t.store.End(m, t.committed(m))
 		default:
 			t.counts.RolledBack++
+			t.env.Totals.Add(traffic.Series{Subject: traffic.Rollbacks, Topic: m.Topic}, 1, 0)
 			t.store.End(m, nil)
 		}
 		if !f.Head.Oneway() {

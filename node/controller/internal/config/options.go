@@ -4,6 +4,8 @@ package config
 
 import (
 	"fmt"
+	"hash/crc32"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -197,12 +199,15 @@ func ParsePeers(raft, addrs string) ([]Peer, error) {
 	return out, nil
 }
 
-// RaftID is the member number of a configured id: "n0" is 1, "n1" is 2.
+// RaftID is the member number of a configured id. It comes from the id's last digits: "n0" and
+// "controller0" are 1. An id without a number takes it from a checksum.
 func RaftID(node string) (uint64, bool) {
-	digits, ok := strings.CutPrefix(node, "n")
-	n, err := strconv.ParseUint(digits, 10, 16)
-	if !ok || err != nil || strconv.FormatUint(n, 10) != digits {
+	if node == "" || len(node) > 64 || strings.Trim(node, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.") != "" {
 		return 0, false
+	}
+	n, err := strconv.ParseUint(node[len(strings.TrimRight(node, "0123456789")):], 10, 16)
+	if err != nil {
+		n = uint64(crc32.ChecksumIEEE([]byte(node)) % math.MaxUint16)
 	}
 	return n + 1, true
 }
@@ -281,9 +286,13 @@ func (o *Options) validatePeers(c *complaints) {
 	c.unless(n%2 == 1 || n == 0 || o.AllowEvenPeers,
 		"controllerDLegerPeers lists %d controllers: an even number survives no more failures than %d; remove or add one, or set allowEvenControllers=true", n, n-1)
 	ids, addrs := map[string]string{}, map[string]string{}
+	numbers := map[uint64]string{}
 	for _, p := range o.Peers {
-		_, ok := RaftID(p.Node)
-		c.unless(ok, "controller id %q: ids are n0, n1, n2, …", p.Node)
+		number, ok := RaftID(p.Node)
+		c.unless(ok, "controller id %q: use up to 64 letters, digits, _ and ., such as n0 or controller0", p.Node)
+		other := numbers[number]
+		c.unless(!ok || other == "" || other == p.Node, "controller ids %s and %s give the same member number: end them with different numbers", other, p.Node)
+		numbers[number] = p.Node
 		c.unless(ids[p.Node] == "", "controller id %s is listed twice", p.Node)
 		ids[p.Node] = p.Node
 		o.validateAddr(c, p.Node, "raft", p.Raft, addrs)

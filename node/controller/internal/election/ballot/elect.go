@@ -195,7 +195,9 @@ func (c *Ballot) explain(rec *group.Record, id ha.BrokerID) string {
 		return "not heard from"
 	case c.Candidates[i].Life != m.Incarnation():
 		return "another life is registered"
-	case c.Candidates[i].Ready != wire.ReadyYes && !(c.Candidates[i].Ready == wire.ReadyUnknown && c.UnknownReady):
+	case c.Candidates[i].Ready == wire.ReadyUnknown && !c.UnknownReady:
+		return "it does not report its store's state: to elect Java brokers, set electUnknownReadiness=true"
+	case c.Candidates[i].Ready == wire.ReadyNo:
 		return "its store may not be promoted"
 	case m.Store != m.SetStore && rec.History().Has(id):
 		return "its store was replaced"

@@ -1,0 +1,151 @@
+package admincmd
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"lockstep/cmd/lockstep/internal/remoting"
+	"lockstep/node/wire"
+)
+
+const (
+	deadLetterPrefix = "%DLQ%"
+	// replayGroup is a system group. Its offset on a dead-letter topic marks what was replayed.
+	replayGroup = "CID_RMQ_SYS_DLQ_REPLAY"
+)
+
+func init() {
+	register(func(t *tool) *cobra.Command {
+		d := &deadLetters{scope: &scope{tool: t}}
+		list := &cobra.Command{Use: "list GROUP", Short: "List the dead letters that were not replayed yet, oldest first", Args: cobra.ExactArgs(1), RunE: d.run(d.list)}
+		replay := &cobra.Command{Use: "replay GROUP", Short: "Deliver dead letters to their group again", Args: cobra.ExactArgs(1), RunE: d.run(d.replay),
+			Long: `Deliver dead letters to their group again, through its retry topic and with all retries.
+No other group gets them. The broker remembers how far a replay came, so repeat the command to go on.
+A replay with --id or --all is not remembered.`}
+		c := d.flags(parent("dlq", "List and replay a consumer group's dead letters", list, replay))
+		c.PersistentFlags().IntVar(&d.limit, "limit", 100, "stop after `N` messages; 0 is no limit")
+		c.PersistentFlags().BoolVar(&d.all, "all", false, "include those that were replayed")
+		c.PersistentFlags().StringVar(&d.id, "id", "", "only the message with this msgId or offsetMsgId, replayed or not")
+		return c
+	})
+}
+
+type deadLetters struct {
+	*scope
+	limit int
+	all   bool
+	id    string
+}
+
+// visitor gets a batch of one queue's dead letters.
+type visitor func(m master, batch []storedMessage) error
+
+func (d *deadLetters) list(cmd *cobra.Command, args []string, masters []master) error {
+	return d.report(cmd, args[0], masters, func(master, []storedMessage) error { return nil })
+}
+
+func (d *deadLetters) replay(cmd *cobra.Command, args []string, masters []master) error {
+	return d.report(cmd, args[0], masters, func(m master, batch []storedMessage) error {
+		for _, letter := range batch {
+			if _, err := m.call(wire.NewRequest(wire.ReqReplayDeadLetter, 0, wire.SendBackRequest{Group: args[0], Offset: int64(letter.LogOffset)}, nil)); err != nil {
+				return fmt.Errorf("%w; a repeat may deliver up to %d messages twice", err, len(batch))
+			}
+		}
+		if d.all || d.id != "" {
+			return nil
+		}
+		last := batch[len(batch)-1]
+		_, err := m.call(wire.NewRequest(wire.ReqUpdateConsumerOffset, 0,
+			wire.UpdateOffsetRequest{ConsumerGroup: replayGroup, Topic: last.Topic, QueueID: last.Queue, CommitOffset: last.QueueOffset + 1}, nil))
+		return err
+	})
+}
+
+// report visits the selected dead letters, and prints those that were visited.
+func (d *deadLetters) report(cmd *cobra.Command, group string, masters []master, visit visitor) error {
+	if d.limit < 0 {
+		return remoting.UsageError("--limit must not be negative")
+	}
+	if err := requireGroup(masters, group); err != nil {
+		return err
+	}
+	seen, text := []storedMessage{}, newMessageTable("GROUP")
+	errFull := errors.New("the limit is reached")
+	var err error
+	for i := 0; i < len(masters) && err == nil; i++ {
+		err = d.walk(masters[i], deadLetterPrefix+group, func(m master, batch []storedMessage) error {
+			more := d.limit > 0 && len(seen)+len(batch) > d.limit
+			if more {
+				batch = batch[:d.limit-len(seen)]
+			}
+			if len(batch) > 0 {
+				if err := visit(m, batch); err != nil {
+					return err
+				}
+			}
+			for _, letter := range batch {
+				letter.Group = m.group
+				letter.addTo(text, m.group)
+				seen = append(seen, letter)
+			}
+			if more {
+				return errFull
+			}
+			return nil
+		})
+	}
+	switch {
+	case errors.Is(err, errFull):
+		_, err = fmt.Fprintf(cmd.ErrOrStderr(), "there are more than %d: raise --limit\n", d.limit)
+	case err == nil && d.id != "" && len(seen) == 0:
+		return fmt.Errorf("group %s has no dead letter with id %s", group, d.id)
+	}
+	return errors.Join(err, show(cmd, d.tool, seen, text))
+}
+
+// walk reads each queue up to its present end, so that it never meets a letter that died again.
+func (d *deadLetters) walk(m master, topic string, visit visitor) error {
+	queues, err := queueRanges([]master{m}, topic)
+	if remoting.HasCode(err, wire.CodeTopicNotExist) {
+		return nil
+	}
+	for i := 0; i < len(queues) && err == nil; i++ {
+		err = d.walkQueue(m, topic, queues[i], visit)
+	}
+	return err
+}
+
+func (d *deadLetters) walkQueue(m master, topic string, q queueRange, visit visitor) error {
+	next := q.First
+	if !d.all && d.id == "" {
+		mark, err := remoting.Header[wire.OffsetResponse](m.call(wire.NewRequest(wire.ReqQueryConsumerOffset, 0,
+			wire.QueryOffsetRequest{ConsumerGroup: replayGroup, Topic: topic, QueueID: q.Queue, KeepUnset: true}, nil)))
+		if err != nil && !remoting.HasCode(err, wire.CodeQueryNotFound) {
+			return err
+		}
+		next = max(next, mark.Offset)
+	}
+	for next < q.End {
+		answer, err := m.call(wire.NewRequest(wire.ReqPull, 0, &wire.PullRequest{ConsumerGroup: replayGroup, Topic: topic, QueueID: q.Queue, QueueOffset: next,
+			MaxMsgNums: int32(min(q.End-next, 32)), SysFlag: wire.PullSubscription, Subscription: "*"}, nil))
+		if err != nil {
+			return err
+		}
+		batch, err := decodeMessages(answer.Body)
+		if err != nil || len(batch) == 0 {
+			return errors.Join(err, fmt.Errorf("%s: no message at offset %d of %s", m.group, next, topic))
+		}
+		next = batch[len(batch)-1].QueueOffset + 1
+		batch = slices.DeleteFunc(batch, func(letter storedMessage) bool {
+			return d.id != "" && !strings.EqualFold(letter.ID, d.id) && !strings.EqualFold(letter.OffsetID, d.id)
+		})
+		if err := visit(m, batch); err != nil {
+			return err
+		}
+	}
+	return nil
+}

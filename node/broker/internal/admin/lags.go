@@ -1,0 +1,124 @@
+package admin
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"lockstep/internal/metric"
+	"lockstep/node"
+	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/names"
+	"lockstep/node/broker/internal/traffic"
+)
+
+// Limits of the lags of one scrape.
+const (
+	maxLagQueues = 200_000 // queues looked at
+	maxLagTimes  = 4096    // store times read
+	lagTimesWave = 32      // of them at once
+)
+
+// lag is a group's backlog on one topic.
+type lag struct {
+	labels          []metric.Label
+	inflight, ready int64
+	oldest          [2]int64 // store times of the first uncommitted and the first unpulled message; 0 if none
+}
+
+// lagTime is a store time that may be a lag's oldest.
+type lagTime struct {
+	timeWanted
+	behind int64 // messages from it on
+	rank   int   // among the queues of its lag, the furthest behind first
+	oldest *int64
+}
+
+// addLags adds the consumers' series, and then calls done.
+func (s *scrape) addLags(now node.Now, done func()) {
+	ad := s.ad
+	keys := ad.metadata.State().OffsetKeys()
+	for _, k := range ad.consume.Subscriptions() {
+		if ad.metadata.State().Offsets[k] == nil {
+			keys = append(keys, k)
+		}
+	}
+	var lags []*lag
+	var times []lagTime
+	queues := 0
+	for _, k := range keys {
+		c, ok := ad.metadata.Topic(k.Topic)
+		if queues += int(c.ReadQueueNums); !ok || queues > maxLagQueues || ad.consume.Unsubscribed(k.Group, k.Topic) {
+			continue
+		}
+		_, retry := names.RetryGroup(k.Topic)
+		l := &lag{labels: []metric.Label{label("consumer_group", k.Group), label("topic", k.Topic), label("is_retry", strconv.FormatBool(retry)), s.system(k.Topic, k.Group)}}
+		lags, times = append(lags, l), append(times, l.measure(ad, k, c.ReadQueueNums)...)
+	}
+	slices.SortStableFunc(times, func(a, b lagTime) int { return cmp.Compare(a.rank, b.rank) })
+	(&lagReader{left: times[:min(len(times), maxLagTimes)], done: func() {
+		for _, l := range lags {
+			l.addTo(s, now.Wall)
+		}
+		done()
+	}}).timesKnown(ad, nil)
+}
+
+// measure counts the messages, and returns the store times that tell their age.
+func (l *lag) measure(ad *Service, k metadata.OffsetKey, queues int32) (times []lagTime) {
+	for id := range queues {
+		que := ad.log.QueueOf(k.Topic, id)
+		if que == nil {
+			continue
+		}
+		end := ad.log.Visible(que)
+		committed := min(end, max(ad.metadata.MinOf(que), ad.metadata.Committed(k, id)))
+		pulled := committed
+		if ad.consume.Online(k.Group) {
+			pulled = max(committed, min(end, ad.env.Traffic.PullOffset(traffic.Key{Topic: k.Topic, Group: k.Group}, id)))
+		}
+		l.inflight, l.ready = l.inflight+pulled-committed, l.ready+end-pulled
+		for i, offset := range [...]int64{committed, pulled} {
+			if offset < end {
+				times = append(times, lagTime{timeWanted: timeWanted{que, offset}, behind: end - offset, oldest: &l.oldest[i]})
+			}
+		}
+	}
+	slices.SortStableFunc(times, func(a, b lagTime) int { return cmp.Compare(b.behind, a.behind) })
+	for i := range times {
+		times[i].rank = i
+	}
+	return times
+}
+
+func (l *lag) addTo(s *scrape, wall int64) {
+	age := func(stored int64) int64 { return max(0, wall-cmp.Or(stored, wall)) }
+	s.add("consumer_lag_messages", l.inflight+l.ready, l.labels...)
+	s.add("consumer_inflight_messages", l.inflight, l.labels...)
+	s.add("consumer_ready_messages", l.ready, l.labels...)
+	s.add("consumer_lag_latency_milliseconds", age(l.oldest[0]), l.labels...)
+	s.add("consumer_queueing_latency_milliseconds", age(l.oldest[1]), l.labels...)
+}
+
+// lagReader reads store times in waves, so that consumers keep most of the disk.
+type lagReader struct {
+	left []lagTime
+	done func()
+}
+
+func (r *lagReader) timesKnown(ad *Service, times []int64) {
+	for i, stored := range times {
+		if oldest := r.left[i].oldest; stored > 0 {
+			*oldest = min(cmp.Or(*oldest, stored), stored)
+		}
+	}
+	if r.left = r.left[len(times):]; len(r.left) == 0 {
+		r.done()
+		return
+	}
+	var wave []timeWanted
+	for _, t := range r.left[:min(len(r.left), lagTimesWave)] {
+		wave = append(wave, t.timeWanted)
+	}
+	ad.readTimes(wave, r)
+}
