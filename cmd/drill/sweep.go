@@ -58,7 +58,7 @@ drawn options follows at the end, or after Ctrl-C.`,
 	c.Flags().IntVar(&f.twice, "twice", 20, "repeat one run in this many to check determinism; 0 repeats none")
 	c.Flags().BoolVar(&f.first, "first", false, "stop at the first failure")
 	c.Flags().BoolVar(&f.marks, "require-marks", false, "fail if a drill has an assertion or a rare state that no run reached")
-	c.Flags().BoolVar(&f.cover, "coverage", false, "print how many runs reached each fault kind × role × protocol phase")
+	c.Flags().BoolVar(&f.cover, "coverage", false, "print how many runs reached each fault kind × role × protocol phase, and the functions that no run entered")
 	f.set.add(c)
 	addWideFlag(c, &f.out.wide)
 	c.Flags().StringVar(&f.out.file, "json", "", "write one report a line to this file")
@@ -96,6 +96,14 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 			found.Store(true)
 		}
 	}}
+	var code *codeCoverage
+	if f.cover {
+		if code, err = instrument(ctx, p); err != nil {
+			fmt.Fprintf(cmd.ErrOrStderr(), "functions are not listed: %v\n", err)
+		} else {
+			defer code.close()
+		}
+	}
 	err = p.Run(ctx, func() (pool.Job, bool) {
 		if found.Load() {
 			return pool.Job{}, false
@@ -115,6 +123,9 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 	}
 	if f.cover {
 		fmt.Fprintf(cmd.OutOrStdout(), "\n%v\n", coverage)
+	}
+	if code != nil {
+		err = errors.Join(err, code.report(cmd.OutOrStdout()))
 	}
 	if ctx.Err() != nil {
 		return cutShort(t.runs())

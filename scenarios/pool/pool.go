@@ -18,12 +18,14 @@ const Verb = workers.Verb
 type Pool struct {
 	Workers int
 	Report  func(*scenarios.Report) // called from one goroutine at a time
+	// Program is the workers' binary, if not this one. One built with -cover leaves its counters in CoverDir.
+	Program, CoverDir string
 }
 
 // Run does every job that next gives, until next reports false or ctx ends. Runs that
 // are then under way are given up and not reported.
 func (p *Pool) Run(ctx context.Context, next func() (Job, bool)) error {
-	return (&workers.Pool{Workers: p.Workers, Report: p.Report}).Run(ctx, func() (workers.Job, bool) {
+	return (&workers.Pool{Workers: p.Workers, Report: p.Report, Program: workers.Program{Path: p.Program, CoverDir: p.CoverDir}}).Run(ctx, func() (workers.Job, bool) {
 		if j, ok := next(); ok {
 			return j.forWorker(), true
 		}

@@ -3,6 +3,7 @@ package workers
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -18,6 +19,12 @@ import (
 	"lockstep/scenarios/internal/report"
 )
 
+// Program says what a worker process runs. The zero value is this program.
+type Program struct {
+	Path     string
+	CoverDir string // where a program built with -cover leaves its counters
+}
+
 // Job is one run.
 type Job struct {
 	Line   string                         // what the worker reads
@@ -30,9 +37,13 @@ const Verb = "worker"
 // answerLimit is how long a worker may take for one run before it is killed.
 const answerLimit = 4 * time.Minute
 
+// exitLimit is how long an idle worker may take to exit.
+const exitLimit = 5 * time.Second
+
 // Pool runs jobs on worker processes.
 type Pool struct {
 	Workers int
+	Program Program
 	Report  func(*report.Report) // called from one goroutine at a time
 	mu      sync.Mutex
 }
@@ -59,7 +70,7 @@ func (p *Pool) Run(ctx context.Context, next func() (Job, bool)) error {
 }
 
 func (p *Pool) serve(ctx context.Context, next func() (Job, bool)) error {
-	var r Runner
+	r := Runner{Program: p.Program}
 	defer r.Close()
 	for {
 		j, ok := next()
@@ -80,13 +91,16 @@ func (p *Pool) serve(ctx context.Context, next func() (Job, bool)) error {
 }
 
 // Runner runs one job at a time in a worker process. The zero value is ready to use.
-type Runner struct{ w *worker }
+type Runner struct {
+	Program Program
+	w       *worker
+}
 
 // Do runs a job. If the worker crashes or hangs, the verdict is Broken and the next job gets
 // a new worker. An error means that ctx ended or that no worker could be started.
 func (r *Runner) Do(ctx context.Context, j Job) (rep *report.Report, err error) {
 	if r.w == nil {
-		if r.w, err = startWorker(); err != nil {
+		if r.w, err = startWorker(r.Program); err != nil {
 			return nil, err
 		}
 	}
@@ -114,13 +128,16 @@ type worker struct {
 	stderr *tail
 }
 
-func startWorker() (*worker, error) {
+func startWorker(p Program) (*worker, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, fmt.Errorf("find own program: %w", err)
 	}
-	w := &worker{cmd: exec.Command(self, Verb), stderr: &tail{}}
+	w := &worker{cmd: exec.Command(cmp.Or(p.Path, self), Verb), stderr: &tail{}}
 	w.cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=400")
+	if p.CoverDir != "" {
+		w.cmd.Env = append(w.cmd.Env, "GOCOVERDIR="+p.CoverDir)
+	}
 	w.cmd.Stderr = w.stderr
 	w.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // a terminal's Ctrl-C is for this process
 	if w.in, err = w.cmd.StdinPipe(); err != nil {
@@ -162,8 +179,9 @@ func (w *worker) close() {
 	if w == nil {
 		return
 	}
-	w.in.Close()         // the worker ends at the end of its input
-	w.cmd.Process.Kill() // and at once if it is stuck
+	w.in.Close() // the worker exits at the end of its input, and writes its coverage counters
+	stuck := time.AfterFunc(exitLimit, func() { w.cmd.Process.Kill() })
+	defer stuck.Stop()
 	w.cmd.Wait()
 }
 

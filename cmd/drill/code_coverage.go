@@ -1,0 +1,77 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+
+	"lockstep/scenarios/pool"
+)
+
+// covered are the packages that simulated worlds can run: the machines and the store.
+var covered = []string{"lockstep/node/broker/...", "lockstep/node/controller/...", "lockstep/node/namesrv", "lockstep/node/proxy",
+	"lockstep/node/internal/...", "lockstep/storage", "lockstep/storage/internal/..."}
+
+// codeCoverage is a temporary folder with an instrumented drill binary and its workers' counters.
+type codeCoverage struct{ dir string }
+
+// instrument builds that binary from the repository, and makes the pool run it.
+func instrument(ctx context.Context, p *pool.Pool) (*codeCoverage, error) {
+	root, err := repository()
+	if err != nil {
+		return nil, errors.New("that needs the source: run this inside the repository, with go installed")
+	}
+	dir, err := os.MkdirTemp("", "drill-coverage-")
+	if err != nil {
+		return nil, err
+	}
+	c, bin := &codeCoverage{dir}, filepath.Join(dir, "drill")
+	// Only a main package that is instrumented itself writes counters.
+	build := exec.CommandContext(ctx, "go", "build", "-cover", "-coverpkg", "lockstep/cmd/drill,"+strings.Join(covered, ","), "-o", bin, "./cmd/drill")
+	build.Dir = root
+	if text, err := build.CombinedOutput(); err != nil {
+		return nil, errors.Join(fmt.Errorf("go build -cover: %w: %s", err, text), c.close())
+	}
+	p.Program, p.CoverDir = bin, dir
+	return c, nil
+}
+
+func (c *codeCoverage) close() error { return os.RemoveAll(c.dir) }
+
+// report prints the functions that no run entered, and the share of statements that ran.
+func (c *codeCoverage) report(out io.Writer) error {
+	functions, err := exec.Command("go", "tool", "covdata", "func", "-i", c.dir, "-pkg", strings.Join(covered, ",")).CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("go tool covdata: %w: %s", err, functions)
+	}
+	_, err = io.WriteString(out, neverEntered(string(functions)))
+	return err
+}
+
+// neverEntered condenses the output of "go tool covdata func" to a line for each file.
+func neverEntered(functions string) string {
+	var b strings.Builder
+	last, total, missed, all := "", "0%", 0, 0
+	for line := range strings.Lines(functions) {
+		switch words := strings.Fields(line); {
+		case len(words) != 3:
+		case words[0] == "total":
+			total = words[2]
+		case words[2] != "0.0%":
+			all++
+		default:
+			if file, _, _ := strings.Cut(strings.TrimPrefix(words[0], "lockstep/"), ":"); file != last {
+				fmt.Fprintf(&b, "\n%s:", file)
+				last = file
+			}
+			b.WriteString(" " + strings.TrimPrefix(words[1], "*"))
+			missed, all = missed+1, all+1
+		}
+	}
+	return fmt.Sprintf("\nfunctions that no run entered%s\n%d of %d functions were never entered; %s of the statements ran\n", b.String(), missed, all, total)
+}
