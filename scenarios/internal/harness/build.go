@@ -112,8 +112,11 @@ func (r *Run) ProbeKeys() { workload.ProbeKeys(r.Cluster, r.Post) }
 // ProbeRecords has the postman read a group's record from every controller just after each commit.
 func (r *Run) ProbeRecords() { workload.ProbeRecords(r.Cluster, r.Post) }
 
-// JudgeMembers checks whom the committed record trusts.
-func (r *Run) JudgeMembers() { r.Judge.JudgeMembers(r.BrokerAt, r.Fail) }
+// JudgeMembers checks whom the committed record trusts, and that every healed server is a full member in the end.
+func (r *Run) JudgeMembers() {
+	r.Judge.JudgeMembers(r.BrokerAt, r.Fail)
+	r.healing.Strict = true
+}
 
 // SetMode changes the mode in which brokers start, for a migration.
 func (r *Run) SetMode(mode broker.Mode) {

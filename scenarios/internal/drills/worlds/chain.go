@@ -76,7 +76,7 @@ func (c *chain) play() {
 	if !w.Run(max(w.Now(), c.until)) {
 		return
 	}
-	r.Load.Idle = false
+	r.Load.Idle, r.Unattended = false, true
 	c.judgeLiveness()
 	for _, f := range c.faults {
 		if f.Kind.Lasts() {

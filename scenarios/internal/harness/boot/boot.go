@@ -12,6 +12,7 @@ import (
 	"lockstep/node/controller"
 	"lockstep/node/namesrv"
 	"lockstep/node/proxy"
+	"lockstep/node/wire/acl"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
 	"lockstep/storage"
@@ -80,6 +81,9 @@ func (ld *Loader) Broker(g, b int) func(l sim.Life) (node.Machine, sim.Doer, err
 		m, err := broker.New(o, rec)
 		if err != nil {
 			return nil, nil, err
+		}
+		if ld.Setup.RootUser {
+			m.Protect(&acl.Policy{Users: acl.Users{setup.Root: {Name: setup.Root, Secret: setup.Root, Super: true}}})
 		}
 		if ld.Booted != nil {
 			ld.Booted(m)

@@ -20,18 +20,19 @@ import (
 // Cluster is a running cluster with its judge and its plain load.
 type Cluster struct {
 	*judge.Hooks
-	Seed     uint64
-	Setup    *setup.Setup
-	World    World
-	Hardware sim.Options // with which the world was opened
-	Truth    *judge.Truth
-	Judge    *judge.Judge
-	Load     *load.Load
-	Promises *promise.Watch
-	Nodes    []string      // in the order in which they were added
-	Covered  []report.Cell // what the faults struck
-	Vacant   bool          // see Drill.Vacant
-	Healing  bool          // the fault phase is over
+	Seed       uint64
+	Setup      *setup.Setup
+	World      World
+	Hardware   sim.Options // with which the world was opened
+	Truth      *judge.Truth
+	Judge      *judge.Judge
+	Load       *load.Load
+	Promises   *promise.Watch
+	Nodes      []string      // in the order in which they were added
+	Covered    []report.Cell // what the faults struck
+	Vacant     bool          // see Drill.Vacant
+	Healing    bool          // the fault phase is over
+	Unattended bool          // the faults are all injected, and operators do nothing more
 
 	controllers []Node
 	moved       map[string]string // nodes that Colocate moved, with their zones
@@ -48,7 +49,7 @@ func New(w World, s *setup.Setup, plan *sim.Plan, findings *[]checker.Finding) *
 	c.Judge = judge.NewJudge(s, c.Truth, w.Now)
 	c.Hooks = c.Judge.Attach(func(d time.Duration, do func()) { w.At(w.Now()+int64(d), do) }, c.cover)
 	w.Observe(c.Judge)
-	c.Promises = promise.Start(w, s, c.Judge, c.Truth, c.Disk, c.Fail)
+	c.Promises = promise.Start(w, s, c.Judge, c.Truth, c, c.Fail)
 	c.watchMasters()
 	c.Load.OnRead = func(m *client.Received, at int64) { c.Judge.Read(m.Broker, at, m.Log) }
 	c.handleActions(plan)

@@ -7,6 +7,7 @@ import (
 
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
+	"lockstep/node"
 	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness/setup"
 )
@@ -137,4 +138,10 @@ func (c *Cluster) BrokerAt(name string) *broker.Broker {
 	}
 	b, _ := c.World.Machine(name).(*broker.Broker)
 	return b
+}
+
+// Connected reports whether a session of a node's running machine is open.
+func (c *Cluster) Connected(name string, s node.SessionID) bool {
+	_, open := c.World.Node(name).Peer(s)
+	return open
 }

@@ -11,6 +11,7 @@ import (
 	"lockstep/internal/ha"
 	"lockstep/internal/prng"
 	"lockstep/node/broker"
+	"lockstep/node/controller"
 	"lockstep/scenarios/internal/harness/cluster"
 	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/setup"
@@ -21,6 +22,8 @@ import (
 // Healing is the last phase of a run: it ends the faults of a core of the cluster, and judges whether that core converges.
 type Healing struct {
 	*cluster.Cluster
+	// Strict also demands that every healed replica is in the set, and every healed controller up to date.
+	Strict bool
 	// HeldBack says what the first group's master still has to release, or "". It may be nil.
 	HeldBack func(master *broker.Broker) string
 
@@ -36,7 +39,7 @@ func New(c *cluster.Cluster, repairs *prng.Source) *Healing {
 
 // Begin heals all nodes, or a drawn core.
 func (h *Healing) Begin(all bool) {
-	h.Healing, h.healed = true, h.core(all)
+	h.Healing, h.Unattended, h.healed = true, true, h.core(all)
 	h.World.Heal(h.healed)
 	h.Judge.Healed(h.healed)
 }
@@ -113,7 +116,24 @@ func (h *Healing) Unsettled() string {
 			why = append(why, setup.GroupName(g)+": "+s)
 		}
 	}
+	if s := h.laggingController(); s != "" {
+		why = append(why, s)
+	}
 	return strings.Join(why, "; ")
+}
+
+// laggingController names a healed controller that has not applied what the others have.
+func (h *Healing) laggingController() string {
+	_, most := h.MostApplied()
+	for _, n := range setup.Names(h.Setup.Controllers, setup.ControllerNode) {
+		if !h.Strict || !slices.Contains(h.healed, n) || h.Judge.Damaged(n) || h.Judge.Emptied(n) {
+			continue
+		}
+		if c, _ := h.World.Machine(n).(*controller.Controller); c == nil || c.Applied() < most {
+			return fmt.Sprintf("%s has not applied entry %d", n, most)
+		}
+	}
+	return ""
 }
 
 func (h *Healing) unsettledGroup(g int) string {
@@ -141,6 +161,9 @@ func (h *Healing) unsettledGroup(g int) string {
 		}
 		if s := b.Status(); s.Durable != st.End || s.Confirm != st.End {
 			return fmt.Sprintf("%s: durable %d, confirm %d, master's end %d", n, s.Durable, s.Confirm, st.End)
+		}
+		if h.Strict && h.Truth.Mode() == broker.ModeController && rec.Set.Has(h.Truth.ID(n)) != (i < h.Setup.Replicas) {
+			return fmt.Sprintf("%s has everything, and the set is %v", n, rec.Set)
 		}
 	}
 	if s := h.behind(g); s != "" {

@@ -116,6 +116,10 @@ func (j *Judge) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 	switch f.Head.Code {
 	case wire.ReqForceElection, wire.ReqRecoverControllers, wire.ReqCleanBrokerData:
 		j.overruled = true
+	case wire.ReqSwitchMaster, wire.ReqElectMaster:
+		if _, ofBroker := f.Head.Ext.Get("lsStore"); !ofBroker {
+			j.switched = j.now()
+		}
 	case wire.ReqUpdateControllerConfig:
 		j.overruled = j.overruled || bytes.Contains(f.Body, []byte("enableElectUncleanMaster"))
 	case wire.ReqPull, wire.ReqLitePull:

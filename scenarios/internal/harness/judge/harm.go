@@ -69,15 +69,42 @@ func (t *Truth) Intact(group string, m *controller.Member) bool {
 	return m.Electable || !t.AtRisk(t.Node(group, m.ID))
 }
 
-// noteElection records whether settings, an operator or faults explain an unclean election.
-func (j *Judge) noteElection(e event.Event) {
-	atRisk := slices.ContainsFunc(j.truth.Brokers(e.Group), func(id ha.BrokerID) bool { return j.truth.AtRisk(j.truth.Node(e.Group, id)) })
-	// An epoch that nobody took up passes its mark on to the next.
-	inherited := j.uncleanAllowed[e.Group] && j.Led[e.Group] < e.Epoch-1
-	j.uncleanAllowed[e.Group] = j.setup.Unclean || j.overruled || j.Invariants.Forgotten || atRisk || inherited
+// Troubled reports whether a fault has named a node, or one side of a partition with it, at some time since an instant.
+func (t *Truth) Troubled(node string, since int64) bool {
+	return slices.ContainsFunc(t.spells, func(s spell) bool {
+		return (s.until == 0 || s.until >= since) && slices.Contains(touched(s.fault), node)
+	})
 }
 
-// Unclean reports whether a group's epoch began with an unclean election that something explains.
-func (j *Judge) Unclean(group string) bool {
-	return j.truth.Refresh(group).Unclean && j.uncleanAllowed[group]
+// spell is a fault and its end, 0 while it lasts.
+type spell struct {
+	fault *sim.Fault
+	until int64
 }
+
+func (t *Truth) noteSpell(f *sim.Fault, ended bool) {
+	switch i := slices.IndexFunc(t.spells, func(s spell) bool { return s.fault == f }); {
+	case f.Kind == sim.Action:
+	case ended && i >= 0:
+		t.spells[i].until = t.now()
+	case f.Kind == sim.HalfOpen:
+		t.spells = append(t.spells, spell{f, t.now() + halfOpen})
+	case f.Kind.Lasts():
+		t.spells = append(t.spells, spell{f, 0})
+	default:
+		t.spells = append(t.spells, spell{f, t.now()})
+	}
+}
+
+// noteElection remembers an unclean election that settings, an operator or faults explain.
+func (j *Judge) noteElection(e event.Event) {
+	rec := j.truth.Refresh(e.Group)
+	atRisk := slices.ContainsFunc(j.truth.Brokers(e.Group), func(id ha.BrokerID) bool { return j.truth.AtRisk(j.truth.Node(e.Group, id)) })
+	explained := j.setup.Unclean || j.overruled || j.Invariants.Forgotten || atRisk
+	// The losses of an epoch that nobody took up fall to the next.
+	inherited := j.unclean[e.Group] && j.Led[e.Group] < e.Epoch-1
+	j.unclean[e.Group] = rec.Unclean && explained || inherited
+}
+
+// Unclean reports whether a group's epoch follows such an election.
+func (j *Judge) Unclean(group string) bool { return j.unclean[group] }

@@ -8,6 +8,7 @@ import (
 
 	"lockstep/checker"
 	"lockstep/internal/event"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness/load"
@@ -47,19 +48,21 @@ type Judge struct {
 	// epochStarts are the barriers of each group, in order of time.
 	epochStarts map[string][]ha.EpochStart
 	// electable is who could have been elected, at each election.
-	electable      map[electionID]ha.IDs
-	winner         map[electionID]ha.BrokerID
-	Led            map[string]ha.MasterEpoch // newest epoch of a group whose master took its role
-	rotten         []string                  // brokers whose disk has just begun to rot
-	sound          map[string]checker.Sound  // of brokers some of whose sectors have just become unreadable
-	healed         map[string]bool
-	dropping       map[string]int // node → faults under way that make its syncs fail
-	holding        holding
-	relays         relays
-	overruled      bool            // an operator has asked for what may be an unclean election
-	uncleanAllowed map[string]bool // by group, at its last election
-	hooks          Hooks
-	struck         func(f *sim.Fault)
+	electable   map[electionID]ha.IDs
+	winner      map[electionID]ha.BrokerID
+	Led         map[string]ha.MasterEpoch // newest epoch of a group whose master took its role
+	rotten      []string                  // brokers whose disk has just begun to rot
+	sound       map[string]checker.Sound  // of brokers some of whose sectors have just become unreadable
+	healed      map[string]bool
+	dropping    map[string]int // node → faults under way that make its syncs fail
+	holding     holding
+	relays      relays
+	switched    int64           // when an operator last asked for another master
+	predatesP21 map[string]bool // the group's last master began below feature.AckPolicy
+	overruled   bool            // an operator has asked for what may be an unclean election
+	unclean     map[string]bool // by group, at its last election
+	hooks       Hooks
+	struck      func(f *sim.Fault)
 }
 
 // AckSeen is one SEND_OK at its emission.
@@ -95,7 +98,7 @@ const maxEventsKept = 200_000
 func NewJudge(s *setup.Setup, t *Truth, now func() int64) *Judge {
 	j := &Judge{setup: s, truth: t, now: now, AckLog: make([]AckSeen, 0, load.UsualOps/2), Ledger: checker.NewLedger(t), Invariants: checker.NewInvariants(s.Lease == 0 && !s.Wild),
 		Recoveries: map[string]*checker.Recovery{}, Records: newRecords(), Marks: map[string]int{},
-		Resent: map[string]int{}, brokers: map[string]*brokerSeen{}, epochStarts: map[string][]ha.EpochStart{}, electable: map[electionID]ha.IDs{}, winner: map[electionID]ha.BrokerID{}, Led: map[string]ha.MasterEpoch{}, holding: newHolding(), relays: relays{}, uncleanAllowed: map[string]bool{}, sound: map[string]checker.Sound{}, healed: map[string]bool{}, dropping: map[string]int{}}
+		Resent: map[string]int{}, brokers: map[string]*brokerSeen{}, epochStarts: map[string][]ha.EpochStart{}, electable: map[electionID]ha.IDs{}, winner: map[electionID]ha.BrokerID{}, Led: map[string]ha.MasterEpoch{}, holding: newHolding(), relays: relays{}, predatesP21: map[string]bool{}, unclean: map[string]bool{}, sound: map[string]checker.Sound{}, healed: map[string]bool{}, dropping: map[string]int{}}
 	j.Invariants.AllInSync, j.Invariants.Excused = s.All, &j.Ledger.Excused
 	for g := range s.Groups {
 		j.Ledger.SetPolicy(setup.GroupName(g), s.Policy())
@@ -153,7 +156,6 @@ func (j *Judge) see(e event.Event) {
 		if e.Kind == event.Elected {
 			j.electable[electionID{e.Group, e.Epoch}], j.winner[electionID{e.Group, e.Epoch}] = j.couldLead(e), e.Broker
 			j.deposed(e)
-			j.noteElection(e)
 		}
 		j.committed(e)
 	}
@@ -201,6 +203,9 @@ func (j *Judge) committed(e event.Event) {
 	}
 	j.Records.committed(e, j.Invariants.Forgotten && e.Text == "rebuilt")
 	rec := j.truth.Refresh(e.Group)
+	if e.Kind == event.Elected {
+		j.noteElection(e)
+	}
 	j.entered(e)
 	j.Roles = append(j.Roles, report.RoleChange{At: report.Seconds(e.At), Group: e.Group, Master: int64(rec.Master), Epoch: int32(e.Epoch), SetEpoch: int32(e.SetEpoch),
 		Set: e.Set.String(), Why: why})
@@ -215,8 +220,9 @@ func (j *Judge) promoted(e event.Event) {
 	id := j.truth.ID(e.Node)
 	start := j.beginOf(electionID{e.Group, e.Epoch})
 	epochs := append(j.truth.Past(e.Group, id, start), ha.EpochStart{Epoch: e.Epoch, Start: start})
-	j.Ledger.Promoted(checker.Promotion{Group: e.Group, Master: id, Epoch: e.Epoch, Unclean: j.Unclean(e.Group),
+	j.Ledger.Promoted(checker.Promotion{Group: e.Group, Master: id, Epoch: e.Epoch, Unclean: j.Unclean(e.Group) || j.predatesP21[e.Group],
 		Electable: j.electable[j.decisive(electionID{e.Group, e.Epoch}, id)].With(id), At: e.At, Epochs: epochs})
+	j.predatesP21[e.Group] = !j.setup.All && j.setup.ControllerOptions(0).HoldFeatureLevel && j.truth.Refresh(e.Group).Level < feature.AckPolicy
 	j.Led[e.Group] = max(j.Led[e.Group], e.Epoch) // one that was held up takes up its epoch late
 }
 
@@ -294,6 +300,7 @@ func (j *Judge) OnFault(f *sim.Fault, ended bool) {
 	}
 	j.truth.fault(f, ended, at)
 	j.truth.noteFreeze(f, !ended)
+	j.truth.noteSpell(f, ended)
 	for _, n := range f.Nodes {
 		if !j.healed[n] { // else it ended when the core was healed
 			j.lasting(f, n, ended)

@@ -6,6 +6,7 @@ import (
 
 	"lockstep/internal/event"
 	"lockstep/node/broker"
+	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/scenarios/internal/script"
 	"lockstep/sim"
 )
@@ -19,6 +20,7 @@ func (j *Judge) JudgeMembers(brokerAt func(node string) *broker.Broker, fail fun
 	}
 	m.hooks.EachCommit(event.SetAltered, m.checkProposedIncarnations)
 	m.hooks.EachCommit(event.BrokerRegistered, m.checkUnelectable)
+	m.hooks.EachCommit(event.Elected, m.checkCause)
 	if m.setup.All {
 		m.hooks.EachCommit(event.BrokerRegistered, m.checkElectable)
 		m.hooks.EachCommit(event.Elected, m.checkAllBack)
@@ -91,4 +93,18 @@ func (m *memberJudge) checkUnelectable(e event.Event) {
 			m.fail("members", "unelectable-without-cause", "broker %d of set %v may not lead (%s), and no fault has touched its store", x.ID, rec.Set, x.Why)
 		}
 	}
+}
+
+// checkCause demands a reason to replace a master: a fault at it or at a controller, or an operator.
+func (m *memberJudge) checkCause(e event.Event) {
+	old, found := m.First(event.Elected, func(x event.Event) bool { return x.Group == e.Group && x.Epoch == e.Epoch-1 })
+	if !found {
+		return
+	}
+	name, since := m.truth.Node(e.Group, old.Broker), old.At-settled
+	suspects := append(setup.Names(m.setup.Controllers+m.setup.Spares(), setup.ControllerNode), name)
+	if m.truth.AtRisk(name) || m.switched > max(since, 0) || m.overruled || slices.ContainsFunc(suspects, func(n string) bool { return m.truth.Troubled(n, since) }) {
+		return
+	}
+	m.fail("members", "needless-election", "epoch %d replaces %s, and no fault has touched it or a controller since its election at %s", e.Epoch, name, script.Instant(old.At))
 }

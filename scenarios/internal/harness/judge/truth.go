@@ -35,6 +35,7 @@ type Truth struct {
 	healed   map[string]bool     // nodes of the core: no fault of their own touches them
 
 	harms      map[string]*harm
+	spells     []spell
 	diskFaults []*sim.Fault // that damage
 
 	before  []*past // disks as they were before faults that were a short time ago

@@ -59,7 +59,7 @@ func (w *Watch) raftStore(name string) (stored *raftstore.Recovered, ok bool) {
 	if w.setup.Pebble {
 		return nil, false
 	}
-	disk, d := w.disk(name), w.raftDisks[name]
+	disk, d := w.nodes.Disk(name), w.raftDisks[name]
 	if d == nil || d.ops != disk.OpCount() {
 		d = &raftDisk{ops: disk.OpCount()}
 		o := raftstore.Options{Node: setup.ControllerID(name), NewStore: "unused"}

@@ -20,6 +20,7 @@ import (
 var _ = declare(
 	Promise{"offset commit", []int32{wire.ReqUpdateConsumerOffset}, withHeader(readCommit)},
 	Promise{"offset reset", []int32{wire.ReqResetOffset}, withHeader(readReset)},
+	Promise{"offset query", []int32{wire.ReqQueryConsumerOffset}, withHeader(readQuery)},
 	Promise{"pull", []int32{wire.ReqPull, wire.ReqLitePull}, func(f *wire.Frame) *Claim {
 		if h, err := f.PullRequest(); err == nil && h.SysFlag&wire.PullCommitOffset != 0 {
 			return &Claim{Row: queueRow("offset", h.ConsumerGroup, h.Topic, h.QueueID), Value: strconv.FormatInt(h.CommitOffset, 10)}
@@ -68,6 +69,27 @@ func readReset(h *wire.ResetOffsetRequest) *Claim {
 				all = append(all, at...)
 			}
 			return all, len(table) > 0
+		}}
+}
+
+// readQuery demands of a master the offset that the watchers last had answered, or one that they sent since.
+func readQuery(h *wire.QueryOffsetRequest) *Claim {
+	if h.ConsumerGroup != setup.WatchGroup {
+		return nil
+	}
+	row, least := queueRow("offset", h.ConsumerGroup, h.Topic, h.QueueID), int64(-1)
+	owed := func(w *Watch, group string, epoch ha.MasterEpoch) int64 {
+		return leastOffset(w.offsets[groupRowKey{group, row}], epoch, w.judge.Ledger.LossAllowed)
+	}
+	return &Claim{Arrived: func(w *Watch, group string, at Arrival) { least = owed(w, group, at.Newest) },
+		Kept: func(w *Watch, made Made) {
+			var told wire.OffsetResponse
+			if made.Epoch == 0 || made.Answer.Header(&told) != nil || w.resets[setup.WatchGroup] {
+				return
+			}
+			if least = min(least, owed(w, setup.GroupOf(made.Node), made.Epoch)); told.Offset < least {
+				w.fail("stale-offset", "%s answers %d for %s; a commit of %d was answered before", made.Node, told.Offset, row, least)
+			}
 		}}
 }
 

@@ -91,6 +91,12 @@ type World interface {
 	Observe(o sim.Observer)
 }
 
+// Nodes is the truth about the nodes.
+type Nodes interface {
+	Disk(name string) *vfs.Mem
+	Connected(name string, s node.SessionID) bool
+}
+
 // Watch follows the promises of one run.
 type Watch struct {
 	sim.Deaf
@@ -98,7 +104,7 @@ type Watch struct {
 	setup  *setup.Setup
 	judge  *judge.Judge
 	truth  *judge.Truth
-	disk   func(node string) *vfs.Mem
+	nodes  Nodes
 	report func(judge, name, format string, args ...any)
 
 	brokers         map[string]*brokerState
@@ -131,8 +137,8 @@ type request struct {
 }
 
 // Start lets a Watch observe a world. The judge must observe it already.
-func Start(world World, s *setup.Setup, j *judge.Judge, t *judge.Truth, disk func(node string) *vfs.Mem, fail func(judge, name, format string, args ...any)) *Watch {
-	w := &Watch{world: world, setup: s, judge: j, truth: t, disk: disk, report: fail, brokers: map[string]*brokerState{}, found: map[string]int{},
+func Start(world World, s *setup.Setup, j *judge.Judge, t *judge.Truth, nodes Nodes, fail func(judge, name, format string, args ...any)) *Watch {
+	w := &Watch{world: world, setup: s, judge: j, truth: t, nodes: nodes, report: fail, brokers: map[string]*brokerState{}, found: map[string]int{},
 		offsets: offsetHistory{}, resets: map[string]bool{}, locks: lockHistory{}, order: sendOrder{}, raftDisks: map[string]*raftDisk{}, records: map[string][]string{}}
 	world.Observe(w)
 	if world.Host() == "sim" { // elsewhere frames, disks and machines are not seen at one instant

@@ -96,7 +96,7 @@ var voteFile = regexp.MustCompile(`\nterm=(\d+)\nfor=(\d+)\n`)
 
 // dledgerMember reads a broker's durable vote, and whether it holds an entry durably.
 func (p *raftPromises) dledgerMember(name string, index storage.RaftIndex) (term, vote uint64, holds bool) {
-	disk := p.w.disk(name)
+	disk := p.w.nodes.Disk(name)
 	size, _ := disk.DurableSize(storage.NameRaftVote)
 	raw, _ := disk.DurableAt(storage.NameRaftVote, 0, int(size))
 	if m := voteFile.FindSubmatch(raw); m != nil {

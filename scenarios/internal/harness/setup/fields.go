@@ -132,7 +132,7 @@ func (s *Setup) fields() []field {
 		boolField("codecInLoop", &s.CodecInLoop), boolField(DenseOption, &s.Dense), boolField("keepReserve", &s.KeepReserve), boolField("linger", &s.Linger), boolField("checkAll", &s.CheckAll),
 		boolField("watchAll", &s.WatchAll), boolField("skew", &s.Skew), boolField("wildClocks", &s.Wild), boolField("pebble", &s.Pebble),
 		timeField(FaultPhaseOption, &s.FaultPhase, time.Millisecond),
-		intField("learners", &s.Learners), boolField("spareController", &s.SpareController), listField("workloads", &s.Workloads),
+		intField("learners", &s.Learners), boolField("spareController", &s.SpareController), boolField("rootUser", &s.RootUser), listField("workloads", &s.Workloads),
 		intField("proxies", &s.Proxies), intField(PendingOption, &s.PendingRate),
 	}
 }
@@ -159,7 +159,7 @@ const (
 
 // unprinted are the values that reports and plans leave out.
 var unprinted = map[string]string{"zones": "0", VariantOption: "", DenseOption: "false", "keepReserve": "false", PendingOption: "0",
-	FaultPhaseOption: "0s", "learners": "0", "spareController": "false", "workloads": ""}
+	FaultPhaseOption: "0s", "learners": "0", "spareController": "false", "rootUser": "false", "workloads": ""}
 
 func listField(name string, p *[]string) field {
 	return field{name, func() string { return strings.Join(*p, ",") }, func(v string) error {

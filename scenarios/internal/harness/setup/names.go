@@ -112,3 +112,6 @@ const ControllerDir = "controller"
 
 // ControllerID is the controllerDLegerSelfId of a node: "n0" for "c1".
 func ControllerID(node string) string { return fmt.Sprintf("n%d", NodeNumber(node)-1) }
+
+// Root is the name and the secret of the user of Setup.RootUser.
+const Root = "drill-root"

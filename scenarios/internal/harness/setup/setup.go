@@ -39,6 +39,7 @@ type Setup struct {
 	Namesrvs        int      // 1–3
 	Learners        int      // more brokers in each group, which are never counted or elected; controller mode only
 	SpareController bool     // one more controller runs, and waits to be added
+	RootUser        bool     // brokers know the super user Root, who may change users
 	Workloads       []string // beside the plain load; see package workload
 	PendingRate     int      // delayed and transactional messages a second; see UsePending
 	Proxies         int      // between clients and the cluster; 0 for none

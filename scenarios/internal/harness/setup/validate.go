@@ -112,7 +112,7 @@ func (s *Setup) validateLoad() error {
 // Follow takes the options of a plan as they are: what they contradict is not drawn.
 func (s *Setup) Follow(p *sim.Plan) error {
 	s.World, s.Daemons = sim.DefaultOptions(), nil // a plan names what differs
-	s.Proxies, s.PendingRate, s.Learners, s.SpareController, s.Workloads = 0, 0, 0, false, nil
+	s.Proxies, s.PendingRate, s.Learners, s.SpareController, s.RootUser, s.Workloads = 0, 0, 0, false, false, nil
 	for _, x := range p.Settings {
 		if err := s.Apply(x.Name, x.Value); err != nil {
 			return err

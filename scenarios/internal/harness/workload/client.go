@@ -7,6 +7,7 @@ import (
 	"lockstep/internal/prng"
 	"lockstep/node"
 	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
 	"lockstep/scenarios/internal/harness/cluster"
 	"lockstep/scenarios/internal/harness/load"
 	"lockstep/scenarios/internal/harness/setup"
@@ -100,4 +101,16 @@ func request(code int32, body []byte, fields ...string) wire.Frame {
 func topicUpdate(topic string, queues int32) wire.Frame {
 	return wire.NewRequest(wire.ReqCreateTopic, 0, &wire.CreateTopicRequest{Topic: topic, DefaultTopic: "TBW102",
 		ReadQueueNums: queues, WriteQueueNums: queues, Perm: wire.PermRead | wire.PermWrite, TopicFilterType: "SINGLE_TAG"}, nil)
+}
+
+// withRoot is the SetUp of a workload that signs requests as root.
+func withRoot(_ *prng.Source, s *setup.Setup) bool {
+	s.RootUser = true
+	return true
+}
+
+// signed signs a request as root. Brokers check that only for requests about users.
+func signed(f wire.Frame) wire.Frame {
+	acl.NewSigner(setup.Root, setup.Root).Sign(&f)
+	return f
 }

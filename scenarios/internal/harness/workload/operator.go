@@ -39,7 +39,7 @@ var consent = wire.Consent{Login: "drill"}
 
 func (o *operator) duringFaults(do func()) func() {
 	return func() {
-		if o.Judge.FirstFault > 0 && !o.Healing {
+		if o.Judge.FirstFault > 0 && !o.Unattended {
 			do()
 		}
 	}

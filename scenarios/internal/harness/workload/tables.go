@@ -15,12 +15,16 @@ import (
 
 // An operator changes topics, groups, offsets, users and settings. Tools repeat a request for each
 // replica, so some come twice.
-var _ = register(Workload{Name: "tables", Start: func(c *Client) {
+var _ = register(Workload{Name: "tables", SetUp: withRoot, Start: func(c *Client) {
 	c.Every(300*time.Millisecond, func() {
 		f, addr := setup.Pick(c.Rnd, topicChange, groupChange, offsetChange, userChange, ruleChange, settingChange)(c.Rnd), c.Broker()
 		if c.Ask(addr, f, nil); c.Rnd.Chance(1, 4) {
 			c.Ask(addr, load.KeepFrame(&f), nil)
 		}
+	})
+	c.Every(time.Second, func() {
+		h := &wire.QueryOffsetRequest{ConsumerGroup: setup.WatchGroup, Topic: setup.Topic, QueueID: int32(c.Rnd.Intn(c.Setup.Queues)), KeepUnset: true}
+		c.Ask(c.Broker(), wire.NewRequest(wire.ReqQueryConsumerOffset, 0, h, nil), nil)
 	})
 }})
 
@@ -59,14 +63,14 @@ func offsetChange(rnd *prng.Source) wire.Frame {
 func userChange(rnd *prng.Source) wire.Frame {
 	user := wire.UserInfo{Username: oneOfTwo(rnd, "user"), Password: fmt.Sprint("a-long-secret-", rnd.Intn(4)), UserStatus: setup.Pick(rnd, "enable", "disable")}
 	code := setup.Pick[int32](rnd, wire.ReqCreateUser, wire.ReqCreateUser, wire.ReqUpdateUser, wire.ReqDeleteUser)
-	return request(code, wire.MarshalBody(user), "username", user.Username)
+	return signed(request(code, wire.MarshalBody(user), "username", user.Username))
 }
 
 func ruleChange(rnd *prng.Source) wire.Frame {
 	subject, rule := acl.SubjectPrefix+oneOfTwo(rnd, "user"), wire.PolicyEntry{Resource: oneOfTwo(rnd, "Topic:Table"), Actions: []string{"Pub"}, Decision: "Allow"}
 	body := wire.ACLInfo{Subject: subject, Policies: []wire.PolicyInfo{{PolicyType: "Custom", Entries: []wire.PolicyEntry{rule}}}}
 	code := setup.Pick[int32](rnd, wire.ReqCreateACL, wire.ReqUpdateACL, wire.ReqDeleteACL)
-	return request(code, wire.MarshalBody(body), "subject", subject, "resource", rule.Resource, "policyType", "Custom")
+	return signed(request(code, wire.MarshalBody(body), "subject", subject, "resource", rule.Resource, "policyType", "Custom"))
 }
 
 func settingChange(rnd *prng.Source) wire.Frame {
