@@ -136,6 +136,11 @@ func (el *Elections) prepare(now node.Now, rec *group.Record, w *watch, cause st
 	if ch.Winner == nil {
 		return e, ch.Why
 	}
+	if ch.Why == "unclean" {
+		if w.awaited = el.unreported(now.Mono, rec, since); len(w.awaited) > 0 {
+			return nil, fmt.Sprintf("%s: waiting for a report of %v before an unclean election", cause, w.awaited)
+		}
+	}
 	if why := cmp.Or(el.awaitWitnesses(now.Mono, rec, w, e), el.awaitFence(now.Mono, rec, w, e)); why != "" {
 		return e, why
 	}
