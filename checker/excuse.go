@@ -56,7 +56,7 @@ var ExcuseTable = []ExcuseRule{
 	{DamagedVoter, "A Raft vote or entry that is not on a member's disk", "A fault damaged or replaced that disk."},
 	{FencedBySuccessor, "Two masters with a lease", "`enableEarlyElection` under all-in-sync or below the floor. The successor must hold all that the old master acknowledges."},
 	{Paused, "An old master that has not said that it is fenced", "A fault keeps it from running. Its acknowledgements are still judged."},
-	{LockInMemory, "A queue lock that is not in the log", "The log holds no lock, and the controllers have not committed feature level 1."},
+	{LockInMemory, "A queue lock that is not in the log", "The log holds no lock, and no controller had told the master of feature level 1."},
 	{AnsweredBySlave, "A topic deletion, or a commit in classic mode, that is in no log", "The broker that answered is no master. Stock clients and tools need that answer."},
 	{OvertakenByReset, "A commit that is in no log", "An operator has reset the group's offsets, and the answer says so."},
 	{DeposedGrant, "A queue lock that overlaps another", "A later master had been elected when it was requested."},

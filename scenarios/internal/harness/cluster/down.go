@@ -112,9 +112,9 @@ func (c *Cluster) GivenUp(back map[string]bool) int {
 
 // Fullest is the replica that an operator would go on with in a group that nobody
 // leads, as the controllers choose: of those whose log ends in the newest epoch, the one
-// whose queues reach furthest. What has expired at its beginning counts as held.
+// whose log reaches furthest.
 func (c *Cluster) Fullest(group string) ha.BrokerID {
-	best, newest, most := ha.NoBroker, ha.MasterEpoch(0), int64(-1)
+	best, newest, most := ha.NoBroker, ha.MasterEpoch(0), ha.LogOffset(-1)
 	for i := range c.Setup.Replicas {
 		id := c.Truth.ID(setup.BrokerNode(setup.GroupIndex(group), i))
 		if id <= 0 {
@@ -127,16 +127,11 @@ func (c *Cluster) Fullest(group string) ha.BrokerID {
 	return best
 }
 
-// reach is the newest epoch in which a replica's log has grown, 0 for none, and how many
-// messages its queues have had.
-func (c *Cluster) reach(group string, id ha.BrokerID) (epoch ha.MasterEpoch, messages int64) {
-	next, end := map[int32]int64{}, ha.LogOffset(0)
+// reach is the newest epoch in which a replica's log has grown, 0 for none, and its end.
+func (c *Cluster) reach(group string, id ha.BrokerID) (epoch ha.MasterEpoch, end ha.LogOffset) {
 	c.Truth.Scan(group, id, c.Truth.MinOffset(group, id), func(rec *checker.Record) {
 		end = rec.Log + ha.LogOffset(rec.Size)
-		switch string(rec.Topic) {
-		case setup.Topic:
-			next[rec.Queue] = max(next[rec.Queue], rec.QueueOffset+1)
-		case storage.BarrierTopic:
+		if string(rec.Topic) == storage.BarrierTopic {
 			if b, err := storage.DecodeBarrier(rec.Body); err == nil {
 				epoch = max(epoch, b.Epoch)
 			}
@@ -150,8 +145,5 @@ func (c *Cluster) reach(group string, id ha.BrokerID) (epoch ha.MasterEpoch, mes
 			epoch = max(epoch, e.Epoch)
 		}
 	}
-	for _, n := range next {
-		messages += n
-	}
-	return epoch, messages
+	return epoch, end
 }

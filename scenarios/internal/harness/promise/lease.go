@@ -2,6 +2,7 @@ package promise
 
 import (
 	"slices"
+	"strconv"
 	"time"
 
 	"lockstep/checker"
@@ -69,16 +70,23 @@ func (l *leases) OnSendAt(from string, s *node.Send, now node.Time) {
 		l.w.fail("lease-stretched", "%s would answer for %v longer than its grants allow", from, s.Before.Sub(b.until))
 	case !head.Response() && head.Code == wire.ReqBrokerHeartbeat:
 		b.beats = append(b.beats[max(0, len(b.beats)+1-maxBeats):], heartbeat{s.To, head.Opaque, now, l.w.world.Now()})
+		if fenced, _ := head.Ext.Get("lsFenced"); fenced != "" && fenced != "0" {
+			l.resign(from, func(epoch ha.MasterEpoch) bool { return fenced == strconv.Itoa(int(epoch)) })
+		}
 	}
 }
 
-// OnEvent notes a master that gives up its epoch.
+// OnEvent notes a master that gives up its role.
 func (l *leases) OnEvent(e event.Event) {
-	if e.Kind != event.Demoted {
-		return
+	if e.Kind == event.Demoted {
+		l.resign(e.Node, func(ha.MasterEpoch) bool { return true })
 	}
-	for _, old := range l.granted[setup.GroupOf(e.Node)] {
-		old.resigned = old.resigned || old.node == e.Node
+}
+
+// resign ends a broker's leases before their time. It must then acknowledge nothing more, which the invariants check.
+func (l *leases) resign(name string, ends func(epoch ha.MasterEpoch) bool) {
+	for _, old := range l.granted[setup.GroupOf(name)] {
+		old.resigned = old.resigned || old.node == name && ends(old.epoch)
 	}
 }
 

@@ -121,8 +121,9 @@ type Watch struct {
 
 // brokerState is what is known of one incarnation of a broker.
 type brokerState struct {
-	log  Log
-	open []*request
+	log        Log
+	open       []*request
+	levelHeard int64 // when a controller first told it a feature level above 0
 }
 
 // request is one that has arrived and has no answer yet.
@@ -182,7 +183,15 @@ func (w *Watch) Log(name string) *Log {
 
 // OnDeliver reads a request that reaches a broker.
 func (w *Watch) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
-	if f.Link != wire.Remoting || f.Head.Response() || !setup.IsBroker(to) {
+	if f.Link != wire.Remoting || !setup.IsBroker(to) {
+		return
+	}
+	if f.Head.Response() {
+		if b := w.broker(to); b.levelHeard == 0 {
+			if level, _ := f.Head.Ext.Get("lsGroupLevel"); level != "" && level != "0" {
+				b.levelHeard = w.world.Now()
+			}
+		}
 		return
 	}
 	p := promises[f.Head.Code]
@@ -265,7 +274,7 @@ func (w *Watch) witness(r *request, made *Made) bool {
 	case w.judge.Damaged(made.Node) && (!ok || slices.ContainsFunc(at, func(off ha.LogOffset) bool { return !log.intact(off) })):
 		w.excuse(checker.DamagedLog, "%s at %s", what, made.Node)
 		return false
-	case !ok && r.Renews && w.locksInMemory(made.Node):
+	case !ok && r.Renews && w.locksInMemory(made.Node, r.At):
 		w.excuse(checker.LockInMemory, "%s", what)
 		return false
 	case !ok:
