@@ -163,12 +163,12 @@ func openController(o controller.Options, s controllerStore, path string, log *s
 	}
 	id := make([]byte, 16)
 	rand.Read(id) // never fails: it would end the process
-	ro := raftstore.Options{Node: o.SelfID, NewStore: ha.StoreID(hex.EncodeToString(id)), UnsafeMemory: s.UnsafeMemoryStore, PebbleDir: path}
+	ro := raftstore.Options{Node: o.SelfID, NewStore: ha.StoreID(hex.EncodeToString(id)), UnsafeMemory: s.UnsafeMemoryStore, PebbleDir: path, SetAside: len(o.Peers) > 2}
 	store, rec, err := raftstore.Open(s.ControllerStore, vfs.OS(filepath.Dir(path)), filepath.Base(path), ro)
 	if err != nil {
 		return opened{}, fmt.Errorf("open controllerStorePath %s: %w", path, err)
 	}
-	if rec.Empty() && len(o.Peers) > 1 && !o.Initialise && !o.Rejoin {
+	if rec.Empty() && len(o.Peers) > 1 && !o.Initialise && !o.Rejoin && rec.SetAside == "" {
 		log.Warn("this controller is empty and waits: to form a new group, start the one with the lowest id with --initialise", "store", path)
 	}
 	m, err := controller.New(o, rec)

@@ -61,12 +61,16 @@ func New(o Options, rec raftstore.Recovered) (*Controller, error) {
 	if rec.Identity.Node != o.SelfID {
 		return nil, fmt.Errorf("controller store belongs to %q, this is %q", rec.Identity.Node, o.SelfID)
 	}
+	o.Rejoin = o.Rejoin || rec.SetAside != "" // as a new member, which has promised nothing (R8)
 	en := env.NewEnv(o)
 	c := &Controller{env: en, o: en.Options, state: en.State, mesh: peers.NewMesh(en, &peers.Membership{Identity: rec.Identity}), brokers: liveness.NewView(en)}
 	c.elections = election.NewElections(en, c.brokers)
 	c.raft = consensus.NewRaft(en, c.mesh, c.elections)
 	c.elections.Connect(c.raft)
 	c.service = service.NewService(en, c.raft, c.brokers, c.elections)
+	if rec.SetAside != "" {
+		en.Emit(event.Event{Kind: event.DamageFound, Text: rec.SetAside + "; this controller rejoins as a new member, and votes once it has caught up"})
+	}
 	if rec.Empty() {
 		return c, nil
 	}

@@ -14,6 +14,11 @@ import (
 	"lockstep/node/wire"
 )
 
+// Votes reports whether this controller is a voter, with no change of the voters under way.
+func (c *Controller) Votes() bool {
+	return slices.Contains(c.raft.Conf.GetVoters(), c.mesh.Local.RaftID) && len(c.raft.Conf.GetVotersOutgoing()) == 0
+}
+
 // healthRequest answers from local state, so that it works without a quorum.
 func (c *Controller) healthRequest(now node.Now, id node.SessionID, f *wire.Frame) {
 	voters := c.raft.Conf.GetVoters()

@@ -29,7 +29,7 @@ func ofPebble(name string) bool {
 // refuseForeign keeps Pebble from creating a database among other files, such as a Java controller's.
 func refuseForeign(files pebblevfs.FS, dir string) error {
 	names, _ := files.List(dir) // opening the store reports the error
-	names = slices.DeleteFunc(names, func(name string) bool { return name == "lost+found" || name[0] == '.' })
+	names = slices.DeleteFunc(names, func(name string) bool { return name == "lost+found" || name == asideDir || name[0] == '.' })
 	if len(names) == 0 || slices.ContainsFunc(names, ofPebble) {
 		return nil
 	}

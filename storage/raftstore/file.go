@@ -17,6 +17,9 @@ type File struct {
 	lock     io.Closer
 	identity Identity
 
+	watermarked bool     // see Options.SetAside
+	watermark   vfs.File // opened at the first write
+
 	segments []segmentInfo // ascending; the last is being written
 	out      vfs.File
 	size     int64  // bytes of the last segment
@@ -95,6 +98,9 @@ func (s *File) append(r *Request) error {
 	}
 	s.size += int64(len(rec))
 	s.seq++
+	if err := s.raiseWatermark(); err != nil {
+		return fmt.Errorf("watermark: %w", err)
+	}
 	if r.Hard != nil {
 		s.hard = *r.Hard
 	}
@@ -202,6 +208,9 @@ func (s *File) Close() error {
 	var err error
 	if s.out != nil {
 		err = s.out.Close()
+	}
+	if s.watermark != nil {
+		err = errors.Join(err, s.watermark.Close())
 	}
 	return errors.Join(err, s.lock.Close())
 }

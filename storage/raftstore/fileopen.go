@@ -16,7 +16,7 @@ const defaultSegmentBytes = 1 << 20
 // a crash of this store can leave, and refuses any other with a message that
 // names the file and the remedy, changing nothing.
 func OpenFile(fsys vfs.FS, dir string, o Options) (*File, Recovered, error) {
-	s := &File{fs: fsys, dir: dir, segment: o.SegmentBytes}
+	s := &File{fs: fsys, dir: dir, segment: o.SegmentBytes, watermarked: o.SetAside}
 	if s.segment == 0 {
 		s.segment = defaultSegmentBytes
 	}
@@ -72,7 +72,7 @@ func (s *File) survey(names []string) (logs []string, err error) {
 		switch {
 		case strings.HasPrefix(n, "log-") && len(n) == 24:
 			logs = append(logs, n)
-		case n == "identity", n == "snapshot", n == "lock", vfs.IsAside(n):
+		case n == "identity", n == "snapshot", n == "lock", n == asideDir, vfs.IsAside(n):
 		default:
 			return nil, fmt.Errorf("controller store %s holds %q, which this store did not write: choose an empty directory (a Pebble or Java controller's directory cannot be opened as files)", s.dir, n)
 		}
@@ -107,6 +107,14 @@ var errDamaged = errors.New("controller store is damaged")
 // damaged names the file, what is wrong and the remedy.
 func (s *File) damaged(name, format string, args ...any) error {
 	return fmt.Errorf("%w: %s: %s; %s", errDamaged, s.path(name), fmt.Sprintf(format, args...), remedy)
+}
+
+// unreadable is the error of a failed read: damage, if the device cannot return the bytes.
+func (s *File) unreadable(name string, err error) error {
+	if errors.Is(err, vfs.ErrIO) {
+		return s.damaged(name, "%v", err)
+	}
+	return fmt.Errorf("controller store %s: %w", s.dir, err)
 }
 
 func (s *File) recover(o Options, logs []string) (Recovered, error) {
@@ -161,7 +169,7 @@ func (s *File) restart() error {
 func (s *File) readIdentity(rec *Recovered) error {
 	b, err := vfs.ReadFile(s.fs, s.path("identity"))
 	if err != nil {
-		return fmt.Errorf("controller store %s: %w", s.dir, err)
+		return s.unreadable("identity", err)
 	}
 	if len(b) < recordHead {
 		return s.damaged("identity", "%d bytes are no identity", len(b))
@@ -185,7 +193,7 @@ func (s *File) readSnapshot(rec *Recovered) error {
 	}
 	b, err := vfs.ReadFile(s.fs, s.path("snapshot"))
 	if err != nil {
-		return fmt.Errorf("controller store %s: %w", s.dir, err)
+		return s.unreadable("snapshot", err)
 	}
 	kind, _, payload, ok := openRecord(s.identity.Store, b)
 	if !ok || kind != kindSnapshot || len(payload) != len(b)-recordHead {

@@ -37,9 +37,12 @@ func (s *File) replaySegment(rec *Recovered, name string, last bool) error {
 	}
 	f, b, err := s.readSegment(name)
 	if err != nil {
-		return fmt.Errorf("controller store %s: %w", s.dir, err)
+		return s.unreadable(name, err)
 	}
 	good, err := s.replayRecords(rec, name, first, b)
+	if err == nil && last {
+		err = s.checkWatermark(name)
+	}
 	if err != nil {
 		return errors.Join(err, f.Close())
 	}

@@ -94,8 +94,17 @@ func openFailure(dir string, err error) error {
 		return fmt.Errorf("controller store %s: %w; free some space and start again (%w)", dir, vfs.ErrNoSpace, err)
 	case errors.Is(err, syscall.EACCES), errors.Is(err, syscall.EROFS):
 		return fmt.Errorf("controller store %s: %w; make the directory writable", dir, err)
+	case strings.Contains(err.Error(), syscall.EMFILE.Error()), strings.Contains(err.Error(), syscall.EIO.Error()), strings.Contains(err.Error(), "lock held"):
+		return fmt.Errorf("controller store %s: %w; %s", dir, err, remedy) // its files may be whole
 	}
-	return fmt.Errorf("controller store %s: %w; %s", dir, err, remedy)
+	return damagedPebble(dir, err)
+}
+
+func damagedPebble(dir string, err error) error {
+	if errors.Is(err, errDamaged) {
+		return fmt.Errorf("controller store %s: %w; %s", dir, err, remedy)
+	}
+	return fmt.Errorf("%w: %s: %w; %s", errDamaged, dir, err, remedy)
 }
 
 // pebbleFormat is pinned because Pebble upgrades a store irreversibly when it opens it:
@@ -117,7 +126,7 @@ func (s *Pebble) open(dir string, o Options) (Recovered, error) {
 	var rec Recovered
 	found, err := s.get(keyIdentity, func(b []byte) (e error) { rec.Identity, e = decodeIdentity(b); return })
 	if err != nil {
-		return rec, fmt.Errorf("controller store %s: identity: %w; %s", dir, err, remedy)
+		return rec, openFailure(dir, fmt.Errorf("identity: %w", err))
 	}
 	if !found {
 		return s.create(dir, o)
@@ -126,7 +135,7 @@ func (s *Pebble) open(dir string, o Options) (Recovered, error) {
 		return rec, err
 	}
 	if err := s.load(&rec); err != nil {
-		return rec, fmt.Errorf("controller store %s: %w; %s", dir, err, remedy)
+		return rec, openFailure(dir, err)
 	}
 	if err := reconcile(dir, &rec); err != nil {
 		return rec, fmt.Errorf("%w: %w", errDamaged, err)

@@ -111,6 +111,8 @@ type Recovered struct {
 	Entries  []Entry   // contiguous, the first follows the snapshot
 	// TornBytes is the size of an incomplete last write that was cut.
 	TornBytes int64
+	// SetAside says why this empty store has taken the place of a damaged one, or is "".
+	SetAside string
 }
 
 // Empty reports a store that never took part in a cluster: it holds no vote, no
@@ -152,6 +154,9 @@ type Options struct {
 	// UnsafeMemory must be set to open the memory store, which forgets everything
 	// when the process ends and with it every vote.
 	UnsafeMemory bool
+	// SetAside makes Open replace a damaged store by an empty one. It is for a controller whose
+	// cluster has a quorum without it. A Pebble store must lie in Open's dir too.
+	SetAside bool
 	// PebbleDir is the directory of a Pebble store on the operating system's files.
 	PebbleDir string
 }
@@ -168,9 +173,13 @@ const (
 func Open(kind string, fsys vfs.FS, dir string, o Options) (Store, Recovered, error) {
 	switch kind {
 	case StoreFile, "":
-		return wrap(OpenFile(fsys, dir, o))
+		return openOrSetAside(fsys, dir, o, func() (Store, Recovered, error) { return wrap(OpenFile(fsys, dir, o)) })
 	case StorePebble:
-		return wrap(OpenPebble(o.PebbleDir, nil, o))
+		open := func() (Store, Recovered, error) { return wrap(OpenPebble(o.PebbleDir, nil, o)) }
+		if fsys == nil {
+			return open()
+		}
+		return openOrSetAside(fsys, dir, o, open)
 	case StoreMemory:
 		return wrap(OpenMemory(NewMemory(), o))
 	}

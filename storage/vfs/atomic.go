@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// asideSuffix is added to a name while its new content is written. A file left over
+// AsideSuffix is added to a name while its new content is written. A file left over
 // by a crash is overwritten by the next WriteAtomic.
-const asideSuffix = ".tmp"
+const AsideSuffix = ".tmp"
 
 // MaxSmallFile bounds what ReadFile returns, in bytes: small files are tables, marks
 // and caches; logs are read in ranges.
@@ -22,7 +22,7 @@ const MaxSmallFile = 256 << 20
 // file is untouched; an error of the directory fsync leaves either one. The
 // directory itself must already be durable.
 func WriteAtomic(fsys FS, name string, data []byte) error {
-	aside := name + asideSuffix
+	aside := name + AsideSuffix
 	if err := writeAside(fsys, aside, data); err != nil {
 		// A full disk must get its space back; the old file is untouched.
 		return fmt.Errorf("replace %s: %w", name, errors.Join(err, dropAside(fsys, aside)))
@@ -109,4 +109,4 @@ func Exists(fsys FS, name string) (bool, error) {
 }
 
 // IsAside reports whether name is a left-over of an interrupted WriteAtomic.
-func IsAside(name string) bool { return strings.HasSuffix(name, asideSuffix) }
+func IsAside(name string) bool { return strings.HasSuffix(name, AsideSuffix) }

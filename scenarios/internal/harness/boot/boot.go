@@ -100,7 +100,7 @@ func (ld *Loader) Controller(i int) func(l sim.Life) (node.Machine, sim.Doer, er
 			ld.OnController(l, &o)
 		}
 		store, rec, err := ld.openRaft(i, l, raftstore.Options{
-			Node: o.SelfID, NewStore: drawStoreID(l.Rand), SegmentBytes: 64 << 10})
+			Node: o.SelfID, NewStore: drawStoreID(l.Rand), SegmentBytes: 64 << 10, SetAside: len(o.Peers) > 2})
 		if err != nil {
 			return nil, nil, err
 		}
