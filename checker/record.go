@@ -18,6 +18,7 @@ type Record struct {
 	Log         ha.LogOffset
 	Topic       []byte // part of the bytes that were decoded, as is Body
 	Body        []byte
+	Skipped     bool // an operator's placeholder for a record that no replica could read
 
 	properties []byte // the text as stored, read when asked for
 }
@@ -41,6 +42,7 @@ func ParseRecord(b []byte) (Record, error) {
 		return Record{}, fmt.Errorf("%w: magic %08x size %d of %d", errRecord, magic, r.Size, len(b))
 	}
 	flags := binary.BigEndian.Uint32(b[36:])
+	r.Skipped = flags&0x10 == 0 && binary.BigEndian.Uint64(b[48:]) == 1<<32-1 // its born host
 	// Behind the hosts: store time, reconsume times, prepared transaction offset.
 	c := cursor{b: b[:r.Size], at: 48 + hostSize(flags, 0x10) + 8 + hostSize(flags, 0x20) + 4 + 8}
 	topicWidth := 1

@@ -11,6 +11,7 @@ import (
 	"lockstep/storage/internal/consumequeue"
 	"lockstep/storage/internal/identity"
 	"lockstep/storage/internal/record"
+	"lockstep/storage/internal/salvage"
 	"lockstep/storage/internal/sidefile"
 	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
@@ -51,7 +52,7 @@ func (r *recovery) act(s *Store) error {
 	}
 	err := r.replay()
 	var damage *DamageError
-	if errors.As(err, &damage) {
+	if errors.As(err, &damage) && !r.o.Repair {
 		err = r.endAt(s, damage)
 	}
 	if err != nil {
@@ -152,38 +153,24 @@ func (r *recovery) lowerList(cut bool) (err error) {
 	return err
 }
 
-// nameSalvaged holds what the last doubtful cut removed: a text line with the log
-// offset, then the bytes.
-const nameSalvaged = storefs.DirLockstep + "/salvaged"
-
 // salvage keeps the bytes of a doubtful cut aside: if everything else fails, an
 // operator may still find acknowledged records in them.
-func (r *recovery) salvage() error {
-	t := r.tail
-	if r.foreign || !t.Doubtful() {
-		return nil
+func (r *recovery) salvage() (err error) {
+	if t := r.tail; !r.foreign && t.Doubtful() {
+		r.salvaged, err = salvage.Keep(r.fsys, r.reader, t.End, t.Last, t.Reason)
 	}
-	b := fmt.Appendf(nil, "lockstep salvaged v1 offset=%d reason=%s\n", t.End, t.Reason)
-	for off := t.End; off < t.Last; {
-		n := min(t.Last, off-off%r.log.SegmentSize()+r.log.SegmentSize()) - off
-		b = append(b, make([]byte, n)...)
-		if err := r.reader.Fill(b[int64(len(b))-n:], off); err != nil {
-			return err
-		}
-		off += n
-	}
-	if err := vfs.WriteAtomic(r.fsys, nameSalvaged, b); err != nil {
-		return fmt.Errorf("write %s: %w", nameSalvaged, storefs.MapDisk(err))
-	}
-	return nil
+	return err
 }
 
-func (r *recovery) saveClaim() error {
-	if r.broken == "" {
+func (r *recovery) saveClaim() error { return saveClaim(r.fsys, r.broken) }
+
+// saveClaim makes durable why the claim is broken, unless the reason is "".
+func saveClaim(fsys vfs.FS, broken string) error {
+	if broken == "" {
 		return nil
 	}
-	blob := sidefile.Encode("claim", sidefile.Field("reason", r.broken))
-	if err := vfs.WriteAtomic(r.fsys, NameBrokenClaim, blob); err != nil {
+	blob := sidefile.Encode("claim", sidefile.Field("reason", broken))
+	if err := vfs.WriteAtomic(fsys, NameBrokenClaim, blob); err != nil {
 		return fmt.Errorf("write %s: %w", NameBrokenClaim, storefs.MapDisk(err))
 	}
 	return nil
@@ -253,7 +240,7 @@ func (r *recovery) proves(q *consumequeue.Queue, off int64, u consumequeue.Unit)
 		return u.Log >= 0
 	}
 	rec, err := r.reader.Record(u.Log, int(u.Size), &commitlog.Window{})
-	return err == nil && rec.QueueOffset == off && rec.QueueID == q.ID && string(rec.Topic) == q.Topic
+	return r.o.Repair && LogDamage(err) != nil || err == nil && rec.QueueOffset == off && rec.QueueID == q.ID && string(rec.Topic) == q.Topic
 }
 
 // replay reads the verified log once more: bytes above the floor are written
@@ -273,6 +260,13 @@ func (r *recovery) replay() error {
 			f = record.Corrupt(err.Error())
 		}
 		bad := !done && f.Kind != FoundRecord && f.Kind != FoundBlank
+		if bad && r.pass(at) > at {
+			if at >= r.dispatched {
+				batch = append(batch, r.passed[r.passedAt(at)])
+			}
+			s = r.reader.Scanner(r.pass(at), r.tail.End, commitlog.ChunkBytes(r.log.SegmentSize()))
+			continue
+		}
 		if len(batch) > 0 && (done || bad || len(batch) >= 8192) {
 			if err := r.queues.Append(batch, storefs.LogOff(r.tail.End)); err != nil {
 				return err

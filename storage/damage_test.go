@@ -125,7 +125,7 @@ func TestRotAboveTheFloor(t *testing.T) {
 				t.Fatalf("%+v, want a broken claim and the end at %d", b.rec, physical(a.stored[tc.index]))
 			}
 			b.checkContents(a.stored[:tc.index])
-			kept, err := vfs.ReadFile(fsys, nameSalvaged)
+			kept, err := vfs.ReadFile(fsys, NameSalvaged)
 			last := a.stored[len(a.stored)-1]
 			if err != nil || !bytes.Contains(kept, last[len(last)-10:]) && tc.index != 39 {
 				t.Errorf("what was cut is not kept aside: %v", err)
@@ -296,7 +296,7 @@ func TestVanishedLog(t *testing.T) {
 // file's name, or does without it, and never forgets who it is.
 func TestDamagedSideFiles(t *testing.T) {
 	for name, refused := range map[string]bool{
-		storefs.NameStore: true, storefs.NameBoot: true, NameHighestEpoch: true, NameIdentity: true,
+		storefs.NameStore: true, storefs.NameBoot: true, NameHighestEpoch: false, NameIdentity: true,
 		storefs.NameFloor: false, consumequeue.NameQueues: false, NameEpochFile: false, storefs.NameClean: false, storefs.NameCheckpoint: false,
 	} {
 		fsys := vfs.NewMem(vfs.MemOptions{})

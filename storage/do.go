@@ -14,6 +14,7 @@ import (
 	"lockstep/storage/internal/consumequeue"
 	"lockstep/storage/internal/identity"
 	"lockstep/storage/internal/javapending"
+	"lockstep/storage/internal/salvage"
 	"lockstep/storage/internal/storefs"
 	"lockstep/storage/internal/sysrecord"
 	"lockstep/storage/internal/tables"
@@ -33,7 +34,7 @@ func (s *Store) Do(res *Result) {
 	case OpSync:
 		res.Err = s.log.Sync()
 	case OpTruncate:
-		if res.Err = s.truncate(op); res.Err == nil {
+		if res.Err = s.truncate(res); res.Err == nil {
 			res.Queues, res.Err = s.queues.Bounds(op.Confirm)
 		}
 	case OpPrepare:
@@ -60,7 +61,7 @@ func (s *Store) Do(res *Result) {
 	case OpLoadMeta:
 		res.Records, res.Err = sysrecord.LoadMeta(s.puller, op.Off)
 	case OpEntries:
-		res.Entries, res.Err = s.queues.Entries(op.Pull)
+		res.Entries, res.Err = s.puller.Entries(op.Pull)
 	case OpJavaPending:
 		res.Entries, res.Err = javapending.List(s.fsys, s.puller, op.Off)
 	case OpSuspect:
@@ -68,7 +69,7 @@ func (s *Store) Do(res *Result) {
 	case OpCleanStop:
 		res.Err = s.cleanStop(op.Confirm)
 	case OpReset:
-		res.Err = s.reset(op)
+		res.Err = s.reset(res)
 	case OpUsage:
 		res.Usage, res.Err = s.fsys.Usage(storefs.DirCommitLog)
 	case OpIndex:
@@ -82,7 +83,7 @@ func (s *Store) Do(res *Result) {
 	case OpBoot:
 		res.Err = s.raiseBoot(op.Max)
 	default:
-		res.Err = fmt.Errorf("%w: operation kind %d is not a store's", ErrInvalid, op.Kind)
+		res.Err = s.doRepair(res)
 	}
 }
 
@@ -136,7 +137,8 @@ func (s *Store) allowPlain(op *Op) error {
 }
 
 // truncate cuts the log at op.Off, by rule P10. Cutting at the end does nothing.
-func (s *Store) truncate(op *Op) error {
+func (s *Store) truncate(res *Result) (err error) {
+	op := &res.Op
 	if err := s.writable(); err != nil {
 		return err
 	}
@@ -156,6 +158,10 @@ func (s *Store) truncate(op *Op) error {
 		}
 		return c.finish(off) // the first try ran out of space half-way
 	}
+	if res.Salvaged, err = salvage.Keep(s.fsys, s.puller.Reader, max(off, int64(op.Dispatched)), end, "truncated to follow the master"); err != nil {
+		return s.failing(err)
+	}
+	s.puller.VerifyAround(off, true)
 	return c.cut(off)
 }
 
@@ -202,6 +208,7 @@ func (s *Store) expire(op *Op) (int64, error) {
 	if err := s.beginBy(off / storefs.LogOff(s.o.Segment) * storefs.LogOff(s.o.Segment)); err != nil {
 		return 0, err
 	}
+	s.puller.VerifyAround(int64(off)/s.o.Segment*s.o.Segment, false)
 	lo, err := s.log.Expire(int64(off))
 	if err != nil {
 		return lo, err
@@ -412,6 +419,7 @@ func (s *Store) suspect(reason string) error {
 func checkSaveName(name string) error {
 	switch name {
 	case NameEpochFile, NameIdentity, NameIdentityTemp, NameHighestEpoch, NameReceivedAcks, NameBrokenClaim, NameDamage, NameClassicRole, NameRaftVote,
+		NameRepairState, NameFork,
 		NameTopicTable, NameGroupTable, NameOffsetTable:
 		return nil
 	}

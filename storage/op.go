@@ -29,7 +29,7 @@ const (
 	OpNone       OpKind = iota
 	OpAppend            // LaneLog: write Data (contiguous) at Off; no sync without Sync (P11)
 	OpSync              // LaneSync: make every write that returned before the start durable; Off is the machine's watermark, echoed
-	OpTruncate          // LaneLog: cut the log at Off durably, with the cut marker (P10); queues are cut too; Confirm bounds Visible of the answer
+	OpTruncate          // LaneLog: cut the log at Off durably, with the cut marker (P10); queues are cut too; Confirm bounds Visible of the answer; bytes from Dispatched on are salvaged
 	OpPrepare           // LaneLog: allocate the segment that starts at Off and sync its directory entry ahead of need
 	OpQueue             // LaneQueue: append Entries to their consume queues
 	OpCheckpoint        // LaneMeta: record Off = durable floor, Confirm, Dispatched, WallMillis (P5c)
@@ -66,6 +66,21 @@ const (
 	// OpScrub, LaneRead: verify about Max log bytes from Off, below Dispatched, and repair what
 	// is derived from them. Result.Offset is where to go on.
 	OpScrub
+	// OpCopy, LaneRead: the valid records that begin in the Max bytes from Off, in one segment.
+	// Result.Bytes has those in front of damage too.
+	OpCopy
+	// OpVerify, LaneRead: OpCopy with Result.Digest, for an Off at which no record may begin.
+	// If it lies inside a valid one, the error is a ForkError.
+	OpVerify
+	// OpRepair, LaneMeta: Blob is another replica's log from Off. Its records that begin below
+	// Dispatched replace damaged ones, durably; Result.Offset counts them.
+	OpRepair
+	// OpSkip, LaneMeta: Result.Entries lists what the damage at Off has destroyed. With a reason
+	// in Name, placeholders replace it, durably.
+	OpSkip
+	// OpReopen, LaneMeta: recover again after Recovered.Hole. Name is a Reopen. No other
+	// operation may be under way.
+	OpReopen
 )
 
 // Op is one blocking operation, issued by a machine and performed by its host
@@ -122,6 +137,12 @@ type Result struct {
 	Key *KeyResult
 	// Scrub: OpScrub.
 	Scrub *ScrubResult
+	// Digest: OpVerify, and OpScrub unless it failed.
+	Digest Digest
+	// Salvaged: OpTruncate and OpReset, if they cut messages.
+	Salvaged *Salvaged
+	// Recovered: OpReopen.
+	Recovered *Recovered
 }
 
 // Doer performs operations: a broker's Store, or a controller's raft store.
@@ -175,4 +196,11 @@ type Recovered struct {
 	Pending Pending
 	// Raft is nil unless Options.RaftMember is set.
 	Raft *RaftLog
+	// Hole is nil unless Options.Repair is set. With a Hole nothing was recovered yet, and only
+	// the owner in Identity, Min, End, Confirm, Epochs, HighestEpoch, Log and Repair are filled in.
+	Hole *Hole
+	// Passed are the damaged messages that ReopenPassing has left in the log.
+	Passed   []QueueEntry
+	Repair   RepairState
+	Salvaged *Salvaged // what recovery has cut
 }

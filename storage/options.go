@@ -49,6 +49,8 @@ type Options struct {
 	OpenFiles int
 	// KeepReserve keeps a file of ReserveBytes, whose space is used when the disk is full.
 	KeepReserve bool
+	// Repair says that the caller repairs damaged records: see Recovered.Hole.
+	Repair bool
 	// RaftMember makes this a store of DLedger mode, and names its member and group. A store
 	// that was written with another value is refused; "" is a plain log.
 	RaftMember string

@@ -1,9 +1,7 @@
 package storage
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
 
 	"lockstep/internal/ha"
 	"lockstep/storage/internal/checkpoint"
@@ -19,11 +17,12 @@ import (
 // the consume queues were last synced (options, QueueSync) to its end, and
 // whatever zeros lie behind; it does not depend on the length of the log.
 type recovery struct {
-	fsys   vfs.FS
-	o      Options
-	log    *commitlog.Log
-	reader *commitlog.Reader
-	queues *consumequeue.Set
+	fsys    vfs.FS
+	o       Options
+	log     *commitlog.Log
+	reader  *commitlog.Reader
+	queues  *consumequeue.Set
+	passing bool // see ReopenPassing
 
 	// What was found.
 	owner      identity.StoreFile
@@ -50,6 +49,8 @@ type recovery struct {
 	dispatched int64  // queue units of records below are trusted
 	redo       bool   // a queue is missing or short: dispatch the whole log again
 	tail       commitlog.Tail
+	passed     []QueueEntry
+	salvaged   *Salvaged
 }
 
 // look reads every mark and lists every file. The only things it writes are the
@@ -152,7 +153,7 @@ func (r *recovery) judge() error {
 	if err := r.startingPoint(); err != nil {
 		return err
 	}
-	x := commitlog.Extent{From: r.from, Stop: r.log.EndOffset(), Floor: int64(r.floor.Durable), Sealed: -1, Foreign: r.foreign}
+	x := commitlog.Extent{From: r.from, Stop: r.log.EndOffset(), Floor: int64(r.floor.Durable), Sealed: -1, Foreign: r.foreign, Pass: r.pass}
 	if r.clean && r.marked {
 		x.Sealed = int64(r.mark.end)
 	}
@@ -168,11 +169,7 @@ func (r *recovery) judge() error {
 	if err != nil {
 		return fmt.Errorf("look for %s: %w", NameReceivedAcks, err)
 	}
-	epochs, err := readEpochFile(r.fsys)
-	if err != nil {
-		return err
-	}
-	r.judgeClaim(received, epochs)
+	r.judgeClaim(received, readEpochFile(r.fsys))
 	return nil
 }
 
@@ -293,35 +290,23 @@ func (r *recovery) dropCaches() error {
 
 // readEpochFile reads the native epoch file, or its backup when it is damaged.
 // It is a cache (rule P9): without either the barrier records must do.
-func readEpochFile(fsys vfs.FS) (ha.Epochs, error) {
+func readEpochFile(fsys vfs.FS) ha.Epochs {
 	for _, name := range []string{NameEpochFile, storefs.NameEpochBackup} {
-		b, err := vfs.ReadFile(fsys, name)
-		if errors.Is(err, fs.ErrNotExist) {
-			continue
-		}
-		if err != nil {
-			return nil, fmt.Errorf("read %s: %w", name, err)
-		}
+		b, _ := vfs.ReadFile(fsys, name)
 		if list, err := DecodeEpochFile(b); err == nil && len(list) > 0 {
-			return list, nil
+			return list
 		}
 	}
-	return nil, nil
+	return nil
 }
 
 // readHighestEpoch returns the highest epoch ever seen and the log's name, 0 and ""
-// when nothing says.
-func readHighestEpoch(fsys vfs.FS) (ha.MasterEpoch, ha.StoreID, error) {
-	b, err := vfs.ReadFile(fsys, NameHighestEpoch)
-	if errors.Is(err, fs.ErrNotExist) {
-		return 0, "", nil
-	}
-	if err != nil {
-		return 0, "", fmt.Errorf("read %s: %w", NameHighestEpoch, err)
-	}
+// when the file is missing or damaged. The log and the master tell both again.
+func readHighestEpoch(fsys vfs.FS) (ha.MasterEpoch, ha.StoreID) {
+	b, _ := vfs.ReadFile(fsys, NameHighestEpoch)
 	epoch, log, err := DecodeHighestEpoch(b)
 	if err != nil {
-		err = storefs.Damaged(NameHighestEpoch, err.Error(), "move the store directory away and start empty, so that the broker rebuilds from its master")
+		return 0, ""
 	}
-	return epoch, log, err
+	return epoch, log
 }

@@ -8,6 +8,7 @@ import (
 	"lockstep/storage/internal/commitlog"
 	"lockstep/storage/internal/consumequeue"
 	"lockstep/storage/internal/identity"
+	"lockstep/storage/internal/salvage"
 	"lockstep/storage/internal/sidefile"
 	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
@@ -27,7 +28,8 @@ const rebuilding = "rebuilding: "
 // reset empties the store; the log then begins at op.Off. With a reason it gets
 // a new id and a broken claim, and takes no more operations in this life.
 // Without one it only moves an empty log to where the master's begins.
-func (s *Store) reset(op *Op) error {
+func (s *Store) reset(res *Result) (err error) {
+	op := &res.Op
 	if err := s.log.Usable(); err != nil {
 		return err
 	}
@@ -43,6 +45,11 @@ func (s *Store) reset(op *Op) error {
 	s.noteCut(op)
 	if op.Name == "" {
 		return s.move(off)
+	}
+	// What the group has confirmed has expired there, or an operator has given it up.
+	lo, end, _ := s.log.Bounds()
+	if res.Salvaged, err = salvage.Keep(s.fsys, s.puller.Reader, max(lo, int64(s.floor.Mark().Confirm)), end, op.Name); err != nil {
+		return s.failing(err)
 	}
 	blob := sidefile.Encode("reset", sidefile.FieldInt("offset", off), sidefile.Field("reason", op.Name))
 	if err := vfs.WriteAtomic(s.fsys, nameReset, blob); err != nil {

@@ -39,6 +39,7 @@ func (s *Store) scrub(res *Result) error {
 	var queueErr error
 	units := consumequeue.UnitChecker{Puller: s.puller}
 	next, err := reader.Walk(from, stop, commitlog.WindowBytes, func(f *Found, at int64) bool {
+		res.Digest = res.Digest.add(&f.Record)
 		switch bad := units.Check(f); {
 		case bad == nil || bad.Queue == nil:
 		case s.puller.RewriteUnit(bad.Queue, f.Record.QueueOffset, bad.Want):

@@ -31,16 +31,19 @@ import (
 // Store is an open store. Do may be called from several lanes at once; the
 // operations of one lane come one after the other.
 type Store struct {
-	fsys     vfs.FS
-	o        Options
-	lock     closer
-	log      *commitlog.Log
-	queues   *consumequeue.Set
-	puller   *consumequeue.Puller
-	keys     *keyindex.Index
-	identity Identity
+	disk         vfs.FS // as given to Open
+	openSegments int
+	fsys         vfs.FS
+	o            Options
+	lock         closer
+	log          *commitlog.Log
+	queues       *consumequeue.Set
+	puller       *consumequeue.Puller
+	keys         *keyindex.Index
+	identity     Identity
 
-	readOnly error // damage: nothing is written to the log (set by Open only)
+	readOnly  error // damage: nothing is written to the log (set by recovery only)
+	stoppedAt *Hole // recovery waits for a repair
 
 	meta        sync.Mutex // small files, floor and cuts
 	floor       *checkpoint.FloorWriter
@@ -67,13 +70,14 @@ type closer interface{ Close() error }
 // ErrMissingSegment, ErrCorrupt or ErrDiskFull and name the file and the remedy;
 // a store that is refused was not changed. Damage to the log itself is not an
 // error: the store opens read-only with Recovered.Suspect set and End at the
-// last record that can be trusted, and nothing behind it is touched.
+// last record that can be trusted, and nothing behind it is touched. With
+// Options.Repair it reports a Hole instead.
 func Open(fsys vfs.FS, o Options) (*Store, Recovered, error) {
 	if err := o.Validate(); err != nil {
 		return nil, Recovered{}, err
 	}
 	o = o.withDefaults()
-	if err := identity.CheckMode(fsys, o.owner()); err != nil {
+	if err := errors.Join(identity.CheckMode(fsys, o.owner()), refuseForked(fsys)); err != nil {
 		return nil, Recovered{}, err
 	}
 	lock, err := fsys.Lock(storefs.NameLock)
@@ -83,52 +87,55 @@ func Open(fsys vfs.FS, o Options) (*Store, Recovered, error) {
 	if err != nil {
 		return nil, Recovered{}, fmt.Errorf("lock %s: %w", storefs.NameLock, err)
 	}
-	s, rec, err := open(fsys, o, lock)
+	s := &Store{disk: fsys, o: o, lock: lock}
+	s.o.OpenFiles, s.openSegments = storefs.FileBudget(fsys, o.OpenFiles)
+	rec, err := s.recover(false)
 	if err != nil {
 		return nil, Recovered{}, errors.Join(err, s.Close())
 	}
 	return s, rec, nil
 }
 
-func open(fsys vfs.FS, o Options, lock closer) (*Store, Recovered, error) {
-	files := &storefs.RetryFS{FS: fsys}
-	var openSegments int
-	o.OpenFiles, openSegments = storefs.FileBudget(fsys, o.OpenFiles)
-	log := commitlog.New(files, o.Segment, openSegments)
-	fsys = files
-	reader := &commitlog.Reader{Log: log, Limit: commitlog.StoredLimit(o.Segment, o.MaxRecord), Strict: o.RequirePropCRC}
-	queues := consumequeue.NewSet(fsys, o.QueueUnits, o.OpenFiles)
-	s := &Store{fsys: fsys, o: o, lock: lock, log: log, queues: queues, puller: &consumequeue.Puller{Queues: queues, Reader: reader}}
-	r := &recovery{fsys: fsys, o: o, log: log, reader: reader, queues: queues}
-	s.keys = keyindex.New(fsys, reader, func(bytes int64) bool { return lacks(fsys, bytes+2*ReserveBytes(o.Segment)) })
-	files.CloseIdle = s.closeIdle
+// recover builds the store's parts from its files. passing is as for ReopenPassing.
+func (s *Store) recover(passing bool) (Recovered, error) {
+	o, files := s.o, &storefs.RetryFS{FS: s.disk, CloseIdle: s.closeIdle}
+	s.fsys, s.log, s.queues = files, commitlog.New(files, o.Segment, s.openSegments), consumequeue.NewSet(files, o.QueueUnits, o.OpenFiles)
+	reader := &commitlog.Reader{Log: s.log, Limit: commitlog.StoredLimit(o.Segment, o.MaxRecord), Strict: o.RequirePropCRC}
+	s.puller = &consumequeue.Puller{Queues: s.queues, Reader: reader}
+	s.keys = keyindex.New(files, reader, func(bytes int64) bool { return lacks(files, bytes+2*ReserveBytes(o.Segment)) })
+	s.readOnly, s.stoppedAt, s.floor, s.native, s.tables = nil, nil, nil, nil, tables.Cache{}
+	r := &recovery{fsys: files, o: o, log: s.log, reader: reader, queues: s.queues, passing: passing}
 	if lacks(s.fsys, ReserveBytes(o.Segment)/2) { // look may have to finish a cut
 		if err := s.spendReserve(); err != nil {
-			return s, Recovered{}, err
+			return Recovered{}, err
 		}
 	}
 	if err := r.look(); err != nil {
-		return s, Recovered{}, err
+		return Recovered{}, err
 	}
-	if err := r.judge(); err != nil {
-		return s, Recovered{}, err
-	}
+	rec, err := r.settle(s)
+	rec.Repair = readRepairState(files)
+	files.Waits = storefs.MaxFileWaits
+	return rec, err
+}
+
+// start acts on what was judged, and reports the outcome.
+func (r *recovery) start(s *Store) (Recovered, error) {
 	if r.owned && r.tail.Damage == nil {
 		if err := s.makeRoom(max(r.tail.End, r.tail.Last)); err != nil {
-			return s, Recovered{}, err
+			return Recovered{}, err
 		}
 	}
 	if err := r.act(s); err != nil {
-		return s, Recovered{}, storefs.MapDisk(err)
+		return Recovered{}, storefs.MapDisk(err)
 	}
 	rec, err := r.report(s)
-	if err == nil && o.RaftMember != "" {
+	if err == nil && r.o.RaftMember != "" {
 		err = s.recoverRaft(&rec)
 	}
-	rec.Damage = readDamage(fsys)
+	rec.Damage, rec.Passed, rec.Salvaged = readDamage(r.fsys), r.passed, r.salvaged
 	s.keepReserve()
-	files.Waits = storefs.MaxFileWaits
-	return s, rec, err
+	return rec, err
 }
 
 // report collects what the machine needs to know.
@@ -156,14 +163,9 @@ func (r *recovery) report(s *Store) (Recovered, error) {
 	if err != nil {
 		return rec, err
 	}
-	cached, err := readEpochFile(r.fsys)
-	if err != nil {
-		return rec, err
-	}
+	cached := readEpochFile(r.fsys)
 	rec.Epochs, rec.LastBarrier = MergeEpochs(derived, cached, rec.End), newest
-	if rec.HighestEpoch, rec.Log, err = readHighestEpoch(r.fsys); err != nil {
-		return rec, err
-	}
+	rec.HighestEpoch, rec.Log = readHighestEpoch(r.fsys)
 	rec.HighestEpoch = max(rec.HighestEpoch, rec.Epochs.Last().Epoch)
 	if rec.Meta, err = sysrecord.LoadMeta(s.puller, rec.End); err != nil {
 		return rec, err
@@ -189,6 +191,10 @@ func (s *Store) closeIdle() error { return errors.Join(s.log.CloseIdle(), s.queu
 func (s *Store) Close() error {
 	s.meta.Lock()
 	defer s.meta.Unlock()
+	return errors.Join(s.closeFiles(), s.lock.Close())
+}
+
+func (s *Store) closeFiles() error {
 	err := errors.Join(s.log.Close(), s.queues.Close())
 	if s.floor != nil {
 		err = errors.Join(err, s.floor.Close())
@@ -196,5 +202,5 @@ func (s *Store) Close() error {
 	if s.native != nil {
 		err = errors.Join(err, s.native.Close())
 	}
-	return errors.Join(err, s.lock.Close())
+	return err
 }

@@ -105,7 +105,7 @@ func (s *servers) startBroker() error {
 	if err := disk.MkdirAll("."); err != nil {
 		return err
 	}
-	store, rec, err := storage.Open(disk, storage.Options{Cluster: o.BrokerClusterName, Group: o.BrokerName,
+	store, rec, err := storage.Open(disk, storage.Options{Repair: true, Cluster: o.BrokerClusterName, Group: o.BrokerName,
 		Segment: segmentBytes, RequirePropCRC: o.EnabledAppendPropCRC, Entropy: rand.Reader})
 	if err != nil {
 		return err

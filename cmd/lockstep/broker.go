@@ -91,7 +91,7 @@ func loadBroker(c *conf, f *confFlags) (unit, []string, error) {
 	c.problem(o.Validate())
 	so := storage.Options{Cluster: o.BrokerClusterName, Group: o.BrokerName, Segment: o.MappedFileSizeCommitLog,
 		QueueUnits: at.MappedFileSizeConsumeQueue / 20, MaxRecord: o.MaxRecordBytes(),
-		RequirePropCRC: o.EnabledAppendPropCRC, KeepReserve: true, ProcessID: os.Getpid(), Entropy: rand.Reader}
+		RequirePropCRC: o.EnabledAppendPropCRC, KeepReserve: true, Repair: true, ProcessID: os.Getpid(), Entropy: rand.Reader}
 	so.RaftMember = o.RaftMember()
 	if n := at.MappedFileSizeConsumeQueue; n <= 0 || n%20 != 0 {
 		c.problemf("mappedFileSizeConsumeQueue=%d is not a multiple of 20 above 0", n)

@@ -101,6 +101,10 @@ const (
 	SlaveSuspected    // Broker=slave, Text=why it left the set before it lagged
 	LeadershipOffered // Text=to which controller, and why
 
+	RecordRepaired // Broker, Off, Count=records, Text=the replica that they were copied from
+	LogForked      // Broker, Epoch, Off, Text=the evidence: the confirmed log contradicts the master's
+	Salvaged       // Broker, Off to Off2, Count=messages: they were cut from the log and kept aside
+
 	numKinds
 )
 
@@ -118,6 +122,9 @@ var names = [numKinds]string{
 	DamageRepaired:    "DamageRepaired",
 	SlaveSuspected:    "SlaveSuspected",
 	LeadershipOffered: "LeadershipOffered",
+	RecordRepaired:    "RecordRepaired",
+	LogForked:         "LogForked",
+	Salvaged:          "Salvaged",
 }
 
 // String returns the kind's name.

@@ -48,6 +48,8 @@ const (
 	LongestLog Level = 3
 	// ReplicaLease lets controllers store that a master's set prolongs its lease.
 	ReplicaLease Level = 3
+	// SkippedRecords lets a master put placeholders where no replica can read the log.
+	SkippedRecords Level = 3
 
 	// Supported is the level that this build announces.
 	Supported Level = 3

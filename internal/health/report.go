@@ -30,6 +30,9 @@ const (
 	ModeDLedger    Mode = "dledger"
 )
 
+// RepairWindow is how long a repair counts as recent.
+const RepairWindow = 7 * 24 * time.Hour
+
 // Broker is a broker's report.
 type Broker struct {
 	Group           string         `json:"group"`
@@ -42,7 +45,9 @@ type Broker struct {
 	Unready         string         `json:"unready,omitempty"` // the first failed condition of /readyz
 	DiskProblem     string         `json:"diskProblem,omitempty"`
 	DiskUsedPercent int64          `json:"diskUsedPercent"`
-	Master          *Master        `json:"master,omitempty"` // nil unless it serves as master
+	RecentRepairs   int            `json:"recentRepairs,omitempty"` // records copied from other replicas within RepairWindow
+	Unrepaired      []ha.LogOffset `json:"unrepaired,omitempty"`    // damaged records that no replica has supplied
+	Master          *Master        `json:"master,omitempty"`        // nil unless it serves as master
 }
 
 // Master is a master's view of its group. All counts include the master.

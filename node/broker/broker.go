@@ -16,6 +16,7 @@ import (
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/pending"
 	"lockstep/node/broker/internal/produce"
+	"lockstep/node/broker/internal/repair"
 	"lockstep/node/broker/internal/replication"
 	"lockstep/node/broker/internal/replog"
 	"lockstep/node/broker/internal/role"
@@ -42,6 +43,7 @@ type Broker struct {
 	admin    admin.Service
 	forward  forwarder
 	monitor  monitoring
+	repair   repair.Service
 
 	pending      pending.Store
 	timers       timer.Service
@@ -73,6 +75,7 @@ func (b *Broker) connect() {
 	b.log.Connect(&b.o, &b.env, &b.role, &b.store, w.master, &b.metadata)
 	b.store.Connect(&b.o, &b.env, &b.role, &b.log, w.authority, w.link, &b.metadata)
 	b.keys.Connect(&b.o, &b.env, log, &b.log, &b.metadata)
+	b.repair.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, repairedParts{b})
 	b.routes.Connect(&b.o, &b.env, &b.role, &b.store, &b.metadata)
 	b.metadata.Connect(&b.o, &b.env, log, &b.store, &b.consume)
 	b.pending.Connect(&b.o, &b.env, log, &b.log, &b.metadata, &b.timers, &b.transactions)
@@ -95,12 +98,6 @@ func New(o Options, r storage.Recovered) (*Broker, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
-	if (r.Raft != nil) != (o.Mode == ModeDLedger) {
-		return nil, errors.New("the store was opened for another mode: set storage.Options.RaftMember to Options.RaftMember()")
-	}
-	if r.Raft != nil {
-		r.Identity.Broker = o.DLedgerMember(o.DLegerSelfID).ID
-	}
 	b := &Broker{o: o, handlers: map[int32]*handler{}}
 	var err error
 	if b.mode, err = b.newMode(); err != nil {
@@ -111,18 +108,30 @@ func New(o Options, r storage.Recovered) (*Broker, error) {
 		b.handlers[h.code] = &h
 	}
 	b.env.Open()
-	b.log.Open(r)
-	b.store.Open(r)
 	b.routes.Open()
 	b.produce.Open()
 	b.consume.Open()
-	if err := b.metadata.Open(r); err != nil {
-		return nil, err
-	}
-	if err := b.mode.open(r); err != nil {
+	if err := b.repair.Open(r); err != nil {
 		return nil, err
 	}
 	return b, nil
+}
+
+// open starts the parts that need the store. If recovery has stopped at a damaged record, that
+// is after its repair.
+func (b *Broker) open(r storage.Recovered) error {
+	if (r.Raft != nil) != (b.o.Mode == ModeDLedger) {
+		return errors.New("the store was opened for another mode: set storage.Options.RaftMember to Options.RaftMember()")
+	}
+	if r.Raft != nil {
+		r.Identity.Broker = b.o.DLedgerMember(b.o.DLegerSelfID).ID
+	}
+	b.log.Open(r)
+	b.store.Open(r)
+	if err := b.metadata.Open(r); err != nil {
+		return err
+	}
+	return b.mode.open(r)
 }
 
 var _ node.Machine = (*Broker)(nil)
@@ -131,13 +140,17 @@ var _ node.Machine = (*Broker)(nil)
 func (b *Broker) SessionUp(now node.Now, s node.SessionID, p node.Peer) {
 	b.env.Begin(now)
 	b.env.News = true
-	if p.Link != wire.Remoting {
+	if p.Link != wire.Remoting && !b.repair.Halted() {
 		b.pending.ReplicaConnected()
 	}
 	switch {
 	case s&node.Dialled == 0 && p.Link == wire.Remoting:
 		b.env.Adopt(s, env.SessionClient)
 		b.guard.Open(s, p.Addr, p.Trust)
+	case b.env.KindOf(s) == env.SessionRepair:
+		b.repair.SessionUp(s)
+	case b.repair.Halted():
+		b.env.Fx.Closes = append(b.env.Fx.Closes, s)
 	case b.env.KindOf(s) == env.SessionForward:
 		b.forward.relay.SessionUp(now.Mono, s)
 	case b.env.KindOf(s) == env.SessionNamesrv:
@@ -158,6 +171,12 @@ func (b *Broker) Receive(now node.Now, s node.SessionID, f *wire.Frame) {
 		return
 	case b.forward.lingering():
 		b.forward.receiveLingering(s, f)
+		return
+	case b.env.KindOf(s) == env.SessionRepair:
+		b.repair.Receive(s, f)
+		return
+	case b.repair.Halted():
+		b.receiveHalted(now, s, f)
 		return
 	case f.Link != wire.Remoting:
 		b.mode.receive(s, f)
@@ -185,6 +204,9 @@ func (b *Broker) SessionDown(now node.Now, s node.SessionID, reason string) {
 	b.env.Totals.SessionDown(s)
 	switch kind := b.env.KindOf(s); {
 	case kind == env.SessionForward, b.forward.lingering():
+	case kind == env.SessionRepair:
+		b.repair.SessionDown(s)
+	case b.repair.Halted():
 	case kind == env.SessionClient:
 		b.consume.SessionDown(now, s)
 	case kind == env.SessionNamesrv:
@@ -199,8 +221,8 @@ func (b *Broker) SessionDown(now node.Now, s node.SessionID, reason string) {
 func (b *Broker) DiskDone(now node.Now, r *storage.Result) {
 	b.env.DiskAnswered(now.Mono, r)
 	b.env.Begin(now)
-	if !b.forward.lingering() && !b.log.DiskDone(r) {
-		b.mode.diskDone(r)
+	if !b.forward.lingering() && !b.repair.DiskDone(r) {
+		repairedParts{b}.Deliver(r)
 	}
 }
 
@@ -209,6 +231,10 @@ func (b *Broker) Stop(now node.Now) {
 	b.env.Begin(now)
 	if b.forward.lingering() {
 		b.forward.exitAt = now.Mono
+		return
+	}
+	if b.repair.Halted() {
+		b.repair.Stop()
 		return
 	}
 	b.env.News = true // a stopping broker is no candidate
@@ -229,7 +255,10 @@ func (b *Broker) Settle(now node.Now, fx *node.Effects) {
 			invariant.That(false, "settle does not settle: role %s, stop %d, cut %v", b.role.String(), b.role.Stop(), b.log.Cutting())
 		}
 		before := b.env.Turns
-		b.settle()
+		if !b.repair.Halted() {
+			b.settle()
+		}
+		b.repair.Settle()
 		if b.env.Turns == before || fx.Exit != nil {
 			break
 		}
@@ -280,7 +309,10 @@ func (b *Broker) Deadline() node.Time {
 	if b.forward.lingering() {
 		return b.forward.deadline()
 	}
-	d := min(b.forward.deadline(), b.mode.deadline(), b.uplinksDeadline(), b.produce.Deadline(), b.pending.Deadline(), b.consume.Deadline(), b.keys.Deadline())
+	if b.repair.Halted() {
+		return min(b.forward.deadline(), b.repair.Deadline())
+	}
+	d := min(b.repair.Deadline(), b.forward.deadline(), b.mode.deadline(), b.uplinksDeadline(), b.produce.Deadline(), b.pending.Deadline(), b.consume.Deadline(), b.keys.Deadline())
 	return b.metadata.Deadline(b.log.Deadline(d))
 }
 
@@ -295,7 +327,7 @@ func (b *Broker) Listeners() []node.Listener {
 
 // CheckInvariants runs the expensive assertions.
 func (b *Broker) CheckInvariants() {
-	if b.forward.lingering() {
+	if b.forward.lingering() || b.repair.Halted() {
 		return
 	}
 	b.log.Check()

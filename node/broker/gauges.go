@@ -26,6 +26,10 @@ func (b *Broker) serviceGauges(report func(name string, value float64)) {
 // Gauges reports the broker's numbers, in a fixed order.
 func (b *Broker) Gauges(report func(name string, value float64)) {
 	b.guard.Gauges(report)
+	if b.repair.Gauges(report); b.repair.Halted() {
+		report("broker_store_damaged", 1)
+		return
+	}
 	m := b.mode.status()
 	report("broker_commitlog_min_offset", float64(b.log.Min()))
 	report("broker_commitlog_max_offset", float64(b.log.End()))

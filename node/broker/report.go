@@ -46,7 +46,7 @@ func (b *Broker) report(now node.Time) *health.Broker {
 			r.Unready = cmp.Or(r.Unready, strings.TrimSuffix(c.Name+": "+c.Detail, ": "))
 		}
 	}
-	if !b.role.Serving() {
+	if b.repair.Report(r); !b.role.Serving() {
 		return r
 	}
 	m := b.mode.report(now)

@@ -29,6 +29,8 @@ func (b *Broker) handlerTable() []handler {
 		{wire.ReqRelayHello, "mark the connection of a proxy or former master", acl.Relay, b.forward.serveHello, nil},
 		{wire.ReqGetHealth, "health report", acl.Cluster(acl.Get), b.serveHealth, nil},
 		{wire.ReqGetUsage, "largest topics and consumer lags", acl.Cluster(acl.Get), b.serveUsage, nil},
+		{wire.ReqReadLog, "read the log, to repair or compare another replica's", acl.Node, b.repair.ServeRead, nil},
+		{wire.ReqSkipDamaged, "skip a record that no replica can read", acl.Cluster(acl.Update), b.repair.ServeSkip, nil},
 
 		{wire.ReqPull, "pull", acl.Consume, b.consume.ServePull, b.consume.Prepare},
 		{wire.ReqLitePull, "lite pull", acl.Consume, b.consume.ServePull, b.consume.Prepare},
@@ -122,6 +124,7 @@ func (b *Broker) serve(now node.Now, s node.SessionID, f *wire.Frame) {
 	case f.Head.Response():
 		b.consume.ClientAnswered(s, f)
 	case !b.consume.DeliversReply(f) && b.forward.take(s, f, b.mode.handingOver()):
+	case b.refusesRead(s, f):
 	case h == nil:
 		b.env.Reject(s, f, wire.CodeRequestCodeNotSupported, notSupported(f.Head.Code))
 	default:

@@ -25,6 +25,9 @@ type Status struct {
 
 // Status returns where the broker stands as of its last fact.
 func (b *Broker) Status() Status {
+	if b.repair.Halted() {
+		return Status{Self: b.store.Self(), Role: "none"}
+	}
 	m := b.mode.status()
 	return Status{
 		Self: b.store.Self(), Role: b.role.String(), Serving: b.role.Serving(), Epoch: b.role.Epoch(),
@@ -34,7 +37,12 @@ func (b *Broker) Status() Status {
 }
 
 // Conditions lists what readiness and writability depend on.
-func (b *Broker) Conditions() []node.Condition { return b.mode.conditions() }
+func (b *Broker) Conditions() []node.Condition {
+	if b.repair.Halted() {
+		return []node.Condition{{Name: "store", Ready: true, Writable: true, Detail: b.repair.Why()}}
+	}
+	return b.mode.conditions()
+}
 
 // Derived returns the replicated tables, one row a line in ascending order. Brokers with
 // the same log return the same lines. It is for judges, tools and tests in the same process.

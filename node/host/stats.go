@@ -156,11 +156,11 @@ func countName(k event.Kind) string {
 // levelOf is how much an event matters to whoever reads the log.
 func levelOf(e *event.Event) slog.Level {
 	switch e.Kind {
-	case event.DiskFailed, event.DamageFound, event.StoreSuspect, event.RebuildNeeded:
+	case event.DiskFailed, event.DamageFound, event.StoreSuspect, event.RebuildNeeded, event.LogForked:
 		return slog.LevelError
 	case event.DiskFull, event.LeaseExpired, event.ElectionFailed, event.HandshakeRefused, event.ChunkRefused, event.DamageRepaired,
 		event.SlaveSuspected, event.LeadershipOffered,
-		event.RegisterRefused, event.FrameRejected, event.ClaimBroken, event.TablesFound, event.SendResent:
+		event.RegisterRefused, event.FrameRejected, event.ClaimBroken, event.TablesFound, event.RecordRepaired, event.Salvaged, event.SendResent:
 		return slog.LevelWarn
 	case event.ConfirmFrozen:
 		if e.Count > 0 {

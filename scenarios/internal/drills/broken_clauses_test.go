@@ -246,7 +246,7 @@ var brokenClauses = []brokenRun{
 	{"P-fsync-lie-restart", "a suspect store leads nothing", []event.Event{elects(40, 3, 2)}, point("sync fails", 30), "broker 3 was elected"},
 
 	{"P-rot-then-crash", "nothing is deleted", nil, point("deleted behind the damage", 30), "gone from the disk"},
-	{"P-rot-then-crash", "the rotten store leads nothing", []event.Event{elects(40, 3, 2)}, both(point("rotten", 30), point("replaced", 60)), "broker 3 was elected"},
+	{"P-rot-then-crash", "the rotten store leads nothing", []event.Event{elects(40, 3, 2)}, point("rotten", 30), "repaired: false"},
 	{"P-rot-then-crash", "a damaged byte is never served or replicated", nil, func(r *harness.Run) { r.Findings = []checker.Finding{{Name: "diverged", Text: "a2 differs"}} }, "a2 differs"},
 
 	{"P-join-under-load", "joins within a bounded time", []event.Event{commits(45, 1, 1, 2, 3)}, point("far slave back", 30), "was in a set at 45.000s"},

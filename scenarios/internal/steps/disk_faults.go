@@ -1,6 +1,7 @@
 package steps
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -102,7 +103,7 @@ func VictimEvent(r *harness.Run, kind event.Kind, from int64) (event.Event, bool
 // DiskFaultAssertions hold for MasterDiskFault in every mode.
 var DiskFaultAssertions = []harness.Assertion{
 	{Name: "a failed disk stops the broker", Text: "after an I/O error, a read-only mount or a failed sync the broker exits within 2 s, with the code that forbids an automatic restart", Check: failedDiskStops},
-	{Name: "corruption is found, not served", Text: "the broker reports the damaged record, and no other replica has a damaged copy", Check: corruptionFound},
+	{Name: "corruption is found, not served", Text: "the broker reports the damaged record and repairs it, and no other replica has a damaged copy", Check: corruptionFound},
 	{Name: "a full disk refuses and resumes", Text: "the broker reports the full disk, refuses sends with SERVICE_NOT_AVAILABLE or forwards them to its successor, and resumes without a restart", Check: fullDiskResumes},
 	{Name: "a slow disk refuses in time", Text: "sends are refused as busy within sendQueueTimeoutMillis", Check: slowDiskRefuses},
 }
@@ -125,6 +126,9 @@ func corruptionFound(r *harness.Run) string {
 	}
 	if _, ok := VictimEvent(r, event.DamageFound, 0); !ok {
 		return r.VictimNode + " reported no damage"
+	}
+	if _, ok := VictimEvent(r, event.RecordRepaired, 0); !ok && r.Setup.Replicas > 1 {
+		return r.VictimNode + " did not repair the record"
 	}
 	if e, ok := r.Judge.First(event.DamageFound, func(e event.Event) bool { return e.Node != r.VictimNode }); ok {
 		return e.Node + " has it too: " + e.Text
@@ -174,7 +178,7 @@ func slowDiskRefuses(r *harness.Run) string {
 	return verdict
 }
 
-// RotFirstMessage flips a bit of the oldest message on the nodes for a time, and starts
+// RotFirstMessage flips a bit of the oldest message on the nodes until they repair it, or for a time, and starts
 // a consumer that reads from the beginning.
 func RotFirstMessage(r *harness.Run, lasts time.Duration, nodes ...string) {
 	name := r.Truth.Segment(0)
@@ -189,11 +193,23 @@ func RotFirstMessage(r *harness.Run, lasts time.Duration, nodes ...string) {
 		return
 	}
 	place := fmt.Sprintf("%s@%d", name, int(f.Record.Physical)+f.Size/2)
-	flip := func() { r.Inject(&sim.Fault{Kind: sim.DiskRot, Nodes: nodes, Text: place}) }
-	flip()
+	whole := bytes.Clone(f.Record.Raw)
+	flip := func(nodes ...string) { r.Inject(&sim.Fault{Kind: sim.DiskRot, Nodes: nodes, Text: place}) }
+	flip(nodes...)
 	r.Inject(&sim.Fault{Kind: sim.Start, Nodes: []string{LateNode}})
 	r.After(lasts, func() {
-		r.Operator("restores " + name)
-		flip()
+		for _, n := range nodes {
+			if now, _ := r.Disk(n).DurableAt(name, int64(f.Record.Physical), f.Size); !bytes.Equal(now, whole) {
+				r.Operator("restores " + name + " of " + n)
+				flip(n)
+			}
+		}
 	})
+}
+
+// RotUnrepairable is RotFirstMessage while the nodes cannot connect to the other brokers, for
+// a time. Their open connections go on.
+func RotUnrepairable(r *harness.Run, lasts, unreachable time.Duration, nodes ...string) {
+	r.Inject(&sim.Fault{Kind: sim.Refuse, Shape: sim.Away, Sides: [][]string{nodes, Others(r.Resolve("@brokers/a"), nodes...)}, For: int64(unreachable)})
+	RotFirstMessage(r, lasts, nodes...)
 }

@@ -22,6 +22,9 @@ type Log struct {
 
 	prefilled int64 // see prefill; only the writing lane uses it
 
+	// syncing keeps a repair's sync apart from the lane's: a failure is reported to only one of them.
+	syncing sync.Mutex
+
 	mu      sync.Mutex
 	segs    []*segment // ascending and adjacent
 	open    []*segment // those with an open file, in order of opening
@@ -157,6 +160,8 @@ func (l *Log) writeIn(off int64, p []byte) error {
 // Sync makes every byte durable whose write returned before the call. Segments
 // go in ascending order, so that no later one is durable ahead of an earlier.
 func (l *Log) Sync() error {
+	l.syncing.Lock()
+	defer l.syncing.Unlock()
 	if err := l.Usable(); err != nil {
 		return err
 	}

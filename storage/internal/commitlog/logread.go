@@ -1,6 +1,7 @@
 package commitlog
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -97,6 +98,10 @@ func (r *Reader) Span(off int64, limit int) ([]byte, error) {
 	for {
 		buf := make([]byte, n)
 		if err := r.Fill(buf, off); err != nil {
+			if Unreadable(err) {
+				_, first := r.Copy(off, off+n) // it names the record
+				err = cmp.Or(first, err)
+			}
 			return nil, r.Overtaken(cuts, err)
 		}
 		whole, need, err := r.verify(buf, off)
@@ -162,15 +167,18 @@ func (r *Reader) Record(off int64, size int, w *Window) (record.Record, error) {
 		return record.Record{}, ErrNoRecord
 	}
 	b, err := w.get(r, off, size, end)
+	if Unreadable(err) && w.Through > off+int64(size) {
+		b, err = w.get(r, off, size, off+int64(size)) // the bad sector may belong to a later record
+	}
 	if err != nil {
-		return record.Record{}, r.Overtaken(cuts, err)
+		return record.Record{}, r.Overtaken(cuts, r.asDamage(off, err))
 	}
 	f := record.Next(b, storefs.LogOff(off), r.Check(off))
 	if f.Kind == record.FoundRecord && f.Size == size {
 		return f.Record, r.Overtaken(cuts, nil)
 	}
-	// A record that says where it lies is there and damaged.
-	if f.Kind == record.FoundCorrupt && int64(binary.BigEndian.Uint64(b[record.PosPhysical:])) == off {
+	// A record that says where it lies, or how long it is, is there and damaged.
+	if f.Kind == record.FoundCorrupt && (int64(binary.BigEndian.Uint64(b[record.PosPhysical:])) == off || record.SizeOf(b) == size) {
 		return record.Record{}, r.Overtaken(cuts, r.Log.DamageAt(off, f.Reason))
 	}
 	return record.Record{}, r.Overtaken(cuts, ErrNoRecord)
@@ -247,6 +255,10 @@ func (s *logScanner) Next() (f record.Found, at int64, done bool, err error) {
 	want := record.BlankHeader
 	for {
 		b, err := s.window(want)
+		if Unreadable(err) && s.chunk > 0 {
+			s.chunk = 0 // the bad sector may belong to a later record
+			continue
+		}
 		if err != nil {
 			return record.Found{}, at, false, err
 		}

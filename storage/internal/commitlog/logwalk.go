@@ -18,10 +18,8 @@ func (r *Reader) Walk(from, stop int64, chunk int, visit func(f *record.Found, a
 		var at int64
 		var done bool
 		switch f, at, done, err = s.Next(); {
-		case err != nil && s.chunk > 0:
-			s.chunk = 0 // the bad sector may belong to a later record
 		case err != nil || done:
-			return at, err
+			return at, r.asDamage(at, err)
 		case f.Kind == record.FoundUnwritten:
 			return at, r.Log.DamageAt(at, "zeros where a record was written")
 		case f.Kind == record.FoundCorrupt:
@@ -51,4 +49,27 @@ func (r *Reader) SkipDamage(off, stop int64) int64 {
 // Unreadable reports whether a read failed because of the data or the device.
 func Unreadable(err error) bool {
 	return err != nil && !errors.Is(err, storefs.ErrRange) && !errors.Is(err, storefs.ErrStale) && !errors.Is(err, vfs.ErrTooManyFiles)
+}
+
+// asDamage makes the failed read of the record at off a DamageError, if it says something
+// about the data.
+func (r *Reader) asDamage(off int64, err error) error {
+	if !Unreadable(err) || errors.Is(err, storefs.ErrMissingSegment) {
+		return err
+	}
+	return &unreadError{r.Log.DamageAt(off, err.Error()), err}
+}
+
+// unreadError is a record that the device does not return.
+type unreadError struct {
+	*storefs.DamageError
+	cause error
+}
+
+func (e *unreadError) Unwrap() []error { return []error{e.DamageError, e.cause} }
+
+// IsUnread reports whether the device has failed the read of a record.
+func IsUnread(err error) bool {
+	_, ok := errors.AsType[*unreadError](err)
+	return ok
 }

@@ -182,7 +182,7 @@ func (l *Log) DamageAt(off int64, reason string) *storefs.DamageError {
 	base := off - off%l.size
 	return &storefs.DamageError{
 		File: l.SegmentFile(base), Offset: off - base, Log: storefs.LogOff(off), Reason: reason,
-		Remedy: "move the store directory away and start empty, so that the broker copies the log from its master; nothing was deleted",
+		Remedy: "a running broker copies the record from a replica that holds it; nothing was deleted",
 	}
 }
 

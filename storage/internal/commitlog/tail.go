@@ -18,6 +18,7 @@ type Tail struct {
 	Last   int64                // after the last byte that is not zero; end when there is none
 	Later  int64                // first valid record behind a bad one, -1 when there is none
 	lost   bool                 // with nothing behind: what is bad is what a torn write leaves
+	Unread bool                 // a read failed, so the log may reach beyond Last
 	Reason string               // why the scan stopped, "" at a clean end
 	Damage *storefs.DamageError // set when nothing behind end may be touched
 }
@@ -37,6 +38,14 @@ type Tail struct {
 func FindTail(r *Reader, x Extent) (Tail, error) {
 	for {
 		t, err := scanTail(r, x)
+		for err == nil && t.Damage != nil && x.Pass != nil {
+			behind, start := x, t.End
+			if behind.From = x.Pass(start); behind.From == start {
+				break
+			}
+			t, err = scanTail(r, behind)
+			t.Start = max(t.Start, start)
+		}
 		if err != nil || t.Start >= 0 || x.From <= r.Log.min {
 			return t, err
 		}
@@ -55,7 +64,7 @@ func scanTail(r *Reader, x Extent) (Tail, error) {
 		switch {
 		case err != nil:
 			// The device cannot read it: latent errors are damage like any other.
-			t.Reason, t.Damage = err.Error(), r.Log.DamageAt(at, err.Error())
+			t.Reason, t.Damage, t.Unread = err.Error(), r.Log.DamageAt(at, err.Error()), true
 			return t, nil
 		case done, at == x.Sealed && f.Kind == record.FoundUnwritten:
 			return t, nil
@@ -69,17 +78,19 @@ func scanTail(r *Reader, x Extent) (Tail, error) {
 
 // Extent says what to scan and what is known about it.
 type Extent struct {
-	From    int64 // a record boundary
-	Stop    int64 // where the files end
-	Floor   int64 // everything below was durable
-	Sealed  int64 // where a clean stop says the log ends; -1 when it does not say
-	Foreign bool  // other brokers leave old bytes behind their end
+	From   int64 // a record boundary
+	Stop   int64 // where the files end
+	Floor  int64 // everything below was durable
+	Sealed int64 // where a clean stop says the log ends; -1 when it does not say
+	// Pass returns the end of a damaged record that the log may go on behind, and at for any other.
+	Pass    func(at int64) int64
+	Foreign bool // other brokers leave old bytes behind their end
 }
 
 // Judge looks at what lies behind the end, by the rules of FindTail.
 func (t *Tail) Judge(r *Reader, x Extent) error {
 	if err := t.lookBehind(r, x.Stop); err != nil {
-		t.Reason, t.Damage = err.Error(), r.Log.DamageAt(t.End, err.Error())
+		t.Reason, t.Damage, t.Unread = err.Error(), r.Log.DamageAt(t.End, err.Error()), true
 		return nil
 	}
 	if t.Last == t.End {
@@ -99,7 +110,7 @@ func (t *Tail) Judge(r *Reader, x Extent) error {
 	case x.Foreign:
 	case t.End < x.Floor:
 		t.Damage = r.Log.DamageAt(t.End, t.Reason+", below the durable floor")
-	case t.Doubtful() && t.Last-t.End > maxSalvage:
+	case t.Doubtful() && t.Last-t.End > MaxSalvage:
 		t.Damage = r.Log.DamageAt(t.End, t.Reason+", in front of more written bytes than can be kept aside")
 	}
 	return nil
@@ -246,5 +257,5 @@ func zeroPiece(b []byte, off int64) bool {
 	return false
 }
 
-// maxSalvage bounds what a doubtful cut keeps aside, in bytes.
-const maxSalvage = 64 << 20
+// MaxSalvage bounds what a doubtful cut keeps aside, in bytes.
+const MaxSalvage = 64 << 20

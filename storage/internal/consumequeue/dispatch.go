@@ -39,5 +39,8 @@ func entryTag(r *record.Record) int64 {
 	if string(r.Topic) == PendingTopic {
 		return TicketOf(r)
 	}
+	if r.Skipped() {
+		return record.SkippedTag
+	}
 	return record.TagHash(r.Tag())
 }

@@ -19,7 +19,9 @@ const (
 	// MaxPullBytes and MaxPullMsgs bound the answer whatever was asked for.
 	MaxPullBytes = 32 << 20
 	MaxPullMsgs  = 4096
-	PullChunk    = 256 // units read at once
+	// maxPassedBytes is how much one pull reads of the records that it passes over.
+	maxPassedBytes = 8 << 20
+	PullChunk      = 256 // units read at once
 )
 
 // Puller performs cold pulls.
@@ -64,7 +66,7 @@ func (p *Puller) scan(a PullArgs) (bytes []byte, res PullResult, err error) {
 		chunk = min(chunk, int64(max(maxMsgs, 1))) // every message is wanted
 	}
 	units := make([]byte, chunk*UnitBytes)
-	for res.Next < hi && res.Scanned < MaxPullScan {
+	for passed := 0; res.Next < hi && res.Scanned < MaxPullScan; {
 		n, err := q.read(units[:min(int64(len(units)), (hi-res.Next)*UnitBytes)], res.Next)
 		if err != nil {
 			return bytes, res, err
@@ -73,14 +75,27 @@ func (p *Puller) scan(a PullArgs) (bytes []byte, res PullResult, err error) {
 		for i := range n {
 			u := decodeUnit(units[i*UnitBytes:])
 			if !u.EndsBy(int64(a.Limit)) {
-				return bytes, res, q.check(res.Next, u)
+				return bytes, res, p.checkBeyond(q, res.Next, u)
 			}
-			if u.Message() && (len(a.Tags) == 0 || slices.Contains(a.Tags, u.Tag)) {
-				if res.Matched >= maxMsgs || (res.Matched > 0 && len(bytes)+int(u.Size) > maxBytes) {
+			if u.Message() && u.Log >= window.Through {
+				window.Through = denseEnd(units[i*UnitBytes : n*UnitBytes])
+			}
+			wanted := u.Message() && (len(a.Tags) == 0 || slices.Contains(a.Tags, u.Tag))
+			if u.Message() && !wanted { // only the record can say that it is not wanted (R6)
+				if passed += int(u.Size); passed > maxPassedBytes && res.Scanned > 0 {
 					return bytes, res, nil
 				}
-				if u.Log >= window.Through {
-					window.Through = denseEnd(units[i*UnitBytes : n*UnitBytes])
+				tag, corrected, err := p.trueTag(q, res.Next, u, window)
+				if err != nil {
+					return bytes, res, err
+				}
+				if wanted = slices.Contains(a.Tags, tag); corrected {
+					res.Corrected++
+				}
+			}
+			if wanted {
+				if res.Matched >= maxMsgs || (res.Matched > 0 && len(bytes)+int(u.Size) > maxBytes) {
+					return bytes, res, nil
 				}
 				r, err := p.Record(q, res.Next, u, window)
 				if err != nil {
@@ -89,14 +104,28 @@ func (p *Puller) scan(a PullArgs) (bytes []byte, res PullResult, err error) {
 				if bytes == nil && len(a.Tags) == 0 {
 					bytes = make([]byte, 0, max(0, min(maxBytes, totalSize(units[i*UnitBytes:n*UnitBytes]))))
 				}
-				bytes = append(bytes, r.Raw...)
-				res.Matched++
+				if !r.Skipped() || q.Topic == PendingTopic { // whose reader has to end the wait
+					bytes = append(bytes, r.Raw...)
+					res.Matched++
+				}
 			}
 			res.Next++
 			res.Scanned++
 		}
 	}
 	return bytes, res, nil
+}
+
+// checkBeyond tells why a pull cannot pass a unit: nil when its record lies above the limit.
+func (p *Puller) checkBeyond(q *Queue, off int64, u Unit) error {
+	if err := q.check(off, u); err != nil || !u.Message() {
+		return err
+	}
+	_, err := p.Record(q, off, u, &commitlog.Window{})
+	if _, wrong := errors.AsType[*unitError](err); wrong && !errors.Is(err, storefs.ErrRange) {
+		return err
+	}
+	return nil
 }
 
 // Record returns the record a unit points to, once it proved to be that queue's. It is
@@ -107,6 +136,8 @@ func (p *Puller) Record(q *Queue, off int64, u Unit, w *commitlog.Window) (recor
 	case errors.Is(err, commitlog.ErrNoRecord):
 		return record.Record{}, q.damagedAt(off, u, err.Error())
 	case errors.Is(err, storefs.ErrRange): // expired or cut meanwhile, unless the unit is damaged
+		return record.Record{}, &unitError{error: err, queue: q, offset: off}
+	case commitlog.IsUnread(err): // the bad page may begin in an earlier record, which has to be repaired first
 		return record.Record{}, &unitError{error: err, queue: q, offset: off}
 	case err != nil:
 		return record.Record{}, err
@@ -174,7 +205,8 @@ type PullArgs struct {
 
 // PullResult says what a cold pull found.
 type PullResult struct {
-	Next    int64 // queue offset after the last entry scanned
-	Matched int   // messages in Bytes
-	Scanned int   // entries looked at
+	Next      int64 // queue offset after the last entry scanned
+	Matched   int   // messages in Bytes
+	Scanned   int   // entries looked at
+	Corrected int   // entries whose tag hash was wrong
 }

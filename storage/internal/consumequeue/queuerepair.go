@@ -1,6 +1,7 @@
 package consumequeue
 
 import (
+	"cmp"
 	"errors"
 
 	"lockstep/storage/internal/commitlog"
@@ -26,8 +27,11 @@ func (p *Puller) Repairing(read func() error) error {
 	err := read()
 	for range maxRepairs {
 		var bad *unitError
-		if !errors.As(err, &bad) || !p.repair(bad.queue, bad.offset) {
+		if !errors.As(err, &bad) {
 			break
+		}
+		if changed, damage := p.repair(bad.queue, bad.offset); !changed {
+			return cmp.Or(damage, err)
 		}
 		err = read()
 	}
@@ -35,7 +39,8 @@ func (p *Puller) Repairing(read func() error) error {
 }
 
 // repair rewrites the run of damaged units around off, and reports whether it changed any.
-func (p *Puller) repair(q *Queue, off int64) (changed bool) {
+// damage is that of the log, where the unit's record has to be.
+func (p *Puller) repair(q *Queue, off int64) (changed bool, damage error) {
 	lo, hi := q.Bounds()
 	if _, ok := p.recordEnd(q, off); ok {
 		off = hi - 1 // a whole unit is refused when the last one points before it
@@ -47,22 +52,27 @@ func (p *Puller) repair(q *Queue, off int64) (changed bool) {
 			break
 		}
 	}
-	s := p.Reader.Scanner(from, stop, commitlog.WindowBytes)
-	for off < hi {
-		f, _, done, err := s.Next()
-		if err != nil || done || f.Kind != record.FoundRecord && f.Kind != record.FoundBlank {
-			break
-		}
+	old, _ := q.UnitAt(off)
+	inHole := false
+	_ = p.Reader.WalkAround(from, stop, func(f *record.Found, _ int64) bool { // a log that moved on repairs nothing
 		if f.Kind != record.FoundRecord || f.Record.QueueID != q.ID || f.Record.QueueOffset < off || string(f.Record.Topic) != q.Topic {
-			continue
+			return !inHole
+		}
+		if f.Record.QueueOffset == off {
+			damage = nil // it was another queue's
 		}
 		e, ok := EntryOf(&f.Record)
 		if !ok || !p.RewriteUnit(q, f.Record.QueueOffset, Unit{Log: int64(e.Log), Size: e.Size, Tag: e.Tag}) {
-			break
+			return false
 		}
 		off, changed = f.Record.QueueOffset+1, true
-	}
-	return changed
+		return off < hi
+	}, func(from, to int64, cause error) {
+		if covers := from <= old.Log && old.Log < to; !inHole && (damage == nil || covers) {
+			damage, inHole = cause, covers
+		}
+	})
+	return changed, damage
 }
 
 // recordEnd is the log offset behind the record of a unit; ok is false for a damaged unit.

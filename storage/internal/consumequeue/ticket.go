@@ -34,8 +34,8 @@ func TicketOf(r *record.Record) int64 {
 	return ticket
 }
 
-// Entries returns consecutive entries of a queue as they are in its files, unverified.
-func (s *Set) Entries(a PullArgs) ([]QueueEntry, error) {
+// entries returns consecutive entries of a queue as they are in its files, unverified.
+func (s *Set) entries(a PullArgs) ([]QueueEntry, error) {
 	q := s.Lookup(a.Topic, a.Queue)
 	if q == nil {
 		return nil, fmt.Errorf("%w: no queue %s/%d", storefs.ErrRange, a.Topic, a.Queue)

@@ -2,6 +2,7 @@ package keyindex
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -34,6 +35,8 @@ type KeyResult struct {
 	Incomplete string
 	// Unconfirmed reports a match that was withheld because it ends above Op.Confirm.
 	Unconfirmed bool
+	// Damage is a record that could not be read, or nil.
+	Damage *storefs.DamageError
 }
 
 // keySearch is one look-up. It goes from the end of the log to its start.
@@ -169,6 +172,7 @@ func (s *keySearch) take(at int64) {
 
 func (s *keySearch) note(err error) {
 	if err != nil {
+		s.Damage, _ = errors.AsType[*storefs.DamageError](err)
 		s.Incomplete = "a part of the log cannot be read: " + err.Error()
 	}
 }

@@ -139,3 +139,9 @@ func (r *Record) Verify(at ha.LogOffset, rule PropCRCRule) string {
 	}
 	return ""
 }
+
+// SizeOf is the size of the verified record or blank that b begins with.
+func SizeOf(b []byte) int { return int(binary.BigEndian.Uint32(b)) }
+
+// IsBlank reports whether the verified bytes b begin with a blank.
+func IsBlank(b []byte) bool { return binary.BigEndian.Uint32(b[PosMagic:]) == MagicBlank }

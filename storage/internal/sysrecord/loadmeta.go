@@ -113,6 +113,9 @@ func readBarriers(p *consumequeue.Puller) (list ha.Epochs, newest []byte, err er
 		if err != nil {
 			return nil, nil, err
 		}
+		if rec.Skipped() {
+			continue // later barriers and the epoch file list its epoch
+		}
 		b, err := DecodeBarrier(rec.Body)
 		if err != nil {
 			return nil, nil, fmt.Errorf("record at log offset %d: %w", u.Log, err)

@@ -26,6 +26,14 @@ type RaftIndex uint64
 // RaftLogID tells the logs of two groups apart. The first entry's leader draws it; 0 is none.
 type RaftLogID uint64
 
+// Name is the id as the name of a log, "" for none.
+func (id RaftLogID) Name() ha.StoreID {
+	if id == 0 {
+		return ""
+	}
+	return ha.StoreID(fmt.Sprintf("%032x", uint64(id)))
+}
+
 // RaftEntry is what a trailer says of its entry.
 type RaftEntry struct {
 	Index     RaftIndex

@@ -39,7 +39,8 @@ func NewStore() *cobra.Command {
 	dump.Flags().StringVarP(&t.topic, "topic", "t", "", "only this topic")
 	dump.Flags().Uint64Var(&t.from, "from", 0, "first log offset")
 	dump.Flags().Uint64Var(&t.limit, "limit", 0, "stop after so many records (default: all)")
-	c := parent("store", "Verify, dump or rebuild the store of a stopped broker", verify, dump, rebuild)
+	salvaged, resend := t.salvageCommands()
+	c := parent("store", "Verify, dump or rebuild the store of a stopped broker, and resend what it has salvaged", verify, dump, rebuild, salvaged, resend)
 	c.PersistentFlags().BoolVar(&t.json, "json", false, "print JSON instead of tables")
 	return c
 }
@@ -89,7 +90,7 @@ func (t *storeTool) verify(cmd *cobra.Command, store *storage.Offline) error {
 	}
 	err = show(cmd, &t.tool, r, text)
 	if r.Damaged[storage.PartLog] > 0 {
-		err = errors.Join(err, errors.New("the log is damaged: copy these segments from another replica, or move the store away while a healthy replica is master"))
+		err = errors.Join(err, errors.New("the log is damaged: start the broker, which copies these records from another replica"))
 	}
 	if r.Damaged[storage.PartState] > 0 {
 		err = errors.Join(err, errors.New("the store's state is damaged: check the disk, and move the store away while a healthy replica is master"))

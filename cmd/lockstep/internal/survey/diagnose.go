@@ -92,6 +92,7 @@ func (g *Group) diagnose() (list []Finding) {
 	}
 	for _, b := range g.Brokers {
 		subject := fmt.Sprintf("%s/%d at %s", g.Name, b.ID, b.Addr)
+		list = append(list, b.diagnoseRepairs(subject)...)
 		switch r := g.Replica(b.ID); {
 		case !b.Up():
 			list = append(list, startBroker.finding(subject, b.Error))

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"lockstep/internal/event"
+	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/wire"
@@ -125,3 +126,14 @@ func (st *Store) Health() wire.Health {
 func (st *Store) HealthReport() wire.HealthReport {
 	return wire.HealthReport{Health: st.Health(), Damage: string(st.damage.found), Verified: string(st.damage.verified)}
 }
+
+// RetryDamage makes the read that failed due now, because a record was repaired.
+func (st *Store) RetryDamage() { st.damage.next = 0 }
+
+// Repairable reports whether records of the log may be read and replaced now.
+func (cl *Log) Repairable() bool {
+	return !cl.store.sealed() && (!cl.cut.wanted || cl.cut.step != cutLog)
+}
+
+// CutAt is where the last truncation has cut the log.
+func (cl *Log) CutAt() ha.LogOffset { return cl.lastCut }

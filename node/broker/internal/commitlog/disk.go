@@ -27,7 +27,7 @@ type failure struct {
 	reason string
 	op     uint64 // outstanding OpSuspect
 	marked bool
-	intact bool // the process ran out of file descriptors: the store is not suspect
+	intact bool // a restart helps: the store is not suspect
 }
 
 // Failed reports whether the store's claim has ended.
@@ -52,8 +52,9 @@ func (st *Store) DiskFailed(r *storage.Result) bool {
 		return false
 	}
 	reason := fmt.Sprintf("%s at %d: %v", OpName(r.Op.Kind), r.Op.Off, r.Err)
-	if errors.Is(r.Err, vfs.ErrTooManyFiles) && !st.Failed() {
-		// The store has waited for minutes. A restart frees descriptors and recovers as from a crash.
+	if (errors.Is(r.Err, vfs.ErrTooManyFiles) || r.Op.Kind == storage.OpLoadMeta && storage.LogDamage(r.Err) != nil) && !st.Failed() {
+		// A restart frees descriptors, for which the store has waited for minutes, and its
+		// recovery waits for the repair of a metadata record.
 		st.failure = failure{reason: reason, intact: true}
 		st.authority.LoseRole(reason)
 		return true

@@ -46,7 +46,7 @@ func (cl *Log) entryOf(r *storage.Record) (QueueEntry, bool) {
 		return QueueEntry{}, false
 	}
 	e := QueueEntry{Log: r.Physical, Size: int32(r.Size()), Tag: storage.TagHash(r.Tag())}
-	if string(r.Topic) == storage.ScheduleTopic || string(r.Topic) == storage.PendingTopic { // its entries carry the delivery time
+	if string(r.Topic) == storage.ScheduleTopic || string(r.Topic) == storage.PendingTopic || r.Skipped() { // their entries carry no tag hash
 		u, _ := storage.EntryOf(r)
 		e.Tag = u.Tag
 	}

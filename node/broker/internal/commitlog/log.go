@@ -27,6 +27,7 @@ type Log struct {
 	tail       tail
 	epochs     ha.Epochs
 	cut        cut
+	lastCut    ha.LogOffset
 	retention  retention
 	checkpoint checkpoint
 	check      storage.Check       // how log bytes are judged

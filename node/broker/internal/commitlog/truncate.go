@@ -20,6 +20,7 @@ type cut struct {
 	reason string // with origin: throw a whole log away and exit for a rebuild (P19)
 	op     uint64 // outstanding operation of the cut
 	step   cutStep
+	keep   ha.LogOffset // what is cut below it is not salvaged
 }
 
 type cutStep uint8
@@ -44,6 +45,12 @@ func (cl *Log) WantCut(off ha.LogOffset) {
 	cl.cut = cut{wanted: true, at: off}
 }
 
+// WantDiscard asks to cut the whole log, whose confirmed part has expired on the master.
+func (cl *Log) WantDiscard() {
+	cl.WantCut(cl.marks.min)
+	cl.cut.keep = cl.confirm
+}
+
 // WantOrigin asks to empty the log and let it begin at off. A reason means that
 // data goes, so the store gets a new id and this life ends.
 func (cl *Log) WantOrigin(off ha.LogOffset, reason string) {
@@ -64,7 +71,7 @@ func (cl *Log) SettleCut() {
 		c.step = cutLog
 		fallthrough
 	case cutLog:
-		op := storage.Op{Lane: storage.LaneLog, Kind: storage.OpTruncate, Off: c.at, Gen: cl.marks.gen + 1, Confirm: min(cl.confirm, c.at)}
+		op := storage.Op{Lane: storage.LaneLog, Kind: storage.OpTruncate, Off: c.at, Gen: cl.marks.gen + 1, Confirm: min(cl.confirm, c.at), Dispatched: c.keep}
 		if c.origin {
 			op.Kind, op.Name = storage.OpReset, c.reason
 		}
@@ -95,6 +102,7 @@ func (cl *Log) cutDone(r *storage.Result) {
 	cl.store.damage.next = 0               // before other records take the place of damaged ones
 	old := cl.marks.end
 	cl.marks.gen++
+	cl.lastCut = c.at
 	cl.marks.cutAt(c.at, cl.o.MappedFileSizeCommitLog)
 	cl.tail.forget()
 	cl.queues.reset(r.Queues, c.at)

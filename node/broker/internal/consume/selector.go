@@ -68,7 +68,7 @@ func (s *selection) offer(record []byte) bool {
 		return false
 	}
 	s.cost += s.selector.Cost(r.Properties)
-	if s.selector.Matches(r.Properties) {
+	if s.selector.Matches(r.Properties) && !r.Skipped() {
 		if s.messages > 0 && len(s.body)+len(record) > s.limits.bytes {
 			return false
 		}

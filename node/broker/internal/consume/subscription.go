@@ -24,7 +24,7 @@ var everything = tagFilter{all: true}
 
 // matches reports whether a message with this tag hash may be wanted.
 func (t *tagFilter) matches(tag int64) bool {
-	return t.all || slices.Contains(t.tags, tag)
+	return t.all && tag != storage.SkippedTag || slices.Contains(t.tags, tag)
 }
 
 // maxTags bounds the tags of one subscription.

@@ -125,7 +125,7 @@ func (f *follower) settleDiscard() {
 	switch {
 	case f.log.Cutting() || f.log.Expiring() || f.store.Saving(commitlog.SaveVote):
 	case f.log.Min() < f.log.End():
-		f.log.WantCut(f.log.Min())
+		f.log.WantDiscard()
 	default:
 		f.log.WantOrigin(f.origin, "")
 		f.window.reset(entry{End: f.origin})

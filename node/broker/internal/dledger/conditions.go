@@ -27,7 +27,7 @@ func (m *Member) Conditions() []node.Condition {
 	fault := cmp.Or(m.store.Failure(), m.store.Suspect())
 	damage, disk := "", fmt.Sprintf("durable %d of %d", m.log.Durable(), m.log.End())
 	if at := m.store.Damage(); at != "" {
-		damage = "damaged at " + string(at) + ": move the store directory away while the other members are healthy"
+		damage = "damaged at " + string(at) + ": no member that answers has a copy"
 	}
 	if m.store.OutOfSpace() {
 		disk = "full: free space or shorten fileReservedTime"

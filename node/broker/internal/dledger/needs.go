@@ -1,6 +1,7 @@
 package dledger
 
 import (
+	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker/internal/replog"
 )
@@ -11,6 +12,12 @@ type Services struct {
 	Metadata  Metadata
 	Consumers RoleListener
 	Producers Answerer
+	Forks     Forks
+}
+
+// Forks ends a member whose committed log contradicts the leader's.
+type Forks interface {
+	Fork(at ha.LogOffset, evidence string)
 }
 
 // Routes is what this package needs of the registration with the name servers.

@@ -142,7 +142,7 @@ func (m *Member) receiveRaft(p *peer, e envelope) error {
 	switch msg.GetType() {
 	case pb.MsgApp:
 		b, err := parseBatch(e.offset, e.records)
-		if err != nil {
+		if err != nil || m.contradicts(ha.MasterEpoch(msg.GetTerm()), b.entries) {
 			return err
 		}
 		return m.follower.receiveAppend(msg, b)

@@ -29,6 +29,7 @@ const (
 	OwnerBoot
 	OwnerServices
 	OwnerProbe
+	OwnerRepair
 )
 
 const ownerBits = 4

@@ -85,6 +85,7 @@ const (
 	SessionReplica
 	SessionForward
 	SessionProbe
+	SessionRepair
 )
 
 // Begin starts a call at now.

@@ -47,7 +47,7 @@ func (ms *Master) admitsClassic(r *replica) bool {
 		ms.refuse(r, fmt.Sprintf("the master writes feature level %d and the slave reads only %d: upgrade the slave", feature.Supported, h.Level), false)
 	case h.Offset == h.Min || len(h.Epochs) == 0:
 		return true
-	case h.Log != ms.store.Lineage():
+	case h.Log != ms.store.Lineage() && h.Log != "" && ms.store.Lineage() != "": // a lost name leaves the epochs and the digest
 		ms.refuseDiverged(r, fmt.Sprintf("the slave's began in store %q, the master's in %q", h.Log, ms.store.Lineage()))
 	case !common && h.Offset >= ms.log.Min():
 		ms.refuseDiverged(r, "they share no epoch")

@@ -1,6 +1,8 @@
 package disks
 
 import (
+	"time"
+
 	"lockstep/internal/event"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/steps"
@@ -10,7 +12,7 @@ var _ = harness.Register(theme, damagedMaster)
 
 var damagedMaster = healthDrill(harness.Drill{
 	ID: "M-damaged-master", Name: "damaged-master",
-	Story: "An old record rots on the master and on one slave, and a new consumer asks for it. The master hands over once, to the replica with the whole copy.",
+	Story: "An old record rots on the master and on one slave, and a new consumer asks for it. Neither can open a connection to fetch a copy. The master hands over once, to the replica with the whole copy.",
 	Assertions: []harness.Assertion{successorWrites, electionsAfterFault(1),
 		{Name: "the whole copy leads", Text: "the elected broker finds no damage", Check: func(r *harness.Run) string {
 			elected, _ := steps.ElectionAfter(r, r.Stamp("sick"))
@@ -21,5 +23,5 @@ var damagedMaster = healthDrill(harness.Drill{
 		}},
 	},
 }, func(r *harness.Run) {
-	steps.RotFirstMessage(r, sickFor, r.Aim(r.One("@master/a")), r.One("@slave/a/0"))
+	steps.RotUnrepairable(r, sickFor, 9*time.Second, r.Aim(r.One("@master/a")), r.One("@slave/a/0"))
 })

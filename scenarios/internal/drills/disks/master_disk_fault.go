@@ -16,7 +16,7 @@ var _ = harness.Register(theme, masterDiskFault)
 
 var masterDiskFault = &harness.Drill{
 	ID: "A10", Name: "master-disk-fault",
-	Story: "The master's disk returns I/O errors, turns read-only, corrupts a record, fails one sync, fills up or slows down. A healthy replica replaces a broken master, which returns as a slave on the repaired or replaced disk. A slow master refuses sends in time and does not affect the other group.",
+	Story: "The master's disk returns I/O errors, turns read-only, corrupts a record, fails one sync, fills up or slows down. A healthy replica replaces a broken master, which returns as a slave on the repaired or replaced disk. A corrupt record is repaired. A slow master refuses sends in time and does not affect the other group.",
 	Needs: steps.Replicas2,
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		s.Groups, s.Replicas, s.Controllers, s.Throttle = harness.Pick(rnd, 1, 1, 1, 1, 1, 2), 3, 1, 0
@@ -34,8 +34,8 @@ var masterDiskFault = &harness.Drill{
 	Chaos: int64(30 * time.Second),
 	Least: checker.Activity{Before: 20, After: 20, Marks: []string{steps.DiskBroken}},
 	Assertions: slices.Concat(steps.DiskFaultAssertions, []harness.Assertion{
-		{Name: "a healthy replica takes over", Text: "unless the disk is only slow, another broker serves before the repair", Check: func(r *harness.Run) string {
-			if steps.DiskFaultIs(r, sim.DiskSlow) {
+		{Name: "a healthy replica takes over", Text: "unless the disk is only slow or a record is repaired, another broker serves before the repair", Check: func(r *harness.Run) string {
+			if steps.DiskFaultIs(r, sim.DiskSlow, sim.DiskRot) {
 				return harness.Moot
 			}
 			e, ok := r.Judge.First(event.Serving, func(e event.Event) bool { return e.At > r.Stamp(steps.DiskBroken) && e.Node != r.VictimNode })
@@ -45,7 +45,7 @@ var masterDiskFault = &harness.Drill{
 			return ""
 		}},
 		{Name: "returns as a slave only", Text: "the old master follows its successor and is not promoted again", Check: func(r *harness.Run) string {
-			if steps.DiskFaultIs(r, sim.DiskSlow) {
+			if steps.DiskFaultIs(r, sim.DiskSlow, sim.DiskRot) {
 				return harness.Moot
 			}
 			if e, ok := steps.VictimEvent(r, event.PromotionBegun, r.Stamp(steps.DiskBroken)); ok {

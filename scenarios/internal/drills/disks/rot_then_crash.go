@@ -21,7 +21,7 @@ var _ = harness.Register(theme, rotThenCrash)
 // rotThenCrash damages a slave's log below its end and then crashes the slave.
 var rotThenCrash = &harness.Drill{
 	ID: "P-rot-then-crash", Name: "rot-then-crash",
-	Story: "A byte in the middle of a slave's log rots, then the slave crashes. Recovery must not take the bad record for a torn tail: it deletes nothing, the store is not electable, and with the master dead the intact replica leads. The operator replaces the disk and the slave rebuilds (P5).",
+	Story: "A byte in the middle of a slave's log rots, then the slave crashes. Recovery must not take the bad record for a torn tail: it deletes nothing, and takes no role until it has copied the record. Then the master dies, and the slave may lead. Later it gets a new disk and rebuilds (P5, R3).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.Trio(rnd, s, 3)
 		s.NotCatchup = 15 * time.Second
@@ -35,19 +35,16 @@ var rotThenCrash = &harness.Drill{
 	Chaos: int64(80 * time.Second),
 	Least: checker.Activity{Before: 20, After: 20, Marks: []string{"rotten", "master lost"}},
 	Assertions: []harness.Assertion{
-		{Name: "nothing is deleted", Text: "recovery leaves the records behind the damaged one on the disk until the operator replaces it", Check: func(r *harness.Run) string {
+		{Name: "nothing is deleted", Text: "recovery leaves the records behind the damaged one on the disk", Check: func(r *harness.Run) string {
 			if r.Stamp("deleted behind the damage") > 0 {
 				return "the records behind the damaged one are gone from the disk"
 			}
 			return ""
 		}},
-		{Name: "the rotten store leads nothing", Text: "the damaged replica is not elected before its disk was replaced", Check: func(r *harness.Run) string {
-			for i := range r.Judge.Events {
-				if e := &r.Judge.Events[i]; e.Kind == event.Elected && e.Broker == r.Victim && e.At > r.Stamp("rotten") && e.At < r.Stamp("replaced") {
-					return fmt.Sprintf("broker %d was elected at %s", e.Broker, harness.Instant(e.At))
-				}
-			}
-			return ""
+		{Name: "the rotten store leads nothing", Text: "the damaged replica repairs the record before it starts", Check: func(r *harness.Run) string {
+			repaired, ok := steps.VictimEvent(r, event.RecordRepaired, r.Stamp("rotten"))
+			started, _ := steps.VictimEvent(r, event.Started, r.Stamp("rotten"))
+			return steps.Unless(ok && repaired.At <= started.At, fmt.Sprintf("it starts at %s; repaired: %v", harness.Instant(started.At), ok))
 		}},
 		{Name: "a damaged byte is never served or replicated", Text: "no other replica holds the damaged bytes and no consumer read them", Check: func(r *harness.Run) string {
 			for _, f := range r.Findings {
@@ -73,7 +70,6 @@ var rotThenCrash = &harness.Drill{
 // damage with what lay there.
 func rotAndCrash(r *harness.Run, f *sim.Fault) {
 	b := r.Aim(r.One("@slave/a/0"))
-	disk := r.Disk(b)
 	records := durableRecords(r, b)
 	if len(records) < 8 {
 		return // hardly anything was written: the run is vacuous
@@ -81,11 +77,7 @@ func rotAndCrash(r *harness.Run, f *sim.Fault) {
 	r.After(4*time.Second, func() { // the floor is persisted each second
 		bad, last := records[int(f.For)%(len(records)-2)], records[len(records)-1]
 		behind := r.Truth.Durable(harness.GroupName(0), r.Victim, last, 64)
-		r.Lost(b, "a byte of the log rots on")
-		if err := disk.Rot(segmentOf(r, bad), int64(bad)%r.Setup.SegmentBytes+60, 0x10); err != nil {
-			r.Fail("plan", "stale", "rot at %d: %v", bad, err)
-			return
-		}
+		r.Inject(&sim.Fault{Kind: sim.DiskRot, Nodes: []string{b}, Text: fmt.Sprintf("%s@%d", segmentOf(r, bad), int64(bad)%r.Setup.SegmentBytes+60)})
 		r.Mark("rotten")
 		r.Note("rotten")
 		r.Strike(steps.PickKind(f.Arg*2), 300*time.Millisecond, b)

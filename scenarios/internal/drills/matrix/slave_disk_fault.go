@@ -103,7 +103,7 @@ func breakSlaveDisk(r *harness.Run, lasts time.Duration) {
 			r.Reinstall(slave, time.Second)
 		})
 	case diskRot:
-		steps.RotFirstMessage(r, lasts, slave)
+		steps.RotUnrepairable(r, lasts, head+r.Setup.Replaced(), slave)
 		r.Post.Post(harness.Addr(slave, harness.BrokerPort), steps.Pull(0), nil)
 		r.Load.Idle = true // equal logs: a longer one may have to win, and hands over afterwards
 		r.After(head, func() {

@@ -28,7 +28,7 @@ var randomWorld = &harness.Drill{
 	Dense: denseSetup,
 	Modes: modes,
 	Broker: func(r *harness.Run, _ sim.Life, o *broker.Options) {
-		if r.Setup.Dense && r.Seed%4 == 3 {
+		if repairOptions(r, o); r.Setup.Dense && r.Seed%4 == 3 {
 			o.ScrubInterval = min(o.ScrubInterval, 2*time.Second)
 		}
 		if r.Setup.Reserved > 0 {
@@ -43,6 +43,9 @@ var randomWorld = &harness.Drill{
 		if r.Setup.Dense {
 			beginChain(r)
 		}
+		if repairWorld(r) {
+			beginRepair(r)
+		}
 		for _, f := range r.Plan.Faults {
 			if text, ok := strings.CutPrefix(f.Text, harness.StagePrefix+"on "); ok {
 				r.Stage("on "+text, func(f *sim.Fault) { armed(r, f, text) })
@@ -53,7 +56,7 @@ var randomWorld = &harness.Drill{
 	Faults: randomFaults,
 	Least:  checker.Activity{Before: 10, After: 10},
 	Rare: []string{"log cut", "set change refused", "confirm frozen", "lease expired", "nobody electable", "elected from the retained",
-		"elected when all were back", "disk replaced", "rebuild needed", liveMark, harness.PendingJudged, harness.Moved, harness.KeyFound, harness.KeyAbsent},
+		"elected when all were back", "disk replaced", "rebuild needed", liveMark, repairedMark, salvagedMark, controllerMark, skippedMark, forkedMark, harness.PendingJudged, harness.Moved, harness.KeyFound, harness.KeyAbsent},
 	Assertions: []harness.Assertion{
 		steps.NoLoss,
 		steps.FilterIsExact,
@@ -64,7 +67,7 @@ var randomWorld = &harness.Drill{
 			return ""
 		}},
 		{Name: "within the budget", Text: "only victims of the era lost bytes", Check: func(r *harness.Run) string {
-			if !r.Setup.All {
+			if !r.Setup.All || repairWorld(r) {
 				return harness.Moot
 			}
 			for _, e := range r.Judge.Timeline {
@@ -110,6 +113,9 @@ func randomSetup(rnd *prng.Source, s *harness.Setup) {
 
 // randomFaults draws the plan: troubles, and the operator at the end.
 func randomFaults(c *harness.Cast) []*sim.Fault {
+	if c.Setup.Dense && drawsRepairWorld(c) {
+		return repairFaults(c)
+	}
 	if c.Setup.Dense {
 		return denseFaults(c)
 	}
@@ -171,6 +177,10 @@ func strikeAt(r *harness.Run, node, target string, f *sim.Fault) {
 // repair is the operator at the end: every victim whose store was damaged or says
 // that it is gets an empty disk, with its identity if it still has one.
 func repair(r *harness.Run) {
+	if repairWorld(r) {
+		awaitRepairs(r)
+		return
+	}
 	for _, n := range r.Setup.Victims() {
 		if !damaged(r, n) {
 			continue

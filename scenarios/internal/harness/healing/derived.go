@@ -107,6 +107,9 @@ func (h *Healing) queuesDiffer(group, master string, nodes []string) (why string
 func (h *Healing) queuesMiss(group, log string, lo, hi ha.LogOffset, all ...*derivedQueues) (why string) {
 	h.ScanLog(group, h.Truth.ID(log), lo, func(rec *checker.Record) {
 		tag := tagHash(rec.Property("TAGS"))
+		if rec.Skipped {
+			tag = math.MinInt64
+		}
 		for _, d := range all {
 			if why != "" || rec.Log < d.first || rec.Log >= hi {
 				continue

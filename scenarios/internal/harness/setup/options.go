@@ -57,7 +57,7 @@ func (s *Setup) BrokerOptions(g int, host string) broker.Options {
 // StoreOptions is the store of that broker.
 func (s *Setup) StoreOptions(g int) storage.Options {
 	return storage.Options{Cluster: ClusterName, Group: GroupName(g), Segment: s.SegmentBytes, QueueUnits: 1000,
-		MaxRecord: int(min(s.SegmentBytes/4, 1<<20)), RequirePropCRC: true, KeepReserve: s.KeepReserve}
+		MaxRecord: int(min(s.SegmentBytes/4, 1<<20)), RequirePropCRC: true, Repair: true, KeepReserve: s.KeepReserve}
 }
 
 // ControllerOptions is the configuration of the i-th controller.

@@ -1,0 +1,52 @@
+package broker
+
+import (
+	"lockstep/internal/feature"
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+// repairedParts are the broker's other parts, as repair needs them.
+type repairedParts struct{ b *Broker }
+
+func (p repairedParts) Open(r storage.Recovered) error { return p.b.open(r) }
+func (p repairedParts) GroupLevel() feature.Level      { return p.b.replog.GroupLevel() }
+
+func (p repairedParts) Deliver(r *storage.Result) {
+	if b := p.b; !b.log.DiskDone(r) {
+		b.mode.diskDone(r)
+	}
+}
+
+func (p repairedParts) LogName() ha.StoreID {
+	if m, ok := p.b.mode.(*dledgerMode); ok {
+		return m.member.LogName()
+	}
+	return p.b.store.Lineage()
+}
+
+// receiveHalted takes every frame while only repair runs.
+func (b *Broker) receiveHalted(now node.Now, s node.SessionID, f *wire.Frame) {
+	switch code := f.Head.Code; {
+	case b.env.KindOf(s) != env.SessionClient, f.Head.Response():
+	case code == wire.ReqReadLog, code == wire.ReqSkipDamaged, code == wire.ReqGetHealth:
+		b.handlers[code].serve(now, s, f)
+	default:
+		b.env.Reject(s, f, wire.CodeServiceNotAvailable, "service not available: "+b.repair.Why())
+	}
+}
+
+// refusesRead rejects a read of messages from a slave whose log cannot follow its master's.
+func (b *Broker) refusesRead(s node.SessionID, f *wire.Frame) bool {
+	switch f.Head.Code {
+	case wire.ReqPull, wire.ReqLitePull, wire.ReqViewMessage, wire.ReqQueryMessage:
+		if why := b.slave.Diverged(); why != "" && !b.role.Master() {
+			b.env.Reject(s, f, wire.CodeServiceNotAvailable, "service not available: this replica needs a rebuild: "+why)
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,143 @@
+package repair
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"lockstep/node"
+	"lockstep/storage"
+)
+
+const (
+	// passWait is how long recovery waits for a copy before it leaves a damaged message in the log.
+	passWait = 2 * time.Second
+	// cutWait is how long it waits before it takes bytes above the durable floor for a torn write.
+	cutWait = 5 * time.Second
+	// maxBlindCut bounds what is cut although no master has overruled it. It all fits in the salvaged file.
+	maxBlindCut = 64 << 20
+	// maxBadEnd bounds what is cut because no copy covers the whole of the log's unreadable last page.
+	maxBadEnd = 16 << 10
+)
+
+// stoppedRecovery is a recovery that waits at a damaged record (R3). Until it ends the broker
+// takes no role, and only serves and takes copies.
+type stoppedRecovery struct {
+	storage.Recovered
+	hole      *hole
+	since     node.Time // 0 before the first Settle
+	passing   bool      // it has been tried with storage.ReopenPassing
+	reopening bool
+	reopen    storage.Reopen
+	issued    bool
+}
+
+// recovered opens the other parts, or begins the repair of the record at which r has stopped.
+func (s *Service) recovered(r storage.Recovered) error {
+	before := s.stopped
+	if r.Hole == nil {
+		s.stopped = nil
+		s.dropHoles(func(*hole) bool { return true })
+		if err := s.parts.Open(r); err != nil {
+			s.stopped = before
+			return err
+		}
+		s.noteSalvaged(r.Salvaged)
+		for _, e := range r.Passed {
+			in := int64(e.Log) % s.o.MappedFileSizeCommitLog
+			s.noteHole(&storage.DamageError{File: fmt.Sprintf("commitlog/%020d", int64(e.Log)-in), Offset: in, Log: e.Log,
+				Reason: "a message of " + e.Topic + " cannot be read", Remedy: "it is copied from a replica as soon as one has it"})
+		}
+		return nil
+	}
+	s.dropHoles(func(h *hole) bool { return h.at != r.Hole.Damage.Log })
+	s.stopped = &stoppedRecovery{Recovered: r, hole: s.noteHole(r.Hole.Damage)}
+	if s.noteSalvaged(r.Salvaged); before != nil {
+		if s.stopped.passing = before.reopen != storage.ReopenStrict; before.hole == s.stopped.hole {
+			s.stopped.since = before.since
+		} else if before.hole.at == s.stopped.hole.at { // the copy did not help: do not spin
+			s.stopped.hole.next = s.env.Now.Mono.Add(firstRetry)
+			s.stopped.since = before.since
+		}
+	}
+	return nil
+}
+
+// nextReopen says whether, and how, to recover again.
+func (s *Service) nextReopen() (how storage.Reopen, due bool) {
+	r := s.stopped
+	h, waited := r.hole, s.env.Now.Mono.Sub(r.since)
+	answered := h.failed && s.count(h, unasked, silent) == 0
+	nobodyHasIt := len(s.peers.list) > 0 && s.count(h, lacks) == len(s.peers.list) && h.at >= r.Confirm
+	switch {
+	case r.Hole.Doubtful && waited >= cutWait && !(h.closed && waited < 2*cutWait):
+		return storage.ReopenCutting, true
+	case h.closed && r.passing:
+		return storage.ReopenPassing, true
+	case h.closed:
+		return storage.ReopenStrict, true
+	case r.Hole.Doubtful:
+		return storage.ReopenCutting, answered || s.count(h, overruled) > 0
+	case !r.passing:
+		return storage.ReopenPassing, h.failed || waited >= passWait
+	}
+	unwritableEnd := s.count(h, unwritable) > 0 && r.End-h.at <= maxBadEnd
+	return storage.ReopenCutting, s.count(h, overruled) > 0 || unwritableEnd || nobodyHasIt && r.End-h.at <= maxBlindCut
+}
+
+func (s *Service) recoveryDeadline() node.Time {
+	switch r := s.stopped; {
+	case r == nil || r.reopening:
+		return node.Never
+	case r.Hole.Doubtful:
+		return r.since.Add(cutWait)
+	case !r.passing:
+		return r.since.Add(passWait)
+	}
+	return node.Never
+}
+
+// settleRecovery recovers again when that is due and no other operation is under way.
+func (s *Service) settleRecovery() {
+	r := s.stopped
+	if r == nil || r.issued {
+		return
+	}
+	if r.since == 0 {
+		r.since = max(s.env.Now.Mono, 1)
+	}
+	if !r.reopening {
+		r.reopen, r.reopening = s.nextReopen()
+	}
+	if !r.reopening || len(s.ops) > 0 {
+		return
+	}
+	if r.hole.closed && r.reopen == storage.ReopenCutting && s.env.Now.Mono.Sub(r.since) < 2*cutWait {
+		r.reopen = storage.ReopenStrict // a copy has come meanwhile
+	}
+	r.issued = true
+	s.disk(storage.Op{Lane: storage.LaneMeta, Kind: storage.OpReopen, Name: string(r.reopen)}, func(res *storage.Result) {
+		err := res.Err
+		if err == nil {
+			err = s.recovered(*res.Recovered)
+		}
+		if errors.Is(err, storage.ErrFailed) {
+			s.diskFailed(res)
+		} else if err != nil {
+			s.exit = &node.Exit{Code: node.ExitRefused, Reason: err.Error()}
+		}
+	})
+}
+
+// diskFailed takes the broker out: its device fails writes.
+func (s *Service) diskFailed(r *storage.Result) {
+	if s.stopped == nil {
+		s.store.DiskFailed(r)
+		return
+	}
+	reason := r.Err.Error()
+	s.stopped.reopening, s.stopped.issued = true, true
+	s.disk(storage.Op{Lane: storage.LaneMeta, Kind: storage.OpSuspect, Name: reason}, func(*storage.Result) {
+		s.exit = &node.Exit{Code: node.ExitSuspect, Reason: "store suspect: " + reason}
+	})
+}

@@ -1,0 +1,219 @@
+package repair
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/internal/health"
+	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/role"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+// maxHistory bounds the repairs whose times are kept.
+const maxHistory = 64
+
+// Stats count what has happened since the broker started.
+type Stats struct {
+	Repaired      int64 // records copied from other replicas
+	ComparedBytes int64 // found equal to the master's
+	Salvaged      int64 // messages that were cut and kept aside
+}
+
+// Service repairs this broker's log, and serves the repairs of others.
+type Service struct {
+	o     *config.Options
+	env   *env.Env
+	role  *role.State
+	log   *commitlog.Log
+	store *commitlog.Store
+	parts Parts
+
+	calls    calls
+	peers    peers
+	holes    []*hole
+	nextAsk  node.Time
+	held     []*heldRead
+	doubt    doubt
+	compared comparison
+	stopped  *stoppedRecovery // nil once the store is open
+	fork     string           // why this log cannot follow; "" when it can
+	exit     *node.Exit
+
+	ops        map[uint64]func(*storage.Result) // looked up, never ranged over
+	serving    int                              // reads for other brokers
+	generation uint32                           // of the log that holes and digests belong to
+	history    []int64                          // wall times of repairs, ms
+	unsaved    bool
+	saving     bool
+	stats      Stats
+}
+
+// Connect sets what this part works with. It comes before any other call.
+func (s *Service) Connect(o *config.Options, e *env.Env, r *role.State, log *commitlog.Log, store *commitlog.Store, parts Parts) {
+	s.o, s.env, s.role, s.log, s.store, s.parts = o, e, r, log, store, parts
+	s.calls.env, s.ops = e, map[uint64]func(*storage.Result){}
+}
+
+// Open starts the other parts, unless recovery has stopped at a damaged record.
+func (s *Service) Open(r storage.Recovered) error {
+	s.history = r.Repair.Repairs
+	for _, addr := range r.Repair.Peers {
+		s.meet(addr)
+	}
+	s.unsaved = false
+	return s.recovered(r)
+}
+
+// Halted reports that no other part may run: recovery waits for a repair, or the log has forked.
+func (s *Service) Halted() bool { return s.stopped != nil || s.fork != "" }
+
+// Why says what halts the broker.
+func (s *Service) Why() string {
+	if s.stopped == nil {
+		return s.fork
+	}
+	d := s.stopped.Hole.Damage
+	return fmt.Sprintf("recovery waits for a copy of the damaged record at log offset %d (%s): start the other replicas; "+
+		"if none has it, run `lockstep admin skip-damaged --broker %s`", d.Log, d.Reason, s.o.Address)
+}
+
+// Stop ends a halted broker.
+func (s *Service) Stop() {
+	if s.stopped != nil {
+		s.exit = &node.Exit{Code: node.ExitClean, Reason: "stopped"}
+	}
+}
+
+// SessionUp records a connection of the kind env.SessionRepair.
+func (s *Service) SessionUp(id node.SessionID) { s.calls.up(id) }
+
+// Receive takes a frame of such a connection.
+func (s *Service) Receive(id node.SessionID, f *wire.Frame) { s.calls.receive(id, f) }
+
+// SessionDown records its end.
+func (s *Service) SessionDown(id node.SessionID) { s.calls.down(id) }
+
+// DiskDone sees every disk result first, and reports whether it has taken it.
+func (s *Service) DiskDone(r *storage.Result) (taken bool) {
+	if env.OwnerOf(r) == env.OwnerRepair {
+		done := s.ops[r.Op.ID]
+		delete(s.ops, r.Op.ID)
+		done(r)
+		return true
+	}
+	return s.Halted() || s.inspect(r, &heldRead{until: s.env.Now.Mono.Add(holdFor(r))})
+}
+
+func (s *Service) disk(op storage.Op, done func(*storage.Result)) {
+	s.ops[s.env.Disk(&op, env.OwnerRepair)] = done
+}
+
+// usable reports whether the log may be read and repaired now.
+func (s *Service) usable() bool {
+	if s.stopped != nil {
+		return !s.stopped.reopening && s.exit == nil
+	}
+	return s.fork == "" && s.log.Repairable()
+}
+
+// Settle asks, compares and answers what is due.
+func (s *Service) Settle() {
+	if s.exit != nil {
+		s.env.Fx.Exit = s.exit
+		return
+	}
+	s.calls.expire()
+	s.followLog()
+	if s.usable() {
+		s.settleLookup()
+		s.settleHoles()
+		s.settleComparison()
+		s.settleSave()
+	}
+	s.settleRecovery()
+	s.settleHeld()
+}
+
+// Deadline is when Settle has something to do.
+func (s *Service) Deadline() node.Time {
+	d := min(s.calls.deadline(), s.heldDeadline(), s.recoveryDeadline())
+	if s.usable() {
+		d = min(d, s.lookupDeadline(), s.holesDeadline(), s.comparisonDeadline())
+	}
+	return d
+}
+
+// followLog forgets what truncation and retention have removed.
+func (s *Service) followLog() {
+	if s.stopped != nil {
+		return
+	}
+	if gen := s.log.Generation(); gen != s.generation {
+		s.generation, s.compared.ranges = gen, nil
+		s.dropHoles(func(h *hole) bool { return h.at >= s.log.CutAt() })
+	}
+	if len(s.holes) > 0 {
+		s.dropHoles(func(h *hole) bool { return h.at < s.log.Min() })
+	}
+}
+
+func (s *Service) settleSave() {
+	if !s.unsaved || s.saving || s.role.Stop() != role.StopNot {
+		return
+	}
+	s.unsaved, s.saving = false, true
+	state := storage.RepairState{Peers: s.peers.addresses(), Repairs: s.history}
+	// It is a cache, so a failure is left to the next change.
+	s.disk(storage.Op{Lane: storage.LaneMeta, Kind: storage.OpSave, Name: storage.NameRepairState, Blob: state.Encode()}, func(*storage.Result) { s.saving = false })
+}
+
+func (s *Service) noteRepaired(at ha.LogOffset, records int64, from string) {
+	s.stats.Repaired += records
+	for range min(records, maxHistory) {
+		s.history = append(s.history, s.env.Now.Wall)
+	}
+	s.history, s.unsaved = slices.Clone(s.history[max(0, len(s.history)-maxHistory):]), true
+	s.env.Emit(event.Event{Kind: event.RecordRepaired, Broker: s.store.BrokerID(), Off: at, Count: records, Text: from})
+}
+
+func (s *Service) noteSalvaged(k *storage.Salvaged) {
+	if k == nil {
+		return
+	}
+	text := "they may have been acknowledged; `lockstep store salvaged` lists them from " + storage.NameSalvaged
+	if k.Missing != "" {
+		text = "NOT all that was cut is kept in " + storage.NameSalvaged + ": " + k.Missing
+	}
+	s.stats.Salvaged += int64(k.Messages)
+	s.env.Emit(event.Event{Kind: event.Salvaged, Broker: s.store.BrokerID(), Off: k.From, Off2: k.To, Count: int64(k.Messages), Text: text})
+}
+
+// Report adds the recent repairs and the records that wait for one.
+func (s *Service) Report(r *health.Broker) {
+	for _, millis := range s.history {
+		if time.Duration(s.env.Now.Wall-millis)*time.Millisecond < health.RepairWindow {
+			r.RecentRepairs++
+		}
+	}
+	for _, h := range s.holes {
+		if h.failed {
+			r.Unrepaired = append(r.Unrepaired, h.at)
+		}
+	}
+}
+
+// Gauges reports the counters.
+func (s *Service) Gauges(report func(name string, value float64)) {
+	report("broker_records_repaired_total", float64(s.stats.Repaired))
+	report("broker_records_awaiting_repair", float64(len(s.holes)))
+	report("broker_compared_bytes_total", float64(s.stats.ComparedBytes))
+	report("broker_messages_salvaged_total", float64(s.stats.Salvaged))
+}

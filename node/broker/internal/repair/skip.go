@@ -1,0 +1,101 @@
+package repair
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"lockstep/internal/event"
+	"lockstep/internal/feature"
+	"lockstep/node"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+// maxListed bounds the lost messages that a risk names.
+const maxListed = 5
+
+// ServeSkip answers wire.ReqSkipDamaged (R5). The other replicas copy the placeholders as they
+// would copy the records.
+func (s *Service) ServeSkip(_ node.Now, id node.SessionID, f *wire.Frame) {
+	var h wire.SkipDamagedRequest
+	if !s.env.Header(id, f, &h) {
+		return
+	}
+	s.followLog()
+	target := s.holeAt(h.Offset)
+	if why := s.refuseSkip(target, &h); why != "" {
+		s.env.Reject(id, f, wire.CodeSystemError, why)
+		return
+	}
+	op := storage.Op{Lane: storage.LaneMeta, Kind: storage.OpSkip, Off: h.Offset, WallMillis: s.env.Now.Wall}
+	if h.AcceptLoss {
+		op.Name = h.Reason
+	}
+	user := fmt.Sprintf("%.64s (unverified)", h.Login)
+	if f.Caller != nil {
+		user = f.Caller.Name()
+	}
+	request := wire.Frame{Head: wire.Head{Code: f.Head.Code, Opaque: f.Head.Opaque, Flag: f.Head.Flag, Sealed: f.Head.Sealed}}
+	s.disk(op, func(r *storage.Result) {
+		risk := s.risk(target, r.Entries)
+		switch {
+		case r.Err != nil:
+			if errors.Is(r.Err, storage.ErrFailed) {
+				s.diskFailed(r)
+			}
+			s.env.Reject(id, &request, wire.CodeSystemError, r.Err.Error())
+		case !h.AcceptLoss:
+			s.env.Reply(id, &request, wire.CodeLossNotAccepted, risk, nil, nil)
+		default:
+			s.filled(target)
+			s.env.Emit(event.Event{Kind: event.Audited, Group: s.o.BrokerName, Broker: s.store.BrokerID(), Off: h.Offset,
+				Text: fmt.Sprintf("%s skips a damaged record (%s): %s", user, h.Reason, risk)})
+			s.env.ReplyOK(id, &request, nil)
+		}
+	})
+}
+
+func (s *Service) refuseSkip(target *hole, h *wire.SkipDamagedRequest) string {
+	switch {
+	case !s.usable():
+		return "the log is being changed: try again"
+	case target == nil:
+		return fmt.Sprintf("no damaged record is known at log offset %d", h.Offset)
+	case !target.failed:
+		return "the other replicas are still being asked for this record: try again"
+	case h.AcceptLoss && (strings.TrimSpace(h.Reason) == "" || len(h.Reason) > wire.MaxReasonBytes):
+		return fmt.Sprintf("give a reason of at most %d bytes", wire.MaxReasonBytes)
+	case s.stopped != nil:
+		return ""
+	case !s.role.Serving():
+		return "this broker is no master: skip the record on the master, and the others follow"
+	case s.parts.GroupLevel() < feature.SkippedRecords:
+		return fmt.Sprintf("skipping needs feature level %d, and the group is at %d: upgrade every node", feature.SkippedRecords, s.parts.GroupLevel())
+	}
+	return ""
+}
+
+// risk says what a skip gives up, and who might still have it.
+func (s *Service) risk(h *hole, lost []storage.QueueEntry) string {
+	var names, absent []string
+	for _, e := range lost[:min(len(lost), maxListed)] {
+		names = append(names, fmt.Sprintf("%s queue %d offset %d", e.Topic, e.Queue, e.Offset))
+	}
+	if n := len(lost) - maxListed; n > 0 {
+		names = append(names, fmt.Sprintf("%d more", n))
+	}
+	if len(lost) == 0 {
+		names = []string{"no queue lists it"}
+	}
+	text := fmt.Sprintf("what is damaged at log offset %d is lost for good (%s)", h.at, strings.Join(names, ", "))
+	for _, p := range s.peers.list {
+		if h.verdicts[p.addr] <= silent {
+			absent = append(absent, p.addr)
+		}
+	}
+	if len(absent) > 0 {
+		text += "; " + strings.Join(absent, ", ") + " did not answer and may hold a copy"
+	}
+	return text
+}

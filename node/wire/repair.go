@@ -1,0 +1,46 @@
+package wire
+
+import "lockstep/internal/ha"
+
+// Requests that repair a broker's log. See docs/disks.md.
+const (
+	ReqReadLog     int32 = 19140 // ReadLogRequest → ReadLogResponse, with whole records as the body
+	ReqSkipDamaged int32 = 19141 // SkipDamagedRequest
+)
+
+// ReadLogRequest asks another broker of the group for the records that begin in a range of
+// its log. With no Bytes it only introduces the sender.
+type ReadLogRequest struct {
+	ClusterName string       `ext:"clusterName,required"`
+	BrokerName  string       `ext:"brokerName,required"`
+	Address     string       `ext:"brokerAddr"` // the sender's
+	Offset      ha.LogOffset `ext:"offset"`
+	Bytes       int32        `ext:"bytes"`
+	// Compare asks a master for the records only if they do not have this Digest.
+	Compare bool  `ext:"compare"`
+	Digest  int64 `ext:"digest"`
+}
+
+// ReadLogResponse describes the log from which the records come.
+type ReadLogResponse struct {
+	Log ha.StoreID   `ext:"log"` // its name; "" when not known
+	Min ha.LogOffset `ext:"minOffset"`
+	End ha.LogOffset `ext:"maxOffset"`
+	// The epoch at the offset, 0 in front of the first one. EpochEnd is 0 for the last one.
+	Epoch      ha.MasterEpoch `ext:"epoch"`
+	EpochStart ha.LogOffset   `ext:"epochStart"`
+	EpochEnd   ha.LogOffset   `ext:"epochEnd"`
+	// The epoch in which the broker serves as master, or 0.
+	MasterEpoch ha.MasterEpoch `ext:"masterEpoch"`
+	MasterStart ha.LogOffset   `ext:"masterStart"`
+
+	Damaged bool `ext:"damaged"` // the record behind the body cannot be read
+	Equal   bool `ext:"equal"`   // the digests are
+	Inside  bool `ext:"inside"`  // the offset lies inside a valid record
+}
+
+// SkipDamagedRequest gives up a record that no replica can read.
+type SkipDamagedRequest struct {
+	Offset ha.LogOffset `ext:"offset,required"`
+	Consent
+}

@@ -1,0 +1,235 @@
+package worlds
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"lockstep/checker"
+	"lockstep/internal/ha"
+	"lockstep/internal/prng"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/sim"
+	"lockstep/storage"
+	"lockstep/storage/vfs"
+)
+
+// stored is a record on one node's platter.
+type stored struct {
+	node  string
+	at    ha.LogOffset
+	bytes []byte
+}
+
+func (s stored) end() ha.LogOffset { return s.at + ha.LogOffset(len(s.bytes)) }
+
+func (s stored) record() storage.Record {
+	r, _ := storage.DecodeRecord(s.bytes) // it was verified
+	return r
+}
+
+// place names a byte of the log for a fault.
+func place(r *harness.Run, at ha.LogOffset) (file string, offset int64) {
+	return r.Truth.Segment(int64(at) / r.Setup.SegmentBytes * r.Setup.SegmentBytes), int64(at) % r.Setup.SegmentBytes
+}
+
+// platter returns what a node's disk would hold after a power loss, nil where that is unreadable.
+func platter(r *harness.Run, node string, at ha.LogOffset, n int) []byte {
+	file, offset := place(r, at)
+	b, _ := r.Disk(node).DurableAt(file, offset, n)
+	return b
+}
+
+// storedRecords lists a node's valid durable records, up to the first bad one of each segment.
+func storedRecords(r *harness.Run, node string) (out []stored) {
+	segment := ha.LogOffset(r.Setup.SegmentBytes)
+	for base := r.Truth.MinOffset(harness.GroupOf(node), r.IDOf(node)); platter(r, node, base, 0) != nil; base += segment {
+		for at := base; at+storage.MinRecord <= base+segment; {
+			f := storage.Next(platter(r, node, at, storage.BlankHeader), at, storage.Check{Segment: int64(segment)})
+			if f.Kind == storage.FoundMore {
+				f = storage.Next(platter(r, node, at, f.Size), at, storage.Check{Segment: int64(segment)})
+			}
+			if f.Kind != storage.FoundRecord {
+				break
+			}
+			out, at = append(out, stored{node, at, bytes.Clone(f.Record.Raw)}), f.Record.End()
+		}
+	}
+	return out
+}
+
+// spare reports whether another replica has the same durable bytes in [from, to), none of
+// them damaged, and has been told that they are confirmed.
+func spare(r *harness.Run, node string, from, to ha.LogOffset) bool {
+	own, j := platter(r, node, from, int(to-from)), harness.State[repairJudge](r)
+	return own != nil && slices.ContainsFunc(r.Resolve(brokers), func(other string) bool {
+		return other != node && to <= j.confirmed && bytes.Equal(platter(r, other, from, len(own)), own) && !j.harmed(r, other, from, to)
+	})
+}
+
+// strike injects damage whatever the fault budget says.
+func strike(r *harness.Run, kind sim.FaultKind, node, file string, offset int64) (done bool) {
+	f := &sim.Fault{Kind: kind, Nodes: []string{node}, Text: fmt.Sprintf("%s@%d", file, offset), When: sim.Trigger{At: r.World.Now()}}
+	harness.State[repairJudge](r).struckAt = r.World.Now()
+	r.World.SetEra(nil)
+	err := r.World.Inject(f)
+	r.World.SetEra(budget(&r.Setup))
+	return err == nil && f.Refused == ""
+}
+
+// fields are offsets in a record: its length, magic code, body checksum, queue, queue offset and log offset.
+var fields = []int{1, 2, 3, 5, 9, 15, 27, 35}
+
+func (c *chain) flip(rnd *prng.Source, s stored) {
+	at := s.at + ha.LogOffset(harness.Pick(rnd, harness.Pick(rnd, fields...), rnd.Intn(len(s.bytes)), len(s.bytes)/2))
+	file, offset := place(c.run, at)
+	strike(c.run, sim.DiskRot, s.node, file, offset)
+}
+
+func (c *chain) rotRecord(s step) {
+	r, rnd := c.run, prng.New(uint64(s.arg))
+	j := harness.State[repairJudge](r)
+	for _, node := range c.resolve(s.target) {
+		j.noteConfirmed(r)
+		all := storedRecords(r, node)
+		safe := slices.DeleteFunc(slices.Clone(all), func(x stored) bool { return !spare(r, node, x.at, x.end()) })
+		if len(safe) == 0 {
+			continue
+		}
+		own := slices.DeleteFunc(slices.Clone(safe), func(x stored) bool { return string(x.record().Topic) == harness.Topic })
+		x := harness.Pick(rnd, safe[len(safe)-1], harness.Pick(rnd, safe...), harness.Pick(rnd, safe...), harness.Pick(rnd, append(own, safe[0])...))
+		if s.verb == badSector {
+			c.spoilPage(x, all)
+		} else {
+			c.flip(rnd, x)
+			j.damaged = append(j.damaged, x)
+		}
+		r.Mark(damagedMark)
+		if rnd.Chance(1, 2) {
+			pullAt(r, x, "*", nil)
+		}
+	}
+}
+
+// spoilPage makes the first sector of a record unreadable, if one other replica has all records of its page.
+func (c *chain) spoilPage(x stored, all []stored) {
+	r, page := c.run, x.at/vfs.PageSize*vfs.PageSize
+	if all[len(all)-1].at < page+2*vfs.PageSize { // a bad sector fails the writes to its page, which ends the broker
+		return
+	}
+	hit := slices.DeleteFunc(all, func(y stored) bool { return y.end() <= page || y.at >= page+vfs.PageSize })
+	if file, offset := place(r, x.at); spare(r, x.node, hit[0].at, hit[len(hit)-1].end()) && strike(r, sim.DiskBad, x.node, file, offset) {
+		j := harness.State[repairJudge](r)
+		j.damaged = append(j.damaged, hit...)
+	}
+}
+
+func (c *chain) rotTail(s step) {
+	r, rnd := c.run, prng.New(uint64(s.arg))
+	j, now := harness.State[repairJudge](r), r.One(master)
+	for _, node := range c.resolve(s.target) {
+		if r.BrokerAt(node) != nil || r.BrokerAt(now) == nil {
+			continue
+		}
+		for _, x := range storedRecords(r, node) {
+			theirs := platter(r, now, x.at, len(x.bytes))
+			if theirs != nil && !bytes.Equal(theirs, x.bytes) && x.at >= r.BrokerAt(now).Status().Min && !j.harmed(r, now, x.at, x.end()) && x.at < r.BrokerAt(now).Status().End {
+				c.flip(rnd, x)
+				j.replaced = append(j.replaced, x)
+			}
+		}
+	}
+}
+
+// untagged is a tag whose hash is 0, like that of a message without one.
+const untagged = "f5a5a608"
+
+func (c *chain) rotEntry(s step) {
+	r, rnd := c.run, prng.New(uint64(s.arg))
+	for _, node := range c.resolve(s.target) {
+		messages := messagesOf(r, node)
+		if len(messages) == 0 {
+			continue
+		}
+		x := harness.Pick(rnd, messages[0], harness.Pick(rnd, messages...))
+		rec, size := x.record(), int64(r.Setup.StoreOptions(0).QueueUnits)*20
+		at := rec.QueueOffset*20 + int64(harness.Pick(rnd, 19, 16, rnd.Intn(20)))
+		file := fmt.Sprintf("consumequeue/%s/%d/%020d", harness.Topic, rec.QueueID, at/size*size)
+		if b := r.BrokerAt(node); b != nil { // the entry is on the platter only after a sync
+			syncFile(r.Disk(node), file)
+		}
+		if strike(r, sim.DiskRot, node, file, at%size) {
+			pullAt(r, x, cmp.Or(string(rec.Tag()), untagged), nil)
+		}
+	}
+}
+
+func syncFile(disk *vfs.Mem, name string) {
+	if f, err := disk.Open(name); err == nil {
+		_, _ = f.Sync(), f.Close() // without it the fault misses
+	}
+}
+
+// messagesOf lists the load's messages on a node.
+func messagesOf(r *harness.Run, node string) []stored {
+	return slices.DeleteFunc(storedRecords(r, node), func(x stored) bool {
+		rec := x.record()
+		return string(rec.Topic) != harness.Topic || rec.Skipped()
+	})
+}
+
+func (c *chain) rotEpochFile(s step) {
+	for _, node := range c.resolve(s.target) {
+		if size, ok := c.run.Disk(node).DurableSize(storage.NameHighestEpoch); ok && size > 0 {
+			strike(c.run, sim.DiskRot, node, storage.NameHighestEpoch, s.arg%size)
+		}
+	}
+}
+
+// rotController damages one controller while all others vote.
+func (c *chain) rotController(s step) {
+	r, rnd, nodes := c.run, prng.New(uint64(s.arg)), c.resolve(s.target)
+	if len(nodes) == 0 || r.Setup.Pebble || r.Setup.Controllers < 3 || notVoting(r) != "" || harness.State[repairJudge](r).controller != "" {
+		return
+	}
+	node := nodes[0]
+	c.inject(step{verb: sim.CrashExit, target: node, lasts: 200 * time.Millisecond})
+	names, _ := r.Disk(node).List("controller") // none: nothing to damage
+	names = slices.DeleteFunc(names, func(n string) bool { return n != "identity" && n != "snapshot" && !strings.HasPrefix(n, "log-") })
+	if len(names) == 0 {
+		return
+	}
+	file := "controller/" + harness.Pick(rnd, harness.Pick(rnd, names...), slices.Max(append(slices.DeleteFunc(slices.Clone(names), func(n string) bool { return n == "snapshot" }), "identity")))
+	if size, _ := r.Disk(node).DurableSize(file); size > 0 && strike(r, harness.Pick(rnd, sim.DiskRot, sim.DiskRot, sim.DiskBad), node, file, harness.Pick(rnd, size-1, int64(rnd.Intn(int(size))))) {
+		r.Mark(controllerMark)
+		harness.State[repairJudge](r).controller = node
+	}
+}
+
+// validTwin returns another valid record for the place of x.
+func validTwin(x stored) []byte {
+	rec := x.record()
+	d := storage.Draft{Topic: string(rec.Topic), QueueID: rec.QueueID, Flag: rec.Flag, SysFlag: rec.SysFlag, BornMillis: rec.BornMillis + 1, BornHost: rec.BornHost(), StoreHost: rec.StoreHost(),
+		Body: rec.Body, Properties: rec.Properties[:bytes.LastIndex(rec.Properties, []byte(storage.PropCRC))], PropCRC: true}
+	p, err := storage.PrepareRecord(nil, &d)
+	if err != nil || p.Size() != len(x.bytes) {
+		return nil
+	}
+	twin := make([]byte, p.Size())
+	p.Place(twin, rec.QueueOffset, x.at, rec.StoreMillis)
+	return twin
+}
+
+// lastMessage is the newest message that the judge of a truncation needs to know of.
+func lastMessage(r *harness.Run, node string) (last ha.LogOffset) {
+	group, id := harness.GroupOf(node), r.IDOf(node)
+	r.Truth.Scan(group, id, r.Truth.MinOffset(group, id), func(rec *checker.Record) {
+		if string(rec.Topic) == harness.Topic {
+			last = rec.Log
+		}
+	})
+	return last
+}

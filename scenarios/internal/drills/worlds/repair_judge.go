@@ -1,0 +1,327 @@
+package worlds
+
+import (
+	"bytes"
+	"fmt"
+	"slices"
+	"time"
+
+	"lockstep/checker"
+	"lockstep/internal/event"
+	"lockstep/internal/feature"
+	"lockstep/internal/ha"
+	"lockstep/internal/prng"
+	"lockstep/node"
+	"lockstep/node/broker"
+	"lockstep/node/controller"
+	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/steps"
+	"lockstep/sim"
+	"lockstep/storage"
+)
+
+// Rare states of repair worlds.
+const (
+	damagedMark    = "record damaged"
+	repairedMark   = "record repaired"
+	salvagedMark   = "cut messages salvaged"
+	controllerMark = "controller store damaged"
+	skippedMark    = "damaged record skipped"
+	forkedMark     = "fork found"
+)
+
+// repairBound is how long repairs may take once the faults are over: the longest pause between two
+// tries, and an election.
+const repairBound = 90 * time.Second
+
+// repairJudge knows what a repair world has damaged.
+type repairJudge struct {
+	damaged    []stored // as they were; each has a good copy
+	replaced   []stored // the same of records that a newer epoch has replaced
+	confirmed  ha.LogOffset
+	tails      map[string]ha.LogOffset // by node, the last message before it may truncate
+	struckAt   int64                   // when damage was last injected
+	foundAt    map[string]int64        // by node, when it last found damage
+	controller string                  // one whose store is damaged, until it says so
+	forked     string                  // the node that was given another record
+}
+
+// beginRepair starts the judges of a repair world.
+func beginRepair(r *harness.Run) {
+	j := harness.State[repairJudge](r)
+	j.tails, j.foundAt = map[string]ha.LogOffset{}, map[string]int64{}
+	r.Each(event.DamageFound, nil, func(e event.Event) { j.foundAt[e.Node] = e.At })
+	isBroker := func(e event.Event) bool { return harness.IsBroker(e.Node) }
+	r.Each(event.RecordRepaired, nil, func(e event.Event) { j.checkRepair(r, e) })
+	r.Each(event.Truncated, nil, func(e event.Event) { j.checkSalvaged(r, e) })
+	for _, kind := range []event.Kind{event.Started, event.Demoted} {
+		r.Each(kind, isBroker, func(e event.Event) { j.tails[e.Node] = lastMessage(r, e.Node) })
+	}
+	r.Each(event.Started, isBroker, func(e event.Event) { j.forget(e.Node, e.Off) })
+	r.Each(event.DamageFound, func(e event.Event) bool { return e.Node == j.controller }, func(event.Event) { j.controller = "" })
+	r.Each(event.LogForked, nil, func(e event.Event) {
+		if e.Node != j.forked {
+			r.Fail("repair", "false-fork", "%s reports a fork at %d: %s", e.Node, e.Off, e.Text)
+		}
+	})
+}
+
+func (j *repairJudge) noteConfirmed(r *harness.Run) {
+	for _, n := range r.Resolve(brokers) {
+		if b := r.BrokerAt(n); b != nil {
+			j.confirmed = max(j.confirmed, b.Status().Confirm)
+		}
+	}
+}
+
+// unrepaired reports whether a damaged record is still in its node's log.
+func unrepaired(r *harness.Run, x stored) bool {
+	group, id := harness.GroupOf(x.node), r.IDOf(x.node)
+	if b := r.BrokerAt(x.node); x.at < r.Truth.MinOffset(group, id) || b != nil && b.Status().Role != "none" && x.at >= b.Status().End {
+		return false
+	}
+	now := platter(r, x.node, x.at, len(x.bytes))
+	differing := 0
+	for i := range now {
+		if now[i] != x.bytes[i] {
+			differing++
+		}
+	}
+	const flips = 4 // more is a record of a later epoch
+	return now == nil || differing > 0 && differing <= flips
+}
+
+// harmed reports whether a node has damage in [from, to).
+func (j *repairJudge) harmed(r *harness.Run, node string, from, to ha.LogOffset) bool {
+	return slices.ContainsFunc(j.damaged, func(x stored) bool { return x.node == node && x.at < to && from < x.end() && unrepaired(r, x) })
+}
+
+// checkRepair demands that a repair brings back the very record that was damaged (R1), durably (R2).
+func (j *repairJudge) checkRepair(r *harness.Run, e event.Event) {
+	r.Mark(repairedMark)
+	for _, x := range slices.Backward(slices.Concat(j.damaged, j.replaced)) {
+		if x.node != e.Node || x.at != e.Off {
+			continue
+		}
+		if now := platter(r, x.node, x.at, len(x.bytes)); now != nil && !bytes.Equal(now, x.bytes) && !unrepaired(r, x) {
+			r.Fail("repair", "other-record", "%s replaced its damaged record at %d by another one, from %s", e.Node, e.Off, e.Text)
+		} else if unrepaired(r, x) && j.struckAt <= j.foundAt[e.Node] {
+			r.Fail("repair", "not-durable", "%s reports the repair of the record at %d, which is still damaged on its disk", e.Node, e.Off)
+		}
+		return
+	}
+}
+
+// forget drops the damage that a cut of a node's log has removed, and reports whether there was any.
+func (j *repairJudge) forget(node string, end ha.LogOffset) (some bool) {
+	cut := func(x stored) bool { return x.node == node && x.at >= end }
+	some = slices.ContainsFunc(slices.Concat(j.damaged, j.replaced), cut)
+	j.damaged, j.replaced = slices.DeleteFunc(j.damaged, cut), slices.DeleteFunc(j.replaced, cut)
+	return some
+}
+
+// checkSalvaged demands that a truncation keeps the messages that it cuts (R7).
+func (j *repairJudge) checkSalvaged(r *harness.Run, e event.Event) {
+	last, found := j.tails[e.Node], false
+	delete(j.tails, e.Node)
+	harmed := j.forget(e.Node, e.Off) || slices.ContainsFunc(r.Judge.Struck, func(x harness.Struck) bool {
+		return slices.Contains(x.Fault.Nodes, e.Node) && x.Fault.Kind == sim.DiskFull
+	})
+	if last == 0 || last < e.Off || last >= e.Off2 || harmed {
+		return
+	}
+	err := storage.EachSalvaged(r.Disk(e.Node).Clone(), func(f *storage.SalvagedFile) error {
+		f.Messages(func(rec *storage.Record) { found = found || rec.Physical == last })
+		return nil
+	})
+	if r.Mark(salvagedMark); !found {
+		r.Fail("repair", "not-salvaged", "%s cuts its log to %d and does not keep the message at %d (%v)", e.Node, e.Off, last, err)
+	}
+}
+
+// pullAt asks x's node for that message, and demands that no answer passes it by (R6). If gone is
+// given, the message was skipped, and gone is called with an answer that passes it.
+func pullAt(r *harness.Run, x stored, tag string, gone func()) {
+	rec := x.record()
+	if string(rec.Topic) != harness.Topic {
+		return
+	}
+	h := wire.PullRequest{ConsumerGroup: "drill-watch", Topic: harness.Topic, QueueID: rec.QueueID, QueueOffset: rec.QueueOffset, MaxMsgNums: 1,
+		SysFlag: wire.PullSubscription, Subscription: tag, ExpressionType: wire.ExpressionTag}
+	r.Post.Post(harness.Addr(x.node, harness.BrokerPort), wire.NewRequest(wire.ReqPull, 0, &h, nil), func(f *wire.Frame) {
+		answer, err := f.PullResponse()
+		if code := f.Head.Code; err != nil || code != wire.CodeSuccess && code != wire.CodePullRetryImmediately || answer.NextBeginOffset <= rec.QueueOffset {
+			return
+		}
+		got, reason := storage.DecodeRecord(f.Body)
+		switch delivered := reason == "" && got.QueueOffset == rec.QueueOffset; {
+		case delivered && got.Skipped():
+			r.Fail("repair", "placeholder-delivered", "%s delivers the skipped message %d of queue %d", x.node, rec.QueueOffset, rec.QueueID)
+		case gone != nil:
+			gone()
+		case !delivered && harness.State[repairJudge](r).forked == "":
+			r.Fail("repair", "message-hidden", "%s passes message %d of queue %d by, which its log holds at %d", x.node, rec.QueueOffset, rec.QueueID, x.at)
+		}
+	})
+}
+
+// notVoting names a controller that is no voter in touch with a leader, or is "".
+func notVoting(r *harness.Run) string {
+	for _, n := range r.Resolve(controllers) {
+		if c, up := r.World.Node(n).Machine().(*controller.Controller); !up || !c.Votes() {
+			return n + " does not vote"
+		}
+	}
+	return ""
+}
+
+// notWhole says what is still damaged or down, or is "".
+func (j *repairJudge) notWhole(r *harness.Run) string {
+	for _, n := range r.Resolve(brokers) {
+		if b := r.BrokerAt(n); b == nil {
+			return n + " is down"
+		} else if b.Status().Role == "none" && slices.ContainsFunc(b.Conditions(), func(c node.Condition) bool { return c.Name == "store" && !c.OK }) {
+			return fmt.Sprintf("%s has no role: %v", n, b.Conditions())
+		}
+	}
+	for _, x := range j.damaged {
+		expired := !slices.ContainsFunc(r.Resolve(brokers), func(n string) bool { return n != x.node && r.Truth.MinOffset(harness.GroupOf(n), r.IDOf(n)) <= x.at })
+		if unrepaired(r, x) && !expired {
+			return fmt.Sprintf("the record at %d of %s is still damaged", x.at, x.node)
+		}
+	}
+	// A power loss may take the watermark, without which the last write looks torn.
+	if j.controller != "" && !slices.ContainsFunc(r.Judge.Struck, func(x harness.Struck) bool {
+		return x.Fault.Kind == sim.PowerLoss && slices.Contains(x.Fault.Nodes, j.controller)
+	}) {
+		return j.controller + " goes on with a damaged store"
+	}
+	return notVoting(r)
+}
+
+// await runs the world while why says what is missing, and fails after repairBound.
+func await(r *harness.Run, name string, why func() string) (ok bool) {
+	for limit := r.World.Now() + int64(repairBound); why() != ""; {
+		if r.World.Now() >= limit {
+			r.Fail("liveness", name, "%v after the last fault: %s", repairBound, why())
+			return false
+		}
+		if !r.World.Run(r.World.Now() + int64(100*time.Millisecond)) {
+			return false
+		}
+	}
+	return true
+}
+
+// awaitRepairs replaces the operator at the end of a repair world (R3, R8).
+func awaitRepairs(r *harness.Run) bool {
+	return await(r, "unrepaired", func() string { return harness.State[repairJudge](r).notWhole(r) })
+}
+
+// calm ends the faults so far, and returns an old message once all replicas hold it and follow one master.
+func (c *chain) calm(s step) (x stored, ok bool) {
+	r := c.run
+	if !r.World.Run(max(r.World.Now(), c.until)) || !awaitRepairs(r) || r.Setup.Reserved > 0 || !r.AwaitSends(10) {
+		return x, false
+	}
+	if !r.World.Run(r.World.Now()+int64(3*time.Second)) || r.BrokerAt(r.One(master)) == nil {
+		return x, false
+	}
+	harness.State[repairJudge](r).damaged = nil
+	messages := messagesOf(r, r.One(master))
+	if len(messages) < 10 {
+		return x, false
+	}
+	x = harness.Pick(prng.New(uint64(s.arg)), messages[:len(messages)/2]...)
+	return x, !slices.ContainsFunc(r.Resolve(brokers), func(n string) bool {
+		b := r.BrokerAt(n)
+		return b == nil || b.Status().Epoch != r.BrokerAt(x.node).Status().Epoch || b.Status().Confirm < x.end() || !bytes.Equal(platter(r, n, x.at, len(x.bytes)), x.bytes)
+	})
+}
+
+// forkRecord demands that the slave stops and keeps its log (R4).
+func (c *chain) forkRecord(s step) {
+	r := c.run
+	x, ok := c.calm(s)
+	nodes := c.resolve(s.target)
+	if !ok || len(nodes) == 0 || nodes[0] == x.node || validTwin(x) == nil {
+		return
+	}
+	j, node, twin := harness.State[repairJudge](r), nodes[0], validTwin(x)
+	j.forked = node
+	r.Lost(node, "another valid record is written on")
+	file, offset := place(r, x.at)
+	for i := range twin {
+		if mask := twin[i] ^ x.bytes[i]; mask != 0 && r.Disk(node).Rot(file, offset+int64(i), mask) != nil {
+			r.Fail("plan", "stale", "no record at %d on %s", x.at, node)
+		}
+	}
+	stopped := func() string {
+		if r.BrokerAt(node) != nil {
+			return node + " goes on with a log that differs from its master's"
+		}
+		return ""
+	}
+	if !await(r, "fork-unnoticed", stopped) {
+		return
+	}
+	if e, found := r.Judge.First(event.LogForked, nil); !found || e.Off != x.at || !bytes.Equal(platter(r, node, x.at, len(twin)), twin) {
+		r.Fail("repair", "fork-misplaced", "%s has forked at %d, but reports %v or has changed the record", node, x.at, e)
+	}
+	r.Mark(forkedMark)
+	r.Operator("replaces the disk of " + node)
+	r.World.SetEra(nil)
+	r.Reinstall(node, 300*time.Millisecond)
+}
+
+// rotEverywhere demands that the message blocks its queue until it is skipped, and no longer (R5).
+func (c *chain) rotEverywhere(s step) {
+	r := c.run
+	x, ok := c.calm(s)
+	if !ok || groupLevel(r.BrokerAt(x.node)) < feature.SkippedRecords {
+		return
+	}
+	r.Mark(harness.BudgetExceeded)
+	all := r.Resolve(brokers)
+	for _, n := range all {
+		c.flip(prng.New(uint64(s.arg)), stored{n, x.at, x.bytes})
+	}
+	skipped, passed := false, false
+	if !await(r, "not-skipped", func() string {
+		if x.node = r.One(master); skipped || x.node == "" {
+			return steps.Unless(skipped, "there is no master")
+		}
+		h := wire.SkipDamagedRequest{Offset: x.at, Consent: wire.Consent{AcceptLoss: true, Reason: "no copy is left"}}
+		r.Post.Post(harness.Addr(x.node, harness.BrokerPort), wire.NewRequest(wire.ReqSkipDamaged, 0, &h, nil), func(f *wire.Frame) { skipped = skipped || f.Head.Code == wire.CodeSuccess })
+		return "the master refuses to skip the record"
+	}) {
+		return
+	}
+	r.Operator(fmt.Sprintf("skips the record at %d", x.at))
+	r.Mark(skippedMark)
+	if message, err := checker.ParseRecord(x.bytes); err == nil {
+		r.GiveUp(message)
+	}
+	await(r, "still-blocked", func() string {
+		for _, n := range all {
+			if rec, reason := storage.DecodeRecord(platter(r, n, x.at, len(x.bytes))); reason != "" || !rec.Skipped() {
+				return n + " has no placeholder"
+			}
+		}
+		if !passed {
+			pullAt(r, x, "*", func() { passed = true })
+			return "no pull passes the skipped message"
+		}
+		return ""
+	})
+}
+
+func groupLevel(b *broker.Broker) (level feature.Level) {
+	b.Gauges(func(name string, value float64) {
+		if name == "broker_feature_level" {
+			level = feature.Level(value)
+		}
+	})
+	return level
+}

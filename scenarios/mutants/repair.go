@@ -1,0 +1,63 @@
+package mutants
+
+const repairPart = "node/broker/internal/repair/"
+
+var _ = add(
+	Mutant{
+		Name: "repair-from-any-epoch", Rule: "R1",
+		Why:  "A deposed master takes a newer epoch's record for its own damaged one, or hands its own to the new master.",
+		File: repairPart + "holes.go",
+		Old:  " || own.Epoch != peer.Epoch || own.EpochStart != peer.EpochStart {", New: " {",
+		Edits:  []Edit{{repairPart + "holes.go", "range [...]ha.LogOffset{own.EpochEnd, peer.EpochEnd}", "range []ha.LogOffset(nil)"}},
+		Drills: []string{"R"}, Seeds: 1500,
+	},
+	Mutant{
+		Name: "repair-not-synced", Rule: "R2",
+		Why:  "A record counts as repaired while only the page cache holds it, and the last other copy may go.",
+		File: "storage/internal/commitlog/repair.go",
+		Old:  "	return l.Sync()\n", New: "	return nil\n",
+		Drills: []string{"R"}, Seeds: 300,
+	},
+	Mutant{
+		Name: "recovery-without-repair", Rule: "R3",
+		Why:  "One flipped bit and a crash leave a store read-only until an operator comes.",
+		File: "storage/hole.go",
+		Old:  "h != nil && r.o.Repair {", New: "h != nil && false {",
+		Drills: []string{"R", "P-rot-then-crash"}, Seeds: 300,
+	},
+	Mutant{
+		Name: "digests-always-equal", Rule: "R4",
+		Why:  "A follower serves other messages than its master at the same offsets, and may be elected.",
+		File: repairPart + "serve.go",
+		Old:  " && int64(r.Digest) == h.Digest", New: "",
+		Drills: []string{"R"}, Seeds: 500,
+	},
+	Mutant{
+		Name: "placeholder-delivered", Rule: "R5",
+		Why:  "Consumers get an empty message in the place of a skipped one.",
+		File: "storage/internal/consumequeue/pull.go",
+		Old:  "if !r.Skipped() || q.Topic == PendingTopic {", New: "if true {",
+		Drills: []string{"R"}, Seeds: 500,
+	},
+	Mutant{
+		Name: "tag-hash-trusted", Rule: "R6",
+		Why:  "One flipped bit in a consume queue makes a consumer skip a message without an error.",
+		File: "storage/internal/consumequeue/pull.go",
+		Old:  "if u.Message() && !wanted {", New: "if false {",
+		Drills: []string{"R"}, Seeds: 500,
+	},
+	Mutant{
+		Name: "truncation-keeps-nothing", Rule: "R7",
+		Why:  "A truncation destroys what may be the last copy of an acknowledged message.",
+		File: "storage/do.go",
+		Old:  "max(off, int64(op.Dispatched)), end,", New: "end, end,",
+		Drills: []string{"R"}, Seeds: 300,
+	},
+	Mutant{
+		Name: "controller-forgets-last-write", Rule: "R8",
+		Why:  "A controller takes damage in its last write for a torn one, and goes on as a voter that has forgotten it.",
+		File: "storage/raftstore/filewatermark.go",
+		Old:  "s.seq < synced {", New: "false {",
+		Drills: []string{"R"}, Seeds: 1000,
+	},
+)

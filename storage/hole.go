@@ -1,0 +1,184 @@
+package storage
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+
+	"lockstep/internal/ha"
+	"lockstep/storage/internal/commitlog"
+	"lockstep/storage/internal/salvage"
+	"lockstep/storage/internal/storefs"
+	"lockstep/storage/vfs"
+)
+
+// With Options.Repair, recovery stops at the first record that it cannot read (R3). The store
+// then only serves and takes copies, until an OpReopen recovers it again.
+
+// Hole is where recovery has stopped.
+type Hole struct {
+	Damage *DamageError
+	// End is behind the last byte that the log may hold.
+	End ha.LogOffset
+	// Doubtful says that it lies above the durable floor, where a power loss leaves such bytes too.
+	Doubtful bool
+}
+
+// Reopen says what an OpReopen does about damage that is still there.
+type Reopen string
+
+// The choices.
+const (
+	// ReopenStrict stops at it.
+	ReopenStrict Reopen = ""
+	// ReopenPassing goes on behind a damaged message whose queue and offset are known.
+	ReopenPassing Reopen = "pass"
+	// ReopenCutting first cuts the log at the hole. That breaks the claim.
+	ReopenCutting Reopen = "cut"
+)
+
+// errHole is the state of a store that waits for a repair.
+var errHole = fmt.Errorf("%w: recovery waits for a repair", ErrReadOnly)
+
+// holeOf returns the damage that the scan has ended at, or nil.
+func (r *recovery) holeOf() *Hole {
+	t := &r.tail
+	damage := t.Damage
+	if damage == nil && !r.foreign && t.Doubtful() {
+		damage = r.log.DamageAt(t.End, t.Reason)
+	}
+	if damage == nil {
+		return nil
+	}
+	return &Hole{Damage: damage, Doubtful: t.End >= int64(r.floor.Durable) && t.Last-t.End <= commitlog.MaxSalvage}
+}
+
+// stopAt leaves the store waiting for a repair, and reports what a repair needs to know.
+func (r *recovery) stopAt(s *Store, h *Hole) (Recovered, error) {
+	s.readOnly, s.stoppedAt = errHole, h
+	r.log.EndWithFiles()
+	rec := Recovered{Hole: h, Min: storefs.LogOff(r.log.MinOffset()), Confirm: r.floor.Confirm, Claim: ha.ClaimBroken,
+		Identity: Identity{Cluster: r.o.Cluster, Group: r.o.Group, Broker: r.broker, Store: r.owner.ID}}
+	rec.End = max(storefs.LogOff(r.tail.Last), r.floor.Durable, h.Damage.Log+1)
+	stop := int64(rec.End)
+	if r.tail.Unread {
+		stop = r.log.EndOffset()
+	}
+	var derived ha.Epochs // the epoch file may lag behind the log
+	err := r.reader.WalkAround(min(r.from, r.tail.End), stop, func(f *Found, at int64) bool {
+		rec.End = max(rec.End, storefs.LogOff(at+int64(f.Size)))
+		switch string(f.Record.Topic) {
+		case BarrierTopic:
+			if b, err := DecodeBarrier(f.Record.Body); err == nil {
+				derived = b.Epochs()
+			}
+		case RaftTopic:
+			if e, err := DecodeTrailer(&f.Record); err == nil {
+				rec.Log = e.Log.Name()
+			}
+		}
+		return true
+	}, func(int64, int64, error) {})
+	if r.tail.Unread { // only a whole page replaces a bad one
+		rec.End = min(rec.End+vfs.PageSize, storefs.LogOff(r.log.EndOffset()))
+	}
+	h.End, rec.Epochs = rec.End, MergeEpochs(derived, readEpochFile(r.fsys), rec.End)
+	highest, name := readHighestEpoch(r.fsys)
+	if rec.HighestEpoch = max(highest, rec.Epochs.Last().Epoch); r.o.RaftMember == "" {
+		rec.Log = name
+	}
+	return rec, err
+}
+
+// reopen performs an OpReopen. No other operation is under way.
+func (s *Store) reopen(how Reopen) (*Recovered, error) {
+	s.meta.Lock()
+	defer s.meta.Unlock()
+	if s.stoppedAt == nil {
+		return nil, fmt.Errorf("%w: the store is open", ErrInvalid)
+	}
+	var kept *Salvaged
+	err := s.log.Usable()
+	if err == nil && how == ReopenCutting {
+		kept, err = s.markCut(s.stoppedAt)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := s.closeFiles(); err != nil {
+		return nil, err
+	}
+	rec, err := s.recover(how != ReopenStrict)
+	if kept != nil {
+		rec.Salvaged = kept
+	}
+	return &rec, err
+}
+
+// markCut makes the next recovery cut the log at a hole.
+func (s *Store) markCut(h *Hole) (*Salvaged, error) {
+	at := int64(h.Damage.Log)
+	if err := saveClaim(s.fsys, fmt.Sprintf("the log was cut at a bad record at %d (%s)", at, h.Damage.Reason)); err != nil {
+		return nil, err
+	}
+	kept, err := salvage.Keep(s.fsys, s.puller.Reader, at, int64(h.End), h.Damage.Reason)
+	if err != nil {
+		return nil, err
+	}
+	return kept, storefs.MapDisk(vfs.WriteAtomic(s.fsys, storefs.NameCut, encodeCut(at)))
+}
+
+// pass returns the end of the damaged message at a log offset, if its place in its queue is
+// known. Otherwise it returns at. If the start needs the record itself, it stops there later.
+func (r *recovery) pass(at int64) int64 {
+	i := r.passedAt(at)
+	if i < 0 {
+		e, ok := r.identify(at)
+		if !ok {
+			return at
+		}
+		i, r.passed = len(r.passed), append(r.passed, e)
+	}
+	return at + int64(r.passed[i].Size)
+}
+
+func (r *recovery) passedAt(at int64) int {
+	return slices.IndexFunc(r.passed, func(e QueueEntry) bool { return int64(e.Log) == at })
+}
+
+// identify asks the queues' files, and then the record itself if the damage lies in its body.
+func (r *recovery) identify(at int64) (QueueEntry, bool) {
+	if !r.passing || at >= int64(r.floor.Durable) {
+		return QueueEntry{}, false
+	}
+	end := r.reader.SkipDamage(at, int64(r.floor.Durable))
+	if found := r.queues.Within(at, end); len(found) > 0 && int64(found[0].Log) == at && (len(found) == 1 || found[1].Log > found[0].Log) {
+		return found[0], true
+	}
+	b := make([]byte, min(end-at, int64(r.reader.Limit)))
+	if len(b) < MinRecord || r.reader.Fill(b, at) != nil {
+		return QueueEntry{}, false
+	}
+	rec, reason := DecodeRecord(b[:min(len(b), int(binary.BigEndian.Uint32(b)))])
+	if reason != "" || int64(rec.Physical) != at || CRC(rec.Body) == rec.BodyCRC {
+		return QueueEntry{}, false
+	}
+	e, ok := EntryOf(&rec)
+	return e, ok && SafeTopic(e.Topic)
+}
+
+// settle judges the store and acts, unless it has to wait for a repair.
+func (r *recovery) settle(s *Store) (Recovered, error) {
+	if err := r.judge(); err != nil {
+		return Recovered{}, err
+	}
+	if h := r.holeOf(); h != nil && r.o.Repair {
+		return r.stopAt(s, h)
+	}
+	rec, err := r.start(s)
+	if d := LogDamage(err); d != nil && r.o.Repair && !errors.Is(err, ErrFailed) {
+		return r.stopAt(s, &Hole{Damage: d}) // below what the scan covered
+	}
+	return rec, err
+}

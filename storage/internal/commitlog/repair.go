@@ -1,0 +1,199 @@
+package commitlog
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+
+	"lockstep/internal/ha"
+	"lockstep/storage/internal/record"
+	"lockstep/storage/internal/storefs"
+	"lockstep/storage/vfs"
+)
+
+// ForkError says that two logs hold valid but different records.
+type ForkError struct{ At ha.LogOffset }
+
+// Error names the place.
+func (e *ForkError) Error() string {
+	return fmt.Sprintf("the logs hold different records at offset %d", e.At)
+}
+
+// SegmentEnd is where the segment of off ends.
+func (l *Log) SegmentEnd(off int64) int64 { return off - off%l.size + l.size }
+
+// Copy returns the valid records that begin in [from, to), as far as they lie in one
+// segment. If damage ends them early, it returns those in front of it and the damage.
+func (r *Reader) Copy(from, to int64) ([]byte, error) {
+	lo, end, cuts := r.Log.Bounds()
+	if from < lo || from >= end {
+		return nil, fmt.Errorf("%w: log offset %d, the log holds [%d, %d)", storefs.ErrRange, from, lo, end)
+	}
+	var out []byte
+	_, err := r.Walk(from, min(end, r.Log.SegmentEnd(from)), WindowBytes, func(f *record.Found, at int64) bool {
+		if out = append(out, f.Record.Raw...); f.Kind == record.FoundBlank {
+			out = append(out, make([]byte, f.Size)...)
+			record.Blank(out[at-from:])
+		}
+		return at+int64(f.Size) < to
+	})
+	return out, r.Overtaken(cuts, err)
+}
+
+// WalkAround is Walk over the records that begin in [from, to), which goes on behind damage.
+// It calls hole for each unreadable range.
+func (r *Reader) WalkAround(from, to int64, visit func(f *record.Found, at int64) bool, hole func(from, to int64, cause error)) error {
+	for from < to {
+		next, err := r.Walk(from, r.Log.EndOffset(), WindowBytes, func(f *record.Found, at int64) bool {
+			return visit(f, at) && at+int64(f.Size) < to
+		})
+		if !Unreadable(err) {
+			return err
+		}
+		from = r.SkipDamage(next, to)
+		hole(next, from, err)
+	}
+	return nil
+}
+
+// Diagnose says why no valid record was found at off, which somebody else took for the start
+// of one: the damage that covers off, or a ForkError if off lies inside a valid record. It
+// reads the segment from its start, because a message's body can imitate anything.
+func (r *Reader) Diagnose(off int64) error {
+	_, _, cuts := r.Log.Bounds()
+	var verdict error
+	err := r.WalkAround(off-off%r.Log.size, off+1, func(f *record.Found, at int64) bool {
+		if at < off && at+int64(f.Size) > off {
+			verdict = &ForkError{storefs.LogOff(at)}
+		}
+		return true
+	}, func(_, to int64, cause error) {
+		if to > off {
+			verdict = cause
+		}
+	})
+	return r.Overtaken(cuts, errors.Join(err, verdict))
+}
+
+// span is a range of log offsets.
+type span struct{ from, to int64 }
+
+func (s span) overlaps(o span) bool { return s.from < o.to && o.from < s.to }
+
+// copied is another replica's records.
+type copied struct {
+	span
+	bytes        []byte
+	records      []span
+	placeholders []span
+}
+
+// parseCopy takes the valid records of b that begin below end.
+func (r *Reader) parseCopy(from int64, b []byte, end int64) copied {
+	c := copied{span: span{from, from}, bytes: b}
+	for c.to < min(end, r.Log.SegmentEnd(from)) {
+		rest := b[c.to-from:]
+		f := record.Next(rest, storefs.LogOff(c.to), r.Check(c.to))
+		if f.Kind != record.FoundRecord && f.Kind != record.FoundBlank || f.Size > len(rest) || c.to+int64(f.Size) > r.Log.EndOffset() {
+			break
+		}
+		s := span{c.to, c.to + int64(f.Size)}
+		if c.records, c.to = append(c.records, s), s.to; f.Kind == record.FoundRecord && f.Record.Skipped() {
+			c.placeholders = append(c.placeholders, s)
+		}
+	}
+	return c
+}
+
+// holds reports whether the copy has the same bytes as a valid local record or blank.
+func (c *copied) holds(f *record.Found, at int64) bool {
+	if f.Kind == record.FoundBlank {
+		return slices.Contains(c.records, span{at, at + int64(f.Size)}) && record.Next(c.bytes[at-c.from:], storefs.LogOff(at), record.Check{}).Kind == record.FoundBlank
+	}
+	return bytes.HasPrefix(c.bytes[at-c.from:], f.Record.Raw)
+}
+
+// Repair replaces the damaged records from a record boundary on, as far as they begin below
+// end, by those of another replica, and syncs them. It never changes a valid record: if one
+// differs from the copy, it writes nothing and returns a ForkError (R2).
+func (r *Reader) Repair(from int64, records []byte, end int64) (repaired int, err error) {
+	c := r.parseCopy(from, records, end)
+	if len(c.records) == 0 {
+		return 0, fmt.Errorf("%w: the copy has no valid record at %d", storefs.ErrInvalid, from)
+	}
+	var holes, kept []span
+	var fork error
+	err = r.WalkAround(from, c.to, func(f *record.Found, at int64) bool {
+		switch s := (span{at, at + int64(f.Size)}); {
+		case c.holds(f, at):
+		case f.Kind == record.FoundRecord && f.Record.Skipped(), slices.ContainsFunc(c.placeholders, s.overlaps):
+			kept = append(kept, s)
+		default:
+			fork = &ForkError{storefs.LogOff(at)}
+		}
+		return fork == nil
+	}, func(from, to int64, _ error) { holes = append(holes, span{from, to}) })
+	if err != nil || fork != nil {
+		return 0, errors.Join(err, fork)
+	}
+	var writes []span // records of one page go together: only a whole page replaces a bad sector
+	for _, s := range c.records {
+		if !slices.ContainsFunc(holes, s.overlaps) || slices.ContainsFunc(kept, s.overlaps) {
+			continue
+		}
+		if repaired++; len(writes) > 0 && s.from-writes[len(writes)-1].to < vfs.PageSize && len(kept) == 0 {
+			writes[len(writes)-1].to = s.to
+		} else {
+			writes = append(writes, s)
+		}
+	}
+	for _, s := range writes {
+		if err := r.Log.Overwrite(s.from, c.bytes[s.from-from:s.to-from]); err != nil {
+			return 0, err
+		}
+	}
+	return repaired, nil
+}
+
+// Overwrite replaces bytes within one segment, durably. A failure is sticky, as for an append,
+// unless only an unreadable neighbour is in the way.
+func (l *Log) Overwrite(off int64, b []byte) error {
+	seg, err := l.acquire(off)
+	if err != nil {
+		return err
+	}
+	if seg == nil {
+		return l.absent(off)
+	}
+	_, err = seg.file.WriteAt(b, off-seg.base)
+	blocked := false
+	if err != nil { // the system reads a page before it writes a part of it, which a bad sector fails
+		pages, at, unread := l.wholePages(seg, off-seg.base, b)
+		if blocked = unread != nil; !blocked {
+			_, err = seg.file.WriteAt(pages, at)
+		}
+	}
+	l.mu.Lock()
+	seg.dirty = true
+	l.mu.Unlock()
+	if err != nil {
+		err = storefs.MapDisk(fmt.Errorf("repair %s at byte %d: %w", l.SegmentFile(seg.base), off-seg.base, err))
+		if !errors.Is(err, storefs.ErrDiskFull) && !blocked {
+			err = l.Fail(err)
+		}
+	}
+	if err = errors.Join(err, l.release(seg)); err != nil {
+		return err
+	}
+	return l.Sync()
+}
+
+// wholePages completes b, which belongs at a file offset, with its neighbours in its first and last page.
+func (l *Log) wholePages(seg *segment, off int64, b []byte) (pages []byte, at int64, err error) {
+	at = off - off%vfs.PageSize
+	end := off + int64(len(b))
+	pages = make([]byte, min((end+vfs.PageSize-1)/vfs.PageSize*vfs.PageSize, l.size)-at)
+	copy(pages[off-at:], b)
+	return pages, at, errors.Join(storefs.ReadFullAt(seg.file, pages[:off-at], at), storefs.ReadFullAt(seg.file, pages[end-at:], end))
+}

@@ -1,0 +1,90 @@
+package consumequeue
+
+import (
+	"cmp"
+	"slices"
+
+	"lockstep/storage/internal/commitlog"
+	"lockstep/storage/internal/storefs"
+)
+
+// Within lists the entries that the queues' files have for the log range [from, to), in log
+// order. It asks no record, and works before the queues' ends are known.
+func (s *Set) Within(from, to int64) []QueueEntry {
+	var out []QueueEntry
+	for _, q := range s.Snapshot() {
+		q.mu.Lock()
+		files := slices.Clone(q.files)
+		q.mu.Unlock()
+		if len(files) == 0 {
+			continue
+		}
+		hi := (files[len(files)-1] + s.fileBytes) / UnitBytes
+		off, err := q.search(files[0]/UnitBytes, hi, func(u Unit) bool { return u.before(from) })
+		for ; err == nil && off < hi; off++ {
+			var u Unit
+			if u, err = q.UnitAt(off); !u.Message() || u.Log < from || !u.EndsBy(to) {
+				break
+			}
+			out = append(out, QueueEntry{Topic: q.Topic, Queue: q.ID, Offset: off, Log: storefs.LogOff(u.Log), Size: u.Size, Tag: u.Tag})
+		}
+	}
+	slices.SortStableFunc(out, func(a, b QueueEntry) int { return cmp.Compare(a.Log, b.Log) })
+	return out
+}
+
+// VerifyAround repairs the entries that decide where each queue is divided at a log offset.
+// Truncation and retention find that place by a binary search, which one damaged entry can
+// mislead into dropping others (R6). A misled search always ends next to that entry.
+func (p *Puller) VerifyAround(log int64, cut bool) {
+	for _, q := range p.Queues.Snapshot() {
+		q.set.batch.Lock()
+		untouched := cut && int64(q.ceiling) <= log
+		q.set.batch.Unlock()
+		if untouched {
+			continue
+		}
+		_ = p.Repairing(func() error { // what the log cannot repair is reported when it is read
+			lo, hi := q.Bounds()
+			at, err := q.search(lo, hi, func(u Unit) bool { return u.before(log) })
+			for off := max(lo, at-1); err == nil && off < min(hi, at+1); off++ {
+				_, err = p.storeTime(q, off)
+			}
+			return err
+		})
+	}
+}
+
+// trueTag returns the tag hash of a unit's record, and corrects a unit that has another.
+func (p *Puller) trueTag(q *Queue, off int64, u Unit, w *commitlog.Window) (tag int64, corrected bool, err error) {
+	r, err := p.Record(q, off, u, w)
+	if err != nil || q.Topic == ScheduleTopic { // its delivery times depend on the writer's delay levels
+		return u.Tag, false, err
+	}
+	if tag = entryTag(&r); tag != u.Tag {
+		corrected = p.RewriteUnit(q, off, Unit{Log: u.Log, Size: u.Size, Tag: tag})
+	}
+	return tag, corrected, nil
+}
+
+// Entries returns consecutive entries of a queue, each checked against its record unless that
+// is damaged. It ends early once it has read maxPassedBytes.
+func (p *Puller) Entries(a PullArgs) ([]QueueEntry, error) {
+	entries, err := p.Queues.entries(a)
+	q, window, read := p.Queues.Lookup(a.Topic, a.Queue), commitlog.Window{}, 0
+	for i := range entries {
+		e := &entries[i]
+		if read > maxPassedBytes {
+			return entries[:i], nil
+		}
+		_ = p.Repairing(func() error { // the reader of the message reports a damaged one
+			u, err := q.CheckedUnit(e.Offset)
+			if err == nil && u.Message() {
+				e.Log, e.Size, read = storefs.LogOff(u.Log), u.Size, read+int(u.Size)
+				e.Tag, _, err = p.trueTag(q, e.Offset, u, &window)
+			}
+			return err
+		})
+	}
+	return entries, err
+}

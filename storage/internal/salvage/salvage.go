@@ -1,0 +1,190 @@
+// Package salvage keeps the bytes that a replica cuts from its log, in case they hold the
+// last copy of an acknowledged message (R7).
+//
+// The newest cut is in lockstep/salvaged, and earlier ones in salvaged.1, salvaged.2 and so
+// on, oldest first. A file has one line of text with the log offset, and then the log's bytes.
+package salvage
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strconv"
+	"strings"
+
+	"lockstep/internal/ha"
+	"lockstep/storage/internal/commitlog"
+	"lockstep/storage/internal/record"
+	"lockstep/storage/internal/storefs"
+	"lockstep/storage/internal/sysrecord"
+	"lockstep/storage/vfs"
+)
+
+// Name is the file of the newest cut.
+const Name = storefs.DirLockstep + "/salvaged"
+
+// The oldest files go when either limit is passed.
+const (
+	maxTotalBytes = 256 << 20
+	maxFiles      = 64
+)
+
+const title = "lockstep salvaged v1 offset="
+
+// Kept says what a cut has kept aside.
+type Kept struct {
+	From, To ha.LogOffset
+	Messages int
+	// Missing says why a part of the cut, or all of it, was not kept; "" when all was.
+	Missing string
+}
+
+// File is one cut.
+type File struct {
+	Name   string
+	Offset ha.LogOffset
+	Reason string
+	log    []byte
+}
+
+// Messages calls visit for each valid record but Lockstep's own, and returns how many bytes
+// are no record.
+func (f *File) Messages(visit func(*record.Record)) (damaged int) {
+	for i := 0; i < len(f.log); {
+		found := record.Next(f.log[i:], f.Offset+ha.LogOffset(i), record.Check{MaxRecord: len(f.log)})
+		switch r := &found.Record; {
+		case found.Kind == record.FoundRecord:
+			if t := string(r.Topic); t != sysrecord.MetaTopic && t != sysrecord.BarrierTopic && t != sysrecord.RaftTopic && !r.Skipped() {
+				visit(r)
+			}
+			i += found.Size
+		case found.Kind == record.FoundBlank:
+			i += record.BlankHeader // zeros follow
+		default:
+			if f.log[i] != 0 {
+				damaged++
+			}
+			i++
+		}
+	}
+	return damaged
+}
+
+// Keep saves the log range [from, to), at most its first commitlog.MaxSalvage bytes. It returns
+// nil if they hold neither a message nor damage. Pages that cannot be read are kept as zeros.
+func Keep(fsys vfs.FS, log *commitlog.Reader, from, to int64, reason string) (*Kept, error) {
+	stop := min(to, from+commitlog.MaxSalvage)
+	text := fmt.Appendf(nil, "%s%d reason=%s\n", title, from, strings.ReplaceAll(reason, "\n", " "))
+	head := len(text)
+	text = append(text, make([]byte, max(stop-from, 0))...)
+	f := File{Offset: storefs.LogOff(from), log: text[head:]}
+	for off := from; off < stop; {
+		next := min(stop, log.Log.SegmentEnd(off))
+		if log.Fill(f.log[off-from:next-from], off) != nil {
+			next = min(next, off-off%vfs.PageSize+vfs.PageSize)
+			if page := f.log[off-from : next-from]; log.Fill(page, off) != nil {
+				clear(page)
+			}
+		}
+		off = next
+	}
+	kept := &Kept{From: f.Offset, To: storefs.LogOff(stop)}
+	if f.Messages(func(*record.Record) { kept.Messages++ }) == 0 && kept.Messages == 0 && stop == to {
+		return nil, nil
+	}
+	if stop < to {
+		kept.Missing = fmt.Sprintf("the %d bytes behind them exceed the limit", to-stop)
+	}
+	err := storefs.MapDisk(write(fsys, text))
+	if errors.Is(err, storefs.ErrDiskFull) { // the replica could neither follow nor delete old segments
+		return &Kept{From: f.Offset, To: f.Offset, Missing: "the disk is full"}, nil
+	}
+	return kept, err
+}
+
+// write makes text the newest file.
+func write(fsys vfs.FS, text []byte) error {
+	older, err := numbers(fsys)
+	if err != nil {
+		return err
+	}
+	switch last, err := vfs.ReadFile(fsys, Name); {
+	case bytes.Equal(last, text): // a crash came between this and the cut
+		return fsys.SyncDir(storefs.DirLockstep)
+	case !errors.Is(err, fs.ErrNotExist):
+		older = append(older, slices.Max(append(older, 0))+1)
+		if err := errors.Join(fsys.Rename(Name, numbered(older[len(older)-1])), fsys.SyncDir(storefs.DirLockstep)); err != nil {
+			return err
+		}
+	}
+	total := int64(len(text))
+	for i, n := range slices.Backward(older) {
+		if info, err := fsys.Stat(numbered(n)); err == nil {
+			total += info.Size()
+		}
+		if total > maxTotalBytes || len(older)-i >= maxFiles {
+			if err := fsys.Remove(numbered(n)); err != nil {
+				return err
+			}
+		}
+	}
+	return vfs.WriteAtomic(fsys, Name, text)
+}
+
+func numbered(n int) string { return Name + "." + strconv.Itoa(n) }
+
+// numbers lists the older files, ascending.
+func numbers(fsys vfs.FS) ([]int, error) {
+	names, err := storefs.ListDir(fsys, storefs.DirLockstep)
+	var out []int
+	for _, name := range names {
+		name = storefs.DirLockstep + "/" + name
+		if n, err := strconv.Atoi(strings.TrimPrefix(name, Name+".")); err == nil && n > 0 && numbered(n) == name {
+			out = append(out, n)
+		}
+	}
+	slices.Sort(out)
+	return out, err
+}
+
+// Each calls visit for each file, oldest first, until it returns an error.
+func Each(fsys vfs.FS, visit func(*File) error) error {
+	older, err := numbers(fsys)
+	if err != nil {
+		return err
+	}
+	var names []string
+	for _, n := range older {
+		names = append(names, numbered(n))
+	}
+	for _, name := range append(names, Name) {
+		text, err := vfs.ReadFile(fsys, name)
+		if errors.Is(err, fs.ErrNotExist) {
+			continue
+		}
+		var f File
+		if err == nil {
+			f, err = decode(name, text)
+		}
+		if err == nil {
+			err = visit(&f)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func decode(name string, text []byte) (File, error) {
+	line, log, _ := bytes.Cut(text, []byte{'\n'})
+	rest, titled := strings.CutPrefix(string(line), title)
+	number, reason, _ := strings.Cut(rest, " reason=")
+	offset, err := strconv.ParseUint(number, 10, 62)
+	if !titled || err != nil {
+		return File{}, storefs.Damaged(name, "its first line names no log offset", "correct that line, or move the file away")
+	}
+	return File{Name: name, Offset: ha.LogOffset(offset), Reason: reason, log: log}, nil
+}

@@ -1,0 +1,64 @@
+package storage
+
+import (
+	"fmt"
+	"strconv"
+	"strings"
+
+	"lockstep/storage/internal/sidefile"
+	"lockstep/storage/internal/storefs"
+	"lockstep/storage/vfs"
+)
+
+const (
+	// NameRepairState is the file of a RepairState.
+	NameRepairState = storefs.DirLockstep + "/repair"
+	// NameFork marks a log that contradicts its master's; its blob comes from EncodeFork.
+	// Open refuses such a store.
+	NameFork = storefs.DirLockstep + "/forked"
+)
+
+// RepairState is what a broker remembers for repairs. It cannot be in the log, because it is
+// needed when the log cannot be read. Without it, the name servers tell the peers again.
+type RepairState struct {
+	Peers   []string // addresses of the group's other brokers
+	Repairs []int64  // wall times of the newest repairs, ms
+}
+
+// Encode returns the content of NameRepairState.
+func (s RepairState) Encode() []byte {
+	times := make([]string, len(s.Repairs))
+	for i, t := range s.Repairs {
+		times[i] = strconv.FormatInt(t, 10)
+	}
+	return sidefile.Encode("repair", sidefile.Field("peers", strings.Join(s.Peers, " ")), sidefile.Field("repairs", strings.Join(times, " ")))
+}
+
+// readRepairState takes a file that cannot be read for an empty one.
+func readRepairState(fsys vfs.FS) RepairState {
+	f, _, _ := sidefile.Read(fsys, NameRepairState, "repair")
+	s := RepairState{Peers: strings.Fields(f.Get("peers"))}
+	for word := range strings.FieldsSeq(f.Get("repairs")) {
+		if t, err := strconv.ParseInt(word, 10, 64); err == nil {
+			s.Repairs = append(s.Repairs, t)
+		}
+	}
+	return s
+}
+
+// EncodeFork returns the content of NameFork.
+func EncodeFork(reason string) []byte {
+	return sidefile.Encode("forked", sidefile.Field("reason", reason))
+}
+
+// ForkRemedy says what an operator can do about a fork.
+const ForkRemedy = "Nothing was deleted. To copy the master's log, move storePathRootDir away and start again; " +
+	"`lockstep store dump` prints the old messages. To start on this log all the same, remove " + NameFork
+
+// refuseForked is the error for a store that carries NameFork.
+func refuseForked(fsys vfs.FS) error {
+	if why := readMark(fsys, NameFork, "forked"); why != "" {
+		return fmt.Errorf("%w: %s. %s", ErrForeignStore, why, ForkRemedy)
+	}
+	return nil
+}

@@ -1,0 +1,107 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"strings"
+
+	"lockstep/storage/internal/commitlog"
+	"lockstep/storage/internal/record"
+	"lockstep/storage/internal/storefs"
+)
+
+// ForkError says that two logs hold valid but different records.
+type ForkError = commitlog.ForkError
+
+// SkippedTag is the tag hash in the queue entry of a record that an operator has skipped.
+const SkippedTag = record.SkippedTag
+
+// MaxCopyBytes bounds the range of an OpCopy or OpVerify.
+const MaxCopyBytes = 2 << 20
+
+// LogDamage returns the damaged record of the commit log that made an operation fail, or nil.
+func LogDamage(err error) *DamageError {
+	if d, ok := errors.AsType[*DamageError](err); ok && strings.HasPrefix(d.File, storefs.DirCommitLog+"/") {
+		return d
+	}
+	return nil
+}
+
+// Digest is a checksum of consecutive records. Padding does not count.
+type Digest uint32
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+func (d Digest) add(r *Record) Digest { return Digest(crc32.Update(uint32(d), castagnoli, r.Raw)) }
+
+// doRepair performs the operations of repairs.
+func (s *Store) doRepair(res *Result) (err error) {
+	switch op := &res.Op; op.Kind {
+	case OpCopy, OpVerify:
+		err = s.copyRecords(res)
+	case OpRepair:
+		var records int
+		records, err = s.repair(op)
+		res.Offset = int64(records)
+	case OpSkip:
+		res.Entries, err = s.skip(op)
+	case OpReopen:
+		res.Recovered, err = s.reopen(Reopen(op.Name))
+	default:
+		err = fmt.Errorf("%w: operation kind %d is not a store's", ErrInvalid, op.Kind)
+	}
+	return err
+}
+
+// copyRecords performs an OpCopy or OpVerify.
+func (s *Store) copyRecords(res *Result) error {
+	op, reader := &res.Op, s.puller.Reader
+	from := int64(op.Off)
+	var err error
+	res.Bytes, err = reader.Copy(from, from+int64(min(op.Max, MaxCopyBytes)))
+	if op.Kind == OpCopy {
+		return err
+	}
+	if len(res.Bytes) == 0 && commitlog.Unreadable(err) {
+		return reader.Diagnose(from)
+	}
+	records := res.Bytes
+	if last := from + int64(len(records)); last%s.o.Segment == 0 {
+		records = withoutBlank(records)
+	}
+	res.Digest = Digest(0).add(&Record{Raw: records})
+	return err
+}
+
+// withoutBlank drops the padding from the end of verified records.
+func withoutBlank(records []byte) []byte {
+	for rest := records; len(rest) > 0; rest = rest[record.SizeOf(rest):] {
+		if record.IsBlank(rest) {
+			return records[:len(records)-len(rest)]
+		}
+	}
+	return records
+}
+
+// repair performs an OpRepair.
+func (s *Store) repair(op *Op) (records int, err error) {
+	s.meta.Lock()
+	defer s.meta.Unlock()
+	end, err := s.repairable(op)
+	if err != nil {
+		return 0, err
+	}
+	return s.puller.Reader.Repair(int64(op.Off), op.Blob, min(end, int64(op.Dispatched)))
+}
+
+// repairable returns where the log ends, unless op may not change it. The caller holds meta.
+func (s *Store) repairable(op *Op) (end int64, err error) {
+	switch {
+	case op.ID < s.cutID:
+		return 0, ErrStale
+	case s.stoppedAt != nil:
+		return int64(s.stoppedAt.End), s.log.Usable()
+	}
+	return s.log.EndOffset(), s.writable()
+}

@@ -1,0 +1,108 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+
+	"lockstep/internal/ha"
+	"lockstep/storage/internal/commitlog"
+	"lockstep/storage/internal/record"
+	"lockstep/storage/internal/storefs"
+)
+
+// skip performs an OpSkip: it lists what the damage at op.Off has destroyed, and unless that is
+// all that op asks for, puts placeholders there.
+func (s *Store) skip(op *Op) (lost []QueueEntry, err error) {
+	s.meta.Lock()
+	defer s.meta.Unlock()
+	end, err := s.repairable(op)
+	if err != nil {
+		return nil, err
+	}
+	from, reader := int64(op.Off), s.puller.Reader
+	if _, err := reader.Copy(from, from+1); !commitlog.Unreadable(err) {
+		return nil, errors.Join(err, fmt.Errorf("%w: the record at %d is not damaged", ErrInvalid, from))
+	}
+	to := reader.SkipDamage(from, end)
+	millis := op.WallMillis // retention and searches by time read it
+	if next, _ := reader.Copy(to, to+1); len(next) > 0 && !record.IsBlank(next) {
+		r, _ := DecodeRecord(next)
+		millis = r.StoreMillis
+	}
+	lost = s.queues.Within(from, to)
+	fill, err := s.placeholders(lost, from, to, millis)
+	if err != nil || op.Name == "" {
+		return lost, err
+	}
+	if err := s.log.Overwrite(from, fill); err != nil {
+		return nil, err
+	}
+	if s.stoppedAt == nil {
+		for _, e := range lost { // a pull corrects an entry that this misses
+			_, _ = s.puller.Entries(PullArgs{Topic: e.Topic, Queue: e.Queue, Offset: e.Offset, MaxMsgs: 1})
+		}
+	}
+	return lost, nil
+}
+
+// placeholders returns the bytes for [from, to): a placeholder for each lost entry, and others
+// that no queue shows for what lies between them.
+func (s *Store) placeholders(lost []QueueEntry, from, to, millis int64) ([]byte, error) {
+	var places []record.Place
+	at := storefs.LogOff(from)
+	fillTo := func(end ha.LogOffset) {
+		if at < end {
+			places = append(places, record.Place{Log: at, Size: int(end - at)})
+		}
+	}
+	for _, e := range lost {
+		if e.Log < at {
+			return nil, fmt.Errorf("%w: two queue entries claim the record at %d: run `lockstep store rebuild` on a replica that is whole", ErrCorrupt, e.Log)
+		}
+		fillTo(e.Log)
+		places = append(places, record.Place{Topic: e.Topic, Queue: e.Queue, Offset: e.Offset, Log: e.Log, Size: int(e.Size)})
+		at = e.Log + ha.LogOffset(e.Size)
+	}
+	if to%s.o.Segment != 0 { // otherwise padding takes the rest
+		fillTo(storefs.LogOff(to))
+	}
+	var out []byte
+	for _, p := range places {
+		if p.Topic == RaftTopic {
+			if p.Body = s.trailerLike(p); p.Body == nil {
+				return nil, fmt.Errorf("%w: the Raft trailer at %d is the only one of its term that is left, and cannot be replaced", ErrCorrupt, p.Log)
+			}
+		}
+		b, err := record.Placeholder(p, millis)
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
+		}
+		out = append(out, b...)
+	}
+	if rest := int(to-from) - len(out); rest >= BlankHeader {
+		out = append(out, make([]byte, rest)...)
+		Blank(out[len(out)-rest:])
+	}
+	return out, nil
+}
+
+// trailerLike returns the body of a neighbouring trailer of the same term, which a lost one
+// shares, or nil.
+func (s *Store) trailerLike(lost record.Place) (body []byte) {
+	const reach = 64 << 20
+	at, reader := int64(lost.Log), s.puller.Reader
+	searched := false
+	visit := func(f *Found, off int64) bool {
+		switch topic := string(f.Record.Topic); {
+		case topic == BarrierTopic && off < at:
+			body = nil
+		case topic == BarrierTopic:
+			searched = true
+		case topic == RaftTopic && !searched:
+			body, searched = append([]byte(nil), f.Record.Body...), off > at
+		}
+		return !searched
+	}
+	_ = reader.WalkAround(at-at%s.o.Segment, min(at+reach, s.log.EndOffset()), visit, func(int64, int64, error) {}) // nil says that it failed
+	return body
+}
