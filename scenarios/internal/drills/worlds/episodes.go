@@ -134,23 +134,3 @@ func (g *swarm) loseAll() {
 	g.add(step{verb: blackout, target: brokers, lasts: away, arg: g.Rnd.Between(-1, 0)})
 	g.intoRejoin(away)
 }
-
-// lasting ends the chain with a fault of one server that stays while liveness is judged.
-func (g *swarm) lasting() {
-	target := harness.Pick(g.Rnd, master, master, successor, leader)
-	if target == master && g.Rnd.Chance(1, 2) {
-		g.loseMaster()
-	}
-	switch g.Rnd.Intn(4) {
-	case 0:
-		far := harness.Pick(g.Rnd, servers, controllers, everyNode)
-		if g.Rnd.Chance(1, 2) { // a partial partition: the target still reaches the controllers
-			far = map[string]string{successor: master, master: slaves, leader: brokers}[target]
-		}
-		g.add(step{verb: sim.Cut, target: target + harness.Pick(g.Rnd, "|", ">") + far})
-	case 1:
-		g.add(step{verb: harness.Pick(g.Rnd, sim.DiskFull, sim.DiskStall), target: harness.Pick(g.Rnd, master, successor)})
-	default:
-		g.stop(target, 0)
-	}
-}

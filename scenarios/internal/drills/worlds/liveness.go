@@ -21,17 +21,17 @@ const (
 // judgeLiveness leaves the lasting faults in place. While a healthy quorum exists, the
 // group must regain its throughput without an operator, within the bound on recovery.
 func (c *chain) judgeLiveness() {
-	r, faulty := c.run, c.faulty()
-	if len(faulty) == 0 {
+	r, lasting := c.run, c.lasting()
+	if len(lasting.faults) == 0 {
 		return
 	}
 	// A lease from before the fault would hide that no controller renews it.
-	controllerFaulty := len(steps.Others(faulty, r.Resolve(controllers)...)) < len(faulty)
-	if controllerFaulty && !r.World.Run(r.World.Now()+int64(r.Setup.LeaseDuration)) {
+	if lasting.touches(r.Resolve(controllers)) && !r.World.Run(r.World.Now()+int64(r.Setup.LeaseDuration)) {
 		return
 	}
 	offered := r.Setup.Rate * int(livenessWindow/time.Second) / r.Setup.Groups
-	for limit := r.World.Now() + r.Setup.SettleBound() + int64(r.Setup.ControllerOptions(0).RestartedElectionWait); healthyQuorum(r, faulty); {
+	bound := lasting.bound(r)
+	for limit := r.World.Now() + int64(bound); lasting.healthyQuorum(r); {
 		before, acks := len(r.Judge.AckLog), 0
 		if !r.World.Run(r.World.Now() + int64(livenessWindow)) {
 			return
@@ -46,30 +46,83 @@ func (c *chain) judgeLiveness() {
 			return
 		}
 		if r.World.Now() > limit {
-			r.Fail("liveness", "starved", "only %v are faulty, but after %v the group acknowledges %d of %d sends", faulty, time.Duration(r.Setup.SettleBound()), acks, offered)
+			r.Fail("liveness", "starved", "a healthy quorum exists beside %v, but after %v the group acknowledges %d of %d sends", lasting.faults, bound, acks, offered)
 			return
 		}
 	}
 }
 
-// faulty lists the nodes under a lasting fault. Of a partition, that is the first side.
-func (c *chain) faulty() (nodes []string) {
-	for _, f := range c.faults {
-		switch {
-		case f.For > 0 || !f.Kind.Lasts():
-		case f.Kind.Network():
-			nodes = append(nodes, f.Sides[0]...)
-		default:
-			nodes = append(nodes, f.Nodes...)
-		}
-	}
-	return nodes
+// lasting is who reaches whom while the lasting faults are in place.
+type lasting struct {
+	faults []string
+	sick   []string
+	cut    map[[2]string]bool // both orders of a pair that is cut or slow in either direction
 }
 
-// healthyQuorum reports whether the other nodes suffice to elect a master and to satisfy the policy.
-func healthyQuorum(r *harness.Run, faulty []string) bool {
-	s, healthy := &r.Setup, steps.Others(r.Resolve(brokers), faulty...)
-	if len(healthy) < s.Copies() || slices.ContainsFunc(healthy, func(n string) bool { return damaged(r, n) }) {
+func (c *chain) lasting() lasting {
+	l := lasting{cut: map[[2]string]bool{}}
+	for _, f := range c.faults {
+		if f.For > 0 || !f.Kind.Lasts() {
+			continue
+		}
+		l.faults, l.sick = append(l.faults, string(f.Kind)+" "+f.Target()), append(l.sick, f.Nodes...)
+		if f.Kind.Network() {
+			for _, p := range f.Pairs() {
+				l.cut[p], l.cut[[2]string{p[1], p[0]}] = true, true
+			}
+		}
+	}
+	return l
+}
+
+// touches reports whether one of the nodes is sick, or has a link that is cut.
+func (l *lasting) touches(nodes []string) bool {
+	touched := slices.Clone(l.sick)
+	for pair := range l.cut {
+		touched = append(touched, pair[0])
+	}
+	return len(steps.Others(nodes, touched...)) < len(nodes)
+}
+
+// bound is how long the group may take. Finding the leader, finding the master and dropping a
+// slave can each take a time-out, which false suspicions may have lengthened. Restarted members
+// wait for one that is away (P25).
+func (l *lasting) bound(r *harness.Run) time.Duration {
+	s := &r.Setup
+	bound := time.Duration(s.RecoveryBound())
+	if s.Mode != broker.ModeController {
+		return bound
+	}
+	restarted := slices.ContainsFunc(r.Judge.Lives, func(life sim.LifeChange) bool { return harness.IsBroker(life.Node) && life.Ordinal > 1 })
+	if restarted && l.touches(r.Resolve(brokers)) {
+		bound += s.ControllerOptions(0).RestartedElectionWait
+	}
+	return bound + 2*max(s.HeartbeatTimeout, s.BrokerOptions(0, harness.BrokerNode(0, 0)).MaxHeartBeatTimeout)
+}
+
+// healthyQuorum reports whether some healthy servers that all reach each other suffice to elect
+// a master cleanly, and to satisfy the policy.
+func (l *lasting) healthyQuorum(r *harness.Run) bool {
+	healthy := steps.Others(append(r.Resolve(brokers), r.Resolve(controllers)...), l.sick...)
+	if slices.ContainsFunc(healthy, func(n string) bool { return damaged(r, n) }) {
+		return false
+	}
+	return l.anyClique(nil, healthy, func(clique []string) bool { return suffices(r, clique) })
+}
+
+// anyClique reports whether the clique passes, or any that adds some of the rest to it.
+func (l *lasting) anyClique(clique, rest []string, pass func([]string) bool) bool {
+	if len(rest) == 0 {
+		return pass(clique)
+	}
+	fits := !slices.ContainsFunc(clique, func(n string) bool { return l.cut[[2]string{n, rest[0]}] })
+	return fits && l.anyClique(append(slices.Clip(clique), rest[0]), rest[1:], pass) ||
+		l.touches(rest[:1]) && l.anyClique(clique, rest[1:], pass)
+}
+
+func suffices(r *harness.Run, servers []string) bool {
+	s, healthy := &r.Setup, steps.Others(servers, r.Resolve(controllers)...)
+	if len(healthy) < s.Copies() {
 		return false
 	}
 	switch s.Mode {
@@ -80,7 +133,7 @@ func healthyQuorum(r *harness.Run, faulty []string) bool {
 			return x.Fault.Kind == sim.PowerLoss || x.Fault.Kind.Destructive()
 		})
 	}
-	return len(steps.Others(r.Resolve(controllers), faulty...)) > s.Controllers/2 && readQuorum(r, healthy)
+	return len(servers)-len(healthy) > len(r.Resolve(controllers))/2 && readQuorum(r, healthy)
 }
 
 // readQuorum reports whether the healthy brokers surely hold every acknowledged message (P6, P21).

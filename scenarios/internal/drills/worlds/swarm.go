@@ -31,7 +31,7 @@ func denseFaults(c *harness.Cast) (plan []*sim.Fault) {
 	g.stops = subset(c, sim.CrashExit, sim.CrashExit, sim.CrashSilent, sim.PowerLoss, sim.PowerLoss, sim.Stop, sim.Pause, sim.Suspend)
 	g.partitions = subset(c, sim.Cut, sim.Cut, sim.Stall)
 	g.moves = subset(c, g.process, g.process, g.process, g.network, g.network, g.disk, g.damage, g.clock, g.operator)
-	openings := subset(c, g.loseMaster, g.loseMaster, g.loseSlave, g.bounce, g.loseBytes, g.lateProposal, g.loseLeader, g.loseAll)
+	openings := subset(c, g.loseMaster, g.loseMaster, g.loseSlave, g.bounce, g.loseBytes, g.loseSynced, g.lateProposal, g.loseLeader, g.loseAll)
 	for range c.Rnd.Between(2, 4) {
 		g.next = step{cue: cue{acked, int(c.Rnd.Between(1, 4)), g.failover()}, after: g.between(0, 300*time.Millisecond)}
 		g.prelude()
@@ -147,9 +147,6 @@ func (g *swarm) damage() {
 	long := troubles{Cast: g.Cast}
 	long.damage()
 	f := long.out[0]
-	if f.Kind == sim.DiskLies { // together with the loss of the master it exceeds any budget: see docs/search.md
-		f.Kind = sim.DiskSyncDrop
-	}
 	g.add(step{verb: f.Kind, target: f.Nodes[0], files: f.Text, arg: f.Arg, lasts: g.duration()})
 	if g.Rnd.Chance(1, 2) { // recovery has to read the damage
 		g.next.after = g.brief()

@@ -44,6 +44,9 @@ func drawProtocol(rnd *prng.Source, s *harness.Setup) {
 	s.All, s.Count = rnd.Chance(1, 2), harness.Pick(rnd, 1, 2, 2, 2, 3)
 	s.Lease = harness.Pick(rnd, broker.LeaseRequired, broker.LeaseRequired, broker.LeaseOff)
 	s.Controllers = harness.Pick(rnd, 1, 3, 3)
+	if s.All && s.Lease == broker.LeaseRequired && rnd.Chance(1, 3) {
+		s.Lease = broker.LeaseReplicas
+	}
 }
 
 func drawVariants(key uint64, s *harness.Setup) {

@@ -14,6 +14,7 @@ import (
 type harm struct {
 	damaged   bool // its bytes may differ from what was written, until the disk is replaced
 	emptied   bool // its disk was replaced or rolled back at some time
+	restored  bool // its present disk is an older copy of itself
 	shaken    bool // it may have lost unsynced bytes or its disk, and has not been proposed for the set since
 	rejoining bool // it was shaken, and no set with it has been committed since
 }
@@ -50,6 +51,9 @@ func (t *Truth) emptied(node string) {
 	lasting := slices.ContainsFunc(t.diskFaults, func(f *sim.Fault) bool { return f.Kind.Lasts() && !f.Ended && slices.Contains(f.Nodes, node) })
 	*t.harmOf(node) = harm{damaged: lasting, emptied: true, shaken: true, rejoining: true}
 }
+
+// Restored notes that a node's disk is now an older copy of itself.
+func (j *Judge) Restored(node string) { j.truth.harmOf(node).restored = true }
 
 // Damaged reports whether a fault may have changed or hidden bytes on a node's present disk.
 func (j *Judge) Damaged(node string) bool { return j.truth.harmOf(node).damaged }

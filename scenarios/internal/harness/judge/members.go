@@ -43,7 +43,7 @@ func (m *memberJudge) checkElectable(e event.Event) {
 
 // silentlyDamaged reports whether a node may have lost bytes without any way to know it.
 func (m *memberJudge) silentlyDamaged(node string) bool {
-	return slices.ContainsFunc(m.Struck, func(s Struck) bool {
+	return m.truth.harmOf(node).restored || slices.ContainsFunc(m.Struck, func(s Struck) bool {
 		return s.Fault.Kind.Destructive() && s.Fault.Kind != sim.WipeDisk && slices.Contains(s.Fault.Nodes, node)
 	})
 }

@@ -32,6 +32,9 @@ type leases struct {
 type lessee struct {
 	beats []heartbeat // without an answer
 	until node.Time   // by its own clock
+
+	worth     time.Duration                // of its last grant
+	confirmed map[node.SessionID]node.Time // by slaves (P27)
 }
 
 type heartbeat struct {
@@ -54,19 +57,19 @@ const maxBeats = 1024
 
 func (l *leases) lessee(name string) *lessee {
 	if l.brokers[name] == nil {
-		l.brokers[name] = &lessee{}
+		l.brokers[name] = &lessee{confirmed: map[node.SessionID]node.Time{}}
 	}
 	return l.brokers[name]
 }
 
 // OnSendAt notes heartbeats, and checks the deadline of each answer.
 func (l *leases) OnSendAt(from string, s *node.Send, now node.Time) {
-	if l.w.setup.Lease != broker.LeaseRequired || s.Frame.Link != wire.Remoting || !setup.IsBroker(from) {
+	if !l.w.setup.Leased() || s.Frame.Link != wire.Remoting || !setup.IsBroker(from) {
 		return
 	}
 	b, head := l.lessee(from), &s.Frame.Head
 	switch {
-	case head.Response() && s.Before > b.until:
+	case head.Response() && s.Before > b.until && !l.prolonged(b, s.Before):
 		l.w.fail("lease-stretched", "%s would answer for %v longer than its grants allow", from, s.Before.Sub(b.until))
 	case !head.Response() && head.Code == wire.ReqBrokerHeartbeat:
 		b.beats = append(b.beats[max(0, len(b.beats)+1-maxBeats):], heartbeat{s.To, head.Opaque, now, l.w.world.Now()})
@@ -92,6 +95,9 @@ func (l *leases) resign(name string, ends func(epoch ha.MasterEpoch) bool) {
 
 // OnDeliver takes the answer to a heartbeat.
 func (l *leases) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
+	if h := f.Replica; h != nil && h.Confirms {
+		l.lessee(to).confirmed[s] = node.Time(h.Stamp)
+	}
 	if f.Link != wire.Remoting || !f.Head.Response() || l.brokers[to] == nil {
 		return
 	}
@@ -107,8 +113,19 @@ func (l *leases) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 		return
 	}
 	worth := time.Duration(g.DurationMillis-g.MarginMillis) * time.Millisecond
-	b.until = max(b.until, beat.sent.Add(worth))
+	b.until, b.worth = max(b.until, beat.sent.Add(worth)), worth
 	l.grant(to, g.Epoch, beat.at+int64(worth))
+}
+
+// prolonged reports whether enough slaves for the smallest set have confirmed a lease up to end.
+func (l *leases) prolonged(b *lessee, end node.Time) bool {
+	members := 1
+	for _, at := range b.confirmed {
+		if at.Add(b.worth) >= end {
+			members++
+		}
+	}
+	return l.w.setup.Lease == broker.LeaseReplicas && members >= max(2, l.w.setup.Min)
 }
 
 func (l *leases) grant(to string, epoch ha.MasterEpoch, until int64) {

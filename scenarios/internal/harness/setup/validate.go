@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"lockstep/node/broker"
 	"lockstep/scenarios/internal/report"
 	"lockstep/sim"
 )
@@ -35,6 +36,9 @@ func (s *Setup) Clamp(set ...report.Option) {
 	}
 	if drawn("inSyncReplicas") {
 		s.Count = max(1, min(s.Count, s.Replicas))
+	}
+	if drawn("writeLease") && s.Lease == broker.LeaseReplicas && !s.All {
+		s.Lease = broker.LeaseRequired
 	}
 	if drawn("bodyBytes") {
 		s.BodyBytes = max(1, min(s.BodyBytes, s.largestBody()))
