@@ -100,6 +100,7 @@ const (
 
 	SlaveSuspected    // Broker=slave, Text=why it left the set before it lagged
 	LeadershipOffered // Text=to which controller, and why
+	Unreached         // Group, Text=the name server or controller that does not answer
 
 	RecordRepaired // Broker, Off, Count=records, Text=the replica that they were copied from
 	LogForked      // Broker, Epoch, Off, Text=the evidence: the confirmed log contradicts the master's
@@ -125,6 +126,7 @@ var names = [numKinds]string{
 	RecordRepaired:    "RecordRepaired",
 	LogForked:         "LogForked",
 	Salvaged:          "Salvaged",
+	Unreached:         "Unreached",
 }
 
 // String returns the kind's name.

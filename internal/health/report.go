@@ -42,12 +42,22 @@ type Broker struct {
 	End             ha.LogOffset   `json:"endOffset"`
 	Learner         bool           `json:"learner"`
 	Controllers     []string       `json:"controllers,omitempty"`
-	Unready         string         `json:"unready,omitempty"` // the first failed condition of /readyz
+	Unready         string         `json:"unready,omitempty"`   // the first failed condition of /readyz
+	Unreached       []BrokenLink   `json:"unreached,omitempty"` // name servers and controllers that refuse it or do not answer
 	DiskProblem     string         `json:"diskProblem,omitempty"`
 	DiskUsedPercent int64          `json:"diskUsedPercent"`
 	RecentRepairs   int            `json:"recentRepairs,omitempty"` // records copied from other replicas within RepairWindow
 	Unrepaired      []ha.LogOffset `json:"unrepaired,omitempty"`    // damaged records that no replica has supplied
 	Master          *Master        `json:"master,omitempty"`        // nil unless it serves as master
+}
+
+// DiskSpeed names the condition of /readyz that a slow disk fails.
+const DiskSpeed = "diskSpeed"
+
+// BrokenLink is a server that a broker cannot use.
+type BrokenLink struct {
+	Addr    string `json:"address"`
+	Problem string `json:"problem"`
 }
 
 // Master is a master's view of its group. All counts include the master.
@@ -88,6 +98,14 @@ type Controller struct {
 	Applied  uint64        `json:"appliedIndex"`
 	SlowDisk bool          `json:"slowDisk,omitempty"` // its store is too slow for it to lead
 	Groups   []GroupRecord `json:"groups,omitempty"`
+	Refused  []Refusal     `json:"refused,omitempty"`
+}
+
+// Refusal is a broker that keeps asking a controller for a registration that it cannot get.
+type Refusal struct {
+	Group  string `json:"group"`
+	Addr   string `json:"address"`
+	Reason string `json:"reason"`
 }
 
 // GroupRecord is what the controllers have committed of a group.

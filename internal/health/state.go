@@ -37,6 +37,7 @@ const (
 	CauseReplicaLag  Cause = "replica_lag"
 	CauseReplicaDisk Cause = "replica_disk"
 	CauseUnelectable Cause = "replica_unelectable"
+	CauseReplicaLink Cause = "replica_link"
 )
 
 // Verdict is a state with its reason.
@@ -133,6 +134,9 @@ func slow(b *Broker) Verdict {
 	}
 	for _, r := range m.Replicas {
 		if !r.Learner && r.Lag >= SlowAfter {
+			if cause, text := r.sickness(); cause != CauseNone {
+				return Verdict{Slow, cause, fmt.Sprintf("broker %d %s", r.ID, text)}
+			}
 			return Verdict{Slow, CauseReplicaLag, fmt.Sprintf("broker %d is %s", r.ID, r.behind())}
 		}
 	}
@@ -165,18 +169,36 @@ func (m *Master) blameReplicas(state State, summary string) Verdict {
 }
 
 func (m *Master) problem(r Replica) (Cause, string) {
-	switch {
+	switch cause, text := r.sickness(); {
 	case r.Learner:
 	case !r.Connected:
 		return CauseReplicaDown, "is not connected"
 	case r.Impaired:
 		return CauseReplicaDisk, "has a full, damaged or stuck disk"
+	case cause != CauseNone && !m.Current(r):
+		return cause, text
 	case !r.InSync:
 		return CauseReplicaLag, "is out of sync, " + r.behind()
 	case !m.Current(r):
 		return CauseReplicaLag, "is " + r.behind()
 	case r.Unelectable:
 		return CauseUnelectable, "is not electable"
+	}
+	return CauseNone, ""
+}
+
+// noticeable is the delay of a disk or link that is named as the reason why a replica is behind.
+const noticeable Millis = 100
+
+// sickness names the disk or link that holds a replica back, if the master has measured one.
+func (r Replica) sickness() (Cause, string) {
+	switch {
+	case r.Silence > 0:
+		return CauseReplicaLink, fmt.Sprintf("has not answered the master for %v", r.Silence.Duration())
+	case r.DiskWait >= max(noticeable, r.RoundTrip/2):
+		return CauseReplicaDisk, fmt.Sprintf("has a slow disk: a write or sync takes %v", r.DiskWait.Duration())
+	case r.RoundTrip >= noticeable:
+		return CauseReplicaLink, fmt.Sprintf("has a slow link to the master: a round trip takes %v", r.RoundTrip.Duration())
 	}
 	return CauseNone, ""
 }

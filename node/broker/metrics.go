@@ -40,6 +40,9 @@ func (b *Broker) addGroupMetrics(s *metric.Samples, r *health.Broker) {
 			s.Add("replica_ack_offset", "Log offset that the replica has acknowledged.", float64(x.Acked), labels...)
 			s.Add("replica_lag_bytes", "Bytes that the replica has not acknowledged.", float64(x.LagBytes), labels...)
 			s.Add("replica_lag_seconds", "Age of the oldest byte that the replica has not acknowledged.", x.Lag.Duration().Seconds(), labels...)
+			s.Add("replica_disk_wait_seconds", "How long the replica's recent writes and syncs took.", x.DiskWait.Duration().Seconds(), labels...)
+			s.Add("replica_round_trip_seconds", "Time from a frame of the master to the replica's answer.", x.RoundTrip.Duration().Seconds(), labels...)
+			s.Add("replica_silence_seconds", "Time since the replica's last answer, if that is overdue.", x.Silence.Duration().Seconds(), labels...)
 		}
 	}
 }

@@ -38,8 +38,9 @@ func (b *Broker) report(now node.Time) *health.Broker {
 	disk := b.store.Usage()
 	r := &health.Broker{Group: b.o.BrokerName, ID: b.store.BrokerID(), Mode: health.Mode(b.o.Mode.String()), Epoch: b.role.Epoch(), End: b.log.End(), Learner: b.o.AsyncLearner,
 		DiskProblem: diskProblems[b.store.Health()], DiskUsedPercent: 100 * (disk.Total - disk.Free) / max(1, disk.Total)}
+	r.Unreached = b.routes.Troubles()
 	if b.o.Mode == ModeController {
-		r.Controllers = b.o.ControllerAddr
+		r.Controllers, r.Unreached = b.o.ControllerAddr, append(r.Unreached, b.link.Troubles()...)
 	}
 	for _, c := range b.Conditions() {
 		if c.Ready && !c.OK {

@@ -23,7 +23,7 @@ func (c *Controller) Votes() bool {
 func (c *Controller) healthRequest(now node.Now, id node.SessionID, f *wire.Frame) {
 	voters := c.raft.Conf.GetVoters()
 	report := health.Controller{Voter: slices.Contains(voters, c.mesh.Local.RaftID) && !c.env.Stopping, Voters: len(voters), Applied: c.raft.Applied,
-		SlowDisk: c.raft.SlowDisk(now.Mono)}
+		SlowDisk: c.raft.SlowDisk(now.Mono), Refused: c.service.Refused(now.Mono)}
 	for i := range c.state.Groups {
 		rec := &c.state.Groups[i]
 		g := health.GroupRecord{Cluster: rec.Cluster, Name: rec.Group, Epoch: rec.Epoch, Members: map[ha.BrokerID]string{}}

@@ -81,6 +81,7 @@ func drawReplication(t *rapid.T) Frame {
 		OutOfRange: rapid.Bool().Draw(t, "range"), SegmentBytes: rapid.Int64Range(0, 1<<40).Draw(t, "segment"), Reason: anyText.Draw(t, "reason"),
 		Member: rapid.Bool().Draw(t, "member"), Log: ha.StoreID(anyText.Draw(t, "log")),
 		Level: feature.Level(rapid.Uint32().Draw(t, "level")), Digest: Digest(rapid.Uint64().Draw(t, "digest")), Diverged: rapid.Bool().Draw(t, "diverged"),
+		Stamp: rapid.Uint64().Draw(t, "stamp"), IntervalMillis: rapid.Uint32().Draw(t, "interval"), DiskMillis: rapid.Uint32().Draw(t, "disk"), Confirms: rapid.Bool().Draw(t, "confirms"),
 	}
 	var last ha.EpochStart
 	for range rapid.IntRange(0, 5).Draw(t, "epochs") {

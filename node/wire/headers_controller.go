@@ -212,6 +212,7 @@ type RegisterToControllerRequest struct {
 	InvokeTime       int64       `ext:"invokeTime"`
 	ElectionPriority int32       `ext:"lsPriority"`
 	ReplicaReport
+	ReachReport
 }
 
 // RegisterToControllerResponse answers 1003; the body is a SyncStateSetBody.

@@ -50,9 +50,14 @@ A classic master cannot move.`}
 func newElect(t *tool) *cobra.Command {
 	var k consent
 	c := &cobra.Command{Use: "elect GROUP [--to ID]", Short: "Force an election outside the SyncStateSet (can lose data)", Long: `Give a group a master when the replicas that its election waits for are gone for good.
-Without --to, the live broker with the newest log wins. What it lacks is lost.`}
+Without --to, the live broker with the newest log wins. What it lacks is lost.
+
+Under writeLease=replicas the old master may still write with its slaves, so the election
+waits until one of them answers. If all are switched off, say so with --fenced.`}
 	k.flags(c)
+	fenced := c.Flags().Bool("fenced", false, "confirm that the old master is stopped; if it still runs, the group has two masters")
 	return electionCommand(c, t, func(h wire.ReplicaAction) (wire.Frame, error) {
+		h.Fenced = *fenced
 		return k.call(c, func(given wire.Consent) (wire.Frame, error) {
 			h.Consent = given
 			return t.command(wire.NewRequest(wire.ReqForceElection, 0, h, nil))

@@ -3,6 +3,7 @@ package survey
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"lockstep/internal/health"
 )
@@ -23,11 +24,14 @@ var (
 	startNamesrv    = remedy{"Start the name server, or correct --namesrv.", "a-name-server-dies"}
 	checkRoute      = remedy{"Check that the master runs, lists this name server in namesrvAddr and reaches it.", "a-name-server-dies"}
 	startBroker     = remedy{"Start the broker, or read its /readyz. In controller mode, lockstep admin replica remove drops one that is gone for good.", "a-slaves-host-dies"}
+	checkLink       = remedy{"Check the address in the broker's file, and the network between the two.", "a-link-is-cut-or-slow"}
+	checkDisk       = remedy{"Check the disk for errors and latency. The cluster works around it meanwhile.", "a-disk-is-full-slow-or-damaged"}
+	fixRefusal      = remedy{"Correct the broker's file or store as the reason says. It keeps asking.", "a-slaves-host-dies"}
 
 	// noMaster depends on the mode, which is unknown if no broker answers.
 	noMaster = map[health.Mode]string{
 		"":                    "Start the group's brokers with their old stores.",
-		health.ModeController: "Wait for the election, about 10 s by default. If none follows, start the old master or another member of the SyncStateSet.",
+		health.ModeController: "Wait for the election, about 2 s by default. If none follows, start the old master or another member of the SyncStateSet.",
 		health.ModeClassic:    "Start the master. Classic mode has no automatic failover.",
 		health.ModeDLedger:    "Wait a few seconds for the election. If none follows, start a majority of dLegerPeers, or repair the network between them.",
 	}
@@ -40,7 +44,8 @@ var (
 		health.CauseReplicaDown: {"Start the missing broker, or repair its link to the master. If the group is meant to be smaller, lower totalReplicas.", "a-slaves-host-dies"},
 		health.CauseReplicaLag: {"See whether the lag shrinks. If not, check for reconnects and the replication throttle, then the replica's disk, link and CPU. " +
 			"Then slow the producers or rebuild the replica.", "a-slave-lags"},
-		health.CauseReplicaDisk: {"Free space on the replica's disk, or replace the disk and let it copy the log.", "a-disk-is-full-slow-or-damaged"},
+		health.CauseReplicaDisk: {"Check the replica's disk for space, errors and latency, or replace the disk and let it copy the log.", "a-disk-is-full-slow-or-damaged"},
+		health.CauseReplicaLink: {"Check the replica's host, and the network between it and the master. It rejoins by itself.", "a-link-is-cut-or-slow"},
 		health.CauseUnelectable: {"Wait for the replica to rejoin. If it does not, read its /readyz and check that it reaches the controllers.", "a-slaves-host-dies"},
 	}
 )
@@ -56,7 +61,7 @@ func (c *Cluster) Diagnose() []Finding {
 	for _, g := range c.WorstFirst() {
 		list = append(list, g.diagnose()...)
 	}
-	return append(list, c.diagnoseRoutes()...)
+	return slices.Concat(list, c.diagnoseLinks(), c.diagnoseRoutes())
 }
 
 // WorstFirst returns the groups by descending severity.
@@ -72,6 +77,7 @@ func (c *Cluster) diagnoseControllers() (list []Finding) {
 			continue
 		}
 		up++
+		list = append(list, x.diagnose()...)
 		if c.Leader() != nil && !c.Votes(x) {
 			list = append(list, startController.finding("controller "+x.Addr, "it is not an up-to-date voter of the leader's term"))
 		}
@@ -82,6 +88,42 @@ func (c *Cluster) diagnoseControllers() (list []Finding) {
 	return list
 }
 
+func (x *Controller) diagnose() (list []Finding) {
+	if x.Report == nil {
+		return nil
+	}
+	if x.Report.SlowDisk {
+		list = append(list, checkDisk.finding("controller "+x.Addr, "its disk is too slow for it to lead"))
+	}
+	for _, r := range x.Report.Refused {
+		list = append(list, fixRefusal.finding(fmt.Sprintf("broker of %s at %s", r.Group, r.Addr), "the controllers refuse it: "+r.Reason))
+	}
+	return list
+}
+
+// diagnoseLinks lists the servers that a broker cannot use. One that is down has a finding of its own.
+func (c *Cluster) diagnoseLinks() (list []Finding) {
+	down := map[string]bool{}
+	for _, x := range c.Controllers {
+		down[x.Addr] = !x.Up()
+	}
+	for _, n := range c.Namesrvs {
+		down[n.Addr] = !n.Up()
+	}
+	for _, g := range c.Groups {
+		for _, b := range g.Brokers {
+			for _, link := range b.Unreached {
+				if !down[link.Addr] {
+					list = append(list, checkLink.finding(g.subject(b), link.Problem))
+				}
+			}
+		}
+	}
+	return list
+}
+
+func (g *Group) subject(b *Broker) string { return fmt.Sprintf("%s/%d at %s", g.Name, b.ID, b.Addr) }
+
 func (g *Group) diagnose() (list []Finding) {
 	if g.State != health.Healthy {
 		r := remedies[g.Cause]
@@ -91,7 +133,7 @@ func (g *Group) diagnose() (list []Finding) {
 		list = append(list, r.finding("group "+g.Name, string(g.State)+": "+g.Reason))
 	}
 	for _, b := range g.Brokers {
-		subject := fmt.Sprintf("%s/%d at %s", g.Name, b.ID, b.Addr)
+		subject := g.subject(b)
 		list = append(list, b.diagnoseRepairs(subject)...)
 		switch r := g.Replica(b.ID); {
 		case !b.Up():
@@ -101,6 +143,8 @@ func (g *Group) diagnose() (list []Finding) {
 			list = append(list, remedies[health.CauseControllers].finding(subject, fmt.Sprintf("it still acts as master of epoch %d", b.Epoch)))
 		case b.DiskProblem != "":
 			list = append(list, remedies[health.CauseReplicaDisk].finding(subject, "its disk is "+b.DiskProblem))
+		case strings.HasPrefix(b.Unready, health.DiskSpeed):
+			list = append(list, checkDisk.finding(subject, "not ready: "+b.Unready))
 		case b.Unready != "":
 			list = append(list, remedies[health.CauseUnelectable].finding(subject, "not ready: "+b.Unready))
 		case g.Master != nil && (r == nil || !r.Connected):

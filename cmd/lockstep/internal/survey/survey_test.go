@@ -86,6 +86,25 @@ func TestZoneOutageIsDiagnosedInOrder(t *testing.T) {
 	}
 }
 
+func TestSickNodesAreNamed(t *testing.T) {
+	var got []string
+	for _, f := range sample(func(c *Cluster, _ *health.Master) {
+		brokers := c.Groups[0].Brokers
+		c.Namesrvs[0].Error = "down"
+		c.Controllers[0].Report.Refused = []health.Refusal{{Group: "a", Addr: "b4", Reason: "its id is taken"}}
+		c.Controllers[1].Report.SlowDisk = true
+		brokers[1].Unready = health.DiskSpeed + ": 5s"
+		brokers[2].Unreached = []health.BrokenLink{{Addr: "s1", Problem: "s1 is silent"}, {Addr: "s2", Problem: "s2 is silent"}}
+	}).Diagnose() {
+		got = append(got, f.Subject+": "+f.Problem)
+	}
+	want := []string{"broker of a at b4: the controllers refuse it: its id is taken", "controller c2: its disk is too slow for it to lead",
+		"a/2 at b2: not ready: diskSpeed: 5s", "a/3 at b3: s2 is silent", "name server s1: down"}
+	if !slices.Equal(got, want) {
+		t.Errorf("findings %q, want %q", got, want)
+	}
+}
+
 func TestRemediesLinkToTheRunbook(t *testing.T) {
 	text, err := os.ReadFile("../../../../docs/runbook.md")
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lockstep/internal/event"
+	"lockstep/internal/health"
 	"lockstep/node"
 	"lockstep/node/broker/internal/replog"
 	"lockstep/node/broker/internal/role"
@@ -201,9 +202,19 @@ func (au *Authority) Admit(now node.Now) *replog.Refusal {
 
 // diskSpeed fails while the disk keeps this broker from doing its part for as long as it may be silent.
 func (au *Authority) diskSpeed() node.Condition {
-	c := node.Condition{Name: "diskSpeed", Ready: true, OK: true}
+	c := node.Condition{Name: health.DiskSpeed, Ready: true, OK: true}
 	if delay := au.stalled(au.env.Now.Mono); delay >= au.o.ControllerHeartBeatTimeout {
 		c.OK, c.Detail = false, fmt.Sprintf("a write or sync takes %v: check the disk of storePathRootDir", delay.Round(100*time.Millisecond))
 	}
 	return c
+}
+
+// Troubles lists the controllers that refuse this broker or do not answer it.
+func (ln *Link) Troubles() (list []health.BrokenLink) {
+	for _, c := range ln.reg.conns {
+		if why := c.Trouble("controller"); why != "" && c.listed {
+			list = append(list, health.BrokenLink{Addr: c.Addr, Problem: why})
+		}
+	}
+	return list
 }

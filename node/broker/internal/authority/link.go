@@ -85,7 +85,7 @@ func (ln *Link) ControllerFrame(s node.SessionID, f *wire.Frame) {
 	if c == nil {
 		return
 	}
-	c.Asked = 0
+	c.Heard()
 	if !f.Head.Response() {
 		switch f.Head.Code {
 		case wire.ReqReportNow:

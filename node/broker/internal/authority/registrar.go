@@ -147,6 +147,9 @@ func (ln *Link) Settle() {
 	}
 	ln.expireCalls()
 	ln.lookup()
+	for _, c := range g.conns {
+		ln.env.WatchUplink(&c.Uplink, "controllerAddr", "controller")
+	}
 	if g.leaderSession() != 0 && !ln.store.Failed() {
 		ln.settleStep()
 		ln.settlePoll()
@@ -350,7 +353,8 @@ func (ln *Link) settleStep() {
 			return
 		}
 		ln.ask(wire.ReqRegisterToController, wire.RegisterToControllerRequest{ClusterName: ln.o.BrokerClusterName, BrokerName: ln.o.BrokerName,
-			BrokerID: ln.store.BrokerID(), BrokerAddress: ln.o.Address, InvokeTime: ln.env.Now.Wall, ElectionPriority: wirePriority(ln.o.BrokerElectionPriority), ReplicaReport: ln.report()})
+			BrokerID: ln.store.BrokerID(), BrokerAddress: ln.o.Address, InvokeTime: ln.env.Now.Wall, ElectionPriority: wirePriority(ln.o.BrokerElectionPriority), ReplicaReport: ln.report(),
+			ReachReport: ln.reachReport()})
 	case stepElect:
 		if !ln.authority.promotable() || ln.o.AsyncLearner {
 			return // the poll goes on
@@ -401,6 +405,7 @@ func (ln *Link) stepAnswer(f *wire.Frame) {
 func (ln *Link) nextIDAnswer(f *wire.Frame) {
 	var h wire.NextBrokerIDResponse
 	if err := f.Header(&h); f.Head.Code != wire.CodeSuccess || err != nil || h.NextBrokerID <= 0 {
+		ln.registerRefused(f, err)
 		return
 	}
 	ln.reg.applied, ln.reg.step, ln.reg.nextStep = h.NextBrokerID, stepApplyID, ln.env.Now.Mono

@@ -25,6 +25,38 @@ type Uplink struct {
 
 	Spare     node.SessionID // being dialled in the place of a silent stream; 0: none
 	nextSpare node.Time      // earliest next such dial
+
+	unanswered node.Time // first dial or request since the newest answer, on any stream; 0: none
+	lost       bool      // that was unreachedAfter ago
+}
+
+// unreachedAfter is how long a peer may leave a broker without an answer before the broker says so.
+const unreachedAfter = 5 * time.Second
+
+// Heard notes an answer.
+func (u *Uplink) Heard() { u.Asked, u.unanswered, u.lost = 0, 0, false }
+
+// Trouble says why the peer, a "name server" or "controller", is of no use to this broker, or "".
+func (u *Uplink) Trouble(kind string) string {
+	if u.lost {
+		return fmt.Sprintf("%s %s does not answer this broker", kind, u.Addr)
+	}
+	return u.Refused
+}
+
+// WatchUplink warns once when a peer has stopped answering. The key is the property that names it.
+// It comes after the requests that are due.
+func (en *Env) WatchUplink(u *Uplink, key, kind string) {
+	switch now := en.Now.Mono; {
+	case u.lost:
+	case u.Up && u.Asked == 0:
+		u.unanswered = 0
+	case u.unanswered == 0:
+		u.unanswered = now
+	case now >= u.unanswered.Add(unreachedAfter):
+		u.lost = true
+		en.Emit(event.Event{Kind: event.Unreached, Group: en.o.BrokerName, Text: fmt.Sprintf("%s: check %s, the server and the network", u.Trouble(kind), key)})
+	}
 }
 
 // Has reports whether s is one of the uplink's sessions.
@@ -63,13 +95,13 @@ func (en *Env) UplinkUp(u *Uplink, s node.SessionID) Uplink {
 		en.Fx.Closes = append(en.Fx.Closes, u.Session)
 		en.Forget(u.Session)
 	}
-	return Uplink{Addr: u.Addr, Session: s, Up: true, Next: en.Now.Mono, Refused: u.Refused}
+	return Uplink{Addr: u.Addr, Session: s, Up: true, Next: en.Now.Mono, Refused: u.Refused, unanswered: u.unanswered, lost: u.lost}
 }
 
 // UplinkDown is the state after the end of the stream; a spare one that is being
 // dialled takes its place.
 func (en *Env) UplinkDown(u *Uplink) Uplink {
-	return Uplink{Addr: u.Addr, Session: u.Spare, Next: en.Now.Mono.Add(en.o.RedialPause), Refused: u.Refused}
+	return Uplink{Addr: u.Addr, Session: u.Spare, Next: en.Now.Mono.Add(en.o.RedialPause), Refused: u.Refused, unanswered: u.unanswered, lost: u.lost}
 }
 
 // UplinkAnswered notes whether the peer takes this broker, and says so when a reason is

@@ -3,6 +3,7 @@ package routes
 import (
 	"hash/crc32"
 
+	"lockstep/internal/health"
 	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/config"
@@ -99,7 +100,18 @@ func (rg *Registration) Settle() {
 		if c.Up && rg.listed() && rg.env.Now.Mono >= c.Next {
 			rg.registerWith(c)
 		}
+		rg.env.WatchUplink(&c.Uplink, "namesrvAddr", "name server")
 	}
+}
+
+// Troubles lists the name servers that refuse this broker or do not answer it.
+func (rg *Registration) Troubles() (list []health.BrokenLink) {
+	for _, c := range rg.ns.conns {
+		if why := c.Trouble("name server"); why != "" {
+			list = append(list, health.BrokenLink{Addr: c.Addr, Problem: why})
+		}
+	}
+	return list
 }
 
 // listed reports whether clients should find this broker: it has taken up a role.
@@ -145,7 +157,7 @@ func (rg *Registration) send(c *namesrvConn, body []byte) {
 // registerAnswered takes a name server's answer; one that refused is asked again
 // soon, because its reason is usually a moment old.
 func (rg *Registration) registerAnswered(c *namesrvConn, f *wire.Frame) {
-	c.Asked = 0
+	c.Heard()
 	if !c.call.Answers(c.Session, f) {
 		return
 	}

@@ -3,7 +3,6 @@ package election
 import (
 	"fmt"
 
-	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/controller/internal/config"
@@ -33,7 +32,7 @@ func (el *Elections) mayProlong(rec *group.Record) bool {
 			return true
 		}
 	}
-	return rec.ReplicaLease || el.o.LeaseOf(rec.Group) == config.LeaseReplicas && rec.Level >= feature.ReplicaLease
+	return rec.ReplicaLease || el.o.LeaseOf(rec.Group) == config.LeaseReplicas
 }
 
 // awaitFence prepares e for a lease that the set prolongs, and says what it has to wait for, or "".
@@ -73,7 +72,7 @@ func (el *Elections) fenced(now node.Time, rec *group.Record, f *fence) (ids ha.
 		m := &rec.Members[i]
 		o := el.brokers.RegisteredLife(rec.Key, m)
 		switch since, known := f.obeyed[m.ID]; {
-		case o == nil || o.Reach.Withheld != f.order: // a new life may have rejoined
+		case o == nil || o.Reach.IntervalMillis > 0 && o.Reach.Withheld != f.order: // a released broker never confirms
 			delete(f.obeyed, m.ID)
 		case !known:
 			f.obeyed[m.ID] = now

@@ -76,7 +76,8 @@ func (sv *Service) RegisterRequest(now node.Now, id node.SessionID, f *wire.Fram
 		cmd.Level = h.Level
 	}
 	sv.raft.Propose(now, cmd, env.Requester(id, f), func(applied node.Now, out state.Outcome) env.Answer {
-		return sv.registerAnswer(applied, id, now.Mono, cmd, out)
+		sv.noteRegistration(applied.Mono, cmd, out)
+		return sv.registerAnswer(applied, id, now.Mono, cmd, h.ReachReport, out)
 	})
 }
 
@@ -172,7 +173,7 @@ func (sv *Service) alterAnswer(k group.Key, out state.Outcome) env.Answer {
 
 // registerAnswer reports the record to a broker that registered, and takes its
 // report as a first sign of life.
-func (sv *Service) registerAnswer(now node.Now, id node.SessionID, asked node.Time, cmd *state.RegisterBroker, out state.Outcome) env.Answer {
+func (sv *Service) registerAnswer(now node.Now, id node.SessionID, asked node.Time, cmd *state.RegisterBroker, reach wire.ReachReport, out state.Outcome) env.Answer {
 	rec := sv.state.Group(cmd.Key)
 	if rec == nil || !out.OK() {
 		return env.Answer{}
@@ -181,7 +182,7 @@ func (sv *Service) registerAnswer(now node.Now, id node.SessionID, asked node.Ti
 	if o := sv.brokers.RegisteredLife(cmd.Key, m); o == nil {
 		sv.brokers.Observe(now, id, cmd.Key, liveness.Observation{
 			Life: m.Incarnation(), Report: cmd.Report, Priority: group.PriorityOf(cmd.Priority), NotBefore: asked.Add(-sv.o.BrokerHeartbeatInterval),
-			Level: cmd.Level,
+			Level: cmd.Level, Reach: reach,
 		})
 	}
 	h := wire.RegisterToControllerResponse{ClusterName: cmd.Key.Cluster, BrokerName: cmd.Key.Group, MasterBrokerID: ha.NoBroker, MasterView: sv.state.MasterView(rec, sv.raft.CurrentTerm())}

@@ -18,6 +18,8 @@ type Service struct {
 	raft      *consensus.Raft
 	brokers   *liveness.View
 	elections *election.Elections
+
+	refused []refusedBroker
 }
 
 // NewService returns the handlers over the other parts.
