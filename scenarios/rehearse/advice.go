@@ -69,12 +69,13 @@ func (r *Rehearsal) safetyRules() []rule {
 		{s.Flush == broker.AsyncFlush, "flushDiskType=SYNC_FLUSH", "A power cut at all holders of a message loses it. Flushing first adds a disk sync to each send."},
 		{s.Class == ha.ClassReceived && holders(s) > 1, "ackClass=durable", "Slaves acknowledge from memory, so their copies may not survive a power cut."},
 		{s.Unclean, "enableElectUncleanMaster=false", "A replica that lacks acknowledged messages can be elected without an operator's decision."},
-		{controlled && s.Lease != broker.LeaseRequired && holders(s) < s.Replicas, "writeLease=required", "A master that was replaced during a partition can go on acknowledging messages."},
+		{controlled && !s.Leased() && holders(s) < s.Replicas, "writeLease=required", "A master that was replaced during a partition can go on acknowledging messages."},
 	}
 }
 
 func (r *Rehearsal) timeRules() []rule {
 	s, usual := &r.setup, broker.DefaultOptions()
+	usual.Chosen(func(string) bool { return false })
 	controlled, noSpare := s.Mode == broker.ModeController, s.Replicas <= s.Copies()
 	blocked := "deliveries"
 	if s.All {
@@ -87,12 +88,12 @@ func (r *Rehearsal) timeRules() []rule {
 		{s.Mode == broker.ModeClassic, "controllerAddr=<three controllers>", "Classic mode has no automatic failover. docs/modes.md describes the move to controller mode."},
 		{controlled && s.Controllers < 3, "controllerAddr=<three controllers>", "One controller's failure stops elections and lease renewals."},
 		{s.Namesrvs == 1, "namesrvAddr=<two or more name servers>", "While the only name server is down, clients cannot start or find a new master."},
-		{controlled && s.HeartbeatTimeout > usual.ControllerHeartBeatTimeout, fmt.Sprintf("controllerHeartBeatTimeoutMills=%d", usual.ControllerHeartBeatTimeout.Milliseconds()),
+		{controlled && (s.All || s.Leased()) && s.HeartbeatTimeout > usual.ControllerHeartBeatTimeout, fmt.Sprintf("controllerHeartBeatTimeoutMills=%d", usual.ControllerHeartBeatTimeout.Milliseconds()),
 			fmt.Sprintf("A silent master is noticed only after %v.", s.HeartbeatTimeout)},
-		{s.Lease == broker.LeaseRequired && s.LeaseDuration > usual.LeaseDuration, fmt.Sprintf("writeLeaseMillis=%d", usual.LeaseDuration.Milliseconds()),
+		{s.Leased() && !s.ElectsEarly() && s.LeaseDuration > usual.LeaseDuration, fmt.Sprintf("writeLeaseMillis=%d", usual.LeaseDuration.Milliseconds()),
 			fmt.Sprintf("A silent master is replaced only after its lease of %v.", s.LeaseDuration)},
-		{(s.All || controlled) && !noSpare && s.NotCatchup >= usual.HAMaxTimeSlaveNotCatchup, "haMaxTimeSlaveNotCatchup=8000",
-			fmt.Sprintf("One silent slave blocks %s for %v or more. A shorter limit also drops slaves that only stall briefly.", blocked, s.NotCatchup)},
+		{(s.All || controlled && s.Leased()) && !noSpare && s.SuspectAfter() == 0, fmt.Sprintf("haSuspectSlaveMillis=%d", usual.HASuspectSlave.Milliseconds()),
+			fmt.Sprintf("One silent or slow slave blocks %s for %v or more. A shorter time also drops slaves that only stall briefly.", blocked, s.NotCatchup)},
 	}
 }
 

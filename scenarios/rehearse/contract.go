@@ -17,6 +17,9 @@ const (
 	quorumLoss       scenarios.Variant = "quorum-loss"
 	slaveCrash       scenarios.Variant = "slave-crash"
 	slaveLag         scenarios.Variant = "slave-lag"
+	slowSlaveDisk    scenarios.Variant = "slow-slave-disk"
+	slowMasterDisk   scenarios.Variant = "slow-master-disk"
+	masterIsolated   scenarios.Variant = "master-cut-from-slaves"
 	proxyExit        scenarios.Variant = "proxy-exit"
 )
 
@@ -42,8 +45,15 @@ func refusal(s *scenarios.Setup) string {
 	if s.Copies() > 1 {
 		text += fmt.Sprintf(" They need %d of the %d replicas in sync.", s.Copies(), s.Replicas)
 	}
-	if s.Lease == broker.LeaseRequired {
+	switch {
+	case s.Lease == broker.LeaseRequired:
 		text += fmt.Sprintf(" They stop at most %v after the master last reached a controller majority.", s.LeaseDuration)
+		if s.All && s.Replicas > 1 {
+			text += " With writeLease=replicas they go on without controllers, but a forced election must first reach an in-sync replica or know that the master is off."
+		}
+	case s.Lease == broker.LeaseReplicas:
+		text += fmt.Sprintf(" Without a controller majority they go on while every in-sync replica confirms the master, and stop at most %v after that ends."+
+			" In return, a forced election must first reach an in-sync replica or know that the master is off.", s.LeaseDuration)
 	}
 	return text
 }
@@ -94,7 +104,7 @@ func canLose(s *scenarios.Setup, row scenarios.MatrixRow) string {
 		return "messages whose copies were all unflushed in that zone"
 	case electsLagging && s.Unclean:
 		return "messages that the winner of an unclean election lacks"
-	case electsLagging && fault == controlPartition && s.Lease != broker.LeaseRequired:
+	case electsLagging && fault == controlPartition && !s.Leased():
 		return "messages that the old master acknowledges after it was replaced"
 	}
 	return ""

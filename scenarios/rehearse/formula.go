@@ -39,19 +39,26 @@ func formula(s *scenarios.Setup, row scenarios.MatrixRow) Formula {
 	term := func(name string, d time.Duration) Term { return Term{name, Millis(d.Milliseconds())} }
 	clients := s.Profile.Options()
 	retry := term("client retry", clients.SendMsgMaxTimeoutPerRequest+clients.RetryBackoffMax)
+	sickSlave := row.Variant == slaveCrash || row.Variant == slaveLag || row.Variant == slowSlaveDisk
 	switch {
 	case s.Replicas <= s.Copies():
 		return nil
-	case s.All && (row.Variant == slaveCrash || row.Variant == slaveLag):
+	case s.All && sickSlave && s.SuspectAfter() > 0:
+		return Formula{term("suspicion", s.SuspectAfter()), term("heartbeat", brokerOptions(s).HASendHeartbeatInterval), retry}
+	case s.All && sickSlave:
 		return Formula{term("catch-up time-out", s.NotCatchup), term("set check", s.CheckSet), retry}
 	case !row.Failover || s.Mode == broker.ModeClassic:
 		return nil
 	}
 	detect := term("heartbeat time-out", s.HeartbeatTimeout)
-	if s.Lease == broker.LeaseRequired && s.LeaseDuration > s.HeartbeatTimeout {
+	handsOver := row.Variant == slowMasterDisk || row.Variant == masterIsolated
+	if s.Leased() && !s.ElectsEarly() && !handsOver && s.LeaseDuration > s.HeartbeatTimeout {
 		detect = term("lease", s.LeaseDuration)
 	}
 	f := Formula{detect}
+	if handsOver {
+		f = append(f, term("hand-over", s.HeartbeatTimeout))
+	}
 	if s.Mode == broker.ModeDLedger {
 		f = Formula{term("election time-out", 2*brokerOptions(s).DLegerElectionTimeout)}
 	}

@@ -24,6 +24,7 @@ var _ = harness.Register(theme, looksDead("P-looks-dead-count", "looks-dead-coun
 const (
 	markOwner = "the owner locks"
 	markRival = "the rival got a lock"
+	markStale = "a replaced master renewed a lock"
 )
 
 func looksDead(id, name string, allInSync bool, story string) *harness.Drill {
@@ -48,9 +49,11 @@ func looksDead(id, name string, allInSync bool, story string) *harness.Drill {
 		Least: checker.Activity{Before: 10, After: 10, Marks: []string{markOwner}},
 		Assertions: []harness.Assertion{
 			{Name: "early only under all-in-sync", Text: "the successor is writable during the old lease exactly when the old master needs it to acknowledge", Check: overlapsByPolicy},
-			{Name: "no second lock owner", Text: "during an overlap the old master grants no new lock, and the successor honours the old ones", Check: func(r *harness.Run) string {
-				if r.Judge.Marks[markRival] > 0 {
-					return markRival
+			{Name: "no second lock owner", Text: "during an overlap the old master grants and renews no lock, and the successor honours the old ones", Check: func(r *harness.Run) string {
+				for _, mark := range []string{markRival, markStale} {
+					if r.Judge.Marks[mark] > 0 {
+						return mark
+					}
 				}
 				return ""
 			}},
@@ -69,6 +72,9 @@ func rejectMaster(r *harness.Run, master string, lasts time.Duration) {
 	}
 	steps.EverySecond(r, time.Second, 6*time.Second, func() {
 		askLock(r, master, "rival", 1, markRival)
+		if successor := r.Resolve("@master/a"); len(successor) == 1 && successor[0] != master && r.Setup.Lease != broker.LeaseOff {
+			askLock(r, master, "owner", 0, markStale)
+		}
 		for _, slave := range slaves {
 			askLock(r, slave, "rival", 0, markRival)
 		}

@@ -36,6 +36,10 @@ func Rows() []Row {
 		{"The master's disk is destroyed", singleFault, masterDiskLost, "A10", true, "Replace the disk. In classic mode, promote a slave first."},
 		{"A slave's disk is destroyed", slaveDiskFault, slaveDiskLost, "A11", false, "Replace the disk; the slave copies the log."},
 		{"A slave lags", singleFault, slaveLag, "A12", false, "Check its disk, its link and the replication throttle."},
+		{"The master's disk is slow", sickNode, slowMasterDisk, "A20", true, "Check the disk that doctor names."},
+		{"A slave's disk is slow", sickNode, slowSlaveDisk, "A20", false, "Check the disk that doctor names; the slave rejoins."},
+		{"The master is cut off from its slaves", sickNode, masterIsolated, "A20", true, "Repair the link that doctor names."},
+		{"The controller leader is cut off from some brokers", sickNode, leaderIsolated, "A20", false, "Repair the network; another controller leads."},
 		{"A name server dies", namesrvCrash, oneNamesrv, "A13", false, "Restart it. Give clients several addresses."},
 		{"A proxy dies", proxyCrash, proxyExit, "A19", false, "Restart it. Put several behind one address."},
 	}

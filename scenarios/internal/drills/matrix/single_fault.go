@@ -85,7 +85,7 @@ func injectSingleFault(r *harness.Run, lasts time.Duration) {
 
 // survives predicts whether the group takes writes while the fault lasts.
 func survives(s *harness.Setup) bool {
-	leaseless := s.Lease != broker.LeaseRequired
+	leaseless := !s.Leased() || s.Lease == broker.LeaseReplicas && s.Replicas > 1 // it needs no controller
 	switch s.Variant {
 	case slaveCrash, slaveLag:
 		return steps.SparesOne(s)

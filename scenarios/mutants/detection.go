@@ -1,0 +1,73 @@
+package mutants
+
+const (
+	electionDir    = "node/controller/internal/election/"
+	authorityDir   = "node/broker/internal/authority/"
+	replicationDir = "node/broker/internal/replication/"
+)
+
+var _ = add(
+	Mutant{
+		Name: "p25-no-witness", Rule: "P25",
+		Why:  "a restarted member wins on its own word: a disk that lost synced writes makes the others truncate",
+		File: electionDir + "restarted.go",
+		Old:  "if !restarted || running >= rec.ReadQuorum() {", New: "if !restarted || running >= 0 {",
+		Drills: []string{"M-lost-synced"},
+	},
+	Mutant{
+		Name: "p25-no-wait", Rule: "P25",
+		Why:  "restarted members vouch for each other at once, although a good copy is about to return",
+		File: electionDir + "restarted.go",
+		Old:  "w.witnessesSince.Add(el.o.RestartedElectionWait)", New: "w.witnessesSince",
+		Drills: []string{"M-lost-synced"},
+	},
+	Mutant{
+		Name: "silent-slave-stays", Rule: "P26",
+		Why:  "a suspect stays in the set until haMaxTimeSlaveNotCatchup",
+		File: replicationDir + "alter.go",
+		Old:  `c.suspect != "" && stay > qm.Needed()`, New: "false",
+		Drills: []string{"A20"},
+	},
+	Mutant{
+		Name: "slow-is-absolute", Rule: "P26",
+		Why:  "a delay counts without a comparison: equally slow disks cause evictions and hand-overs",
+		File: "node/internal/suspicion/suspicion.go",
+		Old:  "own >= limit && own >= stallFactor*peer", New: "own >= limit",
+		Drills: []string{"A21"},
+	},
+	Mutant{
+		Name: "successor-not-probed", Rule: "P26",
+		Why:  "a master hands over to a member that nobody reaches either",
+		File: electionDir + "reach.go",
+		Old:  "p.id != x.id && p.connects(x.id)", New: "p.id != x.id",
+		Drills: []string{"A21"},
+	},
+	Mutant{
+		Name: "slow-leader-stays", Rule: "P26",
+		Why:  "a leading controller whose disk hangs keeps the leadership, and applies no election",
+		File: "node/controller/controller.go",
+		Old:  "\t\tc.raft.SettleDisk(now.Mono)\n", New: "",
+		Drills: []string{"A20"},
+	},
+	Mutant{
+		Name: "p27-no-fence", Rule: "P27",
+		Why:  "an outsider is elected while the old master's set prolongs its lease",
+		File: electionDir + "ballot/restarted.go",
+		Old:  "rec.ReplicaLease && rec.Elected() && ch.Unclean", New: "false",
+		Drills: []string{"C9"},
+	},
+	Mutant{
+		Name: "p27-withhold-ignored", Rule: "P27",
+		Why:  "a broker reports that it withholds confirmations, and goes on with them",
+		File: authorityDir + "confirmation.go",
+		Old:  "return ln.withheld.order != 0", New: "return false",
+		Drills: []string{"C9"},
+	},
+	Mutant{
+		Name: "relock-on-old-master", Rule: "P22",
+		Why:  "a replaced master renews a queue lock under its lease, after the client has unlocked it on the successor",
+		File: authorityDir + "confirmation.go",
+		Old:  "case confirmed >= q.arrived || ", New: "case confirmed >= 0 || ",
+		Drills: []string{"P-looks-dead"},
+	},
+)
