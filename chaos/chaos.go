@@ -78,6 +78,8 @@ type daemon struct {
 
 	relay *relay     // in front of port+1, if an exercise cuts it
 	disk  *smallDisk // behind dir, if an exercise fills it
+
+	tracer *exec.Cmd // delays its syncs, while an exercise slows its disk
 }
 
 // Cluster is a running set of daemons.

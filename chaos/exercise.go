@@ -22,10 +22,10 @@ type Exercise struct {
 }
 
 // Run starts a cluster in o.Data and carries the exercise out. A cluster that misbehaves gives a
-// failed report. The only error is ErrNeedsRoot.
+// failed report. The only errors are ErrNeedsRoot and ErrNeedsTracer.
 func (e Exercise) Run(ctx context.Context, o Options) (*scenarios.Report, error) {
 	rep, err := e.run(ctx, o)
-	if errors.Is(err, ErrNeedsRoot) {
+	if errors.Is(err, ErrNeedsRoot) || errors.Is(err, ErrNeedsTracer) {
 		return nil, err
 	}
 	if err != nil {
@@ -58,6 +58,9 @@ func (e Exercise) run(ctx context.Context, o Options) (*scenarios.Report, error)
 	strikes, err := c.underLoad(ctx, func(ctx context.Context, j *progress) ([]strike, error) {
 		t.ctx, t.journals = ctx, j
 		t.play(e.script)
+		for _, d := range c.daemons {
+			_ = fastSyncs(d) // after a failed step
+		}
 		return t.strikes, t.err
 	})
 	if err := errors.Join(err, c.Stop()); err != nil {

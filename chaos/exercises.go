@@ -15,8 +15,12 @@ func Exercises() []Exercise {
 		{Name: "controller-leader", Drill: "A7", Fault: "kill -9 of the controllers' leader", script: controllerLeader},
 		{Name: "controller-quorum", Drill: "A8", Fault: "the Raft links between all controllers are cut", script: controllerQuorum,
 			prepare: func(c *Cluster) error { return c.relayPeerPorts("controller") }},
-		{Name: "replication-partition", Drill: "A14", Fault: "the master's replication port is cut", script: replicationPartition,
+		{Name: "replication-partition", Drill: "A14", Fault: "all replication ports are cut", script: replicationPartition,
 			prepare: func(c *Cluster) error { return c.relayPeerPorts("broker") }},
+		{Name: "partial-partition", Drill: "A20", Fault: "only the master's replication port is cut", script: partialPartition,
+			prepare: func(c *Cluster) error { c.o.DefaultTimes = true; return c.relayPeerPorts("broker") }},
+		{Name: "slow-disk", Drill: "A20", Fault: "each sync of a slave, then of the master, takes 5 s (needs strace)", script: slowDisks,
+			prepare: func(c *Cluster) error { c.o.DefaultTimes, c.o.Flush = true, "SYNC_FLUSH"; return checkTracer() }},
 		{Name: "disk-full", Drill: "A10", Fault: "the master's disk is filled (needs root or user namespaces)", script: diskFull,
 			prepare: (*Cluster).useSmallDisks},
 		{Name: "zone-outage", Drill: "A9", Fault: "SIGSTOP of the master, the controllers' leader and a name server", script: zoneOutage,
@@ -61,13 +65,39 @@ func controllerQuorum(t *trial) {
 }
 
 func replicationPartition(t *trial) {
-	t.inject("cut the replication port of", cutRelay, t.master)
+	t.inject("cut the replication port of", cutRelay, t.of("broker")...)
 	acknowledged := t.sendEnds(checker.Done)
 	t.await("the SyncStateSet shrinks to the master", t.setSize(1))
 	t.await("sends fail below minInSyncReplicas", t.sendEnds(checker.Unknown))
 	t.hold(t.o.Heartbeat)
 	t.never("the master acknowledges nothing alone", acknowledged)
+	t.inject("heal the replication port of", healRelay, t.of("broker")...)
+}
+
+func partialPartition(t *trial) {
+	t.inject("cut the replication port of", cutRelay, t.master)
+	t.await("a slave that reaches the other one takes over", t.anotherServes())
+	t.clientsSucceed("clients succeed while the port is cut")
 	t.inject("heal the replication port of", healRelay, t.master)
+}
+
+func slowDisks(t *trial) {
+	t.inject("slow the disk of", slowSyncs, t.slave)
+	t.await("the slow slave leaves the SyncStateSet", t.setSize(replicas-1))
+	t.await("the slow slave is not ready", func() bool { return !t.slave.probe("/readyz") })
+	t.clientsSucceed("clients succeed without the slow slave")
+	t.never("the master stays", t.logged(isElection))
+	t.inject("repair the disk of", fastSyncs, t.slave)
+	t.await("the slave rejoins", t.setSize(replicas))
+	t.inject("slow the disk of", slowSyncs, t.master)
+	t.await("a replica with a fast disk takes over", t.anotherServes())
+	t.clientsSucceed("clients succeed while the old master is slow")
+	t.inject("repair the disk of", fastSyncs, t.master)
+}
+
+// anotherServes is the condition that the master of before the fault has a successor.
+func (t *trial) anotherServes() func() bool {
+	return t.logged(func(e event.Event) bool { return e.Kind == event.Serving && e.Node != t.master.name })
 }
 
 func diskFull(t *trial) {
@@ -76,7 +106,7 @@ func diskFull(t *trial) {
 		used, err := t.master.process().Gauge(t.ctx, "lockstep_broker_disk_used_ratio")
 		return err == nil && used > 0.95
 	})
-	t.await("a healthy replica takes over", t.logged(func(e event.Event) bool { return e.Kind == event.Serving && e.Node != t.master.name }))
+	t.await("a healthy replica takes over", t.anotherServes())
 	t.clientsSucceed("clients succeed while the disk is full")
 	t.inject("free the disk of", func(d *daemon) error { return os.Remove(d.disk.ballast()) }, t.master)
 }

@@ -21,6 +21,7 @@ const quickPause peer.Millis = 20 // between sends: the resolution of the gaps
 type killOptions struct {
 	count  int
 	term   bool
+	silent bool
 	victim string
 	maxGap time.Duration
 }
@@ -30,6 +31,9 @@ func (s *suite) kills(o killOptions) []step {
 	signal, kill := syscall.SIGKILL, s.cluster.restartMaster
 	if o.term {
 		signal = syscall.SIGTERM
+	}
+	if o.silent {
+		signal, kill = syscall.SIGSTOP, s.cluster.suspendMaster
 	}
 	if s.front != nil {
 		kill = s.front.restartActive
@@ -117,6 +121,27 @@ func (c *cluster) restartMaster(ctx context.Context, signal syscall.Signal) erro
 		}
 		return c.checkSet(ctx)
 	})
+}
+
+// suspendMaster stops the master until another broker serves, and waits until the set is whole.
+func (c *cluster) suspendMaster(ctx context.Context, signal syscall.Signal) error {
+	old, err := c.master(ctx)
+	if err != nil {
+		return err
+	}
+	if err := syscall.Kill(old.pid, signal); err != nil {
+		return err
+	}
+	err = await(ctx, func() error {
+		if now, err := c.master(ctx); err != nil || now.name == old.name {
+			return errors.Join(err, errors.New(old.name+" has no successor"))
+		}
+		return nil
+	})
+	if err = errors.Join(err, syscall.Kill(old.pid, syscall.SIGCONT)); err != nil {
+		return err
+	}
+	return await(ctx, func() error { return c.checkSet(ctx) })
 }
 
 func (c *cluster) checkSet(ctx context.Context) error {

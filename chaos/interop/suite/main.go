@@ -54,6 +54,7 @@ func main() {
 	flag.IntVar(&o.kills.count, "kills", 0, "kill the victim so many times and measure the gaps, instead of the failover scenario")
 	flag.StringVar(&o.kills.victim, "victim", "master", "with --kills: master, sidecar (a proxy) or balanced (one of two proxies)")
 	flag.BoolVar(&o.kills.term, "term", false, "with --kills: send SIGTERM instead of SIGKILL")
+	flag.BoolVar(&o.kills.silent, "silent", false, "with --kills: send SIGSTOP to the master, and SIGCONT once it is replaced")
 	flag.DurationVar(&o.kills.maxGap, "max-gap", 0, "with --kills: fail unless each median gap is below this")
 	flag.Parse()
 	if o.up = flag.Args(); o.kills.count > 0 {
