@@ -65,7 +65,7 @@ func (ln *Link) Deadline() node.Time {
 		case c.Up && ln.store.BrokerID() > 0 && g.registered:
 			d = min(d, c.Next)
 		}
-		d = min(d, c.SpareDue(ln.o.ControllerSilence()))
+		d = min(d, c.SpareDue(ln.o.ControllerSilence()), c.WatchDue())
 	}
 	d = min(d, ln.probes.deadline(), ln.noticeDeadline(), g.nextLookup, g.main.Deadline(ln.o.ControllerRequestTimeout), g.poll.Deadline(ln.o.ControllerRequestTimeout))
 	if g.leaderSession() != 0 && !ln.store.Failed() {

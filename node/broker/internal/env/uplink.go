@@ -44,6 +44,14 @@ func (u *Uplink) Trouble(kind string) string {
 	return u.Refused
 }
 
+// WatchDue is when WatchUplink warns if nothing is heard until then.
+func (u *Uplink) WatchDue() node.Time {
+	if u.unanswered == 0 || u.lost {
+		return node.Never
+	}
+	return u.unanswered.Add(unreachedAfter)
+}
+
 // WatchUplink warns once when a peer has stopped answering. The key is the property that names it.
 // It comes after the requests that are due.
 func (en *Env) WatchUplink(u *Uplink, key, kind string) {
@@ -53,7 +61,7 @@ func (en *Env) WatchUplink(u *Uplink, key, kind string) {
 		u.unanswered = 0
 	case u.unanswered == 0:
 		u.unanswered = now
-	case now >= u.unanswered.Add(unreachedAfter):
+	case now >= u.WatchDue():
 		u.lost = true
 		en.Emit(event.Event{Kind: event.Unreached, Group: en.o.BrokerName, Text: fmt.Sprintf("%s: check %s, the server and the network", u.Trouble(kind), key)})
 	}

@@ -227,7 +227,7 @@ func (rg *Registration) Deadline() node.Time {
 		if c.Session == 0 || c.Up && rg.listed() {
 			d = min(d, c.Next)
 		}
-		d = min(d, c.SpareDue(rg.o.ControllerRequestTimeout))
+		d = min(d, c.SpareDue(rg.o.ControllerRequestTimeout), c.WatchDue())
 	}
 	return d
 }
