@@ -93,7 +93,7 @@ func canLose(s *scenarios.Setup, row scenarios.MatrixRow) string {
 	electsLagging := s.Mode == broker.ModeController && copies < s.Replicas
 	powerCut := fault == masterPowerLoss || fault == masterZone
 	switch {
-	case !row.Failover:
+	case !row.Failover, fault == masterIsolated: // such a master hands over only for a clean election
 	case fault == masterDiskLost && s.Replicas == 1:
 		return "every message"
 	case copies == 1 && (electsLagging || fault == masterDiskLost):

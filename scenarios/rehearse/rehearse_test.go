@@ -40,7 +40,7 @@ func review(t *testing.T, lines, zones string) *Rehearsal {
 
 func TestContractAloneDecidesRPO(t *testing.T) {
 	type faults = []scenarios.Variant
-	failovers := faults{masterExit, masterPowerLoss, controlPartition, masterZone, masterDiskLost}
+	failovers := faults{masterExit, masterPowerLoss, controlPartition, masterZone, masterDiskLost, slowMasterDisk}
 	for _, c := range []struct {
 		lines, zones string
 		want         faults
