@@ -141,6 +141,8 @@ type Result struct {
 	Digest Digest
 	// Salvaged: OpTruncate and OpReset, if they cut messages.
 	Salvaged *Salvaged
+	// Damage: OpRepair, if the record behind the copy is damaged too.
+	Damage *DamageError
 	// Recovered: OpReopen.
 	Recovered *Recovered
 }

@@ -41,9 +41,7 @@ func (s *Store) doRepair(res *Result) (err error) {
 	case OpCopy, OpVerify:
 		err = s.copyRecords(res)
 	case OpRepair:
-		var records int
-		records, err = s.repair(op)
-		res.Offset = int64(records)
+		err = s.repair(res)
 	case OpSkip:
 		res.Entries, err = s.skip(op)
 	case OpReopen:
@@ -85,14 +83,20 @@ func withoutBlank(records []byte) []byte {
 }
 
 // repair performs an OpRepair.
-func (s *Store) repair(op *Op) (records int, err error) {
+func (s *Store) repair(res *Result) error {
+	op := &res.Op
 	s.meta.Lock()
 	defer s.meta.Unlock()
 	end, err := s.repairable(op)
 	if err != nil {
-		return 0, err
+		return err
 	}
-	return s.puller.Reader.Repair(int64(op.Off), op.Blob, min(end, int64(op.Dispatched)))
+	records, next, err := s.puller.Reader.Repair(int64(op.Off), op.Blob, min(end, int64(op.Dispatched)))
+	if res.Offset = int64(records); records > 0 && s.stoppedAt == nil {
+		_, behind := s.puller.Reader.Copy(next, next+1)
+		res.Damage = LogDamage(behind)
+	}
+	return err
 }
 
 // repairable returns where the log ends, unless op may not change it. The caller holds meta.

@@ -109,6 +109,18 @@ func TestPullNamesTheDamagedRecord(t *testing.T) {
 	}
 }
 
+func TestRepairSaysWhereTheDamageGoesOn(t *testing.T) {
+	_, peer := wholeStore(t, 12)
+	fsys, a := wholeStore(t, 12)
+	first, second := physical(a.stored[4]), physical(a.stored[5])
+	spoilLog(t, fsys, first+100, 1)
+	spoilLog(t, fsys, second+100, 1)
+	r := a.must(Op{Kind: OpRepair, Off: first, Blob: peer.stored[4], Dispatched: ha.MaxLogOffset})
+	if r.Offset != 1 || r.Damage == nil || r.Damage.Log != second {
+		t.Fatalf("repaired %d, then %v", r.Offset, r.Damage)
+	}
+}
+
 func TestCrashDuringRepair(t *testing.T) {
 	whole, peer := wholeStore(t, 12)
 	start := whole.CrashClone(vfs.PowerLoss, vfs.KeepNothing)

@@ -30,7 +30,7 @@ func (b *Broker) handlerTable() []handler {
 		{wire.ReqGetHealth, "health report", acl.Cluster(acl.Get), b.serveHealth, nil},
 		{wire.ReqGetUsage, "largest topics and consumer lags", acl.Cluster(acl.Get), b.serveUsage, nil},
 		{wire.ReqReadLog, "read the log, to repair or compare another replica's", acl.Node, b.repair.ServeRead, nil},
-		{wire.ReqSkipDamaged, "skip a record that no replica can read", acl.Cluster(acl.Update), b.repair.ServeSkip, nil},
+		{wire.ReqSkipDamaged, "skip a record that no replica can read", acl.DataLoss, b.repair.ServeSkip, nil},
 
 		{wire.ReqPull, "pull", acl.Consume, b.consume.ServePull, b.consume.Prepare},
 		{wire.ReqLitePull, "lite pull", acl.Consume, b.consume.ServePull, b.consume.Prepare},

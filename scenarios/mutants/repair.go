@@ -12,6 +12,20 @@ var _ = add(
 		Drills: []string{"R"}, Seeds: 1500,
 	},
 	Mutant{
+		Name: "no-repair", Rule: "R1",
+		Why:  "A damaged record stays unreadable although two replicas hold it.",
+		File: repairPart + "holes.go",
+		Old:  "case end > h.at && len(a.records) > 0:", New: "case false:",
+		Drills: []string{"R", "M-repair"},
+	},
+	Mutant{
+		Name: "controller-stays-down", Rule: "R8",
+		Why:  "A controller with one flipped bit waits for an operator.",
+		File: "storage/raftstore/setaside.go",
+		Old:  "n < maxAside {", New: "n < 0 {",
+		Drills: []string{"R"}, Seeds: 500,
+	},
+	Mutant{
 		Name: "repair-not-synced", Rule: "R2",
 		Why:  "A record counts as repaired while only the page cache holds it, and the last other copy may go.",
 		File: "storage/internal/commitlog/repair.go",

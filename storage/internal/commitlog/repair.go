@@ -116,11 +116,11 @@ func (c *copied) holds(f *record.Found, at int64) bool {
 
 // Repair replaces the damaged records from a record boundary on, as far as they begin below
 // end, by those of another replica, and syncs them. It never changes a valid record: if one
-// differs from the copy, it writes nothing and returns a ForkError (R2).
-func (r *Reader) Repair(from int64, records []byte, end int64) (repaired int, err error) {
+// differs from the copy, it writes nothing and returns a ForkError (R2). next is behind the copy.
+func (r *Reader) Repair(from int64, records []byte, end int64) (repaired int, next int64, err error) {
 	c := r.parseCopy(from, records, end)
 	if len(c.records) == 0 {
-		return 0, fmt.Errorf("%w: the copy has no valid record at %d", storefs.ErrInvalid, from)
+		return 0, 0, fmt.Errorf("%w: the copy has no valid record at %d", storefs.ErrInvalid, from)
 	}
 	var holes, kept []span
 	var fork error
@@ -135,7 +135,7 @@ func (r *Reader) Repair(from int64, records []byte, end int64) (repaired int, er
 		return fork == nil
 	}, func(from, to int64, _ error) { holes = append(holes, span{from, to}) })
 	if err != nil || fork != nil {
-		return 0, errors.Join(err, fork)
+		return 0, 0, errors.Join(err, fork)
 	}
 	var writes []span // records of one page go together: only a whole page replaces a bad sector
 	for _, s := range c.records {
@@ -150,10 +150,10 @@ func (r *Reader) Repair(from int64, records []byte, end int64) (repaired int, er
 	}
 	for _, s := range writes {
 		if err := r.Log.Overwrite(s.from, c.bytes[s.from-from:s.to-from]); err != nil {
-			return 0, err
+			return 0, 0, err
 		}
 	}
-	return repaired, nil
+	return repaired, c.to, nil
 }
 
 // Overwrite replaces bytes within one segment, durably. A failure is sticky, as for an append,

@@ -148,7 +148,7 @@ func (s *Service) answered(h *hole, addr string, a *answer) {
 	case s.stopped != nil && sameName(own.Log, a.Log) && a.MasterEpoch >= max(s.stopped.HighestEpoch, 1) && (!same || h.at < a.Min):
 		h.decide(addr, overruled)
 	case end > h.at && len(a.records) > 0:
-		op := storage.Op{Lane: storage.LaneMeta, Kind: storage.OpRepair, Off: h.at, Blob: bytes.Clone(a.records), Dispatched: end}
+		op := storage.Op{Lane: storage.LaneMeta, Kind: storage.OpRepair, Gen: s.log.Generation(), Off: h.at, Blob: bytes.Clone(a.records), Dispatched: end}
 		s.disk(op, func(r *storage.Result) { s.written(h, addr, r) })
 	case end > h.at && a.Damaged:
 		h.decide(addr, damaged)
@@ -187,7 +187,9 @@ func (s *Service) written(h *hole, addr string, r *storage.Result) {
 		if r.Offset > 0 {
 			s.noteRepaired(h.at, r.Offset, addr)
 		}
-		s.filled(h)
+		if s.filled(h); r.Damage != nil && r.Op.Gen == s.log.Generation() {
+			s.noteHole(r.Damage)
+		}
 	case errors.Is(r.Err, storage.ErrFailed):
 		s.diskFailed(r)
 	case forked, errors.Is(r.Err, storage.ErrInvalid):
