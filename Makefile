@@ -6,6 +6,7 @@ SEED     ?= 1
 DRILL    ?= A3
 FUZZTIME ?= 20s
 SOAK     ?= 30m
+ROUTES   ?= round-trip
 PREFIX   ?= /usr/local
 
 # Property tests repeat unless another seed is given; 0 draws one.
@@ -72,7 +73,7 @@ bench-peers:
 
 migration:
 	$(GO) build -o bin/ ./cmd/lockstep
-	$(GO) run -C chaos/interop ./migration --lockstep "$(CURDIR)/bin/lockstep"
+	for route in $(ROUTES); do $(GO) run -C chaos/interop ./migration --lockstep "$(CURDIR)/bin/lockstep" --route $$route || exit; done
 
 soak:
 	$(GO) build -o bin/ ./cmd/lockstep ./cmd/drill
@@ -99,6 +100,8 @@ interop:
 	bash chaos/interop/run --features rocketmq,mqadmin
 	bash chaos/interop/run --features steady,controller,proxy,classic,dledger
 	bash chaos/interop/run --features tls,acl
+	bash chaos/interop/run --features namespace,python,python-proxy,rocketmq-namespace,rocketmq-python
+	$(MAKE) migration ROUTES="controllers-first brokers-first"
 
 interop-short:
 	bash chaos/interop/run --short

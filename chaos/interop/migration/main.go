@@ -1,5 +1,6 @@
 // Command migration follows docs/migration.md on real daemons: from RocketMQ to Lockstep,
 // back, and to Lockstep again. After every step it verifies all data and writes more.
+// Other routes move the controller and the brokers separately.
 package main
 
 import (
@@ -24,13 +25,17 @@ var brokerProperties = []string{"mappedFileSizeCommitLog=1048576", "maxMessageSi
 
 func main() {
 	binary := flag.String("lockstep", "lockstep", "the lockstep binary")
+	route := flag.String("route", "round-trip", "round-trip, controllers-first or brokers-first")
 	flag.Parse()
-	if err := run(*binary); err != nil {
+	if routes[*route] == nil {
+		log.Fatalf("no route %q: see --help", *route)
+	}
+	if err := run(*binary, routes[*route]); err != nil {
 		log.Fatal("FAIL ", err)
 	}
 }
 
-func run(binary string) error {
+func run(binary string, route func(*trip) []step) error {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, 30*time.Minute)
@@ -50,7 +55,7 @@ func run(binary string) error {
 		return err
 	}
 	t := trip{group: twin.New(dir, brokerProperties...), lockstep: twin.Lockstep(binary, output)}
-	err = t.run(ctx)
+	err = t.run(ctx, route(&t))
 	for _, m := range t.group {
 		m.Kill()
 	}

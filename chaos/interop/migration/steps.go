@@ -22,12 +22,17 @@ type trip struct {
 	savedEpochs      []byte // Lockstep's epoch file, while RocketMQ runs
 }
 
-func (t *trip) run(ctx context.Context) error {
-	t.master = t.brokers()[0]
-	for _, step := range []struct {
-		name string
-		do   func(context.Context) error
-	}{
+// step is followed by a check of all data.
+type step struct {
+	name string
+	do   func(context.Context) error
+}
+
+// routes are the ways through docs/migration.md.
+var routes = map[string]func(*trip) []step{"round-trip": (*trip).roundTrip, "controllers-first": (*trip).controllersFirst, "brokers-first": (*trip).brokersFirst}
+
+func (t *trip) roundTrip() []step {
+	return []step{
 		{"start on RocketMQ", t.startRocketMQ},
 		{"move to Lockstep", t.toLockstep},
 		{"Lockstep failover", t.failover},
@@ -40,7 +45,12 @@ func (t *trip) run(ctx context.Context) error {
 		{"move to Lockstep again", t.toLockstep},
 		{"Lockstep failover", t.failover},
 		{"an empty replica copies the log", t.replaceMissing},
-	} {
+	}
+}
+
+func (t *trip) run(ctx context.Context, steps []step) error {
+	t.master = t.brokers()[0]
+	for _, step := range steps {
 		err := step.do(ctx)
 		if err == nil {
 			err = t.ledger.verifyAndExtend(ctx, t.master.Addr)
@@ -86,14 +96,19 @@ func (t *trip) toLockstep(ctx context.Context) error {
 			return err
 		}
 	}
-	for _, m := range t.slaves() {
-		tables := storeFile(m, "config")
-		if err := errors.Join(os.RemoveAll(tables), os.CopyFS(tables, os.DirFS(storeFile(t.master, "config")))); err != nil {
-			return err
-		}
+	if err := t.copyTables(); err != nil {
+		return err
 	}
 	t.system = t.lockstep
 	return t.startMissing(ctx)
+}
+
+func (t *trip) copyTables() (err error) {
+	for _, m := range t.slaves() {
+		tables := storeFile(m, "config")
+		err = errors.Join(err, os.RemoveAll(tables), os.CopyFS(tables, os.DirFS(storeFile(t.master, "config"))))
+	}
+	return err
 }
 
 func (t *trip) toRocketMQ(ctx context.Context) (err error) {
@@ -101,17 +116,22 @@ func (t *trip) toRocketMQ(ctx context.Context) (err error) {
 		return err
 	}
 	t.savedEpochs, err = os.ReadFile(storeFile(t.master, epochFile))
-	for _, m := range t.brokers() {
-		err = errors.Join(err, os.Remove(storeFile(m, "brokerIdentity")))
-	}
-	// One entry, no checksum: epoch 0 starts at offset 0. A new controller continues with epoch 1.
-	if err := errors.Join(err, t.writeEpochs([]byte("1\n0\n0-0\n"))); err != nil {
+	if err := errors.Join(err, t.restartEpochs()); err != nil {
 		return err
 	}
 	if err := t.startRocketMQ(ctx); err != nil {
 		return err
 	}
 	return t.awaitSlaveTables(ctx)
+}
+
+// restartEpochs prepares Java brokers for new controllers, to which they tell neither their id nor their epoch.
+func (t *trip) restartEpochs() (err error) {
+	for _, m := range t.brokers() {
+		err = errors.Join(err, os.Remove(storeFile(m, "brokerIdentity")))
+	}
+	// One entry, no checksum: epoch 0 starts at offset 0. A new controller continues with epoch 1.
+	return errors.Join(err, t.writeEpochs([]byte("1\n0\n0-0\n")))
 }
 
 const epochFile = "epochFileCheckpoint"
@@ -125,12 +145,16 @@ func (t *trip) writeEpochs(content []byte) (err error) {
 	return err
 }
 
-// startRocketMQ starts the master before its slaves: RocketMQ elects the first broker that asks.
 func (t *trip) startRocketMQ(ctx context.Context) error {
 	t.system = twin.RocketMQ()
 	if err := t.start(ctx, t.group[:2]); err != nil {
 		return err
 	}
+	return t.startMasterFirst(ctx)
+}
+
+// startMasterFirst starts Java brokers. The first one that asks is elected.
+func (t *trip) startMasterFirst(ctx context.Context) error {
 	if err := t.master.Start(ctx, t.system); err != nil {
 		return err
 	}

@@ -24,9 +24,10 @@ import (
 var expectations embed.FS
 
 var (
-	javaFeatures = application{"java-features", "Features"}
-	springShop   = application{"spring", "shop.Shop"}
-	goFeatures   = application{"go-features", ""}
+	javaFeatures   = application{"java-features", "Features"}
+	springShop     = application{"spring", "shop.Shop"}
+	goFeatures     = application{"go-features", ""}
+	pythonFeatures = application{"python", ""}
 )
 
 // featureKeys configure both products. The applications rely on the delay levels.
@@ -50,6 +51,39 @@ var featureRuns = map[string]featureRun{
 	"tls":        {[]string{"--secure", "--proxies", "1"}, secureRun()},
 	"acl":        {[]string{"--secure", "--set", "tls.server.mode=permissive"}, secureRun(goSecure)},
 	"mqadmin":    {[]string{"--restart"}, runMqadminScript},
+	"namespace": {nil, func(ctx context.Context, o options, c *cluster) error {
+		return featuresAcrossKill(ctx, inNamespace(o), c)
+	}},
+	"python":       {nil, pythonAcrossKill},
+	"python-proxy": {[]string{"--proxies", "1"}, pythonAcrossKill},
+}
+
+// controlRuns are the scenarios on RocketMQ's own daemons.
+var controlRuns = map[string]func(ctx context.Context, o options, namesrv string) error{
+	"rocketmq": runApplications,
+	"rocketmq-namespace": func(ctx context.Context, o options, namesrv string) error {
+		return javaFeatures.check(ctx, inNamespace(o), namesrv, noFault)
+	},
+	"rocketmq-python": func(ctx context.Context, o options, namesrv string) error {
+		if err := createTopics(ctx, o, namesrv, "PyOrders"); err != nil {
+			return err
+		}
+		return pythonFeatures.check(ctx, o, namesrv, noFault)
+	},
+}
+
+func noFault() error { return nil }
+
+func inNamespace(o options) options {
+	o.namespace = "shop"
+	return o
+}
+
+func pythonAcrossKill(ctx context.Context, o options, c *cluster) error {
+	if err := createTopics(ctx, o, c.namesrv, "PyOrders"); err != nil {
+		return err
+	}
+	return pythonFeatures.check(ctx, o, c.namesrv, func() error { return c.killMaster(ctx) })
 }
 
 // runFeatures runs the named scenarios in parallel.
@@ -57,7 +91,8 @@ func runFeatures(ctx context.Context, o options) error {
 	ctx, cancel := context.WithTimeout(ctx, featureLimit)
 	defer cancel()
 	names := strings.Split(o.features, ",")
-	if slices.Contains(names, "rocketmq") {
+	// RocketMQ's daemons bind every address, and the C++ client has a vendor's address server built in.
+	if strings.Contains(o.features, "rocketmq") || strings.Contains(o.features, "python") {
 		if _, err := javamq.Classpath(ctx); err != nil {
 			return err
 		}
@@ -65,12 +100,20 @@ func runFeatures(ctx context.Context, o options) error {
 			return err
 		}
 	}
+	controls := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return controlRuns[name] == nil })
+	if len(controls) > 0 {
+		stop, err := startRocketMQ(ctx, o)
+		defer stop()
+		if err != nil {
+			return err
+		}
+	}
 	return inParallel(names, func(name string) (err error) {
 		own, start := o, time.Now()
 		own.data = filepath.Join(o.data, name)
 		switch r, known := featureRuns[name]; {
-		case name == "rocketmq":
-			err = onRocketMQ(ctx, own)
+		case controlRuns[name] != nil:
+			err = controlRuns[name](ctx, own, controlNamesrv)
 		case known:
 			err = r.onLockstep(ctx, own)
 		default:
@@ -97,21 +140,31 @@ func inParallel[T comparable](items []T, do func(T) error) error {
 // choosingPorts lets one cluster start at a time, so that no two pick the same free ports.
 var choosingPorts sync.Mutex
 
-func onRocketMQ(ctx context.Context, o options) error {
-	const namesrvPort = "29876" // away from the ports of "lockstep up"
-	namesrv := "127.0.0.1:" + namesrvPort
+const (
+	controlPort    = "29876" // away from the ports of "lockstep up"
+	controlNamesrv = "127.0.0.1:" + controlPort
+)
+
+// startRocketMQ starts the daemons that all controlRuns share. Call stop after an error too.
+func startRocketMQ(ctx context.Context, o options) (stop func(), err error) {
+	var daemons []*javamq.Daemon
+	stop = func() {
+		for _, d := range daemons {
+			d.Kill()
+		}
+	}
 	for _, spec := range []javamq.Spec{
-		{Kind: javamq.NameServer, Home: filepath.Join(o.data, "namesrv"), Properties: []string{"listenPort=" + namesrvPort}},
+		{Kind: javamq.NameServer, Home: filepath.Join(o.data, "namesrv"), Properties: []string{"listenPort=" + controlPort}},
 		{Kind: javamq.Broker, Home: filepath.Join(o.data, "broker"), Properties: slices.Concat(featureKeys,
-			[]string{"namesrvAddr=" + namesrv, "listenPort=30911", "brokerClusterName=LocalCluster", "brokerFastFailureEnable=false", "mappedFileSizeCommitLog=67108864"})},
+			[]string{"namesrvAddr=" + controlNamesrv, "listenPort=30911", "brokerClusterName=LocalCluster", "brokerFastFailureEnable=false", "mappedFileSizeCommitLog=67108864"})},
 	} {
 		d, err := javamq.Start(ctx, spec)
 		if err != nil {
-			return err
+			return stop, err
 		}
-		defer d.Kill()
+		daemons = append(daemons, d)
 	}
-	return runApplications(ctx, o, namesrv)
+	return stop, nil
 }
 
 func (r featureRun) onLockstep(ctx context.Context, o options) (err error) {
@@ -137,20 +190,27 @@ func (r featureRun) onLockstep(ctx context.Context, o options) (err error) {
 	return r.run(ctx, o, &c)
 }
 
-// runApplications runs every application, without a fault.
-func runApplications(ctx context.Context, o options, namesrv string) error {
+func createTopics(ctx context.Context, o options, namesrv string, topics ...string) error {
 	admin, err := startMqadmin(ctx, o, namesrv)
 	if err != nil {
 		return err
 	}
 	defer admin.kill()
-	for _, topic := range []string{"ShopOrders", "ShopQuotes", "GoOrders"} {
+	for _, topic := range topics {
 		if err := admin.play(ctx, "? updateTopic -c LocalCluster -r 1 -w 1 -t "+topic+"\nsuccess\n? topicRoute -t "+topic+"\nqueueDatas\n"); err != nil {
 			return err
 		}
 	}
+	return nil
+}
+
+// runApplications runs every application, without a fault.
+func runApplications(ctx context.Context, o options, namesrv string) error {
+	if err := createTopics(ctx, o, namesrv, "ShopOrders", "ShopQuotes", "GoOrders"); err != nil {
+		return err
+	}
 	return inParallel([]application{javaFeatures, springShop, goFeatures}, func(a application) error {
-		return a.check(ctx, o, namesrv, func() error { return nil })
+		return a.check(ctx, o, namesrv, noFault)
 	})
 }
 

@@ -20,6 +20,7 @@ type options struct {
 	bin, data, clients string
 	conf               string
 	features           string
+	namespace          string // of the Java feature program
 	layouts            bool
 	gaps               bool
 	short              bool
@@ -49,7 +50,7 @@ func main() {
 	flag.BoolVar(&o.short, "short", false, "kill the master early, and leave out the orderly hand-over")
 	flag.BoolVar(&o.layouts, "layouts", false, "run RocketMQ's five sample layouts instead of lockstep up")
 	flag.StringVar(&o.conf, "conf", "", "with --layouts: absolute path of a RocketMQ distribution's conf folder, whose files are used")
-	flag.StringVar(&o.features, "features", "", "run these instead, separated by commas: rocketmq, steady, controller, proxy, classic, dledger, mqadmin, tls, acl")
+	flag.StringVar(&o.features, "features", "", "run these instead, separated by commas: rocketmq, steady, controller, proxy, classic, dledger, mqadmin, tls, acl, namespace, python, python-proxy, rocketmq-namespace, rocketmq-python")
 	flag.BoolVar(&o.gaps, "gaps", false, "only measure the outage of a plain producer and consumer")
 	flag.IntVar(&o.kills.count, "kills", 0, "kill the victim so many times and measure the gaps, instead of the failover scenario")
 	flag.StringVar(&o.kills.victim, "victim", "master", "with --kills: master, sidecar (a proxy) or balanced (one of two proxies)")

@@ -23,12 +23,15 @@ type program struct {
 // application is something that ../run has built.
 type application struct {
 	built     string
-	mainClass string // "" for a Go program
+	mainClass string // "" for a Go or Python program
 }
 
 func (a application) start(ctx context.Context, o options, namesrv string) (*program, error) {
 	built, home := filepath.Join(o.bin, a.built), filepath.Join(o.data, a.built+a.mainClass)
 	p := &program{cmd: exec.CommandContext(ctx, built)}
+	if a == pythonFeatures {
+		p.cmd = exec.CommandContext(ctx, "python3", filepath.Join(built, "app.py"))
+	}
 	if a.mainClass != "" {
 		jars, err := os.ReadFile(filepath.Join(built, "classpath"))
 		if err != nil {
@@ -42,7 +45,10 @@ func (a application) start(ctx context.Context, o options, namesrv string) (*pro
 	input, inErr := p.cmd.StdinPipe()
 	output, outErr := p.cmd.StdoutPipe()
 	p.log, p.input, p.output = log, input, bufio.NewScanner(io.TeeReader(output, log))
-	p.cmd.Dir, p.cmd.Stderr, p.cmd.Env = home, log, append(os.Environ(), "NAMESRV_ADDR="+namesrv, "ROCKETMQ_HOME="+home)
+	p.cmd.Dir, p.cmd.Stderr, p.cmd.Env = home, log, append(os.Environ(), "NAMESRV_ADDR="+namesrv, "ROCKETMQ_HOME="+home, "HOME="+home)
+	if o.namespace != "" {
+		p.cmd.Env = append(p.cmd.Env, "NAMESPACE="+o.namespace)
+	}
 	if err := errors.Join(dirErr, logErr, inErr, outErr); err != nil {
 		return nil, err
 	}

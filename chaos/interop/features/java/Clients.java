@@ -19,6 +19,8 @@ import org.apache.rocketmq.common.message.MessageQueue;
 
 /** Stock clients with short timers. They find the name server through NAMESRV_ADDR. */
 final class Clients {
+    /** Of every client, or null. */
+    static final String NAMESPACE = System.getenv("NAMESPACE");
     static final long PATIENCE_MILLIS = 120_000;
 
     /** Returns whether the message was consumed. */
@@ -26,7 +28,9 @@ final class Clients {
         boolean consume(MessageExt message, ConsumeConcurrentlyContext context) throws Exception;
     }
 
+    @SuppressWarnings("deprecation")
     static <T extends ClientConfig> T tuned(T client) {
+        client.setNamespace(NAMESPACE);
         System.setProperty("rocketmq.client.rebalance.waitInterval", "1000");
         client.setInstanceName("shared");
         client.setPollNameServerInterval(1000);

@@ -32,7 +32,7 @@ public final class Features {
         "Query", Queries::byKeyAndId, "Trace", Queries::byTraceId,
         "Delay", Delays::levelsAndTimers, "Recall", Delays::recall,
         "Retry", Retries::graded, "RetryLevel", Retries::chosenLevel,
-        "Transaction", Transactions::check, "Filter", Filters::check, "Reply", Replies::check);
+        "Transaction", Transactions::check, "Filter", Filters::check, "Reply", Replies::check, "Reset", Resets::check);
 
     private static final CyclicBarrier READY = new CyclicBarrier(CHECKS.size());
     private static final CyclicBarrier PENDING = new CyclicBarrier(CHECKS.size(), Features::pause);
@@ -88,7 +88,7 @@ public final class Features {
     }
 
     void report(String what, Object result) {
-        System.out.println("= " + topic + ", " + what + ": " + result);
+        System.out.println("= " + topic + ", " + what + ": " + String.valueOf(result).replace(Clients.NAMESPACE + "%", ""));
     }
 
     /** Reports the response code with which a call fails. */

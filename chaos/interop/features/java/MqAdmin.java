@@ -1,11 +1,13 @@
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
 import org.apache.rocketmq.client.producer.DefaultMQProducer;
 import org.apache.rocketmq.client.producer.SendResult;
 import org.apache.rocketmq.tools.command.MQAdminStartup;
 
-/** Runs one mqadmin command for each input line, and prints "done" after each. The line "traffic" starts clients to look at. */
+/** Runs one mqadmin command for each input line, and prints "done" after each. The line "traffic" starts clients to look at; "write FILE TEXT" makes a file. */
 public final class MqAdmin {
     public static void main(String[] args) throws Exception {
         System.setErr(System.out);
@@ -13,6 +15,8 @@ public final class MqAdmin {
         for (String line; (line = in.readLine()) != null; System.out.println("\ndone")) {
             if (line.equals("traffic")) {
                 traffic();
+            } else if (line.startsWith("write ")) {
+                Files.writeString(Path.of(line.split(" ")[1]), line.split(" ", 3)[2]);
             } else {
                 MQAdminStartup.main0(line.split(" "), null);
             }

@@ -28,7 +28,7 @@ final class Queries {
         f.report("shared key", Clients.bodies(byKey(f.topic, "shared", 32)));
         f.report("shared key, limit 2", Clients.bodies(byKey(f.topic, "shared", 2)));
         f.report("colliding key", Clients.bodies(byKey(f.topic, "Aa", 32)));
-        f.report("unique id", Clients.body(Features.PRODUCER.getDefaultMQProducerImpl().queryMessageByUniqKey(f.topic, first.getMsgId())));
+        f.report("unique id", Clients.body(Features.PRODUCER.getDefaultMQProducerImpl().queryMessageByUniqKey(Features.PRODUCER.withNamespace(f.topic), first.getMsgId())));
         f.report("offset id", Clients.body(Features.PRODUCER.viewMessage(f.topic, third.getOffsetMsgId())));
         f.reportRefusal("absent key", () -> byKey(f.topic, "absent", 32));
         f.reportRefusal("earlier period", () -> Features.PRODUCER.queryMessage(f.topic, "shared", 32, 0, 1000));

@@ -20,7 +20,7 @@ final class Retries {
         Clients.await("the topic and the retry topic", () -> consumer.getDefaultMQPushConsumerImpl().getRebalanceImpl().getProcessQueueTable().size() == 2);
         f.ready();
         f.send(f.message("poison"));
-        Clients.await("the send-back", () -> consumer.getOffsetStore().readOffset(f.queue, ReadOffsetType.READ_FROM_MEMORY) == 1);
+        Clients.await("the send-back", () -> consumer.getOffsetStore().readOffset(consumer.queueWithNamespace(f.queue), ReadOffsetType.READ_FROM_MEMORY) == 1);
         f.failover();
         Clients.await("retries", () -> tries.size() > delayMillis.length);
         for (int i = 0; i < delayMillis.length; i++) {

@@ -49,6 +49,9 @@ spec:
   {{- if $own.storage }}
   serviceName: {{ $name }}
   podManagementPolicy: Parallel
+  {{- /* With Parallel, Kubernetes would stop a pod while another is down. So the partition holds all
+  pods back for deploy/helm/roll. OnDelete cannot be applied to an existing set, whose partition has a default. */}}
+  updateStrategy: {type: RollingUpdate, rollingUpdate: {partition: 1000}}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:
