@@ -83,6 +83,8 @@ type History struct {
 	// FromFirst says that consumers read each queue from its beginning and had the chance
 	// to read all of it.
 	FromFirst bool
+	// MayHaveExpired says that some broker has let the message of a key expire, so a consumer may pass it.
+	MayHaveExpired func(key string) bool
 	// Excused counts what was let pass. It may be nil.
 	Excused *Excused
 }

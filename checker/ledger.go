@@ -111,13 +111,14 @@ const (
 
 // account is what the ledger has of one group.
 type account struct {
-	group    string
-	policy   Policy
-	messages []*message // promised to producers, in order of acknowledgement
-	reads    []*message // promised to consumers and by Stored, in order
-	promoted Promotion  // the newest
-	wiped    bool       // its master has lost its store since
-	terms    map[ha.MasterEpoch]*term
+	group       string
+	policy      Policy
+	messages    []*message   // promised to producers, in order of acknowledgement
+	reads       []*message   // promised to consumers and by Stored, in order
+	promoted    Promotion    // the newest
+	firstOfLost ha.LogOffset // the highest first offset of any store that was lost
+	wiped       bool         // its master has lost its store since
+	terms       map[ha.MasterEpoch]*term
 }
 
 // term is a master's time in office.

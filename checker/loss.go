@@ -11,8 +11,10 @@ import (
 // StoreLost notes that a broker's disk was wiped, replaced or rolled back.
 func (l *Ledger) StoreLost(group string, b ha.BrokerID, why string) {
 	l.rob(replicaOf{group, b})
-	if a := l.account(group); a.promoted.Master == b {
-		a.wiped = true
+	a := l.account(group)
+	a.wiped = a.wiped || a.promoted.Master == b
+	if a.policy.Reserved > 0 {
+		a.firstOfLost = max(a.firstOfLost, l.truth.MinOffset(group, b))
 	}
 	delete(l.latent, replicaOf{group, b})
 	delete(l.rotted, replicaOf{group, b})
@@ -97,6 +99,17 @@ func (l *Ledger) bornAt(m *message) int64 {
 func (l *Ledger) expired(m *message, b ha.BrokerID, at int64) bool {
 	reserved := m.account.policy.Reserved
 	return reserved > 0 && at-l.bornAt(m) >= reserved && m.ack.Log < l.truth.MinOffset(m.ack.Group, b)
+}
+
+// MayHaveExpired reports whether retention has removed a message of the key from any disk.
+func (l *Ledger) MayHaveExpired(key string) bool {
+	for m := l.newest[key]; m != nil; m = m.older {
+		passed := func(b ha.BrokerID) bool { return m.ack.Log < l.truth.MinOffset(m.ack.Group, b) }
+		if m.account.policy.Reserved > 0 && (m.ack.Log < m.account.firstOfLost || slices.ContainsFunc(l.truth.Brokers(m.ack.Group), passed)) {
+			return true
+		}
+	}
+	return false
 }
 
 // each visits the living copies of a broker.

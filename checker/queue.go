@@ -260,6 +260,10 @@ func (c *queueCheck) passed() {
 	for _, l := range c.lines {
 		for i, e := range l.final {
 			if s := l.sends[i]; l.last != nil && e.Offset < l.last.Offset && s != nil && s.Read == Open && s.Op.Status == Done && !l.spot(e.Offset).read {
+				if c.h.MayHaveExpired != nil && c.h.MayHaveExpired(e.Key) {
+					c.h.Excused.Use(Expired, e.Key)
+					continue
+				}
 				c.fail("passed-over", l.last.Return, "%s at %s offset %d was never read, offset %d was", e.Key, l.queue, e.Offset, l.last.Offset)
 				break
 			}

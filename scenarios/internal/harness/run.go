@@ -265,8 +265,8 @@ func (r *Run) judge() {
 	r.Judge.Ledger.Heard(r.Load.Ops)
 	r.Findings = append(r.Findings, r.Judge.Ledger.Findings()...)
 	r.Findings = append(r.Findings, r.Judge.Invariants.Findings()...)
-	h := &checker.History{Ops: r.Load.Ops, Final: r.Final, LossAllowed: r.Judge.Ledger.LossAllowed, MinClients: setup.MinClients, MinOverlap: 10, Expires: r.Setup.Reserved > 0, FromFirst: r.Setup.Reserved == 0,
-		Excused: &r.Judge.Ledger.Excused}
+	h := &checker.History{Ops: r.Load.Ops, Final: r.Final, LossAllowed: r.Judge.Ledger.LossAllowed, MinClients: setup.MinClients, MinOverlap: 10, Expires: r.Setup.Reserved > 0, FromFirst: true,
+		MayHaveExpired: r.Judge.Ledger.MayHaveExpired, Excused: &r.Judge.Ledger.Excused}
 	found, rep := checker.CheckQueues(h)
 	r.Queue = rep
 	r.Findings = append(r.Findings, found...)
