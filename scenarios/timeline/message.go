@@ -10,6 +10,7 @@ import (
 	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
+	"lockstep/scenarios/internal/diagram"
 	"lockstep/scenarios/internal/harness"
 )
 
@@ -19,7 +20,7 @@ type message struct {
 	sent, until time.Duration // faults and elections in between are part of the history
 	promises    []checker.Promise
 	copies      map[string]ha.AckClass // by node
-	rows        []row
+	rows        []diagram.Row
 }
 
 var (
@@ -34,7 +35,7 @@ func involved(run *harness.Run, f *checker.Finding) *message {
 	if f != nil {
 		m.key = messageKey.FindString(f.Text)
 	}
-	if timed(f) {
+	if diagram.Timed(f) {
 		m.until = time.Duration(f.At)
 	} else if i := slices.IndexFunc(run.Load.Ops, func(op checker.Op) bool { return run.Judge.Ledger.LossAllowed(op.Key) }); i >= 0 && m.key == "" {
 		m.key = run.Load.Ops[i].Key
@@ -74,14 +75,14 @@ func ended(op checker.Op) time.Duration {
 }
 
 func (m *message) note(at int64, node, text string) {
-	m.rows = append(m.rows, row{At: time.Duration(at), Node: node, Text: text})
+	m.rows = append(m.rows, diagram.Row{At: time.Duration(at), Node: node, Text: text})
 }
 
 func (m *message) addContext(j *harness.Judge) {
 	during := func(at int64) bool { return int64(m.sent) <= at && at <= int64(m.until) }
 	for _, s := range j.Struck {
 		if during(s.At) || s.At < int64(m.sent) && s.At+s.Fault.For > int64(m.sent) {
-			m.rows = append(m.rows, row{time.Duration(s.At), "", faultName(s.Fault), true})
+			m.rows = append(m.rows, diagram.Row{At: time.Duration(s.At), Node: "", Text: diagram.FaultName(s.Fault), Bad: true})
 		}
 	}
 	for _, e := range j.Events {
@@ -104,7 +105,7 @@ func (m *message) inspect(r *harness.Run, node string) {
 	}
 	if class != m.copies[node] {
 		m.copies[node] = class
-		m.rows = append(m.rows, row{time.Duration(r.World.Now()), node, copyChanges[class], class == ha.ClassUnknown})
+		m.rows = append(m.rows, diagram.Row{At: time.Duration(r.World.Now()), Node: node, Text: copyChanges[class], Bad: class == ha.ClassUnknown})
 	}
 }
 

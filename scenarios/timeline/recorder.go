@@ -10,30 +10,11 @@ import (
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/wire"
+	"lockstep/scenarios/internal/diagram"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/sim"
 	"lockstep/storage"
 )
-
-// style is a CSS class of timeline.html.
-type style string
-
-const (
-	leading      style = "leading"
-	blocked      style = "blocked"
-	following    style = "following"
-	running      style = "running"
-	down         style = "down"
-	nodeFault    style = "fault"
-	networkFault style = "partition"
-)
-
-// state is what a lane shows from a time on.
-type state struct {
-	from  time.Duration
-	style style
-	text  string
-}
 
 // sample is a replica's offsets from a time on.
 type sample struct {
@@ -45,19 +26,12 @@ type sample struct {
 // recorder observes a run without changing it.
 type recorder struct {
 	sim.Deaf
+	lanes   *diagram.Recorder
 	run     *harness.Run
-	windows []window
+	windows []diagram.Window
 	message *message
-	states  map[string][]state  // by node
 	samples map[string][]sample // by node
-	ended   map[*sim.Fault]time.Duration
 }
-
-func newRecorder(windows []window, m *message) *recorder {
-	return &recorder{windows: windows, message: m, states: map[string][]state{}, samples: map[string][]sample{}, ended: map[*sim.Fault]time.Duration{}}
-}
-
-func (r *recorder) now() time.Duration { return time.Duration(r.run.World.Now()) }
 
 // OnEvent follows roles.
 func (r *recorder) OnEvent(e event.Event) {
@@ -65,11 +39,11 @@ func (r *recorder) OnEvent(e event.Event) {
 	switch {
 	case e.Kind != event.LeaderChanged || !strings.HasPrefix(e.Node, "c"):
 	case e.Node == harness.ControllerNode(int(e.Broker)-1):
-		r.enter(e.Node, leading, fmt.Sprint("leader, term ", e.Count))
+		r.lanes.Enter(e.Node, diagram.Leading, fmt.Sprint("leader, term ", e.Count))
 	case e.Broker > 0:
-		r.enter(e.Node, following, "follower")
+		r.lanes.Enter(e.Node, diagram.Following, "follower")
 	default:
-		r.enter(e.Node, running, "no leader")
+		r.lanes.Enter(e.Node, diagram.Running, "no leader")
 	}
 }
 
@@ -84,30 +58,13 @@ func (r *recorder) OnDisk(name string, _ *storage.Result) {
 	}
 }
 
-// OnFault notes the end of a fault.
-func (r *recorder) OnFault(f *sim.Fault, ended bool) {
-	if ended {
-		r.ended[f] = r.now()
-	}
-}
-
-// OnLife follows crashes and restarts.
+// OnLife ends the samples of a node that is down.
 func (r *recorder) OnLife(l sim.LifeChange) {
-	switch l.Phase {
-	case sim.Up:
-		r.enter(l.Node, running, "up")
-	case sim.Down, sim.Refused:
-		r.enter(l.Node, down, "down: "+l.Reason)
-		r.samples[l.Node] = append(r.samples[l.Node], sample{at: r.now()})
+	if l.Phase == sim.Down || l.Phase == sim.Refused {
+		r.samples[l.Node] = append(r.samples[l.Node], sample{at: r.lanes.Now()})
 	}
 	if harness.IsBroker(l.Node) {
 		r.message.inspect(r.run, l.Node)
-	}
-}
-
-func (r *recorder) enter(name string, s style, text string) {
-	if lane := r.states[name]; len(lane) == 0 || lane[len(lane)-1].text != text {
-		r.states[name] = append(lane, state{r.now(), s, text})
 	}
 }
 
@@ -120,41 +77,24 @@ func (r *recorder) look(name string) {
 	s := b.Status()
 	switch text := fmt.Sprintf("%s, epoch %d", s.Role, s.Epoch); {
 	case s.Writable:
-		r.enter(name, leading, text)
+		r.lanes.Enter(name, diagram.Leading, text)
 	case s.Role == "master":
-		r.enter(name, blocked, text+", not writable")
+		r.lanes.Enter(name, diagram.Blocked, text+", not writable")
 	case s.Role == "slave":
-		r.enter(name, following, text)
+		r.lanes.Enter(name, diagram.Following, text)
 	default:
-		r.enter(name, running, strings.Replace(s.Role, "none", "up", 1))
+		r.lanes.Enter(name, diagram.Running, strings.Replace(s.Role, "none", "up", 1))
 	}
-	next, list := sample{r.now(), true, s.End, s.Confirm}, r.samples[name]
+	next, list := sample{r.lanes.Now(), true, s.End, s.Confirm}, r.samples[name]
 	if n := len(list); n > 1 && list[n-1].up {
 		last := list[n-1]
 		if last.end == next.end && last.confirm == next.confirm {
 			return
 		}
 		// Growth within one pixel needs one sample. A truncation always stays.
-		if list[n-2].end <= last.end && last.end <= next.end && !slices.ContainsFunc(r.windows, func(w window) bool { return w.x(last.at) != w.x(next.at) }) {
+		if list[n-2].end <= last.end && last.end <= next.end && !slices.ContainsFunc(r.windows, func(w diagram.Window) bool { return w.X(last.at) != w.X(next.at) }) {
 			list = list[:n-1]
 		}
 	}
 	r.samples[name] = append(list, next)
-}
-
-func faultName(f *sim.Fault) string { return string(f.Kind) + " " + f.Target() }
-
-// faultEnd is when a fault was taken back or healed.
-func (r *recorder) faultEnd(s harness.Struck) time.Duration {
-	if !s.Fault.Kind.Lasts() {
-		return time.Duration(s.At)
-	}
-	end, ok := r.ended[s.Fault]
-	if !ok {
-		end = r.now()
-	}
-	if r.run.Healed >= s.At && r.run.WasHealed(s.Fault) {
-		return min(end, time.Duration(r.run.Healed))
-	}
-	return end
 }

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"fmt"
 	"time"
 
 	"lockstep/internal/prng"
@@ -11,6 +12,7 @@ import (
 
 // An operator does what must lose nothing, whatever else is going on: moves the master and the
 // controllers' leader, changes a setting, adds and removes a controller, and reads reports and backups.
+// When a group can elect nobody any more, the operator accepts the loss and forces an election.
 var _ = register(Workload{Name: "operator",
 	SetUp: func(rnd *prng.Source, s *setup.Setup) bool {
 		s.SpareController = s.Controllers == 3 && rnd.Chance(1, 2)
@@ -24,6 +26,7 @@ var _ = register(Workload{Name: "operator",
 		}
 		c.Every(6*time.Second, o.duringFaults(o.administer))
 		c.Every(time.Second, o.inspect)
+		c.Every(2*time.Second, o.rescue)
 		if c.Setup.Spares() > 0 {
 			c.Every(2*time.Second, o.duringFaults(o.changeMembers))
 		}
@@ -99,4 +102,20 @@ func (o *operator) changeMembers() {
 			o.do("adds a controller", o.Controller(), wire.NewRequest(wire.ReqAddController, 0, h, nil))
 		}
 	})
+}
+
+// rescue forces the election of a group that waits for an operator, and removes the ids of lost disks.
+func (o *operator) rescue() {
+	group, accepted := setup.GroupName(0), wire.Consent{Login: consent.Login, AcceptLoss: true, Reason: "the disk is gone"}
+	// With retention, the point at which the logs part may have expired.
+	if o.Healing && o.Setup.Reserved == 0 && o.DownForGood(0) != "" {
+		o.do("forces an election", o.Controller(), wire.NewRequest(wire.ReqForceElection, 0, wire.ReplicaAction{BrokerName: group, Consent: accepted}, nil))
+	}
+	rec := o.Truth.Refresh(group)
+	for i := range rec.Members {
+		if id := rec.Members[i].ID; o.Truth.Node(group, id) == "" && !rec.History().Has(id) && len(o.Truth.Brokers(group)) == o.Setup.Brokers() {
+			h := wire.CleanBrokerDataRequest{ClusterName: setup.ClusterName, BrokerName: group, IDs: fmt.Sprint(int64(id)), Consent: accepted}
+			o.do("removes a lost broker", o.Controller(), wire.NewRequest(wire.ReqCleanBrokerData, 0, h, nil))
+		}
+	}
 }

@@ -1,0 +1,194 @@
+// Package diagram draws a run's faults, nodes and findings on one HTML page. It needs only a plan,
+// a way to run it and its findings, and knows no node code.
+package diagram
+
+import (
+	"bytes"
+	"cmp"
+	_ "embed"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"lockstep/checker"
+	"lockstep/internal/event"
+	"lockstep/internal/page"
+	"lockstep/internal/program"
+	"lockstep/scenarios/internal/report"
+	"lockstep/sim"
+)
+
+//go:embed timeline.html
+var content string
+
+const (
+	maxRows = 40              // of a list of events or findings
+	closeUp = 3 * time.Second // the most that the second figure shows before the violation, or before its message
+)
+
+// View is what the template shows.
+type View struct {
+	*report.Report
+	Build, Key, Brokers, Story, Plan, Stack string
+	FromPlan                                bool
+	Violation                               *checker.Finding
+	Drawings                                []*Figure
+	History, Before                         []Row
+	Listed                                  []string // the first findings
+	Objections                              []checker.Objection
+}
+
+// Row is a line of a table of events.
+type Row struct {
+	At         time.Duration
+	Node, Text string
+	Bad        bool
+}
+
+// Subject is a finished run.
+type Subject struct {
+	Plan     *sim.Plan
+	Report   *report.Report
+	Findings []checker.Finding
+	// Rerun runs the plan again. It calls observe before the world starts, which returns the world's recorder.
+	Rerun func(observe func(w *sim.World) *Recorder) (*report.Report, error)
+
+	// The rest adds what only the program knows, and may be left out.
+	Windows []Window
+	Lanes   func(f *Figure, r *Recorder) // instead of a lane for each node
+	Details func(v *View)
+}
+
+// Page runs the subject again and draws it.
+func Page(s Subject) ([]byte, error) {
+	var trace *sim.Recorder
+	rec := &Recorder{states: map[string][]State{}}
+	again, err := s.Rerun(func(w *sim.World) *Recorder {
+		trace, rec.world = sim.NewRecorder(w), w
+		w.Observe(rec)
+		return rec
+	})
+	if err != nil {
+		return nil, err
+	}
+	if again.Hash != s.Report.Hash {
+		return nil, fmt.Errorf("the run is not deterministic (hash %s, then %s); sweep --twice 1 finds the first difference", s.Report.Hash, again.Hash)
+	}
+	v := View{Report: s.Report, Build: program.Version(), Plan: s.Plan.Format(), Story: trace.Story(), Violation: FirstViolation(s.Findings),
+		Listed: s.Report.Findings[:min(len(s.Report.Findings), maxRows)]}
+	v.Drawings = s.draw(rec, v.Violation)
+	if found := rec.world.Findings(); len(found) > 0 {
+		v.Stack = found[0].Stack
+	}
+	if s.Details != nil {
+		s.Details(&v)
+	}
+	if f := v.Violation; Timed(f) {
+		marked := Row{At: time.Duration(f.At), Text: f.Judge + "/" + f.Name, Bad: true}
+		if v.Before = append(eventsBefore(trace.Entries(), f.At), marked); v.Key != "" {
+			v.History = append(v.History, marked)
+		}
+	}
+	slices.SortStableFunc(v.History, func(a, b Row) int { return cmp.Compare(a.At, b.At) })
+	var out bytes.Buffer
+	err = page.New(content).Execute(&out, v)
+	return out.Bytes(), err
+}
+
+func (s Subject) draw(rec *Recorder, violation *checker.Finding) (figures []*Figure) {
+	if s.Windows == nil {
+		var faults []time.Duration
+		for _, f := range rec.faults {
+			faults = append(faults, f.from)
+		}
+		s.Windows = Windows(rec.Now(), faults, violation, 0)
+	}
+	for _, w := range s.Windows {
+		f := newFigure(w)
+		if Timed(violation) && time.Duration(violation.At) <= w.To {
+			f.Violation = w.X(time.Duration(violation.At))
+		}
+		if f.faults(rec); s.Lanes != nil {
+			s.Lanes(f, rec)
+		} else {
+			f.Nodes(rec, rec.nodes, func(name string) string { return name })
+		}
+		figures = append(figures, f)
+	}
+	return figures
+}
+
+// Timed reports whether a finding has an instant. Assertions are about the whole run.
+func Timed(f *checker.Finding) bool { return f != nil && f.At > 0 && f.Judge != "assertion" }
+
+// FirstViolation prefers judges that watch the run: the queue judge dates a loss back to the send.
+func FirstViolation(findings []checker.Finding) *checker.Finding {
+	breaches := slices.DeleteFunc(slices.Clone(findings), func(f checker.Finding) bool { return f.Name == "vacuous" || f.Name == "stale" })
+	if len(breaches) == 0 {
+		return nil
+	}
+	rank := func(f checker.Finding) int {
+		switch {
+		case !Timed(&f):
+			return 2
+		case f.Judge == "queue":
+			return 1
+		}
+		return 0
+	}
+	return new(slices.MinFunc(breaches, func(a, b checker.Finding) int { return cmp.Or(rank(a)-rank(b), cmp.Compare(a.At, b.At)) }))
+}
+
+// Window is the part of a run that a figure shows.
+type Window struct {
+	Title    string
+	From, To time.Duration
+}
+
+// Windows are the whole run up to end, and the part from since to its violation. faults are the times at which faults began.
+func Windows(end time.Duration, faults []time.Duration, f *checker.Finding, since time.Duration) []Window {
+	whole := Window{"The whole run", 0, max(end, time.Millisecond)}
+	if !Timed(f) {
+		return []Window{whole}
+	}
+	if f.Judge == "liveness" && len(faults) > 0 { // reported long after its cause
+		last := faults[len(faults)-1]
+		return []Window{whole, {"Around the last fault", max(0, last-closeUp), min(whole.To, last+3*closeUp)}}
+	}
+	at := time.Duration(f.At)
+	from := at - closeUp
+	if since > 0 {
+		from = min(since, at)
+	}
+	for _, began := range slices.Backward(faults) {
+		if began <= from {
+			if from-began < closeUp {
+				from = began
+			}
+			break
+		}
+	}
+	margin := max((at-from)/5, 2*time.Millisecond)
+	return []Window{whole, {"Around the violation", max(0, from-margin), min(whole.To, at+margin)}}
+}
+
+// routine events would crowd out the others.
+var routine = []event.Kind{event.LeaseGranted, event.LeaseInstalled, event.ClientRetry, event.RouteLearned, event.RouteChanged, event.RequestRefused, event.RoleNotified, event.Rolled}
+
+func eventsBefore(entries []sim.Entry, at int64) (rows []Row) {
+	for _, e := range entries {
+		fault := e.What == "fault"
+		if e.At > at || slices.Contains(routine, e.Event.Kind) || fault && len(e.Nodes) == 0 || strings.HasSuffix(e.Text, " booting") {
+			continue
+		}
+		if n := len(rows); n > 0 && rows[n-1].Text == e.Text {
+			if !strings.Contains(rows[n-1].Node, e.Node) {
+				rows[n-1].Node += " " + e.Node
+			}
+			continue
+		}
+		rows = append(rows, Row{time.Duration(e.At), e.Node, e.Text, fault})
+	}
+	return rows[max(0, len(rows)-maxRows):]
+}

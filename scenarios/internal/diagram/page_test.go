@@ -1,0 +1,40 @@
+package diagram
+
+import (
+	"bytes"
+	"errors"
+	"testing"
+
+	"lockstep/checker"
+	"lockstep/node"
+	"lockstep/scenarios/internal/report"
+	"lockstep/sim"
+)
+
+func TestFirstViolationIsTheCause(t *testing.T) {
+	got := FirstViolation([]checker.Finding{
+		{Judge: "liveness", At: 90}, {Judge: "activity", Name: "vacuous", At: 1}, {Judge: "register"}, {Judge: "queue", At: 5}, {Judge: "ledger", At: 30},
+	})
+	if got.Judge != "ledger" {
+		t.Errorf("got %v", got)
+	}
+}
+
+func TestPageNeedsNoBroker(t *testing.T) {
+	plan := &sim.Plan{Seed: 1}
+	rep := &report.Report{Verdict: report.Fail, Hash: "1"}
+	html, err := Page(Subject{Plan: plan, Report: rep, Findings: []checker.Finding{{Judge: "counter", Name: "fell", At: 2e9}},
+		Rerun: func(observe func(*sim.World) *Recorder) (*report.Report, error) {
+			w := sim.New(sim.DefaultOptions(), plan)
+			defer w.Close()
+			observe(w)
+			w.Add(sim.NodeSpec{Name: "adder", Boot: func(sim.Life) (node.Machine, sim.Doer, error) { return nil, nil, errors.New("no disk") }})
+			w.Run(3e9)
+			return rep, nil
+		}})
+	for _, want := range []string{">adder<", "no disk", "counter/fell", "Around the violation"} {
+		if err != nil || !bytes.Contains(html, []byte(want)) {
+			t.Errorf("the page lacks %q: %v", want, err)
+		}
+	}
+}
