@@ -50,7 +50,7 @@ func New(w World, s *setup.Setup, plan *sim.Plan, findings *[]checker.Finding) *
 	c.Hooks = c.Judge.Attach(func(d time.Duration, do func()) { w.At(w.Now()+int64(d), do) }, c.cover)
 	w.Observe(c.Judge)
 	c.Promises = promise.Start(w, s, c.Judge, c.Truth, c, c.Fail)
-	c.watchMasters()
+	c.watchRoles()
 	c.Load.OnRead = func(m *client.Received, at int64) { c.Judge.Read(m.Broker, at, m.Log) }
 	c.handleActions(plan)
 	return c
@@ -98,18 +98,33 @@ func (c *Cluster) Mark(name string) { c.Judge.Marks[name]++ }
 // Within is a limit of milliseconds, widened by what the world itself may be late.
 func (c *Cluster) Within(d time.Duration) int64 { return int64(d + c.World.Slack()) }
 
-// watchMasters checks the tables of each new master.
-func (c *Cluster) watchMasters() {
-	const retries, pause = 5, 20 * time.Millisecond
-	var check func(e event.Event, left int)
-	check = func(e event.Event, left int) {
-		serving, _ := c.Judge.Serving(e.Node)
-		if c.World.Host() == "sim" && serving == e.Epoch && !c.Promises.CheckTables(e.Node) && left > 0 {
-			c.After(pause, func() { check(e, left-1) })
+// watchRoles checks the tables of each broker that takes up a role.
+func (c *Cluster) watchRoles() {
+	ofBroker := func(e event.Event) bool { return setup.IsBroker(e.Node) }
+	c.Each(event.Serving, ofBroker, func(e event.Event) {
+		c.Promises.CheckOffsets(e.Node, e.Epoch)
+		c.soon(func() bool {
+			serving, _ := c.Judge.Serving(e.Node)
+			return serving != e.Epoch || c.Promises.CheckTables(e.Node)
+		})
+	})
+	c.Each(event.Following, ofBroker, func(e event.Event) {
+		group := setup.GroupOf(e.Node)
+		c.soon(func() bool {
+			master := c.Truth.Node(group, c.Truth.Refresh(group).Master)
+			return master != "" && c.Promises.CheckReplica(e.Node, master)
+		})
+	})
+}
+
+// soon repeats a check in a simulated world until it could be made, for half a second at most.
+func (c *Cluster) soon(check func() (made bool)) {
+	const tries, pause = 25, 20 * time.Millisecond
+	var try func(left int)
+	try = func(left int) {
+		if c.World.Host() == "sim" && !check() && left > 1 {
+			c.After(pause, func() { try(left - 1) })
 		}
 	}
-	c.Each(event.Serving, func(e event.Event) bool { return setup.IsBroker(e.Node) }, func(e event.Event) {
-		c.Promises.CheckOffsets(e.Node, e.Epoch)
-		check(e, retries)
-	})
+	try(tries)
 }

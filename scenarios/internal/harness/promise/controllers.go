@@ -2,6 +2,7 @@ package promise
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -91,8 +92,11 @@ func (c *controllers) look(name string) *member {
 		m.state, m.applied = &state, applied
 		if c.states[logPlace{state.Cluster, applied}] == nil {
 			c.checkCommitted(name, m)
+			c.checkState(name, &state, applied)
+			c.checkSnapshot(name, state.Encode(), applied) // what it would store now
+		} else {
+			c.checkState(name, &state, applied)
 		}
-		c.checkState(name, &state, applied)
 	}
 	return m
 }
@@ -132,6 +136,9 @@ func (c *controllers) checkState(who string, state *controller.State, index uint
 		c.states[at] = state
 		return
 	}
+	if reflect.DeepEqual(first, state) {
+		return
+	}
 	// Printing makes an empty list equal to none.
 	if a, b := fmt.Sprintf("%+v", *first), fmt.Sprintf("%+v", *state); a != b {
 		i := 0
@@ -152,14 +159,17 @@ func (c *controllers) OnDisk(name string, r *storage.Result) {
 	if !slices.Contains(c.w.controllerNodes, name) {
 		c.w.controllerNodes = append(c.w.controllerNodes, name)
 	}
-	if c.look(name); request.Kind != raftstore.KindSave {
-		return
-	}
-	if state, err := controller.ReadSnapshot(request.Snapshot.Data); err != nil {
-		c.w.fail("snapshot-unreadable", "%s at entry %d: %v", name, request.Snapshot.Index, err)
-	} else {
-		c.checkState("the snapshot of "+name, &state, request.Snapshot.Index)
+	if c.look(name); request.Kind == raftstore.KindSave {
+		c.checkSnapshot(name, request.Snapshot.Data, request.Snapshot.Index)
 		c.w.judge.Marks["promise kept: snapshot"]++
+	}
+}
+
+func (c *controllers) checkSnapshot(name string, data []byte, index uint64) {
+	if state, err := controller.ReadSnapshot(data); err != nil {
+		c.w.fail("snapshot-unreadable", "%s at entry %d: %v", name, index, err)
+	} else {
+		c.checkState("a snapshot of "+name, &state, index)
 	}
 }
 

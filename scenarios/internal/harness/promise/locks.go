@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"lockstep/checker"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness/setup"
@@ -93,6 +94,5 @@ func (w *Watch) checkOwner(k groupRowKey, client string, made Made, record strin
 // locksInMemory reports whether a group may still keep its locks out of the log, for the sake of an older member.
 func (w *Watch) locksInMemory(name string, asked int64) bool {
 	logged := slices.ContainsFunc(slices.Sorted(maps.Keys(w.Log(name).tables.rows)), func(row Row) bool { return strings.HasPrefix(string(row), "lock ") })
-	heard := w.broker(name).levelHeard
-	return !logged && (heard == 0 || heard >= asked)
+	return !logged && w.broker(name).levelAt(asked) < feature.QueueLocks
 }

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 
 	"lockstep/checker"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness/judge"
@@ -25,7 +26,13 @@ type Log struct {
 	last       ha.LogOffset // the last record
 	head       []byte       // and its first bytes: if they are gone, the log was cut
 	tables     tables
+	plain      map[queuePlace]ha.LogOffset // the messages of the plain load
 	trailers   map[storage.RaftIndex]ha.LogOffset
+}
+
+type queuePlace struct {
+	queue  int32
+	offset int64
 }
 
 // Record is a message in the log.
@@ -46,13 +53,15 @@ func (l *Log) refresh(t *judge.Truth, name string) (differs string) {
 	group, id := setup.GroupOf(name), t.ID(name)
 	if l.head == nil || l.id != id || !bytes.Equal(l.head, t.Cached(group, id, l.last, headBytes)) {
 		first := t.MinOffset(group, id)
-		*l = Log{truth: t, group: group, id: id, first: first, end: first, tables: tables{rows: map[Row]string{}, complete: first == 0}, trailers: map[storage.RaftIndex]ha.LogOffset{}}
+		*l = Log{truth: t, group: group, id: id, first: first, end: first, tables: tables{rows: map[Row]string{}, complete: first == 0}, plain: map[queuePlace]ha.LogOffset{}, trailers: map[storage.RaftIndex]ha.LogOffset{}}
 	}
 	last := ha.LogOffset(-1)
 	l.end = t.Scan(group, id, l.end, func(rec *checker.Record) {
 		last = rec.Log
 		switch string(rec.Topic) {
-		case setup.Topic, storage.BarrierTopic:
+		case storage.BarrierTopic:
+		case setup.Topic:
+			l.plain[queuePlace{rec.Queue, rec.QueueOffset}] = rec.Log
 		case storage.RaftTopic:
 			l.trailers[storage.RaftIndex(rec.QueueOffset+1)] = rec.Log
 		case storage.MetaTopic:
@@ -86,8 +95,9 @@ func (l *Log) intact(at ha.LogOffset) bool {
 // View is a log as one request sees it.
 type View struct {
 	*Log
-	From  ha.LogOffset // where it ended when the request arrived
-	Later []string     // values that later requests asked for the claim's row
+	From  ha.LogOffset  // where it ended when the request arrived
+	Level feature.Level // that the broker had been told by then
+	Later []string      // values that later requests asked for the claim's row
 }
 
 // Sets finds the record that gave a row an acceptable value, which it had when the request arrived or

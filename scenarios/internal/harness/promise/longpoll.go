@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"lockstep/checker"
+	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker"
@@ -17,8 +17,8 @@ import (
 
 var _ = observe(func(w *Watch) sim.Observer { return &longPolls{w: w, held: map[string][]*heldPull{}} })
 
-// longPolls demands that a master answers a watcher's held pull once it has confirmed a message for it.
-// Without this check, the pull's time-out would hide a lost wake-up.
+// longPolls demands that a master answers a watcher's held pull once it has confirmed a message for it,
+// or has lost its role. The pull's time-out would otherwise hide a lost wake-up.
 type longPolls struct {
 	sim.Deaf
 	w    *Watch
@@ -31,6 +31,7 @@ type heldPull struct {
 	offset        int64
 	stored        ha.LogOffset // of the message at that offset, once it is acknowledged
 	confirmed     int64        // when that message was first seen confirmed
+	demoted       int64        // when its broker ceased to be master
 }
 
 // wakeLimit is how long the answer may take.
@@ -47,15 +48,26 @@ func (p *longPolls) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 
 // OnSend ends a pull that is answered, and looks at the others with each SEND_OK.
 func (p *longPolls) OnSend(from string, s node.SessionID, f *wire.Frame) {
-	if f.Link != wire.Remoting || !f.Head.Response() || len(p.held[from]) == 0 {
+	if f.Link != wire.Remoting || len(p.held[from]) == 0 {
 		return
 	}
-	p.held[from] = slices.DeleteFunc(p.held[from], func(h *heldPull) bool { return h.session == s && h.opaque == f.Head.Opaque })
+	p.held[from] = slices.DeleteFunc(p.held[from], func(h *heldPull) bool {
+		answered := f.Head.Response() && h.session == s && h.opaque == f.Head.Opaque
+		if answered && f.PullOK != nil {
+			p.checkEnd(from, h.queue, f.PullOK.MaxOffset)
+		}
+		return answered || f.Pull != nil && f.Pull.QueueID == h.queue // it is forwarded
+	})
+	for _, h := range p.held[from] {
+		if h.demoted > 0 && p.overdue(from, h, &h.demoted) {
+			p.w.fail("pull-stranded", "%s is no master since %s, and still holds a pull for queue %d", from, script.Instant(h.demoted), h.queue)
+		}
+	}
 	if f.SendOK == nil || f.Head.Code != wire.CodeSuccess || p.w.judge.Answering(from) == 0 {
 		return
 	}
 	for _, h := range p.held[from] {
-		if h.stored == 0 && h.queue == f.SendOK.QueueID && h.offset == f.SendOK.QueueOffset && p.isPlain(from, judge.LogOf(f.SendOK)) {
+		if h.stored == 0 && h.queue == f.SendOK.QueueID && h.offset == f.SendOK.QueueOffset && p.w.Log(from).plain[queuePlace{h.queue, h.offset}] == judge.LogOf(f.SendOK) {
 			h.stored = judge.LogOf(f.SendOK)
 		}
 		if h.stored > 0 {
@@ -64,22 +76,42 @@ func (p *longPolls) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	}
 }
 
-func (p *longPolls) isPlain(name string, at ha.LogOffset) bool {
-	rec, err := checker.ParseRecord(p.w.Log(name).raw(at))
-	return err == nil && string(rec.Topic) == setup.Topic
-}
+// OnLife forgets an incarnation's pulls.
+func (p *longPolls) OnLife(l sim.LifeChange) { delete(p.held, l.Node) }
 
 func (p *longPolls) check(name string, h *heldPull) {
-	b, _ := p.w.world.Machine(name).(*broker.Broker)
-	now := p.w.world.Now()
-	switch {
-	case b == nil || b.Status().Confirm <= h.stored:
-	case h.confirmed == 0 || p.w.truth.Troubled(name, h.confirmed):
-		h.confirmed = now
-	case now-h.confirmed > int64(wakeLimit) && p.w.nodes.Connected(name, h.session):
+	if b, _ := p.w.world.Machine(name).(*broker.Broker); b != nil && b.Status().Confirm > h.stored && p.overdue(name, h, &h.confirmed) {
 		p.w.fail("pull-not-woken", "%s holds a pull for offset %d of queue %d, which is confirmed since %s", name, h.offset, h.queue, script.Instant(h.confirmed))
 	}
 }
 
-// OnLife forgets an incarnation's pulls.
-func (p *longPolls) OnLife(l sim.LifeChange) { delete(p.held, l.Node) }
+// overdue reports whether a pull has waited too long since an instant. A fault at the broker starts the wait again.
+func (p *longPolls) overdue(name string, h *heldPull, since *int64) bool {
+	now := p.w.world.Now()
+	if *since == 0 || p.w.truth.Troubled(name, *since) {
+		*since = now
+	}
+	return now-*since > int64(wakeLimit) && p.w.nodes.Connected(name, h.session)
+}
+
+// checkEnd demands that the end of a queue which a consumer is told covers only confirmed messages.
+func (p *longPolls) checkEnd(name string, queue int32, end int64) {
+	b, _ := p.w.world.Machine(name).(*broker.Broker)
+	if b == nil || p.w.judge.Answering(name) == 0 || p.w.judge.Damaged(name) {
+		return
+	}
+	if at, known := p.w.Log(name).plain[queuePlace{queue, end - 1}]; known && at >= b.Status().Confirm {
+		p.w.fail("end-unconfirmed", "%s says that queue %d ends at %d; its last message is at %d, and confirmed is %d", name, queue, end, at, b.Status().Confirm)
+	}
+}
+
+// OnEvent notes a master that loses its role.
+func (p *longPolls) OnEvent(e event.Event) {
+	for _, h := range p.held[e.Node] {
+		if e.Kind == event.Demoted {
+			h.demoted = e.At
+		} else if e.Kind == event.Serving {
+			h.demoted = 0
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"lockstep/checker"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node/broker"
 	"lockstep/node/wire"
@@ -56,17 +57,23 @@ func readCommit(h *wire.UpdateOffsetRequest) *Claim {
 	}
 }
 
-// readReset claims the offsets that the answer lists (M11).
+// readReset claims the offsets that the answer lists, and the open resets that redirect consumers to them (M11).
 func readReset(h *wire.ResetOffsetRequest) *Claim {
 	return &Claim{About: h.Group + " " + h.Topic, Arrived: func(w *Watch, _ string, _ Arrival) { w.resets[h.Group] = true },
 		Witnesses: func(answer *wire.Frame, log View) (all []ha.LogOffset, ok bool) {
+			kinds := []string{"offset"}
+			if log.Level >= feature.OffsetResets {
+				kinds = append(kinds, "reset")
+			}
 			table := fromJSON[wire.ResetOffsets](string(answer.Body)).OffsetTable
 			for _, q := range slices.SortedFunc(maps.Keys(table), func(a, b wire.MessageQueue) int { return cmp.Compare(a.QueueID, b.QueueID) }) {
-				at, ok := log.Sets(queueRow("offset", h.Group, h.Topic, q.QueueID), is(strconv.FormatInt(table[q], 10)))
-				if !ok {
-					return nil, false
+				for _, kind := range kinds {
+					at, ok := log.Sets(queueRow(kind, h.Group, h.Topic, q.QueueID), is(strconv.FormatInt(table[q], 10)))
+					if !ok {
+						return nil, false
+					}
+					all = append(all, at...)
 				}
-				all = append(all, at...)
 			}
 			return all, len(table) > 0
 		}}

@@ -8,8 +8,10 @@ package promise
 import (
 	"fmt"
 	"slices"
+	"strconv"
 
 	"lockstep/checker"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/wire"
@@ -123,7 +125,25 @@ type Watch struct {
 type brokerState struct {
 	log        Log
 	open       []*request
-	levelHeard int64 // when a controller first told it a feature level above 0
+	level      feature.Level // that the controllers have told it,
+	levelHeard int64         // and when
+}
+
+// hear notes the feature level in a controller's answer.
+func (b *brokerState) hear(answer *wire.Frame, now int64) {
+	if text, told := answer.Head.Ext.Get("lsGroupLevel"); told {
+		if level, err := strconv.ParseUint(text, 10, 32); err == nil && feature.Level(level) > b.level {
+			b.level, b.levelHeard = feature.Level(level), now
+		}
+	}
+}
+
+// levelAt is a feature level that the broker surely knew at an instant.
+func (b *brokerState) levelAt(at int64) feature.Level {
+	if b.levelHeard >= at {
+		return feature.Base
+	}
+	return b.level
 }
 
 // request is one that has arrived and has no answer yet.
@@ -187,11 +207,7 @@ func (w *Watch) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 		return
 	}
 	if f.Head.Response() {
-		if b := w.broker(to); b.levelHeard == 0 {
-			if level, _ := f.Head.Ext.Get("lsGroupLevel"); level != "" && level != "0" {
-				b.levelHeard = w.world.Now()
-			}
-		}
+		w.broker(to).hear(f, w.world.Now())
 		return
 	}
 	p := promises[f.Head.Code]
@@ -269,7 +285,7 @@ func (w *Watch) answered(from string, r *request, answer *wire.Frame) {
 func (w *Watch) witness(r *request, made *Made) bool {
 	what, log := r.promise.Name+" "+r.About, w.Log(made.Node)
 	group, id := setup.GroupOf(made.Node), w.truth.ID(made.Node)
-	at, ok := r.Witnesses(made.Answer, View{Log: log, From: r.from, Later: r.later})
+	at, ok := r.Witnesses(made.Answer, View{Log: log, From: r.from, Level: w.broker(made.Node).levelAt(r.At), Later: r.later})
 	switch {
 	case w.judge.Damaged(made.Node) && (!ok || slices.ContainsFunc(at, func(off ha.LogOffset) bool { return !log.intact(off) })):
 		w.excuse(checker.DamagedLog, "%s at %s", what, made.Node)

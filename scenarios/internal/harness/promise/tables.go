@@ -1,6 +1,7 @@
 package promise
 
 import (
+	"bytes"
 	"fmt"
 	"maps"
 	"math"
@@ -33,7 +34,7 @@ func userRow(name string) Row  { return Row("user " + name) }
 // offsetsRow stands for all offsets of a group.
 func offsetsRow(group string) Row { return Row("offsets " + group) }
 
-// queueRow is the "offset" or "lock" of a group on a queue.
+// queueRow is the "offset", "reset" or "lock" of a group on a queue.
 func queueRow(kind, group, topic string, queue int32) Row {
 	return Row(kind + " " + group + " " + topic + " " + strconv.Itoa(int(queue)))
 }
@@ -104,6 +105,10 @@ var entryKinds = map[entryKind]func(t *tables, payload []byte){
 	},
 	25: func(t *tables, p []byte) { t.set(userRow(string(p)), "") },
 	28: func(t *tables, p []byte) { t.set(overridesRow, string(p)) },
+	29: func(t *tables, p []byte) {
+		r := fields{varint.Reader{Rest: p}}
+		t.changes = append(t.changes, Change{t.at, queueRow("reset", r.text(), r.text(), r.queue()), strconv.FormatInt(r.offset(), 10)})
+	},
 }
 
 type fields struct{ varint.Reader }
@@ -229,6 +234,32 @@ func (w *Watch) CheckTables(name string) bool {
 	}
 	if len(want) > 0 {
 		w.fail("tables-differ", "%s lacks the row %q of its log", name, want[0])
+	}
+	return true
+}
+
+// CheckReplica demands that a slave has derived the same as its master, as soon as their logs are equal.
+// A later checkpoint would hide what a truncation or a restart left behind. It reports false if the logs differ.
+func (w *Watch) CheckReplica(slave, master string) bool {
+	a, _ := w.world.Machine(slave).(*broker.Broker)
+	b, _ := w.world.Machine(master).(*broker.Broker)
+	if a == nil || b == nil || w.judge.Damaged(slave) || w.judge.Damaged(master) {
+		return true
+	}
+	end := b.Status().End
+	if a.Status().End != end || a.Status().Epoch != b.Status().Epoch {
+		return false
+	}
+	ours, theirs := w.Log(slave), w.Log(master)
+	if ours.end != end || theirs.end != end || !bytes.Equal(ours.head, theirs.head) || !ours.tables.complete {
+		return false
+	}
+	want, got := b.Derived(), a.Derived()
+	for _, row := range slices.Concat(want, got) {
+		if slices.Contains(want, row) != slices.Contains(got, row) {
+			w.fail("replica-differs", "%s and its master %s have one log up to %d, and only one of them has the row %q", slave, master, end, row)
+			break
+		}
 	}
 	return true
 }

@@ -4,6 +4,7 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"lockstep/internal/prng"
@@ -24,9 +25,10 @@ var floors = map[string]int64{
 	"controllerTickMillis": 0, "controllerElectionTicks": 0, "controllerElectionTimeoutMillis": 0, "writeLeaseMarginMillis": 0,
 }
 
-// smallCounts are the values drawn for a count or a size, and smallPeriods those for a duration, in milliseconds.
+// The values that are drawn for a count, a size in bytes and a duration in milliseconds.
 var (
-	smallCounts  = []int64{1, 2, 3, 8, 64, 512, 4 << 10, 32 << 10, 256 << 10}
+	smallCounts  = []int64{1, 2, 3, 8, 64}
+	smallSizes   = []int64{1, 64, 512, 4 << 10, 32 << 10, 256 << 10}
 	smallPeriods = []int64{50, 500, 1000, 2000, 5000}
 )
 
@@ -59,6 +61,9 @@ func thresholdsOf(options reflect.Value) (out []threshold) {
 func (t threshold) values() []int64 {
 	floor, listed := floors[t.key]
 	ladder := smallCounts
+	if strings.Contains(t.key, "Bytes") || strings.Contains(t.key, "Size") {
+		ladder = smallSizes
+	}
 	if t.period {
 		ladder, floor = smallPeriods, max(floor, min(t.usual/4, 2000))
 	}
@@ -68,8 +73,9 @@ func (t threshold) values() []int64 {
 // DrawThresholds makes some counts, sizes and durations small. It keeps the keys that are set, and takes
 // only values that the daemons accept. A new key does not change what the others draw.
 func (s *Setup) DrawThresholds(seed uint64) {
+	share := Pick(prng.New(seed), 2, 2, 6) // some thresholds matter only together
 	for _, t := range thresholds {
-		rnd, oneIn := prng.New(prng.Hash(seed, prng.HashString(t.key))), 4
+		rnd, oneIn := prng.New(prng.Hash(seed, prng.HashString(t.key))), share
 		if t.period {
 			oneIn = 10
 		}
