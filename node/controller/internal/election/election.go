@@ -140,6 +140,10 @@ func (el *Elections) prepare(now node.Now, rec *group.Record, w *watch, cause st
 		if w.awaited = el.unreported(now.Mono, rec, since); len(w.awaited) > 0 {
 			return nil, fmt.Sprintf("%s: waiting for a report of %v before an unclean election", cause, w.awaited)
 		}
+		if startsAnotherLog(rec, ch.Winner) {
+			e.Unclean = false
+			return e, e.Choose(rec).Why
+		}
 	}
 	if why := cmp.Or(el.awaitWitnesses(now.Mono, rec, w, e), el.awaitFence(now.Mono, rec, w, e)); why != "" {
 		return e, why

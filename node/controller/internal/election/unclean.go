@@ -1,8 +1,11 @@
 package election
 
 import (
+	"slices"
+
 	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/controller/internal/election/ballot"
 	"lockstep/node/controller/internal/group"
 )
 
@@ -19,4 +22,12 @@ func (el *Elections) unreported(now node.Time, rec *group.Record, since node.Tim
 		}
 	}
 	return ids
+}
+
+// startsAnotherLog reports a winner with an empty store, while another member may return with the group's
+// log. That member could never follow it, so only an operator may elect it.
+func startsAnotherLog(rec *group.Record, winner *ballot.Candidate) bool {
+	return winner.End == 0 && rec.Floor > 0 && slices.ContainsFunc(rec.Members, func(m group.Member) bool {
+		return m.ID != winner.Life.Broker && !m.Learner && (m.Electable || m.End > 0)
+	})
 }

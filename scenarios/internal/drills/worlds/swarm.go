@@ -32,7 +32,6 @@ func denseFaults(c *harness.Cast) (plan []*sim.Fault) {
 	g.partitions = subset(c, sim.Cut, sim.Cut, sim.Stall)
 	g.moves = subset(c, g.process, g.process, g.process, g.network, g.network, g.disk, g.damage, g.clock, g.operator)
 	openings := subset(c, g.loseMaster, g.loseMaster, g.loseSlave, g.bounce, g.loseBytes, g.loseSynced, g.lateProposal, g.loseLeader, g.loseAll)
-	openings := subset(c, g.loseMaster, g.loseMaster, g.loseSlave, g.bounce, g.loseBytes, g.lateProposal, g.loseLeader, g.loseAll)
 	if c.Setup.Unclean {
 		openings = append(openings, g.loseHolders, g.loseHolders)
 	}
