@@ -154,7 +154,7 @@ func (rf *Raft) CheckRaft() {
 	invariant.That(len(rf.reads) <= config.MaxReads, "%d reads waiting", len(rf.reads))
 	if rf.rn != nil {
 		st := rf.rn.BasicStatus()
-		invariant.That(rf.Applied <= st.HardState.GetCommit(), "applied %d beyond committed %d", rf.Applied, st.HardState.GetCommit())
+		invariant.That(rf.Applied <= st.GetCommit(), "applied %d beyond committed %d", rf.Applied, st.GetCommit())
 		invariant.That((rf.lead != nil) == (st.RaftState == raft.StateLeader), "leadership does not follow raft")
 	}
 	for _, p := range rf.pending {

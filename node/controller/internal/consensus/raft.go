@@ -198,17 +198,17 @@ func (rf *Raft) voterNumbers() ha.IDs {
 func (rf *Raft) followRole(now node.Now) {
 	st := rf.rn.BasicStatus()
 	leads := st.RaftState == raft.StateLeader
-	if rf.lead != nil && (!leads || rf.lead.term != st.HardState.GetTerm()) {
+	if rf.lead != nil && (!leads || rf.lead.term != st.GetTerm()) {
 		rf.endLeadership()
 	}
 	if leads && rf.lead == nil {
-		rf.lead = &leadership{term: st.HardState.GetTerm(), since: now.Mono}
+		rf.lead = &leadership{term: st.GetTerm(), since: now.Mono}
 		rf.duties.BeginTerm(rf.lead.term, now.Mono)
 	}
-	if st.Lead != rf.Leader || st.HardState.GetTerm() != rf.term && st.Lead != 0 {
-		rf.env.Emit(event.Event{Kind: event.LeaderChanged, Broker: state.NumberOf(st.Lead), Count: int64(st.HardState.GetTerm())})
+	if st.Lead != rf.Leader || st.GetTerm() != rf.term && st.Lead != 0 {
+		rf.env.Emit(event.Event{Kind: event.LeaderChanged, Broker: state.NumberOf(st.Lead), Count: int64(st.GetTerm())})
 	}
-	rf.Leader, rf.term = st.Lead, st.HardState.GetTerm()
+	rf.Leader, rf.term = st.Lead, st.GetTerm()
 }
 
 // Ready reports whether this node may act and answer as the leader: everything
@@ -239,13 +239,13 @@ func (rf *Raft) receiveRaft(now node.Time, s *peers.Session, body []byte) error 
 	st := rf.rn.BasicStatus()
 	last, err := rf.log.LastIndex()
 	invariant.That(err == nil, "log end: %v", err)
-	if m.GetType() == pb.MsgHeartbeat && m.GetTerm() >= st.HardState.GetTerm() && m.GetCommit() > max(last, st.HardState.GetCommit()) {
+	if m.GetType() == pb.MsgHeartbeat && m.GetTerm() >= st.GetTerm() && m.GetCommit() > max(last, st.GetCommit()) {
 		// The leader knows that this node acknowledged more than it holds: its disk lost
 		// what it had confirmed. Going on could vote away committed entries.
 		rf.env.Leave(node.ExitSuspect, fmt.Sprintf("the log ends at %d but entry %d was acknowledged: the disk lost confirmed writes; move the store away, start empty and re-add this controller", last, m.GetCommit()))
 		return nil
 	}
-	if m.GetFrom() == st.Lead && m.GetTerm() == st.HardState.GetTerm() && raftnode.FromLeader(m.GetType()) {
+	if m.GetFrom() == st.Lead && m.GetTerm() == st.GetTerm() && raftnode.FromLeader(m.GetType()) {
 		rf.silence = 0
 	}
 	// What raft does not want (a response from a removed peer) it ignores by an error.

@@ -93,7 +93,7 @@ func (rf *Raft) SettleDisk(now node.Time) {
 	if rf.lead == nil || len(rf.store.inFlight) == 0 || now < rf.lead.nextTransfer {
 		return
 	}
-	commit := rf.rn.BasicStatus().HardState.GetCommit()
+	commit := rf.rn.BasicStatus().GetCommit()
 	for i := range rf.store.inFlight {
 		op := &rf.store.inFlight[i]
 		if len(op.request.Entries) == 0 || op.request.Entries[0].Index > commit {
