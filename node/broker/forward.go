@@ -83,7 +83,7 @@ func (fw *forwarder) take(s node.SessionID, f *wire.Frame, handingOver bool) boo
 func (fw *forwarder) start() {
 	if fw.relay == nil {
 		c := relay.DefaultConfig()
-		c.Namesrvs, c.FailFast = fw.o.NamesrvAddr, true
+		c.Namesrvs, c.FailFast, c.ReturnPulls = fw.o.NamesrvAddr, true, true
 		fw.relay = relay.New(c, func() node.SessionID { return fw.env.NewSession(env.SessionForward) })
 		fw.master = fw.relay.Group(fw.o.BrokerName)
 	}

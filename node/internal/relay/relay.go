@@ -21,13 +21,15 @@ type Config struct {
 	AnswerTimeout time.Duration // a connection that owes an answer for so long is replaced
 	Resend        bool          // repeat a send whose connection broke
 	FailFast      bool          // stop holding sends once a hold has run out: clients have other groups
+	ReturnPulls   bool          // refuse a long poll that finds no connection within Hold: its client may reach the master
 	MaxBytes      int64         // of all unanswered requests and saved heartbeats
 	ClientBytes   int64         // the same for one client connection
 }
 
-// DefaultConfig holds for less than the 3 s that stock clients wait.
+// DefaultConfig holds for longer than a silent master takes to be replaced, and for less than
+// the 3 s that stock clients wait.
 func DefaultConfig() Config {
-	return Config{Hold: 2 * time.Second, AnswerTimeout: 15 * time.Second, MaxBytes: 256 << 20, ClientBytes: 64 << 20}
+	return Config{Hold: 2500 * time.Millisecond, AnswerTimeout: 15 * time.Second, MaxBytes: 256 << 20, ClientBytes: 64 << 20}
 }
 
 // Stats are totals since the start, except for Bytes.

@@ -109,16 +109,20 @@ func (t *tunnel) release(q *request) bool {
 	if q.frame.Head.Code == wire.ReqGetConsumerList {
 		at = max(at, t.rejoined)
 	}
+	expires := q.expires
+	if r.config.ReturnPulls && !t.up && q.tries == 0 {
+		expires = min(expires, q.arrived.Add(r.config.Hold))
+	}
 	switch {
 	case t.client == 0 && !q.frame.Head.Oneway(), r.draining && q.class == classPull:
 		t.refuse(q, wire.CodeServiceNotAvailable, remarkStopping)
-	case r.now >= q.expires, q.unknown && q.class == classSend && (!r.config.Resend || q.frame.Head.Oneway()):
+	case r.now >= expires, q.unknown && q.class == classSend && (!r.config.Resend || q.frame.Head.Oneway()):
 		t.expire(q)
 	case r.now < at:
-		t.wakeAt(min(at, q.expires))
+		t.wakeAt(min(at, expires))
 		return false
 	case !t.up || t.addr != t.target.Addr, q.class == classSend && !t.writable && t.flying[classSend] > 0:
-		t.wakeAt(q.expires)
+		t.wakeAt(expires)
 		return false
 	default:
 		t.transmit(q)
