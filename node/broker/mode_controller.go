@@ -30,16 +30,19 @@ func (m controllerMode) sessionUp(s node.SessionID, p node.Peer) bool {
 		m.b.link.ControllerUp(s)
 		return true
 	case env.SessionProbe:
-		m.b.link.ProbeEnded(s, true)
-		return false
+		m.b.link.ProbeUp(s)
+		return true
 	}
 	return m.masterSlave.sessionUp(s, p)
 }
 
 func (m controllerMode) receive(s node.SessionID, f *wire.Frame) {
-	if f.Link == wire.Remoting && m.b.env.KindOf(s) == env.SessionController {
+	switch kind := m.b.env.KindOf(s); {
+	case kind == env.SessionProbe:
+		m.b.link.ProbeEnded(s, true)
+	case kind == env.SessionController && f.Link == wire.Remoting:
 		m.b.link.ControllerFrame(s, f)
-	} else {
+	default:
 		m.masterSlave.receive(s, f)
 	}
 }

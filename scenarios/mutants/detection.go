@@ -43,6 +43,13 @@ var _ = add(
 		Drills: []string{"A21"},
 	},
 	Mutant{
+		Name: "probe-only-connects", Rule: "P26",
+		Why:  "a probe counts a connection that passes nothing, so the slaves wait for a master that they cannot follow",
+		File: "node/broker/mode_controller.go",
+		Old:  "m.b.link.ProbeUp(s)", New: "m.b.link.ProbeEnded(s, true)",
+		Drills: []string{"A20"},
+	},
+	Mutant{
 		Name: "slow-leader-stays", Rule: "P26",
 		Why:  "a leading controller whose disk hangs keeps the leadership, and applies no election",
 		File: "node/controller/controller.go",

@@ -57,7 +57,8 @@ func (ln *Link) takeReachAdvice(h *wire.HeartbeatResponse) {
 }
 
 // probes find out which members a slave could follow, while its master lacks the slaves to
-// write. A probe is a connection to a replication port that is closed as soon as it stands.
+// write. A probe is a Hello of broker 0, which every broker refuses. A connection alone would prove
+// little: a proxy on the way or the kernel of a stopped process accepts one too.
 type probes struct {
 	open  []probe
 	found ha.IDs    // in this round
@@ -91,12 +92,20 @@ func (ln *Link) beginProbes(ids []ha.BrokerID, addrs []string) {
 	}
 }
 
-// ProbeEnded records whether a probe has connected. The caller closes one that has.
-func (ln *Link) ProbeEnded(s node.SessionID, connected bool) {
+// ProbeUp greets the member that a probe has connected to.
+func (ln *Link) ProbeUp(s node.SessionID) {
+	f := &ln.env.Fx.Begin(s).Frame
+	f.Link, f.Replica = wire.Replication, &wire.Replica{Kind: wire.ReplicaHello, Cluster: ln.o.BrokerClusterName, Group: ln.o.BrokerName}
+}
+
+// ProbeEnded records whether a probe was answered.
+func (ln *Link) ProbeEnded(s node.SessionID, answered bool) {
 	p := &ln.probes
 	if i := slices.IndexFunc(p.open, func(x probe) bool { return x.session == s }); i >= 0 {
-		if connected {
-			p.found = p.found.With(p.open[i].id)
+		if answered {
+			p.found, ln.env.News = p.found.With(p.open[i].id), true
+			ln.env.Fx.Closes = append(ln.env.Fx.Closes, s)
+			ln.env.Forget(s)
 		}
 		p.open = slices.Delete(p.open, i, i+1)
 	}

@@ -416,7 +416,9 @@ const maxReason = 512
 // refuse tells a slave why it cannot follow, and closes.
 func (ms *Master) refuse(r *replica, why string, outOfRange bool) {
 	why = why[:min(len(why), maxReason)]
-	ms.env.Emit(event.Event{Kind: event.HandshakeRefused, Broker: r.hello.Self.Broker, Epoch: ms.role.Epoch(), Text: why + ", slave at " + r.addr})
+	if r.hello.Self != (ha.Incarnation{}) { // a probe asks only for an answer
+		ms.env.Emit(event.Event{Kind: event.HandshakeRefused, Broker: r.hello.Self.Broker, Epoch: ms.role.Epoch(), Text: why + ", slave at " + r.addr})
+	}
 	ms.say(r, &wire.Replica{Kind: wire.ReplicaRefuse, Term: ms.role.Epoch(), Min: ms.log.Min(), Reason: why, OutOfRange: outOfRange, Diverged: r.diverged, Log: ms.store.Lineage()}, nil)
 	ms.closeReplica(r, why)
 }

@@ -2,6 +2,7 @@ package matrix
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"lockstep/checker"
@@ -23,6 +24,7 @@ const (
 	silentMaster   harness.Variant = "silent-master"
 	silentZone     harness.Variant = "silent-master-and-leader"
 	masterIsolated harness.Variant = "master-cut-from-slaves"
+	masterGarbled  harness.Variant = "master-links-corrupt" // connections stand, and no frame passes
 	leaderIsolated harness.Variant = "leader-cut-from-brokers"
 	leaderDiskHung harness.Variant = "leader-disk-hangs"
 )
@@ -32,13 +34,13 @@ const (
 var longestGaps = map[harness.Variant]time.Duration{
 	silentSlave: 2 * time.Second, silentMaster: 2 * time.Second, silentZone: 4 * time.Second, masterIsolated: 3 * time.Second,
 	leaderIsolated: time.Second, slowMasterDisk: 3 * time.Second, slowSlaveDisk: 2 * time.Second, leaderDiskHung: 3 * time.Second,
-	slowSlaveLink: time.Second,
+	slowSlaveLink: time.Second, masterGarbled: 3 * time.Second,
 }
 
 var sickNode = steps.Scripted(outage, sicken, harness.Drill{
 	ID: "A20", Name: "sick-node", Modes: []broker.Mode{broker.ModeController},
 	Story:    "One node falls silent, has a slow disk or link, or loses some of its links. The healthy nodes find each other within seconds, with no operator and no second failover.",
-	Variants: []harness.Variant{slowMasterDisk, masterIsolated, leaderIsolated, slowSlaveDisk, slowSlaveLink, leaderDiskHung, silentMaster, silentSlave, silentZone},
+	Variants: []harness.Variant{slowMasterDisk, masterIsolated, leaderIsolated, slowSlaveDisk, slowSlaveLink, leaderDiskHung, silentMaster, silentSlave, silentZone, masterGarbled},
 	Pin:      defaultTimes,
 	Needs: func(s *harness.Setup) string {
 		if s.Is(silentZone, leaderIsolated, leaderDiskHung) && s.Controllers < 3 {
@@ -60,6 +62,15 @@ var sickNode = steps.Scripted(outage, sicken, harness.Drill{
 			}
 			return ""
 		}, slowSlaveDisk, slowSlaveLink),
+		steps.Assert("consumers follow", "an old master that cannot reach its successor does not keep their long polls", func(r *harness.Run) string {
+			if !hasDefaults(r) || r.Setup.BrokerOptions(0, harness.BrokerNode(0, 0)).SlaveReadEnable { // it then serves them itself
+				return harness.Moot
+			}
+			from := r.Stamp(steps.FaultBegan) + int64(longestGaps[masterIsolated])
+			return steps.Unless(slices.ContainsFunc(r.Load.Ops, func(op checker.Op) bool {
+				return op.Kind == checker.Read && op.Return > from && op.Return < from+r.Within(5*time.Second)
+			}), "no message was delivered in the 5 s after the hand-over")
+		}, masterIsolated),
 		steps.Assert("one failover at most", "the mastership does not circle", func(r *harness.Run) string {
 			n := len(steps.During(r, event.Serving))
 			return steps.Unless(n <= 1, fmt.Sprintf("%d new masters", n))
@@ -113,6 +124,8 @@ func sicken(r *harness.Run, lasts time.Duration) {
 		r.Strike(sim.Suspend, lasts, master, leader)
 	case masterIsolated:
 		r.Sever(sim.Cut, lasts, []string{master}, slaves)
+	case masterGarbled:
+		r.Inject(&sim.Fault{Kind: sim.Corrupt, Shape: sim.Split, Sides: [][]string{{master}, slaves}, For: int64(lasts), Arg: 1000})
 	case leaderIsolated:
 		r.Sever(sim.Cut, lasts, []string{leader}, []string{master, slaves[0]})
 	case slowMasterDisk:
