@@ -131,9 +131,9 @@ func (st *Store) HealthReport() wire.HealthReport {
 func (st *Store) RetryDamage() { st.damage.next = 0 }
 
 // Repairable reports whether records of the log may be read and replaced now.
-func (cl *Log) Repairable() bool {
-	return !cl.store.sealed() && (!cl.cut.wanted || cl.cut.step != cutLog)
+func (st *Store) Repairable() bool {
+	return !st.sealed() && (!st.log.cut.wanted || st.log.cut.step != cutLog)
 }
 
 // CutAt is where the last truncation has cut the log.
-func (cl *Log) CutAt() ha.LogOffset { return cl.lastCut }
+func (st *Store) CutAt() ha.LogOffset { return st.log.lastCut }

@@ -121,7 +121,7 @@ func (s *Service) usable() bool {
 	if s.stopped != nil {
 		return !s.stopped.reopening && s.exit == nil
 	}
-	return s.fork == "" && s.log.Repairable()
+	return s.fork == "" && s.store.Repairable()
 }
 
 // Settle asks, compares and answers what is due.
@@ -158,7 +158,7 @@ func (s *Service) followLog() {
 	}
 	if gen := s.log.Generation(); gen != s.generation {
 		s.generation, s.compared.ranges = gen, nil
-		s.dropHoles(func(h *hole) bool { return h.at >= s.log.CutAt() })
+		s.dropHoles(func(h *hole) bool { return h.at >= s.store.CutAt() })
 	}
 	if len(s.holes) > 0 {
 		s.dropHoles(func(h *hole) bool { return h.at < s.log.Min() })
