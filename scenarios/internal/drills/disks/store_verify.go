@@ -37,7 +37,7 @@ type stoppedStore struct {
 
 var storeVerify = steps.Fixed(steps.Scripted(14*time.Second, rotUnreadData, harness.Drill{
 	ID: "D7", Name: "store-verify",
-	Story: "Bytes flip in a stopped slave's log, consume queue and key index: verify names each file, and rebuild restores only the derived ones. Then data that nobody reads rots on running brokers. The scrub repairs the slave's queue and index, and the master repairs its log from a slave.",
+	Story: "Bytes flip in a stopped slave's log, consume queue and key index: verify names each file, and rebuild restores only the derived ones. Then data that nobody reads rots on running brokers. The scrub repairs the slave's queue and index, and the master, which cannot reach a copy at first, hands over and repairs its log later.",
 	Begin: func(r *harness.Run) { r.ProbeKeys() },
 	Least: checker.Activity{Marks: []string{harness.KeyFound}},
 	Assertions: []harness.Assertion{
@@ -45,10 +45,13 @@ var storeVerify = steps.Fixed(steps.Scripted(14*time.Second, rotUnreadData, harn
 		steps.Assert("the index is rebuilt equal", "verify names a flipped byte, and rebuild restores the file", offline(storage.PartIndex, firstRun, 120)),
 		steps.Assert("the tools never change the log", "verify names the segment, and rebuild refuses and leaves it as it is", offline(storage.PartLog, firstSegment, 4096)),
 		steps.Assert("the scrub repairs derived data", "a flipped tag hash and a damaged index file are as before", derivedDataRestored),
-		steps.Assert("the scrub finds log damage", "the master reports it and copies the record", func(r *harness.Run) string {
+		steps.Assert("the scrub finds log damage", "the master reports it, hands over, and copies the record once it can", func(r *harness.Run) string {
 			found, ok := r.Judge.First(event.DamageFound, steps.OfBroker(r.Victim))
 			if !ok {
 				return "the master reports no damage"
+			}
+			if elected, ok := steps.ElectionAfter(r, found.At); !ok || elected.Broker == r.Victim {
+				return "the damaged master stays"
 			}
 			repaired, ok := r.Judge.First(event.RecordRepaired, steps.OfBroker(r.Victim))
 			return steps.Unless(ok && repaired.Off == found.Off, "the master does not repair it")
@@ -75,6 +78,7 @@ func rotUnreadData(r *harness.Run, _ time.Duration) {
 	r.After(4*time.Second, func() {
 		flip(stopped.node, firstRun, 100)
 		flip(master, firstSegment, 8000)
+		r.Inject(&sim.Fault{Kind: sim.Refuse, Shape: sim.Away, Sides: [][]string{{master}, steps.Others(r.Resolve("@brokers/a"), master)}, For: int64(8 * time.Second)})
 	})
 }
 
