@@ -6,13 +6,13 @@ var _ = add(
 		Name: "lease-counts-from-receipt", Rule: "P12",
 		Why:  "a grant arrives late and the master is then cut off: two writers",
 		File: "node/broker/internal/authority/lease.go", Old: "now.Add(left))", New: "now.Add(remaining(g, 0)))",
-		Drills: []string{"scenarios/mutants/drills/lease-counts-from-receipt.yaml"},
+		Drills: []string{"scenarios/mutants/drills/lease-counts-from-receipt.yaml", "R"},
 	},
 	Mutant{
 		Name: "new-leader-forgets-old-lease", Rule: "P12",
 		Why:  "the master is cut off as the leading controller dies: two writers",
 		File: "node/controller/internal/election/lease.go", Old: "max(el.lead.since.Add(el.o.LeaseDuration), w.until)", New: "w.until",
-		Drills: []string{"scenarios/mutants/drills/new-leader-forgets-old-lease.yaml"},
+		Drills: []string{"scenarios/mutants/drills/new-leader-forgets-old-lease.yaml", "R"},
 	},
 	Mutant{
 		Name: "snapshot-forgets-unelectable", Rule: "P1",
@@ -25,7 +25,7 @@ var _ = add(
 		Why:  "a recall succeeds, the master dies, and the timer fires",
 		File: "node/broker/internal/timer/recall.go", Old: "why *replog.Refusal) {\n", New: "why *replog.Refusal) {\n\t\tend := t.log.End()\n",
 		Edits:  []Edit{{"node/broker/internal/timer/recall.go", "End: t.log.End(),", "End: end,"}},
-		Drills: []string{"scenarios/mutants/drills/recall-acked-before-replicated.yaml"},
+		Drills: []string{"scenarios/mutants/drills/recall-acked-before-replicated.yaml", "R"},
 	},
 	Mutant{
 		Name: "raft-vote-not-awaited", Rule: "Raft",

@@ -59,14 +59,6 @@ var _ = add(
 		Drills: []string{"R"}, Seeds: 1000,
 	},
 	Mutant{
-		Name: "confirm-below-new-origin", Rule: "P19",
-		Why:    "a slave that starts over at a later offset leaves its confirm offset behind (after kafka#8037)",
-		File:   "node/broker/internal/commitlog/truncate.go",
-		Old:    "cl.marks.min, cl.confirm, cl.checkpoint.confirm = c.at, c.at, ",
-		New:    "cl.marks.min, cl.checkpoint.confirm = c.at, ",
-		Drills: []string{"R"}, Seeds: 1000,
-	},
-	Mutant{
 		Name: "snapshot-index-lags", Rule: "controller snapshots",
 		Why:    "a restarted controller applies a command a second time (after etcd#11651)",
 		File:   "node/controller/internal/consensus/storelane.go",

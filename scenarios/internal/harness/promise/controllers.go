@@ -139,8 +139,7 @@ func (c *controllers) checkState(who string, state *controller.State, index uint
 	if reflect.DeepEqual(first, state) {
 		return
 	}
-	// Printing makes an empty list equal to none.
-	if a, b := fmt.Sprintf("%+v", *first), fmt.Sprintf("%+v", *state); a != b {
+	if a, b := everyField(first), everyField(state); a != b {
 		i := 0
 		for i < min(len(a), len(b)) && a[i] == b[i] {
 			i++
@@ -218,4 +217,9 @@ func (c *controllers) OnLife(l sim.LifeChange) {
 		delete(c.members, l.Node)
 		delete(c.w.raftDisks, l.Node)
 	}
+}
+
+// everyField prints a state without the String methods, which leave fields out. An empty list equals none.
+func everyField(state *controller.State) string {
+	return strings.ReplaceAll(fmt.Sprintf("%#v", *state), "(nil)", "{}")
 }

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"lockstep/internal/ha"
+	"lockstep/node/controller"
 	"lockstep/storage"
 )
 
@@ -119,4 +120,13 @@ func FuzzReaders(f *testing.F) {
 		parseRaft(raw)
 		batchSums(raw)
 	})
+}
+
+func TestStatesDifferInAnyField(t *testing.T) {
+	with := func(m ...controller.Member) string {
+		return everyField(&controller.State{Groups: []controller.Record{{Members: m}}})
+	}
+	if with(controller.Member{Electable: true}) == with(controller.Member{}) || with() != with([]controller.Member{}...) {
+		t.Errorf("a state prints as %s", with(controller.Member{}))
+	}
 }

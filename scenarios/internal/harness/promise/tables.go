@@ -48,10 +48,9 @@ func place(topic string, queue int32, offset int64) string {
 	return fmt.Sprintf("%s %d %d", topic, queue, offset)
 }
 
-const (
-	overridesRow Row = "overrides"
-	dropped          = "dropped"
-)
+const overridesRow Row = "overrides"
+
+const dropped = "dropped"
 
 // tables is the judge's own model of the metadata records, written apart from the broker's.
 type tables struct {
