@@ -66,6 +66,8 @@ type Ack struct {
 	QueueOffset int64
 	Claim       string // what the answer says it proves, one of the claims below; "" when it does not say
 	At          int64
+	// MayRepeat says that brokers answer a repeated send with the place of its original.
+	MayRepeat bool
 }
 
 // What a SEND_OK may say of itself: the master's copy alone, or copies on other
@@ -240,7 +242,9 @@ func (l *Ledger) Acknowledged(a Ack) {
 	l.Counts.Acknowledged++
 	m := l.enter(a)
 	if old := m.older.find(a.Group, a.Log, toProducer); old != nil && !old.lost {
-		l.fail("acknowledged-twice", a.At, "%s is acknowledged a second time at %d", a.Key, a.Log)
+		if !a.MayRepeat {
+			l.fail("acknowledged-twice", a.At, "%s is acknowledged a second time at %d", a.Key, a.Log)
+		}
 		return
 	}
 	if !l.read(m) {

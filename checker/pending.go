@@ -15,7 +15,6 @@ type Pending struct {
 	// Accepted and Recalled say that the broker answered with success, under a policy and
 	// faults that allow no loss.
 	Accepted, Recalled bool
-	Resends            int // by a proxy; each may store it once more
 
 	Stored  bool          // the surviving log held it back
 	Copies  int           // in its queue, in the surviving log
@@ -36,9 +35,9 @@ func CheckPending(history []*Pending, complete bool) (out []Finding) {
 			out = append(out, finding("pending", "uncommitted", at, "%s is visible without a commit", p.Key))
 		case shown && p.Visible < start+p.Delay:
 			out = append(out, finding("pending", "early", at, "%s is visible after %v of its delay of %v", p.Key, p.Visible-start, p.Delay))
-		case p.Copies > 1+p.Resends:
+		case p.Copies > 1:
 			out = append(out, finding("pending", "duplicated", at, "%s entered its queue %d times", p.Key, p.Copies))
-		case p.Recalled && p.Copies > p.Resends:
+		case p.Recalled && p.Copies > 0:
 			out = append(out, finding("pending", "recalled", at, "%s is delivered although its recall succeeded", p.Key))
 		case p.Changed:
 			out = append(out, finding("pending", "changed", at, "%s is delivered with another body or to another queue", p.Key))

@@ -13,7 +13,6 @@ func TestCheckPending(t *testing.T) {
 		{Pending{Half: true, Committed: 3, Visible: 2}, "uncommitted"},
 		{Pending{Half: true, Withdrawn: true, Visible: 2}, "uncommitted"},
 		{Pending{Copies: 2}, "duplicated"},
-		{Pending{Copies: 2, Resends: 1}, ""},
 		{Pending{Copies: 1, Withdrawn: true, Recalled: true}, "recalled"},
 		{Pending{Copies: 1, Withdrawn: true}, ""},
 		{Pending{Copies: 1, Changed: true}, "changed"},

@@ -11,6 +11,7 @@ import (
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/consume"
+	"lockstep/node/broker/internal/dedup"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/keyquery"
 	"lockstep/node/broker/internal/metadata"
@@ -38,6 +39,7 @@ type Broker struct {
 	routes   routes.Registration
 	metadata metadata.Tables
 	produce  produce.Service
+	repeats  dedup.Index
 	consume  consume.Service
 	keys     keyquery.Service
 	admin    admin.Service
@@ -72,7 +74,7 @@ func (b *Broker) connect() {
 	log := replog.Log{Admitter: w.admitter, Appender: &b.log, Awaiter: w.awaiter, Reader: &b.log}
 	b.replog = log
 	b.env.Connect(&b.o)
-	b.log.Connect(&b.o, &b.env, &b.role, &b.store, w.master, &b.metadata)
+	b.log.Connect(&b.o, &b.env, &b.role, &b.store, w.master, &b.metadata, &b.repeats)
 	b.store.Connect(&b.o, &b.env, &b.role, &b.log, w.authority, w.link, &b.metadata)
 	b.keys.Connect(&b.o, &b.env, log, &b.log, &b.metadata)
 	b.repair.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, repairedParts{b})
@@ -81,7 +83,8 @@ func (b *Broker) connect() {
 	b.pending.Connect(&b.o, &b.env, log, &b.log, &b.metadata, &b.timers, &b.transactions)
 	b.timers.Connect(&b.o, &b.env, log, &b.pending)
 	b.transactions.Connect(&b.o, &b.env, log, &b.metadata, &b.pending, &b.timers, &b.consume)
-	b.produce.Connect(&b.o, &b.env, log, &b.metadata, &b.consume, produce.Holders{Store: &b.pending, Timers: &b.timers, Transactions: &b.transactions})
+	b.repeats.Connect(&b.o, &b.env, log, &b.metadata)
+	b.produce.Connect(&b.o, &b.env, log, &b.metadata, &b.consume, &b.repeats, produce.Holders{Store: &b.pending, Timers: &b.timers, Transactions: &b.transactions})
 	b.consume.Connect(&b.o, &b.env, log, &b.metadata, &b.produce)
 	b.admin.Connect(&b.o, &b.env, log, &b.store, &b.metadata, &b.produce, &b.consume)
 	b.admin.ConnectTimers(&b.timers, &b.pending)
@@ -128,6 +131,7 @@ func (b *Broker) open(r storage.Recovered) error {
 	}
 	b.log.Open(r)
 	b.store.Open(r)
+	b.repeats.Open(r.End)
 	if err := b.metadata.Open(r); err != nil {
 		return err
 	}
@@ -274,6 +278,7 @@ func (b *Broker) Settle(now node.Now, fx *node.Effects) {
 // is one.
 func (b *Broker) settle() {
 	b.mode.settleAuthority()
+	b.repeats.Settle()
 	b.produce.SettleSendQueue()
 	b.log.SettleQueues()
 	b.settleServices(b.env.Now)

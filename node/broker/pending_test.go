@@ -203,6 +203,9 @@ func TestRetriesAreGraded(t *testing.T) {
 // begin sends a half message and returns the request that commits it.
 func (h *bench) begin(body string, properties ...string) wire.EndTransactionRequest {
 	r := h.ok(h.sendWith(body, append(properties, "TRAN_MSG", "true", "PGROUP", "pg")...)).SendOK
+	if r.MsgID != "" {
+		r.Stored, _ = wire.ParseOffsetMessageID(r.MsgID)
+	}
 	return wire.EndTransactionRequest{ProducerGroup: "pg", TranStateTableOffset: r.QueueOffset, CommitLogOffset: r.Stored.Offset, MsgID: body, CommitOrRollback: wire.TransactionCommit}
 }
 

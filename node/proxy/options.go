@@ -29,7 +29,7 @@ type Options struct {
 	Hold time.Duration `key:"proxyHoldMillis"`
 	// AnswerTimeout ends a connection to a broker that owes an answer for so long.
 	AnswerTimeout time.Duration `key:"proxyAnswerTimeoutMillis"`
-	// Resend repeats a send whose connection broke, which may store it twice.
+	// Resend repeats a send whose connection broke. The broker stores it once.
 	Resend bool `key:"proxyResend"`
 
 	MaxConnections int   `key:"proxyMaxConnections"` // of clients; one more is closed

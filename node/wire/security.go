@@ -44,10 +44,11 @@ func (f *Frame) Signed() bool {
 }
 
 // A relay writes what it adds to a signed request into the remark, which is not signed:
-// the client's address, and for a delayed pull these marks.
+// the client's address, and for a delayed pull or a send these marks.
 const (
 	suspendMark = " suspend="
 	repeatMark  = " repeated"
+	tryMark     = " try="
 )
 
 // RelayedFrom is the client's address in a signed request that came through a relay.
@@ -62,6 +63,19 @@ func (f *Frame) AmendPull(suspend time.Duration, repeated bool) {
 	if repeated {
 		f.Head.Remark += repeatMark
 	}
+}
+
+// SetTry gives a send the id that all its tries share, and says whether an earlier one may have been stored.
+func (f *Frame) SetTry(id string, repeated bool) {
+	if f.Head.Remark = f.RelayedFrom() + tryMark + id; repeated {
+		f.Head.Remark += repeatMark
+	}
+}
+
+// Try returns what SetTry wrote, or "". The id only matches sends that are otherwise equal, so the sender needs no trust.
+func (f *Frame) Try() (id string, repeated bool) {
+	_, id, _ = strings.Cut(f.Head.Remark, tryMark)
+	return strings.CutSuffix(id, repeatMark)
 }
 
 // amend applies AmendPull. It only takes away, so the sender needs no trust.

@@ -2,6 +2,7 @@ package rehearse
 
 import (
 	"fmt"
+	"time"
 
 	"lockstep/node/broker"
 	"lockstep/scenarios"
@@ -34,10 +35,18 @@ func contract(s *scenarios.Setup) []Clause {
 	return []Clause{
 		{"Success", o.Promise()},
 		{"Unknown", "After FLUSH_DISK_TIMEOUT, FLUSH_SLAVE_TIMEOUT, SLAVE_NOT_AVAILABLE, a time-out or a broken connection, the message may or may not be stored. " +
-			"Stock clients return the first three as a status, not an error. Resend with the same key and deduplicate."},
+			"Stock clients return the first three as a status, not an error. " + repeats(o.DeduplicationWindow)},
 		{"Refusal", refusal(s)},
 		{"Election", election(s)},
 	}
+}
+
+func repeats(window time.Duration) string {
+	if window == 0 {
+		return "Resend with the same key and deduplicate, or set deduplicationWindowMillis."
+	}
+	return fmt.Sprintf("Resend the same message within %v, and it is stored once. A later retry, or one to another broker group, is stored again. "+
+		"Consumers can still see a redelivery.", window)
 }
 
 func refusal(s *scenarios.Setup) string {

@@ -35,7 +35,7 @@ func DefaultConfig() Config {
 // Stats are totals since the start, except for Bytes.
 type Stats struct {
 	Requests int64
-	Resent   int64 // sends repeated with an unknown outcome: possible duplicates
+	Resent   int64 // sends repeated with an unknown outcome
 	Unknown  int64 // sends answered as "outcome unknown"
 	Expired  int64 // requests that found no master in time
 	Shed     int64 // requests refused at a byte limit

@@ -1,11 +1,13 @@
 package relay
 
 import (
+	"strconv"
 	"strings"
 	"time"
 
 	"lockstep/node"
 	"lockstep/node/wire"
+	"lockstep/storage"
 )
 
 // class groups the requests that keep their order among each other. Refused sends must
@@ -35,6 +37,7 @@ type request struct {
 	expires  node.Time     // not sent from here on
 	answerBy node.Time     // while in flight
 	tries    int
+	id       string     // of a send that may be repeated, for the broker to store it once
 	unknown  bool       // a broker may have executed it
 	broke    bool       // its latest try is the reason
 	refusal  *wire.Head // the latest one
@@ -73,6 +76,15 @@ func (q *request) ignoresErrors() bool {
 	return q.frame.Head.Code == wire.ReqSendBack && q.frame.Head.Language == wire.LanguageGo
 }
 
+// identify names a request among those of all proxies. Brokers compare the content too.
+func (q *request) identify(client node.SessionID, from string) {
+	id := make([]byte, 0, 64)
+	for _, n := range [...]uint64{uint64(q.arrived), uint64(client), q.seq, uint64(storage.CRC([]byte(from)))} {
+		id = append(strconv.AppendUint(id, n, 36), '.')
+	}
+	q.id = string(id)
+}
+
 // outgoing fills f with the next try.
 func (q *request) outgoing(f *wire.Frame, from string, now node.Time) {
 	*f = *q.frame
@@ -80,6 +92,11 @@ func (q *request) outgoing(f *wire.Frame, from string, now node.Time) {
 	signed := f.Signed()
 	if signed {
 		f.Head.Remark = from
+	}
+	if id, repeated := q.frame.Try(); id != "" { // from a proxy before this relay
+		f.SetTry(id, repeated || q.unknown)
+	} else if q.id != "" {
+		f.SetTry(q.id, q.unknown)
 	}
 	if q.ignoresErrors() {
 		f.Head.Language = "JAVA" // or the broker would keep its refusal from the relay too

@@ -261,7 +261,7 @@ func (r *Run) judge() {
 	if r.Pending != nil {
 		r.Findings = append(r.Findings, r.Pending.Judge()...)
 	}
-	r.Judge.ExplainResends(r.Load.Ops)
+	r.Judge.AllowOneCopy(r.Load.Ops)
 	r.Judge.Ledger.Heard(r.Load.Ops)
 	r.Findings = append(r.Findings, r.Judge.Ledger.Findings()...)
 	r.Findings = append(r.Findings, r.Judge.Invariants.Findings()...)

@@ -116,6 +116,8 @@ func (cl *Log) Append(now node.Now, p Placement) Placed {
 	cl.queues.enter(q, QueueEntry{Log: at, Size: int32(size), Tag: p.Tag}, now.Mono)
 	if p.Topic == storage.MetaTopic {
 		cl.metadata.ApplyMeta(dst, at)
+	} else {
+		cl.repeats.Entered(dst)
 	}
 	return Placed{Log: at, End: cl.marks.end, QueueOffset: off}
 }

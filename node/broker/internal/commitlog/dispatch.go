@@ -36,6 +36,8 @@ func (cl *Log) arriveRecord(r *storage.Record) string {
 	}
 	if string(r.Topic) == storage.MetaTopic {
 		cl.metadata.ApplyMeta(dst, at)
+	} else {
+		cl.repeats.Entered(dst)
 	}
 	return ""
 }

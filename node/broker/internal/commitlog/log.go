@@ -20,6 +20,7 @@ type Log struct {
 	store    *Store
 	master   Master
 	metadata Metadata
+	repeats  Repeats
 
 	marks      commitLog
 	confirm    ha.LogOffset
@@ -35,9 +36,9 @@ type Log struct {
 }
 
 // Connect sets what this part works with. It comes before any other call.
-func (cl *Log) Connect(o *config.Options, e *env.Env, r *role.State, store *Store, master Master, tables Metadata) {
+func (cl *Log) Connect(o *config.Options, e *env.Env, r *role.State, store *Store, master Master, tables Metadata, repeats Repeats) {
 	cl.o, cl.env, cl.role, cl.store, cl.master, cl.metadata = o, e, r, store, master, tables
-	cl.Scrub.log = cl
+	cl.Scrub.log, cl.repeats = cl, repeats
 }
 
 // Open takes over the recovered log.

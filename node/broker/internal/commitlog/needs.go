@@ -20,6 +20,12 @@ type Master interface {
 	SlaveNeeds(off ha.LogOffset) bool
 }
 
+// Repeats is what this package needs of the memory of recent sends.
+type Repeats interface {
+	Cut(at ha.LogOffset)
+	Entered(record []byte)
+}
+
 // Metadata is what this package needs of the metadata tables.
 type Metadata interface {
 	ApplyMeta(record []byte, at ha.LogOffset)

@@ -105,6 +105,7 @@ func (cl *Log) cutDone(r *storage.Result) {
 	cl.lastCut = c.at
 	cl.marks.cutAt(c.at, cl.o.MappedFileSizeCommitLog)
 	cl.tail.forget()
+	cl.repeats.Cut(c.at)
 	cl.queues.reset(r.Queues, c.at)
 	cl.confirm = min(cl.confirm, c.at)
 	cl.epochs = cl.epochs.CutAt(c.at)

@@ -3,11 +3,17 @@ package commitlog
 import (
 	"testing"
 
+	"lockstep/internal/ha"
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/role"
 	"lockstep/storage"
 )
+
+type noRepeats struct{}
+
+func (noRepeats) Cut(ha.LogOffset) {}
+func (noRepeats) Entered([]byte)   {}
 
 // TestCheckpointBehindCut: a checkpoint that was on its way when the log was cut says
 // nothing about the log after the cut: the store drops it, and so does this broker.
@@ -15,7 +21,7 @@ func TestCheckpointBehindCut(t *testing.T) {
 	o, e, r := config.DefaultOptions(), new(env.Env), new(role.State)
 	cl, store := new(Log), new(Store)
 	e.Connect(&o)
-	cl.Connect(&o, e, r, store, nil, nil)
+	cl.Connect(&o, e, r, store, nil, nil, noRepeats{})
 	store.Connect(&o, e, r, cl, nil, nil, nil)
 	e.Open()
 	cl.marks = commitLog{end: 200, issued: 200, written: 200, durable: 200}

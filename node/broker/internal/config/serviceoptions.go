@@ -30,6 +30,13 @@ type ServiceOptions struct {
 	// MaxMessageSize bounds the body of a message or batch, bytes.
 	MaxMessageSize int `key:"maxMessageSize"`
 
+	// DeduplicationWindow is for how long a send that equals a stored one, UNIQ_KEY included, is
+	// answered with that one's place instead of being stored. 0 is off. All replicas need the same value.
+	DeduplicationWindow time.Duration `key:"deduplicationWindowMillis"`
+	// DeduplicationMaxMessages bounds the messages remembered for that and for proxies' resends,
+	// at about 56 bytes each. Beyond it the oldest are forgotten.
+	DeduplicationMaxMessages int `key:"deduplicationMaxMessages"`
+
 	// SlaveReadEnable lets slaves answer pulls, bounded by the confirm offset they
 	// were told; off, as in RocketMQ, a slave refuses them.
 	SlaveReadEnable bool `key:"slaveReadEnable"`
@@ -137,6 +144,7 @@ func DefaultServiceOptions() ServiceOptions {
 		MaxClients:                        100_000,
 		MaxSubscriptions:                  1024,
 		MaxHeldPulls:                      100_000,
+		DeduplicationMaxMessages:          1_000_000,
 		MaxDiskReads:                      1024,
 		MaxQueueLocks:                     100_000,
 	}
@@ -157,6 +165,7 @@ func (o *ServiceOptions) validateServices(c *complaints) {
 		{"waitTimeMillsInPullQueue", o.WaitTimeMillsInPullQueue, time.Millisecond, time.Hour},
 		{"commitOffsetInterval", o.CommitOffsetInterval, time.Millisecond, time.Hour},
 		{"flushConsumerOffsetInterval", o.FlushConsumerOffsetInterval, time.Millisecond, time.Hour},
+		{"deduplicationWindowMillis", o.DeduplicationWindow, 0, 24 * time.Hour},
 		{"channelExpiredTimeout", o.ClientExpiry, time.Millisecond, 24 * time.Hour},
 		{"rebalanceLockMaxLiveTime", o.RebalanceLockMaxLiveTime, time.Millisecond, 24 * time.Hour},
 	} {
@@ -182,6 +191,7 @@ func (o *ServiceOptions) validateServices(c *complaints) {
 		{"maxClients", int64(o.MaxClients), 1, 10_000_000},
 		{"maxSubscriptions", int64(o.MaxSubscriptions), 1, 100_000},
 		{"maxHeldPulls", int64(o.MaxHeldPulls), 0, 10_000_000},
+		{"deduplicationMaxMessages", int64(o.DeduplicationMaxMessages), 1, 100_000_000},
 		{"maxDiskReads", int64(o.MaxDiskReads), 1, 1_000_000},
 		{"maxQueueLocks", int64(o.MaxQueueLocks), 1, 10_000_000},
 	} {

@@ -32,7 +32,7 @@ var Properties = []Field{
 	row(Honoured, "request-reply", "REPLY_TO_CLIENT"),
 	row(Honoured, "selects the queue, unless the message is delayed, transactional or has a sharding key", Priority),
 	row(Honoured, "counted as `fifo` in metrics; the client selects the queue", ShardingKey),
-	row(Replaced, "a producer's value is dropped", "CLUSTER", "MSG_REGION", "TRACE_ON", "POP_CK", "__CRC32#"),
+	row(Replaced, "a producer's value is dropped", "CLUSTER", "MSG_REGION", "TRACE_ON", "POP_CK", "__CRC32#", "__SEND"),
 	row(Replaced, "on delayed and transactional messages and on replies; a producer's value has no effect", "REAL_TOPIC", "REAL_QID", "TIMER_OUT_MS",
 		"TIMER_ENQUEUE_MS", "TIMER_DEQUEUE_MS", "__transactionId__", "TRANSACTION_CHECK_TIMES", "PUSH_REPLY_TIME"),
 	row(Ignored, "bookkeeping of RocketMQ's own stores", "TIMER_ROLL_TIMES", "TIMER_ROLL_LABEL", "TRAN_PREPARED_QUEUE_OFFSET", "TRANS_OFFSET",

@@ -216,7 +216,7 @@ func (l *lane) decide(batch []metadata.Release, j *job) []metadata.Release {
 		}
 		return batch
 	}
-	switch m, err := decode(j.record); {
+	switch m, err := Decode(j.record); {
 	case err != nil:
 		return append(batch, s.abandon(l.key, j.seq, err))
 	case s.dropped(m):

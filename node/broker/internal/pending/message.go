@@ -44,8 +44,8 @@ func MessageOf(r *storage.Record) *Message {
 	return m
 }
 
-// decode reads a verified record of a holding queue.
-func decode(record []byte) (*Message, error) {
+// Decode reads a verified record of a holding queue.
+func Decode(record []byte) (*Message, error) {
 	r, reason := storage.DecodeRecord(record)
 	if reason != "" {
 		return nil, fmt.Errorf("its record does not decode: %s", reason)

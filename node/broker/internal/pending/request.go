@@ -42,7 +42,7 @@ func (s *Store) Find(q Query) {
 		q.Done(nil, &replog.Refusal{Code: wire.CodeSystemBusy, Remark: env.Overloaded})
 	default:
 		l.read(seq, func(record []byte) {
-			switch m, err := decode(record); {
+			switch m, err := Decode(record); {
 			case s.admit() != nil || s.term != t:
 				q.Done(nil, unavailable("the broker stopped taking writes"))
 			case l.has(seq) && err != nil:

@@ -16,6 +16,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/dedup"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/replog"
@@ -148,7 +149,7 @@ func (s *Store) release(m, next *Message) metadata.Release {
 	if next == nil {
 		return metadata.Release{From: m.From, Seq: m.Seq}
 	}
-	next.QueueID = s.existingQueue(next)
+	next.QueueID, next.Properties = s.existingQueue(next), dedup.ForCopy(next.Properties, m.Log)
 	p, err := s.LayOut(next)
 	if err != nil {
 		return s.abandon(m.From, m.Seq, err)

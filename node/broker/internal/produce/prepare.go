@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"lockstep/node"
+	"lockstep/node/broker/internal/dedup"
 	"lockstep/node/broker/internal/fields"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/replog"
@@ -35,12 +36,19 @@ type preparedSend struct {
 	uniqKey              string // transactionId of the answer
 	tag                  int64  // hash of the newest message's
 	born                 storage.Host
+
+	topic     string     // as sent; header.Topic may become a dead-letter topic
+	try       string     // a proxy's id for the request
+	mayRepeat bool       // an earlier try may be in the log
+	mark      dedup.Mark // of the newest message
+	originals []dedup.Original
 }
 
 // preparedMessage is one record with holes for what the appender assigns.
 type preparedMessage struct {
 	record storage.Prepared
 	tag    int64
+	mark   dedup.Mark
 }
 
 // Positions in a prepared record that the broker itself may still fill.
@@ -75,6 +83,8 @@ func (pr *Service) prepareSend(now node.Now, f *wire.Frame, peer node.Peer) *pre
 	if _, retry := names.RetryGroup(h.Topic); retry {
 		p.noRetry = h.MaxReconsumeTimes == 0 && statesRetryLimit(f)
 	}
+	p.topic = h.Topic
+	p.try, p.mayRepeat = f.Try()
 	if h.Batch {
 		pr.prepareBatch(p, f.Body)
 	} else {
@@ -121,8 +131,11 @@ func (pr *Service) prepareSingle(now node.Now, p *preparedSend, f *wire.Frame) {
 	// One buffer holds the record and, behind it, the edited properties it is laid
 	// out from; the parts never overlap.
 	edited := len(h.Properties) + editRoom
+	if p.try != "" || pr.o.DeduplicationWindow > 0 {
+		edited += dedup.Size
+	}
 	buf := make([]byte, 0, storage.MinRecord+64+len(h.Topic)+len(f.Body)+2*edited)
-	props := pr.edit(p, buf[cap(buf)-edited : cap(buf)][:0], h.Properties)
+	props := pr.edit(p, pr.mark(p, buf[cap(buf)-edited : cap(buf)][:0], f.Body, h.Properties, h.Flag), h.Properties)
 	if p.illegal != nil {
 		return
 	}
@@ -153,7 +166,7 @@ func (pr *Service) layOut(p *preparedSend, buf, body, props []byte) {
 		p.illegalf("%v", err)
 		return
 	}
-	p.messages = append(p.messages, preparedMessage{record: r, tag: p.tag})
+	p.messages = append(p.messages, preparedMessage{record: r, tag: p.tag, mark: p.mark})
 }
 
 // prepareBatch lays out each message of a batch body.
@@ -179,7 +192,7 @@ func (pr *Service) prepareBatch(p *preparedSend, body []byte) {
 		if len(e.Body) == 0 {
 			p.illegalf("a message of the batch has no body")
 		}
-		props := pr.edit(p, nil, e.Properties)
+		props := pr.edit(p, pr.mark(p, nil, e.Body, e.Properties, e.Flag), e.Properties)
 		if p.illegal != nil {
 			return
 		}
@@ -203,7 +216,7 @@ func (pr *Service) edit(p *preparedSend, dst []byte, text string) []byte {
 	p.tag = 0
 	pr.scanProperties(p, text, func(name, value string) {
 		switch name {
-		case "POP_CK", "CLUSTER", "MSG_REGION", "TRACE_ON", storage.PropCRC, storage.PropDelay:
+		case "POP_CK", "CLUSTER", "MSG_REGION", "TRACE_ON", dedup.Property, storage.PropCRC, storage.PropDelay:
 		default:
 			dst = storage.AppendProperty(dst, name, value)
 		}

@@ -55,10 +55,18 @@ func (pr *Service) storeSend(now node.Now, s node.SessionID, f *wire.Frame, p *p
 	} else if queue < 0 {
 		queue = pr.pickQueue(&target)
 	}
-	if p.hold != (holdRequest{}) && pr.holdSend(now, s, f, p, &target, queue) {
-		return
+	switch {
+	case !pr.findOriginals(p):
+		if p.hold == (holdRequest{}) || !pr.holdSend(now, s, f, p, &target, queue) {
+			pr.appendSend(now, s, f, p, &target, queue)
+		}
+	case len(p.messages) > 1:
+		pr.appendSend(now, s, f, p, &target, p.originals[0].Queue)
+	case p.originals[0].Timer:
+		pr.repeatTimer(now, s, f, p)
+	default:
+		pr.answerRepeat(now, s, f, p, nil)
 	}
-	pr.appendSend(now, s, f, p, &target, queue)
 }
 
 // sendTarget is where an admitted send goes.
@@ -199,14 +207,17 @@ func (pr *Service) pickQueue(c *wire.TopicConfig) int32 {
 	return int32(n % uint32(c.WriteQueueNums))
 }
 
-// appendSend appends the messages of an admitted send and queues its answer.
+// appendSend appends the messages of an admitted send that are not stored yet, and queues its answer.
 func (pr *Service) appendSend(now node.Now, s node.SessionID, f *wire.Frame, p *preparedSend, c *wire.TopicConfig, queue int32) {
 	w := replog.Waiter{Session: s, Opaque: f.Head.Opaque, Kind: replog.WaitSend, Arrived: p.arrived,
 		Epoch: pr.log.CurrentEpoch(), Queue: queue, Count: int32(len(p.messages)), TxID: p.uniqKey, Sealed: f.Head.Sealed}
 	multi := c.TopicFilterType == wire.FilterTypeMultiTag
 	var ids []byte
 	size := 0
-	for i := range p.messages {
+	if len(p.originals) > 0 {
+		w.Log, w.QueueOffset, w.End, ids = p.originals[0].Log, p.originals[0].QueueOffset, pr.log.End(), originalIDs(p.originals)
+	}
+	for i := len(p.originals); i < len(p.messages); i++ {
 		m := &p.messages[i]
 		m.setQueue(queue)
 		if multi {
@@ -223,11 +234,11 @@ func (pr *Service) appendSend(now node.Now, s node.SessionID, f *wire.Frame, p *
 		size += len(m.record.Bytes)
 		pr.env.Totals.Add(traffic.Series{Subject: traffic.In, Topic: c.TopicName, Type: p.messageType()}, 1, int64(len(m.record.Bytes)))
 	}
-	pr.count(c.TopicName, len(p.messages), size)
+	pr.count(c.TopicName, len(p.messages)-len(p.originals), size)
 	if p.gaveUp != "" {
 		pr.countSendBack(p.gaveUp, strings.TrimPrefix(c.TopicName, names.DLQPrefix), true)
 	}
-	w.BatchIDs = string(ids)
+	w.IDs = string(ids)
 	pr.acknowledge(now, f, p, &w)
 }
 
@@ -293,8 +304,8 @@ func (pr *Service) Answer(now node.Now, w replog.Waiter, v replog.Verdict) {
 	if v == replog.Proven && w.Durability != 0 {
 		r.Durability = w.Durability.String()
 	}
-	if w.Count > 1 {
-		r.MsgID = w.BatchIDs
+	if w.IDs != "" {
+		r.MsgID = w.IDs
 	} else {
 		r.Stored = pr.messageID(w.Log)
 	}

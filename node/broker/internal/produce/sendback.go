@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"strconv"
 
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/dedup"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/names"
@@ -30,6 +32,7 @@ type sendBack struct {
 	session node.SessionID
 	frame   wire.Frame
 	header  wire.SendBackRequest
+	mark    dedup.Mark
 }
 
 // ServeSendBack answers code 36 once the copy satisfies the acknowledgement policy.
@@ -46,6 +49,13 @@ func (pr *Service) ServeSendBack(now node.Now, s node.SessionID, f *wire.Frame) 
 	if why := pr.log.Admit(now); why != nil {
 		r.refuse(pr, why)
 		return
+	}
+	if try, repeated := f.Try(); !r.replays() {
+		if repeated && !pr.repeats.Ready() {
+			r.refuse(pr, &replog.Refusal{Code: wire.CodeServiceNotAvailable, Remark: "service not available: the new master is loading its recent sends"})
+			return
+		}
+		r.mark = dedup.MarkOf(&dedup.Send{Group: r.header.Group, Body: strconv.AppendInt(nil, r.header.Offset, 10)}, try, false)
 	}
 	// The bound is the log's end: after a failover a consumer may be ahead of confirm (P7).
 	at := ha.LogOffset(r.header.Offset)
@@ -101,6 +111,10 @@ func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
 		r.refuse(pr, r.notFound())
 		return
 	}
+	if _, repeat := pr.repeats.Find(r.mark, ""); repeat {
+		r.await(pr, pr.log.End())
+		return
+	}
 	retries := min(original.ReconsumeTimes, math.MaxInt32-1) + 1
 	if r.replays() {
 		if retries = 0; string(original.Topic) != names.DLQPrefix+r.header.Group || pr.metadata.State().Deleted(&original) {
@@ -117,7 +131,7 @@ func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
 	again, err := storage.PrepareRecord(nil, &storage.Draft{
 		Topic: topic, QueueID: queue, Flag: original.Flag, SysFlag: original.SysFlag &^ storage.FlagTransactionMask,
 		BornMillis: original.BornMillis, BornHost: original.BornHost(), StoreHost: pr.env.StoreHost,
-		ReconsumeTimes: retries, Body: original.Body, Properties: retryProperties(&original),
+		ReconsumeTimes: retries, Body: original.Body, Properties: retryProperties(r.mark.Append(nil), &original),
 		PropCRC: pr.o.EnabledAppendPropCRC, MaxRecord: pr.o.MaxRecordBytes(),
 	})
 	if err != nil {
@@ -137,6 +151,10 @@ func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
 		return
 	}
 	r.count(pr, &original, topic, len(again.Bytes))
+	r.await(pr, at.End)
+}
+
+func (r *sendBack) await(pr *Service, end ha.LogOffset) {
 	if r.frame.Head.Oneway() {
 		return
 	}
@@ -144,7 +162,7 @@ func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
 	if r.ignoresErrors() {
 		kind = replog.WaitSuccess
 	}
-	pr.log.Await(replog.Waiter{End: at.End, Session: r.session, Opaque: r.frame.Head.Opaque, Kind: kind, Epoch: pr.log.CurrentEpoch(), Sealed: r.frame.Head.Sealed})
+	pr.log.Await(replog.Waiter{End: end, Session: r.session, Opaque: r.frame.Head.Opaque, Kind: kind, Epoch: pr.log.CurrentEpoch(), Sealed: r.frame.Head.Sealed})
 }
 
 func (r *sendBack) count(pr *Service, original *storage.Record, topic string, size int) {
@@ -192,13 +210,12 @@ func (r *sendBack) target(pr *Service, retries int32) (t sendTarget, why *replog
 	return t, nil
 }
 
-// retryProperties are the properties of the copy: the original's, with the topic and id
+// retryProperties appends the properties of the copy: the original's, with the topic and id
 // that the message had at first.
-func retryProperties(original *storage.Record) []byte {
-	var out []byte
+func retryProperties(out []byte, original *storage.Record) []byte {
 	for rest := original.Properties; len(rest) > 0; {
 		name, value, next, good := storage.NextProperty(rest)
-		if rest = next; good && string(name) != storage.PropCRC && string(name) != storage.PropDelay {
+		if rest = next; good && string(name) != storage.PropCRC && string(name) != storage.PropDelay && string(name) != dedup.Property {
 			out = storage.AppendProperty(out, string(name), string(value))
 		}
 	}

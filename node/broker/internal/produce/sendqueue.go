@@ -51,7 +51,7 @@ func (q *sendQueue) deadline() node.Time {
 
 // queueSend queues or refuses a send that cannot be appended now, and reports whether it did.
 func (pr *Service) queueSend(s node.SessionID, f *wire.Frame, p *preparedSend) bool {
-	if pr.sendQueue.sends.Len() == 0 && !pr.log.DiskBehind() {
+	if pr.sendQueue.sends.Len() == 0 && !pr.log.DiskBehind() && !pr.awaitsIndex(p) {
 		return false
 	}
 	x := queuedSend{session: s, frame: *f, send: p, expires: pr.env.Now.Mono.Add(pr.o.MaxSendWait())}
@@ -72,7 +72,7 @@ func (pr *Service) SettleSendQueue() {
 	q := &pr.sendQueue
 	for q.sends.Len() > 0 {
 		expired := pr.env.Now.Mono >= q.deadline()
-		if !expired && pr.log.DiskBehind() {
+		if !expired && (pr.log.DiskBehind() || pr.awaitsIndex(q.sends.Front().send)) {
 			return
 		}
 		x := q.pop()

@@ -3,6 +3,7 @@ package produce
 import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/dedup"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/replog"
@@ -17,6 +18,7 @@ type Service struct {
 	metadata *metadata.Tables
 	consume  Consumers
 	holders  Holders
+	repeats  *dedup.Index
 
 	sendQueue sendQueue
 	robin     map[string]uint32 // topic → next queue for sends that leave the choice to the broker
@@ -27,8 +29,8 @@ type Service struct {
 }
 
 // Connect sets what this part works with. It comes before any other call.
-func (pr *Service) Connect(o *config.Options, e *env.Env, log replog.Log, tables *metadata.Tables, consume Consumers, holders Holders) {
-	pr.holders = holders
+func (pr *Service) Connect(o *config.Options, e *env.Env, log replog.Log, tables *metadata.Tables, consume Consumers, repeats *dedup.Index, holders Holders) {
+	pr.holders, pr.repeats = holders, repeats
 	pr.o, pr.env, pr.log, pr.metadata, pr.consume = o, e, log, tables, consume
 }
 

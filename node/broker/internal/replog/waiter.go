@@ -47,7 +47,7 @@ type Waiter struct {
 	Count       int32 // messages of a batch
 	TxID        string
 	Body        []byte         // of a waitResult
-	BatchIDs    string         // offset message ids of a batch, joined with commas; "" for a single message
+	IDs         string         // offset message ids of a batch or a repeat, joined with commas; "" for a new single message
 	Recall      *Recall        // nil for a plain send
 	Sealed      bool           // the request carried an end-to-end checksum; so does the answer
 	Durability  ack.Durability // what proven rests on; 0 where nothing was waited for

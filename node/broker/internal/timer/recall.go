@@ -48,6 +48,16 @@ func (t *Service) RecallHandle(topic string, held *pending.Message, seq pending.
 	return handle{topic, t.o.BrokerName, due, held.Get(pending.PropUniqueKey), seq, held.Ticket}.String()
 }
 
+// RecallHandleOf is RecallHandle for a record of the timers' queue. It fails if that is none.
+func (t *Service) RecallHandleOf(record []byte) (string, bool) {
+	m, err := pending.Decode(record)
+	if err != nil {
+		return "", false
+	}
+	m.QueueID = m.From.ID
+	return t.RecallHandle(m.Topic, m, m.Seq), true
+}
+
 // ServeRecall answers code 370. Success means that the message is never delivered.
 func (t *Service) ServeRecall(_ node.Now, s node.SessionID, f *wire.Frame) {
 	var asked wire.RecallRequest

@@ -26,6 +26,7 @@ var variants = []variant{
 	{"early elections", oneIn(8, func(_ *prng.Source, s *harness.Setup) { s.WaitForLease() })},
 	{"unclean elections", oneIn(8, func(_ *prng.Source, s *harness.Setup) { s.Unclean = s.Reserved == 0 })},
 	{"reads from slaves", oneIn(8, func(_ *prng.Source, s *harness.Setup) { s.SetKey("slaveReadEnable", "true") })},
+	{"deduplication", oneIn(4, func(_ *prng.Source, s *harness.Setup) { s.Deduplicate() })},
 	// The level rises once every controller has restarted.
 	{"feature level", oneIn(10, func(_ *prng.Source, s *harness.Setup) { s.SetKey("holdFeatureLevel", "true") })},
 	{"workloads", func(rnd *prng.Source, s *harness.Setup) { workload.Draw(rnd.Uint64(), s) }},

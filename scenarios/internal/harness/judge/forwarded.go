@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -37,17 +36,24 @@ const (
 	Resent    = "send resent by a proxy"
 )
 
-// ExplainResends allows one more copy for each try that a relay repeated without knowing its outcome. A send that
-// was refused gets none: it must not be in the log at all.
-func (j *Judge) ExplainResends(ops []checker.Op) {
+// HasWindow reports whether brokers recognise a client's retry.
+func (j *Judge) HasWindow() bool { return j.setup.HasWindow() }
+
+// AllowOneCopy takes away the copies that a client's retries would explain, if the brokers deduplicate them.
+func (j *Judge) AllowOneCopy(ops []checker.Op) {
+	if !j.HasWindow() || j.setup.Groups > 1 { // a retry may go to another group
+		return
+	}
 	for i := range ops {
-		if op := &ops[i]; op.Kind == checker.Send && op.Status != checker.Refused {
-			op.UnknownTries += j.Resent[op.Key]
+		if op := &ops[i]; op.Status == checker.Done {
+			op.UnknownTries = 0
+		} else {
+			op.UnknownTries = min(op.UnknownTries, 1)
 		}
 	}
 }
 
-// relays holds the tries of proxies and forwarding brokers whose outcome they do not know, by node.
+// relays holds the recalls of proxies and forwarding brokers whose outcome they do not know, by node.
 type relays map[string][]relayedTry
 
 type relayedTry struct {
@@ -56,32 +62,13 @@ type relayedTry struct {
 	key     string
 }
 
-// relayKey names the message that a request would store or end: by its key, the group of a send-back or the handle of a recall.
-func relayKey(f *wire.Frame) string {
-	switch f.Head.Code {
-	case wire.ReqSendMessage, wire.ReqSendMessageV2, wire.ReqSendBatch:
-		if h, err := f.SendRequest(); err == nil {
-			return cmp.Or(Property(h.Properties, "KEYS"), Property(h.Properties, "UNIQ_KEY"))
-		}
-	case wire.ReqSendBack:
-		group, _ := f.Head.Ext.Get("group")
-		return group
-	case wire.ReqRecallMessage:
-		handle, _ := f.Head.Ext.Get("recallHandle")
-		return handle
-	}
-	return ""
-}
-
-// relay notes a request that a server passes on. It may store one more copy if an earlier try is in doubt.
+// relay notes a recall that a server passes on. An earlier try that is in doubt may have taken effect.
 func (j *Judge) relay(from string, s node.SessionID, f *wire.Frame) {
-	if !setup.IsProxy(from) && !setup.IsBroker(from) {
+	if f.Head.Code != wire.ReqRecallMessage || !setup.IsProxy(from) && !setup.IsBroker(from) {
 		return
 	}
-	key := strings.Clone(relayKey(f))
-	if key == "" {
-		return
-	}
+	key, _ := f.Head.Ext.Get("recallHandle")
+	key = strings.Clone(key)
 	tries := j.relays[from]
 	if i := slices.IndexFunc(tries, func(t relayedTry) bool { return t.key == key }); i >= 0 {
 		j.Resent[key]++
@@ -90,7 +77,7 @@ func (j *Judge) relay(from string, s node.SessionID, f *wire.Frame) {
 	j.relays[from] = append(tries, relayedTry{s, f.Head.Opaque, key})
 }
 
-// relayed ends the doubt about a try, unless the answer says that the message may be stored.
+// relayed ends the doubt about a try, unless the answer says that it may have taken effect.
 func (j *Judge) relayed(to string, s node.SessionID, f *wire.Frame) {
 	if !f.Head.Response() || len(j.relays[to]) == 0 {
 		return

@@ -43,7 +43,7 @@ type Judge struct {
 	AckLog     []AckSeen // every SEND_OK, whether or not a client heard it
 	RefusedLog []RefusedSeen
 
-	Resent  map[string]int         // by key, how often proxies repeated a send
+	Resent  map[string]int         // by handle, how often proxies repeated a recall
 	brokers map[string]*brokerSeen // by node
 	// epochStarts are the barriers of each group, in order of time.
 	epochStarts map[string][]ha.EpochStart

@@ -95,9 +95,10 @@ func (l *Log) intact(at ha.LogOffset) bool {
 // View is a log as one request sees it.
 type View struct {
 	*Log
-	From  ha.LogOffset  // where it ended when the request arrived
-	Level feature.Level // that the broker had been told by then
-	Later []string      // values that later requests asked for the claim's row
+	From   ha.LogOffset  // where it ended when the request arrived
+	Level  feature.Level // that the broker had been told by then
+	Later  []string      // values that later requests asked for the claim's row
+	Repeat bool          // an earlier try may have stored the request's records
 }
 
 // Sets finds the record that gave a row an acceptable value, which it had when the request arrived or

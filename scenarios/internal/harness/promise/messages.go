@@ -47,6 +47,21 @@ func readSend(f *wire.Frame) *Claim {
 	}
 }
 
+// repeats notes a send or send-back, and reports whether brokers may answer it with the place of an earlier try.
+func (w *Watch) repeats(f *wire.Frame) bool {
+	id, _ := f.Try()
+	if code := f.Head.Code; w.judge.HasWindow() && (code == wire.ReqSendMessage || code == wire.ReqSendMessageV2 || code == wire.ReqSendBatch) {
+		if h, err := f.SendRequest(); err == nil {
+			id = cmp.Or(judge.Property(h.Properties, "UNIQ_KEY"), id)
+		}
+	}
+	if id == "" || w.tries[id] {
+		return id != ""
+	}
+	w.tries[strings.Clone(id)] = true
+	return false
+}
+
 // batchSums are the checksums of the bodies in a batch. An entry starts with its size, magic, CRC, flag and body size.
 func batchSums(batch []byte) (sums []uint64) {
 	const head = 20
@@ -71,7 +86,7 @@ func storedAsSent(answer *wire.Frame, log View, sums []uint64) (at []ha.LogOffse
 		h.MsgID = id
 		off := judge.LogOf(&h)
 		rec, err := checker.ParseRecord(log.raw(off))
-		if err != nil || checker.Sum(rec.Body) != sums[i] || string(rec.Topic) != storage.PendingTopic && rec.QueueOffset != h.QueueOffset+int64(i) {
+		if err != nil || checker.Sum(rec.Body) != sums[i] || string(rec.Topic) != storage.PendingTopic && rec.QueueOffset != h.QueueOffset+int64(i) && (i == 0 || !log.Repeat) {
 			return nil, false
 		}
 		at = append(at, off)
@@ -134,7 +149,7 @@ func readSendBack(h *wire.SendBackRequest) *Claim {
 		Witnesses: func(_ *wire.Frame, log View) ([]ha.LogOffset, bool) {
 			return log.Holds(func(r *Record) bool {
 				topic := cmp.Or(r.RealTopic, r.Topic)
-				return r.At >= log.From && (topic == "%RETRY%"+h.Group || topic == "%DLQ%"+h.Group)
+				return (r.At >= log.From || log.Repeat) && (topic == "%RETRY%"+h.Group || topic == "%DLQ%"+h.Group)
 			})
 		}}
 }

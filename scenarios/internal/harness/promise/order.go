@@ -29,7 +29,7 @@ const orderWindow = 16
 // checkOrder demands that the sends of one connection enter a queue in the order in which they arrived.
 func (w *Watch) checkOrder(topic string, made Made) {
 	h, err := judge.AnswerOf(made.Answer)
-	if err != nil {
+	if err != nil || made.Arrival.Repeat {
 		return
 	}
 	h.MsgID, _, _ = strings.Cut(h.MsgID, ",")

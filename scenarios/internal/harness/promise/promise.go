@@ -62,6 +62,7 @@ type Arrival struct {
 	At      int64
 	Session node.SessionID
 	Newest  ha.MasterEpoch // of the group
+	Repeat  bool           // an earlier try may have stored it
 }
 
 var (
@@ -116,6 +117,7 @@ type Watch struct {
 	resets          map[string]bool // consumer groups for which one was asked
 	locks           lockHistory
 	order           sendOrder
+	tries           map[string]bool // sends that have reached a broker, by a proxy's id or by key
 	raftDisks       map[string]*raftDisk
 	controllerNodes []string            // that have written to their stores
 	records         map[string][]string // see Stands
@@ -160,7 +162,8 @@ type request struct {
 // Start lets a Watch observe a world. The judge must observe it already.
 func Start(world World, s *setup.Setup, j *judge.Judge, t *judge.Truth, nodes Nodes, fail func(judge, name, format string, args ...any)) *Watch {
 	w := &Watch{world: world, setup: s, judge: j, truth: t, nodes: nodes, report: fail, brokers: map[string]*brokerState{}, found: map[string]int{},
-		offsets: offsetHistory{}, resets: map[string]bool{}, locks: lockHistory{}, order: sendOrder{}, raftDisks: map[string]*raftDisk{}, records: map[string][]string{}}
+		offsets: offsetHistory{}, resets: map[string]bool{}, locks: lockHistory{}, order: sendOrder{}, tries: map[string]bool{},
+		raftDisks: map[string]*raftDisk{}, records: map[string][]string{}}
 	world.Observe(w)
 	if world.Host() == "sim" { // elsewhere frames, disks and machines are not seen at one instant
 		for _, start := range observers {
@@ -220,6 +223,7 @@ func (w *Watch) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 	}
 	w.arrivals++
 	r := &request{Claim: claim, promise: p, code: f.Head.Code, opaque: f.Head.Opaque, Arrival: Arrival{Number: w.arrivals, At: w.world.Now(), Session: s}}
+	r.Repeat = w.repeats(f)
 	r.Newest, _ = w.truth.Newest(setup.GroupOf(to))
 	b := w.broker(to)
 	if claim.Row != "" {
@@ -285,7 +289,7 @@ func (w *Watch) answered(from string, r *request, answer *wire.Frame) {
 func (w *Watch) witness(r *request, made *Made) bool {
 	what, log := r.promise.Name+" "+r.About, w.Log(made.Node)
 	group, id := setup.GroupOf(made.Node), w.truth.ID(made.Node)
-	at, ok := r.Witnesses(made.Answer, View{Log: log, From: r.from, Level: w.broker(made.Node).levelAt(r.At), Later: r.later})
+	at, ok := r.Witnesses(made.Answer, View{Log: log, From: r.from, Repeat: r.Repeat, Level: w.broker(made.Node).levelAt(r.At), Later: r.later})
 	switch {
 	case w.judge.Damaged(made.Node) && (!ok || slices.ContainsFunc(at, func(off ha.LogOffset) bool { return !log.intact(off) })):
 		w.excuse(checker.DamagedLog, "%s at %s", what, made.Node)

@@ -21,6 +21,7 @@ var floors = map[string]int64{
 	"transactionCheckMax": 0, "timerMaxDelaySec": 0, "brokerElectionPriority": 0, "maxWaiters": 16,
 	"haTransferWindowBytes": 4096, "scrubBytesPerSecond": 4096,
 	"restartedElectionWaitMillis": 0, // a short one gives up the last good copy
+	"deduplicationMaxMessages":    0, // a small one lets a resend be stored twice
 	// Daemons must agree on these, and a lease must outlast them.
 	"controllerTickMillis": 0, "controllerElectionTicks": 0, "controllerElectionTimeoutMillis": 0, "writeLeaseMarginMillis": 0,
 }

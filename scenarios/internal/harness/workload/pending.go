@@ -384,7 +384,7 @@ func (l *PendingLoad) Judge() []checker.Finding {
 	for _, m := range l.messages {
 		p := m.Pending
 		p.Accepted, p.Recalled = p.Accepted && r.Promises.Stands(m.Key), p.Recalled && r.Promises.Stands(promise.RecallOf(m.Key))
-		p.Withdrawn, p.Delay, p.Resends = p.Withdrawn || m.recalls > 0, l.leastDelay(m, clocks), r.Judge.Resent[m.Key]
+		p.Withdrawn, p.Delay = p.Withdrawn || m.recalls > 0, l.leastDelay(m, clocks)
 		unread := m.Sent <= l.log.gap
 		if complete && unread && p.Owed() {
 			r.Judge.Ledger.Excused.Use(checker.ExpiredUnread, m.Key)

@@ -1,0 +1,129 @@
+package dedup
+
+import (
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/storage"
+)
+
+const (
+	loadChunk = 1 << 20
+	// loadBytesEach times deduplicationMaxMessages is how far before the last segment a load may begin.
+	loadBytesEach = 1 << 10
+)
+
+// load reads the marks that were in the log at the start. It steps back through the segments
+// until one begins early enough, and then reads forward.
+type load struct {
+	end    ha.LogOffset // of what Entered has not seen
+	began  node.Time    // the first Settle
+	wanted bool
+	step   loadStep
+	at     ha.LogOffset
+	busy   bool
+	turn   uint32 // rises with each cut, which voids the read under way
+}
+
+type loadStep uint8
+
+const (
+	loadIdle loadStep = iota
+	loadBack
+	loadForward
+	loadDone
+)
+
+// Open starts with a log that ends at end.
+func (x *Index) Open(end ha.LogOffset) { x.load.end = end }
+
+// Ready reports whether Find knows the whole log. If not, it will soon.
+func (x *Index) Ready() bool {
+	x.load.wanted = true
+	x.settleLoad()
+	return x.load.step == loadDone
+}
+
+// Settle forgets old messages and goes on loading. Without a window, only a proxy's resend makes it load.
+func (x *Index) Settle() {
+	if x.load.began == 0 {
+		x.load.began = x.env.Now.Mono
+	}
+	x.forget()
+	if x.load.wanted || x.o.DeduplicationWindow > 0 {
+		x.settleLoad()
+	}
+}
+
+func (x *Index) settleLoad() {
+	l := &x.load
+	if l.step == loadDone || l.busy {
+		return
+	}
+	outlived := l.began != 0 && x.env.Now.Mono.Sub(l.began) > x.o.DeduplicationWindow+proxyMemory
+	if outlived || l.end <= x.log.Min() || l.step == loadForward && l.at >= l.end {
+		l.step = loadDone
+		return
+	}
+	if x.log.ReadsFull() || !x.log.IsMaster() && !x.log.IsSlave() {
+		return
+	}
+	if l.step == loadIdle {
+		l.step, l.at = loadBack, x.segmentOf(l.end-1)
+	}
+	l.at, l.busy = max(l.at, x.log.Min()), true
+	op, turn := storage.Op{Kind: storage.OpRead, Off: l.at, Max: 1}, l.turn
+	if l.step == loadForward {
+		op.Max = int(min(loadChunk, l.end-l.at))
+	}
+	x.log.Read(op, func(_ node.Now, r storage.Result) {
+		if turn != l.turn {
+			return
+		}
+		switch l.busy = false; {
+		case r.Op.Gen != x.log.Generation():
+		case l.step == loadBack:
+			x.stepBack(r.Bytes)
+		default:
+			x.stepForward(r.Bytes)
+		}
+	})
+}
+
+func (x *Index) segmentOf(at ha.LogOffset) ha.LogOffset {
+	return at - at%ha.LogOffset(x.o.MappedFileSizeCommitLog)
+}
+
+func (x *Index) next(b []byte) storage.Found {
+	return storage.Next(b, x.load.at, storage.Check{PropCRC: storage.PropCRCIgnored, MaxRecord: x.o.MaxRecordBytes(), Segment: x.o.MappedFileSizeCommitLog})
+}
+
+// stepBack takes the first record of a segment.
+func (x *Index) stepBack(b []byte) {
+	l, f := &x.load, x.next(b)
+	switch {
+	case l.at <= x.log.Min(), f.Kind == storage.FoundRecord && x.env.Now.Wall-f.Record.StoreMillis > (x.o.DeduplicationWindow+proxyMemory).Milliseconds():
+		l.step = loadForward
+	case int64(x.segmentOf(l.end-1)-l.at) >= int64(x.o.DeduplicationMaxMessages)*loadBytesEach:
+		l.step = loadForward
+		x.counts.Shortened++
+	default:
+		l.at = x.segmentOf(l.at - 1)
+	}
+}
+
+// stepForward takes whole records. It skips the rest of a segment that cannot be read.
+func (x *Index) stepForward(b []byte) {
+	l, from := &x.load, x.load.at
+	f := x.next(b)
+	for ; f.Kind == storage.FoundRecord && l.at < l.end; f = x.next(b) {
+		x.remember(&x.loaded, &f.Record)
+		b, l.at = b[f.Size:], l.at+ha.LogOffset(f.Size)
+	}
+	if l.at > from {
+		return
+	}
+	if f.Kind != storage.FoundBlank && l.at >= x.log.Min() {
+		x.counts.Shortened++
+	}
+	l.at = x.segmentOf(l.at) + ha.LogOffset(x.o.MappedFileSizeCommitLog)
+}
