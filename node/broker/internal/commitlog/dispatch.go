@@ -15,7 +15,7 @@ import (
 
 // arriveRecord places one verified record and enters it in all derived state.
 func (cl *Log) arriveRecord(r *storage.Record) string {
-	e, listed := cl.entryOf(r)
+	e, listed := entryOf(r)
 	var q *Queue
 	if listed {
 		q = cl.openArrived(r)
@@ -43,7 +43,7 @@ func (cl *Log) arriveRecord(r *storage.Record) string {
 }
 
 // entryOf is the queue entry of a record; ok is false for records no queue shows.
-func (cl *Log) entryOf(r *storage.Record) (QueueEntry, bool) {
+func entryOf(r *storage.Record) (QueueEntry, bool) {
 	if t := r.SysFlag & storage.FlagTransactionMask; t == storage.FlagPrepared || t == storage.FlagRollback {
 		return QueueEntry{}, false
 	}

@@ -43,9 +43,9 @@ func (st *State) droppedEntries() (out []Entry) {
 }
 
 // spentDrops ends the entries below which no message is pending any more.
-func (md *Tables) spentDrops() (out []Entry) {
-	for _, e := range md.meta.droppedEntries() {
-		if ha.LogOffset(e.offset) <= md.KeepFrom() {
+func (st *State) spentDrops(keepFrom ha.LogOffset) (out []Entry) {
+	for _, e := range st.droppedEntries() {
+		if ha.LogOffset(e.offset) <= keepFrom {
 			out = append(out, Entry{Kind: dropPending, Name: e.Name})
 		}
 	}

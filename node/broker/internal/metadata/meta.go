@@ -72,7 +72,7 @@ func (md *Tables) SettleMetaCheckpoint(now node.Now) {
 	if !md.checkpointDue() || md.log.Admit(now) != nil {
 		return
 	}
-	if spent := append(md.spentFloors(), md.spentDrops()...); len(spent) > 0 {
+	if spent := append(md.spentFloors(), md.meta.spentDrops(md.KeepFrom())...); len(spent) > 0 {
 		md.WriteMeta(now, spent)
 	}
 	md.writeCheckpoint(now, &md.meta)
