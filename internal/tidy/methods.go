@@ -10,7 +10,7 @@ import (
 // MaxMethods limits the methods declared on one type under methodLimited. Tests are exempt.
 const MaxMethods = 90
 
-var methodLimited = []string{"node/broker", "scenarios/internal/harness"}
+var methodLimited = []string{"node/broker", "node/controller", "scenarios/internal/harness"}
 
 // CheckMethods reports each type with too many methods, at the first one over the limit.
 func CheckMethods(files []*File) []Problem {
