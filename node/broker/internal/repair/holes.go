@@ -148,13 +148,44 @@ func (s *Service) answered(h *hole, addr string, a *answer) {
 	case s.stopped != nil && sameName(own.Log, a.Log) && a.MasterEpoch >= max(s.stopped.HighestEpoch, 1) && (!same || h.at < a.Min):
 		h.decide(addr, overruled)
 	case end > h.at && len(a.records) > 0:
-		op := storage.Op{Lane: storage.LaneMeta, Kind: storage.OpRepair, Gen: s.log.Generation(), Off: h.at, Blob: bytes.Clone(a.records), Dispatched: end}
-		s.disk(op, func(r *storage.Result) { s.written(h, addr, r) })
+		s.write(h, addr, bytes.Clone(a.records), end)
 	case end > h.at && a.Damaged:
 		h.decide(addr, damaged)
 	default:
 		h.decide(addr, lacks)
 	}
+}
+
+// write replaces damaged records below end by a peer's, which begin at the hole.
+func (s *Service) write(h *hole, addr string, records []byte, end ha.LogOffset) {
+	op := storage.Op{Lane: storage.LaneMeta, Kind: storage.OpRepair, Gen: s.log.Generation(), Off: h.at, Blob: records, Dispatched: end}
+	s.disk(op, func(r *storage.Result) {
+		if s.written(h, addr, r) {
+			return
+		}
+		if end-h.at >= ha.LogOffset(len(records)) || s.describe(end).EpochStart != end {
+			h.decide(addr, unwritable)
+			return
+		}
+		s.extend(h, addr, records[:end-h.at])
+	})
+}
+
+// extend adds the next epoch's records to a copy that ends inside an unreadable page.
+func (s *Service) extend(h *hole, addr string, records []byte) {
+	at := h.at + ha.LogOffset(len(records))
+	s.read(addr, wire.ReadLogRequest{Offset: at, Bytes: askBytes}, func(a *answer) {
+		if s.followLog(); a == nil || h.closed || !s.usable() {
+			h.decide(addr, silent)
+			return
+		}
+		own := s.describe(at)
+		if end, _ := sharedEnd(&own, &a.ReadLogResponse, ha.LogOffset(s.o.MappedFileSizeCommitLog)); end > at && len(a.records) > 0 {
+			s.write(h, addr, slices.Concat(records, a.records), end)
+		} else {
+			h.decide(addr, unwritable)
+		}
+	})
 }
 
 func sameName(a, b ha.StoreID) bool { return a == b || a == "" || b == "" }
@@ -179,8 +210,8 @@ func sharedEnd(own, peer *wire.ReadLogResponse, segment ha.LogOffset) (end ha.Lo
 	return end, true
 }
 
-// written takes the result of an OpRepair.
-func (s *Service) written(h *hole, addr string, r *storage.Result) {
+// written takes the result of an OpRepair, unless an unreadable neighbour was in the way.
+func (s *Service) written(h *hole, addr string, r *storage.Result) (taken bool) {
 	_, forked := errors.AsType[*storage.ForkError](r.Err)
 	switch {
 	case r.Err == nil:
@@ -197,8 +228,9 @@ func (s *Service) written(h *hole, addr string, r *storage.Result) {
 	case errors.Is(r.Err, storage.ErrStale), errors.Is(r.Err, storage.ErrRange), errors.Is(r.Err, storage.ErrDiskFull):
 		h.decide(addr, silent)
 	default:
-		h.decide(addr, unwritable)
+		return false
 	}
+	return true
 }
 
 // filled ends a hole whose place can be read again.
