@@ -101,7 +101,7 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 		if code, err = instrument(ctx, p); err != nil {
 			fmt.Fprintf(cmd.ErrOrStderr(), "functions are not listed: %v\n", err)
 		} else {
-			defer code.close()
+			defer func() { _ = code.close() }() // a temporary folder
 		}
 	}
 	err = p.Run(ctx, func() (pool.Job, bool) {

@@ -8,7 +8,7 @@ import (
 )
 
 func faultStyle(s *spell) Style {
-	if s.Fault.Kind.Network() {
+	if s.Kind.Network() {
 		return networkFault
 	}
 	return nodeFault
@@ -40,9 +40,9 @@ func (f *Figure) faults(r *Recorder) {
 func (f *Figure) Nodes(r *Recorder, names []string, title func(name string) string) {
 	for _, name := range names {
 		for _, s := range r.faults {
-			touched := s.Fault.Nodes
-			if len(s.Fault.Sides) > 0 {
-				touched = slices.MinFunc(s.Fault.Sides, func(a, b []string) int { return len(a) - len(b) })
+			touched := s.Nodes
+			if len(s.Sides) > 0 {
+				touched = slices.MinFunc(s.Sides, func(a, b []string) int { return len(a) - len(b) })
 			}
 			if from, to := s.from, r.end(s); slices.Contains(touched, name) && f.Overlaps(from, to) {
 				f.span(from, to, f.Height+BarHeight, 3, faultStyle(s), FaultName(s.Fault))

@@ -40,9 +40,6 @@ func (j *Judge) discardsExpired(e event.Event) bool {
 	if j.truth.mode != broker.ModeDLedger || e.Off != j.truth.MinOffset(e.Group, j.truth.ID(e.Node)) {
 		return false
 	}
-	if e.Off > e.Off2 {
-		return true // the second half: the emptied log moves forward, and no byte is cut
-	}
 	_, announced := j.First(event.RebuildNeeded, func(x event.Event) bool { return x.Node == e.Node && x.Off == e.Off2 })
 	return announced && slices.ContainsFunc(j.truth.Brokers(e.Group), func(id ha.BrokerID) bool { return j.truth.MinOffset(e.Group, id) > e.Off })
 }

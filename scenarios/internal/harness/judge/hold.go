@@ -74,6 +74,9 @@ func (j *Judge) entered(e event.Event) {
 // cut lets the ledger look at a truncation by somebody the committed set names. A log that
 // moves forward has no record behind its new end.
 func (j *Judge) cut(e event.Event) {
+	if e.Off > e.Off2 {
+		return // a log that starts over beyond its end cuts nothing there
+	}
 	id := j.truth.ID(e.Node)
 	if rec := j.truth.Refresh(e.Group); rec.Set.Has(id) && e.Off <= e.Off2 && !j.Unclean(e.Group) && !j.discardsExpired(e) && !j.cutsTornEntry(e) {
 		j.Ledger.Cut(e.Group, id, e.Off, j.now())

@@ -108,9 +108,10 @@ func (p *longPolls) checkEnd(name string, queue int32, end int64) {
 // OnEvent notes a master that loses its role.
 func (p *longPolls) OnEvent(e event.Event) {
 	for _, h := range p.held[e.Node] {
-		if e.Kind == event.Demoted {
+		switch e.Kind {
+		case event.Demoted:
 			h.demoted = e.At
-		} else if e.Kind == event.Serving {
+		case event.Serving:
 			h.demoted = 0
 		}
 	}
