@@ -106,7 +106,10 @@ func (el *Elections) NoteFence(now node.Now, rec *group.Record, o *liveness.Obse
 	}
 	w := el.lead.watch(rec.Key)
 	if a := (ha.Authority{Broker: rec.Master, Epoch: rec.Epoch}); w.fenced != a {
-		w.fenced, w.fencedAt = a, now.Mono
+		w.fenced, w.fencedAt, w.finalEnd = a, now.Mono, 0
+		if o.Report.LastEpoch == rec.Epoch {
+			w.finalEnd = o.Appended
+		}
 		if o.HandOver {
 			el.askForReports(rec)
 		}

@@ -20,6 +20,9 @@ func (el *Elections) unheardWitnesses(rec *group.Record, e *ballot.Ballot, ch ba
 	if ch.Winner == nil || ch.Unclean || !rec.Elected() {
 		return nil
 	}
+	if w := el.lead.watch(rec.Key); w.finalEnd > 0 && w.fenced.Epoch == rec.Epoch && ch.Winner.Covers(&ballot.Candidate{LastEpoch: rec.Epoch, End: w.finalEnd}) {
+		return nil // the master's last word before it stopped
+	}
 	restarted, running := false, 0
 	for _, x := range e.Witnesses(rec) {
 		switch {
@@ -74,10 +77,18 @@ func (el *Elections) awaitWitnesses(now node.Time, rec *group.Record, w *watch, 
 	}
 	why := fmt.Sprintf("the members that have reported were restarted, and their disks may have lost synced writes: waiting for %v", missing)
 	switch {
-	case len(e.Pool(rec)) < int(rec.MinInSync) && !e.Unclean:
+	case len(e.Pool(rec)) < el.floorUnder(rec, e) && !e.Unclean:
 		return why + "; " + ballot.UncleanRemedy
 	case now < w.witnessesSince.Add(el.o.RestartedElectionWait):
 		return fmt.Sprintf("%s, for up to %v (restartedElectionWaitMillis)", why, el.o.RestartedElectionWait)
 	}
 	return ""
+}
+
+// floorUnder is the floor that the winner would commit. An operator may have lowered it.
+func (el *Elections) floorUnder(rec *group.Record, e *ballot.Ballot) int {
+	if o := el.brokers.RegisteredLife(rec.Key, rec.Member(e.Choose(rec).Winner.Life.Broker)); o != nil && o.Report.MinInSync > 0 {
+		return int(o.Report.MinInSync)
+	}
+	return int(rec.MinInSync)
 }

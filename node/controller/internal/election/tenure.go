@@ -67,7 +67,9 @@ type watch struct {
 
 	fenced   ha.Authority // authority whose holder confirmed to have stopped
 	fencedAt node.Time    // when that became known
-	lostAt   node.Time    // when a later life of the master was first seen; 0 while there is none
+	// finalEnd is where that holder's log ended then; 0 unknown. It outlasts its restart (P25).
+	finalEnd ha.LogOffset
+	lostAt   node.Time // when a later life of the master was first seen; 0 while there is none
 
 	witnessesSince node.Time // since when the election waits for members that have not restarted; 0 not yet
 	fence          fence
