@@ -86,7 +86,7 @@ func TestChooseExercises(t *testing.T) {
 		names string
 		o     chaos.Options
 		want  int
-	}{{"", chaos.Options{}, 7}, {"", released, 1}, {"all", released, 7}, {"disk-full slave-exit", released, 2}, {"all flood", released, 0}} {
+	}{{"", chaos.Options{}, 9}, {"", released, 1}, {"all", released, 9}, {"disk-full slave-exit", released, 2}, {"all flood", released, 0}} {
 		if got, err := chooseExercises(strings.Fields(c.names), c.o); len(got) != c.want || (err != nil) != (c.want == 0) {
 			t.Errorf("%q with %+v: %d exercises, %v; want %d", c.names, c.o, len(got), err, c.want)
 		}

@@ -105,7 +105,7 @@ func TestLimits(t *testing.T) {
 func TestLongOutageFailsFastWithOtherGroups(t *testing.T) {
 	r := newRig(t, func(o *Options) { o.Groups = []string{"a", "b"} })
 	r.dead["a1:1"] = true
-	for _, hold := range []time.Duration{2100 * time.Millisecond, 100 * time.Millisecond} {
+	for _, hold := range []time.Duration{DefaultOptions().Hold + 100*time.Millisecond, 100 * time.Millisecond} {
 		r.give(alice, send("1"))
 		r.wait(hold)
 		r.expect(alice, wire.CodeServiceNotAvailable)
@@ -121,7 +121,7 @@ func TestChoiceOfBroker(t *testing.T) {
 	r.expect(r.dialled["a2:1"], wire.ReqPull)
 	r.list("n1:1", 3, "a3:1", 0)
 	r.kill("a2:1")
-	r.wait(2 * time.Second)
+	r.wait(DefaultOptions().Hold)
 	r.list("n1:1", 3, "a3:1", 0)
 	r.expect(r.dialled["a3:1"], wire.ReqPull)
 }
