@@ -5,8 +5,8 @@ package shrink
 import (
 	"context"
 
+	"lockstep/internal/explain/reduce"
 	"lockstep/scenarios/internal/harness"
-	"lockstep/scenarios/internal/reduce"
 	"lockstep/sim"
 )
 

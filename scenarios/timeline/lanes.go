@@ -9,9 +9,9 @@ import (
 
 	"lockstep/checker"
 	"lockstep/internal/event"
+	"lockstep/internal/explain/diagram"
 	"lockstep/internal/ha"
 	"lockstep/internal/page"
-	"lockstep/scenarios/internal/diagram"
 	"lockstep/scenarios/internal/harness"
 )
 

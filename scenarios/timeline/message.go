@@ -9,8 +9,8 @@ import (
 
 	"lockstep/checker"
 	"lockstep/internal/event"
+	"lockstep/internal/explain/diagram"
 	"lockstep/internal/ha"
-	"lockstep/scenarios/internal/diagram"
 	"lockstep/scenarios/internal/harness"
 )
 

@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"lockstep/internal/event"
+	"lockstep/internal/explain/diagram"
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/wire"
-	"lockstep/scenarios/internal/diagram"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/sim"
 	"lockstep/storage"

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"time"
 
-	"lockstep/scenarios/internal/diagram"
+	"lockstep/internal/explain/diagram"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/sim"
 )

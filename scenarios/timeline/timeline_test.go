@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"lockstep/internal/explain/diagram"
 	"lockstep/internal/page"
-	"lockstep/scenarios/internal/diagram"
 )
 
 func TestOffsetsAreClippedAndBreakWhileDown(t *testing.T) {

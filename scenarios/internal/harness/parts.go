@@ -1,6 +1,8 @@
 package harness
 
 import (
+	"lockstep/internal/explain/report"
+	"lockstep/internal/explain/script"
 	"lockstep/internal/prng"
 	"lockstep/scenarios/internal/harness/boot"
 	"lockstep/scenarios/internal/harness/cluster"
@@ -8,8 +10,6 @@ import (
 	"lockstep/scenarios/internal/harness/load"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/scenarios/internal/harness/workload"
-	"lockstep/scenarios/internal/report"
-	"lockstep/scenarios/internal/script"
 )
 
 // Drills are written against this package alone. These are the names that they take from its parts.

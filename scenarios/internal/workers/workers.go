@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"time"
 
-	"lockstep/scenarios/internal/report"
+	"lockstep/internal/explain/report"
 )
 
 // Program says what a worker process runs. The zero value is this program.

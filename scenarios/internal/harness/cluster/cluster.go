@@ -6,6 +6,7 @@ import (
 
 	"lockstep/checker"
 	"lockstep/internal/event"
+	"lockstep/internal/explain/report"
 	"lockstep/internal/ha"
 	"lockstep/node/client"
 	"lockstep/node/controller"
@@ -13,7 +14,6 @@ import (
 	"lockstep/scenarios/internal/harness/load"
 	"lockstep/scenarios/internal/harness/promise"
 	"lockstep/scenarios/internal/harness/setup"
-	"lockstep/scenarios/internal/report"
 	"lockstep/sim"
 )
 

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"lockstep/internal/explain/report"
 	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness/setup"
-	"lockstep/scenarios/internal/report"
 	"lockstep/sim"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"lockstep/scenarios/internal/script"
+	"lockstep/internal/explain/script"
 	"lockstep/sim"
 )
 

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"lockstep/internal/explain/report"
 	"lockstep/scenarios/internal/harness/setup"
-	"lockstep/scenarios/internal/report"
 	"lockstep/sim"
 	"lockstep/storage"
 	"lockstep/storage/vfs"

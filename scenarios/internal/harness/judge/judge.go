@@ -8,13 +8,13 @@ import (
 
 	"lockstep/checker"
 	"lockstep/internal/event"
+	"lockstep/internal/explain/report"
+	"lockstep/internal/explain/script"
 	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness/load"
 	"lockstep/scenarios/internal/harness/setup"
-	"lockstep/scenarios/internal/report"
-	"lockstep/scenarios/internal/script"
 	"lockstep/sim"
 )
 

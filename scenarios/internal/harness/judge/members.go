@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"lockstep/internal/event"
+	"lockstep/internal/explain/script"
 	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness/setup"
-	"lockstep/scenarios/internal/script"
 	"lockstep/sim"
 )
 

@@ -6,11 +6,11 @@ import (
 	"strings"
 
 	"lockstep/checker"
+	"lockstep/internal/explain/script"
 	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness/setup"
-	"lockstep/scenarios/internal/script"
 )
 
 // A queue lock is in the log when it is granted, and has one owner at a time. An unlock promises nothing.

@@ -5,13 +5,13 @@ import (
 	"time"
 
 	"lockstep/internal/event"
+	"lockstep/internal/explain/script"
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/setup"
-	"lockstep/scenarios/internal/script"
 	"lockstep/sim"
 )
 

@@ -3,7 +3,7 @@ package setup
 import (
 	"slices"
 
-	"lockstep/scenarios/internal/report"
+	"lockstep/internal/explain/report"
 )
 
 // The window outlasts a run and its clock jumps.

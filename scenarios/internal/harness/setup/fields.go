@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
+	"lockstep/internal/explain/report"
 	"lockstep/internal/ha"
 	"lockstep/node/broker"
 	"lockstep/node/client"
-	"lockstep/scenarios/internal/report"
 	"lockstep/sim"
 )
 

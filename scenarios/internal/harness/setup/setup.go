@@ -4,11 +4,11 @@ import (
 	"slices"
 	"time"
 
+	"lockstep/internal/explain/report"
 	"lockstep/internal/ha"
 	"lockstep/internal/prng"
 	"lockstep/node/broker"
 	"lockstep/node/client"
-	"lockstep/scenarios/internal/report"
 	"lockstep/sim"
 )
 

@@ -3,8 +3,8 @@ package setup
 import (
 	"time"
 
+	"lockstep/internal/explain/report"
 	"lockstep/node/broker"
-	"lockstep/scenarios/internal/report"
 )
 
 // ElectsEarly reports whether a master whose process exits is replaced at once (P22).

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"lockstep/internal/explain/report"
 	"lockstep/node/broker"
-	"lockstep/scenarios/internal/report"
 	"lockstep/sim"
 )
 

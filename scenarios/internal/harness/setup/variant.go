@@ -3,7 +3,7 @@ package setup
 import (
 	"slices"
 
-	"lockstep/scenarios/internal/report"
+	"lockstep/internal/explain/report"
 )
 
 // Variant names one case of a drill.

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"lockstep/scenarios/internal/report"
+	"lockstep/internal/explain/report"
 	"lockstep/sim"
 )
 

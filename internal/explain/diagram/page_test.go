@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"lockstep/checker"
+	"lockstep/internal/explain/report"
 	"lockstep/node"
-	"lockstep/scenarios/internal/report"
 	"lockstep/sim"
 )
 

@@ -13,9 +13,9 @@ import (
 
 	"lockstep/checker"
 	"lockstep/internal/event"
+	"lockstep/internal/explain/report"
 	"lockstep/internal/page"
 	"lockstep/internal/program"
-	"lockstep/scenarios/internal/report"
 	"lockstep/sim"
 )
 
