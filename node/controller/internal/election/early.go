@@ -10,7 +10,6 @@ import (
 	"lockstep/node/controller/internal/config"
 	"lockstep/node/controller/internal/election/ballot"
 	"lockstep/node/controller/internal/group"
-	"lockstep/node/wire"
 )
 
 // Early elections (P22) replace a master whose process has exited without waiting for its
@@ -38,10 +37,10 @@ func (el *Elections) electsEarly(rec *group.Record, level feature.Level) bool {
 func (el *Elections) electEarly(now node.Now, rec *group.Record, w *watch) bool {
 	e := el.prepareEarly(now.Mono, rec, w)
 	if e != nil && !rec.Lost && !w.probe.refused && !el.replacesSilent(rec, w) {
-		el.dialProbe(now.Mono, &w.probe, rec.Member(rec.Master).Addr)
+		w.probe.dial(el.env, now.Mono, rec.Member(rec.Master).Addr)
 		return false
 	}
-	el.endProbe(&w.probe)
+	w.probe.end(el.env)
 	if e == nil || !el.proposeElection(now, rec, w, e, nil) {
 		return false
 	}
@@ -98,48 +97,4 @@ func (el *Elections) detachedSlaves(now node.Time, rec *group.Record) (out ha.ID
 		}
 	}
 	return out
-}
-
-// probe is a connection to a suspect master's client port. It stays open once accepted:
-// an exiting process may close its listener last, and resets the probe when it does.
-type probe struct {
-	session node.SessionID // 0: none
-	next    node.Time      // earliest next dial; 0 until a probe has ended
-	refused bool
-}
-
-func (el *Elections) dialProbe(now node.Time, p *probe, addr string) {
-	if p.session == 0 && now >= p.next {
-		p.session = el.env.Dial(wire.Remoting, addr)
-	}
-}
-
-func (el *Elections) endProbe(p *probe) {
-	if p.session != 0 {
-		el.env.HangUp(p.session)
-	}
-	*p = probe{}
-}
-
-// probeOf finds the probe that dialled a session, or nil.
-func (el *Elections) probeOf(id node.SessionID) *probe {
-	if el.lead == nil {
-		return nil
-	}
-	for i := range el.state.Groups {
-		if p := &el.lead.watch(el.state.Groups[i].Key).probe; p.session == id {
-			return p
-		}
-	}
-	return nil
-}
-
-// probeDown records how a probe ended. The first retry is immediate, later ones wait a tick.
-func (el *Elections) probeDown(now node.Time, id node.SessionID, reason string) {
-	if p := el.probeOf(id); p != nil {
-		if p.next != 0 {
-			now = now.Add(el.o.Tick)
-		}
-		*p = probe{next: max(now, 1), refused: node.DialRefused(reason)}
-	}
 }

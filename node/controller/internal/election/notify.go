@@ -51,7 +51,7 @@ func (el *Elections) SettleNotices(now node.Now) {
 				continue
 			}
 			if !el.o.NotifyBrokerRoleChanged || o.Epoch >= rec.Epoch || rec.Lost || el.brokers.Silent(now.Mono, rec.Key, m) {
-				el.endNotice(w, m.ID)
+				w.endNotice(el.env, m.ID)
 				continue
 			}
 			el.tell(now, rec, m, w.notice(m.ID))
@@ -60,13 +60,13 @@ func (el *Elections) SettleNotices(now node.Now) {
 }
 
 // endNotice closes the session of a notice that is no longer due.
-func (el *Elections) endNotice(w *watch, id ha.BrokerID) {
+func (w *watch) endNotice(en *env.Env, id ha.BrokerID) {
 	i, ok := slices.BinarySearchFunc(w.notices, id, func(n *notice, id ha.BrokerID) int { return cmp.Compare(n.id, id) })
 	if !ok {
 		return
 	}
 	if s := w.notices[i].session; s != 0 {
-		el.env.HangUp(s)
+		en.HangUp(s)
 	}
 	w.notices = slices.Delete(w.notices, i, i+1)
 }
@@ -97,36 +97,6 @@ func (el *Elections) tell(now node.Now, rec *group.Record, m *group.Member, n *n
 		Ext: wire.EncodeExt(h), Sealed: m.Store != "",
 	}})
 	el.env.Emit(event.Event{Kind: event.RoleNotified, Group: rec.Group, Broker: m.ID, Epoch: rec.Epoch, SetEpoch: rec.SetEpoch})
-}
-
-// noticeOf finds the notice that dialled a session.
-func (el *Elections) noticeOf(id node.SessionID) *notice {
-	if el.lead == nil {
-		return nil
-	}
-	for i := range el.state.Groups {
-		for _, n := range el.lead.watch(el.state.Groups[i].Key).notices {
-			if n.session == id {
-				return n
-			}
-		}
-	}
-	return nil
-}
-
-func (el *Elections) noticeUp(id node.SessionID) {
-	if n := el.noticeOf(id); n != nil {
-		n.up = true
-		return
-	}
-	el.env.HangUp(id) // its term is over
-}
-
-func (el *Elections) noticeDown(now node.Now, id node.SessionID) {
-	if n := el.noticeOf(id); n != nil {
-		n.session, n.up = 0, false
-		n.at = max(n.at, now.Mono.Add(el.o.RedialPause))
-	}
 }
 
 // askForReports keeps a hand-over from waiting for the slaves' next regular heartbeats.

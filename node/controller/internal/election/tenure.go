@@ -91,6 +91,24 @@ func (l *tenure) watch(k group.Key) *watch {
 	return w
 }
 
+// dialler finds the probe or the notice that dialled a session. A nil tenure has none.
+func (l *tenure) dialler(id node.SessionID) (*probe, *notice) {
+	if l == nil {
+		return nil, nil
+	}
+	for _, w := range l.watches { // tidy:unordered a session has one owner
+		if w.probe.session == id {
+			return &w.probe, nil
+		}
+		for _, n := range w.notices {
+			if n.session == id {
+				return nil, n
+			}
+		}
+	}
+	return nil, nil
+}
+
 // BeginTerm starts a term of leading.
 func (el *Elections) BeginTerm(term uint64, now node.Time) {
 	el.lead = &tenure{term: term, since: now, nextScan: now, watches: map[group.Key]*watch{}}
@@ -101,7 +119,7 @@ func (el *Elections) BeginTerm(term uint64, now node.Time) {
 func (el *Elections) EndTerm() {
 	for i := range el.state.Groups {
 		el.endSwitch(el.lead.watch(el.state.Groups[i].Key), env.Answer{Code: wire.CodeSystemError, Remark: "the leading controller changed and the outcome is unknown: check lockstep status"})
-		el.endProbe(&el.lead.watch(el.state.Groups[i].Key).probe)
+		el.lead.watch(el.state.Groups[i].Key).probe.end(el.env)
 		for _, n := range el.lead.watch(el.state.Groups[i].Key).notices {
 			if n.session != 0 {
 				el.env.HangUp(n.session)
@@ -158,11 +176,11 @@ func (el *Elections) forgetCleaned(cmd *state.Clean) {
 	w := el.lead.watch(cmd.Key)
 	for i := len(w.notices) - 1; i >= 0; i-- {
 		if id := w.notices[i].id; removed(id) {
-			el.endNotice(w, id)
+			w.endNotice(el.env, id)
 		}
 	}
 	if len(cmd.IDs) == 0 {
-		el.endProbe(&w.probe)
+		w.probe.end(el.env)
 		el.endSwitch(w, env.Answer{Code: wire.CodeElectMasterFailed, Remark: "the group was removed"})
 		delete(el.lead.watches, cmd.Key)
 	}
@@ -170,15 +188,20 @@ func (el *Elections) forgetCleaned(cmd *state.Clean) {
 
 // DialUp takes a dialled session for a probe or a notice, or closes it.
 func (el *Elections) DialUp(id node.SessionID) {
-	if el.probeOf(id) == nil {
-		el.noticeUp(id)
+	if p, n := el.lead.dialler(id); n != nil {
+		n.up = true
+	} else if p == nil {
+		el.env.HangUp(id) // its term is over
 	}
 }
 
 // DialDown records the end of a probe's or a notice's session.
 func (el *Elections) DialDown(now node.Now, id node.SessionID, reason string) {
-	el.noticeDown(now, id)
-	el.probeDown(now.Mono, id, reason)
+	if p, n := el.lead.dialler(id); n != nil {
+		n.session, n.up, n.at = 0, false, max(n.at, now.Mono.Add(el.o.RedialPause))
+	} else if p != nil {
+		p.down(now.Mono, el.o.Tick, reason)
+	}
 }
 
 // BlockedBy says why a group that needs an election gets none, or "".
