@@ -43,6 +43,9 @@ var unordered = map[string]bool{"All": true, "Keys": true, "Values": true}
 
 // IsDeterministic reports whether the package folder is under the bans.
 func IsDeterministic(dir string) bool {
+	if under(dir, "sim/simtest") { // it starts processes, and runs its users' code
+		return false
+	}
 	for _, d := range Deterministic {
 		if dir == d || d != "node" && d != "storage" && under(dir, d) {
 			return true

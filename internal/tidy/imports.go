@@ -17,6 +17,7 @@ type rule struct {
 // rule whose folder holds the package decides. Machines do not know each other, nor do
 // the simulator and its network know any of them.
 var importRules = []rule{
+	{"internal/explain", []string{"sim/.", "checker"}, nil},
 	{"internal", nil, nil},
 	{"storage", []string{"storage"}, []string{"github.com/cockroachdb/pebble", "golang.org/x/sys", "go.etcd.io/raft", "google.golang.org/protobuf"}},
 	{"node/wire", []string{"node/wire"}, nil},
@@ -28,6 +29,8 @@ var importRules = []rule{
 	{"node/host", []string{"node", "storage"}, []string{"google.golang.org/grpc", "google.golang.org/protobuf", "github.com/prometheus", "golang.org/x/sys"}},
 	{"node", []string{"node/.", "node/wire", "storage"}, nil},
 	{"netsim", []string{"netsim", "node/.", "node/wire"}, nil},
+	{"sim/simtest/raftkv", []string{"sim/simtest", "storage/vfs"}, []string{"go.etcd.io/raft", "google.golang.org/protobuf", "github.com/anishathalye/porcupine"}},
+	{"sim/simtest", []string{"sim/.", "checker", "node/.", "node/wire", "storage"}, []string{"github.com/anishathalye/porcupine"}},
 	{"sim", []string{"sim", "netsim", "node/.", "node/wire", "storage"}, nil},
 	{"checker", []string{"checker"}, []string{"github.com/anishathalye/porcupine"}},
 	{"scenarios/internal/drillfile", []string{"scenarios", "sim", "checker", "node"}, []string{"go.yaml.in/yaml"}},

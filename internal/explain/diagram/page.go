@@ -31,6 +31,7 @@ const (
 type View struct {
 	*report.Report
 	Build, Key, Brokers, Story, Plan, Stack string
+	Summary                                 string // of a program that is no broker cluster
 	FromPlan                                bool
 	Violation                               *checker.Finding
 	Drawings                                []*Figure
@@ -86,7 +87,13 @@ func Page(s Subject) ([]byte, error) {
 	}
 	if f := v.Violation; Timed(f) {
 		marked := Row{At: time.Duration(f.At), Text: f.Judge + "/" + f.Name, Bad: true}
-		if v.Before = append(eventsBefore(trace.Entries(), f.At), marked); v.Key != "" {
+		entries := slices.Clone(trace.Entries())
+		for i, e := range entries {
+			if v.Summary != "" && e.Event.Kind == event.Mark { // the program's own words
+				entries[i].Text = e.Event.Text
+			}
+		}
+		if v.Before = append(eventsBefore(entries, f.At), marked); v.Key != "" {
 			v.History = append(v.History, marked)
 		}
 	}

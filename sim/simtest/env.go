@@ -1,0 +1,75 @@
+package simtest
+
+import (
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"lockstep/internal/event"
+	"lockstep/internal/invariant"
+	"lockstep/node"
+	"lockstep/storage"
+	"lockstep/storage/vfs"
+)
+
+// maxMessage bounds the JSON form of a message, in bytes.
+const maxMessage = 1 << 20
+
+// Env is all that a node may use of the world. It ends with the node's life.
+type Env[M any] struct {
+	Name string
+	Rand *rand.Rand
+	// Disk outlives the node. A power loss keeps any part of what was not synced.
+	Disk vfs.FS
+
+	m *machine[M]
+}
+
+// Now is the node's wall clock, which can jump.
+func (e *Env[M]) Now() time.Time { return time.UnixMilli(e.m.now.Wall).UTC() }
+
+// Uptime is the node's monotonic clock, which can drift.
+func (e *Env[M]) Uptime() time.Duration { return e.m.now.Mono.Sub(e.m.born) }
+
+// After calls f once d has passed.
+func (e *Env[M]) After(d time.Duration, f func()) { e.m.after(d, f) }
+
+// Send sends a copy of m, which may be lost, delayed, duplicated or overtaken.
+func (e *Env[M]) Send(to string, m M) {
+	invariant.That(slices.Contains(e.m.run.names, to), "Send to %q, which is not among Servers and Clients", to)
+	body, err := json.Marshal(m)
+	invariant.That(err == nil, "Send needs a message that encoding/json can write: %v", err)
+	invariant.That(len(body) <= maxMessage, "Send takes at most %d bytes of JSON, and got %d", maxMessage, len(body))
+	e.m.send(to, body)
+}
+
+// Sync syncs a file in the disk's own time, and then calls done. Other disk calls take no time.
+func (e *Env[M]) Sync(f vfs.File, done func(error)) {
+	m := e.m
+	m.lastOp++
+	m.syncs[m.lastOp] = pendingSync{f, done}
+	m.out.Disk = append(m.out.Disk, storage.Op{ID: m.lastOp, Lane: storage.LaneSync, Kind: storage.OpSync})
+}
+
+// Exit ends the node's life when the present call returns. It is started again.
+func (e *Env[M]) Exit(why error) {
+	if e.m.exit == nil {
+		e.m.exit = &node.Exit{Code: node.ExitFailed, Reason: fmt.Sprint(why)}
+	}
+}
+
+// Log records an event for the timeline.
+func (e *Env[M]) Log(format string, args ...any) {
+	e.m.out.Emit(event.Event{Kind: event.Mark, Text: fmt.Sprintf(format, args...)})
+}
+
+// Role labels the node's lane on the timeline from now on, and highlights it if it leads.
+func (e *Env[M]) Role(text string, leads bool) { e.m.run.role(e.Name, text, leads) }
+
+// Call records the begin of an operation for the Model, and returns the function that records its
+// end. An operation that never ends has the output nil, and may take effect at any later time.
+func (e *Env[M]) Call(input any) (end func(output any)) {
+	return e.m.run.history.begin(slices.Index(e.m.run.names, e.Name), input)
+}

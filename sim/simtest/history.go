@@ -1,0 +1,85 @@
+package simtest
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"sort"
+	"strings"
+
+	"github.com/anishathalye/porcupine"
+
+	"lockstep/checker"
+	"lockstep/internal/invariant"
+	"lockstep/sim"
+)
+
+const (
+	neverEnds = math.MaxInt64
+	// shownOps is how many operations before a violation porcupine's drawing shows at most.
+	shownOps = 2000
+)
+
+// history holds the operations of a run, at distinct true times.
+type history struct {
+	world *sim.World
+	ops   []porcupine.Operation
+	ends  []int // indexes of ops, in the order of their ends
+	last  int64
+}
+
+func (h *history) stamp() int64 {
+	h.last = max(h.last+1, h.world.Now())
+	return h.last
+}
+
+func (h *history) begin(client int, input any) func(any) {
+	i := len(h.ops)
+	h.ops = append(h.ops, porcupine.Operation{ClientId: client, Input: input, Call: h.stamp(), Return: neverEnds})
+	return func(output any) {
+		invariant.That(h.ops[i].Return == neverEnds, "the operation %v ends twice", input)
+		h.ops[i].Output, h.ops[i].Return, h.ends = output, h.stamp(), append(h.ends, i)
+	}
+}
+
+// asOf is the history as it was at an instant.
+func (h *history) asOf(at int64) []porcupine.Operation {
+	ops := slices.DeleteFunc(slices.Clone(h.ops), func(op porcupine.Operation) bool { return op.Call > at })
+	for i := range ops {
+		if ops[i].Return > at {
+			ops[i].Output, ops[i].Return = nil, at+1
+		}
+	}
+	return ops
+}
+
+// judge finds the first answer that the model cannot explain.
+func (h *history) judge(model porcupine.Model, names []string) *checker.Finding {
+	if len(h.ends) == 0 {
+		return &checker.Finding{Judge: "model", Name: "vacuous", Text: "no operation ended, so the run shows nothing: see Env.Call"}
+	}
+	if porcupine.CheckOperations(model, h.asOf(h.last)) {
+		return nil
+	}
+	first := sort.Search(len(h.ends)-1, func(n int) bool { return !porcupine.CheckOperations(model, h.asOf(h.ops[h.ends[n]].Return)) })
+	op := h.ops[h.ends[first]]
+	text := fmt.Sprintf("%+v -> %+v", op.Input, op.Output)
+	if model.DescribeOperation != nil {
+		text = model.DescribeOperation(op.Input, op.Output)
+	}
+	return &checker.Finding{Judge: "model", Name: "not-linearizable", At: op.Return, Text: fmt.Sprintf("no order of the operations explains %s: %s", names[op.ClientId], text)}
+}
+
+// explain draws the history up to a violation, unless that is too long for a browser.
+func (h *history) explain(model porcupine.Model, at int64) []checker.Objection {
+	ops := h.asOf(at)
+	if len(ops) > shownOps {
+		return nil
+	}
+	_, info := porcupine.CheckOperationsVerbose(model, ops, 0)
+	var page strings.Builder
+	if porcupine.Visualize(model, info, &page) != nil {
+		return nil
+	}
+	return []checker.Objection{{Subject: "the history", Page: page.String()}}
+}

@@ -1,0 +1,94 @@
+package raftkv
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+
+	"lockstep/sim/simtest"
+)
+
+// client makes one operation at a time, and asks any server until one answers.
+type client struct {
+	env *simtest.Env[Message]
+	op  Op
+	end func(any)
+}
+
+func (c *client) next() {
+	c.op = Op{Client: c.env.Name, Number: c.op.Number + 1, Key: []string{"x", "y"}[c.env.Rand.IntN(2)]}
+	if c.env.Rand.IntN(3) == 0 {
+		c.op.Value = fmt.Sprint(c.env.Name, "-", c.op.Number)
+	}
+	c.end = c.env.Call(c.op)
+	c.ask(c.op)
+}
+
+func (c *client) ask(op Op) {
+	if c.end != nil && c.op == op {
+		c.env.Send(Servers[c.env.Rand.IntN(len(Servers))], Message{Request: &op})
+		c.env.After(30*time.Millisecond, func() { c.ask(op) })
+	}
+}
+
+func (c *client) Receive(from string, m Message) {
+	if c.end != nil && m.Answer.Number == c.op.Number {
+		c.env.Log("%s, from %s", describe(c.op, m.Answer.Value), from)
+		c.end(m.Answer.Value)
+		c.end = nil
+		c.env.After(50*time.Millisecond, c.next)
+	}
+}
+
+func describe(input, output any) string {
+	if op := input.(Op); op.Value != "" {
+		return fmt.Sprintf("put %s = %q", op.Key, op.Value)
+	}
+	return fmt.Sprintf("get %s = %q", input.(Op).Key, output)
+}
+
+var model = porcupine.Model{
+	Init: func() any { return [2]string{} },
+	Step: func(state, input, output any) (bool, any) {
+		values, op := state.([2]string), input.(Op)
+		value := &values[op.Key[0]-'x']
+		*value = cmp.Or(op.Value, *value)
+		return output == nil || output == *value, values
+	},
+	DescribeOperation: describe,
+}
+
+func store(bugs Bugs) simtest.Test[Message] {
+	return simtest.Test[Message]{Servers: Servers, Clients: []string{"c1", "c2", "c3"}, Model: &model,
+		Start: func(env *simtest.Env[Message]) (simtest.Node[Message], error) {
+			if slices.Contains(Servers, env.Name) {
+				return StartServer(env, bugs)
+			}
+			c := &client{env: env}
+			c.next()
+			return c, nil
+		}}
+}
+
+func TestStore(t *testing.T) { store(Bugs{}).Run(t) }
+
+func TestOldFailure(t *testing.T) { store(Bugs{}).Replay(t, "testdata/stale-read.plan") }
+
+func TestPlantedBugsAreFound(t *testing.T) {
+	for name, bugs := range map[string]Bugs{"sync": {AnswerBeforeSync: true}, "reads": {LocalReads: true}} {
+		t.Run(name, func(t *testing.T) {
+			test := store(bugs)
+			test.Out = t.TempDir()
+			err := test.Search(t)
+			if f, found := errors.AsType[*simtest.Failure](err); !found || f.Faults > 2 || f.Timeline == "" {
+				t.Fatalf("want a shrunk and drawn failure, got %v", err)
+			}
+			t.Log(err)
+		})
+	}
+}

@@ -1,0 +1,148 @@
+// Package simtest runs your own distributed code in Lockstep's deterministic simulator, from an
+// ordinary go test. It draws faults from seeds, and shrinks and draws each failure that it finds.
+// The manual is docs/simtest.md.
+package simtest
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"regexp"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/anishathalye/porcupine"
+)
+
+// Node is one life of a server or client. The simulator calls it, and the functions that it gave
+// to its Env, one at a time. Messages are values of M, and travel as JSON.
+type Node[M any] interface {
+	Receive(from string, m M)
+}
+
+// Test describes a system and what it promises. It needs an Invariant, a Model or both.
+type Test[M any] struct {
+	Servers []string // faults strike these
+	Clients []string // only partitions and message faults touch these
+	// Start makes a node at each boot. After an error the node exits, and is started again.
+	Start func(env *Env[M]) (Node[M], error)
+
+	// Invariant sees the running nodes by name, after every step of the world.
+	Invariant func(running map[string]Node[M]) error
+	// Model must explain the operations that nodes record with Env.Call.
+	Model *porcupine.Model
+
+	Faults   []Fault       // the kinds to draw; nil is all
+	Seeds    int           // 100 if 0; SIMTEST_SEEDS=N or A..B overrides it
+	Duration time.Duration // simulated time with faults; 10 s if 0
+	Timeout  time.Duration // real time after which a run counts as hung; a minute if 0
+	Out      string        // folder for plans and timelines; "simtest-out" if ""
+}
+
+// Failure is the finding of the lowest failing seed.
+type Failure struct {
+	Seed           uint64
+	Finding        string
+	Repeat         string // a command
+	Plan, Timeline string // files; a run that hangs, dies or is not deterministic has no timeline
+	Faults         int    // in the shrunk plan
+}
+
+// Error prints the finding and how to go on.
+func (f *Failure) Error() string {
+	text := fmt.Sprintf("seed %d: %s\nagain:    %s\nplan:     %s (faults: %d)", f.Seed, f.Finding, f.Repeat, f.Plan, f.Faults)
+	if f.Timeline != "" {
+		text += "\ntimeline: " + f.Timeline
+	}
+	return text
+}
+
+// Caller is the running test or example, which worker processes run again to reach the Test.
+// Each may make one call of Run, Replay or Search.
+type Caller interface{ Name() string }
+
+// Example is the name of an example function, as a Caller.
+type Example string
+
+// Name returns the function's name.
+func (e Example) Name() string { return string(e) }
+
+// Run sweeps the seeds, and fails the test at a finding.
+func (t Test[M]) Run(tb testing.TB) {
+	tb.Helper()
+	if err := t.Search(tb); err != nil {
+		tb.Fatal(err)
+	}
+}
+
+// Replay runs a saved plan, and fails the test at a finding, or if one of its faults had no effect.
+func (t Test[M]) Replay(tb testing.TB, planFile string) {
+	tb.Helper()
+	s, err := t.open(tb)
+	if s != nil {
+		err = s.replay(planFile)
+	}
+	if err != nil {
+		tb.Fatal(err)
+	}
+}
+
+// Search sweeps the seeds. It returns nil, a *Failure, or another error if it could not run.
+func (t Test[M]) Search(c Caller) error {
+	s, err := t.open(c)
+	if s == nil {
+		return err
+	}
+	return s.sweep()
+}
+
+// open completes the test and returns its search. In a worker it serves runs until the process
+// ends, or returns nil for another caller's test.
+func (t Test[M]) open(c Caller) (*search, error) {
+	t.Seeds, t.Duration, t.Timeout = cmp.Or(t.Seeds, 100), cmp.Or(t.Duration, 10*time.Second), cmp.Or(t.Timeout, time.Minute)
+	if err := t.check(); err != nil {
+		return nil, fmt.Errorf("simtest: %w", err)
+	}
+	if mine, worker := workerOf(c); worker {
+		if mine {
+			serve(t.answer)
+		}
+		return nil, nil
+	}
+	if _, again := callers.LoadOrStore(c, true); again {
+		return nil, fmt.Errorf("simtest: %s makes a second call of Run, Replay or Search: give each its own subtest", c.Name())
+	}
+	return &search{caller: c.Name(), seeds: t.Seeds, timeout: t.Timeout, out: cmp.Or(t.Out, "simtest-out"),
+		cast: cast{t.Servers, t.Clients, t.Faults, t.Duration}}, nil
+}
+
+const (
+	maxNodes    = 64
+	maxDuration = time.Hour
+)
+
+var nodeName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,31}$`)
+
+func (t Test[M]) check() error {
+	names := slices.Concat(t.Servers, t.Clients)
+	switch {
+	case t.Start == nil || len(t.Servers) == 0 || len(names) > maxNodes:
+		return fmt.Errorf("a test needs Start, at least one of Servers, and at most %d nodes", maxNodes)
+	case t.Invariant == nil && t.Model == nil:
+		return errors.New("the test has neither Invariant nor Model, so a pass would show nothing")
+	case t.Seeds < 0 || t.Seeds > maxSeeds || t.Timeout < 0 || t.Duration < time.Second || t.Duration > maxDuration:
+		return fmt.Errorf("a test has at most %d Seeds, a Duration of 1s to %v and no negative Timeout", maxSeeds, maxDuration)
+	}
+	for i, name := range names {
+		if !nodeName.MatchString(name) || slices.Contains(names[:i], name) {
+			return fmt.Errorf("node %q: names are unique, and have up to 32 letters, digits, '-', '_' and '.'", name)
+		}
+	}
+	for _, f := range t.Faults {
+		if !slices.Contains(allFaults, f) {
+			return fmt.Errorf("unknown fault %q: choose from %q", f, allFaults)
+		}
+	}
+	return nil
+}
