@@ -54,13 +54,13 @@ func refusal(s *scenarios.Setup) string {
 	if s.Copies() > 1 {
 		text += fmt.Sprintf(" They need %d of the %d replicas in sync.", s.Copies(), s.Replicas)
 	}
-	switch {
-	case s.Lease == broker.LeaseRequired:
+	switch s.Lease {
+	case broker.LeaseRequired:
 		text += fmt.Sprintf(" They stop at most %v after the master last reached a controller majority.", s.LeaseDuration)
 		if s.All && s.Replicas > 1 {
 			text += " With writeLease=replicas they go on without controllers, but a forced election must first reach an in-sync replica or know that the master is off."
 		}
-	case s.Lease == broker.LeaseReplicas:
+	case broker.LeaseReplicas:
 		text += fmt.Sprintf(" Without a controller majority they go on while every in-sync replica confirms the master, and stop at most %v after that ends."+
 			" In return, a forced election must first reach an in-sync replica or know that the master is off.", s.LeaseDuration)
 	}

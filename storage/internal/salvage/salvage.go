@@ -54,13 +54,13 @@ type File struct {
 func (f *File) Messages(visit func(*record.Record)) (damaged int) {
 	for i := 0; i < len(f.log); {
 		found := record.Next(f.log[i:], f.Offset+ha.LogOffset(i), record.Check{MaxRecord: len(f.log)})
-		switch r := &found.Record; {
-		case found.Kind == record.FoundRecord:
+		switch r := &found.Record; found.Kind {
+		case record.FoundRecord:
 			if t := string(r.Topic); t != sysrecord.MetaTopic && t != sysrecord.BarrierTopic && t != sysrecord.RaftTopic && !r.Skipped() {
 				visit(r)
 			}
 			i += found.Size
-		case found.Kind == record.FoundBlank:
+		case record.FoundBlank:
 			i += record.BlankHeader // zeros follow
 		default:
 			if f.log[i] != 0 {

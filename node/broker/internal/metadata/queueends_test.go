@@ -14,7 +14,7 @@ import (
 // logWith returns a log with these queues that is confirmed up to its end.
 func logWith(queues []storage.QueueBounds, end ha.LogOffset) *commitlog.Log {
 	o, log := config.DefaultOptions(), new(commitlog.Log)
-	log.Connect(&o, nil, new(role.State), new(commitlog.Store), nil, nil)
+	log.Connect(&o, nil, new(role.State), new(commitlog.Store), nil, nil, nil)
 	log.Open(storage.Recovered{Queues: queues, End: end, Confirm: end})
 	return log
 }

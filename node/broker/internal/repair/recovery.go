@@ -70,7 +70,7 @@ func (s *Service) nextReopen() (how storage.Reopen, due bool) {
 	answered := h.failed && s.count(h, unasked, silent) == 0
 	nobodyHasIt := len(s.peers.list) > 0 && s.count(h, lacks) == len(s.peers.list) && h.at >= r.Confirm
 	switch {
-	case r.Hole.Doubtful && waited >= cutWait && !(h.closed && waited < 2*cutWait):
+	case r.Hole.Doubtful && waited >= cutWait && (!h.closed || waited >= 2*cutWait):
 		return storage.ReopenCutting, true
 	case h.closed && r.passing:
 		return storage.ReopenPassing, true

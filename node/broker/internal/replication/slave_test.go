@@ -57,7 +57,7 @@ func newSlave(rec storage.Recovered) *Slave {
 	o.MappedFileSizeCommitLog = int64(testSegment)
 	e, r, log, store, sl := new(env.Env), new(role.State), new(commitlog.Log), new(commitlog.Store), new(Slave)
 	e.Connect(&o)
-	log.Connect(&o, e, r, store, nil, nil)
+	log.Connect(&o, e, r, store, nil, nil, nil)
 	store.Connect(&o, e, r, log, nil, nil, nil)
 	sl.Connect(&o, e, r, log, store, &fixedView{view: authority.View{Master: 2}}, nil, nil)
 	e.Open()
