@@ -17,7 +17,7 @@ func TestDrawnStepsRoundTrip(t *testing.T) {
 		s := harness.Draw(rnd)
 		denseSetup(rnd, &s)
 		s.Clamp()
-		for _, f := range denseFaults(harness.NewCast(&s, rnd)) {
+		for _, f := range slices.Concat(denseFaults(harness.NewCast(&s, rnd)), repairFaults(harness.NewCast(&s, rnd))) {
 			got, err := parseStep(f)
 			if err != nil || sim.FormatFault(got.entry()) != sim.FormatFault(f) {
 				t.Fatalf("seed %d: %q reads as %+v, %v", seed, f.Text, got, err)
