@@ -165,6 +165,7 @@ func hashReplica(h uint64, r *wire.Replica) uint64 {
 	if r.Digest != 0 {
 		h = fold(h, uint64(r.Digest))
 	}
+	h = fold4(h, r.Stamp, uint64(r.IntervalMillis), uint64(r.DiskMillis), bit(r.Confirms))
 	h = fold4(h, uint64(r.Kind), uint64(r.Term), uint64(r.Epoch), uint64(r.EpochStart))
 	h = fold4(h, uint64(r.Offset), uint64(r.Min), uint64(r.Confirm), uint64(r.Class))
 	h = fold4(fold(h, r.Nonce), flags, uint64(r.SegmentBytes), uint64(r.Self.Broker), uint64(r.Self.Boot))
@@ -251,7 +252,7 @@ func hashResult(r *storage.Result) uint64 {
 	if r.Err != nil {
 		h = sumString(h, r.Err.Error())
 	}
-	h = fold(fold(h, uint64(r.Usage.Total)), uint64(r.Usage.Free))
+	h = fold4(h, uint64(r.Usage.Total), uint64(r.Usage.Free), uint64(r.Pull.Corrected), uint64(r.Digest))
 	h = sumEntries(fold(h, bit(r.More)), r.Entries)
 	if k := r.Key; k != nil {
 		h = sumString(fold(h, bit(k.Unconfirmed)), k.Incomplete)
