@@ -57,6 +57,9 @@ const (
 
 func loseSynced(r *harness.Run, lasts time.Duration) {
 	master, slaves := r.One("@master/a"), r.Resolve("@slaves/a")
+	if len(slaves) < 2 {
+		return
+	}
 	liars, late, away := slaves[:1], []string{master, slaves[1]}, masterAway
 	r.World.SetEra(nil)
 	switch r.Setup.Variant {
