@@ -105,8 +105,8 @@ func (rf *Raft) SettleDisk(now node.Time) {
 		if suspicion.Stalled(now.Sub(op.issued), op.overtaken.Sub(op.issued), rf.patience()) {
 			to := rf.rn.Transferee(func(id uint64, _ tracker.Progress) bool { return rf.reachable(now, id) })
 			rf.giveWay(now, to, "this controller's disk has not answered for "+now.Sub(op.issued).Round(time.Millisecond).String())
+			return
 		}
-		return
 	}
 }
 

@@ -75,7 +75,7 @@ func (el *Elections) advise(now node.Time, k group.Key, id ha.BrokerID) wire.Hea
 		advice.Verify = master.Health.Damage
 	default:
 		if next := el.healthiestSuccessor(now, rec); next != nil {
-			advice.Successor, advice.StepDown = next.Life.Broker, el.doesBetter(next, master)
+			advice.Successor, advice.StepDown = next.Life.Broker, el.doesBetter(next, master) && !el.mustCatchUp(rec, next, master)
 		}
 	}
 	return advice
@@ -96,6 +96,13 @@ func (el *Elections) healthiestSuccessor(now node.Time, rec *group.Record) *live
 		}
 	}
 	return nil
+}
+
+// mustCatchUp reports whether a restarted successor lacks a part of the master's log, and so could
+// not win (P25). A master drains only to its set.
+func (el *Elections) mustCatchUp(rec *group.Record, next, master *liveness.Observation) bool {
+	own := ballot.Candidate{LastEpoch: next.Report.LastEpoch, End: next.Report.End}
+	return el.brokers.Restarted(rec, next.Life.Broker) && !own.Covers(&ballot.Candidate{LastEpoch: rec.Epoch, End: master.Report.End})
 }
 
 // doesBetter reports whether next has shown that it is healthier than the master.
