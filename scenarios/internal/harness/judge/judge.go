@@ -375,7 +375,7 @@ func (j *Judge) damage(f *sim.Fault, n string) {
 		j.truth.keep(n)
 		j.Ledger.PowerLost(setup.GroupOf(n), id)
 		if j.truth.liars[n] {
-			j.truth.liars[n] = j.truth.lying[n] > 0 // what is on the platter is all there is now
+			j.truth.liars[n] = false // what is on the platter is all there is now
 			j.Ledger.LiarLost(setup.GroupOf(n), id)
 		}
 	case sim.WipeDisk:
@@ -412,6 +412,9 @@ func (j *Judge) settleRot() {
 
 // OnLife keeps track of who runs.
 func (j *Judge) OnLife(l sim.LifeChange) {
+	if l.Phase == sim.Booting && j.truth.lying[l.Node] > 0 { // its disk has gone on lying since a power loss
+		j.truth.liars[l.Node] = true
+	}
 	j.settleRot()
 	j.Lives, j.LivesAt = append(j.Lives, l), append(j.LivesAt, j.now())
 	j.truth.life(l, j.now())

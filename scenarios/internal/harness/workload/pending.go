@@ -364,6 +364,9 @@ func heldBack(master *broker.Broker) (why string) {
 // Judge checks the pending messages at the end of the run.
 func (l *PendingLoad) Judge() []checker.Finding {
 	r := l.run
+	if r.Judge.Damaged(r.One("@master/a")) {
+		l.log.master = nil // records that were passed over may have been repaired since
+	}
 	l.readLog()
 	for _, x := range l.log.records {
 		switch m := x.message; {
