@@ -15,6 +15,7 @@ type Pending struct {
 	// Accepted and Recalled say that the broker answered with success, under a policy and
 	// faults that allow no loss.
 	Accepted, Recalled bool
+	Resends            int // by a proxy whose broker does not deduplicate; each may store it once more
 
 	Stored  bool          // the surviving log held it back
 	Copies  int           // in its queue, in the surviving log
@@ -35,9 +36,9 @@ func CheckPending(history []*Pending, complete bool) (out []Finding) {
 			out = append(out, finding("pending", "uncommitted", at, "%s is visible without a commit", p.Key))
 		case shown && p.Visible < start+p.Delay:
 			out = append(out, finding("pending", "early", at, "%s is visible after %v of its delay of %v", p.Key, p.Visible-start, p.Delay))
-		case p.Copies > 1:
+		case p.Copies > 1+p.Resends:
 			out = append(out, finding("pending", "duplicated", at, "%s entered its queue %d times", p.Key, p.Copies))
-		case p.Recalled && p.Copies > 0:
+		case p.Recalled && p.Copies > p.Resends:
 			out = append(out, finding("pending", "recalled", at, "%s is delivered although its recall succeeded", p.Key))
 		case p.Changed:
 			out = append(out, finding("pending", "changed", at, "%s is delivered with another body or to another queue", p.Key))
