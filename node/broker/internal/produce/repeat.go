@@ -44,6 +44,7 @@ func (pr *Service) answerRepeat(now node.Now, s node.SessionID, f *wire.Frame, p
 	pr.acknowledge(now, f, p, &replog.Waiter{Session: s, Opaque: f.Head.Opaque, Kind: replog.WaitSend, Arrived: p.arrived, Epoch: pr.log.CurrentEpoch(),
 		Queue: o.Queue, Count: 1, TxID: p.uniqKey, Sealed: f.Head.Sealed, Log: o.Log, End: pr.log.End(), QueueOffset: o.QueueOffset,
 		IDs: string(originalIDs(p.originals)), Recall: recall})
+	pr.env.Changed() // that end may be proven already
 }
 
 // originalIDs joins offset message ids with commas.
