@@ -66,6 +66,9 @@ func (l *Log) refresh(t *judge.Truth, name string) (differs string) {
 			l.trailers[storage.RaftIndex(rec.QueueOffset+1)] = rec.Log
 		case storage.MetaTopic:
 			changes, wrong := l.tables.apply(rec.Log, rec.Body)
+			if wrong != "" && !l.intact(rec.Log) {
+				wrong = "" // a torn write, which recovery cuts
+			}
 			l.Changes, differs = append(l.Changes, changes...), cmp.Or(differs, wrong)
 		default:
 			l.Records = append(l.Records, Record{rec.Log, string(rec.Topic), rec.Queue, rec.QueueOffset,
