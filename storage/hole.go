@@ -23,6 +23,9 @@ type Hole struct {
 	End ha.LogOffset
 	// Doubtful says that it lies above the durable floor, where a power loss leaves such bytes too.
 	Doubtful bool
+	// StoredMillis is the store time of the first record behind its segment, by which
+	// retention judges that segment's age. It is 0 if there is none.
+	StoredMillis int64
 }
 
 // Reopen says what an OpReopen does about damage that is still there.
@@ -36,6 +39,8 @@ const (
 	ReopenPassing Reopen = "pass"
 	// ReopenCutting first cuts the log at the hole. That breaks the claim.
 	ReopenCutting Reopen = "cut"
+	// ReopenExpiring first removes the segments up to and including the hole's.
+	ReopenExpiring Reopen = "expire"
 )
 
 // errHole is the state of a store that waits for a repair.
@@ -88,6 +93,9 @@ func (r *recovery) stopAt(s *Store, h *Hole) (Recovered, error) {
 	if rec.HighestEpoch = max(highest, rec.Epochs.Last().Epoch); r.o.RaftMember == "" {
 		rec.Log = name
 	}
+	if err == nil {
+		h.StoredMillis, err = r.storedBehind(h)
+	}
 	return rec, err
 }
 
@@ -102,6 +110,8 @@ func (s *Store) reopen(how Reopen) (*Recovered, error) {
 	err := s.log.Usable()
 	if err == nil && how == ReopenCutting {
 		kept, err = s.markCut(s.stoppedAt)
+	} else if err == nil && how == ReopenExpiring {
+		err = s.expireHole(s.stoppedAt)
 	}
 	if err != nil {
 		return nil, err

@@ -40,6 +40,13 @@ var _ = add(
 		Drills: []string{"R", "P-rot-then-crash"}, Seeds: 300,
 	},
 	Mutant{
+		Name: "expired-damage-awaited", Rule: "R9",
+		Why:  "A broker waits for ever for a damaged record that the other replicas have expired.",
+		File: repairPart + "recovery.go",
+		Old:  "s.count(h, expired) > 0 &&", New: "false &&",
+		Drills: []string{"R"}, Seeds: 1500,
+	},
+	Mutant{
 		Name: "digests-always-equal", Rule: "R4",
 		Why:  "A follower serves other messages than its master at the same offsets, and may be elected.",
 		File: repairPart + "serve.go",

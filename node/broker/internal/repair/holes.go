@@ -34,7 +34,8 @@ const (
 	silent             // no answer
 	damaged            // it cannot read the record either
 	lacks              // its log does not have the record
-	overruled          // it is the master, and has expired the record or has another epoch there
+	overruled          // the group's log has moved on from this one: it has another epoch there, or begins behind its end
+	expired            // it has expired the record, and holds the same log as this one from where it begins
 	unwritable         // its copy does not replace a whole unreadable page
 )
 
@@ -147,6 +148,8 @@ func (s *Service) answered(h *hole, addr string, a *answer) {
 	switch {
 	case s.stopped != nil && sameName(own.Log, a.Log) && a.MasterEpoch >= max(s.stopped.HighestEpoch, 1) && (!same || h.at < a.Min):
 		h.decide(addr, overruled)
+	case s.stopped != nil && sameName(own.Log, a.Log) && h.at < a.Min:
+		s.compareBeginning(h, addr, a.Min)
 	case end > h.at && len(a.records) > 0:
 		s.write(h, addr, bytes.Clone(a.records), end)
 	case end > h.at && a.Damaged:

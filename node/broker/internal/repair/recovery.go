@@ -5,7 +5,10 @@ import (
 	"fmt"
 	"time"
 
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/wire"
 	"lockstep/storage"
 )
 
@@ -81,8 +84,33 @@ func (s *Service) nextReopen() (how storage.Reopen, due bool) {
 	case !r.passing:
 		return storage.ReopenPassing, h.failed || waited >= passWait
 	}
+	if h.failed && s.count(h, expired) > 0 && s.env.Now.Wall-r.Hole.StoredMillis >= s.o.FileReservedTime.Milliseconds() {
+		return storage.ReopenExpiring, true
+	}
 	unwritableEnd := s.count(h, unwritable) > 0 && r.End-h.at <= maxBadEnd
 	return storage.ReopenCutting, s.count(h, overruled) > 0 || unwritableEnd || nobodyHasIt && r.End-h.at <= maxBlindCut
+}
+
+// compareBeginning asks a peer that has expired a hole's record for the epoch at which its log
+// begins. It expired only what was confirmed and no longer needed, so a log that agrees with it
+// there can do without the same segments (R9).
+func (s *Service) compareBeginning(h *hole, addr string, begin ha.LogOffset) {
+	s.read(addr, wire.ReadLogRequest{Offset: begin}, func(a *answer) {
+		if a == nil || h.closed || s.stopped == nil || a.Min != begin {
+			h.decide(addr, silent)
+			return
+		}
+		own := s.describe(begin)
+		_, same := sharedEnd(&own, &a.ReadLogResponse, ha.LogOffset(s.o.MappedFileSizeCommitLog))
+		switch {
+		case same && begin < own.End:
+			h.decide(addr, expired)
+		case sameName(own.Log, a.Log) && a.Epoch >= max(s.stopped.Epochs.Last().Epoch, 1):
+			h.decide(addr, overruled)
+		default:
+			h.decide(addr, lacks)
+		}
+	})
 }
 
 func (s *Service) recoveryDeadline() node.Time {
@@ -112,13 +140,16 @@ func (s *Service) settleRecovery() {
 	if !r.reopening || len(s.ops) > 0 {
 		return
 	}
-	if r.hole.closed && r.reopen == storage.ReopenCutting && s.env.Now.Mono.Sub(r.since) < 2*cutWait {
+	if r.hole.closed && (r.reopen == storage.ReopenCutting || r.reopen == storage.ReopenExpiring) && s.env.Now.Mono.Sub(r.since) < 2*cutWait {
 		r.reopen = storage.ReopenStrict // a copy has come meanwhile
 	}
 	r.issued = true
 	s.disk(storage.Op{Lane: storage.LaneMeta, Kind: storage.OpReopen, Name: string(r.reopen)}, func(res *storage.Result) {
 		err := res.Err
 		if err == nil {
+			if r.reopen == storage.ReopenExpiring {
+				s.env.Emit(event.Event{Kind: event.Expired, Off: res.Recovered.Min, Text: "with a damaged record that other replicas have expired"})
+			}
 			err = s.recovered(*res.Recovered)
 		}
 		if errors.Is(err, storage.ErrFailed) {

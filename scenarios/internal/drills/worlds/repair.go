@@ -66,6 +66,9 @@ func repairFaults(c *harness.Cast) (plan []*sim.Fault) {
 	g.partitions = subset(c, sim.Cut, sim.Cut, sim.Stall)
 	g.moves = subset(c, g.process, g.process, g.network, g.disk, g.operator)
 	damages := subset(c, g.rotRunning, g.rotRunning, g.rotThenCrash, g.rotThenCrash, g.rotDeposed, g.rotDerived, g.rotSmallFile)
+	if c.Setup.Reserved > 0 {
+		damages = append(damages, g.rotWhileOthersExpire, g.rotWhileOthersExpire)
+	}
 	openings := subset(c, g.loseMaster, g.loseSlave, g.bounce, g.loseLeader)
 	for range c.Rnd.Between(2, 4) {
 		g.next = step{cue: cue{acked, int(c.Rnd.Between(1, 8)), g.failover()}, after: g.between(0, 1500*time.Millisecond)}
@@ -111,6 +114,18 @@ func (g *swarm) rotThenCrash() {
 	if g.Rnd.Chance(1, 2) {
 		g.next.after = time.Second
 		g.add(step{verb: harness.Pick(g.Rnd, sim.CrashExit, sim.PowerLoss), target: lastStruck, lasts: g.brief(), diskStep: int(g.Rnd.Between(1, 120))})
+	}
+}
+
+// rotWhileOthersExpire keeps a damaged broker down until retention has removed the good copies.
+func (g *swarm) rotWhileOthersExpire() {
+	for range 4 { // segments to expire
+		g.add(step{verb: burst, target: "@clients"})
+		g.next.after = 200 * time.Millisecond
+	}
+	g.add(step{verb: sim.PowerLoss, target: harness.Pick(g.Rnd, master, master, laggard), lasts: time.Duration(g.Setup.Reserved) + 3*time.Second})
+	for range 4 {
+		g.damageAt(rotRecord, lastStruck)
 	}
 }
 

@@ -1,0 +1,55 @@
+package storage
+
+import (
+	"errors"
+
+	"lockstep/internal/ha"
+	"lockstep/storage/internal/checkpoint"
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/storefs"
+)
+
+// segmentEnd is the offset behind the segment that holds off.
+func (o Options) segmentEnd(off ha.LogOffset) int64 {
+	return int64(off)/o.Segment*o.Segment + o.Segment
+}
+
+// storedBehind is the store time of the first readable record behind a hole's segment, or 0.
+func (r *recovery) storedBehind(h *Hole) (millis int64, err error) {
+	err = r.reader.WalkAround(r.o.segmentEnd(h.Damage.Log), int64(h.End), func(f *Found, _ int64) bool {
+		if f.Kind == FoundRecord {
+			millis = f.Record.StoreMillis
+		}
+		return millis == 0
+	}, func(int64, int64, error) {})
+	return millis, err
+}
+
+// expireHole removes the segments up to and including a hole's (R9). The queues go too, because
+// they may lack units of those segments: the next recovery builds them as a new replica does.
+// A crash in between leaves the hole, or a log that is dispatched again from its beginning.
+func (s *Store) expireHole(h *Hole) error {
+	through := s.o.segmentEnd(h.Damage.Log)
+	mark, state, err := checkpoint.ReadFloor(s.fsys)
+	if err != nil {
+		return err
+	}
+	if state == checkpoint.FloorGood {
+		floor, err := checkpoint.OpenFloor(s.fsys, mark)
+		if err != nil {
+			return err
+		}
+		mark.Begin, mark.Dispatched, mark.Anchor = storefs.LogOff(through), 0, 0
+		if err := errors.Join(floor.Write(mark), floor.Close()); err != nil {
+			return err
+		}
+	}
+	if err := storefs.RemoveDurably(s.fsys, consumequeue.NameQueues); err != nil {
+		return err
+	}
+	if err := s.queues.DropAll(); err != nil {
+		return err
+	}
+	_, err = s.log.Expire(through)
+	return err
+}
