@@ -113,16 +113,23 @@ func (c *Controller) Settle(now node.Now, fx *node.Effects) {
 		c.raft.SettleMembership(now)
 		c.mesh.SettlePeers(now)
 		c.raft.SettleDisk(now.Mono)
-		for c.settleLeader(now) || c.raft.DrainRaft(now) {
+		c.drain(now)
+		if c.raft.Expire(now) {
+			c.drain(now) // the leader may repeat what it has given up
 		}
-		if c.state.Reconfigured() {
-			c.mesh.SettlePeers(now) // an applied entry may have added a peer
-		}
-		c.raft.Expire(now)
 		c.raft.SettleSnapshot()
 		c.raft.SettleStop(now)
 	}
 	c.flush(fx)
+}
+
+// drain lets the leader and Raft work until neither has more to do.
+func (c *Controller) drain(now node.Now) {
+	for c.settleLeader(now) || c.raft.DrainRaft(now) {
+	}
+	if c.state.Reconfigured() {
+		c.mesh.SettlePeers(now) // an applied entry may have added a peer
+	}
 }
 
 // beginSettle notes how long the loop did not run, and advances raft's time.

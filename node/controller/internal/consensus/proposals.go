@@ -96,11 +96,11 @@ func (rf *Raft) answerCommand(now node.Now, p *proposal, out state.Outcome) {
 }
 
 // Expire ends waits that took too long. A proposal without a result may still
-// commit: its requester must treat the outcome as unknown.
-func (rf *Raft) Expire(now node.Now) {
+// commit: its requester must treat the outcome as unknown. It reports whether a proposal expired.
+func (rf *Raft) Expire(now node.Now) (some bool) {
 	for len(rf.pending) > 0 && now.Mono >= rf.pending[0].deadline {
 		p := rf.pending[0]
-		rf.pending = slices.Delete(rf.pending, 0, 1)
+		rf.pending, some = slices.Delete(rf.pending, 0, 1), true
 		if p.from != nil {
 			rf.env.Emit(event.Event{Kind: event.RequestRefused, Code: wire.CodeSystemError, Count: int64(p.from.Frame.Head.Code), Text: "outcome unknown"})
 			rf.env.Reply(p.from.Session, p.from.Frame, env.Answer{Code: wire.CodeSystemError, Remark: "the outcome is unknown: the change was not committed in time and may still take effect"})
@@ -108,4 +108,5 @@ func (rf *Raft) Expire(now node.Now) {
 	}
 	rf.expireReads(now)
 	invariant.That(len(rf.pending) == 0 || rf.pending[0].deadline > now.Mono, "an expired proposal stays")
+	return some
 }
