@@ -1,6 +1,8 @@
 package dedup
 
 import (
+	"cmp"
+
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/storage"
@@ -21,7 +23,11 @@ type load struct {
 	step   loadStep
 	at     ha.LogOffset
 	busy   bool
-	turn   uint32 // rises with each cut, which voids the read under way
+	// The forward pass began at from. Its first and last records have these store times.
+	from           ha.LogOffset
+	oldest, newest int64
+	until          int64  // if not 0, ages count from this store time, and not from the clock
+	turn           uint32 // rises with each cut, which voids the read under way
 }
 
 type loadStep uint8
@@ -60,6 +66,9 @@ func (x *Index) settleLoad() {
 		return
 	}
 	outlived := l.began != 0 && x.env.Now.Mono.Sub(l.began) > x.o.DeduplicationWindow+proxyMemory
+	if l.step == loadForward && l.at >= l.end && x.stoppedEarly() {
+		x.loaded, l.step, l.at, l.until, l.oldest = table{}, loadBack, x.segmentOf(l.from-1), l.newest, 0
+	}
 	if outlived || l.end <= x.log.Min() || l.step == loadForward && l.at >= l.end {
 		l.step = loadDone
 		return
@@ -89,6 +98,17 @@ func (x *Index) settleLoad() {
 	})
 }
 
+// stoppedEarly reports whether the load has read less than it must remember, by the log's own
+// times. The clock may have jumped since they were written.
+func (x *Index) stoppedEarly() bool {
+	l := &x.load
+	return l.until == 0 && l.from > x.log.Min() && l.newest != 0 && !x.outdated(l.oldest, l.newest)
+}
+
+func (x *Index) outdated(stored, now int64) bool {
+	return now-stored > (x.o.DeduplicationWindow + proxyMemory).Milliseconds()
+}
+
 func (x *Index) segmentOf(at ha.LogOffset) ha.LogOffset {
 	return at - at%ha.LogOffset(x.o.MappedFileSizeCommitLog)
 }
@@ -101,10 +121,10 @@ func (x *Index) next(b []byte) storage.Found {
 func (x *Index) stepBack(b []byte) {
 	l, f := &x.load, x.next(b)
 	switch {
-	case l.at <= x.log.Min(), f.Kind == storage.FoundRecord && x.env.Now.Wall-f.Record.StoreMillis > (x.o.DeduplicationWindow+proxyMemory).Milliseconds():
-		l.step = loadForward
+	case l.at <= x.log.Min(), f.Kind == storage.FoundRecord && x.outdated(f.Record.StoreMillis, cmp.Or(l.until, x.env.Now.Wall)):
+		l.step, l.from = loadForward, l.at
 	case int64(x.segmentOf(l.end-1)-l.at) >= int64(x.o.DeduplicationMaxMessages)*loadBytesEach:
-		l.step = loadForward
+		l.step, l.from = loadForward, 0 // it goes no further back
 		x.counts.Shortened++
 	default:
 		l.at = x.segmentOf(l.at - 1)
@@ -117,6 +137,9 @@ func (x *Index) stepForward(b []byte) {
 	f := x.next(b)
 	for ; f.Kind == storage.FoundRecord && l.at < l.end; f = x.next(b) {
 		x.remember(&x.loaded, &f.Record)
+		if l.newest = f.Record.StoreMillis; l.oldest == 0 {
+			l.oldest = l.newest
+		}
 		b, l.at = b[f.Size:], l.at+ha.LogOffset(f.Size)
 	}
 	if l.at > from {
