@@ -64,6 +64,8 @@ type Entry struct {
 	Offset int64
 	Key    string
 	Sum    uint64 // of its body, see Sum; 0 when nobody looked
+	// GivenUp says that an operator has replaced it by a placeholder, which consumers pass.
+	GivenUp bool
 }
 
 // History is everything the queue judges look at.

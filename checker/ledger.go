@@ -159,6 +159,7 @@ type Ledger struct {
 	sentAfter  map[string]int                  // key → faults when it was first sent
 	rotted     map[replicaOf]bool              // disks on which bytes have changed
 	unreadable map[replicaOf]bool              // disks with sectors that cannot be read
+	readable   map[replicaOf]ha.LogOffset      // where the log of a starting replica can first not be read
 	began      map[string]int64                // key → when its message may have been stored, where messages expire
 	out        []Finding
 	Counts     Counts
@@ -184,7 +185,7 @@ const usualAcks = 4096
 // NewLedger returns an empty ledger over the truth.
 func NewLedger(t Truth) *Ledger {
 	return &Ledger{truth: t, stored: map[storedRecord]*message{}, newest: make(map[string]*message, usualAcks), lostKeys: map[string]bool{}, damaged: map[replicaOf]int{}, sentAfter: map[string]int{},
-		rotted: map[replicaOf]bool{}, unreadable: map[replicaOf]bool{}, began: map[string]int64{}, latent: map[replicaOf]map[*message]bool{}}
+		rotted: map[replicaOf]bool{}, unreadable: map[replicaOf]bool{}, began: map[string]int64{}, readable: map[replicaOf]ha.LogOffset{}, latent: map[replicaOf]map[*message]bool{}}
 }
 
 func (l *Ledger) account(group string) *account {

@@ -70,6 +70,15 @@ func (l *Ledger) Rotted(group string, b ha.BrokerID) {
 	})
 }
 
+// StartsWith notes where the log of a starting replica can first not be read. With no peer to repair
+// it, the replica keeps only that much.
+func (l *Ledger) StartsWith(group string, b ha.BrokerID, readable ha.LogOffset) {
+	l.readable[replicaOf{group, b}] = readable
+}
+
+// Resumed ends what StartsWith has noted.
+func (l *Ledger) Resumed(group string, b ha.BrokerID) { delete(l.readable, replicaOf{group, b}) }
+
 // Began notes that a send reached a broker: its message may be that old. No earlier fault
 // can have taken a copy of it.
 func (l *Ledger) Began(group, key string, at int64) {
@@ -231,6 +240,11 @@ func (l *Ledger) verify(m *message, p *Promotion) {
 		return
 	}
 	m.lost = true
+	if end, stopped := l.readable[replicaOf{p.Group, p.Master}]; stopped && p.Unclean && m.ack.Log > end {
+		rest := *p // the winner's copy lay behind damage
+		rest.Electable = p.Electable.Without(p.Master)
+		p = &rest
+	}
 	if why := m.excuse(p); why != "" {
 		m.allowed = true
 		l.Excused.Use(why, m.ack.Key)

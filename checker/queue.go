@@ -259,7 +259,7 @@ func (c *queueCheck) passed() {
 	}
 	for _, l := range c.lines {
 		for i, e := range l.final {
-			if s := l.sends[i]; l.last != nil && e.Offset < l.last.Offset && s != nil && s.Read == Open && s.Op.Status == Done && !l.spot(e.Offset).read {
+			if s := l.sends[i]; l.last != nil && !e.GivenUp && e.Offset < l.last.Offset && s != nil && s.Read == Open && s.Op.Status == Done && !l.spot(e.Offset).read {
 				if c.h.MayHaveExpired != nil && c.h.MayHaveExpired(e.Key) {
 					c.h.Excused.Use(Expired, e.Key)
 					continue

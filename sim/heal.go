@@ -72,3 +72,10 @@ func (w *World) Heal(core []string) {
 
 // Healed reports whether the node is in the core of phase B.
 func (v Node) Healed() bool { return v.n.healed }
+
+// Operate runs do as an operator: the faults that it injects reach healed nodes too, whatever the budget.
+func (w *World) Operate(do func()) {
+	w.operating = true
+	do()
+	w.operating = false
+}

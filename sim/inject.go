@@ -156,6 +156,9 @@ func (w *World) fireNow(f *Fault) {
 
 // forbids says why a target is spared: phase B, or the fault budget.
 func (w *World) forbids(a atom) string {
+	if w.operating {
+		return ""
+	}
 	n := w.nodes[a.a]
 	if n.healed && (a.b < 0 || w.nodes[a.b].healed) {
 		return "healed"

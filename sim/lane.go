@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"slices"
+
 	"lockstep/internal/decide"
 	"lockstep/internal/prng"
 	"lockstep/storage"
@@ -89,6 +91,16 @@ func (w *World) startOp(n *host, id uint32) {
 		return
 	}
 	w.agenda.add(s.landAt, evLand, s.node, id)
+}
+
+// DiskBacklog is how many nanoseconds the slowest disk operation under way on the nodes still takes.
+func (w *World) DiskBacklog(nodes []string) (nanos int64) {
+	for _, s := range w.slots {
+		if s.start && !s.dead && slices.Contains(nodes, w.nodes[s.node].spec.Name) {
+			nanos = max(nanos, s.doneAt-w.now)
+		}
+	}
+	return nanos
 }
 
 // opKey names an operation by its kind and place.

@@ -41,11 +41,12 @@ type World struct {
 	freeCalls []uint32
 	handlers  map[string]func(w *World, f *Fault) // looked up, never ranged over
 
-	faults   []*Fault // of the plan, then injected
-	active   []atom
-	era      *Era
-	findings []Finding
-	entropy  *entropy
+	faults    []*Fault // of the plan, then injected
+	active    []atom
+	era       *Era
+	operating bool // see Operate
+	findings  []Finding
+	entropy   *entropy
 }
 
 // Stats count what a world did.

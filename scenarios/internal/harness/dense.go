@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"lockstep/checker"
+	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
 )
@@ -35,13 +36,14 @@ func (r *Run) runCalm() bool {
 // RecoveryBound is how long a recovery may take under the run's options, in nanoseconds.
 // A member whose disk was replaced may never report under its id, so restarted ones wait for it (P25).
 // A name server whose host restarts without a word learns the groups one by one, as they next register.
+// A classic slave learns its master from it. An operation that a slow disk began outlasts the fault.
 func (r *Run) RecoveryBound() int64 {
-	bound := r.Setup.RecoveryBound()
+	bound := r.Setup.RecoveryBound() + r.DiskBacklog(r.Nodes...)
 	if r.Setup.Controllers > 0 && slices.ContainsFunc(r.Nodes, r.Judge.Emptied) {
 		bound += int64(r.Setup.ControllerOptions(0).RestartedElectionWait)
 	}
 	namesrvs := r.Resolve("@namesrvs")
-	if r.Setup.Groups > 1 && slices.ContainsFunc(r.Judge.Struck, func(s Struck) bool {
+	if (r.Setup.Groups > 1 || r.Setup.Mode == broker.ModeClassic) && slices.ContainsFunc(r.Judge.Struck, func(s Struck) bool {
 		return (s.Fault.Kind == sim.CrashSilent || s.Fault.Kind == sim.PowerLoss) && slices.ContainsFunc(s.Fault.Nodes, func(n string) bool { return slices.Contains(namesrvs, n) })
 	}) {
 		bound += int64(r.Setup.BrokerOptions(0, BrokerNode(0, 0)).RegisterNameServerPeriod)

@@ -339,9 +339,9 @@ func (r *Run) finalOf(group string) {
 func (r *Run) readLog(group string, b ha.BrokerID) map[string][]checker.Entry {
 	out := map[string][]checker.Entry{}
 	r.ScanLog(group, b, r.Truth.MinOffset(group, b), func(rec *checker.Record) {
-		rec = r.standsFor(rec)
-		q := r.Load.QueueName(group, Topic, rec.Queue)
-		out[q] = append(out[q], checker.Entry{Offset: rec.QueueOffset, Key: rec.Key(), Sum: checker.Sum(rec.Body)})
+		was := r.standsFor(rec)
+		q := r.Load.QueueName(group, Topic, was.Queue)
+		out[q] = append(out[q], checker.Entry{Offset: was.QueueOffset, Key: was.Key(), Sum: checker.Sum(was.Body), GivenUp: was != rec})
 	})
 	return out
 }

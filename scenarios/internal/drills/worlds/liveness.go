@@ -113,7 +113,20 @@ func (l *lasting) healthyQuorum(r *harness.Run) bool {
 	if r.Setup.Mode == broker.ModeClassic && l.cut[[2]string{r.One(master), harness.ProducerNode(0)}] {
 		return false // nobody can take its place
 	}
-	return l.anyClique(nil, healthy, func(clique []string) bool { return suffices(r, clique) })
+	stays := l.irreplaceable(r)
+	return l.anyClique(nil, healthy, func(clique []string) bool {
+		return (stays == "" || slices.Contains(clique, stays)) && suffices(r, clique)
+	})
+}
+
+// irreplaceable names a master that no controller would ask to hand over, or is "". While holdFeatureLevel
+// keeps level 0, they do not know how many copies a count policy needs, and replace only a master that is gone.
+func (l *lasting) irreplaceable(r *harness.Run) string {
+	m := r.One(master)
+	if !levelHeld(r) || r.Setup.All || slices.Contains(l.sick, m) || l.cut[[2]string{m, r.One("@leader")}] {
+		return ""
+	}
+	return m
 }
 
 // anyClique reports whether the clique passes, or any that adds some of the rest to it.

@@ -46,6 +46,7 @@ var randomWorld = &harness.Drill{
 		if repairWorld(r) {
 			beginRepair(r)
 		}
+		rebuildAfterUnmarkedLoss(r)
 		for _, f := range r.Plan.Faults {
 			if text, ok := strings.CutPrefix(f.Text, harness.StagePrefix+"on "); ok {
 				r.Stage("on "+text, func(f *sim.Fault) { armed(r, f, text) })
@@ -67,7 +68,7 @@ var randomWorld = &harness.Drill{
 			return ""
 		}},
 		{Name: "within the budget", Text: "only victims of the era lost bytes", Check: func(r *harness.Run) string {
-			if !r.Setup.All || repairWorld(r) {
+			if !r.Setup.All || repairWorld(r) || r.Judge.Marks[unmarkedLossMark] > 0 {
 				return harness.Moot
 			}
 			for _, e := range r.Judge.Timeline {

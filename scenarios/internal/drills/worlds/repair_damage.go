@@ -107,7 +107,9 @@ func (c *chain) rotRecord(s step) {
 			c.flip(rnd, x)
 			j.damaged = append(j.damaged, x)
 		}
-		r.Mark(damagedMark)
+		if r.Mark(damagedMark); r.Setup.Reserved > 0 { // the good copies may expire first
+			r.Mark(harness.BudgetExceeded)
+		}
 		if rnd.Chance(1, 2) {
 			pullAt(r, x, "*", nil)
 		}
@@ -196,17 +198,25 @@ func (c *chain) rotController(s step) {
 		return
 	}
 	node := nodes[0]
+	writing := r.DiskBacklog(node) > 0
 	c.inject(step{verb: sim.CrashExit, target: node, lasts: 200 * time.Millisecond})
 	names, _ := r.Disk(node).List("controller") // none: nothing to damage
 	names = slices.DeleteFunc(names, func(n string) bool { return n != "identity" && n != "snapshot" && !strings.HasPrefix(n, "log-") })
 	if len(names) == 0 {
 		return
 	}
-	file := "controller/" + harness.Pick(rnd, harness.Pick(rnd, names...), slices.Max(append(slices.DeleteFunc(slices.Clone(names), func(n string) bool { return n == "snapshot" }), "identity")))
+	file := "controller/" + harness.Pick(rnd, harness.Pick(rnd, names...), lastLog(names))
 	if size, _ := r.Disk(node).DurableSize(file); size > 0 && strike(r, harness.Pick(rnd, sim.DiskRot, sim.DiskRot, sim.DiskBad), node, file, harness.Pick(rnd, size-1, int64(rnd.Intn(int(size))))) {
-		r.Mark(controllerMark)
-		harness.State[repairJudge](r).controller = node
+		// The last write of a log may be one that the crash cut short, and that nobody was told of.
+		if r.Mark(controllerMark); !writing || file != "controller/"+lastLog(names) {
+			harness.State[repairJudge](r).controller = node
+		}
 	}
+}
+
+// lastLog is the newest log among a controller's files, or its identity.
+func lastLog(names []string) string {
+	return slices.Max(append(slices.DeleteFunc(slices.Clone(names), func(n string) bool { return n == "snapshot" }), "identity"))
 }
 
 // validTwin returns another valid record for the place of x.

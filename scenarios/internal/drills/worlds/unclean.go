@@ -1,6 +1,12 @@
 package worlds
 
-import "time"
+import (
+	"time"
+
+	"lockstep/internal/event"
+	"lockstep/internal/feature"
+	"lockstep/scenarios/internal/harness"
+)
 
 // loseHolders lets a slave fall out of the set, and then leaves only that slave to the controllers. Where
 // unclean elections are allowed it wins, and the others must give up what they had confirmed.
@@ -15,4 +21,22 @@ func (g *swarm) loseHolders() {
 		g.partition(others+"|"+controllers+","+lastStruck, away)
 	}
 	g.intoFailover()
+}
+
+const unmarkedLossMark = "rebuilt after an unmarked loss"
+
+// levelHeld reports whether the settings keep the first group at level 0.
+func levelHeld(r *harness.Run) bool {
+	return r.Setup.Controllers > 0 && r.Setup.ControllerOptions(0).HoldFeatureLevel && r.Truth.Refresh(harness.GroupName(0)).Level == feature.Base
+}
+
+// rebuildAfterUnmarkedLoss is the operator of a group whose unclean winner restarted before its barrier. At
+// level 0 the next epoch is not marked, so replicas keep what they had confirmed and wait for a rebuild.
+func rebuildAfterUnmarkedLoss(r *harness.Run) {
+	r.Each(event.RebuildNeeded, nil, func(e event.Event) {
+		if group := harness.GroupOf(e.Node); levelHeld(r) && r.Judge.Unclean(group) && !r.Truth.Refresh(group).Unclean {
+			r.Mark(unmarkedLossMark)
+			r.After(time.Second, func() { r.Operate(func() { r.ReplaceDisk(e.Node) }) })
+		}
+	})
 }

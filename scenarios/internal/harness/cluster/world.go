@@ -101,3 +101,18 @@ func (w Simulated) Node(name string) Node { return w.World.Node(name) }
 func (w Simulated) Handle(text string, do func(f *sim.Fault)) {
 	w.World.Handle(text, func(_ *sim.World, f *sim.Fault) { do(f) })
 }
+
+// DiskBacklog is how many nanoseconds the nodes' simulated disks still need for what they have begun.
+func (c *Cluster) DiskBacklog(nodes ...string) int64 {
+	if w, ok := c.World.(Simulated); ok {
+		return w.DiskBacklog(nodes)
+	}
+	return 0
+}
+
+// Operate lets an operator act on a simulated cluster, even once it is healed.
+func (c *Cluster) Operate(do func()) {
+	if w, ok := c.World.(Simulated); ok {
+		w.Operate(do)
+	}
+}

@@ -1,22 +1,29 @@
 package judge
 
 import (
+	"math"
 	"slices"
+	"strings"
 
+	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node/controller"
+	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
+	"lockstep/storage"
 )
 
 // harm is what the injected faults have done to one node's store. Excuses start from here, never from
 // what the node says of itself.
 type harm struct {
-	damaged   bool // its bytes may differ from what was written, until the disk is replaced
-	emptied   bool // its disk was replaced or rolled back at some time
-	restored  bool // its present disk is an older copy of itself
-	shaken    bool // it may have lost unsynced bytes or its disk, and has not been proposed for the set since
-	rejoining bool // it was shaken, and no set with it has been committed since
+	damaged   bool   // its bytes may differ from what was written, until the disk is replaced
+	emptied   bool   // its disk was replaced or rolled back at some time
+	restored  bool   // its present disk is an older copy of itself
+	shaken    bool   // it may have lost unsynced bytes or its disk, and has not been proposed for the set since
+	rejoining bool   // it was shaken, and no set with it has been committed since
+	joinedAt  int64  // when such a set was committed
+	store     string // the id of its store at its last start
 }
 
 func (t *Truth) harmOf(node string) *harm {
@@ -52,6 +59,17 @@ func (t *Truth) emptied(node string) {
 	*t.harmOf(node) = harm{damaged: lasting, emptied: true, shaken: true, rejoining: true}
 }
 
+// noteStore counts a store that was rebuilt because retention had passed it as one that has yet to join.
+func (t *Truth) noteStore(started event.Event) {
+	_, life, _ := strings.Cut(started.Text, "@")
+	store, _, _ := strings.Cut(life, "/")
+	h := t.harmOf(started.Node)
+	if t.setup.Reserved > 0 && h.store != "" && h.store != store {
+		h.shaken, h.rejoining = true, true
+	}
+	h.store = store
+}
+
 // Restored notes that a node's disk is now an older copy of itself.
 func (j *Judge) Restored(node string) { j.truth.harmOf(node).restored = true }
 
@@ -75,15 +93,20 @@ func (t *Truth) Intact(group string, m *controller.Member) bool {
 
 // Troubled reports whether a fault has named a node, or one side of a partition with it, at some time since an instant.
 func (t *Truth) Troubled(node string, since int64) bool {
+	return t.troubledBefore(node, since, math.MaxInt64)
+}
+
+// troubledBefore is Troubled for the faults that began before an instant.
+func (t *Truth) troubledBefore(node string, since, before int64) bool {
 	return slices.ContainsFunc(t.spells, func(s spell) bool {
-		return (s.until == 0 || s.until >= since) && slices.Contains(touched(s.fault), node)
+		return s.from < before && (s.until == 0 || s.until >= since) && slices.Contains(touched(s.fault), node)
 	})
 }
 
-// spell is a fault and its end, 0 while it lasts.
+// spell is a fault, its start and its end, 0 while it lasts.
 type spell struct {
-	fault *sim.Fault
-	until int64
+	fault       *sim.Fault
+	from, until int64
 }
 
 func (t *Truth) noteSpell(f *sim.Fault, ended bool) {
@@ -92,11 +115,11 @@ func (t *Truth) noteSpell(f *sim.Fault, ended bool) {
 	case ended && i >= 0:
 		t.spells[i].until = t.now()
 	case f.Kind == sim.HalfOpen:
-		t.spells = append(t.spells, spell{f, t.now() + halfOpen})
+		t.spells = append(t.spells, spell{f, t.now(), t.now() + halfOpen})
 	case f.Kind.Lasts():
-		t.spells = append(t.spells, spell{f, 0})
+		t.spells = append(t.spells, spell{f, t.now(), 0})
 	default:
-		t.spells = append(t.spells, spell{f, t.now()})
+		t.spells = append(t.spells, spell{f, t.now(), t.now()})
 	}
 }
 
@@ -115,3 +138,18 @@ func (j *Judge) noteElection(e event.Event) {
 
 // Unclean reports whether a group's epoch follows such an election.
 func (j *Judge) Unclean(group string) bool { return j.unclean[group] }
+
+// noteReadable tells the ledger where a fault has made a starting broker's log unreadable, if it could win uncleanly.
+func (j *Judge) noteReadable(node string) {
+	if !j.setup.Unclean || !j.truth.AtRisk(node) {
+		return
+	}
+	group, id, bad := setup.GroupOf(node), j.truth.ID(node), ha.MaxLogOffset
+	check := storage.Check{PropCRC: storage.PropCRCPresent, MaxRecord: int(j.setup.SegmentBytes), Segment: int64(j.setup.SegmentBytes)}
+	end := j.truth.Scan(group, id, j.truth.MinOffset(group, id), func(rec *checker.Record) {
+		if storage.Next(j.truth.Cached(group, id, rec.Log, rec.Size), rec.Log, check).Kind != storage.FoundRecord {
+			bad = min(bad, rec.Log)
+		}
+	})
+	j.Ledger.StartsWith(group, id, min(bad, end))
+}

@@ -61,7 +61,9 @@ func (j *Judge) entered(e event.Event) {
 	}
 	for _, id := range e.Set {
 		h := j.truth.harmOf(j.truth.Node(e.Group, id))
-		h.rejoining = h.rejoining && (h.shaken || old[id] == now[id])
+		if h.rejoining && !h.shaken && old[id] != now[id] && j.truth.up(j.truth.Node(e.Group, id)) && !j.holding.detached[replicaID{e.Group, id}] {
+			h.rejoining, h.joinedAt = false, j.now()
+		}
 	}
 	proposed, known := j.holding.proposed[proposal(e, e.SetEpoch-1)]
 	for _, id := range e.Set {

@@ -132,14 +132,17 @@ func (j *Judge) see(e event.Event) {
 		j.truth.Refresh(e.Group)
 	case event.Started:
 		j.findTornEntry(e)
+		j.truth.noteStore(e)
 		j.holding.detached[replicaID{e.Group, e.Broker}] = true
 	case event.Following:
 		delete(j.holding.detached, replicaID{e.Group, j.truth.ID(e.Node)})
+		j.Ledger.Resumed(e.Group, j.truth.ID(e.Node))
 	case event.BarrierAppended:
 		j.epochStarts[e.Group] = append(j.epochStarts[e.Group], ha.EpochStart{Epoch: e.Epoch, Start: e.Off})
 	case event.Serving:
 		j.broker(e.Node).serving = e.Epoch
 		j.promoted(e)
+		j.Ledger.Resumed(e.Group, j.truth.ID(e.Node))
 	case event.Demoted:
 		b := j.broker(e.Node)
 		b.last, b.until, b.serving = b.serving, e.At, 0
@@ -421,6 +424,9 @@ func (j *Judge) OnLife(l sim.LifeChange) {
 	b := j.brokers[l.Node]
 	if b != nil && l.Phase == sim.Booting {
 		b.asked = nil // numbers of sessions begin anew
+	}
+	if setup.IsBroker(l.Node) && l.Phase == sim.Booting {
+		j.noteReadable(l.Node)
 	}
 	if l.Phase == sim.Down {
 		j.Invariants.NodeDown(l.Node)

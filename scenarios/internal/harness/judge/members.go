@@ -3,6 +3,7 @@ package judge
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"lockstep/internal/event"
 	"lockstep/internal/explain/script"
@@ -21,6 +22,7 @@ func (j *Judge) JudgeMembers(brokerAt func(node string) *broker.Broker, fail fun
 	m.hooks.EachCommit(event.SetAltered, m.checkProposedIncarnations)
 	m.hooks.EachCommit(event.BrokerRegistered, m.checkUnelectable)
 	m.hooks.EachCommit(event.Elected, m.checkCause)
+	m.hooks.EachCommit(event.Elected, m.checkWitnessed)
 	if m.setup.All {
 		m.hooks.EachCommit(event.BrokerRegistered, m.checkElectable)
 		m.hooks.EachCommit(event.Elected, m.checkAllBack)
@@ -90,6 +92,9 @@ type memberJudge struct {
 // checkUnelectable demands a fault behind each member that loses its right to lead.
 func (m *memberJudge) checkUnelectable(e event.Event) {
 	rec := m.truth.Refresh(e.Group)
+	if at := m.truth.harmOf(m.truth.Node(e.Group, e.Broker)).joinedAt; at > 0 && e.At-at < int64(time.Second) {
+		return // it repeats its broken claim until it hears that it has joined
+	}
 	for i := range rec.Members {
 		if x := &rec.Members[i]; x.ID == e.Broker && rec.Set.Has(x.ID) && !x.Electable && m.truth.Intact(e.Group, x) {
 			m.fail("members", "unelectable-without-cause", "broker %d of set %v may not lead (%s), and no fault has touched its store", x.ID, rec.Set, x.Why)
@@ -109,4 +114,51 @@ func (m *memberJudge) checkCause(e event.Event) {
 		return
 	}
 	m.fail("members", "needless-election", "epoch %d replaces %s, and no fault has touched it or a controller since its election at %s", e.Epoch, name, script.Instant(old.At))
+}
+
+// checkWitnessed checks P25: when a whole set has crashed, a clean election waits for those that are still down.
+func (m *memberJudge) checkWitnessed(e event.Event) {
+	var set event.Event
+	for _, x := range m.Events {
+		if x.Group == e.Group && x.Epoch == e.Epoch-1 && (x.Kind == event.SetAltered || x.Kind == event.Elected) && x.SetEpoch > set.SetEpoch {
+			set = x
+		}
+	}
+	since, away := e.At-int64(m.setup.ControllerOptions(0).RestartedElectionWait), ""
+	if e.Text != "clean" || m.overruled || len(set.Set) < 2 {
+		return
+	}
+	for _, id := range set.Set {
+		node := m.truth.Node(e.Group, id)
+		crashed, back := m.crashedOnce(node, max(set.At, since))
+		if crashed == 0 || m.truth.troubledBefore(node, since, crashed) { // the wait for a sick master begins earlier
+			return
+		}
+		if !back {
+			away = node
+		}
+	}
+	if away != "" {
+		m.fail("members", "unwitnessed-election", "broker %d wins right after the whole set %v has crashed, without waiting for %s", e.Broker, set.Set, away)
+	}
+}
+
+// crashedOnce is when a node crashed, if that is its only end since an instant, and whether it has begun to start.
+func (m *memberJudge) crashedOnce(node string, since int64) (at int64, back bool) {
+	for i, l := range m.Lives {
+		switch {
+		case l.Node != node || m.LivesAt[i] <= since:
+		case l.Phase != sim.Down:
+			back = true
+		case at != 0 || back || !slices.ContainsFunc(m.Struck, func(s Struck) bool { return s.At == m.LivesAt[i] && isCrash(s.Fault, node) }):
+			return 0, false
+		default:
+			at = m.LivesAt[i]
+		}
+	}
+	return at, back
+}
+
+func isCrash(f *sim.Fault, node string) bool {
+	return (f.Kind == sim.CrashExit || f.Kind == sim.CrashSilent || f.Kind == sim.PowerLoss) && slices.Contains(f.Nodes, node)
 }

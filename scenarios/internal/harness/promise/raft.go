@@ -106,7 +106,14 @@ func (p *raftPromises) dledgerMember(name string, index storage.RaftIndex) (term
 	log := p.w.Log(name)
 	if at, known := log.trailers[index]; known {
 		trailer := log.raw(at)
-		return term, vote, trailer == nil || p.w.truth.DurableIs(log.group, log.id, at, trailer) // nil: it has expired
+		holds = trailer == nil || p.w.truth.DurableIs(log.group, log.id, at, trailer) // nil: it has expired
+		if rec, reason := storage.DecodeRecord(trailer); holds && reason == "" {
+			// A start takes the term of its last entry, with no vote, if the file is behind.
+			if e, err := storage.DecodeTrailer(&rec); err == nil && uint64(e.Term) > term {
+				return uint64(e.Term), 0, true
+			}
+		}
+		return term, vote, holds
 	}
 	// A log that begins later has no trailer of the entries before it.
 	expired := log.first > 0 && !slices.ContainsFunc(slices.Sorted(maps.Keys(log.trailers)), func(i storage.RaftIndex) bool { return i < index })
