@@ -33,7 +33,7 @@ func benchCommand() *cobra.Command {
 		Use:   "bench",
 		Short: "Measure the speed aims: simulator, three brokers as processes, recovery, memory",
 		Long: `bench measures each aim of the product on this machine and prints one row an aim: what was
-measured, the aim, the floor (a third of the aim; below it the command fails) and the ratio to
+measured, the aim, the threshold (a third of the aim; below it the command fails) and the ratio to
 a minimal server of three processes that does the same writes, syncs and round trips in the
 same run. Loads are sent by raw connections, 1 KiB a message, to the master of three brokers
 that acknowledge when every member of the SyncStateSet holds the message.

@@ -21,7 +21,7 @@ const benchLine = "%-24s %10s %-6s %9s %9s %9s %8s %8s %8s %5s  %s\n"
 func (t *benchTable) add(r *bench.Row) {
 	if !t.begun {
 		t.begun = true
-		fmt.Fprintf(t.out, benchLine, "aim", "measured", "unit", "aim", "floor", "x baseline", "p50 ms", "p99 ms", "CPU µs", "busy", "")
+		fmt.Fprintf(t.out, benchLine, "aim", "measured", "unit", "aim", "threshold", "x baseline", "p50 ms", "p99 ms", "CPU µs", "busy", "")
 	}
 	bound := ""
 	if r.Less {
@@ -61,11 +61,11 @@ func some(v float64, format string) string {
 	return fmt.Sprintf(format, v)
 }
 
-// finish fails when a row was below its floor.
+// finish fails when a row was below its threshold.
 func (t *benchTable) finish() error {
 	if len(t.failed) == 0 {
 		return nil
 	}
-	fmt.Fprintf(t.out, "\nbelow the floor: %v\n", t.failed)
+	fmt.Fprintf(t.out, "\nbelow the threshold: %v\n", t.failed)
 	return errFailed
 }

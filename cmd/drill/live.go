@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"lockstep/chaos/live"
+	"lockstep/node/host"
 	"lockstep/scenarios"
 )
 
@@ -44,7 +45,7 @@ function or a store have no nodes; they run as they do in drill run.`,
 				return err
 			}
 			if verbose {
-				s.Log = slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
+				s.Log = slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), &slog.HandlerOptions{ReplaceAttr: host.DropOldFields}))
 			}
 			if err := out.open(); err != nil {
 				return err

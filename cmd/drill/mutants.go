@@ -23,7 +23,7 @@ import (
 
 func mutantsCommand() *cobra.Command {
 	var list bool
-	var share string
+	var share, explain string
 	var t mutantTrial
 	c := &cobra.Command{
 		Use:   "mutants [NAME…]",
@@ -31,7 +31,7 @@ func mutantsCommand() *cobra.Command {
 		Long: `mutants builds the drill binary with the wrong variants (go build -overlay) and sweeps
 the drills that should notice, until the first failure. It prints the seeds, the CPU time and the
 judge that found it. A variant that survives fails the command. Needs the repository and Go.`,
-		Example: "  drill mutants --list\n  drill mutants\n  drill mutants --random\n  drill mutants --share 3/8",
+		Example: "  drill mutants --list\n  drill mutants\n  drill mutants --random\n  drill mutants ack-before-fsync --explain out\n  drill mutants --share 3/8",
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 			return mutantNames(), cobra.ShellCompDirectiveNoFileComp
 		},
@@ -52,8 +52,14 @@ judge that found it. A variant that survives fails the command. Needs the reposi
 			if t.thenDrills && !t.random {
 				return errors.New("--then-drills needs --random")
 			}
+			if explain != "" && (len(args) == 0 || t.keep != "") {
+				return errors.New("--explain needs a mutant's name, which --list shows, and takes the place of --keep")
+			}
 			ctx, stop := untilSignal(cmd)
 			defer stop()
+			if explain != "" {
+				return explainAll(ctx, cmd.OutOrStdout(), ms, &t, explain)
+			}
 			return killAll(ctx, cmd, ms, &t)
 		},
 	}
@@ -63,6 +69,7 @@ judge that found it. A variant that survives fails the command. Needs the reposi
 	c.Flags().BoolVar(&t.random, "random", false, "sweep random worlds instead of each mutant's own drills")
 	c.Flags().BoolVar(&t.thenDrills, "then-drills", false, "with --random: try each survivor against its own drills")
 	c.Flags().StringVar(&t.keep, "keep", "", "keep the binaries in this folder; "+mutants.Switch+"=NAME selects a mutant of the shared one")
+	c.Flags().StringVar(&explain, "explain", "", "shrink the run that finds the mutant, and write its plan, its timeline and the binary to `DIR`")
 	c.Flags().StringVar(&share, "share", "", "I/N: only the I-th of N parts")
 	return c
 }

@@ -127,11 +127,11 @@ func options(list []scenarios.Option) string {
 
 // legend says what the names of columns mean, and by which ids events call the brokers.
 func legend(run *scenarios.Run) string {
-	text := "\nn name server, c controller, p producer, w watching consumer; brokers and their ids at the end:"
+	text := "\nn name server, c controller, p producer, w watching consumer; the hosts' brokers at the end:"
 	for g := range run.Setup.Groups {
 		for b := range run.Setup.Replicas {
 			name := scenarios.BrokerNode(g, b)
-			text += fmt.Sprintf(" %s=%d", name, run.Truth.ID(name))
+			text += fmt.Sprintf(" %s=%s", name, timeline.BrokerName(run, name))
 		}
 	}
 	return text

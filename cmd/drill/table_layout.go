@@ -14,15 +14,15 @@ import (
 )
 
 const tableLegend = `
-acked   sends answered with SEND_OK (cases checked, for a drill without a cluster)
-lost    acknowledged messages missing after a failover (RPO); only an unexpected loss fails a run
-RTO     seconds from the first fault to a new master's first acknowledged send, median; - if none
-outage  a run's longest time without an acknowledged send in a group, seconds: median and worst
+acked     sends answered with SEND_OK (cases checked, for a drill without a cluster)
+lost      acknowledged messages missing after a failover (RPO); only an unexpected loss fails a run
+failover  time from the first fault to a new master's first acknowledged send, median; - if none
+RTO       a run's longest time without an acknowledged send in a group: median and worst
 `
 
-const wideLegend = `stages  median seconds from the first fault to detection, election, role applied, catch-up,
-        new route, first send and first read
-speed   simulated seconds per real second
+const wideLegend = `stages    median seconds from the first fault to detection, election, role applied, catch-up,
+          new route, first send and first read
+speed     simulated seconds per real second
 `
 
 func addWideFlag(c *cobra.Command, wide *bool) {
@@ -43,10 +43,10 @@ func (t *table) print() {
 		width = max(width, len(rowLabel(d)))
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "\n%-*s %6s  %-11s %10s %7s %6s %7s %6s", width+2, "drill", "runs", "verdict", "acked", "lost", "RTO", "outage", "worst")
+	fmt.Fprintf(&b, "\n%-*s %6s  %-11s %10s %6s %8s %7s %7s", width+2, "drill", "runs", "verdict", "acked", "lost", "failover", "RTO", "worst")
 	if t.wide {
 		for _, s := range checker.Stages {
-			fmt.Fprintf(&b, " %6s", stageShort[s])
+			fmt.Fprintf(&b, " %7s", stageShort[s])
 		}
 		b.WriteString("  speed")
 	}
@@ -60,7 +60,7 @@ func (t *table) print() {
 	}
 	b.WriteString(tableLegend)
 	if t.client != "" {
-		fmt.Fprintf(&b, "client  RTO and outage are those of the %s client profile\n", t.client)
+		fmt.Fprintf(&b, "client    the times are those of the %s client profile\n", t.client)
 	}
 	if t.wide {
 		b.WriteString(wideLegend)
@@ -78,11 +78,11 @@ func rowLabel(d *scenarios.Drill) string {
 }
 
 func (x *row) columns(wide bool) string {
-	text := fmt.Sprintf("%6d  %-11s %10d %7d %6s %7s %6s", x.runs, x.verdict(), x.acked, x.lost,
+	text := fmt.Sprintf("%6d  %-11s %10d %6d %8s %7s %7s", x.runs, x.verdict(), x.acked, x.lost,
 		percentileSeconds(x.rto[checker.FirstSend], 50), percentileSeconds(x.gaps, 50), percentileSeconds(x.gaps, 100))
 	if wide {
 		for _, s := range checker.Stages {
-			text += fmt.Sprintf(" %6s", percentileSeconds(x.rto[s], 50))
+			text += fmt.Sprintf(" %7s", percentileSeconds(x.rto[s], 50))
 		}
 		text += fmt.Sprintf(" %6.0f", x.speed())
 	}
@@ -93,7 +93,7 @@ func percentileSeconds(millis []int64, percent int) string {
 	if len(millis) == 0 {
 		return "-"
 	}
-	return fmt.Sprintf("%.1f", float64(checker.Percentile(millis, percent))/1e3)
+	return fmt.Sprintf("%.1fs", float64(checker.Percentile(millis, percent))/1e3)
 }
 
 // losses has a line for each cause of loss in the row's runs.

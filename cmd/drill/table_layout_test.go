@@ -21,9 +21,9 @@ func TestTableLayout(t *testing.T) {
 		}
 		tab.print()
 		text := out.String()
-		want := "A3 master-crash 1 pass 1000000000 5 5.8 0.9 0.9 "
+		want := "A3 master-crash 1 pass 1000000000 5 5.8s 0.9s 0.9s "
 		if wide {
-			want += "- - - - - 5.8 - 0 "
+			want += "- - - - - 5.8s - 0 "
 		}
 		want += "2 lost, NOT expected 3 lost, expected because"
 		if !strings.Contains(strings.Join(strings.Fields(text), " "), want) || strings.Count(text, "\nfailover\n") != 1 {

@@ -102,7 +102,7 @@ func TestBenchBelowItsFloor(t *testing.T) {
 		t.Errorf("%v: %s", err, out.String())
 	}
 	tab.add(&bench.Row{Name: "slower", Measured: 30, Aim: 100})
-	if err := tab.finish(); !errors.Is(err, errFailed) || !strings.Contains(out.String(), "below the floor: [slower]") {
+	if err := tab.finish(); !errors.Is(err, errFailed) || !strings.Contains(out.String(), "below the threshold: [slower]") {
 		t.Errorf("%v: %s", err, out.String())
 	}
 }

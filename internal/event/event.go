@@ -18,7 +18,7 @@ const (
 	None Kind = iota
 
 	// Broker life and role.
-	Started         // Broker, Off=end, Off2=durable floor, Text=incarnation, claim
+	Started         // Broker, Off=end, Off2=confirm offset, Count=torn bytes, Text=incarnation, claim
 	RoleApplied     // Epoch, SetEpoch, Broker=master, Text=role ("master", "slave")
 	PromotionBegun  // Epoch, Off=end of the kept tail
 	BarrierAppended // Epoch, Off=start, Off2=end of the barrier record
@@ -163,16 +163,13 @@ func (e Event) String() string {
 			fmt.Fprintf(&b, " %s=%v", name, v)
 		}
 	}
-	label := e.Kind.labels()
 	put("group", e.Group == "", e.Group)
 	put("broker", e.Broker == 0, int64(e.Broker))
 	put("epoch", e.Epoch == 0, int32(e.Epoch))
 	put("set-epoch", e.SetEpoch == 0, int32(e.SetEpoch))
 	put("set", len(e.Set) == 0, e.Set)
-	put(label.off, e.Off == 0 && e.Off2 == 0, int64(e.Off))
-	put(label.off2, e.Off2 == 0, int64(e.Off2))
-	put(label.count, e.Count == 0, e.Count)
-	put("code", e.Code == 0, e.Code)
-	put(label.text, e.Text == "", fmt.Sprintf("%q", e.Text))
+	for _, f := range e.Details() {
+		b.WriteString(" " + f.String())
+	}
 	return b.String()
 }

@@ -1,12 +1,17 @@
 package event
 
-import "cmp"
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"strconv"
+)
 
 // fieldLabels are the printed names of the fields whose meaning depends on the kind.
 type fieldLabels struct{ off, off2, count, text string }
 
 var labelsByKind = map[Kind]fieldLabels{
-	Started:             {off: "end", off2: "durable", text: "incarnation"},
+	Started:             {off: "end", off2: "confirm", count: "torn-bytes", text: "incarnation"},
 	RoleApplied:         {text: "role"},
 	PromotionBegun:      {off: "end"},
 	BarrierAppended:     {off: "start", off2: "end"},
@@ -36,7 +41,7 @@ var labelsByKind = map[Kind]fieldLabels{
 	LeaderChanged:       {count: "term", text: "address"},
 	BrokerRegistered:    {text: "incarnation"},
 	Elected:             {off: "end", text: "election"},
-	SetAltered:          {off: "floor"},
+	SetAltered:          {off: "set-offset"},
 	SnapshotTaken:       {count: "index"},
 	SnapshotInstalled:   {count: "index"},
 	MembersChanged:      {count: "index"},
@@ -61,5 +66,43 @@ var labelsByKind = map[Kind]fieldLabels{
 // labels returns the kind's labels, with general ones where it has none.
 func (k Kind) labels() fieldLabels {
 	l := labelsByKind[k]
-	return fieldLabels{cmp.Or(l.off, "offset"), cmp.Or(l.off2, "end"), cmp.Or(l.count, "count"), cmp.Or(l.text, "detail")}
+	return fieldLabels{cmp.Or(l.off, "offset"), cmp.Or(l.off2, "to"), cmp.Or(l.count, "count"), cmp.Or(l.text, "detail")}
 }
+
+// Field is one of an event's values under the name of its meaning. Value is an int64, a bool or a string.
+type Field struct {
+	Name  string
+	Value any
+}
+
+var incarnationText = regexp.MustCompile(`^-?\d+@(\w*)/(\d+)(?: claim (\w*))?$`)
+
+// Details returns the fields whose meaning depends on the kind, without the empty ones.
+func (e Event) Details() (list []Field) {
+	label := e.Kind.labels()
+	number := func(name string, zero bool, v int64) {
+		if !zero {
+			list = append(list, Field{name, v})
+		}
+	}
+	number(label.off, e.Off == 0 && e.Off2 == 0, int64(e.Off))
+	number(label.off2, e.Off2 == 0, int64(e.Off2))
+	number(label.count, e.Count == 0, e.Count)
+	number("code", e.Code == 0, int64(e.Code))
+	if label.text == "incarnation" {
+		if m := incarnationText.FindStringSubmatch(e.Text); m != nil {
+			boot, _ := strconv.ParseInt(m[2], 10, 64) // the pattern has checked it
+			if list = append(list, Field{"store", m[1]}, Field{"boot", boot}); m[3] != "" {
+				list = append(list, Field{"intact", m[3] == "holds"})
+			}
+			return list
+		}
+	}
+	if e.Text != "" {
+		list = append(list, Field{label.text, e.Text})
+	}
+	return list
+}
+
+// String prints name=value, with a text in quotes.
+func (f Field) String() string { return fmt.Sprintf("%s=%#v", f.Name, f.Value) }

@@ -114,45 +114,6 @@ func (n *Node) log(now node.Time, level slog.Level, e *event.Event) {
 	n.o.Log.LogAttrs(context.Background(), level, e.Kind.String(), append(attrsOf(e), more...)...)
 }
 
-// attrsOf are the fields of an event that say something.
-func attrsOf(e *event.Event) []slog.Attr {
-	out := make([]slog.Attr, 0, 8)
-	out = append(out, slog.String("node", e.Node))
-	put := func(name string, v int64) {
-		if v != 0 {
-			out = append(out, slog.Int64(name, v))
-		}
-	}
-	if e.Group != "" {
-		out = append(out, slog.String("group", e.Group))
-	}
-	put("broker", int64(e.Broker))
-	put("epoch", int64(e.Epoch))
-	put("setEpoch", int64(e.SetEpoch))
-	if len(e.Set) > 0 {
-		out = append(out, slog.Any("set", e.Set))
-	}
-	put("offset", int64(e.Off))
-	put("offset2", int64(e.Off2))
-	put(countName(e.Kind), e.Count)
-	put("code", int64(e.Code))
-	if e.Text != "" {
-		out = append(out, slog.String("text", e.Text))
-	}
-	return out
-}
-
-// countName is what an event counts, where that is no amount of what its name says.
-func countName(k event.Kind) string {
-	switch k {
-	case event.LeaseGranted, event.LeaseInstalled, event.LeaseExpired:
-		return "generation"
-	case event.ConfirmFrozen:
-		return "thaws"
-	}
-	return "count"
-}
-
 // levelOf is how much an event matters to whoever reads the log.
 func levelOf(e *event.Event) slog.Level {
 	switch e.Kind {

@@ -20,7 +20,7 @@ func (r *recorder) draw(f *diagram.Figure, lanes *diagram.Recorder) {
 	setup := &r.run.Setup
 	title := func(name string) string {
 		if harness.IsBroker(name) {
-			return fmt.Sprintf("%s (id %d)", name, r.run.Truth.ID(name))
+			return fmt.Sprintf("%s (%s)", BrokerName(r.run, name), name)
 		}
 		return name
 	}
@@ -81,7 +81,7 @@ func (r *recorder) offsets(f *diagram.Figure, replicas []string) {
 		y := func(off ha.LogOffset) page.Pixels { // equal offsets are drawn side by side
 			return bottom + page.Pixels(2*i) - page.Pixels(min(max(off, lo), hi)-lo)*diagram.PlotHeight/page.Pixels(max(1, hi-lo))
 		}
-		f.Labels = append(f.Labels, diagram.Label{X: diagram.Left + 4 + page.Pixels(i)*50, Y: f.Height + 13, Style: "key " + colour, Text: "— " + name})
+		f.Labels = append(f.Labels, diagram.Label{X: diagram.Left + 4 + page.Pixels(i)*110, Y: f.Height + 13, Style: "key " + colour, Text: "— " + BrokerName(r.run, name)})
 		f.Curves = append(f.Curves,
 			diagram.Curve{Style: colour, Path: steps(f.Window, list, func(s sample) page.Pixels { return y(s.end) }), Tip: name + ": log end"},
 			diagram.Curve{Style: "confirm " + colour, Path: steps(f.Window, list, func(s sample) page.Pixels { return y(s.confirm) }), Tip: name + ": confirm offset"})

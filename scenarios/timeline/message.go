@@ -60,7 +60,7 @@ func involved(run *harness.Run, f *checker.Finding) *message {
 		if p.Delivery {
 			verb = "delivers it"
 		}
-		m.note(p.At, run.Truth.Node(p.Group, p.Master), fmt.Sprintf("%s as broker %d in epoch %d, log offset %d", verb, p.Master, p.Epoch, p.Log))
+		m.note(p.At, run.Truth.Node(p.Group, p.Master), fmt.Sprintf("%s as %s in epoch %d, log offset %d", verb, ha.BrokerName(p.Group, p.Master), p.Epoch, p.Log))
 	}
 	m.addContext(run.Judge)
 	return m

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"lockstep/internal/explain/diagram"
+	"lockstep/internal/ha"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/sim"
 )
@@ -26,7 +27,11 @@ func Page(run *harness.Run, rep *harness.Report, o harness.RunOptions) ([]byte, 
 		sent = rec.message.sent
 	}
 	rec.windows = diagram.Windows(time.Duration(run.World.Now()), faults, violation, sent)
-	return diagram.Page(diagram.Subject{Plan: run.Plan, Report: rep, Findings: run.Findings, Windows: rec.windows, Lanes: rec.draw,
+	mark := markOf(run, violation)
+	if end := time.Duration(run.World.Now()); mark != nil && mark.At < end {
+		rec.windows = append(rec.windows, diagram.Window{Title: "Around the mark", From: max(0, mark.At-time.Second), To: min(end, mark.At+4*time.Second)})
+	}
+	return diagram.Page(diagram.Subject{Plan: run.Plan, Report: rep, Findings: run.Findings, Windows: rec.windows, Mark: mark, Lanes: rec.draw,
 		Rerun: func(observe func(*sim.World) *diagram.Recorder) (*harness.Report, error) {
 			return rec.rerun(run, o, observe)
 		},
@@ -34,13 +39,21 @@ func Page(run *harness.Run, rep *harness.Report, o harness.RunOptions) ([]byte, 
 			v.FromPlan, v.Objections = o.Plan != nil, run.Objections()
 			for _, n := range run.Nodes {
 				if harness.IsBroker(n) {
-					v.Brokers += fmt.Sprintf(" %s=%d", n, run.Truth.ID(n))
+					v.Brokers += fmt.Sprintf(" %s=%s", n, BrokerName(run, n))
 				}
 			}
 			if rec.message != nil {
 				v.Key, v.History = rec.message.key, rec.message.rows
 			}
 		}})
+}
+
+// BrokerName is the name of the broker on a simulated host, such as broker-a/2 on a1, or "none".
+func BrokerName(run *harness.Run, host string) string {
+	if id := run.Truth.ID(host); id >= 0 {
+		return ha.BrokerName(harness.GroupOf(host), id)
+	}
+	return "none"
 }
 
 func (r *recorder) rerun(first *harness.Run, o harness.RunOptions, observe func(*sim.World) *diagram.Recorder) (*harness.Report, error) {

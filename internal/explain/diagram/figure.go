@@ -10,7 +10,7 @@ import (
 
 // The view box is 1000 wide.
 const (
-	Left       page.Pixels = 100
+	Left       page.Pixels = 120
 	Right      page.Pixels = 970
 	top        page.Pixels = 40
 	BarHeight  page.Pixels = 17
@@ -24,6 +24,7 @@ type Figure struct {
 	Window
 	Height        page.Pixels
 	Violation     page.Pixels // 0 for none
+	Alarm         string      // the label of the violation
 	Ticks, Labels []Label
 	Boxes         []Box
 	Curves        []Curve

@@ -40,6 +40,15 @@ type View struct {
 	Objections                              []checker.Objection
 }
 
+// ViolationAt is the time of the violation.
+func (v View) ViolationAt() time.Duration { return time.Duration(v.Violation.At) }
+
+// Mark is the instant that the figures point at.
+type Mark struct {
+	At   time.Duration
+	Text string
+}
+
 // Row is a line of a table of events.
 type Row struct {
 	At         time.Duration
@@ -57,6 +66,7 @@ type Subject struct {
 
 	// The rest adds what only the program knows, and may be left out.
 	Windows []Window
+	Mark    *Mark                        // for a violation without an instant of its own
 	Lanes   func(f *Figure, r *Recorder) // instead of a lane for each node
 	Details func(v *View)
 }
@@ -111,10 +121,13 @@ func (s Subject) draw(rec *Recorder, violation *checker.Finding) (figures []*Fig
 		}
 		s.Windows = Windows(rec.Now(), faults, violation, 0)
 	}
+	if Timed(violation) {
+		s.Mark = &Mark{time.Duration(violation.At), "violation"}
+	}
 	for _, w := range s.Windows {
 		f := newFigure(w)
-		if Timed(violation) && time.Duration(violation.At) <= w.To {
-			f.Violation = w.X(time.Duration(violation.At))
+		if s.Mark != nil && s.Mark.At <= w.To {
+			f.Violation, f.Alarm = w.X(s.Mark.At), s.Mark.Text
 		}
 		if f.faults(rec); s.Lanes != nil {
 			s.Lanes(f, rec)

@@ -15,13 +15,13 @@ func (s *spec) readExpectations(section entry) {
 	for _, e := range s.mapping(section, "lost", "duplicates", "acknowledged", "failovers", "writable-within", "readable-within", "events") {
 		switch e.key {
 		case "lost":
-			s.expectCount(e, func(r *harness.Run) int { return r.Judge.Ledger.Counts.Lost })
+			s.expectCount(e, "acknowledged messages were lost", func(r *harness.Run) int { return r.Judge.Ledger.Counts.Lost })
 		case "duplicates":
-			s.expectCount(e, func(r *harness.Run) int { return r.Queue.Duplicates })
+			s.expectCount(e, "messages were duplicates", func(r *harness.Run) int { return r.Queue.Duplicates })
 		case "acknowledged":
-			s.expectCount(e, func(r *harness.Run) int { return r.Queue.Acknowledged })
+			s.expectCount(e, "sends were acknowledged", func(r *harness.Run) int { return r.Queue.Acknowledged })
 		case "failovers":
-			s.expectCount(e, failovers)
+			s.expectCount(e, "failovers happened", failovers)
 		case "writable-within":
 			s.expectOutage(e, checker.Send, "acknowledged no send")
 		case "readable-within":
@@ -29,7 +29,7 @@ func (s *spec) readExpectations(section entry) {
 		case "events":
 			for _, x := range s.mapping(e) {
 				kind := s.event(x, x.key)
-				s.expectCount(x, func(r *harness.Run) int { return harness.State[eventLog](r).counts[kind] })
+				s.expectCount(x, kind.String()+" events happened", func(r *harness.Run) int { return harness.State[eventLog](r).counts[kind] })
 			}
 		}
 	}
@@ -40,11 +40,11 @@ func (s *spec) expect(e entry, check func(r *harness.Run) string) {
 	s.drill.Assertions = append(s.drill.Assertions, harness.Assertion{Name: name, Text: name, Check: check})
 }
 
-func (s *spec) expectCount(e entry, count func(r *harness.Run) int) {
+func (s *spec) expectCount(e entry, what string, count func(r *harness.Run) int) {
 	want := s.counts(e)
 	s.expect(e, func(r *harness.Run) string {
 		if n := count(r); n < want.lo || n > want.hi {
-			return fmt.Sprintf("counted %d (line %d)", n, e.line)
+			return fmt.Sprintf("%d %s; the drill expects %s (line %d)", n, what, s.word(e), e.line)
 		}
 		return ""
 	})
@@ -57,7 +57,7 @@ func (s *spec) expectOutage(e entry, kind checker.OpKind, complaint string) {
 		for g := range r.Setup.Groups {
 			group := harness.GroupName(g)
 			if from, lasts := longestOutage(r.Load.Ops, group, kind); int64(lasts) > r.Within(limit) {
-				return fmt.Sprintf("%s %s for %.1fs from %s (line %d)", group, complaint, lasts.Seconds(), harness.Instant(from), e.line)
+				return fmt.Sprintf("%s %s for %.1fs from %s; the drill allows %v (line %d)", group, complaint, lasts.Seconds(), harness.Instant(from), limit, e.line)
 			}
 		}
 		return ""
