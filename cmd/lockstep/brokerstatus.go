@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -9,6 +10,8 @@ import (
 	"strings"
 
 	"lockstep/cmd/lockstep/internal/remoting"
+	"lockstep/cmd/lockstep/internal/survey"
+	"lockstep/internal/ha"
 	"lockstep/node/wire"
 )
 
@@ -34,7 +37,12 @@ func brokerStatus(w io.Writer, r *remoting.Client, groups []string) error {
 		}
 		fmt.Fprintf(&out, "%s/%s\n", g.Cluster, g.BrokerName)
 		for _, id := range slices.Sorted(maps.Keys(g.BrokerAddrs)) {
-			fmt.Fprintf(&out, "  id %d at %s: %s\n", id, g.BrokerAddrs[id], replicationOf(r, g.BrokerAddrs[id]))
+			addr := g.BrokerAddrs[id]
+			name := survey.BrokerName(r, addr)
+			if name == "" && id == 0 { // name servers list any master as 0
+				name = "the master"
+			}
+			fmt.Fprintf(&out, "  %s at %s: %s\n", cmp.Or(name, ha.BrokerName(g.BrokerName, ha.BrokerID(id))), addr, replicationOf(r, addr))
 		}
 	}
 	_, err = io.WriteString(w, out.String())

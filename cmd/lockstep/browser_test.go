@@ -115,13 +115,17 @@ func (c *cluster) lagBehind() {
 }
 
 func TestPageInBrowser(t *testing.T) {
-	c := startCluster(t, t.TempDir())
+	c := startCluster(t, t.TempDir(), "--proxies", "1")
 	b := openBrowser(t, fmt.Sprintf("http://127.0.0.1:%d/", c.pagePort()))
 	b.shows("main", "All is healthy")
 	b.await("window.neverReloaded = true")
 	c.lagBehind()
 	b.shows("#topics", "orders\tbroker-a\t4\t40")
 	b.shows("#consumers", "billing (offline)\torders\tbroker-a\t40")
+
+	b.shows("#proxies", "groups listed: 1")
+	b.shows("#rates", "broker-a\t0\t0")
+	b.shows("#dead-letters", "broker-a: none")
 
 	old := c.writableNode()
 	c.kill(old.Name, syscall.SIGKILL)
@@ -130,6 +134,14 @@ func TestPageInBrowser(t *testing.T) {
 	b.shows("#changes", fmt.Sprintf(":%d is master of epoch", c.writableNode().Port))
 	b.fits(390, "dark", "phone")
 	b.fits(1200, "light", "failover")
+
+	var status struct{ Findings []struct{ Runbook string } }
+	_, text := probe(c.pagePort(), "/status.json")
+	noError(t, json.Unmarshal([]byte(text), &status))
+	b.await(fmt.Sprintf("document.querySelector('#findings a').href.endsWith(%q)", status.Findings[0].Runbook))
+	runbook := openBrowser(t, fmt.Sprintf("http://127.0.0.1:%d/%s", c.pagePort(), status.Findings[0].Runbook))
+	runbook.shows(":target", "A slave's host dies")
+	runbook.fits(390, "light", "runbook")
 
 	launch(t, c.hint(old.Name)...)
 	b.shows("main", "All is healthy")

@@ -18,6 +18,7 @@ import (
 	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/internal/program"
 	"lockstep/node"
+	"lockstep/node/host"
 )
 
 func main() { os.Exit(run(os.Args[1:], os.Stdout, os.Stderr)) }
@@ -48,7 +49,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	root.SetArgs(args)
 	root.SetOut(stdout)
 	root.SetErr(stderr)
-	err := root.Execute()
+	at, err := root.ExecuteC()
 	stderr = root.ErrOrStderr()
 	defer flushOutput(stderr)
 	if err == nil {
@@ -56,7 +57,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 	}
 	var e *exitError
 	if !errors.As(err, &e) {
-		e = &exitError{node.ExitRefused, err} // cobra's own: the command line is wrong
+		e = &exitError{node.ExitRefused, suggestCommand(at, err)} // cobra's own: the command line is wrong
 	}
 	if text := e.Error(); text != "" {
 		fmt.Fprintln(stderr, "lockstep: "+strings.ReplaceAll(text, "\n", "\nlockstep: "))
@@ -78,6 +79,7 @@ func (l *logging) logger(w io.Writer, usual slog.Level) (*slog.Logger, error) {
 	o := &slog.HandlerOptions{Level: level}
 	switch l.format {
 	case "text":
+		o.ReplaceAttr = host.DropOldFields
 		return slog.New(slog.NewTextHandler(w, o)), nil
 	case "json":
 		return slog.New(slog.NewJSONHandler(w, o)), nil

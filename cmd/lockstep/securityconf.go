@@ -75,7 +75,7 @@ func (c *conf) includeTLSFile() {
 			c.problem(fmt.Errorf("%s: this is no TLS key; docs/configuration.md lists them", file.Where(e)))
 			return
 		}
-		c.byDefault(e.Key, e.Value)
+		c.file.Include(file, e)
 	}
 }
 

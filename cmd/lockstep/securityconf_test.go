@@ -20,6 +20,7 @@ func TestSecurityConfigurations(t *testing.T) {
 		"aclEnable=false # later|initAuthenticationUser=" + testSecret:          "",
 		"tls.config.file=" + write(t, secrets.ConfLines("node")[:4]...):         "",
 		"tls.config.file=" + write(t, "tls.server.mod=enforcing"):               "no TLS key",
+		"tls.config.file=" + write(t, "# comment", "tls.server.mode=enforcin"):  "daemon.conf:2: tls.server.mode=enforcin",
 		"authorizationEnabled=true":                                             "would believe any user name",
 		"authenticationEnabled=true":                                            "there is no user",
 		user + "authenticationEnabled=true":                                     "pose as a replica",

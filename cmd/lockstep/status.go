@@ -82,6 +82,7 @@ func status(w io.Writer, r *remoting.Client, controllers, groups []string) error
 	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(table, "GROUP\tMASTER\tADDRESS\tEPOCH\tSET EPOCH\tIN SYNC\tMIN\tMEMBERS")
 	var errs []error
+	var roles strings.Builder
 	for _, g := range groups {
 		info, set, err := replicaInfo(r, controllers, g)
 		if err != nil {
@@ -96,9 +97,26 @@ func status(w io.Writer, r *remoting.Client, controllers, groups []string) error
 			master = fmt.Sprint(info.MasterBrokerID)
 		}
 		fmt.Fprintf(table, "%s\t%s\t%s\t%d\t%d\t%v\t%d\t%s\n", g[strings.Index(g, "/")+1:], master, orNone(info.MasterAddress), info.MasterEpoch, set.SyncStateSetEpoch, set.SyncStateSet, info.MinInSync, memberIDs(info.Members))
+		roles.WriteString(memberRoles(g[strings.Index(g, "/")+1:], &info, set.SyncStateSet))
 	}
 	errs = append(errs, table.Flush())
-	return errors.Join(errs...)
+	_, err = io.WriteString(w, roles.String())
+	return errors.Join(append(errs, err)...)
+}
+
+// memberRoles has a line for each member of a group.
+func memberRoles(group string, info *wire.ReplicaInfoResponse, inSync ha.IDs) (lines string) {
+	for _, m := range info.Members {
+		role := "out of sync"
+		switch {
+		case m.Broker == info.MasterBrokerID:
+			role = "master"
+		case inSync.Has(m.Broker):
+			role = "in sync"
+		}
+		lines += fmt.Sprintf("  %s: %s\n", ha.BrokerName(group, m.Broker), role)
+	}
+	return lines
 }
 
 // replicaInfo asks the controllers for what they have committed of a group, which may

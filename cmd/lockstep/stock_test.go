@@ -122,6 +122,10 @@ func TestDeadLetterCommands(t *testing.T) {
 	}
 	dlq(35, "replay", "g", "--limit", "35")
 	dlq(5, "list", "g")
+	page := &cluster{daemonProcess: launch(t, "web", "-n", l.namesrv, "--listen", "127.0.0.1:0")}
+	page.says("Status page")
+	awaitServed(t, page.pagePort(), "/status.json", `"deadLetters":[{"consumerGroup":"g","stored":40,"waiting":5}]`, `"rates":{"sent":0,`)
+	awaitServed(t, page.pagePort(), "/", `#dead-letters-pile-up">5<`)
 	dlq(5, "replay", "g")
 	dlq(0, "replay", "g")
 	dlq(1, "replay", "g", "--id", "id7")

@@ -48,14 +48,19 @@ type session struct {
 	outcomes *outcomes
 	ctx      context.Context
 	denied   <-chan error
+	topic    string
+	wait     *remoting.Wait
 }
 
 // connect runs a client machine until the returned function is called.
-func connect(ctx context.Context, log *slog.Logger, r *remoting.Client, adjust func(o *client.Options)) (*session, func(), error) {
+func connect(cmd *cobra.Command, log *slog.Logger, r *remoting.Client, topic string, adjust func(o *client.Options)) (*session, func(), error) {
 	o := client.DefaultOptions()
 	o.NamesrvAddrs = r.Namesrvs()
 	if len(o.NamesrvAddrs) == 0 {
 		return nil, nil, remoting.ErrNoNamesrv
+	}
+	if err := awaitListener(cmd, r); err != nil {
+		return nil, nil, err
 	}
 	o.ClientID = fmt.Sprintf("%s@lockstep#%d", firstIP(), os.Getpid())
 	o.Seed = uint64(time.Now().UnixNano())
@@ -70,9 +75,9 @@ func connect(ctx context.Context, log *slog.Logger, r *remoting.Client, adjust f
 	if err != nil {
 		return nil, nil, err
 	}
-	ctx, release := signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM)
+	ctx, release := signal.NotifyContext(cmd.Context(), syscall.SIGINT, syscall.SIGTERM)
 	ctx, cancel := context.WithTimeout(ctx, r.Timeout+answerGrace)
-	return &session{r, n, app, ctx, denied}, func() {
+	return &session{r, n, app, ctx, denied, topic, remoting.NewWait(cmd.ErrOrStderr(), time.Now)}, func() {
 		defer release()
 		defer cancel()
 		n.Stop()
@@ -99,15 +104,29 @@ func (s *session) do(f func(now node.Now, c *client.Client) error) error {
 	return err
 }
 
-// next is the next outcome; it ends with the command's time.
-func (s *session) next() (client.Outcome, error) {
-	select {
-	case o := <-s.outcomes.list:
-		return o, nil
-	case err := <-s.denied:
-		return client.Outcome{}, err
-	case <-s.ctx.Done():
-		return client.Outcome{}, s.ctx.Err()
+// next is the next outcome; it ends with the command's time. A long wait prints what is in
+// the way, or else the usual reason, unless that is "".
+func (s *session) next(usual string) (client.Outcome, error) {
+	var obstacle chan error // while it is looked for
+	for pause := remoting.WaitNotice; ; pause = obstaclePeriod {
+		select {
+		case o := <-s.outcomes.list:
+			return o, nil
+		case err := <-s.denied:
+			return client.Outcome{}, err
+		case <-s.ctx.Done():
+			return client.Outcome{}, s.ctx.Err()
+		case <-time.After(pause):
+			found := make(chan error, 1)
+			obstacle = found
+			go func() { found <- obstacleTo(s.remote, s.topic) }()
+		case err := <-obstacle:
+			if err != nil {
+				s.wait.For(err.Error())
+			} else if usual != "" {
+				s.wait.For(usual)
+			}
+		}
 	}
 }
 
@@ -121,7 +140,10 @@ reads one message a line from standard input. With --count N every body is sent 
 times, and %d in a body or key becomes the number of the message, from 1.
 
 A line is printed for each message. Exit code 1 if any is not acknowledged; the
-line says whether it was refused (not-done) or may yet exist (unknown).`,
+line says whether it was refused (not-done) or may yet exist (unknown).
+
+If every name server refuses the connection, the command says so at once and ends after
+2 s. With --timeout it keeps trying, as for a cluster that is still starting.`,
 		Args: cobra.MinimumNArgs(1), RunE: func(cmd *cobra.Command, bodies []string) error {
 			log, err := l.logger(cmd.ErrOrStderr(), slog.LevelWarn)
 			if err != nil {
@@ -130,7 +152,7 @@ line says whether it was refused (not-done) or may yet exist (unknown).`,
 			if bodies, err = expand(bodies, count, cmd.InOrStdin()); err != nil {
 				return err
 			}
-			s, end, err := connect(cmd.Context(), log, &r, func(o *client.Options) {
+			s, end, err := connect(cmd, log, &r, m.Topic, func(o *client.Options) {
 				o.ProducerGroup, o.CreateTopicIfAbsent = "lockstep-send", true
 				o.CreateTopicDuringWarmUp = createDuringWarmUp(cmd, &r, m.Topic)
 				o.SendMsgTimeout, o.RetryTimesWhenSendFailed, o.MaxQueued = r.Timeout, 64, max(len(bodies), 1)
@@ -192,7 +214,7 @@ func send(w io.Writer, s *session, m client.Message, keys string, bodies []strin
 			return err
 		}
 		var o client.Outcome
-		if o, err = s.next(); err != nil {
+		if o, err = s.next("no broker has acknowledged the message: lockstep admin doctor may say why"); err != nil {
 			return fmt.Errorf("the send did not finish: %w", err)
 		}
 		if o.Status != client.Done {
@@ -203,14 +225,16 @@ func send(w io.Writer, s *session, m client.Message, keys string, bodies []strin
 		fmt.Fprintf(w, "SEND_OK key=%s msgId=%s broker=%s queue=%d offset=%d\n", program.Printable(o.Key), o.MsgID(), o.Broker, o.Queue, o.Offset)
 	}
 	if bad > 0 {
-		_, err := s.remote.WithTimeout(routeTime).Route(m.Topic)
-		if remoting.Unsupported(err) || errors.Is(err, remoting.ErrMaybeTLS) {
+		if err := obstacleTo(s.remote, m.Topic); err != nil && !errors.Is(err, errNoTopic) {
 			return fmt.Errorf("%d of %d messages were not acknowledged: %w", bad, len(bodies), err)
 		}
 		return fmt.Errorf("%d of %d messages were not acknowledged", bad, len(bodies))
 	}
 	return nil
 }
+
+// anonymousGroup serves every consume without --group. Brokers store each group that pulls.
+const anonymousGroup = "lockstep-consume-anonymous"
 
 func newConsume(l *logging) *cobra.Command {
 	var r remoting.Client
@@ -238,11 +262,11 @@ off. Without one nothing is remembered.`,
 				return refused(fmt.Errorf("--from %q: write first or last", from))
 			}
 			sub.NoCommit, sub.Confirm = group == "", group != ""
-			s, end, err := connect(cmd.Context(), log, &r, func(o *client.Options) {
+			s, end, err := connect(cmd, log, &r, sub.Topic, func(o *client.Options) {
 				o.ConsumerGroup = group
 				o.OffsetsAtSlave = true
 				if group == "" {
-					o.ConsumerGroup = fmt.Sprintf("lockstep-consume-%d", o.Seed)
+					o.ConsumerGroup, o.NoHeartbeats = anonymousGroup, true
 				}
 			})
 			if err != nil {
@@ -278,7 +302,11 @@ func consume(w io.Writer, s *session, sub client.Subscription, count int, format
 		return err
 	}
 	for got := 0; count == 0 || got < count; {
-		o, err := s.next()
+		usual := ""
+		if count > 0 {
+			usual = fmt.Sprintf("%d of %d messages have come", got, count)
+		}
+		o, err := s.next(usual)
 		if remoting.HasCode(err, wire.CodeNoPermission) {
 			return err
 		}

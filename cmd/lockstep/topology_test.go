@@ -42,7 +42,7 @@ func TestUpTopologies(t *testing.T) {
 			for _, use := range []func(*testing.T, int){sendBody, consumeBody} {
 				d := launch(t, append(up, strings.Fields(flags)...)...)
 				d.says(fmt.Sprintf("starting %d processes", processes))
-				d.says("master of broker-a: broker-a-")
+				d.says("master of broker-a: broker-a/")
 				use(t, base)
 				if r := command(t, "status", "-n", join(launcher.Host, base)); r.code != 0 || !strings.Contains(r.stdout, ": master, log ends at") {
 					t.Errorf("status without controllers: %+v", r)

@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"lockstep/cmd/lockstep/internal/remoting"
+	"lockstep/cmd/lockstep/internal/survey"
 	"lockstep/internal/program"
 	"lockstep/internal/properties"
 	"lockstep/node/host"
@@ -40,9 +41,9 @@ It waits until every broker group takes writes, prints the addresses and what to
 try next, and stops everything when it gets SIGINT (Ctrl-C) or SIGTERM; a second
 one kills. Started again with the same directory it is the same cluster.
 
-A node that dies is reported and stays down, so that you can watch the others; with
---restart it is started again. --set gives a property to every daemon that knows
-it, such as --set flushDiskType=ASYNC_FLUSH.`, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+A node that dies is reported and stays down, so that you can watch the others, until
+"lockstep up restart"; with --restart it is started again by itself. --set gives a
+property to every daemon that knows it, such as --set flushDiskType=ASYNC_FLUSH.`, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 		if err := f.check(); err != nil {
 			return refused(err)
 		}
@@ -65,7 +66,8 @@ it, such as --set flushDiskType=ASYNC_FLUSH.`, Args: cobra.NoArgs, RunE: func(cm
 	c.Flags().IntVar(&f.Proxies, "proxies", 0, "proxies, which hide failovers from clients; may be raised for an existing cluster")
 	c.Flags().BoolVar(&f.Embedded, "embedded-controller", false, "run each controller inside a name server")
 	c.Flags().BoolVar(&f.Secure, "secure", false, "make a CA, certificates and an administrator, and require TLS and credentials")
-	c.Flags().StringVar(&f.data, "data", "lockstep-data", "`DIR` of configuration, data and logs")
+	c.AddCommand(upControls(&f.data)...)
+	c.PersistentFlags().StringVar(&f.data, "data", "lockstep-data", "`DIR` of configuration, data and logs")
 	c.Flags().IntVar(&f.portBase, "port-base", 0, "first of the consecutive ports of a new cluster; 0 finds free ones")
 	c.Flags().BoolVar(&f.restart, "restart", false, "start nodes that died again")
 	c.Flags().StringArrayVar(&f.set, "set", nil, "`KEY=VALUE` for every daemon that knows the key; may be repeated")
@@ -136,12 +138,35 @@ func up(out io.Writer, f *upFlags) error {
 			return err
 		}
 	}
-	err = launcher.Supervise(p, launcher.Options{Bin: self, Set: f.setByKind(), Restart: f.restart, Wait: f.wait, Out: out,
+	control, err := launcher.Listen(dir)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = control.Close() }() // a stale file does no harm
+	client := planClient(p)
+	err = launcher.Supervise(p, launcher.Options{Bin: self, Set: f.setByKind(), Restart: f.restart, Wait: f.wait, Out: out, Control: control,
+		BrokerName: func(addr string) string { return survey.BrokerName(client.WithTimeout(nameTimeout), addr) },
+		RestartHint: func(node string) string {
+			return fmt.Sprintf("%s up restart %s --data %s", program.Call("lockstep"), node, program.Quoted(dir))
+		},
 		Usable: func(children []*launcher.Child) { (&summary{p, children, out, page}).announce() }})
 	if errors.Is(err, launcher.ErrCannotStart) {
 		return refused(err)
 	}
 	return err
+}
+
+// nameTimeout bounds the question for the name of a broker that is ready.
+const nameTimeout = 10 * time.Second
+
+// planClient connects to a local cluster.
+func planClient(p *launcher.Plan) *remoting.Client {
+	addrs := func(kind string) string { return strings.Join(p.Addrs(kind, false), ";") }
+	client := &remoting.Client{Namesrv: addrs("namesrv"), Controller: addrs("controller"), Proxy: addrs("proxy"), Timeout: webTimeout}
+	if p.Secure {
+		client.Credentials = remoting.CredentialsAt(new(p.Secrets().Credentials()))
+	}
+	return client
 }
 
 // setByKind gives each kind of daemon the overrides that it knows.
@@ -180,7 +205,7 @@ func (s *summary) announce() {
 		if c.Second != 0 {
 			second = join(launcher.Host, c.Second)
 		}
-		fmt.Fprintf(s.out, "%-16s %-8d %-16s %-16s %-16s %s\n", c.Name, c.PID(), join(launcher.Host, c.Port), second, join(launcher.Host, c.Admin), c.LogPath(s.plan))
+		fmt.Fprintf(s.out, "%-16s %-8d %-16s %-16s %-16s %s\n", c.Title(), c.PID(), join(launcher.Host, c.Port), second, join(launcher.Host, c.Admin), c.LogPath(s.plan))
 	}
 	victim, what := s.firstBroker(), "a broker"
 	fmt.Fprintln(s.out)
@@ -190,17 +215,13 @@ func (s *summary) announce() {
 			fmt.Fprintf(s.out, "master of %s: none at the moment\n", g)
 			continue
 		}
-		fmt.Fprintf(s.out, "master of %s: %s, pid %d\n", g, m.Name, m.PID())
+		fmt.Fprintf(s.out, "master of %s: %s, pid %d\n", g, m.Title(), m.PID())
 		if g == victim.Group {
 			victim, what = m, "the master of "+g
 		}
 	}
 	if s.page != nil {
-		client := &remoting.Client{Namesrv: namesrvs, Controller: strings.Join(s.plan.Addrs("controller", false), ";"), Timeout: webTimeout}
-		if s.plan.Secure {
-			client.Credentials = remoting.CredentialsAt(new(s.plan.Secrets().Credentials()))
-		}
-		startWeb(s.out, s.page, client)
+		startWeb(s.out, s.page, planClient(s.plan))
 	}
 	status := fmt.Sprintf("  %s status --namesrv '%s'\n", program.Call("lockstep"), namesrvs)
 	entry, kind := s.plan.ClientAddrs(), "Name servers"
@@ -221,10 +242,11 @@ Try:
   %[7]s send --namesrv '%[1]s' --topic hello --key k1 'a message'
   %[7]s consume --namesrv '%[1]s' --topic hello --count 1
 %[2]s  kill -9 %[3]d      # %[6]s; sends go on %[8]s
+  %[7]s up restart --data %[10]s
 With a stock RocketMQ Go client:
   rocketmq.NewProducer(producer.WithNameServer([]string{"%[4]s"}))
 Stop with Ctrl-C. Data stays in %[5]s.
-`, strings.Join(entry, ";"), status, victim.PID(), entry[0], s.plan.Dir, what, program.Call("lockstep"), s.goesOn(), kind)
+`, strings.Join(entry, ";"), status, victim.PID(), entry[0], s.plan.Dir, what, program.Call("lockstep"), s.goesOn(), kind, program.Quoted(s.plan.Dir))
 }
 
 // groups are the names of the broker groups.

@@ -70,10 +70,18 @@ func (c *cluster) logs(dir string) {
 
 func (c *cluster) namesrv() string { return strings.Join(c.plan.Addrs("namesrv", false), ";") }
 
+// title is what up calls the node whose files have the name.
+func (c *cluster) title(name string) string {
+	if m := regexp.MustCompile(`(?m)^(\S+) +\d+ .*/` + name + `\.log$`).FindStringSubmatch(c.text()); m != nil {
+		return m[1]
+	}
+	return name
+}
+
 // pids are the process ids as announced, by node.
 func (c *cluster) pid(name string) int {
 	c.t.Helper()
-	m := regexp.MustCompile(`(?m)^` + name + ` +(\d+) `).FindStringSubmatch(c.text())
+	m := regexp.MustCompile(`(?m)^` + c.title(name) + ` +(\d+) `).FindStringSubmatch(c.text())
 	if m == nil {
 		c.t.Fatalf("no pid of %s in\n%s", name, c.text())
 	}
@@ -189,12 +197,12 @@ func TestMasterCrash(t *testing.T) {
 	unknownNames(t, c)
 	until(t, "all three are in the set", func() bool { _, set := c.master(); return set == 3 })
 	dead, _ := c.master()
-	if line := fmt.Sprintf("\nmaster of broker-a: %s, pid %d\n", dead, c.pid(dead)); !strings.Contains(c.text(), line) {
+	if line := fmt.Sprintf("\nmaster of broker-a: %s, pid %d\n", c.title(dead), c.pid(dead)); !strings.Contains(c.text(), line) {
 		t.Errorf("up does not say %q:\n%s", line, c.text())
 	}
 	c.says("the master of broker-a; sends go on after the election")
 	c.kill(dead, syscall.SIGKILL)
-	c.says(dead + " was killed by SIGKILL; the last line of its log is: ")
+	c.says(c.title(dead) + " was killed by SIGKILL; the last line of its log is: ")
 	c.send("after-", 100)
 	if now, _ := c.master(); now == dead || now == "" {
 		t.Errorf("master after the kill: %q", now)
@@ -236,7 +244,7 @@ func copiedStore(t *testing.T, c *cluster, dir string) {
 		}
 	}
 	twin := launch(t, args...)
-	c.says(victim + " ended with code 64: ")
+	c.says(c.title(victim) + " ended with code 64: ")
 	c.says("stop one of the two, and never copy a store without a rebuild")
 	c.send("twin-", 3)
 	twin.signal(syscall.SIGTERM)
@@ -285,8 +293,8 @@ func TestHandoverAndSecondSignal(t *testing.T) {
 	until(t, "both are in the set", func() bool { _, set := c.master(); return set == 2 })
 	first, _ := c.master()
 	c.kill(first, syscall.SIGTERM)
-	c.says(first + " ended: ")
-	c.says(first + " runs again")
+	c.says(c.title(first) + " ended: ")
+	c.says(c.title(first) + " runs again")
 	until(t, "the other one is master and the first is back", func() bool {
 		now, set := c.master()
 		return now != first && set == 2
@@ -297,10 +305,10 @@ func TestHandoverAndSecondSignal(t *testing.T) {
 	until(t, second+" takes the signal", func() bool { return logged(dir, second, "msg=stopping ") })
 	until(t, second+" ends", func() bool { // a signal just behind the first is its echo
 		syscall.Kill(c.pid(second), syscall.SIGTERM) // fails once it has ended
-		return strings.Contains(c.text(), second+" ended with code 1: ")
+		return strings.Contains(c.text(), c.title(second)+" ended with code 1: ")
 	})
 	c.kill("controller-n0", syscall.SIGCONT)
-	c.says(second + " runs again")
+	c.says(c.title(second) + " runs again")
 	until(t, "both are in the set again", func() bool { _, set := c.master(); return set == 2 })
 	c.signal(syscall.SIGTERM)
 	c.ends(0)

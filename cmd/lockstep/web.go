@@ -21,8 +21,9 @@ const webTimeout = 2 * time.Second
 func newWeb() *cobra.Command {
 	var client remoting.Client
 	var addr string
-	c := &cobra.Command{Use: "web", Short: "Serve a live, read-only status page", Long: `Serve a live, read-only page of a cluster: groups, roles, lag, elections, topics and
-consumer lag. /status.json has the same data.
+	c := &cobra.Command{Use: "web", Short: "Serve a live, read-only status page", Long: `Serve a live, read-only page of a cluster: groups, roles, lag, elections, proxies, rates,
+topics, consumer lag and dead letters. /status.json has the same data. Each problem links to
+its section of the runbook, which the page serves too.
 
 With credentials, viewers log in with the same keys. Without them the page has no login:
 keep it on loopback, or behind a reverse proxy that has one.`, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
@@ -43,6 +44,7 @@ keep it on loopback, or behind a reverse proxy that has one.`, Args: cobra.NoArg
 	}}
 	client.Flags(c.Flags(), webTimeout)
 	client.ControllerFlag(c.Flags())
+	client.ProxyFlag(c.Flags())
 	c.Flags().StringVar(&addr, "listen", "127.0.0.1:8080", "`HOST:PORT` of the page")
 	return c
 }

@@ -127,7 +127,25 @@ type Usage struct {
 	TopicCount        int            `json:"topicCount"`
 	SubscriptionCount int            `json:"subscriptionCount"`
 	Backlog           int64          `json:"backlog"` // lag of all subscriptions, listed or not
+	DeadLetters       []DeadLetters  `json:"deadLetters,omitempty"`
+	Traffic           *Traffic       `json:"traffic,omitempty"` // nil from a broker of an earlier release
 }
+
+// Traffic counts a broker's messages since its start.
+type Traffic struct {
+	Sent     int64 `json:"sent"`
+	Consumed int64 `json:"consumed"` // pulled or popped
+}
+
+// DeadLetters counts a consumer group's stored dead letters.
+type DeadLetters struct {
+	Group   string `json:"consumerGroup"`
+	Stored  int64  `json:"stored"`
+	Waiting int64  `json:"waiting"` // those that were not replayed
+}
+
+// ReplayGroup is a system group. Its offset on a dead-letter topic marks what was replayed.
+const ReplayGroup = "CID_RMQ_SYS_DLQ_REPLAY"
 
 // Topic is a topic's size.
 type Topic struct {

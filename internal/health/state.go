@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"lockstep/internal/ha"
 )
 
 // State is the condition of a broker group.
@@ -95,11 +97,11 @@ func unwritable(b *Broker) Verdict {
 	case m.Refusal != "" && m.ControllersLost:
 		return Verdict{Unwritable, CauseControllers, controllersLost + " and refuses sends"}
 	case m.Refusal != "" && current < m.Floor, !m.AllAck && current < m.Acks:
-		return m.blameReplicas(Unwritable, fmt.Sprintf("sends need %d replicas in sync and have %d", m.Needed(), current))
+		return b.blameReplicas(Unwritable, fmt.Sprintf("sends need %d replicas in sync and have %d", m.Needed(), current))
 	case m.Refusal != "":
 		return Verdict{Unwritable, CauseRefusing, "the master refuses sends: " + m.Refusal}
 	case m.AllAck && current < inSync:
-		return m.blameReplicas(Unwritable, "sends time out waiting for a member of the SyncStateSet")
+		return b.blameReplicas(Unwritable, "sends time out waiting for a member of the SyncStateSet")
 	}
 	return Verdict{}
 }
@@ -110,7 +112,7 @@ func noSuccessor(b *Broker) Verdict {
 	case m.ControllersLost:
 		return Verdict{NoSafeSuccessor, CauseControllers, controllersLost}
 	case m.Expected > 1 && have < need:
-		return m.blameReplicas(NoSafeSuccessor, fmt.Sprintf("replacing the master needs %d of the other replicas and has %d", need, have))
+		return b.blameReplicas(NoSafeSuccessor, fmt.Sprintf("replacing the master needs %d of the other replicas and has %d", need, have))
 	}
 	return Verdict{}
 }
@@ -122,7 +124,7 @@ func degraded(b *Broker) Verdict {
 	case b.DiskProblem != "":
 		return Verdict{Degraded, CauseMasterDisk, "the master's disk is " + b.DiskProblem}
 	case fit < m.Expected:
-		return m.blameReplicas(Degraded, fmt.Sprintf("%d of %d replicas are healthy", fit, m.Expected))
+		return b.blameReplicas(Degraded, fmt.Sprintf("%d of %d replicas are healthy", fit, m.Expected))
 	}
 	return Verdict{}
 }
@@ -135,9 +137,9 @@ func slow(b *Broker) Verdict {
 	for _, r := range m.Replicas {
 		if !r.Learner && r.Lag >= SlowAfter {
 			if cause, text := r.sickness(); cause != CauseNone {
-				return Verdict{Slow, cause, fmt.Sprintf("broker %d %s", r.ID, text)}
+				return Verdict{Slow, cause, b.name(r) + " " + text}
 			}
-			return Verdict{Slow, CauseReplicaLag, fmt.Sprintf("broker %d is %s", r.ID, r.behind())}
+			return Verdict{Slow, CauseReplicaLag, b.name(r) + " is " + r.behind()}
 		}
 	}
 	return Verdict{}
@@ -147,16 +149,18 @@ func (m *Master) diskWait(state State) Verdict {
 	return Verdict{state, CauseMasterDisk, fmt.Sprintf("a write has waited %v for the master's disk", m.DiskWait.Duration())}
 }
 
+func (b *Broker) name(r Replica) string { return ha.BrokerName(b.Group, r.ID) }
+
 // blameReplicas adds each replica's problem to a summary. The first one gives the cause.
-func (m *Master) blameReplicas(state State, summary string) Verdict {
-	v := Verdict{state, CauseReplicaDown, summary}
+func (b *Broker) blameReplicas(state State, summary string) Verdict {
+	m, v := b.Master, Verdict{state, CauseReplicaDown, summary}
 	var problems []string
 	for _, r := range m.Replicas {
 		if cause, text := m.problem(r); cause != CauseNone {
 			if len(problems) == 0 {
 				v.Cause = cause
 			}
-			problems = append(problems, fmt.Sprintf("broker %d %s", r.ID, text))
+			problems = append(problems, b.name(r)+" "+text)
 		}
 	}
 	if unseen := m.Expected - 1 - m.Count(func(r Replica) bool { return !r.Learner }); unseen > 0 {

@@ -4,6 +4,7 @@
 package properties
 
 import (
+	"cmp"
 	"encoding"
 	"errors"
 	"fmt"
@@ -27,6 +28,7 @@ type Entry struct {
 	Raw        string // the value before its escapes were resolved
 	Bare       bool   // the line has neither = nor :
 	Commented  bool   // the line is a comment in another syntax, such as XML's
+	included   string // the file that it comes from, if that is another
 	used       bool
 	refused    bool // Bind could not read the value
 }
@@ -79,10 +81,19 @@ func Keys(options any) []string {
 // Set adds a key or replaces its value, as an override from a command line does.
 func (f *File) Set(key, value string) {
 	if e := f.find(key); e != nil {
-		e.Value, e.Raw, e.Line = value, "", 0
+		e.Value, e.Raw, e.Line, e.included = value, "", 0, ""
 		return
 	}
 	f.Entries = append(f.Entries, &Entry{Key: key, Value: value})
+}
+
+// Include adds an entry of another file, unless f has its key.
+func (f *File) Include(other *File, e *Entry) {
+	if !f.Has(e.Key) {
+		own := *e
+		own.included = other.Name
+		f.Entries = append(f.Entries, &own)
+	}
 }
 
 // Where names the place that an entry comes from, for messages: file:line, or
@@ -91,7 +102,7 @@ func (f *File) Where(e *Entry) string {
 	if e.Line == 0 {
 		return "--set"
 	}
-	return fmt.Sprintf("%s:%d", f.Name, e.Line)
+	return fmt.Sprintf("%s:%d", cmp.Or(e.included, f.Name), e.Line)
 }
 
 // Has reports whether the file gives the key.

@@ -42,6 +42,7 @@ var importRules = []rule{
 	{"chaos/deployed", nil, []string{"go.yaml.in/yaml"}},
 	{"chaos/live", []string{"chaos", "scenarios", "sim", "checker", "node", "storage"}, nil},
 	{"chaos", []string{"chaos", "scenarios", "checker", "node", "storage"}, []string{"github.com/hanwen/go-fuse", "golang.org/x/sys"}},
+	{"docs", nil, nil},
 	{"cmd", []string{""}, []string{""}},
 }
 

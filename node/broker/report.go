@@ -103,7 +103,9 @@ func (b *Broker) serveHealth(now node.Now, s node.SessionID, f *wire.Frame) {
 }
 
 func (b *Broker) serveUsage(now node.Now, s node.SessionID, f *wire.Frame) {
-	b.env.Reply(s, f, wire.CodeSuccess, "", nil, encodeReport(b.usage(now.Mono)))
+	u := b.usage(now.Mono)
+	u.Traffic = &health.Traffic{Sent: b.env.Traffic.In.Messages, Consumed: b.env.Traffic.Out.Messages}
+	b.env.Reply(s, f, wire.CodeSuccess, "", nil, encodeReport(u))
 }
 
 func encodeReport[Report *health.Broker | health.Usage](r Report) []byte {

@@ -6,7 +6,9 @@ import (
 )
 
 // heartbeats reports whether the client belongs to a group at all.
-func (c *Client) heartbeats() bool { return c.opt.ProducerGroup != "" || c.opt.ConsumerGroup != "" }
+func (c *Client) heartbeats() bool {
+	return !c.opt.NoHeartbeats && (c.opt.ProducerGroup != "" || c.opt.ConsumerGroup != "")
+}
 
 // takesHeartbeats makes k the stream of a broker: its first heartbeat goes out
 // before the first request, so that the broker knows whom it serves.

@@ -42,6 +42,9 @@ type Options struct {
 	// CreateTopicDuringWarmUp takes the answer "name server not ready" for "no such topic".
 	CreateTopicDuringWarmUp bool
 
+	// NoHeartbeats keeps the client out of its groups' member lists, so brokers make no retry topic for it.
+	NoHeartbeats bool
+
 	// OffsetsAtSlave sends offset requests to a slave while a group has no master, as
 	// stock clients do. A lagging slave answers with older offsets.
 	OffsetsAtSlave bool `key:"offsetsAtSlave"`

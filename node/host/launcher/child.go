@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -22,6 +23,25 @@ type Child struct {
 	*Node
 	process *Process // the latest; nil before the first start
 	ended   bool
+	again   bool // it is to be started again once it has ended
+	title   atomic.Pointer[string]
+}
+
+// Title is the name that users see: GROUP/ID for a broker that has told its id, or else the name of its files.
+func (c *Child) Title() string {
+	if title := c.title.Load(); title != nil {
+		return *title
+	}
+	return c.Name
+}
+
+// identify asks a broker for its name.
+func (c *Child) identify(o *Options) {
+	if c.Kind == "broker" && o.BrokerName != nil {
+		if name := o.BrokerName(join(Host, c.Port)); name != "" {
+			c.title.Store(&name)
+		}
+	}
 }
 
 // exit is the end of a child's process.
@@ -37,7 +57,7 @@ func (c *Child) start(p *Plan, o *Options, ended chan<- exit) error {
 	if err != nil {
 		return fmt.Errorf("start %s: %w", c.Name, err)
 	}
-	c.process, c.ended = process, false
+	c.process, c.ended, c.again = process, false, false
 	go func() { ended <- exit{c, process.Wait()} }()
 	return nil
 }
@@ -88,7 +108,7 @@ func (e exit) describe(p *Plan) string {
 			how, last = "was killed by "+unix.SignalName(w.Signal()), "; the last line of its log is: "
 		}
 	}
-	return e.Name + " " + how + last + LastLine(e.LogPath(p))
+	return e.Title() + " " + how + last + LastLine(e.LogPath(p))
 }
 
 // LastLine is the end of a log: what its process said last.

@@ -26,6 +26,10 @@ type Options struct {
 	Wait    time.Duration       // how long the cluster may take to accept writes
 	Out     io.Writer           // progress and deaths
 	Usable  func([]*Child)      // called once, when every group takes writes
+
+	BrokerName  func(addr string) string // asks a broker for its name; may be nil, or return ""
+	Control     *Control                 // may be nil
+	RestartHint func(node string) string // the command that asks Control for a restart; may be nil
 }
 
 // ErrCannotStart marks a node that refused its configuration or store while the cluster started.
@@ -97,10 +101,11 @@ func (s *supervisor) run() error {
 				return errors.Join(err, s.stop(signals))
 			}
 		case c := <-s.again:
-			if err := c.start(s.plan, &s.Options, s.ended); err != nil {
+			if err := s.revive(c); err != nil {
 				return errors.Join(err, s.stop(signals))
 			}
-			fmt.Fprintf(s.Out, "%s runs again, pid %d\n", c.Name, c.PID())
+		case r := <-s.Control.requests():
+			s.serve(r)
 		case sig := <-signals:
 			cancel()
 			s.first = host.FirstSignal{Signal: sig, At: s.clock().Mono}
@@ -108,6 +113,18 @@ func (s *supervisor) run() error {
 			return s.stop(signals)
 		}
 	}
+}
+
+// revive starts a child unless it runs.
+func (s *supervisor) revive(c *Child) error {
+	if !c.ended {
+		return nil
+	}
+	err := c.start(s.plan, &s.Options, s.ended)
+	if err == nil {
+		fmt.Fprintf(s.Out, "%s runs again, pid %d\n", c.Title(), c.PID())
+	}
+	return err
 }
 
 // restartPause is the time before a node that died is started again.
@@ -123,6 +140,9 @@ func (s *supervisor) died(e exit) error {
 	if (code == node.ExitRefused || portTaken) && !s.usable {
 		return fmt.Errorf("%s %w; its log is %s", e.Name, ErrCannotStart, e.LogPath(s.plan))
 	}
+	if e.again {
+		return s.revive(e.Child)
+	}
 	if s.Restart && code != node.ExitRefused && code != node.ExitSuspect {
 		time.AfterFunc(restartPause, func() { s.again <- e.Child })
 		return nil
@@ -132,15 +152,21 @@ func (s *supervisor) died(e exit) error {
 		again += " " + program.Quoted(a)
 	}
 	fmt.Fprintln(s.Out, "  start it again with: "+again)
+	if s.RestartHint != nil {
+		fmt.Fprintln(s.Out, "  or here, with: "+s.RestartHint(e.Title()))
+	}
 	return nil
 }
 
 // probePause is the time between two looks at the nodes.
 const probePause = 200 * time.Millisecond
 
+// waitNotice is the time between two lines about a slow start.
+const waitNotice = 10 * time.Second
+
 // check is one thing to wait for.
 type check struct {
-	what   string
+	what   func() string
 	reason func(ctx context.Context) string // "" when it holds
 	last   string
 }
@@ -151,7 +177,13 @@ func (s *supervisor) checks() []*check {
 	var out []*check
 	groups := map[string][]*Child{}
 	for _, c := range s.children {
-		out = append(out, &check{what: c.Name + " is ready", reason: func(ctx context.Context) string { return Probe(ctx, c.Admin, "/readyz") }})
+		out = append(out, &check{what: func() string { return c.Title() + " is ready" }, reason: func(ctx context.Context) string {
+			why := Probe(ctx, c.Admin, "/readyz")
+			if why == "" {
+				c.identify(&s.Options)
+			}
+			return why
+		}})
 		if c.Kind == "broker" {
 			groups[c.Group] = append(groups[c.Group], c)
 		}
@@ -161,14 +193,14 @@ func (s *supervisor) checks() []*check {
 		if c.Kind != "broker" || members[0] != c {
 			continue
 		}
-		out = append(out, &check{what: c.Group + " takes writes", reason: func(ctx context.Context) string {
+		out = append(out, &check{what: func() string { return c.Group + " takes writes" }, reason: func(ctx context.Context) string {
 			var reasons []string
 			for _, m := range members {
 				r := Probe(ctx, m.Admin, "/writable")
 				if r == "" {
 					return ""
 				}
-				reasons = append(reasons, m.Name+": "+r)
+				reasons = append(reasons, m.Title()+": "+r)
 			}
 			return strings.Join(reasons, " | ")
 		}})
@@ -180,11 +212,13 @@ func (s *supervisor) checks() []*check {
 func (s *supervisor) awaitUsable(ctx context.Context, open []*check) error {
 	tick := time.NewTicker(probePause)
 	defer tick.Stop()
+	notice := time.NewTicker(waitNotice)
+	defer notice.Stop()
 	for {
 		open = slices.DeleteFunc(open, func(c *check) bool {
 			c.last = c.reason(ctx)
 			if c.last == "" {
-				fmt.Fprintln(s.Out, "  "+c.what)
+				fmt.Fprintln(s.Out, "  "+c.what())
 			}
 			return c.last == ""
 		})
@@ -193,10 +227,12 @@ func (s *supervisor) awaitUsable(ctx context.Context, open []*check) error {
 		}
 		select {
 		case <-tick.C:
+		case <-notice.C:
+			fmt.Fprintf(s.Out, "  waiting until %s (%s)\n", open[0].what(), open[0].last)
 		case <-ctx.Done():
 			var errs []error
 			for _, c := range open {
-				errs = append(errs, fmt.Errorf("not within %v: %s (%s)", s.Wait, c.what, c.last))
+				errs = append(errs, fmt.Errorf("not within %v: %s (%s)", s.Wait, c.what(), c.last))
 			}
 			return errors.Join(errs...)
 		}

@@ -28,6 +28,7 @@ func New() *cobra.Command {
 	c := parent("admin", "Inspect and change a running cluster")
 	t.Flags(c.PersistentFlags(), 5*time.Second)
 	t.ControllerFlag(c.PersistentFlags())
+	t.ProxyFlag(c.PersistentFlags())
 	c.PersistentFlags().BoolVar(&t.json, "json", false, "print JSON instead of tables")
 	c.PersistentPreRunE = func(*cobra.Command, []string) error {
 		if t.Timeout <= 0 {

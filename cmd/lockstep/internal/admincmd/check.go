@@ -19,7 +19,8 @@ func (k *check) flags(c *cobra.Command) *cobra.Command {
 	return c
 }
 
-func (k *check) run(t *tool, passes func(*survey.Cluster) bool) error {
+// run repeats obstacle, which returns "" if the test passes.
+func (k *check) run(cmd *cobra.Command, t *tool, obstacle func(*survey.Cluster) string) error {
 	if len(t.Namesrvs()) == 0 {
 		return remoting.ErrNoNamesrv
 	}
@@ -27,10 +28,13 @@ func (k *check) run(t *tool, passes func(*survey.Cluster) bool) error {
 		return remoting.UsageError("--wait is negative: give a duration such as 2m")
 	}
 	var cluster *survey.Cluster
+	wait := remoting.NewWait(cmd.ErrOrStderr(), time.Now)
 	for end := time.Now().Add(k.wait); ; time.Sleep(checkPeriod) {
 		cluster = survey.Take(&t.Client, cluster)
-		if passes(cluster) || !time.Now().Before(end) {
+		why := obstacle(cluster)
+		if why == "" || !time.Now().Before(end) {
 			return nil
 		}
+		wait.For(why)
 	}
 }

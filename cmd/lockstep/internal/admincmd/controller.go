@@ -42,9 +42,9 @@ func showControllers(cmd *cobra.Command, t *tool, s *wire.ControllerStatus) erro
 // awaitRole waits until the controller at addr has one of the roles, and shows its view.
 func awaitRole(cmd *cobra.Command, t *tool, limit time.Duration, addr string, roles ...wire.ControllerRole) error {
 	var s wire.ControllerStatus
-	if err := awaitSuccess(limit, func() (err error) {
+	if err := awaitSuccess(cmd, limit, func() (err error) {
 		if s, err = readNode[wire.ControllerStatus](t, addr, wire.ReqControllerStatus); err == nil && !slices.Contains(roles, s.Self.Role) {
-			err = fmt.Errorf("%s is no %s after %v: %s", s.Self.ID, roles[0], limit, s.Detail)
+			err = fmt.Errorf("%s is no %s yet: %s", s.Self.ID, roles[0], s.Detail)
 		}
 		return err
 	}); err != nil {
@@ -112,7 +112,7 @@ func newTransferLeader(t *tool) *cobra.Command {
 			return err
 		}
 		var meta wire.ControllerMetadata
-		if err := awaitSuccess(t.Timeout, func() (err error) {
+		if err := awaitSuccess(cmd, t.Timeout, func() (err error) {
 			if meta, err = t.Leader(); err == nil && meta.LeaderID != h.ID {
 				err = fmt.Errorf("%s did not take over and %s leads: try again", h.ID, meta.LeaderID)
 			}

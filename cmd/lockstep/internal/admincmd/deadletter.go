@@ -9,13 +9,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"lockstep/cmd/lockstep/internal/remoting"
+	"lockstep/internal/health"
 	"lockstep/node/wire"
 )
 
 const (
 	deadLetterPrefix = "%DLQ%"
-	// replayGroup is a system group. Its offset on a dead-letter topic marks what was replayed.
-	replayGroup = "CID_RMQ_SYS_DLQ_REPLAY"
+	replayGroup      = health.ReplayGroup
 )
 
 func init() {

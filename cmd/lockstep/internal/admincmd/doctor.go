@@ -20,14 +20,18 @@ type diagnosis struct {
 func newDoctor(t *tool) *cobra.Command {
 	var k check
 	return k.flags(&cobra.Command{Use: "doctor", Short: "Say what is wrong and what to do next", Long: `Ask every node for its state, and list the problems in the order of repair: the
-controllers' quorum, the broker groups, then the routes. Exit code 0 means that all
-is healthy. Without --controller, the controllers are found through the brokers.`,
+controllers' quorum, the broker groups, then the routes and proxies. Exit code 0 means
+that all is healthy. Without --controller, the controllers are found through the brokers.
+If --namesrv names a proxy, the name servers are found through it.`,
 		Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 			var d diagnosis
-			err := k.run(t, func(c *survey.Cluster) bool {
+			err := k.run(cmd, t, func(c *survey.Cluster) string {
 				findings := c.Diagnose()
 				d = diagnosis{len(findings) == 0, findings, c}
-				return d.Healthy
+				if d.Healthy {
+					return ""
+				}
+				return findings[0].Subject + ": " + findings[0].Problem
 			})
 			if err != nil {
 				return err
@@ -46,11 +50,14 @@ func (d *diagnosis) table() *table {
 	}
 	for _, g := range d.Groups {
 		for _, b := range g.Brokers {
-			text.row(g.Name+"/"+number(b.ID), b.Addr, g.Role(b), g.Describe(b))
+			text.row(g.NameOf(b), b.Addr, g.Role(b), g.Describe(b))
 		}
 	}
 	for _, n := range d.Namesrvs {
 		text.row("", n.Addr, "name server", n.Describe())
+	}
+	for _, p := range d.Proxies {
+		text.row("", p.Addr, "proxy", p.Describe())
 	}
 	text.blank()
 	text.row("GROUP", "MODE", "STATE", "REASON")

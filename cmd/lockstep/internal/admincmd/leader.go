@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/spf13/cobra"
+
 	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/cmd/lockstep/internal/survey"
 	"lockstep/node/wire"
@@ -25,9 +27,13 @@ func retryFor(limit time.Duration, try func() (again bool, err error)) error {
 }
 
 // awaitSuccess repeats check until it returns nil.
-func awaitSuccess(limit time.Duration, check func() error) error {
+func awaitSuccess(cmd *cobra.Command, limit time.Duration, check func() error) error {
+	wait := remoting.NewWait(cmd.ErrOrStderr(), time.Now)
 	return retryFor(limit, func() (bool, error) {
 		err := check()
+		if err != nil {
+			wait.For(err.Error())
+		}
 		return err != nil, err
 	})
 }

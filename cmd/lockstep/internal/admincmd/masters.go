@@ -31,8 +31,8 @@ func (s *scope) flags(c *cobra.Command) *cobra.Command {
 
 // selected returns the groups in scope, with or without a master.
 func (s *scope) selected(c *survey.Cluster) (list []master, err error) {
-	if !slices.ContainsFunc(c.Namesrvs, (*survey.Namesrv).Up) {
-		return nil, fmt.Errorf("name server %s: %s", c.Namesrvs[0].Addr, c.Namesrvs[0].Error)
+	if err := c.Unanswered(); err != nil {
+		return nil, err
 	}
 	for _, g := range c.Groups {
 		if len(s.only) == 0 || slices.Contains(s.only, g.Name) {

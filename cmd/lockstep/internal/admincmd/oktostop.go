@@ -25,10 +25,10 @@ that stop together, such as a name server and its embedded controller.
 The answer reserves nothing: run one rolling restart at a time.`,
 		Args: cobra.MinimumNArgs(1), RunE: func(cmd *cobra.Command, nodes []string) error {
 			var v stopVerdict
-			err := k.run(t, func(c *survey.Cluster) bool {
+			err := k.run(cmd, t, func(c *survey.Cluster) string {
 				v.Objections = c.Objections(nodes)
 				v.OK = len(v.Objections) == 0
-				return v.OK
+				return strings.Join(v.Objections, "; ")
 			})
 			if err != nil {
 				return err

@@ -39,9 +39,17 @@ so that no application sees it. Exit code 1 if any group fails.`,
 		Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 			var results []probeResult
 			var failed error
-			err := k.run(t, func(c *survey.Cluster) bool {
+			err := k.run(cmd, t, func(c *survey.Cluster) string {
 				results, failed = s.probe(c, topic)
-				return failed == nil
+				for _, r := range results {
+					if r.Error != "" {
+						return r.Group + ": " + r.Error
+					}
+				}
+				if failed != nil {
+					return failed.Error()
+				}
+				return ""
 			})
 			if len(results) == 0 {
 				return errors.Join(err, failed)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -19,15 +20,27 @@ func init() {
 	})
 }
 
-// parseReplica reads GROUP and an optional ID.
+// parseMember reads a broker's name, or GROUP and ID.
+func parseMember(args []string) (wire.ReplicaAction, error) {
+	if len(args) > 1 {
+		return parseReplica(args)
+	}
+	group, id, ok := ha.ParseBrokerName(args[0])
+	if !ok {
+		return wire.ReplicaAction{}, remoting.UsageError(fmt.Sprintf("%q is no broker: write GROUP/ID, as lockstep admin doctor shows it", args[0]))
+	}
+	return parseReplica([]string{group, number(id)})
+}
+
+// parseReplica reads GROUP and an optional ID, which may be the broker's whole name.
 func parseReplica(args []string) (h wire.ReplicaAction, err error) {
 	if h.ClusterName, h.BrokerName = remoting.SplitGroup(args[0]); h.BrokerName == "" {
 		return h, remoting.UsageError("name a broker group, as GROUP or CLUSTER/GROUP")
 	}
 	if len(args) > 1 {
-		id, err := strconv.ParseInt(args[1], 10, 32)
+		id, err := strconv.ParseInt(strings.TrimPrefix(args[1], h.BrokerName+"/"), 10, 32)
 		if err != nil || id < 1 {
-			return h, remoting.UsageError(fmt.Sprintf("%q is no broker id: give a number from 1, as lockstep status shows it", args[1]))
+			return h, remoting.UsageError(fmt.Sprintf("%q is no broker id of %s: give a number from 1 or GROUP/ID, as lockstep status shows it", args[1], h.BrokerName))
 		}
 		h.BrokerID = ha.BrokerID(id)
 	}
@@ -40,13 +53,13 @@ func showReplicaChange(cmd *cobra.Command, t *tool, h wire.ReplicaAction, state 
 		Broker ha.BrokerID `json:"broker"`
 		State  string      `json:"state"`
 	}{h.BrokerName, h.BrokerID, state}
-	return show(cmd, t, result, newTable(fmt.Sprintf("broker %d of %s: %s", h.BrokerID, h.BrokerName, state)))
+	return show(cmd, t, result, newTable(ha.BrokerName(h.BrokerName, h.BrokerID)+": "+state))
 }
 
 func newReplicaRemove(t *tool) *cobra.Command {
 	var k consent
-	c := &cobra.Command{Use: "remove GROUP ID", Short: "Forget a stopped broker that is outside the SyncStateSet", Args: cobra.ExactArgs(2), RunE: func(cmd *cobra.Command, args []string) error {
-		h, err := parseReplica(args)
+	c := &cobra.Command{Use: "remove (GROUP/ID | GROUP ID)", Short: "Forget a stopped broker that is outside the SyncStateSet", Args: cobra.RangeArgs(1, 2), RunE: func(cmd *cobra.Command, args []string) error {
+		h, err := parseMember(args)
 		if err != nil {
 			return err
 		}
@@ -65,9 +78,9 @@ func newReplicaRemove(t *tool) *cobra.Command {
 func newReplicaRebuild(t *tool) *cobra.Command {
 	var k consent
 	var wait time.Duration
-	c := &cobra.Command{Use: "rebuild GROUP ID", Short: "Delete a slave's log and copy the master's (can lose data)", Long: `Make a running slave leave the SyncStateSet, delete its log and exit with code 1. When its
-supervisor or you start it again, it copies the master's log under the same broker id.`, Args: cobra.ExactArgs(2), RunE: func(cmd *cobra.Command, args []string) error {
-		h, err := parseReplica(args)
+	c := &cobra.Command{Use: "rebuild (GROUP/ID | GROUP ID)", Short: "Delete a slave's log and copy the master's (can lose data)", Long: `Make a running slave leave the SyncStateSet, delete its log and exit with code 1. When its
+supervisor or you start it again, it copies the master's log under the same broker id.`, Args: cobra.RangeArgs(1, 2), RunE: func(cmd *cobra.Command, args []string) error {
+		h, err := parseMember(args)
 		if err != nil {
 			return err
 		}
@@ -84,8 +97,8 @@ supervisor or you start it again, it copies the master's log under the same brok
 		if wait <= 0 {
 			return showReplicaChange(cmd, t, h, "ordered")
 		}
-		cmd.PrintErrf("Waiting for broker %d to exit and start again. Start it yourself if it has no supervisor.\n", h.BrokerID)
-		if err := awaitSuccess(wait, func() error {
+		cmd.PrintErrf("Waiting for %s to exit and start again. Start it yourself if it has no supervisor.\n", ha.BrokerName(h.BrokerName, h.BrokerID))
+		if err := awaitSuccess(cmd, wait, func() error {
 			if store, err := t.registeredStore(h); err != nil || store != old {
 				return err
 			}

@@ -67,7 +67,7 @@ waits until one of them answers. If all are switched off, say so with --fenced.`
 
 // electionCommand completes a command that asks for a new master and waits until it serves.
 func electionCommand(c *cobra.Command, t *tool, ask func(wire.ReplicaAction) (wire.Frame, error)) *cobra.Command {
-	to := c.Flags().String("to", "", "broker `ID` of the new master, as lockstep status shows it")
+	to := c.Flags().String("to", "", "the new master's `ID` or GROUP/ID, as lockstep status shows it")
 	wait := c.Flags().Duration("wait", 30*time.Second, "how long to wait for the new master to serve")
 	c.Args = cobra.ExactArgs(1)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
@@ -87,11 +87,11 @@ func electionCommand(c *cobra.Command, t *tool, ask func(wire.ReplicaAction) (wi
 			return err
 		}
 		var m electedMaster
-		if err := awaitSuccess(*wait, func() (err error) { m, err = t.servingMaster(h, &chosen); return err }); err != nil {
-			return fmt.Errorf("broker %d was chosen but does not serve after %v; run lockstep admin doctor: %w", chosen.MasterBrokerID, *wait, err)
+		if err := awaitSuccess(cmd, *wait, func() (err error) { m, err = t.servingMaster(h, &chosen); return err }); err != nil {
+			return fmt.Errorf("%s was chosen but does not serve after %v; run lockstep admin doctor: %w", ha.BrokerName(h.BrokerName, chosen.MasterBrokerID), *wait, err)
 		}
-		text := newTable("GROUP", "MASTER", "ADDRESS", "EPOCH")
-		text.row(m.Group, number(m.Master), m.Address, number(m.Epoch))
+		text := newTable("GROUP", "MASTER", "ADDRESS", "EPOCH", "BROKER")
+		text.row(m.Group, number(m.Master), m.Address, number(m.Epoch), ha.BrokerName(m.Group, m.Master))
 		return show(cmd, t, m, text)
 	}
 	return c
@@ -109,7 +109,7 @@ func (t *tool) servingMaster(h wire.ReplicaAction, chosen *wire.ElectMasterRespo
 			return m, err
 		}
 		if epochs.BrokerID != m.Master || len(epochs.EpochList) == 0 {
-			return m, fmt.Errorf("the name servers route to broker %d", epochs.BrokerID)
+			return m, fmt.Errorf("the name servers route to %s", ha.BrokerName(h.BrokerName, epochs.BrokerID))
 		}
 		m.Epoch = epochs.EpochList[len(epochs.EpochList)-1].Epoch
 	}

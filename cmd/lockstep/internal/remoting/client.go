@@ -20,6 +20,7 @@ import (
 type Client struct {
 	Namesrv    string        // name servers, ADDR;ADDR
 	Controller string        // controllers, ADDR;ADDR
+	Proxy      string        // proxies to check, ADDR;ADDR
 	Timeout    time.Duration // for one connection attempt or one request
 
 	Credentials func() (Credentials, error) // nil for none
@@ -36,6 +37,11 @@ func (c *Client) Flags(flags *pflag.FlagSet, timeout time.Duration) {
 // ControllerFlag adds --controller.
 func (c *Client) ControllerFlag(flags *pflag.FlagSet) {
 	flags.StringVar(&c.Controller, "controller", "", "controllers, `ADDR`;ADDR (addresses for brokers)")
+}
+
+// ProxyFlag adds --proxy.
+func (c *Client) ProxyFlag(flags *pflag.FlagSet) {
+	flags.StringVar(&c.Proxy, "proxy", "", "proxies to check, `ADDR`;ADDR")
 }
 
 // Namesrvs returns the name servers' addresses.

@@ -14,6 +14,8 @@ type Cluster struct {
 	Groups      []*Group      `json:"groups"`
 	Controllers []*Controller `json:"controllers"`
 	Namesrvs    []*Namesrv    `json:"nameServers"`
+	Proxies     []*Proxy      `json:"proxies"`
+	through     *Proxy        // set if the cluster can be seen only through this proxy
 }
 
 // Node is a server that was asked.
@@ -97,6 +99,9 @@ func (c *Cluster) Majority() int {
 
 // Route returns the master's address as clients learn it, or "".
 func (c *Cluster) Route(g *Group) (addr string) {
+	if c.through != nil {
+		return c.through.Routes[g.Name]
+	}
 	for _, n := range c.Namesrvs {
 		if addr == "" || n.routes(g) {
 			addr = n.Masters[g.Name]
@@ -118,6 +123,9 @@ func (g *Group) Replica(id ha.BrokerID) *health.Replica {
 	}
 	return nil
 }
+
+// NameOf is a member's name, GROUP/ID.
+func (g *Group) NameOf(b *Broker) string { return ha.BrokerName(g.Name, b.ID) }
 
 // Role describes a broker's part in its group.
 func (g *Group) Role(b *Broker) string {

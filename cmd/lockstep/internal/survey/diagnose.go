@@ -55,13 +55,13 @@ func (r remedy) finding(subject, problem string) Finding {
 }
 
 // Diagnose lists what is wrong in the order of repair: controllers, groups from the worst
-// to the best, and routes.
+// to the best, routes and proxies.
 func (c *Cluster) Diagnose() []Finding {
 	list := append([]Finding{}, c.diagnoseControllers()...)
 	for _, g := range c.WorstFirst() {
 		list = append(list, g.diagnose()...)
 	}
-	return slices.Concat(list, c.diagnoseLinks(), c.diagnoseRoutes())
+	return slices.Concat(list, c.diagnoseLinks(), c.diagnoseRoutes(), c.diagnoseProxies())
 }
 
 // WorstFirst returns the groups by descending severity.
@@ -122,7 +122,7 @@ func (c *Cluster) diagnoseLinks() (list []Finding) {
 	return list
 }
 
-func (g *Group) subject(b *Broker) string { return fmt.Sprintf("%s/%d at %s", g.Name, b.ID, b.Addr) }
+func (g *Group) subject(b *Broker) string { return g.NameOf(b) + " at " + b.Addr }
 
 func (g *Group) diagnose() (list []Finding) {
 	if g.State != health.Healthy {

@@ -21,18 +21,25 @@ type legacyBroker struct {
 // legacyTimeout is the default slaveTimeout.
 const legacyTimeout health.Millis = 3000
 
+// askConfig returns a broker's settings.
+func askConfig(client *remoting.Client, addr string) (map[string]string, error) {
+	f, err := client.Call(addr, request(wire.ReqGetBrokerConfig))
+	config := map[string]string{}
+	for line := range strings.Lines(string(f.Body)) {
+		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
+		config[key] = value
+	}
+	return config, err
+}
+
 func askLegacy(client *remoting.Client, addr string) (health.Broker, *legacyBroker, error) {
-	config, err := client.Call(addr, request(wire.ReqGetBrokerConfig))
+	config, err := askConfig(client, addr)
 	if err != nil {
 		return health.Broker{}, nil, err
 	}
 	status, statusErr := remoting.Body[wire.HARuntimeInfo](client.Call(addr, request(wire.ReqGetHAStatus)))
 	epochs, err := remoting.Body[wire.EpochCache](client.Call(addr, request(wire.ReqGetEpochCache)))
-	l := &legacyBroker{map[string]string{}, status}
-	for line := range strings.Lines(string(config.Body)) {
-		key, value, _ := strings.Cut(strings.TrimSpace(line), "=")
-		l.config[key] = value
-	}
+	l := &legacyBroker{config, status}
 	report := health.Broker{Group: epochs.BrokerName, ID: epochs.BrokerID, Mode: health.ModeController, End: epochs.MaxOffset,
 		Controllers: remoting.SplitAddrs(l.config["controllerAddr"])}
 	for _, e := range epochs.EpochList {

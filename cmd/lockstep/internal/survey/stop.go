@@ -29,7 +29,7 @@ func (c *Cluster) Objections(names []string) []string {
 			list = append(list, "group "+g.Name+" "+why)
 		}
 	}
-	list = append(list, c.namesrvObjection(stop))
+	list = append(list, c.namesrvObjection(stop), c.proxyObjection(stop))
 	return slices.DeleteFunc(list, func(why string) bool { return why == "" })
 }
 
@@ -54,12 +54,15 @@ func (c *Cluster) addresses() map[string][]string {
 	for _, n := range c.Namesrvs {
 		add(n.Addr, "")
 	}
+	for _, p := range c.Proxies {
+		add(p.Addr, "")
+	}
 	for _, x := range c.Controllers {
 		add(x.Addr, x.ID)
 	}
 	for _, g := range c.Groups {
 		for _, b := range g.Brokers {
-			add(b.Addr, fmt.Sprintf("%s/%d", g.Name, b.ID))
+			add(b.Addr, g.NameOf(b))
 		}
 	}
 	return addrs
@@ -118,4 +121,16 @@ func (c *Cluster) namesrvObjection(stop stopping) string {
 		}
 	}
 	return "no other name server of --namesrv lists every master"
+}
+
+func (c *Cluster) proxyObjection(stop stopping) string {
+	stopped := func(p *Proxy) bool { return stop[p.Addr] }
+	serves := func(p *Proxy) bool { return !stopped(p) && p.Up() && len(p.Problems) == 0 }
+	switch {
+	case c.through != nil:
+		return "only a proxy answers, so the other nodes are unknown: give --namesrv the name servers"
+	case slices.ContainsFunc(c.Proxies, stopped) && !slices.ContainsFunc(c.Proxies, serves):
+		return "no other proxy of --proxy serves every group"
+	}
+	return ""
 }

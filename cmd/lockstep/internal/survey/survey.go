@@ -18,18 +18,24 @@ import (
 // controllers through brokers. An earlier survey, which may be nil, adds the nodes that
 // nobody lists any more.
 func Take(client *remoting.Client, earlier *Cluster) *Cluster {
-	c := &Cluster{Groups: []*Group{}, Controllers: []*Controller{}, Namesrvs: []*Namesrv{}}
-	c.askNamesrvs(client)
-	seeds := client.Controllers()
+	c := &Cluster{Groups: []*Group{}, Controllers: []*Controller{}, Namesrvs: []*Namesrv{}, Proxies: []*Proxy{}}
+	seeds, proxies := client.Controllers(), remoting.SplitAddrs(client.Proxy)
 	if earlier != nil {
 		for _, x := range earlier.Controllers {
 			seeds = append(seeds, x.Addr)
 		}
+		for _, p := range earlier.Proxies {
+			proxies = append(proxies, p.Addr)
+		}
+	}
+	c.askLookups(client, slices.Concat(client.Namesrvs(), proxies), proxies)
+	if c.lookBehindProxies(client, earlier); c.through != nil {
+		seeds, earlier = nil, nil // they would list the masters again, under their own addresses
 	}
 	c.askControllers(client, seeds)
 	c.recall(earlier)
 	c.askBrokers(client)
-	if len(seeds) == 0 {
+	if len(seeds) == 0 && c.through == nil {
 		c.askControllers(client, c.configuredControllers())
 		c.askBrokers(client)
 	}
@@ -39,6 +45,7 @@ func Take(client *remoting.Client, earlier *Cluster) *Cluster {
 		g.assess()
 	}
 	slices.SortFunc(c.Groups, func(a, b *Group) int { return cmp.Or(cmp.Compare(a.Cluster, b.Cluster), cmp.Compare(a.Name, b.Name)) })
+	c.checkProxies(client)
 	return c
 }
 
@@ -95,7 +102,7 @@ func (g *Group) add(addr string, id ha.BrokerID) {
 // recall keeps earlier brokers until their group is healthy without them. Groups that the
 // controllers list need no memory.
 func (c *Cluster) recall(earlier *Cluster) {
-	if earlier == nil {
+	if earlier == nil || earlier.through != nil {
 		return
 	}
 	for _, g := range earlier.Groups {
@@ -110,22 +117,23 @@ func (c *Cluster) recall(earlier *Cluster) {
 	}
 }
 
-func (c *Cluster) askNamesrvs(client *remoting.Client) {
-	for _, addr := range distinct(client.Namesrvs()) {
-		c.Namesrvs = append(c.Namesrvs, &Namesrv{Node{Addr: addr}, map[string]string{}})
-	}
-	tables := make([]wire.ClusterInfo, len(c.Namesrvs))
-	parallel(len(tables), func(i int) {
-		var err error
-		tables[i], err = remoting.Body[wire.ClusterInfo](client.Call(c.Namesrvs[i].Addr, request(wire.ReqGetClusterInfo)))
-		c.Namesrvs[i].note(err)
-	})
-	for i, table := range tables {
-		for name, data := range table.BrokerAddrTable {
+// askLookups asks name servers and proxies. An address that does not answer counts as a proxy if proxies has it.
+func (c *Cluster) askLookups(client *remoting.Client, addrs, proxies []string) {
+	addrs = distinct(addrs)
+	answers := make([]lookup, len(addrs))
+	parallel(len(addrs), func(i int) { answers[i] = askLookup(client, addrs[i], slices.Contains(proxies, addrs[i])) })
+	for _, l := range answers {
+		if l.proxy {
+			c.addProxy(l)
+			continue
+		}
+		n := &Namesrv{l.Node, map[string]string{}}
+		c.Namesrvs = append(c.Namesrvs, n)
+		for name, data := range l.table.BrokerAddrTable {
 			for id, addr := range data.BrokerAddrs {
 				c.group(data.Cluster, name).add(addr, ha.BrokerID(id))
 				if id == 0 {
-					c.Namesrvs[i].Masters[name] = addr
+					n.Masters[name] = addr
 				}
 			}
 		}
@@ -218,4 +226,17 @@ func (b *Broker) ask(client *remoting.Client) error {
 	}
 	b.Broker = report
 	return nil
+}
+
+// BrokerName asks the broker at an address for its name. It returns "" if the broker does not
+// answer, or has no id yet.
+func BrokerName(client *remoting.Client, addr string) string {
+	report, err := askReport[health.Broker](client, addr, wire.ReqGetHealth)
+	if remoting.Unsupported(err) {
+		report, _, err = askLegacy(client, addr)
+	}
+	if err != nil || report.ID < 0 {
+		return ""
+	}
+	return ha.BrokerName(report.Group, report.ID)
 }

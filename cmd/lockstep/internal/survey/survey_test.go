@@ -111,7 +111,7 @@ func TestRemediesLinkToTheRunbook(t *testing.T) {
 		t.Fatal(err)
 	}
 	anchors := strings.NewReplacer(" ", "-", "'", "", ",", "").Replace(strings.ToLower(string(text)))
-	all := []remedy{restoreQuorum, startController, startNamesrv, checkRoute, startBroker}
+	all := []remedy{restoreQuorum, startController, startNamesrv, checkRoute, startBroker, checkLink, checkDisk, fixRefusal, replaceDisk, findCopy, startProxy, checkProxy, askInside}
 	for _, r := range remedies {
 		all = append(all, r)
 	}

@@ -1,6 +1,8 @@
 package survey
 
 import (
+	"time"
+
 	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/internal/health"
 	"lockstep/node/wire"
@@ -11,6 +13,21 @@ type GroupUsage struct {
 	Group string `json:"brokerGroup"`
 	Node         // the broker that was asked
 	health.Usage
+	Rates *Rates `json:"rates,omitempty"` // nil until the same broker has answered twice
+}
+
+// Rates are messages a second.
+type Rates struct {
+	Sent     float64 `json:"sent"`
+	Consumed float64 `json:"consumed"`
+}
+
+// Since derives the rates from an earlier answer. A failover or restart leaves them unknown.
+func (u *GroupUsage) Since(earlier *GroupUsage, elapsed time.Duration) {
+	now, then := u.Traffic, earlier.Traffic
+	if u.Addr == earlier.Addr && now != nil && then != nil && now.Sent >= then.Sent && now.Consumed >= then.Consumed && elapsed > 0 {
+		u.Rates = &Rates{float64(now.Sent-then.Sent) / elapsed.Seconds(), float64(now.Consumed-then.Consumed) / elapsed.Seconds()}
+	}
 }
 
 // Usage asks each group's master, or any broker while there is no master.

@@ -48,7 +48,7 @@ func Serve(ctx context.Context, ln net.Listener, client *remoting.Client) error 
 	ended, template := make(chan error, 1), page.New(content)
 	for v := (view{}); ; {
 		v.update(survey.Take(client, v.Cluster), time.Now())
-		v.Usage = v.Cluster.Usage(client)
+		v.updateUsage(v.Cluster.Usage(client), time.Now())
 		var html bytes.Buffer
 		text, err := json.Marshal(&v)
 		if err := errors.Join(err, template.Execute(&html, &v)); err != nil {
@@ -87,5 +87,8 @@ func handler(latest func() *rendered, loopback bool) http.Handler {
 	route("GET /status.json", "application/json", func() []byte { return latest().json })
 	route("GET /refresh.js", "text/javascript", func() []byte { return script })
 	route("GET /livez", "text/plain", func() []byte { return []byte("ok\n") })
+	for name, render := range manual() {
+		route("GET /docs/"+name, "text/html", render)
+	}
 	return mux
 }

@@ -20,8 +20,9 @@ type view struct {
 	Changes  []change            `json:"changes"` // newest first
 	Usage    []survey.GroupUsage `json:"usage"`
 
-	leaders map[string]string // the last election of each group and of the controllers
-	states  map[string]health.State
+	leaders   map[string]string // the last election of each group and of the controllers
+	states    map[string]health.State
+	usageTime time.Time
 }
 
 // change is an election or a new state.
@@ -44,7 +45,7 @@ func (v *view) update(c *survey.Cluster, now time.Time) {
 	for _, g := range c.Groups {
 		key := g.Cluster + "/" + g.Name
 		if b := g.Master; b != nil {
-			e := change{Time: now, Subject: g.Name, Text: fmt.Sprintf("broker %d at %s is master of epoch %d", b.ID, b.Addr, b.Epoch)}
+			e := change{Time: now, Subject: g.Name, Text: fmt.Sprintf("%s at %s is master of epoch %d", g.NameOf(b), b.Addr, b.Epoch)}
 			if b.Master.Since != 0 {
 				e.Time = time.UnixMilli(int64(b.Master.Since))
 			}
@@ -64,4 +65,14 @@ func (v *view) election(key string, e change) {
 		v.leaders[key] = e.Text
 		v.Changes = slices.Insert(v.Changes, 0, e)
 	}
+}
+
+// updateUsage takes new usage and compares it with the last.
+func (v *view) updateUsage(usage []survey.GroupUsage, now time.Time) {
+	for i := range usage {
+		if j := slices.IndexFunc(v.Usage, func(u survey.GroupUsage) bool { return u.Addr == usage[i].Addr }); j >= 0 {
+			usage[i].Since(&v.Usage[j], now.Sub(v.usageTime))
+		}
+	}
+	v.Usage, v.usageTime = usage, now
 }

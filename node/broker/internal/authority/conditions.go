@@ -128,13 +128,24 @@ func (au *Authority) registeredDetail() string {
 	if au.link.refusal != "" || au.link.reg.registered || au.link.reg.leaderSession() != 0 {
 		return au.link.refusal
 	}
-	why := fmt.Sprintf("no controller leads; asked at %s", strings.Join(au.o.ControllerAddr, ";"))
+	var reached, unreached, why []string
 	for _, c := range au.link.reg.conns {
-		if c.Refused != "" {
-			why += "; " + c.Refused
+		switch {
+		case c.Refused != "":
+			why = append(why, c.Refused)
+		case c.Up:
+			reached = append(reached, c.Addr)
+		default:
+			unreached = append(unreached, c.Addr)
 		}
 	}
-	return why
+	if len(unreached) > 0 {
+		why = append(why, fmt.Sprintf("no connection to %s: check controllerAddr, and that the controllers run", strings.Join(unreached, ";")))
+	}
+	if len(reached) > 0 {
+		why = append(why, fmt.Sprintf("no controller leads; asked at %s", strings.Join(reached, ";")))
+	}
+	return strings.Join(why, "; ")
 }
 
 // leaseDetail is whether a lease is needed, and who did not grant it to this master.

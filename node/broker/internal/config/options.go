@@ -202,7 +202,7 @@ type Options struct {
 	// FlushIntervalCommitLog is how long written bytes stay unsynced under
 	// ASYNC_FLUSH.
 	FlushIntervalCommitLog time.Duration `key:"flushIntervalCommitLog"`
-	// CheckpointInterval is the time between checkpoints of the durable floor (P5c).
+	// CheckpointInterval is the time between checkpoints of the durable offset (P5c).
 	CheckpointInterval time.Duration `key:"flushCheckpointInterval"`
 	// QueueFlushInterval is how long consume queue entries are buffered. A value below
 	// CheckpointInterval gains nothing, because recovery rebuilds the entries from the checkpoint.

@@ -3,12 +3,14 @@ package monitor
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"lockstep/internal/health"
 	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/names"
 )
 
 // A scan runs on the broker's loop. A large one is reused for a time that grows with its
@@ -62,11 +64,27 @@ func (s *scan) topics() {
 		for id := range t.Queues {
 			t.Messages += s.stored(name, id, 0)
 		}
+		s.deadLetters(t)
 		s.TopicCount++
 		s.Topics = keepTop(s.Topics, t, func(a, b health.Topic) int {
 			return cmp.Or(cmp.Compare(b.Messages, a.Messages), cmp.Compare(a.Name, b.Name))
 		})
 	}
+}
+
+// deadLetters lists a topic if it holds dead letters.
+func (s *scan) deadLetters(t health.Topic) {
+	group, ok := strings.CutPrefix(t.Name, names.DLQPrefix)
+	if !ok || t.Messages == 0 {
+		return
+	}
+	d := health.DeadLetters{Group: group, Stored: t.Messages}
+	for id := range t.Queues {
+		d.Waiting += s.stored(t.Name, id, s.tables.Committed(metadata.OffsetKey{Group: health.ReplayGroup, Topic: t.Name}, id))
+	}
+	s.DeadLetters = keepTop(s.DeadLetters, d, func(a, b health.DeadLetters) int {
+		return cmp.Or(cmp.Compare(b.Waiting, a.Waiting), cmp.Compare(a.Group, b.Group))
+	})
 }
 
 func (s *scan) subscriptions(online func(group string) bool) {
@@ -89,7 +107,7 @@ func (s *scan) subscriptions(online func(group string) bool) {
 }
 
 // keepTop inserts a row into a sorted list of at most health.MaxRows.
-func keepTop[Row health.Topic | health.Subscription](top []Row, row Row, order func(a, b Row) int) []Row {
+func keepTop[Row health.Topic | health.Subscription | health.DeadLetters](top []Row, row Row, order func(a, b Row) int) []Row {
 	if len(top) == health.MaxRows {
 		if order(row, top[len(top)-1]) > 0 {
 			return top

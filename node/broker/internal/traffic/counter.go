@@ -34,9 +34,10 @@ func (c *Count) add(more Count) {
 
 // Counter counts in sliding windows. A nil Counter reads as zero.
 type Counter struct {
-	recent Count     // not yet in the rings
-	at     node.Time // start of recent's bucket
-	rings  [len(bucketLength)][buckets]Count
+	Messages int64     // since the start
+	recent   Count     // not yet in the rings
+	at       node.Time // start of recent's bucket
+	rings    [len(bucketLength)][buckets]Count
 }
 
 // Add counts one request.
@@ -44,6 +45,7 @@ func (c *Counter) Add(now node.Time, messages, bytes int) {
 	if now.Sub(c.at) >= bucketLength[Minute] {
 		c.advance(now)
 	}
+	c.Messages += int64(messages)
 	c.recent.add(Count{int64(messages), int64(bytes), 1})
 }
 

@@ -1,0 +1,9 @@
+// Package docs embeds the manual, which the status page serves.
+package docs
+
+import "embed"
+
+// Pages are the Markdown files.
+//
+//go:embed *.md
+var Pages embed.FS
