@@ -35,7 +35,9 @@ nfpms:
       - {src: deploy/systemd/*.service, dst: /usr/lib/systemd/system/}
       - {src: deploy/conf/*, dst: /usr/share/lockstep/conf/}
       - {src: deploy/monitoring/*, dst: /usr/share/lockstep/monitoring/}
-      - {src: docs/*, dst: /usr/share/doc/lockstep/}
+      - {src: "docs/*.{md,png,svg,conf}", dst: /usr/share/doc/lockstep/}
+      - {src: ./*.md, dst: /usr/share/doc/lockstep/}
+      - {src: ., dst: /usr/share/doc/lockstep/docs, type: symlink} # for the README's links
       - {src: LICENSE, dst: /usr/share/doc/lockstep/copyright}
     scripts:
       postinstall: deploy/package/postinst
