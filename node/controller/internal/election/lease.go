@@ -1,6 +1,8 @@
 package election
 
 import (
+	"slices"
+
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
@@ -83,7 +85,8 @@ func (el *Elections) leaseOver(now node.Time, rec *group.Record, w *watch) (over
 		if rec.Lost {
 			return true, w.lostAt
 		}
-		if w.silent && rec.MayLack > 0 {
+		// A restarted member needs witnesses too, and an older report would vouch for too little (P25).
+		if w.silent && (rec.MayLack > 0 || slices.ContainsFunc(rec.History(), func(id ha.BrokerID) bool { return el.brokers.Restarted(rec, id) })) {
 			return true, w.silentAt
 		}
 		return true, -node.Never

@@ -134,6 +134,10 @@ func (m *memberJudge) checkWitnessed(e event.Event) {
 		if crashed == 0 || m.truth.troubledBefore(node, since, crashed) { // the wait for a sick master begins earlier
 			return
 		}
+		registered := func(x event.Event) bool { return x.Group == e.Group && x.Broker == id && x.At > crashed }
+		if id == e.Broker && m.Count(event.BrokerRegistered, registered) == 0 {
+			return // an incarnation that has ended was elected, and never serves
+		}
 		if !back {
 			away = node
 		}
