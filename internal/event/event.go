@@ -106,6 +106,8 @@ const (
 	LogForked      // Broker, Epoch, Off, Text=the evidence: the confirmed log contradicts the master's
 	Salvaged       // Broker, Off to Off2, Count=messages: they were cut from the log and kept aside
 
+	InFlightLost // Count=messages, Text=of which group and topic: they expired before a pop consumer acknowledged them
+
 	numKinds
 )
 
@@ -127,6 +129,7 @@ var names = [numKinds]string{
 	LogForked:         "LogForked",
 	Salvaged:          "Salvaged",
 	Unreached:         "Unreached",
+	InFlightLost:      "InFlightLost",
 }
 
 // String returns the kind's name.

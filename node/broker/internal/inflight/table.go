@@ -117,7 +117,8 @@ func addCount[ID ReceiveID | OwnerID](counts map[ID]int32, id ID, n int32) {
 
 // Commit follows an offset that was committed by other means than pop. The messages below it
 // are done with. If it lies below the floor, the group starts again from there.
-func (t *Table) Commit(k Key, id int32, offset int64) {
+// It returns the lowest unacknowledged offset, as a checkpoint would give it.
+func (t *Table) Commit(k Key, id int32, offset int64) (floor int64) {
 	switch q := t.Queue(k, id); {
 	case q == nil:
 	case offset < q.Floor():
@@ -125,6 +126,10 @@ func (t *Table) Commit(k Key, id int32, offset int64) {
 	default:
 		t.endBelow(k, id, offset)
 	}
+	if q := t.Queue(k, id); q != nil {
+		return q.Floor()
+	}
+	return offset
 }
 
 // Forget ends all messages of a queue.

@@ -148,9 +148,8 @@ func (st *State) applyEntries(entries []Entry) {
 			delete(st.Groups, e.Name)
 			st.pop.dropModes(e.Name, "")
 		case PutOffset:
-			st.putOffset(OffsetKey{e.Name, e.Topic}, e.Queue, e.offset)
+			st.putOffset(OffsetKey{e.Name, e.Topic}, e.Queue, st.pop.inFlight.Commit(inflight.Key{Group: e.Name, Topic: e.Topic}, e.Queue, e.offset))
 			delete(st.resets, GroupQueue{e.Name, e.Topic, e.Queue})
-			st.pop.inFlight.Commit(inflight.Key{Group: e.Name, Topic: e.Topic}, e.Queue, e.offset)
 		case putReset:
 			st.putReset(e)
 			st.pop.inFlight.Forget(inflight.Key{Group: e.Name, Topic: e.Topic}, e.Queue)

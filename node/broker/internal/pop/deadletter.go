@@ -115,7 +115,7 @@ func (pl *plan) endUndeliverable() {
 		}
 		if len(pt.lost) > 0 {
 			pl.counts.Lost += int64(len(pt.lost))
-			pl.env.Emit(event.Event{Kind: event.TablesFound, Count: int64(len(pt.lost)), Text: "group " + pl.sub.key.Group + " loses unacknowledged messages of " +
+			pl.env.Emit(event.Event{Kind: event.InFlightLost, Count: int64(len(pt.lost)), Text: "group " + pl.sub.key.Group + " loses unacknowledged messages of " +
 				pl.sub.key.Topic + " that have expired (fileReservedTime) or were skipped"})
 			pl.write(inflight.Update{Key: pl.sub.key, Queue: pt.id, Cursor: pl.cursor(pt.id), End: pt.lost})
 		}

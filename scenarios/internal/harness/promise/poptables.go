@@ -100,12 +100,14 @@ func (t *tables) endFlights(q popQueue, below int64) {
 	}
 }
 
-// commitFlights follows a commit. One that goes back ends all messages in flight.
+// commitFlights follows a commit. One that goes back ends all messages in flight. Those that remain give the offset.
 func (t *tables) commitFlights(q popQueue, offset int64) {
 	if held := t.inFlight[q]; len(held) > 0 && offset < held[0] {
 		offset = math.MaxInt64
 	}
-	t.endFlights(q, offset)
+	if t.endFlights(q, offset); len(t.inFlight[q]) > 0 {
+		t.set(queueRow("offset", q.group, q.topic, q.id), strconv.FormatInt(t.inFlight[q][0], 10))
+	}
 }
 
 func (t *tables) dropModes(gone func(group, topic string) bool) {
