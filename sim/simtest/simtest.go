@@ -1,6 +1,6 @@
 // Package simtest runs your own distributed code in Lockstep's deterministic simulator, from an
 // ordinary go test. It draws faults from seeds, and shrinks and draws each failure that it finds.
-// The manual is docs/simtest.md.
+// The manual is docs/drills.md#your-own-go-code.
 package simtest
 
 import (

@@ -1,4 +1,4 @@
-// Command migration follows docs/migration.md on real daemons: from RocketMQ to Lockstep,
+// Command migration follows docs/upgrades.md#moving-from-rocketmq-and-back on real daemons: from RocketMQ to Lockstep,
 // back, and to Lockstep again. After every step it verifies all data and writes more.
 // Other routes move the controller and the brokers separately.
 package main

@@ -28,7 +28,7 @@ type step struct {
 	do   func(context.Context) error
 }
 
-// routes are the ways through docs/migration.md.
+// routes are the ways through docs/upgrades.md#moving-from-rocketmq-and-back.
 var routes = map[string]func(*trip) []step{"round-trip": (*trip).roundTrip, "controllers-first": (*trip).controllersFirst, "brokers-first": (*trip).brokersFirst}
 
 func (t *trip) roundTrip() []step {

@@ -16,7 +16,7 @@ import (
 	"lockstep/node/host/stream"
 )
 
-// Limits of calls. docs/pop-and-grpc.md states them.
+// Limits of calls. docs/proxy.md states them.
 const (
 	maxCallsPerConn = 1024
 	maxCalls        = 50_000
