@@ -89,6 +89,9 @@ func (r *recovery) endAt(s *Store, damage *DamageError) error {
 	s.readOnly = fmt.Errorf("%w: %w", ErrReadOnly, damage)
 	r.log.EndAt(at)
 	r.dispatched, r.listed = at, false
+	if err := r.loadQueues(); err != nil {
+		return err
+	}
 	for _, q := range r.queues.Snapshot() {
 		if err := q.Settle(r.trust(q), false); err != nil {
 			return err
@@ -179,6 +182,9 @@ func saveClaim(fsys vfs.FS, broken string) error {
 // settleQueues finds the queues' ends and decides whether one of them misses
 // units that it had.
 func (r *recovery) settleQueues() error {
+	if r.resumed {
+		return nil
+	}
 	r.ends = make(map[consumequeue.Key]int64, len(r.list.Queues))
 	for _, l := range r.list.Queues {
 		r.ends[consumequeue.Key{Topic: l.Topic, ID: l.Queue}] = l.Max
@@ -268,7 +274,7 @@ func (r *recovery) replay() error {
 			continue
 		}
 		if len(batch) > 0 && (done || bad || len(batch) >= 8192) {
-			if err := r.queues.Append(batch, storefs.LogOff(r.tail.End)); err != nil {
+			if err := r.queues.Replay(batch, r.tail.End); err != nil {
 				return err
 			}
 			batch = batch[:0]
@@ -313,7 +319,8 @@ func (r *recovery) rewrite(f Found, at int64) error {
 }
 
 // seal makes the outcome durable and starts the new life. Queues are synced only
-// when the next recovery would otherwise have too much to dispatch again.
+// when the next recovery would otherwise have too much to dispatch again, and resumed
+// ones by the checkpoints that follow.
 func (r *recovery) seal(s *Store) error {
 	r.queues.SetFiled(r.log.EndOffset(), r.tail.Start)
 	if r.foreign { // nobody knows what another broker has synced
@@ -331,7 +338,7 @@ func (r *recovery) seal(s *Store) error {
 		end := storefs.LogOff(r.log.EndOffset())
 		confirm := max(min(r.confirm(), end), storefs.LogOff(r.log.MinOffset()))
 		m := checkpoint.Floor{Durable: end, Confirm: confirm, Dispatched: storefs.LogOff(r.dispatched), Anchor: min(r.floor.Anchor, storefs.LogOff(r.dispatched)), Begin: r.floor.Begin}
-		syncQueues := r.redo || !r.listed || r.log.EndOffset()-r.dispatched >= r.o.QueueSync
+		syncQueues := r.redo || !r.listed || !r.resumed && r.log.EndOffset()-r.dispatched >= r.o.QueueSync
 		if syncQueues {
 			m.Dispatched, m.Anchor = end, s.anchor(end)
 		}

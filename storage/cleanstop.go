@@ -64,6 +64,11 @@ func (s *Store) cleanStop(confirm ha.LogOffset) error {
 	}
 	s.meta.Lock()
 	defer s.meta.Unlock()
+	if s.crashed {
+		if err := s.failing(s.queues.OpenAll()); err != nil {
+			return err
+		}
+	}
 	end := storefs.LogOff(s.log.DurableEnd())
 	filed, _ := s.queues.FiledTo()
 	m := checkpoint.Floor{Durable: end, Confirm: min(confirm, end), Dispatched: min(end, filed), Begin: s.floor.Mark().Begin}

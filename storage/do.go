@@ -209,11 +209,16 @@ func (s *Store) expire(op *Op) (int64, error) {
 		return 0, err
 	}
 	s.puller.VerifyAround(int64(off)/s.o.Segment*s.o.Segment, false)
+	s.meta.Lock() // no list may have the log's new beginning with the queues' old ones
+	defer s.meta.Unlock()
 	lo, err := s.log.Expire(int64(off))
+	if err == nil {
+		err = s.queues.Expire(storefs.LogOff(lo))
+	}
 	if err != nil {
 		return lo, err
 	}
-	return lo, s.queues.Expire(storefs.LogOff(lo))
+	return lo, s.raiseList(lo)
 }
 
 // beginBy makes durable that the log may begin as late as off.
@@ -274,11 +279,15 @@ func (s *Store) checkpoint(res *Result) error {
 	m := s.floor.Mark()
 	m.Durable, m.Confirm = min(op.Off, durable), min(op.Confirm, storefs.LogOff(end))
 	dispatched := min(op.Dispatched, storefs.LogOff(end))
-	synced, err := s.advanceQueueSync(&m, dispatched, op.WallMillis)
+	synced := false
+	unwritten, err := s.queues.WriteHeld(queueSyncBatch)
+	if err == nil && !unwritten {
+		synced, err = s.advanceQueueSync(&m, dispatched, op.WallMillis)
+	}
 	if err != nil {
 		return s.failing(err)
 	}
-	res.More = s.syncing != nil
+	res.More = unwritten || s.syncing != nil
 	return s.writeMarks(m, op.WallMillis, synced)
 }
 

@@ -63,6 +63,9 @@ func (r *recovery) holeOf() *Hole {
 func (r *recovery) stopAt(s *Store, h *Hole) (Recovered, error) {
 	s.readOnly, s.stoppedAt = errHole, h
 	r.log.EndWithFiles()
+	if err := r.loadQueues(); err != nil { // for OpSkip
+		return Recovered{}, err
+	}
 	rec := Recovered{Hole: h, Min: storefs.LogOff(r.log.MinOffset()), Confirm: r.floor.Confirm, Claim: ha.ClaimBroken,
 		Identity: Identity{Cluster: r.o.Cluster, Group: r.o.Group, Broker: r.broker, Store: r.owner.ID}}
 	rec.End = max(storefs.LogOff(r.tail.Last), r.floor.Durable, h.Damage.Log+1)

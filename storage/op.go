@@ -131,7 +131,7 @@ type Result struct {
 	Raft   any
 	// Usage: OpUsage.
 	Usage vfs.Usage
-	// More: OpCheckpoint has synced a part of the consume queues; the next one goes on.
+	// More: OpCheckpoint has written or synced a part of the consume queues; the next one goes on.
 	More bool
 	// Key: OpLookup, unless it failed.
 	Key *KeyResult
@@ -205,4 +205,8 @@ type Recovered struct {
 	Passed   []QueueEntry
 	Repair   RepairState
 	Salvaged *Salvaged // what recovery has cut
+	// UnopenedQueues counts the queues with synced entries whose files recovery has left alone.
+	UnopenedQueues int
+	// UnwrittenQueues counts those whose newest entries are in memory. OpCheckpoint writes them.
+	UnwrittenQueues int
 }

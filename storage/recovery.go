@@ -23,6 +23,8 @@ type recovery struct {
 	reader  *commitlog.Reader
 	queues  *consumequeue.Set
 	passing bool // see ReopenPassing
+	loaded  bool // the queues' files were listed
+	resumed bool // the queues come from their list instead
 
 	// What was found.
 	owner      identity.StoreFile
@@ -53,7 +55,7 @@ type recovery struct {
 	salvaged   *Salvaged
 }
 
-// look reads every mark and lists every file. The only things it writes are the
+// look reads every mark and lists the segments. The only things it writes are the
 // directories, an unfinished reset or cut, and zeros behind a short last file.
 func (r *recovery) look() (err error) {
 	if err := storefs.SyncDirs(r.fsys); err != nil {
@@ -113,7 +115,7 @@ func (r *recovery) lookAtMarks() (err error) {
 	return err
 }
 
-// lookAtFiles lists segments and queues, and finishes a cut.
+// lookAtFiles lists the segments, and finishes a cut.
 func (r *recovery) lookAtFiles() error {
 	cutAt, cutting, err := readCut(r.fsys)
 	if err != nil {
@@ -127,7 +129,10 @@ func (r *recovery) lookAtFiles() error {
 	if err := r.log.LoadSegments(r.owned); err != nil {
 		return err
 	}
-	if err := r.queues.Load(); err != nil || !cutting {
+	if !cutting && !r.passing {
+		return nil
+	}
+	if err := r.loadQueues(); err != nil || !cutting {
 		return err
 	}
 	return r.finishCut(cutAt)

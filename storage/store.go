@@ -44,6 +44,7 @@ type Store struct {
 
 	readOnly  error // damage: nothing is written to the log (set by recovery only)
 	stoppedAt *Hole // recovery waits for a repair
+	crashed   bool  // the last stop was not clean
 
 	meta        sync.Mutex // small files, floor and cuts
 	floor       *checkpoint.FloorWriter
@@ -121,6 +122,9 @@ func (s *Store) recover(passing bool) (Recovered, error) {
 
 // start acts on what was judged, and reports the outcome.
 func (r *recovery) start(s *Store) (Recovered, error) {
+	if err := r.findQueues(s.puller); err != nil {
+		return Recovered{}, err
+	}
 	if r.owned && r.tail.Damage == nil {
 		if err := s.makeRoom(max(r.tail.End, r.tail.Last)); err != nil {
 			return Recovered{}, err
@@ -134,6 +138,8 @@ func (r *recovery) start(s *Store) (Recovered, error) {
 		err = s.recoverRaft(&rec)
 	}
 	rec.Damage, rec.Passed, rec.Salvaged = readDamage(r.fsys), r.passed, r.salvaged
+	rec.UnopenedQueues, rec.UnwrittenQueues = r.queues.Unopened()
+	s.crashed = !r.clean
 	s.keepReserve()
 	return rec, err
 }

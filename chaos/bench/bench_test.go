@@ -182,7 +182,7 @@ func TestRefusalsAreNoThroughput(t *testing.T) {
 
 func TestNamesAreDistinct(t *testing.T) {
 	seen := map[string]bool{}
-	for _, n := range append(Names(), RecoveryName) {
+	for _, n := range append(Names(), RecoveryName, ManyQueuesName) {
 		if seen[n] {
 			t.Errorf("two rows are called %s", n)
 		}
@@ -199,6 +199,13 @@ func TestOwnProcess(t *testing.T) {
 	}
 	if _, err := resident(-1); err == nil {
 		t.Error("there is a process -1")
+	}
+}
+
+func TestManyQueuesOfASmallStore(t *testing.T) {
+	row, err := ManyQueues(t.TempDir(), 100, 1<<20)
+	if err != nil || row.Measured <= 0 || !row.Less {
+		t.Errorf("%+v %v", row, err)
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"time"
 
 	"lockstep/internal/ha"
 	"lockstep/storage"
@@ -22,29 +21,21 @@ const recoveryAim = 1.0
 // clean stop, and measures how long the next start takes.
 func Recovery(dir string, bytes int64) (Row, error) {
 	o := storage.Options{Cluster: "bench", Group: "bench", RequirePropCRC: true, Entropy: rand.Reader}
-	if err := writeLog(dir, o, bytes); err != nil {
+	keys := make([]queueKey, queues)
+	for i := range keys {
+		keys[i] = queueKey{topic, int32(i)}
+	}
+	f, err := newFiller(keys)
+	if err == nil {
+		err = f.fill(dir, o, bytes, false)
+	}
+	if err != nil {
 		return Row{}, fmt.Errorf("write a log of %d bytes: %w", bytes, err)
 	}
-	machine, err := ReadMachine()
-	if err != nil {
-		return Row{}, err
-	}
-	began := time.Now()
-	s, rec, err := storage.Open(vfs.OS(dir), o)
-	took := time.Since(began)
-	if err != nil {
-		return Row{}, err
-	}
-	now, err := ReadMachine()
-	if err := errors.Join(err, s.Close()); err != nil {
-		return Row{}, err
-	}
-	row := Row{Name: RecoveryName, What: fmt.Sprintf("start on a log of %.0f GiB after an unclean stop", float64(bytes)/(1<<30)), Unit: "s",
-		Measured: took.Seconds(), Aim: recoveryAim * max(1, float64(bytes)/(1<<30)), Less: true, Busy: now.Busy(machine)}
-	if rec.Clean || rec.Suspect != "" || int64(rec.End) < bytes {
-		return row, fmt.Errorf("recovered clean %v, suspect %q, %d of %d bytes", rec.Clean, rec.Suspect, rec.End, bytes)
-	}
-	return row, nil
+	row := Row{Name: RecoveryName, What: fmt.Sprintf("start on a log of %.0f GiB after an unclean stop", float64(bytes)/(1<<30)),
+		Aim: recoveryAim * max(1, float64(bytes)/(1<<30))}
+	_, err = timeStart(dir, o, bytes, &row)
+	return row, err
 }
 
 const (
@@ -58,33 +49,47 @@ const (
 type filler struct {
 	s       *storage.Store
 	segment int64
-	records [queues]storage.Prepared
+	keys    []queueKey
+	records []storage.Prepared
 	room    []byte
 	entries []storage.QueueEntry
 	end     int64
 	count   int64
 }
 
-func writeLog(dir string, o storage.Options, size int64) error {
-	s, _, err := storage.Open(vfs.OS(dir), o)
-	if err != nil {
-		return err
-	}
-	f := &filler{s: s, segment: storage.DefaultSegment, entries: make([]storage.QueueEntry, logBatch)}
-	for i := range f.records {
-		d := storage.Draft{Topic: topic, QueueID: int32(i), Body: make([]byte, bodyBytes), PropCRC: true}
+type queueKey struct {
+	topic string
+	id    int32
+}
+
+// newFiller returns a filler that writes to the queues in turn. Their topics are of one length.
+func newFiller(keys []queueKey) (f *filler, err error) {
+	f = &filler{segment: storage.DefaultSegment, keys: keys, records: make([]storage.Prepared, len(keys)), entries: make([]storage.QueueEntry, logBatch)}
+	for i, k := range keys {
+		d := storage.Draft{Topic: k.topic, QueueID: k.id, Body: make([]byte, bodyBytes), PropCRC: true}
 		if f.records[i], err = storage.PrepareRecord(nil, &d); err != nil {
-			return errors.Join(err, s.Close())
+			return nil, err
 		}
 	}
 	f.room = make([]byte, logBatch*f.records[0].Size())
-	marked := int64(0)
+	return f, nil
+}
+
+// fill opens the store, lets its log grow to size, and closes it.
+func (f *filler) fill(dir string, o storage.Options, size int64, stopCleanly bool) (err error) {
+	if f.s, _, err = storage.Open(vfs.OS(dir), o); err != nil {
+		return err
+	}
+	marked := f.end
 	for f.end < size && err == nil {
 		if err = f.batch(); err == nil && f.end-marked >= markEvery {
 			marked, err = f.end, f.mark()
 		}
 	}
-	return errors.Join(err, s.Close())
+	if stopCleanly && err == nil {
+		err = f.do(storage.Op{Kind: storage.OpCleanStop, Confirm: ha.LogOffset(f.end)})
+	}
+	return errors.Join(err, f.s.Close())
 }
 
 // batch appends logBatch records and their queue entries.
@@ -99,11 +104,11 @@ func (f *filler) batch() error {
 	}
 	at := f.end
 	for i := range f.entries {
-		p := &f.records[f.count%queues]
+		turn, off := f.count%int64(len(f.keys)), f.count/int64(len(f.keys))
+		p, k := &f.records[turn], f.keys[turn]
 		n := int64(p.Size())
-		off := f.count / queues
 		p.Place(f.room[int64(i)*n:int64(i+1)*n], off, ha.LogOffset(at), 1)
-		f.entries[i] = storage.QueueEntry{Topic: topic, Queue: int32(f.count % queues), Offset: off, Log: ha.LogOffset(at), Size: int32(n)}
+		f.entries[i] = storage.QueueEntry{Topic: k.topic, Queue: k.id, Offset: off, Log: ha.LogOffset(at), Size: int32(n)}
 		at, f.count = at+n, f.count+1
 	}
 	if err := f.do(storage.Op{Kind: storage.OpAppend, Off: ha.LogOffset(f.end), Data: [][]byte{f.room}}); err != nil {

@@ -68,7 +68,7 @@ func simulatedNames() []string { return append([]string{simName, hoursName}, fle
 
 // benchNames are all rows in the order they are measured.
 func benchNames() []string {
-	return append(append(simulatedNames(), bench.Names()...), bench.RecoveryName)
+	return append(append(simulatedNames(), bench.Names()...), bench.RecoveryName, bench.ManyQueuesName)
 }
 
 // wanted reports whether --only asks for a row.
@@ -121,10 +121,10 @@ func (f *benchFlags) measure(ctx context.Context, errw io.Writer, report func(be
 		return err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	if err := f.processes(ctx, dir, errw, report); err != nil || !f.wanted(bench.RecoveryName) {
+	if err := f.processes(ctx, dir, errw, report); err != nil {
 		return err
 	}
-	return f.recovery(filepath.Join(dir, "log"), report)
+	return f.recovery(dir, report)
 }
 
 // processes measures the daemons.
@@ -158,14 +158,25 @@ func (f *benchFlags) recovery(dir string, report func(bench.Row)) error {
 	if f.full {
 		size *= 10
 	}
-	if err := os.Mkdir(dir, 0o755); err != nil {
-		return err
+	queues := 80_000
+	if f.quick {
+		queues /= 10
 	}
-	row, err := bench.Recovery(dir, size)
-	if err != nil {
-		return fmt.Errorf("recovery: %w", err)
+	for _, name := range slices.DeleteFunc([]string{bench.RecoveryName, bench.ManyQueuesName}, func(name string) bool { return !f.wanted(name) }) {
+		store := filepath.Join(dir, name)
+		if err := os.Mkdir(store, 0o755); err != nil {
+			return err
+		}
+		measure := func() (bench.Row, error) { return bench.Recovery(store, size) }
+		if name == bench.ManyQueuesName {
+			measure = func() (bench.Row, error) { return bench.ManyQueues(store, queues, 300<<20) }
+		}
+		row, err := measure()
+		if err != nil {
+			return fmt.Errorf("%s: %w", name, err)
+		}
+		report(row)
 	}
-	report(row)
 	return nil
 }
 

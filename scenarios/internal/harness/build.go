@@ -12,6 +12,7 @@ import (
 	"lockstep/scenarios/internal/harness/load"
 	"lockstep/scenarios/internal/harness/workload"
 	"lockstep/sim"
+	"lockstep/storage"
 )
 
 // open makes the world of the run.
@@ -85,10 +86,26 @@ func (r *Run) simOptions() sim.Options {
 	return o
 }
 
+// Marks of a broker's start.
+const (
+	QueuesUnopened  = "start with unopened queues"
+	QueuesUnwritten = "start with queue entries in memory"
+)
+
+func (r *Run) markUnopened(rec *storage.Recovered) {
+	if rec.UnopenedQueues > 0 {
+		r.Mark(QueuesUnopened)
+	}
+	if rec.UnwrittenQueues > 0 {
+		r.Mark(QueuesUnwritten)
+	}
+}
+
 // loader makes the run's machines, as the drill adjusts them.
 func (r *Run) loader() *boot.Loader {
 	ld := boot.New(&r.Setup, r.Seed)
 	ld.Slack, ld.Booted = r.World.Slack(), r.Drill.Booted
+	ld.Opened = r.markUnopened
 	if r.Drill.Broker != nil {
 		ld.OnBroker = func(l sim.Life, o *broker.Options) { r.Drill.Broker(r, l, o) }
 	}

@@ -46,6 +46,9 @@ type Set struct {
 
 	touched []*Queue // scratch of append, under batch
 	spare   [][]byte // room for pending units that no queue has in hand, under batch
+
+	resumed bool     // queues begin unopened
+	holding []*Queue // those that Replay gave units to; WriteHeld and Sync never run at once
 }
 
 // NewSet returns an empty set whose files have so many units. It keeps openFiles of them open.
@@ -97,7 +100,7 @@ func (s *Set) ensure(topic string, id int32) (*Queue, error) {
 		return nil, fmt.Errorf("%w: queue %s/%d: the store has %d queues already", storefs.ErrInvalid, topic, id, MaxQueues)
 	}
 	topic = strings.Clone(topic) // it may be a part of a message's bytes
-	q := &Queue{set: s, Topic: topic, ID: id, dir: Dir(topic, id)}
+	q := &Queue{set: s, Topic: topic, ID: id, dir: Dir(topic, id), unopened: s.resumed}
 	s.byKey[Key{topic, id}] = q
 	s.list = append(s.list, q)
 	return q, nil
@@ -164,6 +167,9 @@ func (s *Set) offerAll(entries []QueueEntry, limit ha.LogOffset) error {
 			if q, err = s.ensure(e.Topic, e.Queue); err != nil {
 				return err
 			}
+			if err = q.open(); err != nil {
+				return err
+			}
 		}
 		if len(q.pending) == 0 {
 			s.touched = append(s.touched, q)
@@ -216,6 +222,9 @@ func (s *Set) Expire(log ha.LogOffset) error {
 
 // Sync makes everything written before the call durable.
 func (s *Set) Sync() error {
+	if _, err := s.WriteHeld(math.MaxInt); err != nil {
+		return err
+	}
 	s.mu.Lock()
 	dirty := s.dirty
 	s.dirty = false
@@ -285,7 +294,7 @@ func (q *Queue) Limits(confirm int64) (QueueBounds, error) {
 func (q *Queue) visible(confirm int64) (QueueBounds, error) {
 	q.mu.Lock()
 	b := QueueBounds{Topic: q.Topic, Queue: q.ID, Min: q.min, Max: q.max}
-	through := q.through
+	through, listed := q.through, q.listed
 	q.mu.Unlock()
 	switch {
 	case confirm <= 0 || b.Min == b.Max:
@@ -295,35 +304,65 @@ func (q *Queue) visible(confirm int64) (QueueBounds, error) {
 		b.Visible = b.Max
 		return b, nil
 	}
+	from := b.Min
+	if listed.log <= confirm { // so no lost or damaged unit of an earlier run can mislead the search
+		from = min(max(from, listed.offset), b.Max)
+	}
 	var err error
-	b.Visible, err = q.search(b.Min, b.Max, func(u Unit) bool { return u.EndsBy(confirm) })
+	b.Visible, err = q.search(from, b.Max, func(u Unit) bool { return u.EndsBy(confirm) })
 	return b, err
 }
 
 // Load finds the queues on disk. Nothing is changed.
 func (s *Set) Load() error {
-	topics, err := storefs.ListDir(s.fsys, storefs.DirConsumeQueue)
+	found, err := s.directories()
 	if err != nil {
 		return err
+	}
+	return vfs.Each(s.fsys, len(found), func(i int) error { return s.loadQueue(found[i].Topic, found[i].ID) })
+}
+
+// directories lists the queues that have a directory.
+func (s *Set) directories() ([]Key, error) {
+	topics, err := storefs.ListDir(s.fsys, storefs.DirConsumeQueue)
+	if err != nil {
+		return nil, err
 	}
 	var found []Key
 	for _, topic := range topics {
 		if !record.SafeTopic(topic) {
 			continue // not a queue's directory; left alone
 		}
-		ids, err := storefs.ListDir(s.fsys, storefs.DirConsumeQueue+"/"+topic)
+		ids, err := s.queuesOf(topic)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		for _, name := range ids {
-			id, err := strconv.ParseInt(name, 10, 32)
-			if err != nil || id < 0 || strconv.FormatInt(id, 10) != name {
-				continue
-			}
-			found = append(found, Key{topic, int32(id)})
+		for _, id := range ids {
+			found = append(found, Key{topic, id})
 		}
 	}
-	return vfs.Each(s.fsys, len(found), func(i int) error { return s.loadQueue(found[i].Topic, found[i].ID) })
+	return found, nil
+}
+
+func (s *Set) queuesOf(topic string) (ids []int32, err error) {
+	names, err := storefs.ListDir(s.fsys, storefs.DirConsumeQueue+"/"+topic)
+	for _, name := range names {
+		if id, err := strconv.ParseInt(name, 10, 32); err == nil && id >= 0 && strconv.FormatInt(id, 10) == name {
+			ids = append(ids, int32(id))
+		}
+	}
+	return ids, err
+}
+
+// filesOf returns the byte positions of the files in a queue's directory, ascending.
+func (s *Set) filesOf(dir string) (files []int64, err error) {
+	names, err := storefs.ListDir(s.fsys, dir)
+	for _, name := range names {
+		if base, ok := storefs.ParseSegmentName(name); ok && base%s.fileBytes == 0 {
+			files = append(files, base)
+		}
+	}
+	return files, err
 }
 
 // SpanFiles lets each loaded queue hold every unit that its files have room for.
@@ -336,23 +375,14 @@ func (s *Set) SpanFiles() {
 // loadQueue lists one queue's files. Files behind a gap are not the queue's: the
 // log is dispatched again from where the gap begins.
 func (s *Set) loadQueue(topic string, id int32) error {
-	names, err := storefs.ListDir(s.fsys, Dir(topic, id))
-	if err != nil {
+	files, err := s.filesOf(Dir(topic, id))
+	if err != nil || len(files) == 0 {
 		return err
 	}
-	var files []int64
-	for _, name := range names {
-		base, ok := storefs.ParseSegmentName(name)
-		if !ok || base%s.fileBytes != 0 {
-			continue
+	for i := 1; i < len(files); i++ {
+		if files[i] != files[i-1]+s.fileBytes {
+			files = files[:i]
 		}
-		if n := len(files); n > 0 && base != files[n-1]+s.fileBytes {
-			break
-		}
-		files = append(files, base)
-	}
-	if len(files) == 0 {
-		return nil
 	}
 	q, err := s.ensure(topic, id)
 	if err != nil {

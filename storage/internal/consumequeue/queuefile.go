@@ -75,12 +75,16 @@ type Queue struct {
 
 	mu       sync.Mutex
 	min, max int64   // offsets held: [min, max)
-	through  int64   // log offset behind the last unit's record
+	through  int64   // log offset behind the last unit's record; may be higher in a resumed queue
 	files    []int64 // byte positions of the files, ascending
 	dirty    []int64 // files written since the last sync
 	newNames bool    // files or directories were created since the last sync
 	writing  string  // name of the file written last, "" while there is none
 	startsAt int64   // its byte position
+
+	listed   listedEnd // as recovery found it
+	unopened bool      // files is not known yet; changed under the set's batch too
+	held     []byte    // the last units of an unopened queue, which its files may lack
 
 	// ceiling is a log offset that no unit's record passes. Unlike through it is never read
 	// from a unit, which may be damaged. The set's batch guards it.
@@ -105,13 +109,26 @@ func (q *Queue) Bounds() (lo, hi int64) {
 // read fills b with units from queue offset off; the caller checked the bounds.
 // It returns fewer when a file ends.
 func (q *Queue) read(b []byte, off int64) (units int, err error) {
+	if q.set.resumed {
+		units, err = q.readResumed(b, off)
+	} else {
+		units, err = q.readFile(b, off)
+	}
+	if err != nil {
+		return 0, q.removed(q.set.fileOf(off), err)
+	}
+	return units, nil
+}
+
+// readFile fills b with units from queue offset off, up to the end of one file.
+func (q *Queue) readFile(b []byte, off int64) (units int, err error) {
 	pos := off * UnitBytes
 	base := pos - pos%q.set.fileBytes
 	n := min(int64(len(b)), base+q.set.fileBytes-pos)
 	n -= n % UnitBytes
 	h, err := q.set.handles.get(q.fileName(base), false, 0)
 	if err != nil {
-		return 0, q.removed(base, err)
+		return 0, err
 	}
 	err = storefs.ReadFullAt(h.file, b[:n], pos-base)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 )
 
 // NameQueues is the side file that lists every consume queue and where its synced
-// units end, written after they were synced. It lets recovery notice a queue
+// units end, written after they were synced. A start takes the bounds from it. It lets recovery notice a queue
 // that is missing or short, which the native layout cannot tell from one that
 // never had more, and it vouches for units whose records have expired and can
 // no longer be asked: a queue without any other would forget its next offset.
@@ -96,22 +96,55 @@ func (l List) Lowered(queues *Set, off ha.LogOffset) (low List, ok bool) {
 	for i := range low.Queues {
 		b := &low.Queues[i]
 		q := queues.Lookup(b.Topic, b.Queue)
-		if q == nil || len(q.files) == 0 {
+		if b.Min == b.Max {
+			continue
+		}
+		if q == nil {
 			return low, false
 		}
-		q.mu.Lock()
-		lo := max(b.Min, q.min, q.files[0]/UnitBytes)
-		q.mu.Unlock()
-		if lo >= b.Max {
-			continue // all of it has expired, and lies below any cut
-		}
-		end, err := q.search(lo, b.Max, func(u Unit) bool { return u.before(int64(off)) })
-		if err != nil {
+		end, ok := q.endBefore(*b, off)
+		if !ok {
 			return low, false
 		}
 		b.Min, b.Max = min(b.Min, end), end
 	}
 	return low, true
+}
+
+// endBefore returns the offset behind the listed units whose records lie below off.
+func (q *Queue) endBefore(b QueueBounds, off ha.LogOffset) (end int64, ok bool) {
+	q.mu.Lock()
+	lo, known, through := max(b.Min, q.min), q.unopened || len(q.files) > 0, q.through
+	if len(q.files) > 0 {
+		lo = max(lo, q.files[0]/UnitBytes)
+	}
+	below := q.unopened && through <= int64(off)
+	q.mu.Unlock()
+	if !known || below || lo >= b.Max { // what has expired lies below any cut
+		return b.Max, known
+	}
+	end, err := q.search(lo, b.Max, func(u Unit) bool { return u.before(int64(off)) })
+	if err != nil || end == b.Max {
+		return end, err == nil
+	}
+	u, err := q.UnitAt(end)
+	return end, err == nil && u.Size > 0 // a lost unit ends a search too
+}
+
+// Raise makes l the list of a log that retention has let begin at logMin, and reports whether it changed.
+func (l *List) Raise(queues *Set, logMin ha.LogOffset) bool {
+	if logMin <= l.LogMin || logMin > l.Dispatched {
+		return false
+	}
+	l.LogMin = logMin
+	for i := range l.Queues {
+		b := &l.Queues[i]
+		if q := queues.Lookup(b.Topic, b.Queue); q != nil {
+			lo, _ := q.Bounds()
+			b.Min = min(max(b.Min, lo), b.Max)
+		}
+	}
+	return true
 }
 
 // LowerList makes durable that no queue is listed beyond log offset off.
@@ -186,6 +219,7 @@ func (q *Queue) Settle(t Trust, drop bool) error {
 	if end == first {
 		end = min(first, t.End) // files of which nothing was synced do not tell an offset
 	}
+	q.listed = listedEnd{end, t.Dispatched}
 	if err := q.adopt(first, end, t.LogMin); err != nil || !drop {
 		return err
 	}
@@ -277,6 +311,9 @@ func (s *Set) LastQueued(logMin, end int64) (int64, error) {
 // DropAll removes the expired units that a log leaves when it is truncated to its
 // start. The queues go on at later offsets, and their files may have no gap.
 func (s *Set) DropAll() error {
+	if err := s.OpenAll(); err != nil {
+		return err
+	}
 	queues := s.Snapshot()
 	if len(queues) == 0 {
 		return nil
@@ -290,7 +327,7 @@ func (s *Set) DropAll() error {
 		if len(q.files) > 0 {
 			err = q.Restart()
 		}
-		q.min, q.max = 0, 0
+		q.min, q.max, q.through, q.listed = 0, 0, 0, listedEnd{}
 		q.mu.Unlock()
 		if err != nil {
 			return err

@@ -52,8 +52,11 @@ func (p *Puller) repair(q *Queue, off int64) (changed bool, damage error) {
 			break
 		}
 	}
+	if off == 0 {
+		from = p.lastBeginning(q, from, stop)
+	}
 	old, _ := q.UnitAt(off)
-	inHole := false
+	inHole, unbroken := false, true                                           // no hole since the queue's previous record
 	_ = p.Reader.WalkAround(from, stop, func(f *record.Found, _ int64) bool { // a log that moved on repairs nothing
 		if f.Kind != record.FoundRecord || f.Record.QueueID != q.ID || f.Record.QueueOffset < off || string(f.Record.Topic) != q.Topic {
 			return !inHole
@@ -62,17 +65,62 @@ func (p *Puller) repair(q *Queue, off int64) (changed bool, damage error) {
 			damage = nil // it was another queue's
 		}
 		e, ok := EntryOf(&f.Record)
-		if !ok || !p.RewriteUnit(q, f.Record.QueueOffset, Unit{Log: int64(e.Log), Size: e.Size, Tag: e.Tag}) {
+		if !ok {
+			return true
+		}
+		u := Unit{Log: int64(e.Log), Size: e.Size, Tag: e.Tag}
+		if unbroken && off < e.Offset && p.refillGap(q, off, e.Offset, u) {
+			changed = true
+		}
+		if !p.RewriteUnit(q, e.Offset, u) {
 			return false
 		}
-		off, changed = f.Record.QueueOffset+1, true
+		off, changed, unbroken = e.Offset+1, true, true
 		return off < hi
 	}, func(from, to int64, cause error) {
-		if covers := from <= old.Log && old.Log < to; !inHole && (damage == nil || covers) {
+		unbroken = false
+		if covers := old.Size != 0 && from <= old.Log && old.Log < to; !inHole && (damage == nil || covers) {
 			damage, inHole = cause, covers
 		}
 	})
 	return changed, damage
+}
+
+// lastBeginning returns where to search for a queue's offset 0. A topic that was deleted and
+// created again has several, and the last counts. A unit that fits its record ends the search.
+func (p *Puller) lastBeginning(q *Queue, from, stop int64) int64 {
+	_, hi := q.Bounds()
+	_ = p.Reader.WalkAround(from, stop, func(f *record.Found, at int64) bool {
+		if f.Kind != record.FoundRecord || f.Record.QueueID != q.ID || string(f.Record.Topic) != q.Topic {
+			return true
+		}
+		e, ok := EntryOf(&f.Record)
+		if !ok || e.Offset >= hi {
+			return true
+		}
+		if e.Offset == 0 {
+			from = at
+		}
+		u, err := q.UnitAt(e.Offset)
+		return err != nil || u.Log != at || !u.Message()
+	}, func(int64, int64, error) {})
+	return from
+}
+
+// refillGap writes the lost fillers of [from, to), offsets that the log skips. next is the unit at to.
+func (p *Puller) refillGap(q *Queue, from, to int64, next Unit) bool {
+	q.set.batch.Lock()
+	defer q.set.batch.Unlock()
+	_, hi := q.Bounds()
+	if last, err := q.UnitAt(min(to, hi) - 1); err != nil || last != (Unit{}) || to >= hi {
+		return false
+	}
+	if _, err := p.Record(q, to, next, &commitlog.Window{}); err != nil || q.open() != nil {
+		return false
+	}
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return q.fill(max(from, q.min)*UnitBytes, to*UnitBytes, Unit{Size: fillerSize, Log: next.Log}) == nil
 }
 
 // recordEnd is the log offset behind the record of a unit; ok is false for a damaged unit.
@@ -96,6 +144,9 @@ func (p *Puller) RewriteUnit(q *Queue, off int64, u Unit) (changed bool) {
 	}
 	if _, err := p.Record(q, off, u, &commitlog.Window{}); err != nil {
 		return false // the log was truncated since the scan
+	}
+	if q.open() != nil {
+		return false
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()

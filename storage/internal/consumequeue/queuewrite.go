@@ -84,7 +84,7 @@ func (q *Queue) Restart() error {
 			return err
 		}
 	}
-	q.min, q.max, q.through = 0, 0, 0
+	q.min, q.max, q.through, q.listed = 0, 0, 0, listedEnd{}
 	if err := q.set.fsys.SyncDir(q.dir); err != nil {
 		return fmt.Errorf("sync %s: %w", q.dir, err)
 	}
@@ -139,19 +139,30 @@ func (q *Queue) write(pos int64, b []byte) error {
 }
 
 func (q *Queue) writeFile(base, at int64, b []byte) error {
+	h, err := q.fileToWrite(base)
+	if err != nil {
+		return err
+	}
+	if _, err = h.file.WriteAt(b, at); err != nil {
+		err = storefs.MapDisk(fmt.Errorf("write %s at byte %d: %w", h.name, at, err))
+	}
+	return errors.Join(err, q.set.handles.put(h))
+}
+
+// fileToWrite opens or creates a file, and notes it for the next sync.
+func (q *Queue) fileToWrite(base int64) (*fileHandle, error) {
 	if q.writing == "" || q.startsAt != base {
 		q.writing, q.startsAt = q.fileName(base), base
 	}
-	name := q.writing
 	i, have := slices.BinarySearch(q.files, base)
 	if !have {
 		if err := q.set.fsys.MkdirAll(q.dir); err != nil {
-			return fmt.Errorf("make %s: %w", q.dir, storefs.MapDisk(err))
+			return nil, fmt.Errorf("make %s: %w", q.dir, storefs.MapDisk(err))
 		}
 	}
-	h, err := q.set.handles.get(name, !have, q.set.fileBytes)
+	h, err := q.set.handles.get(q.writing, !have, q.set.fileBytes)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if !have {
 		q.files = slices.Insert(q.files, i, base)
@@ -160,10 +171,7 @@ func (q *Queue) writeFile(base, at int64, b []byte) error {
 	if !slices.Contains(q.dirty, base) {
 		q.dirty = append(q.dirty, base)
 	}
-	if _, err = h.file.WriteAt(b, at); err != nil {
-		err = storefs.MapDisk(fmt.Errorf("write %s at byte %d: %w", name, at, err))
-	}
-	return errors.Join(err, q.set.handles.put(h))
+	return h, nil
 }
 
 // cut drops every unit whose record lies at or above log and zeroes what is
@@ -172,9 +180,13 @@ func (q *Queue) cut(log ha.LogOffset) error {
 	if q.ceiling <= log {
 		return nil
 	}
+	defer q.endBy(int64(log))
 	lo, hi := q.Bounds()
 	end, err := q.search(lo, hi, func(u Unit) bool { return u.before(int64(log)) })
 	if err != nil || end == hi {
+		return err
+	}
+	if err := q.open(); err != nil {
 		return err
 	}
 	through := int64(0)
@@ -189,6 +201,14 @@ func (q *Queue) cut(log ha.LogOffset) error {
 	defer q.mu.Unlock()
 	q.max, q.through = end, through
 	return q.dropBehind(end * UnitBytes)
+}
+
+// endBy lowers what a resumed queue assumed of its last record, or it would pass over the
+// entries that follow a cut.
+func (q *Queue) endBy(log int64) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	q.through, q.listed = min(q.through, log), listedEnd{min(q.listed.offset, q.max), min(q.listed.log, log)}
 }
 
 // dropBehind removes everything from byte position pos on. Removed names are
@@ -266,6 +286,9 @@ func (q *Queue) removeFile(i int) error {
 func (q *Queue) expire(log ha.LogOffset) error {
 	lo, hi := q.Bounds()
 	first, err := q.search(lo, hi, func(u Unit) bool { return u.before(int64(log)) })
+	if err == nil && q.set.fileOf(first) > q.set.fileOf(lo) {
+		err = q.open()
+	}
 	if err != nil {
 		return err
 	}

@@ -14,13 +14,12 @@ func (s *Set) Within(from, to int64) []QueueEntry {
 	var out []QueueEntry
 	for _, q := range s.Snapshot() {
 		q.mu.Lock()
-		files := slices.Clone(q.files)
-		q.mu.Unlock()
-		if len(files) == 0 {
-			continue
+		lo, hi := q.min, q.max
+		if n := len(q.files); n > 0 && !q.unopened {
+			lo, hi = q.files[0]/UnitBytes, (q.files[n-1]+s.fileBytes)/UnitBytes
 		}
-		hi := (files[len(files)-1] + s.fileBytes) / UnitBytes
-		off, err := q.search(files[0]/UnitBytes, hi, func(u Unit) bool { return u.before(from) })
+		q.mu.Unlock()
+		off, err := q.search(lo, hi, func(u Unit) bool { return u.before(from) })
 		for ; err == nil && off < hi; off++ {
 			var u Unit
 			if u, err = q.UnitAt(off); !u.Message() || u.Log < from || !u.EndsBy(to) {

@@ -184,13 +184,16 @@ func (p *pendingScan) visit(q *consumequeue.Queue, from int64, see func(*record.
 	skipped = max(hi-from-p.limit, 0)
 	var window commitlog.Window
 	for off := hi - 1; off >= from+skipped; off-- {
-		u, err := q.CheckedUnit(off)
-		if err == nil && u.Message() && u.EndsBy(int64(p.end)) {
-			var r record.Record
-			if r, err = p.puller.Record(q, off, u, &window); err == nil {
-				see(&r)
+		err := p.puller.Repairing(func() error {
+			u, err := q.CheckedUnit(off)
+			if err == nil && u.Message() && u.EndsBy(int64(p.end)) {
+				var r record.Record
+				if r, err = p.puller.Record(q, off, u, &window); err == nil {
+					see(&r)
+				}
 			}
-		}
+			return err
+		})
 		if err != nil {
 			unreadable = append(unreadable, off)
 			if !errors.Is(err, storefs.ErrCorrupt) {

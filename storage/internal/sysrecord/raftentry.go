@@ -74,7 +74,15 @@ func DecodeTrailer(r *record.Record) (RaftEntry, error) {
 }
 
 // RaftEntries lists the entries from the newest one that is known to be committed.
-func RaftEntries(p *consumequeue.Puller, lo, confirm, end ha.LogOffset) ([]RaftEntry, error) {
+func RaftEntries(p *consumequeue.Puller, lo, confirm, end ha.LogOffset) (list []RaftEntry, err error) {
+	err = p.Repairing(func() (err error) {
+		list, err = readRaftEntries(p, lo, confirm, end)
+		return err
+	})
+	return list, err
+}
+
+func readRaftEntries(p *consumequeue.Puller, lo, confirm, end ha.LogOffset) ([]RaftEntry, error) {
 	list := []RaftEntry{{End: lo}}
 	q := p.Queues.Lookup(RaftTopic, MetaQueue)
 	if q == nil {

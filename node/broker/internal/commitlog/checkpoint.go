@@ -17,7 +17,7 @@ type checkpoint struct {
 	durable, confirm ha.LogOffset // as persisted
 	roll             ha.LogOffset // end of the segment that durable lies in
 	op               uint64
-	more             bool         // the store has more consume queues to sync
+	more             bool         // the store has more consume queues to write or sync
 	asked            checkpointed // what the outstanding operation persists
 	since            node.Time    // when something newer than the persisted first existed; 0: nothing
 }

@@ -48,6 +48,7 @@ func (cl *Log) Open(r storage.Recovered) {
 	cl.marks.opened(r, cl.o.MappedFileSizeCommitLog)
 	cl.queues.reset(r.Queues, r.End)
 	cl.checkpoint.persisted(r.End, cl.confirm, cl.o.MappedFileSizeCommitLog)
+	cl.checkpoint.more = r.UnwrittenQueues > 0
 }
 
 // ConfirmTo raises the confirm offset.

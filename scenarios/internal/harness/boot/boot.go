@@ -29,6 +29,8 @@ type Loader struct {
 	OnBroker     func(l sim.Life, o *broker.Options)
 	OnController func(l sim.Life, o *controller.Options)
 	Booted       func(b *broker.Broker)
+	// Opened sees what each start of a broker has recovered. It may be nil.
+	Opened func(rec *storage.Recovered)
 
 	masters   map[string]bool // classic brokers whose role the operator has changed
 	raftDisks []raftDisk      // of each controller
@@ -72,6 +74,9 @@ func (ld *Loader) Broker(g, b int) func(l sim.Life) (node.Machine, sim.Doer, err
 		store, rec, err := storage.Open(l.Disk, so)
 		if err != nil {
 			return nil, nil, err
+		}
+		if ld.Opened != nil {
+			ld.Opened(&rec)
 		}
 		o.WaitTimeMillsInSendQueue += ld.Slack // a device that others use too is not a slow disk
 		ld.configureClassic(l.Node, &o)

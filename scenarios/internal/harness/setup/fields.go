@@ -130,6 +130,7 @@ func (s *Setup) fields() []field {
 		intField("queues", &s.Queues), intField("clients", &s.Clients), intField("rate", &s.Rate), intField("bodyBytes", &s.BodyBytes),
 		wordField("clientProfile", &s.Profile, client.ProfileJava, client.ProfileGo, client.ProfileLockstep),
 		boolField("codecInLoop", &s.CodecInLoop), boolField(DenseOption, &s.Dense), boolField("keepReserve", &s.KeepReserve), boolField("linger", &s.Linger), boolField("checkAll", &s.CheckAll),
+		intField("queueSyncBytes", &s.QueueSyncBytes),
 		boolField("watchAll", &s.WatchAll), boolField("skew", &s.Skew), boolField("wildClocks", &s.Wild), boolField("pebble", &s.Pebble),
 		timeField(FaultPhaseOption, &s.FaultPhase, time.Millisecond),
 		intField("learners", &s.Learners), boolField("spareController", &s.SpareController), boolField("rootUser", &s.RootUser), listField("workloads", &s.Workloads),
@@ -159,7 +160,7 @@ const (
 
 // unprinted are the values that reports and plans leave out.
 var unprinted = map[string]string{"zones": "0", VariantOption: "", DenseOption: "false", "keepReserve": "false", PendingOption: "0",
-	FaultPhaseOption: "0s", "learners": "0", "spareController": "false", "rootUser": "false", "workloads": ""}
+	FaultPhaseOption: "0s", "learners": "0", "spareController": "false", "rootUser": "false", "workloads": "", "queueSyncBytes": "0"}
 
 func listField(name string, p *[]string) field {
 	return field{name, func() string { return strings.Join(*p, ",") }, func(v string) error {

@@ -56,7 +56,7 @@ func (s *Setup) BrokerOptions(g int, host string) broker.Options {
 
 // StoreOptions is the store of that broker.
 func (s *Setup) StoreOptions(g int) storage.Options {
-	return storage.Options{Cluster: ClusterName, Group: GroupName(g), Segment: s.SegmentBytes, QueueUnits: 1000,
+	return storage.Options{Cluster: ClusterName, Group: GroupName(g), Segment: s.SegmentBytes, QueueUnits: 1000, QueueSync: s.QueueSyncBytes,
 		MaxRecord: int(min(s.SegmentBytes/4, 1<<20)), RequirePropCRC: true, Repair: true, KeepReserve: s.KeepReserve}
 }
 

@@ -78,7 +78,9 @@ type Setup struct {
 	Skew        bool // clocks differ and drift
 	Wild        bool // the drill lets clocks leave the drift bound
 	KeepReserve bool // stores keep a reserve file for a full disk, as the daemons do
-	Pebble      bool // controllers keep their raft log in Pebble
+	// QueueSyncBytes is how much log lies between two syncs of the consume queues; 0 means the daemons' distance.
+	QueueSyncBytes int64
+	Pebble         bool // controllers keep their raft log in Pebble
 
 	// World is how the simulated computers, disks and links behave. Options that are the
 	// default there are neither printed nor kept in plans.

@@ -74,6 +74,9 @@ func (t threshold) values() []int64 {
 // DrawThresholds makes some counts, sizes and durations small. It keeps the keys that are set, and takes
 // only values that the daemons accept. A new key does not change what the others draw.
 func (s *Setup) DrawThresholds(seed uint64) {
+	if s.QueueSyncBytes == 0 { // so that brokers restart from a list of their queues
+		s.QueueSyncBytes = Pick(prng.New(prng.Hash(seed, prng.HashString("queueSyncBytes"))), int64(512), int64(4<<10), int64(32<<10))
+	}
 	share := Pick(prng.New(seed), 2, 2, 6) // some thresholds matter only together
 	for _, t := range thresholds {
 		rnd, oneIn := prng.New(prng.Hash(seed, prng.HashString(t.key))), share
