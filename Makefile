@@ -70,7 +70,8 @@ bench:
 bench-peers:
 	$(GO) build -o bin/ ./cmd/lockstep
 	$(GO) build -C chaos/interop -o "$(CURDIR)/bin/sdk-load" ./sdk/load
-	$(GO) run -C chaos/interop ./benchpeers --lockstep "$(CURDIR)/bin/lockstep" --sdk-load "$(CURDIR)/bin/sdk-load" $(ARGS)
+	$(GO) build -C chaos/interop -o "$(CURDIR)/bin/nats-server" github.com/nats-io/nats-server/v2
+	$(GO) run -C chaos/interop ./benchpeers --lockstep "$(CURDIR)/bin/lockstep" --sdk-load "$(CURDIR)/bin/sdk-load" --nats-server "$(CURDIR)/bin/nats-server" $(ARGS)
 
 migration:
 	$(GO) build -o bin/ ./cmd/lockstep

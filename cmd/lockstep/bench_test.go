@@ -14,6 +14,9 @@ func TestBenchReadsWhatItSent(t *testing.T) {
 	wantCommand(t, 1, "writes a backlog", "bench", "read", at)
 	wantCommand(t, 0, "300 messages", "bench", "send", at, "--count", "300")
 	wantCommand(t, 0, "50 messages", "bench", "latency", at, "--count", "50")
-	wantCommand(t, 0, `"messages":350,`, "bench", "read", at, "--json")
+	wantCommand(t, 0, "100 messages", "bench", "send", at, "--count", "100", "--batch", "8", "--inflight", "4", "--producers", "2")
+	wantCommand(t, 0, "20 messages", "bench", "latency", at, "--count", "20", "--batch", "8")
+	wantCommand(t, 64, "--inflight needs --rate 0", "bench", "latency", at, "--inflight", "2")
+	wantCommand(t, 0, `"messages":470,`, "bench", "read", at, "--json")
 	wantCommand(t, 64, "use 1 to 20000", "bench", "send", at, "--producers", "0")
 }

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"slices"
 	"time"
 
 	"lockstep/chaos/interop/javamq"
@@ -12,37 +11,31 @@ import (
 )
 
 // grpc starts the system's proxy, and measures Apache's Go SDK through it.
-func (t *trial) grpc(start twin.Starter) {
+func (t *trial) grpc(g *brokerGroup) {
 	proxy := &twin.Member{Addr: "127.0.0.1:8081", Spec: javamq.Spec{Kind: javamq.Proxy, Home: filepath.Join(t.dir, "proxy"),
 		Properties: []string{"namesrvAddr=" + javamq.NameServerAddr, "proxyGroups=broker-a"}}}
 	defer proxy.Kill()
-	master, err := t.cluster.Start(t.ctx, start)
-	if !t.check(err) || !t.check(twin.Eventually(t.ctx, func() error { return createPopTopic(master.Addr) })) || !t.check(proxy.Start(t.ctx, start)) {
+	if !t.check(twin.Eventually(t.ctx, func() error { return createPopTopic(g.master.Addr) })) || !t.check(proxy.Start(t.ctx, g.starter)) {
 		return
 	}
 	time.Sleep(2 * time.Second) // the proxy learns the route
-	load := func(args ...string) func(bool) result {
-		return t.launch(t.sdkLoad, append(args, "--endpoint", proxy.Addr)...)
+	begin := func(args ...string) running {
+		return g.launch(t.ctx, t.sdkLoad, append(args, "--endpoint", proxy.Addr)...)
 	}
-	load("--duration", max(t.warmup, time.Second).String())(false)
-	daemons := append(slices.Clone(t.cluster), proxy)
-	for range t.runs {
-		before, beforeErr := usageOf(daemons)
-		r := load("--duration", t.duration.String())(false)
-		after, afterErr := usageOf(daemons)
-		t.check(errors.Join(beforeErr, afterErr))
-		t.samples.add(grpcRate, r.PerSecond)
-		t.samples.add(grpcCPU, float64((after.cpu-before.cpu).Microseconds())/r.Messages)
+	for range warmupSteps {
+		t.must(begin("--duration", max(t.warmup/warmupSteps, time.Second).String())(false))
 	}
-	for range t.runs {
-		if master, err = t.cluster.Start(t.ctx, start); t.check(err) {
-			end := load("--producers", "4", "--pause", "20ms")
-			time.Sleep(t.duration)
-			master.Kill()
-			t.samples.add(grpcGap, end(true).LongestGapMillis)
-		}
-	}
+	var r result
+	used := t.using(append(g.pids(), proxy.Pid()), func() { r = t.must(begin("--duration", t.duration.String())(false)) })
+	t.values[grpcRate], t.values[grpcCPU] = r.PerSecond, float64(used.cpu.Microseconds())/r.Messages
+	end := begin("--producers", "4", "--pause", "20ms")
+	time.Sleep(t.duration)
+	g.master.Kill()
+	t.values[grpcGap] = t.must(end(true)).LongestGapMillis
 }
+
+// warmupSteps are logged one by one, which shows whether the rate has stopped rising.
+const warmupSteps = 5
 
 func createPopTopic(master string) error {
 	_, topicErr := twin.Call(master, twin.CreateTopic, twin.Fields{"topic": "Pop", "defaultTopic": "TBW102", "readQueueNums": "8", "writeQueueNums": "8", "perm": "6",

@@ -1,5 +1,5 @@
-// Command benchpeers measures RocketMQ and Lockstep in turn, with the same settings and
-// "lockstep bench" as the generator. See docs/performance.md.
+// Command benchpeers measures RocketMQ, NATS JetStream and Lockstep in turn under the same loads,
+// and prints the medians of whole runs. See docs/performance.md.
 package main
 
 import (
@@ -10,41 +10,72 @@ import (
 	"log"
 	"os"
 	"os/signal"
+	"regexp"
 	"time"
 
 	"lockstep/chaos/interop/javamq"
-	"lockstep/chaos/interop/twin"
 )
 
 type options struct {
-	lockstep, chart  string
-	sdkLoad, only    string
-	runs, backlog    int
-	warmup, duration time.Duration
+	lockstep, sdkLoad, nats string
+	only, systems           string
+	chart, samples          string
+	runs, backlog           int
+	warmup, duration        time.Duration
 }
 
 func main() {
 	var o options
 	flag.StringVar(&o.lockstep, "lockstep", "lockstep", "the lockstep `BINARY`")
 	flag.StringVar(&o.sdkLoad, "sdk-load", "", "the `BINARY` of sdk/load; without it the gRPC rows are left out")
-	flag.StringVar(&o.only, "only", "", "measure one protocol: remoting or grpc")
+	flag.StringVar(&o.nats, "nats-server", "", "the `BINARY` of nats-server; without it NATS is left out")
+	flag.StringVar(&o.only, "only", "", "measure one protocol: remoting (with NATS) or grpc")
+	flag.StringVar(&o.systems, "systems", "", "measure the systems whose names match `REGEXP`: "+systemNames())
 	flag.StringVar(&o.chart, "chart", "", "write an SVG chart to `FILE`")
-	flag.IntVar(&o.runs, "runs", 3, "runs of each row")
-	flag.IntVar(&o.backlog, "backlog", 500_000, "messages in the backlog")
-	flag.DurationVar(&o.warmup, "warmup", 100*time.Second, "load before the first run")
-	flag.DurationVar(&o.duration, "duration", 5*time.Second, "length of a run")
+	flag.StringVar(&o.samples, "samples", "", "add the measurements to those in the JSON `FILE`, and report on all of them")
+	flag.IntVar(&o.runs, "runs", 3, "whole runs; each starts every system on empty folders")
+	flag.IntVar(&o.backlog, "backlog", 500_000, "messages in a backlog")
+	flag.DurationVar(&o.warmup, "warmup", 100*time.Second, "load before a JVM is measured; other daemons get a tenth")
+	flag.DurationVar(&o.duration, "duration", 4*time.Second, "length of one measurement")
 	flag.Parse()
 	if err := compare(o); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func compare(o options) error {
-	if o.runs < 1 || o.backlog < 1 {
-		return errors.New("--runs and --backlog must be at least 1")
+// selected checks the options and returns the systems that they name.
+func (o options) selected() (list []system, err error) {
+	if o.backlog < 1 || o.runs < 0 || o.runs == 0 && o.samples == "" {
+		return nil, errors.New("--backlog must be at least 1, and --runs too unless --samples is given")
 	}
 	if o.only != "" && o.only != "remoting" && (o.only != "grpc" || o.sdkLoad == "") {
-		return errors.New("--only is remoting, or grpc together with --sdk-load")
+		return nil, errors.New("--only is remoting, or grpc together with --sdk-load")
+	}
+	wanted, err := regexp.Compile(o.systems)
+	if err != nil {
+		return nil, fmt.Errorf("--systems: %w", err)
+	}
+	for _, s := range systems {
+		missing := s.product == natsProduct && o.nats == "" || s.grpc && o.sdkLoad == ""
+		if wanted.MatchString(string(s.name)) && !missing && (o.only == "" || s.grpc == (o.only == "grpc")) {
+			list = append(list, s)
+		}
+	}
+	if len(list) == 0 {
+		return nil, errors.New("--systems and --only select none of " + systemNames())
+	}
+	return list, nil
+}
+
+// compare goes on when a system fails, so that one failure does not cost the whole table.
+func compare(o options) error {
+	list, err := o.selected()
+	if err != nil {
+		return err
+	}
+	all, err := loadSamples(o.samples)
+	if err != nil {
+		return err
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -54,17 +85,23 @@ func compare(o options) error {
 	if err := javamq.Isolate(); err != nil {
 		return err
 	}
-	theirs, err := measure(ctx, o, twin.RocketMQ("-XX:+UseG1GC", "-Xmx2g"))
-	if err != nil {
-		return fmt.Errorf("measure RocketMQ: %w", err)
+	var failures error
+	for i := 0; i < o.runs*len(list) && ctx.Err() == nil; i++ {
+		s := list[i%len(list)]
+		log.Printf("run %d of %d: %s", 1+i/len(list), o.runs, s.name)
+		values, err := measure(ctx, o, s)
+		if err == nil {
+			all.add(s.name, values)
+			err = all.save(o.samples)
+		}
+		if err != nil {
+			log.Printf("%s failed: %v", s.name, err)
+			failures = errors.Join(failures, fmt.Errorf("measure %s: %w", s.name, err))
+		}
 	}
-	ours, err := measure(ctx, o, twin.Lockstep(o.lockstep, os.Stderr, "--log-level", "error"))
-	if err != nil {
-		return fmt.Errorf("measure Lockstep: %w", err)
-	}
-	fmt.Print(table(theirs, ours))
+	fmt.Print(all.tables())
 	if o.chart == "" {
-		return nil
+		return failures
 	}
-	return os.WriteFile(o.chart, chart(theirs, ours), 0o644)
+	return errors.Join(failures, os.WriteFile(o.chart, all.chart(), 0o644))
 }

@@ -1,69 +1,78 @@
 package main
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"log"
 	"os"
-	"os/exec"
-	"strings"
 	"time"
-
-	"lockstep/chaos/interop/javamq"
-	"lockstep/chaos/interop/twin"
 )
 
-// result is the output of "lockstep bench --json".
-type result struct{ Messages, PerSecond, P50Millis, P99Millis, LongestGapMillis float64 }
+const (
+	bodyBytes = 1024
+	// noLimit is the duration of a load that ends by its count.
+	noLimit = 10 * time.Minute
+)
 
-// trial measures one system. The first error cancels its context, which ends all later steps.
+// sendRows are in the order of measurement. Those that write most come last, so that their
+// write-back disturbs no other row.
+var sendRows = []struct {
+	row  row
+	load load
+}{
+	{send1, load{producers: 1, inflight: 1, batch: 1, size: bodyBytes}},
+	{send16, load{producers: 16, inflight: 1, batch: 1, size: bodyBytes}},
+	{send64, load{producers: 64, inflight: 1, batch: 1, size: bodyBytes}},
+	{small, load{producers: 64, inflight: 1, batch: 1, size: 128}},
+	{pipelined, load{producers: 4, inflight: 32, batch: 1, size: bodyBytes}},
+	{batched, load{producers: 16, inflight: 1, batch: 32, size: bodyBytes}},
+	{large, load{producers: 16, inflight: 1, batch: 1, size: 64 << 10}},
+}
+
+// trial is one run of one system. The first error cancels its context, which ends all later steps.
 type trial struct {
 	options
 	ctx     context.Context
 	fail    context.CancelCauseFunc
-	cluster twin.Group
-	samples samples
+	cluster cluster
+	values  map[row]float64
 	dir     string
 }
 
-func measure(ctx context.Context, o options, start twin.Starter) (_ samples, err error) {
+func measure(ctx context.Context, o options, s system) (_ map[row]float64, err error) {
 	dir, err := os.MkdirTemp("", "bench-peers-")
 	if err != nil {
 		return nil, err
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
-	t := &trial{options: o, cluster: twin.New(dir), samples: samples{}, dir: dir}
+	if s.product != rocketMQProduct {
+		o.warmup /= 10
+	}
+	t := &trial{options: o, values: map[row]float64{}, dir: dir}
 	t.ctx, t.fail = context.WithCancelCause(ctx)
 	defer t.fail(nil)
-	for _, m := range t.cluster {
-		defer m.Kill()
+	var group *brokerGroup // nil for NATS
+	if s.product == natsProduct {
+		t.cluster = &natsCluster{binary: o.nats, dir: dir, settings: s.settings}
+	} else {
+		group = newBrokerGroup(o, s, dir)
+		t.cluster = group
 	}
-	if _, err := t.cluster.Start(t.ctx, start); err != nil {
+	defer t.cluster.kill()
+	if err := t.cluster.start(t.ctx); err != nil {
 		return nil, err
 	}
-	if o.only != "grpc" {
-		t.remoting(start)
+	switch {
+	case s.grpc:
+		t.grpc(group)
+	case s.whole:
+		t.everything(group)
+	default:
+		t.warmUp(func() {})
+		t.sends()
 	}
-	if o.only != "remoting" && o.sdkLoad != "" {
-		t.grpc(start)
-	}
-	return t.samples, context.Cause(t.ctx)
-}
-
-func (t *trial) remoting(start twin.Starter) {
-	t.warmUp()
-	for range t.runs {
-		t.loads()
-	}
-	for range t.runs {
-		master, err := t.cluster.Start(t.ctx, start)
-		if t.check(err) {
-			t.failover(master)
-		}
-	}
+	return t.values, context.Cause(t.ctx)
 }
 
 func (t *trial) check(err error) bool {
@@ -73,69 +82,105 @@ func (t *trial) check(err error) bool {
 	return err == nil
 }
 
-func (t *trial) begin(args string) (end func(interrupt bool) result) {
-	return t.launch(t.lockstep, strings.Fields("bench "+args+" --json --namesrv "+javamq.NameServerAddr)...)
+func (t *trial) must(r result, err error) result {
+	t.check(err)
+	return r
 }
 
-// launch starts a generator. end waits for its result, after an interrupt if asked.
-func (t *trial) launch(generator string, args ...string) (end func(interrupt bool) result) {
-	var out bytes.Buffer
-	cmd := exec.CommandContext(t.ctx, generator, args...)
-	cmd.Stdout, cmd.Stderr, cmd.Env = &out, os.Stderr, append(os.Environ(), "rocketmq.client.logRoot="+t.dir)
-	started := t.check(cmd.Start())
-	return func(interrupt bool) (r result) {
-		if started && interrupt {
-			t.check(cmd.Process.Signal(os.Interrupt))
+func (t *trial) everything(group *brokerGroup) {
+	t.writeBacklogs()
+	t.warmUp(func() {
+		t.read("Backlog")
+		if group != nil {
+			t.must(group.run(t.ctx, "latency --duration "+t.duration.String()))
 		}
-		if started {
-			t.check(errors.Join(cmd.Wait(), json.Unmarshal(out.Bytes(), &r)))
-			log.Printf("%s: %s", args, &out)
-		}
-		return r
+	})
+	t.values[backlog] = t.read("Backlog").PerSecond
+	if group != nil {
+		t.delivery(group)
+	}
+	t.sends()
+	t.coldBacklog()
+	if group != nil {
+		t.failover(group)
 	}
 }
 
-func (t *trial) run(args string) result { return t.begin(args)(false) }
+// read fails unless the whole backlog arrives. A repeated send may have added to it.
+func (t *trial) read(topic string) result {
+	r := t.must(t.cluster.read(t.ctx, topic))
+	if int(r.Messages) < t.backlog {
+		t.fail(fmt.Errorf("read %.0f of the %d messages of %s", r.Messages, t.backlog, topic))
+	}
+	return r
+}
 
-func (t *trial) timed(args string) result { return t.run(args + " --duration " + t.duration.String()) }
+// writeBacklogs restarts the replicas afterwards: the kernel evicts no page that a process has
+// mapped, and RocketMQ maps what it writes. Its recovery maps the last segment, so Cold comes first.
+func (t *trial) writeBacklogs() {
+	for _, topic := range []string{"Cold", "Backlog"} {
+		t.must(t.cluster.send(t.ctx, load{topic: topic, producers: 4, inflight: 64, batch: 1, size: bodyBytes, count: t.backlog, duration: noLimit}))
+	}
+	if t.check(t.cluster.stop()) {
+		t.check(t.cluster.start(t.ctx))
+	}
+}
 
-// warmUp gives the JVM time to compile every measured path.
-func (t *trial) warmUp() {
-	time.Sleep(2 * time.Second) // the master registers its route
+// warmUp gives a JVM time to compile every measured path. The counts keep the logs small.
+func (t *trial) warmUp(reads func()) {
+	const maxBytes = 64 << 20
 	end := time.Now().Add(t.warmup)
-	t.run(fmt.Sprint("send --topic Backlog --producers 64 --count ", t.backlog))
 	for again := true; again; again = time.Now().Before(end) && t.ctx.Err() == nil {
-		t.timed("read --topic Backlog --repeat")
-		t.timed("latency")
-		t.timed("send")
+		reads()
+		for _, r := range sendRows[2:] {
+			l := r.load
+			l.topic, l.count, l.duration = "Sends", maxBytes/l.size, t.warmup/25+time.Millisecond*200
+			t.must(t.cluster.send(t.ctx, l))
+		}
 	}
 }
 
-func (t *trial) loads() {
-	t.samples.add(send1, t.timed("send --producers 1").PerSecond)
-	t.samples.add(send16, t.timed("send --producers 16").PerSecond)
-	before, beforeErr := usageOf(t.cluster)
-	r := t.timed("send --producers 64")
-	after, afterErr := usageOf(t.cluster)
-	t.check(errors.Join(beforeErr, afterErr))
-	t.samples.add(send64, r.PerSecond)
-	t.samples.add(sendP99, r.P99Millis)
-	t.samples.add(cpu, float64((after.cpu-before.cpu).Microseconds())/r.Messages)
-	t.samples.add(memory, after.memoryMiB)
-	t.samples.add(backlog, t.run("read --topic Backlog --duration 10m").PerSecond)
-	r = t.timed("latency --rate 1000")
-	t.samples.add(deliveryP50, r.P50Millis)
-	t.samples.add(deliveryP99, r.P99Millis)
-	end := t.begin("read --topic Backlog --repeat --duration 1h")
-	t.samples.add(disturbedP99, t.timed("send --producers 64").P99Millis)
-	end(true)
+func (t *trial) sends() {
+	for _, r := range sendRows {
+		l := r.load
+		l.topic, l.duration = "Sends", t.duration
+		var got result
+		used := t.using(t.cluster.pids(), func() { got = t.must(t.cluster.send(t.ctx, l)) })
+		t.values[r.row] = got.PerSecond
+		if r.row == send64 {
+			t.values[sendP99], t.values[cpu], t.values[memory] = got.P99Millis, float64(used.cpu.Microseconds())/got.Messages, used.memoryMiB
+		}
+	}
 }
 
-func (t *trial) failover(master *twin.Member) {
-	end := t.begin("send --producers 4 --rate 200 --duration 5m")
+// coldBacklog has a result only if the daemons did read the backlog from the device.
+func (t *trial) coldBacklog() {
+	t.check(evict(t.dir))
+	var got result
+	used := t.using(t.cluster.pids(), func() { got = t.read("Cold") })
+	if share := float64(used.readBytes) / (got.Messages * bodyBytes); share >= 0.9 {
+		t.values[cold] = got.PerSecond
+	} else {
+		log.Printf("only %.0f %% of the cold backlog came from the device, so its row is left out: raise --backlog", 100*share)
+	}
+}
+
+func (t *trial) delivery(g *brokerGroup) {
+	r := t.must(g.run(t.ctx, "latency --rate 1000 --duration "+t.duration.String()))
+	t.values[deliveryP50], t.values[deliveryP99] = r.P50Millis, r.P99Millis
+	end := g.begin(t.ctx, "read --topic Backlog --repeat --duration 1h")
+	t.values[disturbedP99] = t.must(g.run(t.ctx, "send --topic Sends --producers 64 --duration "+t.duration.String())).P99Millis
+	t.must(end(true))
+}
+
+func (t *trial) failover(g *brokerGroup) {
+	if !t.check(g.start(t.ctx)) {
+		return
+	}
+	end := g.begin(t.ctx, "send --producers 4 --rate 200 --duration 5m")
 	time.Sleep(t.duration)
-	master.Kill()
-	t.run("send --producers 1 --count 1")
+	g.master.Kill()
+	t.must(g.run(t.ctx, "send --producers 1 --count 1"))
 	time.Sleep(time.Second)
-	t.samples.add(gap, end(true).LongestGapMillis)
+	t.values[gap] = t.must(end(true)).LongestGapMillis
 }

@@ -1,105 +1,152 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
-	"maps"
 	"slices"
-
-	"lockstep/chaos/interop/javamq"
+	"strings"
 )
 
-type row int
+// row is a figure, by its title.
+type row string
 
 const (
-	send1 row = iota
-	send16
-	send64
-	backlog
-	grpcRate
-	sendP99 // from here on, lower is better
-	disturbedP99
-	deliveryP50
-	deliveryP99
-	cpu
-	memory
-	gap
-	grpcCPU
-	grpcGap
-	rowCount
+	send1        row = "1 producer"
+	send16       row = "16 producers"
+	send64       row = "64 producers"
+	small        row = "128 B bodies"
+	large        row = "64 KiB bodies"
+	pipelined    row = "Pipelined"
+	batched      row = "Batches"
+	backlog      row = "Cached backlog"
+	cold         row = "Cold backlog"
+	sendP99      row = "Send p99, ms"
+	disturbedP99 row = "Send p99 beside a backlog, ms"
+	deliveryP50  row = "Delivery p50, ms"
+	deliveryP99  row = "Delivery p99, ms"
+	cpu          row = "CPU µs/message"
+	memory       row = "Memory, MiB"
+	gap          row = "Failover gap, ms"
+	grpcRate     row = "Send, receive, acknowledge"
+	grpcCPU      row = "gRPC CPU µs/message"
+	grpcGap      row = "gRPC failover gap, ms"
 )
 
-var rows = [rowCount]struct{ name, aim string }{
-	send1:        {"1 producer, messages/s", "2"},
-	send16:       {"16 producers, messages/s", "2"},
-	send64:       {"64 producers, messages/s", "2"},
-	backlog:      {"Reading a backlog, messages/s", "1.5"},
-	sendP99:      {"p99 at 64 producers, ms", "0.5"},
-	disturbedP99: {"The same while a backlog is read, ms", ""},
-	deliveryP50:  {"End to end at 1,000/s, p50, ms", ""},
-	deliveryP99:  {"End to end at 1,000/s, p99, ms", ""},
-	cpu:          {"CPU per message at 64 producers, µs", ""},
-	memory:       {"Memory of all daemons, MiB", ""},
-	gap:          {"Gap after kill -9 of the master, ms", ""},
-	grpcRate:     {"gRPC send, receive, ack, messages/s", "2"},
-	grpcCPU:      {"gRPC, CPU per message, µs", ""},
-	grpcGap:      {"gRPC, gap after kill -9, ms", ""},
+var (
+	rates = []row{send1, send16, send64, small, large, pipelined, batched, backlog, cold, grpcRate} // messages a second
+	costs = []row{sendP99, disturbedP99, deliveryP50, deliveryP99, cpu, memory, gap, grpcCPU, grpcGap}
+)
+
+// comparison is one table. Its last system is divided by each of the peers.
+type comparison struct {
+	title         string
+	peers, others []systemName
 }
 
-type samples map[row][]float64
-
-func (s samples) add(r row, value float64) { s[r] = append(s[r], value) }
-
-// measured lists the rows that have samples.
-func (s samples) measured() []row { return slices.Sorted(maps.Keys(s)) }
-
-func (s samples) median(r row) float64 {
-	v := slices.Sorted(slices.Values(s[r]))
-	return (v[(len(v)-1)/2] + v[len(v)/2]) / 2
+var comparisons = []comparison{
+	{"With a sync for each write", []systemName{"rocketmq-sync", "nats-sync"}, []systemName{"lockstep-sync"}},
+	{"With syncs in the background", []systemName{"rocketmq-async", "nats-default"}, []systemName{"lockstep-async", "lockstep-received"}},
+	{"Through the gRPC proxy", []systemName{"rocketmq-grpc"}, []systemName{"lockstep-grpc"}},
 }
 
-func (s samples) cell(r row) string {
-	return fmt.Sprintf("%s (%s–%s)", number(s.median(r)), number(slices.Min(s[r])), number(slices.Max(s[r])))
+func (c comparison) systems() []systemName { return slices.Concat(c.peers, c.others) }
+
+// measured lists those of the rows that one of the systems has.
+func (s samples) measured(names []systemName, rows []row) []row {
+	return slices.DeleteFunc(slices.Clone(rows), func(r row) bool {
+		return !slices.ContainsFunc(names, func(name systemName) bool { return len(s[name][r]) > 0 })
+	})
+}
+
+// tables prints medians, spreads and the ratios of medians as Markdown.
+func (s samples) tables() string {
+	var out strings.Builder
+	for _, c := range comparisons {
+		names := c.systems()
+		rows, ours := s.measured(names, slices.Concat(rates, costs)), names[len(names)-1]
+		if len(rows) == 0 {
+			continue
+		}
+		head := []string{c.title}
+		for _, name := range names {
+			head = append(head, string(name))
+		}
+		for _, peer := range c.peers {
+			head = append(head, "÷ "+string(peer))
+		}
+		fmt.Fprintf(&out, "| %s |\n|---|%s\n", strings.Join(head, " | "), strings.Repeat("--:|", len(head)-1))
+		for _, r := range rows {
+			cells := []string{string(r)}
+			for _, name := range names {
+				cells = append(cells, cell(s[name][r]))
+			}
+			for _, peer := range c.peers {
+				cells = append(cells, ratio(s[ours][r], s[peer][r]))
+			}
+			fmt.Fprintf(&out, "| %s |\n", strings.Join(cells, " | "))
+		}
+		out.WriteString("\n")
+	}
+	return out.String()
+}
+
+func cell(v series) string {
+	switch len(v) {
+	case 0:
+		return "–"
+	case 1:
+		return number(v[0])
+	}
+	return fmt.Sprintf("%s ±%.0f%%", number(v.median()), v.spread())
+}
+
+func ratio(ours, theirs series) string {
+	if len(ours) == 0 || len(theirs) == 0 {
+		return "–"
+	}
+	return number(ours.median() / theirs.median())
 }
 
 func number(v float64) string {
 	switch n := int(v + 0.5); {
 	case n >= 1000:
-		return fmt.Sprintf("%s,%03d", number(float64(n/1000)), n%1000)
+		return fmt.Sprintf("%s,%03d", strings.TrimSuffix(number(float64(n/1000)), ".0"), n%1000)
 	case n >= 10:
 		return fmt.Sprint(n)
+	case v >= 0.995:
+		return fmt.Sprintf("%.1f", v)
 	}
 	return fmt.Sprintf("%.2g", v)
 }
 
-// table prints medians and ranges as Markdown.
-func table(theirs, ours samples) string {
-	const line = "| %-36s | %-27s | %-27s | %-5s | %-3s |\n"
-	out := fmt.Sprintf(line+"|---|---|---|---|---|\n", "Work", "RocketMQ "+javamq.Version, "Lockstep", "Ratio", "Aim")
-	for _, r := range ours.measured() {
-		out += fmt.Sprintf(line, rows[r].name, theirs.cell(r), ours.cell(r), number(ours.median(r)/theirs.median(r)), rows[r].aim)
-	}
-	return out
-}
-
-// chart draws a pair of bars for each row, each pair on its own scale.
-func chart(theirs, ours samples) []byte {
-	const left, width, pitch = 280, 380, 40
-	out := fmt.Appendf(nil, `<svg xmlns="http://www.w3.org/2000/svg" width="820" height="%d" font-family="sans-serif" font-size="13">
-<rect width="100%%" height="100%%" fill="#fff"/>`, pitch*(len(ours)+2))
-	y, shown := 6, ""
-	for _, r := range ours.measured() {
-		if heading := map[bool]string{true: "Higher is better", false: "Lower is better"}[r < sendP99]; heading != shown {
-			shown = heading
-			out = fmt.Appendf(out, `<text x="10" y="%d" font-weight="bold">%s</text>`, y+22, heading)
-			y += 34
+// chart draws the rates of the first two tables side by side, each row on its own scale.
+func (s samples) chart() []byte {
+	const panel, label, width, bar, pitch = 560, 120, 250, 14, 68
+	colours := map[systemName]string{"lockstep-sync": "#1f6feb", "lockstep-async": "#8cb8f7", "lockstep-received": "#1f6feb", "nats-sync": "#d0d4da", "nats-default": "#d0d4da"}
+	var body []byte
+	height := 0
+	for i, c := range comparisons[:2] {
+		x, y, names := 10+i*panel, 40, c.systems()
+		body = fmt.Appendf(body, "\n"+`<text x="%d" y="24" font-weight="bold">%s, messages/s</text>`, x, c.title)
+		for _, r := range s.measured(names, rates) {
+			body = fmt.Appendf(body, "\n"+`<text x="%d" y="%d">%s</text>`, x, y+12, r)
+			shown := slices.DeleteFunc(slices.Clone(names), func(name systemName) bool { return len(s[name][r]) == 0 })
+			most := 0.0
+			for _, name := range shown {
+				most = max(most, s[name][r].median())
+			}
+			for k, name := range shown {
+				v, top := s[name][r].median(), y+k*(bar+1)
+				w := 1 + int(width*v/most)
+				body = fmt.Appendf(body, `<rect x="%d" y="%d" width="%d" height="%d" fill="%s"/><text x="%d" y="%d">%s %s</text>`,
+					x+label, top, w, bar, cmp.Or(colours[name], "#8a929c"), x+label+w+6, top+12, number(v), name)
+			}
+			y += pitch - (4-len(names))*(bar+1)
 		}
-		out = fmt.Appendf(out, "\n"+`<text x="10" y="%d">%s</text>`, y+19, rows[r].name)
-		for i, s := range []samples{theirs, ours} {
-			w := 1 + width*s.median(r)/max(theirs.median(r), ours.median(r))
-			out = fmt.Appendf(out, `<rect x="%d" y="%d" width="%.0f" height="14" fill="%s"/><text x="%.0f" y="%d">%s %s</text>`,
-				left, y+15*i, w, []string{"#a0a7b0", "#1f6feb"}[i], left+w+6, y+15*i+12, number(s.median(r)), []string{"RocketMQ", "Lockstep"}[i])
-		}
-		y += pitch
+		height = max(height, y)
 	}
-	return append(out, "\n</svg>\n"...)
+	return fmt.Appendf(nil, `<svg xmlns="http://www.w3.org/2000/svg" width="%d" height="%d" font-family="sans-serif" font-size="13">
+<rect width="100%%" height="100%%" fill="#fff"/>%s
+</svg>
+`, 2*panel, height, body)
 }

@@ -123,7 +123,7 @@ func runLatency(ctx context.Context, o *options) (*meter, error) {
 	defer cancel()
 	var undelivered atomic.Int64
 	r := newRun(o)
-	r.onAck = func(time.Time) { undelivered.Add(1) }
+	r.onAck = func(s send) { undelivered.Add(s.messages) }
 	for _, reader := range readers {
 		go reader.follow(reading, r.meter, func(body []byte) {
 			if len(body) >= stampBytes && binary.BigEndian.Uint64(body) == r.id {

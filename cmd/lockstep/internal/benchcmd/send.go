@@ -2,14 +2,10 @@ package benchcmd
 
 import (
 	"context"
-	"encoding/binary"
-	"fmt"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"lockstep/node/wire"
 )
 
 // stampBytes begin each body: the run's id, and the send time in nanoseconds since its start.
@@ -22,7 +18,7 @@ type run struct {
 	start  time.Time
 	issued atomic.Int64
 	meter  *meter
-	onAck  func(began time.Time)
+	onAck  func(s send)
 }
 
 func newRun(o *options) *run {
@@ -36,7 +32,7 @@ func runSend(ctx context.Context, o *options) (*meter, error) {
 		return nil, err
 	}
 	r := newRun(o)
-	r.onAck = func(began time.Time) { r.meter.record(began, time.Now(), 1) }
+	r.onAck = func(s send) { r.meter.record(s.began, time.Now(), s.messages) }
 	r.produceAll(ctx, links)
 	return r.meter, nil
 }
@@ -46,46 +42,33 @@ func (r *run) produceAll(ctx context.Context, links []link) {
 	defer cancel()
 	var producers sync.WaitGroup
 	for i := range r.producers {
-		producers.Go(func() { r.produce(ctx, links[i%len(links)]) })
+		producers.Go(func() { newProducer(r, links[i%len(links)]).produce(ctx) })
 	}
 	producers.Wait()
 }
 
-// next waits for a message's turn. If all producers were busy then, the message counts from when
-// it was due: otherwise a stall would hide the sends that it delayed.
-func (r *run) next(ctx context.Context) (n int64, began time.Time, ok bool) {
-	n = r.issued.Add(1) - 1
-	ok = ctx.Err() == nil && (r.count == 0 || n < int64(r.count))
-	if ok && r.rate > 0 {
-		due := r.start.Add(time.Duration(float64(n) / float64(r.rate) * float64(time.Second)))
-		if time.Until(due) <= 0 {
-			return n, due, true
-		}
-		ok = pause(ctx, time.Until(due))
-	}
-	return n, time.Now(), ok
+// send is one request: the messages with the numbers from first on.
+type send struct {
+	first, messages int64
+	began           time.Time
 }
 
-func (r *run) produce(ctx context.Context, l link) {
-	defer l.close()
-	body := make([]byte, r.size)
-	for i := range body {
-		body[i] = byte(rand.Uint32())
+// next waits for a send's turn. If all producers were busy then, the send counts from when
+// it was due: otherwise a stall would hide the sends that it delayed.
+func (r *run) next(ctx context.Context) (s send, ok bool) {
+	s.messages = int64(r.perSend)
+	s.first = r.issued.Add(s.messages) - s.messages
+	if r.count > 0 {
+		s.messages = min(s.messages, int64(r.count)-s.first)
 	}
-	binary.BigEndian.PutUint64(body, r.id)
-	head := &wire.SendMessageRequest{ProducerGroup: r.group, Topic: r.topic, DefaultTopic: "TBW102", DefaultTopicQueueNums: 4,
-		BrokerName: l.queues.BrokerName, QueueID: rand.Int32N(l.queues.WriteQueueNums)}
-	request := wire.NewRequest(wire.ReqSendMessageV2, 0, head, body)
-	for n, began, ok := r.next(ctx); ok; n, began, ok = r.next(ctx) {
-		head.QueueID, head.BornTimestamp = (head.QueueID+1)%l.queues.WriteQueueNums, began.UnixMilli()
-		head.Properties = fmt.Sprintf("UNIQ_KEY\x01%016X%016X\x02WAIT\x01true\x02", r.id, n)
-		binary.BigEndian.PutUint64(body[8:], uint64(began.Sub(r.start)))
-		request.SetHeader(head)
-		for _, err := l.call(request); err != nil; _, err = l.call(request) {
-			if !l.failed(ctx, r.meter, err) {
-				return
-			}
+	ok = ctx.Err() == nil && s.messages > 0
+	if ok && r.rate > 0 {
+		s.began = r.start.Add(time.Duration(float64(s.first) / float64(r.rate) * float64(time.Second)))
+		if time.Until(s.began) <= 0 {
+			return s, true
 		}
-		r.onAck(began)
+		ok = pause(ctx, time.Until(s.began))
 	}
+	s.began = time.Now()
+	return s, ok
 }
