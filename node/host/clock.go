@@ -16,7 +16,7 @@ type Clock func() node.Now
 func BootClock() Clock {
 	return func() node.Now {
 		var ts unix.Timespec
-		if err := unix.ClockGettime(bootClock, &ts); err != nil {
+		if err := readBootClock(&ts); err != nil {
 			panic("the boot clock is not readable: " + err.Error()) // every supported kernel has it
 		}
 		return node.Now{Mono: node.Time(ts.Nano()), Wall: time.Now().UnixMilli()}

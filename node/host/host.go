@@ -124,6 +124,7 @@ type Node struct {
 	sessions map[node.SessionID]*session // known to the machine, those being dialled included
 	driver   sync.Mutex                  // held by the goroutine that runs batches
 	wakeBy   node.Time                   // of the sleeping loop
+	timer    *time.Timer                 // ends its sleep
 	scratch  []byte                      // for direct writes
 	touched  []*session                  // given frames in this batch
 	urgent   bool                        // the next batch must not wait for facts
@@ -133,6 +134,7 @@ type Node struct {
 	box       mailbox
 	gate      gate   // closed while paused
 	lanes     *Lanes // nil without a disk
+	pollers   pollers
 	listeners []listener
 	grpc      *grpclink.Link   // raft streams; nil for machines that use none
 	calls     *grpcport.Server // of gRPC clients; nil unless the machine serves them
@@ -196,6 +198,7 @@ func Start(o Options) (*Node, error) {
 	if o.Disk != nil {
 		n.startLanes()
 	}
+	n.startPollers()
 	n.startCalls()
 	for _, l := range n.listeners {
 		n.work.Go(func() { n.accept(l) })

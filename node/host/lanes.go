@@ -129,7 +129,7 @@ func (l *Lanes) Stop() {
 // the node.
 func (n *Node) startLanes() {
 	n.lanes = StartLanes(LaneOptions{Disk: pausedWith{n}, Readers: n.o.Readers,
-		Done:   func(r *storage.Result) { n.putInline(fact{kind: factDisk, disk: r}) },
+		Done:   func(r *storage.Result) { n.box.add(fact{kind: factDisk, disk: r}); n.runInline() },
 		Around: func(work func()) { defer n.contain("a disk operation"); work() }})
 }
 

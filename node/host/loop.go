@@ -17,8 +17,8 @@ func (n *Node) loop() {
 	defer close(n.done)
 	defer n.finish()
 	defer n.contain("the machine")
-	timer := time.NewTimer(0)
-	defer timer.Stop()
+	n.timer = time.NewTimer(0)
+	defer n.timer.Stop()
 	n.urgent = true // a life begins with a Settle
 	for {
 		n.gate.pass()
@@ -27,7 +27,7 @@ func (n *Node) loop() {
 			return
 		}
 		if wait > 0 {
-			n.sleep(timer, wait)
+			n.sleep(wait)
 		}
 	}
 }
@@ -69,17 +69,22 @@ func (n *Node) deadline() node.Time {
 }
 
 // sleep waits for a fact, at most so long.
-func (n *Node) sleep(timer *time.Timer, wait time.Duration) {
+func (n *Node) sleep(wait time.Duration) {
+	n.wakeAfter(wait)
 	n.driver.Unlock()
 	defer n.driver.Lock()
-	if wait == forever {
-		<-n.box.wake
-		return
-	}
-	timer.Reset(min(wait/time.Duration(n.o.Pace), maxSleep))
 	select {
 	case <-n.box.wake:
-	case <-timer.C:
+	case <-n.timer.C:
+	}
+}
+
+// wakeAfter sets the end of the loop's sleep. The caller holds driver.
+func (n *Node) wakeAfter(wait time.Duration) {
+	if wait == forever {
+		n.timer.Stop()
+	} else {
+		n.timer.Reset(min(wait/time.Duration(n.o.Pace), maxSleep))
 	}
 }
 
@@ -153,7 +158,7 @@ func (n *Node) perform(now node.Now) {
 	n.sendAll()
 	for _, s := range n.touched { // the writers wake when all of the batch is theirs
 		s.review()
-		if len(n.touched) <= maxDirectWrites {
+		if len(n.touched) <= n.pollers.directWrites() {
 			s.WriteNow(&s.pending, &n.scratch)
 		}
 		s.Send(&s.pending)
@@ -300,6 +305,7 @@ func (n *Node) finish() {
 		n.calls.Close()
 	}
 	<-flushed
+	n.pollers.stop()
 	if n.lanes != nil {
 		n.lanes.Stop()
 	}

@@ -115,3 +115,9 @@ func (g *gate) pass() {
 	}
 	g.mu.Unlock()
 }
+
+func (g *gate) isClosed() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.closed
+}

@@ -47,7 +47,7 @@ type session struct {
 // sessions as it may and all of them have sent a frame.
 func (n *Node) newSession(id node.SessionID, peer node.Peer) *session {
 	s := &session{n: n, id: id, peer: peer}
-	o := stream.Options{Link: peer.Link, Credit: n.o.Credit, InBytes: int64(n.o.InBytes), OutBytes: n.o.OutBytes, OutTime: n.o.OutTime, Room: n.room, Taken: n.taken, Frame: n.o.FrameTime, Counters: &n.counters.streams, Go: n.spawn}
+	o := stream.Options{Link: peer.Link, Credit: n.o.Credit, InBytes: int64(n.o.InBytes), OutBytes: n.o.OutBytes, OutTime: n.o.OutTime, Room: n.room, Taken: n.taken, Frame: n.o.FrameTime, Counters: &n.counters.streams, Go: n.spawn, Poller: n.pollers.next()}
 	if peer.Link == wire.Remoting { // the other links have heartbeats of their own
 		o.Idle = n.o.Idle
 	}
@@ -132,8 +132,18 @@ func (n *Node) spawn(f func()) {
 
 func (s *session) dialled() bool { return s.id&node.Dialled != 0 }
 
-// Deliver prepares frames on the reader's goroutine and gives them to the loop.
+// Deliver gives frames to the loop.
 func (s *session) Deliver(batch []stream.Received) {
+	s.Collect(batch)
+	if s.peer.Link == wire.Replication {
+		s.n.runInline()
+	} else {
+		s.n.box.signal()
+	}
+}
+
+// Collect prepares frames on the reader's goroutine and leaves them in the mailbox.
+func (s *session) Collect(batch []stream.Received) {
 	if s.limited != nil {
 		s.limited.delivered()
 	} else {
@@ -148,11 +158,7 @@ func (s *session) Deliver(batch []stream.Received) {
 	for _, r := range batch {
 		s.facts = append(s.facts, fact{kind: factReceive, session: s, frame: r.Frame, size: r.Size})
 	}
-	if s.peer.Link == wire.Replication {
-		s.n.putInline(s.facts...)
-	} else {
-		s.n.box.put(s.facts...)
-	}
+	s.n.box.add(s.facts...)
 	clear(s.facts)
 	s.facts = s.facts[:0]
 }

@@ -3,13 +3,12 @@ package stream
 import (
 	"bytes"
 	"net"
-	"syscall"
 
 	"lockstep/node/wire"
 )
 
 // maxDirectBytes bounds what WriteNow encodes on its caller's goroutine.
-const maxDirectBytes = 128 << 10
+const maxDirectBytes = 512 << 10
 
 // WriteNow writes frames on the caller's goroutine if the stream is plain TCP and nothing is
 // queued, which saves waking the writer. It never blocks: the writer gets what the socket does
@@ -32,7 +31,7 @@ func (s *Stream) WriteNow(frames *[]wire.Frame, scratch *[]byte) {
 	}
 	*scratch = buf
 	written := 0
-	if err != nil || raw.Control(func(fd uintptr) { written, _ = syscall.Write(int(fd), buf) }) != nil || written <= 0 {
+	if err != nil || raw.Control(func(fd uintptr) { written, _ = writeSocket(fd, buf) }) != nil || written <= 0 {
 		return // the writer waits for room, or reports the error
 	}
 	s.wrote(written)

@@ -15,7 +15,7 @@ import (
 // again; a larger frame gets a buffer of its own.
 const (
 	minReadBytes = 4 << 10
-	maxReadBytes = 128 << 10
+	maxReadBytes = 512 << 10
 	// fewReads and manyReads: a buffer filled by so few reads was too small, by so
 	// many too large.
 	fewReads  = 2
@@ -76,9 +76,17 @@ func (c *credit) give(size int64) {
 	}
 }
 
-// reader is the state of a stream's reading goroutine.
+// reader is the reading side of a stream. It belongs to the stream's goroutine, or to the
+// poller while the goroutine has lent it.
 type reader struct {
 	*Stream
+	loan loan
+
+	buf   []byte
+	start int // of the unfinished rest in buf
+	size  int // of an ordinary buffer
+	reads int // into buf
+
 	dec   wire.Decoder
 	batch []Received
 	slab  []wire.Frame
@@ -115,49 +123,67 @@ func (s *Stream) read() {
 // errBroken is the end of a stream whose reader panicked.
 var errBroken = errors.New("broken")
 
-// frames keeps no byte twice: decoded frames are slices of the buffer they were
-// read into. When it is full the unfinished rest moves to a fresh one.
+// errMustWait says that only the stream's own goroutine can go on.
+var errMustWait = errors.New("the reader has to wait")
+
+// frames reads and delivers until the stream ends.
 func (r *reader) frames() error {
+	r.size, r.buf = minReadBytes, make([]byte, 0, minReadBytes)
+	r.loan.open(r.Stream)
+	defer r.loan.close()
 	r.arm(time.Now())
-	size, reads := minReadBytes, 0
-	buf := make([]byte, 0, size)
-	start := 0 // of the unfinished rest
 	for {
-		k, err := r.fill(buf[len(buf):cap(buf)])
-		buf = buf[:len(buf)+k]
-		reads++
-		if err != nil {
-			return endOf(err, len(buf)-start)
+		var err error
+		if r.loan.possible() && !r.held.frame {
+			err = r.lend()
+		} else {
+			err = r.fill()
 		}
-		used, err := r.deliver(buf[start:])
 		if err != nil {
+			return endOf(err, len(r.buf)-r.start)
+		}
+		if err := r.advance(); err != nil {
 			return err
 		}
-		start += used
-		r.unfinished(len(buf)-start, used > 0)
-		if cap(buf)-len(buf) >= cap(buf)/8 && !(r.held.frame && used > 0) {
-			continue
-		}
-		switch {
-		case reads <= fewReads:
-			size = min(2*size, maxReadBytes)
-		case reads >= manyReads:
-			size = max(size/2, minReadBytes)
-		}
-		reads = 0
-		next := r.roomFor(buf[start:], size)
-		if next > maxReadBytes || !r.ordinary(next) {
-			if next <= maxReadBytes {
-				size = minReadBytes
-				next = r.roomFor(buf[start:], size)
-			}
-			if !r.forFrame(next) {
-				return errClosed
-			}
-		}
-		buf = append(make([]byte, 0, next), buf[start:]...)
-		start = 0
 	}
+}
+
+// advance delivers what has arrived and makes room for more. It keeps no byte twice: decoded
+// frames are slices of the buffer they were read into. When it is full the unfinished rest
+// moves to a fresh one. After errMustWait, the next call goes on from there.
+func (r *reader) advance() error {
+	used, err := r.deliver(r.buf[r.start:])
+	r.start += used
+	if err != nil {
+		return err
+	}
+	rest := r.buf[r.start:]
+	r.unfinished(len(rest), used > 0)
+	if cap(r.buf)-len(r.buf) >= cap(r.buf)/8 && !(r.held.frame && used > 0) {
+		return nil
+	}
+	size := r.size
+	switch {
+	case r.reads <= fewReads:
+		size = min(2*size, maxReadBytes)
+	case r.reads >= manyReads:
+		size = max(size/2, minReadBytes)
+	}
+	next := r.roomFor(rest, size)
+	if next > maxReadBytes || !r.ordinary(next) {
+		if r.loan.active {
+			return errMustWait
+		}
+		if next <= maxReadBytes {
+			size = minReadBytes
+			next = r.roomFor(rest, size)
+		}
+		if !r.forFrame(next) {
+			return errClosed
+		}
+	}
+	r.buf, r.start, r.size, r.reads = append(make([]byte, 0, next), rest...), 0, size, 0
+	return nil
 }
 
 // roomFor is the size of the next buffer. A large frame gets room as its bytes
@@ -178,20 +204,33 @@ func endOf(err error, rest int) error {
 }
 
 // fill reads once, and looks at the stream whenever a check is due.
-func (r *reader) fill(b []byte) (int, error) {
+func (r *reader) fill() error {
 	for {
-		k, err := r.conn.Read(b)
+		k, err := r.conn.Read(r.buf[len(r.buf):cap(r.buf)])
 		if k > 0 || !errors.Is(err, os.ErrDeadlineExceeded) {
-			r.active.Add(1)
-			r.o.Counters.BytesIn.Add(int64(k))
-			return k, err
+			r.arrived(k)
+			return err
 		}
-		now := time.Now()
-		if err := r.check(now); err != nil {
-			return 0, err
+		if err := r.checkNow(); err != nil {
+			return err
 		}
-		r.arm(now)
 	}
+}
+
+// arrived counts a read of k bytes into the buffer.
+func (r *reader) arrived(k int) {
+	r.buf = r.buf[:len(r.buf)+k]
+	r.reads++
+	r.active.Add(1)
+	r.o.Counters.BytesIn.Add(int64(k))
+}
+
+// checkNow does the check that is due, and sets the next.
+func (r *reader) checkNow() error {
+	now := time.Now()
+	err := r.check(now)
+	r.arm(now)
+	return err
 }
 
 // check ends a stream that is idle or whose frame does not get on. Neither is
@@ -249,6 +288,7 @@ func (r *reader) arm(now time.Time) {
 	// It fails on a closed connection, as Read then does, and on streams over gRPC,
 	// whose keep-alive finds dead peers: there nothing is checked.
 	r.conn.SetReadDeadline(r.armed)
+	r.loan.recallAfter(wait)
 }
 
 // deliver hands over every whole frame at the start of b and returns how many
@@ -257,7 +297,9 @@ func (r *reader) deliver(b []byte) (used int, err error) {
 	defer r.flush()
 	for used < len(b) {
 		f, k, err := r.dec.Decode(b[used:])
-		if err != nil && r.grown == 0 && r.upgrade(b) {
+		if err != nil && r.loan.active {
+			return used, errMustWait // a refusal may be written
+		} else if err != nil && r.grown == 0 && r.upgrade(b) {
 			return used, errUpgraded
 		} else if err != nil {
 			return used, fmt.Errorf("%w: %w", errNoFrame, r.refuseGRPC(b, err))
@@ -265,19 +307,10 @@ func (r *reader) deliver(b []byte) (used int, err error) {
 		if k == 0 {
 			break
 		}
+		if err := r.admit(int64(k)); err != nil {
+			return used, err
+		}
 		used += k
-		if r.out.full.Load() {
-			r.flush()
-			if !r.drain() {
-				return used, errClosed
-			}
-		}
-		if r.credit.full(int64(k)) || !r.o.Taken.fits(int64(k)) {
-			r.flush() // what we hold ourselves must not be what we wait for
-		}
-		if !r.credit.take(int64(k), r.done) || !r.o.Taken.take(nil, int64(k), r.done) {
-			return used, errClosed
-		}
 		p := r.room()
 		*p = f
 		r.batch = append(r.batch, Received{p, int32(k)})
@@ -285,12 +318,32 @@ func (r *reader) deliver(b []byte) (used int, err error) {
 	return used, nil
 }
 
+// admit takes credit and room for a frame of size bytes.
+func (r *reader) admit(size int64) error {
+	if !r.out.full.Load() && !r.credit.full(size) && r.o.Taken.takeNow(size) {
+		r.credit.take(size, r.done) // it does not wait: only this reader takes credit
+		return nil
+	}
+	if r.loan.active {
+		return errMustWait
+	}
+	r.flush() // what we hold ourselves must not be what we wait for
+	if !r.drain() || !r.credit.take(size, r.done) || !r.o.Taken.take(nil, size, r.done) {
+		return errClosed
+	}
+	return nil
+}
+
 // flush delivers what was decoded.
 func (r *reader) flush() {
 	if len(r.batch) == 0 {
 		return
 	}
-	r.sink.Deliver(r.batch)
+	if r.loan.active {
+		r.loan.sink.Collect(r.batch)
+	} else {
+		r.sink.Deliver(r.batch)
+	}
 	clear(r.batch)
 	r.batch = r.batch[:0]
 }

@@ -68,12 +68,12 @@ func (m *Room) try(n, limit int64) bool {
 	}
 }
 
-// fits reports whether take would not wait.
-func (m *Room) fits(n int64) bool { return m.queued.Load() == 0 && m.used.Load()+n <= m.total }
+// takeNow takes n bytes if that needs no wait.
+func (m *Room) takeNow(n int64) bool { return m.queued.Load() == 0 && m.try(n, m.total) }
 
 // take waits for n bytes; false when the stream ended first.
 func (m *Room) take(by *reader, n int64, done <-chan struct{}) bool {
-	if m.queued.Load() == 0 && m.try(n, m.total) {
+	if m.takeNow(n) {
 		return true
 	}
 	w := &roomWait{by: by, n: n, ok: make(chan struct{})}

@@ -14,7 +14,7 @@ import (
 	"lockstep/node/wire"
 )
 
-// Options say how a stream behaves. All but Upgrade are required.
+// Options say how a stream behaves. All but Upgrade and Poller are required.
 type Options struct {
 	Link     wire.Link
 	Credit   int   // frames delivered and not yet taken
@@ -35,6 +35,8 @@ type Options struct {
 	// Upgrade is shown the first bytes of a stream if they are no frame. If it returns true, the
 	// stream ends and leaves the connection open.
 	Upgrade func(first []byte) bool
+	// Poller reads for the stream if that is plain TCP and its sink is a Collector.
+	Poller *Poller
 }
 
 // FlushTime is what a stream gets to write what was queued and to see the peer's

@@ -14,8 +14,8 @@ import (
 const (
 	// writeBytes is the size at which the writer stops encoding and writes.
 	writeBytes = 256 << 10
-	// keepBytes is the largest write buffer kept for the next wake-up.
-	keepBytes = 64 << 10
+	// keepBytes is the largest write buffer that is used again.
+	keepBytes = 2 * writeBytes
 	// frameCost is what a queued frame counts beside its body, bytes.
 	frameCost = 256
 )
@@ -142,7 +142,6 @@ func (s *Stream) Send(frames *[]wire.Frame) {
 // wake-up.
 func (s *Stream) write() {
 	var frames []wire.Frame
-	var buf []byte
 	for {
 		select {
 		case <-s.out.wake:
@@ -153,7 +152,7 @@ func (s *Stream) write() {
 		frames = taken
 		err := s.flush(rest, len(rest))
 		if err == nil {
-			buf, err = s.writeAll(buf, frames)
+			err = s.writePooled(frames)
 		}
 		if err != nil {
 			s.Close(err)
@@ -161,14 +160,22 @@ func (s *Stream) write() {
 		}
 		clear(frames)
 		frames = frames[:0]
-		if cap(buf) > keepBytes {
-			buf = nil // one big answer does not keep its memory
-		}
 		if last {
 			s.linger()
 			return
 		}
 	}
+}
+
+// writeBuffers are shared, so that an idle stream holds none.
+var writeBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
+func (s *Stream) writePooled(frames []wire.Frame) (err error) {
+	buf := writeBuffers.Get().(*[]byte)
+	if *buf, err = s.writeAll(*buf, frames); cap(*buf) <= keepBytes {
+		writeBuffers.Put(buf)
+	}
+	return err
 }
 
 func (s *Stream) writeAll(buf []byte, frames []wire.Frame) ([]byte, error) {
