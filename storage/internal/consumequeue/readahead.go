@@ -1,7 +1,8 @@
 package consumequeue
 
-// maxReadGap is the most bytes of other queues that a pull reads to save a system call.
-const maxReadGap = 4 << 10
+// maxReadGap is the most bytes of other queues that a pull reads to save a system call, which
+// costs about as much as copying them.
+const maxReadGap = 16 << 10
 
 // denseEnd is the log offset after the leading units whose records are worth one read.
 func denseEnd(units []byte) int64 {
