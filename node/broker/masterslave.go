@@ -93,7 +93,7 @@ func (m masterSlave) settleStall() {
 	b.lastSettle = now.Mono
 }
 
-func (masterSlave) settleBatch() {}
+func (m masterSlave) settleBatch() { m.b.master.SettleBatch() }
 
 func (m masterSlave) settleReplication() {
 	m.b.master.SettleTransfers()

@@ -3,6 +3,7 @@ package record
 import (
 	"encoding/binary"
 	"fmt"
+	"slices"
 
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
@@ -52,7 +53,7 @@ func PrepareRecord(buf []byte, d *Draft) (Prepared, error) {
 		return Prepared{}, err
 	}
 	start := len(buf)
-	b := appendFixed(buf, d, size)
+	b := appendFixed(slices.Grow(buf, size), d, size)
 	storePos := len(b) - start
 	b = binary.BigEndian.AppendUint64(b, 0) // hole: store time
 	b = d.StoreHost.append(b)

@@ -139,7 +139,7 @@ func (cl *Log) Settle() {
 	if l.ready-l.end < cl.halfSegment() || l.cramped() {
 		cl.settlePrepare()
 	}
-	if l.issued < l.end && l.write.id == 0 {
+	if l.issued < cl.Hold.Released(l.end) && l.write.id == 0 {
 		cl.settleWrite()
 	}
 	if l.durable < l.written {

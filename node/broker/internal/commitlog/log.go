@@ -12,6 +12,8 @@ import (
 
 // Log is the commit log: its tail in memory, its watermarks, epochs and consume queues.
 type Log struct {
+	Hold Hold // set by the master
+
 	Scrub Scrubber
 
 	o        *config.Options

@@ -197,6 +197,9 @@ type Options struct {
 	// MaxSyncedWrite is the largest write that one disk operation both writes and syncs, if every
 	// write needs a sync. Larger writes overlap with syncs. 0 always separates the two.
 	MaxSyncedWrite int64 `key:"maxSyncedWriteBytes"`
+	// MaxBatchWait is how long a master may hold new records while an earlier batch is unanswered,
+	// so that they share one write, sync and replication frame. 0 never holds them.
+	MaxBatchWait time.Duration `key:"maxBatchWaitMillis"`
 	// MaxWaiters bounds the producers waiting for an answer.
 	MaxWaiters int `key:"maxWaiters"`
 	// FlushIntervalCommitLog is how long written bytes stay unsynced under
@@ -317,6 +320,7 @@ func DefaultOptions() Options {
 		TailIdle:                     5 * time.Second,
 		MaxUnwrittenBytes:            32 << 20,
 		MaxSyncedWrite:               256 << 10,
+		MaxBatchWait:                 2 * time.Millisecond,
 		MaxWaiters:                   100_000,
 		FlushIntervalCommitLog:       500 * time.Millisecond,
 		CheckpointInterval:           time.Second,

@@ -148,6 +148,7 @@ func (o *Options) validateTimes(c *complaints) {
 		{"flushIntervalCommitLog", o.FlushIntervalCommitLog, time.Millisecond, time.Minute},
 		{"flushCheckpointInterval", o.CheckpointInterval, time.Millisecond, time.Hour},
 		{"flushIntervalConsumeQueue", o.QueueFlushInterval, time.Millisecond, time.Minute},
+		{"maxBatchWaitMillis", o.MaxBatchWait, 0, 100 * time.Millisecond},
 		{"diskRetryPauseMillis", o.DiskRetryPause, time.Millisecond, time.Minute},
 	} {
 		unit := "milliseconds"

@@ -188,11 +188,13 @@ func (pr *Service) prepareBatch(p *preparedSend, body []byte) {
 		return
 	}
 	pr.scanProperties(p, p.header.Properties, nil) // WAIT counts; the rest of them is dropped
+	p.messages = make([]preparedMessage, 0, len(entries))
+	var props []byte
 	for _, e := range entries {
 		if len(e.Body) == 0 {
 			p.illegalf("a message of the batch has no body")
 		}
-		props := pr.edit(p, pr.mark(p, nil, e.Body, e.Properties, e.Flag), e.Properties)
+		props = pr.edit(p, pr.mark(p, props[:0], e.Body, e.Properties, e.Flag), e.Properties)
 		if p.illegal != nil {
 			return
 		}

@@ -18,7 +18,7 @@ func (ms *Master) sendable() ha.LogOffset {
 	if ms.o.Mode == config.ModeClassic {
 		return ms.log.Confirm()
 	}
-	return ms.log.End()
+	return ms.log.Hold.Released(ms.log.End())
 }
 
 // termOf is the epoch that a slave wants to follow. A classic slave names none.

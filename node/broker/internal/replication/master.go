@@ -29,6 +29,7 @@ type Master struct {
 	slave     *Slave
 
 	replicas     []*replica
+	batch        batch
 	idlers       idlers
 	catchupReads int
 	catchupRetry node.Time
@@ -471,7 +472,7 @@ func (ms *Master) SlaveFrame(s node.SessionID, f *wire.Frame) bool {
 
 // Deadline is when a session, a waiter or the set needs the master next.
 func (ms *Master) Deadline() node.Time {
-	d := node.Never
+	d := ms.batchDeadline()
 	if len(ms.replicas) > 0 || ms.idlers.count > 0 {
 		d = min(d, ms.replicasDeadline())
 	}

@@ -308,7 +308,7 @@ func (ms *Master) replicasDeadline() node.Time {
 		if r.sent == ms.log.End() && r.confirm < ms.log.Confirm() {
 			d = min(d, r.spoken.Add(confirmDelay))
 		}
-		if r.sent < ms.log.End() && int64(r.sent-r.acked) < ms.o.HATransferWindow {
+		if r.sent < ms.log.Hold.Released(ms.log.End()) && int64(r.sent-r.acked) < ms.o.HATransferWindow {
 			d = min(d, ms.transferDeadline(r))
 		}
 	}
