@@ -43,6 +43,7 @@ func (g *brokerGroup) start(ctx context.Context) (err error) {
 	})
 }
 
+// stop shuts the brokers down cleanly.
 func (g *brokerGroup) stop() error {
 	brokers := g.members[len(g.members)-twin.Replicas:]
 	errs := make([]error, len(brokers))

@@ -34,9 +34,9 @@ func main() {
 	flag.StringVar(&o.chart, "chart", "", "write an SVG chart to `FILE`")
 	flag.StringVar(&o.samples, "samples", "", "add the measurements to those in the JSON `FILE`, and report on all of them")
 	flag.IntVar(&o.runs, "runs", 3, "whole runs; each starts every system on empty folders")
-	flag.IntVar(&o.backlog, "backlog", 500_000, "messages in a backlog")
-	flag.DurationVar(&o.warmup, "warmup", 100*time.Second, "load before a JVM is measured; other daemons get a tenth")
-	flag.DurationVar(&o.duration, "duration", 4*time.Second, "length of one measurement")
+	flag.IntVar(&o.backlog, "backlog", 500_000, "messages in the cached backlog; the cold one has half as many")
+	flag.DurationVar(&o.warmup, "warmup", 90*time.Second, "load before a JVM is measured; other daemons get a tenth")
+	flag.DurationVar(&o.duration, "duration", 3*time.Second, "length of one measurement")
 	flag.Parse()
 	if err := compare(o); err != nil {
 		log.Fatal(err)

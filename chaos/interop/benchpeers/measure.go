@@ -67,9 +67,9 @@ func measure(ctx context.Context, o options, s system) (_ map[row]float64, err e
 	case s.grpc:
 		t.grpc(group)
 	case s.whole:
-		t.everything(group)
+		t.everything(s, group)
 	default:
-		t.warmUp(func() {})
+		t.warmUp(time.Now(), func() {})
 		t.sends()
 	}
 	return t.values, context.Cause(t.ctx)
@@ -87,15 +87,19 @@ func (t *trial) must(r result, err error) result {
 	return r
 }
 
-func (t *trial) everything(group *brokerGroup) {
-	t.writeBacklogs()
-	t.warmUp(func() {
-		t.read("Backlog")
+func (t *trial) everything(s system, group *brokerGroup) {
+	if t.write("Cold", t.coldMessages()); s.product == rocketMQProduct {
+		t.unmap(group)
+	}
+	began := time.Now()
+	t.write("Backlog", t.backlog)
+	t.warmUp(began, func() {
+		t.read("Backlog", t.backlog)
 		if group != nil {
-			t.must(group.run(t.ctx, "latency --duration "+t.duration.String()))
+			t.must(group.run(t.ctx, "latency --duration "+(t.duration/2).String()))
 		}
 	})
-	t.values[backlog] = t.read("Backlog").PerSecond
+	t.values[backlog] = t.read("Backlog", t.backlog).PerSecond
 	if group != nil {
 		t.delivery(group)
 	}
@@ -107,34 +111,41 @@ func (t *trial) everything(group *brokerGroup) {
 }
 
 // read fails unless the whole backlog arrives. A repeated send may have added to it.
-func (t *trial) read(topic string) result {
+func (t *trial) read(topic string, messages int) result {
 	r := t.must(t.cluster.read(t.ctx, topic))
-	if int(r.Messages) < t.backlog {
-		t.fail(fmt.Errorf("read %.0f of the %d messages of %s", r.Messages, t.backlog, topic))
+	if int(r.Messages) < messages {
+		t.fail(fmt.Errorf("read %.0f of the %d messages of %s", r.Messages, messages, topic))
 	}
 	return r
 }
 
-// writeBacklogs restarts the replicas afterwards: the kernel evicts no page that a process has
-// mapped, and RocketMQ maps what it writes. Its recovery maps the last segment, so Cold comes first.
-func (t *trial) writeBacklogs() {
-	for _, topic := range []string{"Cold", "Backlog"} {
-		t.must(t.cluster.send(t.ctx, load{topic: topic, producers: 4, inflight: 64, batch: 1, size: bodyBytes, count: t.backlog, duration: noLimit}))
-	}
-	if t.check(t.cluster.stop()) {
-		t.check(t.cluster.start(t.ctx))
+// write sends a backlog message by message, so that its queues are interleaved.
+func (t *trial) write(topic string, messages int) {
+	t.must(t.cluster.send(t.ctx, load{topic: topic, producers: 4, inflight: 32, batch: 1, size: bodyBytes, count: messages, duration: noLimit}))
+}
+
+func (t *trial) coldMessages() int { return (t.backlog + 1) / 2 }
+
+// unmap makes RocketMQ forget its mapping of what it has written, because the kernel evicts no
+// mapped page. A restart does that for all but the last segment, so the segment is filled first.
+func (t *trial) unmap(g *brokerGroup) {
+	const segmentBytes = 1 << 30
+	rest := segmentBytes - t.coldMessages()*bodyBytes%segmentBytes
+	t.must(g.send(t.ctx, load{topic: "Filler", producers: 8, inflight: 1, batch: 128, size: bodyBytes, count: rest / bodyBytes, duration: noLimit}))
+	if t.check(g.stop()) {
+		t.check(g.start(t.ctx))
 	}
 }
 
 // warmUp gives a JVM time to compile every measured path. The counts keep the logs small.
-func (t *trial) warmUp(reads func()) {
+func (t *trial) warmUp(began time.Time, reads func()) {
 	const maxBytes = 64 << 20
-	end := time.Now().Add(t.warmup)
+	end := began.Add(t.warmup)
 	for again := true; again; again = time.Now().Before(end) && t.ctx.Err() == nil {
 		reads()
 		for _, r := range sendRows[2:] {
 			l := r.load
-			l.topic, l.count, l.duration = "Sends", maxBytes/l.size, t.warmup/25+time.Millisecond*200
+			l.topic, l.count, l.duration = "Sends", maxBytes/l.size, t.warmup/50+200*time.Millisecond
 			t.must(t.cluster.send(t.ctx, l))
 		}
 	}
@@ -157,11 +168,11 @@ func (t *trial) sends() {
 func (t *trial) coldBacklog() {
 	t.check(evict(t.dir))
 	var got result
-	used := t.using(t.cluster.pids(), func() { got = t.read("Cold") })
+	used := t.using(t.cluster.pids(), func() { got = t.read("Cold", t.coldMessages()) })
 	if share := float64(used.readBytes) / (got.Messages * bodyBytes); share >= 0.9 {
 		t.values[cold] = got.PerSecond
 	} else {
-		log.Printf("only %.0f %% of the cold backlog came from the device, so its row is left out: raise --backlog", 100*share)
+		log.Printf("only %.0f %% of the cold backlog came from the device, so its row is left out", 100*share)
 	}
 }
 

@@ -2,7 +2,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -65,14 +64,6 @@ routes: ["nats://127.0.0.1:6222", "nats://127.0.0.1:6223", "nats://127.0.0.1:622
 		c.servers = append(c.servers, cmd)
 	}
 	_, err := c.stream(ctx, "Sends")
-	return err
-}
-
-func (c *natsCluster) stop() (err error) {
-	for _, cmd := range c.servers {
-		err = errors.Join(err, cmd.Process.Signal(os.Interrupt), cmd.Wait())
-	}
-	c.servers = nil
 	return err
 }
 

@@ -66,8 +66,6 @@ type result struct{ Messages, PerSecond, P50Millis, P99Millis, LongestGapMillis 
 type cluster interface {
 	// start runs the daemons that are down, and waits until all replicas are in sync.
 	start(ctx context.Context) error
-	// stop shuts the replicas down cleanly.
-	stop() error
 	kill()
 	pids() []int
 	send(ctx context.Context, l load) (result, error)

@@ -22,13 +22,13 @@ func TestMeter(t *testing.T) {
 }
 
 func TestLateSendCountsFromItsDueTime(t *testing.T) {
-	r := newRun(&options{rate: 10, count: 2})
+	r := newRun(&options{rate: 10, count: 2, perSend: 1})
 	r.start = r.start.Add(-time.Hour)
 	r.next(t.Context())
-	if _, began, ok := r.next(t.Context()); !ok || began.Sub(r.start) != 100*time.Millisecond {
-		t.Errorf("the second send counts from %v (%v), want 100ms", began.Sub(r.start), ok)
+	if s, ok := r.next(t.Context()); !ok || s.began.Sub(r.start) != 100*time.Millisecond {
+		t.Errorf("the second send counts from %v (%v), want 100ms", s.began.Sub(r.start), ok)
 	}
-	if _, _, ok := r.next(t.Context()); ok {
+	if _, ok := r.next(t.Context()); ok {
 		t.Error("a third send with --count 2")
 	}
 }
