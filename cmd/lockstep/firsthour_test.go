@@ -5,8 +5,11 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
+	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/node/host/launcher"
+	"lockstep/node/wire"
 )
 
 func TestTyposGetSuggestions(t *testing.T) {
@@ -105,4 +108,20 @@ func wantOutput(t *testing.T, text string, args ...string) {
 	if r := command(t, args...); r.code != 0 || !strings.Contains(r.stdout, text) {
 		t.Fatalf("%v: want %q, got %+v", args, text, r)
 	}
+}
+
+func TestLagLeavesOutAcknowledgedPops(t *testing.T) {
+	t.Parallel()
+	l := startLone(t, noSettings)
+	for i := range 5 {
+		l.send(l.broker, 0, fmt.Sprint("id", i), []byte("m"))
+	}
+	wantOutput(t, "saved", "admin", "group", "create", "g", "-n", l.namesrv)
+	popped, err := remoting.Header[wire.PopResponse](l.call(l.broker, wire.NewRequest(wire.ReqPop, 0,
+		&wire.PopRequest{ConsumerGroup: "g", Topic: "T", MaxMsgNums: 4, InvisibleTime: time.Hour.Milliseconds()}, nil)), nil)
+	noError(t, err)
+	for _, offset := range []int64{0, 2, 3} {
+		l.call(l.broker, wire.NewRequest(wire.ReqAck, 0, popped.Handle("broker-a", 0, offset).Ack("g", "T"), nil))
+	}
+	wantOutput(t, "total lag: 2\n", "admin", "group", "show", "g", "T", "-n", l.namesrv)
 }

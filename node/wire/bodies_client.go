@@ -134,6 +134,8 @@ type ConsumeOffset struct {
 	ConsumerOffset int64 `json:"consumerOffset"` // committed; 0 when none
 	LastTimestamp  int64 `json:"lastTimestamp"`  // store time of the last consumed message
 	PullOffset     int64 `json:"pullOffset"`
+	// AckedAhead counts the popped messages after ConsumerOffset that are acknowledged already. RocketMQ has no such field.
+	AckedAhead int64 `json:"lsAckedAhead,omitempty"`
 }
 
 // ConsumerOffsets is the body of code 43; keys are "topic@group" and queue ids.

@@ -70,7 +70,7 @@ func groupProgress(masters []master, group, topic string) ([]queueProgress, erro
 			}
 			if i := slices.IndexFunc(ranges[q.Topic], func(r queueRange) bool { return r.Queue == q.QueueID }); i >= 0 {
 				p := queueProgress{Topic: q.Topic, queueRange: ranges[q.Topic][i], Offset: stats.OffsetTable[q].ConsumerOffset, master: m}
-				p.Lag = p.before(p.End)
+				p.Lag = max(0, p.before(p.End)-stats.OffsetTable[q].AckedAhead)
 				list = append(list, p)
 			}
 		}

@@ -107,8 +107,9 @@ func (ad *Service) readProgress(keys []traffic.Key, answer func(*progress)) {
 			if row.PullOffset = row.ConsumerOffset; ad.consume.Online(k.Group) {
 				row.PullOffset = max(row.PullOffset, min(row.BrokerOffset, ad.env.Traffic.PullOffset(k, id)))
 			}
-			cursor, _ := ad.metadata.State().Popped(metadata.OffsetKey{Group: k.Group, Topic: k.Topic}, id)
+			cursor, inFlight := ad.metadata.State().Popped(metadata.OffsetKey{Group: k.Group, Topic: k.Topic}, id)
 			row.PullOffset = max(row.PullOffset, min(row.BrokerOffset, cursor))
+			row.AckedAhead = max(0, cursor-row.ConsumerOffset-inFlight)
 			stats.OffsetTable[wire.MessageQueue{BrokerName: ad.o.BrokerName, QueueID: id, Topic: k.Topic}] = row
 			wanted = append(wanted, timeWanted{que, row.ConsumerOffset - 1})
 		}
