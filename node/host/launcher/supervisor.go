@@ -53,6 +53,11 @@ type supervisor struct {
 	first    host.FirstSignal // asked to stop; zero when something else did
 }
 
+// say reports progress.
+func (s *supervisor) say(format string, args ...any) {
+	_, _ = fmt.Fprintf(s.Out, format, args...) // nobody may be reading
+}
+
 // LockDir keeps a second cluster from the directory.
 func LockDir(dir string) (*os.File, error) {
 	path := filepath.Join(dir, "up.lock")
@@ -61,7 +66,7 @@ func LockDir(dir string) (*os.File, error) {
 		return nil, fmt.Errorf("lock %s: %w", dir, err)
 	}
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		f.Close() // nothing was written to it
+		_ = f.Close() // nothing was written to it
 		return nil, fmt.Errorf("%s is in use by another lockstep up: stop that one, or give another --data directory", dir)
 	}
 	return f, nil
@@ -72,7 +77,7 @@ func (s *supervisor) run() error {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
 	defer signal.Stop(signals)
-	fmt.Fprintf(s.Out, "starting %d processes, data in %s\n", len(s.plan.Nodes), s.plan.Dir)
+	s.say("starting %d processes, data in %s\n", len(s.plan.Nodes), s.plan.Dir)
 	for _, n := range s.plan.Nodes {
 		c := &Child{Node: n, ended: true}
 		if err := c.start(s.plan, &s.Options, s.ended); err != nil {
@@ -109,7 +114,7 @@ func (s *supervisor) run() error {
 		case sig := <-signals:
 			cancel()
 			s.first = host.FirstSignal{Signal: sig, At: s.clock().Mono}
-			fmt.Fprintf(s.Out, "\nstopping (%s)\n", sig)
+			s.say("\nstopping (%s)\n", sig)
 			return s.stop(signals)
 		}
 	}
@@ -122,7 +127,7 @@ func (s *supervisor) revive(c *Child) error {
 	}
 	err := c.start(s.plan, &s.Options, s.ended)
 	if err == nil {
-		fmt.Fprintf(s.Out, "%s runs again, pid %d\n", c.Title(), c.PID())
+		s.say("%s runs again, pid %d\n", c.Title(), c.PID())
 	}
 	return err
 }
@@ -133,8 +138,8 @@ const restartPause = time.Second
 // died reports a node's end. It is an error while the cluster starts and the node's
 // configuration, store or port was refused: it would never be usable.
 func (s *supervisor) died(e exit) error {
-	e.Child.ended = true
-	fmt.Fprintln(s.Out, e.describe(s.plan))
+	e.ended = true
+	s.say("%s\n", e.describe(s.plan))
 	code := e.process.ExitCode()
 	portTaken := code == node.ExitFailed && strings.Contains(LastLine(e.LogPath(s.plan)), "listen for ")
 	if (code == node.ExitRefused || portTaken) && !s.usable {
@@ -151,9 +156,9 @@ func (s *supervisor) died(e exit) error {
 	for _, a := range e.args(s.plan, &s.Options) {
 		again += " " + program.Quoted(a)
 	}
-	fmt.Fprintln(s.Out, "  start it again with: "+again)
+	s.say("  start it again with: %s\n", again)
 	if s.RestartHint != nil {
-		fmt.Fprintln(s.Out, "  or here, with: "+s.RestartHint(e.Title()))
+		s.say("  or here, with: %s\n", s.RestartHint(e.Title()))
 	}
 	return nil
 }
@@ -218,7 +223,7 @@ func (s *supervisor) awaitUsable(ctx context.Context, open []*check) error {
 		open = slices.DeleteFunc(open, func(c *check) bool {
 			c.last = c.reason(ctx)
 			if c.last == "" {
-				fmt.Fprintln(s.Out, "  "+c.what())
+				s.say("  %s\n", c.what())
 			}
 			return c.last == ""
 		})
@@ -228,7 +233,7 @@ func (s *supervisor) awaitUsable(ctx context.Context, open []*check) error {
 		select {
 		case <-tick.C:
 		case <-notice.C:
-			fmt.Fprintf(s.Out, "  waiting until %s (%s)\n", open[0].what(), open[0].last)
+			s.say("  waiting until %s (%s)\n", open[0].what(), open[0].last)
 		case <-ctx.Done():
 			var errs []error
 			for _, c := range open {
@@ -270,7 +275,7 @@ func (s *supervisor) stopSome(signals <-chan os.Signal, which func(*Child) bool)
 	for left > 0 {
 		select {
 		case e := <-s.ended:
-			e.Child.ended = true
+			e.ended = true
 			if which(e.Child) {
 				left--
 			}
