@@ -56,6 +56,9 @@ func TestReadme(t *testing.T) {
 			}
 		})
 	}
+	if left, _ := filepath.Glob(filepath.Join(root, "out", "*.go")); len(left) > 0 {
+		t.Errorf("the commands leave files that break make test: %v", left)
+	}
 }
 
 func compare(t *testing.T, shown, output string) {

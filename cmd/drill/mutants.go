@@ -181,9 +181,14 @@ type sweepLimits struct {
 
 // build compiles the drill binary with the mutant's files laid over the originals.
 func build(ctx context.Context, root, dir, name string, texts map[string]string) (string, error) {
+	scratch, err := os.MkdirTemp("", "lockstep-overlay-") // in a folder of the module, the files would be a broken package
+	if err != nil {
+		return "", err
+	}
+	defer os.RemoveAll(scratch)
 	replace := map[string]string{}
 	for path, text := range texts {
-		file := filepath.Join(dir, name+"."+strings.ReplaceAll(path, "/", "."))
+		file := filepath.Join(scratch, name+"."+strings.ReplaceAll(path, "/", "."))
 		if err := os.WriteFile(file, []byte(text), 0o644); err != nil {
 			return "", err
 		}
@@ -193,7 +198,7 @@ func build(ctx context.Context, root, dir, name string, texts map[string]string)
 	if err != nil {
 		return "", err
 	}
-	over := filepath.Join(dir, name+".json")
+	over := filepath.Join(scratch, name+".json")
 	if err := os.WriteFile(over, overlay, 0o644); err != nil {
 		return "", err
 	}

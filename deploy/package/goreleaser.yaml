@@ -37,7 +37,7 @@ nfpms:
       - {src: deploy/monitoring/*, dst: /usr/share/lockstep/monitoring/}
       - {src: "docs/*.{md,png,svg,conf}", dst: /usr/share/doc/lockstep/}
       - {src: ./*.md, dst: /usr/share/doc/lockstep/}
-      - {src: ., dst: /usr/share/doc/lockstep/docs, type: symlink} # for the README's links
+      - {src: ../lockstep, dst: /usr/share/doc/lockstep/docs, type: symlink} # for the README's links
       - {src: LICENSE, dst: /usr/share/doc/lockstep/copyright}
     scripts:
       postinstall: deploy/package/postinst
