@@ -8,6 +8,7 @@ import (
 
 	"lockstep/internal/ha"
 	"lockstep/storage/internal/commitlog"
+	"lockstep/storage/internal/identity"
 	"lockstep/storage/internal/salvage"
 	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
@@ -23,6 +24,9 @@ type Hole struct {
 	End ha.LogOffset
 	// Doubtful says that it lies above the durable floor, where a power loss leaves such bytes too.
 	Doubtful bool
+	// Precious says that it does not look torn, and that this is a classic master. No election
+	// would pass it over if it cut what a slave holds.
+	Precious bool
 	// StoredMillis is the store time of the first record behind its segment, by which
 	// retention judges that segment's age. It is 0 if there is none.
 	StoredMillis int64
@@ -50,13 +54,15 @@ var errHole = fmt.Errorf("%w: recovery waits for a repair", ErrReadOnly)
 func (r *recovery) holeOf() *Hole {
 	t := &r.tail
 	damage := t.Damage
-	if damage == nil && !r.foreign && t.Doubtful() {
+	// A damaged record can look torn. A classic master has no witness but its slaves.
+	leads := t.Last > t.End && identity.LoadClassicRole(r.fsys) == ClassicMaster && len(readRepairState(r.fsys).Peers) > 0
+	if damage == nil && !r.foreign && (t.Doubtful() || leads) {
 		damage = r.log.DamageAt(t.End, t.Reason)
 	}
 	if damage == nil {
 		return nil
 	}
-	return &Hole{Damage: damage, Doubtful: t.End >= int64(r.floor.Durable) && t.Last-t.End <= commitlog.MaxSalvage}
+	return &Hole{Damage: damage, Doubtful: t.End >= int64(r.floor.Durable) && t.Last-t.End <= commitlog.MaxSalvage, Precious: leads && t.Doubtful()}
 }
 
 // stopAt leaves the store waiting for a repair, and reports what a repair needs to know.

@@ -17,6 +17,8 @@ const (
 	passWait = 2 * time.Second
 	// cutWait is how long it waits before it takes bytes above the durable floor for a torn write.
 	cutWait = 5 * time.Second
+	// masterCutWait replaces it for a classic master, whose slaves could not follow it after a wrong cut.
+	masterCutWait = 30 * time.Second
 	// maxBlindCut bounds what is cut although no master has overruled it. It all fits in the salvaged file.
 	maxBlindCut = 64 << 20
 	// maxBadEnd bounds what is cut because no copy covers the whole of the log's unreadable last page.
@@ -33,6 +35,13 @@ type stoppedRecovery struct {
 	reopening bool
 	reopen    storage.Reopen
 	issued    bool
+}
+
+func (r *stoppedRecovery) cutWait() time.Duration {
+	if r.Hole.Precious {
+		return masterCutWait
+	}
+	return cutWait
 }
 
 // recovered opens the other parts, or begins the repair of the record at which r has stopped.
@@ -73,7 +82,7 @@ func (s *Service) nextReopen() (how storage.Reopen, due bool) {
 	answered := h.failed && s.count(h, unasked, silent) == 0
 	nobodyHasIt := len(s.peers.list) > 0 && s.count(h, lacks) == len(s.peers.list) && h.at >= r.Confirm
 	switch {
-	case r.Hole.Doubtful && waited >= cutWait && (!h.closed || waited >= 2*cutWait):
+	case r.Hole.Doubtful && waited >= r.cutWait() && (!h.closed || waited >= 2*r.cutWait()):
 		return storage.ReopenCutting, true
 	case h.closed && r.passing:
 		return storage.ReopenPassing, true
@@ -118,7 +127,7 @@ func (s *Service) recoveryDeadline() node.Time {
 	case r == nil || r.reopening:
 		return node.Never
 	case r.Hole.Doubtful:
-		return r.since.Add(cutWait)
+		return r.since.Add(r.cutWait())
 	case !r.passing:
 		return r.since.Add(passWait)
 	}
@@ -140,7 +149,7 @@ func (s *Service) settleRecovery() {
 	if !r.reopening || len(s.ops) > 0 {
 		return
 	}
-	if r.hole.closed && (r.reopen == storage.ReopenCutting || r.reopen == storage.ReopenExpiring) && s.env.Now.Mono.Sub(r.since) < 2*cutWait {
+	if r.hole.closed && (r.reopen == storage.ReopenCutting || r.reopen == storage.ReopenExpiring) && s.env.Now.Mono.Sub(r.since) < 2*r.cutWait() {
 		r.reopen = storage.ReopenStrict // a copy has come meanwhile
 	}
 	r.issued = true
