@@ -59,7 +59,7 @@ var ExcuseTable = []ExcuseRule{
 	{LockInMemory, "A queue lock that is not in the log", "The log holds no lock, and no controller had told the master of feature level 1."},
 	{AnsweredBySlave, "A topic deletion, or a commit in classic mode, that is in no log", "The broker that answered is no master. Stock clients and tools need that answer."},
 	{OvertakenByReset, "A commit that is in no log", "An operator has reset the group's offsets, and the answer says so."},
-	{DeposedGrant, "A queue lock that overlaps another", "A later master had been elected when it was requested."},
+	{DeposedGrant, "A queue lock that overlaps another", "A later master had been elected when it was requested, or an unclean winner lacks the epoch of the grant."},
 	{WrongWallClock, "An early timer, or a popped message that returns early", "`timerCountDowntime`, and a restart while it was pending. A timer may be early by the injected clock errors. A popped message needs such an error, or clocks beyond the drift bound."},
 	{ExpiredUnread, "A pending message that was never seen in its queue", "A segment expired, or was damaged, between its send and the judge's look at it."},
 	{NeedsOperator, "A group without a master at the end", "Faults replaced a member's disk and left too few intact ones for a clean election. The controllers must name it."},

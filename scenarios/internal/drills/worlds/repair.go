@@ -137,7 +137,7 @@ func (g *swarm) rotDeposed() {
 	g.next.after = 100*time.Millisecond + g.brief()
 	g.add(step{verb: sim.CrashExit, target: lastStruck, lasts: away + 2*time.Second})
 	g.next.after = away + time.Second
-	if g.Rnd.Chance(2, 3) {
+	if g.Rnd.Chance(2, 3) && !g.Setup.Unclean { // an unclean winner would hold the only copies
 		g.damageAt(rotTail, lastStruck)
 	} else {
 		g.damageAt(rotRecord, brokers)

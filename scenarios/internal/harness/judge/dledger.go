@@ -14,6 +14,8 @@ import (
 // but the member never held the Raft entry, so no commit counted on them.
 type tornEntry struct{ start, end ha.LogOffset }
 
+const unknownStart ha.LogOffset = -1
+
 // findTornEntry reads the disk of a member that has just started.
 func (j *Judge) findTornEntry(started event.Event) {
 	if j.truth.mode != broker.ModeDLedger {
@@ -21,17 +23,21 @@ func (j *Judge) findTornEntry(started event.Event) {
 	}
 	id := j.truth.ID(started.Node)
 	torn := tornEntry{j.truth.MinOffset(started.Group, id), started.Off}
-	j.truth.Scan(started.Group, id, torn.start, func(rec *checker.Record) {
+	readable := j.truth.Scan(started.Group, id, torn.start, func(rec *checker.Record) {
 		if string(rec.Topic) == storage.RaftTopic {
 			torn.start = rec.Log + ha.LogOffset(rec.Size)
 		}
 	})
+	if readable < torn.end && j.Damaged(started.Node) {
+		torn.start = unknownStart // the last trailer lies behind damage
+	}
 	j.broker(started.Node).torn = torn
 }
 
 // cutsTornEntry reports whether a truncation removes exactly that entry. It excuses no loss.
 func (j *Judge) cutsTornEntry(e event.Event) bool {
-	return e.Epoch == 0 && j.broker(e.Node).torn == tornEntry{e.Off, e.Off2}
+	torn := j.broker(e.Node).torn
+	return e.Epoch == 0 && torn.end == e.Off2 && (torn.start == e.Off || torn.start == unknownStart)
 }
 
 // discardsExpired reports whether a truncation empties the log of a DLedger member that has

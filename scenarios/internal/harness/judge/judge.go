@@ -251,6 +251,13 @@ func (j *Judge) decisive(now electionID, master ha.BrokerID) electionID {
 	return first
 }
 
+// Skips reports whether the log of an epoch's master lacks an earlier epoch.
+func (j *Judge) Skips(node string, own, earlier ha.MasterEpoch) bool {
+	group := setup.GroupOf(node)
+	past := j.truth.Past(group, j.truth.ID(node), j.beginOf(electionID{group, own}))
+	return len(past) > 0 && past[0].Epoch < earlier && earlier < own && !slices.ContainsFunc(past, func(e ha.EpochStart) bool { return e.Epoch == earlier })
+}
+
 // beginOf is where an epoch's barrier was last appended.
 func (j *Judge) beginOf(e electionID) ha.LogOffset {
 	for _, s := range slices.Backward(j.epochStarts[e.group]) {

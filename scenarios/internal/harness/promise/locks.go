@@ -82,7 +82,11 @@ func (w *Watch) checkOwner(k groupRowKey, client string, made Made, record strin
 	lasts := int64(w.setup.BrokerOptions(0, made.Node).RebalanceLockMaxLiveTime) * 9 / 10 // clocks drift
 	for _, o := range w.locks[k] {
 		held := o.granted.Number > o.released && o.granted.Number < made.Arrival.Number && w.world.Now() < o.granted.At+lasts
-		if o.client != client && held && !w.setup.Wild && !w.judge.Ledger.LossAllowed(o.record) {
+		switch {
+		case o.client == client || !held || w.setup.Wild || w.judge.Ledger.LossAllowed(o.record):
+		case w.judge.Unclean(k.group) && w.judge.Skips(made.Node, made.Epoch, o.granted.Newest):
+			w.excuse(checker.DeposedGrant, "%s for %s in epoch %d", k.row, o.client, o.granted.Newest)
+		default:
 			w.fail("two-lock-owners", "%s grants %s to %s, and %s holds it since %s", made.Node, k.row, client, o.client, script.Instant(o.granted.At))
 		}
 	}
