@@ -16,8 +16,9 @@ export CGO_ENABLED ?= 0
 .PHONY: install dist test lint compat nightly race race-short drills live sweep replay bench bench-peers fuzz tidy chaos interop interop-short maelstrom mutants migration soak
 
 # The package that takes longest is named first, so that it does not begin last.
+# Vet would analyse every dependency as well; "make tidy" and CI run it.
 test:
-	$(GO) test ./scenarios/internal/drills ./...
+	$(GO) test -vet=off ./scenarios/internal/drills ./...
 
 install:
 	$(GO) build -buildvcs=auto -trimpath -ldflags=-s -o "$(DESTDIR)$(PREFIX)/bin/" ./cmd/lockstep ./cmd/drill

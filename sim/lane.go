@@ -249,8 +249,11 @@ const poison = 0xdb
 // scribble overwrites buffers whose contract has ended.
 func scribble(data [][]byte) {
 	for _, d := range data {
-		for i := range d {
-			d[i] = poison
+		if len(d) > 0 {
+			d[0] = poison
+		}
+		for n := 1; n < len(d); n *= 2 {
+			copy(d[n:], d[:n])
 		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 )
 
@@ -169,16 +170,37 @@ func text(v reflect.Value, unit string) string {
 
 // each visits every tagged field, embedded structs included.
 func each(v reflect.Value, visit func(key, unit string, v reflect.Value)) {
-	for i := range v.NumField() {
-		sf := v.Type().Field(i)
-		key := sf.Tag.Get("key")
-		switch {
+	for _, k := range keyedFields(v.Type()) {
+		visit(k.key, k.unit, v.FieldByIndex(k.index))
+	}
+}
+
+type keyedField struct {
+	key, unit string
+	index     []int
+}
+
+// keyedByType caches keyedFields: a simulated world binds options at each start of a node.
+var keyedByType sync.Map
+
+func keyedFields(t reflect.Type) (fields []keyedField) {
+	if cached, ok := keyedByType.Load(t); ok {
+		fields, _ = cached.([]keyedField)
+		return fields
+	}
+	for i := range t.NumField() {
+		sf := t.Field(i)
+		switch key := sf.Tag.Get("key"); {
 		case key != "":
-			visit(key, sf.Tag.Get("unit"), v.Field(i))
+			fields = append(fields, keyedField{key, sf.Tag.Get("unit"), sf.Index})
 		case sf.Anonymous && sf.Type.Kind() == reflect.Struct:
-			each(v.Field(i), visit)
+			for _, k := range keyedFields(sf.Type) {
+				fields = append(fields, keyedField{k.key, k.unit, slices.Concat(sf.Index, k.index)})
+			}
 		}
 	}
+	keyedByType.Store(t, fields)
+	return fields
 }
 
 var units = map[string]time.Duration{"": time.Millisecond, "ms": time.Millisecond, "s": time.Second, "m": time.Minute, "h": time.Hour}

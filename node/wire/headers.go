@@ -20,4 +20,7 @@ var headerTypes = []any{
 	RoleChanged{},
 	PopRequest{}, PopResponse{}, AckRequest{}, ChangeInvisibleRequest{}, ChangeInvisibleResponse{},
 	NotificationResponse{}, PollingInfoResponse{}, OwnerRequest{},
+	ReachReport{}, ReachAdvice{}, HealthReport{}, HealthAdvice{}, Identity{}, ReplicaReport{}, MasterView{},
+	LeaderLookup{}, LeaseGrant{}, RegisterRequest{}, RegisterResponse{}, ReadLogRequest{}, ReadLogResponse{},
+	EndTransactionRequest{}, CheckTransactionRequest{}, RecallRequest{}, RecallResponse{}, PushReplyRequest{},
 }

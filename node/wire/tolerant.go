@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"unicode/utf16"
 	"unicode/utf8"
 )
@@ -58,6 +59,7 @@ func (n *node) member(key string) *node {
 // parser walks one text.
 type parser struct {
 	in    []byte
+	text  string // a copy of in, which the nodes share
 	pos   int
 	count int // nodes made
 }
@@ -67,7 +69,7 @@ func parseTolerant(in []byte) (node, error) {
 	if len(in) > MaxJSONBytes {
 		return node{}, fmt.Errorf("JSON of %d bytes: the limit is %d", len(in), MaxJSONBytes)
 	}
-	p := parser{in: in}
+	p := parser{in: in, text: string(in)}
 	n, err := p.value(0)
 	if err != nil {
 		return node{}, err
@@ -134,13 +136,22 @@ func (p *parser) value(depth int) (node, error) {
 	}
 }
 
+// stackKids is how many keys and values an object collects on the stack.
+const stackKids = 32
+
+func exactCopy(kids []node) []node {
+	out := make([]node, len(kids))
+	copy(out, kids)
+	return out
+}
+
 func (p *parser) object(depth int) (node, error) {
-	n := node{kind: nodeObject}
+	n, kids := node{kind: nodeObject}, make([]node, 0, stackKids)
 	p.pos++ // {
 	for {
 		if p.peek() == '}' {
 			p.pos++
-			return n, nil
+			return node{kind: nodeObject, kids: exactCopy(kids)}, nil
 		}
 		key, err := p.key(depth + 1)
 		if err != nil {
@@ -154,7 +165,7 @@ func (p *parser) object(depth int) (node, error) {
 		if err != nil {
 			return n, err
 		}
-		n.kids = append(n.kids, key, val)
+		kids = append(kids, key, val)
 		if err := p.separator('}'); err != nil {
 			return n, err
 		}
@@ -189,7 +200,7 @@ func (p *parser) key(depth int) (node, error) {
 		return node{}, p.failed("a key")
 	}
 	err := p.admit(depth)
-	return node{kind: nodeText, text: validText(p.in[start:p.pos])}, err
+	return node{kind: nodeText, text: p.between(start, p.pos)}, err
 }
 
 func bareKeyByte(c byte) bool {
@@ -227,7 +238,10 @@ func (p *parser) number() (node, error) {
 		}
 		p.pos++
 	}
-	text := string(p.in[start:p.pos])
+	text := p.text[start:p.pos]
+	if text != "" && !strings.ContainsAny(text, "+-.eE") {
+		return node{kind: nodeNumber, text: text}, nil
+	}
 	if _, err := strconv.ParseFloat(text, 64); err != nil && !errors.Is(err, strconv.ErrRange) {
 		p.pos = start
 		return node{}, p.failed("a number")
@@ -240,7 +254,7 @@ func (p *parser) word() (node, error) {
 	for p.pos < len(p.in) && bareKeyByte(p.in[p.pos]) {
 		p.pos++
 	}
-	switch text := string(p.in[start:p.pos]); text {
+	switch text := p.text[start:p.pos]; text {
 	case "true", "false":
 		return node{kind: nodeBool, text: text}, nil
 	case "null", "undefined", "NaN":
@@ -250,8 +264,8 @@ func (p *parser) word() (node, error) {
 	return node{}, p.failed("a value")
 }
 
-// quoted reads a text that begins with the quote at pos. Without escapes it is
-// copied once; bytes that are no UTF-8 become U+FFFD.
+// quoted reads a text that begins with the quote at pos. Bytes that are no UTF-8
+// become U+FFFD.
 func (p *parser) quoted(quote byte) (string, error) {
 	p.pos++
 	start := p.pos
@@ -265,7 +279,7 @@ func (p *parser) quoted(quote byte) (string, error) {
 		return "", p.failed("the end of a text")
 	}
 	p.pos++
-	return validText(p.in[start : p.pos-1]), nil
+	return p.between(start, p.pos-1), nil
 }
 
 // escaped continues quoted at its first backslash.
@@ -356,6 +370,14 @@ func hexRune(in []byte, at, digits int) (rune, bool) {
 		}
 	}
 	return r, true
+}
+
+// between is validText of a part of the input, without a copy if it is valid.
+func (p *parser) between(start, end int) string {
+	if s := p.text[start:end]; utf8.ValidString(s) {
+		return s
+	}
+	return validText(p.in[start:end])
 }
 
 // validText copies b; each byte that is no UTF-8 becomes U+FFFD.

@@ -87,8 +87,11 @@ func (a *assigner) assign(v reflect.Value, n *node) error {
 
 // resolve follows a reference, once: a reference to a reference is null.
 func (a *assigner) resolve(n *node) (*node, error) {
+	if n.kind != nodeObject || len(n.kids) != 2 {
+		return n, nil
+	}
 	ref := n.member("$ref")
-	if n.kind != nodeObject || len(n.kids) != 2 || ref == nil || ref.kind != nodeText {
+	if ref == nil || ref.kind != nodeText {
 		return n, nil
 	}
 	if a.refs++; a.refs > MaxReferences {
@@ -216,7 +219,7 @@ func scalar(v reflect.Value, n *node) error {
 	}
 	switch v.Kind() {
 	case reflect.String:
-		v.SetString(n.text)
+		v.SetString(strings.Clone(n.text)) // or it would keep the whole body alive
 		return nil
 	case reflect.Bool:
 		return setBool(v, n)

@@ -58,5 +58,8 @@ func appendEntries(log, es []Entry) []Entry {
 	for keep > 0 && log[keep-1].Index >= es[0].Index {
 		keep--
 	}
-	return append(log[:keep:keep], es...)
+	if keep < len(log) {
+		log = log[:keep:keep]
+	}
+	return append(log, es...)
 }

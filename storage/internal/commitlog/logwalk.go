@@ -11,8 +11,11 @@ import (
 
 // Walk calls visit for each record and blank in [from, stop) until it returns false. It
 // returns the offset behind the last one visited, which after an error is the unreadable one.
+// A record's bytes are valid only during its visit.
 func (r *Reader) Walk(from, stop int64, chunk int, visit func(f *record.Found, at int64) bool) (next int64, err error) {
-	s := logScanner{reader: r, off: from, stop: stop, chunk: chunk}
+	room := BorrowWindow()
+	defer room.Free()
+	s := logScanner{reader: r, off: from, stop: stop, chunk: chunk, buf: room.buf}
 	var f record.Found
 	for {
 		var at int64

@@ -32,6 +32,9 @@ func (r *Reader) Copy(from, to int64) ([]byte, error) {
 	}
 	var out []byte
 	_, err := r.Walk(from, min(end, r.Log.SegmentEnd(from)), WindowBytes, func(f *record.Found, at int64) bool {
+		if out == nil {
+			out = make([]byte, 0, max(min(to, end, r.Log.SegmentEnd(from))-from, 0)+int64(f.Size))
+		}
 		if out = append(out, f.Record.Raw...); f.Kind == record.FoundBlank {
 			out = append(out, make([]byte, f.Size)...)
 			record.Blank(out[at-from:])
