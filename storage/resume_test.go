@@ -77,7 +77,8 @@ func TestStartOpensNoQueue(t *testing.T) {
 			}
 			b.checkContents(unexpired(a.stored, b.rec.Min))
 			checkpoints := 1
-			for ; b.checkpointHasMore(); checkpoints++ {
+			for b.checkpointHasMore() {
+				checkpoints++
 			}
 			if want := b.rec.UnwrittenQueues/queueSyncBatch + 1; checkpoints != want {
 				t.Errorf("%d checkpoints wrote %d queues, want %d", checkpoints, b.rec.UnwrittenQueues, want)

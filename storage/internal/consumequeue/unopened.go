@@ -66,7 +66,7 @@ func (s *Set) hasDirectories(l List) bool {
 			wanted[b.Topic] = append(wanted[b.Topic], b.Queue)
 		}
 	}
-	return nil == vfs.Each(s.fsys, len(topics), func(i int) error {
+	err := vfs.Each(s.fsys, len(topics), func(i int) error {
 		ids, err := s.queuesOf(topics[i])
 		slices.Sort(ids)
 		for _, id := range wanted[topics[i]] {
@@ -76,6 +76,7 @@ func (s *Set) hasDirectories(l List) bool {
 		}
 		return err
 	})
+	return err == nil
 }
 
 // EndsAsListed reports whether a resumed queue's last unit leads to its record, in a file of
@@ -233,10 +234,10 @@ func (q *Queue) completeFiles() error {
 	if first == q.min*UnitBytes {
 		return nil
 	}
-	if _, err := q.readFile(expired[:], q.min-1); err != nil || !storefs.AllZero(expired[:]) {
-		return nil //nolint:nilerr // nothing is served from an unreadable expired unit
+	if _, err := q.readFile(expired[:], q.min-1); err == nil && storefs.AllZero(expired[:]) {
+		return q.fill(first, q.min*UnitBytes, Unit{Size: fillerSize})
 	}
-	return q.fill(first, q.min*UnitBytes, Unit{Size: fillerSize})
+	return nil // nothing is served from an expired unit, readable or not
 }
 
 // readResumed is read for a resumed set. It also returns fewer units where the held ones begin.
