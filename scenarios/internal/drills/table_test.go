@@ -311,30 +311,21 @@ func TestDrillsAreWritten(t *testing.T) {
 	}
 }
 
-// fewEvents is how many a run may have had to be run again for its hash.
-const fewEvents = 100_000
-
-// TestDrillsPass runs every drill on one seed; the quick ones twice, and both must
-// give one hash. With -short only drills without a world and the steady one run.
+// TestDrillsPass runs every drill on one seed; the nightly repeats that run and compares the
+// hashes. With -short only drills without a world and the steady one run.
 func TestDrillsPass(t *testing.T) {
 	for _, d := range harness.Drills() {
 		t.Run(d.ID, func(t *testing.T) {
 			if testing.Short() && d.Pure == nil && d.ID != "S0" {
 				t.Skip("a world takes a second or more")
 			}
-			const seed = 101
-			rep := passes(t, d, seed)
-			if rep.Events < fewEvents {
-				if again := passes(t, d, seed); again.Hash != rep.Hash {
-					t.Errorf("seed %d: hash %s, the second time %s", seed, rep.Hash, again.Hash)
-				}
-			}
+			passes(t, d, 101)
 		})
 	}
 }
 
 // passes runs a drill once.
-func passes(t *testing.T, d *harness.Drill, seed uint64) *harness.Report {
+func passes(t *testing.T, d *harness.Drill, seed uint64) {
 	t.Helper()
 	_, rep, err := harness.Execute(d, seed, harness.RunOptions{})
 	if err != nil {
@@ -348,5 +339,4 @@ func passes(t *testing.T, d *harness.Drill, seed uint64) *harness.Report {
 			t.Errorf("seed %d passes although %q does not hold: %s", seed, a.Name, a.Detail)
 		}
 	}
-	return rep
 }
