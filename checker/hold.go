@@ -39,7 +39,7 @@ func (l *Ledger) Joined(group string, b ha.BrokerID, before int, at int64) {
 			continue
 		}
 		class := l.classAt(m, b)
-		if class < a.policy.Class && !l.latent[replicaOf{group, b}][m] {
+		if class < a.policy.Class && !l.latent[replicaOf{group, b}][m] && !l.onBadSector(m, b) {
 			missing++
 			if first == nil {
 				first = m

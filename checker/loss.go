@@ -79,6 +79,12 @@ func (l *Ledger) StartsWith(group string, b ha.BrokerID, readable ha.LogOffset) 
 // Resumed ends what StartsWith has noted.
 func (l *Ledger) Resumed(group string, b ha.BrokerID) { delete(l.readable, replicaOf{group, b}) }
 
+// DamageRestored notes that a broker's disk is now an image of one that a fault had damaged.
+func (l *Ledger) DamageRestored(group string, b ha.BrokerID) {
+	l.unreadable[replicaOf{group, b}] = true
+	l.Rotted(group, b)
+}
+
 // Began notes that a send reached a broker: its message may be that old. No earlier fault
 // can have taken a copy of it.
 func (l *Ledger) Began(group, key string, at int64) {

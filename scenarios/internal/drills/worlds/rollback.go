@@ -20,11 +20,14 @@ func init() {
 }
 
 // images are the last snapshots, by node.
-type images struct{ of map[string]*vfs.Image }
+type images struct {
+	of      map[string]*vfs.Image
+	damaged bool // a fault had damaged the disk
+}
 
 func (c *chain) snapshotDisk(s step) {
 	for _, n := range c.resolve(s.target) {
-		harness.State[images](c.run).of = map[string]*vfs.Image{n: c.run.Disk(n).Snapshot()}
+		*harness.State[images](c.run) = images{map[string]*vfs.Image{n: c.run.Disk(n).Snapshot()}, c.run.Judge.Damaged(n)}
 	}
 }
 
@@ -33,7 +36,9 @@ func (c *chain) restoreDisk(s step) {
 	for _, c.last = range c.resolve(s.target) {
 		if image := harness.State[images](r).of[c.last]; image != nil && r.Strike(sim.WipeDisk, max(s.lasts, time.Millisecond), c.last).Fired > 0 {
 			r.Restore(c.last, image)
-			r.Judge.Restored(c.last)
+			if r.Judge.Restored(c.last); harness.State[images](r).damaged {
+				r.Judge.DamageRestored(c.last)
+			}
 			c.extend(s.lasts)
 		}
 	}

@@ -73,6 +73,12 @@ func (t *Truth) noteStore(started event.Event) {
 // Restored notes that a node's disk is now an older copy of itself.
 func (j *Judge) Restored(node string) { j.truth.harmOf(node).restored = true }
 
+// DamageRestored notes that this copy was taken of a damaged disk.
+func (j *Judge) DamageRestored(node string) {
+	j.truth.harmOf(node).damaged = true
+	j.Ledger.DamageRestored(setup.GroupOf(node), j.truth.ID(node))
+}
+
 // Damaged reports whether a fault may have changed or hidden bytes on a node's present disk.
 func (j *Judge) Damaged(node string) bool { return j.truth.harmOf(node).damaged }
 

@@ -149,6 +149,11 @@ func (m *memberJudge) checkWitnessed(e event.Event) {
 
 // crashedOnce is when a node crashed, if that is its only end since an instant, and whether it has begun to start.
 func (m *memberJudge) crashedOnce(node string, since int64) (at int64, back bool) {
+	if slices.ContainsFunc(m.Struck, func(s Struck) bool {
+		return s.At > since && s.Fault.Kind == sim.Stop && slices.Contains(s.Fault.Nodes, node)
+	}) {
+		return 0, false // a master that was stopping has reported where its log ends
+	}
 	for i, l := range m.Lives {
 		switch {
 		case l.Node != node || m.LivesAt[i] <= since:
