@@ -52,7 +52,7 @@ func TestRotBelowTheFloor(t *testing.T) {
 	if b.rec.Suspect == "" || b.rec.Claim != ha.ClaimBroken || b.rec.End != at || b.rec.TornBytes != 0 {
 		t.Fatalf("%+v, want it suspect and ending at %d", b.rec, at)
 	}
-	for _, part := range []string{storefs.DirCommitLog + "/00000000000000000000", "below the durable floor", "nothing was deleted"} {
+	for _, part := range []string{storefs.DirCommitLog + "/00000000000000000000", "below the durable offset", "nothing was deleted"} {
 		if !strings.Contains(b.rec.Suspect, part) {
 			t.Errorf("reason %q does not say %q", b.rec.Suspect, part)
 		}

@@ -211,12 +211,12 @@ func (r *recovery) judgeClaim(received bool, epochs ha.Epochs) {
 	}
 	reason(r.suspect != "", "the store is suspect: %s", r.suspect)
 	reason(t.Damage != nil, "damaged log at %d: %s", t.End, t.Reason)
-	reason(t.End < int64(r.floor.Durable), "the log ends at %d, below the durable floor %d", t.End, r.floor.Durable)
+	reason(t.End < int64(r.floor.Durable), "the log ends at %d, below the durable offset %d", t.End, r.floor.Durable)
 	reason(!r.foreign && t.End == r.log.MinOffset() && len(epochs) > 0, "the log is empty, and was not in epoch %d", epochs.Last().Epoch)
 	reason(!r.clean && r.foreign, "unclean stop of a broker whose acknowledgements are unknown")
 	reason(r.marked && r.abort, "another broker ran on the store and crashed")
 	reason(!r.clean && received, "unclean stop after acknowledging bytes that were only received")
-	reason(!r.foreign && r.floorState != checkpoint.FloorGood, "the durable floor is missing or damaged")
+	reason(!r.foreign && r.floorState != checkpoint.FloorGood, "the file of the durable offset is missing or damaged")
 	reason(!r.foreign && t.Doubtful() && t.Later >= 0, "a bad record at %d (%s) in front of a valid one at %d", t.End, t.Reason, t.Later)
 	reason(!r.foreign && t.Doubtful(), "bytes at %d are not what a torn write leaves: %s", t.End, t.Reason)
 }

@@ -272,7 +272,7 @@ func missingSegment(t *testing.T, dir string) {
 	}
 	empty := launch(t, start...)
 	empty.says("msg=ClaimBroken")
-	empty.says("the log ends at 0, below the durable floor ")
+	empty.says("the log ends at 0, below the durable offset ")
 	empty.signal(syscall.SIGTERM)
 	empty.ends(0)
 }

@@ -127,7 +127,7 @@ func (t *Table) Commit(k Key, id int32, offset int64) (floor int64) {
 		t.endBelow(k, id, offset)
 	}
 	if q := t.Queue(k, id); q != nil {
-		return q.Floor()
+		offset = q.Floor()
 	}
 	return offset
 }

@@ -218,7 +218,7 @@ func (c *Ballot) explain(rec *group.Record, id ha.BrokerID) string {
 	case !rec.History().Has(id):
 		return "not in the set"
 	}
-	return fmt.Sprintf("its log ends at %d, below the floor %d", c.Candidates[i].End, rec.Floor)
+	return fmt.Sprintf("its log ends at %d, below the set offset %d", c.Candidates[i].End, rec.Floor)
 }
 
 // Reported is the highest epoch that candidates say they have seen.
