@@ -164,6 +164,8 @@ func (pl *plan) again(pt *part, m inflight.Message) {
 		d.attempt = m.Attempts
 	}
 	switch {
+	case state == recordGone && pl.repeats != 0: // its holder may still work on it, and blocks a FIFO queue
+		pl.wakeWhen(pl.owners.deadline(m))
 	case state == recordGone:
 		pl.cost += recordCost
 		pt.lost = append(pt.lost, m.Offset)
