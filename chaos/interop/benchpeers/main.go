@@ -20,7 +20,7 @@ type options struct {
 	lockstep, sdkLoad, nats string
 	only, systems           string
 	chart, samples          string
-	runs, backlog           int
+	runs, backlog, cold     int
 	warmup, duration        time.Duration
 }
 
@@ -34,8 +34,9 @@ func main() {
 	flag.StringVar(&o.chart, "chart", "", "write an SVG chart to `FILE`")
 	flag.StringVar(&o.samples, "samples", "", "add the measurements to those in the JSON `FILE`, and report on all of them")
 	flag.IntVar(&o.runs, "runs", 3, "whole runs; each starts every system on empty folders")
-	flag.IntVar(&o.backlog, "backlog", 500_000, "messages in the cached backlog; the cold one has half as many")
-	flag.DurationVar(&o.warmup, "warmup", 90*time.Second, "load before a JVM is measured; other daemons get a tenth")
+	flag.IntVar(&o.backlog, "backlog", 250_000, "messages in the cached backlog")
+	flag.IntVar(&o.cold, "cold", 250_000, "messages in the cold backlog; 0 leaves its row out, which saves RocketMQ a restart")
+	flag.DurationVar(&o.warmup, "warmup", 150*time.Second, "load before a JVM is measured; other daemons get 4 % of it")
 	flag.DurationVar(&o.duration, "duration", 3*time.Second, "length of one measurement")
 	flag.Parse()
 	if err := compare(o); err != nil {
@@ -45,8 +46,8 @@ func main() {
 
 // selected checks the options and returns the systems that they name.
 func (o options) selected() (list []system, err error) {
-	if o.backlog < 1 || o.runs < 0 || o.runs == 0 && o.samples == "" {
-		return nil, errors.New("--backlog must be at least 1, and --runs too unless --samples is given")
+	if o.backlog < 1 || o.cold < 0 || o.runs < 0 || o.runs == 0 && o.samples == "" {
+		return nil, errors.New("--cold must be at least 0, --backlog at least 1, and --runs too unless --samples is given")
 	}
 	if o.only != "" && o.only != "remoting" && (o.only != "grpc" || o.sdkLoad == "") {
 		return nil, errors.New("--only is remoting, or grpc together with --sdk-load")

@@ -47,7 +47,7 @@ func measure(ctx context.Context, o options, s system) (_ map[row]float64, err e
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	if s.product != rocketMQProduct {
-		o.warmup /= 10
+		o.warmup /= 25
 	}
 	t := &trial{options: o, values: map[row]float64{}, dir: dir}
 	t.ctx, t.fail = context.WithCancelCause(ctx)
@@ -88,8 +88,10 @@ func (t *trial) must(r result, err error) result {
 }
 
 func (t *trial) everything(s system, group *brokerGroup) {
-	if t.write("Cold", t.coldMessages()); s.product == rocketMQProduct {
-		t.unmap(group)
+	if t.cold > 0 {
+		if t.write("Cold", t.cold); s.product == rocketMQProduct {
+			t.unmap(group)
+		}
 	}
 	began := time.Now()
 	t.write("Backlog", t.backlog)
@@ -104,7 +106,9 @@ func (t *trial) everything(s system, group *brokerGroup) {
 		t.delivery(group)
 	}
 	t.sends()
-	t.coldBacklog()
+	if t.cold > 0 {
+		t.coldBacklog()
+	}
 	if group != nil {
 		t.failover(group)
 	}
@@ -124,13 +128,11 @@ func (t *trial) write(topic string, messages int) {
 	t.must(t.cluster.send(t.ctx, load{topic: topic, producers: 4, inflight: 32, batch: 1, size: bodyBytes, count: messages, duration: noLimit}))
 }
 
-func (t *trial) coldMessages() int { return (t.backlog + 1) / 2 }
-
 // unmap makes RocketMQ forget its mapping of what it has written, because the kernel evicts no
 // mapped page. A restart does that for all but the last segment, so the segment is filled first.
 func (t *trial) unmap(g *brokerGroup) {
 	const segmentBytes = 1 << 30
-	rest := segmentBytes - t.coldMessages()*bodyBytes%segmentBytes
+	rest := segmentBytes - t.cold*bodyBytes%segmentBytes
 	t.must(g.send(t.ctx, load{topic: "Filler", producers: 8, inflight: 1, batch: 128, size: bodyBytes, count: rest / bodyBytes, duration: noLimit}))
 	if t.check(g.stop()) {
 		t.check(g.start(t.ctx))
@@ -168,7 +170,7 @@ func (t *trial) sends() {
 func (t *trial) coldBacklog() {
 	t.check(evict(t.dir))
 	var got result
-	used := t.using(t.cluster.pids(), func() { got = t.read("Cold", t.coldMessages()) })
+	used := t.using(t.cluster.pids(), func() { got = t.read("Cold", t.cold) })
 	if share := float64(used.readBytes) / (got.Messages * bodyBytes); share >= 0.9 {
 		t.values[cold] = got.PerSecond
 	} else {
