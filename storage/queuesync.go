@@ -29,8 +29,9 @@ func (s *Store) listQueues(dispatched ha.LogOffset) (list consumequeue.List, err
 	lo, _, _ := s.log.Bounds()
 	list = consumequeue.List{Dispatched: dispatched, LogMin: storefs.LogOff(lo)}
 	list.Queues, err = s.queues.Bounds(dispatched)
-	for i := range list.Queues {
-		list.Queues[i].Max = list.Queues[i].Visible
+	for i, b := range list.Queues {
+		end := s.puller.VerifiedEnd(b, int64(dispatched))
+		list.Queues[i].Visible, list.Queues[i].Max = end, end
 	}
 	return list, err
 }

@@ -1,6 +1,8 @@
 package storage
 
 import (
+	"errors"
+	"fmt"
 	"testing"
 
 	"lockstep/storage/internal/consumequeue"
@@ -35,6 +37,23 @@ func TestQueuesAreSyncedInBatches(t *testing.T) {
 	}
 	if got := a.s.floor.Mark().Dispatched; batches != 3 || got != began {
 		t.Fatalf("%d batches synced the queues up to %d; want 3 and %d", batches, got, began)
+	}
+}
+
+func TestDamagedEntryDoesNotShortenTheList(t *testing.T) {
+	fsys := vfs.NewMem(vfs.MemOptions{})
+	a := openStore(t, fsys, testOptions(1))
+	for range 20 {
+		a.writeToQueues(1)
+	}
+	size, at := int64(a.s.o.QueueUnits)*consumequeue.UnitBytes, int64(10*consumequeue.UnitBytes) // the search looks here first
+	f, err := fsys.Open(fmt.Sprintf("%s/%020d", consumequeue.Dir("A", 0), at/size*size))
+	succeed(t, err)
+	_, err = f.WriteAt([]byte{1}, at%size)
+	succeed(t, errors.Join(err, f.Close()))
+	succeed(t, a.s.syncQueues(physical(a.stored[19]), 1))
+	if list, _, err := consumequeue.ReadList(fsys); err != nil || list.Queues[0].Max != 19 {
+		t.Fatalf("the list is %+v (%v); the queue has 19 entries below that offset", list, err)
 	}
 }
 

@@ -54,6 +54,22 @@ func (p *Puller) VerifyAround(log int64, cut bool) {
 	}
 }
 
+// VerifiedEnd returns b.Visible, which a search for a log offset has found, once the entry there
+// is right. A damaged one can end the search too early (R6).
+func (p *Puller) VerifiedEnd(b QueueBounds, log int64) int64 {
+	if q := p.Queues.Lookup(b.Topic, b.Queue); q != nil && b.Visible < b.Max {
+		_ = p.Repairing(func() error { // what the log cannot repair is reported when it is read
+			found, err := q.Limits(log)
+			if err == nil {
+				b = found
+				_, err = p.storeTime(q, b.Visible)
+			}
+			return err
+		})
+	}
+	return b.Visible
+}
+
 // trueTag returns the tag hash of a unit's record, and corrects a unit that has another.
 func (p *Puller) trueTag(q *Queue, off int64, u Unit, w *commitlog.Window) (tag int64, corrected bool, err error) {
 	r, err := p.Record(q, off, u, w)
