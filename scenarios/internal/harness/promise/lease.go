@@ -33,6 +33,7 @@ type lessee struct {
 	beats []heartbeat // without an answer
 	until node.Time   // by its own clock
 
+	demoted   ha.MasterEpoch               // the last epoch that it has given up; a grant for it may still arrive
 	worth     time.Duration                // of its last grant
 	confirmed map[node.SessionID]node.Time // by slaves (P27)
 }
@@ -82,6 +83,7 @@ func (l *leases) OnSendAt(from string, s *node.Send, now node.Time) {
 // OnEvent notes a master that gives up its role.
 func (l *leases) OnEvent(e event.Event) {
 	if e.Kind == event.Demoted {
+		l.lessee(e.Node).demoted = e.Epoch
 		l.resign(e.Node, func(ha.MasterEpoch) bool { return true })
 	}
 }
@@ -143,7 +145,7 @@ func (l *leases) grant(to string, epoch ha.MasterEpoch, until int64) {
 			l.w.fail("lease-granted-twice", "%s gets a lease for epoch %d, and that of %s for epoch %d lasts %v more", to, epoch, old.node, old.epoch, left)
 		}
 	}
-	l.granted[group] = append(l.granted[group], &lease{node: to, epoch: epoch, until: until})
+	l.granted[group] = append(l.granted[group], &lease{node: to, epoch: epoch, until: until, resigned: epoch == l.lessee(to).demoted})
 }
 
 // OnLife forgets an incarnation's heartbeats.
