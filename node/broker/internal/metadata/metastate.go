@@ -152,7 +152,7 @@ func (st *State) applyEntries(entries []Entry) {
 			delete(st.resets, GroupQueue{e.Name, e.Topic, e.Queue})
 		case putReset:
 			st.putReset(e)
-			st.pop.inFlight.Forget(inflight.Key{Group: e.Name, Topic: e.Topic}, e.Queue)
+			st.resetPopped(GroupQueue{e.Name, e.Topic, e.Queue})
 		case popUpdate, popDeadLetters, putRequestMode:
 			st.applyPop(e)
 		case dropPending:

@@ -74,6 +74,15 @@ func (st *State) applyPop(e *Entry) {
 	delete(st.resets, GroupQueue{u.Group, u.Topic, u.Queue})
 }
 
+// resetPopped ends a queue's messages in flight at a reset. They may have carried the committed
+// offset past the target: see inflight.Table.Commit.
+func (st *State) resetPopped(q GroupQueue) {
+	if k := (inflight.Key{Group: q.Group, Topic: q.Topic}); st.pop.inFlight.Queue(k, q.Queue) != nil {
+		st.pop.inFlight.Forget(k, q.Queue)
+		st.putOffset(OffsetKey(k), q.Queue, st.resets[q].target)
+	}
+}
+
 // dropModes forgets the request modes of a group, or of a topic.
 func (p *popState) dropModes(group, topic string) {
 	maps.DeleteFunc(p.modes, func(_ string, m wire.RequestMode) bool { return m.ConsumerGroup == group || m.Topic == topic })

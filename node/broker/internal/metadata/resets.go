@@ -100,7 +100,7 @@ func (md *Tables) ResetOffsets(now node.Now, k OffsetKey, targets []QueueOffset)
 	for _, t := range targets {
 		key, r := GroupQueue{k.Group, k.Topic, t.Queue}, loggedReset{target: t.Offset, id: md.log.End()}
 		entries = append(entries, Entry{Kind: PutOffset, Name: k.Group, Topic: k.Topic, Queue: t.Queue, offset: t.Offset})
-		unlogged := md.log.GroupLevel() < feature.OffsetResets
+		unlogged := md.log.GroupLevel() < feature.OffsetResets && !Pop{md}.HoldsPop()
 		if !unlogged {
 			entries = append(entries, r.entry(key))
 		}

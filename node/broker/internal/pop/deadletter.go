@@ -114,16 +114,21 @@ func (pl *plan) endUndeliverable() {
 			pl.writeDeadLetters(pl.sub.key, pt.id, pt.dead)
 		}
 		if len(pt.lost) > 0 {
-			pl.counts.Lost += int64(len(pt.lost))
-			pl.env.Emit(event.Event{Kind: event.InFlightLost, Count: int64(len(pt.lost)), Text: "group " + pl.sub.key.Group + " loses unacknowledged messages of " +
-				pl.sub.key.Topic + " that have expired (fileReservedTime) or were skipped"})
-			pl.write(inflight.Update{Key: pl.sub.key, Queue: pt.id, Cursor: pl.cursor(pt.id), End: pt.lost})
+			pl.endLost(pl.sub.key, pt.id, pt.lost...)
 		}
 		pl.working = pl.working || len(pt.dead)+len(pt.lost) > 0
 	}
 }
 
-// forward serves code 19172 for a valid handle, and reports whether it has written the dead letter.
+// endLost ends messages in flight that the log no longer has. The caller admitted.
+func (sv *Service) endLost(k inflight.Key, queue int32, offsets ...int64) {
+	sv.counts.Lost += int64(len(offsets))
+	sv.env.Emit(event.Event{Kind: event.InFlightLost, Count: int64(len(offsets)), Text: "group " + k.Group + " loses unacknowledged messages of " +
+		k.Topic + " that have expired (fileReservedTime) or were skipped"})
+	sv.write(inflight.Update{Key: k, Queue: queue, Cursor: sv.metadata.State().Cursor(k, queue), End: offsets})
+}
+
+// forward serves code 19172 for a valid handle, and reports whether it has ended the message.
 func (sv *Service) forward(r *receipt, h handle, m inflight.Message) bool {
 	raw := r.record
 	if !r.hasRead {
@@ -134,8 +139,9 @@ func (sv *Service) forward(r *receipt, h handle, m inflight.Message) bool {
 	}
 	record, state := decode(raw)
 	if state == recordGone || record.QueueOffset != h.offset {
-		sv.refuse(r.caller, refusal(wire.CodeNoMessage, "the message has expired (fileReservedTime) or was skipped"))
-		return false
+		sv.endLost(h.Key, h.queue, h.offset) // its holder has given up, and would block a FIFO queue
+		r.result = &replog.Result{Code: wire.CodeNoMessage, Remark: "the message has expired (fileReservedTime) or was skipped"}
+		return true
 	}
 	l, why := sv.layOut(h.Group, m, &record)
 	if why != nil {

@@ -30,6 +30,7 @@ type plan struct {
 	candidates int           // messages that some poll could get
 	repeats    wire.PopToken // of the batch that the poll's attempt id names, if that is still held
 	throttled  bool          // the bound on messages in flight held a message back
+	incomplete bool          // a record is missing
 	working    bool          // the search has not reached the end of the queues
 }
 
@@ -87,6 +88,7 @@ func (pl *plan) full() bool { return pl.taken >= pl.poll.max || pl.cost >= searc
 // search goes through the queues: returned messages first, then new ones.
 func (pl *plan) search() {
 	pl.repeats = pl.heldBatch()
+	pl.poll.owed = pl.repeats != 0 && pl.poll.takes()
 	for id := range pl.queuesOf(pl.poll) {
 		if pl.full() {
 			break

@@ -20,8 +20,8 @@ const workTime = time.Second
 // poll is a pop, peek or notification request that has no answer yet.
 type poll struct {
 	caller
-	queue     int32 // negative: all
-	turn      uint32
+	queue     int32  // negative: all
+	turn      uint32 // where it begins; hashed, or clients that ask in rotation would always begin alike
 	max       int
 	invisible int64
 	fromLast  bool
@@ -35,6 +35,7 @@ type poll struct {
 	tried   bool
 	ended   bool
 	started bool           // it has logged where the group starts
+	owed    bool           // it repeats a pop whose batch is still held
 	skipped map[int32]span // by queue: what the filter has passed over, and the log does not say yet
 	reads
 }
@@ -62,7 +63,7 @@ func (sv *Service) ServePoll(now node.Now, s node.SessionID, f *wire.Frame) {
 		sv.env.Reject(s, f, wire.CodeSystemError, err.Error())
 		return
 	}
-	p := &poll{caller: callerOf(s, f), queue: h.QueueID, turn: sv.turn, max: int(h.MaxMsgNums), invisible: h.InvisibleTime, order: h.Order,
+	p := &poll{caller: callerOf(s, f), queue: h.QueueID, turn: uint32(prng.Hash(uint64(sv.turn))), max: int(h.MaxMsgNums), invisible: h.InvisibleTime, order: h.Order,
 		fromLast: h.InitMode != wire.PopFromFirst, owner: ownerOf(h.ConsumerGroup, h.Owner), arrived: now.Mono, end: now.Mono}
 	if why := sv.checkPoll(f, &h, p); why != nil {
 		sv.refuse(p.caller, why)

@@ -86,7 +86,7 @@ func (pl *plan) record(pt *part, offset, ahead int64) (storage.Record, recordSta
 	if known && !pt.stalled {
 		return decode(raw)
 	}
-	pt.stalled, pl.working = true, true
+	pt.stalled, pl.incomplete, pl.working = true, true, true
 	if known || pl.sub.reading[pt.id] > 0 { // two polls would read the same messages
 		return storage.Record{}, recordMissing
 	}
@@ -102,9 +102,11 @@ func (pl *plan) record(pt *part, offset, ahead int64) (storage.Record, recordSta
 	return storage.Record{}, recordMissing
 }
 
-// read replaces what a poll has fetched.
+// read replaces what a poll has fetched, unless that is part of a batch that it is owed.
 func (r *round) read(p *poll, wanted []read) {
-	p.records = map[position][]byte{}
+	if !p.owed || p.records == nil {
+		p.records = map[position][]byte{}
+	}
 	for _, w := range wanted {
 		args := storage.PullArgs{Topic: r.sub.key.Topic, Queue: w.queue, Offset: w.offset, MaxMsgs: w.count, MaxBytes: r.maxBytes(), Limit: r.log.Confirm()}
 		r.issue(p, storage.Op{Kind: storage.OpPull, Pull: args}, func(res *storage.Result) {

@@ -82,12 +82,14 @@ func (pl *plan) settle() bool {
 	if p.takes() {
 		pl.endUndeliverable()
 	}
-	if len(pl.missing) > 0 && (pl.found == 0 || !p.hasRead) {
+	if len(pl.missing) > 0 && (pl.found == 0 || !p.hasRead || p.owed) {
 		pl.read(p, pl.missing)
 		pl.working = true
 		return false
 	}
 	switch {
+	case p.owed && pl.incomplete: // the rest would stay invisible for a consumer that has never seen it
+		return false
 	case pl.found == 0:
 		pl.drained = pl.drained || pl.candidates == 0 && p.queue < 0 && p.takes() && (pl.fifo || !p.order)
 		pl.logSkips(maxUnloggedSkips)
@@ -205,6 +207,8 @@ func (pl *plan) giveUp(code int32) {
 	p := pl.poll
 	pl.logSkips(1)
 	switch group := pl.sub.key.Group; {
+	case p.owed: // "no message" would let its owner go on renewing the batch
+		pl.refuse(p.caller, refusal(wire.CodeSystemError, "the messages of this attemptId could not be read in time: they return after their invisible time"))
 	case pl.throttled:
 		pl.counts.Throttled++
 		pl.refuse(p.caller, refusal(wire.CodeSystemBusy, "[OVERLOAD]too many messages in flight: %d of group %s (maxInFlightPerGroup), %d of all groups "+
