@@ -59,7 +59,7 @@ func (e *callEcho) Receive(_ node.Now, s node.SessionID, f *wire.Frame) {
 		body = f.Body
 	case f.Head.Code == wire.ReqCallEnd:
 		body = nil
-		e.seen <- "end of " + string(method)
+		e.seen <- "end of " + string(f.Call().Method)
 	case method == wire.MethodReceiveMessage:
 		e.seen <- f.Call().ClientID
 		return
@@ -88,7 +88,7 @@ func dialCalls(t *testing.T, n *Node, encrypted bool) *grpc.ClientConn {
 	if encrypted {
 		security = credentials.NewTLS(&tls.Config{InsecureSkipVerify: true})
 	}
-	conn, err := grpc.NewClient("passthrough:///"+n.Addrs()[0], grpc.WithTransportCredentials(security), grpc.WithNoProxy())
+	conn, err := grpc.NewClient("passthrough:///"+n.Addrs()[0], grpc.WithTransportCredentials(security), grpc.WithNoProxy(), grpc.WithStaticStreamWindowSize(64<<10))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -177,6 +177,31 @@ func TestCallsEndWithTheirClientOrTheNode(t *testing.T) {
 	}
 	if n.Wait(); n.counters.streams.Waiting.Load() != 0 {
 		t.Errorf("%d bytes are still counted", n.counters.streams.Waiting.Load())
+	}
+}
+
+func TestTheMachineHearsOfAnAnswerThatWasNotRead(t *testing.T) {
+	n, e := startCallEcho(t, Options{})
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	st, err := dialCalls(t, n, false).NewStream(ctx, &grpc.StreamDesc{ServerStreams: true}, wire.MessagingService+string(wire.MethodHeartbeat))
+	if err == nil {
+		err = st.SendMsg(wrapperspb.Bytes(make([]byte, 1<<20)))
+	}
+	if err == nil {
+		_, err = st.Header() // the answer has begun, and exceeds the stream's window
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	cancel()
+	select {
+	case seen := <-e.seen:
+		if seen != "end of Heartbeat" {
+			t.Errorf("the machine saw %q", seen)
+		}
+	case <-time.After(10 * time.Second):
+		t.Error("the machine takes the answer for delivered")
 	}
 }
 

@@ -128,8 +128,7 @@ func withHashCode(h int32) string {
 
 func TestRetriesReturnToTheirQueueUnlessItsGroupRefuses(t *testing.T) {
 	r := newCallRig(t)
-	r.give(r.dialled["n2:1"], wire.NewResponse(&wire.Head{}, 0, nil, wire.MarshalBody(wire.ClusterWatch{
-		BrokerAddrTable: map[string]wire.BrokerData{"b": {BrokerAddrs: map[int64]string{0: "b1:1"}}}})))
+	r.addGroup()
 	r.queues = append(r.queues, r.queues[0])
 	r.queues[1].BrokerName = "b"
 	type place struct {

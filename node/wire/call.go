@@ -16,7 +16,8 @@ const (
 	ReqCall int32 = 19200
 	// ReqCallMessage carries a further message of a client's stream.
 	ReqCallMessage int32 = 19201
-	// ReqCallEnd says that the client has cancelled a call or ended its stream.
+	// ReqCallEnd says that the client has cancelled a call or ended its stream. It follows the
+	// call's last answer if that could not be written.
 	ReqCallEnd int32 = 19202
 )
 
@@ -67,7 +68,15 @@ func (c *Call) Frame(id int32, message []byte) Frame {
 	return f
 }
 
-// Call reads the header of ReqCall. Absent fields are empty.
+// End returns the frame that cancels the call. It repeats the header, because the machine has
+// forgotten a call whose answer it has given.
+func (c *Call) End(id int32) Frame {
+	f := c.Frame(id, nil)
+	f.Head.Code = ReqCallEnd
+	return f
+}
+
+// Call reads the header of ReqCall or ReqCallEnd. Absent fields are empty.
 func (f *Frame) Call() Call {
 	var v [len(callFields)]string
 	for i, key := range callFields {

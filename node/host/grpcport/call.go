@@ -73,7 +73,7 @@ func (s *Server) handle(_ any, st grpc.ServerStream) error {
 	}
 	ended, err := c.answer(st)
 	if !ended {
-		c.deliver(wire.NewRequest(wire.ReqCallEnd, c.id, nil, nil))
+		c.deliver(head.End(c.id))
 	}
 	return err
 }
@@ -192,14 +192,14 @@ func (c *call) deliver(f wire.Frame) {
 	}
 }
 
-// answer writes the machine's answers, and reports whether the machine has ended the call.
+// answer writes the machine's answers, and reports whether it has written the one that ends the call.
 func (c *call) answer(st grpc.ServerStream) (ended bool, err error) {
 	for {
 		a, ok, finishing := c.next()
 		switch {
 		case ok:
 			if err := c.write(st, a.messages); err != nil || a.status != wire.CallOpen {
-				return a.status != wire.CallOpen, cmp.Or(err, status.Error(codes.Code(a.status), a.text))
+				return err == nil, cmp.Or(err, status.Error(codes.Code(a.status), a.text))
 			}
 			continue
 		case finishing:

@@ -41,8 +41,8 @@ type client struct {
 	calls    int
 	tunnels  []*tunnel // one for each broker group that it has used
 	dropped  bool
+	left     bool // its latest call was its termination
 	registration
-	owner string // under which brokers renew its messages; "" before its first such receive
 }
 
 // tunnel is a client's place in the relay, and so its connection to one master.
@@ -52,6 +52,7 @@ type tunnel struct {
 	target  *relay.Target
 	opaque  int32
 	asked   map[int32]question
+	owner   string // under which this group renews the client's messages; "" before such a receive
 }
 
 // question is a request that the relay has yet to answer.
@@ -63,10 +64,9 @@ type question struct {
 // join finds or adds the client of a call, unless there are too many.
 func (s *Service) join(c *call) bool {
 	conn, id := c.conn, c.head.ClientID
-	i := slices.IndexFunc(conn.clients, func(known *client) bool { return known.id == id })
-	if i < 0 {
+	if c.client = conn.client(id); c.client == nil {
 		conn.clients = slices.DeleteFunc(conn.clients, func(old *client) bool {
-			expired := old.calls == 0 && s.now.Mono.Sub(old.seen) >= clientExpiry
+			expired := old.calls == 0 && (old.left || s.now.Mono.Sub(old.seen) >= clientExpiry)
 			if expired {
 				s.dropClient(old)
 			}
@@ -77,10 +77,10 @@ func (s *Service) join(c *call) bool {
 			return false
 		}
 		s.clients++
-		i, conn.clients = len(conn.clients), append(conn.clients, &client{conn: conn, id: id, language: languageOf(c.head.Language)})
+		c.client = &client{conn: conn, id: id, language: languageOf(c.head.Language)}
+		conn.clients = append(conn.clients, c.client)
 	}
-	c.client = conn.clients[i]
-	c.client.token, c.client.seen = c.token, s.now.Mono
+	c.client.token, c.client.seen, c.client.left = c.token, s.now.Mono, false
 	c.client.calls++
 	return true
 }
@@ -109,12 +109,27 @@ func languageOf(name string) string {
 
 // ownerOf names the holder of a client's auto-renewed messages. The name ends with the connection,
 // so that a message whose delivery died with it is not renewed for a client that never got it.
-func (s *Service) ownerOf(c *client) string {
-	if c.owner == "" {
+func (s *Service) ownerOf(t *tunnel) string {
+	if c := t.client; t.owner == "" {
 		s.owners++
-		c.owner = fmt.Sprintf("%s %d %d %d", c.id, s.now.Wall, s.now.Mono, s.owners)
+		t.owner = fmt.Sprintf("%s %d %d %d", c.id, s.now.Wall, s.now.Mono, s.owners)
 	}
-	return c.owner
+	return t.owner
+}
+
+// disown ends the renewal of a client's messages in all broker groups.
+func (c *client) disown() {
+	for _, t := range c.tunnels {
+		t.owner = ""
+	}
+}
+
+// client finds a client by its id, or returns nil.
+func (conn *connection) client(id string) *client {
+	if i := slices.IndexFunc(conn.clients, func(known *client) bool { return known.id == id }); i >= 0 {
+		return conn.clients[i]
+	}
+	return nil
 }
 
 // tunnelTo returns a client's tunnel to a broker group.

@@ -137,8 +137,10 @@ func (s *Service) heartbeat(c *call, r *pb.HeartbeatRequest) {
 		client.group = name
 	}
 	s.register(c)
-	for i := 0; client.owner != "" && i < len(client.tunnels); i++ {
-		s.tell(client.tunnels[i], wire.NewRequest(wire.ReqRenewOwner, 0, &wire.OwnerRequest{ConsumerGroup: client.group, Owner: client.owner}, nil))
+	for _, t := range client.tunnels {
+		if t.owner != "" {
+			s.tell(t, wire.NewRequest(wire.ReqRenewOwner, 0, &wire.OwnerRequest{ConsumerGroup: client.group, Owner: t.owner}, nil))
+		}
 	}
 }
 
@@ -163,14 +165,15 @@ func (s *Service) terminate(c *call, _ *pb.NotifyClientTerminationRequest) {
 		}
 	}
 	for i := 0; client.group != "" && i < len(client.tunnels); i++ {
-		group := client.tunnels[i].target.Group
-		if client.owner != "" {
-			release := &wire.OwnerRequest{ConsumerGroup: client.group, Owner: client.owner, InvisibleTime: releaseTime.Milliseconds()}
+		group, owner := client.tunnels[i].target.Group, client.tunnels[i].owner
+		if owner != "" {
+			release := &wire.OwnerRequest{ConsumerGroup: client.group, Owner: owner, InvisibleTime: releaseTime.Milliseconds()}
 			s.ask(c, group, wire.NewRequest(wire.ReqReleaseOwner, 0, release, nil), then)
 		}
 		s.ask(c, group, wire.NewRequest(wire.ReqUnregisterClient, 0, &wire.UnregisterClientRequest{ClientID: client.id, ConsumerGroup: client.group}, nil), then)
 	}
-	client.group, client.subscriptions, client.transactions, client.owner = "", nil, nil, ""
+	client.group, client.subscriptions, client.transactions, client.left = "", nil, nil, true
+	client.disown()
 	if c.waits == 0 {
 		s.conclude(c, result)
 	}

@@ -39,19 +39,20 @@ func (s *Service) receive(c *call, r *pb.ReceiveMessageRequest) {
 		s.refuse(c, fault)
 		return
 	}
+	t := s.tunnelTo(c.client, group)
 	if header.BornTime = s.now.Wall; r.GetAutoRenew() {
-		header.Owner = s.ownerOf(c.client)
+		header.Owner = s.ownerOf(t)
 	}
 	c.client.consumes(header.ConsumerGroup, header.Topic, r.GetFilterExpression())
 	s.ask(c, group, wire.NewRequest(wire.ReqPop, 0, header, nil), func(f *wire.Frame) {
 		fault := statusOf(f)
 		if f.Head.Code == wire.CodeSuccess {
-			if fault = s.deliver(c, s.tunnelTo(c.client, group), header, f); fault == nil {
+			if fault = s.deliver(c, t, header, f); fault == nil {
 				return
 			}
 		}
-		if (fault.GetCode() >= pb.Code_INTERNAL_ERROR || c.cancelled && f.Head.Code == wire.CodeSuccess) && c.client.owner == header.Owner {
-			c.client.owner = "" // the broker may have handed out messages that the client will never see
+		if (fault.GetCode() >= pb.Code_INTERNAL_ERROR || c.cancelled && f.Head.Code == wire.CodeSuccess) && t.owner == header.Owner {
+			t.owner = "" // the broker may have handed out messages that the client will never see
 		}
 		if s.draining {
 			fault = noMessage // and no error for the application to log

@@ -93,6 +93,8 @@ func Prepare(f *wire.Frame) {
 		r.method = methods[r.head.Method]
 	case wire.ReqCallMessage:
 		r.method = telemetry
+	case wire.ReqCallEnd:
+		r.head = f.Call()
 	}
 	if r.method == nil {
 		return

@@ -89,6 +89,10 @@ func (s *Service) Receive(now node.Now, session node.SessionID, f *wire.Frame) {
 	switch c := conn.calls[f.Head.Opaque]; {
 	case f.Head.Code == wire.ReqCall && c == nil:
 		s.begin(conn, f, r)
+	case c == nil && r.head.Method == wire.MethodReceiveMessage: // cancelled before its answer was written
+		if client := conn.client(r.head.ClientID); client != nil {
+			client.disown()
+		}
 	case c == nil:
 	case f.Head.Code == wire.ReqCallEnd && c.method == telemetry:
 		s.endStream(c, wire.CallOK, "")

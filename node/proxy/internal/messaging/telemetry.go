@@ -62,14 +62,14 @@ func (s *Service) producerSettings(c *call, settings *pb.Settings) {
 // those that come meanwhile.
 func (s *Service) consumerSettings(c *call, settings *pb.Settings) {
 	subscription := settings.GetSubscription()
-	group, from := subscription.GetGroup().GetName(), s.relay.Groups()
+	group, name := subscription.GetGroup().GetName(), ""
 	fault := checkGroup(group)
 	for _, e := range subscription.GetSubscriptions() {
 		if fault == nil {
 			fault = checkTopic(e.GetTopic().GetName())
 		}
-		if t := s.topics[e.GetTopic().GetName()]; t != nil {
-			from = t.targets()
+		if s.topics[name] == nil {
+			name = e.GetTopic().GetName()
 		}
 	}
 	if fault != nil {
@@ -80,8 +80,20 @@ func (s *Service) consumerSettings(c *call, settings *pb.Settings) {
 	for _, e := range subscription.GetSubscriptions() {
 		c.client.consumes(group, e.GetTopic().GetName(), e.GetExpression())
 	}
-	if c.waits == 0 {
+	// Only the brokers of its topics need to know the group. Others may answer with defaults.
+	complete := func(t *topic, _ *pb.Status) {
+		from := s.relay.Groups()
+		if t != nil {
+			from = t.targets()
+		}
 		s.completeSettings(c, settings, from, settingsTries)
+	}
+	switch t := s.topics[name]; {
+	case c.waits > 0:
+	case t == nil && name != "":
+		s.readTopic(c, name, complete)
+	default:
+		complete(t, nil)
 	}
 }
 
