@@ -12,4 +12,10 @@ var _ = add(Mutant{
 	File: "storage/internal/consumequeue/unopened.go",
 	Old:  "	return s.Append(rest, storefs.LogOff(limit))", New: "	for _, q := range s.holding {\n		if q.unopened {\n			q.max, q.held = q.listed.offset, nil\n		}\n	}\n	return s.Append(rest, storefs.LogOff(limit))",
 	Drills: []string{"R"}, Seeds: 300,
+}, Mutant{
+	Name: "lost-queue-file-stays-lost", Rule: "R6",
+	Why:  "a consume queue file that is gone is not restored from the log, so its messages cannot be read",
+	File: "storage/internal/consumequeue/unopened.go",
+	Old:  "	if unopened && (errors.Is(err, fs.ErrNotExist) ||", New: "	if false && unopened && (errors.Is(err, fs.ErrNotExist) ||",
+	Drills: []string{"R"}, Seeds: 1500,
 })

@@ -15,19 +15,21 @@ import (
 
 // The verbs of repair worlds. Their argument draws the record and the byte.
 const (
-	rotRecord     sim.FaultKind = "rot-record"     // one bit of a record, another one on each target
-	badSector     sim.FaultKind = "bad-sector"     // a record cannot be read
-	rotTail       sim.FaultKind = "rot-tail"       // every record that a newer epoch has replaced, on a broker that is down
-	rotEntry      sim.FaultKind = "rot-entry"      // one bit of a consume queue entry
-	rotEpochFile  sim.FaultKind = "rot-epoch-file" // one bit of lockstep/epoch
-	rotController sim.FaultKind = "rot-controller" // one bit of a controller's store, which then restarts
-	rotEverywhere sim.FaultKind = "rot-everywhere" // one message on all replicas, which an operator then skips
-	forkRecord    sim.FaultKind = "fork-record"    // a slave gets another valid record, and then a new disk
+	rotRecord     sim.FaultKind = "rot-record"      // one bit of a record, another one on each target
+	badSector     sim.FaultKind = "bad-sector"      // a record cannot be read
+	rotTail       sim.FaultKind = "rot-tail"        // every record that a newer epoch has replaced, on a broker that is down
+	rotEntry      sim.FaultKind = "rot-entry"       // one bit of a consume queue entry
+	loseQueueFile sim.FaultKind = "lose-queue-file" // a consume queue file, its second half or its directory, on a broker that is down
+	rotEpochFile  sim.FaultKind = "rot-epoch-file"  // one bit of lockstep/epoch
+	rotController sim.FaultKind = "rot-controller"  // one bit of a controller's store, which then restarts
+	rotEverywhere sim.FaultKind = "rot-everywhere"  // one message on all replicas, which an operator then skips
+	forkRecord    sim.FaultKind = "fork-record"     // a slave gets another valid record, and then a new disk
 )
 
 var repairActions = map[sim.FaultKind]func(*chain, step){
 	rotRecord: (*chain).rotRecord, badSector: (*chain).rotRecord, rotTail: (*chain).rotTail, rotEntry: (*chain).rotEntry,
 	rotEpochFile: (*chain).rotEpochFile, rotController: (*chain).rotController, rotEverywhere: (*chain).rotEverywhere, forkRecord: (*chain).forkRecord,
+	loseQueueFile: (*chain).loseQueueFile,
 }
 
 func init() {
@@ -145,6 +147,10 @@ func (g *swarm) rotDeposed() {
 }
 
 func (g *swarm) rotDerived() {
+	if g.Rnd.Chance(1, 2) {
+		g.loseQueueFiles()
+		return
+	}
 	if g.Rnd.Chance(1, 2) { // so that pulls come from the disk
 		g.add(step{verb: sim.Stop, target: brokers, lasts: g.brief()})
 		g.next = step{cue: cue{acked, 2, g.failover()}}

@@ -157,13 +157,12 @@ func (c *chain) rotEntry(s step) {
 			continue
 		}
 		x := harness.Pick(rnd, messages[0], harness.Pick(rnd, messages...))
-		rec, size := x.record(), int64(r.Setup.StoreOptions(0).QueueUnits)*20
-		at := rec.QueueOffset*20 + int64(harness.Pick(rnd, 19, 16, rnd.Intn(20)))
-		file := fmt.Sprintf("consumequeue/%s/%d/%020d", harness.Topic, rec.QueueID, at/size*size)
+		rec := x.record()
+		file, at := entryPlace(r, x)
 		if b := r.BrokerAt(node); b != nil { // the entry is on the platter only after a sync
 			syncFile(r.Disk(node), file)
 		}
-		if strike(r, sim.DiskRot, node, file, at%size) {
+		if strike(r, sim.DiskRot, node, file, at+int64(harness.Pick(rnd, 19, 16, rnd.Intn(20)))) {
 			pullAt(r, x, cmp.Or(string(rec.Tag()), untagged), nil)
 		}
 	}
