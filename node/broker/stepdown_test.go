@@ -60,3 +60,18 @@ func TestIsolatedMasterStepsDownOnlyWithoutLoss(t *testing.T) {
 		}
 	}
 }
+
+// A master gives a damaged store up only under controllers that never advise a hand-over.
+func TestAdviceOutlastsAChangeOfLeader(t *testing.T) {
+	m := started(t, 3, nil).master()
+	m.fact(m.life, func(node.Now) {
+		if m.b.authority.Advised() {
+			t.Fatal("advised by controllers that ignore health")
+		}
+		m.b.authority.TakeAdvice(wire.HealthAdvice{Advised: true})
+		m.b.authority.TakeAdvice(wire.HealthAdvice{})
+	})
+	if !m.b.authority.Advised() {
+		t.Fatal("one answer without advice counts as controllers that ignore health")
+	}
+}

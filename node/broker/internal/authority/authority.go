@@ -123,5 +123,6 @@ func (au *Authority) LeaseHeld() bool { return au.lease.held(au.env.Now.Mono) }
 // LeaseEnd is when answers given under the lease lose their force; 0 without leases.
 func (au *Authority) LeaseEnd() node.Time { return au.lease.end() }
 
-// Advised reports that the controllers judge the health of replicas.
-func (au *Authority) Advised() bool { return au.stepDown.advice.Advised }
+// Advised reports that the controllers judge the health of replicas. The last answer cannot tell:
+// it has no advice while they change their leader.
+func (au *Authority) Advised() bool { return au.stepDown.advised || au.view.Level > feature.Base }

@@ -28,6 +28,7 @@ type stepDown struct {
 	asideEnd node.Time      // until then the old master is no candidate; later it may succeed itself
 
 	advisedAt node.Time // when a leader last answered
+	advised   bool      // one has answered with advice since this broker started
 }
 
 // stepDownBackoff is the time from one attempt to the next, in time-outs of an attempt.
@@ -50,9 +51,9 @@ func (au *Authority) handsOver() bool {
 func (au *Authority) TakeAdvice(a wire.HealthAdvice) {
 	s, now := &au.stepDown, au.env.Now.Mono
 	if s.epoch != au.role.Epoch() {
-		*s = stepDown{epoch: au.role.Epoch()}
+		*s = stepDown{epoch: au.role.Epoch(), advised: s.advised}
 	}
-	s.advice = a
+	s.advice, s.advised = a, s.advised || a.Advised
 	if a.Advised || au.view.Level == feature.Base { // controllers of the base level never advise
 		s.advisedAt = now
 	}
