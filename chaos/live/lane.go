@@ -72,9 +72,8 @@ func (d *laneDoer) Do(r *storage.Result) {
 	n.lanes.pass(over)
 	began := time.Now()
 	d.store.Do(r)
-	took := max(time.Since(began), d.least(&r.Op))
-	if times := n.lanes.pass(over); !over() {
-		time.Sleep(time.Duration(times)*took - time.Since(began))
+	if times := n.lanes.pass(over); !over() && (times > 1 || n.w.o.Latencies) {
+		time.Sleep(time.Duration(times)*d.simulated(&r.Op) - time.Since(began))
 	}
 	w := n.w
 	w.hold()
@@ -90,13 +89,10 @@ func (d *laneDoer) Do(r *storage.Result) {
 	}
 }
 
-// least is how long an operation takes at least, real time, where the scenario has
-// disks of its own.
-func (d *laneDoer) least(op *storage.Op) time.Duration {
+// simulated is how long an operation takes on the scenario's disks, in real time. A slow disk
+// multiplies this, because a multiple of the real duration would multiply the host's noise too.
+func (d *laneDoer) simulated(op *storage.Op) time.Duration {
 	w := d.n.w
-	if !w.o.Latencies {
-		return 0
-	}
 	o := &w.o.Sim
 	nanos := int64(0)
 	draw := func(of decide.Dist) int64 { return d.n.lanes.draw(of.Lo, of.Hi) }
