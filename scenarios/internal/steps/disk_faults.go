@@ -68,7 +68,11 @@ func breakDisk(r *harness.Run, kind sim.FaultKind, lasts time.Duration, replace 
 	fault := &sim.Fault{Kind: kind, Nodes: []string{master}, For: int64(lasts)}
 	switch kind {
 	case sim.DiskRot:
-		RotFirstMessage(r, lasts, master)
+		if r.Setup.Mode == broker.ModeDLedger { // a leader that is repaired at once has no reason to hand over
+			RotUnrepairable(r, lasts, lasts/3, master)
+		} else {
+			RotFirstMessage(r, lasts, master)
+		}
 	case sim.DiskSlow:
 		r.Inject(harness.WithArg(fault, 5000))
 	case sim.DiskEIO, sim.DiskSyncDrop:

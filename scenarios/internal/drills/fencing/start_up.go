@@ -7,6 +7,7 @@ import (
 
 	"lockstep/checker"
 	"lockstep/internal/event"
+	"lockstep/internal/health"
 	"lockstep/internal/prng"
 	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness"
@@ -34,7 +35,11 @@ var startUp = &harness.Drill{
 			next(r, f)
 		})
 		r.Stage("slow-store", func(f *sim.Fault) {
-			r.On(event.PromotionBegun, ofBroker0, func(e event.Event) { r.Strike(sim.DiskStall, time.Duration(f.For), e.Node) })
+			r.On(event.PromotionBegun, ofBroker0, func(e event.Event) {
+				r.Strike(sim.DiskStall, time.Duration(f.For), e.Node)
+				s := harness.State[Sampled](r)
+				s.slowNode, s.slowUntil = e.Node, r.World.Now()+3*f.For+r.Within(100*time.Millisecond)
+			})
 			next(r, f)
 		})
 	},
@@ -113,6 +118,15 @@ type Sampled struct {
 	Wrong    string // first inconsistency
 	early    string // writable without a lease
 	unleased string // a sample that names the lease
+
+	// A stalled disk counts as slow for twice the stall's length after it. Its broker is then
+	// unready, and still takes writes.
+	slowNode  string
+	slowUntil int64
+}
+
+func (s *Sampled) slowed(r *harness.Run, node string) bool {
+	return node == s.slowNode && r.World.Now() <= s.slowUntil
 }
 
 // conditionPeriod is the time between two samples of conditions.
@@ -151,7 +165,7 @@ func sample(r *harness.Run, node string, b *broker.Broker) {
 	switch {
 	case writable != st.Writable:
 		note("its conditions say writable=%v, it admits=%v", writable, st.Writable)
-	case writable && !ready:
+	case writable && !ready && !(names == health.DiskSpeed && harness.State[Sampled](r).slowed(r, node)):
 		note("it is writable and not ready")
 	case st.Role == "slave" && writable:
 		note("a slave is writable")
