@@ -1,9 +1,11 @@
 package fencing
 
 import (
+	"fmt"
 	"time"
 
 	"lockstep/checker"
+	"lockstep/internal/event"
 	"lockstep/internal/prng"
 	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness"
@@ -47,9 +49,22 @@ var leaseBeyond = &harness.Drill{
 			}
 			return ""
 		}},
-		{Name: "old master acknowledges nothing under all-ack", Text: "its slaves follow another, so it cannot succeed although it believes in its lease", Check: func(r *harness.Run) string {
-			return steps.OldEpochAcksAfterServing(r)
-		}},
+		{Name: "old master acknowledges nothing under all-ack", Text: "its slaves follow another, so nothing that they lack succeeds although it believes in its lease", Check: acknowledgesNothingNew},
 		steps.NoLoss,
 	},
+}
+
+// acknowledgesNothingNew allows the old master only records that its successor began with. The
+// slaves' acknowledgements of those may be under way at the cut, and arrive when it heals.
+func acknowledgesNothingNew(r *harness.Run) string {
+	e, ok := r.Judge.First(event.PromotionBegun, func(e event.Event) bool { return e.Epoch > steps.EpochAtFault(r) })
+	if !ok {
+		return harness.Moot
+	}
+	for _, a := range r.Judge.AckLog {
+		if a.Epoch < e.Epoch && a.Log >= e.Off {
+			return fmt.Sprintf("%s acknowledged the record at %d in epoch %d at %s; epoch %d began at offset %d", a.Node, a.Log, a.Epoch, harness.Instant(a.At), e.Epoch, e.Off)
+		}
+	}
+	return ""
 }

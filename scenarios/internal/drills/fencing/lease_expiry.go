@@ -124,8 +124,9 @@ func grantsLost(r *harness.Run) (from, to int64, lost bool) {
 
 // heartbeatsLost reports whether the controllers missed group a's master while their
 // answers were lost, and for a whole time-out: a stream whose acknowledgements are lost
-// soon carries nothing.
+// soon carries nothing, until a retransmission after the cut.
 func heartbeatsLost(r *harness.Run, from, to int64) bool {
+	to += max(r.Setup.World.Net.Retransmit.Hi, r.Setup.World.Net.Retransmit.Tail)
 	_, ok := r.Judge.First(event.BrokerSilent, func(e event.Event) bool {
 		return steps.GroupIs(e, 0) && e.Broker == steps.MasterAtFault(r) && e.At >= from+int64(r.Setup.HeartbeatTimeout-1500*time.Millisecond) && e.At < to
 	})

@@ -106,6 +106,13 @@ func backInTime(r *harness.Run) string {
 			back = max(back, events[0].At)
 		}
 	}
+	if r.Setup.Is(slowMasterDisk, slowSlaveDisk) { // the first syncs may be drawn short enough to let sends through
+		for _, a := range r.Judge.AckLog {
+			if a.At < back {
+				began = max(began, a.At)
+			}
+		}
+	}
 	if limit := longestGaps[r.Setup.Variant]; back-began > r.Within(limit) {
 		return fmt.Sprintf("it took %v, at most %v are stated", time.Duration(back-began), limit)
 	}

@@ -186,7 +186,7 @@ func (j *Judge) acknowledged(from string, epoch ha.MasterEpoch, key string, f *w
 		return
 	}
 	j.Invariants.AcknowledgedAt(from, group, epoch, LogOf(&resp), now)
-	j.AckLog = append(j.AckLog, AckSeen{At: now, Group: group, Epoch: epoch, Node: from})
+	j.AckLog = append(j.AckLog, AckSeen{At: now, Group: group, Epoch: epoch, Node: from, Log: LogOf(&resp)})
 	j.Ledger.Acknowledged(checker.Ack{Key: key, Group: group, Master: j.truth.ID(from), Epoch: epoch, Log: LogOf(&resp), QueueOffset: resp.QueueOffset, Claim: resp.Durability, At: now,
 		MayRepeat: j.HasWindow() || j.setup.Proxies > 0})
 	if r := j.Recoveries[group]; r != nil {

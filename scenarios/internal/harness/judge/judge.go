@@ -71,6 +71,7 @@ type AckSeen struct {
 	Group string
 	Epoch ha.MasterEpoch
 	Node  string
+	Log   ha.LogOffset // of the record
 }
 
 // RefusedSeen is the answer to a send that is no SEND_OK, at its emission.
