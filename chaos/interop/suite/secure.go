@@ -111,7 +111,8 @@ func secureRun(more ...application) func(context.Context, options, *cluster) err
 	}
 }
 
-var nodeRow = regexp.MustCompile(`(?m)^(\S+) +\d+ +(127\S+) `)
+// nodeRow finds a node's address, and its log, whose name its other files share.
+var nodeRow = regexp.MustCompile(`(?m)^\S+ +\d+ +(127\S+) .*/([^/]+)\.log$`)
 
 // rotateCertificates gives every node a new key, and waits until it serves the new certificate.
 func rotateCertificates(ctx context.Context, c *cluster, dir string) error {
@@ -123,7 +124,7 @@ func rotateCertificates(ctx context.Context, c *cluster, dir string) error {
 	trust, addrs := &tls.Config{RootCAs: x509.NewCertPool()}, map[string]string{}
 	trust.RootCAs.AddCert(ca.Leaf)
 	for _, row := range nodeRow.FindAllStringSubmatch(string(out), -1) {
-		addrs[row[1]] = row[2]
+		addrs[row[2]] = row[1]
 	}
 	if len(addrs) <= len(c.brokers) {
 		return errors.New("lockstep up did not list its nodes")
