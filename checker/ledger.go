@@ -270,12 +270,14 @@ func (l *Ledger) Acknowledged(a Ack) {
 func (l *Ledger) read(m *message) bool {
 	a := &m.ack
 	name, text := l.readFrom(m, a.Master)
-	if own := (replicaOf{a.Group, a.Master}); name != "" && (l.rotted[own] || l.unreadable[own]) {
-		for _, b := range l.truth.Brokers(a.Group) {
-			if wrong, _ := l.readFrom(m, b); wrong == "" {
-				return true
+	if own := (replicaOf{a.Group, a.Master}); l.rotted[own] || name != "" && l.unreadable[own] {
+		best, most := a.Master, unparsed
+		for _, b := range append([]ha.BrokerID{a.Master}, l.truth.Brokers(a.Group)...) {
+			if wrong, _ := l.readFrom(m, b); wrong == "" && soundnessOf(m.raw) > most {
+				best, most = b, soundnessOf(m.raw)
 			}
 		}
+		name, text = l.readFrom(m, best)
 	}
 	if name != "" {
 		l.fail(name, a.At, "%s", text)
