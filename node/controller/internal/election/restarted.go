@@ -40,8 +40,11 @@ func (el *Elections) unheardWitnesses(rec *group.Record, e *ballot.Ballot, ch ba
 	if !restarted || running >= rec.ReadQuorum() {
 		return nil
 	}
+	// Below this level a healthy member's longer log cannot win, and no wait changes that.
+	final := el.state.Level < feature.LongestLog && e.Designated == ha.NoBroker
 	for _, id := range rec.History() {
-		if el.mayHoldMore(rec, e, id, ch.Winner) {
+		healthy := slices.ContainsFunc(e.Pool(rec), func(x *ballot.Candidate) bool { return x.Life.Broker == id })
+		if (!final || !healthy) && el.mayHoldMore(rec, e, id, ch.Winner) {
 			missing = append(missing, id)
 		}
 	}
