@@ -44,9 +44,9 @@ type repairJudge struct {
 	tails      map[string]ha.LogOffset // by node, the last message before it may truncate
 	struckAt   int64                   // when damage was last injected
 	foundAt    map[string]int64        // by node, when it last found damage
-	startedAt  map[string]int64
-	controller string // one whose store is damaged, until it says so
-	forked     string // the node that was given another record
+	restarted  map[string]bool         // by node, whether it has restarted after it found damage
+	controller string                  // one whose store is damaged, until it says so
+	forked     string                  // the node that was given another record
 	forkedAt   ha.LogOffset
 	stopped    []string // the nodes that have reported that fork
 }
@@ -54,7 +54,7 @@ type repairJudge struct {
 // beginRepair starts the judges of a repair world.
 func beginRepair(r *harness.Run) {
 	j := harness.State[repairJudge](r)
-	j.tails, j.foundAt, j.startedAt = map[string]ha.LogOffset{}, map[string]int64{}, map[string]int64{}
+	j.tails, j.foundAt, j.restarted = map[string]ha.LogOffset{}, map[string]int64{}, map[string]bool{}
 	r.Each(event.DamageFound, nil, func(e event.Event) { j.foundAt[e.Node] = e.At })
 	isBroker := func(e event.Event) bool { return harness.IsBroker(e.Node) }
 	r.Each(event.RecordRepaired, nil, func(e event.Event) { j.checkRepair(r, e) })
@@ -63,7 +63,7 @@ func beginRepair(r *harness.Run) {
 		r.Each(kind, isBroker, func(e event.Event) { j.tails[e.Node] = lastMessage(r, e.Node) })
 	}
 	r.Each(event.Started, isBroker, func(e event.Event) {
-		j.startedAt[e.Node] = e.At
+		j.restarted[e.Node] = j.foundAt[e.Node] > 0
 		j.forget(e.Node, e.Off)
 	})
 	r.Each(event.DamageFound, func(e event.Event) bool { return e.Node == j.controller }, func(event.Event) { j.controller = "" })
@@ -191,7 +191,7 @@ func (j *repairJudge) notWhole(r *harness.Run) string {
 		}
 	}
 	for _, x := range j.damaged {
-		if file, _ := place(r, x.at); unrepaired(r, x) && j.startedAt[x.node] > j.foundAt[x.node] {
+		if file, _ := place(r, x.at); unrepaired(r, x) && j.restarted[x.node] {
 			syncFile(r.Disk(x.node), file) // as a kernel would, with a repair that a crash left in the cache
 		}
 		if unrepaired(r, x) {
