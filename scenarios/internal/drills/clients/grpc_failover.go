@@ -215,23 +215,21 @@ func (c *callStory) consume(group string) {
 // push takes one message and never acknowledges it. Later it counts how often that message comes again.
 func (c *callStory) push(client *workload.GRPCClient, group string, deliveries *int, then func()) {
 	who, first := workload.Subscriber{Group: group, Topic: grpcTopic}, ""
-	receive := func(count int32, each func(id string)) {
-		client.Receive(who.Request(harness.GroupName(0), count, 0, 0), func(_ pb.Code, messages []*pb.Message) {
-			for _, m := range messages {
-				each(m.GetSystemProperties().GetMessageId())
-			}
-		})
-	}
-	receive(1, func(id string) {
-		first, *deliveries = id, 1
-		then()
+	const patience = 5 * time.Second // on real sockets, the first message may not be stored yet
+	client.Receive(who.Request(harness.GroupName(0), 1, 0, patience), func(_ pb.Code, messages []*pb.Message) {
+		if len(messages) > 0 {
+			first, *deliveries = messages[0].GetSystemProperties().GetMessageId(), 1
+			then()
+		}
 	})
 	for at := 10 * time.Second; at < grpcStory; at += 10 * time.Second {
 		c.r.After(at, func() { client.Heartbeat(group) })
 		c.r.After(at+6*time.Second, func() {
-			receive(32, func(id string) {
-				if id == first {
-					*deliveries++
+			client.Receive(who.Request(harness.GroupName(0), 32, 0, 0), func(_ pb.Code, messages []*pb.Message) {
+				for _, m := range messages {
+					if m.GetSystemProperties().GetMessageId() == first {
+						*deliveries++
+					}
 				}
 			})
 		})
