@@ -13,6 +13,9 @@ import (
 
 var _ = harness.Register(theme, keptIdentity)
 
+// renewed is what the record says of the new store when the master dies.
+type renewed struct{ electable bool }
+
 // keptIdentity replaces a member's disk and keeps its identity file.
 var keptIdentity = &harness.Drill{
 	ID: "M-kept-identity", Name: "kept-identity",
@@ -27,6 +30,11 @@ var keptIdentity = &harness.Drill{
 			r.Note("renewed")
 			r.On(event.Following, func(e event.Event) bool { return e.Node == b }, func(event.Event) {
 				r.After(time.Duration(f.Arg)*time.Millisecond, func() {
+					for _, x := range r.Truth.Refresh(harness.GroupName(0)).Members {
+						if x.ID == r.Victim {
+							harness.State[renewed](r).electable = x.Electable
+						}
+					}
 					r.Mark("master lost")
 					r.Strike(sim.CrashExit, time.Duration(f.For), m)
 				})
@@ -41,6 +49,9 @@ var keptIdentity = &harness.Drill{
 	Assertions: []harness.Assertion{
 		{Name: "never leads before it joins", Text: "the new store is not elected until a set names it", Check: func(r *harness.Run) string {
 			return steps.ElectedWithout(r, harness.GroupName(0), r.Victim, r.Stamp("renewed"))
+		}},
+		{Name: "the new store is unelectable", Text: "the record says so, although the wait for a witness would also keep it from leading", Check: func(r *harness.Run) string {
+			return steps.Unless(!harness.State[renewed](r).electable, "it is electable before it has caught up")
 		}},
 		steps.NoLoss,
 	},
