@@ -86,20 +86,42 @@ func (p *Puller) trueTag(q *Queue, off int64, u Unit, w *commitlog.Window) (tag 
 // is damaged. It ends early once it has read maxPassedBytes.
 func (p *Puller) Entries(a PullArgs) ([]QueueEntry, error) {
 	entries, err := p.Queues.entries(a)
-	q, window, read := p.Queues.Lookup(a.Topic, a.Queue), commitlog.Window{}, 0
+	q, window, read := p.Queues.Lookup(a.Topic, a.Queue), commitlog.BorrowWindow(), 0
+	defer window.Free()
 	for i := range entries {
 		e := &entries[i]
 		if read > maxPassedBytes {
 			return entries[:i], nil
 		}
+		if p.confirms(q, entries[i:], window) {
+			read += int(e.Size)
+			continue
+		}
 		_ = p.Repairing(func() error { // the reader of the message reports a damaged one
 			u, err := q.CheckedUnit(e.Offset)
 			if err == nil && u.Message() {
 				e.Log, e.Size, read = storefs.LogOff(u.Log), u.Size, read+int(u.Size)
-				e.Tag, _, err = p.trueTag(q, e.Offset, u, &window)
+				e.Tag, _, err = p.trueTag(q, e.Offset, u, &commitlog.Window{})
 			}
 			return err
 		})
 	}
 	return entries, err
+}
+
+// confirms reports whether the first entry agrees with its record. It reads ahead for the others.
+func (p *Puller) confirms(q *Queue, entries []QueueEntry, w *commitlog.Window) bool {
+	e := &entries[0]
+	u := Unit{Log: int64(e.Log), Size: e.Size, Tag: e.Tag}
+	if !u.Message() {
+		return false
+	}
+	if u.Log >= w.Through {
+		w.Through = u.Log
+		for i := 0; i < len(entries) && int64(entries[i].Log)-w.Through <= maxReadGap; i++ {
+			w.Through = max(w.Through, int64(entryEnd(entries[i].Log, entries[i].Size)))
+		}
+	}
+	r, err := p.Record(q, e.Offset, u, w)
+	return err == nil && (q.Topic == ScheduleTopic || entryTag(&r) == u.Tag)
 }
