@@ -427,6 +427,10 @@ type broker struct {
 	mute    bool          // does not learn its role
 	javaish bool          // echoes nothing
 	delay   time.Duration // of its requests, beyond the usual
+	deaf    bool          // gets no answers to its heartbeats
+	alone   bool          // has no stream from a master
+	reach   wire.ReachReport
+	policy  ha.AckPolicy
 }
 
 func (b *bench) addBroker(id ha.BrokerID, end ha.LogOffset) *broker {
@@ -602,9 +606,12 @@ func (br *broker) heartbeat(ctl string) {
 	h := wire.BrokerHeartbeat{
 		ClusterName: "c", BrokerAddr: br.addr(), BrokerName: "g", BrokerID: br.id, Epoch: br.epoch, MaxOffset: br.life.Durable,
 		HeartbeatTimeoutMillis: 10_000, ReplicaReport: br.life, LeaseWanted: true, Fenced: br.fenced, HandOver: br.stop,
-		Sequence: br.seq, Echo: br.echo[ctl],
+		Sequence: br.seq, Echo: br.echo[ctl], ReachReport: br.reach, Detached: br.alone,
 	}
 	br.send(ctl, wire.ReqBrokerHeartbeat, h, nil, func(f *wire.Frame) {
+		if br.deaf {
+			return
+		}
 		if f.Head.Code == wire.CodeBrokerNeedsRegister {
 			br.joined = false
 			return
@@ -672,6 +679,7 @@ func (br *broker) askAt(ctl string, code int32, header any, body []byte, limit t
 func (br *broker) alterRequest(base ha.SetEpoch, floor ha.LogOffset, ids ...ha.BrokerID) (wire.AlterSyncStateSetRequest, []byte) {
 	h := wire.AlterSyncStateSetRequest{
 		BrokerName: "g", ClusterName: "c", MasterBrokerID: br.id, MasterEpoch: br.epoch, Identity: br.life.Identity, Floor: floor, MinInSync: br.life.MinInSync,
+		Policy: br.policy,
 	}
 	for _, x := range br.b.brokers {
 		if slices.Contains(ids, x.id) {

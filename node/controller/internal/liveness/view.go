@@ -50,7 +50,8 @@ type memberKey struct {
 // that a new leader knows what was reported to it before.
 type Observation struct {
 	Life      ha.Incarnation
-	At        node.Time // it arrived
+	At        node.Time // it arrived; if the member receives no answers, the last one before that did
+	Arrived   node.Time // it arrived, answered or not
 	NotBefore node.Time // it was sent at or after this
 	Session   node.SessionID
 	ClosedAt  node.Time // the session ended; 0 while it stands
@@ -161,7 +162,7 @@ func (lv *View) BrokerSessionDown(now node.Now, id node.SessionID) {
 // of this life on its own log: the last value wins, also when it is lower.
 func (lv *View) Observe(now node.Now, id node.SessionID, key group.Key, o Observation) {
 	k := memberKey{key, o.Life.Broker}
-	o.At, o.Session = now.Mono, id
+	o.At, o.Arrived, o.Session = now.Mono, now.Mono, id
 	if o.Timeout <= 0 {
 		o.Timeout = lv.o.HeartbeatTimeout
 	}
