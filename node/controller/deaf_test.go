@@ -15,19 +15,14 @@ func TestMasterThatGetsNoAnswers(t *testing.T) {
 	for _, c := range []struct {
 		name   string
 		policy ha.AckPolicy
-		then   func(master *broker, all []*broker) // half a time-out later
-		after  time.Duration                       // of the election; 0 for none
+		then   func(master *broker) // half a time-out later
+		after  time.Duration        // of the election; 0 for none
 	}{
-		{"for good", 1, func(*broker, []*broker) {}, 3 * timeout},
-		{"two of three", 2, func(*broker, []*broker) {}, 3 * timeout},
-		{"all in sync", ha.AckAll, func(*broker, []*broker) {}, timeout},
-		{"then silent", 1, func(m *broker, _ []*broker) { m.silent = true }, timeout + timeout/2},
-		{"the slaves lose it", 1, func(_ *broker, all []*broker) {
-			for _, br := range all {
-				br.alone = true
-			}
-		}, timeout},
-		{"for a while", 1, func(m *broker, _ []*broker) { m.b.after(timeout, func() { m.deaf = false }) }, 0},
+		{"for good", 1, func(*broker) {}, 3 * timeout},
+		{"two of three", 2, func(*broker) {}, 3 * timeout},
+		{"all in sync", ha.AckAll, func(*broker) {}, timeout},
+		{"then silent", 1, func(m *broker) { m.silent = true }, timeout + timeout/2},
+		{"for a while", 1, func(m *broker) { m.b.after(timeout, func() { m.deaf = false }) }, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			b := newBench(t, 3, func(o *Options) { o.WriteLease, o.ScanNotActiveBrokerInterval = LeaseOff, 100*time.Millisecond }).startAll()
@@ -41,7 +36,7 @@ func TestMasterThatGetsNoAnswers(t *testing.T) {
 			master, at := b.master(), b.now
 			master.deaf = true
 			b.run(timeout / 2)
-			c.then(master, all)
+			c.then(master)
 			if c.after == 0 {
 				if b.run(4 * timeout); b.record().Epoch != 1 {
 					t.Errorf("epoch %d", b.record().Epoch)

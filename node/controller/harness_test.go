@@ -428,7 +428,6 @@ type broker struct {
 	javaish bool          // echoes nothing
 	delay   time.Duration // of its requests, beyond the usual
 	deaf    bool          // gets no answers to its heartbeats
-	alone   bool          // has no stream from a master
 	reach   wire.ReachReport
 	policy  ha.AckPolicy
 }
@@ -606,7 +605,7 @@ func (br *broker) heartbeat(ctl string) {
 	h := wire.BrokerHeartbeat{
 		ClusterName: "c", BrokerAddr: br.addr(), BrokerName: "g", BrokerID: br.id, Epoch: br.epoch, MaxOffset: br.life.Durable,
 		HeartbeatTimeoutMillis: 10_000, ReplicaReport: br.life, LeaseWanted: true, Fenced: br.fenced, HandOver: br.stop,
-		Sequence: br.seq, Echo: br.echo[ctl], ReachReport: br.reach, Detached: br.alone,
+		Sequence: br.seq, Echo: br.echo[ctl], ReachReport: br.reach,
 	}
 	br.send(ctl, wire.ReqBrokerHeartbeat, h, nil, func(f *wire.Frame) {
 		if br.deaf {
@@ -648,7 +647,7 @@ func (br *broker) register() {
 		})
 		return
 	}
-	br.send(l.name, wire.ReqRegisterToController, wire.RegisterToControllerRequest{ClusterName: "c", BrokerName: "g", BrokerID: br.id, BrokerAddress: br.addr(), ReplicaReport: br.life}, nil, func(f *wire.Frame) {
+	br.send(l.name, wire.ReqRegisterToController, wire.RegisterToControllerRequest{ClusterName: "c", BrokerName: "g", BrokerID: br.id, BrokerAddress: br.addr(), ReplicaReport: br.life, ReachReport: br.reach}, nil, func(f *wire.Frame) {
 		switch f.Head.Code {
 		case wire.CodeSuccess:
 			br.joined = true

@@ -111,6 +111,29 @@ func TestForcedElectionWaitsForTheLease(t *testing.T) {
 	}
 }
 
+// TestForcedElectionWaitsForALateHeartbeat: an empty store does not win because the broker with the
+// log has missed a few heartbeats. It does when that one has timed out.
+func TestForcedElectionWaitsForALateHeartbeat(t *testing.T) {
+	b := newBench(t, 1, nil).startAll()
+	empty, master, slave := b.addBroker(3, 0), b.addBroker(1, 0), b.addBroker(2, 0)
+	b.until("a master", 10*time.Second, func() bool { return master.epoch > 0 })
+	master.alter(b.record().SetEpoch, 0, 1, 2)
+	holder := b.addBroker(4, 500)
+	b.run(2 * time.Second)
+	master.crash()
+	slave.crash()
+	b.run(20 * time.Second)
+	holder.silent = true
+	b.run(5 * time.Second)
+	h := wire.ReplicaAction{BrokerName: "g", Consent: consent}
+	answered(b, "n0", wire.ReqForceElection, h, "", wire.CodeElectMasterFailed, "broker 4 has the longest log")
+	b.run(6 * time.Second)
+	answered(b, "n0", wire.ReqForceElection, h, "", wire.CodeSuccess, "")
+	if m := b.record().Master; m != empty.id {
+		t.Errorf("broker %d was elected", m)
+	}
+}
+
 func TestHeldLevelRefusesNewFormats(t *testing.T) {
 	b := newBench(t, 3, func(o *Options) { o.HoldFeatureLevel = o.SelfID == "n1" }).startAll()
 	b.group()

@@ -113,6 +113,9 @@ func (el *Elections) prepare(now node.Now, rec *group.Record, w *watch, cause st
 	if el.mayBeThisLink(now.Mono, rec, w) {
 		return nil, cause + ": its slaves still hear it"
 	}
+	if w.silent && el.brokers.WritesUnanswered(now.Mono, rec) {
+		return nil, cause + ": its heartbeats arrive, but it gets no answers"
+	}
 	if why := el.awaitFirst(now, rec, w); why != "" {
 		return nil, why
 	}
@@ -152,22 +155,15 @@ func (el *Elections) prepare(now node.Now, rec *group.Record, w *watch, cause st
 }
 
 // mayBeThisLink reports whether a silent master gets more time, because a slave still hears it:
-// another controller may hear it too, and take over. It matters without leases. A time-out that
-// was set is kept, unless the heartbeats still arrive and only their answers are lost: such a
-// master goes on acknowledging what a successor would lack.
+// another controller may hear it too, and take over. It matters without leases, and only where
+// the time-out was not set.
 func (el *Elections) mayBeThisLink(now node.Time, rec *group.Record, w *watch) bool {
 	if !w.silent || rec.Lost {
 		return false
 	}
 	o := el.brokers.RegisteredLife(rec.Key, rec.Member(rec.Master))
-	if o == nil {
-		return false
-	}
-	until := o.At.Add(liveness.Millis(o.Reach.MaxTimeoutMillis))
-	if el.o.LeaseOf(rec.Group) == config.LeaseOff && !rec.FencedBySuccessor() && o.Arrived > o.At {
-		until = max(until, o.Arrived.Add(o.Timeout))
-	}
-	return now < min(until, o.At.Add(3*o.Timeout)) && slices.ContainsFunc(el.peers(now, rec), func(p peer) bool { return !p.Detached })
+	return o != nil && now < o.At.Add(min(3*o.Timeout, liveness.Millis(o.Reach.MaxTimeoutMillis))) &&
+		slices.ContainsFunc(el.peers(now, rec), func(p peer) bool { return !p.Detached })
 }
 
 // reportIn is the time in milliseconds until an election will need a report of member id,

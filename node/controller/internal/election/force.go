@@ -2,6 +2,7 @@ package election
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"lockstep/internal/ha"
@@ -29,13 +30,17 @@ func (el *Elections) ForceRequest(now node.Now, id node.SessionID, f *wire.Frame
 	e := &ballot.Ballot{Key: rec.Key, Base: rec.Epoch, Exclude: ha.NoBroker, Designated: h.BrokerID, Cause: "forced", Forced: true,
 		UnknownReady: el.o.ElectUnknownReadiness, Gated: rec.Elected() && el.o.LeaseOf(rec.Group) != config.LeaseOff}
 	e.Candidates, _, _ = el.candidates(now.Mono, rec, since, ha.NoBroker)
-	switch ch := e.Choose(rec); {
+	ch := e.Choose(rec)
+	heard, quiet, _ := el.candidates(now.Mono, rec, -node.Never, ha.NoBroker)
+	switch better := e.Outdone(rec, ch, slices.Concat(heard, quiet)); {
 	case el.hasLiveMaster(rec):
 		el.env.Refuse(id, f, wire.CodeMasterStillExist, "master %d is alive or has not timed out yet: lockstep admin switch moves a live master", rec.Master)
 	case !over:
 		el.env.Refuse(id, f, wire.CodeElectMasterFailed, "the old master may hold a lease for another %d ms: ask again", since.Sub(now.Mono).Milliseconds())
 	case w.electing != 0 || len(w.awaited) > 0:
 		el.env.Refuse(id, f, wire.CodeElectMasterFailed, "an election is under way: ask again")
+	case better != ha.NoBroker && h.BrokerID == ha.NoBroker:
+		el.env.Refuse(id, f, wire.CodeElectMasterFailed, "broker %d has the longest log, and its heartbeat is late: ask again", better)
 	case ch.Winner == nil:
 		el.env.Refuse(id, f, wire.CodeElectMasterFailed, "%s", ch.Why)
 	default:

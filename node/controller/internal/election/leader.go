@@ -20,7 +20,7 @@ func (el *Elections) BetterLeader(now node.Time, heard []byte) (better, sure boo
 	bit, gains, loses, helps, harms := 0, false, false, false, false
 	for i := range el.state.Groups {
 		rec := &el.state.Groups[i]
-		// A new leader would begin the wait for witnesses again (P25).
+		// A new leader may begin the wait for witnesses again (P25).
 		since := el.lead.watch(rec.Key).witnessesSince
 		stuck := el.stuck(rec) && (since == 0 || now > since.Add(el.o.RestartedElectionWait))
 		for range rec.Members {

@@ -78,7 +78,7 @@ func (el *Elections) awaitWitnesses(now node.Time, rec *group.Record, w *watch, 
 		return ""
 	}
 	if w.witnessesSince == 0 {
-		w.witnessesSince = max(w.reach.awaitedSince(now, rec, el.brokers.Newest(rec.Key, rec.Master)), 1)
+		w.witnessesSince = max(min(w.reach.awaitedSince(now, rec, el.brokers.Newest(rec.Key, rec.Master)), el.brokers.AwaitedBeforeTerm(rec, missing)), 1)
 	}
 	why := fmt.Sprintf("the members that have reported were restarted, and their disks may have lost synced writes: waiting for %v", missing)
 	switch {

@@ -27,7 +27,7 @@ func (el *Elections) unreported(now node.Time, rec *group.Record, since node.Tim
 // startsAnotherLog reports a winner with an empty store, while another member may return with the group's
 // log. That member could never follow it, so only an operator may elect it.
 func startsAnotherLog(rec *group.Record, winner *ballot.Candidate) bool {
-	return winner.End == 0 && (rec.Floor > 0 || len(rec.History()) > 1) && slices.ContainsFunc(rec.Members, func(m group.Member) bool {
+	return winner.End == 0 && slices.ContainsFunc(rec.Members, func(m group.Member) bool {
 		return m.ID != winner.Life.Broker && !m.Learner && (m.Electable || m.End > 0)
 	})
 }

@@ -52,6 +52,7 @@ type Observation struct {
 	Life      ha.Incarnation
 	At        node.Time // it arrived; if the member receives no answers, the last one before that did
 	Arrived   node.Time // it arrived, answered or not
+	Since     node.Time // this life has been heard since, with no gap of two time-outs
 	NotBefore node.Time // it was sent at or after this
 	Session   node.SessionID
 	ClosedAt  node.Time // the session ended; 0 while it stands
@@ -162,7 +163,7 @@ func (lv *View) BrokerSessionDown(now node.Now, id node.SessionID) {
 // of this life on its own log: the last value wins, also when it is lower.
 func (lv *View) Observe(now node.Now, id node.SessionID, key group.Key, o Observation) {
 	k := memberKey{key, o.Life.Broker}
-	o.At, o.Arrived, o.Session = now.Mono, now.Mono, id
+	o.At, o.Arrived, o.Since, o.Session = now.Mono, now.Mono, now.Mono, id
 	if o.Timeout <= 0 {
 		o.Timeout = lv.o.HeartbeatTimeout
 	}
@@ -175,6 +176,9 @@ func (lv *View) Observe(now node.Now, id node.SessionID, key group.Key, o Observ
 		}
 		o.NotBefore, o.Unready = max(o.NotBefore, old.NotBefore), old.Unready
 		health = old.Health
+		if now.Mono <= old.Arrived.Add(2*old.Timeout) {
+			o.Since = old.Since
+		}
 		lv.follow(&o, old)
 	}
 	o.Timeout = o.mistakes.Scale(now.Mono, o.Timeout, Millis(o.Reach.MaxTimeoutMillis))
