@@ -133,12 +133,14 @@ type term struct {
 	set, before ha.IDs
 	// deposed is when another was elected while this master lived on, -1 when it did not.
 	deposed int64
+	// start is where the epoch began in its master's log, MaxLogOffset when that is unknown.
+	start ha.LogOffset
 }
 
 func (a *account) term(epoch ha.MasterEpoch) *term {
 	t := a.terms[epoch]
 	if t == nil {
-		t = &term{deposed: -1}
+		t = &term{deposed: -1, start: ha.MaxLogOffset}
 		a.terms[epoch] = t
 	}
 	return t

@@ -64,7 +64,7 @@ func linearLogs(h *History) map[string]*linearLog {
 	}
 	for i := range h.Ops {
 		op := &h.Ops[i]
-		if h.allowed(op.Key) || op.Kind == Send && op.Status != Done {
+		if h.allowed(op.Key) || op.Kind == Send && op.Status != Done || h.expiredWithItsQueue(op) {
 			continue
 		}
 		l := logs[op.Queue]

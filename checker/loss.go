@@ -156,16 +156,30 @@ type Promotion struct {
 	Epochs ha.Epochs
 }
 
-// forkedBefore reports whether a later epoch owns the message's place in the master's
+// forkedBefore reports whether another epoch owns the message's place in the master's
 // log. The message was then never in that log, so it cannot have expired from it. A message
 // that is known only from a slave's delivery has no epoch to compare.
 func (p *Promotion) forkedBefore(m *message) bool {
-	return m.ack.Epoch > 0 && slices.ContainsFunc(p.Epochs, func(e ha.EpochStart) bool { return e.Epoch > m.ack.Epoch && e.Start <= m.ack.Log })
+	if m.ack.Epoch == 0 {
+		return false
+	}
+	owner := ha.MasterEpoch(0)
+	for _, e := range p.Epochs {
+		if e.Start <= m.ack.Log {
+			owner = max(owner, e.Epoch)
+		}
+	}
+	// A master may also acknowledge a record that it inherited from an earlier epoch.
+	return owner > m.ack.Epoch || 0 < owner && owner < m.ack.Epoch && m.ack.Log >= m.account.term(m.ack.Epoch).start
 }
 
 // Promoted compares the new master's log with every promise of the group.
 func (l *Ledger) Promoted(p Promotion) {
-	if a := l.account(p.Group); p.Epoch >= a.promoted.Epoch { // one that takes up its epoch late decides nothing later
+	a := l.account(p.Group)
+	if n := len(p.Epochs); n > 0 {
+		a.term(p.Epoch).start = p.Epochs[n-1].Start
+	}
+	if p.Epoch >= a.promoted.Epoch { // one that takes up its epoch late decides nothing later
 		a.promoted, a.wiped = p, false
 	}
 	l.check(p)

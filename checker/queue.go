@@ -216,7 +216,7 @@ func (c *queueCheck) presence() {
 		if op.Status != Done || at.final == op.Key {
 			continue
 		}
-		if f := at.line.final; len(f) > 0 && op.Offset < f[0].Offset && c.h.Expires {
+		if f := at.line.final; len(f) > 0 && op.Offset < f[0].Offset && c.h.Expires || c.h.expiredWithItsQueue(op) {
 			continue // expired by retention
 		}
 		if op.Kind == Read {
@@ -228,6 +228,12 @@ func (c *queueCheck) presence() {
 			c.fail("lost", op.Return, "%s was acknowledged at %s offset %d and is not there", op.Key, op.Queue, op.Offset)
 		}
 	}
+}
+
+// expiredWithItsQueue reports whether retention has taken an operation's message and left no
+// entry that would show where the queue begins.
+func (h *History) expiredWithItsQueue(op *Op) bool {
+	return h.Expires && h.MayHaveExpired != nil && len(h.Final[op.Queue]) == 0 && h.MayHaveExpired(op.Key)
 }
 
 // gone judges a read whose message is not in the final queue: visible means stays. A

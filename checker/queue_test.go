@@ -68,6 +68,7 @@ func TestQueueJudge(t *testing.T) {
 		{"read and gone, allowed", History{Ops: []Op{send(1, "a", 0, 0, 3), unknown(2, "b", 0), read(3, "b", 1, 4, 5)}, Final: final("a"), LossAllowed: func(k string) bool { return k == "b" }}, nil},
 		{"first entry gone", History{Ops: []Op{send(1, "a", 0, 0, 3), send(1, "b", 1, 4, 5)}, Final: map[string][]Entry{q: {{Offset: 1, Key: "b"}}}}, []string{"gap", "lost"}},
 		{"first entry expired", History{Expires: true, Ops: []Op{send(1, "a", 0, 0, 3), send(1, "b", 1, 4, 5), read(2, "a", 0, 6, 7)}, Final: map[string][]Entry{q: {{Offset: 1, Key: "b"}}}}, nil},
+		{"all expired but one that is lost", History{Expires: true, Ops: []Op{send(1, "a", 0, 0, 3), send(1, "b", 1, 4, 5), read(2, "a", 0, 6, 7)}, MayHaveExpired: func(k string) bool { return k == "a" }}, []string{"lost"}},
 		{"reordered before it expired", History{Expires: true, Ops: []Op{send(1, "a", 1, 0, 3), send(2, "b", 0, 4, 5), send(1, "c", 2, 6, 7)}, Final: map[string][]Entry{q: {{Offset: 2, Key: "c"}}}}, []string{"reordered"}},
 		{"an allowed loss hides no other", History{Ops: []Op{send(1, "a", 0, 0, 3), send(1, "b", 0, 4, 5), read(2, "c", 0, 6, 7), unknown(3, "c", 0)}, Final: map[string][]Entry{}, LossAllowed: func(k string) bool { return k == "a" }},
 			[]string{"value-changed", "lost"}},
@@ -108,6 +109,12 @@ func TestLinearAgrees(t *testing.T) {
 	lost := History{Ops: []Op{send(1, "a", 0, 0, 5), send(2, "b", 1, 6, 9)}, Final: final("a")}
 	if f := CheckLinear(&lost, 5*time.Second); len(f) != 1 {
 		t.Errorf("lost message: %v", f)
+	}
+	for expired, want := range map[string]int{"ab": 0, "a": 1} {
+		empty := History{Ops: lost.Ops, Expires: true, MayHaveExpired: func(key string) bool { return strings.Contains(expired, key) }}
+		if f := CheckLinear(&empty, 5*time.Second); len(f) != want {
+			t.Errorf("an empty queue, of which %s expired: %v", expired, f)
+		}
 	}
 	// a was lost, which was allowed, and came back behind b.
 	back := History{Ops: bad.Ops, Final: bad.Final, LossAllowed: func(key string) bool { return key == "a" }}

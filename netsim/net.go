@@ -19,6 +19,12 @@ type World interface {
 	Deliver(node int) *Fact
 }
 
+// LossWatcher is a World that wants to know of lost packets.
+type LossWatcher interface {
+	// Retransmits says that a packet between two nodes arrives later by wait, in nanoseconds.
+	Retransmits(from, to int, wait int64)
+}
+
 // FactKind says what a node's kernel reports.
 type FactKind uint8
 

@@ -163,7 +163,11 @@ func (n *Net) pushAfter(now int64, id uint32, side int, pk *packet, k decide.Key
 	l := s.way[side]
 	at := n.depart(now, s.node[side], l, pk.size) + l.extra + n.decider.Decide(siteDelay, k, l.delay)
 	if rate := max(n.opts.LossPermille, l.loss); rate > 0 {
-		at += n.lost(rate, k)
+		wait := n.lost(rate, k)
+		if w, ok := n.world.(LossWatcher); ok && wait > 0 {
+			w.Retransmits(s.node[side], s.node[1-side], wait)
+		}
+		at += wait
 	}
 	pk.arrive = max(at, p.last)
 	p.last = pk.arrive

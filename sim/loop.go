@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"runtime/debug" // tidy:import a panic tells where it was, in no hash
 	"strings"
+	"time"
 
 	"lockstep/internal/decide"
 	"lockstep/internal/event"
@@ -27,6 +28,13 @@ const maxSpins = 2000
 
 // Deliver queues a fact of the network, which it fills in, for the machine of a node.
 func (w *World) Deliver(node int) *netsim.Fact { return &w.accept(w.nodes[node]).fact }
+
+// Retransmits tells the observers of a lost packet.
+func (w *World) Retransmits(from, to int, wait int64) {
+	for _, o := range w.lossObservers {
+		o.OnRetransmit(w.nodes[from].spec.Name, w.nodes[to].spec.Name, time.Duration(wait))
+	}
+}
 
 // Schedule continues the network at the true time at.
 func (w *World) Schedule(at int64, ref uint32) { w.agenda.add(at, evNet, 0, ref) }

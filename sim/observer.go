@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"time"
 
 	"lockstep/internal/event"
 	"lockstep/node"
@@ -33,6 +34,12 @@ type Observer interface {
 type ClockObserver interface {
 	// OnSendAt follows OnSend. The host would have withheld the frame from s.Before on.
 	OnSendAt(from string, s *node.Send, now node.Time)
+}
+
+// LossObserver is an Observer that also sees lost packets, which no fault of the plan may name.
+type LossObserver interface {
+	// OnRetransmit: a packet was lost. It and those behind it on its stream arrive later by wait.
+	OnRetransmit(from, to string, wait time.Duration)
 }
 
 // Phase is a step of a node's life.

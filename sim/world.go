@@ -28,6 +28,7 @@ type World struct {
 	hash           hashes
 	observers      []Observer
 	clockObservers []ClockObserver
+	lossObservers  []LossObserver
 	watching       []watch
 	due            []*Fault
 	stats          Stats
@@ -130,6 +131,9 @@ func (w *World) Observe(o Observer) {
 	w.observers = append(w.observers, o)
 	if c, ok := o.(ClockObserver); ok {
 		w.clockObservers = append(w.clockObservers, c)
+	}
+	if l, ok := o.(LossObserver); ok {
+		w.lossObservers = append(w.lossObservers, l)
 	}
 }
 

@@ -199,7 +199,9 @@ func (h *Healing) behind(g int) string {
 		h.ends[group] = e
 	}
 	e.off = h.ScanLog(group, master, e.off, func(rec *checker.Record) {
-		e.next[h.Load.QueueName(group, setup.Topic, rec.Queue)] = rec.QueueOffset + 1
+		if int(rec.Queue) < h.Load.Queues { // a send creates the topic with more, if an unclean election has lost it
+			e.next[h.Load.QueueName(group, setup.Topic, rec.Queue)] = rec.QueueOffset + 1
+		}
 	})
 	for _, q := range slices.Sorted(maps.Keys(e.next)) {
 		if at := h.Load.Position(q); at < e.next[q] {

@@ -23,6 +23,7 @@ type harm struct {
 	shaken    bool   // it may have lost unsynced bytes or its disk, and has not been proposed for the set since
 	rejoining bool   // it was shaken, and no set with it has been committed since
 	joinedAt  int64  // when such a set was committed
+	stopping  bool   // it was told to stop and has not started again; it may still run
 	store     string // the id of its store at its last start
 }
 
@@ -39,6 +40,7 @@ func (t *Truth) noteHarm(f *sim.Fault) {
 		switch h := t.harmOf(n); f.Kind {
 		case sim.Action, sim.Start, sim.Pause, sim.Suspend, sim.SlowCPU, sim.DiskSlow, sim.DiskStall, sim.DiskFull, sim.WallStep, sim.ClockDrift, sim.ClockFreeze:
 		case sim.Stop, sim.CrashExit, sim.CrashSilent:
+			h.stopping = h.stopping || f.Kind == sim.Stop && t.up(n)
 			// A store cannot tell a crash from a power loss, and a crash can tear a write.
 			if t.setup.Lossy() || f.When.DiskStep > 0 {
 				h.shaken, h.rejoining = true, true
@@ -145,9 +147,10 @@ func (j *Judge) noteElection(e event.Event) {
 // Unclean reports whether a group's epoch follows such an election.
 func (j *Judge) Unclean(group string) bool { return j.unclean[group] }
 
-// noteReadable tells the ledger where a fault has made a starting broker's log unreadable, if it could win uncleanly.
+// noteReadable tells the ledger where a fault has made a starting broker's log unreadable, if it could win uncleanly
+// or may hold the only copy.
 func (j *Judge) noteReadable(node string) {
-	if !j.setup.Unclean || !j.truth.AtRisk(node) {
+	if onlyCopy := !j.setup.All && j.setup.Count == 1; !j.setup.Unclean && !onlyCopy || !j.truth.AtRisk(node) {
 		return
 	}
 	group, id, bad := setup.GroupOf(node), j.truth.ID(node), ha.MaxLogOffset

@@ -207,6 +207,9 @@ func (j *Judge) committed(e event.Event) {
 	}
 	j.Records.committed(e, j.Invariants.Forgotten && e.Text == "rebuilt")
 	rec := j.truth.Refresh(e.Group)
+	if e.Epoch < rec.Epoch { // the same batch of the log has ended its epoch, so no record showed it
+		j.truth.Group(e.Group).sets[e.Epoch] = e.Set
+	}
 	if e.Kind == event.Elected {
 		j.noteElection(e)
 	}
@@ -285,7 +288,11 @@ func (j *Judge) couldLead(e event.Event) ha.IDs {
 	if e.Text == "all-back" {
 		return j.truth.Present(e.Group)
 	}
-	return j.truth.Electable(e.Group)
+	could := j.truth.Electable(e.Group)
+	if j.truth.Troubled(j.truth.Node(e.Group, e.Broker), j.now()-settled) { // a master that stops cannot hand its log to such a member
+		could = slices.DeleteFunc(could, func(id ha.BrokerID) bool { return j.truth.harmOf(j.truth.Node(e.Group, id)).stopping })
+	}
+	return could
 }
 
 // faultName is a fault as the timeline shows it: a step of the drill, such as what an

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"lockstep/internal/event"
+	"lockstep/node/broker"
 	"lockstep/node/controller"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
@@ -48,6 +49,34 @@ func TestHealedFaultsExcuseNothing(t *testing.T) {
 		j.OnFault(lies, true)
 		if j.truth.lying["a1"] != 0 || healed && !j.truth.reaches("a1") {
 			t.Errorf("healed %v: the end of a fault that was over changed something", healed)
+		}
+	}
+}
+
+// TestLostHeartbeats: only a long wait between a broker and a controller excuses, and not for long.
+func TestLostHeartbeats(t *testing.T) {
+	for _, c := range []struct {
+		from, to string
+		wait     time.Duration
+		lease    broker.WriteLease
+		reaches  bool
+	}{
+		{"a1", "c1", time.Second, broker.LeaseOff, false},
+		{"a1", "c1", time.Second - 1, broker.LeaseOff, true},
+		{"a1", "a2", time.Minute, broker.LeaseOff, true},
+		{"a2", "c1", time.Minute, broker.LeaseOff, true},
+		{"c1", "a1", time.Second, broker.LeaseRequired, false},
+		{"c1", "a1", 4 * time.Second, broker.LeaseOff, true},
+		{"c1", "a1", 7 * time.Second, broker.LeaseOff, false},
+	} {
+		j, now := testJudge()
+		*now, j.setup.HeartbeatTimeout, j.setup.Lease = int64(time.Minute), 3*time.Second, c.lease
+		j.OnRetransmit(c.from, c.to, c.wait)
+		if *now += int64(c.wait); j.truth.reaches("a1") != c.reaches {
+			t.Errorf("%+v: wrong when the packet arrives", c)
+		}
+		if *now += settled + 1; !j.truth.reaches("a1") {
+			t.Errorf("%+v: still held later", c)
 		}
 	}
 }

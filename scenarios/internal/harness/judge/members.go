@@ -57,7 +57,8 @@ func (m *memberJudge) checkProposedIncarnations(e event.Event) {
 		switch x := &m.Events[i]; {
 		case x.Group != e.Group:
 		case x.Kind == event.Started && e.Set.Has(x.Broker) && strings.HasPrefix(x.Text, m.holding.lives[e.Group][x.Broker]+" "):
-			if !m.truth.harmOf(x.Node).restored { // an older disk repeats a boot number
+			lied := func(s Struck) bool { return s.Fault.Kind == sim.DiskLies && slices.Contains(s.Fault.Nodes, x.Node) }
+			if !m.truth.harmOf(x.Node).restored && !slices.ContainsFunc(m.Struck, lied) { // an older disk repeats a boot number, as may one that lost a sync
 				late = x
 			}
 		case x.Kind == event.AlterProposed && proposal(*x, x.SetEpoch) == proposal(e, e.SetEpoch-1):
@@ -102,7 +103,7 @@ func (m *memberJudge) checkUnelectable(e event.Event) {
 	}
 }
 
-// checkCause demands a reason to replace a master: a fault at it or at a controller, or an operator.
+// checkCause demands a reason to replace a master: a fault at it or at a controller, lost heartbeats, or an operator.
 func (m *memberJudge) checkCause(e event.Event) {
 	old, found := m.First(event.Elected, func(x event.Event) bool { return x.Group == e.Group && x.Epoch == e.Epoch-1 })
 	if !found {
@@ -110,6 +111,9 @@ func (m *memberJudge) checkCause(e event.Event) {
 	}
 	name, since := m.truth.Node(e.Group, old.Broker), old.At-settled
 	suspects := append(setup.Names(m.setup.Controllers+m.setup.Spares(), setup.ControllerNode), name)
+	if m.truth.Held(name, e.At-int64(m.setup.Replaced())) {
+		return
+	}
 	if m.truth.AtRisk(name) || m.switched > max(since, 0) || m.overruled || slices.ContainsFunc(suspects, func(n string) bool { return m.truth.Troubled(n, since) }) {
 		return
 	}

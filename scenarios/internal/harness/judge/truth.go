@@ -34,6 +34,8 @@ type Truth struct {
 	wellFrom map[string]int64    // node → since when none has touched it and it runs
 	healed   map[string]bool     // nodes of the core: no fault of their own touches them
 
+	heldUntil map[string]int64 // broker → when its last long retransmission to or from a controller ends
+
 	harms      map[string]*harm
 	spells     []spell
 	diskFaults []*sim.Fault // that damage
@@ -75,7 +77,7 @@ var _ checker.Truth = (*Truth)(nil)
 // NewTruth returns a Truth that is not yet attached to a world.
 func NewTruth(s *setup.Setup) *Truth {
 	return &Truth{setup: s, mode: s.Mode, IDs: map[string]ha.BrokerID{}, files: map[int64]string{},
-		harms: map[string]*harm{}, unwell: map[*sim.Fault]bool{}, wellFrom: map[string]int64{}, healed: map[string]bool{}, liars: map[string]bool{}, lying: map[string]int{}}
+		harms: map[string]*harm{}, unwell: map[*sim.Fault]bool{}, wellFrom: map[string]int64{}, heldUntil: map[string]int64{}, healed: map[string]bool{}, liars: map[string]bool{}, lying: map[string]int{}}
 }
 
 // ID is the broker id in the node's identity file, 0 while it has none.
@@ -367,7 +369,7 @@ func touched(f *sim.Fault) []string {
 
 func (t *Truth) life(l sim.LifeChange, at int64) {
 	if l.Phase == sim.Up {
-		t.wellFrom[l.Node] = at
+		t.wellFrom[l.Node], t.harmOf(l.Node).stopping = at, false
 	}
 	t.pastLife(l, at)
 }
@@ -375,7 +377,7 @@ func (t *Truth) life(l sim.LifeChange, at int64) {
 // reaches reports whether the node has been well for a while and no fault keeps
 // it, or a majority of the controllers, apart.
 func (t *Truth) reaches(node string) bool {
-	if t.now()-t.wellFrom[node] < settled {
+	if t.now()-t.wellFrom[node] < settled || t.Held(node, t.now()-settled) {
 		return false
 	}
 	well := 0

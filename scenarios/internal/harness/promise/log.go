@@ -66,11 +66,12 @@ func (l *Log) refresh(t *judge.Truth, name string) (differs string) {
 			l.trailers[storage.RaftIndex(rec.QueueOffset+1)] = rec.Log
 		case storage.MetaTopic:
 			changes, wrong := l.tables.apply(rec.Log, rec.Body)
-			if wrong != "" && !l.intact(rec.Log) {
-				wrong = "" // a torn write, which recovery cuts
+			if !l.intact(rec.Log) { // a torn write: recovery cuts it or takes a peer's copy, so the rows are unknown
+				wrong, l.tables.complete = "", false
 			}
 			l.Changes, differs = append(l.Changes, changes...), cmp.Or(differs, wrong)
 		default:
+			l.tables.complete = l.tables.complete && l.intact(rec.Log) // it may be torn metadata
 			l.Records = append(l.Records, Record{rec.Log, string(rec.Topic), rec.Queue, rec.QueueOffset,
 				string(rec.Property("UNIQ_KEY")), string(rec.Property("REAL_TOPIC")), checker.Sum(rec.Body)})
 		}

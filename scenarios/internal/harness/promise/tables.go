@@ -115,8 +115,12 @@ var entryKinds = map[entryKind]func(t *tables, payload []byte){
 	29: func(t *tables, p []byte) {
 		r := fields{varint.Reader{Rest: p}}
 		q := popQueue{r.text(), r.text(), r.queue()}
-		t.changes = append(t.changes, Change{t.at, queueRow("reset", q.group, q.topic, q.id), strconv.FormatInt(r.offset(), 10)})
-		t.endFlights(q, math.MaxInt64)
+		target := strconv.FormatInt(r.offset(), 10)
+		t.changes = append(t.changes, Change{t.at, queueRow("reset", q.group, q.topic, q.id), target})
+		if len(t.inFlight[q]) > 0 { // they held the offset at the first of them
+			t.endFlights(q, math.MaxInt64)
+			t.set(queueRow("offset", q.group, q.topic, q.id), target)
+		}
 	},
 	31: func(t *tables, p []byte) { t.popUpdate(p, false) },
 	32: func(t *tables, p []byte) { t.popUpdate(p, true) },

@@ -58,6 +58,9 @@ const ProxyPort = 8080
 // ProxyNode is the node name of the i-th proxy, from 0.
 func ProxyNode(i int) string { return "proxy" + strconv.Itoa(i+1) }
 
+// IsController reports whether a node is a controller.
+func IsController(name string) bool { return len(name) == 2 && name[0] == 'c' }
+
 // IsProxy reports whether a node name is that of a proxy.
 func IsProxy(name string) bool { return strings.HasPrefix(name, "proxy") }
 

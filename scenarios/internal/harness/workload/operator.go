@@ -2,8 +2,10 @@ package workload
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
+	"lockstep/internal/ha"
 	"lockstep/internal/prng"
 	"lockstep/node/broker"
 	"lockstep/node/wire"
@@ -104,11 +106,20 @@ func (o *operator) changeMembers() {
 	})
 }
 
+// unheard reports a running broker that the controllers may not hear yet. An empty store would win
+// against it, and it would not follow that.
+func (o *operator) unheard(group string, id ha.BrokerID) bool {
+	node, m := o.Truth.Node(group, id), o.Truth.Refresh(group).Member(id)
+	b := o.BrokerAt(node)
+	return b != nil && m != nil && (o.Truth.Held(node, o.World.Now()) || b.Status().Self.Store == m.Store && b.Status().Self != m.Incarnation())
+}
+
 // rescue forces the election of a group that waits for an operator, and removes the ids of lost disks.
 func (o *operator) rescue() {
 	group, accepted := setup.GroupName(0), wire.Consent{Login: consent.Login, AcceptLoss: true, Reason: "the disk is gone"}
+	unheard := func(id ha.BrokerID) bool { return o.unheard(group, id) }
 	// With retention, the point at which the logs part may have expired.
-	if o.Healing && o.Setup.Reserved == 0 && o.DownForGood(0) != "" {
+	if o.Healing && o.Setup.Reserved == 0 && o.DownForGood(0) != "" && !slices.ContainsFunc(o.Truth.Brokers(group), unheard) {
 		o.do("forces an election", o.Controller(), wire.NewRequest(wire.ReqForceElection, 0, wire.ReplicaAction{BrokerName: group, Consent: accepted}, nil))
 	}
 	rec := o.Truth.Refresh(group)
