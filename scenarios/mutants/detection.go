@@ -22,6 +22,20 @@ var _ = add(
 		Drills: []string{"M-lost-synced"},
 	},
 	Mutant{
+		Name: "new-leader-waits-again", Rule: "P25",
+		Why:  "a group without a witness stays down for as long as the leading controller keeps changing",
+		File: electionDir + "restarted.go",
+		Old:  "el.brokers.AwaitedBeforeTerm(rec, missing)", New: "node.Never",
+		Drills: []string{"scenarios/mutants/drills/new-leader-waits-again.yaml"},
+	},
+	Mutant{
+		Name: "unanswered-master-is-replaced", Rule: "P12",
+		Why:  "without leases, lost answers to heartbeats depose a master that goes on acknowledging",
+		File: electionDir + "election.go",
+		Old:  "w.silent && el.brokers.WritesUnanswered(now.Mono, rec)", New: "false",
+		Drills: []string{"scenarios/mutants/drills/unanswered-master-is-replaced.yaml"},
+	},
+	Mutant{
 		Name: "silent-slave-stays", Rule: "P26",
 		Why:  "a suspect stays in the set until haMaxTimeSlaveNotCatchup",
 		File: replicationDir + "alter.go",
