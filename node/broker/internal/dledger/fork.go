@@ -12,6 +12,9 @@ func (m *Member) LogName() ha.StoreID { return m.window.last().Log.Name() }
 // contradicts reports whether the leader's entries replace committed ones, and tells repair so (R4).
 // Raft rules that out unless members have lost synced writes, and would ignore such entries.
 func (m *Member) contradicts(term ha.MasterEpoch, entries []entry) bool {
+	if m.window.unanchored() { // it has no entry yet, only the offset at which its log will begin
+		return false
+	}
 	committed := m.window.at(m.window.commit)
 	for _, e := range entries {
 		if term >= m.window.term() && e.Term > committed.Term && e.TermStart < committed.End {
