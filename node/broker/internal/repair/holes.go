@@ -145,6 +145,11 @@ func (s *Service) answered(h *hole, addr string, a *answer) {
 	}
 	own := s.describe(h.at)
 	end, same := sharedEnd(&own, &a.ReadLogResponse, ha.LogOffset(s.o.MappedFileSizeCommitLog))
+	exact := a.ReadLogResponse // only its padding is in doubt, not the records before it
+	if exact.EpochEnd = min(a.EpochEnd, s.endOfRecords(h.at, a.records)); exact.EpochEnd > h.at {
+		further, _ := sharedEnd(&own, &exact, ha.LogOffset(s.o.MappedFileSizeCommitLog))
+		end = max(end, further)
+	}
 	switch {
 	case s.stopped != nil && sameName(own.Log, a.Log) && a.MasterEpoch >= max(s.stopped.HighestEpoch, 1) && (!same || h.at < a.Min):
 		h.decide(addr, overruled)
@@ -156,6 +161,17 @@ func (s *Service) answered(h *hole, addr string, a *answer) {
 		h.decide(addr, damaged)
 	default:
 		h.decide(addr, lacks)
+	}
+}
+
+// endOfRecords is where the first padding in a copy begins, or the copy ends.
+func (s *Service) endOfRecords(at ha.LogOffset, records []byte) ha.LogOffset {
+	for {
+		found := storage.Next(records, at, storage.Check{MaxRecord: len(records), Segment: s.o.MappedFileSizeCommitLog})
+		if found.Kind != storage.FoundRecord {
+			return at
+		}
+		at, records = at+ha.LogOffset(found.Size), records[found.Size:]
 	}
 }
 
