@@ -40,8 +40,10 @@ func (el *Elections) electEarly(now node.Now, rec *group.Record, w *watch) bool 
 		w.probe.dial(el.env, now.Mono, rec.Member(rec.Master).Addr)
 		return false
 	}
-	w.probe.end(el.env)
-	if e == nil || !el.proposeElection(now, rec, w, e, nil) {
+	if e != nil && !el.proposeElection(now, rec, w, e, nil) {
+		return false // the probe's result stands until the log takes changes again
+	}
+	if w.probe.end(el.env); e == nil {
 		return false
 	}
 	if !w.silent {
