@@ -145,10 +145,8 @@ func (s *Service) answered(h *hole, addr string, a *answer) {
 	}
 	own := s.describe(h.at)
 	end, same := sharedEnd(&own, &a.ReadLogResponse, ha.LogOffset(s.o.MappedFileSizeCommitLog))
-	exact := a.ReadLogResponse // only its padding is in doubt, not the records before it
-	if exact.EpochEnd = min(a.EpochEnd, s.endOfRecords(h.at, a.records)); exact.EpochEnd > h.at {
-		further, _ := sharedEnd(&own, &exact, ha.LogOffset(s.o.MappedFileSizeCommitLog))
-		end = max(end, further)
+	if same {
+		end = max(end, s.endBeforePadding(h.at, own, a))
 	}
 	switch {
 	case s.stopped != nil && sameName(own.Log, a.Log) && a.MasterEpoch >= max(s.stopped.HighestEpoch, 1) && (!same || h.at < a.Min):
@@ -162,6 +160,26 @@ func (s *Service) answered(h *hole, addr string, a *answer) {
 	default:
 		h.decide(addr, lacks)
 	}
+}
+
+// endBeforePadding narrows what sharedEnd leaves out as possible padding. The peer's copy shows where its
+// padding begins, and this log's is shorter than the barrier behind it.
+func (s *Service) endBeforePadding(at ha.LogOffset, own wire.ReadLogResponse, a *answer) ha.LogOffset {
+	const barrierBytes, bytesPerEpoch = 512, 16
+	segment, peer := ha.LogOffset(s.o.MappedFileSizeCommitLog), a.ReadLogResponse
+	if peer.EpochEnd != 0 {
+		if peer.EpochEnd = min(peer.EpochEnd, s.endOfRecords(at, a.records)); peer.EpochEnd <= at {
+			return 0
+		}
+	}
+	if own.EpochEnd != 0 && own.EpochEnd%segment == 0 {
+		next := s.describe(own.EpochEnd).Epoch
+		if own.EpochEnd -= barrierBytes + bytesPerEpoch*ha.LogOffset(next); next == 0 || own.EpochEnd <= at {
+			return 0
+		}
+	}
+	end, _ := sharedEnd(&own, &peer, segment)
+	return end
 }
 
 // endOfRecords is where the first padding in a copy begins, or the copy ends.
