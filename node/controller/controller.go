@@ -112,9 +112,8 @@ func (c *Controller) Settle(now node.Now, fx *node.Effects) {
 		c.beginSettle(now)
 		c.raft.SettleMembership(now)
 		c.mesh.SettlePeers(now)
-		c.raft.SettleDisk(now.Mono)
 		c.drain(now)
-		if c.raft.Expire(now) {
+		if gaveWay := c.raft.SettleDisk(now.Mono); c.raft.Expire(now) || gaveWay {
 			c.drain(now) // the leader may repeat what it has given up
 		}
 		c.raft.SettleSnapshot()

@@ -67,7 +67,7 @@ var _ = add(
 		Name: "slow-leader-stays", Rule: "P26",
 		Why:  "a leading controller whose disk hangs keeps the leadership, and applies no election",
 		File: "node/controller/controller.go",
-		Old:  "\t\tc.raft.SettleDisk(now.Mono)\n", New: "",
+		Old:  "gaveWay := c.raft.SettleDisk(now.Mono)", New: "gaveWay := false",
 		Drills: []string{"A20"},
 	},
 	Mutant{

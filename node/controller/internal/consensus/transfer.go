@@ -89,9 +89,9 @@ func (rf *Raft) considerTransfer(now node.Time, s *peers.Session, m *pb.Message)
 
 // SettleDisk gives way if a quorum of followers has stored an entry for which this leader's disk
 // has taken far longer. Raft commits without the leader's copy, but cannot apply without it.
-func (rf *Raft) SettleDisk(now node.Time) {
+func (rf *Raft) SettleDisk(now node.Time) (tried bool) {
 	if rf.lead == nil || len(rf.store.inFlight) == 0 || now < rf.lead.nextTransfer {
-		return
+		return false
 	}
 	commit := rf.rn.BasicStatus().GetCommit()
 	for i := range rf.store.inFlight {
@@ -105,9 +105,10 @@ func (rf *Raft) SettleDisk(now node.Time) {
 		if suspicion.Stalled(now.Sub(op.issued), op.overtaken.Sub(op.issued), rf.patience()) {
 			to := rf.rn.Transferee(func(id uint64, _ tracker.Progress) bool { return rf.reachable(now, id) })
 			rf.giveWay(now, to, "this controller's disk has not answered for "+now.Sub(op.issued).Round(time.Millisecond).String())
-			return
+			return true
 		}
 	}
+	return false
 }
 
 func (rf *Raft) giveWay(now node.Time, to uint64, why string) {
