@@ -20,8 +20,9 @@ func (c *chain) forkRecord(s step) {
 	}
 	j, twin := harness.State[repairJudge](r), stored{nodes[0], x.at, validTwin(x)}
 	j.forked, j.forkedAt = twin.node, x.at
-	r.Lost(twin.node, "another valid record is written on")
 	overwrite(r, twin)
+	r.Judge.Ledger.Rotted(harness.GroupOf(twin.node), r.IDOf(twin.node)) // for what was read from there; Lost ends the other copies
+	r.Lost(twin.node, "another valid record is written on")
 	r.Judge.Ledger.Rotted(harness.GroupOf(twin.node), r.IDOf(twin.node))
 	if !await(r, "fork-unnoticed", func() string {
 		if len(j.stopped) == 0 || r.BrokerAt(j.stopped[0]) != nil {

@@ -131,8 +131,9 @@ func (j *repairJudge) checkSalvaged(r *harness.Run, e event.Event) {
 	harmed := j.forget(e.Node, e.Off) || slices.ContainsFunc(r.Judge.Struck, func(x harness.Struck) bool {
 		return slices.Contains(x.Fault.Nodes, e.Node) && x.Fault.Kind == sim.DiskFull
 	})
+	group := harness.GroupOf(e.Node)
 	// A member that the leader's retention has left behind discards what is committed.
-	expired := r.Setup.Mode == broker.ModeDLedger && slices.ContainsFunc(holders(r), func(n string) bool { return last < r.Truth.MinOffset(harness.GroupOf(n), r.IDOf(n)) })
+	expired := r.Setup.Mode == broker.ModeDLedger && slices.ContainsFunc(r.Truth.Brokers(group), func(id ha.BrokerID) bool { return last < r.Truth.MinOffset(group, id) })
 	if last == 0 || last < e.Off || last >= e.Off2 || harmed || expired {
 		return
 	}

@@ -24,6 +24,7 @@ type harm struct {
 	rejoining bool   // it was shaken, and no set with it has been committed since
 	joinedAt  int64  // when such a set was committed
 	stopping  bool   // it was told to stop and has not started again; it may still run
+	opening   bool   // its recovery has not ended; with damage it waits for a copy (R3)
 	store     string // the id of its store at its last start
 }
 
@@ -66,6 +67,9 @@ func (t *Truth) noteStore(started event.Event) {
 	_, life, _ := strings.Cut(started.Text, "@")
 	store, _, _ := strings.Cut(life, "/")
 	h := t.harmOf(started.Node)
+	if h.opening = false; h.damaged {
+		t.wellFrom[started.Node] = max(t.wellFrom[started.Node], started.At)
+	}
 	if t.setup.Reserved > 0 && h.store != "" && h.store != store {
 		h.shaken, h.rejoining = true, true
 	}

@@ -93,8 +93,15 @@ type memberJudge struct {
 // checkUnelectable demands a fault behind each member that loses its right to lead.
 func (m *memberJudge) checkUnelectable(e event.Event) {
 	rec := m.truth.Refresh(e.Group)
-	if at := m.truth.harmOf(m.truth.Node(e.Group, e.Broker)).joinedAt; at > 0 && e.At-at < int64(time.Second) {
-		return // it repeats its broken claim until it hears that it has joined
+	node := m.truth.Node(e.Group, e.Broker)
+	if at := m.truth.harmOf(node).joinedAt; at > 0 {
+		heard := at + int64(time.Second)
+		if m.truth.troubledBefore(node, at, heard) || m.truth.Held(node, at-settled) {
+			heard += m.setup.RecoveryBound()
+		}
+		if e.At < heard {
+			return // it repeats its broken claim until it hears that it has joined
+		}
 	}
 	for i := range rec.Members {
 		if x := &rec.Members[i]; x.ID == e.Broker && rec.Set.Has(x.ID) && !x.Electable && m.truth.Intact(e.Group, x) {
@@ -111,7 +118,8 @@ func (m *memberJudge) checkCause(e event.Event) {
 	}
 	name, since := m.truth.Node(e.Group, old.Broker), old.At-settled
 	suspects := append(setup.Names(m.setup.Controllers+m.setup.Spares(), setup.ControllerNode), name)
-	if m.truth.Held(name, e.At-int64(m.setup.Replaced())) {
+	// The leader answers a master's heartbeat only when a majority has confirmed its lease.
+	if lately := e.At - int64(m.setup.Replaced()); m.truth.Held(name, lately) || m.setup.Leased() && m.truth.Held(quorum, lately) {
 		return
 	}
 	if m.truth.AtRisk(name) || m.switched > max(since, 0) || m.overruled || slices.ContainsFunc(suspects, func(n string) bool { return m.truth.Troubled(n, since) }) {

@@ -10,6 +10,9 @@ import (
 
 var _ sim.LossObserver = (*Judge)(nil)
 
+// quorum stands for the links between the controllers.
+const quorum = "controllers"
+
 // OnRetransmit notes where a lossy network, with no fault of the plan, may make a broker look dead.
 // A third of the time-out can: the heartbeat before was an interval earlier, and delays add up.
 func (j *Judge) OnRetransmit(from, to string, wait time.Duration) {
@@ -21,6 +24,8 @@ func (j *Judge) OnRetransmit(from, to string, wait time.Duration) {
 		if node = to; j.setup.Lease == broker.LeaseOff && !j.setup.All && !registering { // such a master needs no answers
 			enough += 2 * j.setup.HeartbeatTimeout
 		}
+	case setup.IsController(from) && setup.IsController(to):
+		node = quorum
 	default:
 		return
 	}

@@ -369,7 +369,8 @@ func touched(f *sim.Fault) []string {
 
 func (t *Truth) life(l sim.LifeChange, at int64) {
 	if l.Phase == sim.Up {
-		t.wellFrom[l.Node], t.harmOf(l.Node).stopping = at, false
+		h := t.harmOf(l.Node)
+		t.wellFrom[l.Node], h.stopping, h.opening = at, false, true
 	}
 	t.pastLife(l, at)
 }
@@ -377,7 +378,7 @@ func (t *Truth) life(l sim.LifeChange, at int64) {
 // reaches reports whether the node has been well for a while and no fault keeps
 // it, or a majority of the controllers, apart.
 func (t *Truth) reaches(node string) bool {
-	if t.now()-t.wellFrom[node] < settled || t.Held(node, t.now()-settled) {
+	if h := t.harmOf(node); t.now()-t.wellFrom[node] < settled || t.Held(node, t.now()-settled) || h.opening && h.damaged {
 		return false
 	}
 	well := 0

@@ -127,6 +127,9 @@ func (p *popHistory) delivered(r *wire.PopRequest, m popped, batch []popped, log
 	}
 	for _, offset := range log.tables.inFlight[m.popQueue] {
 		left := !slices.ContainsFunc(batch, func(x popped) bool { return x.id == m.id && x.offset == offset })
+		if repeat && p.setup.Reserved > 0 && hasToken(m.token)(log.tables.rows[m.flightRow(offset)]) {
+			continue // an earlier try gave it out with this one, and it may have expired since
+		}
 		if d.fifo && offset < m.offset && left && log.tables.complete && !p.judge.Damaged(d.node) {
 			p.fail("out-of-order", "%s delivers the message %s before offset %d", d.node, m, offset)
 		}
