@@ -18,6 +18,7 @@ NAMESRV = os.environ["NAMESRV_ADDR"]
 TOPIC = "PyOrders"
 PATIENCE_SECONDS = 150
 LARGE = "large" + "." * 10_000  # the client compresses it
+PROBE = "probe"
 CONSUMERS: List[PushConsumer] = []  # one that is collected shuts down
 T = TypeVar("T")
 
@@ -88,6 +89,12 @@ def main() -> None:
     producer = Producer("python", timeout=5000)
     producer.set_namesrv_addr(NAMESRV)
     producer.start()
+
+    def both_consume() -> bool:
+        producer.send_sync(message(PROBE))
+        return PROBE in seen and PROBE in ordered
+
+    eventually("the consumers", both_consume)  # a new group starts at the queue's end, some time after start()
     report("send", SendStatus(producer.send_sync(message("plain")).status).name)
     producer.send_sync(message(LARGE))
     producer.send_orderly(message("orderly"), 1)
@@ -101,18 +108,18 @@ def main() -> None:
     eventually("a master", lambda: producer.send_sync(message("after")).status == SendStatus.OK)
     everything = before | {"after", "delayed"}
     eventually("all messages", lambda: everything <= set(seen) and everything <= set(ordered))
-    report("push consumer", sorted(seen))
-    report("orderly consumer", sorted(ordered))
+    report("push consumer", sorted(set(seen) - {PROBE}))
+    report("orderly consumer", sorted(set(ordered) - {PROBE}))
 
     puller = PullConsumer("python-pull")
     puller.set_namesrv_addr(NAMESRV)
     puller.start()
-    report("pull consumer", sorted({name(m) for m in puller.pull(TOPIC)}))
+    report("pull consumer", sorted({name(m) for m in puller.pull(TOPIC)} - {PROBE}))
 
     seen.clear()
     eventually("the reset", lambda: reset("python"))
     eventually("the replay", lambda: everything <= set(seen))
-    report("replayed after a reset", sorted(seen))
+    report("replayed after a reset", sorted(set(seen) - {PROBE}))
     os._exit(0)  # the client can hang while it shuts down
 
 
