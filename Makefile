@@ -95,19 +95,21 @@ tidy:
 chaos:
 	bash .ci/chaos --exercise all
 
+# Every line runs, so that one failure hides no other.
 interop:
-	bash chaos/interop/run
-	bash chaos/interop/run -- --restart
-	bash chaos/interop/run --short -- --mode classic --replicas 2 --restart
-	bash chaos/interop/run --short -- --mode dledger
-	bash chaos/interop/run --features rocketmq,mqadmin
-	bash chaos/interop/run --features steady,controller,proxy,classic,dledger
-	bash chaos/interop/run --features tls,acl
-	bash chaos/interop/run --features namespace,python,python-proxy,rocketmq-namespace,rocketmq-python
-	bash chaos/interop/run --features rocketmq-sdk
-	bash chaos/interop/run --features sdk,sdk-tls,sdk-acl
-	bash chaos/interop/run --features sdk-kills
-	$(MAKE) migration ROUTES="controllers-first brokers-first"
+	failed=0; run() { echo "chaos/interop/run $$*"; bash chaos/interop/run "$$@" || failed=1; }; \
+	run; \
+	run -- --restart; \
+	run --short -- --mode classic --replicas 2 --restart; \
+	run --short -- --mode dledger; \
+	run --features rocketmq,mqadmin; \
+	run --features steady,controller,proxy,classic,dledger; \
+	run --features tls,acl; \
+	run --features namespace,python,python-proxy,rocketmq-namespace,rocketmq-python; \
+	run --features rocketmq-sdk; \
+	run --features sdk,sdk-tls,sdk-acl; \
+	run --features sdk-kills; \
+	$(MAKE_COMMAND) migration ROUTES="controllers-first brokers-first" && exit $$failed
 
 interop-short:
 	bash chaos/interop/run --short
