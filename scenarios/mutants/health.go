@@ -5,10 +5,10 @@ package mutants
 var _ = add(
 	Mutant{
 		Name: "hung-master-stays", Rule: "store health",
-		Why:  "a master whose disk never answers goes on reporting itself fit: the group takes no writes",
+		Why:  "a master whose disk never answers goes on reporting itself fit, and stays where no hand-over is possible",
 		File: "node/broker/internal/authority/registrar.go",
 		Old:  " || max(ln.log.Stuck(), ln.env.DiskSilence()) > hungDisk", New: "",
-		Drills: []string{"R"}, Seeds: 1000,
+		Drills: []string{"scenarios/mutants/drills/hung-master-stays.yaml"},
 	},
 	Mutant{
 		Name: "full-master-stays", Rule: "store health",

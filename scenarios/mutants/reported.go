@@ -94,7 +94,7 @@ var _ = add(
 		Name: "reset-ends-with-the-master", Rule: "M11",
 		Why:    "a consumer's new start position is forgotten at a failover (after nats-server#3143)",
 		File:   "node/broker/internal/metadata/resets.go",
-		Old:    "unlogged := md.log.GroupLevel() < feature.OffsetResets",
+		Old:    "unlogged := md.log.GroupLevel() < feature.OffsetResets && !Pop{md}.HoldsPop()",
 		New:    "unlogged := md.log.GroupLevel() < feature.OffsetResets+1",
 		Drills: []string{"R"}, Seeds: 1000,
 	},
