@@ -214,14 +214,15 @@ func build(ctx context.Context, root, dir, name string, texts map[string]string)
 // sweepMutant runs seeds until the first failure that is a breach: a quiet or
 // stale run kills nothing.
 func sweepMutant(ctx context.Context, bin, mutant, drill string, limits sweepLimits) (killed, error) {
-	if _, err := scenarios.Find(drill); err != nil {
+	d, err := scenarios.Find(drill)
+	if err != nil {
 		return killed{}, err // a drill that does not exist kills nothing
 	}
 	c := exec.CommandContext(ctx, bin, "sweep", "--first", "--shrink=false", "--twice", "0", "--drill", drill, "--jobs", strconv.Itoa(limits.jobs), "--seeds", fmt.Sprintf("1..%d", limits.seeds), "--json", bin+".jsonl")
 	c.Env = append(os.Environ(), mutants.Switch+"="+mutant)
 	c.Stdout, c.Stderr = io.Discard, io.Discard
 	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) } // so that it ends its workers
-	err := c.Run()
+	err = c.Run()
 	var exit *exec.ExitError
 	if err != nil && !errors.As(err, &exit) {
 		return killed{}, err
@@ -244,7 +245,16 @@ func sweepMutant(ctx context.Context, bin, mutant, drill string, limits sweepLim
 		k.seeds++
 		if r.Breach() {
 			k.report = r
-			return k, nil
+			return k, runControl(d, r.Seed)
 		}
 	}
+}
+
+// runControl repeats a mutant's failing run on the unchanged product, which must not fail it.
+func runControl(d *scenarios.Drill, seed uint64) error {
+	_, r, err := scenarios.Execute(d, seed, scenarios.RunOptions{})
+	if err == nil && r.Breach() {
+		return fmt.Errorf("the unchanged product fails seed %d of %s too, so that kills nothing; fix it first: %s", seed, r.Drill, r.Reason)
+	}
+	return err
 }
