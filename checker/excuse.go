@@ -42,7 +42,7 @@ type ExcuseRule struct {
 var ExcuseTable = []ExcuseRule{
 	{CopiesDestroyed, "The loss of a record", "Faults destroyed every copy that the disks held when it was promised."},
 	{NoHolderCouldLead, "The loss of a record", "Settings, an operator or lost disks allow an unclean election, and faults kept every holder from winning it, or damaged the winner's log in front of it. So does a count policy while `holdFeatureLevel` keeps level 0."},
-	{SingleCopy, "The loss of a record", "The policy promises one copy, and a fault destroyed it or kept its broker from being elected."},
+	{SingleCopy, "The loss of a record", "The policy promises one copy, and a fault destroyed it, kept its broker from being elected, or damaged the log in front of it before an unclean election."},
 	{NoLease, "The loss of a record", "`writeLease=off` with a count policy or an unclean election; its master acknowledged it from 3 s before it was replaced."},
 	{Expired, "A record that is gone", "It lies below the first segment on the disk, and is older than `fileReservedTime` by some clock of the world."},
 	{ExpiredBeforeFork, "Another message at the offset of an expired one", "`enableElectUncleanMaster`, and an unclean election after it expired"},
