@@ -101,13 +101,13 @@ func TestFirstReceiveStartsTheGroupEverywhere(t *testing.T) {
 	}
 
 	r := newTwoGroupRig(t)
-	r.now.Wall, r.frozen = 5000, "b1:1"
+	r.now.Wall, r.frozen = 65000, "b1:1" // which may have started the group in the last minute
 	r.notifies(map[string]int64{"a1:1": wire.NotStarted})
 	request := receiveRequest()
 	request.AutoRenew = true
 	r.begin(wire.MethodReceiveMessage, request)
 	r.pass(2 * time.Second)
-	r.now.Wall, request.MessageQueue.Broker.Name = 9000, "b"
+	r.now.Wall, request.MessageQueue.Broker.Name = 69000, "b"
 	r.begin(wire.MethodReceiveMessage, request)
 	r.wantFields(wire.ReqPop, "lsSince", "", "5000")
 }

@@ -72,15 +72,17 @@ func (s *Service) receive(c *call, asked *pb.ReceiveMessageRequest) {
 }
 
 // locate finds the topic's broker groups and starts the consumer group in them. Without them, a
-// receive goes on with the group that it names.
+// receive goes on with the group that it names. A start rests on a fresh route.
 func (s *Service) locate(r *receive, then func()) {
 	found := func(t *topic) {
 		r.shards = slices.DeleteFunc(slices.Clone(t.shards), func(sh shard) bool { return sh.readable == 0 })
 	}
 	if s.topics[r.header.Topic] != nil {
 		s.withTopic(r.call, r.header.Topic, found)
-		s.startEverywhere(r, then)
-		return
+		if r.knownStart().asked(r.named()) {
+			s.startEverywhere(r, then)
+			return
+		}
 	}
 	proceed := s.within(r.call, 2*patience, func(bool) { s.startEverywhere(r, then) }) // time to pass over one frozen group
 	s.readTopic(r.background(), r.header.Topic, func(t *topic, fault *pb.Status) {

@@ -16,6 +16,9 @@ import (
 // startCheckPeriod is how often a consumer's receives look for broker groups that lack its start.
 const startCheckPeriod = 10 * time.Second
 
+// unknownStart is how long ago another proxy may have started the group in a broker group that is silent now.
+const unknownStart = time.Minute
+
 // subscription is a consumer group on a topic.
 type subscription struct{ group, topic string }
 
@@ -34,8 +37,13 @@ func (st *start) since(group string) int64 {
 	return st.at
 }
 
-// startEverywhere makes a receive wait only for broker groups that are new to the client.
-func (s *Service) startEverywhere(r *receive, then func()) {
+// asked reports whether the start was looked for in a broker group.
+func (st *start) asked(group string) bool {
+	_, asked := st.started[group]
+	return asked
+}
+
+func (r *receive) knownStart() *start {
 	client := r.client
 	if client.starts == nil || len(client.starts) >= maxRegistered {
 		client.starts = map[subscription]*start{}
@@ -43,19 +51,33 @@ func (s *Service) startEverywhere(r *receive, then func()) {
 	if client.starts[r.subscription()] == nil {
 		client.starts[r.subscription()] = &start{started: map[string]bool{}}
 	}
-	st := client.starts[r.subscription()]
+	return client.starts[r.subscription()]
+}
+
+// brokerGroups are those of the route, and the one that the client names: its route may be newer.
+func (r *receive) brokerGroups() []string {
+	groups := make([]string, 0, len(r.shards)+1)
+	for _, sh := range r.shards {
+		groups = append(groups, sh.Group)
+	}
+	if !slices.Contains(groups, r.named()) {
+		groups = append(groups, r.named())
+	}
+	return groups
+}
+
+// startEverywhere makes a receive wait only for broker groups that are new to the client.
+func (s *Service) startEverywhere(r *receive, then func()) {
+	st, groups := r.knownStart(), r.brokerGroups()
 	r.start = st
-	news := slices.ContainsFunc(r.shards, func(sh shard) bool {
-		_, asked := st.started[sh.Group]
-		return !asked
-	})
+	news := slices.ContainsFunc(groups, func(group string) bool { return !st.asked(group) })
 	switch {
-	case len(r.shards) == 1 && len(st.started) == 0:
-		st.started[r.shards[0].Group], st.at = true, s.now.Wall // by the pop
+	case len(groups) == 1 && len(st.started) == 0:
+		st.started[r.named()], st.at = true, s.now.Wall // by the pop
 	case news:
 		s.checkStart(r, then)
 		return
-	case len(r.shards) > 1 && s.now.Mono >= st.checkAt:
+	case len(groups) > 1 && s.now.Mono >= st.checkAt:
 		s.checkStart(r, func() {})
 	}
 	then()
@@ -66,27 +88,30 @@ type startTimes map[string]int64
 
 // checkStart asks where the subscription has started, and then starts it elsewhere.
 func (s *Service) checkStart(r *receive, then func()) {
-	st, began := r.start, s.now.Wall
+	st, began, groups := r.start, s.now.Wall, r.brokerGroups()
 	st.checkAt = s.now.Mono.Add(startCheckPeriod)
-	c, answers, open := r.background(), startTimes{}, len(r.shards)
+	c, answers, open := r.background(), startTimes{}, len(groups)
 	decide := s.within(c, patience, func(bool) {
 		var earliest int64
-		for _, sh := range r.shards {
-			if at := answers[sh.Group]; at > 0 {
+		for _, group := range groups {
+			if at := answers[group]; at > 0 {
 				earliest = min(cmp.Or(earliest, at), at)
 			}
 		}
-		if earliest == 0 && len(answers) == len(r.shards) { // its offsets may have been deleted
+		switch {
+		case len(answers) < len(groups):
+			began -= unknownStart.Milliseconds()
+		case earliest == 0: // its offsets may have been deleted
 			st.at = 0
 		}
 		st.at = cmp.Or(st.at, earliest, began)
 		s.startMissing(r, answers, then)
 	})
-	for _, sh := range r.shards {
-		s.ask(c, sh.Group, wire.NewRequest(wire.ReqNotification, 0, r.notification(0), nil), func(f *wire.Frame) {
+	for _, group := range groups {
+		s.ask(c, group, wire.NewRequest(wire.ReqNotification, 0, r.notification(0), nil), func(f *wire.Frame) {
 			var h wire.NotificationResponse
 			if f.Head.Code == wire.CodeSuccess && f.Header(&h) == nil {
-				answers[sh.Group] = h.StartedAt
+				answers[group] = h.StartedAt
 			}
 			open--
 			if open == 0 {
@@ -100,10 +125,10 @@ func (s *Service) checkStart(r *receive, then func()) {
 func (s *Service) startMissing(r *receive, answers startTimes, then func()) {
 	st, open := r.start, 0
 	proceed := s.within(r.call, patience, func(bool) { then() })
-	for _, sh := range r.shards {
-		at, awaited := answers[sh.Group]
-		st.started[sh.Group] = awaited && at != wire.NotStarted
-		if st.started[sh.Group] {
+	for _, group := range r.brokerGroups() {
+		at, awaited := answers[group]
+		st.started[group] = awaited && at != wire.NotStarted
+		if st.started[group] {
 			continue
 		}
 		if awaited {
@@ -111,10 +136,10 @@ func (s *Service) startMissing(r *receive, answers startTimes, then func()) {
 		}
 		header := r.notification(0)
 		header.Start, header.InitMode, header.Since = true, wire.PopFromLast, st.at
-		s.ask(r.background(), sh.Group, wire.NewRequest(wire.ReqNotification, 0, header, nil), func(f *wire.Frame) {
+		s.ask(r.background(), group, wire.NewRequest(wire.ReqNotification, 0, header, nil), func(f *wire.Frame) {
 			var h wire.NotificationResponse
 			if f.Head.Code == wire.CodeSuccess && f.Header(&h) == nil && h.StartedAt != wire.NotStarted {
-				st.started[sh.Group] = true
+				st.started[group] = true
 			}
 			if awaited {
 				open--
