@@ -99,7 +99,10 @@ type Op struct {
 	Sync bool
 	// WholePages, OpRepair: unreadable bytes that share a page with the copy become zeros.
 	WholePages bool
-	Gen        uint32 // bumped by truncation and role changes; a result of an older generation is stale
+	// Salvaged: OpCopy returns the one record that a cut has kept from Off, if any. OpRepair takes
+	// such a record, and fails with ErrInvalid unless the damaged bytes show that it is the same.
+	Salvaged bool
+	Gen      uint32 // bumped by truncation and role changes; a result of an older generation is stale
 
 	Off        ha.LogOffset
 	Data       [][]byte

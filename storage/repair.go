@@ -6,8 +6,10 @@ import (
 	"hash/crc32"
 	"strings"
 
+	"lockstep/internal/ha"
 	"lockstep/storage/internal/commitlog"
 	"lockstep/storage/internal/record"
+	"lockstep/storage/internal/salvage"
 	"lockstep/storage/internal/storefs"
 )
 
@@ -60,6 +62,10 @@ func (s *Store) doRepair(res *Result) (err error) {
 // copyRecords performs an OpCopy or OpVerify.
 func (s *Store) copyRecords(res *Result) error {
 	op, reader := &res.Op, s.puller.Reader
+	if op.Salvaged {
+		res.Bytes = salvage.RecordAt(s.fsys, op.Off)
+		return nil
+	}
 	from := int64(op.Off)
 	var err error
 	res.Bytes, err = reader.Copy(from, from+int64(min(op.Max, MaxCopyBytes)))
@@ -96,6 +102,9 @@ func (s *Store) repair(res *Result) error {
 	if err != nil {
 		return err
 	}
+	if op.Salvaged && !s.restoredBy(op.Blob, op.Off) {
+		return fmt.Errorf("%w: the salvaged record is not the damaged one at %d", ErrInvalid, op.Off)
+	}
 	records, next, err := s.puller.Reader.Repair(int64(op.Off), op.Blob, min(end, int64(op.Dispatched)), op.WholePages)
 	res.Offset = int64(records)
 	if records > 0 && (s.stoppedAt == nil || next < int64(s.stoppedAt.Synced)) {
@@ -103,6 +112,12 @@ func (s *Store) repair(res *Result) error {
 		res.Damage = LogDamage(behind)
 	}
 	return err
+}
+
+// restoredBy reports whether kept is one record, and the one that was written at an offset.
+func (s *Store) restoredBy(kept []byte, at ha.LogOffset) bool {
+	found, own := record.Next(kept, at, record.Check{MaxRecord: len(kept), Segment: s.o.Segment}), make([]byte, len(kept))
+	return found.Kind == record.FoundRecord && found.Size == len(kept) && s.puller.Reader.Fill(own, int64(at)) == nil && salvage.Restores(&found.Record, own)
 }
 
 // recreate performs an OpRecreate.

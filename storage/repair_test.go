@@ -11,6 +11,7 @@ import (
 
 	"lockstep/internal/ha"
 	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/salvage"
 	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 	"lockstep/storage/vfs/crashenum"
@@ -302,12 +303,45 @@ func TestTruncationsAreSalvaged(t *testing.T) {
 	}
 }
 
+func TestSalvagedRecordRepairsOnlyItself(t *testing.T) {
+	whole, peer := wholeStore(t, 12)
+	want, _ := DecodeRecord(peer.stored[8])
+	twin := bytes.Clone(want.Raw) // as a later master would store the same message
+	prepared, err := PrepareRecord(nil, &Draft{Topic: string(want.Topic), QueueID: want.QueueID, Flag: want.Flag, SysFlag: want.SysFlag, BornMillis: want.BornMillis,
+		BornHost: want.BornHost(), StoreHost: want.StoreHost(), Body: want.Body, Properties: want.Properties[:bytes.LastIndex(want.Properties, []byte(PropCRC))], PropCRC: true})
+	succeed(t, err)
+	prepared.Place(twin, want.QueueOffset, want.Physical, want.StoreMillis+1)
+	before := whole.CrashClone(vfs.PowerLoss, vfs.KeepNothing)
+	peer.truncate(physical(peer.stored[7]))
+	peer.truncate(physical(peer.stored[6])) // a newer cut, which lacks it
+	kept := peer.must(Op{Kind: OpCopy, Off: want.Physical, Salvaged: true}).Bytes
+	if inside := peer.must(Op{Kind: OpCopy, Off: want.Physical + 1, Salvaged: true}).Bytes; !bytes.Equal(kept, want.Raw) || inside != nil {
+		t.Fatalf("the cuts give %d bytes at the record and %d inside it, want %d and none", len(kept), len(inside), len(want.Raw))
+	}
+	for at := want.Physical; at < want.End(); at++ {
+		fsys := before.CrashClone(vfs.PowerLoss, vfs.KeepNothing)
+		a := openStore(t, fsys, repairOptions(2))
+		spoilLog(t, fsys, at, 1)
+		op := Op{Kind: OpRepair, Off: want.Physical, Blob: twin, Dispatched: want.End(), Salvaged: true}
+		if r := a.do(op); !errors.Is(r.Err, ErrInvalid) {
+			t.Fatalf("damage at %d: another record is taken: %v", at, r.Err)
+		}
+		op.Blob = kept
+		if r := a.do(op); r.Err != nil || !bytes.Equal(a.must(Op{Kind: OpCopy, Off: want.Physical, Max: 1}).Bytes, want.Raw) {
+			t.Fatalf("damage at %d is not repaired: %v", at, r.Err)
+		}
+	}
+}
+
 func FuzzSalvaged(f *testing.F) {
 	_, a := wholeStore(f, 2)
 	f.Add(append([]byte("lockstep salvaged v1 offset=0 reason=r\n"), slices.Concat(a.stored...)...))
 	f.Fuzz(func(t *testing.T, text []byte) {
 		fsys := vfs.NewMem(vfs.MemOptions{})
 		succeed(t, errors.Join(fsys.MkdirAll(storefs.DirLockstep), vfs.WriteAtomic(fsys, NameSalvaged, text)))
+		if kept := salvage.RecordAt(fsys, 0); !bytes.Contains(text, kept) {
+			t.Fatal("the record is not in the file")
+		}
 		err := EachSalvaged(fsys, func(f *SalvagedFile) error {
 			f.Messages(func(r *Record) {
 				if why := r.Verify(r.Physical, PropCRCPresent); why != "" {

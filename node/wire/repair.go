@@ -19,6 +19,8 @@ type ReadLogRequest struct {
 	// Compare asks a master for the records only if they do not have this Digest.
 	Compare bool  `ext:"compare"`
 	Digest  int64 `ext:"digest"`
+	// Salvaged also accepts a record that was cut from behind the log's end.
+	Salvaged bool `ext:"salvaged"`
 }
 
 // ReadLogResponse describes the log from which the records come.
@@ -40,6 +42,8 @@ type ReadLogResponse struct {
 	Damaged bool `ext:"damaged"` // the record behind the body cannot be read
 	Equal   bool `ext:"equal"`   // the digests are
 	Inside  bool `ext:"inside"`  // the offset lies inside a valid record
+	// Salvaged: the body is one record that was cut, of an unknown epoch.
+	Salvaged bool `ext:"salvaged"`
 }
 
 // SkipDamagedRequest gives up a record that no replica can read.

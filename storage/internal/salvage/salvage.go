@@ -149,17 +149,22 @@ func numbers(fsys vfs.FS) ([]int, error) {
 	return out, err
 }
 
-// Each calls visit for each file, oldest first, until it returns an error.
-func Each(fsys vfs.FS, visit func(*File) error) error {
+// files lists the names that cuts may have, oldest first.
+func files(fsys vfs.FS) (names []string, err error) {
 	older, err := numbers(fsys)
-	if err != nil {
-		return err
-	}
-	var names []string
 	for _, n := range older {
 		names = append(names, numbered(n))
 	}
-	for _, name := range append(names, Name) {
+	return append(names, Name), err
+}
+
+// Each calls visit for each file, oldest first, until it returns an error.
+func Each(fsys vfs.FS, visit func(*File) error) error {
+	names, err := files(fsys)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
 		text, err := vfs.ReadFile(fsys, name)
 		if errors.Is(err, fs.ErrNotExist) {
 			continue

@@ -24,11 +24,19 @@ type fetch struct {
 	target  index
 	partial batch     // records of an entry whose trailer has not come yet
 	next    node.Time // of the next request; a time-out while one is open
+	// origin is the leader's first offset, once that has passed the matched entry. The leader has
+	// then served its log from there up to served.
+	origin, served ha.LogOffset
 }
 
 // fetchOffset is the first byte that the follower lacks.
 func (f *follower) fetchOffset() ha.LogOffset {
-	if start := f.window.at(f.matched).End; f.fetch.partial.start != start {
+	start := f.window.at(f.matched).End
+	if start < f.fetch.origin {
+		return f.fetch.served
+	}
+	f.fetch.origin = 0
+	if f.fetch.partial.start != start {
 		f.fetch.partial = batch{start: start}
 	}
 	return f.fetch.partial.end()
@@ -38,7 +46,7 @@ func (f *follower) fetchOffset() ha.LogOffset {
 func (m *Member) SettleFetch() {
 	f, leader := &m.follower.fetch, m.peers.byID(m.leader)
 	if m.follower.matched >= f.target && !m.window.unanchored() {
-		f.partial = batch{}
+		f.partial, f.origin = batch{}, 0
 	} else if leader != nil && m.raft != nil && m.active() && m.env.Now.Mono >= f.next && !m.follower.congested() {
 		f.next = m.env.Now.Mono.Add(2 * m.o.DLegerElectionTimeout)
 		m.peers.send(leader, frameFetch, envelope{offset: m.follower.fetchOffset()})
@@ -86,6 +94,13 @@ func (f *follower) receiveChunk(e envelope) error {
 	if rate := f.o.MaxHATransferByteInSecond; rate > 0 {
 		f.fetch.next = f.fetch.next.Add(time.Duration(int64(len(e.records)) * int64(time.Second) / rate))
 	}
+	if f.fetch.origin != 0 {
+		f.fetch.served = chunk.end()
+		if n := len(chunk.entries); chunk.end() >= f.log.End() || n > 0 && chunk.entries[n-1].Term > f.window.last().Term {
+			f.giveUpLog()
+		}
+		return nil
+	}
 	b := batch{f.fetch.partial.start, append(f.fetch.partial.bytes, e.records...), chunk.entries}
 	if b, f.fetch.partial = b.split(len(b.entries)); len(b.entries) == 0 {
 		return nil
@@ -106,17 +121,27 @@ func (f *follower) receiveChunk(e envelope) error {
 	}, b)
 }
 
-// receiveExpired gives up a log that the leader's retention has passed.
+// receiveExpired learns that the leader's retention has passed the matched entry. This log may hold
+// the only good copy of a later record, so it stays until the leader has served all that they can share (R9).
 func (f *follower) receiveExpired(origin ha.LogOffset) {
 	if f.rewriting() || origin <= f.fetchOffset() || int64(origin)%f.o.MappedFileSizeCommitLog != 0 {
 		return
 	}
+	f.fetch.origin, f.fetch.served, f.fetch.next = origin, origin, 0
+	if origin >= f.log.End() {
+		f.giveUpLog()
+	}
+}
+
+// giveUpLog lets the log begin anew at the leader's first offset.
+func (f *follower) giveUpLog() {
+	origin := f.fetch.origin
 	if f.log.Min() < f.log.End() {
 		f.env.Emit(event.Event{Kind: event.RebuildNeeded, Broker: f.id, Epoch: f.window.term(), Off: f.log.End(),
 			Text: fmt.Sprintf("the leader's log begins at %d: discarding this log and copying the leader's", origin)})
 	}
 	f.raft.rememberLog()
-	f.origin, f.fetch.next = origin, 0
+	f.origin, f.fetch.origin, f.fetch.next = origin, 0, 0
 }
 
 // settleDiscard empties the log and moves it to the leader's first offset, after the vote

@@ -122,7 +122,7 @@ func (s *Service) settleHoles() {
 		h := slices.MinFunc(s.holes, func(a, b *hole) int { return int(a.next.Sub(b.next) / time.Millisecond) })
 		h.pause = min(max(2*h.pause, firstRetry), lastRetry)
 		h.asked, h.next, s.nextAsk = max(now, 1), now.Add(h.pause), now.Add(askPause)
-		request := wire.ReadLogRequest{Offset: h.at, Bytes: askBytes}
+		request := wire.ReadLogRequest{Offset: h.at, Bytes: askBytes, Salvaged: true}
 		if s.stopped != nil {
 			request.Bytes = storage.MaxCopyBytes // each further hole costs another recovery
 		}
@@ -162,6 +162,8 @@ func (s *Service) answered(h *hole, addr string, a *answer) {
 		s.compareBeginning(h, addr, a.Min)
 	case s.stopped != nil && !same && s.fromMaster(a):
 		h.decide(addr, overruled)
+	case a.Salvaged:
+		s.writeSalvaged(h, addr, bytes.Clone(a.records))
 	case end > h.at && len(a.records) > 0:
 		s.nextAsk = s.afterCopy(len(a.records))
 		s.write(h, addr, bytes.Clone(a.records), end)
@@ -226,6 +228,16 @@ func (s *Service) write(h *hole, addr string, records []byte, end ha.LogOffset) 
 			return
 		}
 		s.extend(h, addr, records[:end-h.at])
+	})
+}
+
+// writeSalvaged offers the store a record that a peer has cut from its log (R7).
+func (s *Service) writeSalvaged(h *hole, addr string, record []byte) {
+	op := storage.Op{Lane: storage.LaneMeta, Kind: storage.OpRepair, Gen: s.log.Generation(), Off: h.at, Blob: record, Dispatched: h.at + 1, Salvaged: true}
+	s.disk(op, func(r *storage.Result) {
+		if !s.written(h, addr, r) {
+			h.decide(addr, lacks)
+		}
 	})
 }
 

@@ -51,15 +51,19 @@ func (s *Service) ServeRead(_ node.Now, id node.SessionID, f *wire.Frame) {
 	busy := func() {
 		s.env.Reply(id, &request, wire.CodeSystemBusy, "the log cannot be read now: try again", nil, nil)
 	}
+	salvaged := h.Salvaged && !h.Compare && h.Offset >= d.End && s.usable()
 	switch {
 	case h.Bytes < 0 || h.Bytes > storage.MaxCopyBytes:
 		s.env.Reject(id, f, wire.CodeSystemError, fmt.Sprintf("%d bytes were asked for: the limit is %d", h.Bytes, storage.MaxCopyBytes))
-	case h.Bytes == 0 || h.Offset < d.Min || h.Offset >= d.End || h.Compare && d.MasterEpoch == 0:
+	case h.Bytes == 0 || h.Offset < d.Min || h.Offset >= d.End && !salvaged || h.Compare && d.MasterEpoch == 0:
 		s.env.ReplyOK(id, f, d)
 	case !s.usable() || s.serving == maxServing:
 		busy()
 	default:
-		op := storage.Op{Lane: storage.LaneRead, Kind: storage.OpCopy, Gen: s.log.Generation(), Off: h.Offset, Max: int(min(ha.LogOffset(h.Bytes), d.End-h.Offset))}
+		op := storage.Op{Lane: storage.LaneRead, Kind: storage.OpCopy, Gen: s.log.Generation(), Off: h.Offset, Salvaged: salvaged}
+		if !salvaged {
+			op.Max = int(min(ha.LogOffset(h.Bytes), d.End-h.Offset))
+		}
 		if s.serving++; h.Compare {
 			op.Kind = storage.OpVerify
 		}
@@ -78,6 +82,10 @@ func (s *Service) ServeRead(_ node.Now, id node.SessionID, f *wire.Frame) {
 // wasRead makes the answer of a read for another broker.
 func (s *Service) wasRead(h *wire.ReadLogRequest, r *storage.Result) (d wire.ReadLogResponse, records []byte, ok bool) {
 	d = s.describe(h.Offset)
+	if r.Op.Salvaged {
+		d.Salvaged = len(r.Bytes) > 0
+		return d, r.Bytes, r.Err == nil
+	}
 	damage := storage.LogDamage(r.Err)
 	_, d.Inside = errors.AsType[*storage.ForkError](r.Err)
 	d.Damaged, d.Equal = damage != nil, h.Compare && r.Err == nil && int64(r.Digest) == h.Digest
