@@ -40,6 +40,12 @@ type rollCall struct {
 	busy     bool       // a copy is on its way, or being written
 	extended bool       // the log has grown, and has to be recovered again
 	closing  bool       // that is under way
+	gapTold  bool
+}
+
+// gap reports a log that the longer one continues only behind its own retention.
+func (c *rollCall) gap() bool {
+	return c.longer != nil && c.longer.MasterEpoch == 0 && c.Min < c.End && c.End < c.longer.Min
 }
 
 // longerLog is a peer's log that continues this one.
@@ -108,6 +114,10 @@ func (s *Service) settleRollCall() {
 	}
 	if c.since == 0 {
 		c.since = max(now, 1)
+	}
+	if c.gap() && !c.gapTold {
+		c.gapTold = true
+		s.env.Emit(event.Event{Kind: event.RebuildNeeded, Off: c.End, Text: s.rollCallWhy()})
 	}
 	heardAll := len(s.unanswered()) == 0 && (c.origin != "" || len(s.peers.asking) == 0 && !s.missesSlaves())
 	switch {
@@ -202,7 +212,7 @@ func (s *Service) rollCallWhy() string {
 		return "asking the slaves whether their log is longer"
 	case c.longer.MasterEpoch != 0:
 		return fmt.Sprintf("another master with a longer log runs at %s: correct brokerId or storePathRootDir, or stop that master", c.longer.addr)
-	case c.Min < c.End && c.End < c.longer.Min:
+	case c.gap():
 		return fmt.Sprintf("commitlog ends at %d, and the newer log of the slave at %s begins at %d: move storePathRootDir away and start empty", c.End, c.longer.addr, c.longer.Min)
 	default:
 		return fmt.Sprintf("commitlog ends at %d, and is being copied up to %d from the slave at %s: keep it running, "+
@@ -229,7 +239,7 @@ func (s *Service) fetch(from *longerLog) {
 		}
 		if records, plain := s.validRecords(at, a.records); len(records) > 0 && a.MasterEpoch == 0 {
 			c.next = s.afterCopy(len(records))
-			s.appendCopy(from, at, bytes.Clone(records), plain)
+			s.appendCopy(from, ha.EpochStart{Epoch: a.Epoch, Start: a.EpochStart}, at, bytes.Clone(records), plain)
 		}
 	})
 }
@@ -246,13 +256,17 @@ func (s *Service) validRecords(at ha.LogOffset, b []byte) (records []byte, plain
 	}
 }
 
-// appendCopy writes fetched records. An empty log first takes the other's name and beginning.
-func (s *Service) appendCopy(from *longerLog, at ha.LogOffset, records []byte, plain bool) {
+// appendCopy writes fetched records. An empty log first takes the other's name and beginning, and the
+// epoch there, whose barrier may have expired.
+func (s *Service) appendCopy(from *longerLog, epoch ha.EpochStart, at ha.LogOffset, records []byte, plain bool) {
 	c := s.call
 	var ops []storage.Op
 	if c.Min == c.End {
 		ops = append(ops, storage.Op{Lane: storage.LaneMeta, Kind: storage.OpSave, Name: storage.NameHighestEpoch, Blob: storage.EncodeHighestEpoch(c.HighestEpoch, from.Log)},
 			storage.Op{Lane: storage.LaneLog, Kind: storage.OpReset, Off: at})
+		if epoch.Epoch > 0 && epoch.Start < at {
+			ops = append(ops, storage.Op{Lane: storage.LaneMeta, Kind: storage.OpSave, Name: storage.NameEpochFile, Blob: storage.EncodeEpochFile(ha.Epochs{epoch})})
+		}
 		c.Min, c.End = at, at
 	}
 	ops = append(ops, storage.Op{Lane: storage.LaneLog, Kind: storage.OpAppend, Off: at, Data: [][]byte{records}, Plain: plain, Sync: true})

@@ -20,7 +20,7 @@ const operatorPatience = 40 * time.Second
 type operator struct {
 	*harness.Run
 	waiting  map[string]bool // groups whose last election has failed
-	rebuilds map[string]bool // brokers that have asked for an empty store, and followed nobody since
+	rebuilds map[string]bool // brokers that have asked for an empty store, and have had no role since
 	upgraded bool
 }
 
@@ -32,7 +32,9 @@ func beginOperator(r *harness.Run) {
 	r.Each(event.ElectionFailed, nil, func(e event.Event) { o.waiting[e.Group] = true })
 	r.EachCommit(event.Elected, func(e event.Event) { o.waiting[e.Group] = false })
 	r.Each(event.RebuildNeeded, nil, func(e event.Event) { o.rebuilds[e.Node] = true })
-	r.Each(event.Following, nil, func(e event.Event) { o.rebuilds[e.Node] = false })
+	for _, hasRole := range []event.Kind{event.Following, event.Serving} {
+		r.Each(hasRole, nil, func(e event.Event) { o.rebuilds[e.Node] = false })
+	}
 	o.visit()
 }
 
@@ -47,8 +49,10 @@ func (o *operator) visit() {
 
 func (o *operator) help(g int) {
 	group := harness.GroupName(g)
-	switch rec := o.Truth.Refresh(group); {
-	case !o.waiting[group]:
+	rec := o.Truth.Refresh(group)
+	master := o.BrokerAt(o.Truth.Node(group, rec.Master))
+	switch {
+	case !o.waiting[group] || master != nil && master.Status().Serving:
 		o.replaceDisks(g, rec.Master)
 	case o.Setup.ControllerOptions(0).HoldFeatureLevel && !o.upgraded:
 		o.upgraded = true
@@ -57,8 +61,7 @@ func (o *operator) help(g int) {
 	default:
 		o.Mark(forcedMark)
 		o.Operator("forces an election in " + group)
-		off := o.BrokerAt(o.Truth.Node(group, rec.Master)) == nil
-		h := wire.ReplicaAction{BrokerName: group, Fenced: off, Consent: wire.Consent{Login: "drill", AcceptLoss: true, Reason: "nobody can be elected"}}
+		h := wire.ReplicaAction{BrokerName: group, Fenced: master == nil, Consent: wire.Consent{Login: "drill", AcceptLoss: true, Reason: "nobody can be elected"}}
 		for _, to := range o.Resolve(leader) {
 			addr := harness.Addr(to, harness.ControllerPort)
 			o.Post.HangUp(addr) // a fault may have left the connection half open
@@ -67,10 +70,10 @@ func (o *operator) help(g int) {
 	}
 }
 
-// replaceDisks gives an empty store to each slave that asks for one or refuses to run.
+// replaceDisks gives an empty store to each broker that asks for one, and each slave that refuses to run.
 func (o *operator) replaceDisks(g int, master ha.BrokerID) {
 	for i := range o.Setup.Brokers() {
-		if n := harness.BrokerNode(g, i); o.IDOf(n) != master && (o.rebuilds[n] || refusesToRun(o.Run, n)) {
+		if n := harness.BrokerNode(g, i); o.rebuilds[n] || o.IDOf(n) != master && refusesToRun(o.Run, n) {
 			o.rebuilds[n] = false
 			o.Mark("disk replaced")
 			o.Operator("replaces the disk of " + n)
