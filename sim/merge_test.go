@@ -2,6 +2,7 @@ package sim
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -40,6 +41,21 @@ func (t *told) life(at int64, node string, p Phase, ordinal int) {
 func (t *told) fault(at int64, f *Fault, ended bool) {
 	t.w.now = at * ms
 	t.OnFault(f, ended)
+}
+
+func TestFullRecorderKeepsTheStart(t *testing.T) {
+	r := newTold()
+	r.Max, r.KeepStart = 4, true
+	for at := range int64(9) {
+		r.event(at, "a1", event.Event{Kind: event.Rolled})
+	}
+	var kept []int64
+	for _, e := range r.Entries() {
+		kept = append(kept, e.At/ms)
+	}
+	if !slices.Equal(kept, []int64{0, 1, 7, 8}) {
+		t.Errorf("kept the entries of %v", kept)
+	}
 }
 
 // toldRun is a run in which everything that is merged occurs.

@@ -34,6 +34,8 @@ type Recorder struct {
 	// Frames and Disk say whether frames and disk operations are kept too; events,
 	// faults and lives always are.
 	Frames, Disk bool
+	// KeepStart drops from the middle instead. The cause of a stuck run lies at its start.
+	KeepStart bool
 
 	w       *World
 	entries []Entry
@@ -63,14 +65,24 @@ func (r *Recorder) add(e Entry) {
 		r.entries = append(r.entries, e)
 		return
 	}
-	r.entries[r.first] = e
-	r.first = (r.first + 1) % len(r.entries)
+	ring := r.entries[r.kept():]
+	ring[r.first] = e
+	r.first = (r.first + 1) % len(ring)
 	r.dropped++
+}
+
+// kept is the number of first entries that are never dropped.
+func (r *Recorder) kept() int {
+	if r.KeepStart {
+		return len(r.entries) / 2
+	}
+	return 0
 }
 
 // Entries returns what was kept, oldest first.
 func (r *Recorder) Entries() []Entry {
-	return append(append([]Entry(nil), r.entries[r.first:]...), r.entries[:r.first]...)
+	start, ring := r.entries[:r.kept()], r.entries[r.kept():]
+	return slices.Concat(start, ring[r.first:], ring[:r.first])
 }
 
 // OnEvent keeps an event.
@@ -192,7 +204,9 @@ func (r *Recorder) print(lines []*line) string {
 		fmt.Fprintf(&b, "%-*s ", width, n.spec.Name)
 	}
 	b.WriteByte('\n')
-	if r.dropped > 0 {
+	if r.dropped > 0 && r.KeepStart {
+		fmt.Fprintf(&b, "(%d lines after %s were dropped)\n", r.dropped, seconds(r.entries[max(r.kept()-1, 0)].At))
+	} else if r.dropped > 0 {
 		fmt.Fprintf(&b, "(%d earlier lines were dropped)\n", r.dropped)
 	}
 	for _, l := range lines {

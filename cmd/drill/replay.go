@@ -75,7 +75,7 @@ func replay(cmd *cobra.Command, what string, o replayOptions) error {
 	stop := patience(cmd.ErrOrStderr(), what, progressEvery)
 	run, rep, err := scenarios.Execute(d, s.seed, scenarios.RunOptions{Plan: s.Plan, Settings: s.Settings, Observe: func(w *sim.World) {
 		rec = sim.NewRecorder(w)
-		rec.Frames, rec.Disk = o.verbose, o.verbose
+		rec.Frames, rec.Disk, rec.KeepStart = o.verbose, o.verbose, true
 	}})
 	stop()
 	if err != nil {
