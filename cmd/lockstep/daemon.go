@@ -17,13 +17,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"lockstep/internal/openfail"
 	"lockstep/node"
 	"lockstep/node/host"
 	"lockstep/node/host/admin"
 	"lockstep/node/wire"
-	"lockstep/storage"
-	"lockstep/storage/raftstore"
-	"lockstep/storage/vfs"
 )
 
 // inTotal bounds the frames under way, and again those that wait for the loop, so that a daemon fits in 1 GiB.
@@ -386,18 +384,12 @@ func listenError(err error) error {
 	return refused(err)
 }
 
-// openError gives the exit code of a store that did not open: restarting helps
-// against a full disk, an I/O error or a store that is to be set aside, not against anything else.
+// openError gives the exit code of a store that did not open.
 func openError(err error) error {
-	switch {
-	case errors.Is(err, fs.ErrPermission), errors.Is(err, syscall.EROFS):
+	if errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
 		return refused(fmt.Errorf("%w; this process runs as user id %d: let that user write the store, or run it as the store's owner", err, os.Geteuid()))
-	case errors.Is(err, storage.ErrFailed):
-		return &exitError{node.ExitSuspect, err}
-	case errors.Is(err, storage.ErrDiskFull), errors.Is(err, vfs.ErrIO), errors.Is(err, vfs.ErrNoSpace), errors.Is(err, raftstore.ErrRestart):
-		return &exitError{node.ExitFailed, err}
 	}
-	return refused(err)
+	return &exitError{openfail.Error{Cause: err}.ExitCode(), err}
 }
 
 // end releases what a unit holds; its node has ended or never ran.

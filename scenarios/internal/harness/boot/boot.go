@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"lockstep/internal/ha"
+	"lockstep/internal/openfail"
 	"lockstep/internal/prng"
 	"lockstep/node"
 	"lockstep/node/broker"
@@ -78,7 +79,7 @@ func (ld *Loader) Broker(g, b int) func(l sim.Life) (node.Machine, sim.Doer, err
 		}
 		store, rec, err := storage.Open(l.Disk, so)
 		if err != nil {
-			return nil, nil, err
+			return nil, nil, openfail.Error{Cause: err}
 		}
 		if ld.Opened != nil {
 			ld.Opened(&rec)
@@ -112,7 +113,7 @@ func (ld *Loader) Controller(i int) func(l sim.Life) (node.Machine, sim.Doer, er
 		store, rec, err := ld.openRaft(i, l, raftstore.Options{
 			Node: o.SelfID, NewStore: drawStoreID(l.Rand), SegmentBytes: 64 << 10, SetAside: len(o.Peers) > 2})
 		if err != nil {
-			return nil, nil, err
+			return nil, nil, openfail.Error{Cause: err}
 		}
 		m, err := controller.New(o, rec)
 		if err != nil {

@@ -64,6 +64,9 @@ func (c *Client) Every(period time.Duration, do func()) {
 
 // Ask sends a request. done is called with a success, and may be nil.
 func (c *Client) Ask(addr string, f wire.Frame, done func(answer *wire.Frame)) {
+	if isProxy(addr) { // faults damage frames between it and the brokers
+		wire.Seal(&f)
+	}
 	asked, l := c.World.Now(), &letter{load.KeepFrame(&f), done}
 	if c.servesFirstGroup(addr) {
 		c.open = append(c.open, l)
@@ -85,7 +88,12 @@ func (c *Client) Ask(addr string, f wire.Frame, done func(answer *wire.Frame)) {
 
 func (c *Client) servesFirstGroup(addr string) bool {
 	host, _, _ := strings.Cut(addr, ":")
-	return setup.IsBroker(host) && setup.GroupOf(host) == setup.GroupName(0) || addr == setup.Addr(host, setup.ProxyPort+1)
+	return setup.IsBroker(host) && setup.GroupOf(host) == setup.GroupName(0) || isProxy(addr)
+}
+
+func isProxy(addr string) bool {
+	host, _, _ := strings.Cut(addr, ":")
+	return addr == setup.Addr(host, setup.ProxyPort+1)
 }
 
 // maxRepeated bounds the requests that a client repeats at once.
