@@ -297,7 +297,7 @@ const driftMargin = 100 * time.Millisecond
 
 // clockShortens reports whether injected clock faults may have shortened an invisible time.
 func (p *popHistory) clockShortens(d *delivery) bool {
-	wrongWall := p.setup.Skew || slices.ContainsFunc(p.judge.Struck, func(s judge.Struck) bool { return s.Fault.Kind == sim.WallStep || s.Fault.Kind == sim.ClockFreeze })
+	wrongWall := p.setup.WallOffset() > 0 || slices.ContainsFunc(p.judge.Struck, func(s judge.Struck) bool { return s.Fault.Kind == sim.WallStep || s.Fault.Kind == sim.ClockFreeze })
 	return p.setup.Wild || wrongWall && p.lastBoot >= d.arrival.At && p.setup.BrokerOptions(0, d.node).TimerCountDowntime
 }
 

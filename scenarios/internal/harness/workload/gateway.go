@@ -87,7 +87,7 @@ func startGateway(c *Client) {
 		l.consumers = append(l.consumers, consumer)
 		joinsAfter := c.Rnd.Intn(12)
 		c.Every(200*time.Millisecond, func() {
-			if len(l.sent) >= joinsAfter {
+			if len(l.sent) >= joinsAfter || l.Healing {
 				l.receive(consumer)
 			}
 		})
