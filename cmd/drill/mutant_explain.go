@@ -58,7 +58,7 @@ func (t *mutantTrial) explain(ctx context.Context, m mutants.Mutant, stem string
 		return c.Output()
 	}
 	plan, page := stem+".plan", stem+".html"
-	shrunk, err := mutant("shrink", fmt.Sprintf("%s:%d", k.report.Source(), k.report.Seed), "--save", plan, "--limit", "10m") // a busy machine must reach the same plan
+	shrunk, err := mutant("shrink", k.subject, "--save", plan, "--limit", "10m") // a busy machine must reach the same plan
 	if err != nil {
 		return "", childError("shrink", err)
 	}

@@ -61,9 +61,14 @@ func (t *mutantTrial) kill(ctx context.Context, m mutants.Mutant) (total killed,
 	if t.random || limits.seeds == 0 {
 		limits.seeds = m.Seeds
 	}
+	if m.Plan != "" {
+		if total, err = replayMutant(ctx, bin, m.Name, m.PlanIn(t.root)); err != nil || total.report != nil {
+			return total, err
+		}
+	}
 	for _, d := range m.Drills {
 		k, err := sweepMutant(ctx, bin, m.Name, mutants.DrillIn(t.root, d), limits)
-		total = killed{total.seeds + k.seeds, total.cpu + k.cpu, k.report}
+		total = killed{total.seeds + k.seeds, total.cpu + k.cpu, k.report, k.subject}
 		if err != nil || k.report != nil {
 			return total, err
 		}

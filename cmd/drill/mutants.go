@@ -168,9 +168,10 @@ func repository() (string, error) {
 
 // killed is how a mutant ended; report is nil when it survived.
 type killed struct {
-	seeds  int
-	cpu    time.Duration
-	report *scenarios.Report
+	seeds   int
+	cpu     time.Duration
+	report  *scenarios.Report
+	subject string // the failing run, as replay and shrink take it
 }
 
 // sweepLimits bound the sweep of one mutant.
@@ -244,7 +245,7 @@ func sweepMutant(ctx context.Context, bin, mutant, drill string, limits sweepLim
 		}
 		k.seeds++
 		if r.Breach() {
-			k.report = r
+			k.report, k.subject = r, fmt.Sprintf("%s:%d", r.Source(), r.Seed)
 			return k, runControl(d, r.Seed)
 		}
 	}

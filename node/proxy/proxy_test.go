@@ -26,6 +26,17 @@ func TestHeldSendsKeepTheirOrder(t *testing.T) {
 	}
 }
 
+func TestNewMasterGetsOneSendAtFirst(t *testing.T) {
+	r := newRig(t)
+	r.give(alice, send("0"))
+	r.serve("a1:1", wire.ReqSendMessage, wire.CodeSuccess, nil)
+	r.give(alice, send("1"), send("2"))
+	r.kill("a1:1")
+	r.list("n1:1", 0, "a2:1", 2)
+	r.serve("a2:1", wire.ReqSendMessage, wire.CodeServiceNotAvailable, nil)
+	r.expect(r.dialled["a2:1"]) // it could store the second before the first comes again
+}
+
 func TestOnlyUnsentRequestsAreReportedAsNotStored(t *testing.T) {
 	r := newRig(t)
 	r.give(alice, send("in flight"), send("held"), request(wire.ReqSendBack))

@@ -12,7 +12,7 @@ var _ = add(
 		Name: "read-quorum-forgotten-below-floor", Rule: "P21",
 		Why:  "once the set falls below the floor, a lagging retained member wins without the holder's report",
 		File: "node/controller/internal/group/policy.go", Old: "if len(r.Retained) == 0 {\n\t\tr.MayLack = 0\n\t}", New: "r.MayLack = 0",
-		Drills: []string{"R"}, Seeds: 1000, Survivor: true,
+		Drills: []string{"R"}, Seeds: 1000, Survivor: true, Scope: "two-of-three",
 	},
 	Mutant{
 		Name: "old-fence-ends-new-epoch", Rule: "P12",
@@ -24,7 +24,7 @@ var _ = add(
 		Name: "lease-granted-beside-ballot", Rule: "P12",
 		Why:  "a master that returns while its successor's ballot commits gets a lease, and acknowledges what is then cut",
 		File: "node/controller/internal/election/lease.go", Old: "if w.electing != 0 || w.fenced == a", New: "if w.fenced == a",
-		Drills: []string{"R"}, Seeds: 1000, Survivor: true,
+		Drills: []string{"R"}, Seeds: 1000, Plan: "master-returns-beside-a-ballot",
 	},
 	Mutant{
 		Name: "welcome-end-taken-as-confirm", Rule: "P10",

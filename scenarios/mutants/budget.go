@@ -19,7 +19,7 @@ var _ = add(
 		Why:  "a pop keeps only the later of two reads, again and again, and its messages never return",
 		File: "node/broker/internal/pop/memory.go", Old: "return pl.missing[:1]", New: "return pl.missing",
 		Edits:  []Edit{{"node/broker/internal/budget/budget.go", "own := b.lanes[laneKey{s, true}]", "own := (*lane)(nil)"}},
-		Drills: []string{"R"}, Seeds: 1000, Survivor: true, // only the corpus plan pop-spins-under-a-tiny-memory-budget shows it
+		Drills: []string{"R"}, Seeds: 1000, Plan: "pop-spins-under-a-tiny-memory-budget",
 	},
 	budgetMutant("budget-checkpoint-rows-not-compared", "a replica keeps its own tables, whatever a checkpoint says",
 		"metadata/checkpoint.go", "if bytes.Equal(own, a.rows) {", "if bytes.Equal(own, own) {"),

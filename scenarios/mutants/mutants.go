@@ -32,11 +32,13 @@ type Mutant struct {
 	Edits []Edit
 	// Drills that are expected to kill it, in the order they are tried. A drill file is named by its path from the root.
 	Drills []string
+	// Plan names a plan of the corpus that is tried before the drills, or is "". It is for a mutant that few seeds kill.
+	Plan string
 	// Seeds tried per drill before it counts as surviving.
 	Seeds int
 	// Scope names a scope of the exhaustive search that kills it too, or is "".
 	Scope string
-	// Survivor says that no run is known to kill it. It is tried only by its name.
+	// Survivor says that no simulated run is known to kill it. It is tried only by its name.
 	Survivor bool
 }
 
@@ -108,4 +110,9 @@ func DrillIn(root, drill string) string {
 		return filepath.Join(root, filepath.FromSlash(drill))
 	}
 	return drill
+}
+
+// PlanIn is the file of the mutant's plan.
+func (m Mutant) PlanIn(root string) string {
+	return filepath.Join(root, "scenarios", "corpus", m.Plan+".plan")
 }

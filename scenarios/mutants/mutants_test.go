@@ -31,6 +31,9 @@ func TestMutantsApply(t *testing.T) {
 				t.Errorf("mutant %s: %v", m.Name, err)
 			}
 		}
+		if _, err := os.Stat(m.PlanIn("../..")); err != nil && m.Plan != "" {
+			t.Errorf("mutant %s: %v", m.Name, err)
+		}
 		for _, e := range m.edits() {
 			if e.Old == e.New || e.Old == "" {
 				t.Errorf("mutant %s has an edit of %s that changes nothing", m.Name, e.File)

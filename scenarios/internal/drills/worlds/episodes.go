@@ -126,8 +126,13 @@ func (g *swarm) lateBallot() {
 		due = g.Setup.HeartbeatTimeout + g.Setup.ScanInterval
 	}
 	g.partition(master+"|"+harness.Pick(g.Rnd, controllers, servers), due+g.brief())
-	g.next.after = max(due-time.Second, 0)
-	g.add(step{verb: sim.DiskStall, target: controllers, lasts: g.between(2*time.Second, 4*time.Second)})
+	g.next.after = max(due-g.between(time.Second, 2*time.Second), 0)
+	held := g.between(2*time.Second, 4*time.Second)
+	g.add(step{verb: sim.DiskStall, target: controllers, lasts: held})
+	if g.Rnd.Chance(1, 2) { // whatever the master then acknowledges, the winner may lack
+		g.next.after = held / 2
+		g.partition(master+"|"+harness.Pick(g.Rnd, successor, laggard), held)
+	}
 	g.intoFailover()
 }
 
