@@ -323,6 +323,7 @@ func (b *Broker) settleServices(now node.Now) {
 	b.consume.Settle(now)
 	b.env.Budget.Settle(now.Mono)
 	b.admin.Settle(now)
+	b.pop.LookAgain()
 }
 
 // Deadline is the earliest instant at which Settle would do something by itself.

@@ -18,10 +18,21 @@ func (sv *Service) touch(sub *subscription) {
 	}
 }
 
+func (sv *Service) versions() tableVersions {
+	st := sv.metadata.State()
+	return tableVersions{st.TopicsVersion, st.GroupsVersion, sv.metadata.ResetCount(), sv.log.Generation()}
+}
+
+// LookAgain asks for another turn if a later part of the step has changed what polls depend on.
+func (sv *Service) LookAgain() {
+	if len(sv.all) > 0 && (len(sv.dirty) > 0 || sv.versions() != sv.seen) {
+		sv.env.Turns++
+	}
+}
+
 // settlePolls tries the polls for which something may have changed.
 func (sv *Service) settlePolls() {
-	now, st := sv.env.Now.Mono, sv.metadata.State()
-	versions := tableVersions{st.TopicsVersion, st.GroupsVersion, sv.metadata.ResetCount(), sv.log.Generation()}
+	now, versions := sv.env.Now.Mono, sv.versions()
 	if versions.log != sv.seen.log {
 		for _, sub := range sv.all {
 			sub.forgetGaps()
