@@ -16,6 +16,10 @@ type RaftVote struct {
 	For  ha.BrokerID // 0: nobody
 	// Intact says that the store holds every vote and entry that this member acknowledged.
 	Intact bool
+	// FloorTerm and FloorIndex name the last entry of a log that the member has discarded, until it is
+	// Intact again. Nothing else is missing then.
+	FloorTerm  ha.MasterEpoch
+	FloorIndex RaftIndex
 }
 
 // RaftLog is the recovered state of a DLedger broker.
@@ -28,7 +32,11 @@ type RaftLog struct {
 
 // EncodeRaftVote returns the blob of NameRaftVote.
 func EncodeRaftVote(v RaftVote) []byte {
-	return sidefile.Encode("vote", sidefile.FieldInt("term", int64(v.Term)), sidefile.FieldInt("for", int64(v.For)), sidefile.Field("intact", strconv.FormatBool(v.Intact)))
+	lines := []sidefile.Line{sidefile.FieldInt("term", int64(v.Term)), sidefile.FieldInt("for", int64(v.For)), sidefile.Field("intact", strconv.FormatBool(v.Intact))}
+	if v.FloorTerm != 0 {
+		lines = append(lines, sidefile.FieldInt("floor-term", int64(v.FloorTerm)), sidefile.FieldInt("floor-index", int64(v.FloorIndex)))
+	}
+	return sidefile.Encode("vote", lines...)
 }
 
 // readRaftVote returns a vote that is not Intact if the file is missing or unreadable.
@@ -39,7 +47,13 @@ func readRaftVote(fsys vfs.FS) RaftVote {
 	if errors.Join(err, termErr, idErr) != nil || term > int64(ha.MaxEpoch) {
 		return RaftVote{}
 	}
-	return RaftVote{ha.MasterEpoch(term), ha.BrokerID(id), s.Get("intact") == "true"}
+	v := RaftVote{Term: ha.MasterEpoch(term), For: ha.BrokerID(id), Intact: s.Get("intact") == "true"}
+	floorTerm, termErr := s.Number("floor-term")
+	floorIndex, indexErr := s.Number("floor-index")
+	if termErr == nil && indexErr == nil && floorTerm <= int64(ha.MaxEpoch) {
+		v.FloorTerm, v.FloorIndex = ha.MasterEpoch(floorTerm), RaftIndex(floorIndex)
+	}
+	return v
 }
 
 // recoverRaft fills in rec.Raft.

@@ -56,6 +56,8 @@ const (
 	Pop Level = 3
 	// ProposedWinner lets controllers commit the winner that their leader has found, and how it won.
 	ProposedWinner Level = 4
+	// DiscardedLog lets a DLedger member note beside its vote how long a log was that it has discarded.
+	DiscardedLog Level = 4
 
 	// Supported is the level that this build announces.
 	Supported Level = 4

@@ -83,6 +83,11 @@ func (m *Member) Open(r *storage.RaftLog) error {
 	m.follower.recordEpochs(r.Entries)
 	w.vote = r.Vote
 	w.vote.Intact = r.Vote.Intact && m.store.Claim() == ha.ClaimHolds
+	if m.store.Claim() != ha.ClaimHolds { // more may be missing than a discarded log
+		w.vote.FloorTerm, w.vote.FloorIndex = 0, 0
+	} else if w.vote.FloorTerm != 0 {
+		m.peers.raiseFloor(position{w.vote.FloorTerm, w.vote.FloorIndex})
+	}
 	if term := w.last().Term; term > w.vote.Term { // the entries reached the disk before the vote file
 		w.vote.Term, w.vote.For = term, 0
 	}

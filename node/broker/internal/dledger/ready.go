@@ -58,7 +58,9 @@ func (m *Member) drain() {
 			if ha.MasterEpoch(hard.GetTerm()) != m.window.term() {
 				m.follower.newTerm(m.window.commit)
 			}
-			m.saveVote(storage.RaftVote{Term: ha.MasterEpoch(hard.GetTerm()), For: ha.BrokerID(hard.GetVote()), Intact: m.window.vote.Intact})
+			vote := m.window.vote
+			vote.Term, vote.For = ha.MasterEpoch(hard.GetTerm()), ha.BrokerID(hard.GetVote())
+			m.saveVote(vote)
 			m.window.commit = index(hard.GetCommit())
 		}
 		if rd.SoftState != nil {

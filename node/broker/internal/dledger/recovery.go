@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"lockstep/internal/event"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/role"
@@ -49,7 +50,7 @@ func (m *Member) settleRecovery() {
 		m.follower.newTerm(m.window.commit)
 	}
 	if !v.Intact && !m.follower.rewriting() && m.floorDurable() {
-		v.Intact = true
+		v.Intact, v.FloorTerm, v.FloorIndex = true, 0, 0
 		m.peers.hurry()
 	}
 	m.saveVote(v)
@@ -100,13 +101,24 @@ func (m *Member) lostEntries(acknowledged index) {
 }
 
 // rememberLog raises the floor to the log that is about to be discarded. This member
-// knows what it held, so it need not wait for reports.
+// knows what it held, so it need not wait for reports, also after a restart.
 func (m *Member) rememberLog() {
-	last := positionOf(m.window.last())
-	for _, p := range m.peers.all {
-		if p.report.last.before(last) {
-			p.report = report{true, last}
+	floor, vote := m.peers.raiseFloor(positionOf(m.window.last())), storage.RaftVote{Term: m.window.term(), For: m.window.vote.For}
+	if m.window.last().Level >= feature.DiscardedLog || m.window.vote.FloorTerm != 0 {
+		vote.FloorTerm, vote.FloorIndex = floor.term, floor.index
+	}
+	m.saveVote(vote)
+}
+
+// raiseFloor lets each peer count as having reported at least an entry, and returns the floor.
+func (ps *peerSet) raiseFloor(least position) (floor position) {
+	for _, p := range ps.all {
+		if p.report.last.before(least) {
+			p.report = report{true, least}
+		}
+		if floor.before(p.report.last) {
+			floor = p.report.last
 		}
 	}
-	m.saveVote(storage.RaftVote{Term: m.window.term(), For: m.window.vote.For})
+	return floor
 }
