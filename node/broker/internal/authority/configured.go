@@ -39,7 +39,7 @@ func (c Configured) TakeRole(id storage.Identity) error {
 		c.store.SetClassicRole(storage.ClassicSlave)
 		c.role.Take(role.Slave, c.log.Epochs().Last().Epoch)
 		c.store.SaveSeen()
-		c.store.SaveLoose()
+		c.store.SaveLoose(false)
 	}
 	return nil
 }

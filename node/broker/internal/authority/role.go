@@ -44,7 +44,7 @@ func (au *Authority) takeRole(kind role.Kind, epoch ha.MasterEpoch) {
 	au.env.Changed()
 	au.store.SeeEpoch(epoch)
 	au.store.SaveSeen()
-	au.store.SaveLoose()
+	au.store.SaveLoose(kind == role.Master)
 	if kind == role.Master {
 		au.env.Emit(event.Event{Kind: event.PromotionBegun, Broker: au.store.BrokerID(), Epoch: epoch, Off: au.log.End()})
 	}

@@ -135,8 +135,8 @@ func (st *Store) SaveSeen() { st.Save(SaveHighest, storage.EncodeHighestEpoch(st
 // SaveLoose makes the received-acks flag durable, once a role begins, before the first
 // byte is acknowledged that is not: as a master under ASYNC_FLUSH, or as a slave of class
 // received. Without the flag a crash would leave a claim that is not true (P1).
-func (st *Store) SaveLoose() {
-	loose := st.o.FlushDiskType == config.AsyncFlush || st.o.AckClass == ha.ClassReceived
+func (st *Store) SaveLoose(master bool) {
+	loose := master && st.o.FlushDiskType == config.AsyncFlush || st.o.AckClass == ha.ClassReceived
 	x := &st.saves.slots[saveReceived]
 	if loose && !x.ever && !x.dirty && x.op == 0 {
 		st.Save(saveReceived, []byte("received\n"))
