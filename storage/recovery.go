@@ -249,10 +249,20 @@ func (r *recovery) startingPoint() error {
 			r.dispatched = int64(r.list.Dispatched)
 		}
 		r.from = min(r.dispatched, int64(r.floor.Anchor), r.boundary(int64(r.floor.Durable)))
+		if floor := int64(r.floor.Durable); r.pageIsBad(floor) {
+			r.from = min(r.from, floor-floor%r.log.SegmentSize())
+		}
 	}
 	r.dispatched = min(max(r.dispatched, lo), end)
 	r.from = min(max(r.from, lo), end)
 	return nil
+}
+
+// pageIsBad reports an unreadable sector in front of an offset, in its page. It would fail each write from
+// there on, so the scan has to find it first.
+func (r *recovery) pageIsBad(off int64) bool {
+	page := off - off%vfs.PageSize
+	return r.o.Repair && page < off && errors.Is(r.reader.Fill(make([]byte, off-page), page), vfs.ErrIO)
 }
 
 // boundary returns off when a record starts or the log ends there, and the start
