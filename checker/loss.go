@@ -10,15 +10,20 @@ import (
 
 // StoreLost notes that a broker's disk was wiped, replaced or rolled back.
 func (l *Ledger) StoreLost(group string, b ha.BrokerID, why string) {
+	l.StoreDamaged(group, b, why)
+	delete(l.latent, replicaOf{group, b})
+	delete(l.rotted, replicaOf{group, b})
+	delete(l.unreadable, replicaOf{group, b})
+}
+
+// StoreDamaged is StoreLost for a disk that stays, and with it its earlier damage.
+func (l *Ledger) StoreDamaged(group string, b ha.BrokerID, why string) {
 	l.rob(replicaOf{group, b})
 	a := l.account(group)
 	a.wiped = a.wiped || a.promoted.Master == b
 	if a.policy.Reserved > 0 {
 		a.firstOfLost = max(a.firstOfLost, l.truth.MinOffset(group, b))
 	}
-	delete(l.latent, replicaOf{group, b})
-	delete(l.rotted, replicaOf{group, b})
-	delete(l.unreadable, replicaOf{group, b})
 	l.each(group, b, func(_ *message, c *copyState) { c.died = why })
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker"
@@ -143,6 +144,14 @@ func (b *budget) countFault(f *sim.Fault) {
 			c.lying = f.Kind == sim.DiskLies
 			b.counted[n] = c
 		}
+	}
+}
+
+// countRebuild enters a slave that empties its store because retention has passed it. A DLedger member
+// remembers what it held.
+func (b *budget) countRebuild(e event.Event) {
+	if b.isReplica(e.Node) && b.run.Setup.Mode != broker.ModeDLedger {
+		b.count(map[string]loss{e.Node: diskLoss})
 	}
 }
 

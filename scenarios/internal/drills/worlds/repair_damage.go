@@ -135,7 +135,8 @@ func (c *chain) rotTail(s step) {
 		}
 		for _, x := range storedRecords(r, node) {
 			theirs := platter(r, now, x.at, len(x.bytes))
-			damaged := j.harmed(r, node, x.at, x.end()) || j.harmed(r, now, x.at, x.end())
+			rec := x.record()
+			damaged := !rec.HasPropCRC() || j.harmed(r, node, x.at, x.end()) || j.harmed(r, now, x.at, x.end())
 			if theirs != nil && !bytes.Equal(theirs, x.bytes) && !damaged && x.at >= r.BrokerAt(now).Status().Min && x.at < r.BrokerAt(now).Status().End {
 				c.flip(rnd, x)
 				j.replaced = append(j.replaced, x)

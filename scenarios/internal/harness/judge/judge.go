@@ -367,7 +367,7 @@ func (j *Judge) damage(f *sim.Fault, n string) {
 	case sim.DiskDamage: // its store may not count any more, and records may have changed or be unreadable
 		j.sound[n], j.rotten = j.Ledger.Sound(setup.GroupOf(n), id), append(j.rotten, n)
 		j.truth.keep(n)
-		j.Ledger.StoreLost(setup.GroupOf(n), id, string(f.Kind))
+		j.Ledger.StoreDamaged(setup.GroupOf(n), id, string(f.Kind))
 	case sim.DiskRot:
 		j.rotten = append(j.rotten, n)
 	case sim.DiskBad:

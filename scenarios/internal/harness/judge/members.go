@@ -42,7 +42,8 @@ func (m *memberJudge) checkHolders(e event.Event) {
 		node := m.truth.Node(e.Group, id)
 		b, h := m.brokerAt(node), m.truth.harmOf(node)
 		registered := b != nil && b.Status().Self == rec.Member(id).Incarnation()
-		if registered && !h.untraced && !h.damaged && controller.Successors(rec, ha.NewIDs(id)).Has(id) {
+		allBack := !m.setup.Strict && h.rejoining && len(rec.History()) == 1 // no clean election, which the ledger judges
+		if registered && !h.untraced && !h.damaged && !allBack && controller.Successors(rec, ha.NewIDs(id)).Has(id) {
 			m.Ledger.StaysElectable(e.Group, id, e.At)
 		}
 	}
