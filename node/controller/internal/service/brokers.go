@@ -68,8 +68,8 @@ func (sv *Service) RegisterRequest(now node.Now, id node.SessionID, f *wire.Fram
 			cmd.Alive = o != nil && o.ClosedAt == 0 && !sv.brokers.Silent(now.Mono, k, m)
 		}
 	}
-	// A log that has reached a later epoch is newer than that report, and may have been truncated since.
-	if o := sv.brokers.Newest(k, h.BrokerID); o != nil && h.Store != "" && o.Life.Store == h.Store && o.Life.Boot < h.Boot && h.LastEpoch <= o.Report.LastEpoch {
+	// A store that has seen a later epoch than that report's log may have been truncated since.
+	if o := sv.brokers.Newest(k, h.BrokerID); o != nil && h.Store != "" && o.Life.Store == h.Store && o.Life.Boot < h.Boot && max(cmd.Report.Highest, h.LastEpoch) <= o.Report.LastEpoch {
 		cmd.Heard = o.Report.End
 	}
 	if sv.state.Level >= feature.GroupLevels {

@@ -119,9 +119,15 @@ func (c *Cluster) watchRoles() {
 				c.Promises.CheckBeliefs(e.Node)
 			}
 			master := c.Truth.Node(group, c.Truth.Refresh(group).Master)
-			return master != "" && c.Promises.CheckReplica(e.Node, master)
+			return c.serves(master) && c.Promises.CheckReplica(e.Node, master)
 		})
 	})
+}
+
+// serves reports a master in office. The record may still name one that is cutting its log.
+func (c *Cluster) serves(node string) bool {
+	epoch, _ := c.Judge.Serving(node)
+	return epoch != 0
 }
 
 // CheckDerived compares what each broker has derived with its log and with its master, where that is possible now.
@@ -132,7 +138,7 @@ func (c *Cluster) CheckDerived() {
 		}
 		c.Promises.CheckTables(n)
 		c.Promises.CheckBeliefs(n)
-		if master := c.Truth.Node(setup.GroupOf(n), c.Truth.Refresh(setup.GroupOf(n)).Master); master != "" && master != n && c.Judge.InRole(master) {
+		if master := c.Truth.Node(setup.GroupOf(n), c.Truth.Refresh(setup.GroupOf(n)).Master); master != n && c.serves(master) {
 			c.Promises.CheckReplica(n, master)
 		}
 	}
