@@ -35,6 +35,9 @@ func (qm *Quorum) Await(w replog.Waiter) {
 		}
 	}
 	q.Push(w)
+	if w.End <= qm.log.Confirm() { // no later fact would have it answered
+		qm.env.Changed()
+	}
 }
 
 // SettleWaiters answers each producer whose outcome is known: the policy is

@@ -104,7 +104,8 @@ func (l lasting) leavesQuorum(c *chain) bool {
 		for _, n := range steps.Others(replicas, clique...) {
 			away[n] = forGood
 		}
-		return 2*len(steps.Others(voters, clique...)) < max(len(voters), 1) && c.budget.admits(away)
+		absent := len(steps.Others(voters, clique...)) // wiped controllers begin only all together
+		return c.budget.admits(away) && (absent == 0 || 2*absent < len(voters) && len(c.budget.forgot) == 0)
 	})
 }
 
