@@ -17,5 +17,5 @@ var _ = add(Mutant{
 	Why:  "a consume queue file that is gone is not restored from the log, so its messages cannot be read",
 	File: "storage/internal/consumequeue/unopened.go",
 	Old:  "	if unopened && (errors.Is(err, fs.ErrNotExist) ||", New: "	if false && unopened && (errors.Is(err, fs.ErrNotExist) ||",
-	Drills: []string{"R"}, Seeds: 1500,
+	Drills: []string{"D9"},
 })

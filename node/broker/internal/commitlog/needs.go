@@ -31,6 +31,7 @@ type Metadata interface {
 	ApplyMeta(record []byte, at ha.LogOffset)
 	HoldsPending() bool
 	KeepFrom() ha.LogOffset
+	NeedsFrom() (first ha.LogOffset, known bool)
 	MetaCheckpoint() (start, end ha.LogOffset)
 	ResetMeta(records [][]byte)
 	TablesNotSaved()

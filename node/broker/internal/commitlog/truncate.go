@@ -57,6 +57,12 @@ func (cl *Log) WantOrigin(off ha.LogOffset, reason string) {
 	cl.cut = cut{wanted: true, at: off, origin: true, reason: reason}
 }
 
+// HoldsTables reports whether the log has a complete checkpoint, and the messages that are pending there.
+func (cl *Log) HoldsTables() bool {
+	first, known := cl.metadata.NeedsFrom()
+	return known && first >= cl.marks.min
+}
+
 // SettleCut advances the cut as far as its conditions hold.
 func (cl *Log) SettleCut() {
 	c := &cl.cut

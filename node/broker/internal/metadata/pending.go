@@ -150,6 +150,11 @@ func (md *Tables) KeepFrom() ha.LogOffset {
 	return 0
 }
 
+// NeedsFrom is where the log must begin for its newest checkpoint, confirmed or not.
+func (md *Tables) NeedsFrom() (first ha.LogOffset, known bool) {
+	return md.meta.checkpoint.keep, md.meta.checkpoint.end > 0
+}
+
 // Unpin writes a checkpoint if that lets retention delete the log below off. The caller admitted.
 func (md *Tables) Unpin(now node.Now, off ha.LogOffset) {
 	pins := func(b *Backlog) bool { return b.Next(0) < b.Below(off) }

@@ -125,7 +125,7 @@ func (ms *Master) refuseDiverged(r *replica, why string) {
 
 // Diverged says why only an operator can make this log follow the master's, or "".
 func (sl *Slave) Diverged() string {
-	if sl.up.origin > 0 {
+	if sl.up.unaided {
 		return ""
 	}
 	return sl.up.rebuild

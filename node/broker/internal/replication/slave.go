@@ -80,7 +80,8 @@ type upstream struct {
 	// rebuild says why this log cannot follow; it waits for an operator, or for the
 	// automatic rebuild of a log whose whole content the master has expired.
 	rebuild string
-	origin  ha.LogOffset // where a rebuild begins; 0: only an operator can help
+	origin  ha.LogOffset // where a rebuild begins
+	unaided bool         // it needs no operator
 	// askedForRebuild: RebuildNeeded was emitted for a refusal that the slave goes on trying against.
 	askedForRebuild bool
 	// refusals counts how often in a row the master of this epoch has refused, and refusal is its last reason.
@@ -143,7 +144,7 @@ func (sl *Slave) Settle() {
 	}
 	switch u.phase {
 	case upIdle:
-		if u.origin > 0 && !sl.log.Cutting() && !sl.authority.View().Set.Has(sl.store.BrokerID()) {
+		if u.unaided && !sl.log.Cutting() && !sl.authority.View().Set.Has(sl.store.BrokerID()) {
 			// Out of the set, nothing counts on this log any more (P19).
 			sl.log.WantOrigin(u.origin, u.rebuild)
 			sl.env.Changed()
@@ -355,6 +356,9 @@ func (sl *Slave) startTransfer() {
 		return
 	}
 	invariant.That(sl.log.End() == u.point, "the log ends at %d after a cut to %d", sl.log.End(), u.point)
+	if sl.lostTables() {
+		return
+	}
 	u.phase, u.partial, u.confirm = upStarted, nil, u.welcome.Confirm
 	sl.env.Changed() // consumers may see more now
 	u.reported = u.point

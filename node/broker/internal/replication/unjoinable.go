@@ -2,8 +2,10 @@ package replication
 
 import (
 	"fmt"
+	"slices"
 
 	"lockstep/internal/event"
+	"lockstep/internal/ha"
 	"lockstep/node/wire"
 )
 
@@ -23,8 +25,23 @@ func (sl *Slave) cannotJoin(refusal *wire.Replica) {
 		u.next = sl.env.Now.Mono // at once: the master's retention does not wait for a slave it has not met
 	default:
 		sl.needRebuild(fmt.Sprintf("the master's log begins at %d, this one ends at %d and shares nothing with it", refusal.Min, sl.log.End()))
-		u.origin = refusal.Min
+		u.origin, u.unaided = refusal.Min, true
 	}
+}
+
+// lostTables begins a rebuild if a cut for an unclean epoch has taken the checkpoint on which this
+// slave's retention relied (M3). The master has all that is left of the log.
+func (sl *Slave) lostTables() bool {
+	u, first := &sl.up, sl.log.Min()
+	cut := slices.ContainsFunc(u.welcome.Epochs, func(e ha.EpochStart) bool { return e.Unclean && e.Start >= first })
+	if !cut || first <= u.welcome.Min || sl.log.HoldsTables() {
+		return false
+	}
+	origin, why := u.welcome.Min, fmt.Sprintf("after the cut for an unclean epoch, this log from %d on no longer tells the tables", first)
+	sl.CloseUpstream(why)
+	sl.needRebuild(why)
+	u.origin, u.unaided = origin, true
+	return true
 }
 
 // outlived reports whether the master's retention has passed everything that this slave
