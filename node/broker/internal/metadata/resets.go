@@ -94,11 +94,6 @@ type QueueOffset struct {
 // ResetOffsets stores offsets and opens a reset for each. The caller admitted.
 func (md *Tables) ResetOffsets(now node.Now, k OffsetKey, targets []QueueOffset) {
 	md.WishGroup(k.Group)
-	md.Rewind(now, k, targets)
-}
-
-// Rewind is ResetOffsets without creating the group.
-func (md *Tables) Rewind(now node.Now, k OffsetKey, targets []QueueOffset) {
 	md.resetCount++
 	md.FlushCommits(now) // they came first
 	var entries []Entry
@@ -110,6 +105,19 @@ func (md *Tables) Rewind(now node.Now, k OffsetKey, targets []QueueOffset) {
 			entries = append(entries, r.entry(key))
 		}
 		md.track(key, &openReset{loggedReset: r, low: t.Offset, high: t.Offset, unlogged: unlogged})
+	}
+	md.WriteMeta(now, append(entries, Entry{Kind: OffsetVersion, Version: md.NextVersion(now, md.meta.OffsetsVersion)}))
+}
+
+// Rewind ends a group's messages in flight, which count as not received again. Nobody has asked for a
+// reset, so the record closes the one that it opens, and later commits count.
+func (md *Tables) Rewind(now node.Now, k OffsetKey, targets []QueueOffset) {
+	md.resetCount++
+	md.FlushCommits(now) // they came first
+	var entries []Entry
+	for _, t := range targets {
+		offset := Entry{Kind: PutOffset, Name: k.Group, Topic: k.Topic, Queue: t.Queue, offset: t.Offset}
+		entries = append(entries, offset, loggedReset{target: t.Offset, id: md.log.End()}.entry(GroupQueue{k.Group, k.Topic, t.Queue}), offset)
 	}
 	md.WriteMeta(now, append(entries, Entry{Kind: OffsetVersion, Version: md.NextVersion(now, md.meta.OffsetsVersion)}))
 }
