@@ -72,9 +72,10 @@ func replay(cmd *cobra.Command, what string, o replayOptions) error {
 		defer save.Close() // closed before in every run that got that far
 	}
 	var rec *sim.Recorder
+	var world *sim.World
 	stop := patience(cmd.ErrOrStderr(), what, progressEvery)
 	run, rep, err := scenarios.Execute(d, s.seed, scenarios.RunOptions{Plan: s.Plan, Settings: s.Settings, Observe: func(w *sim.World) {
-		rec = sim.NewRecorder(w)
+		rec, world = sim.NewRecorder(w), w
 		rec.Frames, rec.Disk, rec.KeepStart = o.verbose, o.verbose, true
 	}})
 	stop()
@@ -94,6 +95,7 @@ func replay(cmd *cobra.Command, what string, o replayOptions) error {
 			timeline = rec.FullTimeline
 		}
 		fmt.Fprintf(out, "%s\n\n%s\n%s\n", options(rep.Options), legend(run), timeline())
+		printStacks(out, world)
 		fallthrough
 	default:
 		verdict(out, d, rep)
@@ -117,6 +119,15 @@ func replay(cmd *cobra.Command, what string, o replayOptions) error {
 		return errFailed
 	}
 	return outcome(cmd, rep)
+}
+
+// printStacks says where the machines of a run have panicked.
+func printStacks(out io.Writer, w *sim.World) {
+	for _, f := range w.Findings() {
+		if f.Stack != "" {
+			_, _ = fmt.Fprintf(out, "%s\n%s\n", f, f.Stack) // as for the timeline
+		}
+	}
 }
 
 // options prints what the world was made of, in lines as wide as the timeline's.
