@@ -105,14 +105,17 @@ func (pl *plan) record(pt *part, offset, ahead int64) (storage.Record, recordSta
 
 // read replaces what a poll has fetched, unless that is part of a batch that it is owed.
 func (r *round) read(p *poll, wanted []read) {
-	if !p.owed || p.records == nil {
-		p.records = map[position][]byte{}
+	if !p.owed {
+		p.records = nil
 	}
 	for _, w := range wanted {
 		args := storage.PullArgs{Topic: r.sub.key.Topic, Queue: w.queue, Offset: w.offset, MaxMsgs: w.count, MaxBytes: r.maxBytes(), Limit: r.log.Confirm()}
 		r.issue(p, storage.Op{Kind: storage.OpPull, Pull: args}, func(res *storage.Result) {
 			if !r.keeps(p, len(res.Bytes)) {
 				return
+			}
+			if p.records == nil { // the poll may also have let them go since, if this read has outlasted readPatience
+				p.records = map[position][]byte{}
 			}
 			for offset := w.offset; offset < res.Pull.Next; offset++ {
 				p.records[position{w.queue, offset}] = nil
