@@ -4,6 +4,7 @@
 package raftnode
 
 import (
+	"errors"
 	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 	"go.etcd.io/raft/v3/tracker"
@@ -35,7 +36,7 @@ func (n *Node) Deliver(ms []*pb.Message, send func(*pb.Message)) {
 	for _, m := range ms {
 		if m.GetTo() != n.id {
 			send(m)
-		} else if err := n.Step(m); err != nil {
+		} else if err := n.Step(m); err != nil && !errors.Is(err, raft.ErrStepPeerNotFound) { // it may have been removed meanwhile
 			invariant.That(false, "raft refused its own %s: %v", m.GetType(), err)
 		}
 	}
