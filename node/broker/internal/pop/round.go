@@ -220,7 +220,7 @@ func (pl *plan) giveUp(code int32) {
 
 // conclude sends an answer that hands out no message.
 func (pl *plan) conclude(r *replog.Result) {
-	if p := pl.poll; p.started { // the client may now send, and expect the group to get that
+	if p := pl.poll; p.started || pl.startUnconfirmed(pl.sub.key) { // the client may now send, and expect the group to get that
 		pl.await(p.caller, r, nil)
 		pl.env.Changed()
 	} else {

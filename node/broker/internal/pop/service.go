@@ -43,7 +43,7 @@ type Service struct {
 	answers  answers
 	receipts []*receipt // in order of arrival
 
-	startedAt map[inflight.Key]int64 // wall clock, of the subscriptions that this broker has started
+	startedAt map[inflight.Key]started // wall clock, of the subscriptions that this broker has started
 
 	subscriptions map[inflight.Key]*subscription
 	byTopic       map[string]*topicWatch

@@ -14,6 +14,18 @@ import (
 // maxStarts bounds the starts whose time is remembered.
 const maxStarts = 4096
 
+// started is what a master remembers of a start that it has logged.
+type started struct {
+	wall int64
+	end  ha.LogOffset // of its record
+}
+
+// startUnconfirmed reports that a failover may yet undo a group's start.
+func (sv *Service) startUnconfirmed(k inflight.Key) bool {
+	end := sv.startedAt[k].end
+	return end > sv.log.Confirm() && end <= sv.log.End()
+}
+
 // start logs where a group begins in each queue of a topic that is new to it, and reports whether
 // that is known. A queue that is added later begins at its first message.
 func (r *round) start(p *poll) bool {
@@ -36,9 +48,9 @@ func (r *round) start(p *poll) bool {
 	r.write(updates...)
 	p.started = true
 	if r.startedAt == nil || len(r.startedAt) >= maxStarts {
-		r.startedAt = map[inflight.Key]int64{}
+		r.startedAt = map[inflight.Key]started{}
 	}
-	r.startedAt[k] = cmp.Or(p.since, r.env.Now.Wall)
+	r.startedAt[k] = started{cmp.Or(p.since, r.env.Now.Wall), r.log.End()}
 	return true
 }
 
@@ -68,7 +80,7 @@ func (r *round) startOf(p *poll, id int32) (cursor int64, known bool) {
 // notice answers a notification. It tells a proxy when the group started, so that other broker
 // groups can start it at the same time.
 func (sv *Service) notice(k inflight.Key, r wire.NotificationResponse) *replog.Result {
-	r.StartedAt = max(sv.startedAt[k], wire.StartedLongAgo)
+	r.StartedAt = max(sv.startedAt[k].wall, wire.StartedLongAgo)
 	if sv.metadata.State().Offsets[metadata.OffsetKey(k)] == nil {
 		r.StartedAt = wire.NotStarted
 	}
