@@ -270,6 +270,9 @@ func (l *PendingLoad) readLog() {
 		g.gap = l.now()
 	}
 	if b != g.master || status.Epoch != g.epoch || g.next < first {
+		if first > 0 && status.Epoch != g.epoch && r.Judge.Unclean(group) { // what it has expired may differ from what was read
+			g.records, g.gap = nil, l.now()
+		}
 		g.master, g.epoch, g.next = b, status.Epoch, first
 		g.records = slices.DeleteFunc(g.records, func(x pendingRecord) bool { return x.at >= first })
 	}
