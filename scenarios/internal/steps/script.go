@@ -130,6 +130,16 @@ func During(r *harness.Run, kind event.Kind) (out []event.Event) {
 	return out
 }
 
+// NothingToRepair is for drills that damage no disk. A repair would hide the bug that made it necessary.
+var NothingToRepair = harness.Assertion{Name: "nothing to repair", Text: "no replica finds damage in its store", Check: func(r *harness.Run) string {
+	for _, kind := range []event.Kind{event.DamageFound, event.DamageRepaired} {
+		if e, found := r.Judge.First(kind, nil); found {
+			return fmt.Sprintf("%s at %s: %v", e.Node, harness.Instant(e.At), e)
+		}
+	}
+	return ""
+}}
+
 // Never checks that no event of a kind happened while the fault lasted.
 func Never(kind event.Kind) func(r *harness.Run) string {
 	return func(r *harness.Run) string {

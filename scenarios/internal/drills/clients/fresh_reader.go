@@ -45,6 +45,7 @@ var freshReader = &harness.Drill{
 	Chaos: int64(50 * time.Second),
 	Least: checker.Activity{Before: 20, After: 20, Marks: []string{"restarted slave leads"}},
 	Assertions: []harness.Assertion{
+		steps.NothingToRepair,
 		{Name: "reads everything", Text: "the consumer that came last has read every message that the last master holds", Check: func(r *harness.Run) string {
 			type place struct {
 				queue  string

@@ -45,6 +45,7 @@ var cutCrash = &harness.Drill{
 			}
 			return ""
 		}},
+		steps.NothingToRepair,
 		steps.NoLoss,
 	},
 }

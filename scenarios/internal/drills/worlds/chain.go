@@ -45,6 +45,7 @@ func beginChain(r *harness.Run) {
 	r.ProbeRecords()
 	r.ProbeKeys()
 	r.JudgeMembers()
+	r.Each(event.DamageRepaired, nil, func(e event.Event) { checkCause(r, e) })
 	r.Each(event.RebuildNeeded, nil, c.budget.countRebuild)
 	if r.Setup.Strict && r.Setup.Mode == broker.ModeController {
 		r.EachCommit(event.Elected, c.checkSuccessor)

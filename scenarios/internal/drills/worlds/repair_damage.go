@@ -113,14 +113,14 @@ func (c *chain) rotRecord(s step) {
 	}
 }
 
-// spoilPage makes the first sector of a record unreadable, if one other replica has all records of its page.
+// spoilPage makes the first sector of a record unreadable, if one other replica has all records of its page, and its padding.
 func (c *chain) spoilPage(x stored, all []stored) {
 	r, page := c.run, x.at/vfs.PageSize*vfs.PageSize
 	if all[len(all)-1].at < page+2*vfs.PageSize { // a bad sector fails the writes to its page, which ends the broker
 		return
 	}
 	hit := slices.DeleteFunc(all, func(y stored) bool { return y.end() <= page || y.at >= page+vfs.PageSize })
-	if file, offset := place(r, x.at); spare(r, x.node, hit[0].at, hit[len(hit)-1].end()) && strike(r, sim.DiskBad, x.node, file, offset) {
+	if file, offset := place(r, x.at); spare(r, x.node, hit[0].at, max(hit[len(hit)-1].end(), page+vfs.PageSize)) && strike(r, sim.DiskBad, x.node, file, offset) {
 		j := harness.State[repairJudge](r)
 		j.damaged = append(j.damaged, hit...)
 	}

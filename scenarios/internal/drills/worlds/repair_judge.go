@@ -219,3 +219,11 @@ func (c *chain) calm(s step) (x stored, ok bool) {
 		return b == nil || b.Status().Epoch != r.BrokerAt(x.node).Status().Epoch || b.Status().Confirm < x.end() || !bytes.Equal(platter(r, n, x.at, len(x.bytes)), x.bytes)
 	})
 }
+
+// checkCause demands a fault behind each repair of derived files. Otherwise the repair hides a bug.
+func checkCause(r *harness.Run, e event.Event) {
+	lied := slices.ContainsFunc(r.Judge.Struck, func(x harness.Struck) bool { return x.Fault.Kind == sim.DiskLies })
+	if e.Count > 0 && !lied && !r.Judge.Damaged(e.Node) && !r.Judge.Emptied(e.Node) {
+		r.Fail("repair", "no-cause", "%s repairs what no fault has damaged: %s", e.Node, e.Text)
+	}
+}
