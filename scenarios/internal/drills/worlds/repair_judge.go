@@ -35,6 +35,7 @@ type repairJudge struct {
 	struckAt   int64            // when damage was last injected
 	foundAt    map[string]int64 // by node, when it last found damage
 	restarted  map[string]bool  // by node, whether it has restarted after it found damage
+	robbed     []string         // the nodes that have lost a queue file
 	controller string           // one whose store is damaged, until it says so
 	forked     string           // the node that was given another record
 	forkedAt   ha.LogOffset
@@ -223,7 +224,8 @@ func (c *chain) calm(s step) (x stored, ok bool) {
 // checkCause demands a fault behind each repair of derived files. Otherwise the repair hides a bug.
 func checkCause(r *harness.Run, e event.Event) {
 	lied := slices.ContainsFunc(r.Judge.Struck, func(x harness.Struck) bool { return x.Fault.Kind == sim.DiskLies })
-	if e.Count > 0 && !lied && !r.Judge.Damaged(e.Node) && !r.Judge.Emptied(e.Node) {
+	robbed := slices.Contains(harness.State[repairJudge](r).robbed, e.Node)
+	if e.Count > 0 && !lied && !robbed && !r.Judge.Damaged(e.Node) && !r.Judge.Emptied(e.Node) {
 		r.Fail("repair", "no-cause", "%s repairs what no fault has damaged: %s", e.Node, e.Text)
 	}
 }

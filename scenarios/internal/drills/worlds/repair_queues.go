@@ -57,6 +57,8 @@ func (c *chain) loseQueueFile(s step) {
 		}
 		_ = disk.SyncDir(path.Dir(file)) // it may be gone
 		r.Mark(queueFileMark)
+		j := harness.State[repairJudge](r)
+		j.robbed = append(j.robbed, node)
 		pulled := false
 		r.Each(event.RoleApplied, func(e event.Event) bool { return e.Node == node && !pulled }, func(event.Event) {
 			pulled = true
