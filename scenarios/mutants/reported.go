@@ -95,7 +95,7 @@ var _ = add(
 		Why:    "a consumer's new start position is forgotten at a failover (after nats-server#3143)",
 		File:   "node/broker/internal/metadata/resets.go",
 		Old:    "unlogged := md.log.GroupLevel() < feature.OffsetResets && !Pop{md}.HoldsPop()",
-		New:    "unlogged := md.log.GroupLevel() < feature.OffsetResets+1",
+		New:    "unlogged := md.log.GroupLevel() <= feature.Supported",
 		Drills: []string{"R"}, Seeds: 1000,
 	},
 	Mutant{
