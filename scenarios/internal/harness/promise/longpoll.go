@@ -31,7 +31,8 @@ type heldPull struct {
 	offset        int64
 	stored        ha.LogOffset // of the message at that offset, once it is acknowledged
 	confirmed     int64        // when that message was first seen confirmed
-	demoted       int64        // when its broker ceased to be master
+	served        bool         // its broker has served as master since it came
+	demoted       int64        // when that ended
 }
 
 // wakeLimit is how long the answer may take.
@@ -43,7 +44,8 @@ func (p *longPolls) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 		return
 	}
 	p.held[to] = slices.DeleteFunc(p.held[to], func(h *heldPull) bool { return h.queue == f.Pull.QueueID })
-	p.held[to] = append(p.held[to], &heldPull{session: s, opaque: f.Head.Opaque, queue: f.Pull.QueueID, offset: f.Pull.QueueOffset})
+	epoch, _ := p.w.judge.Serving(to)
+	p.held[to] = append(p.held[to], &heldPull{session: s, opaque: f.Head.Opaque, queue: f.Pull.QueueID, offset: f.Pull.QueueOffset, served: epoch != 0})
 }
 
 // OnSend ends a pull that is answered, and looks at the others with each SEND_OK.
@@ -108,11 +110,11 @@ func (p *longPolls) checkEnd(name string, queue int32, end int64) {
 // OnEvent notes a master that loses its role.
 func (p *longPolls) OnEvent(e event.Event) {
 	for _, h := range p.held[e.Node] {
-		switch e.Kind {
-		case event.Demoted:
+		switch {
+		case e.Kind == event.Demoted && h.served:
 			h.demoted = e.At
-		case event.Serving:
-			h.demoted = 0
+		case e.Kind == event.Serving:
+			h.served, h.demoted = true, 0
 		}
 	}
 }
