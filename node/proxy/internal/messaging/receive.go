@@ -105,6 +105,7 @@ func (s *Service) pop(r *receive, group string, wait time.Duration, otherwise fu
 	s.ask(r.background(), group, wire.NewRequest(wire.ReqPop, 0, &header, nil), func(f *wire.Frame) {
 		why := statusOf(f)
 		if f.Head.Code == wire.CodeSuccess || f.Head.Code == wire.CodePollingTimeout {
+			r.start.started[group] = true
 			r.client.consumes(header.ConsumerGroup, header.Topic, r.asked.GetFilterExpression())
 		}
 		if f.Head.Code == wire.CodeSuccess {

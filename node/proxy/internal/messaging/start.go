@@ -73,7 +73,7 @@ func (s *Service) startEverywhere(r *receive, then func()) {
 	news := slices.ContainsFunc(groups, func(group string) bool { return !st.asked(group) })
 	switch {
 	case len(groups) == 1 && len(st.started) == 0:
-		st.started[r.named()], st.at = true, s.now.Wall // by the pop
+		st.started[r.named()], st.at = false, s.now.Wall // until a pop is answered
 	case news:
 		s.checkStart(r, then)
 		return
