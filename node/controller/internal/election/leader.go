@@ -17,23 +17,22 @@ func (el *Elections) BetterLeader(now node.Time, heard []byte) (better, sure boo
 	if len(own) != len(theirs) {
 		return false, false
 	}
-	bit, gains, loses, helps, harms := 0, false, false, false, false
+	bit, gains, loses, helps, harms, anyStuck := 0, false, false, false, false, false
 	for i := range el.state.Groups {
 		rec := &el.state.Groups[i]
 		// A new leader may begin the wait for witnesses again (P25).
 		since := el.lead.watch(rec.Key).witnesses.latest
 		stuck := el.stuck(rec) && (since == 0 || now > since.Add(el.o.RestartedElectionWait))
+		anyStuck = anyStuck || stuck
 		for range rec.Members {
 			gain, loss := theirs.Has(bit) && !own.Has(bit), own.Has(bit) && !theirs.Has(bit)
 			gains, loses, helps, harms = gains || gain, loses || loss, helps || gain && stuck, harms || loss && !stuck
 			bit++
 		}
 	}
-	if stranger := theirs.Has(bit) && !own.Has(bit); stranger && !gains && !loses {
-		return true, false
-	}
+	stranger := theirs.Has(bit) && !own.Has(bit) // it may be a member that has restarted, and cannot register here
 	sure = gains && !loses
-	return sure || helps && !harms, sure
+	return sure || stranger && !loses || (helps || stranger && anyStuck) && !harms, sure
 }
 
 // stuck reports whether a group has no master, or its master lacks the slaves to write.
