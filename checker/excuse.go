@@ -53,7 +53,7 @@ var ExcuseTable = []ExcuseRule{
 	{DamagedLog, "An answer that is not compared with the log, or a second copy of a send that spans a restart", "A fault damaged the disk of the broker that answered."},
 	{DamagedVoter, "A Raft vote or entry that is not on a member's disk", "A fault damaged or replaced that disk."},
 	{DeposedGrant, "A queue lock that overlaps another", "An unclean election lies between them."},
-	{ExpiredUnread, "A pending message that was never seen in its queue", "A segment expired, or was damaged, between its send and the judge's look at it."},
+	{ExpiredUnread, "A pending message that was never seen in its queue", "A segment expired, or was damaged, between its send and the judge's look at it. Or an unclean winner had expired one."},
 	{NeedsOperator, "A group without a master at the end of a scripted drill", "Faults replaced a member's disk and left too few intact ones for a clean election. The controllers must name it."},
 }
 

@@ -45,6 +45,7 @@ func (t *told) fault(at int64, f *Fault, ended bool) {
 
 func TestFullRecorderKeepsTheStart(t *testing.T) {
 	r := newTold()
+	defer r.w.Close()
 	r.Max, r.KeepStart = 4, true
 	for at := range int64(9) {
 		r.event(at, "a1", event.Event{Kind: event.Rolled})

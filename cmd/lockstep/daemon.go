@@ -17,10 +17,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"lockstep/internal/openfail"
 	"lockstep/node"
 	"lockstep/node/host"
 	"lockstep/node/host/admin"
+	"lockstep/node/openfail"
 	"lockstep/node/wire"
 )
 

@@ -14,8 +14,10 @@ import (
 // Error is the failure to open a store.
 type Error struct{ Cause error }
 
+// Error is the text of the cause.
 func (e Error) Error() string { return e.Cause.Error() }
 
+// Unwrap returns the cause.
 func (e Error) Unwrap() error { return e.Cause }
 
 // ExitCode asks for a restart only where that helps: against a full disk, an I/O error, or a
