@@ -55,6 +55,7 @@ func (ln *Link) takeNotice(h *wire.RoleChanged, body wire.SyncStateSetBody) {
 	v := ViewOf(h.MasterBrokerID, h.MasterAddress, h.MasterEpoch, body, h.MasterView)
 	g := &ln.reg
 	switch {
+	case g.step < stepRegister: // without its id a broker cannot tell whom the notice names; registering brings the record
 	case v.epoch < ln.store.Highest():
 	case v.MinInSync < 0 || v.MinInSync > config.MaxReplicas:
 		ln.env.Emit(event.Event{Kind: event.RequestRefused, Epoch: v.epoch, Broker: v.Master,

@@ -37,6 +37,7 @@ func (au *Authority) settleRole() {
 // settlePromotion's or settleDemotion's.
 func (au *Authority) takeRole(kind role.Kind, epoch ha.MasterEpoch) {
 	invariant.That(epoch > au.role.Epoch(), "role of epoch %d after epoch %d", epoch, au.role.Epoch())
+	invariant.That(au.store.BrokerID() != ha.NoBroker, "role of epoch %d without a broker id", epoch)
 	if au.role.Kind() != role.None {
 		au.LoseRole(fmt.Sprintf("epoch %d begins", epoch))
 	}
