@@ -19,11 +19,17 @@ func TestEarlyElectionNeedsEveryBrokerUpgraded(t *testing.T) {
 	}
 	c := startRelease(t, "allAckInSyncStateSet=true")
 	old, slaves := c.roles(3)
-	for _, p := range append(c.Processes("controller"), slaves...) {
+	for _, p := range c.Processes("controller") {
 		c.must(c.Restart(p.Name, c.current))
 	}
 	for _, p := range c.Processes("controller") {
 		c.awaitLevel(p, feature.Supported)
+	}
+	for _, p := range slaves {
+		c.must(c.End(p.Name, syscall.SIGTERM))
+		c.roles(2) // else a set of three may still name the slave's last life
+		c.must(c.Restart(p.Name, c.current))
+		c.roles(3)
 	}
 	if c.killMaster("mixed brokers") {
 		t.Error("a group with a released broker elected early")
