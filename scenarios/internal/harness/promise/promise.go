@@ -302,9 +302,10 @@ func (w *Watch) witness(r *request, made *Made) bool {
 		return false
 	}
 	for _, off := range at {
-		key := ""
-		if log.raw(off) != nil { // else it has expired, behind a confirmed checkpoint
-			key = w.judge.Ledger.Stored(checker.Ack{Key: what, Group: group, Master: id, Epoch: made.Epoch, Log: off, At: w.world.Now()}, r.Renews)
+		// A record expires only behind a confirmed checkpoint, so the log's first record stands in for it.
+		key, kept := "", max(off, w.truth.MinOffset(group, id))
+		if log.raw(kept) != nil {
+			key = w.judge.Ledger.Stored(checker.Ack{Key: what, Group: group, Master: id, Epoch: made.Epoch, Log: kept, At: w.world.Now()}, r.Renews || kept > off)
 		}
 		made.Keys = append(made.Keys, key)
 	}
