@@ -8,6 +8,7 @@ import (
 	"lockstep/checker"
 	"lockstep/internal/ha"
 	"lockstep/scenarios/internal/harness/judge"
+	"lockstep/scenarios/internal/harness/promise"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/storage/vfs"
 )
@@ -21,24 +22,11 @@ import (
 func (h *Healing) underived(g int, master string, want []string) string {
 	slaves := h.slaves(g, master)
 	for _, n := range slaves {
-		if why := tablesDiffer(want, h.BrokerAt(n).Derived()); why != "" {
+		if why := promise.RowsDiffer(want, h.BrokerAt(n).Derived()); why != "" {
 			return fmt.Sprintf("%s and master %s: %s", n, master, why)
 		}
 	}
 	return h.queuesDiffer(setup.GroupName(g), master, append(slaves, master))
-}
-
-// tablesDiffer names the first row that only one of two sorted tables has.
-func tablesDiffer(want, got []string) string {
-	for i := range max(len(want), len(got)) {
-		switch {
-		case i >= len(got) || i < len(want) && want[i] < got[i]:
-			return "missing: " + want[i]
-		case i >= len(want) || got[i] < want[i]:
-			return "extra: " + got[i]
-		}
-	}
-	return ""
 }
 
 // unitBytes is the size of a consume queue entry: log offset, size, hash of the tag.

@@ -7,26 +7,6 @@ import (
 	"lockstep/checker"
 )
 
-// TestTablesDiffer names the first row that only one side has.
-func TestTablesDiffer(t *testing.T) {
-	for _, c := range []struct {
-		want, got []string
-		text      string
-	}{
-		{[]string{"a", "b"}, []string{"a", "b"}, ""},
-		{nil, nil, ""},
-		{[]string{"a", "b"}, []string{"a"}, "missing: b"},
-		{[]string{"a", "b"}, []string{"b"}, "missing: a"},
-		{[]string{"a"}, []string{"a", "b"}, "extra: b"},
-		{[]string{"b"}, []string{"a", "b"}, "extra: a"},
-		{[]string{"offset g T 0: 5"}, []string{"offset g T 0: 4"}, "extra: offset g T 0: 4"},
-	} {
-		if got := tablesDiffer(c.want, c.got); got != c.text {
-			t.Errorf("%v and %v: %q, want %q", c.want, c.got, got, c.text)
-		}
-	}
-}
-
 // TestUnitDiffers: an entry that is missing, of another message, size or tag is told.
 func TestUnitDiffers(t *testing.T) {
 	rec := &checker.Record{Size: 120, Log: 4096, QueueOffset: 3}

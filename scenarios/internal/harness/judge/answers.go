@@ -94,7 +94,7 @@ func (j *Judge) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 		}
 	}
 	if len(j.hooks.sends) > 0 {
-		j.hooks.request(id, j.sendUnderWay(id))
+		fire(&j.hooks, &j.hooks.sends, sendSeen{id, j.sendUnderWay(id)})
 	}
 }
 
@@ -116,7 +116,9 @@ func (j *Judge) OnSend(from string, s node.SessionID, f *wire.Frame) {
 		return
 	}
 	if !f.Head.Response() {
-		j.hooks.sent(from, f)
+		if len(j.hooks.proxied) > 0 && f.Send != nil {
+			fire(&j.hooks, &j.hooks.proxied, sendSeen{requestID{node: from}, strings.Clone(keyOfSend(f))})
+		}
 		j.relay(from, s, f)
 		j.Records.request(from, s, f, j.now())
 		return

@@ -110,7 +110,7 @@ func NewJudge(s *setup.Setup, t *Truth, now func() int64) *Judge {
 // OnEvent feeds the event judges, then whoever waits for the event.
 func (j *Judge) OnEvent(e event.Event) {
 	j.see(e)
-	j.hooks.event(e)
+	fire(&j.hooks, &j.hooks.events, e)
 }
 
 func (j *Judge) see(e event.Event) {
@@ -417,7 +417,7 @@ func (j *Judge) OnLife(l sim.LifeChange) {
 			b.serving, b.follows = 0, false
 		}
 	}
-	j.hooks.life(l)
+	fire(&j.hooks, &j.hooks.lives, l)
 }
 
 // Count is how many kept events match; zero fields match anything.

@@ -15,7 +15,7 @@ var _ checker.Past = (*Truth)(nil)
 
 // past is a disk as it was just before a fault took it or what it cached.
 type past struct {
-	holder
+	replicaID
 	node  string
 	disk  *vfs.Mem
 	liar  bool  // its broker had to take the cache for durable
@@ -58,7 +58,7 @@ func (t *Truth) keep(node string) {
 		return
 	}
 	t.Expired(setup.GroupOf(node))
-	t.before = append(t.before, &past{holder: holder{setup.GroupOf(node), id}, node: node, liar: t.liars[node], disk: t.disk(node).Clone()})
+	t.before = append(t.before, &past{replicaID: replicaID{setup.GroupOf(node), id}, node: node, liar: t.liars[node], disk: t.disk(node).Clone()})
 }
 
 // pastLife lets go of a remembered disk some time after the node came up again.
@@ -83,7 +83,7 @@ func (t *Truth) Gone(group string) ha.IDs {
 	var out ha.IDs
 	for _, p := range t.before {
 		if p.group == group && t.counts(p, t.now()) {
-			out = append(out, p.id)
+			out = append(out, p.broker)
 		}
 	}
 	return ha.NewIDs(out...)
@@ -94,7 +94,7 @@ func (t *Truth) Before(group string, b ha.BrokerID, off ha.LogOffset, n int) (du
 	start := t.start(off)
 	name := t.Segment(start)
 	for _, p := range t.before {
-		if p.group != group || p.id != b || !t.counts(p, t.now()) {
+		if p.group != group || p.broker != b || !t.counts(p, t.now()) {
 			continue
 		}
 		if raw, ok := p.disk.DurableAt(name, int64(off)-start, n); ok && len(raw) == n {

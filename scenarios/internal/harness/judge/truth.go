@@ -122,12 +122,6 @@ func (t *Truth) idOnDisk(node string) ha.BrokerID {
 	return ha.BrokerID(n)
 }
 
-// holder names a broker of a group.
-type holder struct {
-	group string
-	id    ha.BrokerID
-}
-
 // Seat is the node of a broker id, and its disk.
 type Seat struct {
 	Node string

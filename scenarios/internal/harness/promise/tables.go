@@ -245,19 +245,27 @@ func (w *Watch) CheckTables(name string) bool {
 			want = append(want, text)
 		}
 	}
-	for _, text := range b.Derived() {
+	got := slices.DeleteFunc(b.Derived(), func(text string) bool {
 		kind, _, _ := strings.Cut(text, " ")
-		if i := slices.Index(want, text); i >= 0 {
-			want = slices.Delete(want, i, i+1)
-		} else if slices.Contains([]string{"topic", "group", "user", "offset", "lock"}, kind) {
-			w.fail("tables-differ", "%s has the row %q, and its log does not", name, text)
-			return true
-		}
-	}
-	if len(want) > 0 {
-		w.fail("tables-differ", "%s lacks the row %q of its log", name, want[0])
+		return !slices.Contains([]string{"topic", "group", "user", "offset", "lock"}, kind)
+	})
+	if why := RowsDiffer(slices.Sorted(slices.Values(want)), got); why != "" {
+		w.fail("tables-differ", "%s, compared with its log: %s", name, why)
 	}
 	return true
+}
+
+// RowsDiffer names the first row that only one of two sorted tables has, or is "".
+func RowsDiffer(want, got []string) string {
+	for i := range max(len(want), len(got)) {
+		switch {
+		case i >= len(got) || i < len(want) && want[i] < got[i]:
+			return "missing: " + want[i]
+		case i >= len(want) || got[i] < want[i]:
+			return "extra: " + got[i]
+		}
+	}
+	return ""
 }
 
 // CheckReplica demands that a slave has derived the same as its master, as soon as their logs are equal.
@@ -276,12 +284,8 @@ func (w *Watch) CheckReplica(slave, master string) bool {
 	if ours.end != end || theirs.end != end || !bytes.Equal(ours.head, theirs.head) || !ours.tables.complete {
 		return false
 	}
-	want, got := b.Derived(), a.Derived()
-	for _, row := range slices.Concat(want, got) {
-		if slices.Contains(want, row) != slices.Contains(got, row) {
-			w.fail("replica-differs", "%s and its master %s have one log up to %d, and only one of them has the row %q", slave, master, end, row)
-			break
-		}
+	if why := RowsDiffer(b.Derived(), a.Derived()); why != "" {
+		w.fail("replica-differs", "%s and its master %s have one log up to %d: %s", slave, master, end, why)
 	}
 	return true
 }
