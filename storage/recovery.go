@@ -230,6 +230,9 @@ func (r *recovery) startingPoint() error {
 	lo, end := r.log.MinOffset(), r.log.EndOffset()
 	switch {
 	case r.foreign && r.clean:
+		if err := r.loadQueues(); err != nil {
+			return err
+		}
 		through, err := r.queues.LastQueued(lo, end)
 		if err != nil {
 			return err
