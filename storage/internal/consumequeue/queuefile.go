@@ -86,6 +86,7 @@ type Queue struct {
 	listed   listedEnd // as recovery found it
 	unopened bool      // files is not known yet; changed under the set's batch too
 	held     []byte    // the last units of an unopened queue, which its files may lack
+	lost     []lostRun // units that only a damaged part of the log could rebuild
 
 	// ceiling is a log offset that no unit's record passes. Unlike through it is never read
 	// from a unit, which may be damaged. The set's batch guards it.
@@ -231,7 +232,7 @@ func (q *Queue) search(lo, hi int64, before func(Unit) bool) (int64, error) {
 		if err != nil {
 			return 0, err
 		}
-		if before(u) {
+		if before(q.placed(mid, u)) {
 			lo = mid + 1
 		} else {
 			hi = mid

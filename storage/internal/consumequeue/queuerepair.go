@@ -26,11 +26,7 @@ func (e *unitError) Unwrap() error { return e.error }
 func (p *Puller) Repairing(read func() error) error {
 	err := read()
 	for range maxRepairs {
-		var bad *unitError
-		if !errors.As(err, &bad) {
-			break
-		}
-		if changed, damage := p.repair(bad.queue, bad.offset); !changed {
+		if changed, damage := p.repairAfter(err); !changed {
 			return cmp.Or(damage, err)
 		}
 		err = read()
@@ -38,10 +34,21 @@ func (p *Puller) Repairing(read func() error) error {
 	return err
 }
 
+// repairAfter is repair if a read has failed at a unit.
+func (p *Puller) repairAfter(err error) (changed bool, damage error) {
+	var bad *unitError
+	if !errors.As(err, &bad) {
+		return false, nil
+	}
+	return p.repair(bad.queue, bad.offset)
+}
+
 // repair rewrites the run of damaged units around off, and reports whether it changed any.
 // damage is that of the log, where the unit's record has to be.
 func (p *Puller) repair(q *Queue, off int64) (changed bool, damage error) {
 	lo, hi := q.Bounds()
+	asked, _ := q.UnitAt(off)
+	lost := asked.Size <= 0 // its record may lie behind a hole that an earlier unit points into
 	if _, ok := p.recordEnd(q, off); ok {
 		off = hi - 1 // a whole unit is refused when the last one points before it
 	}
@@ -56,10 +63,10 @@ func (p *Puller) repair(q *Queue, off int64) (changed bool, damage error) {
 		from = p.lastBeginning(q, from, stop)
 	}
 	old, _ := q.UnitAt(off)
-	inHole, unbroken := false, true                                           // no hole since the queue's previous record
+	inHole, hole := false, int64(-1)                                          // the first hole since the queue's previous record
 	_ = p.Reader.WalkAround(from, stop, func(f *record.Found, _ int64) bool { // a log that moved on repairs nothing
 		if f.Kind != record.FoundRecord || f.Record.QueueID != q.ID || f.Record.QueueOffset < off || string(f.Record.Topic) != q.Topic {
-			return !inHole
+			return !inHole || lost
 		}
 		if f.Record.QueueOffset == off {
 			damage = nil // it was another queue's
@@ -69,20 +76,26 @@ func (p *Puller) repair(q *Queue, off int64) (changed bool, damage error) {
 			return true
 		}
 		u := Unit{Log: int64(e.Log), Size: e.Size, Tag: e.Tag}
-		if unbroken && off < e.Offset && p.refillGap(q, off, e.Offset, u) {
+		if off < e.Offset && (hole < 0 && p.refillGap(q, off, e.Offset, u) || q.noteLost(lostRun{off, e.Offset, hole})) {
 			changed = true
 		}
+		off, hole = e.Offset+1, -1
 		if !p.RewriteUnit(q, e.Offset, u) {
 			return false
 		}
-		off, changed, unbroken = e.Offset+1, true, true
+		changed = true
 		return off < hi
 	}, func(from, to int64, cause error) {
-		unbroken = false
+		if hole < 0 {
+			hole = from
+		}
 		if covers := old.Size != 0 && from <= old.Log && old.Log < to; !inHole && (damage == nil || covers) {
 			damage, inHole = cause, covers
 		}
 	})
+	if !inHole || lost {
+		changed = q.noteLost(lostRun{off, hi, hole}) || changed
+	}
 	return changed, damage
 }
 

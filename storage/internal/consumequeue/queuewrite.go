@@ -199,11 +199,13 @@ func (q *Queue) cut(log ha.LogOffset) error {
 		if err != nil {
 			return err
 		}
+		last = q.placed(end-1, last)
 		through = last.Log + int64(last.Size)
 	}
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.max, q.through = end, through
+	q.lost = slices.DeleteFunc(q.lost, func(run lostRun) bool { return run.from >= end })
 	return q.dropBehind(end * UnitBytes)
 }
 

@@ -43,15 +43,28 @@ func (p *Puller) VerifyAround(log int64, cut bool) {
 		if untouched {
 			continue
 		}
-		_ = p.Repairing(func() error { // what the log cannot repair is reported when it is read
-			lo, hi := q.Bounds()
-			at, err := q.search(lo, hi, func(u Unit) bool { return u.before(log) })
-			for off := max(lo, at-1); err == nil && off < min(hi, at+1); off++ {
-				_, err = p.storeTime(q, off)
+		for range maxRepairs {
+			if !p.repairAround(q, log) {
+				break
 			}
-			return err
-		})
+		}
 	}
+}
+
+// repairAround repairs the entries on either side of a search's result, and reports whether the result
+// may be another now. What the log cannot repair is reported when it is read.
+func (p *Puller) repairAround(q *Queue, log int64) (changed bool) {
+	lo, hi := q.Bounds()
+	at, err := q.search(lo, hi, func(u Unit) bool { return u.before(log) })
+	if err != nil {
+		changed, _ = p.repairAfter(err)
+		return changed
+	}
+	for off := max(lo, at-1); !changed && off < min(hi, at+1); off++ {
+		_, err = p.storeTime(q, off)
+		changed, _ = p.repairAfter(err)
+	}
+	return changed
 }
 
 // VerifiedEnd returns b.Visible, which a search for a log offset has found, once the entry there
