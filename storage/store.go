@@ -46,6 +46,8 @@ type Store struct {
 	readOnly  error // damage: nothing is written to the log (set by recovery only)
 	stoppedAt *Hole // recovery waits for a repair
 	crashed   bool  // the last stop was not clean
+	// What the first recovery of this life has found and mended, which one after a repair cannot see.
+	newID, idDamaged bool
 
 	meta        sync.Mutex // small files, floor and cuts
 	floor       *checkpoint.FloorWriter
@@ -116,9 +118,9 @@ func (s *Store) recover(passing bool) (Recovered, error) {
 	if err := r.look(); err != nil {
 		return Recovered{}, err
 	}
-	unnamed := r.owner.ID == ""
+	s.newID, s.idDamaged = s.newID || r.owner.ID == "", s.idDamaged || r.idDamaged
 	rec, err := r.settle(s)
-	rec.NewID, rec.BrokerIDDamaged, rec.BrokerIDUnproven = unnamed, r.idDamaged, r.idUnproven
+	rec.NewID, rec.BrokerIDDamaged, rec.BrokerIDUnproven = s.newID, s.idDamaged, r.idUnproven
 	rec.Repair, rec.SetAside = readRepairState(files), r.setAside
 	files.Waits = storefs.MaxFileWaits
 	return rec, err

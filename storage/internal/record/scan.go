@@ -131,13 +131,21 @@ func (r *Record) Verify(at ha.LogOffset, rule PropCRCRule) string {
 		if rule == PropCRCRequired {
 			return "property checksum is missing"
 		}
+		if len(r.Properties) >= CRCTailBytes && r.endsWithItsCRC() {
+			return "the name of the property checksum is damaged"
+		}
 		return ""
 	}
-	sum, ok := r.propCRC()
-	if !ok || sum != CRC(r.Raw[:len(r.Raw)-CRCTailBytes]) {
+	if !r.endsWithItsCRC() {
 		return "property checksum differs"
 	}
 	return ""
+}
+
+// endsWithItsCRC reports whether the digits in the place of a property CRC fit the record.
+func (r *Record) endsWithItsCRC() bool {
+	sum, ok := r.propCRC()
+	return ok && sum == CRC(r.Raw[:len(r.Raw)-CRCTailBytes])
 }
 
 // SizeOf is the size of the verified record or blank that b begins with.
