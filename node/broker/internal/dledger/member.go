@@ -45,6 +45,7 @@ type Member struct {
 	held     fifo.Queue[heldMessages]
 	nextTick node.Time
 	ledAt    node.Time // the last tick at which a leader was known
+	hadRole  bool      // in this life
 
 	peers       peerSet
 	follower    follower

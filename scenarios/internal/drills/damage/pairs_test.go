@@ -48,6 +48,16 @@ func TestKnownPairs(t *testing.T) {
 		{Healed, Place{controller, 3, crash}, Fault{Master, "brokerIdentity", spoil.Unreadable}, Fault{Slave, store, spoil.Flipped}, stay, 17193861673003944564},
 		// A catch-up read waits for a repair, and still counts as under way.
 		{Refused, Place{controller, 2, crash}, Fault{Slave, store, spoil.Missing}, Fault{Master, "commitlog/", spoil.Flipped}, stay, 3603230345092306469},
+		// A majority has lost its last entries without a trace, and campaigns before the member that holds them.
+		{Healed, Place{dledger, 3, crash}, Fault{Master, "commitlog/", spoil.Halved}, Fault{Slave, "commitlog/", spoil.Halved}, stay, 8060189365202005552},
+		{Healed, Place{dledger, 3, crash}, Fault{Slave, "commitlog/", spoil.Older}, Fault{Master, store, spoil.Older}, stay, 10479331059882113949},
+		// The store passes for RocketMQ's, whose log was cut at its first damage.
+		{Refused, Place{controller, 1, stop}, Fault{Master, "commitlog/N:middle", spoil.Missing}, Fault{Master, "lockstep/", spoil.Missing}, stay, 2761613149802070478},
+		{Refused, Place{controller, 1, stop}, Fault{Master, "lockstep/", spoil.Missing}, Fault{Master, "commitlog/N:middle", spoil.Zeroed}, stay, 258936598014778868},
+		// The recovery after a repair no longer knew that the store has a new id, so nothing named the remedy.
+		{Refused, Place{controller, 2, crash}, Fault{Master, store, spoil.Flipped}, Fault{Slave, "commitlog/N:last", spoil.Older}, stay, 943023803133667306},
+		// No file says any more that records have a property CRC, and the flipped bit is in its name.
+		{Healed, Place{classic, 2, stop}, Fault{Slave, "config/", spoil.Halved}, Fault{Master, store, spoil.Flipped}, move, 7278452089173395435},
 	} {
 		for _, r := range play(t, Cell{Place: known.place, Faults: []Fault{known.a, known.b}, Moved: known.moved, Seed: known.seed}) {
 			if r.Outcome != known.want {
