@@ -23,6 +23,7 @@ type Status struct {
 	Durable  ha.LogOffset
 	Confirm  ha.LogOffset
 	Writable bool
+	Cutting  bool // a truncation is under way, after which the tables are derived anew
 }
 
 // Status returns where the broker stands as of its last fact.
@@ -34,7 +35,7 @@ func (b *Broker) Status() Status {
 	return Status{
 		Self: b.store.Self(), Role: b.role.String(), Serving: b.role.Serving(), Epoch: b.role.Epoch(),
 		Set: m.set, SetEpoch: m.setEpoch, Min: b.log.Min(), End: b.log.End(), Written: b.log.Written(),
-		Durable: b.log.Durable(), Confirm: b.log.Confirm(), Writable: m.writable,
+		Durable: b.log.Durable(), Confirm: b.log.Confirm(), Writable: m.writable, Cutting: b.log.Cutting(),
 	}
 }
 

@@ -1,6 +1,7 @@
 package worlds
 
 import (
+	"bytes"
 	"maps"
 	"slices"
 	"time"
@@ -175,14 +176,19 @@ func (b *budget) forgive() {
 	}
 }
 
-// healed reports whether a broker is ready, no longer doubts its store and, in controller mode, is back
-// in a set that reaches the floor.
+// healed reports whether a broker is ready, has noted on its disk that it no longer doubts its store
+// and, in controller mode, is back in a set that reaches the floor.
 func (b *budget) healed(name string) bool {
 	r, group := b.run, harness.GroupOf(name)
 	x := r.BrokerAt(name)
 	_, doubts := r.Disk(name).DurableSize(storage.NameBrokenClaim)
 	if x == nil || doubts || slices.ContainsFunc(x.Conditions(), func(c node.Condition) bool { return c.Ready && !c.OK }) {
 		return false
+	}
+	if r.Setup.Mode == broker.ModeDLedger {
+		size, _ := r.Disk(name).DurableSize(storage.NameRaftVote)
+		vote, _ := r.Disk(name).DurableAt(storage.NameRaftVote, 0, int(size))
+		return bytes.Contains(vote, []byte("\nintact=true\n"))
 	}
 	return r.Setup.Mode != broker.ModeController || r.Judge.InSet(group, x.Status().Self) && len(r.Truth.Refresh(group).Set) >= r.Setup.Min
 }

@@ -233,7 +233,7 @@ func (w *Watch) CheckTables(name string) bool {
 		return true
 	}
 	log, status := w.Log(name), b.Status()
-	if log.end != status.End || status.Written != status.End {
+	if log.end != status.End || status.Written != status.End || status.Cutting {
 		return false
 	}
 	if !log.tables.complete {
@@ -277,7 +277,7 @@ func (w *Watch) CheckReplica(slave, master string) bool {
 		return true
 	}
 	end := b.Status().End
-	if a.Status().End != end || a.Status().Epoch != b.Status().Epoch {
+	if a.Status().End != end || a.Status().Epoch != b.Status().Epoch || a.Status().Cutting {
 		return false
 	}
 	ours, theirs := w.Log(slave), w.Log(master)
