@@ -81,4 +81,18 @@ var _ = add(
 		Old:  "s.seq < synced {", New: "false {",
 		Drills: []string{"R"}, Seeds: 1000,
 	},
+	Mutant{
+		Name: "lost-unit-lies-behind-the-cut", Rule: "R6",
+		Why:  "A truncation drops a lost queue entry whose record is damaged, and the slave cannot store the queue's next message.",
+		File: "storage/internal/consumequeue/queuefile.go",
+		Old:  "before(q.placed(mid, u))", New: "before(u)",
+		Drills: []string{"R"}, Seeds: 1000, Plan: "cut-beside-a-lost-unit-and-a-damaged-record",
+	},
+	Mutant{
+		Name: "notice-gives-a-role-without-an-id", Rule: "P1",
+		Why:  "A broker with an empty disk follows as broker -1, and its master and the name servers refuse it.",
+		File: "node/broker/internal/authority/notice.go",
+		Old:  "case g.step < stepRegister:", New: "case false:",
+		Drills: []string{"R"}, Seeds: 1000, Plan: "notice-before-the-broker-id",
+	},
 )
