@@ -74,7 +74,7 @@ func (s *Service) refuseSkip(target *hole, h *wire.SkipDamagedRequest) string {
 		return fmt.Sprintf("give a reason of at most %d bytes", wire.MaxReasonBytes)
 	case s.stopped != nil:
 		return ""
-	case !s.role.Serving():
+	case !s.role.Master(): // a DLedger leader serves only once a follower has passed the damage
 		return "this broker is no master: skip the record on the master, and the others follow"
 	case s.parts.GroupLevel() < feature.SkippedRecords:
 		return fmt.Sprintf("skipping needs feature level %d, and the group is at %d: upgrade every node", feature.SkippedRecords, s.parts.GroupLevel())
