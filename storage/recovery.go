@@ -240,12 +240,16 @@ func (r *recovery) startingPoint() error {
 		r.from, r.dispatched = through, through
 		r.floor.Durable = storefs.LogOff(through)
 	case r.foreign:
-		base, err := r.startByTime()
+		base, err := r.startByTime(r.native.Bound())
+		if err != nil {
+			return err
+		}
+		flushed, err := r.startByTime(r.native.PhysicMillis - 1) // that millisecond may have been flushed in part
 		if err != nil {
 			return err
 		}
 		r.from, r.dispatched = base, base
-		r.floor.Durable = storefs.LogOff(base)
+		r.floor.Durable = storefs.LogOff(max(base, flushed))
 	default:
 		r.dispatched = int64(r.floor.Dispatched)
 		if r.listed {
@@ -281,9 +285,8 @@ func (r *recovery) boundary(off int64) int64 {
 }
 
 // startByTime walks back to the newest segment whose first record was stored
-// before the native checkpoint's bound, as RocketMQ's recovery does.
-func (r *recovery) startByTime() (int64, error) {
-	bound := r.native.Bound()
+// before a time of the native checkpoint, as RocketMQ's recovery does.
+func (r *recovery) startByTime(bound int64) (int64, error) {
 	bases := r.log.Segments()
 	for i := len(bases) - 1; i > 0; i-- {
 		base := bases[i]

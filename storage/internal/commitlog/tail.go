@@ -107,9 +107,9 @@ func (t *Tail) Judge(r *Reader, x Extent) error {
 		}
 	}
 	switch {
-	case x.Foreign:
 	case t.End < x.Floor:
 		t.Damage = r.Log.DamageAt(t.End, t.Reason+", below the durable offset")
+	case x.Foreign:
 	case t.Doubtful() && t.Last-t.End > MaxSalvage:
 		t.Damage = r.Log.DamageAt(t.End, t.Reason+", in front of more written bytes than can be kept aside")
 	}

@@ -54,10 +54,13 @@ func TestKnownPairs(t *testing.T) {
 		// The store passes for RocketMQ's, whose log was cut at its first damage.
 		{Refused, Place{controller, 1, stop}, Fault{Master, "commitlog/N:middle", spoil.Missing}, Fault{Master, "lockstep/", spoil.Missing}, stay, 2761613149802070478},
 		{Refused, Place{controller, 1, stop}, Fault{Master, "lockstep/", spoil.Missing}, Fault{Master, "commitlog/N:middle", spoil.Zeroed}, stay, 258936598014778868},
+		{Refused, Place{controller, 1, crash}, Fault{Master, "lockstep/", spoil.Missing}, Fault{Master, "commitlog/N:middle", spoil.Missing}, stay, 13855711617064330951},
 		// The recovery after a repair no longer knew that the store has a new id, so nothing named the remedy.
 		{Refused, Place{controller, 2, crash}, Fault{Master, store, spoil.Flipped}, Fault{Slave, "commitlog/N:last", spoil.Older}, stay, 943023803133667306},
 		// No file says any more that records have a property CRC, and the flipped bit is in its name.
 		{Healed, Place{classic, 2, stop}, Fault{Slave, "config/", spoil.Halved}, Fault{Master, store, spoil.Flipped}, move, 7278452089173395435},
+		// The leader cannot serve before its follower has passed the damage, and only a serving one could skip it.
+		{Refused, Place{dledger, 2, crash}, Fault{Master, store, spoil.Older}, Fault{Slave, "commitlog/", spoil.Flipped}, move, 8836316191555016960},
 	} {
 		for _, r := range play(t, Cell{Place: known.place, Faults: []Fault{known.a, known.b}, Moved: known.moved, Seed: known.seed}) {
 			if r.Outcome != known.want {
