@@ -250,7 +250,9 @@ const hungDisk = 30 * time.Second
 // report is what this broker says about its log.
 func (ln *Link) report() wire.ReplicaReport {
 	ready := wire.ReadyYes
-	if !ln.authority.promotable() || max(ln.log.Stuck(), ln.env.DiskSilence()) > hungDisk {
+	// No slave can catch up with a master in promotion, so it may never find one to hand over to.
+	blocked := ln.role.Promoting() && ln.store.OutOfSpace()
+	if !ln.authority.promotable() || blocked || max(ln.log.Stuck(), ln.env.DiskSilence()) > hungDisk {
 		ready = wire.ReadyNo
 	}
 	claim := ln.store.Claim()
