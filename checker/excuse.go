@@ -47,7 +47,7 @@ var ExcuseTable = []ExcuseRule{
 	{CopiesDestroyed, "The loss of a record", "Faults destroyed every copy that the disks held when it was promised."},
 	{NoHolderCouldLead, "The loss of a record", "Settings, an operator or lost disks allow an unclean election, and faults kept every holder from winning it, or damaged the winner's log in front of it. So does a count policy while `holdFeatureLevel` keeps level 0."},
 	{SingleCopy, "The loss of a record", "The policy promises one copy, and a fault destroyed it, kept its broker from being elected, or damaged the log in front of it before an unclean election."},
-	{NoLease, "The loss of a record", "`writeLease=off` with a count policy or an unclean election; its master acknowledged it from 3 s before it was replaced."},
+	{NoLease, "The loss of a record", "`writeLease=off` with a count policy or an unclean election; its master acknowledged it from 3 s before it was replaced, or before it fell silent if faults delayed the controllers."},
 	{ExpiredBeforeFork, "Another message at the offset of an expired one", "`enableElectUncleanMaster`, and an unclean election after it expired"},
 	{LatentDamage, "A damaged copy on a new master, until the next check", "Injected rot, a bad sector or a damaged file under that record, while another copy lives"},
 	{DamagedLog, "An answer that is not compared with the log, or a second copy of a send that spans a restart", "A fault damaged the disk of the broker that answered."},

@@ -246,12 +246,26 @@ func (j *Judge) BeginOf(group string, epoch ha.MasterEpoch) ha.LogOffset {
 	return 0
 }
 
-// deposed tells the ledger of a master that runs on while another is elected, which
-// only a lease prevents.
+// deposed tells the ledger of a master that runs on while another is elected, which only a lease
+// prevents. Faults at the controllers can delay the commit of an election that its silence has begun.
 func (j *Judge) deposed(e event.Event) {
-	old := j.truth.Group(e.Group).last
-	if j.setup.Lease == broker.LeaseOff && old.Elected() && j.truth.up(j.truth.Node(e.Group, old.Master)) {
-		j.Ledger.Deposed(e.Group, old.Epoch, j.now())
+	old, chosen := j.truth.Group(e.Group).last, j.now()
+	if j.setup.Lease != broker.LeaseOff || !old.Elected() {
+		return
+	}
+	for _, x := range slices.Backward(j.Events) {
+		if x.Group != e.Group || x.Kind != event.BrokerSilent && x.Kind != event.Elected {
+			continue
+		}
+		delayed := slices.ContainsFunc(setup.Names(j.setup.Controllers, setup.ControllerNode), func(c string) bool { return j.truth.Troubled(c, x.At) })
+		if x.Kind == event.BrokerSilent && delayed {
+			chosen = x.At
+		}
+		break
+	}
+	wroteOn := slices.ContainsFunc(j.AckLog, func(a AckSeen) bool { return a.Group == e.Group && a.Epoch == old.Epoch && a.At > chosen })
+	if wroteOn || j.truth.up(j.truth.Node(e.Group, old.Master)) {
+		j.Ledger.Deposed(e.Group, old.Epoch, chosen)
 	}
 }
 
