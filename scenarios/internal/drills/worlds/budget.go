@@ -46,7 +46,7 @@ type counted struct {
 
 // lossOf is what a fault would take from a node.
 func (b *budget) lossOf(f *sim.Fault, name string) loss {
-	cached := b.countsCache(name)
+	cached := b.countsCache(name) || b.run.Setup.Lossy() && f.When.DiskStep > 0 // it may lead when that step comes
 	switch {
 	case !harness.IsBroker(name) && f.Kind.Destructive():
 		return diskLoss

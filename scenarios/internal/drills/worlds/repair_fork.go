@@ -21,6 +21,7 @@ func (c *chain) forkRecord(s step) {
 	j, twin := harness.State[repairJudge](r), stored{nodes[0], x.at, validTwin(x)}
 	j.forked, j.forkedAt = twin.node, x.at
 	overwrite(r, twin)
+	r.Judge.Forged = twin.bytes
 	r.Judge.Ledger.Rotted(harness.GroupOf(twin.node), r.IDOf(twin.node)) // for what was read from there; Lost ends the other copies
 	r.Lost(twin.node, "another valid record is written on")
 	r.Judge.DamageRestored(twin.node)

@@ -169,7 +169,11 @@ func (j *Judge) served(from string, epoch ha.MasterEpoch, body []byte) {
 		if size <= 0 || size > len(body) {
 			size = len(body) // no message: the ledger says so
 		}
-		j.Ledger.Served(group, id, epoch, body[:size], j.now())
+		if bytes.Equal(body[:size], j.Forged) {
+			j.Ledger.Excused.Use(checker.DamagedLog, "a forged record of "+from)
+		} else {
+			j.Ledger.Served(group, id, epoch, body[:size], j.now())
+		}
 		body = body[size:]
 	}
 }
