@@ -156,6 +156,15 @@ func (b *budget) countRebuild(e event.Event) {
 	}
 }
 
+// countFailedStop enters a broker whose full disk has kept it from noting a clean stop.
+func (b *budget) countFailedStop(started event.Event) {
+	n := started.Node
+	full := slices.ContainsFunc(b.run.Judge.Struck, func(s harness.Struck) bool { return s.Fault.Kind == sim.DiskFull && slices.Contains(s.Fault.Nodes, n) })
+	if _, doubts := b.run.Disk(n).DurableSize(storage.NameBrokenClaim); doubts && full && b.run.Setup.Lossy() && b.counted[n].loss == noLoss && b.isReplica(n) {
+		b.counted[n] = counted{loss: claimLoss}
+	}
+}
+
 func (b *budget) lossesOf(f *sim.Fault) map[string]loss {
 	losses := map[string]loss{}
 	for _, n := range f.Nodes {

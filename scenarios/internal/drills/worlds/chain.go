@@ -47,6 +47,7 @@ func beginChain(r *harness.Run) {
 	r.JudgeMembers()
 	r.Each(event.DamageRepaired, nil, func(e event.Event) { checkCause(r, e) })
 	r.Each(event.RebuildNeeded, nil, c.budget.countRebuild)
+	r.Each(event.Started, nil, c.budget.countFailedStop)
 	if r.Setup.Strict && r.Setup.Mode == broker.ModeController {
 		r.EachCommit(event.Elected, c.checkSuccessor)
 		r.EachCommit(event.SetAltered, c.checkSuccessor)

@@ -2,10 +2,12 @@ package load
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"lockstep/node"
 	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/storage"
 )
 
@@ -38,6 +40,9 @@ var _ node.Machine = (*Postman)(nil)
 // Post sends a request to an address; answer, when not nil, is called with what
 // comes back.
 func (p *Postman) Post(addr string, f wire.Frame, answer func(f *wire.Frame)) {
+	if host, _, _ := strings.Cut(addr, ":"); setup.IsProxy(host) { // faults damage frames between it and the brokers
+		wire.Seal(&f)
+	}
 	p.opaque++
 	f.Head.Opaque = p.opaque
 	if answer != nil {

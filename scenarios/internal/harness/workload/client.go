@@ -64,9 +64,6 @@ func (c *Client) Every(period time.Duration, do func()) {
 
 // Ask sends a request. done is called with a success, and may be nil.
 func (c *Client) Ask(addr string, f wire.Frame, done func(answer *wire.Frame)) {
-	if isProxy(addr) { // faults damage frames between it and the brokers
-		wire.Seal(&f)
-	}
 	asked, l := c.World.Now(), &letter{load.KeepFrame(&f), done}
 	if c.servesFirstGroup(addr) {
 		c.open = append(c.open, l)
