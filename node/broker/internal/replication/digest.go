@@ -63,9 +63,11 @@ func (d *digest) add(run []byte) error {
 
 func (d *digest) done() bool { return d.err != nil || d.at >= d.until }
 
-// value is never 0 for a digest that exists.
+func (d *digest) failed() bool { return d != nil && d.err != nil }
+
+// value is never 0 for a digest that could be read.
 func (d *digest) value() wire.Digest {
-	if d == nil {
+	if d == nil || d.failed() {
 		return 0
 	}
 	return wire.Digest(d.sum.Sum64() | 1)
@@ -81,12 +83,21 @@ func (sl *Slave) digestReady() bool {
 	if u.digest == nil {
 		u.digest = newDigest(sl.log, sl.o.MappedFileSizeCommitLog, sl.log.Epochs(), sl.log.End())
 	}
-	if err := u.digest.err; err != nil {
-		u.digest, u.next = nil, sl.env.Now.Mono.Add(refusedPause)
-		sl.env.Emit(event.Event{Kind: event.HandshakeRefused, Broker: sl.store.BrokerID(), Text: "this log cannot be compared with the master's: " + err.Error()})
+	return u.digest.done()
+}
+
+// uncompared ends a welcomed session if the digest could not be read, unless the master has expired all
+// that it would compare. Such a slave greets all the same, to learn whether retention has passed it.
+func (sl *Slave) uncompared(welcome *wire.Replica) bool {
+	d := sl.up.digest
+	if !d.failed() || welcome.Min >= sl.log.End() {
 		return false
 	}
-	return u.digest.done()
+	why := "this log cannot be compared with the master's: " + d.err.Error()
+	sl.CloseUpstream(why)
+	sl.up.next = sl.env.Now.Mono.Add(refusedPause)
+	sl.env.Emit(event.Event{Kind: event.HandshakeRefused, Broker: sl.store.BrokerID(), Text: why})
+	return true
 }
 
 // digestMatches holds a handshake until the slave's digest is compared, and refuses the

@@ -125,6 +125,9 @@ func (sl *Slave) CloseUpstream(reason string) {
 		sl.env.Fx.Closes = append(sl.env.Fx.Closes, u.ask)
 		sl.env.Forget(u.ask)
 	}
+	if u.digest.failed() { // the record may be repaired by the next try
+		u.digest = nil
+	}
 	u.session, u.ask, u.asked = 0, 0, env.Call{}
 	u.stamp, u.owed, u.silent = 0, false, false
 	u.phase, u.partial, u.begins, u.welcome = upIdle, nil, ha.EpochStart{}, nil
@@ -292,6 +295,9 @@ func (sl *Slave) welcomed(h *wire.Replica) {
 	if h.Log != "" && sl.store.Lineage() != "" && h.Log != sl.store.Lineage() && sl.log.Min() != sl.log.End() {
 		sl.CloseUpstream("another log")
 		sl.needRebuild(fmt.Sprintf("this log began in store %s, the master's in %s: it is that of another cluster, or the group began anew without it; correct storePathRootDir, or move the directory away and start empty", sl.store.Lineage(), h.Log))
+		return
+	}
+	if sl.uncompared(h) {
 		return
 	}
 	point, ok := sl.log.End(), true

@@ -41,6 +41,7 @@ func (sl *Slave) lostTables() bool {
 	sl.CloseUpstream(why)
 	sl.needRebuild(why)
 	u.origin, u.unaided = origin, true
+	sl.env.Changed()
 	return true
 }
 
