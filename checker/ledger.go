@@ -254,7 +254,7 @@ func (l *Ledger) Acknowledged(a Ack) {
 		}
 		return
 	}
-	if !l.read(m) {
+	if a.MayRepeat && l.expired(m, a.Master, a.At) || !l.read(m) { // the original of a repeat may have expired
 		return
 	}
 	if v := m.older.find(a.Group, a.Log, toConsumer); v != nil {

@@ -211,7 +211,8 @@ func (l *Ledger) Final(p Promotion) {
 func (l *Ledger) check(p Promotion) {
 	a := l.account(p.Group)
 	for _, m := range a.all() {
-		if m.lost || m.ack.Epoch >= p.Epoch {
+		// A slave's delivery has no epoch, and may stem from a successor of a master that serves late.
+		if m.lost || m.ack.Epoch >= p.Epoch || m.ack.Epoch == 0 && p.Epoch < a.promoted.Epoch {
 			continue
 		}
 		if !m.expired {

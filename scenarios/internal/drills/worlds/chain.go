@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"lockstep/internal/event"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
 )
 
@@ -72,6 +74,7 @@ func (c *chain) see(e event.Event) {
 func (c *chain) play() {
 	r, w := c.run, c.run.World
 	r.AwaitSends(r.Drill.Least.Before)
+	w.RunWhile(w.Now()+r.Setup.StuckAfter(), c.policyUnknown)
 	for _, s := range c.steps {
 		c.await(s.cue)
 		if !w.Run(w.Now() + int64(s.after)) {
@@ -89,6 +92,19 @@ func (c *chain) play() {
 	c.mend()
 	r.Unattended = true
 	repair(r)
+}
+
+// policyUnknown reports a new group with a count policy that the controllers have yet to record. They do so
+// once all of them have met, and the fault model begins there.
+func (c *chain) policyUnknown() bool {
+	s := &c.run.Setup
+	if s.Mode != broker.ModeController || s.All || s.ControllerOptions(0).HoldFeatureLevel || c.run.Judge.FirstFault != 0 {
+		return false
+	}
+	return slices.ContainsFunc(setup.Names(s.Groups, harness.GroupName), func(group string) bool {
+		rec := c.run.Truth.Refresh(group)
+		return rec.Level < feature.AckPolicy || len(rec.Set) > s.Count && rec.Policy == ha.AckUnknown
+	})
 }
 
 // mend waits for the timed faults, judges liveness beside the lasting ones, and ends those too.
