@@ -2,6 +2,7 @@ package dledger
 
 import (
 	"fmt"
+	"time"
 
 	"lockstep/internal/feature"
 	"lockstep/internal/ha"
@@ -22,6 +23,9 @@ const (
 	electionTicks  = 10
 	heartbeatTicks = 2
 )
+
+// hungDisk is how long a leader's disk may keep it waiting before it falls silent.
+const hungDisk = 30 * time.Second
 
 // replica is the local log and its surroundings, shared by Member, follower and replicator.
 type replica struct {
@@ -126,6 +130,10 @@ func (m *Member) tick() {
 	}
 	// An election does not time out on this member's own disk.
 	if m.raft == nil || !m.role.Master() && m.store.Saving(commitlog.SaveVote) {
+		return
+	}
+	// No follower can catch up from a hung disk, so none may become fit for a hand-over. Without heartbeats they elect one.
+	if m.role.Master() && max(m.log.Stuck(), m.env.DiskSilence()) > hungDisk {
 		return
 	}
 	m.raft.Tick()
