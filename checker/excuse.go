@@ -49,7 +49,7 @@ var ExcuseTable = []ExcuseRule{
 	{SingleCopy, "The loss of a record", "The policy promises one copy, and a fault destroyed it, kept its broker from being elected, or damaged the log in front of it before an unclean election."},
 	{NoLease, "The loss of a record", "`writeLease=off` with a count policy or an unclean election; its master acknowledged it from 3 s before it was replaced, or before it fell silent if faults delayed the controllers."},
 	{ExpiredBeforeFork, "Another message at the offset of an expired one", "`enableElectUncleanMaster`, and an unclean election after it expired"},
-	{LatentDamage, "A damaged copy on a new master, until the next check", "Injected rot, a bad sector or a damaged file under that record, while another copy lives"},
+	{LatentDamage, "A damaged copy on a new master, until the next check", "Injected rot, a bad sector, a damaged file or a lost write under that record, while another copy lives"},
 	{DamagedLog, "An answer that is not compared with the log, or a second copy of a send that spans a restart", "A fault damaged the disk of the broker that answered."},
 	{DamagedVoter, "A Raft vote or entry that is not on a member's disk", "A fault damaged or replaced that disk."},
 	{DeposedGrant, "A queue lock that overlaps another", "An unclean election lies between them."},

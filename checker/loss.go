@@ -47,6 +47,15 @@ func (l *Ledger) SyncDropped(group string, b ha.BrokerID) {
 func (l *Ledger) LiarLost(group string, b ha.BrokerID) {
 	l.rob(replicaOf{group, b})
 	l.unsynced(group, b, ha.ClassDurable, "power loss of a disk that lied")
+	// What it has lost in front of a surviving message is a hole, which only a reader finds.
+	a, survivor := l.account(group), false
+	for _, m := range slices.Backward(a.messages) {
+		if l.durablyAt(m, b) {
+			survivor = true
+		} else if survivor && !a.policy.Strict {
+			l.hide(replicaOf{group, b}, m)
+		}
+	}
 }
 
 // unsynced ends the copies of a broker, up to a class, that are not on its platter.

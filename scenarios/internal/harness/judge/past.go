@@ -93,14 +93,17 @@ func (t *Truth) Gone(group string) ha.IDs {
 func (t *Truth) Before(group string, b ha.BrokerID, off ha.LogOffset, n int) (durable, cached []byte) {
 	start := t.start(off)
 	name := t.Segment(start)
+	written := func(raw []byte) bool {
+		return len(raw) == n && slices.ContainsFunc(raw, func(x byte) bool { return x != 0 })
+	} // a second fault finds what the first has left
 	for _, p := range t.before {
 		if p.group != group || p.broker != b || !t.counts(p, t.now()) {
 			continue
 		}
-		if raw, ok := p.disk.DurableAt(name, int64(off)-start, n); ok && len(raw) == n {
+		if raw, ok := p.disk.DurableAt(name, int64(off)-start, n); ok && written(raw) {
 			durable = raw
 		}
-		if raw, ok := p.disk.CachedAt(name, int64(off)-start, n); ok && len(raw) == n {
+		if raw, ok := p.disk.CachedAt(name, int64(off)-start, n); ok && written(raw) {
 			if cached = raw; p.liar {
 				durable = raw // as in Durable
 			}
