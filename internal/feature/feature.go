@@ -60,5 +60,5 @@ const (
 	DiscardedLog Level = 4
 
 	// Supported is the level that this build announces.
-	Supported Level = 4
+	Supported Level = 5
 )
