@@ -7,3 +7,6 @@ import (
 
 // TopicRefusal says why no broker would create a topic, or returns "".
 func TopicRefusal(c wire.TopicConfig) string { return admin.TopicRefusal(c) }
+
+// GroupRefusal says why no broker would create a consumer group, or returns "".
+func GroupRefusal(c wire.SubscriptionGroupConfig) string { return admin.GroupRefusal(c) }

@@ -21,19 +21,9 @@ func init() {
 	})
 }
 
-// groupPage bounds one response.
-const groupPage = 2000
-
 func (m master) consumerGroups() (map[string]wire.SubscriptionGroupConfig, error) {
-	all := map[string]wire.SubscriptionGroupConfig{}
-	for {
-		had := len(all)
-		page, err := remoting.Body[wire.GroupConfigWrapper](m.call(wire.NewRequest(wire.ReqGetAllGroupConfig, 0, wire.AllGroupConfigRequest{GroupSeq: int32(had), MaxGroupNum: groupPage}, nil)))
-		maps.Copy(all, page.Groups)
-		if err != nil || len(page.Groups) < groupPage || len(all) == had {
-			return all, err
-		}
-	}
+	table, err := remoting.Groups(m.call)
+	return table.Groups, err
 }
 
 func (m master) consumerGroup(name string) (wire.SubscriptionGroupConfig, error) {

@@ -22,19 +22,9 @@ func init() {
 	})
 }
 
-// topicPage bounds one response.
-const topicPage = 2000
-
 func (m master) topics() (map[string]wire.TopicConfig, error) {
-	all := map[string]wire.TopicConfig{}
-	for {
-		had := len(all)
-		page, err := remoting.Body[wire.TopicConfigWrapper](m.call(wire.NewRequest(wire.ReqGetAllTopicConfig, 0, wire.AllTopicConfigRequest{TopicSeq: int32(had), MaxTopicNum: topicPage}, nil)))
-		maps.Copy(all, page.TopicConfigTable)
-		if err != nil || len(page.TopicConfigTable) < topicPage || len(all) == had {
-			return all, err
-		}
-	}
+	table, err := remoting.Topics(m.call)
+	return table.Topics, err
 }
 
 // placement is a topic on the broker groups that have it.

@@ -109,10 +109,19 @@ func (c *Conn) Call(request wire.Frame) (wire.Frame, error) {
 	case c.sealSpoiltSignature(&f.Head):
 		c.plain = true
 		return c.Call(request)
-	case f.Head.Code == wire.CodeRequestCodeNotSupported:
-		return f, &UnsupportedError{request.Head.Code}
 	}
-	return f, &ResponseError{f.Head.Code, f.Head.Remark}
+	return f, failure(request.Head.Code, &f.Head)
+}
+
+// failure returns the error that a response stands for, or nil.
+func failure(request int32, response *wire.Head) error {
+	switch response.Code {
+	case wire.CodeSuccess:
+		return nil
+	case wire.CodeRequestCodeNotSupported:
+		return &UnsupportedError{request}
+	}
+	return &ResponseError{response.Code, response.Remark}
 }
 
 // sealSpoiltSignature recognises RocketMQ's access control, which takes the seal for a signed field

@@ -20,8 +20,15 @@ func (ad *Service) ServeUpdateGroup(now node.Now, s node.SessionID, f *wire.Fram
 	}
 }
 
-// checkGroup returns why a group configuration is refused.
-func (ad *Service) checkGroup(c *wire.SubscriptionGroupConfig) *replog.Refusal {
+// GroupRefusal makes the checks of a group's name, numbers and attributes, which need no broker.
+func GroupRefusal(c wire.SubscriptionGroupConfig) string {
+	if r := checkGroupFields(&c); r != nil {
+		return r.Remark
+	}
+	return checkAttributes(c.Attributes)
+}
+
+func checkGroupFields(c *wire.SubscriptionGroupConfig) *replog.Refusal {
 	if why := names.CheckGroupName(c.GroupName); why != "" {
 		return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: why}
 	}
@@ -32,6 +39,14 @@ func (ad *Service) checkGroup(c *wire.SubscriptionGroupConfig) *replog.Refusal {
 		return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: fmt.Sprintf("retryMaxTimes %d is below -1", c.RetryMaxTimes)}
 	case c.BrokerID < 0 || c.WhichBrokerWhenConsumeSlowly < 0:
 		return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: "brokerId and whichBrokerWhenConsumeSlowly may not be negative"}
+	}
+	return nil
+}
+
+// checkGroup returns why a group configuration is refused.
+func (ad *Service) checkGroup(c *wire.SubscriptionGroupConfig) *replog.Refusal {
+	if r := checkGroupFields(c); r != nil {
+		return r
 	}
 	if why := ad.checkRetryPolicy(&c.GroupRetryPolicy); why != "" {
 		return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: "groupRetryPolicy: " + why}
