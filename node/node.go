@@ -67,6 +67,13 @@ type Authenticator interface {
 	Authenticated(s SessionID) bool
 }
 
+// NodeServer is a machine whose remoting ports serve other nodes beside clients. Its host keeps
+// connections in reserve for them.
+type NodeServer interface {
+	// NodeRequests are the codes with which a node may begin a connection.
+	NodeRequests() []int32
+}
+
 // Machine is one broker, controller, name server or client. The host calls it
 // from one goroutine.
 type Machine interface {

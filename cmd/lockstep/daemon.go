@@ -7,7 +7,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"net"
-	"net/netip"
 	"os"
 	"os/signal"
 	"strconv"
@@ -20,6 +19,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/host"
 	"lockstep/node/host/admin"
+	"lockstep/node/host/proxyproto"
 	"lockstep/node/openfail"
 	"lockstep/node/wire"
 )
@@ -39,7 +39,7 @@ type process struct {
 	// ServerChannelMaxIdleTimeSeconds closes a remoting session that is silent both
 	// ways.
 	ServerChannelMaxIdleTimeSeconds time.Duration `key:"serverChannelMaxIdleTimeSeconds" unit:"s"`
-	// MaxConnections bounds the accepted connections, those of other nodes included. 0 is
+	// MaxConnections bounds the connections of clients; other nodes have a reserve beyond it. 0 is
 	// 10000, or half of ulimit -n if that is less.
 	MaxConnections int `key:"maxConnections"`
 }
@@ -137,7 +137,7 @@ type unit struct {
 	exiting         func(*slog.Logger, error)         // gets the error with which the process ends; may be nil
 	next            *unit                             // shares the process: it starts after this unit and stops before it
 
-	balancers  []netip.Prefix // may use the PROXY protocol
+	balancers  proxyproto.Balancers // may use the PROXY protocol
 	protection *protection
 	cluster    string // the name that rules for the cluster must match; "" if the node serves several
 	lookups    bool   // its first listener serves route lookups
@@ -332,7 +332,9 @@ func (r *running) await(stop <-chan struct{}, log *slog.Logger) error {
 func (r *running) start(ctx context.Context, log *slog.Logger) error {
 	if r.admin != "" {
 		var err error
-		if r.port, err = admin.ListenSecure(r.admin, r.phase, log, r.protection.adminPort()); err != nil {
+		security := r.protection.adminPort()
+		security.Balancers = &r.balancers
+		if r.port, err = admin.ListenSecure(r.admin, r.phase, log, security); err != nil {
 			return listenError(fmt.Errorf("%s: %w", r.name, err))
 		}
 	}
@@ -358,7 +360,8 @@ func (r *running) start(ctx context.Context, log *slog.Logger) error {
 		}
 		return ln, err
 	}
-	r.node, err = r.protection.startHost(host.Options{Name: r.name, Machine: r.machine, Disk: r.disk, Idle: r.idle, InTotal: inTotal, MaxSessions: r.connections, Log: log, Listen: listen, ProxyProtocolFrom: r.balancers}, r.lookups)
+	r.node, err = r.protection.startHost(host.Options{Name: r.name, Machine: r.machine, Disk: r.disk, Idle: r.idle, InTotal: inTotal, MaxSessions: r.connections, Log: log, Listen: listen,
+		ProxyProtocolFrom: r.balancers.Networks, ProxyProtocolRequired: r.balancers.Required}, r.lookups)
 	if err != nil { // a listener's: all else was checked before
 		return listenError(fmt.Errorf("%s: %w; %s", r.name, err, r.ports))
 	}

@@ -82,7 +82,7 @@ func (l *logging) logger(w io.Writer, usual slog.Level) (*slog.Logger, error) {
 		o.ReplaceAttr = host.DropOldFields
 		return slog.New(slog.NewTextHandler(w, o)), nil
 	case "json":
-		return slog.New(slog.NewJSONHandler(w, o)), nil
+		return slog.New(slog.NewJSONHandler(program.PrintableJSON(w), o)), nil
 	}
 	return nil, refused(fmt.Errorf("--log-format %q: write text or json", l.format))
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"log/slog"
 
@@ -35,9 +36,12 @@ func loadNamesrv(c *conf, f *confFlags) (unit, []string, error) {
 	embedded, embeddedLines := c.embeddedController(&p)
 	kv := c.kvStore(p.ListenPort)
 	c.problem(o.Validate())
-	u := unit{name: "namesrv " + o.ListenAddr, phase: "about to listen", ports: "listenPort sets the port", admin: p.admin(), idle: p.ServerChannelMaxIdleTimeSeconds, connections: p.MaxConnections,
+	// The host knows clients from nodes, so it applies the lower of the two limits, and the machine must take its reserve too.
+	connections, withReserve := min(cmp.Or(p.MaxConnections, min(host.DefaultMaxSessions, host.PossibleSessions())), o.MaxSessions), o
+	withReserve.MaxSessions = max(o.MaxSessions, connections+host.NodePlaces(connections))
+	u := unit{name: "namesrv " + o.ListenAddr, phase: "about to listen", ports: "listenPort sets the port", admin: p.admin(), idle: p.ServerChannelMaxIdleTimeSeconds, connections: connections,
 		open: func(_ context.Context, log *slog.Logger) (opened, error) {
-			return kv.open(o, effective(nil, &p, kv), log)
+			return kv.open(withReserve, effective(nil, &p, kv), log)
 		}}
 	u.next = embedded
 	u.lookups = true

@@ -52,6 +52,9 @@ func loadProxy(c *conf, f *confFlags) (unit, []string, error) {
 	if err != nil {
 		c.problemf("proxyProtocolFrom: %w", err)
 	}
+	if front.Required && len(front.From) == 0 {
+		c.problemf("proxyProtocolRequired=true has no effect without proxyProtocolFrom: list the load balancers there")
+	}
 	p := process{ListenPort: o.ListenPort, BindAddress: "0.0.0.0", ServerChannelMaxIdleTimeSeconds: host.DefaultIdle}
 	if net.ParseIP(o.Host).IsLoopback() {
 		p.BindAddress = o.Host
@@ -96,7 +99,7 @@ func loadProxy(c *conf, f *confFlags) (unit, []string, error) {
 			floor := make([]byte, heapFloor)
 			return opened{machine: m, close: func() error { runtime.KeepAlive(floor); return nil }}, err
 		}}
-	u.lookups, u.balancers = true, networks
+	u.lookups, u.balancers = true, proxyproto.Balancers{Networks: networks, Required: front.Required}
 	return c.finishUnit(u, effective(nil, &p, &o, &front), f)
 }
 
@@ -109,10 +112,12 @@ func proxyPortsHint(listenPort int) string {
 	return hint + "; lockstep web has port 8080 by default too: give it --listen 127.0.0.1:8090, or give the proxy --set listenPort=8090"
 }
 
-// balancers is the proxy's key for the load balancers in front of it.
+// balancers is the proxy's keys for the load balancers in front of it.
 type balancers struct {
 	// From lists the networks whose connections may begin with a header of the PROXY protocol.
 	From []string `key:"proxyProtocolFrom"`
+	// Required closes a client's connection from those networks that has no header.
+	Required bool `key:"proxyProtocolRequired"`
 }
 
 // checkAccessControl refuses an rmq-proxy.json that relies on the proxy to check its clients. Here

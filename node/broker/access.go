@@ -14,6 +14,9 @@ func (b *Broker) Protect(p *acl.Policy) { b.guard.Protect(p) }
 // Authenticated implements node.Authenticator.
 func (b *Broker) Authenticated(s node.SessionID) bool { return b.guard.Authenticated(s) }
 
+// NodeRequests implements node.NodeServer.
+func (*Broker) NodeRequests() []int32 { return acl.NodeCodes(Requests()) }
+
 // permit checks a client's request against its row, and refuses it if it fails. A code
 // without a row passes for any user, to be answered as unsupported.
 func (b *Broker) permit(s node.SessionID, f *wire.Frame) bool {

@@ -97,6 +97,9 @@ func (c *Controller) Protect(p *acl.Policy) { c.env.Guard.Protect(p) }
 // Authenticated implements node.Authenticator.
 func (c *Controller) Authenticated(s node.SessionID) bool { return c.env.Guard.Authenticated(s) }
 
+// NodeRequests implements node.NodeServer.
+func (*Controller) NodeRequests() []int32 { return acl.NodeCodes(Requests()) }
+
 // permit checks a request against its row, which may be nil, and refuses it if it fails.
 func (c *Controller) permit(id node.SessionID, f *wire.Frame, h *handler) bool {
 	right := acl.AnyUser // to be answered as unsupported

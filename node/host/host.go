@@ -10,7 +10,6 @@
 package host
 
 import (
-	"container/list"
 	"context"
 	"errors"
 	"fmt"
@@ -55,7 +54,7 @@ type Options struct {
 	OutBytes    int           // bytes that may wait to be written to one session; above it that session is not read
 	OutTime     time.Duration // how long its peer may then take none of them before it is closed
 	OutTotal    int           // bytes that may wait for all; above it the session that most waits for is closed
-	MaxSessions int           // accepted sessions; one more takes the place of one that never sent a frame, or is closed at once
+	MaxSessions int           // accepted sessions of clients; one more takes the place of one that never sent a frame, or is closed at once
 	Readers     int           // cold reads that run at once
 	Idle        time.Duration // a remoting session silent both ways for so long is closed
 	FrameTime   time.Duration // a frame that is not whole so long after its first byte ends its session
@@ -94,6 +93,8 @@ type Options struct {
 	LookupAddr string
 	// ProxyProtocolFrom are the networks whose connections may begin with a header of the PROXY protocol.
 	ProxyProtocolFrom []netip.Prefix
+	// ProxyProtocolRequired closes a connection from those networks that has no header.
+	ProxyProtocolRequired bool
 }
 
 // Defaults and limits of the host.
@@ -149,14 +150,12 @@ type Node struct {
 	ending atomic.Pointer[ending] // set once: why the loop stops
 	done   chan struct{}
 
-	mu       sync.Mutex // guards the six below
-	live     map[*session]struct{}
-	accepted int
-	silent   list.List // of *session: accepted, no frame yet or not authenticated, the oldest in front
-	crowd    crowd
-	lastID   node.SessionID
-	closing  bool
-	work     sync.WaitGroup // goroutines of sessions and listeners
+	mu        sync.Mutex // guards the four below
+	live      map[*session]struct{}
+	admission admission
+	lastID    node.SessionID
+	closing   bool
+	work      sync.WaitGroup // goroutines of sessions and listeners
 
 	largeRequests chan struct{} // a token for each unauthenticated session that reads a large frame
 
@@ -186,6 +185,7 @@ func Start(o Options) (*Node, error) {
 	n := &Node{o: o.withDefaults(), sessions: map[node.SessionID]*session{}, live: map[*session]struct{}{}, done: make(chan struct{})}
 	n.room, n.taken = stream.NewRoom(int64(n.o.InTotal)), stream.NewRoom(int64(n.o.InTotal))
 	n.stepper, _ = o.Machine.(node.Stepper)
+	n.admission.init(&n.o)
 	n.box.wake = make(chan struct{}, 1)
 	n.largeRequests = make(chan struct{}, largeRequests)
 	n.gate.init()

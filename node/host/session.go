@@ -24,9 +24,11 @@ type session struct {
 	peer node.Peer
 	stop context.CancelFunc // ends a dial; nil when accepted
 
-	heard atomic.Bool   // a frame came
-	place *list.Element // in the node's silent list; nil when it is in none. Guarded by the node's mu
-	freed bool          // its place went to a newer one; guarded by the node's mu
+	heard  atomic.Bool   // a frame came
+	places *places       // among which it has one; nil when it has none. Guarded by the node's mu
+	silent *list.Element // in their silent list, or nil. Guarded by the node's mu
+	// A session in the reserve must begin with a node's request, or it is turned away. Both are the reader's.
+	mustBeNode, turnedAway bool
 
 	limited *limitedConn // nil unless the peer had to authenticate
 
@@ -70,61 +72,16 @@ func (n *Node) register(s *session) bool {
 	s.machine, _ = n.o.Machine.(node.Preparer)
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.closing || !s.dialled() && n.accepted >= n.o.MaxSessions && !n.makeRoom(s.peer) {
+	if n.closing || !s.dialled() && !n.seat(s) {
 		n.counters.refused.Add(1)
 		return false
 	}
 	if !s.dialled() {
 		n.lastID++
-		n.accepted++
 		s.id = n.lastID
-		s.place = n.silent.PushBack(s)
 	}
 	n.live[s] = struct{}{}
 	return true
-}
-
-// crowd is when the node last complained that it has all the sessions it may have,
-// and the connections closed for that since.
-type crowd struct {
-	told   time.Time
-	closed int
-}
-
-// crowdPause is the least time between two such complaints.
-const crowdPause = 10 * time.Second
-
-// errGaveWay ends a session that took a place and did nothing with it.
-var errGaveWay = errors.New("gave way to a newer connection: it never sent a frame, and there are too many")
-
-// makeRoom ends the accepted session that has been silent longest since it was
-// opened, so that idle connections keep no client out; false when every one has
-// sent a frame. The caller holds mu.
-func (n *Node) makeRoom(newest node.Peer) bool {
-	n.crowd.closed++
-	if now := time.Now(); n.crowd.told.IsZero() || now.Sub(n.crowd.told) >= crowdPause {
-		n.o.Log.Warn("too many connections: those that never sent a frame are closed first, then new ones",
-			"node", n.o.Name, "limit", n.o.MaxSessions, "closed", n.crowd.closed, "listener", newest.Local, "from", newest.Addr)
-		n.crowd = crowd{told: now}
-	}
-	oldest := n.silent.Front()
-	if oldest == nil {
-		return false
-	}
-	s := n.silent.Remove(oldest).(*session)
-	s.place, s.freed = nil, true
-	n.accepted--
-	n.counters.refused.Add(1)
-	s.Close(errGaveWay)
-	return true
-}
-
-// leave takes a session off the silent list. The caller holds mu.
-func (s *session) leave() {
-	if s.place != nil {
-		s.n.silent.Remove(s.place)
-		s.place = nil
-	}
 }
 
 // spawn runs f on a goroutine that the node waits for at its end.
@@ -149,6 +106,12 @@ func (s *session) Deliver(batch []stream.Received) {
 
 // Collect prepares frames on the reader's goroutine and leaves them in the mailbox.
 func (s *session) Collect(batch []stream.Received) {
+	if !s.keepsPlace(batch[0].Frame) {
+		for _, r := range batch {
+			s.Took(r.Size)
+		}
+		return
+	}
 	if s.limited != nil {
 		s.limited.delivered()
 	} else {
@@ -182,10 +145,7 @@ func (s *session) firstFrame() {
 func (s *session) Ended(reason string, rejected bool) {
 	s.n.mu.Lock()
 	delete(s.n.live, s)
-	s.leave()
-	if !s.dialled() && !s.freed {
-		s.n.accepted--
-	}
+	s.unseat()
 	s.n.mu.Unlock()
 	if rejected {
 		reason = fmt.Sprintf("%v from %s: %s", s.peer.Link, s.peer.Addr, reason)

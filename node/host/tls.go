@@ -29,7 +29,8 @@ func (n *Node) secure(ln net.Listener, at node.Listener) net.Listener {
 		}})
 	}
 	if len(n.o.ProxyProtocolFrom) > 0 { // the header precedes TLS
-		balancers := proxyproto.Balancers{Networks: n.o.ProxyProtocolFrom, FirstByte: n.o.Idle, Header: mtls.HandshakeTime, Refused: port.Refused}
+		balancers := proxyproto.Balancers{Networks: n.o.ProxyProtocolFrom, Required: n.o.ProxyProtocolRequired,
+			FirstByte: n.o.Idle, Header: mtls.HandshakeTime, Refused: port.Refused}
 		ln = mtls.Screen(ln, port.Pending, balancers.Accept)
 	}
 	return n.o.TLS.Listen(ln, port)

@@ -53,8 +53,8 @@ func (s *session) limit(conn net.Conn) net.Conn {
 func (n *Node) trimUnauthenticated(newest node.Peer) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.o.LookupAddr == "" && n.silent.Len() > maxUnauthenticated {
-		n.makeRoom(newest)
+	if p := &n.admission.clients; n.o.LookupAddr == "" && p.silent.Len() > maxUnauthenticated {
+		n.makeRoom(p, newest)
 	}
 }
 

@@ -26,6 +26,11 @@ func (n *NameServer) Prepare(_ node.Now, f *wire.Frame, p node.Peer) {
 // Authenticated implements node.Authenticator.
 func (n *NameServer) Authenticated(s node.SessionID) bool { return n.guard.Authenticated(s) }
 
+// NodeRequests implements node.NodeServer. A proxy begins with its watch of the cluster.
+func (*NameServer) NodeRequests() []int32 {
+	return append(acl.NodeCodes(Requests()), wire.ReqGetClusterInfo)
+}
+
 // deny returns the refusal of a request that lacks the right of its row, which may be nil.
 func (n *NameServer) deny(s *session, f *wire.Frame, h *handler) *answer {
 	right := acl.AnyUser // to be answered as unsupported

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
+	"net/netip"
 	"os"
 	"strings"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"lockstep/internal/event"
 	"lockstep/node"
 	"lockstep/node/host"
+	"lockstep/node/host/proxyproto"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -229,5 +231,27 @@ func TestTooManyConnections(t *testing.T) {
 				t.Errorf("%d of %d connections were closed, %d may be open", closed, len(all), maxConns)
 			}
 		})
+	}
+}
+
+func TestProbesWithAndWithoutAProxyHeader(t *testing.T) {
+	balancers := &proxyproto.Balancers{Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}, Required: true}
+	p, err := ListenSecure("127.0.0.1:0", "starting", slog.New(slog.DiscardHandler), Security{Balancers: balancers})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer p.Close()
+	for _, header := range []string{"", "PROXY TCP4 192.0.2.9 192.0.2.1 5555 8080\r\n"} {
+		c, err := net.Dial("tcp", p.Addr())
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		if _, err := io.WriteString(c, header+"GET /readyz HTTP/1.0\r\n\r\n"); err != nil {
+			t.Fatal(err)
+		}
+		if answer, _ := io.ReadAll(c); !strings.Contains(string(answer), "starting") {
+			t.Errorf("behind %q: %q", header, answer)
+		}
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"lockstep/node/host/mtls"
+	"lockstep/node/host/proxyproto"
 	"lockstep/node/wire/acl"
 )
 
@@ -19,6 +20,9 @@ type Security struct {
 	Enforcing bool
 	Policy    func() *acl.Policy // the current one, or nil
 	Stale     func() bool        // whether the last reload failed
+	// Balancers, if set, names the Networks whose connections may begin with a header of the PROXY protocol.
+	// The header is never required here: an orchestrator probes from the same networks without one.
+	Balancers *proxyproto.Balancers
 }
 
 type encryptedKey struct{}
@@ -40,8 +44,12 @@ func (s Security) protect(server *http.Server, ln net.Listener, log *slog.Logger
 	server.ConnContext = func(ctx context.Context, c net.Conn) context.Context {
 		return context.WithValue(ctx, encryptedKey{}, mtls.Encrypted(c))
 	}
-	return s.TLS.Listen(ln, mtls.Port{Audience: mtls.HTTP, FirstByte: AnswerTimeout, Pending: maxConns,
-		Refused: func(from net.Addr, err error) { log.Debug("admin port", "from", from, "error", err) }})
+	refused := func(from net.Addr, err error) { log.Debug("admin port", "from", from, "error", err) }
+	if s.Balancers != nil && len(s.Balancers.Networks) > 0 { // the header precedes TLS
+		balancers := proxyproto.Balancers{Networks: s.Balancers.Networks, FirstByte: AnswerTimeout, Header: AnswerTimeout, Refused: refused}
+		ln = mtls.Screen(ln, maxConns, balancers.Accept)
+	}
+	return s.TLS.Listen(ln, mtls.Port{Audience: mtls.HTTP, FirstByte: AnswerTimeout, Pending: maxConns, Refused: refused})
 }
 
 func (s Security) policy() *acl.Policy {

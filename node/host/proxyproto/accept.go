@@ -15,6 +15,7 @@ import (
 // Balancers says whose headers count.
 type Balancers struct {
 	Networks  []netip.Prefix
+	Required  bool          // a balancer's connection without a header is refused
 	FirstByte time.Duration // how long a balancer's connection may stay silent
 	Header    time.Duration // how long its header may then take
 	Refused   func(from net.Addr, err error)
@@ -37,7 +38,7 @@ func ParseNetworks(list []string) ([]netip.Prefix, error) {
 }
 
 // Accept returns a balancer's connection without its header, and with the client's address as the remote one.
-// The header is optional. Any other peer's connection is returned unread, so a header from it is a bad frame.
+// Any other peer's connection is returned unread, so a header from it is a bad frame.
 func (b Balancers) Accept(raw net.Conn) (net.Conn, error) {
 	peer, _ := netip.ParseAddrPort(raw.RemoteAddr().String()) // no network contains a bad one
 	if !slices.ContainsFunc(b.Networks, func(n netip.Prefix) bool { return n.Contains(peer.Addr().Unmap().WithZone("")) }) {
@@ -53,7 +54,7 @@ func (b Balancers) Accept(raw net.Conn) (net.Conn, error) {
 	if err := raw.SetReadDeadline(time.Now().Add(b.Header)); err != nil {
 		return nil, err
 	}
-	client, err := readHeader(c.ahead)
+	client, err := b.header(c.ahead)
 	if err != nil {
 		b.Refused(raw.RemoteAddr(), fmt.Errorf("PROXY protocol: %w", err))
 		return nil, err
@@ -62,6 +63,15 @@ func (b Balancers) Accept(raw net.Conn) (net.Conn, error) {
 		c.remote = net.TCPAddrFromAddrPort(client)
 	}
 	return c, raw.SetReadDeadline(time.Time{})
+}
+
+var errNoHeader = errors.New("the connection has no header, and proxyProtocolRequired=true: turn the protocol on at the load balancer")
+
+func (b Balancers) header(r *bufio.Reader) (netip.AddrPort, error) {
+	if b.Required && !begins(r, textSignature) && !begins(r, binarySignature) {
+		return netip.AddrPort{}, errNoHeader
+	}
+	return readHeader(r)
 }
 
 // conn is a balancer's connection.

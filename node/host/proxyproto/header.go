@@ -77,11 +77,14 @@ func textAddress(family, host, port string) (netip.AddrPort, error) {
 
 // Bytes 13 and 14 of version 2.
 const (
-	commandLocal, commandProxy            = 0x20, 0x21
-	familyUnspecified, tcpOver4, tcpOver6 = 0x00, 0x11, 0x21
+	commandLocal, commandProxy = 0x20, 0x21
+	tcpOver4, tcpOver6         = 0x11, 0x21
+	// The specification defines the address families up to UNIX, and the transports up to datagrams.
+	lastAddressFamily, lastTransport = 3, 2
 )
 
-// readBinary skips the extensions, which the length field bounds to 64 KiB.
+// readBinary skips the extensions, which the length field bounds to 64 KiB. As the specification
+// demands, a defined family other than TCP names no client, and an undefined one is refused.
 func readBinary(r *bufio.Reader) (none netip.AddrPort, _ error) {
 	var head [len(binarySignature) + 4]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -90,12 +93,13 @@ func readBinary(r *bufio.Reader) (none netip.AddrPort, _ error) {
 	command, family, length := head[12], head[13], int(binary.BigEndian.Uint16(head[14:]))
 	ipBytes := map[byte]int{tcpOver4: 4, tcpOver6: 16}[family]
 	addresses := make([]byte, 2*ipBytes+4)
+	defined := family>>4 <= lastAddressFamily && family&0xf <= lastTransport
 	switch {
-	case command == commandLocal, command == commandProxy && family == familyUnspecified:
+	case command == commandLocal, command == commandProxy && defined && ipBytes == 0:
 		_, err := r.Discard(length)
 		return none, err
 	case command != commandProxy || ipBytes == 0:
-		return none, fmt.Errorf("version 2 with command %#x and family %#x is no proxied TCP connection", command, family)
+		return none, fmt.Errorf("version 2 with command %#x and family %#x is not defined", command, family)
 	case length < len(addresses):
 		return none, fmt.Errorf("version 2 has %d bytes for addresses of %d", length, len(addresses))
 	}

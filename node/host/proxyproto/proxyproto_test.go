@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -51,7 +52,10 @@ var refusedHeaders = map[string]bool{
 	"PROXY \r\n": true, "PROXY TCP4 1.2.3.4": true, "PROXY TCP4 ::1 ::1 1 1\r\n": true, "PROXY TCP4 1.2.3.4 1.2.3.4 65536 1\r\n": true,
 	"PROXY UNKNOWN " + strings.Repeat("x", maxTextBytes) + "\r\n":  true,
 	string(binaryHeader(commandProxy, tcpOver6, make([]byte, 12))): true,
-	string(binaryHeader(commandProxy, 0x12, make([]byte, 12))):     true,
+	string(binaryHeader(commandProxy, 0x12, make([]byte, 12))):     false,
+	string(binaryHeader(commandProxy, 0x31, make([]byte, 216))):    false,
+	string(binaryHeader(commandProxy, 0x41, make([]byte, 12))):     true,
+	string(binaryHeader(commandProxy, 0x13, make([]byte, 12))):     true,
 	string(binaryHeader(0x31, tcpOver4, make([]byte, 12))):         true,
 }
 
@@ -104,6 +108,26 @@ func TestOnlyBalancersNameAClient(t *testing.T) {
 		rest, _ := io.ReadAll(c)
 		if got := fmt.Sprintf("%v %s", c.RemoteAddr(), rest); got != want {
 			t.Errorf("from %s: got %q, want %q", from, got, want)
+		}
+	}
+}
+
+func TestRequiredHeader(t *testing.T) {
+	var refusal error
+	b := Balancers{Networks: []netip.Prefix{netip.MustParsePrefix("10.1.0.0/16")}, Required: true, Refused: func(_ net.Addr, err error) { refusal = err }}
+	for _, c := range []struct {
+		from, first string
+		want        error
+	}{
+		{"10.1.0.1:1", "data", errNoHeader},
+		{"10.1.0.1:1", "PROXY UNKNOWN\r\ndata", nil},
+		{"10.1.0.1:1", string(binaryHeader(commandLocal, 0, nil)), nil},
+		{"10.2.0.1:1", "data", nil},
+	} {
+		refusal = nil
+		_, err := b.Accept(fakeConn{in: strings.NewReader(c.first), from: c.from})
+		if !errors.Is(err, c.want) || !errors.Is(refusal, c.want) {
+			t.Errorf("%q from %s: %v, reported as %v; want %v", c.first, c.from, err, refusal, c.want)
 		}
 	}
 }

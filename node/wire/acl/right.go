@@ -128,3 +128,13 @@ type Request struct {
 	Name  string
 	Right Right
 }
+
+// NodeCodes lists the requests that nodes may send in their own name.
+func NodeCodes(rows []Request) (codes []int32) {
+	for _, r := range rows {
+		if r.Right.holder == nodes || r.Right.holder == usersAndNodes {
+			codes = append(codes, r.Code)
+		}
+	}
+	return codes
+}

@@ -43,7 +43,7 @@ func number[N ~int | ~int32 | ~int64 | ~uint32 | ~uint64](n N) string { return f
 // show prints a command's result: as JSON with --json, otherwise as the table.
 func show[Result any](cmd *cobra.Command, t *tool, result Result, text *table) error {
 	if t.json {
-		e := json.NewEncoder(cmd.OutOrStdout())
+		e := json.NewEncoder(program.PrintableJSON(cmd.OutOrStdout()))
 		e.SetIndent("", "  ")
 		return e.Encode(result)
 	}

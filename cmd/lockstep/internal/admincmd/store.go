@@ -12,6 +12,7 @@ import (
 
 	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/internal/ha"
+	"lockstep/internal/program"
 	"lockstep/storage"
 	"lockstep/storage/vfs"
 )
@@ -116,7 +117,7 @@ func (t *storeTool) rebuild(cmd *cobra.Command, store *storage.Offline) error {
 
 func (t *storeTool) dump(cmd *cobra.Command, store *storage.Offline) (err error) {
 	out := bufio.NewWriter(cmd.OutOrStdout())
-	lines, page, count := json.NewEncoder(out), newMessageTable("LOG OFFSET"), uint64(0)
+	lines, page, count := json.NewEncoder(program.PrintableJSON(out)), newMessageTable("LOG OFFSET"), uint64(0)
 	damage := store.Records(ha.LogOffset(min(t.from, math.MaxInt64)), func(r *storage.Record) bool {
 		if t.topic != "" && string(r.Topic) != t.topic {
 			return true
