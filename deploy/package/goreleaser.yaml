@@ -35,9 +35,8 @@ nfpms:
       - {src: deploy/systemd/*.service, dst: /usr/lib/systemd/system/}
       - {src: deploy/conf/*, dst: /usr/share/lockstep/conf/}
       - {src: deploy/monitoring/*, dst: /usr/share/lockstep/monitoring/}
-      - {src: "docs/*.{md,png,svg,conf}", dst: /usr/share/doc/lockstep/}
+      - {src: "docs/*.{md,png,svg,conf}", dst: /usr/share/doc/lockstep/docs/}
       - {src: ./*.md, dst: /usr/share/doc/lockstep/}
-      - {src: ../lockstep, dst: /usr/share/doc/lockstep/docs, type: symlink} # for the README's links
       - {src: LICENSE, dst: /usr/share/doc/lockstep/copyright}
     scripts:
       postinstall: deploy/package/postinst
