@@ -111,6 +111,9 @@ const (
 	AcksLowered // Count=copies that a send now waits for, Set: enableAutoInSyncReplicas follows a smaller set
 	AcksRaised  // Count, Set: the same for a larger one
 
+	ClientIDShared // Text=the id, its group and two addresses: two running clients have one id
+	CommitRefused  // Text=the transaction: its commit came after the last check-back, and failed
+
 	numKinds
 )
 
@@ -135,6 +138,8 @@ var names = [numKinds]string{
 	InFlightLost:      "InFlightLost",
 	AcksLowered:       "AcksLowered",
 	AcksRaised:        "AcksRaised",
+	ClientIDShared:    "ClientIDShared",
+	CommitRefused:     "CommitRefused",
 }
 
 // String returns the kind's name.

@@ -58,6 +58,10 @@ const (
 	ProposedWinner Level = 4
 	// DiscardedLog lets a DLedger member note beside its vote how long a log was that it has discarded.
 	DiscardedLog Level = 4
+	// LateCommit lets a master record which discarded half messages a producer may still decide.
+	LateCommit Level = 5
+	// LargeMessages lets a master store a body of more than 8 MiB.
+	LargeMessages Level = 5
 
 	// Supported is the level that this build announces.
 	Supported Level = 5

@@ -89,6 +89,7 @@ func (b *Broker) connect() {
 	b.produce.Connect(&b.o, &b.env, log, &b.metadata, &b.consume, &b.repeats, produce.Holders{Store: &b.pending, Timers: &b.timers, Transactions: &b.transactions})
 	b.consume.Connect(&b.o, &b.env, log, &b.metadata, &b.produce)
 	b.pop.Connect(&b.o, &b.env, log, &b.metadata, &b.pending, &b.consume, &b.routes)
+	b.metadata.ConnectPolls(&b.consume, &b.pop)
 	b.admin.Connect(&b.o, &b.env, log, &b.store, &b.metadata, &b.produce, &b.consume)
 	b.admin.ConnectTimers(&b.timers, &b.pending)
 	b.forward = forwarder{o: &b.o, env: &b.env, role: &b.role, addrOf: b.guard.Addr, relays: map[node.SessionID]bool{}}

@@ -297,7 +297,7 @@ func TestLocks(t *testing.T) {
 }
 
 // TestClientsMove: a client that comes back on another session leaves nothing behind on
-// the old one, however often that happens.
+// the old one once that is silent, however often that happens.
 func TestClientsMove(t *testing.T) {
 	h := newBench(t, benchOptions())
 	for i := range 50 {
@@ -307,6 +307,7 @@ func TestClientsMove(t *testing.T) {
 		}
 		h.ok(h.callOn(2, wire.ReqUnregisterClient, &wire.UnregisterClientRequest{ClientID: id, ConsumerGroup: "cg"}, nil))
 	}
+	h.pass(h.b.o.ClientExpiry + time.Second)
 	if n := h.b.consume.Inspect().Sessions; n != 0 || h.b.consume.Clients() != 0 {
 		t.Errorf("%d clients, and %d sessions still remember some", h.b.consume.Clients(), n)
 	}

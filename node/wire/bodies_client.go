@@ -9,6 +9,8 @@ type HeartbeatData struct {
 	ConsumerDataSet      []ConsumerData `json:"consumerDataSet"`
 	HeartbeatFingerprint int64          `json:"heartbeatFingerprint"` // 0: version 1
 	WithoutSub           bool           `json:"withoutSub"`           // keep the subscriptions you have
+	// Roaming is set for a gRPC client, whose heartbeats may come through any proxy in turn.
+	Roaming bool `json:"lsRoaming,omitempty"`
 }
 
 // ProducerData is a producer group the client belongs to.

@@ -26,7 +26,7 @@ func (cs *Service) CountClients() map[ClientKind]int64 {
 		return strings.ToUpper(m.language)
 	}
 	for name, g := range cs.clients.consumers { // tidy:unordered only sums are made
-		for _, m := range g.members {
+		for _, m := range g.members.withTwins() {
 			counts[ClientKind{name, language(m), m.version, g.consumeType == wire.ConsumePassively}]++
 		}
 	}
@@ -45,8 +45,8 @@ func (cs *Service) CountClients() map[ClientKind]int64 {
 func (cs *Service) Subscriptions() (keys []metadata.OffsetKey) {
 	for _, name := range names.SortedKeys(cs.clients.consumers) {
 		if g := cs.clients.consumers[name]; !g.broadcasting() {
-			for _, s := range g.subs {
-				keys = append(keys, metadata.OffsetKey{Group: name, Topic: s.data.Topic})
+			for _, topic := range names.SortedKeys(g.topics()) {
+				keys = append(keys, metadata.OffsetKey{Group: name, Topic: topic})
 			}
 		}
 	}

@@ -38,6 +38,7 @@ func (cs *Service) ServeHeartbeat(now node.Now, s node.SessionID, f *wire.Frame)
 	}
 	m := member{clientID: p.data.ClientID, session: s, addr: p.addr, caller: f.Caller, language: f.Head.Language,
 		version: f.Head.Version, seen: now.Mono, fingerprint: p.data.HeartbeatFingerprint}
+	m.twins.replace = p.data.Roaming || cs.clients.count >= cs.o.MaxClients
 	subChange := p.data.HeartbeatFingerprint == 0
 	for i := range p.data.ConsumerDataSet {
 		if cs.enterConsumer(m, &p.data.ConsumerDataSet[i], p.data.WithoutSub) {
@@ -47,6 +48,7 @@ func (cs *Service) ServeHeartbeat(now node.Now, s node.SessionID, f *wire.Frame)
 	for _, d := range p.data.ProducerDataSet {
 		cs.enterProducer(m, d.GroupName)
 	}
+	cs.warnOfTwins()
 	cs.clients.scanAt(now.Mono.Add(cs.o.ClientExpiry))
 	cs.env.ReplyOK(s, f, &wire.ClientHeartbeatResponse{HeartbeatV2: true, SubChange: subChange})
 }
@@ -156,7 +158,7 @@ func (cs *Service) enterConsumer(m member, d *wire.ConsumerData, withoutSub bool
 		t.consumers[d.GroupName] = g
 	}
 	g.consumeType, g.model, g.from = enumName(d.ConsumeType, consumeTypes), enumName(d.MessageModel, messageModels), enumName(d.ConsumeFromWhere, startingPoints)
-	m.subs = d.Subscriptions
+	m.subs, g.anyMember = d.Subscriptions, nil
 	if withoutSub {
 		i, known := g.members.find(m.clientID)
 		if m.subs = nil; known {
@@ -250,7 +252,7 @@ func (cs *Service) ServeCheckClient(_ node.Now, s node.SessionID, f *wire.Frame)
 // connections lists members as admin tools show them.
 func (m members) connections() []wire.Connection {
 	var out []wire.Connection
-	for _, x := range m {
+	for _, x := range m.withTwins() {
 		out = append(out, wire.Connection{ClientAddr: x.addr, ClientID: x.clientID, Language: x.language, Version: x.version})
 	}
 	return out

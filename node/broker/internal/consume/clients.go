@@ -25,6 +25,8 @@ type clientTable struct {
 	nextScan node.Time // not after the earliest expiry; Never when nobody is here
 	// changed are groups whose members have to be told (code 40), in order.
 	changed []string
+	// shared are the warnings about clients with one id that have yet to be logged.
+	shared []string
 }
 
 // registration is one membership of a session.
@@ -45,6 +47,7 @@ type member struct {
 	seen        node.Time               // last heartbeat
 	fingerprint int64                   // of its subscriptions, heartbeat version 2; 0 unknown
 	subs        []wire.SubscriptionData // of a consumer
+	twins       twins                   // other connections with this id
 }
 
 // members are kept in order of their client ids.
@@ -64,8 +67,9 @@ type consumerGroup struct {
 	consumeType string
 	model       string
 	from        string
-	subs        []subscription // by topic, in order
-	refiltered  bool           // an expression changed, and held pulls still have the old one
+	subs        []subscription  // by topic, in order
+	refiltered  bool            // an expression changed, and held pulls still have the old one
+	anyMember   map[string]bool // the topics of all members; nil until it is needed after a change
 }
 
 // subscription is one topic of a group with its filter, computed once.
@@ -150,16 +154,16 @@ func newClientTable() clientTable {
 // is new.
 func (t *clientTable) enter(list *members, m member, r registration) (fresh bool) {
 	i, known := list.find(m.clientID)
-	if known && (*list)[i].session == m.session {
-		(*list)[i] = m
-		return false
-	}
-	if known { // the client came back on another session; the old one may linger
-		t.forget((*list)[i].session, r)
-		(*list)[i] = m
-	} else {
+	switch {
+	case !known:
 		*list = slices.Insert(*list, i, m)
 		t.count++
+	case (*list)[i].session == m.session:
+		m.twins = (*list)[i].twins
+		(*list)[i] = m
+		return false
+	case t.takeTurn(&(*list)[i], m, r):
+		return false
 	}
 	if !slices.Contains(t.sessions[m.session], r) {
 		t.sessions[m.session] = append(t.sessions[m.session], r)
@@ -170,8 +174,8 @@ func (t *clientTable) enter(list *members, m member, r registration) (fresh bool
 // scanAt moves the next look for silent clients no later than at.
 func (t *clientTable) scanAt(at node.Time) { t.nextScan = min(t.nextScan, at) }
 
-// leave removes a client from a group if it is there on session s (any session
-// when s is 0), and notes that its group must be told.
+// leave removes a client from a group if it is there on session s,
+// and notes that its group must be told.
 func (t *clientTable) leave(r registration, s node.SessionID) {
 	if r.producer {
 		t.leaveProducer(r, s)
@@ -185,13 +189,19 @@ func (t *clientTable) leave(r registration, s node.SessionID) {
 		delete(t.consumers, r.group) // its subscriptions go with the last client
 		return
 	}
+	g.anyMember = nil
 	g.disown(r.clientID)
-	t.change(r.group)
+	if _, twinStays := g.members.find(r.clientID); !twinStays || g.refiltered {
+		t.change(r.group)
+	}
 }
 
 func (t *clientTable) leaveProducer(r registration, s node.SessionID) {
 	g := t.producers[r.group]
 	if g == nil || !t.remove(&g.members, r.clientID, s) {
+		return
+	}
+	if _, twinStays := g.members.find(r.clientID); twinStays {
 		return
 	}
 	if len(g.members) == 0 {
@@ -205,7 +215,10 @@ func (t *clientTable) leaveProducer(r registration, s node.SessionID) {
 
 func (t *clientTable) remove(list *members, clientID string, s node.SessionID) bool {
 	i, ok := list.find(clientID)
-	if !ok || s != 0 && (*list)[i].session != s {
+	if ok && len((*list)[i].twins.others) > 0 {
+		return t.removeTwin(&(*list)[i], s)
+	}
+	if !ok || (*list)[i].session != s {
 		return false
 	}
 	*list = slices.Delete(*list, i, i+1)
@@ -254,12 +267,12 @@ func (cs *Service) refilter(group string) {
 func (t *clientTable) expire(now node.Time, cs *Service) {
 	t.nextScan = node.Never
 	look := func(group string, list members, producer bool) {
-		for _, m := range slices.Clone(list) {
+		for _, m := range list.withTwins() {
 			if at := m.seen.Add(cs.o.ClientExpiry); at > now {
 				t.scanAt(at)
 				continue
 			}
-			t.leave(registration{group, m.clientID, producer}, 0)
+			t.leave(registration{group, m.clientID, producer}, m.session)
 			t.forget(m.session, registration{group, m.clientID, producer})
 		}
 	}
@@ -289,7 +302,7 @@ func (cs *Service) notifyGroup(name string) {
 	if g == nil || g.broadcasting() || ok && !config.NotifyConsumerIDsChangedEnable {
 		return
 	}
-	cs.notify(g.members, wire.ReqConsumerIDsChanged, &wire.ConsumerGroupRequest{ConsumerGroup: name}, nil)
+	cs.notify(g.members.withTwins(), wire.ReqConsumerIDsChanged, &wire.ConsumerGroupRequest{ConsumerGroup: name}, nil)
 }
 
 // notify sends a one-way request to each client.
@@ -305,11 +318,5 @@ func (cs *Service) Online(group string) bool { return cs.clients.consumers[group
 
 // Subscribers lists the connected groups that subscribe a topic.
 func (cs *Service) Subscribers(topic string) []string {
-	return slices.DeleteFunc(names.SortedKeys(cs.clients.consumers), func(g string) bool { return cs.clients.consumers[g].subscription(topic) == nil })
-}
-
-// Unsubscribed reports whether a group is connected and subscribes only other topics.
-func (cs *Service) Unsubscribed(group, topic string) bool {
-	g := cs.clients.consumers[group]
-	return g != nil && len(g.subs) > 0 && g.subscription(topic) == nil
+	return slices.DeleteFunc(names.SortedKeys(cs.clients.consumers), func(g string) bool { return !cs.clients.consumers[g].subscribes(topic) })
 }

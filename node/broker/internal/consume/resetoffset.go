@@ -171,13 +171,13 @@ func (cs *Service) announceReset(r *offsetReset, body []byte) {
 	if g == nil {
 		return
 	}
-	readers := slices.DeleteFunc(slices.Clone(g.members), func(m member) bool { return m.language == languageCPP })
+	readers := slices.DeleteFunc(g.members.withTwins(), func(m member) bool { return m.language == languageCPP })
 	cs.notify(readers, wire.ReqResetClientOffset, &r.header, body)
 	if !g.broadcasting() {
 		return
 	}
 	group, topic := strings.Clone(r.header.Group), strings.Clone(r.header.Topic)
-	for _, m := range g.members {
+	for _, m := range g.members.withTwins() {
 		if cs.unmoved[m.session] == nil {
 			cs.unmoved[m.session] = map[metadata.GroupQueue]int64{}
 		}

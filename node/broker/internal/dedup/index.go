@@ -88,7 +88,7 @@ func (x *Index) Cut(at ha.LogOffset) {
 
 func (x *Index) remember(t *table, r *storage.Record) {
 	m, ok := parse(r.Properties)
-	if !ok || m.kind == kindCopy && string(r.Topic) == names.TransCheckTopic { // given up like a rollback
+	if !ok || m.kind == kindCopy && string(r.Topic) == names.TransCheckTopic { // the half message stands for it
 		return
 	}
 	// Clocks that differ can move the window, but take nothing from proxyMemory.
@@ -171,8 +171,9 @@ func newestCopy(equal []*entry, original *entry) *entry {
 func (x *Index) stands(e *entry, topic string) bool {
 	st := x.tables.State()
 	if e.place >= placePending {
-		backlog := st.Backlog(commitlog.QueueKey{Topic: storage.PendingTopic, ID: int32(e.place - placePending)})
-		return backlog.Has(metadata.Seq(e.offset)) && !st.Dropped(topic, e.log)
+		queue, seq := commitlog.QueueKey{Topic: storage.PendingTopic, ID: int32(e.place - placePending)}, metadata.Seq(e.offset)
+		backlog := st.Backlog(queue)
+		return (backlog.Has(seq) || st.Discarded(queue, seq)) && !st.Dropped(topic, e.log)
 	}
 	if group, retry := names.RetryGroup(topic); retry && e.place == placeDeadLetters {
 		topic = names.DLQPrefix + group

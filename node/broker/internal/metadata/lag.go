@@ -42,5 +42,14 @@ func (md *Tables) LagOf(k OffsetKey, queue int32, pulled int64) Lag {
 		l.Next = min(l.End, max(l.First, pulled))
 		l.InFlight = l.Next - l.First
 	}
+	for i := 0; i < len(md.polls) && l.Next < l.End; i++ {
+		l.Next = min(l.End, md.polls[i].PassedOver(k, queue, l.Next))
+	}
+	if l.InFlight == 0 {
+		l.First = l.Next
+	}
 	return l
 }
+
+// ConnectPolls names the parts that hold long polls.
+func (md *Tables) ConnectPolls(polls ...Polls) { md.polls = polls }

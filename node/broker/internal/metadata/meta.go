@@ -73,10 +73,17 @@ func (md *Tables) SettleMetaCheckpoint(now node.Now) {
 	if !md.checkpointDue() || md.log.Admit(now) != nil {
 		return
 	}
-	if spent := append(md.spentFloors(), md.meta.spentDrops(md.KeepFrom())...); len(spent) > 0 {
+	spent, drops := md.spentFloors(), md.meta.spentDrops(md.releasableFrom())
+	if md.meta.DiscardedCount() == 0 {
+		spent, drops = append(spent, drops...), nil
+	}
+	if len(spent) > 0 {
 		md.WriteMeta(now, spent)
 	}
 	md.writeCheckpoint(now, &md.meta)
+	if len(drops) > 0 { // only now has the log forgotten the discarded messages that they stop
+		md.WriteMeta(now, drops)
+	}
 }
 
 // checkpointDue reports whether enough log has passed since the last complete

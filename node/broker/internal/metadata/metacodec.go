@@ -102,7 +102,7 @@ func appendEntry(b []byte, e Entry) []byte {
 			payload = appendText(payload, e.Topic)
 		}
 		payload = appendPosition(payload, e.Queue, e.offset)
-	case releasePending, restorePending, backlogKnown, backlogWords, backlogSpan, clockStamp:
+	case releasePending, restorePending, backlogKnown, backlogWords, backlogSpan, clockStamp, discardedWords:
 		payload = appendPending(nil, &e)
 	case popUpdate, popDeadLetters, putRequestMode:
 		payload = appendPop(nil, &e)
@@ -208,7 +208,7 @@ func decodeEntry(kind Kind, p []byte) (e Entry, err error) {
 		return decodeReset(e, p)
 	case PutOffset, PutFloor, QueueEnd, dropPending:
 		return decodeOffset(e, p)
-	case releasePending, restorePending, backlogKnown, backlogWords, backlogSpan, clockStamp:
+	case releasePending, restorePending, backlogKnown, backlogWords, backlogSpan, clockStamp, discardedWords:
 		return decodePending(e, p)
 	case popUpdate, popDeadLetters, putRequestMode:
 		return decodePop(e, p)

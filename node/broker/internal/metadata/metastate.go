@@ -150,7 +150,7 @@ func (st *State) applyEntry(e *Entry) {
 		delete(st.floors, e.Name)
 	case PutLock:
 		st.putLock(e)
-	case releasePending, restorePending, backlogKnown, backlogWords, backlogSpan, clockStamp:
+	case releasePending, restorePending, backlogKnown, backlogWords, backlogSpan, clockStamp, discardedWords:
 		st.pending.apply(e)
 	case QueueEnd:
 		st.ends = append(st.ends, queueEnd{e.Name, e.Queue, e.offset})

@@ -20,9 +20,10 @@ type Stamp struct{ Clock, Wall Millis }
 
 // pendingState is the replicated state of delayed and half messages.
 type pendingState struct {
-	backlogs []*Backlog // few, in order of appearance
-	stamp    Stamp
-	released []Entry // by the newest metadata record
+	backlogs  []*Backlog // few, in order of appearance
+	stamp     Stamp
+	released  []Entry // by the newest metadata record
+	discarded Backlog // see discarded.go
 }
 
 func (p *pendingState) lookup(key commitlog.QueueKey) *Backlog {
@@ -93,7 +94,7 @@ func (md *Tables) WriteReleases(now node.Now, stamp Stamp, all []Release) {
 			to := commitlog.QueueKey{Topic: r.Copy.Topic, ID: r.Copy.Queue}
 			e := pendingEntry(releasePending, r.From, uint64(r.Seq), uint64(to.ID), uint64(md.log.QueueEnd(to.Topic, to.ID)+ahead[to]))
 			e.Topic = to.Topic
-			entries = append(entries, e)
+			entries = append(append(entries, e), md.discardEntry(r)...)
 			ahead[to]++
 		}
 		md.WriteMeta(now, entries)
@@ -122,6 +123,7 @@ func (md *Tables) restoreTornRelease(now node.Now) {
 
 // sealBacklogs notes for a checkpoint of st which segments hold pending messages.
 func (md *Tables) sealBacklogs(st *State) {
+	md.forgetDiscarded(st)
 	for _, id := range [...]int32{storage.TimerQueue, storage.HalfQueue} {
 		if end := md.log.QueueEnd(storage.PendingTopic, id); end > 0 {
 			st.pending.open(commitlog.QueueKey{Topic: storage.PendingTopic, ID: id}).extend(Seq(end))

@@ -20,6 +20,9 @@ const (
 	backlogWords   Kind = 17 // pairs of first offset and bits
 	backlogSpan    Kind = 18 // end, log offset
 	clockStamp     Kind = 19 // group clock, wall clock
+
+	// discardedWords needs feature.LateCommit. It has pairs like backlogWords, for the discarded half messages.
+	discardedWords Kind = 34
 )
 
 const (
@@ -49,7 +52,7 @@ func decodePending(e Entry, p []byte) (Entry, error) {
 		e.numbers = []uint64{r.Uint(maxNumber), r.Uint(math.MaxInt32), r.Uint(maxNumber)}
 	case backlogSpan, clockStamp:
 		e.numbers = []uint64{r.Uint(maxNumber), r.Uint(maxNumber)}
-	case backlogWords:
+	case backlogWords, discardedWords:
 		for len(r.Rest) > 0 {
 			e.numbers = append(e.numbers, r.Uint(maxNumber), r.Uint(math.MaxUint64))
 		}
@@ -66,6 +69,10 @@ func (p *pendingState) apply(e *Entry) {
 	n := e.numbers
 	if e.Kind == clockStamp {
 		p.stamp = Stamp{Clock: Millis(n[0]), Wall: Millis(n[1])}
+		return
+	}
+	p.applyDiscarded(e)
+	if e.Kind == discardedWords {
 		return
 	}
 	switch b := p.open(e.holder()); e.Kind {
@@ -92,18 +99,24 @@ func (p *pendingState) entries() (out []Entry) {
 	}
 	for _, b := range p.backlogs {
 		out = append(out, pendingEntry(backlogKnown, b.key, uint64(b.known)))
-		var pairs []uint64
-		for _, w := range b.words {
-			if w.bits != 0 {
-				pairs = append(pairs, uint64(w.first), w.bits)
-			}
-		}
-		for part := range slices.Chunk(pairs, numbersPerEntry) {
-			out = append(out, pendingEntry(backlogWords, b.key, part...))
-		}
+		out = append(out, b.wordEntries(backlogWords, b.key)...)
 		for _, s := range b.spans {
 			out = append(out, pendingEntry(backlogSpan, b.key, uint64(s.end), uint64(s.from)))
 		}
+	}
+	return append(out, p.discarded.wordEntries(discardedWords, HalfQueue)...)
+}
+
+// wordEntries lists the words that have a bit set.
+func (b *Backlog) wordEntries(kind Kind, key commitlog.QueueKey) (out []Entry) {
+	var pairs []uint64
+	for _, w := range b.words {
+		if w.bits != 0 {
+			pairs = append(pairs, uint64(w.first), w.bits)
+		}
+	}
+	for part := range slices.Chunk(pairs, numbersPerEntry) {
+		out = append(out, pendingEntry(kind, key, part...))
 	}
 	return out
 }

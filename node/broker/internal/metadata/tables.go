@@ -18,6 +18,7 @@ type Tables struct {
 	log     replog.Log
 	store   Store
 	consume Consumers
+	polls   []Polls
 
 	meta         State                       // a function of the log up to its end
 	imports      []Entry                     // tables of a Java broker, published at the next mastership (M2, M10)

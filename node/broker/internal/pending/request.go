@@ -15,11 +15,15 @@ type Query struct {
 	Ticket Ticket // if valid, finds the message after a move
 	// Match identifies it: after a truncation, another message may have the same Seq.
 	Match func(*Message) bool
-	// Done gets the message, or nil if it is not pending. Without a refusal it may write.
+	// Done gets the message, or nil if it cannot be ended. Without a refusal it may write.
 	Done func(*Message, *replog.Refusal)
 
 	tried []Seq
 }
+
+// maxLateReads is how many discarded messages are read although the disk is busy. No check-back would
+// make up for a refusal.
+const maxLateReads = 256
 
 func unavailable(why string) *replog.Refusal {
 	return &replog.Refusal{Code: wire.CodeServiceNotAvailable, Remark: "service not available: " + why}
@@ -38,16 +42,18 @@ func (s *Store) Find(q Query) {
 		q.Done(nil, unavailable("the new master is loading its pending messages"))
 	case !found:
 		q.Done(nil, nil)
-	case s.log.ReadsFull():
+	case s.log.ReadsFull() && (l.has(seq) || t.queries >= maxLateReads):
 		q.Done(nil, &replog.Refusal{Code: wire.CodeSystemBusy, Remark: env.Overloaded})
 	default:
+		t.queries++
 		l.read(seq, func(record []byte) {
+			t.queries--
 			switch m, err := Decode(record); {
 			case s.admit() != nil || s.term != t:
 				q.Done(nil, unavailable("the broker stopped taking writes"))
-			case l.has(seq) && err != nil:
+			case l.endable(seq) && err != nil:
 				q.Done(nil, &replog.Refusal{Code: wire.CodeSystemError, Remark: "the pending message cannot be read from the disk"})
-			case l.has(seq) && q.Match(m) && !s.dropped(m):
+			case l.endable(seq) && q.Match(m) && !s.dropped(m):
 				q.Done(m, nil)
 			default:
 				q.tried = append(q.tried, seq)
@@ -66,9 +72,14 @@ func (s *Store) admit() *replog.Refusal {
 	return why
 }
 
+// endable reports whether a client may end a message: it is pending, or was discarded and is still stored.
+func (l *lane) endable(seq Seq) bool {
+	return l.has(seq) || l.store.metadata.State().Discarded(l.key, seq) && int64(seq) >= l.queue().Min()
+}
+
 // candidate returns the next pending message that may be the one wanted.
 func (l *lane) candidate(q *Query) (Seq, bool) {
-	untried := func(seq Seq) bool { return l.has(seq) && !slices.Contains(q.tried, seq) }
+	untried := func(seq Seq) bool { return l.endable(seq) && !slices.Contains(q.tried, seq) }
 	if direct := untried(q.Seq); direct || !q.Ticket.Valid() {
 		return q.Seq, direct
 	}
@@ -87,4 +98,7 @@ func (l *lane) candidate(q *Query) (Seq, bool) {
 }
 
 // End ends the message that Query.Done was given. next takes its place, unless it is nil.
-func (s *Store) End(m, next *Message) { s.write(s.release(m, next)) }
+func (s *Store) End(m, next *Message) {
+	s.term.idle = false // a discarded message may become a timer while nothing else is pending
+	s.write(s.release(m, next))
+}

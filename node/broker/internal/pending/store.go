@@ -45,6 +45,7 @@ type term struct {
 	stamped bool // the log has this master's clock
 	idle    bool // nothing is pending
 	wake    node.Time
+	queries int // that wait for a read
 }
 
 // Connect sets what this part works with. It comes before any other call.
@@ -176,7 +177,8 @@ func (s *Store) stamp() {
 
 // release plans the end of m. next takes its place, unless it is nil.
 func (s *Store) release(m, next *Message) metadata.Release {
-	if moves := next != nil && next.Topic == m.From.Topic && next.QueueID == m.From.ID; !moves && m.From.Topic == storage.PendingTopic {
+	moves := next != nil && next.Topic == m.From.Topic && next.QueueID == m.From.ID
+	if !moves && m.From.Topic == storage.PendingTopic && s.term.lanes[m.From.ID].has(m.Seq) {
 		s.term.lanes[m.From.ID].unreserve(m.Topic)
 	}
 	if next == nil {

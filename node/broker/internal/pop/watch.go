@@ -2,8 +2,11 @@ package pop
 
 import (
 	"maps"
+	"math"
 
 	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/inflight"
+	"lockstep/node/broker/internal/metadata"
 	"lockstep/storage"
 )
 
@@ -195,4 +198,27 @@ func (t *topicWatch) match(set *watchers) {
 // forgetGaps is for a log that was cut: its offsets will name other messages.
 func (sub *subscription) forgetGaps() {
 	sub.topic.checked, sub.since, sub.before = nil, nil, gap{}
+}
+
+// PassedOver implements metadata.Polls. A message counts only if every waiting poll of the queue has rejected it.
+func (sv *Service) PassedOver(k metadata.OffsetKey, queue int32, from int64) (to int64) {
+	sub := sv.subscriptions[inflight.Key(k)]
+	if sub == nil {
+		return from
+	}
+	to = math.MaxInt64
+	for _, p := range sub.polls {
+		if p.queue >= 0 && p.queue != queue {
+			continue
+		}
+		passed := from
+		if s := p.skipped[queue]; s.from <= from {
+			passed = max(from, s.to)
+		}
+		to = min(to, sub.nextWanted(queue, passed))
+	}
+	if to == math.MaxInt64 {
+		return from
+	}
+	return to
 }

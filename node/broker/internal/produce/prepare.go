@@ -257,6 +257,8 @@ func (p *preparedSend) note(name, value string) {
 		p.hold.half = strings.EqualFold(value, "true") && !strings.HasPrefix(p.header.Topic, names.RetryPrefix) || p.hold.half
 	case timer.PropDelaySec, timer.PropDelayMs, timer.PropDeliverMs:
 		p.hold.timer = !strings.HasPrefix(p.header.Topic, names.RetryPrefix)
+	case timer.PropStartDeliver:
+		p.hold.timer = p.hold.timer || value != "0" && !strings.HasPrefix(p.header.Topic, names.RetryPrefix)
 	case storage.PropDelay:
 		level, err := strconv.ParseInt(value, 10, 32)
 		if err != nil {

@@ -143,7 +143,8 @@ func (pr *Service) planTopic(h *wire.SendMessageRequest) (c wire.TopicConfig, r 
 		return metadata.NewTopic(h.Topic, 1, wire.PermRead|wire.PermWrite), nil
 	}
 	template, ok := pr.metadata.Topic(h.DefaultTopic)
-	if !ok || template.Perm&wire.PermInherit == 0 || strings.HasPrefix(h.Topic, names.DLQPrefix) {
+	isTemplate := ok && template.Perm&wire.PermInherit != 0
+	if !pr.o.AutoCreateTopicEnable || !isTemplate || strings.HasPrefix(h.Topic, names.DLQPrefix) {
 		return c, &replog.Refusal{Code: wire.CodeTopicNotExist, Remark: "topic[" + h.Topic + "] not exist, apply first please!"}
 	}
 	queues := max(1, min(h.DefaultTopicQueueNums, template.WriteQueueNums))

@@ -21,6 +21,8 @@ const (
 	PropDelaySec  = "TIMER_DELAY_SEC"
 	PropDelayMs   = "TIMER_DELAY_MS"
 	PropDeliverMs = "TIMER_DELIVER_MS"
+	// PropStartDeliver is the name that Alibaba's ons-client has for PropDeliverMs. 0 asks for nothing.
+	PropStartDeliver = "__STARTDELIVERTIME"
 )
 
 // Properties that the broker adds to a timer message: times on its wall clock.
@@ -65,7 +67,7 @@ type request struct {
 }
 
 func (t *Service) requestOf(m *pending.Message) (request, *replog.Refusal) {
-	for _, name := range [...]string{storage.PropDelay, PropDelaySec, PropDelayMs, PropDeliverMs} {
+	for _, name := range [...]string{storage.PropDelay, PropDelaySec, PropDelayMs, PropDeliverMs, PropStartDeliver} {
 		text := m.Get(name)
 		if text == "" {
 			continue
@@ -75,13 +77,13 @@ func (t *Service) requestOf(m *pending.Message) (request, *replog.Refusal) {
 		switch n = max(n, 0); {
 		case err != nil:
 			return request{}, illegal("property %s is %s, which is not a whole number", name, text)
-		case name == storage.PropDelay && n == 0:
+		case n == 0 && (name == storage.PropDelay || name == PropStartDeliver):
 			continue
 		case name == storage.PropDelay:
 			return request{t.o.MessageDelayLevel.Delay(n), name}, nil
 		case name == PropDelaySec:
 			unit = time.Second
-		case name == PropDeliverMs:
+		case name == PropDeliverMs, name == PropStartDeliver:
 			return request{bounded(n-max(t.env.Now.Wall, 0), unit), name}, nil
 		}
 		if delay := bounded(n, unit); !hasWaited(m, delay) {
@@ -133,7 +135,7 @@ func (t *Service) Schedule(m *pending.Message) *pending.Message {
 	case why != nil || r.delay == 0:
 		return nil
 	case r.by == storage.PropDelay:
-		m.Remove(PropDelaySec, PropDelayMs, PropDeliverMs, propOut, propEnqueue, propDequeue)
+		m.Remove(PropDelaySec, PropDelayMs, PropDeliverMs, PropStartDeliver, propOut, propEnqueue, propDequeue)
 	default:
 		m.Set(propOut, strconv.FormatInt(t.env.Now.Wall+r.delay.Milliseconds(), 10))
 		m.Set(propEnqueue, strconv.FormatInt(t.env.Now.Wall, 10))

@@ -56,7 +56,7 @@ func (t *Service) check(s node.SessionID, m pending.Message) error {
 	return nil
 }
 
-// discard moves an undecided message to the topic where an operator can read it.
+// discard moves an undecided message to the topic where an operator can read it. Its producer may still decide it.
 func (t *Service) discard(m *pending.Message) pending.Outcome {
 	if _, ok := t.metadata.Topic(names.TransCheckTopic); !ok {
 		t.metadata.CreateTopics(t.env.Now, metadata.NewTopic(names.TransCheckTopic, 1, wire.PermRead|wire.PermWrite))

@@ -6,11 +6,13 @@ import (
 	"strconv"
 	"time"
 
+	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/pending"
 	"lockstep/node/broker/internal/replog"
 	"lockstep/node/broker/internal/traffic"
@@ -85,7 +87,7 @@ func (t *Service) half(m *pending.Message, age time.Duration) *pending.Message {
 	return m.Held(storage.HalfQueue, t.store.TicketIn(storage.HalfQueue, wait-age))
 }
 
-// ServeEnd answers code 37. The first commit or rollback in the log decides.
+// ServeEnd answers code 37. The first commit or rollback in the log decides, also after the last check-back.
 func (t *Service) ServeEnd(_ node.Now, s node.SessionID, f *wire.Frame) {
 	var h wire.EndTransactionRequest
 	if !t.env.Header(s, f, &h) {
@@ -109,6 +111,7 @@ func (t *Service) end(s node.SessionID, f *wire.Frame, h *wire.EndTransactionReq
 		}
 		switch {
 		case why != nil:
+			t.warnIfLost(h, why)
 			t.env.Reject(s, f, why.Code, why.Remark)
 			return
 		case !acl.May(f.Caller, acl.Pub, m.Topic): // older clients name no topic in code 37
@@ -128,6 +131,22 @@ func (t *Service) end(s node.SessionID, f *wire.Frame, h *wire.EndTransactionReq
 		}
 	}
 	t.store.Find(q)
+}
+
+// warnIfLost logs a refused commit that no check-back will make up for, because stock producers ask for no
+// answer. Other refusals are left out: a producer that answers a check-back often sends its decision twice.
+func (t *Service) warnIfLost(h *wire.EndTransactionRequest, why *replog.Refusal) {
+	seq, cause := pending.Seq(h.TranStateTableOffset), why.Remark
+	switch {
+	case h.CommitOrRollback != wire.TransactionCommit, seq < 0:
+		return
+	case seq < t.metadata.DiscardedFrom():
+		cause = "retention has deleted or moved its half message"
+	case !t.metadata.State().Discarded(metadata.HalfQueue, seq):
+		return
+	}
+	t.env.Emit(event.Event{Kind: event.CommitRefused, Text: fmt.Sprintf("transaction %s of producer group %s: %s; if it is in %s, send it again",
+		names.QuoteShort(h.MsgID), names.QuoteShort(h.ProducerGroup), cause, names.TransCheckTopic)})
 }
 
 // mismatch says why a request is not about m, or "". The id counts too, because after a

@@ -121,7 +121,7 @@ func (s *Service) route(c *call, left int) {
 // heartbeat gives the consume types that RocketMQ's proxy gives. A proxy that knows no subscription
 // leaves those that another has registered.
 func (c *client) heartbeat() wire.Frame {
-	data := wire.HeartbeatData{ClientID: c.id}
+	data := wire.HeartbeatData{ClientID: c.id, Roaming: true}
 	if c.group != "" {
 		kind := wire.ConsumePassively
 		if c.simple {

@@ -1,0 +1,62 @@
+package consume
+
+import (
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/inflight"
+	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/names"
+)
+
+// topics is the set of the topics that any member subscribes. The group's own subscriptions are only
+// those of the latest heartbeat.
+func (g *consumerGroup) topics() map[string]bool {
+	if g.anyMember != nil {
+		return g.anyMember
+	}
+	g.anyMember = map[string]bool{}
+	for i := range g.subs {
+		g.anyMember[g.subs[i].data.Topic] = true
+	}
+	for _, m := range g.members.withTwins() {
+		for i := range m.subs {
+			g.anyMember[m.subs[i].Topic] = true
+		}
+	}
+	return g.anyMember
+}
+
+func (g *consumerGroup) subscribes(topic string) bool {
+	return g.subscription(topic) != nil || g.topics()[topic]
+}
+
+// Subscribed reports whether a connected member of a group subscribes a topic.
+func (cs *Service) Subscribed(group, topic string) bool {
+	g := cs.clients.consumers[group]
+	return g != nil && g.subscribes(topic)
+}
+
+// Unsubscribed reports whether a group is connected and reads only other topics, so that statistics
+// leave this one out. Its retries always count, and so does a topic of which it holds popped messages.
+func (cs *Service) Unsubscribed(group, topic string) bool {
+	g := cs.clients.consumers[group]
+	if g == nil || len(g.subs) == 0 || g.subscribes(topic) {
+		return false
+	}
+	owner, retry := names.RetryGroup(topic)
+	ownRetries := retry && owner == group
+	return !ownRetries && cs.metadata.State().InFlight().Queues(inflight.Key{Group: group, Topic: topic}) == 0
+}
+
+// PassedOver implements metadata.Polls for held pulls.
+func (cs *Service) PassedOver(k metadata.OffsetKey, queue int32, from int64) (to int64) {
+	list := cs.pulls.byQueue[commitlog.QueueKey{Topic: k.Topic, ID: queue}]
+	if list == nil || cs.pulls.ofGroup[k.Group] == 0 {
+		return from
+	}
+	for _, slot := range list.slots {
+		if p := &cs.pulls.slots[slot]; p.query.group == k.Group && p.query.offset == from {
+			return max(from, p.checked)
+		}
+	}
+	return from
+}

@@ -1,0 +1,98 @@
+package consume
+
+import (
+	"fmt"
+	"slices"
+
+	"lockstep/internal/event"
+	"lockstep/node"
+	"lockstep/node/broker/internal/names"
+)
+
+// twins are the further connections that have registered a member's client id. Either the client has
+// reconnected and its old connection lingers, or several clients have one id, as happens in containers.
+// The member itself is the connection of the latest heartbeat.
+//
+// The list of a group's ids names such an id once. Its clients then read the same queues, which repeats
+// messages. If it were named twice, the queues of the second entry would have no reader.
+type twins struct {
+	others  []member // by the time of their last heartbeat, oldest first
+	warned  bool
+	replace bool // this heartbeat ends the registration of the connection before it
+}
+
+// withTwins returns a new list with one entry for each connection.
+func (m members) withTwins() members {
+	all := make(members, 0, len(m))
+	for i := range m {
+		all = append(append(all, m[i].twins.others...), m[i])
+	}
+	return all
+}
+
+// takeTurn makes next the member in place of one with the same id on another connection. It reports
+// whether next was registered already. Both connections are then alive, so they are two clients.
+func (t *clientTable) takeTurn(current *member, next member, r registration) (known bool) {
+	previous, all := *current, current.twins
+	previous.twins = twins{}
+	i := slices.IndexFunc(all.others, func(m member) bool { return m.session == next.session })
+	known = i >= 0
+	if known {
+		all.others = slices.Delete(all.others, i, i+1)
+	}
+	switch {
+	case known:
+		all.others = append(all.others, previous)
+	case next.twins.replace:
+		t.forget(previous.session, r)
+	default:
+		all.others = append(all.others, previous)
+		t.count++
+	}
+	if known && !all.warned && !r.producer {
+		all.warned = true
+		t.shared = append(t.shared, fmt.Sprintf("consumers of group %s at %s and %s have the client id %s, so they read the same queues: "+
+			"give each its own instanceName", r.group, previous.addr, next.addr, names.QuoteShort(r.clientID)))
+	}
+	next.twins = all
+	*current = next
+	return known
+}
+
+// removeTwin removes one connection of a member that has several, and reports whether it had that one.
+func (t *clientTable) removeTwin(m *member, s node.SessionID) bool {
+	all := m.twins
+	if m.session == s {
+		*m = all.others[len(all.others)-1]
+		s = m.session
+	}
+	i := slices.IndexFunc(all.others, func(m member) bool { return m.session == s })
+	if i < 0 {
+		return false
+	}
+	all.others = slices.Delete(all.others, i, i+1)
+	all.warned = all.warned && len(all.others) > 0
+	m.twins = all
+	t.count--
+	return true
+}
+
+// warnOfTwins logs the shared ids that a heartbeat has revealed.
+func (cs *Service) warnOfTwins() {
+	for _, text := range cs.clients.shared {
+		cs.env.Emit(event.Event{Kind: event.ClientIDShared, Text: text})
+	}
+	cs.clients.shared = nil
+}
+
+// SharedIDs counts the connections of a consumer group that are known to share a client id.
+func (cs *Service) SharedIDs(group string) (connections int) {
+	if g := cs.clients.consumers[group]; g != nil {
+		for i := range g.members {
+			if t := &g.members[i].twins; t.warned {
+				connections += 1 + len(t.others)
+			}
+		}
+	}
+	return connections
+}
