@@ -77,7 +77,7 @@ func TestDiscardedTransactionIsDecidedOnce(t *testing.T) {
 			h.ok(h.decide(later, wire.TransactionCommit))
 			h.wantDueIn("T", time.Second)
 			h.wantQueue("T", "yes", "later")
-			if n, warned := h.b.metadata.State().DiscardedCount(), h.logged(event.CommitRefused); n != 0 || warned != nil {
+			if n, warned := h.b.metadata.State().DiscardedCount(), h.logged(event.CommitRefused); n != 0 || len(warned) != 1 { // for the wrong id
 				t.Errorf("%d messages are undecided, and the warnings are %q", n, warned)
 			}
 		})
