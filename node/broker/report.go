@@ -18,6 +18,7 @@ type monitoring struct {
 	timeline monitor.Timeline
 	term     monitor.Term
 	usage    monitor.Usage
+	warnings []string // see ShowWarnings
 }
 
 func (b *Broker) settleMonitoring() {

@@ -31,6 +31,8 @@ func (b *Broker) handlerTable() []handler {
 		{wire.ReqRelayHello, "mark the connection of a proxy or former master", acl.Relay, b.forward.serveHello, nil},
 		{wire.ReqGetHealth, "health report", acl.Cluster(acl.Get), b.serveHealth, nil},
 		{wire.ReqGetUsage, "largest topics and consumer lags", acl.Cluster(acl.Get), b.serveUsage, nil},
+		{wire.ReqGetNotices, "warnings and parked messages", acl.Cluster(acl.Get), b.serveNotices, nil},
+		{wire.ReqGetGroupNotices, "a group's parked messages", acl.Group("consumerGroup", acl.Sub|acl.Get), b.serveGroupNotices, nil},
 		{wire.ReqReadLog, "read the log, to repair or compare another replica's", acl.Node, b.repair.ServeRead, nil},
 		{wire.ReqSkipDamaged, "skip a record that no replica can read", acl.DataLoss, b.repair.ServeSkip, nil},
 

@@ -45,6 +45,7 @@ type Controller struct {
 	elections *election.Elections
 	service   *service.Service
 	handlers  []handler
+	warnings  []string // see ShowWarnings
 
 	first  bool // Settle has run once
 	exited bool

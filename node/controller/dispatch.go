@@ -30,6 +30,7 @@ func (c *Controller) handlerTable() []handler {
 		{wire.ReqBrokerHeartbeat, "broker heartbeat", acl.Node, anyController, c.service.Heartbeat},
 		{wire.ReqGetControllerMetadata, "the controllers and their leader", get.OrNode(), anyController, c.service.MetadataRequest},
 		{wire.ReqGetHealth, "health report", get, anyController, c.healthRequest},
+		{wire.ReqGetNotices, "warnings", get, anyController, c.noticesRequest},
 		{wire.ReqAlterSyncStateSet, "change a SyncStateSet", acl.Node, leaderOnly, c.service.AlterRequest},
 		{wire.ReqElectMaster, "elect a master", update.OrNode(), leaderOnly, c.elections.ElectRequest},
 		{wire.ReqRegisterToController, "register a broker's address", acl.Node, leaderOnly, c.service.RegisterRequest},

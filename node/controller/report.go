@@ -48,6 +48,13 @@ func (c *Controller) healthRequest(now node.Now, id node.SessionID, f *wire.Fram
 	c.env.Reply(id, f, env.Answer{Body: body})
 }
 
+// ShowWarnings sets the warnings that lockstep admin doctor repeats. They must hold no secret.
+func (c *Controller) ShowWarnings(warnings []string) { c.warnings = warnings }
+
+func (c *Controller) noticesRequest(_ node.Now, id node.SessionID, f *wire.Frame) {
+	c.env.Reply(id, f, env.Answer{Body: health.Notices{Warnings: c.warnings}.Encode()})
+}
+
 // Metrics returns the series that have labels or buckets.
 func (c *Controller) Metrics(now node.Now) (s metric.Samples) {
 	s.AddBool("controller_has_leader", "Whether this controller knows a leader.", c.raft.Leader != 0)

@@ -36,6 +36,7 @@ func (n *NameServer) handlerTable() []handler {
 		{wire.ReqAddWritePerm, "restore a broker's write permission", update, n.addWritePerm},
 
 		{wire.ReqGetNamesrvConfig, "name server configuration", read, listing(n.configuration)},
+		{wire.ReqGetNotices, "warnings", read, listing(n.notices)},
 		{wire.ReqUpdateNamesrvConfig, "change the configuration (refused)", update, listing(fixedConfiguration)},
 		{wire.ReqPutKV, "store a key", update, byFrame(n.keyValue)},
 		{wire.ReqGetKV, "read a key", read, byFrame(n.keyValue)},

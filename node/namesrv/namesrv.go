@@ -35,6 +35,7 @@ type NameServer struct {
 	config   configTable
 	kv       kvFile
 	settings []string // see ShowSettings
+	warnings []string // see ShowWarnings
 	liveness liveness
 	seekers  seekers
 	watches  []watch // oldest first

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"lockstep/internal/health"
 	"lockstep/internal/properties"
 	"lockstep/node/wire"
 )
@@ -19,4 +20,11 @@ func (n *NameServer) configuration() answer {
 // fixedConfiguration answers code 318.
 func fixedConfiguration() answer {
 	return *refuse(wire.CodeRequestCodeNotSupported, " request type 318 not supported: no name server key can change at run time: edit the configuration file and restart")
+}
+
+// ShowWarnings sets the warnings that lockstep admin doctor repeats. They must hold no secret.
+func (n *NameServer) ShowWarnings(warnings []string) { n.warnings = warnings }
+
+func (n *NameServer) notices() answer {
+	return answer{body: health.Notices{Warnings: n.warnings}.Encode()}
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"lockstep/internal/event"
+	"lockstep/internal/health"
 	"lockstep/internal/invariant"
 	"lockstep/node"
 	"lockstep/node/internal/relay"
@@ -27,6 +28,7 @@ type Proxy struct {
 	dials    node.SessionID
 	stopBy   node.Time // Never until it is told to stop
 	bypassed int64     // times that a route named a group without a port here
+	warnings []string  // see ShowWarnings
 }
 
 // group is a broker group with a port on this proxy.
@@ -111,12 +113,17 @@ func (p *Proxy) Receive(now node.Now, s node.SessionID, f *wire.Frame) {
 		p.calls.Receive(now, s, f)
 	case messaging.ListsConnections(f) && p.relay.TargetOf(s) == p.relay.Lookup():
 		p.calls.ListConnections(now, s, f)
+	case f.Head.Code == wire.ReqGetNotices && !f.Head.Oneway() && p.relay.TargetOf(s) == p.relay.Lookup():
+		p.out.Send(s, wire.NewResponse(&f.Head, wire.CodeSuccess, nil, health.Notices{Warnings: p.warnings}.Encode()))
 	case !fromServer(f):
 		p.relay.Receive(now.Mono, s, f)
 	case !f.Head.Oneway():
 		p.out.Send(s, wire.NewFailure(&f.Head, wire.CodeRequestCodeNotSupported, "this is a proxy: the namesrvAddr of brokers and proxies must list name servers"))
 	}
 }
+
+// ShowWarnings sets the warnings that lockstep admin doctor repeats. Anybody who reaches the proxy can read them.
+func (p *Proxy) ShowWarnings(warnings []string) { p.warnings = warnings }
 
 // fromServer reports a request that only brokers and proxies make.
 func fromServer(f *wire.Frame) bool {

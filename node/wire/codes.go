@@ -308,6 +308,8 @@ var requestNames = map[int32]string{
 	ReqGetHealth:                "LOCKSTEP_GET_HEALTH",
 	ReqReplayDeadLetter:         "LOCKSTEP_REPLAY_DEAD_LETTER",
 	ReqGetUsage:                 "LOCKSTEP_GET_USAGE",
+	ReqGetNotices:               "LOCKSTEP_GET_NOTICES",
+	ReqGetGroupNotices:          "LOCKSTEP_GET_GROUP_NOTICES",
 	ReqRelayHello:               "LOCKSTEP_RELAY_HELLO",
 	ReqSwitchMaster:             "LOCKSTEP_SWITCH_MASTER",
 	ReqForceElection:            "LOCKSTEP_FORCE_ELECTION",

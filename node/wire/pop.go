@@ -58,6 +58,7 @@ type PopRequest struct {
 	ClientQueue   int32  `ext:"lsClientQueue"` // the queue that it named. It has one receive open for each.
 	Start         bool   `ext:"lsStart"`       // a notification starts a new group by InitMode, as a pop does
 	Since         int64  `ext:"lsSince"`       // if positive, a new group also gets what was stored from this time on
+	Retries       bool   `ext:"lsRetries"`     // the answer may instead have the topic's messages from the group's retry topic
 }
 
 // PopRequest decodes the header with what a relay has added: the rest of the long poll, and an

@@ -8,10 +8,13 @@ import (
 	"lockstep/internal/ha"
 )
 
-// Requests for monitoring. They have no header, and the answers' bodies are standard JSON.
+// Requests for monitoring. The answers' bodies are standard JSON.
 const (
 	ReqGetHealth = ReqRelayHello + 30 // a broker's or controller's report
 	ReqGetUsage  = ReqRelayHello + 31 // a broker's largest topics and consumer lags
+
+	ReqGetNotices      = ReqRelayHello + 32 // any daemon's warnings about its settings, and a master's parked messages
+	ReqGetGroupNotices = ReqRelayHello + 33 // ConsumerGroupRequest: the parked messages of one consumer group
 )
 
 // IDList is broker ids separated by spaces. Unlike a slice, it keeps a header comparable.

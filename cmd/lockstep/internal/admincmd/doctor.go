@@ -14,6 +14,7 @@ func init() { register(newDoctor) }
 type diagnosis struct {
 	Healthy  bool             `json:"healthy"`
 	Findings []survey.Finding `json:"findings"`
+	Notices  []survey.Finding `json:"notices"`
 	*survey.Cluster
 }
 
@@ -22,12 +23,15 @@ func newDoctor(t *tool) *cobra.Command {
 	return k.flags(&cobra.Command{Use: "doctor", Short: "Say what is wrong and what to do next", Long: `Ask every node for its state, and list the problems in the order of repair: the
 controllers' quorum, the broker groups, then the routes and proxies. Exit code 0 means
 that all is healthy. Without --controller, the controllers are found through the brokers.
-If --namesrv names a proxy, the name servers are found through it.`,
+If --namesrv names a proxy, the name servers are found through it.
+
+Notices follow the problems, and do not change the exit code. They name settings
+without effect, and messages that no consumer will get as things stand.`,
 		Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 			var d diagnosis
 			err := k.run(cmd, t, func(c *survey.Cluster) string {
 				findings := c.Diagnose()
-				d = diagnosis{len(findings) == 0, findings, c}
+				d = diagnosis{Healthy: len(findings) == 0, Findings: findings, Cluster: c}
 				if d.Healthy {
 					return ""
 				}
@@ -36,6 +40,7 @@ If --namesrv names a proxy, the name servers are found through it.`,
 			if err != nil {
 				return err
 			}
+			d.Notices = d.Cluster.Notices(&t.Client)
 			if err := show(cmd, t, d, d.table()); err != nil || d.Healthy {
 				return err
 			}
@@ -70,5 +75,6 @@ func (d *diagnosis) table() *table {
 		text.row("   Next: " + f.Next)
 		text.row("   See " + f.Runbook)
 	}
+	text.notices(d.Notices)
 	return text
 }

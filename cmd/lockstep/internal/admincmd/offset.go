@@ -92,11 +92,19 @@ func newOffsetShow(s *scope) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		notices, err := groupNotices(masters, args[0])
+		if err != nil {
+			return err
+		}
 		text := newTable("TOPIC", "BROKER GROUP", "QUEUE", "OFFSET", "END", "LAG")
 		for _, q := range queues {
 			text.row(q.Topic, q.Group, number(q.Queue), number(q.Offset), number(q.End), number(q.Lag))
 		}
 		text.row("total lag: " + number(totalLag(queues)))
+		text.notices(notices)
+		for i := 0; s.json && i < len(notices); i++ { // the result is a list of queues
+			cmd.PrintErrln(printable("Notice: " + notices[i].Subject + ": " + notices[i].Problem))
+		}
 		return show(cmd, s.tool, queues, text)
 	})}
 }

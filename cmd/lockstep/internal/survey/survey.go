@@ -69,7 +69,7 @@ func parallel(n int, ask func(i int)) {
 
 func request(code int32) wire.Frame { return wire.NewRequest(code, 0, nil, nil) }
 
-func askReport[Report health.Broker | health.Controller | health.Usage](client *remoting.Client, addr string, code int32) (r Report, err error) {
+func askReport[Report health.Broker | health.Controller | health.Usage | health.Notices](client *remoting.Client, addr string, code int32) (r Report, err error) {
 	f, err := client.Call(addr, request(code))
 	if err == nil {
 		err = json.Unmarshal(f.Body, &r)

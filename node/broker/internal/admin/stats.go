@@ -6,6 +6,7 @@ import (
 
 	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/traffic"
 	"lockstep/node/wire"
 	"lockstep/storage"
@@ -133,6 +134,10 @@ func (ad *Service) statTopics(h *wire.ConsumeStatsRequest) []string {
 		topics = []string{h.Topic}
 	default:
 		topics = ad.metadata.TopicsOf(h.ConsumerGroup)
+		retries := names.RetryPrefix + h.ConsumerGroup
+		if ad.log.QueueEnd(retries, 0) > 0 && !slices.Contains(topics, retries) { // nobody has read them yet
+			topics = append(topics, retries)
+		}
 	}
 	return slices.DeleteFunc(topics, func(t string) bool { return ad.consume.Unsubscribed(h.ConsumerGroup, t) })
 }

@@ -5,6 +5,7 @@ import (
 	"lockstep/node/broker/internal/inflight"
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/names"
+	"lockstep/node/broker/internal/traffic"
 )
 
 // topics is the set of the topics that any member subscribes. The group's own subscriptions are only
@@ -59,4 +60,11 @@ func (cs *Service) PassedOver(k metadata.OffsetKey, queue int32, from int64) (to
 		}
 	}
 	return from
+}
+
+// Pulls reports whether this broker has seen a group consume by pull: a member subscribes its retry topic,
+// or the group has pulled from the queue.
+func (cs *Service) Pulls(group, topic string, queue int32) bool {
+	pulled := cs.env.Traffic.PullOffset(traffic.Key{Topic: topic, Group: group}, queue) > 0
+	return pulled || cs.pulls.ofGroup[group] > 0 || cs.Subscribed(group, names.RetryPrefix+group)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"lockstep/internal/event"
+	"lockstep/internal/health"
 	"lockstep/node"
 	"lockstep/node/broker/internal/names"
 )
@@ -85,14 +86,14 @@ func (cs *Service) warnOfTwins() {
 	cs.clients.shared = nil
 }
 
-// SharedIDs counts the connections of a consumer group that are known to share a client id.
-func (cs *Service) SharedIDs(group string) (connections int) {
-	if g := cs.clients.consumers[group]; g != nil {
-		for i := range g.members {
-			if t := &g.members[i].twins; t.warned {
-				connections += 1 + len(t.others)
-			}
-		}
-	}
-	return connections
+// SharesID reports whether two members of a consumer group are known to have one client id.
+func (cs *Service) SharesID(group string) bool {
+	g := cs.clients.consumers[group]
+	return g != nil && slices.ContainsFunc(g.members, func(m member) bool { return m.twins.warned })
+}
+
+// GroupsWithSharedIDs lists the first health.MaxRows of those groups.
+func (cs *Service) GroupsWithSharedIDs() []string {
+	groups := slices.DeleteFunc(names.SortedKeys(cs.clients.consumers), func(g string) bool { return !cs.SharesID(g) })
+	return groups[:min(len(groups), health.MaxRows)]
 }

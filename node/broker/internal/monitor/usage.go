@@ -142,7 +142,7 @@ func (s *scan) subscription(k metadata.OffsetKey, online func(group string) bool
 }
 
 // keepTop inserts a row into a sorted list of at most health.MaxRows.
-func keepTop[Row health.Topic | health.Subscription | health.DeadLetters](top []Row, row Row, order func(a, b Row) int) []Row {
+func keepTop[Row health.Topic | health.Subscription | health.DeadLetters | health.Parked](top []Row, row Row, order func(a, b Row) int) []Row {
 	if len(top) == health.MaxRows {
 		if order(row, top[len(top)-1]) > 0 {
 			return top

@@ -20,6 +20,7 @@ type Consumers interface {
 	CountPop(topic, group string, messages, bytes int)
 	Members(group string) []string
 	RefuseSelectors() *replog.Refusal
+	Subscribed(group, topic string) bool
 }
 
 // Routes asks the name servers. done gets no route if none of them gives one in time.

@@ -46,6 +46,9 @@ type part struct {
 	dead       []deadLetter
 	lost       []int64
 	stalled    bool // a record is missing, and later ones may not overtake it
+
+	aside       []inflight.Message // retries of other topics; see retries.go
+	othersAside int                // those that were set aside before
 }
 
 // delivery is a message as it is in flight now, if it is.
@@ -94,7 +97,7 @@ func (sv *Service) bounds(topic string, id int32) (first, end int64) {
 
 func (r *round) cursor(id int32) int64 { return r.metadata.State().Cursor(r.sub.key, id) }
 
-func (pl *plan) ordered() bool { return pl.fifo || pl.poll.order }
+func (pl *plan) ordered() bool { return !pl.poll.away && (pl.fifo || pl.poll.order) }
 
 func (pl *plan) full() bool { return pl.taken >= pl.poll.max || pl.cost >= searchBudget }
 
@@ -111,6 +114,8 @@ func (pl *plan) search() {
 		switch q := pl.table().Queue(pl.sub.key, id); {
 		case pl.repeats != 0:
 			pl.searchBatch(&pt, q)
+		case pl.poll.away:
+			pl.searchRetries(&pt, q)
 		case pl.ordered():
 			pl.searchInOrder(&pt, q)
 		default:
@@ -121,7 +126,7 @@ func (pl *plan) search() {
 			}
 			pl.searchNew(&pt)
 		}
-		if len(pt.deliveries)+len(pt.dead)+len(pt.lost) > 0 || pt.cursor > pl.cursor(id) {
+		if len(pt.deliveries)+len(pt.dead)+len(pt.lost)+len(pt.aside) > 0 || pt.cursor > pl.cursor(id) {
 			pl.parts = append(pl.parts, pt)
 		}
 	}
@@ -167,7 +172,12 @@ func (pl *plan) again(pt *part, m inflight.Message) {
 	case state == recordGone:
 		pl.cost += recordCost
 		pt.lost = append(pt.lost, m.Offset)
-	case state == recordMissing, !pl.fits(&r):
+	case state == recordMissing:
+	case pl.foreign(&r) != 0:
+		pl.cost += recordCost
+		m.Receive, m.Owner, m.Period = pl.foreign(&r), 0, 0
+		pt.aside = append(pt.aside, m)
+	case !pl.fits(&r):
 	case d.attempt > pl.maxAttempts && pl.poll.takes() && pl.repeats == 0 && pl.planDeadLetter(pt, &d):
 		pl.taken++
 	default:
@@ -201,9 +211,17 @@ func (pl *plan) searchNew(pt *part) {
 		if state == recordMissing {
 			break
 		}
+		if label := pl.foreign(&r); label != 0 && state == recordRead {
+			if !pl.maySetAside(pt) {
+				break
+			}
+			pl.cost, pl.fresh, unbroken = pl.cost+recordCost, pl.fresh+1, false
+			pt.aside = append(pt.aside, inflight.Message{Offset: pt.cursor, Receive: label})
+			continue
+		}
 		wanted, cost := state == recordRead, 0
 		if wanted {
-			wanted, cost = p.filter.matches(&r)
+			wanted, cost = p.selection().matches(&r)
 		}
 		if pl.cost += recordCost + cost; wanted && !pl.fits(&r) {
 			break

@@ -22,8 +22,8 @@ const (
 	maxUntriedPolls = 1 << 15
 )
 
-// poll is a pop, peek or notification request that has no answer yet.
-type poll struct {
+// request is what a pop, peek or notification asks for.
+type request struct {
 	caller
 	queue     int32  // negative: all
 	turn      uint32 // where it begins; hashed, or clients that ask in rotation would always begin alike
@@ -40,6 +40,12 @@ type poll struct {
 	named     int32            // the client's queue
 	arrived   node.Time
 	end       node.Time
+}
+
+// poll is a request that has no answer yet.
+type poll struct {
+	request
+	visitor
 
 	due      bool // in the pass under way
 	tried    bool
@@ -78,10 +84,10 @@ func (sv *Service) ServePoll(now node.Now, s node.SessionID, f *wire.Frame) {
 		sv.env.Reject(s, f, wire.CodeSystemError, err.Error())
 		return
 	}
-	p := &poll{caller: callerOf(s, f), queue: h.QueueID, turn: uint32(prng.Hash(uint64(sv.turn))), max: int(h.MaxMsgNums), invisible: h.InvisibleTime, order: h.Order,
+	p := &poll{request: request{caller: callerOf(s, f), queue: h.QueueID, turn: uint32(prng.Hash(uint64(sv.turn))), max: int(h.MaxMsgNums), invisible: h.InvisibleTime, order: h.Order,
 		fromLast: h.InitMode != wire.PopFromFirst, since: max(h.Since, 0),
 		starts: h.Start && f.Head.Code == wire.ReqNotification, owner: ownerOf(h.ConsumerGroup, h.Owner), arrived: now.Mono, end: now.Mono,
-		client: ownerOf(h.ConsumerGroup, h.Client), named: h.ClientQueue}
+		client: ownerOf(h.ConsumerGroup, h.Client), named: h.ClientQueue}}
 	if why := sv.checkPoll(f, &h, p); why != nil {
 		sv.refuse(p.caller, why)
 		return
@@ -97,13 +103,34 @@ func (sv *Service) ServePoll(now node.Now, s node.SessionID, f *wire.Frame) {
 		p.end = now.Mono.Add(time.Duration(min(max(h.PollTime, 0), names.MaxSuspend.Milliseconds())) * time.Millisecond)
 	}
 	sub := sv.open(inflight.Key{Group: h.ConsumerGroup, Topic: h.Topic})
+	if _, ownRetries := names.RetryGroup(h.Topic); h.Retries && !ownRetries && p.queue < 0 && p.code != wire.ReqPeek {
+		p.retries = retryKey(sub.key.Group)
+	}
+	p.home = sub.key.Topic
 	if h.AttemptID != "" && p.code != wire.ReqPeek {
 		p.receive = inflight.ReceiveID(prng.HashString(h.AttemptID) | 1)
-		sv.dismiss(sub, func(old *poll) bool { return old.receive == p.receive && old.code == p.code && old.queue == p.queue })
+		earlier := func(old *poll) bool { return old.receive == p.receive && old.code == p.code && old.queue == p.queue }
+		sv.dismiss(sub, earlier)
+		if visited := sv.subscriptions[p.retries]; visited != nil {
+			sv.dismiss(visited, earlier)
+		}
 	}
+	sv.enrol(sub, p)
+}
+
+// selection is the filter for the topic where the poll is. A retry has been chosen before, and is not filtered again.
+func (p *poll) selection() *filter {
+	if p.away {
+		return &filter{}
+	}
+	return &p.filter
+}
+
+// enrol adds a poll to a subscription.
+func (sv *Service) enrol(sub *subscription, p *poll) {
 	sub.polls = append(sub.polls, p)
-	sub.want(&p.filter)
-	sv.polls[s]++
+	sub.want(p.selection())
+	sv.polls[p.session]++
 	sv.pollsOfGroup[sub.key.Group]++
 	sv.waiting++
 	sv.touch(sub)

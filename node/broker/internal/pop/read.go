@@ -92,7 +92,7 @@ func (pl *plan) record(pt *part, offset, ahead int64) (storage.Record, recordSta
 		return storage.Record{}, recordMissing
 	}
 	count := int(min(ahead, int64(pl.poll.max-pl.taken)))
-	if pl.taken += count; !pl.poll.filter.all() {
+	if pl.taken += count; !pl.poll.selection().all() {
 		count = int(min(ahead, filteredRead))
 	}
 	if n := len(pl.missing) - 1; n >= 0 && pl.missing[n].queue == at.queue && pl.missing[n].offset+int64(pl.missing[n].count) == offset {

@@ -52,8 +52,11 @@ func (pl *plan) try() bool {
 	switch {
 	case p.parked, reading:
 		pl.working = true
+	case r.mayVisit(p):
+		pl.move()
+		return true
 	case r.drained && !first && now < p.end && !p.order:
-	case (p.takes() || p.starts) && !r.start(p):
+	case (p.takes() || p.starts || p.away) && !r.start(p):
 		pl.working = true
 	default:
 		pl.search()
@@ -63,6 +66,10 @@ func (pl *plan) try() bool {
 		if !pl.working && !p.owed {
 			p.records = nil
 		}
+	}
+	if pl.visitEnds() {
+		pl.move()
+		return true
 	}
 	end := p.end
 	if pl.working {
@@ -81,6 +88,7 @@ func (pl *plan) try() bool {
 		r.sub.held++
 		r.sub.wakeAt(end)
 		pl.setTimer()
+		pl.setVisitTimer()
 		return false
 	}
 	return true
@@ -94,6 +102,7 @@ func (r *round) mayWait() bool {
 // settle acts on what the search found, and reports whether it answered the poll.
 func (pl *plan) settle() bool {
 	p := pl.poll
+	pl.writeAside()
 	if p.takes() {
 		pl.endUndeliverable()
 	}
@@ -108,7 +117,7 @@ func (pl *plan) settle() bool {
 	case p.owed && pl.incomplete: // the rest would stay invisible for a consumer that has never seen it
 		return false
 	case pl.found == 0:
-		pl.drained = pl.drained || pl.candidates == 0 && p.queue < 0 && p.takes() && (pl.fifo || !p.order)
+		pl.drained = pl.drained || pl.candidates == 0 && !p.away && p.queue < 0 && p.takes() && (pl.fifo || !p.order)
 		pl.logSkips(maxUnloggedSkips)
 		return false
 	case p.code == wire.ReqNotification:
@@ -173,7 +182,7 @@ func (pl *plan) deliver() {
 		}
 	}
 	pl.write(updates...)
-	pl.answers.expect(p, pl.sub.key.Topic, token, pl.env.Now.Mono)
+	pl.answers.expect(p, p.home, token, pl.env.Now.Mono)
 	pl.counts.Delivered += int64(pl.found)
 	pl.consumers.CountPop(pl.sub.key.Topic, pl.sub.key.Group, pl.found, len(body))
 	pl.await(p.caller, pl.header(token), body)

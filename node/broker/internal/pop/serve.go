@@ -42,6 +42,7 @@ func (sv *Service) settlePolls() {
 		if t := sv.byTopic[q.Topic()]; t != nil {
 			sv.wakeGrown(t, q)
 		}
+		sv.wakeForRetries(q.Topic())
 	}
 	if everything := versions != sv.seen || !sv.log.Leads(now); everything || now >= sv.wake {
 		sv.seen, sv.wake = versions, node.Never
@@ -53,7 +54,8 @@ func (sv *Service) settlePolls() {
 			}
 		}
 	}
-	for _, sub := range sv.dirty {
+	for i := 0; i < len(sv.dirty); i++ { // a poll that moves adds to the list
+		sub := sv.dirty[i]
 		if len(sub.polls) == 0 || sv.env.Budget.Open() {
 			sv.serve(sub)
 		} else {

@@ -57,7 +57,7 @@ func (r *round) start(p *poll) bool {
 // startOf is where a group begins in one queue. It may have to be read from the disk first.
 func (r *round) startOf(p *poll, id int32) (cursor int64, known bool) {
 	first, end := r.bounds(id)
-	if !p.fromLast || first >= end {
+	if !p.fromLast || p.away || first >= end {
 		return first, true
 	}
 	switch young, known := r.young(p, id); {

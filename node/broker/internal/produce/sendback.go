@@ -121,8 +121,8 @@ func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
 			r.refuse(pr, &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: "the message is no dead letter of group " + names.QuoteShort(r.header.Group)})
 			return
 		}
-		if origin, popped := storage.Property(original.Properties, wire.PropPopOrigin); popped {
-			r.replayPopped(pr, now, string(origin))
+		origin, popped := storage.Property(original.Properties, wire.PropPopOrigin)
+		if popped && r.replayPopped(pr, now, string(origin)) {
 			return
 		}
 	}

@@ -283,3 +283,6 @@ func (s *Service) Gauges(report func(name string, value float64)) {
 	report("broker_compared_bytes_total", float64(s.stats.ComparedBytes))
 	report("broker_messages_salvaged_total", float64(s.stats.Salvaged))
 }
+
+// Stats returns the totals since the start.
+func (s *Service) Stats() Stats { return s.stats }

@@ -28,6 +28,7 @@ func (t *Service) Due(m *pending.Message) pending.Outcome {
 	}
 	s, connected := t.producers.ProducerSession(m.Get(propGroup), m.Topic, uint64(m.Seq)+uint64(m.Tries))
 	if !connected && t.store.Now()-m.Ticket.Due() < pending.Millis(producerWait.Milliseconds()) {
+		t.unasked, t.unaskedUntil = m.Get(propGroup), t.env.Now.Mono.Add(2*producerPoll)
 		return pending.Outcome{Again: min(producerPoll, t.o.TransactionCheckInterval)}
 	}
 	m.Tries++
@@ -35,6 +36,14 @@ func (t *Service) Due(m *pending.Message) pending.Outcome {
 		return t.discard(m)
 	}
 	return pending.Outcome{Again: t.o.TransactionCheckInterval}
+}
+
+// Unasked returns a producer group that has open transactions and no producer to ask, or "".
+func (t *Service) Unasked() string {
+	if t.env.Now.Mono >= t.unaskedUntil {
+		return ""
+	}
+	return t.unasked
 }
 
 // check sends code 39 with the message as the producer sent it.

@@ -41,6 +41,9 @@ type Service struct {
 	producers Producers
 
 	counts Counts
+	// unasked is the producer group of the latest check that found no producer. It is outdated at unaskedUntil.
+	unasked      string
+	unaskedUntil node.Time
 }
 
 // Counts are totals since the start.

@@ -12,11 +12,11 @@ import (
 const maxHandle = 1 << 10
 
 // handleOf reads a receipt handle, which names the broker group.
-func (s *Service) handleOf(group, topic *pb.Resource, handle string) (wire.PopHandle, *pb.Status) {
+func (s *Service) handleOf(group, topic *pb.Resource, handle string) (receipt, *pb.Status) {
 	if fault := cmp.Or(checkTopic(topic.GetName()), checkGroup(group.GetName())); fault != nil {
-		return wire.PopHandle{}, fault
+		return receipt{}, fault
 	}
-	h, err := wire.ParsePopHandle(handle[:min(len(handle), maxHandle)])
+	h, err := parseReceipt(handle[:min(len(handle), maxHandle)], group.GetName(), topic.GetName())
 	if err != nil {
 		return h, status(pb.Code_INVALID_RECEIPT_HANDLE, "%v", err)
 	}
@@ -44,7 +44,7 @@ func (s *Service) ack(c *call, r *pb.AckMessageRequest) {
 			result(fault)
 			continue
 		}
-		s.ask(c, h.BrokerName, wire.NewRequest(wire.ReqAck, 0, h.Ack(r.GetGroup().GetName(), r.GetTopic().GetName()), nil), func(f *wire.Frame) { result(statusOf(f)) })
+		s.ask(c, h.BrokerName, wire.NewRequest(wire.ReqAck, 0, h.Ack(r.GetGroup().GetName(), h.topic), nil), func(f *wire.Frame) { result(statusOf(f)) })
 	}
 }
 
@@ -58,7 +58,7 @@ func (s *Service) changeInvisible(c *call, r *pb.ChangeInvisibleDurationRequest)
 		s.refuse(c, fault)
 		return
 	}
-	header := h.Change(r.GetGroup().GetName(), r.GetTopic().GetName(), invisible.Milliseconds())
+	header := h.Change(r.GetGroup().GetName(), h.topic, invisible.Milliseconds())
 	header.Suspend = r.GetSuspend()
 	s.ask(c, h.BrokerName, wire.NewRequest(wire.ReqChangeInvisible, 0, header, nil), func(f *wire.Frame) {
 		var changed wire.ChangeInvisibleResponse
@@ -68,7 +68,7 @@ func (s *Service) changeInvisible(c *call, r *pb.ChangeInvisibleDurationRequest)
 			s.refuse(c, unreadable(err))
 		} else {
 			h.PopTime, h.InvisibleTime, h.Token = changed.PopTime, changed.InvisibleTime, changed.Token
-			s.reply(c, &pb.ChangeInvisibleDurationResponse{Status: statusOK, ReceiptHandle: text(h.String())})
+			s.reply(c, &pb.ChangeInvisibleDurationResponse{Status: statusOK, ReceiptHandle: h.handle()})
 		}
 	})
 }
@@ -81,7 +81,7 @@ func (s *Service) deadLetter(c *call, r *pb.ForwardMessageToDeadLetterQueueReque
 		s.refuse(c, fault)
 		return
 	}
-	s.ask(c, h.BrokerName, wire.NewRequest(wire.ReqDeadLetter, 0, h.Ack(r.GetGroup().GetName(), r.GetTopic().GetName()), nil), func(f *wire.Frame) {
+	s.ask(c, h.BrokerName, wire.NewRequest(wire.ReqDeadLetter, 0, h.Ack(r.GetGroup().GetName(), h.topic), nil), func(f *wire.Frame) {
 		if f.Head.Code == wire.CodeNoMessage {
 			s.conclude(c, status(pb.Code_OK, "nothing was done: the message has been delivered again, or has ended"))
 			return

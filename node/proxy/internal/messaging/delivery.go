@@ -34,6 +34,7 @@ const (
 type delivery struct {
 	receive *receive
 	group   string
+	topic   string // the receive's, or its group's retry topic
 	head    wire.PopResponse
 	places  wire.PopPlaces
 	at      node.Time
@@ -78,6 +79,9 @@ func (s *Service) deliver(r *receive, group string, f *wire.Frame) *pb.Status {
 		s.abandon(r)
 		return noMessage
 	}
+	if len(records) > 0 {
+		d.topic = string(records[0].Topic)
+	}
 	body := appendMessage(make([]byte, 0, len(f.Body)+len(f.Body)/2+64), receiveStatus(statusOK))
 	invisible := durationpb.New(time.Duration(d.head.InvisibleTime) * time.Millisecond)
 	for i := range records {
@@ -87,7 +91,8 @@ func (s *Service) deliver(r *receive, group string, f *wire.Frame) *pb.Status {
 			continue
 		}
 		m := messageOf(&records[i], group)
-		m.SystemProperties.ReceiptHandle, m.SystemProperties.InvisibleDuration = new(text(d.handle(at).String())), invisible
+		m.Topic.Name = r.header.Topic
+		m.SystemProperties.ReceiptHandle, m.SystemProperties.InvisibleDuration = new(d.receipt(at).handle()), invisible
 		body = appendMessage(body, &pb.ReceiveMessageResponse{Content: &pb.ReceiveMessageResponse_Message{Message: m}})
 		d.places = append(d.places, at)
 	}
@@ -100,21 +105,21 @@ func (s *Service) deliver(r *receive, group string, f *wire.Frame) *pb.Status {
 	return statusOK
 }
 
-func (d *delivery) handle(at wire.PopPlace) wire.PopHandle {
-	return d.head.Handle(d.group, at.QueueID, at.Offset)
+func (d *delivery) receipt(at wire.PopPlace) receipt {
+	return receipt{d.head.Handle(d.group, at.QueueID, at.Offset), d.topic, d.topic != d.receive.header.Topic}
 }
 
 // handOver changes the owner of a push consumer's delivery.
 func (s *Service) handOver(d *delivery, from, to string, wanted func() bool) {
 	if r := d.receive; r.holder != "" {
-		h := &wire.HandOverRequest{ConsumerGroup: r.header.ConsumerGroup, Topic: r.header.Topic, Token: d.head.Token, Places: d.places.String(), From: from, To: to}
+		h := &wire.HandOverRequest{ConsumerGroup: r.header.ConsumerGroup, Topic: d.topic, Token: d.head.Token, Places: d.places.String(), From: from, To: to}
 		s.insist(r.call, d.group, wire.NewRequest(wire.ReqHandOver, 0, h, nil), wanted)
 	}
 }
 
 // giveBack makes a message that its client has not got visible, with no attempt counted.
 func (s *Service) giveBack(d *delivery, at wire.PopPlace) {
-	back := d.handle(at).Change(d.receive.header.ConsumerGroup, d.receive.header.Topic, 0)
+	back := d.receipt(at).Change(d.receive.header.ConsumerGroup, d.topic, 0)
 	back.Suspend = true
 	s.insist(d.receive.call, d.group, wire.NewRequest(wire.ReqChangeInvisible, 0, back, nil), always)
 }

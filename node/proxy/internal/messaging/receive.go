@@ -156,7 +156,7 @@ func popOf(r *pb.ReceiveMessageRequest, poll time.Duration) (*wire.PopRequest, *
 	}
 	h := &wire.PopRequest{ConsumerGroup: r.GetGroup().GetName(), Topic: r.GetMessageQueue().GetTopic().GetName(), QueueID: wire.AllQueues,
 		MaxMsgNums: min(r.GetBatchSize(), wire.MaxPopMessages), InvisibleTime: invisible.Milliseconds(), PollTime: max(poll, 0).Milliseconds(),
-		InitMode: wire.PopFromLast, AttemptID: r.GetAttemptId()}
+		InitMode: wire.PopFromLast, AttemptID: r.GetAttemptId(), Retries: true}
 	h.ExpType, h.Exp = filterOf(r.GetFilterExpression())
 	var fault *pb.Status
 	switch {

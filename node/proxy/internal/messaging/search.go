@@ -102,7 +102,7 @@ func (s *Service) watch(se *search, group string) {
 	}
 	w, header := &watch{[]*search{se}}, se.notification(maxPoll)
 	t.watches[key] = w
-	header.ExpType, header.Exp = key.kind, key.expression
+	header.ExpType, header.Exp, header.Retries = key.kind, key.expression, true
 	s.ask(se.background(), group, wire.NewRequest(wire.ReqNotification, 0, header, nil), func(f *wire.Frame) {
 		delete(t.watches, key)
 		var h wire.NotificationResponse

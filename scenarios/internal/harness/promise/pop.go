@@ -62,9 +62,17 @@ func poppedIn(answer *wire.Frame, h *wire.PopRequest) (all []popped) {
 		if err != nil {
 			return nil
 		}
-		all, rest = append(all, popped{popHandle{popQueue{h.ConsumerGroup, h.Topic, rec.Queue}, rec.QueueOffset, head.Token}, rec.Log, rec.ReconsumeTimes + 1}), rest[rec.Size:]
+		all, rest = append(all, popped{popHandle{popQueue{h.ConsumerGroup, topicOf(&rec, h), rec.Queue}, rec.QueueOffset, head.Token}, rec.Log, rec.ReconsumeTimes + 1}), rest[rec.Size:]
 	}
 	return all
+}
+
+// topicOf is the topic that a pop has taken a record from: its own or, if it asks for that, the group's retry topic.
+func topicOf(rec *checker.Record, h *wire.PopRequest) string {
+	if retries := "%RETRY%" + h.ConsumerGroup; h.Retries && string(rec.Topic) == retries {
+		return retries
+	}
+	return h.Topic
 }
 
 // puts finds the first record since the request's arrival that gives a message in flight a token.
