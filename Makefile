@@ -9,6 +9,7 @@ SOAK     ?= 30m
 DEPTH    ?= 2
 ROUTES   ?= live live-4.9 accounts round-trip
 PREFIX   ?= /usr/local
+DIST_CONFIG ?= deploy/package/goreleaser.yaml
 
 # Property tests repeat unless another seed is given; 0 draws one.
 export RAPID_SEED ?= 1
@@ -25,10 +26,11 @@ install:
 	$(GO) build -buildvcs=auto -trimpath -ldflags=-s -o "$(DESTDIR)$(PREFIX)/bin/" ./cmd/lockstep ./cmd/drill
 	$(GO) build -buildvcs=auto -trimpath -ldflags=-s -o "$(DESTDIR)$(PREFIX)/bin/lockstep-maelstrom" ./cmd/maelstrom
 
-# The commit time makes dpkg order the versions correctly.
+# The commit time makes dpkg order the builds of one release correctly.
+dist: RELEASE = $(shell sed -n 's/^const Release = "\(.*\)"$$/\1/p' internal/program/version.go)
 dist:
-	VERSION="$(or $(VERSION),$$(git log -1 --format=0.0.0+git%ct.%h))" \
-	  "$$(bash .ci/tool goreleaser)" release --snapshot --clean --config deploy/package/goreleaser.yaml
+	VERSION="$(or $(VERSION),$$(git log -1 --format=$(RELEASE)+git%ct.%h))" \
+	  "$$(bash .ci/tool goreleaser)" release --snapshot --clean --config $(DIST_CONFIG)
 
 lint:
 	bash .ci/lint

@@ -6,33 +6,37 @@ import (
 	"io"
 	"os"
 	"runtime/debug"
-	"strings"
 	"sync"
 )
 
-// Version names this build by its commit, and its tag if it has one. A build from modified sources, or one
-// without version control data (go run), is told apart by a checksum of the executable.
+// Release is the number of the release that these sources are, or lead to. The Makefile reads this line.
+const Release = "0.5.0"
+
+// Version names this build by its release and its commit. A build from modified sources, or one without
+// version control data (go run), is told apart by a checksum of the executable.
 func Version() string { return version() }
 
 var version = sync.OnceValue(func() string {
 	info, ok := debug.ReadBuildInfo()
-	switch {
-	case !ok || !strings.HasPrefix(info.Main.Version, "v"):
-		return "devel." + checksum()
-	case strings.HasSuffix(info.Main.Version, "+dirty"):
-		return withCommit(info) + "." + checksum()
+	if !ok {
+		info = &debug.BuildInfo{}
 	}
-	return withCommit(info)
+	return versionOf(info.Settings, checksum)
 })
 
-// withCommit adds the commit to a version that is a plain tag.
-func withCommit(info *debug.BuildInfo) string {
-	for _, s := range info.Settings {
-		if commit := fmt.Sprintf("%.12s", s.Value); s.Key == "vcs.revision" && !strings.Contains(info.Main.Version, commit) {
-			return info.Main.Version + "+" + commit
-		}
+func versionOf(settings []debug.BuildSetting, checksum func() string) string {
+	vcs := map[string]string{}
+	for _, s := range settings {
+		vcs[s.Key] = s.Value
 	}
-	return info.Main.Version
+	commit := fmt.Sprintf("%.12s", vcs["vcs.revision"])
+	switch {
+	case commit == "":
+		return "v" + Release + "+devel." + checksum()
+	case vcs["vcs.modified"] == "true":
+		return "v" + Release + "+" + commit + ".dirty." + checksum()
+	}
+	return "v" + Release + "+" + commit
 }
 
 func checksum() string {
