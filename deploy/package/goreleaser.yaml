@@ -9,6 +9,7 @@ builds:
   - &build
     id: lockstep
     main: ./cmd/lockstep
+    tool: go # .ci/package replaces it
     binary: lockstep
     env: [CGO_ENABLED=0]
     goos: [linux, darwin]
@@ -20,7 +21,7 @@ builds:
 
 archives:
   - wrap_in_directory: true
-    files: [LICENSE, README*.md, CHANGELOG.md, docs, deploy]
+    files: [LICENSE, "*.md", docs, deploy]
 
 nfpms:
   - formats: [deb]
