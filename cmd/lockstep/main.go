@@ -15,6 +15,7 @@ import (
 
 	"lockstep/cmd/lockstep/internal/admincmd"
 	"lockstep/cmd/lockstep/internal/benchcmd"
+	"lockstep/cmd/lockstep/internal/mqadmin"
 	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/internal/program"
 	"lockstep/node"
@@ -124,7 +125,7 @@ not restart automatically after 64 and 70.`,
 		c.GroupID = "daemons"
 		root.AddCommand(failing(c))
 	}
-	for _, c := range []*cobra.Command{newUp(l), newSend(l), newConsume(l), newStatus(), newWeb(), benchcmd.New(failing), admincmd.New(), admincmd.NewStore()} {
+	for _, c := range []*cobra.Command{newUp(l), newSend(l), newConsume(l), newStatus(), newWeb(), benchcmd.New(failing), admincmd.New(), admincmd.NewStore(), mqadmin.New()} {
 		c.GroupID = "tools"
 		root.AddCommand(failing(c))
 	}
