@@ -4,18 +4,18 @@ WORKDIR /src
 COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
-RUN make install PREFIX=/image/usr && mkdir /state \
- && mkdir -p /homes/rocketmq/store /homes/rocketmq/logs && chmod -R 1777 /homes/rocketmq
+RUN make install PREFIX=/image/usr
 
-# BusyBox provides wget for health checks.
+# BusyBox provides a shell, and wget for health checks.
 FROM busybox:1.37
 COPY --from=build /image/usr/bin/ /usr/bin/
-COPY --from=build --chown=65532:65532 /state /var/lib/lockstep
-# For Compose files that were written for RocketMQ's image. Any user may write its home, as volumes have various owners.
-COPY --from=build /homes/ /home/
 COPY deploy/rocketmq/ /usr/share/lockstep/rocketmq/
+RUN mkdir -p /var/lib/lockstep && chown 65532:65532 /var/lib/lockstep \
+ && sh /usr/share/lockstep/rocketmq/install
 WORKDIR /usr/share/lockstep/rocketmq/bin
-ENV HOME=/var/lib/lockstep PATH=/usr/share/lockstep/rocketmq/bin:/usr/sbin:/usr/bin:/sbin:/bin
+ENV HOME=/var/lib/lockstep \
+    ROCKETMQ_HOME=/usr/share/lockstep/rocketmq \
+    PATH=/usr/share/lockstep/rocketmq/bin:/usr/sbin:/usr/bin:/sbin:/bin
 USER 65532:65532
 ENTRYPOINT ["/usr/share/lockstep/rocketmq/bin/entrypoint"]
 CMD ["--help"]

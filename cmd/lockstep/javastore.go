@@ -32,9 +32,18 @@ func (p storePaths) checkWritable() error {
 
 func deniesWrites(path string) error {
 	if err := unix.Access(path, unix.W_OK); errors.Is(err, fs.ErrPermission) || errors.Is(err, syscall.EROFS) {
-		return fmt.Errorf("%s is not writable: %w", path, err)
+		return fmt.Errorf("%s is not writable%s: %w", path, ownerHint(path), err)
 	}
 	return nil
+}
+
+// ownerHint names the user to run as, if the folder belongs to another one.
+func ownerHint(path string) string {
+	var stat unix.Stat_t
+	if unix.Stat(path, &stat) != nil || int(stat.Uid) == os.Geteuid() {
+		return ""
+	}
+	return fmt.Sprintf(` (it belongs to user id %d; in a Compose file, write user: "%[1]d:%d")`, stat.Uid, stat.Gid)
 }
 
 // unreadJavaState lists the switches in the file with which RocketMQ keeps pending messages in RocksDB.
