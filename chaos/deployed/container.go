@@ -15,11 +15,12 @@ import (
 
 // container is one daemon as a deployment describes it.
 type container struct {
-	name   string
-	host   string            // its DNS name; empty if it is reached at 127.0.0.1
-	args   []string          // of the lockstep command
-	files  map[string]string // path to content
-	probes []string          // ":PORT/PATH"
+	name    string
+	host    string            // its DNS name; empty if it is reached at 127.0.0.1
+	args    []string          // of the lockstep command
+	files   map[string]string // path to content
+	probes  []string          // ":PORT/PATH"
+	exposed []servicePort     // its ports for clients outside Kubernetes
 
 	ip  string
 	cmd *exec.Cmd

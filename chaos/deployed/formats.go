@@ -25,6 +25,8 @@ type manifest struct {
 	Metadata struct{ Name string }
 	Data     map[string]string
 	Spec     struct {
+		Type     string
+		Ports    []servicePort
 		Replicas int
 		Service  string `yaml:"serviceName"`
 		Template struct {
@@ -39,10 +41,11 @@ type manifest struct {
 	}
 }
 
-// readManifests reads the output of "helm template", in which ConfigMaps precede workloads.
+// readManifests reads the output of "helm template", in which ConfigMaps and Services precede workloads.
 func readManifests(path string) (out []*container, err error) {
 	text, err := os.ReadFile(path)
 	configs := map[string]map[string]string{}
+	exposed := map[string][]servicePort{}
 	for d := yaml.NewDecoder(bytes.NewReader(text)); err == nil; {
 		var m manifest
 		if err = d.Decode(&m); errors.Is(err, io.EOF) {
@@ -51,8 +54,13 @@ func readManifests(path string) (out []*container, err error) {
 		if m.Kind == "ConfigMap" {
 			configs[m.Metadata.Name] = m.Data
 		}
+		if m.Spec.Type == "LoadBalancer" || m.Spec.Type == "NodePort" {
+			exposed[m.Metadata.Name] = m.Spec.Ports
+		}
 		for i := range m.Spec.Replicas {
-			out = append(out, m.pod(i, configs[m.Metadata.Name]))
+			pod := m.pod(i, configs[m.Metadata.Name])
+			pod.exposed = exposed[m.Metadata.Name]
+			out = append(out, pod)
 		}
 	}
 	return nil, err

@@ -38,3 +38,14 @@ proxy:
   replicas: 2 # 0 for none
   config: {}
   resources: {requests: {cpu: 500m, memory: 1Gi}}
+
+# More proxies, for clients outside Kubernetes. They take the config and resources of "proxy".
+external:
+  type: "" # LoadBalancer or NodePort; empty for none
+  host: "" # the name or address that those clients dial
+  port: 30080 # for routes and gRPC; each broker group takes one of the following ports
+  replicas: 2
+  annotations: {} # of the Service
+  sourceRanges: [] # the networks that a LoadBalancer admits; empty for all
+  trafficPolicy: Cluster # Local keeps the clients' addresses, for the source ranges of rules
+  config: {}

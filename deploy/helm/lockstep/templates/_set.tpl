@@ -1,10 +1,11 @@
 {{/*
 The objects of one set of daemons. Takes a dict:
 root, set (its name), daemon, ports (name to number), config, and podConfig (a KEY=VALUE that differs by pod).
+The proxies for outside clients also have own (their values) and external (the values of their Service).
 */}}
 {{- define "lockstep.set" }}
 {{- $all := .root.Values }}
-{{- $own := index $all .daemon }}
+{{- $own := .own | default (index $all .daemon) }}
 {{- $name := printf "%s-%s" .root.Release.Name .set }}
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,50}[a-z0-9]$" $name) }}
 {{- fail (printf "%q is no StatefulSet name: use lower-case letters, digits and dashes, 52 at most, for the release and the group together" $name) }}
@@ -20,6 +21,21 @@ data:
 ---
 apiVersion: v1
 kind: Service
+{{- if .external }}
+metadata: {name: {{ $name }}, labels: {{ $labels }}, annotations: {{ toJson (.external.annotations | default dict) }}}
+spec:
+  type: {{ .external.type }}
+  externalTrafficPolicy: {{ .external.trafficPolicy | default "Cluster" }}
+  {{- with .external.sourceRanges }}
+  loadBalancerSourceRanges: {{ toJson . }}
+  {{- end }}
+  selector: {{ $labels }}
+  ports:
+    {{- $onNodes := eq .external.type "NodePort" }}
+    {{- range $port, $number := omit .ports "admin" }}
+    - {name: {{ $port }}, port: {{ $number }}{{ if $onNodes }}, nodePort: {{ $number }}{{ end }}}
+    {{- end }}
+{{- else }}
 metadata: {name: {{ $name }}, labels: {{ $labels }}}
 spec:
   {{- if $own.storage }}
@@ -31,6 +47,7 @@ spec:
     {{- range $port, $number := .ports }}
     - {name: {{ $port }}, port: {{ $number }}}
     {{- end }}
+{{- end }}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -1,0 +1,31 @@
+{{- /*
+Clients outside Kubernetes get proxies of their own, because a proxy's routes name one host.
+Routes also name the proxy's own ports, so the pods listen on the ports that those clients dial.
+The defaults stand here too, because "helm upgrade --reuse-values" does not read values.yaml.
+*/}}
+{{- $external := .Values.external | default dict }}
+{{- if $external.type }}
+{{- if not (has $external.type (list "LoadBalancer" "NodePort")) }}
+{{- fail (printf "external.type is %q: write LoadBalancer or NodePort" $external.type) }}
+{{- end }}
+{{- if not $external.host }}
+{{- fail "external.host is empty: give the name or address under which outside clients reach the load balancer or the nodes" }}
+{{- end }}
+{{- if and $external.sourceRanges (eq $external.type "NodePort") }}
+{{- fail "external.sourceRanges has no effect on a NodePort: use a firewall, or external.type=LoadBalancer" }}
+{{- end }}
+{{- $first := int ($external.port | default 30080) }}
+{{- $ports := dict "routes" $first "admin" 9080 }}
+{{- range $i, $_ := .Values.broker.groups }}
+{{- $ports = set $ports (printf "group-%d" $i) (add $first 1 $i) }}
+{{- end }}
+{{- $fixed := dict "proxyHost" $external.host "listenPort" $first "adminPort" 9080 }}
+{{- $own := dict
+  "replicas" ($external.replicas | default 2)
+  "resources" .Values.proxy.resources
+  "config" (mergeOverwrite (dict) .Values.proxy.config $fixed ($external.config | default dict)) }}
+{{ include "lockstep.set" (dict "root" $ "set" "external" "daemon" "proxy" "ports" $ports "own" $own "external" $external
+  "config" (dict
+    "namesrvAddr" (include "lockstep.addresses" (list $ "namesrv" 9876))
+    "proxyGroups" (join ";" .Values.broker.groups))) }}
+{{- end }}
