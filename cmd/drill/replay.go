@@ -191,7 +191,7 @@ func summary(out io.Writer, d *scenarios.Drill, rep *scenarios.Report) {
 	fmt.Fprintf(out, "\n%s seed %d: %s, hash %s, %d acknowledged, %d unknown, %d lost\n", strings.TrimSpace(d.Title()), rep.Seed, rep.Verdict, rep.Hash,
 		rep.Acknowledged, rep.Unknown, rep.Lost)
 	if rep.LossAllowed > 0 {
-		fmt.Fprintf(out, "%d lost, expected %s\n", rep.LossAllowed, lossCause(rep))
+		fmt.Fprintf(out, "%d lost, which can happen %s\n", rep.LossAllowed, lossCause(rep))
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 
 const tableLegend = `
 acked     sends answered with SEND_OK (cases checked, for a drill without a cluster)
-lost      acknowledged messages missing after a failover (RPO); only an unexpected loss fails a run
+lost      acknowledged messages missing after a failover (RPO); the line below a drill names the cause
 failover  time from the first fault to a new master's first acknowledged send, median; - if none
 RTO       a run's longest time without an acknowledged send in a group: median and worst
 `
@@ -102,7 +102,7 @@ func (x *row) losses() (lines string) {
 		lines = fmt.Sprintf("    %d lost, NOT expected\n", n)
 	}
 	for _, cause := range sorted(x.causes) {
-		lines += fmt.Sprintf("    %d lost, expected %s\n", x.causes[cause], cause)
+		lines += fmt.Sprintf("    %d lost, which can happen %s\n", x.causes[cause], cause)
 	}
 	return lines
 }
@@ -125,7 +125,7 @@ func lossCause(r *scenarios.Report) string {
 	case counted:
 		return "with inSyncReplicas=" + option["inSyncReplicas"] + ": SEND_OK does not wait for every replica"
 	}
-	return "because faults destroyed every copy"
+	return "when faults destroy every copy"
 }
 
 func powerLost(r *scenarios.Report) bool {

@@ -25,7 +25,7 @@ func TestTableLayout(t *testing.T) {
 		if wide {
 			want += "- - - - - 5.8s - 0 "
 		}
-		want += "2 lost, NOT expected 3 lost, expected because"
+		want += "2 lost, NOT expected 3 lost, which can happen when"
 		if !strings.Contains(strings.Join(strings.Fields(text), " "), want) || strings.Count(text, "\nfailover\n") != 1 {
 			t.Errorf("wide %v: want %q in\n%s", wide, want, text)
 		}
