@@ -4,7 +4,14 @@ import "lockstep/node/broker/internal/config"
 
 // Options configure one broker. Tags name RocketMQ's property (or Lockstep's own,
 // where RocketMQ has none). DefaultOptions gives the safe defaults of the design,
-// not RocketMQ's; docs list each difference.
+// not RocketMQ's; docs/differences.md lists each difference.
+//
+// The type is an alias, so its fields are documented at [config.Options]:
+//
+//	go doc lockstep/node/broker/internal/config.Options
+//
+// Start from [DefaultOptions] and set fields by name. docs/configuration.md lists
+// each field's property with its default.
 type Options = config.Options
 
 // FlushDiskType says when a local append counts.
@@ -43,6 +50,7 @@ func DefaultOptions() Options { return config.DefaultOptions() }
 
 // ServiceOptions configure what clients see: topics, groups, sending, pulling.
 // Tags name RocketMQ's property, or Lockstep's own where RocketMQ has none.
+// The fields are documented at [config.ServiceOptions].
 type ServiceOptions = config.ServiceOptions
 
 // DefaultServiceOptions are RocketMQ's defaults where it has the property.

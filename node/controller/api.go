@@ -10,7 +10,8 @@ import (
 )
 
 type (
-	// Options configure one controller.
+	// Options configure one controller. The type is an alias, so its fields are documented at
+	// [config.Options]: go doc lockstep/node/controller/internal/config.Options
 	Options = config.Options
 	// Peer is one configured controller.
 	Peer = config.Peer
