@@ -20,9 +20,9 @@ import (
 // clientTimeout is how long stock clients wait for a send by default.
 const clientTimeout = 3 * time.Second
 
-// heapFloor is allocated and never touched. A proxy keeps so little that the garbage collector would
+// heapBallast is allocated and never touched. A proxy keeps so little that the garbage collector would
 // otherwise run every few hundred calls, and take a quarter of its CPU time.
-const heapFloor = 32 << 20
+const heapBallast = 32 << 20
 
 func newProxy(l *logging) *cobra.Command {
 	return daemon(l, "proxy", "Run a proxy that hides failovers from clients", `Run a proxy. Clients use its listenPort as their namesrvAddr, and gRPC clients any
@@ -96,8 +96,8 @@ func loadProxy(c *conf, f *confFlags) (unit, []string, error) {
 				log.Warn("proxyHost does not resolve here: orderly Go consumers will send dead letters to brokers directly", "error", err)
 			}
 			m, err := proxy.New(o)
-			floor := make([]byte, heapFloor)
-			return opened{machine: m, close: func() error { runtime.KeepAlive(floor); return nil }}, err
+			ballast := make([]byte, heapBallast)
+			return opened{machine: m, close: func() error { runtime.KeepAlive(ballast); return nil }}, err
 		}}
 	u.lookups, u.balancers = true, proxyproto.Balancers{Networks: networks, Required: front.Required}
 	return c.finishUnit(u, effective(nil, &p, &o, &front), f)
