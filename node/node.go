@@ -59,6 +59,8 @@ type Peer struct {
 	Local string
 	// Trust is what the far end's certificate has proved.
 	Trust wire.Trust
+	// Translated is that of the Dial. A host need not tell it.
+	Translated bool
 }
 
 // Authenticator is a machine that checks credentials. Its host keeps a session under small
@@ -111,6 +113,14 @@ type Machine interface {
 // simulator calls the same function inline.
 type Preparer interface {
 	Prepare(now Now, f *wire.Frame, p Peer)
+}
+
+// Pricer is a Preparer that may need much more memory for a frame than the frame has. A host reserves
+// that before it prepares the frame, until the machine has taken it.
+type Pricer interface {
+	// Price is about the most bytes that preparing f will hold. Like Prepare it reads no state, and
+	// it allocates next to nothing.
+	Price(f *wire.Frame, p Peer) int64
 }
 
 // CallServer is a machine that also serves gRPC clients on its remoting listeners. Its host presents
@@ -218,6 +228,8 @@ type Dial struct {
 	Addr    string
 	// Relayed marks a stream for a client's requests. It gets none of this node's rights.
 	Relayed bool
+	// Translated marks a relayed stream whose answers the machine reads, to give them to a gRPC client.
+	Translated bool
 }
 
 // Exit ends the node's life. All earlier effects of the batch are performed first.

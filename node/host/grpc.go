@@ -81,6 +81,14 @@ func (s callSink) Deliver(f *wire.Frame, size int32) {
 	if s.limited == nil {
 		s.firstFrame()
 	}
+	var price int64
+	if m, ok := s.n.o.Machine.(node.Pricer); ok {
+		price = m.Price(f, s.peer)
+	}
+	if !s.n.prices.Take(price, s.Done()) {
+		s.Took(size)
+		return
+	}
 	s.n.o.Machine.(node.CallServer).PrepareCall(f)
-	s.n.box.put(fact{kind: factReceive, session: s.session, frame: f, size: size})
+	s.n.box.put(fact{kind: factReceive, session: s.session, frame: f, size: size, price: int32(price)})
 }

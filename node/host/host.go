@@ -162,6 +162,9 @@ type Node struct {
 	counters counters
 	room     *stream.Room // of frames under way
 	taken    *stream.Room // of frames that wait for the loop
+	// The same two for the sessions that carry no client's requests.
+	nodeRoom, nodeTaken *stream.Room
+	prices              *stream.Prices
 }
 
 // ending is why and how a node's life ends.
@@ -184,6 +187,8 @@ func Start(o Options) (*Node, error) {
 	}
 	n := &Node{o: o.withDefaults(), sessions: map[node.SessionID]*session{}, live: map[*session]struct{}{}, done: make(chan struct{})}
 	n.room, n.taken = stream.NewRoom(int64(n.o.InTotal)), stream.NewRoom(int64(n.o.InTotal))
+	n.nodeRoom, n.nodeTaken = stream.NewRoom(int64(n.o.InTotal)), stream.NewRoom(int64(n.o.InTotal))
+	n.prices = stream.NewPrices(int64(n.o.InTotal) / 3 * 2)
 	n.stepper, _ = o.Machine.(node.Stepper)
 	n.admission.init(&n.o)
 	n.box.wake = make(chan struct{}, 1)

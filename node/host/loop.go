@@ -125,6 +125,7 @@ func (n *Node) tell(now node.Now, f *fact) {
 		m.SessionUp(now, s.id, s.peer)
 	case factReceive:
 		s.Took(f.size)
+		n.prices.Give(int64(f.price))
 		if n.sessions[s.id] == s {
 			if n.o.OnDeliver != nil {
 				n.o.OnDeliver(s.id, f.frame)

@@ -24,6 +24,7 @@ type fact struct {
 	kind     factKind
 	rejected bool  // factDown: the peer sent something that is no frame
 	size     int32 // factReceive: bytes on the wire
+	price    int32 // factReceive: bytes reserved for preparing it
 	session  *session
 	frame    *wire.Frame
 	reason   string

@@ -55,6 +55,12 @@ func (n *Node) newSession(id node.SessionID, peer node.Peer, relayed bool) *sess
 	if peer.Link == wire.Remoting { // the other links have heartbeats of their own
 		o.Idle = n.o.Idle
 	}
+	if !s.ofClient() { // replication and heartbeats never wait for memory that clients hold
+		o.Room, o.Taken = n.nodeRoom, n.nodeTaken
+	}
+	if m, ok := n.o.Machine.(node.Pricer); ok && s.ofClient() {
+		o.Prices, o.Price = n.prices, func(f *wire.Frame) int64 { return m.Price(f, peer) }
+	}
 	if relayed {
 		o.Pause = n.pausesRelay
 	}
@@ -109,6 +115,7 @@ func (s *session) Collect(batch []stream.Received) {
 	if !s.keepsPlace(batch[0].Frame) {
 		for _, r := range batch {
 			s.Took(r.Size)
+			s.n.prices.Give(int64(r.Price))
 		}
 		return
 	}
@@ -124,7 +131,7 @@ func (s *session) Collect(batch []stream.Received) {
 		}
 	}
 	for _, r := range batch {
-		s.facts = append(s.facts, fact{kind: factReceive, session: s, frame: r.Frame, size: r.Size})
+		s.facts = append(s.facts, fact{kind: factReceive, session: s, frame: r.Frame, size: r.Size, price: r.Price})
 	}
 	s.n.box.add(s.facts...)
 	clear(s.facts)
@@ -196,7 +203,7 @@ func (s *session) run(conn net.Conn) {
 
 // dial opens an outgoing stream without holding up the loop.
 func (n *Node) dial(d node.Dial) {
-	s := n.newSession(d.Session, node.Peer{Link: d.Link, Addr: d.Addr}, d.Relayed)
+	s := n.newSession(d.Session, node.Peer{Link: d.Link, Addr: d.Addr, Translated: d.Translated}, d.Relayed)
 	if s == nil {
 		return // the node ends
 	}

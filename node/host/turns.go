@@ -13,6 +13,8 @@ const (
 	stepTime = 10 * time.Millisecond
 	// byteTime is charged for each byte of a frame, because its work may come later, in Settle.
 	byteTime = 2 * time.Nanosecond
+	// priceShare is the part of a frame's price that is charged likewise. A price is the worst case.
+	priceShare = 4
 )
 
 // turns are the connections whose facts a step had no time for. The one that has had the least of the
@@ -79,7 +81,7 @@ func (n *Node) feed(now node.Now, facts []fact, began time.Time) {
 	tell := func(f *fact) (cost time.Duration) {
 		n.tell(now, f)
 		before := spent
-		forBytes += time.Duration(f.size) * byteTime
+		forBytes += time.Duration(f.size)*byteTime + time.Duration(f.price)*byteTime/priceShare
 		spent = time.Since(began) + forBytes
 		return spent - before
 	}

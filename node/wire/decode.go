@@ -30,7 +30,8 @@ const (
 
 // Decoder reads the frames of one stream. The zero value with Link set is ready.
 //
-// Ownership: a decoded frame's Body and texts are parts of buf. The caller gives
+// Ownership: a decoded frame's Body and texts are parts of buf, except the header of a request
+// that has no hot form. The caller gives
 // the decoded bytes away: they must never be written again. Read into a fresh
 // buffer once the old one is full, or use DecodeCopy.
 type Decoder struct {
@@ -213,6 +214,9 @@ func (d *Decoder) remoting(f *Frame, buf []byte) error {
 	}
 	if !d.typed(f, fields) {
 		f.Head.Ext = ownFields(fields)
+		if !f.Head.Response() {
+			f.Head.ownTexts()
+		}
 	}
 	clear(d.fields) // do not keep the old buffer alive
 	return nil

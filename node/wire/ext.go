@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"strings"
 
+	"lockstep/internal/fieldtrace"
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
 )
@@ -95,6 +96,9 @@ func decodeExt(ext Ext, header any, letters bool) error {
 	v := reflect.ValueOf(header)
 	invariant.That(v.Kind() == reflect.Pointer && !v.IsNil(), "DecodeExt needs a pointer to a header")
 	v = v.Elem()
+	if fieldtrace.To != nil {
+		fieldtrace.To.Header(v.Type())
+	}
 	if err := planOf(v.Type()).decode(&extReader{ext: ext, letters: letters}, v); err != nil {
 		err.Header = v.Type().Name()
 		return err
@@ -135,7 +139,7 @@ func (r *extReader) get(key string) (string, bool) {
 		r.next++
 		return rest[0].Value, true
 	}
-	return rest.Get(key)
+	return rest.find(key)
 }
 
 func cutText(s string) string {

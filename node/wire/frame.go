@@ -21,6 +21,7 @@ import (
 	"fmt"
 
 	"lockstep/internal/feature"
+	"lockstep/internal/fieldtrace"
 	"lockstep/internal/ha"
 )
 
@@ -114,6 +115,13 @@ type Ext []Field
 
 // Get returns the value of key and whether it is present.
 func (e Ext) Get(key string) (string, bool) {
+	if fieldtrace.To != nil {
+		fieldtrace.To.Field(key)
+	}
+	return e.find(key)
+}
+
+func (e Ext) find(key string) (string, bool) {
 	for i := range e {
 		if e[i].Key == key {
 			return e[i].Value, true

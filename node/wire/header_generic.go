@@ -6,10 +6,13 @@ import (
 	"strconv"
 )
 
+// maxHeaderValues is far above what MaxExtFields fields need.
+const maxHeaderValues = 4096
+
 // treeHead reads a JSON header of any dialect. A header without a code is
 // refused; every other member may be missing.
 func (d *Decoder) treeHead(raw []byte, h *Head) ([]Field, error) {
-	root, err := parseTolerant(raw)
+	root, err := parseAtMost(raw, maxHeaderValues)
 	if err != nil {
 		return nil, fmt.Errorf("header: %w", err)
 	}

@@ -3,6 +3,7 @@ package wire
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf16"
@@ -62,14 +63,18 @@ type parser struct {
 	text  string // a copy of in, which the nodes share
 	pos   int
 	count int // nodes made
+	limit int // of count
 }
 
 // parseTolerant reads one value and refuses anything but blanks after it.
-func parseTolerant(in []byte) (node, error) {
+func parseTolerant(in []byte) (node, error) { return parseAtMost(in, MaxJSONValues) }
+
+// parseAtMost is parseTolerant with a lower limit of values.
+func parseAtMost(in []byte, values int) (node, error) {
 	if len(in) > MaxJSONBytes {
 		return node{}, fmt.Errorf("JSON of %d bytes: the limit is %d", len(in), MaxJSONBytes)
 	}
-	p := parser{in: in, text: string(in)}
+	p := parser{in: in, text: string(in), limit: values}
 	n, err := p.value(0)
 	if err != nil {
 		return node{}, err
@@ -108,8 +113,8 @@ func (p *parser) peek() byte {
 
 // admit counts a node against the limits.
 func (p *parser) admit(depth int) error {
-	if p.count++; p.count > MaxJSONValues {
-		return fmt.Errorf("JSON at byte %d: more than %d values", p.pos, MaxJSONValues)
+	if p.count++; p.count > p.limit {
+		return fmt.Errorf("JSON at byte %d: more than %d values", p.pos, p.limit)
 	}
 	if depth > MaxJSONDepth {
 		return fmt.Errorf("JSON at byte %d: nested deeper than %d", p.pos, MaxJSONDepth)
@@ -219,6 +224,9 @@ func (p *parser) array(depth int) (node, error) {
 		val, err := p.value(depth + 1)
 		if err != nil {
 			return n, err
+		}
+		if len(n.kids) == cap(n.kids) {
+			n.kids = slices.Grow(n.kids, len(n.kids)+1) // append would allocate a long list five times over
 		}
 		n.kids = append(n.kids, val)
 		if err := p.separator(']'); err != nil {

@@ -3,9 +3,12 @@ package wire
 import (
 	"errors"
 	"fmt"
+	"math"
 	"reflect"
 	"strconv"
 	"strings"
+
+	"lockstep/internal/fieldtrace"
 )
 
 // UnmarshalBody reads a JSON body of any dialect into v, a pointer. Members that
@@ -13,15 +16,21 @@ import (
 // name are skipped; numbers may be texts and the reverse. {"$ref":"$.a[0]"} is
 // resolved. The error names the member.
 func UnmarshalBody(body []byte, v any) error {
-	rv := reflect.ValueOf(v).Elem()
+	return unmarshal(body, reflect.ValueOf(v).Elem(), decodeLimits{values: MaxJSONValues, bytes: math.MaxInt})
+}
+
+func unmarshal(body []byte, rv reflect.Value, limits decodeLimits) error {
+	if fieldtrace.To != nil {
+		fieldtrace.To.Body(rv.Type())
+	}
 	if len(body) == 0 {
 		return fmt.Errorf("body %s: the body is empty", rv.Type().Name())
 	}
-	root, err := parseTolerant(body)
+	root, err := parseAtMost(body, limits.values)
 	if err != nil {
 		return fmt.Errorf("body %s: %w", rv.Type().Name(), err)
 	}
-	a := assigner{root: &root}
+	a := assigner{root: &root, left: limits.bytes}
 	if err := a.assign(rv, &root); err != nil {
 		return fmt.Errorf("body %s: %s: %w", rv.Type().Name(), a.where(), err)
 	}
@@ -38,6 +47,33 @@ type assigner struct {
 	path []string // where an error happened, innermost first
 	refs int      // $ref resolved
 	done int      // nodes assigned, repeated ones included
+	left int      // bytes that lists, tables and texts may still take
+}
+
+var errGrowth = errors.New("it would take too much memory for its size: leave out empty entries and references, or split the request")
+
+// reserve is called before so many bytes are allocated.
+func (a *assigner) reserve(bytes int) error {
+	a.left -= bytes
+	if a.left < 0 {
+		return errGrowth
+	}
+	return nil
+}
+
+// elementBytes is what assigning n to a value of type t allocates itself, without what lies below.
+func elementBytes(t reflect.Type, n *node) int {
+	switch t.Kind() {
+	case reflect.Pointer:
+		return int(t.Elem().Size())
+	case reflect.Map:
+		return len(n.kids) * int(t.Key().Size()+t.Elem().Size()) // a table is about half full
+	case reflect.Slice:
+		return len(n.kids) * int(t.Elem().Size())
+	case reflect.String:
+		return len(n.text)
+	}
+	return 0
 }
 
 // where is the path of the error for its text.
@@ -65,6 +101,9 @@ func (a *assigner) assign(v reflect.Value, n *node) error {
 	}
 	n, err := a.resolve(n)
 	if err != nil || n.kind == nodeNull {
+		return err
+	}
+	if err := a.reserve(elementBytes(v.Type(), n)); err != nil {
 		return err
 	}
 	switch v.Kind() {
@@ -182,6 +221,9 @@ func (a *assigner) key(v reflect.Value, n *node) error {
 	if v.Kind() != reflect.Struct {
 		if n.kind != nodeText {
 			return wrongKind("a plain key", n)
+		}
+		if err := a.reserve(len(n.text)); err != nil {
+			return err
 		}
 		return scalar(v, n)
 	}

@@ -138,7 +138,7 @@ func (c *call) read() ([]byte, error) {
 	defer func() { data.Free() }()
 	if err == nil && size > smallBytes {
 		var rest mem.BufferSlice
-		rest, err = c.readLarge(int(size - smallBytes))
+		rest, err = c.readLarge(int(size))
 		data = append(data, rest...)
 	}
 	if err != nil {
@@ -147,24 +147,23 @@ func (c *call) read() ([]byte, error) {
 	return data.Materialize(), nil
 }
 
-func (c *call) readLarge(bytes int) (mem.BufferSlice, error) {
+// readLarge reads what follows the first smallBytes of a message.
+func (c *call) readLarge(size int) (mem.BufferSlice, error) {
 	conn := c.conn
 	select {
 	case conn.large <- struct{}{}:
 	case <-c.ctx.Done():
 		return nil, c.ctx.Err()
 	}
-	select {
-	case conn.server.large <- struct{}{}:
-	case <-c.ctx.Done():
+	if !conn.server.large.Take(int64(size), c.ctx.Done()) {
 		<-conn.large
 		return nil, c.ctx.Err()
 	}
 	limit := conn.server.o.Frame
 	defer time.AfterFunc(limit, func() { conn.Close(fmt.Errorf("a gRPC message has not ended after %v", limit)) }).Stop()
-	data, err := c.in.Read(bytes)
+	data, err := c.in.Read(size - smallBytes)
 	if err != nil {
-		conn.releaseLarge()
+		conn.releaseLarge(size)
 	}
 	return data, err
 }
@@ -187,7 +186,7 @@ func (c *call) deliver(f wire.Frame) {
 		c.conn.sink.Deliver(&f, int32(len(f.Body)))
 	case <-c.conn.done:
 		if len(f.Body) > smallBytes {
-			c.conn.releaseLarge()
+			c.conn.releaseLarge(len(f.Body))
 		}
 	}
 }

@@ -65,13 +65,13 @@ func (c *Conn) Run(conn net.Conn) bool {
 func (c *Conn) Took(size int32) {
 	<-c.credit
 	if size > smallBytes {
-		c.releaseLarge()
+		c.releaseLarge(int(size))
 	}
 }
 
-func (c *Conn) releaseLarge() {
+func (c *Conn) releaseLarge(size int) {
 	<-c.large
-	<-c.server.large
+	c.server.large.Give(int64(size))
 }
 
 // Send hands answers to their calls and empties the slice.

@@ -24,7 +24,7 @@ const (
 	// smallBytes is a stream's flow-control window. A larger message needs a place to be read.
 	smallBytes        = 64 << 10
 	largePerConn      = 4
-	largeInTotal      = 64
+	largeInTotal      = 64 << 20 // bytes
 	connectionWindow  = 1 << 20
 	workers           = 64 // goroutines that keep their grown stacks from call to call
 	pingEvery         = 30 * time.Second
@@ -47,13 +47,13 @@ type Server struct {
 	grpc  *grpc.Server
 	queue *queue
 	calls atomic.Int64
-	large chan struct{} // a token for each large message that the machine has yet to take
+	large *stream.Room // of the large messages that the machine has yet to take
 	work  sync.WaitGroup
 }
 
 // New starts a server.
 func New(o Options) *Server {
-	s := &Server{o: o, queue: &queue{conns: make(chan net.Conn), closed: make(chan struct{})}, large: make(chan struct{}, largeInTotal)}
+	s := &Server{o: o, queue: &queue{conns: make(chan net.Conn), closed: make(chan struct{})}, large: stream.NewRoom(largeInTotal)}
 	s.grpc = grpc.NewServer(grpc.ForceServerCodecV2(codec{}), grpc.UnknownServiceHandler(s.handle), grpc.NumStreamWorkers(workers),
 		grpc.MaxConcurrentStreams(maxCallsPerConn), grpc.MaxHeaderListSize(maxHeaderBytes), grpc.ConnectionTimeout(prefaceTime),
 		grpc.StaticStreamWindowSize(smallBytes), grpc.StaticConnWindowSize(connectionWindow),

@@ -322,28 +322,38 @@ func (r *reader) deliver(b []byte) (used int, err error) {
 		if k == 0 {
 			break
 		}
-		if err := r.admit(int64(k)); err != nil {
+		p, price := r.room(k), int64(0)
+		*p = f
+		if r.o.Price != nil {
+			price = r.o.Price(p)
+		}
+		if err := r.admit(int64(k), price); err != nil {
 			return used, err
 		}
 		used += k
-		p := r.room(k)
-		*p = f
-		r.batch = append(r.batch, Received{p, int32(k)})
+		r.batch = append(r.batch, Received{p, int32(k), int32(price)})
 	}
 	return used, nil
 }
 
-// admit takes credit and room for a frame of size bytes.
-func (r *reader) admit(size int64) error {
-	if !r.out.full.Load() && !r.paused(size) && !r.credit.full(size) && r.o.Taken.takeNow(size) {
-		r.credit.take(size, r.done) // it does not wait: only this reader takes credit
-		return nil
+// admit takes credit and room for a frame of size bytes, and its price.
+func (r *reader) admit(size, price int64) error {
+	if !r.out.full.Load() && !r.paused(size+price) && !r.credit.full(size) && r.o.Prices.takeNow(price) {
+		if r.o.Taken.takeNow(size) {
+			r.credit.take(size, r.done) // it does not wait: only this reader takes credit
+			return nil
+		}
+		r.o.Prices.Give(price)
 	}
 	if r.loan.active {
 		return errMustWait
 	}
 	r.flush() // what we hold ourselves must not be what we wait for
-	if !r.drain() || !r.resume(size) || !r.credit.take(size, r.done) || !r.o.Taken.take(nil, size, r.done) {
+	if !r.drain() || !r.credit.take(size, r.done) || !r.reserve(size, price) {
+		return errClosed
+	}
+	if !r.o.Taken.take(nil, size, r.done) {
+		r.o.Prices.Give(price)
 		return errClosed
 	}
 	return nil

@@ -14,7 +14,7 @@ import (
 	"lockstep/node/wire"
 )
 
-// Options say how a stream behaves. All but Upgrade, Pause and Poller are required.
+// Options say how a stream behaves. All but Upgrade, Pause, Price and Poller are required.
 type Options struct {
 	Link     wire.Link
 	Credit   int   // frames delivered and not yet taken
@@ -37,6 +37,9 @@ type Options struct {
 	Upgrade func(first []byte) bool
 	// Pause reports whether a frame of so many bytes has to wait before it is delivered.
 	Pause func(size int64) bool
+	// Price is what the sink needs to prepare a frame. It is reserved in Prices, and the sink gives it back.
+	Price  func(*wire.Frame) int64
+	Prices *Prices
 	// Poller reads for the stream if that is TCP, with or without TLS, and its sink is a Collector.
 	Poller *Poller
 }
@@ -59,6 +62,7 @@ type Counters struct {
 type Received struct {
 	Frame *wire.Frame
 	Size  int32
+	Price int32 // see Options.Price
 }
 
 // Sink gets what arrives, from the reading goroutine.

@@ -30,6 +30,27 @@ func (h *heartbeat) live(now node.Time) bool {
 	return h.data != nil && now.Sub(h.seen) < heartbeatLifetime
 }
 
+// changesMembership reports a heartbeat or its end. A signed one-way end has no answer to wait for,
+// and each broker checks it in the replay.
+func changesMembership(f *wire.Frame) bool {
+	if f.Head.Code == wire.ReqUnregisterClient {
+		return !f.Head.Oneway() || !f.Signed()
+	}
+	return f.Head.Code == wire.ReqHeartbeat
+}
+
+// countsAsMembership reports whether an answered request may change a signed replay. A heartbeat
+// needs a broker's success. A client that leaves during an outage must not be replayed, so its
+// signed request counts unless it is denied.
+func (t *tunnel) countsAsMembership(q *request, answer int32) bool {
+	leaves := q.frame.Head.Code == wire.ReqUnregisterClient && q.frame.Signed() && answer != wire.CodeNoPermission
+	if answer != wire.CodeSuccess && !leaves || q.seq < t.membershipSeq && !leaves {
+		return false
+	}
+	t.membershipSeq = max(t.membershipSeq, q.seq)
+	return true
+}
+
 // trackMembership follows codes 34 and 35. Malformed ones are for the broker to refuse.
 func (t *tunnel) trackMembership(f *wire.Frame) {
 	switch saved := t.heartbeat.data; {
@@ -50,7 +71,7 @@ func (t *tunnel) trackMembership(f *wire.Frame) {
 
 func (t *tunnel) saveHeartbeat(f *wire.Frame) {
 	h, data, size := &t.heartbeat, &wire.HeartbeatData{}, sizeOf(f)
-	if size <= maxHeartbeatBytes && (wire.UnmarshalBody(bytes.Clone(f.Body), data) != nil || data.ClientID == "") {
+	if size <= maxHeartbeatBytes && (wire.UnmarshalRequest(f.Body, data) != nil || data.ClientID == "") {
 		return
 	}
 	if data.WithoutSub && h.data != nil && data.HeartbeatFingerprint == h.data.HeartbeatFingerprint {

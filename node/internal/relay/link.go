@@ -42,6 +42,7 @@ func (t *tunnel) connect() {
 		t.wakeAt(t.dialAt)
 	default:
 		t.upstream, t.addr = r.dial(t.target.Addr, true), t.target.Addr
+		r.out.Dials[len(r.out.Dials)-1].Translated = t.translated
 		r.sessions[t.upstream] = t
 	}
 }

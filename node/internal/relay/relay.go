@@ -104,6 +104,9 @@ func (r *Relay) Open(client node.SessionID, from string, to *Target, rewrite Rew
 	}
 }
 
+// Translate says that the machine itself reads the answers of an open session (node.Dial.Translated).
+func (r *Relay) Translate(client node.SessionID) { r.sessions[client].translated = true }
+
 func (r *Relay) remove(t *tunnel) {
 	last := len(r.tunnels) - 1
 	r.tunnels[t.index], r.tunnels[last].index = r.tunnels[last], t.index

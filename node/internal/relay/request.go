@@ -42,6 +42,9 @@ type request struct {
 	broke    bool       // its latest try is the reason
 	brief    bool       // its latest try does not wait at the broker
 	refusal  *wire.Head // the latest one
+	// awaitsVerdict marks a heartbeat or its end while a signed one is saved. It changes what is
+	// replayed only after its answer, so one with a wrong signature changes nothing.
+	awaitsVerdict bool
 }
 
 func newRequest(f *wire.Frame, now node.Time) *request {
@@ -60,22 +63,13 @@ func newRequest(f *wire.Frame, now node.Time) *request {
 			q.suspend = time.Duration(max(0, min(h.PollTime, maxSuspend.Milliseconds()))) * time.Millisecond
 		}
 	}
+	if q.suspend > 0 {
+		q.frame = f.Detached()
+	}
 	return q
 }
 
-func sizeOf(f *wire.Frame) int64 {
-	n := requestOverhead + len(f.Body) + len(f.Head.Remark) + len(f.Head.Language)
-	for _, field := range f.Head.Ext {
-		n += len(field.Key) + len(field.Value)
-	}
-	if h := f.Send; h != nil {
-		n += len(h.Properties) + len(h.Topic) + len(h.ProducerGroup) + len(h.DefaultTopic) + len(h.BrokerName)
-	}
-	if h := f.Pull; h != nil {
-		n += len(h.Subscription) + len(h.Topic) + len(h.ConsumerGroup) + len(h.ExpressionType) + len(h.BrokerName) + len(h.ProxyForwardClientID)
-	}
-	return int64(n)
-}
+func sizeOf(f *wire.Frame) int64 { return int64(requestOverhead + len(f.Body) + f.HeaderBytes()) }
 
 // ignoresErrors reports a Go client's code 36. That client takes any answer as success.
 func (q *request) ignoresErrors() bool {

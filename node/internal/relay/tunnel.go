@@ -27,17 +27,19 @@ type tunnel struct {
 
 	from          string // the client's address
 	authenticated bool
+	translated    bool
 
-	held      []*request         // in order of arrival
-	inFlight  map[int32]*request // by upstream opaque
-	flying    [classes]int
-	retryAt   [classes]node.Time
-	overdue   node.Time // not after any answerBy
-	heartbeat heartbeat
-	seq       uint64
-	opaque    int32
-	bytes     int64
-	failing   bool // a send's hold ran out, and none was stored since
+	held          []*request         // in order of arrival
+	inFlight      map[int32]*request // by upstream opaque
+	flying        [classes]int
+	retryAt       [classes]node.Time
+	overdue       node.Time // not after any answerBy
+	heartbeat     heartbeat
+	seq           uint64
+	membershipSeq uint64 // of the latest request that has changed the heartbeat after its answer
+	opaque        int32
+	bytes         int64
+	failing       bool // a send's hold ran out, and none was stored since
 
 	dirty bool
 	due   node.Time
@@ -60,8 +62,11 @@ func (t *tunnel) charge(bytes int64) {
 func (t *tunnel) accept(f *wire.Frame) {
 	r := t.relay
 	r.stats.Requests++
-	t.trackMembership(f)
 	q, hold := newRequest(f, r.now), r.config.Hold
+	q.awaitsVerdict = t.heartbeat.signed != nil && changesMembership(f)
+	if !q.awaitsVerdict {
+		t.trackMembership(f)
+	}
 	if t.failing && q.class == classSend {
 		hold = min(hold, shortHold)
 	}
@@ -241,6 +246,9 @@ func (t *tunnel) refuse(q *request, code int32, remark string) {
 func (t *tunnel) finish(q *request, answer *wire.Frame) {
 	t.charge(-q.bytes)
 	asked, code := &q.frame.Head, answer.Head.Code
+	if q.awaitsVerdict && t.countsAsMembership(q, code) {
+		t.trackMembership(q.frame)
+	}
 	if t.client == 0 || asked.Oneway() || q.ignoresErrors() && code != wire.CodeSuccess {
 		return
 	}

@@ -109,7 +109,7 @@ func (c *caller) checkResources(f *wire.Frame, r Right) error {
 		}
 		return nil
 	}
-	groups, topics, err := namesInBody(f.Body, r.from)
+	groups, topics, err := namesInBody(f, r.from)
 	if err != nil {
 		return errBadBody
 	}
@@ -122,11 +122,10 @@ func (c *caller) checkResources(f *wire.Frame, r Right) error {
 	return err
 }
 
-func namesInBody(body []byte, from source) (groups, topics []string, err error) {
+func namesInBody(f *wire.Frame, from source) (groups, topics []string, err error) {
 	switch from {
 	case heartbeatBody:
-		var b wire.HeartbeatData
-		err = wire.UnmarshalBody(body, &b)
+		b, err := wire.RequestBody[wire.HeartbeatData](f)
 		for _, consumer := range b.ConsumerDataSet {
 			groups = append(groups, consumer.GroupName)
 			for _, s := range consumer.Subscriptions {
@@ -135,29 +134,25 @@ func namesInBody(body []byte, from source) (groups, topics []string, err error) 
 		}
 		return groups, topics, err
 	case lockBody:
-		var b wire.LockBatchRequest
-		err = wire.UnmarshalBody(body, &b)
+		b, err := wire.RequestBody[wire.LockBatchRequest](f)
 		for _, q := range b.Queues {
 			topics = append(topics, q.Topic)
 		}
 		return []string{b.ConsumerGroup}, topics, err
 	case groupListBody:
-		var b wire.GroupConfigList
-		err = wire.UnmarshalBody(body, &b)
+		b, err := wire.RequestBody[wire.GroupConfigList](f)
 		for _, g := range b.Groups {
 			groups = append(groups, g.GroupName)
 		}
 		return groups, nil, err
 	case topicListBody:
-		var b wire.TopicConfigList
-		err = wire.UnmarshalBody(body, &b)
+		b, err := wire.RequestBody[wire.TopicConfigList](f)
 		for _, t := range b.Topics {
 			topics = append(topics, t.TopicName)
 		}
 		return nil, topics, err
 	case batchAckBody:
-		var b wire.BatchAckRequest
-		err = wire.UnmarshalBody(body, &b)
+		b, err := wire.RequestBody[wire.BatchAckRequest](f)
 		if len(b.Acks) == 0 {
 			return []string{""}, nil, err // like a missing header field
 		}
@@ -166,20 +161,16 @@ func namesInBody(body []byte, from source) (groups, topics []string, err error) 
 		}
 		return groups, topics, err
 	case assignmentBody:
-		var b wire.AssignmentRequest
-		err = wire.UnmarshalBody(body, &b)
+		b, err := wire.RequestBody[wire.AssignmentRequest](f)
 		return []string{b.ConsumerGroup}, []string{b.Topic}, err
 	case requestModeBody:
-		var b wire.RequestMode
-		err = wire.UnmarshalBody(body, &b)
+		b, err := wire.RequestBody[wire.RequestMode](f)
 		return []string{b.ConsumerGroup}, nil, err
 	case checkBody:
-		var b wire.CheckClientRequest
-		err = wire.UnmarshalBody(body, &b)
+		b, err := wire.RequestBody[wire.CheckClientRequest](f)
 		return []string{b.Group}, nil, err
 	}
-	var b wire.SubscriptionGroupConfig
-	err = wire.UnmarshalBody(body, &b)
+	b, err := wire.RequestBody[wire.SubscriptionGroupConfig](f)
 	return []string{b.GroupName}, nil, err
 }
 

@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"compress/zlib"
+	"errors"
 	"fmt"
 	"io"
 
@@ -42,12 +43,7 @@ func Inflate(kind Kind, body []byte, limit int) ([]byte, error) {
 	case LZ4:
 		r = lz4.NewReader(bytes.NewReader(body))
 	case Zstd:
-		z, err := zstd.NewReader(bytes.NewReader(body), zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
-		if err != nil {
-			return nil, err
-		}
-		defer z.Close()
-		r = z
+		return inflateZstd(body, limit)
 	case Zlib:
 		z, err := zlib.NewReader(bytes.NewReader(body))
 		if err != nil {
@@ -68,4 +64,43 @@ func Inflate(kind Kind, body []byte, limit int) ([]byte, error) {
 		err = fmt.Errorf("more than %d bytes", limit)
 	}
 	return out, err
+}
+
+// inflateZstd decodes into a buffer that grows. Decoding a stream would first allocate the window
+// that the sender names, whatever the size of the body.
+func inflateZstd(body []byte, limit int) ([]byte, error) {
+	z, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow), zstd.WithDecodeAllCapLimit(true))
+	if err != nil {
+		return nil, err
+	}
+	defer z.Close()
+	size := 8*len(body) + 1024
+	var h zstd.Header
+	if h.Decode(body) == nil && h.HasFCS {
+		size = int(min(h.FrameContentSize, uint64(limit))) + 1
+	}
+	for size = min(size, limit); ; size = min(4*size, limit) {
+		buffer := make([]byte, 0, size)
+		out, err := z.DecodeAll(body, buffer)
+		switch {
+		case err == nil:
+			return out, nil
+		case size == limit && errors.Is(err, zstd.ErrDecoderSizeExceeded):
+			return buffer[:limit], fmt.Errorf("more than %d bytes", limit)
+		case size == limit:
+			return buffer[:limit], err
+		}
+	}
+}
+
+// MostInflated bounds what Inflate makes of a body of so many bytes, by the best ratio that the format allows.
+func MostInflated(kind Kind, size, limit int) int {
+	ratio := 1032 // of deflate
+	switch kind {
+	case LZ4:
+		ratio = 256
+	case Zstd:
+		ratio = 32 << 10
+	}
+	return min(size*ratio, limit)
 }

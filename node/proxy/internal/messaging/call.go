@@ -8,6 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"lockstep/internal/invariant"
+	"lockstep/node"
 	"lockstep/node/wire"
 )
 
@@ -19,7 +20,7 @@ type call struct {
 	*request
 	id         int32
 	conn       *connection
-	client     *client // nil if it is refused at once
+	client     *client // nil until its token is accepted
 	token      wire.Token
 	bytes      int64
 	parent     *call    // of a background call
@@ -29,6 +30,11 @@ type call struct {
 	sealed     bool
 	accepted   bool // a broker has accepted its credentials
 	ended      bool
+
+	// While it waits for the verdict on its token:
+	began      node.Time
+	verdictBy  *timer
+	halfClosed bool // the client has ended its side of the stream
 }
 
 // background returns a call that nobody waits for, with the same client and credentials. It goes on when c has ended.
@@ -38,17 +44,10 @@ func (c *call) background() *call {
 
 func (c *call) origin() *call { return cmp.Or(c.parent, c) }
 
-// begin admits a call and serves its first message.
+// begin admits a call, and serves its first message once its token is accepted.
 func (s *Service) begin(conn *connection, f *wire.Frame, r *request) {
 	s.calls++
 	c := &call{request: r, id: f.Head.Opaque, conn: conn, token: r.head.Token(), sealed: f.Head.Sealed}
-	bytes := int64(callOverhead + len(f.Body))
-	if len(r.drafts) > 0 {
-		bytes = 0
-		for i := range r.drafts { // they may have been inflated
-			bytes += int64(callOverhead + len(r.drafts[i].body) + len(r.drafts[i].properties))
-		}
-	}
 	switch id := r.head.ClientID; {
 	case r.method == nil:
 		s.refused++
@@ -57,20 +56,38 @@ func (s *Service) begin(conn *connection, f *wire.Frame, r *request) {
 		s.refuse(c, status(pb.Code_CLIENT_ID_REQUIRED, "the metadata x-mq-client-id must have 1 to %d bytes", maxClientID))
 	case r.fault != nil:
 		s.refuse(c, r.fault)
-	case !s.fits(conn, bytes):
-		s.refuse(c, status(pb.Code_TOO_MANY_REQUESTS, "proxy busy: too many bytes of calls wait for an answer (proxyMaxClientBytes, proxyMaxHeldBytes)"))
-	case !s.join(c):
-		s.refuse(c, status(pb.Code_TOO_MANY_REQUESTS, "proxy busy: it serves %d clients on a connection (%d until one has authenticated), and proxyMaxConnections in all",
-			maxClientsPerConnection, maxStrangers))
+	case len(r.head.Authorization)+len(r.head.DateTime) > maxCredentials:
+		s.refuse(c, status(pb.Code_UNAUTHORIZED, "the metadata authorization and x-mq-date-time may have %d bytes", maxCredentials))
+	case !s.fits(conn, r.bytes):
+		s.refuse(c, tooManyBytes)
 	default:
 		if conn.calls == nil {
 			conn.calls = map[int32]*call{}
 		}
-		conn.calls[c.id], c.bytes = c, bytes
-		s.charge(conn, bytes)
-		r.method.serve(s, c, r)
-		s.review(c.client)
+		conn.calls[c.id], c.bytes = c, r.bytes
+		s.charge(conn, c.bytes)
+		if v, ok := s.tokens.verdictOn(c.token, s.now.Mono); ok {
+			s.serve(c, v.user)
+		} else {
+			s.verify(c)
+		}
 	}
+}
+
+var (
+	tooManyBytes   = status(pb.Code_TOO_MANY_REQUESTS, "proxy busy: too many bytes of calls wait for an answer (proxyMaxClientBytes, proxyMaxHeldBytes)")
+	tooManyClients = status(pb.Code_TOO_MANY_REQUESTS, "proxy busy: it serves %d clients on a connection (%d until one has authenticated), and proxyMaxConnections in all",
+		maxClientsPerConnection, maxStrangers)
+)
+
+// serve is the only way from a call to its client and its handler.
+func (s *Service) serve(c *call, user string) {
+	if !s.join(c, user) {
+		s.refuse(c, tooManyClients)
+		return
+	}
+	c.method.serve(s, c, c.request)
+	s.review(c.client)
 }
 
 // fits keeps the last quarter of the total for connections that hold little, as the relay does.
@@ -104,7 +121,7 @@ func (s *Service) cancel(c *call) {
 			s.reportLostCall(c, r.header.ConsumerGroup)
 		}
 	}
-	if c.method == telemetry {
+	if c.method == telemetry && c.client != nil {
 		s.streamEnded(c)
 	}
 }
@@ -113,6 +130,9 @@ func (s *Service) forget(c *call) {
 	c.ended = true
 	if c.client != nil {
 		c.client.calls--
+	}
+	c.verdictBy.stop()
+	if c.bytes > 0 { // it was admitted
 		delete(c.conn.calls, c.id)
 		s.charge(c.conn, -c.bytes)
 	}

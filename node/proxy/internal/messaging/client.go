@@ -30,6 +30,7 @@ type connection struct {
 	calls         map[int32]*call
 	unconfirmed   []*delivery // oldest first
 	bytes         int64
+	inquiries     int // open ones that it has begun
 	authenticated bool
 }
 
@@ -57,6 +58,7 @@ type client struct {
 	starts        map[subscription]*start
 	left          bool // since its latest call began, it has terminated, ended its stream or lost a connection
 	dropped       bool
+	entries       int // its part of Service.entries
 	registration
 }
 
@@ -66,8 +68,8 @@ func (conn *connection) keyOf(id, user string) clientKey {
 }
 
 // join finds or adds the client of a call, unless there are too many.
-func (s *Service) join(c *call) bool {
-	conn, key := c.conn, c.conn.keyOf(c.head.ClientID, c.token.AccessKey)
+func (s *Service) join(c *call, user string) bool {
+	conn, key := c.conn, c.conn.keyOf(c.head.ClientID, user)
 	client := s.clients[key]
 	if !slices.Contains(conn.clients, client) {
 		conn.clients = slices.DeleteFunc(conn.clients, isDropped)
@@ -85,7 +87,21 @@ func (s *Service) join(c *call) bool {
 	c.client = client
 	client.language, client.seen, client.left = languageOf(c.head.Language), s.now.Mono, false
 	client.calls++
+	s.countEntries(client)
 	return true
+}
+
+// countEntries brings the total up to date with a client, and sets how far its lists may grow.
+func (s *Service) countEntries(c *client) {
+	own := len(c.subscriptions) + len(c.unrouted) + len(c.topics) + len(c.starts)
+	if c.dropped {
+		own = 0
+	}
+	s.entries, c.entries = s.entries+own-c.entries, own
+	c.limit = maxRegistered
+	if s.entries-own >= maxEntriesInAll {
+		c.limit = fewRegistered
+	}
 }
 
 func isDropped(c *client) bool { return c.dropped }
@@ -117,7 +133,11 @@ func (s *Service) courier(conn *connection, user string) *client {
 
 // review takes a client that has gone out of the brokers' lists, and forgets it once nothing is left to do for it.
 func (s *Service) review(c *client) {
-	if c == nil || c.dropped || c.calls > 0 {
+	if c == nil || c.dropped {
+		return
+	}
+	s.countEntries(c)
+	if c.calls > 0 {
 		return
 	}
 	if c.left {
@@ -133,6 +153,7 @@ func (s *Service) review(c *client) {
 		s.relay.SessionDown(s.now.Mono, t.session)
 	}
 	c.tunnels, c.dropped = nil, true
+	s.countEntries(c)
 	delete(s.clients, c.clientKey)
 }
 

@@ -13,6 +13,10 @@ func ListsConnections(f *wire.Frame) bool {
 	return (f.Head.Code == wire.ReqGetConsumerConnections || f.Head.Code == wire.ReqGetProducerConnections) && !f.Head.Response() && !f.Head.Oneway()
 }
 
+// listingUser owns the courier of such requests, whatever user they name: no broker has checked that yet.
+// No token can name it.
+const listingUser = "admin tools"
+
 // ListConnections answers such a request from all broker groups. The dashboard sends it to a proxy's address.
 func (s *Service) ListConnections(now node.Now, session node.SessionID, f *wire.Frame) {
 	s.now = now
@@ -20,8 +24,7 @@ func (s *Service) ListConnections(now node.Now, session node.SessionID, f *wire.
 	if conn == nil {
 		return
 	}
-	user, _ := f.Head.Ext.Get(wire.AccessKeyField)
-	c := &call{conn: conn, client: s.courier(conn, user)}
+	c := &call{conn: conn, client: s.courier(conn, listingUser)}
 	refusal := wire.NewFailure(&f.Head, wire.CodeServiceNotAvailable, "service not available: no broker group answers, or the proxy has proxyMaxConnections clients")
 	if c.client == nil {
 		s.out.Send(session, refusal)

@@ -1,8 +1,6 @@
 package messaging
 
 import (
-	"encoding/binary"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"slices"
@@ -13,7 +11,6 @@ import (
 
 	"lockstep/node"
 	"lockstep/node/wire"
-	"lockstep/storage"
 )
 
 // A push consumer's heartbeats may reach any proxy, so brokers renew its messages under its client
@@ -47,28 +44,10 @@ func (s *Service) newHolder(c *client) string {
 	return fmt.Sprintf("receive %d %d %d %d", crc32.ChecksumIEEE([]byte(c.id)), s.now.Wall, s.now.Mono, s.serial)
 }
 
-var errRecords = errors.New("its records are damaged")
-
-// recordsOf splits the body of a pop's answer.
-func recordsOf(body []byte) (records []storage.Record, err error) {
-	for len(body) > 0 {
-		size := len(body)
-		if size >= storage.MinRecord {
-			size = min(size, int(binary.BigEndian.Uint32(body)))
-		}
-		record, wrong := storage.DecodeRecord(body[:size])
-		if wrong != "" || storage.CRC(record.Body) != record.BodyCRC {
-			return nil, errRecords
-		}
-		records, body = append(records, record), body[size:]
-	}
-	return records, nil
-}
-
 // deliver answers a receive with the records of a pop, or says why it has not.
 func (s *Service) deliver(r *receive, group string, f *wire.Frame) *pb.Status {
 	d := &delivery{receive: r, group: group, at: s.now.Mono}
-	records, err := recordsOf(f.Body)
+	records, err := s.recordsOf(f)
 	if err == nil {
 		err = f.Header(&d.head)
 	}
@@ -82,11 +61,11 @@ func (s *Service) deliver(r *receive, group string, f *wire.Frame) *pb.Status {
 	if len(records) > 0 {
 		d.topic = string(records[0].Topic)
 	}
-	body := appendMessage(make([]byte, 0, len(f.Body)+len(f.Body)/2+64), receiveStatus(statusOK))
+	body := appendMessage(make([]byte, 0, answerSize(records)), receiveStatus(statusOK))
 	invisible := durationpb.New(time.Duration(d.head.InvisibleTime) * time.Millisecond)
 	for i := range records {
 		at := wire.PopPlace{QueueID: records[i].QueueID, Offset: records[i].QueueOffset}
-		if r.gone() || len(body) > maxAnswerBytes {
+		if r.gone() || records[i].surplus {
 			s.giveBack(d, at)
 			continue
 		}
@@ -101,12 +80,23 @@ func (s *Service) deliver(r *receive, group string, f *wire.Frame) *pb.Status {
 	}
 	s.end(r.call, wire.CallOK, "", appendMessage(body, &pb.ReceiveMessageResponse{Content: &pb.ReceiveMessageResponse_DeliveryTimestamp{DeliveryTimestamp: timestampOf(s.now.Wall)}}))
 	s.handOver(d, r.holder, r.client.id, func() bool { return !d.doubted })
+	r.dropRequest()
 	r.conn.expect(d)
 	return statusOK
 }
 
 func (d *delivery) receipt(at wire.PopPlace) receipt {
 	return receipt{d.head.Handle(d.group, at.QueueID, at.Offset), d.topic, d.topic != d.receive.header.Topic}
+}
+
+// answerSize is enough for most answers with these records.
+func answerSize(records []stored) int {
+	const perAnswer, perMessage = 64, 384
+	size := perAnswer
+	for i := range records {
+		size += perMessage + len(records[i].body) + len(records[i].Properties)
+	}
+	return size
 }
 
 // handOver changes the owner of a push consumer's delivery.

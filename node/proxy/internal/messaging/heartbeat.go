@@ -14,6 +14,10 @@ import (
 const (
 	// maxRegistered bounds the topics that a client is registered for. Brokers take no more.
 	maxRegistered = 1024
+	// Once all clients together have maxEntriesInAll subscriptions, topics and starts, each of under
+	// a KiB, fewRegistered takes the place of maxRegistered.
+	maxEntriesInAll = 1 << 17
+	fewRegistered   = 16
 	// maxShownFilter bounds a filter in a heartbeat, where it only informs admin tools.
 	maxShownFilter = 256
 	// releaseTime is how long a terminated client's auto-renewed messages stay invisible.
@@ -26,6 +30,7 @@ const (
 
 // registration is what brokers are told about a client.
 type registration struct {
+	limit         int    // of each list; see maxRegistered
 	group         string // of a consumer
 	simple        bool   // it is no push consumer
 	subscriptions []wire.SubscriptionData
@@ -50,7 +55,7 @@ func (r *registration) stream() *call {
 
 func (r *registration) consumes(group, topic string, filter *pb.FilterExpression) {
 	r.group = group
-	if len(r.subscriptions) < maxRegistered && !slices.ContainsFunc(r.subscriptions, func(d wire.SubscriptionData) bool { return d.Topic == topic }) {
+	if len(r.subscriptions) < r.limit && !slices.ContainsFunc(r.subscriptions, func(d wire.SubscriptionData) bool { return d.Topic == topic }) {
 		kind, expression := filterOf(filter)
 		if len(expression) > maxShownFilter {
 			kind, expression = filterOf(nil)
@@ -60,7 +65,7 @@ func (r *registration) consumes(group, topic string, filter *pb.FilterExpression
 }
 
 func (r *registration) publishes(topic string) {
-	if len(r.unrouted) < maxRegistered && !slices.Contains(r.unrouted, topic) && !slices.Contains(r.topics, topic) {
+	if len(r.unrouted) < r.limit && !slices.Contains(r.unrouted, topic) && !slices.Contains(r.topics, topic) {
 		r.unrouted = append(r.unrouted, topic)
 	}
 }
@@ -68,7 +73,7 @@ func (r *registration) publishes(topic string) {
 // produces registers a client under a topic's name, in every broker group that has the topic.
 // Checks of transactions and the dashboard find it there.
 func (s *Service) produces(c *client, name string, t *topic) {
-	news := len(c.topics) < maxRegistered && !slices.Contains(c.topics, name)
+	news := len(c.topics) < c.limit && !slices.Contains(c.topics, name)
 	if news {
 		c.topics = append(c.topics, name)
 	}
@@ -221,6 +226,7 @@ func (s *Service) terminate(c *call, r *pb.NotifyClientTerminationRequest) {
 		s.refuse(c, fault)
 		return
 	}
+	s.endUnverified(c)
 	for _, open := range client.receives {
 		if !open.gone() {
 			s.abandon(open)

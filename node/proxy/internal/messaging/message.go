@@ -8,7 +8,6 @@ import (
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"lockstep/node/wire/compression"
 	"lockstep/storage"
 )
 
@@ -16,11 +15,12 @@ import (
 const maxInflated = 8 << 20
 
 // messageOf is a record of a broker group as gRPC clients get it, without what belongs to one delivery.
-func messageOf(r *storage.Record, group string) *pb.Message {
+func messageOf(from *stored, group string) *pb.Message {
+	r := &from.Record
 	attempt, offset := r.ReconsumeTimes+1, r.QueueOffset
 	p := &pb.SystemProperties{BodyEncoding: pb.Encoding_IDENTITY, MessageType: pb.MessageType_NORMAL, QueueId: r.QueueID, QueueOffset: &offset,
 		BornTimestamp: timestampOf(r.BornMillis), StoreTimestamp: timestampOf(r.StoreMillis), StoreHost: r.StoreHost().String(), DeliveryAttempt: &attempt}
-	m := &pb.Message{Topic: &pb.Resource{Name: text(string(r.Topic))}, SystemProperties: p, Body: r.Body}
+	m := &pb.Message{Topic: &pb.Resource{Name: text(string(r.Topic))}, SystemProperties: p, Body: from.body}
 	for entry := range strings.SplitSeq(text(string(r.Properties)), "\x02") {
 		if name, value, _ := strings.Cut(entry, "\x01"); name != "" && value != "" {
 			setProperty(m, name, value)
@@ -41,14 +41,10 @@ func messageOf(r *storage.Record, group string) *pb.Message {
 	if q := p.DeadLetterQueue; q != nil {
 		q.MessageId = p.MessageId
 	}
-	if r.SysFlag&storage.FlagCompressed != 0 {
-		if body, err := compression.Inflate(compression.KindOf(r.SysFlag), r.Body, maxInflated); err == nil {
-			m.Body = body
-		} else {
-			p.BodyEncoding = pb.Encoding_GZIP // as RocketMQ labels it; the client inflates it or fails the message
-		}
+	if from.compressed {
+		p.BodyEncoding = pb.Encoding_GZIP // as RocketMQ labels it; the client inflates it or fails the message
 	}
-	p.BodyDigest = &pb.Digest{Type: pb.DigestType_MD5, Checksum: digestOf(m.Body)}
+	p.BodyDigest = &pb.Digest{Type: pb.DigestType_MD5, Checksum: from.digest}
 	return m
 }
 
@@ -100,10 +96,12 @@ func timestampOf(millis int64) *timestamppb.Timestamp {
 }
 
 // digestOf is MD5 in upper-case hex, the only digest that all clients spell alike.
-func digestOf(body []byte) string {
+func digestOf(body []byte) string { return hexDigest(md5.Sum(body)) }
+
+func hexDigest(sum [md5.Size]byte) string {
 	const digits = "0123456789ABCDEF"
 	var hex [2 * md5.Size]byte
-	for i, b := range md5.Sum(body) {
+	for i, b := range sum {
 		hex[2*i], hex[2*i+1] = digits[b>>4], digits[b&15]
 	}
 	return string(hex[:])

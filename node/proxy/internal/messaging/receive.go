@@ -43,6 +43,13 @@ type receive struct {
 // named is the broker group in the request.
 func (r *receive) named() string { return r.asked.GetMessageQueue().GetBroker().GetName() }
 
+// dropRequest keeps only what a delivery needs. That outlasts the call, and with it the charge for its bytes.
+func (r *receive) dropRequest() {
+	queue := &pb.MessageQueue{Id: r.asked.GetMessageQueue().GetId(), Broker: &pb.Broker{Name: r.named()}}
+	r.asked = &pb.ReceiveMessageRequest{MessageQueue: queue, AutoRenew: r.asked.GetAutoRenew()}
+	r.message, r.header.Exp = r.asked, ""
+}
+
 func (r *receive) subscription() subscription {
 	return subscription{r.header.ConsumerGroup, r.header.Topic}
 }

@@ -2,10 +2,11 @@ package messaging
 
 import (
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
-	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"lockstep/node/wire"
+	"lockstep/node/wire/compression"
 )
 
 // Limits of a request. Decoding multiplies the size of one with many tiny fields.
@@ -20,12 +21,14 @@ type request struct {
 	method  *method // nil if it is not served
 	message proto.Message
 	drafts  []draft // of a send
+	bytes   int64   // that an open call is charged
 	fault   *pb.Status
 }
 
 // method is a row of the dispatch table.
 type method struct {
 	empty func() proto.Message
+	shape protoreflect.MessageDescriptor
 	serve func(*Service, *call, *request)
 	// failure is the answer that has only a status. The request may be incomplete.
 	failure func(*pb.Status, proto.Message) proto.Message
@@ -38,6 +41,7 @@ func row[R any, P interface {
 }](serve func(*Service, *call, P), failure func(*pb.Status, P) proto.Message) *method {
 	return &method{
 		empty:   func() proto.Message { return P(new(R)) },
+		shape:   P(nil).ProtoReflect().Descriptor(),
 		serve:   func(s *Service, c *call, r *request) { serve(s, c, r.message.(P)) },
 		failure: func(st *pb.Status, m proto.Message) proto.Message { return failure(st, m.(P)) },
 	}
@@ -84,43 +88,73 @@ func init() {
 	}
 }
 
+// methodOf is the row for a frame with a message, or nil.
+func methodOf(f *wire.Frame) *method {
+	switch f.Head.Code {
+	case wire.ReqCall:
+		return methods[f.Call().Method]
+	case wire.ReqCallMessage:
+		return telemetry
+	}
+	return nil
+}
+
+// check weighs a message, and says why it may not be decoded.
+func (m *method) check(body []byte) (weight, *pb.Status) {
+	isSend := m == methods[wire.MethodSendMessage]
+	if len(body) > wire.MaxCallBytes || len(body) > maxOtherRequest && !isSend {
+		return weight{}, status(pb.Code_PAYLOAD_TOO_LARGE, "a request of %d bytes is too large: a send may have %d, and others %d", len(body), wire.MaxCallBytes, maxOtherRequest)
+	}
+	switch w := weigh(body, m.shape); {
+	case w.tooManyEntries():
+		return weight{}, status(pb.Code_PAYLOAD_TOO_LARGE, "a request may have %d messages or entries: split it", maxEntries)
+	case w.fields > maxFields:
+		return weight{}, status(pb.Code_PAYLOAD_TOO_LARGE, "a request may have %d fields at all depths: split it", maxFields)
+	default:
+		return w, nil
+	}
+}
+
+// Price is about the most memory that Prepare holds for a frame.
+func Price(f *wire.Frame) int64 {
+	m := methodOf(f)
+	if m == nil {
+		return 0
+	}
+	w, _ := m.check(f.Body) // a request that is refused weighs nothing
+	if !w.compressed {
+		return w.decoded()
+	}
+	// Inflating holds a body twice while its buffer grows.
+	return w.decoded() + 2*int64(compression.MostInflated(compression.Gzip, w.size, wire.MaxCallBytes))
+}
+
 // Prepare decodes and checks a frame for which IsCall holds. It needs no state.
 func Prepare(f *wire.Frame) {
-	r := &request{}
-	switch f.Prepared = r; f.Head.Code {
-	case wire.ReqCall:
-		r.head = f.Call()
-		r.method = methods[r.head.Method]
-	case wire.ReqCallMessage:
-		r.method = telemetry
-	case wire.ReqCallEnd:
+	r := &request{method: methodOf(f)}
+	f.Prepared = r
+	if f.Head.Code != wire.ReqCallMessage {
 		r.head = f.Call()
 	}
 	if r.method == nil {
 		return
 	}
+	var w weight
 	r.message = r.method.empty()
-	send, isSend := r.message.(*pb.SendMessageRequest)
-	switch {
-	case len(f.Body) > wire.MaxCallBytes, len(f.Body) > maxOtherRequest && !isSend:
-		r.fault = status(pb.Code_PAYLOAD_TOO_LARGE, "a request of %d bytes is too large: a send may have %d, and others %d", len(f.Body), wire.MaxCallBytes, maxOtherRequest)
-	case tooManyFields(f.Body):
-		r.fault = status(pb.Code_PAYLOAD_TOO_LARGE, "a request may have %d messages or entries: split it", maxEntries)
-	case proto.Unmarshal(f.Body, r.message) != nil:
+	w, r.fault = r.method.check(f.Body)
+	if r.fault != nil {
+		return
+	}
+	if proto.Unmarshal(f.Body, r.message) != nil {
 		r.fault = status(pb.Code_BAD_REQUEST, "the request is no valid protobuf message of its method, or has text that is not UTF-8")
-	case isSend:
+		return
+	}
+	r.bytes = callOverhead + w.decoded()
+	if send, ok := r.message.(*pb.SendMessageRequest); ok {
 		r.drafts, r.fault = draftsOf(send.GetMessages())
-	}
-}
-
-// tooManyFields counts the top-level fields. An acknowledgement has two beside its entries.
-func tooManyFields(b []byte) bool {
-	for range maxEntries + 2 {
-		_, _, n := protowire.ConsumeField(b)
-		if n < 0 {
-			return false
+		r.message, r.bytes = r.method.empty(), 0 // the drafts have all that a send needs
+		for i := range r.drafts {
+			r.bytes += int64(callOverhead + len(r.drafts[i].body) + len(r.drafts[i].properties))
 		}
-		b = b[n:]
 	}
-	return len(b) > 0
 }

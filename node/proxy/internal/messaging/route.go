@@ -23,6 +23,10 @@ func (s *Service) queryRoute(c *call, r *pb.QueryRouteRequest) {
 		return
 	}
 	s.readTopic(c, r.GetTopic().GetName(), s.orRefuse(c, func(t *topic) {
+		if fault := t.checkListSize(r.GetTopic(), endpoints, func(sh shard) int32 { return max(sh.readable, sh.writable, 1) }); fault != nil {
+			s.refuse(c, fault)
+			return
+		}
 		answer := &pb.QueryRouteResponse{Status: statusOK}
 		for _, sh := range t.shards {
 			for id := range max(sh.readable, sh.writable, 1) {
@@ -31,7 +35,7 @@ func (s *Service) queryRoute(c *call, r *pb.QueryRouteRequest) {
 		}
 		// The groups alternate, because simple consumers go through the list. Sends do not use it.
 		slices.SortStableFunc(answer.MessageQueues, func(a, b *pb.MessageQueue) int { return cmp.Compare(a.GetId(), b.GetId()) })
-		s.replyQueues(c, answer)
+		s.reply(c, answer)
 	}))
 }
 
@@ -45,6 +49,14 @@ func (s *Service) queryAssignment(c *call, r *pb.QueryAssignmentRequest) {
 	s.withTopic(c, r.GetTopic().GetName(), func(t *topic) {
 		s.readGroup(c, t.targets(), groupSettings(r.GetGroup().GetName(), r.GetTopic().GetName()), func(group *wire.SubscriptionGroupConfig, fault *pb.Status) {
 			answer := &pb.QueryAssignmentResponse{Status: statusOK}
+			if fault == nil {
+				fault = t.checkListSize(r.GetTopic(), endpoints, func(sh shard) int32 {
+					if group.ConsumeMessageOrderly {
+						return sh.readable
+					}
+					return 1
+				})
+			}
 			for i := 0; fault == nil && i < len(t.shards); i++ {
 				sh := t.shards[i]
 				first, end := wire.AllQueues, int32(0)
@@ -65,18 +77,31 @@ func (s *Service) queryAssignment(c *call, r *pb.QueryAssignmentRequest) {
 			for _, sh := range t.shards { // its heartbeats register it there
 				s.tunnelTo(c.client, sh.Group)
 			}
-			s.replyQueues(c, answer)
+			s.reply(c, answer)
 		})
 	})
 }
 
-// replyQueues refuses a list that many queues and long endpoints have made too large.
-func (s *Service) replyQueues(c *call, answer proto.Message) {
-	if size := proto.Size(answer); size > wire.MaxCallBytes {
-		s.refuse(c, status(pb.Code_PAYLOAD_TOO_LARGE, "the list of queues would have %d bytes: use fewer queues or endpoints", size))
-		return
+// maxListBytes and maxListElements bound a list of queues. Each queue repeats the endpoints.
+const (
+	maxListBytes    = 8 << 20
+	maxListElements = 1 << 17
+)
+
+// checkListSize refuses a list of queues that would be too large, before it is built.
+func (t *topic) checkListSize(name *pb.Resource, endpoints *pb.Endpoints, queues func(shard) int32) *pb.Status {
+	const framing = 16
+	size, elements := 0, 0
+	for _, sh := range t.shards {
+		n := int(queues(sh))
+		size += n * (framing + proto.Size(t.queue(name, sh, 0, endpoints)))
+		elements += n * (1 + len(endpoints.GetAddresses()))
 	}
-	s.reply(c, answer)
+	if size > maxListBytes || elements > maxListElements {
+		return status(pb.Code_PAYLOAD_TOO_LARGE, "the list of queues would have %d bytes and %d queues and addresses, at most %d and %d: use fewer queues or endpoints",
+			size, elements, maxListBytes, maxListElements)
+	}
+	return nil
 }
 
 // groupSettings also has the broker check the right to consume a topic, unless that is "".

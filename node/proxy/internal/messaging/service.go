@@ -19,6 +19,8 @@ type Config struct {
 	Host            string // with Port, the endpoint for a client that names none
 	Port            int32
 	MaxDelay        time.Duration // 0: no limit
+	Hold            time.Duration // how long a call waits for the verdict on its credentials
+	Inflated        *InflatedBodies
 	MaxClients      int
 	MaxBytes        int64 // of all open calls
 	ConnectionBytes int64 // of those of one connection
@@ -38,6 +40,9 @@ type Service struct {
 	health      map[string]*health // by broker group
 	clients     map[clientKey]*client
 	roster      []*client // in order of arrival; may keep dropped ones
+	tokens      tokens
+	inquiries   map[wire.Token]*inquiry
+	entries     int // of all clients; see maxEntriesInAll
 	timers      timers
 	fired       int // at firedAt
 	firedAt     node.Time
@@ -54,7 +59,8 @@ type Service struct {
 // New returns a service that sends its requests through r.
 func New(c Config, r *relay.Relay) *Service {
 	return &Service{config: c, relay: r, connections: map[node.SessionID]*connection{}, tunnels: map[node.SessionID]*tunnel{},
-		topics: map[string]*topic{}, health: map[string]*health{}, clients: map[clientKey]*client{}, sweepAt: node.Never}
+		topics: map[string]*topic{}, health: map[string]*health{}, clients: map[clientKey]*client{}, sweepAt: node.Never,
+		tokens: tokens{groups: map[string]policy{}}, inquiries: map[wire.Token]*inquiry{}}
 }
 
 // Open records a client's session, which may turn out to carry calls.
@@ -63,14 +69,17 @@ func (s *Service) Open(session node.SessionID, from string) {
 }
 
 // Close forgets a session, and cancels its calls. A gateway closes connections that are idle, so
-// only one that ends with calls open counts as broken.
+// only one that ends with its clients' calls open counts as broken.
 func (s *Service) Close(now node.Now, session node.SessionID) {
 	s.now = now
 	conn := s.connections[session]
 	if conn == nil {
 		return
 	}
-	broken := len(conn.calls) > 0
+	broken := false
+	for _, c := range conn.calls { // tidy:unordered any one decides
+		broken = broken || c.client != nil
+	}
 	if broken {
 		s.doubt(conn)
 	}
@@ -109,6 +118,8 @@ func (s *Service) Receive(now node.Now, session node.SessionID, f *wire.Frame) {
 	case c == nil && r.head.Method == wire.MethodReceiveMessage: // cancelled before its answer was written
 		s.takeBack(conn, f.Head.Opaque)
 	case c == nil:
+	case c.method == telemetry && c.client == nil && r.fault == nil:
+		s.keepForVerdict(c, f, r)
 	case f.Head.Code == wire.ReqCallEnd && c.method == telemetry:
 		s.endStream(c, wire.CallOK, "")
 		s.review(c.client)

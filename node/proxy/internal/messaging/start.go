@@ -45,7 +45,7 @@ func (st *start) asked(group string) bool {
 
 func (r *receive) knownStart() *start {
 	client := r.client
-	if client.starts == nil || len(client.starts) >= maxRegistered {
+	if client.starts == nil || len(client.starts) >= client.limit {
 		client.starts = map[subscription]*start{}
 	}
 	if client.starts[r.subscription()] == nil {

@@ -8,7 +8,6 @@ import (
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 
 	"lockstep/node/wire"
-	"lockstep/node/wire/acl"
 )
 
 var (
@@ -55,7 +54,7 @@ func statusOf(f *wire.Frame) *pb.Status {
 	switch {
 	case h.Code == wire.CodeSuccess:
 		return statusOK
-	case h.Code == wire.CodeNoPermission && strings.HasPrefix(h.Remark, acl.DeniedRemark):
+	case denied(f):
 		code = pb.Code_UNAUTHORIZED
 	case h.Code == wire.CodeServiceNotAvailable && strings.HasPrefix(h.Remark, "["): // flow control
 		code = pb.Code_TOO_MANY_REQUESTS

@@ -30,6 +30,9 @@ func (s *Service) telemetry(c *call, r *pb.TelemetryCommand) {
 	}
 }
 
+// firstRegistered cuts a list to what a client is registered for.
+func firstRegistered[T any](list []T) []T { return list[:min(len(list), maxRegistered)] }
+
 func (s *Service) pushSettings(c *call, settings *pb.Settings) {
 	s.push(c, &pb.TelemetryCommand{Status: statusOK, Command: &pb.TelemetryCommand_Settings{Settings: settings}})
 }
@@ -48,7 +51,7 @@ func (s *Service) producerSettings(c *call, settings *pb.Settings) {
 	if !slices.Contains(c.client.streams, c) {
 		c.client.streams = append(c.client.streams, c)
 	}
-	for _, name := range publishing.GetTopics() {
+	for _, name := range firstRegistered(publishing.GetTopics()) {
 		c.client.publishes(name.GetName())
 	}
 	s.register(c, func(*wire.Frame) {})
@@ -77,7 +80,7 @@ func (s *Service) consumerSettings(c *call, settings *pb.Settings) {
 	if c.client.simple {
 		c.client.poll = subscription.GetLongPollingTimeout().AsDuration()
 	}
-	for _, e := range subscription.GetSubscriptions() {
+	for _, e := range firstRegistered(subscription.GetSubscriptions()) {
 		c.client.consumes(group, e.GetTopic().GetName(), e.GetExpression())
 	}
 	// Only the brokers of its topics need to know the group. Others may answer with defaults.

@@ -71,9 +71,9 @@ func (s *Service) endTransaction(c *call, r *pb.EndTransactionRequest) {
 // checkTransaction passes a broker's check on to a producer's telemetry stream.
 func (s *Service) checkTransaction(from *tunnel, f *wire.Frame) {
 	var h wire.CheckTransactionRequest
-	record, wrong := storage.DecodeRecord(f.Body)
-	if stream := from.client.stream(); stream != nil && wrong == "" && f.Header(&h) == nil {
-		m := messageOf(&record, from.target.Group)
+	records, _ := s.recordsOf(f) // the broker asks again
+	if stream := from.client.stream(); stream != nil && len(records) == 1 && f.Header(&h) == nil {
+		m := messageOf(&records[0], from.target.Group)
 		m.SystemProperties.MessageType = pb.MessageType_TRANSACTION
 		s.push(stream, &pb.TelemetryCommand{Status: statusOK, Command: &pb.TelemetryCommand_RecoverOrphanedTransactionCommand{
 			RecoverOrphanedTransactionCommand: &pb.RecoverOrphanedTransactionCommand{

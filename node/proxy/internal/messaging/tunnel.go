@@ -50,6 +50,7 @@ func (s *Service) tunnelTo(c *client, group string) *tunnel {
 	if t == nil {
 		t = s.openTunnel(c.from, s.relay.Follow(group))
 		t.client, c.tunnels = c, append(c.tunnels, t)
+		s.relay.Translate(t.session)
 	}
 	return t
 }
@@ -131,6 +132,9 @@ func (s *Service) answered(t *tunnel, f *wire.Frame) {
 		if f.Head.Code != wire.CodeNoPermission {
 			s.accept(q.call)
 		}
+	}
+	if denied(f) && t.client != nil {
+		s.tokens.noteDenial(q.call.token, t.target.Group, s.now.Mono)
 	}
 	if q.then != nil && !q.call.gone() {
 		q.then(f)
