@@ -24,18 +24,24 @@ func (b *Broker) permit(s node.SessionID, f *wire.Frame) bool {
 		return true
 	}
 	right := acl.AnyUser
-	if h := b.handlers[f.Head.Code]; h != nil {
+	h := b.handlers[f.Head.Code]
+	if h != nil {
 		right = h.right
 	}
-	err := b.guard.Check(s, f, right, b.metadata.State().Users)
-	if err == nil {
+	var code int32
+	var remark string
+	if h != nil && h.oversized(f) { // before the check of its rights, which would decode it
+		code, remark = h.sizeRefusal(f)
+	} else if err := b.guard.Check(s, f, right, b.metadata.State().Users); err != nil {
+		code, remark = wire.CodeNoPermission, b.guard.Remark(s, err)
+	} else {
 		return true
 	}
 	refused := *f
 	if f.Head.Code == wire.ReqSendBack && f.Head.Language == wire.LanguageGo {
 		refused.Head.Flag |= wire.FlagOneway // that client takes any answer as success and drops the message
 	}
-	b.env.Reject(s, &refused, wire.CodeNoPermission, b.guard.Remark(s, err))
+	b.env.Reject(s, &refused, code, remark)
 	return false
 }
 

@@ -64,7 +64,7 @@ type Broker struct {
 	quorum    replication.Quorum
 	slave     replication.Slave
 
-	handlers   map[int32]*handler // looked up, never ranged over
+	handlers   map[int32]*row // looked up, never ranged over
 	lastSettle node.Time
 	due        node.Time // when controllers or name servers are owed something without news
 	checks     uint
@@ -107,14 +107,14 @@ func New(o Options, r storage.Recovered) (*Broker, error) {
 	if err := o.Validate(); err != nil {
 		return nil, err
 	}
-	b := &Broker{o: o, handlers: map[int32]*handler{}}
+	b := &Broker{o: o, handlers: map[int32]*row{}}
 	var err error
 	if b.mode, err = b.newMode(); err != nil {
 		return nil, err
 	}
 	b.connect()
 	for _, h := range b.handlerTable() {
-		b.handlers[h.code] = &h
+		b.handlers[h.code] = &row{h, bodyRuleOf(h.code)}
 	}
 	b.env.Open()
 	b.routes.Open()

@@ -85,19 +85,3 @@ func (m controllerMode) uplinksDue() node.Time { return m.b.link.Deadline() }
 func (m controllerMode) conditions() []node.Condition {
 	return append(m.b.authority.Conditions(), node.Condition{Name: "inSync", OK: m.b.role.Serving() || m.b.slave.InSync()})
 }
-
-// serveLock grants or renews queue locks only under an authority that outlasts the request (P22).
-func (b *Broker) serveLock(now node.Now, s node.SessionID, f *wire.Frame) {
-	serve := b.consume.LockArrives().ServeLock
-	if b.o.Mode != ModeController || !b.authority.AwaitConfirmation(s, f, serve) {
-		serve(now, s, f)
-	}
-}
-
-// serveUnlock does not overtake a lock request of its connection, which would take the queue again.
-func (b *Broker) serveUnlock(now node.Now, s node.SessionID, f *wire.Frame) {
-	serve := b.consume.LockArrives().ServeUnlock
-	if b.o.Mode != ModeController || !b.authority.AwaitEarlier(s, f, serve) {
-		serve(now, s, f)
-	}
-}

@@ -20,6 +20,12 @@ type handler struct {
 	prepare func(now node.Now, f *wire.Frame, p node.Peer) // may be nil; see Prepare
 }
 
+// row is a handler with the rule for its body.
+type row struct {
+	handler
+	body bodyRule
+}
+
 // handlerTable lists every request that the remoting port serves.
 func (b *Broker) handlerTable() []handler {
 	return slices.Concat([]handler{
@@ -115,8 +121,12 @@ func (b *Broker) Prepare(now node.Now, f *wire.Frame, p node.Peer) {
 	if f.Link != wire.Remoting || f.Head.Response() {
 		return
 	}
-	if h := b.handlers[f.Head.Code]; h != nil && h.prepare != nil {
+	switch h := b.handlers[f.Head.Code]; {
+	case h == nil || h.oversized(f):
+	case h.prepare != nil:
 		h.prepare(now, f, p)
+	case h.body.decode != nil:
+		h.body.decode(f)
 	}
 }
 
@@ -145,23 +155,31 @@ func (b *Broker) serve(now node.Now, s node.SessionID, f *wire.Frame) {
 // listBytes is assumed of the answer to a list request before it is built.
 const listBytes = 1 << 20
 
+// listOverhead is what a list request keeps while it waits, beside its texts.
+const listOverhead = 512
+
 // lists reports a request that changes nothing, and whose answer grows with a table that clients fill.
 func lists(code int32) bool {
 	switch code {
 	case wire.ReqGetAllTopicConfig, wire.ReqGetAllGroupConfig, wire.ReqGetAllConsumerOffset, wire.ReqAllProducerInfo, wire.ReqBrokerConsumeStats,
-		wire.ReqGetConsumeStats, wire.ReqGetTopicStats, wire.ReqListUsers, wire.ReqListACLs:
+		wire.ReqGetConsumeStats, wire.ReqGetTopicStats, wire.ReqListUsers, wire.ReqListACLs, wire.ReqGetAllMessageRequestMode,
+		wire.ReqGetConsumerConnections, wire.ReqGetProducerConnections, wire.ReqTopicConsumeByWho:
 		return true
 	}
 	return false
 }
 
 // serveList answers a list request within the budgets.
-func (b *Broker) serveList(h *handler, s node.SessionID, f *wire.Frame) {
+func (b *Broker) serveList(h *row, s node.SessionID, f *wire.Frame) {
 	if b.env.Budget.Full(s) {
 		b.env.Reject(s, f, wire.CodeSystemBusy, budget.Busy)
 		return
 	}
+	f = f.Detached()
+	kept := listOverhead + f.HeaderBytes() + len(f.Body)
+	b.env.Budget.Keep(s, kept)
 	b.env.Budget.Do(s, listBytes, func() {
+		b.env.Budget.Keep(s, -kept)
 		if b.env.KindOf(s) != env.SessionClient {
 			return
 		}

@@ -1,10 +1,12 @@
 package admin
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
 
 	"lockstep/node"
+	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/replog"
@@ -16,8 +18,8 @@ import (
 
 // ServeCreateTopics answers code 18.
 func (ad *Service) ServeCreateTopics(now node.Now, s node.SessionID, f *wire.Frame) {
-	var body wire.TopicConfigList
-	if !ad.env.Body(s, f, &body) {
+	body, ok := env.Body[wire.TopicConfigList](ad.env, s, f)
+	if !ok {
 		return
 	}
 	changed, why := ad.checkTopics(body.Topics)
@@ -91,8 +93,7 @@ func createRequest(c wire.TopicConfig) *wire.CreateTopicRequest {
 
 // ServeUpdateGroups answers code 225.
 func (ad *Service) ServeUpdateGroups(now node.Now, s node.SessionID, f *wire.Frame) {
-	var body wire.GroupConfigList
-	if ad.env.Body(s, f, &body) {
+	if body, ok := env.Body[wire.GroupConfigList](ad.env, s, f); ok {
 		ad.updateGroups(now, s, f, body.Groups)
 	}
 }
@@ -119,20 +120,20 @@ func (ad *Service) checkGroups(rows []wire.SubscriptionGroupConfig) (changed []m
 		}
 		byName[row.GroupName] = row
 	}
-	count := len(stored)
+	count, growth := len(stored), 0
 	for _, name := range names.SortedKeys(byName) {
-		old, known := stored[name]
-		if !known {
+		if _, known := stored[name]; !known {
 			count++
 		}
-		if !known || !sameBody(old, byName[name]) {
+		if old, next := ad.metadata.State().GroupText(name), wire.MarshalBody(byName[name]); !bytes.Equal(old, next) {
 			changed = append(changed, metadata.Entry{Kind: metadata.PutGroup, Name: name, Group: byName[name]})
+			growth += len(next) - len(old)
 		}
 	}
 	if count > max(ad.o.MaxGroups, len(stored)) {
 		return nil, &replog.Refusal{Code: wire.CodeSystemBusy, Remark: fmt.Sprintf("this broker would have %d groups, at most %d (maxGroups)", count, ad.o.MaxGroups)}
 	}
-	return changed, nil
+	return changed, ad.metadata.CheckGroupGrowth(growth)
 }
 
 // ServeCleanUnusedTopics answers code 316. It deletes the messages of queues that belong to no

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"lockstep/node"
+	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/replog"
@@ -14,8 +15,7 @@ import (
 
 // ServeUpdateGroup answers code 200.
 func (ad *Service) ServeUpdateGroup(now node.Now, s node.SessionID, f *wire.Frame) {
-	c := wire.NewSubscriptionGroup("")
-	if ad.env.Body(s, f, &c) {
+	if c, ok := env.Body[wire.SubscriptionGroupConfig](ad.env, s, f); ok {
 		ad.updateGroups(now, s, f, []wire.SubscriptionGroupConfig{c})
 	}
 }

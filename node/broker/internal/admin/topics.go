@@ -107,13 +107,16 @@ func alterAttributes(old map[string]string, text string, create bool) (out map[s
 	return out, ""
 }
 
+// maxNumberText leaves a number no room for thousands of leading zeros.
+const maxNumberText = 32
+
 func checkAttribute(key, value string) string {
 	for _, a := range topicAttributes {
 		if a.key != key {
 			continue
 		}
 		if a.values == nil {
-			if n, err := strconv.ParseInt(value, 10, 64); err != nil || n < 0 {
+			if n, err := strconv.ParseInt(value, 10, 64); err != nil || n < 0 || len(value) > maxNumberText {
 				return "attribute " + key + ": " + names.QuoteShort(value) + " is no number of milliseconds"
 			}
 			return ""

@@ -33,7 +33,6 @@ type Authority struct {
 	superseded    string         // why another process is this broker now (P18)
 	served        bool           // this process has been master
 	unconfirmed   []unconfirmed  // in order of arrival
-	waiting       waitingRequests
 	writableKnown bool
 	notWritable   string // "" while writable
 	notMaster     roleRefusal

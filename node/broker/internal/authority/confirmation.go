@@ -6,8 +6,8 @@ import (
 	"lockstep/internal/feature"
 	"lockstep/node"
 	"lockstep/node/broker/internal/ack"
-	"lockstep/node/broker/internal/budget"
 	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/replog"
 	"lockstep/node/wire"
 )
 
@@ -18,81 +18,40 @@ import (
 // maxUnconfirmed bounds the requests that wait for a confirmation.
 const maxUnconfirmed = 4096
 
-// requestByteWork covers a byte of a request, and what it causes in the log and in the answer.
-const requestByteWork = 4 * budget.JSONByte
-
 // unconfirmed is a request that waits until this master is confirmed after its arrival.
 type unconfirmed struct {
-	session node.SessionID
-	frame   *wire.Frame
 	arrived node.Time
-	serve   func(node.Now, node.SessionID, *wire.Frame)
-	follows bool // it only waits for the request before it on its connection, and has that one's arrival
+	then    func(Proof)
 }
 
-// waitingRequests counts the requests that wait for a confirmation, or after it for the step's budget.
-type waitingRequests struct {
-	of    map[node.SessionID]int
-	total int
+// Proof says why a request may not be served now, or returns nil. It is asked when the request has
+// its turn, which may be later than its confirmation.
+type Proof func() *replog.Refusal
+
+// NoProof lets a request be served.
+func NoProof() *replog.Refusal { return nil }
+
+func refusing(code int32, remark string) Proof {
+	return func() *replog.Refusal { return &replog.Refusal{Code: code, Remark: remark} }
 }
 
-func (w *waitingRequests) add(s node.SessionID, change int) {
-	if w.of == nil {
-		w.of = map[node.SessionID]int{}
-	}
-	w.total += change
-	w.of[s] += change
-	if w.of[s] == 0 {
-		delete(w.of, s)
-	}
-}
-
-// AwaitConfirmation keeps a request that a replaced master must not serve, and reports whether
-// it did. It does not where no election can overlap with the lease.
-func (au *Authority) AwaitConfirmation(s node.SessionID, f *wire.Frame, serve func(node.Now, node.SessionID, *wire.Frame)) bool {
+// AwaitConfirmation is for a request that a replaced master must not serve. It calls then exactly
+// once, and at once where no election can overlap with the lease.
+func (au *Authority) AwaitConfirmation(then func(Proof)) {
 	now, belowFloor := au.env.Now.Mono, au.quorum.Least() < au.Floor()
 	overlaps := au.env.Policy.Kind == ack.AllInSyncSet || belowFloor
 	switch {
 	case !au.Leads(now) || au.GroupLevel() < feature.SilentElection || !overlaps:
-		return au.AwaitEarlier(s, f, serve)
+		then(au.whileUninterrupted())
 	case au.lease.mode == config.LeaseOff && belowFloor: // nobody could confirm
-		return au.AwaitEarlier(s, f, serve)
-	case au.admitWaiting(s, f):
-		au.unconfirmed = append(au.unconfirmed, unconfirmed{session: s, frame: f, arrived: now, serve: serve})
+		then(au.whileUninterrupted())
+	case len(au.unconfirmed) >= maxUnconfirmed:
+		then(refusing(wire.CodeSystemBusy, "too many requests wait until this master is confirmed: ask again"))
+	default:
+		au.unconfirmed = append(au.unconfirmed, unconfirmed{arrived: now, then: then})
 		au.master.AskConfirmation()
 		au.link.hurryLeader()
 	}
-	return true
-}
-
-// AwaitEarlier keeps a request behind the waiting ones of its connection, and reports whether there are any.
-func (au *Authority) AwaitEarlier(s node.SessionID, f *wire.Frame, serve func(node.Now, node.SessionID, *wire.Frame)) bool {
-	if au.waiting.of[s] == 0 {
-		return false
-	}
-	if !au.admitWaiting(s, f) {
-		return true
-	}
-	q := unconfirmed{session: s, frame: f, serve: serve, follows: true}
-	for _, earlier := range slices.Backward(au.unconfirmed) {
-		if earlier.session == s {
-			q.arrived = earlier.arrived
-			au.unconfirmed = append(au.unconfirmed, q)
-			return true
-		}
-	}
-	au.serveInTurn(q)
-	return true
-}
-
-// admitWaiting counts a request as waiting, or refuses it.
-func (au *Authority) admitWaiting(s node.SessionID, f *wire.Frame) bool {
-	if au.waiting.total >= maxUnconfirmed {
-		au.env.Reject(s, f, wire.CodeSystemBusy, "too many requests wait until this master is confirmed: ask again")
-		return false
-	}
-	au.waiting.add(s, 1)
-	return true
 }
 
 // SettleUnconfirmed serves the requests that a confirmation has overtaken. If the authority is
@@ -106,13 +65,11 @@ func (au *Authority) SettleUnconfirmed() {
 		confirmed = max(confirmed, au.quorum.Confirmed())
 	}
 	au.unconfirmed = slices.DeleteFunc(au.unconfirmed, func(q unconfirmed) bool {
-		overdue := now.Mono >= q.arrived.Add(au.o.SlaveTimeout)
 		switch {
-		case confirmed >= q.arrived || !au.Leads(now.Mono), overdue && q.follows:
-			au.serveInTurn(q)
-		case overdue:
-			au.waiting.add(q.session, -1)
-			au.env.Reject(q.session, q.frame, wire.CodeSystemError, "neither the controllers nor the SyncStateSet confirm this master: it may have been replaced")
+		case confirmed >= q.arrived || !au.Leads(now.Mono):
+			q.then(au.whileUninterrupted())
+		case now.Mono >= q.arrived.Add(au.o.SlaveTimeout):
+			q.then(refusing(wire.CodeSystemError, "neither the controllers nor the SyncStateSet confirm this master: it may have been replaced"))
 		default:
 			return false
 		}
@@ -120,19 +77,16 @@ func (au *Authority) SettleUnconfirmed() {
 	})
 }
 
-// serveInTurn serves a request within the step's budget. Its confirmation does not count in a later epoch.
-func (au *Authority) serveInTurn(q unconfirmed) {
+// whileUninterrupted is a proof that does not count in a later epoch. Without the authority, the
+// request's handler refuses it.
+func (au *Authority) whileUninterrupted() Proof {
 	epoch, led := au.role.Epoch(), au.Leads(au.env.Now.Mono)
-	au.env.Budget.Do(q.session, 0, func() {
-		au.waiting.add(q.session, -1)
+	return func() *replog.Refusal {
 		if confirmed := led && epoch == au.role.Epoch(); confirmed || !au.Leads(au.env.Now.Mono) {
-			q.serve(au.env.Now, q.session, q.frame)
-		} else {
-			au.env.Reject(q.session, q.frame, wire.CodeSystemError, "this master's authority was interrupted while the request waited: ask again")
+			return nil
 		}
-		au.env.Budget.Spend(budget.Answer + requestByteWork*len(q.frame.Body))
-		au.env.Changed() // it may wait for a record that is already acknowledged
-	})
+		return &replog.Refusal{Code: wire.CodeSystemError, Remark: "this master's authority was interrupted while the request waited: ask again"}
+	}
 }
 
 func (au *Authority) unconfirmedDeadline() node.Time {

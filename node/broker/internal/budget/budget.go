@@ -37,9 +37,11 @@ type Budget struct {
 	out node.Outbox // nil if the host announces no steps; nothing waits then
 
 	work   node.Work
-	unsent int64          // at the host, when the step began
-	sent   account        // in this step
-	held   account        // built, or being read, and not yet sent
+	unsent int64   // at the host, when the step began
+	sent   account // in this step
+	held   account // built, or being read, and not yet sent
+	kept   account // by requests that wait; see Keep
+	lines  map[node.SessionID]*line
 	reads  map[string]int // under way, by consumer group
 
 	queues
@@ -108,6 +110,9 @@ func (b *Budget) Fits(s node.SessionID, bytes int) bool {
 	return own == nil && b.crowded == 0
 }
 
+// Clogged reports a connection whose own share of the memory is in use.
+func (b *Budget) Clogged(s node.SessionID) bool { return b.verdict(s, 1) == ownShareFull }
+
 type verdict uint8
 
 const (
@@ -149,6 +154,12 @@ func (b *Budget) Hold(s node.SessionID, bytes int) { b.held.add(s, bytes) }
 
 // Release ends a Hold.
 func (b *Budget) Release(s node.SessionID, bytes int) { b.held.add(s, -bytes) }
+
+// Keep charges the memory of a request that waits, such as its filter. A negative number ends that.
+func (b *Budget) Keep(s node.SessionID, bytes int) { b.kept.add(s, bytes) }
+
+// Kept is what Keep has charged now.
+func (b *Budget) Kept() int64 { return b.kept.total }
 
 // Unsent is the memory that is charged now.
 func (b *Budget) Unsent() int64 { return b.unsent + b.sent.total + b.held.total }

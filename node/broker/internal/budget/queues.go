@@ -15,6 +15,10 @@ const (
 	maxOwnJobs = 1 << 15
 	maxJobs    = 1 << 17
 	fewJobs    = 16
+	// The same for the bytes that waiting requests keep.
+	maxOwnKept = 32 << 20
+	maxKept    = 128 << 20
+	littleKept = 16 << 10
 	// sliceWork is the work of one job of Each.
 	sliceWork = 1 << 20
 )
@@ -107,6 +111,11 @@ func (b *Budget) Each(n int, visit func(i int) (work int), done func()) {
 
 // Full reports whether a connection may add no request to those that wait.
 func (b *Budget) Full(s node.SessionID) bool {
+	if b.kept.total >= maxOwnKept {
+		if own := b.kept.of[s]; own >= maxOwnKept || (own >= littleKept && b.kept.total >= maxKept) {
+			return true
+		}
+	}
 	if b.jobs < maxOwnJobs {
 		return false
 	}

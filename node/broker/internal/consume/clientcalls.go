@@ -2,6 +2,7 @@ package consume
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"lockstep/node"
@@ -46,16 +47,17 @@ func (calls clientCalls) full(s node.SessionID) bool {
 
 // callClient sends out to a client, and answers the caller's request f when the client has answered.
 func (cs *Service) callClient(caller node.SessionID, f *wire.Frame, to *member, out wire.Frame, success wire.Ext) {
-	if cs.calls.full(to.session) {
+	if cs.calls.full(to.session) || cs.env.Budget.Clogged(to.session) {
 		cs.env.Reject(caller, f, wire.CodeSystemBusy, "[OVERLOAD]system busy: too many requests wait for client "+to.clientID)
 		return
 	}
-	c := &clientCall{clientID: to.clientID, caller: caller, success: success}
+	c := &clientCall{clientID: strings.Clone(to.clientID), caller: caller, success: success}
 	c.request.Head = wire.Head{Code: f.Head.Code, Opaque: f.Head.Opaque, Flag: f.Head.Flag, Sealed: f.Head.Sealed}
 	c.Begin(cs.env.NextOpaque(), to.session, cs.env.Now.Mono)
 	cs.calls = append(cs.calls, c)
 	out.Head.Opaque, out.Head.Version = c.Opaque, env.BrokerVersion
 	cs.env.Fx.Send(to.session, out)
+	cs.env.Budget.Sent(to.session, len(out.Body)+out.HeaderBytes())
 }
 
 // ClientAnswered passes a client's response to the caller that waits for it, if any.

@@ -8,6 +8,13 @@ import (
 
 // ServeAllProducers answers code 328.
 func (cs *Service) ServeAllProducers(now node.Now, s node.SessionID, f *wire.Frame) {
+	size := 0
+	for group, g := range cs.clients.producers { // tidy:unordered only sums are made
+		size += len(group) + g.members.leastListed()
+	}
+	if !cs.env.AnswerFits(s, f, size) {
+		return
+	}
 	out := wire.ProducerTable{Groups: map[string][]wire.ProducerInfo{}}
 	for _, group := range names.SortedKeys(cs.clients.producers) {
 		for _, m := range cs.clients.producers[group].members {

@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"fmt"
 	"strconv"
+	"strings"
 
 	"lockstep/node"
 	"lockstep/node/broker/internal/budget"
+	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/replog"
 	"lockstep/node/wire"
@@ -14,8 +16,7 @@ import (
 
 // preparedHeartbeat is the body of a heartbeat, decoded on the session's goroutine.
 type preparedHeartbeat struct {
-	data wire.HeartbeatData
-	err  error
+	wire.Body[wire.HeartbeatData]
 	addr string // of the client
 }
 
@@ -23,29 +24,30 @@ type preparedHeartbeat struct {
 // registered. A group that cannot be created is skipped silently with code 0, as
 // in RocketMQ.
 func (cs *Service) ServeHeartbeat(now node.Now, s node.SessionID, f *wire.Frame) {
-	p, ok := f.Prepared.(*preparedHeartbeat)
-	if !ok {
-		p = &preparedHeartbeat{}
-		p.err = wire.UnmarshalBody(f.Body, &p.data)
+	var addr string
+	if p, ok := f.Prepared.(*preparedHeartbeat); ok {
+		addr = p.addr
 	}
-	if p.err != nil {
-		cs.env.Reject(s, f, wire.CodeSystemError, p.err.Error())
+	data, err := wire.RequestBody[wire.HeartbeatData](f)
+	if err != nil {
+		cs.env.Reject(s, f, wire.CodeSystemError, err.Error())
 		return
 	}
-	if r := cs.checkHeartbeat(&p.data); r != nil {
+	language := strings.Clone(f.Head.Language[:min(len(f.Head.Language), maxEnumName)])
+	if r := cmp.Or(cs.checkHeartbeat(data), cs.checkRoom(s, language, data)); r != nil {
 		cs.env.Reject(s, f, r.Code, r.Remark)
 		return
 	}
-	m := member{clientID: p.data.ClientID, session: s, addr: p.addr, caller: f.Caller, language: f.Head.Language,
-		version: f.Head.Version, seen: now.Mono, fingerprint: p.data.HeartbeatFingerprint}
-	m.twins.replace = p.data.Roaming || cs.clients.count >= cs.o.MaxClients
-	subChange := p.data.HeartbeatFingerprint == 0
-	for i := range p.data.ConsumerDataSet {
-		if cs.enterConsumer(m, &p.data.ConsumerDataSet[i], p.data.WithoutSub) {
+	m := member{clientID: data.ClientID, session: s, addr: addr, caller: f.Caller, language: language,
+		version: f.Head.Version, seen: now.Mono, fingerprint: data.HeartbeatFingerprint}
+	m.twins.replace = data.Roaming || cs.clients.count >= cs.o.MaxClients
+	subChange := data.HeartbeatFingerprint == 0
+	for i := range data.ConsumerDataSet {
+		if cs.enterConsumer(m, &data.ConsumerDataSet[i], data.WithoutSub) {
 			subChange = true
 		}
 	}
-	for _, d := range p.data.ProducerDataSet {
+	for _, d := range data.ProducerDataSet {
 		cs.enterProducer(m, d.GroupName)
 	}
 	cs.warnOfTwins()
@@ -69,6 +71,9 @@ func (cs *Service) checkHeartbeat(d *wire.HeartbeatData) *replog.Refusal {
 		c := &d.ConsumerDataSet[i]
 		if why := names.CheckGroupName(c.GroupName); why != "" {
 			return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: why}
+		}
+		if max(len(c.ConsumeType), len(c.MessageModel), len(c.ConsumeFromWhere)) > maxEnumName {
+			return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: fmt.Sprintf("group %s: consumeType, messageModel and consumeFromWhere may have %d bytes", c.GroupName, maxEnumName)}
 		}
 		if len(c.Subscriptions) > cs.o.MaxSubscriptions {
 			return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: fmt.Sprintf("group %s subscribes %d topics, at most %d (maxSubscriptions)", c.GroupName, len(c.Subscriptions), cs.o.MaxSubscriptions)}
@@ -125,6 +130,9 @@ func (t *clientTable) largestGroup(d *wire.HeartbeatData) (members int) {
 	return members
 }
 
+// maxEnumName is above the longest name of Java's enumerations, in bytes.
+const maxEnumName = 64
+
 // Java's enumerations, by ordinal.
 var (
 	consumeTypes   = []string{wire.ConsumeActively, wire.ConsumePassively, wire.ConsumePop}
@@ -171,6 +179,7 @@ func (cs *Service) enterConsumer(m member, d *wire.ConsumerData, withoutSub bool
 	} else if g.subscribe(m.clientID, d.Subscriptions) {
 		t.change(d.GroupName)
 	}
+	t.chargeGroup(g)
 	if t.enter(&g.members, m, registration{group: d.GroupName, clientID: m.clientID}) {
 		t.change(d.GroupName)
 	}
@@ -183,9 +192,6 @@ func (cs *Service) enterProducer(m member, group string) {
 	if g == nil {
 		g = &producerGroup{}
 		t.producers[group] = g
-	}
-	if _, known := g.members.find(m.clientID); !known {
-		t.producerGroups[m.clientID] = append(t.producerGroups[m.clientID], group)
 	}
 	t.enter(&g.members, m, registration{group: group, clientID: m.clientID, producer: true})
 }
@@ -231,8 +237,8 @@ func (cs *Service) Members(group string) (ids []string) {
 
 // ServeCheckClient answers code 46: may a consumer use this expression.
 func (cs *Service) ServeCheckClient(_ node.Now, s node.SessionID, f *wire.Frame) {
-	var body wire.CheckClientRequest
-	if !cs.env.Body(s, f, &body) {
+	body, ok := env.Body[wire.CheckClientRequest](cs.env, s, f)
+	if !ok {
 		return
 	}
 	if d := body.Subscription; d != nil {
@@ -258,6 +264,15 @@ func (m members) connections() []wire.Connection {
 	return out
 }
 
+// leastListed is a lower bound of the bytes that an answer needs to list the members.
+func (m members) leastListed() (bytes int) {
+	const leastMember = 48
+	for i := range m {
+		bytes += (1 + len(m[i].twins.others)) * (leastMember + len(m[i].clientID) + len(m[i].language))
+	}
+	return bytes
+}
+
 // ServeConsumerConnections answers code 203.
 func (cs *Service) ServeConsumerConnections(_ node.Now, s node.SessionID, f *wire.Frame) {
 	var h wire.ConsumerGroupRequest
@@ -267,6 +282,9 @@ func (cs *Service) ServeConsumerConnections(_ node.Now, s node.SessionID, f *wir
 	g := cs.clients.consumers[h.ConsumerGroup]
 	if g == nil {
 		cs.env.Reject(s, f, wire.CodeConsumerNotOnline, "the consumer group["+h.ConsumerGroup+"] not online")
+		return
+	}
+	if !cs.env.AnswerFits(s, f, g.members.leastListed()) {
 		return
 	}
 	out := wire.ConsumerConnection{ConnectionSet: g.members.connections(), ConsumeFromWhere: g.from, ConsumeType: g.consumeType,
@@ -288,5 +306,7 @@ func (cs *Service) ServeProducerConnections(_ node.Now, s node.SessionID, f *wir
 		cs.env.Reject(s, f, wire.CodeSystemError, "the producer group["+h.ProducerGroup+"] not exist")
 		return
 	}
-	cs.env.ReplyBody(s, f, wire.ProducerConnection{ConnectionSet: g.members.connections()})
+	if cs.env.AnswerFits(s, f, g.members.leastListed()) {
+		cs.env.ReplyBody(s, f, wire.ProducerConnection{ConnectionSet: g.members.connections()})
+	}
 }

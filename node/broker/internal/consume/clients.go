@@ -3,6 +3,7 @@ package consume
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"lockstep/node"
 	"lockstep/node/broker/internal/env"
@@ -17,14 +18,18 @@ import (
 type clientTable struct {
 	consumers map[string]*consumerGroup
 	producers map[string]*producerGroup
-	// producerGroups lists the groups of each client id, so that a reply finds its requester.
-	producerGroups map[string][]string
-	// sessions lists what each session registered, so that its end finds it.
-	sessions map[node.SessionID][]registration
+	// producerSessions has the connections of each producer's id, so that a reply finds its requester.
+	producerSessions map[string]map[node.SessionID]producerSession
+	// sessions has what each session registered, so that its end finds it.
+	sessions map[node.SessionID]*sessionRegistrations
+	bytes    int       // of all registrations and subscriptions
 	count    int       // members of all groups
 	nextScan node.Time // not after the earliest expiry; Never when nobody is here
 	// changed are groups whose members have to be told (code 40), in order.
-	changed []string
+	changed   []string
+	isChanged map[string]bool
+	// orphaned are groups that members have left since the last Settle.
+	orphaned []string
 	// shared are the warnings about clients with one id that have yet to be logged.
 	shared []string
 }
@@ -69,15 +74,26 @@ type consumerGroup struct {
 	from        string
 	subs        []subscription  // by topic, in order
 	refiltered  bool            // an expression changed, and held pulls still have the old one
+	left        map[string]bool // the ids that have left since the last Settle
+	bytes       int             // of subs, as the table has charged them
 	anyMember   map[string]bool // the topics of all members; nil until it is needed after a change
 }
 
-// subscription is one topic of a group with its filter, computed once.
+// subscription is one topic of a group.
 type subscription struct {
-	data    wire.SubscriptionData
-	filter  tagFilter
-	refused string // why pulls through it are refused: an expression that is not served
-	owner   string // the client that sent it; "" once that has left
+	data  wire.SubscriptionData
+	owner string // the client that sent it; "" once that has left
+	// The rest is computed at the first pull, so that a heartbeat does not compile all its filters in one step.
+	compiled bool
+	filter   tagFilter
+	refused  string // why pulls through it are refused: an expression that is not served
+}
+
+func (s *subscription) compile() {
+	if !s.compiled {
+		s.filter, s.refused = filterOf(&s.data)
+		s.compiled = true
+	}
 }
 
 func (g *consumerGroup) broadcasting() bool { return g.model == wire.ModelBroadcasting }
@@ -122,37 +138,55 @@ func (g *consumerGroup) offer(clientID string, d *wire.SubscriptionData) (change
 		return false
 	}
 	g.refiltered = g.refiltered || known && changed
-	filter, why := filterOf(d)
-	*old = subscription{data: *d, filter: filter, refused: why, owner: clientID}
+	*old = subscription{data: *d, owner: clientID}
 	return changed
 }
 
-// disown replaces the subscriptions of a client that has left with those of the others.
-func (g *consumerGroup) disown(clientID string) {
+// maxAdoptedTopics bounds the subscriptions that a group takes over from its remaining members.
+const maxAdoptedTopics = 4096
+
+// adoptOrphans replaces the subscriptions of the clients that have left with those of the others.
+// It does so once for a group, however many have left.
+func (t *clientTable) adoptOrphans() {
+	for _, name := range t.orphaned {
+		if g := t.consumers[name]; g != nil && g.left != nil {
+			g.disown()
+			t.chargeGroup(g)
+			if g.refiltered {
+				t.change(name)
+			}
+		}
+	}
+	t.orphaned = nil
+}
+
+func (g *consumerGroup) disown() {
 	owned := false
 	for i := range g.subs {
-		if g.subs[i].owner == clientID {
+		if g.left[g.subs[i].owner] {
 			g.subs[i].owner, owned = "", true
 		}
 	}
-	if !owned {
-		return
-	}
-	for _, m := range g.members {
-		for i := range m.subs {
-			g.offer(m.clientID, &m.subs[i])
+	g.left = nil
+	for i := 0; owned && i < len(g.members); i++ {
+		m := &g.members[i]
+		for j := range m.subs {
+			if len(g.subs) < maxAdoptedTopics || g.subscription(m.subs[j].Topic) != nil {
+				g.offer(m.clientID, &m.subs[j])
+			}
 		}
 	}
 }
 
 func newClientTable() clientTable {
-	return clientTable{consumers: map[string]*consumerGroup{}, producers: map[string]*producerGroup{},
-		producerGroups: map[string][]string{}, sessions: map[node.SessionID][]registration{}, nextScan: node.Never}
+	return clientTable{consumers: map[string]*consumerGroup{}, producers: map[string]*producerGroup{}, isChanged: map[string]bool{},
+		producerSessions: map[string]map[node.SessionID]producerSession{}, sessions: map[node.SessionID]*sessionRegistrations{}, nextScan: node.Never}
 }
 
 // enter adds or refreshes m in list and reports whether the client or its session
 // is new.
 func (t *clientTable) enter(list *members, m member, r registration) (fresh bool) {
+	t.remember(&m, r)
 	i, known := list.find(m.clientID)
 	switch {
 	case !known:
@@ -164,9 +198,6 @@ func (t *clientTable) enter(list *members, m member, r registration) (fresh bool
 		return false
 	case t.takeTurn(&(*list)[i], m, r):
 		return false
-	}
-	if !slices.Contains(t.sessions[m.session], r) {
-		t.sessions[m.session] = append(t.sessions[m.session], r)
 	}
 	return true
 }
@@ -186,30 +217,24 @@ func (t *clientTable) leave(r registration, s node.SessionID) {
 		return
 	}
 	if len(g.members) == 0 {
+		t.bytes -= g.bytes
 		delete(t.consumers, r.group) // its subscriptions go with the last client
 		return
 	}
 	g.anyMember = nil
-	g.disown(r.clientID)
-	if _, twinStays := g.members.find(r.clientID); !twinStays || g.refiltered {
+	if g.left == nil {
+		g.left, t.orphaned = map[string]bool{}, append(t.orphaned, r.group)
+	}
+	g.left[r.clientID] = true
+	if _, twinStays := g.members.find(r.clientID); !twinStays {
 		t.change(r.group)
 	}
 }
 
 func (t *clientTable) leaveProducer(r registration, s node.SessionID) {
 	g := t.producers[r.group]
-	if g == nil || !t.remove(&g.members, r.clientID, s) {
-		return
-	}
-	if _, twinStays := g.members.find(r.clientID); twinStays {
-		return
-	}
-	if len(g.members) == 0 {
+	if g != nil && t.remove(&g.members, r.clientID, s) && len(g.members) == 0 {
 		delete(t.producers, r.group)
-	}
-	left := slices.DeleteFunc(t.producerGroups[r.clientID], func(group string) bool { return group == r.group })
-	if t.producerGroups[r.clientID] = left; len(left) == 0 {
-		delete(t.producerGroups, r.clientID)
 	}
 }
 
@@ -228,70 +253,83 @@ func (t *clientTable) remove(list *members, clientID string, s node.SessionID) b
 
 // change notes that the members of a group have to be told.
 func (t *clientTable) change(group string) {
-	if !slices.Contains(t.changed, group) {
+	if !t.isChanged[group] {
+		t.isChanged[group] = true
 		t.changed = append(t.changed, group)
 	}
 }
 
-// sessionDown removes everything a session registered.
-func (t *clientTable) sessionDown(s node.SessionID) {
-	for _, r := range t.sessions[s] {
-		t.leave(r, s)
-	}
-	delete(t.sessions, s)
-}
-
 // notifyChanged tells the groups that changed.
 func (cs *Service) notifyChanged() {
-	for _, group := range cs.clients.changed {
-		cs.notifyGroup(group)
-		cs.refilter(group)
+	t, refiltered := &cs.clients, map[string]bool{}
+	for _, name := range t.changed {
+		cs.notifyGroup(name)
+		delete(t.isChanged, name)
+		if g := t.consumers[name]; g != nil && g.refiltered {
+			g.refiltered = false
+			if cs.pulls.ofGroup[name] > 0 {
+				refiltered[name] = true
+			}
+		}
 	}
-	cs.clients.changed = cs.clients.changed[:0]
+	t.changed = t.changed[:0]
+	if len(refiltered) > 0 {
+		cs.refilter(refiltered)
+	}
 }
 
-// refilter ends the held pulls of a group whose expression changed, so that none skips a message.
-func (cs *Service) refilter(group string) {
-	g := cs.clients.consumers[group]
-	if g == nil || !g.refiltered {
-		return
-	}
-	g.refiltered = false
-	for _, q := range cs.pulls.releaseIf(func(q *pullQuery) bool { return q.group == group }) {
+// refilter ends the held pulls of groups whose expression changed, so that none skips a message.
+func (cs *Service) refilter(groups map[string]bool) {
+	for _, q := range cs.pulls.releaseIf(func(q *pullQuery) bool { return groups[q.group] }) {
 		cs.answerPull(cs.log.QueueOf(q.key.Topic, q.key.ID), &q, pullOutcome{code: wire.CodePullRetryImmediately, remark: "NO_MATCHED_MESSAGE", next: q.offset, suggest: q.usual})
 	}
 }
 
+// One scan drops at most maxExpired clients. A table with more than that is scanned at most once in scanPause.
+const (
+	maxExpired = 4096
+	scanPause  = 250 * time.Millisecond
+)
+
 // expire drops clients that have been silent for too long and sets the next scan
 // to the earliest time at which another one can be.
 func (t *clientTable) expire(now node.Time, cs *Service) {
-	t.nextScan = node.Never
-	look := func(group string, list members, producer bool) {
-		for _, m := range list.withTwins() {
-			if at := m.seen.Add(cs.o.ClientExpiry); at > now {
-				t.scanAt(at)
-				continue
-			}
-			t.leave(registration{group, m.clientID, producer}, m.session)
-			t.forget(m.session, registration{group, m.clientID, producer})
+	type silent struct {
+		registration
+		session node.SessionID
+	}
+	var expired []silent
+	look := func(m *member, group string, producer bool) {
+		if at := m.seen.Add(cs.o.ClientExpiry); at > now || len(expired) == maxExpired {
+			t.scanAt(at)
+		} else {
+			expired = append(expired, silent{registration{group, m.clientID, producer}, m.session})
 		}
 	}
+	t.nextScan = node.Never
 	for _, name := range names.SortedKeys(t.consumers) {
-		look(name, t.consumers[name].members, false)
+		t.consumers[name].members.eachBackward(func(m *member) { look(m, name, false) })
 	}
 	for _, name := range names.SortedKeys(t.producers) {
-		look(name, t.producers[name].members, true)
+		t.producers[name].members.eachBackward(func(m *member) { look(m, name, true) })
+	}
+	if t.count > maxExpired {
+		t.nextScan = max(t.nextScan, now.Add(scanPause))
+	}
+	for _, x := range expired {
+		t.leave(x.registration, x.session)
+		t.forget(x.session, x.registration)
 	}
 }
 
-// forget drops one registration of a session that stays.
-func (t *clientTable) forget(s node.SessionID, r registration) {
-	left := slices.DeleteFunc(t.sessions[s], func(x registration) bool { return x == r })
-	if len(left) == 0 {
-		delete(t.sessions, s)
-		return
+// eachBackward visits every connection of the members. Removing them in that order moves little.
+func (m members) eachBackward(visit func(*member)) {
+	for i := len(m) - 1; i >= 0; i-- {
+		for j := range m[i].twins.others {
+			visit(&m[i].twins.others[j])
+		}
+		visit(&m[i])
 	}
-	t.sessions[s] = left
 }
 
 // notifyGroup sends code 40, one-way, to each client of a group. Broadcasting
@@ -307,9 +345,10 @@ func (cs *Service) notifyGroup(name string) {
 
 // notify sends a one-way request to each client.
 func (cs *Service) notify(to members, code int32, header any, body []byte) {
+	ext := wire.EncodeExt(header)
 	for _, m := range to {
 		cs.env.Fx.Send(m.session, wire.Frame{Link: wire.Remoting, Body: body, Head: wire.Head{Code: code,
-			Language: wire.LanguageGo, Version: env.BrokerVersion, Opaque: cs.env.NextOpaque(), Flag: wire.FlagOneway, Ext: wire.EncodeExt(header)}})
+			Language: wire.LanguageGo, Version: env.BrokerVersion, Opaque: cs.env.NextOpaque(), Flag: wire.FlagOneway, Ext: ext}})
 	}
 }
 

@@ -21,6 +21,7 @@ func (cs *Service) Inspect() Snapshot {
 	s := Snapshot{Sessions: len(t.sessions), ProducerGroups: len(t.producers), NextScan: t.nextScan, Tags: map[metadata.OffsetKey][]int64{}}
 	for _, group := range names.SortedKeys(t.consumers) {
 		for _, sub := range t.consumers[group].subs {
+			sub.compile()
 			s.Tags[metadata.OffsetKey{Group: group, Topic: sub.data.Topic}] = slices.Clone(sub.filter.tags)
 		}
 	}

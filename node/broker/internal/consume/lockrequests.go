@@ -9,6 +9,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/replog"
@@ -17,7 +18,8 @@ import (
 
 // lockBody reads and checks the body of 41 and 42.
 func (cs *Service) lockBody(s node.SessionID, f *wire.Frame) (body wire.LockBatchRequest, ok bool) {
-	if !cs.env.Body(s, f, &body) {
+	body, ok = env.Body[wire.LockBatchRequest](cs.env, s, f)
+	if !ok {
 		return body, false
 	}
 	why := names.CheckGroupName(body.ConsumerGroup)

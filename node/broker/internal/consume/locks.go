@@ -15,6 +15,7 @@ import (
 type queueLocks struct {
 	groups    map[string]*groupLocks
 	count     int
+	bytes     int // of their names, which a checkpoint repeats for each
 	arrivals  lockArrival
 	swept     node.Time
 	nextSweep node.Time // when ended locks are removed from the log
@@ -76,9 +77,20 @@ func (l *queueLocks) lock(now node.Now, cs *Service, group string, k commitlog.Q
 	if held.client == client {
 		asked = max(asked, held.asked)
 	}
+	l.bytes += lockBytes(group, k, client)
+	if known {
+		l.bytes -= lockBytes(group, k, held.client)
+	}
 	g.table[k] = queueLock{client, until, asked}
 	g.until, l.nextSweep = until, min(l.nextSweep, until)
 	return true
+}
+
+// bytesPerLock is how long the names of a lock may be on average. Longer ones count as more locks.
+const bytesPerLock = 256
+
+func lockBytes(group string, k commitlog.QueueKey, client string) int {
+	return len(group) + len(k.Topic) + len(client)
 }
 
 // hasRoom reports whether a group may lock a queue without taking more than its share of the limit.
@@ -88,7 +100,7 @@ func (l *queueLocks) hasRoom(now node.Now, group string, k commitlog.QueueKey, l
 		if g := l.groups[group]; g != nil {
 			own = len(g.table)
 		}
-		return budget.HasShare(own, l.count, limit)
+		return budget.HasShare(own, max(l.count, l.bytes/bytesPerLock), limit)
 	}
 	if l.owner(group, k) != "" || fits() {
 		return true
@@ -110,6 +122,7 @@ func (l *queueLocks) sweep(now node.Now) {
 			if lock.until <= now.Mono {
 				delete(g.table, k)
 				l.count--
+				l.bytes -= lockBytes(name, k, lock.client)
 			}
 		}
 		if len(g.table) == 0 {
@@ -140,6 +153,7 @@ func (l *queueLocks) unlock(group string, k commitlog.QueueKey, client string) {
 	}
 	delete(g.table, k)
 	l.count--
+	l.bytes -= lockBytes(group, k, client)
 	if len(g.table) == 0 {
 		delete(l.groups, group)
 	}

@@ -21,6 +21,7 @@ type heldPulls struct {
 	// newest is the head of each session's list, so that a disconnect visits only its own pulls.
 	newest  map[node.SessionID]int32
 	ofGroup map[string]int
+	budget  *budget.Budget // is charged with the pulls' filters
 }
 
 // holdList are the slots of the pulls held on one queue. It stays when it empties: most
@@ -51,8 +52,8 @@ type holdDeadline struct {
 	gen  uint32
 }
 
-func newHeldPulls() heldPulls {
-	return heldPulls{byQueue: map[commitlog.QueueKey]*holdList{}, newest: map[node.SessionID]int32{}, ofGroup: map[string]int{}}
+func newHeldPulls(b *budget.Budget) heldPulls {
+	return heldPulls{budget: b, byQueue: map[commitlog.QueueKey]*holdList{}, newest: map[node.SessionID]int32{}, ofGroup: map[string]int{}}
 }
 
 // hold parks q. It returns false when the table is full: the pull is then
@@ -72,6 +73,7 @@ func (h *heldPulls) hold(cs *Service, q *pullQuery) bool {
 	p.query, p.list, p.checked, p.live = *q, h.listOf(q.key), q.offset, true
 	p.index, p.list.slots = len(p.list.slots), append(p.list.slots, slot)
 	h.ofGroup[q.group]++
+	h.budget.Keep(q.session, q.filter.bytes())
 	p.older, p.newer = noSlot, noSlot
 	if head, ok := h.newest[q.session]; ok {
 		p.older, h.slots[head].newer = head, slot
@@ -112,6 +114,7 @@ func (h *heldPulls) release(slot int32) pullQuery {
 	if h.ofGroup[q.group]--; h.ofGroup[q.group] == 0 {
 		delete(h.ofGroup, q.group)
 	}
+	h.budget.Keep(q.session, -q.filter.bytes())
 	h.unlink(p)
 	*p = heldPull{gen: p.gen + 1}
 	h.free = append(h.free, slot)

@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"lockstep/node"
+	"lockstep/node/broker/internal/budget"
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/config"
 )
@@ -19,7 +20,7 @@ func TestHeldPullHeap(t *testing.T) {
 		cs := &Service{o: &o}
 		cs.o.MaxHeldPulls = 20
 		const share = 18 // of one group
-		h := newHeldPulls()
+		h := newHeldPulls(new(budget.Budget))
 		var model []pullQuery
 		for step := range rapid.Int32Range(1, 80).Draw(t, "steps") {
 			switch rapid.IntRange(0, 5).Draw(t, "step") {

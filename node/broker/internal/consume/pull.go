@@ -174,9 +174,11 @@ func (cs *Service) pullFilter(h *wire.PullRequest, group *wire.SubscriptionGroup
 		return &replog.Refusal{Code: wire.CodeNoPermission, Remark: "the consumer group[" + h.ConsumerGroup + "] can not consume by broadcast way"}
 	}
 	sub := g.subscription(h.Topic)
-	switch {
-	case sub == nil:
+	if sub == nil {
 		return &replog.Refusal{Code: wire.CodeSubscriptionNotExist, Remark: "the consumer's subscription not exist"}
+	}
+	sub.compile()
+	switch {
 	case sub.data.SubVersion < h.SubVersion && cmp.Or(h.ExpressionType, sub.data.ExpressionType) == wire.ExpressionSQL92:
 		return &replog.Refusal{Code: wire.CodeSubscriptionNotLatest, Remark: "the consumer's subscription not latest"}
 	case sub.data.SubVersion >= h.SubVersion && sub.data.ExpressionType == wire.ExpressionSQL92:

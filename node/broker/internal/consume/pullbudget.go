@@ -9,7 +9,9 @@ import (
 // postpone serves a pull at its connection's turn, when an answer of so many bytes fits.
 func (cs *Service) postpone(q pullQuery, bytes int) {
 	resets := cs.metadata.ResetCount()
+	cs.env.Budget.Keep(q.session, q.filter.bytes())
 	cs.env.Budget.Later(q.session, bytes, func() {
+		cs.env.Budget.Keep(q.session, -q.filter.bytes())
 		switch now := cs.env.Now; {
 		case cs.env.KindOf(q.session) != env.SessionClient:
 		case !cs.log.IsMaster() && !cs.o.SlaveReadEnable:

@@ -75,14 +75,3 @@ func (cs *Service) DeliversReply(f *wire.Frame) bool {
 	id, _ := storage.Property([]byte(h.Properties), wire.PropReplyTo)
 	return err == nil && cs.clients.producerByID(string(id)) != nil
 }
-
-// producerByID returns a client's most recently refreshed producer registration, or nil.
-func (t *clientTable) producerByID(clientID string) (newest *member) {
-	for _, group := range t.producerGroups[clientID] {
-		list := t.producers[group].members
-		if i, ok := list.find(clientID); ok && (newest == nil || list[i].seen > newest.seen) {
-			newest = &list[i]
-		}
-	}
-	return newest
-}

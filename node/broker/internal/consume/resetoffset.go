@@ -146,6 +146,9 @@ func (r *offsetReset) store(cs *Service, now node.Now) *replog.Refusal {
 		}
 		table[wire.MessageQueue{BrokerName: cs.o.BrokerName, QueueID: t.Queue, Topic: h.Topic}] = t.Offset
 	}
+	if why := cs.metadata.CheckResets(key, r.targets); why != nil {
+		return why
+	}
 	cs.metadata.ResetOffsets(now, key, r.targets)
 	body := wire.MarshalBody(wire.ResetOffsets{OffsetTable: table})
 	cs.announceReset(r, body)

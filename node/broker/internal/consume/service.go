@@ -44,7 +44,7 @@ type Counts struct {
 
 // Open starts without clients.
 func (cs *Service) Open() {
-	cs.clients, cs.pulls, cs.locks = newClientTable(), newHeldPulls(), newQueueLocks()
+	cs.clients, cs.pulls, cs.locks = newClientTable(), newHeldPulls(&cs.env.Budget), newQueueLocks()
 	cs.unmoved = unmovedMembers{}
 }
 
@@ -60,6 +60,7 @@ func (cs *Service) Settle(now node.Now) {
 	if now.Mono >= cs.calls.deadline() {
 		cs.failCalls(0)
 	}
+	cs.clients.adoptOrphans()
 	if len(cs.clients.changed) > 0 {
 		cs.notifyChanged()
 	}
@@ -87,7 +88,7 @@ func (cs *Service) Prepare(now node.Now, f *wire.Frame, p node.Peer) {
 		return
 	}
 	h := &preparedHeartbeat{addr: p.Addr}
-	h.err = wire.UnmarshalBody(f.Body, &h.data)
+	h.Decode(f)
 	f.Prepared = h
 }
 

@@ -24,8 +24,16 @@ var everything = tagFilter{all: true}
 
 // matches reports whether a message with this tag hash may be wanted.
 func (t *tagFilter) matches(tag int64) bool {
-	return t.all && tag != storage.SkippedTag || slices.Contains(t.tags, tag)
+	return t.all && tag != storage.SkippedTag || t.has(tag)
 }
+
+func (t *tagFilter) has(tag int64) bool {
+	_, found := slices.BinarySearch(t.tags, tag)
+	return found
+}
+
+// bytes is the memory of the filter.
+func (t *tagFilter) bytes() int { return 8*cap(t.tags) + t.selector.Bytes() }
 
 // maxTags bounds the tags of one subscription.
 const maxTags = 1024
@@ -39,6 +47,9 @@ func parseTags(expression string) (t tagFilter, why string) {
 	for tag := range strings.SplitSeq(expression, "||") {
 		if tag = strings.TrimSpace(tag); tag != "" {
 			t.tags = append(t.tags, storage.TagHash([]byte(tag)))
+		}
+		if len(t.tags) > maxTags {
+			break
 		}
 	}
 	switch {

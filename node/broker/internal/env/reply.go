@@ -1,6 +1,8 @@
 package env
 
 import (
+	"fmt"
+
 	"lockstep/internal/event"
 	"lockstep/node"
 	"lockstep/node/wire"
@@ -8,7 +10,7 @@ import (
 
 // Reply sends the answer to request f on session s; a oneway request gets none.
 func (en *Env) Reply(s node.SessionID, f *wire.Frame, code int32, remark string, ext wire.Ext, body []byte) {
-	if f.Head.Oneway() {
+	if f.Head.Oneway() || !en.AnswerFits(s, f, len(body)) {
 		return
 	}
 	out := &en.Respond(s, f.Head.Opaque, f.Head.Sealed, code, remark).Frame
@@ -48,13 +50,24 @@ func (en *Env) Header(s node.SessionID, f *wire.Frame, h any) bool {
 	return true
 }
 
-// Body decodes the JSON body of f. On failure it answers and returns false.
-func (en *Env) Body(s node.SessionID, f *wire.Frame, v any) bool {
-	if err := wire.UnmarshalBody(f.Body, v); err != nil {
+// Body returns the decoded JSON body of f. On failure it answers and returns false.
+func Body[T any](en *Env, s node.SessionID, f *wire.Frame) (T, bool) {
+	body, err := wire.RequestBody[T](f)
+	if err != nil {
 		en.Reject(s, f, wire.CodeSystemError, "request body: "+err.Error())
-		return false
 	}
-	return true
+	return *body, err == nil
+}
+
+// MaxAnswerBytes is the largest body that fits a frame with any header.
+const MaxAnswerBytes = wire.MaxFrameBytes - wire.MaxHeaderBytes
+
+// AnswerFits refuses a request whose answer would have at least so many bytes, if no frame holds them.
+func (en *Env) AnswerFits(s node.SessionID, f *wire.Frame, bytes int) bool {
+	if bytes > MaxAnswerBytes {
+		en.Reject(s, f, wire.CodeSystemError, fmt.Sprintf("the answer would have over %d bytes, and a frame holds %d: ask for a page, or for one topic, group or user at a time", bytes, MaxAnswerBytes))
+	}
+	return bytes <= MaxAnswerBytes
 }
 
 // ReplyOK answers success with a typed header, which may be nil.

@@ -81,5 +81,6 @@ func (st *State) takeRows(from *State) {
 	st.Topics, st.topicTexts, st.Groups, st.groupTexts = from.Topics, from.topicTexts, from.Groups, from.groupTexts
 	st.Offsets, st.offsetOrder, st.Locks, st.lockOrder = from.Offsets, from.offsetOrder, from.Locks, from.lockOrder
 	st.Users, st.resets = from.Users, from.resets
+	st.offsetBytes, st.userBytes = from.offsetBytes, from.userBytes
 	st.pop.takeInFlight(&from.pop)
 }

@@ -19,6 +19,7 @@ type configRow interface {
 type rowTexts[Row configRow] struct {
 	byName map[string][]byte
 	order  keyOrder[string]
+	bytes  int // of all texts
 }
 
 func (t *rowTexts[Row]) put(table map[string]Row, name string, row Row) {
@@ -26,7 +27,9 @@ func (t *rowTexts[Row]) put(table map[string]Row, name string, row Row) {
 		t.byName = map[string][]byte{}
 	}
 	_, known := table[name]
-	table[name], t.byName[name] = row, wire.MarshalBody(row)
+	text := wire.MarshalBody(row)
+	t.bytes += len(text) - len(t.byName[name])
+	table[name], t.byName[name] = row, text
 	if !known {
 		addKey(&t.order, table, name, strings.Compare)
 	}
@@ -34,6 +37,7 @@ func (t *rowTexts[Row]) put(table map[string]Row, name string, row Row) {
 
 func (t *rowTexts[Row]) drop(table map[string]Row, name string) {
 	delete(table, name)
+	t.bytes -= len(t.byName[name])
 	delete(t.byName, name)
 	t.order.removed = true
 }

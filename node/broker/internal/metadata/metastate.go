@@ -3,6 +3,7 @@ package metadata
 import (
 	"fmt"
 	"maps"
+	"slices"
 
 	"lockstep/internal/ha"
 	"lockstep/node/broker/internal/config"
@@ -40,6 +41,8 @@ type State struct {
 	topicTexts  rowTexts[wire.TopicConfig]
 	groupTexts  rowTexts[wire.SubscriptionGroupConfig]
 	offsetOrder offsetOrder
+	offsetBytes int // see OffsetKey.bytes
+	userBytes   int
 	lockOrder   keyOrder[LockKey]
 	writtenRows []byte // the result of appendRows, while this broker appends it as a checkpoint
 	rowBytes    int    // its size in the newest checkpoint
@@ -124,6 +127,7 @@ func (st *State) applyEntry(e *Entry) {
 	case PutUser:
 		st.putUser(e.User)
 	case DropUser:
+		st.userBytes -= userBytes(st.Users[e.Name])
 		delete(st.Users, e.Name)
 	case PutGroup:
 		st.groupTexts.put(st.Groups, e.Name, e.Group)
@@ -183,6 +187,7 @@ func (st *State) dropOffsets(group string) {
 // dropRows removes rows of offsets, with their messages in flight.
 func (st *State) dropRows(match func(OffsetKey) bool) {
 	for _, k := range st.offsetOrder.drop(match) {
+		st.offsetBytes -= k.bytes(len(st.Offsets[k]))
 		delete(st.Offsets, k)
 		st.pop.inFlight.ForgetAll(inflight.Key(k))
 	}
@@ -194,6 +199,7 @@ func (st *State) putOffset(k OffsetKey, queue int32, offset int64) {
 		row[queue] = offset
 		return
 	}
+	st.offsetBytes += k.bytes(int(queue) + 1 - len(row))
 	row = setOffset(row, queue, offset)
 	st.Offsets[k] = row
 	if st.offsetOrder.put(k, row) {
@@ -203,6 +209,7 @@ func (st *State) putOffset(k OffsetKey, queue int32, offset int64) {
 
 // setOffset sets one queue's offset in a row, growing it.
 func setOffset(row []int64, queue int32, offset int64) []int64 {
+	row = slices.Grow(row, max(int(queue)+1-len(row), 0))
 	for int(queue) >= len(row) {
 		row = append(row, NoOffset)
 	}

@@ -24,6 +24,7 @@ type offsetCommits struct {
 	due     node.Time       // when the next record is written; Never when nothing waits
 	blocked bool            // due, and the log is not writable
 	waiting []commitRequest // code 15 requests to answer after the next record
+	bytes   int             // by which they lengthen the replicated rows; see OffsetKey.bytes
 	rows    int             // rows pending that the replicated table does not have
 }
 
@@ -39,6 +40,13 @@ func (r *pendingRow) at(queue int32) int64 {
 		return NoOffset
 	}
 	return r.offsets[queue]
+}
+
+func (r *pendingRow) length() int {
+	if r == nil {
+		return 0
+	}
+	return len(r.offsets)
 }
 
 // over returns stored offsets with the pending ones in their place; the row may be nil.
@@ -94,6 +102,9 @@ func (c *offsetCommits) put(now node.Now, md *Tables, k OffsetKey, queue int32, 
 	}
 	if row.at(queue) == NoOffset {
 		c.dirty = append(c.dirty, dirtyOffset{row, queue})
+	}
+	if int(queue) >= len(row.offsets) {
+		c.bytes += k.bytes(max(int(queue)+1-max(len(row.offsets), len(md.meta.Offsets[k])), 0))
 	}
 	row.offsets = setOffset(row.offsets, queue, offset)
 	c.arm(now, md)
@@ -183,6 +194,7 @@ func (md *Tables) FlushCommits(now node.Now) {
 		md.log.Await(replog.Waiter{End: md.log.End(), Session: w.session, Opaque: w.opaque, Kind: replog.WaitCode, Epoch: md.log.CurrentEpoch(), Sealed: w.sealed})
 	}
 	clear(c.pending)
+	c.bytes = 0
 	c.dirty, c.waiting, c.due, c.blocked, c.rows = c.dirty[:0], c.waiting[:0], node.Never, false, 0
 }
 
@@ -204,7 +216,8 @@ func (md *Tables) CheckCommit(k OffsetKey, queue int32, offset int64) *replog.Re
 	if _, ok := md.Group(k.Group); !ok {
 		return &replog.Refusal{Code: wire.CodeGroupNotExist, Remark: "Group " + k.Group + " not exist!"}
 	}
-	if _, ok := md.Topic(k.Topic); !ok {
+	topic, ok := md.Topic(k.Topic)
+	if !ok {
 		return &replog.Refusal{Code: wire.CodeTopicNotExist, Remark: "Topic " + k.Topic + " not exist!"}
 	}
 	if queue < 0 || queue >= names.MaxQueues {
@@ -216,7 +229,7 @@ func (md *Tables) CheckCommit(k OffsetKey, queue int32, offset int64) *replog.Re
 	if md.meta.Offsets[k] == nil && md.commits.pending[k] == nil && len(md.meta.Offsets)+md.commits.rows >= md.o.MaxOffsetRows {
 		return &replog.Refusal{Code: wire.CodeSystemBusy, Remark: fmt.Sprintf("this broker holds offsets for %d pairs of group and topic (maxOffsetRows)", md.o.MaxOffsetRows)}
 	}
-	return nil
+	return md.checkRowGrowth(k, &topic, queue)
 }
 
 // ServeUpdateOffset answers code 15.
@@ -282,7 +295,9 @@ func (md *Tables) CommitFromPull(now node.Now, h *wire.PullRequest) {
 
 // ServeAllOffsets answers code 43: the whole offset table, pending commits included.
 func (md *Tables) ServeAllOffsets(_ node.Now, s node.SessionID, f *wire.Frame) {
-	md.env.Reply(s, f, wire.CodeSuccess, "", nil, md.meta.offsetsText(md.commits.pending))
+	if md.env.AnswerFits(s, f, md.meta.leastOffsetsText()) {
+		md.env.Reply(s, f, wire.CodeSuccess, "", nil, md.meta.offsetsText(md.commits.pending))
+	}
 }
 
 // CommittedRows lists in order the groups and topics that have offsets, pending ones included.
@@ -300,10 +315,10 @@ func (md *Tables) CommittedRows() []OffsetKey {
 
 // TopicsOf lists the topics on which a group has offsets, pending ones included.
 func (md *Tables) TopicsOf(group string) (topics []string) {
-	for _, k := range md.CommittedRows() {
-		if k.Group == group {
-			topics = append(topics, k.Topic)
-		}
+	rows := md.CommittedRows()
+	first, _ := slices.BinarySearchFunc(rows, OffsetKey{Group: group}, compareRows)
+	for i := first; i < len(rows) && rows[i].Group == group; i++ {
+		topics = append(topics, rows[i].Topic)
 	}
 	return topics
 }

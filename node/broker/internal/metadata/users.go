@@ -22,6 +22,7 @@ func (st *State) putUser(u *acl.User) {
 	if st.Users == nil {
 		st.Users = acl.Users{}
 	}
+	st.userBytes += userBytes(u) - userBytes(st.Users[u.Name])
 	st.Users[u.Name] = u
 }
 

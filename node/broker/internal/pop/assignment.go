@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"lockstep/node"
+	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/replog"
@@ -19,8 +20,8 @@ const (
 
 // ServeSetMode answers code 401.
 func (sv *Service) ServeSetMode(now node.Now, s node.SessionID, f *wire.Frame) {
-	var m wire.RequestMode
-	if !sv.env.Body(s, f, &m) {
+	m, ok := env.Body[wire.RequestMode](sv.env, s, f)
+	if !ok {
 		return
 	}
 	if why := cmp.Or(sv.checkMode(m), sv.admit()); why != nil {
@@ -49,8 +50,15 @@ func (sv *Service) checkMode(m wire.RequestMode) *replog.Refusal {
 
 // ServeModes answers code 402.
 func (sv *Service) ServeModes(_ node.Now, s node.SessionID, f *wire.Frame) {
+	modes, size := sv.metadata.State().RequestModes(), 0
+	for _, m := range modes {
+		size += len(`"":{"consumerGroup":"","mode":"POP","popShareQueueNum":0,"topic":""}`) + 2*len(m.ConsumerGroup) + len(m.Topic)
+	}
+	if !sv.env.AnswerFits(s, f, size) {
+		return
+	}
 	out := wire.RequestModes{Modes: map[string]map[string]wire.RequestMode{}}
-	for _, m := range sv.metadata.State().RequestModes() {
+	for _, m := range modes {
 		if out.Modes[m.Topic] == nil {
 			out.Modes[m.Topic] = map[string]wire.RequestMode{}
 		}
@@ -71,8 +79,8 @@ func (sv *Service) modeOf(k metadata.OffsetKey) wire.RequestMode {
 
 // ServeAssignment answers code 400. A client asks one broker for its queues in all groups.
 func (sv *Service) ServeAssignment(_ node.Now, s node.SessionID, f *wire.Frame) {
-	var req wire.AssignmentRequest
-	if !sv.env.Body(s, f, &req) {
+	req, ok := env.Body[wire.AssignmentRequest](sv.env, s, f)
+	if !ok {
 		return
 	}
 	c := callerOf(s, f)

@@ -16,6 +16,7 @@ const maxTags = 1024
 // filter selects messages. Unlike a pull's, it compares tags as text: gRPC clients do not check again.
 type filter struct {
 	tags     []string // ascending
+	text     int      // bytes of the expression, which the tags keep alive
 	selector *sql92.Selector
 }
 
@@ -45,8 +46,15 @@ func (sv *Service) compile(kind, expression string) (f filter, why *replog.Refus
 		return f, refusal(wire.CodeSubscriptionParseFailed, failed+"%s must have 1 to %d tags", names.QuoteShort(expression), maxTags)
 	}
 	slices.Sort(f.tags)
+	f.text = len(expression)
 	return f, nil
 }
+
+// tagBytes is what a tag takes beside its text, with its place in the topic's watch.
+const tagBytes = 192
+
+// bytes is the memory of the filter.
+func (f *filter) bytes() int { return f.text + tagBytes*len(f.tags) + f.selector.Bytes() }
 
 func (f *filter) all() bool { return f.tags == nil && f.selector == nil }
 

@@ -130,6 +130,7 @@ func (p *poll) selection() *filter {
 func (sv *Service) enrol(sub *subscription, p *poll) {
 	sub.polls = append(sub.polls, p)
 	sub.want(p.selection())
+	sv.env.Budget.Keep(p.session, p.filter.bytes())
 	sv.polls[p.session]++
 	sv.pollsOfGroup[sub.key.Group]++
 	sv.waiting++
@@ -220,6 +221,7 @@ func (sv *Service) removePolls(sub *subscription, done func(*poll) bool) {
 	sub.polls = slices.DeleteFunc(sub.polls, func(p *poll) bool {
 		if p.ended = done(p); p.ended {
 			sv.waiting--
+			sv.env.Budget.Keep(p.session, -p.filter.bytes())
 			sv.release(p)
 			if sv.pollsOfGroup[sub.key.Group]--; sv.pollsOfGroup[sub.key.Group] == 0 {
 				delete(sv.pollsOfGroup, sub.key.Group)

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"lockstep/node"
+	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/inflight"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/replog"
@@ -58,8 +59,8 @@ func (sv *Service) ServeReceipt(_ node.Now, s node.SessionID, f *wire.Frame) {
 
 // ServeBatchAck answers code 200151. Stale handles fail the request, but the others count.
 func (sv *Service) ServeBatchAck(_ node.Now, s node.SessionID, f *wire.Frame) {
-	var body wire.BatchAckRequest
-	if !sv.env.Body(s, f, &body) {
+	body, ok := env.Body[wire.BatchAckRequest](sv.env, s, f)
+	if !ok {
 		return
 	}
 	r := &receipt{caller: callerOf(s, f)}

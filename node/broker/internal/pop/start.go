@@ -33,7 +33,7 @@ func (r *round) start(p *poll) bool {
 	if r.metadata.State().Offsets[metadata.OffsetKey(k)] != nil || r.queues == 0 {
 		return true
 	}
-	if why := r.metadata.CheckCommit(metadata.OffsetKey(k), 0, 0); why != nil {
+	if why := r.metadata.CheckCommit(metadata.OffsetKey(k), r.queues-1, 0); why != nil {
 		p.refusal = why
 		return false
 	}

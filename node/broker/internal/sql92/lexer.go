@@ -37,6 +37,7 @@ func span(s, set string) int { return len(s) - len(strings.TrimLeft(s, set)) }
 // advance reads the next token.
 func (p *parser) advance() {
 	p.skipBlanks()
+	p.tokens++
 	p.token = token{at: len(p.source) - len(p.rest)}
 	switch s := p.rest; {
 	case s == "":

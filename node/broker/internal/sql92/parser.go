@@ -15,6 +15,9 @@ type parser struct {
 	err          *SyntaxError
 	depth        int
 	predicates   int
+	tokens       int
+	floats       []string // see Selector
+	constantCost int      // of reading constant texts as numbers
 }
 
 func (p *parser) fail(at int, reason string) {
@@ -87,17 +90,17 @@ func (p *parser) nested(at int, inner func() condition) condition {
 func (p *parser) predicate(left operand) condition {
 	switch {
 	case p.accept("="):
-		return equal(left, p.operand())
+		return p.equal(left, p.operand())
 	case p.accept("<>"):
-		return not(equal(left, p.operand()))
+		return not(p.equal(left, p.operand()))
 	case p.accept("<"):
-		return less(p.numeric(left), p.numeric(p.operand()))
+		return p.less(p.numeric(left), p.numeric(p.operand()))
 	case p.accept(">="):
-		return not(less(p.numeric(left), p.numeric(p.operand())))
+		return not(p.less(p.numeric(left), p.numeric(p.operand())))
 	case p.accept(">"):
-		return less(p.numeric(p.operand()), p.numeric(left))
+		return p.less(p.numeric(p.operand()), p.numeric(left))
 	case p.accept("<="):
-		return not(less(p.numeric(p.operand()), p.numeric(left)))
+		return not(p.less(p.numeric(p.operand()), p.numeric(left)))
 	case p.accept("IS"):
 		negated := p.accept("NOT")
 		p.require("NULL")
@@ -106,6 +109,30 @@ func (p *parser) predicate(left operand) condition {
 		return func([]byte) truth { return truthOf(left.constant.integer == 1) }
 	}
 	return p.negatable(left)
+}
+
+func (p *parser) equal(left, right operand) condition {
+	if max(left.constant.kind, right.constant.kind) == kindFloat {
+		p.readsAsFloat(left, right)
+	}
+	return equal(left, right)
+}
+
+func (p *parser) less(left, right operand) condition {
+	if k := max(left.constant.kind, right.constant.kind); k != kindInt32 && k != kindInt64 {
+		p.readsAsFloat(left, right)
+	}
+	return less(left, right)
+}
+
+// readsAsFloat notes what a comparison adds to the selector's cost.
+func (p *parser) readsAsFloat(operands ...operand) {
+	for _, x := range operands {
+		if x.property != "" {
+			p.floats = append(p.floats, x.property)
+		}
+		p.constantCost += floatCost(x.constant.text)
+	}
 }
 
 // negatable parses the predicates whose operator may follow a NOT.
@@ -136,7 +163,7 @@ func (p *parser) between(x operand) condition {
 	if less(high, low)(nil) == isTrue {
 		p.fail(low.at, "the lower bound of BETWEEN exceeds the upper bound")
 	}
-	return not(junction(isTrue, less(x, low), less(high, x)))
+	return not(junction(isTrue, p.less(x, low), p.less(high, x)))
 }
 
 // stringSet parses a list in parentheses and sorts it.

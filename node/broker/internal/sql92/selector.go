@@ -2,8 +2,11 @@
 package sql92
 
 import (
+	"bytes"
 	"fmt"
 	"strings"
+
+	"lockstep/storage"
 )
 
 // Limits of an expression.
@@ -28,6 +31,9 @@ func (e *SyntaxError) Error() string {
 type Selector struct {
 	root       condition
 	predicates int
+	fixedCost  int      // of the expression's own texts, in each evaluation
+	floats     []string // the properties that an evaluation may read as floating-point numbers, once for each time
+	bytes      int
 }
 
 // Compile parses an expression. Its error is a *SyntaxError.
@@ -46,11 +52,38 @@ func Compile(expression string) (*Selector, error) {
 	if p.err != nil {
 		return nil, p.err
 	}
-	return &Selector{root, p.predicates}, nil
+	const tokenBytes = 48
+	return &Selector{root: root, predicates: p.predicates, fixedCost: len(expression) + p.constantCost, floats: p.floats,
+		bytes: 2*len(expression) + tokenBytes*p.tokens}, nil
 }
 
 // Matches reports whether the expression is true for a message's encoded properties.
 func (s *Selector) Matches(properties []byte) bool { return s.root(properties) == isTrue }
 
-// Cost estimates the bytes that Matches reads.
-func (s *Selector) Cost(properties []byte) int { return s.predicates * (len(properties) + 64) }
+// Cost estimates the work of Matches, in bytes read.
+func (s *Selector) Cost(properties []byte) int {
+	cost := s.fixedCost + s.predicates*(len(properties)+64)
+	for _, name := range s.floats {
+		text, _ := storage.Property(properties, name)
+		cost += floatCost(text)
+	}
+	return cost
+}
+
+// Bytes is about the memory that the selector takes. A nil one takes none.
+func (s *Selector) Bytes() int {
+	if s == nil {
+		return 0
+	}
+	return s.bytes
+}
+
+// floatCost is the work of reading a text as a floating-point number. With an exponent or many
+// digits, that may take exact arithmetic on hundreds of digits.
+func floatCost(text []byte) int {
+	const plainDigits, exact, perByte = 20, 32 << 10, 8
+	if len(text) <= plainDigits && !bytes.ContainsAny(text, "eE") {
+		return 0
+	}
+	return exact + perByte*len(text)
+}

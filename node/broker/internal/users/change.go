@@ -85,6 +85,11 @@ func (sv Service) change(now node.Now, f *wire.Frame) error {
 	if why := sv.Metadata.TooLarge(entry); why != "" {
 		return fmt.Errorf("user %s: %s", name, why)
 	}
+	if next != nil {
+		if err := sv.Metadata.CheckUserGrowth(next); err != nil {
+			return err
+		}
+	}
 	sv.Metadata.WriteMeta(now, []metadata.Entry{entry})
 	return nil
 }
@@ -103,8 +108,8 @@ func changed(old *acl.User, f *wire.Frame) (*acl.User, error) {
 	case code == wire.ReqDeleteACL:
 		return old.WithoutRule(field(f, "resource"), field(f, "policyType"))
 	}
-	var info wire.ACLInfo
-	if wire.UnmarshalBody(f.Body, &info) != nil {
+	info, err := wire.RequestBody[wire.ACLInfo](f)
+	if err != nil {
 		return nil, errBadBody
 	}
 	return old.WithRules(info.Policies)
@@ -123,7 +128,7 @@ func created(old *acl.User, f *wire.Frame) (*acl.User, error) {
 
 func withInfo(u *acl.User, body []byte) (*acl.User, error) {
 	var info wire.UserInfo
-	if wire.UnmarshalBody(body, &info) != nil {
+	if wire.UnmarshalRequest(body, &info) != nil {
 		return nil, errBadBody
 	}
 	return u.WithInfo(info)

@@ -1,0 +1,48 @@
+package broker
+
+import (
+	"lockstep/node"
+	"lockstep/node/broker/internal/authority"
+	"lockstep/node/broker/internal/budget"
+	"lockstep/node/wire"
+)
+
+// serveLock grants or renews queue locks only under an authority that outlasts the request (P22).
+func (b *Broker) serveLock(_ node.Now, s node.SessionID, f *wire.Frame) {
+	if b.env.Budget.Full(s) {
+		b.env.Reject(s, f, wire.CodeSystemBusy, budget.Busy)
+		return
+	}
+	ready := b.inOrder(s, f, b.consume.LockArrives().ServeLock)
+	if b.o.Mode == ModeController {
+		b.authority.AwaitConfirmation(ready)
+	} else {
+		ready(authority.NoProof)
+	}
+}
+
+// serveUnlock does not overtake a lock request of its connection, which would take the queue again.
+func (b *Broker) serveUnlock(_ node.Now, s node.SessionID, f *wire.Frame) {
+	if b.env.Budget.Full(s) {
+		b.env.Reject(s, f, wire.CodeSystemBusy, budget.Busy)
+		return
+	}
+	b.inOrder(s, f, b.consume.LockArrives().ServeUnlock)(authority.NoProof)
+}
+
+// inOrder gives a request its place among those of its connection. It is served there, once the
+// returned function has been called.
+func (b *Broker) inOrder(s node.SessionID, f *wire.Frame, serve func(node.Now, node.SessionID, *wire.Frame)) (ready func(authority.Proof)) {
+	f = f.Detached()
+	ticket := b.env.Budget.TakeTicket(s, len(f.Body)+f.HeaderBytes())
+	return func(proof authority.Proof) {
+		b.env.Budget.Ready(ticket, func() {
+			if why := proof(); why != nil {
+				b.env.Reject(s, f, why.Code, why.Remark)
+			} else {
+				serve(b.env.Now, s, f)
+			}
+			b.env.Changed() // it may wait for a record that is already acknowledged
+		})
+	}
+}
