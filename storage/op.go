@@ -185,6 +185,7 @@ type Recovered struct {
 	Confirm      ha.LogOffset // persisted confirm, a lower bound
 	Epochs       ha.Epochs    // derived from barrier records; the epoch file fills in foreign epochs (P9)
 	HighestEpoch ha.MasterEpoch
+	Told         Told
 	Log          ha.StoreID // whose log this is: the store in which it began; "" when nothing says
 	Clean        bool       // the last stop was clean
 	Claim        ha.Claim   // does this store still hold all it acknowledged? (P1)

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"errors"
+	"math"
 	"strconv"
 
 	"lockstep/internal/ha"
@@ -10,16 +11,25 @@ import (
 	"lockstep/storage/vfs"
 )
 
+// RaftGenerations numbers the newest store of each member of a DLedger group, in the order of their ids.
+// A store that takes another's place gets the next number.
+type RaftGenerations [maxRaftMembers]uint32
+
+const maxRaftMembers = 9
+
 // RaftVote is what a Raft member keeps beside its log.
 type RaftVote struct {
 	Term ha.MasterEpoch
 	For  ha.BrokerID // 0: nobody
 	// Intact says that the store holds every vote and entry that this member acknowledged.
 	Intact bool
-	// FloorTerm and FloorIndex name the last entry of a log that the member has discarded, until it is
-	// Intact again. Nothing else is missing then.
+	// FloorTerm and FloorIndex name an entry beyond which the member has lost nothing, until it is Intact again.
 	FloorTerm  ha.MasterEpoch
 	FloorIndex RaftIndex
+	// Founding says that the member has found every other one empty, and so has promised nothing yet.
+	Founding bool
+	// Generations has this store's own number, and the newest that it has heard of the others.
+	Generations RaftGenerations
 }
 
 // RaftLog is the recovered state of a DLedger broker.
@@ -36,8 +46,18 @@ func EncodeRaftVote(v RaftVote) []byte {
 	if v.FloorTerm != 0 {
 		lines = append(lines, sidefile.FieldInt("floor-term", int64(v.FloorTerm)), sidefile.FieldInt("floor-index", int64(v.FloorIndex)))
 	}
+	if v.Founding {
+		lines = append(lines, sidefile.Field("founding", "true"))
+	}
+	for i, generation := range v.Generations {
+		if generation != 0 {
+			lines = append(lines, sidefile.FieldInt(generationKey(i), int64(generation)))
+		}
+	}
 	return sidefile.Encode("vote", lines...)
 }
+
+func generationKey(member int) string { return "generation-" + strconv.Itoa(member) }
 
 // readRaftVote returns a vote that is not Intact if the file is missing or unreadable.
 func readRaftVote(fsys vfs.FS) RaftVote {
@@ -52,6 +72,11 @@ func readRaftVote(fsys vfs.FS) RaftVote {
 	floorIndex, indexErr := s.Number("floor-index")
 	if termErr == nil && indexErr == nil && floorTerm <= int64(ha.MaxEpoch) {
 		v.FloorTerm, v.FloorIndex = ha.MasterEpoch(floorTerm), RaftIndex(floorIndex)
+	}
+	v.Founding = s.Get("founding") == "true"
+	for i := range v.Generations {
+		generation, _ := s.Number(generationKey(i)) // 0 if it is absent
+		v.Generations[i] = uint32(min(generation, math.MaxUint32))
 	}
 	return v
 }

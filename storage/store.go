@@ -182,6 +182,7 @@ func (r *recovery) report(s *Store) (Recovered, error) {
 		rec.Epochs = ha.Epochs{{Epoch: 1}}
 	}
 	rec.HighestEpoch, rec.Log = readHighestEpoch(r.fsys)
+	rec.Told = readTold(r.fsys)
 	rec.HighestEpoch = max(rec.HighestEpoch, rec.Epochs.Last().Epoch)
 	if rec.Meta, err = sysrecord.LoadMeta(s.puller, rec.End); err != nil {
 		return rec, err

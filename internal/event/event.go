@@ -113,6 +113,7 @@ const (
 
 	ClientIDShared // Text=the id, its group and two addresses: two running clients have one id
 	CommitRefused  // Text=the transaction: its commit came after the last check-back, and failed
+	RecordOutdated // Group, Broker, Epoch, Text: that broker knows a newer state, so the controllers discard the set
 
 	numKinds
 )
@@ -140,6 +141,7 @@ var names = [numKinds]string{
 	AcksRaised:        "AcksRaised",
 	ClientIDShared:    "ClientIDShared",
 	CommitRefused:     "CommitRefused",
+	RecordOutdated:    "RecordOutdated",
 }
 
 // String returns the kind's name.

@@ -63,6 +63,7 @@ var labelsByKind = map[Kind]fieldLabels{
 	ElectionFailed:      {text: "reason"},
 	AlterRefused:        {text: "reason"},
 	RegistrationIgnored: {text: "reason"},
+	RecordOutdated:      {text: "reason"},
 	FrameRejected:       {text: "reason"},
 }
 

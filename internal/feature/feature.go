@@ -62,6 +62,10 @@ const (
 	LateCommit Level = 5
 	// LargeMessages lets a master store a body of more than 8 MiB.
 	LargeMessages Level = 5
+	// StoreGenerations lets DLedger members note beside their votes which store of each member is the newest.
+	StoreGenerations Level = 5
+	// LostEntries lets controllers report their logs to a restarted peer, and mark a group's record as doubted or outdated.
+	LostEntries Level = 5
 
 	// Supported is the level that this build announces.
 	Supported Level = 5

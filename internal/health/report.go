@@ -119,6 +119,8 @@ type GroupRecord struct {
 	Epoch   ha.MasterEpoch         `json:"epoch"`
 	Members map[ha.BrokerID]string `json:"members"`           // addresses
 	Blocked string                 `json:"blocked,omitempty"` // why a needed election does not happen
+	// PolicyUnknown: slaves have joined, and the controllers do not know how the master acknowledges.
+	PolicyUnknown bool `json:"policyUnknown,omitempty"`
 }
 
 // MaxRows bounds each list of Usage.

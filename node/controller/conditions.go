@@ -12,6 +12,7 @@ func (c *Controller) Conditions() []node.Condition {
 	out := []node.Condition{
 		{Name: "initialised", Ready: true, Writable: true, OK: c.mesh.Local.Phase == peers.PhaseMember, Detail: c.raft.Why},
 		{Name: "leader-known", Ready: true, Writable: true, OK: c.raft.Leader != 0 && !c.mesh.Removed(), Detail: c.raft.LeaderDetail()},
+		{Name: "log-matches", Ready: true, OK: c.raft.Unmatched() == "", Detail: c.raft.Unmatched()},
 		{Name: "leading", Writable: true, OK: c.raft.Ready(), Detail: c.raft.LeaderDetail()},
 		c.diskSpeed(),
 		{Name: "running", Ready: true, Writable: true, OK: !c.env.Stopping && c.env.Exit == nil},

@@ -265,10 +265,11 @@ func (c *Controller) settleLeader(now node.Now) bool {
 		return acted
 	}
 	acted = c.settleLevels(now) || acted
+	acted = c.raft.SettleDoubt(now) || acted
 	acted = c.elections.SettleElections(now) || acted
 	acted = c.raft.SettleControllers(now) || acted
 	c.elections.SettleNotices(now)
-	c.elections.Rest(c.elections.Calm() && c.raft.MembersCalm())
+	c.elections.Rest(c.elections.Calm() && c.raft.MembersCalm() && !c.raft.InDoubt())
 	return acted
 }
 

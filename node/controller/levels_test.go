@@ -11,8 +11,17 @@ import (
 	"lockstep/node/controller/internal/peers"
 )
 
-func TestClusterLevelWaitsForAbsentController(t *testing.T) {
+func TestNewClusterBeginsAtTheAnnouncedLevel(t *testing.T) {
 	b := newBench(t, 3, nil).startAll()
+	first := b.nodes["n0"].c
+	b.until("n0 has initialised the cluster", 5*time.Second, func() bool { return first.mesh.Local.Phase == peers.PhaseMember })
+	if first.state.Level != feature.Supported || first.raft.Applied != 1 {
+		t.Errorf("level %d at entry %d", first.state.Level, first.raft.Applied)
+	}
+}
+
+func TestClusterLevelWaitsForAbsentController(t *testing.T) {
+	b := newBench(t, 3, func(o *Options) { o.HoldFeatureLevel = o.SelfID == "n2" }).startAll()
 	absent := b.nodes["n2"]
 	b.until("n2 is a member", time.Second, func() bool { return absent.c.mesh.Local.Phase == peers.PhaseMember })
 	absent.crash()
@@ -27,6 +36,7 @@ func TestClusterLevelWaitsForAbsentController(t *testing.T) {
 	if got := leader.levelConditions(); len(got) == 0 || !strings.HasSuffix(got[0].Detail, "controllers n2") {
 		t.Errorf("conditions %v do not name n2", got)
 	}
+	absent.o.HoldFeatureLevel = false
 	absent.start()
 	b.until("both levels rise", 10*time.Second, func() bool {
 		return absent.c.state.Level == feature.Supported && b.record().Level == feature.Supported

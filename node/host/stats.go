@@ -119,7 +119,7 @@ func (n *Node) log(now node.Time, level slog.Level, e *event.Event) {
 // levelOf is how much an event matters to whoever reads the log.
 func levelOf(e *event.Event) slog.Level {
 	switch e.Kind {
-	case event.DiskFailed, event.DamageFound, event.StoreSuspect, event.RebuildNeeded, event.LogForked:
+	case event.DiskFailed, event.DamageFound, event.StoreSuspect, event.RebuildNeeded, event.LogForked, event.RecordOutdated:
 		return slog.LevelError
 	case event.DiskFull, event.LeaseExpired, event.ElectionFailed, event.HandshakeRefused, event.ChunkRefused, event.DamageRepaired,
 		event.SlaveSuspected, event.LeadershipOffered, event.Unreached, event.InFlightLost, event.AcksLowered,

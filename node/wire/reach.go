@@ -27,6 +27,10 @@ type ReachReport struct {
 	Log ha.StoreID `ext:"lsLog"`
 	// Policy is how the broker acknowledges when it is master.
 	Policy ha.AckPolicy `ext:"lsAckPolicy"`
+	// ToldEpoch and ToldSetEpoch name the newest state of its group that controllers have told the broker,
+	// also before a restart. A record that is older has lost entries (P28).
+	ToldEpoch    ha.MasterEpoch `ext:"lsToldEpoch"`
+	ToldSetEpoch ha.SetEpoch    `ext:"lsToldSetEpoch"`
 }
 
 // ReachAdvice is the leading controller's answer to a ReachReport.

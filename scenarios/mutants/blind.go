@@ -47,7 +47,7 @@ var _ = add(
 	Mutant{
 		Name: "vote-floor-skips-absent-peer", Rule: "DLedger",
 		Why:  "the leader dies while a wiped member catches up, which then elects the lagging member",
-		File: "node/broker/internal/dledger/recovery.go", Old: "return last.before(p.report.last) }", New: "return p.reachable() && last.before(p.report.last) }",
+		File: guardFile, Old: "if floor.Before(w.floor) {", New: "if g.connected(w.id) && floor.Before(w.floor) {",
 		Drills: []string{"M-wiped-voter"},
 	},
 	Mutant{

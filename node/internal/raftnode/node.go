@@ -1,6 +1,6 @@
 // Package raftnode is what controllers and DLedger brokers share of Raft: the settings
-// and message delivery of etcd-raft, and the frames that carry its messages over
-// wire.Raft connections. Each of them brings its own log storage and handshake.
+// and message delivery of etcd-raft, the guard of a store's vote, and the frames that carry
+// its messages over wire.Raft connections. Each of them brings its own log storage and handshake.
 package raftnode
 
 import (

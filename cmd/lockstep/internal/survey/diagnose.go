@@ -168,7 +168,7 @@ func (g *Group) diagnose() (list []Finding) {
 			list = append(list, remedies[health.CauseReplicaDown].finding(subject, "it runs, but has no replication stream from the master"))
 		}
 	}
-	return list
+	return append(list, g.diagnoseRecord()...)
 }
 
 func (c *Cluster) diagnoseRoutes() (list []Finding) {

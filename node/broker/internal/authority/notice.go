@@ -5,10 +5,12 @@ import (
 	"time"
 
 	"lockstep/internal/event"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/wire"
+	"lockstep/storage"
 )
 
 // notice is what a notice of an election (code 1008) said that is not settled yet; at
@@ -101,6 +103,9 @@ func (ln *Link) BelieveAnswer(v View) {
 	ln.reg.told = max(ln.reg.told, v.epoch)
 	ln.reg.learnLevel(v.Level)
 	ln.authority.believe(v)
+	if v.Level >= feature.LostEntries && v.epoch == ln.authority.view.epoch {
+		ln.store.NoteTold(storage.Told{Epoch: v.epoch, SetEpoch: v.SetEpoch})
+	}
 }
 
 // disputes reports whether both name a master for one epoch, and not the same.

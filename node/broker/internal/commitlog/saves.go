@@ -129,8 +129,10 @@ func (st *Store) savesIdle() bool {
 	return true
 }
 
-// SaveSeen keeps the highest epoch and the name of the log.
-func (st *Store) SaveSeen() { st.Save(SaveHighest, storage.EncodeHighestEpoch(st.highest, st.lineage)) }
+// SaveSeen keeps the highest epoch, the name of the log, and what the controllers have told.
+func (st *Store) SaveSeen() {
+	st.Save(SaveHighest, storage.EncodeTold(st.highest, st.lineage, st.told))
+}
 
 // SaveLoose makes the received-acks flag durable, once a role begins, before the first
 // byte is acknowledged that is not: as a master under ASYNC_FLUSH, or as a slave of class

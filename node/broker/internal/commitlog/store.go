@@ -25,6 +25,7 @@ type Store struct {
 	claim   ha.Claim       // does the store hold all it acknowledged? (P1)
 	suspect string         // why the store is not promotable; "" when it is fine
 	highest ha.MasterEpoch // highest epoch ever seen: lower ones are ignored
+	told    storage.Told   // the newest state that controllers have answered with (P28)
 	lineage ha.StoreID     // the store in which this log began, "" when not known
 	raising ha.Boot        // boot number to be made durable before registering
 	classic storage.ClassicRole
@@ -48,6 +49,7 @@ func (st *Store) Connect(o *config.Options, e *env.Env, r *role.State, log *Log,
 func (st *Store) Open(r storage.Recovered) {
 	st.id, st.claim, st.suspect, st.lineage, st.damage.found = r.Identity, r.Claim, r.Suspect, r.Log, r.Damage
 	st.highest = max(r.HighestEpoch, r.Epochs.Last().Epoch)
+	st.told = r.Told
 	st.classic, st.isNew, st.idDamaged = r.ClassicRole, r.NewID, r.BrokerIDDamaged
 	if st.o.Mode == config.ModeClassic {
 		st.id.Broker = st.o.BrokerID // never stored
@@ -72,6 +74,21 @@ func (st *Store) TakeID(id ha.BrokerID) {
 
 // SeeEpoch raises the highest epoch seen.
 func (st *Store) SeeEpoch(epoch ha.MasterEpoch) { st.highest = max(st.highest, epoch) }
+
+// NoteTold keeps the newest state of the group that controllers have answered with. A master is the first to
+// know it, and saves it at once. A slave would hold up its copying for that, so it waits for the file's next change.
+func (st *Store) NoteTold(t storage.Told) {
+	if !st.told.Before(t) {
+		return
+	}
+	st.told = t
+	if st.role.Serving() && t.Epoch == st.role.Epoch() && st.TakesCaches() {
+		st.SaveSeen()
+	}
+}
+
+// Told is that state.
+func (st *Store) Told() storage.Told { return st.told }
 
 // NameLog records the store in which this log began.
 func (st *Store) NameLog(origin ha.StoreID) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"lockstep/internal/ha"
+	"lockstep/node/internal/raftnode"
 	"lockstep/storage"
 )
 
@@ -76,6 +77,6 @@ type position struct {
 
 func positionOf(e entry) position { return position{e.Term, e.Index} }
 
-func (p position) before(q position) bool {
-	return p.term < q.term || p.term == q.term && p.index < q.index
+func (p position) raft() raftnode.Position {
+	return raftnode.Position{Term: uint64(p.term), Index: uint64(p.index)}
 }

@@ -5,6 +5,7 @@ import (
 
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
+	"lockstep/node/internal/raftnode"
 )
 
 // raftDriver is what a follower needs of the member that runs Raft.
@@ -13,7 +14,6 @@ type raftDriver interface {
 	startRaft()
 	step(msg *pb.Message)
 	dropHeld()
-	lostEntries(acknowledged index)
 	rememberLog()
 }
 
@@ -55,8 +55,7 @@ func (f *follower) congested() bool {
 // wrong for a log that was lost or restored, so it is capped at what is known to match.
 func (f *follower) receiveHeartbeat(msg *pb.Message, fetchTo index) {
 	term, commit := ha.MasterEpoch(msg.GetTerm()), index(msg.GetCommit())
-	if term >= f.window.term() && commit > f.window.last().Index && f.window.vote.Intact {
-		f.raft.lostEntries(commit)
+	if f.disproved(msg) {
 		return
 	}
 	msg.Commit = nil
@@ -71,6 +70,11 @@ func (f *follower) receiveHeartbeat(msg *pb.Message, fetchTo index) {
 	if commit < fetchTo && fetchTo <= f.matched {
 		f.repeatAck(msg)
 	}
+}
+
+// disproved reports whether the leader's message shows that this store has lost entries.
+func (f *follower) disproved(msg *pb.Message) bool {
+	return ha.MasterEpoch(msg.GetTerm()) >= f.window.term() && f.guard.Audit(msg, &f.window) != raftnode.NoLoss
 }
 
 // repeatAck acknowledges the matched entries again, by stepping an empty append. Raft recovers
@@ -96,6 +100,10 @@ func (f *follower) receiveAppend(msg *pb.Message, b batch) error {
 	if f.congested() || f.window.unanchored() || f.role.Master() {
 		return nil
 	}
+	msg.Entries = toRaft(b.entries)
+	if f.disproved(msg) {
+		return nil
+	}
 	matches := term == f.window.term() && f.window.has(prev.index) && positionOf(f.window.at(prev.index)) == prev
 	if matches {
 		if err := f.window.sameOffsets(prev.index, b); err != nil {
@@ -106,7 +114,6 @@ func (f *follower) receiveAppend(msg *pb.Message, b batch) error {
 		}
 	}
 	f.offered, _ = b.split(len(b.entries))
-	msg.Entries = toRaft(b.entries)
 	f.raft.step(msg)
 	f.offered = batch{}
 	f.placePending()

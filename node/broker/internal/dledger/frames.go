@@ -31,6 +31,9 @@ const protocolVersion = 1
 // maxText bounds the strings of a status.
 const maxText = 2 << 10
 
+// maxGeneration bounds the number of a store, so that it has a successor.
+const maxGeneration = math.MaxInt32
+
 // status is what a member says of itself. Later releases may append fields.
 type status struct {
 	group   string // the settings that all members must share
@@ -41,6 +44,8 @@ type status struct {
 	last    position
 	end     ha.LogOffset // durable
 	fitness fitness
+	// generations is the table in its durable vote file. Earlier releases send none.
+	generations storage.RaftGenerations
 }
 
 // fitness says how well a member could lead, worst first.
@@ -55,7 +60,11 @@ const (
 func (s status) frame(kind byte) wire.Frame {
 	b := appendNumbers(raftnode.NewBody(len(s.group)), protocolVersion, uint64(s.id), uint64(s.log), uint64(s.level), uint64(s.term),
 		uint64(s.last.term), uint64(s.last.index), uint64(s.end), uint64(s.fitness), uint64(len(s.group)))
-	return raftnode.Seal(kind, append(b, s.group...))
+	b = append(b, s.group...)
+	for _, generation := range s.generations {
+		b = appendNumbers(b, uint64(generation))
+	}
+	return raftnode.Seal(kind, b)
 }
 
 func decodeStatus(payload []byte) (status, error) {
@@ -67,6 +76,9 @@ func decodeStatus(payload []byte) (status, error) {
 		id: ha.BrokerID(r.Uint(math.MaxInt32)), log: storage.RaftLogID(r.Uint(math.MaxUint64)), level: feature.Level(r.Uint(math.MaxUint32)),
 		term: readTerm(&r), last: position{readTerm(&r), index(r.Uint(raftnode.MaxNumber))},
 		end: ha.LogOffset(r.Uint(uint64(ha.MaxLogOffset))), fitness: fitness(r.Uint(uint64(fit))), group: string(r.Bytes(maxText)),
+	}
+	for i := 0; i < len(s.generations) && len(r.Rest) > 0; i++ {
+		s.generations[i] = uint32(r.Uint(maxGeneration))
 	}
 	return s, r.Err
 }

@@ -21,12 +21,18 @@ func TestStatusRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		n := func() int { return rapid.IntRange(0, 1<<30).Draw(t, "number") }
 		want := status{rapid.StringN(0, 50, -1).Draw(t, "group"), ha.BrokerID(n()), storage.RaftLogID(n()), feature.Level(n()), ha.MasterEpoch(n()),
-			position{ha.MasterEpoch(n()), index(n())}, ha.LogOffset(n()), fitness(n() % 3)}
+			position{ha.MasterEpoch(n()), index(n())}, ha.LogOffset(n()), fitness(n() % 3), storage.RaftGenerations{uint32(n()), 8: 1}}
 		payload := payloadOf(want.frame(frameHello))
 		if got, err := decodeStatus(payload); got != want || err != nil {
 			t.Fatalf("got %+v, %v; want %+v", got, err, want)
 		}
-		if _, err := decodeStatus(payload[:n()%len(payload)]); err == nil {
+		want.generations = storage.RaftGenerations{}
+		released := payloadOf(want.frame(frameHello))
+		released = released[:len(released)-len(want.generations)]
+		if got, err := decodeStatus(released); got != want || err != nil {
+			t.Fatalf("without generations: got %+v, %v; want %+v", got, err, want)
+		}
+		if _, err := decodeStatus(released[:n()%len(released)]); err == nil {
 			t.Fatal("a truncated status was accepted")
 		}
 	})

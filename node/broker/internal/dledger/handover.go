@@ -35,14 +35,10 @@ func (m *Member) fitness() fitness {
 // yieldTimeouts is the head start of better candidates in an election, in election time-outs.
 const yieldTimeouts = 4
 
-// yields reports whether this member holds back its campaign for a peer with a better disk. Until its
-// first role it also does so for one with a longer log: its own may have lost entries without a trace.
+// yields reports whether this member holds back its campaign for a peer with a better disk.
 // The wait is bounded, because it may be the only one that can win.
 func (m *Member) yields() bool {
-	better := func(p *peer) bool {
-		longer := !m.hadRole && p.status.fitness != ineligible && positionOf(m.window.last()).before(p.status.last)
-		return p.reachable() && (longer || m.fitness() == impaired && p.status.fitness == fit)
-	}
+	better := func(p *peer) bool { return p.reachable() && m.fitness() == impaired && p.status.fitness == fit }
 	return m.leader == 0 && m.env.Now.Mono < m.ledAt.Add(yieldTimeouts*m.o.DLegerElectionTimeout) && slices.ContainsFunc(m.peers.all, better)
 }
 

@@ -36,6 +36,7 @@ type replica struct {
 	store  *commitlog.Store
 	id     ha.BrokerID
 	window window
+	guard  *raftnode.Guard
 }
 
 // Member is one broker's part in its Raft group.
@@ -49,8 +50,10 @@ type Member struct {
 	held     fifo.Queue[heldMessages]
 	nextTick node.Time
 	ledAt    node.Time // the last tick at which a leader was known
-	hadRole  bool      // in this life
+	// pledged: a recovery has the reports of all peers, and has taken its term and generation from them.
+	pledged bool
 
+	stores      generations
 	peers       peerSet
 	follower    follower
 	replicator  replicator
@@ -63,7 +66,8 @@ type Member struct {
 // Connect sets what this part works with. It comes before any other call.
 func (m *Member) Connect(o *config.Options, e *env.Env, r *role.State, log *commitlog.Log, store *commitlog.Store, s Services) {
 	m.o, m.env, m.role, m.log, m.store, m.services = o, e, r, log, store, s
-	m.peers = peerSet{o: o, env: e, window: &m.window, ownStatus: m.status}
+	m.guard = raftnode.NewGuard(electionTicks, func(id uint64) bool { return m.peers.byID(ha.BrokerID(id)).reachable() })
+	m.peers = peerSet{o: o, env: e, window: &m.window, guard: m.guard, stores: &m.stores, ownStatus: m.status}
 	m.follower = follower{replica: &m.replica, raft: m}
 	m.replicator = replicator{replica: &m.replica, peers: &m.peers}
 }
@@ -86,13 +90,7 @@ func (m *Member) Open(r *storage.RaftLog) error {
 	}
 	m.window.reset(r.Entries...)
 	m.follower.recordEpochs(r.Entries)
-	w.vote = r.Vote
-	w.vote.Intact = r.Vote.Intact && m.store.Claim() == ha.ClaimHolds
-	if m.store.Claim() != ha.ClaimHolds { // more may be missing than a discarded log
-		w.vote.FloorTerm, w.vote.FloorIndex = 0, 0
-	} else if w.vote.FloorTerm != 0 {
-		m.peers.raiseFloor(position{w.vote.FloorTerm, w.vote.FloorIndex})
-	}
+	m.openVote(r.Vote)
 	if term := w.last().Term; term > w.vote.Term { // the entries reached the disk before the vote file
 		w.vote.Term, w.vote.For = term, 0
 	}
@@ -125,6 +123,7 @@ func (m *Member) active() bool { return !m.store.Failed() && m.role.Stop() < rol
 func (m *Member) tick() {
 	m.nextTick = m.env.Now.Mono.Add(m.o.DLegerElectionTimeout / electionTicks)
 	m.peers.tick()
+	m.guard.Tick()
 	if m.leader != 0 || m.ledAt == 0 {
 		m.ledAt = m.env.Now.Mono
 	}
@@ -175,7 +174,7 @@ func (m *Member) Check() {
 
 func (m *Member) status() status {
 	return status{group: m.peers.group, id: m.id, log: m.window.at(m.window.confirmed).Log, level: feature.Supported,
-		term: m.window.term(), last: positionOf(m.window.last()), end: m.log.Durable(), fitness: m.fitness()}
+		term: m.window.term(), last: positionOf(m.window.last()), end: m.log.Durable(), fitness: m.fitness(), generations: m.stores.durable}
 }
 
 // SessionUp records a connection, and reports whether it is still wanted.

@@ -35,7 +35,7 @@ type peer struct {
 	silent     int    // ticks since its last frame
 	problem    string // why the last connection ended; "" after a welcome
 	status     status
-	report     report
+	stores     peerStores
 }
 
 // peerSet keeps the connections to and from the other members.
@@ -43,6 +43,8 @@ type peerSet struct {
 	o         *config.Options
 	env       *env.Env
 	window    *window
+	guard     *raftnode.Guard
+	stores    *generations
 	ownStatus func() status
 
 	group   string // see status.group
@@ -160,6 +162,8 @@ func (ps *peerSet) greeted(s node.SessionID, payload []byte) error {
 			ps.hangUp(p.in, "replaced") // frames of an earlier incarnation must not follow this hello
 		}
 		ps.inbound[s], p.in, p.silent, p.dialAt, p.status.fitness = p, s, 0, 0, st.fitness
+		p.stores.speaksAs = st.generations[ps.stores.slot(p.ID)]
+		ps.stores.hear(p, st)
 	}
 	return nil
 }
@@ -178,7 +182,8 @@ func (ps *peerSet) welcomed(p *peer, payload []byte) error {
 		return nil
 	}
 	p.status, p.problem, p.unanswered = st, "", 0
-	p.report.add(st.last)
+	ps.stores.hear(p, st)
+	ps.guard.Hear(uint64(p.ID), raftnode.Report{Term: uint64(st.term), Last: st.last.raft()})
 	return nil
 }
 

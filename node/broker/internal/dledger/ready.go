@@ -140,6 +140,9 @@ func (m *Member) receiveRaft(p *peer, e envelope) error {
 	if term := max(msg.GetTerm(), msg.GetLogTerm()); msg.GetTerm() == 0 || term > uint64(ha.MaxEpoch) {
 		return fmt.Errorf("raft message %s of term %d: terms are 1 to %d", msg.GetType(), term, ha.MaxEpoch)
 	}
+	if m.stores.superseded(p) || m.guard.Admit(msg, positionOf(m.window.last()).raft()) == raftnode.Refused {
+		return nil
+	}
 	wanted := true
 	switch msg.GetType() {
 	case pb.MsgApp:
@@ -152,8 +155,9 @@ func (m *Member) receiveRaft(p *peer, e envelope) error {
 		m.follower.receiveHeartbeat(msg, e.index)
 		return nil
 	case pb.MsgPreVote, pb.MsgVote:
-		wanted = m.mayVoteFor(position{ha.MasterEpoch(msg.GetLogTerm()), index(msg.GetIndex())})
-	case pb.MsgTimeoutNow, pb.MsgPreVoteResp, pb.MsgVoteResp:
+	case pb.MsgTimeoutNow: // the leader may remember a longer log than this member has
+		wanted = m.eligible() && !m.follower.rewriting() && m.follower.matched == m.window.last().Index
+	case pb.MsgPreVoteResp, pb.MsgVoteResp:
 		wanted = msg.GetReject() || m.eligible() && !m.follower.rewriting()
 	case pb.MsgAppResp:
 		// A member that rejects what it once acknowledged has to fetch it. Raft would repeat its probe without a pause.

@@ -9,48 +9,66 @@ import (
 	"lockstep/internal/ha"
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/role"
+	"lockstep/node/internal/raftnode"
 	"lockstep/storage"
 )
 
-// Raft assumes that a member never forgets a vote or an acknowledged entry. A member whose
-// store is new, wiped or damaged may have done so, and recovers in two steps:
+// A member whose store is new, damaged, superseded or rolled back keeps its log, and recovers its vote
+// in three steps. raftnode.Guard holds the reports, and judges each message.
 //
-//  1. It takes no part until every other member has reported its term and last entry.
-//     It then adopts the highest term, and counts its vote in that term as spent.
-//  2. The best reported log is its floor. Until its own log reaches the floor, it does
-//     not campaign and votes only for candidates that have reached it.
+//  1. It takes no part until every other member has reported its term and last entry. It then
+//     pledges: it adopts the highest term, counts its vote in that term as spent, and takes the next
+//     generation.
+//  2. It starts Raft when every other member has noted that generation on its disk.
+//  3. The best reported log is its floor. Until its own log reaches the floor, it does not campaign
+//     and votes only for candidates that have reached it. A restart goes on from here.
 //
-// Whatever it had promised, it promised to one of those members. In a new group all
-// reports are empty, so the same rule forms the group.
+// In a new group all reports are empty, so the same steps form the group. A member notes nothing before
+// it has pledged. No term therefore begins until every member has it on disk that it is a founder.
 
-// report is the lowest log end that a peer has named since this member started. Each of
-// them covers what was committed before; the lowest does not move away under load.
-type report struct {
-	known bool
-	last  position
+// openVote takes over the vote file.
+func (m *Member) openVote(v storage.RaftVote) {
+	ids := slices.Sorted(slices.Values(m.window.voters))
+	m.stores = generations{members: ids, self: m.id, newest: v.Generations, durable: v.Generations}
+	m.guard.SetPeers(slices.DeleteFunc(slices.Clone(ids), func(id uint64) bool { return id == uint64(m.id) }))
+	if m.store.Claim() != ha.ClaimHolds { // more may be missing than the file says
+		v = withoutVote(v)
+	}
+	m.window.vote = v
+	switch {
+	case v.Intact:
+	case v.Founding || v.FloorTerm != 0:
+		m.guard.RecoverTo(position{v.FloorTerm, v.FloorIndex}.raft())
+		m.pledged = true
+	default:
+		m.guard.Recover()
+	}
 }
 
-func (r *report) add(last position) {
-	if !r.known || last.before(r.last) {
-		*r = report{true, last}
-	}
+// withoutVote is the vote file of a store that does not know what it has lost.
+func withoutVote(v storage.RaftVote) storage.RaftVote {
+	return storage.RaftVote{Term: v.Term, For: v.For, Generations: v.Generations}
 }
 
 // settleRecovery starts Raft, and restores full membership, when each is safe.
 func (m *Member) settleRecovery() {
+	m.settleLoss()
+	if !m.store.Saving(commitlog.SaveVote) && m.stores.durable != m.window.vote.Generations {
+		m.stores.durable = m.window.vote.Generations
+		m.peers.hurry()
+	}
 	v := m.window.vote
-	if m.raft == nil && !v.Intact {
-		for _, p := range m.peers.all {
-			if !p.report.known {
-				return
-			}
-			v.Term = max(v.Term, p.status.term)
-		}
-		v.For = m.id
-		m.follower.newTerm(m.window.commit)
+	if !v.Intact && m.raft == nil && !m.pledged && !m.pledge(&v) {
+		return
+	}
+	v.Generations = m.stores.newest
+	if !v.Intact && m.raft == nil && !m.join(&v) {
+		m.saveVote(v)
+		return
 	}
 	if !v.Intact && !m.follower.rewriting() && m.floorDurable() {
 		v.Intact, v.FloorTerm, v.FloorIndex = true, 0, 0
+		m.guard.Recovered()
 		m.peers.hurry()
 	}
 	m.saveVote(v)
@@ -65,23 +83,93 @@ func (m *Member) settleRecovery() {
 	}
 }
 
+// outdated reports whether a peer knows a newer store of this member.
+func (m *Member) outdated() bool {
+	return m.stores.own(m.stores.newest) > m.stores.own(m.window.vote.Generations)
+}
+
+// settleLoss begins a recovery once the store is proven to have forgotten something.
+func (m *Member) settleLoss() {
+	if m.outdated() && (m.window.vote.Intact || m.pledged || m.raft != nil) {
+		m.guard.Supersede()
+	}
+	var why string
+	switch m.guard.Loss() {
+	case raftnode.NoLoss:
+		return
+	case raftnode.Superseded:
+		why = "another store has served this member since this one last did: a disk that was missing and has returned"
+	case raftnode.RolledBack:
+		why = fmt.Sprintf("the log, which ends at entry %d, lacks entries that this member has acknowledged: a restored backup, or a disk that lost synced writes", m.window.last().Index)
+	}
+	m.env.Emit(event.Event{Kind: event.ClaimBroken, Broker: m.id, Text: why})
+	if m.role.Master() {
+		m.LoseRole("the log has lost entries")
+	}
+	m.saveVote(withoutVote(m.window.vote))
+	m.raft, m.leader, m.pledged = nil, 0, false
+	m.guard.Recover()
+	m.peers.hurry()
+}
+
+// pledge is the first step of a recovery, and reports whether it is done.
+func (m *Member) pledge(v *storage.RaftVote) bool {
+	floor, known := m.guard.Floor()
+	if !known {
+		return false
+	}
+	for _, p := range m.peers.all {
+		v.Term = max(v.Term, p.status.term)
+	}
+	v.For, m.pledged = m.id, true
+	if m.outdated() || m.allCount() {
+		m.stores.renew()
+	}
+	v.Founding = m.allCount() && v.Term == 0 && floor == raftnode.Position{}
+	return true
+}
+
+// allCount reports whether there are peers, and each keeps a table of generations.
+func (m *Member) allCount() bool {
+	return len(m.peers.all) > 0 && !slices.ContainsFunc(m.peers.all, func(p *peer) bool { return p.stores.earlier })
+}
+
+// join is the second step of a recovery, and reports whether it is done.
+func (m *Member) join(v *storage.RaftVote) bool {
+	resumes := v.FloorTerm != 0
+	formed := v.Founding && slices.ContainsFunc(m.peers.all, func(p *peer) bool { return p.status.term > 0 })
+	noted := !slices.ContainsFunc(m.peers.all, func(p *peer) bool { return !m.noted(p) })
+	if !resumes && !formed && !noted {
+		return false
+	}
+	if !resumes && m.allCount() {
+		floor, _ := m.guard.Floor()
+		v.FloorTerm, v.FloorIndex = ha.MasterEpoch(floor.Term), index(floor.Index)
+	}
+	v.Founding = false
+	m.follower.newTerm(m.window.commit)
+	return true
+}
+
+// noted reports whether a peer has this store's generation on its disk.
+func (m *Member) noted(p *peer) bool {
+	return p.stores.earlier || p.stores.noted >= m.stores.own(m.stores.newest)
+}
+
+// answeredRecovery reports whether a peer has done what the present step of a recovery needs.
+func (m *Member) answeredRecovery(p *peer) bool {
+	return !m.guard.Awaits(uint64(p.ID)) && (!m.pledged || m.noted(p))
+}
+
 // floorDurable reports whether the durable part of the log reaches the floor.
 func (m *Member) floorDurable() bool {
+	floor, _ := m.guard.Floor()
 	for _, e := range slices.Backward(m.window.entries) {
 		if e.End <= m.log.Durable() {
-			return m.peers.reachesFloor(positionOf(e))
+			return !positionOf(e).raft().Before(floor)
 		}
 	}
 	return false
-}
-
-func (ps *peerSet) reachesFloor(last position) bool {
-	return !slices.ContainsFunc(ps.all, func(p *peer) bool { return last.before(p.report.last) })
-}
-
-// mayVoteFor reports whether Raft may judge a candidate by this member's own log.
-func (m *Member) mayVoteFor(last position) bool {
-	return m.window.vote.Intact || m.peers.reachesFloor(last)
 }
 
 // eligible reports whether this member may become the leader.
@@ -89,36 +177,14 @@ func (m *Member) eligible() bool {
 	return m.window.vote.Intact && !m.window.unanchored() && m.store.Suspect() == "" && m.role.Stop() == role.StopNot
 }
 
-// lostEntries begins a recovery because the leader holds an acknowledgement beyond this log.
-func (m *Member) lostEntries(acknowledged index) {
-	m.env.Emit(event.Event{Kind: event.ClaimBroken, Broker: m.id, Text: fmt.Sprintf(
-		"the log ends at entry %d, but entry %d was acknowledged: a restored backup, or a disk that lost synced writes", m.window.last().Index, acknowledged)})
-	if m.role.Master() {
-		m.LoseRole("the log has lost entries")
-	}
-	m.saveVote(storage.RaftVote{Term: m.window.term(), For: m.window.vote.For})
-	m.raft, m.leader = nil, 0
-}
-
 // rememberLog raises the floor to the log that is about to be discarded. This member
 // knows what it held, so it need not wait for reports, also after a restart.
 func (m *Member) rememberLog() {
-	floor, vote := m.peers.raiseFloor(positionOf(m.window.last())), storage.RaftVote{Term: m.window.term(), For: m.window.vote.For}
+	m.guard.RecoverTo(positionOf(m.window.last()).raft())
+	vote := withoutVote(m.window.vote)
 	if m.window.last().Level >= feature.DiscardedLog || m.window.vote.FloorTerm != 0 {
-		vote.FloorTerm, vote.FloorIndex = floor.term, floor.index
+		floor, _ := m.guard.Floor()
+		vote.FloorTerm, vote.FloorIndex = ha.MasterEpoch(floor.Term), index(floor.Index)
 	}
 	m.saveVote(vote)
-}
-
-// raiseFloor lets each peer count as having reported at least an entry, and returns the floor.
-func (ps *peerSet) raiseFloor(least position) (floor position) {
-	for _, p := range ps.all {
-		if p.report.last.before(least) {
-			p.report = report{true, least}
-		}
-		if floor.before(p.report.last) {
-			floor = p.report.last
-		}
-	}
-	return floor
 }

@@ -25,7 +25,6 @@ func (m *Member) followRole() {
 	}
 	m.store.SeeEpoch(term)
 	m.env.Changed()
-	m.hadRole = true
 	if m.leader == m.id {
 		m.promote()
 		return

@@ -231,6 +231,7 @@ func (c *Ballot) Install(rec *group.Record, ch Choice) {
 		rec.Retained = others
 	}
 	rec.CommitPolicy(ha.AckUnknown)
+	rec.Doubted = rec.Doubted && len(rec.Retained) > 0 // they still stand for the doubted set
 	if ch.Unclean {
 		// What the floor stood for is lost; keeping it would bar every later candidate.
 		rec.Floor = min(rec.Floor, win.End)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
 	"lockstep/internal/prng"
@@ -58,12 +59,13 @@ func (rf *Raft) tryJoin() bool {
 }
 
 // initialise makes the first state durable: a snapshot at index 1 whose membership
-// is every configured controller with the store it has now.
+// is every configured controller with the store it has now. It has their lowest feature
+// level, so elections know a group's policy even if a controller never returns.
 func (rf *Raft) initialise(now node.Now) {
 	h := prng.Hash(uint64(now.Wall), prng.HashString(rf.o.ControllerGroup), prng.HashString(string(rf.Local.Identity.Store)))
 	rf.Local.Phase = peers.PhaseSaving
 	rf.Local.RaftID, _ = config.RaftID(rf.o.SelfID)
-	rf.issue(Bootstrap(fmt.Sprintf("%016x", h), rf.o.Peers, func(id string) ha.StoreID {
+	rf.issue(firstState(fmt.Sprintf("%016x", h), rf.mesh.FirstLevel(), rf.o.Peers, func(id string) ha.StoreID {
 		if id == rf.o.SelfID {
 			return rf.Local.Identity.Store
 		}
@@ -75,7 +77,11 @@ func (rf *Raft) initialise(now node.Now) {
 // store. A host may apply the same request to every controller's store, so that a majority
 // starts without the rest, provided that no identity from storeOf is ever given to a second store.
 func Bootstrap(cluster string, peers []config.Peer, storeOf func(id string) ha.StoreID) *raftstore.Request {
-	s := state.State{Cluster: cluster}
+	return firstState(cluster, feature.Base, peers, storeOf)
+}
+
+func firstState(cluster string, level feature.Level, peers []config.Peer, storeOf func(id string) ha.StoreID) *raftstore.Request {
+	s := state.State{Cluster: cluster, Level: level}
 	for _, p := range peers {
 		number, _ := config.RaftID(p.Node)
 		s.Voters = append(s.Voters, state.Voter{RaftID: number, Node: p.Node, Store: storeOf(p.Node)})

@@ -34,6 +34,7 @@ func (rf *Raft) restartEmpty() {
 // began empty has been refused for good reason, and may still get such an answer.
 func (rf *Raft) noticeReplacement() {
 	if by := rf.mesh.KnownWithAnotherStore(); by != "" && rf.loaded {
+		rf.guard.Supersede()
 		rf.discard(fmt.Sprintf("%s knows this controller with a newer store than %s", by, rf.Local.Identity.Store))
 	}
 }

@@ -36,6 +36,7 @@ type Raft struct {
 	configured config.Options // o without the run-time settings
 	recovering *env.Request   // answered when the new cluster is durable
 	loaded     bool           // it was a member when it started
+	restarted  bool           // and has not founded another cluster since
 	discarded  string         // why its store is given up; "" while it is not
 	Why        string         // what an empty controller waits for, or why it is refused
 
@@ -53,6 +54,11 @@ type Raft struct {
 	saving  bool   // a snapshot of this node is being written
 	snapped uint64 // index of its newest durable snapshot
 	changed uint64 // index of the newest membership change applied
+
+	guard   *raftnode.Guard
+	doubt   doubt
+	matched raftnode.Position // the newest acknowledgement since the start: a leader's term, and how far the logs are equal
+	hasLed  bool              // since the start
 
 	transfers suspicion.Backoff // of the leadership to followers that hear more
 	pending   []*proposal       // in order of proposal
@@ -94,7 +100,7 @@ func (rf *Raft) Load(rec raftstore.Recovered) error {
 	if id == 0 {
 		return fmt.Errorf("controller store: it holds a log but no membership: move controllerStorePath away, and it rejoins as a new member")
 	}
-	rf.Local.RaftID, rf.loaded = id, true
+	rf.Local.RaftID, rf.loaded, rf.restarted = id, true, true
 	return rf.startRaft(rec)
 }
 
@@ -137,7 +143,7 @@ func (rf *Raft) SettleStop(now node.Now) {
 		return
 	}
 	if rf.lead != nil && now.Mono < rf.env.StopBy {
-		if to := rf.rn.Transferee(func(_ uint64, pr tracker.Progress) bool { return pr.RecentActive }); to != 0 {
+		if to := rf.rn.Transferee(func(id uint64, pr tracker.Progress) bool { return pr.RecentActive && rf.verified(id) }); to != 0 {
 			if !rf.lead.transferring {
 				rf.lead.transferring = true
 				rf.rn.TransferLeader(to)

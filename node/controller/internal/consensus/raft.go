@@ -29,7 +29,7 @@ const (
 // startRaft makes the raft member from what the store holds.
 func (rf *Raft) startRaft(rec raftstore.Recovered) error {
 	rf.log = raft.NewMemoryStorage()
-	rf.Conf = &pb.ConfState{}
+	rf.Conf, rf.guard, rf.doubt = &pb.ConfState{}, rf.newGuard(), doubt{}
 	if s := rec.Snapshot; s != nil {
 		if err := rf.restore(snapshotToRaft(s)); err != nil {
 			return err
@@ -54,6 +54,7 @@ func (rf *Raft) startRaft(rec raftstore.Recovered) error {
 	}
 	rf.rn, rf.Local.Phase, rf.Why = rn, peers.PhaseMember, ""
 	rf.term = rec.Hard.Term
+	rf.followVoters()
 	return nil
 }
 
@@ -70,6 +71,7 @@ func (rf *Raft) restore(s *pb.Snapshot) error {
 	rf.Applied, rf.appTerm = s.GetMetadata().GetIndex(), s.GetMetadata().GetTerm()
 	rf.Conf = s.GetMetadata().GetConfState()
 	rf.followSettings()
+	rf.followVoters()
 	rf.mesh.FollowMembers()
 	return nil
 }
@@ -80,8 +82,11 @@ func (rf *Raft) DrainRaft(now node.Now) bool {
 		return false
 	}
 	for rf.rn.HasReady() && rf.env.Exit == nil {
-		rd := rf.rn.Ready()
 		rf.followRole(now)
+		if rf.lead != nil {
+			rf.SettleDoubt(now) // in one write with the term's first entry, so that a crash cannot forget it
+		}
+		rd := rf.rn.Ready()
 		for _, rs := range rd.ReadStates {
 			rf.barrierReached(rs)
 		}
@@ -155,6 +160,8 @@ func (rf *Raft) followCommand(cmd state.Command) {
 		rf.followSettings()
 	case *state.ChangeMember:
 		rf.mesh.FollowMembers()
+	case *state.Doubt:
+		rf.doubtApplied()
 	}
 }
 
@@ -179,6 +186,7 @@ func (rf *Raft) applyMembership(now node.Now, e *pb.Entry) {
 		return
 	}
 	rf.Conf, rf.changed = rf.rn.ApplyConfChange(cc), e.GetIndex()
+	rf.followVoters()
 	if rf.lead != nil {
 		rf.lead.changeAt = 0
 	}
@@ -202,7 +210,7 @@ func (rf *Raft) followRole(now node.Now) {
 		rf.endLeadership()
 	}
 	if leads && rf.lead == nil {
-		rf.lead = &leadership{term: st.GetTerm(), since: now.Mono}
+		rf.lead, rf.hasLed = &leadership{term: st.GetTerm(), since: now.Mono}, true
 		rf.duties.BeginTerm(rf.lead.term, now.Mono)
 	}
 	if st.Lead != rf.Leader || st.GetTerm() != rf.term && st.Lead != 0 {
@@ -219,7 +227,10 @@ func (rf *Raft) Ready() bool {
 
 // sendRaft sends m to its peer, or tells raft that it could not.
 func (rf *Raft) sendRaft(m *pb.Message) {
-	rf.rn.ReportSent(m, rf.mesh.SendPeer(m.GetTo(), rf.announceHeard(m, rf.announceLevel(raftnode.Encode(raftnode.NewBody(0), m)))))
+	rf.noteAck(m)
+	body := rf.announceLevel(raftnode.Encode(raftnode.NewBody(0), m))
+	body = rf.announceBlind(rf.announceHeard(m, body))
+	rf.rn.ReportSent(m, rf.mesh.SendPeer(m.GetTo(), body))
 }
 
 // receiveRaft steps a message of a verified peer. The message may still be
@@ -236,15 +247,10 @@ func (rf *Raft) receiveRaft(now node.Time, s *peers.Session, body []byte) error 
 		}
 	}
 	rf.noteLevel(s, m)
-	st := rf.rn.BasicStatus()
-	last, err := rf.log.LastIndex()
-	invariant.That(err == nil, "log end: %v", err)
-	if m.GetType() == pb.MsgHeartbeat && m.GetTerm() >= st.GetTerm() && m.GetCommit() > max(last, st.GetCommit()) {
-		// The leader knows that this node acknowledged more than it holds: its disk lost
-		// what it had confirmed. Going on could vote away committed entries.
-		rf.discard(fmt.Sprintf("the log ends at %d but entry %d was acknowledged: the disk lost confirmed writes", last, m.GetCommit()))
+	if !rf.admit(s, m) {
 		return nil
 	}
+	st := rf.rn.BasicStatus()
 	if m.GetFrom() == st.Lead && m.GetTerm() == st.GetTerm() && raftnode.FromLeader(m.GetType()) {
 		rf.silence = 0
 	}
@@ -285,8 +291,13 @@ func (rf *Raft) PeerFrame(now node.Now, id node.SessionID, f *wire.Frame) error 
 		return rf.receiveRaft(now.Mono, s, payload)
 	case kind == peers.FrameSettings && verified:
 		return rf.receiveSettings(s, payload)
+	case kind == peers.FrameReport && s.Dialed && s.Peer != nil:
+		return rf.receiveReport(s, payload)
 	}
 	err = rf.mesh.Handshake(id, s, kind, payload)
+	if kind == peers.FrameHello && err == nil {
+		rf.sendReport(id, s)
+	}
 	rf.noticeReplacement()
 	return err
 }

@@ -38,7 +38,7 @@ func (rf *Raft) promotion() *pb.ConfChangeV2 {
 	}
 	progress := rf.rn.Status().Progress
 	for _, id := range rf.Conf.GetLearners() {
-		if p, ok := progress[id]; ok && p.RecentActive && p.Match >= rf.Applied {
+		if p, ok := progress[id]; ok && p.RecentActive && rf.verified(id) && p.Match >= rf.Applied {
 			return &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{change(pb.ConfChangeAddNode, id)}}
 		}
 	}

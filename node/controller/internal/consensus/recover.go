@@ -120,6 +120,7 @@ func (rf *Raft) foundCluster(now node.Now, s state.State, term uint64) {
 		rf.endLeadership()
 	}
 	rf.mesh.ResetPeers()
+	rf.restarted = false
 	rf.rn, rf.Leader, rf.Local.Phase, rf.Why = nil, 0, peers.PhaseSaving, "recovering"
 	rf.Local.RaftID, _ = config.RaftID(rf.o.SelfID)
 

@@ -57,6 +57,7 @@ func (rf *Raft) tickOnce() {
 	rf.silence++
 	if rf.rn != nil {
 		rf.rn.Tick()
+		rf.guard.Tick()
 	}
 	if rf.lead != nil {
 		rf.lead.ticks++

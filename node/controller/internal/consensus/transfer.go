@@ -51,19 +51,25 @@ func (rf *Raft) announceHeard(m *pb.Message, message []byte) []byte {
 }
 
 func announcedHeard(m *pb.Message) []byte {
+	heard, _ := unknownField(m, heardField)
+	return heard
+}
+
+// unknownField returns the bytes of a field that Raft does not know.
+func unknownField(m *pb.Message, number protowire.Number) (value []byte, found bool) {
 	for rest := m.ProtoReflect().GetUnknown(); len(rest) > 0; {
 		field, kind, tag := protowire.ConsumeTag(rest)
 		_, _, n := protowire.ConsumeField(rest)
 		if n < 0 {
-			return nil
+			return nil, false
 		}
-		if field == heardField && kind == protowire.BytesType {
-			heard, _ := protowire.ConsumeBytes(rest[tag:])
-			return heard
+		if field == number && kind == protowire.BytesType {
+			value, _ = protowire.ConsumeBytes(rest[tag:])
+			return value, true
 		}
 		rest = rest[n:]
 	}
-	return nil
+	return nil, false
 }
 
 // considerTransfer offers the leadership to the sender of m, if it has been the better leader for a while.

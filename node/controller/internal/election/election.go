@@ -78,7 +78,10 @@ func (el *Elections) need(rec *group.Record, w *watch) cause {
 // consider proposes an election where one is needed and possible, or notes why it is
 // not. It reports whether it proposed.
 func (el *Elections) consider(now node.Now, rec *group.Record, w *watch) bool {
-	if el.electEarly(now, rec, w) {
+	if cmd := el.outdated(rec); cmd != nil {
+		return el.distrust(now, w, cmd)
+	}
+	if el.vouch(now, rec, w) || el.electEarly(now, rec, w) {
 		return true
 	}
 	why := el.need(rec, w)

@@ -22,8 +22,15 @@ func bare() (*Elections, *group.Record) {
 		rec.Members = append(rec.Members, group.Member{ID: id, Registered: true, Store: store, SetStore: store, Boot: 1, Electable: true, Replicas: 3})
 	}
 	rec.MasterAt = rec.Member(1).Incarnation()
-	return NewElections(en, liveness.NewView(en)), rec
+	el := NewElections(en, liveness.NewView(en))
+	el.Connect(wholeLog{})
+	return el, rec
 }
+
+// wholeLog is a log that has lost nothing, and takes no calls beyond that.
+type wholeLog struct{ Log }
+
+func (wholeLog) InDoubt() bool { return false }
 
 func TestOlderBrokersPreventEarlyElections(t *testing.T) {
 	c, rec := bare()

@@ -86,7 +86,7 @@ func (el *Elections) leaseOver(now node.Time, rec *group.Record, w *watch) (over
 			return true, w.lostAt
 		}
 		// A restarted member needs witnesses too, and an older report would vouch for too little (P25).
-		if w.silent && (rec.MayLack > 0 || slices.ContainsFunc(rec.History(), func(id ha.BrokerID) bool { return el.brokers.Restarted(rec, id) })) {
+		if w.silent && (rec.MayLack > 0 || rec.Doubted || slices.ContainsFunc(rec.History(), func(id ha.BrokerID) bool { return el.brokers.Restarted(rec, id) })) {
 			return true, w.silentAt
 		}
 		return true, -node.Never

@@ -11,6 +11,8 @@ type Log interface {
 	// Ready reports whether this node leads and has applied all earlier terms.
 	Ready() bool
 	CurrentTerm() uint64
+	// InDoubt reports whether the log may lack committed entries, and the records do not say so yet.
+	InDoubt() bool
 	// Propose writes a command, and answers from with its outcome. from and describe may be nil.
 	Propose(now node.Now, cmd state.Command, from *env.Request, describe func(node.Now, state.Outcome) env.Answer) (sequence uint64, ok bool)
 	// QueueRead calls serve when the state covers everything committed before now.

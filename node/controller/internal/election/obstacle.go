@@ -52,6 +52,7 @@ const (
 	delayHeartbeat           // the safe winner has missed heartbeats
 	delayTarget              // the broker that was asked for is no safe winner
 	delayLevel               // controllers of an earlier release would refuse the winner
+	delayLostEntries         // the record is about to be marked as doubted or outdated
 )
 
 // obstacle is why an election does not happen: a delay, or else the rule's wait.
@@ -87,6 +88,8 @@ func (el *Elections) explain(rec *group.Record, o obstacle) string {
 		return el.explainFence(rec)
 	case delayHeartbeat:
 		return fmt.Sprintf("%s: waiting for a heartbeat of %d, or for its time-out", o.cause, o.winner)
+	case delayLostEntries:
+		return fmt.Sprintf("%s: the controllers may have lost entries, and are noting that first", o.cause)
 	case delayTarget:
 		return explainTarget(rec, o)
 	case delayLevel:

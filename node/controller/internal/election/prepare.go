@@ -33,6 +33,9 @@ type proposal struct {
 // prepare is the one path to a ballot: it gathers the evidence, asks the rule for the safe winners,
 // and takes the one that it prefers. Without a proposal, the obstacle says why.
 func (el *Elections) prepare(now node.Time, rec *group.Record, w *watch, a attempt) (*proposal, obstacle) {
+	if el.raft.InDoubt() || el.outdated(rec) != nil {
+		return nil, obstacle{cause: a.cause, delay: delayLostEntries}
+	}
 	a.waived.Quorum = a.waived.Quorum || el.o.EnableElectUncleanMaster && rec.Elected()
 	e := el.evidence(now, rec, w, a)
 	verdict := rule.Decide(rec, e, a.waived)
@@ -141,6 +144,9 @@ func (el *Elections) ballotFor(rec *group.Record, w *watch, a attempt, e *rule.E
 		if highest := max(e.Reports[i].Highest, e.Reports[i].Epoch); rec.Believable(highest) {
 			b.Candidates[0].Highest = max(b.Candidates[0].Highest, highest)
 		}
+	}
+	if rec.Doubted && !el.allReported(rec, w.doubtedAt) { // an absent replica may have won a lost election
+		b.Candidates[0].Highest = max(b.Candidates[0].Highest, rec.BeyondLostEpochs())
 	}
 	if rec.ReplicaLease && rec.Elected() && winner.Unclean {
 		b.Fenced = w.fencedMembers(rec, a)

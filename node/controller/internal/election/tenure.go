@@ -71,6 +71,8 @@ type watch struct {
 	finalEnd ha.LogOffset
 	lostAt   node.Time // when a later life of the master was first seen; 0 while there is none
 
+	doubtedAt node.Time // when this leader first saw the newest doubt about the record; 0 while there is none
+
 	witnesses witnessWait
 	fence     fence
 
@@ -137,6 +139,11 @@ func (el *Elections) RecordApplied(cmd state.Command, out state.Outcome) {
 	}
 	if a, ok := cmd.(*state.Alter); ok && out.OK() {
 		el.brokers.Admit(el.state.Group(a.Key))
+	}
+	if _, ok := cmd.(*state.Doubt); ok && el.lead != nil {
+		for i := range el.state.Groups {
+			el.lead.watch(el.state.Groups[i].Key).doubtedAt = max(el.env.Settled, 1)
+		}
 	}
 	e, ok := cmd.(*state.Elect)
 	if !ok || !out.OK() {

@@ -154,7 +154,8 @@ func (x *explorer) stuck(w *world) string {
 			return "the group needs a master and all replicas report, but nobody is elected"
 		}
 	}
-	if rec.Elected() && w.spent.diskFaults+w.spent.wipes == 0 && x.replicas > x.floor {
+	joined := len(rec.History()) > 1 || !x.newGroup // the fault model begins there
+	if rec.Elected() && joined && w.spent.diskFaults+w.spent.wipes+w.spent.rollbacks == 0 && x.replicas > x.floor {
 		v.heard[rec.Master-1], v.lastWord = heard{}, 0
 		if x.answer(question{view: v}) < 0 {
 			return "if the master is gone for good now, nobody is elected, although all others report"
@@ -189,10 +190,14 @@ func (x *explorer) newLeader(q question) *leader {
 }
 
 func (*leader) Ready() bool                                                      { return true }
+func (*leader) InDoubt() bool                                                    { return false }
 func (*leader) CurrentTerm() uint64                                              { return 1 }
 func (*leader) QueueRead(node.Now, *env.Request, func(node.Now), func(node.Now)) {}
 
 func (l *leader) Propose(_ node.Now, command state.Command, _ *env.Request, _ func(node.Now, state.Outcome) env.Answer) (uint64, bool) {
+	if _, vouches := command.(*state.Vouch); vouches {
+		return 0, false // the search has no set epochs, by which a broker would object
+	}
 	l.proposed = command
 	return 1, true
 }
@@ -225,6 +230,18 @@ func (l *leader) run() (proposed state.Command, waited bool) {
 	}
 	l.after(o.RestartedElectionWait)
 	return l.proposed, true
+}
+
+// hearNewerSet returns what the leader proposes when the first master reports a set epoch above the record's.
+func (l *leader) hearNewerSet() state.Command {
+	now, rec := node.Now{Mono: l.now}, &l.env.State.Groups[0]
+	told := wire.ReachReport{ToldEpoch: 1, ToldSetEpoch: setEpoch + 1}
+	l.brokers.Observe(now, 1, groupKey, liveness.Observation{Life: rec.Members[0].Incarnation(), Reach: told})
+	l.elections.SettleElections(now)
+	if l.proposed == nil {
+		return &state.Vouch{Key: groupKey} // it changes nothing
+	}
+	return l.proposed
 }
 
 // after lets time pass, takes the heartbeats and looks at the group.

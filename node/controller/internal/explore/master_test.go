@@ -255,7 +255,7 @@ func (x *explorer) resolve(w *world, i int, emit emitter) {
 		next := *w
 		m := &next.replicas[i].master
 		record, committed := x.alter(w.record, b, k)
-		if !committed {
+		if !committed || w.ahead && b.epoch == 1 {
 			m.set = x.refused.get([2]int{int(m.set), k}, func() setID {
 				s := x.copyOfSet(m)
 				s.Refused(p)

@@ -1,6 +1,7 @@
 package explore
 
 import (
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
 	"lockstep/node/controller/internal/config"
@@ -68,11 +69,18 @@ func (x *explorer) internRecord(rec group.Record) recordID {
 func (x *explorer) firstRecord() recordID {
 	rec := group.Record{Key: groupKey, NextID: maxReplicas + 1, Master: 1, MasterAt: firstLife.of(0), Epoch: 1, Highest: 1,
 		Set: x.everybody().ids(), MinInSync: int32(x.floor), Gated: true, Level: x.level, ReplicaLease: x.lease == config.LeaseReplicas}
-	rec.CommitPolicy(x.policy)
+	if x.newGroup {
+		rec.Set = ha.NewIDs(1)
+	} else {
+		rec.CommitPolicy(x.policy)
+	}
 	for i := range x.replicas {
 		self := firstLife.of(i)
 		rec.Members = append(rec.Members, group.Member{ID: self.Broker, Registered: true, Store: self.Store, SetStore: self.Store,
 			Boot: self.Boot, BootFloor: self.Boot, Electable: true, Replicas: int32(x.replicas), End: 1})
+		if m := &rec.Members[i]; !rec.Set.Has(m.ID) {
+			m.SetStore, m.Electable, m.End = "", false, 0
+		}
 	}
 	return x.internRecord(rec)
 }
@@ -109,10 +117,18 @@ func (x *explorer) alter(record recordID, b *replica, k int) (next recordID, com
 		s := x.setOf(&b.master)
 		p := s.Proposals[k]
 		return &state.Alter{Key: groupKey, Master: s.Self.Broker, Store: s.Self.Store, Boot: s.Self.Boot, Epoch: ha.MasterEpoch(b.epoch), Base: setEpoch,
-			Set: p.Set, Members: p.Members, MinInSync: int32(x.floor), Alive: x.everybody().ids(), Policy: x.policy,
+			Set: p.Set, Members: p.Members, MinInSync: int32(x.floor), Alive: x.everybody().ids(), Policy: x.storedPolicy(),
 			ReplicaLease: x.lease == config.LeaseReplicas && len(p.Set) > 1}
 	})
 	return done.record, done.ok
+}
+
+// storedPolicy is what the controllers keep of the master's policy at their feature level.
+func (x *explorer) storedPolicy() ha.AckPolicy {
+	if x.level < feature.AckPolicy {
+		return ha.AckUnknown
+	}
+	return x.policy
 }
 
 // control emits the steps of the controllers.
@@ -141,6 +157,9 @@ func (x *explorer) control(w *world, emit emitter) {
 	}
 	if w.spent.wipes < x.wipes {
 		x.wipe(w, emit)
+	}
+	if w.spent.rollbacks < x.rollbacks && w.spent.elections == 0 && w.record != x.firstRecord() {
+		x.rollBack(w, emit)
 	}
 }
 
@@ -202,4 +221,27 @@ func (x *explorer) wipe(w *world, emit emitter) {
 		}
 		emit(&next, did([]string{"the controllers lose their disks", "the controllers are restored from a backup"}[how]))
 	}
+}
+
+// rollBack lets the controllers lose every change of the set. Restarted brokers register again. Either a
+// controller has voted blindly and the record is doubted, or nobody has and the master reports in time.
+func (x *explorer) rollBack(w *world, emit emitter) {
+	stale := *w
+	stale.spent.rollbacks++
+	stale.record, stale.ahead, stale.leasesOver = x.firstRecord(), true, false
+	for i := range x.replicas {
+		if b := &stale.replicas[i]; b.life != firstLife {
+			stale.record = x.register(stale.record, i, b, ha.ClaimHolds, b.epoch)
+		}
+	}
+
+	doubted := stale
+	doubted.untraced = true
+	doubted.record = x.apply(commandKey{kind: 'd', record: stale.record}, func(*state.State) state.Command { return &state.Doubt{} }).record
+	emit(&doubted, did("the controllers lose every change of the set, and doubt the record"))
+
+	stale.record = x.apply(commandKey{kind: 'o', record: stale.record}, func(*state.State) state.Command {
+		return x.newLeader(question{view: view{record: stale.record}}).hearNewerSet()
+	}).record
+	emit(&stale, did("the controllers lose every change of the set, and broker 1 reports its set epoch"))
 }

@@ -9,6 +9,8 @@ import (
 	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node/controller/internal/config"
+	"lockstep/node/controller/internal/env"
+	"lockstep/node/controller/internal/peers"
 )
 
 var (
@@ -42,8 +44,10 @@ type scope struct {
 	diskFaults uint8 // restarts that wipe the disk or lose a tail, with or without a trace
 	handOvers  uint8
 	wipes      uint8 // of all controllers, which return empty or from a backup
+	rollbacks  uint8 // of the controllers' log to its first state
 	proposals  int   // unresolved at once
 
+	newGroup        bool // the first master is alone in its set, and has committed no policy
 	staleReports    bool
 	ballotsInFlight bool
 	// beyond admits faults outside the fault model. An election may then lose a message, but only if it
@@ -80,6 +84,12 @@ func handOver(s *scope)       { s.handOvers = 1 }
 func staleReports(s *scope)   { s.staleReports = true }
 func ballotInFlight(s *scope) { s.ballotsInFlight = true }
 func wiped(s *scope)          { s.wipes, s.diskFaults = 1, 0 }
+func rolledBack(s *scope)     { s.rollbacks, s.diskFaults = 1, 0 }
+
+// newCluster has the level at which the real controllers begin, and no later one: one of them has died at once.
+func newCluster(s *scope) {
+	s.newGroup, s.level = true, peers.NewMesh(env.NewEnv(config.DefaultOptions()), &peers.Membership{}).FirstLevel()
+}
 
 var scopes = []scope{
 	base("all-in-sync", small),
@@ -87,7 +97,12 @@ var scopes = []scope{
 	base("pair-with-an-outsider", small, pair, floorOfOne, twoRestarts),
 	base("wiped-controllers", small, twoOfThree, wiped, noRestart),
 	base("master-alone-hands-over", small, masterAlone, handOver, noRestart),
+	base("first-policy", small, newCluster, twoOfThree, noRestart),
+	base("rolled-back-controller", small, rolledBack, noRestart),
 
+	base("first-policy-and-a-restart", medium, newCluster, twoOfThree),
+	base("rolled-back-controller-and-a-restart", medium, rolledBack),
+	base("rolled-back-controller-two-of-three", medium, rolledBack, twoOfThree),
 	base("stale-reports", medium, staleReports),
 	base("stale-reports-two-of-three", medium, staleReports, twoOfThree),
 	base("ballot-in-flight", medium, ballotInFlight),
@@ -143,15 +158,15 @@ func (s scope) String() string {
 	}
 	text := fmt.Sprintf("%d replicas, floor %d, %s, writeLease=%v, feature level %d; at most", s.replicas, s.floor, policy, s.lease, s.level)
 	var parts []string
-	for i, n := range []uint8{s.messages, s.elections, s.restarts, s.diskFaults, s.handOvers, s.wipes, uint8(s.proposals)} {
+	for i, n := range []uint8{s.messages, s.elections, s.restarts, s.diskFaults, s.handOvers, s.wipes, s.rollbacks, uint8(s.proposals)} {
 		if n > 0 {
-			parts = append(parts, fmt.Sprintf(" %s %d", []string{"messages", "elections", "restarts", "disk faults", "hand-overs", "controller wipes", "open proposals"}[i], n))
+			parts = append(parts, fmt.Sprintf(" %s %d", []string{"messages", "elections", "restarts", "disk faults", "hand-overs", "controller wipes", "controller rollbacks", "open proposals"}[i], n))
 		}
 	}
 	text += strings.Join(parts, ",")
-	for i, on := range []bool{s.staleReports, s.ballotsInFlight, s.unclean, s.beyond} {
+	for i, on := range []bool{s.staleReports, s.ballotsInFlight, s.unclean, s.beyond, s.newGroup} {
 		if on {
-			text += "; " + []string{"stale reports", "ballots in flight", "unclean elections", "beyond the fault model"}[i]
+			text += "; " + []string{"stale reports", "ballots in flight", "unclean elections", "beyond the fault model", "a new group"}[i]
 		}
 	}
 	return text

@@ -37,7 +37,7 @@ func (r result) String() string {
 		return fmt.Sprintf("%d states, %d steps deep, complete: %v", r.states, r.steps, r.complete)
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "after %d states: %s. At first broker 1 is master, and every replica is in its set.\n"+
+	fmt.Fprintf(&b, "after %d states: %s. At first broker 1 is master, and every replica is in its set unless the group is new.\n"+
 		"In a log, B1 is the barrier record of epoch 1, and M1 a message of it.\n", r.states, r.violation)
 	for i, line := range r.history {
 		fmt.Fprintf(&b, "%2d. %s\n", i+1, line)

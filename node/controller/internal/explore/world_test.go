@@ -72,7 +72,7 @@ type role struct {
 }
 
 // spent counts what a scope bounds.
-type spent struct{ messages, elections, restarts, diskFaults, handOvers, wipes uint8 }
+type spent struct{ messages, elections, restarts, diskFaults, handOvers, wipes, rollbacks uint8 }
 
 // world is one state.
 type world struct {
@@ -84,6 +84,7 @@ type world struct {
 
 	acknowledged logID // up to the last message that any master has acknowledged
 	lastWord     logID // of the present master, if it has given up its authority
+	ahead        bool  // the first master knows a set that the controllers have lost
 	untraced     bool  // a disk has lost records, and nothing shows it
 	leasesOver   bool  // every lease that the controllers have granted has ended
 	fenced       mask  // brokers that have withheld their confirmations for a lease since then
@@ -96,7 +97,14 @@ func (x *explorer) firstWorld() world {
 	for i := range x.replicas {
 		w.replicas[i] = replica{life: firstLife, epoch: 1, joined: true, log: x.logs.add(0, 1, false)}
 	}
-	w.replicas[0].master = x.firstMaster()
+	if !x.newGroup {
+		w.replicas[0].master = x.firstMaster()
+		return w
+	}
+	for i := 1; i < x.replicas; i++ {
+		w.replicas[i].joined, w.replicas[i].log = false, 0
+	}
+	w.replicas[0].master = x.newMaster(&w, 0, 1)
 	return w
 }
 

@@ -108,6 +108,9 @@ type Record struct {
 	// ReplicaLease: the set may prolong a master's lease without the controllers. It outlasts the
 	// epoch until the next master changes the set, because the winner may not have heard (P27).
 	ReplicaLease bool
+	// Doubted: the controllers may have lost an election or a change of the set, so membership proves
+	// nothing of a broker's log. It ends when the replicas have reported no newer state (P28).
+	Doubted bool
 }
 
 // Elected reports whether the group ever had a master.
@@ -143,6 +146,16 @@ func (r *Record) Registered() (n int) {
 		}
 	}
 	return n
+}
+
+// Leaders lists the registered members that may lead.
+func (r *Record) Leaders() (ids ha.IDs) {
+	for i := range r.Members {
+		if m := &r.Members[i]; m.Registered && !m.Learner {
+			ids = append(ids, m.ID)
+		}
+	}
+	return ids
 }
 
 // ElectableRetained are the retained members that may be elected.
@@ -209,6 +222,8 @@ func (r *Record) Flaw() string {
 		return "negative read quorum"
 	case r.Elected() && !r.Set.Has(r.Master):
 		return fmt.Sprintf("master %d is not in its set %v", r.Master, r.Set)
+	case r.Doubted && !r.Elected():
+		return "a doubt without a set"
 	case r.Elected() != (r.Master >= 0):
 		return "a set without a master or the reverse"
 	case int32(len(r.Set)) >= r.MinInSync && len(r.Retained) > 0:

@@ -17,11 +17,16 @@ func (r *Record) SkipEpochs() {
 	r.Highest = r.Epoch
 }
 
+// BeyondLostEpochs is an epoch above those that a doubted record may have lost.
+func (r *Record) BeyondLostEpochs() ha.MasterEpoch {
+	return r.Epoch + max(0, min(epochGap, ha.MaxEpoch-2-r.Epoch))
+}
+
 // Distrust forgets who was master and in sync. A master that sees the new epoch steps down.
 func (r *Record) Distrust() {
 	r.SkipEpochs()
 	r.Master, r.MasterAt, r.Set, r.Retained = ha.NoBroker, ha.Incarnation{}, nil, nil
-	r.Floor, r.Policy, r.MayLack, r.Lost = 0, ha.AckUnknown, 0, true
+	r.Floor, r.Policy, r.MayLack, r.Lost, r.Doubted = 0, ha.AckUnknown, 0, true, false
 }
 
 // Distrusted reports whether the record awaits its first election after a recovery.

@@ -2,7 +2,9 @@ package peers
 
 import (
 	"fmt"
+	"math"
 
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node/controller/internal/codec"
 )
@@ -19,6 +21,8 @@ const (
 	FrameRaft    = 4
 	// FrameSettings carries a follower's configure command to the leader.
 	FrameSettings = 5
+	// FrameReport follows the welcome of a member, with the sender's term and last entry (feature.LostEntries).
+	FrameReport = 6
 
 	// helloVersion is raised when the meaning of frames changes.
 	helloVersion = 1
@@ -36,6 +40,9 @@ type Hello struct {
 	// Yours is, in a welcome of a member, the receiver's member number by the committed
 	// list of voters, 0 when it is not (or no longer) in it.
 	Yours uint64
+	// Level is, in a welcome of an empty controller, the feature level at which it could begin a
+	// cluster. It travels in the place of Yours, which earlier releases ignore there.
+	Level feature.Level
 	// rejoin: my store is empty. If I was a member, I ask to be taken in anew.
 	rejoin bool
 	// raft and addr are my addresses. They are sent once the membership has been changed,
@@ -60,7 +67,7 @@ func (h *Hello) Encode() []byte {
 	w.Text(string(h.Store))
 	w.Text(h.Cluster)
 	w.Uint64(h.RaftID)
-	w.Uint64(h.Yours)
+	w.Uint64(h.Yours + uint64(h.Level))
 	w.Bool(h.rejoin)
 	if h.raft != "" {
 		w.Text(h.raft)
@@ -77,6 +84,9 @@ func decodeHello(b []byte) (Hello, error) {
 	h := Hello{
 		Group: r.Text(), list: r.Fixed(), Node: r.Text(), To: r.Text(), Store: ha.StoreID(r.Text()),
 		Cluster: r.Text(), RaftID: r.Uint64(), Yours: r.Uint64(), rejoin: r.Bool(),
+	}
+	if h.Cluster == "" && h.Yours <= math.MaxUint32 {
+		h.Yours, h.Level = 0, feature.Level(h.Yours)
 	}
 	if len(r.Rest) > 0 {
 		if h.raft, h.addr = r.Text(), r.Text(); h.raft == "" {

@@ -105,6 +105,9 @@ func (ms *Mesh) greeted(id node.SessionID, s *Session, h Hello) error {
 	s.Peer, p.objects, p.Rejoin, p.claims = p, "", "", h
 	p.In = id
 	answer := ms.helloTo(p)
+	if ms.Local.Phase == PhaseEmpty {
+		answer.Level = ms.ownLevel()
+	}
 	if ms.Local.Phase == PhaseMember {
 		if v, ok := ms.state.VoterOf(h.Node); ok && v.Store == h.Store {
 			answer.Yours = v.RaftID

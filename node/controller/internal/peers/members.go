@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"lockstep/internal/feature"
 	"lockstep/node"
 	"lockstep/node/controller/internal/codec"
 	"lockstep/node/controller/internal/config"
@@ -138,4 +139,21 @@ func (ms *Mesh) Obstacle() string {
 		}
 	}
 	return ""
+}
+
+// ownLevel is the feature level that this controller announces.
+func (ms *Mesh) ownLevel() feature.Level {
+	if ms.o.HoldFeatureLevel {
+		return feature.Base
+	}
+	return feature.Supported
+}
+
+// FirstLevel is the feature level of a cluster that begins now: the lowest that its controllers have announced.
+func (ms *Mesh) FirstLevel() feature.Level {
+	level := ms.ownLevel()
+	for _, p := range ms.Peers {
+		level = min(level, p.Heard.Level)
+	}
+	return level
 }

@@ -87,6 +87,8 @@ type Session struct {
 
 	objects     string        // why its last hello was refused
 	Level       feature.Level // announced on an inbound raft session
+	Matched     bool          // the peer has acknowledged an append on this session
+	Blind       bool          // the peer has said on this session that it takes part blindly
 	BetterSince node.Time     // since when the peer would be the better leader; 0 while it would not
 }
 

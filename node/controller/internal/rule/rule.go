@@ -3,7 +3,7 @@
 //
 // The members are the SyncStateSet and the retained replicas. A member is intact if nothing shows
 // that its store has lost anything. A voter is an intact member that has not restarted since it was
-// in the set. At most Record.MayLack voters lack any one acknowledged message, so a quorum is
+// in the set, and a doubted record has none. At most Record.MayLack voters lack any one acknowledged message, so a quorum is
 // MayLack+1 members, or the master. A winner satisfies four clauses:
 //
 //   - Fence. The old master can acknowledge nothing more, or it needs the winner, and that is a voter.
@@ -127,7 +127,7 @@ func (t *tally) byLongestLog(waived Waivers) Verdict {
 		return t.withoutQuorum(waived)
 	}
 	best := winners[0]
-	vouched := t.coversQuorum(best.Position, t.all.where(isVoter))
+	vouched := !t.rec.Doubted && t.coversQuorum(best.Position, t.all.where(isVoter))
 	if vouched && t.replicated() {
 		return t.elect(winners, t.cleanWay)
 	}

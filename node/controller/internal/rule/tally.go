@@ -43,7 +43,7 @@ func count(rec *group.Record, e *Evidence) *tally {
 		trusted := r.Age == Current && (r.State != Unready || r.Life == rec.MasterAt)
 		r.intact = t.history.Has(m.ID) && m.Electable && r.End >= rec.Floor && trusted
 		r.member = r.intact || t.history.Has(m.ID) && m.Store == m.SetStore
-		r.voter = r.intact && !r.Restarted
+		r.voter = r.intact && !r.Restarted && !rec.Doubted
 		t.highest = max(t.highest, highest)
 		if r.Age == Silent {
 			t.silent = append(t.silent, r)
@@ -121,9 +121,13 @@ func (t *tally) longest(list replicas) replicas {
 	return list
 }
 
-// unheardMembers have sent no current report.
+// unheardMembers have sent no current report. By a doubted record, any replica may be a member.
 func (t *tally) unheardMembers() ha.IDs {
-	return t.missing(t.history, func(r *replica) bool { return r.Age == Current })
+	members := t.history
+	if t.rec.Doubted {
+		members = t.rec.Leaders()
+	}
+	return t.missing(members, func(r *replica) bool { return r.Age == Current })
 }
 
 // absentMembers do not stand on the store that they had in the set.
@@ -133,13 +137,7 @@ func (t *tally) absentMembers() ha.IDs {
 
 // absentReplicas are registered and could lead, but do not stand.
 func (t *tally) absentReplicas() ha.IDs {
-	var ids ha.IDs
-	for i := range t.rec.Members {
-		if m := &t.rec.Members[i]; m.Registered && !m.Learner {
-			ids = append(ids, m.ID)
-		}
-	}
-	return t.missing(ids, stands)
+	return t.missing(t.rec.Leaders(), stands)
 }
 
 func (t *tally) missing(ids ha.IDs, present func(*replica) bool) ha.IDs {

@@ -38,6 +38,10 @@ const (
 	kindAudited   commandKind = 11
 	kindConfigure commandKind = 12
 	kindMember    commandKind = 13
+
+	kindDoubt    commandKind = 14
+	kindDistrust commandKind = 15
+	kindVouch    commandKind = 16
 )
 
 // Command is one conditional change of the state.
@@ -131,6 +135,12 @@ func DecodeCommand(b []byte) (Origin, Command, error) {
 		c = &Configure{r.settings()}
 	case kindMember:
 		c = readChangeMember(&r)
+	case kindDoubt:
+		c = &Doubt{}
+	case kindVouch:
+		c = &Vouch{r.key()}
+	case kindDistrust:
+		c = readDistrust(&r)
 	default:
 		return o, nil, fmt.Errorf("command of unknown kind %d", kind)
 	}

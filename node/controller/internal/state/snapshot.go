@@ -110,6 +110,9 @@ func (w *writer) record(r *group.Record, level feature.Level) {
 	if level >= feature.ReplicaLease {
 		w.Bool(r.ReplicaLease)
 	}
+	if level >= feature.LostEntries {
+		w.Bool(r.Doubted)
+	}
 	w.Uint64(uint64(len(r.Members)))
 	for i := range r.Members {
 		w.memberRow(&r.Members[i])
@@ -210,6 +213,9 @@ func (r *reader) record() group.Record {
 	}
 	if r.level >= feature.ReplicaLease {
 		rec.ReplicaLease = r.Bool()
+	}
+	if r.level >= feature.LostEntries {
+		rec.Doubted = r.Bool()
 	}
 	for range r.Count(codec.MaxMembers) {
 		m := r.memberRow()

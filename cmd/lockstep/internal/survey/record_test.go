@@ -1,0 +1,31 @@
+package survey
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"lockstep/internal/ha"
+	"lockstep/internal/health"
+)
+
+func TestFindingsOfTheRecord(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*Group, *health.Master)
+		want   string
+	}{
+		"nothing":        {func(*Group, *health.Master) {}, ""},
+		"a replaced id":  {func(g *Group, _ *health.Master) { g.record.Members[7] = "b2" }, "replica remove a 7 once a/2 is in sync"},
+		"a moved broker": {func(g *Group, _ *health.Master) { g.record.Members[3] = "b2" }, ""},
+		"all-in-sync":    {func(g *Group, _ *health.Master) { g.record.PolicyUnknown = true }, ""},
+		"a count policy": {func(g *Group, m *health.Master) { g.record.PolicyUnknown, m.AllAck, m.Acks = true, false, 2 }, "can lose acknowledged messages"},
+	} {
+		findings := sample(func(cluster *Cluster, m *health.Master) {
+			cluster.Groups[0].record.Members = map[ha.BrokerID]string{1: "b1", 2: "b2", 3: "b3"}
+			c.change(cluster.Groups[0], m)
+		}).Diagnose()
+		if (len(findings) == 0) != (c.want == "") || !strings.Contains(fmt.Sprint(findings), c.want) {
+			t.Errorf("%s: %v, want %q", name, findings, c.want)
+		}
+	}
+}

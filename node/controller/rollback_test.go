@@ -1,0 +1,185 @@
+package controller
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/wire"
+	"lockstep/storage/raftstore"
+)
+
+// image copies the store. The memory store only appends to its entries, or replaces them.
+func (l *life) image() raftstore.Memory { return *l.mem }
+
+func (l *life) restore(image raftstore.Memory) {
+	l.crash()
+	l.mem = &image
+	l.start()
+}
+
+func (l *life) ready() bool {
+	return l.up && !slices.ContainsFunc(l.c.Conditions(), func(c node.Condition) bool { return c.Ready && !c.OK })
+}
+
+func (b *bench) followers() (one, other *life) {
+	names := slices.DeleteFunc(slices.Clone(b.names), func(name string) bool { return name == b.needLeader().name })
+	return b.nodes[names[0]], b.nodes[names[1]]
+}
+
+func (b *bench) wantDiscard(l *life, why string) {
+	b.t.Helper()
+	b.until(l.name+" gives its store up", 20*time.Second, func() bool { return l.exit != nil })
+	if !l.exit.Again || !strings.Contains(l.exit.Reason, why) {
+		b.t.Errorf("exit %+v, want one that says %q", l.exit, why)
+	}
+}
+
+// shrink lets the master drop one slave, and returns that one.
+func (b *bench) shrink(brokers []*broker) *broker {
+	b.t.Helper()
+	m := b.master()
+	slaves := slices.DeleteFunc(slices.Clone(brokers), func(br *broker) bool { return br == m })
+	if code, remark := m.alter(b.record().SetEpoch, 0, m.id, slaves[0].id); code != wire.CodeSuccess {
+		b.t.Fatal(remark)
+	}
+	m.life.Durable, slaves[0].life.Durable = 1000, 1000
+	return slaves[1]
+}
+
+func TestRollbackToEntriesThatWereNeverCommitted(t *testing.T) {
+	b := newBench(t, 3, nil).startAll()
+	br := b.group()[0]
+	old := b.needLeader()
+	b.isolate(old.name)
+	for id := range ha.BrokerID(20) {
+		br.send(old.name, wire.ReqApplyBrokerID, wire.ApplyBrokerIDRequest{ClusterName: "c", BrokerName: "never", AppliedBrokerID: id + 1, RegisterCheckCode: "x"}, nil, func(*wire.Frame) {})
+	}
+	b.run(500 * time.Millisecond)
+	image := old.image()
+	b.until("another leader", 10*time.Second, func() bool { return b.leader() != nil && b.leader() != old })
+	b.heal()
+	b.until("the old leader follows", 10*time.Second, func() bool { return old.ready() && old.c.Applied() == b.needLeader().c.Applied() })
+
+	old.restore(image)
+	b.until("it gives its store up", 10*time.Second, func() bool {
+		if _, applied := old.c.Record("never"); applied || old.ready() {
+			t.Fatalf("applied an entry that was never committed: %v; ready: %v", applied, old.ready())
+		}
+		return old.exit != nil
+	})
+	b.wantDiscard(old, "lost confirmed writes")
+}
+
+func TestRolledBackLeaderWaitsForTheHolder(t *testing.T) {
+	b := newBench(t, 3, nil).startAll()
+	brokers := b.group()
+	leader := b.needLeader()
+	holder, laggard := b.followers()
+	b.isolate(laggard.name)
+	image := leader.image()
+	b.shrink(brokers)
+	want := b.record().SetEpoch
+	b.run(3 * time.Second) // the laggard campaigns by now
+
+	b.heal()
+	leader.restore(image)
+	b.until("a leader", 10*time.Second, func() bool { return b.leader() != nil })
+	if rec := b.record(); b.leader() != holder || rec.SetEpoch != want || rec.Doubted {
+		t.Errorf("%s leads with set epoch %d of %d, doubted: %v", b.leader().name, rec.SetEpoch, want, rec.Doubted)
+	}
+}
+
+func TestBlindQuorumElectsNoStaleBroker(t *testing.T) {
+	b := newBench(t, 3, nil).startAll()
+	brokers := b.group()
+	holder := b.needLeader()
+	restored, laggard := b.followers()
+	laggard.crash()
+	image := restored.image()
+	stale, epoch := b.shrink(brokers), b.record().Epoch
+	b.run(time.Second)
+	b.shrink(brokers) // the holder has stored the commit of the first change with this one
+	for _, br := range brokers {
+		br.silent = br != stale
+	}
+	holder.crash()
+	restored.restore(image)
+	laggard.start()
+	b.run(time.Minute)
+	if rec := b.record(); !rec.Doubted || !rec.Set.Has(stale.id) || rec.Epoch != epoch {
+		t.Fatalf("epoch %d after %d, set %v, doubted: %v", rec.Epoch, epoch, rec.Set, rec.Doubted)
+	}
+	holder.start()
+	b.wantDiscard(holder, "the disk of another controller")
+}
+
+func TestRestartBesideAnAbsentControllerCostsNothing(t *testing.T) {
+	b := newBench(t, 3, nil).startAll()
+	b.group()
+	before := b.record()
+	restarted, absent := b.followers()
+	absent.crash()
+	restarted.crash()
+	restarted.start()
+	b.until("the record is doubted", 10*time.Second, func() bool { return b.leader() != nil && b.record().Doubted })
+	b.until("the replicas vouch for it", 5*time.Second, func() bool { return !b.record().Doubted })
+	b.run(5 * time.Second)
+	if rec := b.record(); rec.Doubted || rec.Epoch != before.Epoch || rec.SetEpoch != before.SetEpoch || !restarted.ready() {
+		t.Errorf("record %+v after %+v; ready: %v", rec, before, restarted.ready())
+	}
+}
+
+func TestNewerReportDiscardsTheSet(t *testing.T) {
+	b := newBench(t, 3, nil).startAll()
+	brokers := b.group()
+	images := map[string]raftstore.Memory{}
+	for name, l := range b.nodes {
+		images[name] = l.image()
+	}
+	master, stale := b.master(), b.shrink(brokers)
+	rec := b.record()
+	master.reach.ToldEpoch, master.reach.ToldSetEpoch = rec.Epoch, rec.SetEpoch
+	b.run(5 * time.Second)
+	if b.count(event.RecordOutdated, "") > 0 {
+		t.Fatal("a report of the present state discards the set")
+	}
+
+	for _, name := range b.names {
+		b.nodes[name].crash()
+	}
+	for _, name := range b.names {
+		b.nodes[name].restore(images[name])
+	}
+	b.until("an election above the lost epochs", 40*time.Second, func() bool {
+		return b.leader() != nil && b.record().Epoch > rec.Epoch && b.master() != nil
+	})
+	if b.master() == stale || b.count(event.RecordOutdated, "lost entries") == 0 {
+		t.Errorf("broker %d is master, and %d is stale:\n%s", b.master().id, stale.id, b.tail(20))
+	}
+}
+
+func TestDeposedLeaderDiscardsNoSet(t *testing.T) {
+	b := newBench(t, 3, nil).startAll()
+	brokers := b.group()
+	old, master := b.needLeader(), b.master()
+	b.isolate(old.name)
+	master.reach.ToldEpoch, master.reach.ToldSetEpoch = b.record().Epoch, b.record().SetEpoch+1
+	for _, name := range b.names {
+		master.unseen[name] = name != old.name
+	}
+	master.heartbeat(old.name)
+	b.until("another leader", 10*time.Second, func() bool { return b.leader() != nil && b.leader() != old })
+	master.reach.ToldSetEpoch--
+	clear(master.unseen)
+	b.shrink(brokers)
+	b.heal()
+	b.run(10 * time.Second)
+	if rec := b.record(); b.count(event.RecordOutdated, "") > 0 || rec.Master != master.id {
+		t.Errorf("the record is %+v", rec)
+	}
+}

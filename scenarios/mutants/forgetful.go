@@ -1,0 +1,82 @@
+package mutants
+
+// Voters whose disks go back in time.
+
+const (
+	guardFile    = "node/internal/raftnode/guard.go"
+	consensusDir = "node/controller/internal/consensus/"
+	dledgerDir   = "node/broker/internal/dledger/"
+)
+
+var _ = add(
+	Mutant{
+		Name: "heartbeat-commit-believed", Rule: "V3",
+		Why:  "a rolled-back controller applies old entries that were never committed",
+		File: consensusDir + "guard.go",
+		Old:  "min(m.GetCommit(), rf.matchedIn(m.GetTerm()))", New: "m.GetCommit()",
+		Drills: []string{"R"}, Seeds: 1000,
+	},
+	Mutant{
+		Name: "old-tail-unnoticed", Rule: "V3",
+		Why:  "a rolled-back controller whose log is long enough keeps its vote, and never catches up",
+		File: guardFile,
+		Old:  "err == nil && term != theirs.Term", New: "err == nil && term != theirs.Term && false",
+		Drills: []string{"R"}, Seeds: 1000,
+	},
+	Mutant{
+		Name: "restarted-votes-at-once", Rule: "V1",
+		Why:  "a rolled-back member and a lagging one elect beside the holder of a committed entry",
+		File: guardFile,
+		Old:  "if g.trusted || w.heard", New: "if true || w.heard",
+		Drills: []string{"R"}, Seeds: 1000,
+	},
+	Mutant{
+		Name: "superseded-store-votes", Rule: "V2",
+		Why:  "a DLedger member's old disk returns, and elects a lagging member",
+		File: dledgerDir + "recovery.go",
+		Old:  "m.stores.renew()", New: "_ = m.stores.renew",
+		Drills: []string{"R"}, Seeds: 1000,
+	},
+	Mutant{
+		Name: "group-forms-without-a-founder", Rule: "V4",
+		Why:  "a DLedger group forms before one member has heard the others, and that member then needs all of them for its vote",
+		File: dledgerDir + "recovery.go",
+		Old:  "if !resumes && !formed && !noted {", New: "if false && !formed && !noted {",
+		Drills: []string{"R"}, Seeds: 1000,
+	},
+	Mutant{
+		Name: "doubt-ignored", Rule: "P28",
+		Why:  "controllers that may have lost a change of the set elect a member of the old one",
+		File: "node/controller/internal/state/lostcmd.go",
+		Old:  "Doubted = s.Groups[i].Elected()", New: "Doubted = false",
+		Drills: []string{"P-lost-entries"}, Scope: "rolled-back-controller",
+	},
+	Mutant{
+		Name: "blind-vote-unannounced", Rule: "V1",
+		Why:  "a restarted controller takes part without the word of the others, and no record is doubted",
+		File: consensusDir + "guard.go",
+		Old:  "if verdict == raftnode.Blind && !rf.doubt.blind {", New: "if verdict == raftnode.Blind && false {",
+		Drills: []string{"P-lost-entries"},
+	},
+	Mutant{
+		Name: "set-epoch-not-saved", Rule: "P28",
+		Why:  "a restarted master cannot tell restored controllers that their set is outdated",
+		File: "node/broker/internal/commitlog/store.go",
+		Old:  "st.told = r.Told", New: "st.told = storage.Told{}",
+		Drills: []string{"P-lost-entries"},
+	},
+	Mutant{
+		Name: "newer-set-ignored", Rule: "P28",
+		Why:  "controllers keep a set although a broker knows a newer one",
+		File: "node/controller/internal/group/version.go",
+		Old:  "told.SetEpoch > r.SetEpoch\n", New: "false\n",
+		Drills: []string{"P-lost-entries"}, Scope: "rolled-back-controller",
+	},
+	Mutant{
+		Name: "cluster-begins-at-level-zero", Rule: "P21",
+		Why:  "a controller dies right after a cluster has begun, and the others never learn a group's count policy",
+		File: "node/controller/internal/peers/members.go",
+		Old:  "level := ms.ownLevel()", New: "level := feature.Base",
+		Drills: []string{"R"}, Survivor: true, Scope: "first-policy",
+	},
+)

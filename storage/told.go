@@ -1,0 +1,41 @@
+package storage
+
+import (
+	"errors"
+
+	"lockstep/internal/ha"
+	"lockstep/storage/internal/sidefile"
+	"lockstep/storage/vfs"
+)
+
+// Told names the newest state of its group that controllers have told a broker. It is kept in
+// NameHighestEpoch, so that controllers which have lost entries learn of it after a restart too.
+type Told struct {
+	Epoch    ha.MasterEpoch
+	SetEpoch ha.SetEpoch
+}
+
+// Before reports whether t is the older state.
+func (t Told) Before(u Told) bool {
+	return t.Epoch < u.Epoch || t.Epoch == u.Epoch && t.SetEpoch < u.SetEpoch
+}
+
+// EncodeTold is EncodeHighestEpoch with a state that was told. The zero state adds nothing.
+func EncodeTold(highest ha.MasterEpoch, log ha.StoreID, t Told) []byte {
+	if t == (Told{}) {
+		return EncodeHighestEpoch(highest, log)
+	}
+	return sidefile.Encode("epoch", sidefile.FieldInt("epoch", int64(highest)), sidefile.Field("log", string(log)),
+		sidefile.FieldInt("told-epoch", int64(t.Epoch)), sidefile.FieldInt("told-set-epoch", int64(t.SetEpoch)))
+}
+
+// readTold returns the zero state if the file is missing or damaged, or has none.
+func readTold(fsys vfs.FS) Told {
+	s, _, err := sidefile.Read(fsys, NameHighestEpoch, "epoch")
+	epoch, epochErr := s.Number("told-epoch")
+	setEpoch, setErr := s.Number("told-set-epoch")
+	if errors.Join(err, epochErr, setErr) != nil || epoch > int64(ha.MaxEpoch) || setEpoch > int64(ha.MaxSetEpoch) {
+		return Told{}
+	}
+	return Told{ha.MasterEpoch(epoch), ha.SetEpoch(setEpoch)}
+}
