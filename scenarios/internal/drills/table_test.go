@@ -199,6 +199,10 @@ var required = map[string][]clause{
 	"P-amnesia-live-master": {
 		{"no loss", harness.NoLoss},
 	},
+	"P-lost-entries": {
+		{"a member of a stale set is not elected", "the stale slave does not lead"},
+		{"no loss", harness.NoLoss},
+	},
 	"P-controller-amnesia": {
 		{"needs all totalReplicas", "no election before all are there"},
 		{"next epoch > every reported one", "above every epoch seen"},

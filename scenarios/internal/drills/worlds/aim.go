@@ -22,8 +22,10 @@ const (
 	laggard     = "@laggard"   // the running slave with the shortest log
 	subject     = "@event"     // the broker that the last cue was about
 	lastStruck  = "@last"
-	others      = "@others"  // the brokers except @last
-	servers     = "@servers" // brokers and controllers
+	imaged      = "@imaged"     // the node whose disk was copied or unmounted last
+	bystanders  = "@bystanders" // the slaves except @imaged
+	others      = "@others"     // the brokers except @last
+	servers     = "@servers"    // brokers and controllers
 	everyNode   = "@rest"
 )
 
@@ -46,6 +48,10 @@ func (c *chain) role(target string) []string {
 		return []string{cmp.Or(c.subject, r.One(master))}
 	case lastStruck:
 		return []string{cmp.Or(c.last, r.One(master))}
+	case imaged:
+		return []string{cmp.Or(c.past.newest, r.One(master))}
+	case bystanders:
+		return steps.Others(r.Resolve(slaves), c.past.newest)
 	case others:
 		return steps.Others(r.Resolve(brokers), c.last)
 	case servers:

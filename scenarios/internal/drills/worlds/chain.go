@@ -6,11 +6,9 @@ import (
 	"time"
 
 	"lockstep/internal/event"
-	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness"
-	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
 )
 
@@ -20,6 +18,7 @@ type chain struct {
 	steps  []step
 	faults []*sim.Fault // all that were injected
 	budget *budget
+	past   pastDisks
 
 	awaited cue    // count is what is still missing
 	subject string // the broker that the last cue was about
@@ -30,6 +29,7 @@ type chain struct {
 // beginChain reads the plan's steps and takes over the run's fault phase.
 func beginChain(r *harness.Run) {
 	c := &chain{run: r, budget: &budget{run: r, counted: map[string]counted{}, forgot: map[string]ha.MasterEpoch{}}}
+	c.past = pastDisks{snapshots: map[string]image{}, unmounted: map[string]image{}}
 	for _, f := range r.Plan.Faults {
 		if !strings.HasPrefix(f.Text, harness.ChainPrefix) {
 			c.until = max(c.until, f.When.At+f.For)
@@ -42,6 +42,7 @@ func beginChain(r *harness.Run) {
 			continue
 		}
 		c.steps = append(c.steps, s)
+		c.beginEarly(s)
 	}
 	r.Post = r.AddPostman()
 	r.ProbeRecords()
@@ -50,6 +51,7 @@ func beginChain(r *harness.Run) {
 	r.Each(event.DamageRepaired, nil, func(e event.Event) { checkCause(r, e) })
 	r.Each(event.RebuildNeeded, nil, c.budget.countRebuild)
 	r.Each(event.Started, nil, c.budget.countFailedStop)
+	r.Each(event.ClaimBroken, nil, c.checkVerdict)
 	if r.Setup.Strict && r.Setup.Mode == broker.ModeController {
 		r.EachCommit(event.Elected, c.checkSuccessor)
 		r.EachCommit(event.SetAltered, c.checkSuccessor)
@@ -74,7 +76,6 @@ func (c *chain) see(e event.Event) {
 func (c *chain) play() {
 	r, w := c.run, c.run.World
 	r.AwaitSends(r.Drill.Least.Before)
-	w.RunWhile(w.Now()+r.Setup.StuckAfter(), c.policyUnknown)
 	for _, s := range c.steps {
 		c.await(s.cue)
 		if !w.Run(w.Now() + int64(s.after)) {
@@ -92,19 +93,6 @@ func (c *chain) play() {
 	c.mend()
 	r.Unattended = true
 	repair(r)
-}
-
-// policyUnknown reports a new group with a count policy that the controllers have yet to record. They do so
-// once all of them have met, and the fault model begins there.
-func (c *chain) policyUnknown() bool {
-	s := &c.run.Setup
-	if s.Mode != broker.ModeController || s.All || s.ControllerOptions(0).HoldFeatureLevel || c.run.Judge.FirstFault != 0 {
-		return false
-	}
-	return slices.ContainsFunc(setup.Names(s.Groups, harness.GroupName), func(group string) bool {
-		rec := c.run.Truth.Refresh(group)
-		return rec.Level < feature.AckPolicy || len(rec.Set) > s.Count && rec.Policy == ha.AckUnknown
-	})
 }
 
 // mend waits for the timed faults, judges liveness beside the lasting ones, and ends those too.

@@ -16,6 +16,7 @@ func TestDrawnStepsRoundTrip(t *testing.T) {
 		rnd := prng.New(seed)
 		s := harness.Draw(rnd)
 		s.Strict = seed%2 == 0
+		s.Mode = drawMode(*rnd, s.Strict)
 		denseSetup(rnd, &s)
 		s.Clamp()
 		for _, f := range slices.Concat(denseFaults(harness.NewCast(&s, rnd)), repairFaults(harness.NewCast(&s, rnd))) {

@@ -1,9 +1,16 @@
 package worlds
 
 import (
+	"slices"
+	"strings"
 	"time"
 
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/node"
 	"lockstep/node/broker"
+	"lockstep/node/controller"
+	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/sim"
 	"lockstep/storage/vfs"
@@ -11,62 +18,225 @@ import (
 
 // Verbs for a disk that goes back in time.
 const (
-	snapshotDisk sim.FaultKind = "snapshot-disk" // an image of the target's disk is taken
+	snapshotDisk sim.FaultKind = "snapshot-disk" // an image of the target's disk is taken; with arg, that many milliseconds into the world
 	restoreDisk  sim.FaultKind = "restore-disk"  // the target dies, and returns with that image
+	unmountDisk  sim.FaultKind = "unmount-disk"  // the target dies, and returns on an empty mount point
+	remountDisk  sim.FaultKind = "remount-disk"  // once it has healed there, it dies again, and returns with its old disk
+	propose      sim.FaultKind = "propose"       // the target gets requests that make log entries and change nothing
+	lateFounder  sim.FaultKind = "late-founder"  // from the world's start on, the target's dials to the other brokers are refused
+)
+
+// Rare states of disks that go back in time.
+const (
+	remountedMark       = "missing disk returned"
+	voterRolledBackMark = "voter rolled back"
 )
 
 func init() {
 	actions[snapshotDisk], actions[restoreDisk] = (*chain).snapshotDisk, (*chain).restoreDisk
+	actions[unmountDisk], actions[remountDisk] = (*chain).unmountDisk, (*chain).remountDisk
+	actions[propose] = (*chain).propose
+	actions[lateFounder] = func(*chain, step) {} // see beginEarly
 }
 
-// images are the last snapshots, by node.
-type images struct {
-	of      map[string]*vfs.Image
-	damaged bool // a fault had damaged the disk
+// image is a disk as it was.
+type image struct {
+	disk    *vfs.Image
+	damaged bool // a fault had damaged it
+}
+
+// pastDisks are the disks that may return, by node.
+type pastDisks struct {
+	snapshots, unmounted map[string]image
+	newest               string // the node whose image a step took last
+}
+
+func (c *chain) imageOf(n string) image {
+	return image{c.run.Disk(n).Snapshot(), c.run.Judge.Damaged(n)}
+}
+
+// beginEarly arranges the part of a step that lies before the chain.
+func (c *chain) beginEarly(s step) {
+	switch r := c.run; {
+	case s.verb == snapshotDisk && s.arg > 0:
+		r.After(time.Duration(s.arg)*time.Millisecond, func() {
+			for _, n := range c.resolve(s.target) {
+				c.past.snapshots[n] = c.imageOf(n)
+			}
+		})
+	case s.verb == lateFounder:
+		r.After(0, func() {
+			c.inject(step{verb: sim.Refuse, target: s.target + ">" + brokers, lasts: max(s.lasts, time.Millisecond)})
+		})
+	}
 }
 
 func (c *chain) snapshotDisk(s step) {
+	if s.arg > 0 {
+		return
+	}
 	for _, n := range c.resolve(s.target) {
-		c.last = n
-		*harness.State[images](c.run) = images{map[string]*vfs.Image{n: c.run.Disk(n).Snapshot()}, c.run.Judge.Damaged(n)}
+		c.last, c.past.newest, c.past.snapshots[n] = n, n, c.imageOf(n)
 	}
 }
 
 func (c *chain) restoreDisk(s step) {
 	r := c.run
 	for _, c.last = range c.resolve(s.target) {
-		if image := harness.State[images](r).of[c.last]; image != nil && c.take(c.last, untraced) && r.Strike(sim.WipeDisk, max(s.lasts, time.Millisecond), c.last).Fired > 0 {
-			r.Mark(untracedMark)
-			r.Restore(c.last, image)
-			if r.Judge.Restored(c.last); harness.State[images](r).damaged {
-				r.Judge.DamageRestored(c.last)
-			}
-			c.extend(s.lasts)
+		old, taken := c.past.snapshots[c.last]
+		voter := !harness.IsBroker(c.last) || r.Setup.Mode == broker.ModeDLedger
+		switch {
+		case !taken:
+		case voter:
+			c.rollBackVoter(s, old)
+		case r.Setup.Mode == broker.ModeClassic && c.take(c.last, diskLoss): // only the master's log counts
+			c.replaceDisk(s, old, untracedMark)
+		case r.Setup.Mode == broker.ModeController && c.take(c.last, untraced):
+			c.replaceDisk(s, old, untracedMark)
 		}
 	}
 }
 
-// loseSynced makes one replica lose synced writes without a trace, with writes under way. What happens
-// to the others meanwhile is left to the moves that follow.
-func (g *swarm) loseSynced() {
-	if s := g.Setup; !s.Strict || s.Mode != broker.ModeController {
-		g.loseBytes()
+// rollBackVoter keeps to the condition of the fault model: the other members run and reach each other from
+// the voter's return until it has healed.
+func (c *chain) rollBackVoter(s step, old image) {
+	w, name := c.run.World, c.last
+	if c.run.Setup.Strict && !w.Run(max(w.Now(), c.until-int64(s.lasts))) {
 		return
 	}
-	victim, written := g.broker(), g.between(100*time.Millisecond, 1500*time.Millisecond)
-	loss := step{verb: restoreDisk, target: lastStruck, lasts: g.brief()}
-	if g.Rnd.Chance(1, 2) {
-		g.add(step{verb: snapshotDisk, target: victim})
+	if c.run.Setup.Strict && !c.awaitVoters(name) || !c.takeStore(name) {
+		return
+	}
+	c.replaceDisk(s, old, voterRolledBackMark)
+	c.awaitHealing(name)
+}
+
+// awaitVoters reports whether no fault lasts, and every member of a voter's group is up and has its vote.
+func (c *chain) awaitVoters(name string) bool {
+	r, w := c.run, c.run.World
+	doubtful := func() bool {
+		if !harness.IsBroker(name) {
+			return notVoting(r) != ""
+		}
+		c.budget.forgive()
+		return len(c.budget.counted) > 0 || slices.ContainsFunc(r.Resolve(brokers), func(n string) bool { return r.BrokerAt(n) == nil })
+	}
+	if len(c.lasting().faults) == 0 && len(r.Gone) == 0 {
+		w.RunWhile(w.Now()+int64(operatorPatience), doubtful)
+		if !doubtful() {
+			return true
+		}
+	}
+	r.Mark(sparedMark)
+	return false
+}
+
+// takeStore counts the loss of a node's store. A controller's needs a quorum of the others, and files that the world can copy.
+func (c *chain) takeStore(name string) bool {
+	if harness.IsBroker(name) {
+		return c.take(name, diskLoss)
+	}
+	s := &c.run.Setup
+	c.budget.forgive()
+	return s.Controllers >= 3 && !s.Pebble && s.Spares() == 0 && len(c.budget.forgot) == 0 && c.awaitVoters(name)
+}
+
+// replaceDisk kills the last target, and lets it return with an older disk.
+func (c *chain) replaceDisk(s step, old image, mark string) {
+	r := c.run
+	if r.Strike(sim.WipeDisk, max(s.lasts, time.Millisecond), c.last).Fired == 0 {
+		return
+	}
+	r.Mark(mark)
+	if harness.IsBroker(c.last) {
+		r.Restore(c.last, old.disk)
+		r.Judge.Restored(c.last)
 	} else {
-		g.add(step{verb: sim.DiskLies, target: victim, lasts: written + 50*time.Millisecond})
-		loss.verb, loss.arg = sim.PowerLoss, -1
+		r.Disk(c.last).Restore(old.disk)
 	}
-	g.next.after = written
-	g.add(step{verb: burst, target: "@clients"})
-	g.next.after = g.between(0, 40*time.Millisecond)
-	g.add(loss)
-	if g.Rnd.Chance(1, 2) {
-		g.stop(harness.Pick(g.Rnd, others, others, master, others+","+controllers), g.duration())
+	if old.damaged && harness.IsBroker(c.last) {
+		r.Judge.DamageRestored(c.last)
 	}
-	g.intoRejoin(loss.lasts)
+	c.extend(s.lasts)
+}
+
+// awaitHealing runs the world until a voter that has just died is a full member again. It must become one.
+func (c *chain) awaitHealing(name string) {
+	r, w := c.run, c.run.World
+	healed := func() bool {
+		if harness.IsBroker(name) {
+			return c.budget.healed(name) && r.BrokerAt(name).Status().Durable >= c.confirmed()
+		}
+		x, up := w.Machine(name).(*controller.Controller)
+		ready := up && !slices.ContainsFunc(x.Conditions(), func(c node.Condition) bool { return c.Ready && !c.OK })
+		return ready && notVoting(r) == ""
+	}
+	for limit := w.Now() + r.Setup.StuckAfter(); w.Run(w.Now()+int64(50*time.Millisecond)) && !healed(); {
+		if w.Now() > limit {
+			r.Fail("liveness", "voter-stuck", "stuck: %s has not become a full member again, although all others run", name)
+			return
+		}
+	}
+}
+
+// confirmed is the highest confirm offset of a running broker.
+func (c *chain) confirmed() (offset ha.LogOffset) {
+	for _, n := range c.run.Resolve(brokers) {
+		if b := c.run.BrokerAt(n); b != nil {
+			offset = max(offset, b.Status().Confirm)
+		}
+	}
+	return offset
+}
+
+func (c *chain) unmountDisk(s step) {
+	for _, c.last = range c.resolve(s.target) {
+		if !c.takeStore(c.last) {
+			continue
+		}
+		old := c.imageOf(c.last)
+		if c.run.Strike(sim.WipeDisk, max(s.lasts, time.Millisecond), c.last).Fired == 0 {
+			continue
+		}
+		c.past.newest, c.past.unmounted[c.last] = c.last, old
+		c.extend(s.lasts)
+		if !harness.IsBroker(c.last) {
+			c.awaitHealing(c.last)
+		}
+	}
+}
+
+func (c *chain) remountDisk(s step) {
+	for _, c.last = range c.resolve(s.target) {
+		old, missing := c.past.unmounted[c.last]
+		_, unhealed := c.budget.counted[c.last]
+		if !missing || unhealed && !c.budget.healed(c.last) || !c.takeStore(c.last) {
+			continue
+		}
+		delete(c.past.unmounted, c.last)
+		c.replaceDisk(s, old, remountedMark)
+		if !harness.IsBroker(c.last) {
+			c.awaitHealing(c.last)
+		}
+	}
+}
+
+// checkVerdict demands that a DLedger member calls its store superseded or rolled back only after a fault has replaced it.
+func (c *chain) checkVerdict(e event.Event) {
+	if r := c.run; r.Setup.Strict && strings.Contains(e.Text, "this member") && !r.Judge.Emptied(e.Node) {
+		r.Fail("members", "false-verdict", "%s gives up its vote, and no fault has replaced its disk: %s", e.Node, e.Text)
+	}
+}
+
+// proposals is how many entries the verb propose makes: more than a failover does.
+const proposals = 32
+
+func (c *chain) propose(s step) {
+	for _, n := range c.resolve(s.target) {
+		c.last = n
+		for range proposals { // no broker has id 0
+			h := &wire.ApplyBrokerIDRequest{ClusterName: harness.ClusterName, BrokerName: harness.GroupName(0), RegisterCheckCode: "none"}
+			c.run.Post.Post(harness.Addr(n, harness.ControllerPort), wire.NewRequest(wire.ReqApplyBrokerID, 0, h, nil), nil)
+		}
+	}
 }

@@ -41,6 +41,12 @@ func denseFaults(c *harness.Cast) (plan []*sim.Fault) {
 	if c.Setup.Strict && c.Rnd.Chance(1, 4) {
 		openings = append(openings, g.loseControllers)
 	}
+	if c.Setup.Strict && (c.Setup.Mode == broker.ModeDLedger || c.Rnd.Chance(1, 3)) {
+		openings = append(openings, g.pastOpenings()...)
+	}
+	if c.Setup.Strict && c.Setup.Mode == broker.ModeDLedger && c.Rnd.Chance(1, 8) {
+		g.foundLate()
+	}
 	for range c.Rnd.Between(2, 4) {
 		g.next = step{cue: cue{acked, int(c.Rnd.Between(1, 4)), g.failover()}, after: g.between(0, 300*time.Millisecond)}
 		g.prelude()

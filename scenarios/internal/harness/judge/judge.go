@@ -2,6 +2,7 @@ package judge
 
 import (
 	"maps"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -35,6 +36,7 @@ type Judge struct {
 	Roles      []report.RoleChange
 	Marks      map[string]int
 	Truncated  int64
+	Rollbacks  int      // of the controllers' log
 	FirstFault int64    // 0 while none
 	Struck     []Struck // every fault that began, actions left out
 	LastHeal   int64
@@ -485,6 +487,14 @@ func (j *Judge) Replaced(node, why string) {
 func (j *Judge) ControllersWiped() {
 	j.truth.Forgotten()
 	j.Invariants.Forget()
+}
+
+// ControllersRolledBack notes that every running controller has lost the newest committed entries. Their log
+// goes on differently, and reads of a record may be stale until the next election.
+func (j *Judge) ControllersRolledBack() {
+	j.ControllersWiped()
+	j.Rollbacks++
+	j.Records.staleUntil = math.MaxInt64
 }
 
 // Answering is the epoch in which a broker answers now, 0 if none.

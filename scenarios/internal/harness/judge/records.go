@@ -18,6 +18,8 @@ type records struct {
 	history map[string][]checker.RegisterOp // by group
 	asked   map[requestID]askedRecord
 	sets    map[string]replicaSet // by the body of an answer
+	// staleUntil is the first election after a rollback of the controllers. Reads that began before it are not judged.
+	staleUntil int64
 }
 
 // replicaSet is what the body of an answer says.
@@ -48,6 +50,7 @@ func (k *records) committed(e event.Event, rebuilt bool) {
 		Result: checker.RegisterState{Master: e.Broker, Epoch: e.Epoch, SetEpoch: e.SetEpoch, Set: e.Set.String()}}
 	if e.Kind == event.Elected {
 		op.Kind, op.Rebuilt = checker.RegisterElect, rebuilt
+		k.staleUntil = min(k.staleUntil, e.At)
 	}
 	k.add(e.Group, op)
 }
@@ -88,6 +91,9 @@ func (k *records) answer(to string, s node.SessionID, f *wire.Frame, at int64) {
 		var h wire.ReplicaInfoResponse
 		if f.Head.Code != wire.CodeSuccess || wire.DecodeExt(f.Head.Ext, &h) != nil || h.MasterEpoch == 0 || h.MasterBrokerID <= 0 {
 			return // nobody was elected yet
+		}
+		if asked.at < k.staleUntil {
+			return
 		}
 		k.add(asked.group, checker.RegisterOp{Client: clientOf(to), Kind: checker.RegisterRead, Invoke: asked.at, Return: at, Status: checker.Done,
 			Result: checker.RegisterState{Master: h.MasterBrokerID, Epoch: h.MasterEpoch, SetEpoch: b.epoch, Set: b.set}})

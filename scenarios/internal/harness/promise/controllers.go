@@ -47,6 +47,11 @@ type askedAt struct {
 type logPlace struct {
 	cluster string
 	index   uint64
+	history int // rollbacks before it
+}
+
+func (c *controllers) place(cluster string, index uint64) logPlace {
+	return logPlace{cluster, index, c.w.judge.Rollbacks}
 }
 
 // raftDisk is a controller's store as a restart after a power loss would find it.
@@ -67,7 +72,8 @@ func (w *Watch) raftStore(name string) (stored *raftstore.Recovered, ok bool) {
 		o := raftstore.Options{Node: setup.ControllerID(name), NewStore: "unused"}
 		_, d.stored, d.err = raftstore.Open(raftstore.StoreFile, disk.CrashClone(vfs.PowerLoss, vfs.KeepNothing), setup.ControllerDir, o)
 		w.raftDisks[name] = d
-		if d.err != nil && !w.judge.Damaged(name) {
+		givenUp := d.err != nil && w.judge.Emptied(name) && strings.Contains(d.err.Error(), "have shown that it lost acknowledged writes")
+		if d.err != nil && !givenUp && !w.judge.Damaged(name) {
 			w.fail("store-unreadable", "%s could not start after a power loss now: %v", name, d.err)
 		}
 	}
@@ -91,7 +97,7 @@ func (c *controllers) look(name string) *member {
 	if machine.Applied() != m.applied {
 		state, applied := machine.State()
 		m.state, m.applied = &state, applied
-		if c.states[logPlace{state.Cluster, applied}] == nil {
+		if c.states[c.place(state.Cluster, applied)] == nil {
 			c.checkCommitted(name, m)
 			c.checkState(name, &state, applied)
 			c.checkSnapshot(name, state.Encode(), applied) // what it would store now
@@ -117,7 +123,7 @@ func (c *controllers) checkCommitted(name string, m *member) {
 	}
 	voters := len(m.state.Voters)
 	for back := range min(pipelined, m.applied) { // the former members commit their change, and entries close behind it
-		if s := c.states[logPlace{m.state.Cluster, m.applied - back}]; s != nil {
+		if s := c.states[c.place(m.state.Cluster, m.applied-back)]; s != nil {
 			voters = min(voters, len(s.Voters))
 		}
 	}
@@ -138,7 +144,7 @@ func (c *controllers) checkCommitted(name string, m *member) {
 }
 
 func (c *controllers) checkState(who string, state *controller.State, index uint64) {
-	at := logPlace{state.Cluster, index}
+	at := c.place(state.Cluster, index)
 	first := c.states[at]
 	if first == nil {
 		c.states[at] = state
