@@ -29,7 +29,7 @@ const (
 // mergingOf is how the events of a kind are merged.
 func mergingOf(k event.Kind) merging {
 	switch k {
-	case event.Elected, event.SetAltered, event.BrokerRegistered, event.ElectionFailed, event.MembersChanged, event.LevelRaised, event.LeaderChanged,
+	case event.Elected, event.SetAltered, event.BrokerRegistered, event.ElectionFailed, event.MembersChanged, event.LevelRaised, event.LeaderChanged, event.RecordOutdated,
 		event.SnapshotInstalled, event.SnapshotTaken, event.RouteChanged, event.RouteLearned, event.Rolled, event.Expired, event.BrokerExpired:
 		return mergeSame
 	case event.RequestRefused, event.HandshakeRefused, event.RegisterRefused, event.AlterRefused, event.ChunkRefused, event.RegistrationIgnored,
@@ -45,7 +45,7 @@ func mergingOf(k event.Kind) merging {
 // committed reports whether every controller that applies the log reports the event.
 func committed(k event.Kind) bool {
 	switch k {
-	case event.Elected, event.SetAltered, event.BrokerRegistered, event.MembersChanged, event.LevelRaised:
+	case event.Elected, event.SetAltered, event.BrokerRegistered, event.MembersChanged, event.LevelRaised, event.RecordOutdated:
 		return true
 	}
 	return false
