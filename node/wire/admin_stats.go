@@ -101,6 +101,7 @@ const NoGroupsField = "lsNoGroups"
 // Keys that Lockstep adds to the answer to code 28.
 const (
 	InfoOpenTransactions = "lsTransactionsOpen"
+	InfoInvisibleRecords = "lsInvisibleRecords"    // stored, and not yet counted in the ends of their queues
 	InfoFirstTimerDue    = "lsFirstTimerDueMillis" // wall time; no pending timer is due earlier, unless it is overdue
 	InfoLastTimerDue     = "lsLastTimerDueMillis"  // wall time; no pending timer is due later
 )

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -41,6 +42,13 @@ func (ad *Service) ServeBrokerConfig(_ node.Now, s node.SessionID, f *wire.Frame
 		{"maxMessageSize", strconv.Itoa(ad.o.MaxMessageSize)},
 		{"traceOn", strconv.FormatBool(ad.o.TraceOn)},
 		{"regionId", ad.o.RegionID},
+		{"maxOffsetRows", strconv.Itoa(ad.o.MaxOffsetRows)},
+		{"messageDelayLevel", string(cmp.Or(ad.o.MessageDelayLevel, config.DefaultDelayLevels))},
+		{"timerWheelEnable", strconv.FormatBool(ad.o.TimerWheelEnable)},
+		{"timerMaxDelaySec", strconv.FormatInt(ad.o.TimerMaxDelaySec, 10)},
+		{"recallMessageEnable", strconv.FormatBool(ad.o.RecallMessageEnable)},
+		{"rejectTransactionMessage", strconv.FormatBool(ad.o.RejectTransactionMessage)},
+		{"transactionCheckMax", fmt.Sprint(ad.o.TransactionCheckMax)},
 	} {
 		fmt.Fprintf(&text, "%s=%s\n", p.key, p.value)
 	}
@@ -123,6 +131,7 @@ func (ad *Service) runtimeInfo(now node.Now, earliest int64) map[string]string {
 	number("msgGetTotalTodayNow", ad.consume.Served().Pulled)
 	number("commitLogMinOffset", int64(ad.log.Min()))
 	number("commitLogMaxOffset", int64(ad.log.End()))
+	number(wire.InfoInvisibleRecords, ad.log.Invisible())
 	number("remainHowManyDataToCommit", 0)
 	number("remainHowManyDataToFlush", int64(ad.log.End()-ad.log.Durable()))
 	return t

@@ -287,6 +287,14 @@ func (cl *Log) Visible(q *Queue) int64 {
 	return q.seen
 }
 
+// Invisible counts the records that are stored, and lie beyond the visible ends of their queues.
+func (cl *Log) Invisible() (n int64) {
+	for _, q := range cl.queues.all {
+		n += q.next - cl.Visible(q)
+	}
+	return n
+}
+
 // Grown returns the queues that have new confirmed messages since the last TakeGrown.
 func (cl *Log) Grown() []*Queue { return cl.queues.growing }
 

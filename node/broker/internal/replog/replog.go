@@ -61,5 +61,6 @@ type Reader interface {
 	ReadsWaiting() int
 	TakeGrown() []*commitlog.Queue
 	TakeRested() *commitlog.Queue
+	Invisible() int64
 	Visible(q *commitlog.Queue) int64
 }
