@@ -70,6 +70,9 @@ func (o *Offline) ToRocketMQ() error {
 // FromRocketMQ prepares a store on which RocketMQ ran last. It copies the tables of the group's master,
 // whose store may be nil for the master itself, and undoes the restart of the epochs. It can be repeated.
 func (o *Offline) FromRocketMQ(master vfs.FS) error {
+	if err := CheckJavaLayout(o.fsys); err != nil {
+		return err
+	}
 	epochs, err := vfs.ReadFile(o.fsys, NameEpochFile)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -42,6 +42,7 @@ func TestStrandedPopMessagesAreFound(t *testing.T) {
 		"revived":      {[]Draft{note(revive, "ck", three)}, `"` + revive + `@` + javapending.ReviveGroup + `":{0:0}`, ""},
 		"returned":     {[]Draft{retry("%RETRY%g_T"), retry("%RETRY%g_T"), retry("%RETRY%g_U")}, `"%RETRY%g_T@g":{0:1}`, "2 messages in pop retry topics"},
 		"consumed":     {[]Draft{retry("%RETRY%g_T")}, `"%RETRY%g_T@g":{"0":1}`, ""},
+		"both":         {[]Draft{retry("%RETRY%g_T")}, `"%RETRY%g_T@g_T":{0:1},"%RETRY%g_T@g":{0:0}`, "1 messages in pop retry topics"},
 		"pull retry":   {[]Draft{retry("%RETRY%g_T")}, `"%RETRY%g_T@g_T":{0:0}`, ""},
 	} {
 		fsys := vfs.NewMem(vfs.MemOptions{})
@@ -66,15 +67,17 @@ func TestPopRetryTopicsOfVersion2AreFound(t *testing.T) {
 	a := openStore(t, fsys, testOptions(1))
 	a.append(Draft{Topic: "T", Body: []byte("m")})
 	a.stop()
-	dir, unit := consumequeue.Dir("%RETRY%g+T", 0), consumequeue.Unit{Size: 100}.Append(nil)
-	if err := fsys.MkdirAll(dir); err != nil {
-		t.Fatal(err)
+	for _, id := range []int32{0, 1, 5} {
+		dir, unit := consumequeue.Dir("%RETRY%g+T", id), consumequeue.Unit{Size: 100}.Append(nil)
+		if err := fsys.MkdirAll(dir); err != nil {
+			t.Fatal(err)
+		}
+		leaveTable(t, fsys, storefs.SegmentName(dir, 0), string(slices.Concat(unit, unit, unit, make([]byte, 100))))
 	}
-	leaveTable(t, fsys, storefs.SegmentName(dir, 0), string(slices.Concat(unit, unit, unit, make([]byte, 100))))
-	leaveTable(t, fsys, NameOffsetTable, `{"offsetTable":{"%RETRY%g+T@g":{0:1}}}`)
+	leaveTable(t, fsys, NameOffsetTable, `{"offsetTable":{"%RETRY%g+T@g":{0:3,1:1}}}`)
 	var list []string
 	err := offline(t, fsys, func(o *Offline) (err error) { list, err = o.Stranded(); return err })
-	if err != nil || !slices.Equal(list, []string{"2 messages in pop retry topics"}) {
+	if err != nil || !slices.Equal(list, []string{"5 messages in pop retry topics"}) {
 		t.Errorf("got %q, %v", list, err)
 	}
 }

@@ -57,12 +57,22 @@ func (c *conf) unreadJavaState() (on []string) {
 	return on
 }
 
-// checkJavaPending refuses a store that RocketMQ has left with messages that Lockstep would never
-// deliver. It changes nothing, so RocketMQ can start again and drain them.
+// entryOf returns the entry of the store's root that contains a directory, if one does.
+func (p storePaths) entryOf(dir string) string {
+	relative, _ := filepath.Rel(p.root, dir) // "" names no entry
+	entry, _, _ := strings.Cut(filepath.ToSlash(relative), "/")
+	return entry
+}
+
+// checkJavaPending refuses a store that RocketMQ has left with state that Lockstep would not read, or with
+// messages that it would never deliver. It changes nothing, so RocketMQ can start again and drain them.
 func (p storePaths) checkJavaPending(unread []string, abandon bool, log *slog.Logger) error {
 	fsys, logDir := vfs.OS(p.root), p.link()
 	if dir, err := p.externalLog(); err == nil && dir != "" { // opening the store reports the error
 		fsys, logDir = vfs.OSWithMount(p.root, commitLogDir, dir), dir
+	}
+	if err := storage.CheckJavaLayout(fsys, p.entryOf(logDir)); err != nil {
+		return fmt.Errorf("%s: %w", p.root, err)
 	}
 	if _, err := os.Stat(logDir); err != nil || !storage.LeftByRocketMQ(fsys) {
 		return nil

@@ -117,13 +117,15 @@ func Stranded(fsys vfs.FS, puller *consumequeue.Puller) (list []string, err erro
 			list = append(list, text)
 		}
 	}
-	popStore, err := vfs.Exists(fsys, "kvStore")
+	pops, popsErr := vfs.Exists(fsys, popStore)
+	timers, timersErr := holdsData(fsys, messageStore, maxDepth)
 	add(inFlight > 0, fmt.Sprintf("%d pop messages in flight", inFlight))
 	add(retries > 0, fmt.Sprintf("%d messages in pop retry topics", retries))
-	add(popStore, "the pop messages in the RocksDB folder kvStore")
+	add(pops, "the pop messages in the RocksDB folder "+popStore)
+	add(timers, "the timers and transactions in the RocksDB folder "+messageStore)
 	add(halves > 0, "the open transactions in RocksDB")
 	add(light > 0, fmt.Sprintf("the backlog of %d light queues", light))
-	return list, err
+	return list, errors.Join(popsErr, timersErr)
 }
 
 var (
@@ -225,9 +227,6 @@ func (s *strandedScan) notePop(r *record.Record) error {
 // popRetries counts the backlog of a retry topic named GROUP_TOPIC. A group's own retry topic is served.
 func (s *strandedScan) popRetries(q *consumequeue.Queue) (backlog int64, err error) {
 	name, rows := strings.TrimPrefix(q.Topic, retryPrefix), s.offsets[q.Topic]
-	if rows[name] != nil {
-		return 0, nil
-	}
 	first, end, err := s.bounds(q)
 	owned := false
 	for group, row := range rows { // tidy:unordered only the largest backlog is kept
@@ -235,7 +234,7 @@ func (s *strandedScan) popRetries(q *consumequeue.Queue) (backlog int64, err err
 			owned, backlog = true, max(backlog, end-max(first, row[q.ID]))
 		}
 	}
-	if owned || err != nil {
+	if owned || rows[name] != nil || err != nil {
 		return backlog, err
 	}
 	err = s.each(q, end-1, func(r *record.Record) error { // no offset was saved yet
@@ -247,10 +246,27 @@ func (s *strandedScan) popRetries(q *consumequeue.Queue) (backlog int64, err err
 	return backlog, err
 }
 
-// popRetriesV2 counts the backlog of a retry topic named GROUP+TOPIC, from the last file of its only queue.
-func (s *strandedScan) popRetriesV2(topic string) (int64, error) {
+// popRetriesV2 counts the backlog of a retry topic named GROUP+TOPIC, whose queues Lockstep does not load.
+func (s *strandedScan) popRetriesV2(topic string) (backlog int64, err error) {
+	group, _, _ := strings.Cut(strings.TrimPrefix(topic, retryPrefix), "+")
+	queues, err := storefs.ListDir(s.fsys, storefs.DirConsumeQueue+"/"+topic)
+	for _, name := range queues {
+		id, badName := strconv.ParseInt(name, 10, 32)
+		if badName != nil {
+			continue
+		}
+		end, err := s.endOfFiles(consumequeue.Dir(topic, int32(id)))
+		if err != nil {
+			return 0, err
+		}
+		backlog += max(0, end-s.offsets[topic][group][int32(id)])
+	}
+	return backlog, err
+}
+
+// endOfFiles reads a queue's end from its last file.
+func (s *strandedScan) endOfFiles(dir string) (int64, error) {
 	const sizeAt = 8 // in a unit
-	dir := consumequeue.Dir(topic, 0)
 	files, err := storefs.ListDir(s.fsys, dir)
 	if err != nil || len(files) == 0 {
 		return 0, err
@@ -262,8 +278,7 @@ func (s *strandedScan) popRetriesV2(topic string) (int64, error) {
 	for ; len(units) >= consumequeue.UnitBytes && binary.BigEndian.Uint32(units[sizeAt:]) != 0; end++ {
 		units = units[consumequeue.UnitBytes:]
 	}
-	group, _, _ := strings.Cut(strings.TrimPrefix(topic, retryPrefix), "+")
-	return max(0, end-s.offsets[topic][group][0]), err
+	return end, err
 }
 
 // wheel is the progress of RocketMQ's timer wheel.

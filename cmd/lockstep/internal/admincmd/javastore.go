@@ -18,10 +18,13 @@ type preparedStore struct {
 // javaCommands move a stopped group's stores between the systems. See docs/migration.md#moving-the-stores.
 func (t *storeTool) javaCommands() []*cobra.Command {
 	var masterDir string
-	from := t.command("from-rocketmq", "Prepare a store that RocketMQ has stopped on; exit 1 if it holds messages that Lockstep does not take over", func(cmd *cobra.Command, store *storage.Offline) error {
+	from := t.command("from-rocketmq", "Prepare a store that RocketMQ has stopped on; exit 1 if it holds state that Lockstep does not take over", func(cmd *cobra.Command, store *storage.Offline) error {
 		var master vfs.FS
 		if masterDir != "" {
 			master = vfs.OS(masterDir)
+			if err := storage.CheckJavaLayout(master); err != nil {
+				return fmt.Errorf("%s: %w", masterDir, err)
+			}
 		}
 		if err := store.FromRocketMQ(master); err != nil {
 			return err
