@@ -7,7 +7,7 @@ DRILL    ?= A3
 FUZZTIME ?= 20s
 SOAK     ?= 30m
 DEPTH    ?= 2
-ROUTES   ?= live live-4.9 accounts round-trip
+ROUTES   ?= live live-4.9 accounts many round-trip
 PREFIX   ?= /usr/local
 DIST_CONFIG ?= deploy/package/goreleaser.yaml
 

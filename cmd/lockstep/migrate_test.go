@@ -55,6 +55,17 @@ func (c *classicCluster) await(line string) {
 	until(c.t, line, func() bool { return c.run(line).code == 0 })
 }
 
+// stayConnected makes a group count as running, although only the test consumes for it. It returns how to end that.
+func stayConnected(t *testing.T, addr, group, topic string) (leave func()) {
+	conn, err := clientOf(remoting.Credentials{}).Dial(addr)
+	noError(t, err)
+	t.Cleanup(conn.Close)
+	const heartbeat = `{"clientID":"bystander","consumerDataSet":[{"groupName":%q,"messageModel":"CLUSTERING","subscriptionDataSet":[{"topic":%q,"subString":"*"}]}]}`
+	_, err = conn.Call(wire.NewRequest(wire.ReqHeartbeat, 0, nil, fmt.Appendf(nil, heartbeat, group, topic)))
+	noError(t, err)
+	return conn.Close
+}
+
 const migrateFlags = " --from old --to new --route-poll 40ms"
 
 func TestMigrateHoldsOrderAndNamesWhatStays(t *testing.T) {
@@ -78,9 +89,11 @@ func TestMigrateHoldsOrderAndNamesWhatStays(t *testing.T) {
 	}
 	schedule("200000")
 
-	c.expect("admin migrate plan"+migrateFlags, 0, "only with --ordered T")
+	c.expect("admin migrate plan"+migrateFlags, 0, "only with --ordered T", "The drain will stop at 3 obligations")
 	c.expect("admin migrate plan --ordered Typo"+migrateFlags, 1, `no topic "Typo"`)
-	c.expect("admin migrate plan --ordered T"+migrateFlags, 0, "3 retries", "first new message in 1 queues of T", "still takes writes", "Nothing was changed")
+	c.expect("admin migrate run --ordered T"+migrateFlags, 1, "nothing was switched", "--leave group:G")
+	disconnect := stayConnected(t, old, "G", "T")
+	c.expect("admin migrate plan --ordered T"+migrateFlags, 0, "pause for about", "3 retries", "first new message in 1 queues of T", "still takes writes", "Nothing was changed")
 	c.expect("admin topic show T --broker-group new", 1, "no such topic")
 	c.expect("admin migrate copy --ordered T"+migrateFlags, 0)
 	c.expect("admin migrate plan --ordered T"+migrateFlags, 0, "0 to copy")
@@ -90,6 +103,7 @@ func TestMigrateHoldsOrderAndNamesWhatStays(t *testing.T) {
 	held := launch(t, strings.Fields("admin migrate switch -n "+c.namesrv+migrateFlags)...)
 	held.says("held back, because G: 1 messages of T")
 	held.signal(syscall.SIGKILL)
+	disconnect()
 	c.expect("send --topic T third", 0)
 	c.expect("admin migrate plan --from new --to old", 1, "is not finished")
 	c.expect("consume --topic T --group G --count 1", 0, "second")
@@ -97,11 +111,13 @@ func TestMigrateHoldsOrderAndNamesWhatStays(t *testing.T) {
 	c.expect("consume --topic T --group G --count 1", 0, "third")
 
 	c.expect("admin migrate drain"+migrateFlags, 1, "1 messages that no group has read", "due after --horizon", "old is still needed")
-	c.expect("admin migrate drain --leave Unread,later-timers"+migrateFlags, 0, "old may go")
+	c.expect("admin migrate drain --leave Unread,later-timers"+migrateFlags, 0, "old may go", "old: brokerPermission=4", "pending:later-timers", "proved")
 	schedule("3600")
 	c.expect("admin migrate drain --wait 0s --leave Unread,later-timers"+migrateFlags, 1, "timers: 2 delayed messages")
 
-	c.expect("admin migrate run --ordered T --from new --to old --route-poll 40ms", 0, "new may go")
+	c.expect("admin migrate copy --ordered T --leave G --from new --to old --route-poll 40ms", 0, "copied setting brokerPermission")
+	c.expect("admin migrate abort --from new --to old", 0, "Nothing was changed")
+	c.expect("admin migrate run --ordered T --leave group:G --from new --to old --route-poll 40ms", 0, "new may go")
 	c.expect("send --topic T fourth", 0)
 	c.expect("consume --topic T --group G --count 1", 0, "fourth")
 }

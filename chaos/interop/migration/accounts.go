@@ -48,29 +48,39 @@ func (u user) call(addr string, code twin.Code, fields twin.Fields, body string)
 	return twin.Call(addr, code, fields, []byte(body))
 }
 
-// moveAccounts moves a group with ACL 2.0 to Lockstep and back. Both must admit the same sends.
-func moveAccounts(ctx context.Context, binary, dir string, output io.Writer) error {
+// startGuarded starts both groups with ACL 2.0 and more properties. The caller calls stop, also after an error.
+func startGuarded(ctx context.Context, binary, dir string, output io.Writer, more ...string) (java, lockstep *side, stop func(), err error) {
 	const providers = "org.apache.rocketmq.auth."
 	access := []string{"authenticationEnabled=true", "authorizationEnabled=true", fmt.Sprintf(`initAuthenticationUser={"username":%q,"password":%q}`, root, root.secret())}
+	access = append(access, more...)
 	namesrv := &twin.Member{Spec: javamq.Spec{Kind: javamq.NameServer, Home: filepath.Join(dir, "namesrv")}}
-	java := newSide("broker-a", dir, 20911, javamq.Version, twin.RocketMQ())
+	java = newSide("broker-a", dir, 20911, javamq.Version, twin.RocketMQ())
 	java.Spec.Properties = slices.Concat(java.Spec.Properties, access, []string{
 		"authenticationMetadataProvider=" + providers + "authentication.provider.LocalAuthenticationMetadataProvider",
 		"authorizationMetadataProvider=" + providers + "authorization.provider.LocalAuthorizationMetadataProvider"})
-	lockstep := newSide("lockstep-a", dir, 20921, "", twin.Lockstep(binary, output))
+	lockstep = newSide("lockstep-a", dir, 20921, "", twin.Lockstep(binary, output))
 	lockstep.Spec.Properties = slices.Concat(lockstep.Spec.Properties, access, []string{"nodeAuthenticationEnabled=false"})
-	defer namesrv.Kill()
-	defer java.Kill()
-	defer lockstep.Kill()
-	if err := errors.Join(os.Setenv("LOCKSTEP_ACCESS_KEY", string(root)), os.Setenv("LOCKSTEP_SECRET_KEY", root.secret()),
-		namesrv.Start(ctx, twin.RocketMQ()), java.Start(ctx, java.start), lockstep.Start(ctx, lockstep.start)); err != nil {
+	stop = func() {
+		lockstep.Kill()
+		java.Kill()
+		namesrv.Kill()
+	}
+	return java, lockstep, stop, errors.Join(os.Setenv("LOCKSTEP_ACCESS_KEY", string(root)), os.Setenv("LOCKSTEP_SECRET_KEY", root.secret()),
+		namesrv.Start(ctx, twin.RocketMQ()), java.Start(ctx, java.start), lockstep.Start(ctx, lockstep.start))
+}
+
+// moveAccounts moves a group with ACL 2.0 to Lockstep and back. Both must admit the same sends.
+func moveAccounts(ctx context.Context, binary, dir string, output io.Writer) error {
+	java, lockstep, stop, err := startGuarded(ctx, binary, dir, output)
+	defer stop()
+	if err != nil {
 		return err
 	}
 	m := liveMove{binary: binary}
 	admin := func(args ...string) error { return m.admin(ctx, "", args...) }
 	move := func(from, to *side) error {
-		err := admin("migrate", "switch", "--from", from.name, "--to", to.name, "--route-poll", "1s", "--wait", "5m")
-		return errors.Join(err, checkRights(to.Addr))
+		err := admin("migrate", "run", "--from", from.name, "--to", to.name, "--route-poll", "1s", "--wait", "5m", "--leave", "topic:allowed,topic:denied")
+		return errors.Join(err, checkRights(to.Addr), checkWriters("allowed", to.name))
 	}
 	for _, s := range []step{
 		{"RocketMQ has users and rules", func(ctx context.Context) error {

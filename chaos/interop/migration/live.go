@@ -129,6 +129,9 @@ func (m *liveMove) move(ctx context.Context, from, to *side) error {
 			return errors.Join(m.load.tell("lag "+from.name), m.awaitSends(ctx, from))
 		}},
 		{"doctor passes", func(context.Context) error { return admin("doctor", "--wait", "1m") }},
+		{"plan points out the orderly consumer", func(ctx context.Context) error {
+			return twin.Eventually(ctx, func() error { return m.checkOrderly(ctx, flags) })
+		}},
 		{"plan", func(context.Context) error { return admin(append([]string{"migrate", "plan"}, ordered...)...) }},
 		{"the command is killed in the switch", func(ctx context.Context) error {
 			return m.admin(ctx, "topic "+orderedTopic+": writable on", append([]string{"migrate", "run"}, ordered...)...)
@@ -158,6 +161,16 @@ func (m *liveMove) move(ctx context.Context, from, to *side) error {
 		log.Printf("PASS %s to %s: %s: %v", from.name, to.name, s.name, m.load)
 	}
 	return nil
+}
+
+// checkOrderly checks that a plan without --ordered names the one group whose listener is orderly.
+func (m *liveMove) checkOrderly(ctx context.Context, flags []string) error {
+	out, err := adminOutput(ctx, m.binary, append([]string{"migrate", "plan"}, flags...)...)
+	const note = " is an orderly consumer of "
+	if text := string(out); err == nil && (strings.Count(text, note) != 1 || !strings.Contains(text, note+orderedTopic)) {
+		return fmt.Errorf("the plan is:\n%s", text)
+	}
+	return err
 }
 
 // admin runs lockstep admin. If killAt is set, it must print that text, and is killed at once.

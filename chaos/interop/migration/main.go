@@ -25,9 +25,9 @@ var brokerProperties = []string{"mappedFileSizeCommitLog=1048576", "maxMessageSi
 
 func main() {
 	binary := flag.String("lockstep", "lockstep", "the lockstep binary")
-	route := flag.String("route", "round-trip", "live, live-4.9, accounts, round-trip, controllers-first or brokers-first")
+	route := flag.String("route", "round-trip", "live, live-4.9, accounts, many, round-trip, controllers-first or brokers-first")
 	flag.Parse()
-	if _, live := liveRoutes[*route]; !live && *route != accountsRoute && routes[*route] == nil {
+	if _, live := liveRoutes[*route]; !live && *route != accountsRoute && *route != manyRoute && routes[*route] == nil {
 		log.Fatalf("no route %q: see --help", *route)
 	}
 	if err := run(*binary, *route); err != nil {
@@ -62,6 +62,8 @@ func run(binary, route string) error {
 		err = moveLive(ctx, binary, release, dir, output)
 	case route == accountsRoute:
 		err = moveAccounts(ctx, binary, dir, output)
+	case route == manyRoute:
+		err = moveMany(ctx, binary, dir, output)
 	default:
 		t := trip{binary: binary, group: twin.New(dir, brokerProperties...), lockstep: twin.Lockstep(binary, output)}
 		err = t.run(ctx, routes[route](&t))

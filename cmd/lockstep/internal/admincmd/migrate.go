@@ -22,9 +22,12 @@ type migrateTool struct {
 // migration is the result of a step.
 type migration struct {
 	*migrate.Plan
-	Changes   []string           `json:"changes"`
-	Leftovers []migrate.Leftover `json:"leftovers,omitempty"`
-	MayGo     bool               `json:"oldGroupMayGo"`
+	Changes     []string             `json:"changes"`
+	Obligations []migrate.Obligation `json:"obligations,omitempty"`
+	Leftovers   []migrate.Leftover   `json:"leftovers,omitempty"`
+	Aborted     []migrate.Aborted    `json:"aborted,omitempty"`
+	BlindSpots  []string             `json:"blindSpots,omitempty"`
+	MayGo       bool                 `json:"oldGroupMayGo"`
 }
 
 // migrateStep performs a step and adds to its result.
@@ -36,8 +39,9 @@ func newMigrate(shared *tool) *cobra.Command {
 		t.command("plan", "List what would be copied or refused, and what keeps the old group alive; changes nothing", t.plan),
 		t.command("copy", "Copy users, rules, consumer groups and topics, the topics not yet writable", copyStep),
 		t.command("switch", "Copy, and move the writes to the new group", switchStep),
-		t.command("drain", "Wait until nothing is left on the old group; exit 0 means that it may go", t.drain),
-		t.command("run", "Copy, switch and drain", switchStep, t.drain))
+		t.command("drain", "Wait until nothing is left on the old group, and make it read-only; exit 0 means that it may go", t.drain),
+		t.command("run", "Copy, switch and drain", switchStep, t.drain),
+		t.command("abort", "Make the topics that an ordered switch holds readable on both groups; says where that loses the order", abortStep))
 	c.Long = `Move the traffic of one broker group to another while clients keep running. Both groups
 register with the same name servers, and each may be RocketMQ's or Lockstep's. Every step
 can be interrupted and repeated, and none deletes anything. See docs/migration.md.
@@ -49,7 +53,7 @@ can be interrupted and repeated, and none deletes anything. See docs/migration.m
 	flags.StringVar(&t.To, "to", "", "the new broker `GROUP`")
 	flags.StringSliceVar(&t.Topics, "topic", nil, "copy and switch only this `TOPIC`; may be repeated (default all)")
 	flags.StringSliceVar(&t.Ordered, "ordered", nil, "keep the order of this `TOPIC`'s keys; may be repeated")
-	flags.StringSliceVar(&t.Leave, "leave", nil, "accept that the refusal or leftover of this `NAME` stays behind; may be repeated")
+	flags.StringSliceVar(&t.Leave, "leave", nil, "give up the refusal or obligation of this `NAME`, such as group:billing or topic:orders; may be repeated")
 	flags.DurationVar(&t.RoutePoll, "route-poll", 30*time.Second, "the longest time for which a client or proxy keeps a route")
 	flags.DurationVar(&t.Horizon, "horizon", 3*time.Hour, "do not wait for timers that are due later than this")
 	flags.DurationVar(&t.Wait, "wait", 6*time.Hour, "give up a switch or drain after this long")
@@ -106,17 +110,14 @@ func switchStep(move *migrate.Move, _ *migration, text *table) error {
 }
 
 func (t *migrateTool) plan(move *migrate.Move, result *migration, text *table) (err error) {
-	if result.Plan, err = move.Plan(); err != nil {
-		return err
-	}
-	if result.Leftovers, err = move.Leftovers(); err != nil {
+	if result.Plan, result.Obligations, err = move.Plan(); err != nil {
 		return err
 	}
 	addItems(text, "TO COPY", result.Items)
 	addItems(text, "REFUSED", result.Refused)
-	t.addLeftovers(text, result.Leftovers)
-	for _, note := range result.Notes {
-		text.row("Note: " + note + ".")
+	result.addObligations(text, result.Notes)
+	if n := migrate.NeedOperator(result.Obligations); n > 0 {
+		text.row(fmt.Sprintf("The drain will stop at %d obligations that stay or are unseen, unless you deal with them or leave them.", n))
 	}
 	text.row(fmt.Sprintf("%d to copy, %d refused. Nothing was changed.", len(result.Items), len(result.Refused)))
 	if len(result.Refused) > 0 {
@@ -131,33 +132,51 @@ func addItems(text *table, heading string, items []migrate.Item) {
 	}
 	text.row(heading, "NAME", "DETAIL")
 	for _, item := range items {
-		text.row(string(item.Kind), item.Name, item.Detail)
+		text.row(string(item.Kind), string(item.Leave), item.Detail)
 	}
 	text.blank()
 }
 
-func (t *migrateTool) addLeftovers(text *table, list []migrate.Leftover) {
-	if len(list) == 0 {
-		return
+func (result *migration) addObligations(text *table, notes []string) {
+	result.Leftovers = migrate.Leftovers(result.Obligations)
+	if len(result.Obligations) > 0 {
+		text.row("RULE", "STATE", "NAME", "DETAIL")
+		for _, o := range result.Obligations {
+			state := string(o.State)
+			if o.State == migrate.Open {
+				state += ", " + string(o.Outlook())
+			}
+			text.row(string(o.Rule), state, string(o.Name), o.Detail)
+		}
+		text.blank()
 	}
-	text.row("ON "+t.From, "NAME", "DETAIL")
-	for _, l := range list {
-		text.row(string(l.Outlook), l.Name, l.Detail)
+	for _, note := range notes {
+		text.row("Note: " + note + ".")
 	}
-	text.blank()
 }
 
 func (t *migrateTool) drain(move *migrate.Move, result *migration, text *table) (err error) {
-	result.Leftovers, err = move.Drain()
-	t.addLeftovers(text, result.Leftovers)
+	result.Obligations, result.BlindSpots, err = move.Drain()
+	result.addObligations(text, result.BlindSpots)
 	if err != nil {
 		return err
 	}
-	result.MayGo = migrate.MayGo(result.Leftovers)
+	result.MayGo = migrate.MayGo(result.Obligations)
 	if !result.MayGo {
 		return fmt.Errorf("%s is still needed: deal with what stays or is unseen, or accept it with --leave NAME", t.From)
 	}
 	text.row(t.From + " may go. Its store still holds the consumed messages; nothing was deleted.")
 	text.row("Brokers cannot see consumers that keep their own offsets and are not connected.")
 	return nil
+}
+
+func abortStep(move *migrate.Move, result *migration, text *table) (err error) {
+	result.Aborted, err = move.Abort()
+	for _, a := range result.Aborted {
+		text.row(fmt.Sprintf("Topic %s is readable on both groups, and %s.", a.Topic, a.Detail))
+	}
+	if err == nil && len(result.Aborted) == 0 {
+		text.row("No ordered switch holds a topic. Nothing was changed.")
+	}
+	return err
 }

@@ -1,7 +1,7 @@
 package migrate
 
 import (
-	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -17,19 +17,23 @@ type accounts struct {
 	kept  bool // the group can store users
 }
 
-// accounts reads none from a broker without access control, which answers with an error.
-func (g *brokerGroup) accounts(in *inventory, open bool) (a accounts, err error) {
-	a.kept = !in.java || in.on("authenticationEnabled")
+// readAccounts reads none from a broker without access control, which answers with an error.
+func (g *brokerGroup) readAccounts(in *inventory) (err error) {
+	if in.open, err = g.admitsStrangers(); err != nil {
+		return err
+	}
+	a := accounts{kept: !in.java || in.on(keyAuthentication)}
 	if a.kept {
 		a.users, err = list[wire.UserInfo](g.get(wire.ReqListUsers))
 	}
 	if err == nil && (!in.java || in.on("authorizationEnabled")) {
 		a.rules, err = list[wire.ACLInfo](g.get(wire.ReqListACLs))
 	}
-	if remoting.Unsupported(err) || open && remoting.HasCode(err, wire.CodeNoPermission) {
-		return accounts{}, nil
+	if remoting.Unsupported(err) || (in.open && remoting.HasCode(err, wire.CodeNoPermission)) {
+		return nil
 	}
-	return a, err
+	in.accounts = a
+	return err
 }
 
 // list decodes a list, for which RocketMQ sends no body if it is empty.
@@ -55,39 +59,30 @@ type accountRequest struct {
 }
 
 // access copies users and rules. Those that the target has already are its own, and stay as they are.
-func (p *planner) access() error {
-	sourceOpen, sourceErr := p.from.admitsStrangers()
-	targetOpen, targetErr := p.to.admitsStrangers()
-	if err := errors.Join(sourceErr, targetErr); err != nil {
-		return err
-	}
-	p.compareProtection(sourceOpen, targetOpen)
-	from, sourceErr := p.from.accounts(p.source, sourceOpen)
-	to, targetErr := p.to.accounts(p.target, targetOpen)
-	if err := errors.Join(sourceErr, targetErr); err != nil {
-		return err
-	}
+func (p *planner) access() {
+	p.compareProtection()
+	from, to := p.source.accounts, p.target.accounts
+	to.users = slices.Clone(to.users)
 	if !to.kept && len(from.users) > 0 {
-		p.refuse(KindUser, "users", p.To+" stores no users: turn authentication on there")
-		return nil
-	}
-	create := func(code int32, header accountRequest, body []byte) func() error {
-		return func() error {
-			_, err := p.to.call(wire.NewRequest(code, 0, header, body))
-			return err
-		}
+		p.refuse(KindSetting, nameAllUsers, p.To+" stores no users: turn authentication on there")
+		return
 	}
 	for _, u := range from.users {
 		_, invalid := (&acl.User{Name: u.Username}).WithInfo(u)
 		switch {
-		case to.hasUser(u.Username) || p.left(u.Username):
+		case to.hasUser(u.Username):
+		case p.left[typeUser.of(u.Username)]:
+			p.refuse(KindUser, u.Username, "it is not copied")
 		case u.Password == "":
 			p.refuse(KindUser, u.Username, p.From+" does not reveal its secret: create it on "+p.To+" with mqadmin createUser")
 		case invalid != nil && !p.target.java:
 			p.refuse(KindUser, u.Username, "Lockstep refuses it: "+invalid.Error())
+		case len(to.users) >= acl.MaxUsers && !p.target.java:
+			p.refuse(KindUser, u.Username, fmt.Sprintf("Lockstep stores at most %d users", acl.MaxUsers))
 		default:
 			to.users = append(to.users, u)
-			p.add(KindUser, u.Username, u.UserType, create(wire.ReqCreateUser, accountRequest{Username: u.Username}, wire.MarshalBody(u)))
+			create := wire.NewRequest(wire.ReqCreateUser, 0, accountRequest{Username: u.Username}, wire.MarshalBody(u))
+			p.add(Item{Kind: KindUser, Name: u.Username, Detail: u.UserType, missing: "this user", requests: []wire.Frame{create}})
 		}
 	}
 	for _, r := range from.rules {
@@ -95,16 +90,16 @@ func (p *planner) access() error {
 		if p.target.java {
 			r.Policies = forRocketMQ(r.Policies)
 		}
-		if len(r.Policies) == 0 || to.hasRules(r.Subject) || !to.hasUser(name) || p.left(name) {
+		if len(r.Policies) == 0 || to.hasRules(r.Subject) || !to.hasUser(name) || p.left[typeUser.of(name)] {
 			continue
 		}
 		if _, err := (&acl.User{Name: name, Secret: "unknown"}).WithRules(r.Policies); err != nil && !p.target.java {
 			p.refuse(KindRules, name, "Lockstep refuses them: "+err.Error())
 			continue
 		}
-		p.add(KindRules, name, "all policies", create(wire.ReqCreateACL, accountRequest{Subject: r.Subject}, wire.MarshalBody(r)))
+		create := wire.NewRequest(wire.ReqCreateACL, 0, accountRequest{Subject: r.Subject}, wire.MarshalBody(r))
+		p.add(Item{Kind: KindRules, Name: name, Detail: "all policies", missing: "this user's rules", requests: []wire.Frame{create}})
 	}
-	return nil
 }
 
 // forRocketMQ removes the action LoseData, which guards requests that only Lockstep has.
@@ -125,12 +120,12 @@ func forRocketMQ(policies []wire.PolicyInfo) (kept []wire.PolicyInfo) {
 }
 
 // compareProtection keeps protected topics from moving to a group that anybody can use.
-func (p *planner) compareProtection(sourceOpen, targetOpen bool) {
+func (p *planner) compareProtection() {
 	if p.source.java && p.source.on("aclEnable") {
-		p.Notes = append(p.Notes, "the accounts in the plain_acl.yml of "+p.From+" are not copied: give that file to the brokers of "+p.To)
+		p.note("the accounts in the plain_acl.yml of " + p.From + " are not copied: give that file to the brokers of " + p.To)
 	}
-	protected := !sourceOpen || p.source.on("aclEnable") || p.source.on("authenticationEnabled")
-	if protected && targetOpen && !p.target.on("aclEnable") {
-		p.refuse(KindSetting, "authenticationEnabled", p.From+" checks signatures and "+p.To+" serves anybody: turn authentication on there")
+	protected := !p.source.open || p.source.on("aclEnable") || p.source.on(keyAuthentication)
+	if protected && p.target.open && !p.target.on("aclEnable") {
+		p.refuse(KindSetting, keyAuthentication, p.From+" checks signatures and "+p.To+" serves anybody: turn authentication on there")
 	}
 }

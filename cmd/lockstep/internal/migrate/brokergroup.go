@@ -3,65 +3,85 @@ package migrate
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/node/wire"
 )
 
+// topicBatch bounds the topics that one request changes.
+const topicBatch = 500
+
 // brokerGroup is a connection to a group's master. After a failure it looks the master up again.
 type brokerGroup struct {
-	client *remoting.Client
-	name   string
-	addr   string
-	conn   *remoting.Conn
+	world    world
+	namesrvs *nameServers
+	name     string
+	addr     string
+	members  map[int64]string // the addresses by broker id; 0 is the master
+	conn     conn
+	open     *bool // whether this master answers without a signature; nil until it was tried
 }
 
 func (g *brokerGroup) close() {
 	if g.conn != nil {
 		g.conn.Close()
-		g.conn = nil
+		g.conn, g.open = nil, nil
 	}
 }
 
 // connect follows the name servers, so that a former master is not mistaken for the group.
 func (g *brokerGroup) connect() error {
-	groups, err := g.client.Brokers()
-	if err != nil {
-		return err
-	}
-	addr := groups[g.name].BrokerAddrs[0]
-	if addr == "" {
-		return errors.New("the name servers list no master: check the name with lockstep admin doctor")
-	}
-	if addr != g.addr || g.conn == nil {
+	members, err := g.namesrvs.members(g.name)
+	addr := members[0]
+	g.members = members
+	if err == nil && (addr != g.addr || g.conn == nil) {
 		g.close()
 		g.addr = addr
-		g.conn, err = g.client.Dial(addr)
+		g.conn, err = g.world.dial(addr, asOperator)
 	}
-	return err
+	return g.failed(err)
 }
 
-func (g *brokerGroup) call(request wire.Frame) (f wire.Frame, err error) {
-	if g.conn == nil {
-		err = g.connect()
-	}
+// failed names the group in an error, and drops a connection that has failed.
+func (g *brokerGroup) failed(err error) error {
 	if err == nil {
-		f, err = g.conn.Call(request)
-	}
-	if err == nil {
-		return f, nil
+		return nil
 	}
 	if !answered(err) {
 		g.close()
 	}
-	return f, fmt.Errorf("broker group %s: %w", g.name, err)
+	return fmt.Errorf("broker group %s: %w", g.name, err)
 }
 
 // answered reports whether an error is the broker's answer.
 func answered(err error) bool {
 	_, ok := errors.AsType[*remoting.ResponseError](err)
 	return ok || remoting.Unsupported(err)
+}
+
+func (g *brokerGroup) call(request wire.Frame) (wire.Frame, error) {
+	answers, err := g.callAll([]wire.Frame{request})
+	if err != nil {
+		return wire.Frame{}, err
+	}
+	return answers[0].Frame, answers[0].Err
+}
+
+// callAll never connects by itself: one look must not mix the answers of two masters.
+func (g *brokerGroup) callAll(requests []wire.Frame) ([]remoting.Answer, error) {
+	if g.conn == nil {
+		return nil, g.failed(errors.New("the connection was lost"))
+	}
+	answers, err := callAll(g.conn, requests)
+	if err != nil {
+		return nil, g.failed(err)
+	}
+	for i := range answers {
+		answers[i].Err = g.failed(answers[i].Err)
+	}
+	return answers, nil
 }
 
 func (g *brokerGroup) get(code int32) (wire.Frame, error) {
@@ -74,22 +94,6 @@ type bounds struct{ first, end int64 }
 // after counts the stored messages from an offset on.
 func (b bounds) after(offset int64) int64 { return max(0, b.end-max(b.first, offset)) }
 
-// queues returns a topic's queues by id. RocketMQ 4 lists only those that take writes, so the others are asked for.
-func (g *brokerGroup) queues(c wire.TopicConfig) (map[int32]bounds, error) {
-	topic := c.TopicName
-	stats, err := remoting.Body[wire.TopicStats](g.call(wire.NewRequest(wire.ReqGetTopicStats, 0, wire.TopicRequest{Topic: topic}, nil)))
-	out := map[int32]bounds{}
-	for q, offsets := range stats.OffsetTable {
-		out[q.QueueID] = bounds{offsets.MinOffset, offsets.MaxOffset}
-	}
-	for id := range c.ReadQueueNums {
-		if _, listed := out[id]; !listed && err == nil {
-			out[id], err = g.queue(topic, id)
-		}
-	}
-	return out, err
-}
-
 // queue also works for RocketMQ's internal topics, which may be missing from its topic table.
 func (g *brokerGroup) queue(topic string, id int32) (bounds, error) {
 	request := wire.QueueOffsetRequest{Topic: topic, QueueID: id}
@@ -101,72 +105,95 @@ func (g *brokerGroup) queue(topic string, id int32) (bounds, error) {
 	return bounds{max(first.Offset, 0), max(end.Offset, 0)}, err
 }
 
-// reader is a consumer group of a topic.
-type reader struct {
-	group        string
-	connected    bool // one of its consumers reads this topic
-	broadcasting bool
-}
-
-// readers lists the groups that subscribe to a topic or have offsets in it.
-func (g *brokerGroup) readers(topic string) ([]reader, error) {
-	list, err := remoting.Body[wire.GroupList](g.call(wire.NewRequest(wire.ReqTopicConsumeByWho, 0, wire.TopicRequest{Topic: topic}, nil)))
-	if err != nil {
-		return nil, err
-	}
-	var out []reader
-	for _, group := range sorted(list.GroupList) {
-		if systemGroup(group) {
-			continue
-		}
-		request := wire.NewRequest(wire.ReqGetConsumerConnections, 0, wire.ConsumerGroupRequest{ConsumerGroup: group}, nil)
-		c, err := remoting.Body[wire.ConsumerConnection](g.call(request))
-		if err != nil && !remoting.HasCode(err, wire.CodeConsumerNotOnline) {
-			return nil, err
-		}
-		out = append(out, reader{group, reads(c, topic), c.MessageModel == "BROADCASTING"})
-	}
-	return out, nil
-}
-
-// reads tells a group's present topics from those in which it has only left offsets. Consumers
-// need not announce their subscriptions, and none announces a pop retry topic.
-func reads(c wire.ConsumerConnection, topic string) bool {
-	_, subscribed := c.SubscriptionTable[topic]
-	return len(c.ConnectionSet) > 0 && (subscribed || len(c.SubscriptionTable) == 0 || strings.HasPrefix(topic, retryPrefix))
-}
-
 // putTopic creates a topic or changes it. Attributes that the configuration lacks stay as they are.
-func (g *brokerGroup) putTopic(c wire.TopicConfig) error {
+func putTopic(c wire.TopicConfig) wire.Frame {
 	var attributes []string
 	for _, key := range sortedKeys(c.Attributes) {
 		attributes = append(attributes, "+"+key+"="+c.Attributes[key])
 	}
-	_, err := g.call(wire.NewRequest(wire.ReqCreateTopic, 0, wire.CreateTopicRequest{Topic: c.TopicName, DefaultTopic: c.TopicName,
+	return wire.NewRequest(wire.ReqCreateTopic, 0, wire.CreateTopicRequest{Topic: c.TopicName, DefaultTopic: c.TopicName,
 		ReadQueueNums: c.ReadQueueNums, WriteQueueNums: c.WriteQueueNums, Perm: c.Perm, TopicFilterType: c.TopicFilterType,
-		TopicSysFlag: c.TopicSysFlag, Order: c.Order, Attributes: strings.Join(attributes, ",")}, nil))
-	return err
+		TopicSysFlag: c.TopicSysFlag, Order: c.Order, Attributes: strings.Join(attributes, ",")}, nil)
 }
 
-// setPerm changes the stored permission, which survives a restart, unlike that at the name servers.
-func (g *brokerGroup) setPerm(c wire.TopicConfig, perm int32) error {
-	c.Perm, c.Attributes = perm, nil
-	return g.putTopic(c)
+// withPerm changes nothing but the stored permission, which survives a restart, unlike that at the name servers.
+func withPerm(c wire.TopicConfig, perm int32) wire.TopicConfig {
+	c.Perm, c.Attributes = perm, map[string]string{}
+	return c
+}
+
+// putTopics changes topics in batches, because RocketMQ writes its whole table for each request.
+// A broker that refuses a batch, as those before 5.3 do, gets its topics one by one.
+func (g *brokerGroup) putTopics(topics []wire.TopicConfig, done func(topic string)) error {
+	for batch := range slices.Chunk(topics, topicBatch) {
+		together := len(batch) > 1
+		if together {
+			_, err := g.call(wire.NewRequest(wire.ReqCreateTopicList, 0, nil, wire.MarshalBody(wire.TopicConfigList{Topics: batch})))
+			if err != nil && !answered(err) {
+				return err
+			}
+			together = err == nil
+		}
+		for _, c := range batch {
+			if !together {
+				if _, err := g.call(putTopic(c)); err != nil {
+					return fmt.Errorf("topic %s: %w", c.TopicName, err)
+				}
+			}
+			done(c.TopicName)
+		}
+	}
+	return nil
+}
+
+// setBrokerPermission limits every route of the group, also those of its system topics.
+func setBrokerPermission(perm int32) wire.Frame {
+	return wire.NewRequest(wire.ReqUpdateBrokerConfig, 0, nil, fmt.Appendf(nil, "%s=%d\n", keyPermission, perm))
+}
+
+// tellSlaves sends changes of settings to RocketMQ's slaves, which may be elected. Lockstep replicates its settings.
+func (g *brokerGroup) tellSlaves(in *inventory, requests ...wire.Frame) error {
+	if !in.java {
+		return nil
+	}
+	for _, addr := range g.members {
+		if addr == g.addr {
+			continue
+		}
+		if err := g.tell(addr, requests); err != nil {
+			return fmt.Errorf("slave %s of %s: %w", addr, g.name, err)
+		}
+	}
+	return nil
+}
+
+func (g *brokerGroup) tell(addr string, requests []wire.Frame) error {
+	c, err := g.world.dial(addr, asOperator)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	for _, request := range requests {
+		if _, err := c.Call(request); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // admitsStrangers reports whether the master answers a request without a signature.
 func (g *brokerGroup) admitsStrangers() (bool, error) {
-	if g.client.Credentials == nil {
-		return true, nil
+	if g.open != nil {
+		return *g.open, nil
 	}
-	anonymous := *g.client
-	anonymous.Credentials = func() (remoting.Credentials, error) {
-		c, err := g.client.Credentials()
-		return remoting.Credentials{TLS: c.TLS}, err
+	c, err := g.world.dial(g.addr, asStranger)
+	if err == nil {
+		defer c.Close()
+		_, err = c.Call(wire.NewRequest(wire.ReqGetBrokerRuntimeInfo, 0, nil, nil))
 	}
-	_, err := anonymous.Call(g.addr, wire.NewRequest(wire.ReqGetBrokerRuntimeInfo, 0, nil, nil))
-	if answered(err) {
-		return false, nil
+	if err != nil && !answered(err) {
+		return false, g.failed(err)
 	}
-	return err == nil, err
+	g.open = new(err == nil)
+	return *g.open, nil
 }

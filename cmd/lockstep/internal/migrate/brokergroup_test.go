@@ -29,7 +29,7 @@ func javaBroker(t *testing.T, answer func(request *wire.Head) wire.Frame) *broke
 	if err != nil {
 		t.Fatal(err)
 	}
-	g := &brokerGroup{client: client, conn: conn}
+	g := &brokerGroup{conn: conn}
 	t.Cleanup(g.close)
 	return g
 }
@@ -40,8 +40,9 @@ func serve(conn net.Conn, answer func(*wire.Head) wire.Frame) {
 	var in []byte
 	for n, err := conn.Read(chunk); err == nil; n, err = conn.Read(chunk) {
 		in = append(in, chunk[:n]...)
-		request, used, _ := decoder.Decode(in) // the client reports a request that gets no answer
-		if in = in[used:]; used > 0 {
+		// The client reports a request that gets no answer.
+		for request, used, _ := decoder.Decode(in); used > 0; request, used, _ = decoder.Decode(in) {
+			in = in[used:]
 			f := answer(&request.Head)
 			f.Head.Sealed = false
 			out, _ := wire.AppendFrame(nil, &f, wire.JSON)
@@ -74,8 +75,36 @@ func TestQueuesThatTakeNoWritesAreCounted(t *testing.T) {
 		}
 		return wire.NewResponse(h, wire.CodeSuccess, &wire.OffsetResponse{Offset: map[int32]int64{wire.ReqGetMinOffset: 2, wire.ReqGetMaxOffset: 7}[h.Code]}, nil)
 	})
-	got, err := g.queues(wire.TopicConfig{TopicName: "T", ReadQueueNums: 2, WriteQueueNums: 1})
-	if want := (map[int32]bounds{0: {0, 3}, 1: {2, 7}}); err != nil || !maps.Equal(got, want) {
-		t.Errorf("got %v, %v; want %v", got, err, want)
+	in := &inventory{
+		topics:  map[string]wire.TopicConfig{"T": {ReadQueueNums: 2, WriteQueueNums: 1}},
+		offsets: map[string]map[int32]int64{"T@G": {5: 4}}, // the topic once had more queues
+		readers: map[string]map[string]reader{"T": {"G": {}}},
+	}
+	err := g.readQueues(in, []string{"T"})
+	if want := (map[int32]bounds{0: {0, 3}, 1: {2, 7}, 5: {2, 7}}); err != nil || !maps.Equal(in.queues["T"], want) {
+		t.Errorf("got %v, %v; want %v", in.queues["T"], err, want)
+	}
+}
+
+func TestManyRequestsGetTheirOwnAnswers(t *testing.T) {
+	const count = 300
+	g := javaBroker(t, func(h *wire.Head) wire.Frame {
+		if h.Sealed {
+			return wire.NewFailure(h, wire.CodeNoPermission, "check signature failed")
+		}
+		return wire.NewFailure(h, h.Code, "")
+	})
+	var requests []wire.Frame
+	for i := range int32(count) {
+		requests = append(requests, wire.NewRequest(1000+i, 0, nil, nil))
+	}
+	answers, err := g.callAll(requests)
+	if err != nil || len(answers) != count {
+		t.Fatalf("%d answers, %v", len(answers), err)
+	}
+	for i, a := range answers {
+		if !remoting.HasCode(a.Err, requests[i].Head.Code) {
+			t.Fatalf("request %d got %v", i, a.Err)
+		}
 	}
 }

@@ -1,12 +1,16 @@
 // Package migrate moves the traffic of one broker group to another while clients keep running.
 // Either group may be RocketMQ's or Lockstep's. A move keeps no state of its own: every step is
 // derived from what the two groups store, so it can be interrupted and repeated. See docs/migration.md.
+//
+// A look (look.go) reads both groups and the name servers. The plan (plan.go) and the obligations
+// (prove.go) are pure functions of looks, and the verdict (MayGo) is one of the obligations.
 package migrate
 
 import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"lockstep/cmd/lockstep/internal/remoting"
@@ -26,21 +30,35 @@ type Options struct {
 // Move performs the steps.
 type Move struct {
 	Options
+	world    world
+	namesrvs *nameServers
 	from, to *brokerGroup
 	done     func(change string) // reports a change
 	waiting  func(reason string)
 	timers   timerScan
+	progress progress
+	left     waivers // Options.Leave, as the latest full look has resolved it
 }
 
 // New returns a move. It calls done after each change, and waiting for as long as it waits.
 func New(client *remoting.Client, o Options, done, waiting func(string)) *Move {
-	return &Move{Options: o, from: &brokerGroup{client: client, name: o.From}, to: &brokerGroup{client: client, name: o.To}, done: done, waiting: waiting}
+	return newMove(realWorld{client}, o, done, waiting)
+}
+
+func newMove(w world, o Options, done, waiting func(string)) *Move {
+	namesrvs := &nameServers{world: w, conns: map[string]conn{}}
+	return &Move{
+		Options: o, world: w, namesrvs: namesrvs, done: done, waiting: waiting, progress: progress{},
+		from: &brokerGroup{world: w, namesrvs: namesrvs, name: o.From},
+		to:   &brokerGroup{world: w, namesrvs: namesrvs, name: o.To},
+	}
 }
 
 // Close closes the connections.
 func (m *Move) Close() {
 	m.from.close()
 	m.to.close()
+	m.namesrvs.close()
 }
 
 // quietTime is how long nothing may happen before every client is taken to have the current route.
@@ -50,15 +68,15 @@ func (o *Options) selected(topic string) bool {
 	return len(o.Topics) == 0 || slices.Contains(o.Topics, topic)
 }
 
-func (o *Options) left(name string) bool { return slices.Contains(o.Leave, name) }
-
 // refusedError is a failure that waiting does not cure.
 type refusedError struct{ error }
+
+func (e refusedError) Unwrap() error { return e.error }
 
 // repeat calls look until it names no obstacle. Errors count as obstacles, because a broker may be restarting.
 func (m *Move) repeat(look func() (obstacle string, err error)) error {
 	pause := min(m.RoutePoll/4, 2*time.Second)
-	for end := time.Now().Add(m.Wait); ; time.Sleep(pause) {
+	for end := m.world.now().Add(m.Wait); ; m.world.sleep(pause) {
 		obstacle, err := look()
 		if _, refused := errors.AsType[refusedError](err); refused {
 			return err
@@ -69,22 +87,32 @@ func (m *Move) repeat(look func() (obstacle string, err error)) error {
 		if obstacle == "" {
 			return nil
 		}
-		if !time.Now().Before(end) {
+		if !m.world.now().Before(end) {
 			return fmt.Errorf("not finished within --wait %v: %s; repeat the command to go on", m.Wait, obstacle)
 		}
 		m.waiting(obstacle)
 	}
 }
 
-// stillness measures for how long an observation has been the same.
+// summary shortens a list to a line.
+func summary(list []string) string {
+	const most = 4
+	if len(list) > most {
+		return fmt.Sprintf("%s; and %d more", strings.Join(list[:most], "; "), len(list)-most)
+	}
+	return strings.Join(list, "; ")
+}
+
+// stillness measures for how long an observation has been the same. A look takes time, so only the
+// time from the end of the first look to the start of the latest counts.
 type stillness struct {
 	seen  string
 	since time.Time
 }
 
-func (s *stillness) observe(now time.Time, seen string) time.Duration {
+func (s *stillness) observe(l *look, seen string) time.Duration {
 	if s.since.IsZero() || seen != s.seen {
-		s.seen, s.since = seen, now
+		s.seen, s.since = seen, l.ended
 	}
-	return now.Sub(s.since)
+	return max(0, l.began.Sub(s.since))
 }

@@ -2,7 +2,9 @@ package migrate
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -22,192 +24,199 @@ const (
 	reviveGroup   = "CID_RMQ_SYS_REVIVE_GROUP"
 )
 
-// Names of the leftovers that belong to no topic or group.
+// The kinds of pending messages.
 const (
 	nameDelays       = "delays"
 	nameTimers       = "timers"
 	nameLaterTimers  = "later-timers" // leaving them must not give up those that are due soon
 	nameTransactions = "transactions"
 	namePops         = "pops"
+	nameInvisible    = "invisible" // acknowledged, and not yet counted in the end of its queue
+)
+
+var (
+	pendingKinds = []string{nameDelays, nameTimers, nameLaterTimers, nameTransactions, namePops, nameInvisible}
+
+	// unreadFeatures keep pending messages where no request shows them.
+	unreadFeatures = []string{"timerRocksDBEnable", "transRocksDBEnable", "popConsumerKVServiceEnable", "enableLmq"}
 )
 
 // maxScan bounds the records of one queue that one look reads.
-const maxScan = 20_000
+const maxScan = 50_000
 
-// counted returns a draining leftover, or none for a count of 0.
-func counted(name string, n int64, what string) []Leftover {
-	if n <= 0 {
-		return nil
-	}
-	return []Leftover{{Name: name, Outlook: Draining, Count: n, Detail: fmt.Sprintf("%d %s", n, what)}}
+// pendingMessages is what a look found outside the old group's queues.
+type pendingMessages struct {
+	found   []Obligation
+	written map[string]int64 // by kind; it grows with every record
 }
 
-func laterTimers(qualifier string, n int64, last time.Time) Leftover {
-	return Leftover{Name: nameLaterTimers, Outlook: Stays, Count: n,
-		Detail: fmt.Sprintf("%s%d timers are due after --horizon, the last on %s", qualifier, n, last.UTC().Format(time.DateOnly))}
+func (p *pendingMessages) add(o Obligation) { p.found = append(p.found, o) }
+
+// count adds a draining obligation, unless the count is 0.
+func (p *pendingMessages) count(kind string, n int64, what string) {
+	if n > 0 {
+		p.add(draining(typePending.of(kind), n, fmt.Sprintf("%d %s", n, what)))
+	}
+}
+
+func (p *pendingMessages) laterTimers(qualifier string, n int64, last time.Time) {
+	p.add(staying(typePending.of(nameLaterTimers), n,
+		fmt.Sprintf("%s%d timers are due after --horizon, the last on %s", qualifier, n, last.UTC().Format(time.DateOnly))))
 }
 
 // runtimeInfo is the answer to code 28.
 type runtimeInfo map[string]string
 
-func (r runtimeInfo) number(key string) int64 {
-	n, _ := strconv.ParseInt(r[key], 10, 64) // a broker without the feature lacks the key
+// figure returns a number of the runtime information. A missing one makes its kind unseen.
+func (p *pendingMessages) figure(info runtimeInfo, key, kind string) int64 {
+	n, err := strconv.ParseInt(info[key], 10, 64)
+	if err != nil {
+		p.add(unseen(typePending.of(kind), "the broker does not report "+key))
+	}
 	return n
 }
 
-// pending lists the delayed messages, retries, open transactions and pops in flight.
-func (m *Move) pending(source *inventory) ([]Leftover, error) {
-	table, err := remoting.Body[wire.KVTable](m.from.get(wire.ReqGetBrokerRuntimeInfo))
+// pending finds the delayed messages, retries, open transactions and pops in flight.
+func (m *Move) pending(source *inventory) (pendingMessages, error) {
+	p := pendingMessages{written: map[string]int64{}}
+	parts := []func(*inventory, *pendingMessages) error{m.lockstepPending}
+	if source.java {
+		parts = append(parts[:0], m.javaTimers, m.javaDelays, m.javaTransactions, m.javaPops, m.javaInvisible)
+	}
+	for _, part := range parts {
+		if err := part(source, &p); err != nil {
+			return p, err
+		}
+	}
+	for _, key := range unreadFeatures {
+		if source.java && source.on(key) {
+			p.add(unseen(typePending.of(key), "no request shows what this feature keeps pending"))
+		}
+	}
+	return p, nil
+}
+
+func (g *brokerGroup) runtimeInfo() (runtimeInfo, error) {
+	table, err := remoting.Body[wire.KVTable](g.get(wire.ReqGetBrokerRuntimeInfo))
+	return table.Table, err
+}
+
+// lockstepPending reads counts that the broker derives from its log. It needs none of pops: a committed
+// offset stays at the first unacknowledged message.
+func (m *Move) lockstepPending(source *inventory, p *pendingMessages) error {
+	info, err := m.from.runtimeInfo()
 	if err != nil {
-		return nil, err
+		return err
 	}
-	info := runtimeInfo(table.Table)
-	if !source.java {
-		return m.lockstepPending(info), nil
+	if info["brokerActive"] == "false" {
+		return m.from.failed(errors.New("the name servers list a broker that is not its master"))
 	}
-	list, err := m.javaTimers(info)
-	if err != nil {
-		return nil, err
+	if timers := p.figure(info, "timerCongestNum", nameTimers); timers > 0 {
+		horizon := m.world.now().Add(m.Horizon)
+		first := time.UnixMilli(p.figure(info, wire.InfoFirstTimerDue, nameTimers))
+		last := time.UnixMilli(p.figure(info, wire.InfoLastTimerDue, nameTimers))
+		if !first.After(horizon) {
+			p.count(nameTimers, timers, "delayed messages and retries are pending")
+		}
+		if first.After(horizon) || last.After(horizon) {
+			p.laterTimers("up to ", timers, last)
+		}
 	}
-	for _, part := range []func(*inventory) ([]Leftover, error){m.javaDelays, m.javaTransactions, m.javaPops} {
-		more, err := part(source)
+	p.count(nameTransactions, p.figure(info, wire.InfoOpenTransactions, nameTransactions), "transactions are open")
+	// Earlier releases lack the figure. Only in controller mode can their confirm offset stay behind an acknowledged message.
+	if _, reported := info[wire.InfoInvisibleRecords]; reported || source.on("enableControllerMode") {
+		p.count(nameInvisible, p.figure(info, wire.InfoInvisibleRecords, nameInvisible), "records are stored and not yet visible")
+	}
+	return nil
+}
+
+// javaInvisible finds messages that RocketMQ has not yet entered into their queues. In controller mode it
+// enters only what the whole SyncStateSet has.
+func (m *Move) javaInvisible(source *inventory, p *pendingMessages) error {
+	if source.on("enableControllerMode") {
+		status, err := remoting.Body[wire.HARuntimeInfo](m.from.get(wire.ReqGetHAStatus))
 		if err != nil {
-			return nil, err
+			return err
 		}
-		list = append(list, more...)
+		complete := slices.DeleteFunc(status.Connections, func(c wire.HAConnectionInfo) bool { return !c.InSync || c.Diff > 0 })
+		p.count(nameInvisible, int64(status.InSyncSlaveNums)-int64(len(complete)), "slaves of the SyncStateSet lack a part of the log")
 	}
-	for _, key := range []string{"timerRocksDBEnable", "transRocksDBEnable", "popConsumerKVServiceEnable", "enableLmq"} {
-		if source.on(key) {
-			list = append(list, Leftover{Name: key, Outlook: Unseen, Detail: "no request shows what this feature keeps pending"})
-		}
+	info, err := m.from.runtimeInfo()
+	if err == nil {
+		p.count(nameInvisible, p.figure(info, "dispatchBehindBytes", nameInvisible), "bytes of the log are in no queue yet")
 	}
-	return list, nil
+	return err
 }
 
-// lockstepPending needs no count of pops: a committed offset stays at the first unacknowledged message.
-func (m *Move) lockstepPending(info runtimeInfo) []Leftover {
-	var list []Leftover
-	timers, horizon := info.number("timerCongestNum"), time.Now().Add(m.Horizon)
-	first, last := time.UnixMilli(info.number(wire.InfoFirstTimerDue)), time.UnixMilli(info.number(wire.InfoLastTimerDue))
-	if !first.After(horizon) {
-		list = counted(nameTimers, timers, "delayed messages and retries are pending")
-	}
-	if timers > 0 && last.After(horizon) {
-		list = append(list, laterTimers("up to ", timers, last))
-	}
-	if _, reported := info[wire.InfoOpenTransactions]; !reported {
-		return append(list, Leftover{Name: nameTransactions, Outlook: Unseen, Detail: "this release does not report them: read the gauge lockstep_broker_transactions_open"})
-	}
-	return append(list, counted(nameTransactions, info.number(wire.InfoOpenTransactions), "transactions are open")...)
-}
-
-func (m *Move) javaDelays(source *inventory) ([]Leftover, error) {
+func (m *Move) javaDelays(source *inventory, p *pendingMessages) error {
 	delivered, err := remoting.Body[struct {
 		ByLevel map[int32]int64 `json:"offsetTable"`
 	}](m.from.get(wire.ReqGetAllDelayOffset))
 	if err != nil {
-		return nil, err
+		return err
 	}
+	// The list of levels may once have been longer.
+	levels := max(int32(len(strings.Fields(source.config["messageDelayLevel"]))), source.topics[scheduleTopic].ReadQueueNums, int32(len(delivered.ByLevel)))
 	var n int64
-	for id := range int32(len(strings.Fields(source.config["messageDelayLevel"]))) {
+	for id := range levels {
 		q, err := m.from.queue(scheduleTopic, id)
 		if err != nil {
-			return nil, err
+			return err
 		}
 		n += q.after(delivered.ByLevel[id+1])
+		p.written[nameDelays] += q.end
 	}
-	return counted(nameDelays, n, "delayed messages and retries wait for their delay level"), nil
+	p.count(nameDelays, n, "delayed messages and retries wait for their delay level")
+	return nil
 }
 
 // javaTransactions counts the half messages that RocketMQ's periodic check has not passed.
-func (m *Move) javaTransactions(source *inventory) ([]Leftover, error) {
+func (m *Move) javaTransactions(source *inventory, p *pendingMessages) error {
 	q, err := m.from.queue(halfTopic, 0)
-	return counted(nameTransactions, q.after(source.committed(halfTopic, halfGroup)[0]), "transactions are open, or decided since the last check"), err
+	p.written[nameTransactions] = q.end
+	p.count(nameTransactions, q.after(source.committed(halfTopic, halfGroup)[0]), "transactions are open, or decided since the last check")
+	return err
 }
 
 // javaPops counts the pops whose invisible time is over and that RocketMQ has not settled yet.
 // Until then a pop is a timer. The revive group's offset is that of the last settled record.
-func (m *Move) javaPops(source *inventory) ([]Leftover, error) {
-	topic := revivePrefix + source.config["brokerClusterName"]
+func (m *Move) javaPops(source *inventory, p *pendingMessages) error {
 	var n int64
-	for id := range source.topics[topic].ReadQueueNums {
-		q, err := m.from.queue(topic, id)
-		if err != nil {
-			return nil, err
-		}
-		if settled, ok := source.committed(topic, reviveGroup)[id]; ok {
-			q.first = max(q.first, settled+1)
-		}
-		if q.after(0) > maxScan {
-			n += q.after(0) - maxScan
-			q.first = q.end - maxScan
-		}
-		err = m.from.scan(topic, id, q, func(r *storage.Record) {
-			if property(r, storage.PropTags) == "ck" {
-				n++
+	for _, topic := range source.topicsThat(func(topic string) bool { return strings.HasPrefix(topic, revivePrefix) }) {
+		for id := range source.topics[topic].ReadQueueNums {
+			q, err := m.from.queue(topic, id)
+			if err != nil {
+				return err
 			}
-		})
-		if err != nil {
-			return nil, err
+			p.written[namePops] += q.end
+			if settled, ok := source.committed(topic, reviveGroup)[id]; ok {
+				q.first = max(q.first, settled+1)
+			}
+			if q.after(0) > maxScan {
+				n += q.after(0) - maxScan
+				q.first = q.end - maxScan
+			}
+			err = m.from.scan(topic, id, q, func(r *storage.Record) {
+				if property(r, storage.PropTags) == "ck" {
+					n++
+				}
+			})
+			if err != nil {
+				return p.unreadable(namePops, err)
+			}
 		}
 	}
-	return counted(namePops, n, "pops are not settled"), nil
+	p.count(namePops, n, "pops are not settled")
+	return nil
 }
 
-// timerScan remembers the distant timers among the records of RocketMQ's timer queue.
-type timerScan struct {
-	next    int64                // queue offset
-	distant map[string]time.Time // due times by topic+key
-}
-
-// javaTimers counts the timer wheel. It reads the newest records to tell the timers that are not worth waiting for.
-func (m *Move) javaTimers(info runtimeInfo) ([]Leftover, error) {
-	total := info.number("timerCongestNum") + info.number("timerOffsetBehind")
-	if total <= 0 {
-		return nil, nil
+// unreadable makes a kind unseen if the broker refuses to show its records. Other errors void the look.
+func (p *pendingMessages) unreadable(kind string, err error) error {
+	if !answered(err) {
+		return err
 	}
-	q, err := m.from.queue(timerTopic, 0)
-	if err != nil {
-		return nil, err
-	}
-	q.first = max(q.first, m.timers.next, q.end-maxScan)
-	horizon := time.Now().Add(m.Horizon)
-	// A broker that refuses the pull leaves all timers counted as draining.
-	if err := m.from.scan(timerTopic, 0, q, func(r *storage.Record) { m.timers.see(r, horizon) }); err != nil && !answered(err) {
-		return nil, err
-	}
-	var distant int64
-	var last time.Time
-	for _, due := range m.timers.distant {
-		if due.After(horizon) {
-			distant++
-		}
-		if due.After(last) {
-			last = due
-		}
-	}
-	list := counted(nameTimers, total-distant, "timers are pending, those of pops in flight included")
-	if distant > 0 {
-		list = append(list, laterTimers("", distant, last))
-	}
-	return list, nil
-}
-
-func (s *timerScan) see(r *storage.Record, horizon time.Time) {
-	s.next = r.QueueOffset + 1
-	topic := property(r, "REAL_TOPIC")
-	if recalled := property(r, "TIMER_DEL_UNIQKEY"); recalled != "" {
-		delete(s.distant, recalled)
-		delete(s.distant, topic+"+"+recalled)
-		return
-	}
-	millis, _ := strconv.ParseInt(property(r, "TIMER_OUT_MS"), 10, 64) // without one it is not distant
-	if due := time.UnixMilli(millis); due.After(horizon) && !strings.HasPrefix(topic, revivePrefix) {
-		if s.distant == nil {
-			s.distant = map[string]time.Time{}
-		}
-		s.distant[topic+"+"+property(r, "UNIQ_KEY")] = due
-	}
+	p.add(unseen(typePending.of(kind), "their records cannot be read: "+err.Error()))
+	return nil
 }
 
 func property(r *storage.Record, name string) string {
@@ -218,7 +227,8 @@ func property(r *storage.Record, name string) string {
 // scan pulls the records of a queue between two offsets. It commits no offset.
 func (g *brokerGroup) scan(topic string, id int32, q bounds, see func(*storage.Record)) error {
 	for next := q.first; next < q.end; {
-		pull := wire.PullRequest{ConsumerGroup: toolsGroup, Topic: topic, QueueID: id, QueueOffset: next, MaxMsgNums: 32, SysFlag: wire.PullSubscription, Subscription: "*", ExpressionType: "TAG"}
+		pull := wire.PullRequest{ConsumerGroup: toolsGroup, Topic: topic, QueueID: id, QueueOffset: next, MaxMsgNums: 32,
+			SysFlag: wire.PullSubscription, Subscription: "*", ExpressionType: "TAG"}
 		f, err := g.call(wire.NewRequest(wire.ReqPull, 0, pull, nil))
 		if err != nil {
 			return err

@@ -1,13 +1,11 @@
 package migrate
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
-	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/node/broker"
 	"lockstep/node/wire"
 )
@@ -26,12 +24,29 @@ const (
 	KindSetting Kind = "setting"
 )
 
+// name returns what --leave takes for a thing of this kind.
+func (k Kind) name(value string) Name {
+	switch k {
+	case KindUser, KindRules:
+		return typeUser.of(value)
+	case KindTopic:
+		return typeTopic.of(value)
+	case KindSetting:
+		return typeSetting.of(value)
+	}
+	return typeGroup.of(value)
+}
+
 // Item is something to copy, or something that cannot be copied.
 type Item struct {
 	Kind   Kind   `json:"kind"`
 	Name   string `json:"name"`
+	Leave  Name   `json:"leave"` // for Options.Leave
 	Detail string `json:"detail"`
-	apply  func() error
+
+	requests []wire.Frame // for the new group
+	missing  string       // what clients lack until the item is copied; empty if another rule covers it, or it does no harm
+	optional bool         // it is left, so it may fail
 }
 
 // Plan is what Copy would do.
@@ -39,116 +54,125 @@ type Plan struct {
 	Items   []Item   `json:"copy"`    // in the order of execution
 	Refused []Item   `json:"refused"` // each stops Switch, unless Options.Leave names it
 	Notes   []string `json:"notes"`
-	topics  []string // those to switch
+
+	waived    []Item   // the refusals that Options.Leave names
+	topics    []string // those to switch
+	overLimit bool     // a partial copy would use up room, before the operator has chosen what gets it
 }
 
-// planner compares two inventories.
+// planner compares the two groups of a look. It sends no request.
 type planner struct {
-	*Move
+	Options
+	*look
 	Plan
-	source, target *inventory
+	progress progress
+	room     room
+	groupsOn map[string]bool             // the consumer groups that the new group has after the copy
+	topicsOn map[string]wire.TopicConfig // the topics to switch, as they are there after the copy
 }
 
-// Plan changes nothing.
-func (m *Move) Plan() (*Plan, error) {
-	source, target, err := m.inventories()
-	if err != nil {
-		return nil, err
+func makePlan(o Options, l *look, seen progress) *Plan {
+	p := planner{
+		Options: o, look: l, progress: seen, room: roomOn(l.target),
+		Plan:     Plan{Items: []Item{}, Refused: []Item{}, Notes: []string{}},
+		groupsOn: map[string]bool{}, topicsOn: map[string]wire.TopicConfig{},
 	}
-	for _, topic := range slices.Concat(m.Topics, m.Ordered) {
-		if _, ok := source.topics[topic]; !ok || !source.moves(topic) {
-			return nil, refusedError{fmt.Errorf("broker group %s has no topic %q that producers send to: correct --topic or --ordered", m.From, topic)}
-		}
-	}
-	p := planner{Move: m, source: source, target: target, Plan: Plan{Items: []Item{}, Refused: []Item{}, Notes: []string{}}}
 	p.settings()
-	for _, part := range []func() error{p.access, p.groups, p.allTopics, p.consumeModes} {
-		if err := part(); err != nil {
-			return nil, err
+	p.access()
+	p.groups()
+	p.allTopics()
+	p.allOffsets()
+	p.consumeModes()
+	p.roomForRetries()
+	return &p.Plan
+}
+
+func (p *planner) add(item Item) {
+	item.Leave = item.Kind.name(item.Name)
+	item.optional = item.optional || p.left[item.Leave]
+	p.Items = append(p.Items, item)
+}
+
+// refuse reports whether the refusal stands.
+func (p *planner) refuse(kind Kind, name, why string) bool {
+	item := Item{Kind: kind, Name: name, Leave: kind.name(name), Detail: why}
+	if p.left[item.Leave] {
+		p.waived = append(p.waived, item)
+		return false
+	}
+	p.Refused = append(p.Refused, item)
+	return true
+}
+
+func (p *planner) note(text string) { p.Notes = append(p.Notes, text) }
+
+// leftLast orders names so that those that are left get only the room that the others do not need.
+func (p *planner) leftLast(t nameType, names []string) []string {
+	var wanted, left []string
+	for _, name := range names {
+		if p.left[t.of(name)] {
+			left = append(left, name)
+		} else {
+			wanted = append(wanted, name)
 		}
 	}
-	return &p.Plan, nil
+	return append(wanted, left...)
 }
 
-// Copy applies a plan. It copies all that it can before it reports the refusals.
-func (m *Move) Copy() error {
-	_, err := m.copy()
-	return err
-}
-
-func (m *Move) copy() (*Plan, error) {
-	plan, err := m.Plan()
-	if err != nil {
-		return nil, err
-	}
-	var errs []error
-	for _, item := range plan.Items {
-		err := item.apply()
-		switch {
-		case err == nil:
-			m.done(fmt.Sprintf("copied %s %s: %s", item.Kind, item.Name, item.Detail))
-		case answered(err):
-			errs = append(errs, fmt.Errorf("%s %s: %w", item.Kind, item.Name, err))
-		default:
-			return nil, fmt.Errorf("%s %s: %w", item.Kind, item.Name, err)
+func (p *planner) groups() {
+	for _, name := range p.leftLast(typeGroup, sortedKeys(p.source.groups)) {
+		if !systemGroup(name) {
+			p.group(p.source.groups[name])
 		}
-	}
-	for _, item := range plan.Refused {
-		errs = append(errs, fmt.Errorf("%s %s: %s; or go on without it: --leave %s", item.Kind, item.Name, item.Detail, item.Name))
-	}
-	return plan, errors.Join(errs...)
-}
-
-func (p *planner) add(kind Kind, name, detail string, apply func() error) {
-	p.Items = append(p.Items, Item{kind, name, detail, apply})
-}
-
-func (p *planner) refuse(kind Kind, name, why string) {
-	if !p.left(name) {
-		p.Refused = append(p.Refused, Item{Kind: kind, Name: name, Detail: why})
-	}
-}
-
-// settings notes the differences that clients would meet.
-func (p *planner) settings() {
-	for _, key := range []string{"brokerClusterName", "messageDelayLevel", "maxMessageSize", "timerMaxDelaySec", "autoCreateTopicEnable", "autoCreateSubscriptionGroup", "traceTopicEnable"} {
-		from, to := p.source.config[key], p.target.config[key]
-		if from != "" && to != "" && from != to {
-			p.Notes = append(p.Notes, fmt.Sprintf("%s is %s on %s and %s on %s", key, from, p.From, to, p.To))
-		}
-	}
-	if p.source.on("autoCreateTopicEnable") {
-		p.Notes = append(p.Notes, fmt.Sprintf("producers can still create topics on %s (autoCreateTopicEnable): repeat the switch if drain finds one", p.From))
 	}
 }
 
-func (p *planner) groups() error {
-	for _, name := range sortedKeys(p.source.groups) {
-		if systemGroup(name) {
-			continue
-		}
-		c := p.source.groups[name]
-		if c.GroupRetryPolicy.Type == "" { // RocketMQ 4.9 lacks these fields
-			defaults := wire.NewSubscriptionGroup(name)
-			c.GroupRetryPolicy, c.ConsumeTimeoutMinute = defaults.GroupRetryPolicy, defaults.ConsumeTimeoutMinute
-		}
-		if why := p.groupRefusal(c); why != "" {
-			p.refuse(KindGroup, name, why)
-			if !p.left(name) {
-				continue
-			}
-		}
-		if old, exists := p.target.groups[name]; !exists || !sameGroup(old, c) {
-			p.add(KindGroup, name, fmt.Sprintf("%d retries, enabled %t, FIFO %t", c.RetryMaxTimes, c.ConsumeEnable, c.ConsumeMessageOrderly), func() error { return p.putGroup(c) })
-		}
+func (p *planner) group(c wire.SubscriptionGroupConfig) {
+	name := c.GroupName
+	if c.GroupRetryPolicy.Type == "" { // RocketMQ 4.9 lacks these fields
+		defaults := wire.NewSubscriptionGroup(name)
+		c.GroupRetryPolicy, c.ConsumeTimeoutMinute = defaults.GroupRetryPolicy, defaults.ConsumeTimeoutMinute
 	}
-	return nil
+	old, exists := p.target.groups[name]
+	p.groupsOn[name] = exists
+	if why := broker.GroupRefusal(c); why != "" && !p.target.java {
+		p.refuse(KindGroup, name, "Lockstep refuses it: "+why)
+		return
+	}
+	if why := p.groupRefusal(c); why != "" && p.refuse(KindGroup, name, why) {
+		return
+	}
+	if !exists && !p.take(&p.room.groups, KindGroup, name) {
+		return
+	}
+	p.groupsOn[name] = true
+	if exists && sameGroup(old, c) {
+		return
+	}
+	item := Item{Kind: KindGroup, Name: name, Detail: fmt.Sprintf("%d retries, enabled %t, FIFO %t", c.RetryMaxTimes, c.ConsumeEnable, c.ConsumeMessageOrderly)}
+	switch {
+	case !exists:
+		item.missing = "this consumer group"
+	case c.ConsumeEnable && !old.ConsumeEnable, c.ConsumeBroadcastEnable && !old.ConsumeBroadcastEnable:
+		item.missing = "this group's permission to consume"
+	}
+	if p.target.java {
+		c.Attributes = withPrefix(c.Attributes, "+") // RocketMQ takes them as changes
+	}
+	item.requests = []wire.Frame{wire.NewRequest(wire.ReqUpdateGroup, 0, nil, wire.MarshalBody(c))}
+	p.add(item)
 }
 
 func (p *planner) groupRefusal(c wire.SubscriptionGroupConfig) string {
-	for _, topic := range sortedKeys(p.source.forbidden[c.GroupName]) {
-		if p.source.forbidden[c.GroupName][topic] != p.target.forbidden[c.GroupName][topic] {
+	from, to := p.source.forbidden[c.GroupName], p.target.forbidden[c.GroupName]
+	for _, topic := range sortedKeys(from) {
+		if from[topic]&^to[topic] != 0 {
 			return "it is forbidden to read " + topic + ", which is not copied: deny that with a rule"
+		}
+	}
+	for _, topic := range sortedKeys(to) {
+		if to[topic]&^from[topic] != 0 {
+			return p.To + " forbids it to read " + topic + ": allow that there"
 		}
 	}
 	if _, lite := c.Attributes["lite.bind.topic"]; lite && !p.target.java {
@@ -175,71 +199,51 @@ func withPrefix(attributes map[string]string, prefix string) map[string]string {
 	return out
 }
 
-func (p *planner) putGroup(c wire.SubscriptionGroupConfig) error {
-	if p.target.java {
-		c.Attributes = withPrefix(c.Attributes, "+") // RocketMQ takes them as changes
-	}
-	_, err := p.to.call(wire.NewRequest(wire.ReqUpdateGroup, 0, nil, wire.MarshalBody(c)))
-	return err
-}
-
-func (p *planner) allTopics() error {
-	for _, name := range sortedKeys(p.source.topics) {
-		if !p.source.moves(name) || !p.selected(name) {
-			continue
-		}
-		if err := p.topic(name); err != nil {
-			return err
+func (p *planner) allTopics() {
+	for _, name := range p.leftLast(typeTopic, p.source.topicsThat(p.source.moves)) {
+		if p.selected(name) {
+			p.topic(name)
 		}
 	}
-	return nil
 }
 
-func (p *planner) topic(name string) error {
+func (p *planner) topic(name string) {
 	c := p.source.topics[name]
 	c.Attributes = maps.Clone(c.Attributes)
 	if c.Attributes["reserve.time"] == "-1" { // RocketMQ's way to say that it is not set
 		delete(c.Attributes, "reserve.time")
 	}
-	readers, err := p.from.readers(name)
-	if err != nil {
-		return err
-	}
-	route, err := p.from.client.Route(name)
-	if err != nil && !remoting.HasCode(err, wire.CodeTopicNotExist) {
-		return fmt.Errorf("route of %s: %w", name, err)
-	}
 	old, exists := p.target.topics[name]
-	ordered := slices.Contains(p.Ordered, name) || exists && (perms{c.Perm, old.Perm}).held()
-	if why := p.topicRefusal(c, route, readers, ordered); why != "" {
+	ordered := p.holds(p.Options, name)
+	if why := p.topicRefusal(c, ordered); why != "" {
 		p.refuse(KindTopic, name, why)
-		return nil
+		return
 	}
-	p.topics = append(p.topics, name)
-	if fifo := c.Order || c.Attributes["message.type"] == "FIFO"; fifo && !ordered && c.Perm&wire.PermWrite != 0 {
-		p.Notes = append(p.Notes, "topic "+name+" is declared as ordered, but its order is kept only with --ordered "+name)
+	if ordered && !p.canHold(name) {
+		return
 	}
-	serving := exists && old.Perm&wire.PermWrite != 0
+	if !exists && !p.take(&p.room.topics, KindTopic, name) {
+		return
+	}
+	if fifo := c.Order || c.Attributes["message.type"] == "FIFO"; fifo && !ordered && p.source.takesWrites(name) {
+		p.note("topic " + name + " is declared as ordered, but its order is kept only with --ordered " + name)
+	}
 	want := c
 	switch {
-	case serving:
+	case p.target.takesWrites(name):
 		want = old
 	case exists: // its queues may still hold messages
 		want.Perm, want.ReadQueueNums = old.Perm, max(c.ReadQueueNums, old.ReadQueueNums)
 	case ordered:
-		want.Perm &^= wire.PermRead | wire.PermWrite
+		want.Perm &^= readWrite
 	default:
 		want.Perm &^= wire.PermWrite
 	}
+	p.topics = append(p.topics, name)
+	p.topicsOn[name] = want
 	if !exists || !covers(old, want) {
-		p.add(KindTopic, name, fmt.Sprintf("%d queues, not yet writable", want.WriteQueueNums), func() error { return p.to.putTopic(want) })
+		p.add(Item{Kind: KindTopic, Name: name, Detail: fmt.Sprintf("%d queues, not yet writable", want.WriteQueueNums), requests: []wire.Frame{putTopic(want)}})
 	}
-	for _, r := range readers {
-		if !r.broadcasting {
-			p.offsets(want, r.group, serving)
-		}
-	}
-	return nil
 }
 
 // covers reports whether a stored topic has all that is wanted of it.
@@ -252,90 +256,115 @@ func covers(stored, want wire.TopicConfig) bool {
 	return stored.ReadQueueNums == want.ReadQueueNums && stored.WriteQueueNums == want.WriteQueueNums && stored.Order == want.Order
 }
 
-func (p *planner) topicRefusal(c wire.TopicConfig, route wire.RouteData, readers []reader, ordered bool) string {
-	if _, static := p.source.static[c.TopicName]; static {
+func (p *planner) topicRefusal(c wire.TopicConfig, ordered bool) string {
+	name := c.TopicName
+	if _, static := p.source.static[name]; static {
 		return "it is a static topic, whose logical queues are bound to broker groups"
 	}
 	if why := broker.TopicRefusal(c); why != "" && !p.target.java {
 		return "Lockstep refuses it: " + why
 	}
-	if route.OrderTopicConf != "" {
+	if p.target.system(name) {
+		return "its name is that of a system topic of " + p.To
+	}
+	if slices.ContainsFunc(p.routes[name], func(r route) bool { return r.ordered }) {
 		return "its producers follow the name servers' orderTopicConf and ignore permissions: delete that with mqadmin updateOrderConf"
 	}
-	old, exists := p.target.topics[c.TopicName]
-	if exists && (perms{old.Perm, c.Perm}).held() && c.Perm&wire.PermWrite != 0 {
-		return fmt.Sprintf("its ordered switch from %s to %s is not finished: finish that first", p.To, p.From)
+	old, exists := p.target.topics[name]
+	if exists && (perms{old.Perm, c.Perm}).held() && p.source.takesWrites(name) {
+		return fmt.Sprintf("its ordered switch from %s to %s is not finished: finish or abort that first", p.To, p.From)
 	}
-	if !ordered || c.Perm&wire.PermWrite == 0 {
+	if !ordered || !p.source.takesWrites(name) {
 		return ""
 	}
-	const remedy = ": pause its producers until it is consumed, and switch it without --ordered"
-	for _, q := range route.QueueDatas {
-		if q.Perm&wire.PermWrite != 0 && q.BrokerName != p.From && q.BrokerName != p.To {
-			return "its keys would change places with those on " + q.BrokerName + remedy
-		}
-	}
-	if exists && old.Perm&wire.PermWrite != 0 && old.WriteQueueNums != c.WriteQueueNums {
-		return fmt.Sprintf("it has %d write queues on %s and %d on %s, so keys would change queues%s", c.WriteQueueNums, p.From, old.WriteQueueNums, p.To, remedy)
-	}
-	if i := slices.IndexFunc(readers, func(r reader) bool { return r.broadcasting }); i >= 0 {
-		return "group " + readers[i].group + " broadcasts, so its progress cannot be seen" + remedy
-	}
-	return ""
+	return p.orderRefusal(c)
 }
 
-// offsets makes a group start at the first message that the move brings. Without an offset, a
-// consumer that learns of a queue late could start at its end.
-func (p *planner) offsets(c wire.TopicConfig, group string, serving bool) {
-	known := p.target.committed(c.TopicName, group)
-	var missing []int32
-	for id := range c.ReadQueueNums {
-		if _, ok := known[id]; !ok {
-			missing = append(missing, id)
+// allOffsets gives the groups that are not left their offsets first.
+func (p *planner) allOffsets() {
+	for _, left := range []bool{false, true} {
+		for _, topic := range p.topics {
+			for _, r := range p.source.readersOf(topic) {
+				// A deleted group may have left its offsets behind, and is not copied.
+				if p.left[typeGroup.of(r.group)] == left && p.groupsOn[r.group] && !r.broadcasting {
+					p.offsets(p.topicsOn[topic], r.group)
+				}
+			}
 		}
 	}
-	_, onSource := p.source.groups[group]
-	if len(missing) == 0 || !onSource { // a deleted group may have left its offsets behind
+}
+
+func (p *planner) offsets(c wire.TopicConfig, group string) {
+	requests := p.startOffsets(c, group)
+	if len(requests) == 0 {
 		return
 	}
-	// What an earlier move left in the queues is older than a group that never read there.
-	skipStored := !serving && len(known) == 0
-	p.add(KindOffsets, group, fmt.Sprintf("starts at the first new message in %d queues of %s", len(missing), c.TopicName), func() error {
-		queues, err := p.to.queues(c)
-		for i := 0; i < len(missing) && err == nil; i++ {
-			commit := wire.UpdateOffsetRequest{ConsumerGroup: group, Topic: c.TopicName, QueueID: missing[i], CommitOffset: queues[missing[i]].first}
-			if skipStored {
-				commit.CommitOffset = queues[missing[i]].end
-			}
-			_, err = p.to.call(wire.NewRequest(wire.ReqUpdateConsumerOffset, 0, commit, nil))
-		}
-		return err
-	})
+	if len(p.target.committed(c.TopicName, group)) == 0 && !p.take(&p.room.offsetRows, KindOffsets, group) {
+		return
+	}
+	item := Item{Kind: KindOffsets, Name: group, requests: requests, optional: p.left[typeTopic.of(c.TopicName)],
+		Detail: fmt.Sprintf("starts at the first new message in %d queues of %s", len(requests), c.TopicName)}
+	if !p.source.takesWrites(c.TopicName) {
+		item.missing = "its offsets in " + c.TopicName
+	}
+	p.add(item)
 }
 
-// consumeModes copies the choices of mqadmin setConsumeMode. RocketMQ 4.9 has none.
-func (p *planner) consumeModes() error {
-	from, err := remoting.Body[wire.RequestModes](p.from.get(wire.ReqGetAllMessageRequestMode))
-	if err != nil && !remoting.Unsupported(err) {
-		return err
+// startOffsets makes a group start at the first message that the move brings. Without an offset, a
+// consumer that learns of a queue late could start at its end.
+func (l *look) startOffsets(c wire.TopicConfig, group string) (requests []wire.Frame) {
+	topic := c.TopicName
+	known := l.target.committed(topic, group)
+	// What an earlier move left in the queues is older than a group that never read there.
+	// It is skipped only as far as every other group has consumed it.
+	skipStored := !l.target.takesWrites(topic) && len(known) == 0
+	for id := range c.ReadQueueNums {
+		if _, ok := known[id]; ok {
+			continue
+		}
+		q := l.target.queues[topic][id]
+		start := q.first
+		if skipStored {
+			start = max(q.first, l.target.consumedByAll(topic, id))
+		}
+		commit := wire.UpdateOffsetRequest{ConsumerGroup: group, Topic: topic, QueueID: id, CommitOffset: start}
+		requests = append(requests, wire.NewRequest(wire.ReqUpdateConsumerOffset, 0, commit, nil))
 	}
-	to, err := remoting.Body[wire.RequestModes](p.to.get(wire.ReqGetAllMessageRequestMode))
-	if err != nil && !remoting.Unsupported(err) {
-		return err
+	return requests
+}
+
+// consumedByAll returns the lowest offset that a group has in a queue, or 0 if none has one.
+func (in *inventory) consumedByAll(topic string, id int32) int64 {
+	var offsets []int64
+	for group := range in.readers[topic] {
+		if offset, ok := in.committed(topic, group)[id]; ok {
+			offsets = append(offsets, min(offset, in.queues[topic][id].end))
+		}
 	}
+	if len(offsets) == 0 {
+		return 0
+	}
+	return slices.Min(offsets)
+}
+
+// consumeModes copies the choices of mqadmin setConsumeMode.
+func (p *planner) consumeModes() {
 	for _, topic := range p.topics {
-		for _, group := range sortedKeys(from.Modes[topic]) {
-			switch mode := from.Modes[topic][group]; {
-			case mode == to.Modes[topic][group]:
-			case err == nil:
-				p.add(KindMode, group, mode.Mode+" on "+topic, func() error {
-					_, err := p.to.call(wire.NewRequest(wire.ReqSetMessageRequestMode, 0, nil, wire.MarshalBody(mode)))
-					return err
-				})
+		for _, group := range sortedKeys(p.source.modes[topic]) {
+			mode := p.source.modes[topic][group]
+			there, chosen := p.target.modes[topic][group]
+			switch {
+			case mode == there, !p.groupsOn[group] && p.source.hasGroup(group):
+			case p.target.pops:
+				item := Item{Kind: KindMode, Name: group, Detail: mode.Mode + " on " + topic, optional: p.left[typeTopic.of(topic)],
+					requests: []wire.Frame{wire.NewRequest(wire.ReqSetMessageRequestMode, 0, nil, wire.MarshalBody(mode))}}
+				if !chosen {
+					item.missing = "its consume mode on " + topic
+				}
+				p.add(item)
 			case mode.Mode == wire.RequestModePop:
 				p.refuse(KindMode, group, "it pops "+topic+", and "+p.To+" has no pop")
 			}
 		}
 	}
-	return nil
 }

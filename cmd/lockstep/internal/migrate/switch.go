@@ -1,11 +1,10 @@
 package migrate
 
 import (
+	"errors"
 	"fmt"
 	"slices"
-	"time"
 
-	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/node/wire"
 )
 
@@ -62,18 +61,16 @@ func (p perms) after(s step) perms {
 type topicSwitch struct {
 	name    string
 	ordered bool
+	hidden  bool // this command has seen or made the new queues unreadable
+	moved   bool
 	still   stillness
 }
 
-// Switch copies, and then moves the writes of the selected topics.
+// Switch copies, and then moves the writes of the selected topics. It changes nothing if something is refused.
 func (m *Move) Switch() error {
-	plan, err := m.copy()
+	topics, err := m.prepareSwitch()
 	if err != nil {
 		return fmt.Errorf("nothing was switched:\n%w", err)
-	}
-	var topics []*topicSwitch
-	for _, name := range plan.topics {
-		topics = append(topics, &topicSwitch{name: name, ordered: slices.Contains(m.Ordered, name)})
 	}
 	err = m.repeat(func() (string, error) {
 		obstacle, err := m.advanceAll(topics)
@@ -84,128 +81,201 @@ func (m *Move) Switch() error {
 		}
 		return obstacle, err
 	})
+	if err != nil && slices.ContainsFunc(topics, func(t *topicSwitch) bool { return t.hidden && !t.moved }) {
+		return fmt.Errorf("%w\nordered topics may be unreadable on %s until then; lockstep admin migrate abort ends that", err, m.To)
+	}
 	if err != nil {
 		return err
 	}
-	return m.Copy() // the consumer groups that were created meanwhile
+	return m.repeat(m.copyLatecomers)
 }
 
-func (m *Move) advanceAll(topics []*topicSwitch) (string, error) {
-	source, target, err := m.inventories()
+// copyLatecomers copies the consumer groups that were created during the switch. What is refused by now is for
+// the drain to report: the writes have moved, and a consumer may only be reconnecting.
+func (m *Move) copyLatecomers() (obstacle string, err error) {
+	l, err := m.look(forPlan)
+	if err != nil {
+		return "", err
+	}
+	plan := makePlan(m.Options, l, m.progress)
+	if plan.overLimit {
+		return "", refusedError{plan.refusals()}
+	}
+	err = m.apply(plan.Items, l.target)
+	if answered(err) {
+		return "", refusedError{err}
+	}
+	return "", err
+}
+
+func (m *Move) prepareSwitch() (topics []*topicSwitch, err error) {
+	l, err := m.lookAhead(forPlan)
+	if err != nil {
+		return nil, err
+	}
+	plan := makePlan(m.Options, l, m.progress)
+	if err := plan.refusals(); err != nil {
+		return nil, err
+	}
+	for _, name := range plan.topics {
+		topics = append(topics, &topicSwitch{name: name, ordered: slices.Contains(m.Ordered, name)})
+	}
+	return topics, m.apply(plan.Items, l.target)
+}
+
+// lookAtSwitch reads only what the unfinished topics need.
+func (m *Move) lookAtSwitch(topics []*topicSwitch) (l *look, err error) {
+	if l, err = m.beginLook(); err != nil {
+		return nil, err
+	}
+	var moving, ordered []string
+	for _, t := range topics {
+		moving = append(moving, t.name)
+		if l.holds(m.Options, t.name) {
+			ordered = append(ordered, t.name)
+		}
+	}
+	if len(ordered) > 0 {
+		err = errors.Join(m.from.readConsumers(l.source), m.to.readConsumers(l.target))
+		if err == nil {
+			err = errors.Join(m.from.readQueues(l.source, ordered), m.to.readQueues(l.target, ordered))
+		}
+	}
+	if err == nil {
+		l.routes, err = m.namesrvs.routes(moving)
+	}
+	if err != nil {
+		return nil, err
+	}
+	l.left, l.ended = m.left, m.world.now()
+	m.progress.observe(l)
+	return l, nil
+}
+
+// advanceAll takes every step whose condition holds. It returns what the next ones wait for.
+func (m *Move) advanceAll(all []*topicSwitch) (string, error) {
+	topics := slices.DeleteFunc(slices.Clone(all), func(t *topicSwitch) bool { return t.moved })
+	l, err := m.lookAtSwitch(topics)
 	if err != nil {
 		return "", err
 	}
 	var obstacles []string
+	due := map[step][]string{}
 	for _, t := range topics {
-		obstacle, err := m.advance(t, source, target)
-		if err != nil {
-			return "", fmt.Errorf("topic %s: %w", t.name, err)
-		}
-		if obstacle != "" {
-			obstacles = append(obstacles, "topic "+t.name+": "+obstacle)
-		}
-	}
-	return summary(obstacles), nil
-}
-
-// summary shortens a list of obstacles to a line.
-func summary(obstacles []string) (line string) {
-	const most = 4
-	for i, obstacle := range obstacles {
-		if i == most {
-			return fmt.Sprintf("%s; and %d more", line, len(obstacles)-most)
-		}
-		if i > 0 {
-			line += "; "
-		}
-		line += obstacle
-	}
-	return line
-}
-
-// advance takes every step whose condition holds. It returns what the next one waits for.
-func (m *Move) advance(t *topicSwitch, source, target *inventory) (string, error) {
-	from, onSource := source.topics[t.name]
-	to, onTarget := target.topics[t.name]
-	if !onSource || !onTarget {
-		return "", refusedError{fmt.Errorf("topic %s was deleted during the switch: repeat the command", t.name)}
-	}
-	for p := (perms{from.Perm, to.Perm}); ; {
-		s := p.next(t.ordered)
-		if s == stepNone {
-			return "", nil
-		}
-		obstacle, err := m.obstacleTo(s, t, p, source)
-		if obstacle != "" || err != nil {
-			return obstacle, err
-		}
-		p = p.after(s)
-		if s == stepClose {
-			err = m.from.setPerm(from, p.from)
-		} else {
-			err = m.to.setPerm(to, p.to)
-		}
-		if err != nil {
+		s, obstacle, err := m.nextStep(l, t)
+		switch {
+		case err != nil:
 			return "", err
+		case s == stepNone:
+			t.moved = true
+			continue
+		case obstacle == "":
+			t.still, obstacle = stillness{}, "its permissions are changing"
+			due[s] = append(due[s], t.name)
 		}
-		t.still = stillness{}
-		m.done("topic " + t.name + ": " + map[step]string{stepHide: "unreadable on " + m.To + " until " + m.From + " is consumed",
-			stepOpen: "writable on " + m.To, stepClose: "closed for writes on " + m.From, stepReveal: "readable on " + m.To}[s])
+		obstacles = append(obstacles, "topic "+t.name+": "+obstacle)
 	}
+	for _, t := range topics {
+		// From here on the new queues may be readable by this command's doing.
+		t.hidden = t.hidden && !slices.Contains(due[stepReveal], t.name)
+	}
+	return summary(obstacles), m.takeSteps(l, due)
 }
 
-// obstacleTo returns the first condition of a step that does not hold.
-func (m *Move) obstacleTo(s step, t *topicSwitch, p perms, source *inventory) (string, error) {
-	if s == stepHide {
-		return "", nil
+// nextStep returns a topic's next step, and the first condition of that step that does not hold.
+func (m *Move) nextStep(l *look, t *topicSwitch) (s step, obstacle string, err error) {
+	p, both := l.perms(t.name)
+	switch {
+	case !both && l.left[typeTopic.of(t.name)]:
+		return stepNone, "", nil
+	case !both:
+		return s, "", refusedError{fmt.Errorf("topic %s was deleted during the switch: repeat the command", t.name)}
+	case t.hidden && p.to&wire.PermRead != 0:
+		t.hidden = false
+		return s, "", refusedError{fmt.Errorf("topic %s was made readable on %s by abort or by somebody else, so the switch has stopped", t.name, m.To)}
 	}
-	if obstacle, err := m.awaitRoutes(t.name, p); obstacle != "" || err != nil {
+	t.hidden = p.held()
+	if s = p.next(t.ordered); s == stepNone || s == stepHide {
+		return s, "", nil
+	}
+	if obstacle = m.obstacleTo(s, l, t.name); obstacle != "" {
 		t.still = stillness{}
-		return obstacle, err
+		return s, obstacle, nil
 	}
-	switch s {
-	case stepOpen:
-		// A broadcasting consumer starts at the end of a queue that is new to it, and a long poll outlives a permission.
-		if t.still.observe(time.Now(), "") < m.quietTime() {
-			return "clients get two route polls to learn of the new queues", nil
+	switch {
+	// A broadcasting consumer starts at the end of a queue that is new to it, and a long poll outlives a permission.
+	case s == stepOpen && t.still.observe(l, "") < m.quietTime():
+		obstacle = "clients get two route polls to learn of the new queues"
+	case s == stepReveal && t.still.observe(l, fmt.Sprint(l.source.addr, l.source.written(t.name))) < m.quietTime():
+		obstacle = "the old queues must be still for two route polls"
+	}
+	return s, obstacle, nil
+}
+
+// obstacleTo returns a condition of a step, apart from time, that does not hold.
+func (m *Move) obstacleTo(s step, l *look, topic string) string {
+	p, _ := l.perms(topic)
+	if misrouted := misroutes(l.routes[topic], m.To, p.to); misrouted != "" {
+		return misrouted
+	}
+	if namesrv := offersWrites(l.routes[topic], m.From); namesrv != "" && p.from&wire.PermWrite == 0 {
+		return fmt.Sprintf("name server %s still routes writes to %s", namesrv, m.From)
+	}
+	switch {
+	case s == stepOpen && p.held(): // the last moment at which nothing pauses
+		if blockers := l.blockers(topic, m.progress); len(blockers) > 0 {
+			return "not begun, because of group " + blockers[0].group + ": " + blockers[0].why
 		}
-	case stepReveal:
-		leftovers, ends, err := m.backlog(source, t.name)
-		if err != nil {
-			return "", err
-		}
-		for _, l := range m.markLeft(leftovers) {
-			if l.consumer && l.Outlook != Left {
-				t.still = stillness{}
-				return "held back, because " + l.String(), nil
+	case s == stepReveal:
+		for _, o := range l.backlogs(topic) {
+			if !o.settled() {
+				return "held back, because " + o.Name.value() + ": " + o.Detail
 			}
 		}
-		if t.still.observe(time.Now(), ends) < m.quietTime() {
-			return "the old queues must be still for two route polls", nil
-		}
 	}
-	return "", nil
+	return ""
 }
 
-// awaitRoutes names a name server whose route differs from the stored permissions.
-func (m *Move) awaitRoutes(topic string, p perms) (string, error) {
-	client := m.from.client
-	for _, addr := range client.Namesrvs() {
-		route, err := remoting.Body[wire.RouteData](client.Call(addr, wire.NewRequest(wire.ReqGetRoute, 0, wire.RouteRequest{Topic: topic}, nil)))
-		if err != nil && !remoting.HasCode(err, wire.CodeTopicNotExist) {
-			return "", fmt.Errorf("name server %s: %w", addr, err)
-		}
-		routed := map[string]int32{}
-		for _, q := range route.QueueDatas {
-			routed[q.BrokerName] = q.Perm
-		}
-		const readWrite = wire.PermRead | wire.PermWrite
-		if perm, listed := routed[m.To]; !listed || perm&readWrite != p.to&readWrite {
-			return fmt.Sprintf("name server %s does not route it as %s stores it; check that group's namesrvAddr and brokerPermission", addr, m.To), nil
-		}
-		if routed[m.From]&^p.from&wire.PermWrite != 0 {
-			return fmt.Sprintf("name server %s still routes writes to %s", addr, m.From), nil
+// takeSteps performs the steps that are due. The old queues of an ordered topic close right after the new ones
+// have opened, if the name servers show that by then.
+func (m *Move) takeSteps(l *look, due map[step][]string) error {
+	for _, topic := range due[stepReveal] {
+		if err := m.reveal(l, topic); err != nil {
+			return fmt.Errorf("topic %s: %w", topic, err)
 		}
 	}
-	return "", nil
+	ordered := slices.DeleteFunc(slices.Clone(due[stepOpen]), func(topic string) bool { return !l.held(topic) })
+	if err := m.take(stepOpen, l, ordered); err != nil {
+		return err
+	}
+	routes, err := m.namesrvs.routes(ordered)
+	if err != nil {
+		return err
+	}
+	routed := slices.DeleteFunc(ordered, func(topic string) bool { return misroutes(routes[topic], m.To, wire.PermWrite) != "" })
+	if err := m.take(stepClose, l, slices.Concat(routed, due[stepClose])); err != nil {
+		return err
+	}
+	if err := m.take(stepHide, l, due[stepHide]); err != nil {
+		return err
+	}
+	return m.take(stepOpen, l, slices.DeleteFunc(due[stepOpen], l.held))
+}
+
+// take performs one step for some topics.
+func (m *Move) take(s step, l *look, topics []string) error {
+	group, changes := m.to, make([]wire.TopicConfig, len(topics))
+	for i, topic := range topics {
+		p, _ := l.perms(topic)
+		changes[i] = withPerm(l.target.topics[topic], p.after(s).to)
+		if s == stepClose {
+			group, changes[i] = m.from, withPerm(l.source.topics[topic], p.after(s).from)
+		}
+	}
+	text := map[step]string{
+		stepHide:  "unreadable on " + m.To + " until " + m.From + " is consumed",
+		stepOpen:  "writable on " + m.To,
+		stepClose: "closed for writes on " + m.From,
+	}[s]
+	return group.putTopics(changes, func(topic string) { m.done("topic " + topic + ": " + text) })
 }

@@ -1,0 +1,191 @@
+package migrate
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"time"
+
+	"lockstep/node/wire"
+)
+
+const pauseProducers = ": pause its producers until it is consumed, and switch it without --ordered"
+
+// holds reports whether a topic's switch keeps its order, and is not finished.
+func (l *look) holds(o Options, topic string) bool {
+	return l.held(topic) || slices.Contains(o.Ordered, topic) && l.source.takesWrites(topic)
+}
+
+// orderRefusal says why the keys of a topic that is still to be switched would not keep their order.
+func (p *planner) orderRefusal(c wire.TopicConfig) string {
+	name := c.TopicName
+	for _, r := range p.routes[name] {
+		for _, group := range sortedKeys(r.perms) {
+			if r.perms[group]&wire.PermWrite != 0 && group != p.From && group != p.To {
+				return "its keys would change places with those on " + group + pauseProducers
+			}
+		}
+	}
+	if there := p.target.topics[name].WriteQueueNums; p.target.takesWrites(name) && there != c.WriteQueueNums {
+		return fmt.Sprintf("it has %d write queues on %s and %d on %s, so keys would change queues%s", c.WriteQueueNums, p.From, there, p.To, pauseProducers)
+	}
+	if c.Perm&wire.PermRead == 0 || c.ReadQueueNums < c.WriteQueueNums {
+		return "not all of its queues on " + p.From + " are readable, so they would never be consumed"
+	}
+	return ""
+}
+
+// blocker is a consumer group that would keep a held topic unreadable for all others.
+type blocker struct{ group, why string }
+
+// blockers lists the groups for which the hold of a topic would wait without an end. While the old
+// queues take writes, an idle group is one even without a backlog, because the next message gives it one.
+func (l *look) blockers(topic string, seen progress) (list []blocker) {
+	for _, r := range l.source.readersOf(topic) {
+		var why string
+		switch {
+		case l.left[typeGroup.of(r.group)] || l.left[typeBacklog.of(r.group)]:
+		case r.broadcasting:
+			why = "it broadcasts " + topic + ", so its progress cannot be seen"
+		case !l.source.takesWrites(topic) && l.source.backlog(topic, r.group) == 0:
+		case !l.canRead(topic, r.group) || l.source.cutOff(topic, r.group) > 0:
+			why = l.source.name + " does not let it read all of " + topic
+		case !r.connected && !seen.advanced(subscription{l.source.name, topic, r.group}):
+			why = "it has offsets in " + topic + " and does not consume it"
+		}
+		if why != "" {
+			list = append(list, blocker{r.group, why})
+		}
+	}
+	return list
+}
+
+// canHold refuses an ordered switch that could not finish, and says how long the consumers pause in one that can.
+func (p *planner) canHold(topic string) bool {
+	blockers := p.blockers(topic, p.progress)
+	if len(blockers) == 0 {
+		p.note(p.pause(topic))
+		return true
+	}
+	if p.left[typeTopic.of(topic)] && !p.held(topic) {
+		p.refuse(KindTopic, topic, "group "+blockers[0].group+" would keep it unreadable: "+blockers[0].why)
+		return false
+	}
+	remedy := "start its consumers, or delete the group"
+	if p.held(topic) {
+		remedy = "start its consumers, or end the hold with abort"
+	}
+	for _, b := range blockers {
+		p.refuse(KindGroup, b.group, b.why+", which would keep that ordered topic unreadable for all groups: "+remedy)
+	}
+	return false
+}
+
+// pause estimates for how long a topic's consumers get no new message.
+func (p *planner) pause(topic string) string {
+	// The old queues must be still for two route polls, and consumers need one more to learn that the new ones are readable.
+	fixed := p.quietTime() + p.RoutePoll
+	var longest time.Duration
+	var slowest string
+	for _, r := range p.source.readersOf(topic) {
+		n := p.source.backlog(topic, r.group)
+		givenUp := p.left[typeBacklog.of(r.group)] || p.left[typeGroup.of(r.group)] && !r.connected
+		switch d, known := p.progress.timeFor(subscription{p.From, topic, r.group}, n); {
+		case givenUp || r.broadcasting:
+		case !known:
+			return fmt.Sprintf("the consumers of %s pause for about %v, and until %s has consumed %d messages, of which it consumed none in the last %v",
+				topic, fixed, r.group, n, p.RoutePoll)
+		case d > longest:
+			longest, slowest = d, fmt.Sprintf(", if %s consumes its %d messages at its present rate", r.group, n)
+		}
+	}
+	return fmt.Sprintf("the consumers of %s pause for about %v%s", topic, fixed+longest.Round(time.Second), slowest)
+}
+
+// needsSample reports whether a second look would tell more about the groups of an ordered topic: whether one
+// that is not connected consumes, or, for a forecast, how fast one with a backlog does.
+func (l *look) needsSample(o Options, forecast bool) bool {
+	for _, topic := range l.source.topicsThat(l.source.moves) {
+		if !o.selected(topic) || !l.holds(o, topic) {
+			continue
+		}
+		if len(l.blockers(topic, progress{})) > 0 || forecast && len(l.backlogs(topic)) > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// orderlyProperty is how the Java and Go clients report an orderly listener.
+var orderlyProperty = regexp.MustCompile(`(?i)"PROP_CONSUMEORDERLY"\s*:\s*"?true`)
+
+const (
+	clientsAtOnce = 8 // RocketMQ blocks one of its admin threads for each
+	silentBatches = 3 // after so many time-outs, the other clients are not asked
+)
+
+// orderlyConsumers notes the groups that consume in order from topics that are not named as ordered.
+func (m *Move) orderlyConsumers(l *look, topics []string) (notes []string) {
+	topicsOf := map[string][]string{}
+	for _, topic := range topics {
+		if l.source.takesWrites(topic) && !l.holds(m.Options, topic) {
+			for _, r := range l.source.readersOf(topic) {
+				topicsOf[r.group] = append(topicsOf[r.group], topic)
+			}
+		}
+	}
+	orderly, silent := m.askForOrder(l.source, sortedKeys(topicsOf))
+	for _, group := range sortedKeys(topicsOf) {
+		if !orderly[group] && !l.source.groups[group].ConsumeMessageOrderly {
+			continue
+		}
+		for _, topic := range topicsOf[group] {
+			notes = append(notes, "group "+group+" is an orderly consumer of "+topic+", whose order is kept only with --ordered "+topic)
+		}
+	}
+	if len(silent) > 0 {
+		notes = append(notes, "these groups did not say whether they consume in order: "+summary(silent))
+	}
+	return notes
+}
+
+// askForOrder asks one consumer of each connected group, because only the client knows its kind of listener.
+func (m *Move) askForOrder(source *inventory, groups []string) (orderly map[string]bool, silent []string) {
+	orderly = map[string]bool{}
+	groups = slices.DeleteFunc(groups, func(group string) bool { return len(source.consumers[group].ConnectionSet) == 0 })
+	timeouts := 0
+	for batch := range slices.Chunk(groups, clientsAtOnce) {
+		bodies := make([][]byte, len(batch))
+		if timeouts < silentBatches && m.runningInfo(source, batch, bodies) != nil {
+			timeouts++
+		}
+		for i, group := range batch {
+			orderly[group] = orderlyProperty.Match(bodies[i])
+			if len(bodies[i]) == 0 {
+				silent = append(silent, group)
+			}
+		}
+	}
+	return orderly, silent
+}
+
+// runningInfo fills in the answers that arrive. It has a connection of its own, which a silent client may spoil.
+func (m *Move) runningInfo(source *inventory, groups []string, bodies [][]byte) error {
+	c, err := m.world.dial(source.addr, impatient)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	requests := []wire.Frame{wire.NewRequest(wire.ReqGetBrokerRuntimeInfo, 0, nil, nil)} // callAll waits for the first
+	for _, group := range groups {
+		header := wire.ConsumerRunningInfoRequest{ConsumerGroup: group, ClientID: source.consumers[group].ConnectionSet[0].ClientID}
+		requests = append(requests, wire.NewRequest(wire.ReqGetConsumerRunningInfo, 0, header, nil))
+	}
+	answers, err := callAll(c, requests)
+	for i := 1; i < len(answers); i++ {
+		if answers[i].Err == nil {
+			bodies[i-1] = answers[i].Frame.Body
+		}
+	}
+	return err
+}

@@ -1,0 +1,45 @@
+package migrate
+
+import (
+	"testing"
+
+	"lockstep/storage"
+)
+
+func TestTimersAreCountedFromTheirRecords(t *testing.T) {
+	type record struct{ key, due, recalls string }
+	passed := wheel{nextSlot: 1000, nextRecord: 1}
+	for name, c := range map[string]struct {
+		records   []record
+		withTopic string // appendTopicForTimerDeleteKey
+		want      int
+	}{
+		"fired":                     {[]record{{"a", "999", ""}}, "", 0},
+		"in the next slot":          {[]record{{"a", "1000", ""}}, "", 1},
+		"overdue, and not taken in": {[]record{{"a", "999", ""}, {"b", "999", ""}}, "", 1},
+		"copied by the wheel":       {[]record{{"a", "2000", ""}, {"a", "2000", ""}}, "", 1},
+		"without keys":              {[]record{{"", "2000", ""}, {"", "2000", ""}}, "", 2},
+		"recalled":                  {[]record{{"a", "2000", ""}, {"r", "2000", "T+a"}}, "true", 0},
+		"recalled by its key":       {[]record{{"a", "2000", ""}, {"r", "2000", "a"}}, "false", 0},
+		"recalled in another form":  {[]record{{"a", "2000", ""}, {"r", "2000", "a"}}, "true", 1},
+		"recalled in another slot":  {[]record{{"a", "2000", ""}, {"r", "3000", "T+a"}}, "", 1},
+		"another is recalled twice": {[]record{{"a", "2000", ""}, {"b", "2000", ""}, {"r", "2000", "T+b"}, {"s", "2000", "T+b"}}, "", 1},
+	} {
+		scan, source := timerScan{pending: map[timer]int64{}}, &inventory{config: map[string]string{}}
+		if c.withTopic != "" {
+			source.config["appendTopicForTimerDeleteKey"] = c.withTopic
+		}
+		for i, fields := range c.records {
+			r := storage.Record{QueueOffset: int64(i)}
+			for key, value := range map[string]string{"REAL_TOPIC": "T", "UNIQ_KEY": fields.key, "TIMER_OUT_MS": fields.due, "TIMER_DEL_UNIQKEY": fields.recalls} {
+				if value != "" {
+					r.Properties = storage.AppendProperty(r.Properties, key, value)
+				}
+			}
+			scan.see(&r, passed, source)
+		}
+		if len(scan.pending) != c.want {
+			t.Errorf("%s: got %v, want %d", name, scan.pending, c.want)
+		}
+	}
+}
