@@ -33,6 +33,8 @@ var importRules = []rule{
 	{"node", []string{"node/.", "node/wire", "storage"}, nil},
 	{"netsim", []string{"netsim", "node/.", "node/wire"}, nil},
 	{"sim/simtest/raftkv", []string{"sim/simtest", "storage/vfs"}, []string{"go.etcd.io/raft", "google.golang.org/protobuf", "github.com/anishathalye/porcupine"}},
+	{"sim/simtest/etcdraft", []string{"sim/simtest", "storage/vfs"}, []string{"go.etcd.io/raft", "google.golang.org/protobuf"}},
+	{"sim/simtest/kv", []string{"sim/simtest/."}, []string{"github.com/anishathalye/porcupine"}},
 	{"sim/simtest", []string{"sim/.", "sim/testbed", "checker", "node/.", "node/wire", "storage"}, []string{"github.com/anishathalye/porcupine"}},
 	{"sim/testbed", []string{"sim/.", "sim/testbed", "checker"}, nil},
 	{"sim", []string{"sim", "netsim", "node/.", "node/wire", "storage"}, nil},

@@ -50,7 +50,7 @@ func (e *Env[M]) Send(to string, m M) {
 func (e *Env[M]) Sync(f vfs.File, done func(error)) {
 	m := e.m
 	m.lastOp++
-	m.syncs[m.lastOp] = pendingSync{f, done}
+	m.syncs[m.lastOp] = pendingSync{f, done, m.cause.origin}
 	m.out.Disk = append(m.out.Disk, storage.Op{ID: m.lastOp, Lane: storage.LaneSync, Kind: storage.OpSync})
 }
 
@@ -70,6 +70,7 @@ func (e *Env[M]) Log(format string, args ...any) {
 
 // Role labels the node's lane on the timeline from now on, and highlights it if it leads.
 // Faults are aimed at leaders and at changes of role; without Role they go by the messages.
+// An empty text says that the node is idle, so that it does not count as a follower.
 func (e *Env[M]) Role(text string, leads bool) { e.m.run.role(e.Name, text, leads) }
 
 // Call records the begin of an operation for the Model, and returns the function that records its
@@ -79,11 +80,12 @@ func (e *Env[M]) Call(input any) (end func(output any)) {
 	return func(output any) {
 		if !e.m.unwound { // the node's own recover may have caught its crash
 			record(output)
+			e.m.run.record.answered(e.m.run.history.last, e.m.cause.origin)
 		}
 	}
 }
 
-// FaultsOver reports whether the last phase has begun. It is for the load and the checks, not for the protocol.
+// FaultsOver reports whether the phase of the faults has ended. It is for the load and the checks, not for the protocol.
 func (e *Env[M]) FaultsOver() bool { return e.m.run.faultsOver() }
 
 // Reach records that one of Test.Sometimes has happened.

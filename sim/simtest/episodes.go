@@ -30,6 +30,8 @@ var (
 	silencing = []Fault{Crash, PowerLoss, Partition, Partition, Pause}
 	ofNodes   = []Fault{Crash, PowerLoss, Partition, Pause, ClockFaults, SlowDisk, DiskErrors}
 
+	ofOutages = []Fault{Crash, PowerLoss, Partition}
+
 	ofMessages = []Fault{MessageFaults}
 	ofLinks    = []Fault{Partition}
 	ofClocks   = []Fault{ClockFaults}
@@ -57,6 +59,10 @@ var episodes = []episode{
 	{drawing.loseUnsynced, []Fault{PowerLoss}, nil},
 	{drawing.failWrites, []Fault{DiskErrors}, killing},
 	{drawing.blind, ofNodes, nil},
+	{drawing.replayToDeposed, ofMessages, ofLinks},
+	{drawing.stepWhileDeposed, ofClocks, ofLinks},
+	{drawing.lateReply, ofMessages, ofLinks},
+	{drawing.replayToDeposed, ofMessages, ofLinks},
 }
 
 func (d drawing) has(k Fault) bool { return slices.Contains(d.kinds, k) }
@@ -84,17 +90,29 @@ func (d drawing) strikes() (list []strike) {
 		list = d.drifts(at)
 	}
 	overlap := d.rnd.Chance(1, 2) // faults that pile up find some bugs, and hide those that need progress
-	for at < warmUp+d.duration {
+	end := warmUp + d.duration
+	endsInOutage := d.tolerant && len(d.among(ofOutages)) > 0 && d.rnd.Chance(1, 2)
+	if endsInOutage {
+		end -= d.outageSpan() + millis(d.rnd, d.duration/50, d.duration/5)
+	}
+	for at < end {
 		e := oneOf(d.rnd, usable...)
 		if d.theme != nil && d.rnd.Chance(4, 5) {
 			e = *d.theme
 		}
+		var undisturbed time.Duration
 		for i, s := range e.draw(d) {
+			if s.effect == repeat { // the next episode would end its scene before the copies arrive
+				undisturbed = s.lasts + time.Duration(s.arg)
+			}
 			s.at, s.then = at, i > 0
 			s.heal = s.heal || i == 0 && len(list) > 0 && !overlap
 			list = append(list, s)
 		}
-		at += millis(d.rnd, gap/2, gap*3/2)
+		at += max(undisturbed, millis(d.rnd, gap/2, gap*3/2))
+	}
+	if endsInOutage {
+		list = append(list, d.outage(end)...)
 	}
 	return list
 }

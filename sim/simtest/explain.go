@@ -1,7 +1,6 @@
 package simtest
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -9,7 +8,6 @@ import (
 	"regexp"
 	"strings"
 	"sync"
-	"time"
 
 	"lockstep/internal/program"
 	"lockstep/sim"
@@ -49,12 +47,10 @@ func (s *search) explain(seed uint64, found answer) error {
 	}
 	var shrinkMore string
 	if !found.Lost {
-		ctx, cancel := context.WithTimeout(context.Background(), s.shrinkLimit)
-		defer cancel()
-		var err error
-		plan, err = s.shrink(ctx, w, plan, found)
-		if longer := min(max(10*s.shrinkLimit, time.Minute), maxDuration); ctx.Err() != nil {
-			shrinkMore = fmt.Sprintf("%s=%v %s -timeout 0", shrinkVariable, longer, s.command(seedsVariable, fmt.Sprintf("%d..%d", seed, seed)))
+		small, cutShort, err := s.shrink(w, plan, found)
+		plan = small
+		if cutShort {
+			shrinkMore = fmt.Sprintf("%s=%s %s -timeout 0", shrinkVariable, s.shrinkLimit.longer(), s.command(seedsVariable, fmt.Sprintf("%d..%d", seed, seed)))
 		}
 		if err == nil {
 			found, err = w.do(job{Plan: plan.Format(), Draw: true, Title: s.title(seed)})
@@ -68,8 +64,15 @@ func (s *search) explain(seed uint64, found answer) error {
 
 // failure saves a plan and its timeline under a name.
 func (s *search) failure(seed uint64, base string, plan *sim.Plan, found answer, shrinkMore string) error {
-	f := &Failure{Seed: seed, Finding: found.Report.Reason, Plan: base + ".plan", Faults: len(plan.Faults) + len(plan.Choices),
+	f := &Failure{Seed: seed, Finding: found.Report.Reason, Plan: base + ".plan", Faults: len(plan.Faults), Chain: found.Chain,
 		Repeat: s.command(seedsVariable, fmt.Sprint(seed)), RepeatPlan: s.command(planVariable, base+".plan"), ShrinkMore: shrinkMore}
+	for _, c := range plan.Choices {
+		if kindOfSite(c.Site) == drawnFaults {
+			f.Faults++
+		} else {
+			f.Choices++
+		}
+	}
 	err := s.save(f.Plan, []byte(plan.Format()))
 	if found.Page != nil {
 		f.Timeline = base + ".html"
@@ -172,7 +175,7 @@ func (s *search) replayError(file string, a answer, err error) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", file, err)
 	}
-	text := file + ": " + a.Report.Reason
+	text := file + ": " + a.Report.Reason + underFinding(a.Chain)
 	if !a.Report.Breach() {
 		text = file + " no longer tests what it did: " + strings.Join(a.Idle, "; ")
 	}

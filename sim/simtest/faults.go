@@ -42,6 +42,7 @@ type cast struct {
 	servers, clients []string
 	faults           []Fault
 	duration         time.Duration
+	tolerant         bool // some servers may stay away after the faults
 }
 
 // begin draws the kinds of a seed, without RareBranches. Two seeds in three have a theme: an
@@ -76,7 +77,11 @@ func (c cast) draw(seed uint64) *sim.Plan {
 	}
 	p := &sim.Plan{Drill: "simtest", Seed: seed, Settings: changed(o)}
 	p.Set(durationSetting, c.duration.String())
-	if d.has(MessageFaults) {
+	p.Set(rolesSetting, "true")
+	p.Set(settingsSetting, strconv.Itoa(int(always)))
+	p.Set(choicesSetting, strconv.Itoa(int(always)))
+	aimedOnly := d.theme != nil && slices.Contains(d.theme.needs, MessageFaults) && rnd.Chance(1, 2) // noise can hide what a theme aims at
+	if d.has(MessageFaults) && !aimedOnly {
 		p.Set(lostSetting, strconv.Itoa(oneOf(rnd, 0, 5, 20, 20, 150)))
 		p.Set(lateSetting, strconv.Itoa(oneOf(rnd, 0, 20, 20, 100, 500)))
 		p.Set(againSetting, strconv.Itoa(oneOf(rnd, 0, 20, 20, 100, 300)))

@@ -39,6 +39,7 @@ type machine[M any] struct {
 	doomed    bool // a crash has struck, and the engine is about to learn of it
 	doomedAt  time.Duration
 	unwound   bool // the crash has ended a handler
+	standby   bool // the timeline shows that the server waits for its launch
 
 	inbox    []packet // late messages that are due
 	timers   []timer  // ascending
@@ -50,8 +51,9 @@ type machine[M any] struct {
 }
 
 type timer struct {
-	at node.Time
-	do func()
+	at     node.Time
+	do     func()
+	origin *delivery // whose handler set it
 }
 
 type link struct {
@@ -62,8 +64,9 @@ type link struct {
 }
 
 type pendingSync struct {
-	file vfs.File
-	done func(error)
+	file   vfs.File
+	done   func(error)
+	origin *delivery
 }
 
 func newMachine[M any](r *run[M], l sim.Life) *machine[M] {
@@ -79,7 +82,11 @@ func (m *machine[M]) after(d time.Duration, do func()) {
 	for i > 0 && m.timers[i-1].at > at {
 		i--
 	}
-	m.timers = slices.Insert(m.timers, i, timer{at, do})
+	t := timer{at: at, do: do}
+	if m.cause.reaction { // a timer that sets itself again owes nothing to a message
+		t.origin = m.cause.origin
+	}
+	m.timers = slices.Insert(m.timers, i, t)
 }
 
 func (m *machine[M]) clock() node.Now { return m.run.world.Clock(m.env.Name) }
@@ -109,6 +116,7 @@ func (m *machine[M]) handle(c cause, handler func()) {
 		m.CheckInvariants()
 	}
 	m.cause, m.handling, m.unchecked = c, true, true
+	m.run.record.step(c.origin)
 	defer func() {
 		m.handling = false
 		if m.unwound {
@@ -134,7 +142,11 @@ func (m *machine[M]) beforeChange(op vfs.Op, fails error) {
 // awake starts the user's node if that is still due, and reports whether it runs.
 func (m *machine[M]) awake() bool {
 	if m.user == nil && m.exit == nil && !m.doomed {
-		m.handle(cause{}, m.start)
+		retired := m.run.retired[m.env.Name]
+		m.drawStandby(retired)
+		if !retired {
+			m.handle(cause{}, m.start)
+		}
 	}
 	return m.running()
 }
@@ -186,11 +198,11 @@ func (m *machine[M]) Do(r *storage.Result) {
 
 // DiskDone reports a sync to the node.
 func (m *machine[M]) DiskDone(now node.Now, r *storage.Result) {
-	done := m.syncs[r.Op.ID].done
+	pending := m.syncs[r.Op.ID]
 	delete(m.syncs, r.Op.ID)
 	m.now = now
-	if m.awake() && done != nil {
-		m.handle(cause{reaction: true}, func() { done(r.Err) })
+	if m.awake() && pending.done != nil {
+		m.handle(cause{reaction: true, origin: pending.origin}, func() { pending.done(r.Err) })
 	}
 }
 
@@ -205,9 +217,9 @@ func (m *machine[M]) Settle(now node.Now, fx *node.Effects) {
 	}
 	m.inbox = nil
 	for m.awake() && m.Deadline() <= now.Mono {
-		do := m.timers[0].do
+		t := m.timers[0]
 		m.timers = m.timers[1:]
-		m.handle(cause{}, do)
+		m.handle(cause{origin: t.origin}, t.do)
 	}
 	fx.Take(&m.out)
 	if !m.doomed {

@@ -38,19 +38,35 @@ func (f fate) String() string {
 
 // cause is why a handler runs.
 type cause struct {
-	from     string // the sender, if it handles a message
-	reaction bool   // a message or a sync, not a timer or the start
+	from     string    // the sender, if it handles a message
+	reaction bool      // a message or a sync, not a timer or the start
+	origin   *delivery // the message that led to it, also through a sync or one timer
+}
+
+// describe is a message as reports show it.
+func describe[M any](body []byte) string {
+	message := new(M)
+	if json.Unmarshal(body, message) == nil {
+		for _, form := range []any{*message, message} {
+			if text, prints := form.(fmt.Stringer); prints {
+				return fmt.Sprintf("%.*s", shownBody, text)
+			}
+		}
+	}
+	return fmt.Sprintf("%.*s", shownBody, body)
 }
 
 func (m *machine[M]) send(to string, body []byte, s shape) {
 	r := m.run
 	r.lastMessage++
 	p := packet{r.lastMessage, m.env.Name, to, body}
+	if r.record != nil {
+		r.record.sent(p, describe[M](body), m.cause.origin)
+	}
 	if m.doomed {
-		r.record.unsent(p)
+		r.record.lose(p.id, "lost in its sender's crash")
 		return
 	}
-	r.record.sent(p)
 	if r.nemesis.drops(p.from, to) {
 		r.record.lose(p.id, "lost in a partition")
 		return
@@ -65,7 +81,7 @@ func (m *machine[M]) send(to string, body []byte, s shape) {
 	r.scout.sent(p.from, &out, m.cause)
 	f := out.fate
 	if r.narrating && f != (fate{}) {
-		r.narrate("fault", fmt.Sprintf("message from %s to %s %v: %.*s", p.from, to, f, shownBody, body))
+		r.narrate("fault", fmt.Sprintf("message from %s to %s %v: %s", p.from, to, f, describe[M](body)))
 	}
 	switch {
 	case f.lost:
@@ -151,7 +167,7 @@ func (m *machine[M]) deliver(p packet) {
 	err := json.Unmarshal(p.body, &message)
 	invariant.That(err == nil, "a message must survive encoding/json, so it can hold no interface: %v", err)
 	if m.awake() {
-		m.run.record.delivered(p.id)
-		m.handle(cause{from: p.from, reaction: true}, func() { m.user.Receive(p.from, message) })
+		origin := m.run.record.delivered(p.id)
+		m.handle(cause{from: p.from, reaction: true, origin: origin}, func() { m.user.Receive(p.from, message) })
 	}
 }

@@ -119,8 +119,8 @@ func TestABurstAfterTheFaultsArrivesWhole(t *testing.T) {
 	_ = wantFinding(t, test, fmt.Sprint(burst, " arrived"))
 }
 
-func TestShrinkingSaysWhenItRunsOutOfTime(t *testing.T) {
-	for limit, want := range map[string]string{"0": "SIMTEST_SHRINK=1m0s SIMTEST_SEEDS=", "soon": "such as 5m"} {
+func TestShrinkingSaysWhenItStopsEarly(t *testing.T) {
+	for limit, want := range map[string]string{"0": "SIMTEST_SHRINK=2000 SIMTEST_SEEDS=", "1ns": "SIMTEST_SHRINK=10ns", "soon": "such as 5m"} {
 		t.Run(limit, func(t *testing.T) {
 			t.Setenv("SIMTEST_SHRINK", limit)
 			if err := pingPong(t).Search(t); err == nil || !strings.Contains(err.Error(), want) {

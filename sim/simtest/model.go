@@ -54,6 +54,6 @@ func (g *modelGuard) wrap(model porcupine.Model) porcupine.Model {
 // catch must be deferred.
 func (g *modelGuard) catch(hint string) {
 	if p := recover(); p != nil {
-		g.first.CompareAndSwap(nil, new(fmt.Sprintf("Model: %v%s%s", p, hint, panicSite(string(debug.Stack())))))
+		g.first.CompareAndSwap(nil, new(fmt.Sprintf("Model: %v%s%s", p, hint, panicFrames(string(debug.Stack())))))
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"lockstep/sim"
@@ -23,6 +24,7 @@ type nemesis struct {
 
 	strikes []*aimed
 	active  []*injected
+	lasting []lasting
 }
 
 // aimed is a strike of the plan, and what has become of it.
@@ -36,12 +38,16 @@ type aimed struct {
 	kind               shape // of the message that gave the cue
 	actor, other       string
 	victim             string
+	refused            bool        // it was to stay, and the test did not tolerate that
+	repeated           [][2]string // senders and receivers whose messages it repeats
+	repeatsUntil       time.Duration
 }
 
 // injected is an engine's fault that a strike has made.
 type injected struct {
 	*sim.Fault
 	drops [][2]string // senders and receivers
+	stays bool
 }
 
 // load takes the strikes out of a plan, and returns the plan for the engine.
@@ -105,6 +111,11 @@ func (a *aimed) strikesKind(kind shape, now time.Duration) bool {
 	return a.fired && !a.healed && a.kind == kind && a.effect.ofKind() && (a.lasts == 0 || now < a.firedAt+a.lasts)
 }
 
+// repeats reports whether the strike now repeats the messages from one node to another.
+func (a *aimed) repeats(from, to string, now time.Duration) bool {
+	return now < a.repeatsUntil && !a.healed && slices.Contains(a.repeated, [2]string{from, to})
+}
+
 // cue tells what a node has just done. m is nil unless it has sent a message.
 func (n *nemesis) cue(what []cue, node string, m *outgoing) {
 	if !n.open() {
@@ -112,7 +123,7 @@ func (n *nemesis) cue(what []cue, node string, m *outgoing) {
 	}
 	// Backwards, so that one cue fires no two strikes of a chain.
 	for _, a := range slices.Backward(n.strikes) {
-		if m != nil && a.strikesKind(m.kind, n.now()) {
+		if m != nil && (a.strikesKind(m.kind, n.now()) || a.repeats(node, m.to, n.now())) {
 			a.touch(&m.fate)
 		}
 		if !a.waiting() || !slices.Contains(what, a.on) {
@@ -139,7 +150,7 @@ func (n *nemesis) fire(a *aimed, m *outgoing) {
 			earlier.healed = earlier.fired
 		}
 		for _, x := range n.active {
-			if x.Kind != sim.ClockDrift { // a drift stops nobody, and only matters after a while
+			if x.Kind != sim.ClockDrift && !x.stays { // a drift stops nobody, and only matters after a while
 				x.drops = nil
 				n.world.At(n.world.Now(), func() { n.takeBack(x) })
 			}
@@ -173,7 +184,11 @@ func (n *nemesis) hit(a *aimed, left, right []string) {
 	if !n.open() || len(left) == 0 {
 		return
 	}
-	x, at := &injected{Fault: a.fault(left, right)}, n.now()
+	x, at := &injected{Fault: a.fault(left, right), stays: a.stay}, n.now()
+	if a.effect == repeat {
+		a.hit, a.repeated, a.repeatsUntil = true, x.Pairs(), at+cmp.Or(a.lasts, n.end)
+		return
+	}
 	if a.effect == drop {
 		x.drops = x.Pairs()
 	}
@@ -186,6 +201,11 @@ func (n *nemesis) hit(a *aimed, left, right []string) {
 	if x.Kind.Lasts() {
 		x.For = int64(min(cmp.Or(a.lasts, n.end), n.end-at))
 		n.active = append(n.active, x)
+	}
+	if a.stay {
+		x.For = 0
+		servers := slices.DeleteFunc(slices.Clone(left), func(name string) bool { return !n.scout.isServer(name) })
+		n.lasting = append(n.lasting, lasting{x.Fault, a, servers})
 	}
 	a.hit = true
 	n.world.At(int64(at), func() {
@@ -248,21 +268,21 @@ func (n *nemesis) resolve(a *aimed, targets []target, taken []string) (nodes []s
 		}
 	}
 	leads := n.scout.leader(slices.Concat(n.servers, n.clients))
-	beside := func(step int) string {
-		return n.servers[(slices.Index(n.servers, n.scout.leader(n.servers))+step)%len(n.servers)]
-	}
 	for _, t := range targets {
 		switch t {
 		case leader:
 			add(leads)
 		case follower:
-			add(beside(1))
+			add(n.scout.followers()[0])
 		case follower2:
-			add(beside(len(n.servers) - 1))
+			followers := n.scout.followers()
+			add(followers[len(followers)-1])
+		case rareRole:
+			add(n.scout.rarestFollower())
 		case actor:
 			add(cmp.Or(a.actor, leads))
 		case peer:
-			add(cmp.Or(a.other, n.scout.lastTo[cmp.Or(a.actor, leads)], beside(1)))
+			add(cmp.Or(a.other, n.scout.lastTo[cmp.Or(a.actor, leads)], n.scout.followers()[0]))
 		case previous:
 			add(cmp.Or(a.before.victim, leads))
 		case others:
@@ -275,7 +295,11 @@ func (n *nemesis) resolve(a *aimed, targets []target, taken []string) (nodes []s
 				add(n.clients...)
 			}
 		default:
-			add(string(t))
+			if word, byRole := strings.CutPrefix(string(t), rolePrefix); byRole {
+				add(n.scout.withRole(word)...)
+			} else {
+				add(string(t))
+			}
 		}
 	}
 	return nodes
@@ -286,6 +310,8 @@ func (n *nemesis) idle() (list []string) {
 	for _, a := range n.strikes {
 		if !a.hit {
 			list = append(list, sim.FormatFault(a.entry())+": did not fire")
+		} else if a.refused {
+			list = append(list, sim.FormatFault(a.entry())+": the test does not tolerate it")
 		}
 	}
 	return list

@@ -28,7 +28,13 @@ const (
 	writesInPlace     bug = "overwrites its state in place"
 	noDirectorySync   bug = "does not sync the directory"
 	truncatesOnAppend bug = "truncates at a late append"
+	countsLateVote    bug = "counts a vote of an earlier term"
+	readsByWallClock  bug = "times its read lease by the wall clock"
+	readsUnderLease   bug = "reads under a lease" // is correct, and the control of the one before
 )
+
+// A leader's lease ends this long after it sent an append. Its follower gives no vote for longer, despite any drift.
+const readLease, voteEmbargo = 200 * time.Millisecond, 300 * time.Millisecond
 
 type raftKind int
 
@@ -44,10 +50,11 @@ const (
 
 type raftMessage struct {
 	Kind                 raftKind
-	Term, Index, LogTerm int   `json:",omitempty"`
-	Commit               int   `json:",omitempty"`
-	Entries              []int `json:",omitempty"` // their terms
-	OK                   bool  `json:",omitempty"`
+	Term, Index, LogTerm int           `json:",omitempty"`
+	Commit               int           `json:",omitempty"`
+	Entries              []int         `json:",omitempty"` // their terms
+	OK                   bool          `json:",omitempty"`
+	Sent                 time.Duration `json:",omitempty"` // of an append, by the clock of the leader's lease
 }
 
 // raftTruth is the state of one world.
@@ -76,6 +83,19 @@ type raftServer struct {
 	next     map[string]int
 	match    map[string]int
 	deadline time.Duration
+
+	heard, leaseEnd time.Duration
+}
+
+// leaseClock is 0 on a server without leases.
+func (s *raftServer) leaseClock() time.Duration {
+	switch s.bug {
+	case readsByWallClock:
+		return time.Duration(s.env.Now().UnixNano())
+	case readsUnderLease:
+		return s.env.Uptime()
+	}
+	return 0
 }
 
 func (s *raftServer) start() error {
@@ -171,10 +191,15 @@ func (s *raftServer) replicate() {
 func (s *raftServer) sendEntries(to string) {
 	const batch = 2
 	n := s.next[to]
-	s.env.Send(to, raftMessage{Kind: appendEntries, Term: s.Term, Index: n - 1, LogTerm: s.Log[n-1], Entries: s.Log[n:min(n+batch, len(s.Log))], Commit: s.commit})
+	s.env.Send(to, raftMessage{Kind: appendEntries, Term: s.Term, Index: n - 1, LogTerm: s.Log[n-1], Entries: s.Log[n:min(n+batch, len(s.Log))], Commit: s.commit,
+		Sent: s.leaseClock()})
 }
 
 func (s *raftServer) Receive(from string, m raftMessage) {
+	leased := s.leaseClock() > 0
+	if leased && m.Kind == askVote && s.env.Uptime() < s.heard+voteEmbargo {
+		return
+	}
 	if m.Term > s.Term {
 		s.Term, s.Vote, s.votes = m.Term, "", nil
 		s.become("follower")
@@ -199,7 +224,8 @@ func (s *raftServer) Receive(from string, m raftMessage) {
 			}
 		}
 	case read:
-		if s.leads && s.bug == staleRead && s.Log[s.commit] == s.Term {
+		mayRead := s.bug == staleRead || (leased && s.leaseClock() < s.leaseEnd)
+		if s.leads && mayRead && s.Log[s.commit] == s.Term {
 			s.env.Send(from, raftMessage{Kind: count, Index: m.Index, Commit: s.commit})
 		}
 	}
@@ -222,7 +248,7 @@ func (s *raftServer) onAskVote(from string, m raftMessage) {
 func (s *raftServer) majority(n int) bool { return 2*n > len(s.peers)+1 }
 
 func (s *raftServer) onVote(from string, m raftMessage) {
-	old, twice := m.Term != s.Term, slices.Contains(s.votes, from) && s.bug != countsVoteTwice
+	old, twice := m.Term != s.Term && s.bug != countsLateVote, slices.Contains(s.votes, from) && s.bug != countsVoteTwice
 	if s.votes == nil || old || twice {
 		return
 	}
@@ -237,13 +263,14 @@ func (s *raftServer) onVote(from string, m raftMessage) {
 	for _, p := range s.peers {
 		s.next[p] = len(s.Log)
 	}
+	s.leaseEnd = 0
 	s.become("leader")
 	s.replicate()
 }
 
 func (s *raftServer) onAppend(from string, m raftMessage) {
 	if m.Term == s.Term {
-		s.votes = nil
+		s.votes, s.heard = nil, s.env.Uptime()
 		s.become("follower")
 		s.postpone()
 	}
@@ -260,7 +287,7 @@ func (s *raftServer) onAppend(from string, m raftMessage) {
 		}
 	}
 	s.commitTo(min(m.Commit, end))
-	s.env.Send(from, raftMessage{Kind: appended, Term: s.Term, Index: end, OK: true})
+	s.env.Send(from, raftMessage{Kind: appended, Term: s.Term, Index: end, OK: true, Sent: m.Sent})
 }
 
 func (s *raftServer) onAppended(from string, m raftMessage) {
@@ -269,6 +296,7 @@ func (s *raftServer) onAppended(from string, m raftMessage) {
 	}
 	if m.OK {
 		s.match[from] = max(s.match[from], m.Index)
+		s.leaseEnd = max(s.leaseEnd, m.Sent+readLease) // one follower makes a majority of three
 	}
 	next := max(m.Index, s.match[from]) + 1
 	moved := next != s.next[from]

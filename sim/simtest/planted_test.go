@@ -24,6 +24,7 @@ func TestPlantedBugsAreFoundWithin100Seeds(t *testing.T) {
 	for b, finding := range map[bug]string{
 		voteNotPersisted: "both lead", termNotPersisted: "both lead", staleRead: "reads", commitsOldTerm: "another entry",
 		longestLogWins: "another entry", writesInPlace: "not-running", noDirectorySync: "world/", truncatesOnAppend: "",
+		countsLateVote: "world/invariant", readsByWallClock: "reads",
 	} {
 		wantFound(t, string(b), raftTest(b, 3, false), finding)
 	}
@@ -46,6 +47,11 @@ func TestANarrowBugIsFoundWithin1000Seeds(t *testing.T) {
 
 func TestCorrectProtocolsPass(t *testing.T) {
 	t.Run("raft", func(t *testing.T) { raftTest(noBug, 3, false).Run(t) })
+	t.Run("raft with read leases", func(t *testing.T) {
+		test := raftTest(readsUnderLease, 3, false)
+		test.Seeds = 30
+		test.Run(t)
+	})
 	t.Run("lease", func(t *testing.T) { leaseTest(noBug).Run(t) })
 }
 

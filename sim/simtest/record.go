@@ -28,8 +28,10 @@ type record struct {
 	world    *sim.World
 	journeys map[messageID]*journey
 	disk     []diagram.DiskOp
-	outages  map[string]outage // of nodes that have not started since
-	faults   []time.Duration   // when each began
+	outages  map[string]outage   // of nodes that have not started since
+	faults   []time.Duration     // when each began
+	lastStep *delivery           // what caused the last handler before a finding
+	answers  map[int64]*delivery // what caused the end of each operation, by its time in the history
 }
 
 type journey struct {
@@ -38,6 +40,7 @@ type journey struct {
 	arrivals       []time.Duration
 	held           bool
 	loss           string
+	cause          *delivery // nil after a timer
 }
 
 // outage is a power loss, and the disk just before it.
@@ -47,17 +50,15 @@ type outage struct {
 }
 
 func newRecord(w *sim.World) *record {
-	r := &record{world: w, journeys: map[messageID]*journey{}, outages: map[string]outage{}}
+	r := &record{world: w, journeys: map[messageID]*journey{}, outages: map[string]outage{}, answers: map[int64]*delivery{}}
 	w.Observe(r)
 	return r
 }
 
 func (r *record) now() time.Duration { return time.Duration(r.world.Now()) }
 
-func (r *record) sent(p packet) {
-	if r != nil {
-		r.journeys[p.id] = &journey{from: p.from, to: p.to, body: fmt.Sprintf("%.*s", shownBody, p.body), sent: r.now()}
-	}
+func (r *record) sent(p packet, text string, cause *delivery) {
+	r.journeys[p.id] = &journey{from: p.from, to: p.to, body: text, sent: r.now(), cause: cause}
 }
 
 func (r *record) update(id messageID, change func(*journey)) {
@@ -66,17 +67,16 @@ func (r *record) update(id messageID, change func(*journey)) {
 	}
 }
 
-func (r *record) unsent(p packet) {
-	r.sent(p)
-	r.lose(p.id, "lost in its sender's crash")
-}
-
 func (r *record) lose(id messageID, how string) { r.update(id, func(j *journey) { j.loss = how }) }
 
 func (r *record) hold(id messageID) { r.update(id, func(j *journey) { j.held = true }) }
 
-func (r *record) delivered(id messageID) {
-	r.update(id, func(j *journey) { j.arrivals = append(j.arrivals, r.now()) })
+func (r *record) delivered(id messageID) (d *delivery) {
+	r.update(id, func(j *journey) {
+		d = &delivery{j, r.now(), len(j.arrivals) > 0}
+		j.arrivals = append(j.arrivals, r.now())
+	})
+	return d
 }
 
 func describeOp(op vfs.Op) string {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime/debug"
 	"slices"
+	"strings"
 	"time"
 
 	"lockstep/checker"
@@ -29,25 +30,61 @@ func endOfFaults(plan *sim.Plan, duration time.Duration) time.Duration {
 
 func (r *run[M]) faultsOver() bool { return r.now() >= r.faultsEnd }
 
-// heal begins the last phase.
+// heal ends the faults, except those of an outage that the test tolerates.
 func (r *run[M]) heal() {
 	r.narrate("fault", "the faults are over")
-	r.world.Heal(r.names)
+	r.keepOutage()
+	r.healPresent()
+}
+
+func (r *run[M]) healPresent() {
+	r.world.Heal(slices.DeleteFunc(slices.Clone(r.names), r.isAbsent))
 	r.world.FinishDiskOps()
 	if r.lanes != nil {
-		r.lanes.Healed(r.now(), func(*sim.Fault) bool { return true })
+		r.lanes.Healed(r.now(), func(f *sim.Fault) bool {
+			return !slices.ContainsFunc(r.nemesis.lasting, func(l lasting) bool { return l.fault == f })
+		})
 	}
 }
 
-// awaitRecovery runs on until each node has been seen running, Eventually has held, and the Model has an operation to judge.
+func (r *run[M]) isAbsent(name string) bool { return slices.Contains(r.absent, name) }
+
+// excused reports whether the checks do without a node.
+func (r *run[M]) excused(name string) bool { return r.retired[name] || r.isAbsent(name) }
+
+// awaitRecovery judges the degraded phase, if the run has one, and then the last one.
 func (r *run[M]) awaitRecovery() {
+	since := r.faultsEnd
+	if len(r.absent) > 0 {
+		finding := r.await(since, fmt.Sprintf("the faults, without %s", strings.Join(r.absent, " and ")))
+		if finding != nil && r.tolerates(r.absent) { // the members may have changed meanwhile
+			finding.Name += "-degraded"
+			r.findings = append(r.findings, *finding)
+		}
+		if len(r.findings) > 0 || r.stopped() {
+			return
+		}
+		since = r.now()
+		r.world.At(int64(since), r.endOutage)
+		if !r.world.Run(int64(since + coolDown)) {
+			return
+		}
+	}
+	if finding := r.await(since, "the faults"); finding != nil {
+		r.findings = append(r.findings, *finding)
+	}
+}
+
+// await runs on until each node has been seen running, Eventually has held, and the Model has an
+// operation to judge. It returns a finding if the phase, which began at since, is over before that.
+func (r *run[M]) await(since time.Duration, after string) *checker.Finding {
 	down, held := slices.Clone(r.names), r.test.Eventually == nil
 	var unmet error
 	waits := func() bool {
-		down = slices.DeleteFunc(down, r.steady)
+		down = slices.DeleteFunc(down, func(name string) bool { return r.excused(name) || r.steady(name) })
 		if !held && len(down) == 0 {
 			// Eventually may rely on every node being there.
-			if running := r.running(); len(running) == len(r.names) {
+			if running, complete := r.present(); complete {
 				unmet = r.eventually(running)
 				held = unmet == nil
 			}
@@ -55,25 +92,38 @@ func (r *run[M]) awaitRecovery() {
 		return len(down) > 0 || !held || r.test.Model != nil && len(r.history.ends) == 0
 	}
 	// In steps, because time alone can end the wait in a world without events.
-	for limit := r.faultsEnd + r.test.Recovery; r.now() < limit; {
+	for limit := since + r.test.Recovery; r.now() < limit; {
 		next := min(r.now()+steadyAfter/10, limit)
 		if r.world.RunWhile(int64(next), waits) || r.stopped() {
-			return
+			return nil
 		}
 	}
 	waits()
-	finding := checker.Finding{Judge: "liveness", At: r.world.Now()}
+	finding := &checker.Finding{Judge: "liveness", At: r.world.Now()}
 	switch {
 	case len(down) > 0:
 		finding.Name = "not-running"
-		finding.Text = fmt.Sprintf("%s does not stay up in the %v after the faults; it last ended with: %s", down[0], r.test.Recovery, r.exits[down[0]])
+		finding.Text = fmt.Sprintf("%s does not stay up in the %v after %s; it last ended with: %s", down[0], r.test.Recovery, after, r.exits[down[0]])
 	case !held:
 		finding.Name = "eventually"
-		finding.Text = fmt.Sprintf("%v after the faults: %v", r.test.Recovery, cmp.Or(unmet, errNeverAllUp))
+		finding.Text = fmt.Sprintf("%v after %s: %v", r.test.Recovery, after, cmp.Or(unmet, errNeverAllUp))
 	default:
-		return
+		return nil
 	}
-	r.findings = append(r.findings, finding)
+	return finding
+}
+
+// present are the running nodes that are not excused. It reports whether none is missing.
+func (r *run[M]) present() (running map[string]Node[M], complete bool) {
+	running = r.running()
+	for _, name := range r.names {
+		if r.excused(name) {
+			delete(running, name)
+		} else if running[name] == nil {
+			return nil, false
+		}
+	}
+	return running, true
 }
 
 var errNeverAllUp = errors.New("the nodes never all run at once")
@@ -84,12 +134,15 @@ func (r *run[M]) steady(name string) bool {
 	return r.runs(name) && (!r.scout.isServer(name) || r.machine(name).env.Uptime() >= steadyAfter)
 }
 
-// eventually makes a panic of the check a finding, as the engine does for the nodes' code.
 func (r *run[M]) eventually(running map[string]Node[M]) error {
-	defer func() {
-		if p := recover(); p != nil {
-			r.world.Fail("", "panic", fmt.Sprintf("Eventually: %v%s", p, panicSite(string(debug.Stack()))))
-		}
-	}()
+	defer r.catch("Eventually")
 	return r.test.Eventually(running)
+}
+
+// catch makes a panic of a check a finding, as the engine does for the nodes' code. It must be deferred.
+func (r *run[M]) catch(check string) {
+	if p := recover(); p != nil {
+		r.record.step(nil)
+		r.world.Fail("", "panic", fmt.Sprintf("%s: %v%s", check, p, panicFrames(string(debug.Stack()))))
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lockstep/checker"
+	"lockstep/internal/decide"
 	"lockstep/node"
 	"lockstep/sim"
 	"lockstep/sim/testbed/diagram"
@@ -32,6 +33,8 @@ type run[M any] struct {
 	lastMessage messageID
 	fates       map[messageID]fate // of messages on their way
 	exits       map[string]string  // why each node last went down
+	retired     map[string]bool    // servers that wait for Env.Launch
+	absent      []string           // servers that stay down or cut off in the degraded phase
 
 	history   history
 	reached   []string
@@ -50,9 +53,13 @@ func (t *Test[M]) play(plan *sim.Plan, prepare func(*run[M])) (*run[M], error) {
 		return nil, err
 	}
 	r := &run[M]{plan: plan, names: slices.Concat(t.Servers, t.Clients), unreliable: set.unreliable,
-		fates: map[messageID]fate{}, exits: map[string]string{}}
+		fates: map[messageID]fate{}, exits: map[string]string{}, retired: map[string]bool{}}
+	for _, name := range t.Spares {
+		r.retired[name] = true
+	}
 	r.nemesis = &nemesis{servers: t.Servers, clients: t.Clients, doom: r.doom}
-	r.scout = &scout{nemesis: r.nemesis, up: r.runs, roles: map[string]string{}, lastTo: map[string]string{}, unsynced: map[string][]string{}}
+	r.scout = &scout{nemesis: r.nemesis, up: r.runs, roles: map[string]string{}, lastTo: map[string]string{}, unsynced: map[string][]string{},
+		retired: r.retired, declaredRoles: set.declaredRoles}
 	plain, err := r.nemesis.load(plan)
 	if err != nil {
 		return nil, err
@@ -61,16 +68,16 @@ func (t *Test[M]) play(plan *sim.Plan, prepare func(*run[M])) (*run[M], error) {
 	r.nemesis.scout, r.nemesis.end = r.scout, r.faultsEnd
 	r.world = sim.New(set.options, plain)
 	defer r.world.Close()
-	r.test = t.forOneWorld() // inside the world, where crypto/rand is seeded
 	r.history.world = r.world
 	r.noise = &noise{world: r.world, rates: set.rates, latest: set.latest,
-		counts: map[[2]string]int64{}, branchCounts: map[[2]string]int64{}}
+		counts: map[[2]string]int64{}, calls: map[[2]string]int64{}}
 	for _, name := range r.names {
 		r.add(name)
 	}
 	r.world.Observe(r)
 	r.nemesis.start(r.world)
 	prepare(r)
+	r.test = t.forOneWorld(Settings{r.noise}) // inside the world, where crypto/rand is seeded
 	r.world.At(int64(r.faultsEnd), r.heal)
 	if end := r.faultsEnd + coolDown; r.until > 0 && r.until < end {
 		r.world.Run(int64(r.until))
@@ -128,7 +135,7 @@ func (r *run[M]) doom(name string) {
 func (r *run[M]) running() map[string]Node[M] {
 	running := make(map[string]Node[M], len(r.names))
 	for _, name := range r.names {
-		if m := r.machine(name); m != nil && m.visible() {
+		if m := r.machine(name); m != nil && m.visible() && !r.retired[name] {
 			running[name] = m.user
 		}
 	}
@@ -190,7 +197,7 @@ func (r *run[M]) judge() {
 		if f.Node != "" {
 			f.Text = f.Node + ": " + f.Text
 		}
-		found = append(found, checker.Finding{Judge: "world", Name: f.Kind, Text: f.Text + panicSite(f.Stack), At: f.At})
+		found = append(found, checker.Finding{Judge: "world", Name: f.Kind, Text: f.Text + panicFrames(f.Stack), At: f.At})
 	}
 	if len(found) == 0 && r.test.Model != nil && r.world.Diverged() == nil {
 		if len(r.history.ends) > 0 {
@@ -216,6 +223,17 @@ func (r *run[M]) struckEarly() bool { return r.nemesis.struckBefore(warmUp) }
 const usualCauses = "Usual causes: ranging over a map; time.Now, time.After or math/rand instead of the Env; goroutines; " +
 	"printing or comparing pointers; state that outlives a run, which belongs in NewWorld."
 
+// pinned lists plans of the same run that name each draw of one kind, best first.
+func (r *run[M]) pinned(kind drawKind) []string {
+	plan := r.noise.pin(*r.plan, kind)
+	if kind != drawnFaults {
+		return []string{plan.Format()}
+	}
+	anchored := plan
+	anchored.Faults = r.nemesis.anchored()
+	return []string{anchored.Format(), plan.Format()}
+}
+
 // answer does one job.
 func (t Test[M]) answer(j job) (a answer, err error) {
 	var steps sim.StepLog
@@ -239,11 +257,11 @@ func (t Test[M]) answer(j job) (a answer, err error) {
 	if len(r.findings) > 0 && r.findings[0].Judge != "liveness" {
 		a.At = time.Duration(r.findings[0].At)
 	}
-	if j.Pin {
-		pinned := r.noise.pin(*r.plan)
-		anchored := pinned
-		anchored.Faults = r.nemesis.anchored()
-		a.Pinned = []string{anchored.Format(), pinned.Format()}
+	a.Chooses = slices.ContainsFunc(r.noise.drawn, func(c decide.Choice) bool { return kindOfSite(c.Site.Name) == drawnChoices })
+	if j.Pin != "" {
+		a.Plans = r.pinned(j.Pin)
+	} else if j.Partitions {
+		a.Plans = partitionsFor(*r.plan, r.noise.losses)
 	}
 	if j.Twice {
 		second, err := again(func(r *run[M]) { r.world.Compare(&steps) })
@@ -257,7 +275,7 @@ func (t Test[M]) answer(j job) (a answer, err error) {
 		}
 	}
 	if j.Draw {
-		a.Page, err = r.draw(j.Title, again)
+		a.Page, a.Chain, err = r.draw(j.Title, again)
 	}
 	return a, err
 }

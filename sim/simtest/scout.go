@@ -31,6 +31,8 @@ type scout struct {
 	roles                   map[string]string
 	leading                 []string // by their own word, the newest last
 	saysWhoLeads            bool
+	declaredRoles           bool // only a server that has named its role counts as a follower
+	retired                 map[string]bool
 	sends, requests, writes habits
 	recent                  []sighting // within busyWindow
 }
@@ -127,6 +129,9 @@ func (s *scout) sent(from string, m *outgoing, c cause) {
 	if rare {
 		what = append(what, onRareSend)
 	}
+	if rare && to == c.from && s.isServer(to) {
+		what = append(what, onRareReply)
+	}
 	if len(s.unsynced[from]) > 0 {
 		what = append(what, onUnsyncedSend)
 	}
@@ -180,7 +185,7 @@ func (s *scout) leader(among []string) string {
 			sent[x.node]++
 		}
 	}
-	return slices.MaxFunc(s.nemesis.servers, func(a, b string) int { return sent[a] - sent[b] })
+	return slices.MaxFunc(s.launched(), func(a, b string) int { return sent[a] - sent[b] })
 }
 
 // tagNames are the endings of field names that usually hold the kind of a message.

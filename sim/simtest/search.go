@@ -28,7 +28,8 @@ type search struct {
 	seeds       int
 	timeout     time.Duration
 	out         string
-	shrinkLimit time.Duration
+	shrinkLimit shrinkLimit
+	deadline    time.Time // of go test; zero if it has none
 
 	sometimes []string
 	here      func(job) (answer, error) // does a job in this process

@@ -35,3 +35,18 @@ func FuzzParseSeeds(f *testing.F) {
 		}
 	})
 }
+
+func FuzzParseShrinkLimit(f *testing.F) {
+	for _, text := range []string{"", "0", "0s", "500", "5m", "-1", "2h", "99999999999"} {
+		f.Add(text)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		limit, err := parseShrinkLimit(text)
+		if err != nil {
+			return
+		}
+		if longer, err := parseShrinkLimit(limit.longer()); err != nil || longer.runs < limit.runs || longer.time < limit.time {
+			t.Errorf("%q gives %v, and then %v: %v", text, limit, longer, err)
+		}
+	})
+}

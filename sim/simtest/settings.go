@@ -17,16 +17,22 @@ const (
 	againSetting      = "again-permille"
 	latestSetting     = "late-at-most"
 	branchesSetting   = "buggify-permille"
-	unreliableSetting = "unreliable" // message faults, in plans of earlier releases
+	settingsSetting   = "settings-permille" // of Settings.Choose, the share that the seed draws
+	choicesSetting    = "choices-permille"  // likewise of Env.Choose
+	rolesSetting      = "declared-roles"    // followers are known by Env.Role; not in plans of earlier releases
+	unreliableSetting = "unreliable"        // message faults, in plans of earlier releases
 )
 
 var rateSettings = []string{lostSetting, lateSetting, againSetting, branchesSetting}
+
+var allRates = append([]string{settingsSetting, choicesSetting}, rateSettings...)
 
 type settings struct {
 	options          sim.Options
 	duration, latest time.Duration
 	rates            map[string]permille // by setting
 	unreliable       bool
+	declaredRoles    bool
 }
 
 func readSettings(plan *sim.Plan, duration time.Duration) (settings, error) {
@@ -41,13 +47,15 @@ func readSettings(plan *sim.Plan, duration time.Duration) (settings, error) {
 			s.duration = d
 		case x.Name == latestSetting && isTime:
 			s.latest = d
-		case slices.Contains(rateSettings, x.Name) && isRate:
+		case slices.Contains(allRates, x.Name) && isRate:
 			s.rates[x.Name] = permille(rate)
 		case x.Name == unreliableSetting && (x.Value == "true" || x.Value == "false"):
 			s.unreliable = x.Value == "true"
+		case x.Name == rolesSetting && (x.Value == "true" || x.Value == "false"):
+			s.declaredRoles = x.Value == "true"
 		default:
-			return s, fmt.Errorf("setting %s=%s: want %s or %s of at most %v, one of %q of at most 1000, or %s as true or false",
-				x.Name, x.Value, durationSetting, latestSetting, maxDuration, rateSettings, unreliableSetting)
+			return s, fmt.Errorf("setting %s=%s: want %s or %s of at most %v, one of %q of at most 1000, or %s or %s as true or false",
+				x.Name, x.Value, durationSetting, latestSetting, maxDuration, allRates, rolesSetting, unreliableSetting)
 		}
 	}
 	return s, err

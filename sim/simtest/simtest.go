@@ -1,6 +1,6 @@
 // Package simtest runs your own distributed code in Lockstep's deterministic simulator, from an
 // ordinary go test. It draws faults from seeds, and shrinks and draws each failure that it finds.
-// Start with docs/tutorial-simtest.md. The reference is docs/drills.md#your-own-go-code.
+// Start with docs/tutorial-simtest.md. The reference is docs/simtest.md.
 package simtest
 
 import (
@@ -17,6 +17,7 @@ import (
 
 // Node is one life of a server or client. The simulator calls it, and the functions that it gave
 // to its Env, one at a time. Messages are values of M, and travel as JSON.
+// If M has a String method, reports show a message by it.
 type Node[M any] interface {
 	Receive(from string, m M)
 }
@@ -49,6 +50,15 @@ type Test[M any] struct {
 	// NewWorld is called before each run. Its local variables are the state of that one world:
 	// they outlive crashes, and all nodes and checks can share them.
 	NewWorld func() World[M]
+	// DrawWorld takes the place of NewWorld for a world with random settings.
+	DrawWorld func(settings Settings) World[M]
+
+	// Spares are those of Servers that do not start until a node calls Env.Launch.
+	Spares []string
+	// Tolerates reports whether the system must recover while these servers stay down or cut off.
+	// If it is set, half of the seeds end with such an outage, and Eventually must hold without
+	// those servers, and again once they are back. It is asked as the faults end, and before a finding.
+	Tolerates func(absent []string) bool
 }
 
 // World has the functions of one run. Each that is not nil replaces the Test's of the same name.
@@ -56,14 +66,20 @@ type World[M any] struct {
 	Start      func(env *Env[M]) (Node[M], error)
 	Invariant  func(running map[string]Node[M]) error
 	Eventually func(running map[string]Node[M]) error
+	Tolerates  func(absent []string) bool
 }
 
 // forOneWorld returns the test with the functions of a new world.
-func (t Test[M]) forOneWorld() *Test[M] {
-	if t.NewWorld == nil {
-		return &t
+func (t Test[M]) forOneWorld(settings Settings) *Test[M] {
+	var w World[M]
+	if t.DrawWorld != nil {
+		w = t.DrawWorld(settings)
+	} else if t.NewWorld != nil {
+		w = t.NewWorld()
 	}
-	w := t.NewWorld()
+	if w.Tolerates != nil {
+		t.Tolerates = w.Tolerates
+	}
 	if w.Start != nil {
 		t.Start = w.Start
 	}
@@ -95,12 +111,18 @@ type Failure struct {
 	Plan, Timeline string // files; a run that hangs, dies or is not deterministic has no timeline
 	Faults         int    // in the shrunk plan, with single messages and rare branches
 	RepeatPlan     string // a command that runs Plan
-	ShrinkMore     string // a command that shrinks for longer, if shrinking ran out of time
+	ShrinkMore     string // a command that shrinks for longer, if shrinking stopped early
+	Choices        int    // the test's own settings and choices in the shrunk plan
+	Chain          string // the messages that led to the failing step, one on each line
 }
 
 // Error prints the finding and how to go on.
 func (f *Failure) Error() string {
-	text := fmt.Sprintf("seed %d: %s\nagain:    %s\nplan:     %s (faults: %d)", f.Seed, f.Finding, f.Repeat, f.Plan, f.Faults)
+	size := fmt.Sprintf("faults: %d", f.Faults)
+	if f.Choices > 0 {
+		size += fmt.Sprintf(", choices: %d", f.Choices)
+	}
+	text := fmt.Sprintf("seed %d: %s%s\nagain:    %s\nplan:     %s (%s)", f.Seed, f.Finding, underFinding(f.Chain), f.Repeat, f.Plan, size)
 	if f.RepeatPlan != "" {
 		text += "\nreplay:   " + f.RepeatPlan
 	}
@@ -108,7 +130,7 @@ func (f *Failure) Error() string {
 		text += "\ntimeline: " + f.Timeline
 	}
 	if f.ShrinkMore != "" {
-		text += "\nshrinking ran out of time; for a smaller plan: " + f.ShrinkMore
+		text += "\nshrinking stopped early; for a smaller plan: " + f.ShrinkMore
 	}
 	return text
 }
@@ -158,7 +180,8 @@ func (t Test[M]) Search(c Caller) error {
 func (t Test[M]) open(c Caller) (*search, error) {
 	t.Seeds, t.Duration, t.Timeout = cmp.Or(t.Seeds, 100), cmp.Or(t.Duration, 10*time.Second), cmp.Or(t.Timeout, time.Minute)
 	t.Recovery = cmp.Or(t.Recovery, 30*time.Second)
-	if err := t.forOneWorld().check(); err != nil {
+	sample := t.forOneWorld(Settings{})
+	if err := sample.check(); err != nil {
 		return nil, fmt.Errorf("simtest: %w", err)
 	}
 	if mine, worker := workerOf(c); worker {
@@ -170,8 +193,16 @@ func (t Test[M]) open(c Caller) (*search, error) {
 	if _, again := callers.LoadOrStore(c, true); again {
 		return nil, fmt.Errorf("simtest: %s makes a second call of Run, Replay or Search: give each its own subtest", c.Name())
 	}
-	return &search{caller: c.Name(), seeds: t.Seeds, timeout: t.Timeout, out: cmp.Or(t.Out, "simtest-out"),
-		sometimes: t.Sometimes, here: t.answer, cast: cast{t.Servers, t.Clients, t.Faults, t.Duration}}, nil
+	s := &search{caller: c.Name(), seeds: t.Seeds, timeout: t.Timeout, out: cmp.Or(t.Out, "simtest-out"),
+		sometimes: t.Sometimes, here: t.answer, cast: sample.cast()}
+	if test, isTest := c.(*testing.T); isTest {
+		s.deadline, _ = test.Deadline()
+	}
+	return s, nil
+}
+
+func (t Test[M]) cast() cast {
+	return cast{servers: t.Servers, clients: t.Clients, faults: t.Faults, duration: t.Duration, tolerant: t.Tolerates != nil}
 }
 
 const (
@@ -194,6 +225,15 @@ func (t Test[M]) check() error {
 		return fmt.Errorf("a test has at most %d Seeds, a Duration of 1s to %v and no negative Timeout", maxSeeds, maxDuration)
 	case t.Recovery < coolDown || t.Recovery > maxDuration:
 		return fmt.Errorf("a test has a Recovery of %v to %v", coolDown, maxDuration)
+	case t.NewWorld != nil && t.DrawWorld != nil:
+		return errors.New("the test has both NewWorld and DrawWorld: keep one")
+	case t.Tolerates != nil && t.Eventually == nil:
+		return errors.New("the test has Tolerates, but no Eventually that says what must work during an outage")
+	}
+	for _, name := range t.Spares {
+		if !slices.Contains(t.Servers, name) {
+			return fmt.Errorf("spare %q: list it among Servers too", name)
+		}
 	}
 	for i, name := range names {
 		if !nodeName.MatchString(name) || slices.Contains(names[:i], name) {

@@ -137,6 +137,12 @@ func TestReplayRefusesPlansThatShowNothing(t *testing.T) {
 
 func TestBadTestsAreRefused(t *testing.T) {
 	for want, change := range map[string]func(*simtest.Test[int]){
+		"list it among Servers": func(x *simtest.Test[int]) { x.Spares = []string{"alice"} },
+		"but no Eventually":     func(x *simtest.Test[int]) { x.Tolerates = func([]string) bool { return true } },
+		"keep one": func(x *simtest.Test[int]) {
+			x.NewWorld = func() (w simtest.World[int]) { return w }
+			x.DrawWorld = func(simtest.Settings) (w simtest.World[int]) { return w }
+		},
 		"neither Invariant": func(x *simtest.Test[int]) { x.Invariant = nil },
 		"names are unique":  func(x *simtest.Test[int]) { x.Clients = x.Servers },
 		"unknown fault":     func(x *simtest.Test[int]) { x.Faults = []simtest.Fault{"flood"} },

@@ -15,11 +15,12 @@ import (
 // strike is a fault whose victims and instant depend on what the nodes do. A plan holds it as an
 // action with the text
 //
-//	[then] [heal] EFFECT [TARGETS] [on=CUE] [of=TARGET] [nth=N] [after=TIME]
+//	[then] [heal] [stay] EFFECT [TARGETS] [on=CUE] [of=TARGET] [nth=N] [after=TIME]
 type strike struct {
 	at, lasts time.Duration // it waits from at on; if lasts is 0, it ends with the phase
 	then      bool          // it also waits until the strike before it has fired
-	heal      bool          // it ends all earlier strikes but drifts
+	heal      bool          // it ends all earlier strikes but drifts and those that stay
+	stay      bool          // it lasts through the degraded phase, if the test tolerates the loss of its left side
 	effect    effect
 	arg       int64 // as the engine's fault has it; for a message, how many nanoseconds later it or its copy arrives
 
@@ -36,7 +37,8 @@ type strike struct {
 type effect string
 
 const (
-	drop          effect = "drop" // a cut that loses messages; the engine's holds them until it ends
+	drop          effect = "drop"   // a cut that loses messages; the engine's holds them until it ends
+	repeat        effect = "repeat" // all messages between two sides arrive a second time
 	loseMessage   effect = "lose-message"
 	delayMessage  effect = "delay-message"
 	repeatMessage effect = "repeat-message"
@@ -58,8 +60,11 @@ const (
 	drift     = effect(sim.ClockDrift)
 )
 
-var effects = []effect{crash, powerLoss, pause, drop, cut, delay, diskSlow, diskStall, diskEIO, diskFull, wallStep, drift,
+var effects = []effect{crash, powerLoss, pause, drop, cut, delay, repeat, diskSlow, diskStall, diskEIO, diskFull, wallStep, drift,
 	loseMessage, delayMessage, repeatMessage, loseAlike, delayAlike, repeatAlike}
+
+// lastingEffects are those that can stay.
+var lastingEffects = []effect{crash, powerLoss, pause, drop, cut}
 
 // singles are the effects on one message, by those on all of its kind.
 var singles = map[effect]effect{loseAlike: loseMessage, delayAlike: delayMessage, repeatAlike: repeatMessage}
@@ -83,8 +88,11 @@ func (s strike) touch(f *fate) {
 }
 
 func (e effect) kind() sim.FaultKind {
-	if e == drop {
+	switch e {
+	case drop:
 		return sim.Cut
+	case repeat: // it has the same sides and argument, and never reaches the engine
+		return sim.Delay
 	}
 	return sim.FaultKind(e)
 }
@@ -96,6 +104,7 @@ const (
 	leader    target = "@leader"
 	follower  target = "@follower"  // the server after the leader
 	follower2 target = "@follower2" // the server before it
+	rareRole  target = "@rare"      // the follower whose role the fewest others have, such as a learner
 	actor     target = "@actor"     // who gave the cue, or that of the strike before
 	peer      target = "@peer"      // the receiver of the actor's last message
 	previous  target = "@previous"  // the first victim of the strike before
@@ -104,7 +113,10 @@ const (
 	rest      target = "@rest"      // the servers that are not on the other side; if there is none, the clients
 )
 
-var roles = []target{leader, follower, follower2, actor, peer, previous, others, all, rest}
+var roles = []target{leader, follower, follower2, rareRole, actor, peer, previous, others, all, rest}
+
+// rolePrefix begins a target that stands for the running servers whose role begins with a word, such as "@role/learner".
+const rolePrefix = "@role/"
 
 // cue is something that a node does.
 type cue string
@@ -118,6 +130,7 @@ const (
 	onRareWrite    cue = "rare-write"
 	onSend         cue = "send" // by a server
 	onRareSend     cue = "rare-send"
+	onRareReply    cue = "rare-reply"    // a rare send to the server whose message it handles
 	onUnsyncedSend cue = "unsynced-send" // by a server that has written what is not durable yet
 	onAnswer       cue = "answer"        // from a server to a client
 	onRequest      cue = "request"       // by a client
@@ -125,8 +138,8 @@ const (
 )
 
 var (
-	messageCues = []cue{onSend, onRareSend, onAnswer, onRequest, onRareRequest}
-	plainCues   = map[cue]cue{onRareWrite: onWrite, onRareSend: onSend, onRareRequest: onRequest}
+	messageCues = []cue{onSend, onRareSend, onRareReply, onAnswer, onRequest, onRareRequest}
+	plainCues   = map[cue]cue{onRareWrite: onWrite, onRareSend: onSend, onRareReply: onSend, onRareRequest: onRequest}
 	cues        = append([]cue{onRole, onElected, onStart, onWrite, onRareWrite, onUnsyncedSend}, messageCues...)
 )
 
@@ -154,6 +167,7 @@ func (s strike) entry() *sim.Fault {
 	}
 	add(s.then, "then")
 	add(s.heal, "heal")
+	add(s.stay, "stay")
 	add(true, string(s.effect))
 	add(targets != "", targets)
 	add(s.on != onTime, "on="+string(s.on))
@@ -169,6 +183,7 @@ func parseStrike(f *sim.Fault, names []string) (strike, error) {
 	text := f.Text
 	text, s.then = strings.CutPrefix(text, "then ")
 	text, s.heal = strings.CutPrefix(text, "heal ")
+	text, s.stay = strings.CutPrefix(text, "stay ")
 	words := strings.Fields(text)
 	if len(words) == 0 || !slices.Contains(effects, effect(words[0])) {
 		return s, fmt.Errorf("want one of the effects %q", effects)
@@ -218,8 +233,10 @@ func (s *strike) parseWord(word string) (err error) {
 func (s strike) check(names []string) error {
 	targets := slices.Concat(s.left, s.right, []target{cmp.Or(s.of, all)})
 	for _, t := range targets {
-		if !slices.Contains(roles, t) && !slices.Contains(names, string(t)) {
-			return fmt.Errorf("target %q: want a node of the test, or one of %q", t, roles)
+		word, byRole := strings.CutPrefix(string(t), rolePrefix)
+		known := slices.Contains(roles, t) || slices.Contains(names, string(t)) || (byRole && nodeName.MatchString(word))
+		if !known {
+			return fmt.Errorf("target %q: want a node of the test, %sWORD, or one of %q", t, rolePrefix, roles)
 		}
 	}
 	switch {
@@ -227,6 +244,8 @@ func (s strike) check(names []string) error {
 		return fmt.Errorf("nth and after cannot be negative, and after is at most %v", maxDuration)
 	case s.on == onTime && (s.of != "" || s.nth > 0):
 		return errors.New("of and nth need a cue: add on=")
+	case s.stay && (s.lasts > 0 || s.oneWay || !slices.Contains(lastingEffects, s.effect)):
+		return fmt.Errorf("stay takes no duration, and needs one of %q; a partition must cut both ways", lastingEffects)
 	case s.effect.ofMessage():
 		if s.left != nil || s.after > 0 || !slices.Contains(messageCues, s.on) {
 			return fmt.Errorf("%s takes no targets and no after, and needs on= with one of %q", s.effect, messageCues)
@@ -269,6 +288,7 @@ func (s strike) simpler() (list []strike) {
 	try(plainCues[s.on] != onTime, func(x *strike) { x.on = plainCues[s.on] })
 	try(s.then, func(x *strike) { x.then = false })
 	try(s.heal, func(x *strike) { x.heal = false })
+	try(s.stay, func(x *strike) { x.stay = false })
 	try(s.of != "", func(x *strike) { x.of = "" })
 	try(s.nth > 1, func(x *strike) { x.nth = 0 })
 	try(s.effect == powerLoss, func(x *strike) { x.effect, x.arg = crash, 0 })

@@ -13,13 +13,14 @@ import (
 var someNames = []string{"a", "b", "c", "d", "e", "x", "y"}
 
 // kindsOf says which of Test.Faults allows an effect.
-var kindsOf = map[effect]Fault{crash: Crash, powerLoss: PowerLoss, pause: Pause, drop: Partition, cut: Partition, delay: Partition,
+var kindsOf = map[effect]Fault{crash: Crash, powerLoss: PowerLoss, pause: Pause, drop: Partition, cut: Partition, delay: Partition, repeat: MessageFaults,
 	diskSlow: SlowDisk, diskStall: SlowDisk, diskEIO: DiskErrors, diskFull: DiskErrors, wallStep: ClockFaults, drift: ClockFaults}
 
 func TestDrawnStrikesParseAndKeepToTheirKinds(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := cast{servers: someNames[:rapid.IntRange(1, 5).Draw(t, "servers")], clients: someNames[5:rapid.IntRange(5, 7).Draw(t, "clients")],
-			faults: rapid.SliceOf(rapid.SampledFrom(allFaults)).Draw(t, "faults"), duration: time.Duration(rapid.IntRange(1, 60).Draw(t, "seconds")) * time.Second}
+			faults: rapid.SliceOf(rapid.SampledFrom(allFaults)).Draw(t, "faults"), duration: time.Duration(rapid.IntRange(1, 60).Draw(t, "seconds")) * time.Second,
+			tolerant: rapid.Bool().Draw(t, "tolerant")}
 		for _, entry := range c.draw(rapid.Uint64().Draw(t, "seed")).Faults {
 			s, err := parseStrike(entry, someNames)
 			if err != nil || !reflect.DeepEqual(s.entry(), entry) {
@@ -37,7 +38,7 @@ func TestDrawnStrikesParseAndKeepToTheirKinds(t *testing.T) {
 }
 
 func FuzzParseStrike(f *testing.F) {
-	for _, text := range []string{"then heal drop @leader,x|@rest on=send of=a nth=3 after=1ms", "cut a>b", "lose-alike on=answer", "crash", "=", "cut a>b|c"} {
+	for _, text := range []string{"then heal drop @leader,x|@rest on=send of=a nth=3 after=1ms", "cut a>b", "stay crash @role/learner", "repeat @rest>@rare", "lose-alike on=answer", "crash", "=", "cut a>b|c"} {
 		f.Add(text, int64(0))
 	}
 	f.Fuzz(func(t *testing.T, text string, arg int64) {

@@ -14,14 +14,15 @@ import (
 // closeUpMessages is how many messages the last figure shows, on each side of its instant.
 const closeUpMessages = 30
 
-func (r *run[M]) draw(title string, again func(func(*run[M])) (*run[M], error)) ([]byte, error) {
+// draw returns the timeline of a run, and the chain of messages that led to its finding.
+func (r *run[M]) draw(title string, again func(func(*run[M])) (*run[M], error)) ([]byte, string, error) {
 	recorded, err := again(func(x *run[M]) { x.record = newRecord(x.world) })
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
-	traffic := recorded.record.traffic()
+	traffic, chain := recorded.record.traffic(), recorded.record.chain(r.findings)
 	windows := recorded.record.windows(traffic, diagram.FirstViolation(r.findings))
-	return diagram.Page(diagram.Subject{Plan: r.plan, Report: r.report, Findings: r.findings, Windows: windows,
+	page, err := diagram.Page(diagram.Subject{Plan: r.plan, Report: r.report, Findings: r.findings, Windows: windows,
 		Rerun: func(observe func(*sim.World) *diagram.Recorder) (*report.Report, error) {
 			drawn, err := again(func(x *run[M]) { x.lanes = observe(x.world) })
 			if err != nil {
@@ -31,13 +32,14 @@ func (r *run[M]) draw(title string, again func(func(*run[M])) (*run[M], error)) 
 		},
 		Lanes: func(f *diagram.Figure, lanes *diagram.Recorder) { f.Exchange(lanes, r.names, traffic) },
 		Details: func(v *diagram.View) {
-			v.Title, v.Traffic = title, true
+			v.Title, v.Traffic, v.Chain = title, true, chain
 			v.Losses, v.Steps = traffic.LossRows(windows[0]), traffic.Rows(windows[len(windows)-1])
 			v.Summary = fmt.Sprintf("%d messages were sent. %d operations began and %d ended.", r.lastMessage, len(r.history.ops), len(r.history.ends))
 			if f := v.Violation; f != nil && f.Judge == "model" {
 				v.Objections = r.history.explain(*r.test.Model, f.At)
 			}
 		}})
+	return page, formatChain(chain), err
 }
 
 // windows adds a close-up to the usual figures, in which single messages can be told apart. It ends at

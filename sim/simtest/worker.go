@@ -37,7 +37,8 @@ type job struct {
 	Twice, Draw bool
 	Until       time.Duration // ends the run early, without its last phase; 0 never does
 	Narrate     bool          // print the faults, roles and events as they happen
-	Pin         bool          // answer with Pinned
+	Pin         drawKind      // answer with Plans of the same run whose draws of this kind can be removed one by one
+	Partitions  bool          // answer with Plans that have a partition in the place of lost messages
 	Title       string        // of the page
 	Stacks      bool          // is no run: print where the present one is, and end
 }
@@ -47,7 +48,9 @@ type answer struct {
 	Idle    []string      // faults that had no effect
 	At      time.Duration // of a finding that needs no last phase
 	Reached []string      // of Test.Sometimes
-	Pinned  []string      // plans of the same run whose entries can be removed one by one, best first
+	Plans   []string      // those that the job asked for, best first
+	Chooses bool          // the run drew from Env.Choose
+	Chain   string        // of a run that was drawn
 	Page    []byte
 	Lost    bool   // the run hung, died or cannot be repeated, so it is not shrunk
 	Error   string // the job could not be done

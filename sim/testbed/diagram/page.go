@@ -35,6 +35,7 @@ type View struct {
 	Title                                   string // instead of the drill and its seed
 	Traffic                                 bool   // the figures show messages and disk operations
 	Losses, Steps                           []Row  // what faults took or delayed; the last messages and disk operations
+	Chain                                   []Row  // the messages that led to the violation
 	FromPlan                                bool
 	Violation                               *checker.Finding
 	Drawings                                []*Figure
