@@ -15,7 +15,7 @@ DIST_CONFIG ?= deploy/package/goreleaser.yaml
 export RAPID_SEED ?= 1
 export CGO_ENABLED ?= 0
 
-.PHONY: install dist test lint compat nightly race race-short drills live sweep replay bench bench-peers extremes fuzz tidy chaos interop interop-short maelstrom explore mutants migration soak
+.PHONY: install dist test lint compat nightly race race-short drills live sweep replay bench bench-peers extremes fuzz tidy chaos interop interop-short maelstrom explore mutants etcd-raft-bug migration soak
 
 # The package that takes longest is named first, so that it does not begin last.
 # Vet would analyse every dependency as well; "make tidy" and CI run it.
@@ -98,6 +98,10 @@ explore:
 
 mutants:
 	$(GO) run ./cmd/drill mutants
+
+# It succeeds if the search finds the stale read of the released v3.6.0.
+etcd-raft-bug:
+	$(GO) test -C chaos/interop/etcdraft -vet=off -count=1 -timeout 30m -tags raft36
 
 fuzz:
 	FUZZTIME=$(FUZZTIME) bash .ci/fuzz

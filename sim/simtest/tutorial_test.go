@@ -37,9 +37,13 @@ func TestTutorial(t *testing.T) {
 		t.Fatalf("%d of the page's %d blocks are files or commands", len(blocks), want)
 	}
 	// The checkout's checksums spare the new module a look-up.
-	sums, err := os.ReadFile(filepath.Join(checkout, "go.sum"))
-	if err != nil {
-		t.Fatal(err)
+	var sums []byte
+	for _, name := range []string{"go.sum", "chaos/interop/etcdraft/go.sum"} {
+		text, err := os.ReadFile(filepath.Join(checkout, name))
+		if err != nil {
+			t.Fatal(err)
+		}
+		sums = append(sums, text...)
 	}
 	write := func(name, text string) {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
