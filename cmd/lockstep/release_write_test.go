@@ -114,6 +114,7 @@ func pack(t *testing.T, dir string, want fixture, path string) {
 	text, err := json.Marshal(want)
 	noError(t, err)
 	noError(t, os.WriteFile(filepath.Join(dir, fixtureFile), text, 0o600))
+	noError(t, os.RemoveAll(filepath.Join(dir, "logs"))) // links to the log files
 	files, err := filepath.Glob(filepath.Join(dir, "*.*"))
 	noError(t, err)
 	for _, file := range files {
