@@ -201,6 +201,7 @@ func (r *recovery) settleQueues() error {
 		r.redo = r.redo || !r.foreign || r.queues.Lookup(BarrierTopic, MetaQueue) != nil
 		return nil
 	}
+	r.redo = r.redo || storefs.LogOff(r.log.MinOffset()) < r.list.LogMin // older segments have come back
 	for _, want := range r.list.Queues {
 		q := r.queues.Lookup(want.Topic, want.Queue)
 		var lo, hi int64

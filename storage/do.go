@@ -158,7 +158,7 @@ func (s *Store) truncate(res *Result) (err error) {
 		}
 		return c.finish(off) // the first try ran out of space half-way
 	}
-	if res.Salvaged, err = salvage.Keep(s.fsys, s.puller.Reader, max(off, int64(op.Dispatched)), end, "truncated to follow the master"); err != nil {
+	if res.Salvaged, err = salvage.Keep(s.fsys, s.puller.Reader, s.salvageFrom(op, max(off, int64(op.Dispatched))), end, "truncated to follow the master"); err != nil {
 		return s.failing(err)
 	}
 	s.puller.VerifyAround(off, true)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"lockstep/internal/ha"
 	"lockstep/storage/internal/checkpoint"
 	"lockstep/storage/internal/storefs"
 	"lockstep/storage/internal/sysrecord"
@@ -63,6 +64,8 @@ func (r *recovery) beginning() error {
 	lo := storefs.LogOff(r.log.MinOffset())
 	known := r.floorState == checkpoint.FloorGood || r.o.Repair && !r.foreign
 	switch lost := known && len(r.log.Segments()) > 0 && lo > r.floor.Begin && !r.visited(); {
+	case lost && r.settled.gapLeft:
+		return nil // the floor keeps the old beginning, so that the next start asks again
 	case lost && r.o.Repair:
 		return r.log.ExpectOlder()
 	case lost:
@@ -70,6 +73,11 @@ func (r *recovery) beginning() error {
 	}
 	r.floor.Begin = lo
 	return nil
+}
+
+// gap is how many bytes are missing in front of the log's first segment.
+func (r *recovery) gap() ha.LogOffset {
+	return max(0, storefs.LogOff(r.log.MinOffset())-r.floor.Begin)
 }
 
 // missingPart returns the first place at which a segment's file ends too early, or nil. It completes
@@ -89,8 +97,10 @@ func (r *recovery) missingPart() (*Hole, error) {
 		return nil, err
 	}
 	h := &Hole{Damage: damage, Absent: true, Tail: r.tail.Last <= int64(damage.Log)}
-	if int64(damage.Log) == r.log.MinOffset() && !h.Tail {
-		h.Oldest = r.holdsCheckpoint(r.o.segmentEnd(damage.Log))
+	if int64(damage.Log) == r.log.MinOffset() {
+		behind := r.o.segmentEnd(damage.Log)
+		h.Known = behind <= int64(readRepairState(r.fsys).GapEnd) && len(r.log.Segments()) > 1
+		h.Oldest = h.Known || !h.Tail && r.holdsCheckpoint(behind)
 		h.Usage, _ = r.fsys.Usage(storefs.DirCommitLog) // without it the disk counts as large enough
 	}
 	return h, nil

@@ -37,6 +37,12 @@ type Hole struct {
 	// Usage is then the room on the disk.
 	Oldest bool
 	Usage  vfs.Usage
+	// Known says that the broker has run without that segment before.
+	Known bool
+	// Stale says that the records from here on are valid, but older than the epoch file. They are
+	// not of the epochs that Recovered lists.
+	Stale    bool
+	staleEnd int64
 	// Synced is the durable floor.
 	Synced ha.LogOffset
 	// Confirmed says that it lies below the confirm offset. If the floor is lost, all that the other
@@ -58,13 +64,30 @@ const (
 	ReopenPassing Reopen = "pass"
 	// ReopenCutting first cuts the log at the hole. That breaks the claim.
 	ReopenCutting Reopen = "cut"
+	// ReopenClearing first removes the records of a Stale hole. The floor stays, so they count as lost.
+	ReopenClearing Reopen = "clear"
 	// ReopenExpiring first removes the segments up to and including the hole's.
 	ReopenExpiring Reopen = "expire"
 	// ReopenDropping first lets the log begin behind an Oldest hole.
 	ReopenDropping Reopen = "drop"
+	// ReopenWithGap does the same, but remembers where the log began. See Recovered.Gap.
+	ReopenWithGap Reopen = "gap"
 	// ReopenExtended is for an open store, to which only another replica's records were appended.
 	ReopenExtended Reopen = "extended"
 )
+
+// Passes reports whether the recovery goes on behind damaged messages.
+func (how Reopen) Passes() bool {
+	return !slices.Contains([]Reopen{ReopenStrict, ReopenClearing, ReopenDropping, ReopenWithGap}, how)
+}
+
+// settled is what earlier recoveries of this start have decided, so that the next one does not stop there again.
+type settled struct {
+	// gapLeft says that the log begins behind its missing oldest segments.
+	gapLeft bool
+	// epochsProven says that a peer has the same record at a stale hole.
+	epochsProven bool
+}
 
 // errHole is the state of a store that waits for a repair.
 var errHole = fmt.Errorf("%w: recovery waits for a repair", ErrReadOnly)
@@ -100,7 +123,7 @@ func (r *recovery) stopAt(s *Store, h *Hole) (Recovered, error) {
 	if err := r.loadQueues(); err != nil { // for OpSkip
 		return Recovered{}, err
 	}
-	rec := Recovered{Hole: h, Min: storefs.LogOff(r.log.MinOffset()), Confirm: r.floor.Confirm, Claim: ha.ClaimBroken,
+	rec := Recovered{Hole: h, Min: storefs.LogOff(r.log.MinOffset()), Confirm: r.floor.Confirm, Claim: ha.ClaimBroken, Gap: r.gap(),
 		Identity: Identity{Cluster: r.o.Cluster, Group: r.o.Group, Broker: r.broker, Store: r.owner.ID}}
 	rec.End = max(storefs.LogOff(r.tail.Last), r.floor.Durable, h.Damage.Log+1)
 	stop := int64(rec.End)
@@ -108,15 +131,15 @@ func (r *recovery) stopAt(s *Store, h *Hole) (Recovered, error) {
 		stop = r.log.EndOffset()
 	}
 	var derived ha.Epochs // the epoch file may lag behind the log
-	cached, from := readEpochFile(r.fsys), min(r.from, r.tail.End)
-	if len(cached) == 0 {
+	from := min(r.from, r.tail.End)
+	if len(r.epochs) == 0 {
 		from = r.log.MinOffset()
 	}
 	err := r.reader.WalkAround(from, stop, func(f *Found, at int64) bool {
 		rec.End = max(rec.End, storefs.LogOff(at+int64(f.Size)))
 		switch string(f.Record.Topic) {
 		case BarrierTopic:
-			if b, err := DecodeBarrier(f.Record.Body); err == nil {
+			if b, err := DecodeBarrier(f.Record.Body); err == nil && !h.Stale {
 				derived = b.Epochs()
 			}
 		case RaftTopic:
@@ -129,7 +152,7 @@ func (r *recovery) stopAt(s *Store, h *Hole) (Recovered, error) {
 	if r.tail.Unread { // only a whole page replaces a bad one
 		rec.End = min(rec.End+vfs.PageSize, storefs.LogOff(r.log.EndOffset()))
 	}
-	h.End, rec.Epochs = rec.End, MergeEpochs(derived, cached, rec.End)
+	h.End, rec.Epochs = rec.End, r.epochsWith(derived, derived, rec.End)
 	highest, name := readHighestEpoch(r.fsys)
 	if rec.HighestEpoch = max(highest, rec.Epochs.Last().Epoch); r.o.RaftMember == "" {
 		rec.Log = name
@@ -149,12 +172,18 @@ func (s *Store) reopen(how Reopen) (*Recovered, error) {
 	}
 	var kept *Salvaged
 	err := s.log.Usable()
-	if err == nil && how == ReopenCutting {
+	switch {
+	case err != nil:
+	case how == ReopenCutting:
 		kept, err = s.markCut(s.stoppedAt)
-	} else if err == nil && how == ReopenExpiring {
+	case how == ReopenClearing:
+		kept, err = s.clearStale(s.stoppedAt)
+	case how == ReopenExpiring:
 		err = s.expireHole(s.stoppedAt)
-	} else if err == nil && how == ReopenDropping {
+	case how == ReopenDropping:
 		err = s.dropOldest(s.stoppedAt)
+	case how == ReopenWithGap:
+		err = s.leaveGap(s.stoppedAt)
 	}
 	if err != nil {
 		return nil, err
@@ -162,7 +191,7 @@ func (s *Store) reopen(how Reopen) (*Recovered, error) {
 	if err := s.closeFiles(); err != nil {
 		return nil, err
 	}
-	rec, err := s.recover(how != ReopenStrict && how != ReopenDropping)
+	rec, err := s.recover(how.Passes())
 	if kept != nil {
 		rec.Salvaged = kept
 	}
@@ -238,11 +267,15 @@ func (r *recovery) settle(s *Store) (Recovered, error) {
 	if err := r.judge(); err != nil {
 		return Recovered{}, err
 	}
+	stale, err := r.checkEpochs()
+	if err != nil {
+		return Recovered{}, err
+	}
 	h, err := r.missingPart()
 	if err != nil {
 		return Recovered{}, err
 	}
-	if h = cmp.Or(h, r.holeOf()); h != nil && r.o.Repair {
+	if h = cmp.Or(stale, h, r.holeOf()); h != nil && r.o.Repair {
 		// A repair restores the log up to the floor, and a crashed log may have been acknowledged beyond it.
 		if lostEnd := !r.tail.Unread && r.tail.Last < int64(r.floor.Durable); lostEnd && !r.clean {
 			if err := r.saveClaim(); err != nil {

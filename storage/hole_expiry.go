@@ -71,3 +71,22 @@ func (s *Store) dropOldest(h *Hole) error {
 	}
 	return err
 }
+
+// leaveGap removes the empty file of an Oldest hole, and lets the recoveries of this start do without it.
+func (s *Store) leaveGap(h *Hole) error {
+	if !h.Oldest {
+		return fmt.Errorf("%w: the log needs %s", ErrInvalid, h.Damage.File)
+	}
+	s.settled.gapLeft = true
+	_, err := s.log.Expire(s.o.segmentEnd(h.Damage.Log))
+	return err
+}
+
+// dropGap performs an OpDropGap.
+func (s *Store) dropGap() error {
+	if err := s.writable(); err != nil {
+		return err
+	}
+	lo, _, _ := s.log.Bounds()
+	return s.beginBy(storefs.LogOff(lo))
+}

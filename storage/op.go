@@ -45,7 +45,9 @@ const (
 	// OpReset, LaneLog: throw all data away and let the log begin at Off, a segment
 	// boundary, to be filled from a master whose log begins there (P19). Name is the
 	// reason; with it a new store id is drawn first, durably, and the machine exits to
-	// be opened anew. "" keeps the identity and is allowed on an empty log only.
+	// be opened anew. "" keeps the identity and is allowed on an empty log only; Max is
+	// then the Recovered.Gap that it inherits. With WallMillis, an OpReset or OpTruncate
+	// also salvages the newest confirmed records that were stored since that time.
 	OpReset
 	// OpBoot, LaneMeta: raise the store's boot counter to Max, durably (P18); never
 	// lowers it.
@@ -83,6 +85,8 @@ const (
 	OpReopen
 	// OpRecreate, LaneMeta: give the segment at Off, whose file was removed, a file of zeros for repairs to fill.
 	OpRecreate
+	// OpDropGap, LaneMeta: forget, durably, that segments are missing in front of the log.
+	OpDropGap
 )
 
 // Op is one blocking operation, issued by a machine and performed by its host
@@ -209,6 +213,10 @@ type Recovered struct {
 	// Hole is nil unless Options.Repair is set. With a Hole nothing was recovered yet, and only
 	// the owner in Identity, Min, End, Confirm, Epochs, HighestEpoch, Log and Repair are filled in.
 	Hole *Hole
+	// Gap is the number of bytes that are missing in front of Min although retention has not removed them.
+	Gap ha.LogOffset
+	// EpochFileOutdated says that NameEpochFile lists an epoch that the log does not have.
+	EpochFileOutdated bool
 	// Passed are the damaged messages that ReopenPassing has left in the log.
 	Passed   []QueueEntry
 	Repair   RepairState

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	"lockstep/internal/ha"
 	"lockstep/storage/internal/sidefile"
 	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
@@ -24,6 +25,12 @@ type RepairState struct {
 	Peers   []string // addresses of the group's other brokers
 	Repairs []int64  // wall times of the newest repairs, ms
 	Address string   // at which the store last ran; "" when not known
+	// GapEnd is the first offset of a log that the broker has run with although older segments are missing, or 0.
+	GapEnd ha.LogOffset
+	// ShownEpoch and ShownEnd are the end of the furthest log that a slave has shown to this classic
+	// master since it last led, or 0.
+	ShownEpoch ha.MasterEpoch
+	ShownEnd   ha.LogOffset
 }
 
 // Encode returns the content of NameRepairState.
@@ -32,14 +39,27 @@ func (s RepairState) Encode() []byte {
 	for i, t := range s.Repairs {
 		times[i] = strconv.FormatInt(t, 10)
 	}
-	return sidefile.Encode("repair", sidefile.Field("peers", strings.Join(s.Peers, " ")), sidefile.Field("repairs", strings.Join(times, " ")),
-		sidefile.Field("address", s.Address))
+	lines := []sidefile.Line{sidefile.Field("peers", strings.Join(s.Peers, " ")), sidefile.Field("repairs", strings.Join(times, " ")),
+		sidefile.Field("address", s.Address)}
+	if s.GapEnd > 0 {
+		lines = append(lines, sidefile.FieldInt("gap-end", int64(s.GapEnd)))
+	}
+	if s.ShownEnd > 0 {
+		lines = append(lines, sidefile.FieldInt("shown-epoch", int64(s.ShownEpoch)), sidefile.FieldInt("shown-end", int64(s.ShownEnd)))
+	}
+	return sidefile.Encode("repair", lines...)
 }
 
 // readRepairState takes a file that cannot be read for an empty one.
 func readRepairState(fsys vfs.FS) RepairState {
 	f, _, _ := sidefile.Read(fsys, NameRepairState, "repair")
 	s := RepairState{Peers: strings.Fields(f.Get("peers")), Address: f.Get("address")}
+	number := func(key string) int64 {
+		n, _ := f.Number(key) // an absent one is 0
+		return n
+	}
+	s.GapEnd, s.ShownEnd = ha.LogOffset(number("gap-end")), ha.LogOffset(number("shown-end"))
+	s.ShownEpoch = ha.MasterEpoch(min(number("shown-epoch"), int64(ha.MaxEpoch)))
 	for word := range strings.FieldsSeq(f.Get("repairs")) {
 		if t, err := strconv.ParseInt(word, 10, 64); err == nil {
 			s.Repairs = append(s.Repairs, t)

@@ -24,6 +24,7 @@ type recovery struct {
 	reader  *commitlog.Reader
 	queues  *consumequeue.Set
 	passing bool // see ReopenPassing
+	settled settled
 	loaded  bool // the queues' files were listed
 	resumed bool // the queues come from their list instead
 
@@ -48,6 +49,7 @@ type recovery struct {
 	suspect    string
 	wasCut     bool // this start has finished a cut
 	cutAt      ha.LogOffset
+	epochs     ha.Epochs // of the epoch file
 
 	// What was judged.
 	foreign    bool // only a Java broker has used it

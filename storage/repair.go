@@ -51,6 +51,8 @@ func (s *Store) doRepair(res *Result) (err error) {
 		res.Entries, err = s.skip(op)
 	case OpRecreate:
 		err = s.recreate(op)
+	case OpDropGap:
+		err = s.dropGap()
 	case OpReopen:
 		res.Recovered, err = s.reopen(Reopen(op.Name))
 	default:
@@ -101,6 +103,9 @@ func (s *Store) repair(res *Result) error {
 	end, err := s.repairable(op)
 	if err != nil {
 		return err
+	}
+	if s.stoppedAt != nil && s.stoppedAt.Stale {
+		return s.proveEpochs(op)
 	}
 	if op.Salvaged && !s.restoredBy(op.Blob, op.Off) {
 		return fmt.Errorf("%w: the salvaged record is not the damaged one at %d", ErrInvalid, op.Off)

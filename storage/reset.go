@@ -44,11 +44,11 @@ func (s *Store) reset(res *Result) (err error) {
 	}
 	s.noteCut(op)
 	if op.Name == "" {
-		return s.move(off)
+		return s.move(off, int64(op.Max))
 	}
-	// What the group has confirmed has expired there, or an operator has given it up.
 	lo, end, _ := s.log.Bounds()
-	if res.Salvaged, err = salvage.Keep(s.fsys, s.puller.Reader, max(lo, int64(s.floor.Mark().Confirm)), end, op.Name); err != nil {
+	from := s.salvageFrom(op, max(lo, int64(s.floor.Mark().Confirm)))
+	if res.Salvaged, err = salvage.Keep(s.fsys, s.puller.Reader, from, end, op.Name); err != nil {
 		return s.failing(err)
 	}
 	blob := sidefile.Encode("reset", sidefile.FieldInt("offset", off), sidefile.Field("reason", op.Name))
@@ -62,15 +62,15 @@ func (s *Store) reset(res *Result) (err error) {
 	return nil
 }
 
-// move lets an empty log begin at off.
-func (s *Store) move(off int64) error {
+// move lets an empty log begin at off. gap bytes in front of that count as missing.
+func (s *Store) move(off, gap int64) error {
 	if lo, end, _ := s.log.Bounds(); lo != end {
 		return fmt.Errorf("%w: reset to %d without a reason: the log holds [%d, %d)", ErrInvalid, off, lo, end)
 	}
 	if err := s.queues.DropAll(); err != nil {
 		return err
 	}
-	if err := s.raiseBegin(storefs.LogOff(off)); err != nil {
+	if err := s.raiseBegin(storefs.LogOff(off - gap)); err != nil {
 		return err
 	}
 	if err := s.log.Rebase(off); err != nil {

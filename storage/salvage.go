@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"lockstep/storage/internal/commitlog"
 	"lockstep/storage/internal/identity"
 	"lockstep/storage/internal/salvage"
 	"lockstep/storage/internal/storefs"
@@ -28,4 +29,21 @@ func GroupOf(fsys vfs.FS) string {
 	text, _ := vfs.ReadFile(fsys, storefs.NameStore)
 	_, _, group, _ := identity.DecodeStoreFile(text)
 	return group
+}
+
+// salvageFrom returns where the salvaged part of a cut begins. That is the unconfirmed tail, and for a log
+// that starts over also what is unexpired in front of it, as far as one salvaged file has room.
+func (s *Store) salvageFrom(op *Op, tail int64) int64 {
+	if op.WallMillis == 0 {
+		return tail
+	}
+	lo, end, _ := s.log.Bounds()
+	from := tail
+	_ = s.puller.Reader.WalkAround(max(lo, end-commitlog.MaxSalvage), tail, func(f *Found, at int64) bool { // a failure leaves the tail
+		if f.Kind == FoundRecord && f.Record.StoreMillis >= op.WallMillis {
+			from = at
+		}
+		return from == tail
+	}, func(int64, int64, error) {})
+	return from
 }

@@ -48,6 +48,7 @@ type Store struct {
 	crashed   bool  // the last stop was not clean
 	// What the first recovery of this life has found and mended, which one after a repair cannot see.
 	newID, idDamaged bool
+	settled          settled
 
 	meta        sync.Mutex // small files, floor and cuts
 	floor       *checkpoint.FloorWriter
@@ -109,7 +110,7 @@ func (s *Store) recover(passing bool) (Recovered, error) {
 	s.puller = &consumequeue.Puller{Queues: s.queues, Reader: reader}
 	s.keys = keyindex.New(files, reader, func(bytes int64) bool { return lacks(files, bytes+2*ReserveBytes(o.Segment)) })
 	s.readOnly, s.stoppedAt, s.floor, s.native, s.tables = nil, nil, nil, nil, tables.Cache{}
-	r := &recovery{fsys: files, o: o, log: s.log, reader: reader, queues: s.queues, passing: passing}
+	r := &recovery{fsys: files, o: o, log: s.log, reader: reader, queues: s.queues, passing: passing, settled: s.settled}
 	if lacks(s.fsys, ReserveBytes(o.Segment)/2) { // look may have to finish a cut
 		if err := s.spendReserve(); err != nil {
 			return Recovered{}, err
@@ -175,8 +176,13 @@ func (r *recovery) report(s *Store) (Recovered, error) {
 	if err != nil {
 		return rec, err
 	}
-	cached := readEpochFile(r.fsys)
-	rec.Epochs, rec.LastBarrier = MergeEpochs(derived, cached, rec.End), newest
+	last, _ := DecodeRecord(newest)
+	var lastList ha.Epochs
+	if b, ok := barrierIn(&last); ok {
+		lastList = b.Epochs()
+	}
+	rec.Epochs, rec.LastBarrier = r.epochsWith(derived, lastList, rec.End), newest
+	rec.EpochFileOutdated, rec.Gap = r.listsMore(rec.Epochs), r.gap()
 	if len(rec.Epochs) == 0 && r.beginsSkipped() {
 		// Every barrier was given up, and no slave could copy bytes that belong to no epoch.
 		rec.Epochs = ha.Epochs{{Epoch: 1}}

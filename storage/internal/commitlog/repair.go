@@ -143,6 +143,8 @@ func (r *Reader) Repair(from int64, records []byte, end int64, clearNeighbours b
 		case c.holds(f, at):
 		case c.restoresChecksum(f, at):
 			holes = append(holes, s)
+		case f.Kind == record.FoundBlank && len(holes) > 0: // padding does not name its offset, so it may be another segment's
+			holes = append(holes, s)
 		case f.Kind == record.FoundRecord && f.Record.Skipped(), slices.ContainsFunc(c.placeholders, s.overlaps):
 			kept = append(kept, s)
 		default:
