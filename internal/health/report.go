@@ -51,6 +51,7 @@ type Broker struct {
 	RecentRepairs   int            `json:"recentRepairs,omitempty"` // records copied from other replicas within RepairWindow
 	Unrepaired      []ha.LogOffset `json:"unrepaired,omitempty"`    // damaged records that no replica has supplied
 	DamagedFiles    []string       `json:"damagedFiles,omitempty"`  // the segments that hold them
+	Gap             string         `json:"gap,omitempty"`           // names the oldest segments that it misses, and the remedy
 	Master          *Master        `json:"master,omitempty"`        // nil unless it serves as master
 }
 

@@ -12,6 +12,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/authority"
 	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/recovery"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -726,12 +727,15 @@ func TestTruncationGuard(t *testing.T) {
 			w.run(2 * time.Second) // confirm is persisted
 			s := w.slaves()[0]
 			b := s.b
-			epochs := b.log.Epochs().Append(ha.EpochStart{Epoch: b.role.Epoch() + 1, Start: b.log.SavedConfirm() - 100, Unclean: unclean})
-			why := b.slave.GuardCut(b.log.SavedConfirm()-100, epochs)
-			if (why == "") != unclean {
-				t.Errorf("guard says %q", why)
+			refused := func(point ha.LogOffset, unclean bool) bool {
+				epochs := b.log.Epochs().Append(ha.EpochStart{Epoch: b.role.Epoch() + 1, Start: point, Unclean: unclean})
+				join := recovery.Join{Master: recovery.Log{End: b.log.End() + 1, Epochs: epochs}, Promised: b.slave.Promised(), HoldsTables: true}
+				return recovery.Decide(&recovery.Evidence{Stage: recovery.Joining, Own: b.log.Describe(), Join: join}).Reason == recovery.CutBreaksPromise
 			}
-			if why := b.slave.GuardCut(b.slave.Inspect().Promised-1, b.log.Epochs()); why == "" {
+			if refused(b.log.SavedConfirm()-100, unclean) == unclean {
+				t.Errorf("a cut below the confirm offset is refused: %v", unclean)
+			}
+			if !refused(b.slave.Inspect().Promised-1, false) {
 				t.Error("may cut below what it acknowledged in this epoch")
 			}
 		})

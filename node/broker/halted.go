@@ -14,6 +14,7 @@ type repairedParts struct{ b *Broker }
 
 func (p repairedParts) Open(r storage.Recovered) error { return p.b.open(r) }
 func (p repairedParts) GroupLevel() feature.Level      { return p.b.replog.GroupLevel() }
+func (p repairedParts) KeepFrom() ha.LogOffset         { return p.b.metadata.KeepFrom() }
 
 func (p repairedParts) Deliver(r *storage.Result) {
 	p.b.env.Delivered(r)

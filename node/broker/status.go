@@ -45,14 +45,14 @@ func (b *Broker) Conditions() []node.Condition {
 		return []node.Condition{{Name: "store", Ready: true, Writable: true, Detail: b.repair.Why()}}
 	}
 	list := b.mode.conditions()
-	if why := cmp.Or(b.repair.Unrepaired(), b.store.DamageCause()); why != "" { // it serves everything else
+	if why := cmp.Or(b.repair.Unrepaired(), b.store.DamageCause(), b.repair.Gap()); why != "" { // it serves everything else
 		list = append(list, node.Condition{Name: "commitlog", Detail: why})
 	}
 	if b.o.Mode == ModeDLedger {
 		return list
 	}
 	if why := b.slave.Refusal(); why != "" {
-		list = append(list, node.Condition{Name: "accepted", Ready: true, Detail: why + ". If its store is the cause, move storePathRootDir away and start empty"})
+		list = append(list, node.Condition{Name: "accepted", Ready: true, Detail: why})
 	}
 	if b.o.Mode == ModeController && b.store.IsNew() && !b.role.Master() && !b.slave.Attached() {
 		list = append(list, node.Condition{Name: "store-id", Detail: newStoreAdvice})

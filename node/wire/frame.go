@@ -155,7 +155,8 @@ const (
 	// then sends Start.
 	ReplicaWelcome
 	// ReplicaRefuse, master → slave: Reason, and OutOfRange when no point at or
-	// above Min joins the two logs (P19). The master closes.
+	// above Min joins the two logs (P19). Offset is the number of bytes that the master
+	// misses in front of Min. The master closes.
 	ReplicaRefuse
 	// ReplicaStart, slave → master: Epoch (term), Offset = durable end after
 	// truncation = where the transfer begins. The verified prefix (P8). A Nonce other than 0

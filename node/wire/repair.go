@@ -28,6 +28,8 @@ type ReadLogResponse struct {
 	Log ha.StoreID   `ext:"log"` // its name; "" when not known
 	Min ha.LogOffset `ext:"minOffset"`
 	End ha.LogOffset `ext:"maxOffset"`
+	// Gap is the number of bytes that are missing in front of Min although retention has not removed them.
+	Gap ha.LogOffset `ext:"gapBytes"`
 	// The epoch at the offset, 0 in front of the first one. EpochEnd is 0 for the last one.
 	Epoch      ha.MasterEpoch `ext:"epoch"`
 	EpochStart ha.LogOffset   `ext:"epochStart"`

@@ -18,7 +18,7 @@ var _ = add(
 	Mutant{
 		Name: "classic-master-asks-nobody", Rule: "R12",
 		Why:  "A wiped or rolled-back classic master leads, and the slaves with the only copies exit.",
-		File: repairPart + "rollcall.go",
+		File: repairPart + "start.go",
 		Old:  "	if !s.leadsUnelected() || !mayLead ||", New: "	if r.End >= 0 || !mayLead ||",
 		Drills: []string{"D9"}, Seeds: 500,
 	},

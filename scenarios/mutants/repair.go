@@ -1,21 +1,24 @@
 package mutants
 
-const repairPart = "node/broker/internal/repair/"
+const (
+	repairPart   = "node/broker/internal/repair/"
+	recoveryPart = "node/broker/internal/recovery/"
+)
 
 var _ = add(
 	Mutant{
 		Name: "repair-from-any-epoch", Rule: "R1",
 		Why:  "A deposed master takes a newer epoch's record for its own damaged one, or hands its own to the new master.",
-		File: repairPart + "holes.go",
+		File: recoveryPart + "verdict.go",
 		Old:  " || own.Epoch != peer.Epoch || own.EpochStart != peer.EpochStart {", New: " {",
-		Edits:  []Edit{{repairPart + "holes.go", "range [...]ha.LogOffset{own.EpochEnd, peer.EpochEnd}", "range []ha.LogOffset(nil)"}},
+		Edits:  []Edit{{recoveryPart + "verdict.go", "range [...]ha.LogOffset{own.EpochEnd, peer.EpochEnd}", "range []ha.LogOffset(nil)"}},
 		Drills: []string{"R"}, Seeds: 1500,
 	},
 	Mutant{
 		Name: "no-repair", Rule: "R1",
 		Why:  "A damaged record stays unreadable although two replicas hold it.",
-		File: repairPart + "holes.go",
-		Old:  "case end > h.at && len(a.records) > 0:", New: "case false:",
+		File: recoveryPart + "verdict.go",
+		Old:  "case a.Salvaged, shared > q.At && sent:", New: "case a.Salvaged:",
 		Drills: []string{"R", "M-repair"},
 	},
 	Mutant{
@@ -42,8 +45,8 @@ var _ = add(
 	Mutant{
 		Name: "expired-damage-awaited", Rule: "R9",
 		Why:  "A broker waits for ever for a damaged record that the other replicas have expired.",
-		File: repairPart + "recovery.go",
-		Old:  "s.count(h, expired) > 0 &&", New: "false &&",
+		File: recoveryPart + "table.go",
+		Old:  "said(Expired), segmentExpired", New: "not(always), segmentExpired",
 		Drills: []string{"R"}, Seeds: 1500,
 	},
 	Mutant{
@@ -71,7 +74,7 @@ var _ = add(
 		Name: "truncation-keeps-nothing", Rule: "R7",
 		Why:  "A truncation destroys what may be the last copy of an acknowledged message.",
 		File: "storage/do.go",
-		Old:  "max(off, int64(op.Dispatched)), end,", New: "end, end,",
+		Old:  "s.salvageFrom(op, max(off, int64(op.Dispatched))), end,", New: "end, end,",
 		Drills: []string{"R"}, Seeds: 300,
 	},
 	Mutant{

@@ -14,9 +14,9 @@ var _ = add(
 	Mutant{
 		Name: "other-clusters-log", Rule: "DESIGN 5",
 		Why:    "epochs alone decide whether two logs belong together: the store of another cluster joins with other bytes",
-		File:   "node/broker/internal/replication/slave.go",
-		Old:    "if h.Log != \"\" && sl.store.Lineage() != \"\" && h.Log != sl.store.Lineage() && sl.log.Min() != sl.log.End() {",
-		New:    "if false {",
+		File:   recoveryPart + "join.go",
+		Old:    "!SameName(e.Own.Name, e.Join.Master.Name)",
+		New:    "false",
 		Drills: []string{"M-other-cluster"},
 	},
 	Mutant{

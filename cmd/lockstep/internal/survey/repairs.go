@@ -25,7 +25,12 @@ var (
 )
 
 func (b *Broker) diagnoseRepairs(subject string) (list []Finding) {
-	if len(b.Unrepaired) > 0 {
+	if b.Gap != "" {
+		list = append(list, fixRead.finding(subject, b.Gap))
+	}
+	// A gap, and the log that a classic master waits for, are unrepaired without a damaged file.
+	explained := len(b.DamagedFiles) == 0 && (b.Gap != "" || b.Recovering)
+	if len(b.Unrepaired) > 0 && !explained {
 		problem := fmt.Sprintf("no replica has supplied the damaged records at log offsets %v", b.Unrepaired)
 		if len(b.DamagedFiles) > 0 { // earlier releases do not name them
 			problem += " in " + strings.Join(b.DamagedFiles, ", ")

@@ -234,7 +234,7 @@ func (ln *Link) heartbeat(c *controllerConn) {
 	c.Ask(ln.env.Now.Mono)
 	ln.env.Request(c.Session, beat.Opaque, wire.ReqBrokerHeartbeat, wire.BrokerHeartbeat{
 		ClusterName: ln.o.BrokerClusterName, BrokerAddr: ln.o.Address, BrokerName: ln.o.BrokerName, BrokerID: ln.store.BrokerID(),
-		Epoch: ln.authority.CurrentEpoch(), MaxOffset: ln.log.End(), ConfirmOffset: ln.log.Confirm(),
+		Epoch: ln.authority.CurrentEpoch(), MaxOffset: ln.log.Describe().Position().End, ConfirmOffset: ln.log.Confirm(),
 		HeartbeatTimeoutMillis: ln.o.ControllerHeartBeatTimeout.Milliseconds(), ElectionPriority: wirePriority(ln.o.BrokerElectionPriority),
 		ReplicaReport: ln.report(), LeaseWanted: ln.role.Master() && ln.o.WriteLease != config.LeaseOff && ln.role.Stop() < role.StopHandover,
 		LeaseGeneration: ln.authority.lease.generation, Fenced: ln.authority.fenced, HandOver: ln.authority.handsOver(), HealthReport: ln.store.HealthReport(),
@@ -259,8 +259,9 @@ func (ln *Link) report() wire.ReplicaReport {
 	if ln.store.Failed() && !ln.store.FailedIntact() {
 		claim = ha.ClaimBroken
 	}
+	last := ln.log.Describe().Position()
 	return wire.ReplicaReport{
-		Identity: ln.store.Identity(), Claim: claim, Ready: ready, LastEpoch: ln.log.Epochs().Last().Epoch, Durable: ln.log.Durable(),
+		Identity: ln.store.Identity(), Claim: claim, Ready: ready, LastEpoch: last.Epoch, Durable: min(last.End, ln.log.Durable()),
 		HighestEpoch: ln.store.Highest(), MinInSync: int32(ln.o.MinInSync()), TotalReplicas: int32(ln.o.TotalReplicas),
 		Class: ln.o.AckClass, Learner: ln.o.AsyncLearner, HAAddress: ln.o.HAAddress, Level: feature.Supported,
 	}

@@ -29,6 +29,7 @@ type Log struct {
 	queues     queueTable
 	tail       tail
 	epochs     ha.Epochs
+	gap        ha.LogOffset
 	cut        cut
 	lastCut    ha.LogOffset
 	retention  retention
@@ -51,6 +52,10 @@ func (cl *Log) Open(r storage.Recovered) {
 	cl.queues.reset(r.Queues, r.End)
 	cl.checkpoint.persisted(r.End, cl.confirm, cl.o.MappedFileSizeCommitLog)
 	cl.checkpoint.more = r.UnwrittenQueues > 0
+	cl.gap = r.Gap
+	if r.EpochFileOutdated {
+		cl.saveEpochList()
+	}
 }
 
 // ConfirmTo raises the confirm offset.

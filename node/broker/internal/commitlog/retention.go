@@ -97,6 +97,7 @@ func (cl *Log) retentionDone(r *storage.Result) {
 		cl.marks.min = max(cl.marks.min, ha.LogOffset(r.Offset))
 		cl.queues.bounds(r.Queues)
 		cl.pruneEpochs()
+		cl.SetGap(0)
 		cl.env.Emit(event.Event{Kind: event.Expired, Off: cl.marks.min, Text: r.Op.Name})
 		t.next = cl.env.Now.Mono // there may be more
 		return

@@ -20,7 +20,10 @@ type cut struct {
 	reason string // with origin: throw a whole log away and exit for a rebuild (P19)
 	op     uint64 // outstanding operation of the cut
 	step   cutStep
-	keep   ha.LogOffset // what is cut below it is not salvaged
+	keep   ha.LogOffset // what is cut below it is not salvaged, unless it was stored since keepSince
+	// keepSince is the wall time, in ms, before which this broker's retention lets records go, or 0.
+	keepSince int64
+	gap       ha.LogOffset // with origin: the bytes that the source misses in front of it
 }
 
 type cutStep uint8
@@ -48,7 +51,23 @@ func (cl *Log) WantCut(off ha.LogOffset) {
 // WantDiscard asks to cut the whole log, whose confirmed part has expired on the master.
 func (cl *Log) WantDiscard() {
 	cl.WantCut(cl.marks.min)
-	cl.cut.keep = cl.confirm
+	cl.cut.keep, cl.cut.keepSince = cl.confirm, cl.retainedSince()
+}
+
+// WantStartOver asks to throw the store's content away because the master's retention has passed it.
+func (cl *Log) WantStartOver(off ha.LogOffset, reason string) {
+	cl.WantOrigin(off, reason)
+	cl.cut.keepSince = cl.retainedSince()
+}
+
+// WantMove asks to let an empty log begin where its source does. It inherits the source's gap.
+func (cl *Log) WantMove(off, gap ha.LogOffset) {
+	cl.WantOrigin(off, "")
+	cl.cut.gap = gap
+}
+
+func (cl *Log) retainedSince() int64 {
+	return max(1, cl.env.Now.Wall-cl.o.FileReservedTime.Milliseconds())
 }
 
 // WantOrigin asks to empty the log and let it begin at off. A reason means that
@@ -77,9 +96,9 @@ func (cl *Log) SettleCut() {
 		c.step = cutLog
 		fallthrough
 	case cutLog:
-		op := storage.Op{Lane: storage.LaneLog, Kind: storage.OpTruncate, Off: c.at, Gen: cl.marks.gen + 1, Confirm: min(cl.confirm, c.at), Dispatched: c.keep}
+		op := storage.Op{Lane: storage.LaneLog, Kind: storage.OpTruncate, Off: c.at, Gen: cl.marks.gen + 1, Confirm: min(cl.confirm, c.at), Dispatched: c.keep, WallMillis: c.keepSince}
 		if c.origin {
-			op.Kind, op.Name = storage.OpReset, c.reason
+			op.Kind, op.Name, op.Max = storage.OpReset, c.reason, int(c.gap)
 		}
 		c.op = cl.env.Disk(&op, env.OwnerCut)
 	case cutMeta:
@@ -118,6 +137,7 @@ func (cl *Log) cutDone(r *storage.Result) {
 	if c.origin {
 		cl.marks.min, cl.confirm, cl.checkpoint.confirm = c.at, c.at, min(cl.checkpoint.confirm, c.at)
 		cl.epochs = nil
+		cl.SetGap(c.gap)
 	}
 	cl.saveEpochList()
 	cl.checkpoint.persisted(min(cl.checkpoint.durable, c.at), min(cl.checkpoint.confirm, c.at), cl.o.MappedFileSizeCommitLog)

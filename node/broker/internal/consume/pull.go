@@ -225,6 +225,9 @@ func (cs *Service) runPull(que *commitlog.Queue, q *pullQuery) {
 	cs.env.Budget.Spend(budget.Answer + out.cost + len(out.body))
 }
 
+// inGap is the remark for a pull of a message that the master may have lost.
+const inGap = "the oldest segments of this broker's log are missing, and may have held this offset: lockstep admin doctor names the remedy"
+
 // pullNothing decides whether there is nothing to read at the offset, and the
 // answer then. Offsets between the visible end and the queue's end are normal
 // for a while after a failover: the new master's confirm lags behind what the old
@@ -241,6 +244,9 @@ func (cs *Service) pullNothing(que *commitlog.Queue, q *pullQuery) (out pullOutc
 	}
 	visible := cs.log.Visible(que)
 	switch {
+	case cs.metadata.InGap(que, q.offset) && cs.log.IsMaster():
+		out.code, out.remark, out.next = wire.CodeSystemError, inGap, q.offset
+		return out, true
 	case q.offset < cs.metadata.MinOf(que):
 		out.remark, out.next = "OFFSET_TOO_SMALL", cs.metadata.MinOf(que)
 		return cs.moved(q, out), true

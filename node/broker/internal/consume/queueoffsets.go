@@ -34,6 +34,8 @@ func (cs *Service) ServeQueueOffset(now node.Now, s node.SessionID, f *wire.Fram
 		cs.readFirst(now, s, f, que, firstForTime)
 	case que == nil:
 		cs.env.ReplyOK(s, f, &wire.OffsetResponse{})
+	case f.Head.Code == wire.ReqGetMinOffset && cs.metadata.InGap(que, 0):
+		cs.env.ReplyOK(s, f, &wire.OffsetResponse{Offset: cs.metadata.State().Floor(h.Topic, h.QueueID)})
 	case f.Head.Code == wire.ReqGetMinOffset:
 		cs.env.ReplyOK(s, f, &wire.OffsetResponse{Offset: cs.metadata.MinOf(que)})
 	case h.Uncommitted:

@@ -12,6 +12,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/recovery"
 	"lockstep/storage"
 )
 
@@ -27,6 +28,10 @@ type fetch struct {
 	// origin is the leader's first offset, once that has passed the matched entry. The leader has
 	// then served its log from there up to served.
 	origin, served ha.LogOffset
+	// gap is the number of bytes that the leader misses in front of origin.
+	gap ha.LogOffset
+	// blocked says why this log may not start over at origin, and the remedy. Otherwise it is "".
+	blocked string
 }
 
 // fetchOffset is the first byte that the follower lacks.
@@ -57,7 +62,7 @@ func (m *Member) SettleFetch() {
 func (r *replicator) serveFetch(p *peer, off ha.LogOffset) {
 	switch run := r.log.TailRun(off, math.MaxInt64); {
 	case off < r.log.Min():
-		r.peers.send(p, frameExpired, envelope{offset: r.log.Min()})
+		r.peers.send(p, frameExpired, envelope{offset: r.log.Min(), index: index(r.log.Gap())})
 	case run != nil:
 		r.peers.send(p, frameChunk, envelope{index: r.window.commit, offset: off, records: run})
 	case p.read == 0 && off < r.log.Written():
@@ -96,9 +101,8 @@ func (f *follower) receiveChunk(e envelope) error {
 	}
 	if f.fetch.origin != 0 {
 		f.fetch.served = chunk.end()
-		if n := len(chunk.entries); chunk.end() >= f.log.End() || n > 0 && chunk.entries[n-1].Term > f.window.last().Term {
-			f.giveUpLog()
-		}
+		newerTerm := len(chunk.entries) > 0 && chunk.entries[len(chunk.entries)-1].Term > f.window.last().Term
+		f.planStartOver(len(e.records) > 0 && (chunk.end() >= f.log.End() || newerTerm))
 		return nil
 	}
 	b := batch{f.fetch.partial.start, append(f.fetch.partial.bytes, e.records...), chunk.entries}
@@ -121,15 +125,32 @@ func (f *follower) receiveChunk(e envelope) error {
 	}, b)
 }
 
-// receiveExpired learns that the leader's retention has passed the matched entry. This log may hold
-// the only good copy of a later record, so it stays until the leader has served all that they can share (R9).
-func (f *follower) receiveExpired(origin ha.LogOffset) {
-	if f.rewriting() || origin <= f.fetchOffset() || int64(origin)%f.o.MappedFileSizeCommitLog != 0 {
+// receiveExpired learns that the leader's log begins behind the matched entry. This log may hold the
+// only good copy of a later record, so it stays until the leader has served all that they can share (R9).
+func (f *follower) receiveExpired(origin, gap ha.LogOffset) {
+	segment := ha.LogOffset(f.o.MappedFileSizeCommitLog)
+	if f.rewriting() || origin <= f.fetchOffset() || origin%segment != 0 || gap%segment != 0 || gap > origin {
 		return
 	}
-	f.fetch.origin, f.fetch.served, f.fetch.next = origin, origin, 0
-	if origin >= f.log.End() {
+	f.fetch.origin, f.fetch.served, f.fetch.gap = origin, origin, gap
+	f.planStartOver(false)
+}
+
+// planStartOver carries out the plan for a log that the leader's no longer continues.
+func (f *follower) planStartOver(delivered bool) {
+	leader := recovery.Log{First: f.fetch.origin, Gap: f.fetch.gap}
+	plan := recovery.Decide(&recovery.Evidence{Stage: recovery.Joining, Mode: f.o.Mode, Own: f.log.Describe(),
+		Join: recovery.Join{Master: leader, OutOfRange: true, Delivered: delivered}})
+	f.fetch.blocked = ""
+	switch plan.Action {
+	case recovery.Move, recovery.StartOver:
 		f.giveUpLog()
+	case recovery.Sample:
+		if f.fetch.served == f.fetch.origin {
+			f.fetch.next = 0
+		}
+	default: // the next request asks for the matched entry again
+		f.fetch.origin, f.fetch.blocked = 0, plan.Reason.String()+": "+plan.Reason.Remedy("")
 	}
 }
 
@@ -141,7 +162,7 @@ func (f *follower) giveUpLog() {
 			Text: fmt.Sprintf("the leader's log begins at %d: discarding this log and copying the leader's", origin)})
 	}
 	f.raft.rememberLog()
-	f.origin, f.fetch.origin, f.fetch.next = origin, 0, 0
+	f.origin, f.gap, f.fetch.origin, f.fetch.next = origin, f.fetch.gap, 0, 0
 }
 
 // settleDiscard empties the log and moves it to the leader's first offset, after the vote
@@ -152,7 +173,7 @@ func (f *follower) settleDiscard() {
 	case f.log.Min() < f.log.End():
 		f.log.WantDiscard()
 	default:
-		f.log.WantOrigin(f.origin, "")
+		f.log.WantMove(f.origin, f.gap)
 		f.window.reset(entry{End: f.origin})
 		f.origin = 0
 		f.raft.startRaft()

@@ -37,7 +37,7 @@ func (m *Member) Conditions() []node.Condition {
 		title = "no leader is known"
 	}
 	return []node.Condition{
-		{Name: "store", Ready: true, Writable: true, OK: fault == "", Detail: cmp.Or(fault, damage)},
+		{Name: "store", Ready: true, Writable: true, OK: fault == "", Detail: cmp.Or(fault, damage, m.follower.fetch.blocked)},
 		{Name: "voter", Ready: true, Writable: true, OK: m.window.vote.Intact, Detail: m.voterDetail()},
 		{Name: "majority", Ready: true, Writable: true, OK: 1+m.peers.countReachable() >= m.peers.majority(),
 			Detail: fmt.Sprintf("%d of %d members answer, %d are needed%s", 1+m.peers.countReachable(), 1+len(m.peers.all), m.peers.majority(), m.peers.missing((*peer).reachable))},

@@ -26,6 +26,7 @@ type follower struct {
 	offered batch        // the entries of the append that Raft is looking at
 	pending batch        // accepted entries that wait for a truncation
 	origin  ha.LogOffset // where the log begins anew once it is discarded; 0: it stays
+	gap     ha.LogOffset // what it then misses in front of origin
 	fetch   fetch
 }
 

@@ -22,7 +22,7 @@ const (
 	frameBehind              // envelope: fetch up to index
 	frameFetch               // envelope: asks for the log from offset on
 	frameChunk               // envelope: whole records from offset on; index is the leader's commit
-	frameExpired             // envelope: the leader's log begins at offset
+	frameExpired             // envelope: the leader's log begins at offset; index is the size of its gap in bytes
 )
 
 // protocolVersion rises when the meaning of frames changes.

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"lockstep/internal/event"
+	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/internal/raftnode"
 	"lockstep/node/wire"
@@ -49,7 +50,7 @@ func (m *Member) receiveEnvelope(p *peer, kind byte, payload []byte) error {
 	case kind == frameChunk:
 		return m.follower.receiveChunk(e)
 	case kind == frameExpired:
-		m.follower.receiveExpired(e.offset)
+		m.follower.receiveExpired(e.offset, ha.LogOffset(e.index))
 	}
 	return err
 }

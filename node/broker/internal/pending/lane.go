@@ -236,7 +236,7 @@ func (l *lane) decide(batch []metadata.Release, j *job) []metadata.Release {
 		return batch
 	}
 	if j.record == nil {
-		if int64(j.seq) < l.queue().Min() {
+		if int64(j.seq) < l.queue().Min() && s.log.Gap() == 0 {
 			return append(batch, s.abandon(l.key, j.seq, errNotInLog))
 		}
 		if j.purpose == toHandle {

@@ -95,6 +95,11 @@ func (sv *Service) bounds(topic string, id int32) (first, end int64) {
 	return max(q.Min(), sv.metadata.State().Floor(topic, id)), q.Confirmed()
 }
 
+// inGap reports a message that may lie in segments which this log misses. It waits for another master.
+func (r *round) inGap(id int32, offset int64) bool {
+	return r.metadata.InGap(r.log.QueueOf(r.sub.key.Topic, id), offset)
+}
+
 func (r *round) cursor(id int32) int64 { return r.metadata.State().Cursor(r.sub.key, id) }
 
 func (pl *plan) ordered() bool { return !pl.poll.away && (pl.fifo || pl.poll.order) }
@@ -187,7 +192,7 @@ func (pl *plan) again(pt *part, m inflight.Message) {
 
 // searchNew looks for messages from the cursor on.
 func (pl *plan) searchNew(pt *part) {
-	if pt.id >= pl.queues {
+	if pt.id >= pl.queues || pl.inGap(pt.id, pt.cursor) {
 		return
 	}
 	p, from := pl.poll, pt.cursor

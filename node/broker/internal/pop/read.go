@@ -76,6 +76,9 @@ func decode(raw []byte) (storage.Record, recordState) {
 // record returns a message, or plans to read it with up to ahead-1 of its successors.
 func (pl *plan) record(pt *part, offset, ahead int64) (storage.Record, recordState) {
 	at := position{pt.id, offset}
+	if pl.inGap(pt.id, offset) {
+		return storage.Record{}, recordMissing
+	}
 	if first, _ := pl.bounds(pt.id); offset < first {
 		return storage.Record{}, recordGone
 	}

@@ -57,7 +57,11 @@ func (r *round) start(p *poll) bool {
 // startOf is where a group begins in one queue. It may have to be read from the disk first.
 func (r *round) startOf(p *poll, id int32) (cursor int64, known bool) {
 	first, end := r.bounds(id)
-	if !p.fromLast || p.away || first >= end {
+	fromFirst := !p.fromLast || p.away
+	if fromFirst && r.inGap(id, 0) {
+		return r.metadata.State().Floor(r.sub.key.Topic, id), true
+	}
+	if fromFirst || first >= end {
 		return first, true
 	}
 	switch young, known := r.young(p, id); {

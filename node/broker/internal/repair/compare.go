@@ -11,6 +11,7 @@ import (
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/recovery"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -40,7 +41,9 @@ type comparison struct {
 
 func (s *Service) scrubbed(r *storage.Result) {
 	c, to := &s.compared, ha.LogOffset(r.Offset)
-	if s.followLog(); s.role.Following() && r.Op.Gen == s.generation && r.Op.Off < to && len(c.ranges) < maxRanges {
+	s.followLog()
+	hasRecords := r.Op.Off < to && r.Digest != 0 // padding behind damage may be another segment's
+	if s.role.Following() && r.Op.Gen == s.generation && hasRecords && len(c.ranges) < maxRanges {
 		c.ranges = append(c.ranges, digested{r.Op.Off, to, r.Digest})
 	}
 }
@@ -79,7 +82,7 @@ func (s *Service) settleComparison() {
 		case a == nil || a.MasterEpoch != last.Epoch || a.MasterStart != last.Start:
 			s.peers.master = ""
 			s.compareLater(r)
-		case !s.usable() || !s.joined() || generation != s.log.Generation() || !sameName(a.Log, s.parts.LogName()) || a.End < r.to:
+		case !s.usable() || !s.joined() || generation != s.log.Generation() || !recovery.SameName(a.Log, s.parts.LogName()) || a.End < r.to:
 			s.compareLater(r)
 		default:
 			s.peers.master = addr

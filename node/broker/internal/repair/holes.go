@@ -9,6 +9,7 @@ import (
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/broker/internal/recovery"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -22,31 +23,14 @@ const (
 	// A hole that nobody could fill is asked for again after pauses that double.
 	firstRetry = 500 * time.Millisecond
 	lastRetry  = 30 * time.Second
-	// maxPadding bounds the padding that a new master puts in front of its barrier.
-	maxPadding = 4 << 10
-)
-
-// verdict is what a peer has said about a hole.
-type verdict uint8
-
-const (
-	unasked    verdict = iota
-	silent             // no answer
-	damaged            // it cannot read the record either
-	lacks              // its log does not have the record
-	newer              // it has the place in an epoch that this log does not know of
-	overruled          // the group's log has moved on from this one: it has another epoch there, or begins behind its end
-	expired            // it has expired the record, and holds the same log as this one from where it begins
-	retired            // the same, said by the master, of a hole with records behind it
-	unwritable         // its copy does not replace a whole unreadable page
 )
 
 // hole is a place where the log cannot be read. A record begins there.
 type hole struct {
 	at       ha.LogOffset
-	asking   []string           // peers whose answer, or whose copy's write, is awaited
-	verdicts map[string]verdict // looked up, never ranged over
-	asked    node.Time          // 0: never
+	asking   []string                    // peers whose answer, or whose copy's write, is awaited
+	verdicts map[string]recovery.Verdict // looked up, never ranged over
+	asked    node.Time                   // 0: never
 	next     node.Time
 	pause    time.Duration
 	failed   bool // every peer was asked in vain
@@ -67,7 +51,7 @@ func (s *Service) noteHole(d *storage.DamageError) *hole {
 		s.lookUpSoon(0)
 	}
 	s.env.Emit(event.Event{Kind: event.DamageFound, Broker: s.store.BrokerID(), Off: d.Log, Text: d.Error()})
-	h := &hole{at: d.Log, verdicts: map[string]verdict{}}
+	h := &hole{at: d.Log, verdicts: map[string]recovery.Verdict{}}
 	s.holes = append(s.holes, h)
 	return h
 }
@@ -93,19 +77,9 @@ func (s *Service) askAgain() {
 	}
 }
 
-// count is how many of the known peers have given one of the verdicts.
-func (s *Service) count(h *hole, verdicts ...verdict) (n int) {
-	for _, p := range s.peers.list {
-		if slices.Contains(verdicts, h.verdicts[p.addr]) {
-			n++
-		}
-	}
-	return n
-}
-
 func (s *Service) holesDeadline() node.Time {
 	d := node.Never
-	if s.stopped != nil && s.stopped.Hole.Oldest && !s.stopped.hole.closed && !s.wantsOldest() {
+	if r := s.stopped; r != nil && r.Hole.Oldest && !r.hole.closed && !s.segment(r.Hole.StoredMillis, r.Hole.Usage).Wanted() {
 		return d
 	}
 	for _, h := range s.holes {
@@ -122,7 +96,7 @@ func (s *Service) settleHoles() {
 		h := slices.MinFunc(s.holes, func(a, b *hole) int { return int(a.next.Sub(b.next) / time.Millisecond) })
 		h.pause = min(max(2*h.pause, firstRetry), lastRetry)
 		h.asked, h.next, s.nextAsk = max(now, 1), now.Add(h.pause), now.Add(askPause)
-		request := wire.ReadLogRequest{Offset: h.at, Bytes: askBytes, Salvaged: true}
+		request := wire.ReadLogRequest{Offset: h.at, Bytes: askBytes, Salvaged: !s.stale()}
 		if s.stopped != nil {
 			request.Bytes = storage.MaxCopyBytes // each further hole costs another recovery
 		}
@@ -134,46 +108,58 @@ func (s *Service) settleHoles() {
 		}
 	}
 	for _, h := range s.holes {
-		h.failed = h.failed || h.asked != 0 && len(h.asking) == 0 && s.count(h, unasked) == 0 && !s.lookingUp()
+		unasked := slices.ContainsFunc(s.peers.list, func(p *peer) bool { return h.verdicts[p.addr] == recovery.Unasked })
+		h.failed = h.failed || h.asked != 0 && len(h.asking) == 0 && !unasked && !s.lookingUp()
 	}
 }
 
-func (h *hole) decide(addr string, v verdict) {
+func (h *hole) decide(addr string, v recovery.Verdict) {
 	h.verdicts[addr], h.asking = v, slices.DeleteFunc(h.asking, func(a string) bool { return a == addr })
 }
 
 // answered writes a peer's copy, if its log has the same record at the hole.
 func (s *Service) answered(h *hole, addr string, a *answer) {
 	if s.followLog(); a == nil || h.closed || !s.usable() {
-		h.decide(addr, silent)
+		h.decide(addr, recovery.Silent)
 		return
 	}
-	own := s.describe(h.at)
-	forgotten := own.EpochEnd == 0 && a.Epoch > own.Epoch
-	if forgotten && s.stopped != nil && s.leadsUnelected() {
-		own.Epoch, own.EpochStart = a.Epoch, a.EpochStart // a slave has its epochs from this master
-	}
-	end, same := sharedEnd(&own, &a.ReadLogResponse, ha.LogOffset(s.o.MappedFileSizeCommitLog))
+	q := s.inquiry(h.at)
+	own := q.Place(&a.ReadLogResponse)
+	end, same := recovery.SharedEnd(&own, &a.ReadLogResponse, q.Segment)
 	if same {
 		end = max(end, s.endBeforePadding(h.at, own, a))
 	}
-	switch {
-	case s.stopped != nil && sameName(own.Log, a.Log) && h.at < a.Min:
+	switch verdict := q.Assess(&a.ReadLogResponse, end, len(a.records) > 0); {
+	case verdict == recovery.BeginsLater:
 		s.compareBeginning(h, addr, a.Min)
-	case s.stopped != nil && !same && s.fromMaster(a):
-		h.decide(addr, overruled)
+	case verdict != recovery.Offers:
+		h.decide(addr, verdict)
 	case a.Salvaged:
 		s.writeSalvaged(h, addr, bytes.Clone(a.records))
-	case end > h.at && len(a.records) > 0:
+	default:
 		s.nextAsk = s.afterCopy(len(a.records))
 		s.write(h, addr, bytes.Clone(a.records), end)
-	case end > h.at && a.Damaged:
-		h.decide(addr, damaged)
-	case !same && forgotten && sameName(own.Log, a.Log) && a.End > h.at:
-		h.decide(addr, newer)
-	default:
-		h.decide(addr, lacks)
 	}
+}
+
+// inquiry is the question for the record at an offset.
+func (s *Service) inquiry(at ha.LogOffset) recovery.Inquiry {
+	q := recovery.Inquiry{Own: s.own(), At: at, Highest: s.store.Highest(), Unelected: s.leadsUnelected(), Segment: ha.LogOffset(s.o.MappedFileSizeCommitLog)}
+	if r := s.unstarted(); r != nil {
+		q.Highest = r.HighestEpoch
+	}
+	return q
+}
+
+// compareBeginning asks a peer whose log begins behind a hole for the epoch at its first offset.
+func (s *Service) compareBeginning(h *hole, addr string, first ha.LogOffset) {
+	s.read(addr, wire.ReadLogRequest{Offset: first}, func(a *answer) {
+		if a == nil || h.closed || s.stopped == nil || a.Min != first {
+			h.decide(addr, recovery.Silent)
+			return
+		}
+		h.decide(addr, s.inquiry(h.at).AssessBeginning(&a.ReadLogResponse))
+	})
 }
 
 // afterCopy returns when the next copy may be asked for, if one of so many bytes has just come.
@@ -185,7 +171,7 @@ func (s *Service) afterCopy(bytes int) node.Time {
 	return next
 }
 
-// endBeforePadding narrows what sharedEnd leaves out as possible padding. The peer's copy shows where its
+// endBeforePadding narrows what SharedEnd leaves out as possible padding. The peer's copy shows where its
 // padding begins, and this log's is shorter than the barrier behind it.
 func (s *Service) endBeforePadding(at ha.LogOffset, own wire.ReadLogResponse, a *answer) ha.LogOffset {
 	const barrierBytes, bytesPerEpoch = 512, 16
@@ -201,7 +187,7 @@ func (s *Service) endBeforePadding(at ha.LogOffset, own wire.ReadLogResponse, a 
 			return 0
 		}
 	}
-	end, _ := sharedEnd(&own, &peer, segment)
+	end, _ := recovery.SharedEnd(&own, &peer, segment)
 	return end
 }
 
@@ -236,7 +222,7 @@ func (s *Service) writeSalvaged(h *hole, addr string, record []byte) {
 	op := storage.Op{Lane: storage.LaneMeta, Kind: storage.OpRepair, Gen: s.log.Generation(), Off: h.at, Blob: record, Dispatched: h.at + 1, Salvaged: true}
 	s.disk(op, func(r *storage.Result) {
 		if !s.written(h, addr, r) {
-			h.decide(addr, lacks)
+			h.decide(addr, recovery.Lacks)
 		}
 	})
 }
@@ -244,14 +230,14 @@ func (s *Service) writeSalvaged(h *hole, addr string, record []byte) {
 // blocked follows a copy that ends inside an unreadable page. In the middle of the log, recovery clears
 // the rest of that page, which is then the next hole. At the end it cuts the log instead.
 func (s *Service) blocked(h *hole, addr string, op storage.Op) {
-	if s.stopped == nil || !s.usable() || h.closed || s.stopped.End-h.at <= maxBadEnd {
-		h.decide(addr, unwritable)
+	if s.stopped == nil || !s.usable() || h.closed || s.stopped.End-h.at <= recovery.MaxBadEnd {
+		h.decide(addr, recovery.Unwritable)
 		return
 	}
 	op.WholePages = true
 	s.disk(op, func(r *storage.Result) {
 		if !s.written(h, addr, r) {
-			h.decide(addr, unwritable)
+			h.decide(addr, recovery.Unwritable)
 		}
 	})
 }
@@ -261,38 +247,16 @@ func (s *Service) extend(h *hole, addr string, records []byte) {
 	at := h.at + ha.LogOffset(len(records))
 	s.read(addr, wire.ReadLogRequest{Offset: at, Bytes: askBytes}, func(a *answer) {
 		if s.followLog(); a == nil || h.closed || !s.usable() {
-			h.decide(addr, silent)
+			h.decide(addr, recovery.Silent)
 			return
 		}
 		own := s.describe(at)
-		if end, _ := sharedEnd(&own, &a.ReadLogResponse, ha.LogOffset(s.o.MappedFileSizeCommitLog)); end > at && len(a.records) > 0 {
+		if end, _ := recovery.SharedEnd(&own, &a.ReadLogResponse, ha.LogOffset(s.o.MappedFileSizeCommitLog)); end > at && len(a.records) > 0 {
 			s.write(h, addr, slices.Concat(records, a.records), end)
 		} else {
-			h.decide(addr, unwritable)
+			h.decide(addr, recovery.Unwritable)
 		}
 	})
-}
-
-func sameName(a, b ha.StoreID) bool { return a == b || a == "" || b == "" }
-
-// sharedEnd says up to where two logs hold the same records, from the offset that both
-// describe. They do only if they have the same name and the same epoch there (R1).
-func sharedEnd(own, peer *wire.ReadLogResponse, segment ha.LogOffset) (end ha.LogOffset, same bool) {
-	if !sameName(own.Log, peer.Log) || own.Epoch != peer.Epoch || own.EpochStart != peer.EpochStart {
-		return 0, false
-	}
-	if own.Epoch == 0 && own.EpochEnd != peer.EpochEnd { // RocketMQ wrote it, and only its end can be compared
-		return 0, false
-	}
-	end = ha.MaxLogOffset
-	for _, e := range [...]ha.LogOffset{own.EpochEnd, peer.EpochEnd} {
-		if e != 0 && e%segment == 0 && own.EpochEnd != peer.EpochEnd {
-			end = min(end, e-maxPadding) // padding counts to the old epoch, whose master may have a record there (P24)
-		} else if e != 0 {
-			end = min(end, e)
-		}
-	}
-	return end, true
 }
 
 // written takes the result of an OpRepair, unless an unreadable neighbour was in the way.
@@ -308,10 +272,12 @@ func (s *Service) written(h *hole, addr string, r *storage.Result) (taken bool) 
 		}
 	case errors.Is(r.Err, storage.ErrFailed):
 		s.diskFailed(r)
+	case forked && s.stale():
+		h.decide(addr, recovery.Contradicts)
 	case forked, errors.Is(r.Err, storage.ErrInvalid):
-		h.decide(addr, lacks)
+		h.decide(addr, recovery.Lacks)
 	case errors.Is(r.Err, storage.ErrStale), errors.Is(r.Err, storage.ErrRange), errors.Is(r.Err, storage.ErrDiskFull):
-		h.decide(addr, silent)
+		h.decide(addr, recovery.Silent)
 	default:
 		return false
 	}

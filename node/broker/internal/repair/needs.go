@@ -15,4 +15,6 @@ type Parts interface {
 	// LogName is the name of the open log, "" when it is not known.
 	LogName() ha.StoreID
 	GroupLevel() feature.Level
+	// KeepFrom is the offset from which the log holds what retention must keep.
+	KeepFrom() ha.LogOffset
 }

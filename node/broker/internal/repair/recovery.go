@@ -1,30 +1,16 @@
 package repair
 
 import (
-	"cmp"
+	"errors"
 	"slices"
 	"time"
 
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
-	"lockstep/node/broker/internal/config"
-	"lockstep/node/wire"
+	"lockstep/node/broker/internal/recovery"
 	"lockstep/storage"
 	"lockstep/storage/vfs"
-)
-
-const (
-	// passWait is how long recovery waits for a copy before it leaves a damaged message in the log.
-	passWait = 2 * time.Second
-	// cutWait is how long it waits before it takes bytes above the durable floor for a torn write.
-	cutWait = 5 * time.Second
-	// masterCutWait replaces it for a classic master, whose slaves could not follow it after a wrong cut.
-	masterCutWait = 30 * time.Second
-	// maxBlindCut bounds what is cut although no master has overruled it. It all fits in the salvaged file.
-	maxBlindCut = 64 << 20
-	// maxBadEnd bounds what is cut because no copy covers the whole of the log's unreadable last page.
-	maxBadEnd = 16 << 10
 )
 
 // stoppedRecovery is a recovery that waits at a damaged record (R3). Until it ends the broker
@@ -33,18 +19,11 @@ type stoppedRecovery struct {
 	storage.Recovered
 	hole      *hole
 	since     node.Time // 0 before the first Settle
-	givenUp   bool      // an operator does without the oldest segment
+	givenUp   bool      // an operator does without the oldest segment, or without what a stale log lacks
 	passing   bool      // it has been tried with storage.ReopenPassing
 	reopening bool
 	reopen    storage.Reopen
 	issued    bool
-}
-
-func (r *stoppedRecovery) cutWait() time.Duration {
-	if r.Hole.Precious {
-		return masterCutWait
-	}
-	return cutWait
 }
 
 // start opens the other parts.
@@ -52,6 +31,8 @@ func (s *Service) start(r storage.Recovered) error {
 	if err := s.parts.Open(r); err != nil {
 		return err
 	}
+	s.unsaved = s.unsaved || s.shown != recovery.Position{}
+	s.shown = recovery.Position{}
 	for _, e := range r.Passed {
 		s.noteHole(&storage.DamageError{File: s.fileOf(e.Log), Offset: int64(e.Log) % s.o.MappedFileSizeCommitLog, Log: e.Log,
 			Reason: "a message of " + e.Topic + " cannot be read", Remedy: "it is copied from a replica as soon as one has it"})
@@ -75,11 +56,12 @@ func (s *Service) recovered(r storage.Recovered) error {
 		s.noteSalvaged(r.Salvaged)
 		return nil
 	}
-	s.call = nil
+	s.check = nil
 	s.dropHoles(func(h *hole) bool { return h.at != r.Hole.Damage.Log })
 	s.stopped = &stoppedRecovery{Recovered: r, hole: s.noteHole(r.Hole.Damage)}
 	if s.noteSalvaged(r.Salvaged); before != nil {
-		if s.stopped.passing = before.reopen != storage.ReopenStrict && before.reopen != storage.ReopenDropping; before.hole == s.stopped.hole {
+		s.stopped.passing = before.reopen.Passes()
+		if before.hole == s.stopped.hole {
 			s.stopped.since = before.since
 		} else if before.hole.at == s.stopped.hole.at { // the copy did not help: do not spin
 			s.stopped.hole.next = s.env.Now.Mono.Add(firstRetry)
@@ -89,42 +71,34 @@ func (s *Service) recovered(r storage.Recovered) error {
 	return nil
 }
 
-// nextReopen says whether, and how, to recover again.
-func (s *Service) nextReopen() (how storage.Reopen, due bool) {
+// holeEvidence gathers what is known of the place at which recovery has stopped.
+func (s *Service) holeEvidence() *recovery.Evidence {
 	r := s.stopped
-	h, waited := r.hole, s.env.Now.Mono.Sub(r.since)
-	answered := h.failed && s.count(h, unasked, silent) == 0
-	nobodyHasIt := len(s.peers.list) > 0 && s.count(h, lacks, newer) == len(s.peers.list)
-	switch {
-	case h.closed && slices.ContainsFunc(s.holes, func(next *hole) bool { return !next.failed }):
-		return "", false // the damage goes on behind the copy, and each recovery reads much of the log
-	case r.Hole.Oldest && !h.closed:
-		return storage.ReopenDropping, r.givenUp || !s.wantsOldest() || h.failed && s.count(h, overruled, retired) > 0
-	case r.Hole.Doubtful && waited >= r.cutWait() && (!h.closed || waited >= 2*r.cutWait()):
-		return storage.ReopenCutting, true
-	case h.closed && r.passing:
-		return storage.ReopenPassing, true
-	case h.closed:
-		return storage.ReopenStrict, true
-	case r.Hole.Doubtful:
-		return storage.ReopenCutting, answered || s.count(h, overruled, retired) > 0
-	case !r.passing:
-		return storage.ReopenPassing, h.failed || waited >= passWait
+	e := &recovery.Evidence{Stage: recovery.AtHole, Mode: s.o.Mode, Unelected: s.leadsUnelected(), Own: s.own(), Waited: s.waitedSince(r.since), GivenUp: r.givenUp,
+		Segment: s.segment(r.Hole.StoredMillis, r.Hole.Usage)}
+	e.Repair = recovery.Repair{
+		AskedAll: r.hole.failed,
+		Filled:   r.hole.closed,
+		Spreads:  slices.ContainsFunc(s.holes, func(next *hole) bool { return !next.failed }),
+		Passed:   r.passing,
 	}
-	// A cut would also take the records behind the hole, of which the master may need a copy.
-	if s.count(h, retired) > 0 || h.failed && s.count(h, expired) > 0 && s.isOld(r.Hole.StoredMillis) {
-		return storage.ReopenExpiring, true
+	for _, addr := range s.peers.addresses() {
+		e.Peers = append(e.Peers, recovery.Peer{Addr: addr, Registered: addr == s.peers.master, Verdict: r.hole.verdicts[addr]})
 	}
-	unwritableEnd := s.count(h, unwritable) > 0 && r.End-h.at <= maxBadEnd
-	noCopyComes := nobodyHasIt && r.End-h.at <= maxBlindCut && s.dispensable() || s.yieldsTail() && waited >= cutWait && !answered
-	return storage.ReopenCutting, s.count(h, overruled) > 0 || unwritableEnd || noCopyComes
+	return e
 }
 
-// dispensable reports whether a cut at the hole hides no loss (R13): the record was not confirmed, or
-// a peer's log of a newer epoch takes its place.
-func (s *Service) dispensable() bool {
-	r := s.stopped
-	return !r.Hole.Confirmed || s.count(r.hole, newer) > 0
+// waitedSince is the time since an instant, which is 0 before the first Settle.
+func (s *Service) waitedSince(since node.Time) time.Duration {
+	if since == 0 {
+		return 0
+	}
+	return s.env.Now.Mono.Sub(since)
+}
+
+// segment describes a missing segment. storedBehind is the store time of the record behind it.
+func (s *Service) segment(storedBehind int64, disk vfs.Usage) recovery.Segment {
+	return recovery.Segment{Expired: s.isOld(storedBehind), Room: recovery.RoomOn(disk, s.o)}
 }
 
 // isOld reports whether retention may remove the segment in front of a record with this store time.
@@ -132,79 +106,16 @@ func (s *Service) isOld(storedMillis int64) bool {
 	return s.env.Now.Wall-storedMillis >= s.o.FileReservedTime.Milliseconds()
 }
 
-// wantsOldest reports whether a missing oldest segment is worth fetching.
-func (s *Service) wantsOldest() bool {
-	h := s.stopped.Hole
-	return s.worthFetching(h.StoredMillis, h.Usage)
-}
-
-// worthFetching reports whether a missing segment is unexpired and fits below the disk's watermark. An
-// operator may have removed it to make room. storedBehind is the store time of the record behind it.
-func (s *Service) worthFetching(storedBehind int64, u vfs.Usage) bool {
-	if s.isOld(storedBehind) {
-		return false
-	}
-	left := u.Free - 2*s.o.MappedFileSizeCommitLog // the log needs its next segment too
-	watermark := int64(cmp.Or(s.o.DiskMaxUsedSpaceRatio, 100))
-	return u.Total == 0 || left >= 0 && 100*(u.Total-u.Free+s.o.MappedFileSizeCommitLog) <= watermark*u.Total
-}
-
-// yieldsTail reports a log that has lost its end, and need not wait for peers that are silent. A cut
-// also removes the trace of the loss, so somebody else has to answer for what was confirmed (R13):
-// the controllers, who elect no broken claim, or a running master that serves no copies.
-func (s *Service) yieldsTail() bool {
-	r := s.stopped
-	if !r.Hole.Tail || len(s.peers.list) == 0 || s.leadsUnelected() {
-		return false
-	}
-	return s.dispensable() || s.o.Mode == config.ModeController || r.hole.verdicts[s.peers.master] == silent
-}
-
-// compareBeginning asks a peer that has expired a hole's record for the epoch at which its log
-// begins. It expired only what was confirmed and no longer needed, so a log that agrees with it
-// there can do without the same segments (R9).
-func (s *Service) compareBeginning(h *hole, addr string, begin ha.LogOffset) {
-	s.read(addr, wire.ReadLogRequest{Offset: begin}, func(a *answer) {
-		if a == nil || h.closed || s.stopped == nil || a.Min != begin {
-			h.decide(addr, silent)
-			return
-		}
-		own := s.describe(begin)
-		_, same := sharedEnd(&own, &a.ReadLogResponse, ha.LogOffset(s.o.MappedFileSizeCommitLog))
-		continues := same && begin < own.End
-		switch {
-		case continues && s.fromMaster(a) && !s.stopped.Hole.Tail:
-			h.decide(addr, retired)
-		case continues && !s.fromMaster(a):
-			h.decide(addr, expired)
-		case s.fromMaster(a), sameName(own.Log, a.Log) && a.Epoch >= max(s.stopped.Epochs.Last().Epoch, 1):
-			h.decide(addr, overruled)
-		default:
-			h.decide(addr, lacks)
-		}
-	})
-}
-
-// fromMaster reports an answer of the master that a waiting recovery would follow.
-func (s *Service) fromMaster(a *answer) bool {
-	return sameName(s.stopped.Log, a.Log) && a.MasterEpoch >= max(s.stopped.HighestEpoch, 1)
-}
-
 func (s *Service) recoveryDeadline() node.Time {
-	switch r := s.stopped; {
-	case r == nil || r.reopening || r.hole.closed || r.Hole.Oldest:
-		return node.Never
-	case r.Hole.Doubtful:
-		return r.since.Add(r.cutWait())
-	case !r.passing:
-		return r.since.Add(passWait)
-	case s.yieldsTail() && s.env.Now.Mono < r.since.Add(cutWait):
-		return r.since.Add(cutWait)
+	if r := s.stopped; r != nil && !r.reopening {
+		if plan := recovery.Decide(s.holeEvidence()); plan.Deadline > 0 {
+			return r.since.Add(plan.Deadline)
+		}
 	}
 	return node.Never
 }
 
-// settleRecovery recovers again when that is due and no other operation is under way.
+// settleRecovery carries out the plan for the hole, once no other operation is under way.
 func (s *Service) settleRecovery() {
 	r := s.stopped
 	if r == nil || r.issued {
@@ -213,24 +124,40 @@ func (s *Service) settleRecovery() {
 	if r.since == 0 {
 		r.since = max(s.env.Now.Mono, 1)
 	}
-	if !r.reopening {
-		r.reopen, r.reopening = s.nextReopen()
-	}
+	plan := recovery.Decide(s.holeEvidence())
+	r.reopening = r.reopening || plan.Action != recovery.Wait
 	if !r.reopening || len(s.ops) > 0 {
 		return
 	}
-	if r.hole.closed && (r.reopen == storage.ReopenCutting || r.reopen == storage.ReopenExpiring) && s.env.Now.Mono.Sub(r.since) < 2*r.cutWait() {
-		r.reopen = storage.ReopenStrict // a copy has come meanwhile
-	}
-	r.issued = true
+	r.reopen, r.issued = r.reopenFor(plan.Action), true
 	s.disk(storage.Op{Lane: storage.LaneMeta, Kind: storage.OpReopen, Name: string(r.reopen)}, func(res *storage.Result) {
-		if res.Err == nil && r.reopen == storage.ReopenExpiring {
+		if res.Err == nil && plan.Action == recovery.Expire {
 			s.env.Emit(event.Event{Kind: event.Expired, Off: res.Recovered.Min, Text: "with a damaged record that other replicas have expired"})
-		} else if res.Err == nil && r.reopen == storage.ReopenDropping {
+		} else if res.Err == nil && plan.Action == recovery.Drop {
 			s.env.Emit(event.Event{Kind: event.Expired, Off: r.Min + ha.LogOffset(s.o.MappedFileSizeCommitLog), Text: r.Hole.Damage.File + " is missing, and is not fetched again"})
 		}
 		s.reopened(res)
 	})
+}
+
+// reopenFor is the store's part of an action. A plan that has turned into a wait while the disk
+// operations drained only recovers again.
+func (r *stoppedRecovery) reopenFor(action recovery.Action) storage.Reopen {
+	switch {
+	case action == recovery.Cut:
+		return storage.ReopenCutting
+	case action == recovery.Clear:
+		return storage.ReopenClearing
+	case action == recovery.Expire:
+		return storage.ReopenExpiring
+	case action == recovery.LeaveGap:
+		return storage.ReopenWithGap
+	case action == recovery.Drop:
+		return storage.ReopenDropping
+	case action == recovery.Pass, r.passing:
+		return storage.ReopenPassing
+	}
+	return storage.ReopenStrict
 }
 
 // reopened takes the result of an OpReopen.
@@ -253,9 +180,21 @@ func (s *Service) diskFailed(r *storage.Result) {
 	if s.stopped != nil {
 		s.stopped.reopening, s.stopped.issued = true, true
 	} else {
-		s.call.busy, s.call.closing = true, true
+		s.check.busy, s.check.closing = true, true
 	}
 	s.disk(storage.Op{Lane: storage.LaneMeta, Kind: storage.OpSuspect, Name: reason}, func(*storage.Result) {
 		s.exit = &node.Exit{Code: node.ExitSuspect, Reason: "store suspect: " + reason}
 	})
+}
+
+// quit ends a broker that has not started because a disk operation has failed.
+func (s *Service) quit(r *storage.Result) {
+	switch {
+	case errors.Is(r.Err, storage.ErrFailed):
+		s.diskFailed(r)
+	case errors.Is(r.Err, storage.ErrDiskFull):
+		s.exit = &node.Exit{Code: node.ExitFailed, Reason: r.Err.Error()}
+	default:
+		s.exit = &node.Exit{Code: node.ExitRefused, Reason: r.Err.Error()}
+	}
 }

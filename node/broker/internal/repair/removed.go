@@ -7,6 +7,7 @@ import (
 
 	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/broker/internal/recovery"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -47,7 +48,7 @@ func (s *Service) weighRemoved(base ha.LogOffset) {
 		}
 		stored := next.StoreMillis
 		s.readOwn(storage.Op{Kind: storage.OpUsage}, func(disk *storage.Result) {
-			if s.worthFetching(stored, disk.Usage) {
+			if s.segment(stored, disk.Usage).Wanted() {
 				s.seekRemoved(base)
 			}
 		})
@@ -71,7 +72,7 @@ func (s *Service) seekRemoved(base ha.LogOffset) {
 				return
 			}
 			own := s.describe(base)
-			if end, _ := sharedEnd(&own, &a.ReadLogResponse, ha.LogOffset(s.o.MappedFileSizeCommitLog)); end > base {
+			if end, _ := recovery.SharedEnd(&own, &a.ReadLogResponse, ha.LogOffset(s.o.MappedFileSizeCommitLog)); end > base {
 				found = true
 				s.recreate(base)
 			}

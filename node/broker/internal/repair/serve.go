@@ -6,6 +6,7 @@ import (
 
 	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/broker/internal/recovery"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -13,21 +14,26 @@ import (
 // maxServing bounds the reads under way for other brokers.
 const maxServing = 8
 
-// describe says what this log is, and which epoch it has at an offset.
-func (s *Service) describe(off ha.LogOffset) (d wire.ReadLogResponse) {
-	var epochs ha.Epochs
-	id := s.store.ID()
+// own describes this broker's log, as far as it is written.
+func (s *Service) own() recovery.Log {
 	if r := s.unstarted(); r != nil {
-		d.Log, d.Min, d.End, epochs, id = r.Log, r.Min, r.End, r.Epochs, r.Identity
-	} else {
-		d.Log, d.Min, d.End, epochs = s.parts.LogName(), s.log.Min(), s.log.Written(), s.log.Epochs()
+		return recovery.Describe(r)
+	}
+	log := s.log.Describe()
+	log.Name, log.End = s.parts.LogName(), s.log.Written()
+	return log
+}
+
+// stale reports that recovery has stopped at records which are not of the epochs that the store lists.
+func (s *Service) stale() bool { return s.stopped != nil && s.stopped.Hole.Stale }
+
+// describe says what this log is, and which epoch it has at an offset.
+func (s *Service) describe(off ha.LogOffset) wire.ReadLogResponse {
+	d, id := s.own().At(off), s.store.ID()
+	if r := s.unstarted(); r != nil {
+		id = r.Identity
 	}
 	d.Store, d.Nonce = id.Store, nonceOf(id)
-	if e, end, ok := epochs.At(off, 0); ok {
-		d.Epoch, d.EpochStart, d.EpochEnd = e.Epoch, e.Start, end
-	} else if len(epochs) > 0 {
-		d.EpochEnd = epochs[0].Start
-	}
 	if s.role.Serving() {
 		d.MasterEpoch, d.MasterStart = s.role.Epoch(), s.role.Start()
 	}
@@ -52,17 +58,24 @@ func (s *Service) ServeRead(_ node.Now, id node.SessionID, f *wire.Frame) {
 		s.env.Reply(id, &request, wire.CodeSystemBusy, "the log cannot be read now: try again", nil, nil)
 	}
 	salvaged := h.Salvaged && !h.Compare && h.Offset >= d.End && s.usable()
+	trusted := d.End
+	if s.stale() {
+		trusted = s.stopped.Hole.Damage.Log
+	}
 	switch {
 	case h.Bytes < 0 || h.Bytes > storage.MaxCopyBytes:
 		s.env.Reject(id, f, wire.CodeSystemError, fmt.Sprintf("%d bytes were asked for: the limit is %d", h.Bytes, storage.MaxCopyBytes))
 	case h.Bytes == 0 || h.Offset < d.Min || h.Offset >= d.End && !salvaged || h.Compare && d.MasterEpoch == 0:
+		s.env.ReplyOK(id, f, d)
+	case h.Offset >= trusted && !salvaged:
+		d.Damaged = true
 		s.env.ReplyOK(id, f, d)
 	case !s.usable() || s.serving == maxServing:
 		busy()
 	default:
 		op := storage.Op{Lane: storage.LaneRead, Kind: storage.OpCopy, Gen: s.log.Generation(), Off: h.Offset, Salvaged: salvaged}
 		if !salvaged {
-			op.Max = int(min(ha.LogOffset(h.Bytes), d.End-h.Offset))
+			op.Max = int(min(ha.LogOffset(h.Bytes), trusted-h.Offset))
 		}
 		if s.serving++; h.Compare {
 			op.Kind = storage.OpVerify

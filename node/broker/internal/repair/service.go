@@ -12,6 +12,7 @@ import (
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/recovery"
 	"lockstep/node/broker/internal/role"
 	"lockstep/node/wire"
 	"lockstep/storage"
@@ -45,10 +46,15 @@ type Service struct {
 	removed  removals
 	compared comparison
 	stopped  *stoppedRecovery // nil once the store is open
-	call     *rollCall        // nil unless the open store waits for the peers' word
-	ranAt    string           // the address at which the store last ran
-	fork     string           // why this log cannot follow; "" when it can
-	exit     *node.Exit
+	check    *startCheck      // nil unless the open store waits for the peers' word
+	gap      gap
+	// shown is the furthest log that a slave has shown to this classic master since it last led, and
+	// givenUp says that an operator lets it lead without that.
+	shown   recovery.Position
+	givenUp bool
+	ranAt   string // the address at which the store last ran
+	fork    string // why this log cannot follow; "" when it can
+	exit    *node.Exit
 
 	ops        map[uint64]func(*storage.Result) // looked up, never ranged over
 	serving    int                              // reads for other brokers
@@ -69,6 +75,7 @@ func (s *Service) Connect(o *config.Options, e *env.Env, r *role.State, log *com
 // Open starts the other parts, unless recovery has stopped at a damaged record.
 func (s *Service) Open(r storage.Recovered) error {
 	s.history, s.ranAt = r.Repair.Repairs, r.Repair.Address
+	s.shown, s.gap.end = recovery.Position{Epoch: r.Repair.ShownEpoch, End: r.Repair.ShownEnd}, r.Repair.GapEnd
 	for _, addr := range r.Repair.Peers {
 		s.meet(addr)
 	}
@@ -81,20 +88,20 @@ func (s *Service) unstarted() *storage.Recovered {
 	switch {
 	case s.stopped != nil:
 		return &s.stopped.Recovered
-	case s.call != nil:
-		return &s.call.Recovered
+	case s.check != nil:
+		return &s.check.Recovered
 	}
 	return nil
 }
 
 // Halted reports that no other part may run: they have not started, or the log has forked.
-func (s *Service) Halted() bool { return s.stopped != nil || s.call != nil || s.fork != "" }
+func (s *Service) Halted() bool { return s.stopped != nil || s.check != nil || s.fork != "" }
 
 // Why says what halts the broker.
 func (s *Service) Why() string {
 	switch {
-	case s.call != nil:
-		return s.rollCallWhy()
+	case s.check != nil:
+		return s.explainStart(recovery.Decide(s.startEvidence()))
 	case s.stopped == nil:
 		return s.fork
 	}
@@ -105,12 +112,14 @@ func (s *Service) Why() string {
 	return fmt.Sprintf("recovery waits for a copy of %s from byte %d, which is log offset %d (%s): %s", d.File, d.Offset, d.Log, d.Reason, s.remedy())
 }
 
-func (s *Service) remedy() string {
-	target := s.o.BrokerName
-	if s.stopped != nil {
-		target = "--broker " + s.o.Address
+func (s *Service) remedy() string { return recovery.NoCopy.Remedy(s.target()) }
+
+// target names this broker for `lockstep admin skip-damaged`. A damaged record is given up on the master.
+func (s *Service) target() string {
+	if s.Halted() || s.hasGap() && !s.role.Master() {
+		return "--broker " + s.o.Address
 	}
-	return "start the other replicas; if none has it, restore that file and restart, or give it up with `lockstep admin skip-damaged " + target + "`"
+	return s.o.BrokerName
 }
 
 // Unrepaired names the first damaged record that no replica has supplied, or is "".
@@ -162,8 +171,8 @@ func (s *Service) usable() bool {
 	if s.stopped != nil {
 		return !s.stopped.reopening && s.exit == nil
 	}
-	if s.call != nil {
-		return !s.call.closing && s.exit == nil
+	if s.check != nil {
+		return !s.check.closing && s.exit == nil
 	}
 	return s.fork == "" && s.store.Repairable()
 }
@@ -181,18 +190,19 @@ func (s *Service) Settle() {
 		s.settleLookup()
 		s.settleHoles()
 		s.settleComparison()
+		s.settleGap()
 		s.settleSave()
 	}
 	s.settleRecovery()
-	s.settleRollCall()
+	s.settleStart()
 	s.settleHeld()
 }
 
 // Deadline is when Settle has something to do.
 func (s *Service) Deadline() node.Time {
-	d := min(s.calls.deadline(), s.heldDeadline(), s.recoveryDeadline(), s.rollCallDeadline(), s.announceDeadline())
+	d := min(s.calls.deadline(), s.heldDeadline(), s.recoveryDeadline(), s.startDeadline(), s.announceDeadline())
 	if s.usable() {
-		d = min(d, s.lookupDeadline(), s.holesDeadline(), s.comparisonDeadline())
+		d = min(d, s.lookupDeadline(), s.holesDeadline(), s.comparisonDeadline(), s.gapDeadline())
 	}
 	return d
 }
@@ -212,13 +222,17 @@ func (s *Service) followLog() {
 }
 
 func (s *Service) settleSave() {
-	if !s.unsaved || s.saving || s.role.Stop() != role.StopNot || s.call != nil {
+	mayBeCopy := s.check != nil && s.check.origin != "" // the old address stays until that is ruled out
+	if !s.unsaved || s.saving || s.role.Stop() != role.StopNot || mayBeCopy {
 		return
 	}
 	s.unsaved, s.saving = false, true
-	state := storage.RepairState{Peers: s.peers.addresses(), Repairs: s.history, Address: s.ranAt}
 	// It is a cache, so a failure is left to the next change.
-	s.disk(storage.Op{Lane: storage.LaneMeta, Kind: storage.OpSave, Name: storage.NameRepairState, Blob: state.Encode()}, func(*storage.Result) { s.saving = false })
+	s.disk(storage.Op{Lane: storage.LaneMeta, Kind: storage.OpSave, Name: storage.NameRepairState, Blob: s.state().Encode()}, func(*storage.Result) { s.saving = false })
+}
+
+func (s *Service) state() storage.RepairState {
+	return storage.RepairState{Peers: s.peers.addresses(), Repairs: s.history, Address: s.ranAt, GapEnd: s.gap.end, ShownEpoch: s.shown.Epoch, ShownEnd: s.shown.End}
 }
 
 func (s *Service) noteRepaired(at ha.LogOffset, records int64, from string) {
@@ -260,6 +274,10 @@ func (s *Service) Report(r *health.Broker) {
 			r.Unrepaired, r.DamagedFiles = append(r.Unrepaired, h.at), append(r.DamagedFiles, s.fileOf(h.at))
 		}
 	}
+	if at, open := s.missingRange(); open {
+		r.Unrepaired = append(r.Unrepaired, at)
+	}
+	r.Gap = s.Gap()
 	slices.Sort(r.DamagedFiles)
 	r.DamagedFiles = slices.Compact(r.DamagedFiles)
 }

@@ -433,7 +433,7 @@ func (ms *Master) refuse(r *replica, why string, outOfRange bool) {
 	if ms.role.Master() {
 		term = ms.role.Epoch()
 	}
-	ms.say(r, &wire.Replica{Kind: wire.ReplicaRefuse, Term: term, Min: ms.log.Min(), Reason: why, OutOfRange: outOfRange, Diverged: r.diverged, Log: ms.store.Lineage()}, nil)
+	ms.say(r, &wire.Replica{Kind: wire.ReplicaRefuse, Term: term, Min: ms.log.Min(), Offset: ms.log.Gap(), Reason: why, OutOfRange: outOfRange, Diverged: r.diverged, Log: ms.store.Lineage()}, nil)
 	ms.closeReplica(r, why)
 }
 

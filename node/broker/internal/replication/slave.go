@@ -11,6 +11,7 @@ import (
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/recovery"
 	"lockstep/node/broker/internal/role"
 	"lockstep/node/internal/suspicion"
 	"lockstep/node/wire"
@@ -45,6 +46,7 @@ const (
 	upAsking                        // asking the master where its replication port is
 	upDialling                      // the stream is being opened
 	upGreeted                       // Hello sent
+	upSampling                      // the master's first records are awaited, see join.go
 	upCutting                       // the own log is cut to the consistent point
 	upStarted                       // receiving
 )
@@ -82,8 +84,10 @@ type upstream struct {
 	rebuild string
 	origin  ha.LogOffset // where a rebuild begins
 	unaided bool         // it needs no operator
-	// askedForRebuild: RebuildNeeded was emitted for a refusal that the slave goes on trying against.
-	askedForRebuild bool
+	// sample is the evidence by which this log must start over, while the master's first records are awaited.
+	sample *recovery.Evidence
+	// told is what RebuildNeeded has said of a refusal that the slave goes on trying against.
+	told string
 	// refusals counts how often in a row the master of this epoch has refused, and refusal is its last reason.
 	refusals int
 	refusal  string
@@ -128,6 +132,9 @@ func (sl *Slave) CloseUpstream(reason string) {
 	if u.digest.failed() { // the record may be repaired by the next try
 		u.digest = nil
 	}
+	if u.phase >= upGreeted {
+		u.sample = nil // the next session begins with new evidence
+	}
 	u.session, u.ask, u.asked = 0, 0, env.Call{}
 	u.stamp, u.owed, u.silent = 0, false, false
 	u.phase, u.partial, u.begins, u.welcome = upIdle, nil, ha.EpochStart{}, nil
@@ -149,12 +156,12 @@ func (sl *Slave) Settle() {
 	case upIdle:
 		if u.unaided && !sl.log.Cutting() && !sl.authority.View().Set.Has(sl.store.BrokerID()) {
 			// Out of the set, nothing counts on this log any more (P19).
-			sl.log.WantOrigin(u.origin, u.rebuild)
+			sl.log.WantStartOver(u.origin, u.rebuild)
 			sl.env.Changed()
 			return
 		}
 		sl.dialMaster()
-	case upAsking, upDialling, upGreeted:
+	case upAsking, upDialling, upGreeted, upSampling:
 		if sl.env.Now.Mono >= u.heard.Add(sl.o.HAHousekeepingInterval) {
 			sl.CloseUpstream("the master does not answer")
 		}
@@ -214,9 +221,14 @@ func (sl *Slave) AskAnswer(f *wire.Frame) {
 func (sl *Slave) UpstreamUp() {
 	u := &sl.up
 	u.phase, u.heard = upGreeted, sl.env.Now.Mono
-	sl.greet(&wire.Replica{Kind: wire.ReplicaHello, Cluster: sl.o.BrokerClusterName, Group: sl.o.BrokerName, Self: sl.store.Self(), Nonce: sl.store.ID().Nonce,
+	h := &wire.Replica{Kind: wire.ReplicaHello, Cluster: sl.o.BrokerClusterName, Group: sl.o.BrokerName, Self: sl.store.Self(), Nonce: sl.store.ID().Nonce,
 		Term: sl.role.Epoch(), Epoch: sl.role.Epoch(), Offset: sl.log.Durable(), Min: sl.log.Min(), Epochs: sl.log.Epochs(),
-		SegmentBytes: sl.o.MappedFileSizeCommitLog, PropCRC: sl.o.EnabledAppendPropCRC, Class: sl.o.AckClass, Learner: sl.o.AsyncLearner})
+		SegmentBytes: sl.o.MappedFileSizeCommitLog, PropCRC: sl.o.EnabledAppendPropCRC, Class: sl.o.AckClass, Learner: sl.o.AsyncLearner}
+	if u.sample != nil {
+		first := u.sample.Join.Master.First
+		h.Min, h.Offset, h.Epochs, u.digest = first, first, nil, nil
+	}
+	sl.greet(h)
 }
 
 // UpstreamFrame records what the master says.
@@ -233,6 +245,8 @@ func (sl *Slave) UpstreamFrame(f *wire.Frame) {
 		sl.refused(h)
 	case h.Kind == wire.ReplicaAppend && u.phase == upStarted:
 		sl.receive(h, f.Body)
+	case h.Kind == wire.ReplicaAppend && u.phase == upSampling:
+		sl.sampled(h, f.Body)
 	default:
 		sl.dropMaster(fmt.Sprintf("%v does not come at this point of the session with a master", h.Kind))
 	}
@@ -260,28 +274,14 @@ func (sl *Slave) refused(h *wire.Replica) {
 	if h.Diverged {
 		sl.needRebuild(h.Reason)
 	}
-	if h.OutOfRange && h.Term == sl.role.Epoch() && int64(h.Min)%sl.o.MappedFileSizeCommitLog == 0 {
-		sl.cannotJoin(h)
+	if h.OutOfRange && h.Term == sl.role.Epoch() && sl.namesSegments(h) {
+		e := sl.evidence(h)
+		sl.stayApart(e, recovery.Decide(e))
 	}
 }
 
 // refusedPause is the time before a refused slave tries again.
 const refusedPause = 2 * time.Second
-
-// lastingRefusals is how many refusals in a row are more than a master's outdated view explains.
-const lastingRefusals = 3
-
-// Refusal says why the master keeps refusing this slave, or this slave the master's log. Otherwise it is "".
-func (sl *Slave) Refusal() string {
-	switch u := &sl.up; {
-	case !sl.role.Following():
-	case u.refusals >= lastingRefusals:
-		return "the master refuses this slave: " + u.refusal
-	case u.rejections >= lastingRefusals:
-		return "the master's log does not continue this one: " + u.rejection
-	}
-	return ""
-}
 
 // welcomed finds the consistent point and cuts the own log to it, durably, before
 // anything is acknowledged above it (P10).
@@ -292,67 +292,27 @@ func (sl *Slave) welcomed(h *wire.Replica) {
 		sl.dropMaster(fmt.Sprintf("broker %d answers in epoch %d, the master of epoch %d is %d", h.Self.Broker, max(h.Term, h.Epoch), sl.role.Epoch(), sl.authority.View().Master))
 		return
 	}
-	if h.Log != "" && sl.store.Lineage() != "" && h.Log != sl.store.Lineage() && sl.log.Min() != sl.log.End() {
-		sl.CloseUpstream("another log")
-		sl.needRebuild(fmt.Sprintf("this log began in store %s, the master's in %s: it is that of another cluster, or the group began anew without it; correct storePathRootDir, or move the directory away and start empty", sl.store.Lineage(), h.Log))
+	if u.sample != nil {
+		sl.askForSample()
 		return
 	}
-	if sl.uncompared(h) {
+	e := sl.evidence(h)
+	plan := recovery.Decide(e)
+	if plan.Reason != recovery.OtherLog && sl.uncompared(h) {
 		return
-	}
-	point, ok := sl.log.End(), true
-	if len(sl.log.Epochs()) > 0 || sl.log.Min() != sl.log.End() {
-		point, ok = ha.ConsistentPoint(sl.log.Epochs(), sl.log.End(), h.Epochs, h.Offset)
-	}
-	if u.digest != nil && aligned(sl.log.Epochs(), sl.log.End(), h.Epochs) {
-		point, ok = sl.log.End(), true
 	}
 	u.digest = nil
-	if !ok {
-		sl.CloseUpstream("no epoch in common")
-		sl.needRebuild("the log shares no epoch with the master's")
+	if plan.Action != recovery.Proceed && plan.Action != recovery.Cut {
+		sl.CloseUpstream(plan.Reason.String())
+		sl.stayApart(e, plan)
 		return
 	}
-	if point < sl.log.Min() {
-		why := fmt.Sprintf("the logs part at %d, this log begins at %d", point, sl.log.Min())
-		sl.CloseUpstream(why)
-		sl.needRebuild(why)
-		return
-	}
-	if why := sl.GuardCut(point, h.Epochs); why != "" {
-		sl.CloseUpstream(why)
-		sl.needRebuild(why)
-		return
-	}
-	u.welcome, u.point, u.phase = h, point, upCutting
-	u.named, u.refusals, u.askedForRebuild = 0, 0, false
+	u.welcome, u.point, u.phase = h, plan.At, upCutting
+	u.named, u.refusals, u.told = 0, 0, ""
 	sl.link.Hurry()
-	if point < sl.log.End() {
-		sl.log.WantCut(point)
+	if plan.Action == recovery.Cut {
+		sl.log.WantCut(plan.At)
 	}
-}
-
-// GuardCut refuses to cut what this replica has promised: below its persisted
-// confirm, or below what it acknowledged in this epoch. Only an epoch that the
-// master's list marks as unclean may take it away (P10). Any other such cut is the
-// effect of a bug somewhere, and must be loud.
-func (sl *Slave) GuardCut(point ha.LogOffset, master ha.Epochs) string {
-	limit := sl.log.SavedConfirm()
-	if sl.store.ClassicRole() != "" {
-		limit = sl.log.End() // any record of a classic log may be acknowledged
-	}
-	if sl.up.promisedIn == sl.role.Epoch() {
-		limit = max(limit, sl.up.promised)
-	}
-	if point >= limit {
-		return ""
-	}
-	for _, e := range master {
-		if e.Unclean && e.Start >= point && e.Epoch > sl.log.Epochs().Last().Epoch {
-			return ""
-		}
-	}
-	return fmt.Sprintf("following broker %d would cut the log at %d, below %d which this replica has promised to keep", sl.authority.View().Master, point, limit)
 }
 
 // startTransfer asks for data once the cut is durable.
@@ -362,7 +322,7 @@ func (sl *Slave) startTransfer() {
 		return
 	}
 	invariant.That(sl.log.End() == u.point, "the log ends at %d after a cut to %d", sl.log.End(), u.point)
-	if sl.lostTables() {
+	if !sl.stillJoins() {
 		return
 	}
 	u.phase, u.partial, u.confirm = upStarted, nil, u.welcome.Confirm

@@ -48,6 +48,7 @@ type Reader interface {
 	Durable() ha.LogOffset
 	End() ha.LogOffset
 	Epochs() ha.Epochs
+	Gap() ha.LogOffset
 	Generation() uint32
 	Grown() []*commitlog.Queue
 	Hot(off ha.LogOffset, size int32) []byte

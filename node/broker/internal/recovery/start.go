@@ -1,0 +1,81 @@
+package recovery
+
+import "slices"
+
+// The conditions of the stages Moved and BeforeLeading. A store can be whole and still be the wrong
+// one: emptied, rolled back or copied (R12).
+
+func twinRuns(e *Evidence) bool    { return e.Start.Twin }
+func searching(e *Evidence) bool   { return e.Start.Searching }
+func extended(e *Evidence) bool    { return e.Start.Extended }
+func masterRuns(e *Evidence) bool  { return e.runningMaster() != nil }
+func hasSource(e *Evidence) bool   { return e.source() != nil }
+func peerIsAhead(e *Evidence) bool { return e.furthestAhead() != nil }
+
+func slaveUnheard(e *Evidence) bool { return e.Start.Searching || e.peerIsSilent() }
+
+func (e *Evidence) peerIsSilent() bool {
+	return slices.ContainsFunc(e.Peers, func(p Peer) bool { return p.Log == nil })
+}
+
+// shownLogAway holds if a peer has shown more than this log holds, and may be among the silent ones.
+func shownLogAway(e *Evidence) bool {
+	everyoneHeard := len(e.Peers) > 0 && !e.peerIsSilent()
+	return e.Start.Shown.Compare(e.Own.Position()) > 0 && !everyoneHeard
+}
+
+// namesConflict holds for an empty log beside two logs of different names. Nothing says which is the group's.
+func namesConflict(e *Evidence) bool {
+	best := e.furthestAhead()
+	other := func(p Peer) bool { return e.isAhead(&p) && !SameName(p.Log.Name, best.Log.Name) }
+	return e.Own.Empty() && slices.ContainsFunc(e.Peers, other)
+}
+
+// newerLogDiverges holds if the furthest log covers the end of this one, and has other records there.
+func newerLogDiverges(e *Evidence) bool {
+	best := e.furthestAhead()
+	return best != nil && best.Log.First <= e.Own.End && !e.Own.continuedBy(*best.Log)
+}
+
+func (e *Evidence) runningMaster() *Peer {
+	return e.best(func(p *Peer) bool { return p.Log != nil && p.Serves })
+}
+
+// isAhead reports a peer whose log may be this one, and reaches further. An empty log can become any.
+func (e *Evidence) isAhead(p *Peer) bool {
+	if p.Log == nil || p.Log.Position().Compare(e.Own.Position()) <= 0 {
+		return false
+	}
+	return e.Own.Empty() || SameName(e.Own.Name, p.Log.Name)
+}
+
+func (e *Evidence) furthestAhead() *Peer { return e.best(e.isAhead) }
+
+// Furthest is the position that a classic master must remember as Start.Shown.
+func (e *Evidence) Furthest() Position {
+	if p := e.furthestAhead(); p != nil && p.Log.Position().Compare(e.Start.Shown) > 0 {
+		return p.Log.Position()
+	}
+	return e.Start.Shown
+}
+
+// source is the furthest log that continues this one. An empty log takes its beginning from the
+// source, so it prefers one that has not lost its own.
+func (e *Evidence) source() *Peer {
+	continues := func(p *Peer) bool { return e.isAhead(p) && e.Own.continuedBy(*p.Log) }
+	if whole := e.best(func(p *Peer) bool { return continues(p) && p.Log.Gap == 0 }); whole != nil && e.Own.Empty() {
+		return whole
+	}
+	return e.best(continues)
+}
+
+// best returns the peer with the furthest log among those that pass, or nil.
+func (e *Evidence) best(pass func(*Peer) bool) (best *Peer) {
+	for i := range e.Peers {
+		p := &e.Peers[i]
+		if pass(p) && (best == nil || p.Log.Position().Compare(best.Log.Position()) > 0) {
+			best = p
+		}
+	}
+	return best
+}

@@ -1,0 +1,150 @@
+package recovery
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"lockstep/internal/ha"
+	"lockstep/node/broker/internal/config"
+	"lockstep/storage"
+	"lockstep/storage/vfs"
+)
+
+var update = flag.Bool("update", false, "rewrite the manual's table")
+
+func atHole(h storage.Hole, r Repair, verdicts ...Verdict) Evidence {
+	h.Damage = &storage.DamageError{Log: 100}
+	e := Evidence{Stage: AtHole, Own: Log{End: 200, Hole: &h}, Repair: r}
+	for _, v := range verdicts {
+		e.Peers = append(e.Peers, Peer{Verdict: v})
+	}
+	return e
+}
+
+func joining(own Log, j Join) Evidence { return Evidence{Stage: Joining, Own: own, Join: j} }
+
+// examples are the rows that depend on what the enumeration leaves out: bytes, addresses and unclean epochs.
+var examples = map[Reason]Evidence{
+	DamageSpreads:      atHole(storage.Hole{}, Repair{Filled: true, Spreads: true}),
+	OldestStillMissing: atHole(storage.Hole{Oldest: true, Known: true}, Repair{AskedAll: true}),
+	MasterTailFilled:   atHole(storage.Hole{Doubtful: true, Precious: true}, Repair{Filled: true}),
+	MasterTailAwaited:  atHole(storage.Hole{Doubtful: true, Precious: true}, Repair{AskedAll: true}, Silent),
+	TailFilled:         atHole(storage.Hole{Doubtful: true}, Repair{Filled: true}),
+	StaleDispensable:   atHole(storage.Hole{Stale: true}, Repair{AskedAll: true}, Lacks, Newer),
+	LastPageBad:        atHole(storage.Hole{Confirmed: true}, Repair{Passed: true}, Unwritable),
+	Copied:             {Stage: Moved, Start: Start{Twin: true}},
+	OriginAwaited:      {Stage: Moved, Start: Start{Searching: true}, Waited: time.Second},
+	OriginGone:         {Stage: Moved, Start: Start{Searching: true}, Waited: originWait},
+	GapGivenUp:         {Stage: WithGap, GivenUp: true},
+	StoreDoubted:       {Stage: Stuck, Join: Join{Covered: true, Doubted: true}},
+	OthersFollow:       {Stage: Stuck, Join: Join{Covered: true, OthersFollow: true}},
+	EitherMayBeWrong:   {Stage: Stuck, Join: Join{Doubted: true, OthersFollow: true}},
+	TablesCut: joining(Log{First: 100, End: 200, Epochs: ha.Epochs{{Epoch: 1}}},
+		Join{Delivered: true, Master: Log{End: 300, Epochs: ha.Epochs{{Epoch: 1}, {Epoch: 2, Start: 200, Unclean: true}}}}),
+	NotJoinable:      joining(Log{Name: "a", End: 200}, Join{OutOfRange: true, Promised: 200, Master: Log{Name: "a", First: 100}}),
+	NoCommonEpoch:    joining(Log{End: 200, Epochs: ha.Epochs{{Epoch: 1}}}, Join{Master: Log{End: 300, Epochs: ha.Epochs{{Epoch: 2}}}}),
+	PartsBeforeFirst: joining(Log{First: 100, End: 200, Epochs: ha.Epochs{{Epoch: 1}}}, Join{Master: Log{End: 300, Epochs: ha.Epochs{{Epoch: 1}, {Epoch: 2, Start: 50}}}}),
+	CutBreaksPromise: joining(Log{End: 200, Epochs: ha.Epochs{{Epoch: 1}}}, Join{Promised: 51, Master: Log{End: 300, Epochs: ha.Epochs{{Epoch: 1}, {Epoch: 2, Start: 50}}}}),
+}
+
+func TestExamples(t *testing.T) {
+	for want, e := range examples {
+		if got := Decide(&e).Reason; got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestRoom(t *testing.T) {
+	for _, c := range []struct {
+		name string
+		used int64
+		edit func(*config.Options)
+		want Room
+	}{
+		{"below diskMaxUsedSpaceRatio", 74, nil, Spare},
+		{"above it", 75, nil, Tight},
+		{"up to the watermark", 84, nil, Tight},
+		{"past it", 85, nil, NoRoom},
+		{"past the warning level", 78, func(o *config.Options) { o.DiskSpaceWarningLevelRatio = 78 }, NoRoom},
+		{"a higher diskMaxUsedSpaceRatio", 87, func(o *config.Options) { o.DiskMaxUsedSpaceRatio = 88 }, Spare},
+		{"unless the segment would be deleted again", 87, func(o *config.Options) { o.DiskMaxUsedSpaceRatio, o.CleanFileForciblyEnable = 88, true }, NoRoom},
+		{"no watermark, and no room for the next segment", 99, func(o *config.Options) { o.DiskSpaceCleanForciblyRatio = 0 }, NoRoom},
+	} {
+		var o config.Options
+		o.MappedFileSizeCommitLog, o.DiskMaxUsedSpaceRatio, o.DiskSpaceCleanForciblyRatio = 1, 75, 85
+		if c.edit != nil {
+			c.edit(&o)
+		}
+		if got := RoomOn(vfs.Usage{Total: 100, Free: 100 - c.used}, &o); got != c.want {
+			t.Errorf("%s: got %d, want %d", c.name, got, c.want)
+		}
+	}
+}
+
+var actionWords = map[Action]string{
+	Wait: "Waits", Proceed: "Goes on", Recover: "Recovers again", Pass: "Recovers again, and leaves a damaged message in place if its queue and offset are known",
+	Cut: "**Cuts** the log there", Clear: "**Clears** those records, and goes on as for a lost end", Expire: "**Expires** the segments up to there", LeaveGap: "Starts with a [gap](#a-gap-at-the-beginning)", Drop: "**Forgets** them",
+	Copy: "Copies it", Move: "Lets it begin there", Sample: "Keeps its log, and asks for them", StartOver: "**Starts over**", Refuse: "Keeps its store, and stays out",
+	AdviseEmpty: "Keeps trying",
+}
+
+// markdown is a stage's rows as the manual shows them.
+func markdown(stage Stage) string {
+	capital := func(s string) string { return strings.ToUpper(s[:1]) + s[1:] }
+	text := "| If | The broker | You can |\n|---|---|---|\n"
+	for _, r := range table[stage] {
+		does, remedy := actionWords[r.action], r.reason.Remedy("--broker ADDR")
+		if r.limit > 0 {
+			does += fmt.Sprintf(", for up to %d s", r.limit/time.Second)
+		}
+		if remedy != "" {
+			remedy = capital(remedy) + " "
+		}
+		text += fmt.Sprintf("| %s | %s | %s|\n", capital(r.reason.String()), does, remedy)
+	}
+	return text
+}
+
+func TestManualShowsTheTable(t *testing.T) {
+	const manual = "../../../../docs/recovery.md"
+	old, err := os.ReadFile(manual)
+	if err != nil {
+		t.Fatal(err)
+	}
+	stage := AtHole
+	text := regexp.MustCompile(`(?s)<!-- generated -->\n.*?<!-- end -->`).ReplaceAllStringFunc(string(old), func(string) string {
+		stage++
+		return "<!-- generated -->\n" + markdown(stage-1) + "<!-- end -->"
+	})
+	switch {
+	case int(stage) != len(table):
+		t.Errorf("%s has places for %d of %d stages", manual, stage, len(table))
+	case text == string(old):
+	case *update:
+		if err := os.WriteFile(manual, []byte(text), 0o644); err != nil {
+			t.Error(err)
+		}
+	default:
+		t.Errorf("%s is outdated: run this test with -update", manual)
+	}
+}
+
+func TestEachReasonHasOneRow(t *testing.T) {
+	var rows [reasons]int
+	for _, stage := range table {
+		for _, r := range stage {
+			rows[r.reason]++
+		}
+	}
+	for r, n := range rows {
+		if n != 1 || Reason(r).String() == "" {
+			t.Errorf("reason %d (%q) has %d rows", r, Reason(r), n)
+		}
+	}
+}

@@ -1,0 +1,120 @@
+package repair
+
+import (
+	"bytes"
+
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/node/broker/internal/recovery"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+// A classic master appends the records of a slave's longer log before it leads (R12).
+
+// mayCopy reports that no copy is under way, and that the store remembers what it was shown. A crash
+// would otherwise leave a part of the log that passes for the whole.
+func (s *Service) mayCopy() bool { return !s.check.busy && !s.unsaved && !s.saving }
+
+// copyFrom asks a slave for the records behind the log's end.
+func (s *Service) copyFrom(addr string) {
+	c := s.check
+	source, at := c.described[addr], c.End
+	if c.Min == c.End {
+		at = source.log.First
+	}
+	c.busy, c.nextCopy = true, s.env.Now.Mono.Add(askPeerPause)
+	s.read(addr, wire.ReadLogRequest{Offset: at, Bytes: storage.MaxCopyBytes}, func(a *answer) {
+		c.busy = false
+		if a == nil || !source.stillHolds(at, a) {
+			delete(c.described, addr)
+			return
+		}
+		if records, plain := s.validRecords(at, a.records); len(records) > 0 {
+			c.nextCopy = s.afterCopy(len(records))
+			s.appendCopy(addr, source.log, at, bytes.Clone(records), plain)
+		}
+	})
+}
+
+// stillHolds reports whether an answer for an offset comes from the log that was described, and from no master.
+func (d description) stillHolds(at ha.LogOffset, a *answer) bool {
+	was := d.log.At(at)
+	return a.Store == d.store && a.MasterEpoch == 0 && a.Min <= at && at < a.End && a.Epoch == was.Epoch && a.EpochStart == was.EpochStart
+}
+
+// validRecords returns the whole records with which a copy begins. plain says that one has no property CRC.
+func (s *Service) validRecords(at ha.LogOffset, b []byte) (records []byte, plain bool) {
+	n := 0
+	for {
+		f := storage.Next(b[n:], at+ha.LogOffset(n), storage.Check{MaxRecord: len(b), Segment: s.o.MappedFileSizeCommitLog})
+		if f.Kind != storage.FoundRecord && f.Kind != storage.FoundBlank || n+f.Size > len(b) {
+			return b[:n], plain
+		}
+		n, plain = n+f.Size, plain || f.Kind == storage.FoundRecord && !f.Record.HasPropCRC()
+	}
+}
+
+// appendCopy writes fetched records.
+func (s *Service) appendCopy(addr string, source recovery.Log, at ha.LogOffset, records []byte, plain bool) {
+	c := s.check
+	var ops []storage.Op
+	if c.Min == c.End {
+		ops = s.adopt(source)
+	}
+	ops = append(ops, storage.Op{Lane: storage.LaneLog, Kind: storage.OpAppend, Off: at, Data: [][]byte{records}, Plain: plain, Sync: true})
+	c.busy = true
+	s.diskInTurn(ops, func(r *storage.Result) {
+		c.busy = false
+		if r.Err != nil {
+			s.quit(r)
+			return
+		}
+		c.End, c.extended = at+ha.LogOffset(len(records)), true
+		c.Epochs = storage.MergeEpochs(c.Epochs, source.Epochs, c.End)
+		if c.End >= source.End {
+			s.env.Emit(event.Event{Kind: event.DamageRepaired, Off: c.End, Text: "the end of the log, from the longer one of the slave at " + addr})
+		}
+	})
+}
+
+// adopt returns the operations that give an empty log the name, the beginning and the gap of its
+// source, and the epoch there, whose barrier may have expired.
+func (s *Service) adopt(source recovery.Log) []storage.Op {
+	c := s.check
+	save := func(name string, blob []byte) storage.Op {
+		return storage.Op{Lane: storage.LaneMeta, Kind: storage.OpSave, Name: name, Blob: blob}
+	}
+	ops := []storage.Op{save(storage.NameHighestEpoch, storage.EncodeHighestEpoch(c.HighestEpoch, source.Name))}
+	if source.Gap > 0 {
+		s.gap.end = source.First
+		ops = append(ops, save(storage.NameRepairState, s.state().Encode()))
+	}
+	ops = append(ops, storage.Op{Lane: storage.LaneLog, Kind: storage.OpReset, Off: source.First, Max: int(min(source.Gap, source.First))})
+	c.Log, c.Min, c.End, c.Gap, c.Epochs = source.Name, source.First, source.First, source.Gap, source.Epochs.CutAt(source.First)
+	if len(c.Epochs) > 0 {
+		ops = append(ops, save(storage.NameEpochFile, storage.EncodeEpochFile(c.Epochs)))
+	}
+	return ops
+}
+
+// diskInTurn performs operations one after the other, until one fails.
+func (s *Service) diskInTurn(ops []storage.Op, done func(*storage.Result)) {
+	s.disk(ops[0], func(r *storage.Result) {
+		if r.Err != nil || len(ops) == 1 {
+			done(r)
+		} else {
+			s.diskInTurn(ops[1:], done)
+		}
+	})
+}
+
+// recoverExtended recovers the store again, which derives queues and tables from the new records.
+func (s *Service) recoverExtended() {
+	c := s.check
+	c.closing = true
+	if !c.busy && len(s.ops) == 0 {
+		c.busy = true
+		s.disk(storage.Op{Lane: storage.LaneMeta, Kind: storage.OpReopen, Name: string(storage.ReopenExtended)}, s.reopened)
+	}
+}

@@ -1,0 +1,265 @@
+package repair
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/node"
+	"lockstep/node/broker/internal/ack"
+	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/recovery"
+	"lockstep/node/wire"
+	"lockstep/storage"
+)
+
+// A store can be whole and still be the wrong one: emptied, rolled back or copied. Where no election
+// would notice that, the broker asks its peers before it takes a role (R12). It goes on asking until
+// the plan lets it proceed, also while it copies.
+
+const (
+	// askPeerPause is the time before a silent peer is asked again, and refreshPause that for one that has answered.
+	askPeerPause = 250 * time.Millisecond
+	refreshPause = time.Second
+	// maxPeerEpochs bounds the questions for one description of a peer's log.
+	maxPeerEpochs = 4096
+)
+
+// startCheck is a recovered store whose broker has not started yet. End and Epochs grow as records are copied.
+type startCheck struct {
+	storage.Recovered
+	since node.Time // 0 before the first Settle
+	next  node.Time // of the next round of questions
+
+	// origin is the address at which the store last ran, if that has to be asked.
+	origin      string
+	originHeard bool
+	twin        bool // a broker with the same store runs there
+
+	asking    []string
+	described map[string]description // by address; looked up, never ranged over
+	told      string                 // the last remedy that was logged
+
+	nextCopy node.Time
+	busy     bool // a copy is on its way, or being written
+	extended bool // the log has grown, and has to be recovered again
+	closing  bool // that is under way
+}
+
+// description is a peer's latest word on its log.
+type description struct {
+	log    recovery.Log
+	store  ha.StoreID
+	serves bool
+	at     node.Time
+}
+
+// begin starts the other parts on a recovered store, or first asks the peers.
+func (s *Service) begin(r storage.Recovered) error {
+	s.check = nil
+	// A DLedger store names its member, so a copy does not open.
+	if s.ranAt != "" && s.ranAt != s.o.Address && s.o.Mode != config.ModeDLedger {
+		s.check = &startCheck{Recovered: r, origin: s.ranAt}
+		return nil
+	}
+	s.unsaved = s.unsaved || s.ranAt != s.o.Address
+	s.ranAt = s.o.Address
+	mayLead := r.Suspect == "" && r.Identity.Broker <= 0 // a store of controller mode is refused
+	if !s.leadsUnelected() || !mayLead || len(s.peers.list)+len(s.o.NamesrvAddr) == 0 {
+		return s.start(r)
+	}
+	s.check = &startCheck{Recovered: r, described: map[string]description{}}
+	s.lookUpSoon(0)
+	return nil
+}
+
+// leadsUnelected reports a classic master.
+func (s *Service) leadsUnelected() bool { return s.o.Mode == config.ModeClassic && s.o.BrokerID == 0 }
+
+func (s *Service) startEvidence() *recovery.Evidence {
+	c := s.check
+	e := &recovery.Evidence{Stage: recovery.Moved, Own: s.own(), Waited: s.waitedSince(c.since), GivenUp: s.givenUp}
+	if c.origin != "" {
+		e.Start = recovery.Start{Searching: !c.originHeard, Twin: c.twin}
+		return e
+	}
+	e.Stage = recovery.BeforeLeading
+	e.Start = recovery.Start{Searching: len(s.peers.asking) > 0 || s.missesSlaves(), Shown: s.shown, Extended: c.extended}
+	for _, addr := range s.peers.addresses() {
+		p := recovery.Peer{Addr: addr}
+		if d, heard := c.described[addr]; heard {
+			p.Log, p.Serves = &d.log, d.serves
+		}
+		e.Peers = append(e.Peers, p)
+	}
+	return e
+}
+
+// missesSlaves reports a master that acknowledges only with a slave, and knows of none. Its store
+// may be wiped while they restart.
+func (s *Service) missesSlaves() bool {
+	return len(s.peers.list) == 0 && s.o.TotalReplicas > 1 && s.o.Policy().Kind != ack.LocalDurable
+}
+
+func (s *Service) startDeadline() node.Time {
+	c := s.check
+	if c == nil || c.closing {
+		return node.Never
+	}
+	switch plan := recovery.Decide(s.startEvidence()); {
+	case plan.Deadline > 0:
+		return min(c.next, c.since.Add(plan.Deadline))
+	case plan.Action == recovery.Copy && s.mayCopy():
+		return min(c.next, c.nextCopy)
+	}
+	return c.next
+}
+
+func (s *Service) settleStart() {
+	c, now := s.check, s.env.Now.Mono
+	if c == nil || s.exit != nil {
+		return
+	}
+	if c.closing {
+		s.recoverExtended()
+		return
+	}
+	if c.since == 0 {
+		c.since = max(now, 1)
+	}
+	e := s.startEvidence()
+	if furthest := e.Furthest(); furthest != s.shown {
+		s.shown, s.unsaved = furthest, true
+		s.settleSave()
+	}
+	plan := recovery.Decide(e)
+	switch plan.Action {
+	case recovery.Refuse:
+		s.exit = &node.Exit{Code: node.ExitRefused, Reason: s.explainStart(plan)}
+		s.env.Turns++
+	case recovery.Proceed:
+		if !c.busy {
+			s.proceed()
+		}
+	case recovery.Recover:
+		if !c.busy {
+			s.recoverExtended()
+		}
+	case recovery.Copy:
+		if s.mayCopy() && now >= c.nextCopy {
+			s.copyFrom(plan.From.Addr)
+		}
+	default:
+		s.tellRemedy(plan)
+	}
+	if s.check == c && now >= c.next {
+		c.next = now.Add(askPeerPause)
+		s.askPeers()
+	}
+}
+
+// proceed ends the check. A store that has moved may need the other one too.
+func (s *Service) proceed() {
+	c, next := s.check, s.start
+	if c.origin != "" {
+		s.ranAt, next = "", s.begin
+	}
+	s.check = nil
+	if err := next(c.Recovered); err != nil {
+		s.check, s.exit = c, &node.Exit{Code: node.ExitRefused, Reason: err.Error()}
+	}
+	s.env.Turns++ // the parts have yet to be settled, or the exit is due
+}
+
+// tellRemedy logs a wait that needs an operator, once.
+func (s *Service) tellRemedy(plan recovery.Plan) {
+	remedy := plan.Reason.Remedy("")
+	if remedy == "" || remedy == s.check.told {
+		return
+	}
+	s.check.told = remedy
+	kind := event.DamageFound
+	if plan.Reason == recovery.NewerLogBeginsLater {
+		kind = event.RebuildNeeded
+	}
+	s.env.Emit(event.Event{Kind: kind, Off: s.check.End, Text: s.explainStart(plan)})
+}
+
+// explainStart says what the check waits for, and what an operator can do.
+func (s *Service) explainStart(plan recovery.Plan) string {
+	c, remedy := s.check, plan.Reason.Remedy(s.target())
+	switch {
+	case plan.Reason == recovery.Copied:
+		return fmt.Sprintf("storePathRootDir is a copy of the store of the broker that runs at %s (lockstep/store names %s): %s", c.origin, c.Identity.Store, remedy)
+	case c.origin != "":
+		return "this store last ran at " + c.origin + ": asking whether it still does"
+	case plan.Reason == recovery.LongerLog:
+		return fmt.Sprintf("commitlog/ ends at %d, and is being copied up to %d from the slave at %s: %s", c.End, plan.From.Log.End, plan.From.Addr, remedy)
+	case plan.Reason == recovery.ShownLogAway:
+		return fmt.Sprintf("%s (commitlog/ ends at %d, that log at %d): %s", plan.Reason, c.End, s.shown.End, remedy)
+	case remedy == "":
+		return "asking the slaves whether their log is longer"
+	}
+	other := plan.From.Log
+	return fmt.Sprintf("%s (commitlog/ ends at %d in epoch %d, and the broker at %s holds [%d, %d) up to epoch %d): %s",
+		plan.Reason, c.End, c.Epochs.Last().Epoch, plan.From.Addr, other.First, other.End, other.Epochs.Last().Epoch, remedy)
+}
+
+// askPeers puts the question of this check to each peer whose answer is missing or old.
+func (s *Service) askPeers() {
+	c := s.check
+	if c.origin != "" {
+		s.askOrigin()
+		return
+	}
+	s.peers.next = min(s.peers.next, c.next) // a slave or a master may have started, or moved, since the last lookup
+	for _, addr := range s.peers.addresses() {
+		d, heard := c.described[addr]
+		if fresh := heard && s.env.Now.Mono < d.at.Add(refreshPause); !fresh && !slices.Contains(c.asking, addr) {
+			c.asking = append(c.asking, addr)
+			s.describePeer(c, addr, ha.MaxLogOffset, nil)
+		}
+	}
+}
+
+// askOrigin finds out whether this store is a copy of one that still runs. It would take that broker's place (P18).
+func (s *Service) askOrigin() {
+	c := s.check
+	if len(c.asking) > 0 {
+		return
+	}
+	c.asking = []string{c.origin}
+	s.read(c.origin, wire.ReadLogRequest{Offset: ha.MaxLogOffset}, func(a *answer) {
+		c.originHeard = true
+		c.twin = a != nil && a.Store == c.Identity.Store && a.Nonce != nonceOf(c.Identity)
+	})
+}
+
+func nonceOf(id storage.Identity) int64 { return int64(id.Nonce >> 1) }
+
+// describePeer asks for a peer's epoch at an offset. It goes back from the newest one, until the
+// list covers the place at which the two logs may meet. later are the epochs that it has so far.
+func (s *Service) describePeer(c *startCheck, addr string, at ha.LogOffset, later ha.Epochs) {
+	s.read(addr, wire.ReadLogRequest{Offset: at}, func(a *answer) {
+		if a != nil && a.Epoch > 0 && (len(later) == 0 || a.Epoch < later[0].Epoch) {
+			later = slices.Insert(later, 0, ha.EpochStart{Epoch: a.Epoch, Start: a.EpochStart})
+			meeting := max(a.Min, min(c.End, a.End)-1)
+			if c.Min == c.End {
+				meeting = a.Min
+			}
+			if s.check == c && a.EpochStart > meeting && a.MasterEpoch == 0 && len(later) < maxPeerEpochs {
+				s.describePeer(c, addr, a.EpochStart-1, later)
+				return
+			}
+		}
+		c.asking = slices.DeleteFunc(c.asking, func(x string) bool { return x == addr })
+		if a == nil {
+			delete(c.described, addr)
+			return
+		}
+		log := recovery.Log{Name: a.Log, First: a.Min, End: a.End, Epochs: later, Gap: a.Gap}
+		c.described[addr] = description{log, a.Store, a.MasterEpoch != 0, s.env.Now.Mono}
+	})
+}

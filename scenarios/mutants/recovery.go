@@ -1,0 +1,81 @@
+package mutants
+
+var _ = add(
+	Mutant{
+		Name: "busy-disk-fetches-nothing", Rule: "R11",
+		Why:  "A replica on a disk that is 78 % full does without a segment that both others have.",
+		File: recoveryPart + "evidence.go",
+		Old:  "s.Room != NoRoom", New: "s.Room == Spare",
+		Drills: []string{"D9"}, Seeds: 500,
+	},
+	Mutant{
+		Name: "gap-passes-for-retention", Rule: "R11",
+		Why:  "A master moves consumers past the messages of a segment that it has lost.",
+		File: "storage/extent.go",
+		Old:  "return max(0, storefs.LogOff(r.log.MinOffset())-r.floor.Begin)", New: "return 0",
+		Drills: []string{"D9"}, Seeds: 200,
+	},
+	Mutant{
+		Name: "gap-is-not-inherited", Rule: "R11",
+		Why:  "A new replica of a master with a gap counts as whole, takes over, and skips the gap.",
+		File: "node/broker/internal/commitlog/truncate.go",
+		Old:  "cl.cut.gap = gap", New: "cl.cut.gap = 0 * gap",
+		Drills: []string{"D9"}, Seeds: 200,
+	},
+	Mutant{
+		Name: "epoch-file-believed", Rule: "P9",
+		Why:  "A rolled-back log keeps a deposed master's tail under its successor's epoch.",
+		File: "storage/epochcheck.go",
+		Old:  "if !r.o.Repair || r.foreign ||", New: "if r.o.Repair || r.foreign ||",
+		Drills: []string{"D9"}, Seeds: 2000,
+	},
+	Mutant{
+		Name: "second-master-leads", Rule: "R12",
+		Why:  "A classic master on an empty store leads beside the running one.",
+		File: recoveryPart + "start.go",
+		Old:  "p.Log != nil && p.Serves", New: "false",
+		Drills: []string{"D9"}, Seeds: 200,
+	},
+	Mutant{
+		Name: "shown-log-forgotten", Rule: "R12",
+		Why:  "A classic master that crashes during its copy leads with a part of the log.",
+		File: "storage/peers.go",
+		Old:  "if s.ShownEnd > 0 {", New: "if s.ShownEnd < 0 {",
+		Drills: []string{"D9"}, Seeds: 200,
+	},
+	Mutant{
+		Name: "newer-log-taken-for-none", Rule: "R12",
+		Why:  "A rolled-back classic master leads because the slaves have expired the place at which its log ends.",
+		File: recoveryPart + "start.go",
+		Old:  "\treturn e.Own.Empty() || SameName(e.Own.Name, p.Log.Name)", New: "\treturn e.Own.continuedBy(*p.Log)",
+		Drills: []string{"D9"}, Seeds: 200,
+	},
+	Mutant{
+		Name: "log-emptied-before-delivery", Rule: "P19",
+		Why:  "A slave empties its store on the word of a master that is gone a moment later.",
+		File: recoveryPart + "join.go",
+		Old:  "return e.Join.Delivered }", New: "return true }",
+		Drills: []string{"D9"}, Seeds: 200,
+	},
+	Mutant{
+		Name: "unexpired-log-not-salvaged", Rule: "R7",
+		Why:  "A replica that starts over destroys messages that its own retention would keep.",
+		File: "storage/salvage.go",
+		Old:  "if op.WallMillis == 0 {", New: "if op.WallMillis >= 0 {",
+		Drills: []string{"D9"}, Seeds: 200,
+	},
+	Mutant{
+		Name: "emptied-log-has-a-position", Rule: "P19",
+		Why:  "An emptied store wins an unclean election, and the replicas with the log cannot follow it.",
+		File: recoveryPart + "log.go",
+		Old:  "\tif l.Empty() {\n\t\treturn Position{}", New: "\tif l.End == 0 {\n\t\treturn Position{}",
+		Drills: []string{"D9"}, Seeds: 200,
+	},
+	Mutant{
+		Name: "foreign-padding-contradicts", Rule: "R2",
+		Why:  "Two segment files that have swapped names are never repaired.",
+		File: "storage/internal/commitlog/repair.go",
+		Old:  "f.Kind == record.FoundBlank && len(holes) > 0:", New: "f.Kind == record.FoundBlank && len(holes) < 0:",
+		Drills: []string{"D9"}, Seeds: 500,
+	},
+)
