@@ -57,6 +57,10 @@ type Cell struct {
 	Faults []Fault
 	// Moved makes the damaged brokers return at new addresses.
 	Moved bool
+	// Circumstance is what else is true of the group, or "".
+	Circumstance Circumstance
+	// unclean lets the controllers elect a replica that may lack messages.
+	unclean bool
 	// Seed draws the timing, the flipped bits and the older versions.
 	Seed uint64
 }
@@ -69,6 +73,9 @@ func (c Cell) String() string {
 	}
 	if c.Moved {
 		words = append(words, "moved")
+	}
+	if c.Circumstance != "" {
+		words = append(words, string(c.Circumstance))
 	}
 	return strings.Join(words, " ")
 }
@@ -101,6 +108,9 @@ func (s site) faults(seed uint64) (all []Fault, err error) {
 		kinds := spoil.Kinds()
 		if x.Label == spoil.WholeStore && s.Nodes > 1 {
 			kinds = append(kinds, Copied, Swapped)
+		}
+		if !s.role.ofController() && strings.Contains(string(x.Label), ":") {
+			kinds = append(kinds, Exchanged)
 		}
 		for _, kind := range kinds {
 			all = append(all, Fault{s.role, x.Label, kind})

@@ -107,6 +107,9 @@ func (c *cluster) read(name string) reading {
 		case wire.CodeSystemError, wire.CodeSystemBusy, wire.CodeServiceNotAvailable:
 			return reading{refused: name + ": " + f.Head.Remark}
 		default:
+			if gap := c.broker(name).Health().Gap; gap != "" && code == wire.CodePullRetryImmediately { // a slave sends the consumer to its master
+				return reading{refused: name + ": " + gap}
+			}
 			return reading{hidden: fmt.Sprintf("%s answers a pull of offset %d with code %d %s", name, rest[0].offset, code, f.Head.Remark)}
 		}
 		for body := f.Body; len(body) > 0 && len(rest) > 0; {

@@ -1,6 +1,7 @@
 package damage
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -40,9 +41,12 @@ type cluster struct {
 	brokers     []string
 	controllers []string
 	moved       map[string]bool
-	exits       map[string]string // by node, why it last ended or refused to start
-	acked       []message
-	sends       int
+	exits       map[string]string                // by node, why it last ended or refused to start
+	tune        map[string]func(*broker.Options) // by node, what its next start has of its own
+	// deposed is the former master of the circumstance Diverged, and laggard the slave that Lagging leaves behind.
+	deposed, laggard string
+	acked            []message
+	sends            int
 }
 
 func newCluster(cell Cell) *cluster {
@@ -53,8 +57,9 @@ func newCluster(cell Cell) *cluster {
 	}
 	s.SegmentBytes, s.Min, s.KeepReserve = segmentBytes, min(2, s.Replicas), true
 	s.HeartbeatTimeout, s.ScanInterval, s.CheckSet = 3*time.Second, time.Second, time.Second
+	s.Unclean = cell.unclean
 	s.FitMode()
-	c := &cluster{cell: cell, setup: s, moved: map[string]bool{}, exits: map[string]string{}}
+	c := &cluster{cell: cell, setup: s, moved: map[string]bool{}, exits: map[string]string{}, tune: map[string]func(*broker.Options){}}
 	c.world = sim.New(s.Hardware(), &sim.Plan{Seed: cell.Seed})
 	c.world.Observe(c)
 	loader := boot.New(&c.setup, cell.Seed)
@@ -77,6 +82,9 @@ func newCluster(cell Cell) *cluster {
 func (c *cluster) configure(l sim.Life, o *broker.Options) {
 	o.Listen, o.Address = c.address(l.Node), c.address(l.Node)
 	o.SlaveReadEnable, o.ScrubInterval = true, scrubPause
+	if tune := c.tune[l.Node]; tune != nil {
+		tune(o)
+	}
 }
 
 // scrubPause lets readers meet the damage first, and the scrub find the rest soon.
@@ -120,7 +128,7 @@ func (c *cluster) master() string {
 
 // playing is the first node that has a role now.
 func (c *cluster) playing(role Role) string {
-	nodes, head := c.brokers, c.master()
+	nodes, head := c.brokers, cmp.Or(c.deposed, c.master())
 	if role.ofController() {
 		nodes = c.controllers
 		head = nodes[max(0, slices.IndexFunc(nodes, func(name string) bool {

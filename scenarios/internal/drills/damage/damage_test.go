@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"lockstep/internal/event"
@@ -55,13 +56,15 @@ func play(t *testing.T, cells ...Cell) (results []Result) {
 	return results
 }
 
+var allSingles = sync.OnceValues(func() ([]Cell, error) { return singlesAt(sites(), *seed) })
+
 func singles(t *testing.T) []Cell {
 	t.Helper()
-	cells, err := singlesAt(sites(), *seed)
+	cells, err := allSingles()
 	if err != nil {
 		t.Fatal(err)
 	}
-	return cells
+	return slices.Clone(cells)
 }
 
 func TestSingleFaults(t *testing.T) {

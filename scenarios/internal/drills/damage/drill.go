@@ -7,12 +7,13 @@ import (
 )
 
 // The size of one run of the drill. The package's tests run all cells.
-const drawnSingles, drawnPairs = 12, 6
+const drawnSingles, drawnPairs, drawnVaried = 12, 6, 4
 
 var _ = harness.Register("disks", &harness.Drill{
 	ID: "D9", Name: "every-file",
-	Story: "The files and folders of stores that have run are listed, and a drawn few are made missing, empty, halved, zeroed, flipped, unreadable or older, alone and in pairs: " +
-		"on lone brokers, masters and slaves of each mode and on controllers, after a clean stop and after a crash.",
+	Story: "The files and folders of stores that have run are listed, and a drawn few are made missing, empty, halved, zeroed, flipped, unreadable, older or exchanged, alone and in pairs: " +
+		"on lone brokers, masters and slaves of each mode and on controllers, after a clean stop and after a crash. " +
+		"Some have a diverged tail, a lagging peer, a slow copy or a busy disk beside them.",
 	Assertions: []harness.Assertion{
 		{Name: string(NothingHidden), Text: "no acknowledged message is hidden, no queue offset is given out twice, and nothing wrong is served"},
 		{Name: string(Heals), Text: "what a peer holds, or the log gives, comes back without an operator and survives another crash"},
@@ -28,6 +29,13 @@ var _ = harness.Register("disks", &harness.Drill{
 		cells := Pairs(singles, drawnPairs, rnd)
 		for range drawnSingles {
 			cells = append(cells, harness.Pick(rnd, singles...))
+		}
+		for range drawnVaried {
+			cells = append(cells, harness.Pick(rnd, Varied(singles)...))
+		}
+		story := harness.Pick(rnd, Stories...)
+		if wrong := story.Play(rnd.Uint64()); wrong != "" {
+			findings = append(findings, checker.Finding{Judge: "damage", Name: string(NothingHidden), Text: story.Name + ": " + wrong})
 		}
 		for _, cell := range cells {
 			switch v := Run(cell); v.Outcome {

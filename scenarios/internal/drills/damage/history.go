@@ -32,13 +32,7 @@ const floorPause = 1500 * time.Millisecond
 // live gives the cluster its history: messages over several segments, a consumer offset and a
 // restart of the brokers. It returns earlier versions of the disks.
 func (c *cluster) live() (versions []images, err error) {
-	write := func(n int) (lack string) {
-		for ; n > 0 && lack == ""; n-- {
-			reused, unsent := c.send()
-			lack = cmp.Or(reused, unsent)
-		}
-		return cmp.Or(lack, c.await(c.unsettled))
-	}
+	write := func(n int) string { return cmp.Or(c.sendSome(n), c.await(c.unsettled)) }
 	keep := func() string {
 		versions = append(versions, c.images())
 		return ""
@@ -57,6 +51,16 @@ func (c *cluster) live() (versions []images, err error) {
 		func() string { return write(10) }, keep,
 		func() string { return write(12) }, keep,
 		func() string { return write(2) },
+	}
+	switch c.cell.Circumstance {
+	case Diverged:
+		steps = append(steps, func() string {
+			crashed, lack := c.diverge()
+			versions = []images{crashed}
+			return cmp.Or(lack, write(2))
+		})
+	case Lagging:
+		steps = append(steps, c.lag)
 	}
 	for _, step := range steps {
 		if lack := step(); lack != "" {
@@ -98,6 +102,7 @@ func survey(cell Cell) ([]spoil.Structure, error) {
 type wound struct {
 	Fault
 	node, path string
+	partner    string // the other file of an exchange
 }
 
 func (w wound) losesBrokerID() bool { return w.path == storage.NameIdentity && w.Kind == spoil.Missing }
@@ -131,6 +136,8 @@ func (c *cluster) strike(versions []images) (wounds []wound, before images, err 
 		case Copied, Swapped:
 			err = spoil.Replace(disk, w.path, before[peer])
 			peer = w.node
+		case Exchanged:
+			err = exchange(disk, w, all)
 		case spoil.Older:
 			err = rollBack(disk, w, versions, rnd.Intn(len(versions)))
 		default:
@@ -140,7 +147,7 @@ func (c *cluster) strike(versions []images) (wounds []wound, before images, err 
 			return nil, nil, err
 		}
 	}
-	return wounds, before, nil
+	return wounds, before, c.setScene(wounds[0].node)
 }
 
 // rollBack takes the first version, counted from a drawn one, in which the structure differs.

@@ -219,7 +219,7 @@ func (t *trial) mayBeForeign() bool {
 // mustHeal reports whether what is damaged can be derived, or is whole on another node.
 func (t *trial) mustHeal() bool {
 	switch {
-	case t.mixedUp():
+	case t.mixedUp(), t.cell.Circumstance == Crowded:
 		return false
 	case t.cell.Moved && slices.ContainsFunc(t.wounds, wound.losesBrokerID): // it might be a copy
 		return false

@@ -7,7 +7,6 @@ import (
 
 	"lockstep/node/broker"
 	"lockstep/sim"
-	"lockstep/storage/vfs"
 	"lockstep/storage/vfs/spoil"
 )
 
@@ -37,17 +36,14 @@ func removeOldest(t *testing.T, prepare func(c *cluster, slave string)) broker.S
 	return c.broker(slave).Status()
 }
 
-func fillToWatermark(t *testing.T, disk *vfs.Mem) {
-	t.Helper()
-	const capacity = 4 << 20
-	u, _ := disk.Usage(".")
-	disk.SetCapacity(capacity)
-	if f, err := disk.Create("ballast"); err != nil || f.Allocate(capacity*75/100-(u.Total-u.Free)) != nil {
-		t.Fatal("the disk cannot be filled")
-	}
-}
-
 func TestOldestSegmentIsFetchedOnlyIfWanted(t *testing.T) {
+	filledTo := func(percent int64) func(*cluster, string) {
+		return func(c *cluster, slave string) {
+			if err := fill(c.disk(slave), percent); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
 	for _, x := range []struct {
 		name    string
 		fetched bool
@@ -55,7 +51,8 @@ func TestOldestSegmentIsFetchedOnlyIfWanted(t *testing.T) {
 	}{
 		{"unexpired, with room", true, func(*cluster, string) {}},
 		{"expired", false, func(c *cluster, _ string) { c.setup.Reserved = time.Second }},
-		{"above the watermark", false, func(c *cluster, slave string) { fillToWatermark(t, c.disk(slave)) }},
+		{"on a busy disk", true, filledTo(busyPercent)},
+		{"above the watermark", false, filledTo(85)},
 	} {
 		if s := removeOldest(t, x.prepare); (s.Min == 0) != x.fetched {
 			t.Errorf("%s: the log begins at %d", x.name, s.Min)

@@ -29,6 +29,7 @@ const (
 	Elect      Remedy = "`admin elect`"
 	WriteID    Remedy = "write the broker id"
 	RemoveID   Remedy = "remove the broker id"
+	MakeRoom   Remedy = "make room"
 )
 
 // advice is how an operator recognises a remedy, and carries it out.
@@ -41,6 +42,7 @@ type advice struct {
 var advices = []advice{
 	{RemoveID, regexp.MustCompile(`garbled, remove brokerIdentity`), (*trial).removeID},
 	{OwnStore, regexp.MustCompile(`own directory|correct .* or storePathRootDir`), (*trial).takeOwnStore},
+	{MakeRoom, regexp.MustCompile(`make room and restart`), (*trial).makeRoom},
 	{Restore, regexp.MustCompile(`restore that file`), (*trial).restore},
 	{Skip, regexp.MustCompile(`lockstep admin skip-damaged`), (*trial).skip},
 	{WriteID, regexp.MustCompile(`write (\S+) into that file`), (*trial).writeID},
@@ -75,7 +77,7 @@ func (t *trial) named(w wound) bool {
 	if t.cell.ofControllers() && w.Kind == spoil.Missing { // nothing says which logs and snapshot there were
 		return strings.Contains(said, setup.ControllerDir+"/")
 	}
-	return strings.Contains(said, w.path)
+	return strings.Contains(said, w.path) || w.partner != "" && strings.Contains(said, w.partner)
 }
 
 // destroyed names a file of a node's log, or of a controller's store, in which readable data has
@@ -187,6 +189,10 @@ func (t *trial) restore(name string, _ []string) {
 			}
 		}
 	})
+}
+
+func (t *trial) makeRoom(name string, _ []string) {
+	t.restart(name, func(disk *vfs.Mem) { _ = spoil.Apply(disk, ballast, spoil.Missing, 0) }) // as above
 }
 
 func (t *trial) takeOwnStore(name string, _ []string) {

@@ -2,15 +2,12 @@ package damage
 
 import (
 	"cmp"
-	"fmt"
 	"testing"
 	"time"
 
 	"lockstep/node/broker"
 	"lockstep/storage/vfs"
 )
-
-func segmentFile(n int) string { return fmt.Sprintf("commitlog/%020d", n*segmentBytes) }
 
 // outgrown returns a group with more segments than a store keeps open. A removed file that is open can still be read.
 func outgrown(t *testing.T, mode broker.Mode) *trial {
@@ -55,7 +52,9 @@ func TestRemovedSegmentStaysAwayWithoutRoom(t *testing.T) {
 	defer x.world.Close()
 	name := x.playing(Slave)
 	removeSegments(t, x.disk(name), 0)
-	fillToWatermark(t, x.disk(name))
+	if err := fill(x.disk(name), 85); err != nil {
+		t.Fatal(err)
+	}
 	x.pass(patience / 5)
 	refused := x.read(name).refused
 	if there, _ := vfs.Exists(x.disk(name), segmentFile(0)); there || refused == "" {

@@ -76,7 +76,7 @@ func summary(results []Result) string {
 	words := map[Outcome]string{Healed: "heals", Refused: "operator (" + join(slices.Compact(remedies), " or ") + ")", Unnoticed: "**lost unnoticed**", Broken: "**broken**"}
 	var parts []string
 	for _, outcome := range []Outcome{Healed, Refused, Unnoticed, Broken} {
-		kinds := slices.DeleteFunc(append(spoil.Kinds(), Copied, Swapped), func(k spoil.Kind) bool { return worst[k] != outcome })
+		kinds := slices.DeleteFunc(append(spoil.Kinds(), Exchanged, Copied, Swapped), func(k spoil.Kind) bool { return worst[k] != outcome })
 		if len(kinds) > 0 && len(kinds) == len(worst) {
 			return strings.ToUpper(words[outcome][:1]) + words[outcome][1:]
 		} else if len(kinds) > 0 {
