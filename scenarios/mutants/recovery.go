@@ -23,7 +23,7 @@ var _ = add(
 		Drills: []string{"D9"}, Seeds: 200,
 	},
 	Mutant{
-		Name: "epoch-file-believed", Rule: "P9",
+		Name: "stale-log-believed", Rule: "P9",
 		Why:  "A rolled-back log keeps a deposed master's tail under its successor's epoch.",
 		File: "storage/epochcheck.go",
 		Old:  "if !r.o.Repair || r.foreign ||", New: "if r.o.Repair || r.foreign ||",

@@ -56,8 +56,8 @@ var _ = add(
 		Name: "p9-epoch-file-believed", Rule: "P9",
 		Why:    "the epoch list comes from the epoch file alone: a crash between an epoch's data and its file makes a member cut what it acknowledged",
 		File:   "storage/store.go",
-		Old:    "MergeEpochs(derived, cached, rec.End), newest",
-		New:    "MergeEpochs(derived[:0], cached, rec.End), newest",
+		Old:    "r.epochsWith(derived, lastList, rec.End), newest",
+		New:    "r.epochsWith(derived[:0], lastList[:0], rec.End), newest",
 		Drills: []string{"M-epoch-file"},
 	},
 	Mutant{
