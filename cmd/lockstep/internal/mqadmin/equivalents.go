@@ -29,7 +29,7 @@ var equivalents = map[string]string{
 	"send":                  "sendMessage",
 }
 
-// refusal says what to run instead of a command of mqadmin that is not implemented here.
+// refusal says what to run instead of any other command of mqadmin.
 func refusal(name string) string {
 	const have = "this mqadmin has only updateTopic, updateSubGroup, clusterList, topicList, topicRoute and brokerStatus"
 	for command, names := range equivalents {
