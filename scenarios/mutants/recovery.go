@@ -78,4 +78,11 @@ var _ = add(
 		Old:  "f.Kind == record.FoundBlank && len(holes) > 0:", New: "f.Kind == record.FoundBlank && len(holes) < 0:",
 		Drills: []string{"D9"}, Seeds: 500,
 	},
+	Mutant{
+		Name: "source-not-compared", Rule: "R12",
+		Why:  "A classic master appends the records of another master that began the same epoch at the same offset.",
+		File: recoveryPart + "start.go",
+		Old:  " && p.Verdict != Contradicts", New: "",
+		Drills: []string{"D9"}, Seeds: 200,
+	},
 )

@@ -236,7 +236,9 @@ func (l *lane) decide(batch []metadata.Release, j *job) []metadata.Release {
 		return batch
 	}
 	if j.record == nil {
-		if int64(j.seq) < l.queue().Min() && s.log.Gap() == 0 {
+		// Another replica may have what lies in a gap. Only forced retention does without it.
+		awaited := s.log.Gap() > 0 && (j.purpose != toMove || !s.o.CleanFileForciblyEnable)
+		if int64(j.seq) < l.queue().Min() && !awaited {
 			return append(batch, s.abandon(l.key, j.seq, errNotInLog))
 		}
 		if j.purpose == toHandle {

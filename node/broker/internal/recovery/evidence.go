@@ -53,7 +53,8 @@ type Peer struct {
 	Addr string
 	// Registered says that a name server lists it as the master.
 	Registered bool
-	// Verdict is its word on the hole, or on the gap.
+	// Verdict is its word on the hole, or on the gap. Before leading it is Contradicts if the peer has
+	// another record in this log's last epoch: two classic masters can begin one epoch at one offset.
 	Verdict Verdict
 	// Log is its description, or nil while it is silent. Serves says that it runs as a master.
 	Log    *Log

@@ -207,6 +207,11 @@ func (w *world) copyFrom(source *store) {
 	if s.first == len(s.log) {
 		other := func(p peer) bool { return p.answersAt <= w.now && p.name != source.name && p.first < len(p.log) }
 		require(!slices.ContainsFunc(w.peers[:], other), "it guesses which of two logs is the group's")
+		for _, p := range w.peers {
+			isPrefix := len(p.log) <= len(source.log) && slices.Equal(p.log, source.log[:len(p.log)])
+			hasOlder := p.answersAt <= w.now && p.name == source.name && p.first < source.first && source.first <= len(p.log)
+			require(!isPrefix || !hasOlder, "it begins behind records that a slave has shown")
+		}
 		s.name, s.log, s.first, s.begin = source.name, source.log[:source.first], source.first, source.begin
 	}
 	next := len(s.log)

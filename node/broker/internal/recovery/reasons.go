@@ -140,7 +140,7 @@ var wordings = [reasons]wording{
 	GapExpired:         {when: "the missing segments are older than `fileReservedTime`, and hold no pending message"},
 	GapExpiredAtMaster: {when: "a serving master that misses nothing has expired them"},
 	GapOpen: {"the oldest segments are missing, and retention has not removed them",
-		"make room and restart to fetch them, or restore that file and restart, or give them up with " + skipDamaged},
+		"make room and restart to fetch them, or restore all of them and restart, or give them up with " + skipDamaged},
 
 	OtherLog:            {"the log has another name than the master's", "correct storePathRootDir, or move the directory away and start empty"},
 	EmptyAndPassed:      {when: "the log is empty, and the master's begins later"},

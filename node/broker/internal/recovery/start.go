@@ -34,7 +34,7 @@ func namesConflict(e *Evidence) bool {
 // newerLogDiverges holds if the furthest log covers the end of this one, and has other records there.
 func newerLogDiverges(e *Evidence) bool {
 	best := e.furthestAhead()
-	return best != nil && best.Log.First <= e.Own.End && !e.Own.continuedBy(*best.Log)
+	return best != nil && best.Log.First <= e.Own.End && !e.continues(best)
 }
 
 func (e *Evidence) runningMaster() *Peer {
@@ -59,14 +59,30 @@ func (e *Evidence) Furthest() Position {
 	return e.Start.Shown
 }
 
-// source is the furthest log that continues this one. An empty log takes its beginning from the
-// source, so it prefers one that has not lost its own.
+// continues reports a peer whose log has this one's last record, and the next one.
+func (e *Evidence) continues(p *Peer) bool {
+	return e.isAhead(p) && p.Verdict != Contradicts && e.Own.continuedBy(*p.Log)
+}
+
+// source is the furthest log that continues this one. An empty log takes its beginning from the source,
+// so it starts with the log that begins first, among those that lead up to the furthest one.
 func (e *Evidence) source() *Peer {
-	continues := func(p *Peer) bool { return e.isAhead(p) && e.Own.continuedBy(*p.Log) }
-	if whole := e.best(func(p *Peer) bool { return continues(p) && p.Log.Gap == 0 }); whole != nil && e.Own.Empty() {
-		return whole
+	furthest := e.best(e.continues)
+	if furthest == nil || !e.Own.Empty() {
+		return furthest
 	}
-	return e.best(continues)
+	source := furthest
+	for i := range e.Peers {
+		p := &e.Peers[i]
+		if !e.continues(p) {
+			continue
+		}
+		leadsUp := p.Log.Position() == furthest.Log.Position() || p.Log.continuedBy(*furthest.Log)
+		if leadsUp && p.Log.First < source.Log.First {
+			source = p
+		}
+	}
+	return source
 }
 
 // best returns the peer with the furthest log among those that pass, or nil.

@@ -24,6 +24,11 @@ func (s *Service) copyFrom(addr string) {
 		at = source.log.First
 	}
 	c.busy, c.nextCopy = true, s.env.Now.Mono.Add(askPeerPause)
+	if c.Min < c.End && source.log.First < c.End && c.source != source.store {
+		s.compareSource(addr, source)
+		return
+	}
+	c.source = source.store
 	s.read(addr, wire.ReadLogRequest{Offset: at, Bytes: storage.MaxCopyBytes}, func(a *answer) {
 		c.busy = false
 		if a == nil || !source.stillHolds(at, a) {
@@ -35,6 +40,35 @@ func (s *Service) copyFrom(addr string) {
 			s.appendCopy(addr, source.log, at, bytes.Clone(records), plain)
 		}
 	})
+}
+
+// compareSource compares one record of the log's last epoch with a slave's. It carries the address and the
+// clock of the process that wrote it, and that process only appended.
+func (s *Service) compareSource(addr string, source description) {
+	c, segment := s.check, ha.LogOffset(s.o.MappedFileSizeCommitLog)
+	at := max(c.Epochs.Last().Start, (c.End-1)/segment*segment)
+	s.read(addr, wire.ReadLogRequest{Offset: at, Bytes: 1}, func(a *answer) {
+		if a == nil || a.Store != source.store || len(a.records) == 0 && !a.Damaged {
+			c.busy = false
+			delete(c.described, addr)
+			return
+		}
+		theirs := bytes.Clone(a.records)
+		s.disk(storage.Op{Lane: storage.LaneRead, Kind: storage.OpCopy, Gen: s.log.Generation(), Off: at, Max: 1}, func(own *storage.Result) {
+			c.busy, c.nextCopy = false, 0
+			if isOriginal(own.Bytes) && isOriginal(theirs) && !bytes.Equal(own.Bytes, theirs) {
+				c.forked = append(c.forked, source.store)
+			} else {
+				c.source = source.store // damage on either side leaves the epochs as the only evidence
+			}
+		})
+	})
+}
+
+// isOriginal reports a valid record that is no placeholder.
+func isOriginal(b []byte) bool {
+	r, unreadable := storage.DecodeRecord(b)
+	return unreadable == "" && !r.Skipped()
 }
 
 // stillHolds reports whether an answer for an offset comes from the log that was described, and from no master.

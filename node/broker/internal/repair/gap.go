@@ -42,8 +42,17 @@ func (s *Service) Gap() string {
 	if !s.hasGap() {
 		return ""
 	}
-	return fmt.Sprintf("%s (from %s up to log offset %d): %s", recovery.GapOpen, s.fileOf(s.gapStart()), s.log.Min(), recovery.GapOpen.Remedy(s.target()))
+	files := s.fileOf(s.gapStart())
+	if last := s.fileOf(s.log.Min() - 1); last != files {
+		files += " to " + last
+	}
+	if s.role.Master() && s.gapPinned() {
+		files += "; a pending message may lie there, and retention waits for it"
+	}
+	return fmt.Sprintf("%s (%s): %s", recovery.GapOpen, files, recovery.GapOpen.Remedy(s.target()))
 }
+
+func (s *Service) gapPinned() bool { return s.parts.KeepFrom() < s.log.Min() }
 
 func (s *Service) gapDeadline() node.Time {
 	if !s.hasGap() {
@@ -69,7 +78,7 @@ func (s *Service) settleGap() {
 		s.readGapAge()
 		s.askAboutGap()
 	}
-	segment := recovery.Segment{Expired: g.storedMillis != 0 && s.isOld(g.storedMillis), Pinned: s.parts.KeepFrom() < g.end}
+	segment := recovery.Segment{Expired: g.storedMillis != 0 && s.isOld(g.storedMillis), Pinned: s.gapPinned()}
 	plan := recovery.Decide(&recovery.Evidence{Stage: recovery.WithGap, GivenUp: g.givenUp, Segment: segment, Peers: []recovery.Peer{{Verdict: g.verdict}}})
 	if plan.Action == recovery.Drop && !g.dropping && !s.log.Cutting() {
 		g.dropping = true

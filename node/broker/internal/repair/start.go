@@ -42,6 +42,9 @@ type startCheck struct {
 	described map[string]description // by address; looked up, never ranged over
 	told      string                 // the last remedy that was logged
 
+	// source is the store whose records are known to be this log's, and forked lists those that have others.
+	source   ha.StoreID
+	forked   []ha.StoreID
 	nextCopy node.Time
 	busy     bool // a copy is on its way, or being written
 	extended bool // the log has grown, and has to be recovered again
@@ -91,6 +94,9 @@ func (s *Service) startEvidence() *recovery.Evidence {
 		p := recovery.Peer{Addr: addr}
 		if d, heard := c.described[addr]; heard {
 			p.Log, p.Serves = &d.log, d.serves
+			if slices.Contains(c.forked, d.store) {
+				p.Verdict = recovery.Contradicts
+			}
 		}
 		e.Peers = append(e.Peers, p)
 	}

@@ -28,6 +28,7 @@ var Stories = []Story{
 	{"a second master starts", broker.ModeClassic, (*trial).secondMaster},
 	{"a wiped master crashes while it copies", broker.ModeClassic, (*trial).crashDuringCopy},
 	{"retention has passed a rolled-back master", broker.ModeClassic, (*trial).masterPassed},
+	{"two masters have begun the same epoch", broker.ModeClassic, (*trial).sameEpochTwice},
 	{"retention has passed a slave", broker.ModeController, (*trial).slavePassed},
 	{"retention has passed a follower", broker.ModeDLedger, (*trial).slavePassed},
 	{"a master misses its oldest segment", broker.ModeClassic, (*trial).masterWithGap},
@@ -86,6 +87,28 @@ func (t *trial) crashDuringCopy([]images) string {
 		return wrong
 	}
 	t.inject(sim.Start, t.others(master)...)
+	return t.whole()
+}
+
+func (t *trial) sameEpochTwice([]images) string {
+	master := t.master()
+	slaves := t.others(master)
+	t.halt(false, t.brokers...)
+	t.inject(sim.Start, master)
+	t.pass(watch / 4)
+	t.halt(false, master)
+	t.tune[slaves[0]] = func(o *broker.Options) { o.BrokerID, o.BrokerRole = 0, broker.SyncMaster }
+	t.inject(sim.Start, slaves...)
+	if lack := t.sendSome(2); lack != "" {
+		return lack
+	}
+	t.halt(false, slaves...)
+	delete(t.tune, slaves[0])
+	t.inject(sim.Start, t.brokers...)
+	if wrong := t.waitsFor(master, "does not continue"); wrong != "" {
+		return wrong
+	}
+	t.restart(master, (*vfs.Mem).Wipe)
 	return t.whole()
 }
 
