@@ -44,10 +44,11 @@ func TestAJavaStoreOpensOnlyWithKnownEntries(t *testing.T) {
 		more files
 		want string
 	}{
-		{files{NameOffsetTable: "{}", NameOffsetTable + ".bak": "{}", "config/topics.json.aside": "x", "broker.conf": "x"}, ""},
+		{files{NameOffsetTable: "{}", NameOffsetTable + ".bak": "{}", "config/topics.json.aside": "x", "config/broker.properties": "x"}, ""},
 		{files{"mylog/0": "x", "empty/file": "", "consumequeue/CURRENT/0/0": "x", "config/acls/CURRENT": "x", "config/acls/000004.log": ""}, ""},
 		{files{"config/topicQueueMapping.json": `{"topicQueueMappingInfoMap":{}}`}, ""},
 		{files{"config/topicQueueMapping.json": `{"topicQueueMappingInfoMap":{"T":{"hostedQueues":{}}}}`}, "static topics"},
+		{files{"config/topicQueueMapping.json": "", "config/topicQueueMapping.json.bak": `{"hostedQueues":{}}`}, "static topics"},
 		{files{"config/rdb/CURRENT": "x", "config/rdb/000009.sst": "x"}, "config/rdb, topics, groups and offsets in RocksDB"},
 		{files{NameOffsetTable: "{}", "config/consumerOffsets/CURRENT": "x", "config/consumerOffsets/000004.log": "x"}, "lockstep admin migrate"},
 		{files{"config/users/000009.sst": "x"}, "users or rules"},

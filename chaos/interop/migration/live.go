@@ -96,6 +96,11 @@ func (m *liveMove) create(master string) (err error) {
 			"perm": "6", "topicFilterType": "SINGLE_TAG", "order": "false"}, nil)
 		_, groupErr := twin.Call(master, twin.CreateGroup, nil, fmt.Appendf(nil, `{"groupName":%q,"consumeEnable":true,"retryMaxTimes":%d}`, name, retryTimes))
 		err = errors.Join(err, topicErr, groupErr)
+		// A group without an offset starts at the end of a queue, and so skips a message that arrives while it starts.
+		for _, queue := range []string{"0", "1", "2", "3"} {
+			_, commitErr := twin.Call(master, twin.CommitOffset, twin.Fields{"topic": name, "consumerGroup": name, "queueId": queue, "commitOffset": "0"}, nil)
+			err = errors.Join(err, commitErr)
+		}
 	}
 	if slices.Contains(m.topics, "popped") {
 		_, modeErr := twin.Call(master, setConsumeMode, nil, []byte(`{"topic":"popped","consumerGroup":"popped","mode":"POP","popShareQueueNum":0}`))

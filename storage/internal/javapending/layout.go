@@ -40,8 +40,11 @@ var accepted = slices.Concat(
 	// Stranded finds the messages in these, and the check of a store's mode refuses DLedger's log.
 	[]string{popStore, messageStore, "config/lmqConsumerOffset.json", "dledger-*"},
 	// These are no broker's state.
-	[]string{"controller", "lost+found", "logs", ".*", "*.conf", "*.properties", "*.yml", "*.log", "*.pid"},
+	[]string{"controller", "lost+found", "logs"},
 )
+
+// operatorFiles are patterns for the names of files that are no state, in whichever folder they are.
+var operatorFiles = []string{".*", "*.conf", "*.properties", "*.yml", "*.log", "*.pid"}
 
 // refused are the known entries whose state Lockstep would not take over.
 var refused = map[string]string{
@@ -101,18 +104,13 @@ func judge(fsys vfs.FS, entry string) (why string, err error) {
 	for _, suffix := range []string{vfs.AsideSuffix, ".aside", tables.Backup} {
 		original = strings.TrimSuffix(original, suffix)
 	}
-	matches := func(pattern string) bool {
-		ok, _ := path.Match(pattern, original) // the patterns are well formed
-		return ok
-	}
 	var state bool
 	switch {
-	case slices.ContainsFunc(accepted, matches):
-	case entry == nameStaticTopics:
+	case matches(accepted, original), matches(operatorFiles, path.Base(original)):
+	case original == nameStaticTopics:
 		var text []byte
-		text, err = vfs.ReadFile(fsys, entry)
-		state = bytes.Contains(text, []byte(`"hostedQueues"`))
-	case original == nameStaticTopics: // an outdated copy
+		text, err = tables.Read(fsys, original) // the backup counts only in place of a lost table
+		entry, state = original, bytes.Contains(text, []byte(`"hostedQueues"`))
 	default:
 		state, err = holdsData(fsys, entry, maxDepth)
 	}
@@ -123,6 +121,13 @@ func judge(fsys vfs.FS, entry string) (why string, err error) {
 		return why, nil
 	}
 	return unknownEntry, nil
+}
+
+func matches(patterns []string, name string) bool {
+	return slices.ContainsFunc(patterns, func(pattern string) bool {
+		ok, _ := path.Match(pattern, name) // the patterns are well formed
+		return ok
+	})
 }
 
 // holdsData reports whether an entry is, or contains, a file that is not empty. Of a RocksDB folder

@@ -173,7 +173,7 @@ func (t *migrateTool) drain(move *migrate.Move, result *migration, text *table) 
 func abortStep(move *migrate.Move, result *migration, text *table) (err error) {
 	result.Aborted, err = move.Abort()
 	for _, a := range result.Aborted {
-		text.row(fmt.Sprintf("Topic %s is readable on both groups, and %s.", a.Topic, a.Detail))
+		text.row(fmt.Sprintf("Topic %s is readable on %s, and %s.", a.Topic, move.To, a.Detail))
 	}
 	if err == nil && len(result.Aborted) == 0 {
 		text.row("No ordered switch holds a topic. Nothing was changed.")

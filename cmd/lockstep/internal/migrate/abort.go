@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"fmt"
 
 	"lockstep/node/wire"
@@ -16,9 +17,12 @@ type Aborted struct {
 // Abort ends the hold of each selected topic, so that both groups are readable. It moves no writes, so
 // some group takes them whatever else is running. Other topics are readable on both groups throughout.
 func (m *Move) Abort() (list []Aborted, err error) {
-	l, err := m.look(forPlan)
-	if err != nil {
+	l := &look{}
+	if l.target, err = m.to.readForAbort(); err != nil {
 		return nil, err
+	}
+	if l.source, err = m.from.readForAbort(); err != nil {
+		return m.abortBlindly(l.target, err)
 	}
 	for _, topic := range m.Topics {
 		if !l.source.hasTopic(topic) {
@@ -41,6 +45,36 @@ func (m *Move) Abort() (list []Aborted, err error) {
 		list = append(list, l.orderAfterAbort(topic))
 	}
 	return list, err
+}
+
+// readForAbort needs only one name server, and no route.
+func (g *brokerGroup) readForAbort() (*inventory, error) {
+	in, err := g.readTables()
+	if err == nil {
+		err = g.readConsumers(in)
+	}
+	if err == nil {
+		err = g.readQueues(in, in.topicsThat(in.moves))
+	}
+	return in, err
+}
+
+// abortBlindly ends holds while the old group is down. Only the operator then knows which unreadable topics are held.
+func (m *Move) abortBlindly(target *inventory, cause error) (list []Aborted, err error) {
+	hidden := target.topicsThat(func(topic string) bool {
+		return target.moves(topic) && target.topics[topic].Perm&wire.PermRead == 0 && m.selected(topic)
+	})
+	if len(m.Topics) == 0 || len(hidden) == 0 {
+		return nil, fmt.Errorf("%w; without that group, give --topic for each topic to make readable on %s; unreadable are: %s",
+			cause, m.To, cmp.Or(summary(hidden), "none"))
+	}
+	for _, topic := range hidden {
+		if err := m.reveal(&look{source: &inventory{}, target: target}, topic); err != nil {
+			return list, fmt.Errorf("topic %s: %w", topic, err)
+		}
+		list = append(list, Aborted{Topic: topic, Detail: "the order is lost for whatever is unread on " + m.From + ", which does not answer"})
+	}
+	return list, nil
 }
 
 // reveal makes the new queues readable. A group that has appeared since the copy gets its offsets first.

@@ -26,7 +26,10 @@ const (
 )
 
 var (
-	systemTopics = []string{templateTopic, "SELF_TEST_TOPIC", benchmarkTopic, "OFFSET_MOVED_EVENT", "CHECKPOINT_TOPIC", scheduleTopic, discardedTopic}
+	systemTopics = []string{
+		templateTopic, "SELF_TEST_TOPIC", benchmarkTopic, "OFFSET_MOVED_EVENT", "CHECKPOINT_TOPIC", scheduleTopic, discardedTopic, traceTopic,
+		halfTopic, "RMQ_SYS_TRANS_OP_HALF_TOPIC", "RMQ_SYS_ROCKSDB_TRANS_HALF_TOPIC", "RMQ_SYS_ROCKSDB_TRANS_OP_HALF_TOPIC",
+	}
 	systemGroups = []string{toolsGroup, "FILTERSRV_CONSUMER", "SELF_TEST_C_GROUP", "CID_ONS-HTTP-PROXY", "CID_ONSAPI_PULL", "CID_ONSAPI_PERMISSION", "CID_ONSAPI_OWNER"}
 )
 
@@ -124,7 +127,7 @@ func splitRow(row string) (topic, group string, broadcast bool) {
 // reader is a consumer group that subscribes to a topic, or has offsets in it.
 type reader struct {
 	group        string
-	connected    bool // one of its consumers reads this topic
+	connected    bool // one of its consumers reads this topic, or its offsets show that one does
 	broadcasting bool
 }
 
@@ -259,12 +262,20 @@ func (in *inventory) takesWrites(topic string) bool { return in.topics[topic].Pe
 func (in *inventory) system(topic string) bool {
 	cluster := in.config["brokerClusterName"]
 	return slices.Contains(systemTopics, topic) || slices.Contains([]string{in.name, cluster, cluster + "_REPLY_TOPIC"}, topic) ||
-		strings.HasPrefix(topic, systemPrefix) || strings.HasPrefix(topic, "RMQ_SYS_")
+		strings.HasPrefix(topic, systemPrefix) || in.traces(topic)
 }
 
-// shared reports whether a topic is a system topic that clients may use like one of their own.
+// traces reports whether a topic is the broker's own for message traces.
+func (in *inventory) traces(topic string) bool {
+	return topic == traceTopic || (in.on("traceTopicEnable") && topic == in.config["msgTraceTopicName"])
+}
+
+// shared reports whether a topic is a system topic that clients may use like one of their own, or that a group reads.
 func (in *inventory) shared(topic string) bool {
-	return slices.Contains([]string{templateTopic, benchmarkTopic, traceTopic, in.name, in.config["brokerClusterName"]}, topic)
+	if len(in.readers[topic]) > 0 {
+		return in.system(topic)
+	}
+	return in.traces(topic) || slices.Contains([]string{templateTopic, benchmarkTopic, in.name, in.config["brokerClusterName"]}, topic)
 }
 
 // moves reports whether producers send to a topic. Retries and dead letters stay where their message was.

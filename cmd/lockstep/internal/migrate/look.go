@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"fmt"
 	"time"
 
 	"lockstep/node/wire"
@@ -59,7 +60,7 @@ func (m *Move) look(d depth) (*look, error) {
 		}
 	}
 	l.ended = m.world.now()
-	m.progress.observe(l)
+	m.progress.observe(l, m.quietTime())
 	return l, nil
 }
 
@@ -87,6 +88,13 @@ func (m *Move) readRoutes(l *look) (err error) {
 		topics = append(topics, templateTopic)
 	}
 	l.routes, err = m.namesrvs.routes(topics)
+	for _, topic := range l.source.topicsThat(l.source.moves) {
+		for _, r := range l.routes[topic] {
+			if r.unready {
+				return fmt.Errorf("name server %s has just started, and is not ready to route %s", r.namesrv, topic)
+			}
+		}
+	}
 	return err
 }
 

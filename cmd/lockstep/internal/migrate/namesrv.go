@@ -3,6 +3,7 @@ package migrate
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/node/wire"
@@ -78,6 +79,7 @@ type route struct {
 	namesrv string
 	perms   map[string]int32 // by broker group
 	ordered bool             // producers follow orderTopicConf, and ignore the permissions
+	unready bool             // the name server has just started, and gives no client this route yet
 }
 
 // routes asks every name server for every topic.
@@ -94,10 +96,11 @@ func (n *nameServers) routes(topics []string) (map[string][]route, error) {
 		}
 		for i, a := range answers {
 			data, err := remoting.Body[wire.RouteData](a.Frame, a.Err)
-			if err != nil && !remoting.HasCode(err, wire.CodeTopicNotExist) {
+			unready := remoting.HasCode(err, wire.CodeSystemError) && strings.Contains(err.Error(), "not ready")
+			if err != nil && !unready && !remoting.HasCode(err, wire.CodeTopicNotExist) {
 				return nil, fmt.Errorf("name server %s: route of %s: %w", addr, topics[i], err)
 			}
-			r := route{namesrv: addr, perms: map[string]int32{}, ordered: data.OrderTopicConf != ""}
+			r := route{namesrv: addr, perms: map[string]int32{}, ordered: data.OrderTopicConf != "", unready: unready}
 			for _, q := range data.QueueDatas {
 				r.perms[q.BrokerName] = q.Perm
 			}

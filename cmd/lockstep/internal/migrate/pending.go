@@ -112,11 +112,12 @@ func (m *Move) lockstepPending(source *inventory, p *pendingMessages) error {
 		return m.from.failed(errors.New("the name servers list a broker that is not its master"))
 	}
 	if timers := p.figure(info, "timerCongestNum", nameTimers); timers > 0 {
+		// Retries are among these timers. The horizon therefore moves on, so that a new retry is never a later timer.
 		horizon := m.world.now().Add(m.Horizon)
 		first := time.UnixMilli(p.figure(info, wire.InfoFirstTimerDue, nameTimers))
 		last := time.UnixMilli(p.figure(info, wire.InfoLastTimerDue, nameTimers))
 		if !first.After(horizon) {
-			p.count(nameTimers, timers, "delayed messages and retries are pending")
+			p.count(nameTimers, timers, "delayed messages, timers and retries are pending")
 		}
 		if first.After(horizon) || last.After(horizon) {
 			p.laterTimers("up to ", timers, last)

@@ -11,6 +11,7 @@ type progress map[subscription]*advance
 // advance is the history of a subscription.
 type advance struct {
 	began, latest time.Time // of the first and the last look that saw it
+	roseAt        time.Time // of the last look that saw an offset rise
 	consumed      int64     // messages between those looks
 	queues        map[int32]queueMark
 }
@@ -23,15 +24,18 @@ type queueMark struct {
 	waitingSince time.Time // the end of the first look that saw a backlog at this offset; zero without a backlog
 }
 
-func (p progress) observe(l *look) {
+// observe adds a look. In it, a group whose offsets have risen within the pause then counts as connected.
+func (p progress) observe(l *look, pause time.Duration) {
 	for _, in := range []*inventory{l.source, l.target} {
 		for topic, queues := range in.queues {
-			for group := range in.readers[topic] {
+			for group, r := range in.readers[topic] {
 				key := subscription{in.name, topic, group}
 				if p[key] == nil {
 					p[key] = &advance{began: l.ended, queues: map[int32]queueMark{}}
 				}
 				p[key].observe(l.ended, queues, in.committed(topic, group))
+				r.connected = r.connected || l.began.Sub(p[key].roseAt) < pause
+				in.readers[topic][group] = r
 			}
 		}
 	}
@@ -43,7 +47,7 @@ func (a *advance) observe(now time.Time, queues map[int32]bounds, offsets map[in
 		mark := a.queues[id]
 		offset, committed := offsets[id]
 		if mark.committed && offset > mark.offset {
-			a.consumed += offset - mark.offset
+			a.consumed, a.roseAt = a.consumed+offset-mark.offset, now
 			mark.rose, mark.waitingSince = true, time.Time{}
 		}
 		mark.offset, mark.committed = offset, committed

@@ -116,14 +116,16 @@ func (p prover) sealed() []Obligation {
 func (p prover) served() (list []Obligation) {
 	for _, topic := range p.source.topicsThat(p.source.moves) {
 		c, name := p.target.topics[topic], typeRoute.of(topic)
+		misrouted, switched := misroutes(p.routes[topic], p.To, c.Perm), !p.source.takesWrites(topic)
+		if !switched { // RuleClosed has it. What the switch would make of it is judged already.
+			c, misrouted = p.afterSwitch(topic), ""
+		}
 		var o Obligation
-		switch misrouted := misroutes(p.routes[topic], p.To, c.Perm); {
-		case p.source.takesWrites(topic):
-			continue // RuleClosed has it
-		case p.held(topic): // leaving the topic would hide messages that the new group has acknowledged
+		switch {
+		case switched && p.held(topic): // leaving the topic would hide messages that the new group has acknowledged
 			list = append(list, staying(typeTopic.of(topic), 0, "its ordered switch keeps it unreadable on "+p.To+": finish that with switch, or end it with abort"))
 			continue
-		case !p.target.hasTopic(topic):
+		case switched && !p.target.hasTopic(topic):
 			o = staying(name, 0, p.To+" lacks the topic: copy it")
 		case c.Perm&wire.PermRead == 0:
 			o = staying(name, 0, "the topic is not readable on "+p.To)
@@ -139,6 +141,17 @@ func (p prover) served() (list []Obligation) {
 		list = append(list, o.leftIf(p.left[name] || p.leftTopic(topic)))
 	}
 	return list
+}
+
+// afterSwitch predicts a topic on the new group.
+func (p prover) afterSwitch(topic string) wire.TopicConfig {
+	c := p.source.topics[topic]
+	there := p.target.topics[topic]
+	if p.target.takesWrites(topic) {
+		c.ReadQueueNums, c.WriteQueueNums = there.ReadQueueNums, there.WriteQueueNums
+	}
+	c.Perm, c.ReadQueueNums = c.Perm|there.Perm, max(c.ReadQueueNums, there.ReadQueueNums)
+	return c
 }
 
 func (p prover) pendingLeft() (list []Obligation) {
@@ -167,7 +180,7 @@ func (p prover) keptOpen() string {
 func (p prover) consumed() (list []Obligation) {
 	for _, topic := range p.source.topicsThat(p.source.matters) {
 		stored := p.source.stored(topic)
-		if stored > 0 && len(p.source.readers[topic]) == 0 && topic != traceTopic { // traces are looked up, not consumed
+		if stored > 0 && len(p.source.readers[topic]) == 0 && !p.source.traces(topic) { // traces are looked up, not consumed
 			list = append(list, unread(topic, stored).leftIf(p.leftTopic(topic)))
 		}
 		for _, o := range p.backlogs(topic) {
@@ -242,8 +255,8 @@ func (p prover) delivered() (list []Obligation) {
 			case r.broadcasting && p.target.stored(topic) > 0:
 				o = unseen(name, "it broadcasts "+topic+", so only its consumers know whether they read "+p.To)
 			case stuck > 0:
-				o = draining(name, stuck, fmt.Sprintf("it does not advance on %s, where %d messages of %s wait; "+
-					"a consumer with assigned queues must be given the new ones", p.To, stuck, topic))
+				o = draining(name, stuck, fmt.Sprintf("it has not advanced on %s, where %d messages of %s wait; "+
+					"if its queues are assigned, give it the new ones", p.To, stuck, topic))
 			default:
 				continue
 			}

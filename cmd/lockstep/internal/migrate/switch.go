@@ -148,7 +148,7 @@ func (m *Move) lookAtSwitch(topics []*topicSwitch) (l *look, err error) {
 		return nil, err
 	}
 	l.left, l.ended = m.left, m.world.now()
-	m.progress.observe(l)
+	m.progress.observe(l, m.quietTime())
 	return l, nil
 }
 

@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"maps"
@@ -47,7 +48,7 @@ func (m *Move) javaTimers(source *inventory, p *pendingMessages) error {
 		return err
 	}
 	if wheelErr != nil {
-		return p.unreadable(nameTimers, wheelErr)
+		return p.unreadableTimers(wheelErr)
 	}
 	s := &m.timers
 	if s.master != source.addr || s.next > q.end {
@@ -58,12 +59,22 @@ func (m *Move) javaTimers(source *inventory, p *pendingMessages) error {
 	if len(s.pending) < maxTimers {
 		part := bounds{s.next, min(q.end, s.next+maxScan)}
 		if err := m.from.scan(timerTopic, 0, part, func(r *storage.Record) { s.see(r, w, source) }); err != nil {
-			return p.unreadable(nameTimers, err)
+			return p.unreadableTimers(err)
 		}
 	}
-	p.count(nameTimers, q.end-s.next, "records of the timer queue are still to be read")
-	s.report(p, m.world.now().Add(m.Horizon))
+	for _, kind := range []string{nameTimers, namePops} {
+		p.count(kind, q.end-s.next, "records of the timer queue are still to be read")
+	}
+	if m.horizon.IsZero() {
+		m.horizon = m.world.now().Add(m.Horizon)
+	}
+	s.report(p, m.horizon)
 	return nil
+}
+
+// unreadableTimers covers pops too, which RocketMQ keeps as timers while they are in flight.
+func (p *pendingMessages) unreadableTimers(err error) error {
+	return cmp.Or(p.unreadable(nameTimers, err), p.unreadable(namePops, err))
 }
 
 func (g *brokerGroup) wheel() (wheel, error) {
@@ -105,15 +116,19 @@ func recalledKey(recalled, topic string, source *inventory) (key string, valid b
 }
 
 func (s *timerScan) report(p *pendingMessages, horizon time.Time) {
-	var soon, later, last int64
+	var pops, soon, later, last int64
 	for t := range s.pending {
-		if time.UnixMilli(t.due).After(horizon) && !strings.HasPrefix(t.topic, revivePrefix) {
+		switch {
+		case strings.HasPrefix(t.topic, revivePrefix):
+			pops++
+		case time.UnixMilli(t.due).After(horizon):
 			later, last = later+1, max(last, t.due)
-		} else {
+		default:
 			soon++
 		}
 	}
-	p.count(nameTimers, soon, "timers are pending, those of pops in flight included")
+	p.count(namePops, pops, "pops and their acknowledgements wait for the invisible time to end")
+	p.count(nameTimers, soon, "timers are pending")
 	if later > 0 {
 		p.laterTimers("", later, time.UnixMilli(last))
 	}

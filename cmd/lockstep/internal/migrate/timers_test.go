@@ -2,6 +2,7 @@ package migrate
 
 import (
 	"testing"
+	"time"
 
 	"lockstep/storage"
 )
@@ -41,5 +42,25 @@ func TestTimersAreCountedFromTheirRecords(t *testing.T) {
 		if len(scan.pending) != c.want {
 			t.Errorf("%s: got %v, want %d", name, scan.pending, c.want)
 		}
+	}
+}
+
+func TestAPopIsNoTimer(t *testing.T) {
+	var p pendingMessages
+	scan := timerScan{pending: map[timer]int64{{topic: revivePrefix + "c", due: 2000}: 0}}
+	scan.report(&p, time.UnixMilli(1000))
+	if len(p.found) != 1 || p.found[0].Name != "pending:pops" {
+		t.Errorf("got %v", p.found)
+	}
+}
+
+func TestASeriesOfTimersEndsAtTheHorizon(t *testing.T) {
+	w, o := busyModel(rocketMQ5, lockstep)
+	for i := range 50 {
+		w.old.store(message{id: -1 - i, topic: "events", due: w.clock.Add(time.Duration(i) * 10 * modelTick)})
+	}
+	o.Horizon, o.Leave = 15*modelTick, []string{"pending:later-timers"}
+	if result := w.perform("run", o); !result.mayGo {
+		t.Error(result)
 	}
 }
