@@ -191,6 +191,7 @@ func TestRejoin(t *testing.T) {
 		other := b.nodes[map[string]string{"n0": "n1", "n1": "n2", "n2": "n0"}[victim]]
 		other.crash()
 		b.until("leader with "+victim, 20*time.Second, func() bool { return b.leader() != nil })
+		b.run(8 * time.Second) // it takes part blindly, so the brokers must report first
 		if code, remark := b.master().alter(b.record().SetEpoch, 0, 1, 2, 3); code != wire.CodeSuccess {
 			t.Fatalf("round %d: alter %d %s", round, code, remark)
 		}

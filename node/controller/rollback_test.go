@@ -183,3 +183,31 @@ func TestDeposedLeaderDiscardsNoSet(t *testing.T) {
 		t.Errorf("the record is %+v", rec)
 	}
 }
+
+func TestMasterOfADoubtedRecordWaitsForItsMembers(t *testing.T) {
+	for _, policy := range []ha.AckPolicy{ha.AckAll, 2} {
+		b := newBench(t, 3, nil).startAll()
+		brokers := b.group()
+		master := b.master()
+		slaves := slices.DeleteFunc(slices.Clone(brokers), func(br *broker) bool { return br == master })
+		master.policy = policy
+		master.alter(b.record().SetEpoch, 0, 1, 2, 3)
+		restarted, absent := b.followers()
+		absent.crash()
+		restarted.crash()
+		slaves[0].silent = true // it may have won an election that the two others know of
+		restarted.start()
+		b.until("the record is doubted", 10*time.Second, func() bool { return b.leader() != nil && b.record().Doubted })
+
+		grants := len(master.grants)
+		b.run(20 * time.Second)
+		code, _ := master.alter(b.record().SetEpoch, 0, master.id, slaves[1].id)
+		if leased := len(master.grants) > grants; code != wire.CodeSystemBusy || leased != (policy == ha.AckAll) {
+			t.Errorf("policy %d: the change of the set ends with code %d; leased: %v", policy, code, leased)
+		}
+		b.run(12 * time.Second)
+		if code, remark := master.alter(b.record().SetEpoch, 0, master.id, slaves[1].id); code != wire.CodeSuccess || master.lease < b.now {
+			t.Errorf("policy %d, after the wait: %s; the lease ends at %d", policy, remark, master.lease)
+		}
+	}
+}

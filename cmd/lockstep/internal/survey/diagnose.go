@@ -89,9 +89,24 @@ func (c *Cluster) diagnoseControllers() (list []Finding) {
 		}
 	}
 	if len(c.Controllers) > 0 && (c.Leader() == nil || up < c.Majority()) {
-		list = slices.Insert(list, 0, restoreQuorum.finding("controllers", fmt.Sprintf("no quorum: %d of %d answer, and a leader needs %d", up, len(c.Controllers), c.Majority())))
+		problem := fmt.Sprintf("no quorum: %d of %d answer, and a leader needs %d", up, len(c.Controllers), c.Majority())
+		list = slices.Insert(list, 0, c.quorumRemedy().finding("controllers", problem))
 	}
 	return list
+}
+
+// quorumRemedy is a recovery if a controller has its state, and too few others do.
+func (c *Cluster) quorumRemedy() remedy {
+	outside := 0
+	for _, x := range c.Controllers {
+		if x.Report != nil && x.Report.Outside != "" {
+			outside++
+		}
+	}
+	if rest := len(c.Controllers) - outside; outside == 0 || rest == 0 || rest >= c.Majority() {
+		return restoreQuorum
+	}
+	return remedy{"Too few controllers have a store that may vote. If their newest stores are lost, run lockstep admin controller recover for one that is still a member.", restoreQuorum.section}
 }
 
 func (x *Controller) diagnose() (list []Finding) {

@@ -55,5 +55,5 @@ func (m *Member) voterDetail() string {
 	case m.raft != nil:
 		return fmt.Sprintf("catching up, at offset %d", m.log.Durable())
 	}
-	return "a new or damaged store joins once every member of dLegerPeers has answered: start them all" + m.peers.missing(m.answeredRecovery)
+	return "a new, damaged or outdated store joins once every member of dLegerPeers has answered: start them all" + m.peers.missing(m.answeredRecovery)
 }

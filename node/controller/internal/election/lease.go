@@ -33,6 +33,9 @@ func (el *Elections) Grant(now node.Now, k group.Key, h *wire.BrokerHeartbeat, a
 	if w.electing != 0 || w.fenced == a || deaf || !el.gateOpen(now.Mono, rec, w, a) {
 		return wire.LeaseGrant{}
 	}
+	if rec.Policy != ha.AckAll && el.MayBeDeposed(now.Mono, rec) {
+		return wire.LeaseGrant{}
+	}
 	first := w.granted != a
 	// The broker counts from when it sent the heartbeat, which is before it arrived
 	// here; its margin covers the drift of both clocks.

@@ -2,6 +2,7 @@ package election
 
 import (
 	"lockstep/internal/feature"
+	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/controller/internal/group"
 	"lockstep/node/controller/internal/state"
@@ -46,7 +47,7 @@ func (el *Elections) vouch(now node.Now, rec *group.Record, w *watch) (proposed 
 		w.doubtedAt = max(now.Mono, 1)
 	}
 	waited := now.Mono >= w.doubtedAt.Add(el.o.RestartedElectionWait) && el.hasLiveMaster(rec)
-	confirmed := waited || el.allReported(rec, w.doubtedAt)
+	confirmed := waited || el.allReported(rec, rec.Leaders(), w.doubtedAt)
 	if !confirmed || len(rec.Retained) > 0 || w.electing != 0 || el.raft.InDoubt() {
 		return false
 	}
@@ -54,9 +55,23 @@ func (el *Elections) vouch(now node.Now, rec *group.Record, w *watch) (proposed 
 	return proposed
 }
 
-// allReported reports whether every replica that may lead has sent a report at or after since.
-func (el *Elections) allReported(rec *group.Record, since node.Time) bool {
-	for _, id := range rec.Leaders() {
+// MayBeDeposed reports whether a member that has not reported yet may have won a lost election. The record's master
+// must then acknowledge nothing without that member, whose later epoch would outrank those messages. So it may not
+// change its set, and gets a lease only if it waits for the whole set.
+func (el *Elections) MayBeDeposed(now node.Time, rec *group.Record) bool {
+	if el.lead == nil || !rec.Elected() || !rec.Doubted && !el.raft.InDoubt() {
+		return false
+	}
+	since := el.lead.watch(rec.Key).doubtedAt
+	if since == 0 || el.raft.InDoubt() {
+		return true
+	}
+	return now < since.Add(el.o.RestartedElectionWait) && !el.allReported(rec, rec.History(), since)
+}
+
+// allReported reports whether each of the brokers has sent a report at or after since.
+func (el *Elections) allReported(rec *group.Record, ids ha.IDs, since node.Time) bool {
+	for _, id := range ids {
 		if o := el.brokers.RegisteredLife(rec.Key, rec.Member(id)); o == nil || o.NotBefore < since {
 			return false
 		}

@@ -150,6 +150,10 @@ func (sv *Service) AlterRequest(now node.Now, id node.SessionID, f *wire.Frame) 
 	}
 	cmd.ReplicaLease = h.ReplicaLease && h.Policy == ha.AckAll && sv.state.Level >= feature.ReplicaLease
 	if rec := sv.state.Group(k); rec != nil {
+		if sv.elections.MayBeDeposed(now.Mono, rec) {
+			sv.env.Refuse(id, f, wire.CodeSystemBusy, "the controllers may have lost an election of %s, and wait for a report of each member; nothing was done", k)
+			return
+		}
 		cmd.Alive, cmd.Floor = sv.brokers.AliveIDs(now.Mono, rec), min(h.Floor, sv.heardEnd(rec))
 	}
 	sv.raft.Propose(now, cmd, env.Requester(id, f), func(_ node.Now, out state.Outcome) env.Answer { return sv.alterAnswer(k, out) })
