@@ -110,7 +110,7 @@ func (s *site) slave() int {
 }
 
 func (s *site) copyStore(from, to string) {
-	if out, err := exec.Command("cp", "-a", from, to).CombinedOutput(); err != nil {
+	if out, err := exec.Command("cp", "-aL", from, to).CombinedOutput(); err != nil {
 		s.t.Fatalf("%v: %s", err, out)
 	}
 }
