@@ -58,6 +58,23 @@ func Varied(singles []Cell) (cells []Cell) {
 	return cells
 }
 
+// known returns cells that are too rare for a draw to meet, and in which a wrong decision hides messages or forks a replica.
+func known(seed uint64) []Cell {
+	const first = "commitlog/N:first"
+	cell := func(mode broker.Mode, f Fault, circumstance Circumstance) Cell {
+		return Cell{Place: Place{Mode: mode, Nodes: 3}, Faults: []Fault{f}, Circumstance: circumstance, Seed: seed}
+	}
+	return []Cell{
+		cell(broker.ModeController, Fault{Slave, first, spoil.Missing}, Busy),
+		cell(broker.ModeDLedger, Fault{Master, first, spoil.Missing}, Crowded),
+		cell(broker.ModeController, Fault{Master, "commitlog/", spoil.Older}, Diverged),
+		cell(broker.ModeDLedger, Fault{Master, "commitlog/", spoil.Older}, Diverged),
+		cell(broker.ModeClassic, Fault{Master, spoil.WholeStore, spoil.Missing}, Lagging),
+		cell(broker.ModeClassic, Fault{Master, first, Exchanged}, ""),
+		cell(broker.ModeController, Fault{Slave, "commitlog/N:last", Exchanged}, ""),
+	}
+}
+
 func (c *cluster) others(names ...string) []string {
 	return slices.DeleteFunc(slices.Clone(c.brokers), func(name string) bool { return slices.Contains(names, name) })
 }

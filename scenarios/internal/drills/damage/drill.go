@@ -7,7 +7,7 @@ import (
 )
 
 // The size of one run of the drill. The package's tests run all cells.
-const drawnSingles, drawnPairs, drawnVaried = 12, 6, 4
+const drawnSingles, drawnPairs, drawnVaried = 12, 6, 3
 
 var _ = harness.Register("disks", &harness.Drill{
 	ID: "D9", Name: "every-file",
@@ -33,6 +33,7 @@ var _ = harness.Register("disks", &harness.Drill{
 		for range drawnVaried {
 			cells = append(cells, harness.Pick(rnd, Varied(singles)...))
 		}
+		cells = append(cells, harness.Pick(rnd, known(rnd.Uint64())...))
 		story := harness.Pick(rnd, Stories...)
 		if wrong := story.Play(rnd.Uint64()); wrong != "" {
 			findings = append(findings, checker.Finding{Judge: "damage", Name: string(NothingHidden), Text: story.Name + ": " + wrong})

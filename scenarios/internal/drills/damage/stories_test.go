@@ -5,9 +5,7 @@ import (
 	"testing"
 
 	"lockstep/internal/prng"
-	"lockstep/node/broker"
 	"lockstep/sim"
-	"lockstep/storage/vfs/spoil"
 )
 
 func TestStories(t *testing.T) {
@@ -29,28 +27,14 @@ func TestSingleFaultsInCircumstances(t *testing.T) {
 	play(t, slices.DeleteFunc(Varied(singles(t)), func(Cell) bool { return !all && rnd.Intn(*every) > 0 })...)
 }
 
-// Each of these once hid messages, or forked a replica.
 func TestKnownCircumstances(t *testing.T) {
-	const first = "commitlog/N:first"
-	for _, known := range []struct {
-		want         Outcome
-		mode         broker.Mode
-		fault        Fault
-		circumstance Circumstance
-	}{
-		{Healed, broker.ModeController, Fault{Slave, first, spoil.Missing}, Busy},
-		{Refused, broker.ModeDLedger, Fault{Master, first, spoil.Missing}, Crowded},
-		{Healed, broker.ModeController, Fault{Master, "commitlog/", spoil.Older}, Diverged},
-		{Healed, broker.ModeDLedger, Fault{Master, "commitlog/", spoil.Older}, Diverged},
-		{Healed, broker.ModeClassic, Fault{Master, spoil.WholeStore, spoil.Missing}, Lagging},
-		{Healed, broker.ModeClassic, Fault{Master, first, Exchanged}, ""},
-		{Healed, broker.ModeController, Fault{Slave, "commitlog/N:last", Exchanged}, ""},
-	} {
-		cell := Cell{Place: Place{Mode: known.mode, Nodes: 3}, Faults: []Fault{known.fault}, Circumstance: known.circumstance, Seed: 1}
-		for _, r := range play(t, cell) {
-			if r.Outcome != known.want {
-				t.Errorf("%s: want outcome %d, got %+v", r.Cell, known.want, r.Verdict)
-			}
+	for _, r := range play(t, known(1)...) {
+		want := Healed
+		if r.Circumstance == Crowded {
+			want = Refused
+		}
+		if r.Outcome != want {
+			t.Errorf("%s: want outcome %d, got %+v", r.Cell, want, r.Verdict)
 		}
 	}
 }
