@@ -15,7 +15,7 @@ DIST_CONFIG ?= deploy/package/goreleaser.yaml
 export RAPID_SEED ?= 1
 export CGO_ENABLED ?= 0
 
-.PHONY: install dist test lint compat nightly race race-short drills live sweep replay bench bench-peers extremes fuzz tidy chaos interop interop-short maelstrom explore mutants etcd-raft-bug migration soak
+.PHONY: install dist test lint compat nightly race race-short drills live sweep replay bench bench-peers extremes costs fuzz tidy chaos interop interop-short maelstrom explore mutants etcd-raft-bug migration soak
 
 # The package that takes longest is named first, so that it does not begin last.
 # Vet would analyse every dependency as well; "make tidy" and CI run it.
@@ -74,6 +74,10 @@ bench:
 extremes:
 	$(GO) build -o bin/lockstep ./cmd/lockstep
 	$(GO) run ./cmd/drill extremes --bin bin/lockstep $(ARGS)
+	$(if $(ARGS),,$(MAKE) costs)
+
+costs:
+	$(GO) test -count=1 -timeout 1h -v ./scenarios/costs -full -times -only '$(ONLY)'
 
 bench-peers:
 	$(GO) build -o bin/ ./cmd/lockstep ./cmd/drill

@@ -21,6 +21,8 @@ func (b *Broker) serviceGauges(report func(name string, value float64)) {
 	report("broker_offset_commits_total", float64(b.metadata.Commits()))
 	report("broker_offset_commits_pending", float64(b.metadata.PendingCommits()))
 	report("broker_clients", float64(b.consume.Clients()))
+	report("broker_clients_bytes", float64(b.consume.ClientBytes()))
+	report("broker_waiting_requests_bytes", float64(b.env.Budget.Kept()))
 	report("broker_consumer_groups_online", float64(b.consume.OnlineGroups()))
 	report("broker_topics", float64(len(b.metadata.State().Topics)))
 	report("broker_subscription_groups", float64(len(b.metadata.State().Groups)))

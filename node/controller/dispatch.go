@@ -64,11 +64,24 @@ func (c *Controller) dispatch(now node.Now, id node.SessionID, f *wire.Frame) {
 	case !c.permit(id, f, h):
 	case h == nil:
 		c.env.Refuse(id, f, wire.CodeRequestCodeNotSupported, " request type %d not supported", f.Head.Code)
+	case len(f.Body) > bodyLimit(h.code):
+		c.env.Refuse(id, f, wire.CodeInvalidRequest, "the body has %d bytes, and that of request %d may have %d", len(f.Body), h.code, bodyLimit(h.code))
 	case h.by == leaderOnly && (!c.raft.Ready() || c.env.Stopping):
 		c.raft.NotLeader(id, f)
 	default:
 		h.serve(now, id, f)
 	}
+}
+
+// bodyLimit is in bytes. A controller decodes bodies in its loop, where heartbeats wait.
+func bodyLimit(code int32) int {
+	switch code {
+	case wire.ReqRecoverControllers: // a backup
+		return wire.MaxFrameBytes
+	case wire.ReqGetSyncStateData: // the names of all groups
+		return 2 << 20
+	}
+	return 64 << 10
 }
 
 // Requests lists the rows of the dispatch table.

@@ -16,11 +16,23 @@ func (n *NameServer) Protect(p *acl.Policy) {
 
 // Prepare implements node.Preparer: it decodes a large topic table off the loop, if the peer may register.
 func (n *NameServer) Prepare(_ node.Now, f *wire.Frame, p node.Peer) {
-	registers := f.Link == wire.Remoting && !f.Head.Response() && f.Head.Code == wire.ReqRegisterBroker
-	isNode := p.Trust == wire.TrustNode || p.Trust == wire.TrustNone && !n.verifiesNodes
-	if registers && isNode && len(f.Body) > maxKeptTable {
+	if n.prepares(f, p) {
 		f.Prepared = decodeTable(f.Body)
 	}
+}
+
+// Price implements node.Pricer.
+func (n *NameServer) Price(f *wire.Frame, p node.Peer) int64 {
+	if !n.prepares(f, p) {
+		return 0
+	}
+	return wire.BodyPrice(len(f.Body))
+}
+
+func (n *NameServer) prepares(f *wire.Frame, p node.Peer) bool {
+	registers := f.Link == wire.Remoting && !f.Head.Response() && f.Head.Code == wire.ReqRegisterBroker
+	isNode := p.Trust == wire.TrustNode || p.Trust == wire.TrustNone && !n.verifiesNodes
+	return registers && isNode && len(f.Body) > maxKeptTable
 }
 
 // Authenticated implements node.Authenticator.

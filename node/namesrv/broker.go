@@ -91,7 +91,7 @@ func (n *NameServer) dataVersion(s *session, f *wire.Frame) answer {
 		return *refuse(wire.CodeSystemError, "query data version refused: %v", err)
 	}
 	var v wire.DataVersion
-	if err := wire.UnmarshalBody(f.Body, &v); err != nil {
+	if err := wire.UnmarshalRequest(f.Body, &v); err != nil {
 		return *refuse(wire.CodeSystemError, "query data version refused: body: %v", err)
 	}
 	m := n.known(h.BrokerName, h.ClusterName, h.BrokerAddr)

@@ -12,6 +12,21 @@ import (
 type configTable struct {
 	spaces  map[string]map[string]string
 	entries int
+	bytes   int // of all entries, each with its namespace
+}
+
+// bytesPerEntry times maxConfigEntries, or at least leastConfigBytes, bounds the table. Each change saves it whole.
+const (
+	bytesPerEntry    = 1 << 10
+	leastConfigBytes = 4 << 20
+)
+
+// growth is what putting an entry adds to bytes.
+func (c *configTable) growth(space, key, value string) int {
+	if old, had := c.spaces[space][key]; had {
+		return len(value) - len(old)
+	}
+	return len(space) + len(key) + len(value)
 }
 
 func newConfigTable() configTable { return configTable{spaces: map[string]map[string]string{}} }
@@ -21,6 +36,7 @@ func newConfigTable() configTable { return configTable{spaces: map[string]map[st
 func (c *configTable) namespace(name string) map[string]string { return c.spaces[name] }
 
 func (c *configTable) put(space, key, value string) {
+	c.bytes += c.growth(space, key, value)
 	m := c.spaces[space]
 	if m == nil {
 		m = map[string]string{}
@@ -28,9 +44,8 @@ func (c *configTable) put(space, key, value string) {
 	}
 	if _, had := m[key]; !had {
 		c.entries++
-		key = strings.Clone(key)
 	}
-	m[key] = strings.Clone(value)
+	m[strings.Clone(key)] = strings.Clone(value)
 }
 
 func (c *configTable) remove(space, key string) {
@@ -39,6 +54,7 @@ func (c *configTable) remove(space, key string) {
 		return
 	}
 	c.entries--
+	c.bytes -= len(space) + len(key) + len(m[key])
 	delete(m, key)
 	if len(m) == 0 {
 		delete(c.spaces, space)
@@ -86,6 +102,10 @@ func (n *NameServer) putConfig(h *wire.KVRequest) answer {
 	_, had := n.config.namespace(h.Namespace)[h.Key]
 	if !had && n.config.entries >= n.opt.MaxConfigEntries {
 		return *refuse(wire.CodeSystemError, "KV config refused: %d entries, the limit (maxConfigEntries)", n.opt.MaxConfigEntries)
+	}
+	growth, limit := n.config.growth(h.Namespace, h.Key, h.Value), max(n.opt.MaxConfigEntries*bytesPerEntry, leastConfigBytes)
+	if growth > 0 && n.config.bytes+growth > limit {
+		return *refuse(wire.CodeSystemError, "KV config refused: the entries would take more than %d bytes: delete some, or raise maxConfigEntries", limit)
 	}
 	n.config.put(h.Namespace, h.Key, h.Value)
 	return answer{changedKV: true}

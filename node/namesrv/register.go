@@ -116,8 +116,11 @@ type readTable struct {
 
 func decodeTable(text []byte) *readTable {
 	t := topicTable{text: text}
+	if len(text) <= maxKeptTable {
+		t.text = bytes.Clone(text) // a session keeps it, and must not keep its frame
+	}
 	if len(text) > 0 {
-		if err := wire.UnmarshalBody(text, &t.body); err != nil {
+		if err := wire.UnmarshalRequest(text, &t.body); err != nil {
 			return &readTable{refused: refuse(wire.CodeSystemError, "register broker failed: body: %v", err)}
 		}
 	}

@@ -34,11 +34,17 @@ func (a answer) withBody(v any) answer {
 	return a
 }
 
+// maxOtherBody bounds the body of every request but a registration, in bytes.
+const maxOtherBody = 64 << 10
+
 // serve passes a request to its handler.
 func (n *NameServer) serve(s *session, f *wire.Frame) answer {
 	h := n.handler(f.Head.Code)
 	if refusal := n.deny(s, f, h); refusal != nil {
 		return *refusal
+	}
+	if len(f.Body) > maxOtherBody && f.Head.Code != wire.ReqRegisterBroker {
+		return *refuse(wire.CodeInvalidParameter, "the body has %d bytes, and that of request %d may have %d", len(f.Body), f.Head.Code, maxOtherBody)
 	}
 	if h != nil {
 		return h.serve(s, f)

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"lockstep/internal/event"
-	"lockstep/internal/health"
 	"lockstep/internal/invariant"
 	"lockstep/node"
 	"lockstep/node/internal/relay"
@@ -135,8 +134,6 @@ func (p *Proxy) Receive(now node.Now, s node.SessionID, f *wire.Frame) {
 		p.calls.Receive(now, s, f)
 	case messaging.ListsConnections(f) && p.relay.TargetOf(s) == p.relay.Lookup():
 		p.calls.ListConnections(now, s, f)
-	case f.Head.Code == wire.ReqGetNotices && !f.Head.Oneway() && p.relay.TargetOf(s) == p.relay.Lookup():
-		p.out.Send(s, wire.NewResponse(&f.Head, wire.CodeSuccess, nil, health.Notices{Warnings: p.warnings}.Encode()))
 	case !fromServer(f):
 		p.relay.Receive(now.Mono, s, f)
 	case !f.Head.Oneway():
@@ -144,7 +141,7 @@ func (p *Proxy) Receive(now node.Now, s node.SessionID, f *wire.Frame) {
 	}
 }
 
-// ShowWarnings sets the warnings that lockstep admin doctor repeats. Anybody who reaches the proxy can read them.
+// ShowWarnings sets the warnings that lockstep admin doctor repeats. They must hold no secret.
 func (p *Proxy) ShowWarnings(warnings []string) { p.warnings = warnings }
 
 // fromServer reports a request that only brokers and proxies make.

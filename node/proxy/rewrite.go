@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"lockstep/internal/health"
 	"lockstep/node/internal/relay"
 	"lockstep/node/wire"
 	"lockstep/storage"
@@ -17,6 +18,8 @@ func (p *Proxy) rewriteRoute(request int32, f *wire.Frame) {
 			route.BrokerDatas[i] = p.advertise(d)
 		}
 		f.Body = wire.MarshalBody(&route)
+	case wire.ReqGetNotices: // the name server has checked the caller's right
+		f.Body = health.Notices{Warnings: p.warnings}.Encode()
 	case wire.ReqGetClusterInfo:
 		var info wire.ClusterInfo
 		err = wire.UnmarshalBody(f.Body, &info)

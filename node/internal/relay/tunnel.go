@@ -190,7 +190,7 @@ func (t *tunnel) answered(f *wire.Frame) {
 	t.failures = 0
 	t.authenticated = t.authenticated || t.target.Group != "" && f.Head.Code != wire.CodeNoPermission
 	again := q.awaitsMaster(&f.Head) || now < t.rejoined && awaitsHeartbeat(&f.Head)
-	if q.class == classSend {
+	if q.class == classSend && f.Head.Code != wire.CodeNoPermission { // a denial says nothing about the log
 		t.writable, t.failing = !again, t.failing && again
 	}
 	switch {

@@ -113,9 +113,11 @@ func (ad *Service) checkGroups(rows []wire.SubscriptionGroupConfig) (changed []m
 	if why := checkRows(len(rows), "groups", ad.o.MaxGroups); why != nil {
 		return nil, why
 	}
-	byName, stored := map[string]wire.SubscriptionGroupConfig{}, ad.metadata.State().Groups
-	for _, row := range rows {
-		if why := ad.checkGroup(&row); why != nil {
+	byName, stored := make(map[string]*wire.SubscriptionGroupConfig, len(rows)), ad.metadata.State().Groups
+	changed = make([]metadata.Entry, 0, len(rows)+1) // and the table's version
+	for i := range rows {
+		row := &rows[i]
+		if why := ad.checkGroup(row); why != nil {
 			return nil, why
 		}
 		byName[row.GroupName] = row
@@ -126,7 +128,7 @@ func (ad *Service) checkGroups(rows []wire.SubscriptionGroupConfig) (changed []m
 			count++
 		}
 		if old, next := ad.metadata.State().GroupText(name), wire.MarshalBody(byName[name]); !bytes.Equal(old, next) {
-			changed = append(changed, metadata.Entry{Kind: metadata.PutGroup, Name: name, Group: byName[name]})
+			changed = append(changed, metadata.Entry{Kind: metadata.PutGroup, Name: name, Group: *byName[name]})
 			growth += len(next) - len(old)
 		}
 	}

@@ -110,6 +110,9 @@ func (cs *Service) HeldPulls() int { return cs.pulls.live }
 // Clients counts the members of all groups.
 func (cs *Service) Clients() int { return cs.clients.count }
 
+// ClientBytes is the memory that their registrations are charged.
+func (cs *Service) ClientBytes() int { return cs.clients.bytes }
+
 // OnlineGroups counts the connected consumer groups.
 func (cs *Service) OnlineGroups() int { return len(cs.clients.consumers) }
 

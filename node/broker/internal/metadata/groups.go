@@ -30,7 +30,7 @@ func (md *Tables) Group(name string) (c wire.SubscriptionGroupConfig, ok bool) {
 		return c, true
 	}
 	if names.SystemGroup(name) || md.o.AutoCreateSubscriptionGroup && names.CheckGroupName(name) == "" {
-		return wire.NewSubscriptionGroup(name), true
+		return wire.NewSubscriptionGroup(strings.Clone(name)), true // a held pull keeps the name, and must not keep its frame
 	}
 	return c, false
 }

@@ -123,7 +123,7 @@ func (sv *Service) AlterRequest(now node.Now, id node.SessionID, f *wire.Frame) 
 		return
 	}
 	var b wire.SyncStateSetBody
-	if err := wire.UnmarshalBody(f.Body, &b); err != nil {
+	if err := wire.UnmarshalRequest(f.Body, &b); err != nil {
 		sv.env.Refuse(id, f, wire.CodeInvalidRequest, "request %d: %v", f.Head.Code, err)
 		return
 	}

@@ -23,7 +23,7 @@ func (sv *Service) SyncStateDataRequest(now node.Now, id node.SessionID, f *wire
 // answerSyncStateData answers code 1006. As in RocketMQ, unknown groups are left out.
 func (sv *Service) answerSyncStateData(now node.Time, r *env.Request) {
 	var names []string
-	if err := wire.UnmarshalBody(r.Frame.Body, &names); err != nil || len(names) > codec.MaxGroups {
+	if err := wire.UnmarshalRequest(r.Frame.Body, &names); err != nil || len(names) > codec.MaxGroups {
 		sv.env.Refuse(r.Session, r.Frame, wire.CodeSystemError, "the body must be a JSON list of at most %d broker names", codec.MaxGroups)
 		return
 	}

@@ -1,0 +1,333 @@
+package costs
+
+import (
+	"cmp"
+	crand "crypto/rand"
+	"fmt"
+	"net"
+	"slices"
+	"testing"
+	"time"
+
+	"lockstep/internal/feature"
+	"lockstep/internal/prng"
+	"lockstep/node"
+	"lockstep/node/broker"
+	"lockstep/node/controller"
+	"lockstep/node/namesrv"
+	"lockstep/node/proxy"
+	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
+	"lockstep/storage"
+	"lockstep/storage/raftstore"
+	"lockstep/storage/vfs"
+)
+
+// The addresses of the cluster. No socket is opened.
+const (
+	namesrvAddr    = "10.0.0.1:9876"
+	controllerAddr = "10.0.0.2:9878"
+	brokerAddr     = "10.0.0.3:10911"
+	lookupAddr     = "10.0.0.4:8080"
+	proxyAddr      = "10.0.0.4:8081"
+
+	clusterName = "DefaultCluster"
+	brokerName  = "broker-a"
+	userName    = "root"
+	userSecret  = acl.Secret("the right secret")
+)
+
+// cluster is one daemon of each kind with the default limits, on a host that counts what they do.
+// Frames and disk operations take no time.
+type cluster struct {
+	t       testing.TB
+	now     node.Now
+	daemons []*daemon
+	store   *storage.Store
+	secure  bool
+	meter   meter
+}
+
+// daemon is a machine and what its host keeps.
+type daemon struct {
+	name    string
+	machine node.Machine
+	disk    func(storage.Op) storage.Result
+	ends    map[node.SessionID]*end
+	lastID  node.SessionID
+	inbox   []fact
+}
+
+// end is one end of a connection. A client's end has no daemon.
+type end struct {
+	daemon *daemon
+	id     node.SessionID
+	peer   node.Peer
+	other  *end
+	client *client
+}
+
+// fact is a frame, or anything else that a machine is told.
+type fact struct {
+	from  *end
+	frame *wire.Frame
+	size  int
+	tell  func()
+}
+
+func must[T any](v T, err error) T {
+	if err != nil {
+		panic(err)
+	}
+	return v
+}
+
+// newCluster returns a cluster whose master takes sends at the highest feature level. A secure one
+// checks signatures and node certificates.
+func newCluster(t testing.TB, secure bool) *cluster {
+	random := crand.Reader // Raft draws its time-outs from it
+	crand.Reader = prng.New(1)
+	defer func() { crand.Reader = random }()
+	c := &cluster{t: t, now: node.Now{Mono: node.Time(time.Hour), Wall: 1_800_000_000_000}, secure: secure}
+	c.addNameServer()
+	c.addController()
+	master := c.addBroker()
+	po := proxy.DefaultOptions()
+	po.Host, po.BindAddress, po.NamesrvAddr, po.Groups = "10.0.0.4", "10.0.0.4", []string{namesrvAddr}, []string{brokerName}
+	c.add("proxy", must(proxy.New(po)), nil)
+	policy := &acl.Policy{Authenticate: secure, Authorize: secure, VerifyNodes: secure, Cluster: clusterName,
+		Users: acl.Users{userName: {Name: userName, Secret: userSecret, Super: true}}}
+	for _, d := range c.daemons {
+		if m, ok := d.machine.(interface{ Protect(*acl.Policy) }); ok {
+			m.Protect(policy) // also without security, so that a super user can manage users
+		}
+		d.inbox = append(d.inbox, fact{tell: func() {}})
+	}
+	for range 600 {
+		c.pass(100 * time.Millisecond)
+		if gauge(master, "broker_feature_level") == float64(feature.Supported) && writable(master) && writable(c.daemon("proxy").machine) {
+			return c
+		}
+	}
+	t.Fatalf("the cluster does not start: %+v", master.Conditions())
+	return nil
+}
+
+func (c *cluster) addNameServer() {
+	o := namesrv.DefaultOptions()
+	o.ListenAddr, o.NeedWaitForService = namesrvAddr, false
+	c.add("name server", must(namesrv.New(o)), nil)
+}
+
+func (c *cluster) addController() {
+	o := controller.DefaultOptions()
+	o.SelfID, o.Initialise, o.Peers = "n0", true, []controller.Peer{{Node: "n0", Raft: "10.0.0.2:9880", Addr: controllerAddr}}
+	store, recovered, err := raftstore.OpenMemory(raftstore.NewMemory(), raftstore.Options{Node: "n0", NewStore: "store", UnsafeMemory: true})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.add("controller", must(controller.New(o, recovered)), func(op storage.Op) storage.Result { return storage.Do(store, op) })
+}
+
+func (c *cluster) addBroker() node.Machine {
+	o := broker.DefaultOptions()
+	o.BrokerClusterName, o.BrokerName, o.Address, o.HAAddress = clusterName, brokerName, brokerAddr, "10.0.0.3:10912"
+	o.ControllerAddr, o.NamesrvAddr = []string{controllerAddr}, []string{namesrvAddr}
+	o.TotalReplicas, o.MinInSyncReplicas, o.EnablePropertyFilter = 1, 1, true
+	store, recovered, err := storage.Open(vfs.NewMem(vfs.MemOptions{}), storage.Options{Cluster: clusterName, Group: brokerName,
+		Segment: o.MappedFileSizeCommitLog, RequirePropCRC: true, Entropy: prng.New(2)})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	m := must(broker.New(o, recovered))
+	c.store = store
+	c.add("broker", m, func(op storage.Op) storage.Result { return storage.Do(store, op) })
+	return m
+}
+
+func (c *cluster) add(name string, m node.Machine, disk func(storage.Op) storage.Result) {
+	c.daemons = append(c.daemons, &daemon{name: name, machine: m, disk: disk, ends: map[node.SessionID]*end{}})
+}
+
+func (c *cluster) daemon(name string) *daemon {
+	return c.daemons[slices.IndexFunc(c.daemons, func(d *daemon) bool { return d.name == name })]
+}
+
+func gauge(m node.Machine, name string) (value float64) {
+	m.Gauges(func(reported string, v float64) {
+		if reported == name {
+			value = v
+		}
+	})
+	return value
+}
+
+func writable(m node.Machine) bool {
+	return !slices.ContainsFunc(m.Conditions(), func(c node.Condition) bool { return c.Writable && !c.OK && !c.Advisory })
+}
+
+// accept opens a connection from an end to whoever listens at an address, and reports whether anybody does.
+func (c *cluster) accept(from *end, addr string, trust wire.Trust) bool {
+	host, port, _ := net.SplitHostPort(addr) // nobody listens at a bad address
+	for _, d := range c.daemons {
+		for _, l := range d.machine.Listeners() {
+			if l.Addr != net.JoinHostPort(host, port) {
+				continue
+			}
+			d.lastID++
+			to := &end{daemon: d, id: d.lastID, other: from, peer: node.Peer{Link: l.Link, Addr: fmt.Sprintf("10.0.9.9:%d", d.lastID), Local: l.Addr, Trust: trust}}
+			from.other = to
+			c.open(to)
+			return true
+		}
+	}
+	return false
+}
+
+func (c *cluster) open(e *end) {
+	e.daemon.ends[e.id] = e
+	e.daemon.inbox = append(e.daemon.inbox, fact{tell: func() { e.daemon.machine.SessionUp(c.now, e.id, e.peer) }})
+}
+
+// hangUp ends a connection at both ends.
+func (c *cluster) hangUp(e *end) {
+	for _, e := range []*end{e, e.other} {
+		if e != nil && e.daemon != nil && e.daemon.ends[e.id] != nil {
+			delete(e.daemon.ends, e.id)
+			e.daemon.inbox = append(e.daemon.inbox, fact{tell: func() { e.daemon.machine.SessionDown(c.now, e.id, "closed") }})
+		}
+	}
+}
+
+// transmit encodes a frame and decodes it at the other end, so that it meets the limits of the wire
+// and lies in a buffer of its own. It returns the frame's size, or why the wire does not take it.
+func (c *cluster) transmit(from *end, f *wire.Frame) (int, error) {
+	encoded, err := wire.AppendFrame(nil, f, wire.JSON)
+	if err != nil {
+		return 0, err
+	}
+	decoded, _, err := wire.Decode(f.Link, encoded)
+	switch to := from.other; {
+	case err != nil:
+		return 0, err
+	case to.client != nil:
+		to.client.receive(&decoded, len(encoded))
+	case to.daemon.ends[to.id] != nil:
+		to.daemon.inbox = append(to.daemon.inbox, fact{from: to, frame: &decoded, size: len(encoded)})
+	}
+	return len(encoded), nil
+}
+
+// pass lets time go by.
+func (c *cluster) pass(d time.Duration) {
+	const mostSteps = 1 << 20
+	end := c.now.Mono.Add(d)
+	for range mostSteps {
+		next := node.Never
+		for _, d := range c.daemons {
+			if len(d.inbox) > 0 || d.machine.Deadline() <= c.now.Mono {
+				c.step(d)
+				next = c.now.Mono
+			}
+			next = min(next, d.machine.Deadline())
+		}
+		if next > c.now.Mono && c.now.Mono == end {
+			return
+		}
+		next = min(max(next, c.now.Mono), end)
+		c.now.Wall += int64(next)/1e6 - int64(c.now.Mono)/1e6
+		c.now.Mono = next
+	}
+	c.t.Fatal("the cluster does not come to rest")
+}
+
+// drained is a host whose peers read everything at once.
+type drained struct{}
+
+func (drained) Unsent(node.SessionID) int64 { return 0 }
+func (drained) UnsentTotal() int64          { return 0 }
+
+// A real host feeds a step with a connection's credit of frames at most, and for 10 ms. This one
+// counts bytes in place of the time.
+const (
+	stepFrames = 256
+	stepBytes  = 5 << 20
+)
+
+func (c *cluster) step(d *daemon) {
+	var fx node.Effects
+	stepper, _ := d.machine.(node.Stepper)
+	if stepper != nil {
+		stepper.BeginStep(c.now, drained{})
+	}
+	var step usage
+	for fed, bytes := 0, 0; len(d.inbox) > 0 && fed < stepFrames && !step.full(bytes); fed++ {
+		f := d.inbox[0]
+		d.inbox[0], d.inbox = fact{}, d.inbox[1:]
+		if f.frame != nil {
+			bytes += f.size + int(c.prepare(d, f))/4
+			f.tell = func() { d.machine.Receive(c.now, f.from.id, f.frame) }
+		}
+		step.add(measure(func() { traced(f, f.tell) }))
+	}
+	step.add(measure(func() { d.machine.Settle(c.now, &fx) }))
+	if stepper != nil && stepper.StepWork().Exceeded() {
+		c.meter.fail("a step of the %s began a job after its budget was spent: %+v", d.name, stepper.StepWork())
+	}
+	c.meter.step(d.name, step)
+	c.perform(d, &fx)
+}
+
+// prepare does what a host does outside the loop, and returns the frame's price.
+func (c *cluster) prepare(d *daemon, f fact) (price int64) {
+	if m, ok := d.machine.(node.Pricer); ok {
+		price = m.Price(f.frame, f.from.peer)
+	}
+	if m, ok := d.machine.(node.Preparer); ok {
+		used := measure(func() { traced(f, func() { m.Prepare(c.now, f.frame, f.from.peer) }) })
+		c.meter.prepared(d.name, int64(f.size)+price, used)
+	}
+	return price
+}
+
+func (c *cluster) perform(d *daemon, fx *node.Effects) {
+	for i := range fx.Sends {
+		if e := d.ends[fx.Sends[i].To]; e != nil {
+			c.send(e, &fx.Sends[i].Frame)
+		}
+	}
+	for _, op := range fx.Disk {
+		result := d.disk(op)
+		d.inbox = append(d.inbox, fact{tell: func() { d.machine.DiskDone(c.now, &result) }})
+	}
+	for _, dial := range fx.Dials {
+		c.dial(d, dial)
+	}
+	for _, id := range fx.Closes {
+		c.hangUp(d.ends[id])
+	}
+	if fx.Exit != nil {
+		c.meter.fail("the %s has ended: %s", d.name, fx.Exit.Reason)
+	}
+}
+
+func (c *cluster) send(from *end, f *wire.Frame) {
+	if to := from.other.client; to != nil && to.grpc { // no remoting frame carries such an answer
+		to.receive(f, len(f.Body))
+		return
+	}
+	if _, err := c.transmit(from, f); err != nil {
+		c.meter.fail("the %s has built a frame that ends its connection: %v", from.daemon.name, err)
+		c.hangUp(from)
+	}
+}
+
+func (c *cluster) dial(d *daemon, dial node.Dial) {
+	e := &end{daemon: d, id: dial.Session, peer: node.Peer{Link: dial.Link, Addr: dial.Addr, Translated: dial.Translated}}
+	trust := cmp.Or(map[bool]wire.Trust{true: wire.TrustRelay}[dial.Relayed], wire.TrustNode)
+	if c.accept(e, dial.Addr, trust) {
+		c.open(e)
+	} else {
+		d.inbox = append(d.inbox, fact{tell: func() { d.machine.SessionDown(c.now, dial.Session, "refused") }})
+	}
+}

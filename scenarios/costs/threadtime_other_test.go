@@ -1,0 +1,7 @@
+//go:build !linux
+
+package costs
+
+import "time"
+
+func threadTime() time.Duration { panic("-times needs Linux") }
