@@ -43,6 +43,8 @@ type Options struct {
 	DefaultTimes bool
 	// Env are more variables of the daemons' environment, as KEY=VALUE.
 	Env []string
+	// MemoryCap is a hard limit on each daemon's data, in bytes; 0 is none. Linux ends a daemon that exceeds it.
+	MemoryCap int64
 	// Proxy adds a proxy. Its port for the brokers is the one after Process.Addr.
 	Proxy bool
 }
@@ -246,6 +248,10 @@ func (c *Cluster) conf(d *daemon) string {
 // start runs a daemon; its log goes on where the last life's ended.
 func (c *Cluster) start(d *daemon) error {
 	cmd := exec.Command(c.o.Bin, d.kind, "-c", d.dir+".conf", "--log-format", "json")
+	if c.o.MemoryCap > 0 {
+		limit := fmt.Sprintf(`ulimit -d %d && exec "$0" "$@"`, c.o.MemoryCap>>10)
+		cmd = exec.Command("sh", append([]string{"-c", limit}, cmd.Args...)...)
+	}
 	cmd.Env = append(os.Environ(), c.o.Env...)
 	proc, err := launcher.Start(cmd, launcher.Attrs{Log: d.dir + ".log"})
 	if err != nil {

@@ -42,6 +42,18 @@ func (c *Cluster) Restart(name, bin string) error {
 	return c.start(d)
 }
 
+// Replace kills the named daemon and starts it with an empty disk.
+func (c *Cluster) Replace(name string) error {
+	d, err := c.named(name)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(c.End(name, syscall.SIGKILL), os.RemoveAll(d.dir)); err != nil {
+		return err
+	}
+	return c.start(d)
+}
+
 func (c *Cluster) named(name string) (*daemon, error) {
 	for _, d := range c.daemons {
 		if d.name == name {

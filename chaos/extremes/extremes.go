@@ -55,7 +55,7 @@ func (r result) verdict() error {
 }
 
 // Run runs each selected row on a new cluster, and prints a table. A row fails if it causes an election or
-// a change of the set, or takes a daemon beyond 1 GiB. Its folder is then kept.
+// a change of the set, or a daemon beyond its cap of 1 GiB, which ends it. Its folder is then kept.
 func Run(ctx context.Context, o Options) (err error) {
 	o.Log.Printf("%-14s %8s %8s %8s %7s %8s %9s %7s", "row", "step ms", "CPU ms", "p99 ms", "failed", "peak MiB", "elections", "set")
 	ran := 0
@@ -103,7 +103,8 @@ type trial struct {
 type epochs struct{ master, set int }
 
 func (row row) measure(ctx context.Context, bin, dir string) (_ result, err error) {
-	cluster, err := chaos.Start(ctx, chaos.Options{Bin: bin, Data: dir, DefaultTimes: true, Proxy: row.name == proxyRow, Env: []string{host.StepCPUVariable + "=1"}})
+	env := []string{host.StepCPUVariable + "=1", fmt.Sprint("GOMEMLIMIT=", memoryCap/10*9)} // as docs/budgets.md advises under a cap
+	cluster, err := chaos.Start(ctx, chaos.Options{Bin: bin, Data: dir, DefaultTimes: true, Proxy: row.name == proxyRow, Env: env, MemoryCap: memoryCap})
 	if err != nil {
 		return result{}, err
 	}

@@ -38,6 +38,9 @@ var rows = []row{
 	{"locks", "88,000 queue locks are taken, renewed and checkpointed", manyLocks},
 	{"in-flight", "990,000 popped messages, a checkpoint and a promotion", manyInFlight},
 	{"timers", "990,000 timers, a checkpoint and a promotion", manyTimers},
+	{"clients", "6 clients register in 16,000 producer groups each, and disconnect", manyClients},
+	{"tenants", "5,000 topics with 5,000 groups that send, register, pull and commit; a checkpoint and a promotion", manyTenants},
+	{"new-slave", "a slave with an empty disk copies 512 MiB while a consumer reads them from the disk", newSlave},
 	{proxyRow, "90,000 pulls wait behind a proxy, through a promotion, for a small message", proxiedPulls},
 }
 

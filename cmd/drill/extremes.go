@@ -19,8 +19,9 @@ func extremesCommand() *cobra.Command {
 		Short: "Measure what extreme loads do to a bystander on a real cluster",
 		Long: `extremes runs each row on three new brokers, three controllers and a name server on loopback,
 with the default limits and time-outs. It prints the longest step of any daemon, by the clock and in
-CPU time, a bystander's p99 and failed sends, and the peak memory. A row fails if it causes an
-election or a change of the set, or takes a daemon beyond 1 GiB. It needs Linux. The rows:
+CPU time, a bystander's p99 and failed sends, and the peak memory. Each daemon runs under a hard
+cap of 1 GiB. A row fails if it causes an election or a change of the set, or ends a daemon.
+It needs Linux. The rows:
 
 ` + extremes.Describe(),
 		Example: "  drill extremes --rows fan-out",
