@@ -87,7 +87,7 @@ func TestFiltersOfWaitingPollsAreChargedAndReturned(t *testing.T) {
 	}
 	h.run()
 	h.want(h.answer(1, last.Head.Opaque), wire.CodeSystemBusy, "too many requests of this connection")
-	h.ok(h.callOn(3, wire.ReqLockBatch, nil, lockRequest("owner", 0)))
+	h.ok(h.call(wire.ReqLockBatch, nil, lockRequest("owner", 0))) // its polls do not count against that
 	h.pass(3 * time.Second)
 	if kept := h.b.env.Budget.Kept(); kept != 0 {
 		t.Errorf("%d bytes stay charged", kept)

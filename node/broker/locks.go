@@ -3,14 +3,12 @@ package broker
 import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/authority"
-	"lockstep/node/broker/internal/budget"
 	"lockstep/node/wire"
 )
 
 // serveLock grants or renews queue locks only under an authority that outlasts the request (P22).
 func (b *Broker) serveLock(_ node.Now, s node.SessionID, f *wire.Frame) {
-	if b.env.Budget.Full(s) {
-		b.env.Reject(s, f, wire.CodeSystemBusy, budget.Busy)
+	if !b.admitLockRequest(s, f) {
 		return
 	}
 	ready := b.inOrder(s, f, b.consume.LockArrives().ServeLock)
@@ -23,11 +21,22 @@ func (b *Broker) serveLock(_ node.Now, s node.SessionID, f *wire.Frame) {
 
 // serveUnlock does not overtake a lock request of its connection, which would take the queue again.
 func (b *Broker) serveUnlock(_ node.Now, s node.SessionID, f *wire.Frame) {
-	if b.env.Budget.Full(s) {
-		b.env.Reject(s, f, wire.CodeSystemBusy, budget.Busy)
+	if !b.admitLockRequest(s, f) {
 		return
 	}
 	b.inOrder(s, f, b.consume.LockArrives().ServeUnlock)(authority.NoProof)
+}
+
+// admitLockRequest refuses a request that is wrong or finds no room, before it waits.
+func (b *Broker) admitLockRequest(s node.SessionID, f *wire.Frame) bool {
+	if !b.consume.CheckLockRequest(s, f) {
+		return false
+	}
+	fits := b.env.Budget.HasTicket(s, len(f.Body)+f.HeaderBytes())
+	if !fits {
+		b.env.Reject(s, f, wire.CodeSystemBusy, "[OVERLOAD]system busy: too many lock requests wait: ask again")
+	}
+	return fits
 }
 
 // inOrder gives a request its place among those of its connection. It is served there, once the

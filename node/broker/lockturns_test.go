@@ -105,3 +105,15 @@ func TestRenewalWhoseTurnComesAfterTheLeaseIsRefused(t *testing.T) {
 	c.renewStep()
 	c.want(t, "locked", "refused")
 }
+
+func TestLockOfAClosedConnectionUndoesNoLaterUnlock(t *testing.T) {
+	h := newPendingBench(t, benchOptions())
+	h.b.BeginStep(h.now, fullSocket(0))
+	h.b.env.Budget.Spend(int(h.b.o.MaxStepBytes))
+	h.put(2, h.request(wire.ReqLockBatch, nil, lockRequest("gone", 0)))
+	h.b.SessionDown(h.now, 2, "closed")
+	h.steps(3, 0)
+	if n := h.b.consume.Locks(); n != 0 {
+		t.Errorf("%d locks belong to a client that cannot know of them", n)
+	}
+}

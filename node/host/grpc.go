@@ -3,11 +3,13 @@ package host
 import (
 	"bytes"
 	"net"
+	"sync"
 	"time"
 
 	"lockstep/node"
 	"lockstep/node/host/grpcport"
 	"lockstep/node/host/mtls"
+	"lockstep/node/host/stream"
 	"lockstep/node/wire"
 )
 
@@ -64,7 +66,7 @@ func (s *session) upgrade(first []byte) bool {
 // serveCalls begins the session that follows an upgraded one.
 func (n *Node) serveCalls(conn net.Conn, peer node.Peer) {
 	s := &session{n: n, peer: peer, calls: true}
-	s.transport = n.calls.NewConn(callSink{s})
+	s.transport = n.calls.NewConn(callSink{s, new(sync.Mutex)})
 	if !n.register(s) {
 		_ = conn.Close() // refused: nothing was sent on it
 		return
@@ -73,7 +75,10 @@ func (n *Node) serveCalls(conn net.Conn, peer node.Peer) {
 }
 
 // callSink takes frames from the goroutines of a connection's calls.
-type callSink struct{ *session }
+type callSink struct {
+	*session
+	heavyTurn *sync.Mutex
+}
 
 // Deliver prepares a frame and gives it to the loop.
 func (s callSink) Deliver(f *wire.Frame, size int32) {
@@ -85,10 +90,20 @@ func (s callSink) Deliver(f *wire.Frame, size int32) {
 	if m, ok := s.n.o.Machine.(node.Pricer); ok {
 		price = m.Price(f, s.peer)
 	}
-	if !s.n.prices.Take(price, s.Done()) {
+	if !s.reserve(price) {
 		s.Took(size)
 		return
 	}
 	s.n.o.Machine.(node.CallServer).PrepareCall(f)
 	s.n.box.put(fact{kind: factReceive, session: s.session, frame: f, size: size, price: int32(price)})
+}
+
+// reserve waits for the price of a call's frame. A connection has one place in the queue for heavy
+// prices, like a remoting one, so its many calls hold up another connection by one turn each time.
+func (s callSink) reserve(price int64) bool {
+	if price > stream.HeavyPrice {
+		s.heavyTurn.Lock()
+		defer s.heavyTurn.Unlock()
+	}
+	return s.n.prices.Take(price, s.Done())
 }

@@ -1,7 +1,7 @@
 package stream
 
-// heavyPrice is the price above which a frame is never prepared on a poller, and waits in a queue of its own.
-const heavyPrice = 256 << 10
+// HeavyPrice is the price above which a frame is never prepared on a poller, and waits in a queue of its own.
+const HeavyPrice = 256 << 10
 
 // Prices is the memory for preparing frames: decoding and inflating. A frame's price is reserved
 // before that work begins, and given back when the machine has taken the frame.
@@ -11,7 +11,7 @@ type Prices struct{ light, heavy *Room }
 func NewPrices(total int64) *Prices { return &Prices{NewRoom(total / 4), NewRoom(total / 4 * 3)} }
 
 func (p *Prices) roomFor(price int64) *Room {
-	if price > heavyPrice {
+	if price > HeavyPrice {
 		return p.heavy
 	}
 	return p.light
@@ -19,7 +19,7 @@ func (p *Prices) roomFor(price int64) *Room {
 
 // takeNow reserves a light price if that needs no wait.
 func (p *Prices) takeNow(price int64) bool {
-	return price == 0 || price <= heavyPrice && p.light.takeNow(price)
+	return price == 0 || price <= HeavyPrice && p.light.takeNow(price)
 }
 
 // Take waits for a price; false when done was closed first.

@@ -36,13 +36,14 @@ type Budget struct {
 	o   *config.Options
 	out node.Outbox // nil if the host announces no steps; nothing waits then
 
-	work   node.Work
-	unsent int64   // at the host, when the step began
-	sent   account // in this step
-	held   account // built, or being read, and not yet sent
-	kept   account // by requests that wait; see Keep
-	lines  map[node.SessionID]*line
-	reads  map[string]int // under way, by consumer group
+	work     node.Work
+	unsent   int64   // at the host, when the step began
+	sent     account // in this step
+	held     account // built, or being read, and not yet sent
+	kept     account // by requests that wait; see Keep
+	ticketed account // by the requests in lines
+	lines    map[node.SessionID]*line
+	reads    map[string]int // under way, by consumer group
 
 	queues
 }
@@ -158,8 +159,8 @@ func (b *Budget) Release(s node.SessionID, bytes int) { b.held.add(s, -bytes) }
 // Keep charges the memory of a request that waits, such as its filter. A negative number ends that.
 func (b *Budget) Keep(s node.SessionID, bytes int) { b.kept.add(s, bytes) }
 
-// Kept is what Keep has charged now.
-func (b *Budget) Kept() int64 { return b.kept.total }
+// Kept is the memory of the requests that wait.
+func (b *Budget) Kept() int64 { return b.kept.total + b.ticketed.total }
 
 // Unsent is the memory that is charged now.
 func (b *Budget) Unsent() int64 { return b.unsent + b.sent.total + b.held.total }

@@ -15,16 +15,17 @@ const (
 	maxOwnJobs = 1 << 15
 	maxJobs    = 1 << 17
 	fewJobs    = 16
-	// The same for the bytes that waiting requests keep.
+	// The same for the bytes that waiting requests keep; see overfull.
 	maxOwnKept = 32 << 20
 	maxKept    = 128 << 20
+	someKept   = maxKept / 100
 	littleKept = 16 << 10
 	// sliceWork is the work of one job of Each.
 	sliceWork = 1 << 20
 )
 
 // Busy is the remark for a request that Full refuses.
-const Busy = "[OVERLOAD]system busy, start flow control for a while: too many requests of this connection wait for their answers; read those first"
+const Busy = "[OVERLOAD]system busy, start flow control for a while: too many requests of this connection wait for their answers; read those first. Long filters count more, and most while those of other clients fill the broker"
 
 // queues are the jobs that wait.
 type queues struct {
@@ -111,10 +112,8 @@ func (b *Budget) Each(n int, visit func(i int) (work int), done func()) {
 
 // Full reports whether a connection may add no request to those that wait.
 func (b *Budget) Full(s node.SessionID) bool {
-	if b.kept.total >= maxOwnKept {
-		if own := b.kept.of[s]; own >= maxOwnKept || (own >= littleKept && b.kept.total >= maxKept) {
-			return true
-		}
+	if b.kept.total >= maxOwnKept && overfull(b.kept.of[s], b.kept.total) {
+		return true
 	}
 	if b.jobs < maxOwnJobs {
 		return false
@@ -126,6 +125,12 @@ func (b *Budget) Full(s node.SessionID) bool {
 		}
 	}
 	return own >= maxOwnJobs || own >= fewJobs && b.jobs >= maxJobs
+}
+
+// overfull reports a connection that may keep no more. When a few connections have filled the total,
+// ordinary ones go on, up to twice the total.
+func overfull(own, all int64) bool {
+	return own >= maxOwnKept || (own >= someKept && all >= maxKept) || (own >= littleKept && all >= 2*maxKept)
 }
 
 // Settle runs one job of each connection in turn, until the step's work is spent.

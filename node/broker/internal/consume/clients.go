@@ -145,12 +145,16 @@ func (g *consumerGroup) offer(clientID string, d *wire.SubscriptionData) (change
 // maxAdoptedTopics bounds the subscriptions that a group takes over from its remaining members.
 const maxAdoptedTopics = 4096
 
+// maxOffers bounds the subscriptions that one step looks at for that. The members' next heartbeats do the rest.
+const maxOffers = 1 << 15
+
 // adoptOrphans replaces the subscriptions of the clients that have left with those of the others.
 // It does so once for a group, however many have left.
 func (t *clientTable) adoptOrphans() {
+	offers := maxOffers
 	for _, name := range t.orphaned {
 		if g := t.consumers[name]; g != nil && g.left != nil {
-			g.disown()
+			offers -= g.disown(offers)
 			t.chargeGroup(g)
 			if g.refiltered {
 				t.change(name)
@@ -160,7 +164,8 @@ func (t *clientTable) adoptOrphans() {
 	t.orphaned = nil
 }
 
-func (g *consumerGroup) disown() {
+// disown returns how many subscriptions it has looked at. It begins no further member after most.
+func (g *consumerGroup) disown(most int) (offers int) {
 	owned := false
 	for i := range g.subs {
 		if g.left[g.subs[i].owner] {
@@ -168,14 +173,16 @@ func (g *consumerGroup) disown() {
 		}
 	}
 	g.left = nil
-	for i := 0; owned && i < len(g.members); i++ {
+	for i := 0; owned && i < len(g.members) && offers < most; i++ {
 		m := &g.members[i]
+		offers += len(m.subs)
 		for j := range m.subs {
 			if len(g.subs) < maxAdoptedTopics || g.subscription(m.subs[j].Topic) != nil {
 				g.offer(m.clientID, &m.subs[j])
 			}
 		}
 	}
+	return offers
 }
 
 func newClientTable() clientTable {

@@ -42,6 +42,12 @@ func (cs *Service) lockBody(s node.SessionID, f *wire.Frame) (body wire.LockBatc
 	return body, true
 }
 
+// CheckLockRequest refuses a malformed request 41 or 42, and reports whether it is well-formed.
+func (cs *Service) CheckLockRequest(s node.SessionID, f *wire.Frame) bool {
+	_, ok := cs.lockBody(s, f)
+	return ok
+}
+
 // LockRequest is a lock or unlock request that has arrived.
 type LockRequest struct {
 	service *Service
@@ -61,7 +67,8 @@ func (cs *Service) LockArrives() LockRequest {
 func (r LockRequest) ServeLock(now node.Now, s node.SessionID, f *wire.Frame) {
 	cs := r.service
 	body, ok := cs.lockBody(s, f)
-	if !ok || f.Head.Oneway() {
+	// Nobody can learn of a lock whose connection has ended, and its client may have unlocked on a new one.
+	if !ok || f.Head.Oneway() || cs.env.KindOf(s) != env.SessionClient {
 		return
 	}
 	if !cs.log.Leads(now.Mono) {

@@ -16,7 +16,7 @@ func TestCostCountsWhatTakesLong(t *testing.T) {
 		{"n > 1", slow, 1, 100}, // read as an integer
 		{"n > 1.0", slow, 30_000, 40_000},
 		{"n BETWEEN 1.0 AND 2.0", slow, 60_000, 80_000},
-		{"'0." + strings.Repeat("1", 16000) + "'=1.0", plain, 100_000, 200_000},
+		{"'0." + strings.Repeat("1", 16000) + "'=1.0", plain, 16_000, 17_000},
 		{"n = '" + strings.Repeat("x", 16000) + "'", plain, 16_000, 17_000},
 	} {
 		s, err := Compile(c.expression)

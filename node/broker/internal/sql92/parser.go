@@ -17,7 +17,6 @@ type parser struct {
 	predicates   int
 	tokens       int
 	floats       []string // see Selector
-	constantCost int      // of reading constant texts as numbers
 }
 
 func (p *parser) fail(at int, reason string) {
@@ -115,14 +114,23 @@ func (p *parser) equal(left, right operand) condition {
 	if max(left.constant.kind, right.constant.kind) == kindFloat {
 		p.readsAsFloat(left, right)
 	}
-	return equal(left, right)
+	return folded(equal(left, right), left, right)
 }
 
 func (p *parser) less(left, right operand) condition {
 	if k := max(left.constant.kind, right.constant.kind); k != kindInt32 && k != kindInt64 {
 		p.readsAsFloat(left, right)
 	}
-	return less(left, right)
+	return folded(less(left, right), left, right)
+}
+
+// folded evaluates a comparison of two constants once. One of them may be a long text that is read as a number.
+func folded(c condition, left, right operand) condition {
+	if left.property != "" || right.property != "" {
+		return c
+	}
+	result := c(nil)
+	return func([]byte) truth { return result }
 }
 
 // readsAsFloat notes what a comparison adds to the selector's cost.
@@ -131,7 +139,6 @@ func (p *parser) readsAsFloat(operands ...operand) {
 		if x.property != "" {
 			p.floats = append(p.floats, x.property)
 		}
-		p.constantCost += floatCost(x.constant.text)
 	}
 }
 

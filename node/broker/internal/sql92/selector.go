@@ -53,7 +53,7 @@ func Compile(expression string) (*Selector, error) {
 		return nil, p.err
 	}
 	const tokenBytes = 48
-	return &Selector{root: root, predicates: p.predicates, fixedCost: len(expression) + p.constantCost, floats: p.floats,
+	return &Selector{root: root, predicates: p.predicates, fixedCost: len(expression), floats: p.floats,
 		bytes: 2*len(expression) + tokenBytes*p.tokens}, nil
 }
 
