@@ -72,7 +72,15 @@ func moveLive(ctx context.Context, binary string, release javamq.Release, dir st
 		return err
 	}
 	defer m.load.stop()
-	if err := errors.Join(twin.Eventually(ctx, m.load.started), m.load.tell("send")); err != nil {
+	if err := errors.Join(twin.Eventually(ctx, m.load.started), lockstep.Start(ctx, lockstep.start)); err != nil {
+		return err
+	}
+	// The clients are asked before the load begins, which can make them too slow to answer.
+	if err := twin.Eventually(ctx, func() error { return m.checkOrderly(ctx, java, lockstep) }); err != nil {
+		return err
+	}
+	log.Print("PASS plan points out the orderly consumer")
+	if err := m.load.tell("send"); err != nil {
 		return err
 	}
 	last := lockstep
@@ -134,9 +142,6 @@ func (m *liveMove) move(ctx context.Context, from, to *side) error {
 			return errors.Join(m.load.tell("lag "+from.name), m.awaitSends(ctx, from))
 		}},
 		{"doctor passes", func(context.Context) error { return admin("doctor", "--wait", "1m") }},
-		{"plan points out the orderly consumer", func(ctx context.Context) error {
-			return twin.Eventually(ctx, func() error { return m.checkOrderly(ctx, flags) })
-		}},
 		{"plan", func(context.Context) error { return admin(append([]string{"migrate", "plan"}, ordered...)...) }},
 		{"the command is killed in the switch", func(ctx context.Context) error {
 			return m.admin(ctx, "topic "+orderedTopic+": writable on", append([]string{"migrate", "run"}, ordered...)...)
@@ -169,8 +174,8 @@ func (m *liveMove) move(ctx context.Context, from, to *side) error {
 }
 
 // checkOrderly checks that a plan without --ordered names the one group whose listener is orderly.
-func (m *liveMove) checkOrderly(ctx context.Context, flags []string) error {
-	out, err := adminOutput(ctx, m.binary, append([]string{"migrate", "plan"}, flags...)...)
+func (m *liveMove) checkOrderly(ctx context.Context, from, to *side) error {
+	out, err := adminOutput(ctx, m.binary, "migrate", "plan", "--from", from.name, "--to", to.name)
 	const note = " is an orderly consumer of "
 	if text := string(out); err == nil && (strings.Count(text, note) != 1 || !strings.Contains(text, note+orderedTopic)) {
 		return fmt.Errorf("the plan is:\n%s", text)

@@ -3,7 +3,7 @@
 // derived from what the two groups store, so it can be interrupted and repeated. See docs/migration.md.
 //
 // A look (look.go) reads both groups and the name servers. The plan (plan.go) and the obligations
-// (prove.go) are pure functions of looks, and the verdict (MayGo) is one of the obligations.
+// (prove.go) are pure functions of looks. The verdict (MayGo) is a pure function of the obligations.
 package migrate
 
 import (
