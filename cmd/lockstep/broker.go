@@ -3,12 +3,14 @@ package main
 import (
 	"context"
 	"crypto/rand"
+	"fmt"
 	"log/slog"
 	"net"
 	"os"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -41,6 +43,8 @@ inSyncReplicas, minInSyncReplicas and totalReplicas change that.
 SIGTERM hands the mastership over first; a second one ends the process at once.`, loadBroker)
 	return c
 }
+
+const defaultStoreRoot = "${user.home}/store"
 
 // brokerPlace is where a broker listens and keeps its data.
 type brokerPlace struct {
@@ -75,10 +79,13 @@ type brokerSwitches struct {
 func loadBroker(c *conf, f *confFlags) (unit, []string, error) {
 	p := process{ListenPort: 10911, BindAddress: "0.0.0.0", ServerChannelMaxIdleTimeSeconds: host.DefaultIdle}
 	o := broker.DefaultOptions()
-	at := brokerPlace{StorePathRootDir: "${user.home}/store", MappedFileSizeConsumeQueue: storage.DefaultQueueUnits * 20}
+	at := brokerPlace{StorePathRootDir: defaultStoreRoot, MappedFileSizeConsumeQueue: storage.DefaultQueueUnits * 20}
 	c.bind(&p)
 	c.brokerOptions(&o)
 	c.bind(&at)
+	var dns namesrvLookup
+	c.lenient(&dns)
+	c.bind(&dns)
 	prom := exporter{Type: "DISABLE", Port: 5557}
 	c.bind(&prom)
 	p.check(c)
@@ -90,7 +97,8 @@ func loadBroker(c *conf, f *confFlags) (unit, []string, error) {
 	optional := c.vipPort(&o, &at, &p)
 	metrics := prom.endpoint(c, &o, &p)
 	paths := c.storePaths(&at)
-	unreadState := c.unreadJavaState()
+	c.checkSuperseded(f, paths)
+	unreadState, unreadLogs := c.unreadJavaState(), c.unreadJavaLogs()
 	c.problem(o.Validate())
 	so := storage.Options{Cluster: o.BrokerClusterName, Group: o.BrokerName, Segment: o.MappedFileSizeCommitLog,
 		QueueUnits: at.MappedFileSizeConsumeQueue / 20, MaxRecord: o.MaxRecordBytes(),
@@ -114,12 +122,18 @@ func loadBroker(c *conf, f *confFlags) (unit, []string, error) {
 			if err := paths.checkWritable(); err != nil {
 				return opened{}, err
 			}
+			if err := paths.checkUnreadLogs(unreadLogs); err != nil {
+				return opened{}, err
+			}
 			if err := paths.checkJavaPending(unreadState, at.AbandonJavaPending, log); err != nil {
 				return opened{}, err
 			}
 			return openBroker(o, so, paths)
 		}}
-	lines := effective(nil, &p, &at, &prom, &brokerSwitches{o.Mode == broker.ModeController, o.Mode == broker.ModeDLedger}, &o)
+	if dns.Enabled {
+		u.started = func(ctx context.Context, n *host.Node) { followNamesrvs(ctx, n, o.NamesrvAddr) }
+	}
+	lines := effective(nil, &p, &at, &dns, &prom, &brokerSwitches{o.Mode == broker.ModeController, o.Mode == broker.ModeDLedger}, &o)
 	lines = slices.DeleteFunc(lines, func(line string) bool {
 		key, _, _ := strings.Cut(line, "=")
 		return o.Mode.Ignores(key)
@@ -130,7 +144,7 @@ func loadBroker(c *conf, f *confFlags) (unit, []string, error) {
 		u.exiting = exitReporter(&o, u.protection.tls)
 	}
 	if err == nil && (f.withProxy || f.proxyPath != "") {
-		u.next, err = c.embeddedProxy(f, o.NamesrvAddr, &p)
+		u.next, err = c.embeddedProxy(f, &o, &p)
 	}
 	return u, lines, err
 }
@@ -140,7 +154,13 @@ func (c *conf) brokerOptions(o *broker.Options) {
 	c.known = slices.Concat(c.known, properties.Keys(o), properties.Keys(&brokerSwitches{}), []string{"haFlowControlEnable"})
 	notes, err := o.Configure(c.file)
 	c.notes = append(c.notes, notes...)
+	for _, note := range notes {
+		if strings.Contains(note, "no effect") && !strings.HasPrefix(note, "brokerId") && !strings.HasPrefix(note, "brokerRole=SLAVE") {
+			c.cautions = append(c.cautions, note)
+		}
+	}
 	c.problem(err)
+	c.checkWindow(o)
 	c.lease(o.LeaseDuration, o.WriteLease == broker.LeaseOff)
 	if !c.file.Has("namesrvAddr") {
 		o.NamesrvAddr = properties.List(os.Getenv("NAMESRV_ADDR"))
@@ -151,6 +171,18 @@ func (c *conf) brokerOptions(o *broker.Options) {
 	if o.Mode == broker.ModeClassic && o.BrokerID == 0 && !c.file.Has("brokerName") {
 		o.BrokerName, _ = os.Hostname() // an empty name is refused later
 		c.notes = append(c.notes, "brokerName defaults to the host name, "+o.BrokerName+"; set it if that can change, because the store keeps it")
+	}
+}
+
+// shortCheckWindow is less than local transactions can take under load.
+const shortCheckWindow = time.Minute
+
+// checkWindow warns of check-back settings that were probably meant in seconds.
+func (c *conf) checkWindow(o *broker.Options) {
+	window := o.TransactionTimeOut + time.Duration(o.TransactionCheckMax)*o.TransactionCheckInterval
+	if window >= 0 && window < shortCheckWindow {
+		c.caution(c.file.Name, fmt.Sprintf("a transaction is given up after %v, and its producer is not asked again: transactionTimeOut and "+
+			"transactionCheckInterval are in milliseconds, and default to 6000 and 30000 with transactionCheckMax=15", window))
 	}
 }
 
@@ -240,5 +272,5 @@ func openBroker(o broker.Options, so storage.Options, paths storePaths) (opened,
 		s.close() // the reason to end is err
 		return opened{}, err
 	}
-	return opened{m, s.store, s.close}, nil
+	return opened{machine: m, disk: s.store, close: s.close, cautions: paths.salvageCautions()}, nil
 }

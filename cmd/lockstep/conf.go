@@ -17,14 +17,17 @@ import (
 // confFlags are the flags of every daemon.
 type confFlags struct {
 	path         string
+	hasOwnFile   bool // -c is given
 	set          []string
 	defaults     []string
 	print        bool
 	allowUnknown bool
-	namesrv      string // a broker's -n
-	initialise   bool   // a controller's --initialise
-	withProxy    bool   // a broker's --enable-proxy
-	proxyPath    string // its --proxy-config
+	namesrv      string  // a broker's -n
+	initialise   bool    // a controller's --initialise
+	withProxy    bool    // a broker's --enable-proxy
+	proxyPath    string  // its --proxy-config
+	fallback     string  // its --fallback-config
+	superseded   *string // the file that brokerConfigPath has replaced, "" for the defaults; see followProxyFile
 }
 
 // add registers the flags that all daemons share.
@@ -44,9 +47,12 @@ type conf struct {
 	file     *properties.File
 	known    []string // every key some part asked for
 	notes    []string // warnings, one a line
+	cautions []string // those of them that doctor repeats, without the file's name
 	problems []error
 	defaults []string // keys from --default, which need not apply
 	demands  []string // keys with which rmq-proxy.json asks for access control
+	// brokerConfig is the brokerConfigPath of rmq-proxy.json.
+	brokerConfig string
 }
 
 // readConf reads the file and applies the overrides.
@@ -58,7 +64,12 @@ func readConf(kind string, f *confFlags) (*conf, error) {
 		if err != nil {
 			return nil, fmt.Errorf("proxy: read configuration: %w", err)
 		}
-		file, c.demands = read.File, read.AccessControl
+		file, c.demands, c.brokerConfig = read.File, read.AccessControl, read.BrokerConfig
+		for _, caution := range read.Cautions {
+			if !f.withProxy || !strings.HasPrefix(caution, "proxyMode ") {
+				c.caution(f.path, caution)
+			}
+		}
 	} else if f.path != "" {
 		var err error
 		if file, err = rocketmq.ReadFile(f.path, append(optionKeys(kind), optionKeys("controller")...)); err != nil {
@@ -117,6 +128,24 @@ func (c *conf) take(names ...string) (string, bool) {
 		}
 	}
 	return value, from != ""
+}
+
+// caution warns of a setting, and keeps the text for doctor. The text must hold no secret.
+func (c *conf) caution(where, text string) {
+	c.notes, c.cautions = append(c.notes, where+": "+text), append(c.cautions, text)
+}
+
+// lenient drops, with a warning, the values that options cannot take. It is for keys that earlier
+// releases ignored: a file that started then still starts.
+func (c *conf) lenient(options any) {
+	c.file.Entries = slices.DeleteFunc(c.file.Entries, func(e *properties.Entry) bool {
+		alone := properties.File{Entries: []*properties.Entry{{Key: e.Key, Value: e.Value}}}
+		unreadable := alone.Bind(options) != nil
+		if unreadable {
+			c.caution(c.file.Where(e), e.Key+" has no effect: its value cannot be read, so the default applies")
+		}
+		return unreadable
+	})
 }
 
 // noEffect notes a key that RocketMQ needs and this product does not.
@@ -197,7 +226,7 @@ func (c *conf) finish(allowUnknown bool) error {
 			continue
 		}
 		if caution := rocketmq.Caution(e.Key, e.Value); caution != "" {
-			c.notes = append(c.notes, c.file.Where(e)+": "+caution)
+			c.caution(c.file.Where(e), caution)
 		}
 		if slices.Contains(java, e.Key) {
 			ignored = append(ignored, e.Key)
@@ -205,7 +234,7 @@ func (c *conf) finish(allowUnknown bool) error {
 		}
 		switch kind := c.kindOf(e.Key); {
 		case allowUnknown:
-			c.notes = append(c.notes, fmt.Sprintf("%s: %s is unknown and has no effect", c.file.Where(e), e.Key))
+			c.caution(c.file.Where(e), e.Key+" is unknown and has no effect")
 		case kind != "":
 			others[kind] = append(others[kind], e.Key)
 		default:
@@ -244,10 +273,14 @@ func (c *conf) kindOf(key string) string {
 
 // near suggests the known key that was most likely meant.
 func (c *conf) near(key string, java []string) string {
-	if best := rocketmq.Near(key, append(slices.Clone(c.known), java...)); best != "" {
+	switch best := rocketmq.Near(key, append(slices.Clone(c.known), java...)); best {
+	case "":
+		return ""
+	case "transactionTimeOut", "transactionCheckInterval": // a much-copied file gives these in seconds
+		return " (did you mean " + best + "? It is in milliseconds)"
+	default:
 		return " (did you mean " + best + "?)"
 	}
-	return ""
 }
 
 // effective is the configuration in force as lines that can be read back; of a

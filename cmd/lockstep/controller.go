@@ -176,5 +176,5 @@ func openController(o controller.Options, s controllerStore, path string, log *s
 		store.Close() // the reason to end is err
 		return opened{}, fmt.Errorf("store %s: %w", path, err)
 	}
-	return opened{m, store, store.Close}, nil
+	return opened{machine: m, disk: store, close: store.Close}, nil
 }

@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"os/signal"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -138,6 +139,7 @@ type unit struct {
 	next            *unit                             // shares the process: it starts after this unit and stops before it
 
 	balancers  proxyproto.Balancers // may use the PROXY protocol
+	cautions   []string             // about its settings, for doctor
 	protection *protection
 	cluster    string // the name that rules for the cluster must match; "" if the node serves several
 	lookups    bool   // its first listener serves route lookups
@@ -152,7 +154,12 @@ type opened struct {
 	machine node.Machine
 	disk    host.Doer
 	close   func() error // releases the disk; nil when there is none
+	// cautions are about its store, for doctor.
+	cautions []string
 }
+
+// warner is a machine that gives its warnings to doctor.
+type warner interface{ ShowWarnings([]string) }
 
 // backgroundDisk is a store that works between requests and can fail there.
 type backgroundDisk interface {
@@ -178,9 +185,13 @@ func daemon(l *logging, kind, short, long string, load loader) *cobra.Command {
 	f := &confFlags{}
 	c := &cobra.Command{Use: kind + " -c FILE", Short: short, Long: long, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
 		return runDaemon(cmd, l, f.print, func(log *slog.Logger) (unit, []string, error) {
+			f.hasOwnFile = cmd.Flags().Changed("config")
+			if err := f.followProxyFile(); err != nil {
+				return unit{}, nil, err
+			}
 			// An empty -c is a script's unset variable, not a wish for the defaults.
 			configured := f.namesrv != "" || len(f.set)+len(f.defaults) > 0 || kind == "namesrv" || kind == "proxy" && os.Getenv("NAMESRV_ADDR") != ""
-			if f.path == "" && (cmd.Flags().Changed("config") || !configured && !f.print) {
+			if f.path == "" && (f.hasOwnFile || !configured && !f.print) {
 				return unit{}, nil, fmt.Errorf("%s: no configuration file; give one with -c FILE (lockstep %s --help shows a minimal one)", kind, kind)
 			}
 			c, err := readConf(kind, f)
@@ -188,13 +199,19 @@ func daemon(l *logging, kind, short, long string, load loader) *cobra.Command {
 				return unit{}, nil, err
 			}
 			defer c.report(log)
-			return load(c, f)
+			u, lines, err := load(c, f)
+			if err != nil && f.superseded != nil {
+				err = fmt.Errorf("%w\n%s is the broker's file because brokerConfigPath in %s names it", err, f.path, f.proxyPath)
+			}
+			u.cautions = c.cautions
+			return u, lines, err
 		})
 	}}
 	f.add(c)
 	if kind == "broker" {
 		c.Flags().BoolVar(&f.withProxy, "enable-proxy", false, "also run a proxy in this process, on ports 8080 and 8081")
 		c.Flags().StringVar(&f.proxyPath, "proxy-config", "", "that proxy's `FILE`, key=value lines or rmq-proxy.json")
+		c.Flags().StringVar(&f.fallback, "fallback-config", "", "the configuration `FILE` if there is no -c, and rmq-proxy.json has no brokerConfigPath")
 	}
 	if kind == "broker" || kind == "proxy" {
 		c.Flags().StringVarP(&f.namesrv, "namesrv", "n", "", "name servers, `ADDR`;ADDR; overrides namesrvAddr")
@@ -347,6 +364,9 @@ func (r *running) start(ctx context.Context, log *slog.Logger) error {
 	}
 	if r.opened, err = r.open(ctx, log); err != nil {
 		return openError(fmt.Errorf("%s: %w", r.name, err))
+	}
+	if m, ok := r.machine.(warner); ok {
+		m.ShowWarnings(slices.Concat(r.unit.cautions, r.opened.cautions))
 	}
 	b := binder{listen: net.Listen, fallback: r.bindAddress, log: log.With("node", r.name), waiting: func(string) {}}
 	if r.port != nil {

@@ -3,25 +3,40 @@ package main
 import (
 	"cmp"
 	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
+	"lockstep/internal/rocketmq"
 	"lockstep/internal/security"
+	"lockstep/node/broker"
+	"lockstep/node/proxy"
 )
 
 // embeddedProxy loads the proxy of lockstep broker --enable-proxy. It starts after the broker and
 // stops before it. What its own file leaves open it takes from the broker, the security keys included.
-func (c *conf) embeddedProxy(f *confFlags, namesrvs []string, broker *process) (*unit, error) {
+func (c *conf) embeddedProxy(f *confFlags, o *broker.Options, at *process) (*unit, error) {
 	if !f.withProxy {
 		return nil, errors.New("--proxy-config needs --enable-proxy")
 	}
-	p, err := readConf("proxy", &confFlags{path: f.proxyPath})
+	own := &confFlags{path: f.proxyPath, withProxy: true}
+	if rocketmq.IsJSON(f.proxyPath) {
+		own.namesrv = f.namesrv
+	}
+	p, err := readConf("proxy", own)
 	if err != nil {
 		return nil, err
 	}
-	p.byDefault("namesrvAddr", strings.Join(namesrvs, ";"))
-	p.byDefault("bindAddress", broker.BindAddress)
-	if broker.AdminPort == -1 {
+	if p.brokerConfig != "" && !f.hasOwnFile && f.superseded == nil {
+		return nil, fmt.Errorf("%s has brokerConfigPath, but is no regular file: name the broker's file with -bc or -c", f.proxyPath)
+	}
+	p.byDefault("namesrvAddr", strings.Join(o.NamesrvAddr, ";"))
+	p.byDefault("maxMessageSize", strconv.Itoa(max(o.MaxMessageSize, proxy.DefaultOptions().MaxMessageSize)))
+	p.byDefault("bindAddress", at.BindAddress)
+	if at.AdminPort == -1 {
 		p.byDefault("adminPort", "-1")
 	}
 	if p.file.Has("proxyGroups") {
@@ -40,5 +55,55 @@ func (c *conf) embeddedProxy(f *confFlags, namesrvs []string, broker *process) (
 	}
 	u, _, err := loadProxy(p, f)
 	c.notes = slices.Concat(c.notes, p.file.Warnings, p.notes)
+	c.cautions = append(c.cautions, p.cautions...)
 	return &u, err
+}
+
+// followProxyFile does what RocketMQ's local mode does with rmq-proxy.json: it names the broker's file, unless
+// -c does, and the broker's name servers, unless -n does.
+func (f *confFlags) followProxyFile() error {
+	if !f.hasOwnFile {
+		f.path = f.fallback
+	}
+	if !f.withProxy || !rocketmq.IsJSON(f.proxyPath) {
+		return nil
+	}
+	if info, err := os.Stat(f.proxyPath); err == nil && !info.Mode().IsRegular() {
+		return nil // a pipe can be read only once; embeddedProxy refuses one that names a file
+	}
+	read, err := rocketmq.ReadProxyJSON(f.proxyPath, optionKeys("proxy"))
+	if err != nil {
+		return fmt.Errorf("proxy: read configuration: %w", err)
+	}
+	f.namesrv = cmp.Or(f.namesrv, read.File.Value("namesrvAddr"))
+	if f.hasOwnFile || read.BrokerConfig == "" {
+		return nil
+	}
+	if _, err := os.Stat(read.BrokerConfig); err != nil {
+		return fmt.Errorf("%s: brokerConfigPath: %w; correct it, or name the broker's file with -bc or -c", f.proxyPath, err)
+	}
+	f.superseded, f.path = &f.fallback, read.BrokerConfig
+	return nil
+}
+
+// checkSuperseded finds the messages of a broker that ran while brokerConfigPath was ignored. It refuses to
+// begin an empty store beside them.
+func (c *conf) checkSuperseded(f *confFlags, paths storePaths) {
+	if f.superseded == nil {
+		return
+	}
+	former := defaultStoreRoot
+	if old, err := readConf("broker", &confFlags{path: *f.superseded, set: f.set}); err == nil {
+		former = cmp.Or(old.file.Value("storePathRootDir"), former)
+	}
+	former, err := absolute(former)
+	if err != nil || former == paths.root || !holdsStore(former) {
+		return
+	}
+	const cause = "an earlier release ignored brokerConfigPath, and has a store in "
+	if holdsStore(paths.root) || holdsSegments(filepath.Join(paths.root, commitLogDir)) {
+		c.caution(f.proxyPath, cause+former+": its messages are not served")
+		return
+	}
+	c.problemf("%s%s, but this file names the empty %s: move the store there, or remove it", cause, former, paths.root)
 }

@@ -7,12 +7,14 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 
+	"lockstep/internal/properties"
 	"lockstep/storage"
 	"lockstep/storage/vfs"
 )
@@ -99,4 +101,51 @@ func (p storePaths) checkJavaPending(unread []string, abandon bool, log *slog.Lo
 			"run until a minute after the last invisible time; or use lockstep admin migrate; or give them up with abandonJavaPending=true; see docs/migration.md#pending-messages", p.root, what)
 	}
 	return nil
+}
+
+// unreadJavaLogs returns the directories in which RocketMQ keeps segments, and Lockstep does not look.
+func (c *conf) unreadJavaLogs() (dirs []string) {
+	for _, key := range []string{"readOnlyCommitLogStorePaths", "storePathDLedgerCommitLog"} {
+		for _, path := range properties.List(c.file.Value(key)) {
+			if dir, err := absolute(path); err == nil {
+				dirs = append(dirs, dir)
+			}
+		}
+	}
+	return dirs
+}
+
+// checkUnreadLogs refuses a first start that would leave RocketMQ's messages behind in such a directory.
+func (p storePaths) checkUnreadLogs(dirs []string) error {
+	for _, dir := range dirs {
+		if !holdsStore(p.root) && dir != p.link() && dir != p.commitLog && holdsSegments(dir) {
+			return fmt.Errorf("%s holds segments that Lockstep does not read, so it would serve another log than RocketMQ has: "+
+				"use lockstep admin migrate, or remove readOnlyCommitLogStorePaths and storePathDLedgerCommitLog to give them up", dir)
+		}
+	}
+	return nil
+}
+
+// holdsStore reports whether a Lockstep broker has run on a directory.
+func holdsStore(root string) bool { return storage.GroupOf(vfs.OS(root)) != "" }
+
+var segmentName = regexp.MustCompile(`^\d{20}$`)
+
+// holdsSegments looks in a directory, and in the folder data, where DLedger keeps them.
+func holdsSegments(dir string) bool {
+	own, _ := os.ReadDir(dir) // what cannot be read is not known to hold any
+	dledger, _ := os.ReadDir(filepath.Join(dir, "data"))
+	return slices.ContainsFunc(append(own, dledger...), func(e os.DirEntry) bool { return segmentName.MatchString(e.Name()) })
+}
+
+// salvageCautions names the files in which the store keeps what was cut from its log.
+func (p storePaths) salvageCautions() []string {
+	path := filepath.Join(p.root, storage.NameSalvaged)
+	entries, _ := os.ReadDir(filepath.Dir(path)) // the store has just been opened there
+	files := slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !strings.HasPrefix(e.Name(), filepath.Base(path)) })
+	if len(files) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("at its start the store had %d files with messages that were cut from its log, which no consumer gets: "+
+		"lockstep store salvaged lists them, and lockstep store resend sends them again", len(files))}
 }

@@ -42,7 +42,11 @@ For clients on other machines, add the address of the proxy or its load balancer
 
 func loadProxy(c *conf, f *confFlags) (unit, []string, error) {
 	o := proxy.DefaultOptions()
+	c.lenient(new(proxy.SendChecks))
 	c.bind(&o)
+	for _, text := range o.Overreach() {
+		c.caution(c.file.Name, text)
+	}
 	if !c.file.Has("namesrvAddr") {
 		o.NamesrvAddr = properties.List(os.Getenv("NAMESRV_ADDR"))
 	}
@@ -61,6 +65,10 @@ func loadProxy(c *conf, f *confFlags) (unit, []string, error) {
 	}
 	c.bind(&p)
 	p.check(c)
+	if !c.file.Has("bindAddress") && !c.file.Has("proxyHost") {
+		c.notes = append(c.notes, "this proxy listens only on "+p.BindAddress+", unlike RocketMQ's: for clients on other machines or in other containers, "+
+			"set proxyHost to the address that they dial, or bindAddress=0.0.0.0")
+	}
 	if !c.file.Has("proxyHost") {
 		o.Host = p.BindAddress
 		if len(o.Groups) == 0 && net.ParseIP(o.Host).IsUnspecified() { // no route names it

@@ -53,6 +53,7 @@ func TestConfigurationPageIsCurrent(t *testing.T) {
 	for _, d := range daemonReferences {
 		page += d.section(t, page)
 	}
+	page += proxySection()
 	if *update {
 		if err := os.WriteFile(referencePage, []byte(page), 0o644); err != nil {
 			t.Fatal(err)
@@ -93,8 +94,42 @@ func (d daemonReference) section(t *testing.T, above string) string {
 	idle := slices.DeleteFunc(java, func(key string) bool {
 		return slices.Contains(keys, key) || strings.HasPrefix(key, "jRaft") && strings.Contains(above, "`"+key+"`")
 	})
-	out += fmt.Sprintf("\n<details><summary>%d keys of RocketMQ without effect</summary>\n\n", len(idle))
-	for line := range slices.Chunk(idle, 5) {
+	return out + ignoredKeys(idle)
+}
+
+// proxySection has only the ignored keys of rmq-proxy.json. proxy.md describes the others.
+func proxySection() string {
+	own := optionKeys("proxy")
+	idle := slices.DeleteFunc(rocketmq.Keys("proxy"), func(key string) bool { return slices.Contains(own, key) || rocketmq.ProxyReads(key) })
+	return "\n## Proxy keys\n\n[proxy.md](proxy.md#settings) has the keys that take effect.\n" + ignoredKeys(idle)
+}
+
+// ignoredKeys lists keys by their class. Behaviour keys with one consequence share a row.
+func ignoredKeys(keys []string) string {
+	var tuning, consequences []string
+	rows := map[string][]string{}
+	for _, key := range keys {
+		b, changesBehaviour := rocketmq.BehaviourOf(key)
+		if !changesBehaviour {
+			tuning = append(tuning, key)
+			continue
+		}
+		if rows[b.Instead] == nil {
+			consequences = append(consequences, b.Instead)
+		}
+		setting := "`" + key + "`"
+		if len(b.Defaults) == 1 && b.Defaults[0] != "" && len(b.Defaults[0]) < 24 {
+			setting += " (" + b.Defaults[0] + ")"
+		}
+		rows[b.Instead] = append(rows[b.Instead], setting)
+	}
+	out := fmt.Sprintf("\n<details><summary>%d ignored keys of the class behaviour</summary>\n\n", len(keys)-len(tuning))
+	out += "| key (RocketMQ's default) | whatever its value |\n|---|---|\n"
+	for _, instead := range consequences {
+		out += fmt.Sprintf("| %s | %s |\n", strings.Join(rows[instead], ", "), instead)
+	}
+	out += fmt.Sprintf("\n</details>\n\n<details><summary>%d ignored keys of the class tuning</summary>\n\n", len(tuning))
+	for line := range slices.Chunk(tuning, 5) {
 		out += strings.Join(line, " ") + "\n"
 	}
 	return out + "\n</details>\n"

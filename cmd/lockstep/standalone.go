@@ -94,12 +94,13 @@ func (f *standaloneFlags) load(log *slog.Logger, out io.Writer) (unit, []string,
 			}
 		}
 	}
-	u.protection = b.protection
+	u.protection, b.cautions = b.protection, c.cautions
+	maxMessageSize, _ := strconv.Atoi(c.file.Value("maxMessageSize")) // 0 without the key
 	u.ports, u.next = "--namesrv-port sets the port", &b
 	if f.grpcPort == -1 || err != nil {
 		return u, lines, err
 	}
-	p, err := f.proxyUnit(bound, local, addr, c.file.Value("brokerName"))
+	p, err := f.proxyUnit(bound, local, addr, c.file.Value("brokerName"), maxMessageSize)
 	p.protection, p.idle, b.next = b.protection, b.idle, &p
 	p.started = func(ctx context.Context, n *host.Node) {
 		select {
@@ -116,9 +117,10 @@ func (f *standaloneFlags) load(log *slog.Logger, out io.Writer) (unit, []string,
 }
 
 // proxyUnit serves gRPC. It starts after the broker and stops before it.
-func (f *standaloneFlags) proxyUnit(bound, local, namesrv, group string) (unit, error) {
+func (f *standaloneFlags) proxyUnit(bound, local, namesrv, group string, maxMessageSize int) (unit, error) {
 	o := proxy.DefaultOptions()
 	o.BindAddress, o.Host, o.ListenPort, o.NamesrvAddr, o.Groups, o.GRPCOnly = bound, local, f.grpcPort, []string{namesrv}, []string{group}, true
+	o.MaxMessageSize = max(o.MaxMessageSize, maxMessageSize)
 	if f.grpcPort < 1 || f.grpcPort > 65535 {
 		return unit{}, fmt.Errorf("--grpc-port %d is no port: write 1 to 65535, or -1 for none", f.grpcPort)
 	}

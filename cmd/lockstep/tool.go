@@ -55,7 +55,7 @@ type session struct {
 // connect runs a client machine until the returned function is called.
 func connect(cmd *cobra.Command, log *slog.Logger, r *remoting.Client, topic string, adjust func(o *client.Options)) (*session, func(), error) {
 	o := client.DefaultOptions()
-	o.NamesrvAddrs = r.Namesrvs()
+	o.NamesrvAddrs, o.MaxMessageSize = r.Namesrvs(), wire.MaxBodyBytes // the brokers have the limit
 	if len(o.NamesrvAddrs) == 0 {
 		return nil, nil, remoting.ErrNoNamesrv
 	}

@@ -12,7 +12,7 @@ import (
 //go:embed keys/*.txt
 var keys embed.FS
 
-// Kinds are the daemons with a table of keys.
+// Kinds are the daemons that RocketMQ configures with properties. Keys also knows the "proxy", whose file is JSON.
 var Kinds = []string{"broker", "controller", "namesrv"}
 
 // Keys lists the properties that RocketMQ's daemon of a kind has.

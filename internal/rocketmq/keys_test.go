@@ -29,3 +29,20 @@ func TestNear(t *testing.T) {
 		t.Errorf("of nothing: %q", got)
 	}
 }
+
+func TestEachBehaviourKeyIsRocketMQsAndListedOnce(t *testing.T) {
+	known := slices.Concat(Keys("broker"), Keys("controller"), Keys("namesrv"), Keys("proxy"))
+	seen := map[string]bool{}
+	for _, b := range behaviours {
+		for key := range b.keys {
+			if seen[key] || !slices.Contains(known, key) {
+				t.Errorf("%s is listed twice, or RocketMQ has no such key", key)
+			}
+			seen[key] = true
+			described, _ := BehaviourOf(key)
+			if Caution(key, described.Defaults[0]) != "" || Caution(key, "other") != key+" has no effect: "+b.instead {
+				t.Errorf("%s warns of its default, or not of another value", key)
+			}
+		}
+	}
+}

@@ -23,6 +23,10 @@ type ProxyJSON struct {
 	// AccessControl lists authenticationEnabled and authorizationEnabled if the file asks for them.
 	// They are not in File, because a Lockstep proxy leaves the checks to the brokers.
 	AccessControl []string
+	// BrokerConfig is brokerConfigPath: in local mode, the file of the broker in the proxy's process.
+	BrokerConfig string
+	// Cautions are the warnings for its behaviour keys.
+	Cautions []string
 }
 
 // Keys of rmq-proxy.json, in lower case: RocketMQ's parser ignores the case.
@@ -105,10 +109,8 @@ func parseProxyJSON(name string, text []byte, own []string) (ProxyJSON, error) {
 		case value == "":
 		case lower == "tlstestmodeenable":
 			testMode = strings.ToLower(value)
-		case lower == "proxymode":
-			if strings.EqualFold(value, "local") {
-				out.File.Warnings = append(out.File.Warnings, name+": proxyMode=local has no effect: lockstep broker --enable-proxy runs both in one process")
-			}
+		case lower == "brokerconfigpath":
+			out.BrokerConfig = value
 		case proxyAccessSwitches[lower] != nil:
 			if !strings.EqualFold(value, "false") {
 				out.AccessControl = append(out.AccessControl, proxyAccessSwitches[lower]...)
@@ -128,12 +130,33 @@ func parseProxyJSON(name string, text []byte, own []string) (ProxyJSON, error) {
 	if out.File.Has("listenPort") && !out.File.Has("grpcServerPort") && !out.File.Has("proxyGroups") {
 		out.File.SetFrom(name, "grpcServerPort", javaGRPCPort)
 	}
+	for _, key := range ignored {
+		if caution := Caution(proxySpelling(key), scalar(members[key])); caution != "" {
+			out.Cautions = append(out.Cautions, caution)
+		}
+	}
 	if len(ignored) > 0 {
 		out.File.Warnings = append(out.File.Warnings, fmt.Sprintf("%s: keys without effect here: %q", name, ignored))
 	}
 	slices.Sort(out.AccessControl)
 	out.AccessControl = slices.Compact(out.AccessControl)
 	return out, errors.Join(append(errs, applyTestMode(out.File, testMode))...)
+}
+
+// proxySpelling returns a key of rmq-proxy.json in the case that RocketMQ's source has.
+func proxySpelling(key string) string {
+	for _, known := range slices.Concat(Keys("proxy"), Keys("broker")) { // the file also configures access control
+		if strings.EqualFold(known, key) {
+			return known
+		}
+	}
+	return key
+}
+
+// ProxyReads reports whether a key of rmq-proxy.json has an effect although the proxy has no key of that name.
+func ProxyReads(key string) bool {
+	lower := strings.ToLower(key)
+	return proxyRenamed[lower] != "" || lower == "tlstestmodeenable" || lower == "brokerconfigpath"
 }
 
 // scalar returns a string without its quotes, "" for null, and other values as they are written.

@@ -92,7 +92,7 @@ func (b *Broker) connect() {
 	b.metadata.ConnectPolls(&b.consume, &b.pop)
 	b.admin.Connect(&b.o, &b.env, log, &b.store, &b.metadata, &b.produce, &b.consume)
 	b.admin.ConnectTimers(&b.timers, &b.pending)
-	b.forward = forwarder{o: &b.o, env: &b.env, role: &b.role, addrOf: b.guard.Addr, relays: map[node.SessionID]bool{}}
+	b.forward = forwarder{o: &b.o, namesrvs: b.o.NamesrvAddr, env: &b.env, role: &b.role, addrOf: b.guard.Addr, relays: map[node.SessionID]bool{}}
 }
 
 // New returns the broker of a store that was opened as r. It starts fenced: no
@@ -117,7 +117,7 @@ func New(o Options, r storage.Recovered) (*Broker, error) {
 		b.handlers[h.code] = &row{h, bodyRuleOf(h.code)}
 	}
 	b.env.Open()
-	b.routes.Open()
+	b.routes.FollowOptions()
 	b.produce.Open()
 	b.consume.Open()
 	if err := b.repair.Open(r); err != nil {

@@ -12,9 +12,10 @@ import (
 // forwarder lets a former master pass requests on, until clients poll their routes again.
 // Heartbeats are not among them: consumers send those to every member of the group.
 type forwarder struct {
-	o    *Options
-	env  *env.Env
-	role *role.State
+	namesrvs []string // as configured: a name outlasts its addresses
+	o        *Options
+	env      *env.Env
+	role     *role.State
 
 	addrOf func(node.SessionID) string // of a client
 
@@ -85,7 +86,7 @@ func (fw *forwarder) take(s node.SessionID, f *wire.Frame, handingOver bool) boo
 func (fw *forwarder) start() {
 	if fw.relay == nil {
 		c := relay.DefaultConfig()
-		c.Namesrvs, c.FailFast, c.ReturnPulls = fw.o.NamesrvAddr, true, true
+		c.Namesrvs, c.FailFast, c.ReturnPulls = fw.namesrvs, true, true
 		fw.relay = relay.New(c, func() node.SessionID { return fw.env.NewSession(env.SessionForward) })
 		fw.master = fw.relay.Group(fw.o.BrokerName)
 	}

@@ -1,8 +1,11 @@
 package broker
 
 import (
+	"slices"
+
 	"lockstep/internal/invariant"
 	"lockstep/node"
+	"lockstep/node/broker/internal/config"
 )
 
 // settleUplinks keeps controllers and name servers informed, and this broker by them.
@@ -37,3 +40,16 @@ func (b *Broker) checkUplinks() {
 
 // uplinksDue is when a controller or name server is next owed something.
 func (b *Broker) uplinksDue() node.Time { return min(b.mode.uplinksDue(), b.routes.Deadline()) }
+
+// SetNameServers is the fact that the name servers are now at these addresses. The broker keeps its
+// connections to those that stay. An empty list changes nothing, and a long one is cut to the limit.
+func (b *Broker) SetNameServers(now node.Now, addrs []string) {
+	addrs = addrs[:min(len(addrs), config.MaxNamesrvs)]
+	if len(addrs) == 0 || slices.Equal(addrs, b.o.NamesrvAddr) || b.forward.lingering() {
+		return
+	}
+	b.env.Begin(now)
+	b.env.News = true
+	b.o.NamesrvAddr = slices.Clone(addrs)
+	b.routes.FollowOptions()
+}

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 	"time"
+
+	"lockstep/node/wire"
 )
 
 // Options configure a client. Tags name the property of RocketMQ's client, or
@@ -220,7 +222,7 @@ func (o *Options) validateLimits(bad func(string, ...any)) {
 	}{
 		{"retryTimesWhenSendFailed", o.RetryTimesWhenSendFailed, 0, maxRetries}, {"pullBatchSize", o.PullBatchSize, 1, maxPullBatch},
 		{"maxQueued", o.MaxQueued, 1, maxQueuedLimit}, {"maxInFlight", o.MaxInFlight, 1, maxQueuedLimit},
-		{"maxMessageSize", o.MaxMessageSize, 1, 8 << 20}, {"maxSessions", o.MaxSessions, 1, maxSessionsLimit},
+		{"maxMessageSize", o.MaxMessageSize, 1, wire.MaxBodyBytes}, {"maxSessions", o.MaxSessions, 1, maxSessionsLimit},
 		{"maxTopics", o.MaxTopics, 1, maxQueuedLimit}, {"maxDelivered", o.MaxDelivered, 1, maxQueuedLimit},
 	} {
 		if f.v < f.min || f.v > f.max {

@@ -134,7 +134,7 @@ func TestOnePortServesRemotingAndGRPC(t *testing.T) {
 		if got, err := echoes(t.Context(), conn, wire.MethodTelemetry, 1, 2, 3); err != nil || len(got) != 6 || got[5] != 3 {
 			t.Errorf("a stream: %v, %v", got, err)
 		}
-		if _, err := echoes(t.Context(), conn, wire.MethodSendMessage, wire.MaxCallBytes); status.Code(err) != codes.ResourceExhausted {
+		if _, err := echoes(t.Context(), conn, wire.MethodSendMessage, wire.MaxSendBytes); status.Code(err) != codes.ResourceExhausted {
 			t.Errorf("too large a message: %v", err)
 		}
 	}

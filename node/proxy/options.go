@@ -37,6 +37,7 @@ type Options struct {
 	Resend bool `key:"proxyResend"`
 	// MaxDelay is how far ahead a gRPC client may schedule a message. 0 leaves that to the brokers.
 	MaxDelay time.Duration `key:"maxDelayTimeMills"`
+	SendChecks
 
 	MaxConnections int   `key:"proxyMaxConnections"` // of clients; one more is closed
 	MaxHeldBytes   int64 `key:"proxyMaxHeldBytes"`   // of all unanswered requests
@@ -47,7 +48,7 @@ type Options struct {
 func DefaultOptions() Options {
 	c := relay.DefaultConfig()
 	return Options{BindAddress: "127.0.0.1", ListenPort: 8080, Host: "127.0.0.1", Hold: c.Hold, AnswerTimeout: c.AnswerTimeout, Resend: true, MaxDelay: 24 * time.Hour,
-		MaxConnections: 10_000, MaxHeldBytes: c.MaxBytes, MaxClientBytes: c.ClientBytes}
+		SendChecks: defaultSendChecks, MaxConnections: 10_000, MaxHeldBytes: c.MaxBytes, MaxClientBytes: c.ClientBytes}
 }
 
 // GroupPort is the port at which clients reach a broker group.

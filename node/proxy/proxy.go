@@ -23,6 +23,7 @@ type Proxy struct {
 	relay    *relay.Relay
 	calls    *messaging.Service
 	inflated *messaging.InflatedBodies
+	checks   messaging.Checks
 	groups   []group
 	out      node.Effects
 	dials    node.SessionID
@@ -45,10 +46,10 @@ func New(o Options) (*Proxy, error) {
 	if err := o.Validate(); err != nil {
 		return nil, fmt.Errorf("proxy options: %w", err)
 	}
-	p := &Proxy{o: o, stopBy: node.Never, inflated: messaging.NewInflatedBodies()}
+	p := &Proxy{o: o, checks: o.checks(), stopBy: node.Never, inflated: messaging.NewInflatedBodies()}
 	p.relay = relay.New(relay.Config{Namesrvs: o.NamesrvAddr, Hold: o.Hold, AnswerTimeout: o.AnswerTimeout,
 		Resend: o.Resend, VerifyPolls: true, FailFast: len(o.Groups) > 1, MaxBytes: o.MaxHeldBytes, ClientBytes: o.MaxClientBytes}, p.newSession)
-	p.calls = messaging.New(messaging.Config{Host: o.Host, Port: int32(o.ListenPort), MaxDelay: o.MaxDelay, Hold: o.Hold, Inflated: p.inflated,
+	p.calls = messaging.New(messaging.Config{Host: o.Host, Port: int32(o.ListenPort), MaxDelay: o.MaxDelay, Checks: p.checks, Hold: o.Hold, Inflated: p.inflated,
 		MaxClients: o.MaxConnections, MaxBytes: o.MaxHeldBytes, ConnectionBytes: o.MaxClientBytes}, p.relay)
 	if o.GRPCOnly {
 		for _, name := range o.Groups {
@@ -104,7 +105,7 @@ func (p *Proxy) SessionUp(now node.Now, s node.SessionID, peer node.Peer) {
 }
 
 // PrepareCall implements node.CallServer: it decodes a call on the call's own goroutine.
-func (p *Proxy) PrepareCall(f *wire.Frame) { messaging.Prepare(f) }
+func (p *Proxy) PrepareCall(f *wire.Frame) { messaging.Prepare(f, &p.checks) }
 
 // Prepare implements node.Preparer. A remoting connection may carry the frames of calls too.
 func (p *Proxy) Prepare(_ node.Now, f *wire.Frame, from node.Peer) {
@@ -120,7 +121,7 @@ func (p *Proxy) Prepare(_ node.Now, f *wire.Frame, from node.Peer) {
 func (*Proxy) Price(f *wire.Frame, from node.Peer) int64 {
 	switch {
 	case f.IsCall():
-		return messaging.Price(f)
+		return messaging.Price(f, &p.checks)
 	case from.Translated:
 		return messaging.PriceOfRecords(f)
 	}

@@ -44,6 +44,9 @@ const (
 // MessagingService precedes a method in the path of a call.
 const MessagingService = "/apache.rocketmq.v2.MessagingService/"
 
+// MaxSendBytes takes the place of MaxCallBytes for a send to a proxy whose maxMessageSize needs more.
+const MaxSendBytes = MaxBodyBytes + 1<<20
+
 // MaxCallBytes bounds one message from a gRPC client.
 const MaxCallBytes = 8 << 20
 

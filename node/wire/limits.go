@@ -29,3 +29,7 @@ func (l limits) allow(n int64) bool { return !l.bounded() || n >= l.lo && n <= l
 
 // String is what was wanted, for an error.
 func (l limits) String() string { return fmt.Sprintf("a whole number from %d to %d", l.lo, l.hi) }
+
+// MaxBodyBytes is the most that maxMessageSize may allow. It leaves a record, with its properties, room
+// in a replication frame.
+const MaxBodyBytes = 11 << 20

@@ -131,8 +131,8 @@ func (c *call) read() ([]byte, error) {
 	switch {
 	case header[0] != 0:
 		return nil, status.Error(codes.Code(wire.CallNotServed), "gRPC compression is not served: turn it off at the client")
-	case size > wire.MaxCallBytes:
-		return nil, status.Errorf(codes.ResourceExhausted, "a request of %d bytes exceeds the limit of %d: send fewer or smaller messages", size, wire.MaxCallBytes)
+	case size > wire.MaxSendBytes:
+		return nil, status.Errorf(codes.ResourceExhausted, "a request of %d bytes exceeds the limit of %d: send fewer or smaller messages", size, wire.MaxSendBytes)
 	}
 	data, err := c.in.Read(int(min(size, smallBytes)))
 	defer func() { data.Free() }()

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"lockstep/node/broker/internal/names"
+	"lockstep/node/wire"
 )
 
 // ServiceOptions configure what clients see: topics, groups, sending, pulling.
@@ -28,7 +29,7 @@ type ServiceOptions struct {
 	// DefaultTopicQueueNums is the number of queues of the template topic TBW102. 1..1024.
 	DefaultTopicQueueNums int32 `key:"defaultTopicQueueNums"`
 
-	// MaxMessageSize bounds the body of a message or batch, bytes.
+	// MaxMessageSize bounds the body of a message or batch, bytes; at most 11 MiB. More than 8 MiB needs feature level 5.
 	MaxMessageSize int `key:"maxMessageSize"`
 
 	// DeduplicationWindow is for how long a send that equals a stored one, UNIQ_KEY included, is
@@ -193,12 +194,13 @@ func (o *ServiceOptions) validateServices(c *complaints) {
 	} {
 		c.unless(t.value >= t.lo && t.value <= t.hi, "%s %v is not in %v..%v", t.name, t.value, t.lo, t.hi)
 	}
+	c.unless(o.MaxMessageSize >= 1 && o.MaxMessageSize <= wire.MaxBodyBytes, "maxMessageSize %d is not in 1..%d, which is what a replication frame holds: "+
+		"lower it, and have producers compress or split larger bodies (for Canal, lower canal.mq.canalBatchSize)", o.MaxMessageSize, wire.MaxBodyBytes)
 	for _, s := range []struct {
 		name          string
 		value, lo, hi int64
 	}{
 		{"defaultTopicQueueNums", int64(o.DefaultTopicQueueNums), 1, 1024},
-		{"maxMessageSize", int64(o.MaxMessageSize), 1, 8 << 20},
 		{"maxMsgsNumBatch", int64(o.MaxMsgsNumBatch), 1, 32768},
 		{"maxTransferBytesOnMessageInMemory", int64(o.MaxTransferBytesOnMessageInMemory), 1, names.MaxPullAnswerBytes},
 		{"maxTransferBytesOnMessageInDisk", int64(o.MaxTransferBytesOnMessageInDisk), 1, names.MaxPullAnswerBytes},

@@ -53,7 +53,7 @@ func (o *Options) validateNames(c *complaints) {
 	c.unless(len(o.ControllerAddr) > 0 || o.Mode != ModeController,
 		"controllerAddr is empty: list the controllers' broker-facing addresses, separated by ;")
 	c.unless(len(o.ControllerAddr) <= maxControllers, "controllerAddr lists %d controllers, at most %d", len(o.ControllerAddr), maxControllers)
-	c.unless(len(o.NamesrvAddr) <= maxNamesrvs, "namesrvAddr lists %d name servers, at most %d", len(o.NamesrvAddr), maxNamesrvs)
+	c.unless(len(o.NamesrvAddr) <= MaxNamesrvs, "namesrvAddr lists %d name servers, at most %d", len(o.NamesrvAddr), MaxNamesrvs)
 	seen := map[string]bool{}
 	for _, a := range o.ControllerAddr {
 		c.unless(node.Dialable(a), "controllerAddr %q is not host:port", a)
@@ -191,7 +191,7 @@ func (o *Options) validateSizes(c *complaints) {
 const (
 	MaxReplicas          = 64
 	maxControllers       = 16
-	maxNamesrvs          = 32
+	MaxNamesrvs          = 32 // MaxNamesrvs also bounds what a DNS lookup may add
 	MaxLease             = time.Hour
 	minLeaseMargin       = 10 * time.Millisecond
 	leaseCommitAllowance = 500 * time.Millisecond // one commit of the controllers' log

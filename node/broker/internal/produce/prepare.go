@@ -18,6 +18,7 @@ import (
 
 // preparedSend is a send laid out for the log.
 type preparedSend struct {
+	large   bool // its body exceeds maxOrdinaryBody
 	arrived node.Time
 	header  wire.SendMessageRequest
 	// malformed is what stopped the header from being read; nothing else is filled.
@@ -105,13 +106,18 @@ func (p *preparedSend) illegalf(format string, args ...any) {
 	p.illegal = &replog.Refusal{Code: wire.CodeMessageIllegal, Remark: fmt.Sprintf(format, args...)}
 }
 
+// maxOrdinaryBody is the largest body that a broker below feature.LargeMessages may be given.
+const maxOrdinaryBody = 8 << 20
+
 // checkSizes applies the limits on bodies and properties.
 func (pr *Service) checkSizes(p *preparedSend, body []byte, properties string) bool {
+	p.large = p.large || len(body) > maxOrdinaryBody
 	switch {
 	case len(body) == 0:
 		p.illegalf("the message has no body")
 	case len(body) > pr.o.MaxMessageSize:
-		p.illegalf("message body of %d bytes exceeds maxMessageSize %d", len(body), pr.o.MaxMessageSize)
+		p.illegalf("message body of %d bytes exceeds maxMessageSize %d: raise that on every broker of the group, up to %d, or compress or split the body",
+			len(body), pr.o.MaxMessageSize, wire.MaxBodyBytes)
 	case len(properties) > storage.MaxProperties:
 		p.illegalf("message properties of %d bytes exceed %d", len(properties), storage.MaxProperties)
 	case p.header.SysFlag&innerBatchFlags != 0:

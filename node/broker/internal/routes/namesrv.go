@@ -2,6 +2,7 @@ package routes
 
 import (
 	"hash/crc32"
+	"slices"
 	"time"
 
 	"lockstep/internal/health"
@@ -67,12 +68,6 @@ const (
 	freeTableBytes = 256 << 10
 	restPerByte    = 500 * time.Nanosecond
 )
-
-func (n *namesrvs) start(addrs []string) {
-	for _, a := range addrs {
-		n.conns = append(n.conns, &namesrvConn{Uplink: env.Uplink{Addr: a}})
-	}
-}
 
 // hurry makes registrations due now.
 func (n *namesrvs) hurry() { n.hurryTo(0) }
@@ -207,8 +202,27 @@ func (rg *Registration) Unregister() {
 	}
 }
 
-// Open lists the name servers.
-func (rg *Registration) Open() { rg.ns.start(rg.o.NamesrvAddr) }
+// FollowOptions takes the list of name servers from the options. It hangs up on those that have left it.
+func (rg *Registration) FollowOptions() {
+	former := rg.ns.conns
+	rg.ns.conns = nil
+	for _, addr := range rg.o.NamesrvAddr {
+		c := &namesrvConn{Uplink: env.Uplink{Addr: addr}}
+		if i := slices.IndexFunc(former, func(c *namesrvConn) bool { return c.Addr == addr }); i >= 0 {
+			c = former[i]
+			former = slices.Delete(former, i, i+1)
+		}
+		rg.ns.conns = append(rg.ns.conns, c)
+	}
+	for _, c := range former {
+		for _, s := range [...]node.SessionID{c.Session, c.Spare} {
+			if s != 0 {
+				rg.env.Fx.Closes = append(rg.env.Fx.Closes, s)
+				rg.env.Forget(s)
+			}
+		}
+	}
+}
 
 // RegisterNow makes registrations due now.
 func (rg *Registration) RegisterNow() { rg.ns.hurry() }

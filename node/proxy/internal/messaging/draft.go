@@ -17,14 +17,8 @@ import (
 	"lockstep/storage"
 )
 
-// RocketMQ's limits of a message from a gRPC client, in bytes.
-const (
-	maxBody          = 4 << 20
-	maxProperties    = 128
-	maxPropertyBytes = 16 << 10
-	maxMessageGroup  = 63
-	maxMessageID     = 255
-)
+// maxMessageID is in bytes.
+const maxMessageID = 255
 
 // The properties that stand for gRPC's system properties.
 const (
@@ -70,20 +64,20 @@ type draft struct {
 }
 
 // draftsOf refuses all messages of a request if one is wrong.
-func draftsOf(messages []*pb.Message) ([]draft, *pb.Status) {
+func (c *Checks) draftsOf(messages []*pb.Message) ([]draft, *pb.Status) {
 	if len(messages) == 0 {
 		return nil, status(pb.Code_MESSAGE_CORRUPTED, "the request has no message")
 	}
 	drafts, size := make([]draft, len(messages)), 0
 	for i, m := range messages {
-		if fault := cmp.Or(checkTopic(m.GetTopic().GetName()), checkBody(m), checkSystemProperties(m.GetSystemProperties())); fault != nil {
+		if fault := cmp.Or(checkTopic(m.GetTopic().GetName()), c.checkBody(m), c.checkSystemProperties(m.GetSystemProperties())); fault != nil {
 			return nil, fault
 		}
-		if fault := drafts[i].fill(m); fault != nil {
+		if fault := drafts[i].fill(m, c); fault != nil {
 			return nil, fault
 		}
-		if size += len(drafts[i].body); size > wire.MaxCallBytes {
-			return nil, status(pb.Code_PAYLOAD_TOO_LARGE, "the inflated bodies exceed %d bytes: send fewer messages at a time", wire.MaxCallBytes)
+		if size += len(drafts[i].body); size > c.sendBytes() {
+			return nil, status(pb.Code_PAYLOAD_TOO_LARGE, "the inflated bodies exceed %d bytes: send fewer messages at a time", c.sendBytes())
 		}
 		if d := &drafts[i]; d.topic != drafts[0].topic || d.group != drafts[0].group {
 			return nil, status(pb.Code_MESSAGE_CORRUPTED, "the messages of one request must have the same topic and message group")
@@ -92,12 +86,13 @@ func draftsOf(messages []*pb.Message) ([]draft, *pb.Status) {
 	return drafts, nil
 }
 
-func checkBody(m *pb.Message) *pb.Status {
+func (c *Checks) checkBody(m *pb.Message) *pb.Status {
 	switch n := len(m.GetBody()); {
 	case n == 0:
 		return status(pb.Code_MESSAGE_BODY_EMPTY, "the message has no body")
-	case n > maxBody:
-		return status(pb.Code_MESSAGE_BODY_TOO_LARGE, "a body of %d bytes exceeds the limit of %d", n, maxBody)
+	case n > c.Body:
+		return status(pb.Code_MESSAGE_BODY_TOO_LARGE, "a body of %d bytes exceeds the limit of %d: raise maxMessageSize on the proxy and "+
+			"the brokers, up to %d, or compress or split the body", n, c.Body, wire.MaxBodyBytes)
 	}
 	return nil
 }
@@ -107,7 +102,7 @@ func hasControl(s string) bool { return strings.ContainsFunc(s, unicode.IsContro
 // unfit reports a text that is blank or has a control character.
 func unfit(s string) bool { return strings.TrimSpace(s) == "" || hasControl(s) }
 
-func checkSystemProperties(p *pb.SystemProperties) *pb.Status {
+func (c *Checks) checkSystemProperties(p *pb.SystemProperties) *pb.Status {
 	tag, group := p.GetTag(), p.GetMessageGroup()
 	switch {
 	case unfit(p.GetMessageId()) || len(p.GetMessageId()) > maxMessageID:
@@ -120,8 +115,8 @@ func checkSystemProperties(p *pb.SystemProperties) *pb.Status {
 		return status(pb.Code_ILLEGAL_MESSAGE_TAG, "the tag %.80q is blank, or has | or a control character", tag)
 	case slices.ContainsFunc(p.GetKeys(), unfit):
 		return status(pb.Code_ILLEGAL_MESSAGE_KEY, "a key is blank or has a control character")
-	case group != "" && (unfit(group) || len(group) > maxMessageGroup):
-		return status(pb.Code_ILLEGAL_MESSAGE_GROUP, "the message group %.80q is blank, has a control character or exceeds %d bytes", group, maxMessageGroup)
+	case group != "" && (unfit(group) || len(group) > c.MessageGroup):
+		return status(pb.Code_ILLEGAL_MESSAGE_GROUP, "the message group %.80q is blank, has a control character or exceeds %d bytes", group, c.MessageGroup)
 	case p.GetDeliveryTimestamp() != nil && (!p.GetDeliveryTimestamp().IsValid() || millisOf(p.GetDeliveryTimestamp()) < 0):
 		return status(pb.Code_ILLEGAL_DELIVERY_TIME, "the delivery timestamp is no time since 1970")
 	case hasControl(p.GetBornHost()) || hasControl(p.GetTraceContext()):
@@ -134,11 +129,11 @@ func millisOf(t *timestamppb.Timestamp) int64 {
 	return t.GetSeconds()*1000 + int64(t.GetNanos())/1_000_000
 }
 
-func (d *draft) fill(m *pb.Message) *pb.Status {
+func (d *draft) fill(m *pb.Message, c *Checks) *pb.Status {
 	p := m.GetSystemProperties()
 	*d = draft{topic: m.GetTopic().GetName(), id: p.GetMessageId(), group: p.GetMessageGroup(), kind: pb.MessageType_NORMAL, body: m.GetBody()}
 	var room [512]byte
-	props, fault := appendUserProperties(room[:0], m.GetUserProperties())
+	props, fault := c.appendUserProperties(room[:0], m.GetUserProperties())
 	if fault != nil {
 		return fault
 	}
@@ -171,15 +166,15 @@ func (d *draft) fill(m *pb.Message) *pb.Status {
 			add(propImmunity, strconv.FormatInt(min(max(wait.GetSeconds(), 0), math.MaxInt32), 10))
 		}
 	}
-	if len(props) > maxPropertyBytes+maxPropertyBytes/2 {
-		return status(pb.Code_MESSAGE_PROPERTIES_TOO_LARGE, "keys, tag and properties have %d bytes, at most %d", len(props), maxPropertyBytes+maxPropertyBytes/2)
+	if most := c.PropertyBytes + systemPropertyBytes; len(props) > most {
+		return status(pb.Code_MESSAGE_PROPERTIES_TOO_LARGE, "keys, tag and properties have %d bytes, at most %d", len(props), most)
 	}
 	d.properties = string(props)
-	return d.inflate(p.GetBodyEncoding())
+	return d.inflate(p.GetBodyEncoding(), c.Body)
 }
 
 // inflate stores a gzipped body as plain bytes, because remoting has no name for gzip.
-func (d *draft) inflate(encoding pb.Encoding) *pb.Status {
+func (d *draft) inflate(encoding pb.Encoding, maxBody int) *pb.Status {
 	if encoding != pb.Encoding_GZIP {
 		return nil
 	}
@@ -196,14 +191,14 @@ func (d *draft) inflate(encoding pb.Encoding) *pb.Status {
 }
 
 // appendUserProperties writes them in the order of their names.
-func appendUserProperties(props []byte, user map[string]string) ([]byte, *pb.Status) {
+func (c *Checks) appendUserProperties(props []byte, user map[string]string) ([]byte, *pb.Status) {
 	var room [8]string
 	names, size := room[:0], 0
 	for name, value := range user { // tidy:unordered the names are sorted below
 		names, size = append(names, name), size+len(name)+len(value)
 	}
-	if len(names) > maxProperties || size > maxPropertyBytes {
-		return nil, status(pb.Code_MESSAGE_PROPERTIES_TOO_LARGE, "%d properties of %d bytes exceed the limit of %d with %d bytes", len(names), size, maxProperties, maxPropertyBytes)
+	if len(names) > c.Properties || size > c.PropertyBytes {
+		return nil, status(pb.Code_MESSAGE_PROPERTIES_TOO_LARGE, "%d properties of %d bytes exceed the limit of %d with %d bytes", len(names), size, c.Properties, c.PropertyBytes)
 	}
 	slices.Sort(names)
 	for _, name := range names {

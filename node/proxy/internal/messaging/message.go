@@ -8,11 +8,12 @@ import (
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"google.golang.org/protobuf/types/known/timestamppb"
 
+	"lockstep/node/wire"
 	"lockstep/storage"
 )
 
 // maxInflated bounds a body that a remoting client has compressed.
-const maxInflated = 8 << 20
+const maxInflated = wire.MaxBodyBytes
 
 // messageOf is a record of a broker group as gRPC clients get it, without what belongs to one delivery.
 func messageOf(from *stored, group string) *pb.Message {

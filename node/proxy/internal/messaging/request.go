@@ -100,10 +100,11 @@ func methodOf(f *wire.Frame) *method {
 }
 
 // check weighs a message, and says why it may not be decoded.
-func (m *method) check(body []byte) (weight, *pb.Status) {
+func (m *method) check(body []byte, checks *Checks) (weight, *pb.Status) {
 	isSend := m == methods[wire.MethodSendMessage]
-	if len(body) > wire.MaxCallBytes || len(body) > maxOtherRequest && !isSend {
-		return weight{}, status(pb.Code_PAYLOAD_TOO_LARGE, "a request of %d bytes is too large: a send may have %d, and others %d", len(body), wire.MaxCallBytes, maxOtherRequest)
+	if len(body) > checks.sendBytes() || len(body) > maxOtherRequest && !isSend {
+		return weight{}, status(pb.Code_PAYLOAD_TOO_LARGE, "a request of %d bytes is too large: a send may have %d (see maxMessageSize), and others %d",
+			len(body), checks.sendBytes(), maxOtherRequest)
 	}
 	switch w := weigh(body, m.shape); {
 	case w.tooManyEntries():
@@ -116,21 +117,21 @@ func (m *method) check(body []byte) (weight, *pb.Status) {
 }
 
 // Price is about the most memory that Prepare holds for a frame.
-func Price(f *wire.Frame) int64 {
+func Price(f *wire.Frame, checks *Checks) int64 {
 	m := methodOf(f)
 	if m == nil {
 		return 0
 	}
-	w, _ := m.check(f.Body) // a request that is refused weighs nothing
+	w, _ := m.check(f.Body, checks) // a request that is refused weighs nothing
 	if !w.compressed {
 		return w.decoded()
 	}
 	// Inflating holds a body twice while its buffer grows.
-	return w.decoded() + 2*int64(compression.MostInflated(compression.Gzip, w.size, wire.MaxCallBytes))
+	return w.decoded() + 2*int64(compression.MostInflated(compression.Gzip, w.size, checks.sendBytes()))
 }
 
 // Prepare decodes and checks a frame for which IsCall holds. It needs no state.
-func Prepare(f *wire.Frame) {
+func Prepare(f *wire.Frame, checks *Checks) {
 	r := &request{method: methodOf(f)}
 	f.Prepared = r
 	if f.Head.Code != wire.ReqCallMessage {
@@ -141,7 +142,7 @@ func Prepare(f *wire.Frame) {
 	}
 	var w weight
 	r.message = r.method.empty()
-	w, r.fault = r.method.check(f.Body)
+	w, r.fault = r.method.check(f.Body, checks)
 	if r.fault != nil {
 		return
 	}
@@ -151,7 +152,7 @@ func Prepare(f *wire.Frame) {
 	}
 	r.bytes = callOverhead + w.decoded()
 	if send, ok := r.message.(*pb.SendMessageRequest); ok {
-		r.drafts, r.fault = draftsOf(send.GetMessages())
+		r.drafts, r.fault = checks.draftsOf(send.GetMessages())
 		r.message, r.bytes = r.method.empty(), 0 // the drafts have all that a send needs
 		for i := range r.drafts {
 			r.bytes += int64(callOverhead + len(r.drafts[i].body) + len(r.drafts[i].properties))

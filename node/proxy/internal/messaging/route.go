@@ -30,7 +30,7 @@ func (s *Service) queryRoute(c *call, r *pb.QueryRouteRequest) {
 		answer := &pb.QueryRouteResponse{Status: statusOK}
 		for _, sh := range t.shards {
 			for id := range max(sh.readable, sh.writable, 1) {
-				answer.MessageQueues = append(answer.MessageQueues, t.queue(r.GetTopic(), sh, id, endpoints))
+				answer.MessageQueues = append(answer.MessageQueues, s.queue(t, r.GetTopic(), sh, id, endpoints))
 			}
 		}
 		// The groups alternate, because simple consumers go through the list. Sends do not use it.
@@ -64,7 +64,7 @@ func (s *Service) queryAssignment(c *call, r *pb.QueryAssignmentRequest) {
 					first, end = 0, sh.readable
 				}
 				for id := first; id < end; id++ {
-					answer.Assignments = append(answer.Assignments, &pb.Assignment{MessageQueue: t.queue(r.GetTopic(), sh, id, endpoints)})
+					answer.Assignments = append(answer.Assignments, &pb.Assignment{MessageQueue: s.queue(t, r.GetTopic(), sh, id, endpoints)})
 				}
 			}
 			if fault == nil && len(answer.Assignments) == 0 {
@@ -123,8 +123,8 @@ func (s *Service) readGroup(c *call, from []*relay.Target, request wire.Frame, t
 }
 
 // queue names the proxy as master even during an election. Clients would not ask again for 30 s.
-func (t *topic) queue(name *pb.Resource, sh shard, id int32, endpoints *pb.Endpoints) *pb.MessageQueue {
-	q := &pb.MessageQueue{Topic: name, Id: id, Permission: pb.Permission_NONE, AcceptMessageTypes: acceptedTypes[t.kind],
+func (s *Service) queue(t *topic, name *pb.Resource, sh shard, id int32, endpoints *pb.Endpoints) *pb.MessageQueue {
+	q := &pb.MessageQueue{Topic: name, Id: id, Permission: pb.Permission_NONE, AcceptMessageTypes: s.config.Checks.typesOf(t),
 		Broker: &pb.Broker{Name: text(sh.Group), Endpoints: endpoints}}
 	switch read, write := max(id, 0) < sh.readable, max(id, 0) < sh.writable; {
 	case read && write:

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"hash/crc32"
 	"math"
+	"slices"
 	"strings"
 
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
@@ -27,7 +28,7 @@ func (s *Service) send(c *call, _ *pb.SendMessageRequest) {
 func (s *Service) checkDrafts(t *topic, drafts []draft) *pb.Status {
 	for i := range drafts {
 		d := &drafts[i]
-		if !t.accepts(d.kind) {
+		if !slices.Contains(s.config.Checks.typesOf(t), d.kind) {
 			return status(pb.Code_MESSAGE_PROPERTY_CONFLICT_WITH_TYPE, "the topic %s has message.type=%s and takes no %v message", d.topic, t.kind, d.kind)
 		}
 		if most := s.config.MaxDelay.Milliseconds(); most > 0 && d.deliverAt-s.now.Wall > most {

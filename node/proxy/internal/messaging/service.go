@@ -24,6 +24,7 @@ type Config struct {
 	MaxClients      int
 	MaxBytes        int64 // of all open calls
 	ConnectionBytes int64 // of those of one connection
+	Checks          Checks
 }
 
 // Service is a part of the proxy's machine.
@@ -109,7 +110,7 @@ func (s *Service) Receive(now node.Now, session node.SessionID, f *wire.Frame) {
 		return
 	}
 	if f.Prepared == nil {
-		Prepare(f)
+		Prepare(f, &s.config.Checks)
 	}
 	r := f.Prepared.(*request)
 	switch c := conn.calls[f.Head.Opaque]; {

@@ -45,7 +45,7 @@ func (s *Service) producerSettings(c *call, settings *pb.Settings) {
 			return
 		}
 	}
-	publishing.MaxBodySize, publishing.ValidateMessageType = maxBody, true
+	publishing.MaxBodySize, publishing.ValidateMessageType = int32(s.config.Checks.Body), s.config.Checks.Types
 	settings.BackoffPolicy = &pb.RetryPolicy{MaxAttempts: 3, Strategy: exponential(&wire.ExponentialRetryPolicy{Initial: 10, Max: 1000, Multiplier: 2})}
 	s.pushSettings(c, settings)
 	if !slices.Contains(c.client.streams, c) {

@@ -48,10 +48,6 @@ var acceptedTypes = map[string][]pb.MessageType{
 	"NORMAL":      {pb.MessageType_NORMAL},
 }
 
-func (t *topic) accepts(kind pb.MessageType) bool {
-	return slices.Contains(acceptedTypes[t.kind], kind)
-}
-
 // withTopic continues a call with a topic as it is remembered, or reads it first.
 func (s *Service) withTopic(c *call, name string, then func(*topic)) {
 	t := s.topics[name]
