@@ -4,6 +4,12 @@ func popMutant(name, rule, why, file, old, with string) Mutant {
 	return Mutant{Name: name, Rule: rule, Why: why, File: "node/broker/internal/" + file, Old: old, New: with, Drills: []string{"M-pop", "R"}}
 }
 
+func retryMutant(name, why, file, old, with string) Mutant {
+	m := popMutant(name, "C7", why, file, old, with)
+	m.Drills = []string{"R"}
+	return m
+}
+
 // What keeps the promises of pop consumption.
 var _ = add(
 	popMutant("pop-cursor-committed", "C1", "the committed offset passes unacknowledged messages",
@@ -34,4 +40,8 @@ var _ = add(
 		"pop/service.go", "inflight.Millis(millis+min(millis, 1))", "inflight.Millis(millis/4)"),
 	popMutant("pop-never-returns", "C6", "an unacknowledged message is never delivered again",
 		"pop/plan.go", "q.Due(pl.now, ", "q.Due(-1, "),
+	retryMutant("pop-retries-stranded", "a group that has moved to gRPC never gets its retries",
+		"pop/retries.go", "return started && !r.consumers.Subscribed(", "return false && started && !r.consumers.Subscribed("),
+	retryMutant("pop-retry-of-another-topic", "a consumer gets the retries of a topic that it does not read",
+		"pop/retries.go", "if !named || string(topic) == pl.poll.home {", "if !named || len(topic) > 0 {"),
 )
