@@ -111,14 +111,14 @@ func (p *Proxy) PrepareCall(f *wire.Frame) { messaging.Prepare(f, &p.checks) }
 func (p *Proxy) Prepare(_ node.Now, f *wire.Frame, from node.Peer) {
 	switch {
 	case f.IsCall():
-		messaging.Prepare(f)
+		messaging.Prepare(f, &p.checks)
 	case from.Translated:
 		messaging.PrepareRecords(f, p.inflated)
 	}
 }
 
 // Price implements node.Pricer.
-func (*Proxy) Price(f *wire.Frame, from node.Peer) int64 {
+func (p *Proxy) Price(f *wire.Frame, from node.Peer) int64 {
 	switch {
 	case f.IsCall():
 		return messaging.Price(f, &p.checks)

@@ -21,6 +21,8 @@ import (
 const (
 	// maxAnswerBytes ends an answer whose bodies have grown by inflating. The rest is given back.
 	maxAnswerBytes = 7 << 20
+	// fullAnswerBytes is what fits a frame. One body of the largest size is less.
+	fullAnswerBytes = 15 << 20
 	// maxUnconfirmed bounds the deliveries that a connection remembers.
 	maxUnconfirmed = 256
 	// transitTime is longer than a dead connection takes to be noticed.

@@ -16,7 +16,7 @@ import (
 type InflatedBodies = compression.Cache
 
 // NewInflatedBodies returns a cache that holds a few bodies of the largest size.
-func NewInflatedBodies() *InflatedBodies { return compression.NewCache(4 * maxInflated) }
+func NewInflatedBodies() *InflatedBodies { return compression.NewCache(32 << 20) }
 
 // stored is a record with its body as gRPC clients get it.
 type stored struct {
@@ -24,7 +24,7 @@ type stored struct {
 	body       []byte
 	digest     string
 	compressed bool // it does not inflate within the limit
-	surplus    bool // the answer is full without it, so the other fields are not set
+	surplus    bool // the answer is full without it, so the other fields do not count
 }
 
 // records is the body of a pop's answer, or of a transaction's check.
@@ -97,6 +97,7 @@ func readRecords(body []byte, cache *InflatedBodies) *records {
 		m := stored{Record: r, surplus: size > maxAnswerBytes}
 		if intact && !m.surplus {
 			size += m.read(cache) + storage.MinRecord + 2*len(r.Properties)
+			m.surplus = size > fullAnswerBytes && len(out.all) > 0
 		}
 		out.all = append(out.all, m)
 	})

@@ -23,7 +23,7 @@ func (s *Service) queryRoute(c *call, r *pb.QueryRouteRequest) {
 		return
 	}
 	s.readTopic(c, r.GetTopic().GetName(), s.orRefuse(c, func(t *topic) {
-		if fault := t.checkListSize(r.GetTopic(), endpoints, func(sh shard) int32 { return max(sh.readable, sh.writable, 1) }); fault != nil {
+		if fault := s.checkListSize(t, r.GetTopic(), endpoints, func(sh shard) int32 { return max(sh.readable, sh.writable, 1) }); fault != nil {
 			s.refuse(c, fault)
 			return
 		}
@@ -50,7 +50,7 @@ func (s *Service) queryAssignment(c *call, r *pb.QueryAssignmentRequest) {
 		s.readGroup(c, t.targets(), groupSettings(r.GetGroup().GetName(), r.GetTopic().GetName()), func(group *wire.SubscriptionGroupConfig, fault *pb.Status) {
 			answer := &pb.QueryAssignmentResponse{Status: statusOK}
 			if fault == nil {
-				fault = t.checkListSize(r.GetTopic(), endpoints, func(sh shard) int32 {
+				fault = s.checkListSize(t, r.GetTopic(), endpoints, func(sh shard) int32 {
 					if group.ConsumeMessageOrderly {
 						return sh.readable
 					}
@@ -89,12 +89,12 @@ const (
 )
 
 // checkListSize refuses a list of queues that would be too large, before it is built.
-func (t *topic) checkListSize(name *pb.Resource, endpoints *pb.Endpoints, queues func(shard) int32) *pb.Status {
+func (s *Service) checkListSize(t *topic, name *pb.Resource, endpoints *pb.Endpoints, queues func(shard) int32) *pb.Status {
 	const framing = 16
 	size, elements := 0, 0
 	for _, sh := range t.shards {
 		n := int(queues(sh))
-		size += n * (framing + proto.Size(t.queue(name, sh, 0, endpoints)))
+		size += n * (framing + proto.Size(s.queue(t, name, sh, 0, endpoints)))
 		elements += n * (1 + len(endpoints.GetAddresses()))
 	}
 	if size > maxListBytes || elements > maxListElements {
