@@ -88,7 +88,7 @@ func (x *Index) Cut(at ha.LogOffset) {
 
 func (x *Index) remember(t *table, r *storage.Record) {
 	m, ok := parse(r.Properties)
-	if !ok || m.kind == kindCopy && string(r.Topic) == names.TransCheckTopic { // the half message stands for it
+	if !ok || m.kind == kindCopy && string(r.Topic) == names.TransCheckTopic { // earlier releases left the mark on it
 		return
 	}
 	// Clocks that differ can move the window, but take nothing from proxyMemory.

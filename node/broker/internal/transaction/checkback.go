@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"lockstep/node"
+	"lockstep/node/broker/internal/dedup"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/names"
@@ -71,6 +72,7 @@ func (t *Service) discard(m *pending.Message) pending.Outcome {
 		t.metadata.CreateTopics(t.env.Now, metadata.NewTopic(names.TransCheckTopic, 1, wire.PermRead|wire.PermWrite))
 	}
 	t.counts.Discarded++
+	m.Remove(dedup.Property) // a repeated send is answered with the half message
 	m.Topic, m.QueueID = names.TransCheckTopic, 0
 	return pending.Outcome{Next: m}
 }

@@ -117,7 +117,7 @@ func (l *lateLoad) repeatCommits() {
 	open := l.open(epoch)
 	for _, t := range open[:min(len(open), atOnce)] {
 		l.post.Post(addr, t.request(), func(f *wire.Frame) {
-			ended := f.Head.Code == wire.CodeSystemError && !strings.Contains(f.Head.Remark, "cannot be read")
+			ended := strings.Contains(f.Head.Remark, "no open transaction") || strings.HasSuffix(f.Head.Remark, " wrong")
 			if f.Head.Code == wire.CodeSuccess || ended {
 				t.settledIn = epoch
 			}
