@@ -75,6 +75,8 @@ func (l *lateLoad) begin() {
 	}
 	l.sent++
 	key := "late-" + strconv.Itoa(l.sent)
+	// A send that is repeated has two answers, and one decision.
+	decision := setup.Pick(l.Rnd, wire.TransactionCommit, wire.TransactionCommit, wire.TransactionCommit, wire.TransactionRollback)
 	h := &wire.SendMessageRequest{ProducerGroup: lateGroup, Topic: lateTopic, DefaultTopic: "TBW102", DefaultTopicQueueNums: 1,
 		Properties: string(storage.AppendProperty(storage.AppendProperty(nil, "UNIQ_KEY", key), "TRAN_MSG", "true"))}
 	l.Ask(l.Broker(), wire.NewRequest(wire.ReqSendMessage, 0, h, []byte(key)), func(f *wire.Frame) {
@@ -83,10 +85,7 @@ func (l *lateLoad) begin() {
 			return
 		}
 		t := &lateTransaction{EndTransactionRequest: wire.EndTransactionRequest{ProducerGroup: lateGroup, MsgID: key,
-			TranStateTableOffset: answer.QueueOffset, CommitLogOffset: int64(judge.LogOf(&answer)), CommitOrRollback: wire.TransactionCommit}}
-		if l.Rnd.Chance(1, 4) {
-			t.CommitOrRollback = wire.TransactionRollback
-		}
+			TranStateTableOffset: answer.QueueOffset, CommitLogOffset: int64(judge.LogOf(&answer)), CommitOrRollback: decision}}
 		l.all = append(l.all, t)
 		for range l.Rnd.Intn(3) {
 			l.After(time.Duration(l.Rnd.Between(0, 3000))*time.Millisecond, func() { l.Ask(l.Broker(), t.request(), nil) })
