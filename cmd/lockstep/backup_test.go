@@ -135,7 +135,8 @@ func (s *site) backUp(i int) string {
 
 // restore starts the group from a backup of broker i.
 func (s *site) restore(backup string, i int) {
-	if s.mode == "classic" {
+	onOtherHost := s.mode == "controller" && s.snapshot
+	if s.mode == "classic" || onOtherHost {
 		i = 0
 	}
 	s.copyStore(backup, s.store(i))
