@@ -28,10 +28,10 @@ func (r *record) chain(findings []checker.Finding) (rows []diagram.Row) {
 		return nil
 	}
 	var last *delivery
-	switch f := findings[0]; f.Judge {
-	case "world":
+	switch f := findings[0]; {
+	case len(r.world.Findings()) > 0:
 		last = r.lastStep
-	case "model":
+	case f.Judge == "model":
 		last = r.answers[f.At]
 	}
 	for d := last; d != nil && len(rows) < maxChain; d = d.cause {

@@ -242,6 +242,9 @@ func (m *machine[M]) Listeners() []node.Listener {
 
 // CheckInvariants runs the test's invariant.
 func (m *machine[M]) CheckInvariants() {
+	if !m.unchecked { // no handler has run, so only time can have broken it
+		m.run.record.step(nil)
+	}
 	m.unchecked = false
 	m.run.checkInvariant()
 }

@@ -1,6 +1,7 @@
 package simtest
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -152,7 +153,9 @@ func (r *run[M]) checkInvariant() {
 }
 
 func (r *run[M]) role(name, text string, leads bool) {
-	if r.scout.role(name, text, leads) {
+	isNew := r.scout.role(name, text, leads)
+	text = cmp.Or(text, "idle")
+	if isNew {
 		r.narrate(name, "is "+text)
 	}
 	switch {

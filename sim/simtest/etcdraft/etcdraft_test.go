@@ -1,7 +1,9 @@
 package etcdraft
 
 import (
+	"fmt"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -15,5 +17,23 @@ func TestRaft(t *testing.T) {
 func TestHistoriesOfFixedBugs(t *testing.T) {
 	for _, name := range []string{"promoted-learner", "old-term", "unapplied-changes"} {
 		t.Run(name, func(t *testing.T) { Test(Options{}).Replay(t, filepath.Join("testdata", name+".plan")) })
+	}
+}
+
+// fatal keeps the message of a test that is expected to fail.
+type fatal struct {
+	testing.TB
+	text string
+}
+
+func (f *fatal) Fatal(args ...any) { f.text = fmt.Sprint(args...) }
+
+// This is why Options.ReplaceMajority is off. If a later etcd-raft passes, the option can go.
+func TestReplacingAMajorityCanStall(t *testing.T) {
+	test, tb := Test(Options{ReplaceMajority: true}), &fatal{TB: t}
+	test.Out = t.TempDir()
+	test.Replay(tb, "testdata/replaced-majority.plan")
+	if !strings.Contains(tb.text, "liveness/eventually at") {
+		t.Errorf("got %q", tb.text)
 	}
 }
