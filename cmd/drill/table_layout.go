@@ -15,7 +15,7 @@ import (
 
 const tableLegend = `
 acked     sends answered with SEND_OK (cases checked, for a drill without a cluster)
-lost      acknowledged messages missing after a failover (RPO); the line below a drill names the cause
+lost      acknowledged messages missing after a failover (RPO); the next line names the cause
 failover  time from the first fault to a new master's first acknowledged send, median; - if none
 RTO       a run's longest time without an acknowledged send in a group: median and worst
 `
