@@ -51,6 +51,23 @@ func TestSettingsThatChangeBehaviourAreHonouredOrWarnedOf(t *testing.T) {
 	}
 }
 
+func TestDoctorRepeatsWarningsAndNamesParkedMessages(t *testing.T) {
+	base := ports(t, 3)
+	launch(t, "standalone", "--grpc-port", "-1", "--data", t.TempDir(), "--namesrv-port", strconv.Itoa(base), "--broker-port", strconv.Itoa(base+1),
+		"--set", "adminPort=-1", "--set", "mappedFileSizeCommitLog=1048576", "--set", "deleteWhen=02").says("ready: name server")
+	admin := func(want, line string) {
+		t.Helper()
+		wantCommand(t, 0, want, append([]string{"admin", "-n", join("127.0.0.1", base)}, strings.Fields(line)...)...)
+	}
+	sendBody(t, base)
+	admin("", "group create G")
+	admin("", "offset reset G T --to first")
+	admin("", "group update G --enabled=false")
+	admin("deleteWhen has no effect", "doctor --wait 1m")
+	admin("wait for group G, which is disabled", "doctor --wait 1m")
+	admin("wait for group G, which is disabled", "group show G")
+}
+
 func TestLocalModeTakesTheBrokersFileAndNameServersFromTheProxys(t *testing.T) {
 	home := t.TempDir()
 	t.Setenv("HOME", home)
