@@ -106,6 +106,26 @@ func TestEpochsDescribeTheRecordsWhateverIsOlder(t *testing.T) {
 	}
 }
 
+// Recovery scans only the end of a log, so it must not refill later files first.
+func TestARolledBackLogIsRepairedFromItsEnd(t *testing.T) {
+	fsys, o := vfs.NewMem(vfs.MemOptions{}), repairOptions(1)
+	o.QueueSync = 1
+	f := &follower{appender: openStore(t, fsys, o)}
+	f.begin(1, true)
+	f.write(2, 50)
+	before, end := fsys.Clone(), f.end
+	for f.end < 4*testSegment {
+		f.write(4, 900)
+	}
+	if err := spoiler.Replace(fsys, storefs.DirCommitLog, before); err != nil {
+		t.Fatal(err)
+	}
+	_, rec, err := Open(fsys.CrashClone(vfs.PowerLoss, vfs.KeepNothing), o)
+	if err != nil || rec.Hole == nil || rec.Hole.Damage.Log != end {
+		t.Errorf("the log ends at %d, and recovery stops at %+v (%v)", end, rec.Hole, err)
+	}
+}
+
 // RocketMQ can write property checksums, and then its epochs look like those of a stale log.
 func TestAnEqualCopyEndsTheDoubtAboutAnEpoch(t *testing.T) {
 	fsys := vfs.NewMem(vfs.MemOptions{})

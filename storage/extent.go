@@ -128,3 +128,16 @@ func (r *recovery) lostEnd() *Hole {
 	}
 	return &Hole{Tail: true, Damage: r.log.DamageAt(r.tail.End, fmt.Sprintf("the log ends here, and was synced up to offset %d", r.floor.Durable))}
 }
+
+// lostEndBefore returns the lost end of a log that also lacks later files, or nil. It is repaired first: once
+// those files are back, no scan would reach the zeros in front of them.
+func (r *recovery) lostEndBefore(missing *Hole) *Hole {
+	if missing == nil || r.tail.Damage != nil || r.tail.End >= int64(missing.Damage.Log) {
+		return nil
+	}
+	h := r.lostEnd()
+	if h != nil {
+		h.Absent = true
+	}
+	return h
+}

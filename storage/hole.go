@@ -275,7 +275,7 @@ func (r *recovery) settle(s *Store) (Recovered, error) {
 	if err != nil {
 		return Recovered{}, err
 	}
-	if h = cmp.Or(stale, h, r.holeOf()); h != nil && r.o.Repair {
+	if h = cmp.Or(stale, r.lostEndBefore(h), h, r.holeOf()); h != nil && r.o.Repair {
 		// A repair restores the log up to the floor, and a crashed log may have been acknowledged beyond it.
 		if lostEnd := !r.tail.Unread && r.tail.Last < int64(r.floor.Durable); lostEnd && !r.clean {
 			if err := r.saveClaim(); err != nil {

@@ -96,7 +96,7 @@ func (c Configured) Leave(why string) {
 	c.routes.Unregister()
 	c.LoseRole(why)
 	c.env.Leaving = &node.Exit{Code: node.ExitRefused, Reason: "this slave cannot follow its master: " + why +
-		". Nothing was deleted. To copy the master's log, move storePathRootDir away and start again. " +
+		". Nothing was deleted. To copy the master's log, move storePathRootDir away and start again, also without the folder of any storePathCommitLog. " +
 		"To keep this log instead, stop the master and start this broker with brokerId=0"}
 }
 

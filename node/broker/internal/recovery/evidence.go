@@ -55,6 +55,7 @@ type Peer struct {
 	Registered bool
 	// Verdict is its word on the hole, or on the gap. Before leading it is Contradicts if the peer has
 	// another record in this log's last epoch: two classic masters can begin one epoch at one offset.
+	// It is Damaged if the peer cannot read the record behind this log.
 	Verdict Verdict
 	// Log is its description, or nil while it is silent. Serves says that it runs as a master.
 	Log    *Log
@@ -128,6 +129,8 @@ type Start struct {
 	Twin bool
 	// Shown is the furthest position that a peer has described since this store last led.
 	Shown Position
+	// Room is the number of bytes that the disk can take.
+	Room ha.LogOffset
 	// Extended says that records have been copied since the store was recovered.
 	Extended bool
 }

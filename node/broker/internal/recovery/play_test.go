@@ -159,7 +159,7 @@ func (w *world) loseTrace(at int) {
 func (w *world) lead() bool {
 	s, since, extended := &w.own, w.now, false
 	for {
-		e := &Evidence{Stage: BeforeLeading, Own: s.describe(), Waited: w.now - since, Start: Start{Extended: extended, Shown: s.shown}}
+		e := &Evidence{Stage: BeforeLeading, Own: s.describe(), Waited: w.now - since, Start: Start{Room: ha.MaxLogOffset, Extended: extended, Shown: s.shown}}
 		for i := range w.peers {
 			e.Peers = append(e.Peers, w.described(i))
 		}

@@ -44,6 +44,7 @@ const (
 	SlavesAwaited
 	DifferentLogs
 	NewerLogDiverges
+	SourceDamaged
 	LongerLog
 	NewerLogBeginsLater
 	ShownLogAway
@@ -80,7 +81,7 @@ const (
 const (
 	skipDamaged = "`lockstep admin skip-damaged TARGET`"
 	findCopy    = "start the other replicas; if none has it, restore that file and restart, or give it up with " + skipDamaged
-	startEmpty  = "move storePathRootDir away and start empty"
+	startEmpty  = "move storePathRootDir and any storePathCommitLog away and start empty"
 	dumpFirst   = "print what only this store has with `lockstep store dump`, then " + startEmpty
 )
 
@@ -130,6 +131,8 @@ var wordings = [reasons]wording{
 	DifferentLogs: {"the log is empty, and the slaves have logs of different names", "stop the slave with the wrong log, and restart this broker"},
 	NewerLogDiverges: {"a slave has a newer log that does not continue this one",
 		"compare both with `lockstep store dump`; to copy that log, " + startEmpty + "; to lead without it, run " + skipDamaged},
+	SourceDamaged: {"the only slave that continues this log cannot read the next record",
+		"restore its file; or stop it, " + startEmpty + " to copy another slave; or lead without those records with " + skipDamaged},
 	LongerLog:           {"a slave's log continues this one", "keep it running, or lead without those records with " + skipDamaged},
 	NewerLogBeginsLater: {"a slave has a newer log that begins behind this one's end", dumpFirst},
 	ShownLogAway:        {"a slave has shown a longer log, and is silent now", "start the slaves, or lead without those records with " + skipDamaged},

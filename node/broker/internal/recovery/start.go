@@ -1,6 +1,9 @@
 package recovery
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 // The conditions of the stages Moved and BeforeLeading. A store can be whole and still be the wrong
 // one: emptied, rolled back or copied (R12).
@@ -64,26 +67,33 @@ func (e *Evidence) continues(p *Peer) bool {
 	return e.isAhead(p) && p.Verdict != Contradicts && e.Own.continuedBy(*p.Log)
 }
 
-// source is the furthest log that continues this one. An empty log takes its beginning from the source,
-// so it starts with the log that begins first, among those that lead up to the furthest one.
+// source is the furthest log that continues this one, and can be read there. An empty log takes its beginning
+// from the source. Of the logs that lead up to the furthest one, it takes the one that begins first and fits.
 func (e *Evidence) source() *Peer {
-	furthest := e.best(e.continues)
+	readable := func(p *Peer) bool { return e.continues(p) && p.Verdict != Damaged }
+	furthest := cmp.Or(e.best(readable), e.best(e.continues))
 	if furthest == nil || !e.Own.Empty() {
 		return furthest
 	}
+	fits := func(p *Peer) bool { return furthest.Log.End-p.Log.First <= e.Start.Room }
 	source := furthest
 	for i := range e.Peers {
 		p := &e.Peers[i]
-		if !e.continues(p) {
+		if !readable(p) {
 			continue
 		}
 		leadsUp := p.Log.Position() == furthest.Log.Position() || p.Log.continuedBy(*furthest.Log)
-		if leadsUp && p.Log.First < source.Log.First {
+		holdsMore := fits(p) && p.Log.First < source.Log.First
+		needsLess := !fits(source) && p.Log.First > source.Log.First
+		if leadsUp && (holdsMore || needsLess) {
 			source = p
 		}
 	}
 	return source
 }
+
+// sourceDamaged holds if only a slave that cannot read the next record continues this log.
+func sourceDamaged(e *Evidence) bool { return hasSource(e) && e.source().Verdict == Damaged }
 
 // best returns the peer with the furthest log among those that pass, or nil.
 func (e *Evidence) best(pass func(*Peer) bool) (best *Peer) {

@@ -66,6 +66,7 @@ var table = [...][]row{
 		{SlavesAwaited, slaveUnheard, Wait, slavesWait},
 		{DifferentLogs, all(not(givenUp), namesConflict), Wait, 0},
 		{NewerLogDiverges, all(not(givenUp), newerLogDiverges), Wait, 0},
+		{SourceDamaged, all(not(givenUp), sourceDamaged), Copy, 0},
 		{LongerLog, all(not(givenUp), hasSource), Copy, 0},
 		{NewerLogBeginsLater, all(not(givenUp), peerIsAhead), Wait, 0},
 		{ShownLogAway, all(not(givenUp), shownLogAway), Wait, 0},

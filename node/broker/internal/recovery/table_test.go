@@ -40,6 +40,7 @@ var examples = map[Reason]Evidence{
 	Copied:             {Stage: Moved, Start: Start{Twin: true}},
 	OriginAwaited:      {Stage: Moved, Start: Start{Searching: true}, Waited: time.Second},
 	OriginGone:         {Stage: Moved, Start: Start{Searching: true}, Waited: originWait},
+	SourceDamaged:      {Stage: BeforeLeading, Peers: []Peer{{Log: &Log{End: 100}, Verdict: Damaged}}},
 	GapGivenUp:         {Stage: WithGap, GivenUp: true},
 	StoreDoubted:       {Stage: Stuck, Join: Join{Covered: true, Doubted: true}},
 	OthersFollow:       {Stage: Stuck, Join: Join{Covered: true, OthersFollow: true}},
@@ -56,6 +57,19 @@ func TestExamples(t *testing.T) {
 	for want, e := range examples {
 		if got := Decide(&e).Reason; got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestAnEmptyMasterBeginsWithTheOldestLogThatFits(t *testing.T) {
+	from := func(first ha.LogOffset) Peer {
+		return Peer{Log: &Log{First: first, End: 100, Epochs: ha.Epochs{{Epoch: 1}}}}
+	}
+	for room, want := range map[ha.LogOffset]ha.LogOffset{100: 0, 99: 40, 59: 80, 1: 80} {
+		for _, peers := range [][]Peer{{from(0), from(40), from(80)}, {from(80), from(0), from(40)}, {from(0), from(80), from(40)}} {
+			if got := Decide(&Evidence{Stage: BeforeLeading, Peers: peers, Start: Start{Room: room}}).From.Log.First; got != want {
+				t.Errorf("with room for %d bytes it begins at %d, not at %d", room, got, want)
+			}
 		}
 	}
 }

@@ -2,6 +2,7 @@ package repair
 
 import (
 	"bytes"
+	"slices"
 
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
@@ -24,6 +25,10 @@ func (s *Service) copyFrom(addr string) {
 		at = source.log.First
 	}
 	c.busy, c.nextCopy = true, s.env.Now.Mono.Add(askPeerPause)
+	if c.room == 0 {
+		s.measureRoom()
+		return
+	}
 	if c.Min < c.End && source.log.First < c.End && c.source != source.store {
 		s.compareSource(addr, source)
 		return
@@ -36,30 +41,57 @@ func (s *Service) copyFrom(addr string) {
 			return
 		}
 		if records, plain := s.validRecords(at, a.records); len(records) > 0 {
-			c.nextCopy = s.afterCopy(len(records))
+			c.nextCopy, c.damaged = s.afterCopy(len(records)), nil
 			s.appendCopy(addr, source.log, at, bytes.Clone(records), plain)
+		} else if a.Damaged && !slices.Contains(c.damaged, source.store) {
+			c.damaged = append(c.damaged, source.store)
 		}
 	})
 }
 
-// compareSource compares one record of the log's last epoch with a slave's. It carries the address and the
-// clock of the process that wrote it, and that process only appended.
+// measureRoom finds out how much the log may grow. It keeps two segments free, as a start does.
+func (s *Service) measureRoom() {
+	c := s.check
+	s.disk(storage.Op{Lane: storage.LaneRead, Kind: storage.OpUsage}, func(r *storage.Result) {
+		c.busy, c.nextCopy, c.room = false, 0, ha.MaxLogOffset
+		if r.Err == nil && r.Usage.Total > 0 {
+			c.room = ha.LogOffset(max(1, r.Usage.Free-2*s.o.MappedFileSizeCommitLog))
+		}
+	})
+}
+
+// compareSource makes sure that a slave's records continue this log's.
 func (s *Service) compareSource(addr string, source description) {
-	c, segment := s.check, ha.LogOffset(s.o.MappedFileSizeCommitLog)
-	at := max(c.Epochs.Last().Start, (c.End-1)/segment*segment)
-	s.read(addr, wire.ReadLogRequest{Offset: at, Bytes: 1}, func(a *answer) {
-		if a == nil || a.Store != source.store || len(a.records) == 0 && !a.Damaged {
-			c.busy = false
+	c := s.check
+	s.compareWriter(addr, c.End-1, func(v recovery.Verdict) {
+		c.busy = false
+		switch v {
+		case recovery.Silent:
 			delete(c.described, addr)
+		case recovery.Contradicts:
+			c.forked = append(c.forked, source.store)
+		default:
+			c.source, c.nextCopy = source.store, 0
+		}
+	})
+}
+
+// compareWriter tells whether one master wrote the epoch at an offset in this log and in a peer's: two classic
+// masters can begin the same epoch at the same offset. One record shows that, because it carries the address and
+// the clock of a process that only appended. Damage on either side leaves the epochs as the only evidence.
+func (s *Service) compareWriter(addr string, off ha.LogOffset, done func(recovery.Verdict)) {
+	at := max(s.own().At(off).EpochStart, off-off%ha.LogOffset(s.o.MappedFileSizeCommitLog))
+	s.read(addr, wire.ReadLogRequest{Offset: at, Bytes: 1}, func(a *answer) {
+		if a == nil || !s.usable() {
+			done(recovery.Silent)
 			return
 		}
 		theirs := bytes.Clone(a.records)
 		s.disk(storage.Op{Lane: storage.LaneRead, Kind: storage.OpCopy, Gen: s.log.Generation(), Off: at, Max: 1}, func(own *storage.Result) {
-			c.busy, c.nextCopy = false, 0
 			if isOriginal(own.Bytes) && isOriginal(theirs) && !bytes.Equal(own.Bytes, theirs) {
-				c.forked = append(c.forked, source.store)
+				done(recovery.Contradicts)
 			} else {
-				c.source = source.store // damage on either side leaves the epochs as the only evidence
+				done(recovery.Offers)
 			}
 		})
 	})

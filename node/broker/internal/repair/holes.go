@@ -9,6 +9,7 @@ import (
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/recovery"
 	"lockstep/node/wire"
 	"lockstep/storage"
@@ -138,8 +139,27 @@ func (s *Service) answered(h *hole, addr string, a *answer) {
 		s.writeSalvaged(h, addr, bytes.Clone(a.records))
 	default:
 		s.nextAsk = s.afterCopy(len(a.records))
-		s.write(h, addr, bytes.Clone(a.records), end)
+		s.takeCopy(h, addr, bytes.Clone(a.records), end)
 	}
+}
+
+// takeCopy writes a peer's records. A classic broker that has not started has had no handshake with that
+// peer, so it first checks that the same master wrote their epoch.
+func (s *Service) takeCopy(h *hole, addr string, records []byte, end ha.LogOffset) {
+	if s.o.Mode != config.ModeClassic || s.stopped == nil || s.stale() {
+		s.write(h, addr, records, end)
+		return
+	}
+	s.compareWriter(addr, h.at, func(v recovery.Verdict) {
+		switch {
+		case v == recovery.Contradicts:
+			h.decide(addr, recovery.Lacks)
+		case v == recovery.Silent || h.closed || !s.usable():
+			h.decide(addr, recovery.Silent)
+		default:
+			s.write(h, addr, records, end)
+		}
+	})
 }
 
 // inquiry is the question for the record at an offset.

@@ -93,7 +93,7 @@ func (s *Service) missingRange() (at ha.LogOffset, open bool) {
 		return 0, false
 	}
 	switch recovery.Decide(s.startEvidence()).Reason {
-	case recovery.DifferentLogs, recovery.NewerLogDiverges, recovery.LongerLog, recovery.NewerLogBeginsLater, recovery.ShownLogAway:
+	case recovery.DifferentLogs, recovery.NewerLogDiverges, recovery.SourceDamaged, recovery.LongerLog, recovery.NewerLogBeginsLater, recovery.ShownLogAway:
 		return s.check.End, true
 	}
 	return 0, false

@@ -43,8 +43,12 @@ type startCheck struct {
 	told      string                 // the last remedy that was logged
 
 	// source is the store whose records are known to be this log's, and forked lists those that have others.
-	source   ha.StoreID
-	forked   []ha.StoreID
+	source ha.StoreID
+	forked []ha.StoreID
+	// damaged lists the stores that cannot read the record at End.
+	damaged []ha.StoreID
+	// room is the number of bytes that the disk can take, or 0 until it is measured.
+	room     ha.LogOffset
 	nextCopy node.Time
 	busy     bool // a copy is on its way, or being written
 	extended bool // the log has grown, and has to be recovered again
@@ -89,13 +93,15 @@ func (s *Service) startEvidence() *recovery.Evidence {
 		return e
 	}
 	e.Stage = recovery.BeforeLeading
-	e.Start = recovery.Start{Searching: len(s.peers.asking) > 0 || s.missesSlaves(), Shown: s.shown, Extended: c.extended}
+	e.Start = recovery.Start{Searching: len(s.peers.asking) > 0 || s.missesSlaves(), Shown: s.shown, Room: c.room, Extended: c.extended}
 	for _, addr := range s.peers.addresses() {
 		p := recovery.Peer{Addr: addr}
 		if d, heard := c.described[addr]; heard {
 			p.Log, p.Serves = &d.log, d.serves
 			if slices.Contains(c.forked, d.store) {
 				p.Verdict = recovery.Contradicts
+			} else if slices.Contains(c.damaged, d.store) {
+				p.Verdict = recovery.Damaged
 			}
 		}
 		e.Peers = append(e.Peers, p)
@@ -157,6 +163,9 @@ func (s *Service) settleStart() {
 		if s.mayCopy() && now >= c.nextCopy {
 			s.copyFrom(plan.From.Addr)
 		}
+		if plan.Reason == recovery.SourceDamaged {
+			s.tellRemedy(plan)
+		}
 	default:
 		s.tellRemedy(plan)
 	}
@@ -203,6 +212,8 @@ func (s *Service) explainStart(plan recovery.Plan) string {
 		return "this store last ran at " + c.origin + ": asking whether it still does"
 	case plan.Reason == recovery.LongerLog:
 		return fmt.Sprintf("commitlog/ ends at %d, and is being copied up to %d from the slave at %s: %s", c.End, plan.From.Log.End, plan.From.Addr, remedy)
+	case plan.Reason == recovery.SourceDamaged:
+		return fmt.Sprintf("%s (the slave at %s, in %s): %s", plan.Reason, plan.From.Addr, s.fileOf(max(c.End, plan.From.Log.First)), remedy)
 	case plan.Reason == recovery.ShownLogAway:
 		return fmt.Sprintf("%s (commitlog/ ends at %d, that log at %d): %s", plan.Reason, c.End, s.shown.End, remedy)
 	case remedy == "":
