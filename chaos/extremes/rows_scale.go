@@ -58,6 +58,9 @@ func manyTenants(t *trial) error {
 	if err != nil {
 		return err
 	}
+	if err := t.await("broker_clients", tenants); err != nil { // pulls that queue behind the heartbeats for 5 s are refused
+		return err
+	}
 	waiting, err := t.gather(conns, each, func(i int) wire.Frame { return topic(i).Pull(group(i), 1, patience) })
 	defer waiting.close()
 	if err != nil {

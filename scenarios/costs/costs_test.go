@@ -138,7 +138,7 @@ func try(t *testing.T, r request, v variant, seriesBytes int64) meter {
 	c.stop()
 	withoutDaemons := liveHeap()
 	runtime.KeepAlive(c)
-	if v.unread {
+	if v.unread && !strings.HasPrefix(r.name, "proxy-") { // a proxy must keep a request whole, to repeat it
 		used = min(used, stored)
 	}
 	m.checkRetained("while the connection is open", open-withoutDaemons, requests, used)
