@@ -146,6 +146,9 @@ func (x *explorer) stuck(w *world) string {
 	if x.beyond || x.level < feature.ProposedWinner || !w.leasesOver || unfenced {
 		return ""
 	}
+	if x.newGroup && len(rec.History()) == 1 {
+		return "" // the fault model begins when the first slave has joined
+	}
 	if slices.ContainsFunc(v.heard[:], func(h heard) bool { return h.stance != ready }) {
 		return ""
 	}
@@ -154,8 +157,7 @@ func (x *explorer) stuck(w *world) string {
 			return "the group needs a master and all replicas report, but nobody is elected"
 		}
 	}
-	joined := len(rec.History()) > 1 || !x.newGroup // the fault model begins there
-	if rec.Elected() && joined && w.spent.diskFaults+w.spent.wipes+w.spent.rollbacks == 0 && x.replicas > x.floor {
+	if rec.Elected() && w.spent.diskFaults+w.spent.wipes+w.spent.rollbacks == 0 && x.replicas > x.floor {
 		v.heard[rec.Master-1], v.lastWord = heard{}, 0
 		if x.answer(question{view: v}) < 0 {
 			return "if the master is gone for good now, nobody is elected, although all others report"
