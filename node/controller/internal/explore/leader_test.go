@@ -277,7 +277,7 @@ func (l *leader) observe(i int, self ha.Incarnation, h heard) {
 	o.Report.Store, o.Report.Boot, o.Report.Ready, o.Appended = self.Store, self.Boot, wire.ReadyYes, o.Report.End
 	o.Reach = wire.ReachReport{IntervalMillis: 250, Restarted: !h.joined, Policy: l.x.policy, ReplicaLease: l.x.lease == config.LeaseReplicas}
 	if h.log != 0 {
-		o.Reach.Log = "log"
+		o.Reach.Log = firstLife.of(0).Store
 	}
 	if h.age == stale {
 		o.NotBefore = termStart

@@ -76,12 +76,13 @@ func (t *tally) mayFollow(r *replica) bool {
 }
 
 // hasGroupLog reports whether a replica is known to have the members' log: by its name or, if a
-// name is missing, because this very store was in the set.
+// name is missing, because this very store was in the set, or the one in which its log began.
 func (t *tally) hasGroupLog(r *replica) bool {
 	if r.Log != "" && t.log != "" {
 		return r.Log == t.log
 	}
-	return r.record.Store != "" && r.record.Store == r.record.SetStore
+	beganInSet := r.Log != "" && slices.ContainsFunc(t.rec.Members, func(m group.Member) bool { return m.SetStore == r.Log })
+	return beganInSet || r.record.Store != "" && r.record.Store == r.record.SetStore
 }
 
 // replicated reports whether every acknowledged message is on a slave too. A new master has
