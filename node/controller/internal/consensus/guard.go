@@ -16,7 +16,6 @@ import (
 	"lockstep/node/controller/internal/peers"
 	"lockstep/node/controller/internal/state"
 	"lockstep/node/internal/raftnode"
-	"lockstep/storage/raftstore"
 )
 
 // This file stands between Raft and a store that may have gone back in time (R8). raftnode.Guard
@@ -140,27 +139,21 @@ func (rf *Raft) admitFromLeader(m *pb.Message) bool {
 	return true
 }
 
-// contradiction finds an entry of the leader that differs from one that is committed here. Raft rules that
-// out, and would acknowledge the entry without looking at it.
+// contradiction finds an entry of the leader that differs from one that is applied here. Raft rules that
+// out, and would acknowledge the entry without looking at it. An entry that is only committed proves
+// nothing: the durable log may still hold the one that it replaces.
 func (rf *Raft) contradiction(m *pb.Message) (index uint64, found bool) {
 	for _, theirs := range raftnode.Named(m) {
-		if theirs.Index > rf.rn.BasicStatus().GetCommit() {
+		if theirs.Index > rf.Applied {
 			break
 		}
 		term, err := rf.log.Term(theirs.Index)
-		durable := !slices.ContainsFunc(rf.store.inFlight, func(op storeOp) bool { return op.replaces(theirs.Index) })
-		differs := err == nil && durable && term != theirs.Term
+		differs := err == nil && term != theirs.Term
 		if differs || errors.Is(err, raft.ErrCompacted) && theirs.Term > rf.appTerm {
 			return theirs.Index, true
 		}
 	}
 	return 0, false
-}
-
-// replaces reports whether the operation may change what the log holds at an index.
-func (op storeOp) replaces(index uint64) bool {
-	r := op.request
-	return r.Kind == raftstore.KindAppend && (r.Snapshot != nil || len(r.Entries) > 0 && r.Entries[0].Index <= index)
 }
 
 // admitFromFollower keeps a leader from trusting what it remembers of a follower's log from an earlier
