@@ -98,9 +98,26 @@ func (l *look) blindSpots() (notes []string) {
 		notes = append(notes, fmt.Sprintf("%d consumer groups have no offset and no subscription on %s (%s): "+
 			"if one broadcasts or keeps its own offsets, check it yourself", len(silent), l.source.name, summary(silent)))
 	}
+	if idle := l.idleWithBacklog(); len(idle) > 0 {
+		notes = append(notes, fmt.Sprintf("%d consumer groups have a backlog on %s and no connection (%s): "+
+			"if one runs behind a proxy with assigned queues, give it the new ones", len(idle), l.target.name, summary(idle)))
+	}
 	if len(oneSided) > 0 {
 		notes = append(notes, fmt.Sprintf("%d consumer groups are connected to %s and not to %s (%s): check that they can reach it",
 			len(oneSided), l.source.name, l.target.name, summary(oneSided)))
 	}
 	return notes
+}
+
+// idleWithBacklog lists the groups that have messages on the new group, and that neither group sees running.
+func (l *look) idleWithBacklog() []string {
+	idle := map[string]bool{}
+	for topic := range l.target.queues {
+		for group, r := range l.target.readers[topic] {
+			if !r.connected && !l.source.readers[topic][group].connected && l.target.backlog(topic, group) > 0 {
+				idle[group] = true
+			}
+		}
+	}
+	return sortedKeys(idle)
 }
