@@ -25,16 +25,15 @@ var (
 
 // client is a connection that reads all its answers and keeps only the latest.
 type client struct {
-	cluster  *cluster
-	end      *end
-	grpc     bool
-	secret   acl.Secret
-	traced   *shape // learns what the daemon decodes; may be nil
-	opaque   int32
-	last     outcome
-	answer   *wire.Frame // the latest, if it is wanted
-	keeps    bool
-	counters map[uint64]bool // the places in memory that count its refusals
+	cluster *cluster
+	end     *end
+	grpc    bool
+	secret  acl.Secret
+	traced  *shape // learns what the daemon decodes; may be nil
+	opaque  int32
+	last    outcome
+	answer  *wire.Frame // the latest, if it is wanted
+	keeps   bool
 }
 
 func (c *cluster) connect(addr string) *client {

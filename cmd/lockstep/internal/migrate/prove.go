@@ -296,20 +296,20 @@ func (p prover) stuck(topic, group string) (n int64) {
 // whenever something that needs the operator changes. A backlog that shrinks is thus waited for.
 func (p prover) fingerprint(list []Obligation) string {
 	var text strings.Builder
-	text.WriteString(fmt.Sprintln(p.source.addr, p.source.permission()))
+	fmt.Fprintln(&text, p.source.addr, p.source.permission())
 	for _, topic := range p.source.topicsThat(p.source.matters) {
 		if n := p.source.written(topic); n > 0 && !p.leftTopic(topic) && !p.awaitsSeal(topic) {
-			text.WriteString(fmt.Sprintln(topic, n))
+			fmt.Fprintln(&text, topic, n)
 		}
 	}
 	for _, kind := range sortedKeys(p.pending.written) {
 		if !p.left[typePending.of(kind)] && p.keptOpen() == "" { // the sends to such a topic never end
-			text.WriteString(fmt.Sprintln(kind, p.pending.written[kind]))
+			fmt.Fprintln(&text, kind, p.pending.written[kind])
 		}
 	}
 	for _, o := range list {
 		if !o.settled() && !o.Draining {
-			text.WriteString(fmt.Sprintln(o))
+			fmt.Fprintln(&text, o)
 		}
 	}
 	return text.String()
