@@ -120,10 +120,15 @@ func TestARolledBackLogIsRepairedFromItsEnd(t *testing.T) {
 	if err := spoiler.Replace(fsys, storefs.DirCommitLog, before); err != nil {
 		t.Fatal(err)
 	}
-	_, rec, err := Open(fsys.CrashClone(vfs.PowerLoss, vfs.KeepNothing), o)
-	if err != nil || rec.Hole == nil || rec.Hole.Damage.Log != end {
-		t.Errorf("the log ends at %d, and recovery stops at %+v (%v)", end, rec.Hole, err)
+	wantHole := func(at ha.LogOffset) {
+		_, rec, err := Open(fsys.CrashClone(vfs.PowerLoss, vfs.KeepNothing), o)
+		if err != nil || rec.Hole == nil || rec.Hole.Damage.Log != at {
+			t.Errorf("the log ends at %d, and recovery stops at %+v (%v)", at, rec.Hole, err)
+		}
 	}
+	wantHole(end)
+	spoilLog(t, fsys, end-1, 1) // the snapshot has caught its last write half-way
+	wantHole(physical(f.stored[2]))
 }
 
 // RocketMQ can write property checksums, and then its epochs look like those of a stale log.

@@ -129,15 +129,15 @@ func (r *recovery) lostEnd() *Hole {
 	return &Hole{Tail: true, Damage: r.log.DamageAt(r.tail.End, fmt.Sprintf("the log ends here, and was synced up to offset %d", r.floor.Durable))}
 }
 
-// lostEndBefore returns the lost end of a log that also lacks later files, or nil. It is repaired first: once
-// those files are back, no scan would reach the zeros in front of them.
+// lostEndBefore returns the place at which a log ends too early, in zeros or in a bad record, if it also lacks
+// later files. That is repaired first: once those files are back, no scan would reach it.
 func (r *recovery) lostEndBefore(missing *Hole) *Hole {
-	if missing == nil || r.tail.Damage != nil || r.tail.End >= int64(missing.Damage.Log) {
+	if missing == nil || r.tail.End >= min(int64(missing.Damage.Log), int64(r.floor.Durable)) {
 		return nil
 	}
-	h := r.lostEnd()
+	h := r.holeOf()
 	if h != nil {
-		h.Absent = true
+		h.Absent = h.Tail
 	}
 	return h
 }

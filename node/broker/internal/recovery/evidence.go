@@ -60,6 +60,8 @@ type Peer struct {
 	// Log is its description, or nil while it is silent. Serves says that it runs as a master.
 	Log    *Log
 	Serves bool
+	// OlderExpired says that this broker's own retention would have removed all in front of that log.
+	OlderExpired bool
 }
 
 // Repair is how far the repair of a hole has come.

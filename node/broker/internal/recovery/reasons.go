@@ -132,7 +132,7 @@ var wordings = [reasons]wording{
 	NewerLogDiverges: {"a slave has a newer log that does not continue this one",
 		"compare both with `lockstep store dump`; to copy that log, " + startEmpty + "; to lead without it, run " + skipDamaged},
 	SourceDamaged: {"the only slave that continues this log cannot read the next record",
-		"restore its file; or stop it, " + startEmpty + " to copy another slave; or lead without those records with " + skipDamaged},
+		"restore its file; or stop it, " + startEmpty + " to copy another slave, which loses what only this one has; or lead without those records with " + skipDamaged},
 	LongerLog:           {"a slave's log continues this one", "keep it running, or lead without those records with " + skipDamaged},
 	NewerLogBeginsLater: {"a slave has a newer log that begins behind this one's end", dumpFirst},
 	ShownLogAway:        {"a slave has shown a longer log, and is silent now", "start the slaves, or lead without those records with " + skipDamaged},

@@ -3,6 +3,8 @@ package recovery
 import (
 	"cmp"
 	"slices"
+
+	"lockstep/internal/ha"
 )
 
 // The conditions of the stages Moved and BeforeLeading. A store can be whole and still be the wrong
@@ -68,7 +70,8 @@ func (e *Evidence) continues(p *Peer) bool {
 }
 
 // source is the furthest log that continues this one, and can be read there. An empty log takes its beginning
-// from the source. Of the logs that lead up to the furthest one, it takes the one that begins first and fits.
+// from the source. Of the logs that lead up to the furthest one, it takes the one that has the most unexpired
+// records and fits.
 func (e *Evidence) source() *Peer {
 	readable := func(p *Peer) bool { return e.continues(p) && p.Verdict != Damaged }
 	furthest := cmp.Or(e.best(readable), e.best(e.continues))
@@ -83,13 +86,25 @@ func (e *Evidence) source() *Peer {
 			continue
 		}
 		leadsUp := p.Log.Position() == furthest.Log.Position() || p.Log.continuedBy(*furthest.Log)
-		holdsMore := fits(p) && p.Log.First < source.Log.First
+		holdsMore := fits(p) && !source.OlderExpired && p.Log.First < source.Log.First
 		needsLess := !fits(source) && p.Log.First > source.Log.First
 		if leadsUp && (holdsMore || needsLess) {
 			source = p
 		}
 	}
 	return source
+}
+
+// GapFrom is the gap of an empty log that begins where a source does: what the source misses, or the
+// unexpired records in front of it that another slave has shown.
+func (e *Evidence) GapFrom(source *Peer) ha.LogOffset {
+	gap := source.Log.Gap
+	for i := range e.Peers {
+		if p := &e.Peers[i]; e.continues(p) && !source.OlderExpired {
+			gap = max(gap, source.Log.First-p.Log.First)
+		}
+	}
+	return gap
 }
 
 // sourceDamaged holds if only a slave that cannot read the next record continues this log.

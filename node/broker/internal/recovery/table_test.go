@@ -67,10 +67,16 @@ func TestAnEmptyMasterBeginsWithTheOldestLogThatFits(t *testing.T) {
 	}
 	for room, want := range map[ha.LogOffset]ha.LogOffset{100: 0, 99: 40, 59: 80, 1: 80} {
 		for _, peers := range [][]Peer{{from(0), from(40), from(80)}, {from(80), from(0), from(40)}, {from(0), from(80), from(40)}} {
-			if got := Decide(&Evidence{Stage: BeforeLeading, Peers: peers, Start: Start{Room: room}}).From.Log.First; got != want {
-				t.Errorf("with room for %d bytes it begins at %d, not at %d", room, got, want)
+			e := &Evidence{Stage: BeforeLeading, Peers: peers, Start: Start{Room: room}}
+			if source := Decide(e).From; source.Log.First != want || e.GapFrom(source) != want {
+				t.Errorf("with room for %d bytes it begins at %d behind a gap of %d, not at %d", room, source.Log.First, e.GapFrom(source), want)
 			}
 		}
+	}
+	e := &Evidence{Stage: BeforeLeading, Peers: []Peer{from(40), from(0)}, Start: Start{Room: 100}}
+	e.Peers[0].OlderExpired = true
+	if source := Decide(e).From; source.Log.First != 40 || e.GapFrom(source) != 0 {
+		t.Errorf("it wants expired records: it begins at %d behind a gap of %d", source.Log.First, e.GapFrom(source))
 	}
 }
 

@@ -17,12 +17,12 @@ import (
 // would otherwise leave a part of the log that passes for the whole.
 func (s *Service) mayCopy() bool { return !s.check.busy && !s.unsaved && !s.saving }
 
-// copyFrom asks a slave for the records behind the log's end.
-func (s *Service) copyFrom(addr string) {
+// copyFrom asks a slave for the records behind the log's end. gap is what an empty log misses if it begins there.
+func (s *Service) copyFrom(addr string, gap ha.LogOffset) {
 	c := s.check
 	source, at := c.described[addr], c.End
 	if c.Min == c.End {
-		at = source.log.First
+		at, source.log.Gap = source.log.First, gap
 	}
 	c.busy, c.nextCopy = true, s.env.Now.Mono.Add(askPeerPause)
 	if c.room == 0 {

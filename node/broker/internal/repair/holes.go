@@ -143,10 +143,10 @@ func (s *Service) answered(h *hole, addr string, a *answer) {
 	}
 }
 
-// takeCopy writes a peer's records. A classic broker that has not started has had no handshake with that
-// peer, so it first checks that the same master wrote their epoch.
+// takeCopy writes a peer's records. A classic broker may have had no handshake with that peer,
+// so it first checks that the same master wrote their epoch.
 func (s *Service) takeCopy(h *hole, addr string, records []byte, end ha.LogOffset) {
-	if s.o.Mode != config.ModeClassic || s.stopped == nil || s.stale() {
+	if s.o.Mode != config.ModeClassic || s.stale() {
 		s.write(h, addr, records, end)
 		return
 	}

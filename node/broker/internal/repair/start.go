@@ -61,6 +61,8 @@ type description struct {
 	store  ha.StoreID
 	serves bool
 	at     node.Time
+	// olderExpired is known only to an empty log. See recovery.Peer.
+	olderExpired bool
 }
 
 // begin starts the other parts on a recovered store, or first asks the peers.
@@ -97,7 +99,7 @@ func (s *Service) startEvidence() *recovery.Evidence {
 	for _, addr := range s.peers.addresses() {
 		p := recovery.Peer{Addr: addr}
 		if d, heard := c.described[addr]; heard {
-			p.Log, p.Serves = &d.log, d.serves
+			p.Log, p.Serves, p.OlderExpired = &d.log, d.serves, d.olderExpired
 			if slices.Contains(c.forked, d.store) {
 				p.Verdict = recovery.Contradicts
 			} else if slices.Contains(c.damaged, d.store) {
@@ -161,7 +163,7 @@ func (s *Service) settleStart() {
 		}
 	case recovery.Copy:
 		if s.mayCopy() && now >= c.nextCopy {
-			s.copyFrom(plan.From.Addr)
+			s.copyFrom(plan.From.Addr, e.GapFrom(plan.From))
 		}
 		if plan.Reason == recovery.SourceDamaged {
 			s.tellRemedy(plan)
@@ -271,12 +273,36 @@ func (s *Service) describePeer(c *startCheck, addr string, at ha.LogOffset, late
 				return
 			}
 		}
-		c.asking = slices.DeleteFunc(c.asking, func(x string) bool { return x == addr })
 		if a == nil {
-			delete(c.described, addr)
+			c.heard(addr, nil)
 			return
 		}
 		log := recovery.Log{Name: a.Log, First: a.Min, End: a.End, Epochs: later, Gap: a.Gap}
-		c.described[addr] = description{log, a.Store, a.MasterEpoch != 0, s.env.Now.Mono}
+		s.dateBeginning(c, addr, &description{log: log, store: a.Store, serves: a.MasterEpoch != 0, at: s.env.Now.Mono})
 	})
+}
+
+// dateBeginning completes a description with the age of the peer's first record, if this log may begin there.
+func (s *Service) dateBeginning(c *startCheck, addr string, d *description) {
+	if c.Min < c.End || d.log.First == 0 || d.log.Empty() {
+		c.heard(addr, d)
+		return
+	}
+	s.read(addr, wire.ReadLogRequest{Offset: d.log.First, Bytes: 1}, func(a *answer) {
+		if a != nil {
+			first, unreadable := storage.DecodeRecord(a.records)
+			d.olderExpired = unreadable == "" && s.isOld(first.StoreMillis)
+		}
+		c.heard(addr, d)
+	})
+}
+
+// heard ends a question to a peer. d is nil if it was silent.
+func (c *startCheck) heard(addr string, d *description) {
+	c.asking = slices.DeleteFunc(c.asking, func(x string) bool { return x == addr })
+	if d == nil {
+		delete(c.described, addr)
+	} else {
+		c.described[addr] = *d
+	}
 }
