@@ -511,7 +511,7 @@ func TestFewFiles(t *testing.T) {
 	conf := write(t, "bindAddress=127.0.0.1", fmt.Sprintf("listenPort=%d", base), fmt.Sprintf("adminPort=%d", base+1))
 	n := launchCommand(t, "sh", "-c", `ulimit -n 100 && exec "$0" namesrv -c "$1"`, binary, conf)
 	n.says("msg=serving")
-	const request = `{"code":106,"opaque":1}`
+	const request = `{"code":105,"opaque":1}`
 	frame := append([]byte{0, 0, 0, byte(4 + len(request)), 0, 0, 0, byte(len(request))}, request...)
 	for range 200 {
 		c, err := net.Dial("tcp", join(launcher.Host, base))

@@ -17,7 +17,10 @@ const (
 )
 
 // NodePlaces is how many connections of other nodes a host takes beyond maxSessions.
-func NodePlaces(maxSessions int) int { return max(leastNodePlaces, maxSessions/nodeShare) }
+// The store and the daemon's own connections need the other files that the process may open.
+func NodePlaces(maxSessions int) int {
+	return min(max(leastNodePlaces, maxSessions/nodeShare), max(1, PossibleSessions()/8))
+}
 
 // places bounds one kind of accepted sessions. The node's mu guards it.
 type places struct {
