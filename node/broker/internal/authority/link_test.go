@@ -27,6 +27,7 @@ func newLink(id storage.Identity) *Link {
 	e, r, log, store := new(env.Env), new(role.State), new(commitlog.Log), new(commitlog.Store)
 	au, ln := new(Authority), new(Link)
 	e.Connect(&o)
+	log.Connect(&o, e, r, store, nil, nil, nil)
 	store.Connect(&o, e, r, log, au, ln, nil)
 	au.Connect(&o, e, r, log, store, ln, nil, emptyQuorum{}, healthySlave{}, nil, nil)
 	ln.Connect(&o, e, r, log, store, au, emptyQuorum{})

@@ -51,13 +51,17 @@ type fixedView struct {
 
 func (f *fixedView) View() *authority.View { return &f.view }
 
+type noTables struct{ commitlog.Metadata }
+
+func (noTables) NeedsFrom() (ha.LogOffset, bool) { return 0, false }
+
 // newSlave returns a slave that follows broker 2 in epoch 5 and has no session yet.
 func newSlave(rec storage.Recovered) *Slave {
 	o := config.DefaultOptions()
 	o.MappedFileSizeCommitLog = int64(testSegment)
 	e, r, log, store, sl := new(env.Env), new(role.State), new(commitlog.Log), new(commitlog.Store), new(Slave)
 	e.Connect(&o)
-	log.Connect(&o, e, r, store, nil, nil, nil)
+	log.Connect(&o, e, r, store, nil, noTables{}, nil)
 	store.Connect(&o, e, r, log, nil, nil, nil)
 	sl.Connect(&o, e, r, log, store, &fixedView{view: authority.View{Master: 2}}, nil, nil)
 	e.Open()
