@@ -128,8 +128,18 @@ func (s *session) keepsPlace(first *wire.Frame) bool {
 	s.mustBeNode = false
 	s.turnedAway = !slices.Contains(s.n.admission.nodeRequests, first.Head.Code)
 	if s.turnedAway {
-		s.n.counters.refused.Add(1)
-		s.Close(errNoNode)
+		s.turnAway()
 	}
 	return !s.turnedAway
+}
+
+// turnAway closes a session of the reserve. It is counted once, although a newer one may just have taken its place.
+func (s *session) turnAway() {
+	s.n.mu.Lock()
+	if s.places != nil {
+		s.unseat()
+		s.n.counters.refused.Add(1)
+	}
+	s.n.mu.Unlock()
+	s.Close(errNoNode)
 }
