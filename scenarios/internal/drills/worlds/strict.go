@@ -193,6 +193,10 @@ func (c *chain) wipeControllers(s step) {
 	r.Mark(amnesiaMark)
 	r.Operate(func() { r.Strike(sim.WipeDisk, max(s.lasts, time.Millisecond), r.Resolve(controllers)...) })
 	r.Judge.ControllersWiped()
+	for _, name := range r.Resolve(controllers) { // an earlier disk is now another cluster's, and rightly refused
+		delete(c.past.snapshots, name)
+		delete(c.past.unmounted, name)
+	}
 	c.extend(s.lasts)
 }
 
