@@ -86,7 +86,7 @@ func (fw *forwarder) take(s node.SessionID, f *wire.Frame, handingOver bool) boo
 func (fw *forwarder) start() {
 	if fw.relay == nil {
 		c := relay.DefaultConfig()
-		c.Namesrvs, c.FailFast, c.ReturnPulls = fw.namesrvs, true, true
+		c.Namesrvs, c.FailFast, c.ReturnPulls, c.Seal = fw.namesrvs, true, true, true
 		fw.relay = relay.New(c, func() node.SessionID { return fw.env.NewSession(env.SessionForward) })
 		fw.master = fw.relay.Group(fw.o.BrokerName)
 	}

@@ -161,6 +161,7 @@ func (t *tunnel) transmit(q *request) {
 	// A host gives a client less time to authenticate than a long poll may take.
 	q.brief = r.config.VerifyPolls && !t.authenticated && q.suspend > 0 && q.frame.Signed()
 	q.outgoing(f, t.from, r.now)
+	f.Head.Sealed = f.Head.Sealed || r.config.Seal
 	if f.Head.Oneway() && (q.class != classSend || t.writable) {
 		t.charge(-q.bytes)
 		return
@@ -261,7 +262,7 @@ func (t *tunnel) finish(q *request, answer *wire.Frame) {
 		return
 	}
 	*f = *answer
-	f.Head.Opaque = asked.Opaque
+	f.Head.Opaque, f.Head.Sealed = asked.Opaque, asked.Sealed
 	if code != wire.CodeSuccess {
 		return
 	}
