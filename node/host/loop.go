@@ -222,8 +222,7 @@ func (n *Node) shed() {
 		if most == nil {
 			return // what waits is for sessions that have ended
 		}
-		c.Slow.Add(1)
-		most.Close(fmt.Errorf("the peer reads too slowly: %d bytes wait for it, more than for any other, and more than %d for all", waiting, n.o.OutTotal))
+		most.Close(fmt.Errorf("%w: %d bytes wait for it, more than for any other, and more than %d for all", stream.ErrSlow, waiting, n.o.OutTotal))
 	}
 }
 

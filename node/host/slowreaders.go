@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"lockstep/node/host/stream"
 	"lockstep/node/wire"
 )
 
@@ -63,8 +64,7 @@ func (n *Node) lookAtReaders(before map[*session]progress) map[*session]progress
 			seen[s] = p
 			continue
 		}
-		why := fmt.Errorf("the peer reads too slowly: %d bytes wait for it, and it took %d in %v", waiting, written-p.mark, n.o.OutTime/looksPerOutTime*time.Duration(p.stalled))
-		n.counters.streams.Slow.Add(1)
+		why := fmt.Errorf("%w: %d bytes wait for it, and it took %d in %v", stream.ErrSlow, waiting, written-p.mark, n.o.OutTime/looksPerOutTime*time.Duration(p.stalled))
 		s.Close(why)
 		if closed++; closed == 1 { // one line a look
 			n.o.Log.Warn("closed a connection that does not read its answers", "node", n.o.Name, "peer", s.peer.Addr, "reason", why)

@@ -138,6 +138,7 @@ func (c *Conn) Close(err error) {
 	}
 	c.waits(-c.waiting)
 	c.reason, c.finishing = err.Error(), true
+	c.server.o.Counters.Closed(err)
 	close(c.done)
 	if c.socket != nil {
 		_ = c.socket.Close() // the reason is known

@@ -173,6 +173,7 @@ func (s *Stream) Close(err error) {
 		if err != nil && !errors.Is(err, io.EOF) {
 			s.reason = err.Error()
 		}
+		s.o.Counters.Closed(err)
 		close(s.done)
 		s.out.mu.Lock()
 		s.out.finishing, s.out.over, s.out.frames = true, true, nil

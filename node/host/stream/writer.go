@@ -98,10 +98,18 @@ func (s *Stream) drain() bool {
 	return true
 }
 
-// tooSlow ends a stream whose peer does not take what waits for it.
+// ErrSlow is the reason to close a connection whose peer does not take what waits for it.
+var ErrSlow = errors.New("the peer reads too slowly")
+
+// Closed counts the end of a connection. Several may find fault with one at once, so only the reason that ends it counts.
+func (c *Counters) Closed(reason error) {
+	if errors.Is(reason, ErrSlow) {
+		c.Slow.Add(1)
+	}
+}
+
 func (s *Stream) tooSlow() error {
-	s.o.Counters.Slow.Add(1)
-	return fmt.Errorf("the peer reads too slowly: more than %d bytes wait for it", s.o.OutBytes)
+	return fmt.Errorf("%w: more than %d bytes wait for it", ErrSlow, s.o.OutBytes)
 }
 
 // Send gives frames to the writer and empties the slice, whose memory it may take
