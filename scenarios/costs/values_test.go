@@ -52,15 +52,19 @@ func letters(i, length int) string {
 	return strings.Repeat("x", max(length-len(end), 0)) + end
 }
 
-// list joins up to most different items, which share the length.
+// list joins up to most different items, which share the length. An item stands for the form's %s.
 func list(most int, form string) func(i, length int) string {
+	before, after, _ := strings.Cut(form, "%s")
 	return func(i, length int) string {
-		var text strings.Builder
+		text := make([]byte, 0, length)
 		padding := strings.Repeat("x", max(length/most-len(form)-8, 0))
-		for n := 0; n < most && text.Len() < length-len(form)-len(padding)-12; n++ {
-			fmt.Fprintf(&text, form, padding+strconv.FormatInt(int64(i*most+n), 36))
+		for n := 0; n < most && len(text) < length-len(form)-len(padding)-12; n++ {
+			text = append(text, before...)
+			text = append(text, padding...)
+			text = strconv.AppendInt(text, int64(i*most+n), 36)
+			text = append(text, after...)
 		}
-		return text.String()
+		return string(text)
 	}
 }
 
