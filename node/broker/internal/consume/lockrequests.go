@@ -151,9 +151,8 @@ func (cs *Service) inheritLocks(now node.Now) {
 	if cs.o.Mode == config.ModeController && skipped && cs.metadata.State().LockEnded > cs.log.Confirm() {
 		cs.locks.doubtEnds, cs.locks.certain = now.Mono.Add(cs.o.RebalanceLockMaxLiveTime), cs.log.Confirm()
 	}
-	owners := cs.metadata.State().Locks
-	for _, k := range cs.metadata.State().LockKeys() {
-		cs.locks.lock(now, cs, k.Group, commitlog.QueueKey{Topic: k.Topic, ID: k.Queue}, owners[k].Client, 0)
+	for _, k := range cs.metadata.State().LockRows() {
+		cs.locks.lock(now, cs, k.Group, commitlog.QueueKey{Topic: k.Topic, ID: k.Queue}, k.Client, 0)
 	}
 }
 
@@ -170,7 +169,7 @@ func (cs *Service) SettleLocks(now node.Now) {
 	}
 	cs.locks.sweep(now)
 	var ended []metadata.Entry
-	for _, k := range cs.metadata.State().LockKeys() {
+	for _, k := range cs.metadata.State().LockRows() {
 		if len(ended) < maxEndedLocks && cs.locks.owner(k.Group, commitlog.QueueKey{Topic: k.Topic, ID: k.Queue}) == "" {
 			ended = append(ended, k.Entry(""))
 		}

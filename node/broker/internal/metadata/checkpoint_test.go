@@ -103,6 +103,26 @@ func TestKeyOrderFollowsItsTable(t *testing.T) {
 	})
 }
 
+func TestLockOrderFollowsItsTable(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		st := newMetaState()
+		var given, copied []LockRow
+		for range 60 {
+			k := LockKey{rapid.SampledFrom([]string{"a", "b"}).Draw(t, "group"), "T", rapid.Int32Range(0, 4).Draw(t, "queue")}
+			st.applyEntries([]Entry{k.Entry(rapid.SampledFrom([]string{"", "x", "y"}).Draw(t, "client"))})
+			if rapid.IntRange(0, 3).Draw(t, "step") == 0 {
+				given, copied = st.LockRows(), nil
+				for _, k := range slices.SortedFunc(maps.Keys(st.Locks), compareQueues) {
+					copied = append(copied, LockRow{k, st.Locks[k].Client})
+				}
+			}
+			if !slices.Equal(given, copied) {
+				t.Fatalf("the list is %v, want %v", given, copied)
+			}
+		}
+	})
+}
+
 func TestListingEqualsTheMarshalledTable(t *testing.T) {
 	system := map[string]wire.TopicConfig{"b": NewTopic("b", 1, 4), "c": NewTopic("c", 1, 4)}
 	st := newMetaState()

@@ -31,8 +31,8 @@ func (md *Tables) Rows() []string {
 			}
 		}
 	}
-	for _, k := range md.meta.LockKeys() {
-		out = append(out, fmt.Sprintf("lock %s %s %d: %s", k.Group, k.Topic, k.Queue, md.meta.Locks[k].Client))
+	for _, k := range md.meta.LockRows() {
+		out = append(out, fmt.Sprintf("lock %s %s %d: %s", k.Group, k.Topic, k.Queue, k.Client))
 	}
 	for _, e := range append(md.meta.resetEntries(), md.meta.droppedEntries()...) {
 		out = append(out, fmt.Sprintf("kind %d: %s %s %d: %d %v", e.Kind, e.Name, e.Topic, e.Queue, e.offset, e.numbers))

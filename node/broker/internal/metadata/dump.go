@@ -64,8 +64,8 @@ func (st *State) appendRows(b []byte) []byte {
 			}
 		}
 	}
-	for _, k := range st.LockKeys() {
-		payload = appendLock(payload[:0], k, st.Locks[k].Client)
+	for _, row := range st.LockRows() {
+		payload = appendLock(payload[:0], row.LockKey, row.Client)
 		b = appendFramed(b, PutLock, payload)
 	}
 	b = appendEntries(b, st.resetEntries()...)

@@ -2,6 +2,7 @@ package metadata
 
 import (
 	"encoding/binary"
+	"slices"
 
 	"lockstep/internal/ha"
 	"lockstep/internal/varint"
@@ -31,13 +32,61 @@ func (st *State) putLock(e *Entry) {
 	}
 	if e.Client == "" {
 		delete(st.Locks, k)
-		st.lockOrder.removed = true
-		return
+	} else {
+		st.Locks[k] = lockOwner{e.Client, st.end}
 	}
-	st.Locks[k] = lockOwner{e.Client, st.end}
-	if !known {
-		addKey(&st.lockOrder, st.Locks, k, compareQueues)
+	if st.lockOrder.note(LockRow{k, e.Client}) {
+		st.LockRows()
 	}
+}
+
+// LockRow is a lock with its owner.
+type LockRow struct {
+	LockKey
+	Client string
+}
+
+// lockOrder keeps the locks in order. It repeats their owners, because looking each lock up would
+// take most of a checkpoint's time.
+type lockOrder struct {
+	sorted  []LockRow
+	changed []LockKey // sorted may lack these, or have them with a former owner
+}
+
+// note takes a lock that was granted or has ended, and reports whether enough wait to be sorted in.
+func (o *lockOrder) note(row LockRow) (sortNow bool) {
+	n := len(o.sorted)
+	isLast := n == 0 || compareQueues(o.sorted[n-1].LockKey, row.LockKey) < 0
+	if isLast && row.Client != "" { // as all locks of a checkpoint are
+		o.sorted = append(o.sorted, row)
+		return false
+	}
+	o.changed = append(o.changed, row.LockKey)
+	return len(o.changed) >= max(minUnsorted, n/8)
+}
+
+// LockRows lists the locks in order. The list never changes, and nobody may change it.
+func (st *State) LockRows() []LockRow {
+	o := &st.lockOrder
+	if len(o.changed) == 0 {
+		return o.sorted
+	}
+	slices.SortFunc(o.changed, compareQueues)
+	rows, rest := make([]LockRow, 0, len(st.Locks)), o.sorted
+	for _, k := range slices.Compact(o.changed) {
+		below, listed := slices.BinarySearchFunc(rest, k, func(row LockRow, k LockKey) int {
+			return compareQueues(row.LockKey, k)
+		})
+		rows, rest = append(rows, rest[:below]...), rest[below:]
+		if listed {
+			rest = rest[1:]
+		}
+		if owner, held := st.Locks[k]; held {
+			rows = append(rows, LockRow{k, owner.Client})
+		}
+	}
+	*o = lockOrder{sorted: append(rows, rest...)}
+	return o.sorted
 }
 
 // keepGrants dates the locks of a checkpoint that ends at end: repeating a grant does not

@@ -43,7 +43,7 @@ type State struct {
 	offsetOrder offsetOrder
 	offsetBytes int // see OffsetKey.bytes
 	userBytes   int
-	lockOrder   keyOrder[LockKey]
+	lockOrder   lockOrder
 	writtenRows []byte // the result of appendRows, while this broker appends it as a checkpoint
 	rowBytes    int    // its size in the newest checkpoint
 

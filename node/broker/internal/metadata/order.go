@@ -64,8 +64,5 @@ func compareQueues(a, b GroupQueue) int {
 	return cmp.Or(compareRows(OffsetKey{a.Group, a.Topic}, OffsetKey{b.Group, b.Topic}), cmp.Compare(a.Queue, b.Queue))
 }
 
-// LockKeys lists the locks in order. Nobody may change the list.
-func (st *State) LockKeys() []LockKey { return orderedKeys(&st.lockOrder, st.Locks, compareQueues) }
-
 // TopicNames lists the replicated topics in order. Nobody may change the list.
 func (st *State) TopicNames() []string { return st.topicTexts.names(st.Topics) }
