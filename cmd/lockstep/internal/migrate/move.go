@@ -36,7 +36,7 @@ type Move struct {
 	done     func(change string) // reports a change
 	waiting  func(reason string)
 	timers   timerScan
-	horizon  time.Time // for RocketMQ's timers; it stands still, so that a steady series of them ends
+	horizon  time.Time // it stands still, so that a steady series of timers ends
 	progress progress
 	left     waivers // Options.Leave, as the latest full look has resolved it
 }

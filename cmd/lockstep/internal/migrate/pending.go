@@ -78,6 +78,9 @@ func (p *pendingMessages) figure(info runtimeInfo, key, kind string) int64 {
 
 // pending finds the delayed messages, retries, open transactions and pops in flight.
 func (m *Move) pending(source *inventory) (pendingMessages, error) {
+	if m.horizon.IsZero() {
+		m.horizon = m.world.now().Add(m.Horizon)
+	}
 	p := pendingMessages{written: map[string]int64{}}
 	parts := []func(*inventory, *pendingMessages) error{m.lockstepPending}
 	if source.java {
@@ -112,15 +115,18 @@ func (m *Move) lockstepPending(source *inventory, p *pendingMessages) error {
 		return m.from.failed(errors.New("the name servers list a broker that is not its master"))
 	}
 	if timers := p.figure(info, "timerCongestNum", nameTimers); timers > 0 {
-		// Retries are among these timers. The horizon therefore moves on, so that a new retry is never a later timer.
-		horizon := m.world.now().Add(m.Horizon)
 		first := time.UnixMilli(p.figure(info, wire.InfoFirstTimerDue, nameTimers))
 		last := time.UnixMilli(p.figure(info, wire.InfoLastTimerDue, nameTimers))
-		if !first.After(horizon) {
+		if !first.After(m.horizon) {
 			p.count(nameTimers, timers, "delayed messages, timers and retries are pending")
 		}
-		if first.After(horizon) || last.After(horizon) {
+		if first.After(m.horizon) || last.After(m.horizon) {
 			p.laterTimers("up to ", timers, last)
+		}
+		// The broker has one count for all three. Leaving the timers must not give up the other two.
+		longest, known := source.longestDelay()
+		if !known || !first.After(m.world.now().Add(longest)) {
+			p.count(nameDelays, timers, "pending messages may be delayed ones or retries, which Lockstep counts together with its timers")
 		}
 	}
 	p.count(nameTransactions, p.figure(info, wire.InfoOpenTransactions, nameTransactions), "transactions are open")
@@ -129,6 +135,17 @@ func (m *Move) lockstepPending(source *inventory, p *pendingMessages) error {
 		p.count(nameInvisible, p.figure(info, wire.InfoInvisibleRecords, nameInvisible), "records are stored and not yet visible")
 	}
 	return nil
+}
+
+// longestDelay returns the longest delay level. No delayed message or retry waits longer.
+func (in *inventory) longestDelay() (longest time.Duration, known bool) {
+	for level := range strings.FieldsSeq(in.config["messageDelayLevel"]) {
+		if delayOf(level) == 0 {
+			return 0, false
+		}
+		longest = max(longest, delayOf(level))
+	}
+	return longest, longest > 0
 }
 
 // javaInvisible finds messages that RocketMQ has not yet entered into their queues. In controller mode it

@@ -55,12 +55,31 @@ func TestAPopIsNoTimer(t *testing.T) {
 }
 
 func TestASeriesOfTimersEndsAtTheHorizon(t *testing.T) {
-	w, o := busyModel(rocketMQ5, lockstep)
-	for i := range 50 {
-		w.old.store(message{id: -1 - i, topic: "events", due: w.clock.Add(time.Duration(i) * 10 * modelTick)})
+	for from, leave := range map[dialect][]string{rocketMQ5: {"pending:later-timers"}, lockstep: {"pending:later-timers", "pending:delays"}} {
+		w, o := busyModel(from, lockstep)
+		for i := range 50 {
+			w.old.store(message{id: -1 - i, topic: "events", due: w.clock.Add(time.Duration(i) * 10 * modelTick)})
+		}
+		o.Horizon, o.Leave = 15*modelTick, leave
+		if result := w.perform("run", o); !result.mayGo {
+			t.Errorf("%s: %v", from, result)
+		}
 	}
-	o.Horizon, o.Leave = 15*modelTick, []string{"pending:later-timers"}
-	if result := w.perform("run", o); !result.mayGo {
-		t.Error(result)
+}
+
+func TestLeavingLockstepsTimersLeavesNoRetry(t *testing.T) {
+	for _, levels := range []string{"1s 1h", "1s soon", ""} {
+		w, o := busyModel(lockstep, lockstep)
+		w.old.config["messageDelayLevel"], w.new.config["messageDelayLevel"] = levels, levels
+		w.old.store(message{id: -1, topic: "events", due: w.clock.Add(time.Hour)})
+		o.Horizon, o.Leave = 0, []string{"pending:timers", "pending:later-timers"}
+		result := w.perform("run", o)
+		if wantText(t, result, "pending:delays"); result.mayGo {
+			t.Errorf("levels %q: the old group may go", levels)
+		}
+		o.Leave = append(o.Leave, "pending:delays")
+		if result := w.perform("drain", o); !result.mayGo {
+			t.Errorf("levels %q: %v", levels, result)
+		}
 	}
 }
