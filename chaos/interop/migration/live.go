@@ -104,7 +104,8 @@ func (m *liveMove) create(master string) (err error) {
 			"perm": "6", "topicFilterType": "SINGLE_TAG", "order": "false"}, nil)
 		_, groupErr := twin.Call(master, twin.CreateGroup, nil, fmt.Appendf(nil, `{"groupName":%q,"consumeEnable":true,"retryMaxTimes":%d}`, name, retryTimes))
 		err = errors.Join(err, topicErr, groupErr)
-		// A group without an offset starts at the end of a queue, and so skips a message that arrives while it starts.
+		// RocketMQ's client asks for its offset and then, without one, for the end of the queue. It skips a message that
+		// arrives between the two. Only the old group gets these offsets; those on the new one are the command's job.
 		for _, queue := range []string{"0", "1", "2", "3"} {
 			_, commitErr := twin.Call(master, twin.CommitOffset, twin.Fields{"topic": name, "consumerGroup": name, "queueId": queue, "commitOffset": "0"}, nil)
 			err = errors.Join(err, commitErr)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	_ "embed"
 	"errors"
@@ -133,14 +134,15 @@ func (l *load) verify(group string) error {
 	if len(l.faults) > 0 {
 		return fmt.Errorf("%d faults, the first: %s", len(l.faults), l.faults[0])
 	}
-	missing := map[string]int{}
+	missing, first := map[string]int{}, map[string]int{}
 	for m, at := range l.sent {
 		if at == group && !l.got[m] {
 			missing[m.topic]++
+			first[m.topic] = min(m.n, cmp.Or(first[m.topic], m.n))
 		}
 	}
 	if len(missing) > 0 {
-		return fmt.Errorf("messages that %s acknowledged were not consumed: %v", group, missing)
+		return fmt.Errorf("messages that %s acknowledged were not consumed: %v; the numbers of the first: %v", group, missing, first)
 	}
 	return nil
 }
