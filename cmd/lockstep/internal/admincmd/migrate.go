@@ -178,5 +178,8 @@ func abortStep(move *migrate.Move, result *migration, text *table) (err error) {
 	if err == nil && len(result.Aborted) == 0 {
 		text.row("No ordered switch holds a topic. Nothing was changed.")
 	}
+	if err == nil {
+		text.row("Abort moves no writes and lifts no seal. To undo the move, use run with --from and --to swapped.")
+	}
 	return err
 }

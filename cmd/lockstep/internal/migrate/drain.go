@@ -77,47 +77,33 @@ func (m *Move) seal(source *inventory) error {
 	return err
 }
 
-// blindSpots names the consumer groups about which the brokers know too little for an obligation.
+// blindSpots names the groups that are not known to read the new queues, although no message waits for them there.
+// No acknowledged message is at stake yet, so they have no obligation. The first one that waits gives them one.
 func (l *look) blindSpots() (notes []string) {
-	heard := map[string]bool{}
-	for _, readers := range l.source.readers {
-		for group := range readers {
-			heard[group] = true
+	untried := map[string]bool{}
+	for _, topic := range l.source.topicsThat(l.source.moves) {
+		if !l.source.matters(topic) || l.target.stored(topic) > 0 {
+			continue
+		}
+		for group := range l.source.readers[topic] {
+			untried[group] = true
 		}
 	}
-	var silent, oneSided []string
+	if len(untried) > 0 {
+		notes = append(notes, fmt.Sprintf("%d consumer groups read a topic that has no message on %s yet (%s): "+
+			"drain stops at each that leaves one unread, because it is idle or has only the old queues assigned",
+			len(untried), l.target.name, summary(sortedKeys(untried))))
+	}
+	var oneSided []string
 	for _, group := range sortedKeys(l.source.consumers) {
-		switch connected := len(l.source.consumers[group].ConnectionSet) > 0; {
-		case !heard[group]:
-			silent = append(silent, group)
-		case connected && l.target.hasGroup(group) && len(l.target.consumers[group].ConnectionSet) == 0:
+		connected := len(l.source.consumers[group].ConnectionSet) > 0
+		if connected && l.target.hasGroup(group) && len(l.target.consumers[group].ConnectionSet) == 0 {
 			oneSided = append(oneSided, group)
 		}
-	}
-	if len(silent) > 0 {
-		notes = append(notes, fmt.Sprintf("%d consumer groups have no offset and no subscription on %s (%s): "+
-			"if one broadcasts or keeps its own offsets, check it yourself", len(silent), l.source.name, summary(silent)))
-	}
-	if idle := l.idleWithBacklog(); len(idle) > 0 {
-		notes = append(notes, fmt.Sprintf("%d consumer groups have a backlog on %s and no connection (%s): "+
-			"if one runs behind a proxy with assigned queues, give it the new ones", len(idle), l.target.name, summary(idle)))
 	}
 	if len(oneSided) > 0 {
 		notes = append(notes, fmt.Sprintf("%d consumer groups are connected to %s and not to %s (%s): check that they can reach it",
 			len(oneSided), l.source.name, l.target.name, summary(oneSided)))
 	}
 	return notes
-}
-
-// idleWithBacklog lists the groups that have messages on the new group, and that neither group sees running.
-func (l *look) idleWithBacklog() []string {
-	idle := map[string]bool{}
-	for topic := range l.target.queues {
-		for group, r := range l.target.readers[topic] {
-			if !r.connected && !l.source.readers[topic][group].connected && l.target.backlog(topic, group) > 0 {
-				idle[group] = true
-			}
-		}
-	}
-	return sortedKeys(idle)
 }

@@ -13,7 +13,7 @@ const (
 	RuleServed    Rule = "served"    // every topic is readable and writable on the new group
 	RulePending   Rule = "pending"   // no message waits outside the old queues
 	RuleConsumed  Rule = "consumed"  // every group has consumed the old queues
-	RuleDelivered Rule = "delivered" // every running group consumes on the new group
+	RuleDelivered Rule = "delivered" // every group consumes what the new queues have for it
 	RuleStill     Rule = "still"     // the old queues have not grown for two route polls
 )
 

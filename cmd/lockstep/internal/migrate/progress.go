@@ -63,13 +63,12 @@ func (a *advance) observe(now time.Time, queues map[int32]bounds, offsets map[in
 // advanced reports whether a group was seen to consume. That also shows one behind RocketMQ's proxy, which no broker lists as connected.
 func (p progress) advanced(s subscription) bool { return p[s] != nil && p[s].consumed > 0 }
 
-// advancing reports whether a queue's offset has risen, and no backlog has waited at it for a whole pause since.
-func (p progress) advancing(s subscription, id int32, now time.Time, pause time.Duration) bool {
-	if p[s] == nil {
-		return false
+// mark returns the history in one queue. There is none for a group without offsets or a subscription there.
+func (p progress) mark(s subscription, id int32) (mark queueMark, watched bool) {
+	if p[s] != nil {
+		mark, watched = p[s].queues[id]
 	}
-	mark := p[s].queues[id]
-	return mark.rose && now.Sub(mark.waitingSince) < pause
+	return mark, watched
 }
 
 // timeFor estimates how long a group needs for some messages, at the rate seen so far.

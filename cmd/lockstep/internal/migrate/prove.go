@@ -30,7 +30,7 @@ func (p prover) obligations() (list []Obligation) {
 		{RuleServed, p.served(), fmt.Sprintf("every name server offers %s for reading and writing the %d topics that are switched", p.To, len(switched))},
 		{RulePending, p.pendingLeft(), "no delayed message, timer, retry, pop or transaction is pending on " + p.From},
 		{RuleConsumed, p.consumed(), "every group has consumed its queues on " + p.From},
-		{RuleDelivered, p.delivered(), "every running group advances on " + p.To + ", or has no backlog there"},
+		{RuleDelivered, p.delivered(), "every group advances on " + p.To + ", or has no backlog there"},
 	} {
 		if !slices.ContainsFunc(rule.exceptions, func(o Obligation) bool { return !o.settled() }) {
 			if len(rule.exceptions) > 0 {
@@ -190,6 +190,33 @@ func (p prover) consumed() (list []Obligation) {
 			list = append(list, o.leftIf(p.leftTopic(topic)))
 		}
 	}
+	return append(list, p.unknownPositions()...)
+}
+
+// unknownPositions covers the groups that have neither an offset nor a subscription on the old group.
+// An offline broadcasting group looks like that, and so does one that keeps its own offsets.
+// Either may still need any stored message.
+func (p prover) unknownPositions() (list []Obligation) {
+	atStake := func(topic string) bool {
+		return p.source.moves(topic) && p.source.matters(topic) && p.source.stored(topic) > 0 && !p.leftTopic(topic)
+	}
+	if len(p.source.topicsThat(atStake)) == 0 {
+		return nil
+	}
+	known := map[string]bool{}
+	for _, readers := range p.source.readers {
+		for group := range readers {
+			known[group] = true
+		}
+	}
+	for _, group := range sortedKeys(p.source.consumers) {
+		if known[group] {
+			continue
+		}
+		name := typeGroup.of(group)
+		o := unseen(name, "it has no offset and no subscription on "+p.From+"; if it broadcasts or keeps its own offsets, check that it has read the old queues")
+		list = append(list, o.leftIf(p.left[name]))
+	}
 	return list
 }
 
@@ -240,56 +267,6 @@ func unread(topic string, n int64) Obligation {
 		what = "transactions that no producer decided"
 	}
 	return staying(typeTopic.of(topic), n, fmt.Sprintf("%d %s", n, what))
-}
-
-// delivered finds the groups that run, and do not consume what the new group has for them.
-func (p prover) delivered() (list []Obligation) {
-	for _, topic := range p.source.topicsThat(p.source.moves) {
-		if !p.source.matters(topic) || p.held(topic) {
-			continue // nobody can read a held topic, and RuleClosed or RuleServed has it
-		}
-		for _, r := range p.running(topic) {
-			name, stuck := typeGroup.of(r.group), p.stuck(topic, r.group)
-			var o Obligation
-			switch {
-			case r.broadcasting && p.target.stored(topic) > 0:
-				o = unseen(name, "it broadcasts "+topic+", so only its consumers know whether they read "+p.To)
-			case stuck > 0:
-				o = draining(name, stuck, fmt.Sprintf("it has not advanced on %s, where %d messages of %s wait; "+
-					"if its queues are assigned, give it the new ones", p.To, stuck, topic))
-			default:
-				continue
-			}
-			list = append(list, o.leftIf(p.left[name] || p.leftTopic(topic)))
-		}
-	}
-	return list
-}
-
-// running lists the readers of a topic that are connected to either group, or were seen to consume.
-func (p prover) running(topic string) (list []reader) {
-	for _, r := range p.source.readersOf(topic) {
-		if r.connected || p.progress.advanced(subscription{p.From, topic, r.group}) {
-			list = append(list, r)
-		}
-	}
-	for _, r := range p.target.readersOf(topic) {
-		active := r.connected || p.progress.advanced(subscription{p.To, topic, r.group})
-		if active && !slices.ContainsFunc(list, func(other reader) bool { return other.group == r.group }) {
-			list = append(list, r)
-		}
-	}
-	return list
-}
-
-// stuck counts a group's backlog in those new queues in which it does not advance.
-func (p prover) stuck(topic, group string) (n int64) {
-	for id, q := range p.target.queues[topic] {
-		if !p.progress.advancing(subscription{p.To, topic, group}, id, p.began, p.quietTime()) {
-			n += q.after(p.target.committed(topic, group)[id])
-		}
-	}
-	return n
 }
 
 // fingerprint changes whenever the old group gets a message, another master or another permission, and
