@@ -189,7 +189,13 @@ func await(r *harness.Run, name string, why func() string) (ok bool) {
 
 // awaitRepairs replaces the operator at the end of a repair world (R3, R8).
 func awaitRepairs(r *harness.Run) bool {
-	return await(r, "unrepaired", func() string { return harness.State[repairJudge](r).notWhole(r) })
+	j, due := harness.State[repairJudge](r), r.World.Now()+int64(operatorPatience)
+	return await(r, "unrepaired", func() string {
+		if r.World.Now() >= due {
+			j.skipExpired(r)
+		}
+		return j.notWhole(r)
+	})
 }
 
 // holders are the first group's replicas and learners.

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"lockstep/checker"
@@ -29,23 +30,10 @@ func (c *chain) rotEverywhere(s step) {
 	for _, n := range all {
 		c.flip(prng.New(uint64(s.arg)), stored{n, x.at, x.bytes})
 	}
-	skipped, passed := false, false
-	if !await(r, "not-skipped", func() string {
-		if x.node = r.One(master); skipped || x.node == "" {
-			return steps.Unless(skipped, "there is no master")
-		}
-		h := wire.SkipDamagedRequest{Offset: x.at, Consent: wire.Consent{AcceptLoss: true, Reason: "no copy is left"}}
-		r.Post.Post(harness.Addr(x.node, harness.BrokerPort), wire.NewRequest(wire.ReqSkipDamaged, 0, &h, nil), func(f *wire.Frame) { skipped = skipped || f.Head.Code == wire.CodeSuccess })
-		return "the master refuses to skip the record"
-	}) {
+	if !skip(r, x) {
 		return
 	}
-	r.Operator(fmt.Sprintf("skips the record at %d", x.at))
-	r.Mark(skippedMark)
-	r.Judge.Ledger.Skipped(harness.GroupName(0), x.at)
-	if message, err := checker.ParseRecord(x.bytes); err == nil {
-		r.GiveUp(message)
-	}
+	passed := false
 	defer c.bringGoodCopyBack(away, x)
 	await(r, "still-blocked", func() string {
 		for _, n := range all {
@@ -59,6 +47,41 @@ func (c *chain) rotEverywhere(s step) {
 		}
 		return ""
 	})
+}
+
+// skip is the operator who gives a record up. It reports whether the master has agreed.
+func skip(r *harness.Run, x stored) bool {
+	skipped := false
+	if !await(r, "not-skipped", func() string {
+		lead := r.One(master)
+		if skipped || lead == "" {
+			return steps.Unless(skipped, "there is no master")
+		}
+		h := wire.SkipDamagedRequest{Offset: x.at, Consent: wire.Consent{AcceptLoss: true, Reason: "no copy is left"}}
+		r.Post.Post(harness.Addr(lead, harness.BrokerPort), wire.NewRequest(wire.ReqSkipDamaged, 0, &h, nil), func(f *wire.Frame) { skipped = skipped || f.Head.Code == wire.CodeSuccess })
+		return "the master refuses to skip the record"
+	}) {
+		return false
+	}
+	r.Operator(fmt.Sprintf("skips the record at %d", x.at))
+	r.Mark(skippedMark)
+	r.Judge.Ledger.Skipped(harness.GroupName(0), x.at)
+	if message, err := checker.ParseRecord(x.bytes); err == nil {
+		r.GiveUp(message)
+	}
+	return true
+}
+
+// skipExpired gives up the master's damaged records whose good copies have all expired on the other replicas.
+func (j *repairJudge) skipExpired(r *harness.Run) {
+	for i, x := range slices.Backward(j.damaged) {
+		expired := x.at < r.Truth.Expired(harness.GroupOf(x.node)) && !spare(r, x.node, x.at, x.end())
+		if x.node == r.One(master) && expired && unrepaired(r, x) {
+			j.damaged = slices.Delete(j.damaged, i, i+1)
+			skip(r, x)
+			return
+		}
+	}
 }
 
 // takeGoodCopyAway stops a slave in half of the worlds that can spare one. The operator then skips a

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/binary"
+	"slices"
 
 	"lockstep/checker"
 	"lockstep/internal/feature"
@@ -89,6 +90,14 @@ func (l *Log) raw(at ha.LogOffset) []byte {
 		return nil
 	}
 	return l.truth.Cached(l.group, l.id, at, int(binary.BigEndian.Uint32(size)))
+}
+
+// expired reports whether retention has removed a place, and the judge has seen no other body there.
+func (l *Log) expired(at ha.LogOffset, sum uint64) bool {
+	if at >= l.truth.MinOffset(l.group, l.id) {
+		return false
+	}
+	return at < l.first || slices.ContainsFunc(l.Records, func(r Record) bool { return r.At == at && r.Sum == sum })
 }
 
 func (l *Log) intact(at ha.LogOffset) bool {

@@ -85,6 +85,10 @@ func storedAsSent(answer *wire.Frame, log View, sums []uint64) (at []ha.LogOffse
 	for i, id := range ids {
 		h.MsgID = id
 		off := judge.LogOf(&h)
+		if log.Repeat && log.expired(off, sums[i]) {
+			at = append(at, off)
+			continue
+		}
 		rec, err := checker.ParseRecord(log.raw(off))
 		if err != nil || checker.Sum(rec.Body) != sums[i] || string(rec.Topic) != storage.PendingTopic && rec.QueueOffset != h.QueueOffset+int64(i) && (i == 0 || !log.Repeat) {
 			return nil, false

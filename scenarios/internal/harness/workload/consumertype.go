@@ -45,10 +45,11 @@ type switchingLoad struct {
 	pulling bool
 	sent    int
 	given   map[queuePlace]bool
+	begun   map[string]bool // by topic: a success has shown that the group's start is confirmed
 }
 
 func startSwitching(c *Client) {
-	l := &switchingLoad{Client: c, pulling: true, given: map[queuePlace]bool{}}
+	l := &switchingLoad{Client: c, pulling: true, given: map[queuePlace]bool{}, begun: map[string]bool{}}
 	if c.Setup.Proxies > 0 {
 		l.grpc = &GRPCClient{Client: c, id: ConsumerTypeWorkload}
 	}
@@ -126,7 +127,7 @@ func (l *switchingLoad) pullFrom(topic string, offset int64) {
 			open--
 			if open == 0 {
 				commit := &wire.UpdateOffsetRequest{ConsumerGroup: switchingGroup, Topic: topic, CommitOffset: answer.NextBeginOffset}
-				l.Ask(l.Broker(), wire.NewRequest(wire.ReqUpdateConsumerOffset, 0, commit, nil), nil)
+				l.Ask(l.Broker(), wire.NewRequest(wire.ReqUpdateConsumerOffset, 0, commit, nil), func(*wire.Frame) { l.begun[topic] = true })
 			}
 		}
 		for _, rec := range l.records(f) {
@@ -157,6 +158,7 @@ func (l *switchingLoad) pop(topic string) {
 		if f.Header(&head) != nil {
 			return
 		}
+		l.begun[topic] = true
 		for _, rec := range l.records(f) {
 			l.checkTopic(topic, rec.Body, string(rec.Topic) == switchingRetries)
 			if !l.fails() {
@@ -167,10 +169,10 @@ func (l *switchingLoad) pop(topic string) {
 	})
 }
 
-// started reports whether the master knows where the group begins. A gRPC receive could let it begin at the end.
+// started reports whether every master will know where the group begins. A gRPC receive could let it begin at the end.
 func (l *switchingLoad) started(topic string) bool {
 	b := l.BrokerAt(l.One("@master/a"))
-	if b == nil {
+	if b == nil || !l.begun[topic] {
 		return false
 	}
 	_, _, known := b.ConsumerOffset(switchingGroup, topic, 0)
