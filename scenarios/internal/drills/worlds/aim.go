@@ -22,6 +22,7 @@ const (
 	laggard     = "@laggard"   // the running slave with the shortest log
 	subject     = "@event"     // the broker that the last cue was about
 	lastStruck  = "@last"
+	follower    = "@follower"   // a controller that does not lead
 	imaged      = "@imaged"     // the node whose disk was copied or unmounted last
 	bystanders  = "@bystanders" // the slaves except @imaged
 	others      = "@others"     // the brokers except @last
@@ -48,6 +49,9 @@ func (c *chain) role(target string) []string {
 		return []string{cmp.Or(c.subject, r.One(master))}
 	case lastStruck:
 		return []string{cmp.Or(c.last, r.One(master))}
+	case follower:
+		rest := steps.Others(r.Resolve(controllers), r.Resolve(leader)...)
+		return rest[:min(1, len(rest))]
 	case imaged:
 		return []string{cmp.Or(c.past.newest, r.One(master))}
 	case bystanders:

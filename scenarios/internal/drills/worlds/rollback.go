@@ -43,16 +43,18 @@ func init() {
 type image struct {
 	disk    *vfs.Image
 	damaged bool // a fault had damaged it
+	taken   int64
 }
 
 // pastDisks are the disks that may return, by node.
 type pastDisks struct {
 	snapshots, unmounted map[string]image
 	newest               string // the node whose image a step took last
+	controllerReplaced   int64  // when a controller's store last had healed from a loss
 }
 
 func (c *chain) imageOf(n string) image {
-	return image{c.run.Disk(n).Snapshot(), c.run.Judge.Damaged(n)}
+	return image{c.run.Disk(n).Snapshot(), c.run.Judge.Damaged(n), c.run.World.Now()}
 }
 
 // beginEarly arranges the part of a step that lies before the chain.
@@ -176,6 +178,9 @@ func (c *chain) awaitHealing(name string) {
 			r.Fail("liveness", "voter-stuck", "stuck: %s has not become a full member again, although all others run", name)
 			return
 		}
+	}
+	if !harness.IsBroker(name) {
+		c.past.controllerReplaced = w.Now()
 	}
 }
 

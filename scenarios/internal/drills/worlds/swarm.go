@@ -60,7 +60,10 @@ func denseFaults(c *harness.Cast) (plan []*sim.Fault) {
 		g.lasting()
 		g.add(step{verb: mend, target: servers})
 	}
-	if c.Setup.Strict {
+	switch {
+	case c.Setup.Strict && mayLoseEntries(c.Setup) && c.Rnd.Chance(1, 3):
+		g.forgetRecord()
+	case c.Setup.Strict:
 		g.lastBlow()
 	}
 	if c.Rnd.Chance(1, 4) {
