@@ -4,7 +4,7 @@ imagePullSecrets: []
 clusterDomain: cluster.local
 storageClass: "" # the cluster's default
 
-# The pods of each set are spread over this node label. Without zones, use kubernetes.io/hostname.
+# The pods of each kind, and of each broker group, are spread over this node label. Without zones, use kubernetes.io/hostname.
 zoneLabel: topology.kubernetes.io/zone
 
 # A Secret with certificates and credentials, mounted at /etc/lockstep-secrets in every pod.

@@ -77,7 +77,7 @@ func TestSingleFaults(t *testing.T) {
 
 func TestPairs(t *testing.T) { play(t, Pairs(singles(t), *pairs, prng.New(*seed))...) }
 
-const manual = "../../../../docs/storage.md"
+const manual = "../../../../docs/formats.md"
 
 var generated = regexp.MustCompile(`(?s)(<!-- generated: (brokers|controllers) -->\n).*?(<!-- end -->)`)
 
