@@ -25,17 +25,24 @@ func mutantsCommand() *cobra.Command {
 	var list bool
 	var share, explain string
 	var t mutantTrial
+	var sample mutantSample
 	c := &cobra.Command{
 		Use:   "mutants [NAME…]",
 		Short: "Build wrong variants of the product and check that the drills kill each",
 		Long: `mutants builds the drill binary with the wrong variants (go build -overlay) and sweeps
 the drills that should notice, until the first failure. It prints the seeds, the CPU time and the
-judge that found it. A variant that survives fails the command. Needs the repository and Go.`,
-		Example: "  drill mutants --list\n  drill mutants\n  drill mutants --random\n  drill mutants ack-before-fsync --explain out\n  drill mutants --share 3/8",
+judge that found it. A variant that survives fails the command. Needs the repository and Go.
+
+With --generate it draws mechanical mutants instead, and reports how many of them random worlds
+kill. That is a measurement: survivors are listed, and do not fail the command.`,
+		Example: "  drill mutants --list\n  drill mutants\n  drill mutants --random\n  drill mutants ack-before-fsync --explain out\n  drill mutants --share 3/8\n  drill mutants --generate 200 --seed 7",
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 			return mutantNames(), cobra.ShellCompDirectiveNoFileComp
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if sample.wanted(cmd) {
+				return sample.run(cmd, args, &t, list)
+			}
 			ms, err := chosenMutants(args, share)
 			if err != nil {
 				return err
@@ -71,6 +78,7 @@ judge that found it. A variant that survives fails the command. Needs the reposi
 	c.Flags().StringVar(&t.keep, "keep", "", "keep the binaries in this folder; "+mutants.Switch+"=NAME selects a mutant of the shared one")
 	c.Flags().StringVar(&explain, "explain", "", "shrink the run that finds the mutant, and write its plan, its timeline and the binary to `DIR`")
 	c.Flags().StringVar(&share, "share", "", "I/N: only the I-th of N parts")
+	sample.addFlags(c)
 	return c
 }
 

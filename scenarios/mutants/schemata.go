@@ -11,10 +11,12 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+
+	"lockstep/internal/mutation"
 )
 
 // Switch is the environment variable that names the active mutant of a shared build.
-const Switch = "LOCKSTEP_MUTANT"
+const Switch = mutation.Variable
 
 // Schemata puts many mutants into one build. Each function that a mutant changes begins with
 // a branch to the changed body, which is taken when Switch names that mutant.

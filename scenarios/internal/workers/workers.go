@@ -22,6 +22,7 @@ import (
 // Program says what a worker process runs. The zero value is this program.
 type Program struct {
 	Path     string
+	Verb     string // replaces Verb
 	CoverDir string // where a program built with -cover leaves its counters
 }
 
@@ -133,7 +134,7 @@ func startWorker(p Program) (*worker, error) {
 	if err != nil {
 		return nil, fmt.Errorf("find own program: %w", err)
 	}
-	w := &worker{cmd: exec.Command(cmp.Or(p.Path, self), Verb), stderr: &tail{}}
+	w := &worker{cmd: exec.Command(cmp.Or(p.Path, self), cmp.Or(p.Verb, Verb)), stderr: &tail{}}
 	w.cmd.Env = append(os.Environ(), "GOMAXPROCS=1", "GOGC=400")
 	if p.CoverDir != "" {
 		w.cmd.Env = append(w.cmd.Env, "GOCOVERDIR="+p.CoverDir)
