@@ -92,9 +92,7 @@ func newCluster(t testing.TB, secure bool) *cluster {
 	c.addNameServer()
 	c.addController()
 	master := c.addBroker()
-	po := proxy.DefaultOptions()
-	po.Host, po.BindAddress, po.NamesrvAddr, po.Groups = "10.0.0.4", "10.0.0.4", []string{namesrvAddr}, []string{brokerName}
-	c.add("proxy", must(proxy.New(po)), nil)
+	c.addProxy()
 	policy := &acl.Policy{Authenticate: secure, Authorize: secure, VerifyNodes: secure, Cluster: clusterName,
 		Users: acl.Users{userName: {Name: userName, Secret: userSecret, Super: true}}}
 	for _, d := range c.daemons {
@@ -143,6 +141,12 @@ func (c *cluster) addBroker() node.Machine {
 	c.store = store
 	c.add("broker", m, func(op storage.Op) storage.Result { return storage.Do(store, op) })
 	return m
+}
+
+func (c *cluster) addProxy() {
+	o := proxy.DefaultOptions()
+	o.Host, o.BindAddress, o.NamesrvAddr, o.Groups = "10.0.0.4", "10.0.0.4", []string{namesrvAddr}, []string{brokerName}
+	c.add("proxy", must(proxy.New(o)), nil)
 }
 
 func (c *cluster) add(name string, m node.Machine, disk func(storage.Op) storage.Result) {

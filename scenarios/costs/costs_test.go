@@ -4,6 +4,7 @@ import (
 	"flag"
 	"regexp"
 	"runtime"
+	"runtime/debug"
 	"strings"
 	"testing"
 	"time"
@@ -103,6 +104,11 @@ func TestEveryRequestKeepsItsBounds(t *testing.T) {
 // try sends a variant once in each size until one is accepted, and then a series of that size. If
 // the series has left anything behind, every other request is made once. Then the connection ends.
 func try(t *testing.T, r request, v variant, seriesBytes int64) meter {
+	defer func() {
+		if cause := recover(); cause != nil { // the other variants still run
+			t.Errorf("%s %s: panic: %v\n%s", r.name, v.name, cause, debug.Stack())
+		}
+	}()
 	c := newCluster(t, false)
 	f, k, m := c.addFixtures(), c.connect(r.addr), &c.meter
 	usual := k.ask(r.ordinary(f, 1))

@@ -57,6 +57,10 @@ func (s *shape) variants() (all []variant) {
 	for n, t := range s.headers {
 		for _, p := range rootPlace(t).all() {
 			typed[p.name] = true
+			if isEnumeration(p.of) {
+				all = append(all, s.longField(p.name))
+				continue
+			}
 			all = append(all, s.variantsAt("header", p, headerLengths, func(d *draft) reflect.Value {
 				d.fields = slices.DeleteFunc(d.fields, func(f wire.Field) bool { return f.Key == p.name })
 				return d.headers[n]
@@ -65,7 +69,7 @@ func (s *shape) variants() (all []variant) {
 	}
 	for _, key := range s.fields {
 		if !typed[key] {
-			all = append(all, s.change("field "+key+" long", headerLengths, false, func(d *draft, _ *fixtures, i int, size int64) { d.fields.Set(key, letters(i, int(size))) }))
+			all = append(all, s.longField(key))
 		}
 	}
 	junk := s.change("unknown field", headerLengths, false, func(d *draft, _ *fixtures, i int, size int64) { d.fields.Set("unknown", letters(i, int(size))) })
@@ -82,6 +86,18 @@ func (s *shape) variants() (all []variant) {
 	lines := s.change("body of lines", bodyLengths, false, func(d *draft, _ *fixtures, i int, size int64) { d.raw = []byte(list(1<<22, "%s=1\n")(i, int(size))) })
 	lines.unread = true
 	return append(all, lines)
+}
+
+// isEnumeration reports a number that a header spells as a name. The encoder knows no other values.
+func isEnumeration(t reflect.Type) bool {
+	return t.Kind() == reflect.Uint8 && t.Implements(reflect.TypeFor[fmt.Stringer]())
+}
+
+// longField puts a long text into a header field, whatever its type.
+func (s *shape) longField(key string) variant {
+	return s.change("field "+key+" long", headerLengths, false, func(d *draft, _ *fixtures, i int, size int64) {
+		d.fields.Set(key, letters(i, int(size)))
+	})
 }
 
 // variantsAt makes one field as long, as many or as large as it can be.

@@ -20,6 +20,7 @@ const unknownCode = 31_999
 
 // Every request and gRPC method with a wrong signature is denied with nothing but the denial, and leaves
 // the memory of every daemon as it was. The stranger uses the connection and the client id of a real client.
+// It also sends each variant, because a field may choose another path through the checks.
 func TestWrongSignatureChangesNothingAndRevealsNothing(t *testing.T) {
 	all := requests(t)
 	c := newCluster(t, true)
@@ -42,6 +43,10 @@ func TestWrongSignatureChangesNothingAndRevealsNothing(t *testing.T) {
 		before := c.memory(false)
 		for _, r := range guarded {
 			k.checkDenial(t, r.name, r.ordinary(&wrong, 0))
+			for _, v := range r.variants {
+				smallest := v.sizes[len(v.sizes)-1] // a larger one may be refused for its size
+				k.checkDenial(t, r.name+" "+v.name, v.make(&wrong, 0, smallest))
+			}
 			var changed []string
 			before, changed = c.changesSince(before, counters)
 			if len(changed) > 0 {
@@ -65,10 +70,24 @@ func (k *client) checkDenial(t *testing.T, name string, request frame) {
 	t.Helper()
 	const tagAndLength = 2
 	got := k.askAtOnce(request)
+	if request.IsCall() && !refused(got, true) && got == k.cluster.refusalOfLoneProxy(request) {
+		return
+	}
 	echoed := len(got.extra) > tagAndLength && strings.Contains(string(request.Body), got.extra[tagAndLength:])
 	if !refused(got, request.IsCall()) || (got.extra != "" && !echoed) {
 		t.Errorf("%s: the answer is %+v", name, got)
 	}
+}
+
+// refusalOfLoneProxy is what a proxy that knows no cluster says to a malformed call. That reveals nothing.
+func (c *cluster) refusalOfLoneProxy(call frame) outcome {
+	lone := &cluster{t: c.t, now: c.now}
+	lone.addProxy()
+	got := lone.connect(lookupAddr).askAtOnce(call)
+	if got == unanswered || got.code == wire.CodeSuccess {
+		return notAFrame
+	}
+	return got
 }
 
 // The comparison of memory would notice what a wrong secret once did.
