@@ -95,6 +95,12 @@ func (g *brokerGroup) read(ctx context.Context, d time.Duration) (result, error)
 	return g.generator().run(ctx, fmt.Sprintf("read --topic %s --repeat --duration %v", backlogTopic, d))
 }
 
+func (g *brokerGroup) readOnce(ctx context.Context) (result, error) {
+	return g.generator().run(ctx, fmt.Sprintf("read --topic %s --duration %v", backlogTopic, turnGrace))
+}
+
+func (g *brokerGroup) evict(context.Context) error { return evictFiles(g.dir, g.pids()) }
+
 // beforeKill is how long clients run before their master is killed.
 const beforeKill = 3 * time.Second
 

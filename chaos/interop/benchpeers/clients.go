@@ -61,6 +61,11 @@ func (l load) begin(ctx context.Context) (more func() bool) {
 	var issued atomic.Int64
 	end := time.Now().Add(l.ramp + l.duration)
 	return func() bool {
+		select {
+		case <-l.until:
+			return false
+		default:
+		}
 		return ctx.Err() == nil && time.Now().Before(end) && (l.count == 0 || issued.Add(int64(l.batch)) <= int64(l.count))
 	}
 }

@@ -5,3 +5,5 @@ package main
 import "errors"
 
 func flushDisk(string) (freeGiB float64, err error) { return 0, errors.ErrUnsupported }
+
+func evictFiles(string, []int) error { return errors.ErrUnsupported }

@@ -53,9 +53,14 @@ func (f *floor) start(ctx context.Context) error {
 	return err
 }
 
-// startProcess returns the address that the process prints.
+// startProcess returns the address of the process.
 func (f *floor) startProcess(ctx context.Context, args ...string) (string, error) {
 	cmd := exec.CommandContext(ctx, f.binaries.drill, append(args, "--file", filepath.Join(f.dir, fmt.Sprint(len(f.processes))))...)
+	return startServer(cmd, &f.processes)
+}
+
+// startServer adds a process to those that were started, and returns the address that it prints.
+func startServer(cmd *exec.Cmd, started *[]*exec.Cmd) (string, error) {
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
 	if err != nil {
@@ -64,7 +69,7 @@ func (f *floor) startProcess(ctx context.Context, args ...string) (string, error
 	if err := cmd.Start(); err != nil {
 		return "", err
 	}
-	f.processes = append(f.processes, cmd)
+	*started = append(*started, cmd)
 	addr, err := bufio.NewReader(out).ReadString('\n')
 	if err != nil {
 		return "", fmt.Errorf("%s printed no address: %w", cmd, err)

@@ -19,8 +19,12 @@ type generator struct {
 }
 
 func (g generator) send(ctx context.Context, l load) (result, error) {
-	return g.run(ctx, fmt.Sprintf("send --topic %s --queues %d --producers %d --inflight %d --batch %d --size %d --count %d --warmup %v --duration %v",
+	end := g.begin(ctx, fmt.Sprintf("send --topic %s --queues %d --producers %d --inflight %d --batch %d --size %d --count %d --warmup %v --duration %v",
 		l.topic, queues, l.producers, l.inflight, l.batch, l.size, l.count, l.ramp, l.duration))
+	if l.until != nil {
+		<-l.until
+	}
+	return end(l.until != nil)
 }
 
 func (g generator) run(ctx context.Context, args string) (result, error) {

@@ -45,7 +45,11 @@ func main() {
 	flag.DurationVar(&o.duration, "duration", 5*time.Second, "length of a turn")
 	flag.DurationVar(&o.warmup, "warmup", 140*time.Second, "longest warm-up of RocketMQ; its gRPC path gets 1.6 times that, and other systems a sixth")
 	flag.DurationVar(&o.limit, "limit", time.Hour, "stop measuring after this time, and report")
+	isLimit := flag.Bool(answerOnlyFlag, false, "be the server of the system grpc-limit")
 	flag.Parse()
+	if *isLimit {
+		log.Fatal(answerOnly())
+	}
 	if err := run(o); err != nil {
 		log.Fatal(err)
 	}

@@ -126,7 +126,8 @@ func (t *trial) prepare(ctx context.Context, c *contender, dir string) error {
 	if err := c.cluster.start(ctx); err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(t.warmed(c), func(w workload) bool { return w.name == backlogRow }) {
+	readsBacklog := func(w workload) bool { return w.name == backlogRow || w.evicts }
+	if !storesQueues(c.system) || !slices.ContainsFunc(t.part.workloads, readsBacklog) {
 		return nil
 	}
 	r, err := c.cluster.send(ctx, load{topic: backlogTopic, producers: 4, inflight: 32, batch: 1, size: bodyBytes, count: t.backlog, duration: 5 * time.Minute})
@@ -138,7 +139,7 @@ func (t *trial) prepare(ctx context.Context, c *contender, dir string) error {
 
 // warmed lists the workloads of a system's warm-up.
 func (t *trial) warmed(c *contender) []workload {
-	return slices.DeleteFunc(slices.Clone(t.part.workloads), func(w workload) bool { return w.destructive || !w.applies(c.system) })
+	return slices.DeleteFunc(slices.Clone(t.part.workloads), func(w workload) bool { return w.destructive || w.evicts || !w.applies(c.system) })
 }
 
 func (t *trial) warmUp(ctx context.Context, c *contender) {

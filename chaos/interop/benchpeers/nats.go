@@ -21,6 +21,7 @@ type natsCluster struct {
 	binary, dir string
 	settings    []string
 	servers     []*exec.Cmd
+	lastRead    time.Time // of the backlog
 }
 
 // natsAddr is where clients reach a server.

@@ -15,6 +15,8 @@ import (
 const (
 	natsTimeout = 30 * time.Second
 	pullBatch   = 32
+	// natsCacheTime is just above the 10 s for which a server keeps a block that it has read.
+	natsCacheTime = 11 * time.Second
 )
 
 // natsClients runs a client with its own connection for each address.
@@ -83,7 +85,7 @@ func (t *tally) await(messages []published) error {
 func (c *natsCluster) read(ctx context.Context, d time.Duration) (all result, err error) {
 	var seconds float64
 	for seconds < d.Seconds() {
-		r, err := c.readOnce(ctx, backlogTopic, d-time.Duration(seconds*float64(time.Second)))
+		r, err := c.readPass(ctx, backlogTopic, d-time.Duration(seconds*float64(time.Second)))
 		if err != nil {
 			return all, err
 		}
@@ -94,9 +96,24 @@ func (c *natsCluster) read(ctx context.Context, d time.Duration) (all result, er
 	return all, nil
 }
 
-// readOnce uses the cheapest consumer: one replica, in memory, without acknowledgements. Each client
+func (c *natsCluster) readOnce(ctx context.Context) (result, error) {
+	return c.readPass(ctx, backlogTopic, turnGrace)
+}
+
+// evict first waits until the servers have dropped the blocks that they keep after a read.
+func (c *natsCluster) evict(ctx context.Context) error {
+	select {
+	case <-time.After(time.Until(c.lastRead.Add(natsCacheTime))):
+		return evictFiles(c.dir, c.pids())
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// readPass uses the cheapest consumer: one replica, in memory, without acknowledgements. Each client
 // connects to the server that runs its consumer.
-func (c *natsCluster) readOnce(ctx context.Context, topic string, limit time.Duration) (result, error) {
+func (c *natsCluster) readPass(ctx context.Context, topic string, limit time.Duration) (result, error) {
+	defer func() { c.lastRead = time.Now() }()
 	leader, err := c.stream(ctx, topic)
 	if err != nil {
 		return result{}, err

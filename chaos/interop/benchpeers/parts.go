@@ -22,7 +22,7 @@ type ratio struct {
 var (
 	syncPart = part{name: "sync", title: "With a sync for each write", warmupFactor: 1,
 		systems:   []system{rocketMQSync, natsSync, floorSync, lockstepSync},
-		workloads: []workload{send1, send16, send64, backlog, delivery, pipelined, batched, large, failover},
+		workloads: []workload{send1, send16, send64, backlog, cold, delivery, besideCold, pipelined, batched, large, failover},
 		ratios:    []ratio{{"÷ RocketMQ", lockstepSync, rocketMQSync}, {"÷ NATS", lockstepSync, natsSync}, {"÷ floor", lockstepSync, floorSync}}}
 	asyncPart = part{name: "async", title: "With syncs in the background", warmupFactor: 1,
 		systems:   []system{rocketMQAsync, natsDefault, lockstepAsync, lockstepReceived},
@@ -30,9 +30,10 @@ var (
 		ratios: []ratio{{"async ÷ RocketMQ", lockstepAsync, rocketMQAsync}, {"async ÷ NATS", lockstepAsync, natsDefault},
 			{"received ÷ RocketMQ", lockstepReceived, rocketMQAsync}, {"received ÷ NATS", lockstepReceived, natsDefault}}}
 	pathsPart = part{name: "paths", title: "With TLS, or through the proxy",
-		systems:   []system{lockstepSync, lockstepSecure, lockstepProxy, lockstepGRPC},
+		systems:   []system{lockstepSync, lockstepSecure, lockstepProxy, lockstepGRPC, limitGRPC},
 		workloads: []workload{send64},
-		ratios:    []ratio{{"secure ÷ sync", lockstepSecure, lockstepSync}, {"proxy ÷ sync", lockstepProxy, lockstepSync}, {"grpc ÷ sync", lockstepGRPC, lockstepSync}}}
+		ratios: []ratio{{"secure ÷ sync", lockstepSecure, lockstepSync}, {"proxy ÷ sync", lockstepProxy, lockstepSync},
+			{"grpc ÷ sync", lockstepGRPC, lockstepSync}, {"limit ÷ sync", limitGRPC, lockstepSync}}}
 	// RocketMQ's gRPC path takes fewer messages a second, so its compiler needs longer.
 	grpcPart = part{name: "grpc", title: "Through each gRPC proxy", warmupFactor: 1.6,
 		systems:   []system{rocketMQGRPC, lockstepGRPC},

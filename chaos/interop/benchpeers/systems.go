@@ -15,6 +15,7 @@ const (
 	natsProduct     product = "NATS"
 	lockstepProduct product = "Lockstep"
 	floorProduct    product = "floor"
+	limitProduct    product = "limit"
 )
 
 // path is how clients reach the master.
@@ -52,6 +53,7 @@ var (
 	lockstepSecure   = system{name: "lockstep-secure", product: lockstepProduct, path: secured}
 	lockstepProxy    = system{name: "lockstep-proxy", product: lockstepProduct, path: remotingProxy}
 	lockstepGRPC     = system{name: "lockstep-grpc", product: lockstepProduct, path: grpcProxy}
+	limitGRPC        = system{name: "grpc-limit", product: limitProduct}
 )
 
 // cluster returns the system's cluster, which is not started yet. Clusters with different slots have different ports.
@@ -62,6 +64,8 @@ func (s system) cluster(b binaries, dir string, slot int) cluster {
 		return &natsCluster{binary: b.nats, dir: dir, settings: s.settings}
 	case floorProduct:
 		return &floor{binaries: b, dir: dir}
+	case limitProduct:
+		return &grpcLimit{}
 	case rocketMQProduct:
 		d = newRocketMQ(s, dir)
 	case lockstepProduct:
@@ -87,6 +91,7 @@ type load struct {
 	count                            int           // messages; 0 is no limit
 	ramp                             time.Duration // before the duration, and not measured
 	duration                         time.Duration
+	until                            <-chan struct{} // ends the load early when it is closed; may be nil
 }
 
 // result is what a generator reports, as "lockstep bench --json" does.
@@ -105,7 +110,11 @@ type cluster interface {
 	send(ctx context.Context, l load) (result, error)
 }
 
-// backlogReader reads the backlog again and again for a time, 32 messages at a time from each queue.
+// backlogReader reads the backlog, 32 messages at a time from each queue.
 type backlogReader interface {
+	// read starts again at the backlog's end, until the time is over.
 	read(ctx context.Context, d time.Duration) (result, error)
+	readOnce(ctx context.Context) (result, error)
+	// evict leaves none of the backlog in memory.
+	evict(ctx context.Context) error
 }

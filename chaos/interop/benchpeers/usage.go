@@ -10,8 +10,9 @@ import (
 
 // usage is a sum over daemons. Memory leaves out mapped files, which are page cache.
 type usage struct {
-	cpu       time.Duration
-	memoryMiB float64
+	cpu         time.Duration
+	memoryMiB   float64
+	deviceBytes int64 // read from the device
 }
 
 func (u usage) microsPer(messages float64) float64 { return float64(u.cpu.Microseconds()) / messages }
@@ -19,7 +20,7 @@ func (u usage) microsPer(messages float64) float64 { return float64(u.cpu.Micros
 // memoryInterval is the time between two looks at the memory.
 const memoryInterval = 500 * time.Millisecond
 
-// metered returns the CPU time that the processes used during work after its ramp, and the most memory that they held.
+// metered returns what the processes used during work after its ramp, and the most memory that they held.
 func metered(pids []int, ramp time.Duration, work func() (result, error)) (r result, used usage, err error) {
 	done := make(chan struct{})
 	go func() {
@@ -30,7 +31,7 @@ func metered(pids []int, ramp time.Duration, work func() (result, error)) (r res
 	before, beforeErr := usageOf(pids)
 	peakMiB := peakMemory(pids, done)
 	after, afterErr := usageOf(pids)
-	return r, usage{after.cpu - before.cpu, max(peakMiB, after.memoryMiB)}, errors.Join(err, beforeErr, afterErr)
+	return r, usage{after.cpu - before.cpu, max(peakMiB, after.memoryMiB), after.deviceBytes - before.deviceBytes}, errors.Join(err, beforeErr, afterErr)
 }
 
 // peakMemory returns when done is closed.
@@ -58,7 +59,8 @@ func usageOf(pids []int) (u usage, err error) {
 	for _, pid := range pids {
 		stat, statErr := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 		status, statusErr := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
-		if err := errors.Join(statErr, statusErr); err != nil {
+		transfers, transfersErr := os.ReadFile(fmt.Sprintf("/proc/%d/io", pid))
+		if err := errors.Join(statErr, statusErr, transfersErr); err != nil {
 			return u, err
 		}
 		_, after, _ := strings.Cut(string(stat), ") ")
@@ -67,6 +69,12 @@ func usageOf(pids []int) (u usage, err error) {
 		if _, err := fmt.Sscan(strings.Join(strings.Fields(after)[11:13], " ")+anonymous, &user, &system, &kib); err != nil {
 			return u, fmt.Errorf("daemon %d has exited: %w", pid, err)
 		}
+		var fromDevice int64
+		_, read, _ := strings.Cut(string(transfers), "read_bytes:")
+		if _, err := fmt.Sscan(read, &fromDevice); err != nil {
+			return u, fmt.Errorf("daemon %d has no read_bytes: %w", pid, err)
+		}
+		u.deviceBytes += fromDevice
 		u.cpu += time.Duration(user+system) * 10 * time.Millisecond
 		u.memoryMiB += float64(kib) / 1024
 	}

@@ -11,16 +11,19 @@ import (
 type row string
 
 const (
-	send1Row     row = "1 producer"
-	send16Row    row = "16 producers"
-	send64Row    row = "64 producers"
-	largeRow     row = "64 KiB bodies"
-	pipelinedRow row = "Pipelined"
-	batchedRow   row = "Batches"
-	backlogRow   row = "Cached backlog"
-	cycleRow     row = "Send, receive, acknowledge"
+	send1Row      row = "1 producer"
+	send16Row     row = "16 producers"
+	send64Row     row = "64 producers"
+	largeRow      row = "64 KiB bodies"
+	pipelinedRow  row = "Pipelined"
+	batchedRow    row = "Batches"
+	backlogRow    row = "Cached backlog"
+	coldRow       row = "Cold backlog"
+	coldBesideRow row = "Cold backlog beside sends"
+	cycleRow      row = "Send, receive, acknowledge"
 
 	sendP99Row     row = "Send p99, ms"
+	besideP99Row   row = "Send p99 beside a cold backlog, ms"
 	deliveryP50Row row = "Delivery p50, ms"
 	deliveryP99Row row = "Delivery p99, ms"
 	cpuRow         row = "CPU µs/message"
@@ -32,9 +35,9 @@ const (
 
 var (
 	// rates are messages a second.
-	rates = []row{send1Row, send16Row, send64Row, largeRow, pipelinedRow, batchedRow, backlogRow, cycleRow}
+	rates = []row{send1Row, send16Row, send64Row, largeRow, pipelinedRow, batchedRow, backlogRow, coldRow, coldBesideRow, cycleRow}
 	// costs are better when they are lower.
-	costs = []row{sendP99Row, deliveryP50Row, deliveryP99Row, cpuRow, cycleCPURow, memoryRow}
+	costs = []row{sendP99Row, besideP99Row, deliveryP50Row, deliveryP99Row, cpuRow, cycleCPURow, memoryRow}
 )
 
 // figures are the outcome of one turn.
@@ -53,23 +56,29 @@ type workload struct {
 	run     func(ctx context.Context, c cluster, t turn) (figures, error)
 	// destructive says that it runs once, and is no part of the warm-up.
 	destructive bool
+	// evicts says that it empties the page cache. It is no part of the warm-up either.
+	evicts bool
 }
 
 func everySystem(system) bool    { return true }
-func storesQueues(s system) bool { return s.product != floorProduct }
+func storesQueues(s system) bool { return hasBrokers(s) || s.product == natsProduct }
 func hasBrokers(s system) bool   { return s.product == rocketMQProduct || s.product == lockstepProduct }
 
+var load64 = load{producers: 64, inflight: 1, batch: 1, size: bodyBytes, ramp: connectTime}
+
 var (
-	send1     = sending(send1Row, load{producers: 1, inflight: 1, batch: 1, size: bodyBytes})
-	send16    = sending(send16Row, load{producers: 16, inflight: 1, batch: 1, size: bodyBytes})
-	send64    = sending(send64Row, load{producers: 64, inflight: 1, batch: 1, size: bodyBytes, ramp: connectTime})
-	pipelined = sending(pipelinedRow, load{producers: 4, inflight: 32, batch: 1, size: bodyBytes})
-	batched   = sending(batchedRow, load{producers: 16, inflight: 1, batch: 32, size: bodyBytes})
-	large     = sending(largeRow, load{producers: 16, inflight: 1, batch: 1, size: 64 << 10})
-	backlog   = workload{name: backlogRow, applies: storesQueues, run: readBacklog}
-	delivery  = workload{name: deliveryP50Row, applies: hasBrokers, run: deliver}
-	cycle     = workload{name: cycleRow, applies: hasBrokers, run: sendAndReceive}
-	failover  = workload{name: gapRow, applies: hasBrokers, run: killMaster, destructive: true}
+	send1      = sending(send1Row, load{producers: 1, inflight: 1, batch: 1, size: bodyBytes})
+	send16     = sending(send16Row, load{producers: 16, inflight: 1, batch: 1, size: bodyBytes})
+	send64     = sending(send64Row, load64)
+	pipelined  = sending(pipelinedRow, load{producers: 4, inflight: 32, batch: 1, size: bodyBytes})
+	batched    = sending(batchedRow, load{producers: 16, inflight: 1, batch: 32, size: bodyBytes})
+	large      = sending(largeRow, load{producers: 16, inflight: 1, batch: 1, size: 64 << 10})
+	backlog    = workload{name: backlogRow, applies: storesQueues, run: readBacklog}
+	cold       = workload{name: coldRow, applies: storesQueues, run: readCold, evicts: true}
+	besideCold = workload{name: coldBesideRow, applies: storesQueues, run: sendBesideCold, evicts: true}
+	delivery   = workload{name: deliveryP50Row, applies: hasBrokers, run: deliver}
+	cycle      = workload{name: cycleRow, applies: hasBrokers, run: sendAndReceive}
+	failover   = workload{name: gapRow, applies: hasBrokers, run: killMaster, destructive: true}
 )
 
 const (
