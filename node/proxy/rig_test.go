@@ -18,6 +18,15 @@ const (
 	router // on the port for route queries
 )
 
+// brokerKind is how the brokers of a rig answer a relay's hello.
+type brokerKind int
+
+const (
+	lockstepBroker brokerKind = iota
+	rocketMQBroker
+	silentBroker
+)
+
 // rig plays the network around a proxy whose master is a1:1.
 type rig struct {
 	*testing.T
@@ -30,6 +39,7 @@ type rig struct {
 	closed  []node.SessionID
 	exited  bool
 	version int
+	brokers brokerKind
 }
 
 func newRig(t *testing.T, adjust ...func(*Options)) *rig {
@@ -57,9 +67,15 @@ func (r *rig) wait(d time.Duration) {
 		r.p.Settle(r.now, &fx)
 		r.p.CheckInvariants()
 		r.closed, r.exited = append(r.closed, fx.Closes...), fx.Exit != nil
+		answered := false
 		for _, s := range fx.Sends {
-			if s.Frame.Head.Code != wire.ReqRelayHello {
+			switch h := &s.Frame.Head; {
+			case h.Code != wire.ReqRelayHello:
 				r.sent[s.To] = append(r.sent[s.To], s.Frame)
+			case !h.Oneway() && r.brokers != silentBroker:
+				answer := wire.NewResponse(h, wire.CodeSuccess, nil, nil)
+				answer.Head.Sealed, answered = h.Sealed && r.brokers == lockstepBroker, true
+				r.p.Receive(r.now, s.To, &answer)
 			}
 		}
 		for _, d := range fx.Dials {
@@ -71,7 +87,7 @@ func (r *rig) wait(d time.Duration) {
 			}
 		}
 		switch {
-		case len(fx.Dials) > 0:
+		case len(fx.Dials) > 0 || answered:
 		case r.now.Mono == end || r.exited:
 			return
 		default:

@@ -111,10 +111,15 @@ func (t *tunnel) saveSigned(f *wire.Frame) {
 func (t *tunnel) replayHeartbeat() {
 	if h := &t.heartbeat; h.live(t.relay.now) && t.client != 0 {
 		for _, f := range h.signed {
-			t.relay.out.Send(t.upstream, f)
+			t.replay(f)
 		}
 		if h.signed == nil {
-			t.relay.out.Send(t.upstream, wire.Frame{Head: h.head, Body: wire.MarshalBody(h.data)})
+			t.replay(wire.Frame{Head: h.head, Body: wire.MarshalBody(h.data)})
 		}
 	}
+}
+
+func (t *tunnel) replay(f wire.Frame) {
+	f.Head.Sealed = t.seals(&f)
+	t.relay.out.Send(t.upstream, f)
 }

@@ -15,6 +15,8 @@ const (
 	rejoinTime   = 300 * time.Millisecond
 	maxDialPause = time.Second
 	probePause   = time.Second
+	// helloOpaque is below the numbers of a tunnel's requests.
+	helloOpaque = 0
 )
 
 // link is a tunnel's upstream connection.
@@ -31,6 +33,7 @@ type link struct {
 	probeAt  node.Time // 0 while no answer is owed
 	leaveAt  node.Time // end of the switchGrace
 	rejoined node.Time // end of the rejoinTime
+	proof    sealProof
 }
 
 // connect dials if there is something to say.
@@ -63,7 +66,7 @@ func (t *tunnel) connected() {
 }
 
 func (t *tunnel) greet() {
-	hello := wire.NewRequest(wire.ReqRelayHello, 0, nil, nil)
+	hello := wire.NewRequest(wire.ReqRelayHello, helloOpaque, nil, nil)
 	hello.Head.Flag = wire.FlagOneway
 	t.relay.out.Send(t.upstream, hello)
 }
@@ -132,5 +135,6 @@ func (t *tunnel) hangUp() {
 func (t *tunnel) disconnect() {
 	delete(t.relay.sessions, t.upstream)
 	t.upstream, t.up, t.writable, t.overdue = 0, false, false, node.Never
+	t.proof = sealProof{}
 	t.recall(func(*request) bool { return true })
 }

@@ -23,7 +23,7 @@ type Config struct {
 	FailFast      bool          // stop holding sends once a hold has run out: clients have other groups
 	VerifyPolls   bool          // have a broker answer the first signed long poll of a client at once, and then repeat it
 	ReturnPulls   bool          // refuse a long poll that finds no connection within Hold: its client may reach the master
-	Seal          bool          // give every request and its answer a checksum on the way to the master, which must be Lockstep
+	Seal          bool          // the master is known to be Lockstep, so signed requests are sealed without a proof
 	MaxBytes      int64         // of all unanswered requests and saved heartbeats
 	ClientBytes   int64         // the same for one client connection
 }

@@ -146,6 +146,9 @@ func (t *tunnel) release(q *request) bool {
 	case !t.up || t.addr != t.target.Addr, q.class == classSend && !t.writable && t.flying[classSend] > 0:
 		t.wakeAt(expires)
 		return false
+	case t.awaitsProof(q):
+		t.wakeAt(min(t.proof.until, expires))
+		return false
 	default:
 		t.transmit(q)
 	}
@@ -161,7 +164,7 @@ func (t *tunnel) transmit(q *request) {
 	// A host gives a client less time to authenticate than a long poll may take.
 	q.brief = r.config.VerifyPolls && !t.authenticated && q.suspend > 0 && q.frame.Signed()
 	q.outgoing(f, t.from, r.now)
-	f.Head.Sealed = f.Head.Sealed || r.config.Seal
+	f.Head.Sealed = t.seals(f)
 	if f.Head.Oneway() && (q.class != classSend || t.writable) {
 		t.charge(-q.bytes)
 		return
@@ -182,6 +185,7 @@ func (t *tunnel) transmit(q *request) {
 
 // answered passes an answer on, or holds the request for another try.
 func (t *tunnel) answered(f *wire.Frame) {
+	t.proof.noteAnswer(&f.Head)
 	q, now := t.inFlight[f.Head.Opaque], t.relay.now
 	if q == nil {
 		return
@@ -263,6 +267,9 @@ func (t *tunnel) finish(q *request, answer *wire.Frame) {
 	}
 	*f = *answer
 	f.Head.Opaque, f.Head.Sealed = asked.Opaque, asked.Sealed
+	if !asked.Sealed {
+		asForStockClient(asked.Code, &f.Head)
+	}
 	if code != wire.CodeSuccess {
 		return
 	}
