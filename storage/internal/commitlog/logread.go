@@ -295,7 +295,11 @@ func (s *logScanner) window(want int) ([]byte, error) {
 	segEnd := min(s.off-s.off%size+size, s.stop)
 	have := s.at + int64(len(s.buf)) - s.off
 	if s.off < s.at || have < 0 || (have < int64(want) && s.at+int64(len(s.buf)) < segEnd) {
-		n := min(max(int64(want), int64(s.chunk)), segEnd-s.off)
+		n := int64(max(want, s.chunk))
+		if 0 < s.chunk && s.chunk < want {
+			n += record.BlankHeader // the size of the next record, or each large one would be read twice
+		}
+		n = min(n, segEnd-s.off)
 		if int64(cap(s.buf)) < n {
 			s.buf = make([]byte, n)
 		}
