@@ -3,6 +3,7 @@ package host
 import (
 	"bytes"
 	"net"
+	"runtime"
 	"sync"
 	"time"
 
@@ -35,6 +36,15 @@ func (n *Node) startCalls() {
 	}
 }
 
+// gatherCalls lets the goroutines of other calls deliver their frames before the loop begins a batch.
+// Each call wakes the loop by itself, and Go runs a woken goroutine next. Without this pause a batch
+// would have one call, and so would each write to a broker.
+func (n *Node) gatherCalls() {
+	if n.calls != nil {
+		runtime.Gosched()
+	}
+}
+
 // mayBePreface reports whether the bytes agree with the start of HTTP/2's preface. A permissive
 // TLS listener hands over the first byte alone, and any network may split the preface.
 func mayBePreface(first []byte) bool {
@@ -50,7 +60,7 @@ func (s *session) upgrade(first []byte) bool {
 	if !selfSigned && !mayBePreface(first) {
 		return false
 	}
-	conn := mtls.Unread(s.socket, bytes.Clone(first))
+	conn := mtls.Unread(stream.Unscheduled(s.socket), bytes.Clone(first))
 	err := conn.SetDeadline(time.Time{})
 	if err == nil && selfSigned {
 		conn, err = mtls.AcceptSelfSigned(conn) // as a silent session, which others can displace

@@ -75,6 +75,7 @@ func (n *Node) sleep(wait time.Duration) {
 	defer n.driver.Lock()
 	select {
 	case <-n.box.wake:
+		n.gatherCalls()
 	case <-n.timer.C:
 	}
 }

@@ -3,7 +3,6 @@ package messaging
 import (
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"lockstep/node/wire"
 	"lockstep/node/wire/compression"
@@ -28,7 +27,7 @@ type request struct {
 // method is a row of the dispatch table.
 type method struct {
 	empty func() proto.Message
-	shape protoreflect.MessageDescriptor
+	shape *shape
 	serve func(*Service, *call, *request)
 	// failure is the answer that has only a status. The request may be incomplete.
 	failure func(*pb.Status, proto.Message) proto.Message
@@ -41,7 +40,7 @@ func row[R any, P interface {
 }](serve func(*Service, *call, P), failure func(*pb.Status, P) proto.Message) *method {
 	return &method{
 		empty:   func() proto.Message { return P(new(R)) },
-		shape:   P(nil).ProtoReflect().Descriptor(),
+		shape:   shapeOf(P(nil).ProtoReflect().Descriptor()),
 		serve:   func(s *Service, c *call, r *request) { serve(s, c, r.message.(P)) },
 		failure: func(st *pb.Status, m proto.Message) proto.Message { return failure(st, m.(P)) },
 	}

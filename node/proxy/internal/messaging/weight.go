@@ -24,15 +24,44 @@ type weight struct {
 
 var bodyEncoding = (&pb.SystemProperties{}).ProtoReflect().Descriptor().Fields().ByName("body_encoding")
 
-func weigh(b []byte, of protoreflect.MessageDescriptor) weight {
+// shape is what weighing needs of a message's type. Asking the descriptor for each field would cost
+// about as much as decoding.
+type shape struct {
+	nested   []*shape         // by field number; nil for a field that is no message
+	encoding protowire.Number // of the field bodyEncoding, or 0
+}
+
+// shapeOf relies on the types of the protocol not nesting without end.
+func shapeOf(message protoreflect.MessageDescriptor) *shape {
+	s := &shape{}
+	for i := range message.Fields().Len() {
+		field := message.Fields().Get(i)
+		number := int(field.Number())
+		switch {
+		case field == bodyEncoding:
+			s.encoding = field.Number()
+		case field.Message() != nil && !field.IsMap():
+			for len(s.nested) <= number {
+				s.nested = append(s.nested, nil)
+			}
+			s.nested[number] = shapeOf(field.Message())
+		}
+	}
+	return s
+}
+
+func (s *shape) nests(number protowire.Number) bool {
+	return int(number) < len(s.nested) && s.nested[number] != nil
+}
+
+func weigh(b []byte, of *shape) weight {
 	w := weight{size: len(b)}
 	w.entries = w.count(b, of)
 	return w
 }
 
-// count returns the number of fields in b itself. It stops at bytes that do not decode, as decoding
-// will. The types of the protocol do not nest without end.
-func (w *weight) count(b []byte, of protoreflect.MessageDescriptor) (own int) {
+// count returns the number of fields in b itself. It stops at bytes that do not decode, as decoding will.
+func (w *weight) count(b []byte, of *shape) (own int) {
 	for ; len(b) > 0 && w.fields <= maxFields; own++ {
 		number, kind, tag := protowire.ConsumeTag(b)
 		if tag < 0 {
@@ -42,16 +71,16 @@ func (w *weight) count(b []byte, of protoreflect.MessageDescriptor) (own int) {
 		if length < 0 {
 			break
 		}
-		value, field := b[tag:tag+length], of.Fields().ByNumber(number)
+		value := b[tag : tag+length]
 		b = b[tag+length:]
 		w.fields++
 		switch {
-		case field == bodyEncoding && kind == protowire.VarintType:
+		case number == of.encoding && kind == protowire.VarintType:
 			encoding, _ := protowire.ConsumeVarint(value)
 			w.compressed = w.compressed || pb.Encoding(encoding) == pb.Encoding_GZIP
-		case field != nil && field.Message() != nil && !field.IsMap() && kind == protowire.BytesType:
+		case of.nests(number) && kind == protowire.BytesType:
 			inner, _ := protowire.ConsumeBytes(value)
-			w.count(inner, field.Message())
+			w.count(inner, of.nested[number])
 		}
 	}
 	return own
