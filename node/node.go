@@ -218,6 +218,9 @@ type Send struct {
 	// host whose clock has got there since the batch began sends nothing and closes the
 	// session instead, so that whoever waits learns nothing (P12).
 	Before Time
+	// Recycle says that the frame's body is the Bytes of an OpPull, and that the machine keeps
+	// no part of it. A host may pass it to storage.RecyclePull once it has encoded the frame.
+	Recycle bool
 }
 
 // Dial asks for a new outgoing stream. The machine chose the id (with the

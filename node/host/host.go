@@ -29,6 +29,7 @@ import (
 	"lockstep/node/host/mtls"
 	"lockstep/node/host/stream"
 	"lockstep/node/wire"
+	"lockstep/storage"
 )
 
 // App submits work to the machine and drains its outcomes, on the loop goroutine.
@@ -130,6 +131,7 @@ type Node struct {
 	wakeBy   node.Time                   // of the sleeping loop
 	timer    *time.Timer                 // ends its sleep
 	scratch  []byte                      // for direct writes
+	recycle  func(body []byte)           // see node.Send.Recycle
 	touched  []*session                  // given frames in this batch
 	turns    turns
 	stepper  node.Stepper // the machine, if it is one
@@ -186,6 +188,7 @@ func Start(o Options) (*Node, error) {
 		return nil, errors.New("host: no machine to run")
 	}
 	n := &Node{o: o.withDefaults(), sessions: map[node.SessionID]*session{}, live: map[*session]struct{}{}, done: make(chan struct{})}
+	n.recycle = storage.RecyclePull
 	n.room, n.taken = stream.NewRoom(int64(n.o.InTotal)), stream.NewRoom(int64(n.o.InTotal))
 	n.nodeRoom, n.nodeTaken = stream.NewRoom(int64(n.o.InTotal)), stream.NewRoom(int64(n.o.InTotal))
 	n.prices = stream.NewPrices(int64(n.o.InTotal) / 3 * 2)

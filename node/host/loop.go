@@ -167,6 +167,7 @@ func (n *Node) perform(now node.Now) {
 		if len(n.touched) <= n.pollers.directWrites() {
 			s.WriteNow(&s.pending, &n.scratch)
 		}
+		s.recycle()
 		s.Send(&s.pending)
 	}
 	clear(n.touched)
@@ -240,6 +241,7 @@ func (n *Node) send(to *node.Send) {
 		n.o.OnSend(s.id, &to.Frame)
 	}
 	s.pending = append(s.pending, to.Frame)
+	s.noteRecyclable(to)
 }
 
 // hangUp closes a session on the machine's behalf: what was sent before still

@@ -38,9 +38,10 @@ type session struct {
 	upgraded net.Conn // the socket, once it has turned out to speak gRPC; the reader's
 
 	// Loop state.
-	up      bool
-	hungUp  bool         // the machine closed it
-	pending []wire.Frame // of this batch
+	up         bool
+	hungUp     bool         // the machine closed it
+	pending    []wire.Frame // of this batch
+	recyclable [][]byte     // bodies of pending frames; see node.Send.Recycle
 	backlog
 
 	machine node.Preparer // nil when the machine has nothing to prepare

@@ -102,7 +102,7 @@ func (p *Puller) scan(a PullArgs) (bytes []byte, res PullResult, err error) {
 					return bytes, res, err
 				}
 				if bytes == nil && len(a.Tags) == 0 {
-					bytes = make([]byte, 0, max(0, min(maxBytes, totalSize(units[i*UnitBytes:n*UnitBytes]))))
+					bytes = newBuffer(min(maxBytes, totalSize(units[i*UnitBytes:n*UnitBytes])))
 				}
 				if !r.Skipped() || q.Topic == PendingTopic { // whose reader has to end the wait
 					bytes = append(bytes, r.Raw...)

@@ -46,9 +46,10 @@ type pullOutcome struct {
 	next     int64
 	suggest  int64
 	body     []byte
-	messages int // in body
-	size     int // of the body, also if there was no memory to build it
-	cost     int // of the search
+	messages int  // in body
+	recycle  bool // see node.Send.Recycle
+	size     int  // of the body, also if there was no memory to build it
+	cost     int  // of the search
 }
 
 // ServePull answers codes 11 and 361.
@@ -284,8 +285,8 @@ func (cs *Service) answerPull(que *commitlog.Queue, q *pullQuery, out pullOutcom
 	cs.countAnswer(q.flow, q.key.Topic, q.group, out.messages, len(out.body))
 	q.flow.Pulled(q.key.ID, out.next)
 	cs.metadata.Served(q.groupQueue(), out.next)
-	f := &cs.env.Respond(q.session, q.opaque, q.sealed, out.code, out.remark).Frame
-	f.Body, f.PullOK = out.body, r
+	answer := cs.env.Respond(q.session, q.opaque, q.sealed, out.code, out.remark)
+	answer.Frame.Body, answer.Frame.PullOK, answer.Recycle = out.body, r, out.recycle
 	cs.env.Budget.Sent(q.session, len(out.body))
 }
 

@@ -108,6 +108,7 @@ func (cs *Service) pullCold(que *commitlog.Queue, q *pullQuery) {
 	args := storage.PullArgs{Topic: q.key.Topic, Queue: q.key.ID, Offset: q.offset, MaxMsgs: limits.msgs,
 		MaxBytes: limits.bytes, Limit: cs.log.Confirm(), Tags: q.filter.tags}
 	cs.readCold(q, args, func(cold *coldPull, r storage.Result) int {
+		cold.recycle = true
 		cold.done(cs, cs.env.Now, r)
 		return budget.Answer + len(r.Bytes)
 	})
@@ -115,8 +116,9 @@ func (cs *Service) pullCold(que *commitlog.Queue, q *pullQuery) {
 
 // coldPull is a pull that waits for the disk.
 type coldPull struct {
-	query pullQuery
-	began node.Time
+	query   pullQuery
+	began   node.Time
+	recycle bool // the result's bytes are the disk's own, and go only into the answer
 }
 
 // done answers with what the disk found. A log that was cut meanwhile may have
@@ -137,7 +139,7 @@ func (c *coldPull) done(cs *Service, now node.Now, r storage.Result) {
 		return
 	case r.Pull.Matched > 0:
 		out.code, out.remark, out.next, out.body = wire.CodeSuccess, "FOUND", r.Pull.Next, r.Bytes
-		out.messages = r.Pull.Matched
+		out.messages, out.recycle = r.Pull.Matched, c.recycle
 	case r.Pull.Scanned > 0:
 		out.next = r.Pull.Next
 	default: // nothing below the confirm offset yet
