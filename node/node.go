@@ -123,6 +123,12 @@ type Pricer interface {
 	Price(f *wire.Frame, p Peer) int64
 }
 
+// Deferred is a Frame.Prepared that makes much more work in Settle than the frame's size suggests.
+// A host cannot time that work while it feeds a step, so it charges the estimate.
+type Deferred interface {
+	SettleTime() time.Duration
+}
+
 // CallServer is a machine that also serves gRPC clients on its remoting listeners. Its host presents
 // their calls as frames (see wire.Call).
 type CallServer interface {

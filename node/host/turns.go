@@ -74,15 +74,27 @@ func (f *fact) mayWait() bool {
 // ofClient reports a connection that carries clients' requests or their answers.
 func (s *session) ofClient() bool { return s.peer.Link == wire.Remoting && (!s.dialled() || s.relayed) }
 
+// settleTime estimates the work that a fact leaves for Settle.
+func (f *fact) settleTime() time.Duration {
+	estimate := time.Duration(f.size)*byteTime + time.Duration(f.price)*byteTime/priceShare
+	if f.kind != factReceive {
+		return estimate
+	}
+	if more, ok := f.frame.Prepared.(node.Deferred); ok {
+		estimate += more.SettleTime()
+	}
+	return estimate
+}
+
 // feed tells the machine the facts of one step.
 func (n *Node) feed(now node.Now, facts []fact, began time.Time) {
 	t := &n.turns
-	var spent, forBytes time.Duration
+	var spent, inSettle time.Duration
 	tell := func(f *fact) (cost time.Duration) {
+		inSettle += f.settleTime()
 		n.tell(now, f)
 		before := spent
-		forBytes += time.Duration(f.size)*byteTime + time.Duration(f.price)*byteTime/priceShare
-		spent = time.Since(began) + forBytes
+		spent = time.Since(began) + inSettle
 		return spent - before
 	}
 	for i := range facts {

@@ -56,6 +56,22 @@ func TestCostlyClientDoesNotHoldUpTheOthers(t *testing.T) {
 	}
 }
 
+// slowToSettle is a small frame whose work comes in Settle.
+type slowToSettle struct{}
+
+func (slowToSettle) SettleTime() time.Duration { return stepTime }
+
+func TestWorkThatIsLeftForSettleEndsAStep(t *testing.T) {
+	m, told := newToy(remoting()), 0
+	m.receive = func(*toy, node.SessionID, *wire.Frame) { told++ }
+	n := bareNode(m)
+	f := fact{kind: factReceive, session: n.bareSession(wire.Remoting, &idleTransport{}), frame: &wire.Frame{Prepared: slowToSettle{}}}
+	n.feed(node.Now{}, []fact{f, f, f}, time.Now())
+	if told != 1 {
+		t.Errorf("the step took %d frames, want 1", told)
+	}
+}
+
 func TestOnlyReadersThatTakeNothingAreClosed(t *testing.T) {
 	for _, c := range []struct{ waiting, looks int }{{DefaultOutBytes * 2, looksPerOutTime / 2}, {8 << 20, 3 * looksPerOutTime}} {
 		n := bareNode(newToy(remoting()))

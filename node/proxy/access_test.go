@@ -151,6 +151,9 @@ func TestRecordsAreInflatedBeforeTheLoopAndPriced(t *testing.T) {
 			t.Errorf("the price is %d for %d bytes, or a remoting client pays too", price, len(plain))
 		}
 		r.p.Prepare(r.now, answer, node.Peer{Translated: true})
+		if work, ok := answer.Prepared.(node.Deferred); !ok || work.SettleTime() <= 0 {
+			t.Error("the step is not charged for the record")
+		}
 		answer.Body = nil // the loop must not need it
 		return answer
 	}

@@ -256,6 +256,7 @@ func (drained) UnsentTotal() int64          { return 0 }
 const (
 	stepFrames = 256
 	stepBytes  = 5 << 20
+	byteTime   = 2 * time.Nanosecond
 )
 
 func (c *cluster) step(d *daemon) {
@@ -270,6 +271,9 @@ func (c *cluster) step(d *daemon) {
 		d.inbox[0], d.inbox = fact{}, d.inbox[1:]
 		if f.frame != nil {
 			bytes += f.size + int(c.prepare(d, f))/4
+			if more, ok := f.frame.Prepared.(node.Deferred); ok {
+				bytes += int(more.SettleTime() / byteTime)
+			}
 			f.tell = func() { d.machine.Receive(c.now, f.from.id, f.frame) }
 		}
 		step.add(measure(func() { traced(f, f.tell) }))

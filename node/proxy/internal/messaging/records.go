@@ -3,6 +3,7 @@ package messaging
 import (
 	"encoding/binary"
 	"errors"
+	"time"
 
 	"lockstep/node/wire"
 	"lockstep/node/wire/compression"
@@ -32,6 +33,12 @@ type records struct {
 	all []stored
 	err error
 }
+
+// recordTime is about what it takes to turn a small record into a gRPC message.
+const recordTime = 4 * time.Microsecond
+
+// SettleTime implements node.Deferred.
+func (r *records) SettleTime() time.Duration { return time.Duration(len(r.all)) * recordTime }
 
 var errRecords = errors.New("its records are damaged")
 
