@@ -18,7 +18,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Group {{ $labels.broker_group }} takes no sends."
-          runbook_url: docs/runbook.md#the-masters-process-exits
+          runbook_url: docs/runbook.md#a-group-has-no-master-or-takes-no-sends
 
       - alert: LockstepNoSafeSuccessor
         expr: lockstep:group_state == 3
@@ -109,7 +109,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The disk of {{ $labels.instance }} is over 85% full."
-          runbook_url: docs/runbook.md#a-disk-is-full-slow-or-damaged
+          runbook_url: docs/runbook.md#a-disk-is-filling
 
       - alert: LockstepStoreDamaged
         expr: lockstep_broker_store_damaged == 1
@@ -124,7 +124,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Pending messages keep {{ $labels.instance }} from deleting old segments."
-          runbook_url: docs/runbook.md#a-disk-is-full-slow-or-damaged
+          runbook_url: docs/runbook.md#a-disk-is-filling
 
       - alert: LockstepTransactionsDiscarded
         expr: increase(lockstep_broker_transactions_discarded_total[30m]) > 0

@@ -12,7 +12,7 @@ tests:
         alertname: LockstepGroupUnwritable
         exp_alerts:
           - exp_labels: {severity: critical, broker_cluster: c, broker_group: a}
-            exp_annotations: {summary: "Group a takes no sends.", runbook_url: "docs/runbook.md#the-masters-process-exits"}
+            exp_annotations: {summary: "Group a takes no sends.", runbook_url: "docs/runbook.md#a-group-has-no-master-or-takes-no-sends"}
   - name: NoSafeSuccessor
     interval: 1m
     input_series:
@@ -139,7 +139,7 @@ tests:
         alertname: LockstepDiskFilling
         exp_alerts:
           - exp_labels: {severity: warning, instance: x}
-            exp_annotations: {summary: "The disk of x is over 85% full.", runbook_url: "docs/runbook.md#a-disk-is-full-slow-or-damaged"}
+            exp_annotations: {summary: "The disk of x is over 85% full.", runbook_url: "docs/runbook.md#a-disk-is-filling"}
   - name: StoreDamaged
     interval: 1m
     input_series:
@@ -161,7 +161,7 @@ tests:
         alertname: LockstepRetentionPinned
         exp_alerts:
           - exp_labels: {severity: warning, instance: x}
-            exp_annotations: {summary: "Pending messages keep x from deleting old segments.", runbook_url: "docs/runbook.md#a-disk-is-full-slow-or-damaged"}
+            exp_annotations: {summary: "Pending messages keep x from deleting old segments.", runbook_url: "docs/runbook.md#a-disk-is-filling"}
   - name: TransactionsDiscarded
     interval: 1m
     input_series:
@@ -198,7 +198,7 @@ tests:
         alertname: LockstepGroupUnwritable
         exp_alerts:
           - exp_labels: {severity: critical, broker_cluster: c, broker_group: a}
-            exp_annotations: {summary: "Group a takes no sends.", runbook_url: "docs/runbook.md#the-masters-process-exits"}
+            exp_annotations: {summary: "Group a takes no sends.", runbook_url: "docs/runbook.md#a-group-has-no-master-or-takes-no-sends"}
   - name: a replaced master is ignored while its successor serves
     interval: 1m
     input_series:
@@ -210,7 +210,7 @@ tests:
         alertname: LockstepGroupUnwritable
         exp_alerts:
           - exp_labels: {severity: critical, broker_cluster: c, broker_group: a}
-            exp_annotations: {summary: "Group a takes no sends.", runbook_url: "docs/runbook.md#the-masters-process-exits"}
+            exp_annotations: {summary: "Group a takes no sends.", runbook_url: "docs/runbook.md#a-group-has-no-master-or-takes-no-sends"}
   - name: a flapping state
     interval: 15s
     input_series:

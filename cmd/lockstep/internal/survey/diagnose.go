@@ -38,7 +38,7 @@ var (
 	}
 
 	remedies = map[health.Cause]remedy{
-		health.CauseNoMaster:    {"", "the-masters-process-exits"},
+		health.CauseNoMaster:    {"", "a-group-has-no-master-or-takes-no-sends"},
 		health.CauseControllers: {"Restore the controllers' quorum, then the network between them and the master.", "the-master-is-cut-off-from-the-controllers"},
 		health.CauseMasterDisk:  {"Check the master's disk for space, errors and latency. Move the master to a healthy replica.", "a-disk-is-full-slow-or-damaged"},
 		health.CauseRefusing:    {"Wait for the hand-over or lease renewal to finish. The master's /writable lists what is missing.", "sends-fail-or-are-slow"},
@@ -53,6 +53,15 @@ var (
 
 func (r remedy) finding(subject, problem string) Finding {
 	return Finding{subject, problem, r.next, "docs/runbook.md#" + r.section}
+}
+
+// forDiskOf sends the operator to the section on making room, if the broker's disk is full.
+func (r remedy) forDiskOf(b *Broker) remedy {
+	refusesSends := b.Master != nil && b.Master.OutOfSpace
+	if refusesSends || strings.HasPrefix(b.DiskProblem, "full") {
+		r.section = "a-disk-is-filling"
+	}
+	return r
 }
 
 // Diagnose lists what is wrong in the order of repair: controllers, groups from the worst
@@ -151,6 +160,9 @@ func (g *Group) subject(b *Broker) string { return g.NameOf(b) + " at " + b.Addr
 func (g *Group) diagnose() (list []Finding) {
 	if g.State != health.Healthy {
 		r := remedies[g.Cause]
+		if g.Cause == health.CauseMasterDisk && g.Master != nil {
+			r = r.forDiskOf(g.Master)
+		}
 		if g.Cause == health.CauseNoMaster {
 			r.next = noMaster[g.Mode()]
 		}
@@ -174,7 +186,7 @@ func (g *Group) diagnose() (list []Finding) {
 		case b.Master != nil:
 			list = append(list, remedies[health.CauseControllers].finding(subject, fmt.Sprintf("it still acts as master of epoch %d", b.Epoch)))
 		case b.DiskProblem != "":
-			list = append(list, remedies[health.CauseReplicaDisk].finding(subject, "its disk is "+b.DiskProblem))
+			list = append(list, remedies[health.CauseReplicaDisk].forDiskOf(b).finding(subject, "its disk is "+b.DiskProblem))
 		case strings.HasPrefix(b.Unready, health.DiskSpeed):
 			list = append(list, checkDisk.finding(subject, "not ready: "+b.Unready))
 		case b.Unready != "":

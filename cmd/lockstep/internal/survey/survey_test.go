@@ -113,11 +113,34 @@ func TestRemediesLinkToTheRunbook(t *testing.T) {
 	anchors := strings.NewReplacer(" ", "-", "'", "", ",", "").Replace(strings.ToLower(string(text)))
 	all := []remedy{restoreQuorum, startController, startNamesrv, checkRoute, startBroker, checkLink, checkDisk, fixRefusal, replaceDisk, findCopy, awaitPeers, fixExit, fixRead, checkStore, startProxy, checkProxy, askInside}
 	for _, r := range remedies {
-		all = append(all, r)
+		all = append(all, r, r.forDiskOf(&Broker{Broker: health.Broker{DiskProblem: "full"}}))
 	}
 	for _, r := range all {
 		if !strings.Contains(anchors, "#-"+r.section+"\n") {
 			t.Errorf("the runbook has no section %s", r.section)
+		}
+	}
+}
+
+func TestFindingsLinkToTheSectionOfTheirCause(t *testing.T) {
+	const filling, damaged = "a-disk-is-filling", "a-disk-is-full-slow-or-damaged"
+	diskOf := func(broker int, problem string) func(*Cluster, *health.Master) {
+		return func(c *Cluster, _ *health.Master) { c.Groups[0].Brokers[broker].DiskProblem = problem }
+	}
+	for i, c := range []struct {
+		section string
+		change  func(*Cluster, *health.Master)
+	}{
+		{"a-group-has-no-master-or-takes-no-sends", func(c *Cluster, _ *health.Master) { c.Groups[0].Brokers[0].Master = nil }},
+		{filling, func(_ *Cluster, m *health.Master) { m.OutOfSpace = true }},
+		{filling, diskOf(0, "full or nearly full")},
+		{filling, diskOf(1, "full or nearly full")},
+		{damaged, diskOf(0, "damaged")},
+		{damaged, diskOf(1, "damaged")},
+	} {
+		got := sample(c.change).Diagnose()
+		if len(got) == 0 || got[0].Runbook != "docs/runbook.md#"+c.section {
+			t.Errorf("case %d: %v, want a link to %s first", i, got, c.section)
 		}
 	}
 }
