@@ -151,36 +151,6 @@ func setBrokerPermission(perm int32) wire.Frame {
 	return wire.NewRequest(wire.ReqUpdateBrokerConfig, 0, nil, fmt.Appendf(nil, "%s=%d\n", keyPermission, perm))
 }
 
-// tellSlaves sends changes of settings to RocketMQ's slaves, which may be elected. Lockstep replicates its settings.
-func (g *brokerGroup) tellSlaves(in *inventory, requests ...wire.Frame) error {
-	if !in.java {
-		return nil
-	}
-	for _, addr := range g.members {
-		if addr == g.addr {
-			continue
-		}
-		if err := g.tell(addr, requests); err != nil {
-			return fmt.Errorf("slave %s of %s: %w", addr, g.name, err)
-		}
-	}
-	return nil
-}
-
-func (g *brokerGroup) tell(addr string, requests []wire.Frame) error {
-	c, err := g.world.dial(addr, asOperator)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	for _, request := range requests {
-		if _, err := c.Call(request); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // admitsStrangers reports whether the master answers a request without a signature.
 func (g *brokerGroup) admitsStrangers() (bool, error) {
 	if g.open != nil {

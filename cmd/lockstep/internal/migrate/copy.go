@@ -88,8 +88,10 @@ func (m *Move) applyTogether(items []Item, target *inventory) (refused []error, 
 		requests = append(requests, item.requests...)
 	}
 	if items[0].Kind == KindSetting {
-		if err := m.to.tellSlaves(target, requests...); err != nil {
-			return nil, err
+		for _, request := range requests {
+			if _, err := m.to.callSlaves(target, request); err != nil {
+				return nil, err
+			}
 		}
 	}
 	answers, err := m.to.callAll(requests)

@@ -64,7 +64,7 @@ func nextInDrain(list []Obligation) (obstacle string, seal bool) {
 // It comes last, because a sealed broker refuses the messages that consumers send back.
 func (m *Move) seal(source *inventory) error {
 	perm := source.permission() &^ wire.PermWrite
-	err := m.from.tellSlaves(source, setBrokerPermission(perm))
+	_, err := m.from.callSlaves(source, setBrokerPermission(perm))
 	if err == nil {
 		_, err = m.from.call(setBrokerPermission(perm))
 	}

@@ -55,6 +55,8 @@ type inventory struct {
 
 	queues map[string]map[int32]bounds // by topic and id
 
+	slavePerms map[string]int32 // the brokerPermission of each Java slave that can be elected, by address
+
 	accounts accounts
 	open     bool                                   // it answers without a signature
 	modes    map[string]map[string]wire.RequestMode // by topic and group

@@ -35,6 +35,8 @@ func (m *Move) look(d depth) (*look, error) {
 	steps := []func() error{
 		func() error { return m.from.readConsumers(l.source) },
 		func() error { return m.to.readConsumers(l.target) },
+		func() error { return m.from.readSlaves(l.source) },
+		func() error { return m.to.readSlaves(l.target) },
 		func() error { return m.from.readAccounts(l.source) },
 		func() error { return m.to.readAccounts(l.target) },
 		func() error { return m.from.readModes(l.source) },

@@ -98,10 +98,13 @@ func (p prover) sealed() []Obligation {
 	if creates {
 		detail += ", and for creating topics from " + templateTopic
 	}
+	masterSealed, slave := p.source.permission()&wire.PermWrite == 0, p.source.unsealedSlave()
 	switch {
-	case p.source.permission()&wire.PermWrite == 0 && len(offered) == 0:
+	case masterSealed && slave != "":
+		detail = fmt.Sprintf("the slave %s would offer %s for writing if it were elected", slave, p.From)
+	case masterSealed && len(offered) == 0:
 		return nil
-	case p.source.permission()&wire.PermWrite == 0:
+	case masterSealed:
 		return []Obligation{draining(name, 0, "a name server still routes writes of "+offered[0]+" to "+p.From).leftIf(p.left[name])}
 	case keptOpen != "":
 		harmless := !creates && !slices.ContainsFunc(offered, func(topic string) bool { return !p.source.system(topic) })

@@ -147,13 +147,14 @@ func (p *planner) filters() {
 
 // permission opens a group that an earlier move has sealed. All of its topics are closed then, so none opens with it.
 func (p *planner) permission() {
-	if p.target.permission() == readWrite {
+	perm := p.target.commonPermission()
+	if perm == readWrite {
 		return
 	}
 	topics := p.target.topicsThat(p.target.moves)
-	sealed := p.target.permission() == wire.PermRead && len(topics) > 0 && !slices.ContainsFunc(topics, p.target.takesWrites)
+	sealed := perm == wire.PermRead && len(topics) > 0 && !slices.ContainsFunc(topics, p.target.takesWrites)
 	if !sealed {
-		p.refuse(KindSetting, keyPermission, fmt.Sprintf("it is %d on %s, which must be readable and writable: set it to 6", p.target.permission(), p.To))
+		p.refuse(KindSetting, keyPermission, fmt.Sprintf("it is %d on %s, which must be readable and writable: set it to 6 on each broker", perm, p.To))
 		return
 	}
 	p.add(Item{Kind: KindSetting, Name: keyPermission, Detail: "back to 6, as before the move away from " + p.To,
