@@ -9,8 +9,8 @@ import (
 // A group without a connection is no exception. It may be idle, or it may run behind RocketMQ's proxy
 // with the old queues assigned, and no broker can tell which.
 func (p prover) delivered() (list []Obligation) {
-	for _, topic := range p.source.topicsThat(p.source.moves) {
-		if !p.source.matters(topic) || p.held(topic) {
+	for _, topic := range p.target.topicsThat(p.shares) {
+		if !p.source.matters(topic) || (p.source.moves(topic) && p.held(topic)) {
 			continue // nobody can read a held topic, and RuleClosed or RuleServed has it
 		}
 		for _, r := range p.movingReaders(topic) {

@@ -53,7 +53,8 @@ type inventory struct {
 	consumers map[string]wire.ConsumerConnection // every group that is stored or has offsets, connected or not
 	readers   map[string]map[string]reader       // by topic and group
 
-	queues map[string]map[int32]bounds // by topic and id
+	queues  map[string]map[int32]bounds // by topic and id
+	cursors map[subscription]int64      // see readCursors
 
 	slavePerms map[string]int32 // the brokerPermission of each Java slave that can be elected, by address
 

@@ -53,7 +53,8 @@ func (m *Move) look(d depth) (*look, error) {
 			return err
 		},
 		func() error { return m.from.readQueues(l.source, l.source.topicsThat(l.source.matters)) },
-		func() error { return m.to.readQueues(l.target, l.source.topicsThat(l.source.moves)) },
+		func() error { return m.from.readCursors(l.source) },
+		func() error { return m.to.readQueues(l.target, l.target.topicsThat(l.shares)) },
 		func() error { return m.readRoutes(l) },
 	}
 	for _, step := range steps {
@@ -98,6 +99,13 @@ func (m *Move) readRoutes(l *look) (err error) {
 		}
 	}
 	return err
+}
+
+// shares reports whether the old group has a topic of the new one, or a reader of it.
+// Retry and dead-letter topics count, although they do not move.
+func (l *look) shares(topic string) bool {
+	known := l.source.hasTopic(topic) && l.source.moves(topic)
+	return known || (len(l.source.readers[topic]) > 0 && l.source.matters(topic))
 }
 
 // perms returns a topic's stored permissions, and whether both groups have the topic.

@@ -124,8 +124,11 @@ func (m *Move) lockstepPending(source *inventory, p *pendingMessages) error {
 			p.laterTimers("up to ", timers, last)
 		}
 		// The broker has one count for all three. Leaving the timers must not give up the other two.
-		longest, known := source.longestDelay()
-		if !known || !first.After(m.world.now().Add(longest)) {
+		lastDelay, known, err := m.lastDelayDue(source)
+		if err != nil {
+			return err
+		}
+		if !known || !first.After(lastDelay) {
 			p.count(nameDelays, timers, "pending messages may be delayed ones or retries, which Lockstep counts together with its timers")
 		}
 	}
@@ -135,17 +138,6 @@ func (m *Move) lockstepPending(source *inventory, p *pendingMessages) error {
 		p.count(nameInvisible, p.figure(info, wire.InfoInvisibleRecords, nameInvisible), "records are stored and not yet visible")
 	}
 	return nil
-}
-
-// longestDelay returns the longest delay level. No delayed message or retry waits longer.
-func (in *inventory) longestDelay() (longest time.Duration, known bool) {
-	for level := range strings.FieldsSeq(in.config["messageDelayLevel"]) {
-		if delayOf(level) == 0 {
-			return 0, false
-		}
-		longest = max(longest, delayOf(level))
-	}
-	return longest, longest > 0
 }
 
 // javaInvisible finds messages that RocketMQ has not yet entered into their queues. In controller mode it

@@ -154,7 +154,11 @@ func (p *planner) permission() {
 	topics := p.target.topicsThat(p.target.moves)
 	sealed := perm == wire.PermRead && len(topics) > 0 && !slices.ContainsFunc(topics, p.target.takesWrites)
 	if !sealed {
-		p.refuse(KindSetting, keyPermission, fmt.Sprintf("it is %d on %s, which must be readable and writable: set it to 6 on each broker", perm, p.To))
+		why := fmt.Sprintf("it is %d on %s, which must be readable and writable: set it to 6 on each broker", perm, p.To)
+		if opened := p.target.topicsThat(func(topic string) bool { return p.target.moves(topic) && p.target.takesWrites(topic) }); len(opened) > 0 {
+			why += ", which also opens these topics there: " + summary(opened)
+		}
+		p.refuse(KindSetting, keyPermission, why)
 		return
 	}
 	p.add(Item{Kind: KindSetting, Name: keyPermission, Detail: "back to 6, as before the move away from " + p.To,

@@ -55,12 +55,12 @@ func TestAPopIsNoTimer(t *testing.T) {
 }
 
 func TestASeriesOfTimersEndsAtTheHorizon(t *testing.T) {
-	for from, leave := range map[dialect][]string{rocketMQ5: {"pending:later-timers"}, lockstep: {"pending:later-timers", "pending:delays"}} {
+	for _, from := range []dialect{rocketMQ5, lockstep} {
 		w, o := busyModel(from, lockstep)
 		for i := range 50 {
 			w.old.store(message{id: -1 - i, topic: "events", due: w.clock.Add(time.Duration(i) * 10 * modelTick)})
 		}
-		o.Horizon, o.Leave = 15*modelTick, leave
+		o.Wait, o.Horizon, o.Leave = 100*modelTick, 15*modelTick, []string{"pending:later-timers"}
 		if result := w.perform("run", o); !result.mayGo {
 			t.Errorf("%s: %v", from, result)
 		}
@@ -81,5 +81,24 @@ func TestLeavingLockstepsTimersLeavesNoRetry(t *testing.T) {
 		if result := w.perform("drain", o); !result.mayGo {
 			t.Errorf("levels %q: %v", levels, result)
 		}
+	}
+}
+
+func TestARetryThatBeginsLateInTheDrainIsWaitedFor(t *testing.T) {
+	w, o := busyModel(lockstep, lockstep)
+	if result := w.perform("switch", o); result.err != nil {
+		t.Fatal(result)
+	}
+	w.old.store(message{id: -1, topic: "events", due: w.clock.Add(48 * time.Hour)})
+	retries := 0
+	w.onTick = func() { // each failure of the consumer sets the next retry, a minute later
+		if retries < 3 && (retries == 0 || w.old.fired[-1-retries]) {
+			retries++
+			w.old.store(message{id: -1 - retries, topic: "events", due: w.clock.Add(time.Minute)})
+		}
+	}
+	o.Wait, o.Horizon, o.Leave = time.Hour, 0, []string{"pending:timers", "pending:later-timers"}
+	if result := w.perform("drain", o); !result.mayGo || len(w.old.fired) != 3 {
+		t.Errorf("%d of 3 retries were delivered; may go: %t, %v", len(w.old.fired), result.mayGo, result)
 	}
 }
