@@ -18,6 +18,7 @@ const (
 	systemPrefix    = "rmq_sys_"
 	discardedTopic  = "TRANS_CHECK_MAX_TIME_TOPIC"
 	heartbeatTopic  = "DefaultHeartBeatSyncerTopic" // RocketMQ's proxies broadcast their clients' heartbeats there
+	heartbeatGroup  = "CID_" + heartbeatTopic
 	templateTopic   = "TBW102"
 	benchmarkTopic  = "BenchmarkTest"
 	traceTopic      = "RMQ_SYS_TRACE_TOPIC"

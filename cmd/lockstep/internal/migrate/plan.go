@@ -295,6 +295,15 @@ func (p *planner) allOffsets() {
 }
 
 func (p *planner) offsets(c wire.TopicConfig, group string) {
+	// RocketMQ accepts any offset, and keeps those of a deleted topic.
+	for id := range c.ReadQueueNums {
+		offset, end := p.target.committed(c.TopicName, group)[id], p.target.queues[c.TopicName][id].end
+		if offset > end && !p.left[typeTopic.of(c.TopicName)] {
+			const why = "its offset %d in queue %d of %s on %s is beyond that queue's end, so it would skip new messages: reset it there"
+			p.refuse(KindOffsets, group, fmt.Sprintf(why, offset, id, c.TopicName, p.To))
+			return
+		}
+	}
 	requests := p.startOffsets(c, group)
 	if len(requests) == 0 {
 		return

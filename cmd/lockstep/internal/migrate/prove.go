@@ -196,29 +196,35 @@ func (p prover) consumed() (list []Obligation) {
 	return append(list, p.unknownPositions()...)
 }
 
-// unknownPositions covers the groups that have neither an offset nor a subscription on the old group.
-// An offline broadcasting group looks like that, and so does one that keeps its own offsets.
-// Either may still need any stored message.
+// unknownPositions covers the stored groups that may need old messages, although the old group has no offset
+// and no subscription that says so. An offline broadcasting group looks like that, and so does one with its own offsets.
+// A group may need each topic that it reads on the new group, and any topic if it is known to read none.
 func (p prover) unknownPositions() (list []Obligation) {
-	atStake := func(topic string) bool {
+	add := func(group, where string) {
+		name := typeGroup.of(group)
+		o := unseen(name, "it has no offset and no subscription "+where+"; if it broadcasts or keeps its own offsets, check that it has read the old queues")
+		list = append(list, o.leftIf(p.left[name]))
+	}
+	atStake := p.source.topicsThat(func(topic string) bool {
 		return p.source.moves(topic) && p.source.matters(topic) && p.source.stored(topic) > 0 && !p.leftTopic(topic)
-	}
-	if len(p.source.topicsThat(atStake)) == 0 {
-		return nil
-	}
-	known := map[string]bool{}
+	})
+	known := map[string]bool{heartbeatGroup: true}
 	for _, readers := range p.source.readers {
 		for group := range readers {
 			known[group] = true
 		}
 	}
-	for _, group := range sortedKeys(p.source.consumers) {
-		if known[group] {
-			continue
+	for _, topic := range atStake {
+		for _, r := range p.target.readersOf(topic) {
+			if _, placed := p.source.readers[topic][r.group]; !placed && known[r.group] {
+				add(r.group, "for "+topic+" on "+p.From+", and reads that topic on "+p.To)
+			}
 		}
-		name := typeGroup.of(group)
-		o := unseen(name, "it has no offset and no subscription on "+p.From+"; if it broadcasts or keeps its own offsets, check that it has read the old queues")
-		list = append(list, o.leftIf(p.left[name]))
+	}
+	for _, group := range sortedKeys(p.source.consumers) {
+		if !known[group] && len(atStake) > 0 {
+			add(group, "on "+p.From)
+		}
 	}
 	return list
 }
