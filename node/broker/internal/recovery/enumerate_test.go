@@ -2,12 +2,15 @@ package recovery
 
 import (
 	"flag"
+	"fmt"
 	"iter"
+	"math"
 	"slices"
 	"testing"
 	"time"
 
 	"lockstep/internal/ha"
+	"lockstep/internal/search"
 	"lockstep/node/broker/internal/config"
 )
 
@@ -164,35 +167,59 @@ func (w *world) mustHeal() bool {
 	return w.master() != nil && w.mode == config.ModeController && !cutsAll
 }
 
-// search plays worlds until one breaks an invariant. It returns that, and how often each row has decided.
-func search(n int) (wrong string, played int, decided [reasons]int) {
+// starts lists one in every so many worlds.
+func starts(yield func(world) bool) {
 	listed := 0
-	for start := range worlds(n) {
+	for w := range worlds(*logRecords) {
 		if listed++; listed%*every != 0 {
 			continue
 		}
-		w := start
-		running, v := w.play()
-		if v == "" && !running && start.mustHeal() {
-			v = "it needs an operator beside sound replicas"
-		}
-		if start.trace = w.trace; v != "" {
-			return string(v) + "\n" + start.String(), played, decided
-		}
-		played++
-		for _, r := range w.trace {
-			decided[r]++
+		w.heals = w.mustHeal()
+		if !yield(w) {
+			return
 		}
 	}
-	return "", played, decided
+}
+
+// played is one phase of a start.
+type played struct{ from, to *world }
+
+func (p played) String() string {
+	text := fmt.Sprintf("%s, by the plans %q", phaseNames[p.from.phase], p.to.trace)
+	if p.from.phase == toOpen {
+		return fmt.Sprintf("%v\n %s", p.from, text)
+	}
+	return text
+}
+
+// enumerate plays worlds until one breaks an invariant. It also returns how often each row has decided.
+func enumerate() (found search.Result, decided [reasons]int) {
+	var next world
+	found = search.Model[world, played]{
+		Starts:   starts,
+		Describe: played.String,
+		Next: func(w *world, emit search.Emit[world, played]) {
+			if w.phase >= running {
+				return
+			}
+			next = *w
+			next.trace = nil
+			broken := search.Attempt(func() { next.phase = next.play() })
+			for _, r := range next.trace {
+				decided[r]++
+			}
+			emit(&next, played{w, &next}, broken)
+		},
+	}.Run(math.MaxInt)
+	return found, decided
 }
 
 func TestEverySmallGroup(t *testing.T) {
-	wrong, played, decided := search(*logRecords)
-	if wrong != "" {
-		t.Fatal(wrong)
+	found, decided := enumerate()
+	if found.Failed() {
+		t.Fatal(found)
 	}
-	t.Logf("%d starts", played)
+	t.Log(found)
 	for r, n := range decided {
 		if _, byExample := examples[Reason(r)]; n == 0 && !byExample {
 			t.Errorf("neither a world nor an example reaches the row %q", Reason(r))
@@ -209,7 +236,7 @@ func TestEachDefenceIsNeeded(t *testing.T) {
 		for stage, rows := range whole {
 			table[stage] = slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return r.reason == gone })
 		}
-		if wrong, _, _ := search(*logRecords); wrong == "" {
+		if found, _ := enumerate(); found.Violation == "" {
 			t.Errorf("nothing goes wrong without the row %q", gone)
 		}
 	}

@@ -1,12 +1,12 @@
 package recovery
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"lockstep/internal/ha"
+	"lockstep/internal/search"
 	"lockstep/node/broker/internal/config"
 )
 
@@ -17,54 +17,55 @@ const (
 	copyTime = 3 * time.Second // of one record
 )
 
-// violation is a broken invariant.
-type violation string
+// phase is the part of a start that comes next.
+type phase uint8
 
-func require(holds bool, format string, args ...any) {
-	if !holds {
-		panic(violation(fmt.Sprintf(format, args...)))
-	}
-}
+const (
+	toOpen phase = iota
+	toLead
+	toJoin
+	toJudge
+	running // the broker has its role
+	stopped // it waits for an operator, or for a master
+)
 
-// play runs a start to its end. running says that the broker has got its role.
-func (w *world) play() (running bool, wrong violation) {
-	defer func() {
-		switch v := recover().(type) {
-		case nil:
-		case violation:
-			wrong = v
-		default:
-			panic(v)
+var phaseNames = [...]string{"the store opens", "the broker prepares to lead", "the broker joins", "the broker judges its gap"}
+
+// play carries out one phase, and returns the next.
+func (w *world) play() phase {
+	switch {
+	case w.phase == toOpen && w.recoverStore():
+		if w.unelected {
+			return toLead
 		}
-	}()
-	if !w.recoverStore() {
-		return false, ""
-	}
-	if w.unelected {
-		return w.lead(), ""
-	}
-	running = w.join()
-	if running {
+		return toJoin
+	case w.phase == toLead && w.lead():
+		return running
+	case w.phase == toJoin && w.join():
+		return toJudge
+	case w.phase == toJudge:
 		w.judgeGap()
+		return running
 	}
-	return running, ""
+	search.Require(!w.heals, "it needs an operator beside sound replicas")
+	return stopped
 }
 
 func (w *world) decide(e *Evidence) Plan {
 	e.Mode, e.Unelected, e.Segment = w.mode, w.unelected, w.segment
 	plan := Decide(e)
 	w.trace = append(w.trace, plan.Reason)
-	require(len(w.trace) < maxSteps, "the plans do not end")
+	search.Require(len(w.trace) < maxSteps, "the plans do not end")
 	return plan
 }
 
 // stop ends a start that needs an operator.
 func (w *world) stop(plan Plan, other *store) bool {
 	remedy := plan.Reason.Remedy("")
-	require(remedy != "", "it waits for ever, and names no remedy")
+	search.Require(remedy != "", "it waits for ever, and names no remedy")
 	if strings.Contains(remedy, "start empty") && other != nil && w.own.name == other.name {
 		whole := len(w.own.log) == len(w.truth) && slices.Equal(w.own.log, w.truth)
-		require(!whole, "a whole store is told to empty itself")
+		search.Require(!whole, "a whole store is told to empty itself")
 	}
 	return false
 }
@@ -74,7 +75,7 @@ func (w *world) destroy(from, to int) {
 	for i := from; i < min(to, w.confirmed) && !w.operator; i++ {
 		elsewhere := w.peers[0].has(i, w.truth[i]) || w.peers[1].has(i, w.truth[i])
 		expired := w.segment.Expired || w.master() != nil && i < w.master().begin
-		require(!w.own.has(i, w.truth[i]) || elsewhere || expired, "the last copy of record %d is destroyed", i)
+		search.Require(!w.own.has(i, w.truth[i]) || elsewhere || expired, "the last copy of record %d is destroyed", i)
 	}
 }
 
@@ -92,7 +93,7 @@ func (w *world) ask(p *peer, own Log) (v Verdict, filled bool) {
 	case v == BeginsLater:
 		return q.AssessBeginning(p.answer(a.Min)), false
 	case v == Offers && own.Hole.Stale:
-		require(p.log[i] != w.own.log[i], "the same record belongs to two epochs")
+		search.Require(p.log[i] != w.own.log[i], "the same record belongs to two epochs")
 		return Contradicts, false
 	case v == Offers && (!own.Hole.Oldest || w.segment.Wanted()):
 		w.own.put(i, p.log[i])
@@ -138,7 +139,7 @@ func (w *world) recoverStore() bool {
 			s.put(at, 0)
 			s.log[at], s.first, s.begin = w.truth[min(at, len(w.truth)-1)], at+1, at+1
 		case Drop:
-			require(w.operator, "missing segments are forgotten without an operator")
+			search.Require(w.operator, "missing segments are forgotten without an operator")
 			s.begin = s.first
 		case LeaveGap:
 			w.gapLeft = true
@@ -151,7 +152,7 @@ func (w *world) recoverStore() bool {
 func (w *world) loseTrace(at int) {
 	answered := w.mode == config.ModeController || w.master() != nil || w.operator || w.segment.Expired
 	for i := at; i < min(w.own.confirmed, w.confirmed) && !answered; i++ {
-		require(slices.ContainsFunc(w.peers[:], func(p peer) bool { return p.has(i, w.truth[i]) || i < p.first }), "the last trace of record %d is cut", i)
+		search.Require(slices.ContainsFunc(w.peers[:], func(p peer) bool { return p.has(i, w.truth[i]) || i < p.first }), "the last trace of record %d is cut", i)
 	}
 }
 
@@ -167,11 +168,11 @@ func (w *world) lead() bool {
 		e.Start.Shown = s.shown
 		switch plan := w.decide(e); plan.Action {
 		case Proceed:
-			require(w.master() == nil || w.master().answersAt > w.now, "it leads beside a running master")
-			require(e.Own.Position().Compare(w.seen) >= 0, "it leads without a record that it was shown")
+			search.Require(w.master() == nil || w.master().answersAt > w.now, "it leads beside a running master")
+			search.Require(e.Own.Position().Compare(w.seen) >= 0, "it leads without a record that it was shown")
 			for _, p := range w.peers {
 				inTime := p.answersAt < slavesWait && p.name == "group" && s.name == "group"
-				require(!inTime || e.Own.Position().Compare(p.describe().Position()) >= 0, "it leads without the records of a slave that answers in time")
+				search.Require(!inTime || e.Own.Position().Compare(p.describe().Position()) >= 0, "it leads without the records of a slave that answers in time")
 			}
 			return true
 		case Recover:
@@ -206,17 +207,17 @@ func (w *world) copyFrom(source *store) {
 	s := &w.own
 	if s.first == len(s.log) {
 		other := func(p peer) bool { return p.answersAt <= w.now && p.name != source.name && p.first < len(p.log) }
-		require(!slices.ContainsFunc(w.peers[:], other), "it guesses which of two logs is the group's")
+		search.Require(!slices.ContainsFunc(w.peers[:], other), "it guesses which of two logs is the group's")
 		for _, p := range w.peers {
 			isPrefix := len(p.log) <= len(source.log) && slices.Equal(p.log, source.log[:len(p.log)])
 			hasOlder := p.answersAt <= w.now && p.name == source.name && p.first < source.first && source.first <= len(p.log)
-			require(!isPrefix || !hasOlder, "it begins behind records that a slave has shown")
+			search.Require(!isPrefix || !hasOlder, "it begins behind records that a slave has shown")
 		}
 		s.name, s.log, s.first, s.begin = source.name, source.log[:source.first], source.first, source.begin
 	}
 	next := len(s.log)
-	require(source.name == s.name && source.first <= next && next < len(source.log), "it copies from a log that lacks the next record")
-	require(slices.Equal(s.log, source.log[:next]), "it appends the records of another history")
+	search.Require(source.name == s.name && source.first <= next && next < len(source.log), "it copies from a log that lacks the next record")
+	search.Require(slices.Equal(s.log, source.log[:next]), "it appends the records of another history")
 	s.log, w.now = source.log[:next+1], w.now+copyTime
 }
 
@@ -238,10 +239,10 @@ func (w *world) join() bool {
 		}
 		switch plan := w.decide(&Evidence{Stage: Joining, Own: own, Join: j}); {
 		case plan.Action == Proceed:
-			require(own.Empty() || s.name == m.name && slices.Equal(s.log, m.log[:min(len(s.log), len(m.log))]), "it follows with another history")
+			search.Require(own.Empty() || s.name == m.name && slices.Equal(s.log, m.log[:min(len(s.log), len(m.log))]), "it follows with another history")
 			return true
 		case plan.Action == Cut:
-			require(s.name == m.name, "it cuts another log")
+			search.Require(s.name == m.name, "it cuts another log")
 			w.destroy(index(plan.At), len(s.log))
 			s.cut(index(plan.At))
 		case plan.Action == Sample && w.interrupted:
@@ -249,7 +250,7 @@ func (w *world) join() bool {
 		case plan.Action == Sample:
 			delivered = true
 		case plan.Action == Move, plan.Action == StartOver:
-			require(own.Empty() || delivered && !inSet && s.name == m.name, "it empties its log without a replacement")
+			search.Require(own.Empty() || delivered && !inSet && s.name == m.name, "it empties its log without a replacement")
 			w.destroy(s.first, len(s.log))
 			*s = holding(m.log[:m.first], m.first, 0)
 			s.begin = m.begin
@@ -270,7 +271,7 @@ func (w *world) judgeGap() {
 	q := Inquiry{Own: s.describe(), Highest: s.listed.Last().Epoch}
 	plan := w.decide(&Evidence{Stage: WithGap, GivenUp: w.operator, Peers: []Peer{{Verdict: q.AssessGap(m.answer(q.Own.First))}}})
 	if plan.Action == Drop {
-		require(w.operator || m.begin >= s.first || w.segment.Expired && !w.segment.Pinned, "a gap passes for retention")
+		search.Require(w.operator || m.begin >= s.first || w.segment.Expired && !w.segment.Pinned, "a gap passes for retention")
 	} else {
 		w.stop(plan, nil)
 	}

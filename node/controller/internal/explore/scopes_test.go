@@ -139,12 +139,13 @@ func TestScopes(t *testing.T) {
 			continue
 		}
 		t.Run(s.name, func(t *testing.T) {
-			found := search(s, *statesFlag)
+			x := &explorer{scope: s}
+			found := x.run(*statesFlag)
 			t.Logf("%v\n%v", s, found)
-			if found.violation != "" || !found.complete {
-				t.Fail()
+			if found.Failed() {
+				t.Fatal(legend)
 			}
-			if found.ballotsApplied == 0 || !found.acknowledged {
+			if x.ballotsApplied == 0 || !x.acknowledged {
 				t.Error("the scope has no election, or acknowledges nothing")
 			}
 		})

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"lockstep/internal/ha"
+	"lockstep/internal/search"
 )
 
 // explorer holds what the states of one scope share. Whatever the real code returns is kept in a
@@ -18,32 +19,15 @@ type explorer struct {
 	masters
 
 	violation string // of the step that is being emitted
-	result
-}
 
-// result is the outcome of a search.
-type result struct {
-	states         int
-	steps          int // of the longest shortest history
-	complete       bool
+	// What has happened in some history.
 	ballotsApplied int
 	acknowledged   bool
-	violation      string
-	history        []string
 }
 
-func (r result) String() string {
-	if r.violation == "" {
-		return fmt.Sprintf("%d states, %d steps deep, complete: %v", r.states, r.steps, r.complete)
-	}
-	var b strings.Builder
-	fmt.Fprintf(&b, "after %d states: %s. At first broker 1 is master, and every replica is in its set unless the group is new.\n"+
-		"In a log, B1 is the barrier record of epoch 1, and M1 a message of it.\n", r.states, r.violation)
-	for i, line := range r.history {
-		fmt.Fprintf(&b, "%2d. %s\n", i+1, line)
-	}
-	return b.String()
-}
+// legend explains a history.
+const legend = "At first broker 1 is master, and every replica is in its set unless the group is new.\n" +
+	"In a log, B1 is the barrier record of epoch 1, and M1 a message of it."
 
 // step describes a transition. Its arguments are formatted only for a history.
 type step struct {
@@ -61,57 +45,27 @@ func did(format string, args ...int) step {
 // emitter receives each successor of a state. The world is valid during the call.
 type emitter func(*world, step)
 
-// fingerprint stands for a state. With 64 bits, 50 million states collide in one of 15,000 searches.
-type fingerprint uint64
-
-// search is breadth-first, so the first violation has a shortest history.
-func search(s scope, limit int) result {
-	x := &explorer{scope: s}
+// run searches the scope, until a violation or until it has limit states.
+func (x *explorer) run(limit int) search.Result {
 	seed := maphash.MakeSeed()
-	hash := func(w *world) fingerprint { return fingerprint(maphash.Comparable(seed, *w)) }
-	first := x.firstWorld()
-	parent := map[fingerprint]fingerprint{hash(&first): 0}
-	level := []world{first}
-	for ; len(level) > 0 && len(parent) < limit; x.steps++ {
-		var following []world
-		for i := range level {
-			from := hash(&level[i])
-			x.next(&level[i], func(w *world, last step) {
-				to := hash(w)
-				if _, seen := parent[to]; !seen {
-					parent[to], following = from, append(following, *w)
-					x.check(w)
-				}
-				if x.violation != "" && x.result.violation == "" {
-					x.result.violation, x.history = x.violation, []string{x.describe(last)}
-				}
-			})
-			if x.result.violation != "" {
-				x.states, x.history = len(parent), append(x.replay(first, from, parent, hash), x.history...)
-				return x.result
-			}
-		}
-		level = following
-	}
-	x.states, x.complete = len(parent), len(level) == 0
-	return x.result
+	return search.Model[world, step]{
+		Starts:      slices.Values([]world{x.firstWorld()}),
+		Describe:    x.describe,
+		Fingerprint: func(w *world) search.Fingerprint { return search.Fingerprint(maphash.Comparable(seed, *w)) },
+		Next: func(w *world, emit search.Emit[world, step]) {
+			x.next(w, func(next *world, s step) { emit(next, s, x.takeViolation()) })
+		},
+		Check: func(w *world) search.Violation {
+			x.check(w)
+			return x.takeViolation()
+		},
+	}.Run(limit)
 }
 
-// replay describes the steps from the first state to another.
-func (x *explorer) replay(w world, to fingerprint, parent map[fingerprint]fingerprint, hash func(*world) fingerprint) (lines []string) {
-	var path []fingerprint
-	for ; to != hash(&w); to = parent[to] {
-		path = append(path, to)
-	}
-	for _, want := range slices.Backward(path) {
-		from, found := w, false
-		x.next(&from, func(next *world, s step) {
-			if !found && hash(next) == want {
-				w, found, lines = *next, true, append(lines, x.describe(s))
-			}
-		})
-	}
-	return lines
+func (x *explorer) takeViolation() search.Violation {
+	v := x.violation
+	x.violation = ""
+	return search.Violation(v)
 }
 
 // describe fills in a step: {b} is a broker's index, {set} a mask of brokers, {log} a log, {n} a number and {ballot} an outcome.
