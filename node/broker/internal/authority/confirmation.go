@@ -115,6 +115,15 @@ func (au *Authority) prolongLease() {
 	}
 }
 
+// EndProlongation shortens the lease to what the controllers have granted. It comes before the proposal of
+// a set that does not prolong it: once that is committed, elections wait for the grants alone (P27).
+func (au *Authority) EndProlongation() {
+	if l := &au.lease; l.mode == config.LeaseReplicas {
+		l.deadline = min(l.deadline, l.granted.Add(l.length))
+		au.settleLease()
+	}
+}
+
 // withheld is a leading controller's order to take no part in confirmations.
 type withheld struct {
 	order uint64 // 0 none

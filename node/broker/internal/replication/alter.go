@@ -49,6 +49,9 @@ func (qm *Quorum) settleProposals() {
 		return
 	}
 	p = s.Propose(p)
+	if !qm.wantsReplicaLease(p.Set) {
+		qm.authority.EndProlongation()
+	}
 	s.asked, s.dirty = p, true
 	s.call.Begin(qm.env.NextOpaque(), qm.link.LeaderSession(), qm.env.Now.Mono)
 	qm.env.Request(s.call.Session, s.call.Opaque, wire.ReqAlterSyncStateSet, wire.AlterSyncStateSetRequest{

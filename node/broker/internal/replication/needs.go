@@ -15,6 +15,7 @@ type Answerer interface {
 // Authority is what this package needs of whoever decides the role.
 type Authority interface {
 	Advised() bool
+	EndProlongation()
 	Floor() int
 	HandoverMoves() bool
 	LeaseHeld() bool
