@@ -95,9 +95,10 @@ soak:
 	$(GO) build -o bin/ ./cmd/lockstep ./cmd/drill
 	bin/drill soak --bin bin/lockstep --duration $(SOAK)
 
-# DEPTH=3 adds the large scopes. The last command puts each mutant of the rule through the search.
+# DEPTH=3 adds the large scopes. The last command puts each mutant that names a scope through its search.
 explore:
 	$(GO) test -vet=off -count=1 -timeout 2h -v -run TestScopes ./node/controller/internal/explore -depth $(DEPTH)
+	$(GO) test -vet=off -count=1 -timeout 2h -v ./node/broker/internal/explore -depth $(DEPTH)
 	$(GO) test -vet=off -count=1 -v -run TestEverySmallGroup ./node/broker/internal/recovery -records 4 -every 1
 	$(GO) test -vet=off -count=1 -timeout 2h -tags explore -run TestSearchKills ./scenarios/mutants
 

@@ -31,7 +31,7 @@ var _ = add(
 			{"node/broker/internal/authority/lease.go", "if !au.lease.open || au.lease.deadline == 0 {", "if !au.lease.open || au.lease.deadline <= au.env.Now.Mono {"},
 			{"node/broker/internal/authority/authority.go", "au.o.WriteLease, listeners\n", "au.o.WriteLease, listeners\n\tau.lease.wall = &au.env.Now.Wall\n"},
 		},
-		Drills: []string{"M-wall-step"},
+		Drills: []string{"M-wall-step"}, Scope: "lease-late-grants",
 	},
 	Mutant{
 		Name: "new-authority-granted-at-once", Rule: "P12",

@@ -42,7 +42,7 @@ var _ = add(
 		Name: "raft-answer-waits-for-old-end", Rule: "DLedger",
 		Why:  "a follower acknowledges entries before it has synced them, and a power loss leaves them on a minority",
 		File: "node/broker/internal/dledger/ready.go", Old: "heldMessages{m.window.last().End, messages}", New: "heldMessages{m.log.End(), messages}",
-		Drills: []string{"R"}, Seeds: 1000,
+		Drills: []string{"R"}, Seeds: 1000, Scope: "dledger-follows",
 	},
 	Mutant{
 		Name: "vote-floor-skips-absent-peer", Rule: "DLedger",

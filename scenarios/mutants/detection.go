@@ -88,13 +88,13 @@ var _ = add(
 		Why:  "a broker reports that it withholds confirmations, and goes on with them",
 		File: authorityDir + "confirmation.go",
 		Old:  "return ln.withheld.order != 0", New: "return false",
-		Drills: []string{"C9"},
+		Drills: []string{"C9"}, Scope: "lease-fence",
 	},
 	Mutant{
 		Name: "relock-on-old-master", Rule: "P22",
 		Why:  "a replaced master renews a queue lock under its lease, after the client has unlocked it on the successor",
 		File: authorityDir + "confirmation.go",
 		Old:  "case confirmed >= q.arrived || ", New: "case confirmed >= 0 || ",
-		Drills: []string{"P-looks-dead"},
+		Drills: []string{"P-looks-dead"}, Scope: "lease-lock",
 	},
 )

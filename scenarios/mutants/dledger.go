@@ -7,14 +7,14 @@ var _ = add(
 		Why:  "a follower acknowledges entries that are not on its disk",
 		File: "node/broker/internal/dledger/ready.go",
 		Old:  " && m.held.Front().end <= m.log.Durable()", New: "",
-		Drills: []string{"F3"},
+		Drills: []string{"F3"}, Scope: "dledger-follows",
 	},
 	Mutant{
 		Name: "raft-shows-uncommitted", Rule: "P7",
 		Why:  "the leader acknowledges and shows what only it has stored",
 		File: "node/broker/internal/dledger/commit.go",
 		Old:  "end := w.at(w.confirmed).End;", New: "end := w.last().End;",
-		Drills: []string{"F3"},
+		Drills: []string{"F3"}, Scope: "dledger-leads",
 	},
 	Mutant{
 		Name: "raft-recovers-alone", Rule: "P17",
@@ -22,14 +22,14 @@ var _ = add(
 		File: guardFile,
 		Old:  "known = known && w.bounded", New: "known = true",
 		Edits:  []Edit{{dledgerDir + "recovery.go", "if !resumes && !formed && !noted {", "if false && !formed && !noted {"}},
-		Drills: []string{"M-wiped-voter"},
+		Drills: []string{"M-wiped-voter"}, Scope: "dledger-wiped-votes",
 	},
 	Mutant{
 		Name: "raft-votes-below-floor", Rule: "P17",
 		Why:  "a wiped member that has not caught up judges candidates by its own short log",
 		File: guardFile,
 		Old:  "(!known || candidate.Before(floor))", New: "!known && candidate.Before(floor)",
-		Drills: []string{"M-wiped-voter"},
+		Drills: []string{"M-wiped-voter"}, Scope: "dledger-wiped-votes",
 	},
 	Mutant{
 		Name: "raft-backup-unnoticed", Rule: "P1",

@@ -28,14 +28,14 @@ var _ = add(
 		Why:  "a rolled-back member and a lagging one elect beside the holder of a committed entry",
 		File: guardFile,
 		Old:  "if g.trusted || w.heard", New: "if true || w.heard",
-		Drills: []string{"R"}, Seeds: 1000,
+		Drills: []string{"R"}, Seeds: 1000, Scope: "dledger-restored",
 	},
 	Mutant{
 		Name: "superseded-store-votes", Rule: "V2",
 		Why:  "a DLedger member's old disk returns, and elects a lagging member",
 		File: dledgerDir + "recovery.go",
 		Old:  "m.stores.renew()", New: "_ = m.stores.renew",
-		Drills: []string{"R"}, Seeds: 1000,
+		Drills: []string{"R"}, Seeds: 1000, Scope: "dledger-old-disk-returns",
 	},
 	Mutant{
 		Name: "group-forms-without-a-founder", Rule: "V4",

@@ -6,7 +6,7 @@ var _ = add(
 		Name: "lease-counts-from-receipt", Rule: "P12",
 		Why:  "a grant arrives late and the master is then cut off: two writers",
 		File: "node/broker/internal/authority/lease.go", Old: "now.Add(left))", New: "now.Add(remaining(g, 0)))",
-		Drills: []string{"scenarios/mutants/drills/lease-counts-from-receipt.yaml", "R"},
+		Drills: []string{"scenarios/mutants/drills/lease-counts-from-receipt.yaml", "R"}, Scope: "lease-late-grants",
 	},
 	Mutant{
 		Name: "new-leader-forgets-old-lease", Rule: "P12",
@@ -33,7 +33,7 @@ var _ = add(
 		File:   "node/broker/internal/dledger/ready.go",
 		Old:    " && !m.store.Saving(commitlog.SaveVote)",
 		New:    "",
-		Drills: []string{"R"}, Seeds: 300,
+		Drills: []string{"R"}, Seeds: 300, Scope: "dledger-votes",
 	},
 	Mutant{
 		Name: "controller-answers-before-sync", Rule: "Raft",

@@ -4,6 +4,7 @@ package mutants
 
 import (
 	"encoding/json"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -12,14 +13,49 @@ import (
 	"testing"
 )
 
-// TestSearchKills builds the exhaustive search once with every mutant that names a scope, and expects
+// searchOf returns the package whose tests have a scope.
+func searchOf(scope string) string {
+	if strings.HasPrefix(scope, "lease-") || strings.HasPrefix(scope, "dledger-") {
+		return "lockstep/node/broker/internal/explore"
+	}
+	return "lockstep/node/controller/internal/explore"
+}
+
+// TestSearchKills builds each exhaustive search with the mutants that name one of its scopes, and expects
 // a violation of each. It prints their histories.
 func TestSearchKills(t *testing.T) {
-	searched := slices.DeleteFunc(slices.Clone(All()), func(m Mutant) bool { return m.Scope == "" })
-	search := buildSearch(t, searched)
-	for _, m := range searched {
+	bySearch := map[string][]Mutant{}
+	for _, m := range All() {
+		if m.Scope != "" {
+			bySearch[searchOf(m.Scope)] = append(bySearch[searchOf(m.Scope)], m)
+		}
+	}
+	for _, pkg := range slices.Sorted(maps.Keys(bySearch)) {
+		t.Run(strings.Split(pkg, "/")[2], func(t *testing.T) { killBySearch(t, pkg, bySearch[pkg]) })
+	}
+}
+
+func killBySearch(t *testing.T, pkg string, ms []Mutant) {
+	root, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	schemata, err := Combine(root, ms)
+	if err != nil {
+		t.Fatal(err)
+	}
+	shared := buildSearch(t, root, pkg, schemata.Texts)
+	for _, m := range ms {
 		t.Run(m.Name, func(t *testing.T) {
-			c := exec.CommandContext(t.Context(), search, "-depth=3", "-test.run", "TestScopes/^"+m.Scope+"$")
+			search := shared
+			if slices.Contains(schemata.Apart, m.Name) {
+				texts, err := m.Apply(root)
+				if err != nil {
+					t.Fatal(err)
+				}
+				search = buildSearch(t, root, pkg, texts)
+			}
+			c := exec.CommandContext(t.Context(), search, "-depth=3", "-test.run", "/^"+m.Scope+"$")
 			c.Env = append(os.Environ(), Switch+"="+m.Name)
 			out, err := c.CombinedOutput()
 			if t.Logf("%s", out); err == nil || !strings.Contains(string(out), " 1. ") {
@@ -29,22 +65,15 @@ func TestSearchKills(t *testing.T) {
 	}
 }
 
-func buildSearch(t *testing.T, ms []Mutant) (binary string) {
+func buildSearch(t *testing.T, root, pkg string, texts map[string]string) (binary string) {
 	must := func(err error) {
 		t.Helper()
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	root, err := filepath.Abs("../..")
-	must(err)
-	schemata, err := Combine(root, ms)
-	must(err)
-	if len(schemata.Apart) > 0 {
-		t.Fatalf("%v change more than function bodies", schemata.Apart)
-	}
 	dir, replace := t.TempDir(), map[string]string{}
-	for file, text := range schemata.Texts {
+	for file, text := range texts {
 		changed := filepath.Join(dir, strings.ReplaceAll(file, "/", "-"))
 		replace[filepath.Join(root, file)] = changed
 		must(os.WriteFile(changed, []byte(text), 0o600))
@@ -53,7 +82,7 @@ func buildSearch(t *testing.T, ms []Mutant) (binary string) {
 	must(err)
 	must(os.WriteFile(filepath.Join(dir, "overlay.json"), overlay, 0o600))
 	binary = filepath.Join(dir, "search")
-	build := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-c", "-o", binary, "-overlay", filepath.Join(dir, "overlay.json"), "lockstep/node/controller/internal/explore")
+	build := exec.CommandContext(t.Context(), "go", "test", "-vet=off", "-c", "-o", binary, "-overlay", filepath.Join(dir, "overlay.json"), pkg)
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
