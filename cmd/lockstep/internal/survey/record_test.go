@@ -29,3 +29,13 @@ func TestFindingsOfTheRecord(t *testing.T) {
 		}
 	}
 }
+
+func TestBrokerKeepsTheIDThatItAnswersWith(t *testing.T) {
+	g := &Group{Name: "a"}
+	g.add("b1", 3)
+	g.Brokers[0].Group = g.Name
+	g.add("b1", 5) // a store that ran there for a short time
+	if id := g.Brokers[0].ID; id != 3 {
+		t.Errorf("the broker is taken for id %d", id)
+	}
+}

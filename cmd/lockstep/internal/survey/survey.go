@@ -93,10 +93,13 @@ func (c *Cluster) group(cluster, name string) *Group {
 // add notes a broker to ask. The id only matters if it does not answer.
 func (g *Group) add(addr string, id ha.BrokerID) {
 	for _, b := range g.Brokers {
-		if b.Addr == addr {
-			b.ID = max(b.ID, id)
-			return
+		if b.Addr != addr {
+			continue
 		}
+		if answered := b.Group != "" && b.Up(); !answered {
+			b.ID = max(b.ID, id)
+		}
+		return
 	}
 	g.Brokers = append(g.Brokers, &Broker{Node: Node{Addr: addr}, Broker: health.Broker{ID: id}})
 }
