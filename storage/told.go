@@ -13,6 +13,8 @@ import (
 type Told struct {
 	Epoch    ha.MasterEpoch
 	SetEpoch ha.SetEpoch
+	// Led is the newest epoch in which the store was master, also if only a notice said so.
+	Led ha.MasterEpoch
 }
 
 // Before reports whether t is the older state.
@@ -26,7 +28,7 @@ func EncodeTold(highest ha.MasterEpoch, log ha.StoreID, t Told) []byte {
 		return EncodeHighestEpoch(highest, log)
 	}
 	return sidefile.Encode("epoch", sidefile.FieldInt("epoch", int64(highest)), sidefile.Field("log", string(log)),
-		sidefile.FieldInt("told-epoch", int64(t.Epoch)), sidefile.FieldInt("told-set-epoch", int64(t.SetEpoch)))
+		sidefile.FieldInt("told-epoch", int64(t.Epoch)), sidefile.FieldInt("told-set-epoch", int64(t.SetEpoch)), sidefile.FieldInt("led-epoch", int64(t.Led)))
 }
 
 // readTold returns the zero state if the file is missing or damaged, or has none.
@@ -34,8 +36,9 @@ func readTold(fsys vfs.FS) Told {
 	s, _, err := sidefile.Read(fsys, NameHighestEpoch, "epoch")
 	epoch, epochErr := s.Number("told-epoch")
 	setEpoch, setErr := s.Number("told-set-epoch")
-	if errors.Join(err, epochErr, setErr) != nil || epoch > int64(ha.MaxEpoch) || setEpoch > int64(ha.MaxSetEpoch) {
+	led, ledErr := s.Number("led-epoch")
+	if errors.Join(err, epochErr, setErr, ledErr) != nil || max(epoch, led) > int64(ha.MaxEpoch) || setEpoch > int64(ha.MaxSetEpoch) {
 		return Told{}
 	}
-	return Told{ha.MasterEpoch(epoch), ha.SetEpoch(setEpoch)}
+	return Told{ha.MasterEpoch(epoch), ha.SetEpoch(setEpoch), ha.MasterEpoch(led)}
 }

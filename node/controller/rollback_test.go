@@ -211,3 +211,70 @@ func TestMasterOfADoubtedRecordWaitsForItsMembers(t *testing.T) {
 		}
 	}
 }
+
+// loseBranch lets two controllers commit a change of the set, after some restarts of one, while the old leader is
+// down. One of the two is then rolled back, and commits with the old leader. The other is the holder of the lost branch.
+func (b *bench) loseBranch(restarts int) (holder *life, others []*life) {
+	brokers := b.group()
+	laggard := b.needLeader()
+	holder, restored := b.followers()
+	image := restored.image()
+	laggard.crash()
+	settled := func() bool { return b.leader() != nil && !b.record().Doubted }
+	for range restarts {
+		holder.crash()
+		holder.start()
+		b.run(10 * time.Second)
+	}
+	b.until("a leader of the first branch", 10*time.Second, settled)
+	b.shrink(brokers)
+	b.shrink(brokers)
+	holder.crash()
+	restored.restore(image)
+	laggard.start()
+	b.run(10 * time.Second)
+	b.until("a leader of the second branch", 10*time.Second, settled)
+	return holder, []*life{laggard, restored}
+}
+
+func TestOnlyTheHolderOfALostBranchGivesUpItsStore(t *testing.T) {
+	for restarts := range 5 { // with each, the lost branch has higher terms
+		b := newBench(t, 3, nil).startAll()
+		holder, others := b.loseBranch(restarts)
+		holder.start()
+		b.wantDiscard(holder, "the disk of another controller")
+		b.run(5 * time.Second)
+		for _, l := range others {
+			if !l.ready() {
+				t.Errorf("after %d restarts %s is not ready: %+v", restarts, l.name, l.exit)
+			}
+		}
+	}
+}
+
+func TestWinnerOfALostElectionOutdatesADoubtedRecord(t *testing.T) {
+	for name, c := range map[string]struct {
+		byMaster, doubted bool
+		ahead             ha.MasterEpoch
+		outdated          bool
+	}{
+		"another master of the same epoch": {doubted: true, outdated: true},
+		"a master of the next epoch":       {doubted: true, ahead: 1, outdated: true},
+		"the record's own master":          {doubted: true, byMaster: true},
+		"a record that nobody doubts":      {ahead: 1},
+	} {
+		b := newBench(t, 3, nil).startAll()
+		brokers, master := b.group(), b.master()
+		reporter := brokers[slices.IndexFunc(brokers, func(br *broker) bool { return (br == master) == c.byMaster })]
+		reporter.reach.LedEpoch = b.record().Epoch + c.ahead
+		if restarted, absent := b.followers(); c.doubted {
+			absent.crash()
+			restarted.crash()
+			restarted.start()
+		}
+		b.run(15 * time.Second)
+		if outdated := b.count(event.RecordOutdated, "") > 0; outdated != c.outdated {
+			t.Errorf("%s: outdated: %v", name, outdated)
+		}
+	}
+}

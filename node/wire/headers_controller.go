@@ -60,6 +60,8 @@ type MasterView struct {
 	PolicyWanted bool `ext:"lsPolicyWanted"`
 	// ReplicaLease: the record says that the set prolongs its master's lease (P27).
 	ReplicaLease bool `ext:"lsReplicaLease"`
+	// MayBeDeposed: the controllers may have lost an election, so the master that is named must not act on this record yet (P28).
+	MayBeDeposed bool `ext:"lsMayBeDeposed"`
 }
 
 // LeaderLookup is the optional header of a broker's ReqGetControllerMetadata.

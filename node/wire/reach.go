@@ -31,6 +31,8 @@ type ReachReport struct {
 	// also before a restart. A record that is older has lost entries (P28).
 	ToldEpoch    ha.MasterEpoch `ext:"lsToldEpoch"`
 	ToldSetEpoch ha.SetEpoch    `ext:"lsToldSetEpoch"`
+	// LedEpoch is the newest epoch in which its store was master.
+	LedEpoch ha.MasterEpoch `ext:"lsLedEpoch"`
 }
 
 // ReachAdvice is the leading controller's answer to a ReachReport.

@@ -14,8 +14,7 @@ import (
 
 // lease is the right to write until a local, monotonic deadline (HA contracts 6.7).
 // It buys exclusive authority in time; durability never depends on it (P12). A
-// missing grant does nothing, the deadline does; a grant of a lower or equal
-// generation never re-opens it.
+// missing grant does nothing, the deadline does; no delayed grant re-opens it.
 type lease struct {
 	mode       config.WriteLease
 	authority  ha.Authority
@@ -48,7 +47,7 @@ func remaining(g wire.LeaseGrant, elapsed time.Duration) time.Duration {
 }
 
 // install takes a grant for authority a that answers a heartbeat sent at sent, and
-// reports whether it was taken. Only the exact authority and a newer generation
+// reports whether it was taken. Only the exact authority and a newer grant
 // count; an extension never shortens.
 func (l *lease) install(g wire.LeaseGrant, a ha.Authority, sent, now node.Time) bool {
 	invariant.That(now >= sent, "a grant answers a heartbeat of the future: %d after %d", sent, now)
@@ -56,7 +55,10 @@ func (l *lease) install(g wire.LeaseGrant, a ha.Authority, sent, now node.Time) 
 		return false
 	}
 	left := remaining(g, now.Sub(sent))
-	if left <= 0 || l.authority == a && g.Generation <= l.generation {
+	// Controllers that were rolled back count from a lower generation. A grant that was asked for after the
+	// lease had run out is no delayed one.
+	afterEnd := l.deadline != 0 && sent >= l.deadline
+	if left <= 0 || l.authority == a && g.Generation <= l.generation && !afterEnd {
 		return false
 	}
 	l.authority, l.generation = a, g.Generation

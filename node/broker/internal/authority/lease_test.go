@@ -47,6 +47,9 @@ func TestLease(t *testing.T) {
 	if !l.install(grant(4), me, at(3000), at(3001)) {
 		t.Error("a newer grant was refused")
 	}
+	if l.install(grant(1), me, at(10_999), at(11_001)) || !l.install(grant(1), me, at(11_000), at(11_001)) {
+		t.Error("a lower generation counts exactly if it was asked for after the lease had run out")
+	}
 	off := lease{mode: config.LeaseOff}
 	if !off.held(at(1 << 40)) {
 		t.Error("off needs no lease")

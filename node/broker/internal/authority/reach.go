@@ -21,7 +21,7 @@ func (ln *Link) reachReport() wire.ReachReport {
 		DiskMillis: ln.env.DiskDelay(ln.env.Now.Mono).Milliseconds(), StalledMillis: au.stalled(ln.env.Now.Mono).Milliseconds(),
 		Restarted: !au.served && !au.slave.Joined(), ReplicaLease: ln.o.WriteLease == config.LeaseReplicas, Withheld: ln.withheld.order,
 		Reached: wire.ListOf(ln.probes.reached), Probed: ln.probes.known, Log: ln.store.Lineage(), Policy: ln.env.Policy.Stated(),
-		ToldEpoch: ln.store.Told().Epoch, ToldSetEpoch: ln.store.Told().SetEpoch,
+		ToldEpoch: ln.store.Told().Epoch, ToldSetEpoch: ln.store.Told().SetEpoch, LedEpoch: ln.store.Told().Led,
 	}
 	if ln.role.Master() {
 		r.Reached, r.Probed = wire.ListOf(au.master.Reached()), ln.role.Serving()

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"lockstep/internal/event"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
 	"lockstep/node"
@@ -44,6 +45,9 @@ func (au *Authority) takeRole(kind role.Kind, epoch ha.MasterEpoch) {
 	au.role.Take(kind, epoch)
 	au.env.Changed()
 	au.store.SeeEpoch(epoch)
+	if kind == role.Master && au.view.Level >= feature.LostEntries {
+		au.store.NoteLed(epoch)
+	}
 	au.store.SaveSeen()
 	au.store.SaveLoose(kind == role.Master)
 	if kind == role.Master {

@@ -32,6 +32,7 @@ type View struct {
 
 	PolicyWanted bool // see policyOutdated
 	ReplicaLease bool // the set prolongs the lease (P27)
+	mayBeDeposed bool // its master must not act on it (P28)
 }
 
 // ViewOf puts an answer's fields together. An answer without a master has id 0 or
@@ -44,7 +45,7 @@ func ViewOf(master ha.BrokerID, addr string, epoch ha.MasterEpoch, set wire.Sync
 		epoch: epoch, SetEpoch: set.SyncStateSetEpoch, Set: ha.NewIDs(set.SyncStateSet...),
 		Master: master, MasterAddr: addr, MasterHA: m.HAAddress, store: m.Store, boot: m.Boot,
 		MinInSync: m.MinInSync, Floor: m.Floor, unclean: m.Unclean, Members: m.Members, Retained: m.Retained, heard: true,
-		Level: m.GroupLevel, PolicyWanted: m.PolicyWanted, ReplicaLease: m.ReplicaLease,
+		Level: m.GroupLevel, PolicyWanted: m.PolicyWanted, ReplicaLease: m.ReplicaLease, mayBeDeposed: m.MayBeDeposed,
 	}
 }
 
@@ -62,6 +63,8 @@ func (au *Authority) believe(v View) {
 	switch {
 	case v.epoch <= 0 || v.epoch < au.store.Highest():
 		return
+	case v.mayBeDeposed && v.Master == au.store.BrokerID():
+		return // a later answer brings the same record
 	case v.disputes(old):
 		au.env.Emit(event.Event{Kind: event.RequestRefused, Epoch: v.epoch, Broker: v.Master,
 			Text: fmt.Sprintf("epoch %d names master %d after master %d: ignored", v.epoch, v.Master, old.Master)})

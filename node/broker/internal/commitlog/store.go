@@ -81,13 +81,16 @@ func (st *Store) NoteTold(t storage.Told) {
 	if !st.told.Before(t) {
 		return
 	}
-	st.told = t
+	st.told.Epoch, st.told.SetEpoch = t.Epoch, t.SetEpoch
 	if st.role.Serving() && t.Epoch == st.role.Epoch() && st.TakesCaches() {
 		st.SaveSeen()
 	}
 }
 
-// Told is that state.
+// NoteLed keeps the epoch in which this store becomes master. SaveSeen makes it durable.
+func (st *Store) NoteLed(epoch ha.MasterEpoch) { st.told.Led = epoch }
+
+// Told is what NoteTold and NoteLed have kept.
 func (st *Store) Told() storage.Told { return st.told }
 
 // NameLog records the store in which this log began.

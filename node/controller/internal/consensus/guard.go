@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"go.etcd.io/raft/v3"
 	pb "go.etcd.io/raft/v3/raftpb"
 	"google.golang.org/protobuf/encoding/protowire"
 
@@ -98,9 +97,12 @@ func (rf *Raft) receiveReport(s *peers.Session, payload []byte) error {
 }
 
 // admit reports whether Raft may see a peer's message, and removes from it what must not be believed.
-func (rf *Raft) admit(s *peers.Session, m *pb.Message) bool {
+func (rf *Raft) admit(now node.Now, s *peers.Session, m *pb.Message) bool {
 	if rf.state.Level < feature.LostEntries {
 		rf.guard.Trust() // no peer reports
+	}
+	if rf.shuns(m) {
+		return false
 	}
 	term := max(rf.rn.BasicStatus().GetTerm(), 1)
 	if _, blind := unknownField(m, blindField); blind && !s.Blind {
@@ -109,6 +111,7 @@ func (rf *Raft) admit(s *peers.Session, m *pb.Message) bool {
 	}
 	verdict := rf.guard.Admit(m, rf.lastEntry())
 	if verdict == raftnode.Blind && !rf.doubt.blind {
+		term = rf.skipTerms(now, max(term, m.GetTerm()))
 		rf.doubt = doubt{blind: true, term: term}
 	}
 	switch {
@@ -130,30 +133,13 @@ func (rf *Raft) admitFromLeader(m *pb.Message) bool {
 		return false
 	}
 	if at, forked := rf.contradiction(m); forked {
-		rf.discard(fmt.Sprintf("the leader has another entry %d than this controller has committed: the disk of another controller lost confirmed writes", at))
+		rf.meetOtherBranch(m, at)
 		return false
 	}
 	if m.GetType() == pb.MsgHeartbeat {
 		m.Commit = new(min(m.GetCommit(), rf.matchedIn(m.GetTerm())))
 	}
 	return true
-}
-
-// contradiction finds an entry of the leader that differs from one that is applied here. Raft rules that
-// out, and would acknowledge the entry without looking at it. An entry that is only committed proves
-// nothing: the durable log may still hold the one that it replaces.
-func (rf *Raft) contradiction(m *pb.Message) (index uint64, found bool) {
-	for _, theirs := range raftnode.Named(m) {
-		if theirs.Index > rf.Applied {
-			break
-		}
-		term, err := rf.log.Term(theirs.Index)
-		differs := err == nil && term != theirs.Term
-		if differs || errors.Is(err, raft.ErrCompacted) && theirs.Term > rf.appTerm {
-			return theirs.Index, true
-		}
-	}
-	return 0, false
 }
 
 // admitFromFollower keeps a leader from trusting what it remembers of a follower's log from an earlier

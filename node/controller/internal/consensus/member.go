@@ -55,10 +55,11 @@ type Raft struct {
 	snapped uint64 // index of its newest durable snapshot
 	changed uint64 // index of the newest membership change applied
 
-	guard   *raftnode.Guard
-	doubt   doubt
-	matched raftnode.Position // the newest acknowledgement since the start: a leader's term, and how far the logs are equal
-	hasLed  bool              // since the start
+	guard     *raftnode.Guard
+	doubt     doubt
+	strangers strangers
+	matched   raftnode.Position // the newest acknowledgement since the start: a leader's term, and how far the logs are equal
+	hasLed    bool              // since the start
 
 	transfers suspicion.Backoff // of the leadership to followers that hear more
 	pending   []*proposal       // in order of proposal

@@ -229,14 +229,14 @@ func (rf *Raft) Ready() bool {
 func (rf *Raft) sendRaft(m *pb.Message) {
 	rf.noteAck(m)
 	body := rf.announceLevel(raftnode.Encode(raftnode.NewBody(0), m))
-	body = rf.announceBlind(rf.announceHeard(m, body))
+	body = rf.announceFollowed(rf.announceBlind(rf.announceHeard(m, body)))
 	rf.rn.ReportSent(m, rf.mesh.SendPeer(m.GetTo(), body))
 }
 
 // receiveRaft steps a message of a verified peer. The message may still be
 // anything: its end points must be the session's, and it may not claim that this
 // node holds what it does not.
-func (rf *Raft) receiveRaft(now node.Time, s *peers.Session, body []byte) error {
+func (rf *Raft) receiveRaft(now node.Now, s *peers.Session, body []byte) error {
 	m, err := raftnode.Decode(body, s.RaftID, rf.Local.RaftID)
 	if err != nil {
 		return err
@@ -247,7 +247,7 @@ func (rf *Raft) receiveRaft(now node.Time, s *peers.Session, body []byte) error 
 		}
 	}
 	rf.noteLevel(s, m)
-	if !rf.admit(s, m) {
+	if !rf.admit(now, s, m) {
 		return nil
 	}
 	st := rf.rn.BasicStatus()
@@ -258,7 +258,7 @@ func (rf *Raft) receiveRaft(now node.Time, s *peers.Session, body []byte) error 
 	if err := rf.rn.Step(m); err != nil {
 		return nil
 	}
-	rf.considerTransfer(now, s, m)
+	rf.considerTransfer(now.Mono, s, m)
 	return nil
 }
 
@@ -288,7 +288,7 @@ func (rf *Raft) PeerFrame(now node.Now, id node.SessionID, f *wire.Frame) error 
 	case kind == peers.FrameRaft && verified && rf.rn != nil:
 		s.Peer.SpokeAt = now.Mono
 		rf.tickIdle(now.Mono)
-		return rf.receiveRaft(now.Mono, s, payload)
+		return rf.receiveRaft(now, s, payload)
 	case kind == peers.FrameSettings && verified:
 		return rf.receiveSettings(s, payload)
 	case kind == peers.FrameReport && s.Dialed && s.Peer != nil:

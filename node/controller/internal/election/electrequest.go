@@ -62,7 +62,7 @@ func (el *Elections) electAfterBarrier(now node.Now, r *electAsk) {
 	why := el.need(rec, w)
 	switch {
 	case why == noCause:
-		el.env.Reply(r.Session, r.Frame, el.electAnswer(rec, wire.CodeMasterStillExist, "the master is alive"))
+		el.env.Reply(r.Session, r.Frame, el.electAnswer(now.Mono, rec, wire.CodeMasterStillExist, "the master is alive"))
 	case w.electing != 0:
 		el.electRefused(r, "an election is under way: ask again")
 	default:
@@ -88,7 +88,7 @@ func (el *Elections) electRefused(r *electAsk, why string) {
 func (el *Elections) designate(now node.Now, r *electAsk, rec *group.Record, w *watch) {
 	id := r.elect.BrokerID
 	if rec.Elected() && rec.Master == id && !rec.Lost {
-		el.env.Reply(r.Session, r.Frame, el.electAnswer(rec, wire.CodeMasterStillExist, "it is the master"))
+		el.env.Reply(r.Session, r.Frame, el.electAnswer(now.Mono, rec, wire.CodeMasterStillExist, "it is the master"))
 		return
 	}
 	if !r.elect.Known() && el.hasLiveMaster(rec) && el.takesOrders(rec, rec.Master) {
@@ -123,9 +123,9 @@ func (el *Elections) designate(now node.Now, r *electAsk, rec *group.Record, w *
 
 // describeElection describes the record of k after an election command.
 func (el *Elections) describeElection(k group.Key) func(node.Now, state.Outcome) env.Answer {
-	return func(_ node.Now, out state.Outcome) env.Answer {
+	return func(now node.Now, out state.Outcome) env.Answer {
 		if rec := el.state.Group(k); rec != nil && (out.OK() || out.Code == wire.CodeMasterStillExist) {
-			return el.electAnswer(rec, out.Code, out.Remark)
+			return el.electAnswer(now.Mono, rec, out.Code, out.Remark)
 		}
 		return env.Answer{}
 	}
@@ -133,8 +133,8 @@ func (el *Elections) describeElection(k group.Key) func(node.Now, state.Outcome)
 
 // electAnswer reports the record after an election, or the master that stays. The
 // group's addresses are present on success only.
-func (el *Elections) electAnswer(rec *group.Record, code int32, remark string) env.Answer {
-	h := wire.ElectMasterResponse{MasterBrokerID: rec.Master, MasterEpoch: rec.Epoch, SyncStateSetEpoch: rec.SetEpoch, MasterView: el.state.MasterView(rec, el.raft.CurrentTerm())}
+func (el *Elections) electAnswer(now node.Time, rec *group.Record, code int32, remark string) env.Answer {
+	h := wire.ElectMasterResponse{MasterBrokerID: rec.Master, MasterEpoch: rec.Epoch, SyncStateSetEpoch: rec.SetEpoch, MasterView: el.MasterView(now, rec)}
 	if m := rec.Member(rec.Master); m != nil {
 		h.MasterAddress = m.Addr
 	}

@@ -87,7 +87,7 @@ func (el *Elections) tell(now node.Now, rec *group.Record, m *group.Member, n *n
 	n.at = now.Mono.Add(n.pause)
 	n.opaque++
 	h := wire.RoleChanged{
-		MasterEpoch: rec.Epoch, SyncStateSetEpoch: rec.SetEpoch, MasterBrokerID: rec.Master, BrokerName: rec.Group, MasterView: el.state.MasterView(rec, el.raft.CurrentTerm()),
+		MasterEpoch: rec.Epoch, SyncStateSetEpoch: rec.SetEpoch, MasterBrokerID: rec.Master, BrokerName: rec.Group, MasterView: el.MasterView(now.Mono, rec),
 	}
 	if master := rec.Member(rec.Master); master != nil {
 		h.MasterAddress = master.Addr

@@ -6,6 +6,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/controller/internal/group"
 	"lockstep/node/controller/internal/state"
+	"lockstep/node/wire"
 )
 
 // outdated returns the command that discards a record of which a broker knows a newer state, or nil (P28).
@@ -18,7 +19,7 @@ func (el *Elections) outdated(rec *group.Record) *state.Distrust {
 		if o == nil {
 			continue
 		}
-		told := group.Version{Epoch: o.Reach.ToldEpoch, SetEpoch: o.Reach.ToldSetEpoch}
+		told := group.Version{Epoch: o.Reach.ToldEpoch, SetEpoch: o.Reach.ToldSetEpoch, Led: o.Reach.LedEpoch}
 		if rec.OutdatedBy(o.Life.Broker, told) {
 			return &state.Distrust{Key: rec.Key, Broker: o.Life.Broker, Reported: told}
 		}
@@ -55,18 +56,26 @@ func (el *Elections) vouch(now node.Now, rec *group.Record, w *watch) (proposed 
 	return proposed
 }
 
-// MayBeDeposed reports whether a member that has not reported yet may have won a lost election. The record's master
-// must then acknowledge nothing without that member, whose later epoch would outrank those messages. So it may not
-// change its set, and gets a lease only if it waits for the whole set.
+// MayBeDeposed reports whether a replica may have won a lost election. The record's master must then acknowledge
+// nothing without that replica, whose later epoch would outrank those messages. It goes on with what it knew before:
+// it may not change its set, takes no news from the record, and gets a lease only if it waits for its whole set.
+// The record does not say who could have won, because it may hold entries that were appended after the logs parted.
 func (el *Elections) MayBeDeposed(now node.Time, rec *group.Record) bool {
 	if el.lead == nil || !rec.Elected() || !rec.Doubted && !el.raft.InDoubt() {
 		return false
 	}
 	since := el.lead.watch(rec.Key).doubtedAt
-	if since == 0 || el.raft.InDoubt() {
+	if since == 0 || el.raft.InDoubt() || el.outdated(rec) != nil {
 		return true
 	}
-	return now < since.Add(el.o.RestartedElectionWait) && !el.allReported(rec, rec.History(), since)
+	return now < since.Add(el.o.RestartedElectionWait) && !el.allReported(rec, rec.Leaders(), since)
+}
+
+// MasterView is what an answer or a notice says of a record.
+func (el *Elections) MasterView(now node.Time, rec *group.Record) wire.MasterView {
+	view := el.state.MasterView(rec, el.raft.CurrentTerm())
+	view.MayBeDeposed = el.MayBeDeposed(now, rec)
+	return view
 }
 
 // allReported reports whether each of the brokers has sent a report at or after since.

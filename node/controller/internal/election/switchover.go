@@ -42,7 +42,7 @@ func (el *Elections) takesOrders(rec *group.Record, id ha.BrokerID) bool {
 
 func (el *Elections) beginSwitch(now node.Now, r *env.Request, rec *group.Record, to ha.BrokerID, k wire.Consent) {
 	if to == rec.Master && el.hasLiveMaster(rec) {
-		el.env.Reply(r.Session, r.Frame, el.electAnswer(rec, wire.CodeSuccess, "it is the master"))
+		el.env.Reply(r.Session, r.Frame, el.electAnswer(now.Mono, rec, wire.CodeSuccess, "it is the master"))
 		return
 	}
 	to, why := el.switchTarget(now.Mono, rec, to)
@@ -84,7 +84,7 @@ func (el *Elections) settleSwitch(now node.Now, rec *group.Record, w *watch) {
 	switch s := w.switchover; {
 	case s == nil:
 	case rec.Epoch != s.epoch && rec.Master == s.to:
-		el.endSwitch(w, el.electAnswer(rec, wire.CodeSuccess, ""))
+		el.endSwitch(w, el.electAnswer(now.Mono, rec, wire.CodeSuccess, ""))
 	case rec.Epoch != s.epoch:
 		el.endSwitch(w, env.Answer{Code: wire.CodeElectMasterFailed, Remark: fmt.Sprintf("broker %d was elected instead of %d, which failed or fell behind", rec.Master, s.to)})
 	case now.Mono >= s.deadline:

@@ -6,6 +6,8 @@ import "lockstep/internal/ha"
 type Version struct {
 	Epoch    ha.MasterEpoch
 	SetEpoch ha.SetEpoch
+	// Led is the newest epoch in which the reporting store was master.
+	Led ha.MasterEpoch
 }
 
 // maxSetEpochJump bounds how far a reported set epoch is believed above the record's. It leaves room for some lost recoveries.
@@ -21,5 +23,7 @@ func (r *Record) OutdatedBy(id ha.BrokerID, told Version) bool {
 	if !r.Believable(told.Epoch) || told.SetEpoch < 0 || told.SetEpoch >= ha.MaxSetEpoch || told.SetEpoch-r.SetEpoch > maxSetEpochJump {
 		return false
 	}
-	return told.Epoch > r.Epoch || told.Epoch == r.Epoch && told.SetEpoch > r.SetEpoch
+	// Anybody may send the notice that makes a master, so that counts only against a doubted record.
+	wonLostElection := told.Led > r.Epoch && r.Believable(told.Led) || told.Led == r.Epoch && id != r.Master
+	return r.Doubted && wonLostElection || told.Epoch > r.Epoch || told.Epoch == r.Epoch && told.SetEpoch > r.SetEpoch
 }

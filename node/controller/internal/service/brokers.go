@@ -88,12 +88,12 @@ func (sv *Service) ReplicaInfoRequest(now node.Now, id node.SessionID, f *wire.F
 		return
 	}
 	r := env.Requester(id, f)
-	sv.raft.QueueRead(now, r, func(node.Now) {
-		sv.answerReplicaInfo(r, group.Key{Cluster: h.ClusterName, Group: h.BrokerName}, h.Address)
+	sv.raft.QueueRead(now, r, func(now node.Now) {
+		sv.answerReplicaInfo(now.Mono, r, group.Key{Cluster: h.ClusterName, Group: h.BrokerName}, h.Address)
 	}, nil)
 }
 
-func (sv *Service) answerReplicaInfo(r *env.Request, key group.Key, addr string) {
+func (sv *Service) answerReplicaInfo(now node.Time, r *env.Request, key group.Key, addr string) {
 	k, err := sv.state.Resolve(key)
 	rec := sv.state.Group(k)
 	if err != nil {
@@ -104,7 +104,7 @@ func (sv *Service) answerReplicaInfo(r *env.Request, key group.Key, addr string)
 		sv.env.Refuse(r.Session, r.Frame, wire.CodeBrokerMetadataNotExist, "broker group %q is unknown", key.Group)
 		return
 	}
-	h := wire.ReplicaInfoResponse{MasterBrokerID: rec.Master, MasterEpoch: rec.Epoch, MasterView: sv.state.MasterView(rec, sv.raft.CurrentTerm())}
+	h := wire.ReplicaInfoResponse{MasterBrokerID: rec.Master, MasterEpoch: rec.Epoch, MasterView: sv.elections.MasterView(now, rec)}
 	if m := rec.Member(rec.Master); m != nil {
 		h.MasterAddress = m.Addr
 	}
@@ -151,7 +151,7 @@ func (sv *Service) AlterRequest(now node.Now, id node.SessionID, f *wire.Frame) 
 	cmd.ReplicaLease = h.ReplicaLease && h.Policy == ha.AckAll && sv.state.Level >= feature.ReplicaLease
 	if rec := sv.state.Group(k); rec != nil {
 		if sv.elections.MayBeDeposed(now.Mono, rec) {
-			sv.env.Refuse(id, f, wire.CodeSystemBusy, "the controllers may have lost an election of %s, and wait for a report of each member; nothing was done", k)
+			sv.env.Refuse(id, f, wire.CodeSystemBusy, "the controllers may have lost an election of %s, and wait for a report of each replica; nothing was done", k)
 			return
 		}
 		cmd.Alive, cmd.Floor = sv.brokers.AliveIDs(now.Mono, rec), min(h.Floor, sv.heardEnd(rec))
@@ -196,7 +196,7 @@ func (sv *Service) registerAnswer(now node.Now, id node.SessionID, asked node.Ti
 			Level: cmd.Level, Reach: reach,
 		})
 	}
-	h := wire.RegisterToControllerResponse{ClusterName: cmd.Key.Cluster, BrokerName: cmd.Key.Group, MasterBrokerID: ha.NoBroker, MasterView: sv.state.MasterView(rec, sv.raft.CurrentTerm())}
+	h := wire.RegisterToControllerResponse{ClusterName: cmd.Key.Cluster, BrokerName: cmd.Key.Group, MasterBrokerID: ha.NoBroker, MasterView: sv.elections.MasterView(now.Mono, rec)}
 	if m.Reused {
 		h.BootFloor = m.BootFloor
 	}

@@ -1,10 +1,12 @@
 package worlds
 
 import (
+	"bytes"
 	"slices"
 	"time"
 
 	"lockstep/internal/event"
+	"lockstep/node/controller"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/steps"
 	"lockstep/sim"
@@ -26,44 +28,82 @@ func mayLoseEntries(s *harness.Setup) bool {
 func (g *swarm) forgetRecord() {
 	g.next = step{cue: cue{acked, 1, g.failover()}, after: g.failover()}
 	g.add(step{verb: snapshotDisk, target: controllers})
-	away := g.brief()
-	if g.Rnd.Chance(1, 2) {
-		g.add(step{verb: sim.CrashExit, target: follower}) // until the entries are lost
-		away = g.between(0, returnWithin)
-	}
-	due := g.failover()
-	if g.Rnd.Chance(2, 3) {
-		due = g.Setup.NotCatchup + g.Setup.CheckSet + time.Second
-		g.partition(harness.Pick(g.Rnd, successor, laggard)+"|"+servers, due+time.Second)
-		g.on(due, event.SetAdopted)
-	} else {
-		g.stop(master, due+time.Second)
-		g.on(due, event.Serving)
+	away, targets := g.between(0, returnWithin), harness.Pick(g.Rnd, others, others, master, brokers)
+	switch g.Rnd.Intn(5) {
+	case 0: // all are rolled back
+		away = g.brief()
+		g.changeRecord()
+	case 1:
+		g.splitWithProposal()
+		targets = master
+	case 2: // before the winner has changed its set
+		g.splitWithBallot()
+		g.add(step{verb: loseEntries, target: master, lasts: harness.Pick(g.Rnd, g.brief(), away)})
+		return
+	default:
+		g.add(step{verb: sim.CrashExit, target: harness.Pick(g.Rnd, follower, leader)})
+		for range g.Rnd.Intn(3) { // each restart beside the absent one skips terms
+			g.next.after = 4 * time.Second
+			g.add(step{verb: sim.CrashExit, target: leader, lasts: g.brief()})
+			g.next.after = 4 * time.Second
+		}
+		g.changeRecord()
 	}
 	g.add(step{verb: burst, target: "@clients"})
 	g.next.after = g.between(100*time.Millisecond, 900*time.Millisecond)
-	g.add(step{verb: loseEntries, target: harness.Pick(g.Rnd, others, others, master, brokers), lasts: away})
+	g.add(step{verb: loseEntries, target: targets, lasts: away})
 }
 
-// loseEntries ends all faults, and rolls the controllers back to their images. If one of them is down, the leader
-// is gone for good and the third is rolled back. Otherwise all are, and nobody doubts: they start after the brokers.
+// changeRecord causes a change of the set or an election, and aims the next step at its end.
+func (g *swarm) changeRecord() {
+	if g.Rnd.Chance(2, 3) {
+		due := g.Setup.NotCatchup + g.Setup.CheckSet + 4*time.Second
+		g.partition(harness.Pick(g.Rnd, successor, laggard)+"|"+servers, due+time.Second)
+		g.on(due, event.SetAdopted)
+		return
+	}
+	due := g.failover() + 4*time.Second
+	g.stop(master, due+time.Second)
+	g.on(due, event.Serving)
+}
+
+// splitWithProposal leaves the leading controller with the master's proposal to drop a slave, which the other
+// controllers then elect.
+func (g *swarm) splitWithProposal() {
+	due := g.Setup.NotCatchup + g.Setup.CheckSet + time.Second
+	long := due + 3*g.failover()
+	g.add(step{verb: sim.Cut, target: successor + "|" + brokers, lasts: long})
+	g.next = step{cue: cue{cueName(event.AlterProposed.String()), 1, due}}
+	g.add(step{verb: sim.Cut, target: others + "," + leader + "|" + servers, lasts: long})
+	g.on(2*g.failover(), event.Serving)
+}
+
+// splitWithBallot leaves the leading controller with the election of one slave, while the other controllers elect another.
+func (g *swarm) splitWithBallot() {
+	long := 3 * g.failover()
+	g.add(step{verb: sim.Cut, target: successor + "," + leader + "|" + servers, lasts: long})
+	g.add(step{verb: sim.CrashExit, target: master, lasts: long})
+	g.next = step{cue: cue{cueName(event.Serving.String()), 1, 2 * g.failover()}}
+}
+
+// loseEntries ends all faults, and rolls controllers back to their images. If one lags, the leader goes away and the
+// third is rolled back. Otherwise all are, and nobody doubts: they start after the brokers.
 func (c *chain) loseEntries(s step) {
 	r, targets := c.run, c.resolve(s.target)
 	all, holder := r.Resolve(controllers), r.Resolve(leader)
-	restored := slices.DeleteFunc(slices.Clone(all), func(n string) bool { return r.World.Machine(n) == nil })
-	down := s.lasts + time.Second
-	if len(restored) < len(all) {
+	restored, down := c.upToDate(), s.lasts+time.Second
+	blind := len(restored) < len(all)
+	if blind {
 		restored, down = steps.Others(restored, holder...), time.Second
 	}
-	crash := &sim.Fault{Kind: sim.CrashExit, Nodes: targets, For: int64(max(s.lasts, time.Millisecond))}
-	if len(holder) == 0 || !c.coversLostEntries(restored, crash) {
+	if len(holder) == 0 || s.lasts > returnWithin || !c.coversLostEntries(restored) {
 		r.Mark(sparedMark)
 		return
 	}
 	r.Mark(entriesLostMark)
-	if len(restored) < len(all) {
-		r.Gone = append(r.Gone, holder...)
-		r.Strike(sim.CrashExit, 0, holder...)
+	var absence *sim.Fault
+	if blind {
+		absence, r.Judge.LostBranch = r.Strike(sim.CrashExit, 0, holder...), holder[0]
 	}
 	r.Operate(func() { r.Strike(sim.WipeDisk, down, restored...) })
 	for _, n := range restored {
@@ -75,15 +115,29 @@ func (c *chain) loseEntries(s step) {
 			r.End(f)
 		}
 	}
-	c.strike(crash)
+	if len(targets) > 0 {
+		c.strike(&sim.Fault{Kind: sim.CrashExit, Nodes: targets, For: int64(max(s.lasts, time.Millisecond))})
+	}
 	for g := range r.Setup.Groups {
 		c.budget.forgot[harness.GroupName(g)] = r.Truth.Refresh(harness.GroupName(g)).Epoch
 	}
 	c.until = r.World.Now() + int64(max(down, s.lasts))
+	if blind {
+		c.returnHolder(absence)
+	}
+}
+
+// upToDate lists the controllers that run and have applied the whole log.
+func (c *chain) upToDate() []string {
+	_, most := c.run.MostApplied()
+	return slices.DeleteFunc(c.run.Resolve(controllers), func(n string) bool {
+		x, up := c.run.World.Machine(n).(*controller.Controller)
+		return !up || x.Applied() < most
+	})
 }
 
 // coversLostEntries reports whether this would be the only fault of the model, and the images are of the present stores.
-func (c *chain) coversLostEntries(restored []string, crash *sim.Fault) bool {
+func (c *chain) coversLostEntries(restored []string) bool {
 	if c.budget.forgive(); !mayLoseEntries(&c.run.Setup) || len(c.budget.counted)+len(c.budget.forgot)+len(c.run.Gone) > 0 {
 		return false
 	}
@@ -92,6 +146,28 @@ func (c *chain) coversLostEntries(restored []string, crash *sim.Fault) bool {
 			return false
 		}
 	}
-	usable := func(n string) bool { return c.past.snapshots[n].taken > c.past.controllerReplaced }
-	return len(restored) > 0 && crash.For <= int64(returnWithin) && !slices.ContainsFunc(restored, func(n string) bool { return !usable(n) })
+	replaced := func(n string) bool { return c.past.snapshots[n].taken <= c.past.controllerReplaced }
+	return len(restored) > 0 && !slices.ContainsFunc(restored, replaced)
+}
+
+// returnHolder starts the controller with the lost entries once the others have gone on. It must come to their state.
+func (c *chain) returnHolder(absence *sim.Fault) {
+	r := c.run
+	const wentOn = 10 * time.Second
+	if !r.World.Run(r.World.Now() + int64(wentOn)) {
+		return
+	}
+	r.End(absence)
+	holder := r.Judge.LostBranch
+	await(r, "branches-differ", func() string {
+		x, up := r.World.Machine(holder).(*controller.Controller)
+		rest, applied := r.MostApplied()
+		if !up || rest == nil || notVoting(r) != "" || x.Applied() != applied {
+			return holder + " has not joined the other controllers"
+		}
+		own, _ := x.State()
+		theirs, _ := rest.State()
+		return steps.Unless(bytes.Equal(own.Encode(), theirs.Encode()), holder+" has another state than the other controllers")
+	})
+	r.Judge.LostBranch = ""
 }

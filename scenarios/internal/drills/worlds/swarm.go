@@ -61,7 +61,7 @@ func denseFaults(c *harness.Cast) (plan []*sim.Fault) {
 		g.add(step{verb: mend, target: servers})
 	}
 	switch {
-	case c.Setup.Strict && mayLoseEntries(c.Setup) && c.Rnd.Chance(1, 3):
+	case c.Setup.Strict && mayLoseEntries(c.Setup) && c.Rnd.Chance(1, 2):
 		g.forgetRecord()
 	case c.Setup.Strict:
 		g.lastBlow()

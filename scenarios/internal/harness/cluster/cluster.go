@@ -85,9 +85,10 @@ func (c *Cluster) ScanLog(group string, b ha.BrokerID, off ha.LogOffset, see fun
 // MostApplied is the running controller that applied most of the log, nil when
 // none runs, and the index it covers.
 func (c *Cluster) MostApplied() (best *controller.Controller, index uint64) {
+	lost := c.Judge.LostBranch
 	for i := range c.controllers {
 		c, ok := c.controllers[i].Machine().(*controller.Controller)
-		if ok && (best == nil || c.Applied() > index) {
+		if ok && (lost == "" || setup.ControllerNode(i) != lost) && (best == nil || c.Applied() > index) {
 			best, index = c, c.Applied()
 		}
 	}

@@ -2,7 +2,6 @@ package judge
 
 import (
 	"maps"
-	"math"
 	"slices"
 	"strings"
 	"time"
@@ -37,6 +36,7 @@ type Judge struct {
 	Marks      map[string]int
 	Truncated  int64
 	Rollbacks  int      // of the controllers' log
+	LostBranch string   // the controller that may still hold the entries which the last rollback has lost
 	FirstFault int64    // 0 while none
 	Struck     []Struck // every fault that began, actions left out
 	LastHeal   int64
@@ -121,7 +121,7 @@ func (j *Judge) see(e event.Event) {
 	if e.Group == "" && setup.IsBroker(e.Node) {
 		e.Group = setup.GroupOf(e.Node)
 	}
-	if j.Invariants.Again(e) {
+	if j.takesLostPlace(e) || j.Invariants.Again(e) {
 		return
 	}
 	j.Invariants.See(e)
@@ -487,14 +487,6 @@ func (j *Judge) Replaced(node, why string) {
 func (j *Judge) ControllersWiped() {
 	j.truth.Forgotten()
 	j.Invariants.Forget()
-}
-
-// ControllersRolledBack notes that every running controller has lost the newest committed entries. Their log
-// goes on differently, and reads of a record may be stale until the next election.
-func (j *Judge) ControllersRolledBack() {
-	j.ControllersWiped()
-	j.Rollbacks++
-	j.Records.staleUntil = math.MaxInt64
 }
 
 // Answering is the epoch in which a broker answers now, 0 if none.

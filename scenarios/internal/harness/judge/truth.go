@@ -56,6 +56,7 @@ type groupTruth struct {
 	all  ha.IDs          // once every replica has its id
 	sets map[ha.MasterEpoch]ha.IDs
 	last *controller.Record // replaced, never changed
+	lost *controller.Record // what last was when the controllers were rolled back
 	seen uint64             // log index that last covers
 
 	expired ha.LogOffset // see Expired

@@ -72,7 +72,7 @@ func (w *Watch) raftStore(name string) (stored *raftstore.Recovered, ok bool) {
 		o := raftstore.Options{Node: setup.ControllerID(name), NewStore: "unused"}
 		_, d.stored, d.err = raftstore.Open(raftstore.StoreFile, disk.CrashClone(vfs.PowerLoss, vfs.KeepNothing), setup.ControllerDir, o)
 		w.raftDisks[name] = d
-		givenUp := d.err != nil && w.judge.Emptied(name) && strings.Contains(d.err.Error(), "have shown that it lost acknowledged writes")
+		givenUp := d.err != nil && (w.judge.Emptied(name) || w.judge.Rollbacks > 0) && strings.Contains(d.err.Error(), "have shown that it lost acknowledged writes")
 		if d.err != nil && !givenUp && !w.judge.Damaged(name) {
 			w.fail("store-unreadable", "%s could not start after a power loss now: %v", name, d.err)
 		}
@@ -82,7 +82,7 @@ func (w *Watch) raftStore(name string) (stored *raftstore.Recovered, ok bool) {
 
 // look checks a controller whose state has advanced. It returns nil for other nodes.
 func (c *controllers) look(name string) *member {
-	if name[0] != 'c' {
+	if name[0] != 'c' || name == c.w.judge.LostBranch {
 		return nil
 	}
 	machine, _ := c.w.world.Machine(name).(*controller.Controller)
@@ -166,7 +166,7 @@ func (c *controllers) checkState(who string, state *controller.State, index uint
 // OnDisk checks each snapshot that a controller stores.
 func (c *controllers) OnDisk(name string, r *storage.Result) {
 	request, _ := r.Op.Raft.(*raftstore.Request)
-	if request == nil {
+	if request == nil || name == c.w.judge.LostBranch {
 		return
 	}
 	if !slices.Contains(c.w.controllerNodes, name) {

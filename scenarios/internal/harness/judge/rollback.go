@@ -1,0 +1,29 @@
+package judge
+
+import (
+	"math"
+
+	"lockstep/internal/event"
+	"lockstep/scenarios/internal/harness/setup"
+)
+
+// ControllersRolledBack notes that every running controller has lost the newest committed entries. Their log
+// goes on differently, and reads of a record may be stale until the next election.
+func (j *Judge) ControllersRolledBack() {
+	for _, g := range j.truth.groups {
+		g.lost = g.last
+	}
+	j.ControllersWiped()
+	j.Rollbacks++
+	j.Records.staleUntil = math.MaxInt64
+}
+
+// takesLostPlace reports whether controllers that were rolled back commit a state whose epochs were in use already.
+// Such a state never comes into force, so a broker that acts on it is judged as one without authority.
+func (j *Judge) takesLostPlace(e event.Event) bool {
+	if j.Rollbacks == 0 || e.Kind != event.Elected && e.Kind != event.SetAltered || !setup.IsController(e.Node) {
+		return false
+	}
+	lost := j.truth.Group(e.Group).lost
+	return lost != nil && (e.Epoch < lost.Epoch || e.Epoch == lost.Epoch && (e.Kind == event.Elected || e.SetEpoch <= lost.SetEpoch))
+}
