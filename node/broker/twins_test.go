@@ -66,3 +66,14 @@ func TestGRPCClientBehindTwoProxiesIsOneConsumer(t *testing.T) {
 		t.Errorf("the warnings are %q", warned)
 	}
 }
+
+func TestConsumerThatReconnectedLeavesWithItsOldConnection(t *testing.T) {
+	h := newBench(t, benchOptions())
+	for _, s := range []node.SessionID{2, 3} {
+		h.ok(h.heartbeat(s, "same", "G", sub("T", "*", 1)))
+	}
+	h.ok(h.callOn(3, wire.ReqUnregisterClient, &wire.UnregisterClientRequest{ClientID: "same", ConsumerGroup: "G"}, nil))
+	if ids := h.consumers("G"); ids != nil || h.b.consume.Clients() != 0 {
+		t.Errorf("%q remain", ids)
+	}
+}

@@ -204,6 +204,7 @@ func (cs *Service) ServeUnregister(now node.Now, s node.SessionID, f *wire.Frame
 	}
 	for _, r := range [...]registration{{h.ProducerGroup, h.ClientID, true}, {h.ConsumerGroup, h.ClientID, false}} {
 		if r.group != "" {
+			cs.clients.dropLingering(r, s)
 			cs.clients.leave(r, s)
 			cs.clients.forget(s, r)
 		}

@@ -78,6 +78,23 @@ func (t *clientTable) removeTwin(m *member, s node.SessionID) bool {
 	return true
 }
 
+// dropLingering ends the older connections of a consumer that unregisters on session s, unless one has been seen
+// alive since. They would keep its queues without a reader. A true twin registers again with its next heartbeat.
+func (t *clientTable) dropLingering(r registration, s node.SessionID) {
+	g := t.consumers[r.group]
+	if r.producer || g == nil {
+		return
+	}
+	i, found := g.members.find(r.clientID)
+	if !found || g.members[i].session != s || g.members[i].twins.warned {
+		return
+	}
+	for _, old := range slices.Clone(g.members[i].twins.others) {
+		t.leave(r, old.session)
+		t.forget(old.session, r)
+	}
+}
+
 // warnOfTwins logs the shared ids that a heartbeat has revealed.
 func (cs *Service) warnOfTwins() {
 	for _, text := range cs.clients.shared {
