@@ -8,7 +8,7 @@ import (
 
 const (
 	// maxFields bounds the fields of a request at all depths. A send of maxEntries messages with
-	// maxProperties each has 160,000.
+	// 128 properties each has 160,000.
 	maxFields = 1 << 18
 	// fieldBytes is about what one field takes once it is decoded, beside its content.
 	fieldBytes = 96
