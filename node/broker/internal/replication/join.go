@@ -81,8 +81,8 @@ func (sl *Slave) stayApart(e *recovery.Evidence, plan recovery.Plan) {
 		u.next = sl.env.Now.Mono.Add(refusedPause)
 		if plan.Reason == recovery.StillInSet {
 			sl.link.PollNow()
-		} else if u.told == "" {
-			u.told = explain(e, plan)
+		} else if u.told == "" || u.toldReason != plan.Reason {
+			u.told, u.toldReason = explain(e, plan), plan.Reason
 			sl.announceRebuild(u.told)
 		}
 	}

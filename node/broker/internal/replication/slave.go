@@ -87,7 +87,8 @@ type upstream struct {
 	// sample is the evidence by which this log must start over, while the master's first records are awaited.
 	sample *recovery.Evidence
 	// told is what RebuildNeeded has said of a refusal that the slave goes on trying against.
-	told string
+	told       string
+	toldReason recovery.Reason
 	// refusals counts how often in a row the master of this epoch has refused, and refusal is its last reason.
 	refusals int
 	refusal  string
