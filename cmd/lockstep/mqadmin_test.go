@@ -36,6 +36,7 @@ func TestMqadminPrintsWhatScriptsMatch(t *testing.T) {
 		{"mqadmin topicRoute -t T", 0, `(?s)"brokerName":"broker-a".*"readQueueNums":4,`},
 		{"mqadmin topicRoute -t T -l", 0, `(?m)^DefaultCluster +broker-a +\{0=BROKER\} +4 +3 +6$`},
 		{"mqadmin updateTopic -b BROKER -t Ordered -o true -a +message.type=FIFO", 0, `orderConf=\[broker-a:8\]`},
+		{"mqadmin topicList", 0, `(?m)^Ordered$`},
 		{"admin topic create Ordered --type NORMAL", 1, `other settings`},
 		{"admin topic create Ordered --type FIFO", 0, `has topic`},
 		{`mqadmin updateSubGroup -c DefaultCluster -g G -r 3 -o true -p {"type":"EXPONENTIAL"}`, 0,
@@ -55,10 +56,17 @@ func TestMqadminPrintsWhatScriptsMatch(t *testing.T) {
 		{"mqadmin help updateTopic", 0, `--writeQueueNums`},
 	} {
 		var out bytes.Buffer
-		code := run(strings.Fields(strings.ReplaceAll(step.line, "BROKER", broker)), &out, &out)
-		matches := regexp.MustCompile(strings.ReplaceAll(step.pattern, "BROKER", broker)).Match(out.Bytes())
-		falseSuccess := code != 0 && strings.Contains(out.String(), "success")
-		if code != step.code || !matches || falseSuccess {
+		var code int
+		passes := func() bool {
+			out.Reset()
+			code = run(strings.Fields(strings.ReplaceAll(step.line, "BROKER", broker)), &out, &out)
+			matches := regexp.MustCompile(strings.ReplaceAll(step.pattern, "BROKER", broker)).Match(out.Bytes())
+			falseSuccess := code != 0 && strings.Contains(out.String(), "success")
+			return code == step.code && matches && !falseSuccess
+		}
+		if step.code == 0 { // as scripts do: the name server learns of a change later than the broker
+			until(t, step.line+" prints "+step.pattern, passes)
+		} else if !passes() {
 			t.Errorf("%s: code %d, want %d and %s in\n%s", step.line, code, step.code, step.pattern, &out)
 		}
 	}
