@@ -6,7 +6,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-	"time"
 )
 
 // Report is the result of a Trial.
@@ -16,7 +15,6 @@ type Report struct {
 	Failing  []uint64 // seeds that fail without any mutant, and so kill none
 	Estimate bool     // see Trial.Together
 	Runs     int
-	CPU      time.Duration // of the runs that ended by themselves
 }
 
 // tally counts mutants by their fate.
@@ -54,7 +52,7 @@ func (r *Report) String() string {
 	r.table(&b, "operator", func(o Outcome) string { return string(o.Operator) })
 	r.table(&b, "package", func(o Outcome) string { return path.Dir(o.File) })
 	b.WriteString(r.total().row("all"))
-	fmt.Fprintf(&b, "\n%s, in %d runs and %.0f s of CPU time\n", r.Rate(), r.Runs, r.CPU.Seconds())
+	fmt.Fprintf(&b, "\n%s, in %d runs\n", r.Rate(), r.Runs)
 	if r.Estimate {
 		b.WriteString("This is an estimate, because survivors shared their worlds.\n")
 	}

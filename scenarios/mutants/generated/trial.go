@@ -16,6 +16,9 @@ const (
 	// A world with mutants hangs if it takes hangFactor times as long as without them, and hangMargin more.
 	hangFactor = 10
 	hangMargin = 3 * time.Second
+	// A group is given up sooner, because that decides nothing: its halves are tried next.
+	groupFactor = 2
+	groupMargin = time.Second
 	// quietGroup is how many mutants that seldom change a run share one.
 	quietGroup = 12
 	// A mutant seldom changes a run if it has changed less than one in quietRatio.
@@ -182,7 +185,11 @@ func (w *world) groups() (groups [][]mutation.ID) {
 
 // try runs the world with a group of mutants, and halves the group until it is clear what each does.
 func (w *world) try(ctx context.Context, group []mutation.ID) error {
-	r, err := w.run(ctx, group, hangFactor*w.baseline.cpu+hangMargin)
+	limit := hangFactor*w.baseline.cpu + hangMargin
+	if len(group) > 1 {
+		limit = groupFactor*w.baseline.cpu + groupMargin
+	}
+	r, err := w.run(ctx, group, limit)
 	if err != nil {
 		return err
 	}
@@ -230,9 +237,6 @@ func (w *world) runOnce(ctx context.Context, j job) (result, error) {
 	if r.breach {
 		w.runner.close()
 	}
-	w.locked(func() {
-		w.report.Runs++
-		w.report.CPU += r.cpu
-	})
+	w.locked(func() { w.report.Runs++ })
 	return r, err
 }

@@ -19,10 +19,9 @@ import (
 // forgets anything. Each write, sync and cut of the log and each save of the vote is a step of its
 // own, and the member may crash between any two steps.
 
-const (
-	member   ha.BrokerID = 1
-	maxTerms             = 8
-)
+const member ha.BrokerID = 1
+
+const maxTerms = 8
 
 const (
 	votes        mark = "the member grants a vote"
