@@ -20,15 +20,20 @@ import (
 )
 
 // checkWritable finds a volume of another user before the store is touched. It walks the consume
-// queues, because those are first written after sends were acknowledged.
+// queues, because those are first written after sends were acknowledged. With many queues that
+// is the longest part of a start, so several topics are walked at once.
 func (p storePaths) checkWritable() error {
-	for _, name := range []string{".", commitLogDir, "config", "lockstep"} {
+	const queuesDir = "consumequeue"
+	for _, name := range []string{".", commitLogDir, "config", "lockstep", queuesDir} {
 		if err := deniesWrites(filepath.Join(p.root, name)); err != nil {
 			return err
 		}
 	}
-	return filepath.WalkDir(filepath.Join(p.root, "consumequeue"), func(path string, _ fs.DirEntry, _ error) error {
-		return deniesWrites(path) // opening the store reports other errors
+	topics, _ := os.ReadDir(filepath.Join(p.root, queuesDir)) // opening the store reports other errors
+	return vfs.Each(vfs.OS(p.root), len(topics), func(i int) error {
+		return filepath.WalkDir(filepath.Join(p.root, queuesDir, topics[i].Name()), func(path string, _ fs.DirEntry, _ error) error {
+			return deniesWrites(path)
+		})
 	})
 }
 
