@@ -127,5 +127,5 @@ func (b bar) draw(d *drawing, parity, y int) {
 }
 
 func (r row) withoutUnit() string {
-	return strings.NewReplacer(", ms", "", ", MiB", "", "µs/", "per ").Replace(string(r))
+	return strings.NewReplacer(" a cold backlog, ms", " cold reads", ", ms", "", ", MiB", "", "µs/", "per ").Replace(string(r))
 }

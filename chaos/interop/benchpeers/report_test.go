@@ -65,7 +65,7 @@ func TestEachAsyncSystemHasItsOwnRatios(t *testing.T) {
 }
 
 func TestTheManualGetsEveryTable(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/benchmarks.md")
+	manual, err := os.ReadFile("../../../docs/performance.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -81,7 +81,7 @@ func TestTheManualGetsEveryTable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, got, "| sync: rocketmq-sync | 150 | +10% | **no** | 20 |", "## Failover times")
+	wantAll(t, got, "| sync: rocketmq-sync | 150 | +10% | **no** | 20 |", "## Tuning")
 	if n := strings.Count(got, "| 64 producers |"); n != len(parts) || strings.Count(got, "| 64 producers | 4,321 |") != n {
 		t.Errorf("old and new rows are mixed:\n%s", got)
 	}
