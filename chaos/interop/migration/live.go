@@ -186,7 +186,7 @@ func (m *liveMove) checkOrderly(ctx context.Context, from, to *side) error {
 
 // admin runs lockstep admin. If killAt is set, it must print that text, and is killed at once.
 func (m *liveMove) admin(ctx context.Context, killAt string, args ...string) error {
-	cmd := exec.CommandContext(ctx, m.binary, append([]string{"admin", "-n", javamq.NameServerAddr, "--timeout", "15s"}, args...)...)
+	cmd := exec.CommandContext(ctx, m.binary, append([]string{"admin", "-n", javamq.NameServerAddr, "--timeout", "1m"}, args...)...)
 	cmd.Stdout = os.Stdout
 	progress, err := cmd.StderrPipe()
 	if err := errors.Join(err, cmd.Start()); err != nil {

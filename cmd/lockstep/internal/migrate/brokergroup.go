@@ -159,7 +159,7 @@ func (g *brokerGroup) admitsStrangers() (bool, error) {
 	c, err := g.world.dial(g.addr, asStranger)
 	if err == nil {
 		defer c.Close()
-		_, err = c.Call(wire.NewRequest(wire.ReqGetBrokerRuntimeInfo, 0, nil, nil))
+		_, err = c.Call(wire.NewRequest(wire.ReqGetBrokerConfig, 0, nil, nil))
 	}
 	if err != nil && !answered(err) {
 		return false, g.failed(err)
