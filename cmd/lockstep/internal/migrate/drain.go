@@ -24,7 +24,7 @@ func (m *Move) Drain() (last []Obligation, notes []string, err error) {
 	err = m.repeat(func() (string, error) {
 		l, err := m.look(forVerdict)
 		if err != nil {
-			still, m.timerQueue = stillness{}, timerQueueEnd{} // downtime can postpone what is pending
+			still = stillness{}
 			last = []Obligation{{Rule: RuleListed, State: StateUnseen, Detail: err.Error()}}
 			return "", err
 		}

@@ -54,8 +54,7 @@ type inventory struct {
 	consumers map[string]wire.ConsumerConnection // every group that is stored or has offsets, connected or not
 	readers   map[string]map[string]reader       // by topic and group
 
-	queues  map[string]map[int32]bounds // by topic and id
-	cursors map[subscription]int64      // see readCursors
+	queues map[string]map[int32]bounds // by topic and id
 
 	slavePerms map[string]int32 // the brokerPermission of each Java slave that can be elected, by address
 
@@ -132,6 +131,7 @@ func splitRow(row string) (topic, group string, broadcast bool) {
 type reader struct {
 	group        string
 	connected    bool // one of its consumers reads this topic, or its offsets show that one does
+	served       bool // it has no connection, but the broker has handed it a message of this topic in the last minute
 	broadcasting bool
 }
 
@@ -149,7 +149,7 @@ func (in *inventory) indexReaders() {
 		if len(c.ConnectionSet) > 0 {
 			broadcasting = c.MessageModel == "BROADCASTING"
 		}
-		in.readers[topic][group] = reader{group, reads(c, topic), broadcasting}
+		in.readers[topic][group] = reader{group: group, connected: reads(c, topic), broadcasting: broadcasting}
 	}
 	for row := range in.offsets {
 		add(splitRow(row))
@@ -219,6 +219,33 @@ func (g *brokerGroup) completeQueues(in *inventory, topic string, stats wire.Top
 		queues[id] = q
 	}
 	return queues, nil
+}
+
+// readDeliveries asks for the rate of deliveries to each group that has a backlog and no connection. One
+// unacknowledged message holds its committed offset back, while it consumes the later ones or gets that one again.
+func (g *brokerGroup) readDeliveries(in *inventory) error {
+	var asked []wire.ConsumeStatsRequest
+	var requests []wire.Frame
+	for topic := range in.queues {
+		for group, r := range in.readers[topic] {
+			if !r.connected && in.backlog(topic, group) > 0 {
+				header := wire.ConsumeStatsRequest{ConsumerGroup: group, Topic: topic}
+				asked, requests = append(asked, header), append(requests, wire.NewRequest(wire.ReqGetConsumeStats, 0, header, nil))
+			}
+		}
+	}
+	answers, err := g.callAll(requests)
+	for i, a := range answers {
+		topic, group := asked[i].Topic, asked[i].ConsumerGroup
+		stats, err := remoting.Body[wire.ConsumeStats](a.Frame, a.Err)
+		if err != nil {
+			return fmt.Errorf("progress of %s in %s: %w", group, topic, err)
+		}
+		r := in.readers[topic][group]
+		r.served = stats.ConsumeTPS > 0
+		in.readers[topic][group] = r
+	}
+	return err
 }
 
 // readModes reads the choices of mqadmin setConsumeMode. RocketMQ 4.9 has none.

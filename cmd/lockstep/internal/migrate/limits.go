@@ -54,7 +54,8 @@ func (p *planner) roomForRetries() {
 	for topic := range p.source.topics {
 		group, retries := strings.CutPrefix(topic, retryPrefix)
 		group, dead := strings.CutPrefix(group, dlqPrefix)
-		if (retries || dead) && p.groupsOn[group] && !p.left[typeGroup.of(group)] && !p.target.hasTopic(topic) {
+		_, counted := p.topicsOn[topic]
+		if (retries || dead) && p.groupsOn[group] && !p.left[typeGroup.of(group)] && !p.target.hasTopic(topic) && !counted {
 			topics++
 			rows += int64(len(p.source.readers[topic]))
 		}

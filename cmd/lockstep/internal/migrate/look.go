@@ -53,7 +53,7 @@ func (m *Move) look(d depth) (*look, error) {
 			return err
 		},
 		func() error { return m.from.readQueues(l.source, l.source.topicsThat(l.source.matters)) },
-		func() error { return m.from.readCursors(l.source) },
+		func() error { return m.from.readDeliveries(l.source) },
 		func() error { return m.to.readQueues(l.target, l.target.topicsThat(l.shares)) },
 		func() error { return m.readRoutes(l) },
 	}

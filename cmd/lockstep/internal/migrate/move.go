@@ -30,16 +30,15 @@ type Options struct {
 // Move performs the steps.
 type Move struct {
 	Options
-	world      world
-	namesrvs   *nameServers
-	from, to   *brokerGroup
-	done       func(change string) // reports a change
-	waiting    func(reason string)
-	timers     timerScan
-	timerQueue timerQueueEnd
-	horizon    time.Time // it stands still, so that a steady series of timers ends
-	progress   progress
-	left       waivers // Options.Leave, as the latest full look has resolved it
+	world    world
+	namesrvs *nameServers
+	from, to *brokerGroup
+	done     func(change string) // reports a change
+	waiting  func(reason string)
+	timers   timerScan
+	horizon  time.Time // for RocketMQ's timers; it stands still, so that a steady series of them ends
+	progress progress
+	left     waivers // Options.Leave, as the latest full look has resolved it
 }
 
 // New returns a move. It calls done after each change, and waiting for as long as it waits.

@@ -89,7 +89,7 @@ func (p *planner) pause(topic string) string {
 	var slowest string
 	for _, r := range p.source.readersOf(topic) {
 		n := p.source.backlog(topic, r.group)
-		givenUp := p.left[typeBacklog.of(r.group)] || p.left[typeGroup.of(r.group)] && !r.connected
+		givenUp := p.left[typeBacklog.of(r.group)] || (p.left[typeGroup.of(r.group)] && !r.connected && !r.served)
 		switch d, known := p.progress.timeFor(subscription{p.From, topic, r.group}, n); {
 		case givenUp || r.broadcasting:
 		case !known:
@@ -176,7 +176,7 @@ func (m *Move) runningInfo(source *inventory, groups []string, bodies [][]byte) 
 		return err
 	}
 	defer c.Close()
-	requests := []wire.Frame{wire.NewRequest(wire.ReqGetBrokerRuntimeInfo, 0, nil, nil)} // callAll waits for the first
+	requests := []wire.Frame{wire.NewRequest(wire.ReqGetBrokerConfig, 0, nil, nil)} // callAll waits for the first
 	for _, group := range groups {
 		header := wire.ConsumerRunningInfoRequest{ConsumerGroup: group, ClientID: source.consumers[group].ConnectionSet[0].ClientID}
 		requests = append(requests, wire.NewRequest(wire.ReqGetConsumerRunningInfo, 0, header, nil))

@@ -78,9 +78,6 @@ func (p *pendingMessages) figure(info runtimeInfo, key, kind string) int64 {
 
 // pending finds the delayed messages, retries, open transactions and pops in flight.
 func (m *Move) pending(source *inventory) (pendingMessages, error) {
-	if m.horizon.IsZero() {
-		m.horizon = m.world.now().Add(m.Horizon)
-	}
 	p := pendingMessages{written: map[string]int64{}}
 	parts := []func(*inventory, *pendingMessages) error{m.lockstepPending}
 	if source.java {
@@ -115,19 +112,21 @@ func (m *Move) lockstepPending(source *inventory, p *pendingMessages) error {
 		return m.from.failed(errors.New("the name servers list a broker that is not its master"))
 	}
 	if timers := p.figure(info, "timerCongestNum", nameTimers); timers > 0 {
+		// The broker reports an overdue message as due now, so these limits move on with the clock.
+		// They also allow for a broker whose clock is ahead.
+		now := m.world.now()
+		horizon := now.Add(max(m.Horizon, m.quietTime()))
+		longest, known := source.longestDelay()
+		lastDelay := now.Add(longest + m.quietTime())
 		first := time.UnixMilli(p.figure(info, wire.InfoFirstTimerDue, nameTimers))
 		last := time.UnixMilli(p.figure(info, wire.InfoLastTimerDue, nameTimers))
-		if !first.After(m.horizon) {
+		if !first.After(horizon) {
 			p.count(nameTimers, timers, "delayed messages, timers and retries are pending")
 		}
-		if first.After(m.horizon) || last.After(m.horizon) {
+		if first.After(horizon) || last.After(horizon) {
 			p.laterTimers("up to ", timers, last)
 		}
 		// The broker has one count for all three. Leaving the timers must not give up the other two.
-		lastDelay, known, err := m.lastDelayDue(source)
-		if err != nil {
-			return err
-		}
 		if !known || !first.After(lastDelay) {
 			p.count(nameDelays, timers, "pending messages may be delayed ones or retries, which Lockstep counts together with its timers")
 		}
@@ -138,6 +137,20 @@ func (m *Move) lockstepPending(source *inventory, p *pendingMessages) error {
 		p.count(nameInvisible, p.figure(info, wire.InfoInvisibleRecords, nameInvisible), "records are stored and not yet visible")
 	}
 	return nil
+}
+
+// longestDelay bounds the wait of a delayed message or retry. It is at least the longest default level,
+// because a message keeps its delay when the levels are shortened.
+func (in *inventory) longestDelay() (longest time.Duration, known bool) {
+	levels := strings.Fields(in.config["messageDelayLevel"])
+	longest = 2 * time.Hour
+	for _, level := range levels {
+		if delayOf(level) == 0 {
+			return 0, false
+		}
+		longest = max(longest, delayOf(level))
+	}
+	return longest, len(levels) > 0
 }
 
 // javaInvisible finds messages that RocketMQ has not yet entered into their queues. In controller mode it

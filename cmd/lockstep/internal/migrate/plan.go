@@ -68,7 +68,7 @@ type planner struct {
 	progress progress
 	room     room
 	groupsOn map[string]bool             // the consumer groups that the new group has after the copy
-	topicsOn map[string]wire.TopicConfig // the topics to switch, as they are there after the copy
+	topicsOn map[string]wire.TopicConfig // the topics that need start offsets, as they are there after the copy
 }
 
 func makePlan(o Options, l *look, seen progress) *Plan {
@@ -81,6 +81,7 @@ func makePlan(o Options, l *look, seen progress) *Plan {
 	p.access()
 	p.groups()
 	p.allTopics()
+	p.deadLetterTopics()
 	p.allOffsets()
 	p.consumeModes()
 	p.roomForRetries()
@@ -246,6 +247,25 @@ func (p *planner) topic(name string) {
 	}
 }
 
+// deadLetterTopics creates those that have readers, so that the readers can get start offsets.
+// Otherwise the first dead letter creates the topic, and a reader that starts later may skip to its end.
+func (p *planner) deadLetterTopics() {
+	for _, name := range p.source.topicsThat(func(topic string) bool { return strings.HasPrefix(topic, dlqPrefix) }) {
+		c, exists := p.target.topics[name]
+		switch {
+		case len(p.source.readers[name]) == 0 || p.left[typeTopic.of(name)]:
+			continue
+		case exists:
+		case p.take(&p.room.topics, KindTopic, name):
+			c = withPerm(p.source.topics[name], p.source.topics[name].Perm)
+			p.add(Item{Kind: KindTopic, Name: name, Detail: "dead letters that a group reads", requests: []wire.Frame{putTopic(c)}})
+		default:
+			continue
+		}
+		p.topicsOn[name] = c
+	}
+}
+
 // covers reports whether a stored topic has all that is wanted of it.
 func covers(stored, want wire.TopicConfig) bool {
 	for key, value := range want.Attributes {
@@ -283,7 +303,7 @@ func (p *planner) topicRefusal(c wire.TopicConfig, ordered bool) string {
 // allOffsets gives the groups that are not left their offsets first.
 func (p *planner) allOffsets() {
 	for _, left := range []bool{false, true} {
-		for _, topic := range p.topics {
+		for _, topic := range sortedKeys(p.topicsOn) {
 			for _, r := range p.source.readersOf(topic) {
 				// A deleted group may have left its offsets behind, and is not copied.
 				if p.left[typeGroup.of(r.group)] == left && p.groupsOn[r.group] && !r.broadcasting {
@@ -313,7 +333,7 @@ func (p *planner) offsets(c wire.TopicConfig, group string) {
 	}
 	item := Item{Kind: KindOffsets, Name: group, requests: requests, optional: p.left[typeTopic.of(c.TopicName)],
 		Detail: fmt.Sprintf("starts at the first new message in %d queues of %s", len(requests), c.TopicName)}
-	if !p.source.takesWrites(c.TopicName) {
+	if !p.source.takesWrites(c.TopicName) || !p.source.moves(c.TopicName) {
 		item.missing = "its offsets in " + c.TopicName
 	}
 	p.add(item)

@@ -245,7 +245,7 @@ func (l *look) backlogs(topic string) (list []Obligation) {
 		case n == 0:
 		case l.left[typeBacklog.of(r.group)]:
 			list = append(list, staying(typeBacklog.of(r.group), n, detail).leftIf(true))
-		case !r.connected:
+		case !r.connected && !r.served:
 			list = append(list, staying(name, n, detail+", and no consumer of that topic is connected to the broker").leftIf(l.left[name]))
 		case !l.canRead(topic, r.group) || n == l.source.cutOff(topic, r.group):
 			list = append(list, staying(name, n, detail+", and the broker does not let the group read them").leftIf(l.left[name]))

@@ -138,7 +138,7 @@ func (m *Move) lookAtSwitch(topics []*topicSwitch) (l *look, err error) {
 	if len(ordered) > 0 {
 		err = errors.Join(m.from.readConsumers(l.source), m.to.readConsumers(l.target))
 		if err == nil {
-			err = errors.Join(m.from.readQueues(l.source, ordered), m.from.readCursors(l.source), m.to.readQueues(l.target, ordered))
+			err = errors.Join(m.from.readQueues(l.source, ordered), m.from.readDeliveries(l.source), m.to.readQueues(l.target, ordered))
 		}
 	}
 	if err == nil {

@@ -65,6 +65,9 @@ func (m *Move) javaTimers(source *inventory, p *pendingMessages) error {
 	for _, kind := range []string{nameTimers, namePops} {
 		p.count(kind, q.end-s.next, "records of the timer queue are still to be read")
 	}
+	if m.horizon.IsZero() {
+		m.horizon = m.world.now().Add(m.Horizon)
+	}
 	s.report(p, m.horizon)
 	return nil
 }

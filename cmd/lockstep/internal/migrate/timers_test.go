@@ -55,23 +55,31 @@ func TestAPopIsNoTimer(t *testing.T) {
 }
 
 func TestASeriesOfTimersEndsAtTheHorizon(t *testing.T) {
-	for _, from := range []dialect{rocketMQ5, lockstep} {
-		w, o := busyModel(from, lockstep)
-		for i := range 50 {
-			w.old.store(message{id: -1 - i, topic: "events", due: w.clock.Add(time.Duration(i) * 10 * modelTick)})
-		}
-		o.Wait, o.Horizon, o.Leave = 100*modelTick, 15*modelTick, []string{"pending:later-timers"}
-		if result := w.perform("run", o); !result.mayGo {
-			t.Errorf("%s: %v", from, result)
-		}
+	w, o := busyModel(rocketMQ5, lockstep)
+	for i := range 50 {
+		w.old.store(message{id: -1 - i, topic: "events", due: w.clock.Add(time.Duration(i) * 10 * modelTick)})
+	}
+	o.Horizon, o.Leave = 15*modelTick, []string{"pending:later-timers"}
+	if result := w.perform("run", o); !result.mayGo {
+		t.Error(result)
+	}
+}
+
+func TestAnOverdueMessageIsNoLaterTimer(t *testing.T) {
+	for left, want := range map[string]string{"pending:timers": "pending:delays", "pending:delays": "pending:timers"} {
+		w, o := busyModel(lockstep, lockstep)
+		w.old.store(message{id: -1, topic: "events", due: w.clock.Add(modelTick)})
+		w.old.stalled = true
+		o.Horizon, o.Leave = 0, []string{"pending:later-timers", left}
+		wantText(t, w.perform("run", o), "not finished", want)
 	}
 }
 
 func TestLeavingLockstepsTimersLeavesNoRetry(t *testing.T) {
-	for _, levels := range []string{"1s 1h", "1s soon", ""} {
+	for levels, wait := range map[string]time.Duration{"1s 5h": 4 * time.Hour, "1s": time.Hour, "1s soon": 9 * time.Hour, "": 9 * time.Hour} {
 		w, o := busyModel(lockstep, lockstep)
 		w.old.config["messageDelayLevel"], w.new.config["messageDelayLevel"] = levels, levels
-		w.old.store(message{id: -1, topic: "events", due: w.clock.Add(time.Hour)})
+		w.old.store(message{id: -1, topic: "events", due: w.clock.Add(wait)})
 		o.Horizon, o.Leave = 0, []string{"pending:timers", "pending:later-timers"}
 		result := w.perform("run", o)
 		if wantText(t, result, "pending:delays"); result.mayGo {
@@ -81,24 +89,5 @@ func TestLeavingLockstepsTimersLeavesNoRetry(t *testing.T) {
 		if result := w.perform("drain", o); !result.mayGo {
 			t.Errorf("levels %q: %v", levels, result)
 		}
-	}
-}
-
-func TestARetryThatBeginsLateInTheDrainIsWaitedFor(t *testing.T) {
-	w, o := busyModel(lockstep, lockstep)
-	if result := w.perform("switch", o); result.err != nil {
-		t.Fatal(result)
-	}
-	w.old.store(message{id: -1, topic: "events", due: w.clock.Add(48 * time.Hour)})
-	retries := 0
-	w.onTick = func() { // each failure of the consumer sets the next retry, a minute later
-		if retries < 3 && (retries == 0 || w.old.fired[-1-retries]) {
-			retries++
-			w.old.store(message{id: -1 - retries, topic: "events", due: w.clock.Add(time.Minute)})
-		}
-	}
-	o.Wait, o.Horizon, o.Leave = time.Hour, 0, []string{"pending:timers", "pending:later-timers"}
-	if result := w.perform("drain", o); !result.mayGo || len(w.old.fired) != 3 {
-		t.Errorf("%d of 3 retries were delivered; may go: %t, %v", len(w.old.fired), result.mayGo, result)
 	}
 }
