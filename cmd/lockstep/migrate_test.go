@@ -89,7 +89,9 @@ func TestMigrateHoldsOrderAndNamesWhatStays(t *testing.T) {
 	}
 	schedule("200000")
 
-	c.expect("admin migrate plan"+migrateFlags, 0, "only with --ordered T", "The drain will stop at 3 obligations")
+	// G has no connection, but the broker has just handed it a message, so its backlog is waited for.
+	// The topic Unread and the distant timer need the operator.
+	c.expect("admin migrate plan"+migrateFlags, 0, "only with --ordered T", "open, draining  group:G", "The drain will stop at 2 obligations")
 	c.expect("admin migrate plan --ordered Typo"+migrateFlags, 1, `no topic "Typo"`)
 	c.expect("admin migrate run --ordered T"+migrateFlags, 1, "nothing was switched", "--leave group:G")
 	disconnect := stayConnected(t, old, "G", "T")
