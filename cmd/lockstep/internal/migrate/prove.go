@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"lockstep/internal/health"
 	"lockstep/node/wire"
 )
 
@@ -183,6 +184,9 @@ func (p prover) keptOpen() string {
 func (p prover) consumed() (list []Obligation) {
 	for _, topic := range p.source.topicsThat(p.source.matters) {
 		stored := p.source.stored(topic)
+		if strings.HasPrefix(topic, dlqPrefix) { // a replayed dead letter is in its group's backlog again
+			stored = p.source.backlog(topic, health.ReplayGroup)
+		}
 		if stored > 0 && len(p.source.readers[topic]) == 0 && !p.source.traces(topic) { // traces are looked up, not consumed
 			list = append(list, unread(topic, stored).leftIf(p.leftTopic(topic)))
 		}
@@ -198,7 +202,7 @@ func (p prover) consumed() (list []Obligation) {
 
 // unknownPositions covers the stored groups that may need old messages, although the old group has no offset
 // and no subscription that says so. An offline broadcasting group looks like that, and so does one with its own offsets.
-// A group may need each topic that it reads on the new group, and any topic if it is known to read none.
+// A group may need each topic for which it is set up, and any topic if it is known to read none.
 func (p prover) unknownPositions() (list []Obligation) {
 	add := func(group, where string) {
 		name := typeGroup.of(group)
@@ -215,9 +219,9 @@ func (p prover) unknownPositions() (list []Obligation) {
 		}
 	}
 	for _, topic := range atStake {
-		for _, r := range p.target.readersOf(topic) {
-			if _, placed := p.source.readers[topic][r.group]; !placed && known[r.group] {
-				add(r.group, "for "+topic+" on "+p.From+", and reads that topic on "+p.To)
+		for _, group := range p.setUpFor(topic) {
+			if _, placed := p.source.readers[topic][group]; !placed && known[group] {
+				add(group, "for "+topic+" on "+p.From+", but has a consume mode for that topic or reads it on "+p.To)
 			}
 		}
 	}
@@ -227,6 +231,13 @@ func (p prover) unknownPositions() (list []Obligation) {
 		}
 	}
 	return list
+}
+
+// setUpFor lists the groups that read a topic on the new group, or have a consume mode for it on either group.
+func (l *look) setUpFor(topic string) []string {
+	groups := slices.Concat(sortedKeys(l.target.readers[topic]), sortedKeys(l.source.modes[topic]), sortedKeys(l.target.modes[topic]))
+	slices.Sort(groups)
+	return slices.Compact(groups)
 }
 
 // backlogs lists what a topic's groups have not consumed on the old group. A group that is consuming is waited
