@@ -44,6 +44,25 @@ jobs:
           check-latest: true
       - run: go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/...
 
+  nightly:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 360
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the compatibility checks build the release
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - run: make nightly
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: nightly-plans
+          path: out/plans
+          if-no-files-found: ignore
+
   sweep:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
