@@ -6,6 +6,7 @@ import (
 
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/steps"
 	"lockstep/sim"
 )
@@ -61,7 +62,7 @@ func (c *chain) changeTopic(s step) {
 
 func (c *chain) reinstall(s step) {
 	for _, c.last = range c.resolve(s.target) {
-		if !c.take(c.last, diskLoss) {
+		if !c.makeRoom(c.last, judge.DiskLoss) {
 			continue
 		}
 		c.run.Operator("replaces the disk of " + c.last)

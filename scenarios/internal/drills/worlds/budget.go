@@ -11,91 +11,94 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/harness/judge"
+	"lockstep/scenarios/internal/steps"
 	"lockstep/sim"
 	"lockstep/storage"
 )
 
-// loss is what a fault takes from a broker, in the terms of the fault model.
-type loss uint8
+// losses are by node.
+type losses map[string]judge.Loss
 
-const (
-	noLoss    loss = iota
-	claimLoss      // nothing, but its store cannot tell: it has crashed with acknowledgements in its page cache, or has a torn write
-	diskLoss       // acknowledged bytes, and its store shows it
-	untraced       // the same without a trace
-	forGood        // the broker itself
-)
-
-// returnWithin is how long other faults may go on after an untraced loss, so that its witnesses are
+// returnWithin is how long other faults may go on after a loss that needs witnesses, so that those are
 // back within restartedElectionWaitMillis.
 const returnWithin = 20 * time.Second
 
-// budget counts the faults of the fault model (docs/fault-model.md) that a group has not healed from.
+// budget holds the truth's account of losses against the fault model (docs/fault-model.md).
 type budget struct {
-	run      *harness.Run
-	counted  map[string]counted
-	forgot   map[string]ha.MasterEpoch // by group, the epoch in which all controllers lost their disks
-	returnBy int64                     // see returnWithin
+	run    *harness.Run
+	armed  []*sim.Fault              // crashes that wait for a file operation
+	forgot map[string]ha.MasterEpoch // by group, the epoch in which the controllers lost their record
 }
 
-type counted struct {
-	loss
-	life  *broker.Broker // that was struck, which cannot be the one that heals
-	lying bool           // its disk still holds writes that it only claims to have synced
-}
-
-// lossOf is what a fault would take from a node.
-func (b *budget) lossOf(f *sim.Fault, name string) loss {
-	cached := b.countsCache(name) || b.run.Setup.Lossy() && f.When.DiskStep > 0 // it may lead when that step comes
-	switch {
-	case !harness.IsBroker(name) && f.Kind.Destructive():
-		return diskLoss
-	case !b.isReplica(name):
-		return noLoss
-	case f.Kind == sim.DiskLies, f.Kind == sim.PowerLoss && b.counted[name].lying:
-		return untraced
-	case f.Kind.Destructive(), f.Kind == sim.PowerLoss && cached:
-		return diskLoss
-	case cached && (f.Kind == sim.CrashExit || f.Kind == sim.CrashSilent), tears(f):
-		return claimLoss
+func (b *budget) replicas() (all []string) {
+	for g := range b.run.Setup.Groups {
+		for i := range b.run.Setup.Replicas {
+			all = append(all, harness.BrokerNode(g, i))
+		}
 	}
-	return noLoss
+	return all
 }
 
-// tears reports whether a fault may leave any parts of an unsynced write, which can look like damage.
-func tears(f *sim.Fault) bool { return f.Kind == sim.PowerLoss && f.Arg >= 0 }
-
-// countsCache reports whether acknowledgements may rest on a broker's page cache. With ASYNC_FLUSH alone,
-// that is so from its election until it has stopped cleanly.
-func (b *budget) countsCache(name string) bool {
-	r := b.run
-	if !r.Setup.Lossy() || !harness.IsBroker(name) {
-		return false
+// counted returns the replicas' losses from which their groups have not healed.
+func (b *budget) counted() losses {
+	b.forgive()
+	all := losses{}
+	for _, n := range b.replicas() {
+		l, _ := b.run.Truth.Counted(n)
+		for _, f := range b.armed {
+			if f.Fired == 0 && f.Refused == "" && f.Nodes[0] == n {
+				l = max(l, b.run.Truth.LossOf(f, n))
+			}
+		}
+		if slices.Contains(b.run.Gone, n) {
+			l = judge.ForGood
+		}
+		if l > judge.NoLoss {
+			all[n] = l
+		}
 	}
-	_, flagged := r.Disk(name).CachedFile(storage.NameReceivedAcks)
-	return flagged || r.Setup.Class == ha.ClassReceived || r.Truth.Refresh(harness.GroupOf(name)).Master == r.IDOf(name)
+	return all
 }
 
-func (b *budget) isReplica(name string) bool {
-	return harness.IsBroker(name) && int(harness.NodeNumber(name)) <= b.run.Setup.Replicas
+// unused reports whether no fault of the model counts.
+func (b *budget) unused() bool { return len(b.counted())+len(b.forgot) == 0 }
+
+// returnBy is when all faults must have ended, or 0; see returnWithin.
+func (b *budget) returnBy() (at int64) {
+	b.forgive()
+	for _, n := range b.replicas() {
+		if _, since := b.run.Truth.Counted(n); since > 0 && (at == 0 || since+int64(returnWithin) < at) {
+			at = since + int64(returnWithin)
+		}
+	}
+	return at
+}
+
+func (b *budget) lossesOf(f *sim.Fault) losses {
+	all := losses{}
+	for _, n := range f.Nodes {
+		all[n] = b.run.Truth.LossOf(f, n)
+	}
+	return all
 }
 
 // admits reports whether the model covers these losses on top of those that still count.
-func (b *budget) admits(more map[string]loss) bool {
-	b.forgive()
+func (b *budget) admits(more losses) bool {
 	for n, l := range more { // tidy:unordered any decides
-		if l > noLoss && !harness.IsBroker(n) { // only wipeControllers takes anything from other nodes
+		if l > judge.NoLoss && !harness.IsBroker(n) { // the verbs for controllers' disks have their own conditions
 			return false
 		}
 	}
+	counted := b.counted()
 	for g := range b.run.Setup.Groups {
-		losses := map[string]loss{}
+		group := losses{}
 		for i := range b.run.Setup.Replicas {
-			if n := harness.BrokerNode(g, i); max(more[n], b.counted[n].loss) > noLoss {
-				losses[n] = max(more[n], b.counted[n].loss)
+			if n := harness.BrokerNode(g, i); max(more[n], counted[n]) > judge.NoLoss {
+				group[n] = max(more[n], counted[n])
 			}
 		}
-		if !b.covers(g, losses) {
+		if !b.covers(g, group) {
 			return false
 		}
 	}
@@ -103,101 +106,86 @@ func (b *budget) admits(more map[string]loss) bool {
 }
 
 // covers is the fault model for one group.
-func (b *budget) covers(g int, losses map[string]loss) bool {
-	s, all := &b.run.Setup, slices.Sorted(maps.Values(losses))
+func (b *budget) covers(g int, group losses) bool {
+	s, all := &b.run.Setup, slices.Sorted(maps.Values(group))
 	if _, forgot := b.forgot[harness.GroupName(g)]; forgot {
 		return len(all) == 0
 	}
-	if len(all) == 0 || all[len(all)-1] == claimLoss { // any crashes that end
+	if len(all) == 0 || all[len(all)-1] == judge.ClaimLoss { // any crashes that end
 		return true
 	}
-	gone := len(slices.DeleteFunc(slices.Clone(all), func(l loss) bool { return l != forGood }))
+	gone := len(slices.DeleteFunc(slices.Clone(all), func(l judge.Loss) bool { return l != judge.ForGood }))
 	if len(all) > s.Tolerates() || s.Replicas-gone < s.Copies() {
 		return false
 	}
+	untraced := slices.Contains(all, judge.Untraced)
 	switch s.Mode {
 	case broker.ModeClassic:
-		return losses[harness.BrokerNode(g, 0)] <= claimLoss && !slices.Contains(all, untraced)
+		master := group[harness.BrokerNode(g, 0)]
+		return !untraced && (master <= judge.ClaimLoss || master == judge.RecordLoss && len(all) == 1)
 	case broker.ModeDLedger: // a member that has lost bytes needs all others to recover its vote
-		return !slices.Contains(all, untraced) && (gone == 0 || gone == len(all))
+		return !untraced && (gone == 0 || gone == len(all))
 	case broker.ModeController:
 	}
-	return s.Leased() || !slices.Contains(all, untraced)
-}
-
-// count enters losses that happen now.
-func (b *budget) count(losses map[string]loss) {
-	for n, l := range losses { // tidy:unordered each is entered alone
-		if old := b.counted[n]; l > noLoss {
-			b.counted[n] = counted{max(l, old.loss), b.run.BrokerAt(n), old.lying}
-		}
-		if l == untraced && b.returnBy == 0 {
-			b.returnBy = b.run.World.Now() + int64(returnWithin)
-		}
-	}
-}
-
-// countFault enters a fault that strikes now.
-func (b *budget) countFault(f *sim.Fault) {
-	b.count(b.lossesOf(f))
-	for _, n := range f.Nodes {
-		if c, known := b.counted[n]; known && (f.Kind == sim.DiskLies || f.Kind == sim.PowerLoss) {
-			c.lying = f.Kind == sim.DiskLies
-			b.counted[n] = c
-		}
-	}
-}
-
-// countRebuild enters a slave that empties its store because retention has passed it. A DLedger member
-// remembers what it held.
-func (b *budget) countRebuild(e event.Event) {
-	if b.isReplica(e.Node) && b.run.Setup.Mode != broker.ModeDLedger {
-		b.count(map[string]loss{e.Node: diskLoss})
-	}
-}
-
-// countFailedStop enters a broker whose full disk has kept it from noting a clean stop.
-func (b *budget) countFailedStop(started event.Event) {
-	n := started.Node
-	full := slices.ContainsFunc(b.run.Judge.Struck, func(s harness.Struck) bool { return s.Fault.Kind == sim.DiskFull && slices.Contains(s.Fault.Nodes, n) })
-	if _, doubts := b.run.Disk(n).DurableSize(storage.NameBrokenClaim); doubts && full && b.run.Setup.Lossy() && b.counted[n].loss == noLoss && b.isReplica(n) {
-		b.counted[n] = counted{loss: claimLoss}
-	}
-}
-
-func (b *budget) lossesOf(f *sim.Fault) map[string]loss {
-	losses := map[string]loss{}
-	for _, n := range f.Nodes {
-		losses[n] = b.lossOf(f, n)
-	}
-	return losses
+	return s.Leased() || !untraced
 }
 
 // forgive drops the faults from which their groups have healed.
 func (b *budget) forgive() {
-	maps.DeleteFunc(b.counted, func(n string, c counted) bool { return !c.lying && b.run.BrokerAt(n) != c.life && b.healed(n) })
+	for _, n := range b.replicas() {
+		if l, since := b.run.Truth.Counted(n); (l > judge.NoLoss || since > 0) && b.healed(n) {
+			b.run.Truth.Forgive(n)
+		}
+	}
 	maps.DeleteFunc(b.forgot, func(group string, epoch ha.MasterEpoch) bool {
 		replicas := b.run.Resolve("@brokers/" + string(rune('a'+harness.GroupIndex(group))))
 		return b.run.Truth.Refresh(group).Epoch > epoch && !slices.ContainsFunc(replicas, func(n string) bool { return !b.healed(n) })
 	})
-	if !slices.ContainsFunc(slices.Collect(maps.Values(b.counted)), func(c counted) bool { return c.loss == untraced }) {
-		b.returnBy = 0
-	}
 }
 
-// healed reports whether a broker is ready, has noted on its disk that it no longer doubts its store
-// and, in controller mode, is back in a set that reaches the floor.
-func (b *budget) healed(name string) bool {
+func (b *budget) healed(name string) bool { return b.unhealed(name) == "" }
+
+// unhealed says why a broker's loss still counts, or is "". The model ends a loss when the broker has noted that,
+// so its word is needed. checkDoubt and awaitHealed keep a broker from gaining by a doubt that has no reason.
+func (b *budget) unhealed(name string) string {
 	r, group := b.run, harness.GroupOf(name)
 	x := r.BrokerAt(name)
-	_, doubts := r.Disk(name).DurableSize(storage.NameBrokenClaim)
-	if x == nil || doubts || slices.ContainsFunc(x.Conditions(), func(c node.Condition) bool { return c.Ready && !c.OK }) {
-		return false
+	switch {
+	case x == nil || !r.Truth.Whole(name):
+		return name + " is down, or its disk lacks bytes that a fault has destroyed"
+	case r.Setup.Mode == broker.ModeController && (!r.Judge.InSet(group, x.Status().Self) || len(r.Truth.Refresh(group).Set) < r.Setup.Min):
+		return name + " is not in a set that reaches the floor"
+	case slices.ContainsFunc(x.Conditions(), func(c node.Condition) bool { return c.Ready && !c.OK }):
+		return name + " is not ready"
 	}
+	_, doubts := r.Disk(name).DurableSize(storage.NameBrokenClaim)
 	if r.Setup.Mode == broker.ModeDLedger {
 		size, _ := r.Disk(name).DurableSize(storage.NameRaftVote)
 		vote, _ := r.Disk(name).DurableAt(storage.NameRaftVote, 0, int(size))
-		return bytes.Contains(vote, []byte("\nintact=true\n"))
+		doubts = doubts || !bytes.Contains(vote, []byte("\nintact=true\n"))
 	}
-	return r.Setup.Mode != broker.ModeController || r.Judge.InSet(group, x.Status().Self) && len(r.Truth.Refresh(group).Set) >= r.Setup.Min
+	return steps.Unless(!doubts, name+" still doubts its store")
+}
+
+// checkDoubt demands a reason for each doubt of a broker about its store. A DLedger member may learn of a rollback late.
+func (b *budget) checkDoubt(e event.Event) {
+	r := b.run
+	l, _ := r.Truth.Counted(e.Node)
+	late := r.Setup.Mode == broker.ModeDLedger && r.Judge.Emptied(e.Node)
+	if l == judge.NoLoss && !late && !r.Truth.Outrun(e.Node) {
+		r.Fail("members", "needless-doubt", "%s doubts its store, and no fault explains that: %s", e.Node, e.Text)
+	}
+}
+
+// awaitHealed demands that every loss ends once the faults are over, except that of a disk which still lies.
+func (b *budget) awaitHealed() {
+	await(b.run, "not-healed", func() string {
+		counted := b.counted()
+		for _, n := range b.replicas() {
+			if l := counted[n]; l > judge.NoLoss && l != judge.ForGood && !b.run.Truth.Lies(n) && b.unhealed(n) != "" {
+				return b.unhealed(n)
+			}
+		}
+		return ""
+	})
 }

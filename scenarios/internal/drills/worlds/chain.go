@@ -28,7 +28,7 @@ type chain struct {
 
 // beginChain reads the plan's steps and takes over the run's fault phase.
 func beginChain(r *harness.Run) {
-	c := &chain{run: r, budget: &budget{run: r, counted: map[string]counted{}, forgot: map[string]ha.MasterEpoch{}}}
+	c := &chain{run: r, budget: &budget{run: r, forgot: map[string]ha.MasterEpoch{}}}
 	c.past = pastDisks{snapshots: map[string]image{}, unmounted: map[string]image{}}
 	for _, f := range r.Plan.Faults {
 		if !strings.HasPrefix(f.Text, harness.ChainPrefix) {
@@ -49,9 +49,9 @@ func beginChain(r *harness.Run) {
 	r.ProbeKeys()
 	r.JudgeMembers()
 	r.Each(event.DamageRepaired, nil, func(e event.Event) { checkCause(r, e) })
-	r.Each(event.RebuildNeeded, nil, c.budget.countRebuild)
-	r.Each(event.Started, nil, c.budget.countFailedStop)
-	r.Each(event.ClaimBroken, nil, c.checkVerdict)
+	if r.Setup.Strict {
+		r.Each(event.ClaimBroken, nil, c.budget.checkDoubt)
+	}
 	if r.Setup.Strict && r.Setup.Mode == broker.ModeController {
 		r.EachCommit(event.Elected, c.checkSuccessor)
 		r.EachCommit(event.SetAltered, c.checkSuccessor)
@@ -92,6 +92,9 @@ func (c *chain) play() {
 	}
 	c.mend()
 	r.Unattended = true
+	if r.Setup.Strict {
+		c.budget.awaitHealed()
+	}
 	repair(r)
 }
 
@@ -152,7 +155,9 @@ func (c *chain) strike(f *sim.Fault) {
 		c.run.Mark(sparedMark)
 		return
 	}
-	c.budget.countFault(f)
+	if f.When.DiskStep > 0 {
+		c.budget.armed = append(c.budget.armed, f)
+	}
 	if err := c.run.World.Inject(f); err != nil {
 		c.run.Fail("plan", "stale", "%s %s: %v", f.Kind, f.Target(), err)
 		return

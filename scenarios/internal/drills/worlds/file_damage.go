@@ -23,10 +23,10 @@ func (g *swarm) drawsFileDamage() bool {
 	return prng.Mix(rnd.Uint64())%2 == 0
 }
 
-// damageFiles stops a broker that the fault budget allows to lose bytes, and damages one or two structures.
-func (g *swarm) damageFiles() {
+// damageFiles stops a broker, and damages one or two structures.
+func (g *swarm) damageFiles(target string) {
 	away := 600*time.Millisecond + g.brief()
-	g.add(step{verb: harness.Pick(g.Rnd, sim.CrashExit, sim.PowerLoss, sim.Stop), target: harness.Pick(g.Rnd, g.Setup.Victims()...), lasts: away})
+	g.add(step{verb: harness.Pick(g.Rnd, sim.CrashExit, sim.PowerLoss, sim.Stop), target: target, lasts: away})
 	g.next.after = 500 * time.Millisecond
 	for range g.Rnd.Between(1, 2) {
 		g.damageAt(damageFile, lastStruck)
@@ -44,6 +44,7 @@ func (c *chain) damageFile(s step) {
 		kind, path := harness.Pick(rnd, sim.DamageKinds()...), harness.Pick(rnd, all...).Path
 		if spoil.Apply(r.Disk(node).Clone(), path, kind, 0) == nil { // a fault without effect would make the plan stale
 			c.inject(step{verb: sim.DiskDamage, target: node, files: string(kind) + ":" + path, arg: s.arg})
+			r.Truth.NoteScars(node)
 			r.Mark(fileDamageMark)
 		}
 	}

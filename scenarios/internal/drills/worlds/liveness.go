@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/scenarios/internal/steps"
 	"lockstep/sim"
@@ -100,9 +101,9 @@ func (l lasting) leavesQuorum(c *chain) bool {
 	}
 	isolated := slices.DeleteFunc(slices.Clone(replicas), func(n string) bool { return !l.isolates(n) })
 	return l.anyClique(nil, steps.Others(slices.Concat(replicas, voters), slices.Concat(l.sick, isolated)...), func(clique []string) bool {
-		away := map[string]loss{}
+		away := losses{}
 		for _, n := range steps.Others(replicas, clique...) {
-			away[n] = forGood
+			away[n] = judge.ForGood
 		}
 		absent := len(steps.Others(voters, clique...)) // wiped controllers begin only all together
 		return c.budget.admits(away) && (absent == 0 || 2*absent < len(voters) && len(c.budget.forgot) == 0)

@@ -138,7 +138,7 @@ func (c *chain) upToDate() []string {
 
 // coversLostEntries reports whether this would be the only fault of the model, and the images are of the present stores.
 func (c *chain) coversLostEntries(restored []string) bool {
-	if c.budget.forgive(); !mayLoseEntries(&c.run.Setup) || len(c.budget.counted)+len(c.budget.forgot)+len(c.run.Gone) > 0 {
+	if !mayLoseEntries(&c.run.Setup) || !c.budget.unused() {
 		return false
 	}
 	for g := range c.run.Setup.Groups { // the id of a replaced store would be awaited, until an operator removes it

@@ -38,11 +38,11 @@ func init() {
 	}
 }
 
-// repairWorld reports whether the plan is that of a repair world.
+// repairWorld reports whether the plan has damage that the brokers must repair.
 func repairWorld(r *harness.Run) bool {
 	return slices.ContainsFunc(r.Plan.Faults, func(f *sim.Fault) bool {
 		verb, _, _ := strings.Cut(strings.TrimPrefix(f.Text, harness.ChainPrefix), " ")
-		return repairActions[sim.FaultKind(verb)] != nil
+		return repairActions[sim.FaultKind(verb)] != nil || r.Setup.Strict && sim.FaultKind(verb) == damageFile
 	})
 }
 

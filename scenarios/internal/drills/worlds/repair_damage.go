@@ -11,6 +11,7 @@ import (
 	"lockstep/internal/ha"
 	"lockstep/internal/prng"
 	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/sim"
 	"lockstep/storage"
 	"lockstep/storage/vfs"
@@ -76,6 +77,7 @@ func strike(r *harness.Run, kind sim.FaultKind, node, file string, offset int64)
 	r.World.SetEra(nil)
 	err := r.World.Inject(f)
 	r.World.SetEra(victimsOnly(&r.Setup))
+	r.Truth.NoteScars(node)
 	return err == nil && f.Refused == ""
 }
 
@@ -92,6 +94,9 @@ func (c *chain) rotRecord(s step) {
 	r, rnd := c.run, prng.New(uint64(s.arg))
 	j := harness.State[repairJudge](r)
 	for _, node := range c.resolve(s.target) {
+		if !c.makeRoom(node, judge.RecordLoss) {
+			continue
+		}
 		j.noteConfirmed(r)
 		all := storedRecords(r, node)
 		safe := slices.DeleteFunc(slices.Clone(all), func(x stored) bool { return !spare(r, node, x.at, x.end()) })
@@ -196,6 +201,12 @@ func (c *chain) rotController(s step) {
 		return
 	}
 	node := nodes[0]
+	if r.Setup.Strict {
+		if !c.calmFor(node, 0) {
+			return
+		}
+		defer c.awaitHealing(node)
+	}
 	writing := r.DiskBacklog(node) > 0
 	c.inject(step{verb: sim.CrashExit, target: node, lasts: 200 * time.Millisecond})
 	names, _ := r.Disk(node).List("controller") // none: nothing to damage

@@ -231,7 +231,7 @@ func (c *chain) calm(s step) (x stored, ok bool) {
 func checkCause(r *harness.Run, e event.Event) {
 	lied := slices.ContainsFunc(r.Judge.Struck, func(x harness.Struck) bool { return x.Fault.Kind == sim.DiskLies })
 	robbed := slices.Contains(harness.State[repairJudge](r).robbed, e.Node)
-	if e.Count > 0 && !lied && !robbed && !r.Judge.Damaged(e.Node) && !r.Judge.Emptied(e.Node) {
+	if e.Count > 0 && !lied && !robbed && !r.Judge.Damaged(e.Node) && !r.Judge.Scarred(e.Node) && !r.Judge.Emptied(e.Node) {
 		r.Fail("repair", "no-cause", "%s repairs what no fault has damaged: %s", e.Node, e.Text)
 	}
 }

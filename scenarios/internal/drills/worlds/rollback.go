@@ -2,16 +2,15 @@ package worlds
 
 import (
 	"slices"
-	"strings"
 	"time"
 
-	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker"
 	"lockstep/node/controller"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/sim"
 	"lockstep/storage/vfs"
 )
@@ -43,6 +42,7 @@ func init() {
 type image struct {
 	disk    *vfs.Image
 	damaged bool // a fault had damaged it
+	scars   judge.Scars
 	taken   int64
 }
 
@@ -54,7 +54,7 @@ type pastDisks struct {
 }
 
 func (c *chain) imageOf(n string) image {
-	return image{c.run.Disk(n).Snapshot(), c.run.Judge.Damaged(n), c.run.World.Now()}
+	return image{c.run.Disk(n).Snapshot(), c.run.Judge.Damaged(n), c.run.Truth.ScarsOf(n), c.run.World.Now()}
 }
 
 // beginEarly arranges the part of a step that lies before the chain.
@@ -91,26 +91,34 @@ func (c *chain) restoreDisk(s step) {
 		case !taken:
 		case voter:
 			c.rollBackVoter(s, old)
-		case r.Setup.Mode == broker.ModeClassic && c.take(c.last, diskLoss): // only the master's log counts
+		case r.Setup.Mode == broker.ModeClassic && c.makeRoom(c.last, judge.DiskLoss): // only the master's log counts
 			c.replaceDisk(s, old, untracedMark)
-		case r.Setup.Mode == broker.ModeController && c.take(c.last, untraced):
-			c.replaceDisk(s, old, untracedMark)
+		case r.Setup.Mode == broker.ModeController && c.makeRoom(c.last, judge.Untraced):
+			if c.replaceDisk(s, old, untracedMark) {
+				r.Judge.Restored(c.last)
+			}
 		}
 	}
 }
 
-// rollBackVoter keeps to the condition of the fault model: the other members run and reach each other from
-// the voter's return until it has healed.
 func (c *chain) rollBackVoter(s step, old image) {
-	w, name := c.run.World, c.last
-	if c.run.Setup.Strict && !w.Run(max(w.Now(), c.until-int64(s.lasts))) {
-		return
+	if name := c.last; c.calmFor(name, s.lasts) {
+		c.replaceDisk(s, old, voterRolledBackMark)
+		c.awaitHealing(name)
 	}
-	if c.run.Setup.Strict && !c.awaitVoters(name) || !c.takeStore(name) {
-		return
+}
+
+// calmFor keeps to the fault model's condition for a voter that may lose entries unnoticed: the other members run and
+// reach each other from its return, after a time away, until it has healed.
+func (c *chain) calmFor(name string, away time.Duration) bool {
+	w := c.run.World
+	if c.run.Setup.Strict && c.until-int64(away) > w.Now() {
+		c.run.Mark(delayedMark)
 	}
-	c.replaceDisk(s, old, voterRolledBackMark)
-	c.awaitHealing(name)
+	if c.run.Setup.Strict && (!w.Run(max(w.Now(), c.until-int64(away))) || !c.awaitVoters(name)) {
+		return false
+	}
+	return c.takeStore(name)
 }
 
 // awaitVoters reports whether no fault lasts, and every member of a voter's group is up and has its vote.
@@ -120,8 +128,7 @@ func (c *chain) awaitVoters(name string) bool {
 		if !harness.IsBroker(name) {
 			return notVoting(r) != ""
 		}
-		c.budget.forgive()
-		return len(c.budget.counted) > 0 || slices.ContainsFunc(r.Resolve(brokers), func(n string) bool { return r.BrokerAt(n) == nil })
+		return len(c.budget.counted()) > 0 || slices.ContainsFunc(r.Resolve(brokers), func(n string) bool { return r.BrokerAt(n) == nil })
 	}
 	if len(c.lasting().faults) == 0 && len(r.Gone) == 0 {
 		w.RunWhile(w.Now()+int64(operatorPatience), doubtful)
@@ -133,26 +140,26 @@ func (c *chain) awaitVoters(name string) bool {
 	return false
 }
 
-// takeStore counts the loss of a node's store. A controller's needs a quorum of the others, and files that the world can copy.
+// takeStore makes room for the loss of a node's store. A controller's needs a quorum of the others, and files that the world can copy.
 func (c *chain) takeStore(name string) bool {
 	if harness.IsBroker(name) {
-		return c.take(name, diskLoss)
+		return c.makeRoom(name, judge.DiskLoss)
 	}
 	s := &c.run.Setup
 	c.budget.forgive()
 	return s.Controllers >= 3 && !s.Pebble && s.Spares() == 0 && len(c.budget.forgot) == 0 && c.awaitVoters(name)
 }
 
-// replaceDisk kills the last target, and lets it return with an older disk.
-func (c *chain) replaceDisk(s step, old image, mark string) {
+// replaceDisk kills the last target, and lets it return with an older disk. It reports whether it did.
+func (c *chain) replaceDisk(s step, old image, mark string) bool {
 	r := c.run
 	if r.Strike(sim.WipeDisk, max(s.lasts, time.Millisecond), c.last).Fired == 0 {
-		return
+		return false
 	}
 	r.Mark(mark)
 	if harness.IsBroker(c.last) {
 		r.Restore(c.last, old.disk)
-		r.Judge.Restored(c.last)
+		r.Truth.RestoreScars(c.last, old.scars)
 	} else {
 		r.Disk(c.last).Restore(old.disk)
 	}
@@ -160,6 +167,7 @@ func (c *chain) replaceDisk(s step, old image, mark string) {
 		r.Judge.DamageRestored(c.last)
 	}
 	c.extend(s.lasts)
+	return true
 }
 
 // awaitHealing runs the world until a voter that has just died is a full member again. It must become one.
@@ -181,6 +189,7 @@ func (c *chain) awaitHealing(name string) {
 	}
 	if !harness.IsBroker(name) {
 		c.past.controllerReplaced = w.Now()
+		r.Truth.Forgive(name)
 	}
 }
 
@@ -214,8 +223,7 @@ func (c *chain) unmountDisk(s step) {
 func (c *chain) remountDisk(s step) {
 	for _, c.last = range c.resolve(s.target) {
 		old, missing := c.past.unmounted[c.last]
-		_, unhealed := c.budget.counted[c.last]
-		if !missing || unhealed && !c.budget.healed(c.last) || !c.takeStore(c.last) {
+		if !missing || c.budget.counted()[c.last] > judge.NoLoss || !c.takeStore(c.last) {
 			continue
 		}
 		delete(c.past.unmounted, c.last)
@@ -223,13 +231,6 @@ func (c *chain) remountDisk(s step) {
 		if !harness.IsBroker(c.last) {
 			c.awaitHealing(c.last)
 		}
-	}
-}
-
-// checkVerdict demands that a DLedger member calls its store superseded or rolled back only after a fault has replaced it.
-func (c *chain) checkVerdict(e event.Event) {
-	if r := c.run; r.Setup.Strict && strings.Contains(e.Text, "this member") && !r.Judge.Emptied(e.Node) {
-		r.Fail("members", "false-verdict", "%s gives up its vote, and no fault has replaced its disk: %s", e.Node, e.Text)
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"lockstep/node/broker"
 	"lockstep/node/controller"
 	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/sim"
 )
 
@@ -29,7 +30,12 @@ const (
 	goneMark     = "broker gone for good"
 	amnesiaMark  = "controllers wiped"
 	untracedMark = "synced writes lost without a trace"
-	sparedMark   = "fault beyond the model left out"
+
+	// What the budget does with a step that the model does not cover.
+	sparedMark    = "fault beyond the model left out"
+	milderMark    = "fault beyond the model made milder"
+	delayedMark   = "fault beyond the model delayed"
+	shortenedMark = "fault beyond the model shortened"
 )
 
 func init() {
@@ -82,28 +88,28 @@ func (g *swarm) loseControllers() {
 }
 
 // awaitRoom runs the world until the model covers some losses, for a time at most. It reports whether it does.
-func (c *chain) awaitRoom(most time.Duration, losses func() map[string]loss) bool {
+func (c *chain) awaitRoom(most time.Duration, more func() losses) bool {
 	w := c.run.World
-	for limit := w.Now() + int64(most); c.run.Setup.Strict && !c.budget.admits(losses()); {
+	began := w.Now()
+	for limit := began + int64(most); c.run.Setup.Strict && !c.budget.admits(more()); {
 		if w.Now() >= limit || !w.Run(w.Now()+int64(10*time.Millisecond)) {
 			c.run.Mark(sparedMark)
 			return false
 		}
 	}
+	if w.Now() > began {
+		c.run.Mark(delayedMark)
+	}
 	return true
 }
 
-// take counts a loss that an action is about to cause. It reports false if the model does not cover it soon.
-func (c *chain) take(node string, l loss) bool {
-	losses := map[string]loss{node: l}
-	if c.run.Setup.Strict && l == untraced && !c.witnessesReturn() {
+// makeRoom reports whether the model covers a loss that an action is about to cause, now or soon.
+func (c *chain) makeRoom(node string, l judge.Loss) bool {
+	if c.run.Setup.Strict && c.run.Truth.NeedsWitnesses(node, l) && !c.witnessesReturn() {
+		c.run.Mark(sparedMark)
 		return false
 	}
-	if !c.awaitRoom(c.run.Setup.Replaced(), func() map[string]loss { return losses }) {
-		return false
-	}
-	c.budget.count(losses)
-	return true
+	return c.awaitRoom(c.run.Setup.Replaced(), func() losses { return losses{node: l} })
 }
 
 // witnessesReturn reports whether all faults so far end in time for an untraced loss.
@@ -111,13 +117,14 @@ func (c *chain) witnessesReturn() bool {
 	return len(c.lasting().faults) == 0 && c.until <= c.run.World.Now()+int64(returnWithin)
 }
 
-// damaging are the faults that change or hide bytes. The fault model has none of them, and the judges trust less of such a disk.
-var damaging = []sim.FaultKind{sim.DiskEIO, sim.DiskReadOnly, sim.DiskSyncDrop, sim.DiskRot, sim.DiskBad, sim.DiskDamage, damageFile}
+// unaimed are the disk faults that may strike a record's only copy, or end a broker for good. The fault model has none of them.
+var unaimed = []sim.FaultKind{sim.DiskEIO, sim.DiskReadOnly, sim.DiskSyncDrop, sim.DiskRot, sim.DiskBad, sim.DiskDamage}
 
 // countable reports whether a plan's entry is a step that the budget knows. The chain reports one that does not parse.
 func countable(f *sim.Fault) bool {
 	s, _ := parseStep(f)
-	return strings.HasPrefix(f.Text, harness.ChainPrefix) && !slices.Contains(damaging, s.verb) && repairActions[s.verb] == nil
+	known := repairActions[s.verb] == nil || slices.Contains(oneDiskVerbs, s.verb)
+	return strings.HasPrefix(f.Text, harness.ChainPrefix) && !slices.Contains(unaimed, s.verb) && known
 }
 
 // exceedsMargin reports whether a fault puts a clock off by more than writeLeaseMarginMillis within one lease.
@@ -134,13 +141,14 @@ var milder = map[sim.FaultKind]sim.FaultKind{sim.PowerLoss: sim.CrashSilent, sim
 func (c *chain) fit(f *sim.Fault) bool {
 	for !c.budget.admits(c.budget.lossesOf(f)) {
 		switch {
-		case tears(f):
+		case judge.Tears(f):
 			f.Arg = -1 // it loses all unsynced writes
 		case milder[f.Kind] == "":
 			return false
 		default:
 			f.Kind, f.Arg, f.When.DiskStep = milder[f.Kind], 0, 0
 		}
+		c.run.Mark(milderMark)
 	}
 	if f.Kind == sim.DiskLies && !c.witnessesReturn() || exceedsMargin(&c.run.Setup, f) {
 		return false
@@ -151,39 +159,47 @@ func (c *chain) fit(f *sim.Fault) bool {
 // keepTime shortens a step, or holds it back, so that the witnesses of an untraced loss return in time.
 func (c *chain) keepTime(s *step) bool {
 	instant := s.lasts == 0 && (actions[s.verb] != nil || !s.verb.Lasts())
-	if c.budget.forgive(); !c.run.Setup.Strict || c.budget.returnBy == 0 || instant {
+	by := c.budget.returnBy()
+	if !c.run.Setup.Strict || by == 0 || instant {
 		return true
 	}
-	if left := time.Duration(c.budget.returnBy - c.run.World.Now()); left > 0 && s.lasts > 0 {
-		s.lasts = min(s.lasts, left)
+	if left := time.Duration(by - c.run.World.Now()); left > 0 && s.lasts > 0 {
+		if s.lasts > left {
+			s.lasts = left
+			c.run.Mark(shortenedMark)
+		}
 		return true
 	}
 	w := c.run.World
-	w.RunWhile(w.Now()+int64(operatorPatience), func() bool { c.budget.forgive(); return c.budget.returnBy > 0 })
-	return c.budget.returnBy == 0
+	w.RunWhile(w.Now()+int64(operatorPatience), func() bool { return c.budget.returnBy() > 0 })
+	if c.budget.returnBy() > 0 {
+		c.run.Mark(sparedMark)
+		return false
+	}
+	c.run.Mark(delayedMark)
+	return true
 }
 
 func (c *chain) gone(s step) {
 	r := c.run
-	losses := func() map[string]loss {
-		all := map[string]loss{}
+	more := func() losses {
+		all := losses{}
 		for _, n := range c.resolve(s.target) {
-			all[n] = forGood
+			all[n] = judge.ForGood
 		}
 		return all
 	}
-	if nodes := c.resolve(s.target); len(nodes) == 0 || !c.awaitRoom(operatorPatience, losses) {
+	if nodes := c.resolve(s.target); len(nodes) == 0 || !c.awaitRoom(operatorPatience, more) {
 		return
 	}
 	r.Mark(goneMark)
-	c.budget.count(losses())
 	r.Gone = append(r.Gone, c.resolve(s.target)...)
 	r.Strike(harness.Pick(prng.New(r.Seed), sim.CrashExit, sim.CrashSilent), 0, c.resolve(s.target)...)
 }
 
 func (c *chain) wipeControllers(s step) {
 	r := c.run
-	if c.budget.forgive(); r.Setup.Controllers == 0 || len(c.budget.counted)+len(c.budget.forgot) > 0 {
+	if r.Setup.Controllers == 0 || !c.budget.unused() {
 		r.Mark(sparedMark)
 		return
 	}
@@ -205,11 +221,12 @@ func (c *chain) wipeControllers(s step) {
 func (c *chain) checkSuccessor(e event.Event) {
 	r, rec := c.run, c.run.Truth.Refresh(e.Group)
 	lead := r.Truth.Node(e.Group, rec.Master)
-	if r.Judge.FirstFault == 0 || lead == "" || !c.budget.admits(map[string]loss{lead: forGood}) {
+	if r.Judge.FirstFault == 0 || lead == "" || !c.budget.admits(losses{lead: judge.ForGood}) {
 		return
 	}
+	counted := c.budget.counted()
 	standing := slices.DeleteFunc(slices.Clone(r.Truth.Brokers(e.Group)), func(id ha.BrokerID) bool {
-		return id == rec.Master || c.budget.counted[r.Truth.Node(e.Group, id)].loss > noLoss
+		return id == rec.Master || counted[r.Truth.Node(e.Group, id)] > judge.NoLoss
 	})
 	if len(controller.Successors(rec, standing)) == 0 {
 		r.Fail("members", "no-successor", "if %s were gone now, none of the brokers %v could win: the set is %v, and %v are retained", lead, standing, rec.Set, rec.Retained)

@@ -93,7 +93,6 @@ func TestStrictPlanHasOnlyCountedEntries(t *testing.T) {
 		{Kind: sim.WipeDisk, Nodes: []string{"a1", "a2", "a3"}},
 		{Kind: sim.Action, Text: harness.StagePrefix + "on Elected 0 0 power-loss @leader"},
 		{Kind: sim.Action, Text: harness.ChainPrefix + "disk-rot a1"},
-		{Kind: sim.Action, Text: harness.ChainPrefix + "damage-file a1"},
 		{Kind: sim.Action, Text: harness.ChainPrefix + "rot-everywhere a1"},
 	} {
 		plan := strictPlan(t, defaults, "crash a1")

@@ -44,6 +44,9 @@ func denseFaults(c *harness.Cast) (plan []*sim.Fault) {
 	if c.Setup.Strict && (c.Setup.Mode == broker.ModeDLedger || c.Rnd.Chance(1, 3)) {
 		openings = append(openings, g.pastOpenings()...)
 	}
+	if c.Setup.Strict && c.Rnd.Chance(1, 3) {
+		openings = append(openings, g.damageOneDisk, g.damageOneDisk)
+	}
 	if c.Setup.Strict && c.Setup.Mode == broker.ModeDLedger && c.Rnd.Chance(1, 8) {
 		g.foundLate()
 	}
@@ -171,7 +174,7 @@ func (g *swarm) damage() {
 		return
 	}
 	if g.drawsFileDamage() {
-		g.damageFiles()
+		g.damageFiles(harness.Pick(g.Rnd, g.Setup.Victims()...))
 		return
 	}
 	long := troubles{Cast: g.Cast}

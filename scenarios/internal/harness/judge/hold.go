@@ -42,7 +42,7 @@ func (j *Judge) offered(e event.Event) {
 		// Over a half-open connection, the join test rests on an incarnation that has ended.
 		if id == e.Broker || !j.holding.detached[replicaID{e.Group, id}] && j.truth.up(j.truth.Node(e.Group, id)) {
 			j.Ledger.Proposed(e.Group, id)
-			j.truth.harmOf(j.truth.Node(e.Group, id)).shaken = false
+			j.truth.accountOf(j.truth.Node(e.Group, id)).proposed = true
 		}
 	}
 }
@@ -65,8 +65,8 @@ func (j *Judge) entered(e event.Event) {
 		if old[id] == now[id] || !j.truth.up(node) {
 			continue
 		}
-		if h := j.truth.harmOf(node); h.rejoining && !h.shaken && !j.holding.detached[replicaID{e.Group, id}] {
-			h.rejoining, h.untraced = false, false
+		if a := j.truth.accountOf(node); a.proposed && !j.holding.detached[replicaID{e.Group, id}] {
+			a.rejoined = true
 		}
 		if known && id != e.Broker {
 			j.Ledger.Joined(e.Group, id, proposed, j.now())

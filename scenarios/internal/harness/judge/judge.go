@@ -137,8 +137,12 @@ func (j *Judge) see(e event.Event) {
 		j.truth.Refresh(e.Group)
 	case event.Started:
 		j.findTornEntry(e)
-		j.truth.noteStore(e)
+		j.truth.cutScars(e.Node, e.Off)
 		j.holding.detached[replicaID{e.Group, e.Broker}] = true
+	case event.RebuildNeeded:
+		j.truth.noteRebuild(e)
+	case event.PromotionBegun:
+		j.truth.accountOf(e.Node).led = true
 	case event.RoleApplied:
 		j.broker(e.Node).follows = false
 	case event.Following:
@@ -158,6 +162,7 @@ func (j *Judge) see(e event.Event) {
 		j.Truncated += e.Count
 		j.broker(e.Node).follows = false
 		j.cut(e)
+		j.truth.cutScars(e.Node, min(e.Off, e.Off2))
 	case event.AlterProposed:
 		j.offered(e)
 	case event.SendResent:
@@ -307,7 +312,7 @@ func (j *Judge) OnFault(f *sim.Fault, ended bool) {
 	if f.Kind == sim.Action {
 		return
 	}
-	j.truth.noteHarm(f)
+	j.truth.noteFault(f)
 	if j.FirstFault == 0 {
 		j.MeasureFrom(at)
 	}
@@ -366,6 +371,11 @@ func (j *Judge) MeasureFrom(at int64) {
 
 func (j *Judge) damage(f *sim.Fault, n string) {
 	id := j.truth.ID(n)
+	if j.truth.keepsScars(f, n) { // the broker may have to cut its log there
+		j.truth.keep(n)
+		j.Ledger.StoreDamaged(setup.GroupOf(n), id, string(f.Kind))
+		return
+	}
 	switch f.Kind {
 	case sim.PowerLoss:
 		j.truth.keep(n)
@@ -419,6 +429,7 @@ func (j *Judge) OnLife(l sim.LifeChange) {
 	j.settleRot()
 	j.Lives, j.LivesAt = append(j.Lives, l), append(j.LivesAt, j.now())
 	j.truth.pastLife(l, j.now())
+	j.truth.noteLife(l)
 	b := j.brokers[l.Node]
 	if b != nil && l.Phase == sim.Booting {
 		clear(b.asked) // numbers of sessions begin anew

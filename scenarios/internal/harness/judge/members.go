@@ -40,10 +40,11 @@ func (m *memberJudge) checkHolders(e event.Event) {
 	}
 	for _, id := range rec.History() {
 		node := m.truth.Node(e.Group, id)
-		b, h := m.brokerAt(node), m.truth.harmOf(node)
+		b, h := m.brokerAt(node), m.truth.accountOf(node)
 		registered := b != nil && b.Status().Self == rec.Member(id).Incarnation()
-		allBack := !m.setup.Strict && h.rejoining && len(rec.History()) == 1 // no clean election, which the ledger judges
-		if registered && !h.untraced && !h.damaged && !allBack && controller.Successors(rec, ha.NewIDs(id)).Has(id) {
+		allBack := !m.setup.Strict && h.rejoining() && len(rec.History()) == 1 // no clean election, which the ledger judges
+		untraced := h.loss == Untraced && h.rejoining()
+		if registered && !untraced && !h.damaged && !allBack && controller.Successors(rec, ha.NewIDs(id)).Has(id) {
 			m.Ledger.StaysElectable(e.Group, id, e.At)
 		}
 	}

@@ -35,7 +35,8 @@ type Truth struct {
 
 	now func() int64
 
-	harms      map[string]*harm
+	accounts   map[string]*account
+	unscarred  map[string]*vfs.Mem // by node, its disk before the fault that is striking it
 	spells     []spell
 	diskFaults []*sim.Fault // that damage
 
@@ -79,7 +80,7 @@ var _ checker.Truth = (*Truth)(nil)
 // NewTruth returns a Truth that is not yet attached to a world.
 func NewTruth(s *setup.Setup) *Truth {
 	return &Truth{setup: s, mode: s.Mode, IDs: map[string]ha.BrokerID{}, files: map[int64]string{},
-		harms: map[string]*harm{}, frozen: map[*sim.Fault]int64{}, liars: map[string]bool{}, lying: map[string]int{}}
+		accounts: map[string]*account{}, unscarred: map[string]*vfs.Mem{}, frozen: map[*sim.Fault]int64{}, liars: map[string]bool{}, lying: map[string]int{}}
 }
 
 // ID is the broker id in the node's identity file, 0 while it has none.
@@ -177,8 +178,15 @@ func (t *Truth) log(group string, b ha.BrokerID, off ha.LogOffset, n int, read r
 	if h.Node == "" {
 		return nil
 	}
+	if scars := t.accountOf(h.Node).scars; len(scars) > 0 && int64(n) <= t.setup.SegmentBytes {
+		return scars.asWritten(off, n, func(off ha.LogOffset, n int) []byte { return t.logOn(h.disk, off, n, read) })
+	}
+	return t.logOn(h.disk, off, n, read)
+}
+
+func (t *Truth) logOn(disk *vfs.Mem, off ha.LogOffset, n int, read reader) []byte {
 	start := t.start(off)
-	raw, ok := read(h.disk, t.Segment(start), int64(off)-start, n)
+	raw, ok := read(disk, t.Segment(start), int64(off)-start, n)
 	if !ok || len(raw) < n {
 		return nil
 	}
@@ -240,8 +248,8 @@ func (t *Truth) Past(group string, b ha.BrokerID, start ha.LogOffset) ha.Epochs 
 // DurableIs compares what Durable returns, without a copy.
 func (t *Truth) DurableIs(group string, b ha.BrokerID, off ha.LogOffset, want []byte) bool {
 	h := t.seat(group, b)
-	if len(t.liars) > 0 && t.liars[h.Node] {
-		return bytes.Equal(t.Cached(group, b, off, len(want)), want)
+	if len(t.liars) > 0 && t.liars[h.Node] || len(t.accountOf(h.Node).scars) > 0 {
+		return bytes.Equal(t.Durable(group, b, off, len(want)), want)
 	}
 	start := t.start(off)
 	return h.Node != "" && h.disk.DurableEqual(t.Segment(start), int64(off)-start, want)

@@ -1,0 +1,45 @@
+package judge
+
+import (
+	"slices"
+
+	"lockstep/checker"
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/storage"
+)
+
+// noteElection remembers an unclean election that settings, an operator or faults explain. In a strict
+// world nothing does: its judges check on, whatever the controllers call the election.
+func (j *Judge) noteElection(e event.Event) {
+	rec := j.truth.Refresh(e.Group)
+	atRisk := slices.ContainsFunc(j.truth.Brokers(e.Group), func(id ha.BrokerID) bool { return j.truth.AtRisk(j.truth.Node(e.Group, id)) })
+	explained := j.setup.Unclean || j.allowsUnclean || j.forced[e.Group] || j.Invariants.Forgotten || atRisk
+	// The losses of an epoch that nobody took up fall to the next.
+	inherited := j.unclean[e.Group] && j.Led[e.Group] < e.Epoch-1
+	j.unclean[e.Group] = !j.setup.Strict && (rec.Unclean && explained || inherited)
+	if j.unclean[e.Group] {
+		delete(j.forced, e.Group)
+		j.Ledger.ElectedUncleanly(e.Group, e.Epoch)
+	}
+}
+
+// Unclean reports whether a group's epoch follows such an election.
+func (j *Judge) Unclean(group string) bool { return j.unclean[group] }
+
+// noteReadable tells the ledger where a fault has made a starting broker's log unreadable, if it could win uncleanly
+// or may hold the only copy.
+func (j *Judge) noteReadable(node string) {
+	if onlyCopy := !j.setup.All && j.setup.Count == 1; !j.setup.Unclean && !onlyCopy || !j.truth.AtRisk(node) {
+		return
+	}
+	group, id, bad := setup.GroupOf(node), j.truth.ID(node), ha.MaxLogOffset
+	check := storage.Check{PropCRC: storage.PropCRCPresent, MaxRecord: int(j.setup.SegmentBytes), Segment: int64(j.setup.SegmentBytes)}
+	end := j.truth.Scan(group, id, j.truth.MinOffset(group, id), func(rec *checker.Record) {
+		if storage.Next(j.truth.Cached(group, id, rec.Log, rec.Size), rec.Log, check).Kind != storage.FoundRecord {
+			bad = min(bad, rec.Log)
+		}
+	})
+	j.Ledger.StartsWith(group, id, min(bad, end))
+}
