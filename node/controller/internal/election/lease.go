@@ -73,7 +73,8 @@ func (el *Elections) gateOpen(now node.Time, rec *group.Record, w *watch, a ha.A
 // after that moment say all that was acknowledged under it.
 func (el *Elections) leaseOver(now node.Time, rec *group.Record, w *watch) (over bool, since node.Time) {
 	if !rec.Elected() && rec.Highest > 0 {
-		end := el.lead.since.Add(el.o.LeaseDuration) // of a lease from the lost controllers
+		// A lease may be from the lost controllers, or from this leader before it discarded the record.
+		end := max(el.lead.since.Add(el.o.LeaseDuration), w.until)
 		return now >= end, end
 	}
 	if !rec.Elected() {
