@@ -19,7 +19,7 @@ func (m masterSlave) connectTo(auth replication.Authority) wiring {
 	b := m.b
 	b.authority.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, &b.link, &b.master, &b.quorum, &b.slave, &b.routes, &b.metadata)
 	b.link.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, &b.authority, &b.quorum)
-	b.master.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, auth, &b.link, &b.quorum, &b.slave)
+	b.master.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, auth, &b.link, &b.quorum, &b.slave, &b.repair)
 	b.quorum.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, auth, &b.link, &b.master, &b.produce)
 	b.slave.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, auth, &b.link, &b.master)
 	return wiring{admitter: &b.authority, awaiter: &b.quorum, authority: &b.authority, link: &b.link, master: &b.master}

@@ -148,7 +148,7 @@ type ReplicaKind uint8
 const (
 	// ReplicaHello, slave → master: Cluster, Group, Self, Nonce, Epoch (the term it
 	// follows), Offset (durable end), Min, Epochs, SegmentBytes, PropCRC, Class,
-	// Learner.
+	// Learner. A slave that would give its log up for the master's puts that log's end in Confirm.
 	ReplicaHello ReplicaKind = 1 + iota
 	// ReplicaWelcome, master → slave: Self, Nonce, Epoch (term), Offset (end), Min,
 	// Confirm, Epochs, Log. The slave finds the consistent point, truncates durably,

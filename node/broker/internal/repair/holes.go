@@ -64,6 +64,11 @@ func (s *Service) holeAt(at ha.LogOffset) *hole {
 	return nil
 }
 
+// DamagedBelow reports whether a record in front of end is known to be damaged.
+func (s *Service) DamagedBelow(end ha.LogOffset) bool {
+	return slices.ContainsFunc(s.holes, func(h *hole) bool { return h.at < end })
+}
+
 func (s *Service) dropHoles(gone func(*hole) bool) {
 	s.holes = slices.DeleteFunc(s.holes, func(h *hole) bool {
 		h.closed = gone(h)

@@ -27,6 +27,7 @@ type Master struct {
 	link      Controllers
 	quorum    *Quorum
 	slave     *Slave
+	holes     Holes
 
 	replicas     []*replica
 	batch        batch
@@ -37,8 +38,9 @@ type Master struct {
 }
 
 // Connect sets what this part works with. It comes before any other call.
-func (ms *Master) Connect(o *config.Options, e *env.Env, r *role.State, log *commitlog.Log, store *commitlog.Store, auth Authority, link Controllers, quorum *Quorum, slave *Slave) {
+func (ms *Master) Connect(o *config.Options, e *env.Env, r *role.State, log *commitlog.Log, store *commitlog.Store, auth Authority, link Controllers, quorum *Quorum, slave *Slave, holes Holes) {
 	ms.o, ms.env, ms.role, ms.log, ms.store, ms.authority, ms.link, ms.quorum, ms.slave = o, e, r, log, store, auth, link, quorum, slave
+	ms.holes = holes
 }
 
 // replicaPhase is how far a slave's session has come.
@@ -349,6 +351,8 @@ func (ms *Master) refuseHello(h *wire.Replica) string {
 	case h.Class < ms.o.AckClass && !h.Learner:
 		// A member that can never satisfy the policy would make every send time out (P13).
 		return fmt.Sprintf("the slave can only acknowledge %v, this group wants %v: set ackClass on both alike", h.Class, ms.o.AckClass)
+	case ms.holes.DamagedBelow(h.Confirm):
+		return fmt.Sprintf("the master has a damaged record below %d, so the slave must keep its log until that is repaired or skipped", h.Confirm)
 	}
 	return ""
 }

@@ -23,6 +23,11 @@ type Authority interface {
 	View() *authority.View
 }
 
+// Holes is what this package needs of the repair of the log.
+type Holes interface {
+	DamagedBelow(end ha.LogOffset) bool
+}
+
 // Controllers is what this package needs of the link to the controllers.
 type Controllers interface {
 	BelieveAnswer(v authority.View)

@@ -228,6 +228,7 @@ func (sl *Slave) UpstreamUp() {
 	if u.sample != nil {
 		first := u.sample.Join.Master.First
 		h.Min, h.Offset, h.Epochs, u.digest = first, first, nil, nil
+		h.Confirm = u.sample.Own.End
 	}
 	sl.greet(h)
 }
