@@ -75,7 +75,7 @@ func moveLive(ctx context.Context, binary string, release javamq.Release, dir st
 	if err := errors.Join(twin.Eventually(ctx, m.load.started), lockstep.Start(ctx, lockstep.start)); err != nil {
 		return err
 	}
-	// The clients are asked before the load begins, which can make them too slow to answer.
+	// A client is asked only once it has committed an offset in its retry topic, after its first long poll.
 	if err := twin.Eventually(ctx, func() error { return m.checkOrderly(ctx, java, lockstep) }); err != nil {
 		return err
 	}

@@ -2,7 +2,6 @@ package migrate
 
 import (
 	"fmt"
-	"regexp"
 	"slices"
 	"time"
 
@@ -114,78 +113,4 @@ func (l *look) needsSample(o Options, forecast bool) bool {
 		}
 	}
 	return false
-}
-
-// orderlyProperty is how the Java and Go clients report an orderly listener.
-var orderlyProperty = regexp.MustCompile(`(?i)"PROP_CONSUMEORDERLY"\s*:\s*"?true`)
-
-const (
-	clientsAtOnce = 8 // RocketMQ blocks one of its admin threads for each
-	silentBatches = 3 // after so many time-outs, the other clients are not asked
-)
-
-// orderlyConsumers notes the groups that consume in order from topics that are not named as ordered.
-func (m *Move) orderlyConsumers(l *look, topics []string) (notes []string) {
-	topicsOf := map[string][]string{}
-	for _, topic := range topics {
-		if l.source.takesWrites(topic) && !l.holds(m.Options, topic) {
-			for _, r := range l.source.readersOf(topic) {
-				topicsOf[r.group] = append(topicsOf[r.group], topic)
-			}
-		}
-	}
-	orderly, silent := m.askForOrder(l.source, sortedKeys(topicsOf))
-	for _, group := range sortedKeys(topicsOf) {
-		if !orderly[group] && !l.source.groups[group].ConsumeMessageOrderly {
-			continue
-		}
-		for _, topic := range topicsOf[group] {
-			notes = append(notes, "group "+group+" is an orderly consumer of "+topic+", whose order is kept only with --ordered "+topic)
-		}
-	}
-	if len(silent) > 0 {
-		notes = append(notes, "these groups did not say whether they consume in order: "+summary(silent))
-	}
-	return notes
-}
-
-// askForOrder asks one consumer of each connected group, because only the client knows its kind of listener.
-func (m *Move) askForOrder(source *inventory, groups []string) (orderly map[string]bool, silent []string) {
-	orderly = map[string]bool{}
-	groups = slices.DeleteFunc(groups, func(group string) bool { return len(source.consumers[group].ConnectionSet) == 0 })
-	timeouts := 0
-	for batch := range slices.Chunk(groups, clientsAtOnce) {
-		bodies := make([][]byte, len(batch))
-		if timeouts < silentBatches && m.runningInfo(source, batch, bodies) != nil {
-			timeouts++
-		}
-		for i, group := range batch {
-			orderly[group] = orderlyProperty.Match(bodies[i])
-			if len(bodies[i]) == 0 {
-				silent = append(silent, group)
-			}
-		}
-	}
-	return orderly, silent
-}
-
-// runningInfo fills in the answers that arrive. It has a connection of its own, which a silent client may spoil.
-func (m *Move) runningInfo(source *inventory, groups []string, bodies [][]byte) error {
-	c, err := m.world.dial(source.addr, impatient)
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	requests := []wire.Frame{wire.NewRequest(wire.ReqGetBrokerConfig, 0, nil, nil)} // callAll waits for the first
-	for _, group := range groups {
-		header := wire.ConsumerRunningInfoRequest{ConsumerGroup: group, ClientID: source.consumers[group].ConnectionSet[0].ClientID}
-		requests = append(requests, wire.NewRequest(wire.ReqGetConsumerRunningInfo, 0, header, nil))
-	}
-	answers, err := callAll(c, requests)
-	for i := 1; i < len(answers); i++ {
-		if answers[i].Err == nil {
-			bodies[i-1] = answers[i].Frame.Body
-		}
-	}
-	return err
 }
