@@ -11,7 +11,8 @@ var _ = add(
 	Mutant{
 		Name: "new-leader-forgets-old-lease", Rule: "P12",
 		Why:  "the master is cut off as the leading controller dies: two writers",
-		File: "node/controller/internal/election/lease.go", Old: "max(el.lead.since.Add(el.o.LeaseDuration), w.until)", New: "w.until",
+		File: "node/controller/internal/election/lease.go",
+		Old:  "\n\tend := max(el.lead.since.Add(el.o.LeaseDuration), w.until)", New: "\n\tend := w.until",
 		Drills: []string{"scenarios/mutants/drills/new-leader-forgets-old-lease.yaml", "R"}, Scope: "two-of-three",
 	},
 	Mutant{
