@@ -104,7 +104,7 @@ func (w *World) Add(spec NodeSpec) Node {
 	}
 	n := &host{index: w.net.Add(spec.Name, spec.Host, spec.Zone), spec: spec, nameSum: prng.HashString(spec.Name),
 		actor: w.decider.Actor(spec.Name), runAt: -1, wakeAt: -1, bootAt: -1, cpuTimes: 1, diskTimes: 1}
-	n.disk = vfs.NewMem(vfs.MemOptions{Capacity: w.opts.DiskBytes,
+	n.disk = vfs.NewMem(vfs.MemOptions{Capacity: w.opts.DiskBytes, Audited: w.opts.CheckEvery > 0,
 		Now: func() int64 { return n.clock.now(w.now).Wall * 1_000_000 }})
 	n.damage = damage{w: w, n: n}
 	n.damage.install()

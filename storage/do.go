@@ -25,6 +25,16 @@ import (
 // different lanes may run at once; those of one lane come one after the other, in the
 // order they were issued.
 func (s *Store) Do(res *Result) {
+	if s.order != nil {
+		s.order.begin(&res.Op)
+	}
+	s.do(res)
+	if s.order != nil {
+		s.order.end(res.Err)
+	}
+}
+
+func (s *Store) do(res *Result) {
 	op := &res.Op
 	switch op.Kind {
 	case OpAppend:

@@ -32,6 +32,7 @@ import (
 // operations of one lane come one after the other.
 type Store struct {
 	disk         vfs.FS // as given to Open
+	order        *order // nil unless the disk checks the order of durable steps
 	openSegments int
 	fsys         vfs.FS
 	o            Options
@@ -94,7 +95,11 @@ func Open(fsys vfs.FS, o Options) (*Store, Recovered, error) {
 	}
 	s := &Store{disk: fsys, o: o, lock: lock}
 	s.o.OpenFiles, s.openSegments = storefs.FileBudget(fsys, o.OpenFiles)
+	s.audit()
 	rec, err := s.recover(false)
+	if s.order != nil {
+		s.order.end(err)
+	}
 	if err != nil {
 		return nil, Recovered{}, errors.Join(err, s.Close())
 	}

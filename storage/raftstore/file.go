@@ -12,6 +12,7 @@ import (
 // File is the file store. See record.go for the layout.
 type File struct {
 	fs       vfs.FS
+	order    *order // nil unless the disk checks the order of durable steps
 	dir      string
 	segment  int64 // bytes after which a new segment begins
 	lock     io.Closer
@@ -39,7 +40,12 @@ type segmentInfo struct {
 }
 
 // Do performs one request; see Store.
-func (s *File) Do(res *storage.Result) { res.Err = s.do(&res.Op) }
+func (s *File) Do(res *storage.Result) {
+	res.Err = s.do(&res.Op)
+	if s.order != nil {
+		s.order.end(res.Err)
+	}
+}
 
 func (s *File) do(op *storage.Op) error {
 	r, ok := op.Raft.(*Request)

@@ -39,7 +39,11 @@ func OpenFile(fsys vfs.FS, dir string, o Options) (*File, Recovered, error) {
 		return nil, Recovered{}, fmt.Errorf("controller store %s: %w", dir, err)
 	}
 	s.lock = lock
+	s.audit()
 	rec, err := s.open(o)
+	if s.order != nil {
+		s.order.end(err)
+	}
 	if err != nil {
 		return nil, Recovered{}, errors.Join(err, s.Close())
 	}

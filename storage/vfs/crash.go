@@ -138,6 +138,7 @@ func (m *Mem) crash(kind CrashKind, choose Choose) {
 		m.crashNames(choose)
 		m.crashTree(m.root, ".", choose)
 		m.crashes++
+		m.untrue = false
 	}
 	m.used = m.count(m.root)
 }

@@ -31,6 +31,8 @@ type MemOptions struct {
 	// Shared makes CachedAt and DurableAt return copies: judges read while processes
 	// write.
 	Shared bool
+	// Audited lets the programs on this disk check the order of their durable steps; see Audit.
+	Audited bool
 }
 
 // Mem is a file system in memory that can crash. It keeps three layers apart:
@@ -55,12 +57,15 @@ type Mem struct {
 	capacity int64
 	used     int64 // pages
 	readOnly bool
-	life     uint64 // ended lives; handles of older ones are stale
-	crashes  uint64 // ordinal of crashes, part of every decision's key
-	steps    uint64 // changing operations begun in this life
-	stopAt   uint64
-	delay    time.Duration
-	locks    map[*inode]bool
+	audited  bool
+	// untrue says that a fault has left bytes dirty which the program has synced. A power loss ends that.
+	untrue  bool
+	life    uint64 // ended lives; handles of older ones are stale
+	crashes uint64 // ordinal of crashes, part of every decision's key
+	steps   uint64 // changing operations begun in this life
+	stopAt  uint64
+	delay   time.Duration
+	locks   map[*inode]bool
 }
 
 // NewMem returns an empty file system.
@@ -69,7 +74,7 @@ func NewMem(opts MemOptions) *Mem {
 	if capacity == 0 {
 		capacity = NominalCapacity
 	}
-	return &Mem{root: newDir("."), faults: opts.Faults, now: opts.Now, shared: opts.Shared, capacity: capacity,
+	return &Mem{root: newDir("."), faults: opts.Faults, now: opts.Now, shared: opts.Shared, audited: opts.Audited, capacity: capacity,
 		stopAt: math.MaxUint64, locks: map[*inode]bool{}}
 }
 
@@ -145,6 +150,7 @@ func (m *Mem) begin(op Op) (Fault, error) {
 		op.Step = m.steps
 		f = m.faults.Fault(op)
 		m.delay += f.Delay
+		m.untrue = m.untrue || f.Lie
 	}
 	if f.Err == nil && m.readOnly && op.Kind.changes() && op.Kind != OpSync && op.Kind != OpSyncDir {
 		f.Err = ErrReadOnly

@@ -142,6 +142,7 @@ func (m *Mem) damage(name string, off int64, f func(pg *page)) error {
 		b.b = *pg.plat.bytes()
 		pg.cache = b
 	}
+	m.untrue = m.untrue || pg.hi != 0
 	ino.parted(no, pg)
 	f(pg)
 	return nil

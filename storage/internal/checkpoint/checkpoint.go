@@ -145,6 +145,17 @@ func ReadFloor(fsys vfs.FS) (Floor, FloorState, error) {
 	if err != nil {
 		return Floor{}, FloorAbsent, fmt.Errorf("read %s: %w", storefs.NameFloor, err)
 	}
+	best, state := decodeSlots(b)
+	return best, state, nil
+}
+
+// Newest is the newer whole slot of a floor file's content, or the zero floor.
+func Newest(content []byte) Floor {
+	best, _ := decodeSlots(content)
+	return best
+}
+
+func decodeSlots(b []byte) (Floor, FloorState) {
 	var best Floor
 	state := FloorAbsent
 	for i := range 2 {
@@ -160,7 +171,7 @@ func ReadFloor(fsys vfs.FS) (Floor, FloorState, error) {
 			state = FloorDamaged
 		}
 	}
-	return best, state, nil
+	return best, state
 }
 
 // FloorWriter writes the slots in turn. It is used under the store's meta lock.

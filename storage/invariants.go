@@ -1,0 +1,25 @@
+package storage
+
+import "lockstep/internal/invariant"
+
+// check asserts what must hold of a store after an operation has succeeded, while no other is under way.
+// Only a simulated disk has it called.
+func (s *Store) check(op *Op) {
+	if op.Lane == LaneRead || s.stoppedAt != nil || s.stopped.Load() {
+		return
+	}
+	s.log.Check()
+	if s.readOnly != nil {
+		return
+	}
+	floor, first, end := s.floor.Mark(), s.log.MinOffset(), s.log.EndOffset()
+	invariant.That(int64(max(floor.Durable, floor.Confirm, floor.Dispatched)) <= end, "the floor is %+v, and the log ends at %d", floor, end)
+	invariant.That(int64(floor.Durable) <= max(first, s.log.DurableEnd()), "the floor is %+v, and the log is synced up to %d", floor, s.log.DurableEnd())
+	invariant.That(floor.Anchor <= floor.Dispatched, "the floor %+v has its anchor behind its queues", floor)
+	if op.Kind != OpAppend && op.Kind != OpSync && op.Kind != OpQueue { // these are too frequent
+		s.queues.Check(end)
+	}
+	if op.Kind == OpTruncate {
+		invariant.That(end == int64(op.Off), "the log ends at %d after a cut at %d", end, op.Off)
+	}
+}
