@@ -58,7 +58,7 @@ type gatewayConsumer struct {
 	push     bool
 	began    int64 // when its first receive was answered, or 0
 	turn     int
-	open     map[string]bool   // the broker groups with an open receive, or "" for a simple consumer's
+	open     map[string]bool   // the queues with an open receive, or "" for a simple consumer's
 	attempts map[string]string // a push consumer repeats the id of a receive that has failed
 	got      map[string]bool
 	handles  map[gatewayPlace][]string // all that it has got
@@ -120,16 +120,16 @@ func (l *gatewayLoad) send() {
 }
 
 // receive keeps a receive open as the SDKs do: a simple consumer one in all, and a push consumer one
-// for each broker group. Until the faults end, both stay with one broker group for a while.
+// for each queue, which it names. Until the faults end, both stay with one broker group for a while.
 func (l *gatewayLoad) receive(c *gatewayConsumer) {
 	c.turn++
 	group := setup.GroupName(c.turn / 16 % l.Setup.Groups)
 	if l.Healing {
 		group = setup.GroupName(c.turn % l.Setup.Groups)
 	}
-	slot, invisible := "", leastInvisible
+	slot, invisible, queue := "", leastInvisible, c.turn/l.Setup.Groups%gatewayQueues
 	if c.push {
-		slot, invisible = group, 0
+		slot, invisible = group+"/"+strconv.Itoa(queue), 0
 	}
 	if c.open[slot] {
 		return
@@ -138,7 +138,7 @@ func (l *gatewayLoad) receive(c *gatewayConsumer) {
 	request := c.Request(group, 8, invisible, gatewayPoll)
 	if c.push {
 		c.attempts[slot] = cmp.Or(c.attempts[slot], "attempt-"+strconv.Itoa(c.turn))
-		request.AttemptId = new(c.attempts[slot])
+		request.AttemptId, request.MessageQueue.Id = new(c.attempts[slot]), int32(queue)
 	}
 	l.via().Receive(request, func(code pb.Code, messages []*pb.Message) {
 		c.open[slot] = false
