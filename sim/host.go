@@ -47,7 +47,8 @@ type host struct {
 	clock    clock
 
 	machine node.Machine
-	stepper node.Stepper // the machine, when it spreads its work over steps
+	stepper node.Stepper   // the machine, when it spreads its work over steps
+	audited node.Auditable // the machine, when it checks its effects
 	outbox  outbox
 	prepare node.Preparer // the machine, when it has something to prepare
 	app     App

@@ -96,6 +96,10 @@ func (w *World) boot(n *host) (err error, ok bool) {
 	n.machine, n.doer = m, doer
 	n.prepare, _ = m.(node.Preparer)
 	n.stepper, _ = m.(node.Stepper)
+	if a, ok := m.(node.Auditable); ok && w.opts.CheckEvery > 0 {
+		n.audited = a
+		a.BeginAudit()
+	}
 	if n.spec.App != nil {
 		n.app = n.spec.App(life, m)
 	}
@@ -168,7 +172,7 @@ func (w *World) kill(n *host, code int, reason string) {
 // endLife forgets everything that lived in the process.
 func (w *World) endLife(n *host) {
 	n.state, n.bootAt = stateOff, -1
-	n.stepper = nil
+	n.stepper, n.audited = nil, nil
 	n.machine, n.prepare, n.doer, n.peers = nil, nil, nil, netsim.Sessions[node.Peer]{}
 	n.app = nil
 	n.inbox, n.head = n.inbox[:0], 0

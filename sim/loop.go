@@ -203,14 +203,25 @@ func (w *World) turn(n *host, now node.Now, inputs int) (ok bool) {
 	if w.opts.SettleTwice {
 		w.settleAgain(n, now)
 	}
-	if n.unchecked++; n.unchecked == w.opts.CheckEvery {
-		n.unchecked = 0
-		n.machine.CheckInvariants()
-	}
+	w.check(n)
 	n.urgent = n.app != nil && n.app.Waits(n.machine)
 	n.deadline = n.machine.Deadline()
 	w.step(n, SubLoop, StepBatch, uint64(inputs), hashDeadline(n.deadline))
 	return true
+}
+
+// check asks a machine for its invariants: after the first step of each life, which has what recovery
+// found, and then as often as the options say.
+func (w *World) check(n *host) {
+	if n.audited != nil && n.fx.Exit == nil {
+		n.audited.AuditStep()
+	}
+	n.unchecked++
+	restarted := n.batches == 1 && w.opts.CheckEvery > 0
+	if restarted || n.unchecked == w.opts.CheckEvery {
+		n.unchecked = 0
+		n.machine.CheckInvariants()
+	}
 }
 
 // settleAgain wants no new effect of a second Settle.

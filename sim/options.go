@@ -40,8 +40,8 @@ type Options struct {
 	// them afterwards, spoils recycled effects, and checks that neither the data of
 	// operations nor sent frames change while a host may still read them.
 	Poison bool
-	// CheckEvery calls CheckInvariants after every n-th batch of a node; 1 is
-	// every batch, 0 never.
+	// CheckEvery calls CheckInvariants after the first and every n-th batch of a node; 1 is
+	// every batch, 0 never. Unless it is 0, each effect and each file operation is audited too.
 	CheckEvery int
 	// DiskBytes is the capacity of each disk.
 	DiskBytes int64

@@ -141,7 +141,13 @@ func (b *Broker) open(r storage.Recovered) error {
 	if err := b.metadata.Open(r); err != nil {
 		return err
 	}
-	return b.mode.open(r)
+	if err := b.mode.open(r); err != nil {
+		return err
+	}
+	if b.env.Audit != nil {
+		b.auditParts()
+	}
+	return nil
 }
 
 var _ node.Machine = (*Broker)(nil)
@@ -347,15 +353,4 @@ func (b *Broker) Listeners() []node.Listener {
 		all = append(all, node.Listener{Link: wire.Remoting, Addr: b.o.VIPListen})
 	}
 	return all
-}
-
-// CheckInvariants runs the expensive assertions.
-func (b *Broker) CheckInvariants() {
-	if b.forward.lingering() || b.repair.Halted() {
-		return
-	}
-	b.log.Check()
-	b.metadata.Check()
-	b.mode.check()
-	b.checkUplinks()
 }

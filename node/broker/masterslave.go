@@ -121,6 +121,4 @@ func (m masterSlave) status() modeStatus {
 		sessions: b.master.Sessions(), lagBytes: b.master.MaxLag(), lagTime: b.master.MaxLagTime()}
 }
 
-func (m masterSlave) check() { m.b.master.Check() }
-
 func (m masterSlave) handingOver() bool { return m.b.authority.Switching() }

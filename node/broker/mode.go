@@ -52,7 +52,11 @@ type mode interface {
 	conditions() []node.Condition
 	status() modeStatus
 	report(now node.Time) health.Master // only while it serves as master
+
+	// The mode's share of invariants.go.
 	check()
+	beginAudit()
+	auditStep(deadline node.Time)
 }
 
 // wiring is what the shared parts need of a mode.

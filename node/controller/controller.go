@@ -24,7 +24,6 @@ import (
 	"lockstep/node/controller/internal/consensus"
 	"lockstep/node/controller/internal/election"
 	"lockstep/node/controller/internal/env"
-	"lockstep/node/controller/internal/group"
 	"lockstep/node/controller/internal/liveness"
 	"lockstep/node/controller/internal/peers"
 	"lockstep/node/controller/internal/service"
@@ -188,16 +187,6 @@ func (c *Controller) Leading() (leads bool, term uint64) { return c.raft.Ready()
 // Leader is the configured id of the leading controller as this one knows it, ""
 // when it knows none.
 func (c *Controller) Leader() string { return c.raft.LeaderNode() }
-
-// CheckInvariants asserts what must hold between batches.
-func (c *Controller) CheckInvariants() {
-	for i := range c.state.Groups {
-		c.state.Groups[i].Check()
-		invariant.That(i == 0 || group.CompareKeys(c.state.Groups[i-1].Key, c.state.Groups[i].Key) < 0, "groups out of order")
-	}
-	c.raft.CheckRaft()
-	c.checkCalm()
-}
 
 // Deadline is the next tick that can have an effect. While this controller waits for
 // anybody every wait is checked at each tick.

@@ -9,7 +9,6 @@ import (
 	"slices"
 	"time"
 
-	"lockstep/internal/invariant"
 	"lockstep/node"
 	"lockstep/node/wire"
 )
@@ -257,22 +256,3 @@ func (r *Relay) Held() (n int) {
 
 // Stats returns the counters.
 func (r *Relay) Stats() Stats { return r.stats }
-
-// Check asserts the accounting.
-func (r *Relay) Check() {
-	var total int64
-	for _, t := range r.tunnels {
-		total += t.heartbeat.bytes
-		for _, q := range t.held {
-			total += q.bytes
-		}
-		sends := 0
-		for _, q := range t.inFlight { // tidy:unordered only sums are made
-			if total += q.bytes; q.class == classSend {
-				sends++
-			}
-		}
-		invariant.That(sends == t.flying[classSend], "relay: %d sends in flight, %d counted", sends, t.flying[classSend])
-	}
-	invariant.That(total == r.stats.Bytes && total <= r.config.MaxBytes, "relay: keeps %d bytes, %d charged", total, r.stats.Bytes)
-}

@@ -35,6 +35,7 @@ type Authority struct {
 	unconfirmed   []unconfirmed  // in order of arrival
 	writableKnown bool
 	notWritable   string // "" while writable
+	audit         *audit // nil unless the host audits this broker
 	notMaster     roleRefusal
 }
 

@@ -278,6 +278,9 @@ func (ln *Link) heartbeatAnswer(c *controllerConn, beat *env.Call, f *wire.Frame
 	if err := f.Header(&h); err != nil {
 		return
 	}
+	if ln.env.Audit != nil {
+		ln.authority.auditGrant(f.Head.Opaque, h.LeaseGrant)
+	}
 	c.echo = h.Stamp
 	ln.reg.learnLevel(h.GroupLevel)
 	if h.Again || h.ReportInMillis > 0 {

@@ -332,13 +332,6 @@ func (cl *Log) writeDeadline() node.Time {
 	return d
 }
 
-// check asserts the order of the watermarks.
-func (l *commitLog) check() {
-	invariant.That(l.min <= l.durable && l.durable <= l.written && l.written <= l.issued && l.issued <= l.end,
-		"watermarks: min %d, durable %d, written %d, issued %d, end %d", l.min, l.durable, l.written, l.issued, l.end)
-	invariant.That(l.issued <= l.ready, "issued %d above the allocated end %d", l.issued, l.ready)
-}
-
 // Placement is a record on its way into the log: the stored bytes with holes for
 // queue offset, physical offset and store time (storage.PrepareRecord), laid out
 // on the session's goroutine.

@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"lockstep/internal/ha"
-	"lockstep/internal/invariant"
 	"lockstep/node"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/role"
@@ -91,13 +90,4 @@ func (cl *Log) checkpointDeadline() node.Time {
 		return node.Never
 	}
 	return cl.floorDue()
-}
-
-// checkConfirm asserts that nothing is shown that this broker itself could lose. What
-// members acknowledged is no such state: a new session of one begins below confirm
-// and holds it back until it has proved its way up.
-func (cl *Log) checkConfirm() {
-	end, _ := cl.Local()
-	invariant.That(cl.confirm >= 0 && cl.confirm <= cl.marks.end, "confirm %d, end %d", cl.confirm, cl.marks.end)
-	invariant.That(!cl.role.Serving() || cl.confirm <= end, "confirm %d above the local watermark %d", cl.confirm, end)
 }

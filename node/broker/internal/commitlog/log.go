@@ -36,6 +36,7 @@ type Log struct {
 	checkpoint checkpoint
 	check      storage.Check       // how log bytes are judged
 	reading    map[uint64]ReadDone // reads of requests, by operation id
+	previous   previousStep        // only an audit keeps it
 }
 
 // Connect sets what this part works with. It comes before any other call.
@@ -159,17 +160,6 @@ func (cl *Log) Deadline(d node.Time) node.Time {
 		d = min(d, cl.tailDeadline())
 	}
 	return d
-}
-
-// Check runs the expensive assertions.
-func (cl *Log) Check() {
-	cl.marks.check()
-	cl.queues.check(cl.confirm)
-	cl.checkConfirm()
-	invariant.That(cl.epochs.Valid(), "epoch list %v is out of order", cl.epochs)
-	invariant.That(len(cl.epochs) == 0 || cl.epochs.Last().Start < cl.marks.end, "epoch %d starts at %d, the log ends at %d", cl.epochs.Last().Epoch, cl.epochs.Last().Start, cl.marks.end)
-	invariant.That(cl.role.Epoch() <= cl.store.highest, "role of epoch %d, highest seen %d", cl.role.Epoch(), cl.store.highest)
-	invariant.That(!cl.role.Serving() || cl.epochs.Last().Epoch == cl.role.Epoch(), "serving epoch %d, the log's last is %d", cl.role.Epoch(), cl.epochs.Last().Epoch)
 }
 
 // End is the exclusive end of the log.

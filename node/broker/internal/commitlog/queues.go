@@ -1,8 +1,6 @@
 package commitlog
 
 import (
-	"slices"
-
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
 	"lockstep/node"
@@ -313,20 +311,6 @@ func (cl *Log) TakeGrown() []*Queue {
 	}
 	t.growing = t.growing[:0]
 	return t.taken
-}
-
-// check asserts the order of the table's marks and offsets.
-func (t *queueTable) check(confirm ha.LogOffset) {
-	invariant.That(t.done <= t.sent && t.sent <= t.order.Next, "queue marks: filed %d, sent %d, entered %d", t.done, t.sent, t.order.Next)
-	invariant.That(t.shown == t.order.Next || t.order.At(t.shown).end > t.upTo, "an entry below %d is not shown", t.upTo)
-	invariant.That(t.shown <= t.order.Next && t.order.First <= min(t.shown, t.done),
-		"queue marks: first %d, shown %d, filed %d", t.order.First, t.shown, t.done)
-	for _, q := range t.all {
-		invariant.That(0 <= q.min && q.min <= q.seen && q.seen <= q.next, "queue %s/%d: min %d, seen %d, next %d", q.topic, q.id, q.min, q.seen, q.next)
-		if e, ok := q.Entry(q.seen - 1); ok {
-			invariant.That(e.end() <= confirm || slices.Contains(t.hidden, q), "queue %s/%d shows %d, above confirm %d", q.topic, q.id, e.end(), confirm)
-		}
-	}
 }
 
 // ContinueQueue lets a queue without a record in this log go on where it ended: its

@@ -54,6 +54,9 @@ func (m *Member) settleWaiters() {
 		case w.End > m.log.Durable():
 			verdict = replog.DiskTimeout
 		}
+		if m.audit != nil {
+			m.auditAnswer(m.waiters.Front(), verdict)
+		}
 		m.services.Producers.Answer(m.env.Now, m.waiters.Pop(), verdict)
 	}
 	m.waiters.Shrink()

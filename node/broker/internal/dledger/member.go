@@ -6,7 +6,6 @@ import (
 
 	"lockstep/internal/feature"
 	"lockstep/internal/ha"
-	"lockstep/internal/invariant"
 	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/config"
@@ -61,6 +60,7 @@ type Member struct {
 	handover    handover
 	stop        stopping
 	wasWritable bool
+	audit       *audit // nil unless the host audits this broker
 }
 
 // Connect sets what this part works with. It comes before any other call.
@@ -159,16 +159,6 @@ func (m *Member) DiskDone(r *storage.Result) {
 		m.replicator.chunkRead(r)
 	} else {
 		m.stopDone(r)
-	}
-}
-
-// Check runs the assertions.
-func (m *Member) Check() {
-	w := &m.window
-	invariant.That(w.has(w.confirmed) && w.has(w.commit) && w.confirmed <= w.commit, "entries %d to %d, confirmed %d, committed %d", w.first().Index, w.last().Index, w.confirmed, w.commit)
-	invariant.That(w.confirmed-w.first().Index <= keptEntries, "the window keeps %d confirmed entries", w.confirmed-w.first().Index)
-	if m.active() && !m.follower.rewriting() && !m.role.Master() {
-		invariant.That(m.log.End() == w.last().End, "the log ends at %d, its last entry at %d", m.log.End(), w.last().End)
 	}
 }
 

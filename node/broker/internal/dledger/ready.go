@@ -125,6 +125,9 @@ func (m *Member) releaseHeld() {
 }
 
 func (m *Member) saveVote(v storage.RaftVote) {
+	if m.audit != nil {
+		m.auditVote(v)
+	}
 	if v != m.window.vote {
 		m.window.vote = v
 		m.store.Save(commitlog.SaveVote, storage.EncodeRaftVote(v))
@@ -177,6 +180,9 @@ func (m *Member) receiveRaft(p *peer, e envelope) error {
 
 // sendRaft sends a message to its peer, or tells Raft that it could not.
 func (m *Member) sendRaft(msg *pb.Message) {
+	if m.audit != nil {
+		m.auditMessage(msg)
+	}
 	switch p := m.peers.byID(ha.BrokerID(msg.GetTo())); {
 	case !p.up:
 		m.raft.ReportSent(msg, false)

@@ -48,6 +48,9 @@ func (en *Env) NextOpaque() int32 {
 // Request sends a request to a controller, a name server or another broker. They
 // are sealed: a damaged frame between Lockstep nodes is dropped, not believed.
 func (en *Env) Request(s node.SessionID, opaque, code int32, header any, body []byte) {
+	if en.Audit != nil {
+		en.Audit.requested(opaque, header)
+	}
 	f := &en.Fx.Begin(s).Frame
 	*f = wire.NewRequest(code, opaque, header, body)
 	f.Head.Sealed = true

@@ -39,6 +39,9 @@ func OwnerOf(r *storage.Result) DiskOwner { return DiskOwner(r.Op.ID & (1<<owner
 
 // Disk issues an operation in this Settle and returns its id.
 func (en *Env) Disk(op *storage.Op, owner DiskOwner) uint64 {
+	if en.Audit != nil {
+		en.Audit.issued(op, owner)
+	}
 	if en.lastOp == en.doneOps {
 		en.diskProgress = en.Now.Mono
 	}
@@ -52,6 +55,9 @@ func (en *Env) Disk(op *storage.Op, owner DiskOwner) uint64 {
 
 // DiskAnswered notes that an operation has finished.
 func (en *Env) DiskAnswered(now node.Time, r *storage.Result) {
+	if en.Audit != nil {
+		en.Audit.answered(r)
+	}
 	en.delays[OwnerOf(r)].end(now)
 	en.doneOps++
 	en.diskProgress = now

@@ -30,6 +30,7 @@ type Env struct {
 	Budget       budget.Budget
 	Traffic      traffic.Table
 	Totals       *traffic.Totals // nil unless RocketMQ's metrics are served
+	Audit        *Audit          // nil unless the host audits this broker
 	sessions     map[node.SessionID]sessionKind
 	lastOp       uint64
 	doneOps      uint64

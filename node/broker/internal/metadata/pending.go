@@ -103,6 +103,9 @@ func (md *Tables) WriteReleases(now node.Now, stamp Stamp, all []Release) {
 				md.log.Append(now, r.Copy)
 			}
 		}
+		if md.env.Audit != nil {
+			md.auditCopies()
+		}
 	}
 }
 

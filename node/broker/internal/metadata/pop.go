@@ -212,6 +212,9 @@ func (md Pop) WriteDeadLetters(now node.Now, u inflight.Update, copies []commitl
 	for _, p := range copies {
 		md.log.Append(now, p)
 	}
+	if md.env.Audit != nil {
+		md.auditCopies()
+	}
 }
 
 // restoreTornDeadLetters puts messages in flight again whose copies the log lost. A new master

@@ -2,7 +2,6 @@ package metadata
 
 import (
 	"lockstep/internal/ha"
-	"lockstep/internal/invariant"
 	"lockstep/node"
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/env"
@@ -34,7 +33,8 @@ type Tables struct {
 	javaPending  bool                        // a Java broker left pending messages in this store
 	commitCount  int64
 	resetCount   int64
-	metaRefused  uint64 // metadata records of a version this broker cannot read
+	metaRefused  uint64       // metadata records of a version this broker cannot read
+	previous     previousStep // only an audit keeps it
 }
 
 // Connect sets what this part works with. It comes before any other call.
@@ -70,11 +70,6 @@ func (md *Tables) Deadline(d node.Time) node.Time {
 		return min(d, md.jsonTablesDeadline())
 	}
 	return d
-}
-
-// Check asserts that nothing of an earlier mastership waits to be written.
-func (md *Tables) Check() {
-	invariant.That(md.log.IsMaster() || len(md.commits.dirty) == 0, "offset commits wait on a broker that is no master")
 }
 
 // RoleChanged drops what was not written yet; a new master publishes the tables.

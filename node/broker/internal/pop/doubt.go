@@ -24,6 +24,7 @@ const (
 // answers are the pops of push consumers that have not asked for the same queue since. They are not logged.
 type answers struct {
 	byClient map[inflight.OwnerID][]unconfirmed // oldest first
+	transit  transit                            // only an audit keeps it
 	pruneAt  node.Time
 }
 
@@ -75,6 +76,9 @@ func inDoubt(client inflight.OwnerID) inflight.OwnerID { return client &^ 1 }
 // invisible for the rest of their time. The caller admitted.
 func (sv *Service) doubt(group string, client inflight.OwnerID) {
 	sv.followRole()
+	if sv.env.Audit != nil {
+		sv.answers.auditDoubt(client)
+	}
 	doubted := sv.answers.take(client, sv.env.Now.Mono)
 	if len(doubted) == 0 {
 		return

@@ -99,6 +99,9 @@ func (sv *Service) ServePoll(now node.Now, s node.SessionID, f *wire.Frame) {
 	sv.metadata.WishGroup(h.ConsumerGroup)
 	sv.hear(p.owner)
 	sv.answers.confirm(p, h.Topic)
+	if sv.env.Audit != nil {
+		sv.answers.auditPoll(p, h.Topic, now.Mono)
+	}
 	if p.code != wire.ReqPeek {
 		p.end = now.Mono.Add(time.Duration(min(max(h.PollTime, 0), names.MaxSuspend.Milliseconds())) * time.Millisecond)
 	}

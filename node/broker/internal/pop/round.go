@@ -183,6 +183,9 @@ func (pl *plan) deliver() {
 	}
 	pl.write(updates...)
 	pl.answers.expect(p, p.home, token, pl.env.Now.Mono)
+	if pl.env.Audit != nil {
+		pl.answers.auditAnswer(p, token, pl.env.Now.Mono)
+	}
 	pl.counts.Delivered += int64(pl.found)
 	pl.consumers.CountPop(pl.sub.key.Topic, pl.sub.key.Group, pl.found, len(body))
 	pl.await(p.caller, pl.header(token), body)

@@ -97,6 +97,9 @@ func (qm *Quorum) AlterAnswer(s node.SessionID, f *wire.Frame) bool {
 		qm.set.named = nil
 		return true
 	}
+	if qm.audit != nil {
+		qm.auditRefusal(&f.Head)
+	}
 	qm.env.Emit(event.Event{Kind: event.AlterRefused, Broker: qm.store.BrokerID(), Epoch: qm.role.Epoch(), SetEpoch: qm.set.Epoch, Code: code, Text: f.Head.Remark})
 	if id, ok := wire.NotAliveBroker(&f.Head); ok && id != qm.store.BrokerID() {
 		qm.set.unheard.add(qm.env.Now.Mono, id)
@@ -181,9 +184,10 @@ func (qm *Quorum) AdoptSet(set ha.IDs, epoch ha.SetEpoch) {
 		}
 	}
 	for i := range s.clocks {
-		// A member that came in just now has a session, or it is gone already.
+		// A member that came in just now has a session, or it is gone already. So has a new
+		// incarnation, which has inherited the clock of one that is gone.
 		c := &s.clocks[i]
-		c.gone = c.gone || !qm.transfersTo(c.id)
+		c.gone = !qm.transfersTo(c.id)
 		if !old.Has(c.id) {
 			c.lagging = false
 		}

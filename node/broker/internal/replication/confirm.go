@@ -30,6 +30,9 @@ func (qm *Quorum) SettleConfirm() {
 		}
 	}
 	invariant.That(end <= qm.log.End(), "%d was acknowledged of a log that ends at %d", end, qm.log.End())
+	if qm.audit != nil {
+		qm.auditConfirm(end)
+	}
 	qm.log.ConfirmTo(end)
 	if !s.reached && qm.log.Confirm() >= qm.role.Start() {
 		s.reached = true

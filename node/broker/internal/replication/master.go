@@ -7,7 +7,6 @@ import (
 
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
-	"lockstep/internal/invariant"
 	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/config"
@@ -443,6 +442,9 @@ func (ms *Master) refuse(r *replica, why string, outOfRange bool) {
 
 // say sends a replication frame to a slave.
 func (ms *Master) say(r *replica, h *wire.Replica, body []byte) {
+	if ms.env.Audit != nil {
+		ms.auditFrame(r, h, body)
+	}
 	r.spoken = ms.env.Now.Mono
 	f := &ms.env.Fx.Begin(r.session).Frame
 	f.Link, f.Replica, f.Body = wire.Replication, h, body
@@ -461,22 +463,6 @@ func (ms *Master) replicaHead(kind wire.ReplicaKind) *wire.Replica {
 }
 
 const headBlock = 64
-
-// checkReplicas asserts what each session may claim.
-func (ms *Master) checkReplicas() {
-	for i, r := range ms.replicas {
-		if r.phase != replicaStarted {
-			continue
-		}
-		invariant.That(r.proven == ms.quorum.set.Proves(r.self), "slave %d: proven %v", r.self.Broker, r.proven)
-		invariant.That(ms.role.Serving(), "a slave's session outlived the authority of epoch %d", ms.role.Epoch())
-		invariant.That(r.acked <= max(r.verified, r.sent) && r.sent <= ms.log.End(), "slave %d: acked %d, verified %d, sent %d, end %d",
-			r.self.Broker, r.acked, r.verified, r.sent, ms.log.End())
-		for _, o := range ms.replicas[:i] {
-			invariant.That(o.phase != replicaStarted || o.self.Broker != r.self.Broker, "two sessions of broker %d transfer", r.self.Broker)
-		}
-	}
-}
 
 // SlaveFrame takes a frame and reports whether its session is a slave's.
 func (ms *Master) SlaveFrame(s node.SessionID, f *wire.Frame) bool {
@@ -500,14 +486,6 @@ func (ms *Master) Deadline() node.Time {
 		d = min(d, ms.quorum.setDeadline())
 	}
 	return d
-}
-
-// Check runs the expensive assertions.
-func (ms *Master) Check() {
-	ms.quorum.checkWaiters()
-	ms.checkReplicas()
-	invariant.That(ms.catchupReads == ms.env.OpenOps(env.OwnerCatchup), "the count of catch-up reads differs from those under way")
-	ms.quorum.checkSet()
 }
 
 // SettleStall gives every member a full period after this broker itself stood

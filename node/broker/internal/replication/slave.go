@@ -502,6 +502,9 @@ func (sl *Slave) memberAgain() {
 
 // tell sends a replication frame to the master.
 func (sl *Slave) tell(h *wire.Replica) {
+	if sl.env.Audit != nil {
+		sl.auditFrame(h)
+	}
 	sl.up.spoken = sl.env.Now.Mono
 	f := &sl.env.Fx.Begin(sl.up.session).Frame
 	f.Link, f.Replica = wire.Replication, h

@@ -5,7 +5,6 @@ import (
 
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
-	"lockstep/internal/invariant"
 	"lockstep/node"
 	"lockstep/node/broker/internal/ack"
 	"lockstep/node/broker/internal/commitlog"
@@ -30,6 +29,7 @@ type Quorum struct {
 
 	set     syncSet
 	waiters waiters
+	audit   *audit // nil unless the host audits this broker
 }
 
 // Connect sets what this part works with. It comes before any other call.
@@ -321,31 +321,6 @@ func (qm *Quorum) setDeadline() node.Time {
 		}
 	}
 	return d
-}
-
-// checkSet asserts the relations of the sets.
-func (qm *Quorum) checkSet() {
-	s := &qm.set
-	if !qm.role.Serving() {
-		invariant.That(len(s.Proposals) == 0 && len(s.Committed) == 0, "a set without authority")
-		return
-	}
-	invariant.That(s.Committed.Has(qm.store.BrokerID()), "the committed set %v lacks its master %d", s.Committed, qm.store.BrokerID())
-	for _, id := range s.Committed {
-		invariant.That(s.dirty || s.effective.Has(id), "committed member %d is not in the effective set", id)
-	}
-	invariant.That(len(s.Proposals) <= syncset.MaxProposals, "%d unresolved proposals", len(s.Proposals))
-	if s.dirty {
-		return
-	}
-	count := 0
-	for _, r := range qm.master.replicas {
-		if qm.votes(r) {
-			count++
-			invariant.That(s.ackOf(r.self.Broker) == r.acked, "slave %d acknowledged %d, %d counts", r.self.Broker, r.acked, s.ackOf(r.self.Broker))
-		}
-	}
-	invariant.That(count == len(s.acks), "%d acknowledgements count, of %d sessions", len(s.acks), count)
 }
 
 // DropSet forgets the set when the authority ends.

@@ -52,6 +52,9 @@ func (qm *Quorum) SettleWaiters() {
 		switch {
 		case d.Outcome == ack.Acknowledge:
 			qm.waiters.acknowledged = max(qm.waiters.acknowledged, d.Ack.Offset())
+			if qm.audit != nil {
+				qm.auditAnswer(w)
+			}
 			w := q.Pop()
 			w.Durability = d.Ack.Durability()
 			qm.produce.Answer(qm.env.Now, w, replog.Proven)
@@ -92,17 +95,5 @@ func (qm *Quorum) observe() ack.Observation {
 		Policy: qm.env.Policy, Local: local, LocalClass: class,
 		Set: qm.set.effective, Counted: qm.set.certain, Acks: qm.set.acks,
 		Committed: len(qm.set.Committed), Least: qm.set.Least(), MinInSync: qm.authority.Floor(),
-	}
-}
-
-// checkWaiters asserts the order of the queue.
-func (qm *Quorum) checkWaiters() {
-	q := &qm.waiters.queue
-	for s := q.First; s+1 < q.Next; s++ {
-		x, y := q.At(s), q.At(s+1)
-		invariant.That(x.End <= y.End && x.Deadline <= y.Deadline, "waiters out of order: %d@%d before %d@%d", x.End, x.Deadline, y.End, y.Deadline)
-	}
-	if q.Len() > 0 {
-		invariant.That(q.At(q.Next-1).End <= qm.log.End(), "a waiter for %d, the log ends at %d", q.At(q.Next-1).End, qm.log.End())
 	}
 }

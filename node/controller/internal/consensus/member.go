@@ -14,7 +14,6 @@ import (
 	"lockstep/internal/invariant"
 	"lockstep/internal/metric"
 	"lockstep/node"
-	"lockstep/node/controller/internal/codec"
 	"lockstep/node/controller/internal/config"
 	"lockstep/node/controller/internal/env"
 	"lockstep/node/controller/internal/peers"
@@ -155,20 +154,6 @@ func (rf *Raft) SettleStop(now node.Now) {
 		}
 	}
 	rf.env.Leave(node.ExitClean, "stopped")
-}
-
-// CheckRaft asserts what must hold of Raft between batches.
-func (rf *Raft) CheckRaft() {
-	invariant.That(len(rf.pending) <= config.MaxPending+codec.MaxGroups, "%d proposals pending", len(rf.pending))
-	invariant.That(len(rf.reads) <= config.MaxReads, "%d reads waiting", len(rf.reads))
-	if rf.rn != nil {
-		st := rf.rn.BasicStatus()
-		invariant.That(rf.Applied <= st.GetCommit(), "applied %d beyond committed %d", rf.Applied, st.GetCommit())
-		invariant.That((rf.lead != nil) == (st.RaftState == raft.StateLeader), "leadership does not follow raft")
-	}
-	for _, p := range rf.pending {
-		invariant.That(p.origin.Sequence <= rf.sequence, "proposal from the future")
-	}
 }
 
 // leadership is Raft's side of one term of leading.

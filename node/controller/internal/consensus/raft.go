@@ -138,7 +138,11 @@ func (rf *Raft) applyCommand(now node.Now, e *pb.Entry, data []byte) bool {
 		rf.env.Leave(node.ExitRefused, fmt.Sprintf("log entry %d: %v", e.GetIndex(), err))
 		return false
 	}
-	out := rf.state.Apply(cmd)
+	apply := rf.state.Apply
+	if rf.env.Audited {
+		apply = rf.state.ApplyAudited
+	}
+	out := apply(cmd)
 	if e.GetIndex() > rf.replayed {
 		for _, ev := range out.Events {
 			ev.Count = int64(e.GetIndex())

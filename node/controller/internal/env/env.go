@@ -32,6 +32,8 @@ type Env struct {
 	StopBy   node.Time
 	Exit     *node.Exit
 
+	Audited bool // the host asks for checks that would cost a daemon too much
+
 	Out node.Effects // collected by facts, handed over by Settle
 }
 

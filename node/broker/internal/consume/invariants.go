@@ -1,0 +1,97 @@
+package consume
+
+import (
+	"maps"
+
+	"lockstep/internal/invariant"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/metadata"
+)
+
+// Check asserts what must hold of the clients, the queue locks and the held pulls between two steps.
+func (cs *Service) Check() {
+	cs.checkClients()
+	cs.checkLocks()
+	cs.checkPulls()
+}
+
+// checkClients counts the members of all groups again, and asserts that each is connected and will expire.
+func (cs *Service) checkClients() {
+	t, count := &cs.clients, 0
+	check := func(group string, list members) {
+		invariant.That(len(list) > 0, "group %s is kept without a member", group)
+		for i := range list {
+			invariant.That(i == 0 || list[i-1].clientID < list[i].clientID, "the members of %s are out of order", group)
+		}
+		list.eachBackward(func(m *member) {
+			count++
+			invariant.That(t.sessions[m.session] != nil && cs.env.KindOf(m.session) == env.SessionClient, "%s of %s outlives its connection", m.clientID, group)
+			invariant.That(t.nextScan <= m.seen.Add(cs.o.ClientExpiry+scanPause), "%s of %s would not expire in time", m.clientID, group)
+		})
+	}
+	for name, g := range t.consumers { // tidy:unordered only sums are made
+		check(name, g.members)
+	}
+	for name, g := range t.producers { // tidy:unordered only sums are made
+		check(name, g.members)
+	}
+	invariant.That(count == t.count && (count > 0 || t.bytes == 0), "the groups have %d members; counted are %d with %d bytes", count, t.count, t.bytes)
+}
+
+// checkLocks counts the locks again, and asserts that a successor would give each to its present owner.
+func (cs *Service) checkLocks() {
+	l, logged := &cs.locks, cs.metadata.State().Locks
+	count, bytes := 0, 0
+	for group, g := range l.groups { // tidy:unordered only sums are made
+		invariant.That(len(g.table) > 0, "group %s is kept without a lock", group)
+		for k, lock := range g.table { // tidy:unordered only sums are made
+			count, bytes = count+1, bytes+lockBytes(group, k, lock.client)
+			owner, replicated := logged[metadata.LockKey{Group: group, Topic: k.Topic, Queue: k.ID}]
+			invariant.That(!replicated || owner.Client == lock.client, "%s holds %v of %s, and the log gives it to %s", lock.client, k, group, owner.Client)
+			invariant.That(lock.until <= g.until && lock.asked <= l.arrivals, "the lock of %v outlasts those of its group %s", k, group)
+		}
+	}
+	invariant.That(count == l.count && bytes == l.bytes, "%d locks have %d bytes; counted are %d and %d", count, bytes, l.count, l.bytes)
+	invariant.That(count == 0 || cs.log.IsMaster(), "a broker that is no master holds %d locks", count)
+}
+
+// checkPulls asserts that each held pull is found by its queue, by its session and by its deadline.
+func (cs *Service) checkPulls() {
+	h := &cs.pulls
+	live, timed, linked, ofGroup := 0, 0, 0, map[string]int{}
+	for slot := range h.slots {
+		p := &h.slots[slot]
+		if !p.live {
+			continue
+		}
+		live++
+		ofGroup[p.query.group]++
+		invariant.That(h.byQueue[p.query.key] == p.list && p.list.slots[p.index] == int32(slot), "a held pull is not in the list of %v", p.query.key)
+		invariant.That(cs.env.KindOf(p.query.session) == env.SessionClient, "a held pull outlives its connection")
+	}
+	for i, d := range h.heap {
+		invariant.That(!d.less(h.heap[max(i-1, 0)/2]), "the deadlines of held pulls are no heap")
+		if p := &h.slots[d.slot]; p.live && p.gen == d.gen && p.query.deadline == d.at {
+			timed++
+		}
+	}
+	for session, slot := range h.newest { // tidy:unordered only sums are made
+		for ; slot != noSlot && linked <= live; slot = h.slots[slot].older {
+			invariant.That(h.slots[slot].live && h.slots[slot].query.session == session, "session %d lists a pull that is not its own", session)
+			linked++
+		}
+	}
+	invariant.That(live == h.live && timed == live && linked == live && live+len(h.free) == len(h.slots),
+		"%d pulls are held; %d are counted, %d timed and %d linked", live, h.live, timed, linked)
+	invariant.That(maps.Equal(ofGroup, h.ofGroup), "the groups hold %v pulls, and %v are counted", ofGroup, h.ofGroup)
+}
+
+// KeptBytes adds up the memory of the held pulls.
+func (cs *Service) KeptBytes() (bytes int64) {
+	for slot := range cs.pulls.slots {
+		if p := &cs.pulls.slots[slot]; p.live {
+			bytes += int64(p.query.filter.bytes())
+		}
+	}
+	return bytes
+}

@@ -1,0 +1,88 @@
+package env
+
+import (
+	"lockstep/internal/ha"
+	"lockstep/internal/invariant"
+	"lockstep/storage"
+)
+
+// Audit is a second record of what the disk has reported. No decision reads it. The parts check their effects
+// against it, so a wrong watermark or a wait that was skipped shows when the effect leaves, without a crash.
+type Audit struct {
+	// Written and Durable are the ends of the log, going by the results of writes, syncs and cuts.
+	Written, Durable ha.LogOffset
+	// Fenced is the newest epoch of which a heartbeat has said that its master has stopped for good.
+	Fenced ha.MasterEpoch
+	// OnDisk sees each disk operation of a part other than repair as it is issued, and OnRepair sees those of repair.
+	OnDisk   []func(*storage.Op)
+	OnRepair func(*storage.Op)
+	// OnRequest sees the header of each request to another node.
+	OnRequest []func(opaque int32, header any)
+
+	// syncCovers is what was written when the sync under way was issued.
+	syncCovers ha.LogOffset
+	// saved has the small files that this incarnation has made durable.
+	saved map[string][]byte
+}
+
+// BeginAudit starts the record.
+func (en *Env) BeginAudit() { en.Audit = &Audit{saved: map[string][]byte{}} }
+
+// Saved is the content of a small file, if this incarnation has made it durable.
+func (a *Audit) Saved(name string) []byte { return a.saved[name] }
+
+// SavedEpoch is the highest epoch and the log's name that this incarnation has made durable.
+func (a *Audit) SavedEpoch() (ha.MasterEpoch, ha.StoreID) {
+	epoch, log, _ := storage.DecodeHighestEpoch(a.saved[storage.NameHighestEpoch]) // zero without a file
+	return epoch, log
+}
+
+// Vouched is how much of the log may be acknowledged in a class. Bytes that are only written count once
+// the store would know after a crash that it may have lost some (P1).
+func (a *Audit) Vouched(class ha.AckClass) ha.LogOffset {
+	if class == ha.ClassReceived && a.saved[storage.NameReceivedAcks] != nil {
+		return a.Written
+	}
+	return a.Durable
+}
+
+func (a *Audit) issued(op *storage.Op, owner DiskOwner) {
+	if owner == OwnerRepair {
+		a.OnRepair(op)
+		return
+	}
+	for _, check := range a.OnDisk {
+		check(op)
+	}
+	if op.Kind == storage.OpSync {
+		a.syncCovers = a.Written
+	}
+}
+
+func (a *Audit) answered(r *storage.Result) {
+	if r.Err != nil || OwnerOf(r) == OwnerRepair {
+		return
+	}
+	switch op := &r.Op; op.Kind {
+	case storage.OpAppend:
+		invariant.That(op.Off == a.Written, "a write at %d has ended, and the one before it ended at %d", op.Off, a.Written)
+		for _, run := range op.Data {
+			a.Written += ha.LogOffset(len(run))
+		}
+		if op.Sync {
+			a.Durable = a.Written
+		}
+	case storage.OpSync:
+		a.Durable = max(a.Durable, a.syncCovers)
+	case storage.OpTruncate, storage.OpReset:
+		a.Written, a.Durable = op.Off, op.Off
+	case storage.OpSave:
+		a.saved[op.Name] = op.Blob
+	}
+}
+
+func (a *Audit) requested(opaque int32, header any) {
+	for _, check := range a.OnRequest {
+		check(opaque, header)
+	}
+}

@@ -1,0 +1,135 @@
+package metadata
+
+import (
+	"math/bits"
+
+	"lockstep/internal/ha"
+	"lockstep/internal/invariant"
+	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/inflight"
+	"lockstep/node/broker/internal/names"
+)
+
+// Check asserts that the tables fit the log, and that their indexes and sums fit their rows.
+func (md *Tables) Check() {
+	st := &md.meta
+	md.checkCommits()
+	st.checkOffsets()
+	st.pop.inFlight.Check()
+	for _, b := range st.pending.backlogs {
+		b.check()
+	}
+	st.checkDiscarded()
+	invariant.That(st.previous.end <= st.checkpoint.start && st.checkpoint.end <= st.end && st.checkpoint.keep <= st.checkpoint.start,
+		"the checkpoints %+v and %+v, and metadata up to %d", st.previous, st.checkpoint, st.end)
+	for k, owner := range st.Locks { // tidy:unordered each is judged alone
+		invariant.That(owner.Client != "" && 0 < owner.Granted && owner.Granted <= st.end, "the lock %v has the owner %+v, and metadata ends at %d", k, owner, st.end)
+	}
+}
+
+// checkCommits asserts that each offset in memory will be written, and only by the master that took it.
+func (md *Tables) checkCommits() {
+	c := &md.commits
+	invariant.That(md.log.IsMaster() || len(c.dirty) == 0, "offset commits wait on a broker that is no master")
+	offsets := 0
+	for _, row := range c.pending { // tidy:unordered only sums are made
+		for _, offset := range row.offsets {
+			if offset != NoOffset {
+				offsets++
+			}
+		}
+	}
+	invariant.That(offsets == len(c.dirty), "%d offsets are in memory, and %d are to be written", offsets, len(c.dirty))
+	invariant.That(len(c.dirty)+len(c.waiting) == 0 || c.due != node.Never, "offset commits wait, and no record is due")
+}
+
+// checkOffsets asserts the index of the offsets, and that a group has committed its lowest message in flight (C1).
+func (st *State) checkOffsets() {
+	bytes, popped := 0, 0
+	for k, row := range st.Offsets { // tidy:unordered only sums are made
+		bytes += k.bytes(len(row))
+		indexed := st.offsetOrder.byKey[k]
+		invariant.That(indexed != nil && len(indexed.offsets) == len(row) && &indexed.offsets[0] == &row[0], "the offsets of %v are not in their index", k)
+		for id := 0; st.pop.inFlight.Len() > 0 && id < len(row); id++ {
+			if q := st.pop.inFlight.Queue(inflight.Key(k), int32(id)); q != nil {
+				popped += q.Len()
+				invariant.That(row[id] == q.Floor(), "%v has committed %d in queue %d, and message %d is the first in flight", k, row[id], id, q.Floor())
+			}
+		}
+	}
+	invariant.That(len(st.offsetOrder.byKey) == len(st.Offsets), "%d rows of offsets, and %d in their index", len(st.Offsets), len(st.offsetOrder.byKey))
+	invariant.That(bytes == st.offsetBytes, "the offsets take %d bytes, and %d are counted", bytes, st.offsetBytes)
+	invariant.That(popped == st.pop.inFlight.Len(), "%d messages are in flight, and %d of them have a committed offset", st.pop.inFlight.Len(), popped)
+}
+
+// check counts the pending messages again.
+func (b *Backlog) check() {
+	ones, next := 0, Seq(0)
+	for _, w := range b.words {
+		invariant.That(w.first >= next && w.first%wordBits == 0, "the words of %v are out of order at %d", b.key, w.first)
+		invariant.That(w.bits == 0 || w.first+Seq(bits.Len64(w.bits)) <= b.known, "%v has a bit at or above %d, where its bitmap ends", b.key, b.known)
+		ones, next = ones+bits.OnesCount64(w.bits), w.first+wordBits
+	}
+	invariant.That(int64(ones) == b.ones, "%d messages of %v are pending, and %d are counted", ones, b.key, b.ones)
+	for i := 1; i < len(b.spans); i++ {
+		invariant.That(b.spans[i-1].end < b.spans[i].end && b.spans[i-1].from < b.spans[i].from, "the spans of %v are out of order: %v", b.key, b.spans)
+	}
+}
+
+// checkDiscarded asserts that no half message is both discarded and pending, which would let it commit twice.
+func (st *State) checkDiscarded() {
+	discarded, pending := &st.pending.discarded, st.Backlog(HalfQueue)
+	discarded.check()
+	for seq := discarded.Next(0); seq != NoSeq && st.checkpoint.end > 0; seq = discarded.Next(seq + 1) {
+		invariant.That(!pending.Has(seq), "half message %d is discarded and pending", seq)
+	}
+}
+
+// previousStep is what an audit remembers of the step before.
+type previousStep struct {
+	generation uint32
+	end        ha.LogOffset
+	clock      Millis
+}
+
+// AuditStep asserts what must hold after a metadata record, and that commits are written in time.
+// deadline is the broker's.
+func (md *Tables) AuditStep(deadline node.Time) {
+	if c := &md.commits; len(c.dirty) > 0 && !c.blocked {
+		invariant.That(deadline <= c.due && c.due <= md.env.Now.Mono.Add(md.o.CommitOffsetInterval), "offset commits are not written in time")
+	}
+	was, st := md.previous, &md.meta
+	md.previous = previousStep{generation: md.log.Generation(), end: st.end, clock: st.pending.stamp.Clock}
+	appended := was.generation == md.log.Generation() && was.end < st.end
+	if appended {
+		invariant.That(st.pending.stamp.Clock >= was.clock, "the group clock goes back from %d to %d", was.clock, st.pending.stamp.Clock)
+	}
+}
+
+// auditCopies asserts that the newest record names the place of each copy behind it. A successor whose log
+// ends among the copies restores the rest by those names (C4).
+func (md *Tables) auditCopies() {
+	at := md.meta.end
+	follows := func(to commitlog.QueueKey, offset int64) {
+		var e commitlog.QueueEntry
+		if q := md.log.QueueOf(to.Topic, to.ID); q != nil {
+			e, _ = q.Entry(offset)
+		}
+		segment := ha.LogOffset(md.o.MappedFileSizeCommitLog)
+		padded := e.Log == at-at%segment+segment
+		invariant.That(e.Log == at || padded, "a record names offset %d of %v for the copy at %d, which is that of %d", offset, to, at, e.Log)
+		at = e.Log + ha.LogOffset(e.Size)
+	}
+	for _, e := range md.meta.pending.released {
+		if e.Topic != "" {
+			follows(commitlog.QueueKey{Topic: e.Topic, ID: int32(e.numbers[1])}, int64(e.numbers[2]))
+		}
+	}
+	if e := md.meta.pop.deadLetters; e != nil {
+		for i := range e.update.Put {
+			follows(commitlog.QueueKey{Topic: names.DLQPrefix + e.update.Group}, e.offset+int64(i))
+		}
+	}
+	invariant.That(at == md.log.End(), "a record names its copies up to %d, and they end at %d", at, md.log.End())
+}
