@@ -68,6 +68,7 @@ type Broker struct {
 	lastSettle node.Time
 	due        node.Time // when controllers or name servers are owed something without news
 	checks     uint
+	audit      *audit // nil unless the host audits this broker
 }
 
 // connect gives each part the others that it needs. None gets the Broker.
@@ -287,6 +288,9 @@ func (b *Broker) Settle(now node.Now, fx *node.Effects) {
 		}
 	}
 	b.forward.settle(fx)
+	if b.audit != nil {
+		b.audit.answered(fx)
+	}
 	b.env.Fx = &b.env.Out
 }
 

@@ -1,6 +1,13 @@
 package broker
 
-import "lockstep/node"
+import (
+	"time"
+
+	"lockstep/internal/invariant"
+	"lockstep/node"
+	"lockstep/node/broker/internal/env"
+	"lockstep/node/wire"
+)
 
 // CheckInvariants compares the state of each part with what it is derived from.
 func (b *Broker) CheckInvariants() {
@@ -24,10 +31,14 @@ func (b *Broker) CheckInvariants() {
 	b.env.Budget.CheckKept(b.consume.KeptBytes() + b.pop.KeptBytes())
 	b.mode.check()
 	b.checkUplinks()
+	if b.audit != nil {
+		b.auditOwed()
+	}
 }
 
 // BeginAudit implements node.Auditable.
 func (b *Broker) BeginAudit() {
+	b.audit = &audit{owed: map[requestID]owedAnswer{}}
 	b.env.BeginAudit()
 	b.repair.BeginAudit()
 	if !b.repair.Halted() {
@@ -49,7 +60,63 @@ func (b *Broker) AuditStep() {
 	deadline := b.Deadline()
 	b.log.AuditStep(deadline)
 	b.metadata.AuditStep(deadline)
+	b.pending.AuditStep(deadline)
+	b.pop.AuditStep()
 	b.mode.auditStep(deadline)
+}
+
+// audit is a second record of the requests that the handlers have taken and not answered.
+type audit struct {
+	owed map[requestID]owedAnswer
+}
+
+type requestID struct {
+	session node.SessionID
+	opaque  int32
+}
+
+type owedAnswer struct {
+	code  int32
+	since node.Time
+}
+
+func (a *audit) asked(now node.Time, s node.SessionID, h *wire.Head) {
+	if !h.Oneway() && h.Code != wire.ReqSendBack { // some clients do not read its answer, and get none
+		a.owed[requestID{s, h.Opaque}] = owedAnswer{h.Code, now}
+	}
+}
+
+func (a *audit) answered(fx *node.Effects) {
+	for i := range fx.Sends {
+		if s := &fx.Sends[i]; s.Frame.Link == wire.Remoting && s.Frame.Head.Response() {
+			delete(a.owed, requestID{s.To, s.Frame.Head.Opaque})
+		}
+	}
+}
+
+// answerTime is longer than a handler waits for anything but the disk, other nodes, or a message.
+const answerTime = 3 * time.Second
+
+// auditOwed asserts that no request is forgotten: each one waits for something that is under way.
+func (b *Broker) auditOwed() {
+	waits := b.log.ReadsWaiting() + b.replog.Waiting() + b.env.Budget.Waiting() + b.env.Budget.Lines() + b.keys.Waiting() + b.consume.Calls()
+	if waits > 0 || b.produce.QueuedBytes() > 0 || b.metadata.CommitsWait() || b.env.OpenOps(env.OwnerRepair) > 0 {
+		return
+	}
+	polls := 0
+	for id, r := range b.audit.owed { // tidy:unordered each is judged alone
+		switch waited := b.env.Now.Mono.Sub(r.since); {
+		case b.env.KindOf(id.session) != env.SessionClient:
+			delete(b.audit.owed, id)
+		case waited < answerTime:
+		case r.code == wire.ReqPull, r.code == wire.ReqLitePull, r.code == wire.ReqPop, r.code == wire.ReqNotification:
+			polls++
+		default:
+			invariant.That(false, "a request of code %d has no answer after %v, and waits for nothing", r.code, waited)
+		}
+	}
+	held := b.consume.HeldPulls() + b.pop.Waiting()
+	invariant.That(polls <= held, "%d polls have no answer, and %d are held", polls, held)
 }
 
 func (m masterSlave) check() {

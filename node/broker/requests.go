@@ -141,6 +141,9 @@ func (b *Broker) serve(now node.Now, s node.SessionID, f *wire.Frame) {
 	case h == nil:
 		b.env.Reject(s, f, wire.CodeRequestCodeNotSupported, notSupported(f.Head.Code))
 	default:
+		if b.audit != nil {
+			b.audit.asked(now.Mono, s, &f.Head)
+		}
 		if b.env.Totals != nil {
 			b.timeRequest(now, s, f)
 		}

@@ -45,6 +45,8 @@ type audit struct {
 	granted, grantsEnd node.Time
 	// longest is the longest grant, without its margin.
 	longest time.Duration
+	// told is the highest epoch in an answer that was awaited.
+	told ha.MasterEpoch
 	// These are as of the step before.
 	deadline node.Time
 	view     View
@@ -61,6 +63,29 @@ type sentBeat struct {
 func (au *Authority) BeginAudit() {
 	au.audit = &audit{}
 	au.env.Audit.OnRequest = append(au.env.Audit.OnRequest, au.auditRequest)
+	au.env.Audit.OnAppend = au.auditAppend
+}
+
+// auditAppend asserts that a master writes only what it may acknowledge, once its promotion is over (P7).
+// The exceptions are the last records of a stop, and those that free a full disk.
+func (au *Authority) auditAppend(topic string) {
+	if au.audit.served != au.role.Epoch() || au.role.Stop() != role.StopNot {
+		return
+	}
+	now := au.env.Now.Mono
+	if why := au.Unwritable(now); why != nil {
+		invariant.That(au.Leads(now) && au.log.FullWhilePinned(), "a record of %s is appended, and sends are refused: %s", topic, why.Remark)
+	}
+}
+
+// auditAnswer notes the epoch in a leader's answer to a nomination or a poll.
+func (ln *Link) auditAnswer(s node.SessionID, f *wire.Frame) {
+	g, a := &ln.reg, ln.authority.audit
+	nominated := g.main.Answers(s, f) && g.asked == stepElect && g.step == stepElect
+	var h wire.ReplicaInfoResponse
+	if (nominated || g.poll.Answers(s, f)) && f.Head.Code == wire.CodeSuccess && f.Header(&h) == nil {
+		a.told = max(a.told, h.MasterEpoch)
+	}
 }
 
 // auditRequest asserts that the controllers are told nothing that a crash could take back.
@@ -113,6 +138,9 @@ func (au *Authority) AuditStep(deadline node.Time) {
 		a.served = au.role.Epoch()
 		au.auditPromotion()
 	}
+	if p := &au.link.probes; p.until != 0 && au.role.Stop() == role.StopNot {
+		invariant.That(au.env.Now.Mono < p.until && deadline <= p.until, "a round of probes lasts beyond its end")
+	}
 	if len(au.unconfirmed) > 0 {
 		due := au.unconfirmed[0].arrived.Add(au.o.SlaveTimeout)
 		invariant.That(au.env.Now.Mono < due && deadline <= due, "a request waits for a confirmation beyond its time-out")
@@ -140,6 +168,7 @@ func (au *Authority) auditView() {
 	was, v := &au.audit.view, &au.view
 	invariant.That(v.epoch > was.epoch || v.epoch == was.epoch && v.SetEpoch >= was.SetEpoch,
 		"the record goes back from epochs %d/%d to %d/%d", was.epoch, was.SetEpoch, v.epoch, v.SetEpoch)
+	invariant.That(v.epoch >= au.audit.told, "the controllers have told of epoch %d, and the record has %d", au.audit.told, v.epoch)
 	if v.epoch == was.epoch && was.Master > 0 {
 		invariant.That(v.Master == was.Master, "epoch %d has had master %d, and now has %d", v.epoch, was.Master, v.Master)
 	}

@@ -101,6 +101,9 @@ func (ln *Link) ControllerFrame(s node.SessionID, f *wire.Frame) {
 			return
 		}
 	}
+	if ln.authority.audit != nil {
+		ln.auditAnswer(s, f)
+	}
 	switch {
 	case c.lookup.Answers(s, f):
 		ln.lookupAnswer(c, f)

@@ -55,3 +55,6 @@ func (b *Budget) checkLanes() {
 	invariant.That(b.running == nil && b.ready.Len()+len(b.parked) == len(b.lanes), "of %d lanes, %d are ready and %d parked", len(b.lanes), b.ready.Len(), len(b.parked))
 	invariant.That(jobs == b.jobs && crowded == b.crowded, "%d jobs wait and %d lanes are crowded; counted are %d and %d", jobs, crowded, b.jobs, b.crowded)
 }
+
+// Lines counts the connections that have requests with a ticket.
+func (b *Budget) Lines() int { return len(b.lines) }

@@ -97,6 +97,9 @@ func (cl *Log) Local() (ha.LogOffset, ha.AckClass) {
 // offset and enters it in all derived state (M1). The payload is copied once.
 func (cl *Log) Append(now node.Now, p Placement) Placed {
 	invariant.That(cl.role.Master() && (p.System || cl.role.Serving()), "append by a broker that is not master")
+	if cl.env.Audit != nil {
+		cl.env.Audit.OnAppend(p.Topic)
+	}
 	size := p.Record.Size()
 	if size > cl.o.MaxRecordBytes() {
 		invariant.That(false, "record of %d bytes was admitted, limit %d", size, cl.o.MaxRecordBytes())

@@ -75,7 +75,10 @@ func (cl *Log) checkNewestEntry() {
 	}
 	p := order.At(order.Next - 1)
 	e, _ := p.q.Entry(p.off)
-	raw := cl.tail.run(e.Log, int64(e.Size))
+	deepest := cl.tail.deepest // a check does not count as a reader
+	raw := cl.Hot(e.Log, e.Size)
+	cl.tail.deepest = deepest
+	invariant.That(raw != nil || e.Log < cl.tail.start(cl.marks.end), "the record at %d is in memory, and is not found there", e.Log)
 	if raw == nil {
 		return
 	}

@@ -95,3 +95,17 @@ func (cs *Service) KeptBytes() (bytes int64) {
 	}
 	return bytes
 }
+
+// Calls counts the requests to clients for which a caller waits.
+func (cs *Service) Calls() int { return len(cs.calls) }
+
+// auditAnswer asserts that a pull gets no more than it has asked for, and nothing that is not visible.
+func (cs *Service) auditAnswer(q *pullQuery, out pullOutcome, visible int64) {
+	if out.messages == 0 {
+		return
+	}
+	invariant.That(q.offset+int64(out.messages) <= out.next && out.next <= visible,
+		"a pull at %d gets %d messages and goes on at %d; %d are visible", q.offset, out.messages, out.next, visible)
+	fits := out.messages <= q.maxMsgs && (q.maxBytes <= 0 || len(out.body) <= q.maxBytes)
+	invariant.That(fits || out.messages == 1, "a pull for %d messages and %d bytes gets %d and %d", q.maxMsgs, q.maxBytes, out.messages, len(out.body))
+}

@@ -282,6 +282,9 @@ func (cs *Service) answerPull(que *commitlog.Queue, q *pullQuery, out pullOutcom
 	if !cs.o.SlaveReadEnable {
 		r.SuggestWhichBrokerID = 0
 	}
+	if cs.env.Audit != nil {
+		cs.auditAnswer(q, out, r.MaxOffset)
+	}
 	cs.countAnswer(q.flow, q.key.Topic, q.group, out.messages, len(out.body))
 	q.flow.Pulled(q.key.ID, out.next)
 	cs.metadata.Served(q.groupQueue(), out.next)

@@ -16,6 +16,8 @@ type Audit struct {
 	// OnDisk sees each disk operation of a part other than repair as it is issued, and OnRepair sees those of repair.
 	OnDisk   []func(*storage.Op)
 	OnRepair func(*storage.Op)
+	// OnAppend sees each record that this broker adds to its log as master.
+	OnAppend func(topic string)
 	// OnRequest sees the header of each request to another node.
 	OnRequest []func(opaque int32, header any)
 
@@ -26,7 +28,7 @@ type Audit struct {
 }
 
 // BeginAudit starts the record.
-func (en *Env) BeginAudit() { en.Audit = &Audit{saved: map[string][]byte{}} }
+func (en *Env) BeginAudit() { en.Audit = &Audit{OnAppend: func(string) {}, saved: map[string][]byte{}} }
 
 // Saved is the content of a small file, if this incarnation has made it durable.
 func (a *Audit) Saved(name string) []byte { return a.saved[name] }

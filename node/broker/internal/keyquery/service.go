@@ -68,6 +68,9 @@ func (s *Service) Backlog() int64 {
 func (s *Service) Queries() int64 { return s.queries }
 
 // indexDue is when the next indexing step may begin.
+// Waiting counts the queries that wait for their turn.
+func (s *Service) Waiting() int { return len(s.waiting) }
+
 func (s *Service) indexDue() node.Time {
 	behind := s.Backlog() >= min(batchBytes, s.o.MappedFileSizeCommitLog/4) || s.checked != s.shape()
 	if !behind || !s.o.MessageIndexEnable || !s.log.Steady() {

@@ -44,6 +44,9 @@ func (md *Tables) checkCommits() {
 	invariant.That(len(c.dirty)+len(c.waiting) == 0 || c.due != node.Never, "offset commits wait, and no record is due")
 }
 
+// CommitsWait reports whether the answer to an offset commit waits for its record.
+func (md *Tables) CommitsWait() bool { return len(md.commits.waiting) > 0 }
+
 // checkOffsets asserts the index of the offsets, and that a group has committed its lowest message in flight (C1).
 func (st *State) checkOffsets() {
 	bytes, popped := 0, 0
@@ -98,6 +101,9 @@ type previousStep struct {
 func (md *Tables) AuditStep(deadline node.Time) {
 	if c := &md.commits; len(c.dirty) > 0 && !c.blocked {
 		invariant.That(deadline <= c.due && c.due <= md.env.Now.Mono.Add(md.o.CommitOffsetInterval), "offset commits are not written in time")
+	}
+	if len(md.groups.names) > 0 {
+		invariant.That(md.log.Admit(md.env.Now) != nil, "the groups %v are not stored, and the master could write", md.groups.names)
 	}
 	was, st := md.previous, &md.meta
 	md.previous = previousStep{generation: md.log.Generation(), end: st.end, clock: st.pending.stamp.Clock}

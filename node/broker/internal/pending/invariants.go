@@ -2,6 +2,7 @@ package pending
 
 import (
 	"lockstep/internal/invariant"
+	"lockstep/node"
 	"lockstep/storage"
 )
 
@@ -52,6 +53,24 @@ func (l *lane) checkTicket(it item) {
 		return
 	}
 	if e, hot := l.queue().Entry(int64(it.seq)); hot {
+		invariant.That(Ticket(e.Tag).Valid(), "message %d of %v has no valid ticket", it.seq, l.key)
 		invariant.That(it.due == Ticket(e.Tag).Due(), "message %d of %v is scheduled for %d, and due at %d", it.seq, l.key, it.due, Ticket(e.Tag).Due())
+	}
+}
+
+// AuditStep asserts that a master which can write has taken each message that is due, and wakes for the next one.
+// deadline is the broker's.
+func (s *Store) AuditStep(deadline node.Time) {
+	if s.term == nil || s.term.idle || !s.metadata.HoldsPending() || !s.writable() {
+		return
+	}
+	for _, l := range s.term.lanes {
+		if l.schedule.len == 0 || l.loading || !l.hasRoom() || len(l.window) > 0 || l.count() == 0 {
+			continue
+		}
+		first := l.schedule.at(0).item()
+		due := s.clock.when(first.due)
+		invariant.That(s.env.Now.Mono < due && deadline <= due, "message %d of %v is due in %v, and the broker wakes in %v",
+			first.seq, l.key, due.Sub(s.env.Now.Mono), deadline.Sub(s.env.Now.Mono))
 	}
 }

@@ -29,6 +29,11 @@ func (sv *Service) Check() {
 		"%d polls wait, by group %v; counted are %d and %v", waiting, ofGroup, sv.waiting, sv.pollsOfGroup)
 }
 
+// AuditStep asserts that what a master knows of owners and answers is of its own epoch (C6).
+func (sv *Service) AuditStep() {
+	invariant.That(!sv.log.IsMaster() || sv.epoch == sv.log.CurrentEpoch(), "the owners are those of epoch %d in epoch %d", sv.epoch, sv.log.CurrentEpoch())
+}
+
 // KeptBytes adds up the memory of the waiting polls.
 func (sv *Service) KeptBytes() (bytes int64) {
 	for _, sub := range sv.all {

@@ -91,6 +91,9 @@ func (qm *Quorum) AlterAnswer(s node.SessionID, f *wire.Frame) bool {
 	p := qm.set.asked
 	qm.set.call.Open = false
 	code := f.Head.Code
+	if qm.audit != nil {
+		defer qm.auditAdopted(f)
+	}
 	if code == wire.CodeSuccess {
 		qm.set.named = p.Members
 		qm.alterDone(f)

@@ -189,6 +189,15 @@ func (qm *Quorum) auditRefusal(h *wire.Head) {
 	}
 }
 
+// auditAdopted asserts that a set which the controllers have accepted is in force.
+func (qm *Quorum) auditAdopted(f *wire.Frame) {
+	var h wire.AlterSyncStateSetResponse
+	if f.Head.Code == wire.CodeSuccess && f.Header(&h) == nil {
+		known := qm.authority.View().SetEpoch
+		invariant.That(known >= h.NewSyncStateSetEpoch, "the controllers have accepted set epoch %d, and the record has %d", h.NewSyncStateSetEpoch, known)
+	}
+}
+
 // holders counts the brokers of a set that have the log up to end, going by the disk and by the sessions.
 func (qm *Quorum) holders(set ha.IDs, end ha.LogOffset) (n int) {
 	class := ha.ClassDurable
@@ -294,6 +303,9 @@ func (ms *Master) AuditStep(deadline node.Time) {
 		}
 		due := r.spoken.Add(ms.o.HASendHeartbeatInterval)
 		invariant.That(now < due && deadline <= due, "slave %d gets no heartbeat in time", r.self.Broker)
+		if r.sent == ms.log.End() && r.confirm < ms.log.Confirm() {
+			invariant.That(deadline <= r.spoken.Add(confirmDelay), "slave %d does not learn of the confirm offset in time", r.self.Broker)
+		}
 		mayGo := int64(r.sent-r.acked) < ms.o.HATransferWindow && ms.o.MaxHATransferByteInSecond == 0 && !r.misplaced
 		inMemory := r.sent >= ms.log.Written()
 		invariant.That(!mayGo || !inMemory || r.sent >= ms.sendable(), "slave %d was sent %d of %d", r.self.Broker, r.sent, ms.log.End())

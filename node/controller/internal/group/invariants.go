@@ -9,6 +9,7 @@ func (r *Record) CheckMembers() {
 		invariant.That(i == 0 || r.Members[i-1].ID < m.ID, "%s: members out of order at %d", r.Key, m.ID)
 		invariant.That(m.ID < r.NextID && m.Boot <= m.BootFloor, "%s: member %d has boot %d of %d, and the next id is %d", r.Key, m.ID, m.Boot, m.BootFloor, r.NextID)
 		invariant.That(m.Highest <= max(r.Highest, r.Epoch), "%s: member %d has seen epoch %d, which the next one need not exceed", r.Key, m.ID, m.Highest)
+		invariant.That(!m.Registered || r.Elected() || r.MinInSync >= max(m.MinInSync, 1), "%s: the floor is %d, and member %d wants %d", r.Key, r.MinInSync, m.ID, m.MinInSync)
 		invariant.That(!m.Electable || m.Store == m.SetStore && !m.Reused, "%s: member %d is electable on a store that was never in the set", r.Key, m.ID)
 	}
 	if m := r.Member(r.Master); m != nil && !r.Lost {
