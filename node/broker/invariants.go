@@ -26,6 +26,7 @@ func (b *Broker) CheckInvariants() {
 	b.metadata.Check()
 	b.repeats.Check()
 	b.pending.CheckInvariants()
+	b.produce.Check()
 	b.consume.Check()
 	b.pop.Check()
 	b.env.Budget.CheckKept(b.consume.KeptBytes() + b.pop.KeptBytes())
@@ -49,6 +50,7 @@ func (b *Broker) BeginAudit() {
 // auditParts begins the audit of the parts that run on an open store.
 func (b *Broker) auditParts() {
 	b.log.BeginAudit()
+	b.metadata.BeginAudit()
 	b.mode.beginAudit()
 }
 
@@ -61,6 +63,7 @@ func (b *Broker) AuditStep() {
 	b.log.AuditStep(deadline)
 	b.metadata.AuditStep(deadline)
 	b.pending.AuditStep(deadline)
+	b.consume.AuditStep(deadline)
 	b.pop.AuditStep()
 	b.mode.auditStep(deadline)
 }

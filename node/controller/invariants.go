@@ -4,6 +4,7 @@ package controller
 func (c *Controller) CheckInvariants() {
 	c.state.Check()
 	c.raft.CheckRaft()
+	c.elections.Check()
 	c.checkCalm()
 }
 

@@ -18,7 +18,7 @@ var _ = add(
 		Name: "intact-before-floor-is-durable", Rule: "V4",
 		Why:  "a wiped DLedger member votes again before its fetched log is synced",
 		File: "node/broker/internal/dledger/recovery.go", Old: "if e.End <= m.log.Durable() {", New: "if e.End <= m.log.End() {",
-		Drills: []string{"R"}, Seeds: 1000,
+		Drills: []string{"R"}, Seeds: 1000, Scope: "dledger-wiped",
 	},
 	Mutant{
 		Name: "cut-before-claim", Rule: "P1",

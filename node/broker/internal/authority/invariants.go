@@ -9,6 +9,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/role"
 	"lockstep/node/wire"
 	"lockstep/storage"
@@ -24,6 +25,9 @@ func (au *Authority) Check() {
 	invariant.That(!r.Serving() || au.store.Claim() == ha.ClaimHolds, "a master's claim is %v", au.store.Claim())
 	for i := 1; i < len(au.unconfirmed); i++ {
 		invariant.That(au.unconfirmed[i-1].arrived <= au.unconfirmed[i].arrived, "requests wait for a confirmation out of order")
+	}
+	for _, p := range au.link.probes.open {
+		invariant.That(au.env.KindOf(p.session) == env.SessionProbe, "the probe of member %d outlives its connection", p.id)
 	}
 	if au.o.Mode != config.ModeController {
 		return

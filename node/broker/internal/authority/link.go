@@ -85,6 +85,9 @@ func (ln *Link) ControllerFrame(s node.SessionID, f *wire.Frame) {
 	if c == nil {
 		return
 	}
+	if ln.env.Audit != nil {
+		c.AuditAnswer(ln.env.Now.Mono)
+	}
 	c.Heard()
 	if !f.Head.Response() {
 		switch f.Head.Code {

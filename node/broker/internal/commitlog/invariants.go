@@ -122,6 +122,7 @@ type previousStep struct {
 	generation   uint32
 	min, confirm ha.LogOffset
 	highest      ha.MasterEpoch
+	claim        ha.Claim
 }
 
 // BeginAudit has each disk operation checked from now on. All of the recovered log is durable.
@@ -213,7 +214,11 @@ func (cl *Log) auditSave(op *storage.Op) {
 // work waits without a reason. deadline is the broker's.
 func (cl *Log) AuditStep(deadline node.Time) {
 	was, l := cl.previous, &cl.marks
-	cl.previous = previousStep{generation: l.gen, min: l.min, confirm: cl.confirm, highest: cl.store.highest}
+	cl.previous = previousStep{generation: l.gen, min: l.min, confirm: cl.confirm, highest: cl.store.highest, claim: cl.store.claim}
+	if was.claim == ha.ClaimBroken && cl.store.claim == ha.ClaimHolds {
+		file := &cl.store.saves.slots[saveBroken]
+		invariant.That(file.dirty || file.op != 0, "the claim holds again, and the next start would find it broken")
+	}
 	invariant.That(cl.store.highest >= was.highest, "the highest epoch falls from %d to %d", was.highest, cl.store.highest)
 	if l.gen == was.generation {
 		invariant.That(cl.confirm >= was.confirm && l.min >= was.min, "without a cut, confirm goes from %d to %d and the first offset from %d to %d",

@@ -4,6 +4,7 @@ import (
 	"maps"
 
 	"lockstep/internal/invariant"
+	"lockstep/node"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/metadata"
 )
@@ -108,4 +109,11 @@ func (cs *Service) auditAnswer(q *pullQuery, out pullOutcome, visible int64) {
 		"a pull at %d gets %d messages and goes on at %d; %d are visible", q.offset, out.messages, out.next, visible)
 	fits := out.messages <= q.maxMsgs && (q.maxBytes <= 0 || len(out.body) <= q.maxBytes)
 	invariant.That(fits || out.messages == 1, "a pull for %d messages and %d bytes gets %d and %d", q.maxMsgs, q.maxBytes, out.messages, len(out.body))
+}
+
+// AuditStep asserts that the members of a group that has changed are told, so that they share its queues anew.
+// deadline is the broker's.
+func (cs *Service) AuditStep(deadline node.Time) {
+	untold := cs.clients.changed
+	invariant.That(len(untold) == 0 || deadline <= cs.env.Now.Mono, "the groups %v have changed, and are not told", untold)
 }

@@ -3,6 +3,7 @@ package env
 import (
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
+	"lockstep/node"
 	"lockstep/storage"
 )
 
@@ -87,4 +88,16 @@ func (a *Audit) requested(opaque int32, header any) {
 	for _, check := range a.OnRequest {
 		check(opaque, header)
 	}
+}
+
+// AuditAnswer notes that the peer has spoken.
+func (u *Uplink) AuditAnswer(now node.Time) { u.answered = now }
+
+// audit asserts that a peer which answers is not taken for a silent one.
+func (u *Uplink) audit(now node.Time) {
+	if u.answered == 0 {
+		return
+	}
+	invariant.That(u.Asked == 0 || u.Asked >= u.answered, "%s has answered, and its connection counts as silent since before that", u.Addr)
+	invariant.That(!u.lost || now.Sub(u.answered) >= unreachedAfter, "%s counts as unreached %v after its answer", u.Addr, now.Sub(u.answered))
 }

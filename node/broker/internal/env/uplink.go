@@ -28,6 +28,7 @@ type Uplink struct {
 
 	unanswered node.Time // first dial or request since the newest answer, on any stream; 0: none
 	lost       bool      // that was unreachedAfter ago
+	answered   node.Time // the newest answer on this stream; only an audit keeps it
 }
 
 // unreachedAfter is how long a peer may leave a broker without an answer before the broker says so.
@@ -55,6 +56,9 @@ func (u *Uplink) WatchDue() node.Time {
 // WatchUplink warns once when a peer has stopped answering. The key is the property that names it.
 // It comes after the requests that are due.
 func (en *Env) WatchUplink(u *Uplink, key, kind string) {
+	if en.Audit != nil {
+		u.audit(en.Now.Mono)
+	}
 	switch now := en.Now.Mono; {
 	case u.lost:
 	case u.Up && u.Asked == 0:

@@ -67,10 +67,10 @@ func (s *Service) Backlog() int64 {
 // Queries counts the queries that were accepted.
 func (s *Service) Queries() int64 { return s.queries }
 
-// indexDue is when the next indexing step may begin.
 // Waiting counts the queries that wait for their turn.
 func (s *Service) Waiting() int { return len(s.waiting) }
 
+// indexDue is when the next indexing step may begin.
 func (s *Service) indexDue() node.Time {
 	behind := s.Backlog() >= min(batchBytes, s.o.MappedFileSizeCommitLog/4) || s.checked != s.shape()
 	if !behind || !s.o.MessageIndexEnable || !s.log.Steady() {

@@ -9,6 +9,7 @@ import (
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/inflight"
 	"lockstep/node/broker/internal/names"
+	"lockstep/storage"
 )
 
 // Check asserts that the tables fit the log, and that their indexes and sums fit their rows.
@@ -138,4 +139,33 @@ func (md *Tables) auditCopies() {
 		}
 	}
 	invariant.That(at == md.log.End(), "a record names its copies up to %d, and they end at %d", at, md.log.End())
+}
+
+// BeginAudit has each JSON table checked from now on.
+func (md *Tables) BeginAudit() { md.env.Audit.OnDisk = append(md.env.Audit.OnDisk, md.auditJSONTable) }
+
+// auditJSONTable asserts that a table can be imported again, and that the offsets in it are those of its version.
+func (md *Tables) auditJSONTable(op *storage.Op) {
+	if op.Kind != storage.OpSave {
+		return
+	}
+	var entries []Entry
+	var err error
+	switch op.Name {
+	case storage.NameTopicTable:
+		_, err = importTopics(op.Blob)
+	case storage.NameGroupTable:
+		_, err = importGroups(op.Blob)
+	case storage.NameOffsetTable:
+		entries, err = importOffsets(op.Blob)
+	}
+	invariant.That(err == nil, "%s is saved, and cannot be read: %v", op.Name, err)
+	if len(entries) == 0 || entries[len(entries)-1].Version != md.meta.OffsetsVersion {
+		return
+	}
+	for _, e := range entries[:len(entries)-1] {
+		row := md.meta.Offsets[OffsetKey{Group: e.Name, Topic: e.Topic}]
+		same := int(e.Queue) < len(row) && row[e.Queue] == e.offset
+		invariant.That(same, "%s gives %s the offset %d in queue %d of %s, and the log gives %v", op.Name, e.Name, e.offset, e.Queue, e.Topic, row)
+	}
 }

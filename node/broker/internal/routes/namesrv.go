@@ -248,6 +248,9 @@ func (rg *Registration) NamesrvDown(s node.SessionID) {
 // NamesrvFrame takes a name server's frame.
 func (rg *Registration) NamesrvFrame(s node.SessionID, f *wire.Frame) {
 	if c := rg.ns.conn(s); c != nil && !rg.lookupAnswered(f) {
+		if rg.env.Audit != nil {
+			c.AuditAnswer(rg.env.Now.Mono)
+		}
 		rg.registerAnswered(c, f)
 	}
 }

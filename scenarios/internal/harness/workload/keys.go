@@ -84,6 +84,9 @@ func (p *keyProbe) ask(node string, from, least ha.LogOffset) {
 			return
 		}
 		r.Mark(mark)
+		if (mark == KeyFound) != (len(f.Body) > 0) {
+			r.Fail("keys", "wrong-code", "%s answers a query for %s with code %d and %d bytes", node, key, f.Head.Code, len(f.Body))
+		}
 		serving, until := r.Judge.Serving(node)
 		l := checker.Lookup{Key: key, Messages: f.Body, Master: serving != 0 || until >= asked, Confirm: machine.Status().Confirm,
 			Stored: stored != nil && bytes.Equal(stored, r.Truth.Cached(group, id, at, len(stored))) && r.Load.Used(key)}
