@@ -49,7 +49,7 @@ type audit struct {
 	granted, grantsEnd node.Time
 	// longest is the longest grant, without its margin.
 	longest time.Duration
-	// told is the highest epoch in an answer that was awaited.
+	// told is the highest epoch in an answer that was awaited, and that this broker may act on.
 	told ha.MasterEpoch
 	// These are as of the step before.
 	deadline node.Time
@@ -87,7 +87,12 @@ func (ln *Link) auditAnswer(s node.SessionID, f *wire.Frame) {
 	g, a := &ln.reg, ln.authority.audit
 	nominated := g.main.Answers(s, f) && g.asked == stepElect && g.step == stepElect
 	var h wire.ReplicaInfoResponse
-	if (nominated || g.poll.Answers(s, f)) && f.Head.Code == wire.CodeSuccess && f.Header(&h) == nil {
+	if awaited := nominated || g.poll.Answers(s, f); !awaited || f.Head.Code != wire.CodeSuccess || f.Header(&h) != nil {
+		return
+	}
+	outdated := h.MasterEpoch < ln.store.Highest()                       // P17
+	doubted := h.MayBeDeposed && h.MasterBrokerID == ln.store.BrokerID() // P28
+	if !outdated && !doubted {
 		a.told = max(a.told, h.MasterEpoch)
 	}
 }
