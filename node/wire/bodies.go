@@ -133,6 +133,12 @@ type ClusterInfo struct {
 	Seekers []Seeker `json:"lsSeekers,omitempty"`
 }
 
+// Followed by a consumer group's name, these name its retry topic and its dead-letter topic.
+const (
+	RetryPrefix = "%RETRY%"
+	DLQPrefix   = "%DLQ%"
+)
+
 // SeekersField asks a name server for ClusterInfo.Seekers.
 const SeekersField = "lsSeekers"
 

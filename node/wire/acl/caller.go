@@ -14,7 +14,6 @@ const (
 	anonymousName = "anonymous"
 	nodeName      = "node"
 
-	retryPrefix = "%RETRY%"
 	// metadataTopic holds the users' secrets.
 	metadataTopic = "rmq_sys_LOCKSTEP_META"
 )
@@ -176,7 +175,7 @@ func namesInBody(f *wire.Frame, from source) (groups, topics []string, err error
 
 // onTopic treats a retry topic as its group, whose consumers also send to it.
 func (c *caller) onTopic(topic string, a Action) error {
-	if group, retry := strings.CutPrefix(topic, retryPrefix); retry {
+	if group, retry := strings.CutPrefix(topic, wire.RetryPrefix); retry {
 		if a&Pub != 0 {
 			a = a&^Pub | Sub
 		}

@@ -37,7 +37,7 @@ func ParseResource(text string) (Resource, error) {
 	name, prefix := strings.CutSuffix(pattern, "*")
 	for _, k := range []Kind{ClusterKind, TopicKind, GroupKind} {
 		if strings.EqualFold(kind, string(k)) && (pattern == "*" || plainName(name)) && !strings.ContainsAny(name, "*,") {
-			if k == TopicKind && strings.HasPrefix(name, retryPrefix) {
+			if k == TopicKind && strings.HasPrefix(name, wire.RetryPrefix) {
 				return Resource{}, fmt.Errorf("resource %.80q: a retry topic follows the rules of its group; write Group:NAME", text)
 			}
 			return Resource{k, name, prefix}, nil

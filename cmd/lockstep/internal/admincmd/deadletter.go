@@ -13,10 +13,7 @@ import (
 	"lockstep/node/wire"
 )
 
-const (
-	deadLetterPrefix = "%DLQ%"
-	replayGroup      = health.ReplayGroup
-)
+const replayGroup = health.ReplayGroup
 
 func init() {
 	register(func(t *tool) *cobra.Command {
@@ -77,7 +74,7 @@ func (d *deadLetters) report(cmd *cobra.Command, group string, masters []master,
 	errFull := errors.New("the limit is reached")
 	var err error
 	for i := 0; i < len(masters) && err == nil; i++ {
-		err = d.walk(masters[i], deadLetterPrefix+group, func(m master, batch []storedMessage) error {
+		err = d.walk(masters[i], wire.DLQPrefix+group, func(m master, batch []storedMessage) error {
 			more := d.limit > 0 && len(seen)+len(batch) > d.limit
 			if more {
 				batch = batch[:d.limit-len(seen)]

@@ -40,7 +40,7 @@ func listWithConsumers(cmd *cobra.Command, client *remoting.Client, topics []str
 	var out report
 	out.line(columns, "#Cluster Name", "#Topic", "#Consumer Group")
 	for _, topic := range topics {
-		if strings.HasPrefix(topic, "%RETRY%") || strings.HasPrefix(topic, "%DLQ%") {
+		if strings.HasPrefix(topic, wire.RetryPrefix) || strings.HasPrefix(topic, wire.DLQPrefix) {
 			continue
 		}
 		cluster, groups, err := consumersOf(client, topic)

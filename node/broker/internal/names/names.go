@@ -5,13 +5,14 @@ import (
 	"slices"
 	"strings"
 
+	"lockstep/node/wire"
 	"lockstep/storage"
 )
 
 // Prefixes and names with a meaning (wire contracts 4.8, 4.9).
 const (
-	RetryPrefix     = "%RETRY%"
-	DLQPrefix       = "%DLQ%"
+	RetryPrefix     = wire.RetryPrefix
+	DLQPrefix       = wire.DLQPrefix
 	SystemPrefix    = "rmq_sys_"
 	lockstepPrefix  = "rmq_sys_LOCKSTEP_"
 	sysGroupPrefix  = "CID_RMQ_SYS_"

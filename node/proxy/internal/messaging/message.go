@@ -73,7 +73,7 @@ func setProperty(m *pb.Message, name, value string) {
 	case "TIMER_DELAY_SEC", "TIMER_DELAY_MS", storage.PropDelay:
 		p.MessageType = pb.MessageType_DELAY
 	case propOriginTopic:
-		if strings.HasPrefix(m.Topic.Name, deadLetterName) {
+		if strings.HasPrefix(m.Topic.Name, wire.DLQPrefix) {
 			p.DeadLetterQueue = &pb.DeadLetterQueue{Topic: value}
 		}
 	default:

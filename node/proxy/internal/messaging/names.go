@@ -8,10 +8,7 @@ import (
 	"lockstep/storage"
 )
 
-const (
-	maxName        = 255 // brokers apply the tighter limits of ordinary topics and groups
-	deadLetterName = "%DLQ%"
-)
+const maxName = 255 // brokers apply the tighter limits of ordinary topics and groups
 
 // checkTopic returns why gRPC clients cannot use a topic, or nil.
 func checkTopic(name string) *pb.Status {

@@ -9,12 +9,9 @@ import (
 // A receive may get messages from its group's retry topic, which pull consumers have left there. The client
 // sees them under their first topic, so the receipt handle has to say where they are.
 
-const (
-	retryPrefix = "%RETRY%"
-	// retryMark begins such a handle. A proxy of an earlier release refuses it, where it would
-	// otherwise acknowledge the wrong message.
-	retryMark = "retry "
-)
+// retryMark begins such a handle. A proxy of an earlier release refuses it, where it would
+// otherwise acknowledge the wrong message.
+const retryMark = "retry "
 
 // receipt is a receipt handle and the topic that holds its message.
 type receipt struct {
@@ -26,7 +23,7 @@ type receipt struct {
 func parseReceipt(handle, group, topic string) (receipt, error) {
 	rest, retry := strings.CutPrefix(handle, retryMark)
 	if retry {
-		topic = retryPrefix + group
+		topic = wire.RetryPrefix + group
 	}
 	h, err := wire.ParsePopHandle(rest)
 	return receipt{h, topic, retry}, err
