@@ -78,12 +78,8 @@ func Groups(call Caller) (GroupTable, error) {
 }
 
 func field(f wire.Frame, key string) string {
-	for _, e := range f.Head.Ext {
-		if e.Key == key {
-			return e.Value
-		}
-	}
-	return ""
+	value, _ := f.Head.Ext.Get(key)
+	return value
 }
 
 // cursor names a page. RocketMQ sends the first page again unless the request has the table's version.
