@@ -74,9 +74,9 @@ func readRaftVote(fsys vfs.FS) RaftVote {
 		v.FloorTerm, v.FloorIndex = ha.MasterEpoch(floorTerm), RaftIndex(floorIndex)
 	}
 	v.Founding = s.Get("founding") == "true"
-	for i := range v.Generations {
+	for i := range v.Generations { // peers refuse a status with one above MaxInt32
 		generation, _ := s.Number(generationKey(i)) // 0 if it is absent
-		v.Generations[i] = uint32(min(generation, math.MaxUint32))
+		v.Generations[i] = uint32(min(generation, math.MaxInt32))
 	}
 	return v
 }
