@@ -211,7 +211,7 @@ type Recovered struct {
 	// Raft is nil unless Options.RaftMember is set.
 	Raft *RaftLog
 	// Hole is nil unless Options.Repair is set. With a Hole nothing was recovered yet, and only
-	// the owner in Identity, Min, End, Confirm, Epochs, HighestEpoch, Log and Repair are filled in.
+	// the owner in Identity, Min, End, Gap, Confirm, Epochs, HighestEpoch, Log and Repair are filled in.
 	Hole *Hole
 	// Gap is the number of bytes that are missing in front of Min although retention has not removed them.
 	Gap ha.LogOffset

@@ -44,10 +44,10 @@ const (
 // MessagingService precedes a method in the path of a call.
 const MessagingService = "/apache.rocketmq.v2.MessagingService/"
 
-// MaxSendBytes takes the place of MaxCallBytes for a send to a proxy whose maxMessageSize needs more.
+// MaxSendBytes is the largest message that the gRPC port reads, whatever the method.
 const MaxSendBytes = MaxBodyBytes + 1<<20
 
-// MaxCallBytes bounds one message from a gRPC client.
+// MaxCallBytes bounds a gRPC client's send, unless the proxy's maxMessageSize needs more.
 const MaxCallBytes = 8 << 20
 
 // Call is the header of ReqCall: the method and the metadata.

@@ -31,9 +31,8 @@ const (
 // Decoder reads the frames of one stream. The zero value with Link set is ready.
 //
 // Ownership: a decoded frame's Body and texts are parts of buf, except the header of a request
-// that has no hot form. The caller gives
-// the decoded bytes away: they must never be written again. Read into a fresh
-// buffer once the old one is full, or use DecodeCopy.
+// that has no hot form. The caller gives the decoded bytes away: they must never be written again.
+// Read into a fresh buffer once the old one is full, or use DecodeCopy.
 type Decoder struct {
 	Link Link
 	// MaxFrame is a tighter size limit than MaxFrameBytes, for streams whose peer

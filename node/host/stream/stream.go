@@ -14,7 +14,7 @@ import (
 	"lockstep/node/wire"
 )
 
-// Options say how a stream behaves. All but Upgrade, Pause, Price and Poller are required.
+// Options say how a stream behaves. All but Upgrade, Pause, Price, Prices and Poller are required.
 type Options struct {
 	Link     wire.Link
 	Credit   int   // frames delivered and not yet taken

@@ -43,7 +43,8 @@ const (
 	// empty Blob removes it.
 	NameIdentityTemp = "brokerIdentity-temp"
 	// NameHighestEpoch is the highest master epoch ever seen, and which log this store
-	// copies; its blob comes from EncodeHighestEpoch.
+	// copies; its blob comes from EncodeHighestEpoch. From EncodeTold, it also holds
+	// what the controllers have told this broker.
 	NameHighestEpoch = DirLockstep + "/epoch"
 	// NameReceivedAcks is the flag that this life may acknowledge bytes it has only
 	// received. It must be durable before the first such acknowledgement (rule P1);
