@@ -63,9 +63,13 @@ func (t *tokens) accept(token wire.Token, user, group string, now node.Time) {
 }
 
 // noteDenial takes a group's denial of a request. If the token had been accepted, the user's
-// secret may have changed, so all of that user's tokens are checked again.
+// secret may have changed, so all of that user's tokens are checked again. That does not follow
+// if another group has accepted the user, because a user need not exist in every group.
 func (t *tokens) noteDenial(token wire.Token, group string, now node.Time) {
 	t.groups[group] = policy{checks: true}
+	if accepter, known := t.groupOf[token.AccessKey]; known && accepter != group {
+		return
+	}
 	if v, ok := t.verdictOn(token, now); ok && v.until != 0 {
 		ofUser := func(other wire.Token, _ verdict) bool { return other.AccessKey == token.AccessKey }
 		maps.DeleteFunc(t.recent, ofUser)
