@@ -40,7 +40,7 @@ func bodyRuleOf(code int32) bodyRule {
 	case wire.ReqLockBatch, wire.ReqUnlockBatch:
 		return jsonBody[wire.LockBatchRequest](2 << 20)
 	case wire.ReqBatchAck:
-		return jsonBody[wire.BatchAckRequest](2 << 20)
+		return bodyRule{limit: 2 << 20, isJSON: true}
 	case wire.ReqCheckClientConfig:
 		return jsonBody[wire.CheckClientRequest](512 << 10)
 	case wire.ReqUpdateGroup:

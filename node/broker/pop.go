@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"lockstep/node/broker/internal/pop"
 	"lockstep/node/wire"
 	"lockstep/node/wire/acl"
 )
@@ -14,7 +15,7 @@ func (b *Broker) popHandlers() []handler {
 		{wire.ReqNotification, "wait until a pop would get a message", acl.Consume, b.pop.ServePoll, nil},
 		{wire.ReqPollingInfo, "count waiting pops", acl.Consume, b.pop.ServePollingInfo, nil},
 		{wire.ReqAck, "acknowledge a popped message", acl.Consume, b.pop.ServeReceipt, nil},
-		{wire.ReqBatchAck, "acknowledge popped messages", acl.BatchAck, b.pop.ServeBatchAck, nil},
+		{wire.ReqBatchAck, "acknowledge popped messages", acl.BatchAck, b.pop.ServeBatchAck, pop.PrepareBatchAck},
 		{wire.ReqChangeInvisible, "change the invisible time", acl.Consume, b.pop.ServeReceipt, nil},
 		{wire.ReqDeadLetter, "make a popped message a dead letter", acl.Consume, b.pop.ServeReceipt, nil},
 		{wire.ReqRenewOwner, "renew an owner's messages", member, b.pop.ServeRenew, nil},

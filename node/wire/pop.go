@@ -264,21 +264,47 @@ type BatchAck struct {
 	Bits          string   `json:"b"` // a little-endian bit set from Start, in base64
 }
 
-// Offsets lists the acknowledged offsets, of which there may be at most limit.
-func (a *BatchAck) Offsets(limit int) (offsets []int64, err error) {
+// BitSet is a set of small numbers, in little-endian order.
+type BitSet []byte
+
+// Len counts the numbers.
+func (s BitSet) Len() (n int) {
+	for _, b := range s {
+		n += bits.OnesCount8(b)
+	}
+	return n
+}
+
+// All yields the numbers in ascending order.
+func (s BitSet) All(yield func(int64) bool) {
+	for i, b := range s {
+		for ; b != 0; b &= b - 1 {
+			if !yield(int64(8*i + bits.TrailingZeros8(b))) {
+				return
+			}
+		}
+	}
+}
+
+// Set returns the acknowledged offsets less Start, of which there may be at most limit.
+func (a *BatchAck) Set(limit int) (BitSet, error) {
 	set, err := base64.StdEncoding.DecodeString(a.Bits)
 	if err != nil || a.Start < 0 || a.Start > 1<<62 {
 		return nil, fmt.Errorf("so=%d and b=%.40q are no offset and bit set in base64", a.Start, a.Bits)
 	}
-	for i, b := range set {
-		for ; b != 0; b &= b - 1 {
-			if len(offsets) >= limit {
-				return nil, fmt.Errorf("more than %d offsets: split the batch", limit)
-			}
-			offsets = append(offsets, a.Start+int64(8*i+bits.TrailingZeros8(b)))
-		}
+	if BitSet(set).Len() > max(limit, 0) {
+		return nil, fmt.Errorf("more than %d offsets: split the batch", limit)
 	}
-	return offsets, nil
+	return set, nil
+}
+
+// Offsets lists the acknowledged offsets, of which there may be at most limit.
+func (a *BatchAck) Offsets(limit int) (offsets []int64, err error) {
+	set, err := a.Set(limit)
+	for distance := range set.All {
+		offsets = append(offsets, a.Start+distance)
+	}
+	return offsets, err
 }
 
 // AssignmentRequest is the body of code 400.

@@ -4,20 +4,16 @@ import (
 	"slices"
 
 	"lockstep/node"
-	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/inflight"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/replog"
 	"lockstep/node/wire"
 )
 
-// maxBatchAcks bounds the messages of one batch acknowledgement.
-const maxBatchAcks = 4096
-
 // receipt is a request that presents handles: an acknowledgement, a change or a dead letter.
 type receipt struct {
 	caller
-	handles   []handle
+	handles   []handleSet
 	invisible int64 // of a change
 	suspend   bool
 	record    []byte // of a dead letter, if it was read from the disk
@@ -30,6 +26,29 @@ type handle struct {
 	inflight.Key
 	position
 	token wire.PopToken
+}
+
+// handleSet is handles that differ only in their offsets. It keeps them as a batch has sent them,
+// in one bit each.
+type handleSet struct {
+	start     handle
+	distances wire.BitSet // from start's offset
+}
+
+// onlyStart is the distances of a set with one handle.
+var onlyStart = wire.BitSet{1}
+
+// each yields the receipt's handles.
+func (r *receipt) each(yield func(handle) bool) {
+	for _, set := range r.handles {
+		for distance := range set.distances.All {
+			h := set.start
+			h.offset += distance
+			if !yield(h) {
+				return
+			}
+		}
+	}
 }
 
 // ServeReceipt answers codes 200051, 200053 and 19172.
@@ -52,33 +71,10 @@ func (sv *Service) ServeReceipt(_ node.Now, s node.SessionID, f *wire.Frame) {
 	case why != nil:
 		sv.refuse(callerOf(s, f), why)
 	default:
+		only := handle{inflight.Key{Group: h.ConsumerGroup, Topic: h.Topic}, position{h.QueueID, h.Offset}, parsed.Token}
 		sv.receipts = append(sv.receipts, &receipt{caller: callerOf(s, f), invisible: h.InvisibleTime, suspend: h.Suspend,
-			handles: []handle{{inflight.Key{Group: h.ConsumerGroup, Topic: h.Topic}, position{h.QueueID, h.Offset}, parsed.Token}}})
+			handles: []handleSet{{only, onlyStart}}})
 	}
-}
-
-// ServeBatchAck answers code 200151. Stale handles fail the request, but the others count.
-func (sv *Service) ServeBatchAck(_ node.Now, s node.SessionID, f *wire.Frame) {
-	body, ok := env.Body[wire.BatchAckRequest](sv.env, s, f)
-	if !ok {
-		return
-	}
-	r := &receipt{caller: callerOf(s, f)}
-	for _, a := range body.Acks {
-		offsets, err := a.Offsets(maxBatchAcks - len(r.handles))
-		if err != nil {
-			sv.refuse(r.caller, refusal(wire.CodeInvalidParameter, "%v (a request may acknowledge %d messages)", err, maxBatchAcks))
-			return
-		}
-		for _, offset := range offsets {
-			r.handles = append(r.handles, handle{inflight.Key{Group: a.ConsumerGroup, Topic: a.Topic}, position{a.QueueID, offset}, a.Token})
-		}
-	}
-	if len(r.handles) == 0 {
-		sv.refuse(r.caller, refusal(wire.CodeNoMessage, "the batch acknowledges no message"))
-		return
-	}
-	sv.receipts = append(sv.receipts, r)
 }
 
 // batch merges the receipts of one Settle into one record.
@@ -106,8 +102,8 @@ func (sv *Service) settleReceipts() {
 	}
 	end := sv.log.End()
 	for _, r := range receipts {
-		for _, h := range r.handles {
-			sv.metadata.FlushCommitsOf(sv.env.Now, h.Key)
+		for _, set := range r.handles {
+			sv.metadata.FlushCommitsOf(sv.env.Now, set.start.Key)
 		}
 	}
 	b := batch{Service: sv, index: map[queueKey]int{}}
@@ -136,7 +132,13 @@ func (sv *Service) settleReceipts() {
 
 // decide sets the receipt's result, or reports that it is answered elsewhere.
 func (b *batch) decide(r *receipt) bool {
-	for _, h := range r.handles {
+	var lastStale handle
+	var reason string
+	stale := func(h handle, why string) {
+		b.counts.StaleHandles++
+		lastStale, reason = h, why
+	}
+	for h := range r.each {
 		m, held := b.table().Queue(h.Key, h.queue).Find(h.offset)
 		switch {
 		case held && m.Token == h.token && m.Token != 0:
@@ -145,12 +147,15 @@ func (b *batch) decide(r *receipt) bool {
 			}
 			b.touch(b.subscriptions[h.Key])
 		case held:
-			b.stale(r, h, "it was delivered again since")
+			stale(h, "it was delivered again since")
 		case h.offset < 0 || h.offset >= b.metadata.State().Cursor(h.Key, h.queue):
-			b.stale(r, h, "the group has not received it, or its offsets were reset or deleted since")
+			stale(h, "the group has not received it, or its offsets were reset or deleted since")
 		case r.code == wire.ReqChangeInvisible:
-			b.stale(r, h, "it was acknowledged, or has become a dead letter")
+			stale(h, "it was acknowledged, or has become a dead letter")
 		}
+	}
+	if reason != "" {
+		b.refuseStale(r, lastStale, reason)
 	}
 	return true
 }
@@ -182,8 +187,7 @@ func (b *batch) update(h handle) *inflight.Update {
 	return &b.updates[i]
 }
 
-func (b *batch) stale(r *receipt, h handle, why string) {
-	b.counts.StaleHandles++
+func (b *batch) refuseStale(r *receipt, h handle, why string) {
 	b.refuses = true
 	text := refusal(wire.CodeNoMessage, "the handle of offset %d in queue %d of %s is not valid: %s", h.offset, h.queue, names.QuoteShort(h.Topic), why)
 	r.result = &replog.Result{Code: text.Code, Remark: text.Remark}
