@@ -66,6 +66,8 @@ const (
 	StoreGenerations Level = 5
 	// LostEntries lets controllers report their logs to a restarted peer, and mark a group's record as doubted or outdated.
 	LostEntries Level = 5
+	// UserChanges lets a master log only the rules of a user that a request has changed.
+	UserChanges Level = 5
 
 	// Supported is the level that this build announces.
 	Supported Level = 5

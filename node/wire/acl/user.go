@@ -2,7 +2,6 @@ package acl
 
 import (
 	"cmp"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -80,20 +79,20 @@ func (u *User) WithInfo(info wire.UserInfo) (*User, error) {
 
 // WithRules returns a copy with more rules. Each replaces the one for the same resource.
 func (u *User) WithRules(policies []wire.PolicyInfo) (*User, error) {
-	next := *u
-	next.Rules = slices.Clone(u.Rules)
+	var more []Rule
 	for _, p := range policies {
 		for _, e := range p.Entries {
 			r, err := parseRule(e, p.PolicyType)
-			if i := next.ruleFor(r.Resource, r.Default); i >= 0 {
-				next.Rules[i] = r
-			} else {
-				next.Rules = append(next.Rules, r)
-			}
-			if err := errors.Join(err, next.Check()); err != nil {
+			if err != nil {
 				return nil, err
 			}
+			more = append(more, r)
 		}
+	}
+	next := *u
+	next.Rules = merged(u.Rules, more)
+	if err := next.Check(); err != nil {
+		return nil, err
 	}
 	return &next, nil
 }
@@ -137,30 +136,4 @@ func (u *User) ACL(filter string) wire.ACLInfo {
 		}
 	}
 	return info
-}
-
-// storedUser is the JSON form in the replicated log.
-type storedUser struct {
-	User     wire.UserInfo     `json:"user"`
-	Policies []wire.PolicyInfo `json:"policies"`
-}
-
-// Encode returns the stored form. It contains the secret.
-func (u *User) Encode() []byte {
-	s := storedUser{u.Info(), u.ACL("").Policies}
-	s.User.Password = string(u.Secret)
-	return wire.MarshalBody(&s)
-}
-
-// DecodeUser is the inverse of Encode.
-func DecodeUser(b []byte) (*User, error) {
-	var s storedUser
-	if json.Unmarshal(b, &s) != nil { // the error could quote the secret
-		return nil, errors.New("a stored user is not valid JSON")
-	}
-	u, err := (&User{Name: s.User.Username}).WithInfo(s.User)
-	if err != nil {
-		return nil, err
-	}
-	return u.WithRules(s.Policies)
 }

@@ -124,8 +124,10 @@ func (md *Tables) maxMetaBody() int {
 
 // TooLarge says why a row of a table cannot be stored, or "": no record is split
 // inside a row.
-func (md *Tables) TooLarge(e Entry) string {
-	if size, most := len(appendEntry(nil, e)), md.maxMetaBody()-storage.MetaHeaderBytes; size > most {
+func (md *Tables) TooLarge(e Entry) string { return md.tooLarge(len(appendEntry(nil, e))) }
+
+func (md *Tables) tooLarge(size int) string {
+	if most := md.maxMetaBody() - storage.MetaHeaderBytes; size > most {
 		return fmt.Sprintf("its configuration takes %d bytes, at most %d", size, most)
 	}
 	return ""

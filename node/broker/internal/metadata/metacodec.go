@@ -88,7 +88,7 @@ func appendEntry(b []byte, e Entry) []byte {
 	switch e.Kind {
 	case PutTopic:
 		payload = wire.MarshalBody(e.config)
-	case PutUser:
+	case PutUser, putRules, dropRules:
 		payload = e.User.Encode()
 	case PutGroup:
 		payload = wire.MarshalBody(e.Group)
@@ -126,6 +126,11 @@ func appendFramed(b []byte, kind Kind, payload []byte) []byte {
 		b = slices.Grow(b, max(need, len(b))) // append would copy megabytes five times as often
 	}
 	return append(binary.AppendUvarint(append(b, byte(kind)), uint64(len(payload))), payload...)
+}
+
+// framedSize is the size of an entry whose payload has so many bytes.
+func framedSize(payload int) int {
+	return 1 + len(binary.AppendUvarint(nil, uint64(payload))) + payload
 }
 
 func appendPosition(b []byte, queue int32, offset int64) []byte {
@@ -194,7 +199,7 @@ func decodeEntry(kind Kind, p []byte) (e Entry, err error) {
 	case PutTopic:
 		err = wire.UnmarshalBody(p, &e.config)
 		e.Name = e.config.TopicName
-	case PutUser:
+	case PutUser, putRules, dropRules:
 		return decodeUser(e, p)
 	case PutGroup:
 		e.Group = wire.NewSubscriptionGroup("") // members an older version did not write keep their default

@@ -126,6 +126,8 @@ func (st *State) applyEntry(e *Entry) {
 		st.dropTopic(e.Name)
 	case PutUser:
 		st.putUser(e.User)
+	case putRules, dropRules:
+		st.changeUser(e)
 	case DropUser:
 		st.userBytes -= userBytes(st.Users[e.Name])
 		delete(st.Users, e.Name)

@@ -3,7 +3,6 @@
 package users
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -73,25 +72,16 @@ func (sv Service) change(now node.Now, f *wire.Frame) error {
 	}
 	old := stored[name]
 	next, err := changed(old, f)
-	entry := metadata.Entry{Kind: metadata.PutUser, Name: name, User: next}
 	switch {
-	case err != nil, old == next, old != nil && next != nil && bytes.Equal(old.Encode(), next.Encode()):
+	case err != nil, old == next:
 		return err
 	case next == nil:
-		entry.Kind = metadata.DropUser
+		sv.Metadata.WriteMeta(now, []metadata.Entry{{Kind: metadata.DropUser, Name: name}})
+		return nil
 	case old == nil && len(stored) >= acl.MaxUsers:
 		return fmt.Errorf("this group has %d users, the limit: delete some", acl.MaxUsers)
 	}
-	if why := sv.Metadata.TooLarge(entry); why != "" {
-		return fmt.Errorf("user %s: %s", name, why)
-	}
-	if next != nil {
-		if err := sv.Metadata.CheckUserGrowth(next); err != nil {
-			return err
-		}
-	}
-	sv.Metadata.WriteMeta(now, []metadata.Entry{entry})
-	return nil
+	return sv.Metadata.WriteUser(now, next)
 }
 
 // changed returns the user after a request. Nil means that there is none.

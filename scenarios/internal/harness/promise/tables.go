@@ -128,6 +128,41 @@ var entryKinds = map[entryKind]func(t *tables, payload []byte){
 		m := fromJSON[wire.RequestMode](string(p))
 		t.set(modeRow(m.ConsumerGroup, m.Topic), string(p))
 	},
+	35: func(t *tables, p []byte) { t.changeUser(p, withPart) },
+	36: func(t *tables, p []byte) { t.changeUser(p, withoutPart) },
+}
+
+// changeUser applies a part of a user to the stored one, by the requests that have that effect.
+func (t *tables) changeUser(payload []byte, change func(u, part *acl.User) (*acl.User, error)) {
+	part := storedUser(string(payload))
+	old := t.rows[userRow(part.Name)]
+	if old == "" && t.complete {
+		return
+	}
+	u := part.Drop(part) // the start of the log is gone, so the user's other rules are unknown
+	if old != "" {
+		u = storedUser(old)
+	}
+	if next, err := change(u, part); err == nil {
+		t.set(userRow(part.Name), string(next.Encode()))
+	}
+}
+
+func withPart(u, part *acl.User) (*acl.User, error) {
+	next := *part
+	next.Rules = u.Rules
+	return next.WithRules(part.ACL("").Policies)
+}
+
+func withoutPart(u, part *acl.User) (_ *acl.User, err error) {
+	for _, p := range part.ACL("").Policies {
+		for _, e := range p.Entries {
+			if u, err = u.WithoutRule(e.Resource, p.PolicyType); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return u, nil
 }
 
 type fields struct{ varint.Reader }
