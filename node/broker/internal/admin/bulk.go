@@ -113,22 +113,22 @@ func (ad *Service) checkGroups(rows []wire.SubscriptionGroupConfig) (changed []m
 	if why := checkRows(len(rows), "groups", ad.o.MaxGroups); why != nil {
 		return nil, why
 	}
-	byName, stored := make(map[string]*wire.SubscriptionGroupConfig, len(rows)), ad.metadata.State().Groups
-	changed = make([]metadata.Entry, 0, len(rows)+1) // and the table's version
+	entries := make([]metadata.Entry, len(rows))
+	byName, stored := make(map[string]*metadata.Entry, len(rows)), ad.metadata.State().Groups
 	for i := range rows {
-		row := &rows[i]
-		if why := ad.checkGroup(row); why != nil {
+		if entries[i], why = ad.checkGroup(&rows[i]); why != nil {
 			return nil, why
 		}
-		byName[row.GroupName] = row
+		byName[rows[i].GroupName] = &entries[i]
 	}
+	changed = make([]metadata.Entry, 0, len(byName)+1) // and the table's version
 	count, growth := len(stored), 0
 	for _, name := range names.SortedKeys(byName) {
 		if _, known := stored[name]; !known {
 			count++
 		}
-		if old, next := ad.metadata.State().GroupText(name), wire.MarshalBody(byName[name]); !bytes.Equal(old, next) {
-			changed = append(changed, metadata.Entry{Kind: metadata.PutGroup, Name: name, Group: *byName[name]})
+		if old, next := ad.metadata.State().GroupText(name), byName[name].GroupText(); !bytes.Equal(old, next) {
+			changed = append(changed, *byName[name])
 			growth += len(next) - len(old)
 		}
 	}

@@ -43,24 +43,25 @@ func checkGroupFields(c *wire.SubscriptionGroupConfig) *replog.Refusal {
 	return nil
 }
 
-// checkGroup returns why a group configuration is refused.
-func (ad *Service) checkGroup(c *wire.SubscriptionGroupConfig) *replog.Refusal {
+// checkGroup returns the entry that stores a group, or why its configuration is refused.
+func (ad *Service) checkGroup(c *wire.SubscriptionGroupConfig) (e metadata.Entry, _ *replog.Refusal) {
 	if r := checkGroupFields(c); r != nil {
-		return r
+		return e, r
 	}
 	if why := ad.checkRetryPolicy(&c.GroupRetryPolicy); why != "" {
-		return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: "groupRetryPolicy: " + why}
+		return e, &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: "groupRetryPolicy: " + why}
 	}
 	if why := checkAttributes(c.Attributes); why != "" {
-		return &replog.Refusal{Code: wire.CodeSystemError, Remark: why}
+		return e, &replog.Refusal{Code: wire.CodeSystemError, Remark: why}
 	}
-	if why := ad.metadata.TooLarge(metadata.Entry{Kind: metadata.PutGroup, Group: *c}); why != "" {
-		return &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: "group " + c.GroupName + ": " + why}
+	e = metadata.GroupEntry(c)
+	if why := ad.metadata.TooLarge(e); why != "" {
+		return e, &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: "group " + c.GroupName + ": " + why}
 	}
 	if _, ok := ad.metadata.State().Groups[c.GroupName]; !ok && len(ad.metadata.State().Groups) >= ad.o.MaxGroups {
-		return &replog.Refusal{Code: wire.CodeSystemBusy, Remark: fmt.Sprintf("this broker has %d groups (maxGroups)", ad.o.MaxGroups)}
+		return e, &replog.Refusal{Code: wire.CodeSystemBusy, Remark: fmt.Sprintf("this broker has %d groups (maxGroups)", ad.o.MaxGroups)}
 	}
-	return nil
+	return e, nil
 }
 
 // checkRetryPolicy returns what is wrong with a policy. A group that cannot pop yet stores only its type.

@@ -77,6 +77,21 @@ type Entry struct {
 	numbers []uint64 // of a kind in pendingcodec.go or resets.go
 	update  *inflight.Update
 	mode    *wire.RequestMode
+	text    []byte // the JSON of Group, or nil if nobody has needed it yet
+}
+
+// GroupEntry returns the entry that stores a group. It has the group's JSON, so that checking
+// and writing it do not encode the group again.
+func GroupEntry(c *wire.SubscriptionGroupConfig) Entry {
+	return Entry{Kind: PutGroup, Name: c.GroupName, Group: *c, text: wire.MarshalBody(c)}
+}
+
+// GroupText is the JSON of a PutGroup entry. Nobody may change it.
+func (e *Entry) GroupText() []byte {
+	if e.text != nil {
+		return e.text
+	}
+	return wire.MarshalBody(e.Group)
 }
 
 var errMetaShort = errors.New("metadata entry is cut short")
@@ -91,7 +106,7 @@ func appendEntry(b []byte, e Entry) []byte {
 	case PutUser, putRules, dropRules:
 		payload = e.User.Encode()
 	case PutGroup:
-		payload = wire.MarshalBody(e.Group)
+		payload = e.GroupText()
 	case DropTopic, DropGroup, DropOffsets, DropFloors, PutOverrides, DropUser:
 		payload = []byte(e.Name)
 	case putReset:
