@@ -38,7 +38,7 @@ const (
 )
 
 // cluster is one daemon of each kind with the default limits, on a host that counts what they do.
-// Frames and disk operations take no time.
+// Frames and disk operations take no time, and nor does a step unless it spends its whole budget.
 type cluster struct {
 	t       testing.TB
 	now     node.Now
@@ -222,18 +222,25 @@ func (c *cluster) transmit(from *end, f *wire.Frame) (int, error) {
 	return len(encoded), nil
 }
 
+// fullStepTime is the time of a step that spends its whole budget. A second thus has room for 2 GiB of work, twice
+// what the bytes of a series are charged. Requests that cost more still wait when their connection ends.
+const fullStepTime = 2 * time.Millisecond
+
 // pass lets time go by.
 func (c *cluster) pass(d time.Duration) {
 	const mostSteps = 1 << 20
 	end := c.now.Mono.Add(d)
 	for range mostSteps {
-		next := node.Never
+		next, busy := node.Never, false
 		for _, d := range c.daemons {
 			if len(d.inbox) > 0 || d.machine.Deadline() <= c.now.Mono {
-				c.step(d)
+				busy = c.step(d) || busy
 				next = c.now.Mono
 			}
 			next = min(next, d.machine.Deadline())
+		}
+		if busy {
+			next = c.now.Mono.Add(fullStepTime)
 		}
 		if next > c.now.Mono && c.now.Mono == end {
 			return
@@ -252,20 +259,23 @@ func (drained) Unsent(node.SessionID) int64 { return 0 }
 func (drained) UnsentTotal() int64          { return 0 }
 
 // A real host feeds a step with a connection's credit of frames at most, and for 10 ms. This one
-// counts bytes in place of the time.
+// counts bytes in place of the time, so that a loaded machine makes the same steps.
 const (
+	feedTime   = 10 * time.Millisecond
 	stepFrames = 256
 	stepBytes  = 5 << 20
 	byteTime   = 2 * time.Nanosecond
 )
 
-func (c *cluster) step(d *daemon) {
+// step reports whether it has spent its whole budget.
+func (c *cluster) step(d *daemon) (spent bool) {
 	var fx node.Effects
 	stepper, _ := d.machine.(node.Stepper)
 	if stepper != nil {
 		stepper.BeginStep(c.now, drained{})
 	}
 	var step usage
+	var slowestFact time.Duration
 	for fed, bytes := 0, 0; len(d.inbox) > 0 && fed < stepFrames && !step.full(bytes); fed++ {
 		f := d.inbox[0]
 		d.inbox[0], d.inbox = fact{}, d.inbox[1:]
@@ -276,14 +286,20 @@ func (c *cluster) step(d *daemon) {
 			}
 			f.tell = func() { d.machine.Receive(c.now, f.from.id, f.frame) }
 		}
-		step.add(measure(func() { traced(f, f.tell) }))
+		used := measure(func() { traced(f, f.tell) })
+		step.add(used)
+		slowestFact = max(slowestFact, used.cpu)
 	}
+	step.cpu = min(step.cpu, feedTime+slowestFact) // a real host would have left the rest for later steps
 	step.add(measure(func() { d.machine.Settle(c.now, &fx) }))
-	if stepper != nil && stepper.StepWork().Exceeded() {
-		c.meter.fail("a step of the %s began a job after its budget was spent: %+v", d.name, stepper.StepWork())
+	if stepper != nil {
+		work := stepper.StepWork()
+		c.meter.charged(d.name, work)
+		spent = work.Limit > 0 && work.Spent >= work.Limit
 	}
 	c.meter.step(d.name, step)
 	c.perform(d, &fx)
+	return spent
 }
 
 // prepare does what a host does outside the loop, and returns the frame's price.

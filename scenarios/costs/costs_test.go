@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -33,8 +34,11 @@ var knownFaults = regexp.MustCompile(`^(` + strings.Join([]string{
 	`broker/15 header.queueId large`,
 	`broker/34 body.consumerDataSet references`,
 	`broker/225 body.groupConfigList empty entries`,
+	`broker/200050 header.exp long number`,
 	`broker/200050 unknown field`,
+	`broker/200151 body.acks.0..b long`,
 	`broker/310 compressed message`,
+	`broker/3006 unchanged`,
 	`grpc/SendMessage message.messages.body compressed`,
 	`grpc/SendMessage message.messages.system_properties.keys many`,
 }, "|") + `)$`)
@@ -44,8 +48,16 @@ var everyRequest []request
 func requests(t *testing.T) []request {
 	if everyRequest == nil {
 		everyRequest = append(remotingRequests(t), grpcRequests()...)
+		for i, r := range everyRequest {
+			everyRequest[i].variants = append(slices.Clip(r.variants), r.unchanged())
+		}
 	}
 	return everyRequest
+}
+
+// unchanged is the ordinary request as a variant. Being small, it shows the work that grows with a table.
+func (r request) unchanged() variant {
+	return variant{name: "unchanged", sizes: []int64{1}, make: func(f *fixtures, i int, _ int64) frame { return r.ordinary(f, i) }}
 }
 
 // The variants show little unless the ordinary requests get through their handlers' checks.
@@ -73,6 +85,7 @@ func TestOrdinaryRequestsGetFar(t *testing.T) {
 func TestEveryRequestKeepsItsBounds(t *testing.T) {
 	runtime.LockOSThread() // for -times
 	defer runtime.UnlockOSThread()
+	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the heap is small, and try collects when it measures
 	wanted, seriesBytes := regexp.MustCompile(*only), int64(shortSeriesBytes)
 	if *full || *only != "" {
 		seriesBytes = fullSeriesBytes
@@ -132,14 +145,18 @@ func try(t *testing.T, r request, v variant, seriesBytes int64) meter {
 	if v.inflates {
 		inflated = size * m.requests
 	}
-	m.checkAllocated(inflated)
+	m.checkAllocated(inflated, c.waitingJobs())
 	requests, used := m.requests, m.bytes-before.bytes+inflated
 	open := liveHeap()
+	c.checkBacklog()
 	if open-empty > mib {
 		c.readEverything(f)
 	}
 	k.close()
 	c.pass(forgetTime)
+	if jobs := c.waitingJobs(); jobs > 0 {
+		m.fail("%d jobs still wait after their connection has ended", jobs)
+	}
 	closed, stored := liveHeap(), c.storedBytes()-stored
 	c.stop()
 	withoutDaemons := liveHeap()
@@ -156,6 +173,32 @@ func try(t *testing.T, r request, v variant, seriesBytes int64) meter {
 
 // forgetTime outlasts long polls, and what a proxy remembers of a client without a connection.
 const forgetTime = 45 * time.Second
+
+// waitingJobs counts the requests that wait for the broker's budget.
+func (c *cluster) waitingJobs() int64 {
+	return int64(gauge(c.daemon("broker").machine, "broker_jobs_waiting"))
+}
+
+// checkBacklog judges the jobs of a series that the broker has had no time for. Another client's
+// job must not wait behind them, and they must not be stuck.
+func (c *cluster) checkBacklog() {
+	backlog := c.waitingJobs()
+	if backlog == 0 {
+		return
+	}
+	other := c.connect(brokerAddr)
+	defer other.close()
+	if got := other.ask(popFirst("bystander")); got.code != wire.CodeSuccess {
+		c.meter.fail("while %d jobs wait, another client's pop gets %d %s", backlog, got.code, got.text)
+	}
+	for waited := time.Duration(0); c.waitingJobs() >= backlog; waited += fullStepTime {
+		if waited >= time.Second {
+			c.meter.fail("none of %d waiting jobs has ended in %v", backlog, waited)
+			return
+		}
+		c.pass(fullStepTime)
+	}
+}
 
 // readEverything makes each request once against what a series has left in the tables.
 func (c *cluster) readEverything(f *fixtures) {

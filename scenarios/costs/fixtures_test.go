@@ -60,12 +60,17 @@ func (c *cluster) addFixtures() *fixtures {
 	succeed(user)
 	succeed(wire.NewRequest(wire.ReqHeartbeat, 0, nil, wire.MarshalBody(wire.HeartbeatData{ClientID: "x", ProducerDataSet: []wire.ProducerData{{GroupName: "G0"}},
 		ConsumerDataSet: []wire.ConsumerData{{GroupName: "G0", Subscriptions: []wire.SubscriptionData{{Topic: topicName, SubString: "*"}}}}})))
-	succeed(wire.NewRequest(wire.ReqPop, 0, &wire.PopRequest{ConsumerGroup: "G0", Topic: topicName, QueueID: wire.AllQueues, MaxMsgNums: 1,
-		InvisibleTime: time.Hour.Milliseconds(), InitMode: wire.PopFromFirst}, nil))
+	succeed(popFirst("G0"))
 	var popped wire.PopResponse
 	must(0, k.answer.Header(&popped))
 	k.keeps, k.answer = false, nil
 	c.pass(time.Second) // the name server learns of the topic
 	return &fixtures{handle: popped.Handle(brokerName, 0, 0).String(), token: popped.Token, stored: stored, recall: timer.RecallHandle,
 		filterType: wire.ExpressionTag, secret: string(userSecret)}
+}
+
+// popFirst asks for the first message that a group has not received.
+func popFirst(group string) frame {
+	return wire.NewRequest(wire.ReqPop, 0, &wire.PopRequest{ConsumerGroup: group, Topic: topicName, QueueID: wire.AllQueues, MaxMsgNums: 1,
+		InvisibleTime: time.Hour.Milliseconds(), InitMode: wire.PopFromFirst}, nil)
 }

@@ -201,26 +201,47 @@ func (m method) bodyVariants(path []field) []variant {
 	})}
 }
 
+// fillMany gives a list or a map different elements, where its type allows that. It adds them in
+// encoded form, because appending millions of elements by reflection would take most of the test's time.
 func fillMany(holder message, fd field, f *fixtures, i, count int) {
 	holder.Clear(fd)
-	for n := i * count; n < (i+1)*count; n++ {
-		text := protoreflect.ValueOfString("e" + strconv.Itoa(n))
-		switch {
-		case fd.IsMap():
-			holder.Mutable(fd).Map().Set(text.MapKey(), text)
-		case fd.Message() != nil:
-			element := holder.Mutable(fd).List().AppendMutable().Message()
-			fillUsual(element, fd.Name(), f, n)
-			switch e := element.Interface().(type) {
-			case *pb.Resource:
-				e.Name = text.String()
-			case *pb.SubscriptionEntry:
-				e.Topic.Name = text.String()
-			}
-		case fd.Kind() == protoreflect.StringKind:
-			holder.Mutable(fd).List().Append(text)
-		default:
-			holder.Mutable(fd).List().Append(number(fd, 1))
-		}
+	first := i * count
+	if fd.Message() == nil && fd.Kind() != protoreflect.StringKind { // a packed list of ones
+		holder.SetUnknown(appendField(nil, fd.Number(), bytes.Repeat([]byte{1}, count)))
+		return
 	}
+	all := appendElement(nil, holder, fd, f, first)
+	if bytes.Equal(all, appendElement(nil, holder, fd, f, first+1)) {
+		holder.SetUnknown(bytes.Repeat(all, count))
+		return
+	}
+	for n := first + 1; n < first+count; n++ {
+		all = appendElement(all, holder, fd, f, n)
+	}
+	holder.SetUnknown(all)
+}
+
+func appendField(b []byte, n protowire.Number, content []byte) []byte {
+	return protowire.AppendBytes(protowire.AppendTag(b, n, protowire.BytesType), content)
+}
+
+// appendElement appends the n-th element of a map of texts, or of a list of texts or messages.
+func appendElement(b []byte, holder message, fd field, f *fixtures, n int) []byte {
+	text := strconv.AppendInt(append(make([]byte, 0, 24), 'e'), int64(n), 10)
+	switch {
+	case fd.IsMap():
+		const key, value = 1, 2
+		return appendField(b, fd.Number(), appendField(appendField(make([]byte, 0, 64), key, text), value, text))
+	case fd.Message() == nil:
+		return appendField(b, fd.Number(), text)
+	}
+	element := holder.NewField(fd).List().NewElement().Message()
+	fillUsual(element, fd.Name(), f, n)
+	switch e := element.Interface().(type) {
+	case *pb.Resource:
+		e.Name = string(text)
+	case *pb.SubscriptionEntry:
+		e.Topic.Name = string(text)
+	}
+	return appendField(b, fd.Number(), must(proto.Marshal(element.Interface())))
 }

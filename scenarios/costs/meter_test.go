@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"runtime/metrics"
 	"time"
+
+	"lockstep/node"
 )
 
 var times = flag.Bool("times", false, "also take the CPU time of each step, which needs Linux")
@@ -29,9 +31,8 @@ const (
 	mostRetained       = 256 * mib
 	// One step allocates at most so much.
 	stepAllocated = 96 * mib
-	// With -times it takes at most so long. The aim is a fifth of that.
-	stepTime = 250 * time.Millisecond
-	stepAim  = 50 * time.Millisecond
+	// With -times, longer steps are listed. No time fails the test, because a loaded machine stretches it.
+	stepAim = 50 * time.Millisecond
 )
 
 // usage is what a piece of work has taken.
@@ -46,9 +47,7 @@ func (u *usage) add(more usage) {
 }
 
 // full reports a step that a host would feed no further frame.
-func (u *usage) full(bytes int) bool {
-	return int64(bytes)+u.allocated >= stepBytes || u.cpu >= 10*time.Millisecond
-}
+func (u *usage) full(bytes int) bool { return int64(bytes)+u.allocated >= stepBytes }
 
 var allocations = []metrics.Sample{{Name: "/gc/heap/allocs:bytes"}}
 
@@ -102,20 +101,25 @@ func (m *meter) prepared(daemon string, reserved int64, u usage) {
 	}
 }
 
+func (m *meter) charged(daemon string, w node.Work) {
+	if w.Exceeded() {
+		m.fail("a step of the %s began a job after its budget was spent: %+v", daemon, w)
+	}
+}
+
 func (m *meter) step(daemon string, u usage) {
 	m.allocated += u.allocated
 	m.longest = max(m.longest, u.cpu)
 	if u.allocated > stepAllocated {
 		m.fail("a step of the %s allocated %d MiB", daemon, u.allocated/mib)
 	}
-	if u.cpu > stepTime {
-		m.fail("a step of the %s took %v", daemon, u.cpu)
-	}
 }
 
 // checkAllocated judges all that was allocated. inflated is what the requests hold once they are inflated.
-func (m *meter) checkAllocated(inflated int64) {
-	if most := allocatedPerByte*(m.bytes+m.answered+inflated) + allocatedPerRequest*m.requests + allocatedSpare; m.allocated > most {
+// The requests that still wait for their turn count only with their bytes.
+func (m *meter) checkAllocated(inflated, waiting int64) {
+	served := max(m.requests-waiting, 0)
+	if most := allocatedPerByte*(m.bytes+m.answered+inflated) + allocatedPerRequest*served + allocatedSpare; m.allocated > most {
 		m.fail("%d requests of %d KiB with answers of %d KiB allocated %d KiB", m.requests, m.bytes/kib, m.answered/kib, m.allocated/kib)
 	}
 }

@@ -134,13 +134,20 @@ func (d *draft) frame() frame {
 	return f
 }
 
-// wireName is the name of a struct's field on the wire: "" for an embedded struct, "-" if it has none.
-func wireName(f reflect.StructField) string {
-	name, _, _ := strings.Cut(f.Tag.Get("ext")+f.Tag.Get("json"), ",")
-	if name == "" && !f.Anonymous {
-		return "-"
+var wireNamesOf = map[reflect.Type][]string{}
+
+// wireNames are the names of a struct's fields on the wire: "" for an embedded struct, "-" if it has none.
+func wireNames(t reflect.Type) []string {
+	if wireNamesOf[t] == nil {
+		for f := range t.Fields() {
+			name, _, _ := strings.Cut(f.Tag.Get("ext")+f.Tag.Get("json"), ",")
+			if name == "" && !f.Anonymous {
+				name = "-"
+			}
+			wireNamesOf[t] = append(wireNamesOf[t], name)
+		}
 	}
-	return name
+	return wireNamesOf[t]
 }
 
 // usual returns a value with usual fields, and one element in each list.
@@ -156,9 +163,9 @@ func usual(t reflect.Type, name string, f *fixtures, i int) reflect.Value {
 			v.Set(reflect.Append(v, one))
 		}
 	case t.Kind() == reflect.Struct:
-		for n := range t.NumField() {
-			if name := wireName(t.Field(n)); name != "-" {
-				v.Field(n).Set(usual(t.Field(n).Type, name, f, i))
+		for n, name := range wireNames(t) {
+			if name != "-" {
+				v.Field(n).Set(usual(v.Field(n).Type(), name, f, i))
 			}
 		}
 	}
@@ -190,8 +197,8 @@ func (p place) all() []place {
 	var inner []place
 	switch t.Kind() {
 	case reflect.Struct:
-		for n := range t.NumField() {
-			if name := wireName(t.Field(n)); name != "-" {
+		for n, name := range wireNames(t) {
+			if name != "-" {
 				inner = append(inner, p.below("."+name, name, t.Field(n).Type, func(v reflect.Value, _ *fixtures, _ int, set func(reflect.Value)) { set(v.Field(n)) }))
 			}
 		}
