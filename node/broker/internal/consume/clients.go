@@ -73,6 +73,7 @@ type consumerGroup struct {
 	model       string
 	from        string
 	subs        []subscription  // by topic, in order
+	prunedBy    string          // the last client whose heartbeat has removed one of subs
 	refiltered  bool            // an expression changed, and held pulls still have the old one
 	left        map[string]bool // the ids that have left since the last Settle
 	bytes       int             // of subs, as the table has charged them
@@ -121,7 +122,10 @@ func (g *consumerGroup) subscribe(clientID string, subs []wire.SubscriptionData)
 	}
 	before := len(g.subs)
 	g.subs = slices.DeleteFunc(g.subs, func(s subscription) bool { return !listed[s.data.Topic] })
-	return changed || len(g.subs) < before
+	if len(g.subs) < before {
+		g.prunedBy, changed = clientID, true
+	}
+	return changed
 }
 
 // offer takes a subscription if it is the newest, or replaces the same client's. Versions are
@@ -166,7 +170,10 @@ func (t *clientTable) adoptOrphans() {
 
 // disown returns how many subscriptions it has looked at. It begins no further member after most.
 func (g *consumerGroup) disown(most int) (offers int) {
-	owned := false
+	owned := g.left[g.prunedBy] // the others may still want what it has removed
+	if owned {
+		g.prunedBy = ""
+	}
 	for i := range g.subs {
 		if g.left[g.subs[i].owner] {
 			g.subs[i].owner, owned = "", true
