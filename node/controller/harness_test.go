@@ -521,6 +521,7 @@ func (br *broker) hangUp(ctl string) {
 
 func (br *broker) boot(claim ha.Claim) {
 	br.up, br.joined, br.epoch, br.lease, br.fenced, br.stop, br.seq = true, false, 0, 0, 0, false, 0
+	br.reach.Leading = 0
 	br.life.Boot++
 	br.life.Nonce += 100
 	br.life.Claim = claim
@@ -580,7 +581,10 @@ func (br *broker) learn(master ha.BrokerID, epoch ha.MasterEpoch, boot ha.Boot) 
 		return
 	}
 	br.epoch = epoch
-	br.lease = 0
+	br.lease, br.reach.Leading = 0, 0
+	if master == br.id {
+		br.reach.Leading = epoch
+	}
 	br.life.LastEpoch, br.life.HighestEpoch = epoch, max(br.life.HighestEpoch, epoch)
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lockstep/internal/event"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/wire"
@@ -267,14 +268,43 @@ func TestWinnerOfALostElectionOutdatesADoubtedRecord(t *testing.T) {
 		brokers, master := b.group(), b.master()
 		reporter := brokers[slices.IndexFunc(brokers, func(br *broker) bool { return (br == master) == c.byMaster })]
 		reporter.reach.LedEpoch = b.record().Epoch + c.ahead
-		if restarted, absent := b.followers(); c.doubted {
-			absent.crash()
-			restarted.crash()
-			restarted.start()
+		if c.doubted {
+			b.restartBlindly()
 		}
 		b.run(15 * time.Second)
 		if outdated := b.count(event.RecordOutdated, "") > 0; outdated != c.outdated {
 			t.Errorf("%s: outdated: %v", name, outdated)
 		}
+	}
+}
+
+// restartBlindly restarts one follower while the other is down.
+func (b *bench) restartBlindly() {
+	restarted, absent := b.followers()
+	absent.crash()
+	restarted.crash()
+	restarted.start()
+}
+
+func TestWinnerThatNeverLedIsNotTrustedUnderADoubt(t *testing.T) {
+	b := newBench(t, 3, nil).startAll()
+	brokers, old := b.group(), b.master()
+	for _, br := range brokers {
+		br.life.Level, br.mute, br.silent = feature.Supported, true, br == old
+	}
+	b.until("another master", 30*time.Second, func() bool { return b.master() != old })
+	stale := b.record().Epoch
+	b.restartBlindly()
+	b.until("the record is doubted", 10*time.Second, func() bool { return b.leader() != nil && b.record().Doubted })
+
+	old.silent, old.life.Durable = false, 1000 // it went on under controllers that never had that election
+	b.until("a new election", 20*time.Second, func() bool { return b.leader() != nil && b.record().Epoch > stale })
+	elected := b.record().Epoch
+	if b.master() != old {
+		t.Errorf("broker %d is master, and %d has the longest log", b.master().id, old.id)
+	}
+	b.run(25 * time.Second)
+	if rec := b.record(); rec.Epoch != elected {
+		t.Errorf("epoch %d follows %d, although that was elected under the doubt", rec.Epoch, elected)
 	}
 }

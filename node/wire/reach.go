@@ -33,6 +33,10 @@ type ReachReport struct {
 	ToldSetEpoch ha.SetEpoch    `ext:"lsToldSetEpoch"`
 	// LedEpoch is the newest epoch in which its store was master.
 	LedEpoch ha.MasterEpoch `ext:"lsLedEpoch"`
+	// Leading is the epoch in which the broker is master now, or 0.
+	Leading ha.MasterEpoch `ext:"lsLeading"`
+	// ToldSet is the SyncStateSet of the state that was told. Only the master that serves with it says so.
+	ToldSet IDList `ext:"lsToldSet"`
 }
 
 // ReachAdvice is the leading controller's answer to a ReachReport.

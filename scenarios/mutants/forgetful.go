@@ -97,7 +97,7 @@ var _ = add(
 		Name: "lost-winner-unnoticed", Rule: "P28",
 		Why:  "the controllers elect a second master for an epoch whose first election they have lost",
 		File: "node/controller/internal/group/version.go",
-		Old:  "return r.Doubted && wonLostElection ||", New: "return false && wonLostElection ||",
+		Old:  "return wonLostElection ||", New: "return false && wonLostElection ||",
 		Drills: []string{"R"}, Seeds: 1000,
 	},
 	Mutant{

@@ -103,7 +103,8 @@ func (ln *Link) BelieveAnswer(v View) {
 	ln.reg.told = max(ln.reg.told, v.epoch)
 	ln.reg.learnLevel(v.Level)
 	ln.authority.believe(v)
-	if v.Level >= feature.LostEntries && v.epoch == ln.authority.view.epoch {
+	// A doubted record must not replace the state that may disprove it.
+	if v.Level >= feature.LostEntries && v.epoch == ln.authority.view.epoch && !v.mayBeDeposed {
 		ln.store.NoteTold(storage.Told{Epoch: v.epoch, SetEpoch: v.SetEpoch})
 	}
 }

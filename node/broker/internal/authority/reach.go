@@ -25,6 +25,10 @@ func (ln *Link) reachReport() wire.ReachReport {
 	}
 	if ln.role.Master() {
 		r.Reached, r.Probed = wire.ListOf(au.master.Reached()), ln.role.Serving()
+		r.Leading = ln.role.Epoch()
+	}
+	if ln.role.Serving() && r.ToldEpoch == r.Leading && r.ToldSetEpoch == ln.quorum.SetEpoch() {
+		r.ToldSet = wire.ListOf(ln.quorum.Members())
 	}
 	return r
 }

@@ -71,6 +71,8 @@ func (el *Elections) need(rec *group.Record, w *watch) cause {
 		return causeGaveUp
 	case w.unready:
 		return causeUnready
+	case el.wordOfMaster(rec, w.doubt) == masterDenies:
+		return causeUnconfirmed
 	}
 	return noCause
 }
@@ -124,6 +126,8 @@ func (el *Elections) patience(now node.Time, rec *group.Record, w *watch) delay 
 		return delayUnanswered
 	case el.awaitsFirstReplicas(now, rec, w):
 		return delayFirst
+	case el.awaitsForgotten(now, rec, w.doubt):
+		return delayForgotten
 	}
 	return noDelay
 }

@@ -21,13 +21,16 @@ type fence struct {
 	obeyed map[ha.BrokerID]node.Time // since when
 }
 
+// setKnown reports whether the record has the set that the master uses.
+func setKnown(rec *group.Record) bool { return rec.Elected() && !rec.Doubted }
+
 // mayProlong reports whether a set may prolong the lease of the group's master.
 func (el *Elections) mayProlong(rec *group.Record, w *watch) bool {
-	if rec.Elected() {
-		return rec.ReplicaLease && !w.gaveUp(rec)
-	}
-	if rec.Highest == 0 {
+	switch {
+	case w.gaveUp(rec), !rec.Elected() && rec.Highest == 0:
 		return false
+	case setKnown(rec):
+		return rec.ReplicaLease
 	}
 	for i := range rec.Members {
 		if o := el.brokers.RegisteredLife(rec.Key, &rec.Members[i]); o != nil && o.Reach.ReplicaLease {
@@ -48,7 +51,7 @@ func (el *Elections) orderFence(now node.Time, rec *group.Record, w *watch) {
 // mustObey is how many replicas must obey a fence. Every confirmation needs each member of a known
 // set. An unknown set that confirms has at least two members, and reaches the floor.
 func mustObey(rec *group.Record) int {
-	if rec.Elected() {
+	if setKnown(rec) {
 		return 1
 	}
 	return max(rec.Replicas()-int(max(rec.MinInSync, 2))+1, 1)
@@ -66,7 +69,7 @@ func (el *Elections) fenceHolds(now node.Time, rec *group.Record, f *fence) node
 		o := el.brokers.RegisteredLife(rec.Key, m)
 		// A broker that announces no interval is of a release that never confirms.
 		obeys := o != nil && (o.Reach.IntervalMillis == 0 || o.Reach.Withheld == f.order)
-		if !obeys || rec.Elected() && !rec.History().Has(m.ID) {
+		if !obeys || setKnown(rec) && !rec.History().Has(m.ID) {
 			delete(f.obeyed, m.ID)
 			continue
 		}
@@ -100,8 +103,8 @@ func (w *watch) fencedMembers(rec *group.Record, a attempt) ha.IDs {
 
 func (el *Elections) explainFence(rec *group.Record) string {
 	const remedy = "if the old master is stopped for good, lockstep admin elect --fenced elects without that"
-	if rec.Elected() {
+	if setKnown(rec) {
 		return fmt.Sprintf("the set may prolong the old master's lease: one of %v must be fenced for %v; %s", rec.History(), el.o.LeaseDuration, remedy)
 	}
-	return fmt.Sprintf("the set of a master of the lost controllers may prolong its lease: %d replicas must be fenced for %v; %s", mustObey(rec), el.o.LeaseDuration, remedy)
+	return fmt.Sprintf("a set that the controllers have lost may prolong a lease: %d replicas must be fenced for %v; %s", mustObey(rec), el.o.LeaseDuration, remedy)
 }

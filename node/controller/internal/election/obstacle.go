@@ -20,22 +20,24 @@ const (
 	causeHandOver
 	causeGaveUp
 	causeUnready
+	causeUnconfirmed
 	causeDesignated // by request 1002
 	causeForced
 )
 
 func (c cause) String() string {
 	return [...]string{
-		noCause:         "",
-		causeFirst:      "first election",
-		causeRestarted:  "the master restarted",
-		causeSilent:     "the master is silent",
-		causeExited:     "the master's process exited",
-		causeHandOver:   "the master hands over",
-		causeGaveUp:     "the master gave up its authority",
-		causeUnready:    "the master's store may not be promoted",
-		causeDesignated: "designated",
-		causeForced:     "forced",
+		noCause:          "",
+		causeFirst:       "first election",
+		causeRestarted:   "the master restarted",
+		causeSilent:      "the master is silent",
+		causeExited:      "the master's process exited",
+		causeHandOver:    "the master hands over",
+		causeGaveUp:      "the master gave up its authority",
+		causeUnready:     "the master's store may not be promoted",
+		causeUnconfirmed: "the master has not heard of its election, and the controllers may have lost entries",
+		causeDesignated:  "designated",
+		causeForced:      "forced",
 	}[c]
 }
 
@@ -53,6 +55,7 @@ const (
 	delayTarget              // the broker that was asked for is no safe winner
 	delayLevel               // controllers of an earlier release would refuse the winner
 	delayLostEntries         // the record is about to be marked as doubted or outdated
+	delayForgotten           // a doubted record lists fewer replicas than the group has
 )
 
 // obstacle is why an election does not happen: a delay, or else the rule's wait.
@@ -90,6 +93,8 @@ func (el *Elections) explain(rec *group.Record, o obstacle) string {
 		return fmt.Sprintf("%s: waiting for a heartbeat of %d, or for its time-out", o.cause, o.winner)
 	case delayLostEntries:
 		return fmt.Sprintf("%s: the controllers may have lost entries, and are noting that first", o.cause)
+	case delayForgotten:
+		return fmt.Sprintf("%s: the controllers may have lost a registration, and wait up to %v for %d replicas", o.cause, el.o.RestartedElectionWait, rec.Replicas())
 	case delayTarget:
 		return explainTarget(rec, o)
 	case delayLevel:

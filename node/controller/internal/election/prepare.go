@@ -145,7 +145,7 @@ func (el *Elections) ballotFor(rec *group.Record, w *watch, a attempt, e *rule.E
 			b.Candidates[0].Highest = max(b.Candidates[0].Highest, highest)
 		}
 	}
-	if rec.Doubted && !el.allReported(rec, rec.Leaders(), w.doubtedAt) { // an absent replica may have won a lost election
+	if rec.Doubted && !el.allReported(rec, w.doubt.since) { // an absent replica may have won a lost election
 		b.Candidates[0].Highest = max(b.Candidates[0].Highest, rec.BeyondLostEpochs())
 	}
 	if rec.ReplicaLease && rec.Elected() && winner.Unclean {

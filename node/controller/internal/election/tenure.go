@@ -71,8 +71,7 @@ type watch struct {
 	finalEnd ha.LogOffset
 	lostAt   node.Time // when a later life of the master was first seen; 0 while there is none
 
-	doubtedAt node.Time // when this leader first saw the newest doubt about the record; 0 while there is none
-
+	doubt     doubt
 	witnesses witnessWait
 	fence     fence
 
@@ -142,7 +141,7 @@ func (el *Elections) RecordApplied(cmd state.Command, out state.Outcome) {
 	}
 	if _, ok := cmd.(*state.Doubt); ok && el.lead != nil {
 		for i := range el.state.Groups {
-			el.lead.watch(el.state.Groups[i].Key).doubtedAt = max(el.env.Settled, 1)
+			el.lead.watch(el.state.Groups[i].Key).doubt = doubt{since: max(el.env.Settled, 1)}
 		}
 	}
 	e, ok := cmd.(*state.Elect)
@@ -154,6 +153,7 @@ func (el *Elections) RecordApplied(cmd state.Command, out state.Outcome) {
 	}
 	w := el.lead.watch(e.Key)
 	w.silent, w.blocked, w.lostAt, w.witnesses, w.fence = false, obstacle{}, 0, witnessWait{}, fence{}
+	w.doubt.weighed = w.doubt.since != 0
 	for _, n := range w.notices {
 		n.at, n.pause = 0, 0
 	}

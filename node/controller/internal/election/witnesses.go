@@ -42,5 +42,5 @@ func (el *Elections) awaitedSince(now node.Time, rec *group.Record, w *watch, id
 	if o := el.brokers.Newest(rec.Key, id); o != nil && o.Life == rec.MasterAt && o.Report.Ready == wire.ReadyNo {
 		since = min(since, o.At.Add(-liveness.Millis(max(o.Reach.StalledMillis, o.Reach.DiskMillis))))
 	}
-	return since
+	return max(since, w.doubt.since) // a replica that was away before may have been with the lost controllers
 }

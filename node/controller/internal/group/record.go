@@ -109,7 +109,7 @@ type Record struct {
 	// epoch until the next master changes the set, because the winner may not have heard (P27).
 	ReplicaLease bool
 	// Doubted: the controllers may have lost an election or a change of the set, so membership proves
-	// nothing of a broker's log. It ends when the replicas have reported no newer state (P28).
+	// nothing of a broker's log. It ends when the master confirms the record, and no replica knows better (P28).
 	Doubted bool
 }
 

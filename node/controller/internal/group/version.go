@@ -2,28 +2,49 @@ package group
 
 import "lockstep/internal/ha"
 
-// Version names one state of a record's visible part.
+// Version is what a broker knows of the newest state of its group's record.
 type Version struct {
 	Epoch    ha.MasterEpoch
 	SetEpoch ha.SetEpoch
 	// Led is the newest epoch in which the reporting store was master.
 	Led ha.MasterEpoch
+	// Set is the SyncStateSet of that state. It is empty unless the broker is its master.
+	Set ha.IDs
+	// SameLog says that the broker's log has the name of a log that has been in the set.
+	SameLog bool
 }
 
 // maxSetEpochJump bounds how far a reported set epoch is believed above the record's. It leaves room for some lost recoveries.
 const maxSetEpochJump = 10 * setEpochGap
 
-// OutdatedBy reports whether a broker was told a state that this record has never reached. Only a store
-// that has been in the set is believed: any other may come from another cluster.
+// OutdatedBy reports whether a broker was told a state that this record has never reached.
 func (r *Record) OutdatedBy(id ha.BrokerID, told Version) bool {
+	if !r.Elected() || !r.believes(id, told) {
+		return false
+	}
+	newer := told.Epoch > r.Epoch || told.Epoch == r.Epoch && told.SetEpoch > r.SetEpoch
+	return newer || r.Doubted && r.partsFrom(id, told)
+}
+
+// believes reports whether a broker's word counts. A store that has never been in the set may come
+// from another cluster. A doubted record may have lost its entry into the set, so there its log decides.
+func (r *Record) believes(id ha.BrokerID, told Version) bool {
 	m := r.Member(id)
-	if !r.Elected() || m == nil || m.Store == "" || m.Store != m.SetStore {
+	if m == nil || m.Store == "" {
 		return false
 	}
-	if !r.Believable(told.Epoch) || told.SetEpoch < 0 || told.SetEpoch >= ha.MaxSetEpoch || told.SetEpoch-r.SetEpoch > maxSetEpochJump {
-		return false
-	}
-	// Anybody may send the notice that makes a master, so that counts only against a doubted record.
+	ofGroup := m.Store == m.SetStore || r.Doubted && told.SameLog
+	inBounds := told.SetEpoch >= 0 && told.SetEpoch < ha.MaxSetEpoch && told.SetEpoch-r.SetEpoch <= maxSetEpochJump
+	return ofGroup && inBounds && r.Believable(told.Epoch)
+}
+
+// partsFrom reports whether a state that is not newer lies on another branch of the controllers' log.
+// That counts only against a doubted record: anybody may send the notice that makes a master, and
+// controllers that were wiped count set epochs anew.
+func (r *Record) partsFrom(id ha.BrokerID, told Version) bool {
 	wonLostElection := told.Led > r.Epoch && r.Believable(told.Led) || told.Led == r.Epoch && id != r.Master
-	return r.Doubted && wonLostElection || told.Epoch > r.Epoch || told.Epoch == r.Epoch && told.SetEpoch > r.SetEpoch
+	// Each election raises the set epoch too.
+	missedElection := told.Epoch < r.Epoch && told.SetEpoch >= r.SetEpoch
+	otherSet := told.Epoch == r.Epoch && told.SetEpoch == r.SetEpoch && len(told.Set) > 0 && !told.Set.Equal(r.Set)
+	return wonLostElection || missedElection || otherSet
 }

@@ -44,10 +44,14 @@ func (c *Distrust) put(w *writer) {
 	w.Int(int64(c.Reported.Epoch))
 	w.Int(int64(c.Reported.SetEpoch))
 	w.Int(int64(c.Reported.Led))
+	w.IDs(c.Reported.Set)
+	w.Bool(c.Reported.SameLog)
 }
 
 func readDistrust(r *reader) *Distrust {
-	return &Distrust{r.key(), ha.BrokerID(r.Int()), group.Version{Epoch: ha.MasterEpoch(r.Int32()), SetEpoch: ha.SetEpoch(r.Int32()), Led: ha.MasterEpoch(r.Int32())}}
+	return &Distrust{r.key(), ha.BrokerID(r.Int()), group.Version{
+		Epoch: ha.MasterEpoch(r.Int32()), SetEpoch: ha.SetEpoch(r.Int32()), Led: ha.MasterEpoch(r.Int32()), Set: r.IDs(), SameLog: r.Bool(),
+	}}
 }
 
 func (c *Distrust) apply(s *State) Outcome {
@@ -55,8 +59,9 @@ func (c *Distrust) apply(s *State) Outcome {
 	if rec == nil || !rec.OutdatedBy(c.Broker, c.Reported) {
 		return Outcome{}
 	}
-	why := fmt.Sprintf("broker %d knows epoch %d with set epoch %d and has led epoch %d, and the controllers have %d with %d under broker %d: they have lost entries, "+
-		"and elect the longest log once every replica has reported", c.Broker, c.Reported.Epoch, c.Reported.SetEpoch, c.Reported.Led, rec.Epoch, rec.SetEpoch, rec.Master)
+	why := fmt.Sprintf("broker %d knows epoch %d with set epoch %d and has led epoch %d, and the controllers have %d with %d and the set %v under broker %d: "+
+		"they have lost entries, and elect the longest log once every replica has reported",
+		c.Broker, c.Reported.Epoch, c.Reported.SetEpoch, c.Reported.Led, rec.Epoch, rec.SetEpoch, rec.Set, rec.Master)
 	if rec.Believable(c.Reported.Led) {
 		rec.Highest = max(rec.Highest, c.Reported.Led)
 	}
