@@ -15,6 +15,9 @@ import (
 // loseEntries takes committed entries from the controllers, while the target brokers are away.
 const loseEntries sim.FaultKind = "lose-entries"
 
+// cutOff, as the argument of loseEntries, keeps the targets running, but apart from the other brokers.
+const cutOff = 1
+
 const entriesLostMark = "controllers lost committed entries"
 
 func init() { actions[loseEntries] = (*chain).loseEntries }
@@ -29,7 +32,7 @@ func (g *swarm) forgetRecord() {
 	g.next = step{cue: cue{acked, 1, g.failover()}, after: g.failover()}
 	g.add(step{verb: snapshotDisk, target: controllers})
 	away, targets := g.between(0, returnWithin), harness.Pick(g.Rnd, others, others, master, brokers)
-	switch g.Rnd.Intn(5) {
+	switch g.Rnd.Intn(7) {
 	case 0: // all are rolled back
 		away = g.brief()
 		g.changeRecord()
@@ -39,6 +42,15 @@ func (g *swarm) forgetRecord() {
 	case 2: // before the winner has changed its set
 		g.splitWithBallot()
 		g.add(step{verb: loseEntries, target: master, lasts: harness.Pick(g.Rnd, g.brief(), away)})
+		return
+	case 3:
+		g.splitWithNeedlessBallot()
+		g.reviveStaleEntry(lastStruck)
+		return
+	case 4:
+		g.splitWithJoin()
+		g.reviveStaleEntry(laggard)
+		g.add(step{verb: sim.CrashExit, target: others, lasts: g.between(time.Second, 3*time.Second)})
 		return
 	default:
 		g.add(step{verb: sim.CrashExit, target: harness.Pick(g.Rnd, follower, leader)})
@@ -86,6 +98,33 @@ func (g *swarm) splitWithBallot() {
 	g.next = step{cue: cue{cueName(event.Serving.String()), 1, 2 * g.failover()}}
 }
 
+// splitWithNeedlessBallot leaves the leading controller with the election of a slave, while the master drops that slave and goes on.
+func (g *swarm) splitWithNeedlessBallot() {
+	due := g.Setup.NotCatchup + g.Setup.CheckSet + 2*g.failover()
+	g.add(step{verb: sim.Cut, target: successor + "," + leader + "|" + servers, lasts: due + g.failover()})
+	g.next = step{cue: cue{cueName(event.SetAdopted.String()), 1, due}}
+}
+
+// splitWithJoin leaves the leading controller with the master's proposal to take a slave back. The other
+// controllers commit the old set under the same set epoch.
+func (g *swarm) splitWithJoin() {
+	due := g.Setup.NotCatchup + g.Setup.CheckSet + time.Second
+	g.add(step{verb: sim.Cut, target: successor + "|" + brokers, lasts: due})
+	g.next.after = due - time.Millisecond
+	g.add(step{verb: burst, target: "@clients"})
+	g.next = step{cue: cue{cueName(event.AlterProposed.String()), 1, due + g.failover()}}
+	g.add(step{verb: sim.Cut, target: leader + "|" + controllers, lasts: 2 * due})
+	g.add(step{verb: sim.Cut, target: lastStruck + "|" + brokers, lasts: 2 * due})
+	g.next = step{cue: cue{cueName(event.SetAdopted.String()), 1, due + g.failover()}}
+}
+
+// reviveStaleEntry lets the entry of a split commit, while the slave that it favours cannot catch up.
+func (g *swarm) reviveStaleEntry(slave string) {
+	g.add(step{verb: burst, target: "@clients"})
+	g.next.after = g.between(100*time.Millisecond, 900*time.Millisecond)
+	g.add(step{verb: loseEntries, target: slave, lasts: g.between(returnWithin/2, returnWithin), arg: cutOff})
+}
+
 // loseEntries ends all faults, and rolls controllers back to their images. If one lags, the leader goes away and the
 // third is rolled back. Otherwise all are, and nobody doubts: they start after the brokers.
 func (c *chain) loseEntries(s step) {
@@ -115,8 +154,12 @@ func (c *chain) loseEntries(s step) {
 			r.End(f)
 		}
 	}
-	if len(targets) > 0 {
-		c.strike(&sim.Fault{Kind: sim.CrashExit, Nodes: targets, For: int64(max(s.lasts, time.Millisecond))})
+	switch away := int64(max(s.lasts, time.Millisecond)); {
+	case len(targets) == 0:
+	case s.arg == cutOff:
+		c.strike(&sim.Fault{Kind: sim.Cut, Shape: sim.Split, Sides: [][]string{targets, steps.Others(r.Resolve(brokers), targets...)}, For: away})
+	default:
+		c.strike(&sim.Fault{Kind: sim.CrashExit, Nodes: targets, For: away})
 	}
 	for g := range r.Setup.Groups {
 		c.budget.forgot[harness.GroupName(g)] = r.Truth.Refresh(harness.GroupName(g)).Epoch

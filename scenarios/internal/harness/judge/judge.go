@@ -121,10 +121,16 @@ func (j *Judge) see(e event.Event) {
 	if e.Group == "" && setup.IsBroker(e.Node) {
 		e.Group = setup.GroupOf(e.Node)
 	}
-	if j.takesLostPlace(e) || j.Invariants.Again(e) {
+	if j.takesLostPlace(e) {
+		j.noteLostPlace(e)
 		return
 	}
-	j.Invariants.See(e)
+	if j.Invariants.Again(e) {
+		return
+	}
+	if !j.awaitsLostPlace(e) {
+		j.Invariants.See(e)
+	}
 	for g := range j.setup.Groups {
 		if r := j.Recoveries[setup.GroupName(g)]; r != nil {
 			r.See(e)

@@ -2,8 +2,10 @@ package judge
 
 import (
 	"math"
+	"slices"
 
 	"lockstep/internal/event"
+	"lockstep/internal/ha"
 	"lockstep/scenarios/internal/harness/setup"
 )
 
@@ -26,4 +28,25 @@ func (j *Judge) takesLostPlace(e event.Event) bool {
 	}
 	lost := j.truth.Group(e.Group).lost
 	return lost != nil && (e.Epoch < lost.Epoch || e.Epoch == lost.Epoch && (e.Kind == event.Elected || e.SetEpoch <= lost.SetEpoch))
+}
+
+// voidElection is an election that took a lost place.
+type voidElection struct {
+	epoch  ha.MasterEpoch
+	winner ha.BrokerID
+}
+
+func (j *Judge) noteLostPlace(e event.Event) {
+	if g := j.truth.Group(e.Group); e.Kind == event.Elected {
+		g.void = append(g.void, voidElection{e.Epoch, e.Broker})
+	}
+}
+
+// awaitsLostPlace reports whether a slave turns to the winner of such an election. That changes
+// no log, because the winner refuses the handshake until it leads.
+func (j *Judge) awaitsLostPlace(e event.Event) bool {
+	if j.Rollbacks == 0 || e.Kind != event.RoleApplied || e.Text != "slave" {
+		return false
+	}
+	return slices.Contains(j.truth.Group(e.Group).void, voidElection{e.Epoch, e.Broker})
 }

@@ -60,7 +60,8 @@ type groupTruth struct {
 	lost *controller.Record // what last was when the controllers were rolled back
 	seen uint64             // log index that last covers
 
-	expired ha.LogOffset // see Expired
+	void    []voidElection // see takesLostPlace
+	expired ha.LogOffset   // see Expired
 }
 
 // Group returns what is known about a broker group.
