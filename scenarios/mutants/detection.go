@@ -77,7 +77,7 @@ var _ = add(
 		Name: "p27-no-fence", Rule: "P27",
 		Why:  "an outsider is elected while the old master's set prolongs its lease",
 		File: electionDir + "fence.go",
-		Old:  "return rec.ReplicaLease && !w.gaveUp(rec)", New: "return false",
+		Old:  "case w.gaveUp(rec), !rec.Elected() && rec.Highest == 0:", New: "case true:",
 		Edits: []Edit{
 			{ballotDir + "restarted.go", "rec.ReplicaLease && rec.Elected() && ch.Unclean", "false"},
 		},
