@@ -8,6 +8,9 @@ const (
 	dledgerDir   = "node/broker/internal/dledger/"
 )
 
+// unaskedMaster ends a doubt without the word of the record's master.
+var unaskedMaster = Edit{electionDir + "doubt.go", "if !rec.Doubted || d.weighed {", "if true || d.weighed {"}
+
 var _ = add(
 	Mutant{
 		Name: "heartbeat-commit-believed", Rule: "V3",
@@ -98,7 +101,16 @@ var _ = add(
 		Why:  "the controllers elect a second master for an epoch whose first election they have lost",
 		File: "node/controller/internal/group/version.go",
 		Old:  "return wonLostElection ||", New: "return false && wonLostElection ||",
+		Edits:  []Edit{unaskedMaster},
 		Drills: []string{"R"}, Seeds: 1000,
+	},
+	Mutant{
+		Name: "unseen-election-trusted", Rule: "P28",
+		Why:  "a lagging controller commits an election that no broker has seen, and its stale winner leads",
+		File: "node/controller/internal/group/version.go",
+		Old:  "|| missedElection || otherSet", New: "|| false && (missedElection || otherSet)",
+		Edits:  []Edit{unaskedMaster},
+		Drills: []string{"R"}, Seeds: 1000, Plan: "unseen-election-commits",
 	},
 	Mutant{
 		Name: "cluster-begins-at-level-zero", Rule: "P21",

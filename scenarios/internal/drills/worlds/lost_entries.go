@@ -101,7 +101,13 @@ func (g *swarm) splitWithBallot() {
 // splitWithNeedlessBallot leaves the leading controller with the election of a slave, while the master drops that slave and goes on.
 func (g *swarm) splitWithNeedlessBallot() {
 	due := g.Setup.NotCatchup + g.Setup.CheckSet + 2*g.failover()
-	g.add(step{verb: sim.Cut, target: successor + "," + leader + "|" + servers, lasts: due + g.failover()})
+	long := due + g.failover()
+	g.add(step{verb: sim.Cut, target: leader + "|" + controllers, lasts: long})
+	// The master looks dead to that leader, and is back before the others have chosen theirs.
+	g.add(step{verb: sim.Refuse, target: master + "|" + servers, lasts: 500 * time.Millisecond})
+	g.add(step{verb: sim.Reset, target: master + "|" + servers})
+	g.next.after = 400 * time.Millisecond
+	g.add(step{verb: sim.Cut, target: successor + "|" + servers, lasts: long})
 	g.next = step{cue: cue{cueName(event.SetAdopted.String()), 1, due}}
 }
 

@@ -18,6 +18,7 @@ func (j *Judge) ControllersRolledBack() {
 	j.ControllersWiped()
 	j.Rollbacks++
 	j.Records.staleUntil = math.MaxInt64
+	clear(j.Records.asked) // a request and its repetition may each commit, on two branches
 }
 
 // takesLostPlace reports whether controllers that were rolled back commit a state whose epochs were in use already.
