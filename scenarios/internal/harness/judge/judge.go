@@ -145,6 +145,8 @@ func (j *Judge) see(e event.Event) {
 		j.findTornEntry(e)
 		j.truth.cutScars(e.Node, e.Off)
 		j.holding.detached[replicaID{e.Group, e.Broker}] = true
+	case event.RecordRepaired:
+		j.truth.noteRepair(e)
 	case event.RebuildNeeded:
 		j.truth.noteRebuild(e)
 	case event.PromotionBegun:

@@ -1,13 +1,16 @@
 package judge
 
 import (
+	"encoding/binary"
 	"path"
 	"slices"
 	"strconv"
 
+	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
+	"lockstep/storage/vfs"
 )
 
 // In a strict world the judges read a log as it was written. A broker that has lost some bytes of it, and
@@ -64,10 +67,37 @@ func (t *Truth) RestoreScars(node string, scars Scars) { t.accountOf(node).scars
 // cutScars follows a log that now ends at an offset.
 func (t *Truth) cutScars(node string, end ha.LogOffset) {
 	a := t.accountOf(node)
-	a.scars = slices.DeleteFunc(a.scars, func(s scar) bool { return s.at >= end })
-	for i, s := range a.scars {
-		a.scars[i].was = s.was[:min(s.end(), end)-s.at]
+	a.scars = a.scars.without(end, ha.MaxLogOffset)
+}
+
+// noteRepair ends the scars in records that a broker says it has copied, so that the judges read what its disk has.
+// A scar alone would not end if a power loss had taken its bytes before the damage did.
+func (t *Truth) noteRepair(e event.Event) {
+	a, end := t.accountOf(e.Node), e.Off
+	if len(a.scars) == 0 {
+		return
 	}
+	for range e.Count {
+		size := t.logOn(t.disk(e.Node), end, 4, (*vfs.Mem).CachedAt)
+		if size == nil {
+			break
+		}
+		end += ha.LogOffset(binary.BigEndian.Uint32(size))
+	}
+	a.scars = a.scars.without(e.Off, end)
+}
+
+// without returns the parts of the scars that lie outside a range.
+func (all Scars) without(from, to ha.LogOffset) (rest Scars) {
+	for _, s := range all {
+		if s.at < from {
+			rest = append(rest, scar{s.at, s.was[:min(s.end(), from)-s.at]})
+		}
+		if at := max(s.at, to); at < s.end() {
+			rest = append(rest, scar{at, s.was[at-s.at:]})
+		}
+	}
+	return rest
 }
 
 // paint writes the scars' bytes into a piece of the log, and reports which bytes it wrote; nil for none.
