@@ -82,9 +82,9 @@ func (c Configured) BeginStop(now node.Now) {
 		c.Authority.BeginStop(now)
 		return
 	}
-	c.metadata.FlushCommits(now) // also without a slave: no other master will have them
 	c.stop.deadline = now.Mono.Add(c.o.HandoverTimeout)
 	c.role.SetStop(role.StopSet)
+	c.metadata.FlushCommits(now) // also without a slave: no other master will have them
 }
 
 // Leave ends a diverged slave. Its queue offsets mean other messages than the master's,

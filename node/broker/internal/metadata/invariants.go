@@ -90,13 +90,6 @@ func (st *State) checkDiscarded() {
 	}
 }
 
-// previousStep is what an audit remembers of the step before.
-type previousStep struct {
-	generation uint32
-	end        ha.LogOffset
-	clock      Millis
-}
-
 // AuditStep asserts what must hold after a metadata record, and that commits are written in time.
 // deadline is the broker's.
 func (md *Tables) AuditStep(deadline node.Time) {
@@ -106,12 +99,9 @@ func (md *Tables) AuditStep(deadline node.Time) {
 	if len(md.groups.names) > 0 {
 		invariant.That(md.log.Admit(md.env.Now) != nil, "the groups %v are not stored, and the master could write", md.groups.names)
 	}
-	was, st := md.previous, &md.meta
-	md.previous = previousStep{generation: md.log.Generation(), end: st.end, clock: st.pending.stamp.Clock}
-	appended := was.generation == md.log.Generation() && was.end < st.end
-	if appended {
-		invariant.That(st.pending.stamp.Clock >= was.clock, "the group clock goes back from %d to %d", was.clock, st.pending.stamp.Clock)
-	}
+	clock := md.meta.pending.stamp.Clock
+	invariant.That(clock >= md.auditedClock, "the group clock goes back from %d to %d", md.auditedClock, clock)
+	md.auditedClock = clock
 }
 
 // auditCopies asserts that the newest record names the place of each copy behind it. A successor whose log

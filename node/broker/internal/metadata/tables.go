@@ -33,8 +33,8 @@ type Tables struct {
 	javaPending  bool                        // a Java broker left pending messages in this store
 	commitCount  int64
 	resetCount   int64
-	metaRefused  uint64       // metadata records of a version this broker cannot read
-	previous     previousStep // only an audit keeps it
+	metaRefused  uint64 // metadata records of a version this broker cannot read
+	auditedClock Millis // the group clock after the step before; 0 after a truncation
 }
 
 // Connect sets what this part works with. It comes before any other call.
