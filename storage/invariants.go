@@ -18,6 +18,7 @@ func (s *Store) check(op *Op) {
 	invariant.That(floor.Anchor <= floor.Dispatched, "the floor %+v has its anchor behind its queues", floor)
 	if op.Kind != OpAppend && op.Kind != OpSync && op.Kind != OpQueue { // these are too frequent
 		s.queues.Check(end)
+		s.keys.Check()
 	}
 	if op.Kind == OpTruncate {
 		invariant.That(end == int64(op.Off), "the log ends at %d after a cut at %d", end, op.Off)

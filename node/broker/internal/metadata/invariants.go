@@ -24,6 +24,9 @@ func (md *Tables) Check() {
 	st.checkDiscarded()
 	invariant.That(st.previous.end <= st.checkpoint.start && st.checkpoint.end <= st.end && st.checkpoint.keep <= st.checkpoint.start,
 		"the checkpoints %+v and %+v, and metadata up to %d", st.previous, st.checkpoint, st.end)
+	for topic, at := range st.dropped { // tidy:unordered each is judged alone
+		invariant.That(at <= st.newestDrop, "%s was deleted at %d, and the newest deletion is at %d", topic, at, st.newestDrop)
+	}
 	for k, owner := range st.Locks { // tidy:unordered each is judged alone
 		invariant.That(owner.Client != "" && 0 < owner.Granted && owner.Granted <= st.end, "the lock %v has the owner %+v, and metadata ends at %d", k, owner, st.end)
 	}

@@ -36,6 +36,7 @@ func (r *Record) CheckChange(was *Record) {
 	case r.Epoch == was.Epoch:
 		invariant.That(r.MasterAt == was.MasterAt && (r.Lost || !was.Lost), "%s: epoch %d gets another master, or its lost one back", r.Key, r.Epoch)
 		invariant.That(r.Floor >= was.Floor && r.Unclean == was.Unclean, "%s: epoch %d changes what it was elected on", r.Key, r.Epoch)
+		r.checkLost(was)
 	case r.Elected() && r.SetEpoch == was.SetEpoch+1:
 		r.checkElection(was)
 	}
@@ -44,6 +45,16 @@ func (r *Record) CheckChange(was *Record) {
 			invariant.That(r.History().Has(id), "%s: member %d leaves a set below its floor, and is not retained (P6)", r.Key, id)
 		}
 	}
+}
+
+// checkLost asserts that only its own restart ends a master's epoch.
+func (r *Record) checkLost(was *Record) {
+	m, old := r.Member(r.Master), was.Member(r.Master)
+	if !r.Lost || was.Lost || m == nil || old == nil || !old.Registered {
+		return
+	}
+	restarted := m.Incarnation() != old.Incarnation() || m.Nonce != old.Nonce
+	invariant.That(restarted, "%s: master %d counts as restarted, and is the same process", r.Key, m.ID)
 }
 
 // checkElection asserts what a new epoch begins with.
