@@ -86,7 +86,10 @@ type Queue struct {
 	listed   listedEnd // as recovery found it
 	unopened bool      // files is not known yet; changed under the set's batch too
 	held     []byte    // the last units of an unopened queue, which its files may lack
-	lost     []lostRun // units that only a damaged part of the log could rebuild
+	// foundNames: no sync has covered the names that open has found. After a kill, or a recovery that
+	// stopped halfway, names that only a cache holds look like any other.
+	foundNames bool
+	lost       []lostRun // units that only a damaged part of the log could rebuild
 
 	// ceiling is a log offset that no unit's record passes. Unlike through it is never read
 	// from a unit, which may be damaged. The set's batch guards it.

@@ -131,6 +131,7 @@ func (p *Puller) refillGap(q *Queue, from, to int64, next Unit) bool {
 	if _, err := p.Record(q, to, next, &commitlog.Window{}); err != nil || q.open() != nil {
 		return false
 	}
+	defer q.set.markDirty()
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	return q.fill(max(from, q.min)*UnitBytes, to*UnitBytes, Unit{Size: fillerSize, Log: next.Log}) == nil
@@ -146,8 +147,8 @@ func (p *Puller) recordEnd(q *Queue, off int64) (end int64, ok bool) {
 	return u.Log + int64(u.Size), err == nil
 }
 
-// RewriteUnit replaces the unit at off when it differs from u. The write is not synced: a
-// repair that a crash loses is made again.
+// RewriteUnit replaces the unit at off when it differs from u. The next sync of the queues covers
+// the write. A repair that a crash loses before that is made again.
 func (p *Puller) RewriteUnit(q *Queue, off int64, u Unit) (changed bool) {
 	q.set.batch.Lock()
 	defer q.set.batch.Unlock()
@@ -161,10 +162,11 @@ func (p *Puller) RewriteUnit(q *Queue, off int64, u Unit) (changed bool) {
 	if q.open() != nil {
 		return false
 	}
+	defer q.set.markDirty()
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	pos := off * UnitBytes
-	h, err := q.set.handles.get(q.fileName(pos-pos%q.set.fileBytes), false, 0)
+	h, err := q.fileToWrite(pos - pos%q.set.fileBytes)
 	if err != nil {
 		return false
 	}

@@ -322,6 +322,7 @@ func (q *Queue) takeUnsynced(files []string) (_ []string, newNames bool) {
 	for _, base := range q.dirty {
 		files = append(files, q.fileName(base))
 	}
-	newNames, q.dirty, q.newNames = q.newNames, nil, false
+	newNames = q.newNames || q.foundNames && len(q.dirty) > 0
+	q.dirty, q.newNames, q.foundNames = nil, false, q.foundNames && !newNames
 	return files, newNames
 }

@@ -169,10 +169,15 @@ func (s *Set) openEach(queues []*Queue) error {
 	s.batch.Lock()
 	defer s.batch.Unlock()
 	err := vfs.Each(s.fsys, len(queues), func(i int) error { return queues[i].open() })
-	s.mu.Lock()
-	s.dirty = true
-	s.mu.Unlock()
+	s.markDirty()
 	return err
+}
+
+// markDirty has the next Sync look at every queue.
+func (s *Set) markDirty() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.dirty = true
 }
 
 // fileOf is the byte position of the file that has the unit at off.
@@ -198,7 +203,6 @@ func (q *Queue) open() (err error) {
 		return err
 	}
 	if len(q.held) > 0 {
-		q.newNames = true // after a kill, names that only a cache holds look like any other
 		if err := q.write(q.max*UnitBytes-int64(len(q.held)), q.held); err != nil {
 			return err
 		}
@@ -206,7 +210,7 @@ func (q *Queue) open() (err error) {
 	if err := q.dropBehind(q.max * UnitBytes); err != nil {
 		return err
 	}
-	q.unopened, q.held = false, nil
+	q.unopened, q.held, q.foundNames = false, nil, true
 	return nil
 }
 
