@@ -206,6 +206,9 @@ func TestMasterOfADoubtedRecordWaitsForItsMembers(t *testing.T) {
 		if leased := len(master.grants) > grants; code != wire.CodeSystemBusy || leased != (policy == ha.AckAll) {
 			t.Errorf("policy %d: the change of the set ends with code %d; leased: %v", policy, code, leased)
 		}
+		if policy == ha.AckAll && !master.grants[len(master.grants)-1].Doubted {
+			t.Error("a grant under the doubt would confirm the master")
+		}
 		b.run(12 * time.Second)
 		if code, remark := master.alter(b.record().SetEpoch, 0, master.id, slaves[1].id); code != wire.CodeSuccess || master.lease < b.now {
 			t.Errorf("policy %d, after the wait: %s; the lease ends at %d", policy, remark, master.lease)

@@ -134,6 +134,8 @@ type LeaseGrant struct {
 	Generation     uint64         `ext:"lsLeaseGeneration"` // orders grants of one authority
 	DurationMillis int64          `ext:"lsLeaseMillis"`
 	MarginMillis   int64          `ext:"lsLeaseMarginMillis"`
+	// Doubted: the controllers may have lost an election, so the grant does not show that no successor exists (P28).
+	Doubted bool `ext:"lsLeaseDoubted"`
 }
 
 // Granted reports whether a grant is present.

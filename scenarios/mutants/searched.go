@@ -6,8 +6,15 @@ var _ = add(
 		Name: "grant-confirms-at-arrival", Rule: "P22",
 		Why:  "a delayed grant counts as a fresh confirmation, so a replaced master renews a queue lock",
 		File: authorityDir + "lease.go",
-		Old:  "max(l.granted, sent)", New: "max(l.granted, now)",
+		Old:  "max(l.confirmed, sent)", New: "max(l.confirmed, now)",
 		Drills: []string{"R"}, Survivor: true, Scope: "lease-lock",
+	},
+	Mutant{
+		Name: "doubted-grant-confirms", Rule: "P28",
+		Why:  "controllers that have lost an election confirm the old master, which renews a queue lock",
+		File: authorityDir + "lease.go",
+		Old:  "if !g.Doubted {", New: "if true {",
+		Drills: []string{"R"}, Plan: "old-master-renews-a-lock-under-a-doubt", Scope: "lease-lock",
 	},
 	Mutant{
 		Name: "fenced-master-prolongs", Rule: "P27",

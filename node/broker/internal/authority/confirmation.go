@@ -12,8 +12,8 @@ import (
 )
 
 // A lease does not show that no successor exists: an early election may have passed it (P22).
-// Only a confirmation does, and only up to its time. It is a grant, or an answer of every
-// member that could have won.
+// Only a confirmation does, and only up to its time. It is a grant of controllers that do not
+// doubt their record, or an answer of every member that could have won.
 
 // maxUnconfirmed bounds the requests that wait for a confirmation.
 const maxUnconfirmed = 4096
@@ -60,7 +60,7 @@ func (au *Authority) SettleUnconfirmed() {
 	if len(au.unconfirmed) == 0 {
 		return
 	}
-	now, confirmed := au.env.Now, au.lease.granted
+	now, confirmed := au.env.Now, au.lease.confirmed
 	if au.env.Policy.Kind == ack.AllInSyncSet {
 		confirmed = max(confirmed, au.quorum.Confirmed())
 	}

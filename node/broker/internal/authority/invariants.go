@@ -159,7 +159,7 @@ func (au *Authority) AuditStep(deadline node.Time) {
 // auditLease asserts P12 and P27. A grant proves the authority only as of the heartbeat that it answers.
 func (au *Authority) auditLease(deadline node.Time) {
 	a, l, now := au.audit, &au.lease, au.env.Now.Mono
-	invariant.That(l.granted <= a.granted, "the master counts as confirmed %v after the newest heartbeat that got a grant", l.granted.Sub(a.granted))
+	invariant.That(max(l.granted, l.confirmed) <= a.granted, "the master counts as confirmed after the newest heartbeat that got a grant")
 	if prolonged := l.deadline > max(a.deadline, a.grantsEnd); prolonged {
 		invariant.That(l.mode == config.LeaseReplicas, "the lease ends %v after its grants", l.deadline.Sub(a.grantsEnd))
 		invariant.That(!a.withheld || !au.link.Withholds(), "a master that is ordered to withhold prolongs its lease")

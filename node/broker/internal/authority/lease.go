@@ -21,6 +21,7 @@ type lease struct {
 	generation uint64
 	deadline   node.Time     // 0: none
 	granted    node.Time     // when the heartbeat of the newest grant was sent
+	confirmed  node.Time     // the same of the newest grant that was not doubted
 	length     time.Duration // of that grant, without its margin
 	open       bool          // the last LeaseInstalled was not yet followed by LeaseExpired
 }
@@ -63,6 +64,9 @@ func (l *lease) install(g wire.LeaseGrant, a ha.Authority, sent, now node.Time) 
 	}
 	l.authority, l.generation = a, g.Generation
 	l.granted, l.length = max(l.granted, sent), remaining(g, 0)
+	if !g.Doubted {
+		l.confirmed = max(l.confirmed, sent)
+	}
 	l.deadline = max(l.deadline, now.Add(left))
 	return true
 }

@@ -118,12 +118,21 @@ func (g *leaseGroup) takeHeartbeat(f *wire.Frame) {
 		g.reached[fenceReported] = true
 	}
 	if g.starting {
-		g.answerHeartbeat(true, 0)
+		g.answerHeartbeat(soundGrant, 0)
 	}
 }
 
+// grantKind is what the answer to a heartbeat carries.
+type grantKind uint8
+
+const (
+	noGrant grantKind = iota
+	soundGrant
+	doubtedGrant
+)
+
 // answerHeartbeat delivers the answer to the oldest heartbeat, with the order of a fence or none.
-func (g *leaseGroup) answerHeartbeat(grants bool, order uint64) {
+func (g *leaseGroup) answerHeartbeat(grant grantKind, order uint64) {
 	c := &g.controller
 	h := c.heartbeats[0]
 	c.heartbeats = slices.Clone(c.heartbeats[1:])
@@ -132,13 +141,16 @@ func (g *leaseGroup) answerHeartbeat(grants bool, order uint64) {
 	if order != c.order {
 		c.order, g.evidence.fencedAt = order, 0
 	}
-	if grants && h.wantsLease {
+	if grant != noGrant && h.wantsLease {
 		answer.LeaseGrant = wire.LeaseGrant{
 			Broker: master, Boot: c.life.Boot, Epoch: h.epoch, Generation: h.sequence,
-			DurationMillis: (leaseLength + leaseMargin).Milliseconds(), MarginMillis: leaseMargin.Milliseconds(),
+			DurationMillis: (leaseLength + leaseMargin).Milliseconds(), MarginMillis: leaseMargin.Milliseconds(), Doubted: grant == doubtedGrant,
 		}
 		if h.epoch == g.broker.Status().Epoch {
 			g.evidence.granted = h.sent
+			if grant == soundGrant {
+				g.evidence.vouched = h.sent
+			}
 		}
 	}
 	g.weigh()
@@ -168,11 +180,12 @@ func (g *leaseGroup) controllerSteps(l *stepList) {
 	c := &g.controller
 	if len(c.heartbeats) > 0 {
 		age := g.now.Mono.Sub(c.heartbeats[0].sent)
-		l.addBounded(&g.left.grants, func() { g.answerHeartbeat(true, c.order) }, "a grant arrives for the heartbeat of %v ago", age)
-		l.addBounded(&g.left.refusals, func() { g.answerHeartbeat(false, 0) }, "an answer arrives without a grant or a fence")
+		l.addBounded(&g.left.grants, func() { g.answerHeartbeat(soundGrant, c.order) }, "a grant arrives for the heartbeat of %v ago", age)
+		l.addBounded(&g.left.doubts, func() { g.answerHeartbeat(doubtedGrant, c.order) }, "a doubted grant arrives for the heartbeat of %v ago", age)
+		l.addBounded(&g.left.refusals, func() { g.answerHeartbeat(noGrant, 0) }, "an answer arrives without a grant or a fence")
 		l.addBounded(&g.left.orders, func() {
 			c.orders++
-			g.answerHeartbeat(false, c.orders)
+			g.answerHeartbeat(noGrant, c.orders)
 		}, "the order of a fence arrives")
 	}
 	if len(c.proposals) > 0 {

@@ -41,6 +41,7 @@ const (
 type leaseBudgets struct {
 	ticks       budget
 	grants      budget // that arrive
+	doubts      budget // grants of controllers that may have lost an election
 	orders      budget // of a fence, to the master
 	refusals    budget // answers without a grant and without an order, which end a fence
 	withholds   budget // slaves that begin to obey a fence
@@ -66,7 +67,7 @@ var leaseScopes = []leaseScope{
 	{name: "lease-late-grants", depth: small, lease: config.LeaseRequired, replicas: 1, floor: 1,
 		leaseBudgets: leaseBudgets{ticks: 4, grants: 3, refusals: 1}, reaches: []mark{leaseEnds, leaseReturns}},
 	{name: "lease-lock", depth: small, lease: config.LeaseRequired, replicas: 2, floor: 2,
-		leaseBudgets: leaseBudgets{ticks: 2, grants: 2, locks: 1}, reaches: []mark{leaseEnds, lockRenewed}},
+		leaseBudgets: leaseBudgets{ticks: 2, grants: 2, doubts: 1, locks: 1}, reaches: []mark{leaseEnds, lockRenewed}},
 	{name: "lease-fence", depth: small, lease: config.LeaseReplicas, replicas: 2, floor: 2,
 		leaseBudgets: leaseBudgets{ticks: 3, orders: 1, withholds: 1}, reaches: []mark{leaseEnds, prolonged, fenceReported}},
 
@@ -112,6 +113,7 @@ type leaseGroup struct {
 type evidence struct {
 	epoch    ha.MasterEpoch
 	granted  node.Time // when the heartbeat of the newest grant was sent; 0: none
+	vouched  node.Time // the same of the newest grant that was not doubted
 	fencedAt node.Time // since when the master reports that it obeys the present fence; 0: it does not
 	unfenced node.Time // no member has obeyed a fence before; 0 if an election waits for none
 }
@@ -253,7 +255,7 @@ func (g *leaseGroup) answered(f *wire.Frame) {
 	g.requireLease("renews a lock")
 	// Under all-in-sync, a member can be elected early at any time after the last confirmation (P22).
 	if g.options.AllAckInSyncStateSet {
-		search.Require(max(g.evidence.granted, g.confirmed()) >= asked, "the master renews a lock, although it may have been replaced before the request")
+		search.Require(max(g.evidence.vouched, g.confirmed()) >= asked, "the master renews a lock, although it may have been replaced before the request")
 	}
 	var body wire.LockBatchResponse
 	must(wire.UnmarshalBody(f.Body, &body))

@@ -33,7 +33,8 @@ func (el *Elections) Grant(now node.Now, k group.Key, h *wire.BrokerHeartbeat, a
 	if w.electing != 0 || w.fenced == a || deaf || !el.gateOpen(now.Mono, rec, w, a) {
 		return wire.LeaseGrant{}
 	}
-	if rec.Policy != ha.AckAll && el.MayBeDeposed(now.Mono, rec) {
+	doubted := el.MayBeDeposed(now.Mono, rec)
+	if rec.Policy != ha.AckAll && doubted {
 		return wire.LeaseGrant{}
 	}
 	first := w.granted != a
@@ -49,7 +50,7 @@ func (el *Elections) Grant(now node.Now, k group.Key, h *wire.BrokerHeartbeat, a
 	}
 	return wire.LeaseGrant{
 		Broker: a.Broker, Boot: rec.MasterAt.Boot, Epoch: a.Epoch, Generation: generation,
-		DurationMillis: el.o.LeaseDuration.Milliseconds(), MarginMillis: el.o.LeaseMargin.Milliseconds(),
+		DurationMillis: el.o.LeaseDuration.Milliseconds(), MarginMillis: el.o.LeaseMargin.Milliseconds(), Doubted: doubted,
 	}
 }
 
