@@ -4,7 +4,7 @@ var _ = add(Mutant{
 	Name: "held-entries-count-as-synced", Rule: "M1",
 	Why:  "entries that recovery kept in memory are listed as synced, and never reach the files of an idle queue",
 	File: "storage/internal/consumequeue/unopened.go",
-	Old:  "	if len(q.held) > 0 {\n		q.newNames", New: "	if false {\n		q.newNames",
+	Old:  "	if len(q.held) > 0 {\n		if err := q.write", New: "	if false {\n		if err := q.write",
 	Drills: []string{"R"}, Seeds: 300,
 }, Mutant{
 	Name: "unopened-queue-ends-as-listed", Rule: "M1",
