@@ -40,12 +40,21 @@ func releasedLevel(t *testing.T) feature.Level {
 	return feature.Level(level)
 }
 
+// lockPorts keeps the tests of other releases from drawing ports until this cluster listens on its own.
+func (c *cluster) lockPorts() (unlock func()) {
+	f, err := os.Open(".") // all of them run in this folder
+	c.must(err)
+	c.must(syscall.Flock(int(f.Fd()), syscall.LOCK_EX))
+	return func() { c.must(f.Close()) }
+}
+
 func startRelease(t *testing.T, brokerConf ...string) *cluster {
 	c := &cluster{t: t, dir: t.TempDir(), release: os.Getenv("LOCKSTEP_RELEASE"), current: filepath.Join(t.TempDir(), "lockstep"), level: releasedLevel(t)}
 	if c.release == "" {
 		t.Fatal("set LOCKSTEP_RELEASE to the absolute path of the released lockstep binary")
 	}
 	c.run("go", "build", "-o", c.current, "lockstep/cmd/lockstep")
+	defer c.lockPorts()()
 	var err error
 	c.Cluster, err = chaos.Start(t.Context(), chaos.Options{
 		Bin: c.release, Data: c.dir, Segment: 8 << 20,
