@@ -18,6 +18,13 @@ var _ = add(
 		Drills: []string{"M-dropped-holder"}, Scope: "two-of-three",
 	},
 	Mutant{
+		Name: "p21-no-roll-call", Rule: "P21",
+		Why:  "a store joins beside the lost one that it replaces, and the next election waits for that one",
+		File: syncsetDir + "propose.go",
+		Old:  "s.applyRollCall(&p, st)", New: "",
+		Drills: []string{"R"}, Seeds: 1000, Plan: "set-names-a-replaced-store",
+	},
+	Mutant{
 		Name: "floor-never-proposed", Rule: "P6",
 		Why:  "a changed floor is committed only with a changed set, which a broker that is alone never proposes",
 		File: "node/broker/internal/replication/alter.go",

@@ -27,6 +27,15 @@ type Standing struct {
 	Unheard ha.IDs // the controllers refuse every set that names them; the same, for joiners too
 	Floor   int    // minInSyncReplicas
 	Needed  int    // replicas that a write needs, with the master
+
+	RollCall RollCall
+}
+
+// RollCall lists the slaves that a joiner may have replaced, because they have not answered since
+// its join began. No set names one of them and takes in a new id (P21).
+type RollCall struct {
+	Absent  ha.IDs // without a session, or silent; they give way while the rest suffices for a write
+	Awaited ha.IDs // the others, for whom the join waits
 }
 
 // Desired is the set that the master wants now. Below the floor a member without a session keeps
@@ -49,12 +58,26 @@ func (s *State) Desired(st *Standing, slaves []Slave) Proposal {
 			p.put(slaves[i].Self)
 		}
 	}
+	s.applyRollCall(&p, st)
 	for _, id := range st.Unheard {
 		if len(p.Set) > st.Needed {
 			p.remove(id)
 		}
 	}
 	return p
+}
+
+// applyRollCall takes the absent slaves out of a proposal, or else its new ids.
+func (s *State) applyRollCall(p *Proposal, st *Standing) {
+	call := &st.RollCall
+	out := slices.DeleteFunc(slices.Clone(call.Absent), func(id ha.BrokerID) bool { return !p.Set.Has(id) })
+	tooFew := len(out) > 0 && len(p.Set)-len(out) < st.Needed
+	if tooFew || slices.ContainsFunc(call.Awaited, p.Set.Has) {
+		out = slices.DeleteFunc(slices.Clone(p.Set), s.Committed.Has)
+	}
+	for _, id := range out {
+		p.remove(id)
+	}
 }
 
 // put names m as its broker's incarnation.

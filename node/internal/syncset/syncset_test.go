@@ -36,3 +36,29 @@ func TestProposalCountsUntilEverySendIsRefused(t *testing.T) {
 		}
 	}
 }
+
+// Broker 4 joins the set {1 2 3}, and may be the replacement of broker 3.
+func TestRollCall(t *testing.T) {
+	for name, c := range map[string]struct {
+		call   RollCall
+		needed int
+		want   ha.IDs
+	}{
+		"all have answered":       {RollCall{}, 2, ha.IDs{1, 2, 3, 4}},
+		"a member is awaited":     {RollCall{Awaited: ha.IDs{3}}, 2, ha.IDs{1, 2, 3}},
+		"the joiner is awaited":   {RollCall{Awaited: ha.IDs{4}}, 2, ha.IDs{1, 2, 3}},
+		"an outsider is awaited":  {RollCall{Awaited: ha.IDs{5}, Absent: ha.IDs{6}}, 4, ha.IDs{1, 2, 3, 4}},
+		"a member is absent":      {RollCall{Absent: ha.IDs{3}}, 3, ha.IDs{1, 2, 4}},
+		"absent and awaited":      {RollCall{Absent: ha.IDs{3}, Awaited: ha.IDs{2}}, 2, ha.IDs{1, 2, 3}},
+		"too few would remain":    {RollCall{Absent: ha.IDs{2, 3}}, 3, ha.IDs{1, 2, 3}},
+		"the joiner alone serves": {RollCall{Absent: ha.IDs{2, 3}}, 2, ha.IDs{1, 4}},
+	} {
+		s := Start(master, ha.NewIDs(1, 2, 3), 1)
+		s.Proven = append(s.Proven, ha.Incarnation{Broker: 2}, ha.Incarnation{Broker: 3})
+		joiner := Slave{Self: ha.Incarnation{Broker: 4}, Passed: true}
+		p := s.Desired(&Standing{Floor: 2, Needed: c.needed, RollCall: c.call}, []Slave{joiner})
+		if !p.Set.Equal(c.want) || len(p.Members) != len(c.want) {
+			t.Errorf("%s: the set is %v with the members %v, want %v", name, p.Set, p.Members, c.want)
+		}
+	}
+}

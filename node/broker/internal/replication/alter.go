@@ -13,6 +13,7 @@ import (
 func (qm *Quorum) desired() syncset.Proposal {
 	s := &qm.set
 	standing := syncset.Standing{Unheard: s.unheard.at(qm.env.Now.Mono), Floor: qm.authority.Floor(), Needed: qm.Needed()}
+	standing.RollCall = qm.rollCall()
 	for _, c := range s.clocks {
 		if c.lagging {
 			standing.Lagging = append(standing.Lagging, c.id)

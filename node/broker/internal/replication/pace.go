@@ -20,6 +20,7 @@ type pace struct {
 
 	echoed    node.Time // when the newest frame that it has seen was sent
 	answered  node.Time // when that became known
+	seen      node.Time // echoed, but 0 until the first echo
 	confirmed node.Time // echoed, as far as the slave confirms this master by it (P27)
 	wanted    node.Time // an echo of a later frame is awaited
 
@@ -49,6 +50,7 @@ func (p *pace) acknowledged(now node.Time, h *wire.Replica) {
 		return
 	}
 	p.interval, p.disk = duration(h.IntervalMillis), duration(h.DiskMillis)
+	p.seen = max(p.seen, echo)
 	if echo > p.echoed {
 		p.echoed, p.answered = echo, now
 	}

@@ -225,6 +225,9 @@ func (qm *Quorum) settleJoins() {
 		if !j.active && qm.env.Now.Mono >= j.pause && qm.keepsUp(r) && int64(qm.log.End()-r.acked) <= qm.o.HAJoinLag && qm.welcomeBack(r) {
 			*j = joining{active: true, since: qm.env.Now.Mono}
 			qm.set.dirty = true
+			if qm.callsRoll() {
+				qm.master.AskConfirmation()
+			}
 		}
 		if !j.active {
 			continue
@@ -314,6 +317,9 @@ func (qm *Quorum) setDeadline() node.Time {
 		case r.phase != replicaStarted || r.learner:
 		case j.active:
 			if t := qm.joinLimit(r); t > qm.env.Now.Mono && r.acked < qm.log.End() {
+				d = min(d, t)
+			}
+			if t := j.since.Add(rollCallPatience); t > qm.env.Now.Mono && qm.callsRoll() {
 				d = min(d, t)
 			}
 		case j.pause > qm.env.Now.Mono:

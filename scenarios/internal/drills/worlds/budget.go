@@ -155,8 +155,6 @@ func (b *budget) unhealed(name string) string {
 		return name + " is down, or its disk lacks bytes that a fault has destroyed"
 	case r.Setup.Mode == broker.ModeController && (!r.Judge.InSet(group, x.Status().Self) || len(r.Truth.Refresh(group).Set) < r.Setup.Min):
 		return name + " is not in a set that reaches the floor"
-	case r.Setup.Mode == broker.ModeController && !r.Setup.All && b.namesLostStore(group):
-		return "the set of " + name + " still names a store that is lost"
 	case slices.ContainsFunc(x.Conditions(), func(c node.Condition) bool { return c.Ready && !c.OK }):
 		return name + " is not ready"
 	}
@@ -167,12 +165,6 @@ func (b *budget) unhealed(name string) string {
 		doubts = doubts || !bytes.Contains(vote, []byte("\nintact=true\n"))
 	}
 	return steps.Unless(!doubts, name+" still doubts its store")
-}
-
-// namesLostStore reports whether a group's set has an id that no disk holds. An election under a count policy awaits it.
-func (b *budget) namesLostStore(group string) bool {
-	t := b.run.Truth
-	return slices.ContainsFunc(t.Refresh(group).Set, func(id ha.BrokerID) bool { return t.Node(group, id) == "" })
 }
 
 // checkDoubt demands a reason for each doubt of a broker about its store. A DLedger member may learn of a rollback late.

@@ -1,0 +1,35 @@
+package broker
+
+import (
+	"testing"
+	"time"
+
+	"lockstep/internal/event"
+)
+
+// Under a count policy, a slave that joins takes the place of a member that has just fallen silent or
+// disconnected. It may be that member's replacement, and an election would wait for both (P21).
+func TestJoinerReplacesAnAbsentMember(t *testing.T) {
+	for name, fault := range map[string]func(*machine){
+		"silent":       func(s *machine) { s.paused = true },
+		"disconnected": func(s *machine) { s.crash(false) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := started(t, 3, func(_ int, o *Options) { o.AllAckInSyncStateSet, o.InSyncReplicas = false, 2 })
+			m, joiner, absent := w.master(), w.slaves()[0], w.slaves()[1]
+			joinerID, absentID := joiner.b.store.BrokerID(), absent.b.store.BrokerID()
+			joiner.crash(false)
+			w.until("a smaller set", 20*time.Second, func() bool { return len(m.b.quorum.Members()) == 2 })
+
+			before := len(m.events)
+			fault(absent)
+			joiner.start()
+			w.until("the joiner in the set", 5*time.Second, func() bool { return m.b.quorum.Members().Has(joinerID) })
+			for _, e := range m.events[before:] {
+				if e.Kind == event.AlterProposed && e.Set.Has(joinerID) && e.Set.Has(absentID) {
+					t.Errorf("%v is proposed", e.Set)
+				}
+			}
+		})
+	}
+}
