@@ -136,6 +136,9 @@ func (b *budget) forgive() {
 		if l, since := b.run.Truth.Counted(n); (l > judge.NoLoss || since > 0) && b.healed(n) {
 			b.run.Truth.Forgive(n)
 		}
+		if b.run.Truth.Outrun(n) && b.healed(n) {
+			b.run.Truth.EndOutrun(n)
+		}
 	}
 	maps.DeleteFunc(b.forgot, func(group string, epoch ha.MasterEpoch) bool {
 		replicas := b.run.Resolve("@brokers/" + string(rune('a'+harness.GroupIndex(group))))
@@ -155,7 +158,7 @@ func (b *budget) unhealed(name string) string {
 		return name + " is down, or its disk lacks bytes that a fault has destroyed"
 	case r.Setup.Mode == broker.ModeController && (!r.Judge.InSet(group, x.Status().Self) || len(r.Truth.Refresh(group).Set) < r.Setup.Min):
 		return name + " is not in a set that reaches the floor"
-	case slices.ContainsFunc(x.Conditions(), func(c node.Condition) bool { return c.Ready && !c.OK }):
+	case r.Setup.Mode != broker.ModeController && unready(x.Conditions()): // it has no set to be in
 		return name + " is not ready"
 	}
 	_, doubts := r.Disk(name).DurableSize(storage.NameBrokenClaim)
@@ -165,6 +168,10 @@ func (b *budget) unhealed(name string) string {
 		doubts = doubts || !bytes.Contains(vote, []byte("\nintact=true\n"))
 	}
 	return steps.Unless(!doubts, name+" still doubts its store")
+}
+
+func unready(conditions []node.Condition) bool {
+	return slices.ContainsFunc(conditions, func(c node.Condition) bool { return c.Ready && !c.OK })
 }
 
 // checkDoubt demands a reason for each doubt of a broker about its store. A DLedger member may learn of a rollback late.

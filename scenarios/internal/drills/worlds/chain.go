@@ -171,6 +171,7 @@ func (c *chain) sparePageCache(f *sim.Fault) {
 	era := victimsOnly(&c.run.Setup)
 	if f.Kind == sim.PowerLoss && slices.ContainsFunc(f.Nodes, func(n string) bool { return era.Spares(f, n) }) {
 		f.Kind, f.Arg = sim.CrashSilent, 0
+		c.run.Mark(milderMark)
 	}
 }
 
@@ -180,6 +181,7 @@ func (c *chain) replaceSlowDisk(f *sim.Fault) {
 	for _, old := range c.faults {
 		if f.Kind == sim.DiskSlow && f.For == 0 && old.Kind == sim.DiskSlow && !old.Ended && slices.Contains(old.Nodes, f.Nodes[0]) {
 			c.run.End(old)
+			c.run.Mark(shortenedMark)
 		}
 	}
 }

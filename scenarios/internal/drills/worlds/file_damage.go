@@ -43,9 +43,12 @@ func (c *chain) damageFile(s step) {
 		}
 		kind, path := harness.Pick(rnd, sim.DamageKinds()...), harness.Pick(rnd, all...).Path
 		if spoil.Apply(r.Disk(node).Clone(), path, kind, 0) == nil { // a fault without effect would make the plan stale
+			before := len(c.faults)
 			c.inject(step{verb: sim.DiskDamage, target: node, files: string(kind) + ":" + path, arg: s.arg})
 			r.Truth.NoteScars(node)
-			r.Mark(fileDamageMark)
+			if len(c.faults) > before {
+				r.Mark(fileDamageMark)
+			}
 		}
 	}
 }

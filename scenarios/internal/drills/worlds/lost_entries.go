@@ -143,6 +143,8 @@ func (c *chain) loseEntries(s step) {
 	}
 	if len(holder) == 0 || s.lasts > returnWithin || !c.coversLostEntries(restored) {
 		r.Mark(sparedMark)
+		c.mend()
+		c.gone(step{target: master}) // the world still gets a last blow
 		return
 	}
 	r.Mark(entriesLostMark)

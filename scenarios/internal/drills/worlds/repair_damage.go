@@ -101,17 +101,19 @@ func (c *chain) rotRecord(s step) {
 		all := storedRecords(r, node)
 		safe := slices.DeleteFunc(slices.Clone(all), func(x stored) bool { return !spare(r, node, x.at, x.end()) })
 		if len(safe) == 0 {
+			r.Mark(sparedMark)
 			continue
 		}
 		own := slices.DeleteFunc(slices.Clone(safe), func(x stored) bool { return string(x.record().Topic) == harness.Topic })
 		x := harness.Pick(rnd, safe[len(safe)-1], harness.Pick(rnd, safe...), harness.Pick(rnd, safe...), harness.Pick(rnd, append(own, safe[0])...))
-		if s.verb == badSector {
-			c.spoilPage(x, all)
-		} else {
+		mark := damagedMark
+		if s.verb != badSector {
 			c.flip(rnd, x)
 			j.damaged = append(j.damaged, x)
+		} else if !c.spoilPage(x, all) {
+			mark = sparedMark
 		}
-		r.Mark(damagedMark)
+		r.Mark(mark)
 		if rnd.Chance(1, 2) {
 			pullAt(r, x, "*", nil)
 		}
@@ -119,16 +121,19 @@ func (c *chain) rotRecord(s step) {
 }
 
 // spoilPage makes the first sector of a record unreadable, if one other replica has all records of its page, and its padding.
-func (c *chain) spoilPage(x stored, all []stored) {
+// It reports whether it did.
+func (c *chain) spoilPage(x stored, all []stored) bool {
 	r, page := c.run, x.at/vfs.PageSize*vfs.PageSize
 	if all[len(all)-1].at < page+2*vfs.PageSize { // a bad sector fails the writes to its page, which ends the broker
-		return
+		return false
 	}
 	hit := slices.DeleteFunc(all, func(y stored) bool { return y.end() <= page || y.at >= page+vfs.PageSize })
 	if file, offset := place(r, x.at); spare(r, x.node, hit[0].at, max(hit[len(hit)-1].end(), page+vfs.PageSize)) && strike(r, sim.DiskBad, x.node, file, offset) {
 		j := harness.State[repairJudge](r)
 		j.damaged = append(j.damaged, hit...)
+		return true
 	}
+	return false
 }
 
 func (c *chain) rotTail(s step) {
@@ -198,6 +203,7 @@ func (c *chain) rotEpochFile(s step) {
 func (c *chain) rotController(s step) {
 	r, rnd, nodes := c.run, prng.New(uint64(s.arg)), c.resolve(s.target)
 	if len(nodes) == 0 || r.Setup.Pebble || r.Setup.Controllers < 3 || notVoting(r) != "" || harness.State[repairJudge](r).controller != "" {
+		r.Mark(sparedMark)
 		return
 	}
 	node := nodes[0]

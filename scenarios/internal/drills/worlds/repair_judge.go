@@ -2,6 +2,7 @@ package worlds
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -163,13 +164,18 @@ func (j *repairJudge) notWhole(r *harness.Run) string {
 			return fmt.Sprintf("the record at %d of %s is still damaged", x.at, x.node)
 		}
 	}
+	return cmp.Or(j.unnoticed(r), notVoting(r))
+}
+
+// unnoticed names a controller that has not found the damage of its store, or is "".
+func (j *repairJudge) unnoticed(r *harness.Run) string {
 	// A power loss may take the watermark, without which the last write looks torn.
 	if j.controller != "" && !slices.ContainsFunc(r.Judge.Struck, func(x harness.Struck) bool {
 		return x.Fault.Kind == sim.PowerLoss && slices.Contains(x.Fault.Nodes, j.controller)
 	}) {
 		return j.controller + " goes on with a damaged store"
 	}
-	return notVoting(r)
+	return ""
 }
 
 // await runs the world while why says what is missing, and fails when the cluster counts as stuck.

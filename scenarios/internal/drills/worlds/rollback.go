@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"lockstep/internal/ha"
-	"lockstep/node"
 	"lockstep/node/broker"
 	"lockstep/node/controller"
 	"lockstep/node/wire"
@@ -131,6 +130,9 @@ func (c *chain) awaitVoters(name string) bool {
 		return len(c.budget.counted()) > 0 || slices.ContainsFunc(r.Resolve(brokers), func(n string) bool { return r.BrokerAt(n) == nil })
 	}
 	if len(c.lasting().faults) == 0 && len(r.Gone) == 0 {
+		if doubtful() {
+			r.Mark(delayedMark)
+		}
 		w.RunWhile(w.Now()+int64(operatorPatience), doubtful)
 		if !doubtful() {
 			return true
@@ -147,7 +149,11 @@ func (c *chain) takeStore(name string) bool {
 	}
 	s := &c.run.Setup
 	c.budget.forgive()
-	return s.Controllers >= 3 && !s.Pebble && s.Spares() == 0 && len(c.budget.forgot) == 0 && c.awaitVoters(name)
+	if s.Controllers < 3 || s.Pebble || s.Spares() > 0 || len(c.budget.forgot) > 0 {
+		c.run.Mark(sparedMark)
+		return false
+	}
+	return c.awaitVoters(name)
 }
 
 // replaceDisk kills the last target, and lets it return with an older disk. It reports whether it did.
@@ -178,9 +184,9 @@ func (c *chain) awaitHealing(name string) {
 			return c.budget.healed(name) && r.BrokerAt(name).Status().Durable >= c.confirmed()
 		}
 		x, up := w.Machine(name).(*controller.Controller)
-		ready := up && !slices.ContainsFunc(x.Conditions(), func(c node.Condition) bool { return c.Ready && !c.OK })
-		return ready && notVoting(r) == ""
+		return up && !unready(x.Conditions()) && notVoting(r) == ""
 	}
+	r.Mark(delayedMark)
 	for limit := w.Now() + r.Setup.StuckAfter(); w.Run(w.Now()+int64(50*time.Millisecond)) && !healed(); {
 		if w.Now() > limit {
 			r.Fail("liveness", "voter-stuck", "stuck: %s has not become a full member again, although all others run", name)
@@ -188,6 +194,9 @@ func (c *chain) awaitHealing(name string) {
 		}
 	}
 	if !harness.IsBroker(name) {
+		if why := harness.State[repairJudge](r).unnoticed(r); why != "" && healed() {
+			r.Fail("repair", "unnoticed-damage", "%s", why)
+		}
 		c.past.controllerReplaced = w.Now()
 		r.Truth.Forgive(name)
 	}
@@ -223,7 +232,11 @@ func (c *chain) unmountDisk(s step) {
 func (c *chain) remountDisk(s step) {
 	for _, c.last = range c.resolve(s.target) {
 		old, missing := c.past.unmounted[c.last]
-		if !missing || c.budget.counted()[c.last] > judge.NoLoss || !c.takeStore(c.last) {
+		if missing && c.budget.counted()[c.last] > judge.NoLoss {
+			c.run.Mark(sparedMark)
+			continue
+		}
+		if !missing || !c.takeStore(c.last) {
 			continue
 		}
 		delete(c.past.unmounted, c.last)

@@ -36,7 +36,7 @@ type account struct {
 	led     bool // in this life, so with ASYNC_FLUSH its acknowledgements rest on its page cache
 	damaged bool // its bytes may differ from what was written in ways that no scar shows, until the disk is replaced
 	emptied bool // its disk was replaced or rolled back at some time
-	outrun  bool // retention has passed it at some time
+	outrun  bool // retention has passed it, until it has healed
 	struck  bool // a fault has left scars at some time
 	scars   Scars
 }
@@ -154,8 +154,14 @@ func (t *Truth) noteRebuild(e event.Event) {
 	}
 }
 
-// Outrun reports whether retention has ever passed a slave.
+// Outrun reports whether retention has passed a slave, and it has not healed since.
 func (t *Truth) Outrun(node string) bool { return t.accountOf(node).outrun }
+
+// EndOutrun notes that such a slave has healed, if a set has taken it back.
+func (t *Truth) EndOutrun(node string) {
+	a := t.accountOf(node)
+	a.outrun = a.outrun && !a.rejoined
+}
 
 // Counted is the loss of a node that has not been forgiven, and since when it has needed witnesses, or 0.
 func (t *Truth) Counted(node string) (l Loss, since int64) {
