@@ -137,6 +137,8 @@ type term struct {
 	deposed int64
 	// start is where the epoch began in its master's log, MaxLogOffset when that is unknown.
 	start ha.LogOffset
+	// unclean is the promotion that began the epoch, if it was unclean.
+	unclean *Promotion
 }
 
 func (a *account) term(epoch ha.MasterEpoch) *term {

@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
 	"strings"
@@ -204,6 +205,10 @@ func (l *Ledger) Promoted(p Promotion) {
 	if n := len(p.Epochs); n > 0 {
 		a.term(p.Epoch).start = p.Epochs[n-1].Start
 	}
+	if p.Unclean {
+		unclean := p
+		a.term(p.Epoch).unclean = &unclean
+	}
 	if p.Epoch >= a.promoted.Epoch { // one that takes up its epoch late decides nothing later
 		a.promoted, a.wiped = p, false
 	}
@@ -246,8 +251,28 @@ func (l *Ledger) overtaken(m *message) {
 	if m.account.wiped && inherited {
 		return
 	}
+	if fork := l.uncleanFork(m, &p); fork != nil {
+		p.Unclean, p.Electable = true, fork.Electable
+	}
 	p.At = m.ack.At
 	l.verify(m, &p)
+}
+
+// uncleanFork is the unclean promotion at which a master's log left that of a slave which has delivered
+// a message, or nil. Until the slave has cut its log, it serves what that promotion has lost.
+func (l *Ledger) uncleanFork(m *message, p *Promotion) *Promotion {
+	const head = 64 // of an epoch's first record, with its time of birth
+	for _, e := range p.Epochs {
+		fork := m.account.term(e.Epoch).unclean
+		if fork == nil || m.ack.Epoch != 0 || e.Start > m.ack.Log {
+			continue
+		}
+		theirs := l.truth.Cached(p.Group, p.Master, e.Start, head)
+		if own := l.truth.Cached(p.Group, m.ack.Master, e.Start, head); own != nil && theirs != nil && !bytes.Equal(own, theirs) {
+			return fork
+		}
+	}
+	return nil
 }
 
 // vacated allows other messages at the place of one that has expired: after an unclean
