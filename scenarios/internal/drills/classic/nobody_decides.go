@@ -45,9 +45,9 @@ var nobodyDecides = &harness.Drill{
 		r.Stage("two-scripts", func(f *sim.Fault) { twoScripts(r, time.Duration(f.For)) })
 	},
 	Faults: func(c *harness.Cast) []*sim.Fault {
-		return []*sim.Fault{harness.Stage("two-scripts", c.Between(0, time.Second), c.Drawn(19*time.Second, 21*time.Second), 0)}
+		return []*sim.Fault{harness.Stage("two-scripts", c.Between(0, time.Second), c.Drawn(34*time.Second, 36*time.Second), 0)}
 	},
-	Chaos:  int64(32 * time.Second),
+	Chaos:  int64(47 * time.Second),
 	Expect: "two-writers", Implied: "served-twice",
 	Least: checker.Activity{Before: 20, After: 20, Marks: []string{rivalAck}},
 	Assertions: []harness.Assertion{
@@ -89,12 +89,21 @@ func twoScripts(r *harness.Run, lasts time.Duration) {
 		r.Strike(sim.CrashExit, lasts+2*time.Second, old)
 		steps.Promote(r, rival)
 	})
-	r.On(event.Serving, nil, func(event.Event) {
+	r.On(event.Serving, nil, func(event.Event) { // a real daemon takes longer to get there than a simulated one
 		r.Load.Idle = false
 		steps.Promote(r, winner)
+		sendToRival(r)
 	})
+	r.After(lasts, func() {
+		r.Operator("makes " + rival + " a slave again")
+		r.SetClassicRole(rival, false)
+		r.Strike(sim.Stop, 3*time.Second, rival)
+	})
+}
+
+func sendToRival(r *harness.Run) {
 	send := wire.SendMessageRequest{ProducerGroup: "script", Topic: harness.Topic, DefaultTopic: "TBW102", DefaultTopicQueueNums: 1}
-	steps.EverySecond(r, 8*time.Second, 13*time.Second, func() {
+	steps.EverySecond(r, time.Second, 6*time.Second, func() {
 		r.Post.Post(harness.Addr(rival, harness.BrokerPort), wire.NewRequest(wire.ReqSendMessage, 0, send, []byte("rival")), func(f *wire.Frame) {
 			if h, err := f.SendResponse(); err == nil && f.Head.Code == wire.CodeSuccess {
 				offsets := harness.State[rivalOffsets](r)
@@ -102,10 +111,5 @@ func twoScripts(r *harness.Run, lasts time.Duration) {
 				r.Mark(rivalAck)
 			}
 		})
-	})
-	r.After(lasts, func() {
-		r.Operator("makes " + rival + " a slave again")
-		r.SetClassicRole(rival, false)
-		r.Strike(sim.Stop, 3*time.Second, rival)
 	})
 }
