@@ -56,6 +56,7 @@ type audit struct {
 	view     View
 	served   ha.MasterEpoch
 	withheld bool
+	freeing  node.Time // the last step that had room for records which free a full disk
 }
 
 type sentBeat struct {
@@ -71,14 +72,18 @@ func (au *Authority) BeginAudit() {
 }
 
 // auditAppend asserts that a master writes only what it may acknowledge, once its promotion is over (P7).
-// The exceptions are the last records of a stop, and those that free a full disk.
+// The exceptions are the last records of a stop, and those that free a full disk. These may end beyond
+// the room that they began in, because a checkpoint or a release has several records.
 func (au *Authority) auditAppend(topic string) {
 	if au.audit.served != au.role.Epoch() || au.role.Stop() != role.StopNot {
 		return
 	}
 	now := au.env.Now.Mono
 	if why := au.Unwritable(now); why != nil {
-		invariant.That(au.Leads(now) && au.log.FullWhilePinned(), "a record of %s is appended, and sends are refused: %s", topic, why.Remark)
+		if au.log.FullWhilePinned() {
+			au.audit.freeing = now
+		}
+		invariant.That(au.Leads(now) && au.audit.freeing == now, "a record of %s is appended, and sends are refused: %s", topic, why.Remark)
 	}
 }
 
