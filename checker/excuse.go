@@ -17,6 +17,7 @@ const (
 	DamagedVoter      Excuse = "damaged-voter"
 	DeposedGrant      Excuse = "deposed-grant"
 	ExpiredUnread     Excuse = "expired-unread"
+	StartLost         Excuse = "start-lost"
 	NeedsOperator     Excuse = "needs-operator"
 )
 
@@ -54,6 +55,7 @@ var ExcuseTable = []ExcuseRule{
 	{DamagedVoter, "A Raft vote or entry that is not on a member's disk", "A fault damaged or replaced that disk."},
 	{DeposedGrant, "A queue lock that overlaps another", "An unclean election lies between them."},
 	{ExpiredUnread, "A pending message that was never seen in its queue", "A segment expired, or was damaged, between its send and the judge's look at it. Or an unclean winner had expired one."},
+	{StartLost, "A new gRPC consumer group that skips messages", "Its broker group has lost records with an excuse, and the record of its start may be among them."},
 	{NeedsOperator, "A group without a master at the end of a scripted drill", "Faults replaced a member's disk and left too few intact ones for a clean election. The controllers must name it."},
 }
 

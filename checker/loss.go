@@ -159,6 +159,11 @@ func (l *Ledger) MayHaveExpired(key string) bool {
 	return false
 }
 
+// ExcusedLoss reports whether a group has lost a promised record with an excuse.
+func (l *Ledger) ExcusedLoss(group string) bool {
+	return slices.ContainsFunc(l.account(group).all(), func(m *message) bool { return m.lost && m.allowed })
+}
+
 // each visits the living copies of a broker.
 func (l *Ledger) each(group string, b ha.BrokerID, do func(m *message, c *copyState)) {
 	for _, m := range l.account(group).all() {

@@ -239,7 +239,10 @@ func (l *gatewayLoad) finish(func(string, int64)) {
 				case !owed:
 				case c.got[id]:
 					l.Mark(GatewayJudged)
-				case l.sent[id] > c.began+slack:
+				case l.sent[id] <= c.began+slack:
+				case l.Judge.Ledger.ExcusedLoss(group):
+					l.Judge.Ledger.Excused.Use(checker.StartLost, id)
+				default:
 					l.Fail("grpc", "skipped", "%s never gets %s, at offset %d of queue %d in %s, which was sent after its first receive", c.Group, id, rec.QueueOffset, rec.Queue, group)
 				}
 			}
