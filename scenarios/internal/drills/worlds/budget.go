@@ -153,11 +153,14 @@ func (b *budget) healed(name string) bool { return b.unhealed(name) == "" }
 func (b *budget) unhealed(name string) string {
 	r, group := b.run, harness.GroupOf(name)
 	x := r.BrokerAt(name)
+	loss, _ := r.Truth.Counted(name)
 	switch {
 	case x == nil || !r.Truth.Whole(name):
 		return name + " is down, or its disk lacks bytes that a fault has destroyed"
 	case r.Setup.Mode == broker.ModeController && (!r.Judge.InSet(group, x.Status().Self) || len(r.Truth.Refresh(group).Set) < r.Setup.Min):
 		return name + " is not in a set that reaches the floor"
+	case r.Setup.Mode == broker.ModeController && loss == judge.Untraced && !r.Truth.Rejoined(name): // it may repeat the boot that the set names
+		return name + " has not joined the set again"
 	case r.Setup.Mode != broker.ModeController && unready(x.Conditions()): // it has no set to be in
 		return name + " is not ready"
 	}

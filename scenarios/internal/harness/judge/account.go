@@ -180,6 +180,9 @@ func (t *Truth) Whole(node string) bool {
 	return t.accountOf(node).restarted && !t.liars[node] && len(t.ScarsOf(node)) == 0
 }
 
+// Rejoined reports whether a set with a node has been committed since its last loss.
+func (t *Truth) Rejoined(node string) bool { return t.accountOf(node).rejoined }
+
 // Forgive ends a node's loss: its group has healed from it. A controller has a new store by then.
 func (t *Truth) Forgive(node string) {
 	a := t.accountOf(node)
