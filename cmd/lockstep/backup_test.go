@@ -177,6 +177,7 @@ func TestBackupOfMessages(t *testing.T) {
 			s.passes("admin topic create T --queues 1")
 			s.once("send -t T --count 40 --timeout 50s before-%d-" + strings.Repeat(".", 4000))
 			s.once("consume -t T -g readers --count 10 --timeout 50s")
+			s.passes("admin offset reset readers T --to 10") // unlike the consumer's one-way commit, it is in the log when it returns
 			s.passes("admin doctor")
 			slave := s.slave()
 			backup := s.backUp(slave)
@@ -194,6 +195,7 @@ func TestBackupOfMessages(t *testing.T) {
 				s.startController()
 			}
 			s.restore(backup, slave)
+			s.passes("mqadmin topicRoute -t T") // before that, a producer would take the queues of a new topic
 			s.once("send -t T --timeout 50s after")
 			if s.mode == "controller" && !c.newControllers {
 				s.removeLostReplicas()
