@@ -128,6 +128,9 @@ func (fw *forwarder) settle(fx *node.Effects) {
 	if fw.relay == nil {
 		return
 	}
+	if fw.role.Serving() { // what it holds from before need not wait for a name server
+		fw.relay.Learn(fw.master, fw.o.Address, fw.role.Epoch())
+	}
 	if fw.lingering() && (now >= fw.exitAt || fw.master.Deserted) {
 		fx.Exit = &node.Exit{Code: node.ExitClean, Reason: "stopped"}
 	}

@@ -204,6 +204,14 @@ func (r *Relay) followMaster(g *Target) {
 	}
 }
 
+// Learn takes a group's master from another source than the name servers, if its epoch is news.
+func (r *Relay) Learn(g *Target, master string, epoch ha.MasterEpoch) {
+	if epoch > g.epoch {
+		g.epoch = epoch
+		r.point(g, master, true)
+	}
+}
+
 // point sets a target, and ends its tunnels' pauses if that is news.
 func (r *Relay) point(g *Target, addr string, listed bool) {
 	news := addr != g.Addr || listed && !g.Listed
