@@ -9,7 +9,7 @@ func (s *Store) check(op *Op) {
 		return
 	}
 	s.log.Check()
-	if s.readOnly != nil {
+	if s.readOnly != nil || s.log.Usable() != nil { // a failed store may have stopped in the middle of a cut
 		return
 	}
 	floor, first, end := s.floor.Mark(), s.log.MinOffset(), s.log.EndOffset()
