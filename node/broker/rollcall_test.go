@@ -33,3 +33,30 @@ func TestJoinerReplacesAnAbsentMember(t *testing.T) {
 		})
 	}
 }
+
+// A member that returns may also be the one that has replaced a waiting joiner.
+func TestReturningMemberRepeatsTheRollCall(t *testing.T) {
+	w := started(t, 4, func(_ int, o *Options) { o.AllAckInSyncStateSet, o.InSyncReplicas, o.MinInSyncReplicas = false, 2, 3 })
+	m, slaves := w.master(), w.slaves()
+	joiner, returning, slow := slaves[0], slaves[1], slaves[2]
+	joinerID := joiner.b.store.BrokerID()
+	joiner.crash(false)
+	w.until("a smaller set", 20*time.Second, func() bool { return len(m.b.quorum.Members()) == 3 })
+
+	connects := func(s *machine) {
+		before := m.happened(event.SlaveJoined)
+		s.start()
+		w.until("a session", time.Second, func() bool { return m.happened(event.SlaveJoined) > before })
+		w.run(50 * time.Millisecond)
+	}
+	slow.paused = true
+	returning.crash(false)
+	connects(joiner)
+	joiner.paused = true
+	connects(returning)
+	slow.resume()
+	w.run(time.Second)
+	if m.b.quorum.Members().Has(joinerID) {
+		t.Errorf("the set is %v, although broker %d has not answered since the other one returned", m.b.quorum.Members(), joinerID)
+	}
+}

@@ -32,7 +32,7 @@ type Standing struct {
 }
 
 // RollCall lists the slaves that a joiner may have replaced, because they have not answered since
-// its join began. No set names one of them and takes in a new id (P21).
+// the newest slave connected. No set names one of them and takes in a new id (P21).
 type RollCall struct {
 	Absent  ha.IDs // without a session, or silent; they give way while the rest suffices for a write
 	Awaited ha.IDs // the others, for whom the join waits

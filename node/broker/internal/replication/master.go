@@ -197,6 +197,9 @@ func (ms *Master) start(r *replica, h *wire.Replica) {
 	r.progress.begin(ms.log.End(), ms.env.Now.Mono)
 	r.pace = pace{stamped: h.Nonce != 0, echoed: ms.env.Now.Mono, answered: ms.env.Now.Mono}
 	ms.quorum.set.returned(r.self)
+	if ms.o.Mode == config.ModeController && !r.learner {
+		ms.quorum.beginRollCall()
+	}
 	ms.quorum.set.dirty = true
 	ms.env.Emit(event.Event{Kind: event.SlaveJoined, Broker: r.self.Broker, Epoch: ms.role.Epoch(), Off: r.verified, Text: r.self.String()})
 	ms.quorum.noteProgress(r)

@@ -1,31 +1,37 @@
 package replication
 
 import (
-	"time"
+	"cmp"
+	"slices"
 
 	"lockstep/node"
 	"lockstep/node/internal/syncset"
 )
 
-// A slave that joins may be the replacement of another one. Under a count policy an election
+// A slave that connects may be the replacement of another one. Under a count policy an election
 // waits for a share of all members, so the set must not name both (P21). A master cannot tell who
-// replaces whom, but a slave that answers after the join has begun was not replaced by it.
-
-// rollCallPatience is how long a join waits for the answers. Slaves answer at once, whatever their disks do.
-const rollCallPatience = time.Second
+// replaces whom, but a slave that answers after the newest one has connected was replaced by none.
 
 // callsRoll reports whether the policy needs that answer.
 func (qm *Quorum) callsRoll() bool { return qm.env.Policy.Stated() >= 2 }
 
-// rollCall says who has not answered since the newest join began. It is empty if no new id joins.
-func (qm *Quorum) rollCall() (call syncset.RollCall) {
-	var began node.Time
-	for _, r := range qm.master.replicas {
-		if r.joining.passed && !qm.set.Committed.Has(r.self.Broker) {
-			began = max(began, r.joining.since)
-		}
+// beginRollCall asks all slaves for an answer, because one has connected.
+func (qm *Quorum) beginRollCall() {
+	if qm.callsRoll() {
+		qm.set.rollCalled = qm.env.Now.Mono
+		qm.master.AskConfirmation()
 	}
-	if began == 0 || !qm.callsRoll() {
+}
+
+// rollCallEnds is when a join stops waiting for the answers. Slaves answer at once, whatever their disks do.
+func (qm *Quorum) rollCallEnds() node.Time {
+	return qm.set.rollCalled.Add(cmp.Or(qm.o.HASuspectSlave, qm.o.SlaveTimeout))
+}
+
+// rollCall says who has not answered. It is empty unless a new id joins.
+func (qm *Quorum) rollCall() (call syncset.RollCall) {
+	isNew := func(r *replica) bool { return r.joining.passed && !qm.set.Committed.Has(r.self.Broker) }
+	if !qm.callsRoll() || !slices.ContainsFunc(qm.master.replicas, isNew) {
 		return call
 	}
 	for _, id := range qm.set.Committed.Without(qm.store.BrokerID()) {
@@ -35,8 +41,8 @@ func (qm *Quorum) rollCall() (call syncset.RollCall) {
 	}
 	for _, r := range qm.master.replicas {
 		switch {
-		case r.phase != replicaStarted || !r.pace.stamped || r.pace.seen >= began:
-		case qm.env.Now.Mono >= began.Add(rollCallPatience):
+		case r.phase != replicaStarted || !r.pace.stamped || r.pace.seen >= qm.set.rollCalled:
+		case qm.env.Now.Mono >= qm.rollCallEnds():
 			call.Absent = call.Absent.With(r.self.Broker)
 		default:
 			call.Awaited = call.Awaited.With(r.self.Broker)

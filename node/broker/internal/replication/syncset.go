@@ -51,7 +51,8 @@ type syncSet struct {
 	frozen      bool      // confirm does not move: the committed set is below the floor
 	thaws       int64     // how often that has ended in this epoch
 	unheard     unheard
-	reached     bool // confirm has reached the start of the epoch (P7)
+	rollCalled  node.Time // when the newest slave connected, under a count policy
+	reached     bool      // confirm has reached the start of the epoch (P7)
 	// named are the members of the proposal whose success is being taken in: then it
 	// is known which proposal made the set.
 	named wire.Members
@@ -225,9 +226,6 @@ func (qm *Quorum) settleJoins() {
 		if !j.active && qm.env.Now.Mono >= j.pause && qm.keepsUp(r) && int64(qm.log.End()-r.acked) <= qm.o.HAJoinLag && qm.welcomeBack(r) {
 			*j = joining{active: true, since: qm.env.Now.Mono}
 			qm.set.dirty = true
-			if qm.callsRoll() {
-				qm.master.AskConfirmation()
-			}
 		}
 		if !j.active {
 			continue
@@ -319,7 +317,7 @@ func (qm *Quorum) setDeadline() node.Time {
 			if t := qm.joinLimit(r); t > qm.env.Now.Mono && r.acked < qm.log.End() {
 				d = min(d, t)
 			}
-			if t := j.since.Add(rollCallPatience); t > qm.env.Now.Mono && qm.callsRoll() {
+			if t := qm.rollCallEnds(); t > qm.env.Now.Mono && qm.callsRoll() {
 				d = min(d, t)
 			}
 		case j.pause > qm.env.Now.Mono:
