@@ -38,6 +38,9 @@ func (r *recovery) guessFloor() {
 	if strings.HasPrefix(r.broken, rebuilding) {
 		return // the other files outlive a reset
 	}
+	if !r.listed { // nothing shows that retention has removed what lies in front
+		r.floor.Begin = min(r.floor.Begin, r.settled.givenUp)
+	}
 	// RocketMQ's checkpoint has no checksum, and means something else if RocketMQ wrote it.
 	if flushed := r.native.MasterFlushed; int64(flushed) <= r.log.EndOffset() && r.abort && !r.marked {
 		r.floor.Durable = max(r.floor.Durable, flushed)

@@ -85,6 +85,8 @@ func (how Reopen) Passes() bool {
 type settled struct {
 	// gapLeft says that the log begins behind its missing oldest segments.
 	gapLeft bool
+	// givenUp is where the missing oldest segments end that an operator has given up.
+	givenUp ha.LogOffset
 	// epochsProven says that a peer has the same record at a stale hole.
 	epochsProven bool
 }

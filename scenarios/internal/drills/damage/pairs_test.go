@@ -30,6 +30,9 @@ func TestKnownPairs(t *testing.T) {
 		{Refused, Place{controller, 2, crash}, Fault{Master, "commitlog/N:first", spoil.Zeroed}, Fault{Slave, store, spoil.Flipped}, stay, 5576642333410850513},
 		// Nobody is electable, and the only whole log is refused by a broker that is no master.
 		{Refused, Place{controller, 2, crash}, Fault{Master, store, spoil.Halved}, Fault{Slave, "lockstep/boot", spoil.Older}, move, 7785135489234434432},
+		// No file says any more where the log began, so its lost beginning passed for expired.
+		{Healed, Place{classic, 3, crash}, Fault{Slave, "lockstep/", spoil.Unreadable}, Fault{Slave, "commitlog/N:first", spoil.Missing}, stay, 12382780120066555097},
+		{Healed, Place{classic, 2, crash}, Fault{Master, "commitlog/N:first", spoil.Missing}, Fault{Master, "lockstep/", spoil.Zeroed}, stay, 1},
 		// The damage lies above an outdated floor.
 		{Refused, Place{classic, 1, stop}, Fault{Master, "commitlog/N:first", spoil.Unreadable}, Fault{Master, "lockstep/", spoil.Older}, stay, 7145122576278065111},
 		// The wiped master starts before its slave has registered.
