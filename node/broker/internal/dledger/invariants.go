@@ -48,11 +48,13 @@ type audit struct {
 	// issued is the vote that went to the disk last, as blob. durable is the newest that the disk has confirmed.
 	issued, durable storage.RaftVote
 	blob            []byte
+	// opened is the end of the last whole entry that recovery has found.
+	opened ha.LogOffset
 }
 
 // BeginAudit has each change of the vote and each cut checked from now on.
 func (m *Member) BeginAudit() {
-	m.audit = &audit{issued: m.window.vote, durable: m.window.vote}
+	m.audit = &audit{issued: m.window.vote, durable: m.window.vote, opened: m.window.last().End}
 	m.env.Audit.OnDisk = append(m.env.Audit.OnDisk, m.auditOperation)
 }
 
@@ -73,6 +75,7 @@ func (m *Member) auditOperation(op *storage.Op) {
 		invariant.That(bytes.Equal(op.Blob, storage.EncodeRaftVote(m.window.vote)), "the vote file gets %q, and the vote is %+v", op.Blob, m.window.vote)
 	case op.Kind == storage.OpSave && op.Name == storage.NameBrokenClaim:
 		invariant.That(durable.Intact, "the claim is restored before the vote is")
+	case op.Kind == storage.OpTruncate && m.env.Audit.Skipped && op.Off == m.audit.opened: // they held the next entry's trailer
 	case op.Kind == storage.OpReset, op.Kind == storage.OpTruncate && op.Off < m.log.Confirm():
 		invariant.That(!durable.Intact, "committed entries are cut from %d, and the vote file says that the store is intact", op.Off)
 	}

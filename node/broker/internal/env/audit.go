@@ -14,6 +14,8 @@ type Audit struct {
 	Written, Durable ha.LogOffset
 	// Fenced is the newest epoch of which a heartbeat has said that its master has stopped for good.
 	Fenced ha.MasterEpoch
+	// Skipped says that an operator has given up records in this incarnation.
+	Skipped bool
 	// OnDisk sees each disk operation of a part other than repair as it is issued, and OnRepair sees those of repair.
 	OnDisk   []func(*storage.Op)
 	OnRepair func(*storage.Op)
@@ -51,6 +53,7 @@ func (a *Audit) Vouched(class ha.AckClass) ha.LogOffset {
 
 func (a *Audit) issued(op *storage.Op, owner DiskOwner) {
 	if owner == OwnerRepair {
+		a.Skipped = a.Skipped || op.Kind == storage.OpSkip
 		a.OnRepair(op)
 		return
 	}

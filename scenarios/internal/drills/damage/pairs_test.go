@@ -33,6 +33,8 @@ func TestKnownPairs(t *testing.T) {
 		// No file says any more where the log began, so its lost beginning passed for expired.
 		{Healed, Place{classic, 3, crash}, Fault{Slave, "lockstep/", spoil.Unreadable}, Fault{Slave, "commitlog/N:first", spoil.Missing}, stay, 12382780120066555097},
 		{Healed, Place{classic, 2, crash}, Fault{Master, "commitlog/N:first", spoil.Missing}, Fault{Master, "lockstep/", spoil.Zeroed}, stay, 1},
+		// The skipped records held the last entry's trailer, so that entry is cut.
+		{Refused, Place{dledger, 1, stop}, Fault{Master, "consumequeue/rmq_sys_LOCKSTEP_RAFT/0/", spoil.Unreadable}, Fault{Master, "commitlog/N:last", spoil.Older}, stay, 12481277063745486966},
 		// The damage lies above an outdated floor.
 		{Refused, Place{classic, 1, stop}, Fault{Master, "commitlog/N:first", spoil.Unreadable}, Fault{Master, "lockstep/", spoil.Older}, stay, 7145122576278065111},
 		// The wiped master starts before its slave has registered.
