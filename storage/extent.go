@@ -39,7 +39,7 @@ func (r *recovery) guessFloor() {
 		return // the other files outlive a reset
 	}
 	if !r.listed { // nothing shows that retention has removed what lies in front
-		r.floor.Begin = min(r.floor.Begin, r.settled.givenUp)
+		r.floor.Begin = min(r.floor.Begin, r.settled.begin)
 	}
 	// RocketMQ's checkpoint has no checksum, and means something else if RocketMQ wrote it.
 	if flushed := r.native.MasterFlushed; int64(flushed) <= r.log.EndOffset() && r.abort && !r.marked {

@@ -85,8 +85,8 @@ func (how Reopen) Passes() bool {
 type settled struct {
 	// gapLeft says that the log begins behind its missing oldest segments.
 	gapLeft bool
-	// givenUp is where the missing oldest segments end that an operator has given up.
-	givenUp ha.LogOffset
+	// begin is where the log begins, now that what lay in front has expired, was cut or was given up.
+	begin ha.LogOffset
 	// epochsProven says that a peer has the same record at a stale hole.
 	epochsProven bool
 }
@@ -189,6 +189,10 @@ func (s *Store) reopen(how Reopen) (*Recovered, error) {
 	}
 	if err != nil {
 		return nil, err
+	}
+	first := storefs.LogOff(s.log.MinOffset())
+	if how == ReopenExpiring || how == ReopenDropping || how == ReopenCutting && s.stoppedAt.Damage.Log == first {
+		s.settled.begin = first
 	}
 	if err := s.closeFiles(); err != nil {
 		return nil, err

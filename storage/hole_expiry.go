@@ -67,7 +67,6 @@ func (s *Store) dropOldest(h *Hole) error {
 		err = storefs.RemoveDurably(s.fsys, consumequeue.NameQueues)
 	}
 	if err == nil {
-		s.settled.givenUp = mark.Begin
 		_, err = s.log.Expire(through)
 	}
 	return err
