@@ -24,6 +24,8 @@ type Hole struct {
 	Damage *DamageError
 	// End is behind the last byte that the log may hold.
 	End ha.LogOffset
+	// Litter is how many bytes in front of End are neither valid records nor known to have been synced.
+	Litter ha.LogOffset
 	// Doubtful says that it lies above the durable floor, where a power loss leaves such bytes too.
 	Doubtful bool
 	// Precious says that it does not look torn, and that this is a classic master. No election
@@ -137,8 +139,12 @@ func (r *recovery) stopAt(s *Store, h *Hole) (Recovered, error) {
 	if len(r.epochs) == 0 {
 		from = r.log.MinOffset()
 	}
+	proven := max(r.floor.Durable, h.Damage.Log)
 	err := r.reader.WalkAround(from, stop, func(f *Found, at int64) bool {
-		rec.End = max(rec.End, storefs.LogOff(at+int64(f.Size)))
+		end := storefs.LogOff(at + int64(f.Size))
+		if rec.End = max(rec.End, end); f.Kind == FoundRecord { // a filler does not name its place
+			proven = max(proven, end)
+		}
 		switch string(f.Record.Topic) {
 		case BarrierTopic:
 			if b, err := DecodeBarrier(f.Record.Body); err == nil && !h.Stale {
@@ -153,6 +159,8 @@ func (r *recovery) stopAt(s *Store, h *Hole) (Recovered, error) {
 	}, func(int64, int64, error) {})
 	if r.tail.Unread { // only a whole page replaces a bad one
 		rec.End = min(rec.End+vfs.PageSize, storefs.LogOff(r.log.EndOffset()))
+	} else {
+		h.Litter = rec.End - proven
 	}
 	h.End, rec.Epochs = rec.End, r.epochsWith(derived, derived, rec.End)
 	highest, name := readHighestEpoch(r.fsys)

@@ -30,6 +30,8 @@ type ReadLogResponse struct {
 	End ha.LogOffset `ext:"maxOffset"`
 	// Gap is the number of bytes that are missing in front of Min although retention has not removed them.
 	Gap ha.LogOffset `ext:"gapBytes"`
+	// Litter is the number of bytes in front of End that are neither valid records nor known to have been synced.
+	Litter ha.LogOffset `ext:"litterBytes"`
 	// The epoch at the offset, 0 in front of the first one. EpochEnd is 0 for the last one.
 	Epoch      ha.MasterEpoch `ext:"epoch"`
 	EpochStart ha.LogOffset   `ext:"epochStart"`

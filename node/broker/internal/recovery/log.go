@@ -28,11 +28,17 @@ type Log struct {
 	Hole *storage.Hole
 	// Gap is the number of bytes that are missing in front of First although retention has not removed them.
 	Gap ha.LogOffset
+	// Litter is the number of bytes in front of End that are neither valid records nor known to have been synced.
+	Litter ha.LogOffset
 }
 
 // Describe returns the description of a store that has been opened.
 func Describe(r *storage.Recovered) Log {
-	return Log{Name: r.Log, First: r.Min, End: r.End, Epochs: r.Epochs, Hole: r.Hole, Gap: r.Gap}
+	l := Log{Name: r.Log, First: r.Min, End: r.End, Epochs: r.Epochs, Hole: r.Hole, Gap: r.Gap}
+	if r.Hole != nil {
+		l.Litter = r.Hole.Litter
+	}
+	return l
 }
 
 // Empty reports a log without a record. It need not begin at offset 0.
@@ -59,7 +65,7 @@ func (l Log) Position() Position {
 
 // At is what a peer is told of the log and of the epoch at one offset.
 func (l Log) At(off ha.LogOffset) wire.ReadLogResponse {
-	d := wire.ReadLogResponse{Log: l.Name, Min: l.First, End: l.End, Gap: l.Gap}
+	d := wire.ReadLogResponse{Log: l.Name, Min: l.First, End: l.End, Gap: l.Gap, Litter: l.Litter}
 	if e, end, ok := l.Epochs.At(off, 0); ok {
 		d.Epoch, d.EpochStart, d.EpochEnd = e.Epoch, e.Start, end
 	} else if len(l.Epochs) > 0 {

@@ -56,12 +56,21 @@ func (e *Evidence) isAhead(p *Peer) bool {
 
 func (e *Evidence) furthestAhead() *Peer { return e.best(e.isAhead) }
 
-// Furthest is the position that a classic master must remember as Start.Shown.
+// Furthest is the position that a classic master must remember as Start.Shown. A slave's litter
+// does not count: the slave will cut it, as it does a torn write.
 func (e *Evidence) Furthest() Position {
-	if p := e.furthestAhead(); p != nil && p.Log.Position().Compare(e.Start.Shown) > 0 {
-		return p.Log.Position()
+	furthest := e.Start.Shown
+	for i := range e.Peers {
+		p := &e.Peers[i]
+		if !e.isAhead(p) {
+			continue
+		}
+		shown := p.Log.Position()
+		if shown.End -= max(p.Log.Litter, 0); shown.Compare(furthest) > 0 {
+			furthest = shown
+		}
 	}
-	return e.Start.Shown
+	return furthest
 }
 
 // continues reports a peer whose log has this one's last record, and the next one.

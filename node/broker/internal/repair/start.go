@@ -277,7 +277,7 @@ func (s *Service) describePeer(c *startCheck, addr string, at ha.LogOffset, late
 			c.heard(addr, nil)
 			return
 		}
-		log := recovery.Log{Name: a.Log, First: a.Min, End: a.End, Epochs: later, Gap: a.Gap}
+		log := recovery.Log{Name: a.Log, First: a.Min, End: a.End, Epochs: later, Gap: a.Gap, Litter: a.Litter}
 		s.dateBeginning(c, addr, &description{log: log, store: a.Store, serves: a.MasterEpoch != 0, at: s.env.Now.Mono})
 	})
 }

@@ -35,6 +35,9 @@ func TestKnownPairs(t *testing.T) {
 		{Healed, Place{classic, 2, crash}, Fault{Master, "commitlog/N:first", spoil.Missing}, Fault{Master, "lockstep/", spoil.Zeroed}, stay, 1},
 		// The skipped records held the last entry's trailer, so that entry is cut.
 		{Refused, Place{dledger, 1, stop}, Fault{Master, "consumequeue/rmq_sys_LOCKSTEP_RAFT/0/", spoil.Unreadable}, Fault{Master, "commitlog/N:last", spoil.Older}, stay, 12481277063745486966},
+		// Another segment's bytes lie behind the slave's end, and the master had remembered them as a longer log.
+		{Healed, Place{classic, 3, crash}, Fault{Master, "abort", spoil.Zeroed}, Fault{Slave, "commitlog/N:middle", Exchanged}, move, 17591572297945253719},
+		{Healed, Place{classic, 2, crash}, Fault{Master, "lockstep/index/N:last", Exchanged}, Fault{Slave, "commitlog/N:last", Exchanged}, move, 13586204285087895346},
 		// The damage lies above an outdated floor.
 		{Refused, Place{classic, 1, stop}, Fault{Master, "commitlog/N:first", spoil.Unreadable}, Fault{Master, "lockstep/", spoil.Older}, stay, 7145122576278065111},
 		// The wiped master starts before its slave has registered.
