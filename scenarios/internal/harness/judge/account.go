@@ -180,8 +180,11 @@ func (t *Truth) Whole(node string) bool {
 	return t.accountOf(node).restarted && !t.liars[node] && len(t.ScarsOf(node)) == 0
 }
 
-// Rejoined reports whether a set with a node has been committed since its last loss.
-func (t *Truth) Rejoined(node string) bool { return t.accountOf(node).rejoined }
+// Rejoined reports whether a set with a node has been committed since its last loss, or it has been elected in this life.
+func (t *Truth) Rejoined(node string) bool {
+	a := t.accountOf(node)
+	return a.rejoined || a.led
+}
 
 // Forgive ends a node's loss: its group has healed from it. A controller has a new store by then.
 func (t *Truth) Forgive(node string) {
