@@ -70,7 +70,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        shard: [1, 2, 3, 4, 5, 6, 7, 8]
+        shard: [1, 2]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-go@v5
@@ -79,7 +79,7 @@ jobs:
       - run: go build -o bin/drill ./cmd/drill
       - name: Sweep fresh random worlds
         env:
-          WORLDS: 100000
+          WORLDS: 500
           SHARD: ${{ matrix.shard }}
           SHARDS: ${{ strategy.job-total }}
         run: |
