@@ -50,7 +50,7 @@ var _ = add(
 		File:   "storage/internal/commitlog/tail.go",
 		Old:    "		return t, t.Judge(r, x)\n",
 		New:    "		err = t.lookBehind(r, x.Stop)\n		t.Later, t.lost = -1, true\n		return t, err\n",
-		Drills: []string{"D9"},
+		Drills: []string{"D9"}, Seeds: 200,
 	},
 	Mutant{
 		Name: "p9-epoch-file-believed", Rule: "P9",
