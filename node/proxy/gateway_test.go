@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"fmt"
 	"bytes"
 	"slices"
 	"testing"
@@ -52,7 +53,7 @@ func (r *callRig) pass(d time.Duration) {
 // pushReceive begins a push consumer's receive, and returns the owner that its pop names.
 func (r *callRig) pushReceive() (holder string) {
 	push := receiveRequest()
-	push.AutoRenew, push.InvisibleDuration, push.AttemptId = true, nil, new("try")
+	push.AutoRenew, push.InvisibleDuration, push.AttemptId = true, nil, new(fmt.Sprint("try ", r.id))
 	r.begin(wire.MethodReceiveMessage, push)
 	heard[pb.ReceiveMessageResponse](r)
 	return r.fields(wire.ReqPop, "lsOwner")[0]
@@ -94,6 +95,7 @@ func TestHandOverOutlastsAnOutage(t *testing.T) {
 	r.pops(record(t, 0, 0, "", []byte("slow")))
 	r.refuses(wire.ReqHandOver, wire.CodeServiceNotAvailable, "service not available: no master")
 	r.pushReceive()
+	r.reconnect()
 	r.pass(10 * time.Second)
 	r.asked(wire.ReqHandOver)
 	delete(r.answers, wire.ReqHandOver)
@@ -101,18 +103,72 @@ func TestHandOverOutlastsAnOutage(t *testing.T) {
 	r.wantFields(wire.ReqHandOver, "lsNextOwner", "c1")
 }
 
-func TestRenewalEndsWhenAnAnswerMayHaveDiedWithItsConnection(t *testing.T) {
-	for _, confirmed := range []bool{false, true} {
-		r := newCallRig(t)
-		r.begin(wire.MethodTelemetry, &pb.TelemetryCommand{})
-		r.pops(record(t, 0, 0, "", []byte("slow")))
-		want := []string{"c1", r.pushReceive()}
-		if confirmed {
-			r.answers[wire.ReqPop], want = never, want[:1]
+func TestHandOverWaitsUntilTheAnswerHasLeft(t *testing.T) {
+	for name, sign := range map[string]func(*callRig){
+		"next receive":  func(r *callRig) { r.answers[wire.ReqPop] = never; r.pushReceive() },
+		"orderly close": (*callRig).reconnect,
+		"a second":      func(r *callRig) { r.pass(time.Second) },
+		"stop":          func(r *callRig) { r.p.Stop(r.now); r.pass(0) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newCallRig(t)
+			r.pops(record(t, 0, 0, "", []byte("slow")))
 			r.pushReceive()
-		}
-		r.reconnect()
-		r.wantFields(wire.ReqHandOver, "lsNextOwner", want...)
+			r.pass(900 * time.Millisecond)
+			r.wantFields(wire.ReqHandOver, "lsNextOwner")
+			sign(r)
+			r.wantFields(wire.ReqHandOver, "lsNextOwner", "c1")
+		})
+	}
+}
+
+func TestRepeatedAttemptHandsNothingOver(t *testing.T) {
+	r := newCallRig(t)
+	push := receiveRequest()
+	push.AutoRenew, push.AttemptId = true, new("try")
+	r.pops(record(t, 0, 0, "", []byte("lost")))
+	r.begin(wire.MethodReceiveMessage, push)
+	r.answers[wire.ReqPop] = never
+	r.begin(wire.MethodReceiveMessage, push)
+	r.pass(2 * time.Second)
+	r.wantFields(wire.ReqHandOver, "lsNextOwner")
+}
+
+func TestHandOverOutlastsTheBreakOfAnotherConnection(t *testing.T) {
+	r := newCallRig(t)
+	r.pops(record(t, 0, 0, "", []byte("slow")))
+	r.pushReceive()
+	const other = alice + 100
+	r.p.SessionUp(r.now, other, node.Peer{Local: r.p.Listeners()[0].Addr})
+	r.give(other, (&wire.Call{Method: wire.MethodTelemetry, ClientID: "c1"}).Frame(1, nil))
+	r.run()
+	r.p.SessionDown(r.now, other, "closed")
+	r.pass(2 * time.Second)
+	r.wantFields(wire.ReqHandOver, "lsNextOwner", "c1")
+}
+
+func TestRenewalEndsWhenAnAnswerMayHaveDiedWithItsConnection(t *testing.T) {
+	for name, before := range map[string]func(r *callRig, holder string) (owners []string){
+		"not handed over": func(*callRig, string) []string { return nil },
+		"handed over": func(r *callRig, holder string) []string {
+			r.pass(2 * time.Second)
+			return []string{"c1", holder}
+		},
+		"confirmed": func(r *callRig, _ string) []string {
+			r.answers[wire.ReqPop] = never
+			r.pushReceive()
+			return []string{"c1"}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newCallRig(t)
+			r.begin(wire.MethodTelemetry, &pb.TelemetryCommand{})
+			r.pops(record(t, 0, 0, "", []byte("slow")))
+			want := before(r, r.pushReceive())
+			r.reconnect()
+			r.pass(2 * time.Second)
+			r.wantFields(wire.ReqHandOver, "lsNextOwner", want...)
+		})
 	}
 }
 

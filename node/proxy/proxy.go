@@ -176,8 +176,8 @@ func (p *Proxy) DiskDone(node.Now, *storage.Result) {
 // Stop gives open requests one hold time to end.
 func (p *Proxy) Stop(now node.Now) {
 	p.stopBy = min(p.stopBy, now.Mono.Add(p.o.Hold))
+	p.calls.Drain(now) // first, because a draining relay refuses its hand-overs
 	p.relay.Drain()
-	p.calls.Drain()
 }
 
 // Settle derives the effects.

@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"testing"
+	"time"
 
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"google.golang.org/protobuf/types/known/durationpb"
@@ -39,6 +40,7 @@ func TestRetryIsShownUnderItsTopicAndEndedInTheRetryTopic(t *testing.T) {
 		Entries: []*pb.AckMessageEntry{{ReceiptHandle: handle}}}, pb.Code_OK)
 	unary[pb.ForwardMessageToDeadLetterQueueResponse](r, wire.MethodDeadLetter,
 		&pb.ForwardMessageToDeadLetterQueueRequest{Group: groupG, Topic: topicT, ReceiptHandle: handle}, pb.Code_OK)
+	r.pass(time.Second)
 	for _, code := range []int32{wire.ReqHandOver, wire.ReqChangeInvisible, wire.ReqAck, wire.ReqDeadLetter} {
 		if topic, _ := r.asked(code)[0].Head.Ext.Get("topic"); topic != retries {
 			t.Errorf("code %d names the topic %q", code, topic)

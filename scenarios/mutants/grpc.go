@@ -34,6 +34,12 @@ var _ = add(
 		Drills: []string{"M-grpc"},
 	},
 	Mutant{
+		Name: "grpc-hand-over-overtakes-answer", Rule: "proxy",
+		Why:  "a message whose answer died in a killed proxy's buffers is renewed for hours",
+		File: "node/proxy/internal/messaging/delivery.go", Old: "s.after(r.background(), leaveTime,", New: "s.after(r.background(), 0,",
+		Drills: []string{"M-grpc"},
+	},
+	Mutant{
 		Name: "grpc-start-in-one-group", Rule: "proxy",
 		Why:  "a new consumer group skips what another broker group has stored since its first receive",
 		File: "node/proxy/internal/messaging/start.go", Old: "\tcase news:\n\t\ts.checkStart(r, then)\n\t\treturn\n", New: "\tcase news:\n",

@@ -53,6 +53,7 @@ type client struct {
 	connections   int
 	calls         int
 	questions     int
+	leaving       int        // deliveries that wait for their hand-over
 	receives      []*receive // may keep ended ones
 	tunnels       []*tunnel  // one for each broker group that it has used
 	starts        map[subscription]*start
@@ -145,7 +146,7 @@ func (s *Service) review(c *client) {
 	}
 	silence := s.now.Mono.Sub(c.seen)
 	unconnected := c.connections == 0 && (silence >= linger || !c.authenticated)
-	if c.questions > 0 || !c.left && !unconnected && silence < clientExpiry {
+	if c.questions > 0 || c.leaving > 0 || !c.left && !unconnected && silence < clientExpiry {
 		return
 	}
 	for _, t := range c.tunnels {

@@ -15,8 +15,12 @@ import (
 
 // A push consumer's heartbeats may reach any proxy, so brokers renew its messages under its client
 // id. But a message must not be renewed for a client that never got it. Each pop therefore has a
-// holder of its own, which nobody renews, and the proxy hands the messages over to the client as
-// it writes the answer. If a proxy dies before that, they return after their invisible time.
+// holder of its own, which nobody renews, and the proxy hands the messages over to the client once
+// the answer has left it. If a proxy dies before that, they return after their invisible time.
+//
+// The machine does not see an answer leave: gRPC and the kernel buffer it, and a hand-over that was
+// sent with it could overtake it. So the proxy waits for the client's next receive from that queue,
+// for the orderly end of the connection, or for leaveTime.
 
 const (
 	// maxAnswerBytes ends an answer whose bodies have grown by inflating. The rest is given back.
@@ -27,6 +31,9 @@ const (
 	maxUnconfirmed = 256
 	// transitTime is longer than a dead connection takes to be noticed.
 	transitTime = time.Minute
+	// leaveTime is ample for an answer to leave the buffers. It is no longer, because a consumer's
+	// shutdown at another proxy may miss the messages that wait for it.
+	leaveTime = time.Second
 )
 
 // delivery is the messages of one pop.
@@ -38,6 +45,7 @@ type delivery struct {
 	places  wire.PopPlaces
 	at      node.Time
 	doubted bool
+	leaving *timer // runs while a push consumer's messages wait for their hand-over
 }
 
 // newHolder differs from the holders of all other pops, at all proxies.
@@ -81,10 +89,34 @@ func (s *Service) deliver(r *receive, group string, f *wire.Frame) *pb.Status {
 		return noMessage
 	}
 	s.end(r.call, wire.CallOK, "", appendMessage(body, &pb.ReceiveMessageResponse{Content: &pb.ReceiveMessageResponse_DeliveryTimestamp{DeliveryTimestamp: timestampOf(s.now.Wall)}}))
-	s.handOver(d, r.holder, r.client.id, func() bool { return !d.doubted })
+	if r.holder != "" {
+		d.leaving = s.after(r.background(), leaveTime, func() { s.entrust(d) })
+		r.client.leaving++
+	}
 	r.dropRequest()
 	r.conn.expect(d)
 	return statusOK
+}
+
+// entrust gives a delivery that waits for its hand-over to the client, unless it is doubted.
+func (s *Service) entrust(d *delivery) {
+	if d.leaving == nil {
+		return
+	}
+	r := d.receive
+	d.leaving.stop()
+	d.leaving = nil
+	r.client.leaving--
+	if !d.doubted {
+		s.handOver(d, r.holder, r.client.id, func() bool { return !d.doubted })
+	}
+}
+
+// entrustAll is for a connection that ends in order.
+func (s *Service) entrustAll(conn *connection) {
+	for _, d := range conn.unconfirmed {
+		s.entrust(d)
+	}
 }
 
 func (d *delivery) receipt(at wire.PopPlace) receipt {
@@ -135,12 +167,19 @@ func (conn *connection) expect(d *delivery) {
 }
 
 // confirm takes a receive as proof that the previous answer for its queue has arrived: a consumer
-// waits for that. A receive that repeats an attempt id gets that batch again.
-func (conn *connection) confirm(r *receive) {
-	conn.unconfirmed = slices.DeleteFunc(conn.unconfirmed, func(d *delivery) bool {
+// waits for that. A receive that repeats an attempt id proves nothing, and gets that batch again.
+func (s *Service) confirm(r *receive) {
+	r.conn.unconfirmed = slices.DeleteFunc(r.conn.unconfirmed, func(d *delivery) bool {
 		old := d.receive
 		sameQueue := old.named() == r.named() && old.asked.GetMessageQueue().GetId() == r.asked.GetMessageQueue().GetId()
-		return old.client == r.client && old.subscription() == r.subscription() && sameQueue
+		if old.client != r.client || old.subscription() != r.subscription() || !sameQueue {
+			return false
+		}
+		if id := r.header.AttemptID; id != "" && id == old.header.AttemptID {
+			d.doubted = true
+		}
+		s.entrust(d)
+		return true
 	})
 }
 
@@ -161,7 +200,9 @@ func (s *Service) doubt(conn *connection) {
 	for _, d := range conn.unconfirmed {
 		if r := d.receive; s.now.Mono.Sub(d.at) < transitTime && !r.client.dropped {
 			d.doubted = true
-			s.handOver(d, r.client.id, r.holder, always)
+			if d.leaving == nil {
+				s.handOver(d, r.client.id, r.holder, always)
+			}
 		}
 	}
 }

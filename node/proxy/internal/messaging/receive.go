@@ -65,7 +65,7 @@ func (s *Service) receive(c *call, asked *pb.ReceiveMessageRequest) {
 	}
 	c.receive = r
 	c.client.receives = append(slices.DeleteFunc(c.client.receives, (*receive).gone), r)
-	c.conn.confirm(r)
+	s.confirm(r)
 	if !c.conn.authenticated && c.token.AccessKey != "" { // the host would close the connection during the long poll
 		s.ask(c.background(), r.named(), groupSettings(header.ConsumerGroup, ""), nil)
 	}

@@ -83,6 +83,8 @@ func (s *Service) Close(now node.Now, session node.SessionID) {
 	}
 	if broken {
 		s.doubt(conn)
+	} else {
+		s.entrustAll(conn)
 	}
 	for _, id := range slices.Sorted(maps.Keys(conn.calls)) { // tidy:allow the keys are sorted
 		s.cancel(conn.calls[id])
@@ -134,7 +136,12 @@ func (s *Service) Receive(now node.Now, session node.SessionID, f *wire.Frame) {
 }
 
 // Drain prepares for the proxy's stop.
-func (s *Service) Drain() { s.draining = true }
+func (s *Service) Drain(now node.Now) {
+	s.now, s.draining = now, true
+	for _, session := range slices.Sorted(maps.Keys(s.connections)) { // tidy:allow the keys are sorted
+		s.entrustAll(s.connections[session])
+	}
+}
 
 // Settle settles the relay too, and goes on while its answers lead to further requests.
 func (s *Service) Settle(now node.Now, fx *node.Effects) {

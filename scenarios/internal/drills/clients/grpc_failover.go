@@ -49,8 +49,8 @@ var grpcFailover = steps.Scripted(4*time.Second, playCalls, harness.Drill{
 	Begin: func(r *harness.Run) {
 		c := harness.State[callStory](r)
 		*c = callStory{r: r, byID: map[string]*sentMessage{}}
-		for i, client := range []**workload.GRPCClient{&c.producer, &c.repeater, &c.consumer, &c.holder, &c.loser, &c.remote} {
-			*client = workload.NewGRPCClient(r.Cluster, "grpc"+strconv.Itoa(i), []int{0, 1, 0, 1, 1, 1}[i])
+		for i, client := range []**workload.GRPCClient{&c.producer, &c.repeater, &c.consumer, &c.holder, &c.loser, &c.remote, &c.orphan} {
+			*client = workload.NewGRPCClient(r.Cluster, "grpc"+strconv.Itoa(i), []int{0, 1, 0, 1, 1, 1, 0}[i])
 		}
 	},
 	Assertions: []harness.Assertion{
@@ -75,20 +75,25 @@ var grpcFailover = steps.Scripted(4*time.Second, playCalls, harness.Drill{
 		steps.Assert("a gateway hides no loss", "while the master stays, a message returns whose answer was lost behind a gateway", func(r *harness.Run) string {
 			return steps.Unless(harness.State[callStory](r).lostRemotely != 1, "it is delivered once, and never again")
 		}, grpcProxyExit),
+		steps.Assert("a killed proxy hides no loss", "a message returns whose answer may have died in the proxy's buffers", func(r *harness.Run) string {
+			return steps.Unless(harness.State[callStory](r).orphaned != 1, "it is delivered once, and never again")
+		}, grpcProxyExit),
 		steps.NoLoss,
 	},
 })
 
-// callStory is what the gRPC clients do and see. The last three are push consumers, which begin at the proxy that stays.
+// callStory is what the gRPC clients do and see.
 type callStory struct {
-	r                                                   *harness.Run
-	producer, repeater, consumer, holder, loser, remote *workload.GRPCClient
+	r                            *harness.Run
+	producer, repeater, consumer *workload.GRPCClient
+	holder, loser, remote        *workload.GRPCClient // push consumers that begin at the proxy that stays
+	orphan                       *workload.GRPCClient // one that begins at the proxy that may be killed
 
-	messages                 []*sentMessage
-	byID                     map[string]*sentMessage
-	failure                  string
-	calm                     bool // every group has a master, and has had one for a while
-	held, lost, lostRemotely int  // deliveries
+	messages                           []*sentMessage
+	byID                               map[string]*sentMessage
+	failure                            string
+	calm                               bool // every group has a master, and has had one for a while
+	held, lost, lostRemotely, orphaned int  // deliveries
 }
 
 type sentMessage struct {
@@ -126,9 +131,8 @@ func playCalls(r *harness.Run, lasts time.Duration) {
 				c.consume(harness.GroupName(group))
 			}
 			r.After(500*time.Millisecond, func() {
-				c.push(c.holder, "holder", &c.held, func(r *pb.ReceiveMessageRequest, got func([]*pb.Message)) {
-					c.holder.Receive(r, func(_ pb.Code, messages []*pb.Message) { got(messages) })
-				})
+				c.push(c.holder, "holder", &c.held, receiveBy(c.holder))
+				c.push(c.orphan, "orphan", &c.orphaned, receiveBy(c.orphan))
 				c.push(c.loser, "loser", &c.lost, c.loser.LoseAnswer)
 				c.push(c.remote, "remote", &c.lostRemotely, c.remote.LoseAnswerBehindGateway)
 			})
@@ -220,9 +224,18 @@ func (c *callStory) consume(group string) {
 	})
 }
 
+// receiver makes one receive, and passes on its messages.
+type receiver func(*pb.ReceiveMessageRequest, func([]*pb.Message))
+
+func receiveBy(client *workload.GRPCClient) receiver {
+	return func(r *pb.ReceiveMessageRequest, got func([]*pb.Message)) {
+		client.Receive(r, func(_ pb.Code, messages []*pb.Message) { got(messages) })
+	}
+}
+
 // push takes one message and never acknowledges it. Later it counts how often that message comes again.
 // Each heartbeat goes to the other proxy than the one before, on a new connection.
-func (c *callStory) push(client *workload.GRPCClient, group string, deliveries *int, receive func(*pb.ReceiveMessageRequest, func([]*pb.Message))) {
+func (c *callStory) push(client *workload.GRPCClient, group string, deliveries *int, receive receiver) {
 	who, first := workload.Subscriber{Group: group, Topic: grpcTopic}, ""
 	const patience = 5 * time.Second // on real sockets, the first message may not be stored yet
 	receive(who.Request(harness.GroupName(0), 1, 0, patience), func(messages []*pb.Message) {
