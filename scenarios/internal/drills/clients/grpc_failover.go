@@ -134,11 +134,19 @@ func playCalls(r *harness.Run, lasts time.Duration) {
 				c.push(c.holder, "holder", &c.held, receiveBy(c.holder))
 				c.push(c.orphan, "orphan", &c.orphaned, receiveBy(c.orphan))
 				c.push(c.loser, "loser", &c.lost, c.loser.LoseAnswer)
-				c.push(c.remote, "remote", &c.lostRemotely, c.remote.LoseAnswerBehindGateway)
 			})
+			r.After(3*time.Second, c.loseBehindGateway)
 			r.After(time.Second+time.Duration(steps.Choice(r, 25_000))*time.Microsecond, func() { c.strike(lasts) })
 		})
 	})
+}
+
+// loseBehindGateway comes after the proxy's kill, which would bring the message back by itself.
+func (c *callStory) loseBehindGateway() {
+	c.push(c.remote, "remote", &c.lostRemotely, c.remote.LoseAnswerBehindGateway)
+	for i := range 8 {
+		c.r.After(time.Duration(i)*100*time.Millisecond, func() { c.send(c.add("late"+strconv.Itoa(i)), 3) })
+	}
 }
 
 func (c *callStory) strike(lasts time.Duration) {
