@@ -154,6 +154,8 @@ type Result struct {
 	Salvaged *Salvaged
 	// Damage: OpRepair, if the record behind the copy is damaged too.
 	Damage *DamageError
+	// Readable: OpRepair of an open store, if it wrote records: up to where the log was read back from Op.Off.
+	Readable ha.LogOffset
 	// Recovered: OpReopen.
 	Recovered *Recovered
 }

@@ -116,6 +116,10 @@ func (s *Store) repair(res *Result) error {
 		_, behind := s.puller.Reader.Copy(next, next+1)
 		res.Damage = LogDamage(behind)
 	}
+	if records > 0 && s.stoppedAt == nil {
+		readable, _ := s.puller.Reader.Walk(int64(op.Off), next, commitlog.WindowBytes, func(*Found, int64) bool { return true }) // it ends at damage
+		res.Readable = storefs.LogOff(min(readable, next))
+	}
 	return err
 }
 

@@ -292,7 +292,11 @@ func (s *Service) written(h *hole, addr string, r *storage.Result) (taken bool) 
 		if r.Offset > 0 {
 			s.noteRepaired(h.at, r.Offset, addr)
 		}
-		if s.filled(h); r.Damage != nil && r.Op.Gen == s.log.Generation() {
+		if s.filled(h); r.Op.Gen != s.log.Generation() {
+			break
+		}
+		s.dropHoles(func(x *hole) bool { return h.at < x.at && x.at < r.Readable }) // each would fetch the same copy again
+		if r.Damage != nil {
 			s.noteHole(r.Damage)
 		}
 	case errors.Is(r.Err, storage.ErrFailed):

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"lockstep/internal/prng"
+	"lockstep/node/broker"
 	"lockstep/sim"
 )
 
@@ -25,6 +26,14 @@ func TestStories(t *testing.T) {
 func TestSingleFaultsInCircumstances(t *testing.T) {
 	rnd, all := prng.New(*seed), *every == 1 || *only != ""
 	play(t, slices.DeleteFunc(Varied(singles(t)), func(Cell) bool { return !all && rnd.Intn(*every) > 0 })...)
+}
+
+// Each damaged record of a segment once fetched the rest of that segment again.
+func TestSlowCopyIsFetchedOnce(t *testing.T) {
+	cell := Cell{Place: Place{Mode: broker.ModeDLedger, Nodes: 3}, Faults: []Fault{{Slave, "commitlog/N:middle", Exchanged}}, Circumstance: Lagging, Seed: 1}
+	if v := Run(cell); v.Outcome != Healed {
+		t.Errorf("%s: %+v", cell, v)
+	}
 }
 
 func TestKnownCircumstances(t *testing.T) {
