@@ -243,6 +243,9 @@ func (r *recovery) proves(q *consumequeue.Queue, off int64, u consumequeue.Unit)
 		return u.Log >= 0
 	}
 	rec, err := r.reader.Record(u.Log, int(u.Size), &commitlog.Window{})
+	if r.o.Repair && r.listed && errors.Is(err, commitlog.ErrNoRecord) { // without the list it might be left from a cut
+		return r.damaged.Covers(r.reader, u.Log) // a skip needs the unit to keep its offset (R5)
+	}
 	return r.o.Repair && LogDamage(err) != nil || err == nil && rec.QueueOffset == off && rec.QueueID == q.ID && string(rec.Topic) == q.Topic
 }
 

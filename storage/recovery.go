@@ -60,6 +60,7 @@ type recovery struct {
 	dispatched int64  // queue units of records below are trusted
 	redo       bool   // a queue is missing or short: dispatch the whole log again
 	tail       commitlog.Tail
+	damaged    commitlog.DamageMap
 	passed     []QueueEntry
 	salvaged   *Salvaged
 }

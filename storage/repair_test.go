@@ -244,6 +244,24 @@ func TestPassAndSkip(t *testing.T) {
 	}
 }
 
+// A misdirected write has put another segment's padding over two records, and those behind them are whole.
+func TestSkipPassesForeignPaddingAndKeepsValidRecords(t *testing.T) {
+	fsys, a := wholeStore(t, 24)
+	from, padding, whole := physical(a.stored[1]), physical(a.stored[2]), physical(a.stored[3])
+	foreign := make([]byte, testSegment-int64(padding))
+	Blank(foreign)
+	spoilLog(t, fsys, from+2, 1)
+	if err := a.s.log.OverwritePages(int64(padding), foreign[:BlankHeader]); err != nil {
+		t.Fatal(err)
+	}
+	if lost := a.must(Op{Kind: OpSkip, Off: from, Name: "gone"}).Entries; len(lost) != 2 {
+		t.Errorf("the skip gives up %v, want two records", lost)
+	}
+	if got := a.must(Op{Kind: OpCopy, Off: whole, Max: 1}).Bytes; !bytes.Equal(got, a.stored[3]) {
+		t.Error("the skip has changed a valid record")
+	}
+}
+
 func TestNoQueueEntryHidesItsMessage(t *testing.T) {
 	for at := range int64(consumequeue.UnitBytes) {
 		for _, mask := range []byte{1, 0x20, 0x80} {

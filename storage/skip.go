@@ -25,7 +25,7 @@ func (s *Store) skip(op *Op) (lost []QueueEntry, err error) {
 	if _, err := reader.Copy(from, from+1); !commitlog.Unreadable(err) {
 		return nil, errors.Join(err, fmt.Errorf("%w: the record at %d is not damaged", ErrInvalid, from))
 	}
-	to := reader.SkipDamage(from, end)
+	to := s.endOfDamage(from, end)
 	millis := op.WallMillis // retention and searches by time read it
 	if next, _ := reader.Copy(to, to+1); len(next) > 0 && !record.IsBlank(next) {
 		r, _ := DecodeRecord(next)
@@ -33,7 +33,7 @@ func (s *Store) skip(op *Op) (lost []QueueEntry, err error) {
 	}
 	lost = s.withUnlisted(s.queues.Within(from, to), from, to)
 	fill, err := s.placeholders(lost, from, to, millis)
-	err = cmp.Or(err, s.checkTrailers(to))
+	err = cmp.Or(err, s.checkOffsets(lost, from), s.checkTrailers(to))
 	if err != nil {
 		return lost, fmt.Errorf("%w. If no copy turns up, move storePathRootDir away and start empty; `lockstep store dump` prints what is left", err)
 	}
@@ -49,6 +49,35 @@ func (s *Store) skip(op *Op) (lost []QueueEntry, err error) {
 		}
 	}
 	return lost, nil
+}
+
+// endOfDamage is where valid records go on. Padding does not name its place, so it may be another
+// segment's. It is damage too if the queues list records in it.
+func (s *Store) endOfDamage(from, logEnd int64) int64 {
+	reader := s.puller.Reader
+	to, segmentEnd := reader.SkipDamage(from, logEnd), min(s.log.SegmentEnd(from), logEnd)
+	for to < segmentEnd {
+		next, _ := reader.Copy(to, to+1) // what cannot be read is no padding
+		if len(next) == 0 || !record.IsBlank(next) || len(s.queues.Within(from, segmentEnd)) == len(s.queues.Within(from, to)) {
+			break
+		}
+		to = reader.SkipDamage(to, logEnd)
+	}
+	return to
+}
+
+// checkOffsets refuses entries whose offsets the records in front of the damage have used. Entries have
+// no checksum, and their placeholders would give those offsets out twice.
+func (s *Store) checkOffsets(lost []QueueEntry, from int64) error {
+	next := s.offsetsBefore(from)
+	for _, e := range lost {
+		if e.Offset > 0 && e.Offset < next[keyOf(e)] { // RocketMQ begins a deleted topic's queue again
+			return fmt.Errorf("%w: the files of queue %s/%d are damaged too: they list offset %d at log offset %d, behind a record with offset %d",
+				ErrCorrupt, e.Topic, e.Queue, e.Offset, e.Log, next[keyOf(e)]-1)
+		}
+		next[keyOf(e)] = e.Offset + 1
+	}
+	return nil
 }
 
 // placeholders returns the bytes for [from, to): a placeholder for each lost entry, and others

@@ -42,17 +42,14 @@ type queueGap struct {
 }
 
 // queueGaps compares each queue's first record behind a damaged range with its last one up to there.
-// It reads as much of the log as a crash can leave unlisted. most bounds a gap.
+// most bounds a gap.
 func (s *Store) queueGaps(lost []QueueEntry, from, to, most int64) (gaps []queueGap) {
-	next, seen := map[consumequeue.Key]int64{}, map[consumequeue.Key]bool{}
-	note := func(e QueueEntry) { next[consumequeue.Key{Topic: e.Topic, ID: e.Queue}] = e.Offset + 1 }
-	reach := 2 * s.o.QueueSync
-	s.walkEntries(max((from-reach)/s.o.Segment*s.o.Segment, s.log.MinOffset()), from, note)
+	next, seen := s.offsetsBefore(from), map[consumequeue.Key]bool{}
 	for _, e := range lost {
-		note(e)
+		next[keyOf(e)] = e.Offset + 1
 	}
-	s.walkEntries(to, min(to+reach, int64(s.stoppedAt.End)), func(e QueueEntry) {
-		key := consumequeue.Key{Topic: e.Topic, ID: e.Queue}
+	s.walkEntries(to, min(to+s.unlistedReach(), int64(s.stoppedAt.End)), func(e QueueEntry) {
+		key := keyOf(e)
 		if seen[key] || e.Topic == RaftTopic { // see checkTrailers
 			return
 		}
@@ -68,6 +65,19 @@ func (s *Store) queueGaps(lost []QueueEntry, from, to, most int64) (gaps []queue
 		gaps = append(gaps, queueGap{key, first, end})
 	})
 	return gaps
+}
+
+// unlistedReach is as much of the log as a crash can leave unlisted.
+func (s *Store) unlistedReach() int64 { return 2 * s.o.QueueSync }
+
+func keyOf(e QueueEntry) consumequeue.Key { return consumequeue.Key{Topic: e.Topic, ID: e.Queue} }
+
+// offsetsBefore returns the next offset of each queue that has a record within that reach in front of a log offset.
+func (s *Store) offsetsBefore(at int64) map[consumequeue.Key]int64 {
+	next := map[consumequeue.Key]int64{}
+	from := max((at-s.unlistedReach())/s.o.Segment*s.o.Segment, s.log.MinOffset())
+	s.walkEntries(from, at, func(e QueueEntry) { next[keyOf(e)] = e.Offset + 1 })
+	return next
 }
 
 // behindListed is the offset behind the last entry that a queue lists below off, or off if there is none.

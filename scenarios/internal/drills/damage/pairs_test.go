@@ -69,6 +69,13 @@ func TestKnownPairs(t *testing.T) {
 		{Healed, Place{classic, 2, stop}, Fault{Slave, "config/", spoil.Halved}, Fault{Master, store, spoil.Flipped}, move, 7278452089173395435},
 		// The leader cannot serve before its follower has passed the damage, and only a serving one could skip it.
 		{Refused, Place{dledger, 2, crash}, Fault{Master, store, spoil.Older}, Fault{Slave, "commitlog/", spoil.Flipped}, move, 8836316191555016960},
+		// Recovery dropped a queue's last entry, whose record was zeroed, so the skip gave its offset out again.
+		{Refused, Place{controller, 2, stop}, Fault{Master, "commitlog/N:first", spoil.Older}, Fault{Slave, "commitlog/", spoil.Empty}, stay, 3375648651474482448},
+		{Refused, Place{classic, 2, stop}, Fault{Master, "commitlog/N:first", spoil.Zeroed}, Fault{Slave, store, spoil.Halved}, move, 18221667052663766210},
+		// The skip ended at another segment's padding, and left a gap in a queue.
+		{Refused, Place{classic, 2, crash}, Fault{Slave, "commitlog/", spoil.Empty}, Fault{Master, "commitlog/N:first", Exchanged}, stay, 6725685844843191526},
+		// The placeholders took their offsets from a queue's exchanged files.
+		{Refused, Place{dledger, 1, crash}, Fault{Master, "commitlog/", spoil.Older}, Fault{Master, "consumequeue/rmq_sys_LOCKSTEP_RAFT/0/N:middle", Exchanged}, move, 285881892788347905},
 	} {
 		for _, r := range play(t, Cell{Place: known.place, Faults: []Fault{known.a, known.b}, Moved: known.moved, Seed: known.seed}) {
 			if r.Outcome != known.want {
