@@ -257,6 +257,9 @@ func hashResult(r *storage.Result) uint64 {
 	if k := r.Key; k != nil {
 		h = sumString(fold(h, bit(k.Unconfirmed)), k.Incomplete)
 	}
+	if r.Readable != 0 {
+		h = fold(h, uint64(r.Readable))
+	}
 	if s := r.Scrub; s != nil {
 		h = sumString(sumString(fold(h, uint64(s.Repaired)), s.FirstRepair), string(s.Damage))
 	}
