@@ -52,13 +52,16 @@ func (s *Store) skip(op *Op) (lost []QueueEntry, err error) {
 }
 
 // endOfDamage is where valid records go on. Padding does not name its place, so it may be another
-// segment's. It is damage too if the queues list records in it.
+// segment's. It is damage too if the queues list records in it, or no record fits in front of it.
 func (s *Store) endOfDamage(from, logEnd int64) int64 {
 	reader := s.puller.Reader
 	to, segmentEnd := reader.SkipDamage(from, logEnd), min(s.log.SegmentEnd(from), logEnd)
 	for to < segmentEnd {
 		next, _ := reader.Copy(to, to+1) // what cannot be read is no padding
-		if len(next) == 0 || !record.IsBlank(next) || len(s.queues.Within(from, segmentEnd)) == len(s.queues.Within(from, to)) {
+		if len(next) == 0 || !record.IsBlank(next) {
+			break
+		}
+		if to-from >= MinRecord && len(s.queues.Within(from, segmentEnd)) == len(s.queues.Within(from, to)) {
 			break
 		}
 		to = reader.SkipDamage(to, logEnd)

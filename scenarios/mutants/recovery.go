@@ -79,6 +79,13 @@ var _ = add(
 		Drills: []string{"D9"}, Seeds: 100,
 	},
 	Mutant{
+		Name: "false-padding-believed", Rule: "R3",
+		Why:  "A misdirected padding header hides the records behind it, and their queue offsets are used again.",
+		File: "storage/internal/commitlog/padding.go",
+		Old:  "bytes.Contains(b, []byte(record.PropCRC))", New: "bytes.Equal(b, []byte(record.PropCRC))",
+		Drills: []string{"D9"}, Seeds: 100,
+	},
+	Mutant{
 		Name: "source-not-compared", Rule: "R12",
 		Why:  "A classic master appends the records of another master that began the same epoch at the same offset.",
 		File: recoveryPart + "start.go",

@@ -130,6 +130,9 @@ func (r *Reader) verify(buf []byte, off int64) (whole, need int, err error) {
 			if whole+f.Size > len(buf) {
 				return whole, f.Size, nil
 			}
+			if r.judgesPadding(off+int64(whole)) && endsRecord(buf[whole:whole+f.Size]) {
+				return 0, 0, r.Log.DamageAt(off+int64(whole), reasonFalsePadding)
+			}
 			record.Blank(buf[whole : whole+f.Size])
 			whole += f.Size
 		case record.FoundMore:
@@ -274,6 +277,11 @@ func (s *logScanner) Next() (f record.Found, at int64, done bool, err error) {
 	if f.Kind == record.FoundRecord && mayBeCutOff(&f.Record) {
 		if cutOff, err := s.reader.Log.fileEndsBefore(at, at+int64(f.Size)); cutOff || err != nil {
 			return record.Corrupt("the file ends inside the record"), at, false, err
+		}
+	}
+	if f.Kind == record.FoundBlank {
+		if hides, err := s.reader.hidesRecords(at, s.buf[at-s.at:]); hides || err != nil {
+			return record.Corrupt(reasonFalsePadding), at, false, err
 		}
 	}
 	if f.Kind == record.FoundRecord || f.Kind == record.FoundBlank {

@@ -101,7 +101,7 @@ func (t *Tail) Judge(r *Reader, x Extent) error {
 		t.Reason = "zeros in front of written bytes"
 	}
 	var err error
-	if t.Later < 0 { // with records behind it the question does not arise
+	if t.Later < 0 && t.Reason != reasonFalsePadding { // otherwise no lost piece explains it
 		if t.lost, err = t.lostPieces(r, x.Stop); err != nil {
 			return err
 		}
@@ -180,7 +180,13 @@ func (t *Tail) searchRecord(r *Reader, b []byte, off int64) error {
 		at := off + int64(i) - record.PosMagic
 		size := int64(binary.BigEndian.Uint32(b[i-record.PosMagic:]))
 		if at > t.End && size == r.Log.size-at%r.Log.size {
-			t.Later = at
+			hides, err := r.hidesRecords(at, nil)
+			if err != nil {
+				return err
+			}
+			if !hides {
+				t.Later = at
+			}
 		}
 	}
 	magic := []byte{byte(record.MagicV1 >> 24), byte(record.MagicV1 >> 16 & 0xFF), byte(record.MagicV1 >> 8 & 0xFF)}

@@ -34,6 +34,7 @@ var Stories = []Story{
 	{"a master misses its oldest segment", broker.ModeClassic, (*trial).masterWithGap},
 	{"a leader misses its oldest segment", broker.ModeDLedger, (*trial).masterWithGap},
 	{"an elected master misses its oldest segment", broker.ModeController, (*trial).masterWithGap},
+	{"padding lands on a master's record", broker.ModeClassic, (*trial).falsePadding},
 }
 
 // Play runs a story, and says what went wrong.
@@ -271,6 +272,32 @@ func (t *trial) allRefuseGap() string {
 		}
 	}
 	return ""
+}
+
+// falsePadding puts a padding header over the newest message of a crashed master, as a misdirected write can.
+func (t *trial) falsePadding([]images) string {
+	master := t.master()
+	at := t.broker(master).Status().End
+	if lack := cmp.Or(t.sendSome(1), t.await(t.unsettled)); lack != "" {
+		return lack
+	}
+	if end := t.broker(master).Status().End; end/segmentBytes > at/segmentBytes {
+		at = end - end%segmentBytes
+	}
+	t.halt(true, t.brokers...)
+	padding := make([]byte, segmentBytes-at%segmentBytes)
+	storage.Blank(padding)
+	file := segmentFile(int(at / segmentBytes))
+	segment, err := vfs.ReadFile(t.disk(master), file)
+	if err == nil {
+		copy(segment[at%segmentBytes:], padding[:storage.BlankHeader])
+		err = vfs.WriteAtomic(t.disk(master), file, segment)
+	}
+	if err != nil {
+		return err.Error()
+	}
+	t.inject(sim.Start, t.brokers...)
+	return t.whole()
 }
 
 func segmentFile(n int) string { return fmt.Sprintf("commitlog/%020d", n*segmentBytes) }
