@@ -72,7 +72,7 @@ func (s *Store) endOfDamage(from, logEnd int64) int64 {
 // checkOffsets refuses entries whose offsets the records in front of the damage have used. Entries have
 // no checksum, and their placeholders would give those offsets out twice.
 func (s *Store) checkOffsets(lost []QueueEntry, from int64) error {
-	next := s.offsetsBefore(from)
+	next, _ := s.offsetsBefore(from)
 	for _, e := range lost {
 		if e.Offset > 0 && e.Offset < next[keyOf(e)] { // RocketMQ begins a deleted topic's queue again
 			return fmt.Errorf("%w: the files of queue %s/%d are damaged too: they list offset %d at log offset %d, behind a record with offset %d",

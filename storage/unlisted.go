@@ -6,17 +6,17 @@ import (
 	"lockstep/storage/internal/storefs"
 )
 
-// After a crash the queues lack their newest entries, so a skip can destroy records that no queue
-// lists. Their offsets need placeholders too (R5): a slave takes no log in which a queue has a gap.
+// After a crash the queues lack their newest entries, and their files may be damaged too. So a skip can destroy
+// records that no queue lists. Their offsets need placeholders too (R5): a slave takes no log in which a queue has a gap.
 
 // withUnlisted adds those records to the listed ones of the damaged range [from, to), as far as later
-// records show their offsets. It places them behind the listed ones.
+// records or the queues' ends show their offsets. It places them behind the listed ones.
 func (s *Store) withUnlisted(lost []QueueEntry, from, to int64) []QueueEntry {
 	at := from
 	if n := len(lost); n > 0 {
 		at = int64(lost[n-1].Log) + int64(lost[n-1].Size)
 	}
-	if s.stoppedAt == nil || to-at < MinRecord {
+	if to-at < MinRecord {
 		return lost
 	}
 	listed, limit, padded := len(lost), to, to%s.o.Segment == 0
@@ -41,30 +41,65 @@ type queueGap struct {
 	from, to int64
 }
 
-// queueGaps compares each queue's first record behind a damaged range with its last one up to there.
+// queueGaps compares each queue's first offset behind a damaged range with its last one up to there.
 // most bounds a gap.
 func (s *Store) queueGaps(lost []QueueEntry, from, to, most int64) (gaps []queueGap) {
-	next, seen := s.offsetsBefore(from), map[consumequeue.Key]bool{}
+	next, wholeBefore := s.offsetsBefore(from)
 	for _, e := range lost {
 		next[keyOf(e)] = e.Offset + 1
 	}
-	s.walkEntries(to, min(to+s.unlistedReach(), int64(s.stoppedAt.End)), func(e QueueEntry) {
+	behind, wholeBehind := s.offsetsBehind(to)
+	for _, e := range behind {
 		key := keyOf(e)
-		if seen[key] || e.Topic == RaftTopic { // see checkTrailers
-			return
-		}
-		seen[key] = true
 		first, known := next[key]
-		if !known {
-			first = s.behindListed(key, e.Offset, most)
-		}
-		end := first
-		for end < min(e.Offset, first+most) && !s.lists(key, end) { // a listed one lies in later damage
-			end++
+		end := min(e.Offset, first+most)
+		switch {
+		case e.Topic == RaftTopic: // see checkTrailers
+			continue
+		case known && wholeBefore && wholeBehind: // no other damage can have taken them, whatever the queue lists
+		case s.stoppedAt == nil:
+			continue
+		default:
+			if !known {
+				first = s.behindListed(key, e.Offset, most)
+			}
+			end = first
+			for end < min(e.Offset, first+most) && !s.lists(key, end) { // a listed one lies in later damage
+				end++
+			}
 		}
 		gaps = append(gaps, queueGap{key, first, end})
-	})
+	}
 	return gaps
+}
+
+// offsetsBehind returns each queue's first record within reach behind a log offset. If that covers the log
+// of an open store, the ends of the other queues follow. whole says that it has met no damage.
+func (s *Store) offsetsBehind(at int64) (firsts []QueueEntry, whole bool) {
+	var ends []QueueEntry
+	var logEnd int64
+	if s.stoppedAt != nil {
+		logEnd = int64(s.stoppedAt.End)
+	} else {
+		for _, q := range s.queues.Snapshot() { // first, so that the log has all that they count
+			_, end := q.Bounds()
+			ends = append(ends, QueueEntry{Topic: q.Topic, Queue: q.ID, Offset: end})
+		}
+		logEnd = s.log.EndOffset()
+	}
+	seen := map[consumequeue.Key]bool{}
+	note := func(e QueueEntry) {
+		if !seen[keyOf(e)] {
+			seen[keyOf(e)], firsts = true, append(firsts, e)
+		}
+	}
+	whole = s.walkEntries(at, min(at+s.unlistedReach(), logEnd), note)
+	if logEnd <= at+s.unlistedReach() {
+		for _, e := range ends {
+			note(e)
+		}
+	}
+	return firsts, whole
 }
 
 // unlistedReach is as much of the log as a crash can leave unlisted.
@@ -73,11 +108,12 @@ func (s *Store) unlistedReach() int64 { return 2 * s.o.QueueSync }
 func keyOf(e QueueEntry) consumequeue.Key { return consumequeue.Key{Topic: e.Topic, ID: e.Queue} }
 
 // offsetsBefore returns the next offset of each queue that has a record within that reach in front of a log offset.
-func (s *Store) offsetsBefore(at int64) map[consumequeue.Key]int64 {
-	next := map[consumequeue.Key]int64{}
+// whole says that it has met no damage.
+func (s *Store) offsetsBefore(at int64) (next map[consumequeue.Key]int64, whole bool) {
+	next = map[consumequeue.Key]int64{}
 	from := max((at-s.unlistedReach())/s.o.Segment*s.o.Segment, s.log.MinOffset())
-	s.walkEntries(from, at, func(e QueueEntry) { next[keyOf(e)] = e.Offset + 1 })
-	return next
+	whole = s.walkEntries(from, at, func(e QueueEntry) { next[keyOf(e)] = e.Offset + 1 })
+	return next, whole
 }
 
 // behindListed is the offset behind the last entry that a queue lists below off, or off if there is none.
@@ -99,9 +135,10 @@ func (s *Store) lists(key consumequeue.Key, off int64) bool {
 	return u.Message()
 }
 
-// walkEntries visits the queue entries of the readable records in a range of the log.
-func (s *Store) walkEntries(from, to int64, visit func(QueueEntry)) {
-	_ = s.puller.Reader.WalkAround(from, to, func(f *Found, _ int64) bool { // a failure leaves a gap in a queue
+// walkEntries visits the queue entries of the readable records in a range of the log, and reports whether all were.
+func (s *Store) walkEntries(from, to int64, visit func(QueueEntry)) (whole bool) {
+	whole = true
+	err := s.puller.Reader.WalkAround(from, to, func(f *Found, _ int64) bool {
 		if f.Kind != FoundRecord {
 			return true
 		}
@@ -109,5 +146,6 @@ func (s *Store) walkEntries(from, to int64, visit func(QueueEntry)) {
 			visit(e)
 		}
 		return true
-	}, func(int64, int64, error) {})
+	}, func(int64, int64, error) { whole = false })
+	return whole && err == nil
 }
