@@ -96,7 +96,7 @@ func (o *Offline) Verify() (Report, error) {
 		}
 		r.Records++
 		switch bad := units.Check(f); {
-		case bad == nil:
+		case bad == nil || bad.Skipped:
 			r.QueueEntries++
 		case int64(f.Record.End()) > o.queued:
 			r.StaleEntries++

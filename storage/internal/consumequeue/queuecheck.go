@@ -30,6 +30,8 @@ type badUnit struct {
 	Queue *Queue // nil when the unit is missing
 	Want  Unit
 	Cause error // of a failed read
+	// Skipped says that it leads to a placeholder, and still has the lost message's tag. A pull corrects that.
+	Skipped bool
 }
 
 // Place says where the unit is, and what is wrong with it.
@@ -62,6 +64,7 @@ func (c *UnitChecker) Check(f *record.Found) *badUnit {
 	case !held || got == Unit{}:
 		bad.Reason = fmt.Sprintf("entry %d is missing", e.Offset)
 	case got.Log == want.Log && got.Size == want.Size:
+		bad.Skipped = f.Record.Skipped()
 		bad.Reason = fmt.Sprintf("entry %d has tag hash %d, its record has %d", e.Offset, got.Tag, want.Tag)
 	default:
 		bad.Reason = fmt.Sprintf("entry %d points to %d bytes at %d, its record has %d at %d", e.Offset, got.Size, got.Log, want.Size, want.Log)
