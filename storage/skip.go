@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"lockstep/internal/ha"
 	"lockstep/storage/internal/commitlog"
@@ -33,7 +34,7 @@ func (s *Store) skip(op *Op) (lost []QueueEntry, err error) {
 	}
 	lost = s.withUnlisted(s.queues.Within(from, to), from, to)
 	fill, err := s.placeholders(lost, from, to, millis)
-	err = cmp.Or(err, s.checkOffsets(lost, from), s.checkTrailers(to))
+	err = cmp.Or(err, s.checkOffsets(lost, from, to), s.checkTrailers(to))
 	if err != nil {
 		return lost, fmt.Errorf("%w. If no copy turns up, move storePathRootDir away and start empty; `lockstep store dump` prints what is left", err)
 	}
@@ -69,9 +70,9 @@ func (s *Store) endOfDamage(from, logEnd int64) int64 {
 	return to
 }
 
-// checkOffsets refuses entries whose offsets the records in front of the damage have used. Entries have
+// checkOffsets refuses entries whose offsets the records around the damage have used. Entries have
 // no checksum, and their placeholders would give those offsets out twice.
-func (s *Store) checkOffsets(lost []QueueEntry, from int64) error {
+func (s *Store) checkOffsets(lost []QueueEntry, from, to int64) error {
 	next, _ := s.offsetsBefore(from)
 	for _, e := range lost {
 		if e.Offset > 0 && e.Offset < next[keyOf(e)] { // RocketMQ begins a deleted topic's queue again
@@ -79,6 +80,13 @@ func (s *Store) checkOffsets(lost []QueueEntry, from int64) error {
 				ErrCorrupt, e.Topic, e.Queue, e.Offset, e.Log, next[keyOf(e)]-1)
 		}
 		next[keyOf(e)] = e.Offset + 1
+	}
+	behind, _ := s.offsetsBehind(to)
+	for _, e := range behind {
+		if e.Offset > 0 && e.Offset < next[keyOf(e)] && slices.ContainsFunc(lost, func(l QueueEntry) bool { return keyOf(l) == keyOf(e) }) {
+			return fmt.Errorf("%w: the files of queue %s/%d are damaged too: they list offset %d in the damage, and the log goes on with offset %d",
+				ErrCorrupt, e.Topic, e.Queue, next[keyOf(e)]-1, e.Offset)
+		}
 	}
 	return nil
 }
@@ -89,8 +97,12 @@ func (s *Store) placeholders(lost []QueueEntry, from, to, millis int64) ([]byte,
 	var places []record.Place
 	at := storefs.LogOff(from)
 	fillTo := func(end ha.LogOffset) {
-		if at < end {
-			places = append(places, record.Place{Log: at, Size: int(end - at)})
+		switch rest := int(end - at); {
+		case rest <= 0:
+		case len(places) > 0 && rest <= MinRecord+record.CRCTailBytes: // too little for a record of its own
+			places[len(places)-1].Size += rest
+		default:
+			places = append(places, record.Place{Log: at, Size: rest})
 		}
 	}
 	for _, e := range lost {

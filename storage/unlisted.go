@@ -9,29 +9,34 @@ import (
 // After a crash the queues lack their newest entries, and their files may be damaged too. So a skip can destroy
 // records that no queue lists. Their offsets need placeholders too (R5): a slave takes no log in which a queue has a gap.
 
-// withUnlisted adds those records to the listed ones of the damaged range [from, to), as far as later
-// records or the queues' ends show their offsets. It places them behind the listed ones.
-func (s *Store) withUnlisted(lost []QueueEntry, from, to int64) []QueueEntry {
-	at := from
-	if n := len(lost); n > 0 {
-		at = int64(lost[n-1].Log) + int64(lost[n-1].Size)
+// withUnlisted adds those records to the listed ones of the damaged range [from, to), as far as other
+// records or the queues' ends show their offsets. They go into the room that the listed ones leave.
+func (s *Store) withUnlisted(listed []QueueEntry, from, to int64) (lost []QueueEntry) {
+	room := to - from
+	for _, e := range listed {
+		room -= int64(e.Size)
 	}
-	if to-at < MinRecord {
-		return lost
+	if room < MinRecord {
+		return listed
 	}
-	listed, limit, padded := len(lost), to, to%s.o.Segment == 0
-	if padded {
-		limit -= BlankHeader
-	}
-	for _, gap := range s.queueGaps(lost, from, to, (to-at)/MinRecord) {
-		size := int64(MinRecord + len(gap.Topic) + 1 + record.CRCTailBytes)
-		for off := gap.from; off < gap.to && at+size <= limit; off, at = off+1, at+size {
-			lost = append(lost, QueueEntry{Topic: gap.Topic, Queue: gap.ID, Offset: off, Log: storefs.LogOff(at), Size: int32(size)})
+	gaps, at := s.queueGaps(listed, from, to, room/MinRecord), from
+	fill := func(passed int, limit int64) {
+		for i := range gaps {
+			g := &gaps[i]
+			size := int64(MinRecord + len(g.Topic) + 1 + record.CRCTailBytes)
+			for ; g.earliest <= passed && passed <= g.latest && g.from < g.to && at+size <= limit; g.from, at = g.from+1, at+size {
+				lost = append(lost, QueueEntry{Topic: g.Topic, Queue: g.ID, Offset: g.from, Log: storefs.LogOff(at), Size: int32(size)})
+			}
 		}
 	}
-	if len(lost) > listed && !padded && to-at < 2*MinRecord { // too little for a record of its own
-		lost[len(lost)-1].Size += int32(to - at)
+	for i, e := range listed {
+		fill(i, int64(e.Log))
+		lost, at = append(lost, e), int64(e.Log)+int64(e.Size)
 	}
+	if to%s.o.Segment == 0 {
+		to -= BlankHeader
+	}
+	fill(len(listed), to)
 	return lost
 }
 
@@ -39,36 +44,44 @@ func (s *Store) withUnlisted(lost []QueueEntry, from, to int64) []QueueEntry {
 type queueGap struct {
 	consumequeue.Key
 	from, to int64
+	// earliest and latest bound how many listed records lie in front of its own.
+	earliest, latest int
 }
 
-// queueGaps compares each queue's first offset behind a damaged range with its last one up to there.
-// most bounds a gap.
-func (s *Store) queueGaps(lost []QueueEntry, from, to, most int64) (gaps []queueGap) {
+// queueGaps follows each queue through a damaged range, and returns the offsets that it misses there,
+// those with the earliest end first. most bounds a gap.
+func (s *Store) queueGaps(listed []QueueEntry, from, to, most int64) (gaps []queueGap) {
 	next, wholeBefore := s.offsetsBefore(from)
-	for _, e := range lost {
-		next[keyOf(e)] = e.Offset + 1
+	passed := map[consumequeue.Key]int{} // the listed records up to the queue's last one
+	// Where no other damage can have taken a missing offset, it lies here, whatever the queue lists.
+	proven := func(key consumequeue.Key) bool {
+		_, known := next[key]
+		return known && (wholeBefore || passed[key] > 0)
+	}
+	for i, e := range listed {
+		key := keyOf(e)
+		if proven(key) && e.Topic != RaftTopic { // see checkTrailers
+			gaps = append(gaps, queueGap{key, next[key], min(e.Offset, next[key]+most), passed[key], i})
+		}
+		next[key], passed[key] = e.Offset+1, i+1
 	}
 	behind, wholeBehind := s.offsetsBehind(to)
 	for _, e := range behind {
-		key := keyOf(e)
-		first, known := next[key]
-		end := min(e.Offset, first+most)
-		switch {
-		case e.Topic == RaftTopic: // see checkTrailers
-			continue
-		case known && wholeBefore && wholeBehind: // no other damage can have taken them, whatever the queue lists
-		case s.stoppedAt == nil:
-			continue
-		default:
+		switch key := keyOf(e); {
+		case e.Topic == RaftTopic:
+		case proven(key) && wholeBehind:
+			gaps = append(gaps, queueGap{key, next[key], min(e.Offset, next[key]+most), passed[key], len(listed)})
+		case s.stoppedAt != nil: // a crash has taken the newest entries
+			first, known := next[key]
 			if !known {
 				first = s.behindListed(key, e.Offset, most)
 			}
-			end = first
+			end := first
 			for end < min(e.Offset, first+most) && !s.lists(key, end) { // a listed one lies in later damage
 				end++
 			}
+			gaps = append(gaps, queueGap{key, first, end, len(listed), len(listed)})
 		}
-		gaps = append(gaps, queueGap{key, first, end})
 	}
 	return gaps
 }

@@ -1,6 +1,11 @@
 package storage
 
 import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"strings"
 	"testing"
 
 	"lockstep/storage/internal/consumequeue"
@@ -8,34 +13,79 @@ import (
 	"lockstep/storage/vfs"
 )
 
-// The record's queue entry is zeroed, or is that of the queue's first record.
-func TestSkipKeepsTheOffsetOfARecordWithoutItsEntry(t *testing.T) {
-	for i := 6; i < 24; i++ { // each has an earlier record in its queue
-		for _, zeroed := range []bool{true, false} {
-			fsys, a := wholeStore(t, 24)
-			hit, _ := DecodeRecord(a.stored[i])
-			file := storefs.SegmentName(consumequeue.Dir(string(hit.Topic), hit.QueueID), 0)
-			first, _ := fsys.CachedAt(file, 0, consumequeue.UnitBytes)
-			entry, _ := fsys.CachedAt(file, hit.QueueOffset*consumequeue.UnitBytes, consumequeue.UnitBytes)
-			for at, mask := range entry {
-				if !zeroed {
-					mask ^= first[at]
+// entryFaults change a queue entry, given the first one of its queue.
+var entryFaults = map[string]func(entry, first []byte){
+	"zeroed":      func(entry, _ []byte) { clear(entry) },
+	"misdirected": func(entry, first []byte) { copy(entry, first) },
+	"too short":   func(entry, _ []byte) { binary.BigEndian.PutUint32(entry[8:], binary.BigEndian.Uint32(entry[8:])-1) },
+}
+
+func spoilEntry(t *testing.T, fsys *vfs.Mem, r *Record, fault func(entry, first []byte)) {
+	file, at := storefs.SegmentName(consumequeue.Dir(string(r.Topic), r.QueueID), 0), r.QueueOffset*consumequeue.UnitBytes
+	first, _ := fsys.CachedAt(file, 0, consumequeue.UnitBytes)
+	entry, _ := fsys.CachedAt(file, at, consumequeue.UnitBytes)
+	was, now := bytes.Clone(entry), bytes.Clone(entry)
+	fault(now, first)
+	for i := range now {
+		if was[i] != now[i] {
+			spoil(t, fsys, file, at+int64(i), was[i]^now[i])
+		}
+	}
+}
+
+// Each run of records is damaged, with the entry of each of them. Six queues take turns.
+func TestSkipKeepsEveryOffsetWhenAnEntryIsDamagedToo(t *testing.T) {
+	for name, fault := range entryFaults {
+		for from := 6; from < 24; from++ { // each has an earlier record in its queue
+			for _, n := range []int{1, 2, 8} {
+				for hit := from; hit < from+n && from+n <= 24; hit++ {
+					if got := offsetsAfterSkip(t, from, n, hit, fault); got != strings.Repeat("[0 1 2 3]", 6) {
+						t.Fatalf("%d records from %d, entry %d %s: the log has the offsets %s", n, from, hit, name, got)
+					}
 				}
-				if mask != 0 {
-					spoil(t, fsys, file, hit.QueueOffset*consumequeue.UnitBytes+int64(at), mask)
-				}
-			}
-			spoilLog(t, fsys, hit.Physical+2, 1)
-			a.must(Op{Kind: OpSkip, Off: hit.Physical, Name: "gone"})
-			got, _ := DecodeRecord(a.must(Op{Kind: OpCopy, Off: hit.Physical, Max: 1}).Bytes)
-			if string(got.Topic) != string(hit.Topic) || got.QueueID != hit.QueueID || got.QueueOffset != hit.QueueOffset {
-				t.Fatalf("record %d, zeroed %v: the placeholder is %s/%d at %d", i, zeroed, got.Topic, got.QueueID, got.QueueOffset)
-			}
-			pull := PullArgs{Topic: string(hit.Topic), Queue: hit.QueueID, Offset: hit.QueueOffset, MaxMsgs: 9, MaxBytes: 1 << 20, Limit: a.end}
-			if r := a.must(Op{Kind: OpPull, Pull: pull}); r.Pull.Next != 4 {
-				t.Fatalf("record %d, zeroed %v: the pull ends at %d", i, zeroed, r.Pull.Next)
 			}
 		}
+	}
+}
+
+func offsetsAfterSkip(t *testing.T, from, n, hit int, fault func(entry, first []byte)) (all string) {
+	fsys, a := wholeStore(t, 24)
+	r, _ := DecodeRecord(a.stored[hit])
+	spoilEntry(t, fsys, &r, fault)
+	for _, b := range a.stored[from : from+n] {
+		spoilLog(t, fsys, physical(b)+2, 1)
+	}
+	a.must(Op{Kind: OpSkip, Off: physical(a.stored[from]), Name: "gone"})
+	offsets := map[consumequeue.Key][]int64{}
+	if !a.s.walkEntries(0, int64(a.end), func(e QueueEntry) { offsets[keyOf(e)] = append(offsets[keyOf(e)], e.Offset) }) {
+		return "of a log that is still damaged"
+	}
+	for _, list := range offsets {
+		all += fmt.Sprint(list)
+	}
+	return all
+}
+
+// Another queue's file lists the damaged record, with the offset of one of its own later records.
+func TestSkipRefusesAnOffsetThatALaterRecordHas(t *testing.T) {
+	fsys := vfs.NewMem(vfs.MemOptions{})
+	a := openStore(t, fsys, repairOptions(1))
+	for _, topic := range []string{"B", "A", "A", "A", "B", "B"} {
+		a.append(message(topic, 0, "body"))
+	}
+	a.sync()
+	a.file()
+	succeed(t, a.s.queues.Sync())
+	hit, _ := DecodeRecord(a.stored[3])
+	other, _ := DecodeRecord(a.stored[5])
+	var moved []byte
+	spoilEntry(t, fsys, &hit, func(entry, _ []byte) { moved = bytes.Clone(entry); clear(entry) })
+	spoilEntry(t, fsys, &other, func(entry, _ []byte) { copy(entry, moved) })
+	before, _ := DecodeRecord(a.stored[4])
+	spoilEntry(t, fsys, &before, entryFaults["misdirected"])
+	spoilLog(t, fsys, hit.Physical+2, 1)
+	if r := a.do(Op{Kind: OpSkip, Off: hit.Physical, Name: "gone"}); !errors.Is(r.Err, ErrCorrupt) {
+		t.Errorf("the skip gives up %v: %v", r.Entries, r.Err)
 	}
 }
 
