@@ -99,6 +99,8 @@ const (
 	JumpUnconfirmed
 	// Agreed has expired by every clock.
 	Agreed
+	// MayHaveStamped is young by a clock that may have given the store time, and is then right whatever it shows.
+	MayHaveStamped
 	// Outvoted has expired by all clocks but one, on a disk that needs room.
 	Outvoted
 	// Disputed is young by a clock that may be right.
@@ -141,6 +143,8 @@ func DecideExpiry(a *Aging) Ruling {
 		return JumpUnconfirmed
 	case votes.young == 0:
 		return Agreed
+	case votes.ownMayHaveStamped, votes.masterMayHaveStamped && a.Pressure < Critical:
+		return MayHaveStamped
 	case votes.young == 1 && votes.old >= 2 && a.Pressure >= Short:
 		return Outvoted
 	case votes.young == 1 && oldWithoutJump && a.Pressure == Critical:
@@ -153,6 +157,12 @@ func DecideExpiry(a *Aging) Ruling {
 func (o Opinion) since(millis int64) time.Duration {
 	const most = 1 << 42 // more than a century, and far from an overflow
 	return time.Duration(min(max(o.ClockMillis-millis, -most), most)) * time.Millisecond
+}
+
+// showed reports whether this replica's clock, if it was not stepped, has shown an instant less than a time ago.
+func (o Opinion) showed(millis int64, within time.Duration) bool {
+	ago := o.since(millis)
+	return 0 <= ago && ago < within
 }
 
 func (a *Aging) looksOld() bool {
@@ -197,10 +207,16 @@ func (a *Aging) reserved() time.Duration {
 type tally struct {
 	old, young int
 	seenYoung  bool
+	// These clocks call it young, and its store time does not lie in their future.
+	ownMayHaveStamped, masterMayHaveStamped bool
 }
 
 func (a *Aging) count(limit time.Duration) (t tally) {
+	t.ownMayHaveStamped = a.Own.showed(a.Stored.Millis, limit)
 	for _, o := range append([]Opinion{a.Own}, a.Poll.Peers...) {
+		if o.Leads && o.showed(a.Stored.Millis, limit) {
+			t.masterMayHaveStamped = true
+		}
 		if o.since(a.Stored.Millis) >= limit {
 			t.old++
 		} else {

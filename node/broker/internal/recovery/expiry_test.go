@@ -26,6 +26,8 @@ const (
 	clockBehind
 	wroteBehind // it was the master, and its clock is right again
 	wroteAhead
+	writesBehind // its clock is still behind, and the others got the segment in a catch-up
+	slightlyBehind
 	shorterFile
 	shorterOverride // its log ends before that override was changed
 	longerOverride
@@ -77,7 +79,9 @@ func (w ageWorld) opinion(i int) Opinion {
 	switch {
 	case w.has(i, steppedAhead), w.has(i, startedAhead):
 		o.ClockMillis = millisAt(9 * day)
-	case w.has(i, clockBehind):
+	case w.has(i, slightlyBehind):
+		o.ClockMillis = millisAt(-2 * day)
+	case w.has(i, clockBehind), w.has(i, writesBehind):
 		o.ClockMillis = millisAt(-9 * day)
 	case w.has(i, shorterFile):
 		o.File = time.Hour
@@ -92,7 +96,7 @@ func (w ageWorld) opinion(i int) Opinion {
 }
 
 func (w ageWorld) evidence() *Aging {
-	stampError := map[flaw]time.Duration{wroteBehind: -9 * day, wroteAhead: 9 * day}[w.flaw]
+	stampError := map[flaw]time.Duration{wroteBehind: -9 * day, writesBehind: -9 * day, wroteAhead: 9 * day}[w.flaw]
 	a := &Aging{Stored: storage.SegmentDate{Offset: 100, Millis: millisAt(stampError - w.age)}, Own: w.opinion(0), Pressure: w.pressure, Recovering: w.recovering}
 	a.CaughtUp = w.master > 0 && !w.lags(0) && !w.recovering
 	if !w.restarted {
@@ -116,6 +120,10 @@ func (w ageWorld) mayErr(a *Aging) bool {
 	answers := len(a.Poll.Peers)
 	cannotWait := w.master == 0 || w.pressure > Relaxed || w.recovering
 	switch {
+	case w.flaw == writesBehind: // the writer keeps its copy
+		unheard := w.silent&(1<<w.flawed) != 0
+		outvoted := w.pressure == Critical || (w.pressure == Short && w.master != w.flawed)
+		return w.flawed != 0 && w.restarted && (unheard || outvoted)
 	case w.flawed != 0:
 		return false
 	case w.flaw == steppedAhead:
@@ -140,6 +148,9 @@ func (w ageWorld) mayLinger(a *Aging) bool {
 		return w.pressure == Relaxed
 	case !w.restarted:
 		return false
+	case w.flaw == slightlyBehind: // for no longer than the clock is behind
+		youngByIt := w.age-2*day < cmp.Or(w.override, 3*day)
+		return youngByIt && (w.flawed == 0 || w.pressure < Critical)
 	case w.flaw == clockBehind && len(a.Poll.Peers) == 2:
 		return w.pressure == Relaxed
 	case w.flaw == clockBehind:
