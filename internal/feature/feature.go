@@ -67,6 +67,8 @@ const (
 	UniqueBoots Level = 6
 	// Reelection lets controllers end a doubt without an absent replica, because masters report whom they have proposed.
 	Reelection Level = 6
+	// Lineage lets a controller's snapshot say which branch of the log it is of.
+	Lineage Level = 6
 
 	// Supported is the level that this build announces.
 	Supported Level = 6

@@ -256,6 +256,19 @@ func TestOnlyTheHolderOfALostBranchGivesUpItsStore(t *testing.T) {
 	}
 }
 
+func TestSnapshotOfALostBranchReplacesNothing(t *testing.T) {
+	for restarts := range 8 {
+		b := newBench(t, 3, func(o *Options) { o.SnapshotEvery, o.KeepEntries = 1, 0 }).startAll()
+		holder, _ := b.loseBranch(restarts)
+		epoch := b.record().Epoch
+		holder.start()
+		b.run(20 * time.Second)
+		if now := b.record().Epoch; now != epoch {
+			t.Errorf("after %d restarts the holder's return moves the epoch from %d to %d", restarts, epoch, now)
+		}
+	}
+}
+
 func TestWinnerOfALostElectionOutdatesADoubtedRecord(t *testing.T) {
 	for name, c := range map[string]struct {
 		byMaster, doubted bool

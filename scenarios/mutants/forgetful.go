@@ -97,6 +97,13 @@ var _ = add(
 		Drills: []string{"R"}, Seeds: 1000,
 	},
 	Mutant{
+		Name: "snapshot-of-a-lost-branch", Rule: "V5",
+		Why:  "a returning controller's snapshot replaces what the others have committed without it",
+		File: consensusDir + "branch.go",
+		Old:  "return rf.Applied, rf.snapshotOfOtherBranch(m)", New: "return 0, false",
+		Drills: []string{"R"}, Seeds: 1000,
+	},
+	Mutant{
 		Name: "deposed-master-takes-a-doubted-set", Rule: "P28",
 		Why:  "a master goes on without the winner of a lost election, because a proposal from before that election commits",
 		File: "node/broker/internal/authority/view.go",

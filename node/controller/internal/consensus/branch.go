@@ -13,6 +13,7 @@ import (
 	"lockstep/internal/invariant"
 	"lockstep/internal/prng"
 	"lockstep/node"
+	"lockstep/node/controller/internal/state"
 	"lockstep/node/internal/raftnode"
 )
 
@@ -51,10 +52,22 @@ func (rf *Raft) skipTerms(now node.Now, from uint64) uint64 {
 
 // announceFollowed adds followedField to an encoded Raft message.
 func (rf *Raft) announceFollowed(message []byte) []byte {
-	if !rf.Ready() || rf.state.Level < feature.LostEntries {
+	if !rf.Ready() || rf.state.Level < feature.LostEntries || !rf.majorityVerified() {
 		return message
 	}
 	return protowire.AppendBytes(protowire.AppendTag(message, followedField, protowire.BytesType), nil)
+}
+
+// majorityVerified reports whether a majority has matched on its present connections. The followers of a
+// leader that was frozen may have been rolled back since.
+func (rf *Raft) majorityVerified() bool {
+	voters, matched := rf.Conf.GetVoters(), 0
+	for _, id := range voters {
+		if id == rf.Local.RaftID || rf.verified(id) {
+			matched++
+		}
+	}
+	return 2*matched > len(voters)
 }
 
 func followed(m *pb.Message) bool {
@@ -96,5 +109,14 @@ func (rf *Raft) contradiction(m *pb.Message) (index uint64, found bool) {
 			return theirs.Index, true
 		}
 	}
-	return 0, false
+	return rf.Applied, rf.snapshotOfOtherBranch(m)
+}
+
+// snapshotOfOtherBranch compares a snapshot that lies beyond the applied entries, and so names none of them.
+func (rf *Raft) snapshotOfOtherBranch(m *pb.Message) bool {
+	if m.GetType() != pb.MsgSnap || m.GetSnapshot().GetMetadata().GetIndex() <= rf.Applied {
+		return false
+	}
+	theirs, err := state.DecodeState(m.GetSnapshot().GetData())
+	return err == nil && !theirs.Lineage.MayContinue(rf.state.Lineage)
 }

@@ -165,6 +165,7 @@ func (rf *Raft) followCommand(cmd state.Command) {
 	case *state.ChangeMember:
 		rf.mesh.FollowMembers()
 	case *state.Doubt:
+		rf.state.NoteFork(rf.appTerm)
 		rf.doubtApplied()
 	}
 }

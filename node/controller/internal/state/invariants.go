@@ -9,6 +9,7 @@ import (
 
 // Check asserts that the tables are in order, and each record whole.
 func (s *State) Check() {
+	s.Lineage.check()
 	for i := range s.Groups {
 		s.Groups[i].Check()
 		invariant.That(i == 0 || group.CompareKeys(s.Groups[i-1].Key, s.Groups[i].Key) < 0, "groups out of order")

@@ -51,6 +51,9 @@ func (s *State) Encode() []byte {
 	if s.Level >= feature.Operations {
 		w.operations(s)
 	}
+	if s.Level >= feature.Lineage {
+		w.lineage(s.Lineage)
+	}
 	return w.Buf
 }
 
@@ -172,6 +175,9 @@ func DecodeState(b []byte) (State, error) {
 	}
 	if r.level >= feature.Operations {
 		r.operations(&s)
+	}
+	if r.level >= feature.Lineage {
+		s.Lineage = r.lineage()
 	}
 	if err := r.End("controller state"); err != nil {
 		return State{}, err

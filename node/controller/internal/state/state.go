@@ -49,6 +49,7 @@ type State struct {
 	Added     []config.Peer // addresses of the voters that an operator added
 	Removed   []uint64      // the last member number of each controller id that was removed
 	Recovered bool          // the cluster was founded by a recovery
+	Lineage   Lineage
 }
 
 // find returns the place of k among the groups, and whether it is there.
