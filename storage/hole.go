@@ -251,10 +251,20 @@ func (r *recovery) identify(at int64) (QueueEntry, bool) {
 		return QueueEntry{}, false
 	}
 	end := r.reader.SkipDamage(at, int64(r.floor.Durable))
+	if r.blocksWrites(end) {
+		return QueueEntry{}, false
+	}
 	if found := r.queues.Within(at, end); fillsFront(found, at, end) {
 		return found[0], true
 	}
 	return entryOfDamaged(r.reader, at, end)
+}
+
+// blocksWrites reports whether damage that ends at an offset reaches into the floor's page, and that
+// page has a bad sector. The first write behind the floor would fail, and end the broker.
+func (r *recovery) blocksWrites(end int64) bool {
+	floor := int64(r.floor.Durable)
+	return end > floor-floor%vfs.PageSize && r.pageIsBad(floor)
 }
 
 // entryOfDamaged returns the queue entry of the first record in a damaged range, if its body is what is damaged.
