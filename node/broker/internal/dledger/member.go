@@ -58,6 +58,7 @@ type Member struct {
 	replicator  replicator
 	waiters     fifo.Queue[replog.Waiter]
 	handover    handover
+	stall       stall
 	stop        stopping
 	wasWritable bool
 	audit       *audit // nil unless the host audits this broker
@@ -133,6 +134,9 @@ func (m *Member) tick() {
 	}
 	// No follower can catch up from a hung disk, so none may become fit for a hand-over. Without heartbeats they elect one.
 	if m.role.Master() && max(m.log.Stuck(), m.env.DiskSilence()) > hungDisk {
+		return
+	}
+	if m.silentForDamage() {
 		return
 	}
 	m.raft.Tick()
