@@ -61,6 +61,7 @@ func (m *Member) SettleFetch() {
 
 // serveFetch answers from memory, or starts a read.
 func (r *replicator) serveFetch(p *peer, off ha.LogOffset) {
+	p.fetchOffset = off
 	switch run := r.log.TailRun(off, math.MaxInt64); {
 	case off < r.log.Min():
 		r.peers.send(p, frameExpired, envelope{offset: r.log.Min(), index: index(r.log.Gap())})

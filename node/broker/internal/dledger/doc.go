@@ -32,9 +32,9 @@
 //     and then takes part.
 //   - The leader's disk hangs, and no follower has caught up. After 30 s the leader falls silent, and
 //     the others elect one.
-//   - The leader has a damaged record that its followers need, and does not reach the member with a copy.
-//     After each 30 s without a commit it is silent for ten election time-outs, so that the others can
-//     elect that member.
+//   - The leader has a damaged record or a gap that blocks its followers, and does not reach the member
+//     with a copy. After each 30 s in which nothing commits and no follower advances, it is silent for
+//     ten election time-outs, so that the others can elect that member.
 //   - A write or sync has failed. On that suspect store the member follows, but never leads.
 //   - The store is of another group with the same names. The other members refuse it.
 //

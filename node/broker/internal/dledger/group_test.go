@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"lockstep/internal/event"
+	"lockstep/internal/ha"
 	"lockstep/internal/prng"
 	"lockstep/node"
 	"lockstep/node/broker"
@@ -24,6 +25,7 @@ type testMember struct {
 	store   *storage.Store
 	broker  *broker.Broker // nil while it is down
 	stalled bool           // its disk never answers
+	gap     ha.LogOffset   // its store reports this gap at a start
 }
 
 type endpoint struct {
@@ -62,6 +64,7 @@ func (g *testGroup) start(members ...int) *testGroup {
 		m := g.members[i]
 		store, rec, err := storage.Open(m.disk, storage.Options{Cluster: "c", Group: "g", Segment: m.options.MappedFileSizeCommitLog, QueueUnits: 100, Entropy: g.rnd, RaftMember: m.options.RaftMember()})
 		if err == nil {
+			rec.Gap += m.gap
 			m.broker, err = broker.New(m.options, rec)
 		}
 		if err != nil {

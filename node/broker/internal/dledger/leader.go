@@ -30,6 +30,9 @@ type progress struct {
 	goal    index  // it has caught up once it acknowledges this entry
 	goalSet node.Time
 	inSync  bool
+
+	fetchOffset ha.LogOffset // what its last fetch has asked for
+	observed    copied       // as of the last check for a stall
 }
 
 // replicator is the leader's side: it writes entries, sends them and tracks each follower's progress.
