@@ -58,7 +58,17 @@ func (r *recovery) extendToFloor() error {
 	if r.foreign || !r.o.Repair {
 		return nil
 	}
+	if r.moveInterrupted() {
+		return r.log.ExpectThrough(int64(r.floor.Begin), int64(r.floor.Begin)+1)
+	}
 	return r.log.ExpectThrough(int64(r.floor.Begin), int64(r.floor.Durable))
+}
+
+// moveInterrupted reports a DLedger member that crashed in Store.move, between the removal of its empty
+// segment and the creation of the next. Without a segment the log would seem to end at 0, below the floor.
+func (r *recovery) moveInterrupted() bool {
+	owesNothing := r.floorState == checkpoint.FloorGood && r.floor.Durable <= r.floor.Begin
+	return len(r.log.Segments()) == 0 && owesNothing && r.voteBoundsLoss()
 }
 
 // beginning notices that the oldest segments are missing, and asks for the newest of them. Retention

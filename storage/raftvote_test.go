@@ -1,10 +1,12 @@
 package storage
 
 import (
+	"fmt"
 	"testing"
 
 	"lockstep/internal/ha"
 	"lockstep/storage/vfs"
+	"lockstep/storage/vfs/crashenum"
 )
 
 func TestEmptiedLogKeepsItsClaimOnlyBesideAFloor(t *testing.T) {
@@ -22,4 +24,54 @@ func TestEmptiedLogKeepsItsClaimOnlyBesideAFloor(t *testing.T) {
 			t.Errorf("with the vote %+v the claim is %v (%s), want %v", vote, got.Claim, got.Broken, want)
 		}
 	}
+}
+
+func TestCrashDuringAMoveKeepsTheVoteFloor(t *testing.T) {
+	const target = 5 * testSegment
+	vote := RaftVote{Term: 3, FloorTerm: 3, FloorIndex: 7}
+	for _, first := range []ha.LogOffset{0, 2 * testSegment} {
+		fsys := vfs.NewMem(vfs.MemOptions{})
+		a := openStore(t, fsys, memberOptions(1))
+		a.moveAndFill(first)
+		a.must(Op{Kind: OpSave, Name: NameEpochFile, Blob: EncodeEpochFile(ha.Epochs{{Epoch: 3}})})
+		a.must(Op{Kind: OpSave, Name: NameRaftVote, Blob: EncodeRaftVote(vote)})
+		a.truncate(first)
+		report, err := crashenum.Run(crashenum.Config{
+			Start: fsys.CrashClone(vfs.PowerLoss, vfs.KeepNothing),
+			Program: func(fsys vfs.FS) error {
+				s, _, err := Open(fsys, memberOptions(2))
+				if err != nil {
+					return err
+				}
+				return Do(s, Op{Kind: OpReset, Off: target}).Err
+			},
+			Check: func(s crashenum.State) error {
+				a := openStore(t, s.FS, memberOptions(3))
+				if a.rec.Claim != ha.ClaimHolds || a.rec.Raft.Vote != vote {
+					return fmt.Errorf("the floor is forgotten: claim %q, hole %+v", a.rec.Broken, a.rec.Hole)
+				}
+				a.moveAndFill(target)
+				return nil
+			},
+		})
+		if err != nil || !report.Exhaustive() {
+			t.Errorf("from %d: %v: %v", first, report, err)
+		}
+	}
+}
+
+func memberOptions(seed uint64) Options {
+	o := repairOptions(seed)
+	o.RaftMember = "n0"
+	return o
+}
+
+// moveAndFill lets an empty log begin at an offset, and makes a few records durable there.
+func (a *appender) moveAndFill(first ha.LogOffset) {
+	a.must(Op{Kind: OpReset, Off: first})
+	a.end = first
+	a.fill(3)
+	a.sync()
+	a.file()
+	a.checkpoint()
 }
