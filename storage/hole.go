@@ -261,7 +261,8 @@ func (r *recovery) identify(at int64) (QueueEntry, bool) {
 }
 
 // blocksWrites reports whether damage that ends at an offset reaches into the floor's page, and that
-// page has a bad sector. The first write behind the floor would fail, and end the broker.
+// page has a bad sector. The first write behind the floor would fail, and end the broker. That also holds
+// if the log ends in a later page, because replay writes all records above the floor again (P5a).
 func (r *recovery) blocksWrites(end int64) bool {
 	floor := int64(r.floor.Durable)
 	return end > floor-floor%vfs.PageSize && r.pageIsBad(floor)

@@ -1,33 +1,80 @@
 package storage
 
 import (
+	"bytes"
+	"fmt"
 	"testing"
 
+	"lockstep/internal/feature"
 	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
-func TestStoreThatPassesABadSectorTakesWrites(t *testing.T) {
-	whole, peer := wholeStore(t, 60)
-	passed := 0
-	for at := int64(0); at < int64(peer.end); at += vfs.SectorSize {
-		fsys := whole.CrashClone(vfs.PowerLoss, vfs.KeepNothing)
-		succeed(t, fsys.BadSector(storefs.SegmentName(storefs.DirCommitLog, at-at%testSegment), at%testSegment))
-		s, rec, err := Open(fsys, repairOptions(2))
-		succeed(t, err)
-		if rec.Hole == nil {
-			continue
-		}
-		res := Do(s, Op{Kind: OpReopen, Name: string(ReopenPassing)})
-		succeed(t, res.Err)
-		if res.Recovered.Hole == nil {
-			passed++
-			a := newAppender(t, s, *res.Recovered, repairOptions(2))
-			a.fill(1)
-			a.sync()
-		}
+// Each sector below the floor goes bad in turn, on a store that gets no copy.
+func TestStoreTakesWritesAfterABadSector(t *testing.T) {
+	for name, c := range map[string]struct {
+		options    Options
+		aboveFloor int
+	}{
+		"log ends at the floor":    {repairOptions(1), 0},
+		"log ends in a later page": {repairOptions(1), 20},
+		"DLedger":                  {memberOptions(1), 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			whole := vfs.NewMem(vfs.MemOptions{})
+			before := openStore(t, whole, c.options)
+			for range 3 {
+				before.fill(20)
+				if c.options.RaftMember != "" {
+					trailer := EncodeTrailer(RaftEntry{Term: 1, Log: 1, Level: feature.DLedger})
+					before.append(Draft{Topic: RaftTopic, QueueID: MetaQueue, Body: trailer})
+				}
+			}
+			before.sync()
+			before.file()
+			before.checkpoint()
+			succeed(t, before.s.queues.Sync())
+			floor := int64(before.end)
+			before.fill(c.aboveFloor)
+			before.sync()
+
+			passed := 0
+			for at := int64(0); at < floor; at += vfs.SectorSize {
+				t.Run(fmt.Sprint(at), func(t *testing.T) {
+					fsys := whole.CrashClone(vfs.PowerLoss, vfs.KeepNothing)
+					succeed(t, fsys.BadSector(storefs.SegmentName(storefs.DirCommitLog, at-at%testSegment), at%testSegment))
+					a := openWithoutCopy(t, fsys, c.options)
+					passed += len(a.rec.Passed)
+					if a.end < before.end {
+						t.Fatalf("the log ends at %d, and ended at %d", a.end, before.end)
+					}
+					a.fill(1)
+					a.sync()
+					if got := a.must(Op{Kind: OpCopy, Off: physical(a.stored[0]), Max: 1}); !bytes.Equal(got.Bytes, a.stored[0]) {
+						t.Error("the new record is not in the log")
+					}
+				})
+			}
+			if passed == 0 {
+				t.Error("no bad sector was passed")
+			}
+		})
 	}
-	if passed == 0 {
-		t.Error("no bad sector was passed")
+}
+
+// openWithoutCopy passes the damage that recovery stops at. If the hole stays, it skips it as an operator would.
+func openWithoutCopy(t *testing.T, fsys vfs.FS, o Options) *appender {
+	a := openStore(t, fsys, o)
+	rec, reopen := a.rec, Op{Kind: OpReopen, Name: string(ReopenPassing)}
+	if rec.Hole != nil {
+		rec = *a.must(reopen).Recovered
 	}
+	if rec.Hole != nil {
+		a.must(Op{Kind: OpSkip, Off: rec.Hole.Damage.Log, Name: "gone"})
+		rec = *a.must(reopen).Recovered
+	}
+	if rec.Hole != nil {
+		t.Fatalf("after the skip: %+v", rec.Hole)
+	}
+	return newAppender(t, a.s, rec, o)
 }
