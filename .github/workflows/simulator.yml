@@ -58,6 +58,8 @@ jobs:
       - name: Allow user namespaces, which Ubuntu restricts since 24.04
         run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
       - run: make nightly
+        env:
+          MAY_SKIP: guest|images|rollout|Prometheus|deployments # the runner lacks root, or their tools
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
