@@ -6,6 +6,7 @@ import (
 
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
+	"lockstep/node/controller"
 	"lockstep/scenarios/internal/harness/setup"
 )
 
@@ -29,6 +30,16 @@ func (j *Judge) takesLostPlace(e event.Event) bool {
 	}
 	lost := j.truth.Group(e.Group).lost
 	return lost != nil && (e.Epoch < lost.Epoch || e.Epoch == lost.Epoch && (e.Kind == event.Elected || e.SetEpoch <= lost.SetEpoch))
+}
+
+// outranks reports whether the known record stays in force beside one that a controller shows. That one is
+// older, or has another set in the place of a lost one.
+func (g *groupTruth) outranks(rec *controller.Record) bool {
+	if rec.Epoch != g.last.Epoch {
+		return rec.Epoch < g.last.Epoch
+	}
+	inLostPlace := g.lost != nil && rec.Epoch == g.lost.Epoch && rec.SetEpoch == g.lost.SetEpoch
+	return rec.SetEpoch < g.last.SetEpoch || inLostPlace && !rec.Set.Equal(g.lost.Set)
 }
 
 // voidElection is an election that took a lost place.

@@ -277,7 +277,7 @@ func (t *Truth) Refresh(group string) *controller.Record {
 		return g.last
 	}
 	rec, ok := c.Record(group)
-	if !ok || rec.Epoch < g.last.Epoch || rec.Epoch == g.last.Epoch && rec.SetEpoch < g.last.SetEpoch {
+	if !ok || g.outranks(&rec) {
 		return g.last
 	}
 	g.last, g.seen = &rec, index
