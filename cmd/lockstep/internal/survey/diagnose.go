@@ -186,6 +186,8 @@ func (g *Group) diagnose(uniqueName string) (list []Finding) {
 			r.next += " " + RetirementAdvice(uniqueName)
 		}
 		list = append(list, r.finding("group "+g.Name, string(g.State)+": "+g.Reason))
+	} else if g.record.Blocked != "" { // the master may be using up its last lease
+		list = append(list, awaitControllers.finding("group "+g.Name, "sends may stop; the controllers say: "+g.record.Blocked))
 	}
 	for _, b := range g.Brokers {
 		subject := g.subject(b)

@@ -49,3 +49,12 @@ func TestWaitOfTheControllersIsNotBlamedOnALink(t *testing.T) {
 		t.Error(said)
 	}
 }
+
+func TestWaitOfTheControllersIsAFindingWhileTheMasterIsWell(t *testing.T) {
+	findings := sample(func(cluster *Cluster, _ *health.Master) {
+		cluster.Groups[0].record.Blocked = "a former master may still hold a lease"
+	}).Diagnose()
+	if len(findings) != 1 || !strings.Contains(fmt.Sprint(findings), "may still hold a lease") {
+		t.Error(findings)
+	}
+}
