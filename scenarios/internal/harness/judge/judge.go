@@ -153,6 +153,8 @@ func (j *Judge) see(e event.Event) {
 		j.truth.noteRebuild(e)
 	case event.PromotionBegun:
 		j.truth.accountOf(e.Node).led = true
+		g := j.truth.Group(e.Group)
+		g.begun = max(g.begun, e.Epoch)
 	case event.RoleApplied:
 		j.broker(e.Node).follows = false
 	case event.Following:

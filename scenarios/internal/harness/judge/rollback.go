@@ -42,6 +42,16 @@ func (g *groupTruth) outranks(rec *controller.Record) bool {
 	return rec.SetEpoch < g.last.SetEpoch || inLostPlace && !rec.Set.Equal(g.lost.Set)
 }
 
+// electedBehindLostSet reports whether the known record holds an election that overlooks a lost change of
+// the set, and that no broker has acted on. It deposes nobody until one does: the controllers withhold it,
+// and discard it if the former master knows of that change.
+func (g *groupTruth) electedBehindLostSet() bool {
+	if g.lost == nil || g.begun > g.lost.Epoch {
+		return false
+	}
+	return g.last.Epoch > g.lost.Epoch && g.last.SetEpoch <= g.lost.SetEpoch
+}
+
 // voidElection is an election that took a lost place.
 type voidElection struct {
 	epoch  ha.MasterEpoch

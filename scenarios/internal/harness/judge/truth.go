@@ -53,6 +53,7 @@ type groupTruth struct {
 	lost *controller.Record // what last was when the controllers were rolled back
 	seen uint64             // log index that last covers
 
+	begun   ha.MasterEpoch // the highest epoch that a broker has begun to lead
 	void    []voidElection // see takesLostPlace
 	expired ha.LogOffset   // see Expired
 }
@@ -296,6 +297,9 @@ func (t *Truth) Set(group string, epoch ha.MasterEpoch) ha.IDs {
 // Newest is the epoch in force and its set.
 func (t *Truth) Newest(group string) (ha.MasterEpoch, ha.IDs) {
 	rec := t.Refresh(group)
+	if g := t.Group(group); g.electedBehindLostSet() {
+		rec = g.lost
+	}
 	return rec.Epoch, rec.Set
 }
 
