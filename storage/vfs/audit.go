@@ -49,8 +49,8 @@ func (a *Audit) Synced(name string) bool {
 func (a *Audit) SyncedRange(name string, from, to int64) bool {
 	return a.unless(name, func(ino *inode) bool {
 		return ino.platSize < min(to, ino.size) || slices.ContainsFunc(ino.dirty, func(no int64) bool {
-			pg := ino.at(no)
-			return no*PageSize+int64(pg.lo) < to && no*PageSize+int64(pg.hi) > from
+			written := ino.at(no).written
+			return no*PageSize+int64(written.lo) < to && no*PageSize+int64(written.hi) > from
 		})
 	})
 }

@@ -39,6 +39,21 @@ type page struct {
 	stale       bool
 	block       bool  // counted in inode.blocks by itself (not reserved)
 	bad         uint8 // bit i: sector i of the platter cannot be read
+
+	// written covers the bytes that the program has changed and not synced. Damage to the
+	// platter widens [lo, hi) to the whole page, and leaves this range as it is.
+	written pageRange
+}
+
+// pageRange is the bytes [lo, hi) of a page. The zero value is empty.
+type pageRange struct{ lo, hi uint16 }
+
+// with returns the smallest range that also covers [lo, hi).
+func (r pageRange) with(lo, hi uint16) pageRange {
+	if r.hi == 0 {
+		return pageRange{lo, hi}
+	}
+	return pageRange{min(r.lo, lo), max(r.hi, hi)}
 }
 
 // chunk is a run of neighbouring page descriptors.
@@ -101,11 +116,13 @@ func (pg *page) drop(p *pool) {
 		pg.cache = pg.plat
 	}
 	pg.lo, pg.hi, pg.stale = 0, 0, false
+	pg.written = pageRange{}
 }
 
 // soil marks [lo, hi) unsynced. The kernel writes back whole pages, so a stale page is
 // unsynced as a whole once any byte of it is written.
 func (pg *page) soil(lo, hi int) {
+	pg.written = pg.written.with(uint16(lo), uint16(hi))
 	if pg.stale {
 		lo, hi, pg.stale = 0, PageSize, false
 	}
@@ -119,6 +136,7 @@ func (pg *page) soil(lo, hi int) {
 // persist puts the unsynced bytes on the platter. Writing a page heals its sectors.
 func (pg *page) persist(p *pool) {
 	pg.bad = 0
+	pg.written = pageRange{}
 	if pg.hi == 0 || pg.cache == pg.plat {
 		pg.lo, pg.hi = 0, 0
 		return

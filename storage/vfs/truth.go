@@ -149,7 +149,6 @@ func (m *Mem) damage(cause Cause, name string, off, unit int64, f func(pg *page)
 		b.b = *pg.plat.bytes()
 		pg.cache = b
 	}
-	m.untrue = m.untrue || pg.hi != 0
 	ino.parted(no, pg)
 	f(pg)
 	return nil
