@@ -2,6 +2,7 @@ package worlds
 
 import (
 	"bytes"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -98,6 +99,22 @@ func TestJudgesOfDenseWorlds(t *testing.T) {
 		{"a forgery is put back before that", "", func() { s.forge(); putBack(r, s.record); s.copied() }},
 		{"a cut behind the last message", "", func() { checkSalvage(r, at, s.record.at-1) }},
 		{"a cut that keeps nothing", "not-salvaged", func() { checkSalvage(r, at, s.record.at) }},
+		{"a cut that keeps nothing behind damage", "not-salvaged", func() {
+			s.rot()
+			checkSalvage(r, event.Event{Node: "a1", Off: s.record.end(), Off2: ha.MaxLogOffset}, lastMessage(r, "a1"))
+		}},
+		{"a cut of a message that the disk does not hold", "", func() {
+			messages := messagesOf(r, "a1")
+			last := messages[len(messages)-1]
+			scene{r, t, last}.rot()
+			checkSalvage(r, event.Event{Node: "a1", Off: last.at, Off2: last.end()}, lastMessage(r, "a1"))
+		}},
+		{"a cut beside the torn file of an earlier one", "", func() {
+			kept := fmt.Appendf(nil, "lockstep salvaged v1 offset=%d reason=test\n%s", s.record.at, s.record.bytes)
+			s.must(vfs.WriteAtomic(r.Disk("a1"), storage.NameSalvaged+".1", nil))
+			s.must(vfs.WriteAtomic(r.Disk("a1"), storage.NameSalvaged, kept))
+			checkSalvage(r, at, s.record.at)
+		}},
 		{"a doubt without a loss", "needless-doubt", func() { checkDoubt(r, at) }},
 		{"a doubt after one", "", func() { r.Judge.Restored("a1"); checkDoubt(r, at) }},
 	} {

@@ -1,13 +1,18 @@
 package worlds
 
 import (
+	"bytes"
+	"path"
+
 	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/harness/faultmodel"
 	"lockstep/scenarios/internal/harness/judge"
+	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/storage"
+	"lockstep/storage/vfs"
 )
 
 const salvagedMark = "cut messages salvaged"
@@ -32,7 +37,7 @@ func checkSalvage(r *harness.Run, e event.Event, last ha.LogOffset) {
 		return
 	}
 	found := false
-	err := storage.EachSalvaged(r.Disk(e.Node).Clone(), func(f *storage.SalvagedFile) error {
+	err := visitNewestCut(r.Disk(e.Node), func(f *storage.SalvagedFile) error {
 		f.Messages(func(rec *storage.Record) { found = found || rec.Physical == last })
 		return nil
 	})
@@ -46,8 +51,44 @@ func checkSalvage(r *harness.Run, e event.Event, last ha.LogOffset) {
 	}
 }
 
+// visitNewestCut leaves out the files of earlier cuts, which a disk that ignored syncs may have torn since.
+func visitNewestCut(disk *vfs.Mem, visit func(*storage.SalvagedFile) error) error {
+	content, err := vfs.ReadFile(disk.Clone(), storage.NameSalvaged)
+	if err != nil {
+		return err
+	}
+	alone := vfs.NewMem(vfs.MemOptions{})
+	if err := alone.MkdirAll(path.Dir(storage.NameSalvaged)); err != nil {
+		return err
+	}
+	if err := vfs.WriteAtomic(alone, storage.NameSalvaged, content); err != nil {
+		return err
+	}
+	return storage.EachSalvaged(alone, visit)
+}
+
+// lastMessage is the offset of the last message that a broker can read from its log, or 0. That need not be
+// the last one that it has written: a disk that ignores syncs can bring back a tail that was cut.
 func lastMessage(r *harness.Run, node string) (last ha.LogOffset) {
 	group, id := harness.GroupOf(node), r.IDOf(node)
-	r.ScanLog(group, id, r.Truth.MinOffset(group, id), func(rec *checker.Record) { last = rec.Log })
+	first, logs := r.Truth.MinOffset(group, id), judge.Written(r.Truth)
+	r.Truth.Scan(group, id, first, func(rec *checker.Record) {
+		file, offset := place(r, rec.Log)
+		scar, scarred := r.Disk(node).ScarAt(file, offset, rec.Size)
+		rotten := scarred && scar.Cause == vfs.CauseRot // the scan does not check the properties
+		if string(rec.Topic) == setup.Topic && !rotten {
+			last = rec.Log
+		}
+	})
+	if r.Disk(node).Sound() {
+		return last
+	}
+	// Damage ends that scan, and intact messages may follow it.
+	r.ScanLog(group, id, first, func(rec *checker.Record) {
+		written := logs.Cached(group, id, rec.Log, rec.Size)
+		if bytes.Equal(logs.Actual(group, id, rec.Log, rec.Size), written) {
+			last = max(last, rec.Log)
+		}
+	})
 	return last
 }
