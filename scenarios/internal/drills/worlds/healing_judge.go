@@ -13,6 +13,7 @@ import (
 	"lockstep/node/controller"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/harness/faultmodel"
+	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/scenarios/internal/steps"
 	"lockstep/storage"
@@ -71,7 +72,7 @@ func ready(conditions []node.Condition) bool {
 func checkDoubt(r *harness.Run, e event.Event) {
 	l, _ := r.Truth.Counted(e.Node)
 	late := r.Setup.Mode == broker.ModeDLedger && r.Judge.Emptied(e.Node)
-	if l == faultmodel.NoLoss && !late && !r.Truth.Outrun(e.Node) {
+	if l == faultmodel.NoLoss && !late && !r.Truth.Outrun(e.Node) && !judge.CopyInterrupted(r.Truth, e.Node) {
 		r.Fail("members", "needless-doubt", "%s doubts its store, and no fault explains that: %s", e.Node, e.Text)
 	}
 }

@@ -4,9 +4,11 @@ import (
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness/faultmodel"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
+	"lockstep/storage"
 )
 
 // Loss is what faults take from a node, in the terms of the fault model.
@@ -23,6 +25,8 @@ type account struct {
 	led       bool  // in this life, so with ASYNC_FLUSH its acknowledgements rest on its page cache
 	outrun    bool  // retention has passed it, until it has healed
 	diskSince int64 // from when on it has had its present disk; 0 for its first
+
+	copyInterrupted bool // see CopyInterrupted
 }
 
 func (t *Truth) accountOf(node string) *account {
@@ -85,6 +89,9 @@ func (t *Truth) noteLife(l sim.LifeChange) {
 			t.lose(l.Node, faultmodel.ClaimLoss)
 		}
 		a.led = false
+		if a.copyInterrupted { // the reason lasts as long as the doubt that it has caused
+			_, a.copyInterrupted = t.disk(l.Node).DurableSize(storage.NameBrokenClaim)
+		}
 	case sim.Booting, sim.Refused:
 	}
 }
@@ -95,6 +102,23 @@ func (t *Truth) noteRebuild(e event.Event) {
 		a.outrun, a.proposed, a.rejoined = true, false, false
 	}
 }
+
+// noteStart enters a broker that starts with an inherited epoch and no record. In DLedger mode the vote file
+// tells such a log from a lost one.
+func (t *Truth) noteStart(e event.Event) {
+	if !setup.IsBroker(e.Node) || t.mode == broker.ModeDLedger || e.Epoch == 0 || e.Off == 0 {
+		return
+	}
+	// Listing the segments could use up an injected fault.
+	lastFile, _ := t.place(e.Off - 1)
+	if _, hasRecords := t.disk(e.Node).DurableSize(lastFile); !hasRecords {
+		t.accountOf(e.Node).copyInterrupted = true
+	}
+}
+
+// CopyInterrupted reports whether a broker has restarted after it moved its empty log to where its source
+// begins, and before it stored a record. Its files look as if it had lost its first records, so it must doubt them.
+func CopyInterrupted(t *Truth, node string) bool { return t.accountOf(node).copyInterrupted }
 
 // Outrun reports whether retention has passed a slave, and it has not healed since.
 func (t *Truth) Outrun(node string) bool { return t.accountOf(node).outrun }

@@ -147,6 +147,7 @@ func (j *Judge) see(e event.Event) {
 		j.truth.Refresh(e.Group)
 	case event.Started:
 		j.truth.endLog(e.Node, e.Off)
+		j.truth.noteStart(e)
 		j.findTornEntry(e)
 		j.holding.detached[replicaID{e.Group, e.Broker}] = true
 	case event.RebuildNeeded:
