@@ -77,11 +77,13 @@ type Beliefs struct {
 	// A DLedger follower's log equals that of the leader of Term up to Matched.
 	Term    ha.MasterEpoch
 	Matched ha.LogOffset
+	// Confirm is its confirm offset. Unlike that of Status, it stays when the broker halts at a fork.
+	Confirm ha.LogOffset
 }
 
 // Beliefs returns them as of the broker's last fact.
 func (b *Broker) Beliefs() Beliefs {
-	x := Beliefs{Marked: b.repeats.Recent()}
+	x := Beliefs{Marked: b.repeats.Recent(), Confirm: b.log.Confirm()}
 	if m, ok := b.mode.(*dledgerMode); ok {
 		x.Term, x.Matched = m.member.Matched()
 	}

@@ -89,7 +89,7 @@ func (p *keyProbe) ask(node string, from, least ha.LogOffset) {
 			r.Fail("keys", "wrong-code", "%s answers a query for %s with code %d and %d bytes", node, key, f.Head.Code, len(f.Body))
 		}
 		serving, until := r.Judge.Serving(node)
-		l := checker.Lookup{Key: key, Messages: f.Body, Master: serving != 0 || until >= asked, Confirm: machine.Status().Confirm,
+		l := checker.Lookup{Key: key, Messages: f.Body, Master: serving != 0 || until >= asked, Confirm: machine.Beliefs().Confirm,
 			Stored: stored != nil && bytes.Equal(stored, judge.Written(r.Truth).Cached(group, id, at, len(stored))) && r.Load.Used(key)}
 		if name, text := l.Check(); name != "" {
 			r.Fail("keys", name, "%s %s", node, text)
