@@ -14,6 +14,7 @@ import (
 	"lockstep/node/broker"
 	"lockstep/node/wire"
 	"lockstep/node/wire/acl"
+	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/storage"
 )
 
@@ -62,6 +63,8 @@ type tables struct {
 	at       ha.LogOffset
 	changes  []Change
 	inFlight map[popQueue][]int64 // ascending offsets
+	// base is where the newest complete checkpoint begins, or 0. A broker needs the log from there on to derive the rows.
+	base ha.LogOffset
 }
 
 // entryKind is the number of a metadata entry in the log.
@@ -224,11 +227,11 @@ func (t *tables) apply(at ha.LogOffset, body []byte) (changes []Change, differs 
 		t.read(entries)
 	case h.Part == 1 || t.partial != nil && h.Part == t.nextPart:
 		if h.Part == 1 {
-			t.partial = &tables{rows: make(map[Row]string, len(t.rows)), cache: t.cache}
+			t.partial = &tables{rows: make(map[Row]string, len(t.rows)), cache: t.cache, base: at}
 		}
 		t.partial.read(entries)
 		if t.nextPart = h.Part + 1; h.Part == h.Parts {
-			t.inFlight = t.partial.inFlight
+			t.inFlight, t.base = t.partial.inFlight, t.partial.base
 			differs = t.replace(t.partial.rows)
 		}
 	}
@@ -289,7 +292,8 @@ func (w *Watch) CheckTables(name string) bool {
 	if log.end != status.End || status.Written != status.End || status.Cutting {
 		return false
 	}
-	if !log.tables.complete {
+	first, harmed := w.truth.MinOffset(log.group, log.id), judge.Harmed(w.truth.Truth, name)
+	if !log.tables.complete || log.tables.awaitsCheckpoint(first, status.Serving, harmed) {
 		return true
 	}
 	var want []string
@@ -306,6 +310,12 @@ func (w *Watch) CheckTables(name string) bool {
 		w.fail("tables-differ", "%s, compared with its log: %s", name, why)
 	}
 	return true
+}
+
+// awaitsCheckpoint reports a slave whose last checkpoint has gone with a damaged segment (R9). Like a new slave,
+// it has no tables until it copies the next one. A master has no such excuse, nor has a sound disk (M3).
+func (t *tables) awaitsCheckpoint(first ha.LogOffset, serving, harmed bool) bool {
+	return t.base < first && harmed && !serving
 }
 
 // RowsDiffer names the first row that only one of two sorted tables has, or is "".
