@@ -28,6 +28,7 @@ type follower struct {
 	origin  ha.LogOffset // where the log begins anew once it is discarded; 0: it stays
 	gap     ha.LogOffset // what it then misses in front of origin
 	fetch   fetch
+	lag     lag
 }
 
 // newTerm forgets what was known of the last leader's log.
@@ -97,6 +98,9 @@ func (f *follower) receiveAppend(msg *pb.Message, b batch) error {
 	}
 	if term > f.window.term() { // a deposed leader first cuts its open entry
 		f.raft.step(&pb.Message{Type: pb.MsgHeartbeat.Enum(), From: msg.From, To: msg.To, Term: msg.Term})
+	}
+	if term == f.window.term() {
+		f.lag.note(f.matched, index(msg.GetCommit()), f.env.Now.Mono, f.o.SlaveTimeout)
 	}
 	if f.congested() || f.window.unanchored() || f.role.Master() {
 		return nil
@@ -174,11 +178,4 @@ func (f *follower) recordEpochs(entries []entry) {
 			f.env.Emit(event.Event{Kind: event.EpochRecorded, Broker: f.raft.leaderID(), Epoch: e.Term, Off: e.TermStart})
 		}
 	}
-}
-
-// UpToDate reports whether this follower gets its entries from the leader's memory, and has none to fetch.
-// Raft caps a heartbeat's commit index at what the follower has, so that index cannot tell.
-func (m *Member) UpToDate() bool {
-	f := &m.follower
-	return m.role.Following() && !f.rewriting() && f.matched >= max(f.fetch.target, 1) && f.fetch.heard
 }

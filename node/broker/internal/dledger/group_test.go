@@ -100,6 +100,7 @@ func (g *testGroup) hangUp(end endpoint) {
 
 func (g *testGroup) run(d time.Duration) {
 	for end := g.now.Mono.Add(d); g.now.Mono < end; g.now.Mono = g.now.Mono.Add(20 * time.Millisecond) {
+		g.now.Wall += 20
 		for _, m := range g.members {
 			if m.broker != nil {
 				g.settle(m)

@@ -1,0 +1,41 @@
+package dledger
+
+import (
+	"time"
+
+	"lockstep/node"
+)
+
+// lag tells a catch-up from ordinary replication, by the commit index in the leader's appends. That of a
+// heartbeat cannot tell, because Raft caps it at what the follower has. Nor can the way in which an entry
+// travels, because a leader with little traffic pushes entries of any age from its memory.
+type lag struct {
+	// toleratedUntil is shortly after the follower last had all committed entries. Whatever arrives before
+	// then is new, even if a faster follower has let the leader commit it.
+	toleratedUntil node.Time
+	// goal is the entry that ends the catch-up, or 0.
+	goal index
+}
+
+// note takes the commit index of an append, before its entries count as matched.
+func (l *lag) note(matched, commit index, now node.Time, tolerance time.Duration) {
+	switch {
+	case matched >= commit:
+		*l = lag{toleratedUntil: now.Add(tolerance)}
+	case now >= l.toleratedUntil:
+		l.goal = commit
+	}
+}
+
+// holds reports whether an entry of the leader is in the commit log. An append is matched before its records are placed.
+func (f *follower) holds(i index) bool {
+	unplaced := f.window.has(i) && f.window.at(i).End > f.log.End()
+	return i <= f.matched && !unplaced
+}
+
+// UpToDate reports whether this follower gets the leader's entries as they are written.
+func (m *Member) UpToDate() bool {
+	f := &m.follower
+	fetched := f.fetch.heard && f.matched >= max(f.fetch.target, 1)
+	return m.role.Following() && !f.rewriting() && fetched && f.holds(f.lag.goal)
+}
