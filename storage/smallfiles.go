@@ -1,8 +1,10 @@
 package storage
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"path"
 
@@ -44,10 +46,12 @@ func (r *recovery) smallFiles() []smallFile {
 }
 
 // hasRun reports whether a broker of ours has opened this store before, whatever its files hold now.
-// The queue of the barriers tells even if our own folder is lost.
+// The queues of our system topics tell even if our own folder is lost. A log that was copied
+// after retention may have no barrier.
 func hasRun(fsys vfs.FS) (bool, error) {
 	barriers := path.Join(storefs.DirConsumeQueue, BarrierTopic)
-	for _, name := range []string{storefs.NameStore, storefs.NameBoot, storefs.NameFloor, storefs.NameStore + asideSuffix, barriers} {
+	metadata := path.Join(storefs.DirConsumeQueue, MetaTopic)
+	for _, name := range []string{storefs.NameStore, storefs.NameBoot, storefs.NameFloor, storefs.NameStore + asideSuffix, barriers, metadata} {
 		if exists, err := vfs.Exists(fsys, name); exists || err != nil {
 			return exists, err
 		}
@@ -55,14 +59,33 @@ func hasRun(fsys vfs.FS) (bool, error) {
 	return false, nil
 }
 
-// holdsNoData reports a folder without a log, queues or tables, such as a store that was emptied except for its identity file.
+// holdsNoData reports a folder without records, queues or tables, such as a store that was emptied except for its identity file.
 func holdsNoData(fsys vfs.FS) bool {
-	for _, dir := range []string{storefs.DirCommitLog, storefs.DirConsumeQueue, storefs.DirConfig} {
+	for _, dir := range []string{storefs.DirConsumeQueue, storefs.DirConfig} {
 		if names, err := storefs.ListDir(fsys, dir); err != nil || len(names) > 0 {
 			return false
 		}
 	}
-	return true
+	segments, err := storefs.ListDir(fsys, storefs.DirCommitLog)
+	if err != nil || len(segments) > 1 {
+		return false
+	}
+	// A broker allocates its first segment as soon as it has a role.
+	return len(segments) == 0 || beginsBlank(fsys, path.Join(storefs.DirCommitLog, segments[0]))
+}
+
+// beginsBlank reports whether the first page of a file can be read, and holds only zeros.
+func beginsBlank(fsys vfs.FS, name string) bool {
+	f, err := fsys.Open(name)
+	if err != nil {
+		return false
+	}
+	page := make([]byte, vfs.PageSize)
+	_, err = f.ReadAt(page, 0)
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return errors.Join(err, f.Close()) == nil && len(bytes.Trim(page, "\x00")) == 0
 }
 
 // setDamagedAside applies R10. A store that only RocketMQ has used has nothing to replace a file with.
