@@ -67,7 +67,12 @@ func (t *Truth) lose(node string, l Loss) {
 	}
 	a := t.accountOf(node)
 	a.restarted = l == faultmodel.RecordLoss && (a.restarted || a.loss == faultmodel.NoLoss)
-	a.loss, a.proposed, a.rejoined = max(a.loss, l), false, false
+	// A damaged record starts no new incarnation, so no second join would follow the one after a rollback.
+	keepsJoin := l == faultmodel.RecordLoss && a.loss == faultmodel.Untraced
+	if !keepsJoin {
+		a.proposed, a.rejoined = false, false
+	}
+	a.loss = max(a.loss, l)
 	if t.NeedsWitnesses(node, l) && a.since == 0 {
 		a.since = t.now()
 	}

@@ -31,13 +31,13 @@ func proposal(e event.Event, base ha.SetEpoch) string {
 	return fmt.Sprintf("%s/%d/%d/%s", e.Group, e.Epoch, base, e.Set)
 }
 
-// offered notes a proposal; copies of it count from the first.
+// offered notes a proposal; copies of it count from the first. But each has its members
+// noted, because a proposal of the same ids may name newer incarnations.
 func (j *Judge) offered(e event.Event) {
 	key := proposal(e, e.SetEpoch)
-	if _, again := j.holding.proposed[key]; again {
-		return
+	if _, again := j.holding.proposed[key]; !again {
+		j.holding.proposed[key] = j.Ledger.Acked(e.Group)
 	}
-	j.holding.proposed[key] = j.Ledger.Acked(e.Group)
 	for _, id := range e.Set {
 		// Over a half-open connection, the join test rests on an incarnation that has ended.
 		if id == e.Broker || !j.holding.detached[replicaID{e.Group, id}] && j.truth.up(j.truth.Node(e.Group, id)) {

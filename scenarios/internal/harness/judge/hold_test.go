@@ -1,0 +1,41 @@
+package judge
+
+import (
+	"testing"
+
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/scenarios/internal/harness/faultmodel"
+)
+
+func TestRejoinAfterARollback(t *testing.T) {
+	set := ha.NewIDs(1, 2)
+	restart := func(h *history) {
+		h.Restored("a2")
+		h.OnEvent(event.Event{Kind: event.Started, Node: "a2", Broker: 2})
+		h.OnEvent(event.Event{Kind: event.BrokerRegistered, Node: "c1", Group: group, Broker: 2, Text: "new"})
+	}
+	follow := func(h *history) { h.OnEvent(event.Event{Kind: event.Following, Node: "a2"}) }
+	propose := func(h *history) { h.offered(event.Event{Group: group, Broker: 1, Epoch: 1, SetEpoch: 1, Set: set}) }
+	rot := func(h *history) { h.truth.lose("a2", faultmodel.RecordLoss) }
+	type steps []func(*history)
+	for name, c := range map[string]struct {
+		steps steps
+		want  bool
+	}{
+		"proposed only before it follows":  {steps{restart, propose, propose, follow}, false},
+		"the same ids are proposed again":  {steps{restart, propose, follow, propose}, true},
+		"a record rots after the proposal": {steps{restart, follow, propose, rot}, true},
+		"a rollback after the proposal":    {steps{restart, follow, propose, restart, follow}, false},
+	} {
+		h := newHistory(t)
+		h.truth.up = func(string) bool { return true }
+		for _, step := range c.steps {
+			step(h)
+		}
+		h.entered(event.Event{Kind: event.SetAltered, Group: group, Broker: 1, Epoch: 1, SetEpoch: 2, Set: set})
+		if got := h.truth.Rejoined("a2"); got != c.want {
+			t.Errorf("%s: rejoined is %v", name, got)
+		}
+	}
+}
