@@ -34,16 +34,18 @@ func MajorityRolledBack(j *Judge) { j.fork = &fork{kept: map[string]bool{}} }
 
 // noteFork looks for an act of the controllers that their lost record would have ruled out.
 func (j *Judge) noteFork(e event.Event) {
-	if j.fork == nil || j.fork.at != 0 || !setup.IsController(e.Node) || e.Group == "" {
+	if j.fork == nil || !setup.IsController(e.Node) || e.Group == "" {
 		return
 	}
-	lost := j.truth.Group(e.Group).lost
-	if lost == nil {
+	g := j.truth.Group(e.Group)
+	lost := g.lost
+	if lost == nil || g.forked {
 		return
 	}
 	servesReplaced := e.Kind == event.LeaseGranted && e.Epoch < lost.Epoch
 	reusesEpoch := (e.Kind == event.Elected || e.Kind == event.SetAltered) && e.SetEpoch <= lost.SetEpoch
-	if servesReplaced || (reusesEpoch && !j.committedBefore(e)) {
+	g.forked = servesReplaced || (reusesEpoch && !j.committedBefore(e))
+	if g.forked && j.fork.at == 0 {
 		j.fork.at = e.At
 		j.Marks[ForkMark]++
 	}

@@ -35,6 +35,9 @@ func (j *Judge) takesLostPlace(e event.Event) bool {
 // outranks reports whether the known record stays in force beside one that a controller shows. That one is
 // older, or has another set in the place of a lost one.
 func (g *groupTruth) outranks(rec *controller.Record) bool {
+	if g.forked && rec.Elected() {
+		return false
+	}
 	if rec.Epoch != g.last.Epoch {
 		return rec.Epoch < g.last.Epoch
 	}

@@ -53,6 +53,10 @@ type groupTruth struct {
 	lost *controller.Record // what last was when the controllers were rolled back
 	seen uint64             // log index that last covers
 
+	// forked is set once a rolled-back majority has acted on its record of this group. That record is in
+	// force from then on, also in an older epoch: the disks that could disprove it may be gone.
+	forked bool
+
 	begun   ha.MasterEpoch // the highest epoch that a broker has begun to lead
 	void    []voidElection // see takesLostPlace
 	expired ha.LogOffset   // see Expired
