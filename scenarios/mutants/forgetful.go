@@ -101,7 +101,7 @@ var _ = add(
 		Why:  "a returning controller's snapshot replaces what the others have committed without it",
 		File: consensusDir + "branch.go",
 		Old:  "return rf.Applied, rf.snapshotOfOtherBranch(m)", New: "return 0, false",
-		Drills: []string{"R"}, Seeds: 1000,
+		Drills: []string{"R"}, Seeds: 1000, Plan: "snapshot-of-a-lost-branch",
 	},
 	Mutant{
 		Name: "deposed-master-takes-a-doubted-set", Rule: "P28",
