@@ -20,7 +20,7 @@ func init() {
 		d := &deadLetters{scope: &scope{tool: t}}
 		list := &cobra.Command{Use: "list GROUP", Short: "List the dead letters that were not replayed yet, oldest first", Args: cobra.ExactArgs(1), RunE: d.run(d.list)}
 		replay := &cobra.Command{Use: "replay GROUP", Short: "Deliver dead letters to their group again", Args: cobra.ExactArgs(1), RunE: d.change(d.replay),
-			Long: `Deliver dead letters to their group again, through its retry topic and with all retries.
+			Long: `Deliver dead letters to their group again, with all retries.
 No other group gets them. The broker remembers how far a replay came, so repeat the command to go on.
 A replay with --id or --all is not remembered.`}
 		c := d.flags(parent("dlq", "List and replay a consumer group's dead letters", list, replay))

@@ -16,7 +16,7 @@ import (
 const manyRepairs = 3
 
 var (
-	replaceDisk = remedy{"Nothing is lost. Check the disk and the memory of this host, and replace them while the other replicas are healthy.", "a-disk-is-full-slow-or-damaged"}
+	replaceDisk = remedy{"Check the disk and the memory of this host, and replace them while the other replicas are healthy.", "a-disk-is-full-slow-or-damaged"}
 	awaitPeers  = remedy{"Keep the group's other brokers running, and do what the reason says.", "a-disk-is-full-slow-or-damaged"}
 	fixExit     = remedy{"Do what the reason says, and then start the broker.", "a-disk-is-full-slow-or-damaged"}
 	checkStore  = remedy{"Check that controllerStorePath is right and mounted, and do what the reason says.", "the-controllers-lose-their-quorum"}
