@@ -24,6 +24,7 @@ type account struct {
 
 	led       bool  // in this life, so with ASYNC_FLUSH its acknowledgements rest on its page cache
 	outrun    bool  // retention has passed it, until it has healed
+	followed  bool  // it has followed a master since retention passed it
 	diskSince int64 // from when on it has had its present disk; 0 for its first
 
 	copyInterrupted bool // see CopyInterrupted
@@ -104,7 +105,8 @@ func (t *Truth) noteLife(l sim.LifeChange) {
 // noteRebuild enters a slave that empties its store, if retention can explain that. All that it held has expired, so it loses nothing.
 func (t *Truth) noteRebuild(e event.Event) {
 	if a := t.accountOf(e.Node); t.setup.Reserved > 0 && t.Expired(e.Group) > 0 {
-		a.outrun, a.proposed, a.rejoined = true, false, false
+		a.outrun = true
+		a.followed, a.proposed, a.rejoined = false, false, false
 	}
 }
 
@@ -128,10 +130,17 @@ func CopyInterrupted(t *Truth, node string) bool { return t.accountOf(node).copy
 // Outrun reports whether retention has passed a slave, and it has not healed since.
 func (t *Truth) Outrun(node string) bool { return t.accountOf(node).outrun }
 
-// EndOutrun notes that such a slave has healed, if a set has taken it back.
+// EndOutrun notes that such a slave is ready and has no doubt. It has healed if its group has taken it back.
 func (t *Truth) EndOutrun(node string) {
 	a := t.accountOf(node)
-	a.outrun = a.outrun && !a.rejoined
+	switch t.mode {
+	case broker.ModeClassic: // a slave is ready even before it has emptied its store
+		a.outrun = a.outrun && !a.followed
+	case broker.ModeDLedger: // a member is not ready until it has caught up
+		a.outrun = false
+	default:
+		a.outrun = a.outrun && !a.rejoined
+	}
 }
 
 // Counted is the loss of a node that has not been forgiven, and since when it has needed witnesses, or 0.

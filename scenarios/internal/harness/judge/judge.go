@@ -160,6 +160,7 @@ func (j *Judge) see(e event.Event) {
 		j.broker(e.Node).follows = false
 	case event.Following:
 		j.broker(e.Node).follows = true
+		j.truth.accountOf(e.Node).followed = true
 		delete(j.holding.detached, replicaID{e.Group, j.truth.ID(e.Node)})
 		j.Ledger.Resumed(e.Group, j.truth.ID(e.Node))
 	case event.BarrierAppended:
