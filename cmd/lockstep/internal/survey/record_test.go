@@ -58,3 +58,15 @@ func TestWaitOfTheControllersIsAFindingWhileTheMasterIsWell(t *testing.T) {
 		t.Error(findings)
 	}
 }
+
+func TestNoReplicaMayStopWhileTheControllersWait(t *testing.T) {
+	for _, wait := range []string{"", "a former master may still hold a lease"} {
+		cluster := sample(func(cluster *Cluster, _ *health.Master) { cluster.Groups[0].record.Blocked = wait })
+		for _, b := range cluster.Groups[0].Brokers {
+			said := strings.Join(cluster.Objections([]string{b.Addr}), "\n")
+			if (said == "") != (wait == "") || !strings.Contains(said, wait) {
+				t.Errorf("stop %s during the wait %q: %q", b.Addr, wait, said)
+			}
+		}
+	}
+}
