@@ -71,21 +71,23 @@ func holdsNoData(fsys vfs.FS) bool {
 		return false
 	}
 	// A broker allocates its first segment as soon as it has a role.
-	return len(segments) == 0 || beginsBlank(fsys, path.Join(storefs.DirCommitLog, segments[0]))
+	return len(segments) == 0 || isBlank(fsys, path.Join(storefs.DirCommitLog, segments[0]))
 }
 
-// beginsBlank reports whether the first page of a file can be read, and holds only zeros.
-func beginsBlank(fsys vfs.FS, name string) bool {
+// isBlank reports whether a whole file can be read, and holds only zeros.
+func isBlank(fsys vfs.FS, name string) bool {
 	f, err := fsys.Open(name)
 	if err != nil {
 		return false
 	}
-	page := make([]byte, vfs.PageSize)
-	_, err = f.ReadAt(page, 0)
-	if errors.Is(err, io.EOF) {
-		err = nil
+	const chunkBytes = 64 << 10
+	chunk, blank := make([]byte, chunkBytes), true
+	for at := int64(0); blank && err == nil; at += chunkBytes {
+		var n int
+		n, err = f.ReadAt(chunk, at)
+		blank = bytes.Count(chunk[:n], []byte{0}) == n
 	}
-	return errors.Join(err, f.Close()) == nil && len(bytes.Trim(page, "\x00")) == 0
+	return f.Close() == nil && blank && errors.Is(err, io.EOF)
 }
 
 // setDamagedAside applies R10. A store that only RocketMQ has used has nothing to replace a file with.

@@ -56,3 +56,15 @@ func TestSystemQueuesShowThatAStoreHasRun(t *testing.T) {
 		}
 	}
 }
+
+func TestBytesBehindAZeroedPageAreData(t *testing.T) {
+	for _, zeros := range []int{vfs.PageSize, 200_000} {
+		fsys := vfs.NewMem(vfs.MemOptions{})
+		segment := append(make([]byte, zeros), 1)
+		err := errors.Join(vfs.MkdirAllSync(fsys, storefs.DirCommitLog),
+			vfs.WriteAtomic(fsys, storefs.DirCommitLog+"/00000000000000000000", segment))
+		if err != nil || holdsNoData(fsys) {
+			t.Errorf("a segment with data behind %d zeros counts as blank (%v)", zeros, err)
+		}
+	}
+}
