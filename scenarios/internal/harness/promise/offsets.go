@@ -33,15 +33,12 @@ func readCommit(h *wire.UpdateOffsetRequest) *Claim {
 	row, want := queueRow("offset", h.ConsumerGroup, h.Topic, h.QueueID), strconv.FormatInt(h.CommitOffset, 10)
 	return &Claim{About: strings.TrimPrefix(string(row), "offset ") + "=" + want, Row: row, Value: want,
 		Witnesses: func(_ *wire.Frame, log View) ([]ha.LogOffset, bool) {
-			if at, ok := log.Sets(row, func(value string) bool { return value == want || slices.Contains(log.Later, value) }); ok {
-				return at, true
+			at, logged := log.Sets(row, func(value string) bool { return value == want || slices.Contains(log.Later, value) })
+			// A record behind the one that dropped this commit belongs to another commit.
+			if dropped, ok := dropsCommit(log, h); ok && (!logged || len(at) > 0 && dropped < at[0]) {
+				return []ha.LogOffset{dropped}, true
 			}
-			for _, c := range log.Changes { // a deletion takes the commits that wait with it
-				if c.At >= log.From && (c.Row == offsetsRow(h.ConsumerGroup) || c.Row == topicRow(h.Topic) && c.Value == "") {
-					return []ha.LogOffset{c.At}, true
-				}
-			}
-			return nil, false
+			return at, logged
 		},
 		// A classic slave keeps commits in memory, and a reset overtakes those that are under way.
 		Unlogged: func(w *Watch, made Made) bool {
@@ -49,6 +46,17 @@ func readCommit(h *wire.UpdateOffsetRequest) *Claim {
 		},
 		Kept: func(w *Watch, made Made) { w.offsets.kept(row, made) },
 	}
+}
+
+// dropsCommit finds the first deletion since a commit arrived. It drops the commits that wait.
+func dropsCommit(log View, h *wire.UpdateOffsetRequest) (ha.LogOffset, bool) {
+	for _, c := range log.Changes {
+		deletes := c.Row == offsetsRow(h.ConsumerGroup) || c.Row == topicRow(h.Topic) && c.Value == ""
+		if c.At >= log.From && deletes {
+			return c.At, true
+		}
+	}
+	return 0, false
 }
 
 // readReset claims the offsets that the answer lists, and the open resets that redirect consumers to them (M11).
