@@ -36,3 +36,33 @@ func TestLateReadAfterWipe(t *testing.T) {
 		}
 	}
 }
+
+// A slave serves a message that its master, broker 1, no longer has.
+func TestSlaveReadAfterItsMastersLoss(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		policy Policy
+		fault  func(l *Ledger)
+		last   ha.BrokerID
+		want   string
+	}{
+		{"the disk ignored syncs", all, func(l *Ledger) { l.Harmed("g", 1) }, 2, ""},
+		{"the page cache is lost", received, func(l *Ledger) { l.PowerLost("g", 1) }, 2, ""},
+		{"a failed sync dropped pages", received, func(l *Ledger) { l.SyncDropped("g", 1) }, 2, ""},
+		{"a power loss takes nothing synced", all, func(l *Ledger) { l.PowerLost("g", 1) }, 2, "seen-lost"},
+		{"another disk is harmed", all, func(l *Ledger) { l.Harmed("g", 3) }, 2, "seen-lost"},
+		{"the last master lacks it", all, func(l *Ledger) { l.Harmed("g", 1) }, 1, "seen-lost"},
+	} {
+		rec, w := record("a", 0, 0), newWorld()
+		w.put(2, rec, true)
+		l := NewLedger(w)
+		l.SetPolicy("g", c.policy)
+		l.Promoted(Promotion{Group: "g", Master: 1, Epoch: 1})
+		c.fault(l)
+		l.Served("g", 2, 0, rec, 1e9)
+		l.Final(Promotion{Group: "g", Master: c.last})
+		if got := names(l.Findings()); got != c.want {
+			t.Errorf("%s: %q, want %q", c.name, got, c.want)
+		}
+	}
+}

@@ -123,7 +123,7 @@ type account struct {
 	reads        []*message     // promised to consumers and by Stored, in order
 	promoted     Promotion      // the newest
 	firstOfLost  ha.LogOffset   // the highest first offset of any store that was lost
-	wiped        bool           // its master has lost its store since
+	masterRobbed bool           // a fault may have taken bytes from its master since
 	uncleanEpoch ha.MasterEpoch // the newest that began with an unclean election
 	terms        map[ha.MasterEpoch]*term
 }

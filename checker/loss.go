@@ -21,7 +21,6 @@ func (l *Ledger) StoreLost(group string, b ha.BrokerID, why string) {
 func (l *Ledger) StoreDamaged(group string, b ha.BrokerID, why string) {
 	l.rob(replicaOf{group, b})
 	a := l.account(group)
-	a.wiped = a.wiped || a.promoted.Master == b
 	if a.policy.Reserved > 0 {
 		a.firstOfLost = max(a.firstOfLost, l.truth.MinOffset(group, b))
 	}
@@ -180,7 +179,7 @@ func (l *Ledger) Promoted(p Promotion) {
 		a.term(p.Epoch).unclean = &unclean
 	}
 	if p.Epoch >= a.promoted.Epoch { // one that takes up its epoch late decides nothing later
-		a.promoted, a.wiped = p, false
+		a.promoted, a.masterRobbed = p, false
 	}
 	l.check(p)
 }
@@ -218,10 +217,10 @@ func (l *Ledger) overtaken(m *message) {
 		return
 	}
 	p := m.account.promoted
-	// A store that was lost since says nothing of the log that was promoted. If Raft, the
+	// A store that has lost bytes since says nothing of the log that was promoted. If Raft, the
 	// epochs or a slave's delivery place the message in that log, the next promotion and the final check demand it.
 	inherited := m.account.policy.Majority || m.ack.Epoch == 0 || p.Epochs != nil && !p.forkedBefore(m)
-	if m.account.wiped && inherited {
+	if m.account.masterRobbed && inherited {
 		return
 	}
 	if fork := l.uncleanFork(m, &p); fork != nil {
@@ -408,6 +407,8 @@ func (m *message) story(p *Promotion) string {
 func (l *Ledger) rob(r replicaOf) {
 	l.faults++
 	l.damaged[r] = l.faults
+	a := l.account(r.group)
+	a.masterRobbed = a.masterRobbed || a.promoted.Master == r.broker
 }
 
 // robbed reports whether a fault may have taken a replica's copy after it had acknowledged it.
