@@ -162,6 +162,12 @@ func (c *Cluster) diagnoseLinks() (list []Finding) {
 
 func (g *Group) subject(b *Broker) string { return g.NameOf(b) + " at " + b.Addr }
 
+// controllersWait reports whether the controllers wait to elect or confirm the master of a running group.
+// The record of a group that has left controller mode waits for ever, and means nothing.
+func (g *Group) controllersWait() bool {
+	return g.record.Blocked != "" && g.Mode() == health.ModeController
+}
+
 // awaitsControllers reports whether a wait of the controllers explains why the group takes no sends.
 func (g *Group) awaitsControllers() bool {
 	return g.record.Blocked != "" && g.State == health.Unwritable && g.Cause != health.CauseMasterDisk
@@ -186,7 +192,7 @@ func (g *Group) diagnose(uniqueName string) (list []Finding) {
 			r.next += " " + RetirementAdvice(uniqueName)
 		}
 		list = append(list, r.finding("group "+g.Name, string(g.State)+": "+g.Reason))
-	} else if g.record.Blocked != "" { // the master may be using up its last lease
+	} else if g.controllersWait() { // the master may be using up its last lease
 		list = append(list, awaitControllers.finding("group "+g.Name, "sends may stop; the controllers say: "+g.record.Blocked))
 	}
 	for _, b := range g.Brokers {

@@ -70,3 +70,18 @@ func TestNoReplicaMayStopWhileTheControllersWait(t *testing.T) {
 		}
 	}
 }
+
+func TestRecordOfAGroupThatLeftControllerModeHoldsNothingUp(t *testing.T) {
+	cluster := sample(func(cluster *Cluster, _ *health.Master) {
+		cluster.Groups[0].record.Blocked = "waiting for brokers [1 2 3]"
+		for _, b := range cluster.Groups[0].Brokers {
+			b.Mode = health.ModeClassic
+		}
+	})
+	if findings := cluster.Diagnose(); len(findings) != 0 {
+		t.Error(findings)
+	}
+	if objections := cluster.Objections([]string{"b2"}); len(objections) != 0 {
+		t.Error(objections)
+	}
+}

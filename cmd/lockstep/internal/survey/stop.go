@@ -92,7 +92,7 @@ func (c *Cluster) groupObjection(g *Group, stop stopping) string {
 		return "runs RocketMQ, whose replication is not checked; lockstep admin migrate drain says when the whole group may go"
 	case g.State == health.Unwritable:
 		return "is unwritable: " + g.Reason
-	case g.record.Blocked != "": // the election that follows may need every replica
+	case g.controllersWait(): // the election that follows may need every replica
 		return "waits for the controllers: " + g.record.Blocked
 	case g.Mode() == health.ModeController && (g.Master.Master.ControllersLost || c.votersLeft(stop) < c.Majority()):
 		return "needs a controller quorum to change its master or SyncStateSet"
