@@ -49,7 +49,8 @@ func (cs *Service) checkLocks() {
 			count, bytes = count+1, bytes+lockBytes(group, k, lock.client)
 			owner, replicated := logged[metadata.LockKey{Group: group, Topic: k.Topic, Queue: k.ID}]
 			invariant.That(!replicated || owner.Client == lock.client, "%s holds %v of %s, and the log gives it to %s", lock.client, k, group, owner.Client)
-			invariant.That(lock.until <= g.until && lock.asked <= l.arrivals, "the lock of %v outlasts those of its group %s", k, group)
+			invariant.That(lock.until <= g.until, "the lock of %v outlasts those of its group %s", k, group)
+			invariant.That(lock.asked <= cs.lockArrivals, "the next unlock of %v would count as older than its lock in group %s", k, group)
 		}
 	}
 	invariant.That(count == l.count && bytes == l.bytes, "%d locks have %d bytes; counted are %d and %d", count, bytes, l.count, l.bytes)

@@ -60,8 +60,8 @@ type LockRequest struct {
 
 // LockArrives gives a request its place in the order of arrival.
 func (cs *Service) LockArrives() LockRequest {
-	cs.locks.arrivals++
-	return LockRequest{cs, cs.locks.arrivals}
+	cs.lockArrivals++
+	return LockRequest{cs, cs.lockArrivals}
 }
 
 // ServeLock answers code 41 with the queues the client now holds. A new lock is granted

@@ -16,7 +16,6 @@ type queueLocks struct {
 	groups    map[string]*groupLocks
 	count     int
 	bytes     int // of their names, which a checkpoint repeats for each
-	arrivals  lockArrival
 	swept     node.Time
 	nextSweep node.Time // when ended locks are removed from the log
 

@@ -27,6 +27,9 @@ type Service struct {
 	unmoved  unmovedMembers
 	pullSlab []wire.PullResponse // pull answers, allocated in blocks
 	served   Counts
+
+	// lockArrivals outlives the locks, because a request can wait for its turn across a change of role.
+	lockArrivals lockArrival
 }
 
 // Connect sets what this part works with. It comes before any other call.
