@@ -4,8 +4,8 @@
 // # Lost files
 //
 //   - Without brokerIdentity, the broker gets its id back from the controllers. If the file was
-//     removed, and the broker got that id at another address or before a rebuild, it exits with 64 and
-//     prints the line to write into the file.
+//     removed and the store has another address now, it may be a copy. The broker then exits with 64
+//     and prints the line to write into the file.
 //   - Without lockstep/store, the store id is restored from lockstep/boot or the clean-stop mark. If
 //     neither names it, the broker exits with 64 and prints the remedy.
 //   - Without lockstep/boot, the counter is restored from the clean-stop mark, or raised by the

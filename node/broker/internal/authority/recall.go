@@ -12,8 +12,9 @@ import (
 
 // A store that has run before and has no broker id may have lost its identity file. Under
 // a new id it would be a stranger to the set that waits for it. So it looks up its store
-// id in the group's record and applies again for the id found there. The application
-// succeeds only from the same address, which tells the store from a copy of it.
+// id in the group's record, and takes the id found there if that last registered at this
+// address, which tells the store from a copy of it. Otherwise it applies for the id again.
+// That succeeds only for the store that first got the id, and at the address where it did.
 // Operators remove the file from a copy, but they do not damage it: a store whose file
 // was damaged takes the id at any address, as it would have with the file.
 //
@@ -49,6 +50,8 @@ func (ln *Link) recallAnswer(f *wire.Frame) {
 	}
 	unproven := ln.store.UnprovenID()
 	switch {
+	case unproven == 0 && g.recalled && h.AtAddress.Has(g.applied):
+		ln.takeID(g.applied)
 	case unproven == 0:
 	case provenID(unproven, ln.store.ID().Store, g.recalled, &h):
 		ln.takeID(unproven)
@@ -87,7 +90,7 @@ func (ln *Link) noteDroppedID(id ha.BrokerID, why string) {
 func (ln *Link) recallRefused() {
 	id := ln.reg.applied
 	ln.env.Leaving = &node.Exit{Code: node.ExitRefused, Reason: fmt.Sprintf(
-		"%s is missing and the controllers know this store as broker %d, which got its id at another address or before a rebuild: "+
+		"%s is missing and the controllers know this store as broker %d, which they cannot confirm at this address: "+
 			"if this is that broker, write %s into that file in storePathRootDir; if the store is a copy, start with an empty one",
 		storage.NameIdentity, id, storage.EncodeIdentity(ln.o.BrokerClusterName, ln.o.BrokerName, id))}
 }

@@ -11,10 +11,13 @@ import (
 )
 
 // recalling returns the link of a broker without an id that has read a record with the set {2}.
-func recalling(members ...ha.Incarnation) *Link {
+func recalling(members ...ha.Incarnation) *Link { return recallingAt(nil, members...) }
+
+// recallingAt is the same where some ids last registered at the broker's address.
+func recallingAt(here ha.IDs, members ...ha.Incarnation) *Link {
 	ln := newLink(storage.Identity{Store: "aa", Boot: 2})
 	f := wire.NewResponse(&wire.Head{Code: wire.ReqGetReplicaInfo}, wire.CodeSuccess,
-		wire.ReplicaInfoResponse{MasterView: wire.MasterView{Members: members}},
+		wire.ReplicaInfoResponse{MasterView: wire.MasterView{Members: members}, AtAddress: here},
 		wire.MarshalBody(wire.SyncStateSetBody{SyncStateSet: ha.NewIDs(2)}))
 	ln.recallAnswer(&f)
 	return ln
@@ -35,5 +38,23 @@ func TestRecalledIDIsKeptOrBrokerStops(t *testing.T) {
 	ln.applyIDAnswer(wire.CodeBrokerIDInvalid)
 	if x := ln.env.Leaving; x == nil || x.Code != node.ExitRefused || !strings.Contains(x.Reason, "write c#g#2") {
 		t.Errorf("exit %+v, want a refusal with the file's content", x)
+	}
+}
+
+// An application would fail for a store that has inherited its id from a wiped one.
+func TestStoreTakesItsIDWhereItLastRegistered(t *testing.T) {
+	for name, c := range map[string]struct {
+		store ha.StoreID
+		here  ha.IDs
+		want  registrarStep
+	}{
+		"its own address":          {"aa", ha.NewIDs(2), stepSaveID},
+		"a neighbour's address":    {"aa", ha.NewIDs(1), stepApplyID},
+		"another store's id there": {"bb", ha.NewIDs(2), stepNextID},
+	} {
+		ln := recallingAt(c.here, ha.Incarnation{Broker: 2, Store: c.store, Boot: 1})
+		if took := ln.store.ID().Broker == 2; ln.reg.step != c.want || took != (c.want == stepSaveID) {
+			t.Errorf("%s: step %d, id %d", name, ln.reg.step, ln.store.ID().Broker)
+		}
 	}
 }
