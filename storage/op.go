@@ -104,8 +104,8 @@ type Op struct {
 	Sync bool
 	// WholePages, OpRepair: unreadable bytes that share a page with the copy become zeros.
 	WholePages bool
-	// Salvaged: OpCopy returns the one record that a cut has kept from Off, if any. OpRepair takes
-	// such a record, and fails with ErrInvalid unless the damaged bytes show that it is the same.
+	// Salvaged: OpCopy returns the record that a cut has kept from Off, if any, and further ones within Max behind it.
+	// OpRepair takes them as far as this log shows that they are its own, and otherwise fails with ErrInvalid.
 	Salvaged bool
 	// FindRemoved, OpUsage: also list the segments whose files have gone, and close those that end at or below Off.
 	FindRemoved bool

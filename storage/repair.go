@@ -6,7 +6,6 @@ import (
 	"hash/crc32"
 	"strings"
 
-	"lockstep/internal/ha"
 	"lockstep/storage/internal/commitlog"
 	"lockstep/storage/internal/record"
 	"lockstep/storage/internal/salvage"
@@ -65,7 +64,7 @@ func (s *Store) doRepair(res *Result) (err error) {
 func (s *Store) copyRecords(res *Result) error {
 	op, reader := &res.Op, s.puller.Reader
 	if op.Salvaged {
-		res.Bytes = salvage.RecordAt(s.fsys, op.Off)
+		res.Bytes = salvage.RecordsAt(s.fsys, op.Off, min(op.Max, MaxCopyBytes))
 		return nil
 	}
 	from := int64(op.Off)
@@ -111,10 +110,14 @@ func (s *Store) repair(res *Result) error {
 	if s.stoppedAt != nil && s.stoppedAt.Stale {
 		return s.proveEpochs(op)
 	}
-	if op.Salvaged && !s.restoredBy(op.Blob, op.Off) {
-		return fmt.Errorf("%w: the salvaged record is not the damaged one at %d", ErrInvalid, op.Off)
+	copied := op.Blob
+	if op.Salvaged {
+		copied = salvage.Proven(s.puller.Reader, copied, op.Off, storefs.LogOff(end))
+		if len(copied) == 0 {
+			return fmt.Errorf("%w: nothing shows that the salvaged record is the damaged one at %d", ErrInvalid, op.Off)
+		}
 	}
-	records, next, err := s.puller.Reader.Repair(int64(op.Off), op.Blob, min(end, int64(op.Dispatched)), op.WholePages)
+	records, next, err := s.puller.Reader.Repair(int64(op.Off), copied, min(end, int64(op.Dispatched)), op.WholePages)
 	res.Offset = int64(records)
 	if records > 0 && (s.stoppedAt == nil || next < int64(s.stoppedAt.Synced)) {
 		_, behind := s.puller.Reader.Copy(next, next+1)
@@ -125,12 +128,6 @@ func (s *Store) repair(res *Result) error {
 		res.Readable = storefs.LogOff(min(readable, next))
 	}
 	return err
-}
-
-// restoredBy reports whether kept is one record, and the one that was written at an offset.
-func (s *Store) restoredBy(kept []byte, at ha.LogOffset) bool {
-	found, own := record.Next(kept, at, record.Check{MaxRecord: len(kept), Segment: s.o.Segment}), make([]byte, len(kept))
-	return found.Kind == record.FoundRecord && found.Size == len(kept) && s.puller.Reader.Fill(own, int64(at)) == nil && salvage.Restores(&found.Record, own)
 }
 
 // recreate performs an OpRecreate.

@@ -324,11 +324,7 @@ func TestTruncationsAreSalvaged(t *testing.T) {
 func TestSalvagedRecordRepairsOnlyItself(t *testing.T) {
 	whole, peer := wholeStore(t, 12)
 	want, _ := DecodeRecord(peer.stored[8])
-	twin := bytes.Clone(want.Raw) // as a later master would store the same message
-	prepared, err := PrepareRecord(nil, &Draft{Topic: string(want.Topic), QueueID: want.QueueID, Flag: want.Flag, SysFlag: want.SysFlag, BornMillis: want.BornMillis,
-		BornHost: want.BornHost(), StoreHost: want.StoreHost(), Body: want.Body, Properties: want.Properties[:bytes.LastIndex(want.Properties, []byte(PropCRC))], PropCRC: true})
-	succeed(t, err)
-	prepared.Place(twin, want.QueueOffset, want.Physical, want.StoreMillis+1)
+	twin := storedLater(t, want)
 	before := whole.CrashClone(vfs.PowerLoss, vfs.KeepNothing)
 	peer.truncate(physical(peer.stored[7]))
 	peer.truncate(physical(peer.stored[6])) // a newer cut, which lacks it
@@ -357,7 +353,7 @@ func FuzzSalvaged(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) {
 		fsys := vfs.NewMem(vfs.MemOptions{})
 		succeed(t, errors.Join(fsys.MkdirAll(storefs.DirLockstep), vfs.WriteAtomic(fsys, NameSalvaged, text)))
-		if kept := salvage.RecordAt(fsys, 0); !bytes.Contains(text, kept) {
+		if kept := salvage.RecordsAt(fsys, 0, 1<<20); !bytes.Contains(text, kept) {
 			t.Fatal("the record is not in the file")
 		}
 		err := EachSalvaged(fsys, func(f *SalvagedFile) error {

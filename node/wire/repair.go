@@ -21,6 +21,8 @@ type ReadLogRequest struct {
 	Digest  int64 `ext:"digest"`
 	// Salvaged also accepts a record that was cut from behind the log's end.
 	Salvaged bool `ext:"salvaged"`
+	// SalvagedRun also accepts the cut records that follow it. An earlier release ignores it.
+	SalvagedRun bool `ext:"salvagedRun"`
 	// Expiry asks for an ExpiryOpinion as the body, in place of records. An earlier release sends none.
 	Expiry bool `ext:"expiry"`
 	// SearchEnd, if it lies behind Offset, asks only for the first intact record that begins between the two,
@@ -51,7 +53,7 @@ type ReadLogResponse struct {
 	Damaged bool `ext:"damaged"` // the record behind the body cannot be read
 	Equal   bool `ext:"equal"`   // the digests are
 	Inside  bool `ext:"inside"`  // the offset lies inside a valid record
-	// Salvaged: the body is one record that was cut, of an unknown epoch.
+	// Salvaged: the records of the body were cut, and their epoch is unknown.
 	Salvaged bool `ext:"salvaged"`
 }
 

@@ -65,6 +65,13 @@ var _ = add(
 		Drills: []string{"D9"}, Seeds: 100,
 	},
 	Mutant{
+		Name: "salvage-serves-one-record", Rule: "R7",
+		Why:  "A bad sector stays, because no later record proves its salvaged copy.",
+		File: "node/broker/internal/repair/holes.go",
+		Old:  "SalvagedRun: true", New: "SalvagedRun: false",
+		Drills: []string{"R"}, Seeds: 1000, Plan: "salvaged-copy-of-a-bad-sector",
+	},
+	Mutant{
 		Name: "emptied-log-has-a-position", Rule: "P19",
 		Why:  "An emptied store wins an unclean election, and the replicas with the log cannot follow it.",
 		File: recoveryPart + "log.go",

@@ -125,16 +125,7 @@ func Keep(fsys vfs.FS, log *commitlog.Reader, from, to int64, reason string) (*K
 	head := len(text)
 	text = append(text, make([]byte, max(stop-from, 0))...)
 	f := File{Offset: storefs.LogOff(from), Reason: reason, log: text[head:]}
-	for off := from; off < stop; {
-		next := min(stop, log.Log.SegmentEnd(off))
-		if log.Fill(f.log[off-from:next-from], off) != nil {
-			next = min(next, off-off%vfs.PageSize+vfs.PageSize)
-			if page := f.log[off-from : next-from]; log.Fill(page, off) != nil {
-				clear(page)
-			}
-		}
-		off = next
-	}
+	fillReadable(log, f.log, from)
 	kept := &Kept{From: f.Offset, To: storefs.LogOff(stop), Undelivered: f.Undelivered()}
 	if f.Messages(func(*record.Record) { kept.Messages++ }) == 0 && kept.Messages == 0 && stop == to {
 		return nil, nil

@@ -14,8 +14,8 @@
 // maxHaTransferByteInSecond limits both. A record that nobody has supplied is asked for again after 0.5
 // to 30 s, and whenever a broker starts. The command "doctor" names a broker with three repaired
 // records within seven days. Records of a missing or shortened segment do not count. A replica also
-// gets a damaged record from its salvaged files. It takes that copy only if the property CRC, or all
-// the rest, equals what it can still read.
+// gets a damaged record from its salvaged files. It takes that copy only if what it can still read of
+// that record, or of a later one in its segment, is equal.
 //
 // A slave finds a fork by sending the master a digest of each confirmed range that its scrub has read.
 // If they differ, both first repair their own damage. A DLedger member also checks each new leader's

@@ -112,7 +112,7 @@ func (hs *holes) settle() {
 		h := slices.MinFunc(hs.list, func(a, b *hole) int { return int(a.next.Sub(b.next) / time.Millisecond) })
 		h.pause = min(max(2*h.pause, firstRetry), lastRetry)
 		h.asked, h.next, hs.nextAsk = max(now, 1), now.Add(h.pause), now.Add(askPause)
-		request := wire.ReadLogRequest{Offset: h.at, Bytes: askBytes, Salvaged: !hs.stale()}
+		request := wire.ReadLogRequest{Offset: h.at, Bytes: askBytes, Salvaged: !hs.stale(), SalvagedRun: true}
 		if hs.stopped != nil {
 			request.Bytes = storage.MaxCopyBytes // each further hole costs another recovery
 		}
@@ -243,9 +243,11 @@ func (hs *holes) write(h *hole, addr string, records []byte, end ha.LogOffset) {
 	})
 }
 
-// writeSalvaged offers the store a record that a peer has cut from its log (R7).
-func (hs *holes) writeSalvaged(h *hole, addr string, record []byte) {
-	op := storage.Op{Lane: storage.LaneMeta, Kind: storage.OpRepair, Gen: hs.log.Generation(), Off: h.at, Blob: record, Dispatched: h.at + 1, Salvaged: true}
+// writeSalvaged offers the store records that a peer has cut from its log (R7).
+func (hs *holes) writeSalvaged(h *hole, addr string, records []byte) {
+	hs.nextAsk = hs.afterCopy(len(records))
+	end := h.at + ha.LogOffset(len(records))
+	op := storage.Op{Lane: storage.LaneMeta, Kind: storage.OpRepair, Gen: hs.log.Generation(), Off: h.at, Blob: records, Dispatched: end, Salvaged: true}
 	hs.disk(op, func(r *storage.Result) {
 		if !hs.written(h, addr, r) {
 			h.decide(addr, recovery.Lacks)

@@ -63,6 +63,8 @@ func (sv *server) serve(id node.SessionID, f *wire.Frame) {
 		if !salvaged {
 			op.Max = int(min(ha.LogOffset(h.Bytes), trusted-h.Offset))
 			op.Dispatched = min(h.SearchEnd, trusted)
+		} else if h.SalvagedRun {
+			op.Max = int(h.Bytes)
 		}
 		if sv.serving++; h.Compare {
 			op.Kind = storage.OpVerify
