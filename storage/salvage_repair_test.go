@@ -91,6 +91,24 @@ func TestSalvagedPlaceholderRepairsNoBadSector(t *testing.T) {
 	}
 }
 
+func TestCutMetadataIsKeptOnlyUnderABrokenClaim(t *testing.T) {
+	for _, broken := range []bool{false, true} {
+		fsys, a := wholeStore(t, 2)
+		a.append(Draft{Topic: MetaTopic, Body: MetaHeader{Version: 1}.Append(nil)})
+		entry := a.stored[len(a.stored)-1]
+		if broken {
+			succeed(t, saveClaim(fsys, "a test"))
+		}
+		if reported := a.truncate(physical(entry)).Salvaged; reported != nil {
+			t.Errorf("broken %v: an operator is told of %+v", broken, reported)
+		}
+		kept := a.must(Op{Kind: OpCopy, Off: physical(entry), Salvaged: true}).Bytes
+		if bytes.Equal(kept, entry) != broken {
+			t.Errorf("broken %v: %d bytes are kept", broken, len(kept))
+		}
+	}
+}
+
 // storedLater is a record as a later master would store the same message.
 func storedLater(t *testing.T, r Record) []byte {
 	properties := r.Properties[:bytes.LastIndex(r.Properties, []byte(PropCRC))]

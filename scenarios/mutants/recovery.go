@@ -72,6 +72,13 @@ var _ = add(
 		Drills: []string{"R"}, Seeds: 1000, Plan: "salvaged-copy-of-a-bad-sector",
 	},
 	Mutant{
+		Name: "cut-metadata-not-salvaged", Rule: "R7",
+		Why:  "A damaged member cuts the last good copy of a metadata record.",
+		File: "storage/internal/salvage/salvage.go",
+		Old:  "return nil, keepOwnRecords(fsys, &f, text)", New: "return nil, nil",
+		Drills: []string{"R"}, Seeds: 1000, Plan: "open-entry-holds-the-last-copy",
+	},
+	Mutant{
 		Name: "emptied-log-has-a-position", Rule: "P19",
 		Why:  "An emptied store wins an unclean election, and the replicas with the log cannot follow it.",
 		File: recoveryPart + "log.go",

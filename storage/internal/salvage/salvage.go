@@ -119,6 +119,9 @@ func (f *File) Messages(visit func(*record.Record)) (damaged int) {
 
 // Keep saves the log range [from, to), at most its first commitlog.MaxSalvage bytes. It returns
 // nil if they hold neither a message nor damage. Pages that cannot be read are kept as zeros.
+//
+// Lockstep's own records alone are saved only while the store's claim is broken. Such a store cuts
+// more than the tail of a deposed master, and may have the last good copy of any record.
 func Keep(fsys vfs.FS, log *commitlog.Reader, from, to int64, reason string) (*Kept, error) {
 	stop := min(to, from+commitlog.MaxSalvage)
 	text := fmt.Appendf(nil, "%s%d reason=%s\n", title, from, strings.ReplaceAll(reason, "\n", " "))
@@ -128,7 +131,7 @@ func Keep(fsys vfs.FS, log *commitlog.Reader, from, to int64, reason string) (*K
 	fillReadable(log, f.log, from)
 	kept := &Kept{From: f.Offset, To: storefs.LogOff(stop), Undelivered: f.Undelivered()}
 	if f.Messages(func(*record.Record) { kept.Messages++ }) == 0 && kept.Messages == 0 && stop == to {
-		return nil, nil
+		return nil, keepOwnRecords(fsys, &f, text)
 	}
 	if stop < to {
 		kept.Missing = fmt.Sprintf("the %d bytes behind them exceed the limit", to-stop)
@@ -138,6 +141,21 @@ func Keep(fsys vfs.FS, log *commitlog.Reader, from, to int64, reason string) (*K
 		return &Kept{From: f.Offset, To: f.Offset, Missing: "the disk is full"}, nil
 	}
 	return kept, err
+}
+
+// keepOwnRecords saves a cut without messages, if a repair may need it. Operators need not hear of it.
+func keepOwnRecords(fsys vfs.FS, f *File, text []byte) error {
+	if !slices.ContainsFunc(f.log, func(x byte) bool { return x != 0 }) {
+		return nil
+	}
+	broken, err := vfs.Exists(fsys, storefs.NameBrokenClaim)
+	if broken {
+		err = write(fsys, text)
+	}
+	if err = storefs.MapDisk(err); errors.Is(err, storefs.ErrDiskFull) {
+		return nil
+	}
+	return err
 }
 
 // write makes text the newest file.
