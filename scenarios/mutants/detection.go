@@ -97,4 +97,11 @@ var _ = add(
 		Old:  "case confirmed >= q.arrived || ", New: "case confirmed >= 0 || ",
 		Drills: []string{"P-looks-dead"}, Scope: "lease-lock",
 	},
+	Mutant{
+		Name: "late-answers-dropped", Rule: "P26",
+		Why:  "a broker behind a slow link is elected, never learns of it, and is never replaced",
+		File: authorityDir + "lateness.go",
+		Old:  "ln.o.ControllerRequestTimeout + c.late.roundTrip", New: "ln.o.ControllerRequestTimeout",
+		Drills: []string{"R"}, Seeds: 1000, Plan: "elected-behind-a-slow-link",
+	},
 )

@@ -234,7 +234,11 @@ func (au *Authority) diskSpeed() node.Condition {
 // Troubles lists the controllers that refuse this broker or do not answer it.
 func (ln *Link) Troubles() (list []health.BrokenLink) {
 	for _, c := range ln.reg.conns {
-		if why := c.Trouble("controller"); why != "" && c.listed {
+		why := c.Trouble("controller")
+		if why == "" && c.late.roundTrip > 0 {
+			why = fmt.Sprintf("the controller's answers take longer than %v (controllerRequestTimeoutMillis)", ln.o.ControllerRequestTimeout)
+		}
+		if why != "" && c.listed {
 			list = append(list, health.BrokenLink{Addr: c.Addr, Problem: why})
 		}
 	}

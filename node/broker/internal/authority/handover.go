@@ -103,7 +103,7 @@ func (au *Authority) Successor() ha.BrokerID {
 // over.
 func (au *Authority) settleHandover(late bool) {
 	s := &au.stop
-	if s.elect.Expired(au.env.Now.Mono, au.o.ControllerRequestTimeout) {
+	if s.elect.Expired(au.env.Now.Mono, au.link.RequestTimeout()) {
 		s.elect.Open = false
 		au.link.SuspectLeader()
 	}
@@ -188,7 +188,7 @@ func (au *Authority) stopDeadline() node.Time {
 		if au.link.reg.leaderSession() != 0 && !s.elect.Open {
 			return min(s.deadline, s.asked)
 		}
-		return min(s.deadline, s.elect.Deadline(au.o.ControllerRequestTimeout))
+		return min(s.deadline, s.elect.Deadline(au.link.RequestTimeout()))
 	}
 	return node.Never
 }

@@ -67,7 +67,7 @@ func (ln *Link) Deadline() node.Time {
 		}
 		d = min(d, c.SpareDue(ln.o.ControllerSilence()), c.WatchDue())
 	}
-	d = min(d, ln.probes.deadline(), ln.noticeDeadline(), g.nextLookup, g.main.Deadline(ln.o.ControllerRequestTimeout), g.poll.Deadline(ln.o.ControllerRequestTimeout))
+	d = min(d, ln.probes.deadline(), ln.noticeDeadline(), g.nextLookup, g.main.Deadline(ln.RequestTimeout()), g.poll.Deadline(ln.RequestTimeout()))
 	if g.leaderSession() != 0 && !ln.store.Failed() {
 		if !g.main.Open && ln.stepWaitsForTime() {
 			d = min(d, g.nextStep)

@@ -66,6 +66,7 @@ type controllerConn struct {
 	beats      [maxBeats]env.Call // heartbeats under way, by sequence
 	lookup     env.Call
 	echo       uint64 // stamp of the newest answer
+	late       lateness
 }
 
 // maxBeats bounds the unanswered heartbeats remembered on one session: an answer
@@ -169,7 +170,7 @@ func (ln *Link) lookup() {
 	}
 	asked := false
 	for _, c := range g.conns {
-		if c.Up && (!c.lookup.Open || c.lookup.Expired(ln.env.Now.Mono, ln.o.ControllerRequestTimeout)) {
+		if c.Up && (!c.lookup.Open || c.lookup.Expired(ln.env.Now.Mono, ln.timeoutOf(c))) {
 			c.lookup.Begin(ln.env.NextOpaque(), c.Session, ln.env.Now.Mono)
 			ln.env.Request(c.Session, c.lookup.Opaque, wire.ReqGetControllerMetadata, wire.LeaderLookup{Unregistered: !g.registered}, nil)
 			asked = true
@@ -274,6 +275,7 @@ const AgainPause = 10 * time.Millisecond
 // heartbeatAnswer installs the lease it may carry.
 func (ln *Link) heartbeatAnswer(c *controllerConn, beat *env.Call, f *wire.Frame) {
 	beat.Open = false
+	c.late.note(beat.Sent, ln.env.Now.Mono, ln.o.ControllerRequestTimeout)
 	var h wire.HeartbeatResponse
 	if err := f.Header(&h); err != nil {
 		return
@@ -313,7 +315,7 @@ func (ln *Link) again() {
 func (ln *Link) expireCalls() {
 	g := &ln.reg
 	for _, c := range []*env.Call{&g.main, &g.poll} {
-		if c.Expired(ln.env.Now.Mono, ln.o.ControllerRequestTimeout) {
+		if c.Expired(ln.env.Now.Mono, ln.RequestTimeout()) {
 			c.Open = false
 			ln.SuspectLeader()
 		}

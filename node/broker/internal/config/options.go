@@ -124,7 +124,8 @@ type Options struct {
 	SyncBrokerMetadataPeriod time.Duration `key:"syncBrokerMetadataPeriod"`
 	// SyncControllerMetadataPeriod is the time between look-ups of the leader.
 	SyncControllerMetadataPeriod time.Duration `key:"syncControllerMetadataPeriod"`
-	// ControllerRequestTimeout ends one request to a controller (unknown outcome).
+	// ControllerRequestTimeout ends one request to a controller (unknown outcome). It grows by the
+	// round trip while all heartbeats take longer.
 	ControllerRequestTimeout time.Duration `key:"controllerRequestTimeoutMillis"`
 	// RegisterNameServerPeriod is the time between name server registrations,
 	// 10–60 s.

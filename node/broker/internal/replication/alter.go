@@ -34,7 +34,7 @@ func (qm *Quorum) desired() syncset.Proposal {
 // the others (P3).
 func (qm *Quorum) settleProposals() {
 	s := &qm.set
-	if c := &s.call; c.Open && (c.Expired(qm.env.Now.Mono, qm.o.ControllerRequestTimeout) || c.Session != qm.link.LeaderSession()) {
+	if c := &s.call; c.Open && (c.Expired(qm.env.Now.Mono, qm.link.RequestTimeout()) || c.Session != qm.link.LeaderSession()) {
 		c.Open = false // unknown outcome: it stays in the union
 		qm.link.SuspectLeader()
 	}

@@ -1,6 +1,8 @@
 package replication
 
 import (
+	"time"
+
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker/internal/authority"
@@ -35,6 +37,7 @@ type Controllers interface {
 	LeaderDenies()
 	LeaderSession() node.SessionID
 	PollNow()
+	RequestTimeout() time.Duration
 	SuspectLeader()
 	Withholds() bool
 }

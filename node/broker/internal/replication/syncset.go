@@ -316,7 +316,7 @@ func (qm *Quorum) setDeadline() node.Time {
 	if compares := qm.o.HASuspectSlave > 0 && qm.o.Mode != config.ModeClassic; compares && len(qm.master.replicas) > 0 {
 		d = min(d, s.nextCompare)
 	}
-	d = min(d, s.call.Deadline(qm.o.ControllerRequestTimeout))
+	d = min(d, s.call.Deadline(qm.link.RequestTimeout()))
 	if s.retry > qm.env.Now.Mono {
 		d = min(d, s.retry)
 	}
