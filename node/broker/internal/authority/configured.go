@@ -23,7 +23,8 @@ type Configured struct{ *Authority }
 func (c Configured) TakeRole(id storage.Identity) error {
 	if id.Broker > 0 {
 		return fmt.Errorf("%w: the store belongs to broker %d of a group in controller mode, and the configuration selects classic mode: "+
-			"set controllerAddr, or stop the whole group and remove the file %s from each store", storage.ErrForeignStore, id.Broker, storage.NameIdentity)
+			"set controllerAddr, or stop the whole group, remove the file %s from each store, "+
+			"and restart the name servers, which remember the group's epoch", storage.ErrForeignStore, id.Broker, storage.NameIdentity)
 	}
 	if c.store.Highest() >= ha.MaxEpoch {
 		return fmt.Errorf("the store has seen epoch %d, the last one: start with an empty storePathRootDir", c.store.Highest())
