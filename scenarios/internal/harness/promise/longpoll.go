@@ -15,7 +15,11 @@ import (
 	"lockstep/sim/testbed/script"
 )
 
-var _ = observe(func(w *Watch) sim.Observer { return &longPolls{w: w, held: map[string][]*heldPull{}} })
+var _ = observe(func(w *Watch) sim.Observer { return newLongPolls(w) })
+
+func newLongPolls(w *Watch) *longPolls {
+	return &longPolls{w: w, held: map[string][]*heldPull{}, slowUntil: map[string]int64{}}
+}
 
 // longPolls demands that a master answers a watcher's held pull once it has confirmed a message for it,
 // or has lost its role. The pull's time-out would otherwise hide a lost wake-up.
@@ -23,6 +27,8 @@ type longPolls struct {
 	sim.Deaf
 	w    *Watch
 	held map[string][]*heldPull // by broker
+	// slowUntil is when each broker's disk has finished the operations that it began under a fault.
+	slowUntil map[string]int64
 }
 
 type heldPull struct {
@@ -78,6 +84,16 @@ func (p *longPolls) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	}
 }
 
+// OnFault notes the operations that outlast a fault. Those of a slow disk keep their duration.
+func (p *longPolls) OnFault(f *sim.Fault, ended bool) {
+	if !ended {
+		return
+	}
+	for _, name := range f.Nodes {
+		p.slowUntil[name] = max(p.slowUntil[name], p.w.world.Now()+p.w.nodes.DiskBacklog(name))
+	}
+}
+
 // OnLife forgets an incarnation's pulls.
 func (p *longPolls) OnLife(l sim.LifeChange) { delete(p.held, l.Node) }
 
@@ -93,7 +109,7 @@ func (p *longPolls) overdue(name string, h *heldPull, since *int64) bool {
 	if *since == 0 || p.w.truth.Troubled(name, *since) {
 		*since = now
 	}
-	return now-*since > int64(wakeLimit) && p.w.nodes.Connected(name, h.session)
+	return now-max(*since, p.slowUntil[name]) > int64(wakeLimit) && p.w.nodes.Connected(name, h.session)
 }
 
 // checkEnd demands that the end of a queue which a consumer is told covers only confirmed messages.

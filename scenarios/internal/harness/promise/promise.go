@@ -95,6 +95,7 @@ type World interface {
 // Nodes is the truth about the nodes.
 type Nodes interface {
 	Disk(name string) *vfs.Mem
+	DiskBacklog(names ...string) int64
 	Connected(name string, s node.SessionID) bool
 	WallMillis(name string) int64
 }

@@ -1,0 +1,45 @@
+package promise
+
+import (
+	"testing"
+	"time"
+
+	"lockstep/node"
+	"lockstep/scenarios/internal/harness/judge"
+	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/sim"
+)
+
+// slowHost is a world with one broker, whose disk is busy until an instant.
+type slowHost struct {
+	World
+	Nodes
+	now, busyUntil time.Duration
+}
+
+func (h *slowHost) Now() int64                            { return int64(h.now) }
+func (h *slowHost) Connected(string, node.SessionID) bool { return true }
+func (h *slowHost) DiskBacklog(...string) int64           { return int64(max(h.busyUntil-h.now, 0)) }
+
+func TestPullMayWaitForAReadThatOutlastsItsFault(t *testing.T) {
+	const s = time.Second
+	for name, c := range map[string]struct {
+		faulty          string
+		busyUntil, look time.Duration
+		overdue         bool
+	}{
+		"the read has just ended": {"a1", 4 * s, 5 * s, false},
+		"it ended long ago":       {"a1", 4 * s, 6 * s, true},
+		"no read was under way":   {"a1", 0, 4 * s, true},
+		"another disk was slow":   {"a2", 4 * s, 4 * s, true},
+	} {
+		host := &slowHost{now: 2 * s, busyUntil: c.busyUntil}
+		p := newLongPolls(&Watch{world: host, nodes: host, truth: judge.Written(judge.NewTruth(&setup.Setup{}))})
+		p.OnFault(&sim.Fault{Kind: sim.DiskSlow, Nodes: []string{c.faulty}}, true)
+		demoted := host.Now()
+		host.now = c.look
+		if got := p.overdue("a1", &heldPull{}, &demoted); got != c.overdue {
+			t.Errorf("%s: overdue is %v", name, got)
+		}
+	}
+}
