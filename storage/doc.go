@@ -23,7 +23,7 @@
 // These are in lockstep/:
 //
 //   - store has the store id. boot has the boot number, with copies of the store id and the broker id.
-//   - epoch has the highest epoch seen, and the log's name.
+//   - epoch has the highest epoch seen, the log's name, and a copy of the mark received-acks.
 //   - floor has the durable offset, in two alternating slots. It cannot be rebuilt, so a replica
 //     without it must catch up before it counts.
 //   - queues has the first and next offsets of the synced queues, tables the checksums of the JSON

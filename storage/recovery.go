@@ -182,6 +182,10 @@ func (r *recovery) judge() error {
 	if err != nil {
 		return fmt.Errorf("look for %s: %w", NameReceivedAcks, err)
 	}
+	// A clean stop removes the flag and the abort file, and an interrupted recovery then removes its mark.
+	if !received && r.abort && !r.marked {
+		received = ackedReceived(r.fsys, r.last)
+	}
 	r.judgeClaim(received, readEpochFile(r.fsys))
 	return nil
 }

@@ -385,6 +385,34 @@ func TestReceivedAcksBreakTheClaim(t *testing.T) {
 	}
 }
 
+func TestLostFlagOfReceivedAcksStillBreaksTheClaim(t *testing.T) {
+	for name, c := range map[string]struct {
+		notedBoot ha.Boot
+		stops     bool
+		want      ha.Claim
+	}{
+		"that boot crashed":    {2, false, ha.ClaimBroken},
+		"that boot stopped":    {2, true, ha.ClaimHolds},
+		"a later boot crashed": {1, false, ha.ClaimHolds},
+		"no boot had the flag": {0, false, ha.ClaimHolds},
+	} {
+		fsys := vfs.NewMem(vfs.MemOptions{})
+		openStore(t, fsys, testOptions(1)).stop()
+		a := openStore(t, fsys, testOptions(2))
+		a.must(Op{Lane: LaneMeta, Kind: OpSave, Name: NameHighestEpoch, Blob: EncodeSeen(7, "", Told{}, c.notedBoot)})
+		a.fill(5)
+		a.sync()
+		if c.stops {
+			a.stop()
+			succeed(t, fsys.Remove(storefs.NameClean)) // as a recovery does before it raises the boot number
+		}
+		fsys.Crash(vfs.ProcessExit, nil)
+		if rec := openStore(t, fsys, testOptions(3)).rec; rec.Claim != c.want || rec.HighestEpoch != 7 {
+			t.Errorf("%s: claim %v in epoch %d", name, rec.Claim, rec.HighestEpoch)
+		}
+	}
+}
+
 func TestOwnership(t *testing.T) {
 	fsys := vfs.NewMem(vfs.MemOptions{})
 	a := openStore(t, fsys, testOptions(1))

@@ -24,11 +24,33 @@ func (t Told) Before(u Told) bool {
 
 // EncodeTold is EncodeHighestEpoch with a state that was told. The zero state adds nothing.
 func EncodeTold(highest ha.MasterEpoch, log ha.StoreID, t Told) []byte {
-	if t == (Told{}) {
+	return EncodeSeen(highest, log, t, 0)
+}
+
+// EncodeSeen is EncodeTold with the boot that has written NameReceivedAcks, or 0. That flag can go
+// missing without a trace, so recovery has this second witness of it.
+func EncodeSeen(highest ha.MasterEpoch, log ha.StoreID, t Told, receivedBoot ha.Boot) []byte {
+	if t == (Told{}) && receivedBoot == 0 {
 		return EncodeHighestEpoch(highest, log)
 	}
-	return sidefile.Encode("epoch", sidefile.FieldInt("epoch", int64(highest)), sidefile.Field("log", string(log)),
-		sidefile.FieldInt("told-epoch", int64(t.Epoch)), sidefile.FieldInt("told-set-epoch", int64(t.SetEpoch)), sidefile.FieldInt("led-epoch", int64(t.Led)))
+	fields := []sidefile.Line{
+		sidefile.FieldInt("epoch", int64(highest)), sidefile.Field("log", string(log)),
+		sidefile.FieldInt("told-epoch", int64(t.Epoch)), sidefile.FieldInt("told-set-epoch", int64(t.SetEpoch)),
+		sidefile.FieldInt("led-epoch", int64(t.Led)),
+	}
+	if receivedBoot != 0 {
+		fields = append(fields, sidefile.FieldInt(receivedBootField, int64(receivedBoot)))
+	}
+	return sidefile.Encode("epoch", fields...)
+}
+
+const receivedBootField = "received-acks-boot"
+
+// ackedReceived reports whether the file says that a boot has written NameReceivedAcks.
+func ackedReceived(fsys vfs.FS, boot ha.Boot) bool {
+	s, _, err := sidefile.Read(fsys, NameHighestEpoch, "epoch")
+	noted, missing := s.Number(receivedBootField)
+	return err == nil && missing == nil && noted == int64(boot)
 }
 
 // readTold returns the zero state if the file is missing or damaged, or has none.

@@ -79,6 +79,13 @@ var _ = add(
 		Drills: []string{"R"}, Seeds: 1000, Plan: "open-entry-holds-the-last-copy",
 	},
 	Mutant{
+		Name: "received-acks-without-a-copy", Rule: "P1",
+		Why:  "A master that has lost its page cache and one small file passes for intact.",
+		File: "storage/recovery.go",
+		Old:  "received = ackedReceived(r.fsys, r.last)", New: "received = ackedReceived(r.fsys, 0)",
+		Drills: []string{"R"}, Seeds: 1000, Plan: "flag-of-received-acks-is-lost",
+	},
+	Mutant{
 		Name: "emptied-log-has-a-position", Rule: "P19",
 		Why:  "An emptied store wins an unclean election, and the replicas with the log cannot follow it.",
 		File: recoveryPart + "log.go",

@@ -48,8 +48,8 @@ func (au *Authority) takeRole(kind role.Kind, epoch ha.MasterEpoch) {
 	if kind == role.Master && au.view.Level >= feature.LostEntries {
 		au.store.NoteLed(epoch)
 	}
-	au.store.SaveSeen()
 	au.store.SaveLoose(kind == role.Master)
+	au.store.SaveSeen()
 	if kind == role.Master {
 		au.env.Emit(event.Event{Kind: event.PromotionBegun, Broker: au.store.BrokerID(), Epoch: epoch, Off: au.log.End()})
 	}

@@ -36,6 +36,8 @@ type Store struct {
 	space   diskSpace
 	damage  damage
 
+	receivedBoot ha.Boot // this boot, once it may acknowledge bytes that are not durable; else 0
+
 	idDamaged  bool
 	unprovenID ha.BrokerID
 }
