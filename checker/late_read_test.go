@@ -66,3 +66,33 @@ func TestSlaveReadAfterItsMastersLoss(t *testing.T) {
 		}
 	}
 }
+
+// Broker 1, the master of epoch 1, serves a message after two more elections. The second one is clean.
+func TestReplacedMasterServesWhatAnEarlierElectionLost(t *testing.T) {
+	rec := record("a", 0, 0)
+	for _, c := range []struct {
+		name      string
+		unclean   bool
+		start     ha.LogOffset
+		electable ha.IDs
+		want      string
+	}{
+		{"the first was unclean", true, 0, ha.NewIDs(3), ""},
+		{"both were clean", false, 0, ha.NewIDs(3), "seen-lost"},
+		{"the holder could have won", true, 0, ha.NewIDs(1, 3), "seen-lost"},
+		{"the unclean winner had the message", true, ha.LogOffset(len(rec)), ha.NewIDs(3), "seen-lost"},
+	} {
+		w := newWorld()
+		w.put(1, rec, true)
+		w.put(2, rec, true)
+		l := NewLedger(w)
+		l.SetPolicy("g", all)
+		epochs := ha.Epochs{{Epoch: 1}, {Epoch: 2, Start: c.start}, {Epoch: 3, Start: 1000}}
+		l.Promoted(Promotion{Group: "g", Master: 3, Epoch: 2, Epochs: epochs[:2], Unclean: c.unclean, Electable: c.electable})
+		l.Promoted(Promotion{Group: "g", Master: 3, Epoch: 3, Epochs: epochs})
+		l.Served("g", 1, 1, rec, 1e9)
+		if got := names(l.Findings()); got != c.want {
+			t.Errorf("%s: %q, want %q", c.name, got, c.want)
+		}
+	}
+}

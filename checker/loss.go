@@ -230,13 +230,19 @@ func (l *Ledger) overtaken(m *message) {
 	l.verify(m, &p)
 }
 
-// uncleanFork is the unclean promotion at which a master's log left that of a slave which has delivered
-// a message, or nil. Until the slave has cut its log, it serves what that promotion has lost.
+// uncleanFork is the unclean promotion at which a master's log left that of the slave or replaced master
+// that has promised a message, or nil. Until that broker has cut its log, it serves what the promotion has lost.
 func (l *Ledger) uncleanFork(m *message, p *Promotion) *Promotion {
 	const head = 64 // of an epoch's first record, with its time of birth
 	for _, e := range p.Epochs {
+		if e.Epoch <= m.ack.Epoch || e.Start > m.ack.Log {
+			continue
+		}
 		fork := m.account.term(e.Epoch).unclean
-		if fork == nil || m.ack.Epoch != 0 || e.Start > m.ack.Log {
+		if m.ack.Epoch != 0 { // a master's log has no later epoch
+			return fork
+		}
+		if fork == nil {
 			continue
 		}
 		theirs := l.truth.Cached(p.Group, p.Master, e.Start, head)
