@@ -61,7 +61,22 @@ func (r *recovery) extendToFloor() error {
 	if r.moveInterrupted() {
 		return r.log.ExpectThrough(int64(r.floor.Begin), int64(r.floor.Begin)+1)
 	}
+	if r.onlyPreparedLeft() {
+		return r.log.ExpectFrom(int64(r.floor.Begin))
+	}
 	return r.log.ExpectThrough(int64(r.floor.Begin), int64(r.floor.Durable))
+}
+
+// onlyPreparedLeft reports that all synced segments are gone, and that no record begins the next one, which was
+// allocated ahead. The log would seem to end there, above its floor, as if another broker had gone on in it.
+func (r *recovery) onlyPreparedLeft() bool {
+	first := r.log.MinOffset()
+	syncedAreGone := r.floor.Begin < r.floor.Durable && int64(r.floor.Durable) < first
+	if !syncedAreGone || r.settled.gapLeft {
+		return false
+	}
+	head := make([]byte, BlankHeader)
+	return r.reader.Fill(head, first) == nil && storefs.AllZero(head)
 }
 
 // moveInterrupted reports a DLedger member that crashed in Store.move, between the removal of its empty

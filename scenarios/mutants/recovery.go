@@ -79,6 +79,20 @@ var _ = add(
 		Drills: []string{"R"}, Seeds: 1000, Plan: "open-entry-holds-the-last-copy",
 	},
 	Mutant{
+		Name: "zeroed-checksum-passes-for-none", Rule: "P5",
+		Why:  "A store without its store file delivers a record whose properties are lost.",
+		File: "storage/internal/commitlog/cutoff.go",
+		Old:  "r.followsChecksum(at) {", New: "r.followsChecksum(0) {",
+		Drills: []string{"R"}, Seeds: 1000, Plan: "halved-store-ends-in-properties",
+	},
+	Mutant{
+		Name: "prepared-segment-passes-for-the-log", Rule: "R11",
+		Why:  "A broker that has lost all written segments begins its log behind them.",
+		File: "storage/extent.go",
+		Old:  "if r.onlyPreparedLeft() {", New: "if false {",
+		Drills: []string{"R"}, Seeds: 1000, Plan: "only-the-prepared-segment-is-left",
+	},
+	Mutant{
 		Name: "received-acks-without-a-copy", Rule: "P1",
 		Why:  "A master that has lost its page cache and one small file passes for intact.",
 		File: "storage/recovery.go",

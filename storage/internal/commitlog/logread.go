@@ -275,8 +275,8 @@ func (s *logScanner) Next() (f record.Found, at int64, done bool, err error) {
 		want = f.Size
 	}
 	if f.Kind == record.FoundRecord && mayBeCutOff(&f.Record) {
-		if cutOff, err := s.reader.Log.fileEndsBefore(at, at+int64(f.Size)); cutOff || err != nil {
-			return record.Corrupt("the file ends inside the record"), at, false, err
+		if reason, err := s.reader.cutOff(&f.Record); reason != "" {
+			return record.Corrupt(reason), at, false, err
 		}
 	}
 	if f.Kind == record.FoundBlank {

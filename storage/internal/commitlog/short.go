@@ -66,6 +66,19 @@ func (l *Log) ExpectOlder() error {
 	return nil
 }
 
+// ExpectFrom makes the files begin at an offset, or in front of it.
+func (l *Log) ExpectFrom(first int64) error {
+	if (l.min-first)/l.size > maxAbsent {
+		return l.Missing(first)
+	}
+	for l.min > first {
+		if err := l.ExpectOlder(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // CompleteShort gives short segments their full size, up to the first one that lacks a record below
 // owed. It returns that damage.
 func (r *Reader) CompleteShort(owed int64) (*storefs.DamageError, error) {
@@ -102,10 +115,6 @@ func (l *Log) complete(f vfs.File) error {
 	}
 	return storefs.MapDisk(err)
 }
-
-// mayBeCutOff reports a record that ends in a zero. Without a property CRC, nothing covers what follows
-// its body.
-func mayBeCutOff(r *record.Record) bool { return r.Raw[len(r.Raw)-1] == 0 }
 
 // fileEndsBefore reports whether the segment of off is short, and lacks bytes below the log offset end.
 func (l *Log) fileEndsBefore(off, end int64) (bool, error) {

@@ -1,0 +1,100 @@
+package storage
+
+import (
+	"errors"
+	"testing"
+
+	"lockstep/internal/ha"
+	"lockstep/storage/internal/storefs"
+	"lockstep/storage/vfs"
+)
+
+// Either file's loss keeps the store from demanding a property CRC of its last record.
+func TestZeroedPropertiesEndTheLog(t *testing.T) {
+	beginsSegment := false
+	for records := 2; !beginsSegment; records++ {
+		whole, a := wholeStore(t, records-1)
+		a.append(message("A", 0, body(records)))
+		a.sync()
+		last, _ := DecodeRecord(a.stored[records-1])
+		beginsSegment = last.Physical%testSegment == 0
+		if records > 2 && !beginsSegment {
+			continue
+		}
+		for _, name := range []string{storefs.NameStore, storefs.NameAbort} {
+			for lost := 1; lost <= len(last.Properties); lost++ {
+				fsys := whole.CrashClone(vfs.PowerLoss, vfs.KeepNothing)
+				for i := len(last.Raw) - lost; i < len(last.Raw); i++ {
+					spoilLog(t, fsys, last.Physical+ha.LogOffset(i), last.Raw[i])
+				}
+				if err := fsys.Remove(name); err != nil {
+					t.Fatal(err)
+				}
+				if _, rec, err := Open(fsys, repairOptions(2)); err != nil || rec.End != last.Physical {
+					t.Fatalf("without %s and %d bytes: the log ends at %d, want %d: %v", name, lost, rec.End, last.Physical, err)
+				}
+			}
+		}
+	}
+}
+
+func TestPropertiesMayEndInZerosInALogWithoutChecksums(t *testing.T) {
+	fsys, plain := vfs.NewMem(vfs.MemOptions{}), repairOptions(1)
+	plain.RequirePropCRC = false
+	a := openStore(t, fsys, plain)
+	for a.end < 2*testSegment {
+		a.append(Draft{Topic: "A", Body: []byte(body(9)), Properties: []byte("k\x01v\x00\x00")})
+	}
+	a.sync()
+	_, rec, err := Open(fsys.CrashClone(vfs.PowerLoss, vfs.KeepNothing), repairOptions(2))
+	if err != nil || rec.Hole != nil || rec.End != a.end {
+		t.Fatalf("the log ends at %d of %d: %+v, %v", rec.End, a.end, rec.Hole, err)
+	}
+}
+
+// withOnlyThePreparedSegment opens a store that has lost all its written segments.
+func withOnlyThePreparedSegment(t *testing.T, records int, clean bool) *appender {
+	fsys, a := wholeStore(t, records)
+	next := int64(a.end)/testSegment*testSegment + testSegment
+	a.must(Op{Kind: OpPrepare, Off: ha.LogOffset(next)})
+	if clean {
+		a.stop()
+	}
+	fsys = fsys.CrashClone(vfs.PowerLoss, vfs.KeepNothing)
+	var err error
+	for base := int64(0); base < next; base += testSegment {
+		err = errors.Join(err, fsys.Remove(storefs.SegmentName(storefs.DirCommitLog, base)))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	a = openStore(t, fsys, repairOptions(2))
+	if h := a.rec.Hole; h == nil || h.Damage.Log != 0 || !h.Tail {
+		t.Fatalf("%d records, clean %v: the log begins at %d, with the hole %+v", records, clean, a.rec.Min, h)
+	}
+	return a
+}
+
+func TestPreparedSegmentHidesNoLostLog(t *testing.T) {
+	for _, records := range []int{12, 120} {
+		_, peer := wholeStore(t, records)
+		for clean, claim := range map[bool]ha.Claim{true: ha.ClaimHolds, false: ha.ClaimBroken} {
+			a := withOnlyThePreparedSegment(t, records, clean)
+			rec := &a.rec
+			for try := 0; rec.Hole != nil && try < 20; try++ {
+				if _, err := a.repairFrom(peer, rec.Hole.Damage.Log); err != nil {
+					t.Fatal(err)
+				}
+				rec = a.must(Op{Kind: OpReopen}).Recovered
+			}
+			if rec.Hole != nil || rec.Min != 0 || rec.End != peer.end || rec.Claim != claim {
+				t.Errorf("%d records, clean %v: [%d, %d) of %d, claim %v, hole %+v", records, clean, rec.Min, rec.End, peer.end, rec.Claim, rec.Hole)
+			}
+
+			a = withOnlyThePreparedSegment(t, records, clean)
+			if rec = a.must(Op{Kind: OpReopen, Name: string(ReopenCutting)}).Recovered; rec.Hole != nil || rec.End != 0 {
+				t.Errorf("%d records, clean %v: after one cut the log ends at %d, with the hole %+v", records, clean, rec.End, rec.Hole)
+			}
+		}
+	}
+}
