@@ -154,6 +154,23 @@ func TestNotificationStartsAGroupAtATime(t *testing.T) {
 	h.wantPop("a/1 b/1")
 }
 
+func TestPopFindsNoMessageOnlyAfterItsStart(t *testing.T) {
+	for name, end := range map[string]func(*bench, func(*wire.PopRequest)){
+		"its time is over": func(h *bench, _ func(*wire.PopRequest)) { h.pass(2 * time.Second) },
+		"it is repeated":   func(h *bench, same func(*wire.PopRequest)) { h.startPop(same) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newOldTopicBench(t)
+			h.tuneGroup(func(*wire.SubscriptionGroupConfig) {})
+			first := func(r *wire.PopRequest) { r.InitMode, r.Since, r.AttemptID = wire.PopFromLast, h.now.Wall, "first" }
+			h.stuck = true
+			answer := h.startPop(first)
+			end(h, first)
+			h.want(answer(), wire.CodeSystemError, "is not stored yet")
+		})
+	}
+}
+
 func TestStatisticsCountPopsAsTheyCountPulls(t *testing.T) {
 	h := newPendingBench(t, benchOptions())
 	h.sendAll("a", "b", "c", "d", "e", "f")

@@ -120,7 +120,7 @@ func (h *bench) run() {
 		h.collect()
 		ops := slices.Clone(h.fx.Disk)
 		for _, op := range ops {
-			if h.stuck && (op.Lane == storage.LaneLog || op.Lane == storage.LaneSync) {
+			if h.stuck && (op.Lane == storage.LaneLog || op.Lane == storage.LaneSync || op.Kind == storage.OpSeek) {
 				h.held = append(h.held, op)
 				continue
 			}

@@ -45,4 +45,10 @@ var _ = add(
 		File: "node/proxy/internal/messaging/start.go", Old: "\tcase news:\n\t\ts.checkStart(r, then)\n\t\treturn\n", New: "\tcase news:\n",
 		Drills: []string{"M-gateway"},
 	},
+	Mutant{
+		Name: "grpc-no-message-without-a-start", Rule: "proxy",
+		Why:  "a new consumer group skips what is sent after a stopping proxy has answered its first receive",
+		File: "node/proxy/internal/messaging/start.go", Old: "return notStarted", New: "return noMessage",
+		Drills: []string{"R"}, Seeds: 1000, Plan: "first-receive-at-a-stopping-proxy",
+	},
 )

@@ -251,7 +251,11 @@ func (sv *Service) dismiss(sub *subscription, match func(*poll) bool) {
 		if !match(p) {
 			return false
 		}
-		sv.answer(p.caller, sv.nothing(sub.key, p, wire.CodePollingTimeout, 0), nil)
+		if p.promisesStart() && (!sv.hasStarted(sub.key) || sv.startUnconfirmed(sub.key)) {
+			sv.refuse(p.caller, startNotStored(sub.key))
+		} else {
+			sv.answer(p.caller, sv.nothing(sub.key, p, wire.CodePollingTimeout, 0), nil)
+		}
 		return true
 	})
 }

@@ -219,6 +219,8 @@ func (pl *plan) giveUp(code int32) {
 	switch group := pl.sub.key.Group; {
 	case p.owed: // "no message" would let its owner go on renewing the batch
 		pl.refuse(p.caller, refusal(wire.CodeSystemError, "the messages of this attemptId could not be read in time: they return after their invisible time"))
+	case code == wire.CodePollingTimeout && p.promisesStart() && pl.queues > 0 && !pl.hasStarted(pl.sub.key):
+		pl.refuse(p.caller, startNotStored(pl.sub.key))
 	case pl.throttled:
 		pl.counts.Throttled++
 		pl.refuse(p.caller, refusal(wire.CodeSystemBusy, "[OVERLOAD]too many messages in flight: %d of group %s (maxInFlightPerGroup), %d of all groups "+

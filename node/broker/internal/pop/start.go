@@ -20,6 +20,18 @@ type started struct {
 	end  ha.LogOffset // of its record
 }
 
+// hasStarted reports whether the log says where a group begins in a topic.
+func (sv *Service) hasStarted(k inflight.Key) bool {
+	return sv.metadata.State().Offsets[metadata.OffsetKey(k)] != nil
+}
+
+// promisesStart reports a poll whose client takes "no message" to mean that its group gets all later ones.
+func (p *poll) promisesStart() bool { return p.takes() && p.fromLast && !p.away }
+
+func startNotStored(k inflight.Key) *replog.Refusal {
+	return refusal(wire.CodeSystemError, "the start of the new group %s in topic %s is not stored yet: receive again", k.Group, k.Topic)
+}
+
 // startUnconfirmed reports that a failover may yet undo a group's start.
 func (sv *Service) startUnconfirmed(k inflight.Key) bool {
 	end := sv.startedAt[k].end
@@ -30,7 +42,7 @@ func (sv *Service) startUnconfirmed(k inflight.Key) bool {
 // that is known. A queue that is added later begins at its first message.
 func (r *round) start(p *poll) bool {
 	k := r.sub.key
-	if r.metadata.State().Offsets[metadata.OffsetKey(k)] != nil || r.queues == 0 {
+	if r.hasStarted(k) || r.queues == 0 {
 		return true
 	}
 	if why := r.metadata.CheckCommit(metadata.OffsetKey(k), r.queues-1, 0); why != nil {
@@ -85,7 +97,7 @@ func (r *round) startOf(p *poll, id int32) (cursor int64, known bool) {
 // groups can start it at the same time.
 func (sv *Service) notice(k inflight.Key, r wire.NotificationResponse) *replog.Result {
 	r.StartedAt = max(sv.startedAt[k].wall, wire.StartedLongAgo)
-	if sv.metadata.State().Offsets[metadata.OffsetKey(k)] == nil {
+	if !sv.hasStarted(k) {
 		r.StartedAt = wire.NotStarted
 	}
 	return &replog.Result{Header: wire.EncodeExt(&r)}

@@ -75,7 +75,7 @@ func (s *Service) giveUp(c *call) {
 	case c.head.Method == wire.MethodHeartbeat: // a client would avoid this proxy for a broker's failure
 		s.conclude(c, statusOK)
 	case c.head.Method == wire.MethodReceiveMessage && s.draining:
-		s.refuse(c, noMessage)
+		s.refuse(c, s.startOfUnverified(c).emptyAnswer())
 	default:
 		s.refuse(c, unverified)
 	}

@@ -41,7 +41,8 @@
 // know of it. So messages are skipped only if the consumer changes its proxy, and the only broker
 // groups that have started it are then out of the route, or silent more than a minute after that start.
 // The start is a record like any other. If weak settings lose it in a failover, the group starts again
-// at the newest message there.
+// at the newest message there. A receive ends with "no new message" only if a broker group has stored
+// the start, and fails otherwise.
 //
 // # Credentials of gRPC calls
 //

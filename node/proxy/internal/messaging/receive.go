@@ -112,7 +112,7 @@ func (s *Service) pop(r *receive, group string, wait time.Duration, otherwise fu
 	s.ask(r.background(), group, wire.NewRequest(wire.ReqPop, 0, &header, nil), func(f *wire.Frame) {
 		why := statusOf(f)
 		if f.Head.Code == wire.CodeSuccess || f.Head.Code == wire.CodePollingTimeout {
-			r.start.started[group] = true
+			r.start.learn(group)
 			r.client.consumes(header.ConsumerGroup, header.Topic, r.asked.GetFilterExpression())
 		}
 		if f.Head.Code == wire.CodeSuccess {
@@ -130,7 +130,7 @@ func (s *Service) pop(r *receive, group string, wait time.Duration, otherwise fu
 // fail ends a receive without messages.
 func (s *Service) fail(r *receive, why *pb.Status) {
 	if s.draining {
-		why = noMessage // and no error for the application to log
+		why = r.start.emptyAnswer() // a running consumer gets no error to log
 	}
 	s.refuse(r.call, why)
 }

@@ -64,7 +64,7 @@ func (s *Service) advance(se *search) {
 			s.advance(se)
 		})
 	case s.now.Mono >= se.end:
-		s.fail(se.receive, noMessage)
+		s.fail(se.receive, se.start.emptyAnswer())
 	default:
 		for _, group := range se.idle {
 			s.watch(se, group)
@@ -113,6 +113,9 @@ func (s *Service) watch(se *search, group string) {
 			fault = unreadable(err)
 		} else if h.PollingFull {
 			fault = tooManyPolls
+		}
+		if h.StartedAt > 0 {
+			se.start.stored = true
 		}
 		for _, waiting := range slices.DeleteFunc(w.waiting, (*search).gone) {
 			if h.HasMsg {

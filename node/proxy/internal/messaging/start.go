@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
+
 	"lockstep/node"
 	"lockstep/node/wire"
 )
@@ -27,6 +29,32 @@ type start struct {
 	started map[string]bool // by the broker groups that were asked
 	at      int64           // wall clock; 0 before the first answers
 	checkAt node.Time
+	// stored is set once a broker group has reported the start. Until then only this proxy knows its time.
+	stored bool
+}
+
+// learn takes a broker group's word that the subscription has started there.
+func (st *start) learn(group string) { st.started[group], st.stored = true, true }
+
+var notStarted = status(pb.Code_HA_NOT_AVAILABLE, "no broker has confirmed where the consumer group starts: receive again")
+
+// emptyAnswer is the status of a receive that the proxy ends without a message. After "no new message",
+// an application may expect all later ones, so that needs a start which outlives the proxy. st may be nil.
+func (st *start) emptyAnswer() *pb.Status {
+	if st == nil || !st.stored {
+		return notStarted
+	}
+	return noMessage
+}
+
+// startOfUnverified is the start of a receive that has no client yet, or nil.
+func (s *Service) startOfUnverified(c *call) *start {
+	asked, _ := c.message.(*pb.ReceiveMessageRequest)
+	client := s.clients[c.conn.keyOf(c.head.ClientID, c.token.AccessKey)]
+	if client == nil {
+		return nil
+	}
+	return client.starts[subscription{asked.GetGroup().GetName(), asked.GetMessageQueue().GetTopic().GetName()}]
 }
 
 // since is the time from which a broker group that may lack the start must give out messages, or 0.
@@ -73,7 +101,10 @@ func (s *Service) startEverywhere(r *receive, then func()) {
 	news := slices.ContainsFunc(groups, func(group string) bool { return !st.asked(group) })
 	switch {
 	case len(groups) == 1 && len(st.started) == 0:
-		st.started[r.named()], st.at = false, s.now.Wall // until a pop is answered
+		st.started[r.named()], st.at = false, s.now.Wall
+		then()
+		s.startMissing(r, nil, func() {}) // a long poll would report the start only when it ends
+		return
 	case news:
 		s.checkStart(r, then)
 		return
@@ -102,7 +133,7 @@ func (s *Service) checkStart(r *receive, then func()) {
 		case len(answers) < len(groups):
 			began -= unknownStart.Milliseconds()
 		case earliest == 0: // its offsets may have been deleted
-			st.at = 0
+			st.at, st.stored = 0, false
 		}
 		st.at = cmp.Or(st.at, earliest, began)
 		s.startMissing(r, answers, then)
@@ -127,10 +158,11 @@ func (s *Service) startMissing(r *receive, answers startTimes, then func()) {
 	proceed := s.within(r.call, patience, func(bool) { then() })
 	for _, group := range r.brokerGroups() {
 		at, awaited := answers[group]
-		st.started[group] = awaited && at != wire.NotStarted
-		if st.started[group] {
+		if awaited && at != wire.NotStarted {
+			st.learn(group)
 			continue
 		}
+		st.started[group] = false
 		if awaited {
 			open++
 		}
@@ -139,7 +171,7 @@ func (s *Service) startMissing(r *receive, answers startTimes, then func()) {
 		s.ask(r.background(), group, wire.NewRequest(wire.ReqNotification, 0, header, nil), func(f *wire.Frame) {
 			var h wire.NotificationResponse
 			if f.Head.Code == wire.CodeSuccess && f.Header(&h) == nil && h.StartedAt != wire.NotStarted {
-				st.started[group] = true
+				st.learn(group)
 			}
 			if awaited {
 				open--
