@@ -59,24 +59,7 @@ func TestMessagesSurviveTheRoundTrip(t *testing.T) {
 
 // FuzzCall gives any bytes to a method, and any records to its pops. Every call but a stream must end.
 func FuzzCall(f *testing.F) {
-	handle := wire.PopHandle{Token: 1, BrokerName: "a"}.String()
-	seeds := map[wire.Method]proto.Message{
-		wire.MethodQueryRoute:      &pb.QueryRouteRequest{Topic: topicT},
-		wire.MethodHeartbeat:       &pb.HeartbeatRequest{Group: groupG},
-		wire.MethodSendMessage:     &pb.SendMessageRequest{Messages: []*pb.Message{message("m"), message("n")}},
-		wire.MethodQueryAssignment: &pb.QueryAssignmentRequest{Topic: topicT, Group: groupG},
-		wire.MethodReceiveMessage:  receiveRequest(),
-		wire.MethodAckMessage:      &pb.AckMessageRequest{Topic: topicT, Group: groupG, Entries: []*pb.AckMessageEntry{{ReceiptHandle: handle}}},
-		wire.MethodChangeInvisible: &pb.ChangeInvisibleDurationRequest{Topic: topicT, Group: groupG, ReceiptHandle: handle},
-		wire.MethodDeadLetter:      &pb.ForwardMessageToDeadLetterQueueRequest{Topic: topicT, Group: groupG, ReceiptHandle: handle},
-		wire.MethodEndTransaction:  &pb.EndTransactionRequest{Topic: topicT, TransactionId: "1-2-a"},
-		wire.MethodRecallMessage:   &pb.RecallMessageRequest{Topic: topicT, RecallHandle: "djEgVCBhIDEgayAxIDE="},
-		wire.MethodTerminate:       &pb.NotifyClientTerminationRequest{Group: groupG},
-		wire.MethodSyncLite:        &pb.SyncLiteSubscriptionRequest{},
-		"PullMessage":              &pb.PullMessageRequest{},
-		wire.MethodTelemetry: &pb.TelemetryCommand{Command: &pb.TelemetryCommand_Settings{Settings: &pb.Settings{
-			PubSub: &pb.Settings_Subscription{Subscription: &pb.Subscription{Group: groupG, Subscriptions: []*pb.SubscriptionEntry{{Topic: topicT}}}}}}},
-	}
+	seeds := sampleCalls()
 	methods := slices.Sorted(maps.Keys(seeds))
 	for i, method := range methods {
 		body, err := proto.Marshal(seeds[method])
@@ -98,4 +81,26 @@ func FuzzCall(f *testing.F) {
 			t.Fatalf("%s has ended %d times", r.head.Method, len(ends))
 		}
 	})
+}
+
+// sampleCalls has a request of each method.
+func sampleCalls() map[wire.Method]proto.Message {
+	handle := wire.PopHandle{Token: 1, BrokerName: "a"}.String()
+	return map[wire.Method]proto.Message{
+		wire.MethodQueryRoute:      &pb.QueryRouteRequest{Topic: topicT},
+		wire.MethodHeartbeat:       &pb.HeartbeatRequest{Group: groupG},
+		wire.MethodSendMessage:     &pb.SendMessageRequest{Messages: []*pb.Message{message("m"), message("n")}},
+		wire.MethodQueryAssignment: &pb.QueryAssignmentRequest{Topic: topicT, Group: groupG},
+		wire.MethodReceiveMessage:  receiveRequest(),
+		wire.MethodAckMessage:      &pb.AckMessageRequest{Topic: topicT, Group: groupG, Entries: []*pb.AckMessageEntry{{ReceiptHandle: handle}}},
+		wire.MethodChangeInvisible: &pb.ChangeInvisibleDurationRequest{Topic: topicT, Group: groupG, ReceiptHandle: handle},
+		wire.MethodDeadLetter:      &pb.ForwardMessageToDeadLetterQueueRequest{Topic: topicT, Group: groupG, ReceiptHandle: handle},
+		wire.MethodEndTransaction:  &pb.EndTransactionRequest{Topic: topicT, TransactionId: "1-2-a"},
+		wire.MethodRecallMessage:   &pb.RecallMessageRequest{Topic: topicT, RecallHandle: "djEgVCBhIDEgayAxIDE="},
+		wire.MethodTerminate:       &pb.NotifyClientTerminationRequest{Group: groupG},
+		wire.MethodSyncLite:        &pb.SyncLiteSubscriptionRequest{},
+		"PullMessage":              &pb.PullMessageRequest{},
+		wire.MethodTelemetry: &pb.TelemetryCommand{Command: &pb.TelemetryCommand_Settings{Settings: &pb.Settings{
+			PubSub: &pb.Settings_Subscription{Subscription: &pb.Subscription{Group: groupG, Subscriptions: []*pb.SubscriptionEntry{{Topic: topicT}}}}}}},
+	}
 }

@@ -154,7 +154,11 @@ func (s *Service) register(c *call, then func(*wire.Frame)) {
 	}
 	s.followTopics(client)
 	if len(client.tunnels) == 0 { // some broker must check its credentials
-		groups := s.relay.Groups()
+		groups := s.someGroups()
+		if len(groups) == 0 {
+			then(new(wire.NewFailure(&wire.Head{}, wire.CodeServiceNotAvailable, noGroups.GetMessage())))
+			return
+		}
 		s.tunnelTo(client, groups[max(0, slices.IndexFunc(groups, s.responsive))].Group)
 	}
 	client.registered = client.group != ""

@@ -83,13 +83,14 @@ func (s *Service) consumerSettings(c *call, settings *pb.Settings) {
 		c.client.consumes(group, e.GetTopic().GetName(), e.GetExpression())
 	}
 	s.noteUnregistered(c.client, len(subscription.GetSubscriptions()))
+	completeFrom := func(from []*relay.Target) { s.completeSettings(c, settings, from, maxHolds) } // Go and Node never ask again
 	// Only the brokers of its topics need to know the group. Others may answer with defaults.
 	complete := func(t *topic, _ *pb.Status) {
-		from := s.relay.Groups()
 		if t != nil {
-			from = t.targets()
+			completeFrom(t.targets())
+		} else {
+			s.awaitGroups(c, s.now.Mono.Add(maxHolds*s.config.Hold), completeFrom)
 		}
-		s.completeSettings(c, settings, from, maxHolds) // Go and Node never ask again
 	}
 	if c.completing {
 		return

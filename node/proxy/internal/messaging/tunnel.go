@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
+
 	"lockstep/node"
 	"lockstep/node/internal/relay"
 	"lockstep/node/wire"
@@ -154,6 +156,29 @@ func (s *Service) accept(c *call) {
 	origin.accepted = true
 	if news && slices.Contains(c.client.streams, origin) {
 		s.announce(origin.client)
+	}
+}
+
+var noGroups = status(pb.Code_HA_NOT_AVAILABLE, "no name server lists a broker group: start a broker, and check namesrvAddr")
+
+// someGroups are the broker groups to ask for a call that names none. A proxy without proxyGroups
+// follows none at its start, and has none until a name server lists one.
+func (s *Service) someGroups() []*relay.Target {
+	if groups := s.relay.Groups(); len(groups) > 0 {
+		return groups
+	}
+	return s.relay.FollowAll()
+}
+
+// awaitGroups continues a call with someGroups, or refuses it if there are none by the given time.
+func (s *Service) awaitGroups(c *call, end node.Time, then func([]*relay.Target)) {
+	switch groups := s.someGroups(); {
+	case len(groups) > 0:
+		then(groups)
+	case s.now.Mono >= end:
+		s.refuse(c, noGroups)
+	default:
+		s.after(c, patience, func() { s.awaitGroups(c, end, then) })
 	}
 }
 
