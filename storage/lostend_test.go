@@ -38,6 +38,48 @@ func TestZeroedPropertiesEndTheLog(t *testing.T) {
 	}
 }
 
+func TestNoReadReturnsZeroedProperties(t *testing.T) {
+	fsys, a := wholeStore(t, 12)
+	a.s.puller.Reader.CRCFrom.Store(-1) // as after the loss of the store file
+	r, _ := DecodeRecord(a.stored[6])
+	for i := len(r.Raw) - 10; i < len(r.Raw); i++ {
+		spoilLog(t, fsys, r.Physical+ha.LogOffset(i), r.Raw[i])
+	}
+	_, pullErr := a.consume(string(r.Topic), r.QueueID)
+	for name, err := range map[string]error{
+		"pull": pullErr,
+		"read": a.do(Op{Kind: OpRead, Off: r.Physical, Max: 1}).Err,
+		"copy": a.do(Op{Kind: OpCopy, Off: r.Physical, Max: 1}).Err,
+	} {
+		if damage := LogDamage(err); damage == nil || damage.Log != r.Physical {
+			t.Errorf("%s: %v, want damage at %d", name, err, r.Physical)
+		}
+	}
+}
+
+func TestLostLogIsGivenUpOnlyIfItsBrokerCanLead(t *testing.T) {
+	for _, c := range []struct {
+		member string
+		first  ha.LogOffset
+		gone   bool
+	}{{"", 0, true}, {"", testSegment, true}, {"g/n0", 0, true}, {"g/n0", testSegment, false}} {
+		fsys, o := vfs.NewMem(vfs.MemOptions{}), repairOptions(1)
+		o.RaftMember = c.member
+		a := openStore(t, fsys, o)
+		a.must(Op{Kind: OpReset, Off: c.first})
+		a.end, a.synced, a.filed = c.first, c.first, c.first
+		a.fill(3)
+		a.stop()
+		if err := fsys.Remove(storefs.SegmentName(storefs.DirCommitLog, int64(c.first))); err != nil {
+			t.Fatal(err)
+		}
+		r := openStore(t, fsys, o).do(Op{Kind: OpSkip, Off: c.first})
+		if gone := r.Err == nil && r.Skip.Gone; gone != c.gone || errors.Is(r.Err, ErrCorrupt) == c.gone {
+			t.Errorf("%+v: %+v, %v", c, r.Skip, r.Err)
+		}
+	}
+}
+
 func TestPropertiesMayEndInZerosInALogWithoutChecksums(t *testing.T) {
 	fsys, plain := vfs.NewMem(vfs.MemOptions{}), repairOptions(1)
 	plain.RequirePropCRC = false

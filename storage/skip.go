@@ -73,6 +73,9 @@ func (s *Store) planFromSurvey(at ha.LogOffset, whole bool) (*SkipPlan, error) {
 		if len(v.Unread) > 0 {
 			return nil, skipplan.ErrUnread
 		}
+		if s.o.RaftMember != "" && at > 0 {
+			return nil, fmt.Errorf("%w: no record is left to tell the Raft index at log offset %d, so this member could not lead", skipplan.ErrNoPlan, at)
+		}
 		return &SkipPlan{Gone: true}, nil
 	}
 	made, err := skipplan.Make(&v.Survey)

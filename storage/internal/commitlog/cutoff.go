@@ -4,27 +4,25 @@ import (
 	"bytes"
 
 	"lockstep/storage/internal/record"
+	"lockstep/storage/internal/storefs"
 )
 
 // A record whose end is lost has lost its property CRC too, and nothing else covers what follows the body.
 // It looks like another broker's record wherever the store cannot demand that CRC, as after the loss of
 // its store file or its abort file. The functions of this file tell the two apart.
 
-// mayBeCutOff reports a record that ends in a zero.
-func mayBeCutOff(rec *record.Record) bool { return rec.Raw[len(rec.Raw)-1] == 0 }
-
-// cutOff says what shows that the end of an otherwise valid record is lost, or returns "".
-func (r *Reader) cutOff(rec *record.Record) (reason string, err error) {
-	at := int64(rec.Physical)
-	if short, err := r.Log.fileEndsBefore(at, int64(rec.End())); short || err != nil {
-		return "the file ends inside the record", err
-	}
+// next is record.Next for bytes of this log. Every read uses it, so that none returns what another calls damaged.
+func (r *Reader) next(b []byte, at int64) record.Found {
+	f := record.Next(b, storefs.LogOff(at), r.Check(at))
 	// With a single zero the digits of the CRC are whole, and record.Next has recognised them.
-	if r.Strict && bytes.HasSuffix(rec.Properties, []byte{0, 0}) && r.followsChecksum(at) {
-		return "zeros in the place of the property checksum", nil
+	if r.Strict && bytes.HasSuffix(f.Record.Properties, []byte{0, 0}) && r.followsChecksum(at) {
+		return record.Corrupt("zeros in the place of the property checksum")
 	}
-	return "", nil
+	return f
 }
+
+// mayBeCutOff reports a record that ends in a zero, as one does that reaches beyond a short file.
+func mayBeCutOff(rec *record.Record) bool { return rec.Raw[len(rec.Raw)-1] == 0 }
 
 // followsChecksum reports whether the record in front of an offset has a property CRC. Padding hides
 // where a segment's last record ends, so its first one answers for it. What cannot be read shows nothing.

@@ -122,7 +122,7 @@ func (r *Reader) Span(off int64, limit int) ([]byte, error) {
 // the bytes the first one needs.
 func (r *Reader) verify(buf []byte, off int64) (whole, need int, err error) {
 	for whole < len(buf) {
-		f := record.Next(buf[whole:], storefs.LogOff(off)+ha.LogOffset(whole), r.Check(off+int64(whole)))
+		f := r.next(buf[whole:], off+int64(whole))
 		switch f.Kind {
 		case record.FoundRecord:
 			whole += f.Size
@@ -176,7 +176,7 @@ func (r *Reader) Record(off int64, size int, w *Window) (record.Record, error) {
 	if err != nil {
 		return record.Record{}, r.Overtaken(cuts, r.asDamage(off, err))
 	}
-	f := record.Next(b, storefs.LogOff(off), r.Check(off))
+	f := r.next(b, off)
 	if f.Kind == record.FoundRecord && f.Size == size {
 		return f.Record, r.Overtaken(cuts, nil)
 	}
@@ -265,7 +265,7 @@ func (s *logScanner) Next() (f record.Found, at int64, done bool, err error) {
 		if err != nil {
 			return record.Found{}, at, false, err
 		}
-		f = record.Next(b, storefs.LogOff(at), s.reader.Check(at))
+		f = s.reader.next(b, at)
 		if f.Kind != record.FoundMore {
 			break
 		}
@@ -275,8 +275,8 @@ func (s *logScanner) Next() (f record.Found, at int64, done bool, err error) {
 		want = f.Size
 	}
 	if f.Kind == record.FoundRecord && mayBeCutOff(&f.Record) {
-		if reason, err := s.reader.cutOff(&f.Record); reason != "" {
-			return record.Corrupt(reason), at, false, err
+		if cutOff, err := s.reader.Log.fileEndsBefore(at, at+int64(f.Size)); cutOff || err != nil {
+			return record.Corrupt("the file ends inside the record"), at, false, err
 		}
 	}
 	if f.Kind == record.FoundBlank {

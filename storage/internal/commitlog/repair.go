@@ -119,7 +119,7 @@ func (r *Reader) parseCopy(from int64, b []byte, end int64) copied {
 	c := copied{span: span{from, from}, bytes: b}
 	for c.to < min(end, r.Log.SegmentEnd(from)) {
 		rest := b[c.to-from:]
-		f := record.Next(rest, storefs.LogOff(c.to), r.Check(c.to))
+		f := r.next(rest, c.to)
 		if f.Kind != record.FoundRecord && f.Kind != record.FoundBlank || f.Size > len(rest) || c.to+int64(f.Size) > r.Log.EndOffset() {
 			break
 		}

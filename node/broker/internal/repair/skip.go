@@ -249,7 +249,7 @@ func (sk *skipper) risk(h *hole, plan *storage.SkipPlan) string {
 	var absent []string
 	text := fmt.Sprintf("what is damaged at log offset %d is lost for good (%s)", h.at, nameLost(plan.Lost))
 	if plan.Gone {
-		text = "the log has no record left: the broker starts empty, without topics and consumer offsets, and its queues begin at offset 0 again"
+		text = "the log has no record left: the broker starts empty, without topics and consumer offsets, and the queue offsets of the lost messages are used again"
 	}
 	if n := len(plan.Ranges); n > 1 {
 		text += fmt.Sprintf("; that covers %d damaged places between the log offsets %d and %d", n, plan.Ranges[0].From, plan.Ranges[n-1].To)
