@@ -68,6 +68,9 @@ func TestJudgesOfDenseWorlds(t *testing.T) {
 		t.Fatal(err, rep)
 	}
 	s, image := scene{r, t, messagesOf(r, "a1")[1]}, r.Disk("a1").Snapshot()
+	if early, last := pageStillOpen(r, s.record.end()), pageStillOpen(r, r.BrokerAt("a1").Status().Durable-1); early != "" || last == "" {
+		t.Errorf("the page of an early record: %q; the log's last page: %q", early, last)
+	}
 	at := event.Event{Node: "a1", Count: 1, Off: s.record.at, Off2: s.record.end()}
 	forkAt := func(node string, offset ha.LogOffset) {
 		(&repairJudge{forked: node, forkedAt: offset}).checkFork(r, at)

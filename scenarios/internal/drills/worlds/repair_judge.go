@@ -20,6 +20,7 @@ import (
 	"lockstep/scenarios/internal/steps"
 	"lockstep/sim"
 	"lockstep/storage"
+	"lockstep/storage/vfs"
 )
 
 // Rare states of repair worlds.
@@ -212,10 +213,29 @@ func (c *chain) calm(s step) (x stored, ok bool) {
 		return x, false
 	}
 	x = harness.Pick(prng.New(uint64(s.arg)), messages[:len(messages)/2]...)
-	return x, !slices.ContainsFunc(holders(r), func(n string) bool {
-		b := r.BrokerAt(n)
-		return b == nil || b.Status().Epoch != r.BrokerAt(x.node).Status().Epoch || b.Status().Confirm < x.end() || !bytes.Equal(platter(r, n, x.at, len(x.bytes)), x.bytes)
-	})
+	lacks := func(n string) bool {
+		b, lead := r.BrokerAt(n), r.BrokerAt(x.node)
+		if b == nil || lead == nil {
+			return true
+		}
+		return b.Status().Epoch != lead.Status().Epoch || b.Status().Confirm < x.end() || !bytes.Equal(platter(r, n, x.at, len(x.bytes)), x.bytes)
+	}
+	if slices.ContainsFunc(holders(r), lacks) || !await(r, "log-stands-still", func() string { return pageStillOpen(r, x.end()) }) {
+		return x, false
+	}
+	return x, !slices.ContainsFunc(holders(r), lacks)
+}
+
+// pageStillOpen names a replica that will write to the page in which a record ends, or returns "". That write
+// stores the whole page from the cache, and so undoes damage to the record, or a part of it.
+func pageStillOpen(r *harness.Run, end ha.LogOffset) string {
+	pageEnd := (end + vfs.PageSize - 1) / vfs.PageSize * vfs.PageSize
+	for _, n := range holders(r) {
+		if b := r.BrokerAt(n); b != nil && b.Status().Durable < pageEnd {
+			return fmt.Sprintf("%s has not synced its log up to %d", n, pageEnd)
+		}
+	}
+	return ""
 }
 
 // checkCause demands a fault behind each repair of derived files. Otherwise the repair hides a bug.
