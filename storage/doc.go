@@ -28,8 +28,8 @@
 //     without it must catch up before it counts.
 //   - queues has the first and next offsets of the synced queues, tables the checksums of the JSON
 //     tables, and index/ the key index. All are derived from the log.
-//   - clean, cut, reset, suspect, claim-broken, received-acks and forked are marks for the next
-//     recovery.
+//   - clean, cut, reset, overwriting, suspect, claim-broken, received-acks and forked are marks for
+//     the next recovery.
 //   - damage names a read that failed, so that the next start tries it again.
 //   - classic has the role in classic mode. mode has the member and group in DLedger mode, and vote its
 //     term, its vote and the generations of the stores.

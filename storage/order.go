@@ -6,6 +6,7 @@ import (
 
 	"lockstep/internal/invariant"
 	"lockstep/storage/internal/checkpoint"
+	"lockstep/storage/internal/commitlog"
 	"lockstep/storage/internal/consumequeue"
 	"lockstep/storage/internal/keyindex"
 	"lockstep/storage/internal/storefs"
@@ -33,7 +34,7 @@ var durableOrder = []struct {
 }
 
 // mayLag reports the files whose changes need not be durable when their operation succeeds. They are derived
-// from the log, hold only space, or are the log itself before a sync.
+// from the log, hold only space, describe the page cache, or are the log itself before a sync.
 func (o *order) mayLag(name string) bool {
 	switch dir, _, _ := strings.Cut(name, "/"); dir {
 	case storefs.DirConsumeQueue, storefs.NameCheckpoint:
@@ -41,7 +42,7 @@ func (o *order) mayLag(name string) bool {
 	case storefs.DirCommitLog:
 		return o.op.Kind == OpAppend && !o.op.Sync
 	}
-	return name == nameReserve || strings.HasPrefix(name, keyindex.Dir)
+	return name == nameReserve || name == commitlog.NameOverwriting || strings.HasPrefix(name, keyindex.Dir)
 }
 
 // beforeAppend: a mark that is still there would undo the bytes at the next start, or vouch for them (P1, P10).

@@ -67,7 +67,7 @@ type recovery struct {
 }
 
 // look reads every mark and lists the segments. The only things it writes are the
-// directories, an unfinished reset or cut, and zeros behind a short last file.
+// directories, an unfinished reset, cut or repair, and zeros behind a short last file.
 func (r *recovery) look() (err error) {
 	if err := storefs.SyncDirs(r.fsys); err != nil {
 		return err
@@ -134,6 +134,9 @@ func (r *recovery) lookAtFiles() error {
 		load = r.log.LoadRepairable
 	}
 	if err := load(r.owned || r.o.Repair && r.last > 0); err != nil {
+		return err
+	}
+	if err := r.log.FinishOverwrite(); err != nil {
 		return err
 	}
 	if !cutting && !r.passing {

@@ -174,6 +174,10 @@ func TestCrashDuringRepair(t *testing.T) {
 			a, err := recoverFrom(t, s.FS, peer)
 			if err == nil {
 				a.checkContents(peer.stored)
+				_, rec, again := Open(s.FS.CrashClone(vfs.PowerLoss, vfs.KeepNothing), repairOptions(3))
+				if again != nil || rec.Hole != nil {
+					t.Errorf("a power loss undoes the repair: %+v, %v", rec.Hole, again)
+				}
 			}
 			return err
 		},

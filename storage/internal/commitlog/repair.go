@@ -209,7 +209,7 @@ func (r *Reader) partlyRepaired(c *copied, cause error) (repaired int, next int6
 	if repaired == 0 {
 		return 0, 0, cause
 	}
-	return repaired, next, r.Log.Sync()
+	return repaired, next, r.Log.syncOverwrite()
 }
 
 // OverwritePages replaces bytes within one segment, durably. Unreadable bytes that share a page with
@@ -225,6 +225,7 @@ func (l *Log) overwrite(off int64, b []byte, clearNeighbours bool) error {
 	if seg == nil {
 		return l.absent(off)
 	}
+	l.markOverwrite()
 	_, err = seg.file.WriteAt(b, off-seg.base)
 	blocked := false
 	if err != nil { // the system reads a page before it writes a part of it, which a bad sector fails
@@ -246,7 +247,7 @@ func (l *Log) overwrite(off int64, b []byte, clearNeighbours bool) error {
 	if err = errors.Join(err, l.release(seg)); err != nil {
 		return err
 	}
-	return l.Sync()
+	return l.syncOverwrite()
 }
 
 // wholePages completes b, which belongs at a file offset, with its neighbours in its first and last page.
