@@ -249,7 +249,8 @@ func (sk *skipper) risk(h *hole, plan *storage.SkipPlan) string {
 	var absent []string
 	text := fmt.Sprintf("what is damaged at log offset %d is lost for good (%s)", h.at, nameLost(plan.Lost))
 	if plan.Gone {
-		text = "the log has no record left: the broker starts empty, without topics and consumer offsets, and the queue offsets of the lost messages are used again"
+		text = "the log has no record left: the broker starts empty, without topics and consumer offsets, " +
+			"and the queue offsets of the lost messages are used again; stop its consumers first, and remove the offsets that broadcasting ones keep, or they skip new messages"
 	}
 	if n := len(plan.Ranges); n > 1 {
 		text += fmt.Sprintf("; that covers %d damaged places between the log offsets %d and %d", n, plan.Ranges[0].From, plan.Ranges[n-1].To)
