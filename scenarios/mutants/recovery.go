@@ -93,6 +93,20 @@ var _ = add(
 		Drills: []string{"R"}, Seeds: 1000, Plan: "only-the-prepared-segment-is-left",
 	},
 	Mutant{
+		Name: "interrupted-repair-stays-unsynced", Rule: "R2",
+		Why:  "A repair that a crash has left in the page cache passes for durable.",
+		File: "storage/internal/commitlog/overwritemark.go",
+		Old:  "; !marked {", New: "; !marked || true {",
+		Drills: []string{"R"}, Seeds: 1000, Plan: "crash-leaves-a-repair-unsynced",
+	},
+	Mutant{
+		Name: "lagging-peer-answers-for-the-master", Rule: "R14",
+		Why:  "A follower whose stream has stalled deletes by a fileReservedTime that was raised since.",
+		File: "node/broker/internal/repair/expiry.go",
+		Old:  "masterSilent := follows &&", New: "masterSilent := false &&",
+		Drills: []string{"R"}, Seeds: 1000, Plan: "follower-misses-a-raised-retention",
+	},
+	Mutant{
 		Name: "received-acks-without-a-copy", Rule: "P1",
 		Why:  "A master that has lost its page cache and one small file passes for intact.",
 		File: "storage/recovery.go",

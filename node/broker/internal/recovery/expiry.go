@@ -47,7 +47,8 @@ type Poll struct {
 	Peers []Opinion
 	// Asked counts the peers whose address is known.
 	Asked int
-	// Missed says that no answer came, although another replica is connected. That ends after retentionWaitMillis.
+	// Missed says that no answer came, or none from this follower's master, although that replica is connected.
+	// That ends after retentionWaitMillis.
 	Missed bool
 	// EarlierFile is a longer value that a peer has stated within retentionWaitMillis, or 0.
 	EarlierFile time.Duration

@@ -36,6 +36,8 @@ type poll struct {
 	opinions []recovery.Opinion
 	// masterEnd is the end of the master's log, if it has answered. That is all that an earlier release tells.
 	masterEnd ha.LogOffset
+	// masterHeard says that a master of any release has answered, with or without its lease.
+	masterHeard bool
 }
 
 // expiry gathers the evidence for recovery.DecideExpiry, on behalf of retention and of the other jobs.
@@ -223,6 +225,7 @@ func (x *expiry) answered(addr string, a *answer, reached bool) {
 // take adds an answer. A master counts only from the highest epoch that this store has seen.
 func (p *poll) take(a *answer, now node.Time, highest ha.MasterEpoch) {
 	master := a.MasterEpoch >= max(highest, 1)
+	p.masterHeard = p.masterHeard || master
 	var said wire.ExpiryOpinion
 	if json.Unmarshal(a.records, &said) != nil || said.FileMillis <= 0 {
 		if master {
@@ -251,18 +254,23 @@ func (x *expiry) endPoll() {
 		return
 	}
 	x.last = p
-	if !p.unanswered() {
+	if !p.unanswered(x.role.Following()) {
 		x.missedSince = 0
 	}
 	x.noteFiles(p)
 }
 
-func (p *poll) unanswered() bool { return len(p.silent) == p.asked }
+// unanswered reports a poll that lacks the answer which matters. For a follower that is its master's: it
+// cannot tell that its stream has stalled, and another follower may lack the same change of the setting.
+func (p *poll) unanswered(follows bool) bool {
+	masterSilent := follows && len(p.silent) > 0 && !p.masterHeard
+	return masterSilent || len(p.silent) == p.asked
+}
 
-// missed reports that the last poll has no answer although a replica is connected, which it may not have been then.
+// missed reports that the last poll is unanswered although a replica is connected, which it may not have been then.
 func (x *expiry) missed() bool {
 	connected := x.unstarted() == nil && (x.CaughtUp() || x.parts.HasFollower())
-	if !connected || !x.last.unanswered() {
+	if !connected || !x.last.unanswered(x.role.Following()) {
 		x.missedSince = 0
 		return false
 	}

@@ -43,6 +43,27 @@ func TestOlderOrDeposedMasterSettlesNoSetting(t *testing.T) {
 	}
 }
 
+func TestFollowersPollNeedsItsMaster(t *testing.T) {
+	for _, c := range []struct {
+		name          string
+		leadsIn       ha.MasterEpoch // of the one peer that has answered
+		silent        []string
+		follows, want bool
+	}{
+		{"only another follower answers", 0, []string{"b1:1"}, true, true},
+		{"only a deposed master answers", 1, []string{"b1:1"}, true, true},
+		{"another follower is down", 2, []string{"b1:1"}, true, false},
+		{"all have answered", 0, nil, true, false},
+		{"a master's slave is down", 0, []string{"b1:1"}, false, false},
+	} {
+		p := poll{asked: 1 + len(c.silent), silent: c.silent}
+		p.take(&answer{ReadLogResponse: wire.ReadLogResponse{MasterEpoch: c.leadsIn}}, 0, 2)
+		if got := p.unanswered(c.follows); got != c.want {
+			t.Errorf("%s: unanswered is %v", c.name, got)
+		}
+	}
+}
+
 func TestPeersAreBoundedAndValid(t *testing.T) {
 	met := 0
 	ps := peers{replica: &checking().replica, saver: new(saver), onNew: func() { met++ }}
