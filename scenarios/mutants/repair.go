@@ -32,7 +32,7 @@ var _ = add(
 		Name: "repair-not-synced", Rule: "R2",
 		Why:  "A record counts as repaired while only the page cache holds it, and the last other copy may go.",
 		File: "storage/internal/commitlog/repair.go",
-		Old:  "	return l.Sync()\n", New: "	return nil\n",
+		Old:  "	return l.syncOverwrite()\n", New: "	return nil\n",
 		Drills: []string{"R"}, Seeds: 300,
 	},
 	Mutant{
