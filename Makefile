@@ -73,7 +73,7 @@ replay:
 	$(GO) run ./cmd/drill replay $(DRILL):$(SEED)
 
 bench:
-	$(GO) run ./cmd/drill bench --quick
+	$(GO) run ./cmd/drill bench --quick --figures
 
 world-costs:
 	$(GO) run ./scenarios/internal/worldcost $(ARGS) .ci/world-costs.json

@@ -10,8 +10,9 @@
 // # Rows
 //
 // "make bench" prints each row's measurement and its ratio to a baseline of the same run. It fails if a
-// row is three times worse than the value in its "aim" column. "drill bench" measures longer, --only
-// NAME selects rows, and --full recovers 10 GiB. When the "busy" column shows other load, compare
+// ratio or a size is three times worse than the value in its "aim" column. Times and rates depend on the
+// machine, so it only reports them (--figures). "drill bench" judges those too and measures longer,
+// --only NAME selects rows, and --full recovers 10 GiB. When the "busy" column shows other load, compare
 // ratios and CPU time.
 //
 //   - sync.* and async.* measure acknowledged 1 KiB messages a second on three brokers. The baseline is

@@ -77,7 +77,7 @@ func measureLookups(ctx context.Context, dir string, messages int64) (row Row, e
 	slices.Sort(took)
 	p99 := millis(took[lookups*99/100])
 	return Row{Name: indexLookupName, What: fmt.Sprintf("99th percentile of a store's look-up by key among %d messages", messages), Unit: "ms",
-		Measured: p99, Aim: 10, Less: true, P50: millis(took[lookups/2]), P99: p99,
+		Timing: true, Measured: p99, Aim: 10, Less: true, P50: millis(took[lookups/2]), P99: p99,
 		Note: fmt.Sprintf("indexing took %d ns a message", indexing.Nanoseconds()/messages)}, nil
 }
 

@@ -60,6 +60,7 @@ func timeStart(dir string, o storage.Options, end int64, row *Row) (storage.Reco
 	if err := errors.Join(err, s.Close()); err != nil {
 		return rec, err
 	}
+	row.Timing = true
 	row.Unit, row.Measured, row.Less, row.Busy = "s", took.Seconds(), true, now.Busy(machine)
 	if rec.Clean || rec.Suspect != "" || int64(rec.End) < end {
 		return rec, fmt.Errorf("recovered clean %v, suspect %q, %d of %d bytes", rec.Clean, rec.Suspect, rec.End, end)

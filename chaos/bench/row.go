@@ -11,6 +11,8 @@ type Row struct {
 	Aim      float64 `json:"aim"`
 	// Less says that smaller is better: the floor is then three times the aim.
 	Less bool `json:"less,omitempty"`
+	// Timing says that the row is a time or a rate, and so depends on the machine's speed.
+	Timing bool `json:"timing,omitempty"`
 	// Baseline is what the minimal server did in the same run, 0 where there is none.
 	Baseline float64 `json:"baseline,omitempty"`
 	P50      float64 `json:"p50Millis,omitempty"`

@@ -48,7 +48,7 @@ func (r *running) send(ctx context.Context, a *aim, name string) error {
 	if err != nil {
 		return err
 	}
-	row := Row{Name: name, What: describe(a, r.flush), Unit: "msg/s", Measured: got.PerSecond, Aim: a.perSecond, Baseline: floor.PerSecond,
+	row := Row{Name: name, What: describe(a, r.flush), Unit: "msg/s", Timing: true, Measured: got.PerSecond, Aim: a.perSecond, Baseline: floor.PerSecond,
 		P50: millis(got.P50), P99: millis(got.P99), BaselineP99: millis(floor.P99), Busy: now.Busy(machine)}
 	if sent := got.PerSecond * lasted.Seconds(); sent > 0 {
 		row.CPU = float64((after - before).Microseconds()) / sent
@@ -61,7 +61,7 @@ func (r *running) send(ctx context.Context, a *aim, name string) error {
 		r.Report(row)
 	}
 	if r.flush == syncFlush && a.p99 > 0 && r.Wanted(name+".p99") {
-		r.Report(Row{Name: name + ".p99", What: "99th percentile of the same", Unit: "ms", Measured: row.P99, Aim: a.p99, Less: true,
+		r.Report(Row{Name: name + ".p99", What: "99th percentile of the same", Unit: "ms", Timing: true, Measured: row.P99, Aim: a.p99, Less: true,
 			Baseline: row.BaselineP99, Busy: row.Busy, Note: row.Note})
 	}
 	return nil

@@ -30,9 +30,9 @@ const (
 
 var timerRows = [...]Row{
 	{Name: "timers.memory", What: "what a million pending timers add to a restarted master", Unit: "MiB", Aim: 64, Less: true},
-	{Name: "timers.promotion", What: "what they add from kill -9 of the master until a timer is delivered", Unit: "ms", Aim: 1000, Less: true},
-	{Name: "timers.restart", What: "what they add from the start of all brokers until a timer is delivered", Unit: "ms", Aim: 1000, Less: true},
-	{Name: "timers.lateness.p99", What: "due time until a consumer has the message, at 5,000 a second", Unit: "ms", Aim: 100, Less: true},
+	{Name: "timers.promotion", What: "what they add from kill -9 of the master until a timer is delivered", Unit: "ms", Timing: true, Aim: 1000, Less: true},
+	{Name: "timers.restart", What: "what they add from the start of all brokers until a timer is delivered", Unit: "ms", Timing: true, Aim: 1000, Less: true},
+	{Name: "timers.lateness.p99", What: "due time until a consumer has the message, at 5,000 a second", Unit: "ms", Timing: true, Aim: 100, Less: true},
 }
 
 func timerNames() (names []string) {

@@ -23,6 +23,7 @@ type benchFlags struct {
 	only      []string
 	quick     bool
 	full      bool
+	figures   bool
 	bin, data string
 	out       output
 }
@@ -57,6 +58,7 @@ machine that also does other things absolute figures mean little, ratios still s
 	c.Flags().StringSliceVar(&f.only, "only", nil, "rows to measure, by name or by a name's beginning")
 	c.Flags().BoolVar(&f.quick, "quick", false, "short loads: about five minutes in all")
 	c.Flags().BoolVar(&f.full, "full", false, "recover a log of 10 GiB instead of 1 GiB")
+	c.Flags().BoolVar(&f.figures, "figures", false, "report times and rates without a verdict; ratios and sizes can still fail")
 	c.Flags().StringVar(&f.bin, "bin", "", "the lockstep binary (default: built into a temporary directory)")
 	c.Flags().StringVar(&f.data, "data", "", "directory on the disk to measure (default: a temporary one, removed afterwards)")
 	c.Flags().StringVar(&f.out.file, "json", "", "write one row a line to this file")
@@ -86,6 +88,7 @@ func (f *benchFlags) run(ctx context.Context, out, errw io.Writer) error {
 		return err
 	}
 	t := newBenchTable(out)
+	t.figures = f.figures
 	var failed error
 	report := func(r bench.Row) {
 		t.add(&r)

@@ -56,7 +56,7 @@ func benchSim(quick bool) (bench.Row, error) {
 	}
 	took := (processorTime() - began).Seconds()
 	now, err := bench.ReadMachine()
-	return bench.Row{Name: simName, What: "simulated seconds of the standard world by processor second", Unit: "sim-s", Aim: 660,
+	return bench.Row{Name: simName, What: "simulated seconds of the standard world by processor second", Unit: "sim-s", Timing: true, Aim: 660,
 		Measured: simulated / float64(rounds) / total(least).Seconds(), Busy: now.Busy(machine), Note: fmt.Sprintf("%.0f on average", simulated/took)}, err
 }
 

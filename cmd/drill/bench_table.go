@@ -12,6 +12,8 @@ type benchTable struct {
 	out    io.Writer
 	failed []string
 	begun  bool
+	// figures is set if timings have neither an aim nor a threshold.
+	figures bool
 }
 
 func newBenchTable(out io.Writer) *benchTable { return &benchTable{out: out} }
@@ -27,8 +29,11 @@ func (t *benchTable) add(r *bench.Row) {
 	if r.Less {
 		bound = "≤ "
 	}
+	aim, threshold := bound+number(r.Aim), bound+number(r.Floor())
 	verdict := "below the aim"
 	switch {
+	case t.figures && r.Timing:
+		aim, threshold, verdict = "", "", "figure"
 	case !r.Passed():
 		verdict = "FAILED"
 		t.failed = append(t.failed, r.Name)
@@ -38,7 +43,7 @@ func (t *benchTable) add(r *bench.Row) {
 	if r.Note != "" {
 		verdict += " · " + r.Note
 	}
-	fmt.Fprintf(t.out, benchLine, r.Name, number(r.Measured), r.Unit, bound+number(r.Aim), bound+number(r.Floor()), some(r.Ratio(), "%.2f"),
+	fmt.Fprintf(t.out, benchLine, r.Name, number(r.Measured), r.Unit, aim, threshold, some(r.Ratio(), "%.2f"),
 		some(r.P50, "%.1f"), some(r.P99, "%.1f"), some(r.CPU, "%.1f"), some(100*r.Busy, "%.0f%%"), verdict)
 }
 
