@@ -180,6 +180,8 @@
 // The operator of an open world replaces damaged disks when the faults end. If the cluster has not
 // converged 40 s later, it follows the runbook: it finishes an upgrade, forces an election that has
 // failed, and empties the stores of slaves that ask for it. A repair world must be whole before that.
+// After 40 s it gets two kinds of help: an upgrade is finished if an election waits meanwhile, and the
+// master's damage is skipped if all good copies have expired.
 //
 // # What worlds leave out
 //

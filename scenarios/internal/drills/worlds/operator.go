@@ -26,7 +26,8 @@ type operator struct {
 }
 
 func beginOperator(r *harness.Run) {
-	o := &operator{Run: r, waiting: map[string]bool{}, rebuilds: map[string]bool{}}
+	o := harness.State[operator](r)
+	o.Run, o.waiting, o.rebuilds = r, map[string]bool{}, map[string]bool{}
 	if r.Post == nil {
 		r.Post = r.AddPostman()
 	}
@@ -53,12 +54,10 @@ func (o *operator) help(g int) {
 	rec := o.Truth.Refresh(group)
 	master := o.BrokerAt(o.Truth.Node(group, rec.Master))
 	switch {
-	case !o.waiting[group] || master != nil && master.Status().Serving:
+	case !o.electionWaits(group):
 		o.replaceDisks(g, rec.Master)
-	case o.Setup.ControllerOptions(0).HoldFeatureLevel && !o.upgraded:
-		o.upgraded = true
-		o.Operator("finishes the upgrade") // a restart ends holdFeatureLevel in these worlds
-		o.Strike(sim.Stop, 100*time.Millisecond, o.Resolve(controllers)...)
+	case o.holdsLevel():
+		o.finishUpgrade()
 	default:
 		o.Mark(forcedMark)
 		o.Operator("forces an election in " + group)
@@ -68,6 +67,34 @@ func (o *operator) help(g int) {
 			o.Post.HangUp(addr) // a fault may have left the connection half open
 			o.Post.Post(addr, wire.NewRequest(wire.ReqForceElection, 0, h, nil), nil)
 		}
+	}
+}
+
+// electionWaits reports whether the group's last election has failed, and no master serves.
+func (o *operator) electionWaits(group string) bool {
+	if !o.waiting[group] {
+		return false
+	}
+	master := o.BrokerAt(o.Truth.Node(group, o.Truth.Refresh(group).Master))
+	return master == nil || !master.Status().Serving
+}
+
+func (o *operator) holdsLevel() bool {
+	return o.Setup.ControllerOptions(0).HoldFeatureLevel && !o.upgraded
+}
+
+// finishUpgrade restarts the controllers, which ends holdFeatureLevel in these worlds.
+func (o *operator) finishUpgrade() {
+	o.upgraded = true
+	o.Operator("finishes the upgrade")
+	o.Strike(sim.Stop, 100*time.Millisecond, o.Resolve(controllers)...)
+}
+
+// releaseHeldElection finishes the upgrade if the group's election waits at a held feature level. Damage
+// whose good copies have expired ends only by retention, and that may need a master to confirm a checkpoint.
+func releaseHeldElection(r *harness.Run, group string) {
+	if o := harness.State[operator](r); o.electionWaits(group) && o.holdsLevel() {
+		o.Operate(o.finishUpgrade)
 	}
 }
 
