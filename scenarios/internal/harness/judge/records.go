@@ -2,6 +2,7 @@ package judge
 
 import (
 	"maps"
+	"math"
 
 	"lockstep/checker"
 	"lockstep/internal/event"
@@ -18,8 +19,9 @@ type records struct {
 	history map[string][]checker.RegisterOp // by group
 	asked   map[requestID]askedRecord
 	sets    map[string]replicaSet // by the body of an answer
-	// staleUntil is the first election after a rollback of the controllers. Reads that began before it are not judged.
-	staleUntil int64
+	// staleUntil is each group's first election after a rollback of the controllers. Reads of its record
+	// that began before it are not judged.
+	staleUntil map[string]int64
 }
 
 // replicaSet is what the body of an answer says.
@@ -36,7 +38,18 @@ type askedRecord struct {
 }
 
 func newRecords() records {
-	return records{history: map[string][]checker.RegisterOp{}, asked: map[requestID]askedRecord{}, sets: map[string]replicaSet{}}
+	return records{
+		history: map[string][]checker.RegisterOp{}, asked: map[requestID]askedRecord{},
+		sets: map[string]replicaSet{}, staleUntil: map[string]int64{},
+	}
+}
+
+// rolledBack notes that the controllers have lost their newest entries.
+func (k *records) rolledBack() {
+	for group := range k.history { // tidy:unordered every group gets the same value
+		k.staleUntil[group] = math.MaxInt64
+	}
+	clear(k.asked) // a request and its repetition may each commit, on two branches
 }
 
 func (k *records) add(group string, op checker.RegisterOp) int {
@@ -50,7 +63,7 @@ func (k *records) committed(e event.Event, rebuilt bool) {
 		Result: checker.RegisterState{Master: e.Broker, Epoch: e.Epoch, SetEpoch: e.SetEpoch, Set: e.Set.String()}}
 	if e.Kind == event.Elected {
 		op.Kind, op.Rebuilt = checker.RegisterElect, rebuilt
-		k.staleUntil = min(k.staleUntil, e.At)
+		k.staleUntil[e.Group] = min(k.staleUntil[e.Group], e.At)
 	}
 	k.add(e.Group, op)
 }
@@ -92,7 +105,7 @@ func (k *records) answer(to string, s node.SessionID, f *wire.Frame, at int64) {
 		if f.Head.Code != wire.CodeSuccess || wire.DecodeExt(f.Head.Ext, &h) != nil || h.MasterEpoch == 0 || h.MasterBrokerID <= 0 {
 			return // nobody was elected yet
 		}
-		if asked.at < k.staleUntil {
+		if asked.at < k.staleUntil[asked.group] {
 			return
 		}
 		k.add(asked.group, checker.RegisterOp{Client: clientOf(to), Kind: checker.RegisterRead, Invoke: asked.at, Return: at, Status: checker.Done,

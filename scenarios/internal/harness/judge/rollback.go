@@ -1,7 +1,6 @@
 package judge
 
 import (
-	"math"
 	"slices"
 
 	"lockstep/internal/event"
@@ -11,15 +10,14 @@ import (
 )
 
 // ControllersRolledBack notes that every running controller has lost the newest committed entries. Their log
-// goes on differently, and reads of a record may be stale until the next election.
+// goes on differently, and reads of a record may be stale until its group's next election.
 func (j *Judge) ControllersRolledBack() {
 	for _, g := range j.truth.groups {
 		g.lost = g.last
 	}
 	j.ControllersWiped()
 	j.Rollbacks++
-	j.Records.staleUntil = math.MaxInt64
-	clear(j.Records.asked) // a request and its repetition may each commit, on two branches
+	j.Records.rolledBack()
 }
 
 // takesLostPlace reports whether controllers that were rolled back commit a state whose epochs were in use already.
