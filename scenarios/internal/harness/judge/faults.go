@@ -89,7 +89,7 @@ func (j *Judge) strikes(f *sim.Fault, node string) {
 }
 
 // askDisks lets the ledger ask the disks what a fault has done: a fault is told before it happens, and
-// nothing else happens before the next thing that is told.
+// nothing else happens before the next thing that is told, except that its processes end.
 func (j *Judge) askDisks() {
 	for _, node := range j.harmed {
 		j.Ledger.Harmed(setup.GroupOf(node), j.truth.ID(node))

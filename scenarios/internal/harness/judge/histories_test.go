@@ -116,6 +116,25 @@ func (all histories) run(t *testing.T, before, after func(*history)) {
 
 func nothing(*history) {}
 
+func TestLedgerAsksALyingDiskAfterItsPowerLoss(t *testing.T) {
+	cut := func(h *history) { h.askDisks(); h.Ledger.Cut(group, 2, 0, h.now()) }
+	powerLoss := func(h *history) {
+		h.fault(sim.PowerLoss, "a2", -1, func(d *vfs.Mem) {
+			h.OnLife(sim.LifeChange{Node: "a2", Phase: sim.Down})
+			d.Crash(vfs.PowerLoss, vfs.KeepNothing)
+		})
+	}
+	acknowledge := func(h *history) { h.store("a1", "a2"); h.acknowledge() }
+	histories{
+		"an honest disk keeps its copy": {"cut-promised", func(h *history) { acknowledge(h); powerLoss(h) }},
+		"a lying one loses it": {"", func(h *history) {
+			h.disks["a2"].SetFaults(vfs.NewRules(vfs.Rule{Kind: vfs.OpSync, Count: 100, Fault: vfs.Fault{Lie: true}}))
+			acknowledge(h)
+			powerLoss(h)
+		}},
+	}.run(t, nothing, cut)
+}
+
 func TestLedgerAsksTheDisk(t *testing.T) {
 	joinAs4 := func(h *history) {
 		h.register("a2", 4)

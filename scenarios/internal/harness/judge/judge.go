@@ -305,7 +305,9 @@ func (j *Judge) MeasureFrom(at int64) {
 
 // OnLife keeps track of who runs.
 func (j *Judge) OnLife(l sim.LifeChange) {
-	j.askDisks()
+	if l.Phase != sim.Down { // a power loss ends the process before it reaches the disk
+		j.askDisks()
+	}
 	j.Lives, j.LivesAt = append(j.Lives, l), append(j.LivesAt, j.now())
 	j.truth.pastLife(l, j.now())
 	j.truth.noteLife(l)
