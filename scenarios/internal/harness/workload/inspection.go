@@ -32,6 +32,8 @@ type inspection struct {
 	first   queuedMessage
 	message queuedMessage
 	last    queuedMessage
+	// earliest are the right answers about the queue's earliest store time.
+	earliest []int64
 }
 
 // queuedMessage is a message of the plain load on the master's disk.
@@ -41,6 +43,8 @@ type queuedMessage struct {
 	log    ha.LogOffset
 	size   int
 	stored int64
+	// skipped marks a placeholder for a message that an operator has given up.
+	skipped bool
 }
 
 // question is a request and what its success must say.
@@ -91,8 +95,20 @@ func (in *inspection) drawMessage() bool {
 	all := in.scan(0)
 	if len(all) > 0 {
 		in.first, in.message, in.last = all[0], setup.Pick(in.Rnd, all...), all[len(all)-1]
+		in.earliest = earliestStoreTimes(all)
 	}
 	return len(all) > 0
+}
+
+// earliestStoreTimes are those of a queue's first message that consumers get, and of the placeholders in front of it.
+func earliestStoreTimes(queue []queuedMessage) (millis []int64) {
+	for _, m := range queue {
+		millis = append(millis, m.stored)
+		if !m.skipped {
+			break
+		}
+	}
+	return millis
 }
 
 // scan reads the queue's messages from the master's disk, beginning at a record.
@@ -100,7 +116,7 @@ func (in *inspection) scan(from ha.LogOffset) (all []queuedMessage) {
 	group, id := setup.GroupName(0), in.IDOf(in.master)
 	in.ScanLog(group, id, max(from, in.Truth.MinOffset(group, id)), func(r *checker.Record) {
 		if r.Queue == in.queue {
-			all = append(all, queuedMessage{r.Key(), r.QueueOffset, r.Log, r.Size, r.StoreMillis})
+			all = append(all, queuedMessage{r.Key(), r.QueueOffset, r.Log, r.Size, r.StoreMillis, r.Skipped})
 		}
 	})
 	return all

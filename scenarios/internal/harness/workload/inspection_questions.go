@@ -59,7 +59,7 @@ func (in *inspection) aboutMessages(master string) []question {
 	}, {
 		about: "the earliest store time", addr: master,
 		request: headerRequest(wire.ReqGetEarliestStoreTime, queue),
-		right:   inHeader(func(h wire.TimestampResponse) bool { return h.Timestamp == in.first.stored }),
+		right:   inHeader(func(h wire.TimestampResponse) bool { return slices.Contains(in.earliest, h.Timestamp) }),
 	}, {
 		about: "the offset at a time", addr: master,
 		request: headerRequest(wire.ReqSearchOffset, wire.SearchOffsetRequest{Topic: setup.Topic, QueueID: in.queue, Timestamp: m.stored}),
