@@ -125,6 +125,7 @@ type account struct {
 	firstOfLost  ha.LogOffset   // the highest first offset of any store that was lost
 	masterRobbed bool           // a fault may have taken bytes from its master since
 	uncleanEpoch ha.MasterEpoch // the newest that began with an unclean election
+	skipRequests []ha.LogOffset // the records that an operator has asked to skip
 	terms        map[ha.MasterEpoch]*term
 }
 

@@ -58,14 +58,33 @@ func (l *Ledger) unsynced(group string, b ha.BrokerID, upTo ha.AckClass, why str
 // Skipped notes that an operator has given up the record at an offset, and accepted its loss.
 func (l *Ledger) Skipped(group string, at ha.LogOffset) {
 	for _, m := range l.account(group).all() {
-		if m.ack.Log != at || m.lost {
-			continue
+		if m.ack.Log == at && !m.lost {
+			l.giveUp(m)
 		}
-		m.lost, m.allowed, l.lostKeys[m.ack.Key] = true, true, true
-		if m.kind == toProducer {
-			l.Counts.Lost++
-			l.Counts.LossAllowed++
-		}
+	}
+}
+
+// SkipRequested notes that an operator asks to skip the record at an offset. A placeholder may take its
+// place from now on, and reach a new master before the operator has an answer.
+func (l *Ledger) SkipRequested(group string, at ha.LogOffset) {
+	a := l.account(group)
+	a.skipRequests = append(a.skipRequests, at)
+}
+
+// skippedOnRequest reports whether the new master holds a placeholder for the message that an operator has asked for.
+func (l *Ledger) skippedOnRequest(m *message, p *Promotion) bool {
+	if !slices.Contains(m.account.skipRequests, m.ack.Log) {
+		return false
+	}
+	r, err := ParseRecord(l.truth.Cached(p.Group, p.Master, m.ack.Log, m.size))
+	return err == nil && r.Skipped
+}
+
+func (l *Ledger) giveUp(m *message) {
+	m.lost, m.allowed, l.lostKeys[m.ack.Key] = true, true, true
+	if m.kind == toProducer {
+		l.Counts.Lost++
+		l.Counts.LossAllowed++
 	}
 }
 
@@ -281,6 +300,10 @@ func (l *Ledger) verify(m *message, p *Promotion) {
 		if m.kind != toRequester {
 			l.Counts.Expired++
 		}
+		return
+	}
+	if l.skippedOnRequest(m, p) {
+		l.giveUp(m)
 		return
 	}
 	if l.damagedInPlace(m, p) {

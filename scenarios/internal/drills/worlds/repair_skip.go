@@ -52,6 +52,7 @@ func (c *chain) rotEverywhere(s step) {
 // skip is the operator who gives a record up. It reports whether the master has agreed.
 func skip(r *harness.Run, x stored) bool {
 	skipped := false
+	r.Judge.Ledger.SkipRequested(harness.GroupName(0), x.at)
 	if !await(r, "not-skipped", func() string {
 		lead := r.One(master)
 		if skipped || lead == "" {
