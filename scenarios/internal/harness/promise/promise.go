@@ -13,6 +13,7 @@ import (
 	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
+	"lockstep/storage"
 	"lockstep/storage/vfs"
 )
 
@@ -306,6 +307,17 @@ func (w *Watch) witness(r *request, made *Made) bool {
 	}
 	w.judge.Marks["promise kept: "+r.promise.Name]++
 	return true
+}
+
+// OnDisk follows a cut of the log. A request that has waited through it gets its records from there on.
+func (w *Watch) OnDisk(name string, res *storage.Result) {
+	b := w.brokers[name]
+	if b == nil || res.Op.Kind != storage.OpTruncate {
+		return
+	}
+	for _, r := range b.open {
+		r.from = min(r.from, res.Op.Off)
+	}
 }
 
 // OnLife forgets the requests of an incarnation that has ended.
