@@ -153,6 +153,8 @@ func readEnd(handles []popHandle, deadLetter bool) *Claim {
 		at      ha.LogOffset
 		witness int
 		how     []string
+		// copied is set if the next witness is the dead letter's copy.
+		copied bool
 	}
 	var ends []end
 	c := &Claim{About: handles[0].String(),
@@ -171,22 +173,28 @@ func readEnd(handles []popHandle, deadLetter bool) *Claim {
 				if i < 0 {
 					continue // it ended in a part of the log that has expired
 				}
-				e := end{h, at[0], len(all), strings.Fields(log.Changes[i].Value)}
-				if ends, all = append(ends, e), append(all, e.at); len(e.how) == 3 && e.at >= log.From {
+				e := end{h, at[0], len(all), strings.Fields(log.Changes[i].Value), false}
+				if all = append(all, e.at); len(e.how) == 3 && e.at >= log.From {
 					copied, ok := log.Holds(func(r *Record) bool {
 						return r.Topic == "%DLQ%"+h.group && strconv.FormatInt(r.QueueOffset, 10) == e.how[2]
 					})
 					if all = append(all, copied...); !ok {
 						return nil, false
 					}
+					e.copied = len(copied) > 0
 				}
+				ends = append(ends, e)
 			}
 			return all, true
 		},
 		Kept: func(w *Watch, made Made) {
 			for _, e := range ends {
+				fact := made.fact(e.at, made.Keys[e.witness])
+				if e.copied {
+					fact.letter = made.Keys[e.witness+1]
+				}
 				token, _ := strconv.ParseInt(e.how[0], 10, 32)
-				w.popsOf(made.Node).ended(e.popHandle, wire.PopToken(token), len(e.how) == 3, made.fact(e.at, made.Keys[e.witness]))
+				w.popsOf(made.Node).ended(e.popHandle, wire.PopToken(token), len(e.how) == 3, fact)
 			}
 		}}
 	if len(handles) == 1 {

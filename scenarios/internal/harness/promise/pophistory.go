@@ -54,10 +54,12 @@ type popFact struct {
 	at      ha.LogOffset
 	record  string // the ledger's key
 	arrival Arrival
+	// letter is the ledger's key of a dead letter's copy. A master that lacks the copy delivers the message again (C4).
+	letter string
 }
 
 func (m Made) fact(at ha.LogOffset, record string) popFact {
-	return popFact{m.Node, m.Epoch, at, record, m.Arrival}
+	return popFact{node: m.Node, epoch: m.Epoch, at: at, record: record, arrival: m.Arrival}
 }
 
 // invisibility is a request that sets an invisible time.
@@ -100,6 +102,9 @@ func (p *popHistory) expired(q popQueue, offset int64) bool {
 
 // binds reports whether a later success had to take an earlier one into account.
 func (p *popHistory) binds(earlier, later popFact) bool {
+	if earlier.letter != "" && p.judge.Ledger.LossAllowed(earlier.letter) {
+		return false
+	}
 	return earlier.epoch != 0 && earlier.epoch <= later.epoch && earlier.at < later.at && !p.judge.Ledger.LossAllowed(earlier.record)
 }
 
@@ -308,6 +313,9 @@ func (p *popHistory) ended(h popHandle, token wire.PopToken, dead bool, fact pop
 	}
 	if h.token = token; !dead && !p.asked[h].ack && !p.expired(h.popQueue, h.offset) {
 		p.fail("ended-unasked", "%s has ended the message %s, and its latest holder has not acknowledged it", fact.node, h)
+	}
+	if fact.letter == "" && fact.record == d.end.record { // a repeated request shows no copy
+		fact.letter = d.end.letter
 	}
 	if !p.binds(d.end, fact) {
 		d.end = fact
