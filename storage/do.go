@@ -392,13 +392,13 @@ func (s *Store) save(name string, blob []byte) error {
 	return nil
 }
 
-// backUpEpochs keeps the present epoch file as its backup.
+// backUpEpochs keeps the present epoch file as its backup, unless it is damaged.
 func (s *Store) backUpEpochs() error {
 	old, err := vfs.ReadFile(s.fsys, NameEpochFile)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	if err == nil {
+	if _, damage := DecodeEpochFile(old); err == nil && damage == nil {
 		err = vfs.WriteAtomic(s.fsys, storefs.NameEpochBackup, old)
 	}
 	if err != nil {

@@ -9,6 +9,8 @@ import (
 	"lockstep/storage/internal/commitlog"
 	"lockstep/storage/internal/salvage"
 	"lockstep/storage/internal/storefs"
+	"lockstep/storage/internal/sysrecord"
+	"lockstep/storage/vfs"
 )
 
 // The epoch file and the log can be of different moments, as when the log's disk alone is rolled back.
@@ -88,11 +90,15 @@ func (r *recovery) mayBeRocketMQs(e ha.EpochStart) bool {
 }
 
 // firstUnlisted reads the log from well in front of an offset, and returns the first barrier that the
-// file does not list. A barrier of a later epoch shows instead that the file is the older of the two.
+// file does not list. A barrier or a metadata record of a later epoch shows instead that the file is the older of the two.
 func (r *recovery) firstUnlisted(before int64) (first int64, fileIsOlder bool, err error) {
 	from := max(before-commitlog.MaxSalvage, r.log.MinOffset())
 	first = noOffset
 	err = r.reader.WalkAround(from-from%r.o.Segment, r.tail.Last, func(f *Found, at int64) bool {
+		if e, ok := sysrecord.NamedEpoch(&f.Record); ok && e.Epoch > r.epochs.Last().Epoch && r.trustsNamedEpochs() {
+			fileIsOlder = true
+			return false
+		}
 		b, ok := barrierIn(&f.Record)
 		if !ok || b.Start < r.epochs[0].Start || slices.ContainsFunc(r.epochs, b.Epochs().Last().Same) {
 			return true
@@ -111,19 +117,46 @@ func barrierIn(r *Record) (b Barrier, ok bool) {
 	return b, err == nil
 }
 
-// epochsWith merges the file's epochs with those that barriers list. newest is the list of the last
+// trustsNamedEpochs is false after RocketMQ has written to the log. Its epochs may have started again, and
+// its retention may have left Lockstep's last metadata record on only some replicas.
+func (r *recovery) trustsNamedEpochs() bool { return !r.foreign && !r.visited() }
+
+// withNamed adds the epoch that a record names to the list of a walk through the log, if it is a later
+// one, or the one in which the log begins.
+func (r *recovery) withNamed(list ha.Epochs, rec *Record) ha.Epochs {
+	e, ok := sysrecord.NamedEpoch(rec)
+	if !ok || e.Epoch <= list.Last().Epoch || e.Start < list.Last().Start || !r.trustsNamedEpochs() {
+		return list
+	}
+	if len(list) == 0 && int64(e.Start) >= r.log.MinOffset() {
+		return list
+	}
+	return list.Append(e)
+}
+
+// epochsWith merges the file's epochs with those that the log's records list. newest is the list of the last
 // barrier alone. It has no gaps, so an epoch that it omits within its range was cut from this log.
 func (r *recovery) epochsWith(derived, newest ha.Epochs, end ha.LogOffset) ha.Epochs {
 	wasCut := func(e ha.EpochStart) bool {
 		inRange := len(newest) > 0 && newest[0].Epoch < e.Epoch && e.Epoch < newest.Last().Epoch
 		return inRange && !slices.ContainsFunc(newest, e.Same)
 	}
-	return MergeEpochs(derived, slices.DeleteFunc(slices.Clone(r.epochs), wasCut), end)
+	cached := slices.DeleteFunc(slices.Clone(r.epochs), wasCut)
+	if len(derived) > 0 && int64(derived[0].Start) < r.log.MinOffset() && !slices.ContainsFunc(cached, derived[0].Same) {
+		// An older file may end long before the log begins. With its entries, the list would have a gap.
+		cached = slices.DeleteFunc(cached, func(e ha.EpochStart) bool { return e.Epoch < derived[0].Epoch })
+	}
+	return MergeEpochs(derived, cached, end)
 }
 
-// listsMore reports whether the epoch file has an epoch that the recovered log does not.
-func (r *recovery) listsMore(epochs ha.Epochs) bool {
-	return slices.ContainsFunc(readEpochFile(r.fsys), func(e ha.EpochStart) bool { return !slices.ContainsFunc(epochs, e.Same) })
+// fileDiffers reports whether the epoch file has an epoch that the recovered log does not, or lacks its last one.
+func (r *recovery) fileDiffers(epochs ha.Epochs) bool {
+	if slices.ContainsFunc(readEpochFile(r.fsys), func(e ha.EpochStart) bool { return !slices.ContainsFunc(epochs, e.Same) }) {
+		return true
+	}
+	text, _ := vfs.ReadFile(r.fsys, NameEpochFile) // what cannot be read lists nothing
+	listed, _ := DecodeEpochFile(text)
+	return !listed.Last().Same(epochs.Last())
 }
 
 // proveEpochs performs an OpRepair at a stale hole. It writes nothing: either the peer has the same

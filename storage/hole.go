@@ -135,7 +135,7 @@ func (r *recovery) stopAt(s *Store, h *Hole) (Recovered, error) {
 	if r.tail.Unread {
 		stop = r.log.EndOffset()
 	}
-	var derived ha.Epochs // the epoch file may lag behind the log
+	var derived, newest ha.Epochs // the epoch file may lag behind the log
 	from := min(r.from, r.tail.End)
 	if len(r.epochs) == 0 {
 		from = r.log.MinOffset()
@@ -149,7 +149,11 @@ func (r *recovery) stopAt(s *Store, h *Hole) (Recovered, error) {
 		switch string(f.Record.Topic) {
 		case BarrierTopic:
 			if b, err := DecodeBarrier(f.Record.Body); err == nil && !h.Stale {
-				derived = b.Epochs()
+				derived, newest = b.Epochs(), b.Epochs()
+			}
+		case MetaTopic:
+			if !h.Stale {
+				derived = r.withNamed(derived, &f.Record)
 			}
 		case RaftTopic:
 			if e, err := DecodeTrailer(&f.Record); err == nil {
@@ -163,7 +167,7 @@ func (r *recovery) stopAt(s *Store, h *Hole) (Recovered, error) {
 	} else {
 		h.Litter = rec.End - proven
 	}
-	h.End, rec.Epochs = rec.End, r.epochsWith(derived, derived, rec.End)
+	h.End, rec.Epochs = rec.End, r.epochsWith(derived, newest, rec.End)
 	*s.stoppedEpochs = rec.Epochs
 	highest, name := readHighestEpoch(r.fsys)
 	if rec.HighestEpoch = max(highest, rec.Epochs.Last().Epoch); r.o.RaftMember == "" {

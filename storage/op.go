@@ -197,7 +197,7 @@ type Recovered struct {
 	Identity     Identity
 	Min, End     ha.LogOffset
 	Confirm      ha.LogOffset // persisted confirm, a lower bound
-	Epochs       ha.Epochs    // derived from barrier records; the epoch file fills in foreign epochs (P9)
+	Epochs       ha.Epochs    // derived from barrier and metadata records; the epoch file fills in foreign epochs (P9)
 	HighestEpoch ha.MasterEpoch
 	Told         Told
 	Log          ha.StoreID // whose log this is: the store in which it began; "" when nothing says
@@ -227,7 +227,7 @@ type Recovered struct {
 	Gap ha.LogOffset
 	// OutsideGap lists the queues that are known to have had no message there.
 	OutsideGap []QueueBounds
-	// EpochFileOutdated says that NameEpochFile lists an epoch that the log does not have.
+	// EpochFileOutdated says that NameEpochFile lists an epoch that the log does not have, or lacks its last one.
 	EpochFileOutdated bool
 	// Passed are the damaged messages that ReopenPassing has left in the log.
 	Passed   []QueueEntry

@@ -173,13 +173,16 @@ func (r *recovery) report(s *Store) (Recovered, error) {
 	if err != nil {
 		return rec, err
 	}
+	if r.trustsNamedEpochs() {
+		derived = sysrecord.WithOrigin(s.puller, derived, rec.Min)
+	}
 	last, _ := DecodeRecord(newest)
 	var lastList ha.Epochs
 	if b, ok := barrierIn(&last); ok {
 		lastList = b.Epochs()
 	}
 	rec.Epochs, rec.LastBarrier = r.epochsWith(derived, lastList, rec.End), newest
-	rec.EpochFileOutdated, rec.Gap = r.listsMore(rec.Epochs), r.gap()
+	rec.EpochFileOutdated, rec.Gap = r.fileDiffers(rec.Epochs), r.gap()
 	rec.OutsideGap = r.outsideGap(rec.Queues)
 	if len(rec.Epochs) == 0 && r.beginsSkipped() {
 		// Every barrier was given up, and no slave could copy bytes that belong to no epoch.

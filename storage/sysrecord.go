@@ -58,6 +58,10 @@ func BarrierDraft(b Barrier, host Host, bornMillis int64) Draft {
 	return sysrecord.BarrierDraft(b, host, bornMillis)
 }
 
+// NameEpoch makes the draft of a MetaTopic record name the epoch in which it is written. Recovery
+// believes it once retention has deleted that epoch's barrier (rule P9).
+func NameEpoch(d *Draft, e ha.EpochStart) { sysrecord.NameEpoch(d, e) }
+
 // MetaHeader is the fixed start of the body of every MetaTopic record; what
 // follows belongs to the broker. Storage needs it to find the newest complete
 // checkpoint (OpLoadMeta, Recovered.Meta).

@@ -69,6 +69,8 @@ const (
 	Reelection Level = 6
 	// Lineage lets a controller's snapshot say which branch of the log it is of.
 	Lineage Level = 6
+	// NamedEpochs lets a master name its epoch in each metadata record.
+	NamedEpochs Level = 6
 
 	// Supported is the level that this build announces.
 	Supported Level = 6

@@ -30,6 +30,13 @@ var _ = add(
 		Drills: []string{"D9"}, Seeds: 100,
 	},
 	Mutant{
+		Name: "expired-epoch-forgotten", Rule: "P9",
+		Why:  "A broker that loses its epoch file after retention has deleted the barrier can follow no master.",
+		File: "storage/store.go",
+		Old:  "if r.trustsNamedEpochs() {", New: "if !r.trustsNamedEpochs() {",
+		Drills: []string{"R"}, Seeds: 1000, Plan: "epoch-file-lost-behind-its-barrier",
+	},
+	Mutant{
 		Name: "second-master-leads", Rule: "R12",
 		Why:  "A classic master on an empty store leads beside the running one.",
 		File: recoveryPart + "start.go",

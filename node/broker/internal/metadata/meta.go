@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"lockstep/internal/event"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
 	"lockstep/node"
@@ -144,10 +145,14 @@ func (md *Tables) tooLarge(size int) string {
 func (md *Tables) appendMeta(now node.Now, bodies [][]byte) (end ha.LogOffset) {
 	host := md.env.StoreHost
 	for _, body := range bodies {
-		r, err := storage.PrepareRecord(nil, &storage.Draft{
+		d := storage.Draft{
 			Topic: storage.MetaTopic, QueueID: storage.MetaQueue, BornMillis: now.Wall, BornHost: host, StoreHost: host, Body: body,
 			PropCRC: md.o.EnabledAppendPropCRC, MaxRecord: md.o.MaxRecordBytes(),
-		})
+		}
+		if md.log.GroupLevel() >= feature.NamedEpochs {
+			storage.NameEpoch(&d, md.log.Epochs().Last())
+		}
+		r, err := storage.PrepareRecord(nil, &d)
 		invariant.That(err == nil, "metadata record of %d bytes has no stored form", len(body))
 		end = md.log.Append(now, commitlog.Placement{Topic: storage.MetaTopic, Queue: storage.MetaQueue, Record: r, System: true}).End
 	}
