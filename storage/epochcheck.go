@@ -121,8 +121,8 @@ func barrierIn(r *Record) (b Barrier, ok bool) {
 // its retention may have left Lockstep's last metadata record on only some replicas.
 func (r *recovery) trustsNamedEpochs() bool { return !r.foreign && !r.visited() }
 
-// withNamed adds the epoch that a record names to the list of a walk through the log, if it is a later
-// one, or the one in which the log begins.
+// withNamed adds the epoch that a record names to a list, if it is a later one, or the one in which the
+// log begins.
 func (r *recovery) withNamed(list ha.Epochs, rec *Record) ha.Epochs {
 	e, ok := sysrecord.NamedEpoch(rec)
 	if !ok || e.Epoch <= list.Last().Epoch || e.Start < list.Last().Start || !r.trustsNamedEpochs() {
@@ -132,6 +132,19 @@ func (r *recovery) withNamed(list ha.Epochs, rec *Record) ha.Epochs {
 		return list
 	}
 	return list.Append(e)
+}
+
+// withSkipped adds the epoch of the last metadata record, if a placeholder stands for its barrier. No slave
+// could copy an epoch that begins inside a placeholder.
+func (r *recovery) withSkipped(list ha.Epochs, meta [][]byte) ha.Epochs {
+	if len(list) == 0 || len(meta) == 0 {
+		return list
+	}
+	last, _ := DecodeRecord(meta[len(meta)-1])
+	if longer := r.withNamed(list, &last); len(longer) > len(list) && r.isPlaceholder(int64(longer.Last().Start)) {
+		return longer
+	}
+	return list
 }
 
 // epochsWith merges the file's epochs with those that the log's records list. newest is the list of the last

@@ -87,7 +87,7 @@ func TestADamagedLogKnowsTheEpochWhoseBarrierHasExpired(t *testing.T) {
 	}
 }
 
-// Nothing names the epoch of a barrier that was given up, so its records must not pass for the one before.
+// A barrier is given up, and no metadata record follows it. Its epoch must not pass for the one before.
 func TestNoNamedEpochReachesOverASkippedBarrier(t *testing.T) {
 	fsys, f, _ := expiredBarriers(t)
 	barrier := f.end
@@ -95,13 +95,33 @@ func TestNoNamedEpochReachesOverASkippedBarrier(t *testing.T) {
 	f.write(2, 50)
 	disk := withoutEpochFiles(t, fsys)
 	spoilLog(t, disk, barrier+100, 1)
+	if rec := skipAt(t, disk, barrier); rec.Hole != nil || len(rec.Epochs) > 0 {
+		t.Errorf("the epochs are %v, and the hole is %+v", rec.Epochs, rec.Hole)
+	}
+}
+
+func TestALogKnowsTheEpochWhoseBarrierWasSkipped(t *testing.T) {
+	fsys := vfs.NewMem(vfs.MemOptions{})
+	f := &follower{appender: openStore(t, fsys, repairOptions(1))}
+	f.begin(1, true)
+	f.write(2, 50)
+	barrier := f.end
+	f.begin(2, true)
+	f.runTo(f.end)
+	disk := withoutEpochFiles(t, fsys)
+	spoilLog(t, disk, barrier+100, 1)
+	if rec := skipAt(t, disk, barrier); rec.Hole != nil || !slices.Equal(rec.Epochs, f.epochs) {
+		t.Errorf("the epochs are %v, want %v; the hole is %+v", rec.Epochs, f.epochs, rec.Hole)
+	}
+}
+
+// skipAt opens a damaged store, gives a record up, and recovers again.
+func skipAt(t *testing.T, disk *vfs.Mem, at ha.LogOffset) *Recovered {
 	s, _, err := Open(disk, repairOptions(2))
 	succeed(t, err)
 	a := &appender{t: t, s: s}
-	a.must(Op{Kind: OpSkip, Off: barrier, Name: "gone"})
-	if rec := a.must(Op{Kind: OpReopen}).Recovered; rec.Hole != nil || len(rec.Epochs) > 0 {
-		t.Errorf("the epochs are %v, and the hole is %+v", rec.Epochs, rec.Hole)
-	}
+	a.must(Op{Kind: OpSkip, Off: at, Name: "gone"})
+	return a.must(Op{Kind: OpReopen}).Recovered
 }
 
 // A barrier at the end of a segment has no room for earlier epochs.

@@ -182,18 +182,19 @@ func (r *recovery) report(s *Store) (Recovered, error) {
 		lastList = b.Epochs()
 	}
 	rec.Epochs, rec.LastBarrier = r.epochsWith(derived, lastList, rec.End), newest
-	rec.EpochFileOutdated, rec.Gap = r.fileDiffers(rec.Epochs), r.gap()
-	rec.OutsideGap = r.outsideGap(rec.Queues)
+	rec.Gap, rec.OutsideGap = r.gap(), r.outsideGap(rec.Queues)
 	if len(rec.Epochs) == 0 && r.beginsSkipped() {
 		// Every barrier was given up, and no slave could copy bytes that belong to no epoch.
 		rec.Epochs = ha.Epochs{{Epoch: 1}}
 	}
-	rec.HighestEpoch, rec.Log = readHighestEpoch(r.fsys)
-	rec.Told = readTold(r.fsys)
-	rec.HighestEpoch = max(rec.HighestEpoch, rec.Epochs.Last().Epoch)
 	if rec.Meta, err = sysrecord.LoadMeta(s.puller, rec.End); err != nil {
 		return rec, err
 	}
+	rec.Epochs = r.withSkipped(rec.Epochs, rec.Meta)
+	rec.EpochFileOutdated = r.fileDiffers(rec.Epochs)
+	rec.HighestEpoch, rec.Log = readHighestEpoch(r.fsys)
+	rec.Told = readTold(r.fsys)
+	rec.HighestEpoch = max(rec.HighestEpoch, rec.Epochs.Last().Epoch)
 	rec.Pending = javapending.Count(s.fsys, s.puller, rec.End)
 	rec.Config, rec.ConfigEpoch, err = s.tables.Changed(s.fsys, rec.Epochs.Last().Epoch, len(rec.Meta) == 0, r.shared)
 	return rec, err
