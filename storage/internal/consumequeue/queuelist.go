@@ -205,6 +205,9 @@ func (q *Queue) Settle(t Trust, drop bool) error {
 	if len(q.files) == 0 {
 		return nil
 	}
+	if t.End == MaxOffset { // another broker, or a recovery that did not finish, may have left units unsynced
+		q.dirty, q.newNames = slices.Clone(q.files), true
+	}
 	perFile := q.set.fileBytes / UnitBytes
 	first, last := q.files[0]/UnitBytes, q.files[len(q.files)-1]/UnitBytes+perFile
 	end, err := q.search(first, min(last, max(first, t.End)), func(u Unit) bool { return u.EndsBy(t.Dispatched) })
@@ -301,8 +304,6 @@ func (s *Set) LastQueued(logMin, end int64) (int64, error) {
 		if err := q.Settle(Trust{Dispatched: end, LogMin: logMin, End: MaxOffset}, false); err != nil {
 			return 0, err
 		}
-		// Nobody knows what of another broker's queues was synced.
-		q.dirty, q.newNames = slices.Clone(q.files), true
 		through = max(through, min(q.through, end))
 	}
 	return through, nil

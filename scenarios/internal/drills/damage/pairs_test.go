@@ -76,6 +76,8 @@ func TestKnownPairs(t *testing.T) {
 		{Refused, Place{classic, 2, crash}, Fault{Slave, "commitlog/", spoil.Empty}, Fault{Master, "commitlog/N:first", Exchanged}, stay, 6725685844843191526},
 		// The placeholders took their offsets from a queue's exchanged files.
 		{Refused, Place{dledger, 1, crash}, Fault{Master, "commitlog/", spoil.Older}, Fault{Master, "consumequeue/rmq_sys_LOCKSTEP_RAFT/0/N:middle", Exchanged}, move, 285881892788347905},
+		// A recovery has repaired a queue entry and stopped at a hole. The next one did not sync that file.
+		{Healed, Place{controller, 3, stop}, Fault{Slave, store, spoil.Flipped}, Fault{Master, "config/", spoil.Empty}, stay, 13923621158634493293},
 	} {
 		for _, r := range play(t, Cell{Place: known.place, Faults: []Fault{known.a, known.b}, Moved: known.moved, Seed: known.seed}) {
 			if r.Outcome != known.want {
