@@ -35,9 +35,6 @@ type Job struct {
 // Verb is the argument with which a Pool starts its own program, which must then answer each job's line with a report.
 const Verb = "worker"
 
-// answerLimit is how long a worker may take for one run before it is killed.
-const answerLimit = 4 * time.Minute
-
 // exitLimit is how long an idle worker may take to exit.
 const exitLimit = 5 * time.Second
 
@@ -161,8 +158,7 @@ func (w *worker) do(ctx context.Context, j Job) (*report.Report, error) {
 	if _, err := io.WriteString(w.in, j.Line+"\n"); err != nil {
 		return nil, fmt.Errorf("worker: %w", err)
 	}
-	hung := time.AfterFunc(answerLimit, func() { w.cmd.Process.Kill() })
-	defer hung.Stop()
+	defer watch(w.cmd.Process)()
 	defer context.AfterFunc(ctx, func() { w.cmd.Process.Kill() })()
 	line, err := w.out.ReadBytes('\n')
 	if err != nil {
