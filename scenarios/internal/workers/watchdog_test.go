@@ -1,6 +1,7 @@
 package workers
 
 import (
+	"fmt"
 	"os"
 	"testing"
 	"time"
@@ -24,8 +25,10 @@ func TestWaitsForACoreDoNotCount(t *testing.T) {
 }
 
 func TestWaitsAreReadFromTheScheduler(t *testing.T) {
-	_, err := os.Stat("/proc/self/schedstat")
-	if waited := waitedForCore(os.Getpid()); (waited > 0) != (err == nil) {
-		t.Errorf("this process has waited for %v (%v)", waited, err)
+	text, _ := os.ReadFile("/proc/self/schedstat")
+	var ran, mainThread time.Duration
+	_, _ = fmt.Sscan(string(text), &ran, &mainThread) // 0 where the system does not tell
+	if waited := waitedForCore(os.Getpid()); waited < mainThread {
+		t.Errorf("this process has waited for %v, and its main thread alone for %v", waited, mainThread)
 	}
 }
