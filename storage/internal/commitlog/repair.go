@@ -226,13 +226,15 @@ func (l *Log) overwrite(off int64, b []byte, clearNeighbours bool) error {
 		return l.absent(off)
 	}
 	l.markOverwrite()
-	_, err = seg.file.WriteAt(b, off-seg.base)
+	written, err := seg.file.WriteAt(b, off-seg.base)
 	blocked := false
 	if err != nil { // the system reads a page before it writes a part of it, which a bad sector fails
 		pages, at, unread := l.wholePages(seg, off-seg.base, b)
 		blocked = unread != nil && !clearNeighbours
 		if !blocked {
-			_, err = seg.file.WriteAt(pages, at)
+			var more int
+			more, err = seg.file.WriteAt(pages, at)
+			written += more
 		}
 	}
 	l.mu.Lock()
@@ -244,10 +246,10 @@ func (l *Log) overwrite(off int64, b []byte, clearNeighbours bool) error {
 			err = l.Fail(err)
 		}
 	}
-	if err = errors.Join(err, l.release(seg)); err != nil {
+	if err = errors.Join(err, l.release(seg)); err != nil && (written == 0 || errors.Is(err, storefs.ErrFailed)) {
 		return err
 	}
-	return l.syncOverwrite()
+	return cmp.Or(l.syncOverwrite(), err) // the floor also vouches for the part that a failed write has changed
 }
 
 // wholePages completes b, which belongs at a file offset, with its neighbours in its first and last page.
