@@ -32,8 +32,15 @@ var _ = add(
 		Name: "repair-not-synced", Rule: "R2",
 		Why:  "A record counts as repaired while only the page cache holds it, and the last other copy may go.",
 		File: "storage/internal/commitlog/repair.go",
-		Old:  "	return l.syncOverwrite()\n", New: "	return nil\n",
+		Old:  "return cmp.Or(l.syncOverwrite(), err)", New: "return err",
 		Drills: []string{"R"}, Seeds: 300,
+	},
+	Mutant{
+		Name: "failed-repair-not-synced", Rule: "R2",
+		Why:  "The floor rises over the bytes that a failed repair has left in the page cache.",
+		File: "storage/internal/commitlog/repair.go",
+		Old:  "written == 0 ||", New: "written >= 0 ||",
+		Drills: []string{"R"}, Seeds: 300, Plan: "repair-fails-half-way",
 	},
 	Mutant{
 		Name: "recovery-without-repair", Rule: "R3",
