@@ -159,10 +159,10 @@ func (w *worker) do(ctx context.Context, j Job) (*report.Report, error) {
 		return nil, fmt.Errorf("worker: %w", err)
 	}
 	defer watch(w.cmd.Process)()
-	defer context.AfterFunc(ctx, func() { w.cmd.Process.Kill() })()
+	defer context.AfterFunc(ctx, func() { _ = w.cmd.Process.Kill() })()
 	line, err := w.out.ReadBytes('\n')
 	if err != nil {
-		w.cmd.Wait() // its exit code is in the text below
+		_ = w.cmd.Wait() // its exit code is in the text below
 		return nil, fmt.Errorf("the worker process ended during the run (or took over %v): %s", answerLimit, w.stderr.text())
 	}
 	rep := new(report.Report)
@@ -176,10 +176,10 @@ func (w *worker) close() {
 	if w == nil {
 		return
 	}
-	w.in.Close() // the worker exits at the end of its input, and writes its coverage counters
-	stuck := time.AfterFunc(exitLimit, func() { w.cmd.Process.Kill() })
+	_ = w.in.Close() // the worker exits at the end of its input, and writes its coverage counters
+	stuck := time.AfterFunc(exitLimit, func() { _ = w.cmd.Process.Kill() })
 	defer stuck.Stop()
-	w.cmd.Wait()
+	_ = w.cmd.Wait()
 }
 
 // tail keeps the end of what a worker wrote to stderr.
