@@ -7,6 +7,6 @@
 // lists the rows, and make extremes ARGS='--rows tenants' runs one. With LOCKSTEP_STEP_CPU=1, any
 // daemon reports lockstep_loop_slowest_batch_cpu_seconds.
 //
-// In one run of release 0.5.0 on two shared cores, no step took more than 187 ms, or 54 ms of CPU time.
-// The peak memory was 455 MiB, and the worst p99 of the bystander 2 s.
+// In one run of release 0.6.0 on two cores, beside a sweep at the lowest priority, no step took more than
+// 223 ms, or 91 ms of CPU time. The peak memory was 385 MiB, and the worst p99 of the bystander 1.6 s.
 package extremes
