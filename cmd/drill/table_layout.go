@@ -132,6 +132,8 @@ func lossCause(r *scenarios.Report) string {
 	}
 	counted := option["allAckInSyncStateSet"] == "false" && option["replicas"] != "1"
 	switch {
+	case lostOnlyBySkip(r):
+		return "when an operator skips a record that no replica can read"
 	case slices.ContainsFunc(r.Roles, func(c scenarios.RoleChange) bool { return c.Why == "elected unclean" }):
 		return "after an unclean election: the new master was not in sync"
 	case r.OneCopy():
@@ -142,6 +144,13 @@ func lossCause(r *scenarios.Report) string {
 		return "with inSyncReplicas=" + option["inSyncReplicas"] + ": SEND_OK does not wait for every replica"
 	}
 	return "when faults destroy every copy"
+}
+
+// lostOnlyBySkip reports whether an operator's skip accounts for all allowed losses. Any other needs an excuse.
+func lostOnlyBySkip(r *scenarios.Report) bool {
+	forLosses := []checker.Excuse{checker.CopiesDestroyed, checker.NoHolderCouldLead, checker.SingleCopy, checker.NoLease, checker.ForkedRecord}
+	excused := slices.ContainsFunc(r.Excuses, func(u checker.ExcuseUse) bool { return slices.Contains(forLosses, u.Name) })
+	return r.Marks["damaged record skipped"] > 0 && !excused
 }
 
 func powerLost(r *scenarios.Report) bool {

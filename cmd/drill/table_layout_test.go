@@ -40,7 +40,10 @@ func TestLossCause(t *testing.T) {
 		return []scenarios.Option{{Name: "allAckInSyncStateSet", Value: "false"}, {Name: "inSyncReplicas", Value: n}}
 	}
 	async := []scenarios.Option{{Name: "flushDiskType", Value: "ASYNC_FLUSH"}}
+	skipped := map[string]int{"damaged record skipped": 1}
 	for want, r := range map[string]*scenarios.Report{
+		"operator skips":   {Options: copies("1"), Marks: skipped, Excuses: []checker.ExcuseUse{{Name: checker.DamagedLog}}},
+		"the master alone": {Options: copies("1"), Marks: skipped, Excuses: []checker.ExcuseUse{{Name: checker.SingleCopy}}},
 		"inSyncReplicas=1": {Options: copies("1")},
 		"inSyncReplicas=2": {Options: copies("2")},
 		"unclean election": {Roles: []scenarios.RoleChange{{Why: "elected unclean"}}},
@@ -50,5 +53,12 @@ func TestLossCause(t *testing.T) {
 		if got := lossCause(r); !strings.Contains(got, want) {
 			t.Errorf("%q, want %q in it", got, want)
 		}
+	}
+}
+
+func TestReplayNamesASkipAsTheCauseOfALoss(t *testing.T) {
+	out, err := executeWords(replayCommand(), "../../scenarios/corpus/first-message-of-a-queue-is-skipped.plan")
+	if want := "1 lost, which can happen when an operator skips"; err != nil || !strings.Contains(out, want) {
+		t.Errorf("%v; want %q in\n%s", err, want, out)
 	}
 }
