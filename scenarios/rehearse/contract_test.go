@@ -7,11 +7,14 @@ import (
 	"strings"
 	"testing"
 
-	"lockstep/internal/prng"
 	"lockstep/scenarios"
 )
 
-var oneFileIn = flag.Uint64("one-file-in", 100, "run this share of the combinations of durability keys; 1 runs all")
+// seedsForALoss is how many seeds may pass before a loss that the contract names has to show.
+const seedsForALoss = 20
+
+// The default is no multiple of 2 or 3, so that the sample differs in zones, flush mode and class.
+var oneFileIn = flag.Int("one-file-in", 43, "run this share of the combinations of durability keys; 1 runs all")
 
 // durabilityFiles has every combination of the keys that say what an acknowledgement proves.
 func durabilityFiles() (files []string) {
@@ -34,12 +37,14 @@ func durabilityFiles() (files []string) {
 }
 
 func TestContractAgreesWithTheRuns(t *testing.T) {
+	listed := 0
 	for _, lines := range durabilityFiles() {
 		for zones := 1; zones <= 3; zones++ {
 			name := strings.TrimPrefix(lines, controlled) + " zones=" + strconv.Itoa(zones)
-			if prng.Mix(prng.HashString(name))%*oneFileIn == 0 {
+			if listed%*oneFileIn == 0 {
 				t.Run(name, func(t *testing.T) { checkContract(t, review(t, lines, strconv.Itoa(zones))) })
 			}
+			listed++
 		}
 	}
 }
@@ -48,7 +53,6 @@ func TestContractAgreesWithTheRuns(t *testing.T) {
 // or lagging slaves cause one. A loss through an unclean election, a deposed master or the order of
 // restarts needs a race that these runs do not force.
 func checkContract(t *testing.T, r *Rehearsal) {
-	const seedsForALoss = 20
 	faults := []scenarios.Variant{masterZone}
 	switch r.setup.Zones {
 	case 2:
@@ -60,7 +64,9 @@ func checkContract(t *testing.T, r *Rehearsal) {
 		if !slices.Contains(faults, f.ID) {
 			continue
 		}
-		needsOrder := r.setup.Zones == 1 && strings.Contains(f.CanLose, "slave") // all restart at once
+		// The hosts of a zone restart at once. TestClassicMasterRestartsBeforeItsSlave forces an order.
+		allRestart := r.setup.Zones == 1
+		needsOrder := strings.Contains(f.CanLose, "before its slaves") || (allRestart && strings.Contains(f.CanLose, "slave"))
 		needsRace := f.ID == controlPartition || strings.Contains(f.CanLose, "unclean") || needsOrder
 		mustLose := f.CanLose != "" && !needsRace
 		lost := runSeed(t, r, f, 1)
@@ -87,6 +93,32 @@ func runSeed(t *testing.T, r *Rehearsal, f *Fault, seed uint64) (lost bool) {
 		lost = lost || rep.Lost > 0
 	}
 	return lost
+}
+
+func TestClassicMasterRestartsBeforeItsSlave(t *testing.T) {
+	r := review(t, "brokerRole=SYNC_MASTER totalReplicas=3 flushDiskType=ASYNC_FLUSH ackClass=durable", "2")
+	own := slices.IndexFunc(r.Faults, func(f *Fault) bool { return f.ID == masterZone })
+	if got := r.Faults[own].CanLose; !strings.Contains(got, "before its slaves") {
+		t.Errorf("the contract names the loss %q, and no order of restarts", got)
+	}
+	d, err := scenarios.Find("testdata/master-restarts-first.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for seed := uint64(1); seed <= seedsForALoss; seed++ { // unsynced writes can survive a power loss
+		_, rep, err := scenarios.Execute(d, seed, scenarios.RunOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if rep.Lost == 0 {
+			continue
+		}
+		if rep.Verdict != scenarios.Pass {
+			t.Errorf("seed %d: %s: %s", seed, rep.Verdict, rep.Reason)
+		}
+		return
+	}
+	t.Error("no run loses the messages in the master's page cache")
 }
 
 func TestNoSeedChoosesTheZone(t *testing.T) {
