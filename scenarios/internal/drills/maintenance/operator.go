@@ -48,7 +48,7 @@ type operator struct {
 
 func newOperator(r *harness.Run) *operator {
 	o := &operator{Run: r, down: noHost, exMaster: noHost, current: &outcome{}}
-	o.brokers = harness.Names(int(spare), func(i int) string { return host(i).broker() })
+	o.brokers = harness.Names(min(int(spare), r.Setup.Replicas), func(i int) string { return host(i).broker() })
 	o.controllers = harness.Names(r.Setup.Controllers, harness.ControllerNode)
 	r.After(time.Nanosecond, func() { o.strike(sim.WipeDisk, o.present(spare.broker(), spare.controller())...) })
 	return o

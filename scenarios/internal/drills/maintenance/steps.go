@@ -22,6 +22,12 @@ var endOfWait = regexp.MustCompile(`ends in \w+ \(restartedElectionWaitMillis\)`
 
 // perform does one step as the manual says, lets the group settle, and records the outcome.
 func (o *operator) perform(s step) {
+	// The previous step leaves both, but an edited plan can have faults of its own.
+	o.current = &outcome{step: s}
+	o.await("a master and a running slave", func() bool { return o.master() != noHost && len(o.slaves()) > 0 })
+	if o.stuck() {
+		return
+	}
 	began := o.World.Now()
 	done := &outcome{step: s, variant: o.Setup.Variant, quorumSince: began}
 	done.brokerAbsent = len(o.running(o.brokers)) < max(len(o.brokers), int(spare))
