@@ -217,9 +217,10 @@ func TestPrepareRefuses(t *testing.T) {
 }
 
 // FuzzPrepareBatch: no body makes the batch reader panic; what it accepts are whole
-// records with a body.
+// records with the bodies that were sent. Within a batch, a body may be empty.
 func FuzzPrepareBatch(f *testing.F) {
 	f.Add(batchBody(wire.BatchEntry{Flag: 1, Body: []byte("one"), Properties: props("TAGS", "a")}, wire.BatchEntry{Body: []byte("two")}))
+	f.Add(batchBody(wire.BatchEntry{Body: []byte("one")}, wire.BatchEntry{Properties: "t\x8co"}))
 	f.Add([]byte{0, 0, 0, 0})
 	b := newPreparer()
 	f.Fuzz(func(t *testing.T, body []byte) {
@@ -227,10 +228,14 @@ func FuzzPrepareBatch(f *testing.F) {
 		if p.illegal != nil {
 			return
 		}
-		for _, m := range p.messages {
+		sent, err := wire.SplitBatchUpTo(body, nil, names.MaxBatch)
+		if err != nil || len(sent) != len(p.messages) {
+			t.Fatalf("accepted %d messages of %d: %v", len(p.messages), len(sent), err)
+		}
+		for i, m := range p.messages {
 			record := make([]byte, m.record.Size())
 			m.record.Place(record, 0, 0, 0)
-			if r, reason := storage.DecodeRecord(record); reason != "" || len(r.Body) == 0 || r.Verify(0, storage.PropCRCRequired) != "" {
+			if r, reason := storage.DecodeRecord(record); reason != "" || !bytes.Equal(r.Body, sent[i].Body) || r.Verify(0, storage.PropCRCRequired) != "" {
 				t.Fatalf("accepted a message without a stored form: %s", reason)
 			}
 		}
