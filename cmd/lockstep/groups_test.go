@@ -26,10 +26,13 @@ type groupCluster struct {
 }
 
 func startGroups(t *testing.T, mode health.Mode, names ...string) *groupCluster {
-	accounts := write(t, "accounts: [{accessKey: root, secretKey: "+testSecret+", admin: true, clusterPerm: LoseData}]")
+	accounts := write(t, "accounts:",
+		"- {accessKey: root, secretKey: "+testSecret+", admin: true, clusterPerm: LoseData}",
+		"- {accessKey: shop, secretKey: "+testSecret+", clusterPerm: Get, topicPerms: ['shop*=All'], groupPerms: ['shop*=All']}",
+		"- {accessKey: least, secretKey: "+testSecret+", topicPerms: ['shop*=Create|Get']}")
 	c := &groupCluster{mode: mode, files: map[string]string{}, addrs: map[string]string{}, running: map[string]*daemonProcess{}}
 	c.classicCluster = startClassic(t, "aclEnable=true", "aclFile="+accounts, "nodeAuthenticationEnabled=false")
-	c.flags = []string{"--credentials", write(t, "accessKey: root", "secretKey: "+testSecret)}
+	c.signAs("root")
 	if mode == health.ModeController {
 		c.controller = join("127.0.0.1", ports(t, 2)+1)
 		own := []string{"controllerDLegerSelfId=n0", "controllerDLegerPeers=n0-" + c.controller, "controllerStorePath=" + t.TempDir()}
@@ -39,6 +42,11 @@ func startGroups(t *testing.T, mode health.Mode, names ...string) *groupCluster 
 		c.add(name)
 	}
 	return c
+}
+
+// signAs chooses the account of the tools.
+func (c *groupCluster) signAs(user string) {
+	c.flags = []string{"--credentials", write(c.t, "accessKey: "+user, "secretKey: "+testSecret)}
 }
 
 func (c *groupCluster) add(name string, lines ...string) {

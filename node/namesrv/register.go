@@ -54,7 +54,7 @@ func (n *NameServer) register(s *session, f *wire.Frame) answer {
 		g = n.groups.add(r.head.BrokerName, r.head.ClusterName)
 	}
 	n.apply(g, r, s)
-	if n.rosters.enrol(g.name, g.cluster, r.head.Store, n.opt.MaxGroups) || n.kv.failed {
+	if n.rosters.enrol(g.name, g.cluster, r.head.Store, r.ranBefore(), n.opt.MaxGroups) || n.kv.failed {
 		n.kv.due = n.kv.enabled
 	}
 	return n.registered(g, r)

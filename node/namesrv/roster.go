@@ -1,7 +1,6 @@
 package namesrv
 
 import (
-	"maps"
 	"slices"
 
 	"lockstep/internal/ha"
@@ -20,6 +19,9 @@ type roster map[string]rosterEntry
 type rosterEntry struct {
 	Cluster string       `json:"cluster"`
 	Stores  []ha.StoreID `json:"stores"` // the newest last; a Java broker has none
+	// Late is set if the group had run before it entered the roster, as when the name server has lost its file.
+	// Other groups may then have run too, and be stopped since.
+	Late bool `json:"late,omitempty"`
 }
 
 // rosters are saved with the KV table.
@@ -44,7 +46,12 @@ func (rs *rosters) wake(belongs func(roster) bool) {
 	var others []roster
 	for _, r := range rs.dormant {
 		if len(r) > 0 && belongs(r) {
-			maps.Copy(r, rs.current)
+			for name, entry := range rs.current { // tidy:unordered copied into another table
+				if earlier, known := r[name]; known {
+					entry.Late = earlier.Late
+				}
+				r[name] = entry
+			}
 			rs.current = r
 		} else {
 			others = append(others, r)
@@ -54,7 +61,7 @@ func (rs *rosters) wake(belongs func(roster) bool) {
 }
 
 // enrol notes a registration, and reports whether that has changed the roster. A full roster takes no new group.
-func (rs *rosters) enrol(name, cluster string, store ha.StoreID, limit int) bool {
+func (rs *rosters) enrol(name, cluster string, store ha.StoreID, ranBefore bool, limit int) bool {
 	entry, known := rs.current[name]
 	newStore := store != "" && !slices.Contains(entry.Stores, store)
 	if known && entry.Cluster == cluster && !newStore {
@@ -65,12 +72,28 @@ func (rs *rosters) enrol(name, cluster string, store ha.StoreID, limit int) bool
 		return false
 	}
 	rs.wake(func(r roster) bool { return slices.Contains(r[name].Stores, store) })
-	stores := rs.current[name].Stores
+	entry, known = rs.current[name]
+	stores := entry.Stores
 	if store != "" && !slices.Contains(stores, store) {
 		stores = append(stores[max(0, len(stores)+1-maxRosterStores):], store)
 	}
-	rs.current[name] = rosterEntry{Cluster: cluster, Stores: stores}
+	rs.current[name] = rosterEntry{Cluster: cluster, Stores: stores, Late: entry.Late || (ranBefore && !known)}
 	return true
+}
+
+// ranBefore reports whether a broker has restarted, or its group has changed a topic. A group's first table has version 1.
+func (r *registration) ranBefore() bool {
+	return r.head.Boot > 1 || r.body.Topics.DataVersion.Counter > 1
+}
+
+// partial reports whether the current roster may lack a stopped group.
+func (rs *rosters) partial() bool {
+	for _, entry := range rs.current { // tidy:unordered any entry decides
+		if entry.Late {
+			return true
+		}
+	}
+	return len(rs.current) == 0 || rs.overflowed
 }
 
 // all lists the rosters that have a group, the current one first.

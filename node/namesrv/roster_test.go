@@ -62,6 +62,40 @@ func (s *savingServer) want(groups ...string) {
 	}
 }
 
+func (s *savingServer) partial() bool {
+	request := wire.NewRequest(wire.ReqGetClusterInfo, 1, nil, nil)
+	request.Head.Ext.Set(wire.RosterField, "true")
+	answer := s.serve(1, request)
+	value, _ := answer.Head.Ext.Get(wire.RosterField)
+	return value == wire.RosterPartial
+}
+
+func TestARosterIsWholeOnlyIfItSawEachGroupBegin(t *testing.T) {
+	register := func(s *savingServer, boot uint32, changes int64) {
+		s.up(2)
+		version := wire.DataVersion{Counter: changes, Timestamp: 1}
+		h, body := broker{group: "a", addr: "a:1", store: strings.Repeat("1", 32), boot: boot, version: version}.request()
+		s.serve(2, wire.NewRequest(wire.ReqRegisterBroker, 1, h, body))
+	}
+	for _, c := range []struct {
+		boot    uint32
+		changes int64
+		partial bool
+	}{{1, 1, false}, {2, 1, true}, {1, 2, true}} {
+		s := startSaving(t, nil)
+		if !s.partial() {
+			t.Error("an empty roster is whole")
+		}
+		register(s, c.boot, c.changes)
+		first := s.partial()
+		s = startSaving(t, s.file)
+		register(s, 3, 9)
+		if first != c.partial || s.partial() != c.partial {
+			t.Errorf("%+v: partial is %v, and %v after a restart", c, first, s.partial())
+		}
+	}
+}
+
 func TestOnlyAnOperatorRemovesAGroup(t *testing.T) {
 	s := startSaving(t, nil)
 	s.join(2, "a", "1")

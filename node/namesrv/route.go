@@ -95,6 +95,9 @@ func (n *NameServer) clusterInfo(s *session, f *wire.Frame) answer {
 	if _, wanted := f.Head.Ext.Get(wire.RosterField); wanted {
 		info.Roster = n.rosters.current.clusters()
 		a.ext.Set(wire.RosterField, "true")
+		if n.rosters.partial() {
+			a.ext.Set(wire.RosterField, wire.RosterPartial)
+		}
 	}
 	return a.withBody(&info)
 }

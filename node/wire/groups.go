@@ -3,6 +3,9 @@ package wire
 // RosterField asks a name server for ClusterInfo.Roster. One that keeps a roster repeats the field in its answer.
 const RosterField = "lsRoster"
 
+// RosterPartial is the RosterField of an answer whose roster may lack a stopped group.
+const RosterPartial = "partial"
+
 // ReqForgetGroup takes a stopped broker group out of a name server's roster.
 const ReqForgetGroup int32 = 19180
 

@@ -1,6 +1,7 @@
 package admincmd
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
@@ -8,7 +9,6 @@ import (
 	"lockstep/cmd/lockstep/internal/compare"
 	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/cmd/lockstep/internal/survey"
-	"lockstep/node/wire"
 )
 
 const differencesSection = "docs/operate/groups.md#differences-between-groups"
@@ -42,13 +42,16 @@ func (t *tool) compareGroups(c *survey.Cluster, accepted compare.Accepted) *comp
 		if size[m.cluster] < 2 {
 			continue
 		}
-		state, err := compare.Read(m.group, m.call, salt)
+		state, err := m.state(salt)
 		if err != nil {
 			f := survey.Finding{Subject: "group " + m.group, Problem: "it was not compared: " + err.Error(), Next: "Repeat doctor as a super user."}
-			result.add(f, !remoting.HasCode(err, wire.CodeNoPermission))
+			if !remoting.Denied(err) {
+				f.Next = "Repeat doctor."
+			}
+			result.add(f, !remoting.Answered(err) && !errors.Is(err, remoting.ErrIncomplete))
 			continue
 		}
-		if unseen := state.Unseen(); unseen != "" {
+		for _, unseen := range state.Unseen() {
 			result.add(survey.Finding{Subject: "group " + m.group, Problem: unseen}, false)
 		}
 		// Every pair counts, because two groups may share a topic that a third lacks.
@@ -58,6 +61,13 @@ func (t *tool) compareGroups(c *survey.Cluster, accepted compare.Accepted) *comp
 		states[m.cluster] = append(states[m.cluster], state)
 	}
 	return result
+}
+
+// state reads what the comparison of broker groups needs.
+func (m master) state(salt compare.Salt) (*compare.State, error) {
+	peer := m.peer()
+	defer peer.Close()
+	return compare.Read(m.group, peer.Call, salt)
 }
 
 func (c *comparison) add(f survey.Finding, harmful bool) {

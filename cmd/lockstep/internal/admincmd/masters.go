@@ -166,7 +166,7 @@ func (s *scope) writableMasters(cmd *cobra.Command) ([]master, error) {
 		say(cmd, "This command changes only the cluster "+clustersOf(groups)+".")
 	}
 	if len(s.only) == 0 && !s.surveyed.KnowsStoppedGroups() {
-		say(cmd, "This command reaches "+clustersOf(groups)+". A stopped group would be missed: the name servers do not remember one, or not all answer.")
+		say(cmd, "This command reaches "+clustersOf(groups)+". "+survey.MissedGroups)
 	}
 	return list, nil
 }
@@ -208,6 +208,9 @@ func (m master) call(request wire.Frame) (wire.Frame, error) {
 	}
 	return f, err
 }
+
+// peer is for many requests. The caller closes it.
+func (m master) peer() *remoting.Peer { return m.client.Peer(m.group+" at "+m.addr, m.addr) }
 
 // applied is the result of a change on one broker group.
 type applied struct {

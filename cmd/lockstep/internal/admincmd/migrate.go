@@ -85,6 +85,7 @@ func (t *migrateTool) command(name, short string, steps ...migrateStep) *cobra.C
 			cmd.PrintErrln(printable(change))
 		}
 		move := migrate.New(&t.Client, t.Options, done, remoting.NewWait(cmd.ErrOrStderr(), time.Now).For)
+		move.Warn = func(text string) { say(cmd, "warning: "+text) }
 		defer move.Close()
 		for i := 0; i < len(steps) && err == nil; i++ {
 			err = steps[i](move, result, text)

@@ -160,12 +160,20 @@ type offsetReset struct {
 func newOffsetReset(s *scope) *cobra.Command {
 	r := &offsetReset{scope: s}
 	c := &cobra.Command{Use: "reset GROUP TOPIC --to WHERE", Short: "Move a consumer group's offsets", Long: `Move a consumer group's offsets in a topic. Its consumers must be stopped.
-Moving back delivers messages again. Moving forward skips them, and needs --accept-loss.`, Args: cobra.ExactArgs(2), RunE: s.change(r.reset)}
+Moving back delivers messages again. Moving forward skips them, and needs --accept-loss.`, Args: cobra.ExactArgs(2), RunE: r.run}
 	c.Flags().StringVar(&r.to, "to", "", "`WHERE` to continue: first, last, an offset, or a time such as 2026-01-31T09:00:00Z")
 	c.Flags().Int32Var(&r.queue, "queue", 0, "only the queue with this `ID` (default all)")
 	c.Flags().BoolVar(&r.dryRun, "dry-run", false, "only show the new offsets")
 	r.consent.flags(c)
 	return c
+}
+
+// run needs writable groups only if it changes them.
+func (r *offsetReset) run(cmd *cobra.Command, args []string) error {
+	if r.dryRun {
+		return r.scope.run(r.reset)(cmd, args)
+	}
+	return r.change(r.reset)(cmd, args)
 }
 
 func (r *offsetReset) plan(masters []master, group, topic string, oneQueue bool) (moves []offsetMove, skipped int64, err error) {

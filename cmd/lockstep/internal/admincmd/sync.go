@@ -3,6 +3,7 @@ package admincmd
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -17,6 +18,8 @@ type groupSync struct {
 	consent  consent
 	accepted compare.Accepted
 	from, to string
+
+	replicasKeep []time.Duration // the fileReservedTime of each replica of the target
 }
 
 func newSync(t *tool) *cobra.Command {
@@ -47,11 +50,13 @@ func (s *groupSync) run(cmd *cobra.Command, _ []string) error {
 	if err := show(cmd, s.tool, plan, s.table(plan)); err != nil || len(plan.Changes) == 0 {
 		return err
 	}
-	if err := s.consent.confirm(cmd, s.tool, "sync", s.to, plan.Risk()); err != nil {
+	if err := s.consent.confirm(cmd, s.tool, "sync", s.to, plan.Risk(s.replicasKeep)); err != nil {
 		return err
 	}
+	peer := target.peer()
+	defer peer.Close()
 	for i, request := range plan.Requests {
-		if _, err := target.call(request); err != nil {
+		if _, err := peer.Call(request); err != nil {
 			return fmt.Errorf("%w; %d of %d requests were made, and the command can be repeated", err, i, len(plan.Requests))
 		}
 	}
@@ -68,13 +73,20 @@ func (s *groupSync) plan(cmd *cobra.Command) (plan *compare.Sync, target master,
 	if spansClusters(both.groups()) {
 		say(cmd, "warning: the groups belong to different clusters: "+clustersOf(both.groups()))
 	}
+	for _, g := range both.groups() {
+		for _, b := range g.Brokers {
+			if g.Name == s.to && b.Retention != nil {
+				s.replicasKeep = append(s.replicasKeep, time.Duration(b.Retention.Reserved)*time.Millisecond)
+			}
+		}
+	}
 	salt, states := compare.SaltFor(&s.Client), map[string]*compare.State{}
 	for _, m := range masters {
-		state, err := compare.Read(m.group, m.call, salt)
+		state, err := m.state(salt)
 		if err != nil {
 			return nil, target, err
 		}
-		if unseen := state.Unseen(); unseen != "" {
+		for _, unseen := range state.Unseen() {
 			say(cmd, "warning: "+unseen)
 		}
 		if m.group == s.to {

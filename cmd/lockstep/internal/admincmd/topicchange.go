@@ -58,8 +58,15 @@ func (f *topicFlags) read(cmd *cobra.Command, topic string) (*topicchange.Change
 	}
 	change := &topicchange.Change{
 		Topic: topic, Salt: compare.SaltFor(&f.Client), Accepted: f.accepted,
-		Say:     func(text string) { say(cmd, text) },
-		Consent: func(risk string) error { return f.consent.confirm(cmd, f.tool, "topic "+cmd.Name(), topic, risk) },
+		Say: func(text string) { say(cmd, text) },
+	}
+	change.Consent = func(risk string) error {
+		err := f.consent.confirm(cmd, f.tool, "topic "+cmd.Name(), topic, risk)
+		if remoting.Denied(err) && len(change.Risks) == 0 { // the order of its keys is up to the topic's owner
+			say(cmd, "warning: no audit record is kept, because that needs the right LoseData")
+			return nil
+		}
+		return err
 	}
 	for _, g := range f.surveyed.Groups {
 		if f.surveyed.Superseded(g) {
@@ -67,11 +74,15 @@ func (f *topicFlags) read(cmd *cobra.Command, topic string) (*topicchange.Change
 		}
 		group := topicchange.Group{Cluster: g.Cluster, Name: g.Name, Selected: f.selects(g)}
 		if m := f.masterOf(f.surveyed, g); group.Selected || (m.addr != "" && !g.Stopped()) {
-			group.Call = m.call
+			group.Master = m.peer()
 		}
 		change.Groups = append(change.Groups, group)
 	}
-	return change, change.Read()
+	if err := change.Read(); err != nil {
+		change.Close()
+		return nil, err
+	}
+	return change, nil
 }
 
 // store also writes an unchanged topic, which waits until an earlier attempt is replicated.
@@ -93,6 +104,7 @@ func newTopicCreate(s *scope) *cobra.Command {
 	c.Long = `Create a topic on the broker groups that lack it. If its cluster has it already, it keeps
 its type and attributes, and its queues and permission unless you give them. The new group
 first gets the consumer groups that it lacks, which start at its first message.
+A group that lacks a user of the topic, or a Deny rule for it, is refused.
 
 ` + guardHelp
 	f.add(c)
@@ -106,6 +118,7 @@ func (f *topicFlags) create(cmd *cobra.Command, args []string, masters []master)
 	if err != nil {
 		return err
 	}
+	defer change.Close()
 	change.Creates = true
 	want := topicchange.Layout{}
 	for _, m := range masters {
@@ -160,6 +173,7 @@ func (f *topicFlags) update(cmd *cobra.Command, args []string, masters []master)
 	if err != nil {
 		return err
 	}
+	defer change.Close()
 	var holders []master
 	want := topicchange.Layout{}
 	for _, m := range masters {

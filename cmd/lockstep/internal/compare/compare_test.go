@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/node/wire"
 	"lockstep/node/wire/acl"
 )
@@ -111,5 +113,80 @@ func TestSyncDeletesOnlyRulesAndWidensNoRightInBetween(t *testing.T) {
 		if len(accepted.Requests)+len(PlanSync(from, to, nil).Requests) > 0 {
 			t.Error("rules were changed that are accepted, or come from a file")
 		}
+	}
+}
+
+func TestSyncSaysWhenItCutsTheRetention(t *testing.T) {
+	for _, c := range []struct {
+		from, to string
+		slave    time.Duration
+		want     string
+	}{
+		{"24", "72", 0, "from 72 hours, and messages older than 24 hours"},
+		{"30m0s", "72", 0, "older than 30 minutes"},
+		{"1", "1h30m0s", 0, "from 90 minutes, and messages older than 1 hour "},
+		{"1.5s", "45s", 0, "from 45 seconds, and messages older than 1.5s"},
+		{"100", "72", 720 * time.Hour, "from 720 hours, and messages older than 100 hours"},
+		{"2", "30m0s", 0, ""},
+		{"72h30m0s", "72", 0, ""},
+	} {
+		from, to := newState("a"), newState("b")
+		from.override(keyRetention, c.from)
+		to.override(keyRetention, c.to)
+		risk := PlanSync(from, to, nil).Risk([]time.Duration{c.slave})
+		if !strings.Contains(risk, c.want) || strings.Contains(risk, "are deleted") != (c.want != "") {
+			t.Errorf("%+v: %s", c, risk)
+		}
+	}
+}
+
+func TestWhichDenialsAGroupLacks(t *testing.T) {
+	deny := func(resource string, actions ...string) func(*State) {
+		return func(s *State) { s.rule(resource, "Deny", actions...) }
+	}
+	nothing := func(*State) {}
+	for i, c := range []struct {
+		from, to func(*State)
+		lacks    bool
+	}{
+		{deny("Topic:Pay", "Sub"), nothing, true},
+		{deny("Topic:P*", "Sub"), nothing, true},
+		{deny("*", "Sub"), nothing, true},
+		{deny("Topic:Other", "Sub"), nothing, false},
+		{deny("Group:Pay", "Sub"), nothing, false},
+		{nothing, deny("Topic:Pay", "Sub"), false},
+		{deny("Topic:Pay", "Sub"), deny("Topic:Pay", "All"), false},
+		{deny("Topic:Pay", "All"), deny("Topic:Pay", "Sub"), true},
+		{deny("Topic:Pay", "Sub"), func(s *State) { s.rule("Topic:Pay", "Allow", "Sub") }, true},
+		{deny("Topic:Pay", "Sub"), func(s *State) { clear(s.Users) }, false},
+		{deny("Topic:Pay", "Sub"), func(s *State) { s.Accounts = Accounts{Protection: acl.ChecksNothing} }, true},
+		{deny("Topic:Pay", "Sub"), func(s *State) {
+			s.rule("Topic:Pay", "Deny", "Sub")
+			s.Users["app"].Rules[RuleKey{customPolicy, "Topic:Pay"}][0].SourceIPs = []string{"10.0.0.0/8"}
+		}, true},
+	} {
+		from, to := newState("a"), newState("b")
+		c.from(from)
+		c.to(to)
+		if list := LacksDenials(from, to, "Pay"); (len(list) > 0) != c.lacks {
+			t.Errorf("case %d: %v", i, list)
+		}
+	}
+}
+
+func TestModesThatDoNotFitOneAnswerAreLeftOut(t *testing.T) {
+	large, err := Read("b", func(request wire.Frame) (wire.Frame, error) {
+		if request.Head.Code == wire.ReqGetAllMessageRequestMode {
+			return wire.Frame{}, &remoting.ResponseError{Code: wire.CodeSystemError, Remark: "too large"}
+		}
+		return wire.Frame{Body: []byte(`{"topicConfigTable":{"T":{}}}`)}, nil
+	}, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	a := newState("a")
+	a.Modes = map[string]map[string]wire.RequestMode{"T": {"g": {Mode: "POP"}}}
+	if !large.HasTopic("T") || len(Modes(a, large)) > 0 || len(large.Unseen()) != 1 {
+		t.Errorf("differences %v, unseen %v", Modes(a, large), large.Unseen())
 	}
 }

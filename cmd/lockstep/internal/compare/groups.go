@@ -103,6 +103,9 @@ func (s *State) PutGroup(c wire.SubscriptionGroupConfig) wire.Frame {
 
 // Modes compares the choices of mqadmin setConsumeMode, for the topics that both groups have.
 func Modes(a, b *State) (list []Difference) {
+	if a.ModesUnseen != nil || b.ModesUnseen != nil {
+		return nil
+	}
 	for _, topic := range keysOf(a.Modes, b.Modes) {
 		if !a.HasTopic(topic) || !b.HasTopic(topic) {
 			continue

@@ -16,9 +16,13 @@ const customPolicy = "Custom"
 type RuleKey struct{ Policy, Resource string }
 
 // Covers reports whether the rule speaks about a topic or consumer group.
-func (k RuleKey) Covers(kind acl.Kind, name string) bool {
+func (k RuleKey) Covers(kind acl.Kind, name string) bool { return k.CoversAny(kind, []string{name}) }
+
+// CoversAny is Covers for any name of a sorted list.
+func (k RuleKey) CoversAny(kind acl.Kind, sorted []string) bool {
 	r, err := acl.ParseResource(k.Resource)
-	named := r.Name == name || (r.Prefix && strings.HasPrefix(name, r.Name))
+	i, exact := slices.BinarySearch(sorted, r.Name)
+	named := exact || (r.Prefix && i < len(sorted) && strings.HasPrefix(sorted[i], r.Name))
 	return err == nil && named && (r.Kind == kind || r.Kind == acl.AnyKind)
 }
 
@@ -49,7 +53,50 @@ func (u *User) decides(key RuleKey, decision string) bool {
 	return slices.ContainsFunc(u.Rules[key], func(e wire.PolicyEntry) bool { return strings.EqualFold(e.Decision, decision) })
 }
 
-// rules compares a user's rules. One for a topic that only its own group has does no harm.
+// LacksDenials lists the denials that cover a topic on one group, and that another would not apply in full.
+// Both must have shown their accounts. A user that the other group lacks gets nothing there, unless it checks no rule.
+func LacksDenials(from, to *State, topic string) (list []Difference) {
+	if !from.ChecksRules() {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(from.Users)) {
+		denied, there := from.Users[name], to.Users[name]
+		if denied.Super() || (there == nil && to.Users != nil) {
+			continue
+		}
+		for _, key := range RuleKeys(denied) {
+			if !denied.Denies(key) || !key.Covers(acl.TopicKind, topic) {
+				continue
+			}
+			applied := to.ChecksRules() && !there.Super() && there.deniesAll(key, denied.Rules[key])
+			if !applied {
+				detail := to.Name + " does not apply the rule of " + from.Name + " for " + key.Resource + ", " + rulesText(denied.Rules[key])
+				list = append(list, Difference{Kind: KindRules, Name: name, Rule: key, Detail: detail, Harmful: true})
+			}
+		}
+	}
+	return list
+}
+
+// deniesAll reports whether each denial among some entries has one in the user's rules for at least its actions and addresses.
+func (u *User) deniesAll(key RuleKey, entries []wire.PolicyEntry) bool {
+	for _, e := range entries {
+		actions, _ := acl.ParseActions(e.Actions) // a broker has stored them
+		covers := func(own wire.PolicyEntry) bool {
+			ownActions, _ := acl.ParseActions(own.Actions)
+			unlisted := func(source string) bool { return !slices.Contains(own.SourceIPs, source) }
+			allSources := len(own.SourceIPs) == 0 || (len(e.SourceIPs) > 0 && !slices.ContainsFunc(e.SourceIPs, unlisted))
+			return strings.EqualFold(own.Decision, "Deny") && actions&^ownActions == 0 && allSources
+		}
+		if strings.EqualFold(e.Decision, "Deny") && !slices.ContainsFunc(u.Rules[key], covers) {
+			return false
+		}
+	}
+	return true
+}
+
+// rules compares a user's rules. One for a topic that only its own group has is harmless, because the other group
+// has no use for it. It may have been deleted there, though, and topic create asks LacksDenials before it adds the topic.
 func rules(a, b *State, name string) (list []Difference) {
 	if !a.KeepsRules || !b.KeepsRules {
 		return nil
@@ -66,6 +113,9 @@ func rules(a, b *State, name string) (list []Difference) {
 			subject = "the default rule for "
 		}
 		detail := subject + key.Resource + " is " + contrast(a, b, onA, onB)
+		if (onB == "" && a.Users[name].Allows(key)) || (onA == "" && b.Users[name].Allows(key)) {
+			detail += "; the grant may have been revoked where it is absent"
+		}
 		list = append(list, Difference{Kind: KindRules, Name: name, Rule: key, Detail: detail, Harmful: !local})
 	}
 	return list

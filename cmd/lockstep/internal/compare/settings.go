@@ -9,6 +9,7 @@ import (
 const (
 	keyAutoCreateGroups = "autoCreateSubscriptionGroup"
 	keyDefaultMode      = "defaultMessageRequestMode"
+	keyRetention        = "fileReservedTime"
 )
 
 // setting is a key that clients depend on.
@@ -29,7 +30,7 @@ var settings = []setting{
 	{"autoCreateTopicEnable", false, turnedOff, "a producer could not send to a new topic"},
 	{keyAutoCreateGroups, true, turnedOff, "a new consumer group could not consume"},
 	{key: "enablePropertyFilter", harmful: true},
-	{key: "fileReservedTime", harmful: true},
+	{key: keyRetention, harmful: true},
 	{key: "recallMessageEnable", harmful: true},
 	{key: keyDefaultMode, harmful: true},
 	{key: "brokerClusterName"},

@@ -4,8 +4,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"lockstep/cmd/lockstep/internal/remoting"
+	"lockstep/internal/properties"
+	"lockstep/node/broker"
 	"lockstep/node/wire"
 )
 
@@ -17,6 +20,8 @@ type State struct {
 	Topics   map[string]wire.TopicConfig
 	Groups   map[string]wire.SubscriptionGroupConfig
 	Modes    map[string]map[string]wire.RequestMode // by topic and consumer group
+	// ModesUnseen is why the group has refused to list its consume modes, as when they do not fit one answer.
+	ModesUnseen error
 	Accounts
 }
 
@@ -35,16 +40,35 @@ func Read(name string, call remoting.Caller, salt Salt) (*State, error) {
 		return nil, err
 	}
 	modes, err := remoting.Body[wire.RequestModes](call(wire.NewRequest(wire.ReqGetAllMessageRequestMode, 0, nil, nil)))
-	if err != nil && !remoting.Unsupported(err) {
+	if err != nil && !remoting.Answered(err) {
 		return nil, err
 	}
 	s := &State{Name: name, Settings: remoting.Settings(f), Topics: topics.Topics, Groups: groups.Groups, Modes: modes.Modes}
+	if !remoting.Unsupported(err) {
+		s.ModesUnseen = err
+	}
 	s.Java = remoting.IsRocketMQ(s.Settings)
 	if salt == "" {
 		return s, nil
 	}
 	s.Accounts, err = ReadAccounts(s, call, salt)
 	return s, err
+}
+
+// Unseen says which parts of a group's state cannot be compared.
+func (s *State) Unseen() (list []string) {
+	if s.ModesUnseen != nil {
+		list = append(list, "the consume modes on "+s.Name+" were not compared: "+s.ModesUnseen.Error())
+	}
+	if s.Denial != nil {
+		return append(list, "the users and rules of "+s.Name+" were not compared: that needs the credentials of a super user")
+	}
+	for _, u := range s.Users {
+		if u.Digest == "" {
+			return append(list, "the secrets on "+s.Name+" were not compared: its master runs a release that gives no digests")
+		}
+	}
+	return list
 }
 
 // On reads a boolean setting as Java does.
@@ -56,6 +80,17 @@ func (s *State) On(key string) bool {
 func (s *State) Number(key string) (n int64, ok bool) {
 	n, err := strconv.ParseInt(strings.TrimSpace(s.Settings[key]), 10, 64)
 	return n, err == nil
+}
+
+// Retention reads fileReservedTime as a broker does, in any unit. It returns 0 if the group does not show it.
+func (s *State) Retention() time.Duration {
+	var file properties.File
+	var o broker.Options
+	file.Set(keyRetention, strings.TrimSpace(s.Settings[keyRetention]))
+	if err := file.Bind(&o); err != nil {
+		return 0
+	}
+	return o.FileReservedTime
 }
 
 // HasTopic reports whether the group stores a topic.

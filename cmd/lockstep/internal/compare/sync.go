@@ -1,9 +1,11 @@
 package compare
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"lockstep/node/broker"
 	"lockstep/node/wire"
@@ -142,14 +144,40 @@ func (s *Sync) rules(from, to *User, differences []Difference) {
 	}
 }
 
-// Risk says what the changes can cost.
-func (s *Sync) Risk() string {
-	const retention = "fileReservedTime"
+// Risk says what the changes can cost. The replicas of the target keep messages for these times,
+// of which the longest counts until an override replaces them all.
+func (s *Sync) Risk(replicasKeep []time.Duration) string {
 	risk := "the listed values of " + s.to.Name + " are replaced; if " + s.from.Name +
 		" is the outdated group, that can grant revoked rights, resume paused consumer groups and end FIFO order"
-	changesRetention := slices.ContainsFunc(s.Changes, func(c Step) bool { return c.Kind == KindSetting && c.Name == retention })
-	if changesRetention && lowered(retention, s.to, s.from) {
-		risk += "; messages older than " + s.from.Settings[retention] + " hours are deleted, consumed or not"
+	var losses []string
+	for _, c := range s.Changes {
+		if c.Kind != KindSetting {
+			continue
+		}
+		if loss := Loss(c.Name, s.to, s.from); loss != "" {
+			losses = append(losses, loss)
+		}
+		before, after := slices.Max(append([]time.Duration{s.to.Retention()}, replicasKeep...)), s.from.Retention()
+		if c.Name == keyRetention && after < before {
+			const cut = "the retention falls from %s, and messages older than %s are deleted, consumed or not"
+			losses = slices.Insert(losses, 0, fmt.Sprintf(cut, durationText(before), durationText(after)))
+		}
 	}
-	return risk
+	return strings.Join(append(losses, risk), "; ")
+}
+
+// durationText writes a time in the largest unit that divides it.
+func durationText(d time.Duration) string {
+	for _, unit := range []struct {
+		size time.Duration
+		name string
+	}{{time.Hour, "hour"}, {time.Minute, "minute"}, {time.Second, "second"}} {
+		switch {
+		case d == unit.size:
+			return "1 " + unit.name
+		case d%unit.size == 0:
+			return fmt.Sprintf("%d %ss", d/unit.size, unit.name)
+		}
+	}
+	return d.String()
 }

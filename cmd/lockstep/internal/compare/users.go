@@ -13,14 +13,14 @@ func (u *User) Super() bool { return strings.EqualFold(u.UserType, "Super") }
 // Enabled reports whether the user can sign in.
 func (u *User) Enabled() bool { return !strings.EqualFold(u.UserStatus, "disable") }
 
-// MayUse reports whether a user can have a right on a topic. Denials are not weighed.
-func (a Accounts) MayUse(name, topic string) bool {
+// MayUse reports whether a user can have a right on any of some topics, which must be sorted. Denials are not weighed.
+func (a Accounts) MayUse(name string, topics ...string) bool {
 	u := a.Users[name]
-	if u == nil || !u.Enabled() {
+	if u == nil || !u.Enabled() || len(topics) == 0 {
 		return false
 	}
 	for key := range u.Rules {
-		if key.Covers(acl.TopicKind, topic) && u.Allows(key) {
+		if key.CoversAny(acl.TopicKind, topics) && u.Allows(key) {
 			return true
 		}
 	}
@@ -47,19 +47,6 @@ func Protection(a, b *State) []Difference {
 	}
 	detail := "brokers check " + contrast(a, b, string(a.Protection), string(b.Protection))
 	return []Difference{{Kind: KindSetting, Name: key, Detail: detail, Harmful: true}}
-}
-
-// Unseen says which part of a group's accounts cannot be compared, or returns "".
-func (s *State) Unseen() string {
-	if s.Denial != nil {
-		return "the users and rules of " + s.Name + " were not compared: that needs the credentials of a super user"
-	}
-	for _, u := range s.Users {
-		if u.Digest == "" {
-			return "the secrets on " + s.Name + " were not compared: its master runs a release that gives no digests"
-		}
-	}
-	return ""
 }
 
 // Users compares the users, and the rules of those that both groups have.

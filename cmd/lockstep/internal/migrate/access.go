@@ -37,7 +37,7 @@ func (p *planner) access() {
 	for _, d := range compare.Users(p.source.state(), p.target.state()) {
 		switch {
 		case from[d.Name] == nil:
-			if slices.ContainsFunc(old.topics, func(topic string) bool { return p.target.accounts.MayUse(d.Name, topic) }) {
+			if p.target.accounts.MayUse(d.Name, old.topics...) {
 				p.note("user " + d.Name + " exists only on " + p.To + ", and has rights there on topics that move")
 			}
 		case to[d.Name] == nil:
@@ -60,7 +60,7 @@ func (p *planner) access() {
 	}
 }
 
-// resources are topics, and consumer groups.
+// resources are topics, and consumer groups. Both lists are sorted.
 type resources struct{ topics, groups []string }
 
 // resources lists the producers' topics for which a condition holds, and their readers.
@@ -79,8 +79,7 @@ func (in *inventory) resources(holds func(topic string) bool) (r resources) {
 }
 
 func (r resources) coveredBy(rule compare.RuleKey) bool {
-	return slices.ContainsFunc(r.topics, func(name string) bool { return rule.Covers(acl.TopicKind, name) }) ||
-		slices.ContainsFunc(r.groups, func(name string) bool { return rule.Covers(acl.GroupKind, name) })
+	return rule.CoversAny(acl.TopicKind, r.topics) || rule.CoversAny(acl.GroupKind, r.groups)
 }
 
 // mayAdd reports whether a rule of the old group can be added without undoing a revocation on the new one.

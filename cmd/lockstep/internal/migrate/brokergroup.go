@@ -49,16 +49,10 @@ func (g *brokerGroup) failed(err error) error {
 	if err == nil {
 		return nil
 	}
-	if !answered(err) {
+	if !remoting.Answered(err) {
 		g.close()
 	}
 	return fmt.Errorf("broker group %s: %w", g.name, err)
-}
-
-// answered reports whether an error is the broker's answer.
-func answered(err error) bool {
-	_, ok := errors.AsType[*remoting.ResponseError](err)
-	return ok || remoting.Unsupported(err)
 }
 
 func (g *brokerGroup) call(request wire.Frame) (wire.Frame, error) {
@@ -118,7 +112,7 @@ func (g *brokerGroup) putTopics(topics []wire.TopicConfig, done func(topic strin
 		together := len(batch) > 1
 		if together {
 			_, err := g.call(wire.NewRequest(wire.ReqCreateTopicList, 0, nil, wire.MarshalBody(wire.TopicConfigList{Topics: batch})))
-			if err != nil && !answered(err) {
+			if err != nil && !remoting.Answered(err) {
 				return err
 			}
 			together = err == nil
@@ -150,7 +144,7 @@ func (g *brokerGroup) admitsStrangers() (bool, error) {
 		defer c.Close()
 		_, err = c.Call(wire.NewRequest(wire.ReqGetBrokerConfig, 0, nil, nil))
 	}
-	if err != nil && !answered(err) {
+	if err != nil && !remoting.Answered(err) {
 		return false, g.failed(err)
 	}
 	g.open = new(err == nil)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/node/wire"
 )
 
@@ -71,7 +72,7 @@ func (m *Move) seal(source *inventory) error {
 	switch {
 	case err == nil:
 		m.done(fmt.Sprintf("%s: %s=%d, so no route offers it for writing or for creating topics", m.From, keyPermission, perm))
-	case answered(err):
+	case remoting.Answered(err):
 		return refusedError{fmt.Errorf("set %s=%d: %w; repeat the command, or set it on the brokers yourself", keyPermission, perm, err)}
 	}
 	return err

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"lockstep/cmd/lockstep/internal/compare"
+	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/cmd/lockstep/internal/topicchange"
 	"lockstep/node/wire"
 )
@@ -51,12 +52,17 @@ func (m *Move) readRemaining(l *look) (err error) {
 			continue
 		}
 		g := &brokerGroup{world: m.world, namesrvs: m.namesrvs, name: name}
-		in, err := g.readBacklogs()
+		in, err := g.readBacklogsOf(topics)
 		g.close()
-		if err != nil {
+		switch {
+		case err == nil:
+			r.groups = append(r.groups, in)
+		case !remoting.Denied(err):
 			return err
+		case m.Warn != nil && !m.warned[name]: // a move needs rights on its two groups alone
+			m.Warn("keys of FIFO topics can overtake a backlog on " + name + ", which was not checked: " + err.Error())
+			m.warned[name] = true
 		}
-		r.groups = append(r.groups, in)
 	}
 	for _, in := range append([]*inventory{l.source, l.target}, r.groups...) {
 		for _, topic := range topics {
@@ -67,6 +73,47 @@ func (m *Move) readRemaining(l *look) (err error) {
 		}
 	}
 	l.remaining = r
+	return nil
+}
+
+// readBacklogsOf reads some topics of a further group. If its offsets do not fit one answer, it asks for each reader's.
+func (g *brokerGroup) readBacklogsOf(topics []string) (*inventory, error) {
+	in, err := g.readTables()
+	if err != nil {
+		return nil, err
+	}
+	err = g.readConsumers(in)
+	if remoting.HasCode(err, wire.CodeSystemError) && in.groups != nil {
+		err = g.readReaders(in, topics)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return in, g.readQueues(in, topics)
+}
+
+// readReaders reads the readers of some topics, and their offsets.
+func (g *brokerGroup) readReaders(in *inventory, topics []string) error {
+	in.readers, in.offsets = map[string]map[string]reader{}, map[string]map[int32]int64{}
+	for _, topic := range topics {
+		list, err := remoting.Body[wire.GroupList](g.call(wire.NewRequest(wire.ReqTopicConsumeByWho, 0, wire.TopicRequest{Topic: topic}, nil)))
+		if err != nil {
+			return err
+		}
+		in.readers[topic] = map[string]reader{}
+		for _, group := range slices.DeleteFunc(list.GroupList, compare.SystemGroup) {
+			header := wire.ConsumeStatsRequest{ConsumerGroup: group, Topic: topic, TopicList: topic}
+			stats, err := remoting.Body[wire.ConsumeStats](g.call(wire.NewRequest(wire.ReqGetConsumeStats, 0, header, nil)))
+			if err != nil {
+				return err
+			}
+			row := map[int32]int64{}
+			for q, offsets := range stats.OffsetTable {
+				row[q.QueueID] = offsets.ConsumerOffset - offsets.CommitGap
+			}
+			in.readers[topic][group], in.offsets[topic+"@"+group] = reader{group: group}, row
+		}
+	}
 	return nil
 }
 

@@ -76,13 +76,14 @@ func (g *brokerGroup) readConsumers(in *inventory) error {
 	if err != nil {
 		return err
 	}
+	in.groups, in.forbidden = table.Groups, table.Forbidden
 	offsets, err := remoting.Body[struct {
 		Rows map[string]map[int32]int64 `json:"offsetTable"`
 	}](g.get(wire.ReqGetAllConsumerOffset))
 	if err != nil {
 		return err
 	}
-	in.groups, in.forbidden, in.offsets = table.Groups, table.Forbidden, offsets.Rows
+	in.offsets = offsets.Rows
 	names := sortedKeys(in.groups)
 	for row := range in.offsets {
 		_, group, _ := splitRow(row)

@@ -25,6 +25,8 @@ type Options struct {
 // Move performs the steps.
 type Move struct {
 	Options
+	Warn      func(text string) // may be nil
+	warned    map[string]bool   // the further groups that do not show this user their backlogs
 	world     world
 	namesrvs  *nameServers
 	from, to  *brokerGroup
@@ -48,7 +50,7 @@ func newMove(w world, o Options, done, waiting func(string)) *Move {
 	namesrvs := &nameServers{world: w, conns: map[string]conn{}}
 	return &Move{
 		Options: o, world: w, namesrvs: namesrvs, done: done, waiting: waiting, progress: progress{},
-		salt: compare.NewSalt(), written: map[topicOn]int64{}, probesEnd: map[topicOn]int64{},
+		salt: compare.NewSalt(), warned: map[string]bool{}, written: map[topicOn]int64{}, probesEnd: map[topicOn]int64{},
 		from: &brokerGroup{world: w, namesrvs: namesrvs, name: o.From},
 		to:   &brokerGroup{world: w, namesrvs: namesrvs, name: o.To},
 	}

@@ -3,6 +3,7 @@ package migrate
 import (
 	"regexp"
 
+	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/node/wire"
 )
 
@@ -57,7 +58,7 @@ func (m *Move) askForOrder(l *look, groups []string) (orderly map[string]bool, s
 			continue
 		}
 		info, err := relay.runningInfo(l.source.addr, group, client)
-		if err != nil && !answered(err) {
+		if err != nil && !remoting.Answered(err) {
 			failed[client] = true
 		}
 		orderly[group] = orderlyProperty.Match(info)

@@ -235,7 +235,7 @@ func (m *Move) javaPops(source *inventory, p *pendingMessages) error {
 
 // unreadable makes a kind unseen if the broker refuses to show its records. Other errors void the look.
 func (p *pendingMessages) unreadable(kind string, err error) error {
-	if !answered(err) {
+	if !remoting.Answered(err) {
 		return err
 	}
 	p.add(unseen(typePending.of(kind), "their records cannot be read: "+err.Error()))

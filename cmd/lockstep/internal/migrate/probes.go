@@ -3,6 +3,7 @@ package migrate
 import (
 	"bytes"
 
+	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/storage"
 )
 
@@ -26,7 +27,7 @@ func (m *Move) skipProbes(source *inventory) error {
 					q.first = r.QueueOffset + 1
 				}
 			})
-			if answered(err) { // what cannot be read counts
+			if remoting.Answered(err) { // what cannot be read counts
 				break
 			}
 			if err != nil {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/node/wire"
 )
 
@@ -104,7 +105,7 @@ func (m *Move) copyLatecomers() (obstacle string, err error) {
 	}
 	plan.guardOrder(m.Options, l)
 	err = m.apply(plan.Items, l.target)
-	if answered(err) {
+	if remoting.Answered(err) {
 		return "", refusedError{err}
 	}
 	return "", err

@@ -63,7 +63,7 @@ func callAll(c conn, requests []wire.Frame) ([]remoting.Answer, error) {
 		return nil, nil
 	}
 	f, err := c.Call(requests[0])
-	if err != nil && !answered(err) {
+	if err != nil && !remoting.Answered(err) {
 		return nil, err
 	}
 	rest, restErr := c.CallAll(requests[1:])

@@ -23,7 +23,7 @@ type topicGuard struct {
 
 func (g *topicGuard) flags(c *cobra.Command) {
 	c.Flags().BoolVar(&g.acceptLoss, "accept-loss", false, "go ahead although the keys of a FIFO topic can lose their order")
-	c.Flags().StringSliceVar(&g.accepted, "accept-difference", nil, "extend the topic to a broker group that lacks this `user:NAME`")
+	c.Flags().StringSliceVar(&g.accepted, "accept-difference", nil, "extend the topic to a broker group that lacks a user or its Deny rule: `user:NAME` or rules:NAME")
 }
 
 func (g *topicGuard) consent(risk string) error {
@@ -41,13 +41,14 @@ func (g *topicGuard) change(cmd *cobra.Command, client *remoting.Client, masters
 		Topic: topic.Topic, Groups: groupsAround(client, masters), Salt: compare.SaltFor(client), Accepted: g.accepted,
 		Creates: true, Consent: g.consent, Say: func(text string) { cmd.PrintErrln(program.Printable(text)) },
 	}
+	defer c.Close()
 	requests := map[broker]wire.CreateTopicRequest{}
 	for _, m := range masters {
 		requests[m] = topic
 	}
 	err := cmp.Or(c.Accepted.Check(), c.Read())
 	if remoting.HasCode(err, wire.CodeNoPermission) {
-		c.Say("warning: the order of the topic's keys was not checked: " + err.Error())
+		c.Say("warning: the order of the topic's keys, its readers and its Deny rules were not checked: " + err.Error())
 		return store(requests)
 	}
 	if err != nil {
@@ -90,23 +91,28 @@ func configAfter(old wire.TopicConfig, r wire.CreateTopicRequest) wire.TopicConf
 
 // groupsAround lists the masters' groups, and then the other known ones.
 func groupsAround(client *remoting.Client, masters []broker) (groups []topicchange.Group) {
-	at := func(addr string) remoting.Caller {
+	at := func(addr string) *remoting.Peer {
 		if addr == "" {
 			return nil
 		}
-		return func(request wire.Frame) (wire.Frame, error) { return call(client, addr, request) }
+		return client.Peer("broker "+addr, addr)
 	}
-	known, _ := knownGroups(client) // -b needs no name server, and then only that broker is checked
+	known, _, _ := knownGroups(client) // -b needs no name server, and then only that broker is checked
 	for _, m := range masters {
+		for name, g := range known {
+			if m.group == "" && g.BrokerAddrs[masterID] == m.addr {
+				m.group = name
+			}
+		}
 		if m.group == "" {
 			f, _ := client.Call(m.addr, wire.NewRequest(wire.ReqGetBrokerConfig, 0, nil, nil)) // or its address stands for its name
 			m.group = cmp.Or(remoting.Settings(f)["brokerName"], m.addr)
 		}
-		groups = append(groups, topicchange.Group{Cluster: known[m.group].Cluster, Name: m.group, Call: at(m.addr), Selected: true})
+		groups = append(groups, topicchange.Group{Cluster: known[m.group].Cluster, Name: m.group, Master: at(m.addr), Selected: true})
 		maps.DeleteFunc(known, func(name string, g wire.BrokerData) bool { return name == m.group || g.BrokerAddrs[masterID] == m.addr })
 	}
 	for _, name := range slices.Sorted(maps.Keys(known)) {
-		groups = append(groups, topicchange.Group{Cluster: known[name].Cluster, Name: name, Call: at(known[name].BrokerAddrs[masterID])})
+		groups = append(groups, topicchange.Group{Cluster: known[name].Cluster, Name: name, Master: at(known[name].BrokerAddrs[masterID])})
 	}
 	return groups
 }

@@ -70,7 +70,7 @@ func (t *target) brokers(client *remoting.Client) ([]broker, error) {
 }
 
 // masters fails if a group has no master, so that a change is never reported for a part of the cluster.
-func (t *target) masters(client *remoting.Client) ([]broker, error) {
+func (t *target) masters(cmd *cobra.Command, client *remoting.Client) ([]broker, error) {
 	list, err := t.brokers(client)
 	if err != nil {
 		return nil, err
@@ -86,25 +86,52 @@ func (t *target) masters(client *remoting.Client) ([]broker, error) {
 	if t.addr != "" {
 		return masters, nil
 	}
-	return masters, t.checkCluster(client)
+	return masters, t.checkCluster(cmd, client)
 }
 
-// knownGroups includes the stopped groups that the name server remembers.
-func knownGroups(client *remoting.Client) (map[string]wire.BrokerData, error) {
-	info, err := remoting.Body[wire.ClusterInfo](client.CallNamesrv(remoting.KnownGroupsRequest()))
-	return remoting.KnownGroups(info), err
+// knownGroups includes the stopped groups that the name servers remember. It asks the next one only while the list may be partial.
+func knownGroups(client *remoting.Client) (known map[string]wire.BrokerData, partial bool, err error) {
+	known = map[string]wire.BrokerData{}
+	for _, addr := range client.Namesrvs() {
+		f, failure := client.Call(addr, remoting.KnownGroupsRequest())
+		info, failure := remoting.Body[wire.ClusterInfo](f, failure)
+		if failure != nil {
+			err = fmt.Errorf("name server %s: %w", addr, failure)
+			continue
+		}
+		for name, g := range remoting.KnownGroups(info) {
+			if known[name].BrokerAddrs[masterID] == "" {
+				known[name] = g
+			}
+		}
+		partial = remoting.PartialRoster(f)
+		if !partial {
+			return known, false, nil
+		}
+	}
+	if partial {
+		err = nil // one has answered
+	}
+	return known, partial, err
 }
 
 // checkCluster fails if the cluster has several groups, and one of them takes no change now.
-func (t *target) checkCluster(client *remoting.Client) error {
-	known, err := knownGroups(client)
+func (t *target) checkCluster(cmd *cobra.Command, client *remoting.Client) error {
+	known, partial, err := knownGroups(client)
 	maps.DeleteFunc(known, func(_ string, g wire.BrokerData) bool { return g.Cluster != t.cluster })
-	if err != nil || len(known) < 2 {
+	if err != nil || (len(known) < 2 && !partial) {
 		return err
 	}
 	c := survey.Take(client, nil)
-	for _, g := range c.Groups {
-		if err := c.CheckWritable(g); err != nil && g.Cluster == t.cluster {
+	if partial && !c.KnowsStoppedGroups() {
+		cmd.PrintErrln(survey.MissedGroups)
+	}
+	groups := slices.DeleteFunc(slices.Clone(c.Groups), func(g *survey.Group) bool { return g.Cluster != t.cluster })
+	if len(groups) < 2 { // a single master refuses for itself
+		return nil
+	}
+	for _, g := range groups {
+		if err := c.CheckWritable(g); err != nil {
 			return fmt.Errorf("%w: run lockstep admin doctor", err)
 		}
 	}

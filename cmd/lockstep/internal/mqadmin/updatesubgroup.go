@@ -47,7 +47,7 @@ func newUpdateSubGroup(client *remoting.Client) *cobra.Command {
 
 // updateSubGroup prints nothing until all has been done, like updateTopic.
 func updateSubGroup(cmd *cobra.Command, client *remoting.Client, to target, g wire.SubscriptionGroupConfig) error {
-	masters, err := to.masters(client)
+	masters, err := to.masters(cmd, client)
 	if err != nil {
 		return err
 	}

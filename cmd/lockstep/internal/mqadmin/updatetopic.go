@@ -57,7 +57,7 @@ func updateTopic(cmd *cobra.Command, client *remoting.Client, to target, guard t
 	if err != nil {
 		return err
 	}
-	masters, err := to.masters(client)
+	masters, err := to.masters(cmd, client)
 	if err != nil {
 		return err
 	}

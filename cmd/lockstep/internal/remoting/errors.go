@@ -45,6 +45,15 @@ func Unsupported(err error) bool {
 	return ok
 }
 
+// Answered reports whether err is a server's answer, and no failure to get one.
+func Answered(err error) bool {
+	_, ok := errors.AsType[*ResponseError](err)
+	return ok || Unsupported(err)
+}
+
+// Denied reports whether err is an answer that refuses the user, or lacks a right.
+func Denied(err error) bool { return HasCode(err, wire.CodeNoPermission) }
+
 // UsageError is a mistake on the command line. The tool exits with code 64.
 type UsageError string
 

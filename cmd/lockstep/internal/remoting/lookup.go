@@ -91,6 +91,11 @@ func KnownGroupsRequest() wire.Frame {
 	return request
 }
 
+// PartialRoster reports whether an answer to KnownGroupsRequest says that it may lack a stopped group.
+func PartialRoster(answer wire.Frame) bool {
+	return field(answer, wire.RosterField) == wire.RosterPartial
+}
+
 // KnownGroups reads the answer to KnownGroupsRequest. A stopped group has no addresses.
 func KnownGroups(info wire.ClusterInfo) map[string]wire.BrokerData {
 	groups := map[string]wire.BrokerData{}

@@ -1,10 +1,8 @@
 package remoting
 
 import (
-	"cmp"
 	"errors"
 	"slices"
-	"sync"
 
 	"lockstep/node/wire"
 )
@@ -61,23 +59,4 @@ func (c *Conn) exchange(requests []wire.Frame, answers []Answer, arrived []bool)
 		}
 	}
 	return errStrayResponses
-}
-
-// parallelCalls bounds the requests that Caller.All has outstanding.
-const parallelCalls = 16
-
-// All sends requests whose order does not matter, and returns the first error. The caller must be safe for concurrent use.
-func (call Caller) All(requests []wire.Frame) error {
-	for batch := range slices.Chunk(requests, parallelCalls) {
-		var wg sync.WaitGroup
-		errs := make([]error, len(batch))
-		for i, request := range batch {
-			wg.Go(func() { _, errs[i] = call(request) })
-		}
-		wg.Wait()
-		if err := cmp.Or(errs...); err != nil {
-			return err
-		}
-	}
-	return nil
 }

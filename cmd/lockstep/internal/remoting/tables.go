@@ -98,11 +98,12 @@ type page struct {
 // pageReader adds a page to a table. The first page empties the table, and so does a nil cursor, which asks for all rows.
 type pageReader func(*cursor) (page, error)
 
-var errIncomplete = errors.New("the list is incomplete")
+// ErrIncomplete says that a table kept changing while it was read.
+var ErrIncomplete = errors.New("the list is incomplete")
 
 func readTable(what string, read pageReader) (err error) {
 	for range tableAttempts {
-		if err = readPages(read); !errors.Is(err, errIncomplete) {
+		if err = readPages(read); !errors.Is(err, ErrIncomplete) {
 			return err
 		}
 	}
@@ -130,7 +131,7 @@ func readPages(read pageReader) error {
 			return err
 		}
 		if next.version != first.version || next.total != first.total {
-			return fmt.Errorf("%w: it changed between two pages", errIncomplete)
+			return fmt.Errorf("%w: it changed between two pages", ErrIncomplete)
 		}
 		if next.rows <= rows {
 			break
@@ -138,7 +139,7 @@ func readPages(read pageReader) error {
 		rows = next.rows
 	}
 	if rows != total {
-		return fmt.Errorf("%w: the broker has %d and listed %d", errIncomplete, total, rows)
+		return fmt.Errorf("%w: the broker has %d and listed %d", ErrIncomplete, total, rows)
 	}
 	return nil
 }

@@ -67,7 +67,7 @@ func TestAListIsWholeOrAnError(t *testing.T) {
 			}
 		}
 		check := func(got []string, err error) {
-			if b.hidden > 0 && errors.Is(err, errIncomplete) && len(got) == 0 {
+			if b.hidden > 0 && errors.Is(err, ErrIncomplete) && len(got) == 0 {
 				return
 			}
 			if b.hidden > 0 || err != nil || !slices.Equal(got, b.names) {

@@ -20,6 +20,7 @@ type Cluster struct {
 	through     *Proxy            // set if the cluster can be seen only through this proxy
 	exits       []wire.Seeker     // brokers that have told a name server why they end
 	roster      map[string]string // the cluster of each group that a name server remembers; nil if none keeps a roster
+	wholeRoster bool              // some name server has known each of its groups from that group's first start
 }
 
 // Node is a server that was asked.

@@ -95,5 +95,6 @@ func (c *Cluster) Notices(client *remoting.Client) []Finding {
 	for _, g := range c.Groups {
 		lists = append(lists, g.settingNotices())
 	}
+	lists = append(lists, c.rosterNotices())
 	return append([]Finding{}, slices.Concat(lists...)...)
 }

@@ -38,6 +38,7 @@ type lookup struct {
 	proxy     bool
 	grpcOnly  bool // a proxy without proxyGroups
 	hasRoster bool
+	partial   bool // the roster may lack a stopped group
 	table     wire.ClusterInfo
 }
 
@@ -57,6 +58,7 @@ func askLookup(client *remoting.Client, addr string, knownProxy bool) lookup {
 		var f wire.Frame
 		f, err = client.Call(addr, list)
 		_, l.hasRoster = f.Head.Ext.Get(wire.RosterField)
+		l.partial = remoting.PartialRoster(f)
 		_, l.grpcOnly = f.Head.Ext.Get(wire.NoGroupsField)
 		l.table, err = remoting.Body[wire.ClusterInfo](f, err)
 		l.proxy = l.proxy && !remoting.Unsupported(err) // a broker or controller knows neither

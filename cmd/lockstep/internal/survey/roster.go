@@ -16,6 +16,7 @@ func (c *Cluster) noteRoster(l lookup) {
 		c.roster = map[string]string{}
 	}
 	maps.Copy(c.roster, l.table.Roster)
+	c.wholeRoster = c.wholeRoster || !l.partial
 }
 
 // addRemembered adds the groups that only a roster has. They have no brokers.
@@ -31,8 +32,24 @@ func (c *Cluster) addRemembered() {
 func (c *Cluster) KnowsStoppedGroups() bool {
 	unrecorded := func(g *Group) bool { return !g.HasRecord() }
 	silent := func(n *Namesrv) bool { return !n.Up() }
-	remembered := c.roster != nil && !slices.ContainsFunc(c.Namesrvs, silent)
+	remembered := c.wholeRoster && !slices.ContainsFunc(c.Namesrvs, silent)
 	return remembered || !slices.ContainsFunc(c.Groups, unrecorded)
+}
+
+// MissedGroups is what a command says that has changed all known groups, unless KnowsStoppedGroups.
+const MissedGroups = "A stopped group would be missed: the name servers do not remember one, have lost their files, or not all answer."
+
+// rosterNotices says so if the name servers remember groups, but perhaps not all.
+func (c *Cluster) rosterNotices() []Finding {
+	if c.roster == nil || c.wholeRoster || c.KnowsStoppedGroups() {
+		return nil
+	}
+	return []Finding{{
+		Subject: "name servers",
+		Problem: "they began to remember broker groups after some had run, so a stopped group may be missing here",
+		Next:    "Check that all your broker groups are listed.",
+		Runbook: "docs/operate/groups.md#while-a-group-is-down",
+	}}
 }
 
 // OnlyThroughProxy reports whether the name servers and controllers are out of reach.

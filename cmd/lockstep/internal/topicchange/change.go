@@ -7,6 +7,10 @@
 // A topic is extended to a further group in steps, each of which can be repeated (extend.go). The group
 // gets the consumer groups that it lacks, the topic in a closed form, and start offsets. Then the topic opens.
 // A group that has the topic already gets what it lacks of these, and its topic stays open.
+//
+// The owner of a topic needs rights on that topic alone. So a check or step for which the user lacks a right, or the
+// broker has no room, becomes a warning (skips.go). On a group that has the topic already, so does any other failure.
+// No request asks a Lockstep broker for all of its offsets, which need not fit one answer.
 package topicchange
 
 import (
@@ -28,8 +32,8 @@ const StillTime = time.Second
 // Group is a known broker group.
 type Group struct {
 	Cluster, Name string
-	Call          remoting.Caller // reaches its master; nil if it has none
-	Selected      bool            // the command changes it
+	Master        *remoting.Peer // nil if it has none
+	Selected      bool           // the command changes it
 }
 
 // Change is one command's work on a topic. Read comes first.
@@ -41,23 +45,34 @@ type Change struct {
 	Accepted compare.Accepted
 	Say      func(text string)
 	Consent  func(risk string) error
-	Risks    []string // the command's own, and then the guard's; one consent covers all
+	Risks    []string // the command's own; one consent covers them and the guard's
 
 	Stored     Layout // without the unfinished ones
 	Unfinished Layout
-	unknown    map[string]string // why a group could not be asked
+	unknown    map[string]error // why a group could not be asked
+	states     map[string]stateRead
+}
+
+// Close closes the connections to the masters.
+func (c *Change) Close() {
+	for _, g := range c.Groups {
+		if g.Master != nil {
+			g.Master.Close()
+		}
+	}
 }
 
 // Read asks every group for the topic. Only a selected one has to answer.
 func (c *Change) Read() error {
-	c.Stored, c.Unfinished, c.unknown = Layout{}, Layout{}, map[string]string{}
+	c.Stored, c.Unfinished, c.unknown = Layout{}, Layout{}, map[string]error{}
+	c.states = map[string]stateRead{}
 	for _, g := range c.Groups {
 		config, found, err := g.topic(c.Topic)
 		switch {
 		case err != nil && g.Selected:
 			return err
 		case err != nil:
-			c.unknown[g.Name] = err.Error()
+			c.unknown[g.Name] = err
 		case found && compare.Unfinished(config):
 			c.Unfinished[g.Name] = config
 		case found:
@@ -68,15 +83,15 @@ func (c *Change) Read() error {
 }
 
 func (g Group) topic(name string) (config wire.TopicConfig, found bool, err error) {
-	if g.Call == nil {
+	if g.Master == nil {
 		return config, false, errors.New("it has no master")
 	}
-	config, err = remoting.Body[wire.TopicConfig](g.Call(wire.NewRequest(wire.ReqGetTopicConfig, 0, wire.TopicRequest{Topic: name}, nil)))
+	config, err = remoting.Body[wire.TopicConfig](g.Master.Call(wire.NewRequest(wire.ReqGetTopicConfig, 0, wire.TopicRequest{Topic: name}, nil)))
 	switch {
 	case remoting.HasCode(err, wire.CodeTopicNotExist):
 		return config, false, nil
 	case remoting.Unsupported(err), remoting.HasCode(err, wire.CodeSystemError): // as earlier releases of RocketMQ answer
-		table, err := remoting.Topics(g.Call)
+		table, err := remoting.Topics(g.Master.Call)
 		config, found = table.Topics[name]
 		return config, found, err
 	}
@@ -94,8 +109,8 @@ func (c *Change) in(l Layout) []Group {
 // unasked lists the groups that may have the topic: those that gave no answer, in a cluster of the layout.
 func (c *Change) unasked(l Layout) (list []Backlog) {
 	for _, g := range c.Groups {
-		if why := c.unknown[g.Name]; why != "" && len(within(g.Cluster, c.in(l))) > 0 {
-			list = append(list, Backlog{Group: g.Name, Unknown: why})
+		if why := c.unknown[g.Name]; why != nil && len(within(g.Cluster, c.in(l))) > 0 {
+			list = append(list, Backlog{Group: g.Name, Unknown: why.Error(), Denied: remoting.Denied(why)})
 		}
 	}
 	return list
@@ -115,20 +130,25 @@ func (c *Change) Apply(want Layout, store func() error) error {
 			c.Say("If it has, keys can lose their order and stopped consumers can skip messages. When it is back, repeat the command for all groups.")
 		}
 	}
+	if err := c.checkDenials(want); err != nil {
+		return fmt.Errorf("nothing was changed: %w", err)
+	}
 	extensions, err := c.planExtensions(want)
 	if err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
-	proof := c.guard(after)
-	if len(c.Risks) > 0 {
-		if err := c.Consent(strings.Join(c.Risks, "; ")); err != nil {
+	risks, proof := c.guard(after)
+	risks = slices.Concat(c.Risks, risks)
+	if len(risks) > 0 {
+		if err := c.Consent(strings.Join(risks, "; ")); err != nil {
 			return err
 		}
 	}
 	for _, e := range extensions {
-		if err := c.prepare(e); err != nil {
+		if err := e.tolerate(c.prepare(e), ""); err != nil {
 			return fmt.Errorf("%w; topic %s is not ready on %s yet: repeat the command", err, c.Topic, e.Name)
 		}
+		c.reportSkips(e)
 	}
 	if err := store(); err != nil {
 		return err
@@ -143,23 +163,23 @@ func (c *Change) Apply(want Layout, store func() error) error {
 	return nil
 }
 
-// guard adds a risk if keys could lose their order. If it has found the move of an ordered topic safe,
+// guard returns a risk if keys could lose their order. If it has found the move of an ordered topic safe,
 // it returns the ends of the queues on which that rests.
-func (c *Change) guard(after Layout) map[string]int64 {
+func (c *Change) guard(after Layout) (risks []string, proof map[string]int64) {
 	unasked := c.unasked(after)
 	moves := MovesKeys(c.Stored, after) || (len(unasked) > 0 && movesKeysOfOthers(c.Stored, after))
 	if !moves {
-		return nil
+		return nil, nil
 	}
 	ends := c.ends()
 	e := c.evidence()
 	e.Declared = c.Stored.Declared() || after.Declared()
 	if !e.Ordered() {
 		e.Declared = true // only a remoting client knows whether its listener is orderly
-		if objections := e.Objections(); len(objections) > 0 {
+		if objections := slices.Concat(e.Objections(), e.Unchecked()); len(objections) > 0 {
 			c.Say("warning: keys move to other queues, which matters if clients rely on their order: " + objections[0])
 		}
-		return nil
+		return nil, nil
 	}
 	e.Backlogs = append(e.Backlogs, unasked...)
 	if len(e.Objections()) == 0 {
@@ -169,12 +189,14 @@ func (c *Change) guard(after Layout) map[string]int64 {
 			e.Backlogs[i].Growing = later[b.Group] != ends[b.Group]
 		}
 	}
+	moving := "keys of FIFO topic " + c.Topic + " move to other queues and can lose their order: "
 	if objections := e.Objections(); len(objections) > 0 {
-		c.Risks = append(c.Risks, "keys of FIFO topic "+c.Topic+" move to other queues and can lose their order: "+Summary(objections)+
-			". To keep the order, pause its producers, and repeat the command when all is consumed")
-		return nil
+		return []string{moving + Summary(objections) + ". To keep the order, pause its producers, and repeat the command when all is consumed"}, nil
 	}
-	return ends
+	if unchecked := e.Unchecked(); len(unchecked) > 0 {
+		c.Say("warning: " + moving + Summary(unchecked))
+	}
+	return nil, ends
 }
 
 // Summary shortens a list to a line.

@@ -40,100 +40,109 @@ type extension struct {
 	modes   []wire.RequestMode
 	readers map[string]bool // the consumer groups that read the topic on a donor
 	commits map[string]bool // those of them that keep their offsets on brokers, unlike a broadcasting one
+	skips   skips
 }
 
 // planExtensions changes nothing.
 func (c *Change) planExtensions(want Layout) (list []*extension, err error) {
-	states := map[string]*compare.State{}
 	for _, g := range c.in(want) {
 		// Having the topic does not show that a group was prepared: a producer may have created it, or the donors were down.
 		_, holds := c.Stored[g.Name]
-		completes := c.Creates && want[g.Name].Perm&readWrite != 0
-		if holds && !completes {
+		if holds && !c.completes(want[g.Name]) {
 			continue
 		}
-		// The donors of a new topic are the other groups that get it.
-		donors := within(g.Cluster, c.in(c.Stored))
-		extends := len(donors) > 0
-		if !extends {
-			donors = within(g.Cluster, c.in(want))
-		}
-		donors = slices.DeleteFunc(donors, func(d Group) bool { return d.Name == g.Name })
-		if len(donors) == 0 {
-			continue
-		}
-		err := c.readStates(states, append(donors, g))
-		if remoting.HasCode(err, wire.CodeNoPermission) {
+		e := &extension{Group: g, config: want[g.Name], holds: holds, copies: map[string]bool{}, readers: map[string]bool{}, commits: map[string]bool{}}
+		if err := c.plan(e, want); err != nil {
+			if err := e.tolerate(err, ""); err != nil {
+				return nil, err
+			}
 			c.Say("warning: " + g.Name + " gets no consumer groups or start offsets, and its users were not checked: " + err.Error())
 			continue
-		}
-		if err != nil {
-			return nil, err
-		}
-		target := *states[g.Name]
-		target.Groups = maps.Clone(target.Groups)
-		established := slices.ContainsFunc(slices.Collect(maps.Keys(target.Topics)), target.UserTopic)
-		if established && !extends {
-			continue
-		}
-		e := &extension{Group: g, config: want[g.Name], holds: holds, state: &target, copies: map[string]bool{}, readers: map[string]bool{}}
-		if err := c.inheritAll(e, donors, states); err != nil {
-			return nil, err
 		}
 		list = append(list, e)
 	}
 	return list, nil
 }
 
-func (c *Change) readStates(states map[string]*compare.State, groups []Group) error {
-	for _, g := range groups {
-		if states[g.Name] != nil {
-			continue
-		}
-		state, err := compare.Read(g.Name, g.Call, c.Salt)
-		if err != nil {
-			return err
-		}
-		if state.Denial != nil {
-			c.Say("warning: " + state.Unseen())
-		}
-		states[g.Name] = state
-	}
-	return nil
-}
+// completes reports whether a group that has the topic already gets what it lacks.
+func (c *Change) completes(want wire.TopicConfig) bool { return c.Creates && want.Perm&readWrite != 0 }
 
-// inheritAll finds the topic's readers on all donors before it decides what each donor gives.
-func (c *Change) inheritAll(e *extension, donors []Group, states map[string]*compare.State) (err error) {
-	e.commits = map[string]bool{}
+// plan fills an extension in. It finds the topic's readers on all donors before it decides what each donor gives.
+func (c *Change) plan(e *extension, want Layout) error {
+	// The donors of a new topic are the other groups that get it.
+	donors := within(e.Cluster, c.in(c.Stored))
+	extends := len(donors) > 0
+	if !extends {
+		donors = within(e.Cluster, c.in(want))
+	}
+	donors = slices.DeleteFunc(donors, func(d Group) bool { return d.Name == e.Name })
+	if len(donors) == 0 {
+		return nil
+	}
+	stored, err := c.stateOf(e.Group)
+	if err != nil {
+		return err
+	}
+	established := slices.ContainsFunc(slices.Collect(maps.Keys(stored.Topics)), stored.UserTopic)
+	if established && !extends {
+		return nil
+	}
+	e.state = new(*stored)
+	e.state.Groups = maps.Clone(stored.Groups)
 	if e.holds {
 		if e.present, err = e.Group.readers(c.Topic); err != nil {
 			return err
 		}
 	}
 	for _, donor := range donors {
-		if !states[donor.Name].HasTopic(c.Topic) {
-			continue
-		}
-		readers, err := donor.readers(c.Topic)
-		if err != nil {
+		if err := c.addReaders(e, donor); err != nil {
 			return err
-		}
-		for _, name := range readers {
-			commits, err := donor.commits(name, c.Stored[donor.Name], states[donor.Name])
-			if err != nil {
-				return err
-			}
-			e.readers[name] = true
-			e.commits[name] = e.commits[name] || commits
 		}
 	}
 	for _, donor := range donors {
-		if err := c.inherit(e, donor, states[donor.Name]); err != nil {
+		if err := c.inherit(e, donor, c.states[donor.Name].state); err != nil {
 			return err
 		}
 	}
 	maps.DeleteFunc(e.readers, func(name string, _ bool) bool { return !e.state.HasGroup(name) })
 	return nil
+}
+
+// stateRead is the result of reading a group's state.
+type stateRead struct {
+	state *compare.State
+	err   error
+}
+
+// stateOf asks each group once.
+func (c *Change) stateOf(g Group) (*compare.State, error) {
+	read, known := c.states[g.Name]
+	if known {
+		return read.state, read.err
+	}
+	read.state, read.err = compare.Read(g.Name, g.Master.Call, c.Salt)
+	c.states[g.Name] = read
+	if read.err == nil && read.state.Denial != nil {
+		c.Say("warning: the users and rules of " + g.Name + " were not compared, so a Deny rule may be missing: that needs a super user")
+	}
+	if read.err == nil && read.state.ModesUnseen != nil {
+		c.Say("warning: no consume modes are copied from or to " + g.Name + ": " + read.state.ModesUnseen.Error())
+	}
+	return read.state, read.err
+}
+
+// addReaders notes the consumer groups that read the topic on a donor.
+func (c *Change) addReaders(e *extension, donor Group) error {
+	from, err := c.stateOf(donor)
+	if err != nil || !from.HasTopic(c.Topic) {
+		return err
+	}
+	readers, err := donor.readers(c.Topic)
+	for _, name := range readers {
+		e.readers[name] = true
+		e.commits[name] = e.commits[name] || donor.commits(name, c.Stored[donor.Name], from)
+	}
+	return err
 }
 
 // inherit adds one donor's consumer groups and modes to an extension.
@@ -146,17 +155,20 @@ func (c *Change) inherit(e *extension, donor Group, from *compare.State) error {
 		if err == nil && copies {
 			copies, err = e.needs(config, donor, from)
 		}
-		if err != nil {
-			return err
-		}
-		if copies {
+		switch {
+		case err == nil && copies:
 			e.state.Groups[name], e.copies[name] = config, true
+		case err == nil:
+		case !remoting.Answered(err):
+			return err
+		case e.readers[name]: // checkDifferences names any other, if it matters
+			e.skips.add(name, err)
 		}
 	}
 	if err := c.checkDifferences(from, e); err != nil {
 		return err
 	}
-	if !from.HasTopic(c.Topic) {
+	if !from.HasTopic(c.Topic) || e.state.ModesUnseen != nil {
 		return nil
 	}
 	for name, mode := range from.Modes[c.Topic] {
@@ -231,70 +243,32 @@ func (c *Change) checkDifferences(from *compare.State, e *extension) error {
 
 // prepare leaves a new topic closed, so that no message arrives before every reader has its start offsets.
 func (c *Change) prepare(e *extension) error {
-	copies := slices.Sorted(maps.Keys(e.copies))
-	for _, name := range copies {
-		if _, err := e.Call(e.state.PutGroup(e.state.Groups[name])); err != nil {
-			return fmt.Errorf("consumer group %s: %w", name, err)
-		}
+	names := slices.Sorted(maps.Keys(e.copies))
+	var requests []wire.Frame
+	for _, name := range names {
+		requests = append(requests, e.state.PutGroup(e.state.Groups[name]))
 	}
-	if len(copies) > 0 {
-		c.Say("copied consumer groups to " + e.Name + ": " + Summary(copies))
+	copied, err := e.write(names, requests)
+	if len(copied) > 0 {
+		c.Say("copied consumer groups to " + e.Name + ": " + Summary(copied))
 	}
-	if len(e.readers) == 0 && len(e.modes) == 0 {
-		return nil
+	if err != nil || (len(e.readers) == 0 && len(e.modes) == 0) {
+		return err
 	}
 	config := c.Stored[e.Name]
 	if !e.holds {
 		config = e.config
 		config.Perm, config.ReadQueueNums, config.WriteQueueNums = 0, max(config.ReadQueueNums, config.WriteQueueNums), 0
-		if _, err := e.Call(Put(config)); err != nil {
+		if _, err := e.Master.Call(Put(config)); err != nil {
 			return err
 		}
 	}
-	var requests []wire.Frame
+	names, requests = nil, nil
 	for _, mode := range e.modes {
-		requests = append(requests, compare.PutMode(mode))
+		names, requests = append(names, mode.ConsumerGroup), append(requests, compare.PutMode(mode))
 	}
-	if err := e.Call.All(requests); err != nil {
+	if _, err := e.write(names, requests); err != nil {
 		return err
 	}
 	return c.startReaders(e, config.ReadQueueNums)
-}
-
-// startReaders commits a queue's first offset for each reader that has no position in it. Where clients
-// could already use a queue and it holds messages, only the operator knows whether the reader wants those.
-func (c *Change) startReaders(e *extension, queueCount int32) error {
-	// A topic that was deleted here before does not start at 0.
-	queues, err := e.queues(c.Topic)
-	if err != nil {
-		return err
-	}
-	// The offsets of a closed, empty topic can only be left over. An operator may have closed a used one, though.
-	var offsets wire.ConsumerOffsets
-	if e.holds || unread(queues, wire.ConsumeStats{}) > 0 {
-		offsets, err = remoting.Body[wire.ConsumerOffsets](e.Call(wire.NewRequest(wire.ReqGetAllConsumerOffset, 0, nil, nil)))
-		if err != nil {
-			return err
-		}
-	}
-	var requests []wire.Frame
-	var undecided []string
-	for _, reader := range slices.Sorted(maps.Keys(e.readers)) {
-		for id := range queueCount {
-			offset, placed := offsets.OffsetTable[c.Topic+"@"+reader][id]
-			switch {
-			case !e.commits[reader], placed && offset >= 0:
-			case e.holds && queues[id].MaxOffset > queues[id].MinOffset:
-				undecided = append(undecided, fmt.Sprintf("%s in queue %d", reader, id))
-			default:
-				commit := wire.UpdateOffsetRequest{ConsumerGroup: reader, Topic: c.Topic, QueueID: id, CommitOffset: queues[id].MinOffset}
-				requests = append(requests, wire.NewRequest(wire.ReqUpdateConsumerOffset, 0, commit, nil))
-			}
-		}
-	}
-	if len(undecided) > 0 {
-		c.Say(fmt.Sprintf("warning: %s already holds messages, which these consumer groups may skip because they have no offset there: %s. "+
-			"To get them: lockstep admin offset reset GROUP %s --broker-group %s --queue ID --to first", e.Name, Summary(undecided), c.Topic, e.Name))
-	}
-	return e.Call.All(requests)
 }

@@ -64,6 +64,8 @@ func movesKeysOfOthers(before, after Layout) bool {
 type Backlog struct {
 	Group   string
 	Unknown string           // why the group could not be asked
+	Denied  bool             // that reason is a right that the user lacks
+	Hidden  map[string]bool  // the consumer groups whose backlog the user may not see
 	Stored  int64            // messages in its queues
 	Unread  map[string]int64 // by consumer group; one that is not listed has acknowledged nothing here
 	Growing bool             // a message has arrived between two readings
@@ -88,6 +90,7 @@ func (e Evidence) Objections() (list []string) {
 	}
 	for _, b := range e.Backlogs {
 		switch {
+		case b.Denied:
 		case b.Unknown != "":
 			list = append(list, "the backlog on "+b.Group+" is unknown: "+b.Unknown)
 		case b.Growing:
@@ -100,8 +103,23 @@ func (e Evidence) Objections() (list []string) {
 			if !listed {
 				unread = b.Stored
 			}
-			if unread > 0 && (e.Declared || e.Readers[reader]) {
+			if unread > 0 && !b.Hidden[reader] && (e.Declared || e.Readers[reader]) {
 				list = append(list, fmt.Sprintf("%s has a backlog of %d on %s", reader, unread, b.Group))
+			}
+		}
+	}
+	return list
+}
+
+// Unchecked lists the backlogs that the user may not see. They are no objection, or the topic's owner would need its readers' rights.
+func (e Evidence) Unchecked() (list []string) {
+	for _, b := range e.Backlogs {
+		if b.Denied {
+			list = append(list, "the backlog on "+b.Group+" is unknown: "+b.Unknown)
+		}
+		if b.Stored > 0 {
+			for _, reader := range slices.Sorted(maps.Keys(b.Hidden)) {
+				list = append(list, "you may not see the backlog of "+reader+" on "+b.Group)
 			}
 		}
 	}
