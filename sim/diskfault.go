@@ -88,7 +88,7 @@ func (d *damage) set(f *Fault, on bool) {
 
 // install makes the disk ask before each file operation, if anything wants to know.
 func (d *damage) install() {
-	if len(d.active) == 0 && d.n.spec.BeforeDisk == nil {
+	if len(d.active) == 0 && d.n.spec.BeforeDisk == nil && d.n.spec.SpoilDisk == nil {
 		d.n.disk.SetFaults(nil)
 		return
 	}
@@ -99,6 +99,9 @@ func (d *damage) install() {
 func (d *damage) Fault(op vfs.Op) vfs.Fault {
 	d.n.diskUses++
 	f := d.spoil(op)
+	if own := d.n.spec.SpoilDisk; own != nil && f == (vfs.Fault{}) {
+		f = own(op)
+	}
 	if before := d.n.spec.BeforeDisk; before != nil {
 		before(op, f.Err)
 	}

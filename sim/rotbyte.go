@@ -13,11 +13,11 @@ import (
 // It flips a bit of that byte and drops the cached page, so the next read sees it. The
 // same fault a second time restores the byte. A DiskBad spoils that byte's sector instead.
 func RotByte(disk *vfs.Mem, f *Fault) bool {
-	name, offset, ok := strings.Cut(f.Text, "@")
-	if !ok || f.Kind != DiskRot && f.Kind != DiskBad {
+	at := strings.LastIndex(f.Text, "@") // the name may have one too
+	if at < 0 || f.Kind != DiskRot && f.Kind != DiskBad {
 		return false
 	}
-	if err := flipBit(disk, f.Kind, name, offset); err != nil {
+	if err := flipBit(disk, f.Kind, f.Text[:at], f.Text[at+1:]); err != nil {
 		f.Refused = err.Error()
 	}
 	return true

@@ -58,6 +58,9 @@ type NodeSpec struct {
 	// BeforeDisk, when set, sees each file operation before it happens, with the error that a
 	// fault gives it. It must not use the disk. If it panics, the operation does not happen.
 	BeforeDisk func(op vfs.Op, fails error)
+	// SpoilDisk, when set, decides what goes wrong with each file operation that no fault of the
+	// world spoils. It is asked before BeforeDisk, and must not use the disk.
+	SpoilDisk func(op vfs.Op) vfs.Fault
 	// Steady exempts the node from noise on its clock, CPU and batches (judges'
 	// and operators' own clients).
 	Steady bool

@@ -11,6 +11,10 @@
 // random message fault its own entry, so that they can be removed one by one. A test's own settings and
 // choices become entries in the same way.
 //
+// Test.ExtraFaults have episodes of their own (diskepisodes.go). A failed sync is decided inside the disk
+// operation, so that it can take the very sync that gave the cue. Damage is the engine's fault, once the
+// test has tolerated it and a durable byte is chosen. Both note which bytes they took, for the report.
+//
 // The engine's nodes are fixed, so a spare or retired server is a machine that has not started the
 // user's node. A strike that stays outlasts the faults, for a degraded phase in which liveness is
 // judged too. Only the run that draws a failure records which message caused which.

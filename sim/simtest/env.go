@@ -50,7 +50,7 @@ func (e *Env[M]) Send(to string, m M) {
 func (e *Env[M]) Sync(f vfs.File, done func(error)) {
 	m := e.m
 	m.lastOp++
-	m.syncs[m.lastOp] = pendingSync{f, done, m.cause.origin}
+	m.syncs[m.lastOp] = pendingSync{file: f, done: done, origin: m.cause.origin}
 	m.out.Disk = append(m.out.Disk, storage.Op{ID: m.lastOp, Lane: storage.LaneSync, Kind: storage.OpSync})
 }
 

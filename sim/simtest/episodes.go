@@ -73,7 +73,7 @@ func (d drawing) among(kinds []Fault) []Fault {
 }
 
 func (d drawing) usable() []episode {
-	return slices.DeleteFunc(slices.Clone(episodes), func(e episode) bool { return len(d.among(e.needs)) == 0 })
+	return slices.DeleteFunc(slices.Concat(episodes, extraEpisodes), func(e episode) bool { return len(d.among(e.needs)) == 0 })
 }
 
 func (d drawing) strikes() (list []strike) {

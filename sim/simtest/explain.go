@@ -64,7 +64,7 @@ func (s *search) explain(seed uint64, found answer) error {
 
 // failure saves a plan and its timeline under a name.
 func (s *search) failure(seed uint64, base string, plan *sim.Plan, found answer, shrinkMore string) error {
-	f := &Failure{Seed: seed, Finding: found.Report.Reason, Plan: base + ".plan", Faults: len(plan.Faults), Chain: found.Chain,
+	f := &Failure{Seed: seed, Finding: found.Report.Reason, Plan: base + ".plan", Faults: len(plan.Faults), Chain: found.Chain, Disks: found.Disks,
 		Repeat: s.command(seedsVariable, fmt.Sprint(seed)), RepeatPlan: s.command(planVariable, base+".plan"), ShrinkMore: shrinkMore}
 	for _, c := range plan.Choices {
 		if kindOfSite(c.Site) == drawnFaults {
@@ -175,7 +175,7 @@ func (s *search) replayError(file string, a answer, err error) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", file, err)
 	}
-	text := file + ": " + a.Report.Reason + underFinding(a.Chain)
+	text := file + ": " + a.Report.Reason + harmsUnderFinding(a.Disks) + underFinding(a.Chain)
 	if !a.Report.Breach() {
 		text = file + " no longer tests what it did: " + strings.Join(a.Idle, "; ")
 	}

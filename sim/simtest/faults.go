@@ -25,7 +25,19 @@ const (
 	RareBranches  Fault = "buggify"    // Env.Buggify returns true now and then
 )
 
-var allFaults = []Fault{Crash, PowerLoss, Partition, Pause, ClockFaults, SlowDisk, DiskErrors, MessageFaults, RareBranches}
+// The kinds that few protocols survive. A sweep draws them only if Test.ExtraFaults names them.
+// The last three are damage: see Test.ToleratesDamage.
+const (
+	FailedSync  Fault = "failed-sync"  // a sync fails and drops its pages; later syncs succeed without them, and the power is lost
+	ChangedByte Fault = "changed-byte" // a durable byte changes
+	BadSector   Fault = "bad-sector"   // 512 durable bytes cannot be read
+	EmptyDisk   Fault = "empty-disk"   // a server restarts without its files
+)
+
+var (
+	allFaults   = []Fault{Crash, PowerLoss, Partition, Pause, ClockFaults, SlowDisk, DiskErrors, MessageFaults, RareBranches}
+	extraFaults = []Fault{FailedSync, ChangedByte, BadSector, EmptyDisk}
+)
 
 const (
 	warmUp   = 2 * time.Second // before the first fault, in most seeds
@@ -35,12 +47,13 @@ const (
 )
 
 // usualShares says how often a seed uses a kind, in percent. Each leaves some out, so that no kind hides another's bugs.
-var usualShares = map[Fault]int{Crash: 55, PowerLoss: 55, Partition: 70, Pause: 30, ClockFaults: 35, SlowDisk: 25, DiskErrors: 20, MessageFaults: 60}
+var usualShares = map[Fault]int{Crash: 55, PowerLoss: 55, Partition: 70, Pause: 30, ClockFaults: 35, SlowDisk: 25, DiskErrors: 20, MessageFaults: 60,
+	FailedSync: 40, ChangedByte: 30, BadSector: 30, EmptyDisk: 30}
 
 // cast is what drawing a plan needs of a test.
 type cast struct {
 	servers, clients []string
-	faults           []Fault
+	faults, extra    []Fault
 	duration         time.Duration
 	tolerant         bool // some servers may stay away after the faults
 }
@@ -56,6 +69,9 @@ func (c cast) begin(seed uint64) drawing {
 		d.theme = &usable[(seed-seed/3)%uint64(len(usable))]
 		needed, outOf = some(d.rnd, d.among(d.theme.needs), 1), 250
 		needed = append(needed, some(d.rnd, d.among(d.theme.likes), 1)...)
+	}
+	if extra := d.beginExtra(seed); extra != nil {
+		needed, outOf = extra, 250
 	}
 	d.kinds = slices.DeleteFunc(d.kinds, func(k Fault) bool { return !d.rnd.Chance(usualShares[k], outOf) && !slices.Contains(needed, k) })
 	return d

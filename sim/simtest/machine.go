@@ -67,6 +67,7 @@ type pendingSync struct {
 	file   vfs.File
 	done   func(error)
 	origin *delivery
+	synced []shape // see cause
 }
 
 func newMachine[M any](r *run[M], l sim.Life) *machine[M] {
@@ -136,6 +137,7 @@ func (m *machine[M]) beforeChange(op vfs.Op, fails error) {
 		panic(crashed{})
 	}
 	m.run.record.diskOp(m.env.Name, op, fails)
+	m.run.scout.syncs.note(m.env.Name, op, fails)
 	m.run.scout.wrote(m.env.Name, op)
 }
 
@@ -191,9 +193,14 @@ func (m *machine[M]) SessionDown(_ node.Now, s node.SessionID, _ string) {
 
 // Do performs a sync.
 func (m *machine[M]) Do(r *storage.Result) {
-	if !m.doomed {
-		r.Err = m.syncs[r.Op.ID].file.Sync()
+	if m.doomed {
+		return
 	}
+	pending := m.syncs[r.Op.ID]
+	m.cause.synced = nil
+	r.Err = pending.file.Sync()
+	pending.synced = m.cause.synced
+	m.syncs[r.Op.ID] = pending
 }
 
 // DiskDone reports a sync to the node.
@@ -202,7 +209,7 @@ func (m *machine[M]) DiskDone(now node.Now, r *storage.Result) {
 	delete(m.syncs, r.Op.ID)
 	m.now = now
 	if m.awake() && pending.done != nil {
-		m.handle(cause{reaction: true, origin: pending.origin}, func() { pending.done(r.Err) })
+		m.handle(cause{reaction: true, origin: pending.origin, synced: pending.synced}, func() { pending.done(r.Err) })
 	}
 }
 

@@ -46,6 +46,7 @@ type cause struct {
 	from     string    // the sender, if it handles a message
 	reaction bool      // a message or a sync, not a timer or the start
 	origin   *delivery // the message that led to it, also through a sync or one timer
+	synced   []shape   // the kinds of files that it has synced so far, or whose Env.Sync it handles
 }
 
 // describe is a message as reports show it.

@@ -20,6 +20,7 @@ type nemesis struct {
 	servers, clients []string
 	end              time.Duration // of the faults
 	scout            *scout
+	disks            *disks
 	doom             func(node string)
 
 	strikes []*aimed
@@ -41,6 +42,9 @@ type aimed struct {
 	refused            bool        // it was to stay, and the test did not tolerate that
 	repeated           [][2]string // senders and receivers whose messages it repeats
 	repeatsUntil       time.Duration
+	underWay           bool          // it has fired, and its damage is still to come
+	doneAt             time.Duration // from then on, the next strike of its chain may fire
+	missed             string        // why it may have had no effect although it fired
 }
 
 // injected is an engine's fault that a strike has made.
@@ -85,7 +89,9 @@ func (n *nemesis) now() time.Duration { return time.Duration(n.world.Now()) }
 // open reports whether a fault that begins now can also end before the last phase.
 func (n *nemesis) open() bool { return n.now()+crashLag < n.end }
 
-func (a *aimed) waiting() bool { return a.due && !a.fired && (!a.then || a.before.fired) }
+func (a *aimed) waiting() bool { return a.due && !a.fired && (!a.then || a.before.done()) }
+
+func (a *aimed) done() bool { return a.fired && !a.underWay }
 
 // fireTimed fires the strikes that wait for no cue.
 func (n *nemesis) fireTimed() {
@@ -156,7 +162,7 @@ func (n *nemesis) fire(a *aimed, m *outgoing) {
 			}
 		}
 	}
-	a.fired, a.firedAt = true, n.now()
+	a.fired, a.firedAt, a.doneAt = true, n.now(), n.now()
 	if a.effect.ofMessage() {
 		a.hit, a.victim = true, a.actor
 		a.kind = m.kind
@@ -168,9 +174,12 @@ func (n *nemesis) fire(a *aimed, m *outgoing) {
 		return
 	}
 	a.victim = left[0]
-	if a.after == 0 {
+	switch {
+	case a.effect.damages():
+		n.disks.damageSoon(a, left)
+	case a.after == 0:
 		n.hit(a, left, right)
-	} else {
+	default:
 		n.world.At(int64(n.now()+a.after), func() { n.hit(a, left, right) })
 	}
 }
@@ -182,6 +191,10 @@ func (n *nemesis) hit(a *aimed, left, right []string) {
 		left = slices.DeleteFunc(left, n.drifts)
 	}
 	if !n.open() || len(left) == 0 {
+		return
+	}
+	if a.effect == failedSync {
+		n.disks.failNextSyncs(a, left)
 		return
 	}
 	x, at := &injected{Fault: a.fault(left, right), stays: a.stay}, n.now()
@@ -208,11 +221,13 @@ func (n *nemesis) hit(a *aimed, left, right []string) {
 		n.lasting = append(n.lasting, lasting{x.Fault, a, servers})
 	}
 	a.hit = true
-	n.world.At(int64(at), func() {
-		if err := n.world.InjectFlushed(x.Fault); err != nil {
-			n.world.Fail("", "plan", err.Error())
-		}
-	})
+	n.world.At(int64(at), func() { n.inject(x.Fault) })
+}
+
+func (n *nemesis) inject(f *sim.Fault) {
+	if err := n.world.InjectFlushed(f); err != nil {
+		n.world.Fail("", "plan", err.Error())
+	}
 }
 
 func (n *nemesis) takeBack(x *injected) {
@@ -309,7 +324,7 @@ func (n *nemesis) resolve(a *aimed, targets []target, taken []string) (nodes []s
 func (n *nemesis) idle() (list []string) {
 	for _, a := range n.strikes {
 		if !a.hit {
-			list = append(list, sim.FormatFault(a.entry())+": did not fire")
+			list = append(list, sim.FormatFault(a.entry())+": "+cmp.Or(a.missed, "did not fire"))
 		} else if a.refused {
 			list = append(list, sim.FormatFault(a.entry())+": the test does not tolerate it")
 		}
@@ -328,7 +343,7 @@ func (n *nemesis) anchored() (entries []*sim.Fault) {
 	for _, a := range n.strikes {
 		s := a.strike
 		s.at = max(a.at, a.firedAt.Truncate(time.Millisecond))
-		s.then = a.then && a.before.firedAt >= s.at
+		s.then = a.then && a.before.doneAt >= s.at
 		if a.on != onTime {
 			s.of, s.nth = target(a.actor), 0
 			for _, x := range a.seen {

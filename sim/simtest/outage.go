@@ -1,7 +1,6 @@
 package simtest
 
 import (
-	"slices"
 	"time"
 
 	"lockstep/sim"
@@ -38,7 +37,7 @@ type lasting struct {
 // keepOutage ends the lasting faults that the test does not tolerate, and notes the victims of the others.
 func (r *run[M]) keepOutage() {
 	for _, l := range r.nemesis.lasting {
-		absent := slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.absent, l.victims))))
+		absent := union(r.absent, l.victims)
 		if len(l.victims) > 0 && r.tolerates(absent) {
 			r.absent = absent
 		} else {
@@ -48,9 +47,10 @@ func (r *run[M]) keepOutage() {
 	}
 }
 
+// tolerates asks the test. A damaged server may be of no use to the others, so it counts as absent.
 func (r *run[M]) tolerates(absent []string) bool {
 	defer r.catch("Tolerates")
-	return r.test.Tolerates != nil && r.test.Tolerates(slices.Clone(absent))
+	return r.test.Tolerates != nil && r.test.Tolerates(union(absent, r.nemesis.disks.damaged))
 }
 
 // endOutage begins the last phase after a degraded one.

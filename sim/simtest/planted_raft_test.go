@@ -30,6 +30,7 @@ const (
 	truncatesOnAppend bug = "truncates at a late append"
 	countsLateVote    bug = "counts a vote of an earlier term"
 	readsByWallClock  bug = "times its read lease by the wall clock"
+	votesAfterWipe    bug = "votes after its disk was emptied"
 	readsUnderLease   bug = "reads under a lease" // is correct, and the control of the one before
 )
 
@@ -61,6 +62,7 @@ type raftMessage struct {
 type raftTruth struct {
 	leaders   map[int]string
 	committed []int
+	joined    map[string]bool // the operator's list of servers that have saved a state
 	broken    error
 }
 
@@ -108,6 +110,9 @@ func (s *raftServer) start() error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
+	if err != nil && s.truth.joined[s.env.Name] && s.bug != votesAfterWipe {
+		return errors.New("the disk has lost this member's promises, so it must not take part")
+	}
 	s.postpone()
 	every(s.env, 10*time.Millisecond, func() {
 		if !s.leads && s.env.Uptime() > s.deadline {
@@ -147,6 +152,8 @@ func (s *raftServer) save() bool {
 	}
 	if err != nil {
 		s.env.Exit(err)
+	} else if s.bug != noDirectorySync { // that one must be found by what it forgets
+		s.truth.joined[s.env.Name] = true
 	}
 	return err == nil
 }
@@ -338,7 +345,7 @@ func (c raftClient) Receive(from string, m raftMessage) {
 func raftTest(b bug, size int, silent bool) simtest.Test[raftMessage] {
 	servers := []string{"s1", "s2", "s3", "s4", "s5"}[:size]
 	return simtest.Test[raftMessage]{Servers: servers, Clients: []string{"c"}, NewWorld: func() simtest.World[raftMessage] {
-		truth := &raftTruth{leaders: map[int]string{}, committed: []int{0}}
+		truth := &raftTruth{leaders: map[int]string{}, committed: []int{0}, joined: map[string]bool{}}
 		committedInFaults := 0
 		return simtest.World[raftMessage]{
 			Start: func(env *simtest.Env[raftMessage]) (simtest.Node[raftMessage], error) {

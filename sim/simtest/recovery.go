@@ -52,6 +52,9 @@ func (r *run[M]) isAbsent(name string) bool { return slices.Contains(r.absent, n
 // excused reports whether the checks do without a node.
 func (r *run[M]) excused(name string) bool { return r.retired[name] || r.isAbsent(name) }
 
+// mayRefuse reports whether a server is right not to run, because it may have found damage. The checks see it if it runs.
+func (r *run[M]) mayRefuse(name string) bool { return r.nemesis.disks.isDamaged(name) }
+
 // awaitRecovery judges the degraded phase, if the run has one, and then the last one.
 func (r *run[M]) awaitRecovery() {
 	since := r.faultsEnd
@@ -81,7 +84,7 @@ func (r *run[M]) await(since time.Duration, after string) *checker.Finding {
 	down, held := slices.Clone(r.names), r.test.Eventually == nil
 	var unmet error
 	waits := func() bool {
-		down = slices.DeleteFunc(down, func(name string) bool { return r.excused(name) || r.steady(name) })
+		down = slices.DeleteFunc(down, func(name string) bool { return r.excused(name) || r.mayRefuse(name) || r.steady(name) })
 		if !held && len(down) == 0 {
 			// Eventually may rely on every node being there.
 			if running, complete := r.present(); complete {
@@ -119,7 +122,7 @@ func (r *run[M]) present() (running map[string]Node[M], complete bool) {
 	for _, name := range r.names {
 		if r.excused(name) {
 			delete(running, name)
-		} else if running[name] == nil {
+		} else if running[name] == nil && !r.mayRefuse(name) {
 			return nil, false
 		}
 	}

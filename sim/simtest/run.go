@@ -65,7 +65,8 @@ func (t *Test[M]) play(plan *sim.Plan, prepare func(*run[M])) (*run[M], error) {
 	}
 	r.nemesis = &nemesis{servers: t.Servers, clients: t.Clients, doom: r.doom}
 	r.scout = &scout{nemesis: r.nemesis, up: r.runs, roles: map[string]string{}, lastTo: map[string]string{}, unsynced: map[string][]string{},
-		retired: r.retired, declaredRoles: set.declaredRoles}
+		retired: r.retired, declaredRoles: set.declaredRoles, syncs: newSyncWatch()}
+	r.nemesis.disks = &disks{nemesis: r.nemesis, toleratesDamage: r.toleratesDamage, show: r.showHarm}
 	plain, err := r.nemesis.load(plan)
 	if err != nil {
 		return nil, err
@@ -109,6 +110,12 @@ func (r *run[M]) add(name string) {
 			if m := r.machine(name); m != nil && changesDisk(op.Kind) {
 				m.beforeChange(op, fails)
 			}
+		},
+		SpoilDisk: func(op vfs.Op) vfs.Fault {
+			if m := r.machine(name); m != nil {
+				return m.spoilDisk(op)
+			}
+			return vfs.Fault{}
 		},
 		Supervise: func(int) (int64, bool) { return int64(restartPause), true }})
 }
@@ -182,8 +189,13 @@ func (r *run[M]) narrate(node, text string) {
 	}
 }
 
-// OnFault narrates a fault.
+// OnFault narrates a fault, and notes who loses its page cache.
 func (r *run[M]) OnFault(f *sim.Fault, ended bool) {
+	if !ended && (f.Kind == sim.PowerLoss || f.Kind == sim.WipeDisk) {
+		for _, name := range f.Nodes {
+			r.scout.syncs.lostCache(name)
+		}
+	}
 	if ended {
 		r.narrate("fault", diagram.FaultName(f)+" ends")
 	} else {
@@ -268,6 +280,9 @@ func (t Test[M]) answer(j job) (a answer, err error) {
 	a.Applied = r.appliedFaults()
 	if len(r.findings) > 0 && r.findings[0].Judge != "liveness" {
 		a.At = time.Duration(r.findings[0].At)
+	}
+	if len(r.findings) > 0 {
+		a.Disks = r.nemesis.disks.summary(cmp.Or(a.At, r.now()))
 	}
 	a.Chooses = slices.ContainsFunc(r.noise.drawn, func(c decide.Choice) bool { return kindOfSite(c.Site.Name) == drawnChoices })
 	if j.Pin != "" {

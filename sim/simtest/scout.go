@@ -35,6 +35,7 @@ type scout struct {
 	retired                 map[string]bool
 	sends, requests, writes habits
 	recent                  []sighting // within busyWindow
+	syncs                   syncWatch
 }
 
 type sighting struct {
@@ -135,6 +136,10 @@ func (s *scout) sent(from string, m *outgoing, c cause) {
 	if len(s.unsynced[from]) > 0 {
 		what = append(what, onUnsyncedSend)
 	}
+	s.syncs.acknowledge(c.synced)
+	if s.syncs.resynced[from] {
+		what = append(what, onResyncedSend)
+	}
 	if fresh && len(s.roles) == 0 {
 		what = append(what, onRole)
 	}
@@ -152,11 +157,15 @@ func (s *scout) wrote(node string, op vfs.Op) {
 	}
 	s.noteUnsynced(node, op)
 	what := []cue{onWrite}
-	kind := prng.Hash(uint64(op.Kind), prng.HashString(strings.Join(strings.FieldsFunc(op.Name, unicode.IsDigit), "")))
-	if _, rare := s.writes.note(node, shape(kind), s.nemesis.now()); rare {
+	if _, rare := s.writes.note(node, shapeOfOp(op), s.nemesis.now()); rare {
 		what = append(what, onRareWrite)
 	}
 	s.nemesis.cue(what, node, nil)
+}
+
+// shapeOfOp tells disk operations apart by their kind and their file's name without its numbers.
+func shapeOfOp(op vfs.Op) shape {
+	return shape(prng.Hash(uint64(op.Kind), prng.HashString(strings.Join(strings.FieldsFunc(op.Name, unicode.IsDigit), ""))))
 }
 
 func (s *scout) noteUnsynced(node string, op vfs.Op) {

@@ -81,6 +81,9 @@ func (s *search) start() error {
 func (s *search) sweep(first, last uint64) (err error) {
 	missing := slices.Clone(s.sometimes)
 	applied := tally{}
+	for _, kind := range s.extra { // a kind that was asked for and never applied shows as 0
+		applied[string(kind)] = 0
+	}
 	var mu sync.Mutex
 	var found *answer
 	next := first

@@ -32,7 +32,7 @@ type Test[M any] struct {
 	// Model must explain the operations that nodes record with Env.Call.
 	Model *porcupine.Model
 
-	Faults   []Fault       // the kinds to draw; nil is all
+	Faults   []Fault       // the kinds to draw; nil is all but those of ExtraFaults
 	Seeds    int           // 100 if 0; SIMTEST_SEEDS=N or A..B overrides it
 	Duration time.Duration // simulated time with faults; 10 s if 0
 	Timeout  time.Duration // real time after which a run counts as hung; a minute if 0
@@ -55,10 +55,19 @@ type Test[M any] struct {
 	// Tolerates reports whether the system must recover while these servers stay down or cut off.
 	// If it is set, half of the seeds end with such an outage, and Eventually must hold without
 	// those servers, and again once they are back. It is asked as the faults end, and before a finding.
+	// Servers with damaged disks count among the absent ones.
 	Tolerates func(absent []string) bool
 
 	// Latency is the network's, without faults. It is 50 to 300 µs if zero, and shrinking leaves it alone.
 	Latency Latency
+
+	// ExtraFaults adds kinds that few protocols survive: FailedSync, ChangedByte, BadSector and EmptyDisk.
+	// Half of the seeds use them, with the crashes and power losses that they need, whatever Faults says.
+	ExtraFaults []Fault
+	// ToleratesDamage reports whether the system must survive damage to the disks of all these servers in
+	// one run. It is asked before each damage. If it is nil, damage takes one server in a run.
+	// A damaged server may refuse to run, so Eventually can find it missing.
+	ToleratesDamage func(damaged []string) bool
 }
 
 // Latency is the range from which the one-way delay of each message is drawn. Max is at most a second.
@@ -70,6 +79,8 @@ type World[M any] struct {
 	Invariant  func(running map[string]Node[M]) error
 	Eventually func(running map[string]Node[M]) error
 	Tolerates  func(absent []string) bool
+
+	ToleratesDamage func(damaged []string) bool
 }
 
 // forOneWorld returns the test with the functions of a new world.
@@ -82,6 +93,9 @@ func (t Test[M]) forOneWorld(settings Settings) *Test[M] {
 	}
 	if w.Tolerates != nil {
 		t.Tolerates = w.Tolerates
+	}
+	if w.ToleratesDamage != nil {
+		t.ToleratesDamage = w.ToleratesDamage
 	}
 	if w.Start != nil {
 		t.Start = w.Start
@@ -117,6 +131,7 @@ type Failure struct {
 	ShrinkMore     string // a command that shrinks for longer, if shrinking stopped early
 	Choices        int    // the test's own settings and choices in the shrunk plan
 	Chain          string // the messages that led to the failing step, one on each line
+	Disks          string // the bytes that failed syncs and damage took before the finding, one fault on each line
 }
 
 // Error prints the finding and how to go on.
@@ -125,7 +140,8 @@ func (f *Failure) Error() string {
 	if f.Choices > 0 {
 		size += fmt.Sprintf(", choices: %d", f.Choices)
 	}
-	text := fmt.Sprintf("seed %d: %s%s\nagain:    %s\nplan:     %s (%s)", f.Seed, f.Finding, underFinding(f.Chain), f.Repeat, f.Plan, size)
+	causes := harmsUnderFinding(f.Disks) + underFinding(f.Chain)
+	text := fmt.Sprintf("seed %d: %s%s\nagain:    %s\nplan:     %s (%s)", f.Seed, f.Finding, causes, f.Repeat, f.Plan, size)
 	if f.RepeatPlan != "" {
 		text += "\nreplay:   " + f.RepeatPlan
 	}
@@ -212,7 +228,7 @@ func (t Test[M]) open(c Caller) (*search, error) {
 }
 
 func (t Test[M]) cast() cast {
-	return cast{servers: t.Servers, clients: t.Clients, faults: t.Faults, duration: t.Duration, tolerant: t.Tolerates != nil}
+	return cast{servers: t.Servers, clients: t.Clients, faults: t.Faults, extra: t.ExtraFaults, duration: t.Duration, tolerant: t.Tolerates != nil}
 }
 
 const (
@@ -255,8 +271,16 @@ func (t Test[M]) check() error {
 		}
 	}
 	for _, f := range t.Faults {
+		if slices.Contains(extraFaults, f) {
+			return fmt.Errorf("fault %q: move it from Faults to ExtraFaults", f)
+		}
 		if !slices.Contains(allFaults, f) {
 			return fmt.Errorf("unknown fault %q: choose from %q", f, allFaults)
+		}
+	}
+	for _, f := range t.ExtraFaults {
+		if !slices.Contains(extraFaults, f) {
+			return fmt.Errorf("fault %q is not for ExtraFaults: choose from %q, and list the usual kinds in Faults", f, extraFaults)
 		}
 	}
 	return nil

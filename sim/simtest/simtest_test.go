@@ -143,11 +143,13 @@ func TestBadTestsAreRefused(t *testing.T) {
 			x.NewWorld = func() (w simtest.World[int]) { return w }
 			x.DrawWorld = func(simtest.Settings) (w simtest.World[int]) { return w }
 		},
-		"neither Invariant": func(x *simtest.Test[int]) { x.Invariant = nil },
-		"names are unique":  func(x *simtest.Test[int]) { x.Clients = x.Servers },
-		"unknown fault":     func(x *simtest.Test[int]) { x.Faults = []simtest.Fault{"flood"} },
-		"Init and Step":     func(x *simtest.Test[int]) { x.Model = &porcupine.Model{} },
-		"write one seed":    func(*simtest.Test[int]) {},
+		"neither Invariant":   func(x *simtest.Test[int]) { x.Invariant = nil },
+		"names are unique":    func(x *simtest.Test[int]) { x.Clients = x.Servers },
+		"unknown fault":       func(x *simtest.Test[int]) { x.Faults = []simtest.Fault{"flood"} },
+		"move it from Faults": func(x *simtest.Test[int]) { x.Faults = []simtest.Fault{simtest.FailedSync} },
+		"not for ExtraFaults": func(x *simtest.Test[int]) { x.ExtraFaults = []simtest.Fault{simtest.Crash} },
+		"Init and Step":       func(x *simtest.Test[int]) { x.Model = &porcupine.Model{} },
+		"write one seed":      func(*simtest.Test[int]) {},
 	} {
 		t.Run(want, func(t *testing.T) {
 			t.Setenv("SIMTEST_SEEDS", "9..2")

@@ -58,10 +58,20 @@ const (
 	diskFull  = effect(sim.DiskFull)
 	wallStep  = effect(sim.WallStep)
 	drift     = effect(sim.ClockDrift)
+
+	failedSync  = effect(FailedSync)  // of the next sync of written bytes; arg pages reach the disk first
+	changedByte = effect(ChangedByte) // arg is the place: see places
+	badSector   = effect(BadSector)   // likewise
+	emptyDisk   = effect(EmptyDisk)
 )
 
 var effects = []effect{crash, powerLoss, pause, drop, cut, delay, repeat, diskSlow, diskStall, diskEIO, diskFull, wallStep, drift,
-	loseMessage, delayMessage, repeatMessage, loseAlike, delayAlike, repeatAlike}
+	loseMessage, delayMessage, repeatMessage, loseAlike, delayAlike, repeatAlike, failedSync, changedByte, badSector, emptyDisk}
+
+// diskKinds are the engine's names for the effects of Test.ExtraFaults.
+var diskKinds = map[effect]sim.FaultKind{failedSync: sim.DiskSyncDrop, changedByte: sim.DiskRot, badSector: sim.DiskBad, emptyDisk: sim.WipeDisk}
+
+func (e effect) damages() bool { return e == changedByte || e == badSector || e == emptyDisk }
 
 // lastingEffects are those that can stay.
 var lastingEffects = []effect{crash, powerLoss, pause, drop, cut}
@@ -94,7 +104,7 @@ func (e effect) kind() sim.FaultKind {
 	case repeat: // it has the same sides and argument, and never reaches the engine
 		return sim.Delay
 	}
-	return sim.FaultKind(e)
+	return cmp.Or(diskKinds[e], sim.FaultKind(e))
 }
 
 // target is a node's name, or one of the constants below.
@@ -135,12 +145,17 @@ const (
 	onAnswer       cue = "answer"        // from a server to a client
 	onRequest      cue = "request"       // by a client
 	onRareRequest  cue = "rare-request"
+	onAckSync      cue = "ack-sync"      // a sync of written bytes begins, and a message is likely to follow it
+	onPageSync     cue = "page-sync"     // a sync begins of writes that have reached the end of a page
+	onResyncedSend cue = "resynced-send" // by a server whose sync has succeeded after one that dropped bytes
 )
 
 var (
 	messageCues = []cue{onSend, onRareSend, onRareReply, onAnswer, onRequest, onRareRequest}
-	plainCues   = map[cue]cue{onRareWrite: onWrite, onRareSend: onSend, onRareReply: onSend, onRareRequest: onRequest}
+	plainCues   = map[cue]cue{onRareWrite: onWrite, onRareSend: onSend, onRareReply: onSend, onRareRequest: onRequest, onResyncedSend: onSend}
 	cues        = append([]cue{onRole, onElected, onStart, onWrite, onRareWrite, onUnsyncedSend}, messageCues...)
+	// allCues has those too that only the episodes of Test.ExtraFaults draw.
+	allCues = append([]cue{onAckSync, onPageSync, onResyncedSend}, cues...)
 )
 
 func joinTargets(list []target) string {
@@ -216,7 +231,7 @@ func (s *strike) parseWord(word string) (err error) {
 		if twoSides {
 			s.right = split(right)
 		}
-	case key == "on" && slices.Contains(cues, cue(value)):
+	case key == "on" && slices.Contains(allCues, cue(value)):
 		s.on = cue(value)
 	case key == "of" && isClause:
 		s.of = target(value)
@@ -225,7 +240,7 @@ func (s *strike) parseWord(word string) (err error) {
 	case key == "after":
 		s.after, err = time.ParseDuration(value)
 	default:
-		err = fmt.Errorf("want of=TARGET, nth=N, after=TIME, or on= with one of %q", cues)
+		err = fmt.Errorf("want of=TARGET, nth=N, after=TIME, or on= with one of %q", allCues)
 	}
 	return err
 }
@@ -246,6 +261,8 @@ func (s strike) check(names []string) error {
 		return errors.New("of and nth need a cue: add on=")
 	case s.stay && (s.lasts > 0 || s.oneWay || !slices.Contains(lastingEffects, s.effect)):
 		return fmt.Errorf("stay takes no duration, and needs one of %q; a partition must cut both ways", lastingEffects)
+	case (s.effect == changedByte || s.effect == badSector) && (s.arg < 0 || s.arg >= places || s.lasts > 0):
+		return fmt.Errorf("%s takes no duration, and its arg is a place from 0 to %d", s.effect, places-1)
 	case s.effect.ofMessage():
 		if s.left != nil || s.after > 0 || !slices.Contains(messageCues, s.on) {
 			return fmt.Errorf("%s takes no targets and no after, and needs on= with one of %q", s.effect, messageCues)
@@ -263,6 +280,9 @@ func (s strike) check(names []string) error {
 // fault is the engine's fault for the nodes that the targets stand for.
 func (s strike) fault(left, right []string) *sim.Fault {
 	f := &sim.Fault{Kind: s.effect.kind(), Arg: s.arg}
+	if diskKinds[s.effect] != "" {
+		f.Label = string(s.effect)
+	}
 	switch {
 	case s.right == nil:
 		f.Nodes = left
@@ -291,7 +311,8 @@ func (s strike) simpler() (list []strike) {
 	try(s.stay, func(x *strike) { x.stay = false })
 	try(s.of != "", func(x *strike) { x.of = "" })
 	try(s.nth > 1, func(x *strike) { x.nth = 0 })
-	try(s.effect == powerLoss, func(x *strike) { x.effect, x.arg = crash, 0 })
+	try(s.effect == powerLoss || s.effect == emptyDisk, func(x *strike) { x.effect, x.arg = crash, 0 })
+	try(s.effect == failedSync && s.arg > 0, func(x *strike) { x.arg = 0 })
 	for _, one := range []target{actor, follower, follower2} {
 		try(many, func(x *strike) { x.left = []target{one} })
 	}

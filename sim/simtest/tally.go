@@ -32,7 +32,7 @@ func (t tally) addFate(f fate) {
 func (r *run[M]) appliedFaults() tally {
 	for _, f := range r.world.Faults() {
 		if result := r.world.Outcomes().Of(f).Result; result == sim.Applied || result == sim.CutShort {
-			r.applied[string(f.Kind)]++
+			r.applied[f.Name()]++
 		}
 	}
 	for _, c := range r.noise.drawn {

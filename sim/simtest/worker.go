@@ -52,6 +52,7 @@ type answer struct {
 	Plans   []string      // those that the job asked for, best first
 	Chooses bool          // the run drew from Env.Choose
 	Chain   string        // of a run that was drawn
+	Disks   string        // what failed syncs and damage took before the finding
 	Page    []byte
 	Lost    bool   // the run hung, died or cannot be repeated, so it is not shrunk
 	Error   string // the job could not be done

@@ -74,6 +74,8 @@ type Fault struct {
 	// not on the platter: the next Sync finds nothing to do and succeeds (ext4, xfs).
 	// Without it they stay dirty.
 	Drop bool
+	// Observer, which may be nil, is told what Drop has dropped.
+	Observer DropObserver
 	// Lie makes Sync or SyncDir return nil without making anything durable: a device
 	// that acknowledges from a volatile cache.
 	Lie bool

@@ -106,6 +106,7 @@ func (f *memFile) Sync() error {
 	fault, err := f.begin(OpSync, 0, 0)
 	if err != nil {
 		if fault.Err != nil {
+			f.ino.reportDrop(fault)
 			f.ino.syncSome(fault.Pages, fault.Drop, &f.m.pool)
 			f.settleScars()
 		}

@@ -1,4 +1,4 @@
-// Package raftkv is an example for simtest: a key-value store on etcd-raft, with two bugs that
+// Package raftkv is an example for simtest: a key-value store on etcd-raft, with three bugs that
 // can be switched on.
 package raftkv
 
@@ -22,6 +22,7 @@ import (
 type Bugs struct {
 	AnswerBeforeSync bool // a server goes on without waiting for its log
 	LocalReads       bool // a server that believes it leads answers reads by itself
+	TrustsCache      bool // after a restart, a server takes a log that it can read and sync for durable
 }
 
 // Message is one of Raft's, a request or its answer.
@@ -57,7 +58,7 @@ type server struct {
 func StartServer(env *simtest.Env[Message], bugs Bugs) (simtest.Node[Message], error) {
 	s := &server{env: env, bugs: bugs, values: map[string]string{}, last: map[string]Op{}}
 	var err error
-	if s.log, err = openLog(env.Disk); err != nil {
+	if s.log, err = openLog(env.Disk, bugs); err != nil {
 		return nil, err
 	}
 	s.raft, err = raft.NewRawNode(&raft.Config{ID: uint64(slices.Index(Servers, env.Name) + 1), ElectionTick: 10, HeartbeatTick: 2,

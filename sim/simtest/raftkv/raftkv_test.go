@@ -66,6 +66,7 @@ var model = porcupine.Model{
 
 func store(bugs Bugs) simtest.Test[Message] {
 	return simtest.Test[Message]{Servers: Servers, Clients: []string{"c1", "c2", "c3"}, Model: &model,
+		ExtraFaults: []simtest.Fault{simtest.FailedSync},
 		Start: func(env *simtest.Env[Message]) (simtest.Node[Message], error) {
 			if slices.Contains(Servers, env.Name) {
 				return StartServer(env, bugs)
@@ -87,7 +88,7 @@ func TestPlantedBugsAreFound(t *testing.T) {
 	for name, bugs := range map[string]Bugs{"sync": {AnswerBeforeSync: true}, "reads": {LocalReads: true}} {
 		t.Run(name, func(t *testing.T) {
 			test := store(bugs)
-			test.Out = t.TempDir()
+			test.Out, test.ExtraFaults = t.TempDir(), nil
 			err := test.Search(t)
 			if f, found := errors.AsType[*simtest.Failure](err); !found || f.Faults > 2 || f.Timeline == "" {
 				t.Fatalf("want a shrunk and drawn failure, got %v", err)
@@ -95,6 +96,17 @@ func TestPlantedBugsAreFound(t *testing.T) {
 			t.Log(err)
 		})
 	}
+}
+
+func TestALogThatTrustsTheCacheIsFound(t *testing.T) {
+	t.Setenv("SIMTEST_SHRINK", "0")
+	test := store(Bugs{TrustsCache: true})
+	test.Out = t.TempDir()
+	err := test.Search(t)
+	if f, found := errors.AsType[*simtest.Failure](err); !found || !strings.Contains(f.Disks, "a failed sync drops bytes") {
+		t.Fatalf("want a failure after a failed sync, got %v", err)
+	}
+	t.Log(err)
 }
 
 // fatal keeps the message of a test that is expected to fail.

@@ -22,19 +22,14 @@ type wal struct {
 }
 
 // openLog reads the file up to its first torn line, and makes that much durable.
-func openLog(disk vfs.FS) (*wal, error) {
+func openLog(disk vfs.FS, bugs Bugs) (*wal, error) {
 	w := &wal{MemoryStorage: raft.NewMemoryStorage()}
 	members := &pb.SnapshotMetadata{Index: new(uint64(1)), Term: new(uint64(1)), ConfState: &pb.ConfState{Voters: []uint64{1, 2, 3}}}
 	if err := w.ApplySnapshot(&pb.Snapshot{Metadata: members}); err != nil {
 		return nil, err
 	}
 	text, err := vfs.ReadFile(disk, "log")
-	if errors.Is(err, fs.ErrNotExist) {
-		w.file, err = disk.Create("log")
-	} else if err == nil {
-		w.file, err = disk.Open("log")
-	}
-	if err != nil {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 	for line := range bytes.Lines(text) {
@@ -48,7 +43,18 @@ func openLog(disk vfs.FS) (*wal, error) {
 			return nil, err
 		}
 	}
-	return w, errors.Join(w.file.Truncate(w.end), w.file.Sync(), disk.SyncDir("."))
+	// A sync that failed before the restart may have dropped pages. They can still be read, and no
+	// later sync writes them. So only a new copy of the lines is known to be durable.
+	if !bugs.TrustsCache || len(text) == 0 {
+		if err := vfs.WriteAtomic(disk, "log", text[:w.end]); err != nil {
+			return nil, err
+		}
+	}
+	w.file, err = disk.Open("log")
+	if err == nil && bugs.TrustsCache {
+		err = errors.Join(w.file.Truncate(w.end), w.file.Sync(), disk.SyncDir("."))
+	}
+	return w, err
 }
 
 func lineOf(data []byte) []byte { return fmt.Appendf(nil, "%x %x\n", crc32.ChecksumIEEE(data), data) }
