@@ -56,13 +56,13 @@ func (d *disks) damageDisk(a *aimed, server string) bool {
 		return false
 	}
 	file, within, off := locate(files, a.arg)
-	if a.effect == changedByte {
-		d.note(server, a.effect, "the lowest bit of %s changes", describeBytes(file, vfs.Range{Off: off, End: off + 1}))
-	} else {
+	text := fmt.Sprintf("the lowest bit of %s changes", describeBytes(file, vfs.Range{Off: off, End: off + 1}))
+	if a.effect == badSector {
 		start := off - off%vfs.SectorSize
 		sector := vfs.Range{Off: start, End: min(start+vfs.SectorSize, within.End)}
-		d.note(server, a.effect, "a bad sector makes %s unreadable", describeBytes(file, sector))
+		text = fmt.Sprintf("a bad sector makes %s unreadable", describeBytes(file, sector))
 	}
+	d.note(harm{server: server, effect: a.effect, text: text})
 	d.nemesis.inject(&sim.Fault{Kind: a.effect.kind(), Label: string(a.effect), Nodes: []string{server}, Text: fmt.Sprintf("%s@%d", file, off)})
 	return true
 }
@@ -95,7 +95,7 @@ func (d *disks) empty(a *aimed, server string, disk *vfs.Mem) bool {
 	for _, name := range slices.Sorted(maps.Keys(sizes)) {
 		files = append(files, fmt.Sprintf("%q (%d bytes)", name, sizes[name]))
 	}
-	d.note(server, emptyDisk, "an empty disk replaces the one with %s", listParts(files))
+	d.note(harm{server: server, effect: emptyDisk, text: "an empty disk replaces the one with " + listParts(files)})
 	d.nemesis.hit(a, []string{server}, nil)
 	return true
 }

@@ -18,7 +18,7 @@ var (
 
 var extraEpisodes = []episode{
 	{drawing.failSync, ofFailedSyncs, nil},
-	{drawing.failSync, ofFailedSyncs, nil},
+	{drawing.dropVotes, ofFailedSyncs, nil},
 	{drawing.dropFullPage, ofFailedSyncs, nil},
 	{drawing.failSyncsEverywhere, ofFailedSyncs, nil},
 	{drawing.damageAndRestart, ofBytes, nil},
@@ -47,9 +47,10 @@ func (d *drawing) beginExtra(seed uint64) (needed []Fault) {
 	return append(needed, main)
 }
 
-// failedSyncOf draws how many pages reach the disk before the sync fails. That is mostly none, because most syncs have only one.
+// failedSyncOf fails one sync, or all for a while, so that a second write to a page does not save the first.
+// Mostly no page reaches the disk before the failure, because most syncs have only one.
 func (d drawing) failedSyncOf(victims target) strike {
-	return strike{effect: failedSync, left: []target{victims}, arg: oneOf[int64](d.rnd, 0, 0, 0, 0, 0, 1)}
+	return strike{effect: failedSync, left: []target{victims}, arg: oneOf[int64](d.rnd, 0, 0, 0, 0, 0, 1), lasts: oneOf(d.rnd, 0, d.spell())}
 }
 
 func (d drawing) powerLossOf(victims target) strike {
@@ -83,6 +84,18 @@ func (d drawing) failSyncsEverywhere() []strike {
 		on = onResyncedSend
 	}
 	return []strike{fail, d.powerLossOf(all).when(on, d.nth(), oneOf(d.rnd, 0, 0, time.Millisecond))}
+}
+
+// dropVotes fails the syncs of an election that one server misses. The winner goes, the voters lose power, and that server is back.
+func (d drawing) dropVotes() []strike {
+	if len(d.servers) < 3 {
+		return d.failSync()
+	}
+	absent := strike{effect: crash, left: []target{leader}, lasts: d.long()}
+	fail := strike{effect: failedSync, left: []target{all}, lasts: absent.lasts}
+	winner := d.silenceOf(actor).when(onElected, 1, 0)
+	winner.heal = true
+	return []strike{absent, fail, winner, d.powerLossOf(others)}
 }
 
 // damageOf draws damage of one of some kinds. If the test does not tolerate it on the first victim, it

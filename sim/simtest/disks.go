@@ -32,24 +32,39 @@ type harm struct {
 	server string
 	effect effect
 	text   string // which bytes it took
+	file   string // of a failed sync
+	moot   bool   // the server has removed that file in the instant of the failure, as vfs.WriteAtomic does
 }
 
-func (d *disks) note(server string, e effect, format string, args ...any) {
-	h := harm{d.nemesis.now(), server, e, fmt.Sprintf(format, args...)}
+func (d *disks) note(h harm) {
+	h.at = d.nemesis.now()
 	d.harms = append(d.harms, h)
 	d.show(h)
 }
 
-// summary prints the last harms up to an instant, one on each line.
-func (d *disks) summary(until time.Duration) string {
-	var lines []string
-	for _, h := range d.harms {
-		if h.at <= until {
-			lines = append(lines, fmt.Sprintf("%10.6fs %s: %s", h.at.Seconds(), h.server, h.text))
+// removed notes that a server removes a file.
+func (d *disks) removed(server, file string) {
+	for i := len(d.harms) - 1; i >= 0 && d.harms[i].at == d.nemesis.now(); i-- {
+		if h := &d.harms[i]; h.server == server && h.file == file {
+			h.moot = true
 		}
 	}
-	if earlier := len(lines) - maxHarms; earlier > 0 {
-		lines = slices.Replace(lines, 0, earlier, fmt.Sprintf("  (%d earlier ones are on the timeline)", earlier))
+}
+
+// summary prints the last harms up to an instant, one on each line. It leaves out the moot ones if there are others.
+func (d *disks) summary(until time.Duration) string {
+	all := slices.DeleteFunc(slices.Clone(d.harms), func(h harm) bool { return h.at > until })
+	shown := slices.DeleteFunc(slices.Clone(all), func(h harm) bool { return h.moot })
+	if len(shown) == 0 {
+		shown = all
+	}
+	shown = shown[max(0, len(shown)-maxHarms):]
+	var lines []string
+	for _, h := range shown {
+		lines = append(lines, fmt.Sprintf("%10.6fs %s: %s", h.at.Seconds(), h.server, h.text))
+	}
+	if len(shown) < len(all) {
+		lines = append(lines, fmt.Sprintf("  and %d more, which the replay prints", len(all)-len(shown)))
 	}
 	return strings.Join(lines, "\n")
 }

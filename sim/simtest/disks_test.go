@@ -180,6 +180,29 @@ func TestFailedSyncsAreAimed(t *testing.T) {
 	}
 }
 
+func TestALastingFailedSyncDropsEachWrite(t *testing.T) {
+	r := playEntries(t, twoFiles(false), `5ms for 1h text "failed-sync a"`)
+	file, found := r.world.Node("a").Disk().DurableAt("stats", 0, 1000)
+	lines := strings.Split(r.nemesis.disks.summary(r.now()), "\n")
+	if !found || len(lines) != maxHarms+1 || !strings.Contains(lines[maxHarms], "more, which") {
+		t.Fatalf("the log is found: %v; the summary is %q", found, lines)
+	}
+	if !bytes.Equal(file, make([]byte, 1000)) {
+		t.Errorf("the first records have reached the disk: %v", file)
+	}
+}
+
+func TestASummaryPrefersBytesThatAFileStillHolds(t *testing.T) {
+	r := playEntries(t, keepers(), `0s text "failed-sync a"`)
+	if got := r.nemesis.disks.summary(r.now()); !strings.HasSuffix(got, `a: a failed sync drops bytes 0 to 999 of "data@1.tmp"`) {
+		t.Errorf("alone: got %q", got)
+	}
+	r = playEntries(t, keepers(), `0s text "failed-sync a"`, `2s text "changed-byte b"`)
+	if got := r.nemesis.disks.summary(r.now()); !strings.HasSuffix(got, "changes\n  and 1 more, which the replay prints") {
+		t.Errorf("beside damage: got %q", got)
+	}
+}
+
 func TestAFailedSyncThatMeetsNoSyncHasNoEffect(t *testing.T) {
 	for name, c := range map[string]struct {
 		test    Test[int]

@@ -1,19 +1,20 @@
 package simtest
 
 import (
+	"fmt"
 	"slices"
 
 	"lockstep/storage/vfs"
 )
 
-// pendingFail is a failed sync that a strike has aimed at a server, and that has not happened yet.
+// pendingFail is a strike that waits for a server's syncs. It fails one, or all for as long as it lasts.
 type pendingFail struct {
 	disks  *disks
 	strike *aimed
 	server string
 }
 
-// failNextSyncs makes the next sync of written bytes fail on each of some servers.
+// failNextSyncs makes syncs of written bytes fail on some servers. A sync that is only repeated has none, and succeeds.
 func (d *disks) failNextSyncs(a *aimed, servers []string) {
 	a.missed = "no sync of written bytes ran into it"
 	for _, server := range servers {
@@ -39,14 +40,16 @@ func (d *disks) spoilSync(server string) vfs.Fault {
 // Dropped notes that the sync has failed. Until then, a crash may still come before it.
 func (p pendingFail) Dropped(file string, ranges []vfs.Range) {
 	d := p.disks
-	d.waiting = slices.DeleteFunc(d.waiting, func(other pendingFail) bool { return other == p })
-	p.strike.hit = true
-	if len(ranges) == 0 {
-		d.note(p.server, failedSync, "a failed sync of %q drops no bytes", file)
-		return
+	if p.strike.lasts == 0 {
+		d.waiting = slices.DeleteFunc(d.waiting, func(other pendingFail) bool { return other == p })
 	}
-	d.nemesis.scout.syncs.dropped(p.server)
-	d.note(p.server, failedSync, "a failed sync drops %s", describeBytes(file, ranges...))
+	p.strike.hit = true
+	text := fmt.Sprintf("a failed sync of %q drops no bytes", file)
+	if len(ranges) > 0 {
+		d.nemesis.scout.syncs.dropped(p.server)
+		text = "a failed sync drops " + describeBytes(file, ranges...)
+	}
+	d.note(harm{server: p.server, effect: failedSync, text: text, file: file})
 }
 
 // spoilDisk gives a sync of written bytes its cue, so that a strike can still fail that very sync.

@@ -137,6 +137,9 @@ func (m *machine[M]) beforeChange(op vfs.Op, fails error) {
 		panic(crashed{})
 	}
 	m.run.record.diskOp(m.env.Name, op, fails)
+	if op.Kind == vfs.OpRemove {
+		m.run.nemesis.disks.removed(m.env.Name, op.Name)
+	}
 	m.run.scout.syncs.note(m.env.Name, op, fails)
 	m.run.scout.wrote(m.env.Name, op)
 }

@@ -59,7 +59,7 @@ const (
 	wallStep  = effect(sim.WallStep)
 	drift     = effect(sim.ClockDrift)
 
-	failedSync  = effect(FailedSync)  // of the next sync of written bytes; arg pages reach the disk first
+	failedSync  = effect(FailedSync)  // of the next sync of written bytes, or all while it lasts; arg pages reach the disk first
 	changedByte = effect(ChangedByte) // arg is the place: see places
 	badSector   = effect(BadSector)   // likewise
 	emptyDisk   = effect(EmptyDisk)
@@ -312,6 +312,7 @@ func (s strike) simpler() (list []strike) {
 	try(s.of != "", func(x *strike) { x.of = "" })
 	try(s.nth > 1, func(x *strike) { x.nth = 0 })
 	try(s.effect == powerLoss || s.effect == emptyDisk, func(x *strike) { x.effect, x.arg = crash, 0 })
+	try(s.effect == failedSync && s.lasts > 0, func(x *strike) { x.lasts = 0 })
 	try(s.effect == failedSync && s.arg > 0, func(x *strike) { x.arg = 0 })
 	for _, one := range []target{actor, follower, follower2} {
 		try(many, func(x *strike) { x.left = []target{one} })
