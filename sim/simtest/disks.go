@@ -21,8 +21,8 @@ type disks struct {
 	// show gets each harm as it happens.
 	show func(harm)
 
-	damaged []string      // sorted; a server stays in it for the rest of the run
-	waiting []pendingFail // failed syncs that wait for their server's next sync
+	damaged []string       // sorted; a server stays in it for the rest of the run
+	waiting []*pendingFail // failed syncs that wait for their server's next sync
 	harms   []harm
 }
 
@@ -33,6 +33,7 @@ type harm struct {
 	effect effect
 	text   string // which bytes it took
 	file   string // of a failed sync
+	again  bool   // the same strike has failed a sync of this server before
 	moot   bool   // the server has removed that file in the instant of the failure, as vfs.WriteAtomic does
 }
 
@@ -110,7 +111,7 @@ func (r *run[M]) showHarm(h harm) {
 		return
 	}
 	r.applied[string(failedSync)]++
-	if r.lanes != nil {
+	if r.lanes != nil && !h.again { // the others would crowd the row of faults, and show below the server's lane
 		instant := &sim.Fault{Kind: failedSync.kind(), Label: string(failedSync), Nodes: []string{h.server}}
 		r.lanes.OnFault(instant, false)
 		r.lanes.OnFault(instant, true)

@@ -242,7 +242,8 @@ func TestBadPlacesAreRefused(t *testing.T) {
 
 // The digests are those of release 0.6.0. A change that is meant to draw other faults updates them, and says so in the changelog.
 func TestSeedsWithoutExtraFaultsDrawWhatTheyDid(t *testing.T) {
-	for want, faults := range map[string][]Fault{"553e0a3aaadf2ff7": nil, "9a9c34c32a2180bb": {DiskErrors}, "987a0ab5c244cdbf": {DiskErrors, Crash, PowerLoss}} {
+	digests := map[string][]Fault{"553e0a3aaadf2ff7": nil, "9a9c34c32a2180bb": {DiskErrors}, "987a0ab5c244cdbf": {DiskErrors, Crash, PowerLoss}}
+	for want, faults := range digests {
 		digest, same := sha256.New(), 0
 		for seed := range uint64(300) {
 			c := cast{servers: someNames[:1+seed%5], clients: someNames[5:], faults: faults, duration: 10 * time.Second, tolerant: seed%2 == 0}

@@ -12,20 +12,21 @@ type pendingFail struct {
 	disks  *disks
 	strike *aimed
 	server string
+	struck bool
 }
 
 // failNextSyncs makes syncs of written bytes fail on some servers. A sync that is only repeated has none, and succeeds.
 func (d *disks) failNextSyncs(a *aimed, servers []string) {
 	a.missed = "no sync of written bytes ran into it"
 	for _, server := range servers {
-		d.waiting = append(d.waiting, pendingFail{d, a, server})
+		d.waiting = append(d.waiting, &pendingFail{disks: d, strike: a, server: server})
 	}
 }
 
 // spoilSync decides a sync of written bytes.
 func (d *disks) spoilSync(server string) vfs.Fault {
 	now := d.nemesis.now()
-	i := slices.IndexFunc(d.waiting, func(p pendingFail) bool {
+	i := slices.IndexFunc(d.waiting, func(p *pendingFail) bool {
 		a := p.strike
 		expired := a.lasts > 0 && now >= a.firedAt+a.after+a.lasts
 		return p.server == server && !a.healed && !expired
@@ -38,10 +39,10 @@ func (d *disks) spoilSync(server string) vfs.Fault {
 }
 
 // Dropped notes that the sync has failed. Until then, a crash may still come before it.
-func (p pendingFail) Dropped(file string, ranges []vfs.Range) {
+func (p *pendingFail) Dropped(file string, ranges []vfs.Range) {
 	d := p.disks
 	if p.strike.lasts == 0 {
-		d.waiting = slices.DeleteFunc(d.waiting, func(other pendingFail) bool { return other == p })
+		d.waiting = slices.DeleteFunc(d.waiting, func(other *pendingFail) bool { return other == p })
 	}
 	p.strike.hit = true
 	text := fmt.Sprintf("a failed sync of %q drops no bytes", file)
@@ -49,7 +50,8 @@ func (p pendingFail) Dropped(file string, ranges []vfs.Range) {
 		d.nemesis.scout.syncs.dropped(p.server)
 		text = "a failed sync drops " + describeBytes(file, ranges...)
 	}
-	d.note(harm{server: p.server, effect: failedSync, text: text, file: file})
+	d.note(harm{server: p.server, effect: failedSync, text: text, file: file, again: p.struck})
+	p.struck = true
 }
 
 // spoilDisk gives a sync of written bytes its cue, so that a strike can still fail that very sync.
