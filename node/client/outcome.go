@@ -60,7 +60,7 @@ const (
 	TryNeverSent               // no stream took the frame: no effect
 	TryRefused                 // answered by a definite refusal: no effect
 	TrySilent                  // time-out or session lost after the frame was handed over: unknown
-	TryUnproven                // answered 10, 11 or 12: stored, the promise is unproven
+	TryUnproven                // answered with wire.OutcomeUnproven: stored, the promise is unproven
 	TryDoubtful                // answered by an error that does not say whether it was stored
 	TryDone                    // answered with success
 )
@@ -88,7 +88,8 @@ type Outcome struct {
 	Op     Op
 	Status Status
 	// Code and Remark of the answer that decided, or of the last try; Code is -1
-	// when no broker answered. 10, 11, 12 come with Unknown: stored, unproven.
+	// when no broker answered. 10, 11, 12 come with Unknown: stored, unproven. So does 1
+	// from a broker with unknownOutcomeIsError.
 	Code   int32
 	Remark string
 

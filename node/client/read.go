@@ -147,20 +147,6 @@ func (op *operation) request() (code int32, header any, body []byte) {
 	return wire.ReqGetMaxOffset, &wire.QueueOffsetRequest{Topic: o.Topic, QueueID: o.Queue, BrokerName: broker}, nil
 }
 
-// judgeCommit: codes that say the request itself is wrong end it; a system error
-// leaves open what was stored, and the same offset may be sent again.
-func judgeCommit(code int32) verdict {
-	switch code {
-	case wire.CodeSuccess:
-		return verdict{end: TryDone, final: true}
-	case wire.CodeGroupNotExist, wire.CodeTopicNotExist, wire.CodeInvalidParameter, wire.CodeNoPermission, wire.CodeRequestCodeNotSupported:
-		return verdict{end: TryRefused, final: true}
-	case wire.CodeSystemBusy, wire.CodeServiceNotAvailable, wire.CodeSlaveNotAvailable, wire.CodeGoAway:
-		return verdict{end: TryRefused}
-	}
-	return verdict{end: TryDoubtful}
-}
-
 // judgeRead: reads have no effect, so that every failure may be tried again while
 // the budget lasts, unless it says that the request itself is wrong.
 func (c *Client) judgeRead(op *operation, f *wire.Frame) verdict {

@@ -141,68 +141,23 @@ func (op *operation) sendHeader() *wire.SendMessageRequest {
 	return h
 }
 
-// sendRule says what an answer to a send means: was it stored, and may another
-// broker be tried (wire contracts 3.2, 3.3, the Java column).
-type sendRule struct {
-	end   TryEnd
-	retry bool
-}
-
-// sendRules are the codes that say something definite. A code that is missing
-// here, and system error with any other remark, leaves open whether the message
-// was stored.
-var sendRules = map[int32]sendRule{
-	wire.CodeSuccess:                 {TryDone, false},
-	wire.CodeFlushDiskTimeout:        {TryUnproven, false},
-	wire.CodeSlaveNotAvailable:       {TryUnproven, false},
-	wire.CodeFlushSlaveTimeout:       {TryUnproven, false},
-	wire.CodeSystemBusy:              {TryRefused, true},
-	wire.CodeServiceNotAvailable:     {TryRefused, true},
-	wire.CodeNoPermission:            {TryRefused, true},
-	wire.CodeTopicNotExist:           {TryRefused, true},
-	wire.CodeNoBuyerID:               {TryRefused, true},
-	wire.CodeNotInCurrentUnit:        {TryRefused, true},
-	wire.CodeGoAway:                  {TryRefused, true},
-	wire.CodeRequestCodeNotSupported: {TryRefused, false},
-	wire.CodeMessageIllegal:          {TryRefused, false},
-	wire.CodeGroupNotExist:           {TryRefused, false},
-	wire.CodeInvalidParameter:        {TryRefused, false},
-	wire.CodeFlowControl:             {TryRefused, false},
-	wire.CodeNotLeaderForQueue:       {TryRefused, false},
-}
-
-func ruleOfSend(code int32, remark string) sendRule {
-	if code == wire.CodeSystemError {
-		if strings.Contains(remark, wire.RemarkNotEnoughReplicas) {
-			return sendRule{TryRefused, true}
-		}
-		return sendRule{TryDoubtful, true}
-	}
-	if r, ok := sendRules[code]; ok {
-		return r
-	}
-	return sendRule{TryDoubtful, false}
-}
-
 // judge says what an answer to try t means, and takes what it carries.
 func (c *Client) judge(op *operation, t *Try, f *wire.Frame) verdict {
-	code := f.Head.Code
-	v := verdict{goAway: code == wire.CodeGoAway}
+	var v verdict
 	switch op.kind {
 	case OpSend:
-		r := ruleOfSend(code, f.Head.Remark)
-		v.end, v.final = r.end, !r.retry || !c.opt.Profile.retriesSend(code)
-		if r.end == TryDone || r.end == TryUnproven {
+		v = c.judgeSend(&f.Head)
+		if v.end == TryDone || v.end == TryUnproven {
 			op.takeStored(t, f)
 		}
 	case OpCreateTopic:
-		v = op.judgeCreate(t, code, f.Head.Remark)
+		v = op.judgeCreate(t, &f.Head)
 	case OpCommit:
-		v = judgeCommit(code)
+		v = judgeRepeatable(wire.ReqUpdateConsumerOffset, &f.Head)
 	default:
 		v = c.judgeRead(op, f)
 	}
-	v.goAway = code == wire.CodeGoAway
+	v.goAway = f.Head.Code == wire.CodeGoAway
 	return v
 }
 

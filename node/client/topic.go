@@ -80,25 +80,16 @@ func (w *creation) remaining(info *wire.ClusterInfo) []string {
 
 // judgeCreate takes one group's answer. The request says the same each time, so
 // that it may be repeated where it is not known whether it was done.
-func (op *operation) judgeCreate(t *Try, code int32, remark string) verdict {
-	w := op.create
-	switch code {
-	case wire.CodeSuccess:
-		if !slices.Contains(w.done, t.Broker) {
-			w.done = append(w.done, t.Broker)
-		}
-		w.complete = len(w.wanted) > 0 && !slices.ContainsFunc(w.wanted, func(g string) bool { return !slices.Contains(w.done, g) })
-		return verdict{end: TryDone, final: w.complete}
-	case wire.CodeInvalidParameter, wire.CodeNoPermission, wire.CodeRequestCodeNotSupported:
-		return verdict{end: TryRefused, final: true}
-	case wire.CodeSystemBusy, wire.CodeServiceNotAvailable, wire.CodeSlaveNotAvailable, wire.CodeGoAway:
-		return verdict{end: TryRefused}
-	case wire.CodeSystemError:
-		if strings.Contains(remark, wire.RemarkNotEnoughReplicas) {
-			return verdict{end: TryRefused}
-		}
+func (op *operation) judgeCreate(t *Try, h *wire.Head) verdict {
+	w, v := op.create, judgeRepeatable(wire.ReqCreateTopic, h)
+	if v.end != TryDone {
+		return v
 	}
-	return verdict{end: TryDoubtful}
+	if !slices.Contains(w.done, t.Broker) {
+		w.done = append(w.done, t.Broker)
+	}
+	w.complete = len(w.wanted) > 0 && !slices.ContainsFunc(w.wanted, func(g string) bool { return !slices.Contains(w.done, g) })
+	return verdict{end: TryDone, final: w.complete}
 }
 
 // conclude corrects an outcome in which some groups agreed and others did not.

@@ -245,3 +245,15 @@ func TestResendingTakesTurnsOverSeveralSteps(t *testing.T) {
 		}
 	}
 }
+
+func TestUnprovenResendKeepsItsAnswer(t *testing.T) {
+	r := newRig(t)
+	r.give(alice, send("1"))
+	r.kill("a1:1")
+	r.list("n1:1", 0, "a2:1", 2)
+	resent, remark := r.expect(r.dialled["a2:1"], wire.ReqSendMessage)[0], wire.UnprovenRemark(wire.CodeFlushSlaveTimeout)
+	r.give(r.dialled["a2:1"], wire.NewFailure(&resent.Head, wire.CodeSystemError, remark))
+	if got := r.expect(alice, wire.CodeSystemError)[0].Head.Remark; got != remark {
+		t.Errorf("the client gets %q, and would send once more", got)
+	}
+}

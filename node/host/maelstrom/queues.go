@@ -148,23 +148,27 @@ func (t *sendTask) request(int) (int32, any, []byte) {
 }
 
 func (t *sendTask) take(g *gateway, now node.Now, _ int, f *wire.Frame) (verdict, *rpc.RPCError) {
-	switch wire.SendCode(f.Head.Code, f.Head.Remark) {
-	case wire.CodeSuccess:
+	switch wire.OutcomeOf(wire.ReqSendMessageV2, f.Head.Code, f.Head.Remark) {
+	case wire.OutcomeDone:
 		h, err := f.SendResponse()
 		if err != nil {
 			return partFailed, rpc.NewRPCError(rpc.Crash, "stored, but the answer does not decode: "+err.Error())
 		}
 		t.offset = h.QueueOffset
 		return partDone, nil
-	case wire.CodeFlushDiskTimeout, wire.CodeFlushSlaveTimeout:
+	case wire.OutcomeUnproven:
 		return partFailed, rpc.NewRPCError(rpc.Timeout, "stored, but not proven on its replicas: "+f.Head.Remark)
+	case wire.OutcomeUnknown:
+		return partFailed, rpc.NewRPCError(rpc.Crash, "it may have been stored: "+f.Head.Remark)
+	case wire.OutcomeRefused:
+	}
+	switch f.Head.Code {
 	case wire.CodeTopicNotExist:
 		g.create(now, t.at.topic)
-		return partAgain, nil
 	case wire.CodeMessageIllegal:
 		return partFailed, rpc.NewRPCError(rpc.MalformedRequest, f.Head.Remark)
 	}
-	return partAgain, nil // every other code of a send is a refusal: nothing was stored
+	return partAgain, nil
 }
 
 func (t *sendTask) reply() any {
@@ -420,17 +424,18 @@ func (t *commitTask) request(i int) (int32, any, []byte) {
 }
 
 func (t *commitTask) take(g *gateway, now node.Now, i int, f *wire.Frame) (verdict, *rpc.RPCError) {
-	switch f.Head.Code {
-	case wire.CodeSuccess:
+	outcome := wire.OutcomeOf(wire.ReqUpdateConsumerOffset, f.Head.Code, f.Head.Remark)
+	switch {
+	case outcome == wire.OutcomeDone:
 		return partDone, nil
-	case wire.CodeTopicNotExist, wire.CodeInvalidParameter:
+	case f.Head.Code == wire.CodeTopicNotExist, f.Head.Code == wire.CodeInvalidParameter:
 		return partFailed, rpc.NewRPCError(rpc.KeyDoesNotExist, fmt.Sprintf("key %.100q holds no message at offset %d: %s", t.places[i].key, t.offsets[i], f.Head.Remark))
-	case wire.CodeFlushDiskTimeout, wire.CodeFlushSlaveTimeout:
+	case outcome == wire.OutcomeUnproven:
 		return partFailed, rpc.NewRPCError(rpc.Timeout, "stored, but not proven on its replicas: "+f.Head.Remark)
-	case wire.CodeSlaveNotAvailable, wire.CodeSystemBusy:
+	case outcome == wire.OutcomeRefused:
 		return partAgain, nil
 	}
-	return partDoubt, nil // a master that cannot write keeps the offset until it can
+	return partDoubt, nil
 }
 
 func (t *commitTask) reply() any { return typeOnly{"commit_offsets_ok"} }

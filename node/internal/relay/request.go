@@ -129,16 +129,16 @@ func (q *request) outgoing(f *wire.Frame, from string, now node.Time) {
 	}
 }
 
-// awaitsMaster reports a refusal that a change of master causes or cures. Nothing was
+// awaitsMaster reports a refusal that a change of master causes or cures. No message was
 // stored. Flow control, whose remarks begin with a bracket, is for the client to see.
 func (q *request) awaitsMaster(h *wire.Head) bool {
 	switch h.Code {
 	case wire.CodeServiceNotAvailable:
 		return !strings.HasPrefix(h.Remark, "[")
-	case wire.CodeSlaveNotAvailable:
-		return q.class != classSend
-	case wire.CodeSystemError, wire.CodeSystemBusy:
-		return strings.HasPrefix(h.Remark, wire.RemarkNotEnoughReplicas) || strings.Contains(h.Remark, "this broker is no ")
+	case wire.CodeSlaveNotAvailable, wire.CodeSystemError:
+		return q.outcome(h) == wire.OutcomeRefused
+	case wire.CodeSystemBusy:
+		return strings.Contains(h.Remark, wire.RemarkNoMaster)
 	}
 	return false
 }
@@ -157,7 +157,12 @@ func awaitsHeartbeat(h *wire.Head) bool {
 	return h.Code == wire.CodeSubscriptionNotExist || h.Code == wire.CodeSubscriptionNotLatest || strings.HasPrefix(h.Remark, wire.RemarkNoRequester)
 }
 
+func (q *request) outcome(answer *wire.Head) wire.Outcome {
+	return wire.OutcomeOf(q.frame.Head.Code, answer.Code, answer.Remark)
+}
+
 // stored reports an answer to a send that has a place in the log.
-func stored(code int32) bool {
-	return code == wire.CodeSuccess || code == wire.CodeFlushDiskTimeout || code == wire.CodeFlushSlaveTimeout || code == wire.CodeSlaveNotAvailable
+func (q *request) stored(answer *wire.Head) bool {
+	outcome := q.outcome(answer)
+	return outcome == wire.OutcomeDone || outcome == wire.OutcomeUnproven
 }

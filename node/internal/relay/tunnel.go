@@ -259,7 +259,7 @@ func (t *tunnel) finish(q *request, answer *wire.Frame) {
 		return
 	}
 	f := &t.relay.out.Begin(t.client).Frame
-	if q.unknown && (q.class == classSend && !stored(code) || q.class == classOther && q.awaitsMaster(&answer.Head)) {
+	if q.unknown && (q.class == classSend && !q.stored(&answer.Head) || q.class == classOther && q.awaitsMaster(&answer.Head)) {
 		if q.class == classSend {
 			t.relay.stats.Unknown++
 		}

@@ -9,7 +9,8 @@ import (
 func TestUnprovenSendIsNeitherRepeatedNorMadeAStatus(t *testing.T) {
 	for _, timeout := range []int32{wire.CodeFlushDiskTimeout, wire.CodeFlushSlaveTimeout} {
 		answer := wire.Head{Code: wire.CodeSystemError, Remark: wire.UnprovenRemark(timeout)}
-		if send := (request{class: classSend}); send.awaitsMaster(&answer) {
+		send := newRequest(&wire.Frame{Head: wire.Head{Code: wire.ReqSendMessageV2}}, 0)
+		if send.awaitsMaster(&answer) || !send.stored(&answer) {
 			t.Errorf("%q passes for a refusal", answer.Remark)
 		}
 		asForStockClient(wire.ReqSendMessageV2, &answer)

@@ -164,7 +164,7 @@ func (md *Tables) settleCommits(now node.Now) {
 	c := &md.commits
 	if r := md.log.Admit(now); r != nil {
 		c.blocked = true
-		c.refuse(md, &replog.Refusal{Code: r.Code, Remark: "the offset is kept in memory only: " + r.Remark})
+		c.refuse(md, &replog.Refusal{Code: r.Code, Remark: wire.RemarkOffsetKept + r.Remark})
 		if len(c.dirty) == 0 {
 			c.due, c.blocked = node.Never, false
 		}

@@ -307,7 +307,7 @@ func (pr *Service) Answer(now node.Now, w replog.Waiter, v replog.Verdict) {
 			head.Code, head.Remark, head.Ext = r.Code, r.Remark, r.Header
 		}
 	} else if w.Kind == replog.WaitRepeatable {
-		out.Frame.Head.Code, out.Frame.Head.Remark = wire.CodeServiceNotAvailable, "service not available: "+wire.ResponseName(code)+": the outcome is unknown; repeat the request"
+		out.Frame.Head.Code, out.Frame.Head.Remark = wire.CodeServiceNotAvailable, "service not available: "+wire.ResponseName(code)+": "+wire.RemarkRepeat
 	} else {
 		out.Frame.Head.Remark = wire.ResponseName(code)
 		if w.Kind == replog.WaitResult {
