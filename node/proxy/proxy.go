@@ -22,6 +22,7 @@ import (
 type Proxy struct {
 	o        Options
 	relay    *relay.Relay
+	namesrvs *namesrvCheck
 	calls    *messaging.Service
 	inflated *messaging.InflatedBodies
 	checks   messaging.Checks
@@ -50,6 +51,7 @@ func New(o Options) (*Proxy, error) {
 	p := &Proxy{o: o, checks: o.checks(), stopBy: node.Never, inflated: messaging.NewInflatedBodies()}
 	p.relay = relay.New(relay.Config{Namesrvs: o.NamesrvAddr, Hold: o.Hold, AnswerTimeout: o.AnswerTimeout,
 		Resend: o.Resend, VerifyPolls: true, FailFast: len(o.Groups) > 1, MaxBytes: o.MaxHeldBytes, ClientBytes: o.MaxClientBytes}, p.newSession)
+	p.namesrvs = newNamesrvCheck(p.relay)
 	p.calls = messaging.New(messaging.Config{Host: o.Host, Port: int32(o.ListenPort), MaxDelay: o.MaxDelay, Checks: p.checks, Hold: o.Hold, Inflated: p.inflated,
 		MaxClients: o.MaxConnections, MaxBytes: o.MaxHeldBytes, ConnectionBytes: o.MaxClientBytes}, p.relay)
 	if o.GRPCOnly {
@@ -87,6 +89,7 @@ func (p *Proxy) Listeners() []node.Listener {
 // SessionUp gives a client's connection to the target of the port that it came in on.
 func (p *Proxy) SessionUp(now node.Now, s node.SessionID, peer node.Peer) {
 	if s&node.Dialled != 0 {
+		p.namesrvs.sessionUp(s)
 		p.relay.SessionUp(now.Mono, s)
 		return
 	}
@@ -137,7 +140,9 @@ func (p *Proxy) Receive(now node.Now, s node.SessionID, f *wire.Frame) {
 	case messaging.ListsConnections(f) && p.relay.TargetOf(s) == p.relay.Lookup():
 		p.calls.ListConnections(now, s, f)
 	case !fromServer(f):
-		p.relay.Receive(now.Mono, s, f)
+		if !p.namesrvs.receive(now.Mono, s, f) {
+			p.relay.Receive(now.Mono, s, f)
+		}
 	case !f.Head.Oneway():
 		p.out.Send(s, wire.NewFailure(&f.Head, wire.CodeRequestCodeNotSupported, "this is a proxy: the namesrvAddr of brokers and proxies must list name servers"))
 	}
@@ -176,6 +181,7 @@ func fromServer(f *wire.Frame) bool {
 // SessionDown records the end of a connection.
 func (p *Proxy) SessionDown(now node.Now, s node.SessionID, _ string) {
 	p.calls.Close(now, s)
+	p.namesrvs.sessionDown(s)
 	p.relay.SessionDown(now.Mono, s)
 }
 
@@ -198,7 +204,10 @@ func (p *Proxy) Stop(now node.Now) {
 
 // Settle derives the effects.
 func (p *Proxy) Settle(now node.Now, fx *node.Effects) {
+	p.namesrvs.dropSilent(now.Mono, &p.out)
 	p.calls.Settle(now, fx) // and the relay
+	p.namesrvs.observe(fx)
+	p.namesrvs.ping(now.Mono, p.calls.AwaitsRoute(), &p.out)
 	fx.Take(&p.out)
 	if p.stopBy != node.Never && (now.Mono >= p.stopBy || p.relay.Idle()) {
 		fx.Exit = &node.Exit{Code: node.ExitClean, Reason: "stopped"}
@@ -206,7 +215,9 @@ func (p *Proxy) Settle(now node.Now, fx *node.Effects) {
 }
 
 // Deadline is when Settle has something to do without a fact.
-func (p *Proxy) Deadline() node.Time { return min(p.stopBy, p.relay.Deadline(), p.calls.Deadline()) }
+func (p *Proxy) Deadline() node.Time {
+	return min(p.stopBy, p.relay.Deadline(), p.calls.Deadline(), p.namesrvs.deadline())
+}
 
 // CheckInvariants asserts the accounting of held bytes.
 func (p *Proxy) CheckInvariants() {

@@ -18,8 +18,10 @@ const (
 	// orderedTopicAge is the age from which a send with a message group waits for that read. The queues may
 	// have changed while the producers paused, and the group's first message must go where its next ones will.
 	orderedTopicAge = 5 * topicAge
-	maxTopics       = 100_000
-	maxQueues       = 16384 // of a topic in one group, as brokers have it
+	// orderedRouteWait bounds that wait, so that the send is in time also while no name server answers.
+	orderedRouteWait = time.Second
+	maxTopics        = 100_000
+	maxQueues        = 16384 // of a topic in one group, as brokers have it
 )
 
 // topic is what the name server and a broker last said about a topic. Only read changes.
@@ -27,7 +29,7 @@ type topic struct {
 	shards []shard   // by group name
 	kind   string    // the attribute message.type
 	read   node.Time // when the latest read began
-	loaded node.Time // when the shards were read
+	loaded node.Time // when the shards were read, or no name server could correct them
 }
 
 // shard is a topic's queues in one broker group.
@@ -66,13 +68,26 @@ func (s *Service) withTopic(c *call, name string, then func(*topic)) {
 	then(t)
 }
 
-// withCurrentTopic is withTopic for a call that must not use an old route.
+// withCurrentTopic is withTopic for a call that must not use an old route while a name server has a newer one.
 func (s *Service) withCurrentTopic(c *call, name string, then func(*topic)) {
-	if t := s.topics[name]; t != nil && s.now.Mono.Sub(t.loaded) >= orderedTopicAge {
-		s.readTopic(c, name, s.orRefuse(c, then))
+	t := s.topics[name]
+	if t == nil || s.now.Mono.Sub(t.loaded) < orderedTopicAge {
+		s.withTopic(c, name, then)
 		return
 	}
-	s.withTopic(c, name, then)
+	var route *wire.Frame
+	proceed := s.within(c, orderedRouteWait, func(late bool) {
+		if late {
+			t.loaded = s.now.Mono
+			s.withTopic(c, name, then)
+		} else {
+			s.takeRoute(c, name, route, s.orRefuse(c, then))
+		}
+	})
+	s.lookUp(c, name, func(f *wire.Frame) {
+		route = f
+		proceed()
+	})
 }
 
 func (s *Service) orRefuse(c *call, then func(*topic)) func(*topic, *pb.Status) {
@@ -88,21 +103,31 @@ func (s *Service) orRefuse(c *call, then func(*topic)) func(*topic, *pb.Status) 
 // readTopic asks the name server for a topic's queues, and a broker for its type. While they
 // cannot answer, what they last said stands.
 func (s *Service) readTopic(c *call, name string, then func(*topic, *pb.Status)) {
+	s.lookUp(c, name, func(route *wire.Frame) { s.takeRoute(c, name, route, then) })
+}
+
+func (s *Service) lookUp(c *call, name string, then func(route *wire.Frame)) {
 	if s.lookups == nil {
 		s.lookups = s.openTunnel("", s.relay.Lookup())
 	}
 	lookup := wire.NewRequest(wire.ReqGetRoute, 0, &wire.RouteRequest{Topic: name}, nil)
-	s.submit(s.lookups, &lookup, question{c, func(f *wire.Frame) {
-		shards, fault := s.shardsOf(name, f)
-		if fault != nil {
-			then(nil, fault)
-			return
-		}
-		t := &topic{shards: shards, read: s.now.Mono, loaded: s.now.Mono}
-		s.askAny(c, t.targets(), wire.NewRequest(wire.ReqGetTopicSettings, 0, &wire.TopicRequest{Topic: name}, nil), func(f *wire.Frame) {
-			then(t, s.remember(name, t, f))
-		})
-	}})
+	s.submit(s.lookups, &lookup, question{c, then})
+}
+
+// AwaitsRoute reports whether the name server owes an answer.
+func (s *Service) AwaitsRoute() bool { return s.lookups != nil && len(s.lookups.asked) > 0 }
+
+// takeRoute is the part of readTopic that follows the name server's answer.
+func (s *Service) takeRoute(c *call, name string, route *wire.Frame, then func(*topic, *pb.Status)) {
+	shards, fault := s.shardsOf(name, route)
+	if fault != nil {
+		then(nil, fault)
+		return
+	}
+	t := &topic{shards: shards, read: s.now.Mono, loaded: s.now.Mono}
+	s.askAny(c, t.targets(), wire.NewRequest(wire.ReqGetTopicSettings, 0, &wire.TopicRequest{Topic: name}, nil), func(f *wire.Frame) {
+		then(t, s.remember(name, t, f))
+	})
 }
 
 // shardsOf reads a route. A group that has dropped out of it for want of a master keeps its queues,
