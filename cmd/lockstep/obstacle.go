@@ -39,13 +39,21 @@ func awaitListener(cmd *cobra.Command, r *remoting.Client) error {
 	return fmt.Errorf("connection refused by %s: start the name server or proxy, or correct --namesrv", addrs)
 }
 
+// allRefuse dials all name servers at once, so that a silent one delays nothing while another listens.
 func allRefuse(r *remoting.Client) bool {
-	for _, addr := range r.Namesrvs() {
-		conn, err := r.WithTimeout(warmUpTimeout).Dial(addr)
-		if err == nil {
-			conn.Close()
-		}
-		if !errors.Is(err, syscall.ECONNREFUSED) {
+	addrs := r.Namesrvs()
+	refusals := make(chan bool, len(addrs))
+	for _, addr := range addrs {
+		go func() {
+			conn, err := r.WithTimeout(warmUpTimeout).Dial(addr)
+			if err == nil {
+				conn.Close()
+			}
+			refusals <- errors.Is(err, syscall.ECONNREFUSED)
+		}()
+	}
+	for range addrs {
+		if !<-refusals {
 			return false
 		}
 	}

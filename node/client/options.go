@@ -55,8 +55,8 @@ type Options struct {
 	// RequestTryTimeout that of one try.
 	RequestTimeout    time.Duration `key:"requestTimeout"`
 	RequestTryTimeout time.Duration `key:"requestTryTimeout"`
-	// RouteTimeout is the budget of one question to one name server: a dead one
-	// must leave time for the next within a send's budget.
+	// RouteTimeout is the budget of one question to one name server. The next one is asked
+	// sooner, so only the verdict that a topic does not exist waits so long for a dead one.
 	RouteTimeout time.Duration `key:"routeTimeout"`
 	// ConnectTimeout bounds a dial.
 	ConnectTimeout time.Duration `key:"connectTimeout"`

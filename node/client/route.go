@@ -3,6 +3,7 @@ package client
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
@@ -25,6 +26,10 @@ const (
 // masterRole is the role id of a group's master in routes.
 const masterRole int64 = 0
 
+// routePatience is how long a name server may be silent before the next is asked too. Stock profiles wait for
+// the time-out instead.
+const routePatience = 150 * time.Millisecond
+
 // route is what the name servers say of one topic, or of the clusters.
 type route struct {
 	topic string
@@ -34,26 +39,28 @@ type route struct {
 	write []queueRef // writable queues of groups that have a master
 	next  int        // of write, for the next send
 
-	wanted    bool      // an answer is wanted as soon as the pause allows
-	paused    node.Time // beginning of the pause
-	notBefore node.Time // its end
-	pollAt    node.Time // refresh without a reason
-	firstPoll node.Time // from which a stock profile counts its polls
-	used      node.Time // last time an operation looked at it
-	learned   node.Time // last answer that was a route
-	ask       *question
-	server    int // name server to ask next
+	wanted    bool        // an answer is wanted as soon as the pause allows
+	paused    node.Time   // beginning of the pause
+	notBefore node.Time   // its end
+	pollAt    node.Time   // refresh without a reason
+	firstPoll node.Time   // from which a stock profile counts its polls
+	used      node.Time   // last time an operation looked at it
+	learned   node.Time   // last answer that was a route
+	asks      []*question // outstanding, oldest first
+	askNextAt node.Time   // when the next name server is asked although some are outstanding
+	server    int         // name server to ask next
 	// Of the round under way, in which each name server is asked once at most: who was
-	// asked, and how many of them know no such topic.
+	// asked, how many of them answered without a route, and how many of those know no such topic.
 	asked    []bool
+	refused  int
 	absent   int
 	pauses   int       // one behind the other, each longer, since it was quiet
-	absentAt node.Time // when all name servers last agreed that there is no such topic
+	absentAt node.Time // when the name servers that answer last agreed that there is no such topic
 	code     int32     // of the last answer that was no route
 	remark   string
 }
 
-// question is the one outstanding request of a route.
+// question is a route's outstanding request to one name server.
 type question struct {
 	conn  *conn
 	sent  bool
@@ -114,7 +121,7 @@ func (c *Client) forgetRoute() bool {
 	}
 	var old *route
 	for _, r := range c.routes.list {
-		if r.ask == nil && !busy[r.topic] && (old == nil || r.used < old.used) {
+		if len(r.asks) == 0 && !busy[r.topic] && (old == nil || r.used < old.used) {
 			old = r
 		}
 	}
@@ -157,8 +164,7 @@ func (c *Client) settleRoutes() {
 // stepRoute takes one step; true when another may follow at once.
 func (c *Client) stepRoute(r *route) bool {
 	now := c.now.Mono
-	switch {
-	case r.ask == nil:
+	if len(r.asks) == 0 {
 		if now >= r.pollAt {
 			r.pollAt = node.Never
 			r.wanted = r.wanted || c.inUse(r)
@@ -167,19 +173,26 @@ func (c *Client) stepRoute(r *route) bool {
 			return false
 		}
 		return c.askRoute(r)
-	case r.ask.conn.lost:
-		c.routeFailed(r, "no connection to "+r.ask.conn.addr+": "+r.ask.conn.reason)
-		return true
-	case now >= r.ask.until:
-		k := r.ask.conn
-		c.failed(k.addr, true)
-		c.routeFailed(r, "no answer from "+k.addr)
-		c.suspect(k, now-node.Time(c.opt.RouteTimeout))
-		return true
-	case !r.ask.sent && r.ask.conn.up:
-		c.sendQuestion(r)
 	}
-	return false
+	for _, q := range r.asks {
+		switch k := q.conn; {
+		case k.lost:
+			c.routeFailed(r, q, "no connection to "+k.addr+": "+k.reason)
+			return true
+		case now >= q.until:
+			c.failed(k.addr, true)
+			c.routeFailed(r, q, "no answer from "+k.addr)
+			c.suspect(k, now-node.Time(c.opt.RouteTimeout))
+			return true
+		case !q.sent && k.up:
+			c.sendQuestion(r, q)
+		}
+	}
+	if now < r.askNextAt {
+		return false
+	}
+	r.askNextAt = node.Never
+	return c.askNextServer(r)
 }
 
 // askRoute begins a question to a name server that was not asked in this round:
@@ -188,9 +201,17 @@ func (c *Client) askRoute(r *route) bool {
 	if c.now.Mono.Sub(r.notBefore) > r.notBefore.Sub(r.paused) {
 		r.pauses = 0 // it was quiet for as long again: pauses begin small
 	}
+	if !c.askNextServer(r) {
+		c.endRound(r)
+		return false
+	}
+	return true
+}
+
+// askNextServer adds a question to those that are outstanding, if it can.
+func (c *Client) askNextServer(r *route) bool {
 	pick := c.pickServer(r)
 	if pick < 0 {
-		c.endRound(r)
 		return false
 	}
 	r.asked[pick] = true
@@ -198,10 +219,13 @@ func (c *Client) askRoute(r *route) bool {
 	k := c.connTo(c.opt.NamesrvAddrs[pick])
 	if k == nil {
 		r.remark = fmt.Sprintf("no stream to a name server: %d are open, the limit (maxSessions)", c.opt.MaxSessions)
-		c.endRound(r)
 		return false
 	}
-	r.ask = &question{conn: k, until: c.now.Mono.Add(c.opt.RouteTimeout)}
+	r.asks = append(r.asks, &question{conn: k, until: c.now.Mono.Add(c.opt.RouteTimeout)})
+	r.askNextAt = node.Never
+	if !c.opt.Profile.Stock() && slices.Contains(r.asked, false) {
+		r.askNextAt = c.now.Mono.Add(routePatience)
+	}
 	return true
 }
 
@@ -223,46 +247,62 @@ func (c *Client) pickServer(r *route) int {
 	return late
 }
 
-func (c *Client) sendQuestion(r *route) {
-	req := &request{conn: r.ask.conn, route: r}
+func (c *Client) sendQuestion(r *route, q *question) {
+	req := &request{conn: q.conn, route: r}
 	if r.topic == clusterTable {
 		c.transmit(req, wire.ReqGetClusterInfo, nil, nil)
 	} else {
 		c.transmit(req, wire.ReqGetRoute, &wire.RouteRequest{Topic: r.topic, AcceptStandardJSONOnly: true}, nil)
 	}
-	r.ask.sent, r.ask.opaque = true, req.opaque
+	q.sent, q.opaque = true, req.opaque
 }
 
-// endQuestion forgets the outstanding question.
-func (c *Client) endQuestion(r *route) {
-	if r.ask != nil && r.ask.sent {
-		delete(c.pending, r.ask.opaque)
+// endQuestion forgets an outstanding question.
+func (c *Client) endQuestion(r *route, q *question) {
+	if q.sent {
+		delete(c.pending, q.opaque)
 	}
-	r.ask = nil
+	r.asks = slices.DeleteFunc(r.asks, func(other *question) bool { return other == q })
+}
+
+// endOtherQuestions follows a route from the name server of one question. Those that were asked
+// before it are avoided for a while.
+func (c *Client) endOtherQuestions(r *route, answered *question) {
+	for len(r.asks) > 0 {
+		q := r.asks[0]
+		c.endQuestion(r, q)
+		if q.until < answered.until {
+			c.failed(q.conn.addr, true)
+			c.suspect(q.conn, c.now.Mono-node.Time(c.opt.RouteTimeout))
+		}
+	}
 }
 
 // routeFailed goes on with the next name server at once; after a whole round
 // without a route it pauses.
-func (c *Client) routeFailed(r *route, why string) {
-	c.endQuestion(r)
-	r.remark = why
+func (c *Client) routeFailed(r *route, q *question, why string) {
+	c.endQuestion(r, q)
+	if r.absent == 0 {
+		r.remark = why
+	}
 	if r.code != wire.CodeTopicNotExist {
 		r.code = NoCode
 	}
 	c.nextServer(r)
 }
 
-// nextServer ends the round when every name server has been asked.
+// nextServer ends the round when every name server has answered or failed.
 func (c *Client) nextServer(r *route) {
-	if !slices.Contains(r.asked, false) {
+	r.askNextAt = c.now.Mono
+	if len(r.asks) == 0 && !slices.Contains(r.asked, false) {
 		c.endRound(r)
 	}
 }
 
-// endRound pauses. When every name server was reached and knows no such topic, the
-// topic is taken not to exist; one that cannot be asked may know it.
+// endRound pauses. When every name server that has answered knows no such topic, the
+// topic is taken not to exist; one that is not ready may yet learn of it.
 func (c *Client) endRound(r *route) {
-	if r.absent == len(r.asked) && r.data == nil {
+	if r.absent > 0 && r.absent == r.refused && r.data == nil {
 		r.absentAt, r.wanted = c.now.Mono, false
 		c.touchTopic(r.topic)
 	}
@@ -275,7 +315,7 @@ func (c *Client) endRound(r *route) {
 
 func (r *route) newRound() {
 	clear(r.asked)
-	r.absent = 0
+	r.refused, r.absent = 0, 0
 }
 
 func (c *Client) pauseRoute(r *route) {
@@ -285,15 +325,18 @@ func (c *Client) pauseRoute(r *route) {
 
 // routeAnswered takes a name server's answer.
 func (c *Client) routeAnswered(r *route, f *wire.Frame) {
-	if r.ask == nil || r.ask.opaque != f.Head.Opaque {
+	i := slices.IndexFunc(r.asks, func(q *question) bool { return q.sent && q.opaque == f.Head.Opaque })
+	if i < 0 {
 		return
 	}
-	k := r.ask.conn
-	c.endQuestion(r)
+	q := r.asks[i]
+	k := q.conn
+	c.endQuestion(r, q)
 	c.health.ok(k.addr)
 	c.stats.routes++
 	if f.Head.Code != wire.CodeSuccess {
 		r.code, r.remark = f.Head.Code, f.Head.Remark
+		r.refused++
 		if f.Head.Code == wire.CodeTopicNotExist || c.opt.CreateTopicDuringWarmUp && f.Head.Code == wire.CodeSystemError && r.topic != templateTopic {
 			r.absent++
 		}
@@ -302,9 +345,11 @@ func (c *Client) routeAnswered(r *route, f *wire.Frame) {
 	}
 	if err := c.learn(r, f.Body); err != nil {
 		c.failed(k.addr, false)
-		c.routeFailed(r, fmt.Sprintf("route from %s: %v", k.addr, err))
+		r.refused++
+		c.routeFailed(r, q, fmt.Sprintf("route from %s: %v", k.addr, err))
 		return
 	}
+	c.endOtherQuestions(r, q)
 	r.newRound()
 	r.absentAt = 0
 	r.code, r.remark = wire.CodeSuccess, ""
@@ -466,8 +511,8 @@ func (c *Client) inUse(r *route) bool {
 
 func (r *route) deadline() node.Time {
 	switch {
-	case r.ask != nil:
-		return r.ask.until
+	case len(r.asks) > 0:
+		return min(r.asks[0].until, r.askNextAt)
 	case r.wanted:
 		return r.notBefore
 	}

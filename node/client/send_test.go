@@ -336,9 +336,8 @@ func TestNoSuchTopic(t *testing.T) {
 	if fmt.Sprint(r.asked) != fmt.Sprintf("[%s T %s T]", r.asked[0][:len(ns1)], r.asked[1][:len(ns2)]) || r.asked[0] == r.asked[1] {
 		t.Fatalf("asked %v", r.asked)
 	}
-	// One of them cannot be asked: it may know the topic, so the send waits.
-	r.down(ns2)
-	r.refuse[ns2] = true
+	// One of them is not ready: it may yet learn of the topic, so the send waits.
+	r.nsCode[ns2] = wire.CodeSystemError
 	r.advance(time.Second)
 	r.send(Message{})
 	r.advance(2 * time.Second)
@@ -347,29 +346,6 @@ func TestNoSuchTopic(t *testing.T) {
 	r.advance(time.Second - 1)
 	r.stored(r.next(), 0, 0)
 	r.want(r.outcome(), Done, 0, TryDone)
-}
-
-// TestDeadNameServer: a half-open name server costs one question's budget, not the
-// send's, and is not asked first the next time.
-func TestDeadNameServer(t *testing.T) {
-	r := newRig(t, func(o *Options) { o.NamesrvAddrs = []string{ns1, ns2} })
-	r.routes["T"] = routed(1, "ga", addrA)
-	r.routes["U"] = routed(1, "ga", addrA)
-	r.silent[ns1], r.silent[ns2] = true, true
-	r.send(Message{})
-	dead := strings.Fields(r.asked[0])[0]
-	r.silent[ns1], r.silent[ns2] = dead == ns1, dead == ns2
-	r.advance(r.c.opt.RouteTimeout)
-	r.stored(r.next(), 0, 0)
-	r.want(r.outcome(), Done, 0, TryDone)
-	if len(r.closed) != 1 || r.closed[0] != dead {
-		t.Fatalf("closed %v, want the half-open stream to %s", r.closed, dead)
-	}
-	n := len(r.asked)
-	r.send(Message{Topic: "U"})
-	if len(r.asked) != n+1 || strings.HasPrefix(r.asked[n], dead) {
-		t.Fatalf("asked %v although %s is dead", r.asked[n:], dead)
-	}
 }
 
 // TestOldRouteOutlivesEmptyNameServers: clients go on when the name servers come

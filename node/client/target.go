@@ -37,7 +37,7 @@ func (c *Client) choose(op *operation) (t target, wait node.Time) {
 }
 
 // chooseUnrouted handles an operation whose topic has no route: it waits for one,
-// takes the template's, or ends once all name servers agree that there is none.
+// takes the template's, or ends once the name servers agree that there is none.
 func (c *Client) chooseUnrouted(op *operation, r *route) (target, node.Time) {
 	if r.absentAt == 0 || r.absentAt < op.out.Started {
 		r.wanted = true

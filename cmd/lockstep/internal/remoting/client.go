@@ -78,9 +78,8 @@ func (c *Client) CallAny(addrs []string, request wire.Frame) (wire.Frame, string
 	if len(addrs) == 0 {
 		return wire.Frame{}, "", errors.New("no address to ask")
 	}
-	var reasons []error
-	var who []string // by reason
-	for _, addr := range addrs {
+	errs := make([]error, len(addrs))
+	for i, addr := range addrs {
 		f, err := c.Call(addr, request)
 		if err == nil {
 			return f, addr, nil
@@ -88,14 +87,27 @@ func (c *Client) CallAny(addrs []string, request wire.Frame) (wire.Frame, string
 		if HasCode(err, wire.CodeBrokerMetadataNotExist) {
 			return f, "", err // only the leader gives this answer
 		}
-		if same := slices.IndexFunc(reasons, func(r error) bool { return r.Error() == err.Error() }); same >= 0 {
-			who[same] += ", " + addr
+		errs[i] = err
+	}
+	return wire.Frame{}, strings.Join(addrs, ";"), joinFailures(addrs, errs)
+}
+
+// joinFailures names the addresses that have an error. Equal errors are reported once.
+func joinFailures(addrs []string, errs []error) error {
+	var reasons []error
+	var who []string // by reason
+	for i, err := range errs {
+		if err == nil {
 			continue
 		}
-		reasons, who = append(reasons, err), append(who, addr)
+		if same := slices.IndexFunc(reasons, func(r error) bool { return r.Error() == err.Error() }); same >= 0 {
+			who[same] += ", " + addrs[i]
+			continue
+		}
+		reasons, who = append(reasons, err), append(who, addrs[i])
 	}
 	for i, err := range reasons {
 		reasons[i] = fmt.Errorf("%s: %w", who[i], err)
 	}
-	return wire.Frame{}, strings.Join(addrs, ";"), errors.Join(reasons...)
+	return errors.Join(reasons...)
 }

@@ -9,13 +9,12 @@ import (
 	"lockstep/node/wire"
 )
 
-// CallNamesrv sends a request to the name servers until one answers with success.
+// CallNamesrv sends a query to the name servers until one answers with success.
 func (c *Client) CallNamesrv(request wire.Frame) (wire.Frame, error) {
 	if len(c.Namesrvs()) == 0 {
 		return wire.Frame{}, ErrNoNamesrv
 	}
-	f, _, err := c.CallAny(c.Namesrvs(), request)
-	return f, err
+	return c.askNamesrvs(c.Namesrvs(), request)
 }
 
 // Brokers returns the registered brokers by group. Id 0 is the master.
