@@ -120,6 +120,8 @@ const (
 	WritesWait    // Group, Epoch, Text=for whom the controllers wait, for how long, and the key that sets it
 	UnreadExpired // Count=messages, Text=group and topic: retention has deleted them before they were consumed
 
+	FiltersDiffer // Text=the group, the topic and two members: they skip each other's messages
+
 	numKinds
 )
 
@@ -147,6 +149,7 @@ var names = [numKinds]string{
 	AcksRaised:        "AcksRaised",
 	RefusedUnseen:     "RefusedUnseen",
 	ClientIDShared:    "ClientIDShared",
+	FiltersDiffer:     "FiltersDiffer",
 	CommitRefused:     "CommitRefused",
 	RecordOutdated:    "RecordOutdated",
 	WritesWait:        "WritesWait",

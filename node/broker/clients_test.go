@@ -8,6 +8,7 @@ import (
 
 	"lockstep/node"
 	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/internal/unseen"
 	"lockstep/node/wire"
 )
 
@@ -157,6 +158,27 @@ func TestHeartbeatV2(t *testing.T) {
 	if beat(78, true) != "true" {
 		t.Error("another fingerprint is taken for the known one")
 	}
+}
+
+// The Java client sends its subscriptions again only after an answer with code 0.
+func TestLightHeartbeatAtALimitIsAskedForItsSubscriptions(t *testing.T) {
+	o := benchOptions()
+	o.MaxClients = 2
+	h := newBench(t, o)
+	h.topic("T", 1)
+	h.ok(h.send("T", 0, "a", "x"))
+	h.ok(h.heartbeat(2, "other", "third"))
+	beat := func(subs ...wire.SubscriptionData) *wire.Frame {
+		d := wire.HeartbeatData{ClientID: "java", HeartbeatFingerprint: 7, WithoutSub: subs == nil,
+			ConsumerDataSet: []wire.ConsumerData{{GroupName: "first", Subscriptions: subs}, {GroupName: "second", Subscriptions: subs}}}
+		return h.call(wire.ReqHeartbeat, nil, wire.MarshalBody(d))
+	}
+	if extInt(t, h.ok(beat()), "IS_SUB_CHANGE") != "true" {
+		t.Fatal("the client is not asked for its subscriptions")
+	}
+	h.wantReported(unseen.Heartbeat, "maxClients")
+	h.want(beat(sub("T", "*", 1)), wire.CodeSystemBusy, "second")
+	h.ok(h.call(wire.ReqPull, &wire.PullRequest{ConsumerGroup: "first", Topic: "T", MaxMsgNums: 1, SubVersion: 1}, nil))
 }
 
 // TestHeartbeatRefused: a heartbeat that names no client registers nothing at all.

@@ -25,7 +25,7 @@ func (b *Broker) serveNotices(_ node.Now, s node.SessionID, f *wire.Frame) {
 	for _, group := range b.consume.GroupsWithSharedIDs() {
 		warnings = append(warnings, sharedIDWarning(group))
 	}
-	b.answerNotices(s, f, "", warnings)
+	b.answerNotices(s, f, "", append(warnings, b.consume.FilterWarnings()...))
 }
 
 // serveGroupNotices answers with what concerns one consumer group.
@@ -41,6 +41,9 @@ func (b *Broker) serveGroupNotices(_ node.Now, s node.SessionID, f *wire.Frame) 
 	var warnings []string
 	if b.consume.SharesID(h.ConsumerGroup) {
 		warnings = []string{sharedIDWarning(h.ConsumerGroup)}
+	}
+	if warning := b.consume.FilterWarning(h.ConsumerGroup); warning != "" {
+		warnings = append(warnings, warning)
 	}
 	b.answerNotices(s, f, strings.Clone(h.ConsumerGroup), warnings)
 }

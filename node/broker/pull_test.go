@@ -7,7 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"lockstep/internal/feature"
 	"lockstep/node"
+	"lockstep/node/broker/internal/authority"
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/wire"
@@ -143,7 +145,7 @@ func TestPullQueueWait(t *testing.T) {
 func TestPullLimits(t *testing.T) {
 	for _, cold := range []bool{false, true} {
 		o := benchOptions()
-		o.MappedFileSizeCommitLog, o.MaxTransferBytesOnMessageInDisk = 8<<20, 64<<10
+		o.MappedFileSizeCommitLog, o.MaxTransferBytesOnMessageInMemory = 8<<20, 64<<10
 		h := newBench(t, o)
 		h.topic("T", 1)
 		for i := range 50 {
@@ -162,7 +164,7 @@ func TestPullLimits(t *testing.T) {
 			}
 			return len(bodies(t, f))
 		}
-		byBytes := map[bool]int{false: 256 / 20, true: 64 / 20}[cold]
+		byBytes := map[bool]int{false: 64 / 20, true: 256 / 20}[cold]
 		if got := count(func(p *wire.PullRequest) {}); got != byBytes {
 			t.Errorf("cold %v: %d messages, want %d by bytes", cold, got, byBytes)
 		}
@@ -173,6 +175,39 @@ func TestPullLimits(t *testing.T) {
 		}
 		if got := count(func(p *wire.PullRequest) { p.MaxMsgBytes = 10 }); got != 1 {
 			t.Errorf("cold %v: %d messages for maxMsgBytes 10, want 1", cold, got)
+		}
+	}
+}
+
+func TestRecentPullFromDiskTakesTheLargerOfEachLimit(t *testing.T) {
+	for name, c := range map[string]struct {
+		tune       func(*Options)
+		size, want int
+	}{
+		"defaults":        {func(*Options) {}, 10, 32},
+		"count in memory": {func(o *Options) { o.MaxTransferCountOnMessageInMemory = 200 }, 10, 60},
+		"count on disk":   {func(o *Options) { o.MaxTransferCountOnMessageInDisk = 50 }, 10, 50},
+		"bytes in memory": {func(o *Options) { o.MaxTransferBytesOnMessageInMemory = 512 << 10 }, 20 << 10, 512 / 20},
+		"one of each": {func(o *Options) {
+			o.MaxTransferCountOnMessageInMemory, o.MaxTransferBytesOnMessageInMemory = 40, 1
+		}, 10, 40},
+	} {
+		o := benchOptions()
+		o.MappedFileSizeCommitLog = 8 << 20
+		c.tune(&o)
+		h := newBench(t, o)
+		h.b.link.BelieveAnswer(authority.View{Level: feature.Supported})
+		h.topic("T", 1)
+		for range 70 {
+			h.ok(h.send("T", 0, "a", strings.Repeat("x", c.size)))
+		}
+		h.cool()
+		for _, filter := range [][2]string{{wire.ExpressionTag, "*"}, {wire.ExpressionTag, "a"}, {wire.ExpressionSQL92, "TAGS = 'a'"}} {
+			p := pullHeader("T", 0, 0, filter[1])
+			p.MaxMsgNums, p.ExpressionType = 60, filter[0]
+			if got := len(bodies(t, h.ok(h.call(wire.ReqPull, p, nil)))); got != c.want {
+				t.Errorf("%s, filter %s: %d messages, want %d", name, filter[1], got, c.want)
+			}
 		}
 	}
 }

@@ -63,11 +63,12 @@ type ServiceOptions struct {
 	// message always fits.
 	MaxTransferBytesOnMessageInMemory int `key:"maxTransferBytesOnMessageInMemory"`
 	// MaxTransferBytesOnMessageInDisk bounds the bytes of a pull answered from disk. The first
-	// message always fits.
+	// message always fits. Within 1 GiB of the log's end, a larger limit for memory counts instead.
 	MaxTransferBytesOnMessageInDisk int `key:"maxTransferBytesOnMessageInDisk"`
 	// MaxTransferCountOnMessageInMemory bounds the messages of a pull answered from memory.
 	MaxTransferCountOnMessageInMemory int `key:"maxTransferCountOnMessageInMemory"`
-	// MaxTransferCountOnMessageInDisk bounds the messages of a pull answered from disk.
+	// MaxTransferCountOnMessageInDisk bounds the messages of a pull answered from disk. Within 1 GiB of
+	// the log's end, a larger limit for memory counts instead.
 	MaxTransferCountOnMessageInDisk int `key:"maxTransferCountOnMessageInDisk"`
 	// YoungTopicBytes: a group without an offset starts a queue at 0 while the
 	// queue's first message lies within this many bytes of the log's end (code 14).

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"lockstep/internal/event"
 	"lockstep/node"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/names"
@@ -30,8 +31,8 @@ type clientTable struct {
 	isChanged map[string]bool
 	// orphaned are groups that members have left since the last Settle.
 	orphaned []string
-	// shared are the warnings about clients with one id that have yet to be logged.
-	shared []string
+	// warnings have yet to be logged.
+	warnings []event.Event
 }
 
 // registration is one membership of a session.
@@ -54,6 +55,7 @@ type member struct {
 	fingerprint int64             // of its subscriptions, heartbeat version 2; 0 unknown
 	subs        []subscriptionRow // of a consumer
 	twins       twins             // other connections with this id
+	differsIn   string            // a topic for which the member before it has another filter, or ""
 }
 
 // members are kept in order of their client ids.
@@ -79,6 +81,8 @@ type consumerGroup struct {
 	left        map[string]bool // the ids that have left since the last Settle
 	bytes       int             // of subs, as the table has charged them
 	anyMember   map[string]bool // the topics of all members; nil until it is needed after a change
+	// filtersDiffer is set while a member has differsIn. It is logged when it becomes set.
+	filtersDiffer bool
 }
 
 // subscription is one topic of a group.
@@ -264,6 +268,7 @@ func (t *clientTable) leave(r registration, s node.SessionID) {
 		return
 	}
 	g.anyMember = nil
+	t.compareFilters(g, r)
 	if g.left == nil {
 		g.left, t.orphaned = map[string]bool{}, append(t.orphaned, r.group)
 	}

@@ -49,6 +49,8 @@ type heartbeat struct {
 
 // ServeHeartbeat answers code 34. A group that cannot exist and a topic that cannot are skipped with
 // code 0, as in RocketMQ. If something finds no room, the answer is code 2, and the rest is registered.
+// A light heartbeat gets code 0 all the same if the broker lacks its subscriptions. The Java client sends
+// them only after that code, and none of its groups could pull until then. The full form then gets code 2.
 func (cs *Service) ServeHeartbeat(now node.Now, s node.SessionID, f *wire.Frame) {
 	p, prepared := f.Prepared.(*preparedHeartbeat)
 	if !prepared {
@@ -68,11 +70,15 @@ func (cs *Service) ServeHeartbeat(now node.Now, s node.SessionID, f *wire.Frame)
 		version: f.Head.Version, seen: now.Mono, fingerprint: data.HeartbeatFingerprint}
 	h.sender.twins.replace = data.Roaming || cs.clients.count >= cs.o.MaxClients
 	h.enterAll(data, p.consumers)
-	cs.warnOfTwins()
 	cs.clients.scanAt(now.Mono.Add(cs.o.ClientExpiry))
 	if h.noRoom != "" {
-		cs.env.Reject(s, f, wire.CodeSystemBusy, "[OVERLOAD]system busy: "+h.noRoom)
-		return
+		remark := "[OVERLOAD]system busy: " + h.noRoom
+		needsFullForm := h.withoutSub && h.subChange && data.HeartbeatFingerprint != 0
+		if !needsFullForm {
+			cs.env.Reject(s, f, wire.CodeSystemBusy, remark)
+			return
+		}
+		cs.env.LeftOut(unseen.Heartbeat, wire.CodeSystemBusy, remark)
 	}
 	cs.env.ReplyOK(s, f, &wire.ClientHeartbeatResponse{HeartbeatV2: true, SubChange: h.subChange})
 }
@@ -143,6 +149,7 @@ func (h *heartbeat) enterConsumer(d *wire.ConsumerData, sent subscriptionList) {
 	if t.enter(&g.members, m, r) {
 		t.change(r.group)
 	}
+	t.compareFilters(g, r)
 }
 
 // keepSubscriptions gives a member the subscriptions that it has, because it has sent none or its new

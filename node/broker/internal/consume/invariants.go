@@ -31,12 +31,29 @@ func (cs *Service) checkClients() {
 		})
 	}
 	for name, g := range t.consumers { // tidy:unordered only sums are made
+		g.checkFilters(name)
 		check(name, g.members)
 	}
 	for name, g := range t.producers { // tidy:unordered only sums are made
 		check(name, g.members)
 	}
 	invariant.That(count == t.count && (count > 0 || t.bytes == 0), "the groups have %d members; counted are %d with %d bytes", count, t.count, t.bytes)
+}
+
+// checkFilters compares the members' filters again.
+func (g *consumerGroup) checkFilters(name string) {
+	var previous []subscriptionRow
+	differ := false
+	for i := range g.members {
+		m := &g.members[i]
+		differs := differingTopic(previous, m.subs) != ""
+		invariant.That(differs == (m.differsIn != ""), "the filters of %s in %s were not compared after a change", m.clientID, name)
+		differ = differ || differs
+		if len(m.subs) > 0 {
+			previous = m.subs
+		}
+	}
+	invariant.That(differ == g.filtersDiffer, "group %s is noted wrongly as having different filters, or equal ones", name)
 }
 
 // checkLocks counts the locks again, and asserts that a successor would give each to its present owner.

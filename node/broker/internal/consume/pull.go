@@ -24,6 +24,7 @@ type pullQuery struct {
 	opaque    int32
 	sealed    bool
 	waited    bool        // it has waited since its checks: for a message, for its turn or for the disk
+	recent    bool        // a read has shown that it begins within recentLogBytes of the log's end
 	user      wire.Caller // nil without authentication
 	broadcast bool        // it relies on the subscription of a broadcasting group
 	group     string

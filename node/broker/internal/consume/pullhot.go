@@ -27,7 +27,7 @@ func (cs *Service) pullHot(que *commitlog.Queue, q *pullQuery) (out pullOutcome,
 		}
 		return out, out.next > q.offset
 	}
-	limits := cs.limits(q, cs.o.MaxTransferCountOnMessageInMemory, cs.o.MaxTransferBytesOnMessageInMemory)
+	limits := cs.memoryLimits(q)
 	end := min(cs.log.Visible(que), q.offset+names.MaxScanEntries)
 	var usual [32][]byte
 	next, records, size := q.offset, usual[:0], 0
@@ -78,17 +78,6 @@ func appendRecord(body, record []byte, size int) []byte {
 	return append(body, record...)
 }
 
-// pullLimits bound one answer; the first message always fits.
-type pullLimits struct{ msgs, bytes int }
-
-func (cs *Service) limits(q *pullQuery, msgs, bytes int) pullLimits {
-	l := pullLimits{msgs: min(q.maxMsgs, msgs, cs.o.MaxMsgsNumBatch), bytes: min(bytes, names.MaxPullAnswerBytes)}
-	if q.maxBytes > 0 {
-		l.bytes = min(l.bytes, q.maxBytes)
-	}
-	return l
-}
-
 // pullCold asks the disk.
 func (cs *Service) pullCold(que *commitlog.Queue, q *pullQuery) {
 	if !cs.env.Budget.MayRead(q.group, cs.log.ReadsWaiting()) {
@@ -103,12 +92,15 @@ func (cs *Service) pullCold(que *commitlog.Queue, q *pullQuery) {
 		cs.selectCold(que, q)
 		return
 	}
-	limits := cs.limits(q, cs.o.MaxTransferCountOnMessageInDisk, cs.o.MaxTransferBytesOnMessageInDisk)
+	limits := cs.diskLimits(q, q.recent)
 	// The disk knows confirm, not which messages of a retry topic still rest.
-	limits.msgs = int(min(int64(limits.msgs), cs.log.Visible(que)-q.offset))
-	args := storage.PullArgs{Topic: q.key.Topic, Queue: q.key.ID, Offset: q.offset, MaxMsgs: limits.msgs,
+	msgs := int(min(int64(limits.msgs), cs.log.Visible(que)-q.offset))
+	args := storage.PullArgs{Topic: q.key.Topic, Queue: q.key.ID, Offset: q.offset, MaxMsgs: msgs,
 		MaxBytes: limits.bytes, Limit: cs.log.Confirm(), Tags: q.filter.tags}
 	cs.readCold(q, args, func(cold *coldPull, r storage.Result) int {
+		if cs.readsAgain(&cold.query, &r, limits, cs.diskLimits(&cold.query, true)) {
+			return budget.Answer
+		}
 		cold.recycle = true
 		cold.done(cs, cs.env.Now, r)
 		return budget.Answer + len(r.Bytes)

@@ -15,7 +15,7 @@ const (
 	// selectorBudget bounds the evaluation of one pull, in units of Selector.Cost, because it runs
 	// in the broker's loop. The first message is always evaluated.
 	selectorBudget = 1 << 20
-	// selectorReadBytes is what a filtered pull reads from disk.
+	// selectorReadBytes is what a filtered pull reads from disk, unless it is recent and may be larger than other pulls from disk.
 	selectorReadBytes = 128 << 10
 )
 
@@ -85,7 +85,7 @@ func newSelection(q *pullQuery, from int64, limits pullLimits) selection {
 
 // selectHot filters the visible messages that are in memory.
 func (cs *Service) selectHot(que *commitlog.Queue, q *pullQuery, from int64) pullOutcome {
-	s := newSelection(q, from, cs.limits(q, cs.o.MaxTransferCountOnMessageInMemory, cs.o.MaxTransferBytesOnMessageInMemory))
+	s := newSelection(q, from, cs.memoryLimits(q))
 	for off := from; off < cs.log.Visible(que); off++ {
 		if e, hot := que.Entry(off); !hot || !s.offer(cs.log.Hot(e.Log, e.Size)) {
 			break
@@ -103,9 +103,20 @@ func (cs *Service) selectorWakes(p *heldPull, que *commitlog.Queue) (wakes bool,
 
 // selectCold serves a pull with an SQL92 expression from disk.
 func (cs *Service) selectCold(que *commitlog.Queue, q *pullQuery) {
+	read := pullLimits{msgs: names.MaxScanEntries, bytes: selectorReadBytes}
+	recentRead := read
+	if raised := cs.diskLimits(q, true).bytes; raised > cs.diskLimits(q, false).bytes {
+		recentRead.bytes = max(read.bytes, raised)
+	}
+	if q.recent {
+		read = recentRead
+	}
 	args := storage.PullArgs{Topic: q.key.Topic, Queue: q.key.ID, Offset: q.offset, Limit: cs.log.Confirm(),
-		MaxMsgs: int(min(cs.log.Visible(que)-q.offset, names.MaxScanEntries)), MaxBytes: selectorReadBytes}
+		MaxMsgs: int(min(cs.log.Visible(que)-q.offset, names.MaxScanEntries)), MaxBytes: read.bytes}
 	cs.readCold(q, args, func(cold *coldPull, r storage.Result) int {
+		if cs.readsAgain(&cold.query, &r, read, recentRead) {
+			return budget.Answer
+		}
 		work := budget.Answer + len(r.Bytes)
 		if r.Err == nil && r.Pull.Matched > 0 {
 			work += cs.selectRead(&cold.query, &r)
@@ -117,7 +128,7 @@ func (cs *Service) selectCold(que *commitlog.Queue, q *pullQuery) {
 
 // selectRead reduces what the disk returned to the selected messages.
 func (cs *Service) selectRead(q *pullQuery, r *storage.Result) (cost int) {
-	s := newSelection(q, q.offset, cs.limits(q, cs.o.MaxTransferCountOnMessageInDisk, cs.o.MaxTransferBytesOnMessageInDisk))
+	s := newSelection(q, q.offset, cs.diskLimits(q, beginsRecently(r, cs.log.End())))
 	for rest := r.Bytes; s.offer(commitlog.FirstRecord(rest)); {
 		rest = rest[len(commitlog.FirstRecord(rest)):]
 	}

@@ -64,6 +64,10 @@ func (cs *Service) Settle(now node.Now) {
 	if now.Mono >= cs.calls.deadline() {
 		cs.failCalls(0)
 	}
+	for _, warning := range cs.clients.warnings {
+		cs.env.Emit(warning)
+	}
+	cs.clients.warnings = nil
 	cs.clients.adoptOrphans()
 	if len(cs.clients.changed) > 0 {
 		cs.notifyChanged()

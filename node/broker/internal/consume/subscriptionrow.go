@@ -18,7 +18,8 @@ type subscriptionRow struct {
 	ExpressionType string
 	SubVersion     int64
 	// tags are those of the client's tagsSet, joined by tagSeparator.
-	tags string
+	tags   string
+	digest filterDigest
 }
 
 const tagSeparator = "||"
@@ -29,6 +30,7 @@ func rowOf(d *wire.SubscriptionData) subscriptionRow {
 	if row.tags == row.SubString {
 		row.tags = row.SubString // The two share their memory.
 	}
+	row.digest = digestOf(&row)
 	return row
 }
 

@@ -52,8 +52,9 @@ func (t *clientTable) takeTurn(current *member, next member, r registration) (kn
 	}
 	if known && !all.warned && !r.producer {
 		all.warned = true
-		t.shared = append(t.shared, fmt.Sprintf("consumers of group %s at %s and %s have the client id %s, so they read the same queues: "+
-			"give each its own instanceName", r.group, previous.addr, next.addr, names.QuoteShort(r.clientID)))
+		text := fmt.Sprintf("consumers of group %s at %s and %s have the client id %s, so they read the same queues: "+
+			"give each its own instanceName", r.group, previous.addr, next.addr, names.QuoteShort(r.clientID))
+		t.warnings = append(t.warnings, event.Event{Kind: event.ClientIDShared, Text: text})
 	}
 	next.twins = all
 	*current = next
@@ -93,14 +94,6 @@ func (t *clientTable) dropLingering(r registration, s node.SessionID) {
 		t.leave(r, old.session)
 		t.forget(old.session, r)
 	}
-}
-
-// warnOfTwins logs the shared ids that a heartbeat has revealed.
-func (cs *Service) warnOfTwins() {
-	for _, text := range cs.clients.shared {
-		cs.env.Emit(event.Event{Kind: event.ClientIDShared, Text: text})
-	}
-	cs.clients.shared = nil
 }
 
 // SharesID reports whether two members of a consumer group are known to have one client id.

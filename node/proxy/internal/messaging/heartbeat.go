@@ -18,7 +18,7 @@ const (
 	// a KiB, fewRegistered takes the place of maxRegistered.
 	maxEntriesInAll = 1 << 17
 	fewRegistered   = 16
-	// maxShownFilter bounds a filter in a heartbeat, where it only informs admin tools.
+	// maxShownFilter bounds a filter in a heartbeat, where it only informs admin tools and the warning about different filters.
 	maxShownFilter = 256
 	// releaseTime is how long a terminated client's auto-renewed messages stay invisible.
 	releaseTime = time.Second
@@ -55,12 +55,16 @@ func (r *registration) stream() *call {
 
 func (r *registration) consumes(group, topic string, filter *pb.FilterExpression) {
 	r.group = group
-	if len(r.subscriptions) < r.limit && !slices.ContainsFunc(r.subscriptions, func(d wire.SubscriptionData) bool { return d.Topic == topic }) {
-		kind, expression := filterOf(filter)
-		if len(expression) > maxShownFilter {
-			kind, expression = filterOf(nil)
-		}
-		r.subscriptions = append(r.subscriptions, wire.SubscriptionData{Topic: topic, SubString: expression, ExpressionType: kind})
+	kind, expression := filterOf(filter)
+	if len(expression) > maxShownFilter {
+		kind, expression = filterOf(nil)
+	}
+	latest := wire.SubscriptionData{Topic: topic, SubString: expression, ExpressionType: kind}
+	switch i := slices.IndexFunc(r.subscriptions, func(d wire.SubscriptionData) bool { return d.Topic == topic }); {
+	case i >= 0:
+		r.subscriptions[i] = latest
+	case len(r.subscriptions) < r.limit:
+		r.subscriptions = append(r.subscriptions, latest)
 	}
 }
 
