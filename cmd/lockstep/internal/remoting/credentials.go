@@ -11,6 +11,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -153,10 +154,12 @@ func (c *Client) StartHost(o host.Options) (*host.Node, error) {
 	}
 	signer := as.signer()
 	o.OnSend = func(_ node.SessionID, f *wire.Frame) { signer.Sign(f) }
-	if as.TLS != nil {
-		o.Dial = func(ctx context.Context, _ wire.Link, addr string) (net.Conn, error) {
-			return c.WithTimeout(host.DialTimeout).connect(ctx, as, addr)
+	o.Dial = func(ctx context.Context, _ wire.Link, addr string) (net.Conn, error) {
+		conn, err := c.WithTimeout(host.DialTimeout).connect(ctx, as, addr)
+		if err == nil && slices.Contains(c.Namesrvs(), addr) {
+			conn = lookupConn{conn}
 		}
+		return conn, err
 	}
 	return host.Start(o)
 }

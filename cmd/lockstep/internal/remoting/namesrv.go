@@ -1,6 +1,7 @@
 package remoting
 
 import (
+	"net"
 	"slices"
 	"time"
 
@@ -13,6 +14,10 @@ const (
 	// secondOpinion is how long the others get to contradict a name server that lacks what was asked for.
 	secondOpinion = time.Second
 )
+
+// lookupConn is a client machine's connection to a name server. It has no CloseWrite, so a stopping host
+// closes it without waiting for the peer, which may be silent. Only queries can be lost that way.
+type lookupConn struct{ net.Conn }
 
 // namesrvAnswer is the result of a call to the name server with that index.
 type namesrvAnswer struct {
