@@ -23,7 +23,8 @@ type topicGuard struct {
 
 func (g *topicGuard) flags(c *cobra.Command) {
 	c.Flags().BoolVar(&g.acceptLoss, "accept-loss", false, "go ahead although the keys of a FIFO topic can lose their order")
-	c.Flags().StringSliceVar(&g.accepted, "accept-difference", nil, "extend the topic to a broker group that lacks a user or its Deny rule: `user:NAME` or rules:NAME")
+	c.Flags().StringSliceVar(&g.accepted, "accept-difference", nil,
+		"extend the topic to a broker group that lacks a user or its Deny rule: `user:NAME` or rules:NAME")
 }
 
 func (g *topicGuard) consent(risk string) error {

@@ -38,15 +38,30 @@ func (p *Peer) Call(request wire.Frame) (f wire.Frame, err error) {
 
 // CallAll is Conn.CallAll, but returns no answers if the connection fails.
 func (p *Peer) CallAll(requests []wire.Frame) ([]Answer, error) {
+	return p.callAll(requests, pipelineDepth)
+}
+
+// commitDepth bounds the outstanding commits. Their answers are small, so the broker never waits for them to be read.
+const commitDepth = 2048
+
+// CommitAll is CallAll for commits of offsets. A broker collects those for a while before it answers, so many must be outstanding.
+func (p *Peer) CommitAll(requests []wire.Frame) ([]Answer, error) {
+	return p.callAll(requests, commitDepth)
+}
+
+func (p *Peer) callAll(requests []wire.Frame, depth int) ([]Answer, error) {
 	if len(requests) == 0 {
 		return nil, nil
 	}
-	f, err := p.Call(requests[0])
-	if err != nil && !Answered(err) {
-		return nil, err
+	var answers []Answer
+	if p.conn == nil { // Conn.CallAll needs a Call first
+		f, err := p.Call(requests[0])
+		if err != nil && !Answered(err) {
+			return nil, err
+		}
+		answers, requests = []Answer{{f, err}}, requests[1:]
 	}
-	answers := []Answer{{f, err}}
-	rest, err := p.conn.CallAll(requests[1:])
+	rest, err := p.conn.callAll(requests, depth)
 	if err != nil {
 		return nil, p.failed(err)
 	}

@@ -22,11 +22,15 @@ type Answer struct {
 // fails, that error is returned, and it is also the answer to each request that has none.
 // A Call must have come first, which finds out whether the server takes sealed requests.
 func (c *Conn) CallAll(requests []wire.Frame) ([]Answer, error) {
+	return c.callAll(requests, pipelineDepth)
+}
+
+func (c *Conn) callAll(requests []wire.Frame, depth int) ([]Answer, error) {
 	answers := make([]Answer, len(requests))
 	arrived := make([]bool, len(requests))
 	var err error
-	for from := 0; from < len(requests) && err == nil; from += pipelineDepth {
-		to := min(from+pipelineDepth, len(requests))
+	for from := 0; from < len(requests) && err == nil; from += depth {
+		to := min(from+depth, len(requests))
 		err = c.exchange(slices.Clone(requests[from:to]), answers[from:to], arrived[from:to])
 	}
 	for i := range answers {
@@ -38,7 +42,7 @@ func (c *Conn) CallAll(requests []wire.Frame) ([]Answer, error) {
 }
 
 func (c *Conn) exchange(requests []wire.Frame, answers []Answer, arrived []bool) error {
-	first := c.opaque + 1
+	first, missing := c.opaque+1, len(requests)
 	for i := range requests {
 		c.opaque++
 		requests[i].Head.Opaque = c.opaque
@@ -51,10 +55,11 @@ func (c *Conn) exchange(requests []wire.Frame, answers []Answer, arrived []bool)
 		if err != nil {
 			return err
 		}
-		if i := int(f.Head.Opaque - first); i >= 0 && i < len(requests) {
+		if i := int(f.Head.Opaque - first); i >= 0 && i < len(requests) && !arrived[i] {
+			missing--
 			answers[i], arrived[i] = Answer{f, failure(requests[i].Head.Code, &f.Head)}, true
 		}
-		if !slices.Contains(arrived, false) {
+		if missing == 0 {
 			return nil
 		}
 	}

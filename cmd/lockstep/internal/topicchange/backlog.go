@@ -19,35 +19,57 @@ func (g Group) queues(topic string) (map[int32]wire.TopicOffset, error) {
 	return queues, err
 }
 
-// progress returns a consumer group's offsets in a topic, or with "" in all of its topics.
-func (g Group) progress(reader, topic string) (wire.ConsumeStats, error) {
-	header := wire.ConsumeStatsRequest{ConsumerGroup: reader, Topic: topic, TopicList: topic}
-	return remoting.Body[wire.ConsumeStats](g.Master.Call(wire.NewRequest(wire.ReqGetConsumeStats, 0, header, nil)))
+// progressRequest asks for a consumer group's offsets in a topic, or with "" in all of its topics.
+func progressRequest(reader, topic string) wire.Frame {
+	return wire.NewRequest(wire.ReqGetConsumeStats, 0, wire.ConsumeStatsRequest{ConsumerGroup: reader, Topic: topic, TopicList: topic}, nil)
 }
 
-// topicsOf returns the users' topics in which a consumer group has offsets.
-func (g Group) topicsOf(reader string, state *compare.State) (map[string]bool, error) {
-	list, err := remoting.Body[wire.TopicList](g.Master.Call(wire.NewRequest(wire.ReqTopicsByConsumer, 0, wire.GroupConfigRequest{Group: reader}, nil)))
-	if remoting.Unsupported(err) { // by Lockstep before 0.6.0
-		var stats wire.ConsumeStats
-		stats, err = g.progress(reader, "")
-		for q := range stats.OffsetTable {
-			list.TopicList = append(list.TopicList, q.Topic)
-		}
+// askEach pipelines one request for each of some consumer groups, of which there may be thousands.
+func (g Group) askEach(names []string, request func(name string) wire.Frame) ([]remoting.Answer, error) {
+	requests := make([]wire.Frame, len(names))
+	for i, name := range names {
+		requests[i] = request(name)
 	}
-	topics := map[string]bool{}
-	for _, topic := range list.TopicList {
-		if state.UserTopic(topic) {
-			topics[topic] = true
+	return g.Master.CallAll(requests)
+}
+
+// topicsRead is the users' topics in which a consumer group has offsets, or why the broker does not tell.
+type topicsRead struct {
+	topics []string
+	err    error
+}
+
+// readTopicsOf asks for the topics of those consumer groups for which the command has not asked yet.
+func (g Group) readTopicsOf(names []string, state *compare.State) error {
+	names = slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		_, known := g.topicsOf[name]
+		return known
+	})
+	answers, err := g.askEach(names, func(name string) wire.Frame {
+		return wire.NewRequest(wire.ReqTopicsByConsumer, 0, wire.GroupConfigRequest{Group: name}, nil)
+	})
+	for i, a := range answers {
+		list, err := remoting.Body[wire.TopicList](a.Frame, a.Err)
+		if remoting.Unsupported(err) { // by Lockstep before 0.6.0
+			var stats wire.ConsumeStats
+			stats, err = remoting.Body[wire.ConsumeStats](g.Master.Call(progressRequest(names[i], "")))
+			for q := range stats.OffsetTable {
+				list.TopicList = append(list.TopicList, q.Topic)
+			}
 		}
+		if err != nil && !remoting.Answered(err) {
+			return err
+		}
+		others := func(topic string) bool { return !state.UserTopic(topic) }
+		g.topicsOf[names[i]] = topicsRead{slices.DeleteFunc(list.TopicList, others), err}
 	}
-	return topics, err
+	return err
 }
 
 // commits reports whether a consumer group keeps offsets on the broker. In doubt it gets start offsets, with which it misses nothing.
 // The statistics of earlier releases omit a group while only broadcasting members are connected, so its offsets in the topic are asked for too.
-func (g Group) commits(reader string, topic wire.TopicConfig, state *compare.State) bool {
-	if topics, err := g.topicsOf(reader, state); err != nil || len(topics) > 0 {
+func (g Group) commits(reader string, topic wire.TopicConfig) bool {
+	if read := g.topicsOf[reader]; read.err != nil || len(read.topics) > 0 {
 		return true
 	}
 	var queries []wire.Frame
@@ -100,9 +122,18 @@ func (g Group) measure(topic string, b *Backlog, fifo map[string]bool) error {
 	if err != nil {
 		return err
 	}
-	for _, reader := range readers {
-		request := wire.NewRequest(wire.ReqGetGroupConfig, 0, wire.GroupConfigRequest{Group: reader}, nil)
-		config, err := remoting.Body[wire.SubscriptionGroupConfig](g.Master.Call(request))
+	configs, err := g.askEach(readers, func(name string) wire.Frame {
+		return wire.NewRequest(wire.ReqGetGroupConfig, 0, wire.GroupConfigRequest{Group: name}, nil)
+	})
+	if err != nil {
+		return err
+	}
+	progress, err := g.askEach(readers, func(name string) wire.Frame { return progressRequest(name, topic) })
+	if err != nil {
+		return err
+	}
+	for i, reader := range readers {
+		config, err := remoting.Body[wire.SubscriptionGroupConfig](configs[i].Frame, configs[i].Err)
 		if remoting.HasCode(err, wire.CodeGroupNotExist) {
 			continue
 		}
@@ -110,7 +141,7 @@ func (g Group) measure(topic string, b *Backlog, fifo map[string]bool) error {
 			return err
 		}
 		fifo[reader] = fifo[reader] || config.ConsumeMessageOrderly
-		stats, err := g.progress(reader, topic)
+		stats, err := remoting.Body[wire.ConsumeStats](progress[i].Frame, progress[i].Err)
 		switch {
 		case remoting.Denied(err):
 			b.Hidden[reader] = true

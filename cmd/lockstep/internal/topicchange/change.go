@@ -34,6 +34,8 @@ type Group struct {
 	Cluster, Name string
 	Master        *remoting.Peer // nil if it has none
 	Selected      bool           // the command changes it
+
+	topicsOf map[string]topicsRead // by consumer group, as far as readTopicsOf has asked
 }
 
 // Change is one command's work on a topic. Read comes first.
@@ -66,7 +68,8 @@ func (c *Change) Close() {
 func (c *Change) Read() error {
 	c.Stored, c.Unfinished, c.unknown = Layout{}, Layout{}, map[string]error{}
 	c.states = map[string]stateRead{}
-	for _, g := range c.Groups {
+	for i, g := range c.Groups {
+		c.Groups[i].topicsOf = map[string]topicsRead{}
 		config, found, err := g.topic(c.Topic)
 		switch {
 		case err != nil && g.Selected:

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"lockstep/cmd/lockstep/internal/compare"
-	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/node/wire"
 )
 
@@ -138,31 +137,31 @@ func (c *Change) addReaders(e *extension, donor Group) error {
 		return err
 	}
 	readers, err := donor.readers(c.Topic)
+	if err == nil {
+		err = donor.readTopicsOf(readers, from)
+	}
+	if err != nil {
+		return err
+	}
 	for _, name := range readers {
 		e.readers[name] = true
-		e.commits[name] = e.commits[name] || donor.commits(name, c.Stored[donor.Name], from)
+		e.commits[name] = e.commits[name] || donor.commits(name, c.Stored[donor.Name])
 	}
-	return err
+	return nil
 }
 
 // inherit adds one donor's consumer groups and modes to an extension.
 func (c *Change) inherit(e *extension, donor Group, from *compare.State) error {
-	for name, config := range from.Groups {
-		if compare.SystemGroup(name) || c.Accepted.Has(compare.Difference{Kind: compare.KindGroup, Name: name}) {
-			continue
-		}
-		copies, err := e.lacks(config)
-		if err == nil && copies {
-			copies, err = e.needs(config, donor, from)
-		}
-		switch {
-		case err == nil && copies:
+	absent, err := c.absentGroups(e, from)
+	if err == nil {
+		err = donor.readTopicsOf(absent, from)
+	}
+	if err != nil {
+		return err
+	}
+	for _, name := range absent {
+		if config := from.Groups[name]; e.needs(config, donor, from) {
 			e.state.Groups[name], e.copies[name] = config, true
-		case err == nil:
-		case !remoting.Answered(err):
-			return err
-		case e.readers[name]: // checkDifferences names any other, if it matters
-			e.skips.add(name, err)
 		}
 	}
 	if err := c.checkDifferences(from, e); err != nil {
@@ -180,34 +179,47 @@ func (c *Change) inherit(e *extension, donor Group, from *compare.State) error {
 	return nil
 }
 
-// lacks reports whether a donor's consumer group is absent. Clients send heartbeats to brokers that have
+// absentGroups lists the donor's consumer groups that a group lacks. Clients send heartbeats to brokers that have
 // none of their topics, so a consumer group with the defaults that has read nothing here counts as absent.
-func (e *extension) lacks(config wire.SubscriptionGroupConfig) (bool, error) {
-	own, exists := e.state.Groups[config.GroupName]
-	if !exists || !compare.HasDefaults(own) || compare.HasDefaults(config) {
-		return !exists, nil
+func (c *Change) absentGroups(e *extension, from *compare.State) (absent []string, err error) {
+	var plain []string // they have the defaults here, and other settings on the donor
+	for name, config := range from.Groups {
+		own, exists := e.state.Groups[name]
+		switch {
+		case compare.SystemGroup(name), c.Accepted.Has(compare.Difference{Kind: compare.KindGroup, Name: name}):
+		case !exists:
+			absent = append(absent, name)
+		case compare.HasDefaults(own) && !compare.HasDefaults(config):
+			plain = append(plain, name)
+		}
 	}
-	topics, err := e.topicsOf(config.GroupName, e.state)
-	if !e.holds {
-		delete(topics, e.config.TopicName) // an interrupted attempt may have left start offsets
+	if err := e.readTopicsOf(plain, e.state); err != nil {
+		return nil, err
 	}
-	return len(topics) == 0, err
+	used := func(topic string) bool { return e.holds || topic != c.Topic } // an interrupted attempt may have left start offsets
+	for _, name := range plain {
+		// One that the broker does not show stays as it is, and checkDifferences names it.
+		if read := e.topicsOf[name]; read.err == nil && !slices.ContainsFunc(read.topics, used) {
+			absent = append(absent, name)
+		}
+	}
+	return absent, nil
 }
 
 // needs reports whether an absent consumer group is worth copying. A copy without offsets has a price: when the
 // broker group is retired, the drain cannot tell it from a consumer that keeps its own offsets, and asks the operator.
-func (e *extension) needs(config wire.SubscriptionGroupConfig, donor Group, from *compare.State) (bool, error) {
+func (e *extension) needs(config wire.SubscriptionGroupConfig, donor Group, from *compare.State) bool {
 	name := config.GroupName
 	_, hasMode := from.Modes[e.config.TopicName][name]
 	automatic := compare.HasDefaults(config) && e.state.On("autoCreateSubscriptionGroup")
 	switch {
 	case e.readers[name], hasMode:
-		return true, nil
+		return true
 	case !automatic && !e.holds: // it must find its settings if it subscribes later
-		return true, nil
+		return true
 	}
-	topics, err := donor.topicsOf(name, from)
-	return len(topics) == 0, err // one that is known to read no topic may read this one
+	read := donor.topicsOf[name]
+	return read.err == nil && len(read.topics) == 0 // one that is known to read no topic may read this one
 }
 
 // checkDifferences refuses to bring the topic to a group that lacks its users, and warns of the other differences.
@@ -248,7 +260,7 @@ func (c *Change) prepare(e *extension) error {
 	for _, name := range names {
 		requests = append(requests, e.state.PutGroup(e.state.Groups[name]))
 	}
-	copied, err := e.write(names, requests)
+	copied, err := e.write(e.Master.CallAll, names, requests)
 	if len(copied) > 0 {
 		c.Say("copied consumer groups to " + e.Name + ": " + Summary(copied))
 	}
@@ -267,7 +279,7 @@ func (c *Change) prepare(e *extension) error {
 	for _, mode := range e.modes {
 		names, requests = append(names, mode.ConsumerGroup), append(requests, compare.PutMode(mode))
 	}
-	if _, err := e.write(names, requests); err != nil {
+	if _, err := e.write(e.Master.CallAll, names, requests); err != nil {
 		return err
 	}
 	return c.startReaders(e, config.ReadQueueNums)

@@ -58,7 +58,7 @@ func (c *Change) startReaders(e *extension, queueCount int32) error {
 			commit := wire.UpdateOffsetRequest{ConsumerGroup: p.reader, Topic: c.Topic, QueueID: p.queue, CommitOffset: q.MinOffset}
 			readers, requests = append(readers, p.reader), append(requests, wire.NewRequest(wire.ReqUpdateConsumerOffset, 0, commit, nil))
 		}
-		if _, err := e.write(readers, requests); err != nil {
+		if _, err := e.write(e.Master.CommitAll, readers, requests); err != nil {
 			return err
 		}
 	}

@@ -39,9 +39,9 @@ func (e *extension) tolerate(err error, group string) error {
 	return err
 }
 
-// write sends one request for each of some consumer groups, and lists those whose request has succeeded.
-func (e *extension) write(groups []string, requests []wire.Frame) (done []string, err error) {
-	answers, err := e.Master.CallAll(requests)
+// write sends one request for each of some consumer groups with a pipeline of the master, and lists those whose request has succeeded.
+func (e *extension) write(send func([]wire.Frame) ([]remoting.Answer, error), groups []string, requests []wire.Frame) (done []string, err error) {
+	answers, err := send(requests)
 	for i, a := range answers {
 		if a.Err == nil {
 			done = append(done, groups[i])
