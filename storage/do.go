@@ -40,8 +40,10 @@ func (s *Store) do(res *Result) {
 		if res.Err = s.append(op); res.Err == nil && op.Sync {
 			res.Err = cmp.Or(s.log.Prefill(int64(op.Off)), s.log.Sync())
 		}
+		res.Unlinked = s.log.Unlinked()
 	case OpSync:
 		res.Err = s.log.Sync()
+		res.Unlinked = s.log.Unlinked()
 	case OpTruncate:
 		if res.Err = s.truncate(res); res.Err == nil {
 			res.Queues, res.Err = s.queues.Bounds(op.Confirm)
@@ -83,6 +85,7 @@ func (s *Store) do(res *Result) {
 		if op.FindRemoved {
 			res.Removed = s.log.CloseRemoved(int64(op.Off))
 		}
+		res.Unlinked = s.log.Unlinked()
 		res.Usage, res.Err = s.fsys.Usage(storefs.DirCommitLog)
 	case OpIndex:
 		if res.Err = s.writable(); res.Err == nil {

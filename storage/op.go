@@ -148,6 +148,8 @@ type Result struct {
 	Usage vfs.Usage
 	// Removed: OpUsage with FindRemoved, ascending.
 	Removed []ha.LogOffset
+	// Unlinked: OpAppend, OpSync and OpUsage. The file of the log's newest segment has been removed since the store was opened.
+	Unlinked bool
 	// More: OpCheckpoint has written or synced a part of the consume queues; the next one goes on.
 	More bool
 	// Key: OpLookup, unless it failed.

@@ -90,6 +90,12 @@ func (f *file) Size() (int64, error) {
 	return f.real.Size()
 }
 
+// Unlinked asks the real file.
+func (f *file) Unlinked() bool {
+	real, ok := f.real.(vfs.Unlinkable)
+	return ok && real.Unlinked()
+}
+
 // DropCache drops both caches. What the device of the shadow holds otherwise than
 // its cache did, by damage, is then put into the real file.
 func (f *file) DropCache(off, n int64) error {

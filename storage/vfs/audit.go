@@ -45,14 +45,23 @@ func (a *Audit) Synced(name string) bool {
 	return a.unless(name, func(ino *inode) bool { return len(ino.dirty)+len(ino.steps) > 0 })
 }
 
-// SyncedRange is Synced for the file's name and its bytes [from, to).
+// SyncedRange is Synced for the file's name and its bytes [from, to). A file that was removed while the
+// program holds it open passes, because no sync could make its bytes durable.
 func (a *Audit) SyncedRange(name string, from, to int64) bool {
-	return a.unless(name, func(ino *inode) bool {
+	synced := a.unless(name, func(ino *inode) bool {
 		return ino.platSize < min(to, ino.size) || slices.ContainsFunc(ino.dirty, func(no int64) bool {
 			written := ino.at(no).written
 			return no*PageSize+int64(written.lo) < to && no*PageSize+int64(written.hi) > from
 		})
 	})
+	return synced || a.removedWhileOpen(name)
+}
+
+func (a *Audit) removedWhileOpen(name string) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	durable, _ := a.lookup(name, onPlatter) // nil if it is absent
+	return durable != nil && !durable.linked && durable.openIn(a.life) > 0
 }
 
 // unless reports whether a name is durable and its file is not dirty. What a device has
@@ -127,9 +136,11 @@ type auditedFile struct {
 	audit *Audit
 }
 
-// WriteAt implements File.
+// WriteAt implements File. A write to a removed file changes nothing that a restart could find.
 func (f auditedFile) WriteAt(p []byte, off int64) (int, error) {
-	f.audit.before(Op{Kind: OpWrite, Name: f.ino.path, Off: off, Len: len(p)}, p)
+	if !f.Unlinked() {
+		f.audit.before(Op{Kind: OpWrite, Name: f.ino.path, Off: off, Len: len(p)}, p)
+	}
 	return f.memFile.WriteAt(p, off)
 }
 

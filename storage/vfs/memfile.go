@@ -163,6 +163,13 @@ func (f *memFile) Size() (int64, error) {
 	return f.ino.size, nil
 }
 
+// Unlinked implements Unlinkable. It asks no fault, and counts for none.
+func (f *memFile) Unlinked() bool {
+	f.m.mu.Lock()
+	defer f.m.mu.Unlock()
+	return !f.ino.linked
+}
+
 // DropCache forgets clean pages of the range, so that reads see the platter.
 func (f *memFile) DropCache(off, n int64) error {
 	f.m.mu.Lock()

@@ -59,3 +59,13 @@ func (f *osFile) Written(off, end int64) (out []Range, err error) {
 func lockRecord(fd int) error {
 	return unix.FcntlFlock(uintptr(fd), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_WRLCK})
 }
+
+// Unlinked asks for the link count alone. A query of the file's times would make the kernel update them at
+// every following write, and a network file system answers from its cache.
+func (f *osFile) Unlinked() bool {
+	var st unix.Statx_t
+	err := f.control(func(fd int) error {
+		return unix.Statx(fd, "", unix.AT_EMPTY_PATH|unix.AT_STATX_DONT_SYNC, unix.STATX_NLINK, &st)
+	})
+	return err == nil && st.Mask&unix.STATX_NLINK != 0 && st.Nlink == 0
+}

@@ -27,3 +27,10 @@ func (*osFS) syncFileSystem(_, _ []string) (done bool, err error) { return false
 func (*osFS) openIn(root *os.Root, name string, flag int) (*os.File, error) {
 	return root.OpenFile(name, flag, fileMode)
 }
+
+// Unlinked reads the link count.
+func (f *osFile) Unlinked() bool {
+	var st unix.Stat_t
+	err := f.control(func(fd int) error { return unix.Fstat(fd, &st) })
+	return err == nil && st.Nlink == 0
+}

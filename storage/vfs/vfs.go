@@ -64,6 +64,12 @@ type Prefiller interface {
 	Prefill(off, end int64) error
 }
 
+// Unlinkable is a File that can tell, without a path lookup, that it has lost its last name.
+type Unlinkable interface {
+	// Unlinked reports a link count of 0. It is false if the count cannot be read.
+	Unlinked() bool
+}
+
 // Range is [Off, End) of a file, in bytes.
 type Range struct{ Off, End int64 }
 

@@ -34,6 +34,8 @@ type Log struct {
 	durable int64      // everything below was synced in this life or before
 	cuts    uint64     // truncations so far: tells a read that was overtaken
 	failed  error      // sticky: the device failed a write or a sync
+	// unlinked is sticky: see Unlinked.
+	unlinked bool
 }
 
 // New returns a log without segments, which holds at most maxOpen idle files open.
@@ -97,6 +99,9 @@ func (l *Log) Append(off int64, data [][]byte) error {
 			n := min(int64(len(p)), l.size-off%l.size)
 			if err := l.writeIn(off, p[:n]); err != nil {
 				return err
+			}
+			if off%l.size == 0 {
+				l.checkName(off - l.size)
 			}
 			off, p = off+n, p[n:]
 		}
@@ -185,6 +190,7 @@ func (l *Log) Sync() error {
 			if err = s.file.Sync(); err != nil {
 				err = l.Fail(fmt.Errorf("sync %s: %w", l.SegmentFile(s.base), err))
 			}
+			l.checkLinks(s)
 		}
 		err = errors.Join(err, l.release(s))
 	}

@@ -3,10 +3,12 @@ package commitlog
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"slices"
 
 	"lockstep/internal/ha"
 	"lockstep/storage/internal/storefs"
+	"lockstep/storage/vfs"
 )
 
 // RemovedError says that a segment's file has gone while the log was open.
@@ -43,35 +45,90 @@ func (l *Log) Recreate(base int64) error {
 	return f.Close()
 }
 
-// CloseRemoved lists the segments whose files have gone. It closes those that end at or below an
-// offset, because an open file keeps its room on the disk. It closes none if the newest has gone too:
-// the broker must then restart anyway, and until then its open files may be the group's last copy.
+// Unlinked reports that the segment at the durable offset, or a later one, has lost its file since the log was opened.
+// New records may then not survive a restart, and the open files may be the group's last copy. So the broker takes
+// no sends, and the log closes no removed file. Writes and syncs still succeed, because an exit would close them all.
+//
+// A roll moves the durable offset past a removed file, so a periodic listing alone can miss it. Each sync therefore
+// reads the link counts of its files, and each roll looks for the name of the segment before. The name also shows a
+// file that was moved, or has a second link.
+func (l *Log) Unlinked() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.unlinked
+}
+
+// noteGone applies the rule of Unlinked to a segment without a file. A segment that the log removes itself has left
+// the list before. The caller holds mu.
+func (l *Log) noteGone(s *segment, durable int64) {
+	if l.find(s.base) == s && s.base+l.size >= durable {
+		l.unlinked = true
+	}
+}
+
+func hasNoLinks(f vfs.File) bool {
+	u, ok := f.(vfs.Unlinkable)
+	return ok && u.Unlinked()
+}
+
+// lostLinks reports whether the open file was removed. The caller holds mu or a reference.
+func (s *segment) lostLinks() bool { return s.counted && hasNoLinks(s.file) }
+
+// checkLinks follows the sync of a segment, before the durable offset moves.
+func (l *Log) checkLinks(s *segment) {
+	if s.lostLinks() {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.noteGone(s, l.durable)
+	}
+}
+
+// checkName looks for the file of the segment that the log has just left.
+func (l *Log) checkName(base int64) {
+	l.mu.Lock()
+	s := l.find(base)
+	l.mu.Unlock()
+	if s == nil {
+		return
+	}
+	_, err := l.fsys.Stat(l.SegmentFile(base))
+	if errors.Is(err, fs.ErrNotExist) {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.noteGone(s, base)
+	}
+}
+
+// CloseRemoved lists the segments whose files have gone. Unless the log is Unlinked, it closes those that end
+// at or below an offset, because an open file keeps its room on the disk.
 func (l *Log) CloseRemoved(below int64) (removed []ha.LogOffset) {
-	_, end, cuts := l.Bounds()
 	l.mu.Lock()
 	before := slices.Clone(l.segs) // one that is prepared meanwhile may not be listed
+	durable, cuts := l.durable, l.cuts
 	l.mu.Unlock()
 	names, err := storefs.ListDir(l.fsys, storefs.DirCommitLog)
-	if _, _, now := l.Bounds(); err != nil || now != cuts {
-		return nil // the next look tries again
-	}
 	present := map[int64]bool{}
 	for _, name := range names {
 		if base, ok := storefs.ParseSegmentName(name); ok {
 			present[base] = true
 		}
 	}
-	if last := end - 1; !present[last-last%l.size] {
-		below = 0
-	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, s := range before {
-		if l.find(s.base) != s || present[s.base] {
-			continue
-		}
+	if err != nil || l.cuts != cuts {
+		return nil // the next look tries again
+	}
+	gone := slices.DeleteFunc(before, func(s *segment) bool { return l.find(s.base) != s || present[s.base] })
+	for _, s := range gone {
+		l.noteGone(s, durable)
 		removed = append(removed, storefs.LogOff(s.base))
-		if idle := s.file != nil && s.refs == 0 && !s.dirty; idle && s.base+l.size <= below {
+	}
+	if l.unlinked {
+		return removed
+	}
+	for _, s := range gone {
+		idle := s.file != nil && s.refs == 0 && !s.dirty
+		if idle && s.base+l.size <= below {
 			_ = s.file.Close() // it has nothing left to write
 			s.file = nil
 		}

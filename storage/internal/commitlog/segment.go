@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 
 	"lockstep/internal/ha"
 	"lockstep/storage/internal/storefs"
@@ -19,6 +20,8 @@ type segment struct {
 	dead  bool // removed: the last reference closes the file
 	dirty bool // written since the last sync started
 	short bool // its file ends early; only while recovery runs or waits
+	// counted says that the open file had a link when it was opened. Some file systems report 0 for every file.
+	counted bool
 }
 
 // SegmentFile names the segment that begins at base.
@@ -146,6 +149,11 @@ func (l *Log) EachFile(off int64, do func(vfs.File) error) error {
 func (l *Log) create(base int64) (vfs.File, error) {
 	name := l.SegmentFile(base)
 	f, err := l.fsys.Create(name)
+	if errors.Is(err, fs.ErrNotExist) { // the folder was removed, and a failure would close the files that were in it
+		if err = vfs.MkdirAllSync(l.fsys, storefs.DirCommitLog); err == nil {
+			f, err = l.fsys.Create(name)
+		}
+	}
 	if err != nil {
 		return nil, fmt.Errorf("create %s: %w", name, storefs.MapDisk(err))
 	}
@@ -187,7 +195,7 @@ func (l *Log) DamageAt(off int64, reason string) *storefs.DamageError {
 	}
 }
 
-// CloseIdle closes every file that nobody uses.
+// CloseIdle closes every file that trim may close.
 func (l *Log) CloseIdle() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -216,14 +224,15 @@ func DropSegmentsAbove(fsys vfs.FS, off int64) error {
 }
 
 // trim closes idle segments, first opened first, until at most keep are open. One with
-// unsynced writes stays open, so that its sync sees their errors. The caller holds mu.
+// unsynced writes stays open, so that its sync sees their errors. So does one that could not be
+// opened again: a removed file, and one that takes writes and might be removed. The caller holds mu.
 func (l *Log) trim(keep int) (err error) {
 	excess, open := len(l.open)-keep, l.open[:0]
 	for _, s := range l.open {
 		switch {
 		case s.file == nil:
 			excess--
-		case excess > 0 && s.refs == 0 && !s.dirty:
+		case excess > 0 && s.refs == 0 && !s.dirty && !l.takesWrites(s) && !s.lostLinks():
 			err = errors.Join(err, s.file.Close())
 			s.file = nil
 			excess--
@@ -235,10 +244,16 @@ func (l *Log) trim(keep int) (err error) {
 	return err
 }
 
+// takesWrites reports one of the last two segments, the second of which may be prepared. The caller holds mu.
+func (l *Log) takesWrites(s *segment) bool {
+	return slices.Contains(l.segs[max(len(l.segs)-2, 0):], s)
+}
+
 // opened gives a segment its open file, within the budget. The caller holds mu.
 func (l *Log) opened(s *segment, f vfs.File) error {
 	err := l.trim(l.maxOpen - 1)
 	s.file, l.open = f, append(l.open, s)
+	s.counted = !hasNoLinks(f)
 	return err
 }
 

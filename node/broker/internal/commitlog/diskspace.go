@@ -28,7 +28,7 @@ type diskSpace struct {
 	next     node.Time
 	// nextListing is when a measurement also looks for segments that an operator has removed.
 	nextListing node.Time
-	// unlinked says that the file of a segment which takes new records was removed. Only a restart ends that.
+	// unlinked repeats storage.Result.Unlinked. Only a restart ends it.
 	unlinked bool
 }
 
@@ -86,11 +86,6 @@ func (st *Store) Pressure(ratio config.Percent) recovery.Pressure {
 // usageDone applies the watermarks. After an error the last measurement stays in force.
 func (st *Store) usageDone(r *storage.Result) {
 	d := &st.space
-	sameLog := r.Op.Gen == st.log.marks.gen && !st.log.cut.wanted
-	if n := len(r.Removed); n > 0 && sameLog && int64(st.log.marks.end-r.Removed[n-1]) < st.o.MappedFileSizeCommitLog {
-		d.unlinked = true
-		st.link.Hurry()
-	}
 	if r.Op.ID != d.op {
 		return
 	}
@@ -123,6 +118,14 @@ const UnlinkedDetail = "the newest file of commitlog/ was removed, so new messag
 
 // Unlinked reports that new records would go to a file that has been removed.
 func (st *Store) Unlinked() bool { return st.space.unlinked }
+
+// noteUnlinked looks at every result of the store.
+func (st *Store) noteUnlinked(r *storage.Result) {
+	if r.Unlinked && !st.space.unlinked {
+		st.space.unlinked = true
+		st.link.Hurry()
+	}
+}
 
 // OutOfSpace reports whether a write found no room or the warning level is exceeded.
 func (st *Store) OutOfSpace() bool { return st.log.marks.full || st.space.refusing }

@@ -86,6 +86,7 @@ func (cl *Log) DiskDone(r *storage.Result) (done bool) {
 	if r.Err == nil {
 		cl.store.diskRoom(owner)
 	}
+	cl.store.noteUnlinked(r)
 	switch owner {
 	case env.OwnerUsage:
 		cl.store.usageDone(r)

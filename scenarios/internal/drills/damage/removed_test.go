@@ -77,34 +77,46 @@ func TestRetentionPassesRemovedSegments(t *testing.T) {
 	}
 }
 
-// The other modes hand over. The simulated disk forbids the write to the removed file that follows.
 func TestMasterTakesNoSendsWithoutItsNewestSegment(t *testing.T) {
-	x := lived(t, broker.ModeClassic)
-	defer x.world.Close()
-	name := x.master()
-	removeSegments(t, x.disk(name), int(x.broker(name).Status().End/segmentBytes))
-	x.pass(10 * time.Second)
-	if b := x.broker(name); b == nil || b.Status().Writable || b.Health().Damage == "" {
-		t.Errorf("%s writes to a removed file, or does not say why not: %v", name, x.exits)
+	for _, mode := range modes {
+		t.Run(mode.String(), func(t *testing.T) {
+			x := lived(t, mode)
+			defer x.world.Close()
+			name := x.master()
+			removeSegments(t, x.disk(name), int(x.broker(name).Status().End/segmentBytes))
+			_, _ = x.send() // its sync shows the removal, long before the next listing
+			if b := x.broker(name); b == nil || b.Status().Writable || b.Health().Damage == "" {
+				t.Errorf("%s writes to a removed file, or does not say why not: %v", name, x.exits)
+			}
+			x.pass(10 * time.Second)
+			x.restart(name, func(*vfs.Mem) {})
+			x.wantWhole(t)
+		})
 	}
-	x.restart(name, func(*vfs.Mem) {})
-	x.wantWhole(t)
 }
 
+// Sends go on after the removal, so that the log could roll before the next listing.
 func TestOpenFilesRestoreALogThatWasRemovedEverywhere(t *testing.T) {
-	x := lived(t, broker.ModeClassic)
-	defer x.world.Close()
-	master := x.master()
-	names := append(x.others(master), master)
-	for _, name := range names {
-		for n := range int(x.broker(name).Status().End/segmentBytes) + 1 {
-			removeSegments(t, x.disk(name), n)
-		}
+	for _, mode := range modes {
+		t.Run(mode.String(), func(t *testing.T) {
+			x := lived(t, mode)
+			defer x.world.Close()
+			master := x.master()
+			names := append(x.others(master), master)
+			end := x.broker(master).Status().End
+			for _, name := range names {
+				for n := range int(end/segmentBytes) + 1 {
+					removeSegments(t, x.disk(name), n)
+				}
+			}
+			for x.broker(master).Status().End < end+3*segmentBytes && cmp.Or(x.send()) == "" {
+			}
+			x.pass(10 * time.Second)
+			for _, name := range names {
+				x.restart(name, func(*vfs.Mem) {})
+				x.pass(10 * time.Second)
+			}
+			x.wantWhole(t)
+		})
 	}
-	x.pass(10 * time.Second)
-	for _, name := range names {
-		x.restart(name, func(*vfs.Mem) {})
-		x.pass(10 * time.Second)
-	}
-	x.wantWhole(t)
 }
