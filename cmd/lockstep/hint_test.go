@@ -26,3 +26,20 @@ func TestAckClassHint(t *testing.T) {
 		}
 	}
 }
+
+func TestWarningOfAGroupWithoutASpareReplica(t *testing.T) {
+	for text, want := range map[string]int{
+		managedBroker + "totalReplicas=2":                     1,
+		managedBroker + "totalReplicas=3|minInSyncReplicas=3": 1,
+		anyBroker + "totalReplicas=2|brokerRole=SYNC_MASTER":  1,
+		managedBroker:                     0,
+		managedBroker + "totalReplicas=1": 0,
+		managedBroker + "totalReplicas=2|minInSyncReplicas=1": 0,
+		anyBroker + "totalReplicas=2":                         0,
+	} {
+		r := command(t, "broker", "-c", write(t, strings.Split(text, "|")...), "--print")
+		if got := strings.Count(r.stderr, "no replica to spare"); r.code != 0 || got != want {
+			t.Errorf("%s: exit code %d and %d warnings, want %d:\n%s", text, r.code, got, want, r.stderr)
+		}
+	}
+}

@@ -62,6 +62,8 @@ type group struct {
 	floor      ha.MasterEpoch
 	floorUntil instant
 	holders    []floorHolder // of the floor
+	// outranked is the address of the last master that the floor has shut out, until a master is accepted.
+	outranked string
 	// acting: the brokers registered with enableActingMaster=true.
 	acting bool
 	topics map[string]wire.QueueData

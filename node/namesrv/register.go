@@ -40,6 +40,9 @@ func (n *NameServer) register(s *session, f *wire.Frame) answer {
 		g.noteReplacedStore(r.head.BrokerAddr, r.claim)
 	}
 	if why := stale(g, r); why != "" {
+		if r.head.BrokerID == masterRole && r.claim.epoch < g.floor {
+			g.outranked = strings.Clone(r.head.BrokerAddr)
+		}
 		n.stats.ignored++
 		n.emit(event.Event{Kind: event.RegistrationIgnored, Group: r.head.BrokerName, Broker: ha.BrokerID(r.head.BrokerID),
 			Epoch: r.claim.epoch, Text: why})
@@ -54,6 +57,9 @@ func (n *NameServer) register(s *session, f *wire.Frame) answer {
 		g = n.groups.add(r.head.BrokerName, r.head.ClusterName)
 	}
 	n.apply(g, r, s)
+	if r.head.BrokerID == masterRole {
+		g.outranked = ""
+	}
 	if n.rosters.enrol(g.name, g.cluster, r.head.Store, r.ranBefore(), n.opt.MaxGroups) || n.kv.failed {
 		n.kv.due = n.kv.enabled
 	}

@@ -84,7 +84,7 @@ func (n *NameServer) clusterInfo(s *session, f *wire.Frame) answer {
 		}
 	}
 	if _, wanted := f.Head.Ext.Get(wire.SeekersField); wanted {
-		info.Seekers = n.seekers.all(n.now.Mono)
+		info.Seekers = append(n.seekers.all(n.now.Mono), n.outrankedMasters()...)
 	}
 	// The request is public, and the reason of an exit is as private as a health report.
 	exited := func(x wire.Seeker) bool { return x.Exit != "" }

@@ -73,3 +73,13 @@ func (ss *seekers) all(now node.Time) (list []wire.Seeker) {
 	}
 	return list
 }
+
+// outrankedMasters lets doctor find a master whose epoch is below that of a former one, as after a restore.
+func (n *NameServer) outrankedMasters() (list []wire.Seeker) {
+	for _, g := range n.groups.sorted() {
+		if g.outranked != "" {
+			list = append(list, wire.Seeker{Addr: g.outranked, BrokerName: g.name, Cluster: g.cluster, Outranked: true})
+		}
+	}
+	return list
+}

@@ -58,3 +58,19 @@ func TestRegistrationEndsAnExit(t *testing.T) {
 		t.Errorf("doctor still finds %v", got)
 	}
 }
+
+func TestDoctorFindsAnOutrankedMaster(t *testing.T) {
+	r := newRig(t, nil)
+	r.up(1)
+	r.up(2)
+	former := broker{group: "g", addr: addrX, epoch: 5}
+	r.mustRegister(1, former)
+	r.register(2, broker{group: "g", addr: addrY, epoch: 2})
+	if got := r.n.outrankedMasters(); len(got) != 1 || got[0].Addr != addrY || !got[0].Outranked {
+		t.Errorf("doctor finds %v", got)
+	}
+	r.mustRegister(1, former)
+	if got := r.n.outrankedMasters(); got != nil {
+		t.Errorf("doctor still finds %v", got)
+	}
+}

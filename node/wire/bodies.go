@@ -144,13 +144,15 @@ const (
 // SeekersField asks a name server for ClusterInfo.Seekers.
 const SeekersField = "lsSeekers"
 
-// Seeker is a broker that had no role when it last spoke to a name server.
+// Seeker is a broker that no route lists. It had no role when it last spoke to a name server, or is Outranked.
 type Seeker struct {
 	Addr       string `json:"addr"`
 	BrokerName string `json:"brokerName"`
 	Cluster    string `json:"cluster"`
 	// Exit is why its process has ended, if it has said so.
 	Exit string `json:"exit,omitempty"`
+	// Outranked says that it registers as master, and is ignored because its group has had a higher epoch.
+	Outranked bool `json:"outranked,omitempty"`
 }
 
 // BrokerMemberGroup is a broker group by its member ids.

@@ -12,8 +12,9 @@ import (
 func init() { register(newOKToStop) }
 
 type stopVerdict struct {
-	OK         bool     `json:"ok"`
-	Objections []string `json:"objections"`
+	OK         bool             `json:"ok"`
+	Objections []string         `json:"objections"`
+	Notices    []survey.Finding `json:"notices,omitempty"`
 }
 
 func newOKToStop(t *tool) *cobra.Command {
@@ -29,9 +30,7 @@ The answer reserves nothing: run one rolling restart at a time.`,
 			err := k.run(cmd, t, func(c *survey.Cluster) string {
 				v.Objections = c.Objections(nodes)
 				if !allowShorter {
-					for _, why := range c.RetentionObjections(nodes) {
-						v.Objections = append(v.Objections, why+" (--"+allowShorterFlag+" accepts that)")
-					}
+					v.Notices = c.RetentionNotices(nodes)
 				}
 				v.OK = len(v.Objections) == 0
 				return strings.Join(v.Objections, "; ")
@@ -41,14 +40,17 @@ The answer reserves nothing: run one rolling restart at a time.`,
 			}
 			names := strings.Join(nodes, ", ")
 			if v.OK {
-				return show(cmd, t, v, newTable("ok to stop "+names))
+				text := newTable("ok to stop " + names)
+				text.notices(v.Notices)
+				return show(cmd, t, v, text)
 			}
 			text := &table{}
 			for _, why := range v.Objections {
 				text.row(why)
 			}
+			text.notices(v.Notices)
 			return errors.Join(show(cmd, t, v, text), errors.New("not ok to stop "+names))
 		}})
-	command.Flags().BoolVar(&allowShorter, allowShorterFlag, false, allowShorterUsage)
+	command.Flags().BoolVar(&allowShorter, allowShorterFlag, false, "give no notice if the other replicas lack the oldest unexpired messages")
 	return command
 }

@@ -33,7 +33,7 @@ until its slaves have the whole log, and goes on as a slave.
 Controller mode needs --controller or --namesrv, and DLedger mode --namesrv.
 A classic master cannot move.`}
 	k.reasonFlag(c)
-	allowShorter := c.Flags().Bool(allowShorterFlag, false, allowShorterUsage)
+	allowShorter := c.Flags().Bool(allowShorterFlag, false, "accept a master whose log lacks the oldest unexpired messages")
 	return electionCommand(c, t, func(h wire.ReplicaAction) (wire.Frame, error) {
 		if !*allowShorter {
 			if err := t.checkSuccessor(h); err != nil {
@@ -54,10 +54,7 @@ A classic master cannot move.`}
 	})
 }
 
-const (
-	allowShorterFlag  = "allow-shorter-log"
-	allowShorterUsage = "accept a master whose log lacks the oldest unexpired messages"
-)
+const allowShorterFlag = "allow-shorter-log"
 
 // checkSuccessor refuses a switch that could hide unexpired messages.
 func (t *tool) checkSuccessor(h wire.ReplicaAction) error {

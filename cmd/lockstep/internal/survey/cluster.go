@@ -65,6 +65,8 @@ type Group struct {
 	Brokers []*Broker `json:"brokers"`
 	Master  *Broker   `json:"-"` // nil if there is none
 	record  health.GroupRecord
+	// outranked is the address of a master that a name server ignores, because a former master had a higher epoch.
+	outranked string
 }
 
 // Broker is a broker and its report.

@@ -28,6 +28,11 @@ var (
 	checkDisk       = remedy{"Check the disk for errors and latency. The cluster works around it meanwhile.", "a-disk-is-full-slow-or-damaged"}
 	fixRefusal      = remedy{"Correct the broker's file or store as the reason says. It keeps asking.", "a-slaves-host-dies"}
 
+	awaitRoute = remedy{
+		"If the group was restored from a backup, wait until its old brokers have been stopped for 2 minutes, or restart the name server. " +
+			"Otherwise start the group's other brokers, which may have a newer log.",
+		"a-name-server-dies",
+	}
 	awaitControllers = remedy{
 		"Start the brokers that the controllers wait for, or do as they say. A wait for a lease or a time-out ends by itself.",
 		"a-group-has-no-master-or-takes-no-sends",
@@ -75,7 +80,7 @@ func (c *Cluster) Diagnose() []Finding {
 	list := append([]Finding{}, c.diagnoseControllers()...)
 	afterControllers := len(list)
 	for _, g := range c.WorstFirst() {
-		list = slices.Concat(list, g.diagnose(c.UniqueName(g)), g.diagnoseClocks(), g.diagnoseBeginnings())
+		list = slices.Concat(list, g.diagnose(c.UniqueName(g)), g.diagnoseClocks())
 	}
 	list = slices.Concat(list, c.diagnoseLinks(), c.diagnoseRoutes(), c.diagnoseProxies())
 	if len(list) == 0 { // nothing misses a broker that has exited
@@ -230,9 +235,14 @@ func (c *Cluster) diagnoseRoutes() (list []Finding) {
 			list = append(list, checkRoute.finding(subject, "no broker has registered"))
 		}
 		for _, g := range c.Groups {
-			if n.Up() && g.Master != nil && !n.routes(g) {
-				list = append(list, checkRoute.finding(subject, fmt.Sprintf("it does not list %s as master of %s", g.Master.Addr, g.Name)))
+			if !n.Up() || g.Master == nil || n.routes(g) {
+				continue
 			}
+			r, problem := checkRoute, fmt.Sprintf("it does not list %s as master of %s", g.Master.Addr, g.Name)
+			if g.outranked == g.Master.Addr {
+				r, problem = awaitRoute, problem+", because it still knows a former master with a higher epoch"
+			}
+			list = append(list, r.finding(subject, problem))
 		}
 	}
 	return list

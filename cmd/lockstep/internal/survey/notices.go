@@ -15,6 +15,7 @@ import (
 const (
 	parkedSection   = "docs/operate/clients.md#where-messages-wait"
 	warningsSection = "docs/operate/configure.md#warnings"
+	replicasSection = "docs/operate/configure.md#changing-the-floor-or-the-replica-count"
 )
 
 // parkedTexts have the problem, as a format for the number of messages, the group and the topic, and the remedy.
@@ -93,8 +94,25 @@ func (c *Cluster) Notices(client *remoting.Client) []Finding {
 		}
 	})
 	for _, g := range c.Groups {
-		lists = append(lists, g.settingNotices())
+		lists = append(lists, g.spareNotices(), g.settingNotices(), g.beginningNotices())
 	}
 	lists = append(lists, c.rosterNotices())
 	return append([]Finding{}, slices.Concat(lists...)...)
+}
+
+// spareNotices names a group that takes no sends once any replica fails.
+func (g *Group) spareNotices() []Finding {
+	if g.Master == nil {
+		return nil
+	}
+	m := g.Master.Master
+	counts := health.Counts{Mode: g.Master.Mode, Replicas: m.Expected, Floor: m.Floor}
+	if !m.AllAck {
+		counts.Acks = m.Acks
+	}
+	problem, next := counts.NoSpare()
+	if problem == "" {
+		return nil
+	}
+	return []Finding{{"group " + g.Name, problem, next, replicasSection}}
 }

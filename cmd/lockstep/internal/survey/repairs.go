@@ -45,7 +45,7 @@ func (b *Broker) diagnoseRepairs(subject string) (list []Finding) {
 	return list
 }
 
-// addSeekers adds the brokers that no route lists because they have no role, and notes those that have exited.
+// addSeekers adds the brokers that no route lists because they have no role or too low an epoch, and notes those that have exited.
 func (c *Cluster) addSeekers(client *remoting.Client, answers []lookup) {
 	var seekers []wire.Seeker
 	for _, l := range answers {
@@ -64,8 +64,15 @@ func (c *Cluster) addSeekers(client *remoting.Client, answers []lookup) {
 		reports[i], _ = askReport[health.Broker](client, seekers[i].Addr, wire.ReqGetHealth) // one that has gone waits for nothing
 	})
 	for i, s := range seekers {
-		if r := &reports[i]; r.Group == s.BrokerName && (r.Unready != "" || len(r.Unrepaired) > 0) {
-			c.group(s.Cluster, s.BrokerName).add(s.Addr, r.ID)
+		r := &reports[i]
+		outranked := s.Outranked && r.Master != nil
+		if r.Group != s.BrokerName || (r.Unready == "" && len(r.Unrepaired) == 0 && !outranked) {
+			continue
+		}
+		g := c.group(s.Cluster, s.BrokerName)
+		g.add(s.Addr, r.ID)
+		if outranked {
+			g.outranked = s.Addr
 		}
 	}
 }

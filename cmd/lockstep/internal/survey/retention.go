@@ -14,6 +14,12 @@ const retentionSection = "replicas-keep-different-messages"
 
 var setClock = remedy{"Correct the wrong clock, and check that host's time service. Until then retention may delete late.", retentionSection}
 
+var (
+	keepDisk = remedy{"If those messages are needed, do not replace its disk or rebuild it until they expire. " +
+		"Consumers that have not read them skip them while another replica is the master.", retentionSection}
+	switchFirst = remedy{"If consumers have not read them, first move the master to a replica that has them, with lockstep admin switch --to.", retentionSection}
+)
+
 // clockRange bounds how far a broker's clock is ahead of this host's. The round trip makes it a range.
 type clockRange struct{ least, most time.Duration }
 
@@ -67,27 +73,35 @@ func (g *Group) beginsLater(b, holder *Broker) string {
 		g.NameOf(b), b.Retention.First, g.NameOf(holder), holder.Retention.First)
 }
 
-// diagnoseBeginnings names each replica that lacks unexpired messages. A gap has a finding of its own.
-func (g *Group) diagnoseBeginnings() (list []Finding) {
+// beginningNotices names each replica that lacks unexpired messages. That is no fault by itself: replicas stop
+// deleting at different times when fileReservedTime is raised in turn. A gap has a finding of its own.
+func (g *Group) beginningNotices() (list []Finding) {
 	for _, b := range g.Brokers {
-		i := slices.IndexFunc(g.Brokers, func(other *Broker) bool { return g.lacks(b, other) })
-		if i < 0 || b.Gap != "" {
+		holder := g.longestLogFor(b)
+		if holder == nil || b.Gap != "" {
 			continue
 		}
-		holder := g.Brokers[i]
-		next := "Consumers do not get those messages. If they are needed, make " + g.NameOf(holder) + " the master, and then rebuild this replica."
+		next := "If those messages are needed, do not replace the disk of " + g.NameOf(holder) + " or rebuild it until they expire. "
 		if g.Master != nil && g.lacks(b, g.Master) {
-			holder, next = g.Master, "As master it would hide those messages. Rebuild it with lockstep admin replica rebuild."
+			next += "As master this replica would hide them; lockstep admin replica rebuild copies them."
+		} else {
+			next += "Consumers get them only while " + g.NameOf(holder) + " is the master."
 		}
 		if b.Retention.Reserved < holder.Retention.Reserved {
-			next = "If you are lowering fileReservedTime, go on with the other replicas. If not, correct this one's file. " + next
-		} else {
-			next += " If they were deleted on purpose, lower fileReservedTime again while all replicas run."
+			next += " If you are lowering fileReservedTime, go on with the other replicas. If not, correct this one's file."
 		}
-		r := remedy{next + " Otherwise this ends when they expire.", retentionSection}
-		list = append(list, r.finding(g.subject(b), g.beginsLater(b, holder)))
+		list = append(list, remedy{next, retentionSection}.finding(g.subject(b), g.beginsLater(b, holder)))
 	}
 	return list
+}
+
+// longestLogFor returns the broker that holds the most of the unexpired messages which b lacks, or nil.
+func (g *Group) longestLogFor(b *Broker) *Broker {
+	holders := slices.DeleteFunc(slices.Clone(g.Brokers), func(other *Broker) bool { return !g.lacks(b, other) })
+	if len(holders) == 0 {
+		return nil
+	}
+	return slices.MinFunc(holders, func(x, y *Broker) int { return cmp.Compare(x.Retention.First, y.Retention.First) })
 }
 
 // settingNotices names the replicas whose fileReservedTime is not the master's.
@@ -117,9 +131,9 @@ func (g *Group) HiddenBy(successor ha.BrokerID) string {
 	return ""
 }
 
-// RetentionObjections lists the groups in which stopping the named nodes could hide unexpired messages.
-func (c *Cluster) RetentionObjections(names []string) (list []string) {
-	addrs := c.addresses()
+// RetentionNotices names the nodes whose stop could hide unexpired messages until they are back.
+func (c *Cluster) RetentionNotices(names []string) []Finding {
+	list, addrs := []Finding{}, c.addresses()
 	stops := func(b *Broker) bool {
 		return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(addrs[name], b.Addr) })
 	}
@@ -130,10 +144,11 @@ func (c *Cluster) RetentionObjections(names []string) (list []string) {
 				continue
 			}
 			lastHolder := !slices.ContainsFunc(left, func(other *Broker) bool { return !g.lacks(other, b) })
-			if lastHolder {
-				list = append(list, "group "+g.Name+" would be without its only copy of some messages: "+g.beginsLater(left[0], b))
-			} else if why := g.HiddenBy(0); b == g.Master && why != "" {
-				list = append(list, "group "+g.Name+" could elect a master that hides messages, so first move the master to another whole replica, with switch --to: "+why)
+			switch hidden := g.HiddenBy(0); {
+			case lastHolder:
+				list = append(list, keepDisk.finding(g.subject(b), "it has the only copy of some messages: "+g.beginsLater(left[0], b)))
+			case b == g.Master && hidden != "":
+				list = append(list, switchFirst.finding(g.subject(b), "its successor could hide messages: "+hidden))
 			}
 		}
 	}

@@ -27,8 +27,8 @@ func retaining(minutes ...int64) *Group {
 func TestLogsThatBeginLater(t *testing.T) {
 	for _, x := range []struct {
 		minutes          []int64
-		findings         int
-		noStop, noSwitch string
+		notices          int
+		warned, noSwitch string
 	}{
 		{[]int64{70, 60, 59}, 0, "", ""},
 		{[]int64{10, 10, 10}, 0, "", ""},
@@ -36,17 +36,53 @@ func TestLogsThatBeginLater(t *testing.T) {
 		{[]int64{10, 70, 10}, 2, "b2", ""},
 	} {
 		g := retaining(x.minutes...)
-		c, noStop, noSwitch := &Cluster{Groups: []*Group{g}}, "", ""
+		c, warned, noSwitch := &Cluster{Groups: []*Group{g}}, "", ""
 		for _, b := range g.Brokers {
-			if len(c.RetentionObjections([]string{b.Addr})) > 0 {
-				noStop += b.Addr
+			if len(c.RetentionNotices([]string{b.Addr})) > 0 {
+				warned += b.Addr
 			}
 			if g.HiddenBy(b.ID) != "" {
 				noSwitch += b.Addr
 			}
 		}
-		if found := g.diagnoseBeginnings(); len(found) != x.findings || noStop != x.noStop || noSwitch != x.noSwitch {
-			t.Errorf("%v: %v; %q may not stop, and %q not lead", x.minutes, found, noStop, noSwitch)
+		if found := g.beginningNotices(); len(found) != x.notices || warned != x.warned || noSwitch != x.noSwitch {
+			t.Errorf("%v: %v; %q stop with a notice, and %q not lead", x.minutes, found, warned, noSwitch)
+		}
+	}
+}
+
+func TestLogThatBeginsLaterIsOnlyANotice(t *testing.T) {
+	g := retaining(10, 40, 70)
+	g.State = health.Healthy
+	g.Master.Master = &health.Master{Replicas: []health.Replica{{ID: 2, Connected: true}, {ID: 3, Connected: true}}}
+	if found := (&Cluster{Groups: []*Group{g}}).Diagnose(); len(found) > 0 {
+		t.Errorf("doctor fails: %v", found)
+	}
+	if notices := g.beginningNotices(); len(notices) != 2 || !strings.Contains(notices[0].Next, "do not replace the disk of g/3") {
+		t.Errorf("the notices do not name the longest log: %v", notices)
+	}
+}
+
+func TestGroupWithoutASpareReplica(t *testing.T) {
+	for _, x := range []struct {
+		mode   health.Mode
+		master health.Master
+		remedy string
+	}{
+		{health.ModeController, health.Master{Expected: 2, Floor: 2, AllAck: true}, "minInSyncReplicas=1"},
+		{health.ModeController, health.Master{Expected: 3, Floor: 2, Acks: 3}, "allAckInSyncStateSet=true"},
+		{health.ModeClassic, health.Master{Expected: 2, Floor: 2, Acks: 2}, "enableAutoInSyncReplicas=true"},
+		{health.ModeDLedger, health.Master{Expected: 2, Floor: 2, Acks: 2}, "three members"},
+		{health.ModeController, health.Master{Expected: 1, Floor: 1, AllAck: true}, ""},
+		{health.ModeController, health.Master{Expected: 2, Floor: 1, AllAck: true}, ""},
+		{health.ModeController, health.Master{Expected: 3, Floor: 2, AllAck: true}, ""},
+		{health.ModeClassic, health.Master{Expected: 2, Floor: 1, Acks: 2}, ""},
+	} {
+		g := retaining(1)
+		g.Master.Mode, g.Master.Master = x.mode, &x.master
+		notices := g.spareNotices()
+		if (len(notices) > 0) != (x.remedy != "") || !strings.Contains(fmt.Sprint(notices), x.remedy) {
+			t.Errorf("%s, %+v: %v", x.mode, x.master, notices)
 		}
 	}
 }
@@ -65,7 +101,7 @@ func TestLoweringTheFilesInTurnReachesTheMaster(t *testing.T) {
 	for _, b := range g.Brokers[1:] {
 		b.Retention.Reserved = health.MillisOf(10 * time.Minute)
 	}
-	if why := (&Cluster{Groups: []*Group{g}}).RetentionObjections([]string{"b1"}); len(why) > 0 {
+	if why := (&Cluster{Groups: []*Group{g}}).RetentionNotices([]string{"b1"}); len(why) > 0 {
 		t.Error(why)
 	}
 }

@@ -166,3 +166,13 @@ func TestNodesWithoutARoleAreExplained(t *testing.T) {
 		t.Errorf("misleading findings: %s", got)
 	}
 }
+
+func TestMasterThatAFormerOneOutranks(t *testing.T) {
+	c := sample(func(c *Cluster, _ *health.Master) {
+		clear(c.Namesrvs[0].Masters)
+		c.Groups[0].outranked = "b1"
+	})
+	if found := c.Diagnose(); len(found) != 1 || found[0].Subject != "name server s1" || !strings.Contains(found[0].Problem, "former master") {
+		t.Error(found)
+	}
+}

@@ -91,9 +91,6 @@ func (o *Options) chosenDLedger(chosen func(key string) bool) (notes []string) {
 		notes = append(notes, strings.Join(idle, ", ")+": no effect in DLedger mode, where a majority of dLegerPeers syncs every write")
 	}
 	peers, _ := o.DLedgerMembers() // Validate reports the error
-	if len(peers) == 2 {
-		notes = append(notes, "dLegerPeers has two members, so writes stop when either fails: use three")
-	}
 	o.TotalReplicas, o.InSyncReplicas, o.MinInSyncReplicas = max(len(peers), 1), len(peers)/2+1, len(peers)/2+1
 	o.BrokerRole, o.AllAckInSyncStateSet, o.WriteLease = SyncMaster, false, LeaseOff
 	o.FlushDiskType, o.AckClass = SyncFlush, ha.ClassDurable

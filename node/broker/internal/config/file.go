@@ -55,7 +55,8 @@ func (o *Options) Configure(f *properties.File) (notes []string, err error) {
 		o.MaxHATransferByteInSecond = 100 << 20 // RocketMQ's default
 	}
 	notes = slices.Concat(notes, own.Warnings, o.overruleJavaDefaults(own), o.downgradeNotes())
-	return append(notes, o.Chosen(own.Chose)...), err
+	notes = append(notes, o.Chosen(own.Chose)...)
+	return append(notes, o.spareNotes()...), err
 }
 
 // modeOf differs from Java in one case: controllerAddr alone selects controller mode.

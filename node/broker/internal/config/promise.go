@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"lockstep/internal/ha"
+	"lockstep/internal/health"
 )
 
 // Promise says what SEND_OK proves, if the whole group has these options.
@@ -56,4 +57,18 @@ func (o *Options) AckClassHint() string {
 	}
 	return "With ASYNC_FLUSH, slaves still sync before they acknowledge. ackClass=received on all brokers of the group makes sends faster, " +
 		"but a power loss of all of them can then lose acknowledged messages. ackClass=durable keeps the syncs and ends this hint."
+}
+
+// spareNotes warns of a group whose sends need every replica.
+func (o *Options) spareNotes() []string {
+	classicSlave := o.Mode == ModeClassic && o.BrokerID != 0
+	if classicSlave || o.AsyncLearner || o.TotalReplicasUnset {
+		return nil
+	}
+	counts := health.Counts{Mode: health.Mode(o.Mode.String()), Replicas: o.TotalReplicas, Floor: o.MinInSync(), Acks: o.Policy().Count}
+	problem, remedies := counts.NoSpare()
+	if problem == "" {
+		return nil
+	}
+	return []string{problem + ". " + remedies}
 }
