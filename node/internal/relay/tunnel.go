@@ -201,13 +201,24 @@ func (t *tunnel) answered(f *wire.Frame) {
 	switch {
 	case again:
 		q.refusal = &f.Head
-		t.retryAt[q.class] = now.Add(min(time.Duration(q.tries)*tick/2, maxRetryPause))
+		t.retryAt[q.class] = max(t.retryAt[q.class], now.Add(q.retryPause()))
 	case !q.brief || !t.authenticated || !q.foundNothing(f):
 		t.finish(q, f)
 		return
 	}
 	i, _ := slices.BinarySearchFunc(t.held, q, byArrival)
 	t.held = slices.Insert(t.held, i, q)
+}
+
+// retryPause is how long a refused request makes its class wait. The longest pause counts, so a new request
+// does not restart the fast resends of older ones. Each round resends all held requests in their order, so none
+// starves. Only sends go one at a time, which is why their pause may grow more slowly.
+func (q *request) retryPause() time.Duration {
+	if q.class == classSend {
+		return min(time.Duration(q.tries)*tick/2, maxRetryPause)
+	}
+	const doublings = 6 // enough to reach maxRetryPause
+	return min(tick/2<<min(q.tries-1, doublings), maxRetryPause)
 }
 
 func byArrival(a, b *request) int { return cmp.Compare(a.seq, b.seq) }
