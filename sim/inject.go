@@ -33,7 +33,7 @@ func (w *World) atoms(f *Fault) []atom {
 func (w *World) schedule(i int) {
 	f := w.faults[i]
 	if f.When.Kind == event.None {
-		w.agenda.add(f.When.At+f.When.Delay, evFault, 0, uint32(i))
+		w.agenda.add(max(w.now, f.When.At+f.When.Delay), evFault, 0, uint32(i))
 		return
 	}
 	w.watching = append(w.watching, watch{index: i})

@@ -80,6 +80,12 @@ func New(opts Options, plan *Plan) *World {
 	return w
 }
 
+// BeginAt makes the world begin at a later true time than 0. Nothing may have been scheduled yet.
+func (w *World) BeginAt(at int64) {
+	invariant.That(!w.prepared && len(w.calls) == 0, "the beginning of a world is moved after its start")
+	w.now = at
+}
+
 // Close ends the world and restores crypto/rand.Reader.
 func (w *World) Close() {
 	if !w.closed {

@@ -227,7 +227,7 @@ func sweepMutant(ctx context.Context, bin, mutant, drill string, limits sweepLim
 	if err != nil {
 		return killed{}, err // a drill that does not exist kills nothing
 	}
-	c := exec.CommandContext(ctx, bin, "sweep", "--first", "--shrink=false", "--twice", "0", "--drill", drill, "--jobs", strconv.Itoa(limits.jobs), "--seeds", fmt.Sprintf("1..%d", limits.seeds), "--json", bin+".jsonl")
+	c := exec.CommandContext(ctx, bin, "sweep", "--first", "--until-finding", "--shrink=false", "--twice", "0", "--drill", drill, "--jobs", strconv.Itoa(limits.jobs), "--seeds", fmt.Sprintf("1..%d", limits.seeds), "--json", bin+".jsonl")
 	c.Env = append(os.Environ(), mutants.Switch+"="+mutant)
 	c.Stdout, c.Stderr = io.Discard, io.Discard
 	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) } // so that it ends its workers

@@ -84,6 +84,9 @@ func (o *output) close() error {
 	return errors.Join(o.w.Close(), o.junit.write())
 }
 
+// repeatedShare: run --all repeats one drill in so many to check determinism. The seed decides which.
+const repeatedShare = 10
+
 func runCommand() *cobra.Command {
 	var all bool
 	var seed uint64
@@ -133,12 +136,12 @@ func runCommand() *cobra.Command {
 					return pool.Job{}, false
 				}
 				i++
-				return pool.Job{Drill: drills[i-1], Seed: seed, Twice: all, Settings: settings}, true
+				return pool.Job{Drill: drills[i-1], Seed: seed, Twice: all && (uint64(i)+seed)%repeatedShare == 0, Settings: settings}, true
 			})
 			return out.conclude(t, cmp.Or(err, interruption(ctx, t)), t.finish)
 		},
 	}
-	c.Flags().BoolVar(&all, "all", false, "every drill that exists")
+	c.Flags().BoolVar(&all, "all", false, "every drill that exists; one in ten runs twice and must give the same hash")
 	c.Flags().Uint64Var(&seed, "seed", 1, "the seed of the run")
 	c.Flags().IntVar(&jobs, "jobs", runtime.NumCPU(), "worker processes")
 	set.add(c)

@@ -26,6 +26,7 @@ type sweepFlags struct {
 	shard string
 	twice int
 	first bool
+	brief bool
 	set   settingFlags
 	marks bool
 	cover bool
@@ -58,6 +59,7 @@ drawn options follows at the end, or after Ctrl-C.`,
 	c.Flags().StringVar(&f.shard, "shard", "", "I/N: only the I-th of N parts, 1 ≤ I ≤ N")
 	c.Flags().IntVar(&f.twice, "twice", 20, "repeat one run in this many to check determinism; 0 repeats none")
 	c.Flags().BoolVar(&f.first, "first", false, "stop at the first failure")
+	c.Flags().BoolVar(&f.brief, "until-finding", false, "end a failing run at its first finding; its replay runs whole")
 	c.Flags().BoolVar(&f.marks, "require-marks", false, "fail if a drill has an assertion or a rare state that no run reached")
 	c.Flags().BoolVar(&f.cover, "coverage", false, "print how many runs reached each fault kind × role × protocol phase, and the functions that no run entered")
 	f.set.add(c)
@@ -166,6 +168,9 @@ func (f *sweepFlags) jobsOf(report io.Writer) (next func() (pool.Job, bool), tot
 	if err != nil {
 		return nil, 0, err
 	}
+	if f.recovery.file != "" { // only unpaced worlds measure a recovery
+		settings = append([]scenarios.Option{{Name: "paced", Value: "false"}}, settings...)
+	}
 	from, to, err := f.rangeOf()
 	if err != nil {
 		return nil, 0, err
@@ -193,7 +198,7 @@ func (f *sweepFlags) jobsOf(report io.Writer) (next func() (pool.Job, bool), tot
 			if n%parts != part {
 				continue
 			}
-			return pool.Job{Drill: d, Seed: seed, Twice: f.twice > 0 && n%uint64(f.twice) == 0, Settings: settings}, true
+			return pool.Job{Drill: d, Seed: seed, Twice: f.twice > 0 && n%uint64(f.twice) == 0, Settings: settings, UntilFinding: f.brief}, true
 		}
 	}
 	if f.lasts == 0 {

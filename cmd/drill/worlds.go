@@ -153,7 +153,7 @@ func (f *recoveryFlags) read() error {
 func (f *recoveryFlags) judge(w *worlds) error {
 	if f.update {
 		if len(w.recoveries) == 0 {
-			return errors.New("--update-recovery: no strict world has run; sweep drill R")
+			return errors.New("--update-recovery: no unpaced strict world has run; sweep drill R, and give shards --set paced=false")
 		}
 		raw, err := json.MarshalIndent(w.quantiles(), "", "  ")
 		return errors.Join(err, os.WriteFile(f.file, append(raw, '\n'), 0o666))

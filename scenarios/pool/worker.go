@@ -21,10 +21,13 @@ type Job struct {
 	Twice    bool // run it a second time and compare hashes
 	Settings []scenarios.Option
 	Plan     *sim.Plan // replaces the plan that the seed draws
+	// UntilFinding is as in scenarios.RunOptions.
+	UntilFinding bool
 }
 
 const (
 	planField   = "@plan" // in a job's line, names the quoted plan
+	untilField  = "@untilFinding"
 	maxJobBytes = 256 << 20
 )
 
@@ -95,6 +98,9 @@ func (j Job) String() string {
 	for _, s := range j.Settings {
 		parts = append(parts, s.Name+"="+s.Value)
 	}
+	if j.UntilFinding {
+		parts = append(parts, untilField+"=true")
+	}
 	if j.Plan != nil {
 		parts = append(parts, planField+"="+strconv.Quote(j.Plan.Format()))
 	}
@@ -116,10 +122,15 @@ func parseJob(line string) (Job, error) {
 	}
 	var settings []scenarios.Option
 	var plan *sim.Plan
+	untilFinding := false
 	for _, s := range f[3:] {
 		name, value, ok := strings.Cut(s, "=")
 		if !ok {
 			return Job{}, fmt.Errorf("worker: setting %q is not name=value", s)
+		}
+		if name == untilField {
+			untilFinding = true
+			continue
 		}
 		if name == planField {
 			text, _ := strconv.Unquote(value) // empty, and so no plan, if it is malformed
@@ -130,7 +141,7 @@ func parseJob(line string) (Job, error) {
 		}
 		settings = append(settings, scenarios.Option{Name: name, Value: value})
 	}
-	return Job{Drill: d, Seed: seed, Twice: f[2] == "true", Settings: settings, Plan: plan}, nil
+	return Job{Drill: d, Seed: seed, Twice: f[2] == "true", Settings: settings, Plan: plan, UntilFinding: untilFinding}, nil
 }
 
 // began is where wall times count from.
@@ -139,7 +150,7 @@ var began = time.Now()
 func wall() time.Duration { return time.Since(began) }
 
 func runOnce(j Job) *scenarios.Report {
-	_, rep, err := scenarios.Execute(j.Drill, j.Seed, scenarios.RunOptions{Plan: j.Plan, Settings: j.Settings, Wall: wall})
+	_, rep, err := scenarios.Execute(j.Drill, j.Seed, scenarios.RunOptions{Plan: j.Plan, Settings: j.Settings, UntilFinding: j.UntilFinding, Wall: wall})
 	if err != nil {
 		return broken(j, err)
 	}

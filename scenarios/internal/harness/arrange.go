@@ -56,6 +56,7 @@ func arrangeVariant(d *Drill, seed, turn uint64, o RunOptions) (*Setup, *prng.So
 		d.Pin(rnd, &s)
 	}
 	condense(&s, d, seed, o)
+	economize(&s, d, seed, o)
 	s.Clamp()
 	if (o.Plan != nil || s.ContradictsMode(o.Settings)) && d.runsIn(broker.ModeController, s.Mode) {
 		s.Mode = broker.ModeController // unless the plan or a setting names the mode

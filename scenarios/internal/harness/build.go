@@ -22,6 +22,7 @@ func (r *Run) open(o RunOptions) (err error) {
 		return err
 	}
 	w := sim.New(r.simOptions(), r.Plan)
+	w.BeginAt(int64(r.Setup.BootAt))
 	if o.Observe != nil {
 		o.Observe(w)
 	}
@@ -63,6 +64,7 @@ func (r *Run) build() {
 		r.healing.HeldBack = r.Pending.Unsettled
 	}
 	r.workloads = workload.Start(c)
+	r.beginPace()
 	if r.Drill.Begin != nil {
 		r.Drill.Begin(r)
 	}

@@ -19,7 +19,7 @@ func (r *Run) runFaults() bool {
 		play()
 		return len(r.World.Findings()) == 0
 	}
-	return r.World.Run(Ready + r.chaos())
+	return r.runUntilRest(Ready + r.chaos())
 }
 
 // runCalm puts some load on the healed cluster, so that "after" is not one message.
@@ -27,7 +27,21 @@ func (r *Run) runCalm() bool {
 	if r.Setup.Dense {
 		return r.AwaitSends(r.Drill.Least.After)
 	}
-	return r.World.Run(r.World.Now() + int64(10*time.Second))
+	r.NoteChange()
+	end := r.World.Now() + int64(10*time.Second)
+	if !r.Setup.ShortPhases {
+		return r.World.Run(end)
+	}
+	enough := r.World.Now() + int64(2*time.Second)
+	if !r.AwaitSends(r.Drill.Least.After) {
+		return false
+	}
+	for r.World.Now() < min(end, max(enough, r.scriptEnds())) {
+		if !r.World.Run(r.World.Now() + int64(500*time.Millisecond)) {
+			return false
+		}
+	}
+	return true
 }
 
 // RepeatRequests makes the workloads send their unanswered requests again. Producers do that by themselves.

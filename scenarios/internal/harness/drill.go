@@ -74,6 +74,8 @@ type Drill struct {
 	Dense func(rnd *prng.Source, s *Setup)
 	// Thresholds lets three dense runs in four draw small values for the daemons' numeric keys.
 	Thresholds bool
+	// Economy says which steps the drill can do without.
+	Economy Economy
 	// Theme is the group that the catalogue lists the drill under.
 	Theme Theme
 	// Variants names the cases of the drill. Seeds take them in turn, unless the setting "variant" names one.

@@ -15,7 +15,7 @@ func (r *Run) report() *Report {
 	c := r.Judge.Ledger.Counts
 	rep := &Report{
 		Seed: r.Seed, Drill: r.Drill.ID, Host: r.World.Host(), Hash: fmt.Sprintf("%016x", r.World.Hash()),
-		SimulatedSeconds: report.Seconds(r.World.Now()), WallSeconds: r.wall.Seconds(), Events: r.World.Stats().Events,
+		SimulatedSeconds: report.Seconds(r.World.Now() - int64(r.Setup.BootAt)), WallSeconds: r.wall.Seconds(), Events: r.World.Stats().Events,
 		Sent: r.Load.Sent, Acknowledged: r.Queue.Acknowledged, Unknown: r.Queue.Unknown, Refused: r.Queue.Refused,
 		Lost: c.Lost, LossAllowed: c.LossAllowed, Duplicates: r.Queue.Duplicates, Consumed: r.Load.Consumed,
 		ResultCodes:    r.Load.Codes(),
@@ -28,6 +28,9 @@ func (r *Run) report() *Report {
 		}
 	}
 	rep.Measure(r.Load.Ops, r.Queue.Sends, Phases{Fault: r.Judge.FirstFault, Back: r.Back})
+	if r.Setup.Paced {
+		rep.DiscountIdleTime(r.Load.Ops)
+	}
 	rep.Faults = r.Faults.Report()
 	rep.Coverage, rep.Excuses = r.Covered, r.Judge.Ledger.Excused.Uses()
 	switch {
@@ -58,7 +61,7 @@ func (r *Run) blameLostHistory() {
 
 // assert checks the drill's clauses; one that fails is a finding.
 func (r *Run) assert(rep *Report) {
-	if len(r.Findings) > 0 && r.Findings[0].Judge == "world" {
+	if r.endedBy != nil || (len(r.Findings) > 0 && r.Findings[0].Judge == "world") {
 		return // the run ended early: its clauses say nothing
 	}
 	for _, a := range r.Drill.Assertions {

@@ -48,6 +48,10 @@ type Run struct {
 	VictimNode string           // and its node
 	Stamps     map[string]int64 // when named points were reached
 	Nodes      []string         // every node, in the order they were added
+
+	changedAt     int64            // see NoteChange
+	scriptedUntil int64            // see After
+	endedBy       *checker.Finding // see RunOptions.UntilFinding
 }
 
 // RunOptions are what a run takes beside drill and seed.
@@ -62,6 +66,8 @@ type RunOptions struct {
 	Settings []Option
 	// RequireFaults holds a Plan to the rule of its drill file: the run is stale unless every fault is applied in full.
 	RequireFaults bool
+	// UntilFinding ends a simulated run soon after its first breach. Its report then has only that finding.
+	UntilFinding bool
 	// Wall measures wall time for reports; nil leaves it out.
 	Wall func() time.Duration
 }
@@ -86,8 +92,14 @@ func Execute(d *Drill, seed uint64, o RunOptions) (*Run, *Report, error) {
 	}
 	defer r.boot.Close() // after the world
 	defer r.World.Close()
+	if o.UntilFinding {
+		r.endAtFinding()
+	}
 	r.act()
 	r.judge()
+	if r.endedBy != nil { // the judges take what is unfinished for more breaches
+		r.Findings = []checker.Finding{*r.endedBy}
+	}
 	if o.Wall != nil {
 		r.wall = o.Wall() - began
 	}
@@ -179,7 +191,7 @@ func (r *Run) act() {
 	w := r.World
 	if !w.RunWhile(Ready, func() bool { return !r.Load.Ready() }) {
 		if len(w.Findings()) == 0 {
-			r.Fail("liveness", "not-ready", "no acknowledged send in every group within %v of a fault-free start", time.Duration(Ready))
+			r.Fail("liveness", "not-ready", "no acknowledged send in every group within %v of a fault-free start", time.Duration(Ready)-r.Setup.BootAt)
 		}
 		return
 	}
@@ -193,7 +205,7 @@ func (r *Run) act() {
 	if !r.Drill.Down && !r.recover() {
 		return
 	}
-	if r.Setup.Dense {
+	if r.Setup.Dense && !r.Setup.Paced { // a thin load would add its own gaps
 		r.Figure(report.LastRecovery, r.LongestGap(GroupName(0), lastFault).Milliseconds())
 	}
 	if r.Pending != nil && !r.Pending.Drain() || !r.Drill.Down && !r.workloads.Drain() {
@@ -243,7 +255,7 @@ func (r *Run) recover() bool {
 // the core and the watchers have seen all of it.
 func (r *Run) quiesce() {
 	w := r.World
-	if !w.Run(w.Now() + quietAfter) {
+	if !w.Run(w.Now() + int64(r.quietAfter())) {
 		return
 	}
 	from, patient := w.Now(), r.Patience()
@@ -369,7 +381,12 @@ func (r *Run) readLog(group string, b ha.BrokerID) map[string][]checker.Entry {
 }
 
 // quietAfter is how long the load has stopped before anybody looks whether it has ended.
-const quietAfter = int64(2 * time.Second)
+func (r *Run) quietAfter() time.Duration {
+	if r.Setup.ShortPhases {
+		return 500 * time.Millisecond
+	}
+	return 2 * time.Second
+}
 
 // Note remembers when the run first reached a named point.
 func (r *Run) Note(name string) {

@@ -46,7 +46,10 @@ func ReadFiltered(r *harness.Run) {
 	if r.Healed > 0 {
 		return
 	}
-	r.After(selectorPeriod, func() { ReadFiltered(r) })
+	r.Cluster.After(selectorPeriod, func() { ReadFiltered(r) })
+	if !r.Load.Offer() {
+		return
+	}
 	c := harness.State[filteredReader](r)
 	if c.pulls++; c.skipped == nil {
 		c.skipped = map[int64]bool{}

@@ -87,7 +87,7 @@ func (j job) run() *scenarios.Report {
 	defer close(done)
 	go watch(began+j.Limit, done)
 	mutation.Reset(j.On...)
-	_, r, err := scenarios.Execute(d, j.Seed, scenarios.RunOptions{})
+	_, r, err := scenarios.Execute(d, j.Seed, scenarios.RunOptions{UntilFinding: true})
 	if err != nil {
 		return broken(err)
 	}

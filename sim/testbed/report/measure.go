@@ -54,6 +54,47 @@ func (r *Report) Measure(ops []checker.Op, sends []checker.Sent, p Phases) {
 	r.Rates = r.rates()
 }
 
+// DiscountIdleTime follows Measure for a load that rests. A gap then begins only when a send waits.
+func (r *Report) DiscountIdleTime(ops []checker.Op) {
+	if !r.WriteGapOpen {
+		r.WriteGapMillis = longestWait(ops, checker.Send) / 1e6
+	}
+	if !r.ConsumeGapOpen {
+		r.ConsumeGapMillis = longestWait(ops, checker.Read) / 1e6
+	}
+}
+
+// longestWait is the longest time between two successes of a kind in one group. It counts from the first send
+// that ended after the earlier success, if that send began later still.
+func longestWait(ops []checker.Op, kind checker.OpKind) (wait int64) {
+	successes, sends := map[string][]int64{}, map[string][]*checker.Op{} // by group; sends are in the order of their beginnings
+	for i := range ops {
+		op := &ops[i]
+		group, _, _ := strings.Cut(op.Queue, "/")
+		if op.Kind == checker.Send {
+			sends[group] = append(sends[group], op)
+		}
+		if op.Kind == kind && op.Status == checker.Done {
+			successes[group] = append(successes[group], op.Return)
+		}
+	}
+	for group, at := range successes { // tidy:unordered a maximum
+		slices.Sort(at)
+		waiting := sends[group]
+		for i := 1; i < len(at); i++ {
+			for len(waiting) > 0 && waiting[0].Ended <= at[i-1] {
+				waiting = waiting[1:]
+			}
+			from := at[i-1]
+			if len(waiting) > 0 && waiting[0].Invoke < at[i] {
+				from = max(from, waiting[0].Invoke)
+			}
+			wait = max(wait, at[i]-from)
+		}
+	}
+	return wait
+}
+
 // of is the phase of an instant: before the fault, until all was back, and after.
 func (p Phases) of(at int64) int {
 	switch {

@@ -42,8 +42,9 @@ type outage struct {
 
 var masterSlave = &harness.Drill{
 	ID: "F1", Name: "classic",
-	Story: "A group with configured roles loses a slave, its master or the master's disk, or a slave lags. Nothing fails over by itself, and consumers can read from a slave. When an operator promotes a slave, exactly the unreplicated tail is lost, and the old master's longer log is recognised and kept.",
-	Needs: steps.Replicas2,
+	Economy: harness.Frugal,
+	Story:   "A group with configured roles loses a slave, its master or the master's disk, or a slave lags. Nothing fails over by itself, and consumers can read from a slave. When an operator promotes a slave, exactly the unreplicated tail is lost, and the old master's longer log is recognised and kept.",
+	Needs:   steps.Replicas2,
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		s.Mode, s.Groups, s.Replicas, s.All = broker.ModeClassic, 1, harness.Pick(rnd, 2, 3), false
 		s.Min, s.Throttle, s.NotCatchup, s.CheckSet, s.BatchBytes = s.Count, 0, 3*time.Second, time.Second, 4<<10

@@ -31,7 +31,8 @@ type rivalOffsets []int64
 
 var nobodyDecides = &harness.Drill{
 	ID: "F2", Name: "nobody-decides",
-	Story: "The master dies and two failover scripts each promote a slave, and those cannot reach each other. The name server accepts both, and both acknowledge different messages at the same queue offsets. No script can prevent it: a name server has no conditional write, does not agree with its peers, and cannot fence the broker it replaces.",
+	Economy: harness.EarlyFaults | harness.ShortPhases,
+	Story:   "The master dies and two failover scripts each promote a slave, and those cannot reach each other. The name server accepts both, and both acknowledge different messages at the same queue offsets. No script can prevent it: a name server has no conditional write, does not agree with its peers, and cannot fence the broker it replaces.",
 	Pin: func(_ *prng.Source, s *harness.Setup) {
 		s.Mode, s.Groups, s.Replicas, s.Namesrvs, s.Rate, s.Queues = broker.ModeClassic, 1, 3, 2, 20, 1
 		s.All, s.Count, s.Min, s.Throttle = false, 1, 1, 0

@@ -28,7 +28,8 @@ const (
 
 var toController = &harness.Drill{
 	ID: "D2", Name: "classic-to-controller",
-	Story: "A classic group with data stops and restarts in controller mode. If the old master starts first, it is elected at once. If the slaves start first and lack its tail, nobody is elected until the old master is there.",
+	Economy: harness.Frugal,
+	Story:   "A classic group with data stops and restarts in controller mode. If the old master starts first, it is elected at once. If the slaves start first and lack its tail, nobody is elected until the old master is there.",
 	Needs: func(s *harness.Setup) string {
 		return steps.Unless(s.Groups == 1 && s.Replicas >= 2 && s.Replicas <= 3, "one group of two or three replicas")
 	},

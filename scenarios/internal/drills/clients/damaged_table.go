@@ -18,8 +18,9 @@ var _ = harness.Register(theme, damagedTable)
 
 var damagedTable = &harness.Drill{
 	ID: "M-damaged-table", Name: "damaged-table",
-	Story: "A bit flips in consumerOffset.json of both slaves while they are down. One of them leads next, with the offset that the log holds (M2).",
-	Pin:   steps.QuickFailover,
+	Economy: harness.Frugal,
+	Story:   "A bit flips in consumerOffset.json of both slaves while they are down. One of them leads next, with the offset that the log holds (M2).",
+	Pin:     steps.QuickFailover,
 	Begin: func(r *harness.Run) {
 		r.Post = r.AddPostman()
 		r.Stage("damaged-table", func(f *sim.Fault) {

@@ -16,8 +16,9 @@ var _ = harness.Register(theme, lockFailover)
 
 var lockFailover = &harness.Drill{
 	ID: "M-queue-lock", Name: "queue-lock",
-	Story: "An orderly consumer locks a queue and the master dies. A rival asks the new master first and is refused; the owner renews its lock there.",
-	Pin:   steps.QuickFailover,
+	Economy: harness.Frugal,
+	Story:   "An orderly consumer locks a queue and the master dies. A rival asks the new master first and is refused; the owner renews its lock there.",
+	Pin:     steps.QuickFailover,
 	Begin: func(r *harness.Run) {
 		r.Post = r.AddPostman()
 		lock := func(client, mark string) func() {

@@ -16,7 +16,8 @@ var _ = harness.Register(theme, sendBackFailover)
 
 var sendBackFailover = &harness.Drill{
 	ID: "M-send-back", Name: "send-back",
-	Story: "A Go consumer, which takes any answer as success, sends a message back to every broker while the master dies. Each answer has its copy in the retry topic.",
+	Economy: harness.Paced | harness.EarlyFaults, // a copy reaches the retry topic after its delay
+	Story:   "A Go consumer, which takes any answer as success, sends a message back to every broker while the master dies. Each answer has its copy in the retry topic.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.QuickFailover(rnd, s)
 		if rnd.Chance(1, 2) { // a slave that forwards never has to refuse

@@ -17,8 +17,9 @@ var _ = harness.Register(theme, unknownOutcome)
 
 var unknownOutcome = &harness.Drill{
 	ID: "B3", Name: "unknown-outcome",
-	Story: "A connection is reset between append and reply, the master's disk stalls, and replication is cut. Sends end unknown, and their messages later turn out present or absent. A retry leaves a counted duplicate with the same key.",
-	Needs: steps.Replicas2,
+	Economy: harness.Frugal,
+	Story:   "A connection is reset between append and reply, the master's disk stalls, and replication is cut. Sends end unknown, and their messages later turn out present or absent. A retry leaves a counted duplicate with the same key.",
+	Needs:   steps.Replicas2,
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.QuickFailover(rnd, s)
 		s.Controllers, s.Rate, s.Flush, s.LeaseDuration = 1, 20, broker.SyncFlush, 7*time.Second

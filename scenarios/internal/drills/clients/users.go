@@ -25,7 +25,8 @@ const (
 // The load does not sign, so these brokers check signatures only on requests about users.
 var _ = harness.Register(theme, &harness.Drill{
 	ID: "M-users", Name: "users",
-	Story: "An administrator creates users and a rule, through the master and a slave. The master loses its slaves, is asked to delete a user, and dies. The survivors know every acknowledged change.",
+	Economy: harness.Frugal,
+	Story:   "An administrator creates users and a rule, through the master and a slave. The master loses its slaves, is asked to delete a user, and dies. The survivors know every acknowledged change.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.QuickFailover(rnd, s)
 		s.Groups, s.Replicas, s.All, s.Min, s.Rate, s.BodyBytes = 1, 3, true, 2, 12, 256

@@ -15,8 +15,9 @@ var _ = harness.Register(theme, visibility)
 
 var visibility = &harness.Drill{
 	ID: "B8", Name: "visibility",
-	Story: "The master appends while cut from its slaves, then dies. Consumers never see that tail. A consumer that is ahead of the new master's confirm offset is told to retry and keeps its position.",
-	Needs: steps.Replicas2,
+	Economy: harness.Frugal,
+	Story:   "The master appends while cut from its slaves, then dies. Consumers never see that tail. A consumer that is ahead of the new master's confirm offset is told to retry and keeps its position.",
+	Needs:   steps.Replicas2,
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.QuickFailover(rnd, s)
 		s.Controllers, s.Rate, s.Queues, s.LeaseDuration, s.NotCatchup = 1, 20, 1, 7*time.Second, 8*time.Second

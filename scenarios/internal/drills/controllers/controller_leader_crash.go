@@ -21,7 +21,8 @@ var _ = harness.Register(theme, leaderCrash)
 // and together with a master.
 var leaderCrash = &harness.Drill{
 	ID: "A7", Name: "controller-leader-crash",
-	Story: "The controllers' leader dies: alone, at the moment of a set change, or with a master. Another takes over, heartbeats of the interval count, no broker demotes itself and none is fenced, under a required lease too.",
+	Economy: harness.Frugal,
+	Story:   "The controllers' leader dies: alone, at the moment of a set change, or with a master. Another takes over, heartbeats of the interval count, no broker demotes itself and none is fenced, under a required lease too.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		s.Controllers, s.Replicas = harness.Pick(rnd, 3, 5), 3
 		s.LeaseDuration = 10 * time.Second

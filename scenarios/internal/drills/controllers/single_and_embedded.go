@@ -32,7 +32,8 @@ const (
 
 var singleAndEmbedded = &harness.Drill{
 	ID: "B7", Name: "single-and-embedded",
-	Story: "The only controller dies: alone, with the name server that embeds it, or with that name server's directory. The master writes on without a lease, or until its lease ends. When it dies too, nobody is elected until the controller is back.",
+	Economy: harness.Frugal,
+	Story:   "The only controller dies: alone, with the name server that embeds it, or with that name server's directory. The master writes on without a lease, or until its lease ends. When it dies too, nobody is elected until the controller is back.",
 	Needs: func(s *harness.Setup) string {
 		if s.Controllers != 1 {
 			return "exactly one controller"

@@ -10,6 +10,7 @@ var _ = harness.Register(theme, allCopiesDamaged)
 
 var allCopiesDamaged = healthDrill(harness.Drill{
 	ID: "M-all-damaged", Name: "all-damaged",
+	Economy:    harness.Frugal,
 	Story:      "The same old record rots on every replica, and a new consumer asks for it. The slaves check their copies, so the master stays. All are healthy again once the files are restored.",
 	Assertions: []harness.Assertion{reportedByAll(event.DamageFound), reportedByAll(event.DamageGone), electionsAfterFault(0)},
 }, func(r *harness.Run) { steps.RotFirstMessage(r, sickFor, r.Resolve("@brokers/a")...) })

@@ -19,7 +19,8 @@ var _ = harness.Register(theme, cutCrash)
 // cutCrash loses power in the middle of a long truncation.
 var cutCrash = &harness.Drill{
 	ID: "M-cut-crash", Name: "cut-crash",
-	Story: "A cut-off master appends many segments that nobody acknowledges. It is back, follows and cuts them; in the middle of the cut the power goes. Whatever of the cut the disk kept, the next start finishes it and the replica comes back (P10).",
+	Economy: harness.Frugal,
+	Story:   "A cut-off master appends many segments that nobody acknowledges. It is back, follows and cuts them; in the middle of the cut the power goes. Whatever of the cut the disk kept, the next start finishes it and the replica comes back (P10).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.Trio(rnd, s, 3)
 		s.Lease, s.Flush, s.Class = broker.LeaseOff, broker.SyncFlush, ha.ClassDurable

@@ -12,7 +12,8 @@ var _ = harness.Register(theme, damagedMaster)
 
 var damagedMaster = healthDrill(harness.Drill{
 	ID: "M-damaged-master", Name: "damaged-master",
-	Story: "An old record rots on the master and on one slave, and a new consumer asks for it. Neither can open a connection to fetch a copy. The master hands over once, to the replica with the whole copy.",
+	Economy: harness.Frugal,
+	Story:   "An old record rots on the master and on one slave, and a new consumer asks for it. Neither can open a connection to fetch a copy. The master hands over once, to the replica with the whole copy.",
 	Assertions: []harness.Assertion{successorWrites, electionsAfterFault(1),
 		{Name: "the whole copy leads", Text: "the elected broker finds no damage", Check: func(r *harness.Run) string {
 			elected, _ := steps.ElectionAfter(r, r.Stamp("sick"))

@@ -21,7 +21,8 @@ var _ = harness.Register(theme, fsyncLie)
 // kill and a restart.
 var fsyncLie = &harness.Drill{
 	ID: "P-fsync-lie-restart", Name: "fsync-lie-restart",
-	Story: "A slave's sync fails: the kernel drops the dirty pages, leaves them readable and reports success next time. The process ends, is started again and loses power; or it is killed, started and loses power at once. Nothing that was only in the page cache counts as durable, the failed store is suspect, and with the others dead it leads only if it has everything (P5).",
+	Economy: harness.Frugal,
+	Story:   "A slave's sync fails: the kernel drops the dirty pages, leaves them readable and reports success next time. The process ends, is started again and loses power; or it is killed, started and loses power at once. Nothing that was only in the page cache counts as durable, the failed store is suspect, and with the others dead it leads only if it has everything (P5).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.Trio(rnd, s, 3)
 		s.NotCatchup = 15 * time.Second

@@ -12,7 +12,8 @@ var _ = harness.Register(theme, fullSlave)
 
 var fullSlave = healthDrill(harness.Drill{
 	ID: "M-full-slave", Name: "full-slave",
-	Story: "A slave's disk fills up. It leaves the SyncStateSet at once instead of holding up sends, and rejoins when it has room again.",
+	Economy: harness.Frugal,
+	Story:   "A slave's disk fills up. It leaves the SyncStateSet at once instead of holding up sends, and rejoins when it has room again.",
 	Assertions: []harness.Assertion{
 		{Name: "leaves the set", Text: "a set without the slave commits within 3 s of its first failed write", Check: func(r *harness.Run) string {
 			full, _ := r.Judge.First(event.DiskFull, nil)

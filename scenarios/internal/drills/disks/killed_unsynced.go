@@ -18,7 +18,8 @@ var _ = harness.Register(theme, killedUnsynced)
 // killedUnsynced kills a slave whose last writes no sync has covered.
 var killedUnsynced = &harness.Drill{
 	ID: "M-killed-unsynced", Name: "killed-unsynced",
-	Story: "Disks sync slowly. A slave is killed with bytes that are only in its page cache, or its sync fails, and it is started again. It reads them back, joins the set with them, and loses power; then the others die. What recovery believed it had first made durable (P5).",
+	Economy: harness.Frugal,
+	Story:   "Disks sync slowly. A slave is killed with bytes that are only in its page cache, or its sync fails, and it is started again. It reads them back, joins the set with them, and loses power; then the others die. What recovery believed it had first made durable (P5).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.Trio(rnd, s, 3)
 		s.Flush, s.Class, s.Rate, s.NotCatchup = broker.SyncFlush, ha.ClassDurable, 100, 15*time.Second

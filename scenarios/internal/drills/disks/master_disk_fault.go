@@ -16,8 +16,9 @@ var _ = harness.Register(theme, masterDiskFault)
 
 var masterDiskFault = &harness.Drill{
 	ID: "A10", Name: "master-disk-fault",
-	Story: "The master's disk returns I/O errors, turns read-only, corrupts a record, fails one sync, fills up or slows down. A healthy replica replaces a broken master, which returns as a slave on the repaired or replaced disk. A corrupt record is repaired. A slow master refuses sends in time and does not affect the other group.",
-	Needs: steps.Replicas2,
+	Economy: harness.EarlyFaults | harness.ShortPhases,
+	Story:   "The master's disk returns I/O errors, turns read-only, corrupts a record, fails one sync, fills up or slows down. A healthy replica replaces a broken master, which returns as a slave on the repaired or replaced disk. A corrupt record is repaired. A slow master refuses sends in time and does not affect the other group.",
+	Needs:   steps.Replicas2,
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		s.Groups, s.Replicas, s.Controllers, s.Throttle = harness.Pick(rnd, 1, 1, 1, 1, 1, 2), 3, 1, 0
 		steps.FillSegments(s)

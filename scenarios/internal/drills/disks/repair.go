@@ -26,8 +26,9 @@ type repairedRead struct {
 
 var repairFromPeers = steps.Fixed(steps.Scripted(8*time.Second, rotOneEach, harness.Drill{
 	ID: "M-repair", Name: "repair",
-	Story: "Another old message rots on each replica, in any mode. A pull meets the master's, and is answered from a slave's copy. The scrub finds the others, and all logs end equal (R1).",
-	Modes: []broker.Mode{broker.ModeController, broker.ModeClassic, broker.ModeDLedger},
+	Economy: harness.Frugal,
+	Story:   "Another old message rots on each replica, in any mode. A pull meets the master's, and is answered from a slave's copy. The scrub finds the others, and all logs end equal (R1).",
+	Modes:   []broker.Mode{broker.ModeController, broker.ModeClassic, broker.ModeDLedger},
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		s.Mode = harness.Pick(rnd, broker.ModeController, broker.ModeClassic, broker.ModeDLedger)
 	},

@@ -17,7 +17,8 @@ var _ = harness.Register(theme, staleVote)
 
 var staleVote = &harness.Drill{
 	ID: "P-stale-vote", Name: "stale-vote",
-	Story: "A slave acknowledges on a disk that lies, and restarts without the record. The old master is cut off, runs on and still counts that acknowledgement. Only the slave that kept running may replace it (P22).",
+	Economy: harness.Frugal,
+	Story:   "A slave acknowledges on a disk that lies, and restarts without the record. The old master is cut off, runs on and still counts that acknowledgement. Only the slave that kept running may replace it (P22).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.Trio(rnd, s, 3)
 		s.Flush, s.Class, s.Lease, s.Unclean = broker.SyncFlush, ha.ClassDurable, broker.LeaseRequired, false

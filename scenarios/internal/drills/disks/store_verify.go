@@ -37,9 +37,10 @@ type stoppedStore struct {
 
 var storeVerify = steps.Fixed(steps.Scripted(14*time.Second, rotUnreadData, harness.Drill{
 	ID: "D7", Name: "store-verify",
-	Story: "Bytes flip in a stopped slave's log, consume queue and key index: verify names each file, and rebuild restores only the derived ones. Then data that nobody reads rots on running brokers. The scrub repairs the slave's queue and index, and the master, which cannot reach a copy at first, hands over and repairs its log later.",
-	Begin: func(r *harness.Run) { r.ProbeKeys() },
-	Least: checker.Activity{Marks: []string{harness.KeyFound}},
+	Economy: harness.Frugal,
+	Story:   "Bytes flip in a stopped slave's log, consume queue and key index: verify names each file, and rebuild restores only the derived ones. Then data that nobody reads rots on running brokers. The scrub repairs the slave's queue and index, and the master, which cannot reach a copy at first, hands over and repairs its log later.",
+	Begin:   func(r *harness.Run) { r.ProbeKeys() },
+	Least:   checker.Activity{Marks: []string{harness.KeyFound}},
 	Assertions: []harness.Assertion{
 		steps.Assert("a queue is rebuilt equal", "verify names a flipped byte of any field, and rebuild restores the file", offline(storage.PartQueue, firstQueue, 200)),
 		steps.Assert("the index is rebuilt equal", "verify names a flipped byte, and rebuild restores the file", offline(storage.PartIndex, firstRun, 120)),

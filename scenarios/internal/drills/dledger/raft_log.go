@@ -29,8 +29,9 @@ const outage = 10 * time.Second
 
 var raftLog = &harness.Drill{
 	ID: "F3", Name: "raft-log",
-	Story: "A DLedger group meets the faults of A3, A5, A6, A8, A10, B3 and B8: its leader dies, stops, is isolated, loses its majority or its disk. Only committed records are visible, a time-out stays unknown, and nothing is written without a majority.",
-	Needs: needsThree,
+	Economy: harness.Frugal,
+	Story:   "A DLedger group meets the faults of A3, A5, A6, A8, A10, B3 and B8: its leader dies, stops, is isolated, loses its majority or its disk. Only committed records are visible, a time-out stays unknown, and nothing is written without a majority.",
+	Needs:   needsThree,
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		group(s, harness.Pick(rnd, 3, 3, 3, 5))
 		steps.FillSegments(s)

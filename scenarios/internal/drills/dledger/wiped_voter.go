@@ -20,10 +20,11 @@ const (
 
 var wipedVoter = &harness.Drill{
 	ID: "M-wiped-voter", Name: "wiped-voter",
-	Story: "A DLedger leader commits with one follower while the other lags. That follower is wiped, and the leader dies before or just after the two have met again. The wiped member and the laggard are a majority, and must not elect.",
-	Needs: needsThree,
-	Pin:   func(_ *prng.Source, s *harness.Setup) { group(s, 3) },
-	Begin: func(r *harness.Run) { r.Stage("wipe-voter", func(f *sim.Fault) { wipeVoter(r, f.Arg == 1) }) },
+	Economy: harness.Frugal,
+	Story:   "A DLedger leader commits with one follower while the other lags. That follower is wiped, and the leader dies before or just after the two have met again. The wiped member and the laggard are a majority, and must not elect.",
+	Needs:   needsThree,
+	Pin:     func(_ *prng.Source, s *harness.Setup) { group(s, 3) },
+	Begin:   func(r *harness.Run) { r.Stage("wipe-voter", func(f *sim.Fault) { wipeVoter(r, f.Arg == 1) }) },
 	Faults: func(c *harness.Cast) []*sim.Fault {
 		return []*sim.Fault{harness.Stage("wipe-voter", c.Between(0, time.Second), 0, c.Rnd.Between(0, 1))}
 	},

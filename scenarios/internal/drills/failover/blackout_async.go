@@ -19,7 +19,8 @@ var _ = harness.Register(theme, blackoutAsync)
 // blackoutAsync cuts the power of a whole group that acknowledges from the page cache.
 var blackoutAsync = &harness.Drill{
 	ID: "P-blackout-async", Name: "blackout-async", Beyond: true,
-	Story: "Under ASYNC_FLUSH and received acks the whole group loses power at once. Every claim is broken, nobody is electable; while one member is missing the group stays down and says for whom it waits; when all are back the longest log leads, and what is lost is counted and is exactly what the power took (P16).",
+	Economy: harness.EarlyFaults | harness.ShortPhases,
+	Story:   "Under ASYNC_FLUSH and received acks the whole group loses power at once. Every claim is broken, nobody is electable; while one member is missing the group stays down and says for whom it waits; when all are back the longest log leads, and what is lost is counted and is exactly what the power took (P16).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.Trio(rnd, s, 2, 3, 3)
 		s.Flush, s.Class = broker.AsyncFlush, ha.ClassReceived

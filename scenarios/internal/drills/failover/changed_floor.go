@@ -15,7 +15,8 @@ var _ = harness.Register(theme, changedFloor)
 
 var changedFloor = &harness.Drill{
 	ID: "M-changed-floor", Name: "changed-floor",
-	Story: "One of two replicas dies. The other is restarted with a floor or a replica count of 1, and takes writes alone. Restarted with the old settings, it commits the floor of 2 again. Its set never changes.",
+	Economy: harness.Frugal,
+	Story:   "One of two replicas dies. The other is restarted with a floor or a replica count of 1, and takes writes alone. Restarted with the old settings, it commits the floor of 2 again. Its set never changes.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.Trio(rnd, s, 2)
 		s.Min = 1 // what the ledger may demand throughout

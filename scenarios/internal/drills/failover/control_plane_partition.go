@@ -19,8 +19,9 @@ var _ = harness.Register(theme, controlPlanePartition)
 // controlPlanePartition cuts the master from the controllers and nothing else.
 var controlPlanePartition = &harness.Drill{
 	ID: "A5", Name: "control-plane-partition",
-	Story: "The master loses the controllers but keeps clients and slaves. It is silent to them, a slave is elected and stops following; under all-ack the old master can acknowledge nothing any more, with a lease it also knows so.",
-	Needs: steps.Replicas2,
+	Economy: harness.Frugal,
+	Story:   "The master loses the controllers but keeps clients and slaves. It is silent to them, a slave is elected and stops following; under all-ack the old master can acknowledge nothing any more, with a lease it also knows so.",
+	Needs:   steps.Replicas2,
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		s.Replicas, s.Controllers = max(3, s.Replicas), max(3, s.Controllers)
 		s.All = rnd.Chance(1, 2)

@@ -20,7 +20,8 @@ var _ = harness.Register(theme, fastRestart)
 // fastRestart restarts the master before anybody can have missed it.
 var fastRestart = &harness.Drill{
 	ID: "M-fast-restart", Name: "fast-restart",
-	Story: "The master's process dies and is back within a second: its clients' routes still lead to it and nobody has missed it. It starts fenced, acknowledges nothing in the old epoch, and goes on only in a new one.",
+	Economy: harness.Frugal,
+	Story:   "The master's process dies and is back within a second: its clients' routes still lead to it and nobody has missed it. It starts fenced, acknowledges nothing in the old epoch, and goes on only in a new one.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		s.Groups, s.Controllers, s.Throttle = 1, 3, 0
 		s.Replicas = harness.Pick(rnd, 2, 3, 3)

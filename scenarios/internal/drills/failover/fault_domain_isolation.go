@@ -17,9 +17,10 @@ var _ = harness.Register(theme, faultDomain)
 // faultDomain isolates the master with a client, or with a client and one slave.
 var faultDomain = &harness.Drill{
 	ID: "A6", Name: "fault-domain-isolation",
-	Story: "The master and a client, or the master, a slave and a client, are cut off from everything else. The majority elects; after healing the longer log does not win and the minority's tail is cut.",
-	Needs: steps.Replicas2,
-	Pin:   controlPlanePartition.Pin,
+	Economy: harness.EarlyFaults | harness.ShortPhases,
+	Story:   "The master and a client, or the master, a slave and a client, are cut off from everything else. The majority elects; after healing the longer log does not win and the minority's tail is cut.",
+	Needs:   steps.Replicas2,
+	Pin:     controlPlanePartition.Pin,
 	Faults: func(c *harness.Cast) []*sim.Fault {
 		side := []string{"@master/a", harness.ProducerNode(0)}
 		if c.Setup.Replicas > 2 && c.Rnd.Chance(1, 2) {

@@ -14,7 +14,8 @@ var _ = harness.Register(theme, lanProfile)
 
 var lanProfile = &harness.Drill{
 	ID: "P-lan-profile", Name: "lan-profile",
-	Story: "The master's host falls silent under the settings of deploy/lan. A successor is writable within 3 s, whatever the scan interval.",
+	Economy: harness.EarlyFaults | harness.ShortPhases,
+	Story:   "The master's host falls silent under the settings of deploy/lan. A successor is writable within 3 s, whatever the scan interval.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		defaultTrio(rnd, s)
 		s.All, s.Count = rnd.Chance(1, 2), 2

@@ -17,8 +17,9 @@ var _ = harness.Register(theme, lastStanding)
 // lastStanding kills every new master before a slave has joined it.
 var lastStanding = &harness.Drill{
 	ID: "P-last-standing", Name: "last-standing",
-	Story: "The master dies, and its successor before any slave has joined it: the set is {successor}, below the floor. The others hold everything acknowledged and stay electable, so one of them leads, and confirm stood still meanwhile (P6).",
-	Pin:   func(rnd *prng.Source, s *harness.Setup) { steps.Trio(rnd, s, 3, 3, 5) },
+	Economy: harness.Frugal,
+	Story:   "The master dies, and its successor before any slave has joined it: the set is {successor}, below the floor. The others hold everything acknowledged and stay electable, so one of them leads, and confirm stood still meanwhile (P6).",
+	Pin:     func(rnd *prng.Source, s *harness.Setup) { steps.Trio(rnd, s, 3, 3, 5) },
 	Begin: func(r *harness.Run) {
 		r.Stage("last-standing", func(f *sim.Fault) {
 			first := r.One("@master/a")

@@ -19,7 +19,8 @@ var _ = harness.Register(theme, longerLog)
 // longerLog makes an unclean election choose between epochs.
 var longerLog = &harness.Drill{
 	ID: "M-longer-log", Name: "longer-log",
-	Story: "Unclean elections are allowed. A cut-off master with most of the clients appends a long branch that nobody acknowledges, while a new epoch acknowledges a little. Then the new master dies, its slave loses power and may not lead cleanly, and the old master is back: the last epoch decides, not the length, so nothing is lost.",
+	Economy: harness.Frugal,
+	Story:   "Unclean elections are allowed. A cut-off master with most of the clients appends a long branch that nobody acknowledges, while a new epoch acknowledges a little. Then the new master dies, its slave loses power and may not lead cleanly, and the old master is back: the last epoch decides, not the length, so nothing is lost.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.Trio(rnd, s, 3)
 		s.Unclean, s.Lease, s.Flush, s.Class = true, broker.LeaseOff, broker.AsyncFlush, ha.ClassReceived

@@ -30,6 +30,7 @@ const (
 func looksDead(id, name string, allInSync bool, story string) *harness.Drill {
 	return &harness.Drill{
 		ID: id, Name: name, Story: story, Needs: needsSpare,
+		Economy: harness.Frugal,
 		Pin: func(rnd *prng.Source, s *harness.Setup) {
 			defaultTrio(rnd, s)
 			s.All, s.Count, s.Min = allInSync, harness.Pick(rnd, 1, 2), harness.Pick(rnd, 1, 2)

@@ -15,7 +15,8 @@ var _ = harness.Register(theme, masterCrash)
 // masterCrash is the chapter's main walk-through (13.10) and its drawn variants.
 var masterCrash = &harness.Drill{
 	ID: "A3", Name: "master-crash", Real: true,
-	Story: "The master dies under load: by process exit, silence of its host or loss of power. A member of the SyncStateSet takes over, nothing acknowledged is lost, the old master comes back fenced and follows.",
+	Economy: harness.EarlyFaults | harness.ShortPhases,
+	Story:   "The master dies under load: by process exit, silence of its host or loss of power. A member of the SyncStateSet takes over, nothing acknowledged is lost, the old master comes back fenced and follows.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		s.Replicas, s.Min, s.Controllers = max(3, s.Replicas), 1, 3
 		if rnd.Chance(1, 3) { // 13.10's own assumptions

@@ -14,7 +14,8 @@ var _ = harness.Register(theme, masterCrashMin2)
 // masterCrashMin2 is A3 with a floor of two.
 var masterCrashMin2 = &harness.Drill{
 	ID: "A4", Name: "master-crash-min2",
-	Story: "The master dies with minInSyncReplicas 2: the new master is elected but not writable until a replica has re-entered the set.",
+	Economy: harness.Frugal,
+	Story:   "The master dies with minInSyncReplicas 2: the new master is elected but not writable until a replica has re-entered the set.",
 	Needs: func(s *harness.Setup) string {
 		if s.Min < 2 {
 			return "minInSyncReplicas=2 or more: a new master alone may write otherwise"

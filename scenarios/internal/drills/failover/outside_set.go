@@ -17,7 +17,8 @@ var _ = harness.Register(theme, outsideSet)
 // outsideSet leaves the master alone in the set and then takes it.
 var outsideSet = &harness.Drill{
 	ID: "M-outside-set", Name: "outside-set",
-	Story: "Floor 1. The slaves lose the master but not the controllers and leave the set; the master acknowledges alone, then dies. The slaves are alive and nobody's members: none of them leads, the group waits for its master.",
+	Economy: harness.Frugal,
+	Story:   "Floor 1. The slaves lose the master but not the controllers and leave the set; the master acknowledges alone, then dies. The slaves are alive and nobody's members: none of them leads, the group waits for its master.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		s.Groups, s.Controllers, s.All, s.Min, s.Throttle = 1, 3, true, 1, 0
 		s.Replicas = harness.Pick(rnd, 2, 3, 3)

@@ -17,8 +17,9 @@ var _ = harness.Register(theme, repeatedExits)
 
 var repeatedExits = &harness.Drill{
 	ID: "P-repeated-exits", Name: "repeated-exits",
-	Story: "Four masters in a row exit under all-in-sync, and each is restarted. Every successor is writable and in the route within a second.",
-	Pin:   defaultTrio,
+	Economy: harness.EarlyFaults | harness.ShortPhases,
+	Story:   "Four masters in a row exit under all-in-sync, and each is restarted. Every successor is writable and in the route within a second.",
+	Pin:     defaultTrio,
 	Needs: func(s *harness.Setup) string {
 		if !s.ElectsEarly() {
 			return "allAckInSyncStateSet=true and enableEarlyElection=true: other elections wait for the lease"

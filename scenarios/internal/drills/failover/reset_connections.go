@@ -14,8 +14,9 @@ var _ = harness.Register(theme, resetConnections)
 
 var resetConnections = &harness.Drill{
 	ID: "P-reset-connections", Name: "reset-connections",
-	Story: "All of the master's connections are reset, but it accepts new ones. Later it is reset and refused for the controllers alone, then for its slaves alone. None of this elects anybody.",
-	Pin:   defaultTrio, Needs: steps.Replicas2,
+	Economy: harness.Frugal,
+	Story:   "All of the master's connections are reset, but it accepts new ones. Later it is reset and refused for the controllers alone, then for its slaves alone. None of this elects anybody.",
+	Pin:     defaultTrio, Needs: steps.Replicas2,
 	Begin: func(r *harness.Run) {
 		r.Stage("reset-connections", func(*sim.Fault) {
 			master := r.Resolve("@master/a")

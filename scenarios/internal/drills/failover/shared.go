@@ -216,6 +216,7 @@ func longerLogCut(r *harness.Run) string {
 func absentHolder(id, name string, fault sim.FaultKind, story string) *harness.Drill {
 	return &harness.Drill{
 		ID: id, Name: name, Story: story,
+		Economy: harness.Frugal,
 		Pin: func(rnd *prng.Source, s *harness.Setup) {
 			steps.Trio(rnd, s, 3)
 			s.All, s.Count, s.Min, s.Unclean = false, 2, harness.Pick(rnd, 1, 2), false

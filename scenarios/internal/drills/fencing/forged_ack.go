@@ -20,7 +20,8 @@ var _ = harness.Register(theme, forgedAck)
 // forgedAck lets a stranger take a dead slave's place.
 var forgedAck = &harness.Drill{
 	ID: "M-forged-ack", Name: "forged-ack",
-	Story: "A slave dies and a stranger takes its name: it greets the master as this very life of the slave, with an empty log, and acknowledges more than it was ever sent. The master cuts it off, and nothing is acknowledged that the set does not hold (P8).",
+	Economy: harness.Frugal,
+	Story:   "A slave dies and a stranger takes its name: it greets the master as this very life of the slave, with an empty log, and acknowledges more than it was ever sent. The master cuts it off, and nothing is acknowledged that the set does not hold (P8).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.Trio(rnd, s, 2)
 		s.NotCatchup, s.HeartbeatTimeout = 8*time.Second, 10*time.Second

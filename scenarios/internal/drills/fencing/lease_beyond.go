@@ -19,7 +19,8 @@ var _ = harness.Register(theme, leaseBeyond)
 // leases, so the overlap must be found; durability does not rest on clocks.
 var leaseBeyond = &harness.Drill{
 	ID: "C1-beyond", Name: "lease-beyond", Expect: "lease-overlap",
-	Story: "The master's monotonic clock stands still while it is cut off with its clients: its lease never ends for it, and a successor becomes writable. That is outside what a lease promises, and the judges must find two writers at once. Under all-ack nothing acknowledged is lost all the same.",
+	Economy: harness.EarlyFaults | harness.ShortPhases,
+	Story:   "The master's monotonic clock stands still while it is cut off with its clients: its lease never ends for it, and a successor becomes writable. That is outside what a lease promises, and the judges must find two writers at once. Under all-ack nothing acknowledged is lost all the same.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		s.Groups, s.Replicas, s.Controllers, s.Throttle = 1, 3, 3, 0
 		s.Lease, s.Wild, s.Skew = broker.LeaseRequired, true, true

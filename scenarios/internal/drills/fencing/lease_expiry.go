@@ -19,8 +19,9 @@ var _ = harness.Register(theme, leaseExpiry)
 // leaseExpiry loses, delays, repeats and reorders grants, on clocks inside the bound.
 var leaseExpiry = &harness.Drill{
 	ID: "C1", Name: "lease-expiry",
-	Story: "Grants are lost, late, repeated and reordered by retries and by a change of the controllers' leader, on clocks that drift and machines that sleep within the margin. With a required lease writes end by the deadline and come back with the next grant; without one they go on. Never do two brokers write at once.",
-	Needs: steps.Replicas2,
+	Economy: harness.Frugal,
+	Story:   "Grants are lost, late, repeated and reordered by retries and by a change of the controllers' leader, on clocks that drift and machines that sleep within the margin. With a required lease writes end by the deadline and come back with the next grant; without one they go on. Never do two brokers write at once.",
+	Needs:   steps.Replicas2,
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		s.Groups, s.Replicas, s.Controllers, s.Throttle = 1, 3, 3, 0
 		s.Lease = harness.Pick(rnd, broker.LeaseRequired, broker.LeaseRequired, broker.LeaseOff)

@@ -16,7 +16,8 @@ var _ = harness.Register(theme, wallStep)
 // wallStep sets the wall clock of a cut-off master back.
 var wallStep = &harness.Drill{
 	ID: "M-wall-step", Name: "wall-step",
-	Story: "A lease is required. The master loses the controllers and its wall clock jumps back by an hour. The lease ends by the monotonic clock all the same: nothing is acknowledged after its deadline, and no two masters are writable (P12).",
+	Economy: harness.Frugal,
+	Story:   "A lease is required. The master loses the controllers and its wall clock jumps back by an hour. The lease ends by the monotonic clock all the same: nothing is acknowledged after its deadline, and no two masters are writable (P12).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		s.Groups, s.Replicas, s.Controllers, s.Throttle = 1, 3, 3, 0
 		s.Lease, s.All, s.Min, s.Count = broker.LeaseRequired, rnd.Chance(1, 2), 1, 1

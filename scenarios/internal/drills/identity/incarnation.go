@@ -21,7 +21,8 @@ var _ = harness.Register(theme, incarnation)
 // behind an unrelated shrink.
 var incarnation = &harness.Drill{
 	ID: "P-incarnation", Name: "incarnation",
-	Story: "A member is (id, store, boot). A replica passes the join test and loses its disk before the proposal that names it commits; or a member comes back without its page cache and an unrelated shrink names the group again. Then the others die: the new life leads nothing before it has itself passed the join test (P2).",
+	Economy: harness.Frugal,
+	Story:   "A member is (id, store, boot). A replica passes the join test and loses its disk before the proposal that names it commits; or a member comes back without its page cache and an unrelated shrink names the group again. Then the others die: the new life leads nothing before it has itself passed the join test (P2).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.Trio(rnd, s, 3)
 		s.NotCatchup = 15 * time.Second

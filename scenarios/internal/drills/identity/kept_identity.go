@@ -19,8 +19,9 @@ type renewed struct{ electable bool }
 // keptIdentity replaces a member's disk and keeps its identity file.
 var keptIdentity = &harness.Drill{
 	ID: "M-kept-identity", Name: "kept-identity",
-	Story: "A member's disk is replaced, its identity file kept: the same id comes back with another store and fetches the log again. Before it has all of it the master dies. In the command that registered it the new store stopped being electable, so the group waits for the master (P1).",
-	Pin:   func(rnd *prng.Source, s *harness.Setup) { steps.SlowCatchUp(rnd, s, 2) },
+	Economy: harness.Frugal,
+	Story:   "A member's disk is replaced, its identity file kept: the same id comes back with another store and fetches the log again. Before it has all of it the master dies. In the command that registered it the new store stopped being electable, so the group waits for the master (P1).",
+	Pin:     func(rnd *prng.Source, s *harness.Setup) { steps.SlowCatchUp(rnd, s, 2) },
 	Begin: func(r *harness.Run) {
 		r.Stage("kept-identity", func(f *sim.Fault) {
 			m, b := r.One("@master/a"), r.One("@slave/a/0")

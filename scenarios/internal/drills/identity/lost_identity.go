@@ -20,7 +20,8 @@ var _ = harness.Register(theme, lostIdentity)
 
 var lostIdentity = &harness.Drill{
 	ID: "M-lost-identity", Name: "lost-identity",
-	Story: "All brokers of a group crash and lose brokerIdentity, and the store file, the boot counter or the epoch file too. They come back under their old ids, and the group elects a master.",
+	Economy: harness.Frugal,
+	Story:   "All brokers of a group crash and lose brokerIdentity, and the store file, the boot counter or the epoch file too. They come back under their old ids, and the group elects a master.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.Trio(rnd, s, 2, 3)
 		s.Flush, s.Class = broker.SyncFlush, ha.ClassDurable // see removeFiles

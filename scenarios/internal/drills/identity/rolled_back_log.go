@@ -19,7 +19,8 @@ var _ = harness.Register(theme, rolledBackLog)
 // rolledBackLog takes a member's log back and leaves its boot counter.
 var rolledBackLog = &harness.Drill{
 	ID: "M-rolled-back-log", Name: "rolled-back-log",
-	Story: "A member's disk is rolled back to an earlier state and only its boot counter is not: store, boot and claim all look right, the log is short. The others die at once. Its log ends below the confirm offset that the last change of the set recorded, so it is not elected (P1, the floor).",
+	Economy: harness.Frugal,
+	Story:   "A member's disk is rolled back to an earlier state and only its boot counter is not: store, boot and claim all look right, the log is short. The others die at once. Its log ends below the confirm offset that the last change of the set recorded, so it is not elected (P1, the floor).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.Trio(rnd, s, 3)
 		s.NotCatchup, s.HeartbeatTimeout = 15*time.Second, harness.Pick(rnd, 3*time.Second, 5*time.Second)

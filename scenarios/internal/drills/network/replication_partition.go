@@ -13,8 +13,9 @@ import (
 
 var _ = harness.Register(theme, steps.Fixed(steps.Scripted(9*time.Second, cutReplication, harness.Drill{
 	ID: "A14", Name: "replication-partition",
-	Story: "Only the replication links of the master are cut. Sends time out until the SyncStateSet has shrunk to the master. Then minInSyncReplicas decides whether it writes alone or refuses.",
-	Begin: steps.RecordResponses,
+	Economy: harness.Frugal,
+	Story:   "Only the replication links of the master are cut. Sends time out until the SyncStateSet has shrunk to the master. Then minInSyncReplicas decides whether it writes alone or refuses.",
+	Begin:   steps.RecordResponses,
 	Assertions: []harness.Assertion{
 		steps.Assert("acknowledgements time out", "before the set shrinks, every answer is FLUSH_SLAVE_TIMEOUT", func(r *harness.Run) string {
 			return steps.AllSends(r, 500*time.Millisecond, 2*time.Second, func(x steps.Response) bool { return x.Code == wire.CodeFlushSlaveTimeout })

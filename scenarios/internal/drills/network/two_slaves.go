@@ -14,7 +14,8 @@ import (
 
 var _ = harness.Register(theme, steps.Fixed(steps.Scripted(14*time.Second, cutBothSlaves, harness.Drill{
 	ID: "A15", Name: "two-slaves",
-	Story: "Both slaves are cut off in the same instant. One returns before, during or after the change that removes them. The SyncStateSet ends as the master and that slave.",
+	Economy: harness.Frugal,
+	Story:   "Both slaves are cut off in the same instant. One returns before, during or after the change that removes them. The SyncStateSet ends as the master and that slave.",
 	Assertions: []harness.Assertion{
 		steps.Assert("the set ends as what is true", "the controllers and the master agree on the master and the slave that returned", func(r *harness.Run) string {
 			want := ha.NewIDs(steps.MasterAtFault(r), r.Victim)

@@ -16,6 +16,7 @@ var damageRefused = clause("a damaged backup is refused", "one flipped bit is fo
 
 var _ = harness.Register(theme, procedure(backupAndRestore, fiveMachines, harness.Drill{
 	ID: "D8", Name: "backup",
+	Economy:  harness.Frugal,
 	Story:    "The controllers are backed up under load. After a set change and an election they are all lost, and the outdated backup is restored on new machines. It lowers no epoch and elects no laggard.",
 	Variants: []harness.Variant{brokersRun, laggardFirst},
 	Controller: func(r *harness.Run, l sim.Life, o *controller.Options) {

@@ -29,6 +29,7 @@ var (
 
 var _ = harness.Register(theme, procedure(changeControllers, fiveMachines, harness.Drill{
 	ID: "D5", Name: "controller-members",
+	Economy:  harness.Frugal,
 	Story:    "Three controllers become five and three again, one is replaced, and the leadership is transferred. During each change the leader dies or the quorum is cut, or one controller misses the additions.",
 	Variants: []harness.Variant{leaderDies, quorumLost, missedChange},
 	Controller: func(r *harness.Run, l sim.Life, o *controller.Options) {

@@ -38,6 +38,7 @@ var _ = harness.Register(theme, procedure(replace, func(s *harness.Setup) {
 	s.Controllers = 1
 }, harness.Drill{
 	ID: "D4", Name: "replace",
+	Economy:  harness.Frugal,
 	Story:    "A slave returns at a new address, with a new disk, or with another broker's identity, or it is rebuilt. The operator removes the id that is left over and moves the master to the replacement.",
 	Variants: []harness.Variant{newAddress, newDisk, sameIdentity, rebuilt},
 	Broker: func(r *harness.Run, l sim.Life, o *broker.Options) {

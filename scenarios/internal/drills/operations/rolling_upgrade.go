@@ -28,7 +28,8 @@ var _ = harness.Register(theme, procedure(rollingUpgrade, func(s *harness.Setup)
 	s.Controllers, s.Namesrvs, s.Proxies, s.Unclean = 3, 2, 2, false
 }, harness.Drill{
 	ID: "D1", Name: "rolling-upgrade",
-	Story: "A cluster that writes the first release's formats restarts node by node under load: controller followers, one of them back and forth, the leader, slaves, the master after a switch, proxies, name servers and a client. The new formats begin only when the last hold is released.",
+	Economy: harness.Frugal,
+	Story:   "A cluster that writes the first release's formats restarts node by node under load: controller followers, one of them back and forth, the leader, slaves, the master after a switch, proxies, name servers and a client. The new formats begin only when the last hold is released.",
 	Controller: func(r *harness.Run, l sim.Life, o *controller.Options) {
 		_, done := harness.State[upgraded](r).nodes.Load(l.Node)
 		o.HoldFeatureLevel = !done

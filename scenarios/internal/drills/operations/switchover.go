@@ -41,6 +41,7 @@ var _ = harness.Register(theme, procedure(switchover, func(s *harness.Setup) {
 	}
 }, harness.Drill{
 	ID: "D3", Name: "planned-switchover",
+	Economy:    harness.EarlyFaults | harness.ShortPhases,
 	Story:      "An operator moves a live master under load: undisturbed, while only the master holds the newest messages, or while the target or the leading controller dies. Nothing is lost under any policy.",
 	Variants:   []harness.Variant{byAdmin, byMqadmin, slavesLag, targetDies, leaderDies, dledgerMode},
 	Assertions: []harness.Assertion{targetLeads, shortPause, audited, lossless, steps.AllRejoin},

@@ -20,6 +20,7 @@ const (
 
 var _ = harness.Register(theme, steps.Fixed(steps.Scripted(14*time.Second, cutSlavesInTurn, harness.Drill{
 	ID: "B4", Name: "precedence",
+	Economy:  harness.Frugal,
 	Story:    "Under allAckInSyncStateSet and any inSyncReplicas, one slave is cut off and then the other. The set decides who must acknowledge, and minInSyncReplicas whether a set of one may.",
 	Variants: []harness.Variant{floorOne, floorTwo},
 	Pin:      func(rnd *prng.Source, s *harness.Setup) { s.Count = harness.Pick(rnd, 1, 2, 3) },

@@ -18,6 +18,7 @@ const (
 
 var _ = harness.Register(theme, steps.Fixed(steps.Scripted(11*time.Second, loseMasterOfRankedSlaves, harness.Drill{
 	ID: "B15", Name: "priority",
+	Economy:  harness.Frugal,
 	Story:    "The master dies, and its slaves differ in brokerElectionPriority. The preferred slave wins if their logs are equal, and loses if its log is shorter.",
 	Variants: []harness.Variant{equalLogs, shorterLog},
 	Broker: func(r *harness.Run, l sim.Life, o *broker.Options) {

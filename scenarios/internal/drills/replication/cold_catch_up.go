@@ -18,7 +18,8 @@ var _ = harness.Register(theme, coldCatchUp)
 // still being sent it, in small frames that end inside records.
 var coldCatchUp = &harness.Drill{
 	ID: "M-cold-catch-up", Name: "cold-catch-up",
-	Story: "A slave comes back far behind. It is sent the log from memory, throttled, in frames that end anywhere; then nobody writes, the memory is let go, and the rest comes from the disk. Every read from there begins where a record is known to begin: the master finds no damage in its own log, and the slave gets everything.",
+	Economy: harness.Frugal,
+	Story:   "A slave comes back far behind. It is sent the log from memory, throttled, in frames that end anywhere; then nobody writes, the memory is let go, and the rest comes from the disk. Every read from there begins where a record is known to begin: the master finds no damage in its own log, and the slave gets everything.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.Trio(rnd, s, 2, 3)
 		s.Throttle, s.BatchBytes, s.BodyBytes, s.Rate = 160<<10, 4<<10, 2048, 70

@@ -16,9 +16,10 @@ var _ = harness.Register(theme, lateAlter)
 // lateAlter changes a member's life while its proposal is on the way.
 var lateAlter = &harness.Drill{
 	ID: "M-late-alter", Name: "late-alter",
-	Story: "The master proposes a slave that has passed the join test; the proposal is held up in the network. Meanwhile the slave's disk is replaced, its identity kept, and its new life registers. Then the proposal arrives: it names a life that is gone, and is refused (P2).",
-	Pin:   func(rnd *prng.Source, s *harness.Setup) { steps.SlowCatchUp(rnd, s, 3) },
-	Begin: func(r *harness.Run) { r.Stage("late-alter", func(f *sim.Fault) { holdProposal(r, f) }) },
+	Economy: harness.Frugal,
+	Story:   "The master proposes a slave that has passed the join test; the proposal is held up in the network. Meanwhile the slave's disk is replaced, its identity kept, and its new life registers. Then the proposal arrives: it names a life that is gone, and is refused (P2).",
+	Pin:     func(rnd *prng.Source, s *harness.Setup) { steps.SlowCatchUp(rnd, s, 3) },
+	Begin:   func(r *harness.Run) { r.Stage("late-alter", func(f *sim.Fault) { holdProposal(r, f) }) },
 	Faults: func(c *harness.Cast) []*sim.Fault {
 		return []*sim.Fault{harness.Stage("late-alter", c.Between(6*time.Second, 8*time.Second), c.Drawn(2000*time.Millisecond, 2600*time.Millisecond), c.Rnd.Between(0, 3))}
 	},

@@ -27,8 +27,9 @@ const leastDistance = 100 * time.Millisecond
 
 var learner = &harness.Drill{
 	ID: "B6", Name: "learner",
-	Story: "A learner is 100 to 300 ms away, then stops answering, and then is the only broker left while unclean election is on. It copies the whole log, delays no acknowledgement, never enters the SyncStateSet and is never elected.",
-	Modes: []broker.Mode{broker.ModeController, broker.ModeClassic},
+	Economy: harness.EarlyFaults | harness.ShortPhases,
+	Story:   "A learner is 100 to 300 ms away, then stops answering, and then is the only broker left while unclean election is on. It copies the whole log, delays no acknowledgement, never enters the SyncStateSet and is never elected.",
+	Modes:   []broker.Mode{broker.ModeController, broker.ModeClassic},
 	Needs: func(s *harness.Setup) string {
 		if s.Replicas <= max(s.Min, s.Count) {
 			return "one replica more than a write needs: the last one is the learner"

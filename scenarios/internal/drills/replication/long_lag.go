@@ -19,8 +19,9 @@ const onlyLaggard = "only the laggard is up"
 
 var longLag = &harness.Drill{
 	ID: "A12", Name: "long-lag",
-	Story: "A slave stays alive but falls behind on a slow disk, a narrow link or repeated pauses, with or without huge messages and a replication throttle. It leaves the SyncStateSet and is not elected. Then it catches up without slowing producers, or rebuilds if retention has passed it.",
-	Needs: steps.Replicas2,
+	Economy: harness.Frugal,
+	Story:   "A slave stays alive but falls behind on a slow disk, a narrow link or repeated pauses, with or without huge messages and a replication throttle. It leaves the SyncStateSet and is not elected. Then it catches up without slowing producers, or rebuilds if retention has passed it.",
+	Needs:   steps.Replicas2,
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		s.Groups, s.Replicas, s.Controllers = 1, 3, 1
 		s.HeartbeatTimeout, s.ScanInterval, s.LeaseDuration = 7*time.Second, time.Second, 7*time.Second

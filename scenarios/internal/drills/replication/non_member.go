@@ -19,7 +19,8 @@ var _ = harness.Register(theme, nonMember)
 // one that is.
 var nonMember = &harness.Drill{
 	ID: "M-non-member", Name: "non-member",
-	Story: "Two copies are asked for. A slave follows again but the controllers are out of reach, so no set lets it in; then the other slave, the member, stops. Acknowledgements of the one that is in no set do not count: sends wait.",
+	Economy: harness.Frugal,
+	Story:   "Two copies are asked for. A slave follows again but the controllers are out of reach, so no set lets it in; then the other slave, the member, stops. Acknowledgements of the one that is in no set do not count: sends wait.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		s.Groups, s.Controllers, s.Replicas, s.All, s.Count, s.Min, s.Throttle = 1, 3, 3, false, 2, harness.Pick(rnd, 1, 2), 0
 		s.Lease, s.HeartbeatTimeout, s.NotCatchup = broker.LeaseOff, 10*time.Second, 15*time.Second

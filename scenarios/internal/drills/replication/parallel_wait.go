@@ -20,7 +20,8 @@ var _ = harness.Register(theme, parallelWait)
 // acknowledgement takes.
 var parallelWait = &harness.Drill{
 	ID: "B12", Name: "parallel-wait", Fine: true,
-	Story: "The disks flush in exactly F, the way to the slaves and back takes exactly D. A durable acknowledgement is back after D + F, because the slave flushes too; a received one after D. The master flushes meanwhile: sends are acknowledged after the longer of the two, never after their sum. A second group with slow disks changes nothing for the first.",
+	Economy: harness.EarlyFaults | harness.ShortPhases,
+	Story:   "The disks flush in exactly F, the way to the slaves and back takes exactly D. A durable acknowledgement is back after D + F, because the slave flushes too; a received one after D. The master flushes meanwhile: sends are acknowledged after the longer of the two, never after their sum. A second group with slow disks changes nothing for the first.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		*s = harness.StandardSetup()
 		s.Groups, s.Replicas, s.Rate, s.Clients = 2, harness.Pick(rnd, 2, 3), 20, 4

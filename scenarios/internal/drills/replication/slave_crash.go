@@ -17,8 +17,9 @@ var _ = harness.Register(theme, slaveCrash)
 // slaveCrash is one in-sync slave that exits and comes back.
 var slaveCrash = &harness.Drill{
 	ID: "A1", Name: "slave-crash",
-	Story: "An in-sync slave exits under load and comes back later. All-ack writes wait on the old set until the shrink commits, then go on or are refused exactly as the floor says; the slave catches up and re-enters, and the epoch never changes.",
-	Needs: steps.Replicas2,
+	Economy: harness.Frugal,
+	Story:   "An in-sync slave exits under load and comes back later. All-ack writes wait on the old set until the shrink commits, then go on or are refused exactly as the floor says; the slave catches up and re-enters, and the epoch never changes.",
+	Needs:   steps.Replicas2,
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		s.Replicas = harness.Pick(rnd, 2, 3, 3)
 		s.Throttle = 0

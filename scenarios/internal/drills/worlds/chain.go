@@ -87,6 +87,7 @@ func (c *chain) play() {
 			return
 		}
 		r.CheckDerived()
+		r.NoteChange()
 		done := r.Faults.Step(string(s.verb) + " " + s.target)
 		c.leftOut = ""
 		c.act(s)
@@ -138,6 +139,7 @@ func (c *chain) await(q cue) {
 	switch acks := len(j.AckLog) + q.count; q.name {
 	case "":
 	case acked:
+		defer c.run.Load.HoldFull()()
 		w.RunWhile(w.Now()+int64(q.within), func() bool { return len(j.AckLog) < acks })
 	default:
 		w.RunWhile(w.Now()+int64(q.within), func() bool { return c.awaited.count > 0 })

@@ -20,7 +20,7 @@ func Hours(lasts time.Duration) *harness.Drill {
 	d := *randomWorld
 	d.Dense = nil // a benchmark needs the same world each time
 	d.ID, d.Name, d.Story = "hours", "hours", "Hours of a light load with deaths of every kind of node."
-	d.Chaos = int64(lasts)
+	d.Chaos, d.Economy = int64(lasts), 0
 	d.Pin = func(_ *prng.Source, s *harness.Setup) {
 		*s = harness.StandardSetup()
 		s.Rate, s.Reserved, s.SegmentBytes = 4, 10*time.Minute, 64<<10

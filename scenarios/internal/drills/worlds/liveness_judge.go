@@ -23,6 +23,7 @@ func (c *chain) judgeLiveness() {
 	if c.state().Touches(r.Resolve(controllers)) && !r.World.Run(from+int64(r.Setup.LeaseDuration)) {
 		return
 	}
+	defer r.Load.HoldFull()()
 	offered, limit := r.Setup.Rate*int(livenessWindow/time.Second)/r.Setup.Groups, from+r.Setup.StuckAfter()
 	for faultmodel.Live(c.model, c.state()) {
 		before, acks := len(r.Judge.AckLog), 0
@@ -36,7 +37,9 @@ func (c *chain) judgeLiveness() {
 		}
 		if 2*acks >= offered {
 			r.Mark(liveMark)
-			r.Figure(report.LastingRecovery, r.LongestGap(harness.GroupName(0), from).Milliseconds())
+			if !r.Setup.Paced { // so that all recovery times are of the same worlds
+				r.Figure(report.LastingRecovery, r.LongestGap(harness.GroupName(0), from).Milliseconds())
+			}
 			return
 		}
 		if r.World.Now() > limit {

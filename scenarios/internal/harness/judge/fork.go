@@ -32,6 +32,9 @@ var prompt = []string{"ledger", "invariant", "promise", "members"}
 // MajorityRolledBack follows ControllersRolledBack if no controller has the lost entries any more.
 func MajorityRolledBack(j *Judge) { j.fork = &fork{kept: map[string]bool{}} }
 
+// MayFork reports whether BeyondFork could still excuse findings.
+func MayFork(j *Judge) bool { return j.fork != nil }
+
 // noteFork looks for an act of the controllers that their lost record would have ruled out.
 func (j *Judge) noteFork(e event.Event) {
 	if j.fork == nil || !setup.IsController(e.Node) || e.Group == "" {

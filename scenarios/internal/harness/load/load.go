@@ -44,7 +44,8 @@ type Load struct {
 	// promise nothing for those.
 	sendsNoWait bool
 
-	bursts int // see Run.Burst
+	bursts int     // see Run.Burst
+	pace   *pacing // nil if every request is made
 
 	open []openSend // oldest first
 	// GroupErrors counts, by group, tries of sends bound to that group that did not
@@ -161,7 +162,7 @@ func (p *producer) Turn(now node.Now, m node.Machine) bool {
 		if p.next < now.Mono { // a pause must not become a burst without end
 			p.next = now.Mono.Add(p.l.Interval)
 		}
-		if p.l.Idle {
+		if p.l.Idle || !p.l.offerSend() {
 			continue
 		}
 		p.send(c, now)
@@ -295,6 +296,8 @@ type watchedQueue struct {
 	next  int64
 	pull  client.Ticket // the one under way, 0 while none
 	after node.Time     // not before, after an error
+	// emptyPause is the last pause after a pull that the broker did not hold.
+	emptyPause time.Duration
 
 	owned    bool          // this watcher commits the queue's offset
 	commit   client.Ticket // the one under way, 0 while none
@@ -407,7 +410,10 @@ func (w *watcher) take(now node.Now, o *client.Outcome) {
 	t.next = o.Next
 	*t.seen = max(*t.seen, t.next)
 	if len(o.Messages) == 0 && o.Next == o.Offset && o.Code != 0 {
-		t.after = now.Mono.Add(time.Millisecond) // a broker that cannot hold the pull must not spin us
+		t.emptyPause = w.l.emptyPauseAfter(t.emptyPause)
+		t.after = now.Mono.Add(t.emptyPause)
+	} else {
+		t.emptyPause /= 2 // a broker that could not hold a pull just now probably cannot hold the next
 	}
 }
 

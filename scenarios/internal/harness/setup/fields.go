@@ -133,6 +133,7 @@ func (s *Setup) fields() []field {
 		intField("queueSyncBytes", &s.QueueSyncBytes),
 		boolField("watchAll", &s.WatchAll), boolField("skew", &s.Skew), boolField("wildClocks", &s.Wild), boolField("pebble", &s.Pebble),
 		timeField(FaultPhaseOption, &s.FaultPhase, time.Millisecond),
+		boolField(PacedOption, &s.Paced), boolField(shortPhasesOption, &s.ShortPhases), timeField(bootAtOption, &s.BootAt, time.Millisecond),
 		intField("learners", &s.Learners), boolField("spareController", &s.SpareController), boolField("rootUser", &s.RootUser), listField("workloads", &s.Workloads),
 		intField("masterZone", &s.MasterZone), intField("failedZone", &s.FailedZone),
 		intField("proxies", &s.Proxies), intField(PendingOption, &s.PendingRate),
@@ -151,6 +152,7 @@ const (
 	FaultPhaseOption = "faultPhase"
 	// MaxFaultPhase is its largest value.
 	MaxFaultPhase = time.Hour
+	maxBootAt     = 15 * time.Second
 )
 
 // Names of options.
@@ -158,12 +160,22 @@ const (
 	PendingOption = "pendingRate"
 	DenseOption   = "dense"
 	StrictOption  = "strict"
+	PacedOption   = "paced"
+
+	shortPhasesOption = "shortPhases"
+	bootAtOption      = "bootAt"
 )
+
+// KeepsEconomy reports an option that leaves a scripted drill as its author has tried it.
+func KeepsEconomy(option string) bool {
+	return slices.Contains([]string{VariantOption, PacedOption, shortPhasesOption, bootAtOption}, option)
+}
 
 // unprinted are the values that reports and plans leave out.
 var unprinted = map[string]string{"zones": "0", "masterZone": "0", "failedZone": "0",
 	VariantOption: "", DenseOption: "false", StrictOption: "false", "exactLoss": "false", "keepReserve": "false", PendingOption: "0",
-	FaultPhaseOption: "0s", "learners": "0", "spareController": "false", "rootUser": "false", "workloads": "", "queueSyncBytes": "0"}
+	FaultPhaseOption: "0s", "learners": "0", "spareController": "false", "rootUser": "false", "workloads": "", "queueSyncBytes": "0",
+	PacedOption: "false", shortPhasesOption: "false", bootAtOption: "0s"}
 
 func listField(name string, p *[]string) field {
 	return field{name, func() string { return strings.Join(*p, ",") }, func(v string) error {

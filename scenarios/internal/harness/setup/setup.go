@@ -93,6 +93,10 @@ type Setup struct {
 
 	FaultPhase time.Duration // from Ready until everything is healed; 0 leaves it to the drill
 
+	Paced       bool          // the load is thin while nothing changes
+	ShortPhases bool          // each phase ends once the cluster has come to rest
+	BootAt      time.Duration // when the nodes start; the later, the sooner after it the faults come
+
 	Daemons []report.Option // what else brokers and controllers are configured with, by their own keys
 }
 

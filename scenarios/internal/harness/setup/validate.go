@@ -87,6 +87,9 @@ func (s *Setup) Validate() error {
 	if s.FaultPhase < 0 || s.FaultPhase > MaxFaultPhase {
 		return fmt.Errorf("%s %v is not in 0s..%v", FaultPhaseOption, s.FaultPhase, MaxFaultPhase)
 	}
+	if s.BootAt < 0 || s.BootAt > maxBootAt {
+		return fmt.Errorf("%s %v is not in 0s..%v: the cluster must be ready at 20s", bootAtOption, s.BootAt, maxBootAt)
+	}
 	if s.Reserved < 0 {
 		return fmt.Errorf("fileReservedTime %v is negative; 0 means the default", s.Reserved)
 	}

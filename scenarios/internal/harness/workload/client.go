@@ -55,7 +55,8 @@ func (c *Client) Every(period time.Duration, do func()) {
 		if c.Load.Stopped {
 			return
 		}
-		if c.Load.Ready() && !c.Load.Idle {
+		draining := c.Healing && c.Drain != nil
+		if c.Load.Ready() && !c.Load.Idle && (draining || c.Load.Offer()) {
 			do()
 		}
 		c.Every(period, do)

@@ -52,6 +52,9 @@ func (p *keyProbe) tick() {
 		return
 	}
 	r.After(keyProbePeriod, p.tick)
+	if !r.Load.Offer() {
+		return
+	}
 	node := setup.BrokerNode(p.rnd.Intn(r.Setup.Groups), p.rnd.Intn(r.Setup.Replicas))
 	if b := r.BrokerAt(node); b != nil {
 		status := b.Status()

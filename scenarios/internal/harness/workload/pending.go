@@ -112,7 +112,7 @@ func (l *PendingLoad) add(delay time.Duration, size int) *pendingMessage {
 }
 
 func (l *PendingLoad) sendOne() {
-	if load := l.run.Load; !load.Ready() || l.run.Healing || load.Idle {
+	if load := l.run.Load; !load.Ready() || l.run.Healing || load.Idle || !load.Offer() {
 		return
 	}
 	m := l.add(0, 1+l.rnd.Intn(l.run.Setup.BodyBytes))
