@@ -3,11 +3,9 @@
 GO       ?= go
 SEEDS    ?= 1..20
 SEED     ?= 1
-SAMPLE   ?= 1
 DRILL    ?= A3
 FUZZTIME ?= 20s
 SOAK     ?= 30m
-DEPTH    ?= 2
 ROUTES   ?= live live-4.9 accounts many round-trip
 PREFIX   ?= /usr/local
 DIST_CONFIG ?= deploy/package/goreleaser.yaml
@@ -21,9 +19,11 @@ export CGO_ENABLED ?= 0
 # The package that takes longest is named first, so that it does not begin last.
 # Vet would analyse every dependency as well; "make tidy" and CI run it.
 # Go's default collector costs the compiler and simulated worlds about a third of their time.
+# Package internal/sample explains DEPTH. SAMPLE=0 is DEPTH=2.
 test: export GOGC ?= 400
+test: DEPTH ?= $(if $(filter 0,$(SAMPLE)),2,1)
 test:
-	LOCKSTEP_SAMPLE=$(SAMPLE) $(GO) test -vet=off ./cmd/lockstep ./...
+	LOCKSTEP_DEPTH=$(DEPTH) $(GO) test -vet=off -timeout $(if $(filter 3,$(DEPTH)),6h,1h) ./cmd/lockstep ./...
 
 install:
 	$(GO) build -buildvcs=auto -trimpath -ldflags=-s -o "$(DESTDIR)$(PREFIX)/bin/" ./cmd/lockstep ./cmd/drill
@@ -84,7 +84,7 @@ extremes:
 	$(if $(ARGS),,$(MAKE) costs)
 
 costs:
-	$(GO) test -count=1 -timeout 1h -v ./scenarios/costs -full -times -only '$(ONLY)'
+	LOCKSTEP_DEPTH=3 $(GO) test -count=1 -timeout 1h -v ./scenarios/costs -times -only '$(ONLY)'
 
 bench-peers:
 	$(GO) build -o bin/ ./cmd/lockstep ./cmd/drill
@@ -106,11 +106,12 @@ soak:
 	bin/drill soak --bin bin/lockstep --duration $(SOAK)
 
 # DEPTH=3 adds the large scopes. The last command puts each mutant that names a scope through its search.
+explore: DEPTH ?= 2
 explore:
 	$(GO) test -vet=off -count=1 -timeout 2h -v -run TestScopes ./node/controller/internal/explore -depth $(DEPTH)
 	$(GO) test -vet=off -count=1 -timeout 2h -v ./node/broker/internal/explore -depth $(DEPTH)
-	$(GO) test -vet=off -count=1 -v -run TestEverySmallGroup ./node/broker/internal/recovery -records 4 -every 1
-	$(GO) test -vet=off -count=1 -run TestSkipsOfSmallStores ./storage -skip-every 1
+	LOCKSTEP_DEPTH=3 $(GO) test -vet=off -count=1 -v -run TestEverySmallGroup ./node/broker/internal/recovery
+	LOCKSTEP_DEPTH=3 $(GO) test -vet=off -count=1 -run TestSkipsOfSmallStores ./storage
 	$(GO) test -vet=off -count=1 -timeout 2h -tags explore -run TestSearchKills ./scenarios/mutants
 
 mutants:

@@ -23,7 +23,7 @@ func TestCorpus(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no plans: %v", err)
 	}
-	for _, file := range sample.OneIn(6, files) {
+	for _, file := range sample.Of(t, 1, files, sample.Printed) {
 		t.Run(filepath.Base(file), func(t *testing.T) {
 			text, err := os.ReadFile(file)
 			if err != nil {

@@ -51,7 +51,7 @@ func unsyncedQueues(t tester, fsys vfs.FS) *appender {
 // exited, cuts its queues back, writes them again, cuts the log and lets more of
 // it expire: pages and sectors of the queues are lost, kept or garbled in any order.
 func TestCrashOfUnsyncedQueues(t *testing.T) {
-	for _, torn := range sample.OneIn(2, []bool{true, false}) {
+	for _, torn := range sample.Of(t, 1, []bool{true, false}, sample.Printed) {
 		for _, listed := range []bool{true, false} {
 			t.Run(fmt.Sprintf("torn=%v listed=%v", torn, listed), func(t *testing.T) { crashUnsyncedQueues(t, torn, listed) })
 		}
@@ -64,7 +64,7 @@ func crashUnsyncedQueues(t *testing.T, torn, listed bool) {
 	var base [][]byte
 	var h history
 	rep, err := crashenum.Run(crashenum.Config{
-		PerPoint: max(*crashStates/4, 2), Seed: 3, Torn: torn,
+		PerPoint: 2, Seed: 3, Torn: torn,
 		Setup: func(fsys vfs.FS) error {
 			return catch(func() {
 				base = unsyncedQueues(trap{t}, fsys).stored

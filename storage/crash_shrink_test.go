@@ -26,7 +26,7 @@ func shrinkStart(t *testing.T) (*vfs.Mem, *appender) {
 func TestCrashWhileExpiring(t *testing.T) {
 	start, old := shrinkStart(t)
 	rep, err := crashenum.Run(crashenum.Config{
-		Start: start, PerPoint: *crashStates, Seed: 1,
+		Start: start, PerPoint: crashStates, Seed: 1,
 		Program: func(fsys vfs.FS) error {
 			return catch(func() {
 				a := openStore(trap{t}, fsys, testOptions(2))
@@ -58,7 +58,7 @@ func TestCrashWhileExpiring(t *testing.T) {
 func TestCrashWhileResetting(t *testing.T) {
 	start, old := shrinkStart(t)
 	rep, err := crashenum.Run(crashenum.Config{
-		Start: start, PerPoint: *crashStates, Seed: 1,
+		Start: start, PerPoint: crashStates, Seed: 1,
 		Program: func(fsys vfs.FS) error {
 			return catch(func() {
 				a := openStore(trap{t}, fsys, testOptions(2))

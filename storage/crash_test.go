@@ -2,17 +2,15 @@ package storage
 
 import (
 	"errors"
-	"flag"
 	"fmt"
 	"slices"
 	"testing"
 
 	"lockstep/internal/ha"
+	"lockstep/internal/sample"
 	"lockstep/storage/vfs"
 	"lockstep/storage/vfs/crashenum"
 )
-
-var crashStates = flag.Int("crash-states", 8, "states visited at each boundary of the larger crash programs")
 
 // trap is a tester whose failures are panics that catch turns into errors,
 // so that the same helpers serve tests, crash programs and crash checks.
@@ -192,16 +190,23 @@ func (h *history) write(a *appender, sync bool, drafts ...Draft) {
 }
 
 func TestCrashStates(t *testing.T) {
-	for _, c := range crashCases() {
+	for _, c := range sampledCrashCases(t) {
 		t.Run(c.name, c.run)
 	}
+}
+
+// crashStates is how many states are visited at each boundary of the larger crash programs.
+const crashStates = 8
+
+func sampledCrashCases(t *testing.T) []crashCase {
+	return sample.Of(t, 1, crashCases(), func(c crashCase) string { return c.name })
 }
 
 func crashCases() []crashCase {
 	// Programs over a few records are enumerated in full; a state of the others takes
 	// milliseconds to check, so that only a sample of theirs is visited.
 	all := crashenum.Config{PerPoint: everyState, Seed: 1}
-	sample := crashenum.Config{PerPoint: *crashStates, Seed: 1}
+	sample := crashenum.Config{PerPoint: crashStates, Seed: 1}
 	return []crashCase{
 		{name: "append and flush", cfg: all, program: func(a *appender, h *history) {
 			h.step(a, message("A", 0, "one"))

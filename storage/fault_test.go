@@ -14,7 +14,7 @@ import (
 func TestFaultAtEveryStep(t *testing.T) {
 	takesRoom := []vfs.OpKind{vfs.OpCreate, vfs.OpWrite, vfs.OpAllocate}
 	changes := append([]vfs.OpKind{vfs.OpSync, vfs.OpSyncDir, vfs.OpTruncate, vfs.OpRename, vfs.OpRemove, vfs.OpMkdir}, takesRoom...)
-	for _, c := range crashCases() {
+	for _, c := range sampledCrashCases(t) {
 		t.Run(c.name, func(t *testing.T) {
 			c.fail(t, takesRoom, vfs.ErrNoSpace)
 			c.fail(t, changes, vfs.ErrIO)

@@ -2,19 +2,17 @@ package storage
 
 import (
 	"bytes"
-	"flag"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"lockstep/internal/ha"
+	"lockstep/internal/sample"
 	"lockstep/storage/internal/consumequeue"
 	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
-
-var skipEvery = flag.Int("skip-every", 29, "run one case in so many of the enumeration of skips")
 
 func keyOf(e QueueEntry) consumequeue.Key { return consumequeue.Key{Topic: e.Topic, ID: e.Queue} }
 
@@ -61,13 +59,15 @@ func varied[V string | int](cases []skipCase, set func(*skipCase, V), values ...
 
 // Whatever else is damaged, skips end, the store opens, a slave can follow, and only the named messages are gone.
 func TestSkipsOfSmallStores(t *testing.T) {
-	cases, failed := skipCases(), 0
-	for i := 0; i < len(cases) && failed < 10; i += *skipEvery {
-		if !t.Run(fmt.Sprint(cases[i]), func(t *testing.T) { (&skipTrial{skipCase: cases[i], t: t}).run() }) {
+	failed := 0
+	for _, c := range sample.Of(t, 29, skipCases(), sample.Printed) {
+		if !t.Run(fmt.Sprint(c), func(t *testing.T) { (&skipTrial{skipCase: c, t: t}).run() }) {
 			failed++
 		}
+		if failed == 10 {
+			return
+		}
 	}
-	t.Logf("%d cases", len(cases))
 }
 
 type skipTrial struct {

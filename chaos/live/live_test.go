@@ -22,7 +22,7 @@ func TestIdleRejoin(t *testing.T) { passes(t, "P-idle-rejoin") }
 
 // passes runs a drill, which must end in the verdict it has in the simulator.
 func passes(t *testing.T, name string) {
-	if sample.Wanted() && name != "A3" {
+	if name != "A3" && sample.DepthOf(t) < sample.Nightly {
 		t.Skip("the sample of live drills is A3")
 	}
 	t.Parallel()

@@ -17,7 +17,7 @@ func TestReleasedPlans(t *testing.T) {
 		t.Fatalf("no plans: %v", err)
 	}
 	later, _ := filepath.Glob("testdata/release/*/*.plan")
-	for _, file := range sample.OneIn(5, append(files, later...)) {
+	for _, file := range sample.Of(t, 1, append(files, later...), sample.Printed) {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

@@ -11,12 +11,12 @@ import (
 	"time"
 
 	"lockstep/internal/prng"
+	"lockstep/internal/sample"
 	"lockstep/node/wire"
 )
 
 var (
-	full = flag.Bool("full", false, "try every variant of every request, in long series")
-	only = flag.String("only", "", "try the variants whose names match this regular expression, as -full does")
+	only = flag.String("only", "", "try the variants whose names match this regular expression, in long series")
 )
 
 const (
@@ -24,7 +24,7 @@ const (
 	// A series also ends after so many bytes.
 	fullSeriesBytes  = 16 * mib
 	shortSeriesBytes = 4 * mib
-	// Without -full, one variant in sampleEvery is tried, beside knownFaults.
+	// Below the nightly's depth, one variant in sampleEvery is tried, beside knownFaults.
 	sampleEvery = 300
 )
 
@@ -87,15 +87,15 @@ func TestEveryRequestKeepsItsBounds(t *testing.T) {
 	defer runtime.UnlockOSThread()
 	defer debug.SetGCPercent(debug.SetGCPercent(400)) // the heap is small, and try collects when it measures
 	wanted, seriesBytes := regexp.MustCompile(*only), int64(shortSeriesBytes)
-	if *full || *only != "" {
+	if sample.DepthOf(t) == sample.Nightly || *only != "" {
 		seriesBytes = fullSeriesBytes
 	}
-	tried, longest := 0, time.Duration(0)
+	tried, longest, quick := 0, time.Duration(0), sample.DepthOf(t) == sample.Quick
 	for _, r := range requests(t) {
 		for _, v := range r.variants {
 			name := r.name + " " + v.name
 			sampled := prng.HashString(name)%sampleEvery == 0 || knownFaults.MatchString(name)
-			if !wanted.MatchString(name) || (seriesBytes == shortSeriesBytes && !sampled) {
+			if !wanted.MatchString(name) || (seriesBytes == shortSeriesBytes && (!sampled || (quick && tried > 0))) {
 				continue
 			}
 			m := try(t, r, v, seriesBytes)

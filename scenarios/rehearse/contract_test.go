@@ -1,12 +1,12 @@
 package rehearse
 
 import (
-	"flag"
 	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
+	"lockstep/internal/sample"
 	"lockstep/scenarios"
 )
 
@@ -14,7 +14,6 @@ import (
 const seedsForALoss = 20
 
 // The default is no multiple of 2 or 3, so that the sample differs in zones, flush mode and class.
-var oneFileIn = flag.Int("one-file-in", 43, "run this share of the combinations of durability keys; 1 runs all")
 
 // durabilityFiles has every combination of the keys that say what an acknowledgement proves.
 func durabilityFiles() (files []string) {
@@ -37,15 +36,16 @@ func durabilityFiles() (files []string) {
 }
 
 func TestContractAgreesWithTheRuns(t *testing.T) {
-	listed := 0
+	type placed struct{ lines, zones string }
+	name := func(p placed) string { return strings.TrimPrefix(p.lines, controlled) + " zones=" + p.zones }
+	var all []placed
 	for _, lines := range durabilityFiles() {
 		for zones := 1; zones <= 3; zones++ {
-			name := strings.TrimPrefix(lines, controlled) + " zones=" + strconv.Itoa(zones)
-			if listed%*oneFileIn == 0 {
-				t.Run(name, func(t *testing.T) { checkContract(t, review(t, lines, strconv.Itoa(zones))) })
-			}
-			listed++
+			all = append(all, placed{lines, strconv.Itoa(zones)})
 		}
+	}
+	for _, p := range sample.Of(t, 43, all, name) {
+		t.Run(name(p), func(t *testing.T) { checkContract(t, review(t, p.lines, p.zones)) })
 	}
 }
 

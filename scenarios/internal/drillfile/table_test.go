@@ -1,18 +1,15 @@
 package drillfile
 
 import (
-	"flag"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
-	"lockstep/internal/prng"
+	"lockstep/internal/sample"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/sim"
 )
-
-var oneCaseIn = flag.Uint64("one-case-in", 200, "run this share of the table of faults; 1 runs all")
 
 var (
 	topologies = map[string]string{
@@ -139,10 +136,8 @@ func (c faultCase) storeless() bool {
 // TestEveryFaultOnEveryTarget: each case is refused, has its effect, or is stale and says what to change.
 // None blames the product.
 func TestEveryFaultOnEveryTarget(t *testing.T) {
-	for _, c := range allFaultCases() {
-		if prng.Mix(prng.HashString(c.String()))%*oneCaseIn == 0 {
-			t.Run(c.String(), c.check)
-		}
+	for _, c := range sample.Of(t, 200, allFaultCases(), faultCase.String) {
+		t.Run(c.String(), c.check)
 	}
 }
 

@@ -334,7 +334,7 @@ func TestDrillsAreWritten(t *testing.T) {
 // TestDrillsPass runs every drill on one seed; the nightly repeats that run and compares the
 // hashes. With -short only drills without a world and the steady one run.
 func TestDrillsPass(t *testing.T) {
-	for _, d := range sample.OneIn(12, harness.Drills()) {
+	for _, d := range sample.Of(t, 1, harness.Drills(), (*harness.Drill).Title) {
 		t.Run(d.ID, func(t *testing.T) {
 			if testing.Short() && d.Pure == nil && d.ID != "S0" {
 				t.Skip("a world takes a second or more")

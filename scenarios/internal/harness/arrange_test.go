@@ -1,7 +1,7 @@
 package harness
 
 import (
-	"flag"
+	"slices"
 	"strings"
 	"testing"
 
@@ -140,15 +140,26 @@ func TestWorldsAreDrawn(t *testing.T) {
 	}
 }
 
-var every = flag.Int("every", 10, "TestPlanWithoutFaults runs one drill in this many")
+// drillsWithWorlds samples the drills that run a cluster.
+func drillsWithWorlds(t *testing.T, share uint64) []*Drill {
+	t.Helper()
+	return sample.Of(t, share, slices.DeleteFunc(slices.Clone(Drills()), func(d *Drill) bool { return d.Pure != nil }), (*Drill).Title)
+}
+
+// wantNoBlame allows a drill to miss what it is about. No judge may blame the product, and nothing may panic.
+func wantNoBlame(t *testing.T, r *Run) {
+	t.Helper()
+	for _, f := range r.Findings {
+		if !slices.Contains([]string{"assertion", "expectation", "activity", "plan"}, f.Judge) {
+			t.Errorf("%s: %v", r.Drill.ID, f)
+		}
+	}
+}
 
 // TestPlanWithoutFaults: a plan that brings no fault is run and judged by every drill,
 // whose clauses about the fault are moot or fail by name.
 func TestPlanWithoutFaults(t *testing.T) {
-	for i, d := range sample.OneIn(3, Drills()) {
-		if d.Pure != nil || i%*every != 0 {
-			continue
-		}
+	for _, d := range drillsWithWorlds(t, 25) {
 		drawn, err := Drawn(d, 1, nil)
 		if err != nil {
 			t.Fatalf("%s: %v", d.ID, err)
@@ -157,8 +168,13 @@ func TestPlanWithoutFaults(t *testing.T) {
 		for _, o := range drawn {
 			plan.Settings = append(plan.Settings, sim.Setting(o))
 		}
-		if _, _, err := Execute(d, 1, RunOptions{Plan: plan}); err != nil {
-			t.Errorf("%s: %v", d.ID, err)
+		r, rep, err := Execute(d, 1, RunOptions{Plan: plan})
+		if err != nil {
+			t.Fatalf("%s: %v", d.ID, err)
+		}
+		wantNoBlame(t, r)
+		if d.Least.Before > 0 && rep.Verdict == Pass {
+			t.Errorf("%s passes without its fault", d.ID)
 		}
 	}
 }

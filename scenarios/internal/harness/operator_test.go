@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"lockstep/internal/prng"
-	"lockstep/internal/sample"
 	"lockstep/sim"
 	"lockstep/storage"
 	"lockstep/storage/vfs"
@@ -117,14 +116,17 @@ func TestRolesThatNobodyPlays(t *testing.T) {
 		t.Skip("worlds take a second each")
 	}
 	set := []Option{{Name: "replicas", Value: "1"}, {Name: "minInSyncReplicas", Value: "1"}, {Name: "inSyncReplicas", Value: "1"}, {Name: "rate", Value: "5"}}
-	for _, d := range sample.OneIn(6, Drills()) {
-		if d.Pure != nil {
-			continue
-		}
+	for _, d := range drillsWithWorlds(t, 6) {
 		lone := *d
 		lone.Needs = nil
-		if _, _, err := Execute(&lone, 1, RunOptions{Settings: set}); err != nil {
-			t.Errorf("%s: %v", d.ID, err)
+		r, _, err := Execute(&lone, 1, RunOptions{Settings: set})
+		if err != nil {
+			t.Fatalf("%s: %v", d.ID, err)
+		}
+		for _, f := range r.Findings {
+			if f.Judge == "world" { // the other judges may miss what a lone broker cannot give
+				t.Errorf("%s: %v", d.ID, f)
+			}
 		}
 	}
 }

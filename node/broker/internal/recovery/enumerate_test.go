@@ -1,7 +1,6 @@
 package recovery
 
 import (
-	"flag"
 	"fmt"
 	"iter"
 	"math"
@@ -10,13 +9,9 @@ import (
 	"time"
 
 	"lockstep/internal/ha"
+	"lockstep/internal/sample"
 	"lockstep/internal/search"
 	"lockstep/node/broker/internal/config"
-)
-
-var (
-	logRecords = flag.Int("records", 3, "the length of the group's log in the enumeration")
-	every      = flag.Int("every", 13, "play one in so many worlds; make explore plays all")
 )
 
 // histories lists the logs of n records in up to three epochs.
@@ -167,11 +162,17 @@ func (w *world) mustHeal() bool {
 	return w.master() != nil && w.mode == config.ModeController && !cutsAll
 }
 
-// starts lists one in every so many worlds.
-func starts(yield func(world) bool) {
+// extent is the length of the group's log, and the share of its worlds that are played. Worlds have no names.
+type extent struct{ records, oneIn int }
+
+// sampledExtent still reaches every row.
+var sampledExtent = extent{records: 3, oneIn: 13}
+
+func (e extent) starts(yield func(world) bool) {
 	listed := 0
-	for w := range worlds(*logRecords) {
-		if listed++; listed%*every != 0 {
+	for w := range worlds(e.records) {
+		listed++
+		if listed%e.oneIn != 0 {
 			continue
 		}
 		w.heals = w.mustHeal()
@@ -193,10 +194,10 @@ func (p played) String() string {
 }
 
 // enumerate plays worlds until one breaks an invariant. It also returns how often each row has decided.
-func enumerate() (found search.Result, decided [reasons]int) {
+func enumerate(e extent) (found search.Result, decided [reasons]int) {
 	var next world
 	found = search.Model[world, played]{
-		Starts:   starts,
+		Starts:   e.starts,
 		Describe: played.String,
 		Next: func(w *world, emit search.Emit[world, played]) {
 			if w.phase >= running {
@@ -215,7 +216,7 @@ func enumerate() (found search.Result, decided [reasons]int) {
 }
 
 func TestEverySmallGroup(t *testing.T) {
-	found, decided := enumerate()
+	found, decided := enumerate(sample.By(t, sampledExtent, sampledExtent, extent{records: 4, oneIn: 1}))
 	if found.Failed() {
 		t.Fatal(found)
 	}
@@ -229,6 +230,7 @@ func TestEverySmallGroup(t *testing.T) {
 
 // Without any of these rows, some start loses a record, forks, or waits without a remedy.
 func TestEachDefenceIsNeeded(t *testing.T) {
+	sample.LeaveToCI(t)
 	whole := table
 	defer func() { table = whole }()
 	for _, gone := range []Reason{StaleRefuted, SecondMaster, SlavesAwaited, DifferentLogs, LongerLog, NewerLogBeginsLater, ShownLogAway,
@@ -236,7 +238,7 @@ func TestEachDefenceIsNeeded(t *testing.T) {
 		for stage, rows := range whole {
 			table[stage] = slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return r.reason == gone })
 		}
-		if found, _ := enumerate(); found.Violation == "" {
+		if found, _ := enumerate(sampledExtent); found.Violation == "" {
 			t.Errorf("nothing goes wrong without the row %q", gone)
 		}
 	}

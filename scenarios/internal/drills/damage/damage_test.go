@@ -11,15 +11,14 @@ import (
 
 	"lockstep/internal/event"
 	"lockstep/internal/prng"
+	"lockstep/internal/sample"
 	"lockstep/node/broker"
 	"lockstep/sim"
 	"lockstep/storage/vfs/spoil"
 )
 
 var (
-	every  = flag.Int("every", 25, "run one in so many single faults; with 1 and the default seed, also compare the manual's tables")
-	pairs  = flag.Int("pairs", 40, "run so many pairs of faults")
-	seed   = flag.Uint64("seed", 1, "draws the sample, the pairs and the timing")
+	seed   = flag.Uint64("seed", 1, "draws the pairs and the timing")
 	only   = flag.String("cells", "", "run only the cells whose name matches this expression")
 	trace  = flag.Bool("events", false, "log what the nodes report")
 	update = flag.Bool("update", false, "run all single faults, and rewrite the manual's tables")
@@ -34,7 +33,30 @@ type tracer struct {
 func (x tracer) OnEvent(e event.Event)   { x.t.Log(e) }
 func (x tracer) OnLife(l sim.LifeChange) { x.t.Log(l) }
 
-func play(t *testing.T, cells ...Cell) (results []Result) {
+// play runs cells that were written for their effect.
+func play(t *testing.T, cells ...Cell) []Result {
+	t.Helper()
+	results := playAll(t, cells)
+	for _, r := range results {
+		if r.Outcome == NoEffect {
+			t.Errorf("%s: the damage has no effect", r.Cell)
+		}
+	}
+	return results
+}
+
+// playDrawn runs cells of the whole table, in which some kinds of damage leave some files as they are.
+func playDrawn(t *testing.T, cells []Cell) []Result {
+	t.Helper()
+	results := playAll(t, cells)
+	idle := len(slices.DeleteFunc(slices.Clone(results), func(r Result) bool { return r.Outcome != NoEffect }))
+	if *only == "" && 2*idle > len(results) {
+		t.Errorf("the damage has no effect in %d of %d cells", idle, len(results))
+	}
+	return results
+}
+
+func playAll(t *testing.T, cells []Cell) (results []Result) {
 	t.Helper()
 	var observers []sim.Observer
 	if *trace {
@@ -67,15 +89,26 @@ func singles(t *testing.T) []Cell {
 	return slices.Clone(cells)
 }
 
+// sampled returns the cells for the test's depth, or all if a flag needs them.
+func sampled(t *testing.T, cells []Cell) []Cell {
+	t.Helper()
+	if *update || *only != "" {
+		return cells
+	}
+	return sample.Of(t, 25, cells, Cell.String)
+}
+
 func TestSingleFaults(t *testing.T) {
-	rnd, all := prng.New(*seed), *update || *every == 1 || *only != ""
-	results := play(t, slices.DeleteFunc(singles(t), func(Cell) bool { return !all && rnd.Intn(*every) > 0 })...)
-	if all && *only == "" && *seed == 1 && !t.Failed() {
+	all := singles(t)
+	results := playDrawn(t, sampled(t, all))
+	if len(results) == len(all) && *seed == 1 && !t.Failed() {
 		checkManual(t, results)
 	}
 }
 
-func TestPairs(t *testing.T) { play(t, Pairs(singles(t), *pairs, prng.New(*seed))...) }
+func TestPairs(t *testing.T) {
+	playDrawn(t, Pairs(singles(t), sample.By(t, 1, 40, 2000), prng.New(*seed)))
+}
 
 const manual = "../../../../docs/reference/recovery.md"
 

@@ -7,7 +7,7 @@
 // lagging peer with a slow copy, and a busy disk. Stories add longer histories, such as a crash during
 // a copy.
 //
-//	go test ./scenarios/internal/drills/damage -every 1 -pairs 2000    # all single faults in every circumstance, and pairs; -update rewrites the tables
+//	LOCKSTEP_DEPTH=3 go test ./scenarios/internal/drills/damage        # all single faults in every circumstance, and pairs; -update rewrites the tables
 //	go test ./scenarios/internal/drills/damage -cells 'classic 3 stop master commitlog/N:last zeroed' -events -v
 //	go test -tags daemons -timeout 30m ./chaos/damage                  # real daemons and Pebble, without unreadable sectors
 //

@@ -1,10 +1,8 @@
 package damage
 
 import (
-	"slices"
 	"testing"
 
-	"lockstep/internal/prng"
 	"lockstep/node/broker"
 	"lockstep/sim"
 )
@@ -24,8 +22,7 @@ func TestStories(t *testing.T) {
 }
 
 func TestSingleFaultsInCircumstances(t *testing.T) {
-	rnd, all := prng.New(*seed), *every == 1 || *only != ""
-	play(t, slices.DeleteFunc(Varied(singles(t)), func(Cell) bool { return !all && rnd.Intn(*every) > 0 })...)
+	playDrawn(t, sampled(t, Varied(singles(t))))
 }
 
 // Each damaged record of a segment once fetched the rest of that segment again.

@@ -8,7 +8,7 @@
 // A pause counts only while a quorum runs: a majority of the controllers, and enough brokers for a
 // send. pauses.go has the limits, and the table of the longer waits with their reasons.
 //
-//	go test ./scenarios/internal/drills/maintenance -every 1    # every pair and 300 triples, in each variant
+//	LOCKSTEP_DEPTH=3 go test ./scenarios/internal/drills/maintenance    # every pair and 300 triples, in each variant
 //	go test ./scenarios/internal/drills/maintenance -v -sequences 'count: lose-slave restart-slave$'
 //
 // "make test" runs a sample, and "make nightly" everything. A failure prints its plan for "drill replay".

@@ -9,13 +9,13 @@ import (
 	"testing"
 
 	"lockstep/internal/prng"
+	"lockstep/internal/sample"
 	"lockstep/scenarios/internal/harness"
 )
 
 var (
-	every   = flag.Int("every", 60, "run one in so many sequences")
 	triples = flag.Int("triples", 300, "draw so many triples for each variant")
-	seed    = flag.Uint64("seed", 1, "draws the sample, the triples and the timing")
+	seed    = flag.Uint64("seed", 1, "draws the triples and the timing")
 	only    = flag.String("sequences", "", "run all pairs and triples whose name matches this expression, and no others")
 )
 
@@ -35,15 +35,26 @@ func chosen(v harness.Variant, rnd *prng.Source) []sequence {
 		list = append(list, rest[i])
 		rest = slices.Delete(rest, i, i+1)
 	}
-	return slices.DeleteFunc(list, func(sequence) bool { return rnd.Intn(*every) > 0 })
+	return list
 }
 
 func TestSequences(t *testing.T) {
 	rnd := prng.New(*seed)
+	type trial struct {
+		variant harness.Variant
+		steps   sequence
+	}
+	var trials []trial
 	for _, v := range variants {
 		for _, q := range chosen(v, rnd) {
-			play(t, v, q)
+			trials = append(trials, trial{v, q})
 		}
+	}
+	if *only == "" {
+		trials = sample.Of(t, 60, trials, func(x trial) string { return nameOf(x.variant, x.steps) })
+	}
+	for _, x := range trials {
+		play(t, x.variant, x.steps)
 	}
 }
 

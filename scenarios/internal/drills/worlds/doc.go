@@ -133,7 +133,7 @@
 // Only a rare seed draws a given fault into a given other one. TestPairsOfFaults therefore runs every
 // ordered pair, on one node and on two, in each mode. "make test" runs a sample, and this runs all:
 //
-//	go test ./scenarios/internal/drills/worlds -run PairsOfFaults -one-pair-in 1 -timeout 1h
+//	LOCKSTEP_DEPTH=3 go test ./scenarios/internal/drills/worlds -run PairsOfFaults -timeout 1h
 //
 // # Coverage
 //

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"lockstep/internal/prng"
+	"lockstep/internal/sample"
 	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/harness/faultmodel"
@@ -16,9 +17,7 @@ import (
 )
 
 var (
-	onePairIn = flag.Uint64("one-pair-in", 200, "TestPairsOfFaults runs one pair in this many; 1 runs all")
-	pairSeed  = flag.Uint64("pair-seed", 1, "draws the sample of pairs, their targets and their timing")
-	pairPart  = flag.Uint64("pair-part", 0, "which of the samples of -one-pair-in is run, from 0")
+	pairSeed = flag.Uint64("pair-seed", 1, "draws the targets and the timing of the pairs")
 )
 
 // unpaired are the verbs that are no fault, or only a part of one.
@@ -152,11 +151,8 @@ func allPairs() (all []pair) {
 
 func TestPairsOfFaults(t *testing.T) {
 	ran, leftOut := 0, 0
-	for _, p := range allPairs() {
+	for _, p := range sample.Of(t, 200, allPairs(), pair.String) {
 		seed := prng.Hash(*pairSeed, prng.HashString(p.String())) >> 24
-		if prng.Mix(seed)%*onePairIn != *pairPart {
-			continue
-		}
 		t.Run(p.String(), func(t *testing.T) {
 			plan, err := p.plan(seed)
 			if err != nil {
