@@ -51,8 +51,8 @@ func unsyncedQueues(t tester, fsys vfs.FS) *appender {
 // exited, cuts its queues back, writes them again, cuts the log and lets more of
 // it expire: pages and sectors of the queues are lost, kept or garbled in any order.
 func TestCrashOfUnsyncedQueues(t *testing.T) {
-	for _, torn := range sample.Of(t, 1, []bool{true, false}, sample.Printed) {
-		for _, listed := range []bool{true, false} {
+	for _, torn := range sample.By(t, []bool{true}, []bool{true}, []bool{true, false}) {
+		for _, listed := range sample.Of(t, 1, []bool{true, false}, sample.Printed) {
 			t.Run(fmt.Sprintf("torn=%v listed=%v", torn, listed), func(t *testing.T) { crashUnsyncedQueues(t, torn, listed) })
 		}
 	}

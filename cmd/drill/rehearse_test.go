@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"lockstep/chaos"
+	"lockstep/internal/sample"
 	"lockstep/scenarios/rehearse"
 )
 
@@ -29,6 +30,7 @@ func executeWords(c *cobra.Command, words string) (string, error) {
 }
 
 func TestRehearseShippedProfiles(t *testing.T) {
+	sample.LeaveToCI(t)
 	t.Setenv(asDrill, "1") // for the workers
 	file := filepath.Join(t.TempDir(), "report.json")
 	rest := " -c " + profiles + "controller.conf --seeds 1 --rtt 4ms --disk-p99 10ms --require rpo=0 --json " + file

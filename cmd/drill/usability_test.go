@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"lockstep/cmd/internal/helpgroup"
+	"lockstep/internal/sample"
 	"lockstep/scenarios"
 )
 
@@ -66,6 +67,7 @@ func TestRunPrintsEachResult(t *testing.T) {
 }
 
 func TestDrillsTakeTheDaemonsSettings(t *testing.T) {
+	sample.LeaveToCI(t)
 	slow := filepath.Join(t.TempDir(), "broker.conf")
 	if err := os.WriteFile(slow, []byte("controllerAddr=a:1\ncontrollerHeartBeatTimeoutMills=10000\n"), 0o600); err != nil {
 		t.Fatal(err)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"lockstep/internal/sample"
 	"lockstep/scenarios"
 	"lockstep/sim/testbed/report"
 )
@@ -92,6 +93,7 @@ func TestMergeJudgesRecoveryAndNamesTheClass(t *testing.T) {
 }
 
 func TestStrictWorldsTakeAConfiguration(t *testing.T) {
+	sample.LeaveToCI(t)
 	t.Chdir(t.TempDir())
 	putFile(t, "broker.conf", []byte("controllerAddr=127.0.0.1:9878\n"))
 	f := &settingFlags{files: []string{"broker.conf"}, set: []string{"strict=true", "dense=true"}}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"lockstep/cmd/lockstep/internal/remoting"
+	"lockstep/internal/sample"
 	"lockstep/node/host/launcher"
 	"lockstep/node/wire"
 )
@@ -43,6 +44,7 @@ func TestRefusedConnectionsAreNamed(t *testing.T) {
 
 // TestToolsBehindAProxy also checks that all tools agree on a broker's name.
 func TestToolsBehindAProxy(t *testing.T) {
+	sample.LeaveToCI(t)
 	t.Parallel()
 	dir := t.TempDir()
 	c := startCluster(t, dir, "--proxies", "1", "--controllers", "1")

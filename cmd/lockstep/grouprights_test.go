@@ -9,6 +9,7 @@ import (
 	"lockstep/cmd/lockstep/internal/compare"
 	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/internal/health"
+	"lockstep/internal/sample"
 	"lockstep/node/wire"
 )
 
@@ -21,6 +22,7 @@ func (c *groupCluster) wantOffsets(group, want string) {
 }
 
 func TestATopicsOwnerNeedsNoRightsOnItsReaders(t *testing.T) {
+	sample.LeaveToCI(t)
 	t.Parallel()
 	c := startGroups(t, health.ModeController, "a", "b")
 	c.expect("admin topic create shopOrders --queues 1 --type FIFO --broker-group a", 0)

@@ -10,6 +10,7 @@ import (
 	"lockstep/cmd/lockstep/internal/compare"
 	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/internal/health"
+	"lockstep/internal/sample"
 	"lockstep/node/wire"
 )
 
@@ -254,6 +255,7 @@ func TestAReaderOfOtherTopicsDoesNotHoldUpRetiring(t *testing.T) {
 }
 
 func TestAnAddressCountsOnlyForItsPresentCluster(t *testing.T) {
+	sample.LeaveToCI(t)
 	t.Parallel()
 	c := startGroups(t, health.ModeController, "a")
 	c.kill("a")
@@ -270,6 +272,7 @@ func TestAnAddressCountsOnlyForItsPresentCluster(t *testing.T) {
 }
 
 func TestShrinkingChecksTheGroupsWhoseKeysMove(t *testing.T) {
+	sample.LeaveToCI(t)
 	c := startGroups(t, health.ModeClassic, "a", "b", "c")
 	c.expect("admin topic create T --queues 1 --type FIFO", 0)
 	c.expect("admin topic create Own --broker-group c", 0)

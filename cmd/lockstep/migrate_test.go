@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"lockstep/cmd/lockstep/internal/remoting"
+	"lockstep/internal/sample"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -69,6 +70,7 @@ func stayConnected(t *testing.T, addr, group, topic string) (leave func()) {
 const migrateFlags = " --from old --to new --route-poll 40ms"
 
 func TestMigrateHoldsOrderAndNamesWhatStays(t *testing.T) {
+	sample.LeaveToCI(t)
 	c := startClassic(t)
 	_, old := c.broker("old")
 	c.broker("new")

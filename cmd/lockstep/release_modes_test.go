@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"lockstep/cmd/lockstep/internal/remoting"
+	"lockstep/internal/sample"
 	"lockstep/node/host/launcher"
 	"lockstep/node/wire"
 	"lockstep/storage"
@@ -35,7 +36,7 @@ func eachFixture(t *testing.T, pattern string, test func(t *testing.T, dir strin
 	if err != nil || len(files) == 0 {
 		t.Fatalf("no fixtures: %v", err)
 	}
-	for _, file := range files {
+	for _, file := range sample.Of(t, 1, files, sample.Printed) {
 		t.Run(strings.TrimPrefix(file, "testdata/release/"), func(t *testing.T) {
 			t.Parallel()
 			dir := unzip(t, file)

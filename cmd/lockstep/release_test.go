@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"lockstep/internal/ha"
+	"lockstep/internal/sample"
 	"lockstep/storage"
 	"lockstep/storage/raftstore"
 	"lockstep/storage/vfs"
@@ -112,6 +113,7 @@ func TestReleasedControllerStores(t *testing.T) {
 }
 
 func TestReleasedUpFolders(t *testing.T) {
+	sample.LeaveToCI(t)
 	t.Parallel()
 	for _, f := range releasedFolders {
 		t.Run(f.store, func(t *testing.T) {

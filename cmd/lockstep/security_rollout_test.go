@@ -8,12 +8,14 @@ import (
 	"syscall"
 	"testing"
 
+	"lockstep/internal/sample"
 	"lockstep/node/host/launcher"
 )
 
 // The steps of docs/operate/security.md. A send needs both brokers, so it proves replication between
 // a node that has taken a step and one that has not.
 func TestSecurityRollsOut(t *testing.T) {
+	sample.LeaveToCI(t)
 	t.Parallel()
 	p, err := launcher.OpenPlan(t.TempDir(), launcher.Shape{Replicas: 2, Topology: launcher.Topology{Embedded: true}}, 0)
 	noError(t, err)

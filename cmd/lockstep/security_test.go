@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"lockstep/cmd/lockstep/internal/remoting"
+	"lockstep/internal/sample"
 	"lockstep/internal/security"
 	"lockstep/node/host/launcher"
 	"lockstep/node/wire"
@@ -187,6 +188,7 @@ func TestSecureCluster(t *testing.T) {
 }
 
 func TestSecureTopologies(t *testing.T) {
+	sample.LeaveToCI(t)
 	t.Parallel()
 	for _, flags := range []string{"--embedded-controller --replicas 1", "--mode classic --replicas 2", "--mode dledger"} {
 		t.Run(flags, func(t *testing.T) {

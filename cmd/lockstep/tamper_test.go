@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"lockstep/internal/ha"
+	"lockstep/internal/sample"
 	"lockstep/node/host/launcher"
 	"lockstep/node/wire"
 )
@@ -111,6 +112,7 @@ func (x *liar) bend(f *wire.Frame) *wire.Frame {
 // their session with the reason in the log, in both directions; what was being
 // replicated is replicated again, and acknowledged.
 func TestLyingReplicas(t *testing.T) {
+	sample.LeaveToCI(t)
 	t.Parallel()
 	dir := t.TempDir()
 	p, err := launcher.OpenPlan(dir, launcher.Shape{Groups: 1, Replicas: 2, Controllers: 1, Namesrvs: 1}, 0)

@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"testing"
 
+	"lockstep/internal/sample"
 	"lockstep/node/client"
 	"lockstep/node/host/launcher"
 )
@@ -286,6 +287,7 @@ func missingSegment(t *testing.T, dir string) {
 // controllers cannot answer, a second signal ends it at once. Meanwhile the rest
 // of what an operator can get wrong with a running cluster.
 func TestHandoverAndSecondSignal(t *testing.T) {
+	sample.LeaveToCI(t)
 	t.Parallel()
 	dir := t.TempDir()
 	c := startCluster(t, dir, "--replicas", "2", "--controllers", "1", "--restart", "--set", "handoverTimeoutMillis=8000")
@@ -539,6 +541,7 @@ func isRunning(pid int) bool {
 // When lockstep up itself is killed, its nodes stop, and the cluster can be
 // started again.
 func TestUpKilled(t *testing.T) {
+	sample.LeaveToCI(t)
 	t.Parallel()
 	dir := t.TempDir()
 	small := []string{"--replicas", "1", "--controllers", "1"}

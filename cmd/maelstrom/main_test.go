@@ -13,6 +13,7 @@ import (
 
 	standin "lockstep/chaos/maelstrom"
 	"lockstep/chaos/maelstrom/check"
+	"lockstep/internal/sample"
 	"lockstep/node"
 )
 
@@ -37,7 +38,7 @@ func TestWorkloads(t *testing.T) {
 		t.Fatal(err)
 	}
 	var runs sync.WaitGroup // they wait more than they compute
-	for _, workload := range standin.Workloads {
+	for _, workload := range sample.Of(t, 1, standin.Workloads, sample.Printed) {
 		runs.Go(func() {
 			o := standin.Defaults()
 			o.Workload, o.Bin, o.Env, o.Args = workload, self, []string{asNode + "=1"}, []string{"--data", "."}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"lockstep/internal/sample"
 	"lockstep/scenarios"
 )
 
@@ -61,6 +62,7 @@ func TestDiffer(t *testing.T) {
 // TestPartingOfUnlikeRuns: runs of one seed that differ are told apart by their first
 // different step.
 func TestPartingOfUnlikeRuns(t *testing.T) {
+	sample.LeaveToCI(t)
 	steady, err := scenarios.Find("S0")
 	if err != nil {
 		t.Fatal(err)

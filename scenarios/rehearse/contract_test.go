@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"lockstep/internal/sample"
+	testsample "lockstep/internal/sample"
 	"lockstep/scenarios"
 )
 
@@ -44,7 +44,7 @@ func TestContractAgreesWithTheRuns(t *testing.T) {
 			all = append(all, placed{lines, strconv.Itoa(zones)})
 		}
 	}
-	for _, p := range sample.Of(t, 43, all, name) {
+	for _, p := range testsample.Of(t, 43, all, name) {
 		t.Run(name(p), func(t *testing.T) { checkContract(t, review(t, p.lines, p.zones)) })
 	}
 }

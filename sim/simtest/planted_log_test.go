@@ -190,10 +190,7 @@ func TestBugsOnBadDisksAreFoundWithin100Seeds(t *testing.T) {
 }
 
 func TestCorrectProtocolsPassOnBadDisks(t *testing.T) {
-	seeds := 100
-	if sample.Wanted() {
-		seeds = 30
-	}
+	seeds := sample.By(t, 10, 30, 100)
 	t.Run("log", func(t *testing.T) {
 		test := logTest(noBug)
 		test.Seeds = seeds

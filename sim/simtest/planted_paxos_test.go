@@ -167,7 +167,7 @@ func paxosTest(b bug) simtest.Test[paxosMessage] {
 }
 
 func TestBugsBetweenRivalsAreFoundWithin100Seeds(t *testing.T) {
-	for _, b := range sample.OneIn(2, []bug{countsReplyTwice, takesStalePromise, promiseNotSaved, acceptKeepsPromise}) {
+	for _, b := range sample.Of(t, 1, []bug{countsReplyTwice, takesStalePromise, promiseNotSaved, acceptKeepsPromise}, sample.Printed) {
 		wantFound(t, string(b), paxosTest(b), "two values")
 	}
 	if seeds, findings := simtest.FailingSeeds(paxosTest(noBug), 1, 20, 1); len(seeds) > 0 {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"lockstep/internal/prng"
+	"lockstep/internal/sample"
 )
 
 // keysOf lists the keys of an answer besides its type.
@@ -314,7 +315,7 @@ func testGroup(t *testing.T) {
 // TestCuts: whichever node of three, or two of five, is cut off, again and again and
 // some before the last cut is digested, the others take messages within patience.
 func TestCuts(t *testing.T) {
-	for seed := range uint64(4) {
+	for seed := range sample.By[uint64](t, 1, 4, 4) {
 		t.Run(fmt.Sprintf("seed=%d", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { testCuts(t, 3+2*int(seed%2), prng.New(seed)) })
 		})

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"lockstep/internal/sample"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/sim"
 )
@@ -99,7 +100,7 @@ func TestExamplesPassAndReplay(t *testing.T) {
 	if err != nil || len(files) < 3 {
 		t.Fatal(files, err)
 	}
-	for _, file := range files {
+	for _, file := range sample.Of(t, 1, files, sample.Printed) {
 		d, err := Load(file)
 		if err != nil {
 			t.Fatal(err)

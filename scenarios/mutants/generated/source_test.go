@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"lockstep/internal/mutation"
+	"lockstep/internal/sample"
 )
 
 const (
@@ -91,6 +92,7 @@ func TestSwitchesMakeTheirChanges(t *testing.T) {
 
 // TestEveryMutantCompiles type-checks the product with all its mutants at once, so no sample fails to build.
 func TestEveryMutantCompiles(t *testing.T) {
+	sample.LeaveToCI(t)
 	s := load(t, append(slices.Clone(Product), "./"+switchPackage)...)
 	ms := slices.DeleteFunc(s.Mutants, func(m Mutant) bool { return path.Dir(m.File) == switchPackage })
 	if len(ms) < 10_000 {

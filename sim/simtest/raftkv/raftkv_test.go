@@ -11,6 +11,7 @@ import (
 
 	"github.com/anishathalye/porcupine"
 
+	"lockstep/internal/sample"
 	"lockstep/sim/simtest"
 )
 
@@ -82,6 +83,7 @@ func TestStore(t *testing.T) { store(Bugs{}).Run(t) }
 func TestOldFailure(t *testing.T) { store(Bugs{}).Replay(t, "testdata/stale-read.plan") }
 
 func TestPlantedBugsAreFound(t *testing.T) {
+	sample.LeaveToCI(t)
 	// In seed 25, a follower that has lost an entry rejects its leader's appends in a loop, which takes the simulator long.
 	t.Setenv("SIMTEST_SEEDS", "26..100")
 	t.Setenv("SIMTEST_SHRINK", "600")

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"lockstep/internal/sample"
 	"lockstep/node/broker"
 	"lockstep/node/wire"
 	"lockstep/sim"
@@ -146,6 +147,7 @@ var agingStories = map[string]func(x aging){
 }
 
 func TestSegmentsExpireNeitherEarlyNorLate(t *testing.T) {
+	sample.LeaveToCI(t)
 	for name, story := range agingStories {
 		for _, mode := range modes {
 			t.Run(name+"/"+mode.String(), func(t *testing.T) {

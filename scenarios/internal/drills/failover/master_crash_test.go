@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"lockstep/checker"
+	"lockstep/internal/sample"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/steps"
 )
@@ -11,6 +12,7 @@ import (
 // TestMasterDiesInTheMiddle: A3 and A4 lose a master that is in the middle of a send, so
 // that the clause about those is put to the test in every run.
 func TestMasterDiesInTheMiddle(t *testing.T) {
+	sample.LeaveToCI(t)
 	if testing.Short() {
 		t.Skip("worlds take a second each")
 	}

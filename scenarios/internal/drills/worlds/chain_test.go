@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"lockstep/internal/prng"
+	"lockstep/internal/sample"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/sim"
 )
@@ -77,6 +78,7 @@ func TestBadStepsMakeAPlanStale(t *testing.T) {
 }
 
 func TestLivenessDuringLastingFaults(t *testing.T) {
+	sample.LeaveToCI(t)
 	if rep := runChain(t, "pause @master/a"); rep.Verdict != harness.Pass || rep.Marks[liveMark] != 1 {
 		t.Errorf("with a quorum: %s, marks %v", rep.Reason, rep.Marks)
 	}
