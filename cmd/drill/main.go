@@ -31,7 +31,10 @@ func main() {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 	}
-	err := rootCommand().Execute()
+	err := discardReports(os.Args[1:])
+	if err == nil {
+		err = rootCommand().Execute()
+	}
 	var exit *exitError
 	switch {
 	case err == nil:

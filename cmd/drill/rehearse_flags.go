@@ -37,7 +37,7 @@ func (f *rehearseFlags) add(c *cobra.Command) {
 	f.settings.add(c)
 	flags := c.Flags()
 	flags.StringArrayVar(&f.compare, "compare", nil, "also rehearse with `FILE` in place of the first -c file (repeat it for the second)")
-	flags.StringArrayVar(&f.require, "require", nil, "exit 1 unless every single fault keeps `rpo=0,rto=45s`, or either part")
+	flags.StringArrayVar(&f.require, "require", nil, "exit 1 unless every single fault keeps these `LIMITS`: any of rpo=0,rto=45s,failed-sends=5%,send-p99=3s,delivery-p99=20s")
 	flags.IntVar(&f.replicas, "replicas", 0, "brokers in the group (default: from the files)")
 	flags.IntVar(&f.proxies, "proxies", 0, "proxies between the clients and the cluster")
 	flags.StringSliceVar(&f.zones, "zones", []string{"a", "b", "c"}, "zones over which each kind of server is spread in turn")

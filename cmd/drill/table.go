@@ -89,7 +89,7 @@ func (t *table) add(r *scenarios.Report, err error) {
 	x.wallSec += r.WallSeconds
 	x.frail = x.frail || len(r.Set) > 0 && r.OneCopy()
 	for _, s := range checker.Stages {
-		if ms, ok := r.RTOMillis[string(s)]; ok {
+		if ms, ok := r.RTOMillis[string(s)]; ok && !r.NoFailover {
 			x.rto[s] = append(x.rto[s], ms)
 		}
 	}

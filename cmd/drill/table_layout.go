@@ -11,6 +11,7 @@ import (
 	"lockstep/checker"
 	"lockstep/scenarios"
 	"lockstep/sim"
+	"lockstep/sim/testbed/report"
 )
 
 const tableLegend = `
@@ -132,6 +133,8 @@ func lossCause(r *scenarios.Report) string {
 	}
 	counted := option["allAckInSyncStateSet"] == "false" && option["replicas"] != "1"
 	switch {
+	case r.Figures[report.ExpiredUnread] >= int64(r.LossAllowed) && r.LossAllowed > 0:
+		return "when retention deletes messages that nobody has read"
 	case lostOnlyBySkip(r):
 		return "when an operator skips a record that no replica can read"
 	case slices.ContainsFunc(r.Roles, func(c scenarios.RoleChange) bool { return c.Why == "elected unclean" }):

@@ -9,6 +9,7 @@ import (
 	"lockstep/checker"
 	"lockstep/scenarios"
 	"lockstep/scenarios/pool"
+	"lockstep/sim/testbed/report"
 )
 
 // Millis is a simulated time in milliseconds.
@@ -73,6 +74,8 @@ type sample struct {
 	consumeGap Millis
 	stages     map[string]int64
 	failure    string // of a run that did not pass
+	service    report.Service
+	replay     string // the command
 }
 
 // Job is the first of the fault's Jobs.
@@ -95,7 +98,7 @@ func (f *Fault) cases() []placement {
 
 // Add takes the report of a Job, in any order.
 func (r *Rehearsal) Add(rep *scenarios.Report) {
-	s := sample{MatrixOutcome: scenarios.OutcomeOf(rep), seed: rep.Seed, consumeGap: Millis(rep.ConsumeGapMillis), stages: rep.RTOMillis}
+	s := sample{MatrixOutcome: scenarios.OutcomeOf(rep), seed: rep.Seed, consumeGap: Millis(rep.ConsumeGapMillis), stages: rep.RTOMillis, service: rep.AfterWarmUp}
 	if rep.Verdict != scenarios.Pass {
 		s.failure = fmt.Sprintf("%s: %s", rep.Verdict, rep.Reason)
 	} else if missed := rep.MissedFaults(); len(missed) > 0 && len(missed) == len(rep.Faults) {
@@ -104,6 +107,7 @@ func (r *Rehearsal) Add(rep *scenarios.Report) {
 	for _, f := range r.Measured() {
 		for _, s.placement = range f.cases() {
 			if slices.Equal(slices.Concat(f.settings, s.placement.settings()), rep.Set) {
+				s.replay = r.replay(f, s)
 				f.samples = append(f.samples, s)
 			}
 		}

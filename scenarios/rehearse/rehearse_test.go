@@ -151,7 +151,7 @@ func TestPercentilesReachThePage(t *testing.T) {
 
 func TestRequirementRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		want := Requirement{rapid.Bool().Draw(t, "rpo"), Millis(rapid.Int64Range(1, 86_400_000).Draw(t, "rto"))}
+		want := Requirement{NoLoss: rapid.Bool().Draw(t, "rpo"), RTO: Millis(rapid.Int64Range(1, 86_400_000).Draw(t, "rto"))}
 		if got, err := ParseRequirement(want.String()); got != want || err != nil {
 			t.Fatalf("%v reads as %v, %v", want, got, err)
 		}

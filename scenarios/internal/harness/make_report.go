@@ -31,6 +31,13 @@ func (r *Run) report() *Report {
 	if r.Setup.Paced {
 		rep.DiscountIdleTime(r.Load.Ops)
 	}
+	rep.NoFailover = r.Failovers(r.Judge.FirstFault) == 0
+	if !r.Setup.Dense {
+		rep.AfterWarmUp = r.AfterWarmUp()
+	}
+	if r.Drill.File != "" {
+		r.countExpiredUnread(rep)
+	}
 	rep.Faults = r.Faults.Report()
 	rep.Coverage, rep.Excuses = r.Covered, r.Judge.Ledger.Excused.Uses()
 	switch {
@@ -45,6 +52,14 @@ func (r *Run) report() *Report {
 	r.verdict(rep)
 	r.answer(rep)
 	return rep
+}
+
+// countExpiredUnread adds a loss that the settings allow. Its user asks what consumers get, not what the brokers promise.
+func (r *Run) countExpiredUnread(rep *Report) {
+	if n := r.ExpiredUnread(); n > 0 {
+		rep.Lost, rep.LossAllowed = rep.Lost+n, rep.LossAllowed+n
+		r.Figure(report.ExpiredUnread, int64(n))
+	}
 }
 
 // blameLostHistory puts the cause in front of the findings that follow from it. A panic has no such excuse.

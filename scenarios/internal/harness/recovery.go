@@ -1,6 +1,12 @@
 package harness
 
-import "time"
+import (
+	"time"
+
+	"lockstep/checker"
+	"lockstep/internal/event"
+	"lockstep/sim/testbed/report"
+)
 
 // LongestGap is the longest time since an instant in which a group has acknowledged nothing, up to its last acknowledgement.
 func (r *Run) LongestGap(group string, since int64) (gap time.Duration) {
@@ -10,4 +16,37 @@ func (r *Run) LongestGap(group string, since int64) (gap time.Duration) {
 		}
 	}
 	return gap
+}
+
+// Failovers counts how often another broker began to serve a group since an instant.
+func (r *Run) Failovers(since int64) (n int) {
+	masters := map[string]string{}
+	for i := range r.Judge.Events {
+		e := &r.Judge.Events[i]
+		if e.Kind != event.Serving {
+			continue
+		}
+		if e.At >= since && masters[e.Group] != e.Node {
+			n++
+		}
+		masters[e.Group] = e.Node
+	}
+	return n
+}
+
+// AfterWarmUp is what the clients of a finished run got from Ready on.
+func (r *Run) AfterWarmUp() report.Service {
+	return report.ServiceOf(r.Queue.Sends, Ready, r.World.Now())
+}
+
+// ExpiredUnread counts the acknowledged messages of a finished run that retention deleted before anybody read them.
+func (r *Run) ExpiredUnread() (n int) {
+	ledger := r.Judge.Ledger
+	for _, s := range r.Queue.Sends {
+		unread := s.Op.Status == checker.Done && s.Read == checker.Open && s.Copies == 0
+		if unread && !ledger.LossAllowed(s.Op.Key) && ledger.MayHaveExpired(s.Op.Key) {
+			n++
+		}
+	}
+	return n
 }

@@ -40,6 +40,9 @@ const (
 	LastingRecovery = "recovery beside a lasting fault ms"
 )
 
+// ExpiredUnread is the figure of a drill file for the lost messages that retention deleted before anybody read them.
+const ExpiredUnread = "messages that expired unread"
+
 // Report is one run in the schema of DRILLS.md; the simulator and the real
 // processes write the same.
 type Report struct {
@@ -98,6 +101,10 @@ type Report struct {
 	// WriteGapOpen and ConsumeGapOpen say that an outage lasted to the end of the run. The gap is then a lower bound.
 	WriteGapOpen   bool `json:"writeGapOpen,omitempty"`
 	ConsumeGapOpen bool `json:"consumeGapOpen,omitempty"`
+	// AfterWarmUp is of a run with a fault phase of fixed beginning.
+	AfterWarmUp Service `json:"afterWarmUp,omitzero"`
+	// NoFailover says that no other broker began to serve a group after the first fault.
+	NoFailover bool `json:"noFailover,omitempty"`
 	// CommandError, in the last report of a file, says why the command failed although its runs may have passed.
 	CommandError string `json:"commandError,omitempty"`
 	// FileDigest identifies the contents of File.

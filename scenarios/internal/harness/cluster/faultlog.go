@@ -2,8 +2,10 @@ package cluster
 
 import (
 	"cmp"
+	"slices"
 	"strings"
 
+	"lockstep/internal/event"
 	"lockstep/sim"
 	"lockstep/sim/testbed/report"
 	"lockstep/sim/testbed/script"
@@ -102,11 +104,30 @@ func (l *FaultLog) OutcomeOf(f *sim.Fault) report.FaultOutcome {
 	default:
 		outcome, out.At = w.Outcomes().Of(f), report.Seconds(f.Fired)
 	}
+	if struck := struckBy(f, e); outcome == (sim.Outcome{Result: sim.Applied}) && struck.Kind == sim.DiskFull && !l.ranOutOfRoom(struck) {
+		outcome.Reason = "no write ran out of room, because the segments were allocated before"
+	}
 	out.Outcome, out.Reason = outcome.Result, outcome.Reason
 	if e.Line > 0 && !out.Applied() {
 		out.Remedy = outcome.Remedy
 	}
 	return out
+}
+
+// struckBy is the fault that an entry has become.
+func struckBy(f *sim.Fault, e *Entry) *sim.Fault {
+	if e.casting != nil {
+		return e.casting.fault
+	}
+	return f
+}
+
+// ranOutOfRoom reports whether a full disk has held up a node's log: a broker refused sends, or a store failed.
+func (l *FaultLog) ranOutOfRoom(f *sim.Fault) bool {
+	return slices.ContainsFunc(l.cluster.Judge.Events, func(e event.Event) bool {
+		during := e.At >= f.Fired && (f.For == 0 || e.At <= f.Fired+f.For)
+		return (e.Kind == event.DiskFull || e.Kind == event.DiskFailed) && during && slices.Contains(f.Nodes, e.Node)
+	})
 }
 
 // Report lists the entries of the plan, the faults that scripts have injected, and the steps that were left out.

@@ -1,0 +1,48 @@
+package report
+
+import (
+	"math/rand/v2"
+	"testing"
+
+	"lockstep/checker"
+)
+
+func TestServiceLeavesOutTheWarmUp(t *testing.T) {
+	sent := func(from, to, read int64, status checker.Status) checker.Sent {
+		return checker.Sent{Op: &checker.Op{Kind: checker.Send, Invoke: from, Return: to, Status: status}, Read: read}
+	}
+	sends := []checker.Sent{sent(0, 90, 95, checker.Done), sent(5, 6, checker.Open, checker.Refused),
+		sent(100, 107, 110, checker.Done), sent(110, 112, checker.Open, checker.Done),
+		sent(120, 121, checker.Open, checker.Refused), sent(130, checker.Open, 140, checker.Unknown)}
+	if got, want := ServiceOf(sends, 100, 200), (Service{Sends: 4, Failed: 50, SendP99: 7, DeliveryP99: 90}); got != want {
+		t.Errorf("got %+v, want %+v", got, want)
+	}
+	if ServiceOf(sends, 120, 200).Measured() {
+		t.Error("percentiles of no acknowledged send count")
+	}
+}
+
+func TestPercentsReadBack(t *testing.T) {
+	rnd := rand.New(rand.NewPCG(1, 1))
+	for range 1000 {
+		p := Percent(rnd.IntN(10001)) / 100
+		if got, err := ParsePercent(p.String()); err != nil || got != p {
+			t.Fatalf("%v reads as %v: %v", p, got, err)
+		}
+	}
+	for _, text := range []string{"", "5", "0.05", "-1%", "101%", "NaN%", "5%%", "5,5%"} {
+		if _, err := ParsePercent(text); err == nil {
+			t.Errorf("%q is accepted", text)
+		}
+	}
+}
+
+func FuzzParsePercent(f *testing.F) {
+	f.Add("0.5 %")
+	f.Fuzz(func(t *testing.T, text string) {
+		p, err := ParsePercent(text)
+		if _, again := ParsePercent(p.String()); err == nil && again != nil {
+			t.Errorf("%q prints as %v: %v", text, p, again)
+		}
+	})
+}
