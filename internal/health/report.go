@@ -52,6 +52,7 @@ type Broker struct {
 	Unrepaired      []ha.LogOffset `json:"unrepaired,omitempty"`    // damaged records that no replica has supplied
 	DamagedFiles    []string       `json:"damagedFiles,omitempty"`  // the segments that hold them
 	Gap             string         `json:"gap,omitempty"`           // names the oldest segments that it misses, and the remedy
+	Unlinked        bool           `json:"unlinked,omitempty"`      // its newest segment was removed, and its open files may be the last copy
 	Retention       *Retention     `json:"retention,omitempty"`     // nil while it recovers, and from earlier releases
 	Master          *Master        `json:"master,omitempty"`        // nil unless it serves as master
 }

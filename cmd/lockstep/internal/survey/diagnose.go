@@ -28,6 +28,11 @@ var (
 	checkDisk       = remedy{"Check the disk for errors and latency. The cluster works around it meanwhile.", "a-disk-is-full-slow-or-damaged"}
 	fixRefusal      = remedy{"Correct the broker's file or store as the reason says. It keeps asking.", "a-slaves-host-dies"}
 
+	restartInTurn = remedy{
+		"Replace no disk: files that were removed and are still open may be the last copies. Restart the brokers that miss them one at a time, " +
+			"even if ok-to-stop refuses, and wait each time until that broker no longer recovers.",
+		"a-disk-is-filling",
+	}
 	awaitRoute = remedy{
 		"If the group was restored from a backup, wait until its old brokers have been stopped for 2 minutes, or restart the name server. " +
 			"Otherwise start the group's other brokers, which may have a newer log.",
@@ -65,8 +70,11 @@ func (r remedy) finding(subject, problem string) Finding {
 	return Finding{subject, problem, r.next, "docs/runbook.md#" + r.section}
 }
 
-// forDiskOf sends the operator to the section on making room, if the broker's disk is full.
+// forDiskOf sends the operator to the section on making room, if the broker's disk is full or its files were removed.
 func (r remedy) forDiskOf(b *Broker) remedy {
+	if b.Unlinked {
+		return restartInTurn
+	}
 	refusesSends := b.Master != nil && b.Master.OutOfSpace
 	if refusesSends || strings.HasPrefix(b.DiskProblem, "full") {
 		r.section = "a-disk-is-filling"
@@ -192,6 +200,9 @@ func (g *Group) diagnose(uniqueName string) (list []Finding) {
 		}
 		if g.Cause == health.CauseNoMaster && slices.ContainsFunc(g.Brokers, func(b *Broker) bool { return b.Recovering }) {
 			r = remedy{"Start the brokers that are down. The findings below say what those that recover wait for.", awaitPeers.section}
+		}
+		if slices.ContainsFunc(g.Brokers, func(b *Broker) bool { return b.Unlinked }) {
+			r = restartInTurn
 		}
 		if g.Stopped() {
 			r.next += " " + RetirementAdvice(uniqueName)

@@ -24,6 +24,13 @@ var (
 	findCopy    = remedy{"Start every replica of the group. If none has the record, restore its file and restart. Otherwise lockstep admin skip-damaged gives it up.", "a-disk-is-full-slow-or-damaged"}
 )
 
+func (b *Broker) readRemedy() remedy {
+	if b.Unlinked {
+		return restartInTurn
+	}
+	return fixRead
+}
+
 func (b *Broker) diagnoseRepairs(subject string) (list []Finding) {
 	if b.Gap != "" {
 		list = append(list, fixRead.finding(subject, b.Gap))
@@ -37,7 +44,7 @@ func (b *Broker) diagnoseRepairs(subject string) (list []Finding) {
 		}
 		list = append(list, findCopy.finding(subject, problem))
 	} else if b.Damage != "" {
-		list = append(list, fixRead.finding(subject, "a read fails: "+b.Damage))
+		list = append(list, b.readRemedy().finding(subject, "a read fails: "+b.Damage))
 	}
 	if b.RecentRepairs >= manyRepairs {
 		list = append(list, replaceDisk.finding(subject, fmt.Sprintf("its disk keeps needing repairs: %d damaged records in %d days", b.RecentRepairs, health.RepairWindow/(24*time.Hour))))

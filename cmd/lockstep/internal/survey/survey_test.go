@@ -176,3 +176,15 @@ func TestMasterThatAFormerOneOutranks(t *testing.T) {
 		t.Error(found)
 	}
 }
+
+func TestRemovedFilesNeedARestartAndNoNewDisk(t *testing.T) {
+	found := sample(func(c *Cluster, m *health.Master) {
+		m.Refusal = "the newest file was removed"
+		for _, b := range c.Groups[0].Brokers {
+			b.Unlinked, b.DiskProblem, b.Damage = true, "damaged", m.Refusal
+		}
+	}).Diagnose()
+	if len(found) == 0 || slices.ContainsFunc(found, func(f Finding) bool { return f.Next != restartInTurn.next }) {
+		t.Error(found)
+	}
+}

@@ -85,7 +85,7 @@ func TestMasterTakesNoSendsWithoutItsNewestSegment(t *testing.T) {
 			name := x.master()
 			removeSegments(t, x.disk(name), int(x.broker(name).Status().End/segmentBytes))
 			_, _ = x.send() // its sync shows the removal, long before the next listing
-			if b := x.broker(name); b == nil || b.Status().Writable || b.Health().Damage == "" {
+			if b := x.broker(name); b == nil || b.Status().Writable || b.Health().Damage == "" || !b.Health().Unlinked {
 				t.Errorf("%s writes to a removed file, or does not say why not: %v", name, x.exits)
 			}
 			x.pass(10 * time.Second)
