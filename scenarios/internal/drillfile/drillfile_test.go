@@ -120,7 +120,8 @@ func TestEveryExpectationCanFail(t *testing.T) {
 load: {rate: 10}
 faults: [crash-silent: master, {pause: subject, on: DiskFull}]
 duration: 20s
-expect: {lost: 1, duplicates: 999.., acknowledged: ..5, failovers: 0, writable-within: 5s, readable-within: 5s, events: {Elected: 2..}}`))
+expect: {lost: 1, duplicates: 999.., acknowledged: ..5, failovers: 0, writable-within: 5s, readable-within: 5s, events: {Elected: 2..},
+  failed-sends: 1%, send-p99: 1us, delivery-p99: 1us}`))
 	if err != nil {
 		t.Fatal(err)
 	}

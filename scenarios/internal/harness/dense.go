@@ -30,6 +30,7 @@ func (r *Run) runCalm() bool {
 	r.NoteChange()
 	end := r.World.Now() + int64(10*time.Second)
 	if !r.Setup.ShortPhases {
+		defer r.Load.HoldFull()()
 		return r.World.Run(end)
 	}
 	enough := r.World.Now() + int64(2*time.Second)
