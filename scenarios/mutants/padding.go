@@ -12,5 +12,6 @@ var _ = add(Mutant{
 		New:  "if n >= 0 {",
 	}},
 	Drills: []string{"M-users"},
+	Plan:   "padding-over-a-record",
 	Seeds:  100,
 })
