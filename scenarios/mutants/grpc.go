@@ -49,6 +49,6 @@ var _ = add(
 		Name: "grpc-no-message-without-a-start", Rule: "proxy",
 		Why:  "a new consumer group skips what is sent after a stopping proxy has answered its first receive",
 		File: "node/proxy/internal/messaging/start.go", Old: "return notStarted", New: "return noMessage",
-		Drills: []string{"R"}, Seeds: 1000, Plan: "first-receive-at-a-stopping-proxy",
+		Drills: []string{"R"}, Seeds: 1000, Plan: "first-receive-at-a-stopping-proxy-beside-a-paused-one",
 	},
 )
