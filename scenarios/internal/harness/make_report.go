@@ -31,7 +31,7 @@ func (r *Run) report() *Report {
 	if r.Setup.Paced {
 		rep.DiscountIdleTime(r.Load.Ops)
 	}
-	rep.NoFailover = r.Failovers(r.Judge.FirstFault) == 0
+	rep.NoFailover = r.Judge.FirstFault == 0 || r.Failovers(r.Judge.FirstFault) == 0
 	if !r.Setup.Dense {
 		rep.AfterWarmUp = r.AfterWarmUp()
 	}
