@@ -7,6 +7,7 @@ import (
 	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/internal/prng"
+	"lockstep/node"
 	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/load"
 	"lockstep/scenarios/internal/harness/setup"
@@ -127,7 +128,7 @@ func (r *Run) runUntilRest(end int64) bool {
 			return false
 		}
 		atRest := w.Now() > r.changedAt+int64(restAfter) && w.Now() > r.scriptEnds()
-		if atRest && faultsAreOver(w.World) && r.allGroupsAcknowledge() {
+		if atRest && faultsAreOver(w.World) && r.allGroupsAcknowledge() && r.brokersAreReady() {
 			return true
 		}
 	}
@@ -155,6 +156,18 @@ func (r *Run) allGroupsAcknowledge() bool {
 		seen[r.Judge.AckLog[i].Group] = true
 	}
 	return len(seen) == len(r.Load.Groups)
+}
+
+// brokersAreReady is false while a running broker catches up, which can take long without any event.
+func (r *Run) brokersAreReady() bool {
+	waits := func(c node.Condition) bool { return !c.OK && (c.Ready || c.Name == "inSync") }
+	for _, name := range r.Cluster.Nodes {
+		m := r.World.Machine(name)
+		if m != nil && IsBroker(name) && slices.ContainsFunc(m.Conditions(), waits) {
+			return false
+		}
+	}
+	return true
 }
 
 // findingsPause is the time between two looks of endAtFinding.
