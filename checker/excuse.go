@@ -20,6 +20,7 @@ const (
 	StartLost         Excuse = "start-lost"
 	NeedsOperator     Excuse = "needs-operator"
 	ForkedRecord      Excuse = "forked-record"
+	Rewritten         Excuse = "rewritten"
 )
 
 // These names appear in older reports only. What they covered is part of the specification.
@@ -59,6 +60,7 @@ var ExcuseTable = []ExcuseRule{
 	{StartLost, "A new gRPC consumer group that skips messages", "Its broker group has lost records with an excuse, and the record of its start may be among them."},
 	{NeedsOperator, "A group without a master at the end of a scripted drill", "Faults replaced a member's disk and left too few intact ones for a clean election. The controllers must name it."},
 	{ForkedRecord, "Broken promises to clients from then on, if every acknowledged message is still in a log or kept aside", "A majority of the controllers was rolled back, and then gave a replaced master a lease or used a set epoch again."},
+	{Rewritten, "Later findings about features, each counted by its name", "An open random world without `exactLoss` has had an unclean election, an excused loss, a skip, a forged record or a rollback of all controllers."},
 }
 
 // ExcuseUse says how often a run used an excuse, and for what.

@@ -174,7 +174,9 @@ type Ledger struct {
 	Counts     Counts
 	// Excused counts what was let pass, also by the judges that ask the ledger.
 	Excused Excused
-	stored  map[storedRecord]*message
+	// OnExcusedLoss is called whenever a promised record is lost with an excuse. It may be nil.
+	OnExcusedLoss func()
+	stored        map[storedRecord]*message
 }
 
 // Counts is what the ledger measured.

@@ -319,6 +319,9 @@ func (l *Ledger) verify(m *message, p *Promotion) {
 	if why := m.excuse(p); why != "" {
 		m.allowed = true
 		l.Excused.Use(why, m.ack.Key)
+		if l.OnExcusedLoss != nil {
+			l.OnExcusedLoss()
+		}
 	}
 	before, seen := l.lostKeys[m.ack.Key]
 	l.lostKeys[m.ack.Key] = m.allowed && (before || !seen)

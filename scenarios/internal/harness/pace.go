@@ -181,7 +181,7 @@ func (r *Run) endAtFinding() {
 	}
 	for _, found := range [][]checker.Finding{r.Findings, r.Judge.Ledger.Findings(), r.Judge.Invariants.Findings()} {
 		for _, f := range found {
-			if f.Name != "stale" && f.Name != "vacuous" {
+			if f.Name != "stale" && f.Name != "vacuous" && judge.ExcuseFor(r.Judge, f) == "" {
 				r.endedBy = &f
 				w.Fail("", "ended", "the run was ended at its first finding")
 				return

@@ -314,7 +314,7 @@ func (r *Run) judge() {
 		least.After = 0
 	}
 	r.Findings = append(r.Findings, checker.CheckActivity(least, r.Load.Ops, at, r.Judge.Marks)...)
-	r.Findings = judge.BeyondFork(r.Judge, r.Findings, r.Load.Ops)
+	r.Findings = judge.Standing(r.Judge, r.Findings, r.Load.Ops)
 	for _, use := range r.Judge.Ledger.Excused.Uses() {
 		if r.Setup.Strict {
 			r.Fail("strict", string(use.Name), "a strict world has no excuse, and %v would need one", use.Covers)

@@ -72,7 +72,11 @@ func ready(conditions []node.Condition) bool {
 func checkDoubt(r *harness.Run, e event.Event) {
 	l, _ := r.Truth.Counted(e.Node)
 	late := r.Setup.Mode == broker.ModeDLedger && r.Judge.Emptied(e.Node)
-	if l == faultmodel.NoLoss && !late && !r.Truth.Outrun(e.Node) && !judge.CopyInterrupted(r.Truth, e.Node) {
+	switch {
+	case l > faultmodel.NoLoss || late || r.Truth.Outrun(e.Node):
+	case judge.CopyInterrupted(r.Truth, e):
+		judge.Exempt(r.Judge, judge.InterruptedCopy)
+	default:
 		r.Fail("members", "needless-doubt", "%s doubts its store, and no fault explains that: %s", e.Node, e.Text)
 	}
 }

@@ -171,10 +171,12 @@ func (c *chain) loseEntries(s step) {
 		absence, r.Judge.LostBranch = r.Strike(sim.CrashExit, 0, holder...), holder[0]
 	}
 	r.Operate(func() { r.SwapDisk("restore-disk", down, restored...) })
+	oldest := r.World.Now()
 	for _, n := range restored {
 		r.Disk(n).Restore(c.past.snapshots[n].disk)
+		oldest = min(oldest, c.past.snapshots[n].taken)
 	}
-	r.Judge.ControllersRolledBack()
+	judge.RolledBackTo(r.Judge, oldest)
 	if !blind {
 		r.Mark(majorityMark)
 		judge.MajorityRolledBack(r.Judge)

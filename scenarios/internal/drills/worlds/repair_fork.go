@@ -8,6 +8,7 @@ import (
 
 	"lockstep/internal/event"
 	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/harness/judge"
 )
 
 // forkRecord gives a slave another valid record. It must stop and keep its log (R4). If it becomes
@@ -23,6 +24,7 @@ func (c *chain) forkRecord(s step) {
 	j.forked, j.forkedAt = twin.node, x.at
 	overwrite(r, twin)
 	r.Judge.Forged = twin.bytes
+	judge.NoteRewrite(r.Judge, judge.Forgery)
 	r.Lost(twin.node, "another valid record is written on")
 	if !await(r, "fork-unnoticed", func() string {
 		if len(j.stopped) == 0 || r.BrokerAt(j.stopped[0]) != nil {

@@ -13,6 +13,7 @@ import (
 	"lockstep/node/broker"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/steps"
 	"lockstep/sim"
 	"lockstep/storage"
@@ -53,6 +54,7 @@ func (c *chain) rotEverywhere(s step) {
 func skip(r *harness.Run, x stored) bool {
 	skipped := false
 	r.Judge.Ledger.SkipRequested(harness.GroupName(0), x.at)
+	judge.NoteRewrite(r.Judge, judge.SkipRequest)
 	if !await(r, "not-skipped", func() string {
 		lead := r.One(master)
 		if skipped || lead == "" {

@@ -1,6 +1,10 @@
 package judge
 
 import (
+	"fmt"
+	"slices"
+	"strings"
+
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
@@ -27,7 +31,7 @@ type account struct {
 	followed  bool  // it has followed a master since retention passed it
 	diskSince int64 // from when on it has had its present disk; 0 for its first
 
-	copyInterrupted bool // see CopyInterrupted
+	interruptedIn []ha.MasterEpoch // the epochs that its empty log had inherited; see CopyInterrupted
 }
 
 func (t *Truth) accountOf(node string) *account {
@@ -95,8 +99,8 @@ func (t *Truth) noteLife(l sim.LifeChange) {
 			t.lose(l.Node, faultmodel.ClaimLoss)
 		}
 		a.led = false
-		if a.copyInterrupted { // the reason lasts as long as the doubt that it has caused
-			_, a.copyInterrupted = t.disk(l.Node).DurableSize(storage.NameBrokenClaim)
+		if _, doubts := t.disk(l.Node).DurableSize(storage.NameBrokenClaim); !doubts {
+			a.interruptedIn = nil // the reason lasts as long as the doubt that it has caused
 		}
 	case sim.Booting, sim.Refused:
 	}
@@ -119,13 +123,19 @@ func (t *Truth) noteStart(e event.Event) {
 	// Listing the segments could use up an injected fault.
 	lastFile, _ := t.place(e.Off - 1)
 	if _, hasRecords := t.disk(e.Node).DurableSize(lastFile); !hasRecords {
-		t.accountOf(e.Node).copyInterrupted = true
+		a := t.accountOf(e.Node)
+		a.interruptedIn = append(a.interruptedIn, e.Epoch)
 	}
 }
 
-// CopyInterrupted reports whether a broker has restarted after it moved its empty log to where its source
-// begins, and before it stored a record. Its files look as if it had lost its first records, so it must doubt them.
-func CopyInterrupted(t *Truth, node string) bool { return t.accountOf(node).copyInterrupted }
+// CopyInterrupted reports whether a broker's doubt has this cause: it has restarted after it moved its empty log to
+// where its source begins, and before it stored a record. Its files look as if it had lost its first records, so it
+// must doubt them. That explains no other doubt.
+func CopyInterrupted(t *Truth, doubt event.Event) bool {
+	return slices.ContainsFunc(t.accountOf(doubt.Node).interruptedIn, func(inherited ha.MasterEpoch) bool {
+		return strings.HasPrefix(doubt.Text, fmt.Sprintf("the log is empty, and was not in epoch %d:", inherited))
+	})
+}
 
 // Outrun reports whether retention has passed a slave, and it has not healed since.
 func (t *Truth) Outrun(node string) bool { return t.accountOf(node).outrun }

@@ -6,6 +6,7 @@ import (
 
 	"lockstep/internal/event"
 	"lockstep/node/broker"
+	"lockstep/sim"
 )
 
 func TestOutrunEndsInEveryMode(t *testing.T) {
@@ -33,6 +34,31 @@ func TestOutrunEndsInEveryMode(t *testing.T) {
 		h.truth.EndOutrun("a2")
 		if outrun, atRisk := h.truth.Outrun("a2"), h.truth.AtRisk("a2"); outrun != c.lasts || atRisk != c.lasts {
 			t.Errorf("%s: outrun is %v, at risk is %v", name, outrun, atRisk)
+		}
+	}
+}
+
+func TestInterruptedCopyExplainsOnlyTheDoubtOfItsEmptyLog(t *testing.T) {
+	const empty = "the log is empty, and was not in epoch 3: it counts as a copy again once it has caught up with a master"
+	start := func(h *history) { h.OnEvent(event.Event{Kind: event.Started, Node: "a2", Epoch: 3, Off: 100}) }
+	for name, c := range map[string]struct {
+		play      func(*history)
+		doubt     string
+		explained bool
+	}{
+		"the inherited epoch": {start, empty, true},
+		"another epoch":       {start, "the log is empty, and was not in epoch 31: it counts", false},
+		"another reason":      {start, "the file of the durable offset is missing or damaged: it counts", false},
+		"a log with records":  {func(h *history) { h.store("a2"); start(h) }, empty, false},
+		"after the doubt has ended": {func(h *history) {
+			start(h)
+			h.OnLife(sim.LifeChange{Node: "a2", Phase: sim.Down})
+		}, empty, false},
+	} {
+		h := newHistory(t)
+		c.play(h)
+		if got := CopyInterrupted(h.truth, event.Event{Kind: event.ClaimBroken, Node: "a2", Text: c.doubt}); got != c.explained {
+			t.Errorf("%s: explained is %v", name, got)
 		}
 	}
 }

@@ -23,16 +23,13 @@ type fork struct {
 	kept map[string]bool // keys of the messages on disks that an operator has replaced, and at last on all
 }
 
-// unforked are the judges whose findings no fork explains.
-var unforked = []string{"world", "plan", "activity", "liveness", "convergence", "repair", "strict"}
-
-// prompt are the judges that report a breach as it happens. The others date a loss by the message's send.
-var prompt = []string{"ledger", "invariant", "promise", "members"}
-
 // MajorityRolledBack follows ControllersRolledBack if no controller has the lost entries any more.
-func MajorityRolledBack(j *Judge) { j.fork = &fork{kept: map[string]bool{}} }
+func MajorityRolledBack(j *Judge) {
+	j.fork = &fork{kept: map[string]bool{}}
+	NoteRewrite(j, FullRollback)
+}
 
-// MayFork reports whether BeyondFork could still excuse findings.
+// MayFork reports whether a fork could still excuse findings.
 func MayFork(j *Judge) bool { return j.fork != nil }
 
 // noteFork looks for an act of the controllers that their lost record would have ruled out.
@@ -80,38 +77,20 @@ func (j *Judge) noteKept(node string) {
 	})
 }
 
-// BeyondFork returns the findings of a run that no fork explains.
-func BeyondFork(j *Judge, findings []checker.Finding, ops []checker.Op) []checker.Finding {
-	if j.fork == nil || j.fork.at == 0 {
-		return findings
-	}
+// destroyedByFork looks for an acknowledged message that no broker has in its log or has kept aside.
+func (j *Judge) destroyedByFork(ops []checker.Op) (loss checker.Finding, found bool) {
 	for g := range j.setup.Groups {
 		for i := range j.setup.Brokers() {
 			j.noteKept(setup.BrokerNode(g, i))
 		}
 	}
-	return j.fork.judge(j.Ledger, findings, ops)
-}
-
-func (f *fork) judge(ledger *checker.Ledger, findings []checker.Finding, ops []checker.Op) []checker.Finding {
 	for i := range ops {
 		op := &ops[i]
 		acknowledged := op.Kind == checker.Send && op.Status == checker.Done
-		if acknowledged && !f.kept[op.Key] && !ledger.LossAllowed(op.Key) && !ledger.MayHaveExpired(op.Key) {
+		if acknowledged && !j.fork.kept[op.Key] && !j.Ledger.LossAllowed(op.Key) && !j.Ledger.MayHaveExpired(op.Key) {
 			text := fmt.Sprintf("%s was acknowledged, and no broker has it in its log or has kept it aside", op.Key)
-			return slices.Insert(findings, 0, checker.Finding{Judge: "repair", Name: "not-salvaged", Text: text, At: op.Return})
+			return checker.Finding{Judge: "repair", Name: "not-salvaged", Text: text, At: op.Return}, true
 		}
 	}
-	findings = slices.DeleteFunc(findings, func(x checker.Finding) bool {
-		earlier := x.At < f.at && slices.Contains(prompt, x.Judge)
-		if earlier || slices.Contains(unforked, x.Judge) {
-			return false
-		}
-		ledger.Excused.Use(checker.ForkedRecord, x.Judge+"/"+x.Name)
-		return true
-	})
-	if len(findings) == 0 {
-		ledger.Counts.LossAllowed = ledger.Counts.Lost
-	}
-	return findings
+	return checker.Finding{}, false
 }

@@ -62,6 +62,7 @@ type Judge struct {
 	allowsUnclean bool            // an operator has changed enableElectUncleanMaster
 	unclean       map[string]bool // by group, at its last election
 	fork          *fork           // nil unless a majority of the controllers was rolled back
+	rewrittenAt   int64           // when the filter began, or 0; see NoteRewrite
 	hooks         Hooks
 	struck        func(f *sim.Fault)
 }
@@ -102,6 +103,8 @@ func NewJudge(s *setup.Setup, t *Truth, now func() int64) *Judge {
 		Recoveries: map[string]*checker.Recovery{}, Records: newRecords(), Marks: map[string]int{},
 		Resent: map[string]int{}, brokers: map[string]*brokerSeen{}, epochStarts: map[string][]ha.EpochStart{}, electable: map[electionID]ha.IDs{}, forced: map[string]bool{}, Led: map[string]ha.MasterEpoch{}, holding: newHolding(), relays: relays{}, predatesP21: map[string]bool{}, unclean: map[string]bool{}, descheduled: map[string]bool{}, lastTry: map[string]int64{}}
 	j.Invariants.AllInSync = s.All
+	j.Ledger.OnExcusedLoss = func() { NoteRewrite(j, ExcusedLoss) }
+	j.Records.exempt = func() { Exempt(j, StaleRecordRead) }
 	for g := range s.Groups {
 		j.Ledger.SetPolicy(setup.GroupName(g), s.Policy())
 	}

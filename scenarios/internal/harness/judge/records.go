@@ -19,9 +19,12 @@ type records struct {
 	history map[string][]checker.RegisterOp // by group
 	asked   map[requestID]askedRecord
 	sets    map[string]replicaSet // by the body of an answer
-	// staleUntil is each group's first election after a rollback of the controllers. Reads of its record
-	// that began before it are not judged.
+	// committedAt is when each group's record last changed.
+	committedAt map[string]int64
+	// staleUntil is a group's first election after a rollback of the controllers that may have lost a change
+	// of its record. Reads of the record that began before it are not judged, and exempt counts them.
 	staleUntil map[string]int64
+	exempt     func()
 }
 
 // replicaSet is what the body of an answer says.
@@ -40,16 +43,20 @@ type askedRecord struct {
 func newRecords() records {
 	return records{
 		history: map[string][]checker.RegisterOp{}, asked: map[requestID]askedRecord{},
-		sets: map[string]replicaSet{}, staleUntil: map[string]int64{},
+		sets: map[string]replicaSet{}, committedAt: map[string]int64{}, staleUntil: map[string]int64{},
 	}
 }
 
-// rolledBack notes that the controllers have lost their newest entries.
-func (k *records) rolledBack() {
-	for group := range k.history { // tidy:unordered every group gets the same value
+// rolledBack notes that the controllers have lost entries from after an instant.
+func (k *records) rolledBack(imageTaken int64) {
+	for group, at := range k.committedAt { // tidy:unordered each group is decided alone
+		if at < imageTaken {
+			continue
+		}
 		k.staleUntil[group] = math.MaxInt64
+		// A request and its repetition may each commit, on two branches.
+		maps.DeleteFunc(k.asked, func(_ requestID, asked askedRecord) bool { return asked.group == group })
 	}
-	clear(k.asked) // a request and its repetition may each commit, on two branches
 }
 
 func (k *records) add(group string, op checker.RegisterOp) int {
@@ -65,6 +72,7 @@ func (k *records) committed(e event.Event, rebuilt bool) {
 		op.Kind, op.Rebuilt = checker.RegisterElect, rebuilt
 		k.staleUntil[e.Group] = min(k.staleUntil[e.Group], e.At)
 	}
+	k.committedAt[e.Group] = e.At
 	k.add(e.Group, op)
 }
 
@@ -106,6 +114,7 @@ func (k *records) answer(to string, s node.SessionID, f *wire.Frame, at int64) {
 			return // nobody was elected yet
 		}
 		if asked.at < k.staleUntil[asked.group] {
+			k.exempt()
 			return
 		}
 		k.add(asked.group, checker.RegisterOp{Client: clientOf(to), Kind: checker.RegisterRead, Invoke: asked.at, Return: at, Status: checker.Done,

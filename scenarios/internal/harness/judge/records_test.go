@@ -8,9 +8,10 @@ import (
 	"lockstep/node/wire"
 )
 
-func TestReadsMayBeStaleUntilTheirOwnGroupElects(t *testing.T) {
+func TestOnlyReadsOfAChangedRecordMayBeStaleUntilItsGroupElects(t *testing.T) {
 	const other = "broker-b"
-	k, now := newRecords(), int64(0)
+	k, now, exempted := newRecords(), int64(0), 0
+	k.exempt = func() { exempted++ }
 	elect := func(group string, epoch ha.MasterEpoch) {
 		now++
 		k.committed(event.Event{Kind: event.Elected, At: now, Group: group, Broker: 1, Epoch: epoch}, false)
@@ -30,10 +31,18 @@ func TestReadsMayBeStaleUntilTheirOwnGroupElects(t *testing.T) {
 	elect(group, 1)
 	elect(other, 1)
 	expect("before a rollback", true)
-	k.rolledBack()
-	expect("after it", false)
+	imageTaken := now
 	elect(other, 2)
+	k.rolledBack(imageTaken)
+	expect("after a rollback that has lost only another group's election", true)
+	k.committed(event.Event{Kind: event.SetAltered, At: now, Group: group, Broker: 1, Epoch: 1}, false)
+	k.rolledBack(imageTaken)
+	expect("after one that has lost a change of its set", false)
+	elect(other, 3)
 	expect("after another group's election", false)
 	elect(group, 2)
 	expect("after its own", true)
+	if exempted != 2 {
+		t.Errorf("%d exempt reads were counted, want 2", exempted)
+	}
 }

@@ -11,13 +11,17 @@ import (
 
 // ControllersRolledBack notes that every running controller has lost the newest committed entries. Their log
 // goes on differently, and reads of a record may be stale until its group's next election.
-func (j *Judge) ControllersRolledBack() {
+func (j *Judge) ControllersRolledBack() { RolledBackTo(j, 0) }
+
+// RolledBackTo is ControllersRolledBack for images that were taken at an instant. A record that has not changed
+// since then is in the images, so its reads are judged as before.
+func RolledBackTo(j *Judge, imageTaken int64) {
 	for _, g := range j.truth.groups {
 		g.lost = g.last
 	}
 	j.ControllersWiped()
 	j.Rollbacks++
-	j.Records.rolledBack()
+	j.Records.rolledBack(imageTaken)
 }
 
 // takesLostPlace reports whether controllers that were rolled back commit a state whose epochs were in use already.

@@ -21,6 +21,7 @@ func (j *Judge) noteElection(e event.Event) {
 	j.unclean[e.Group] = !j.setup.Strict && (rec.Unclean && explained || inherited)
 	if j.unclean[e.Group] {
 		delete(j.forced, e.Group)
+		NoteRewrite(j, UncleanElection)
 		j.Ledger.ElectedUncleanly(e.Group, e.Epoch)
 	}
 }

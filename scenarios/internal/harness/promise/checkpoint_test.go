@@ -1,31 +1,60 @@
 package promise
 
 import (
+	"fmt"
 	"testing"
 
 	"lockstep/internal/ha"
 	"lockstep/storage"
+	"lockstep/storage/vfs"
 )
 
-func TestOnlyADamagedSlaveMayLackItsCheckpoint(t *testing.T) {
-	model := tables{rows: map[Row]string{}}
-	part := func(at ha.LogOffset, number uint32) {
-		model.apply(at, storage.MetaHeader{Version: 1, Checkpoint: true, ID: 1, Part: number, Parts: 2}.Append(nil))
+func TestOnlyASlaveThatDeletedDamageMayLackItsCheckpoint(t *testing.T) {
+	const segment, none = 100, -1
+	file := func(start ha.LogOffset) string { return fmt.Sprintf("commitlog/%020d", start) }
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
 	}
-	part(100, 1)
-	part(200, 2)
-	part(300, 1) // this checkpoint stays incomplete
-	for _, x := range []struct {
-		first                    ha.LogOffset
-		serving, harmed, excused bool
+	for name, c := range map[string]struct {
+		damaged, first           ha.LogOffset
+		repaired, serves, exempt bool
 	}{
-		{first: 200, harmed: true, excused: true},
-		{first: 100, harmed: true},
-		{first: 200, harmed: true, serving: true},
-		{first: 200},
+		"the checkpoint's segment was damaged": {damaged: 100, first: 200, exempt: true},
+		"a later segment was damaged":          {damaged: 200, first: 300, exempt: true},
+		"an earlier segment was damaged":       {damaged: 0, first: 200},
+		"the damaged segment is still there":   {damaged: 200, first: 200},
+		"the checkpoint is still there":        {damaged: 100, first: 100},
+		"the damage was repaired first":        {damaged: 100, first: 200, repaired: true},
+		"the broker is master":                 {damaged: 100, first: 200, serves: true},
+		"the disk is sound":                    {damaged: none, first: 200},
 	} {
-		if model.awaitsCheckpoint(x.first, x.serving, x.harmed) != x.excused {
-			t.Errorf("%+v", x)
+		b, disk := brokerState{log: Log{tables: tables{rows: map[Row]string{}}}}, vfs.NewMem(vfs.MemOptions{})
+		for i, part := range []uint32{1, 2, 1} { // the second checkpoint stays incomplete
+			header := storage.MetaHeader{Version: 1, Checkpoint: true, ID: 1, Part: part, Parts: 2}
+			b.log.tables.apply(ha.LogOffset(150+i*segment), header.Append(nil))
+		}
+		write := func(start ha.LogOffset) { must(vfs.WriteAtomic(disk, file(start), make([]byte, segment))) }
+		must(vfs.MkdirAllSync(disk, "commitlog"))
+		for start := range ha.LogOffset(4) {
+			write(start * segment)
+		}
+		if c.damaged != none {
+			must(disk.Rot(file(c.damaged), 70, 1))
+		}
+		b.scarred.note(disk)
+		if c.repaired {
+			write(c.damaged)
+		}
+		for start := ha.LogOffset(0); start < c.first; start += segment {
+			b.scarred.note(disk)
+			must(disk.Remove(file(start)))
+		}
+		b.scarred.note(disk)
+		if got := b.awaitsCheckpoint(c.first, segment, c.serves); got != c.exempt {
+			t.Errorf("%s: exempt is %v", name, got)
 		}
 	}
 }

@@ -130,6 +130,7 @@ type Watch struct {
 // brokerState is what is known of one incarnation of a broker.
 type brokerState struct {
 	log        Log
+	scarred    scarredSegments
 	open       []*request
 	level      feature.Level // that the controllers have told it,
 	levelHeard int64         // and when

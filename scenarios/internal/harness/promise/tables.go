@@ -292,8 +292,11 @@ func (w *Watch) CheckTables(name string) bool {
 	if log.end != status.End || status.Written != status.End || status.Cutting {
 		return false
 	}
-	first, harmed := w.truth.MinOffset(log.group, log.id), judge.Harmed(w.truth.Truth, name)
-	if !log.tables.complete || log.tables.awaitsCheckpoint(first, status.Serving, harmed) {
+	if !log.tables.complete {
+		return true
+	}
+	if w.broker(name).awaitsCheckpoint(w.truth.MinOffset(log.group, log.id), ha.LogOffset(w.setup.SegmentBytes), status.Serving) {
+		judge.Exempt(w.judge, judge.LostCheckpoint)
 		return true
 	}
 	var want []string
@@ -313,9 +316,9 @@ func (w *Watch) CheckTables(name string) bool {
 }
 
 // awaitsCheckpoint reports a slave whose last checkpoint has gone with a damaged segment (R9). Like a new slave,
-// it has no tables until it copies the next one. A master has no such excuse, nor has a sound disk (M3).
-func (t *tables) awaitsCheckpoint(first ha.LogOffset, serving, harmed bool) bool {
-	return t.base < first && harmed && !serving
+// it has no tables until it copies the next one. A master must have them, and so must a slave whose damage lay elsewhere (M3).
+func (b *brokerState) awaitsCheckpoint(first, segmentBytes ha.LogOffset, serving bool) bool {
+	return !serving && b.scarred.tookCheckpoint(b.log.tables.base, first, segmentBytes)
 }
 
 // RowsDiffer names the first row that only one of two sorted tables has, or is "".

@@ -1,0 +1,15 @@
+package judge
+
+// Exemption names a check that a judge has left out for a reason inside the fault model. Unlike an
+// excuse, a strict world may have one. A report counts each among its marks.
+type Exemption string
+
+// The exemptions. Package checker's comment has the rule of each.
+const (
+	StaleRecordRead Exemption = "exempt: read of a rolled-back record"
+	LostCheckpoint  Exemption = "exempt: tables without a checkpoint"
+	InterruptedCopy Exemption = "exempt: doubt after an interrupted copy"
+)
+
+// Exempt counts one use of an exemption.
+func Exempt(j *Judge, x Exemption) { j.Marks[string(x)]++ }
