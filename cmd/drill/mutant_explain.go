@@ -45,6 +45,9 @@ func (t *mutantTrial) explain(ctx context.Context, m mutants.Mutant, stem string
 	if err != nil {
 		return "", err
 	}
+	if k.miss != "" {
+		return "", errors.New(k.miss)
+	}
 	if k.report == nil {
 		return "", fmt.Errorf("it survived %d seeds: raise --seeds", k.seeds)
 	}

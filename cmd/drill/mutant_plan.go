@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 
 	"lockstep/scenarios"
@@ -38,6 +39,8 @@ func replayMutant(ctx context.Context, bin, mutant, plan string) (killed, error)
 	verdict, finding, _ := strings.Cut(first, " ")
 	if r := (&scenarios.Report{Drill: "its plan", Seed: s.seed, Verdict: scenarios.Verdict(strings.ToLower(verdict)), Reason: finding}); r.Breach() {
 		k.report = r
+	} else {
+		k.miss = fmt.Sprintf("%s no longer reaches the bug; drill mutants %s --random --seeds 1000 --explain DIR looks for a new plan", filepath.Base(plan), mutant)
 	}
 	return k, nil
 }

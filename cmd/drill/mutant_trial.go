@@ -62,13 +62,11 @@ func (t *mutantTrial) kill(ctx context.Context, m mutants.Mutant) (total killed,
 		limits.seeds = m.Seeds
 	}
 	if m.Plan != "" {
-		if total, err = replayMutant(ctx, bin, m.Name, m.PlanIn(t.root)); err != nil || total.report != nil {
-			return total, err
-		}
+		return replayMutant(ctx, bin, m.Name, m.PlanIn(t.root))
 	}
 	for _, d := range m.Drills {
 		k, err := sweepMutant(ctx, bin, m.Name, mutants.DrillIn(t.root, d), limits)
-		total = killed{total.seeds + k.seeds, total.cpu + k.cpu, k.report, k.subject}
+		total = killed{seeds: total.seeds + k.seeds, cpu: total.cpu + k.cpu, report: k.report, subject: k.subject}
 		if err != nil || k.report != nil {
 			return total, err
 		}

@@ -31,7 +31,8 @@ func mutantsCommand() *cobra.Command {
 		Short: "Build wrong variants of the product and check that the drills kill each",
 		Long: `mutants builds the drill binary with the wrong variants (go build -overlay) and sweeps
 the drills that should notice, until the first failure. It prints the seeds, the CPU time and the
-judge that found it. A variant that survives fails the command. Needs the repository and Go.
+judge that found it. A variant that names a plan must die in that plan. A variant that survives
+fails the command. Needs the repository and Go.
 
 With --generate it draws mechanical mutants instead, and reports how many of them random worlds
 kill. That is a measurement: survivors are listed, and do not fail the command.`,
@@ -136,6 +137,9 @@ func killAll(ctx context.Context, cmd *cobra.Command, ms []mutants.Mutant, t *mu
 			return &exitError{exitInterrupted, fmt.Sprintf("interrupted: %d of %d mutants were tried, %d survived", i, len(ms), survived)}
 		case err != nil:
 			return fmt.Errorf("mutant %s: %w", m.Name, err)
+		case k.report == nil && k.miss != "":
+			survived++
+			fmt.Fprintf(out, "%-40s %-26s %6d %7.2f  %s\n", m.Name, "SURVIVED its plan", k.seeds, k.cpu.Seconds(), k.miss)
 		case k.report == nil:
 			survived++
 			fmt.Fprintf(out, "%-40s %-26s %6d %7.2f\n", m.Name, "SURVIVED", k.seeds, k.cpu.Seconds())
@@ -180,6 +184,7 @@ type killed struct {
 	cpu     time.Duration
 	report  *scenarios.Report
 	subject string // the failing run, as replay and shrink take it
+	miss    string // what to do, if it has survived its plan
 }
 
 // sweepLimits bound the sweep of one mutant.

@@ -4,7 +4,7 @@
 // must kill every mutant: one that survives is a hole in the drills or the judges.
 //
 // The unchanged product must pass the seed that kills. A mutant that few seeds kill names a plan of the
-// corpus, which is tried first. Mutants that change only function bodies share one build. Any other
+// corpus, which must kill it. Mutants that change only function bodies share one build. Any other
 // gets its own, DIR/NAME.
 //
 // "make mutants" leaves out those that only an exhaustive search kills, and the known survivors, which

@@ -28,7 +28,7 @@ type Mutant struct {
 	Edits []Edit
 	// Drills that are expected to kill it, in the order they are tried. A drill file is named by its path from the root.
 	Drills []string
-	// Plan names a plan of the corpus that is tried before the drills, or is "". It is for a mutant that few seeds kill.
+	// Plan names a plan of the corpus that must kill it, or is "". The drills are then not tried.
 	Plan string
 	// Seeds tried per drill before it counts as surviving.
 	Seeds int
