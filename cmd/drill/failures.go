@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"lockstep/scenarios"
+	"lockstep/sim/testbed/report"
 )
 
 const seedsListed = 8
@@ -45,7 +46,17 @@ func (g failureGroup) String() string {
 	if len(g) > seedsListed {
 		runs = append(runs, "…")
 	}
-	return fmt.Sprintf("%d × %s (%s)", len(g), g[0].Signature(), strings.Join(runs, " "))
+	text := fmt.Sprintf("%d × %s (%s)", len(g), g[0].Signature(), strings.Join(runs, " "))
+	classes := map[report.Class]int{}
+	for _, r := range g {
+		classes[r.Class]++
+	}
+	for _, class := range []report.Class{report.Strict, report.Open} {
+		if classes[class] > 0 {
+			text += fmt.Sprintf(", %d %s", classes[class], class)
+		}
+	}
+	return text
 }
 
 // failureFlags say what a sweep does with its failures.

@@ -48,6 +48,7 @@ func merge(cmd *cobra.Command, files []string, out *output, recovery *recoveryFl
 		return err
 	}
 	t, census := out.table(cmd), newShardCensus()
+	excuses := scenarios.Excuses{}
 	var problems []string
 	for _, file := range files {
 		if err := readReports(file, func(r *scenarios.Report) {
@@ -56,6 +57,7 @@ func merge(cmd *cobra.Command, files []string, out *output, recovery *recoveryFl
 			}
 			if r.Version = cmp.Or(r.Version, unknownVersion); census.add(r) {
 				t.add(r, out.write(r))
+				excuses.Add(r)
 			}
 		}); err != nil {
 			problems = append(problems, err.Error())
@@ -71,6 +73,9 @@ func merge(cmd *cobra.Command, files []string, out *output, recovery *recoveryFl
 	}
 	return out.conclude(t, problem, func() error {
 		err := t.finish()
+		if len(excuses) > 0 {
+			_, _ = fmt.Fprintf(cmd.OutOrStdout(), "\n%v\n", excuses) // unchecked, as the table
+		}
 		for _, g := range groupFailures(t.failed) {
 			cmd.PrintErrln(g)
 		}

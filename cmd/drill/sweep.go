@@ -22,6 +22,8 @@ type sweepFlags struct {
 	seeds string
 	lasts time.Duration
 	drill []string
+	with  []string
+	runs  int
 	jobs  int
 	shard string
 	twice int
@@ -34,20 +36,25 @@ type sweepFlags struct {
 
 	failures failureFlags
 	recovery recoveryFlags
+	list     runList
 }
 
 func sweepCommand() *cobra.Command {
 	var f sweepFlags
 	c := &cobra.Command{
-		Use:   "sweep --seeds A..B | --for DURATION",
+		Use:   "sweep --seeds A..B | --runs N | --for DURATION",
 		Short: "Run drills over many seeds",
 		Long: `sweep runs every drill (or those named with --drill) over a range of seeds, or for a
 time, in worker processes. Some runs are repeated and must give the same hash.
 Each failure prints the command that reproduces it. A summary of the results and the
-drawn options follows at the end, or after Ctrl-C.`,
+drawn options follows at the end, or after Ctrl-C.
+
+--with keeps the seeds whose plan has a fault or workload, and changes nothing in
+their runs. Add --runs to get a number of them.`,
 		Example: `  drill sweep --seeds 1..200 --drill A3
   drill sweep --seeds 1..1000 --drill A3 --config broker.conf
   drill sweep --for 5m
+  drill sweep --drill R --with rot-record,retention --runs 300
   drill sweep --seeds 1..10000 --shard 2/8 --json out.jsonl`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return sweep(cmd, &f) },
@@ -55,6 +62,8 @@ drawn options follows at the end, or after Ctrl-C.`,
 	c.Flags().StringVar(&f.seeds, "seeds", "", "first and last seed, A..B")
 	c.Flags().DurationVar(&f.lasts, "for", 0, "run for this long, starting at the first seed of --seeds or at seed 1")
 	c.Flags().StringArrayVar(&f.drill, "drill", nil, "only this drill or YAML file (may be repeated)")
+	c.Flags().StringSliceVar(&f.with, "with", nil, "only the seeds whose plan has this fault or workload; with several `VERBS`, it must have all")
+	c.Flags().IntVar(&f.runs, "runs", 0, "make `N` runs in all shards together, starting at the first seed of --seeds or at seed 1")
 	c.Flags().IntVar(&f.jobs, "jobs", runtime.NumCPU(), "worker processes")
 	c.Flags().StringVar(&f.shard, "shard", "", "I/N: only the I-th of N parts, 1 ≤ I ≤ N")
 	c.Flags().IntVar(&f.twice, "twice", 20, "repeat one run in this many to check determinism; 0 repeats none")
@@ -68,13 +77,26 @@ drawn options follows at the end, or after Ctrl-C.`,
 	f.out.junit.addFlag(c)
 	f.failures.add(c)
 	f.recovery.add(c)
-	if err := c.RegisterFlagCompletionFunc("drill", completeDrills); err != nil {
-		panic(err) // the flag was defined above
+	if err := errors.Join(c.RegisterFlagCompletionFunc("drill", completeDrills), c.RegisterFlagCompletionFunc("with", completeVerbs)); err != nil {
+		panic(err) // the flags were defined above
 	}
 	return c
 }
 
+func completeVerbs(*cobra.Command, []string, string) (words []string, _ cobra.ShellCompDirective) {
+	for _, verb := range scenarios.Verbs() {
+		words = append(words, string(verb))
+	}
+	return words, cobra.ShellCompDirectiveNoFileComp
+}
+
 func sweep(cmd *cobra.Command, f *sweepFlags) error {
+	if cmd.Flags().Changed("runs") && f.runs < 1 {
+		return atLeast("runs", f.runs, 1)
+	}
+	if cmd.Flags().Changed("with") && len(f.with) == 0 {
+		f.with = []string{""} // an empty shell variable must not select every seed
+	}
 	if err := errors.Join(atLeast("jobs", f.jobs, 1), atLeast("twice", f.twice, 0), f.notBackwards(), f.failures.check(), f.recovery.read()); err != nil {
 		return err
 	}
@@ -117,7 +139,7 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 		}
 		return next()
 	})
-	problem := cmp.Or(err, interruption(ctx, t))
+	problem := cmp.Or(err, f.list.err, interruption(ctx, t))
 	if problem == nil && len(t.failed) == 0 {
 		problem = cmp.Or(f.recovery.judge(t.worlds), f.unreached(t))
 	}
@@ -158,6 +180,10 @@ func (f *sweepFlags) notBackwards() error {
 
 // jobsOf enumerates seeds, all drills of a seed before the next seed.
 func (f *sweepFlags) jobsOf(report io.Writer) (next func() (pool.Job, bool), total int, err error) {
+	situation, err := scenarios.ParseSituation(f.with)
+	if err != nil {
+		return nil, 0, fmt.Errorf("--with: %w", err)
+	}
 	drills := scenarios.Drills()
 	if len(f.drill) > 0 {
 		if drills, err = chosen(f.drill, false); err != nil {
@@ -182,33 +208,39 @@ func (f *sweepFlags) jobsOf(report io.Writer) (next func() (pool.Job, bool), tot
 	if err != nil {
 		return nil, 0, err
 	}
-	end := time.Now().Add(f.lasts)
-	seed, i, n := from, 0, uint64(0)
-	next = func() (pool.Job, bool) {
-		for {
-			if i == len(drills) {
-				seed, i = seed+1, 0
-			}
-			if seed > to || f.lasts > 0 && time.Now().After(end) {
-				return pool.Job{}, false
-			}
-			d := drills[i]
-			i++
-			n++
-			if n%parts != part {
-				continue
-			}
-			return pool.Job{Drill: d, Seed: seed, Twice: f.twice > 0 && n%uint64(f.twice) == 0, Settings: settings, UntilFinding: f.brief}, true
-		}
+	f.list = runList{drills: drills, settings: settings, situation: situation, from: from, to: to, limit: uint64(f.runs)}
+	f.list.endless = f.lasts > 0 || (f.runs > 0 && !strings.Contains(f.seeds, ".."))
+	counted := patience(report, "the search for seeds", progressEvery)
+	runs, err := f.list.count()
+	counted()
+	if err != nil {
+		return nil, 0, err
 	}
 	if f.lasts == 0 {
-		runs := (to - from + 1) * uint64(len(drills))
 		if total = shareOf(runs, part, parts); total == 0 {
 			return nil, 0, fmt.Errorf("--shard %s: there are %d runs, and this part has none of them", f.shard, runs)
 		}
 	}
-	f.out.shard = &scenarios.Shard{Sweep: sweepName(from, to, drills, settings), Index: cmp.Or(part, parts), Count: parts, Runs: total}
-	return next, total, nil
+	f.out.shard = &scenarios.Shard{Sweep: f.list.name(), Index: cmp.Or(part, parts), Count: parts, Runs: total}
+	return f.jobsOfShard(part, parts), total, nil
+}
+
+// jobsOfShard takes every parts-th run of the list, until the time of --for is up.
+func (f *sweepFlags) jobsOfShard(part, parts uint64) func() (pool.Job, bool) {
+	end := time.Now().Add(f.lasts)
+	return func() (pool.Job, bool) {
+		for f.lasts == 0 || time.Now().Before(end) {
+			d, seed, ok := f.list.next()
+			if !ok {
+				break
+			}
+			if n := f.list.selected; n%parts == part {
+				twice := f.twice > 0 && n%uint64(f.twice) == 0
+				return pool.Job{Drill: d, Seed: seed, Twice: twice, Settings: f.list.settings, UntilFinding: f.brief}, true
+			}
+		}
+		return pool.Job{}, false
+	}
 }
 
 // lastSeed bounds the seeds of a sweep, so that counting them never overflows.
@@ -216,8 +248,8 @@ const lastSeed = uint64(1 << 48)
 
 func (f *sweepFlags) rangeOf() (from, to uint64, err error) {
 	if f.seeds == "" {
-		if f.lasts <= 0 {
-			return 0, 0, fmt.Errorf("say --seeds A..B or --for DURATION; to begin, try --drill R --seeds 1..20")
+		if f.lasts <= 0 && f.runs == 0 {
+			return 0, 0, fmt.Errorf("say --seeds A..B, --runs N or --for DURATION; to begin, try --drill R --seeds 1..20")
 		}
 		return 1, lastSeed, nil
 	}
@@ -234,7 +266,7 @@ func (f *sweepFlags) rangeOf() (from, to uint64, err error) {
 	if to > lastSeed {
 		return 0, 0, fmt.Errorf("--seeds %q: the last seed is %d", f.seeds, lastSeed)
 	}
-	if f.lasts > 0 {
+	if f.lasts > 0 || (f.runs > 0 && !ok) {
 		to = lastSeed
 	}
 	return from, to, nil

@@ -132,7 +132,7 @@ func (t *table) finish() error {
 		fmt.Fprintf(t.errw, "%d more failed: --json keeps every report\n", n)
 	}
 	runs := t.runs()
-	fmt.Fprintf(t.out, "\n%d runs in %.1fs, %d failed\n", runs, time.Since(t.began).Seconds(), len(t.failed))
+	fmt.Fprintf(t.out, "\n%d runs in %.1fs, %d failed%s\n", runs, time.Since(t.began).Seconds(), len(t.failed), t.worlds.failures())
 	if t.frail() {
 		fmt.Fprint(t.out, oneCopy)
 	}

@@ -62,6 +62,22 @@ func (w *worlds) add(r *scenarios.Report) {
 	}
 }
 
+// failures ends a sweep's last line with the failures of each class. It is "" if no world has failed.
+func (w *worlds) failures() string {
+	var parts []string
+	failed := 0
+	for _, class := range []report.Class{report.Strict, report.Open} {
+		if c := w.classes[class]; c != nil {
+			failed += c.failed
+			parts = append(parts, fmt.Sprintf("%d of %d %s worlds", c.failed, c.runs, class))
+		}
+	}
+	if failed == 0 {
+		return ""
+	}
+	return " (" + strings.Join(parts, ", ") + ")"
+}
+
 func (w *worlds) quantiles() map[string]quantiles {
 	all := map[string]quantiles{}
 	for name, times := range w.recoveries {

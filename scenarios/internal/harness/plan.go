@@ -23,6 +23,18 @@ func PlanOf(d *Drill, seed uint64, o RunOptions) (*sim.Plan, error) {
 	return r.Plan, nil
 }
 
+// Draft returns the setup and the faults that a run draws. Unlike PlanOf, it builds no world. It also leaves
+// out the thresholds, which take nine tenths of the time, and on which no fault depends.
+func Draft(d *Drill, seed uint64, settings []Option) (*Setup, []*sim.Fault, error) {
+	plain := *d
+	plain.Thresholds = false
+	s, rnd, err := arrange(&plain, seed, RunOptions{Settings: settings})
+	if err != nil || d.Faults == nil {
+		return s, nil, err
+	}
+	return s, d.Faults(NewCast(s, rnd)), nil
+}
+
 // HealsAt is when a fault phase of fixed length ends.
 func (r *Run) HealsAt() int64 { return Ready + r.chaos() }
 

@@ -38,12 +38,17 @@ func Draw(key uint64, s *setup.Setup) {
 	}
 }
 
+// Names lists all workloads.
+func Names() (all []string) {
+	for _, w := range registry {
+		all = append(all, w.Name)
+	}
+	return all
+}
+
 // Check reports a name that no workload has.
 func Check(names []string) error {
-	var known []string
-	for _, w := range registry {
-		known = append(known, w.Name)
-	}
+	known := Names()
 	for _, name := range names {
 		if !slices.Contains(known, name) {
 			return fmt.Errorf("no workload is called %q; there are %s", name, strings.Join(known, ", "))

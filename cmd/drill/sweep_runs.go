@@ -1,0 +1,84 @@
+package main
+
+import (
+	"fmt"
+
+	"lockstep/scenarios"
+)
+
+const (
+	// maxPassedOver is how many plans in a row may lack the verbs of --with before the sweep gives up.
+	maxPassedOver = 50_000
+	// maxCounted is how many plans a sweep draws in advance, to count those that --with selects.
+	maxCounted = 2_000_000
+)
+
+// runList enumerates the runs of a sweep before it is sharded: all drills of a seed, then the next seed.
+// A copy of the value goes on by itself.
+type runList struct {
+	drills    []*scenarios.Drill
+	settings  []scenarios.Option
+	situation scenarios.Situation
+	from, to  uint64
+	limit     uint64 // of the selected runs; 0 means none
+	endless   bool   // the user has named no last seed
+
+	drawn, selected uint64
+	err             error // why the list has ended early
+}
+
+// next returns the next selected run, which has the number l.selected.
+func (l *runList) next() (d *scenarios.Drill, seed uint64, ok bool) {
+	count := uint64(len(l.drills))
+	for passed := 0; l.err == nil && l.from+l.drawn/count <= l.to && (l.limit == 0 || l.selected < l.limit); passed++ {
+		d, seed = l.drills[l.drawn%count], l.from+l.drawn/count
+		if passed == maxPassedOver && l.endless {
+			l.err = fmt.Errorf("--with %v: none of the %d plans before seed %d has that; %s", l.situation, passed, seed, tryOtherVerbs)
+			break
+		}
+		l.drawn++
+		ok, l.err = l.situation.Selects(d, seed, l.settings)
+		if ok {
+			l.selected++
+			return d, seed, true
+		}
+	}
+	return nil, 0, false
+}
+
+const tryOtherVerbs = "try --drill R, fewer verbs or other settings"
+
+// count is the number of runs, which each shard needs so that merge can miss one. It is 0 if only the time ends the list.
+func (l *runList) count() (uint64, error) {
+	rest, all := *l, (l.to-l.from+1)*uint64(len(l.drills))
+	switch {
+	case l.endless && (l.limit > 0 || len(l.situation) > 0):
+		rest.next()
+		return l.limit, rest.err
+	case len(l.situation) == 0 && l.limit > 0:
+		return min(all, l.limit), nil
+	case len(l.situation) == 0:
+		return all, nil
+	case all > maxCounted:
+		return 0, fmt.Errorf("--with counts its runs first, in at most %d plans, and --seeds has %d; give --seeds %d --runs N instead", maxCounted, all, l.from)
+	}
+	for more := true; more; {
+		_, _, more = rest.next()
+	}
+	if rest.err == nil && rest.selected == 0 {
+		return 0, fmt.Errorf("--with %v: no plan of seeds %d..%d has that; give --seeds %d --runs N, or %s", l.situation, l.from, l.to, l.from, tryOtherVerbs)
+	}
+	return rest.selected, rest.err
+}
+
+// name is equal in the shards of one sweep.
+func (l *runList) name() string {
+	name := sweepName(l.from, l.to, l.drills, l.settings)
+	if len(l.situation) > 0 {
+		name += fmt.Sprintf(", with %v", l.situation)
+	}
+	if l.limit > 0 {
+		name += fmt.Sprintf(", %d runs", l.limit)
+	}
+	return name
+}
