@@ -43,7 +43,7 @@ var _ = add(
 		Name: "repair-not-announced", Rule: "P25",
 		Why:  "the controllers do not know of a longer log whose recovery waits for a repair",
 		File: "node/broker/internal/repair/announce.go",
-		Old:  "if a.stopped == nil || ", New: "if true || ",
+		Old:  "if !a.atHole() || ", New: "if true || ",
 		Drills: []string{"M-holder-away"},
 	},
 )

@@ -24,7 +24,7 @@ type announcer struct {
 }
 
 func (a *announcer) deadline() node.Time {
-	if a.stopped == nil || a.o.Mode != config.ModeController || a.stopped.Identity.Broker <= 0 {
+	if !a.atHole() || a.o.Mode != config.ModeController || a.unstarted().Identity.Broker <= 0 {
 		return node.Never
 	}
 	return a.next
@@ -34,7 +34,7 @@ func (a *announcer) settle() {
 	if a.env.Now.Mono < a.deadline() {
 		return
 	}
-	r := a.stopped
+	r := a.unstarted()
 	a.next = a.env.Now.Mono.Add(announcePause)
 	h := wire.BrokerHeartbeat{ClusterName: a.o.BrokerClusterName, BrokerName: a.o.BrokerName, BrokerAddr: a.o.Address, BrokerID: r.Identity.Broker, Repairing: true}
 	h.Store, h.Ready, h.LastEpoch, h.Durable, h.Log = r.Identity.Store, wire.ReadyNo, r.Epochs.Last().Epoch, r.End, r.Log

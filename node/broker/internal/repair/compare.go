@@ -167,14 +167,14 @@ func (c *comparison) compareNext(r digested) {
 // forked ends a follower whose confirmed log contradicts its master's. Its queue offsets mean
 // other messages, so it stops serving at once, and a mark keeps it from starting again.
 func (c *comparison) forked(at ha.LogOffset, evidence string) {
-	if c.fork != "" {
+	reason := fmt.Sprintf("this log has forked from its master's at offset %d: %s", at, evidence)
+	if !c.phase.Fork(reason) {
 		return
 	}
-	c.fork = fmt.Sprintf("this log has forked from its master's at offset %d: %s", at, evidence)
 	c.env.Changed()
 	c.env.Emit(event.Event{Kind: event.LogForked, Broker: c.store.BrokerID(), Epoch: c.role.Epoch(), Off: at, Text: evidence})
-	c.disk(storage.Op{Lane: storage.LaneMeta, Kind: storage.OpSave, Name: storage.NameFork, Blob: storage.EncodeFork(c.fork)}, func(*storage.Result) {
-		c.exit = &node.Exit{Code: node.ExitRefused, Reason: c.fork + ". " + storage.ForkRemedy} // without the mark, the fork is found again
+	c.disk(storage.Op{Lane: storage.LaneMeta, Kind: storage.OpSave, Name: storage.NameFork, Blob: storage.EncodeFork(reason)}, func(*storage.Result) {
+		c.phase.End(node.Exit{Code: node.ExitRefused, Reason: reason + ". " + storage.ForkRemedy}) // without the mark, the fork is found again
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node/broker/internal/recovery"
+	"lockstep/node/broker/internal/repair/phase"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -150,10 +151,9 @@ func (st *starter) diskInTurn(ops []storage.Op, done func(*storage.Result)) {
 
 // recoverExtended recovers the store again, which derives queues and tables from the new records.
 func (st *starter) recoverExtended() {
-	c := st.check
-	c.closing = true
-	if !c.busy && len(st.ops) == 0 {
-		c.busy = true
+	st.phase.Advance(phase.Draining)
+	if st.phase.Step() == phase.Draining && !st.check.busy && len(st.ops) == 0 {
+		st.phase.Advance(phase.Closed)
 		st.disk(storage.Op{Lane: storage.LaneMeta, Kind: storage.OpReopen, Name: string(storage.ReopenExtended)}, st.onReopened)
 	}
 }

@@ -23,7 +23,7 @@ type history struct {
 func (hi *history) noteRepaired(at ha.LogOffset, records int64, from string) {
 	hi.stats.Repaired += records
 	hi.env.Emit(event.Event{Kind: event.RecordRepaired, Broker: hi.store.BrokerID(), Off: at, Count: records, Text: from})
-	if hi.stopped != nil && hi.stopped.Hole.Absent || hi.wasRemoved(at) {
+	if (hi.atHole() && hi.phase.Hole().Absent) || hi.wasRemoved(at) {
 		return // a file that was removed says nothing about the disk
 	}
 	for range min(records, maxHistory) {

@@ -36,6 +36,8 @@ type hole struct {
 	pause    time.Duration
 	failed   bool // every peer was asked in vain
 	closed   bool // repaired, or no longer in the log
+	// postponed is set while recovery does not want this record, at which it has stopped. No hole is asked for meanwhile.
+	postponed bool
 }
 
 // holes tracks the damaged records, and fetches their copies.
@@ -95,10 +97,10 @@ func (hs *holes) askAgain() {
 
 func (hs *holes) deadline() node.Time {
 	d := node.Never
-	if r := hs.stopped; r != nil && r.Hole.Oldest && !r.hole.closed && (r.age == recovery.Unpolled || !r.segment(hs.o).Wanted()) {
-		return d
-	}
 	for _, h := range hs.list {
+		if h.postponed {
+			return node.Never
+		}
 		d = min(d, max(h.next, hs.nextAsk))
 	}
 	return d
@@ -113,7 +115,7 @@ func (hs *holes) settle() {
 		h.pause = min(max(2*h.pause, firstRetry), lastRetry)
 		h.asked, h.next, hs.nextAsk = max(now, 1), now.Add(h.pause), now.Add(askPause)
 		request := wire.ReadLogRequest{Offset: h.at, Bytes: askBytes, Salvaged: !hs.stale(), SalvagedRun: true}
-		if hs.stopped != nil {
+		if hs.atHole() {
 			request.Bytes = storage.MaxCopyBytes // each further hole costs another recovery
 		}
 		for _, addr := range hs.peers.addresses() {
@@ -180,7 +182,7 @@ func (hs *holes) takeCopy(h *hole, addr string, records []byte, end ha.LogOffset
 // compareBeginning asks a peer whose log begins behind a hole for the epoch at its first offset.
 func (hs *holes) compareBeginning(h *hole, addr string, first ha.LogOffset) {
 	hs.peers.read(addr, wire.ReadLogRequest{Offset: first}, func(a *answer) {
-		if a == nil || h.closed || hs.stopped == nil || a.Min != first {
+		if a == nil || h.closed || !hs.atHole() || a.Min != first {
 			h.decide(addr, recovery.Silent)
 			return
 		}
@@ -258,7 +260,7 @@ func (hs *holes) writeSalvaged(h *hole, addr string, records []byte) {
 // blocked follows a copy that ends inside an unreadable page. In the middle of the log, recovery clears
 // the rest of that page, which is then the next hole. At the end it cuts the log instead.
 func (hs *holes) blocked(h *hole, addr string, op storage.Op) {
-	if hs.stopped == nil || !hs.usable() || h.closed || hs.stopped.End-h.at <= recovery.MaxBadEnd {
+	if !hs.atHole() || !hs.usable() || h.closed || hs.unstarted().End-h.at <= recovery.MaxBadEnd {
 		h.decide(addr, recovery.Unwritable)
 		return
 	}

@@ -5,6 +5,7 @@ import (
 
 	"lockstep/internal/invariant"
 	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/repair/phase"
 	"lockstep/storage"
 )
 
@@ -12,12 +13,13 @@ import (
 func (s *Service) Check() {
 	open := s.env.OpenOps(env.OwnerRepair)
 	invariant.That(len(s.ops) <= open, "%d disk operations are awaited, and %d were issued", len(s.ops), open)
-	invariant.That(s.stopped == nil || s.check == nil || s.exit != nil, "a store waits at a hole, and for its peers' word")
+	invariant.That(s.atHole() == (s.recoverer.stopped != nil), "the recoverer is out of step with state %d", s.phase.State())
+	invariant.That(s.phase.Checking() == (s.starter.check != nil), "the starter is out of step with state %d", s.phase.State())
 	for _, h := range s.holes.list {
 		invariant.That(!h.closed && s.holes.at(h.at) == h, "the hole at %d is closed, or listed twice", h.at)
 		invariant.That(len(h.asking) == 0 || len(s.calls.open)+len(s.ops) > 0, "the hole at %d awaits %v, and nothing is under way", h.at, h.asking)
 	}
-	if r := s.stopped; r != nil {
+	if r := s.recoverer.stopped; r != nil {
 		invariant.That(r.hole.at == r.Hole.Damage.Log, "recovery has stopped at %d, and asks for %d", r.Hole.Damage.Log, r.hole.at)
 		invariant.That(r.hole.closed || slices.Contains(s.holes.list, r.hole), "nobody is asked for the record at %d", r.hole.at)
 	}
@@ -35,7 +37,7 @@ func (s *Service) BeginAudit() { s.env.Audit.OnRepair = s.auditOperation }
 
 // auditOperation asserts that recovery runs alone, and gives up a record only if it has none and has asked for one (R3).
 func (s *Service) auditOperation(op *storage.Op) {
-	reopening := s.stopped != nil && s.stopped.issued
+	reopening := s.atHole() && s.phase.Step() == phase.Closed
 	if op.Kind != storage.OpReopen {
 		invariant.That(!reopening || op.Kind == storage.OpSuspect, "an operation of kind %d runs beside a recovery", op.Kind)
 		return
@@ -43,8 +45,8 @@ func (s *Service) auditOperation(op *storage.Op) {
 	invariant.That(s.Halted() && len(s.ops) == 0, "a recovery runs beside %d other operations", len(s.ops))
 	switch how := storage.Reopen(op.Name); how {
 	case storage.ReopenCutting, storage.ReopenClearing, storage.ReopenExpiring:
-		h := s.stopped.hole
+		h := s.recoverer.stopped.hole
 		invariant.That(!h.closed, "recovery gives up the record at %d, which it has repaired (%s)", h.at, how)
-		invariant.That(h.asked != 0 || s.stopped.Hole.Oldest, "recovery gives up the record at %d, and has asked nobody (%s)", h.at, how)
+		invariant.That(h.asked != 0 || s.phase.Hole().Oldest, "recovery gives up the record at %d, and has asked nobody (%s)", h.at, how)
 	}
 }

@@ -8,20 +8,19 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/recovery"
+	"lockstep/node/broker/internal/repair/phase"
 	"lockstep/storage"
 )
 
 // stoppedRecovery is a recovery that waits at a damaged record (R3). Until it ends the broker
 // takes no role, and only serves and takes copies.
 type stoppedRecovery struct {
-	storage.Recovered
-	hole      *hole
-	since     node.Time // 0 before the first Settle
-	givenUp   bool      // an operator does without the oldest segment, a log that is gone, or what a stale log lacks
-	passing   bool      // it has been tried with storage.ReopenPassing
-	reopening bool
-	reopen    storage.Reopen
-	issued    bool
+	*storage.Recovered
+	hole    *hole
+	since   node.Time // 0 before the first Settle
+	givenUp bool      // an operator does without the oldest segment, a log that is gone, or what a stale log lacks
+	passing bool      // it has been tried with storage.ReopenPassing
+	reopen  storage.Reopen
 	// age is the ruling on the hole's segment.
 	age recovery.Ruling
 }
@@ -32,13 +31,21 @@ func (r *stoppedRecovery) segment(o *config.Options) recovery.Segment {
 	return recovery.Segment{Expired: last || r.age.Expired(), Room: recovery.RoomOn(r.Hole.Usage, o)}
 }
 
-// recoverer leads a stopped recovery to an open store. It owns replica.stopped.
+// noteAge takes a ruling on the hole's segment. A missing oldest segment is asked for only if it is wanted.
+func (r *stoppedRecovery) noteAge(age recovery.Ruling, o *config.Options) {
+	r.age = age
+	r.hole.postponed = r.Hole.Oldest && (age == recovery.Unpolled || !r.segment(o).Wanted())
+}
+
+// recoverer leads a stopped recovery to an open store.
 type recoverer struct {
 	*replica
 	expiry  *expiry
 	peers   *peers
 	holes   *holes
 	starter *starter
+
+	stopped *stoppedRecovery // nil unless the phase is AtHole
 }
 
 // recovered goes on with an open store, or begins the repair of the record at which r has stopped.
@@ -46,21 +53,23 @@ func (rc *recoverer) recovered(r storage.Recovered) error {
 	for _, what := range r.SetAside {
 		rc.env.Emit(event.Event{Kind: event.DamageRepaired, Count: 1, Text: what})
 	}
-	before := rc.stopped
 	if r.Hole == nil {
-		rc.stopped = nil
 		rc.holes.drop(func(*hole) bool { return true })
 		if err := rc.starter.begin(r); err != nil {
-			rc.stopped = before
 			return err
 		}
+		rc.stopped = nil
 		rc.noteSalvaged(r.Salvaged)
 		return nil
 	}
-	rc.check = nil
+	before := rc.stopped
+	rc.starter.abandon()
+	rc.phase.Wait(phase.AtHole, &r)
 	rc.holes.drop(func(h *hole) bool { return h.at != r.Hole.Damage.Log })
-	rc.stopped = &stoppedRecovery{Recovered: r, hole: rc.holes.note(r.Hole.Damage)}
-	if rc.noteSalvaged(r.Salvaged); before != nil {
+	rc.stopped = &stoppedRecovery{Recovered: &r, hole: rc.holes.note(r.Hole.Damage)}
+	rc.stopped.noteAge(recovery.Young, rc.o)
+	rc.noteSalvaged(r.Salvaged)
+	if before != nil {
 		rc.stopped.passing = before.reopen.Passes()
 		if before.hole == rc.stopped.hole {
 			rc.stopped.since = before.since
@@ -71,6 +80,9 @@ func (rc *recoverer) recovered(r storage.Recovered) error {
 	}
 	return nil
 }
+
+// giveUp records an operator's consent to go on without what the hole lacks.
+func (rc *recoverer) giveUp() { rc.stopped.givenUp = true }
 
 // judgeSegment finds out whether the hole's segment has expired, if a row of the table depends on that.
 func (rc *recoverer) judgeSegment() {
@@ -83,7 +95,7 @@ func (rc *recoverer) judgeSegment() {
 	}
 	if r.Hole.Oldest || slices.ContainsFunc(rc.peers.addresses(), beginsLater) {
 		size := ha.LogOffset(rc.o.MappedFileSizeCommitLog)
-		r.age = rc.expiry.judge(r.hole.at/size*size+size, r.Hole.StoredMillis)
+		r.noteAge(rc.expiry.judge(r.hole.at/size*size+size, r.Hole.StoredMillis), rc.o)
 	}
 }
 
@@ -105,7 +117,7 @@ func (rc *recoverer) holeEvidence() *recovery.Evidence {
 }
 
 func (rc *recoverer) deadline() node.Time {
-	if r := rc.stopped; r != nil && !r.reopening {
+	if r := rc.stopped; r != nil && rc.phase.Step() == phase.Open {
 		if plan := recovery.Decide(rc.holeEvidence()); plan.Deadline > 0 {
 			return r.since.Add(plan.Deadline)
 		}
@@ -116,18 +128,21 @@ func (rc *recoverer) deadline() node.Time {
 // settle carries out the plan for the hole, once no other operation is under way.
 func (rc *recoverer) settle() {
 	r := rc.stopped
-	if r == nil || r.issued {
+	if r == nil || rc.phase.Step() == phase.Closed {
 		return
 	}
 	if r.since == 0 {
 		r.since = max(rc.env.Now.Mono, 1)
 	}
 	plan := recovery.Decide(rc.holeEvidence())
-	r.reopening = r.reopening || plan.Action != recovery.Wait
-	if !r.reopening || len(rc.ops) > 0 {
+	if plan.Action != recovery.Wait {
+		rc.phase.Advance(phase.Draining)
+	}
+	if rc.phase.Step() == phase.Open || len(rc.ops) > 0 {
 		return
 	}
-	r.reopen, r.issued = r.reopenFor(plan.Action), true
+	r.reopen = r.reopenFor(plan.Action)
+	rc.phase.Advance(phase.Closed)
 	rc.disk(storage.Op{Lane: storage.LaneMeta, Kind: storage.OpReopen, Name: string(r.reopen)}, func(res *storage.Result) {
 		if res.Err == nil && plan.Action == recovery.Expire {
 			rc.env.Emit(event.Event{Kind: event.Expired, Off: res.Recovered.Min, Text: "with a damaged record that other replicas have expired"})

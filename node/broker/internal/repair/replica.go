@@ -12,6 +12,7 @@ import (
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/recovery"
+	"lockstep/node/broker/internal/repair/phase"
 	"lockstep/node/broker/internal/role"
 	"lockstep/node/wire"
 	"lockstep/storage"
@@ -30,35 +31,21 @@ type replica struct {
 	ops   map[uint64]func(*storage.Result) // looked up, never ranged over
 	stats Stats
 
-	stopped *stoppedRecovery // nil once the store is open
-	check   *startCheck      // nil unless the open store waits for the peers' word
-	fork    string           // why this log cannot follow; "" when it can
-	exit    *node.Exit
+	phase phase.Phase
 }
 
 // unstarted is what recovery has found, until the other parts run on it. Then it is nil.
-func (rp *replica) unstarted() *storage.Recovered {
-	switch {
-	case rp.stopped != nil:
-		return &rp.stopped.Recovered
-	case rp.check != nil:
-		return &rp.check.Recovered
-	}
-	return nil
-}
+func (rp *replica) unstarted() *storage.Recovered { return rp.phase.Found() }
 
 // Halted reports that no other part may run: they have not started, or the log has forked.
-func (rp *replica) Halted() bool { return rp.stopped != nil || rp.check != nil || rp.fork != "" }
+func (rp *replica) Halted() bool { return rp.phase.Halted() }
+
+// atHole reports that recovery has stopped at a damaged record.
+func (rp *replica) atHole() bool { return rp.phase.State() == phase.AtHole }
 
 // usable reports whether the log may be read and repaired now.
 func (rp *replica) usable() bool {
-	if rp.stopped != nil {
-		return !rp.stopped.reopening && rp.exit == nil
-	}
-	if rp.check != nil {
-		return !rp.check.closing && rp.exit == nil
-	}
-	return rp.fork == "" && rp.store.Repairable()
+	return rp.phase.Usable() && (rp.unstarted() != nil || rp.store.Repairable())
 }
 
 func (rp *replica) disk(op storage.Op, done func(*storage.Result)) {
@@ -105,7 +92,7 @@ func (rp *replica) own() recovery.Log {
 }
 
 // stale reports that recovery has stopped at records which are not of the epochs that the store lists.
-func (rp *replica) stale() bool { return rp.stopped != nil && rp.stopped.Hole.Stale }
+func (rp *replica) stale() bool { return rp.atHole() && rp.phase.Hole().Stale }
 
 // describe says what this log is, and which epoch it has at an offset.
 func (rp *replica) describe(off ha.LogOffset) wire.ReadLogResponse {
@@ -159,13 +146,9 @@ func (rp *replica) diskFailed(r *storage.Result) {
 		return
 	}
 	reason := r.Err.Error()
-	if rp.stopped != nil {
-		rp.stopped.reopening, rp.stopped.issued = true, true
-	} else {
-		rp.check.busy, rp.check.closing = true, true
-	}
+	rp.phase.Advance(phase.Closed)
 	rp.disk(storage.Op{Lane: storage.LaneMeta, Kind: storage.OpSuspect, Name: reason}, func(*storage.Result) {
-		rp.exit = &node.Exit{Code: node.ExitSuspect, Reason: "store suspect: " + reason}
+		rp.phase.End(node.Exit{Code: node.ExitSuspect, Reason: "store suspect: " + reason})
 	})
 }
 
@@ -175,8 +158,8 @@ func (rp *replica) quit(r *storage.Result) {
 	case errors.Is(r.Err, storage.ErrFailed):
 		rp.diskFailed(r)
 	case errors.Is(r.Err, storage.ErrDiskFull):
-		rp.exit = &node.Exit{Code: node.ExitFailed, Reason: r.Err.Error()}
+		rp.phase.End(node.Exit{Code: node.ExitFailed, Reason: r.Err.Error()})
 	default:
-		rp.exit = &node.Exit{Code: node.ExitRefused, Reason: r.Err.Error()}
+		rp.phase.End(node.Exit{Code: node.ExitRefused, Reason: r.Err.Error()})
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"lockstep/node"
+	"lockstep/node/broker/internal/repair/phase"
 	"lockstep/node/broker/internal/role"
 	"lockstep/storage"
 )
@@ -29,7 +30,7 @@ type saver struct {
 }
 
 func (sv *saver) saveWanted() bool {
-	mayBeCopy := sv.check != nil && sv.check.origin != "" // the old address stays until that is ruled out
+	mayBeCopy := sv.phase.State() == phase.Moved // the old address stays until that is ruled out
 	return sv.unsaved && !sv.saving && sv.role.Stop() == role.StopNot && !mayBeCopy
 }
 
@@ -53,7 +54,7 @@ func (sv *saver) settle() {
 			return
 		}
 		sv.unsaved, sv.failedSave = true, failedSave{err: r.Err, retry: sv.env.Now.Mono.Add(savePause)}
-		if sv.check != nil && errors.Is(r.Err, storage.ErrFailed) { // no write will succeed, and no other part runs to notice
+		if sv.phase.Checking() && errors.Is(r.Err, storage.ErrFailed) { // no write will succeed, and no other part runs to notice
 			sv.diskFailed(r)
 		}
 	})

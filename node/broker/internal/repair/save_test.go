@@ -9,6 +9,7 @@ import (
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/recovery"
+	"lockstep/node/broker/internal/repair/phase"
 	"lockstep/node/broker/internal/role"
 	"lockstep/storage"
 )
@@ -21,7 +22,8 @@ func checking() *Service {
 	e.Open()
 	e.Begin(node.Now{Mono: node.Time(time.Second)})
 	s.Connect(&o, e, new(role.State), new(commitlog.Log), new(commitlog.Store), nil)
-	s.check = &startCheck{}
+	s.starter.check = &startCheck{}
+	s.phase.Wait(phase.BeforeLeading, new(storage.Recovered))
 	return s
 }
 
@@ -60,8 +62,8 @@ func TestFailedStoreEndsTheWaitForASave(t *testing.T) {
 	s.saver.settle()
 	s.finishDisk(storage.ErrFailed)
 	s.finishDisk(nil)
-	if s.exit == nil || s.exit.Code != node.ExitSuspect {
-		t.Errorf("exit %+v", s.exit)
+	if exit := s.phase.Exit(); exit == nil || exit.Code != node.ExitSuspect {
+		t.Errorf("exit %+v", exit)
 	}
 }
 

@@ -43,7 +43,7 @@ func (sv *server) serve(id node.SessionID, f *wire.Frame) {
 	salvaged := h.Salvaged && !h.Compare && h.Offset >= d.End && sv.usable()
 	trusted := d.End
 	if sv.stale() {
-		trusted = sv.stopped.Hole.Damage.Log
+		trusted = sv.phase.Hole().Damage.Log
 	}
 	switch {
 	case h.Bytes < 0 || h.Bytes > storage.MaxCopyBytes:

@@ -67,7 +67,7 @@ func (s *Service) Connect(o *config.Options, e *env.Env, r *role.State, log *com
 	s.announcer = announcer{replica: rp}
 	s.starter = starter{replica: rp, expiry: &s.expiry, peers: &s.peers, holes: &s.holes, gap: &s.gap, saver: &s.saver, onReopened: s.recoverer.reopened}
 	s.recoverer = recoverer{replica: rp, expiry: &s.expiry, peers: &s.peers, holes: &s.holes, starter: &s.starter}
-	s.skipper = skipper{replica: rp, peers: &s.peers, holes: &s.holes, gap: &s.gap, starter: &s.starter}
+	s.skipper = skipper{replica: rp, peers: &s.peers, holes: &s.holes, gap: &s.gap, starter: &s.starter, recoverer: &s.recoverer}
 }
 
 // Open starts the other parts, unless recovery has stopped at a damaged record.
@@ -85,12 +85,12 @@ func (s *Service) Open(r storage.Recovered) error {
 // Why says what halts the broker.
 func (s *Service) Why() string {
 	switch {
-	case s.check != nil:
+	case s.phase.Checking():
 		return s.starter.explainStart(recovery.Decide(s.starter.startEvidence()))
-	case s.stopped == nil:
-		return s.fork
+	case !s.atHole():
+		return s.phase.ForkReason()
 	}
-	d := s.stopped.Hole.Damage
+	d := s.phase.Hole().Damage
 	if s.stats.Repaired > 0 && s.Unrepaired() == "" {
 		return fmt.Sprintf("recovery is copying %s from another replica: keep the others running", d.File)
 	}
@@ -110,7 +110,7 @@ func (s *Service) Unrepaired() string {
 // Stop ends a halted broker.
 func (s *Service) Stop() {
 	if s.unstarted() != nil {
-		s.exit = &node.Exit{Code: node.ExitClean, Reason: "stopped"}
+		s.phase.End(node.Exit{Code: node.ExitClean, Reason: "stopped"})
 	}
 }
 
@@ -140,8 +140,8 @@ func (s *Service) DiskDone(r *storage.Result) (taken bool) {
 
 // Settle asks, compares and answers what is due.
 func (s *Service) Settle() {
-	if s.exit != nil {
-		s.env.Fx.Exit = s.exit
+	if exit := s.phase.Exit(); exit != nil {
+		s.env.Fx.Exit = exit
 		return
 	}
 	s.calls.expire()

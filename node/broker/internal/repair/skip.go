@@ -13,6 +13,7 @@ import (
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/recovery"
+	"lockstep/node/broker/internal/repair/phase"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -23,10 +24,11 @@ const maxListed = 16
 // skipper carries out an operator's skip-damaged.
 type skipper struct {
 	*replica
-	peers   *peers
-	holes   *holes
-	gap     *gapWatch
-	starter *starter
+	peers     *peers
+	holes     *holes
+	gap       *gapWatch
+	starter   *starter
+	recoverer *recoverer
 
 	// shown is the last request that was answered with its risk. A consent carries out that very plan.
 	shown *skipOrder
@@ -138,7 +140,7 @@ func (sk *skipper) apply(order *skipOrder) {
 		sk.env.ReplyOK(order.session, &order.request, nil)
 	}
 	if len(order.plan.Ranges) == 0 { // the oldest segment or the whole log is missing, and recovery does without it
-		sk.stopped.givenUp = true
+		sk.recoverer.giveUp()
 		succeed()
 		return
 	}
@@ -184,12 +186,12 @@ func (sk *skipper) missingRange() (at ha.LogOffset, open bool) {
 	if sk.hasGap() {
 		return sk.gap.gapStart(), true
 	}
-	if sk.check == nil || sk.check.origin != "" {
+	if sk.phase.State() != phase.BeforeLeading {
 		return 0, false
 	}
 	switch recovery.Decide(sk.starter.startEvidence()).Reason {
 	case recovery.DifferentLogs, recovery.NewerLogDiverges, recovery.SourceDamaged, recovery.LongerLog, recovery.NewerLogBeginsLater, recovery.ShownLogAway:
-		return sk.check.End, true
+		return sk.unstarted().End, true
 	}
 	return 0, false
 }
@@ -198,10 +200,10 @@ func (sk *skipper) missingRange() (at ha.LogOffset, open bool) {
 // That is nil if no such records begin at the offset.
 func (sk *skipper) rangeAt(offset ha.LogOffset) (risk string, giveUp func()) {
 	switch at, open := sk.missingRange(); {
-	case sk.stale() && sk.stopped.hole.at == offset && sk.stopped.hole.failed:
+	case sk.stale() && sk.recoverer.stopped.hole.at == offset && sk.recoverer.stopped.hole.failed:
 		return fmt.Sprintf("the older records from log offset %d on are kept aside and removed; what belongs there is then still missing", offset),
-			func() { sk.stopped.givenUp = true }
-	case open && sk.check != nil: // a copy may have moved the end meanwhile
+			sk.recoverer.giveUp
+	case open && sk.phase.Checking(): // a copy may have moved the end meanwhile
 		return fmt.Sprintf("this master leads with a log that ends at %d; a slave has shown one up to %d, and cannot follow afterwards", at, sk.starter.shown.End),
 			func() { sk.starter.givenUp = true }
 	case open && at == offset:
@@ -234,7 +236,7 @@ func (sk *skipper) refuseSkip(target *hole, h *wire.SkipDamagedRequest) string {
 		return "the other replicas are still being asked for this record: try again"
 	case lacksReason(h) != "":
 		return lacksReason(h)
-	case sk.stopped != nil:
+	case sk.atHole():
 		return ""
 	case !sk.role.Master(): // a DLedger leader serves only once a follower has passed the damage
 		return "this broker is no master: skip the record on the master, and the others follow"

@@ -11,6 +11,7 @@ import (
 	"lockstep/node/broker/internal/ack"
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/recovery"
+	"lockstep/node/broker/internal/repair/phase"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -29,7 +30,7 @@ const (
 
 // startCheck is a recovered store whose broker has not started yet. End and Epochs grow as records are copied.
 type startCheck struct {
-	storage.Recovered
+	*storage.Recovered
 	since node.Time // 0 before the first Settle
 	next  node.Time // of the next round of questions
 
@@ -52,7 +53,6 @@ type startCheck struct {
 	nextCopy node.Time
 	busy     bool // a copy is on its way, or being written
 	extended bool // the log has grown, and has to be recovered again
-	closing  bool // that is under way
 }
 
 // description is a peer's latest word on its log.
@@ -65,7 +65,7 @@ type description struct {
 	olderExpired bool
 }
 
-// starter checks a whole store against the peers, and then starts the other parts. It owns replica.check.
+// starter checks a whole store against the peers, and then starts the other parts.
 type starter struct {
 	*replica
 	expiry *expiry
@@ -77,6 +77,10 @@ type starter struct {
 	// onReopened takes the result of the recovery that follows a copy.
 	onReopened func(*storage.Result)
 
+	// check is nil unless the phase is Moved or BeforeLeading. Each check is a new value, so an answer to
+	// an earlier one changes nothing.
+	check *startCheck
+
 	// shown is the furthest log that a slave has shown to this classic master since it last led, and
 	// givenUp says that an operator lets it lead without that.
 	shown   recovery.Position
@@ -86,19 +90,25 @@ type starter struct {
 
 // begin starts the other parts on a recovered store, or first asks the peers.
 func (st *starter) begin(r storage.Recovered) error {
-	st.check = nil
 	// A DLedger store names its member, so a copy does not open.
 	if st.ranAt != "" && st.ranAt != st.o.Address && st.o.Mode != config.ModeDLedger {
-		st.check = &startCheck{Recovered: r, origin: st.ranAt}
+		st.check = &startCheck{Recovered: &r, origin: st.ranAt}
+		st.phase.Wait(phase.Moved, &r)
 		return nil
 	}
+	return st.beginHere(r)
+}
+
+// beginHere goes on with a store that is known to run nowhere else.
+func (st *starter) beginHere(r storage.Recovered) error {
 	st.saver.unsaved = st.saver.unsaved || st.ranAt != st.o.Address
 	st.ranAt = st.o.Address
 	mayLead := r.Suspect == "" && r.Identity.Broker <= 0 // a store of controller mode is refused
 	if !st.leadsUnelected() || !mayLead || len(st.peers.list)+len(st.o.NamesrvAddr) == 0 {
 		return st.start(r)
 	}
-	st.check = &startCheck{Recovered: r, described: map[string]description{}}
+	st.check = &startCheck{Recovered: &r, described: map[string]description{}}
+	st.phase.Wait(phase.BeforeLeading, &r)
 	st.peers.lookUpSoon(0)
 	return nil
 }
@@ -135,7 +145,7 @@ func (st *starter) missesSlaves() bool {
 
 func (st *starter) deadline() node.Time {
 	c := st.check
-	if c == nil || c.closing {
+	if c == nil || st.phase.Step() != phase.Open {
 		return node.Never
 	}
 	switch plan := recovery.Decide(st.startEvidence()); {
@@ -149,10 +159,10 @@ func (st *starter) deadline() node.Time {
 
 func (st *starter) settle() {
 	c, now := st.check, st.env.Now.Mono
-	if c == nil || st.exit != nil {
+	if c == nil || st.phase.Exit() != nil {
 		return
 	}
-	if c.closing {
+	if st.phase.Step() != phase.Open {
 		st.recoverExtended()
 		return
 	}
@@ -167,7 +177,7 @@ func (st *starter) settle() {
 	plan := recovery.Decide(e)
 	switch plan.Action {
 	case recovery.Refuse:
-		st.exit = &node.Exit{Code: node.ExitRefused, Reason: st.explainStart(plan)}
+		st.phase.End(node.Exit{Code: node.ExitRefused, Reason: st.explainStart(plan)})
 		st.env.Turns++
 	case recovery.Proceed:
 		if !c.busy {
@@ -197,14 +207,16 @@ func (st *starter) settle() {
 func (st *starter) proceed() {
 	c, next := st.check, st.start
 	if c.origin != "" {
-		st.ranAt, next = "", st.begin
+		next = st.beginHere
 	}
-	st.check = nil
-	if err := next(c.Recovered); err != nil {
-		st.check, st.exit = c, &node.Exit{Code: node.ExitRefused, Reason: err.Error()}
+	if err := next(*c.Recovered); err != nil {
+		st.phase.End(node.Exit{Code: node.ExitRefused, Reason: err.Error()})
 	}
 	st.env.Turns++ // the parts have yet to be settled, or the exit is due
 }
+
+// abandon ends a check whose copy has left a store that stops at a hole.
+func (st *starter) abandon() { st.check = nil }
 
 // tellRemedy logs a wait that needs an operator, once.
 func (st *starter) tellRemedy(plan recovery.Plan) {
@@ -328,9 +340,10 @@ func (c *startCheck) heard(addr string, d *description) {
 
 // start opens the other parts.
 func (st *starter) start(r storage.Recovered) error {
-	if err := st.parts.Open(r); err != nil {
+	if err := st.phase.Run(func() error { return st.parts.Open(r) }); err != nil {
 		return err
 	}
+	st.check = nil
 	st.saver.unsaved = st.saver.unsaved || st.shown != recovery.Position{}
 	st.shown = recovery.Position{}
 	for _, e := range r.Passed {
