@@ -127,8 +127,7 @@ func (st *starter) adopt(source recovery.Log) []storage.Op {
 	}
 	ops := []storage.Op{save(storage.NameHighestEpoch, storage.EncodeHighestEpoch(c.HighestEpoch, source.Name))}
 	if source.Gap > 0 {
-		st.gap.end = source.First
-		ops = append(ops, save(storage.NameRepairState, st.saver.state().Encode()))
+		ops = append(ops, st.saver.gapEndWrite(source.First))
 	}
 	ops = append(ops, storage.Op{Lane: storage.LaneLog, Kind: storage.OpReset, Off: source.First, Max: int(min(source.Gap, source.First))})
 	c.Log, c.Min, c.End, c.Gap, c.Epochs = source.Name, source.First, source.First, source.Gap, source.Epochs.CutAt(source.First)

@@ -70,6 +70,8 @@ func (x *expiry) open(state storage.RepairState) {
 	x.fileRatio, x.inherited, x.saved = x.o.DiskMaxUsedSpaceRatio, state.Dates, state.Dates
 }
 
+func (x *expiry) save() { x.saver.setExpiry(x.setting.override, x.longerFile, x.saved) }
+
 func milliseconds(n int64) time.Duration { return time.Duration(n) * time.Millisecond }
 
 // Expired implements commitlog.Expiry.
@@ -147,7 +149,7 @@ func (x *expiry) jumped() time.Duration {
 func (x *expiry) follow() {
 	x.started = cmp.Or(x.started, x.env.Now)
 	if x.unstarted() == nil && !x.log.Cutting() && x.setting.follow(x.parts.Overrides(), x.log.End(), x.log.Confirm()) {
-		x.saver.unsaved = true
+		x.save()
 		x.store.ExpireNow() // all replicas then delete alike, however soon the change is undone
 		x.env.Turns++
 	}
@@ -290,8 +292,11 @@ func (x *expiry) noteFiles(p *poll) {
 	if longer < x.longerFile && len(p.silent) > 0 && recent {
 		return
 	}
-	x.saver.unsaved = x.saver.unsaved || longer != x.longerFile
-	x.longerFile, x.longerHeard = longer, p.until
+	x.longerHeard = p.until
+	if longer != x.longerFile {
+		x.longerFile = longer
+		x.save()
+	}
 }
 
 func (x *expiry) deadline() node.Time {
@@ -319,7 +324,8 @@ func (x *expiry) saveDates() {
 		return a.Offset == b.Offset && milliseconds(a.Millis-b.Millis).Abs() <= x.tolerance()
 	}
 	if dates := x.dates(); !slices.EqualFunc(dates, x.saved, same) {
-		x.saved, x.saver.unsaved = dates, true
+		x.saved = dates
+		x.save()
 	}
 }
 

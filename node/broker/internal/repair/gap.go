@@ -21,10 +21,8 @@ const gapPause = 2 * time.Second
 
 // gap is what is known of the missing segments.
 type gap struct {
-	// end is the log's first offset, or 0 without a gap. It is saved, so that the next start does not wait for them.
-	end  ha.LogOffset
 	told bool
-	// storedMillis is the store time of the record at end, by which retention would judge their age. It is 0 until read.
+	// storedMillis is the store time of the record behind the gap, by which retention would judge their age. It is 0 until read.
 	storedMillis int64
 	verdict      recovery.Verdict
 	asking       []string
@@ -45,6 +43,9 @@ type gapWatch struct {
 
 	gap
 }
+
+// end is the log's first offset, or 0 without a gap.
+func (g *gapWatch) end() ha.LogOffset { return g.saver.gapEnd() }
 
 func (g *gapWatch) gapStart() ha.LogOffset { return g.log.Min() - g.log.Gap() }
 
@@ -74,20 +75,22 @@ func (g *gapWatch) deadline() node.Time {
 
 func (g *gapWatch) settle() {
 	if !g.hasGap() {
-		if g.end != 0 && g.unstarted() == nil {
-			g.gap, g.saver.unsaved = gap{}, true
+		if g.end() != 0 && g.unstarted() == nil {
+			g.gap = gap{}
+			g.saver.setGapEnd(0)
 		}
 		return
 	}
-	if !g.told || g.end != g.log.Min() {
-		g.gap, g.saver.unsaved = gap{end: g.log.Min(), told: true}, true
+	if !g.told || g.end() != g.log.Min() {
+		g.gap = gap{told: true}
+		g.saver.setGapEnd(g.log.Min())
 		g.env.Emit(event.Event{Kind: event.DamageFound, Broker: g.store.BrokerID(), Off: g.gapStart(), Text: g.explain()})
 	}
 	if g.env.Now.Mono >= g.next {
 		g.next, g.dropping = g.env.Now.Mono.Add(gapPause), false
 		g.readGapAge()
 		g.askAboutGap()
-		g.expired = g.storedMillis != 0 && g.expiry.judge(g.end, g.storedMillis).Expired()
+		g.expired = g.storedMillis != 0 && g.expiry.judge(g.end(), g.storedMillis).Expired()
 		if g.expired && g.gapPinned() && g.role.Master() {
 			g.seekHolder()
 		}
@@ -101,12 +104,12 @@ func (g *gapWatch) settle() {
 }
 
 func (g *gapWatch) readGapAge() {
-	end := g.end
+	end := g.end()
 	if g.storedMillis != 0 || end >= g.log.Written() {
 		return
 	}
 	g.readOwn(storage.Op{Kind: storage.OpCopy, Off: end, Max: 1}, func(r *storage.Result) {
-		if first, unreadable := storage.DecodeRecord(r.Bytes); unreadable == "" && g.end == end {
+		if first, unreadable := storage.DecodeRecord(r.Bytes); unreadable == "" && g.end() == end {
 			g.storedMillis, g.next = first.StoreMillis, g.env.Now.Mono
 		}
 	})
@@ -118,10 +121,10 @@ func (g *gapWatch) askAboutGap() {
 			continue
 		}
 		g.asking = append(g.asking, addr)
-		g.peers.read(addr, wire.ReadLogRequest{Offset: g.end}, func(a *answer) {
+		g.peers.read(addr, wire.ReadLogRequest{Offset: g.end()}, func(a *answer) {
 			g.asking = slices.DeleteFunc(g.asking, func(x string) bool { return x == addr })
 			if a != nil && g.hasGap() && g.verdict != recovery.Retired {
-				g.verdict = g.inquiry(g.end).AssessGap(&a.ReadLogResponse)
+				g.verdict = g.inquiry(g.end()).AssessGap(&a.ReadLogResponse)
 			}
 		})
 	}
@@ -129,14 +132,14 @@ func (g *gapWatch) askAboutGap() {
 
 // seekHolder finds out whether a replica could still deliver the pending messages in the gap.
 func (g *gapWatch) seekHolder() {
-	from, end := max(g.gapStart(), g.parts.KeepFrom()), g.end
+	from, end := max(g.gapStart(), g.parts.KeepFrom()), g.end()
 	holds := func(a *answer) bool { return a.Min < end && a.End > from }
-	g.peers.seekHolder(wire.ReadLogRequest{Offset: end}, holds, func() { g.lostEverywhere = g.end == end })
+	g.peers.seekHolder(wire.ReadLogRequest{Offset: end}, holds, func() { g.lostEverywhere = g.end() == end })
 }
 
 // dropGap forgets the missing segments, durably. After a failure the next look tries again.
 func (g *gapWatch) dropGap(why recovery.Reason) {
-	end, file := g.end, g.fileOf(g.gapStart())
+	end, file := g.end(), g.fileOf(g.gapStart())
 	g.disk(storage.Op{Lane: storage.LaneMeta, Kind: storage.OpDropGap}, func(r *storage.Result) {
 		if r.Err == nil && g.hasGap() && g.log.Min() == end {
 			g.log.SetGap(0)

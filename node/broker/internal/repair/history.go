@@ -7,15 +7,11 @@ import (
 	"lockstep/internal/ha"
 )
 
-// maxHistory bounds the repairs whose times are kept.
-const maxHistory = 64
-
 // history remembers the repairs that speak against the disk.
 type history struct {
 	*replica
 	saver *saver
 
-	times []int64 // wall times, ms
 	// recreated lists the newest segments whose file was removed and made again.
 	recreated []ha.LogOffset
 }
@@ -26,10 +22,7 @@ func (hi *history) noteRepaired(at ha.LogOffset, records int64, from string) {
 	if (hi.atHole() && hi.phase.Hole().Absent) || hi.wasRemoved(at) {
 		return // a file that was removed says nothing about the disk
 	}
-	for range min(records, maxHistory) {
-		hi.times = append(hi.times, hi.env.Now.Wall)
-	}
-	hi.times, hi.saver.unsaved = slices.Clone(hi.times[max(0, len(hi.times)-maxHistory):]), true
+	hi.saver.addRepairs(records)
 }
 
 // wasRemoved reports an offset in a segment that has been given a new file.

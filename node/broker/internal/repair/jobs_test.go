@@ -90,11 +90,11 @@ func TestSilentPeerMayHoldAPendingMessage(t *testing.T) {
 }
 
 func TestRemovedSegmentDoesNotCountAgainstTheDisk(t *testing.T) {
-	hi := history{replica: &checking().replica, saver: new(saver)}
+	hi := &checking().history
 	hi.noteRecreated(0)
 	hi.noteRepaired(100, 5, "b2:1")
 	hi.noteRepaired(ha.LogOffset(hi.o.MappedFileSizeCommitLog), 2, "b2:1")
-	if len(hi.times) != 2 {
-		t.Errorf("%d repairs count", len(hi.times))
+	if len(hi.saver.repairs()) != 2 {
+		t.Errorf("%d repairs count", len(hi.saver.repairs()))
 	}
 }

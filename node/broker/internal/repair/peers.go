@@ -72,7 +72,8 @@ func (ps *peers) meet(addr string) *peer {
 		if len(ps.list) == maxPeers {
 			ps.forget(slices.MinFunc(ps.list, func(a, b *peer) int { return int(a.seen.Sub(b.seen) / time.Second) }).addr)
 		}
-		i, ps.list, ps.saver.unsaved = len(ps.list), append(ps.list, &peer{addr: addr}), true
+		i, ps.list = len(ps.list), append(ps.list, &peer{addr: addr})
+		ps.saver.setPeers(ps.addresses())
 		ps.onNew()
 	}
 	ps.list[i].seen = ps.env.Now.Mono
@@ -80,7 +81,8 @@ func (ps *peers) meet(addr string) *peer {
 }
 
 func (ps *peers) forget(addr string) {
-	ps.list, ps.saver.unsaved = slices.DeleteFunc(ps.list, func(p *peer) bool { return p.addr == addr }), true
+	ps.list = slices.DeleteFunc(ps.list, func(p *peer) bool { return p.addr == addr })
+	ps.saver.setPeers(ps.addresses())
 }
 
 func (ps *peers) listed() bool { return ps.role.Serving() || ps.role.Following() }

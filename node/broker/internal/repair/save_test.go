@@ -39,7 +39,7 @@ func (s *Service) finishDisk(err error) int {
 
 func TestNothingIsCopiedUntilTheShownLogIsSaved(t *testing.T) {
 	s := checking()
-	s.starter.shown, s.saver.unsaved = recovery.Position{Epoch: 1, End: 4096}, true
+	s.saver.setShown(recovery.Position{Epoch: 1, End: 4096})
 	s.saver.settle()
 	s.finishDisk(storage.ErrDiskFull)
 	if s.starter.mayCopy() {
@@ -58,7 +58,7 @@ func TestNothingIsCopiedUntilTheShownLogIsSaved(t *testing.T) {
 
 func TestFailedStoreEndsTheWaitForASave(t *testing.T) {
 	s := checking()
-	s.saver.unsaved = true
+	s.saver.setAddress("b1:1")
 	s.saver.settle()
 	s.finishDisk(storage.ErrFailed)
 	s.finishDisk(nil)

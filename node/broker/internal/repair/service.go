@@ -53,7 +53,7 @@ func (s *Service) Connect(o *config.Options, e *env.Env, r *role.State, log *com
 	s.calls.env, s.ops = e, map[uint64]func(*storage.Result){}
 
 	rp := &s.replica
-	s.saver = saver{replica: rp, state: s.state}
+	s.saver = saver{replica: rp}
 	s.history = history{replica: rp, saver: &s.saver}
 	s.peers = peers{replica: rp, saver: &s.saver, onNew: s.holes.askAgain}
 	s.expiry = expiry{replica: rp, peers: &s.peers, saver: &s.saver}
@@ -65,20 +65,18 @@ func (s *Service) Connect(o *config.Options, e *env.Env, r *role.State, log *com
 	s.gap = gapWatch{replica: rp, expiry: &s.expiry, peers: &s.peers, saver: &s.saver}
 	s.server = server{replica: rp, expiry: &s.expiry, peers: &s.peers, holes: &s.holes}
 	s.announcer = announcer{replica: rp}
-	s.starter = starter{replica: rp, expiry: &s.expiry, peers: &s.peers, holes: &s.holes, gap: &s.gap, saver: &s.saver, onReopened: s.recoverer.reopened}
+	s.starter = starter{replica: rp, expiry: &s.expiry, peers: &s.peers, holes: &s.holes, saver: &s.saver, onReopened: s.recoverer.reopened}
 	s.recoverer = recoverer{replica: rp, expiry: &s.expiry, peers: &s.peers, holes: &s.holes, starter: &s.starter}
-	s.skipper = skipper{replica: rp, peers: &s.peers, holes: &s.holes, gap: &s.gap, starter: &s.starter, recoverer: &s.recoverer}
+	s.skipper = skipper{replica: rp, peers: &s.peers, holes: &s.holes, gap: &s.gap, saver: &s.saver, starter: &s.starter, recoverer: &s.recoverer}
 }
 
 // Open starts the other parts, unless recovery has stopped at a damaged record.
 func (s *Service) Open(r storage.Recovered) error {
 	s.expiry.open(r.Repair)
-	s.history.times, s.starter.ranAt = r.Repair.Repairs, r.Repair.Address
-	s.starter.shown, s.gap.end = recovery.Position{Epoch: r.Repair.ShownEpoch, End: r.Repair.ShownEnd}, r.Repair.GapEnd
 	for _, addr := range r.Repair.Peers {
 		s.peers.meet(addr)
 	}
-	s.saver.unsaved = false
+	s.saver.open(r.Repair, s.peers.addresses())
 	return s.recoverer.recovered(r)
 }
 
@@ -175,7 +173,7 @@ func (s *Service) Report(r *health.Broker) {
 	if found := s.unstarted(); found != nil {
 		r.Recovering, r.ID, r.Epoch, r.End = true, s.idOn(found), found.Epochs.Last().Epoch, found.End
 	}
-	for _, millis := range s.history.times {
+	for _, millis := range s.saver.repairs() {
 		if time.Duration(s.env.Now.Wall-millis)*time.Millisecond < health.RepairWindow {
 			r.RecentRepairs++
 		}
@@ -228,14 +226,6 @@ func (s *Service) Gauges(report func(name string, value float64)) {
 
 // Stats returns the totals since the start.
 func (s *Service) Stats() Stats { return s.stats }
-
-func (s *Service) state() storage.RepairState {
-	return storage.RepairState{
-		Peers: s.peers.addresses(), Repairs: s.history.times, Address: s.starter.ranAt, GapEnd: s.gap.end,
-		ShownEpoch: s.starter.shown.Epoch, ShownEnd: s.starter.shown.End,
-		OverrideMillis: s.expiry.setting.override.Milliseconds(), PeerFileMillis: s.expiry.longerFile.Milliseconds(), Dates: s.expiry.saved,
-	}
-}
 
 // DamagedBelow reports whether a record in front of end is known to be damaged.
 func (s *Service) DamagedBelow(end ha.LogOffset) bool {

@@ -27,6 +27,7 @@ type skipper struct {
 	peers     *peers
 	holes     *holes
 	gap       *gapWatch
+	saver     *saver
 	starter   *starter
 	recoverer *recoverer
 
@@ -204,7 +205,7 @@ func (sk *skipper) rangeAt(offset ha.LogOffset) (risk string, giveUp func()) {
 		return fmt.Sprintf("the older records from log offset %d on are kept aside and removed; what belongs there is then still missing", offset),
 			sk.recoverer.giveUp
 	case open && sk.phase.Checking(): // a copy may have moved the end meanwhile
-		return fmt.Sprintf("this master leads with a log that ends at %d; a slave has shown one up to %d, and cannot follow afterwards", at, sk.starter.shown.End),
+		return fmt.Sprintf("this master leads with a log that ends at %d; a slave has shown one up to %d, and cannot follow afterwards", at, sk.saver.shown().End),
 			func() { sk.starter.givenUp = true }
 	case open && at == offset:
 		return fmt.Sprintf("consumers of this broker pass over what lay between the log offsets %d and %d, and its timers are dropped; other replicas may still have it", at, sk.log.Min()),

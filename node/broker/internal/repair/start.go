@@ -71,7 +71,6 @@ type starter struct {
 	expiry *expiry
 	peers  *peers
 	holes  *holes
-	gap    *gapWatch
 	saver  *saver
 
 	// onReopened takes the result of the recovery that follows a copy.
@@ -81,18 +80,16 @@ type starter struct {
 	// an earlier one changes nothing.
 	check *startCheck
 
-	// shown is the furthest log that a slave has shown to this classic master since it last led, and
-	// givenUp says that an operator lets it lead without that.
-	shown   recovery.Position
+	// givenUp says that an operator lets this classic master lead without the log that a slave has shown.
 	givenUp bool
-	ranAt   string // the address at which the store last ran
 }
 
 // begin starts the other parts on a recovered store, or first asks the peers.
 func (st *starter) begin(r storage.Recovered) error {
+	ranAt := st.saver.address()
 	// A DLedger store names its member, so a copy does not open.
-	if st.ranAt != "" && st.ranAt != st.o.Address && st.o.Mode != config.ModeDLedger {
-		st.check = &startCheck{Recovered: &r, origin: st.ranAt}
+	if ranAt != "" && ranAt != st.o.Address && st.o.Mode != config.ModeDLedger {
+		st.check = &startCheck{Recovered: &r, origin: ranAt}
 		st.phase.Wait(phase.Moved, &r)
 		return nil
 	}
@@ -101,8 +98,7 @@ func (st *starter) begin(r storage.Recovered) error {
 
 // beginHere goes on with a store that is known to run nowhere else.
 func (st *starter) beginHere(r storage.Recovered) error {
-	st.saver.unsaved = st.saver.unsaved || st.ranAt != st.o.Address
-	st.ranAt = st.o.Address
+	st.saver.setAddress(st.o.Address)
 	mayLead := r.Suspect == "" && r.Identity.Broker <= 0 // a store of controller mode is refused
 	if !st.leadsUnelected() || !mayLead || len(st.peers.list)+len(st.o.NamesrvAddr) == 0 {
 		return st.start(r)
@@ -121,7 +117,7 @@ func (st *starter) startEvidence() *recovery.Evidence {
 		return e
 	}
 	e.Stage = recovery.BeforeLeading
-	e.Start = recovery.Start{Searching: len(st.peers.asking) > 0 || st.missesSlaves(), Shown: st.shown, Room: c.room, Extended: c.extended}
+	e.Start = recovery.Start{Searching: len(st.peers.asking) > 0 || st.missesSlaves(), Shown: st.saver.shown(), Room: c.room, Extended: c.extended}
 	for _, addr := range st.peers.addresses() {
 		p := recovery.Peer{Addr: addr}
 		if d, heard := c.described[addr]; heard {
@@ -170,8 +166,8 @@ func (st *starter) settle() {
 		c.since = max(now, 1)
 	}
 	e := st.startEvidence()
-	if furthest := e.Furthest(); furthest != st.shown {
-		st.shown, st.saver.unsaved = furthest, true
+	if furthest := e.Furthest(); furthest != st.saver.shown() {
+		st.saver.setShown(furthest)
 		st.saver.settle()
 	}
 	plan := recovery.Decide(e)
@@ -248,7 +244,7 @@ func (st *starter) explainStart(plan recovery.Plan) string {
 	case plan.Reason == recovery.SourceDamaged:
 		return fmt.Sprintf("%s (the slave at %s, in %s): %s", plan.Reason, plan.From.Addr, st.fileOf(max(c.End, plan.From.Log.First)), remedy)
 	case plan.Reason == recovery.ShownLogAway:
-		return fmt.Sprintf("%s (commitlog/ ends at %d, that log at %d): %s", plan.Reason, c.End, st.shown.End, remedy)
+		return fmt.Sprintf("%s (commitlog/ ends at %d, that log at %d): %s", plan.Reason, c.End, st.saver.shown().End, remedy)
 	case remedy == "":
 		return "asking the slaves whether their log is longer"
 	}
@@ -344,8 +340,7 @@ func (st *starter) start(r storage.Recovered) error {
 		return err
 	}
 	st.check = nil
-	st.saver.unsaved = st.saver.unsaved || st.shown != recovery.Position{}
-	st.shown = recovery.Position{}
+	st.saver.setShown(recovery.Position{})
 	for _, e := range r.Passed {
 		st.holes.note(&storage.DamageError{File: st.fileOf(e.Log), Offset: int64(e.Log) % st.o.MappedFileSizeCommitLog, Log: e.Log,
 			Reason: "a message of " + e.Topic + " cannot be read", Remedy: "it is copied from a replica as soon as one has it"})
