@@ -35,7 +35,9 @@ type comparison struct {
 	*replica
 	history *history
 	peers   *peers
-	holes   *holes
+
+	// generation is that of the log to which the ranges belong.
+	generation uint32
 
 	ranges  []digested
 	busy    bool
@@ -46,9 +48,9 @@ type comparison struct {
 
 func (c *comparison) scrubbed(r *storage.Result) {
 	to := ha.LogOffset(r.Offset)
-	c.holes.followLog()
+	c.followLog()
 	hasRecords := r.Op.Off < to && r.Digest != 0 // padding behind damage may be another segment's
-	if c.role.Following() && r.Op.Gen == c.holes.generation && hasRecords && len(c.ranges) < maxRanges {
+	if c.role.Following() && r.Op.Gen == c.generation && hasRecords && len(c.ranges) < maxRanges {
 		c.ranges = append(c.ranges, digested{r.Op.Off, to, r.Digest})
 	}
 }
@@ -69,7 +71,7 @@ func (c *comparison) settle() {
 	if c.env.Now.Mono < c.deadline() {
 		return
 	}
-	addr, generation := c.peers.master, c.holes.generation
+	addr, generation := c.peers.master, c.generation
 	if addr == "" {
 		addr = c.peers.list[c.tries%len(c.peers.list)].addr
 	}
@@ -178,5 +180,9 @@ func (c *comparison) forked(at ha.LogOffset, evidence string) {
 	})
 }
 
-// forget drops the digests of a log that was cut.
-func (c *comparison) forget() { c.ranges = nil }
+// followLog drops the digests of a log that was cut. One that began inside a new record would pass for a fork.
+func (c *comparison) followLog() {
+	if gen := c.log.Generation(); gen != c.generation {
+		c.generation, c.ranges = gen, nil
+	}
+}

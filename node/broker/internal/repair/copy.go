@@ -152,7 +152,6 @@ func (st *starter) diskInTurn(ops []storage.Op, done func(*storage.Result)) {
 func (st *starter) recoverExtended() {
 	st.phase.Advance(phase.Draining)
 	if st.phase.Step() == phase.Draining && !st.check.busy && len(st.ops) == 0 {
-		st.phase.Advance(phase.Closed)
-		st.disk(storage.Op{Lane: storage.LaneMeta, Kind: storage.OpReopen, Name: string(storage.ReopenExtended)}, st.onReopened)
+		st.reopen(storage.ReopenExtended)
 	}
 }

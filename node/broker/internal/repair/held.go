@@ -63,6 +63,7 @@ func (hr *heldReads) inspect(r *storage.Result, w *heldRead) (held bool) {
 		hr.env.Emit(event.Event{Kind: event.DamageRepaired, Broker: hr.store.BrokerID(), Count: int64(n), Text: "tag hashes in the queues of " + r.Op.Pull.Topic})
 	}
 	if r.Op.Kind == storage.OpScrub && r.Err == nil {
+		hr.holes.followLog()
 		hr.comparison.scrubbed(r)
 	}
 	hr.removals.noteRemoved(r.Err)

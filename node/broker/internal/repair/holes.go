@@ -46,9 +46,6 @@ type holes struct {
 	history *history
 	peers   *peers
 
-	// onCut is called when a truncation of the log is noticed.
-	onCut func()
-
 	list    []*hole
 	nextAsk node.Time
 	// generation is that of the log to which the holes belong.
@@ -332,7 +329,6 @@ func (hs *holes) followLog() {
 	}
 	if gen := hs.log.Generation(); gen != hs.generation {
 		hs.generation = gen
-		hs.onCut()
 		hs.drop(func(h *hole) bool { return h.at >= hs.store.CutAt() })
 	}
 	if len(hs.list) > 0 {

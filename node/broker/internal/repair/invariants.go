@@ -15,6 +15,7 @@ func (s *Service) Check() {
 	invariant.That(len(s.ops) <= open, "%d disk operations are awaited, and %d were issued", len(s.ops), open)
 	invariant.That(s.atHole() == (s.recoverer.stopped != nil), "the recoverer is out of step with state %d", s.phase.State())
 	invariant.That(s.phase.Checking() == (s.starter.check != nil), "the starter is out of step with state %d", s.phase.State())
+	invariant.That(!s.peers.grown, "the holes have not learnt of a new peer")
 	for _, h := range s.holes.list {
 		invariant.That(!h.closed && s.holes.at(h.at) == h, "the hole at %d is closed, or listed twice", h.at)
 		invariant.That(len(h.asking) == 0 || len(s.calls.open)+len(s.ops) > 0, "the hole at %d awaits %v, and nothing is under way", h.at, h.asking)

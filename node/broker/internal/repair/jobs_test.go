@@ -66,10 +66,13 @@ func TestFollowersPollNeedsItsMaster(t *testing.T) {
 
 func TestPeersAreBoundedAndValid(t *testing.T) {
 	met := 0
-	ps := peers{replica: &checking().replica, saver: new(saver), onNew: func() { met++ }}
+	ps := &checking().peers
 	for i := range 2 * maxPeers {
 		ps.meet(fmt.Sprintf("b%d:1", i))
 		ps.meet("no address")
+		if ps.takeGrown() {
+			met++
+		}
 	}
 	if len(ps.list) != maxPeers || met != 2*maxPeers || ps.saver.saved() {
 		t.Errorf("%d were met, and %v are kept", met, ps.addresses())

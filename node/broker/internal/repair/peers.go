@@ -41,11 +41,9 @@ type peers struct {
 	*replica
 	saver *saver
 
-	// onNew is called for each address that was not known.
-	onNew func()
-
 	list   []*peer
 	master string // as last heard; "" when not known
+	grown  bool   // see takeGrown
 
 	epoch  ha.MasterEpoch // of the role for which the lookups were begun
 	next   node.Time      // of the next lookup
@@ -74,10 +72,17 @@ func (ps *peers) meet(addr string) *peer {
 		}
 		i, ps.list = len(ps.list), append(ps.list, &peer{addr: addr})
 		ps.saver.setPeers(ps.addresses())
-		ps.onNew()
+		ps.grown = true
 	}
 	ps.list[i].seen = ps.env.Now.Mono
 	return ps.list[i]
+}
+
+// takeGrown reports whether meet has added an address since the last call.
+func (ps *peers) takeGrown() bool {
+	grown := ps.grown
+	ps.grown = false
+	return grown
 }
 
 func (ps *peers) forget(addr string) {

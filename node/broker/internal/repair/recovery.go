@@ -142,15 +142,7 @@ func (rc *recoverer) settle() {
 		return
 	}
 	r.reopen = r.reopenFor(plan.Action)
-	rc.phase.Advance(phase.Closed)
-	rc.disk(storage.Op{Lane: storage.LaneMeta, Kind: storage.OpReopen, Name: string(r.reopen)}, func(res *storage.Result) {
-		if res.Err == nil && plan.Action == recovery.Expire {
-			rc.env.Emit(event.Event{Kind: event.Expired, Off: res.Recovered.Min, Text: "with a damaged record that other replicas have expired"})
-		} else if res.Err == nil && plan.Action == recovery.Drop {
-			rc.env.Emit(event.Event{Kind: event.Expired, Off: r.Min + ha.LogOffset(rc.o.MappedFileSizeCommitLog), Text: r.Hole.Damage.File + " is missing, and is not fetched again"})
-		}
-		rc.reopened(res)
-	})
+	rc.reopen(r.reopen)
 }
 
 // reopenFor is the store's part of an action. A plan that has turned into a wait while the disk
@@ -176,9 +168,21 @@ func (r *stoppedRecovery) reopenFor(action recovery.Action) storage.Reopen {
 // reopened takes the result of an OpReopen.
 func (rc *recoverer) reopened(res *storage.Result) {
 	if res.Err == nil {
+		rc.tellRemoved(storage.Reopen(res.Op.Name), res.Recovered)
 		res.Err = rc.recovered(*res.Recovered)
 	}
 	if res.Err != nil {
 		rc.quit(res)
+	}
+}
+
+// tellRemoved logs the segments that a recovery was told to do without.
+func (rc *recoverer) tellRemoved(how storage.Reopen, now *storage.Recovered) {
+	switch before := rc.stopped; how {
+	case storage.ReopenExpiring:
+		rc.env.Emit(event.Event{Kind: event.Expired, Off: now.Min, Text: "with a damaged record that other replicas have expired"})
+	case storage.ReopenDropping:
+		end := before.Min + ha.LogOffset(rc.o.MappedFileSizeCommitLog)
+		rc.env.Emit(event.Event{Kind: event.Expired, Off: end, Text: before.Hole.Damage.File + " is missing, and is not fetched again"})
 	}
 }

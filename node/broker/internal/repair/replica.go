@@ -52,6 +52,12 @@ func (rp *replica) disk(op storage.Op, done func(*storage.Result)) {
 	rp.ops[rp.env.Disk(&op, env.OwnerRepair)] = done
 }
 
+// reopen has the store recovered again. The Service hands the result to the recoverer.
+func (rp *replica) reopen(how storage.Reopen) {
+	rp.phase.Advance(phase.Closed)
+	rp.disk(storage.Op{Lane: storage.LaneMeta, Kind: storage.OpReopen, Name: string(how)}, func(*storage.Result) {})
+}
+
 // fileOf names the segment of a log offset.
 func (rp *replica) fileOf(at ha.LogOffset) string {
 	return fmt.Sprintf("commitlog/%020d", int64(at)-int64(at)%rp.o.MappedFileSizeCommitLog)

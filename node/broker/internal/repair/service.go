@@ -27,7 +27,8 @@ type Stats struct {
 }
 
 // Service repairs this broker's log, and serves the repairs of others. It routes facts to its jobs, and
-// settles them in order. A job uses only those that are listed before it.
+// settles them in order. A job uses only those that are listed before it. What it has for a later one, the
+// Service passes on within the same fact.
 type Service struct {
 	replica
 
@@ -55,17 +56,17 @@ func (s *Service) Connect(o *config.Options, e *env.Env, r *role.State, log *com
 	rp := &s.replica
 	s.saver = saver{replica: rp}
 	s.history = history{replica: rp, saver: &s.saver}
-	s.peers = peers{replica: rp, saver: &s.saver, onNew: s.holes.askAgain}
+	s.peers = peers{replica: rp, saver: &s.saver}
 	s.expiry = expiry{replica: rp, peers: &s.peers, saver: &s.saver}
 	log.Expiry = &s.expiry
-	s.holes = holes{replica: rp, history: &s.history, peers: &s.peers, onCut: s.comparison.forget}
-	s.comparison = comparison{replica: rp, history: &s.history, peers: &s.peers, holes: &s.holes}
+	s.holes = holes{replica: rp, history: &s.history, peers: &s.peers}
+	s.comparison = comparison{replica: rp, history: &s.history, peers: &s.peers}
 	s.removals = removals{replica: rp, expiry: &s.expiry, history: &s.history, peers: &s.peers, holes: &s.holes}
 	s.held = heldReads{replica: rp, holes: &s.holes, comparison: &s.comparison, removals: &s.removals}
 	s.gap = gapWatch{replica: rp, expiry: &s.expiry, peers: &s.peers, saver: &s.saver}
 	s.server = server{replica: rp, expiry: &s.expiry, peers: &s.peers, holes: &s.holes}
 	s.announcer = announcer{replica: rp}
-	s.starter = starter{replica: rp, expiry: &s.expiry, peers: &s.peers, holes: &s.holes, saver: &s.saver, onReopened: s.recoverer.reopened}
+	s.starter = starter{replica: rp, expiry: &s.expiry, peers: &s.peers, holes: &s.holes, saver: &s.saver}
 	s.recoverer = recoverer{replica: rp, expiry: &s.expiry, peers: &s.peers, holes: &s.holes, starter: &s.starter}
 	s.skipper = skipper{replica: rp, peers: &s.peers, holes: &s.holes, gap: &s.gap, saver: &s.saver, starter: &s.starter, recoverer: &s.recoverer}
 }
@@ -76,6 +77,7 @@ func (s *Service) Open(r storage.Recovered) error {
 	for _, addr := range r.Repair.Peers {
 		s.peers.meet(addr)
 	}
+	s.routeNewPeers()
 	s.saver.open(r.Repair, s.peers.addresses())
 	return s.recoverer.recovered(r)
 }
@@ -116,7 +118,17 @@ func (s *Service) Stop() {
 func (s *Service) SessionUp(id node.SessionID) { s.calls.up(id) }
 
 // Receive takes a frame of such a connection.
-func (s *Service) Receive(id node.SessionID, f *wire.Frame) { s.calls.receive(id, f) }
+func (s *Service) Receive(id node.SessionID, f *wire.Frame) {
+	s.calls.receive(id, f)
+	s.routeNewPeers()
+}
+
+// routeNewPeers makes every hole due if a peer has appeared. A later call could undo the pause that a recovery sets.
+func (s *Service) routeNewPeers() {
+	if s.peers.takeGrown() {
+		s.holes.askAgain()
+	}
+}
 
 // SessionDown records its end.
 func (s *Service) SessionDown(id node.SessionID) { s.calls.down(id) }
@@ -127,6 +139,9 @@ func (s *Service) DiskDone(r *storage.Result) (taken bool) {
 		done := s.ops[r.Op.ID]
 		delete(s.ops, r.Op.ID)
 		done(r)
+		if r.Op.Kind == storage.OpReopen { // the next frame of this batch must meet the new phase
+			s.recoverer.reopened(r)
+		}
 		return true
 	}
 	if r.Op.Kind == storage.OpUsage && !s.Halted() {
@@ -144,6 +159,7 @@ func (s *Service) Settle() {
 	}
 	s.calls.expire()
 	s.holes.followLog()
+	s.comparison.followLog()
 	s.announcer.settle()
 	s.expiry.settle()
 	if s.usable() {
@@ -239,7 +255,10 @@ func (s *Service) Gap() string { return s.gap.explain() }
 func (s *Service) Fork(at ha.LogOffset, evidence string) { s.comparison.forked(at, evidence) }
 
 // ServeRead answers wire.ReqReadLog.
-func (s *Service) ServeRead(_ node.Now, id node.SessionID, f *wire.Frame) { s.server.serve(id, f) }
+func (s *Service) ServeRead(_ node.Now, id node.SessionID, f *wire.Frame) {
+	s.server.serve(id, f)
+	s.routeNewPeers()
+}
 
 // ServeSkip answers wire.ReqSkipDamaged.
 func (s *Service) ServeSkip(_ node.Now, id node.SessionID, f *wire.Frame) { s.skipper.serve(id, f) }

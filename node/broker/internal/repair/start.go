@@ -73,9 +73,6 @@ type starter struct {
 	holes  *holes
 	saver  *saver
 
-	// onReopened takes the result of the recovery that follows a copy.
-	onReopened func(*storage.Result)
-
 	// check is nil unless the phase is Moved or BeforeLeading. Each check is a new value, so an answer to
 	// an earlier one changes nothing.
 	check *startCheck
