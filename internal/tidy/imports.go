@@ -25,6 +25,7 @@ var importRules = []rule{
 	{"node/wire/compression", nil, []string{"github.com/klauspost/compress", "github.com/pierrec/lz4"}},
 	{"node/wire", []string{"node/wire"}, nil},
 	{"node/broker/internal/dledger", []string{"node/.", "node/internal", "node/wire", "node/broker/internal", "storage"}, []string{"go.etcd.io/raft"}},
+	{"node/broker/internal/expiry", []string{"node/.", "node/wire", "node/broker/internal/config", "node/broker/internal/recovery", "storage/."}, nil},
 	{"node/proxy", []string{"node/.", "node/internal/relay", "node/internal/unseen", "node/proxy/internal", "node/wire", "storage"}, messagingTypes},
 	{"node/broker", []string{"node/.", "node/internal/relay", "node/internal/suspicion", "node/internal/syncset", "node/internal/unseen", "node/wire", "node/broker/internal", "storage"}, nil},
 	{"node/controller", []string{"node/.", "node/internal", "node/wire", "node/controller/internal", "storage"}, []string{"go.etcd.io/raft", "google.golang.org/protobuf"}},

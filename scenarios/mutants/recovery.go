@@ -109,7 +109,7 @@ var _ = add(
 	Mutant{
 		Name: "lagging-peer-answers-for-the-master", Rule: "R14",
 		Why:  "A follower whose stream has stalled deletes by a fileReservedTime that was raised since.",
-		File: "node/broker/internal/repair/expiry.go",
+		File: "node/broker/internal/expiry/poll.go",
 		Old:  "masterSilent := follows &&", New: "masterSilent := false &&",
 		Drills: []string{"R"}, Seeds: 1000, Plan: "follower-misses-a-raised-retention",
 	},

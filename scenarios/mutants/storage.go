@@ -80,9 +80,9 @@ var _ = add(
 	Mutant{
 		Name: "expired-early", Rule: "P19",
 		Why:    "segments are removed at a tenth of their retention time: messages that consumers may still count on are gone",
-		File:   "node/broker/internal/repair/expiry.go",
-		Old:    "file: x.o.FileReservedTime,",
-		New:    "file: x.o.FileReservedTime / 10,",
+		File:   "node/broker/internal/expiry/judge.go",
+		Old:    "file: j.o.FileReservedTime,",
+		New:    "file: j.o.FileReservedTime / 10,",
 		Drills: []string{"P-expired-prefix-bootstrap", "R"},
 	},
 )

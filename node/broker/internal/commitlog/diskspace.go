@@ -8,7 +8,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/env"
-	"lockstep/node/broker/internal/recovery"
+	"lockstep/node/broker/internal/expiry"
 	"lockstep/storage"
 	"lockstep/storage/vfs"
 )
@@ -69,18 +69,18 @@ func (st *Store) MeasureDisk() {
 
 // Pressure rates the disk against a value of diskMaxUsedSpaceRatio. Critical needs a fresh measurement,
 // so that it ends with the first deletion that makes enough room.
-func (st *Store) Pressure(ratio config.Percent) recovery.Pressure {
+func (st *Store) Pressure(ratio config.Percent) expiry.Pressure {
 	d := &st.space
 	_, cramped := st.Shortage()
 	full := cramped || st.OutOfSpace()
 	nearlyFull := d.above(ratio) && d.above(st.o.DiskSpaceCleanForciblyRatio)
 	switch {
 	case d.current && (full || nearlyFull):
-		return recovery.Critical
+		return expiry.Critical
 	case full || d.above(ratio):
-		return recovery.Short
+		return expiry.Short
 	}
-	return recovery.Relaxed
+	return expiry.Relaxed
 }
 
 // usageDone applies the watermarks. After an error the last measurement stays in force.

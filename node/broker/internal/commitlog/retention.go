@@ -9,12 +9,12 @@ import (
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker/internal/env"
-	"lockstep/node/broker/internal/recovery"
+	"lockstep/node/broker/internal/expiry"
 	"lockstep/node/broker/internal/role"
 	"lockstep/storage"
 )
 
-// retention removes whole segments older than fileReservedTime. recovery.DecideExpiry
+// retention removes whole segments older than fileReservedTime. Package expiry
 // judges the age. A segment goes only when a complete confirmed metadata checkpoint
 // begins behind it, so that recovery and a new slave need the log alone (M3), and,
 // for a bounded time, not while a slave in catch-up still needs it (P19). A disk
@@ -33,7 +33,7 @@ type retention struct {
 	first     storage.SegmentDate
 	firstRead bool
 	// dating is the search for the oldest segment's store time.
-	dating recovery.Dating
+	dating expiry.Dating
 }
 
 // settleRetention looks at the oldest segment at each interval. Its age is the
@@ -67,7 +67,7 @@ func (cl *Log) settleRetention() {
 		cl.expire("deleted regardless of age: the disk is short of space and cleanFileForciblyEnable is set")
 		return
 	}
-	t.dating = recovery.Dating{FirstMillis: t.first.Millis}
+	t.dating = expiry.Dating{FirstMillis: t.first.Millis}
 	if !t.firstRead {
 		cl.readStoreTime(cl.marks.min)
 		return

@@ -7,9 +7,6 @@
 // empty a store each need positive evidence. Silence counts only at the end of a row's stated wait.
 // docs/reference/recovery.md is generated from the table.
 //
-// DecideExpiry is the same kind of function for a segment's age. Its test enumerates groups of up to three
-// replicas, of which one has a wrong clock or setting.
-//
 // # The enumeration
 //
 // "make explore" enumerates small groups under Decide. A log has four records in up to three epochs,

@@ -27,10 +27,9 @@
 // 0.0.0.0:4294967295. Package skipplan of the store decides where they go. It is shown 512 MiB on
 // either side of the damage, or the whole log if that leaves an offset unaccounted for.
 //
-// # Expiry
+// # Structure
 //
-// Before a broker deletes a segment, it polls its peers for their clocks and settings (R14). A peer also
-// lists the segments that it saw arrive later than their store times say, which shows a master's slow clock.
-// Those dates and the last override of fileReservedTime are kept in lockstep/repair: they are one replica's
-// own observations, and recovery needs them before it can read the log.
+// Service routes facts to its jobs. They share the log, the disk and the phase of the start, which changes
+// only through the events of package phase. The saver owns lockstep/repair. Package expiry judges the age
+// of segments, and polls the peers through this package.
 package repair

@@ -8,6 +8,7 @@ import (
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/broker/internal/expiry"
 	"lockstep/node/broker/internal/recovery"
 	"lockstep/node/wire"
 	"lockstep/storage"
@@ -37,7 +38,7 @@ type gap struct {
 // gapWatch ends the gap when the plan says so.
 type gapWatch struct {
 	*replica
-	expiry *expiry
+	expiry *expiry.Judge
 	peers  *peers
 	saver  *saver
 
@@ -90,7 +91,7 @@ func (g *gapWatch) settle() {
 		g.next, g.dropping = g.env.Now.Mono.Add(gapPause), false
 		g.readGapAge()
 		g.askAboutGap()
-		g.expired = g.storedMillis != 0 && g.expiry.judge(g.end(), g.storedMillis).Expired()
+		g.expired = g.storedMillis != 0 && g.expiry.Rule(g.end(), g.storedMillis).Expired()
 		if g.expired && g.gapPinned() && g.role.Master() {
 			g.seekHolder()
 		}

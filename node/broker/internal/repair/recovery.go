@@ -7,6 +7,7 @@ import (
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/expiry"
 	"lockstep/node/broker/internal/recovery"
 	"lockstep/node/broker/internal/repair/phase"
 	"lockstep/storage"
@@ -22,7 +23,7 @@ type stoppedRecovery struct {
 	passing bool      // it has been tried with storage.ReopenPassing
 	reopen  storage.Reopen
 	// age is the ruling on the hole's segment.
-	age recovery.Ruling
+	age expiry.Ruling
 }
 
 // segment describes the hole's segment. The log's last one has no age, and nothing behind it to keep.
@@ -32,15 +33,15 @@ func (r *stoppedRecovery) segment(o *config.Options) recovery.Segment {
 }
 
 // noteAge takes a ruling on the hole's segment. A missing oldest segment is asked for only if it is wanted.
-func (r *stoppedRecovery) noteAge(age recovery.Ruling, o *config.Options) {
+func (r *stoppedRecovery) noteAge(age expiry.Ruling, o *config.Options) {
 	r.age = age
-	r.hole.postponed = r.Hole.Oldest && (age == recovery.Unpolled || !r.segment(o).Wanted())
+	r.hole.postponed = r.Hole.Oldest && (age == expiry.Unpolled || !r.segment(o).Wanted())
 }
 
 // recoverer leads a stopped recovery to an open store.
 type recoverer struct {
 	*replica
-	expiry  *expiry
+	expiry  *expiry.Judge
 	peers   *peers
 	holes   *holes
 	starter *starter
@@ -67,7 +68,7 @@ func (rc *recoverer) recovered(r storage.Recovered) error {
 	rc.phase.Wait(phase.AtHole, &r)
 	rc.holes.drop(func(h *hole) bool { return h.at != r.Hole.Damage.Log })
 	rc.stopped = &stoppedRecovery{Recovered: &r, hole: rc.holes.note(r.Hole.Damage)}
-	rc.stopped.noteAge(recovery.Young, rc.o)
+	rc.stopped.noteAge(expiry.Young, rc.o)
 	rc.noteSalvaged(r.Salvaged)
 	if before != nil {
 		rc.stopped.passing = before.reopen.Passes()
@@ -95,7 +96,7 @@ func (rc *recoverer) judgeSegment() {
 	}
 	if r.Hole.Oldest || slices.ContainsFunc(rc.peers.addresses(), beginsLater) {
 		size := ha.LogOffset(rc.o.MappedFileSizeCommitLog)
-		r.noteAge(rc.expiry.judge(r.hole.at/size*size+size, r.Hole.StoredMillis), rc.o)
+		r.noteAge(rc.expiry.Rule(r.hole.at/size*size+size, r.Hole.StoredMillis), rc.o)
 	}
 }
 

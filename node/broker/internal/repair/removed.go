@@ -10,6 +10,7 @@ import (
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
+	"lockstep/node/broker/internal/expiry"
 	"lockstep/node/broker/internal/recovery"
 	"lockstep/node/wire"
 	"lockstep/storage"
@@ -25,7 +26,7 @@ const removalPause = time.Second
 // removals fetches the segments that have gone since the start.
 type removals struct {
 	*replica
-	expiry  *expiry
+	expiry  *expiry.Judge
 	history *history
 	peers   *peers
 	holes   *holes
@@ -103,9 +104,9 @@ func (rm *removals) weighRemoved(base ha.LogOffset) {
 		}
 		stored := next.StoreMillis
 		rm.readOwn(storage.Op{Kind: storage.OpUsage}, func(disk *storage.Result) {
-			age := rm.expiry.judge(end, stored)
+			age := rm.expiry.Rule(end, stored)
 			segment := recovery.Segment{Expired: age.Expired(), Room: recovery.RoomOn(disk.Usage, rm.o)}
-			if age != recovery.Unpolled && segment.Wanted() {
+			if age != expiry.Unpolled && segment.Wanted() {
 				rm.seekRemoved(base)
 			}
 		})

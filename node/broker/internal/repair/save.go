@@ -7,6 +7,7 @@ import (
 
 	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/broker/internal/expiry"
 	"lockstep/node/broker/internal/recovery"
 	"lockstep/node/broker/internal/repair/phase"
 	"lockstep/node/broker/internal/role"
@@ -87,9 +88,9 @@ func (sv *saver) gapEndWrite(end ha.LogOffset) storage.Op {
 	return sv.write()
 }
 
-func (sv *saver) setExpiry(override, peerFile time.Duration, dates storage.SegmentDates) {
-	sv.content.OverrideMillis, sv.content.PeerFileMillis = override.Milliseconds(), peerFile.Milliseconds()
-	sv.content.Dates, sv.unsaved = dates, true
+func (sv *saver) setExpiry(m expiry.Memory) {
+	sv.content.OverrideMillis, sv.content.PeerFileMillis = m.Override.Milliseconds(), m.PeerFile.Milliseconds()
+	sv.content.Dates, sv.unsaved = m.Dates, true
 }
 
 func (sv *saver) write() storage.Op {

@@ -6,6 +6,7 @@ import (
 
 	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/broker/internal/expiry"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -16,7 +17,7 @@ const maxServing = 8
 // server answers the other brokers' reads.
 type server struct {
 	*replica
-	expiry *expiry
+	expiry *expiry.Judge
 	peers  *peers
 	holes  *holes
 
@@ -49,8 +50,8 @@ func (sv *server) serve(id node.SessionID, f *wire.Frame) {
 	case h.Bytes < 0 || h.Bytes > storage.MaxCopyBytes:
 		sv.env.Reject(id, f, wire.CodeSystemError, fmt.Sprintf("%d bytes were asked for: the limit is %d", h.Bytes, storage.MaxCopyBytes))
 	case h.Expiry:
-		sv.expiry.polled()
-		sv.env.Reply(id, f, wire.CodeSuccess, "", wire.EncodeExt(d), sv.expiry.answer())
+		sv.expireWithPeer()
+		sv.env.Reply(id, f, wire.CodeSuccess, "", wire.EncodeExt(d), sv.expiry.Answer())
 	case h.Bytes == 0 || h.Offset < d.Min || h.Offset >= d.End && !salvaged || h.Compare && d.MasterEpoch == 0:
 		sv.env.ReplyOK(id, f, d)
 	case h.Offset >= trusted && !salvaged:
@@ -78,6 +79,14 @@ func (sv *server) serve(id node.SessionID, f *wire.Frame) {
 				busy()
 			}
 		})
+	}
+}
+
+// expireWithPeer makes this broker look for expired segments when a peer does. The replicas then delete
+// together, and a raised setting leaves their logs alike.
+func (sv *server) expireWithPeer() {
+	if !sv.expiry.PolledLately() && !sv.Halted() {
+		sv.store.ExpireNow()
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/expiry"
 	"lockstep/node/broker/internal/recovery"
 	"lockstep/node/broker/internal/role"
 	"lockstep/node/wire"
@@ -35,7 +36,7 @@ type Service struct {
 	saver      saver
 	history    history
 	peers      peers
-	expiry     expiry
+	expiry     expiry.Judge
 	holes      holes
 	comparison comparison
 	removals   removals
@@ -57,7 +58,8 @@ func (s *Service) Connect(o *config.Options, e *env.Env, r *role.State, log *com
 	s.saver = saver{replica: rp}
 	s.history = history{replica: rp, saver: &s.saver}
 	s.peers = peers{replica: rp, saver: &s.saver}
-	s.expiry = expiry{replica: rp, peers: &s.peers, saver: &s.saver}
+	needs := &expiryNeeds{replica: rp, peers: &s.peers, saver: &s.saver}
+	s.expiry.Connect(o, &e.Now, needs, log, &log.Arrivals, needs)
 	log.Expiry = &s.expiry
 	s.holes = holes{replica: rp, history: &s.history, peers: &s.peers}
 	s.comparison = comparison{replica: rp, history: &s.history, peers: &s.peers}
@@ -73,7 +75,7 @@ func (s *Service) Connect(o *config.Options, e *env.Env, r *role.State, log *com
 
 // Open starts the other parts, unless recovery has stopped at a damaged record.
 func (s *Service) Open(r storage.Recovered) error {
-	s.expiry.open(r.Repair)
+	s.expiry.Open(expiryMemory(r.Repair))
 	for _, addr := range r.Repair.Peers {
 		s.peers.meet(addr)
 	}
@@ -145,7 +147,7 @@ func (s *Service) DiskDone(r *storage.Result) (taken bool) {
 		return true
 	}
 	if r.Op.Kind == storage.OpUsage && !s.Halted() {
-		s.expiry.saveDates()
+		s.expiry.SaveDates() // each measurement of the disk is an occasion
 		s.removals.listed(r)
 	}
 	return s.Halted() || s.held.inspect(r, nil)
@@ -161,7 +163,7 @@ func (s *Service) Settle() {
 	s.holes.followLog()
 	s.comparison.followLog()
 	s.announcer.settle()
-	s.expiry.settle()
+	s.expiry.Settle()
 	if s.usable() {
 		s.peers.settle()
 		s.recoverer.judgeSegment()
@@ -177,7 +179,7 @@ func (s *Service) Settle() {
 
 // Deadline is when Settle has something to do.
 func (s *Service) Deadline() node.Time {
-	d := min(s.calls.deadline(), s.expiry.deadline(), s.held.deadline(), s.recoverer.deadline(), s.starter.deadline(), s.announcer.deadline())
+	d := min(s.calls.deadline(), s.expiry.Deadline(), s.held.deadline(), s.recoverer.deadline(), s.starter.deadline(), s.announcer.deadline())
 	if s.usable() {
 		d = min(d, s.peers.deadline(), s.holes.deadline(), s.comparison.deadline(), s.gap.deadline(), s.saver.deadline())
 	}
@@ -207,7 +209,7 @@ func (s *Service) Report(r *health.Broker) {
 	if s.unstarted() == nil {
 		r.Retention = &health.Retention{
 			Clock:       health.UnixMillis(s.env.Now.Wall),
-			Reserved:    health.MillisOf(s.expiry.setting.value()),
+			Reserved:    health.MillisOf(s.expiry.Reserved()),
 			First:       s.log.Min(),
 			FirstStored: health.UnixMillis(s.log.FirstStoredMillis()),
 			Forced:      s.o.CleanFileForciblyEnable,

@@ -10,6 +10,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/ack"
 	"lockstep/node/broker/internal/config"
+	"lockstep/node/broker/internal/expiry"
 	"lockstep/node/broker/internal/recovery"
 	"lockstep/node/broker/internal/repair/phase"
 	"lockstep/node/wire"
@@ -68,7 +69,7 @@ type description struct {
 // starter checks a whole store against the peers, and then starts the other parts.
 type starter struct {
 	*replica
-	expiry *expiry
+	expiry *expiry.Judge
 	peers  *peers
 	holes  *holes
 	saver  *saver
@@ -315,7 +316,7 @@ func (st *starter) dateBeginning(c *startCheck, addr string, d *description) {
 	st.peers.read(addr, wire.ReadLogRequest{Offset: d.log.First, Bytes: 1}, func(a *answer) {
 		if a != nil {
 			first, unreadable := storage.DecodeRecord(a.records)
-			d.olderExpired = unreadable == "" && st.expiry.judge(d.log.First, first.StoreMillis).Expired()
+			d.olderExpired = unreadable == "" && st.expiry.Rule(d.log.First, first.StoreMillis).Expired()
 		}
 		c.heard(addr, d)
 	})

@@ -1,4 +1,4 @@
-package recovery
+package expiry
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lockstep/internal/health"
+	"lockstep/node/broker/internal/recovery"
 	"lockstep/storage"
 )
 
@@ -34,7 +35,7 @@ type Opinion struct {
 	// File is the value in its configuration file, and Override the one in its log, or 0.
 	File, Override time.Duration
 	// Position is the end of that log.
-	Position Position
+	Position recovery.Position
 	// Leads says that it is the master, and holds its lease.
 	Leads bool
 }
@@ -114,9 +115,9 @@ func (r Ruling) Expired() bool { return r == HeldLongEnough || r == Agreed || r 
 // WantsPoll reports whether newer opinions could change the ruling.
 func (r Ruling) WantsPoll() bool { return r != Young && !r.Expired() }
 
-// DecideExpiry says whether a segment is older than fileReservedTime (R14). One replica's wrong clock or
+// Decide says whether a segment is older than fileReservedTime (R14). One replica's wrong clock or
 // outdated setting expires nothing while another replica answers.
-func DecideExpiry(a *Aging) Ruling {
+func Decide(a *Aging) Ruling {
 	mayWait := a.Pressure == Relaxed && !a.Recovering
 	switch {
 	case mayWait && !a.looksOld():
@@ -228,28 +229,4 @@ func (a *Aging) count(limit time.Duration) (t tally) {
 		}
 	}
 	return t
-}
-
-// Dating picks the store time by which a segment is judged, from records behind it. A master's clock may
-// have been wrong for any of them.
-type Dating struct {
-	// FirstMillis is the store time of the segment's own first record, or 0.
-	FirstMillis int64
-	// Stored is the best choice so far, or zero.
-	Stored storage.SegmentDate
-}
-
-// Offer takes the store time of a later record, and reports whether the search can end.
-func (d *Dating) Offer(stored storage.SegmentDate, nowMillis int64) (done bool) {
-	tolerance := ClockTolerance.Milliseconds()
-	future := func(millis int64) bool { return millis > nowMillis+tolerance }
-	switch {
-	case stored.Millis < d.FirstMillis-tolerance && !future(d.FirstMillis):
-		return false
-	case future(stored.Millis): // it is kept, because this broker's clock may be the wrong one
-		d.Stored = cmp.Or(d.Stored, stored)
-		return false
-	}
-	d.Stored = stored
-	return true
 }

@@ -1,4 +1,4 @@
-package recovery
+package expiry
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"lockstep/node/broker/internal/recovery"
 	"lockstep/storage"
 )
 
@@ -75,7 +76,7 @@ func (w ageWorld) has(i int, f flaw) bool { return i == w.flawed && w.flaw == f 
 func (w ageWorld) lags(i int) bool        { return w.has(i, shorterOverride) || w.has(i, longerOverride) }
 
 func (w ageWorld) opinion(i int) Opinion {
-	o := Opinion{ClockMillis: nowMillis, File: 3 * day, Override: w.override, Position: Position{1, 900}, Leads: i == w.master}
+	o := Opinion{ClockMillis: nowMillis, File: 3 * day, Override: w.override, Position: recovery.Position{Epoch: 1, End: 900}, Leads: i == w.master}
 	switch {
 	case w.has(i, steppedAhead), w.has(i, startedAhead):
 		o.ClockMillis = millisAt(9 * day)
@@ -163,7 +164,7 @@ func TestOneFlawedReplicaNeitherDeletesNorFillsADisk(t *testing.T) {
 	worlds, reached := ageWorlds(), map[Ruling]bool{}
 	for _, w := range worlds {
 		a, expired := w.evidence(), w.age >= cmp.Or(w.override, 3*day)
-		ruling := DecideExpiry(a)
+		ruling := Decide(a)
 		reached[ruling] = true
 		if ruling.Expired() && !expired && !w.mayErr(a) {
 			t.Fatalf("ruling %d deletes too early: %+v", ruling, w)
@@ -177,7 +178,7 @@ func TestOneFlawedReplicaNeitherDeletesNorFillsADisk(t *testing.T) {
 		unpolled := *a
 		unpolled.Poll = nil
 		for _, doubtful := range []*Aging{&undated, a, &unpolled} {
-			ruling = DecideExpiry(doubtful)
+			ruling = Decide(doubtful)
 			reached[ruling] = true
 			if ruling.Expired() {
 				t.Fatalf("ruling %d deletes without evidence: %+v", ruling, doubtful)
@@ -209,7 +210,7 @@ func TestNoClocksOutvoteTheWitnessOfAWrite(t *testing.T) {
 	for _, w := range ageWorlds() {
 		a := w.evidence()
 		a.Stored.Millis, a.Held, a.AtMost = millisAt(-30*day), time.Minute, time.Minute
-		if ruling := DecideExpiry(a); ruling.Expired() {
+		if ruling := Decide(a); ruling.Expired() {
 			t.Fatalf("ruling %d deletes a segment of a minute ago: %+v", ruling, w)
 		}
 	}
