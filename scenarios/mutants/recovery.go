@@ -111,7 +111,7 @@ var _ = add(
 		Why:  "A follower whose stream has stalled deletes by a fileReservedTime that was raised since.",
 		File: "node/broker/internal/expiry/poll.go",
 		Old:  "masterSilent := follows &&", New: "masterSilent := false &&",
-		Drills: []string{"R"}, Seeds: 1000, Plan: "follower-misses-a-raised-retention",
+		Drills: []string{"R"}, Seeds: 1000, Plan: "follower-misses-a-raised-retention", Scope: "expiry-setting",
 	},
 	Mutant{
 		Name: "received-acks-without-a-copy", Rule: "P1",

@@ -15,8 +15,11 @@ import (
 
 // searchOf returns the package whose tests have a scope.
 func searchOf(scope string) string {
-	if strings.HasPrefix(scope, "lease-") || strings.HasPrefix(scope, "dledger-") {
+	switch {
+	case strings.HasPrefix(scope, "lease-"), strings.HasPrefix(scope, "dledger-"):
 		return "lockstep/node/broker/internal/explore"
+	case strings.HasPrefix(scope, "expiry-"):
+		return "lockstep/node/broker/internal/expiry"
 	}
 	return "lockstep/node/controller/internal/explore"
 }
@@ -31,7 +34,7 @@ func TestSearchKills(t *testing.T) {
 		}
 	}
 	for _, pkg := range slices.Sorted(maps.Keys(bySearch)) {
-		t.Run(strings.Split(pkg, "/")[2], func(t *testing.T) { killBySearch(t, pkg, bySearch[pkg]) })
+		t.Run(strings.TrimPrefix(pkg, "lockstep/node/"), func(t *testing.T) { killBySearch(t, pkg, bySearch[pkg]) })
 	}
 }
 
@@ -55,8 +58,11 @@ func killBySearch(t *testing.T, pkg string, ms []Mutant) {
 				}
 				search = buildSearch(t, root, pkg, texts)
 			}
-			c := exec.CommandContext(t.Context(), search, "-depth=3", "-test.run", "/^"+m.Scope+"$")
-			c.Env = append(os.Environ(), Switch+"="+m.Name)
+			c := exec.CommandContext(t.Context(), search, "-test.run", "/^"+m.Scope+"$")
+			if strings.HasSuffix(pkg, "/explore") {
+				c.Args = append(c.Args, "-depth=3")
+			}
+			c.Env = append(os.Environ(), "LOCKSTEP_DEPTH=3", Switch+"="+m.Name)
 			out, err := c.CombinedOutput()
 			if t.Logf("%s", out); err == nil || !strings.Contains(string(out), " 1. ") {
 				t.Errorf("the scope %s finds no violation", m.Scope)

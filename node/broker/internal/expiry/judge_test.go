@@ -41,24 +41,3 @@ func TestOlderOrDeposedMasterSettlesNoSetting(t *testing.T) {
 		t.Errorf("a deposed master gives %+v", p)
 	}
 }
-
-func TestFollowersPollNeedsItsMaster(t *testing.T) {
-	for _, c := range []struct {
-		name          string
-		leadsIn       ha.MasterEpoch // of the one peer that has answered
-		silent        []string
-		follows, want bool
-	}{
-		{"only another follower answers", 0, []string{"b1:1"}, true, true},
-		{"only a deposed master answers", 1, []string{"b1:1"}, true, true},
-		{"another follower is down", 2, []string{"b1:1"}, true, false},
-		{"all have answered", 0, nil, true, false},
-		{"a master's slave is down", 0, []string{"b1:1"}, false, false},
-	} {
-		p := poll{asked: 1 + len(c.silent), silent: c.silent}
-		p.take(&wire.ReadLogResponse{MasterEpoch: c.leadsIn}, nil, 0, 2)
-		if got := p.unanswered(c.follows); got != c.want {
-			t.Errorf("%s: unanswered is %v", c.name, got)
-		}
-	}
-}

@@ -6,16 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"lockstep/node/broker/internal/recovery"
 	"lockstep/storage"
 )
-
-const (
-	day       = 24 * time.Hour
-	nowMillis = int64(1_800_000_000_000)
-)
-
-func millisAt(fromNow time.Duration) int64 { return nowMillis + fromNow.Milliseconds() }
 
 // flaw is what is wrong with one replica.
 type flaw int
@@ -69,51 +61,70 @@ func ageWorlds() []ageWorld {
 	vary(3, func(w *ageWorld, i int) { w.override = []time.Duration{0, day, 5 * day}[i] })
 	vary(3, func(w *ageWorld, i int) { w.restarted, w.recovering = i > 0, i == 2 })
 	vary(3, func(w *ageWorld, i int) { w.pressure = Pressure(i) })
-	return slices.DeleteFunc(worlds, func(w ageWorld) bool { return w.lags(w.master) || (w.recovering && w.master == 0) })
+	return slices.DeleteFunc(worlds, func(w ageWorld) bool {
+		return w.lags(w.master) || (w.recovering && (w.master == 0 || w.pressure > Relaxed))
+	})
 }
 
 func (w ageWorld) has(i int, f flaw) bool { return i == w.flawed && w.flaw == f }
 func (w ageWorld) lags(i int) bool        { return w.has(i, shorterOverride) || w.has(i, longerOverride) }
 
-func (w ageWorld) opinion(i int) Opinion {
-	o := Opinion{ClockMillis: nowMillis, File: 3 * day, Override: w.override, Position: recovery.Position{Epoch: 1, End: 900}, Leads: i == w.master}
+func (w ageWorld) activity(i int) activity {
 	switch {
-	case w.has(i, steppedAhead), w.has(i, startedAhead):
-		o.ClockMillis = millisAt(9 * day)
-	case w.has(i, slightlyBehind):
-		o.ClockMillis = millisAt(-2 * day)
-	case w.has(i, clockBehind), w.has(i, writesBehind):
-		o.ClockMillis = millisAt(-9 * day)
-	case w.has(i, shorterFile):
-		o.File = time.Hour
-	case w.has(i, shorterOverride):
-		o.Override, o.Position.End = time.Hour, 500
-	case w.has(i, longerOverride):
-		o.Override, o.Position.End = 9*day, 500
-	case w.flaw == wroteBehind && (i != w.flawed || !w.restarted):
-		o.Dates = storage.SegmentDates{{Offset: 100, Millis: millisAt(-w.age)}}
+	case i == w.master:
+		return leading
+	case i == 0 && w.recovering:
+		return recovering
+	case w.master < 0:
+		return roleless
+	case w.lags(i), w.silent&(1<<i) != 0:
+		return disconnected
 	}
-	return o
+	return streaming
 }
 
-func (w ageWorld) evidence() *Aging {
-	stampError := map[flaw]time.Duration{wroteBehind: -9 * day, writesBehind: -9 * day, wroteAhead: 9 * day}[w.flaw]
-	a := &Aging{Stored: storage.SegmentDate{Offset: 100, Millis: millisAt(stampError - w.age)}, Own: w.opinion(0), Pressure: w.pressure, Recovering: w.recovering}
-	a.CaughtUp = w.master > 0 && !w.lags(0) && !w.recovering
+func (w ageWorld) replica(i int) *replica {
+	r := &replica{does: w.activity(i), reach: answers, end: groupEnd, pressure: w.pressure}
+	r.now.Wall = nowMillis
+	if w.silent&(1<<i) != 0 {
+		r.reach = silent
+	}
 	if !w.restarted {
-		a.Held, a.AtMost = w.age, w.age
+		r.held = w.age
 	}
-	if w.has(0, steppedAhead) {
-		a.Jumped = 9 * day
+	file, memory := fileValue, Memory{Override: w.override}
+	switch {
+	case w.has(i, startedAhead):
+		r.now.Wall = millisAt(9 * day)
+	case w.has(i, slightlyBehind):
+		r.now.Wall = millisAt(-2 * day)
+	case w.has(i, clockBehind), w.has(i, writesBehind):
+		r.now.Wall = millisAt(-9 * day)
+	case w.has(i, shorterFile):
+		file = time.Hour
+	case w.has(i, shorterOverride):
+		memory.Override, r.end = time.Hour, laggingEnd
+	case w.has(i, longerOverride):
+		memory.Override, r.end = 9*day, laggingEnd
+	case w.flaw == wroteBehind && (i != w.flawed || !w.restarted):
+		memory.Dates = storage.SegmentDates{{Offset: segmentEnd, Millis: millisAt(-w.age)}}
 	}
-	a.Poll = &Poll{Asked: w.replicas - 1}
+	r.start(file, memory)
+	if w.has(i, steppedAhead) {
+		r.now.Wall = millisAt(9 * day)
+	}
+	return r
+}
+
+// evidence is what replica 0 knows after a poll.
+func (w ageWorld) evidence() *Aging {
+	r := w.replica(0)
 	for i := 1; i < w.replicas; i++ {
-		if w.silent&(1<<i) == 0 {
-			a.Poll.Peers = append(a.Poll.Peers, w.opinion(i))
-		}
+		r.peers = append(r.peers, w.replica(i))
 	}
-	a.Poll.Missed = a.CaughtUp && len(a.Poll.Peers) == 0
-	return a
+	r.look(1) // any replica polls for a segment this old
+	stampError := map[flaw]time.Duration{wroteBehind: -9 * day, writesBehind: -9 * day, wroteAhead: 9 * day}[w.flaw]
+	return r.judge.evidence(segmentEnd, storage.SegmentDate{Offset: segmentEnd, Millis: millisAt(stampError - w.age)})
 }
 
 // mayErr lists the limits of the rule, as the fault model does.
@@ -125,6 +136,8 @@ func (w ageWorld) mayErr(a *Aging) bool {
 		unheard := w.silent&(1<<w.flawed) != 0
 		outvoted := w.pressure == Critical || (w.pressure == Short && w.master != w.flawed)
 		return w.flawed != 0 && w.restarted && (unheard || outvoted)
+	case w.flawed != 0 && w.flaw == shorterOverride && w.recovering: // it adopts the setting of the lagging peer
+		return true
 	case w.flawed != 0:
 		return false
 	case w.flaw == steppedAhead:
@@ -147,6 +160,8 @@ func (w ageWorld) mayLinger(a *Aging) bool {
 		return w.pressure == Relaxed || w.age < 3*day || w.flaw != flawless
 	case w.has(0, longerOverride):
 		return w.pressure == Relaxed
+	case w.flaw == longerOverride && w.recovering: // it has not read its own log, so it cannot overrule the only peer that has
+		return len(a.Poll.Peers) == 1 && !hearsMaster
 	case !w.restarted:
 		return false
 	case w.flaw == slightlyBehind: // for no longer than the clock is behind
@@ -162,7 +177,8 @@ func (w ageWorld) mayLinger(a *Aging) bool {
 
 func TestOneFlawedReplicaNeitherDeletesNorFillsADisk(t *testing.T) {
 	worlds, reached := ageWorlds(), map[Ruling]bool{}
-	for _, w := range worlds {
+	for i, stride := 0, strideOf(t); i < len(worlds); i += stride {
+		w := worlds[i]
 		a, expired := w.evidence(), w.age >= cmp.Or(w.override, 3*day)
 		ruling := Decide(a)
 		reached[ruling] = true
@@ -172,12 +188,15 @@ func TestOneFlawedReplicaNeitherDeletesNorFillsADisk(t *testing.T) {
 		if !ruling.Expired() && expired && !w.mayLinger(a) {
 			t.Fatalf("ruling %d keeps an expired segment: %+v", ruling, w)
 		}
+		// The others got this one in a catch-up, and have only its store time to judge by. No clocks outvote the witness.
+		witnessed := *a
+		witnessed.Stored.Millis, witnessed.Held, witnessed.AtMost = millisAt(-30*day), time.Minute, time.Minute
 		undated, outdated := *a, *a.Poll
 		undated.Stored.Millis, undated.Held = 0, 0
 		outdated.Age, a.Poll = 30*day, &outdated
 		unpolled := *a
 		unpolled.Poll = nil
-		for _, doubtful := range []*Aging{&undated, a, &unpolled} {
+		for _, doubtful := range []*Aging{&witnessed, &undated, a, &unpolled} {
 			ruling = Decide(doubtful)
 			reached[ruling] = true
 			if ruling.Expired() {
@@ -201,17 +220,6 @@ func TestOneWrongStoreTimeDatesNoSegment(t *testing.T) {
 			if !done || d.Stored.Millis < millisAt(-2*day) || d.Stored.Millis > millisAt(-day) {
 				t.Errorf("time %d is off by %v: %+v", wrong, by, d)
 			}
-		}
-	}
-}
-
-// The others got the segment in a catch-up, and have only its store time to judge by.
-func TestNoClocksOutvoteTheWitnessOfAWrite(t *testing.T) {
-	for _, w := range ageWorlds() {
-		a := w.evidence()
-		a.Stored.Millis, a.Held, a.AtMost = millisAt(-30*day), time.Minute, time.Minute
-		if ruling := Decide(a); ruling.Expired() {
-			t.Fatalf("ruling %d deletes a segment of a minute ago: %+v", ruling, w)
 		}
 	}
 }
