@@ -136,8 +136,6 @@ func (w ageWorld) mayErr(a *Aging) bool {
 		unheard := w.silent&(1<<w.flawed) != 0
 		outvoted := w.pressure == Critical || (w.pressure == Short && w.master != w.flawed)
 		return w.flawed != 0 && w.restarted && (unheard || outvoted)
-	case w.flawed != 0 && w.flaw == shorterOverride && w.recovering: // it adopts the setting of the lagging peer
-		return true
 	case w.flawed != 0:
 		return false
 	case w.flaw == steppedAhead:

@@ -140,7 +140,9 @@ func (j *Judge) follow() {
 func (j *Judge) opinion() Opinion {
 	j.follow()
 	o := Opinion{ClockMillis: j.now.Wall, Dates: j.dates(), File: j.setting.file, Override: j.setting.override}
-	if !j.replica.Recovering() {
+	if j.replica.Recovering() {
+		o.Unread = j.replica.Position()
+	} else {
 		o.Position, o.Leads = j.replica.Position(), j.replica.Leads()
 	}
 	return o

@@ -41,3 +41,12 @@ func TestOlderOrDeposedMasterSettlesNoSetting(t *testing.T) {
 		t.Errorf("a deposed master gives %+v", p)
 	}
 }
+
+// A replica that the group has left behind can have the longest log.
+func TestMasterOverrulesARecoveringReplica(t *testing.T) {
+	master := settingWorld{own: member{does: leading}, change: change{to: day}}.group()
+	master.peers = []*replica{(&replica{does: recovering, reach: answers, end: 2 * groupEnd, now: master.now}).start(fileValue, Memory{Override: 5 * day})}
+	if ruling := master.look(millisAt(-2 * day)); !ruling.Expired() {
+		t.Errorf("ruling %d keeps an expired segment", ruling)
+	}
+}

@@ -99,8 +99,12 @@ func (p *poll) take(a *wire.ReadLogResponse, opinion []byte, now node.Time, high
 		Override:    milliseconds(max(said.OverrideMillis, 0)),
 		Leads:       said.Leads && master,
 	}
-	if !said.Recovering && a.Min < a.End {
-		o.Position = recovery.Position{Epoch: a.Epoch, End: a.End}
+	switch end := (recovery.Position{Epoch: a.Epoch, End: a.End}); {
+	case a.Min >= a.End: // an empty log has no position
+	case said.Recovering:
+		o.Unread = end
+	default:
+		o.Position = end
 	}
 	p.opinions = append(p.opinions, o)
 }

@@ -34,8 +34,9 @@ type Opinion struct {
 	Dates storage.SegmentDates
 	// File is the value in its configuration file, and Override the one in its log, or 0.
 	File, Override time.Duration
-	// Position is the end of that log.
-	Position recovery.Position
+	// Position is the end of that log. A recovering replica has not read its log, and states the override that it
+	// last saved. Its Position is zero, and Unread is the end.
+	Position, Unread recovery.Position
 	// Leads says that it is the master, and holds its lease.
 	Leads bool
 }
@@ -184,11 +185,23 @@ func (a *Aging) newest() Opinion {
 	return newest
 }
 
-// settingKnown reports whether the furthest log has the group's present override.
-func (a *Aging) settingKnown() bool {
-	masterAnswered := slices.ContainsFunc(a.Poll.Peers, func(p Opinion) bool { return p.Leads })
-	return a.Own.Leads || a.CaughtUp || masterAnswered || a.Poll.complete()
+// furthestUnread is the opinion of the recovering replica with the furthest log, if there is one.
+func (a *Aging) furthestUnread() Opinion {
+	furthest := a.Own
+	for _, p := range a.Poll.Peers {
+		if p.Unread.Compare(furthest.Unread) > 0 {
+			furthest = p
+		}
+	}
+	return furthest
 }
+
+func (a *Aging) hearsMaster() bool {
+	return a.Own.Leads || slices.ContainsFunc(a.Poll.Peers, func(p Opinion) bool { return p.Leads })
+}
+
+// settingKnown reports whether the furthest log has the group's present override.
+func (a *Aging) settingKnown() bool { return a.hearsMaster() || a.CaughtUp || a.Poll.complete() }
 
 // reserved is the effective fileReservedTime. Of files that differ the longest counts, while there is room.
 func (a *Aging) reserved() time.Duration {
@@ -199,10 +212,18 @@ func (a *Aging) reserved() time.Duration {
 			file = max(file, p.File)
 		}
 	}
+	newest, unread := a.newest(), a.furthestUnread()
+	reserved := cmp.Or(newest.Override, file)
 	if !a.settingKnown() {
-		return max(a.newest().Override, file)
+		reserved = max(reserved, file)
 	}
-	return cmp.Or(a.newest().Override, file)
+	// A recovering replica may know of a change that all others lack. What it has saved may be outdated too,
+	// so it only lengthens the time.
+	mayKnowMore := unread.Unread.Compare(newest.Position) > 0 && !a.hearsMaster()
+	if mayKnowMore && a.Pressure < Critical {
+		reserved = max(reserved, cmp.Or(unread.Override, file))
+	}
+	return reserved
 }
 
 // tally counts the clocks by which a segment is old and young.

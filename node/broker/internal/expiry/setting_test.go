@@ -93,7 +93,7 @@ func (w settingWorld) mayErr(waited time.Duration) bool {
 	case w.hearsRunning():
 		return false
 	case w.has(func(m member) bool { return !m.lags && m.reach == answers }): // only recovering replicas state the change
-		return true
+		return w.pressure == Critical
 	case w.cannotWait():
 		return true
 	case w.prelude != uneventful: // the wait is used up

@@ -1,0 +1,14 @@
+package mutants
+
+const expiryPart = "node/broker/internal/expiry/"
+
+// Bugs that delete by an outdated fileReservedTime. They need several faults at once, so the enumeration finds them.
+var _ = add(
+	Mutant{
+		Name: "recovering-replica-has-no-setting", Rule: "R14",
+		Why:  "A lagging replica deletes by its old setting while the replicas that know the new one recover, and they follow it.",
+		File: expiryPart + "rule.go",
+		Old:  "if mayKnowMore && ", New: "if mayKnowMore && false && ",
+		Drills: []string{"R"}, Survivor: true, Scope: "expiry-setting",
+	},
+)
