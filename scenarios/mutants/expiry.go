@@ -11,4 +11,11 @@ var _ = add(
 		Old:  "if mayKnowMore && ", New: "if mayKnowMore && false && ",
 		Drills: []string{"R"}, Survivor: true, Scope: "expiry-setting",
 	},
+	Mutant{
+		Name: "wait-for-the-master-used-up", Rule: "R14",
+		Why:  "A follower that missed one poll days ago does not wait for its master's answer.",
+		File: expiryPart + "poll.go",
+		Old:  "if j.last != nil && now > ", New: "if false && now > ",
+		Drills: []string{"R"}, Survivor: true, Scope: "expiry-setting",
+	},
 )

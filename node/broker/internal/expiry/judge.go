@@ -38,6 +38,7 @@ type Judge struct {
 	// running is the poll under way and last the newest finished one. Either may be nil.
 	running, last *poll
 	// missedSince is when the polls began to go unanswered although a replica is connected, or 0.
+	// It holds for one unbroken series of polls.
 	missedSince node.Time
 }
 

@@ -49,6 +49,9 @@ func (p *poll) outcome(now node.Time) *Poll {
 
 func (j *Judge) beginPoll() {
 	now, addrs := j.now.Mono, j.peers.Addresses()
+	if j.last != nil && now > j.last.until.Add(j.o.CleanResourceInterval+pollLifetime) {
+		j.missedSince = 0 // a look has needed no poll, so that wait has ended
+	}
 	p := &poll{began: now, until: now.Add(pollWait), asked: len(addrs), open: len(addrs), silent: slices.Clone(addrs)}
 	j.running = p
 	for _, addr := range addrs {

@@ -96,8 +96,6 @@ func (w settingWorld) mayErr(waited time.Duration) bool {
 		return w.pressure == Critical
 	case w.cannotWait():
 		return true
-	case w.prelude != uneventful: // the wait is used up
-		return true
 	case w.own.does == streaming && !w.has(func(m member) bool { return m.reach == silent }): // the master was not asked, or refuses
 		return true
 	case w.own.does == roleless, w.own.does == disconnected:
