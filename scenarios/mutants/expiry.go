@@ -18,4 +18,11 @@ var _ = add(
 		Old:  "if j.last != nil && now > ", New: "if false && now > ",
 		Drills: []string{"R"}, Survivor: true, Scope: "expiry-setting",
 	},
+	Mutant{
+		Name: "unasked-master-counts-as-heard", Rule: "R14",
+		Why:  "A stalled follower deletes by an old setting if its master refuses the poll, or was not asked.",
+		File: expiryPart + "poll.go",
+		Old:  "return !p.masterHeard", New: "return !p.masterHeard && (len(p.silent) > 0 || p.asked == 0)",
+		Drills: []string{"R"}, Survivor: true, Scope: "expiry-setting",
+	},
 )

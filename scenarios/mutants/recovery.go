@@ -110,7 +110,7 @@ var _ = add(
 		Name: "lagging-peer-answers-for-the-master", Rule: "R14",
 		Why:  "A follower whose stream has stalled deletes by a fileReservedTime that was raised since.",
 		File: "node/broker/internal/expiry/poll.go",
-		Old:  "masterSilent := follows &&", New: "masterSilent := false &&",
+		Old:  "if follows {", New: "if follows && false {",
 		Drills: []string{"R"}, Seeds: 1000, Plan: "follower-misses-a-raised-retention", Scope: "expiry-setting",
 	},
 	Mutant{

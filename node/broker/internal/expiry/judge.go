@@ -37,7 +37,7 @@ type Judge struct {
 
 	// running is the poll under way and last the newest finished one. Either may be nil.
 	running, last *poll
-	// missedSince is when the polls began to go unanswered although a replica is connected, or 0.
+	// missedSince is when the polls began to go unanswered although an answer is expected, or 0.
 	// It holds for one unbroken series of polls.
 	missedSince node.Time
 }

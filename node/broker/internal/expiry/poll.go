@@ -129,14 +129,25 @@ func (j *Judge) endPoll() {
 // unanswered reports a poll that lacks the answer which matters. For a follower that is its master's: it
 // cannot tell that its stream has stalled, and another follower may lack the same change of the setting.
 func (p *poll) unanswered(follows bool) bool {
-	masterSilent := follows && len(p.silent) > 0 && !p.masterHeard
-	return masterSilent || len(p.silent) == p.asked
+	if follows {
+		return !p.masterHeard
+	}
+	return len(p.silent) == p.asked
 }
 
-// missed reports that the last poll is unanswered although a replica is connected, which it may not have been then.
+// expectsAnswer reports a sign that the replica whose answer matters runs: it is connected. A follower that
+// hears all the peers that it knows needs no such sign, because it may lack its master's address.
+func (j *Judge) expectsAnswer() bool {
+	if j.replica.Recovering() {
+		return false
+	}
+	hearsAllKnown := j.last.asked > 0 && len(j.last.opinions) == j.last.asked
+	return j.CaughtUp() || j.replica.HasFollower() || (j.replica.Following() && hearsAllKnown)
+}
+
+// missed reports that the last poll is unanswered although an answer is expected, which it may not have been then.
 func (j *Judge) missed() bool {
-	connected := !j.replica.Recovering() && (j.CaughtUp() || j.replica.HasFollower())
-	if !connected || !j.last.unanswered(j.replica.Following()) {
+	if !j.expectsAnswer() || !j.last.unanswered(j.replica.Following()) {
 		j.missedSince = 0
 		return false
 	}

@@ -49,7 +49,7 @@ type Poll struct {
 	Peers []Opinion
 	// Asked counts the peers whose address is known.
 	Asked int
-	// Missed says that no answer came, or none from this follower's master, although that replica is connected.
+	// Missed says that no answer came, or none from this follower's master, although one is expected.
 	// That ends after retentionWaitMillis.
 	Missed bool
 	// EarlierFile is a longer value that a peer has stated within retentionWaitMillis, or 0.
@@ -90,7 +90,7 @@ const (
 	Unpolled
 	// SettingUnknown is for a replica whose override may have been changed in a part of the log that it lacks.
 	SettingUnknown
-	// PollMissed waits for a replica that is known to run.
+	// PollMissed waits for a replica that should answer.
 	PollMissed
 	// HeldLongEnough has expired whatever any wall clock says.
 	HeldLongEnough

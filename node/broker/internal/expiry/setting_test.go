@@ -96,9 +96,7 @@ func (w settingWorld) mayErr(waited time.Duration) bool {
 		return w.pressure == Critical
 	case w.cannotWait():
 		return true
-	case w.own.does == streaming && !w.has(func(m member) bool { return m.reach == silent }): // the master was not asked, or refuses
-		return true
-	case w.own.does == roleless, w.own.does == disconnected:
+	case w.own.does == roleless:
 		return unaware
 	}
 	return waited >= retentionWait && (w.own.does == streaming || unaware)
