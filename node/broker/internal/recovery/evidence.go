@@ -76,7 +76,7 @@ type Repair struct {
 
 // Segment is what is known of the segment that is missing, or that has the hole.
 type Segment struct {
-	// Expired says that DecideExpiry lets it go.
+	// Expired says that package expiry lets it go.
 	Expired bool
 	// Pinned says that it may hold a timer or half message that is still pending.
 	Pinned bool
