@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"lockstep/internal/daemonconf"
 	"lockstep/internal/properties"
 	"lockstep/internal/rocketmq"
 	"lockstep/scenarios"
@@ -271,8 +272,8 @@ func TestFileForControllerMode(t *testing.T) {
 // Every key that RocketMQ's tables spell and ours take is the same property.
 func TestKeyTables(t *testing.T) {
 	for _, kind := range []string{"broker", "controller", "namesrv"} {
-		c := conf{kind: kind}
-		java := c.java()
+		c := newConf(kind, nil)
+		java := c.Java()
 		if len(java) < 80 {
 			t.Fatalf("%s: %d keys", kind, len(java))
 		}
@@ -301,7 +302,7 @@ func TestKeysOfOtherDaemons(t *testing.T) {
 	}
 	loaders := map[string]loader{"broker": loadBroker, "controller": loadController, "namesrv": loadNamesrv}
 	for of, load := range loaders {
-		_, lines, _ := load(&conf{kind: of, file: &properties.File{}}, &confFlags{}) // the defaults, which lack something
+		_, lines, _ := load(newConf(of, &properties.File{}), &confFlags{}) // the defaults, which lack something
 		keys := slices.Concat(byHand[of], rocketmq.Keys(of))
 		for _, line := range lines {
 			key, _, _ := strings.Cut(line, "=")
@@ -312,7 +313,7 @@ func TestKeysOfOtherDaemons(t *testing.T) {
 			for _, key := range keys {
 				file.Set(key, "1")
 			}
-			_, _, err := read(&conf{kind: kind, file: file}, &confFlags{})
+			_, _, err := read(newConf(kind, file), &confFlags{})
 			if err == nil || strings.Contains(err.Error(), "unknown key") {
 				t.Errorf("a %s with what configures a %s: %v", kind, of, err)
 			}
@@ -343,10 +344,11 @@ func TestShortTimersAreValid(t *testing.T) {
 }
 
 func TestUnknownKeyOfEveryDaemonIsNear(t *testing.T) {
-	c := conf{kind: "broker", known: properties.Keys(&process{})}
-	java := c.java()
+	c := newConf("broker", nil)
+	c.Known = properties.Keys(&daemonconf.Process{})
+	java := c.Java()
 	for key, want := range map[string]string{"listenport": "listenPort", "brokerNmae": "brokerName", "flushDiskTyp": "flushDiskType", "x": ""} {
-		got := c.near(key, java)
+		got := c.Near(key, java)
 		if want == "" && got != "" || want != "" && got != " (did you mean "+want+"?)" {
 			t.Errorf("%s: %q, want %s", key, got, want)
 		}

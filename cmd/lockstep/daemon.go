@@ -10,13 +10,13 @@ import (
 	"os"
 	"os/signal"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"lockstep/internal/daemonconf"
 	"lockstep/node"
 	"lockstep/node/host"
 	"lockstep/node/host/admin"
@@ -28,97 +28,6 @@ import (
 // inTotal bounds the frames under way, and again those that wait for the loop, so that a daemon fits in 1 GiB.
 const inTotal = 96 << 20
 
-// process are the settings that every daemon has beside its machine's options.
-type process struct {
-	// ListenPort is the remoting port.
-	ListenPort int `key:"listenPort"`
-	// BindAddress is the local address that listeners bind.
-	BindAddress string `key:"bindAddress"`
-	// AdminPort serves /livez, /readyz, /writable and /metrics: 0 is listenPort +
-	// 1000, -1 is off.
-	AdminPort int `key:"adminPort"`
-	// ServerChannelMaxIdleTimeSeconds closes a remoting session that is silent both
-	// ways.
-	ServerChannelMaxIdleTimeSeconds time.Duration `key:"serverChannelMaxIdleTimeSeconds" unit:"s"`
-	// MaxConnections bounds the connections of clients; other nodes have a reserve beyond it. 0 is
-	// 10000, or half of ulimit -n if that is less.
-	MaxConnections int `key:"maxConnections"`
-}
-
-// minConnections leaves room for a node's peers.
-const minConnections = 16
-
-func (p *process) check(c *conf) {
-	c.port("listenPort", p.ListenPort, 1)
-	c.port("adminPort", p.AdminPort, -1)
-	if p.ServerChannelMaxIdleTimeSeconds < time.Second {
-		c.problemf("serverChannelMaxIdleTimeSeconds=%v: at least 1", p.ServerChannelMaxIdleTimeSeconds)
-	}
-	if most := host.PossibleSessions(); p.MaxConnections != 0 && (p.MaxConnections < minConnections || p.MaxConnections > most) {
-		c.problemf("maxConnections=%d: write %d to %d, which is half of ulimit -n, or raise that limit", p.MaxConnections, minConnections, most)
-	}
-	if net.ParseIP(p.BindAddress) == nil {
-		c.problemf("bindAddress=%s is no IP address; 0.0.0.0 binds all", p.BindAddress)
-	}
-}
-
-// port checks a port number.
-func (c *conf) port(key string, port, least int) {
-	if port < least || port > 65535 {
-		c.problemf("%s=%d is no port: write %d to 65535", key, port, max(least, 1))
-	}
-}
-
-// adminApart refuses an admin port that is another port of this process.
-func (c *conf) adminApart(p *process, others ...ownPort) {
-	key, port := "adminPort", p.AdminPort
-	if port == 0 {
-		key, port = fmt.Sprintf("adminPort (by default listenPort + %d)", defaultAdminDistance), p.ListenPort+defaultAdminDistance
-		if p.ListenPort <= 65535 && port > 65535 {
-			c.problemf("%s would be %d, which is no port: set adminPort", key, port)
-		}
-	}
-	for _, o := range append(others, ownPort{"listenPort", p.ListenPort}) {
-		if o.port == port {
-			c.problemf("%s and %s are both %d: give each a port of its own", key, o.key, port)
-		}
-	}
-}
-
-// ownPort is a port of this process with what sets it.
-type ownPort struct {
-	key  string
-	port int
-}
-
-// orDefault is the port, or the default where it is none and a complaint says so:
-// what derives from it must not be complained about as well.
-func orDefault(port, def int) int {
-	if port < 1 || port > 65535 {
-		return def
-	}
-	return port
-}
-
-// bind is an address on the local address to bind.
-func (p *process) bind(port int) string { return join(p.BindAddress, port) }
-
-func join(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }
-
-// admin is the address of the admin port; "" when it is off.
-func (p *process) admin() string {
-	switch p.AdminPort {
-	case -1:
-		return ""
-	case 0:
-		return p.bind(p.ListenPort + defaultAdminDistance)
-	}
-	return p.bind(p.AdminPort)
-}
-
-// defaultAdminDistance is from the remoting port to the admin port.
-const defaultAdminDistance = 1000
-
 // unit is a node that a process runs.
 type unit struct {
 	name            string
@@ -128,7 +37,7 @@ type unit struct {
 	idle            time.Duration
 	optional        string // a listener that may fail to open
 	withoutOptional string // the warning if it does
-	exporter        endpoint
+	exporter        daemonconf.Endpoint
 	connections     int    // 0: the host's default
 	bindAddress     string // bound in place of an own address that is not local; "" for none
 	open            func(context.Context, *slog.Logger) (opened, error)
@@ -203,7 +112,7 @@ func daemon(l *logging, kind, short, long string, load loader) *cobra.Command {
 			if err != nil && f.superseded != nil {
 				err = fmt.Errorf("%w\n%s is the broker's file because brokerConfigPath in %s names it", err, f.path, f.proxyPath)
 			}
-			u.cautions = c.cautions
+			u.cautions = c.Cautions
 			return u, lines, err
 		})
 	}}
@@ -357,8 +266,8 @@ func (r *running) start(ctx context.Context, log *slog.Logger) error {
 	}
 	began := time.Now()
 	var err error
-	if r.exporter.addr != "" {
-		if r.metrics, err = admin.ListenRocketMQ(r.exporter.addr, r.exporter.labels, log, r.protection.adminPort()); err != nil {
+	if r.exporter.Addr != "" {
+		if r.metrics, err = admin.ListenRocketMQ(r.exporter.Addr, r.exporter.Labels, log, r.protection.adminPort()); err != nil {
 			return listenError(fmt.Errorf("%s: %w", r.name, err))
 		}
 	}
@@ -393,7 +302,7 @@ func (r *running) start(ctx context.Context, log *slog.Logger) error {
 		r.port.Attach(r.node)
 		adminAddr = r.port.Addr()
 	}
-	r.protection.warnIfExposed(log, append(r.node.Addrs(), adminAddr, r.exporter.addr))
+	r.protection.warnIfExposed(log, append(r.node.Addrs(), adminAddr, r.exporter.Addr))
 	log.Info("serving", "node", r.name, "addrs", r.node.Addrs(), "admin", adminAddr, "opened", time.Since(began).Round(time.Millisecond))
 	return nil
 }

@@ -3,6 +3,8 @@ package main
 import (
 	"slices"
 	"strconv"
+
+	"lockstep/internal/daemonconf"
 )
 
 // embedding are a name server's keys for the controller in its process.
@@ -14,28 +16,28 @@ type embedding struct {
 }
 
 // embeddedController loads the controller that a name server's file asks for, or nil.
-func (c *conf) embeddedController(namesrv *process) (*unit, []string) {
+func (c *conf) embeddedController(namesrv *daemonconf.Process) (*unit, []string) {
 	e := embedding{AdminPort: min(0, namesrv.AdminPort)}
 	switches := []string{"enableStartupController", "enableControllerInNamesrv"} // the first is a preview release's name
-	c.known = append(c.known, switches[0])
+	c.Known = append(c.Known, switches[0])
 	for _, key := range switches {
-		on, err := c.file.Switch(key)
-		c.problem(err)
+		on, err := c.File.Switch(key)
+		c.Problem(err)
 		e.Enabled = e.Enabled || on
 	}
-	if slices.ContainsFunc(switches, c.file.Has) {
-		c.embeds = "controller"
-		c.file.Set(switches[1], strconv.FormatBool(e.Enabled))
+	if slices.ContainsFunc(switches, c.File.Has) {
+		c.Embeds = "controller"
+		c.File.Set(switches[1], strconv.FormatBool(e.Enabled))
 	}
-	c.bind(&e)
+	c.Bind(&e)
 	if !e.Enabled {
-		return nil, effective(nil, &e)
+		return nil, daemonconf.Effective(nil, &e)
 	}
 	p := *namesrv
 	p.ListenPort, p.AdminPort = 0, e.AdminPort
 	u, lines := c.controller(&p)
 	if p.ListenPort == namesrv.ListenPort {
-		c.problemf("listenPort=%d is also the embedded controller's port: give the controller another in controllerDLegerPeers", p.ListenPort)
+		c.Problemf("listenPort=%d is also the embedded controller's port: give the controller another in controllerDLegerPeers", p.ListenPort)
 	}
-	return &u, append(effective(nil, &e), lines...)
+	return &u, append(daemonconf.Effective(nil, &e), lines...)
 }

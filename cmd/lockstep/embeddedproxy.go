@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"lockstep/internal/daemonconf"
 	"lockstep/internal/rocketmq"
 	"lockstep/internal/security"
 	"lockstep/node/broker"
@@ -18,7 +19,7 @@ import (
 
 // embeddedProxy loads the proxy of lockstep broker --enable-proxy. It starts after the broker and
 // stops before it. What its own file leaves open it takes from the broker, the security keys included.
-func (c *conf) embeddedProxy(f *confFlags, o *broker.Options, at *process) (*unit, error) {
+func (c *conf) embeddedProxy(f *confFlags, o *broker.Options, at *daemonconf.Process) (*unit, error) {
 	if !f.withProxy {
 		return nil, errors.New("--proxy-config needs --enable-proxy")
 	}
@@ -33,29 +34,29 @@ func (c *conf) embeddedProxy(f *confFlags, o *broker.Options, at *process) (*uni
 	if p.brokerConfig != "" && !f.hasOwnFile && f.superseded == nil {
 		return nil, fmt.Errorf("%s has brokerConfigPath, but is no regular file: name the broker's file with -bc or -c", f.proxyPath)
 	}
-	p.byDefault("namesrvAddr", strings.Join(o.NamesrvAddr, ";"))
-	p.byDefault("maxMessageSize", strconv.Itoa(max(o.MaxMessageSize, proxy.DefaultOptions().MaxMessageSize)))
-	p.byDefault("bindAddress", at.BindAddress)
+	p.ByDefault("namesrvAddr", strings.Join(o.NamesrvAddr, ";"))
+	p.ByDefault("maxMessageSize", strconv.Itoa(max(o.MaxMessageSize, proxy.DefaultOptions().MaxMessageSize)))
+	p.ByDefault("bindAddress", at.BindAddress)
 	if at.AdminPort == -1 {
-		p.byDefault("adminPort", "-1")
+		p.ByDefault("adminPort", "-1")
 	}
-	if p.file.Has("proxyGroups") {
-		p.byDefault("proxyHost", cmp.Or(c.file.Value("brokerIP1"), firstIP()))
+	if p.File.Has("proxyGroups") {
+		p.ByDefault("proxyHost", cmp.Or(c.File.Value("brokerIP1"), firstIP()))
 	}
-	ownCertificate := p.file.Has("tls.server.certPath")
-	for _, e := range c.file.Entries {
+	ownCertificate := p.File.Has("tls.server.certPath")
+	for _, e := range c.File.Entries {
 		hidesCertificate := ownCertificate && e.Key == "tls.server.mode" && strings.EqualFold(e.Value, security.Disabled.String())
 		if slices.Contains(security.Keys(), e.Key) && !hidesCertificate {
-			p.byDefault(e.Key, e.Value)
+			p.ByDefault(e.Key, e.Value)
 		}
 	}
-	if c.file.Has("tls.server.certPath") { // towards other nodes it is the broker
-		p.byDefault("tls.client.certPath", c.file.Value("tls.server.certPath"))
-		p.byDefault("tls.client.keyPath", c.file.Value("tls.server.keyPath"))
+	if c.File.Has("tls.server.certPath") { // towards other nodes it is the broker
+		p.ByDefault("tls.client.certPath", c.File.Value("tls.server.certPath"))
+		p.ByDefault("tls.client.keyPath", c.File.Value("tls.server.keyPath"))
 	}
 	u, _, err := loadProxy(p, f)
-	c.notes = slices.Concat(c.notes, p.file.Warnings, p.notes)
-	c.cautions = append(c.cautions, p.cautions...)
+	c.Notes = slices.Concat(c.Notes, p.File.Warnings, p.Notes)
+	c.Cautions = append(c.Cautions, p.Cautions...)
 	return &u, err
 }
 
@@ -92,9 +93,9 @@ func (c *conf) checkSuperseded(f *confFlags, paths storePaths) {
 	if f.superseded == nil {
 		return
 	}
-	former := defaultStoreRoot
+	former := daemonconf.DefaultStoreRoot
 	if old, err := readConf("broker", &confFlags{path: *f.superseded, set: f.set}); err == nil {
-		former = cmp.Or(old.file.Value("storePathRootDir"), former)
+		former = cmp.Or(old.File.Value("storePathRootDir"), former)
 	}
 	former, err := absolute(former)
 	if err != nil || former == paths.root || !holdsStore(former) {
@@ -102,8 +103,8 @@ func (c *conf) checkSuperseded(f *confFlags, paths storePaths) {
 	}
 	const cause = "an earlier release ignored brokerConfigPath, and has a store in "
 	if holdsStore(paths.root) || holdsSegments(filepath.Join(paths.root, commitLogDir)) {
-		c.caution(f.proxyPath, cause+former+": its messages are not served")
+		c.Caution(f.proxyPath, cause+former+": its messages are not served")
 		return
 	}
-	c.problemf("%s%s, but this file names the empty %s: move the store there, or remove it", cause, former, paths.root)
+	c.Problemf("%s%s, but this file names the empty %s: move the store there, or remove it", cause, former, paths.root)
 }

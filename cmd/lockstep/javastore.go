@@ -61,7 +61,7 @@ func ownerHint(path string) string {
 // The keys stay unused, so that they are reported as having no effect.
 func (c *conf) unreadJavaState() (on []string) {
 	for _, key := range []string{"popConsumerKVServiceEnable", "timerRocksDBEnable", "transRocksDBEnable"} {
-		if e := c.file.Entry(key); e != nil && strings.EqualFold(e.Value, "true") {
+		if e := c.File.Entry(key); e != nil && strings.EqualFold(e.Value, "true") {
 			on = append(on, "whatever "+key+" has left in RocksDB")
 		}
 	}
@@ -115,7 +115,7 @@ func (p storePaths) checkJavaPending(unread []string, abandon bool, log *slog.Lo
 // unreadJavaLogs returns the directories in which RocketMQ keeps segments, and Lockstep does not look.
 func (c *conf) unreadJavaLogs() (dirs []string) {
 	for _, key := range []string{"readOnlyCommitLogStorePaths", "storePathDLedgerCommitLog"} {
-		for _, path := range properties.List(c.file.Value(key)) {
+		for _, path := range properties.List(c.File.Value(key)) {
 			if dir, err := absolute(path); err == nil {
 				dirs = append(dirs, dir)
 			}

@@ -25,11 +25,11 @@ type kvStore struct {
 
 func (c *conf) kvStore(port int) *kvStore {
 	kv := &kvStore{}
-	c.bind(kv)
+	c.Bind(kv)
 	if kv.required = kv.KVConfigPath != ""; kv.required {
-		kv.KVConfigPath = c.directory("kvConfigPath", kv.KVConfigPath)
+		kv.KVConfigPath = c.Directory("kvConfigPath", kv.KVConfigPath)
 		if advice := temporaryPathAdvice("kvConfigPath", kv.KVConfigPath); advice != "" {
-			c.caution(c.file.Name, advice)
+			c.Caution(c.File.Name, advice)
 		}
 		return kv
 	}

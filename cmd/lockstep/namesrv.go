@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"lockstep/internal/daemonconf"
 	"lockstep/node/host"
 	"lockstep/node/namesrv"
 )
@@ -23,27 +24,27 @@ Without a file it listens on port 9876. This file also runs a controller in the 
 }
 
 func loadNamesrv(c *conf, f *confFlags) (unit, []string, error) {
-	p := process{ListenPort: 9876, BindAddress: "0.0.0.0", ServerChannelMaxIdleTimeSeconds: host.DefaultIdle}
+	p := daemonconf.Process{ListenPort: 9876, BindAddress: "0.0.0.0", ServerChannelMaxIdleTimeSeconds: host.DefaultIdle}
 	o := namesrv.DefaultOptions()
-	c.bind(&p)
-	c.bind(&o)
-	p.check(c)
-	c.adminApart(&p)
-	p.ListenPort = orDefault(p.ListenPort, 9876)
-	if !c.file.Has("listenAddr") {
-		o.ListenAddr = p.bind(p.ListenPort)
+	c.Bind(&p)
+	c.Bind(&o)
+	p.Check(c.Reader)
+	c.AdminApart(&p)
+	p.ListenPort = daemonconf.OrDefault(p.ListenPort, 9876)
+	if !c.File.Has("listenAddr") {
+		o.ListenAddr = p.Bind(p.ListenPort)
 	}
 	embedded, embeddedLines := c.embeddedController(&p)
 	kv := c.kvStore(p.ListenPort)
-	c.problem(o.Validate())
+	c.Problem(o.Validate())
 	// The host knows clients from nodes, so it applies the lower of the two limits, and the machine must take its reserve too.
 	connections, withReserve := min(cmp.Or(p.MaxConnections, min(host.DefaultMaxSessions, host.PossibleSessions())), o.MaxSessions), o
 	withReserve.MaxSessions = max(o.MaxSessions, connections+host.NodePlaces(connections))
-	u := unit{name: "namesrv " + o.ListenAddr, phase: "about to listen", ports: "listenPort sets the port", admin: p.admin(), idle: p.ServerChannelMaxIdleTimeSeconds, connections: connections,
+	u := unit{name: "namesrv " + o.ListenAddr, phase: "about to listen", ports: "listenPort sets the port", admin: p.Admin(), idle: p.ServerChannelMaxIdleTimeSeconds, connections: connections,
 		open: func(_ context.Context, log *slog.Logger) (opened, error) {
-			return kv.open(withReserve, effective(nil, &p, kv), log)
+			return kv.open(withReserve, daemonconf.Effective(nil, &p, kv), log)
 		}}
 	u.next = embedded
 	u.lookups = true
-	return c.finishUnit(u, effective(append(effective(nil, &p, kv, &o), embeddedLines...)), f)
+	return c.finishUnit(u, daemonconf.Effective(append(daemonconf.Effective(nil, &p, kv, &o), embeddedLines...)), f)
 }

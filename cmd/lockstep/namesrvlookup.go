@@ -15,13 +15,6 @@ import (
 // namesrvLookupPeriod is how often the names are looked up again. A replaced pod has a new address.
 const namesrvLookupPeriod = 10 * time.Second
 
-// namesrvLookup is the broker's key for a name that stands for several name servers.
-type namesrvLookup struct {
-	// Enabled registers with every address of each name in namesrvAddr, as a headless service needs. The
-	// names are looked up every 10 s.
-	Enabled bool `key:"fetchNameSrvAddrByDnsLookup"`
-}
-
 // namesrvNames has the last good answer for each name. One that never had any stands for itself.
 type namesrvNames map[string][]string
 

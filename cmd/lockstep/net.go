@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"strconv"
 	"time"
 )
 
@@ -59,3 +60,5 @@ func checkController(addr string) error {
 	}
 	return fmt.Errorf("controllerAddr %s is a raft address, the port between controllers: give the one for brokers, which the controllers' files name in controllerRPCAddrs", addr)
 }
+
+func join(host string, port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }

@@ -47,8 +47,8 @@ type guarded interface{ Protect(*acl.Policy) }
 
 func (p *protection) open(warn func(string)) error {
 	s := &p.settings
-	err := s.Check()
-	if err == nil && s.Mode != security.Disabled {
+	var err error
+	if s.Mode != security.Disabled {
 		p.tls, err = mtls.Load(*s)
 	}
 	if err == nil && (s.Authenticate || s.VerifyNodes || s.ACLFile != "" || p.initUser != nil) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"lockstep/internal/daemonconf"
 	"lockstep/internal/properties"
 	"lockstep/node/host"
 	"lockstep/node/host/proxyproto"
@@ -42,59 +43,59 @@ For clients on other machines, add the address of the proxy or its load balancer
 
 func loadProxy(c *conf, f *confFlags) (unit, []string, error) {
 	o := proxy.DefaultOptions()
-	c.lenient(new(proxy.SendChecks))
-	c.bind(&o)
+	c.Lenient(new(proxy.SendChecks))
+	c.Bind(&o)
 	for _, text := range o.Overreach() {
-		c.caution(c.file.Name, text)
+		c.Caution(c.File.Name, text)
 	}
-	if !c.file.Has("namesrvAddr") {
+	if !c.File.Has("namesrvAddr") {
 		o.NamesrvAddr = properties.List(os.Getenv("NAMESRV_ADDR"))
 	}
 	var front balancers
-	c.bind(&front)
+	c.Bind(&front)
 	networks, err := proxyproto.ParseNetworks(front.From)
 	if err != nil {
-		c.problemf("proxyProtocolFrom: %w", err)
+		c.Problemf("proxyProtocolFrom: %w", err)
 	}
 	if front.Required && len(front.From) == 0 {
-		c.problemf("proxyProtocolRequired=true has no effect without proxyProtocolFrom: list the load balancers there")
+		c.Problemf("proxyProtocolRequired=true has no effect without proxyProtocolFrom: list the load balancers there")
 	}
-	p := process{ListenPort: o.ListenPort, BindAddress: "0.0.0.0", ServerChannelMaxIdleTimeSeconds: host.DefaultIdle}
+	p := daemonconf.Process{ListenPort: o.ListenPort, BindAddress: "0.0.0.0", ServerChannelMaxIdleTimeSeconds: host.DefaultIdle}
 	if net.ParseIP(o.Host).IsLoopback() {
 		p.BindAddress = o.Host
 	}
-	c.bind(&p)
-	p.check(c)
-	if !c.file.Has("bindAddress") && !c.file.Has("proxyHost") {
-		c.notes = append(c.notes, "this proxy listens only on "+p.BindAddress+", unlike RocketMQ's: for clients on other machines or in other containers, "+
+	c.Bind(&p)
+	p.Check(c.Reader)
+	if !c.File.Has("bindAddress") && !c.File.Has("proxyHost") {
+		c.Notes = append(c.Notes, "this proxy listens only on "+p.BindAddress+", unlike RocketMQ's: for clients on other machines or in other containers, "+
 			"set proxyHost to the address that they dial, or bindAddress=0.0.0.0")
 	}
-	if !c.file.Has("proxyHost") {
+	if !c.File.Has("proxyHost") {
 		o.Host = p.BindAddress
 		if len(o.Groups) == 0 && net.ParseIP(o.Host).IsUnspecified() { // no route names it
 			o.Host = firstIP()
 		}
 	}
-	o.BindAddress, o.ListenPort = p.BindAddress, orDefault(p.ListenPort, o.ListenPort)
-	if len(o.Groups) == 0 && !c.file.Has("grpcServerPort") {
+	o.BindAddress, o.ListenPort = p.BindAddress, daemonconf.OrDefault(p.ListenPort, o.ListenPort)
+	if len(o.Groups) == 0 && !c.File.Has("grpcServerPort") {
 		o.GRPCPort = o.ListenPort + 1
 	}
-	c.problem(o.Validate())
+	c.Problem(o.Validate())
 	c.checkAccessControl()
 	groups, _ := o.GroupPorts() // Validate has reported the error
-	var ports []ownPort
+	var ports []daemonconf.OwnPort
 	if o.GRPCPort != 0 {
-		ports = append(ports, ownPort{"grpcServerPort", o.GRPCPort})
+		ports = append(ports, daemonconf.OwnPort{"grpcServerPort", o.GRPCPort})
 	}
 	for _, g := range groups {
-		ports = append(ports, ownPort{"the port of " + g.Group, g.Port})
+		ports = append(ports, daemonconf.OwnPort{"the port of " + g.Group, g.Port})
 	}
-	c.adminApart(&p, ports...)
+	c.AdminApart(&p, ports...)
 	if o.Hold >= clientTimeout {
-		c.notes = append(c.notes, "proxyHoldMillis is not below the 3000 ms that stock clients wait: raise their time-out, or held sends are stored after they gave up")
+		c.Notes = append(c.Notes, "proxyHoldMillis is not below the 3000 ms that stock clients wait: raise their time-out, or held sends are stored after they gave up")
 	}
 	addr := join(o.Host, o.ListenPort)
-	u := unit{messages: true, name: "proxy " + addr, phase: "about to listen", ports: proxyPortsHint(o.ListenPort), admin: p.admin(), idle: p.ServerChannelMaxIdleTimeSeconds, connections: p.MaxConnections,
+	u := unit{messages: true, name: "proxy " + addr, phase: "about to listen", ports: proxyPortsHint(o.ListenPort), admin: p.Admin(), idle: p.ServerChannelMaxIdleTimeSeconds, connections: p.MaxConnections,
 		open: func(ctx context.Context, log *slog.Logger) (opened, error) {
 			resolved, err := host.Resolve(ctx, net.DefaultResolver, addr)
 			if err == nil {
@@ -108,7 +109,7 @@ func loadProxy(c *conf, f *confFlags) (unit, []string, error) {
 			return opened{machine: m, close: func() error { runtime.KeepAlive(ballast); return nil }}, err
 		}}
 	u.lookups, u.balancers = true, proxyproto.Balancers{Networks: networks, Required: front.Required}
-	return c.finishUnit(u, effective(nil, &p, &o, &front), f)
+	return c.finishUnit(u, daemonconf.Effective(nil, &p, &o, &front), f)
 }
 
 // proxyPortsHint says what to change if a port of the proxy is busy.
@@ -131,10 +132,10 @@ type balancers struct {
 // checkAccessControl refuses an rmq-proxy.json that relies on the proxy to check its clients. Here
 // the brokers do that, so the operator or a broker in this process must confirm that they do.
 func (c *conf) checkAccessControl() {
-	on := func(key string) bool { return strings.EqualFold(c.file.Value(key), "true") }
+	on := func(key string) bool { return strings.EqualFold(c.File.Value(key), "true") }
 	for _, key := range c.demands {
 		if !on(key) && !on("aclEnable") {
-			c.problemf("this JSON file turns access control on at the proxy, but Lockstep's brokers check the clients: set %s=true on every broker "+
+			c.Problemf("this JSON file turns access control on at the proxy, but Lockstep's brokers check the clients: set %s=true on every broker "+
 				"(docs/operate/security.md), then give the proxy the same keys with --set; a proxy inside a broker takes that broker's", key)
 		}
 	}

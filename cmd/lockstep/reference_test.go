@@ -75,7 +75,7 @@ func (d daemonReference) section(t *testing.T, above string) string {
 	if err != nil || loaded.code != 0 {
 		t.Fatal(err, loaded.stderr)
 	}
-	docs, java := keyDocs(t, "*.go", "../../internal/security/settings.go", d.sources), rocketmq.Keys(d.kind)
+	docs, java := keyDocs(t, "*.go", "../../internal/daemonconf/*.go", "../../internal/security/settings.go", d.sources), rocketmq.Keys(d.kind)
 	keys := slices.Compact(slices.Sorted(slices.Values(optionKeys(d.kind))))
 	out := "\n## " + d.title + " keys\n\n| key | default | meaning |\n|---|---|---|\n"
 	for _, key := range keys {

@@ -58,18 +58,18 @@ func (f *standaloneFlags) load(log *slog.Logger, out io.Writer) (unit, []string,
 	if err != nil {
 		return unit{}, nil, err
 	}
-	c.byDefault("bindAddress", "127.0.0.1")
-	bound := c.file.Value("bindAddress")
+	c.ByDefault("bindAddress", "127.0.0.1")
+	bound := c.File.Value("bindAddress")
 	local := bound
 	if net.ParseIP(bound).IsUnspecified() {
 		local = "127.0.0.1"
 	}
 	addr := join(local, f.namesrvPort)
-	c.file.Set("namesrvAddr", addr)
-	c.byDefault("brokerIP1", local)
-	c.byDefault("brokerName", "broker-a")
-	c.byDefault("storePathRootDir", "lockstep-standalone")
-	c.byDefault("mappedFileSizeCommitLog", strconv.Itoa(64<<20)) // segments are allocated whole
+	c.File.Set("namesrvAddr", addr)
+	c.ByDefault("brokerIP1", local)
+	c.ByDefault("brokerName", "broker-a")
+	c.ByDefault("storePathRootDir", "lockstep-standalone")
+	c.ByDefault("mappedFileSizeCommitLog", strconv.Itoa(64<<20)) // segments are allocated whole
 	b, lines, err := loadBroker(c, &f.confFlags)
 	c.report(log)
 	if err != nil {
@@ -78,11 +78,11 @@ func (f *standaloneFlags) load(log *slog.Logger, out io.Writer) (unit, []string,
 	if !slices.Contains(lines, "brokerId=0") { // only classic mode has the key
 		return unit{}, nil, errors.New("standalone runs one classic master: for slaves, controllers or DLedger use lockstep broker or lockstep up")
 	}
-	n := &conf{kind: "namesrv", file: &properties.File{Name: "--namesrv-port"}}
-	n.byDefault("bindAddress", bound)
-	n.byDefault("listenPort", strconv.Itoa(f.namesrvPort))
-	n.byDefault("adminPort", "-1")
-	n.byDefault("needWaitForService", "false")
+	n := newConf("namesrv", &properties.File{Name: "--namesrv-port"})
+	n.ByDefault("bindAddress", bound)
+	n.ByDefault("listenPort", strconv.Itoa(f.namesrvPort))
+	n.ByDefault("adminPort", "-1")
+	n.ByDefault("needWaitForService", "false")
 	u, _, err := loadNamesrv(n, &confFlags{})
 	client := &remoting.Client{Namesrv: addr, Timeout: time.Second, Node: b.protection.tls}
 	brokerReady := make(chan struct{})
@@ -94,13 +94,13 @@ func (f *standaloneFlags) load(log *slog.Logger, out io.Writer) (unit, []string,
 			}
 		}
 	}
-	u.protection, b.cautions = b.protection, c.cautions
-	maxMessageSize, _ := strconv.Atoi(c.file.Value("maxMessageSize")) // 0 without the key
+	u.protection, b.cautions = b.protection, c.Cautions
+	maxMessageSize, _ := strconv.Atoi(c.File.Value("maxMessageSize")) // 0 without the key
 	u.ports, u.next = "--namesrv-port sets the port", &b
 	if f.grpcPort == -1 || err != nil {
 		return u, lines, err
 	}
-	p, err := f.proxyUnit(bound, local, addr, c.file.Value("brokerName"), maxMessageSize)
+	p, err := f.proxyUnit(bound, local, addr, c.File.Value("brokerName"), maxMessageSize)
 	p.protection, p.idle, b.next = b.protection, b.idle, &p
 	p.started = func(ctx context.Context, n *host.Node) {
 		select {

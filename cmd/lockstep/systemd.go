@@ -89,7 +89,7 @@ func temporaryPathAdvice(key, path string) string {
 // refuseTemporaryStore refuses a store that would not survive a restart or a reboot.
 func (c *conf) refuseTemporaryStore(key, path string) {
 	if advice := temporaryPathAdvice(key, path); advice != "" {
-		c.problemf("%s", advice)
+		c.Problemf("%s", advice)
 	}
 }
 

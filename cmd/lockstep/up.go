@@ -78,10 +78,10 @@ property to every daemon that knows it, such as --set flushDiskType=ASYNC_FLUSH.
 
 // optionKeys are the property names that a kind of daemon asks its file for.
 func optionKeys(kind string) []string {
-	c := &conf{kind: kind, file: &properties.File{}}
+	c := newConf(kind, &properties.File{})
 	load := map[string]loader{"broker": loadBroker, "controller": loadController, "namesrv": loadNamesrv, "proxy": loadProxy}[kind]
 	load(c, &confFlags{}) // that an empty file lacks something is no news
-	return c.known
+	return c.Known
 }
 
 // known reports whether a daemon of the kind takes the override.

@@ -20,6 +20,7 @@ var messagingTypes = []string{"github.com/apache/rocketmq-clients/golang/v5/prot
 // rule whose folder holds the package decides. Machines do not know each other, nor do
 // the simulator and its network know any of them.
 var importRules = []rule{
+	{"internal/daemonconf", []string{"node/broker", "node/controller", "node/wire/acl", "node/wire", "storage"}, nil},
 	{"internal", nil, nil},
 	{"storage", []string{"storage"}, []string{"github.com/cockroachdb/pebble", "golang.org/x/sys", "go.etcd.io/raft", "google.golang.org/protobuf"}},
 	{"node/wire/compression", nil, []string{"github.com/klauspost/compress", "github.com/pierrec/lz4"}},

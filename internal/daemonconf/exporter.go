@@ -1,4 +1,4 @@
-package main
+package daemonconf
 
 import (
 	"cmp"
@@ -20,35 +20,35 @@ type exporter struct {
 	Label string `key:"metricsLabel"`
 }
 
-// endpoint is a configured exporter. It is off without an address.
-type endpoint struct {
-	addr   string
-	labels map[string]string
+// Endpoint is a configured exporter. It is off without an address.
+type Endpoint struct {
+	Addr   string
+	Labels map[string]string
 }
 
 var labelName = regexp.MustCompile(`^_?[a-zA-Z][a-zA-Z0-9_]*$`)
 
-func (e *exporter) endpoint(c *conf, o *broker.Options, p *process) endpoint {
+func (e *exporter) endpoint(c *Reader, o *broker.Options, p *Process) Endpoint {
 	switch strings.ToUpper(e.Type) {
 	case "PROM":
 	case "DISABLE", "":
-		return endpoint{}
+		return Endpoint{}
 	default:
-		c.notes = append(c.notes, "metricsExporterType="+e.Type+" has no effect: only PROM is served")
-		return endpoint{}
+		c.Notes = append(c.Notes, "metricsExporterType="+e.Type+" has no effect: only PROM is served")
+		return Endpoint{}
 	}
 	c.port("metricsPromExporterPort", e.Port, 1)
-	c.adminApart(p, ownPort{"metricsPromExporterPort", e.Port})
+	c.AdminApart(p, OwnPort{"metricsPromExporterPort", e.Port})
 	o.CountForRocketMQ = true
 	labels := map[string]string{}
 	for pair := range strings.FieldsFuncSeq(e.Label, func(r rune) bool { return r == ',' }) {
 		name, value, ok := strings.Cut(strings.TrimSpace(pair), ":")
 		name = strings.NewReplacer(".", "_", "-", "_").Replace(name)
 		if !ok || !labelName.MatchString(name) {
-			c.problemf("metricsLabel: %q is not name:value with a name of letters, digits and _", pair)
+			c.Problemf("metricsLabel: %q is not name:value with a name of letters, digits and _", pair)
 		}
 		labels[name] = strings.ToValidUTF8(value, "\ufffd")
 	}
 	labels["cluster"], labels["node_id"], labels["node_type"], labels["otel_scope_name"] = o.BrokerClusterName, o.BrokerName, "broker", "broker-meter"
-	return endpoint{join(cmp.Or(e.Host, p.BindAddress), e.Port), labels}
+	return Endpoint{join(cmp.Or(e.Host, p.BindAddress), e.Port), labels}
 }
