@@ -1,16 +1,34 @@
 package scenarios
 
-import "lockstep/scenarios/internal/harness/setup"
+import (
+	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/harness/setup"
+)
 
 // Translated spells settings that use the daemons' keys as options of a run, such as mode=dledger
-// for enableDLegerCommitLog=true. It also returns the keys that have no effect in a drill.
+// for enableDLegerCommitLog=true. It also returns the keys that have no effect in a built-in drill.
 func Translated(settings []Option) (options []Option, without []string) {
+	return spelt(settings, setup.Translate)
+}
+
+// Shaped is Translated for runs whose daemons read files: those of drill files, and those with the settings of
+// Configured. It leaves brokerRole and haFlowControlEnable to the daemons. Built-in drills take its result too.
+func Shaped(settings []Option) (options []Option, without []string) {
+	return spelt(settings, setup.Shape)
+}
+
+func spelt(settings []Option, spell func(Option) []Option) (options []Option, without []string) {
 	for _, o := range settings {
-		translated := setup.Translate(o)
+		translated := spell(o)
 		if len(translated) == 0 {
 			without = append(without, o.Name)
 		}
 		options = append(options, translated...)
 	}
 	return options, without
+}
+
+// SetupOf returns the setup that a run will have. Its methods give each node's options.
+func SetupOf(d *Drill, seed uint64, settings []Option) (*Setup, error) {
+	return harness.SetupOf(d, seed, settings)
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"runtime"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -157,11 +158,15 @@ func printDrawn(w io.Writer, drills []*scenarios.Drill, seed uint64, settings []
 		if d.Pure != nil {
 			continue
 		}
-		drawn, err := scenarios.Drawn(d, seed, settings)
+		setup, err := scenarios.SetupOf(d, seed, settings)
 		if err != nil {
 			return err
 		}
-		fmt.Fprintf(w, "%s seed %d:\n%s\n\n", d.ID, seed, options(drawn))
+		text := options(setup.Options())
+		if changes := setup.Scaled(); len(changes) > 0 {
+			text += "\nchanged for the simulator: " + strings.Join(changes, ", ")
+		}
+		fmt.Fprintf(w, "%s seed %d:\n%s\n\n", d.ID, seed, text)
 	}
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"lockstep/node/broker"
 	"lockstep/node/controller"
 	"lockstep/scenarios"
+	"lockstep/scenarios/rehearse"
 )
 
 // settingFlags say which options of a run are not drawn.
@@ -36,7 +37,7 @@ func (f *settingFlags) add(c *cobra.Command) {
 // have no effect.
 func (f *settingFlags) read(report io.Writer) ([]scenarios.Option, error) {
 	set, err := parseSettings(f.set)
-	set, without := scenarios.Translated(set)
+	set, without := scenarios.Shaped(set)
 	if len(without) > 0 {
 		_, _ = fmt.Fprintf(report, "without effect in a drill: %s\n", strings.Join(without, ", ")) // only a note
 	}
@@ -57,7 +58,6 @@ func (f *settingFlags) read(report io.Writer) ([]scenarios.Option, error) {
 		}
 		files = append(files, file)
 	}
-	overrideTimes(files, set)
 	f.loaded = files
 	conf, err := scenarios.Configured(f.allowUnknown, files...)
 	if err != nil {
@@ -69,19 +69,10 @@ func (f *settingFlags) read(report io.Writer) ([]scenarios.Option, error) {
 	for _, note := range conf.Notes {
 		fmt.Fprintln(report, note)
 	}
-	return append(conf.Settings, set...), nil
-}
-
-// overrideTimes writes the times from which a broker derives others into the files that have them,
-// so that the derived ones follow, as they do with a daemon's --set.
-func overrideTimes(files []*properties.File, set []scenarios.Option) {
-	for _, o := range set {
-		for _, file := range files {
-			if (o.Name == "controllerHeartBeatTimeoutMills" || o.Name == "brokerHeartbeatInterval") && file.Has(o.Name) {
-				file.Set(o.Name, o.Value)
-			}
-		}
+	for _, warning := range conf.Warnings {
+		fmt.Fprintln(report, rehearse.WarningPrefix+warning)
 	}
+	return append(conf.Settings, set...), nil
 }
 
 func parseSettings(list []string) ([]scenarios.Option, error) {
@@ -102,6 +93,10 @@ func parseSettings(list []string) ([]scenarios.Option, error) {
 func (f *settingFlags) fitting(drills []*scenarios.Drill, named bool, from, to uint64, settings []scenarios.Option, report io.Writer) ([]*scenarios.Drill, error) {
 	if len(settings) == 0 {
 		return drills, nil
+	}
+	builtIn := slices.ContainsFunc(drills, func(d *scenarios.Drill) bool { return d.File == "" })
+	if _, without := scenarios.Translated(settings); builtIn && len(f.files) == 0 && len(without) > 0 {
+		fmt.Fprintf(report, "without effect in a built-in drill without --config: %s\n", strings.Join(without, ", "))
 	}
 	var fit []*scenarios.Drill
 	arranged := 0

@@ -60,6 +60,9 @@ func (r *Rehearsal) safetyRules() []rule {
 	s := &r.setup
 	controlled, alone := s.Mode == broker.ModeController, holders(s) == 1 && s.Replicas > 1
 	role, count := r.value("brokerRole"), r.value("inSyncReplicas")
+	if role == "SLAVE" { // the first file is not the master's
+		role = brokerOptions(s).BrokerRole.String()
+	}
 	const noSlave = "SEND_OK waits for no slave, so the newest messages can be lost with the master. Waiting adds a round trip to each send."
 	return []rule{
 		{alone && (role == "ASYNC_MASTER" || role == "" && !controlled), "brokerRole=SYNC_MASTER", noSlave},
@@ -115,6 +118,9 @@ func (r *Rehearsal) value(key string) string {
 }
 
 func (r *Rehearsal) where(key string) string {
+	if len(r.setup.UnlikeMasters()) > 0 && slices.Contains(properties.Keys(&broker.Options{}), key) {
+		return "every broker's file"
+	}
 	if f := r.fileWith(key); f != nil {
 		return f.Where(f.Entry(key))
 	}

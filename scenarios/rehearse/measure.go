@@ -62,7 +62,7 @@ type Fault struct {
 
 	row        scenarios.MatrixRow
 	settings   []scenarios.Option
-	placements []placement // of a zone outage; each is run with each seed
+	placements []placement // each is run with each seed
 	samples    []sample
 }
 
@@ -81,7 +81,7 @@ type sample struct {
 // Job is the first of the fault's Jobs.
 func (f *Fault) Job(seed uint64) pool.Job { return f.Jobs(seed)[0] }
 
-// Jobs are the fault's runs with a seed: one, or one for each placement of a zone outage.
+// Jobs are the fault's runs with a seed: one, or one for each placement of the master.
 func (f *Fault) Jobs(seed uint64) (jobs []pool.Job) {
 	for _, p := range f.cases() {
 		jobs = append(jobs, pool.Job{Drill: f.row.Drill, Seed: seed, Settings: slices.Concat(f.settings, p.settings())})

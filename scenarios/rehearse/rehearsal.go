@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	"lockstep/internal/properties"
 	"lockstep/node/broker"
@@ -40,17 +41,14 @@ type Rehearsal struct {
 // New reviews the settings. The caller then runs the Jobs of each fault that is not left out,
 // gives the reports to Add, and calls Summarize.
 func New(in Input) (*Rehearsal, error) {
-	r := &Rehearsal{Name: in.Files[0].Name, Notes: in.Notes, in: in, setup: scenarios.StandardSetup()}
+	r := &Rehearsal{Name: in.Files[0].Name, Notes: in.Notes, in: in}
 	rows := scenarios.FailureMatrix()
 	always := rows[slices.IndexFunc(rows, func(row scenarios.MatrixRow) bool { return row.Variant == masterExit })]
-	options, err := scenarios.Drawn(always.Drill, 1, always.Settings(in.Settings))
-	s := &r.setup
-	for _, o := range options {
-		err = errors.Join(err, s.Apply(o.Name, o.Value))
-	}
+	s, err := scenarios.SetupOf(always.Drill, 1, always.Settings(in.Settings))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", r.Name, err)
 	}
+	r.setup = *s
 	r.Cluster = fmt.Sprintf("%v mode; replicas %d, controllers %d, name servers %d, zones %d; %d sends/s", s.Mode, s.Replicas, s.Controllers, s.Namesrvs, s.Zones, s.Rate)
 	if s.Proxies > 0 {
 		r.Cluster += fmt.Sprintf("; proxies %d", s.Proxies)
@@ -73,6 +71,9 @@ func New(in Input) (*Rehearsal, error) {
 			r.Faults = append(r.Faults, placeZones(s, f))
 		}
 	}
+	for _, f := range r.Faults {
+		placeMasters(s, f)
+	}
 	return r, nil
 }
 
@@ -81,6 +82,13 @@ func (r *Rehearsal) Measured() []*Fault {
 	return slices.DeleteFunc(slices.Clone(r.Faults), func(f *Fault) bool { return f.LeftOut != "" })
 }
 
-func brokerOptions(s *scenarios.Setup) broker.Options {
-	return s.BrokerOptions(0, scenarios.BrokerNode(0, 0))
+// WarningPrefix begins the notes about a risk that no run can show.
+const WarningPrefix = "warning: "
+
+// Warnings lists those notes.
+func (r *Rehearsal) Warnings() []string {
+	return slices.DeleteFunc(slices.Clone(r.Notes), func(note string) bool { return !strings.HasPrefix(note, WarningPrefix) })
 }
+
+// brokerOptions are those of the weakest broker that can become master.
+func brokerOptions(s *scenarios.Setup) broker.Options { return s.Weakest() }

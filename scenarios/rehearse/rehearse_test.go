@@ -169,3 +169,35 @@ func FuzzParseRequirement(f *testing.F) {
 		}
 	})
 }
+
+func TestEachKindOfBrokerIsMasterInSomeRun(t *testing.T) {
+	var files []*properties.File
+	for _, own := range []string{"inSyncReplicas=2", "inSyncReplicas=1"} {
+		lines := controlled + "brokerName=g allAckInSyncStateSet=false " + own
+		file, err := properties.Parse(own, []byte(strings.ReplaceAll(lines, " ", "\n")))
+		if err != nil {
+			t.Fatal(err)
+		}
+		files = append(files, file)
+	}
+	conf, err := scenarios.Configured(false, files...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := New(Input{Files: files, Settings: conf.Settings})
+	if err != nil {
+		t.Fatal(err)
+	}
+	f := r.Faults[slices.IndexFunc(r.Faults, func(f *Fault) bool { return f.ID == masterDiskLost })]
+	var lossy []bool
+	for _, job := range f.Jobs(1) {
+		_, rep, err := scenarios.Execute(job.Drill, 1, scenarios.RunOptions{Settings: job.Settings})
+		if err != nil || rep.Verdict != scenarios.Pass {
+			t.Fatalf("%v %+v", err, rep)
+		}
+		lossy = append(lossy, rep.Lost > 0)
+	}
+	if f.CanLose == "" || !slices.Equal(lossy, []bool{false, true}) {
+		t.Errorf("the contract allows losing %q, and the runs lost messages: %v", f.CanLose, lossy)
+	}
+}

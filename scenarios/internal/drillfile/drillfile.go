@@ -14,6 +14,8 @@ import (
 	"strings"
 	"time"
 
+	"go.yaml.in/yaml/v3"
+
 	"lockstep/checker"
 	"lockstep/internal/plaintext"
 	"lockstep/internal/prng"
@@ -29,7 +31,10 @@ const (
 	aftermath = 30 * time.Second
 )
 
-var validName = regexp.MustCompile(`^\P{Cc}{1,100}$`)
+var (
+	validName        = regexp.MustCompile(`^\P{Cc}{1,100}$`)
+	nodeWithSettings = regexp.MustCompile(`^([abc]|proxy)[1-9]\d?$`)
+)
 
 // Named reports whether name is that of a drill file.
 func Named(name string) bool {
@@ -58,11 +63,17 @@ func Load(path string) (*harness.Drill, error) {
 type spec struct {
 	parser
 	drill         harness.Drill
-	options       []harness.Option
-	optionEntries []entry
+	options       []option
+	optionLines   map[string]int // by the key as it is written
 	faults        []fault
 	lasts         time.Duration // 0 if the file does not say
 	longestOutage time.Duration // that an expectation allows
+}
+
+// option is a setting of the run, with the entry that it comes from.
+type option struct {
+	harness.Option
+	from entry
 }
 
 func parse(path string, text []byte) (*harness.Drill, error) {
@@ -73,7 +84,7 @@ func parse(path string, text []byte) (*harness.Drill, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &spec{drill: harness.Drill{
+	s := &spec{optionLines: map[string]int{}, drill: harness.Drill{
 		ID: filepath.Base(path), File: path, Pin: defaults, FileDigest: digest(text), Least: checker.Activity{Before: 1, After: 1},
 		Modes: []broker.Mode{broker.ModeController, broker.ModeClassic, broker.ModeDLedger},
 	}}
@@ -83,6 +94,7 @@ func parse(path string, text []byte) (*harness.Drill, error) {
 	if len(s.faults) == 0 {
 		s.fail(root, `list at least one fault under "faults"`)
 	}
+	s.sortOptions()
 	s.checkOptions()
 	s.schedule()
 	if s.err != nil {
@@ -132,10 +144,10 @@ func (s *spec) section(e entry) {
 	}
 }
 
-// defaults is one group of the standard world. The seed draws nothing of the configuration.
+// defaults is one group of the standard world, whose daemons read empty files. The seed draws nothing of the configuration.
 func defaults(_ *prng.Source, setup *harness.Setup) {
 	*setup = harness.StandardSetup()
-	setup.Groups = 1
+	setup.Groups, setup.Files = 1, true
 }
 
 func (s *spec) pin(rnd *prng.Source, setup *harness.Setup) {
@@ -144,35 +156,65 @@ func (s *spec) pin(rnd *prng.Source, setup *harness.Setup) {
 	for _, o := range s.options {
 		_ = setup.Apply(o.Name, o.Value) // readOptions has applied it before
 	}
-	setup.FitTimes(s.options)
 }
 
 func (s *spec) readOptions(section entry, keys ...string) {
 	for _, e := range s.mapping(section, keys...) {
-		options, trial := setups.Translate(harness.Option{Name: e.key, Value: s.text(e)}), harness.StandardSetup()
-		for _, o := range options {
-			if err := trial.Apply(o.Name, o.Value); err != nil {
-				s.fail(e, err.Error())
-				return
-			}
+		if section.key != "settings" || e.value.Kind != yaml.MappingNode {
+			s.readOption(e, e.key)
+			continue
 		}
-		if i := slices.IndexFunc(s.optionEntries, func(x entry) bool { return x.key == e.key }); i >= 0 {
-			s.fail(e, fmt.Sprintf("already set in line %d", s.optionEntries[i].line))
+		if !nodeWithSettings.MatchString(e.key) {
+			s.fail(e, "write a single value; only a broker, controller or proxy such as a2, c1 or proxy1 has settings of its own")
 		}
-		for _, o := range options {
-			s.options, s.optionEntries = append(s.options, o), append(s.optionEntries, e)
+		for _, own := range s.mapping(e) {
+			s.readOption(own, e.key+"."+own.key)
 		}
 	}
+}
+
+func (s *spec) readOption(e entry, name string) {
+	var trial harness.Setup
+	defaults(nil, &trial)
+	options := setups.Shape(harness.Option{Name: name, Value: s.text(e)})
+	for _, o := range options {
+		if err := trial.Apply(o.Name, o.Value); err != nil {
+			s.fail(e, err.Error())
+			return
+		}
+	}
+	if line, set := s.optionLines[name]; set {
+		s.fail(e, fmt.Sprintf("already set in line %d", line))
+	}
+	s.optionLines[name] = e.line
+	for _, o := range options {
+		s.options = append(s.options, option{o, e})
+	}
+}
+
+// sortOptions puts a node's own settings last, so that they win wherever the file has them.
+func (s *spec) sortOptions() {
+	rank := func(o option) int {
+		if node, _, _ := strings.Cut(o.Name, "."); nodeWithSettings.MatchString(node) {
+			return 1
+		}
+		return 0
+	}
+	slices.SortStableFunc(s.options, func(a, b option) int { return rank(a) - rank(b) })
 }
 
 // checkOptions blames an invalid configuration on the option after its longest valid prefix.
 func (s *spec) checkOptions() {
 	var problem error
 	for n := len(s.options); n >= 0; n-- {
-		err := harness.Check(&s.drill, 1, s.options[:n])
+		var prefix []harness.Option
+		for _, o := range s.options[:n] {
+			prefix = append(prefix, o.Option)
+		}
+		err := harness.Check(&s.drill, 1, prefix)
 		if err == nil {
 			if problem != nil {
-				s.fail(s.optionEntries[n], problem.Error())
+				s.fail(s.options[n].from, problem.Error())
 			}
 			return
 		}

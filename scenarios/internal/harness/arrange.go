@@ -32,6 +32,12 @@ func Drawn(d *Drill, seed uint64, settings []Option) ([]Option, error) {
 	return s.Options(), nil
 }
 
+// SetupOf returns the setup that a run will have.
+func SetupOf(d *Drill, seed uint64, settings []Option) (*Setup, error) {
+	s, _, err := arrange(d, seed, RunOptions{Settings: settings})
+	return s, err
+}
+
 // arrange makes the setup of a run, for the seed's variant or the next that fits the settings.
 func arrange(d *Drill, seed uint64, o RunOptions) (s *Setup, rnd *prng.Source, err error) {
 	for skipped := range uint64(max(1, len(d.Variants))) {
@@ -48,6 +54,9 @@ func arrangeVariant(d *Drill, seed, turn uint64, o RunOptions) (*Setup, *prng.So
 	rnd := prng.New(prng.Hash(seed, prng.HashString(d.ID)))
 	s := Draw(rnd)
 	s.DrawHost(prng.New(prng.Hash(seed, prng.HashString(d.ID), prng.HashString("host"))))
+	if setup.Given(o.Settings, setup.FilesOption) {
+		s.Daemons = nil // the files decide what the seed has drawn
+	}
 	if err := chooseVariant(&s, d, turn, o); err != nil {
 		return nil, nil, err
 	}
@@ -67,18 +76,13 @@ func arrangeVariant(d *Drill, seed, turn uint64, o RunOptions) (*Setup, *prng.So
 			return nil, nil, fmt.Errorf("plan: %w", err)
 		}
 	}
-	for _, x := range o.Settings {
-		if err := s.Apply(x.Name, x.Value); err != nil {
-			return nil, nil, fmt.Errorf("--set: %w", err)
-		}
+	if err := applySettings(&s, d, o); err != nil {
+		return nil, nil, fmt.Errorf("--set: %w", err)
 	}
-	if s.Unclean && d.Dense == nil && o.Plan == nil && !setup.Given(o.Settings, "fileReservedTime") {
-		s.Reserved = 0 // where logs part may have expired else, and only an operator helps then
-	}
-	s.Clamp(o.Settings...)
-	s.FitMode()
-	s.FitTimes(o.Settings)
 	if err := errors.Join(s.Validate(), workload.Check(s.Workloads)); err != nil {
+		if s.Files && d.File != "" { // nothing is drawn
+			return nil, nil, fmt.Errorf("%s: %w", d.ID, err)
+		}
 		return nil, nil, fmt.Errorf("%s seed %d, where options that are not set are drawn or the drill's: %w", d.ID, seed, err)
 	}
 	if !d.runsIn(s.Mode, drawn) {
@@ -94,7 +98,7 @@ func arrangeVariant(d *Drill, seed, turn uint64, o RunOptions) (*Setup, *prng.So
 		entry := strings.Join(strings.Fields(fmt.Sprint(f.Kind, " ", f.Text)), " ")
 		return nil, nil, &UnfitError{d.ID, fmt.Sprintf("strict=false: a strict world cannot count the plan's entry %q against the fault model (docs/test/sweeps.md#strict-worlds)", entry)}
 	}
-	if key := prng.Hash(seed, prng.HashString("thresholds")); d.Thresholds && s.Dense && o.Plan == nil && key%4 > 0 {
+	if key := prng.Hash(seed, prng.HashString("thresholds")); d.Thresholds && s.Dense && o.Plan == nil && !s.Files && key%4 > 0 {
 		s.DrawThresholds(key)
 	}
 	if s.Dense && d.Dense == nil {
@@ -106,6 +110,35 @@ func arrangeVariant(d *Drill, seed, turn uint64, o RunOptions) (*Setup, *prng.So
 		}
 	}
 	return &s, rnd, nil
+}
+
+// applySettings lays the command line's settings over a setup, and makes the rest fit them.
+func applySettings(s *Setup, d *Drill, o RunOptions) error {
+	const retention = "fileReservedTime"
+	pinned, hadFiles := s.Reserved, s.Files
+	for _, x := range o.Settings {
+		if err := s.Apply(x.Name, x.Value); err != nil {
+			return err
+		}
+	}
+	if s.Files {
+		s.FitMode()
+		s.FollowFiles()
+	}
+	// Where logs part may have expired after an unclean election, and only an operator helps then.
+	expires := !s.Unclean || d.Dense != nil || o.Plan != nil
+	switch {
+	case setup.Given(o.Settings, retention) || hadFiles:
+	case !s.Files && !expires:
+		s.Reserved = 0
+	case s.Files && expires && pinned > 0: // the drill is about retention, and cannot wait for the files' days
+		s.SetKey(retention, pinned.String())
+		s.FollowFiles()
+	}
+	s.Clamp(o.Settings...)
+	s.FitMode()
+	s.FitTimes(o.Settings)
+	return nil
 }
 
 // uncounted is the first entry of a plan that would strike past a strict world's budget, or nil.
@@ -174,6 +207,10 @@ func condense(s *Setup, d *Drill, seed uint64, o RunOptions) {
 		if trial.Apply(x.Name, x.Value) != nil {
 			return
 		}
+	}
+	if trial.Files {
+		trial.FitMode()
+		trial.FollowFiles()
 	}
 	trial.Clamp(o.Settings...)
 	demanded := s.Strict && setup.Given(o.Settings, setup.StrictOption) // there is no long strict world to fall back on

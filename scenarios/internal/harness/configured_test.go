@@ -10,6 +10,7 @@ import (
 	"lockstep/internal/prng"
 	"lockstep/internal/properties"
 	"lockstep/node/broker"
+	"lockstep/sim"
 )
 
 func parsed(t *testing.T, name, text string) *properties.File {
@@ -41,7 +42,7 @@ func TestConfigured(t *testing.T) {
 		o.SlaveTimeout != 1500*time.Millisecond || o.HAJoinTimeout != 700*time.Millisecond || o.HAMaxTimeSlaveNotCatchup != 15*time.Second {
 		t.Errorf("broker: %+v", o)
 	}
-	if len(c.Peers) != 5 || c.ScanNotActiveBrokerInterval != 2*time.Second || c.NotifyInterval != 900*time.Millisecond || c.HeartbeatTimeout != 1500*time.Millisecond {
+	if len(c.Peers) != 5 || c.ScanNotActiveBrokerInterval != 2*time.Second || c.NotifyInterval != 900*time.Millisecond || s.HeartbeatTimeout != 1500*time.Millisecond {
 		t.Errorf("controller: %+v", c)
 	}
 }
@@ -179,6 +180,122 @@ func TestFilesSelectTheMode(t *testing.T) {
 			if name, value, _ := strings.Cut(setting, "="); !slices.Contains(got.Settings, Option{Name: name, Value: value}) {
 				t.Errorf("%s: no %s in %v", texts, setting, got.Settings)
 			}
+		}
+	}
+}
+
+// confs parses files that are separated by |, with blanks between their lines.
+func confs(t *testing.T, texts string) (files []*properties.File) {
+	for i, text := range strings.Split(texts, "|") {
+		files = append(files, parsed(t, "f"+strconv.Itoa(i), strings.Join(strings.Fields(text), "\n")))
+	}
+	return files
+}
+
+const (
+	member  = " brokerName=g controllerAddr=a:1;b:1;c:1 "
+	raft    = " brokerName=g enableDLegerCommitLog=true dLegerPeers=n0-a:1;n1-b:1;n2-c:1 "
+	control = " controllerDLegerPeers=n0-a:1;n1-b:1;n2-c:1 "
+)
+
+func TestDaemonsThatRefuseEachOtherAreRefused(t *testing.T) {
+	for texts, want := range map[string]string{
+		member + "|" + member + "ackClass=received":                                             "ackClass is durable in the one and received in the other",
+		member + "|" + member + "mappedFileSizeCommitLog=134217728":                             "mappedFileSizeCommitLog is 1073741824",
+		member + "|" + member + "enabledAppendPropCRC=false":                                    "enabledAppendPropCRC",
+		member + "|" + member + "brokerClusterName=other":                                       "brokerClusterName",
+		member + "|" + member + "asyncLearner=true enabledAppendPropCRC=false":                  "enabledAppendPropCRC",
+		member + "|brokerName=g controllerAddr=x:1":                                             "no address in common",
+		member + "|" + control + "writeLease=off":                                               "would take no send",
+		member + "|" + control + "writeLeaseGroups=g=off":                                       "would take no send",
+		member + "|brokerName=h controllerAddr=a:1 flushDiskType=ASYNC_FLUSH":                   "give the files of one group at a time",
+		"brokerName=g|brokerName=g listenPort=2000":                                             "both have brokerId=0",
+		"brokerName=g|brokerName=g brokerId=1 ackClass=received":                                "ackClass",
+		"brokerName=g|brokerName=h brokerId=1":                                                  "add the master's file",
+		raft + "dLegerSelfId=n0|" + raft + "dLegerSelfId=n0 listenPort=2000":                    "both have dLegerSelfId=n0",
+		raft + "dLegerSelfId=n0|" + raft + "dLegerSelfId=n1 dLegerGroup=h":                      "the Raft group",
+		raft + "dLegerSelfId=n0|" + raft + "dLegerSelfId=n1 brokerName=h":                       "two values of brokerName",
+		control + "|" + control + "controllerDLegerGroup=h":                                     "would refuse each other",
+		member + "enableElectUncleanMaster=true":                                                "has no use for what configures a controller",
+		member + "|" + member + "asyncLearner=true ackClass=received":                           "",
+		member + "|" + control + "writeLeaseGroups=h=off":                                       "",
+		member + "|brokerName=h controllerAddr=a:1 flushDiskType=SYNC_FLUSH":                    "",
+		"brokerName=g ackClass=received|brokerName=g brokerId=1|brokerName=g ackClass=received": "",
+	} {
+		_, err := Configured(false, confs(t, texts)...)
+		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", texts, err, want)
+		}
+	}
+}
+
+func TestTheWeakestMasterGivesThePolicy(t *testing.T) {
+	const counted = member + "allAckInSyncStateSet=false "
+	for texts, want := range map[string]string{
+		counted + "|" + counted + "inSyncReplicas=2":                                                       "allAckInSyncStateSet=false inSyncReplicas=1",
+		counted + "inSyncReplicas=2|" + counted:                                                            "inSyncReplicas=1",
+		member + "|" + counted + "inSyncReplicas=3":                                                        "allAckInSyncStateSet=false inSyncReplicas=2",
+		member + "|" + member + "minInSyncReplicas=1 flushDiskType=ASYNC_FLUSH":                            "allAckInSyncStateSet=true minInSyncReplicas=1 flushDiskType=ASYNC_FLUSH",
+		member + "|" + member + "writeLease=off|" + member + "writeLease=replicas":                         "writeLease=off",
+		member + "|" + counted + "asyncLearner=true":                                                       "allAckInSyncStateSet=true replicas=3",
+		member + "|" + control + "|" + control + "controllerDLegerSelfId=n2 enableElectUncleanMaster=true": "enableElectUncleanMaster=true",
+		"brokerName=g brokerId=1 flushDiskType=ASYNC_FLUSH|brokerName=g brokerRole=SYNC_MASTER":            "flushDiskType=SYNC_FLUSH inSyncReplicas=2",
+	} {
+		conf, err := Configured(false, confs(t, texts)...)
+		if err != nil {
+			t.Fatalf("%s: %v", texts, err)
+		}
+		drawn, err := Drawn(mustFind(t, "A0"), 1, conf.Settings)
+		for setting := range strings.FieldsSeq(want) {
+			if name, value, _ := strings.Cut(setting, "="); err != nil || !slices.Contains(drawn, Option{Name: name, Value: value}) {
+				t.Errorf("%s: no %s in %v: %v", texts, setting, drawn, err)
+			}
+		}
+	}
+}
+
+func TestMembersOnOneHostAreNamed(t *testing.T) {
+	for texts, want := range map[string]string{
+		raft + "dLegerSelfId=n0 dLegerPeers=n0-x:1;n1-b:1;n2-X:2":                      "2 members of the group g are on x ",
+		member + "brokerIP1=h|" + member + "brokerIP1=h listenPort=2000":               "2 members of the group g are on h ",
+		"brokerName=g|brokerName=g brokerId=1 brokerIP1=h haMasterAddress=h:1":         "2 members of the group g are on h ",
+		member + "controllerAddr=localhost:1;127.0.0.1:2;b:1":                          "2 controllers are on 127.0.0.1 ",
+		member + "|controllerDLegerPeers=n0-h:1;n1-h:2;n2-h:3":                         "3 controllers are on h ",
+		member + "brokerIP1=h|" + member + "brokerIP1=h":                               "",
+		member + "brokerIP1=h|" + member + "brokerIP1=h brokerName=other listenPort=2": "",
+		member + "|" + member + "listenPort=2000":                                      "",
+	} {
+		conf, err := Configured(false, confs(t, texts)...)
+		if err != nil {
+			t.Fatalf("%s: %v", texts, err)
+		}
+		if got := strings.Join(conf.Warnings, ""); (got == "") != (want == "") || !strings.HasPrefix(got, want) {
+			t.Errorf("%s: %q, want %q", texts, got, want)
+		}
+	}
+}
+
+func TestPlanKeepsEachNodesFile(t *testing.T) {
+	conf, err := Configured(false, confs(t, member+"totalReplicas=1 minInSyncReplicas=2|"+member+"slaveTimeout=900 fileReservedTime=48")...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	d := mustFind(t, "A0")
+	run, first, err := Execute(d, 1, RunOptions{Settings: append(conf.Settings, Option{Name: "flushDiskType", Value: "ASYNC_FLUSH"})})
+	if err != nil {
+		t.Fatal(err)
+	}
+	plan, err := sim.ParsePlan(run.Plan.Format())
+	if err != nil {
+		t.Fatal(err)
+	}
+	again, second, err := Execute(d, 1, RunOptions{Plan: plan})
+	if err != nil || first.Verdict != Pass || second.Hash != first.Hash || !slices.Equal(first.Options, second.Options) {
+		t.Fatalf("%v\n%+v\n%+v", err, first, second)
+	}
+	for node, want := range map[string]time.Duration{"a1": 3 * time.Second, "a2": 900 * time.Millisecond, "a3": 3 * time.Second} {
+		if o := again.Setup.BrokerOptions(0, node); o.SlaveTimeout != want || o.FlushDiskType != broker.AsyncFlush {
+			t.Errorf("%s has slaveTimeout=%v and %v", node, o.SlaveTimeout, o.FlushDiskType)
 		}
 	}
 }

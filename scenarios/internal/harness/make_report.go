@@ -79,8 +79,12 @@ func (r *Run) assert(rep *Report) {
 	if r.endedBy != nil || (len(r.Findings) > 0 && r.Findings[0].Judge == "world") {
 		return // the run ended early: its clauses say nothing
 	}
+	unlike := r.Drill.File == "" && len(r.Setup.UnlikeMasters()) > 0
 	for _, a := range r.Drill.Assertions {
-		detail := a.Check(r)
+		detail := Moot // a built-in drill predicts the outcome from one set of options
+		if !unlike {
+			detail = a.Check(r)
+		}
 		if detail == Moot {
 			rep.Assertions = append(rep.Assertions, AssertionMade{Name: a.Name, Holds: true, Moot: true})
 			continue

@@ -154,7 +154,7 @@ func prepare(d *Drill, seed uint64, o RunOptions) (*Run, error) {
 		}
 	}
 	r.Plan.Settings = nil // those of a plan that was read are in the setup, and may be overridden there
-	for _, opt := range r.Setup.Options() {
+	for _, opt := range r.Setup.PlanOptions() {
 		r.Plan.Set(opt.Name, opt.Value)
 	}
 	if err := r.open(o); err != nil {

@@ -5,6 +5,9 @@ settings:
   allAckInSyncStateSet: true
   minInSyncReplicas: 2
   controllerHeartBeatTimeoutMills: 3000
+  brokerHeartbeatInterval: 1000
+  haSendHeartbeatInterval: 5000
+  haSuspectSlaveMillis: 0
   scanNotActiveBrokerInterval: 250
 load:
   rate: 4

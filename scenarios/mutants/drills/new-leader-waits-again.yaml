@@ -1,5 +1,9 @@
 description: Two of three brokers return from a power loss while the leading controller keeps changing.
 settings:
+  controllerHeartBeatTimeoutMills: 10000
+  brokerHeartbeatInterval: 1000
+  haSendHeartbeatInterval: 5000
+  haSuspectSlaveMillis: 0
   scanNotActiveBrokerInterval: 250
 load:
   rate: 2

@@ -84,8 +84,8 @@ func (ld *Loader) Broker(g, b int) func(l sim.Life) (node.Machine, sim.Doer, err
 		if ld.Opened != nil {
 			ld.Opened(&rec)
 		}
+		ld.configureClassic(g, l.Node, &o)
 		o.WaitTimeMillsInSendQueue += ld.Slack // a device that others use too is not a slow disk
-		ld.configureClassic(l.Node, &o)
 		if ld.OnBroker != nil {
 			ld.OnBroker(l, &o)
 		}
@@ -142,7 +142,7 @@ func (ld *Loader) SetClassicRole(node string, master bool) {
 }
 
 // configureClassic gives a broker its role. A slave's brokerId is the number of its node.
-func (ld *Loader) configureClassic(node string, o *broker.Options) {
+func (ld *Loader) configureClassic(g int, node string, o *broker.Options) {
 	if ld.Mode != broker.ModeClassic {
 		return
 	}
@@ -152,6 +152,8 @@ func (ld *Loader) configureClassic(node string, o *broker.Options) {
 	}
 	if ld.Setup.Mode != broker.ModeClassic { // see SetMode
 		o.BrokerRole, o.AllAckInSyncStateSet, o.InSyncReplicas, o.MinInSyncReplicas = broker.AsyncMaster, false, 1, 1
+	} else if ld.Setup.Files {
+		*o = ld.Setup.ClassicOptions(g, node, o.BrokerID == 0)
 	}
 }
 

@@ -88,7 +88,7 @@ func NewLoad(s *setup.Setup, clock Clock) *Load {
 			l.names[name] = append(l.names[name], setup.QueueName(name, setup.Topic, int32(q)))
 		}
 	}
-	l.sendsNoWait = !s.BrokerOptions(0, setup.BrokerNode(0, 0)).AllowSendWithoutWait
+	l.sendsNoWait = !s.Weakest().AllowSendWithoutWait
 	l.pullPause = max(watchRetry, s.Profile.PullPause())
 	l.Interval = time.Duration(int64(time.Second) * int64(s.Clients) / int64(s.Rate))
 	return l

@@ -5,183 +5,135 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"lockstep/internal/properties"
 	"lockstep/internal/rocketmq"
 	"lockstep/internal/security"
 	"lockstep/node/broker"
-	"lockstep/node/controller"
 	"lockstep/sim/testbed/report"
 )
-
-// ofHosts are the keys that the processes of daemons have beside their options.
-var ofHosts = []string{"maxConnections", "abandonJavaPending", "adminPort", "listenOnVipPort", "controllerAdminPort", "enableStartupController", "bindAddress", "controllerStore", "controllerStorePath", "controllerRPCAddrs", "unsafeMemoryStore"}
 
 // Configuration is what files of brokers and controllers make of a run.
 type Configuration struct {
 	Settings []report.Option
 	Without  []string // keys that no run takes over, such as addresses and paths
 	Notes    []string // what else the owner of the files should know
+	Warnings []string // risks of the files that no run can show
 }
 
-// Configured reads configuration files of brokers and controllers as the daemons do,
-// defaults included. Each key counts: one that is unknown is an error unless it is
-// allowed, and so are files that contradict each other.
+// Configured reads configuration files of brokers and controllers as the daemons do, defaults included. A file
+// that names its daemon is that daemon's alone. Any other is an overlay, whose lines go to every daemon that
+// has their keys. An unknown key is an error unless it is allowed, and so are daemons that would refuse each other.
 func Configured(allowUnknown bool, files ...*properties.File) (*Configuration, error) {
-	c, all, out := controller.DefaultOptions(), merged{}, &Configuration{}
-	var group groupFiles
+	out, given := &Configuration{}, &givenFiles{allowUnknown: allowUnknown}
 	var errs []error
 	for _, f := range files {
-		errs = append(errs, group.add(f))
-		out.Notes = append(out.Notes, f.Warnings...)
-	}
-	for _, f := range group.deciding {
-		errs = append(errs, f.Bind(&c), all.add(f), out.account(f, allowUnknown))
-	}
-	for _, f := range group.following {
-		errs = append(errs, new(Configuration).account(f, allowUnknown))
-		out.Notes = append(out.Notes, f.Name+": slaves run with the master's options, apart from slaveReadEnable; learners are left out")
+		errs = append(errs, out.account(f, allowUnknown))
+		given.add(f)
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
-	b, notes, err := group.options()
+	if err := given.read(); err != nil {
+		return nil, err
+	}
+	group, err := given.group()
 	if err != nil {
 		return nil, err
 	}
-	out.Notes = append(out.Notes, notes...)
 	s := StandardSetup()
-	if err := s.follows(&b, &c, all); err != nil {
+	out.Notes = slices.Concat(out.Notes, group.notes, given.shape(&s, group))
+	out.Warnings = given.sharedHosts()
+	lines := append([]report.Option{{Name: FilesOption, Value: "true"}}, given.lines(group)...)
+	for _, o := range lines {
+		errs = append(errs, s.Apply(o.Name, o.Value))
+	}
+	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
-	if b.Mode != broker.ModeController {
-		out.Notes = append(out.Notes, b.Promise())
-	} else if !all.has("controllerAddr") && !all.has(peersKey) {
-		out.Notes = append(out.Notes, "controllerAddr names no controllers: the runs have three")
+	controllers := s.Controllers
+	s.FitMode()
+	s.FollowFiles()
+	s.Clamp()
+	if err := s.Validate(); err != nil {
+		return nil, err
 	}
-	out.Settings = append(out.Settings, report.Option{Name: "slaveReadEnable", Value: strconv.FormatBool(b.SlaveReadEnable)}) // runs would draw it
-	for _, o := range derivedTimes(&b) {
-		if b.Mode == broker.ModeController && !all.has(o.Name) {
-			out.Settings = append(out.Settings, o)
-		}
-	}
-	for _, o := range s.Options() {
-		if slices.Contains(fromFiles, o.Name) {
-			out.Settings = append(out.Settings, o)
-		}
-	}
+	out.Notes = append(out.Notes, s.remarks()...)
+	s.Controllers = controllers // for a setting that changes the mode
+	out.Settings = append(s.summary(), lines...)
 	return out, nil
 }
 
-// follows takes over what daemons with these options would do. Where they are and who
-// they are is the world's to say.
-func (s *Setup) follows(b *broker.Options, c *controller.Options, all merged) error {
-	here := s.BrokerOptions(0, BrokerNode(0, 0))
-	o := *b
-	o.BrokerName, o.BrokerClusterName, o.ControllerAddr, o.NamesrvAddr = here.BrokerName, here.BrokerClusterName, here.ControllerAddr, here.NamesrvAddr
-	o.Listen, o.Address, o.HAListen, o.HAAddress, o.StoreHost = here.Listen, here.Address, here.HAListen, here.HAAddress, here.StoreHost
-	if err := o.Validate(); err != nil {
-		return err
+// summary lists what the files come to, for whoever reads a configuration's settings. A run takes only the shape from it.
+func (s *Setup) summary() []report.Option {
+	slaveReads := slices.ContainsFunc(s.brokerNodes(0), func(node string) bool { return s.BrokerOptions(0, node).SlaveReadEnable })
+	out := []report.Option{{Name: slaveReadKey, Value: strconv.FormatBool(slaveReads)}}
+	for _, o := range s.Options() {
+		if slices.Contains(fromFiles, o.Name) {
+			out = append(out, o)
+		}
 	}
-	s.Mode = b.Mode
-	s.Replicas, s.All, s.Count, s.Min = b.TotalReplicas, b.AllAckInSyncStateSet, b.InSyncReplicas, b.MinInSync()
-	if b.Downgrades() {
-		s.Count = s.Min // SEND_OK proves no more
-	}
-	if b.BrokerRole == broker.AsyncMaster {
-		s.All, s.Count = false, 1
-	}
-	s.Flush, s.Class, s.Lease, s.LeaseDuration = b.FlushDiskType, b.AckClass, b.WriteLease, b.LeaseDuration
-	s.Unclean, s.HeartbeatTimeout, s.ScanInterval = c.EnableElectUncleanMaster, b.ControllerHeartBeatTimeout, c.ScanNotActiveBrokerInterval
-	s.NotCatchup, s.CheckSet, s.SlaveTimeout = b.HAMaxTimeSlaveNotCatchup, b.CheckSyncStateSetPeriod, b.SlaveTimeout
-	s.BatchBytes, s.Throttle = b.HATransferBatchSize, b.MaxHATransferByteInSecond
-	if n := len(b.ControllerAddr); n > 0 {
-		s.Controllers = n
-	} else if all.has(peersKey) {
-		s.Controllers = len(strings.FieldsFunc(all[peersKey].value, func(r rune) bool { return r == ';' || r == ',' }))
-	}
-	if n := len(b.NamesrvAddr); n > 0 {
-		s.Namesrvs = n
-	}
-	return nil
+	return out
 }
 
-// knownKeys are the keys that a file of brokers or controllers may have.
-func knownKeys() []string {
-	known := slices.Concat(fileKeys, placed, ofHosts, security.Keys(), rocketmq.Former(), daemonKeys())
-	for _, kind := range rocketmq.Kinds {
-		known = append(known, rocketmq.Keys(kind)...)
+// remarks say what follows from several files together.
+func (s *Setup) remarks() (notes []string) {
+	weakest := s.Weakest()
+	if s.Mode != broker.ModeController {
+		notes = append(notes, weakest.Promise())
 	}
-	return known
+	if unlike := s.UnlikeMasters(); len(unlike) > 0 {
+		a, b := s.BrokerOptions(0, unlike[0]), s.BrokerOptions(0, unlike[1])
+		notes = append(notes, "the brokers differ, first in "+difference(&a, &b)+": the weakest that can become master decides what is promised")
+	}
+	if s.Leased() && weakest.LeaseDuration != s.LeaseDuration && weakest.LeaseDuration != broker.DefaultOptions().LeaseDuration {
+		notes = append(notes, fmt.Sprintf("the lease lasts %v, because the controllers' writeLeaseMillis counts: give their file too", s.LeaseDuration))
+	}
+	return notes
+}
+
+// hasEffect reports whether a run takes anything from a key of a file.
+func hasEffect(key string) bool {
+	return isLine(key) || slices.Contains(shapeKeys, key) || key == groupLeasesKey
 }
 
 // account sorts the keys of a file: those that configure the run, those without effect,
 // and those that no daemon knows.
 func (x *Configuration) account(f *properties.File, allowUnknown bool) error {
-	known := knownKeys()
+	x.Notes = append(x.Notes, f.Warnings...)
 	_, err := security.Read(f)
-	errs := []error{err}
+	_, jRaftErr := rocketmq.MapJRaft(f)
+	errs := []error{err, jRaftErr, rocketmq.Refuse("broker", f)}
 	effect := false
 	for _, e := range f.Entries {
 		switch {
-		case ofDaemons(e.Key):
-			x.Settings, effect = append(x.Settings, report.Option{Name: e.Key, Value: e.Value}), true
-		case slices.Contains(fileKeys, e.Key) || e.Key == peersKey:
+		case hasEffect(e.Key):
 			effect = true
-		case slices.Contains(known, e.Key) || allowUnknown:
+			errs = append(errs, checkEntry(f, e))
+		case slices.Contains(x.Without, e.Key):
+		case slices.Contains(knownKeys(), e.Key) || allowUnknown:
 			x.Without = append(x.Without, e.Key)
 		default:
 			meant := ""
-			if near := rocketmq.Near(e.Key, known); near != "" {
+			if near := rocketmq.Near(e.Key, knownKeys()); near != "" {
 				meant = " (did you mean " + near + "?)"
 			}
 			errs = append(errs, fmt.Errorf("%s: unknown key %s%s; correct it, remove it, or add --allow-unknown", f.Where(e), e.Key, meant))
 		}
 	}
-	if !effect {
+	if !effect && f.Value("brokerName")+f.Value("brokerId") == "" {
 		x.Notes = append(x.Notes, "nothing in "+f.Name+" has an effect in a drill")
 	}
 	return errors.Join(errs...)
 }
 
-// peersKey lists the controllers in their own files.
-const peersKey = "controllerDLegerPeers"
-
-// merged are the entries of all files that have an effect, by key.
-type merged map[string]struct{ value, where string }
-
-func (m merged) has(key string) bool {
-	_, ok := m[key]
-	return ok
-}
-
-// add refuses two values of one key: the files are of one cluster.
-func (m merged) add(f *properties.File) error {
-	var errs []error
-	for _, e := range f.Entries {
-		if !ofDaemons(e.Key) && !slices.Contains(fileKeys, e.Key) && e.Key != peersKey {
-			continue
-		}
-		if old, said := m[e.Key]; said && !sameValue(e.Key, old.value, e.Value) {
-			errs = append(errs, fmt.Errorf("%s: %s=%s contradicts %s of %s: a drill gives all brokers one value", f.Where(e), e.Key, e.Value, old.value, old.where))
-			continue
-		}
-		m[e.Key] = struct{ value, where string }{e.Value, f.Where(e)}
+// checkEntry refuses a value that only controllers or proxies read, and cannot. Brokers forgive some of theirs.
+func checkEntry(f *properties.File, e *properties.Entry) error {
+	if slices.Contains(brokerKeys(), e.Key) {
+		return nil
 	}
-	return errors.Join(errs...)
-}
-
-// sameValue reports whether daemons read two spellings of a key's value alike.
-func sameValue(key, a, b string) bool {
-	read := func(value string) []string {
-		f, x, y := &properties.File{}, broker.DefaultOptions(), controller.DefaultOptions()
-		f.Set(key, value)
-		if f.Bind(&x) != nil || f.Bind(&y) != nil {
-			return []string{value}
-		}
-		return append(properties.Format(&x), properties.Format(&y)...)
+	if err := checkLine(e.Key, e.Value); err != nil {
+		return fmt.Errorf("%s: %w", f.Where(e), err)
 	}
-	switches := []string{"enableControllerMode", "enableDLegerCommitLog", "haFlowControlEnable"} // no field shows them
-	return strings.EqualFold(a, b) || key != peersKey && !slices.Contains(switches, key) && slices.Equal(read(a), read(b))
+	return nil
 }

@@ -16,7 +16,7 @@ func (s *Setup) Leased() bool {
 
 // SuspectAfter is haSuspectSlaveMillis: 0 if only haMaxTimeSlaveNotCatchup drops a slave.
 func (s *Setup) SuspectAfter() time.Duration {
-	return s.BrokerOptions(0, BrokerNode(0, 0)).HASuspectSlave
+	return s.Weakest().HASuspectSlave
 }
 
 // UseDefaultTimes gives the setup the times of failure detection that daemons derive when their

@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -28,12 +29,36 @@ func (s *Setup) Options() []report.Option {
 			out = append(out, report.Option(x))
 		}
 	}
+	if s.Files {
+		return append(out, s.lineOptions()...)
+	}
 	return append(out, s.Daemons...)
+}
+
+func (s *Setup) hasField(name string) bool {
+	return slices.ContainsFunc(s.fields(), func(f field) bool { return f.name == name })
 }
 
 // Apply sets a field by name; an unknown name or a value that cannot be read is an
 // error that says what there is. Whether the value makes sense is for Validate.
-func (s *Setup) Apply(name, value string) error {
+func (s *Setup) Apply(name, value string) (err error) {
+	switch {
+	case name == FilesOption:
+		return s.useFiles(value)
+	case s.Files:
+		return s.applyToFiles(name, value)
+	case scopedName.MatchString(name):
+		return fmt.Errorf("%s: only a drill file or --config gives each node settings of its own", name)
+	case name == roleKey || name == flowControlKey:
+		for _, o := range Translate(report.Option{Name: name, Value: value}) {
+			err = errors.Join(err, s.applyOwn(o.Name, o.Value))
+		}
+		return err
+	}
+	return s.applyOwn(name, value)
+}
+
+func (s *Setup) applyOwn(name, value string) error {
 	if own, spelt := inFiles[name]; spelt {
 		name = own
 	}

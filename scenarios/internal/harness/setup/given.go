@@ -7,15 +7,13 @@ import (
 
 	"lockstep/internal/properties"
 	"lockstep/node/broker"
-	"lockstep/node/controller"
-	"lockstep/node/proxy"
 	"lockstep/sim/testbed/report"
 )
 
 // FitTimes makes drawn times give way to the settings that they contradict. The times that are
 // not set then take the values that a daemon derives. A setup that is valid stays as it is.
 func (s *Setup) FitTimes(set []report.Option) {
-	if len(set) == 0 || s.Validate() == nil {
+	if s.Files || len(set) == 0 || s.Validate() == nil {
 		return
 	}
 	given := func(key string) bool { return Given(set, key) || Given(set, inFiles[key]) }
@@ -49,8 +47,8 @@ func (s *Setup) FitTimes(set []report.Option) {
 	}
 }
 
-// Translate returns the options that stand for one line of a daemon's file. There are none for a
-// key that has no effect in a drill, such as an address. Any other option comes back as it is.
+// Translate returns the options that stand for one line of a daemon's file in a built-in drill. There are none
+// for a key that has no effect there, such as an address. Any other option comes back as it is.
 func Translate(o report.Option) []report.Option {
 	one := func(name, value string) []report.Option { return []report.Option{{Name: name, Value: value}} }
 	on, notBool := strconv.ParseBool(o.Value)
@@ -87,13 +85,15 @@ func Translate(o report.Option) []report.Option {
 	return nil
 }
 
-// hasOption reports whether Apply takes a key of the daemons.
-func hasOption(key string) bool {
-	own := slices.ContainsFunc(new(Setup).fields(), func(f field) bool { return f.name == key })
-	return own || inFiles[key] != "" || ofDaemons(key)
+// Shape is Translate for a run of any kind. It leaves the keys alone whose meaning a daemon derives from its file.
+func Shape(o report.Option) []report.Option {
+	if o.Name == roleKey || o.Name == flowControlKey {
+		return []report.Option{o}
+	}
+	return Translate(o)
 }
 
-// daemonKeys are the keys of the brokers', controllers' and proxies' options.
-func daemonKeys() []string {
-	return slices.Concat(properties.Keys(&broker.Options{}), properties.Keys(&controller.Options{}), properties.Keys(&proxy.Options{}))
+// hasOption reports whether Apply takes a key of the daemons.
+func hasOption(key string) bool {
+	return new(Setup).hasField(key) || inFiles[key] != "" || ofDaemons(key)
 }

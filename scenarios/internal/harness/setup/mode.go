@@ -35,7 +35,7 @@ func (s *Setup) fitDLedger() {
 
 // ContradictsMode reports a setting that the drawn mode would ignore.
 func (s *Setup) ContradictsMode(set []report.Option) bool {
-	fixedByRaft := []string{"allAckInSyncStateSet", "inSyncReplicas", "minInSyncReplicas", "flushDiskType", "ackClass"}
+	fixedByRaft := []string{"allAckInSyncStateSet", "inSyncReplicas", "minInSyncReplicas", "flushDiskType", "ackClass", roleKey}
 	return Given(set, "controllers") ||
 		s.Mode == broker.ModeDLedger && slices.ContainsFunc(fixedByRaft, func(name string) bool { return Given(set, name) })
 }

@@ -25,7 +25,12 @@ func ModelOf(s *Setup) *faultmodel.Settings {
 }
 
 // OutsideModel names a setting under which the fault model promises too little for a strict world, or is "".
-func (s *Setup) OutsideModel() string { return ModelOf(s).Outside() }
+func (s *Setup) OutsideModel() string {
+	if len(s.UnlikeMasters()) > 0 {
+		return "a group of brokers with different settings"
+	}
+	return ModelOf(s).Outside()
+}
 
 // Tolerates is how many brokers of a group may be gone or have lost their disks at one time.
 func (s *Setup) Tolerates() int { return ModelOf(s).Tolerates() }

@@ -35,6 +35,9 @@ func (s *Setup) ControllerAddrs() []string {
 
 // BrokerOptions is the configuration of a broker of the setup.
 func (s *Setup) BrokerOptions(g int, host string) broker.Options {
+	if s.Files {
+		return s.ClassicOptions(g, host, NodeNumber(host) == 1)
+	}
 	o := broker.DefaultOptions()
 	o.Mode = s.Mode
 	o.BrokerName, o.BrokerClusterName = GroupName(g), ClusterName
@@ -55,21 +58,43 @@ func (s *Setup) BrokerOptions(g int, host string) broker.Options {
 	return o
 }
 
+// queueUnits is the number of entries in a file of a consume queue.
+const queueUnits = 1000
+
 // StoreOptions is the store of that broker.
 func (s *Setup) StoreOptions(g int) storage.Options {
-	return storage.Options{Cluster: ClusterName, Group: GroupName(g), Segment: s.SegmentBytes, QueueUnits: 1000, QueueSync: s.QueueSyncBytes,
-		MaxRecord: int(min(s.SegmentBytes/4, 1<<20)), RequirePropCRC: true, Repair: true, KeepReserve: s.KeepReserve}
+	if s.Files {
+		b, _ := s.readBroker(g, BrokerNode(g, 0), true) // Validate reports the error
+		b.Store.QueueSync = s.QueueSyncBytes
+		return b.Store
+	}
+	return storage.Options{Cluster: ClusterName, Group: GroupName(g), Segment: s.SegmentBytes, QueueUnits: queueUnits, QueueSync: s.QueueSyncBytes,
+		MaxRecord: s.largestRecord(), RequirePropCRC: true, Repair: true, KeepReserve: s.KeepReserve}
+}
+
+// largestRecord is the largest record that the load may write.
+func (s *Setup) largestRecord() int { return int(min(s.SegmentBytes/4, 1<<20)) }
+
+// peersOf lists the controllers as the i-th knows them.
+func (s *Setup) peersOf(i int) (peers []controller.Peer) {
+	for k := range max(s.Controllers, i+1) {
+		node := ControllerNode(k)
+		peers = append(peers, controller.Peer{Node: ControllerID(node), Raft: Addr(node, raftPort), Addr: Addr(node, ControllerPort)})
+	}
+	return peers
 }
 
 // ControllerOptions is the configuration of the i-th controller.
 func (s *Setup) ControllerOptions(i int) controller.Options {
+	if s.Files {
+		o, _ := s.readController(i) // Validate reports the error
+		return o
+	}
 	o := controller.DefaultOptions()
 	o.SelfID = fmt.Sprintf("n%d", i)
 	o.Initialise = true
 	o.AllowEvenPeers = i >= s.Controllers // a spare lists the members and itself
-	for k := range max(s.Controllers, i+1) {
-		o.Peers = append(o.Peers, controller.Peer{Node: fmt.Sprintf("n%d", k), Raft: Addr(ControllerNode(k), raftPort), Addr: Addr(ControllerNode(k), ControllerPort)})
-	}
+	o.Peers = s.peersOf(i)
 	o.ScanNotActiveBrokerInterval = s.ScanInterval
 	o.HeartbeatTimeout = s.HeartbeatTimeout
 	o.EnableElectUncleanMaster = s.Unclean
@@ -90,7 +115,7 @@ func (s *Setup) ProxyOptions(host string) proxy.Options {
 	o := proxy.DefaultOptions()
 	o.BindAddress, o.Host, o.ListenPort = host, host, ProxyPort
 	o.NamesrvAddr, o.Groups = s.NamesrvAddrs(), Names(s.Groups, GroupName)
-	invariant.That(s.bind(&o) == nil, "a key of a proxy was set to what it cannot be")
+	invariant.That(s.linesOf(host, everybody).Bind(&o) == nil, "a key of a proxy was set to what it cannot be")
 	return o
 }
 

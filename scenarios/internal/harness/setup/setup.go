@@ -97,6 +97,7 @@ type Setup struct {
 	ShortPhases bool          // each phase ends once the cluster has come to rest
 	BootAt      time.Duration // when the nodes start; the later, the sooner after it the faults come
 
+	Files   bool            // each daemon reads a file, and Daemons has the lines; see the package comment
 	Daemons []report.Option // what else brokers and controllers are configured with, by their own keys
 }
 

@@ -30,7 +30,7 @@ const (
 // Clamp makes drawn values fit the others; what was set stays as it is, to be refused
 // if it does not fit.
 func (s *Setup) Clamp(set ...report.Option) {
-	drawn := func(name string) bool { return !Given(set, name) }
+	drawn := func(name string) bool { return !Given(set, name) && (!s.Files || !isLine(name)) }
 	if drawn("minInSyncReplicas") {
 		s.Min = max(1, min(s.Min, s.Replicas))
 	}
@@ -57,11 +57,32 @@ func Given(set []report.Option, name string) bool {
 }
 
 // largestBody is the largest body that fits a record of the store.
-func (s *Setup) largestBody() int { return s.StoreOptions(0).MaxRecord - recordRoom }
+func (s *Setup) largestBody() int { return s.largestRecord() - recordRoom }
 
 // Validate reports what no run can be made of: numbers of the world out of range, and
 // options that the broker, its store or the controller refuses, in their own words.
 func (s *Setup) Validate() error {
+	if err := s.validateShape(); err != nil {
+		return err
+	}
+	if err := s.validateDaemons(); err != nil {
+		return err
+	}
+	if most := s.largestBody(); s.BodyBytes < 1 || s.BodyBytes > most {
+		return fmt.Errorf("bodyBytes %d is not in 1..%d, what a record can hold with mappedFileSizeCommitLog %d", s.BodyBytes, most, s.SegmentBytes)
+	}
+	if err := s.validateLoad(); err != nil {
+		return err
+	}
+	for i := range max(1, s.Proxies) {
+		if err := s.ProxyOptions(ProxyNode(i)).Validate(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *Setup) validateShape() error {
 	for _, x := range []struct {
 		name          string
 		value, lo, hi int
@@ -93,21 +114,19 @@ func (s *Setup) Validate() error {
 	if s.Reserved < 0 {
 		return fmt.Errorf("fileReservedTime %v is negative; 0 means the default", s.Reserved)
 	}
+	return nil
+}
+
+func (s *Setup) validateDaemons() error {
+	if s.Files {
+		return s.validateFiles()
+	}
 	store := s.StoreOptions(0)
 	store.Entropy = strings.NewReader("") // each life brings its own
 	if err := s.BrokerOptions(0, BrokerNode(0, 0)).Validate(); err != nil {
 		return err
 	}
 	if err := store.Validate(); err != nil {
-		return err
-	}
-	if most := s.largestBody(); s.BodyBytes < 1 || s.BodyBytes > most {
-		return fmt.Errorf("bodyBytes %d is not in 1..%d, what a record can hold with mappedFileSizeCommitLog %d", s.BodyBytes, most, s.SegmentBytes)
-	}
-	if err := s.validateLoad(); err != nil {
-		return err
-	}
-	if err := s.ProxyOptions(ProxyNode(0)).Validate(); err != nil {
 		return err
 	}
 	if s.Controllers == 0 {
@@ -118,7 +137,7 @@ func (s *Setup) Validate() error {
 
 // validateLoad refuses options that a daemon takes, but under which no drill's clients can work.
 func (s *Setup) validateLoad() error {
-	switch o := s.BrokerOptions(0, BrokerNode(0, 0)); {
+	switch o := s.Weakest(); {
 	case o.AsyncLearner:
 		return errors.New("asyncLearner=true on every broker leaves none to be master: B6 drills a learner")
 	case o.MaxMessageSize < s.BodyBytes:
@@ -131,11 +150,16 @@ func (s *Setup) validateLoad() error {
 func (s *Setup) Follow(p *sim.Plan) error {
 	s.World, s.Daemons = sim.DefaultOptions(), nil // a plan names what differs
 	s.Proxies, s.PendingRate, s.Learners, s.SpareController, s.RootUser, s.Workloads = 0, 0, 0, false, false, nil
+	_, s.Files = p.Setting(FilesOption) // a plan of 0.6.0 or earlier has none, and keeps the defaults that it ran with
 	for _, x := range p.Settings {
+		if x.Name == FilesOption && x.Value == "true" {
+			continue
+		}
 		if err := s.Apply(x.Name, x.Value); err != nil {
 			return err
 		}
 	}
+	s.FollowFiles()
 	return s.Validate()
 }
 

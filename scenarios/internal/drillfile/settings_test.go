@@ -1,0 +1,79 @@
+package drillfile
+
+import (
+	"reflect"
+	"testing"
+	"time"
+
+	"lockstep/node/broker"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/sim"
+)
+
+func setupOf(t *testing.T, text string) *harness.Setup {
+	t.Helper()
+	d, err := parse("x.yaml", []byte(crash+text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := harness.SetupOf(d, 1, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func TestSettingsMeanWhatTheyMeanToADaemon(t *testing.T) {
+	for text, want := range map[string]struct {
+		all     bool
+		copies  int
+		silence time.Duration
+	}{
+		"": {true, 2, 1500 * time.Millisecond},
+		"settings: {brokerRole: ASYNC_MASTER, minInSyncReplicas: 1}":     {false, 1, 1500 * time.Millisecond},
+		"settings: {controllerHeartBeatTimeoutMills: 600}":               {true, 2, 600 * time.Millisecond},
+		"settings: {brokerHeartbeatInterval: 1000}":                      {true, 2, 6 * time.Second},
+		"topology: {replicas: 1}":                                        {true, 1, 1500 * time.Millisecond},
+		"topology: {mode: classic}":                                      {false, 1, 10 * time.Second},
+		"topology: {mode: classic}\nsettings: {brokerRole: SYNC_MASTER}": {false, 2, 10 * time.Second},
+	} {
+		if s := setupOf(t, text); s.All != want.all || s.Copies() != want.copies || s.HeartbeatTimeout != want.silence {
+			t.Errorf("%q: all %v, %d copies, time-out %v; want %+v", text, s.All, s.Copies(), s.HeartbeatTimeout, want)
+		}
+	}
+}
+
+func TestOwnSettingsOfANodeWin(t *testing.T) {
+	s := setupOf(t, "settings: {a2: {flushDiskType: ASYNC_FLUSH}, flushDiskType: SYNC_FLUSH, c3: {enableEarlyElection: false}}")
+	if s.BrokerOptions(0, "a1").FlushDiskType != broker.SyncFlush || s.BrokerOptions(0, "a2").FlushDiskType != broker.AsyncFlush || !s.Lossy() {
+		t.Error("a2 alone must have ASYNC_FLUSH, and the group's promise with it")
+	}
+	if !s.ControllerOptions(0).EnableEarlyElection || s.ControllerOptions(2).EnableEarlyElection {
+		t.Error("c3 alone must wait for the lease")
+	}
+}
+
+// oldTimes are the lines that the changelog names for the defaults of 0.6.0's drill files.
+const oldTimes = `settings: {controllerHeartBeatTimeoutMills: 10000, brokerHeartbeatInterval: 1000, haSendHeartbeatInterval: 5000,
+  haSuspectSlaveMillis: 0, haTransferBatchSize: 32768}`
+
+func TestOldPlansAndTheUpgradeStepsKeepTheOldDefaults(t *testing.T) {
+	standard := harness.StandardSetup()
+	standard.Groups = 1
+	plan := &sim.Plan{}
+	for _, o := range standard.Options() {
+		plan.Set(o.Name, o.Value)
+	}
+	replayed := setupOf(t, "")
+	if err := replayed.Follow(plan); err != nil {
+		t.Fatal(err)
+	}
+	for name, s := range map[string]*harness.Setup{"an old plan": replayed, "the upgrade steps": setupOf(t, oldTimes)} {
+		if got, want := s.BrokerOptions(0, "a1"), standard.BrokerOptions(0, "a1"); !reflect.DeepEqual(got, want) {
+			t.Errorf("%s:\n%+v, want\n%+v", name, got, want)
+		}
+		if got, want := s.ControllerOptions(0), standard.ControllerOptions(0); !reflect.DeepEqual(got, want) {
+			t.Errorf("%s:\n%+v, want\n%+v", name, got, want)
+		}
+	}
+}

@@ -1,0 +1,209 @@
+package setup
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"lockstep/internal/daemonconf"
+	"lockstep/internal/properties"
+	"lockstep/node/broker"
+	"lockstep/node/controller"
+	"lockstep/sim/testbed/report"
+)
+
+// This file writes each node's file, and reads it with the daemons' code.
+
+// scaled is all that a run changes in a broker's file, apart from addresses and paths.
+func (s *Setup) scaled() []report.Option {
+	return []report.Option{
+		{Name: segmentKey, Value: strconv.FormatInt(s.SegmentBytes, 10)}, // so that a short run fills segments
+		{Name: queueFileKey, Value: strconv.Itoa(queueUnits * 20)},
+		{Name: "autoCreateSubscriptionGroup", Value: "true"}, // no operator prepares the clients' groups
+		{Name: "brokerPermission", Value: "6"},               // and the clients must write and read
+	}
+}
+
+// Scaled says what the harness has changed in the brokers' files, as "KEY from OLD to NEW".
+func (s *Setup) Scaled() (changes []string) {
+	if !s.Files {
+		return nil
+	}
+	for g := range s.Groups {
+		for _, node := range s.brokerNodes(g) {
+			written := reader("broker", s.brokerText(g, node, NodeNumber(node) == 1)).Broker().Lines()
+			for _, o := range s.scaled() {
+				i := slices.IndexFunc(written, func(line string) bool { return strings.HasPrefix(line, o.Name+"=") })
+				old := strings.TrimPrefix(written[i], o.Name+"=")
+				change := fmt.Sprintf("%s from %s to %s", o.Name, old, o.Value)
+				if old != o.Value && !slices.Contains(changes, change) {
+					changes = append(changes, change)
+				}
+			}
+		}
+	}
+	return changes
+}
+
+func (s *Setup) brokerNodes(g int) []string {
+	return Names(s.Brokers(), func(b int) string { return BrokerNode(g, b) })
+}
+
+// reader reads a file on a computer that has no limits and no environment.
+func reader(kind string, f *properties.File) *daemonconf.Reader {
+	machine := daemonconf.Machine{Name: "host", IP: func() string { return "192.0.2.1" }, MaxConnections: 1 << 30, Idle: time.Minute}
+	return &daemonconf.Reader{Kind: kind, File: f, Machine: machine}
+}
+
+// brokerText is a broker's file before it is scaled. In classic mode, whoever leads has the master's lines.
+func (s *Setup) brokerText(g int, node string, master bool) *properties.File {
+	number := int(NodeNumber(node))
+	var f *properties.File
+	switch {
+	case s.Mode != broker.ModeClassic:
+		f = s.linesOf(node, s.firstFile(brokerFile, number))
+	case master:
+		f = s.linesOf(BrokerNode(g, 0), brokerFile(1))
+	default:
+		f = s.linesOf(node, s.firstFile(brokerFile, number, 2))
+		f.Set("brokerId", strconv.Itoa(number))
+		if number == 1 || !Given(s.Daemons, node+"."+roleKey) {
+			f.Set(roleKey, broker.Slave.String())
+		}
+	}
+	client, replication := Addr(node, BrokerPort), Addr(node, HAPort)
+	for _, o := range [][2]string{
+		{"brokerClusterName", ClusterName}, {"brokerName", GroupName(g)}, {"brokerIP1", node}, {"listenAddr", client}, {"haListenAddr", replication},
+		{"listenOnVipPort", "false"}, {"storePathRootDir", "/store"}, {"namesrvAddr", strings.Join(s.NamesrvAddrs(), ";")},
+	} {
+		f.Set(o[0], o[1])
+	}
+	s.addShape(f, g, node)
+	return f
+}
+
+// addShape tells a broker its mode and the size of its group.
+func (s *Setup) addShape(f *properties.File, g int, node string) {
+	usual := broker.DefaultOptions().TotalReplicas
+	needsTotal := s.Replicas != usual
+	switch s.Mode {
+	case broker.ModeController:
+		f.Set("controllerAddr", strings.Join(s.ControllerAddrs(), ";"))
+	case broker.ModeClassic:
+		needsTotal = s.Replicas == 1 || s.Replicas > usual // a pair's files need not say it
+	case broker.ModeDLedger:
+		var o broker.Options
+		s.dledgerOptions(&o, g, node)
+		f.Set("enableDLegerCommitLog", "true")
+		f.Set("dLegerGroup", o.DLegerGroup)
+		f.Set("dLegerPeers", o.DLegerPeers)
+		f.Set("dLegerSelfId", o.DLegerSelfID)
+		needsTotal = false
+	}
+	if needsTotal && !f.Has(totalKey) {
+		f.Set(totalKey, strconv.Itoa(s.Replicas))
+	}
+	if int(NodeNumber(node)) > s.Replicas {
+		f.Set("asyncLearner", "true")
+	}
+}
+
+func (s *Setup) readBroker(g int, node string, master bool) (*daemonconf.Broker, error) {
+	f := s.brokerText(g, node, master)
+	for _, o := range s.scaled() {
+		f.Set(o.Name, o.Value)
+	}
+	r := reader("broker", f)
+	b := r.Broker()
+	return b, errors.Join(r.Problems...)
+}
+
+// ClassicOptions is BrokerOptions for a setup with files, once the operator has given a classic broker a role.
+func (s *Setup) ClassicOptions(g int, node string, master bool) broker.Options {
+	b, _ := s.readBroker(g, node, master) // Validate reports the error
+	return b.Options
+}
+
+func (s *Setup) readController(i int) (controller.Options, error) {
+	f := s.linesOf(ControllerNode(i), s.firstFile(controllerFile, i+1))
+	var rafts, addrs []string
+	for _, p := range s.peersOf(i) {
+		rafts, addrs = append(rafts, p.Node+"-"+p.Raft), append(addrs, p.Addr)
+	}
+	for _, o := range [][2]string{
+		{peersKey, strings.Join(rafts, ";")}, {"controllerRPCAddrs", strings.Join(addrs, ";")}, {selfIDKey, ControllerID(ControllerNode(i))},
+		{"controllerStorePath", "/" + ControllerDir}, {"initialiseControllers", "true"},
+	} {
+		f.Set(o[0], o[1])
+	}
+	if i >= s.Controllers { // a spare lists the members and itself
+		f.Set("allowEvenControllers", "true")
+	}
+	dropBrokersTimeout(f)
+	r := reader("controller", f)
+	read := r.Controller(&daemonconf.Process{BindAddress: "0.0.0.0", ServerChannelMaxIdleTimeSeconds: r.Machine.Idle})
+	return read.Options, errors.Join(r.Problems...)
+}
+
+// dropBrokersTimeout keeps a time-out for all daemons from the controllers if only brokers can take it. Brokers
+// derive their heartbeats from it and send it along, so the controllers' own value does not count for them.
+func dropBrokersTimeout(f *properties.File) {
+	o, e := controller.DefaultOptions(), f.Entry(timeoutKey)
+	if e != nil && e.Line == 0 && f.Bind(&o) == nil && o.HeartbeatTimeout < 2*o.BrokerHeartbeatInterval {
+		f.Entries = slices.DeleteFunc(f.Entries, func(x *properties.Entry) bool { return x == e })
+	}
+}
+
+// validateFiles reports what a daemon would refuse, and daemons that would refuse each other.
+func (s *Setup) validateFiles() error {
+	for _, o := range s.Daemons {
+		in, _ := splitLine(o.Name)
+		if in != everybody && !in.isFile() && !s.hasNode(string(in)) {
+			return fmt.Errorf("%s: the cluster has no node %s", o.Name, in)
+		}
+	}
+	var controllers []controller.Options
+	for i := range s.Controllers + s.Spares() {
+		o, err := s.readController(i)
+		if err != nil {
+			return fmt.Errorf("%s: %w", ControllerNode(i), err)
+		}
+		controllers = append(controllers, o)
+	}
+	for g := range s.Groups {
+		if err := s.validateGroup(g, controllers); err != nil {
+			return err
+		}
+	}
+	if s.Copies() > s.Replicas {
+		return fmt.Errorf("a send needs %d copies, and a group has %d brokers: raise replicas, or lower inSyncReplicas and minInSyncReplicas", s.Copies(), s.Replicas)
+	}
+	return nil
+}
+
+func (s *Setup) validateGroup(g int, controllers []controller.Options) error {
+	var members []member
+	for i, node := range s.brokerNodes(g) {
+		b, err := s.readBroker(g, node, i == 0)
+		if err != nil {
+			return fmt.Errorf("%s: %w", node, err)
+		}
+		if b.Options.AsyncLearner && i < s.Replicas {
+			return fmt.Errorf("%s: asyncLearner=true is for none of the replicas: the option learners=1 adds a learner", node)
+		}
+		written := s.brokerText(g, node, i == 0)
+		members = append(members, member{node, reader("broker", written).Broker().Options})
+	}
+	return errors.Join(refuseEachOther(members), lackLeases(members, controllers))
+}
+
+func (s *Setup) hasNode(name string) bool {
+	nodes := slices.Concat(Names(s.Controllers+s.Spares(), ControllerNode), s.ProxyNodes())
+	for g := range s.Groups {
+		nodes = append(nodes, s.brokerNodes(g)...)
+	}
+	return slices.Contains(nodes, name)
+}

@@ -1,0 +1,148 @@
+package setup
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"lockstep/node/broker"
+	"lockstep/node/controller"
+)
+
+// This file sums up what the nodes have read from their files.
+
+// FollowFiles gives the setup's fields the weakest promise and the longest times of its nodes. Without
+// files it does nothing.
+func (s *Setup) FollowFiles() {
+	if !s.Files || s.validateShape() != nil {
+		return
+	}
+	s.KeepReserve, s.Reserved = true, 0
+	for g := range s.Groups {
+		for i, node := range s.brokerNodes(g) {
+			s.followStore(reader("broker", s.brokerText(g, node, i == 0)).Broker().Options)
+		}
+	}
+	w := s.Weakest()
+	s.All, s.Count, s.Min = w.AllAckInSyncStateSet, w.InSyncReplicas, w.MinInSync()
+	if !s.All {
+		s.Count = holders(&w)
+	}
+	s.Flush, s.Class, s.Lease, s.LeaseDuration = w.FlushDiskType, w.AckClass, w.WriteLease, w.LeaseDuration
+	s.HeartbeatTimeout, s.NotCatchup, s.CheckSet = w.ControllerHeartBeatTimeout, w.HAMaxTimeSlaveNotCatchup, w.CheckSyncStateSetPeriod
+	s.SlaveTimeout, s.BatchBytes, s.Throttle = w.SlaveTimeout, w.HATransferBatchSize, w.MaxHATransferByteInSecond
+	s.Unclean, s.ScanInterval = false, controller.DefaultOptions().ScanNotActiveBrokerInterval
+	for i := range s.Controllers {
+		c := s.ControllerOptions(i)
+		if i == 0 { // the controllers grant the lease, whatever a broker's file expects
+			s.ScanInterval, s.LeaseDuration = 0, 0
+		}
+		s.Unclean = s.Unclean || c.EnableElectUncleanMaster
+		s.ScanInterval, s.LeaseDuration = max(s.ScanInterval, c.ScanNotActiveBrokerInterval), max(s.LeaseDuration, c.LeaseDuration)
+	}
+}
+
+// followStore notes segments that need no scaling, and the shortest retention.
+func (s *Setup) followStore(o broker.Options) {
+	usual := broker.DefaultOptions()
+	if o.MappedFileSizeCommitLog != usual.MappedFileSizeCommitLog {
+		s.SegmentBytes = min(s.SegmentBytes, o.MappedFileSizeCommitLog)
+	}
+	if o.FileReservedTime != usual.FileReservedTime {
+		s.Reserved = min(cmp.Or(s.Reserved, o.FileReservedTime), o.FileReservedTime)
+	}
+}
+
+// candidates lists the brokers that can become master, by their node names.
+func (s *Setup) candidates() (out []member) {
+	for g := range s.Groups {
+		for _, node := range s.brokerNodes(g) {
+			o := s.BrokerOptions(g, node)
+			if mayLead(&o) || len(out) == 0 {
+				out = append(out, member{node, o})
+			}
+		}
+	}
+	return out
+}
+
+// holders is the least number of copies behind a broker's SEND_OK. All members of the set count as more than any number.
+func holders(o *broker.Options) int {
+	switch {
+	case o.BrokerRole == broker.AsyncMaster:
+		return 1
+	case o.AllAckInSyncStateSet:
+		return math.MaxInt
+	case o.Downgrades():
+		return o.MinInSync()
+	}
+	return o.InSyncReplicas
+}
+
+// Weakest has, of each promise, the weakest that a possible master makes, and of each time-out the longest.
+func (s *Setup) Weakest() broker.Options {
+	if !s.Files {
+		return s.BrokerOptions(0, BrokerNode(0, 0))
+	}
+	all := s.candidates()
+	w := slices.MinFunc(all, func(a, b member) int { return cmp.Compare(holders(&a.options), holders(&b.options)) }).options
+	for _, m := range all {
+		weakenPromise(&w, &m.options)
+		lengthenTimes(&w, &m.options)
+	}
+	return w
+}
+
+func weakenPromise(w, o *broker.Options) {
+	if o.AllAckInSyncStateSet && !w.AllAckInSyncStateSet { // its set may shrink below the other's count
+		w.InSyncReplicas = min(w.InSyncReplicas, o.MinInSync())
+	}
+	w.MinInSyncReplicas, w.AckClass = min(w.MinInSync(), o.MinInSync()), min(w.AckClass, o.AckClass)
+	if o.FlushDiskType == broker.AsyncFlush {
+		w.FlushDiskType = broker.AsyncFlush
+	}
+	if o.WriteLease == broker.LeaseOff || w.WriteLease == broker.LeaseRequired {
+		w.WriteLease = o.WriteLease
+	}
+	w.AllowSendWithoutWait = w.AllowSendWithoutWait || o.AllowSendWithoutWait
+	w.UnknownOutcomeIsError = w.UnknownOutcomeIsError && o.UnknownOutcomeIsError
+	w.DeduplicationWindow, w.MaxMessageSize = min(w.DeduplicationWindow, o.DeduplicationWindow), min(w.MaxMessageSize, o.MaxMessageSize)
+}
+
+func lengthenTimes(w, o *broker.Options) {
+	w.ControllerHeartBeatTimeout = max(w.ControllerHeartBeatTimeout, o.ControllerHeartBeatTimeout)
+	w.HAMaxTimeSlaveNotCatchup = max(w.HAMaxTimeSlaveNotCatchup, o.HAMaxTimeSlaveNotCatchup)
+	w.CheckSyncStateSetPeriod = max(w.CheckSyncStateSetPeriod, o.CheckSyncStateSetPeriod)
+	w.SlaveTimeout = max(w.SlaveTimeout, o.SlaveTimeout)
+	w.DLegerElectionTimeout = max(w.DLegerElectionTimeout, o.DLegerElectionTimeout)
+	if o.HASuspectSlave == 0 || w.HASuspectSlave != 0 && o.HASuspectSlave > w.HASuspectSlave { // 0 is never
+		w.HASuspectSlave = o.HASuspectSlave
+	}
+}
+
+// UnlikeMasters lists one node for each configuration that a master can have. It is empty if there is only one.
+func (s *Setup) UnlikeMasters() (nodes []string) {
+	if !s.Files {
+		return nil
+	}
+	var kinds []member
+	for _, m := range s.candidates() {
+		if !slices.ContainsFunc(kinds, func(k member) bool { return difference(&k.options, &m.options) == "" }) {
+			kinds, nodes = append(kinds, m), append(nodes, m.name)
+		}
+	}
+	if len(nodes) == 1 {
+		return nil
+	}
+	return nodes
+}
+
+// MayElectEarly reports whether any controller has enableEarlyElection.
+func (s *Setup) MayElectEarly() bool {
+	for i := range s.Controllers + s.Spares() {
+		if s.ControllerOptions(i).EnableEarlyElection {
+			return true
+		}
+	}
+	return false
+}
