@@ -98,6 +98,13 @@ var _ = add(
 		Drills: []string{"P-looks-dead"}, Scope: "lease-lock",
 	},
 	Mutant{
+		Name: "tried-poll-stays", Rule: "P26",
+		Why:  "a former master keeps a long poll that it has tried once, although it cannot reach its successor",
+		File: "node/internal/relay/tunnel.go",
+		Old:  "if r.config.ReturnPulls && !t.up {", New: "if r.config.ReturnPulls && !t.up && q.tries == 0 {",
+		Drills: []string{"A20"}, Plan: "tried-poll-stays",
+	},
+	Mutant{
 		Name: "late-answers-dropped", Rule: "P26",
 		Why:  "a broker behind a slow link is elected, never learns of it, and is never replaced",
 		File: authorityDir + "lateness.go",

@@ -30,6 +30,7 @@ type link struct {
 	used     bool // there was an earlier connection
 	failures int  // connections in a row that answered nothing
 	dialAt   node.Time
+	downAt   node.Time // when the last connection ended
 	probeAt  node.Time // 0 while no answer is owed
 	leaveAt  node.Time // end of the switchGrace
 	rejoined node.Time // end of the rejoinTime
@@ -133,6 +134,9 @@ func (t *tunnel) hangUp() {
 }
 
 func (t *tunnel) disconnect() {
+	if t.up {
+		t.downAt = t.relay.now
+	}
 	delete(t.relay.sessions, t.upstream)
 	t.upstream, t.up, t.writable, t.overdue = 0, false, false, node.Never
 	t.proof = sealProof{}

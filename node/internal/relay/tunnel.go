@@ -132,8 +132,8 @@ func (t *tunnel) release(q *request) bool {
 		at = max(at, t.rejoined)
 	}
 	expires := q.expires
-	if r.config.ReturnPulls && !t.up && q.tries == 0 {
-		expires = min(expires, q.arrived.Add(r.config.Hold))
+	if r.config.ReturnPulls && !t.up {
+		expires = min(expires, max(q.arrived, t.downAt).Add(r.config.Hold))
 	}
 	switch {
 	case t.client == 0 && !q.frame.Head.Oneway(), r.draining && q.class == classPull:
