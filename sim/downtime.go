@@ -23,7 +23,7 @@ func (o *Outcomes) downtime(x *exposure) Outcome {
 		}
 		pausedOldProcess := other.fault.Kind == Pause && x.first.Node.Running && other.fault.began() <= x.fault.began()
 		switch {
-		case survived && other.ending == byHealing && other.last.Node == x.first.Node:
+		case survived && o.heldToTheEnd(other, x):
 			return x.neverExited()
 		case pausedOldProcess && x.fault.Kind.kills(): // on a real host, the pause would have ended with its process
 			return Outcome{
@@ -38,6 +38,15 @@ func (o *Outcomes) downtime(x *exposure) Outcome {
 		return appliedBut(x.Node + " had not exited when the stop ended, so it was not kept down")
 	}
 	return appliedBut(cmp.Or(heldUp, x.slowExit()))
+}
+
+// heldToTheEnd reports whether hold kept the process that a stop has signalled until the fault phase was over.
+// The healing may leave its node out.
+func (o *Outcomes) heldToTheEnd(hold, stop *exposure) bool {
+	if hold.ending == "" {
+		return o.read(hold.fault.Kind, hold.Place).Node == stop.first.Node
+	}
+	return hold.ending == byHealing && hold.last.Node == stop.first.Node
 }
 
 // holdsUpRestartAfter reports whether x kept its node from starting when another fault there ended.
