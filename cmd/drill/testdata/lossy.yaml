@@ -1,7 +1,7 @@
 name: lossy
 description: Asynchronous replication loses what a cut-off master acknowledged. The pauses are irrelevant.
 topology: {replicas: 2, controllers: 1, namesrvs: 1}
-settings: {allAckInSyncStateSet: false, minInSyncReplicas: 1}
+settings: {allAckInSyncStateSet: false, minInSyncReplicas: 1, haSuspectSlaveMillis: 0}
 load: {rate: 5, queues: 1}
 duration: 25s
 faults:

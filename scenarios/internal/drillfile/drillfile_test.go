@@ -123,6 +123,7 @@ func TestExamplesPassAndReplay(t *testing.T) {
 func TestEveryExpectationCanFail(t *testing.T) {
 	d, err := parse("x.yaml", []byte(`
 load: {rate: 10}
+settings: {controllerHeartBeatTimeoutMills: 10000}
 faults: [crash-silent: master, {pause: subject, on: DiskFull}]
 duration: 20s
 expect: {lost: 1, duplicates: 999.., acknowledged: ..5, failovers: 0, writable-within: 5s, readable-within: 5s, events: {Elected: 2..},

@@ -69,7 +69,7 @@ func (s *Setup) summary() []report.Option {
 	slaveReads := slices.ContainsFunc(s.brokerNodes(0), func(node string) bool { return s.BrokerOptions(0, node).SlaveReadEnable })
 	out := []report.Option{{Name: slaveReadKey, Value: strconv.FormatBool(slaveReads)}}
 	for _, o := range s.Options() {
-		if slices.Contains(fromFiles, o.Name) {
+		if slices.Contains(fromFiles, o.Name) || Given(derivedTimes(&broker.Options{}), o.Name) {
 			out = append(out, o)
 		}
 	}

@@ -177,11 +177,15 @@ func (s *Setup) linesOf(node string, file scope) *properties.File {
 	return f
 }
 
-// lineOptions lists the lines for Options.
-func (s *Setup) lineOptions() []report.Option {
-	out := []report.Option{{Name: FilesOption, Value: "true"}}
+// lineOptions lists the derived times and then the lines, for Options.
+func (s *Setup) lineOptions() (out []report.Option) {
+	if s.Mode == broker.ModeController && s.validateShape() == nil {
+		weakest := s.Weakest()
+		out = derivedTimes(&weakest)
+	}
+	out = append(out, report.Option{Name: FilesOption, Value: "true"})
 	for _, o := range s.Daemons {
-		if s.hasField(o.Name) {
+		if s.sumsUp(o.Name) {
 			o.Name = allPrefix + o.Name
 		}
 		out = append(out, o)
@@ -189,9 +193,12 @@ func (s *Setup) lineOptions() []report.Option {
 	return out
 }
 
+// sumsUp reports an option that, with files, only says what the nodes have read.
+func (s *Setup) sumsUp(name string) bool {
+	return s.hasField(name) && isLine(fileSpelling(name)) || Given(derivedTimes(&broker.Options{}), name)
+}
+
 // PlanOptions lists what a plan must keep. With files, that is Options without those that only sum the lines up.
 func (s *Setup) PlanOptions() []report.Option {
-	return slices.DeleteFunc(s.Options(), func(o report.Option) bool {
-		return s.Files && s.hasField(o.Name) && isLine(fileSpelling(o.Name))
-	})
+	return slices.DeleteFunc(s.Options(), func(o report.Option) bool { return s.Files && s.sumsUp(o.Name) })
 }
