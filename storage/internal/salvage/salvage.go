@@ -97,8 +97,9 @@ func (f *File) Undelivered() (n int) {
 // Messages calls visit for each valid record but Lockstep's own, and returns how many bytes
 // are no record.
 func (f *File) Messages(visit func(*record.Record)) (damaged int) {
+	var found record.Found // visit makes it escape, and damage is passed one byte at a time
 	for i := 0; i < len(f.log); {
-		found := record.Next(f.log[i:], f.Offset+ha.LogOffset(i), record.Check{MaxRecord: len(f.log)})
+		found = record.Next(f.log[i:], f.Offset+ha.LogOffset(i), record.Check{MaxRecord: len(f.log)})
 		switch r := &found.Record; found.Kind {
 		case record.FoundRecord:
 			if t := string(r.Topic); t != sysrecord.MetaTopic && t != sysrecord.BarrierTopic && t != sysrecord.RaftTopic && !r.Skipped() {
