@@ -80,7 +80,7 @@ func walkRun(b []byte, at ha.LogOffset, visit func(*record.Record)) (end int) {
 // also those of which a bad sector has left nothing.
 func Proven(log *commitlog.Reader, kept []byte, at, end ha.LogOffset) []byte {
 	own := make([]byte, min(ha.LogOffset(len(kept)), max(end-at, 0)))
-	fillReadable(log, own, int64(at))
+	fillReadable(log, own, int64(at), vfs.PageSize)
 	proven := ha.LogOffset(0)
 	walkRun(kept[:len(own)], at, func(r *record.Record) {
 		if shows(own[r.Physical-at:r.End()-at], r) {
@@ -97,16 +97,25 @@ func shows(own []byte, kept *record.Record) bool {
 	return kept.HasPropCRC() && (bytes.Equal(own[crc:], kept.Raw[crc:]) || bytes.Equal(own[:crc], kept.Raw[:crc]))
 }
 
-// fillReadable reads the log from an offset on. Pages that cannot be read become zeros.
-func fillReadable(log *commitlog.Reader, b []byte, from int64) {
+// fillReadable reads the log from an offset on. Each piece that cannot be read becomes zeros. A piece is a page or a sector.
+func fillReadable(log *commitlog.Reader, b []byte, from, pieceBytes int64) {
 	for off, stop := from, from+int64(len(b)); off < stop; {
 		next := min(stop, log.Log.SegmentEnd(off))
 		if log.Fill(b[off-from:next-from], off) != nil {
 			next = min(next, off-off%vfs.PageSize+vfs.PageSize)
-			if page := b[off-from : next-from]; log.Fill(page, off) != nil {
-				clear(page)
-			}
+			fillPage(log, b[off-from:next-from], off, pieceBytes)
 		}
 		off = next
+	}
+}
+
+// fillPage is fillReadable within one page.
+func fillPage(log *commitlog.Reader, b []byte, off, pieceBytes int64) {
+	for len(b) > 0 {
+		n := min(int64(len(b)), pieceBytes-off%pieceBytes)
+		if log.Fill(b[:n], off) != nil {
+			clear(b[:n])
+		}
+		b, off = b[n:], off+n
 	}
 }

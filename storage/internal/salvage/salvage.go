@@ -119,7 +119,7 @@ func (f *File) Messages(visit func(*record.Record)) (damaged int) {
 }
 
 // Keep saves the log range [from, to), at most its first commitlog.MaxSalvage bytes. It returns
-// nil if they hold neither a message nor damage. Pages that cannot be read are kept as zeros.
+// nil if they hold neither a message nor damage. Sectors that cannot be read are kept as zeros.
 //
 // Lockstep's own records alone are saved only while the store's claim is broken. Such a store cuts
 // more than the tail of a deposed master, and may have the last good copy of any record.
@@ -129,7 +129,7 @@ func Keep(fsys vfs.FS, log *commitlog.Reader, from, to int64, reason string) (*K
 	head := len(text)
 	text = append(text, make([]byte, max(stop-from, 0))...)
 	f := File{Offset: storefs.LogOff(from), Reason: reason, log: text[head:]}
-	fillReadable(log, f.log, from)
+	fillReadable(log, f.log, from, vfs.SectorSize)
 	kept := &Kept{From: f.Offset, To: storefs.LogOff(stop), Undelivered: f.Undelivered()}
 	if f.Messages(func(*record.Record) { kept.Messages++ }) == 0 && kept.Messages == 0 && stop == to {
 		return nil, keepOwnRecords(fsys, &f, text)
