@@ -23,6 +23,10 @@ func (r *recovery) act(s *Store) error {
 	if err := identity.MarkMode(r.fsys, r.o.owner()); err != nil {
 		return err
 	}
+	// The claim comes first, because each of the following steps may remove what shows a loss.
+	if err := r.saveClaim(); err != nil {
+		return err
+	}
 	if err := r.takeOver(); err != nil {
 		return err
 	}
@@ -85,6 +89,9 @@ func (r *recovery) endAt(s *Store, damage *DamageError) error {
 	r.tail = commitlog.Tail{End: at, Last: at, Start: -1, Later: -1, Reason: damage.Reason, Damage: damage}
 	if r.broken == "" {
 		r.broken = fmt.Sprintf("damaged log at %d: %s", at, damage.Reason)
+		if err := r.saveClaim(); err != nil {
+			return err
+		}
 	}
 	s.readOnly = fmt.Errorf("%w: %w", ErrReadOnly, damage)
 	r.log.EndAt(at)
@@ -103,10 +110,6 @@ func (r *recovery) endAt(s *Store, damage *DamageError) error {
 // openFloor opens the floor file. A new one says what recovery starts from.
 func (r *recovery) openFloor(s *Store) (err error) {
 	if r.floorState == checkpoint.FloorDamaged {
-		// Both slots are unreadable. The broken claim goes to disk first.
-		if err := r.saveClaim(); err != nil {
-			return err
-		}
 		if err := storefs.RemoveDurably(r.fsys, storefs.NameFloor); err != nil {
 			return err
 		}
@@ -124,8 +127,7 @@ func (r *recovery) settleLog(s *Store) error {
 	}
 	cutting := t.Damage == nil && t.Last > t.End
 	if cutting {
-		// The claim first: after the cut nothing would show what is missing.
-		if err := errors.Join(r.saveClaim(), r.salvage()); err != nil {
+		if err := r.salvage(); err != nil {
 			return err
 		}
 		c := cutter{fsys: r.fsys, log: r.log, queues: consumequeue.NewSet(r.fsys, r.o.QueueUnits, r.o.OpenFiles), lower: s.lowerMarks}
@@ -339,9 +341,6 @@ func (r *recovery) seal(s *Store) error {
 		}
 	}
 	if err := r.log.Sync(); err != nil {
-		return err
-	}
-	if err := r.saveClaim(); err != nil {
 		return err
 	}
 	if r.tail.Damage == nil {

@@ -23,7 +23,8 @@ var _ = add(
 	Mutant{
 		Name: "cut-before-claim", Rule: "P1",
 		Why:  "recovery cuts a record, and loses power before it has noted the loss",
-		File: "storage/apply.go", Old: "errors.Join(r.saveClaim(), r.salvage())", New: "r.salvage()",
+		File: "storage/apply.go", Old: "	if err := r.saveClaim(); err != nil {\n		return err\n	}\n	if err := r.takeOver()", New: "	if err := r.takeOver()",
+		Edits:  []Edit{{"storage/apply.go", "	return r.seal(s)", "	return errors.Join(r.saveClaim(), r.seal(s))"}},
 		Drills: []string{"R"}, Seeds: 1000,
 	},
 	Mutant{
