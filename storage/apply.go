@@ -161,7 +161,7 @@ func (r *recovery) lowerList(cut bool) (err error) {
 // salvage keeps the bytes of a doubtful cut aside: if everything else fails, an
 // operator may still find acknowledged records in them.
 func (r *recovery) salvage() (err error) {
-	if t := r.tail; !r.foreign && t.Doubtful() {
+	if t := r.tail; r.doubtfulTail() {
 		r.salvaged, err = salvage.Keep(r.fsys, r.reader, t.End, t.Last, t.Reason)
 	}
 	return err

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"testing"
 
+	"lockstep/storage/internal/commitlog"
 	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
@@ -32,5 +33,25 @@ func TestDamagedJavaStoreIsNotCut(t *testing.T) {
 				t.Errorf("%+v: damage in record %d has cut the last segment: %v", c, damaged, err)
 			}
 		}
+	}
+}
+
+// RocketMQ has stopped cleanly, but without its queues nothing says where its log ends.
+func TestMoreOfRocketMQsLogThanCanBeSalvagedIsNotCut(t *testing.T) {
+	const segment = 2 * commitlog.MaxSalvage
+	j := newJavaStore(t)
+	j.add(3)
+	j.log[len(j.stored[0])+MinRecord] ^= 1
+	name := storefs.SegmentName(storefs.DirCommitLog, 0)
+	j.file(name, j.log, segment)
+	f, err := j.fsys.Open(name)
+	succeed(t, err)
+	_, err = f.WriteAt([]byte{1}, segment-1)
+	succeed(t, err)
+	o := repairOptions(1)
+	o.Segment = segment
+	_, rec, err := Open(j.fsys, o)
+	if err != nil || rec.Hole == nil || rec.Hole.Damage.Log != physical(j.stored[1]) {
+		t.Errorf("the log ends at %d, with the hole %+v (%v)", rec.End, rec.Hole, err)
 	}
 }

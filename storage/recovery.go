@@ -180,6 +180,9 @@ func (r *recovery) judge() error {
 	if r.tail, err = commitlog.FindTail(r.reader, x); err != nil {
 		return fmt.Errorf("scan the log from %d: %w", r.from, err)
 	}
+	if r.doubtfulTail() && r.tail.Damage == nil && r.tail.Last-r.tail.End > commitlog.MaxSalvage {
+		r.tail.Damage = r.log.DamageAt(r.tail.End, r.tail.Reason+", in front of more written bytes than can be kept aside")
+	}
 	r.shared = r.visited() || r.marked && r.abort
 	received, err := vfs.Exists(r.fsys, NameReceivedAcks)
 	if err != nil {
@@ -191,6 +194,13 @@ func (r *recovery) judge() error {
 	}
 	r.judgeClaim(received, readEpochFile(r.fsys))
 	return nil
+}
+
+// doubtfulTail reports that what lies behind the log's end may have been acknowledged. RocketMQ leaves old
+// records behind its own truncation, so they are no reason for doubt where its queues end with its log.
+func (r *recovery) doubtfulTail() bool {
+	leftover := r.foreign && r.clean && r.tail.End == int64(r.floor.Durable) && r.tail.End > r.log.MinOffset()
+	return r.tail.Doubtful() && !leftover
 }
 
 // others is where the records of another broker begin if one went on in this store
@@ -233,8 +243,8 @@ func (r *recovery) judgeClaim(received bool, epochs ha.Epochs) {
 	reason(r.marked && r.abort, "another broker ran on the store and crashed")
 	reason(!r.clean && received, "unclean stop after acknowledging bytes that were only received")
 	reason(!r.foreign && r.floorState != checkpoint.FloorGood, "the file of the durable offset is missing or damaged")
-	reason(!r.foreign && t.Doubtful() && t.Later >= 0, "a bad record at %d (%s) in front of a valid one at %d", t.End, t.Reason, t.Later)
-	reason(!r.foreign && t.Doubtful(), "bytes at %d are not what a torn write leaves: %s", t.End, t.Reason)
+	reason(r.doubtfulTail() && t.Later >= 0, "a bad record at %d (%s) in front of a valid one at %d", t.End, t.Reason, t.Later)
+	reason(r.doubtfulTail(), "bytes at %d are not what a torn write leaves: %s", t.End, t.Reason)
 }
 
 // startingPoint chooses where to read from and which queue units to trust.
