@@ -78,7 +78,7 @@ func (r *recovery) takeOver() error {
 		}
 	}
 	r.reader.CRCFrom.Store(int64(r.owner.CRCFrom))
-	r.reader.Others = 0
+	r.reader.Shared = false
 	return nil
 }
 

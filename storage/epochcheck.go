@@ -79,7 +79,7 @@ func (r *recovery) isPlaceholder(at int64) bool {
 // mayBeRocketMQs reports an epoch that another broker may have led, which writes no barrier. One that it
 // has led with property checksums looks like ours, and a peer's equal record then ends the doubt.
 func (r *recovery) mayBeRocketMQs(e ha.EpochStart) bool {
-	if r.reader.Others > 0 && e.Start >= r.reader.Others {
+	if r.reader.Shared && e.Start >= r.reader.Others {
 		return true
 	}
 	if r.owner.CRCFrom >= 0 {

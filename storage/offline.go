@@ -73,6 +73,7 @@ func (o *Offline) loadMarks() error {
 	if owner, _, _, err := identity.DecodeStoreFile(text); err == nil {
 		// RocketMQ may have written behind the floor, without a property checksum.
 		o.size, o.reader.Strict, o.reader.Others = owner.Segment, floor.Durable > 0, floor.Durable
+		o.reader.Shared = true
 		o.reader.CRCFrom.Store(int64(owner.CRCFrom))
 	}
 	o.begin = -1

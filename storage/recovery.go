@@ -162,7 +162,7 @@ func (r *recovery) judge() error {
 	r.reader.CRCFrom.Store(-1)
 	if r.owned {
 		r.reader.CRCFrom.Store(int64(r.owner.CRCFrom))
-		r.reader.Others = r.others()
+		r.reader.Others, r.reader.Shared = r.others()
 	}
 	if !r.clean {
 		if err := r.dropCaches(); err != nil {
@@ -205,20 +205,20 @@ func (r *recovery) doubtfulTail() bool {
 
 // others is where the records of another broker begin if one went on in this store
 // of ours: where our clean stop ended the log, or, when the abort file of a life that
-// crashed has gone, somewhere behind its floor. 0 when nobody did.
-func (r *recovery) others() ha.LogOffset {
+// crashed has gone, somewhere behind its floor.
+func (r *recovery) others() (from ha.LogOffset, possible bool) {
 	switch {
 	case r.marked && r.mark.boot == r.last && r.mark.store == r.owner.ID:
-		return r.mark.end
+		return r.mark.end, true
 	case !r.abort:
-		return r.floor.Durable
+		return r.floor.Durable, r.floor.Durable > 0 || r.floorState == checkpoint.FloorGood
 	}
-	return 0
+	return 0, false
 }
 
 // visited reports that another broker has written to this store of ours.
 func (r *recovery) visited() bool {
-	return r.reader.Others > 0 && r.tail.End > int64(r.reader.Others)
+	return r.reader.Shared && r.tail.End > int64(r.reader.Others)
 }
 
 // judgeClaim decides whether the store still holds all it acknowledged, by rule

@@ -28,13 +28,16 @@ type Reader struct {
 	Limit   int          // see storedLimit
 	CRCFrom atomic.Int64 // records from here on must carry a property CRC; negative: none must
 	Strict  bool         // crcFrom counts
-	Others  ha.LogOffset // during recovery: records from here on may be another broker's, which need none; 0: no others
+	// Shared says that the records from Others on may be another broker's, which need no property CRC.
+	// Only recovery and offline checks set it.
+	Shared bool
+	Others ha.LogOffset
 }
 
 // Check is what a record at off has to pass.
 func (r *Reader) Check(off int64) record.Check {
 	c := record.Check{MaxRecord: r.Limit, Segment: r.Log.size}
-	if from := r.CRCFrom.Load(); r.Strict && from >= 0 && off >= from && (r.Others == 0 || storefs.LogOff(off) < r.Others) {
+	if from := r.CRCFrom.Load(); r.Strict && from >= 0 && off >= from && (!r.Shared || storefs.LogOff(off) < r.Others) {
 		c.PropCRC = record.PropCRCRequired
 	}
 	return c
