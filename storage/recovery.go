@@ -173,7 +173,7 @@ func (r *recovery) judge() error {
 		return err
 	}
 	x := commitlog.Extent{From: r.from, Stop: r.log.EndOffset(), Floor: int64(r.floor.Durable), Sealed: -1, Foreign: r.foreign, Pass: r.pass}
-	if r.clean && r.marked {
+	if r.clean && r.marked && !rocketMQsBackup(r.fsys) {
 		x.Sealed = int64(r.mark.end)
 	}
 	var err error
