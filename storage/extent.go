@@ -92,7 +92,9 @@ func (r *recovery) moveInterrupted() bool {
 func (r *recovery) beginning() error {
 	lo := storefs.LogOff(r.log.MinOffset())
 	known := r.floorState == checkpoint.FloorGood || r.o.Repair && !r.foreign
-	switch lost := known && len(r.log.Segments()) > 0 && lo > r.floor.Begin && !r.visited(); {
+	// After a crash, a lost abort file alone makes our own last records pass for another broker's.
+	expiredByOther := r.visited() && (r.marked || rocketMQsBackup(r.fsys))
+	switch lost := known && len(r.log.Segments()) > 0 && lo > r.floor.Begin && !expiredByOther; {
 	case lost && r.settled.gapLeft:
 		return nil // the floor keeps the old beginning, so that the next start asks again
 	case lost && r.o.Repair:
