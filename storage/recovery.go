@@ -103,7 +103,7 @@ func (r *recovery) lookAtMarks() (err error) {
 	if r.broker, err = identity.LoadBrokerID(r.fsys, r.o.owner()); err != nil {
 		return err
 	}
-	r.idUnproven = (r.ours || r.wiped) && r.broker > 0 && identity.NotedBrokerID(r.fsys) == ha.NoBroker
+	r.idUnproven = (r.ours || r.wiped) && r.broker > 0 && identity.NotedBrokerID(r.fsys) != r.broker
 	r.last = identity.LastBoot(r.fsys)
 	r.mark, r.marked = readCleanMark(r.fsys)
 	if r.abort, err = vfs.Exists(r.fsys, storefs.NameAbort); err != nil {
