@@ -76,6 +76,9 @@ func (s *Store) cleanStop(confirm ha.LogOffset) error {
 	if err := s.saveFloor(m, s.wall, true); err != nil {
 		return err
 	}
+	if err := s.withdrawReceived(); err != nil {
+		return err
+	}
 	for _, name := range []string{NameReceivedAcks, storefs.NameAbort} {
 		if err := storefs.RemoveDurably(s.fsys, name); err != nil {
 			return s.log.Fail(err)

@@ -188,8 +188,7 @@ func (r *recovery) judge() error {
 	if err != nil {
 		return fmt.Errorf("look for %s: %w", NameReceivedAcks, err)
 	}
-	// A clean stop removes the flag and the abort file, and an interrupted recovery then removes its mark.
-	if !received && r.abort && !r.marked {
+	if !received {
 		received = ackedReceived(r.fsys, r.last)
 	}
 	r.judgeClaim(received, readEpochFile(r.fsys))

@@ -2,9 +2,11 @@ package storage
 
 import (
 	"errors"
+	"fmt"
 
 	"lockstep/internal/ha"
 	"lockstep/storage/internal/sidefile"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
 
@@ -46,11 +48,24 @@ func EncodeSeen(highest ha.MasterEpoch, log ha.StoreID, t Told, receivedBoot ha.
 
 const receivedBootField = "received-acks-boot"
 
-// ackedReceived reports whether the file says that a boot has written NameReceivedAcks.
+// ackedReceived reports whether the file says that a boot has written NameReceivedAcks. A later boot
+// counts too, because the boot file may be lost or older.
 func ackedReceived(fsys vfs.FS, boot ha.Boot) bool {
 	s, _, err := sidefile.Read(fsys, NameHighestEpoch, "epoch")
 	noted, missing := s.Number(receivedBootField)
-	return err == nil && missing == nil && noted == int64(boot)
+	return err == nil && missing == nil && noted >= int64(boot)
+}
+
+// withdrawReceived removes the copy of NameReceivedAcks from the file, once the whole log is synced.
+func (s *Store) withdrawReceived() error {
+	if !ackedReceived(s.fsys, s.identity.Boot) {
+		return nil
+	}
+	highest, log := readHighestEpoch(s.fsys)
+	if err := vfs.WriteAtomic(s.fsys, NameHighestEpoch, EncodeTold(highest, log, readTold(s.fsys))); err != nil {
+		return fmt.Errorf("write %s: %w", NameHighestEpoch, storefs.MapDisk(err))
+	}
+	return nil
 }
 
 // readTold returns the zero state if the file is missing or damaged, or has none.

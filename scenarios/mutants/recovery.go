@@ -117,7 +117,7 @@ var _ = add(
 		Name: "received-acks-without-a-copy", Rule: "P1",
 		Why:  "A master that has lost its page cache and one small file passes for intact.",
 		File: "storage/recovery.go",
-		Old:  "received = ackedReceived(r.fsys, r.last)", New: "received = ackedReceived(r.fsys, 0)",
+		Old:  "received = ackedReceived(r.fsys, r.last)", New: "received = ackedReceived(r.fsys, r.last+1)",
 		Drills: []string{"R"}, Seeds: 1000, Plan: "flag-of-received-acks-is-lost",
 	},
 	Mutant{
