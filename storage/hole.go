@@ -303,6 +303,11 @@ func (r *recovery) settle(s *Store) (Recovered, error) {
 	if err := r.judge(); err != nil {
 		return Recovered{}, err
 	}
+	if r.endsInLostFile() { // missingPart completes that file
+		if err := r.saveClaim(); err != nil {
+			return Recovered{}, err
+		}
+	}
 	stale, err := r.checkEpochs()
 	if err != nil {
 		return Recovered{}, err

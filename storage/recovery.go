@@ -236,6 +236,7 @@ func (r *recovery) judgeClaim(received bool, epochs ha.Epochs) {
 	reason(r.suspect != "", "the store is suspect: %s", r.suspect)
 	reason(t.Damage != nil, "damaged log at %d: %s", t.End, t.Reason)
 	reason(t.End < int64(r.floor.Durable), "the log ends at %d, below the durable offset %d", t.End, r.floor.Durable)
+	reason(r.endsInLostFile(), "the log ends at %d, in a file that is missing or short", t.End)
 	emptied := !r.foreign && t.End == r.log.MinOffset() && len(epochs) > 0
 	reason(emptied && !r.voteBoundsLoss(), "the log is empty, and was not in epoch %d", epochs.Last().Epoch)
 	reason(!r.clean && r.foreign, "unclean stop of a broker whose acknowledgements are unknown")

@@ -140,3 +140,9 @@ func (s *segment) readAt(b []byte, off int64) error {
 	}
 	return err
 }
+
+// ShortInside reports whether the segment of off is short although another one follows it. No crash leaves that.
+func (l *Log) ShortInside(off int64) bool {
+	i := slices.IndexFunc(l.segs, func(s *segment) bool { return s.base <= off && off < s.base+l.size })
+	return i >= 0 && i < len(l.segs)-1 && l.segs[i].short
+}
