@@ -92,6 +92,10 @@ func (r *recovery) look() (err error) {
 		return err
 	}
 	r.list, r.listed, err = consumequeue.ReadList(r.fsys)
+	// The list is written before the floor, so this one is outdated. It may describe records that were cut since.
+	if r.listed && max(r.list.Dispatched, storefs.LogOff(r.log.MinOffset())) < r.floor.Dispatched {
+		r.list, r.listed = consumequeue.List{}, false
+	}
 	return err
 }
 

@@ -118,6 +118,14 @@ func (s *Store) recover(passing bool) (Recovered, error) {
 	}
 	s.newID, s.idDamaged = s.newID || r.owner.ID == "", s.idDamaged || r.idDamaged
 	rec, err := r.settle(s)
+	if r.listed && errors.Is(err, ErrInvalid) { // a record does not follow its queue's listed end, so the list is of another log
+		if err := errors.Join(s.closeFiles(), storefs.RemoveDurably(files, consumequeue.NameQueues)); err != nil {
+			return Recovered{}, err
+		}
+		rec, err = s.recover(passing)
+		rec.SetAside = append(r.setAside, rec.SetAside...)
+		return rec, err
+	}
 	rec.NewID, rec.BrokerIDDamaged, rec.BrokerIDUnproven = s.newID, s.idDamaged, r.idUnproven
 	rec.Repair, rec.SetAside = readRepairState(files), r.setAside
 	files.Waits = storefs.MaxFileWaits
