@@ -45,6 +45,8 @@ type Hole struct {
 	// not of the epochs that Recovered lists.
 	Stale    bool
 	staleEnd int64
+	// unread says that a read has failed, so records may reach beyond End.
+	unread bool
 	// Synced is the durable floor.
 	Synced ha.LogOffset
 	// Confirmed says that it lies below the confirm offset. If the floor is lost, all that the other
@@ -163,7 +165,7 @@ func (r *recovery) stopAt(s *Store, h *Hole) (Recovered, error) {
 		return true
 	}, func(int64, int64, error) {})
 	if r.tail.Unread { // only a whole page replaces a bad one
-		rec.End = min(rec.End+vfs.PageSize, storefs.LogOff(r.log.EndOffset()))
+		rec.End, h.unread = min(rec.End+vfs.PageSize, storefs.LogOff(r.log.EndOffset())), true
 	} else {
 		h.Litter = rec.End - proven
 	}
@@ -224,11 +226,26 @@ func (s *Store) markCut(h *Hole) (*Salvaged, error) {
 	if err := saveClaim(s.fsys, fmt.Sprintf("the log was cut at a bad record at %d (%s)", at, h.Damage.Reason)); err != nil {
 		return nil, err
 	}
-	kept, err := salvage.Keep(s.fsys, s.puller.Reader, at, int64(h.End), h.Damage.Reason)
+	kept, err := salvage.Keep(s.fsys, s.puller.Reader, at, s.endOfRecords(h), h.Damage.Reason)
 	if err != nil {
 		return nil, err
 	}
 	return kept, storefs.MapDisk(vfs.WriteAtomic(s.fsys, storefs.NameCut, encodeCut(at)))
+}
+
+// endOfRecords returns up to where the cut of a hole is salvaged. The walk that found Hole.End may have passed
+// a record that begins next to a bad sector, so this one searches sector by sector.
+func (s *Store) endOfRecords(h *Hole) int64 {
+	end := int64(h.End)
+	for at := max(int64(h.Damage.Log), end-vfs.PageSize); h.unread && at < s.log.EndOffset(); {
+		raw, _ := s.puller.Reader.FirstIntact(at, s.log.EndOffset()) // what cannot be read cannot be kept
+		at = s.log.SegmentEnd(at)
+		if rec, reason := DecodeRecord(raw); reason == "" {
+			at = int64(rec.End())
+			end = max(end, at)
+		}
+	}
+	return end
 }
 
 // pass returns the end of the damaged message at a log offset, if its place in its queue is
