@@ -69,11 +69,13 @@ func (r *recovery) act(s *Store) error {
 // another broker wrote them. It comes before the marks go that tell so.
 func (r *recovery) takeOver() error {
 	if r.visited() {
-		r.owner.CRCFrom = storefs.LogOff(r.tail.End)
-		if err := identity.SaveStoreFile(r.fsys, r.owner, r.o.owner()); err != nil {
+		if err := r.log.EachFile(0, vfs.File.Sync); err != nil { // nobody knows what another broker has synced
 			return err
 		}
-		if err := r.log.EachFile(0, vfs.File.Sync); err != nil { // nobody knows what another broker has synced
+	}
+	if r.visited() && r.owned {
+		r.owner.CRCFrom = storefs.LogOff(r.tail.End)
+		if err := identity.SaveStoreFile(r.fsys, r.owner, r.o.owner()); err != nil {
 			return err
 		}
 	}

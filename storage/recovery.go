@@ -166,6 +166,8 @@ func (r *recovery) judge() error {
 	r.reader.CRCFrom.Store(-1)
 	if r.owned {
 		r.reader.CRCFrom.Store(int64(r.owner.CRCFrom))
+	}
+	if r.owned || !r.foreign {
 		r.reader.Others, r.reader.Shared = r.others()
 	}
 	if !r.clean {
