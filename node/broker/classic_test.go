@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"lockstep/internal/properties"
 	"lockstep/storage"
@@ -86,5 +87,21 @@ func TestClassicRefusesStoreOfControllerMode(t *testing.T) {
 	}
 	if !errors.Is(err, storage.ErrForeignStore) {
 		t.Errorf("error %v, want a refusal of the store", err)
+	}
+}
+
+func TestClassicSlaveRepeatsTheFlagOfReceivedAcks(t *testing.T) {
+	w := newWorld(t, 1, func(_ int, o *Options) {
+		var err error
+		if *o, err = classicOptions("brokerRole=SLAVE brokerId=1 ackClass=received"); err != nil {
+			t.Fatal(err)
+		}
+	})
+	m := w.nodes[0]
+	m.start()
+	w.until("the flag", time.Minute, func() bool { return m.store.files[storage.NameReceivedAcks] != nil })
+	w.run(time.Second)
+	if seen := string(m.store.files[storage.NameHighestEpoch]); !strings.Contains(seen, "received-acks-boot=") {
+		t.Errorf("%s is %q", storage.NameHighestEpoch, seen)
 	}
 }

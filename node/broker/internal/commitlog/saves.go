@@ -137,13 +137,14 @@ func (st *Store) SaveSeen() {
 // SaveLoose makes the received-acks flag durable, once a role begins, before the first
 // byte is acknowledged that is not: as a master under ASYNC_FLUSH, or as a slave of class
 // received. Without the flag a crash would leave a claim that is not true (P1).
-// The next SaveSeen repeats it.
+// The file of SaveSeen repeats it.
 func (st *Store) SaveLoose(master bool) {
 	loose := master && st.o.FlushDiskType == config.AsyncFlush || st.o.AckClass == ha.ClassReceived
 	x := &st.saves.slots[saveReceived]
 	if loose && !x.ever && !x.dirty && x.op == 0 {
 		st.Save(saveReceived, []byte("received\n"))
 		st.receivedBoot = st.id.Boot
+		st.SaveSeen()
 	}
 }
 
