@@ -1,0 +1,233 @@
+package starts
+
+import (
+	"flag"
+	"fmt"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"lockstep/storage"
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/storefs"
+	"lockstep/storage/vfs"
+	"lockstep/storage/vfs/spoil"
+)
+
+// exception is a case in which a start breaks a rule by design. It is one row of the manual.
+// applies asks the driver and the damaged disk, and of the start only which file a refusal names.
+type exception struct {
+	condition, outcome, remedy string
+	rules                      []rule
+	applies                    func(*oracle, finding) bool
+}
+
+const (
+	startEmpty = "Move the store away, and start empty."
+	rebuild    = "[Rebuild](../operate/admin.md#rebuild-a-replica) this replica."
+	exits      = "The broker exits, and names the file."
+	claims     = "The store claims to hold all that it has acknowledged."
+)
+
+var exceptions = []exception{
+	{
+		"`lockstep/store` names another group or segment size.", exits, "Correct the configuration.",
+		[]rule{refused}, func(o *oracle, _ finding) bool { return o.harmed(storefs.NameStore, ofStranger, ofOtherSize) },
+	},
+	{
+		"`lockstep/store` is missing, and `brokerIdentity` names another group.", exits, "Correct the configuration, or remove `brokerIdentity`.",
+		[]rule{refused}, func(o *oracle, _ finding) bool {
+			return !o.has(storefs.NameStore) && len(o.truth.log) > 0 && o.harmed(storage.NameIdentity, ofStranger)
+		},
+	},
+	{
+		"`lockstep/cut` or `lockstep/reset` is damaged.", exits, startEmpty,
+		[]rule{refused}, func(o *oracle, f finding) bool { return o.namesHarmed(f, storefs.NameCut, nameReset) },
+	},
+	{
+		"After a crash `lockstep/store` is lost, and release 0.1.0 wrote `lockstep/boot`.", exits, "Remove `lockstep/boot`.",
+		[]rule{refused}, func(o *oracle, f finding) bool {
+			return o.harmed(storefs.NameBoot, withoutIDs) && o.namesHarmed(f, storefs.NameStore)
+		},
+	},
+	{
+		"`lockstep/` is lost, and the last segment is short.", exits, "Extend that file with zeros to `mappedFileSizeCommitLog`.",
+		[]rule{refused}, func(o *oracle, f finding) bool {
+			return o.harmed(storefs.NameStore) && strings.Contains(f.text, "mappedFileSizeCommitLog")
+		},
+	},
+	{
+		"A DLedger member has lost `lockstep/`, and its log does not begin with a whole entry.", "The broker exits, and takes the log for another mode's.", startEmpty,
+		[]rule{refused}, func(o *oracle, f finding) bool {
+			noEntry := o.truth.emptied || o.harmed(storefs.DirCommitLog)
+			return o.harmed(storage.NameRaftVote) && noEntry && strings.Contains(f.text, "enableDLegerCommitLog")
+		},
+	},
+	{
+		"RocketMQ has left a table that cannot be read.", exits, "Restore the file, or remove it.",
+		[]rule{refused, holeStays}, func(o *oracle, f finding) bool { return o.truth.rocketMQWrote && o.namesHarmed(f, storefs.DirConfig) },
+	},
+	{
+		"No file shows that Lockstep has run on the store, and `brokerIdentity` or `checkpoint` is damaged.",
+		"The broker exits, or believes a wrong id.", "Restore the file, or remove it.",
+		[]rule{refused, wrongID}, func(o *oracle, f finding) bool {
+			wrong := f.rule == wrongID && o.harmed(storage.NameIdentity)
+			return o.passesForRocketMQs() && (wrong || o.namesHarmed(f, storage.NameIdentity, storefs.NameCheckpoint))
+		},
+	},
+	{
+		"A program opens a store without `Options.Repair`. The log or a queue is damaged, or `lockstep/floor` is older.",
+		"The store is refused, or fails at its first write.", startEmpty,
+		[]rule{refused, noWrite}, func(o *oracle, _ finding) bool {
+			return !o.disk.options.Repair && (o.harmed(storefs.DirCommitLog) || o.harmed(storefs.DirConsumeQueue) || o.rolledBack(storefs.NameFloor))
+		},
+	},
+	{
+		"After a crash, damage leaves only zeros of the log behind its durable offset, which is up to a second old.", claims,
+		"None is needed if another replica [returns within 30 s](../fault-model.md#controller-mode).",
+		[]rule{falseClaim}, func(o *oracle, f finding) bool {
+			return o.harmed(storefs.DirCommitLog) && f.record != nil && f.record.end() > o.truth.checkpointed && !o.inLostFile(f.record)
+		},
+	},
+	{
+		"`lockstep/floor` is older or has lost its newer slot, and the log is damaged behind the offset that is left.",
+		"The damage counts as that of a crash.", "The same",
+		[]rule{falseClaim, wrongHole}, func(o *oracle, _ finding) bool {
+			older := o.rolledBack(storefs.NameFloor) || o.harmed(storefs.NameFloor, firstSlot, secondSlot)
+			return older && o.harmed(storefs.DirCommitLog)
+		},
+	},
+	{
+		"A power loss takes unsynced acknowledgements, and both `lockstep/received-acks` and `lockstep/epoch` are lost or older.", claims, "The same",
+		[]rule{falseClaim}, func(o *oracle, _ finding) bool {
+			return o.truth.unsyncedAcks && o.harmed(storage.NameReceivedAcks) && o.harmed(storage.NameHighestEpoch)
+		},
+	},
+	{
+		"`lockstep/claim-broken` is lost before the replica has caught up.", claims, "The same",
+		[]rule{falseClaim}, func(o *oracle, _ finding) bool { return o.truth.behind && o.harmed(storage.NameBrokenClaim) },
+	},
+	{
+		"A DLedger member discards its log, and `lockstep/vote` is rolled back.", claims, "None is needed if the other members answer.",
+		[]rule{falseClaim}, func(o *oracle, _ finding) bool { return o.truth.emptied && o.rolledBack(storage.NameRaftVote) },
+	},
+	{
+		"Records that RocketMQ has written are damaged or missing before Lockstep's next start. They have no durable offset, and no checksum outside their body.",
+		"The log ends there, or a record is served with wrong properties.", "Compare the replicas with `lockstep store dump`.",
+		[]rule{falseClaim, wrongHole, wrongRecord}, func(o *oracle, f finding) bool {
+			return o.harmed(storefs.DirCommitLog) && f.record != nil && f.record.byRocketMQ
+		},
+	},
+	{
+		"RocketMQ has run on the store, and the oldest segments are lost.", "They count as deleted by RocketMQ's retention.", "Copy them from another replica before the start.",
+		[]rule{falseClaim}, func(o *oracle, f finding) bool {
+			return o.truth.rocketMQWrote && o.harmed(storefs.DirCommitLog) && f.record != nil && f.record.at < o.report().Min
+		},
+	},
+	{
+		"RocketMQ has run on the store, and `lockstep/clean` is lost or `lockstep/store` is older. The same holds if Lockstep had not stopped cleanly.",
+		"RocketMQ's records count as damage, and are salvaged and cut.", "Remove `lockstep/store` before the start.",
+		[]rule{holeStays, wrongHole}, func(o *oracle, f finding) bool {
+			return o.truth.rocketMQWrote && (o.harmed(storefs.NameClean) || o.rolledBack(storefs.NameStore))
+		},
+	},
+	{
+		"A record's header is zeroed just where `lockstep/clean` says that the log ends. That mark is older, or RocketMQ has gone on and `config/` is lost.",
+		"The log ends there, and later records are overwritten.", rebuild,
+		[]rule{falseClaim, destroyed}, func(o *oracle, _ finding) bool {
+			hidden := o.rolledBack(storefs.NameClean) || o.truth.rocketMQWrote && o.harmed(storefs.DirConfig)
+			return hidden && o.harmed(storefs.DirCommitLog, headerAtStop)
+		},
+	},
+	{
+		"RocketMQ has led an epoch, and `epochFileCheckpoint` is damaged or older.", "Records have no epoch, or an earlier one.", rebuild,
+		[]rule{wrongEpoch, unknownEpoch}, func(o *oracle, _ finding) bool { return o.truth.rocketMQWrote && o.harmed(storage.NameEpochFile) },
+	},
+	{
+		"`lockstep/store` is lost, and `epochFileCheckpoint` is lost or of another moment than the log.", "The same", rebuild,
+		[]rule{wrongEpoch, unknownEpoch}, func(o *oracle, _ finding) bool {
+			return o.harmed(storefs.NameStore) && (o.harmed(storage.NameEpochFile) || o.rolledBack(storefs.DirCommitLog))
+		},
+	},
+	{
+		"Both `lockstep/queues` and `lockstep/floor` are from before a cut. Or a queue entry is damaged, and a start cuts the log behind its record.",
+		"A queue lacks messages, or has too many entries.", "Stop the broker, and remove `consumequeue/`.",
+		[]rule{wrongQueue}, func(o *oracle, _ finding) bool {
+			beforeCut := o.truth.wasCut && o.rolledBack(consumequeue.NameQueues) && o.rolledBack(storefs.NameFloor)
+			return beforeCut || o.harmed(storefs.DirConsumeQueue) && o.harmed(storefs.DirCommitLog)
+		},
+	},
+	{
+		"All records of a queue have expired, and its files are lost, or the log is older or cut in front of them.",
+		"The store begins that queue at offset 0.", "Reset groups whose offset lies beyond the queue's end.",
+		[]rule{reusedOffset}, func(o *oracle, _ finding) bool {
+			return o.harmed(storefs.DirConsumeQueue) || o.harmed(storefs.DirCommitLog)
+		},
+	},
+}
+
+func exceptionFor(o *oracle, f finding) *exception {
+	for i := range exceptions {
+		if x := &exceptions[i]; slices.Contains(x.rules, f.rule) && x.applies(o, f) {
+			return x
+		}
+	}
+	return nil
+}
+
+// harmed reports a damage of a file or its folder, of one of the kinds if any is given.
+func (c *trial) harmed(name string, kinds ...spoil.Kind) bool {
+	return slices.ContainsFunc(c.damages, func(d damage) bool {
+		return d.overlaps(damage{target: name}) && (len(kinds) == 0 || slices.Contains(kinds, d.kind))
+	})
+}
+
+func (c *trial) rolledBack(name string) bool { return c.harmed(name, spoil.Older, ofLastRun) }
+
+// namesHarmed reports a refusal that names one of the files, which is damaged.
+func (c *trial) namesHarmed(f finding, names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return c.harmed(name) && strings.Contains(f.text, name) })
+}
+
+func (c *trial) has(name string) bool {
+	found, _ := vfs.Exists(c.damaged, name) // the disk fails no lookup
+	return found
+}
+
+// passesForRocketMQs reports a store with records, and with neither our folder nor our queues.
+func (c *trial) passesForRocketMQs() bool {
+	ours := []string{storefs.NameStore, path.Join(storefs.DirConsumeQueue, storage.BarrierTopic), path.Join(storefs.DirConsumeQueue, storage.MetaTopic)}
+	return len(c.disk.log) > 0 && !slices.ContainsFunc(ours, c.has)
+}
+
+// inLostFile reports a record whose file is missing or short, in front of another one. That shows the loss.
+func (c *trial) inLostFile(e *entry) bool {
+	info, err := c.damaged.Stat(segmentFile(e.at))
+	return c.has(segmentFile(e.at+segment)) && (err != nil || info.Size() < segment)
+}
+
+var update = flag.Bool("update", false, "rewrite the manual's table")
+
+func TestManualHasEachException(t *testing.T) {
+	const manual, begin, end = "../../../docs/reference/recovery.md", "<!-- generated: starts -->\n", "<!-- end -->"
+	table := "| If | Then | Remedy |\n|---|---|---|\n"
+	for _, x := range exceptions {
+		table += fmt.Sprintf("| %s | %s | %s |\n", x.condition, x.outcome, x.remedy)
+	}
+	old, err := os.ReadFile(manual)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := regexp.MustCompile("(?s)"+begin+".*?"+end).ReplaceAllLiteralString(string(old), begin+table+end)
+	if *update {
+		err = os.WriteFile(manual, []byte(text), 0o644)
+	} else if !strings.Contains(string(old), begin+table+end) {
+		err = fmt.Errorf("%s is outdated: run this test with -update", manual)
+	}
+	if err != nil {
+		t.Error(err)
+	}
+}
