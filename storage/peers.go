@@ -13,7 +13,7 @@ import (
 
 const (
 	// NameRepairState is the file of a RepairState.
-	NameRepairState = storefs.DirLockstep + "/repair"
+	NameRepairState = storefs.NameRepairState
 	// NameFork marks a log that contradicts its master's; its blob comes from EncodeFork.
 	// Open refuses such a store.
 	NameFork = storefs.DirLockstep + "/forked"

@@ -22,6 +22,7 @@ var messagingTypes = []string{"github.com/apache/rocketmq-clients/golang/v5/prot
 var importRules = []rule{
 	{"internal/daemonconf", []string{"node/broker", "node/controller", "node/wire/acl", "node/wire", "storage"}, nil},
 	{"internal", nil, nil},
+	{"storage/internal/verdict", nil, nil},
 	{"storage", []string{"storage"}, []string{"github.com/cockroachdb/pebble", "golang.org/x/sys", "go.etcd.io/raft", "google.golang.org/protobuf"}},
 	{"node/wire/compression", nil, []string{"github.com/klauspost/compress", "github.com/pierrec/lz4"}},
 	{"node/wire", []string{"node/wire"}, nil},

@@ -145,17 +145,18 @@ func ReadFloor(fsys vfs.FS) (Floor, FloorState, error) {
 	if err != nil {
 		return Floor{}, FloorAbsent, fmt.Errorf("read %s: %w", storefs.NameFloor, err)
 	}
-	best, state := decodeSlots(b)
+	best, state := DecodeSlots(b)
 	return best, state, nil
 }
 
 // Newest is the newer whole slot of a floor file's content, or the zero floor.
 func Newest(content []byte) Floor {
-	best, _ := decodeSlots(content)
+	best, _ := DecodeSlots(content)
 	return best
 }
 
-func decodeSlots(b []byte) (Floor, FloorState) {
+// DecodeSlots is ReadFloor for the content of a floor file.
+func DecodeSlots(b []byte) (Floor, FloorState) {
 	var best Floor
 	state := FloorAbsent
 	for i := range 2 {

@@ -24,10 +24,14 @@ func (c ClassicRole) Encode() []byte {
 	return sidefile.Encode("classic", sidefile.Field("role", string(c)))
 }
 
-// LoadClassicRole reads the role. A file that cannot be read counts as a slave's, which
-// may do less.
+// LoadClassicRole reads the role.
 func LoadClassicRole(fsys vfs.FS) ClassicRole {
-	b, err := vfs.ReadFile(fsys, storefs.NameClassicRole)
+	return ClassicRoleOf(vfs.ReadFile(fsys, storefs.NameClassicRole))
+}
+
+// ClassicRoleOf returns the role that a read of its file shows. A file that cannot be read counts as a slave's, which
+// may do less.
+func ClassicRoleOf(b []byte, err error) ClassicRole {
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return ""

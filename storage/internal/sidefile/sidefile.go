@@ -24,11 +24,11 @@ const maxSideFile = 64 << 10
 // Line is one line of a side file.
 type Line struct{ key, value string }
 
-// sideFile is the decoded content, in order.
-type sideFile []Line
+// Fields is the decoded content, in order.
+type Fields []Line
 
 // Get returns a field, "" when it is absent.
-func (s sideFile) Get(key string) string {
+func (s Fields) Get(key string) string {
 	for _, f := range s {
 		if f.key == key {
 			return f.value
@@ -38,7 +38,7 @@ func (s sideFile) Get(key string) string {
 }
 
 // Number reads a decimal field; absent or malformed is an error.
-func (s sideFile) Number(key string) (int64, error) {
+func (s Fields) Number(key string) (int64, error) {
 	v, err := strconv.ParseInt(s.Get(key), 10, 64)
 	if err != nil || v < 0 {
 		return 0, fmt.Errorf("field %s is %q, not a number", key, s.Get(key))
@@ -71,7 +71,7 @@ func Encode(kind string, fields ...Line) []byte {
 }
 
 // Decode checks title and CRC and splits the fields.
-func Decode(kind string, b []byte) (sideFile, error) {
+func Decode(kind string, b []byte) (Fields, error) {
 	if len(b) > maxSideFile {
 		return nil, fmt.Errorf("%d bytes, more than %d", len(b), maxSideFile)
 	}
@@ -83,7 +83,7 @@ func Decode(kind string, b []byte) (sideFile, error) {
 	if !ok {
 		return nil, fmt.Errorf("title is not %q", strings.TrimSpace(sideTitle(kind)))
 	}
-	var out sideFile
+	var out Fields
 	for line := range strings.Lines(body) {
 		key, value, ok := strings.Cut(strings.TrimSuffix(line, "\n"), "=")
 		if !ok || key == "" {
@@ -95,7 +95,7 @@ func Decode(kind string, b []byte) (sideFile, error) {
 }
 
 // Read reads a side file; found is false when it does not exist.
-func Read(fsys vfs.FS, name, kind string) (s sideFile, found bool, err error) {
+func Read(fsys vfs.FS, name, kind string) (s Fields, found bool, err error) {
 	b, err := vfs.ReadFile(fsys, name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, false, nil

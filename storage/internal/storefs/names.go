@@ -87,3 +87,6 @@ const NameRaftVote = DirLockstep + "/vote"
 // NameDamage records a read that failed, so that the next start tries it again. Its
 // blob comes from EncodeDamage; an empty Blob removes it.
 const NameDamage = DirLockstep + "/damage"
+
+// NameRepairState holds what a broker remembers for repairs.
+const NameRepairState = DirLockstep + "/repair"
