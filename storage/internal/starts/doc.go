@@ -19,6 +19,8 @@
 //
 // A start may break a rule only as listed in exceptions_test.go, from which the manual's table is generated.
 //
+// The whole enumeration must reach every row of package verdict.
+//
 // "make test" tries a sample, CI every single damage, and the nightly also every pair and every crash.
 // To show that a change leaves all starts as they were, compare the files of two runs with -record FILE.
 package starts

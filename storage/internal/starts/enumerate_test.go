@@ -15,6 +15,7 @@ import (
 
 	"lockstep/internal/prng"
 	"lockstep/internal/sample"
+	"lockstep/storage/internal/verdict"
 	"lockstep/storage/vfs"
 	"lockstep/storage/vfs/spoil"
 )
@@ -68,13 +69,25 @@ type tally struct {
 	// failures has the cases by rule and damages, because one fault fails many disks alike.
 	failures  map[string][]string
 	recording []string
+	// reached has the rows of package verdict that have decided.
+	reached map[verdict.Reason]bool
+}
+
+func (all *tally) reach(row verdict.Reason) {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	all.reached[row] = true
 }
 
 func TestEveryStart(t *testing.T) {
 	s := sample.By(t, shares{singles: 32, pairs: 400, crashes: 400}, shares{singles: 1, pairs: 100, crashes: 100}, shares{1, 1, 1})
-	all := &tally{excepted: map[*exception]int{}, failures: map[string][]string{}}
+	all := &tally{excepted: map[*exception]int{}, failures: map[string][]string{}, reached: map[verdict.Reason]bool{}}
 	disks, tried := allDisks(t), 0
-	t.Cleanup(func() { all.conclude(t, s == shares{1, 1, 1} && tried == len(disks) && *only == "") })
+	verdict.Trace = all.reach
+	t.Cleanup(func() {
+		verdict.Trace = nil
+		all.conclude(t, s == shares{1, 1, 1} && tried == len(disks) && *only == "")
+	})
 	for _, k := range disks {
 		t.Run(k.name, func(t *testing.T) {
 			tried++
@@ -210,7 +223,7 @@ func (all *tally) note(o *oracle, name string, sum uint64) {
 	}
 }
 
-// conclude reports the failures. A complete enumeration must also need each exception.
+// conclude reports the failures. A complete enumeration must also need each exception, and reach each row.
 func (all *tally) conclude(t *testing.T, complete bool) {
 	t.Logf("%d starts", all.starts)
 	for _, key := range slices.Sorted(maps.Keys(all.failures)) {
@@ -227,6 +240,15 @@ func (all *tally) conclude(t *testing.T, complete bool) {
 		if complete && all.excepted[x] == 0 {
 			t.Errorf("no start needs the exception %q", x.condition)
 		}
+	}
+	rows := verdict.Reasons()
+	if len(slices.Compact(slices.Sorted(slices.Values(rows)))) != len(rows) {
+		t.Error("two rows have the same reason")
+	}
+	unreached := slices.DeleteFunc(rows, func(row verdict.Reason) bool { return all.reached[row] })
+	t.Logf("rows that no start has reached: %q", unreached)
+	if complete && len(unreached) > 0 {
+		t.Errorf("no start reaches %d rows", len(unreached))
 	}
 	if *record != "" {
 		slices.Sort(all.recording)
