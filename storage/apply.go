@@ -34,7 +34,7 @@ func (r *recovery) act(s *Store) error {
 	if err := storefs.RemoveDurably(r.fsys, storefs.NameClean); err != nil {
 		return err
 	}
-	if !r.owned {
+	if !r.owned() {
 		from := ha.LogOffset(-1)
 		if r.o.RequirePropCRC {
 			from = storefs.LogOff(r.tail.End)
@@ -73,7 +73,7 @@ func (r *recovery) takeOver() error {
 			return err
 		}
 	}
-	if r.visited() && r.owned {
+	if r.visited() && r.owned() {
 		r.owner.CRCFrom = storefs.LogOff(r.tail.End)
 		if err := identity.SaveStoreFile(r.fsys, r.owner, r.o.owner()); err != nil {
 			return err
@@ -111,7 +111,7 @@ func (r *recovery) endAt(s *Store, damage *DamageError) error {
 
 // openFloor opens the floor file. A new one says what recovery starts from.
 func (r *recovery) openFloor(s *Store) (err error) {
-	if r.floorState == checkpoint.FloorDamaged {
+	if r.found.Whole.FloorState == checkpoint.FloorDamaged {
 		if err := storefs.RemoveDurably(r.fsys, storefs.NameFloor); err != nil {
 			return err
 		}
@@ -202,7 +202,7 @@ func (r *recovery) settleQueues() error {
 	if !r.listed {
 		// Only the list can tell a queue that is short. Another broker never had one, and its own
 		// rule says from where to dispatch, unless the log was ours before our files were lost.
-		r.redo = r.redo || !r.foreign || r.queues.Lookup(BarrierTopic, MetaQueue) != nil
+		r.redo = r.redo || !r.ids.Foreign() || r.queues.Lookup(BarrierTopic, MetaQueue) != nil
 		return nil
 	}
 	r.redo = r.redo || storefs.LogOff(r.log.MinOffset()) < r.list.LogMin // older segments have come back
@@ -230,7 +230,7 @@ func (r *recovery) trust(q *consumequeue.Queue) consumequeue.Trust {
 	if r.listed && int64(r.list.Dispatched) >= r.log.MinOffset() {
 		t.End = r.ends[consumequeue.Key{Topic: q.Topic, ID: q.ID}]
 	}
-	if !r.clean || !r.foreign {
+	if !r.clean || !r.ids.Foreign() {
 		t.Proves = func(off int64, u consumequeue.Unit) bool { return r.proves(q, off, u) }
 	}
 	return t
@@ -337,7 +337,7 @@ func (r *recovery) rewrite(f Found, at int64) error {
 // ones by the checkpoints that follow.
 func (r *recovery) seal(s *Store) error {
 	r.queues.SetFiled(r.log.EndOffset(), r.tail.Start)
-	if r.foreign { // nobody knows what another broker has synced
+	if r.ids.Foreign() { // nobody knows what another broker has synced
 		if err := r.log.EachFile(0, vfs.File.Sync); err != nil {
 			return err
 		}
@@ -353,7 +353,7 @@ func (r *recovery) seal(s *Store) error {
 		if syncQueues {
 			m.Dispatched, m.Anchor = end, s.anchor(end)
 		}
-		if err := s.saveFloor(m, r.native.PhysicMillis, syncQueues); err != nil {
+		if err := s.saveFloor(m, r.found.Whole.Checkpoint.PhysicMillis, syncQueues); err != nil {
 			return err
 		}
 	}
@@ -362,11 +362,11 @@ func (r *recovery) seal(s *Store) error {
 	if err := storefs.RemoveDurably(r.fsys, NameReceivedAcks); err != nil {
 		return err
 	}
-	noted := r.broker
-	if r.idUnproven {
+	noted := r.ids.Broker
+	if r.ids.BrokerUnproven {
 		noted = ha.NoBroker // a copy would vouch for it at the next start
 	}
-	boot, nonce, err := identity.NextBoot(r.fsys, r.o.Entropy, identity.BootFile{Store: r.owner.ID, Broker: noted, Boot: r.last})
+	boot, nonce, err := identity.NextBoot(r.fsys, r.o.Entropy, identity.BootFile{Store: r.owner.ID, Broker: noted, Boot: r.ids.LastBoot})
 	if err != nil {
 		return err
 	}
@@ -375,7 +375,7 @@ func (r *recovery) seal(s *Store) error {
 	}
 	s.owner, s.noted = r.owner, noted
 	s.identity = Identity{
-		Cluster: r.o.Cluster, Group: r.o.Group, Broker: r.broker,
+		Cluster: r.o.Cluster, Group: r.o.Group, Broker: r.ids.Broker,
 		Store: r.owner.ID, Boot: boot, Nonce: nonce,
 	}
 	invariant.That(r.log.MinOffset() <= r.log.EndOffset(), "log [%d, %d)", r.log.MinOffset(), r.log.EndOffset())
@@ -385,8 +385,8 @@ func (r *recovery) seal(s *Store) error {
 // confirm is the persisted confirm offset: ours, or the native one of a store
 // that only a Java broker has used.
 func (r *recovery) confirm() ha.LogOffset {
-	if r.floorState == checkpoint.FloorGood {
+	if r.found.Floor.Good() {
 		return r.floor.Confirm
 	}
-	return max(r.native.Confirm, 0)
+	return max(r.found.Whole.Checkpoint.Confirm, 0)
 }

@@ -17,7 +17,7 @@ import (
 // native abort file says the same to a Java broker, the other way round: it
 // exists while a broker runs.
 
-// cleanMark is the decoded mark.
+// cleanMark is the content of the mark.
 type cleanMark struct {
 	store ha.StoreID
 	boot  ha.Boot
@@ -26,21 +26,6 @@ type cleanMark struct {
 
 func (m cleanMark) encode() []byte {
 	return sidefile.Encode("clean", sidefile.Field("store", string(m.store)), sidefile.FieldInt("boot", int64(m.boot)), sidefile.FieldInt("end", int64(m.end)))
-}
-
-// readCleanMark returns the mark. One that cannot be read counts as absent: the
-// stop is then taken for unclean.
-func readCleanMark(fsys vfs.FS) (m cleanMark, found bool) {
-	s, found, err := sidefile.Read(fsys, storefs.NameClean, "clean")
-	if err != nil || !found {
-		return m, false
-	}
-	boot, err1 := s.Number("boot")
-	end, err2 := s.Number("end")
-	if err1 != nil || err2 != nil {
-		return m, false
-	}
-	return cleanMark{store: ha.StoreID(s.Get("store")), boot: ha.Boot(boot), end: ha.LogOffset(end)}, true
 }
 
 // writeAbort makes the native abort file, whose content is the process id.

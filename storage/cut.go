@@ -93,6 +93,7 @@ func (r *recovery) finishCut(off int64) error {
 		return fmt.Errorf("finish the cut at %d: %w", off, err)
 	}
 	r.log.EndWithFiles()
-	r.marked, r.wasCut, r.cutAt = false, true, storefs.LogOff(off)
+	r.found.Earlier.Cut, r.found.Earlier.CutAt = true, storefs.LogOff(off)
+	r.found.Again(storefs.NameFloor, consumequeue.NameQueues)
 	return nil
 }

@@ -23,9 +23,9 @@ const noOffset = int64(ha.MaxLogOffset)
 
 // checkEpochs reads the epoch file, and returns a stale hole if the log is older than that file. A store
 // whose last listed epoch begins with its barrier, and whose log reaches the floor, costs one read.
-func (r *recovery) checkEpochs() (*Hole, error) {
+func (r *recovery) checkEpochs(proven bool) (*Hole, error) {
 	r.epochs = readEpochFile(r.fsys)
-	if !r.o.Repair || r.foreign || !r.owned || r.settled.epochsProven || len(r.epochs) == 0 {
+	if !r.o.Repair || r.ids.Foreign() || !r.owned() || proven || len(r.epochs) == 0 {
 		return nil, nil
 	}
 	at := r.firstUnbarriered()
@@ -119,7 +119,7 @@ func barrierIn(r *Record) (b Barrier, ok bool) {
 
 // trustsNamedEpochs is false after RocketMQ has written to the log. Its epochs may have started again, and
 // its retention may have left Lockstep's last metadata record on only some replicas.
-func (r *recovery) trustsNamedEpochs() bool { return !r.foreign && !r.visited() }
+func (r *recovery) trustsNamedEpochs() bool { return !r.ids.Foreign() && !r.visited() }
 
 // withNamed adds the epoch that a record names to a list, if it is a later one, or the one in which the
 // log begins.

@@ -2,10 +2,8 @@ package storage
 
 import (
 	"fmt"
-	"strings"
 
 	"lockstep/internal/ha"
-	"lockstep/storage/internal/checkpoint"
 	"lockstep/storage/internal/consumequeue"
 	"lockstep/storage/internal/storefs"
 	"lockstep/storage/internal/sysrecord"
@@ -17,17 +15,17 @@ import (
 
 // recallFloor raises a floor that is lost or outdated to what the other files have noted.
 func (r *recovery) recallFloor() {
-	if r.foreign || !r.o.Repair {
+	if r.ids.Foreign() || !r.o.Repair {
 		return
 	}
 	if r.clean {
-		r.floor.Durable = max(r.floor.Durable, r.mark.end)
+		r.floor.Durable = max(r.floor.Durable, r.found.Clean.Value.End)
 	}
-	if r.floorState != checkpoint.FloorGood {
+	if !r.found.Floor.Good() {
 		r.guessFloor()
 	}
-	if r.wasCut {
-		r.floor.Durable = min(r.floor.Durable, r.cutAt)
+	if r.found.Earlier.Cut {
+		r.floor.Durable = min(r.floor.Durable, r.found.Earlier.CutAt)
 	}
 }
 
@@ -36,26 +34,26 @@ func (r *recovery) guessFloor() {
 	if r.listed {
 		r.floor.Begin, r.floor.Durable = min(r.floor.Begin, r.list.LogMin), max(r.floor.Durable, r.list.Dispatched)
 	}
-	if strings.HasPrefix(r.broken, rebuilding) {
+	if r.found.Rebuilding {
 		return // the other files outlive a reset
 	}
 	if !r.listed { // nothing shows that retention has removed what lies in front
-		r.floor.Begin = min(r.floor.Begin, r.settled.begin)
+		r.floor.Begin = min(r.floor.Begin, r.found.Earlier.Begin)
 	}
 	// RocketMQ's checkpoint has no checksum, and means something else if RocketMQ wrote it.
-	if flushed := r.native.MasterFlushed; int64(flushed) <= r.log.EndOffset() && r.abort && !r.marked {
+	if flushed := r.found.Whole.Checkpoint.MasterFlushed; int64(flushed) <= r.log.EndOffset() && r.found.Abort && !r.marked() {
 		r.floor.Durable = max(r.floor.Durable, flushed)
 	}
 	if bases := r.log.Segments(); len(bases) > 1 { // the last one may have been prepared ahead
 		r.floor.Durable = max(r.floor.Durable, storefs.LogOff(bases[len(bases)-2]+1))
-	} else if len(bases) == 1 && !r.owned { // too much is lost to believe in an empty log
+	} else if len(bases) == 1 && !r.owned() { // too much is lost to believe in an empty log
 		r.floor.Durable = max(r.floor.Durable, storefs.LogOff(bases[0]+1))
 	}
 }
 
 // extendToFloor gives the log the segments that it lacks at its end.
 func (r *recovery) extendToFloor() error {
-	if r.foreign || !r.o.Repair {
+	if r.ids.Foreign() || !r.o.Repair {
 		return nil
 	}
 	if r.moveInterrupted() {
@@ -72,7 +70,7 @@ func (r *recovery) extendToFloor() error {
 func (r *recovery) onlyPreparedLeft() bool {
 	first := r.log.MinOffset()
 	syncedAreGone := r.floor.Begin < r.floor.Durable && int64(r.floor.Durable) < first
-	if !syncedAreGone || r.settled.gapLeft {
+	if !syncedAreGone || r.found.Earlier.GapLeft {
 		return false
 	}
 	head := make([]byte, BlankHeader)
@@ -82,7 +80,7 @@ func (r *recovery) onlyPreparedLeft() bool {
 // moveInterrupted reports a DLedger member that crashed in Store.move, between the removal of its empty
 // segment and the creation of the next. Without a segment the log would seem to end at 0, below the floor.
 func (r *recovery) moveInterrupted() bool {
-	owesNothing := r.floorState == checkpoint.FloorGood && r.floor.Durable <= r.floor.Begin
+	owesNothing := r.found.Floor.Good() && r.floor.Durable <= r.floor.Begin
 	return len(r.log.Segments()) == 0 && owesNothing && r.voteBoundsLoss()
 }
 
@@ -91,11 +89,11 @@ func (r *recovery) moveInterrupted() bool {
 // of its own.
 func (r *recovery) beginning() error {
 	lo := storefs.LogOff(r.log.MinOffset())
-	known := r.floorState == checkpoint.FloorGood || r.o.Repair && !r.foreign
+	known := r.found.Floor.Good() || r.o.Repair && !r.ids.Foreign()
 	// After a crash, a lost abort file alone makes our own last records pass for another broker's.
-	expiredByOther := r.visited() && (r.marked || rocketMQsBackup(r.fsys))
+	expiredByOther := r.visited() && (r.marked() || rocketMQsBackup(r.fsys))
 	switch lost := known && len(r.log.Segments()) > 0 && lo > r.floor.Begin && !expiredByOther; {
-	case lost && r.settled.gapLeft:
+	case lost && r.found.Earlier.GapLeft:
 		return nil // the floor keeps the old beginning, so that the next start asks again
 	case lost && r.o.Repair:
 		return r.log.ExpectOlder()
@@ -154,7 +152,7 @@ func (r *recovery) holdsCheckpoint(from int64) (found bool) {
 
 // lostEnd is the hole of a log that ends in zeros below its floor, or nil.
 func (r *recovery) lostEnd() *Hole {
-	if r.foreign || r.tail.End >= int64(r.floor.Durable) {
+	if r.ids.Foreign() || r.tail.End >= int64(r.floor.Durable) {
 		return nil
 	}
 	return &Hole{Tail: true, Damage: r.log.DamageAt(r.tail.End, fmt.Sprintf("the log ends here, and was synced up to offset %d", r.floor.Durable))}

@@ -8,7 +8,6 @@ import (
 	"slices"
 
 	"lockstep/internal/ha"
-	"lockstep/storage/internal/checkpoint"
 	"lockstep/storage/internal/commitlog"
 	"lockstep/storage/internal/identity"
 	"lockstep/storage/internal/salvage"
@@ -104,18 +103,18 @@ func (r *recovery) holeOf() *Hole {
 	damage := t.Damage
 	// A damaged record can look torn. A classic master has no witness but its slaves.
 	leads := t.Last > t.End && identity.LoadClassicRole(r.fsys) == ClassicMaster && len(readRepairState(r.fsys).Peers) > 0
-	if damage == nil && !r.foreign && (t.Doubtful() || leads) {
+	if damage == nil && !r.ids.Foreign() && (t.Doubtful() || leads) {
 		damage = r.log.DamageAt(t.End, t.Reason)
 	}
 	if damage == nil {
 		return r.lostEnd()
 	}
-	aboveFloor := r.floorState == checkpoint.FloorGood && t.End >= int64(r.floor.Durable)
+	aboveFloor := r.found.Floor.Good() && t.End >= int64(r.floor.Durable)
 	if t.Unread && !aboveFloor && r.passedAt(t.Start) >= 0 { // only a whole page replaces a bad one, so begin where the damage does
 		damage = cmp.Or(LogDamage(r.reader.Diagnose(t.End)), damage)
 	}
 	// An older version of the floor would make any damage behind it pass for a power loss.
-	flushed := int64(r.native.MasterFlushed)
+	flushed := int64(r.found.Whole.Checkpoint.MasterFlushed)
 	outdated := t.End < flushed && flushed <= r.log.EndOffset()
 	return &Hole{Damage: damage, Doubtful: aboveFloor && !outdated && t.Last-t.End <= commitlog.MaxSalvage, Precious: leads && t.Doubtful()}
 }
@@ -124,14 +123,14 @@ func (r *recovery) holeOf() *Hole {
 func (r *recovery) stopAt(s *Store, h *Hole) (Recovered, error) {
 	s.readOnly, s.stoppedAt, h.Synced = errHole, h, r.floor.Durable
 	s.stoppedEpochs = new(ha.Epochs)
-	floorLost := r.floorState != checkpoint.FloorGood
+	floorLost := !r.found.Floor.Good()
 	h.Confirmed = h.Damage.Log < r.floor.Confirm || floorLost && h.Damage.Log < h.Synced
 	r.log.EndWithFiles()
 	if err := r.loadQueues(); err != nil { // for OpSkip
 		return Recovered{}, err
 	}
 	rec := Recovered{Hole: h, Min: storefs.LogOff(r.log.MinOffset()), Confirm: r.floor.Confirm, Claim: ha.ClaimBroken, Gap: r.gap(),
-		Identity: Identity{Cluster: r.o.Cluster, Group: r.o.Group, Broker: r.broker, Store: r.owner.ID}}
+		Identity: Identity{Cluster: r.o.Cluster, Group: r.o.Group, Broker: r.ids.Broker, Store: r.owner.ID}}
 	rec.End = max(storefs.LogOff(r.tail.Last), r.floor.Durable, h.Damage.Log+1)
 	stop := int64(rec.End)
 	if r.tail.Unread {
@@ -325,7 +324,7 @@ func (r *recovery) settle(s *Store) (Recovered, error) {
 			return Recovered{}, err
 		}
 	}
-	stale, err := r.checkEpochs()
+	stale, err := r.checkEpochs(s.settled.epochsProven)
 	if err != nil {
 		return Recovered{}, err
 	}

@@ -10,6 +10,8 @@ import (
 	"lockstep/storage/internal/consumequeue"
 	"lockstep/storage/internal/identity"
 	"lockstep/storage/internal/storefs"
+	"lockstep/storage/internal/survey"
+	"lockstep/storage/internal/verdict"
 	"lockstep/storage/vfs"
 )
 
@@ -24,36 +26,20 @@ type recovery struct {
 	reader  *commitlog.Reader
 	queues  *consumequeue.Set
 	passing bool // see ReopenPassing
-	settled settled
 	loaded  bool // the queues' files were listed
 	resumed bool // the queues come from their list instead
 
 	// What was found.
-	ours       bool     // a broker of ours has opened the store before
-	setAside   []string // small files that were damaged, and how
-	idDamaged  bool     // the identity file is one of them
-	wiped      bool     // the store has an identity file, and no data
-	idUnproven bool     // it names an id of which the boot file has no copy
-	owner      identity.StoreFile
-	owned      bool    // the store file exists
-	last       ha.Boot // 0: no life of Lockstep got as far as registering
-	broker     ha.BrokerID
-	mark       cleanMark
-	marked     bool
-	abort      bool
-	floor      checkpoint.Floor
-	floorState checkpoint.FloorState
-	native     checkpoint.Native
-	list       consumequeue.List
-	listed     bool
-	ends       map[consumequeue.Key]int64 // of the list, when the queues are settled
-	suspect    string
-	wasCut     bool // this start has finished a cut
-	cutAt      ha.LogOffset
-	epochs     ha.Epochs // of the epoch file
+	found  *survey.Survey
+	ids    verdict.IDs
+	owner  identity.StoreFile
+	floor  checkpoint.Floor
+	list   consumequeue.List
+	listed bool
+	ends   map[consumequeue.Key]int64 // of the list, when the queues are settled
+	epochs ha.Epochs                  // of the epoch file
 
 	// What was judged.
-	foreign    bool // only a Java broker has used it
 	shared     bool // another broker ran on it since our last life
 	clean      bool
 	broken     string // why the claim does not hold
@@ -66,61 +52,57 @@ type recovery struct {
 	salvaged   *Salvaged
 }
 
-// look reads every mark and lists the segments. The only things it writes are the
-// directories, an unfinished reset, cut or repair, and zeros behind a short last file.
-func (r *recovery) look() (err error) {
+// look surveys the store, and lists the segments. It writes only the directories, what replaces a damaged small
+// file, an unfinished reset, cut or repair, and files for missing segments.
+func (r *recovery) look(earlier verdict.Earlier) (aside setAside, err error) {
 	if err := storefs.SyncDirs(r.fsys); err != nil {
-		return err
+		return aside, err
 	}
-	if err := r.setDamagedAside(); err != nil {
-		return err
+	if err := r.takeSurvey(earlier); err != nil {
+		return aside, err
 	}
-	off, reason, found, err := readReset(r.fsys)
-	if err == nil && found {
-		err = finishReset(r.fsys, r.o, off, reason)
+	r.found.Earlier.Origin = verdict.OriginOf(&r.found.Facts)
+	if aside, err = r.setDamagedAside(); err != nil {
+		return aside, err
 	}
-	if err != nil {
-		return err
+	if err := r.finishReset(); err != nil {
+		return aside, err
 	}
-	if err := r.lookAtMarks(); err != nil {
-		return err
+	if err := r.identifyStore(); err != nil {
+		return aside, err
 	}
 	if err := r.lookAtFiles(); err != nil {
-		return err
+		return aside, err
 	}
-	if r.floor, r.floorState, err = checkpoint.ReadFloor(r.fsys); err != nil {
-		return err
-	}
-	r.list, r.listed, err = consumequeue.ReadList(r.fsys)
-	// The list is written before the floor, so this one is outdated. It may describe records that were cut since.
+	r.floor, r.list, r.listed, r.broken = r.found.Whole.Floor, r.found.Whole.Queues, r.found.Queues.Good(), r.found.BrokenClaim
 	if r.listed && max(r.list.Dispatched, storefs.LogOff(r.log.MinOffset())) < r.floor.Dispatched {
 		r.list, r.listed = consumequeue.List{}, false
 	}
+	return aside, r.mustBeRead(storefs.NameFloor, consumequeue.NameQueues)
+}
+
+func (r *recovery) takeSurvey(earlier verdict.Earlier) (err error) {
+	setup := verdict.Setup{
+		Cluster: r.o.Cluster, Group: r.o.Group, SegmentBytes: r.o.Segment, QueueSyncBytes: r.o.QueueSync,
+		Repair: r.o.Repair, DLedger: r.o.RaftMember != "",
+	}
+	r.found, err = survey.Take(survey.ReadOnly(r.fsys), setup, earlier)
 	return err
 }
 
-// lookAtMarks reads who the store belongs to and how its last life ended.
-func (r *recovery) lookAtMarks() (err error) {
-	if r.owner, r.owned, err = identity.LoadStoreFile(r.fsys, r.o.owner()); err != nil {
+// finishReset repeats a reset that a crash has interrupted. That also ends an unfinished cut.
+func (r *recovery) finishReset() error {
+	off, reason, found, err := readReset(r.fsys)
+	if err != nil || !found {
 		return err
 	}
-	if r.broker, err = identity.LoadBrokerID(r.fsys, r.o.owner()); err != nil {
+	if err := finishReset(r.fsys, r.o, off, reason); err != nil {
 		return err
 	}
-	r.idUnproven = (r.ours || r.wiped) && r.broker > 0 && identity.NotedBrokerID(r.fsys) != r.broker
-	r.last = identity.LastBoot(r.fsys)
-	r.mark, r.marked = readCleanMark(r.fsys)
-	if r.abort, err = vfs.Exists(r.fsys, storefs.NameAbort); err != nil {
-		return fmt.Errorf("look for %s: %w", storefs.NameAbort, err)
-	}
-	r.suspect = readMark(r.fsys, storefs.NameSuspect, "suspect")
-	r.broken = readMark(r.fsys, NameBrokenClaim, "claim")
-	if err := r.recallIdentity(); err != nil {
-		return err
-	}
-	r.native, err = checkpoint.ReadNative(r.fsys)
-	return err
+	return r.takeSurvey(r.found.Earlier)
 }
+
+func (r *recovery) marked() bool { return r.found.Clean.Good() && !r.found.Earlier.Cut }
 
 // lookAtFiles lists the segments, and finishes a cut.
 func (r *recovery) lookAtFiles() error {
@@ -137,7 +119,7 @@ func (r *recovery) lookAtFiles() error {
 	if r.o.Repair {
 		load = r.log.LoadRepairable
 	}
-	if err := load(r.owned || r.o.Repair && r.last > 0); err != nil {
+	if err := load(r.owned() || r.o.Repair && r.ids.LastBoot > 0); err != nil {
 		return err
 	}
 	if err := r.log.FinishOverwrite(); err != nil {
@@ -154,20 +136,19 @@ func (r *recovery) lookAtFiles() error {
 
 // judge decides what may be believed and where the log ends.
 func (r *recovery) judge() error {
-	r.foreign = r.last == 0
-	r.clean = r.marked && !r.abort && r.mark.boot == r.last && r.mark.store == r.owner.ID
-	if r.foreign {
-		r.clean = !r.abort
+	r.clean = r.marked() && !r.found.Abort && r.found.Clean.Value.Boot == r.ids.LastBoot && r.found.Clean.Value.Store == r.owner.ID
+	if r.ids.Foreign() {
+		r.clean = !r.found.Abort
 	}
 	r.recallFloor()
 	if err := r.extendToFloor(); err != nil {
 		return err
 	}
 	r.reader.CRCFrom.Store(-1)
-	if r.owned {
+	if r.owned() {
 		r.reader.CRCFrom.Store(int64(r.owner.CRCFrom))
 	}
-	if r.owned || !r.foreign {
+	if r.owned() || !r.ids.Foreign() {
 		r.reader.Others, r.reader.Shared = r.others()
 	}
 	if !r.clean {
@@ -178,9 +159,9 @@ func (r *recovery) judge() error {
 	if err := r.startingPoint(); err != nil {
 		return err
 	}
-	x := commitlog.Extent{From: r.from, Stop: r.log.EndOffset(), Floor: int64(r.floor.Durable), Sealed: -1, Foreign: r.foreign, Pass: r.pass}
-	if r.clean && r.marked && !rocketMQsBackup(r.fsys) {
-		x.Sealed = int64(r.mark.end)
+	x := commitlog.Extent{From: r.from, Stop: r.log.EndOffset(), Floor: int64(r.floor.Durable), Sealed: -1, Foreign: r.ids.Foreign(), Pass: r.pass}
+	if r.clean && r.marked() && !rocketMQsBackup(r.fsys) {
+		x.Sealed = int64(r.found.Clean.Value.End)
 	}
 	var err error
 	if r.tail, err = commitlog.FindTail(r.reader, x); err != nil {
@@ -189,13 +170,13 @@ func (r *recovery) judge() error {
 	if r.doubtfulTail() && r.tail.Damage == nil && r.tail.Last-r.tail.End > commitlog.MaxSalvage {
 		r.tail.Damage = r.log.DamageAt(r.tail.End, r.tail.Reason+", in front of more written bytes than can be kept aside")
 	}
-	r.shared = r.visited() || r.marked && r.abort
+	r.shared = r.visited() || r.marked() && r.found.Abort
 	received, err := vfs.Exists(r.fsys, NameReceivedAcks)
 	if err != nil {
 		return fmt.Errorf("look for %s: %w", NameReceivedAcks, err)
 	}
 	if !received {
-		received = ackedReceived(r.fsys, r.last)
+		received = ackedReceived(r.fsys, r.ids.LastBoot)
 	}
 	r.judgeClaim(received, readEpochFile(r.fsys))
 	return nil
@@ -204,7 +185,7 @@ func (r *recovery) judge() error {
 // doubtfulTail reports that what lies behind the log's end may have been acknowledged. RocketMQ leaves old
 // records behind its own truncation, so they are no reason for doubt where its queues end with its log.
 func (r *recovery) doubtfulTail() bool {
-	leftover := r.foreign && r.clean && r.tail.End == int64(r.floor.Durable) && r.tail.End > r.log.MinOffset()
+	leftover := r.ids.Foreign() && r.clean && r.tail.End == int64(r.floor.Durable) && r.tail.End > r.log.MinOffset()
 	return r.tail.Doubtful() && !leftover
 }
 
@@ -213,10 +194,10 @@ func (r *recovery) doubtfulTail() bool {
 // crashed has gone, somewhere behind its floor.
 func (r *recovery) others() (from ha.LogOffset, possible bool) {
 	switch {
-	case r.marked && r.mark.boot == r.last && r.mark.store == r.owner.ID:
-		return r.mark.end, true
-	case !r.abort:
-		return r.floor.Durable, r.floor.Durable > 0 || r.floorState == checkpoint.FloorGood
+	case r.marked() && r.found.Clean.Value.Boot == r.ids.LastBoot && r.found.Clean.Value.Store == r.owner.ID:
+		return r.found.Clean.Value.End, true
+	case !r.found.Abort:
+		return r.floor.Durable, r.floor.Durable > 0 || r.found.Floor.Good()
 	}
 	return 0, false
 }
@@ -239,16 +220,16 @@ func (r *recovery) judgeClaim(received bool, epochs ha.Epochs) {
 			r.broken = fmt.Sprintf(format, args...)
 		}
 	}
-	reason(r.suspect != "", "the store is suspect: %s", r.suspect)
+	reason(r.found.Suspect != "", "the store is suspect: %s", r.found.Suspect)
 	reason(t.Damage != nil, "damaged log at %d: %s", t.End, t.Reason)
 	reason(t.End < int64(r.floor.Durable), "the log ends at %d, below the durable offset %d", t.End, r.floor.Durable)
 	reason(r.endsInLostFile(), "the log ends at %d, in a file that is missing or short", t.End)
-	emptied := !r.foreign && t.End == r.log.MinOffset() && len(epochs) > 0
+	emptied := !r.ids.Foreign() && t.End == r.log.MinOffset() && len(epochs) > 0
 	reason(emptied && !r.voteBoundsLoss(), "the log is empty, and was not in epoch %d", epochs.Last().Epoch)
-	reason(!r.clean && r.foreign, "unclean stop of a broker whose acknowledgements are unknown")
-	reason(r.marked && r.abort, "another broker ran on the store and crashed")
+	reason(!r.clean && r.ids.Foreign(), "unclean stop of a broker whose acknowledgements are unknown")
+	reason(r.marked() && r.found.Abort, "another broker ran on the store and crashed")
 	reason(!r.clean && received, "unclean stop after acknowledging bytes that were only received")
-	reason(!r.foreign && r.floorState != checkpoint.FloorGood, "the file of the durable offset is missing or damaged")
+	reason(!r.ids.Foreign() && !r.found.Floor.Good(), "the file of the durable offset is missing or damaged")
 	reason(r.doubtfulTail() && t.Later >= 0, "a bad record at %d (%s) in front of a valid one at %d", t.End, t.Reason, t.Later)
 	reason(r.doubtfulTail(), "bytes at %d are not what a torn write leaves: %s", t.End, t.Reason)
 }
@@ -257,7 +238,7 @@ func (r *recovery) judgeClaim(received bool, epochs ha.Epochs) {
 func (r *recovery) startingPoint() error {
 	lo, end := r.log.MinOffset(), r.log.EndOffset()
 	switch {
-	case r.foreign && r.clean:
+	case r.ids.Foreign() && r.clean:
 		if err := r.loadQueues(); err != nil {
 			return err
 		}
@@ -267,12 +248,12 @@ func (r *recovery) startingPoint() error {
 		}
 		r.from, r.dispatched = through, through
 		r.floor.Durable = storefs.LogOff(through)
-	case r.foreign:
-		base, err := r.startByTime(r.native.Bound())
+	case r.ids.Foreign():
+		base, err := r.startByTime(r.found.Whole.Checkpoint.Bound())
 		if err != nil {
 			return err
 		}
-		flushed, err := r.startByTime(r.native.PhysicMillis - 1) // that millisecond may have been flushed in part
+		flushed, err := r.startByTime(r.found.Whole.Checkpoint.PhysicMillis - 1) // that millisecond may have been flushed in part
 		if err != nil {
 			return err
 		}

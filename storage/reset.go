@@ -10,6 +10,7 @@ import (
 	"lockstep/storage/internal/identity"
 	"lockstep/storage/internal/sidefile"
 	"lockstep/storage/internal/storefs"
+	"lockstep/storage/internal/survey"
 	"lockstep/storage/vfs"
 )
 
@@ -20,9 +21,6 @@ import (
 
 // nameReset is the mark of a reset under way.
 const nameReset = storefs.DirLockstep + "/reset"
-
-// rebuilding begins the reason of the broken claim that a reset leaves.
-const rebuilding = "rebuilding: "
 
 // reset empties the store; the log then begins at op.Off. With a reason it gets
 // a new id and a broken claim, and takes no more operations in this life.
@@ -98,7 +96,7 @@ func finishReset(fsys vfs.FS, o Options, off int64, reason string) error {
 	if _, err := identity.CreateStore(fsys, o.owner(), from); err != nil {
 		return err
 	}
-	blob := sidefile.Encode("claim", sidefile.Field("reason", rebuilding+reason))
+	blob := sidefile.Encode("claim", sidefile.Field("reason", survey.Rebuilding+reason))
 	if err := vfs.WriteAtomic(fsys, NameBrokenClaim, blob); err != nil {
 		return fmt.Errorf("write %s: %w", NameBrokenClaim, storefs.MapDisk(err))
 	}

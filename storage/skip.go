@@ -196,7 +196,7 @@ func (s *Store) trailerLike(lost record.Place) (body []byte) {
 
 // beginsSkipped reports a log of a master or slave whose first barrier an operator has given up.
 func (r *recovery) beginsSkipped() bool {
-	if r.foreign || r.o.RaftMember != "" {
+	if r.ids.Foreign() || r.o.RaftMember != "" {
 		return false
 	}
 	first, _ := r.reader.Copy(0, 1) // an expired or unreadable record is no placeholder

@@ -1,20 +1,16 @@
 package storage
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"io"
-	"io/fs"
 	"path"
 
 	"lockstep/internal/ha"
-	"lockstep/storage/internal/checkpoint"
 	"lockstep/storage/internal/consumequeue"
 	"lockstep/storage/internal/identity"
-	"lockstep/storage/internal/sidefile"
 	"lockstep/storage/internal/storefs"
-	"lockstep/storage/internal/tables"
+	"lockstep/storage/internal/survey"
+	"lockstep/storage/internal/verdict"
 	"lockstep/storage/vfs"
 )
 
@@ -22,127 +18,110 @@ import (
 // before recovery looks at it, so recovery knows one kind of damage for each. Marks are left
 // alone: one that cannot be read is still a mark.
 
-// asideSuffix ends the name under which the last damaged version of a small file is kept.
-const asideSuffix = ".damaged"
-
-// smallFile is a file that a store can do without.
-type smallFile struct {
+// smallFiles are those that a store can do without. The store file and the boot file come first, because they
+// vouch for the broker's identity.
+var smallFiles = []struct {
 	name string
-	// check is nil if the file's reader takes bad content for none.
-	check func(content []byte) error
+	// checked is false if bad content counts as none anyway.
+	checked bool
+}{
+	{storefs.NameStore, true}, {storefs.NameBoot, true}, {NameIdentity, true}, {storefs.NameFloor, true},
+	{storefs.NameCheckpoint, false}, {consumequeue.NameQueues, false}, {NameEpochFile, false}, {storefs.NameEpochBackup, false},
+	{NameTopicTable, false}, {NameGroupTable, false}, {NameOffsetTable, false},
 }
 
-// smallFiles has the store file and the boot file first, because they vouch for the broker's identity.
-func (r *recovery) smallFiles() []smallFile {
-	return []smallFile{
-		{storefs.NameStore, func(b []byte) error { _, _, _, err := identity.DecodeStoreFile(b); return err }},
-		{storefs.NameBoot, func(b []byte) error { _, err := sidefile.Decode("boot", b); return err }},
-		{NameIdentity, r.checkIdentity},
-		{storefs.NameFloor, checkpoint.CheckFloorSize},
-		{name: storefs.NameCheckpoint}, {name: consumequeue.NameQueues},
-		{name: NameEpochFile}, {name: storefs.NameEpochBackup},
-		{name: NameTopicTable}, {name: NameGroupTable}, {name: NameOffsetTable},
+// setAside is what a recovery has set aside.
+type setAside struct {
+	// notes has one sentence for each file.
+	notes []string
+	// identity says that the identity file is one of them.
+	identity bool
+}
+
+// setDamagedAside applies R10.
+func (r *recovery) setDamagedAside() (aside setAside, err error) {
+	if r.found.Earlier.Origin == verdict.Unknown {
+		return aside, nil
 	}
-}
-
-// hasRun reports whether a broker of ours has opened this store before, whatever its files hold now.
-// The queues of our system topics tell even if our own folder is lost. A log that was copied
-// after retention may have no barrier.
-func hasRun(fsys vfs.FS) (bool, error) {
-	barriers := path.Join(storefs.DirConsumeQueue, BarrierTopic)
-	metadata := path.Join(storefs.DirConsumeQueue, MetaTopic)
-	for _, name := range []string{storefs.NameStore, storefs.NameBoot, storefs.NameFloor, storefs.NameStore + asideSuffix, barriers, metadata} {
-		if exists, err := vfs.Exists(fsys, name); exists || err != nil {
-			return exists, err
+	for _, f := range smallFiles {
+		if err := r.confirmUnreadable(f.name); err != nil {
+			return aside, err
 		}
-	}
-	return false, nil
-}
-
-// holdsNoData reports a folder without records, queues or tables, such as a store that was emptied except for its identity file.
-func holdsNoData(fsys vfs.FS) bool {
-	for _, dir := range []string{storefs.DirConsumeQueue, storefs.DirConfig} {
-		if names, err := storefs.ListDir(fsys, dir); err != nil || len(names) > 0 {
-			return false
+		if err := r.checkOwner(); err != nil { // the store file may have been read only now
+			return aside, err
 		}
-	}
-	segments, err := storefs.ListDir(fsys, storefs.DirCommitLog)
-	if err != nil || len(segments) > 1 {
-		return false
-	}
-	// A broker allocates its first segment as soon as it has a role.
-	return len(segments) == 0 || isBlank(fsys, path.Join(storefs.DirCommitLog, segments[0]))
-}
-
-// isBlank reports whether a whole file can be read, and holds only zeros.
-func isBlank(fsys vfs.FS, name string) bool {
-	f, err := fsys.Open(name)
-	if err != nil {
-		return false
-	}
-	const chunkBytes = 64 << 10
-	chunk, blank := make([]byte, chunkBytes), true
-	for at := int64(0); blank && err == nil; at += chunkBytes {
-		var n int
-		n, err = f.ReadAt(chunk, at)
-		blank = bytes.Count(chunk[:n], []byte{0}) == n
-	}
-	return f.Close() == nil && blank && errors.Is(err, io.EOF)
-}
-
-// setDamagedAside applies R10. A store that only RocketMQ has used has nothing to replace a file with.
-// One that holds no data has nothing to lose.
-func (r *recovery) setDamagedAside() (err error) {
-	if r.ours, err = hasRun(r.fsys); err != nil {
-		return err
-	}
-	named, _ := vfs.Exists(r.fsys, NameIdentity) // a failure shows when the file is read
-	r.wiped = !r.ours && named && holdsNoData(r.fsys)
-	if !r.ours && !r.wiped {
-		return nil
-	}
-	if _, _, err := identity.LoadStoreFile(r.fsys, r.o.owner()); errors.Is(err, ErrForeignStore) {
-		return err // nothing in it is ours to replace
-	}
-	for _, f := range r.smallFiles() {
-		damage, err := f.damage(r.fsys)
-		if err != nil {
-			return err
+		damage := r.found.Problem(f.name).Unreadable
+		if damage == nil && f.checked {
+			damage = r.badContent(f.name)
 		}
 		if damage == nil {
 			continue
 		}
-		if err := errors.Join(r.fsys.Rename(f.name, f.name+asideSuffix), r.fsys.SyncDir(path.Dir(f.name))); err != nil {
-			return fmt.Errorf("set the damaged %s aside: %w", f.name, storefs.MapDisk(err))
+		if err := r.putAside(f.name); err != nil {
+			return aside, err
 		}
-		r.setAside = append(r.setAside, fmt.Sprintf("%s is replaced, and kept as %s: %v", f.name, f.name+asideSuffix, damage))
-		r.idDamaged = r.idDamaged || f.name == NameIdentity
-		if id := identity.NotedBrokerID(r.fsys); f.name == NameIdentity && id != ha.NoBroker {
-			if err := vfs.WriteAtomic(r.fsys, NameIdentity, EncodeIdentity(r.o.Cluster, r.o.Group, id)); err != nil {
-				return storefs.MapDisk(err)
-			}
+		aside.notes = append(aside.notes, fmt.Sprintf("%s is replaced, and kept as %s: %v", f.name, f.name+survey.AsideSuffix, damage))
+		aside.identity = aside.identity || f.name == NameIdentity
+	}
+	return aside, nil
+}
+
+// confirmUnreadable reads a file again that could not be read. It fails unless the fault lies with that file.
+func (r *recovery) confirmUnreadable(name string) error {
+	err := r.found.Problem(name).Unreadable
+	if errors.Is(err, vfs.ErrIO) && readsBack(r.fsys, name) {
+		r.found.Again(name)
+		err = r.found.Problem(name).Unreadable
+		if errors.Is(err, vfs.ErrIO) {
+			return nil
 		}
+	}
+	if err != nil {
+		return fmt.Errorf("%w; check the disk and the permissions of %s", err, name)
 	}
 	return nil
 }
 
-// damage says what is wrong with the file. err is a failure that says nothing about it.
-func (f smallFile) damage(fsys vfs.FS) (damage, err error) {
-	content, err := vfs.ReadFile(fsys, f.name)
-	if errors.Is(err, vfs.ErrIO) && readsBack(fsys, f.name) {
-		if content, err = vfs.ReadFile(fsys, f.name); errors.Is(err, vfs.ErrIO) {
-			return err, nil
+// badContent says why a file that could be read is damaged, or returns nil.
+func (r *recovery) badContent(name string) error {
+	if name != NameIdentity || !r.found.BrokerIdentity.Good() {
+		return r.found.Problem(name).Damaged
+	}
+	named := r.found.BrokerIdentity.Value
+	switch why, believed := verdict.IdentityFile(&r.found.Facts); {
+	case believed:
+		return nil
+	case why == verdict.NamesBrokerZero:
+		return errors.New("it names broker 0, and ids begin at 1")
+	case why == verdict.NamesOtherGroup:
+		return fmt.Errorf("it names the group %q", named.Cluster+"/"+named.Group)
+	}
+	return fmt.Errorf("it names broker %d, and %s broker %d", named.ID, storefs.NameBoot, r.found.Boot.Value.Broker)
+}
+
+// putAside renames a damaged file. The identity file is written anew, if the boot file has the id.
+func (r *recovery) putAside(name string) error {
+	if err := errors.Join(r.fsys.Rename(name, name+survey.AsideSuffix), r.fsys.SyncDir(path.Dir(name))); err != nil {
+		return fmt.Errorf("set the damaged %s aside: %w", name, storefs.MapDisk(err))
+	}
+	if id := r.found.Boot.Value.Broker; name == NameIdentity && id > 0 {
+		if err := vfs.WriteAtomic(r.fsys, NameIdentity, EncodeIdentity(r.o.Cluster, r.o.Group, id)); err != nil {
+			return storefs.MapDisk(err)
 		}
 	}
-	switch {
-	case errors.Is(err, fs.ErrNotExist):
-		return nil, nil
-	case err != nil:
-		return nil, fmt.Errorf("%w; check the disk and the permissions of %s", err, f.name)
-	case f.check != nil:
-		return f.check(content), nil
+	r.found.Earlier.FilesSetAside = true
+	r.found.Again(name)
+	return nil
+}
+
+// mustBeRead fails for a file that a start needs and cannot read, because nothing could replace it or the disk has just failed.
+func (r *recovery) mustBeRead(names ...string) error {
+	for _, name := range names {
+		if err := r.found.Problem(name).Unreadable; err != nil {
+			return fmt.Errorf("read %s: %w", name, err)
+		}
 	}
-	return nil, nil
+	return nil
 }
 
 // readsBack reports whether the device returns a new file beside name. That tells a bad sector
@@ -156,28 +135,6 @@ func readsBack(fsys vfs.FS, name string) bool {
 	b := []byte{1}
 	_, err = f.WriteAt(b, 0)
 	return errors.Join(err, f.Sync(), f.DropCache(0, vfs.PageSize), storefs.ReadFullAt(f, b, 0), f.Close(), fsys.Remove(name)) == nil
-}
-
-// checkIdentity compares RocketMQ's identity file, which has no checksum, with our own files.
-// One flipped bit can make it that of a healthy neighbour.
-func (r *recovery) checkIdentity(content []byte) error {
-	cluster, group, id, _, err := DecodeIdentity(content)
-	if err != nil {
-		return err
-	}
-	if id == 0 {
-		return errors.New("it names broker 0, and ids begin at 1")
-	}
-	_, owned, _ := identity.LoadStoreFile(r.fsys, r.o.owner()) // a damaged one has been set aside
-	if (owned || r.wiped || len(r.setAside) > 0) && (cluster != r.o.Cluster || group != r.o.Group) {
-		return fmt.Errorf("it names the group %q", cluster+"/"+group)
-	}
-	// RocketMQ may have got another id for this store. It leaves a backup of each table that it writes.
-	visited, _ := vfs.Exists(r.fsys, NameOffsetTable+tables.Backup)
-	if noted := identity.NotedBrokerID(r.fsys); noted != ha.NoBroker && noted != id && !visited {
-		return fmt.Errorf("it names broker %d, and %s broker %d", id, storefs.NameBoot, noted)
-	}
-	return nil
 }
 
 // noteBrokerID copies the id of a new identity file to the boot file. The caller holds meta.

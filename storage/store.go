@@ -16,6 +16,7 @@ import (
 	"lockstep/storage/internal/storefs"
 	"lockstep/storage/internal/sysrecord"
 	"lockstep/storage/internal/tables"
+	"lockstep/storage/internal/verdict"
 	"lockstep/storage/vfs"
 )
 
@@ -107,27 +108,28 @@ func (s *Store) recover(passing bool) (Recovered, error) {
 	s.puller = &consumequeue.Puller{Queues: s.queues, Reader: reader}
 	s.keys = keyindex.New(files, reader, func(bytes int64) bool { return lacks(files, bytes+2*ReserveBytes(o.Segment)) })
 	s.readOnly, s.stoppedAt, s.floor, s.native, s.tables = nil, nil, nil, nil, tables.Cache{}
-	r := &recovery{fsys: files, o: o, log: s.log, reader: reader, queues: s.queues, passing: passing, settled: s.settled}
+	r := &recovery{fsys: files, o: o, log: s.log, reader: reader, queues: s.queues, passing: passing}
 	if lacks(s.fsys, ReserveBytes(o.Segment)/2) { // look may have to finish a cut
 		if err := s.spendReserve(); err != nil {
 			return Recovered{}, err
 		}
 	}
-	if err := r.look(); err != nil {
+	aside, err := r.look(verdict.Earlier{GapLeft: s.settled.gapLeft, Begin: s.settled.begin})
+	if err != nil {
 		return Recovered{}, err
 	}
-	s.newID, s.idDamaged = s.newID || r.owner.ID == "", s.idDamaged || r.idDamaged
+	s.newID, s.idDamaged = s.newID || r.owner.ID == "", s.idDamaged || aside.identity
 	rec, err := r.settle(s)
 	if r.listed && errors.Is(err, ErrInvalid) { // a record does not follow its queue's listed end, so the list is of another log
 		if err := errors.Join(s.closeFiles(), storefs.RemoveDurably(files, consumequeue.NameQueues)); err != nil {
 			return Recovered{}, err
 		}
 		rec, err = s.recover(passing)
-		rec.SetAside = append(r.setAside, rec.SetAside...)
+		rec.SetAside = append(aside.notes, rec.SetAside...)
 		return rec, err
 	}
-	rec.NewID, rec.BrokerIDDamaged, rec.BrokerIDUnproven = s.newID, s.idDamaged, r.idUnproven
-	rec.Repair, rec.SetAside = readRepairState(files), r.setAside
+	rec.NewID, rec.BrokerIDDamaged, rec.BrokerIDUnproven = s.newID, s.idDamaged, r.ids.BrokerUnproven
+	rec.Repair, rec.SetAside = readRepairState(files), aside.notes
 	files.Waits = storefs.MaxFileWaits
 	return rec, err
 }
@@ -137,7 +139,7 @@ func (r *recovery) start(s *Store) (Recovered, error) {
 	if err := r.findQueues(s.puller); err != nil {
 		return Recovered{}, err
 	}
-	if r.owned && r.tail.Damage == nil {
+	if r.owned() && r.tail.Damage == nil {
 		if err := s.makeRoom(max(r.tail.End, r.tail.Last)); err != nil {
 			return Recovered{}, err
 		}
@@ -174,8 +176,8 @@ func (r *recovery) report(s *Store) (Recovered, error) {
 	switch {
 	case r.tail.Damage != nil:
 		rec.Suspect, rec.TornBytes = r.tail.Damage.Error(), 0
-	case r.suspect != "":
-		rec.Suspect = r.suspect
+	case r.found.Suspect != "":
+		rec.Suspect = r.found.Suspect
 	}
 	derived, newest, err := sysrecord.LoadBarriers(s.puller)
 	if err != nil {

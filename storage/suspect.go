@@ -5,6 +5,7 @@ import (
 
 	"lockstep/storage/internal/sidefile"
 	"lockstep/storage/internal/storefs"
+	"lockstep/storage/internal/survey"
 	"lockstep/storage/vfs"
 )
 
@@ -24,14 +25,5 @@ func markSuspect(fsys vfs.FS, reason string) error {
 // readMark returns the reason in a mark file: "" when there is no mark. A mark
 // that cannot be read still is a mark.
 func readMark(fsys vfs.FS, name, kind string) string {
-	s, found, err := sidefile.Read(fsys, name, kind)
-	switch {
-	case !found && err == nil:
-		return ""
-	case err != nil:
-		return name + " is damaged: " + err.Error()
-	case s.Get("reason") == "":
-		return name + " is set"
-	}
-	return s.Get("reason")
+	return survey.Mark(survey.ReadOnly(fsys), name, kind)
 }

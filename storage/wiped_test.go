@@ -6,6 +6,8 @@ import (
 
 	"lockstep/internal/ha"
 	"lockstep/storage/internal/storefs"
+	"lockstep/storage/internal/survey"
+	"lockstep/storage/internal/verdict"
 	"lockstep/storage/vfs"
 )
 
@@ -51,8 +53,8 @@ func TestSystemQueuesShowThatAStoreHasRun(t *testing.T) {
 		if err := vfs.MkdirAllSync(fsys, storefs.DirConsumeQueue+"/"+topic); err != nil {
 			t.Fatal(err)
 		}
-		if got, err := hasRun(fsys); got != want || err != nil {
-			t.Errorf("a queue of %s: %v, %v", topic, got, err)
+		if got := originOf(t, fsys); (got == verdict.Ours) != want {
+			t.Errorf("a queue of %s: origin %v", topic, got)
 		}
 	}
 }
@@ -62,9 +64,16 @@ func TestBytesBehindAZeroedPageAreData(t *testing.T) {
 		fsys := vfs.NewMem(vfs.MemOptions{})
 		segment := append(make([]byte, zeros), 1)
 		err := errors.Join(vfs.MkdirAllSync(fsys, storefs.DirCommitLog),
-			vfs.WriteAtomic(fsys, storefs.DirCommitLog+"/00000000000000000000", segment))
-		if err != nil || holdsNoData(fsys) {
+			vfs.WriteAtomic(fsys, storefs.DirCommitLog+"/00000000000000000000", segment),
+			vfs.WriteAtomic(fsys, NameIdentity, EncodeIdentity("c", "g", 1)))
+		if err != nil || originOf(t, fsys) == verdict.Wiped {
 			t.Errorf("a segment with data behind %d zeros counts as blank (%v)", zeros, err)
 		}
 	}
+}
+
+func originOf(t *testing.T, fsys vfs.FS) verdict.Origin {
+	found, err := survey.Take(survey.ReadOnly(fsys), verdict.Setup{}, verdict.Earlier{})
+	succeed(t, err)
+	return verdict.OriginOf(&found.Facts)
 }

@@ -61,17 +61,6 @@ func (c Native) Bound() int64 {
 	return min(c.PhysicMillis, c.LogicsMillis) - nativeSlackMillis
 }
 
-// ReadNative reads the native file; an absent or short one is the zero
-// checkpoint, which trusts nothing.
-func ReadNative(fsys vfs.FS) (Native, error) {
-	b, err := vfs.ReadFile(fsys, storefs.NameCheckpoint)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return Native{}, fmt.Errorf("read %s: %w", storefs.NameCheckpoint, err)
-	}
-	c, _ := DecodeNative(b)
-	return c, nil
-}
-
 // Floor is Lockstep's own checkpoint: what recovery may believe (rule P5c).
 type Floor struct {
 	Durable    ha.LogOffset // everything below was synced

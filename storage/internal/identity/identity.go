@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"strconv"
 	"strings"
 
@@ -107,58 +106,6 @@ func DecodeStoreFile(b []byte) (s StoreFile, cluster, group string, err error) {
 	return s, f.Get("cluster"), f.Get("group"), nil
 }
 
-// LoadStoreFile reads the store side file. found is false on a new store and on
-// one that only a Java broker has used.
-func LoadStoreFile(fsys vfs.FS, o Owner) (s StoreFile, found bool, err error) {
-	b, err := vfs.ReadFile(fsys, storefs.NameStore)
-	if errors.Is(err, fs.ErrNotExist) {
-		return StoreFile{}, false, nil
-	}
-	if err != nil {
-		return s, false, fmt.Errorf("read %s: %w", storefs.NameStore, err)
-	}
-	s, cluster, group, err := DecodeStoreFile(b)
-	if err != nil {
-		return s, false, storefs.Damaged(storefs.NameStore, err.Error(),
-			"move the store directory away and start empty, so that the broker rebuilds from its master")
-	}
-	if err := checkOwner(storefs.NameStore, cluster, group, o); err != nil {
-		return s, false, err
-	}
-	if s.Segment != o.Segment {
-		return s, false, fmt.Errorf("%w: %s: segments of %d bytes, mappedFileSizeCommitLog says %d: set it to %d",
-			storefs.ErrForeignStore, storefs.DirCommitLog, s.Segment, o.Segment, s.Segment)
-	}
-	return s, true, nil
-}
-
-func checkOwner(file, cluster, group string, o Owner) error {
-	if cluster == o.Cluster && group == o.Group {
-		return nil
-	}
-	return fmt.Errorf("%w: %s names %s/%s, this broker is %s/%s: correct brokerClusterName and brokerName, or storePathRootDir",
-		storefs.ErrForeignStore, file, cluster, group, o.Cluster, o.Group)
-}
-
-// LoadBrokerID reads the native identity file; NoBroker when there is none.
-func LoadBrokerID(fsys vfs.FS, o Owner) (ha.BrokerID, error) {
-	b, err := vfs.ReadFile(fsys, storefs.NameIdentity)
-	if errors.Is(err, fs.ErrNotExist) {
-		return ha.NoBroker, nil
-	}
-	if err != nil {
-		return ha.NoBroker, fmt.Errorf("read %s: %w", storefs.NameIdentity, err)
-	}
-	cluster, group, id, _, err := DecodeIdentity(b)
-	if err != nil {
-		return ha.NoBroker, storefs.Damaged(storefs.NameIdentity, err.Error(), "restore the file, or remove it: the broker then asks the controllers for the id of this store")
-	}
-	if err := checkOwner(storefs.NameIdentity, cluster, group, o); err != nil { // the file has no checksum
-		return id, fmt.Errorf("%w; if this is the broker's store and the name is garbled, remove %s", err, storefs.NameIdentity)
-	}
-	return id, nil
-}
-
 // BootFile is the boot counter, with copies of the ids that other files hold.
 type BootFile struct {
 	Store  ha.StoreID
@@ -167,33 +114,14 @@ type BootFile struct {
 	Nonce  uint64
 }
 
-// NextBoot reads the boot counter, raises it and makes the new value durable
-// with a fresh nonce (rule P1). Without the file it counts on from that of f.
+// NextBoot raises the boot counter of f, and makes the new value durable with a fresh nonce (rule P1).
 func NextBoot(fsys vfs.FS, entropy io.Reader, f BootFile) (boot ha.Boot, nonce uint64, err error) {
-	s, found, err := sidefile.Read(fsys, storefs.NameBoot, "boot")
-	last := int64(f.Boot)
-	if err == nil && found {
-		last, err = s.Number("boot")
-	}
-	if err != nil {
-		return 0, 0, storefs.Damaged(storefs.NameBoot, err.Error(),
-			"move the store directory away and start empty: without its boot counter a store cannot be told from a copy")
-	}
 	var raw [8]byte
 	if _, err := io.ReadFull(entropy, raw[:]); err != nil {
 		return 0, 0, fmt.Errorf("draw the boot nonce: %w", err)
 	}
-	f.Boot, f.Nonce = ha.Boot(last+1), binary.BigEndian.Uint64(raw[:])
+	f.Boot, f.Nonce = f.Boot+1, binary.BigEndian.Uint64(raw[:])
 	return f.Boot, f.Nonce, SaveBoot(fsys, f)
-}
-
-// NotedBrokerID is the broker id in the boot file, or NoBroker.
-func NotedBrokerID(fsys vfs.FS) ha.BrokerID {
-	s, _, _ := sidefile.Read(fsys, storefs.NameBoot, "boot") // a damaged one has no fields
-	if id, err := s.Number("broker"); err == nil {
-		return ha.BrokerID(id)
-	}
-	return ha.NoBroker
 }
 
 // SaveBoot replaces the boot file durably.
@@ -207,20 +135,6 @@ func SaveBoot(fsys vfs.FS, f BootFile) error {
 		return fmt.Errorf("write %s: %w", storefs.NameBoot, storefs.MapDisk(err))
 	}
 	return nil
-}
-
-// LastBoot returns the counter of the previous start, 0 when there was none or
-// the file does not say (nextBoot judges that).
-func LastBoot(fsys vfs.FS) ha.Boot {
-	s, found, err := sidefile.Read(fsys, storefs.NameBoot, "boot")
-	if !found || err != nil {
-		return 0
-	}
-	n, err := s.Number("boot")
-	if err != nil {
-		return 0
-	}
-	return ha.Boot(n)
 }
 
 // CreateStore draws a new store id and makes it durable. It is a store's first
