@@ -193,7 +193,7 @@ func (r *recovery) settleQueues() error {
 	for _, l := range r.list.Queues {
 		r.ends[consumequeue.Key{Topic: l.Topic, ID: l.Queue}] = l.Max
 	}
-	if err := r.queues.SettleAll(r.trust, !r.clean && r.tail.Damage == nil); err != nil {
+	if err := r.queues.SettleAll(r.trust, !r.run.Clean() && r.tail.Damage == nil); err != nil {
 		return err
 	}
 	if len(r.queues.Snapshot()) == 0 {
@@ -230,7 +230,7 @@ func (r *recovery) trust(q *consumequeue.Queue) consumequeue.Trust {
 	if r.listed && int64(r.list.Dispatched) >= r.log.MinOffset() {
 		t.End = r.ends[consumequeue.Key{Topic: q.Topic, ID: q.ID}]
 	}
-	if !r.clean || !r.ids.Foreign() {
+	if !r.run.Clean() || !r.ids.Foreign() {
 		t.Proves = func(off int64, u consumequeue.Unit) bool { return r.proves(q, off, u) }
 	}
 	return t
@@ -261,7 +261,7 @@ func (r *recovery) replay() error {
 	if r.redo {
 		from, r.dispatched = r.log.MinOffset(), r.log.MinOffset()
 	}
-	rewrite := !r.clean && r.tail.Damage == nil
+	rewrite := !r.run.Clean() && r.tail.Damage == nil
 	s := r.reader.Scanner(from, r.tail.End, commitlog.ChunkBytes(r.log.SegmentSize()))
 	var batch []QueueEntry
 	for {

@@ -18,7 +18,7 @@ func (r *recovery) recallFloor() {
 	if r.ids.Foreign() || !r.o.Repair {
 		return
 	}
-	if r.clean {
+	if r.run.Clean() {
 		r.floor.Durable = max(r.floor.Durable, r.found.Clean.Value.End)
 	}
 	if !r.found.Floor.Good() {
@@ -160,7 +160,7 @@ func (r *recovery) lostEnd() *Hole {
 
 // endsInLostFile reports a crashed log that may have gone on above its floor, in a file that is gone or short.
 func (r *recovery) endsInLostFile() bool {
-	return !r.clean && r.tail.End >= int64(r.floor.Durable) && r.tail.Later < 0 && r.log.ShortInside(r.tail.End)
+	return !r.run.Clean() && r.tail.End >= int64(r.floor.Durable) && r.tail.Later < 0 && r.log.ShortInside(r.tail.End)
 }
 
 // lostEndBefore returns the place at which a log ends too early, in zeros or in a bad record, if it also lacks

@@ -170,7 +170,7 @@ func (r *recovery) stopAt(s *Store, h *Hole) (Recovered, error) {
 	}
 	h.End, rec.Epochs = rec.End, r.epochsWith(derived, newest, rec.End)
 	*s.stoppedEpochs = rec.Epochs
-	highest, name := readHighestEpoch(r.fsys)
+	highest, name := highestEpochIn(r.found.Whole.Epoch)
 	if rec.HighestEpoch = max(highest, rec.Epochs.Last().Epoch); r.o.RaftMember == "" {
 		rec.Log = name
 	}
@@ -334,7 +334,7 @@ func (r *recovery) settle(s *Store) (Recovered, error) {
 	}
 	if h = cmp.Or(stale, r.lostEndBefore(h), h, r.holeOf()); h != nil && r.o.Repair {
 		// A repair restores the log up to the floor, and a crashed log may have been acknowledged beyond it.
-		if lostEnd := !r.tail.Unread && r.tail.Last < int64(r.floor.Durable); lostEnd && !r.clean {
+		if lostEnd := !r.tail.Unread && r.tail.Last < int64(r.floor.Durable); lostEnd && !r.run.Clean() {
 			if err := r.saveClaim(); err != nil {
 				return Recovered{}, err
 			}

@@ -40,8 +40,8 @@ type recovery struct {
 	epochs ha.Epochs                  // of the epoch file
 
 	// What was judged.
-	shared     bool // another broker ran on it since our last life
-	clean      bool
+	run        verdict.Run
+	shared     bool   // another broker ran on it since our last life
 	broken     string // why the claim does not hold
 	from       int64  // a record boundary: the log is read from here
 	dispatched int64  // queue units of records below are trusted
@@ -136,10 +136,7 @@ func (r *recovery) lookAtFiles() error {
 
 // judge decides what may be believed and where the log ends.
 func (r *recovery) judge() error {
-	r.clean = r.marked() && !r.found.Abort && r.found.Clean.Value.Boot == r.ids.LastBoot && r.found.Clean.Value.Store == r.owner.ID
-	if r.ids.Foreign() {
-		r.clean = !r.found.Abort
-	}
+	r.run = verdict.LastRun(&r.found.Facts)
 	r.recallFloor()
 	if err := r.extendToFloor(); err != nil {
 		return err
@@ -151,7 +148,7 @@ func (r *recovery) judge() error {
 	if r.owned() || !r.ids.Foreign() {
 		r.reader.Others, r.reader.Shared = r.others()
 	}
-	if !r.clean {
+	if !r.run.Clean() {
 		if err := r.dropCaches(); err != nil {
 			return err
 		}
@@ -160,7 +157,7 @@ func (r *recovery) judge() error {
 		return err
 	}
 	x := commitlog.Extent{From: r.from, Stop: r.log.EndOffset(), Floor: int64(r.floor.Durable), Sealed: -1, Foreign: r.ids.Foreign(), Pass: r.pass}
-	if r.clean && r.marked() && !rocketMQsBackup(r.fsys) {
+	if r.run.Sealed {
 		x.Sealed = int64(r.found.Clean.Value.End)
 	}
 	var err error
@@ -170,22 +167,15 @@ func (r *recovery) judge() error {
 	if r.doubtfulTail() && r.tail.Damage == nil && r.tail.Last-r.tail.End > commitlog.MaxSalvage {
 		r.tail.Damage = r.log.DamageAt(r.tail.End, r.tail.Reason+", in front of more written bytes than can be kept aside")
 	}
-	r.shared = r.visited() || r.marked() && r.found.Abort
-	received, err := vfs.Exists(r.fsys, NameReceivedAcks)
-	if err != nil {
-		return fmt.Errorf("look for %s: %w", NameReceivedAcks, err)
-	}
-	if !received {
-		received = ackedReceived(r.fsys, r.ids.LastBoot)
-	}
-	r.judgeClaim(received, readEpochFile(r.fsys))
+	r.shared = r.visited() || r.run.AbortAfterStop
+	r.judgeClaim(r.run.Ending == verdict.CrashedUnsynced, readEpochFile(r.fsys))
 	return nil
 }
 
 // doubtfulTail reports that what lies behind the log's end may have been acknowledged. RocketMQ leaves old
 // records behind its own truncation, so they are no reason for doubt where its queues end with its log.
 func (r *recovery) doubtfulTail() bool {
-	leftover := r.ids.Foreign() && r.clean && r.tail.End == int64(r.floor.Durable) && r.tail.End > r.log.MinOffset()
+	leftover := r.ids.Foreign() && r.run.Clean() && r.tail.End == int64(r.floor.Durable) && r.tail.End > r.log.MinOffset()
 	return r.tail.Doubtful() && !leftover
 }
 
@@ -226,9 +216,9 @@ func (r *recovery) judgeClaim(received bool, epochs ha.Epochs) {
 	reason(r.endsInLostFile(), "the log ends at %d, in a file that is missing or short", t.End)
 	emptied := !r.ids.Foreign() && t.End == r.log.MinOffset() && len(epochs) > 0
 	reason(emptied && !r.voteBoundsLoss(), "the log is empty, and was not in epoch %d", epochs.Last().Epoch)
-	reason(!r.clean && r.ids.Foreign(), "unclean stop of a broker whose acknowledgements are unknown")
+	reason(!r.run.Clean() && r.ids.Foreign(), "unclean stop of a broker whose acknowledgements are unknown")
 	reason(r.marked() && r.found.Abort, "another broker ran on the store and crashed")
-	reason(!r.clean && received, "unclean stop after acknowledging bytes that were only received")
+	reason(!r.run.Clean() && received, "unclean stop after acknowledging bytes that were only received")
 	reason(!r.ids.Foreign() && !r.found.Floor.Good(), "the file of the durable offset is missing or damaged")
 	reason(r.doubtfulTail() && t.Later >= 0, "a bad record at %d (%s) in front of a valid one at %d", t.End, t.Reason, t.Later)
 	reason(r.doubtfulTail(), "bytes at %d are not what a torn write leaves: %s", t.End, t.Reason)
@@ -238,7 +228,7 @@ func (r *recovery) judgeClaim(received bool, epochs ha.Epochs) {
 func (r *recovery) startingPoint() error {
 	lo, end := r.log.MinOffset(), r.log.EndOffset()
 	switch {
-	case r.ids.Foreign() && r.clean:
+	case r.ids.Foreign() && r.run.Clean():
 		if err := r.loadQueues(); err != nil {
 			return err
 		}
@@ -335,15 +325,4 @@ func readEpochFile(fsys vfs.FS) ha.Epochs {
 		}
 	}
 	return nil
-}
-
-// readHighestEpoch returns the highest epoch ever seen and the log's name, 0 and ""
-// when the file is missing or damaged. The log and the master tell both again.
-func readHighestEpoch(fsys vfs.FS) (ha.MasterEpoch, ha.StoreID) {
-	b, _ := vfs.ReadFile(fsys, NameHighestEpoch)
-	epoch, log, err := DecodeHighestEpoch(b)
-	if err != nil {
-		return 0, ""
-	}
-	return epoch, log
 }

@@ -153,7 +153,7 @@ func (r *recovery) start(s *Store) (Recovered, error) {
 	}
 	rec.Damage, rec.Passed, rec.Salvaged = readDamage(r.fsys), r.passed, r.salvaged
 	rec.UnopenedQueues, rec.UnwrittenQueues = r.queues.Unopened()
-	s.crashed = !r.clean
+	s.crashed = !r.run.Clean()
 	s.keepReserve()
 	return rec, err
 }
@@ -163,7 +163,7 @@ func (r *recovery) report(s *Store) (Recovered, error) {
 	lo, end, _ := r.log.Bounds()
 	rec := Recovered{
 		Identity: s.identity, Min: storefs.LogOff(lo), End: storefs.LogOff(end), Confirm: s.floor.Mark().Confirm,
-		Clean: r.clean, Claim: ha.ClaimHolds, TornBytes: r.tail.Last - r.tail.End, ClassicRole: identity.LoadClassicRole(r.fsys),
+		Clean: r.run.Clean(), Claim: ha.ClaimHolds, TornBytes: r.tail.Last - r.tail.End, ClassicRole: identity.LoadClassicRole(r.fsys),
 	}
 	rec.Confirm = max(min(rec.Confirm, rec.End), rec.Min)
 	var err error
@@ -202,8 +202,8 @@ func (r *recovery) report(s *Store) (Recovered, error) {
 	}
 	rec.Epochs = r.withSkipped(rec.Epochs, rec.Meta)
 	rec.EpochFileOutdated = r.fileDiffers(rec.Epochs)
-	rec.HighestEpoch, rec.Log = readHighestEpoch(r.fsys)
-	rec.Told = readTold(r.fsys)
+	rec.HighestEpoch, rec.Log = highestEpochIn(r.found.Whole.Epoch)
+	rec.Told = toldIn(r.found.Whole.Epoch)
 	rec.HighestEpoch = max(rec.HighestEpoch, rec.Epochs.Last().Epoch)
 	rec.Pending = javapending.Count(s.fsys, s.puller, rec.End)
 	rec.Config, rec.ConfigEpoch, err = s.tables.Changed(s.fsys, rec.Epochs.Last().Epoch, len(rec.Meta) == 0, r.shared)

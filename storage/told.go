@@ -5,8 +5,10 @@ import (
 	"fmt"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/identity"
 	"lockstep/storage/internal/sidefile"
 	"lockstep/storage/internal/storefs"
+	"lockstep/storage/internal/survey"
 	"lockstep/storage/vfs"
 )
 
@@ -41,40 +43,40 @@ func EncodeSeen(highest ha.MasterEpoch, log ha.StoreID, t Told, receivedBoot ha.
 		sidefile.FieldInt("led-epoch", int64(t.Led)),
 	}
 	if receivedBoot != 0 {
-		fields = append(fields, sidefile.FieldInt(receivedBootField, int64(receivedBoot)))
+		fields = append(fields, sidefile.FieldInt(survey.KeyReceivedBoot, int64(receivedBoot)))
 	}
 	return sidefile.Encode("epoch", fields...)
 }
 
-const receivedBootField = "received-acks-boot"
-
-// ackedReceived reports whether the file says that a boot has written NameReceivedAcks. A later boot
-// counts too, because the boot file may be lost or older.
-func ackedReceived(fsys vfs.FS, boot ha.Boot) bool {
-	s, _, err := sidefile.Read(fsys, NameHighestEpoch, "epoch")
-	noted, missing := s.Number(receivedBootField)
-	return err == nil && missing == nil && noted >= int64(boot)
-}
-
 // withdrawReceived removes the copy of NameReceivedAcks from the file, once the whole log is synced.
 func (s *Store) withdrawReceived() error {
-	if !ackedReceived(s.fsys, s.identity.Boot) {
+	f, _, _ := sidefile.Read(s.fsys, NameHighestEpoch, "epoch") // what cannot be read has no copy
+	if f.Get(survey.KeyReceivedBoot) == "" {
 		return nil
 	}
-	highest, log := readHighestEpoch(s.fsys)
-	if err := vfs.WriteAtomic(s.fsys, NameHighestEpoch, EncodeTold(highest, log, readTold(s.fsys))); err != nil {
+	highest, log := highestEpochIn(f)
+	if err := vfs.WriteAtomic(s.fsys, NameHighestEpoch, EncodeTold(highest, log, toldIn(f))); err != nil {
 		return fmt.Errorf("write %s: %w", NameHighestEpoch, storefs.MapDisk(err))
 	}
 	return nil
 }
 
-// readTold returns the zero state if the file is missing or damaged, or has none.
-func readTold(fsys vfs.FS) Told {
-	s, _, err := sidefile.Read(fsys, NameHighestEpoch, "epoch")
+// highestEpochIn returns the highest epoch ever seen and the log's name, or 0 and "" if the file
+// is missing or damaged. The log and the master tell both again.
+func highestEpochIn(f sidefile.Fields) (ha.MasterEpoch, ha.StoreID) {
+	epoch, log, err := identity.HighestEpochIn(f)
+	if err != nil {
+		return 0, ""
+	}
+	return epoch, log
+}
+
+// toldIn returns the zero state if the file is missing or damaged, or has none.
+func toldIn(s sidefile.Fields) Told {
 	epoch, epochErr := s.Number("told-epoch")
 	setEpoch, setErr := s.Number("told-set-epoch")
 	led, ledErr := s.Number("led-epoch")
-	if errors.Join(err, epochErr, setErr, ledErr) != nil || max(epoch, led) > int64(ha.MaxEpoch) || setEpoch > int64(ha.MaxSetEpoch) {
+	if errors.Join(epochErr, setErr, ledErr) != nil || max(epoch, led) > int64(ha.MaxEpoch) || setEpoch > int64(ha.MaxSetEpoch) {
 		return Told{}
 	}
 	return Told{ha.MasterEpoch(epoch), ha.SetEpoch(setEpoch), ha.MasterEpoch(led)}

@@ -55,6 +55,11 @@ func DecodeHighestEpoch(b []byte) (ha.MasterEpoch, ha.StoreID, error) {
 	if err != nil {
 		return 0, "", err
 	}
+	return HighestEpochIn(s)
+}
+
+// HighestEpochIn is DecodeHighestEpoch for the file's fields.
+func HighestEpochIn(s sidefile.Fields) (ha.MasterEpoch, ha.StoreID, error) {
 	n, err := s.Number("epoch")
 	log := ha.StoreID(s.Get("log"))
 	if err == nil && log != "" && !sysrecord.ValidStoreID(log) {
