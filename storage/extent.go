@@ -7,81 +7,42 @@ import (
 	"lockstep/storage/internal/consumequeue"
 	"lockstep/storage/internal/storefs"
 	"lockstep/storage/internal/sysrecord"
+	"lockstep/storage/internal/verdict"
 )
 
 // The floor says which range the log must hold. Whatever is missing of it is a hole, like a damaged
 // record (R11). A segment that is gone gets an empty file, which grows as copies arrive, so a
 // restart finds how far its repair has come.
 
-// recallFloor raises a floor that is lost or outdated to what the other files have noted.
-func (r *recovery) recallFloor() {
-	if r.ids.Foreign() || !r.o.Repair {
-		return
-	}
-	if r.run.Clean() {
-		r.floor.Durable = max(r.floor.Durable, r.found.Clean.Value.End)
-	}
-	if !r.found.Floor.Good() {
-		r.guessFloor()
-	}
-	if r.found.Earlier.Cut {
-		r.floor.Durable = min(r.floor.Durable, r.found.Earlier.CutAt)
-	}
-}
-
-func (r *recovery) guessFloor() {
-	r.floor.Begin = storefs.LogOff(r.log.MinOffset())
+// extend decides which range the log must hold, and gives it the segments that it lacks at its end.
+func (r *recovery) extend() (verdict.Range, error) {
+	extent := verdict.Extent(&r.found.Facts, r.segments())
+	r.floor, r.listed = r.found.Whole.Floor, extent.Listed
+	r.floor.Begin, r.floor.Durable = extent.Begin, extent.Durable
 	if r.listed {
-		r.floor.Begin, r.floor.Durable = min(r.floor.Begin, r.list.LogMin), max(r.floor.Durable, r.list.Dispatched)
+		r.list = r.found.Whole.Queues
 	}
-	if r.found.Rebuilding {
-		return // the other files outlive a reset
+	switch begin := int64(extent.Begin); extent.Expect {
+	case verdict.ExpectFirst:
+		return extent, r.log.ExpectThrough(begin, begin+1)
+	case verdict.ExpectFromBegin:
+		return extent, r.log.ExpectFrom(begin)
+	case verdict.ExpectToDurable:
+		return extent, r.log.ExpectThrough(begin, int64(extent.Durable))
 	}
-	if !r.listed { // nothing shows that retention has removed what lies in front
-		r.floor.Begin = min(r.floor.Begin, r.found.Earlier.Begin)
-	}
-	// RocketMQ's checkpoint has no checksum, and means something else if RocketMQ wrote it.
-	if flushed := r.found.Whole.Checkpoint.MasterFlushed; int64(flushed) <= r.log.EndOffset() && r.found.Abort && !r.marked() {
-		r.floor.Durable = max(r.floor.Durable, flushed)
-	}
-	if bases := r.log.Segments(); len(bases) > 1 { // the last one may have been prepared ahead
-		r.floor.Durable = max(r.floor.Durable, storefs.LogOff(bases[len(bases)-2]+1))
-	} else if len(bases) == 1 && !r.owned() { // too much is lost to believe in an empty log
-		r.floor.Durable = max(r.floor.Durable, storefs.LogOff(bases[0]+1))
-	}
+	return extent, nil
 }
 
-// extendToFloor gives the log the segments that it lacks at its end.
-func (r *recovery) extendToFloor() error {
-	if r.ids.Foreign() || !r.o.Repair {
-		return nil
+func (r *recovery) segments() verdict.Segments {
+	s := verdict.Segments{First: storefs.LogOff(r.log.MinOffset()), End: storefs.LogOff(r.log.EndOffset())}
+	for _, base := range r.log.Segments() {
+		s.Bases = append(s.Bases, storefs.LogOff(base))
 	}
-	if r.moveInterrupted() {
-		return r.log.ExpectThrough(int64(r.floor.Begin), int64(r.floor.Begin)+1)
+	if r.found.Floor.Value.Durable < s.First {
+		head := make([]byte, BlankHeader)
+		s.FirstIsBlank = r.reader.Fill(head, int64(s.First)) == nil && storefs.AllZero(head)
 	}
-	if r.onlyPreparedLeft() {
-		return r.log.ExpectFrom(int64(r.floor.Begin))
-	}
-	return r.log.ExpectThrough(int64(r.floor.Begin), int64(r.floor.Durable))
-}
-
-// onlyPreparedLeft reports that all synced segments are gone, and that no record begins the next one, which was
-// allocated ahead. The log would seem to end there, above its floor, as if another broker had gone on in it.
-func (r *recovery) onlyPreparedLeft() bool {
-	first := r.log.MinOffset()
-	syncedAreGone := r.floor.Begin < r.floor.Durable && int64(r.floor.Durable) < first
-	if !syncedAreGone || r.found.Earlier.GapLeft {
-		return false
-	}
-	head := make([]byte, BlankHeader)
-	return r.reader.Fill(head, first) == nil && storefs.AllZero(head)
-}
-
-// moveInterrupted reports a DLedger member that crashed in Store.move, between the removal of its empty
-// segment and the creation of the next. Without a segment the log would seem to end at 0, below the floor.
-func (r *recovery) moveInterrupted() bool {
-	owesNothing := r.found.Floor.Good() && r.floor.Durable <= r.floor.Begin
-	return len(r.log.Segments()) == 0 && owesNothing && r.voteBoundsLoss()
+	return s
 }
 
 // beginning notices that the oldest segments are missing, and asks for the newest of them. Retention

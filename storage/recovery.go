@@ -74,10 +74,7 @@ func (r *recovery) look(earlier verdict.Earlier) (aside setAside, err error) {
 	if err := r.lookAtFiles(); err != nil {
 		return aside, err
 	}
-	r.floor, r.list, r.listed, r.broken = r.found.Whole.Floor, r.found.Whole.Queues, r.found.Queues.Good(), r.found.BrokenClaim
-	if r.listed && max(r.list.Dispatched, storefs.LogOff(r.log.MinOffset())) < r.floor.Dispatched {
-		r.list, r.listed = consumequeue.List{}, false
-	}
+	r.broken = r.found.BrokenClaim
 	return aside, r.mustBeRead(storefs.NameFloor, consumequeue.NameQueues)
 }
 
@@ -137,17 +134,15 @@ func (r *recovery) lookAtFiles() error {
 // judge decides what may be believed and where the log ends.
 func (r *recovery) judge() error {
 	r.run = verdict.LastRun(&r.found.Facts)
-	r.recallFloor()
-	if err := r.extendToFloor(); err != nil {
+	extent, err := r.extend()
+	if err != nil {
 		return err
 	}
 	r.reader.CRCFrom.Store(-1)
 	if r.owned() {
 		r.reader.CRCFrom.Store(int64(r.owner.CRCFrom))
 	}
-	if r.owned() || !r.ids.Foreign() {
-		r.reader.Others, r.reader.Shared = r.others()
-	}
+	r.reader.Shared, r.reader.Others = extent.Shared, extent.Others
 	if !r.run.Clean() {
 		if err := r.dropCaches(); err != nil {
 			return err
@@ -160,7 +155,6 @@ func (r *recovery) judge() error {
 	if r.run.Sealed {
 		x.Sealed = int64(r.found.Clean.Value.End)
 	}
-	var err error
 	if r.tail, err = commitlog.FindTail(r.reader, x); err != nil {
 		return fmt.Errorf("scan the log from %d: %w", r.from, err)
 	}
@@ -177,19 +171,6 @@ func (r *recovery) judge() error {
 func (r *recovery) doubtfulTail() bool {
 	leftover := r.ids.Foreign() && r.run.Clean() && r.tail.End == int64(r.floor.Durable) && r.tail.End > r.log.MinOffset()
 	return r.tail.Doubtful() && !leftover
-}
-
-// others is where the records of another broker begin if one went on in this store
-// of ours: where our clean stop ended the log, or, when the abort file of a life that
-// crashed has gone, somewhere behind its floor.
-func (r *recovery) others() (from ha.LogOffset, possible bool) {
-	switch {
-	case r.marked() && r.found.Clean.Value.Boot == r.ids.LastBoot && r.found.Clean.Value.Store == r.owner.ID:
-		return r.found.Clean.Value.End, true
-	case !r.found.Abort:
-		return r.floor.Durable, r.floor.Durable > 0 || r.found.Floor.Good()
-	}
-	return 0, false
 }
 
 // visited reports that another broker has written to this store of ours.
@@ -308,10 +289,7 @@ func (r *recovery) startByTime(bound int64) (int64, error) {
 // sees the device: after a failed fsync the cache may hold pages that it never
 // got (rule P5a).
 func (r *recovery) dropCaches() error {
-	floor := int64(0)
-	if m, state, err := checkpoint.ReadFloor(r.fsys); err == nil && state == checkpoint.FloorGood {
-		floor = int64(min(m.Durable, m.Dispatched))
-	}
+	floor := int64(min(r.found.Floor.Value.Durable, r.found.Floor.Value.Dispatched))
 	return r.log.EachFile(floor, func(f vfs.File) error { return f.DropCache(0, r.log.SegmentSize()) })
 }
 
