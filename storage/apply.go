@@ -89,8 +89,8 @@ func (r *recovery) takeOver() error {
 func (r *recovery) endAt(s *Store, damage *DamageError) error {
 	at := int64(damage.Log)
 	r.tail = commitlog.Tail{End: at, Last: at, Start: -1, Later: -1, Reason: damage.Reason, Damage: damage}
-	if r.broken == "" {
-		r.broken = fmt.Sprintf("damaged log at %d: %s", at, damage.Reason)
+	if r.doubt.Text == "" {
+		r.doubt.Text = fmt.Sprintf("damaged log at %d: %s", at, damage.Reason)
 		if err := r.saveClaim(); err != nil {
 			return err
 		}
@@ -169,7 +169,7 @@ func (r *recovery) salvage() (err error) {
 	return err
 }
 
-func (r *recovery) saveClaim() error { return saveClaim(r.fsys, r.broken) }
+func (r *recovery) saveClaim() error { return saveClaim(r.fsys, r.doubt.Text) }
 
 // saveClaim makes durable why the claim is broken, unless the reason is "".
 func saveClaim(fsys vfs.FS, broken string) error {

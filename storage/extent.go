@@ -119,11 +119,6 @@ func (r *recovery) lostEnd() *Hole {
 	return &Hole{Tail: true, Damage: r.log.DamageAt(r.tail.End, fmt.Sprintf("the log ends here, and was synced up to offset %d", r.floor.Durable))}
 }
 
-// endsInLostFile reports a crashed log that may have gone on above its floor, in a file that is gone or short.
-func (r *recovery) endsInLostFile() bool {
-	return !r.run.Clean() && r.tail.End >= int64(r.floor.Durable) && r.tail.Later < 0 && r.log.ShortInside(r.tail.End)
-}
-
 // lostEndBefore returns the place at which a log ends too early, in zeros or in a bad record, if it also lacks
 // later files. That is repaired first: once those files are back, no scan would reach it.
 func (r *recovery) lostEndBefore(missing *Hole) *Hole {

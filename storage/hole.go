@@ -319,7 +319,7 @@ func (r *recovery) settle(s *Store) (Recovered, error) {
 	if err := r.judge(); err != nil {
 		return Recovered{}, err
 	}
-	if r.endsInLostFile() { // missingPart completes that file
+	if r.doubt.SaveNow {
 		if err := r.saveClaim(); err != nil {
 			return Recovered{}, err
 		}
@@ -333,8 +333,7 @@ func (r *recovery) settle(s *Store) (Recovered, error) {
 		return Recovered{}, err
 	}
 	if h = cmp.Or(stale, r.lostEndBefore(h), h, r.holeOf()); h != nil && r.o.Repair {
-		// A repair restores the log up to the floor, and a crashed log may have been acknowledged beyond it.
-		if lostEnd := !r.tail.Unread && r.tail.Last < int64(r.floor.Durable); lostEnd && !r.run.Clean() {
+		if r.doubt.SaveAtHole {
 			if err := r.saveClaim(); err != nil {
 				return Recovered{}, err
 			}

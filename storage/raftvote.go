@@ -7,8 +7,8 @@ import (
 
 	"lockstep/internal/ha"
 	"lockstep/storage/internal/sidefile"
+	"lockstep/storage/internal/survey"
 	"lockstep/storage/internal/sysrecord"
-	"lockstep/storage/vfs"
 )
 
 // RaftGenerations numbers the newest store of each member of a DLedger group, in the order of their ids.
@@ -42,9 +42,9 @@ type RaftLog struct {
 
 // EncodeRaftVote returns the blob of NameRaftVote.
 func EncodeRaftVote(v RaftVote) []byte {
-	lines := []sidefile.Line{sidefile.FieldInt("term", int64(v.Term)), sidefile.FieldInt("for", int64(v.For)), sidefile.Field("intact", strconv.FormatBool(v.Intact))}
+	lines := []sidefile.Line{sidefile.FieldInt("term", int64(v.Term)), sidefile.FieldInt("for", int64(v.For)), sidefile.Field(survey.KeyIntact, strconv.FormatBool(v.Intact))}
 	if v.FloorTerm != 0 {
-		lines = append(lines, sidefile.FieldInt("floor-term", int64(v.FloorTerm)), sidefile.FieldInt("floor-index", int64(v.FloorIndex)))
+		lines = append(lines, sidefile.FieldInt(survey.KeyFloorTerm, int64(v.FloorTerm)), sidefile.FieldInt("floor-index", int64(v.FloorIndex)))
 	}
 	if v.Founding {
 		lines = append(lines, sidefile.Field("founding", "true"))
@@ -59,16 +59,15 @@ func EncodeRaftVote(v RaftVote) []byte {
 
 func generationKey(member int) string { return "generation-" + strconv.Itoa(member) }
 
-// readRaftVote returns a vote that is not Intact if the file is missing or unreadable.
-func readRaftVote(fsys vfs.FS) RaftVote {
-	s, _, err := sidefile.Read(fsys, NameRaftVote, "vote")
+// raftVoteIn returns a vote that is not Intact if the file is missing or unreadable.
+func raftVoteIn(s sidefile.Fields) RaftVote {
 	term, termErr := s.Number("term")
 	id, idErr := s.Number("for")
-	if errors.Join(err, termErr, idErr) != nil || term > int64(ha.MaxEpoch) {
+	if errors.Join(termErr, idErr) != nil || term > int64(ha.MaxEpoch) {
 		return RaftVote{}
 	}
-	v := RaftVote{Term: ha.MasterEpoch(term), For: ha.BrokerID(id), Intact: s.Get("intact") == "true"}
-	floorTerm, termErr := s.Number("floor-term")
+	v := RaftVote{Term: ha.MasterEpoch(term), For: ha.BrokerID(id), Intact: s.Get(survey.KeyIntact) == "true"}
+	floorTerm, termErr := s.Number(survey.KeyFloorTerm)
 	floorIndex, indexErr := s.Number("floor-index")
 	if termErr == nil && indexErr == nil && floorTerm <= int64(ha.MaxEpoch) {
 		v.FloorTerm, v.FloorIndex = ha.MasterEpoch(floorTerm), RaftIndex(floorIndex)
@@ -81,19 +80,9 @@ func readRaftVote(fsys vfs.FS) RaftVote {
 	return v
 }
 
-// voteBoundsLoss reports a DLedger member whose vote file has a floor, as after it has discarded its log.
-// It acknowledges nothing beyond the floor until that file is Intact again, so an empty log is no further loss.
-func (r *recovery) voteBoundsLoss() bool {
-	if r.o.RaftMember == "" {
-		return false
-	}
-	v := readRaftVote(r.fsys)
-	return !v.Intact && v.FloorTerm != 0
-}
-
 // recoverRaft fills in rec.Raft.
-func (s *Store) recoverRaft(rec *Recovered) error {
-	rec.Raft = &RaftLog{Vote: readRaftVote(s.fsys)}
+func (s *Store) recoverRaft(rec *Recovered, vote RaftVote) error {
+	rec.Raft = &RaftLog{Vote: vote}
 	return s.puller.Repairing(func() (err error) {
 		rec.Raft.Entries, err = sysrecord.RaftEntries(s.puller, rec.Min, rec.Confirm, rec.End)
 		return err

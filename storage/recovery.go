@@ -40,12 +40,12 @@ type recovery struct {
 	epochs ha.Epochs                  // of the epoch file
 
 	// What was judged.
+	scan       verdict.Scan
+	doubt      verdict.Doubt
 	run        verdict.Run
-	shared     bool   // another broker ran on it since our last life
-	broken     string // why the claim does not hold
-	from       int64  // a record boundary: the log is read from here
-	dispatched int64  // queue units of records below are trusted
-	redo       bool   // a queue is missing or short: dispatch the whole log again
+	from       int64 // a record boundary: the log is read from here
+	dispatched int64 // queue units of records below are trusted
+	redo       bool  // a queue is missing or short: dispatch the whole log again
 	tail       commitlog.Tail
 	damaged    commitlog.DamageMap
 	passed     []QueueEntry
@@ -74,7 +74,6 @@ func (r *recovery) look(earlier verdict.Earlier) (aside setAside, err error) {
 	if err := r.lookAtFiles(); err != nil {
 		return aside, err
 	}
-	r.broken = r.found.BrokenClaim
 	return aside, r.mustBeRead(storefs.NameFloor, consumequeue.NameQueues)
 }
 
@@ -148,6 +147,15 @@ func (r *recovery) judge() error {
 			return err
 		}
 	}
+	if err := r.scanEnd(); err != nil {
+		return err
+	}
+	r.doubt = verdict.Claim(&r.found.Facts, r.scan)
+	return nil
+}
+
+// scanEnd finds the end of the log.
+func (r *recovery) scanEnd() (err error) {
 	if err := r.startingPoint(); err != nil {
 		return err
 	}
@@ -158,52 +166,31 @@ func (r *recovery) judge() error {
 	if r.tail, err = commitlog.FindTail(r.reader, x); err != nil {
 		return fmt.Errorf("scan the log from %d: %w", r.from, err)
 	}
-	if r.doubtfulTail() && r.tail.Damage == nil && r.tail.Last-r.tail.End > commitlog.MaxSalvage {
-		r.tail.Damage = r.log.DamageAt(r.tail.End, r.tail.Reason+", in front of more written bytes than can be kept aside")
+	t := &r.tail
+	r.scan = verdict.Scan{
+		First: storefs.LogOff(r.log.MinOffset()), FilesEnd: storefs.LogOff(x.Stop), Begin: r.floor.Begin, Durable: r.floor.Durable,
+		End: storefs.LogOff(t.End), Last: storefs.LogOff(t.Last), Later: storefs.LogOff(t.Later), Problem: t.Reason,
+		Doubtful: t.Doubtful(), Damaged: t.Damage != nil, Unread: t.Unread, InShortFile: r.log.ShortInside(t.End), Visited: r.visited(),
 	}
-	r.shared = r.visited() || r.run.AbortAfterStop
-	r.judgeClaim(r.run.Ending == verdict.CrashedUnsynced, readEpochFile(r.fsys))
+	// The scan has this limit only for a log of ours.
+	if r.doubtfulTail() && t.Damage == nil && t.Last-t.End > commitlog.MaxSalvage {
+		t.Damage, r.scan.Damaged = r.log.DamageAt(t.End, t.Reason+", in front of more written bytes than can be kept aside"), true
+	}
 	return nil
 }
 
-// doubtfulTail reports that what lies behind the log's end may have been acknowledged. RocketMQ leaves old
-// records behind its own truncation, so they are no reason for doubt where its queues end with its log.
 func (r *recovery) doubtfulTail() bool {
 	leftover := r.ids.Foreign() && r.run.Clean() && r.tail.End == int64(r.floor.Durable) && r.tail.End > r.log.MinOffset()
 	return r.tail.Doubtful() && !leftover
 }
 
-// visited reports that another broker has written to this store of ours.
+// visited reports that another broker has written to this store of ours, until the start has taken those records over.
 func (r *recovery) visited() bool {
 	return r.reader.Shared && r.tail.End > int64(r.reader.Others)
 }
 
-// judgeClaim decides whether the store still holds all it acknowledged, by rule
-// P1. The first reason found is kept.
-//
-// The floor is written lazily: a log that is gone within a second of its first bytes
-// is not below it. But an epoch is listed only when a record of it is durable, so a
-// list beside an empty log says that there was more.
-func (r *recovery) judgeClaim(received bool, epochs ha.Epochs) {
-	t := r.tail
-	reason := func(cond bool, format string, args ...any) {
-		if cond && r.broken == "" {
-			r.broken = fmt.Sprintf(format, args...)
-		}
-	}
-	reason(r.found.Suspect != "", "the store is suspect: %s", r.found.Suspect)
-	reason(t.Damage != nil, "damaged log at %d: %s", t.End, t.Reason)
-	reason(t.End < int64(r.floor.Durable), "the log ends at %d, below the durable offset %d", t.End, r.floor.Durable)
-	reason(r.endsInLostFile(), "the log ends at %d, in a file that is missing or short", t.End)
-	emptied := !r.ids.Foreign() && t.End == r.log.MinOffset() && len(epochs) > 0
-	reason(emptied && !r.voteBoundsLoss(), "the log is empty, and was not in epoch %d", epochs.Last().Epoch)
-	reason(!r.run.Clean() && r.ids.Foreign(), "unclean stop of a broker whose acknowledgements are unknown")
-	reason(r.marked() && r.found.Abort, "another broker ran on the store and crashed")
-	reason(!r.run.Clean() && received, "unclean stop after acknowledging bytes that were only received")
-	reason(!r.ids.Foreign() && !r.found.Floor.Good(), "the file of the durable offset is missing or damaged")
-	reason(r.doubtfulTail() && t.Later >= 0, "a bad record at %d (%s) in front of a valid one at %d", t.End, t.Reason, t.Later)
-	reason(r.doubtfulTail(), "bytes at %d are not what a torn write leaves: %s", t.End, t.Reason)
-}
+// shared reports that another broker has run on the store since our last run.
+func (r *recovery) shared() bool { return r.scan.Visited || r.run.AbortAfterStop }
 
 // startingPoint chooses where to read from and which queue units to trust.
 func (r *recovery) startingPoint() error {

@@ -31,7 +31,7 @@ func (r *recovery) findQueues(p *consumequeue.Puller) error {
 // listFits reports whether the list and the log behind it give the bounds of every queue.
 func (r *recovery) listFits(confirm int64) bool {
 	lo, listed := r.log.MinOffset(), int64(r.list.Dispatched)
-	ours := r.listed && !r.ids.Foreign() && !r.shared && r.found.Floor.Good() && r.tail.Damage == nil
+	ours := r.listed && !r.ids.Foreign() && !r.shared() && r.found.Floor.Good() && r.tail.Damage == nil
 	return ours && int64(r.list.LogMin) == lo && lo <= listed && listed <= r.tail.End && listed-confirm <= r.o.QueueSync &&
 		!lacks(r.fsys, ReserveBytes(r.o.Segment)) // held entries must find room before retention can make any
 }

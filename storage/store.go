@@ -149,7 +149,7 @@ func (r *recovery) start(s *Store) (Recovered, error) {
 	}
 	rec, err := r.report(s)
 	if err == nil && r.o.RaftMember != "" {
-		err = s.recoverRaft(&rec)
+		err = s.recoverRaft(&rec, raftVoteIn(r.found.Whole.Vote))
 	}
 	rec.Damage, rec.Passed, rec.Salvaged = readDamage(r.fsys), r.passed, r.salvaged
 	rec.UnopenedQueues, rec.UnwrittenQueues = r.queues.Unopened()
@@ -170,8 +170,8 @@ func (r *recovery) report(s *Store) (Recovered, error) {
 	if rec.Queues, err = r.queues.Bounds(rec.Confirm); err != nil {
 		return rec, err
 	}
-	if r.broken != "" {
-		rec.Claim, rec.Broken = ha.ClaimBroken, r.broken
+	if r.doubt.Text != "" {
+		rec.Claim, rec.Broken = ha.ClaimBroken, r.doubt.Text
 	}
 	switch {
 	case r.tail.Damage != nil:
@@ -206,7 +206,7 @@ func (r *recovery) report(s *Store) (Recovered, error) {
 	rec.Told = toldIn(r.found.Whole.Epoch)
 	rec.HighestEpoch = max(rec.HighestEpoch, rec.Epochs.Last().Epoch)
 	rec.Pending = javapending.Count(s.fsys, s.puller, rec.End)
-	rec.Config, rec.ConfigEpoch, err = s.tables.Changed(s.fsys, rec.Epochs.Last().Epoch, len(rec.Meta) == 0, r.shared)
+	rec.Config, rec.ConfigEpoch, err = s.tables.Changed(s.fsys, rec.Epochs.Last().Epoch, len(rec.Meta) == 0, r.shared())
 	return rec, err
 }
 
