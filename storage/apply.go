@@ -14,6 +14,7 @@ import (
 	"lockstep/storage/internal/salvage"
 	"lockstep/storage/internal/sidefile"
 	"lockstep/storage/internal/storefs"
+	"lockstep/storage/internal/verdict"
 	"lockstep/storage/vfs"
 )
 
@@ -127,9 +128,10 @@ func (r *recovery) settleLog(s *Store) error {
 	if t.Damage != nil {
 		s.readOnly = fmt.Errorf("%w: %w", ErrReadOnly, t.Damage)
 	}
-	cutting := t.Damage == nil && t.Last > t.End
+	action := r.end().Action
+	cutting := action == verdict.Cut || action == verdict.SalvageAndCut
 	if cutting {
-		if err := r.salvage(); err != nil {
+		if err := r.salvage(action); err != nil {
 			return err
 		}
 		c := cutter{fsys: r.fsys, log: r.log, queues: consumequeue.NewSet(r.fsys, r.o.QueueUnits, r.o.OpenFiles), lower: s.lowerMarks}
@@ -162,8 +164,8 @@ func (r *recovery) lowerList(cut bool) (err error) {
 
 // salvage keeps the bytes of a doubtful cut aside: if everything else fails, an
 // operator may still find acknowledged records in them.
-func (r *recovery) salvage() (err error) {
-	if t := r.tail; r.doubtfulTail() {
+func (r *recovery) salvage(action verdict.Action) (err error) {
+	if t := r.tail; action == verdict.SalvageAndCut {
 		r.salvaged, err = salvage.Keep(r.fsys, r.reader, t.End, t.Last, t.Reason)
 	}
 	return err

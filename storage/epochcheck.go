@@ -85,7 +85,7 @@ func (r *recovery) mayBeRocketMQs(e ha.EpochStart) bool {
 	if r.owner.CRCFrom >= 0 {
 		return e.Start < r.owner.CRCFrom
 	}
-	alone := len(readRepairState(r.fsys).Peers) == 0
+	alone := !r.found.HasPeers
 	return alone // without checksums only a peer can tell
 }
 

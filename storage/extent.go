@@ -45,23 +45,18 @@ func (r *recovery) segments() verdict.Segments {
 	return s
 }
 
-// beginning notices that the oldest segments are missing, and asks for the newest of them. Retention
-// and a log that was moved say so beforehand; a broker that went on in this store has a retention
-// of its own.
+// beginning notices that the oldest segments are missing, and asks for the newest of them.
 func (r *recovery) beginning() error {
-	lo := storefs.LogOff(r.log.MinOffset())
-	known := r.found.Floor.Good() || r.o.Repair && !r.ids.Foreign()
-	// After a crash, a lost abort file alone makes our own last records pass for another broker's.
-	expiredByOther := r.visited() && (r.marked() || rocketMQsBackup(r.fsys))
-	switch lost := known && len(r.log.Segments()) > 0 && lo > r.floor.Begin && !expiredByOther; {
-	case lost && r.found.Earlier.GapLeft:
-		return nil // the floor keeps the old beginning, so that the next start asks again
-	case lost && r.o.Repair:
+	switch verdict.Beginning(&r.found.Facts, r.scan) {
+	case verdict.KeepGap:
+		return nil
+	case verdict.FetchOlder:
 		return r.log.ExpectOlder()
-	case lost:
-		return fmt.Errorf("%w; if it was removed on purpose, remove %s too: this replica then counts again once it has caught up", r.log.Missing(int64(r.floor.Begin)), storefs.NameFloor)
+	case verdict.RefuseGap:
+		return fmt.Errorf("%w; if it was removed on purpose, remove %s too: this replica then counts again once it has caught up",
+			r.log.Missing(int64(r.floor.Begin)), storefs.NameFloor)
 	}
-	r.floor.Begin = lo
+	r.floor.Begin = r.scan.First
 	return nil
 }
 
@@ -89,7 +84,7 @@ func (r *recovery) missingPart() (*Hole, error) {
 	h := &Hole{Damage: damage, Absent: true, Tail: r.tail.Last <= int64(damage.Log)}
 	if int64(damage.Log) == r.log.MinOffset() {
 		behind := r.o.segmentEnd(damage.Log)
-		h.Known = behind <= int64(readRepairState(r.fsys).GapEnd) && len(r.log.Segments()) > 1
+		h.Known = behind <= int64(repairStateIn(r.found.Whole.Repair).GapEnd) && len(r.log.Segments()) > 1
 		h.Oldest = h.Known || !h.Tail && r.holdsCheckpoint(behind)
 		h.Usage, _ = r.fsys.Usage(storefs.DirCommitLog) // without it the disk counts as large enough
 	}
@@ -109,14 +104,6 @@ func (r *recovery) holdsCheckpoint(from int64) (found bool) {
 		return !found
 	}, func(int64, int64, error) {})
 	return found
-}
-
-// lostEnd is the hole of a log that ends in zeros below its floor, or nil.
-func (r *recovery) lostEnd() *Hole {
-	if r.ids.Foreign() || r.tail.End >= int64(r.floor.Durable) {
-		return nil
-	}
-	return &Hole{Tail: true, Damage: r.log.DamageAt(r.tail.End, fmt.Sprintf("the log ends here, and was synced up to offset %d", r.floor.Durable))}
 }
 
 // lostEndBefore returns the place at which a log ends too early, in zeros or in a bad record, if it also lacks

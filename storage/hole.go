@@ -9,9 +9,9 @@ import (
 
 	"lockstep/internal/ha"
 	"lockstep/storage/internal/commitlog"
-	"lockstep/storage/internal/identity"
 	"lockstep/storage/internal/salvage"
 	"lockstep/storage/internal/storefs"
+	"lockstep/storage/internal/verdict"
 	"lockstep/storage/vfs"
 )
 
@@ -97,26 +97,20 @@ type settled struct {
 // errHole is the state of a store that waits for a repair.
 var errHole = fmt.Errorf("%w: recovery waits for a repair", ErrReadOnly)
 
-// holeOf returns the damage that the scan has ended at, or nil.
+// holeOf returns the damage that the scan has ended at, or nil if the start does not wait there.
 func (r *recovery) holeOf() *Hole {
-	t := &r.tail
-	damage := t.Damage
-	// A damaged record can look torn. A classic master has no witness but its slaves.
-	leads := t.Last > t.End && identity.LoadClassicRole(r.fsys) == ClassicMaster && len(readRepairState(r.fsys).Peers) > 0
-	if damage == nil && !r.ids.Foreign() && (t.Doubtful() || leads) {
-		damage = r.log.DamageAt(t.End, t.Reason)
+	t, end := &r.tail, r.end()
+	switch {
+	case end.Action != verdict.Wait:
+		return nil
+	case end.Reason == verdict.EndLost:
+		return &Hole{Tail: true, Damage: r.log.DamageAt(t.End, fmt.Sprintf("the log ends here, and was synced up to offset %d", r.floor.Durable))}
 	}
-	if damage == nil {
-		return r.lostEnd()
-	}
-	aboveFloor := r.found.Floor.Good() && t.End >= int64(r.floor.Durable)
-	if t.Unread && !aboveFloor && r.passedAt(t.Start) >= 0 { // only a whole page replaces a bad one, so begin where the damage does
+	damage := cmp.Or(t.Damage, r.log.DamageAt(t.End, t.Reason))
+	if t.Unread && !end.AboveFloor && r.passedAt(t.Start) >= 0 { // only a whole page replaces a bad one, so begin where the damage does
 		damage = cmp.Or(LogDamage(r.reader.Diagnose(t.End)), damage)
 	}
-	// An older version of the floor would make any damage behind it pass for a power loss.
-	flushed := int64(r.found.Whole.Checkpoint.MasterFlushed)
-	outdated := t.End < flushed && flushed <= r.log.EndOffset()
-	return &Hole{Damage: damage, Doubtful: aboveFloor && !outdated && t.Last-t.End <= commitlog.MaxSalvage, Precious: leads && t.Doubtful()}
+	return &Hole{Damage: damage, Doubtful: end.MayBeUnsynced && t.Last-t.End <= commitlog.MaxSalvage, Precious: end.Precious}
 }
 
 // stopAt leaves the store waiting for a repair, and reports what a repair needs to know.

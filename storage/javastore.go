@@ -25,10 +25,8 @@ func exists(fsys vfs.FS, name string) bool {
 // LeftByRocketMQ reports whether RocketMQ was the last broker to write a store's consumer offsets.
 // It keeps a backup of that table, which Lockstep removes when it writes the table itself.
 func LeftByRocketMQ(fsys vfs.FS) bool {
-	return rocketMQsBackup(fsys) || exists(fsys, NameOffsetTable) && !exists(fsys, storefs.DirLockstep)
+	return exists(fsys, NameOffsetTable+tables.Backup) || exists(fsys, NameOffsetTable) && !exists(fsys, storefs.DirLockstep)
 }
-
-func rocketMQsBackup(fsys vfs.FS) bool { return exists(fsys, NameOffsetTable+tables.Backup) }
 
 // Stranded describes the messages that RocketMQ has left pending and that Lockstep does not take over.
 func (o *Offline) Stranded() ([]string, error) {

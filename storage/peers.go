@@ -8,6 +8,7 @@ import (
 	"lockstep/internal/ha"
 	"lockstep/storage/internal/sidefile"
 	"lockstep/storage/internal/storefs"
+	"lockstep/storage/internal/survey"
 	"lockstep/storage/vfs"
 )
 
@@ -45,7 +46,7 @@ func (s RepairState) Encode() []byte {
 	for i, t := range s.Repairs {
 		times[i] = strconv.FormatInt(t, 10)
 	}
-	lines := []sidefile.Line{sidefile.Field("peers", strings.Join(s.Peers, " ")), sidefile.Field("repairs", strings.Join(times, " ")),
+	lines := []sidefile.Line{sidefile.Field(survey.KeyPeers, strings.Join(s.Peers, " ")), sidefile.Field("repairs", strings.Join(times, " ")),
 		sidefile.Field("address", s.Address)}
 	if s.GapEnd > 0 {
 		lines = append(lines, sidefile.FieldInt("gap-end", int64(s.GapEnd)))
@@ -65,10 +66,9 @@ func (s RepairState) Encode() []byte {
 	return sidefile.Encode("repair", lines...)
 }
 
-// readRepairState takes a file that cannot be read for an empty one.
-func readRepairState(fsys vfs.FS) RepairState {
-	f, _, _ := sidefile.Read(fsys, NameRepairState, "repair")
-	s := RepairState{Peers: strings.Fields(f.Get("peers")), Address: f.Get("address")}
+// repairStateIn takes a file that cannot be read for an empty one.
+func repairStateIn(f sidefile.Fields) RepairState {
+	s := RepairState{Peers: strings.Fields(f.Get(survey.KeyPeers)), Address: f.Get("address")}
 	number := func(key string) int64 {
 		n, _ := f.Number(key) // an absent one is 0
 		return n

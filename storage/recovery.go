@@ -98,8 +98,6 @@ func (r *recovery) finishReset() error {
 	return r.takeSurvey(r.found.Earlier)
 }
 
-func (r *recovery) marked() bool { return r.found.Clean.Good() && !r.found.Earlier.Cut }
-
 // lookAtFiles lists the segments, and finishes a cut.
 func (r *recovery) lookAtFiles() error {
 	cutAt, cutting, err := readCut(r.fsys)
@@ -173,16 +171,13 @@ func (r *recovery) scanEnd() (err error) {
 		Doubtful: t.Doubtful(), Damaged: t.Damage != nil, Unread: t.Unread, InShortFile: r.log.ShortInside(t.End), Visited: r.visited(),
 	}
 	// The scan has this limit only for a log of ours.
-	if r.doubtfulTail() && t.Damage == nil && t.Last-t.End > commitlog.MaxSalvage {
+	if t.Last-t.End > commitlog.MaxSalvage && r.end().Action == verdict.SalvageAndCut {
 		t.Damage, r.scan.Damaged = r.log.DamageAt(t.End, t.Reason+", in front of more written bytes than can be kept aside"), true
 	}
 	return nil
 }
 
-func (r *recovery) doubtfulTail() bool {
-	leftover := r.ids.Foreign() && r.run.Clean() && r.tail.End == int64(r.floor.Durable) && r.tail.End > r.log.MinOffset()
-	return r.tail.Doubtful() && !leftover
-}
+func (r *recovery) end() verdict.Tail { return verdict.End(&r.found.Facts, r.scan) }
 
 // visited reports that another broker has written to this store of ours, until the start has taken those records over.
 func (r *recovery) visited() bool {

@@ -129,7 +129,7 @@ func (s *Store) recover(passing bool) (Recovered, error) {
 		return rec, err
 	}
 	rec.NewID, rec.BrokerIDDamaged, rec.BrokerIDUnproven = s.newID, s.idDamaged, r.ids.BrokerUnproven
-	rec.Repair, rec.SetAside = readRepairState(files), aside.notes
+	rec.Repair, rec.SetAside = repairStateIn(r.found.Whole.Repair), aside.notes
 	files.Waits = storefs.MaxFileWaits
 	return rec, err
 }
@@ -163,7 +163,7 @@ func (r *recovery) report(s *Store) (Recovered, error) {
 	lo, end, _ := r.log.Bounds()
 	rec := Recovered{
 		Identity: s.identity, Min: storefs.LogOff(lo), End: storefs.LogOff(end), Confirm: s.floor.Mark().Confirm,
-		Clean: r.run.Clean(), Claim: ha.ClaimHolds, TornBytes: r.tail.Last - r.tail.End, ClassicRole: identity.LoadClassicRole(r.fsys),
+		Clean: r.run.Clean(), Claim: ha.ClaimHolds, TornBytes: r.tail.Last - r.tail.End, ClassicRole: r.found.Whole.ClassicRole,
 	}
 	rec.Confirm = max(min(rec.Confirm, rec.End), rec.Min)
 	var err error

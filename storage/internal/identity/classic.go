@@ -5,8 +5,6 @@ import (
 	"io/fs"
 
 	"lockstep/storage/internal/sidefile"
-	"lockstep/storage/internal/storefs"
-	"lockstep/storage/vfs"
 )
 
 // ClassicRole is the role that a store last had in classic mode. It is empty once the
@@ -22,11 +20,6 @@ const (
 // Encode returns the content of NameClassicRole.
 func (c ClassicRole) Encode() []byte {
 	return sidefile.Encode("classic", sidefile.Field("role", string(c)))
-}
-
-// LoadClassicRole reads the role.
-func LoadClassicRole(fsys vfs.FS) ClassicRole {
-	return ClassicRoleOf(vfs.ReadFile(fsys, storefs.NameClassicRole))
 }
 
 // ClassicRoleOf returns the role that a read of its file shows. A file that cannot be read counts as a slave's, which
