@@ -10,7 +10,7 @@ import (
 	"lockstep/storage/internal/salvage"
 	"lockstep/storage/internal/storefs"
 	"lockstep/storage/internal/sysrecord"
-	"lockstep/storage/vfs"
+	"lockstep/storage/internal/verdict"
 )
 
 // The epoch file and the log can be of different moments, as when the log's disk alone is rolled back.
@@ -21,10 +21,10 @@ import (
 // noOffset stands for a contradiction that was not found.
 const noOffset = int64(ha.MaxLogOffset)
 
-// checkEpochs reads the epoch file, and returns a stale hole if the log is older than that file. A store
+// checkEpochs returns a stale hole if the log is older than the epoch file. A store
 // whose last listed epoch begins with its barrier, and whose log reaches the floor, costs one read.
 func (r *recovery) checkEpochs(proven bool) (*Hole, error) {
-	r.epochs = readEpochFile(r.fsys)
+	r.epochs = verdict.ListedEpochs(&r.found.Facts)
 	if !r.o.Repair || r.ids.Foreign() || !r.owned() || proven || len(r.epochs) == 0 {
 		return nil, nil
 	}
@@ -147,29 +147,10 @@ func (r *recovery) withSkipped(list ha.Epochs, meta [][]byte) ha.Epochs {
 	return list
 }
 
-// epochsWith merges the file's epochs with those that the log's records list. newest is the list of the last
-// barrier alone. It has no gaps, so an epoch that it omits within its range was cut from this log.
+// epochsWith merges the file's epochs with those that the log's records list. newest is the list of the last barrier alone.
 func (r *recovery) epochsWith(derived, newest ha.Epochs, end ha.LogOffset) ha.Epochs {
-	wasCut := func(e ha.EpochStart) bool {
-		inRange := len(newest) > 0 && newest[0].Epoch < e.Epoch && e.Epoch < newest.Last().Epoch
-		return inRange && !slices.ContainsFunc(newest, e.Same)
-	}
-	cached := slices.DeleteFunc(slices.Clone(r.epochs), wasCut)
-	if len(derived) > 0 && int64(derived[0].Start) < r.log.MinOffset() && !slices.ContainsFunc(cached, derived[0].Same) {
-		// An older file may end long before the log begins. With its entries, the list would have a gap.
-		cached = slices.DeleteFunc(cached, func(e ha.EpochStart) bool { return e.Epoch < derived[0].Epoch })
-	}
-	return MergeEpochs(derived, cached, end)
-}
-
-// fileDiffers reports whether the epoch file has an epoch that the recovered log does not, or lacks its last one.
-func (r *recovery) fileDiffers(epochs ha.Epochs) bool {
-	if slices.ContainsFunc(readEpochFile(r.fsys), func(e ha.EpochStart) bool { return !slices.ContainsFunc(epochs, e.Same) }) {
-		return true
-	}
-	text, _ := vfs.ReadFile(r.fsys, NameEpochFile) // what cannot be read lists nothing
-	listed, _ := DecodeEpochFile(text)
-	return !listed.Last().Same(epochs.Last())
+	barriers := verdict.Barriers{Derived: derived, Newest: newest, First: storefs.LogOff(r.log.MinOffset())}
+	return MergeEpochs(derived, verdict.Epochs(r.epochs, barriers), end)
 }
 
 // proveEpochs performs an OpRepair at a stale hole. It writes nothing: either the peer has the same

@@ -274,15 +274,3 @@ func (r *recovery) dropCaches() error {
 	floor := int64(min(r.found.Floor.Value.Durable, r.found.Floor.Value.Dispatched))
 	return r.log.EachFile(floor, func(f vfs.File) error { return f.DropCache(0, r.log.SegmentSize()) })
 }
-
-// readEpochFile reads the native epoch file, or its backup when it is damaged.
-// It is a cache (rule P9): without either the barrier records must do.
-func readEpochFile(fsys vfs.FS) ha.Epochs {
-	for _, name := range []string{NameEpochFile, storefs.NameEpochBackup} {
-		b, _ := vfs.ReadFile(fsys, name)
-		if list, err := DecodeEpochFile(b); err == nil && len(list) > 0 {
-			return list
-		}
-	}
-	return nil
-}

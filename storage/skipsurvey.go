@@ -11,6 +11,7 @@ import (
 	"lockstep/storage/internal/record"
 	"lockstep/storage/internal/skipplan"
 	"lockstep/storage/internal/storefs"
+	"lockstep/storage/vfs"
 )
 
 // surveyor gathers what package skipplan needs to know of a store. It changes nothing.
@@ -198,4 +199,16 @@ func (v *surveyor) noteFiles() {
 	}
 	floor, _, _ := checkpoint.ReadFloor(v.store.fsys) // a start cannot use an unreadable one either
 	v.Marks = []ha.LogOffset{v.list.Dispatched, floor.Anchor, floor.Dispatched, floor.Confirm}
+}
+
+// readEpochFile reads the native epoch file, or its backup when it is damaged.
+// It is a cache (rule P9): without either the barrier records must do.
+func readEpochFile(fsys vfs.FS) ha.Epochs {
+	for _, name := range []string{NameEpochFile, storefs.NameEpochBackup} {
+		b, _ := vfs.ReadFile(fsys, name)
+		if list, err := DecodeEpochFile(b); err == nil && len(list) > 0 {
+			return list
+		}
+	}
+	return nil
 }

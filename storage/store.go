@@ -201,7 +201,7 @@ func (r *recovery) report(s *Store) (Recovered, error) {
 		return rec, err
 	}
 	rec.Epochs = r.withSkipped(rec.Epochs, rec.Meta)
-	rec.EpochFileOutdated = r.fileDiffers(rec.Epochs)
+	rec.EpochFileOutdated = verdict.EpochFileOutdated(&r.found.Facts, rec.Epochs)
 	rec.HighestEpoch, rec.Log = highestEpochIn(r.found.Whole.Epoch)
 	rec.Told = toldIn(r.found.Whole.Epoch)
 	rec.HighestEpoch = max(rec.HighestEpoch, rec.Epochs.Last().Epoch)
