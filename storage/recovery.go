@@ -15,10 +15,11 @@ import (
 	"lockstep/storage/vfs"
 )
 
-// recovery opens a store. It first looks, then judges, then acts, so that a
-// store it refuses is left as it was found. Cost: it reads the log from where
-// the consume queues were last synced (options, QueueSync) to its end, and
-// whatever zeros lie behind; it does not depend on the length of the log.
+// recovery opens a store. It first looks, then judges, then acts, so that a store it refuses is left as it was found.
+// Package verdict makes the decisions, and its comment has the order of a start.
+//
+// It reads the log from where the consume queues were last synced (Options.QueueSync) to its end, and whatever
+// zeros lie behind. So its cost does not depend on the length of the log.
 type recovery struct {
 	fsys    vfs.FS
 	o       Options
@@ -26,30 +27,34 @@ type recovery struct {
 	reader  *commitlog.Reader
 	queues  *consumequeue.Set
 	passing bool // see ReopenPassing
-	loaded  bool // the queues' files were listed
-	resumed bool // the queues come from their list instead
 
-	// What was found.
-	found  *survey.Survey
-	ids    verdict.IDs
+	// found has the small files as they were surveyed, and the other four are what was concluded.
+	found *survey.Survey
+	ids   verdict.IDs
+	run   verdict.Run
+	scan  verdict.Scan
+	doubt verdict.Doubt
+
+	// These begin as the files say, and follow what the start corrects.
 	owner  identity.StoreFile
 	floor  checkpoint.Floor
+	epochs ha.Epochs
 	list   consumequeue.List
-	listed bool
-	ends   map[consumequeue.Key]int64 // of the list, when the queues are settled
-	epochs ha.Epochs                  // of the epoch file
+	listed bool // list counts
 
-	// What was judged.
-	scan       verdict.Scan
-	doubt      verdict.Doubt
-	run        verdict.Run
-	from       int64 // a record boundary: the log is read from here
-	dispatched int64 // queue units of records below are trusted
-	redo       bool  // a queue is missing or short: dispatch the whole log again
-	tail       commitlog.Tail
-	damaged    commitlog.DamageMap
-	passed     []QueueEntry
-	salvaged   *Salvaged
+	// The log.
+	from     int64 // a record boundary: the log is read from here
+	tail     commitlog.Tail
+	damaged  commitlog.DamageMap
+	passed   []QueueEntry
+	salvaged *Salvaged
+
+	// The queues.
+	loaded     bool                       // their files were listed
+	resumed    bool                       // they come from their list instead
+	ends       map[consumequeue.Key]int64 // of the list, when the queues are settled
+	dispatched int64                      // queue units of records below are trusted
+	redo       bool                       // a queue is missing or short: dispatch the whole log again
 }
 
 // look surveys the store, and lists the segments. It writes only the directories, what replaces a damaged small

@@ -5,17 +5,18 @@ import (
 
 	"lockstep/storage/internal/consumequeue"
 	"lockstep/storage/internal/storefs"
+	"lockstep/storage/internal/verdict"
 	"lockstep/storage/vfs"
 )
 
 // findQueues resumes the queues from their list, which opens none of them. Where the list may
 // not describe this log, it loads their files instead, and settleQueues opens each.
 func (r *recovery) findQueues(p *consumequeue.Puller) error {
-	confirm := max(int64(r.floor.Confirm), r.log.MinOffset())
-	if r.loaded || !r.listFits(confirm) {
+	state := verdict.QueueState{Listed: r.listed, Loaded: r.loaded, DiskFull: lacks(r.fsys, ReserveBytes(r.o.Segment))}
+	if !verdict.Queues(&r.found.Facts, r.scan, state) {
 		return r.loadQueues()
 	}
-	r.resumed = p.Resume(r.list, confirm)
+	r.resumed = p.Resume(r.list, max(int64(r.floor.Confirm), r.log.MinOffset()))
 	// If these are wrong, all may be: one pass over the log is then cheaper than one for each queue.
 	for _, topic := range []string{BarrierTopic, MetaTopic, RaftTopic} {
 		if q := r.queues.Lookup(topic, MetaQueue); r.resumed && q != nil {
@@ -26,14 +27,6 @@ func (r *recovery) findQueues(p *consumequeue.Puller) error {
 		return nil
 	}
 	return r.loadQueues()
-}
-
-// listFits reports whether the list and the log behind it give the bounds of every queue.
-func (r *recovery) listFits(confirm int64) bool {
-	lo, listed := r.log.MinOffset(), int64(r.list.Dispatched)
-	ours := r.listed && !r.ids.Foreign() && !r.shared() && r.found.Floor.Good() && r.tail.Damage == nil
-	return ours && int64(r.list.LogMin) == lo && lo <= listed && listed <= r.tail.End && listed-confirm <= r.o.QueueSync &&
-		!lacks(r.fsys, ReserveBytes(r.o.Segment)) // held entries must find room before retention can make any
 }
 
 // loadQueues lists the files of every queue, once.
