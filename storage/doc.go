@@ -39,6 +39,8 @@
 //     and then the log's bytes.
 //   - reserve only holds space.
 //
+// "go doc ./storage/internal/verdict" says what a start concludes from each file.
+//
 // Small files are written aside, synced and renamed. Those in lockstep/ are text with a CRC, except
 // "floor", "queues", the salvaged files and the index.
 //
@@ -60,8 +62,8 @@
 // A damaged queue file leaves the offsets valid, and a read, the scrub, truncation or retention
 // restores its entries from the log. A start opens every queue in these cases:
 //
-//   - The list or a queue's directory is missing, the list is damaged, or a system queue does not end
-//     as listed. One pass over the log then completes the queues.
+//   - The list or a queue's directory is missing, the list is damaged or older than the floor, or a
+//     system queue does not end as listed. One pass over the log then completes the queues.
 //   - The list does not fit the log, another broker has run, the log is damaged, a truncation was
 //     interrupted, or the disk is full.
 //

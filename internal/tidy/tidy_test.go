@@ -73,6 +73,8 @@ func TestRulesCatch(t *testing.T) {
 		{"machine knows no other", "node/client/a.go", "package client\nimport _ \"lockstep/node/broker\"\n", CheckImports, "may not import"},
 		{"network knows no machine", "netsim/a.go", "package netsim\nimport _ \"lockstep/node/broker\"\n", CheckImports, "may not import"},
 		{"machine knows no sim", "node/broker/a.go", "package broker\nimport _ \"lockstep/sim\"\n", CheckImports, "may not import"},
+		{"verdict reads no file", "storage/internal/verdict/a.go", "package verdict\nimport _ \"lockstep/storage/vfs\"\n", CheckImports, "may not import"},
+		{"verdict reads no log", "storage/internal/verdict/a.go", "package verdict\nimport _ \"lockstep/storage/internal/commitlog\"\n", CheckImports, "may not import"},
 		{"foreign module", "node/broker/a.go", "package broker\nimport _ \"example.com/x\"\n", CheckImports, "may not import"},
 		{"unknown folder", "extra/a.go", "package extra\n", CheckImports, "no rule"},
 	}

@@ -5,14 +5,14 @@ var _ = add(
 		Name: "damaged-small-file-stays", Rule: "R10",
 		Why:  "One flipped bit in a file that the store can do without keeps the broker down.",
 		File: "storage/smallfiles.go",
-		Old:  "		if damage == nil {", New: "		if damage == nil || r.ours {",
+		Old:  "		if damage == nil {", New: "		if damage == nil || r.found.Earlier.Origin == verdict.Ours {",
 		Drills: []string{"D9"}, Seeds: 50,
 	},
 	Mutant{
 		Name: "lost-log-end-unnoticed", Rule: "R11",
 		Why:  "A lone broker whose last segment is zeroed hides its messages, and gives their offsets out again.",
-		File: "storage/extent.go",
-		Old:  "	if r.foreign || r.tail.End >= int64(r.floor.Durable) {", New: "	if r.foreign || r.tail.End >= 0 {",
+		File: "storage/internal/verdict/end.go",
+		Old:  "s.asksReplicas() && s.scan.End < s.scan.Durable", New: "s.asksReplicas() && s.scan.End < 0",
 		Drills: []string{"D9"}, Seeds: 500,
 	},
 	Mutant{

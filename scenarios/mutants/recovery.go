@@ -26,7 +26,7 @@ var _ = add(
 		Name: "stale-log-believed", Rule: "P9",
 		Why:  "A rolled-back log keeps a deposed master's tail under its successor's epoch.",
 		File: "storage/epochcheck.go",
-		Old:  "if !r.o.Repair || r.foreign ||", New: "if r.o.Repair || r.foreign ||",
+		Old:  "if !r.o.Repair || r.ids.Foreign() ||", New: "if r.o.Repair || r.ids.Foreign() ||",
 		Drills: []string{"D9"}, Seeds: 100,
 	},
 	Mutant{
@@ -95,8 +95,8 @@ var _ = add(
 	Mutant{
 		Name: "prepared-segment-passes-for-the-log", Rule: "R11",
 		Why:  "A broker that has lost all written segments begins its log behind them.",
-		File: "storage/extent.go",
-		Old:  "if r.onlyPreparedLeft() {", New: "if false {",
+		File: "storage/internal/verdict/extent.go",
+		Old:  "return syncedAreGone && l.segments.FirstIsBlank", New: "return syncedAreGone && false",
 		Drills: []string{"R"}, Seeds: 1000, Plan: "only-the-prepared-segment-is-left",
 	},
 	Mutant{
@@ -116,8 +116,8 @@ var _ = add(
 	Mutant{
 		Name: "received-acks-without-a-copy", Rule: "P1",
 		Why:  "A master that has lost its page cache and one small file passes for intact.",
-		File: "storage/recovery.go",
-		Old:  "received = ackedReceived(r.fsys, r.last)", New: "received = ackedReceived(r.fsys, r.last+1)",
+		File: "storage/internal/verdict/lastrun.go",
+		Old:  "s.Epoch.Value.ReceivedBoot >= s.ids.LastBoot", New: "false",
 		Drills: []string{"R"}, Seeds: 1000, Plan: "flag-of-received-acks-is-lost",
 	},
 	Mutant{

@@ -13,9 +13,9 @@ var _ = add(
 	Mutant{
 		Name: "wiped-store-passes-for-foreign", Rule: "R10",
 		Why:    "a wiped broker refuses to start with a damaged identity file",
-		File:   "storage/smallfiles.go",
-		Old:    "r.wiped = !r.ours && named && holdsNoData(r.fsys)",
-		New:    "r.wiped = false && named",
+		File:   "storage/internal/verdict/identity.go",
+		Old:    "f.BrokerIdentity.Exists() && f.NoData",
+		New:    "false",
 		Drills: []string{"R"}, Seeds: 1000, Plan: "wiped-broker-loses-its-identity",
 	},
 	Mutant{

@@ -16,7 +16,7 @@
 //     store id. That counts after it has caught up. If no other member is electable, an operator must
 //     force the election.
 //
-// brokerIdentity has no checksum, so lockstep/boot keeps a copy of the id. Without that copy, the
+// brokerIdentity has no checksum, so lockstep/boot keeps a copy of the id. Without an equal copy, the
 // broker takes the id under which the controllers know its store. If the store id is lost too, and the
 // broker id was last used at another address in a group of several, it may be a neighbour's. The broker
 // then takes a new id, as an empty one does.

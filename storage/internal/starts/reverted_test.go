@@ -20,19 +20,19 @@ var fixes = []struct {
 	broken               rule
 }{
 	{
-		"a vote's floor excuses an emptied log", "recovery.go", "emptied && !r.voteBoundsLoss()", "emptied",
+		"a vote's floor excuses an emptied log", "internal/verdict/claim.go", "s.emptied() && !s.voteBoundsLoss()", "s.emptied()",
 		"interrupted_discard", "[]", needlessDoubt,
 	},
 	{
-		"a blank segment is no data", "smallfiles.go", "len(segments) == 0 || isBlank(", "len(segments) == 0 || false && isBlank(",
+		"a blank segment is no data", "internal/survey/disk.go", "len(segments) == 0 || isBlank(", "len(segments) == 0 || false && isBlank(",
 		"blank_segment", "lockstep missing + brokerIdentity", refused,
 	},
 	{
-		"the metadata queue shows our run", "smallfiles.go", "barriers, metadata} {", "barriers, metadata + \"?\"} {",
+		"the metadata queue shows our run", "internal/survey/survey.go", "= barriers || metadata", "= barriers",
 		"copied_after_retention", "lockstep missing + brokerIdentity", refused,
 	},
 	{
-		"the epoch file repeats received-acks", "recovery.go", "received = ackedReceived(r.fsys, r.last)", "received = false",
+		"the epoch file repeats received-acks", "internal/verdict/lastrun.go", "s.Epoch.Value.ReceivedBoot >= s.ids.LastBoot", "false",
 		"few_records", "[lockstep/received-acks missing]", falseClaim,
 	},
 	{
@@ -48,7 +48,7 @@ var fixes = []struct {
 		"few_records", "lockstep/store missing + commitlog with the end", wrongRecord,
 	},
 	{
-		"a prepared segment is not the log", "extent.go", "if r.onlyPreparedLeft() {", "if false {",
+		"a prepared segment is not the log", "internal/verdict/extent.go", "syncedAreGone && l.segments.FirstIsBlank", "syncedAreGone && false",
 		"next_segment_prepared", "[commitlog without any written segment]", falseClaim,
 	},
 }
