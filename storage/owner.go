@@ -41,7 +41,8 @@ func (r *recovery) refusal(why verdict.Reason) error {
 		return fmt.Errorf("%w: %s: segments of %d bytes, mappedFileSizeCommitLog says %d: set it to %d",
 			ErrForeignStore, storefs.DirCommitLog, store.SegmentBytes, r.o.Segment, store.SegmentBytes)
 	case verdict.WrongPath: // the file has no checksum
-		return fmt.Errorf("%w; if this is the broker's store and the name is garbled, remove %s", r.otherGroup(NameIdentity, named.Cluster, named.Group), NameIdentity)
+		other := r.otherGroup(NameIdentity, named.Cluster, named.Group)
+		return fmt.Errorf("%w; if this is the broker's store and the name is garbled, remove %s", other, NameIdentity)
 	case verdict.IdentityUnusable:
 		return storefs.Damaged(NameIdentity, r.found.Problem(NameIdentity).Damaged.Error(),
 			"restore the file, or remove it: the broker then asks the controllers for the id of this store")

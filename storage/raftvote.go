@@ -42,7 +42,9 @@ type RaftLog struct {
 
 // EncodeRaftVote returns the blob of NameRaftVote.
 func EncodeRaftVote(v RaftVote) []byte {
-	lines := []sidefile.Line{sidefile.FieldInt("term", int64(v.Term)), sidefile.FieldInt("for", int64(v.For)), sidefile.Field(survey.KeyIntact, strconv.FormatBool(v.Intact))}
+	lines := []sidefile.Line{
+		sidefile.FieldInt("term", int64(v.Term)), sidefile.FieldInt("for", int64(v.For)), sidefile.Field(survey.KeyIntact, strconv.FormatBool(v.Intact)),
+	}
 	if v.FloorTerm != 0 {
 		lines = append(lines, sidefile.FieldInt(survey.KeyFloorTerm, int64(v.FloorTerm)), sidefile.FieldInt("floor-index", int64(v.FloorIndex)))
 	}

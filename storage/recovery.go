@@ -182,6 +182,7 @@ func (r *recovery) scanEnd() (err error) {
 	return nil
 }
 
+// end is the verdict on what lies behind the last valid record.
 func (r *recovery) end() verdict.Tail { return verdict.End(&r.found.Facts, r.scan) }
 
 // visited reports that another broker has written to this store of ours, until the start has taken those records over.

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"sync"
@@ -125,7 +126,7 @@ func (s *Store) recover(passing bool) (Recovered, error) {
 			return Recovered{}, err
 		}
 		rec, err = s.recover(passing)
-		rec.SetAside = append(aside.notes, rec.SetAside...)
+		rec.SetAside, rec.Salvaged = append(aside.notes, rec.SetAside...), cmp.Or(rec.Salvaged, r.salvaged)
 		return rec, err
 	}
 	rec.NewID, rec.BrokerIDDamaged, rec.BrokerIDUnproven = s.newID, s.idDamaged, r.ids.BrokerUnproven
