@@ -270,7 +270,8 @@ func allDisks(t *testing.T) (all []disk) {
 			d := newDriver()
 			history.run(d)
 			ending.run(d)
-			add(disk{driver: d, name: history.name + "/" + ending.name, main: !slices.Contains(minorScripts, history.name) && !slices.Contains(minorScripts, ending.name)})
+			isMinor := slices.Contains(minorScripts, history.name) || slices.Contains(minorScripts, ending.name)
+			add(disk{driver: d, name: history.name + "/" + ending.name, main: !isMinor})
 		}
 	}
 	for _, step := range steps {

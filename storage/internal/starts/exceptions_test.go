@@ -60,7 +60,8 @@ var exceptions = []exception{
 		},
 	},
 	{
-		"A DLedger member has lost `lockstep/`, and its log does not begin with a whole entry.", "The broker exits, and takes the log for another mode's.", startEmpty,
+		"A DLedger member has lost `lockstep/`, and its log does not begin with a whole entry.",
+		"The broker exits, and takes the log for another mode's.", startEmpty,
 		[]rule{refused}, func(o *oracle, f finding) bool {
 			noEntry := o.truth.emptied || o.harmed(storefs.DirCommitLog)
 			return o.harmed(storage.NameRaftVote) && noEntry && strings.Contains(f.text, "enableDLegerCommitLog")
@@ -122,7 +123,8 @@ var exceptions = []exception{
 		},
 	},
 	{
-		"RocketMQ has run on the store, and the oldest segments are lost.", "They count as deleted by RocketMQ's retention.", "Copy them from another replica before the start.",
+		"RocketMQ has run on the store, and the oldest segments are lost.",
+		"They count as deleted by RocketMQ's retention.", "Copy them from another replica before the start.",
 		[]rule{falseClaim}, func(o *oracle, f finding) bool {
 			return o.truth.rocketMQWrote && o.harmed(storefs.DirCommitLog) && f.record != nil && f.record.at < o.report().Min
 		},
