@@ -11,6 +11,7 @@
 // The driver that writes a history keeps its own record of it, and each start is judged by that record:
 //
 //  1. If the store claims to hold what it has acknowledged, every such record is there, unless it has expired.
+//     Whatever it claims, no loss passes for retention.
 //  2. No acknowledged record that could be read is destroyed without being salvaged, except by an ordered
 //     cut or reset.
 //  3. The ids are true, or reported as new or unproven. Each record is one that was written, and keeps its epoch.

@@ -81,8 +81,8 @@ var exceptions = []exception{
 	},
 	{
 		"A program opens a store without `Options.Repair`. The log or a queue is damaged, or `lockstep/floor` is older.",
-		"The store is refused, or fails at its first write.", startEmpty,
-		[]rule{refused, noWrite}, func(o *oracle, _ finding) bool {
+		"The store is refused, or fails at its first write. Without that file, lost segments count as expired.", startEmpty,
+		[]rule{refused, noWrite, takenAsExpired}, func(o *oracle, _ finding) bool {
 			return !o.disk.options.Repair && (o.harmed(storefs.DirCommitLog) || o.harmed(storefs.DirConsumeQueue) || o.rolledBack(storefs.NameFloor))
 		},
 	},
@@ -123,10 +123,11 @@ var exceptions = []exception{
 		},
 	},
 	{
-		"RocketMQ has run on the store, and the oldest segments are lost.",
+		"The oldest segments are lost. RocketMQ has run on the store, or seems to have because `lockstep/` is lost or of an earlier run.",
 		"They count as deleted by RocketMQ's retention.", "Copy them from another replica before the start.",
-		[]rule{falseClaim}, func(o *oracle, f finding) bool {
-			return o.truth.rocketMQWrote && o.harmed(storefs.DirCommitLog) && f.record != nil && f.record.at < o.report().Min
+		[]rule{falseClaim, takenAsExpired}, func(o *oracle, f finding) bool {
+			visited := o.truth.rocketMQWrote || o.harmed(storefs.NameStore) && o.harmed(storefs.NameFloor)
+			return visited && o.harmed(storefs.DirCommitLog) && f.record != nil && f.record.at < o.report().Min
 		},
 	},
 	{

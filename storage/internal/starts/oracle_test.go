@@ -16,21 +16,22 @@ import (
 type rule string
 
 const (
-	falseClaim    rule = "false claim"
-	lostDoubt     rule = "doubt lost in a crash"
-	wrongHole     rule = "wrong hole"
-	destroyed     rule = "destroyed record"
-	wrongID       rule = "wrong id"
-	wrongRecord   rule = "wrong record"
-	wrongEpoch    rule = "wrong epoch"
-	unknownEpoch  rule = "unknown epoch"
-	refused       rule = "refused"
-	needlessDoubt rule = "needless doubt"
-	holeStays     rule = "hole stays"
-	wrongQueue    rule = "wrong queue"
-	reusedOffset  rule = "reused offset"
-	noWrite       rule = "no write"
-	panicked      rule = "panic"
+	falseClaim     rule = "false claim"
+	takenAsExpired rule = "loss taken for retention"
+	lostDoubt      rule = "doubt lost in a crash"
+	wrongHole      rule = "wrong hole"
+	destroyed      rule = "destroyed record"
+	wrongID        rule = "wrong id"
+	wrongRecord    rule = "wrong record"
+	wrongEpoch     rule = "wrong epoch"
+	unknownEpoch   rule = "unknown epoch"
+	refused        rule = "refused"
+	needlessDoubt  rule = "needless doubt"
+	holeStays      rule = "hole stays"
+	wrongQueue     rule = "wrong queue"
+	reusedOffset   rule = "reused offset"
+	noWrite        rule = "no write"
+	panicked       rule = "panic"
 )
 
 // finding is a broken rule.
@@ -74,6 +75,7 @@ func (o *oracle) judge() {
 	if !o.readLog() {
 		return
 	}
+	o.beginningIsTrue()
 	o.claimIsTrue()
 	o.epochsAreTrue()
 	if readOnly := !o.disk.options.Repair && o.report().Suspect != "" && len(o.damages) > 0; !readOnly {
@@ -183,6 +185,14 @@ func (o *oracle) vouches() bool {
 		return true
 	}
 	return rec.Identity.Store == was.Store && rec.Identity.Boot > was.Boot
+}
+
+// beginningIsTrue holds whatever the claim, because consumers are moved past records that count as expired.
+func (o *oracle) beginningIsTrue() {
+	rec, owed := o.report(), o.truth.owed()
+	if len(owed) > 0 && owed[0].at < rec.Min-rec.Gap && !o.truth.emptied {
+		o.fail(takenAsExpired, owed[0], "the log begins at %d, behind the record at %d", rec.Min-rec.Gap, owed[0].at)
+	}
 }
 
 func (o *oracle) claimIsTrue() {

@@ -41,7 +41,7 @@ var fixes = []struct {
 	},
 	{
 		"no bad sector is passed in the floor's page", "hole.go", "if r.blocksWrites(end) {", "if false {",
-		"", "[commitlog with a bad sector in its last checkpointed record]", noWrite,
+		"(few_records|next_segment|barriers_expired|log_cut|DLedger)", "[commitlog with a bad sector in the page of its durable offset]", noWrite,
 	},
 	{
 		"zeros are no missing checksum", "internal/commitlog/cutoff.go", "r.followsChecksum(at) {", "false {",
@@ -49,7 +49,7 @@ var fixes = []struct {
 	},
 	{
 		"a prepared segment is not the log", "internal/verdict/extent.go", "syncedAreGone && l.segments.FirstIsBlank", "syncedAreGone && false",
-		"next_segment_prepared", "[commitlog without any written segment]", falseClaim,
+		"next_segment_prepared", "[commitlog without any written segment]", takenAsExpired,
 	},
 }
 
