@@ -59,6 +59,19 @@ var histories = []script{
 		d.begin(3)
 		d.writeTo(segment + segment/2)
 	}},
+	{"epoch cut", func(d *driver) {
+		fewRecords(d)
+		common := d.end()
+		d.begin(3)
+		d.write(1)
+		d.commit()
+		d.remember()
+		d.cut(common)
+		d.write(1) // another master has more of epoch 2
+		d.begin(4)
+		d.write(1)
+		d.commit()
+	}},
 	{"segment begun since the checkpoint", func(d *driver) {
 		fewRecords(d)
 		for d.end() < segment+segment/4 {
@@ -196,7 +209,7 @@ var endings = []script{
 }
 
 // minorScripts leave nearly the same files as another history or ending.
-var minorScripts = []string{"nothing confirmed", "suspect", "RocketMQ has cut its log", "power loss", "torn write"}
+var minorScripts = []string{"epoch cut", "nothing confirmed", "suspect", "RocketMQ has cut its log", "power loss", "torn write"}
 
 func (d *driver) lastWrites() {
 	d.doubtful = d.doubtful || d.rocketMQRuns // nothing says what RocketMQ has acknowledged

@@ -80,7 +80,7 @@ func (all *tally) reach(row verdict.Reason) {
 }
 
 func TestEveryStart(t *testing.T) {
-	s := sample.By(t, shares{singles: 32, pairs: 400, crashes: 400}, shares{singles: 1, pairs: 100, crashes: 100}, shares{1, 1, 1})
+	s := sample.By(t, shares{singles: 32, pairs: 400, crashes: 400}, shares{singles: 1, pairs: 400, crashes: 400}, shares{1, 1, 1})
 	all := &tally{excepted: map[*exception]int{}, failures: map[string][]string{}, reached: map[verdict.Reason]bool{}}
 	disks, tried := allDisks(t), 0
 	verdict.Trace = all.reach
