@@ -27,6 +27,7 @@ const (
 	NothingBehind    Reason = "only zeros follow the last record"
 	RocketMQLeftover Reason = "RocketMQ has stopped with its queues at this end, and leaves old records behind its own cuts"
 	DoubtSalvaged    Reason = "the bytes behind the last record are no torn write, and no replica is asked"
+	BehindLostFile   Reason = "the bytes behind the last record only look torn, because a file in front of them is short"
 	TornWrite        Reason = "the last write is torn"
 )
 
@@ -39,6 +40,7 @@ var ends = table[*scanned, Action]{
 	{NothingBehind, func(s *scanned) bool { return s.scan.Last == s.scan.End }, Keep},
 	{RocketMQLeftover, (*scanned).leftover, Cut},
 	{DoubtSalvaged, func(s *scanned) bool { return s.scan.Doubtful }, SalvageAndCut},
+	{BehindLostFile, (*scanned).endsInLostFile, SalvageAndCut},
 	{TornWrite, always[*scanned], Cut},
 }
 
