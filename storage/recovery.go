@@ -205,7 +205,7 @@ func (r *recovery) startingPoint() error {
 		if err != nil {
 			return err
 		}
-		r.from, r.dispatched = through, through
+		r.from, r.dispatched = r.boundary(through), through // a queue entry has no checksum
 		r.floor.Durable = storefs.LogOff(through)
 	case r.ids.Foreign():
 		base, err := r.startByTime(r.found.Whole.Checkpoint.Bound())
