@@ -204,7 +204,8 @@ func (r *recovery) settleQueues() error {
 	if !r.listed {
 		// Only the list can tell a queue that is short. Another broker never had one, and its own
 		// rule says from where to dispatch, unless the log was ours before our files were lost.
-		r.redo = r.redo || !r.ids.Foreign() || r.queues.Lookup(BarrierTopic, MetaQueue) != nil
+		// A store file shows that an earlier start has been interrupted, perhaps between two queues.
+		r.redo = r.redo || !r.ids.Foreign() || r.owned() || r.queues.Lookup(BarrierTopic, MetaQueue) != nil
 		return nil
 	}
 	r.redo = r.redo || storefs.LogOff(r.log.MinOffset()) < r.list.LogMin // older segments have come back
