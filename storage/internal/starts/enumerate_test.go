@@ -146,7 +146,7 @@ func (all *tally) tryDamaged(c trial, m *vfs.Mem, share, crashShare uint64) {
 		return
 	}
 	c.damaged = m
-	c.readable = slices.DeleteFunc(c.disk.owed(), func(e *entry) bool { return !onDisk(m, e) })
+	c.readable = slices.DeleteFunc(c.disk.owed(), func(e *entry) bool { return !onDisk(m, e) || !durable(m, e) })
 	crashes := crashShare > 0 && c.drawn(crashShare)
 	for _, alone := range []bool{false, true} {
 		c.uninterrupted = nil

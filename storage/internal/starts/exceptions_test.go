@@ -26,10 +26,12 @@ type exception struct {
 }
 
 const (
-	startEmpty = "Move the store away, and start empty."
-	rebuild    = "[Rebuild](../operate/admin.md#rebuild-a-replica) this replica."
-	exits      = "The broker exits, and names the file."
-	claims     = "The store claims to hold all that it has acknowledged."
+	startEmpty   = "Move the store away, and start empty."
+	rebuild      = "[Rebuild](../operate/admin.md#rebuild-a-replica) this replica."
+	removeQueues = "Stop the broker, and remove `consumequeue/`."
+	wrongEntries = "A queue lacks messages, or has too many entries."
+	exits        = "The broker exits, and names the file."
+	claims       = "The store claims to hold all that it has acknowledged."
 )
 
 var exceptions = []exception{
@@ -40,7 +42,8 @@ var exceptions = []exception{
 	{
 		"`lockstep/store` is missing, and `brokerIdentity` names another group.", exits, "Correct the configuration, or remove `brokerIdentity`.",
 		[]rule{refused}, func(o *oracle, _ finding) bool {
-			return !o.has(storefs.NameStore) && len(o.truth.log) > 0 && o.harmed(storage.NameIdentity, ofStranger)
+			hasSomething := o.has(storefs.NameBoot) || len(o.truth.log) > 0
+			return !o.has(storefs.NameStore) && hasSomething && o.harmed(storage.NameIdentity, ofStranger)
 		},
 	},
 	{
@@ -97,8 +100,7 @@ var exceptions = []exception{
 		"`lockstep/floor` is older or has lost its newer slot, and the log is damaged behind the offset that is left.",
 		"The damage counts as that of a crash.", "The same",
 		[]rule{falseClaim, wrongHole}, func(o *oracle, _ finding) bool {
-			older := o.rolledBack(storefs.NameFloor) || o.harmed(storefs.NameFloor, firstSlot, secondSlot)
-			return older && o.harmed(storefs.DirCommitLog)
+			return o.floorIsOlder() && o.harmed(storefs.DirCommitLog)
 		},
 	},
 	{
@@ -132,9 +134,11 @@ var exceptions = []exception{
 	},
 	{
 		"RocketMQ has run on the store, and `lockstep/clean` is lost or `lockstep/store` is older. The same holds if Lockstep had not stopped cleanly.",
-		"RocketMQ's records count as damage, and are salvaged and cut.", "Remove `lockstep/store` before the start.",
-		[]rule{holeStays, wrongHole}, func(o *oracle, f finding) bool {
-			return o.truth.rocketMQWrote && (o.harmed(storefs.NameClean) || o.rolledBack(storefs.NameStore))
+		"RocketMQ's records count as damage, and are cut. They are salvaged, except behind other damage to the log.",
+		"Remove `lockstep/store` before the start.",
+		[]rule{holeStays, wrongHole, destroyed}, func(o *oracle, f finding) bool {
+			unrecognised := o.truth.rocketMQWrote && (o.harmed(storefs.NameClean) || o.rolledBack(storefs.NameStore))
+			return unrecognised && (f.rule != destroyed || f.record.byRocketMQ && o.harmed(storefs.DirCommitLog))
 		},
 	},
 	{
@@ -156,11 +160,36 @@ var exceptions = []exception{
 		},
 	},
 	{
-		"Both `lockstep/queues` and `lockstep/floor` are from before a cut. Or a queue entry is damaged, and a start cuts the log behind its record.",
-		"A queue lacks messages, or has too many entries.", "Stop the broker, and remove `consumequeue/`.",
+		"`lockstep/store` is lost, and the log is from before a cut.", "The store may pass for intact with the records that it has cut.", rebuild,
+		[]rule{falseClaim, wrongQueue, refused}, func(o *oracle, _ finding) bool {
+			return o.truth.wasCut && o.harmed(storefs.NameStore) && o.rolledBack(storefs.DirCommitLog)
+		},
+	},
+	{
+		"The log is from before a cut, and the start that repairs it crashes.", "The broker exits, and names a queue.", removeQueues,
+		[]rule{holeStays}, func(o *oracle, f finding) bool {
+			return o.truth.wasCut && o.rolledBack(storefs.DirCommitLog) && o.crash != "" && strings.Contains(f.text, "does not follow")
+		},
+	},
+	{
+		"`lockstep/store` is lost, and the end of the log's only record is zeroed.", "The record is served with wrong properties.", rebuild,
+		[]rule{wrongRecord}, func(o *oracle, _ finding) bool {
+			return len(o.truth.log) == 1 && o.harmed(storefs.NameStore) && o.harmed(storefs.DirCommitLog)
+		},
+	},
+	{
+		"`lockstep/queues` is from before a cut, and `lockstep/floor` is older too.", wrongEntries, removeQueues,
 		[]rule{wrongQueue}, func(o *oracle, _ finding) bool {
-			beforeCut := o.truth.wasCut && o.rolledBack(consumequeue.NameQueues) && o.rolledBack(storefs.NameFloor)
-			return beforeCut || o.harmed(storefs.DirConsumeQueue) && o.harmed(storefs.DirCommitLog)
+			return o.truth.wasCut && o.rolledBack(consumequeue.NameQueues) && o.floorIsOlder()
+		},
+	},
+	{
+		"Queue files are damaged or older. The start cuts the log at a hole, or the store passes for RocketMQ's, whose queues have no list.",
+		"The same", removeQueues,
+		[]rule{wrongQueue}, func(o *oracle, _ finding) bool {
+			unlisted := o.truth.id.Store == "" || o.harmed(storefs.NameStore) && o.harmed(consumequeue.NameQueues)
+			partly := o.harmed(storefs.DirConsumeQueue) && !o.harmed(storefs.DirConsumeQueue, spoil.Missing)
+			return (unlisted && partly) || (o.harmed(storefs.DirConsumeQueue) && o.harmed(storefs.DirCommitLog))
 		},
 	},
 	{
@@ -189,6 +218,10 @@ func (c *trial) harmed(name string, kinds ...spoil.Kind) bool {
 }
 
 func (c *trial) rolledBack(name string) bool { return c.harmed(name, spoil.Older, ofLastRun) }
+
+func (c *trial) floorIsOlder() bool {
+	return c.rolledBack(storefs.NameFloor) || c.harmed(storefs.NameFloor, firstSlot, secondSlot)
+}
 
 // namesHarmed reports a refusal that names one of the files, which is damaged.
 func (c *trial) namesHarmed(f finding, names ...string) bool {

@@ -90,6 +90,11 @@ func onDisk(m *vfs.Mem, e *entry) bool {
 	return ok && bytes.Equal(b, e.raw)
 }
 
+// durable reports whether a record would outlive a power loss.
+func durable(m *vfs.Mem, e *entry) bool {
+	return m.DurableEqual(segmentFile(e.at), int64(e.at%segment), e.raw)
+}
+
 func (o *oracle) nothingDestroyed() {
 	for _, e := range o.readable {
 		if !o.truth.emptied && !onDisk(o.mem, e) && !bytes.HasPrefix(salvage.RecordsAt(o.mem, e.at, 0), e.raw) {
@@ -138,7 +143,7 @@ func (o *oracle) readLog() bool {
 				return false
 			case len(o.damages) == 0 && !o.disk.interrupted && !slices.Contains(o.truth.log, e):
 				o.fail(wrongRecord, e, "the record at %d was cut", at)
-			case !o.mem.DurableEqual(segmentFile(at), int64(at%segment), e.raw):
+			case !durable(o.mem, e):
 				o.fail(wrongRecord, e, "the record at %d is not durable", at)
 			default:
 				o.held = append(o.held, e)
@@ -203,7 +208,8 @@ func (o *oracle) claimIsTrue() {
 	if !o.vouches() {
 		return
 	}
-	if first := o.uninterrupted; first != nil && len(first.reports) > 0 && first.report().Hole == nil && !first.vouches() && first.report().Broken != "" {
+	// A power loss may undo a reset whose mark was not durable yet.
+	if first := o.uninterrupted; first != nil && len(first.reports) > 0 && first.report().Broken != "" && !o.truth.emptied {
 		o.fail(lostDoubt, nil, "without the crash: %s", first.report().Broken)
 	}
 	if o.truth.behind {
