@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"lockstep/internal/properties"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/harness/setup"
 )
@@ -26,6 +27,12 @@ func spelt(settings []Option, spell func(Option) []Option) (options []Option, wi
 		options = append(options, translated...)
 	}
 	return options, without
+}
+
+// ConfiguredWith is Configured for files whose daemons also get these settings with --set, which may mend what
+// they would refuse. A run needs the same settings after those of the result.
+func ConfiguredWith(set []Option, allowUnknown bool, files ...*properties.File) (*Configuration, error) {
+	return setup.ConfiguredWith(set, allowUnknown, files...)
 }
 
 // SetupOf returns the setup that a run will have. Its methods give each node's options.

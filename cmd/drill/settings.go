@@ -36,8 +36,8 @@ func (f *settingFlags) add(c *cobra.Command) {
 // read returns the settings, those of files first, and tells which keys of the files
 // have no effect.
 func (f *settingFlags) read(report io.Writer) ([]scenarios.Option, error) {
-	set, err := parseSettings(f.set)
-	set, without := scenarios.Shaped(set)
+	given, err := parseSettings(f.set)
+	set, without := scenarios.Shaped(given)
 	if len(without) > 0 {
 		_, _ = fmt.Fprintf(report, "without effect in a drill: %s\n", strings.Join(without, ", ")) // only a note
 	}
@@ -59,7 +59,7 @@ func (f *settingFlags) read(report io.Writer) ([]scenarios.Option, error) {
 		files = append(files, file)
 	}
 	f.loaded = files
-	conf, err := scenarios.Configured(f.allowUnknown, files...)
+	conf, err := scenarios.ConfiguredWith(given, f.allowUnknown, files...)
 	if err != nil {
 		return nil, err
 	}

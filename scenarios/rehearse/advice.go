@@ -60,9 +60,6 @@ func (r *Rehearsal) safetyRules() []rule {
 	s := &r.setup
 	controlled, alone := s.Mode == broker.ModeController, holders(s) == 1 && s.Replicas > 1
 	role, count := r.value("brokerRole"), r.value("inSyncReplicas")
-	if role == "SLAVE" { // the first file is not the master's
-		role = brokerOptions(s).BrokerRole.String()
-	}
 	const noSlave = "SEND_OK waits for no slave, so the newest messages can be lost with the master. Waiting adds a round trip to each send."
 	return []rule{
 		{alone && (role == "ASYNC_MASTER" || role == "" && !controlled), "brokerRole=SYNC_MASTER", noSlave},
@@ -101,12 +98,25 @@ func (r *Rehearsal) timeRules() []rule {
 	}
 }
 
-// fileWith is the first file that sets a key, or nil.
-func (r *Rehearsal) fileWith(key string) *properties.File {
-	if i := slices.IndexFunc(r.in.Files, func(f *properties.File) bool { return f.Has(key) }); i >= 0 {
-		return r.in.Files[i]
+// masterFile is the name of the file that the first broker reads: in classic mode, the master's.
+func (r *Rehearsal) masterFile() string {
+	for _, o := range r.in.Settings {
+		if o.Name == "broker1.file" && slices.ContainsFunc(r.in.Files, func(f *properties.File) bool { return f.Name == o.Value }) {
+			return o.Value
+		}
 	}
-	return nil
+	return r.Name
+}
+
+// fileWith is a file that sets a key, the master's before any other, or nil.
+func (r *Rehearsal) fileWith(key string) (found *properties.File) {
+	for _, f := range r.in.Files {
+		ofSlave := strings.EqualFold(f.Value("brokerRole"), "SLAVE") && r.setup.Mode == broker.ModeClassic
+		if f.Has(key) && !ofSlave && (found == nil || f.Name == r.masterFile()) {
+			found = f
+		}
+	}
+	return found
 }
 
 // value is a key's value in upper case, or "".
@@ -124,5 +134,5 @@ func (r *Rehearsal) where(key string) string {
 	if f := r.fileWith(key); f != nil {
 		return f.Where(f.Entry(key))
 	}
-	return "add to " + r.Name
+	return "add to " + r.masterFile()
 }

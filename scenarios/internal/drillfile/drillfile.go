@@ -101,7 +101,7 @@ func parse(path string, text []byte) (*harness.Drill, error) {
 		return nil, s.err
 	}
 	d := &s.drill
-	d.Pin, d.Needs, d.Begin = s.pin, s.needs, s.begin
+	d.Pin, d.Needs, d.Begin, d.FileSettings = s.pin, s.needs, s.begin, s.settings(len(s.options))
 	d.Faults = func(c *harness.Cast) (plan []*sim.Fault) {
 		for _, f := range s.faults {
 			plan = append(plan, f.draw(c))
@@ -203,15 +203,19 @@ func (s *spec) sortOptions() {
 	slices.SortStableFunc(s.options, func(a, b option) int { return rank(a) - rank(b) })
 }
 
+// settings lists the first n options.
+func (s *spec) settings(n int) (out []harness.Option) {
+	for _, o := range s.options[:n] {
+		out = append(out, o.Option)
+	}
+	return out
+}
+
 // checkOptions blames an invalid configuration on the option after its longest valid prefix.
 func (s *spec) checkOptions() {
 	var problem error
 	for n := len(s.options); n >= 0; n-- {
-		var prefix []harness.Option
-		for _, o := range s.options[:n] {
-			prefix = append(prefix, o.Option)
-		}
-		err := harness.Check(&s.drill, 1, prefix)
+		err := harness.Check(&s.drill, 1, s.settings(n))
 		if err == nil {
 			if problem != nil {
 				s.fail(s.options[n].from, problem.Error())

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"lockstep/internal/properties"
 	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/sim"
@@ -75,5 +76,49 @@ func TestOldPlansAndTheUpgradeStepsKeepTheOldDefaults(t *testing.T) {
 		if got, want := s.ControllerOptions(0), standard.ControllerOptions(0); !reflect.DeepEqual(got, want) {
 			t.Errorf("%s:\n%+v, want\n%+v", name, got, want)
 		}
+	}
+}
+
+func TestConfigOverridesOnlyWhatItStates(t *testing.T) {
+	d, err := parse("x.yaml", []byte(crash+"topology: {replicas: 2, namesrvs: 1}\nsettings: {controllerHeartBeatTimeoutMills: 9000, slaveTimeout: 700}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for lines, replicas := range map[string]int{"": 2, "totalReplicas=3": 3} {
+		file, err := properties.Parse("b.conf", []byte("brokerName=g\ncontrollerAddr=a:1\nslaveTimeout=800\n"+lines))
+		if err != nil {
+			t.Fatal(err)
+		}
+		conf, err := harness.Configured(false, file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := harness.SetupOf(d, 1, conf.Settings)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if s.Replicas != replicas || s.Namesrvs != 1 || s.Controllers != 1 || s.HeartbeatTimeout != 9*time.Second || s.SlaveTimeout != 800*time.Millisecond {
+			t.Errorf("%q: %v", lines, s.Options())
+		}
+	}
+}
+
+// Only a master that waits for its whole set may be replaced while its lease lasts.
+func TestEarlyElectionGoesByTheOldMastersPolicy(t *testing.T) {
+	const text = `settings: {a3: {allAckInSyncStateSet: false, inSyncReplicas: 2}, a1: {brokerElectionPriority: 1}}
+load: {rate: 5}
+duration: 5s
+faults: [crash: a1]
+expect: {events: {ElectedEarly: 1..}}`
+	d, err := parse("x.yaml", []byte(text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	run, rep, err := harness.Execute(d, 1, harness.RunOptions{})
+	if err != nil || rep.Verdict != harness.Pass {
+		t.Fatalf("%v %+v", err, rep)
+	}
+	if run.Setup.AwaitsAll("a3") {
+		t.Error("the judges would let a3 be replaced early too")
 	}
 }

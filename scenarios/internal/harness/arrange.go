@@ -116,7 +116,11 @@ func arrangeVariant(d *Drill, seed, turn uint64, o RunOptions) (*Setup, *prng.So
 func applySettings(s *Setup, d *Drill, o RunOptions) error {
 	const retention = "fileReservedTime"
 	pinned, hadFiles := s.Reserved, s.Files
-	for _, x := range o.Settings {
+	settings := o.Settings
+	if i := slices.IndexFunc(settings, func(x Option) bool { return x.Name == setup.FilesOption }); i >= 0 {
+		settings = slices.Concat(settings[:i+1], d.FileSettings, settings[i+1:])
+	}
+	for _, x := range settings {
 		if err := s.Apply(x.Name, x.Value); err != nil {
 			return err
 		}

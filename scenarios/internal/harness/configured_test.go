@@ -10,6 +10,7 @@ import (
 	"lockstep/internal/prng"
 	"lockstep/internal/properties"
 	"lockstep/node/broker"
+	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
 )
 
@@ -200,27 +201,29 @@ const (
 
 func TestDaemonsThatRefuseEachOtherAreRefused(t *testing.T) {
 	for texts, want := range map[string]string{
-		member + "|" + member + "ackClass=received":                                             "ackClass is durable in the one and received in the other",
-		member + "|" + member + "mappedFileSizeCommitLog=134217728":                             "mappedFileSizeCommitLog is 1073741824",
-		member + "|" + member + "enabledAppendPropCRC=false":                                    "enabledAppendPropCRC",
-		member + "|" + member + "brokerClusterName=other":                                       "brokerClusterName",
-		member + "|" + member + "asyncLearner=true enabledAppendPropCRC=false":                  "enabledAppendPropCRC",
-		member + "|brokerName=g controllerAddr=x:1":                                             "no address in common",
-		member + "|" + control + "writeLease=off":                                               "would take no send",
-		member + "|" + control + "writeLeaseGroups=g=off":                                       "would take no send",
-		member + "|brokerName=h controllerAddr=a:1 flushDiskType=ASYNC_FLUSH":                   "give the files of one group at a time",
-		"brokerName=g|brokerName=g listenPort=2000":                                             "both have brokerId=0",
-		"brokerName=g|brokerName=g brokerId=1 ackClass=received":                                "ackClass",
-		"brokerName=g|brokerName=h brokerId=1":                                                  "add the master's file",
-		raft + "dLegerSelfId=n0|" + raft + "dLegerSelfId=n0 listenPort=2000":                    "both have dLegerSelfId=n0",
-		raft + "dLegerSelfId=n0|" + raft + "dLegerSelfId=n1 dLegerGroup=h":                      "the Raft group",
-		raft + "dLegerSelfId=n0|" + raft + "dLegerSelfId=n1 brokerName=h":                       "two values of brokerName",
-		control + "|" + control + "controllerDLegerGroup=h":                                     "would refuse each other",
-		member + "enableElectUncleanMaster=true":                                                "has no use for what configures a controller",
-		member + "|" + member + "asyncLearner=true ackClass=received":                           "",
-		member + "|" + control + "writeLeaseGroups=h=off":                                       "",
-		member + "|brokerName=h controllerAddr=a:1 flushDiskType=SYNC_FLUSH":                    "",
-		"brokerName=g ackClass=received|brokerName=g brokerId=1|brokerName=g ackClass=received": "",
+		member + "|" + member + "ackClass=received":                                                         "ackClass is durable in the one and received in the other",
+		member + "|" + member + "mappedFileSizeCommitLog=134217728":                                         "mappedFileSizeCommitLog is 1073741824",
+		member + "|" + member + "enabledAppendPropCRC=false":                                                "enabledAppendPropCRC",
+		member + "|" + member + "brokerClusterName=other":                                                   "brokerClusterName",
+		member + "|" + member + "asyncLearner=true enabledAppendPropCRC=false":                              "enabledAppendPropCRC",
+		member + "|brokerName=g controllerAddr=x:1":                                                         "no address in common",
+		member + "|" + control + "writeLease=off":                                                           "would take no send",
+		member + "|" + control + "writeLeaseGroups=g=off":                                                   "would take no send",
+		member + "|brokerName=h controllerAddr=a:1 flushDiskType=ASYNC_FLUSH":                               "give the files of one group at a time",
+		"brokerName=g|brokerName=g listenPort=2000":                                                         "both have brokerId=0",
+		"brokerName=g|brokerName=g brokerId=1 ackClass=received":                                            "ackClass",
+		"brokerName=g|brokerName=g brokerId=1|brokerName=g brokerId=2|brokerName=h|brokerName=h brokerId=1": "the group g has 3 replicas and h has 2",
+		member + "aclEnable=true|nodeAuthenticationEnabled=false":                                           "",
+		"brokerName=g|brokerName=h brokerId=1":                                                              "add the master's file",
+		raft + "dLegerSelfId=n0|" + raft + "dLegerSelfId=n0 listenPort=2000":                                "both have dLegerSelfId=n0",
+		raft + "dLegerSelfId=n0|" + raft + "dLegerSelfId=n1 dLegerGroup=h":                                  "the Raft group",
+		raft + "dLegerSelfId=n0|" + raft + "dLegerSelfId=n1 brokerName=h":                                   "two values of brokerName",
+		control + "|" + control + "controllerDLegerGroup=h":                                                 "would refuse each other",
+		member + "enableElectUncleanMaster=true":                                                            "has no use for what configures a controller",
+		member + "|" + member + "asyncLearner=true ackClass=received":                                       "",
+		member + "|" + control + "writeLeaseGroups=h=off":                                                   "",
+		member + "|brokerName=h controllerAddr=a:1 flushDiskType=SYNC_FLUSH":                                "",
+		"brokerName=g ackClass=received|brokerName=g brokerId=1|brokerName=g ackClass=received":             "",
 	} {
 		_, err := Configured(false, confs(t, texts)...)
 		if (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
@@ -296,6 +299,38 @@ func TestPlanKeepsEachNodesFile(t *testing.T) {
 	for node, want := range map[string]time.Duration{"a1": 3 * time.Second, "a2": 900 * time.Millisecond, "a3": 3 * time.Second} {
 		if o := again.Setup.BrokerOptions(0, node); o.SlaveTimeout != want || o.FlushDiskType != broker.AsyncFlush {
 			t.Errorf("%s has slaveTimeout=%v and %v", node, o.SlaveTimeout, o.FlushDiskType)
+		}
+	}
+}
+
+func TestSettingsMendFilesBeforeTheyAreRefused(t *testing.T) {
+	for texts, set := range map[string]Option{
+		member + "aclEnable=true":                                     {Name: "nodeAuthenticationEnabled", Value: "false"},
+		member + "|" + member + "ackClass=received":                   {Name: "ackClass", Value: "durable"},
+		member + "minInSyncReplicas=4":                                {Name: "totalReplicas", Value: "5"},
+		member + "slaveTimeout=100|slaveTimeout=200|slaveTimeout=300": {Name: "slaveTimeout", Value: "400"},
+		member + "|" + control + "writeLease=off":                     {Name: "writeLease", Value: "off"},
+	} {
+		_, before := Configured(false, confs(t, texts)...)
+		_, after := setup.ConfiguredWith([]Option{set}, false, confs(t, texts)...)
+		if before == nil || after != nil {
+			t.Errorf("%s: %v; with %v: %v", texts, before, set, after)
+		}
+	}
+}
+
+func TestBrokersKnowOnlyTheControllersThatTheyList(t *testing.T) {
+	for listed, want := range map[string]string{"b:1": "c2:19876", "other:1;c:1": "c1:19876 c3:19876", "x:1;y:1;z:1": "c1:19876 c2:19876 c3:19876"} {
+		conf, err := Configured(false, confs(t, "brokerName=g controllerAddr="+listed+"|"+control)...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		s, err := SetupOf(mustFind(t, "A0"), 1, conf.Settings)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := strings.Join(s.BrokerOptions(0, "a3").ControllerAddr, " "); got != want || s.Controllers != 3 {
+			t.Errorf("%s: a broker knows %s of %d controllers, want %s", listed, got, s.Controllers, want)
 		}
 	}
 }

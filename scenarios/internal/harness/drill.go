@@ -82,6 +82,8 @@ type Drill struct {
 	Variants []Variant
 	// File is the path of a drill that was read from YAML.
 	File string
+	// FileSettings are the options that the file states. They outrank what --config leaves to the defaults.
+	FileSettings []Option
 	// FileDigest identifies the contents of that file.
 	FileDigest string
 }

@@ -102,7 +102,7 @@ func NewJudge(s *setup.Setup, t *Truth, now func() int64) *Judge {
 	j := &Judge{setup: s, truth: t, now: now, AckLog: make([]AckSeen, 0, load.UsualOps/2), Ledger: checker.NewLedger(Written(t)), Invariants: checker.NewInvariants(s.Lease == 0 && !s.Wild),
 		Recoveries: map[string]*checker.Recovery{}, Records: newRecords(), Marks: map[string]int{},
 		Resent: map[string]int{}, brokers: map[string]*brokerSeen{}, epochStarts: map[string][]ha.EpochStart{}, electable: map[electionID]ha.IDs{}, forced: map[string]bool{}, Led: map[string]ha.MasterEpoch{}, holding: newHolding(), relays: relays{}, predatesP21: map[string]bool{}, unclean: map[string]bool{}, descheduled: map[string]bool{}, lastTry: map[string]int64{}}
-	j.Invariants.AllInSync = s.All
+	j.Invariants.AllInSync = s.AnyAwaitsAll()
 	j.Ledger.OnExcusedLoss = func() { NoteRewrite(j, ExcusedLoss) }
 	j.Records.exempt = func() { Exempt(j, StaleRecordRead) }
 	for g := range s.Groups {

@@ -138,7 +138,7 @@ func (l *leases) grant(to string, epoch ha.MasterEpoch, until int64) {
 	for _, old := range l.granted[group] {
 		switch left := time.Duration(old.until - l.w.world.Now()); {
 		case left <= 0 || old.resigned || old.epoch > epoch || s.Wild:
-		case s.MayElectEarly() && (s.All || len(l.w.truth.Set(group, old.epoch)) < s.Min):
+		case s.MayElectEarly() && (s.AwaitsAll(old.node) || len(l.w.truth.Set(group, old.epoch)) < s.Min):
 			// The successor fences it, and must hold all that it acknowledges (P22).
 		default:
 			l.w.fail("lease-granted-twice", "%s gets a lease for epoch %d, and that of %s for epoch %d lasts %v more", to, epoch, old.node, old.epoch, left)

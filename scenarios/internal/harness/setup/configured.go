@@ -25,7 +25,12 @@ type Configuration struct {
 // that names its daemon is that daemon's alone. Any other is an overlay, whose lines go to every daemon that
 // has their keys. An unknown key is an error unless it is allowed, and so are daemons that would refuse each other.
 func Configured(allowUnknown bool, files ...*properties.File) (*Configuration, error) {
-	out, given := &Configuration{}, &givenFiles{allowUnknown: allowUnknown}
+	return ConfiguredWith(nil, allowUnknown, files...)
+}
+
+// ConfiguredWith is Configured for files whose daemons also get these settings with --set. The run needs them too.
+func ConfiguredWith(set []report.Option, allowUnknown bool, files ...*properties.File) (*Configuration, error) {
+	out, given := &Configuration{}, &givenFiles{allowUnknown: allowUnknown, set: set}
 	var errs []error
 	for _, f := range files {
 		errs = append(errs, out.account(f, allowUnknown))
@@ -42,9 +47,9 @@ func Configured(allowUnknown bool, files ...*properties.File) (*Configuration, e
 		return nil, err
 	}
 	s := StandardSetup()
-	out.Notes = slices.Concat(out.Notes, group.notes, given.shape(&s, group))
-	out.Warnings = given.sharedHosts()
-	lines := append([]report.Option{{Name: FilesOption, Value: "true"}}, given.lines(group)...)
+	stated := given.shape(&s, group)
+	out.Notes, out.Warnings = append(out.Notes, group.notes...), given.sharedHosts()
+	lines := slices.Concat([]report.Option{{Name: FilesOption, Value: "true"}}, stated, given.lines(group))
 	for _, o := range lines {
 		errs = append(errs, s.Apply(o.Name, o.Value))
 	}
@@ -64,7 +69,8 @@ func Configured(allowUnknown bool, files ...*properties.File) (*Configuration, e
 	return out, nil
 }
 
-// summary lists what the files come to, for whoever reads a configuration's settings. A run takes only the shape from it.
+// summary lists what the files come to, for whoever reads a configuration's settings. A run takes only the
+// shape from it, unless its drill file has one.
 func (s *Setup) summary() []report.Option {
 	slaveReads := slices.ContainsFunc(s.brokerNodes(0), func(node string) bool { return s.BrokerOptions(0, node).SlaveReadEnable })
 	out := []report.Option{{Name: slaveReadKey, Value: strconv.FormatBool(slaveReads)}}

@@ -13,6 +13,7 @@ import (
 	"lockstep/internal/security"
 	"lockstep/node/broker"
 	"lockstep/node/controller"
+	"lockstep/sim/testbed/report"
 )
 
 // This file sorts the files of --config, and reads each as its daemon would.
@@ -20,6 +21,8 @@ import (
 // givenFiles are the files of one cluster.
 type givenFiles struct {
 	allowUnknown bool
+	set          []report.Option // of the command line
+	selectsMode  bool            // some file names its broker or a mode
 	brokers      []*brokerConf
 	controllers  []*controllerConf
 	overlays     []*properties.File
@@ -60,6 +63,7 @@ func (g *givenFiles) add(given *properties.File) {
 	f, o := copyOf(given), broker.DefaultOptions()
 	_, err := o.Configure(copyOf(f))
 	follows := err == nil && !mayLead(&o)
+	g.selectsMode = g.selectsMode || follows || slices.ContainsFunc([]string{"brokerName", "enableControllerMode", "controllerAddr", "enableDLegerCommitLog"}, f.Has)
 	switch {
 	case f.Has("brokerName") || follows:
 		if !slices.ContainsFunc(g.brokers, func(b *brokerConf) bool { return sameLines(b.file, f) }) {
@@ -70,7 +74,17 @@ func (g *givenFiles) add(given *properties.File) {
 			g.controllers = append(g.controllers, &controllerConf{file: f})
 		}
 	default:
+		g.override(f, f.Has)
 		g.overlays = append(g.overlays, f)
+	}
+}
+
+// override writes the command line's settings into a file that takes their keys.
+func (g *givenFiles) override(f *properties.File, takes func(key string) bool) {
+	for _, o := range g.set {
+		if key := fileSpelling(o.Name); takes(key) {
+			f.Set(key, o.Value)
+		}
 	}
 }
 
@@ -103,7 +117,7 @@ func (g *givenFiles) checkOverlays() error {
 	compare := func(first, overlay *properties.File, takes []string) {
 		for _, e := range overlay.Entries {
 			old := first.Entry(e.Key)
-			if old != nil && hasEffect(e.Key) && slices.Contains(takes, e.Key) && !sameValue(e.Key, old.Value, e.Value) {
+			if old != nil && e.Line > 0 && hasEffect(e.Key) && slices.Contains(takes, e.Key) && !sameValue(e.Key, old.Value, e.Value) {
 				errs = append(errs, fmt.Errorf("%s: %s=%s contradicts %s of %s: a file without brokerName adds to the others; use --set to override",
 					overlay.Where(e), e.Key, e.Value, old.Value, first.Where(old)))
 			}
@@ -162,17 +176,26 @@ func lacksMaster(b *brokerConf) error {
 	return fmt.Errorf("%s configures a slave or learner, and the master decides what SEND_OK proves: add the master's file with --config", b.file.Name)
 }
 
-// complete adds the overlays to a broker's file, and the names that a partial file leaves to the others.
-func (g *givenFiles) complete(b *brokerConf) {
+// include adds the overlays' lines to a file that takes their keys and lacks them.
+func (g *givenFiles) include(f *properties.File, takes func(key string) bool) {
 	for _, overlay := range g.overlays {
 		for _, e := range overlay.Entries {
-			ofRole := e.Key == roleKey || e.Key == "brokerId"
-			wanted := hasEffect(e.Key) || ofRole || strings.HasPrefix(e.Key, "dLeger") || slices.Contains(onlyScoped, e.Key)
-			if wanted && slices.Contains(brokerKeys(), e.Key) && (!b.follows || !ofRole) {
-				b.file.Include(overlay, e)
+			if takes(e.Key) {
+				f.Include(overlay, e)
 			}
 		}
 	}
+}
+
+// complete adds the overlays to a broker's file, and the names that a partial file leaves to the others.
+func (g *givenFiles) complete(b *brokerConf) {
+	takes := func(key string) bool {
+		ofRole := key == roleKey || key == "brokerId"
+		wanted := hasEffect(key) || ofRole || strings.HasPrefix(key, "dLeger") || slices.Contains(onlyScoped, key) || slices.Contains(security.Keys(), key)
+		return wanted && slices.Contains(brokerKeys(), key) && (!b.follows || !ofRole)
+	}
+	g.include(b.file, takes)
+	g.override(b.file, takes)
 	if b.file.Has("brokerName") {
 		return
 	}
@@ -191,7 +214,7 @@ func (g *givenFiles) readBroker(b *brokerConf) error {
 	o := broker.DefaultOptions()
 	notes, err := o.Configure(b.file)
 	if err != nil {
-		return err
+		return inFile(b.file, err)
 	}
 	b.notes, b.controllers = notes, len(o.ControllerAddr)
 	if o.Mode == broker.ModeController && !b.file.Has("controllerAddr") {
@@ -203,6 +226,11 @@ func (g *givenFiles) readBroker(b *brokerConf) error {
 }
 
 func (g *givenFiles) readController(c *controllerConf) error {
+	takes := func(key string) bool { // see dropBrokersTimeout
+		return slices.Contains(controllerKeys(), key) && key != timeoutKey && (isLine(key) || slices.Contains(security.Keys(), key))
+	}
+	g.include(c.file, takes)
+	g.override(c.file, takes)
 	r := reader("controller", c.file)
 	first, _, _ := strings.Cut(strings.TrimSpace(cmp.Or(c.file.Value(peersKey), c.file.Value("controllerPeers"))), "-")
 	r.ByDefault(selfIDKey, first) // a list alone stands for its first member
@@ -225,9 +253,13 @@ func (g *givenFiles) finish(r *daemonconf.Reader) error {
 		r.Problems = r.Problems[:before]
 	}
 	r.Machine.KeysOf = keysOf
-	err := r.Finish(g.allowUnknown)
-	if err != nil && !strings.HasPrefix(err.Error(), r.File.Name) {
-		return fmt.Errorf("%s: %w", r.File.Name, err)
+	return inFile(r.File, r.Finish(g.allowUnknown))
+}
+
+// inFile makes an error name its file.
+func inFile(f *properties.File, err error) error {
+	if err != nil && !strings.HasPrefix(err.Error(), f.Name) {
+		return fmt.Errorf("%s: %w", f.Name, err)
 	}
 	return err
 }

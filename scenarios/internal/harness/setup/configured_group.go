@@ -11,6 +11,7 @@ import (
 
 	"lockstep/node/broker"
 	"lockstep/node/controller"
+	"lockstep/sim/testbed/report"
 )
 
 // This file finds the broker group that the files of --config describe.
@@ -48,6 +49,12 @@ func (g *givenFiles) group() (*fileGroup, error) {
 	}
 	largest := slices.MaxFunc(groups, func(a, b []*brokerConf) int { return cmp.Compare(len(a), len(b)) })
 	out := &fileGroup{name: largest[0].options.BrokerName}
+	want, _ := sizeOf(largest)
+	for _, brokers := range groups {
+		if size, _ := sizeOf(brokers); size != want {
+			return nil, fmt.Errorf("the group %s has %d replicas and %s has %d: give the files of one group at a time", out.name, want, brokers[0].options.BrokerName, size)
+		}
+	}
 	for _, b := range g.brokers {
 		switch {
 		case b.options.AsyncLearner:
@@ -180,34 +187,80 @@ func raftAddrs(o *broker.Options) []string {
 	return Names(len(peers), func(i int) string { return peers[i].Addr })
 }
 
-// shape gives the setup its mode and its numbers of nodes.
-func (g *givenFiles) shape(s *Setup, group *fileGroup) (notes []string) {
-	first := group.members[0]
-	s.Mode, s.Groups, s.Replicas = first.options.Mode, 1, len(group.members)
-	controllers, namesrvs := 0, 0
-	for _, b := range group.members {
-		if !b.follows {
-			s.Replicas = max(s.Replicas, b.options.TotalReplicas)
-		}
-		controllers, namesrvs = max(controllers, b.controllers), max(namesrvs, len(b.options.NamesrvAddr))
-	}
-	if o, slaves := &first.options, len(group.members)-1; s.Mode == broker.ModeClassic && (o.TotalReplicasUnset || o.TotalReplicas <= max(1, slaves)) {
-		s.Replicas = max(2, 1+slaves, o.InSyncReplicas, o.MinInSync())
-		notes = append(notes, "the runs have "+strconv.Itoa(s.Replicas)+" brokers in a group; --set replicas=N changes that")
-	}
+// controllerAddrs is the controllers' own list, or else the longest that a broker has.
+func (g *givenFiles) controllerAddrs() (addrs []string) {
 	if len(g.controllers) > 0 {
-		controllers = len(g.controllers[0].options.Peers)
+		peers := g.controllers[0].options.Peers
+		return Names(len(peers), func(i int) string { return peers[i].Addr })
+	}
+	for _, b := range g.brokers {
+		if b.controllers > len(addrs) {
+			addrs = b.options.ControllerAddr
+		}
+	}
+	return addrs
+}
+
+// sizeOf is the number of a group's replicas, and whether its files state it.
+func sizeOf(brokers []*brokerConf) (replicas int, stated bool) {
+	for _, b := range brokers {
+		if !b.options.AsyncLearner {
+			replicas++
+		}
+	}
+	files := replicas
+	for _, b := range brokers {
+		o := &b.options
+		switch {
+		case b.follows:
+		case o.Mode == broker.ModeClassic && (o.TotalReplicasUnset || o.TotalReplicas <= max(1, files-1)):
+			replicas, stated = max(2, files, o.InSyncReplicas, o.MinInSync()), files > 1
+		default:
+			replicas = max(replicas, o.TotalReplicas)
+			stated = stated || b.file.Has(totalKey) || o.Mode == broker.ModeDLedger || files >= o.TotalReplicas
+		}
+	}
+	return replicas, stated
+}
+
+// shape gives the setup its mode and its numbers of nodes. It returns those that the files state, and not merely suggest.
+func (g *givenFiles) shape(s *Setup, group *fileGroup) (stated []report.Option) {
+	state := func(known bool, name, value string) {
+		if known {
+			stated = append(stated, report.Option{Name: name, Value: value})
+		}
+	}
+	first, namesrvs := group.members[0], 0
+	for _, b := range group.members {
+		namesrvs = max(namesrvs, len(b.options.NamesrvAddr))
+	}
+	replicas, sized := sizeOf(group.members)
+	controllers := len(g.controllerAddrs())
+	s.Mode, s.Groups, s.Replicas = first.options.Mode, 1, replicas
+	s.Controllers, s.Namesrvs = cmp.Or(controllers, s.Controllers), cmp.Or(namesrvs, s.Namesrvs)
+	state(g.selectsMode, "mode", s.Mode.String())
+	state(sized, "replicas", strconv.Itoa(s.Replicas))
+	state(controllers > 0, "controllers", strconv.Itoa(s.Controllers))
+	state(namesrvs > 0, "namesrvs", strconv.Itoa(s.Namesrvs))
+
+	files := len(group.members)
+	if s.Mode == broker.ModeClassic && !sized || 1 < files && files < replicas {
+		group.notes = append(group.notes, fmt.Sprintf("the runs have %d brokers in a group, some with copies of a file; "+
+			"--set replicas=N or a drill file's topology changes that", replicas))
 	}
 	if controllers == 0 && s.Mode == broker.ModeController {
-		notes = append(notes, "controllerAddr names no controllers: the runs have three")
+		group.notes = append(group.notes, "controllerAddr names no controllers: the runs have three")
 	}
-	s.Controllers, s.Namesrvs = cmp.Or(controllers, s.Controllers), cmp.Or(namesrvs, s.Namesrvs)
-	return notes
+	for _, b := range group.members {
+		if listed := g.listedBy(b); len(listed) > 0 {
+			group.notes = append(group.notes, fmt.Sprintf("%s: controllerAddr lists only %d of the %d controllers", b.file.Name, len(listed), controllers))
+		}
+	}
+	return stated
 }
 
 // sharedHosts warns of each address that the files give to several members of a group.
 func (g *givenFiles) sharedHosts() (warnings []string) {
-	var controllers []string
 	for _, brokers := range g.groups() {
 		var ofFiles, masters []string
 		for _, b := range brokers {
@@ -216,9 +269,6 @@ func (g *givenFiles) sharedHosts() (warnings []string) {
 			}
 			if b.follows && b.options.HAMasterAddress != "" {
 				masters = append(masters, b.options.HAMasterAddress)
-			}
-			if b.controllers > len(controllers) {
-				controllers = b.options.ControllerAddr
 			}
 		}
 		master := brokers[slices.IndexFunc(brokers, func(b *brokerConf) bool { return !b.follows })]
@@ -232,14 +282,10 @@ func (g *givenFiles) sharedHosts() (warnings []string) {
 		}
 		warnings = append(warnings, slices.Compact(found)...)
 	}
-	if len(g.controllers) > 0 {
-		peers := g.controllers[0].options.Peers
-		controllers = Names(len(peers), func(i int) string { return peers[i].Addr })
-	}
 	if g.brokers[0].options.Mode != broker.ModeController {
 		return warnings
 	}
-	return append(warnings, crowded("controllers", controllers)...)
+	return append(warnings, crowded("controllers", g.controllerAddrs())...)
 }
 
 // crowded has a warning for each host that several of the addresses name.

@@ -31,12 +31,42 @@ func (g *givenFiles) lines(group *fileGroup) (out []report.Option) {
 	}
 	var brokers, controllers []numbered
 	for i, b := range group.members {
-		brokers = append(brokers, b.numbered(i+1, len(group.members)))
+		file := b.numbered(i+1, len(group.members))
+		if listed := g.listedBy(b); len(listed) > 0 {
+			file.lines = append(file.lines, report.Option{Name: listedKey, Value: strings.Join(listed, ";")})
+		}
+		brokers = append(brokers, file)
 	}
 	for _, c := range g.controllers {
 		controllers = append(controllers, c.numbered(group.name))
 	}
 	return slices.Concat(out, spell(brokers, onlyOfBrokers), spell(controllers, onlyOfControllers))
+}
+
+// listedBy names the controllers in a broker's controllerAddr. It is empty if that has them all. An address
+// that the controllers' own list spells differently stands for the first one that is left.
+func (g *givenFiles) listedBy(b *brokerConf) (nodes []string) {
+	all := g.controllerAddrs()
+	if b.controllers == 0 || b.controllers >= len(all) {
+		return nil
+	}
+	unmatched := 0
+	for _, addr := range b.options.ControllerAddr {
+		if !slices.Contains(all, addr) {
+			unmatched++
+		}
+	}
+	for i, addr := range all {
+		switch {
+		case slices.Contains(b.options.ControllerAddr, addr):
+		case unmatched > 0:
+			unmatched--
+		default:
+			continue
+		}
+		nodes = append(nodes, ControllerNode(i))
+	}
+	return nodes
 }
 
 func onlyOfBrokers(key string) bool {

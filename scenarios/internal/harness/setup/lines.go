@@ -29,6 +29,8 @@ const (
 	allPrefix = "all."
 	// nameKey is the line that gives a --config file's name. Every such file has one.
 	nameKey = "file"
+	// listedKey names the controllers in the controllerAddr of a broker's --config file, if it lacks some.
+	listedKey = "listedControllers"
 )
 
 var scopedName = regexp.MustCompile(`^((?:[abc]|proxy|broker|controller)[1-9]\d?)\.(.+)$`)
@@ -110,7 +112,7 @@ func (s *Setup) applyToFiles(name, value string) error {
 
 func (s *Setup) applyScoped(in scope, key, value string) error {
 	switch {
-	case key == nameKey && in.isFile():
+	case (key == nameKey || key == listedKey) && in.isFile():
 	case slices.Contains(shapeKeys, key):
 		return fmt.Errorf("%s describes the whole cluster: set it for all nodes, or in the topology", key)
 	case !in.takes(key):

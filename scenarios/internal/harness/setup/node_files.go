@@ -91,7 +91,7 @@ func (s *Setup) addShape(f *properties.File, g int, node string) {
 	needsTotal := s.Replicas != usual
 	switch s.Mode {
 	case broker.ModeController:
-		f.Set("controllerAddr", strings.Join(s.ControllerAddrs(), ";"))
+		f.Set("controllerAddr", strings.Join(s.listedControllers(f), ";"))
 	case broker.ModeClassic:
 		needsTotal = s.Replicas == 1 || s.Replicas > usual // a pair's files need not say it
 	case broker.ModeDLedger:
@@ -109,6 +109,19 @@ func (s *Setup) addShape(f *properties.File, g int, node string) {
 	if int(NodeNumber(node)) > s.Replicas {
 		f.Set("asyncLearner", "true")
 	}
+}
+
+// listedControllers are the addresses that a broker knows. Settings may have taken away all that its file names.
+func (s *Setup) listedControllers(f *properties.File) (addrs []string) {
+	for i, addr := range s.ControllerAddrs() {
+		if slices.Contains(properties.List(f.Value(listedKey)), ControllerNode(i)) {
+			addrs = append(addrs, addr)
+		}
+	}
+	if len(addrs) == 0 {
+		return s.ControllerAddrs()
+	}
+	return addrs
 }
 
 func (s *Setup) readBroker(g int, node string, master bool) (*daemonconf.Broker, error) {

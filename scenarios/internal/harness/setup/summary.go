@@ -146,3 +146,16 @@ func (s *Setup) MayElectEarly() bool {
 	}
 	return false
 }
+
+// AwaitsAll reports whether a broker, as master, waits for every member of its set.
+func (s *Setup) AwaitsAll(node string) bool {
+	if !s.Files || s.All {
+		return s.All
+	}
+	return s.BrokerOptions(GroupIndex(GroupOf(node)), node).AllAckInSyncStateSet
+}
+
+// AnyAwaitsAll is AwaitsAll for any broker.
+func (s *Setup) AnyAwaitsAll() bool {
+	return s.All || slices.ContainsFunc(s.UnlikeMasters(), s.AwaitsAll)
+}
