@@ -209,9 +209,8 @@ func (f *sweepFlags) jobsOf(report io.Writer) (next func() (pool.Job, bool), tot
 		return nil, 0, err
 	}
 	f.list = runList{drills: drills, settings: settings, situation: situation, from: from, to: to, limit: uint64(f.runs)}
-	f.list.endless = f.lasts > 0 || (f.runs > 0 && !strings.Contains(f.seeds, ".."))
 	counted := patience(report, "the search for seeds", progressEvery)
-	runs, err := f.list.count()
+	runs, err := f.list.count(f.lasts > 0)
 	counted()
 	if err != nil {
 		return nil, 0, err

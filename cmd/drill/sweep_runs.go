@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 
 	"lockstep/scenarios"
@@ -21,7 +22,8 @@ type runList struct {
 	situation scenarios.Situation
 	from, to  uint64
 	limit     uint64 // of the selected runs; 0 means none
-	endless   bool   // the user has named no last seed
+	// uncounted is set if the seeds are too many to draw in advance. The limit or the time then ends the list.
+	uncounted bool
 
 	drawn, selected uint64
 	err             error // why the list has ended early
@@ -32,7 +34,7 @@ func (l *runList) next() (d *scenarios.Drill, seed uint64, ok bool) {
 	count := uint64(len(l.drills))
 	for passed := 0; l.err == nil && l.from+l.drawn/count <= l.to && (l.limit == 0 || l.selected < l.limit); passed++ {
 		d, seed = l.drills[l.drawn%count], l.from+l.drawn/count
-		if passed == maxPassedOver && l.endless {
+		if passed == maxPassedOver && l.uncounted {
 			l.err = fmt.Errorf("--with %v: none of the %d plans before seed %d has that; %s", l.situation, passed, seed, tryOtherVerbs)
 			break
 		}
@@ -43,24 +45,27 @@ func (l *runList) next() (d *scenarios.Drill, seed uint64, ok bool) {
 			return d, seed, true
 		}
 	}
+	if l.uncounted && l.err == nil && l.selected < l.limit {
+		l.err = fmt.Errorf("--runs %d: seeds %d..%d have only %d such runs; give --seeds %d without a last seed", l.limit, l.from, l.to, l.selected, l.from)
+	}
 	return nil, 0, false
 }
 
 const tryOtherVerbs = "try --drill R, fewer verbs or other settings"
 
 // count is the number of runs, which each shard needs so that merge can miss one. It is 0 if only the time ends the list.
-func (l *runList) count() (uint64, error) {
-	rest, all := *l, (l.to-l.from+1)*uint64(len(l.drills))
+func (l *runList) count(timed bool) (uint64, error) {
+	all := (l.to - l.from + 1) * uint64(len(l.drills))
+	l.uncounted = all > maxCounted && (timed || l.limit > 0)
+	rest := *l
 	switch {
-	case l.endless && (l.limit > 0 || len(l.situation) > 0):
+	case l.uncounted:
 		rest.next()
 		return l.limit, rest.err
-	case len(l.situation) == 0 && l.limit > 0:
-		return min(all, l.limit), nil
 	case len(l.situation) == 0:
-		return all, nil
+		return min(all, cmp.Or(l.limit, all)), nil
 	case all > maxCounted:
-		return 0, fmt.Errorf("--with counts its runs first, in at most %d plans, and --seeds has %d; give --seeds %d --runs N instead", maxCounted, all, l.from)
+		return 0, fmt.Errorf("--with counts its runs first, in at most %d plans, and --seeds has %d; add --runs N", maxCounted, all)
 	}
 	for more := true; more; {
 		_, _, more = rest.next()

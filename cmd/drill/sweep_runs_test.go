@@ -62,6 +62,9 @@ func TestWithSelectsTheSeedsWhosePlanHasTheVerb(t *testing.T) {
 	if got := slices.Sorted(slices.Values(append(first, second...))); len(first) != 3 || !slices.Equal(got, want["locks"][:5]) {
 		t.Errorf("the shards of five runs are %v and %v", first, second)
 	}
+	if got := seedsOf(t, sweepFlags{seeds: "1..99999999", with: locks, runs: 5}); !slices.Equal(got, want["locks"][:5]) {
+		t.Errorf("five runs of a wide range are %v", got)
+	}
 	if got := seedsOf(t, sweepFlags{seeds: "7..9", runs: 5}); !slices.Equal(got, []uint64{7, 8, 9}) {
 		t.Errorf("--runs passes the last seed: %v", got)
 	}
@@ -72,7 +75,7 @@ func TestWithRefusesWhatSelectsNothing(t *testing.T) {
 		"--drill R --seeds 1..9 --with disk-lie":                   "disk-full, disk-lies,",
 		"--drill R --seeds 1..9 --with=":                           "workloads: batches,",
 		"--drill R --seeds 1..9 --with fork-record,rot-everywhere": "no plan of seeds 1..9 has that",
-		"--drill R --seeds 1..99999999 --with locks":               "--seeds 1 --runs N instead",
+		"--drill R --seeds 1..99999999 --with locks":               "add --runs N",
 		"--drill R --runs 0":                                       "--runs 0",
 	} {
 		if _, err := executeWords(sweepCommand(), words); err == nil || !strings.Contains(err.Error(), want) {
