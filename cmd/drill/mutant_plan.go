@@ -1,9 +1,8 @@
 package main
 
 import (
-	"bytes"
 	"context"
-	"errors"
+	"encoding/json"
 	"fmt"
 	"os"
 	"os/exec"
@@ -12,6 +11,7 @@ import (
 
 	"lockstep/scenarios"
 	"lockstep/scenarios/mutants"
+	"lockstep/scenarios/pool"
 )
 
 // replayMutant runs a plan with a mutant. The unchanged product must pass that plan.
@@ -27,20 +27,24 @@ func replayMutant(ctx context.Context, bin, mutant, plan string) (killed, error)
 	if control.Verdict != scenarios.Pass {
 		return killed{}, fmt.Errorf("the unchanged product fails %s too, so that kills nothing; fix it first: %s", plan, control.Reason)
 	}
-	var page bytes.Buffer
-	c := exec.CommandContext(ctx, bin, "replay", plan)
-	c.Env, c.Stdout = append(os.Environ(), mutants.Switch+"="+mutant), &page
-	err = c.Run()
-	if exit, ok := errors.AsType[*exec.ExitError](err); err != nil && (!ok || exit.ExitCode() != exitFailed) {
-		return killed{}, err
+	// A worker records nothing and ends at the first finding, so it is far quicker than "drill replay".
+	job := pool.Job{Drill: s.drill, Seed: s.seed, Plan: s.Plan, UntilFinding: true}
+	c := exec.CommandContext(ctx, bin, pool.Verb)
+	c.Env, c.Stdin = append(os.Environ(), mutants.Switch+"="+mutant), strings.NewReader(job.String()+"\n")
+	line, err := c.Output()
+	if err != nil {
+		return killed{}, childError("replay", err)
+	}
+	var r scenarios.Report
+	if err := json.Unmarshal(line, &r); err != nil {
+		return killed{}, fmt.Errorf("the report of %s: %w", plan, err)
 	}
 	k := killed{seeds: 1, cpu: c.ProcessState.UserTime() + c.ProcessState.SystemTime(), subject: plan}
-	first, _, _ := strings.Cut(page.String(), "\n")
-	verdict, finding, _ := strings.Cut(first, " ")
-	if r := (&scenarios.Report{Drill: "its plan", Seed: s.seed, Verdict: scenarios.Verdict(strings.ToLower(verdict)), Reason: finding}); r.Breach() {
-		k.report = r
-	} else {
-		k.miss = fmt.Sprintf("%s no longer reaches the bug; drill mutants %s --random --seeds 1000 --explain DIR looks for a new plan", filepath.Base(plan), mutant)
+	if !r.Breach() {
+		const remedy = "%s no longer reaches the bug; drill mutants %s --random --seeds 1000 --explain DIR looks for a new plan"
+		k.miss = fmt.Sprintf(remedy, filepath.Base(plan), mutant)
+		return k, nil
 	}
+	r.Drill, k.report = "its plan", &r
 	return k, nil
 }
