@@ -30,9 +30,37 @@
 //   - With writeLease=off, or below feature level 3, a replaced master's locks may overlap its
 //     successor's.
 //
+// # After a rewrite
+//
+// An open random world rewrites history by an unclean election that its settings or faults explain, an
+// excused loss, a request to skip a record, a forged record, or a rollback of all controllers. Ordinary
+// cuts, rot and expiry rewrite nothing. Findings from before the first rewrite stand, and so do these:
+//
+//   - All of the judges world, plan, activity, liveness, convergence, repair, invariant and members.
+//   - All of the ledger but seen-lost and change-lost, and all of the queue judge but read-lost.
+//   - A stored message that never reaches its consumers: pending/lost, pop/never-delivered,
+//     pop/never-returns, pop/vanished and grpc/skipped.
+//   - promise/expired-early, and the drill's assertions.
+//
+// Any other finding is counted by its name under the excuse Rewritten. That includes those which are made
+// at the end and cannot be dated, such as register/not-linearizable. The price is that such a world finds
+// no bug of a feature after its rewrite. Strict worlds, scripted drills, drill files and worlds with
+// exactLoss have no such filter.
+//
+// # Counted exemptions
+//
+// These hold in strict worlds too. A report counts each use among its marks, under "exempt:".
+//
+//   - A slave's tables are not compared while it lacks its last checkpoint, if it has deleted a damaged
+//     segment that held the checkpoint or lay behind it.
+//   - After a rollback of the controllers, reads of a group's record are not judged until its next
+//     election, if the record has changed since the restored image was taken.
+//   - A broker that restarts with an inherited epoch and no record may doubt its store, but only
+//     because its log is empty and was not in that epoch.
+//
 // # What is not judged
 //
-// Some cases are outside a judge's scope:
+// Some cases are outside a judge's scope. Of logs and messages:
 //
 //   - What a slave or a deposed master delivers is not compared with the SyncStateSet. It must still be
 //     on every later master.
@@ -40,14 +68,57 @@
 //     world no epoch counts as unclean, whatever the controllers call it.
 //   - A disk that lies about syncs counts as durable until it loses power.
 //   - Replicas that the last phase leaves broken are not compared with the master.
-//   - A broker's tables are not compared while it truncates its log.
-//   - A delivery of the record that a repair world has forged is not compared with the other logs.
-//   - A query by key that spans a restart or a truncation is not judged.
+//   - A delivery of the record that a repair world has forged is not compared with the other logs, and
+//     a pull may pass a message from then on.
+//   - A replaced master's late answer is not compared with a successor from which a fault has taken
+//     bytes since. The next master must still hold the message.
+//   - A restarted member whose disk has gone back without a trace is not asked for messages until it
+//     has rejoined.
+//   - A truncation need not keep its last message aside if that has expired or is damaged, or if the
+//     disk has ever been full.
 //   - A DLedger member may cut a last entry that has no trailer, or a whole log that a peer's retention
 //     has passed. Later masters must still hold every message.
 //   - The age of a deleted segment is not checked with cleanFileForciblyEnable, nor the bytes in a
 //     step's pull answers once a broker has forwarded requests.
+//   - A raised fileReservedTime is demanded only in strict worlds with one group and equal wall clocks,
+//     and only of a broker whose disk has never needed room.
+//   - With several groups, a client's retry is not held to one copy, because it may go to another group.
+//
+// Of features:
+//
+//   - A broker's tables are not compared while it has no role or truncates its log, nor if its disk does
+//     not catch up with it within half a second. Tables and the order of a FIFO queue are not judged
+//     between a torn or skipped record, or the start of a log that has expired, and the next checkpoint.
+//   - A query by key that spans a restart or a truncation is not judged.
 //   - The watchers' offsets are not compared with their commits after a reset of their group.
+//   - A held pull has a second to be answered. A fault at its broker starts that second again.
+//   - The order of a connection's sends is checked among the last 16, and not for a repeated send.
+//   - Locks and invisible times may end a tenth early, for the drift of clocks. Invisible times and the
+//     order of pops are judged only for the consumer groups whose offsets nothing resets.
+//   - An SQL92 filter must deliver only matches. That it passes over none is checked only where no
+//     visible message can be lost.
+//   - The last accounts of pending and popped messages are left out if the run has not converged, and
+//     those of pop below its feature level.
+//
+// Of controllers, elections and healing:
+//
+//   - Votes, appends and commits are not compared with a controller's store on Pebble. A store that a
+//     fault has ever harmed need not open, nor one whose peers have shown that it lost writes.
+//   - For eight entries after a change of members, a majority of the smaller membership commits.
+//   - A controller with a lost branch of the log is not judged until it has rejoined the others.
+//   - What rolled-back controllers commit under epochs that were in use never comes into force, nor does
+//     an election that overlooks a lost change of the set. A broker that acts on either is judged.
+//   - After a wipe or a rollback of the controllers, each group's set epochs may begin anew once.
+//   - An election needs no reason if the old master's disk has a scar, or if that broker still complains
+//     of a disk that a fault has filled or harmed.
+//   - A DLedger member whose disk was ever replaced or rolled back may doubt its store at any time. So may
+//     a slave that retention has passed, until it has healed.
+//   - Any earlier harm to a disk explains the repair of a derived file on it.
+//   - A controller that has ever lost power need not notice the damage of its store.
+//   - Liveness beside a lasting fault is demanded only if the fault model covers that fault.
+//
+// A run in real time has no checks that need frames, disks and machines at one instant: those of leases,
+// Raft, held pulls, retention, step budgets and derived state, and those of reads of a record.
 //
 // The judges read a damaged log as it was written, so its broker must answer as if it were whole; see
 // Disks. These checks are left out only outside strict worlds:

@@ -69,6 +69,7 @@ var findingRules = map[string]findingRule{
 	"pending/lost":        {scope: untilFork, backdated: true},
 	"pop/never-delivered": {scope: untilFork},
 	"pop/never-returns":   {scope: untilFork},
+	"pop/vanished":        {scope: untilFork},
 	"grpc/skipped":        {scope: untilFork},
 
 	"ledger/seen-lost":    {scope: untilRewrite},
