@@ -17,7 +17,7 @@ import (
 func TestMutantsApply(t *testing.T) {
 	seen := map[string]bool{}
 	for _, m := range All() {
-		if seen[m.Name] || m.Name == "" || m.Rule == "" || m.Why == "" || len(m.Drills) == 0 || len(m.edits()) == 0 {
+		if seen[m.Name] || m.Name == "" || m.Rule == "" || m.Why == "" || (len(m.Drills) == 0 && m.Plan == "") || len(m.edits()) == 0 {
 			t.Errorf("mutant %q is incomplete or named twice", m.Name)
 		}
 		seen[m.Name] = true
