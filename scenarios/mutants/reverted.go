@@ -2,6 +2,13 @@ package mutants
 
 // Each of these takes back the fix of a fault that a random world found. Its plan is that world.
 var _ = add(Mutant{
+	Name: "slowly-repaired-tail-is-cut", Rule: "R3",
+	Why:  "recovery cuts a torn record that it has just repaired, because the disk took long to write the copy",
+	File: recoveryPart + "hole.go",
+	Old:  "{ return e.Repair.Filled }",
+	New:  "{ return e.Repair.Filled && (!e.Own.Hole.Doubtful || e.Waited < 2*cutWait) }",
+	Plan: "disk-stalls-the-repair-of-a-torn-record",
+}, Mutant{
 	Name: "async-slave-gives-up-its-claim", Rule: "P1",
 	Why:  "under ASYNC_FLUSH a slave that has synced all it acknowledged no longer counts as a copy after a crash",
 	File: "node/broker/internal/commitlog/saves.go",
@@ -18,7 +25,7 @@ var _ = add(Mutant{
 }, Mutant{
 	Name: "stamping-clock-outvoted", Rule: "R14",
 	Why:  "the other replicas outvote the clock that dated a segment, so a young segment is deleted",
-	File: "node/broker/internal/recovery/expiry.go",
+	File: "node/broker/internal/expiry/rule.go",
 	Old:  "case votes.ownMayHaveStamped, votes.masterMayHaveStamped && a.Pressure < Critical:",
 	New:  "case false:",
 	Plan: "clocks-outvote-a-restarted-writer",

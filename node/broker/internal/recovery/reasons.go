@@ -20,9 +20,7 @@ const (
 	StaleDispensable
 	StaleUnproven
 	LogGivenUp
-	MasterTailFilled
 	MasterTailAwaited
-	TailFilled
 	TailAwaited
 	TailTorn
 	Filled
@@ -109,9 +107,7 @@ var wordings = [reasons]wording{
 	StaleDispensable:   {when: "the log is older than the epoch file, every replica lacks that place, and it is unconfirmed or in a newer epoch"},
 	StaleUnproven:      {"the log is older than the epoch file", findCopy},
 	LogGivenUp:         {when: "the log's files are gone, and an operator gives them up"},
-	MasterTailFilled:   {when: "a classic master's bad record above the durable offset does not look torn, and a copy has come"},
 	MasterTailAwaited:  {when: "a classic master's bad record above the durable offset does not look torn, and a slave is silent"},
-	TailFilled:         {when: "the record lies above the durable offset, and a copy has come"},
 	TailAwaited:        {when: "the record lies above the durable offset, and a replica is silent"},
 	TailTorn:           {when: "the record lies above the durable offset, where a power loss leaves bad records too"},
 	Filled:             {when: "a copy has come"},

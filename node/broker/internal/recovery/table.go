@@ -37,11 +37,9 @@ var table = [...][]row{
 
 		{LogGivenUp, all(logGone, givenUp), Cut, 0},
 
-		{MasterTailFilled, all(precious, filled), Recover, 2 * masterCutWait},
 		{MasterTailAwaited, all(precious, not(filled), tailUnanswered), Wait, masterCutWait},
-		{TailFilled, all(unsynced, filled), Recover, 2 * cutWait},
 		{TailAwaited, all(unsynced, not(filled), tailUnanswered), Wait, cutWait},
-		{TailTorn, unsynced, Cut, 0},
+		{TailTorn, all(unsynced, not(filled)), Cut, 0},
 
 		{Filled, filled, Recover, 0},
 		{CopyAwaited, all(not(passed), not(askedAll)), Wait, passWait},

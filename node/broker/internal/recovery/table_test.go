@@ -32,9 +32,7 @@ func joining(own Log, j Join) Evidence { return Evidence{Stage: Joining, Own: ow
 var examples = map[Reason]Evidence{
 	DamageSpreads:      atHole(storage.Hole{}, Repair{Filled: true, Spreads: true}),
 	OldestStillMissing: atHole(storage.Hole{Oldest: true, Known: true}, Repair{AskedAll: true}),
-	MasterTailFilled:   atHole(storage.Hole{Doubtful: true, Precious: true}, Repair{Filled: true}),
 	MasterTailAwaited:  atHole(storage.Hole{Doubtful: true, Precious: true}, Repair{AskedAll: true}, Silent),
-	TailFilled:         atHole(storage.Hole{Doubtful: true}, Repair{Filled: true}),
 	StaleDispensable:   atHole(storage.Hole{Stale: true}, Repair{AskedAll: true}, Lacks, Newer),
 	LastPageBad:        atHole(storage.Hole{Confirmed: true}, Repair{Passed: true}, Unwritable),
 	Copied:             {Stage: Moved, Start: Start{Twin: true}},
@@ -59,6 +57,19 @@ func TestExamples(t *testing.T) {
 	for want, e := range examples {
 		if got := Decide(&e).Reason; got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+// A stalled disk may take any time to write a copy.
+func TestRepairedRecordIsKeptHoweverLongThatTook(t *testing.T) {
+	for _, hole := range []storage.Hole{{}, {Doubtful: true}, {Doubtful: true, Precious: true}, {Tail: true}, {Stale: true}, {Oldest: true}} {
+		for _, waited := range []time.Duration{0, 2 * cutWait, time.Hour} {
+			e := atHole(hole, Repair{Filled: true, AskedAll: true})
+			e.Waited = waited
+			if plan := Decide(&e); plan.Action != Recover {
+				t.Errorf("%+v after %v: %v", hole, waited, plan.Reason)
+			}
 		}
 	}
 }
