@@ -2,6 +2,13 @@ package mutants
 
 // Each of these takes back the fix of a fault that a random world found. Its plan is that world.
 var _ = add(Mutant{
+	Name: "waiting-pull-held-by-former-master", Rule: "long polling",
+	Why:  "a pull that waits for its turn while the master loses its role is held afterwards, where no message comes",
+	File: "node/broker/internal/consume/pull.go",
+	Old:  "lostRole := q.asMaster && !cs.log.IsMaster()",
+	New:  "lostRole := false",
+	Plan: "pull-waits-through-a-demotion",
+}, Mutant{
 	Name: "slowly-repaired-tail-is-cut", Rule: "R3",
 	Why:  "recovery cuts a torn record that it has just repaired, because the disk took long to write the copy",
 	File: recoveryPart + "hole.go",

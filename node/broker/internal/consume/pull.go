@@ -23,6 +23,7 @@ type pullQuery struct {
 	session   node.SessionID
 	opaque    int32
 	sealed    bool
+	asMaster  bool        // it came to a master, and so is not held once that role is lost
 	waited    bool        // it has waited since its checks: for a message, for its turn or for the disk
 	recent    bool        // a read has shown that it begins within recentLogBytes of the log's end
 	user      wire.Caller // nil without authentication
@@ -75,7 +76,7 @@ func (cs *Service) ServePull(now node.Now, s node.SessionID, f *wire.Frame) {
 		cs.env.Reject(s, f, wire.CodeSystemBusy, budget.Busy)
 		return
 	}
-	q := pullQuery{session: s, opaque: f.Head.Opaque, sealed: f.Head.Sealed, user: f.Caller}
+	q := pullQuery{session: s, opaque: f.Head.Opaque, sealed: f.Head.Sealed, user: f.Caller, asMaster: cs.log.IsMaster()}
 	if r := cs.checkPull(now, &h, &q); r != nil {
 		cs.env.Reject(s, f, r.Code, r.Remark)
 		return
@@ -191,7 +192,9 @@ func (cs *Service) pullFilter(h *wire.PullRequest, group *wire.SubscriptionGroup
 // nothing and may be held is held. que is its queue, nil when that has no record.
 func (cs *Service) runPull(que *commitlog.Queue, q *pullQuery) {
 	out, empty := cs.pullNothing(que, q)
-	if empty && out.code == wire.CodePullNotFound && q.suspend > 0 && cs.pulls.hold(cs, q) {
+	// A change of role ends the holds that exist. This pull may have waited for its turn or the disk meanwhile.
+	lostRole := q.asMaster && !cs.log.IsMaster()
+	if empty && out.code == wire.CodePullNotFound && q.suspend > 0 && !lostRole && cs.pulls.hold(cs, q) {
 		cs.served.Held++
 		cs.env.Totals.Held(q.session, q.opaque)
 		return
