@@ -85,10 +85,10 @@ func loadProxy(c *conf, f *confFlags) (unit, []string, error) {
 	groups, _ := o.GroupPorts() // Validate has reported the error
 	var ports []daemonconf.OwnPort
 	if o.GRPCPort != 0 {
-		ports = append(ports, daemonconf.OwnPort{"grpcServerPort", o.GRPCPort})
+		ports = append(ports, daemonconf.OwnPort{Key: "grpcServerPort", Port: o.GRPCPort})
 	}
 	for _, g := range groups {
-		ports = append(ports, daemonconf.OwnPort{"the port of " + g.Group, g.Port})
+		ports = append(ports, daemonconf.OwnPort{Key: "the port of " + g.Group, Port: g.Port})
 	}
 	c.AdminApart(&p, ports...)
 	if o.Hold >= clientTimeout {

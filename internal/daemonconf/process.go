@@ -18,7 +18,7 @@ type Process struct {
 	AdminPort int `key:"adminPort"`
 	// ServerChannelMaxIdleTimeSeconds closes a remoting session that is silent both
 	// ways.
-	ServerChannelMaxIdleTimeSeconds time.Duration `key:"serverChannelMaxIdleTimeSeconds" unit:"s"`
+	ServerChannelMaxIdleTimeSeconds time.Duration `key:"serverChannelMaxIdleTimeSeconds" unit:"s"` //nolint:staticcheck // named after its key
 	// MaxConnections bounds the connections of clients; other nodes have a reserve beyond it. 0 is
 	// 10000, or half of ulimit -n if that is less.
 	MaxConnections int `key:"maxConnections"`
