@@ -4,8 +4,10 @@ imagePullSecrets: []
 clusterDomain: cluster.local
 storageClass: "" # the cluster's default
 
-# The pods of each kind, and of each broker group, are spread over this node label. Without zones, use kubernetes.io/hostname.
+# The pods of each kind, and of each broker group, are always spread over hosts, and over this node label where possible.
 zoneLabel: topology.kubernetes.io/zone
+# Leaves a pod pending rather than crowd a zone. Nodes without the label then take no pod.
+requireZones: false
 
 # A Secret with certificates and credentials, mounted at /etc/lockstep-secrets in every pod.
 secretName: ""
@@ -32,7 +34,7 @@ broker:
   # A bare NAME takes N from its place in the list, so write the numbers out before you remove a group.
   groups: ["broker-a:1"]
   replicas: 3
-  storage: 100Gi
+  storage: 100Gi # to raise any "storage", see "Grow the volumes" in docs/operate/containers.md
   config: {}
   resources: {requests: {cpu: "1", memory: 2Gi}}
 

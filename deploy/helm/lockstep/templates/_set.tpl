@@ -96,8 +96,15 @@ spec:
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
       topologySpreadConstraints:
-        {{- range list $all.zoneLabel "kubernetes.io/hostname" | uniq }}
-        - {topologyKey: {{ quote . }}, maxSkew: 1, whenUnsatisfiable: DoNotSchedule, labelSelector: {matchLabels: {{ $labels }}}}
+        {{- range list $all.zoneLabel "kubernetes.io/hostname" | compact | uniq }}
+        - topologyKey: {{ quote . }}
+          maxSkew: 1
+          whenUnsatisfiable: {{ if or (eq . "kubernetes.io/hostname") $all.requireZones }}DoNotSchedule{{ else }}ScheduleAnyway{{ end }}
+          labelSelector: {matchLabels: {{ $labels }}}
+          nodeTaintsPolicy: Honor # a node that takes no pod is not the emptiest
+          {{- if not $own.storage }}
+          matchLabelKeys: [pod-template-hash] # the proxies that an upgrade replaces do not count
+          {{- end }}
         {{- end }}
       containers:
         - name: {{ .daemon }}
