@@ -9,7 +9,7 @@ spec:
     spec:
       restartPolicy: Never
       automountServiceAccountToken: false
-      securityContext: {runAsNonRoot: true, runAsUser: 65534, fsGroup: 65534}
+      securityContext: {runAsNonRoot: true, runAsUser: 65534, fsGroup: 65534, seccompProfile: {type: RuntimeDefault}}
       containers:
         - name: merge
           image: lockstep-drill:dev # built from the Dockerfile in this folder
@@ -20,6 +20,7 @@ spec:
           resources:
             requests: {cpu: "1", memory: 1Gi}
             limits: {memory: 2Gi}
+          securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts:
             - {name: results, mountPath: /results}
       volumes:
