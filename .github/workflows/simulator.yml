@@ -5,6 +5,7 @@ on:
   pull_request:
   schedule:
     - cron: "17 2 * * *"
+    - cron: "47 4 * * 0" # the job kubernetes
   workflow_dispatch:
 
 permissions:
@@ -45,7 +46,7 @@ jobs:
       - run: go run golang.org/x/vuln/cmd/govulncheck@v1.11.0 ./cmd/...
 
   nightly:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    if: github.event.schedule == '17 2 * * *' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
     timeout-minutes: 360
     steps:
@@ -68,7 +69,7 @@ jobs:
           if-no-files-found: ignore
 
   guest: # the nightly leaves it out without root
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    if: github.event.schedule == '17 2 * * *' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
     timeout-minutes: 90
     steps:
@@ -80,8 +81,22 @@ jobs:
           go-version-file: go.mod
       - run: sudo env "PATH=$PATH" make guest
 
+  kubernetes:
+    if: github.event.schedule == '47 4 * * 0' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the upgrade begins at a release
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: go.mod
+      - uses: mamba-org/setup-micromamba@v2
+      - run: sudo env "PATH=$PATH" make guest PARTS=kubernetes
+
   sweep:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    if: github.event.schedule == '17 2 * * *' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
     timeout-minutes: 120
     strategy:
