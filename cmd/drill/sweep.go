@@ -248,7 +248,7 @@ const lastSeed = uint64(1 << 48)
 func (f *sweepFlags) rangeOf() (from, to uint64, err error) {
 	if f.seeds == "" {
 		if f.lasts <= 0 && f.runs == 0 {
-			return 0, 0, fmt.Errorf("say --seeds A..B, --runs N or --for DURATION; to begin, try --drill R --seeds 1..20")
+			return 0, 0, fmt.Errorf("say --seeds A..B or --for DURATION, or --runs N; to begin, try --drill R --seeds 1..20")
 		}
 		return 1, lastSeed, nil
 	}

@@ -38,7 +38,7 @@ func simulated(t *testing.T, paths ...string) ([]*scenarios.Setup, error) {
 	if err != nil {
 		return nil, err
 	}
-	own, err := scenarios.Find("../../scenarios/examples/master-power-loss.yaml")
+	own, err := scenarios.Find("../../scenarios/examples/lagging-slaves.yaml") // it has no settings
 	if err != nil {
 		t.Fatal(err)
 	}
