@@ -79,10 +79,12 @@ func (g *givenFiles) add(given *properties.File) {
 	}
 }
 
-// override writes the command line's settings into a file that takes their keys.
+// override writes the command line's settings into a file that takes their keys. The run applies those of
+// the shape, because the world has the addresses that they need.
 func (g *givenFiles) override(f *properties.File, takes func(key string) bool) {
 	for _, o := range g.set {
-		if key := fileSpelling(o.Name); takes(key) {
+		key := fileSpelling(o.Name)
+		if takes(key) && !slices.Contains(shapeKeys, key) {
 			f.Set(key, o.Value)
 		}
 	}
