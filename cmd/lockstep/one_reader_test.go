@@ -38,7 +38,9 @@ func simulated(t *testing.T, paths ...string) ([]*scenarios.Setup, error) {
 	if err != nil {
 		return nil, err
 	}
-	own, err := scenarios.Find("../../scenarios/examples/lagging-slaves.yaml") // it has no settings
+	plain := filepath.Join(t.TempDir(), "plain.yaml")
+	noError(t, os.WriteFile(plain, []byte("faults: [crash: master]"), 0o600))
+	own, err := scenarios.Find(plain)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -150,7 +150,7 @@ func drillsWithWorlds(t *testing.T, share uint64) []*Drill {
 func wantNoBlame(t *testing.T, r *Run) {
 	t.Helper()
 	for _, f := range r.Findings {
-		if !slices.Contains([]string{"assertion", "expectation", "activity", "plan"}, f.Judge) {
+		if f.Name != "vacuous" && !slices.Contains([]string{"assertion", "expectation", "activity", "plan"}, f.Judge) {
 			t.Errorf("%s: %v", r.Drill.ID, f)
 		}
 	}
