@@ -1,8 +1,7 @@
 package docs
 
 // Moved gives the present path of each page that a release has served under another name.
-// The status page redirects these names. A name that a release prints also remains as a
-// short file, for readers of a checkout or a package.
+// The status page redirects these names.
 var Moved = map[string]string{
 	"admin.md":            "operate/admin.md",
 	"backup.md":           "operate/backup.md",

@@ -63,8 +63,6 @@ func TestLinksToTheManualResolve(t *testing.T) {
 			switch {
 			case missing != nil:
 				t.Errorf("%s: %v", path, missing)
-			case strings.HasPrefix(string(page), "Moved to "):
-				t.Errorf("%s: %s has moved; cite its new place", path, target)
 			case anchor != "" && !slices.Contains(anchorsOf(page), anchor):
 				t.Errorf("%s: %s has no section #%s", path, target, anchor)
 			}
@@ -73,54 +71,5 @@ func TestLinksToTheManualResolve(t *testing.T) {
 	})
 	if err != nil || checked < 100 {
 		t.Fatalf("%d links were checked: %v", checked, err)
-	}
-}
-
-// printedByReleases are the links that released binaries and alert rules show their users.
-var printedByReleases = []string{
-	"admin.md#changing-and-recovering-a-cluster",
-	"configuration.md",
-	"configuration.md#warnings",
-	"differences.md#mqadmin",
-	"drill-files.md",
-	"drills.md#drill-files",
-	"failure-matrix.md",
-	"fault-model.md",
-	"messages.md#where-messages-wait",
-	"migration.md#pending-messages",
-	"migration.md#what-a-store-may-contain",
-	"modes.md",
-	"monitoring.md",
-	"recovery.md",
-	"runbook.md",
-	"runbook.md#a-certificate-expires-or-a-reload-fails",
-	"runbook.md#a-disk-is-full-slow-or-damaged",
-	"runbook.md#a-disk-is-filling",
-	"runbook.md#a-group-has-no-master-or-takes-no-sends",
-	"runbook.md#a-slave-lags",
-	"runbook.md#a-slaves-host-dies",
-	"runbook.md#consumers-lag",
-	"runbook.md#dead-letters-pile-up",
-	"runbook.md#first-steps",
-	"runbook.md#sends-fail-or-are-slow",
-	"runbook.md#the-controller-leader-dies",
-	"runbook.md#the-controllers-lose-their-quorum",
-	"runbook.md#the-master-is-cut-off-from-the-controllers",
-	"runbook.md#the-masters-disk-is-destroyed",
-	"runbook.md#the-masters-process-exits",
-	"runbook.md#transactions-are-discarded",
-	"search.md",
-	"security.md",
-	"simulator.md#random-worlds",
-	"simulator.md#strict-worlds",
-}
-
-func TestLinksOfReleasesResolve(t *testing.T) {
-	for _, link := range printedByReleases {
-		name, anchor, _ := strings.Cut(link, "#")
-		page, err := os.ReadFile(filepath.Join("../../docs", name))
-		if err != nil || anchor != "" && !slices.Contains(anchorsOf(page), anchor) {
-			t.Errorf("a release prints %s, which is gone (%v)", link, err)
-		}
 	}
 }

@@ -45,9 +45,6 @@ type manualFile struct {
 func manual() map[string]manualFile {
 	files := map[string]manualFile{}
 	for _, name := range listed(docs.Pages) {
-		if _, moved := docs.Moved[name]; moved {
-			continue
-		}
 		files[name] = manualFile{"text/html", sync.OnceValue(func() []byte { return renderManual(name) })}
 	}
 	for _, name := range listed(docs.Pictures) {
