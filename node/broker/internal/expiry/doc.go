@@ -7,6 +7,27 @@
 // are kept in lockstep/repair: they are one replica's own observations, and recovery needs them before it
 // can read the log.
 //
+// # When replicas disagree
+//
+// A disk below diskMaxUsedSpaceRatio can afford to wait. The longest value in any file counts, and all clocks
+// must agree. A replica that hears neither a master nor all its peers deletes nothing, because it may have
+// missed an override.
+//
+// Above that ratio, a replica ignores its peers' files. If it may have missed an override, it takes the longer
+// of its own file and the newest override that it hears of. Two clocks outvote a third, with one exception: the
+// broker's own clock or the master's may have given the store time, and the age by that clock is then right.
+// These two are outvoted only if the store time lies in their future.
+//
+// Above diskSpaceCleanForciblyRatio, the master's clock loses that exception. The broker's own clock also wins
+// against a single other one, unless it was stepped.
+//
+// If no master answers and the replica with the furthest log is still recovering, the override that it last
+// saved counts if it is longer. That too ends above diskSpaceCleanForciblyRatio.
+//
+// A replica can therefore delete too early if it has missed a longer override and no peer tells it. It must
+// also be above diskMaxUsedSpaceRatio, be recovering, lack its peers' addresses, or have had a stalled stream
+// for retentionWaitMillis.
+//
 // # The enumerations
 //
 // The tests run real judges, and their polls, in groups of up to three modelled brokers. No segment may go early,
