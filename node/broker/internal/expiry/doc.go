@@ -10,7 +10,7 @@
 // # When replicas disagree
 //
 // A disk below diskMaxUsedSpaceRatio can afford to wait. The longest value in any file counts, and all clocks
-// must agree. A replica that hears neither a master nor all its peers deletes nothing, because it may have
+// must agree. A replica without a master deletes nothing unless all its peers answer, because it may have
 // missed an override.
 //
 // Above that ratio, a replica ignores its peers' files. If it may have missed an override, it takes the longer

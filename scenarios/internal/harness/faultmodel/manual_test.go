@@ -41,7 +41,7 @@ var rows = []struct {
 		condition: "A replica that holds the lost messages returns within 30 s.",
 		kinds:     []sim.FaultKind{sim.DiskLies}},
 	{text: "One of three or more controllers has a lost, damaged or outdated store.",
-		condition: "A majority of the other controllers runs. A rollback has a further condition, below.",
+		condition:     "A majority of the other controllers runs. A rollback has a further condition, below.",
 		ofControllers: true,
 		kinds:         []sim.FaultKind{UnmountDisk, RemountDisk, RotController, RestoreDisk, LoseEntries}},
 	{text: "All controllers lose their disks.",
