@@ -57,13 +57,7 @@ var zoneOutage = steps.Scripted(outage+6*time.Second, loseZone, harness.Drill{
 			}
 			return cmp.Or(steps.Never(event.Elected)(r), steps.Unless(strings.Contains(reasons, want), "the controllers say: "+reasons))
 		}, twoControllers, wholeSet),
-		steps.Assert("the zone returns as followers", "after a failover no returning broker takes the master's role", func(r *harness.Run) string {
-			if r.Judge.Marks[steps.Writable] == 0 {
-				return harness.Moot
-			}
-			e, took := r.Judge.First(event.Serving, func(e event.Event) bool { return steps.GroupIs(e, 0) && e.At > r.Stamp(steps.FaultEnded) })
-			return steps.Unless(!took, e.Node+" became master")
-		}),
+		steps.Assert("the zone returns as followers", "after a failover no returning broker takes the master's role, except a preferred leader", returnsAsFollowers),
 		steps.AllRejoin, steps.PromisedLoss, reportsState(zoneState),
 	},
 })
@@ -132,4 +126,28 @@ func placementDecides(r *harness.Run) string {
 func lacksControllers(r *harness.Run) bool {
 	left := steps.Others(r.Resolve("@controllers"), harness.State[darkZone](r).nodes...)
 	return r.Setup.Mode == broker.ModeController && len(left) <= r.Setup.Controllers/2
+}
+
+func returnsAsFollowers(r *harness.Run) string {
+	if r.Judge.Marks[steps.Writable] == 0 {
+		return harness.Moot
+	}
+	e, took := r.Judge.First(event.Serving, func(e event.Event) bool {
+		return steps.GroupIs(e, 0) && e.At > r.Stamp(steps.FaultEnded) && !isPreferredLeader(&r.Setup, e.Node)
+	})
+	return steps.Unless(!took, e.Node+" became master")
+}
+
+// isPreferredLeader reports whether some member of the first group hands the leadership over to the node.
+func isPreferredLeader(s *harness.Setup, node string) bool {
+	if s.Mode != broker.ModeDLedger {
+		return false
+	}
+	id := s.BrokerOptions(0, node).DLegerSelfID
+	for b := range s.Replicas {
+		if s.BrokerOptions(0, harness.BrokerNode(0, b)).PreferredLeaderID == id {
+			return true
+		}
+	}
+	return false
 }
