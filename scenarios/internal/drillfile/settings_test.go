@@ -122,3 +122,61 @@ expect: {events: {ElectedEarly: 1..}}`
 		t.Error("the judges would let a3 be replaced early too")
 	}
 }
+
+func configured(t *testing.T, text, lines string) *harness.Setup {
+	t.Helper()
+	d, err := parse("x.yaml", []byte(crash+text))
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, err := properties.Parse("b.conf", []byte(lines))
+	if err != nil {
+		t.Fatal(err)
+	}
+	conf, err := harness.Configured(false, file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, err := harness.SetupOf(d, 1, conf.Settings)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func TestOwnSettingsOfANodeOutrankConfig(t *testing.T) {
+	s := configured(t, "settings: {a2: {flushDiskType: ASYNC_FLUSH, minInSyncReplicas: 1}}",
+		"brokerName=g\ncontrollerAddr=a:1\nflushDiskType=SYNC_FLUSH\nminInSyncReplicas=2")
+	own, other := s.BrokerOptions(0, "a2"), s.BrokerOptions(0, "a1")
+	if own.FlushDiskType != broker.AsyncFlush || own.MinInSync() != 1 || other.FlushDiskType != broker.SyncFlush || other.MinInSync() != 2 {
+		t.Errorf("a2 alone must have its own settings: %v", s.Options())
+	}
+}
+
+func TestOverlaysAloneKeepTheTopology(t *testing.T) {
+	const overlay = "flushDiskType=ASYNC_FLUSH\nwriteLeaseMarginMillis=400\nbrokerElectionPriority=7\n"
+	for _, c := range []struct {
+		text, lines string
+		mode        broker.Mode
+		replicas    int
+	}{
+		{"", overlay, broker.ModeController, 3},
+		{"topology: {mode: controller}", overlay, broker.ModeController, 3},
+		{"topology: {mode: dledger}", overlay, broker.ModeDLedger, 3},
+		{"topology: {mode: classic, replicas: 2}", overlay, broker.ModeClassic, 2},
+		{"", overlay + "brokerRole=SYNC_MASTER", broker.ModeClassic, 2},
+		{"", overlay + "storePathRootDir=/store", broker.ModeClassic, 2},
+	} {
+		s := configured(t, c.text, c.lines)
+		if s.Mode != c.mode || s.Replicas != c.replicas {
+			t.Errorf("%q with %q: %v mode, %d replicas", c.text, c.lines, s.Mode, s.Replicas)
+		}
+		if s.Mode != broker.ModeController {
+			continue
+		}
+		alone := setupOf(t, "settings: {flushDiskType: ASYNC_FLUSH, writeLeaseMarginMillis: 400, brokerElectionPriority: 7}")
+		if got, want := s.BrokerOptions(0, "a1"), alone.BrokerOptions(0, "a1"); !reflect.DeepEqual(got, want) || s.Controllers != 3 {
+			t.Errorf("%q with %d controllers:\n%+v, want\n%+v", c.text, s.Controllers, got, want)
+		}
+	}
+}

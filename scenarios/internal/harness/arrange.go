@@ -117,8 +117,8 @@ func applySettings(s *Setup, d *Drill, o RunOptions) error {
 	const retention = "fileReservedTime"
 	pinned, hadFiles := s.Reserved, s.Files
 	settings := o.Settings
-	if i := slices.IndexFunc(settings, func(x Option) bool { return x.Name == setup.FilesOption }); i >= 0 {
-		settings = slices.Concat(settings[:i+1], d.FileSettings, settings[i+1:])
+	if d.File != "" {
+		settings = setup.BeneathDrillFile(settings, d.FileSettings)
 	}
 	for _, x := range settings {
 		if err := s.Apply(x.Name, x.Value); err != nil {

@@ -48,6 +48,10 @@ func ConfiguredWith(set []report.Option, allowUnknown bool, files ...*properties
 	}
 	s := StandardSetup()
 	stated := given.shape(&s, group)
+	if !given.selectsMode && s.Mode == broker.ModeClassic {
+		out.Notes = append(out.Notes, "no file names a broker or a mode, so a drill file keeps its topology. "+
+			"Other runs are in classic mode, like a daemon with only these lines. For them:")
+	}
 	out.Notes, out.Warnings = append(out.Notes, group.notes...), given.sharedHosts()
 	lines := slices.Concat([]report.Option{{Name: FilesOption, Value: "true"}}, stated, given.lines(group))
 	for _, o := range lines {
@@ -69,8 +73,22 @@ func ConfiguredWith(set []report.Option, allowUnknown bool, files ...*properties
 	return out, nil
 }
 
+// BeneathDrillFile returns the settings of a run whose drill file states the given options. Those outrank what
+// --config leaves to the defaults. Overlays alone leave the mode and the size of a group to the drill file.
+func BeneathDrillFile(settings, stated []report.Option) []report.Option {
+	i := slices.IndexFunc(settings, func(o report.Option) bool { return o.Name == FilesOption })
+	if i < 0 {
+		return settings
+	}
+	summary, rest := slices.Clone(settings[:i+1]), settings[i+1:]
+	if !Given(rest, "mode") {
+		summary = slices.DeleteFunc(summary, func(o report.Option) bool { return o.Name == "mode" || o.Name == "replicas" })
+	}
+	return slices.Concat(summary, stated, rest)
+}
+
 // summary lists what the files come to, for whoever reads a configuration's settings. A run takes only the
-// shape from it, unless its drill file has one.
+// shape from it: see BeneathDrillFile.
 func (s *Setup) summary() []report.Option {
 	slaveReads := slices.ContainsFunc(s.brokerNodes(0), func(node string) bool { return s.BrokerOptions(0, node).SlaveReadEnable })
 	out := []report.Option{{Name: slaveReadKey, Value: strconv.FormatBool(slaveReads)}}
@@ -90,7 +108,9 @@ func (s *Setup) remarks() (notes []string) {
 	}
 	if unlike := s.UnlikeMasters(); len(unlike) > 0 {
 		a, b := s.BrokerOptions(0, unlike[0]), s.BrokerOptions(0, unlike[1])
-		notes = append(notes, "the brokers differ, first in "+difference(&a, &b)+": the weakest that can become master decides what is promised")
+		name := func(node string) string { return s.brokerText(0, node, false).Name }
+		notes = append(notes, fmt.Sprintf("the brokers of %s and %s differ, first in %s: the weakest that can become master decides what is promised",
+			name(unlike[0]), name(unlike[1]), difference(&a, &b)))
 	}
 	if s.Leased() && weakest.LeaseDuration != s.LeaseDuration && weakest.LeaseDuration != broker.DefaultOptions().LeaseDuration {
 		notes = append(notes, fmt.Sprintf("the lease lasts %v, because the controllers' writeLeaseMillis counts: give their file too", s.LeaseDuration))

@@ -22,7 +22,7 @@ import (
 type givenFiles struct {
 	allowUnknown bool
 	set          []report.Option // of the command line
-	selectsMode  bool            // some file names its broker or a mode
+	selectsMode  bool            // some file has one of modeSelectors; otherwise a drill file keeps its topology
 	brokers      []*brokerConf
 	controllers  []*controllerConf
 	overlays     []*properties.File
@@ -58,12 +58,18 @@ func sameLines(a, b *properties.File) bool {
 	return len(a.Entries) == len(b.Entries) && !slices.ContainsFunc(a.Entries, differs)
 }
 
+// modeSelectors name a mode, or show that a file is all that its broker reads. Without a mode, that broker is a classic one.
+var modeSelectors = []string{
+	"enableControllerMode", "controllerAddr", "enableDLegerCommitLog",
+	"brokerName", "brokerClusterName", "brokerId", roleKey, "brokerIP1", "storePathRootDir",
+}
+
 // add sorts a file. A copy of an earlier one adds nothing.
 func (g *givenFiles) add(given *properties.File) {
 	f, o := copyOf(given), broker.DefaultOptions()
 	_, err := o.Configure(copyOf(f))
 	follows := err == nil && !mayLead(&o)
-	g.selectsMode = g.selectsMode || follows || slices.ContainsFunc([]string{"brokerName", "enableControllerMode", "controllerAddr", "enableDLegerCommitLog"}, f.Has)
+	g.selectsMode = g.selectsMode || follows || slices.ContainsFunc(modeSelectors, f.Has)
 	switch {
 	case f.Has("brokerName") || follows:
 		if !slices.ContainsFunc(g.brokers, func(b *brokerConf) bool { return sameLines(b.file, f) }) {

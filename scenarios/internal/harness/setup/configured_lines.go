@@ -31,7 +31,7 @@ func (g *givenFiles) lines(group *fileGroup) (out []report.Option) {
 	}
 	var brokers, controllers []numbered
 	for i, b := range group.members {
-		file := b.numbered(i+1, len(group.members))
+		file := b.numbered(i+1, len(group.members), g.selectsMode)
 		if listed := g.listedBy(b); len(listed) > 0 {
 			file.lines = append(file.lines, report.Option{Name: listedKey, Value: strings.Join(listed, ";")})
 		}
@@ -99,7 +99,8 @@ func spell(files []numbered, own func(key string) bool) (out []report.Option) {
 }
 
 // numbered lists what a run takes from the file of a group's number-th broker. In DLedger mode, dLegerPeers gives the number.
-func (b *brokerConf) numbered(number, files int) numbered {
+// The keys of other modes are left out only if the run will have the file's mode.
+func (b *brokerConf) numbered(number, files int, modeIsFixed bool) numbered {
 	o := &b.options
 	peers, _ := o.DLedgerMembers() // only DLedger mode has any
 	names := Names(len(peers), func(i int) string { return peers[i].Name })
@@ -114,7 +115,8 @@ func (b *brokerConf) numbered(number, files int) numbered {
 		}
 		slaveRole := e.Key == roleKey && strings.EqualFold(e.Value, broker.Slave.String()) // the world gives the roles
 		wanted := isLine(e.Key) || slices.Contains(onlyScoped, e.Key)
-		if wanted && slices.Contains(brokerKeys(), e.Key) && !o.Mode.Ignores(e.Key) && !slaveRole {
+		ignored := modeIsFixed && o.Mode.Ignores(e.Key)
+		if wanted && slices.Contains(brokerKeys(), e.Key) && !ignored && !slaveRole {
 			out.lines = append(out.lines, line)
 		}
 	}

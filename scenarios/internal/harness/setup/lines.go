@@ -161,7 +161,7 @@ func (s *Setup) firstFile(file func(number int) scope, numbers ...int) scope {
 	return file(1)
 }
 
-// linesOf collects the lines of a node and of its --config file. Later ones win.
+// linesOf collects the lines of a node and of its --config file. The node's own lines win, and of the others the later ones.
 func (s *Setup) linesOf(node string, file scope) *properties.File {
 	f := &properties.File{Name: node}
 	for i, o := range s.Daemons {
@@ -172,7 +172,12 @@ func (s *Setup) linesOf(node string, file scope) *properties.File {
 		case in == file:
 			f.Set(key, o.Value)
 			f.Entry(key).Line = i + 1 // a broker forgives a file what it refuses on its command line
-		case in == everybody || in == scope(node):
+		case in == everybody:
+			f.Set(key, o.Value)
+		}
+	}
+	for _, o := range s.Daemons {
+		if in, key := splitLine(o.Name); in == scope(node) {
 			f.Set(key, o.Value)
 		}
 	}
