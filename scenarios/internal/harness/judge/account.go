@@ -18,20 +18,29 @@ import (
 // Loss is what faults take from a node, in the terms of the fault model.
 type Loss = faultmodel.Loss
 
-// account follows a node's loss from its fault until the fault model calls it healed.
+// account follows what a node has lost, from the fault until the fault model calls the node healed.
 type account struct {
-	loss      Loss  // the greatest since it was last forgiven
-	since     int64 // when a loss began that only its peers can show; 0 without one
-	restarted bool  // since that loss, if it needs a start to notice
-	proposed  bool  // for the set, since that loss
-	rejoined  bool  // a set with it has been committed since then
+	// loss is the greatest loss since Forgive was last called for the node.
+	loss Loss
+	// needsPeersSince is when a loss began that the node can detect only by asking its peers. It is 0 without such a loss.
+	needsPeersSince int64
 
-	led       bool  // in this life, so with ASYNC_FLUSH its acknowledgements rest on its page cache
-	outrun    bool  // retention has passed it, until it has healed
-	followed  bool  // it has followed a master since retention passed it
-	diskSince int64 // from when on it has had its present disk; 0 for its first
+	// A node gets over a loss in three steps, and a new loss can take them back.
+	restarted bool // It has started since the loss. A damaged record alone needs no restart.
+	proposed  bool // A master has proposed it for the SyncStateSet.
+	rejoined  bool // The controllers have then committed a set that names it.
 
-	interruptedIn []ha.MasterEpoch // the epochs that its empty log had inherited; see CopyInterrupted
+	// wasMaster is set once this incarnation has begun a promotion. With ASYNC_FLUSH, acknowledgements may
+	// rest on its page cache from then on.
+	wasMaster bool
+	// outrun is set while a slave rebuilds its store because retention has deleted the log that it needed next.
+	// followed is set once it has followed a master again.
+	outrun, followed bool
+	// diskSince is when the node got its present disk. It is 0 while the node has its first one.
+	diskSince int64
+
+	// interruptedIn lists the epochs with which the broker has started on an empty log. See CopyInterrupted.
+	interruptedIn []ha.MasterEpoch
 }
 
 func (t *Truth) accountOf(node string) *account {
@@ -62,10 +71,10 @@ func (t *Truth) countsCache(node string) bool {
 	if !t.setup.Lossy() || !setup.IsBroker(node) {
 		return false
 	}
-	return t.setup.Class == ha.ClassReceived || t.accountOf(node).led || t.Refresh(setup.GroupOf(node)).Master == t.ID(node)
+	return t.setup.Class == ha.ClassReceived || t.accountOf(node).wasMaster || t.Refresh(setup.GroupOf(node)).Master == t.ID(node)
 }
 
-// lose enters a loss.
+// lose adds a loss to a node's account, and takes back the steps of healing that the node must repeat.
 func (t *Truth) lose(node string, l Loss) {
 	if l == faultmodel.NoLoss {
 		return
@@ -78,8 +87,8 @@ func (t *Truth) lose(node string, l Loss) {
 		a.proposed, a.rejoined = false, false
 	}
 	a.loss = max(a.loss, l)
-	if t.NeedsWitnesses(node, l) && a.since == 0 {
-		a.since = t.now()
+	if t.NeedsWitnesses(node, l) && a.needsPeersSince == 0 {
+		a.needsPeersSince = t.now()
 	}
 }
 
@@ -88,9 +97,11 @@ func (t *Truth) NeedsWitnesses(node string, l Loss) bool {
 	return faultmodel.NeedsWitnesses(t.mode, setup.NodeNumber(node) == 1, l)
 }
 
-// noteLife enters an end that was no clean stop, such as a stop on a full disk.
-func (t *Truth) noteLife(l sim.LifeChange) {
-	switch a := t.accountOf(l.Node); l.Phase {
+// noteStartOrExit updates a node's account when its process starts or ends. A broker whose page cache counts
+// can no longer vouch for its store if it crashes, or stops on a full disk.
+func (t *Truth) noteStartOrExit(l sim.LifeChange) {
+	a := t.accountOf(l.Node)
+	switch l.Phase {
 	case sim.Up:
 		a.restarted = true
 	case sim.Down:
@@ -98,7 +109,7 @@ func (t *Truth) noteLife(l sim.LifeChange) {
 		if (l.Code != node.ExitClean || full) && t.countsCache(l.Node) {
 			t.lose(l.Node, faultmodel.ClaimLoss)
 		}
-		a.led = false
+		a.wasMaster = false
 		if _, doubts := t.disk(l.Node).DurableSize(storage.NameBrokenClaim); !doubts {
 			a.interruptedIn = nil // the reason lasts as long as the doubt that it has caused
 		}
@@ -106,16 +117,18 @@ func (t *Truth) noteLife(l sim.LifeChange) {
 	}
 }
 
-// noteRebuild enters a slave that empties its store, if retention can explain that. All that it held has expired, so it loses nothing.
+// noteRebuild marks a slave that empties its store as outrun, if retention can explain the rebuild.
+// All that it held has expired, so it loses nothing.
 func (t *Truth) noteRebuild(e event.Event) {
-	if a := t.accountOf(e.Node); t.setup.Reserved > 0 && t.Expired(e.Group) > 0 {
+	a := t.accountOf(e.Node)
+	if t.setup.Reserved > 0 && t.Expired(e.Group) > 0 {
 		a.outrun = true
 		a.followed, a.proposed, a.rejoined = false, false, false
 	}
 }
 
-// noteStart enters a broker that starts with an inherited epoch and no record. In DLedger mode the vote file
-// tells such a log from a lost one.
+// noteStart notes a broker that starts with an inherited epoch and no record. DLedger mode is left out,
+// because there the vote file tells an empty log from a lost one.
 func (t *Truth) noteStart(e event.Event) {
 	if !setup.IsBroker(e.Node) || t.mode == broker.ModeDLedger || e.Epoch == 0 || e.Off == 0 {
 		return
@@ -128,9 +141,9 @@ func (t *Truth) noteStart(e event.Event) {
 	}
 }
 
-// CopyInterrupted reports whether a broker's doubt has this cause: it has restarted after it moved its empty log to
-// where its source begins, and before it stored a record. Its files look as if it had lost its first records, so it
-// must doubt them. That explains no other doubt.
+// CopyInterrupted reports whether an interrupted copy explains why a broker doubts its store. A broker that
+// copies a log first moves its own empty log to where the source begins. If it restarts before it has stored a
+// record, its files look as if it had lost its first records. A doubt with any other reason is not explained.
 func CopyInterrupted(t *Truth, doubt event.Event) bool {
 	return slices.ContainsFunc(t.accountOf(doubt.Node).interruptedIn, func(inherited ha.MasterEpoch) bool {
 		return strings.HasPrefix(doubt.Text, fmt.Sprintf("the log is empty, and was not in epoch %d:", inherited))
@@ -140,7 +153,8 @@ func CopyInterrupted(t *Truth, doubt event.Event) bool {
 // Outrun reports whether retention has passed a slave, and it has not healed since.
 func (t *Truth) Outrun(node string) bool { return t.accountOf(node).outrun }
 
-// EndOutrun notes that such a slave is ready and has no doubt. It has healed if its group has taken it back.
+// EndOutrun is called when an outrun slave is ready and does not doubt its store. The slave stops being outrun
+// if its group has taken it back.
 func (t *Truth) EndOutrun(node string) {
 	a := t.accountOf(node)
 	switch t.mode {
@@ -153,13 +167,14 @@ func (t *Truth) EndOutrun(node string) {
 	}
 }
 
-// Counted is the loss of a node that has not been forgiven, and since when it has needed witnesses, or 0.
+// Counted returns the loss of a node that has not been forgiven. It also returns since when the node has needed
+// its peers to detect that loss, or 0.
 func (t *Truth) Counted(node string) (l Loss, since int64) {
 	a := t.accountOf(node)
 	if t.Lies(node) {
-		return faultmodel.Untraced, a.since
+		return faultmodel.Untraced, a.needsPeersSince
 	}
-	return a.loss, a.since
+	return a.loss, a.needsPeersSince
 }
 
 // Lies reports whether a broker's disk ignores syncs, or holds writes that it only claims to have synced.
@@ -167,21 +182,21 @@ func (t *Truth) Lies(node string) bool {
 	return t.faults.Suffers(node, faultmodel.IgnoresSyncs) || t.disk(node).Lied()
 }
 
-// Whole reports whether a node has started since its loss, and its disk has no scar and tells no lie.
+// Whole reports whether a node has started since its loss, its log has no damage, and its disk does not lie about syncs.
 func (t *Truth) Whole(node string) bool {
 	return t.accountOf(node).restarted && !t.Lies(node) && len(Written(t).Scars(node)) == 0
 }
 
-// Rejoined reports whether a set with a node has been committed since its last loss, or it has been elected in this life.
+// Rejoined reports whether a set with a node has been committed since its last loss, or this incarnation has been elected.
 func (t *Truth) Rejoined(node string) bool {
 	a := t.accountOf(node)
-	return a.rejoined || a.led
+	return a.rejoined || a.wasMaster
 }
 
 // Forgive ends a node's loss: its group has healed from it. A controller has a new store by then.
 func (t *Truth) Forgive(node string) {
 	a := t.accountOf(node)
-	a.loss, a.since, a.rejoined = faultmodel.NoLoss, 0, true
+	a.loss, a.needsPeersSince, a.rejoined = faultmodel.NoLoss, 0, true
 	if !setup.IsBroker(node) {
 		a.diskSince = t.now() + 1
 	}
@@ -190,7 +205,8 @@ func (t *Truth) Forgive(node string) {
 // Restored notes that a node's disk is now an older copy of itself.
 func (j *Judge) Restored(node string) { j.truth.lose(node, faultmodel.Untraced) }
 
-// Damaged reports whether a node's present disk has had a fault that the fault model was not asked about.
+// Damaged reports whether a world that is not strict has damaged a node's present disk, or made it unreliable.
+// Such a fault may lie outside the fault model.
 func (j *Judge) Damaged(node string) bool { return j.truth.damaged(node) }
 
 func (t *Truth) damaged(node string) bool { return !t.setup.Strict && Harmed(t, node) }

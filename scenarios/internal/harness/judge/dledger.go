@@ -35,8 +35,8 @@ func (j *Judge) cutsTornEntry(e event.Event) bool {
 	return e.Epoch == 0 && torn.end == e.Off2 && torn.start == e.Off
 }
 
-// discardsExpired reports whether a truncation empties the log of a DLedger member that has
-// announced its rebuild, and that a peer's retention has passed. It excuses no loss.
+// discardsExpired reports whether a truncation empties the log of a DLedger member that retention has left
+// behind: the member has announced its rebuild, and a peer's log begins later than its own. It excuses no loss.
 func (j *Judge) discardsExpired(e event.Event) bool {
 	if j.truth.mode != broker.ModeDLedger || e.Off != j.truth.MinOffset(e.Group, j.truth.ID(e.Node)) {
 		return false

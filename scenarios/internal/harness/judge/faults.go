@@ -27,14 +27,15 @@ func faultName(f *sim.Fault) string {
 	return f.Name() + " " + f.Target()
 }
 
-// OnFault is called before a fault begins or ends. It enters the fault, and starts the stop-watches.
+// OnFault is called before a fault begins or ends. It records the fault, and the first one starts the recovery clocks.
 func (j *Judge) OnFault(f *sim.Fault, ended bool) {
 	j.askDisks()
 	at, what := j.now(), faultName(f)
 	if ended {
 		what += " ends"
 	}
-	if !strings.HasPrefix(f.Text, script.ActPrefix) && !strings.HasPrefix(f.Text, script.ChainPrefix) { // the fault that it casts has its own entry
+	// A plan entry with one of these prefixes only injects another fault, which gets its own line in the timeline.
+	if !strings.HasPrefix(f.Text, script.ActPrefix) && !strings.HasPrefix(f.Text, script.ChainPrefix) {
 		j.Timeline = append(j.Timeline, report.TimelineEntry{At: report.Seconds(at), What: what})
 	}
 	j.LastHeal = max(j.LastHeal, at)
@@ -50,21 +51,21 @@ func (j *Judge) OnFault(f *sim.Fault, ended bool) {
 		j.MeasureFrom(at)
 	}
 	j.Struck = append(j.Struck, Struck{at, f})
-	if j.struck != nil {
-		j.struck(f)
+	if j.beforeFault != nil {
+		j.beforeFault(f)
 	}
 	j.truth.faults.Begin(f, at)
 	j.noteDroppedWrites(f.Nodes)
 	for _, node := range f.Nodes {
-		j.strikes(f, node)
+		j.noteFaultAt(f, node)
 	}
 }
 
-// strikes enters what a fault is about to take from a node.
-func (j *Judge) strikes(f *sim.Fault, node string) {
+// noteFaultAt tells the node's account and the ledger what a fault is about to take from the node.
+func (j *Judge) noteFaultAt(f *sim.Fault, node string) {
 	t, effect := j.truth, faultmodel.EffectOf(f)
 	if effect.Has(faultmodel.IgnoresSyncs) { // it takes nothing before the power fails
-		t.accountOf(node).since = cmp.Or(t.accountOf(node).since, j.now())
+		t.accountOf(node).needsPeersSince = cmp.Or(t.accountOf(node).needsPeersSince, j.now())
 		return
 	}
 	if effect.Has(faultmodel.ReplacesDisk) {
@@ -77,27 +78,28 @@ func (j *Judge) strikes(f *sim.Fault, node string) {
 		return
 	}
 	t.keep(node)
-	switch group, id := setup.GroupOf(node), t.ID(node); {
+	group, id := setup.GroupOf(node), t.ID(node)
+	switch {
 	case effect.Has(faultmodel.DropsCache):
 		j.Ledger.PowerLost(group, id)
 	case effect.Has(faultmodel.DamagesFiles):
 		j.Ledger.StoreDamaged(group, id, f.Name())
 	}
 	if effect.Has(damages) || t.Lies(node) {
-		j.harmed = append(j.harmed, node)
+		j.disksToRead = append(j.disksToRead, node)
 	}
 }
 
-// askDisks lets the ledger ask the disks what a fault has done: a fault is told before it happens, and
-// nothing else happens before the next thing that is told, except that its processes end.
+// askDisks lets the ledger read what the last faults have done to the disks. The judge hears of a fault before
+// it happens, so it reads the disks at its next call. Until then, nothing happens but the exit of the faulted processes.
 func (j *Judge) askDisks() {
-	for _, node := range j.harmed {
+	for _, node := range j.disksToRead {
 		j.Ledger.Harmed(setup.GroupOf(node), j.truth.ID(node))
 	}
-	j.harmed = j.harmed[:0]
+	j.disksToRead = j.disksToRead[:0]
 }
 
-// noteDroppedWrites ends the unsynced copies on those of some nodes whose disks drop writes.
+// noteDroppedWrites tells the ledger which of the nodes have a disk that drops writes. Their unsynced copies no longer count.
 func (j *Judge) noteDroppedWrites(nodes []string) {
 	for _, node := range nodes {
 		if setup.IsBroker(node) && j.truth.faults.Suffers(node, faultmodel.DropsWrites) {
@@ -141,9 +143,9 @@ func (j *Judge) OnDescheduled(node string, on bool) { j.descheduled[node] = on }
 // WatchSteps lets the judge ask whether a node is in the middle of a step.
 func WatchSteps(j *Judge, busy func(node string) bool) { j.busy = busy }
 
-// noteWhoRuns tells the invariants which brokers cannot report the end of their lease now. Their answers
-// are judged as they leave.
-func (j *Judge) noteWhoRuns(group string) {
+// noteStalledBrokers tells the invariants which brokers are paused or in the middle of a step. Such a broker
+// cannot report the end of its lease now. Its answers are still judged as they leave.
+func (j *Judge) noteStalledBrokers(group string) {
 	for i := range j.setup.Brokers() {
 		node := setup.BrokerNode(setup.GroupIndex(group), i)
 		inStep := j.descheduled[node] || (j.busy != nil && j.busy(node))

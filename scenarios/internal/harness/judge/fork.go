@@ -10,17 +10,20 @@ import (
 	"lockstep/storage"
 )
 
-// A rollback of a majority of the controllers is outside the fault model. Mostly a broker disproves their
-// record in time, and all judges stay in force. If they act on it first, the group's history forks. One
-// promise is left then: the product destroys no acknowledged message (R7).
+// A rollback of a majority of the controllers is outside the fault model. Usually a broker reports a newer
+// state in time, and all judges stay in force. If the controllers act on their outdated record first, the group's
+// history forks. Only one promise is left then: the product destroys no acknowledged message (R7).
 
 // ForkMark is the rare state of such a run.
 const ForkMark = "rolled-back controllers acted on their record"
 
 // fork follows the run after such a rollback.
 type fork struct {
-	at   int64           // when the controllers first acted on an outdated record, or 0
-	kept map[string]bool // keys of the messages on disks that an operator has replaced, and at last on all
+	// at is when the controllers first acted on an outdated record, or 0.
+	at int64
+	// kept holds the keys of the messages that the product has not destroyed. A disk is read into it just before
+	// it is replaced, and all disks are read at the end of the run.
+	kept map[string]bool
 }
 
 // MajorityRolledBack follows ControllersRolledBack if no controller has the lost entries any more.
@@ -59,7 +62,7 @@ func (j *Judge) committedBefore(e event.Event) bool {
 	})
 }
 
-// noteKept adds the messages that a broker has in its log or has kept aside.
+// noteKept adds the messages that a broker has in its log or among its salvaged files to fork.kept.
 func (j *Judge) noteKept(node string) {
 	if j.fork == nil {
 		return

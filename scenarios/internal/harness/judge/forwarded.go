@@ -15,14 +15,14 @@ type answerID struct {
 	pull *wire.PullResponse
 }
 
-// heard notes an answer that a broker got from another one.
+// heard notes a successful answer to a send or pull that a broker got from another broker.
 func (j *Judge) heard(to string, f *wire.Frame) {
 	if id := (answerID{f.SendOK, f.PullOK}); id != (answerID{}) && f.Head.Code == wire.CodeSuccess && j.brokers[to] != nil {
 		j.brokers[to].heard = append(j.brokers[to].heard, id)
 	}
 }
 
-// forwards reports whether f is such an answer. It was judged when it left the master.
+// forwards reports whether f is an answer that the broker only passes on. It was judged when it left the master.
 func (b *brokerSeen) forwards(f *wire.Frame) bool {
 	before := len(b.heard)
 	b.heard = slices.DeleteFunc(b.heard, func(id answerID) bool { return id == answerID{f.SendOK, f.PullOK} })
@@ -44,9 +44,10 @@ type relayedTry struct {
 	key     string
 }
 
-// relay notes a recall that a server passes on. An earlier try that is in doubt may have taken effect.
+// relay notes a recall that a server passes on. If an earlier try has no known outcome, this one counts as
+// resent, because the earlier one may have taken effect.
 func (j *Judge) relay(from string, s node.SessionID, f *wire.Frame) {
-	if f.Head.Code != wire.ReqRecallMessage || !setup.IsProxy(from) && !setup.IsBroker(from) {
+	if f.Head.Code != wire.ReqRecallMessage || (!setup.IsProxy(from) && !setup.IsBroker(from)) {
 		return
 	}
 	key, _ := f.Head.Ext.Get("recallHandle")
@@ -59,12 +60,14 @@ func (j *Judge) relay(from string, s node.SessionID, f *wire.Frame) {
 	j.relays[from] = append(tries, relayedTry{s, f.Head.Opaque, key})
 }
 
-// relayed ends the doubt about a try, unless the answer says that it may have taken effect.
+// relayed forgets a try once it has an answer, unless the answer leaves open whether it took effect.
 func (j *Judge) relayed(to string, s node.SessionID, f *wire.Frame) {
 	if !f.Head.Response() || len(j.relays[to]) == 0 {
 		return
 	}
-	if code := f.Head.Code; code != wire.CodeFlushDiskTimeout && code != wire.CodeFlushSlaveTimeout && code != wire.CodeSlaveNotAvailable {
+	code := f.Head.Code
+	outcomeUnknown := code == wire.CodeFlushDiskTimeout || code == wire.CodeFlushSlaveTimeout || code == wire.CodeSlaveNotAvailable
+	if !outcomeUnknown {
 		j.relays[to] = slices.DeleteFunc(j.relays[to], func(t relayedTry) bool { return t.session == s && t.opaque == f.Head.Opaque })
 	}
 }

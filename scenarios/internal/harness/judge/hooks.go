@@ -79,12 +79,11 @@ func (h *Hooks) OnProxiedSend(do func(proxy, key string)) {
 	h.proxied = []hook[sendSeen]{{match: func(s sendSeen) bool { return setup.IsProxy(s.node) }, do: func(s sendSeen) { do(s.node, s.key) }}}
 }
 
-// A broker answers a send within milliseconds and is sent some dozens a second: one
-// that dies at a drawn instant is seldom in the middle of any. What becomes of sends
-// in flight is seen where the fault waits for one.
-
-// InFlight does something while a send that reached the node has no answer: so long
-// after it came, or half as long for another one where the answer was sooner.
+// InFlight does something while a node holds a send that it has not answered. It waits for the next send, and
+// then for the given time. If the send has its answer by then, it tries another one with half the time.
+//
+// A broker answers within milliseconds and gets some dozens of sends a second, so a fault at a drawn instant
+// seldom meets one in flight.
 func (h *Hooks) InFlight(node string, wait time.Duration, do func(key string)) {
 	reaches := func(s sendSeen) bool { return s.node == node && s.key != "" }
 	h.sends = append(h.sends, hook[sendSeen]{match: reaches, do: func(s sendSeen) {

@@ -15,8 +15,8 @@ import (
 	"lockstep/sim/testbed/report"
 )
 
-// Judge wires the judges to a simulated world: it watches frames, events, faults
-// and lives, and keeps what reports and assertions need.
+// Judge wires the checkers to a world. It watches frames, events, faults and restarts, and keeps what
+// reports and assertions need.
 type Judge struct {
 	sim.Deaf
 	setup *setup.Setup
@@ -48,23 +48,25 @@ type Judge struct {
 	// epochStarts are the barriers of each group, in order of time.
 	epochStarts map[string][]ha.EpochStart
 	// electable is who could have been elected, at each election.
-	electable     map[electionID]ha.IDs
-	Led           map[string]ha.MasterEpoch // newest epoch of a group whose master took its role
-	harmed        []string                  // brokers whose disks a fault is striking
-	descheduled   map[string]bool
-	busy          func(node string) bool
-	lastTry       map[string]int64 // by key, when a broker last had a try of a send
-	holding       holding
-	relays        relays
-	switched      int64           // when an operator last asked for another master
-	predatesP21   map[string]bool // the group's last master began below feature.AckPolicy
-	forced        map[string]bool // by group: an operator has asked for an unclean election, and none has followed
-	allowsUnclean bool            // an operator has changed enableElectUncleanMaster
-	unclean       map[string]bool // by group, at its last election
-	fork          *fork           // nil unless a majority of the controllers was rolled back
-	rewrittenAt   int64           // when the filter began, or 0; see NoteRewrite
-	hooks         Hooks
-	struck        func(f *sim.Fault)
+	electable   map[electionID]ha.IDs
+	Led         map[string]ha.MasterEpoch // by group, the newest epoch whose master has begun to serve
+	disksToRead []string                  // brokers whose disks a fault is about to damage; see askDisks
+	descheduled map[string]bool           // by node; see OnDescheduled
+	busy        func(node string) bool    // see WatchSteps; may be nil
+	lastTry     map[string]int64          // by key, when a broker last received or answered a try of a send
+	holding     holding
+	relays      relays
+	switched    int64 // when an operator last asked for another master
+	// policyUnrecorded is set for a group whose last master began below feature.AckPolicy. The controllers then
+	// do not know how many copies that master waited for, so the next election cannot apply P21.
+	policyUnrecorded map[string]bool
+	forced           map[string]bool // by group: an operator has asked for an unclean election, and none has followed
+	allowsUnclean    bool            // an operator has changed enableElectUncleanMaster
+	unclean          map[string]bool // by group: its last election was unclean, and something explains that
+	fork             *fork           // nil unless a majority of the controllers was rolled back
+	rewrittenAt      int64           // when the filter began, or 0; see NoteRewrite
+	hooks            Hooks
+	beforeFault      func(f *sim.Fault)
 }
 
 // AckSeen is one SEND_OK at its emission.
@@ -99,9 +101,31 @@ const maxEventsKept = 200_000
 
 // NewJudge returns a Judge that has seen nothing yet.
 func NewJudge(s *setup.Setup, t *Truth, now func() int64) *Judge {
-	j := &Judge{setup: s, truth: t, now: now, AckLog: make([]AckSeen, 0, load.UsualOps/2), Ledger: checker.NewLedger(Written(t)), Invariants: checker.NewInvariants(s.Lease == 0 && !s.Wild),
-		Recoveries: map[string]*checker.Recovery{}, Records: newRecords(), Marks: map[string]int{},
-		Resent: map[string]int{}, brokers: map[string]*brokerSeen{}, epochStarts: map[string][]ha.EpochStart{}, electable: map[electionID]ha.IDs{}, forced: map[string]bool{}, Led: map[string]ha.MasterEpoch{}, holding: newHolding(), relays: relays{}, predatesP21: map[string]bool{}, unclean: map[string]bool{}, descheduled: map[string]bool{}, lastTry: map[string]int64{}}
+	j := &Judge{
+		setup: s,
+		truth: t,
+		now:   now,
+
+		AckLog:     make([]AckSeen, 0, load.UsualOps/2),
+		Ledger:     checker.NewLedger(Written(t)),
+		Invariants: checker.NewInvariants(s.Lease == 0 && !s.Wild),
+		Recoveries: map[string]*checker.Recovery{},
+		Records:    newRecords(),
+		Marks:      map[string]int{},
+		Resent:     map[string]int{},
+		Led:        map[string]ha.MasterEpoch{},
+
+		brokers:          map[string]*brokerSeen{},
+		epochStarts:      map[string][]ha.EpochStart{},
+		electable:        map[electionID]ha.IDs{},
+		descheduled:      map[string]bool{},
+		lastTry:          map[string]int64{},
+		holding:          newHolding(),
+		relays:           relays{},
+		policyUnrecorded: map[string]bool{},
+		forced:           map[string]bool{},
+		unclean:          map[string]bool{},
+	}
 	j.Invariants.AllInSync = s.AnyAwaitsAll()
 	j.Ledger.OnExcusedLoss = func() { NoteRewrite(j, ExcusedLoss) }
 	j.Records.exempt = func() { Exempt(j, StaleRecordRead) }
@@ -131,7 +155,7 @@ func (j *Judge) see(e event.Event) {
 		return
 	}
 	if e.Kind == event.Writable {
-		j.noteWhoRuns(e.Group)
+		j.noteStalledBrokers(e.Group)
 	}
 	if !j.awaitsLostPlace(e) {
 		j.Invariants.See(e)
@@ -156,7 +180,7 @@ func (j *Judge) see(e event.Event) {
 	case event.RebuildNeeded:
 		j.truth.noteRebuild(e)
 	case event.PromotionBegun:
-		j.truth.accountOf(e.Node).led = true
+		j.truth.accountOf(e.Node).wasMaster = true
 		g := j.truth.Group(e.Group)
 		g.begun = max(g.begun, e.Epoch)
 	case event.RoleApplied:
@@ -215,11 +239,22 @@ func rareState(e *event.Event) string {
 }
 
 var (
-	rareKinds = map[event.Kind]string{event.ElectedEarly: "elected early", event.AlterRefused: "set change refused", event.RebuildNeeded: "rebuild needed",
-		event.ConfirmFrozen: "confirm frozen", event.LeaseExpired: "lease expired", event.ElectionFailed: "nobody electable"}
-	rareElected = map[string]string{"retained": "elected from the retained", "all-back": "elected when all were back", "unclean": "elected uncleanly"}
+	rareKinds = map[event.Kind]string{
+		event.ElectedEarly:   "elected early",
+		event.AlterRefused:   "set change refused",
+		event.RebuildNeeded:  "rebuild needed",
+		event.ConfirmFrozen:  "confirm frozen",
+		event.LeaseExpired:   "lease expired",
+		event.ElectionFailed: "nobody electable",
+	}
+	rareElected = map[string]string{
+		"retained": "elected from the retained",
+		"all-back": "elected when all were back",
+		"unclean":  "elected uncleanly",
+	}
 )
 
+// committed takes an election or a change of the SyncStateSet that the controllers have applied.
 func (j *Judge) committed(e event.Event) {
 	why := "set changed"
 	if e.Kind == event.Elected {
@@ -236,8 +271,10 @@ func (j *Judge) committed(e event.Event) {
 		j.noteElection(e)
 	}
 	j.entered(e)
-	j.Roles = append(j.Roles, report.RoleChange{At: report.Seconds(e.At), Group: e.Group, Master: int64(rec.Master), Epoch: int32(e.Epoch), SetEpoch: int32(e.SetEpoch),
-		Set: e.Set.String(), Why: why})
+	j.Roles = append(j.Roles, report.RoleChange{
+		At: report.Seconds(e.At), Group: e.Group, Master: int64(rec.Master),
+		Epoch: int32(e.Epoch), SetEpoch: int32(e.SetEpoch), Set: e.Set.String(), Why: why,
+	})
 }
 
 // promoted checks the ledger against the log of a master that begins to serve.
@@ -249,10 +286,14 @@ func (j *Judge) promoted(e event.Event) {
 	id := j.truth.ID(e.Node)
 	start := j.BeginOf(e.Group, e.Epoch)
 	epochs := append(j.truth.Past(e.Group, id, start), ha.EpochStart{Epoch: e.Epoch, Start: start})
-	j.Ledger.Promoted(checker.Promotion{Group: e.Group, Master: id, Epoch: e.Epoch, Unclean: j.Unclean(e.Group) || j.predatesP21[e.Group],
-		Electable: j.couldLead(e).With(id), At: e.At, Epochs: epochs})
-	j.predatesP21[e.Group] = !j.setup.All && j.setup.ControllerOptions(0).HoldFeatureLevel && j.truth.Refresh(e.Group).Level < feature.AckPolicy
-	j.Led[e.Group] = max(j.Led[e.Group], e.Epoch) // one that was held up takes up its epoch late
+	j.Ledger.Promoted(checker.Promotion{
+		Group: e.Group, Master: id, Epoch: e.Epoch, At: e.At, Epochs: epochs,
+		Unclean:   j.Unclean(e.Group) || j.policyUnrecorded[e.Group],
+		Electable: j.couldLead(e).With(id),
+	})
+	mayLackPolicy := !j.setup.All && j.setup.ControllerOptions(0).HoldFeatureLevel
+	j.policyUnrecorded[e.Group] = mayLackPolicy && j.truth.Refresh(e.Group).Level < feature.AckPolicy
+	j.Led[e.Group] = max(j.Led[e.Group], e.Epoch) // a delayed master may begin to serve after its successor
 }
 
 // couldLead lists who could have won every election since the last master served.
@@ -274,15 +315,16 @@ func (j *Judge) BeginOf(group string, epoch ha.MasterEpoch) ha.LogOffset {
 	return 0
 }
 
-// deposed tells the ledger of a master that runs on while another is elected, which only a lease
-// prevents. Faults at the controllers can delay the commit of an election that its silence has begun.
+// deposed tells the ledger of a master that keeps running while another is elected. It does so only with
+// writeLease=off. The master counts as deposed from the election on. If faults at the controllers may have
+// delayed the election's commit, it counts as deposed from when they found it silent.
 func (j *Judge) deposed(e event.Event) {
 	old, chosen := j.truth.Group(e.Group).last, j.now()
 	if j.setup.Lease != broker.LeaseOff || !old.Elected() {
 		return
 	}
 	for _, x := range slices.Backward(j.Events) {
-		if x.Group != e.Group || x.Kind != event.BrokerSilent && x.Kind != event.Elected {
+		if x.Group != e.Group || (x.Kind != event.BrokerSilent && x.Kind != event.Elected) {
 			continue
 		}
 		delayed := slices.ContainsFunc(setup.Names(j.setup.Controllers, setup.ControllerNode), func(c string) bool { return j.truth.Troubled(c, x.At) })
@@ -313,7 +355,7 @@ func (j *Judge) OnLife(l sim.LifeChange) {
 	}
 	j.Lives, j.LivesAt = append(j.Lives, l), append(j.LivesAt, j.now())
 	j.truth.pastLife(l, j.now())
-	j.truth.noteLife(l)
+	j.truth.noteStartOrExit(l)
 	b := j.brokers[l.Node]
 	if b != nil && l.Phase == sim.Booting {
 		clear(b.asked) // numbers of sessions begin anew
@@ -332,7 +374,7 @@ func (j *Judge) OnLife(l sim.LifeChange) {
 	fire(&j.hooks, &j.hooks.lives, l)
 }
 
-// Count is how many kept events match; zero fields match anything.
+// Count is how many kept events of the kind match. A nil match takes all of them.
 func (j *Judge) Count(kind event.Kind, match func(e event.Event) bool) int {
 	n := 0
 	for i := range j.Events {
@@ -353,9 +395,9 @@ func (j *Judge) First(kind event.Kind, match func(e event.Event) bool) (event.Ev
 	return event.Event{}, false
 }
 
-// Attach gives the judge a scheduler, and returns its hooks. struck sees each fault before it strikes.
-func (j *Judge) Attach(after func(d time.Duration, do func()), struck func(f *sim.Fault)) *Hooks {
-	j.hooks.after, j.hooks.underWay, j.struck = after, j.sendUnderWay, struck
+// Attach gives the judge a scheduler, and returns its hooks. beforeFault is called just before each fault takes effect.
+func (j *Judge) Attach(after func(d time.Duration, do func()), beforeFault func(f *sim.Fault)) *Hooks {
+	j.hooks.after, j.hooks.underWay, j.beforeFault = after, j.sendUnderWay, beforeFault
 	return &j.hooks
 }
 

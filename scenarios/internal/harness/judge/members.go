@@ -13,12 +13,13 @@ import (
 	"lockstep/sim/testbed/script"
 )
 
+// memberJudge checks the controllers' decisions as they are committed.
 type memberJudge struct {
 	*Judge
 	brokerAt  func(node string) *broker.Broker
 	fail      func(judge, name, format string, args ...any)
 	complains func(node string) bool
-	impaired  map[electionID]bool // the winner had not got over a fault of its disk
+	impaired  map[electionID]bool // the election's winner had not got over a fault of its disk
 }
 
 // JudgeMembers checks whom the committed record trusts. It reports a wrong record at once,
@@ -30,14 +31,14 @@ func (j *Judge) JudgeMembers(brokerAt func(node string) *broker.Broker, fail fun
 		return
 	}
 	m.hooks.EachCommit(event.Elected, m.checkCause)
-	if m.setup.Strict || m.setup.All && !m.setup.Unclean {
+	if m.setup.Strict || (m.setup.All && !m.setup.Unclean) {
 		m.hooks.EachCommit(event.BrokerRegistered, m.checkHolders)
 		m.hooks.EachCommit(event.SetAltered, m.checkHolders)
 	}
 }
 
 // checkHolders demands that a broker which the election rule would let win alone holds every acknowledged
-// message (P1, P2). A disk that has lost them without a trace is the business of P25.
+// message (P1, P2). A disk that has lost them without a trace is left out, because P25 deals with it.
 func (m *memberJudge) checkHolders(e event.Event) {
 	rec := m.truth.Refresh(e.Group)
 	if m.Unclean(e.Group) {
@@ -45,11 +46,13 @@ func (m *memberJudge) checkHolders(e event.Event) {
 	}
 	for _, id := range rec.History() {
 		node := m.truth.Node(e.Group, id)
-		b, h := m.brokerAt(node), m.truth.accountOf(node)
+		b, acct := m.brokerAt(node), m.truth.accountOf(node)
 		registered := b != nil && b.Status().Self == rec.Member(id).Incarnation()
-		allBack := !m.setup.Strict && h.rejoining() && len(rec.History()) == 1 // no clean election, which the ledger judges
-		untraced := h.loss == faultmodel.Untraced && h.rejoining()
-		if registered && !untraced && !m.Damaged(node) && !allBack && controller.Successors(rec, ha.NewIDs(id)).Has(id) {
+		// A group's only member has lost data, so there is no clean election. The ledger judges the one that follows.
+		allBack := !m.setup.Strict && acct.rejoining() && len(rec.History()) == 1
+		untraced := acct.loss == faultmodel.Untraced && acct.rejoining()
+		mustHoldAll := registered && !untraced && !m.Damaged(node) && !allBack
+		if mustHoldAll && controller.Successors(rec, ha.NewIDs(id)).Has(id) {
 			m.Ledger.StaysElectable(e.Group, id, e.At)
 		}
 	}
@@ -66,18 +69,19 @@ func (m *memberJudge) checkCause(e event.Event) {
 	suspects := append(setup.Names(m.setup.Controllers+m.setup.Spares(), setup.ControllerNode), name)
 	troubled := slices.ContainsFunc(suspects, func(n string) bool { return m.truth.Troubled(n, since) })
 	if !troubled && !m.truth.AtRisk(name) && m.switched <= max(since, 0) {
-		m.fail("members", "needless-election", "epoch %d replaces %s, and no fault has touched it or a controller since its election at %s", e.Epoch, name, script.Instant(old.At))
+		m.fail("members", "needless-election", "epoch %d replaces %s, and no fault has touched it or a controller since its election at %s",
+			e.Epoch, name, script.Instant(old.At))
 	}
 }
 
-// isImpaired reports a broker that may have to hand over for an earlier fault: its disk has a scar, or a
-// fault has filled or harmed it and the broker has not seen it work since.
+// isImpaired reports whether a broker may have to hand over because of an earlier fault. Either its disk is still
+// damaged, or a fault has filled or harmed the disk and the broker has not seen it work since.
 func (m *memberJudge) isImpaired(node string) bool {
 	if !m.truth.disk(node).Sound() {
 		return true
 	}
-	struck := Harmed(m.truth, node) || m.truth.faults.Suffered(node, faultmodel.FillsDisk, 0)
-	return struck && m.complains(node)
+	hadFault := Harmed(m.truth, node) || m.truth.faults.Suffered(node, faultmodel.FillsDisk, 0)
+	return hadFault && m.complains(node)
 }
 
 // complainsOfDisk reports whether a broker runs, and takes its disk for full or its store for damaged.

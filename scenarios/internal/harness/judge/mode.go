@@ -25,7 +25,9 @@ func (j *Judge) servesUnelected(e event.Event) checker.Promotion {
 	if e.Epoch >= g.last.Epoch {
 		g.last = &controller.Record{Master: id, Epoch: e.Epoch, Set: all}
 	}
-	j.Roles = append(j.Roles, report.RoleChange{At: report.Seconds(e.At), Group: e.Group, Master: int64(id), Epoch: int32(e.Epoch), Set: all.String(), Why: "serves"})
+	j.Roles = append(j.Roles, report.RoleChange{
+		At: report.Seconds(e.At), Group: e.Group, Master: int64(id), Epoch: int32(e.Epoch), Set: all.String(), Why: "serves",
+	})
 	j.Led[e.Group] = max(j.Led[e.Group], e.Epoch)
 	return p
 }

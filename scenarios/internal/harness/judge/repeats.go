@@ -16,7 +16,7 @@ func (j *Judge) HasWindow() bool { return j.setup.HasWindow() }
 // deduplicates reports whether brokers recognise any repeat of a send.
 func (j *Judge) deduplicates() bool { return j.setup.Proxies > 0 || j.HasWindow() }
 
-// noteTry notes that a broker has a try of a send in hand.
+// noteTry notes that a broker receives or answers a try of a send.
 func (j *Judge) noteTry(key string) {
 	if key != "" && j.deduplicates() {
 		j.lastTry[key] = j.now()
@@ -30,7 +30,8 @@ func (j *Judge) AllowOneCopy(ops []checker.Op) {
 	}
 	windowed := j.HasWindow() && j.setup.Groups == 1 // a retry may go to another group
 	for i := range ops {
-		switch op := &ops[i]; {
+		op := &ops[i]
+		switch {
 		case op.Kind != checker.Send:
 		case j.mayBeStoredAgain(op):
 			op.UnknownTries += j.setup.Proxies
@@ -46,15 +47,19 @@ func (j *Judge) AllowOneCopy(ops []checker.Op) {
 // proxyMemory is how far back a restarted broker without a window reads its log for a proxy's resends.
 const proxyMemory = 75 * time.Second
 
-// mayBeStoredAgain is the manual's list of what is still stored twice. Between two tries, retention has
-// deleted the original, or a broker has restarted that cannot read it or takes it for too old.
+// mayBeStoredAgain reports whether deduplication may miss a retry of a send. These are the cases that the manual
+// lists. Between two tries, retention has deleted the original. Or a broker has restarted that cannot read the
+// original, or takes it for too old.
 func (j *Judge) mayBeStoredAgain(op *checker.Op) bool {
 	last := j.lastTry[op.Key]
-	if kept := j.setup.Policy().Reserved; kept > 0 && last-op.Invoke >= kept && j.expiredBetween(op.Invoke, last) {
+	kept := j.setup.Policy().Reserved
+	if kept > 0 && last-op.Invoke >= kept && j.expiredBetween(op.Invoke, last) {
 		return true
 	}
 	for i, l := range j.Lives {
-		if at := j.LivesAt[i]; l.Phase != sim.Up || l.Ordinal == 1 || !setup.IsBroker(l.Node) || at <= op.Invoke || at > last {
+		brokerRestarts := l.Phase == sim.Up && l.Ordinal != 1 && setup.IsBroker(l.Node)
+		betweenTries := op.Invoke < j.LivesAt[i] && j.LivesAt[i] <= last
+		if !brokerRestarts || !betweenTries {
 			continue
 		}
 		wallError := j.truth.faults.Clocks(j.now(), setup.IsBroker).Wall + 2*j.setup.WallOffset()

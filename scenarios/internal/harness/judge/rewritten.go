@@ -12,7 +12,7 @@ import (
 // RewriteCause names a way in which a world rewrites history. It is also the mark of such a run.
 type RewriteCause string
 
-// The causes. Ordinary cuts, rot and expiry are none.
+// The causes. Ordinary truncations, bit rot and expiry rewrite nothing.
 const (
 	UncleanElection RewriteCause = "rewritten by an unclean election"
 	ExcusedLoss     RewriteCause = "rewritten by an excused loss"
@@ -81,7 +81,7 @@ var findingRules = map[string]findingRule{
 	"pending/uncommitted": {scope: untilRewrite},
 }
 
-// ExcuseFor returns the excuse under which the filter counts a finding, or "" if the finding stands.
+// ExcuseFor returns the excuse under which the filter counts a finding, or "" if the finding fails the run.
 func ExcuseFor(j *Judge, f checker.Finding) checker.Excuse {
 	rule, named := findingRules[f.Judge+"/"+f.Name]
 	if !named {

@@ -24,18 +24,26 @@ func RolledBackTo(j *Judge, imageTaken int64) {
 	j.Records.rolledBack(imageTaken)
 }
 
-// takesLostPlace reports whether controllers that were rolled back commit a state whose epochs were in use already.
-// Such a state never comes into force, so a broker that acts on it is judged as one without authority.
+// takesLostPlace reports whether rolled-back controllers commit a state with epochs that the lost entries had used.
+// The state then takes the place of a lost one. It never comes into force, so a broker that acts on it is judged as
+// one without authority.
 func (j *Judge) takesLostPlace(e event.Event) bool {
-	if j.Rollbacks == 0 || e.Kind != event.Elected && e.Kind != event.SetAltered || !setup.IsController(e.Node) {
+	commits := e.Kind == event.Elected || e.Kind == event.SetAltered
+	if j.Rollbacks == 0 || !commits || !setup.IsController(e.Node) {
 		return false
 	}
 	lost := j.truth.Group(e.Group).lost
-	return lost != nil && (e.Epoch < lost.Epoch || e.Epoch == lost.Epoch && (e.Kind == event.Elected || e.SetEpoch <= lost.SetEpoch))
+	switch {
+	case lost == nil:
+		return false
+	case e.Epoch != lost.Epoch:
+		return e.Epoch < lost.Epoch
+	}
+	return e.Kind == event.Elected || e.SetEpoch <= lost.SetEpoch
 }
 
-// outranks reports whether the known record stays in force beside one that a controller shows. That one is
-// older, or has another set in the place of a lost one.
+// outranks reports whether the known record stays in force although a controller shows rec. It does if rec is
+// older, or if rec reuses the epochs of a lost record for another set.
 func (g *groupTruth) outranks(rec *controller.Record) bool {
 	if g.forked && rec.Elected() {
 		return false
@@ -44,12 +52,12 @@ func (g *groupTruth) outranks(rec *controller.Record) bool {
 		return rec.Epoch < g.last.Epoch
 	}
 	inLostPlace := g.lost != nil && rec.Epoch == g.lost.Epoch && rec.SetEpoch == g.lost.SetEpoch
-	return rec.SetEpoch < g.last.SetEpoch || inLostPlace && !rec.Set.Equal(g.lost.Set)
+	return rec.SetEpoch < g.last.SetEpoch || (inLostPlace && !rec.Set.Equal(g.lost.Set))
 }
 
 // electedBehindLostSet reports whether the known record holds an election that overlooks a lost change of
-// the set, and that no broker has acted on. It deposes nobody until one does: the controllers withhold it,
-// and discard it if the former master knows of that change.
+// the set, and that no broker has acted on. Until a broker does, the election deposes nobody: the controllers
+// withhold it, and discard it if the former master reports the lost change.
 func (g *groupTruth) electedBehindLostSet() bool {
 	if g.lost == nil || g.begun > g.lost.Epoch {
 		return false
@@ -57,19 +65,20 @@ func (g *groupTruth) electedBehindLostSet() bool {
 	return g.last.Epoch > g.lost.Epoch && g.last.SetEpoch <= g.lost.SetEpoch
 }
 
-// voidElection is an election that took a lost place.
+// voidElection is an election that reuses a lost epoch, and so never comes into force.
 type voidElection struct {
 	epoch  ha.MasterEpoch
 	winner ha.BrokerID
 }
 
 func (j *Judge) noteLostPlace(e event.Event) {
-	if g := j.truth.Group(e.Group); e.Kind == event.Elected {
+	g := j.truth.Group(e.Group)
+	if e.Kind == event.Elected {
 		g.void = append(g.void, voidElection{e.Epoch, e.Broker})
 	}
 }
 
-// awaitsLostPlace reports whether a slave turns to the winner of such an election. That changes
+// awaitsLostPlace reports whether a slave turns to the winner of a void election. That changes
 // no log, because the winner refuses the handshake until it leads.
 func (j *Judge) awaitsLostPlace(e event.Event) bool {
 	if j.Rollbacks == 0 || e.Kind != event.RoleApplied || e.Text != "slave" {

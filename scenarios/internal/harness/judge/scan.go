@@ -6,7 +6,8 @@ import (
 	"lockstep/storage/vfs"
 )
 
-// Scan decodes the commit log by the judge's own decoder.
+// Scan decodes a broker's commit log from an offset on, with the judge's own decoder. It returns the offset at
+// which it found no further record.
 func (t *Truth) Scan(group string, b ha.BrokerID, off ha.LogOffset, see func(rec *checker.Record)) ha.LogOffset {
 	return t.scan(group, b, off, (*vfs.Mem).CachedAt, see)
 }
@@ -32,7 +33,8 @@ func (t *Truth) scan(group string, b ha.BrokerID, off ha.LogOffset, read reader,
 		if rec == nil {
 			rec = new(checker.Record)
 		}
-		if *rec, err = checker.ParseRecord(win.At(off, int(size))); err != nil || rec.Log != off {
+		*rec, err = checker.ParseRecord(win.At(off, int(size)))
+		if err != nil || rec.Log != off {
 			return off
 		}
 		see(rec)
@@ -40,8 +42,7 @@ func (t *Truth) scan(group string, b ha.BrokerID, off ha.LogOffset, read reader,
 	}
 }
 
-// Window reads a log page by page: of one page a simulated disk shows its own bytes,
-// without a copy.
+// Window reads a log page by page, because a simulated disk returns the bytes of one page without copying them.
 type Window struct {
 	Read    func(off ha.LogOffset, n int) []byte
 	Segment ha.LogOffset
@@ -52,7 +53,8 @@ type Window struct {
 // At returns n bytes at off, nil when they are not all there. They are valid until
 // the next call.
 func (w *Window) At(off ha.LogOffset, n int) []byte {
-	if i := int(off - w.off); off >= w.off && n >= 0 && n <= len(w.bytes)-i {
+	i := int(off - w.off)
+	if off >= w.off && n >= 0 && n <= len(w.bytes)-i {
 		return w.bytes[i : i+n]
 	}
 	ahead := min(vfs.PageSize-int(off%w.Segment)%vfs.PageSize, int((off/w.Segment+1)*w.Segment-off))

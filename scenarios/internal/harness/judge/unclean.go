@@ -10,15 +10,15 @@ import (
 	"lockstep/storage"
 )
 
-// noteElection remembers an unclean election that settings, an operator or faults explain. In a strict
-// world nothing does: its judges check on, whatever the controllers call the election.
+// noteElection records whether an election is unclean for a reason that the judges accept: a setting, an operator's
+// request or a fault. A strict world accepts no reason, so its judges check on, whatever the controllers call the election.
 func (j *Judge) noteElection(e event.Event) {
 	rec := j.truth.Refresh(e.Group)
 	atRisk := slices.ContainsFunc(j.truth.Brokers(e.Group), func(id ha.BrokerID) bool { return j.truth.AtRisk(j.truth.Node(e.Group, id)) })
 	explained := j.setup.Unclean || j.allowsUnclean || j.forced[e.Group] || j.Invariants.Forgotten || atRisk
-	// The losses of an epoch that nobody took up fall to the next.
+	// If the winner of an unclean election never served, the next epoch bears its losses.
 	inherited := j.unclean[e.Group] && j.Led[e.Group] < e.Epoch-1
-	j.unclean[e.Group] = !j.setup.Strict && (rec.Unclean && explained || inherited)
+	j.unclean[e.Group] = !j.setup.Strict && ((rec.Unclean && explained) || inherited)
 	if j.unclean[e.Group] {
 		delete(j.forced, e.Group)
 		NoteRewrite(j, UncleanElection)
@@ -26,13 +26,15 @@ func (j *Judge) noteElection(e event.Event) {
 	}
 }
 
-// Unclean reports whether a group's epoch follows such an election.
+// Unclean reports whether a group's epoch follows an unclean election that the judges accept.
 func (j *Judge) Unclean(group string) bool { return j.unclean[group] }
 
-// noteReadable tells the ledger where a fault has made a starting broker's log unreadable, if it could win uncleanly
-// or may hold the only copy.
+// noteReadable tells the ledger how far a starting broker can read its log after a fault. That matters only if
+// the broker could win an unclean election, or may hold the only copy of a message.
 func (j *Judge) noteReadable(node string) {
-	if onlyCopy := !j.setup.All && j.setup.Count == 1; !j.setup.Unclean && !onlyCopy || !j.truth.AtRisk(node) {
+	onlyCopy := !j.setup.All && j.setup.Count == 1
+	matters := j.setup.Unclean || onlyCopy
+	if !matters || !j.truth.AtRisk(node) {
 		return
 	}
 	group, id, bad := setup.GroupOf(node), j.truth.ID(node), ha.MaxLogOffset

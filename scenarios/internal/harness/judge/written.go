@@ -26,7 +26,7 @@ func (l Logs) Cached(group string, b ha.BrokerID, off ha.LogOffset, n int) []byt
 	return l.log(group, b, off, n, (*vfs.Mem).WrittenAt)
 }
 
-// Durable is what it may take for synced.
+// Durable is what the broker has written and may take for synced.
 func (l Logs) Durable(group string, b ha.BrokerID, off ha.LogOffset, n int) []byte {
 	return l.log(group, b, off, n, (*vfs.Mem).SyncedAt)
 }
@@ -90,8 +90,8 @@ func OffsetOf(s vfs.Scar) ha.LogOffset {
 	return ha.LogOffset(start + s.Off)
 }
 
-// endLog takes a broker's word that its log ends at an offset. It gains nothing by that: what a fault has
-// taken behind it now counts as never written.
+// endLog believes a broker that its log ends at an offset, and forgets the damage behind it. A broker gains
+// nothing by a wrong claim: what a fault has taken there now counts as never written.
 func (t *Truth) endLog(node string, end ha.LogOffset) {
 	disk := t.disk(node)
 	for _, s := range disk.Scars(logDir) {

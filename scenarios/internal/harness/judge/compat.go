@@ -8,13 +8,14 @@ import (
 	"lockstep/scenarios/internal/harness/setup"
 )
 
-// Released API that no judge uses.
+// No judge uses what is in this file. It stays because earlier releases have exported it.
 
 // Skips reports whether the log of an epoch's master lacks an earlier epoch.
 func (j *Judge) Skips(node string, own, earlier ha.MasterEpoch) bool {
 	group := setup.GroupOf(node)
 	past := j.truth.Past(group, j.truth.ID(node), j.BeginOf(group, own))
-	return len(past) > 0 && past[0].Epoch < earlier && earlier < own && !slices.ContainsFunc(past, func(e ha.EpochStart) bool { return e.Epoch == earlier })
+	isEarlier := func(e ha.EpochStart) bool { return e.Epoch == earlier }
+	return len(past) > 0 && past[0].Epoch < earlier && earlier < own && !slices.ContainsFunc(past, isEarlier)
 }
 
 // Present are the members and retained members that run.
