@@ -15,7 +15,8 @@ var _ = declare(
 	Promise{"topic update", []int32{wire.ReqCreateTopic}, withHeader(func(h *wire.CreateTopicRequest) *Claim {
 		return setsRow(topicRow(h.Topic), func(value string) bool {
 			c := fromJSON[wire.TopicConfig](value)
-			return value != "" && c.ReadQueueNums == h.ReadQueueNums && c.WriteQueueNums == h.WriteQueueNums && c.Perm == h.Perm && c.Order == h.Order
+			sameQueues := c.ReadQueueNums == h.ReadQueueNums && c.WriteQueueNums == h.WriteQueueNums
+			return value != "" && sameQueues && c.Perm == h.Perm && c.Order == h.Order
 		})
 	})},
 	Promise{"topic deletion", []int32{wire.ReqDeleteTopicInBroker}, withHeader(func(h *wire.TopicRequest) *Claim {
@@ -24,7 +25,7 @@ var _ = declare(
 		// It may have become a slave in the step that brought the request.
 		claim.Unlogged = func(w *Watch, made Made) bool {
 			serving, _ := w.judge.Serving(made.Node)
-			return made.Epoch == 0 || serving == 0 && made.Arrival.At == w.world.Now()
+			return made.Epoch == 0 || (serving == 0 && made.Arrival.At == w.world.Now())
 		}
 		return claim
 	})},
@@ -32,7 +33,9 @@ var _ = declare(
 	Promise{"group deletion", []int32{wire.ReqDeleteGroup}, withHeader(func(h *wire.DeleteGroupRequest) *Claim {
 		return setsRow(groupRow(h.GroupName), is(""))
 	})},
-	Promise{"user change", []int32{wire.ReqCreateUser, wire.ReqUpdateUser, wire.ReqDeleteUser, wire.ReqCreateACL, wire.ReqUpdateACL, wire.ReqDeleteACL}, readUserChange},
+	Promise{"user change", []int32{
+		wire.ReqCreateUser, wire.ReqUpdateUser, wire.ReqDeleteUser, wire.ReqCreateACL, wire.ReqUpdateACL, wire.ReqDeleteACL,
+	}, readUserChange},
 	Promise{"settings change", []int32{wire.ReqUpdateBrokerConfig}, readSettings},
 )
 
@@ -95,7 +98,9 @@ func readUserChange(f *wire.Frame) *Claim {
 	asked := fromJSON[wire.UserInfo](string(f.Body))
 	return setsRow(row, func(value string) bool {
 		u := storedUser(value)
-		return value != "" && (asked.Password == "" || string(u.Secret) == asked.Password) && (asked.UserStatus == "" || u.Info().UserStatus == asked.UserStatus)
+		return value != "" &&
+			(asked.Password == "" || string(u.Secret) == asked.Password) &&
+			(asked.UserStatus == "" || u.Info().UserStatus == asked.UserStatus)
 	})
 }
 

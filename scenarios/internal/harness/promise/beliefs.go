@@ -17,9 +17,9 @@ const markProperty = "__SEND"
 // CheckBeliefs compares what a broker remembers of its log, and of its leader's, with the disks.
 func (w *Watch) CheckBeliefs(name string) {
 	if b, _ := w.world.Machine(name).(*broker.Broker); b != nil {
-		x, status := b.Beliefs(), b.Status()
-		w.checkMarks(name, x.Marked, status)
-		w.checkMatched(name, x.Term, min(x.Matched, status.Written))
+		beliefs, status := b.Beliefs(), b.Status()
+		w.checkMarks(name, beliefs.Marked, status)
+		w.checkMatched(name, beliefs.Term, min(beliefs.Matched, status.Written))
 		w.checkRole(name, b)
 	}
 }
@@ -30,25 +30,31 @@ func (w *Watch) checkRole(name string, b *broker.Broker) {
 	group, own := setup.GroupOf(name), b.Status()
 	rec := w.truth.Refresh(group)
 	master, _ := w.world.Machine(cmp.Or(w.truth.Node(group, rec.Master), name)).(*broker.Broker)
-	if w.truth.Mode() != broker.ModeController || master == nil || !master.Status().Serving || master.Status().Epoch != rec.Epoch || own.Epoch != rec.Epoch {
+	if w.truth.Mode() != broker.ModeController || master == nil {
 		return
 	}
-	if i := slices.IndexFunc(rec.Set, func(id ha.BrokerID) bool { return !master.Awaits(id) }); b == master && i >= 0 {
+	if !master.Status().Serving || master.Status().Epoch != rec.Epoch || own.Epoch != rec.Epoch {
+		return
+	}
+	i := slices.IndexFunc(rec.Set, func(id ha.BrokerID) bool { return !master.Awaits(id) })
+	if b == master && i >= 0 {
 		w.fail("member-forgotten", "%s does not count on broker %d, which is in its committed set %v", name, rec.Set[i], rec.Set)
 	}
-	if limit := max(master.Status().Confirm, w.judge.BeginOf(group, rec.Epoch)); own.Confirm > limit && !w.judge.Unclean(group) {
+	limit := max(master.Status().Confirm, w.judge.BeginOf(group, rec.Epoch))
+	if own.Confirm > limit && !w.judge.Unclean(group) {
 		w.fail("confirmed-alone", "%s has confirmed its log up to %d, and its master up to %d", name, own.Confirm, limit)
 	}
 }
 
-// checkMarks demands that the remembered records are the marked ones, from the first of them on.
+// checkMarks compares the sends that a broker remembers for deduplication with its log. From the first of them
+// on, they must be exactly the records that carry markProperty.
 func (w *Watch) checkMarks(name string, marked []ha.LogOffset, status broker.Status) {
 	group, id := setup.GroupOf(name), w.truth.ID(name)
 	if n := len(marked); n > 0 && marked[n-1] >= status.End {
 		w.fail("marks-differ", "%s remembers a send at %d, and its log ends at %d", name, marked[n-1], status.End)
 	}
 	if w.Log(name).end < status.Written {
-		return // the disk has been cut, and the broker has yet to hear of it
+		return // the log has been truncated on the disk, and the broker has yet to hear of it
 	}
 	first := w.truth.MinOffset(group, id)
 	marked = slices.DeleteFunc(marked, func(at ha.LogOffset) bool { return at < first || at >= status.Written })
@@ -67,7 +73,7 @@ func (w *Watch) checkMarks(name string, marked []ha.LogOffset, status broker.Sta
 	}
 }
 
-// checkMatched demands that a DLedger follower's log equals its leader's where it takes it to.
+// checkMatched checks a DLedger follower that believes its log to equal its leader's up to end. It compares the last bytes.
 func (w *Watch) checkMatched(name string, term ha.MasterEpoch, end ha.LogOffset) {
 	group := setup.GroupOf(name)
 	from := max(end-headBytes, w.truth.Expired(group))
@@ -77,8 +83,10 @@ func (w *Watch) checkMatched(name string, term ha.MasterEpoch, end ha.LogOffset)
 		if from >= end || b == nil || b.Status().Role != "master" || b.Status().Epoch != term {
 			continue
 		}
-		ours, theirs := w.truth.Cached(group, w.truth.ID(name), from, int(end-from)), w.truth.Cached(group, id, from, int(end-from))
-		if s := b.Status(); end > s.End || end <= s.Written && !bytes.Equal(ours, theirs) {
+		ours := w.truth.Cached(group, w.truth.ID(name), from, int(end-from))
+		theirs := w.truth.Cached(group, id, from, int(end-from))
+		status := b.Status()
+		if end > status.End || (end <= status.Written && !bytes.Equal(ours, theirs)) {
 			w.fail("matched-differs", "%s takes its log to equal that of its leader %s up to %d, and it does not", name, leader, end)
 		}
 	}

@@ -44,15 +44,15 @@ func TestOnlyASlaveThatDeletedDamageMayLackItsCheckpoint(t *testing.T) {
 		if c.damaged != none {
 			must(disk.Rot(file(c.damaged), 70, 1))
 		}
-		b.scarred.note(disk)
+		b.damaged.note(disk)
 		if c.repaired {
 			write(c.damaged)
 		}
 		for start := ha.LogOffset(0); start < c.first; start += segment {
-			b.scarred.note(disk)
+			b.damaged.note(disk)
 			must(disk.Remove(file(start)))
 		}
-		b.scarred.note(disk)
+		b.damaged.note(disk)
 		if got := b.awaitsCheckpoint(c.first, segment, c.serves); got != c.exempt {
 			t.Errorf("%s: exempt is %v", name, got)
 		}

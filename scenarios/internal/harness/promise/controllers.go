@@ -21,7 +21,7 @@ import (
 )
 
 var _ = observe(func(w *Watch) sim.Observer {
-	return &controllers{w: w, members: map[string]*member{}, states: map[logPlace]*controller.State{}}
+	return &controllers{w: w, members: map[string]*member{}, states: map[logPosition]*controller.State{}}
 })
 
 // controllers checks what the controllers' answers rest on. A controller applies an entry only when a
@@ -31,33 +31,35 @@ type controllers struct {
 	sim.Deaf
 	w       *Watch
 	members map[string]*member
-	states  map[logPlace]*controller.State
+	states  map[logPosition]*controller.State // as the first controller to apply each entry had it
 }
 
+// member is what was last seen of one incarnation of a controller.
 type member struct {
 	applied uint64
 	state   *controller.State
-	asked   map[askedAt]string // the group of each request for a change
+	asked   map[requestID]string // the group of each request for a change
 }
 
-type askedAt struct {
+type requestID struct {
 	session node.SessionID
 	opaque  int32
 }
 
-type logPlace struct {
-	cluster string
-	index   uint64
-	history int // rollbacks before it
+// logPosition names an entry of the controllers' log. A rollback begins a new log that uses the same indexes.
+type logPosition struct {
+	cluster   string
+	index     uint64
+	rollbacks int
 }
 
-func (c *controllers) place(cluster string, index uint64) logPlace {
-	return logPlace{cluster, index, c.w.judge.Rollbacks}
+func (c *controllers) place(cluster string, index uint64) logPosition {
+	return logPosition{cluster, index, c.w.judge.Rollbacks}
 }
 
 // raftDisk is a controller's store as a restart after a power loss would find it.
 type raftDisk struct {
-	ops    uint64 // of the disk when it was read
+	ops    uint64 // the disk's count of operations when it was read; another count outdates this copy
 	stored raftstore.Recovered
 	err    error
 }
@@ -73,7 +75,9 @@ func (w *Watch) raftStore(name string) (stored *raftstore.Recovered, ok bool) {
 		o := raftstore.Options{Node: setup.ControllerID(name), NewStore: "unused"}
 		_, d.stored, d.err = raftstore.Open(raftstore.StoreFile, disk.CrashClone(vfs.PowerLoss, vfs.KeepNothing), setup.ControllerDir, o)
 		w.raftDisks[name] = d
-		givenUp := d.err != nil && (w.judge.Emptied(name) || w.judge.Rollbacks > 0) && strings.Contains(d.err.Error(), "have shown that it lost acknowledged writes")
+		// A store that was replaced or rolled back may have been discarded on purpose.
+		givenUp := d.err != nil && (w.judge.Emptied(name) || w.judge.Rollbacks > 0) &&
+			strings.Contains(d.err.Error(), "have shown that it lost acknowledged writes")
 		if d.err != nil && !givenUp && !judge.Harmed(w.truth.Truth, name) {
 			w.fail("store-unreadable", "%s could not start after a power loss now: %v", name, d.err)
 		}
@@ -81,8 +85,9 @@ func (w *Watch) raftStore(name string) (stored *raftstore.Recovered, ok bool) {
 	return &d.stored, d.err == nil
 }
 
-// look checks a controller whose state has advanced. It returns nil for other nodes.
-func (c *controllers) look(name string) *member {
+// checkApplied checks a controller's state if that has advanced, and returns what is known of the controller.
+// It returns nil for any other node, and for a controller that is down or holds a lost branch of the log.
+func (c *controllers) checkApplied(name string) *member {
 	if name[0] != 'c' || name == c.w.judge.LostBranch {
 		return nil
 	}
@@ -92,7 +97,7 @@ func (c *controllers) look(name string) *member {
 	}
 	m := c.members[name]
 	if m == nil {
-		m = &member{state: &controller.State{}, asked: map[askedAt]string{}}
+		m = &member{state: &controller.State{}, asked: map[requestID]string{}}
 		c.members[name] = m
 	}
 	if machine.Applied() != m.applied {
@@ -109,13 +114,16 @@ func (c *controllers) look(name string) *member {
 	return m
 }
 
-// pipelined bounds the entries that a leader commits before it has applied the first of them.
-const pipelined = 8
+// maxPipelined bounds the entries that a leader commits before it has applied the first of them.
+const maxPipelined = 8
 
+// checkCommitted demands that a majority of the voters holds an applied entry durably. Around a change of the
+// members, a majority of the smaller membership is enough.
 func (c *controllers) checkCommitted(name string, m *member) {
 	holders, damaged := 0, 0
 	for _, other := range c.w.controllerNodes {
-		switch stored, ok := c.w.raftStore(other); {
+		stored, ok := c.w.raftStore(other)
+		switch {
 		case ok && stored.LastIndex() >= m.applied:
 			holders++
 		case judge.Harmed(c.w.truth.Truth, other) || c.w.judge.Emptied(other):
@@ -123,16 +131,19 @@ func (c *controllers) checkCommitted(name string, m *member) {
 		}
 	}
 	voters := len(m.state.Voters)
-	for back := range min(pipelined, m.applied) { // the former members commit their change, and entries close behind it
+	for back := range min(maxPipelined, m.applied) { // the former members commit their change, and entries close behind it
 		if s := c.states[c.place(m.state.Cluster, m.applied-back)]; s != nil {
 			voters = min(voters, len(s.Voters))
 		}
 	}
 	for i := len(c.w.judge.Events) - 1; i >= 0 && holders <= voters/2; i-- { // an added member has no vote at first
-		if e := &c.w.judge.Events[i]; e.Kind == event.MembersChanged && uint64(e.Count) <= m.applied {
-			if voters = min(voters, len(e.Set)); uint64(e.Count)+pipelined <= m.applied {
-				break
-			}
+		e := &c.w.judge.Events[i]
+		if e.Kind != event.MembersChanged || uint64(e.Count) > m.applied {
+			continue
+		}
+		voters = min(voters, len(e.Set))
+		if uint64(e.Count)+maxPipelined <= m.applied {
+			break
 		}
 	}
 	switch {
@@ -154,7 +165,8 @@ func (c *controllers) checkState(who string, state *controller.State, index uint
 	if reflect.DeepEqual(first, state) {
 		return
 	}
-	if a, b := everyField(first), everyField(state); a != b {
+	a, b := everyField(first), everyField(state)
+	if a != b {
 		i := 0
 		for i < min(len(a), len(b)) && a[i] == b[i] {
 			i++
@@ -173,7 +185,8 @@ func (c *controllers) OnDisk(name string, r *storage.Result) {
 	if !slices.Contains(c.w.controllerNodes, name) {
 		c.w.controllerNodes = append(c.w.controllerNodes, name)
 	}
-	if c.look(name); request.Kind == raftstore.KindSave {
+	c.checkApplied(name)
+	if request.Kind == raftstore.KindSave {
 		c.checkSnapshot(name, request.Snapshot.Data, request.Snapshot.Index)
 		c.w.judge.Marks["promise kept: snapshot"]++
 	}
@@ -189,25 +202,25 @@ func (c *controllers) checkSnapshot(name string, data []byte, index uint64) {
 
 // OnDeliver notes the requests whose answers tell a group's epochs.
 func (c *controllers) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
-	m := c.look(to)
+	m := c.checkApplied(to)
 	if m == nil || f.Link != wire.Remoting || f.Head.Response() {
 		return
 	}
 	switch f.Head.Code {
 	case wire.ReqAlterSyncStateSet, wire.ReqElectMaster, wire.ReqRegisterToController, wire.ReqGetReplicaInfo, wire.ReqSwitchMaster, wire.ReqForceElection:
 		group, _ := f.Head.Ext.Get("brokerName")
-		m.asked[askedAt{s, f.Head.Opaque}] = strings.Clone(group)
+		m.asked[requestID{s, f.Head.Opaque}] = strings.Clone(group)
 	}
 }
 
 // OnSend compares an answer with the applied state.
 func (c *controllers) OnSend(from string, s node.SessionID, f *wire.Frame) {
-	m := c.look(from)
+	m := c.checkApplied(from)
 	if m == nil || f.Link != wire.Remoting || !f.Head.Response() {
 		return
 	}
-	group, asked := m.asked[askedAt{s, f.Head.Opaque}]
-	delete(m.asked, askedAt{s, f.Head.Opaque})
+	group, asked := m.asked[requestID{s, f.Head.Opaque}]
+	delete(m.asked, requestID{s, f.Head.Opaque})
 	if !asked || f.Head.Code != wire.CodeSuccess {
 		return
 	}
@@ -215,10 +228,15 @@ func (c *controllers) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	if i := slices.IndexFunc(m.state.Groups, func(r controller.Record) bool { return r.Group == group }); i >= 0 {
 		rec = m.state.Groups[i]
 	}
-	for _, x := range []struct {
+	epochs := []struct {
 		field   string
 		applied int
-	}{{"masterEpoch", int(rec.Epoch)}, {"syncStateSetEpoch", int(rec.SetEpoch)}, {"newSyncStateSetEpoch", int(rec.SetEpoch)}} {
+	}{
+		{"masterEpoch", int(rec.Epoch)},
+		{"syncStateSetEpoch", int(rec.SetEpoch)},
+		{"newSyncStateSetEpoch", int(rec.SetEpoch)},
+	}
+	for _, x := range epochs {
 		text, _ := f.Head.Ext.Get(x.field)
 		if told, err := strconv.Atoi(text); err == nil && told > x.applied {
 			c.w.fail("answer-uncommitted", "%s answers %s=%d for %s, and has applied %d", from, x.field, told, group, x.applied)

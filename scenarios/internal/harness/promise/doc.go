@@ -1,10 +1,14 @@
 // Package promise compares what nodes promise with their disks, at the instant of the promise.
 //
-// A broker's request that changes state is one Promise: it names the records on which a success rests.
-// The ledger then demands the policy's copies of those records, and finds them again on every later
-// master. Promises that no log record backs, such as votes and leases, each have an observer.
+// # Promises that a record backs
 //
-// The judge finds the records with its own decoder:
+// A broker's request that changes state is one Promise, which a file registers with declare. When the request
+// reaches a broker, the Watch has the Promise read it into a Claim. When a success leaves the broker, the Claim
+// names the records on which that success rests, its witnesses. A missing record is a finding. The ledger then
+// demands the policy's copies of those records, and finds them again on every later master.
+//
+// The Watch reads each broker's log from its disk with its own decoder (log.go), and derives the broker's
+// tables from the metadata records with its own model (tables.go, poptables.go):
 //
 //   - A send, a batch, a timer or a half message rests on each body, at the place that the answer
 //     names.
@@ -16,25 +20,40 @@
 //   - A change of a topic, group, user, rule or setting rests on the record that gave the row its
 //     value.
 //   - A queue lock rests on its grant. A renewal needs the grant only confirmed.
+//   - A pop, its acknowledgement and a change of its invisible time rest on the record that changes the
+//     message in flight.
 //
-// Other promises are checked from frames and disks:
+// # Comparisons of answers
 //
 //   - Lock ownership. No other client is granted a lock that is neither released nor expired. A
 //     replaced master grants none that was asked for after its successor began to serve.
-//   - Resends. A proxy marks a send as repeated while an earlier try has no answer.
 //   - Order on a connection. Its sends enter a queue in the order of their arrival. A repeat keeps the
 //     place of its original.
+//   - Pop. An acknowledged message does not return, and no other returns while it is invisible. A FIFO
+//     queue keeps its order.
+//
+// # Comparisons of derived state
+//
+// Each checkpoint must have the rows that the records before it give. The harness asks for the other checks,
+// through the methods of Watch whose names begin with Check: each new master and each replica at the end has
+// the rows of its log, and a slave that has caught up has derived the same as its master.
+//
+// # Observers
+//
+// A promise that no log record backs has an observer of frames and disks, which a file registers with observe:
+//
+//   - Resends. A proxy marks a send as repeated while an earlier try has no answer.
 //   - Long polling. A master answers a held pull within 1 s of confirming its message or losing its
 //     role. The queue end in an answer covers only confirmed messages.
-//   - Tables. Each checkpoint, each new master and each replica at the end has the rows that the log's
-//     records give. A slave that has caught up has derived the same as its master.
 //   - Raft vote or append. A power loss at that instant would keep it. This covers controllers and
 //     DLedger brokers.
 //   - Controllers' state. An applied entry is durable on a majority. All controllers have one state at
 //     one index, and a snapshot of it decodes to the same. No answer shows an epoch beyond it.
 //   - Write lease. A master's deadline lies within its grants, counted from its heartbeats. No later
 //     epoch gets a lease within that time.
+//   - Retention. A broker deletes no segment before its time.
+//   - Step budget. No step begins a job once its budget is spent.
 //
-// The last five need the simulator's single instant, so "drill live" leaves them out. With pebble=true,
+// Observers need the simulator's single instant, so "drill live" leaves them out. With pebble=true,
 // the controllers' disks are not read.
 package promise

@@ -25,8 +25,8 @@ type lockHistory map[groupRowKey][]*lockOwner
 
 type lockOwner struct {
 	client   string
-	granted  Arrival // of the request that last got the lock
-	released int     // arrival of its last unlock
+	granted  Arrival // the arrival of the request that last got the lock
+	released int     // the Arrival.Number of its last unlock
 	record   string  // the ledger's key of the grant
 }
 
@@ -94,18 +94,20 @@ func (w *Watch) checkOwner(k groupRowKey, client string, made Made, record strin
 			w.fail("two-lock-owners", "%s grants %s to %s, and %s holds it since %s", made.Node, k.row, client, o.client, script.Instant(o.granted.At))
 		}
 	}
-	if o := w.locks.owner(k, client); made.Arrival.Number > o.granted.Number {
+	o := w.locks.owner(k, client)
+	if made.Arrival.Number > o.granted.Number {
 		o.granted, o.record = made.Arrival, record
 	}
 }
 
 // fencesLocks reports whether a replaced master must refuse locks. That needs Raft, or leases at feature level 3.
 func (w *Watch) fencesLocks(group string) bool {
-	return w.truth.Mode() == broker.ModeDLedger || w.setup.Leased() && w.truth.Refresh(group).Level >= feature.SilentElection
+	return w.truth.Mode() == broker.ModeDLedger || (w.setup.Leased() && w.truth.Refresh(group).Level >= feature.SilentElection)
 }
 
 // locksInMemory reports whether a group may still keep its locks out of the log, for the sake of an older member.
 func locksInMemory(w *Watch, made Made) bool {
-	logged := slices.ContainsFunc(slices.Sorted(maps.Keys(w.Log(made.Node).tables.rows)), func(row Row) bool { return strings.HasPrefix(string(row), "lock ") })
+	isLock := func(row Row) bool { return strings.HasPrefix(string(row), "lock ") }
+	logged := slices.ContainsFunc(slices.Sorted(maps.Keys(w.Log(made.Node).tables.rows)), isLock)
 	return !logged && w.broker(made.Node).levelAt(made.Arrival.At) < feature.QueueLocks
 }

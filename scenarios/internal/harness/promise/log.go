@@ -23,15 +23,17 @@ type Log struct {
 	truth      judge.Logs
 	group      string
 	id         ha.BrokerID
-	first, end ha.LogOffset
-	last       ha.LogOffset // the last record
-	head       []byte       // and its first bytes: if they are gone, the log was cut
-	tables     tables
-	plain      map[queuePlace]ha.LogOffset // the messages of the plain load
-	trailers   map[storage.RaftIndex]ha.LogOffset
+	first, end ha.LogOffset // the range that has been read
+	// last is the offset of the last record that was read, and head is a copy of its first bytes. If the disk no
+	// longer has those bytes, the log was truncated, and is read again from its start.
+	last     ha.LogOffset
+	head     []byte
+	tables   tables
+	plain    map[queuePosition]ha.LogOffset     // the messages of the plain load
+	trailers map[storage.RaftIndex]ha.LogOffset // in DLedger mode, the record that ends each Raft entry
 }
 
-type queuePlace struct {
+type queuePosition struct {
 	queue  int32
 	offset int64
 }
@@ -49,24 +51,28 @@ type Record struct {
 // headBytes of a record cover its size, checksum, offsets and time of birth.
 const headBytes = 64
 
-// refresh reads what is new on the disk. It describes a checkpoint that contradicts the records before it.
+// refresh reads what is new on the disk. If a checkpoint contradicts the records before it, differs says how.
 func (l *Log) refresh(t judge.Logs, name string, cache *rowCache) (differs string) {
 	group, id := setup.GroupOf(name), t.ID(name)
 	if len(l.head) == 0 || l.id != id || !bytes.Equal(l.head, t.Cached(group, id, l.last, headBytes)) {
 		first := t.MinOffset(group, id)
-		*l = Log{truth: t, group: group, id: id, first: first, end: first, tables: tables{rows: map[Row]string{}, cache: cache, complete: first == 0},
-			plain: map[queuePlace]ha.LogOffset{}, trailers: map[storage.RaftIndex]ha.LogOffset{}}
+		*l = Log{
+			truth: t, group: group, id: id, first: first, end: first,
+			tables:   tables{rows: map[Row]string{}, cache: cache, complete: first == 0},
+			plain:    map[queuePosition]ha.LogOffset{},
+			trailers: map[storage.RaftIndex]ha.LogOffset{},
+		}
 	}
 	last := ha.LogOffset(-1)
 	t.Scan(group, id, l.end, func(rec *checker.Record) {
-		last, l.end = rec.Log, rec.Log+ha.LogOffset(rec.Size) // a cut may take the padding behind it
+		last, l.end = rec.Log, rec.Log+ha.LogOffset(rec.Size) // a truncation may take the padding behind it
 		if rec.Skipped && string(rec.Topic) != setup.Topic {  // it may have held rows
 			l.tables.complete = false
 		}
 		switch string(rec.Topic) {
 		case storage.BarrierTopic:
 		case setup.Topic:
-			l.plain[queuePlace{rec.Queue, rec.QueueOffset}] = rec.Log
+			l.plain[queuePosition{rec.Queue, rec.QueueOffset}] = rec.Log
 		case storage.RaftTopic:
 			l.trailers[storage.RaftIndex(rec.QueueOffset+1)] = rec.Log
 		case storage.MetaTopic:
@@ -112,8 +118,8 @@ func (l *Log) intact(at ha.LogOffset) bool {
 // View is a log as one request sees it.
 type View struct {
 	*Log
-	From   ha.LogOffset  // where it ended when the request arrived
-	Level  feature.Level // that the broker had been told by then
+	From   ha.LogOffset  // where the log ended when the request arrived
+	Level  feature.Level // the feature level that the broker had been told by then
 	Later  []string      // values that later requests asked for the claim's row
 	Repeat bool          // an earlier try may have stored the request's records
 }

@@ -35,10 +35,10 @@ type heldPull struct {
 	session       node.SessionID
 	opaque, queue int32
 	offset        int64
-	stored        ha.LogOffset // of the message at that offset, once it is acknowledged
+	stored        ha.LogOffset // where the message at that offset lies, once it is acknowledged
 	confirmed     int64        // when that message was first seen confirmed
-	served        bool         // its broker has served as master since it came
-	demoted       int64        // when that ended
+	served        bool         // the broker has served as master since the pull arrived
+	demoted       int64        // when the broker then lost that role, or 0
 }
 
 // wakeLimit is how long the answer may take.
@@ -51,7 +51,9 @@ func (p *longPolls) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 	}
 	p.held[to] = slices.DeleteFunc(p.held[to], func(h *heldPull) bool { return h.queue == f.Pull.QueueID })
 	epoch, _ := p.w.judge.Serving(to)
-	p.held[to] = append(p.held[to], &heldPull{session: s, opaque: f.Head.Opaque, queue: f.Pull.QueueID, offset: f.Pull.QueueOffset, served: epoch != 0})
+	p.held[to] = append(p.held[to], &heldPull{
+		session: s, opaque: f.Head.Opaque, queue: f.Pull.QueueID, offset: f.Pull.QueueOffset, served: epoch != 0,
+	})
 }
 
 // OnSend ends a pull that is answered, and looks at the others with each SEND_OK.
@@ -64,7 +66,8 @@ func (p *longPolls) OnSend(from string, s node.SessionID, f *wire.Frame) {
 		if answered && f.PullOK != nil {
 			p.checkEnd(from, h.queue, f.PullOK.MaxOffset)
 		}
-		return answered || f.Pull != nil && f.Pull.QueueID == h.queue // it is forwarded
+		forwarded := f.Pull != nil && f.Pull.QueueID == h.queue
+		return answered || forwarded
 	})
 	for _, h := range p.held[from] {
 		if h.demoted > 0 && p.overdue(from, h, &h.demoted) {
@@ -75,7 +78,8 @@ func (p *longPolls) OnSend(from string, s node.SessionID, f *wire.Frame) {
 		return
 	}
 	for _, h := range p.held[from] {
-		if h.stored == 0 && h.queue == f.SendOK.QueueID && h.offset == f.SendOK.QueueOffset && p.w.Log(from).plain[queuePlace{h.queue, h.offset}] == judge.LogOf(f.SendOK) {
+		awaited := h.stored == 0 && h.queue == f.SendOK.QueueID && h.offset == f.SendOK.QueueOffset
+		if awaited && p.w.Log(from).plain[queuePosition{h.queue, h.offset}] == judge.LogOf(f.SendOK) {
 			h.stored = judge.LogOf(f.SendOK)
 		}
 		if h.stored > 0 {
@@ -98,8 +102,10 @@ func (p *longPolls) OnFault(f *sim.Fault, ended bool) {
 func (p *longPolls) OnLife(l sim.LifeChange) { delete(p.held, l.Node) }
 
 func (p *longPolls) check(name string, h *heldPull) {
-	if b, _ := p.w.world.Machine(name).(*broker.Broker); b != nil && b.Status().Confirm > h.stored && p.overdue(name, h, &h.confirmed) {
-		p.w.fail("pull-not-woken", "%s holds a pull for offset %d of queue %d, which is confirmed since %s", name, h.offset, h.queue, script.Instant(h.confirmed))
+	b, _ := p.w.world.Machine(name).(*broker.Broker)
+	if b != nil && b.Status().Confirm > h.stored && p.overdue(name, h, &h.confirmed) {
+		p.w.fail("pull-not-woken", "%s holds a pull for offset %d of queue %d, which is confirmed since %s",
+			name, h.offset, h.queue, script.Instant(h.confirmed))
 	}
 }
 
@@ -118,8 +124,10 @@ func (p *longPolls) checkEnd(name string, queue int32, end int64) {
 	if b == nil || p.w.judge.Answering(name) == 0 {
 		return
 	}
-	if at, known := p.w.Log(name).plain[queuePlace{queue, end - 1}]; known && at >= b.Status().Confirm {
-		p.w.fail("end-unconfirmed", "%s says that queue %d ends at %d; its last message is at %d, and confirmed is %d", name, queue, end, at, b.Status().Confirm)
+	at, known := p.w.Log(name).plain[queuePosition{queue, end - 1}]
+	if known && at >= b.Status().Confirm {
+		p.w.fail("end-unconfirmed", "%s says that queue %d ends at %d; its last message is at %d, and confirmed is %d",
+			name, queue, end, at, b.Status().Confirm)
 	}
 }
 

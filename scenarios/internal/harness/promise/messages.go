@@ -34,7 +34,8 @@ func readSend(f *wire.Frame) *Claim {
 	if h.Topic == setup.Topic && !h.Batch {
 		return plainSend
 	}
-	topic, key, sums := strings.Clone(h.Topic), strings.Clone(judge.Property(h.Properties, "UNIQ_KEY")), []uint64{checker.Sum(f.Body)}
+	topic, key := strings.Clone(h.Topic), strings.Clone(judge.Property(h.Properties, "UNIQ_KEY"))
+	sums := []uint64{checker.Sum(f.Body)}
 	if h.Batch {
 		sums = batchSums(f.Body)
 	}
@@ -50,7 +51,9 @@ func readSend(f *wire.Frame) *Claim {
 // repeats notes a send or send-back, and reports whether brokers may answer it with the place of an earlier try.
 func (w *Watch) repeats(f *wire.Frame) bool {
 	id, _ := f.Try()
-	if code := f.Head.Code; w.judge.HasWindow() && (code == wire.ReqSendMessage || code == wire.ReqSendMessageV2 || code == wire.ReqSendBatch) {
+	code := f.Head.Code
+	isSend := code == wire.ReqSendMessage || code == wire.ReqSendMessageV2 || code == wire.ReqSendBatch
+	if w.judge.HasWindow() && isSend {
 		if h, err := f.SendRequest(); err == nil {
 			id = cmp.Or(judge.Property(h.Properties, "UNIQ_KEY"), id)
 		}
@@ -90,7 +93,12 @@ func storedAsSent(answer *wire.Frame, log View, sums []uint64) (at []ha.LogOffse
 			continue
 		}
 		rec, err := checker.ParseRecord(log.raw(off))
-		if err != nil || checker.Sum(rec.Body) != sums[i] || string(rec.Topic) != storage.PendingTopic && rec.QueueOffset != h.QueueOffset+int64(i) && (i == 0 || !log.Repeat) {
+		if err != nil || checker.Sum(rec.Body) != sums[i] {
+			return nil, false
+		}
+		// A pending message has no offset in its queue yet. Of a repeated batch, only the first offset is checked.
+		offsetCounts := string(rec.Topic) != storage.PendingTopic && (i == 0 || !log.Repeat)
+		if offsetCounts && rec.QueueOffset != h.QueueOffset+int64(i) {
 			return nil, false
 		}
 		at = append(at, off)
@@ -114,10 +122,11 @@ func readRecall(h *wire.RecallRequest) *Claim {
 				if r.Key != key || r.Topic != storage.PendingTopic {
 					continue
 				}
-				if at, ok := log.Sets(releaseRow(r.Topic, r.Queue, r.QueueOffset), is(dropped)); ok {
+				row := releaseRow(r.Topic, r.Queue, r.QueueOffset)
+				if at, ok := log.Sets(row, is(dropped)); ok {
 					return at, true
 				}
-				_, moved := log.Sets(releaseRow(r.Topic, r.Queue, r.QueueOffset), func(to string) bool { return strings.HasPrefix(to, storage.PendingTopic+" ") })
+				_, moved := log.Sets(row, func(to string) bool { return strings.HasPrefix(to, storage.PendingTopic+" ") })
 				held = held || !moved
 			}
 			return nil, !held

@@ -15,8 +15,8 @@ import (
 	"lockstep/scenarios/internal/harness/setup"
 )
 
-// A commit that is answered is in the log (M5), unless a later one for the same queue took its place in
-// the record. One that rides on a pull promises nothing, but can take that place.
+// A commit that is answered is in the log (M5), unless a later commit for the same queue has replaced it in
+// the record. A commit that comes with a pull promises nothing, but can replace an earlier one.
 var _ = declare(
 	Promise{"offset commit", []int32{wire.ReqUpdateConsumerOffset}, withHeader(readCommit)},
 	Promise{"offset reset", []int32{wire.ReqResetOffset}, withHeader(readReset)},
@@ -35,23 +35,26 @@ func readCommit(h *wire.UpdateOffsetRequest) *Claim {
 		Witnesses: func(_ *wire.Frame, log View) ([]ha.LogOffset, bool) {
 			at, logged := log.Sets(row, func(value string) bool { return value == want || slices.Contains(log.Later, value) })
 			// A record behind the one that dropped this commit belongs to another commit.
-			if dropped, ok := dropsCommit(log, h); ok && (!logged || len(at) > 0 && dropped < at[0]) {
-				return []ha.LogOffset{dropped}, true
+			deletion, deleted := dropsCommit(log, h)
+			if deleted && (!logged || (len(at) > 0 && deletion < at[0])) {
+				return []ha.LogOffset{deletion}, true
 			}
 			return at, logged
 		},
 		// A classic slave keeps commits in memory, and a reset overtakes those that are under way.
 		Unlogged: func(w *Watch, made Made) bool {
-			return made.Epoch == 0 && w.truth.Mode() == broker.ModeClassic || w.resets[[2]string{h.ConsumerGroup, h.Topic}]
+			classicSlave := made.Epoch == 0 && w.truth.Mode() == broker.ModeClassic
+			return classicSlave || w.resets[[2]string{h.ConsumerGroup, h.Topic}]
 		},
 		Kept: func(w *Watch, made Made) { w.offsets.kept(row, made) },
 	}
 }
 
-// dropsCommit finds the first deletion since a commit arrived. It drops the commits that wait.
+// dropsCommit finds the first deletion of a commit's topic, or of its group's offsets, since the commit arrived.
+// Such a deletion drops the commits that wait for their record.
 func dropsCommit(log View, h *wire.UpdateOffsetRequest) (ha.LogOffset, bool) {
 	for _, c := range log.Changes {
-		deletes := c.Row == offsetsRow(h.ConsumerGroup) || c.Row == topicRow(h.Topic) && c.Value == ""
+		deletes := c.Row == offsetsRow(h.ConsumerGroup) || (c.Row == topicRow(h.Topic) && c.Value == "")
 		if c.At >= log.From && deletes {
 			return c.At, true
 		}
@@ -81,7 +84,8 @@ func readReset(h *wire.ResetOffsetRequest) *Claim {
 		}}
 }
 
-// readQuery demands of a master the offset that the watchers last had answered, or one that they sent since.
+// readQuery checks a query for an offset of the watchers' group. A master must answer with at least the last
+// commit that was acknowledged, unless a later commit has asked for less.
 func readQuery(h *wire.QueryOffsetRequest) *Claim {
 	if h.ConsumerGroup != setup.WatchGroup {
 		return nil
@@ -96,7 +100,8 @@ func readQuery(h *wire.QueryOffsetRequest) *Claim {
 			if made.Epoch == 0 || made.Answer.Header(&told) != nil || w.resets[[2]string{setup.WatchGroup, setup.Topic}] {
 				return
 			}
-			if least = min(least, owed(w, setup.GroupOf(made.Node), made.Epoch)); told.Offset < least {
+			least = min(least, owed(w, setup.GroupOf(made.Node), made.Epoch))
+			if told.Offset < least {
 				w.fail("stale-offset", "%s answers %d for %s; a commit of %d was answered before", made.Node, told.Offset, row, least)
 			}
 		}}
@@ -113,8 +118,8 @@ type groupRowKey struct {
 type commit struct {
 	arrival int
 	offset  int64
-	epoch   ha.MasterEpoch // that answered it with success, or 0
-	record  string         // the ledger's key
+	epoch   ha.MasterEpoch // the epoch whose master answered it with success, or 0
+	record  string         // the ledger's key of its record
 }
 
 func (h offsetHistory) asked(group string, r *request) {
@@ -139,7 +144,8 @@ func (h offsetHistory) kept(row Row, made Made) {
 func leastOffset(list []commit, epoch ha.MasterEpoch, excused func(record string) bool) int64 {
 	least := int64(math.MaxInt64)
 	for _, c := range slices.Backward(list) {
-		if least = min(least, c.offset); c.epoch > 0 && c.epoch <= epoch && !excused(c.record) {
+		least = min(least, c.offset)
+		if c.epoch > 0 && c.epoch <= epoch && !excused(c.record) {
 			return least
 		}
 	}
@@ -157,12 +163,14 @@ func (w *Watch) CheckOffsets(name string, epoch ha.MasterEpoch) {
 		if !ok {
 			offset = -1
 		}
-		least := leastOffset(w.offsets[groupRowKey{setup.GroupOf(name), queueRow("offset", setup.WatchGroup, setup.Topic, q)}], epoch, w.judge.Ledger.LossAllowed)
+		commits := w.offsets[groupRowKey{setup.GroupOf(name), queueRow("offset", setup.WatchGroup, setup.Topic, q)}]
+		least := leastOffset(commits, epoch, w.judge.Ledger.LossAllowed)
 		switch {
 		case offset > end:
 			w.report("offsets", "beyond-end", "%s, master of epoch %d, knows offset %d of queue %d, which ends at %d", name, epoch, offset, q, end)
 		case offset < least && !w.resets[[2]string{setup.WatchGroup, setup.Topic}]:
-			w.report("offsets", "offset-lost", "%s, master of epoch %d, knows offset %d of queue %d; a commit of %d was answered", name, epoch, offset, q, least)
+			w.report("offsets", "offset-lost", "%s, master of epoch %d, knows offset %d of queue %d; a commit of %d was answered",
+				name, epoch, offset, q, least)
 		case epoch > 1 && least > 0 && epoch != math.MaxInt32:
 			w.judge.Marks["committed offset kept across a failover"]++
 		}

@@ -36,11 +36,13 @@ func (w *Watch) checkOrder(topic string, made Made) {
 	if w.order[made.Node] == nil {
 		w.order[made.Node] = map[connectionQueue][]storedSend{}
 	}
-	k, now := connectionQueue{made.Arrival.Session, made.Epoch, topic, h.QueueID}, storedSend{made.Arrival.Number, judge.LogOf(&h)}
+	k := connectionQueue{made.Arrival.Session, made.Epoch, topic, h.QueueID}
+	now := storedSend{made.Arrival.Number, judge.LogOf(&h)}
 	list := w.order[made.Node][k]
 	for _, other := range list {
 		if (other.arrival < now.arrival) != (other.log < now.log) {
-			w.fail("connection-order", "%s stores two sends of one connection to queue %d of %s in reverse order, at %d and %d", made.Node, h.QueueID, topic, other.log, now.log)
+			w.fail("connection-order", "%s stores two sends of one connection to queue %d of %s in reverse order, at %d and %d",
+				made.Node, h.QueueID, topic, other.log, now.log)
 			break
 		}
 	}

@@ -62,20 +62,23 @@ func poppedIn(answer *wire.Frame, h *wire.PopRequest) (all []popped) {
 		if err != nil {
 			return nil
 		}
-		all, rest = append(all, popped{popHandle{popQueue{h.ConsumerGroup, topicOf(&rec, h), rec.Queue}, rec.QueueOffset, head.Token}, rec.Log, rec.ReconsumeTimes + 1}), rest[rec.Size:]
+		handle := popHandle{popQueue{h.ConsumerGroup, topicOf(&rec, h), rec.Queue}, rec.QueueOffset, head.Token}
+		all = append(all, popped{handle, rec.Log, rec.ReconsumeTimes + 1})
+		rest = rest[rec.Size:]
 	}
 	return all
 }
 
 // topicOf is the topic that a pop has taken a record from: its own or, if it asks for that, the group's retry topic.
 func topicOf(rec *checker.Record, h *wire.PopRequest) string {
-	if retries := "%RETRY%" + h.ConsumerGroup; h.Retries && string(rec.Topic) == retries {
+	retries := "%RETRY%" + h.ConsumerGroup
+	if h.Retries && string(rec.Topic) == retries {
 		return retries
 	}
 	return h.Topic
 }
 
-// puts finds the first record since the request's arrival that gives a message in flight a token.
+// puts finds the first record since the request's arrival that puts a message in flight with the handle's token.
 func (v View) puts(h popHandle) (ha.LogOffset, bool) {
 	row, accept := h.flightRow(h.offset), hasToken(h.token)
 	for _, c := range v.since() {
@@ -107,8 +110,8 @@ func readPop(f *wire.Frame) *Claim {
 	if err != nil {
 		return nil
 	}
-	h.ConsumerGroup, h.Topic, h.Owner, h.AttemptID = strings.Clone(h.ConsumerGroup), strings.Clone(h.Topic), strings.Clone(h.Owner), strings.Clone(h.AttemptID)
-	h.Client = strings.Clone(h.Client)
+	h.ConsumerGroup, h.Topic = strings.Clone(h.ConsumerGroup), strings.Clone(h.Topic)
+	h.Owner, h.AttemptID, h.Client = strings.Clone(h.Owner), strings.Clone(h.AttemptID), strings.Clone(h.Client)
 	var messages []popped
 	var at []ha.LogOffset
 	var view View
@@ -127,7 +130,7 @@ func readPop(f *wire.Frame) *Claim {
 		},
 		Kept: func(w *Watch, made Made) {
 			for i, m := range messages {
-				w.popsOf(made.Node).delivered(&h, m, messages, view, made.fact(at[i], made.Keys[i]))
+				w.popsOf(made.Node).delivered(&h, m, messages, view, made.success(at[i], made.Keys[i]))
 			}
 		}}
 }
@@ -150,9 +153,9 @@ func readBatchAck(f *wire.Frame) *Claim {
 func readEnd(handles []popHandle, deadLetter bool) *Claim {
 	type end struct {
 		popHandle
-		at      ha.LogOffset
-		witness int
-		how     []string
+		at      ha.LogOffset // the record that ends the message
+		witness int          // the index of that record among the witnesses
+		how     []string     // the words of its endRow: the token, and for a dead letter "dead" and the copy's offset
 		// copied is set if the next witness is the dead letter's copy.
 		copied bool
 	}
@@ -174,13 +177,15 @@ func readEnd(handles []popHandle, deadLetter bool) *Claim {
 					continue // it ended in a part of the log that has expired
 				}
 				e := end{h, at[0], len(all), strings.Fields(log.Changes[i].Value), false}
-				if all = append(all, e.at); len(e.how) == 3 && e.at >= log.From {
+				all = append(all, e.at)
+				if len(e.how) == 3 && e.at >= log.From {
 					copied, ok := log.Holds(func(r *Record) bool {
 						return r.Topic == "%DLQ%"+h.group && strconv.FormatInt(r.QueueOffset, 10) == e.how[2]
 					})
-					if all = append(all, copied...); !ok {
+					if !ok {
 						return nil, false
 					}
+					all = append(all, copied...)
 					e.copied = len(copied) > 0
 				}
 				ends = append(ends, e)
@@ -189,12 +194,12 @@ func readEnd(handles []popHandle, deadLetter bool) *Claim {
 		},
 		Kept: func(w *Watch, made Made) {
 			for _, e := range ends {
-				fact := made.fact(e.at, made.Keys[e.witness])
+				success := made.success(e.at, made.Keys[e.witness])
 				if e.copied {
-					fact.letter = made.Keys[e.witness+1]
+					success.deadLetterKey = made.Keys[e.witness+1]
 				}
 				token, _ := strconv.ParseInt(e.how[0], 10, 32)
-				w.popsOf(made.Node).ended(e.popHandle, wire.PopToken(token), len(e.how) == 3, fact)
+				w.popsOf(made.Node).ended(e.popHandle, wire.PopToken(token), len(e.how) == 3, success)
 			}
 		}}
 	if len(handles) == 1 {
@@ -216,8 +221,8 @@ func readChange(r *wire.ChangeInvisibleRequest) *Claim {
 			return []ha.LogOffset{at}, ok
 		},
 		Kept: func(w *Watch, made Made) {
-			asked.popFact = made.fact(at, made.Keys[0])
-			w.popsOf(made.Node).changed(h, asked.popFact)
+			asked.popSuccess = made.success(at, made.Keys[0])
+			w.popsOf(made.Node).changed(h, asked.popSuccess)
 		}}
 }
 
@@ -230,7 +235,9 @@ func (h popHandle) checkRefusal(w *Watch, made Made, log View) {
 	if !invalid && !w.popsOf(made.Node).expired(h.popQueue, h.offset) {
 		w.fail("handle-refused", "%s refuses the handle %s, which its log holds: %s", made.Node, h, made.Answer.Head.Remark)
 	}
-	if d := w.popsOf(made.Node).byHandle[h]; d != nil && made.Epoch != 0 && d.epoch > made.Epoch && w.setup.All && !w.judge.Unclean(setup.GroupOf(made.Node)) {
+	d := w.popsOf(made.Node).byHandle[h]
+	fromSuccessor := d != nil && made.Epoch != 0 && d.epoch > made.Epoch
+	if fromSuccessor && w.setup.All && !w.judge.Unclean(setup.GroupOf(made.Node)) {
 		w.fail("handle-refused", "%s, master of epoch %d, refuses the handle %s of epoch %d", made.Node, made.Epoch, h, d.epoch)
 	}
 }

@@ -29,14 +29,14 @@ type popHistory struct {
 	*Watch
 	group    string
 	stored   map[popQueue]map[int64]ha.LogOffset // where each delivered message lies
-	queues   map[popQueue][]*delivery
+	queues   map[popQueue][]*delivery            // in the order of the answers
 	byHandle map[popHandle]*delivery
 	asked    map[popHandle]askedEnds
 	changes  map[popHandle][]*invisibility // in order of arrival
 	releases map[[2]string][]*invisibility // by group and owner
-	doubts   map[[2]string][]int64         // their arrivals, by group and client
-	owned    []*delivery
-	tries    map[[2]string]tries // by group and attempt id
+	doubts   map[[2]string][]int64         // by group and client: when each ReqDoubtAnswers arrived
+	owned    []*delivery                   // the deliveries that an owner may still renew
+	tries    map[[2]string]tries           // by group and attempt id
 }
 
 // tries are the pops with one attempt id.
@@ -45,50 +45,62 @@ type tries struct {
 	last   int64 // the latest arrival
 }
 
+// askedEnds says which requests to end a message have reached a broker, whatever their answers were.
 type askedEnds struct{ ack, deadLetter bool }
 
-// popFact is a success, and the record on which it rests.
-type popFact struct {
+// popSuccess is a successful answer, and the record on which it rests.
+type popSuccess struct {
 	node    string
 	epoch   ha.MasterEpoch // 0: there was no success
 	at      ha.LogOffset
 	record  string // the ledger's key
 	arrival Arrival
-	// letter is the ledger's key of a dead letter's copy. A master that lacks the copy delivers the message again (C4).
-	letter string
+	// deadLetterKey is the ledger's key of a dead letter's copy. A master that lacks the copy delivers the message again (C4).
+	deadLetterKey string
 }
 
-func (m Made) fact(at ha.LogOffset, record string) popFact {
-	return popFact{node: m.Node, epoch: m.Epoch, at: at, record: record, arrival: m.Arrival}
+func (m Made) success(at ha.LogOffset, record string) popSuccess {
+	return popSuccess{node: m.Node, epoch: m.Epoch, at: at, record: record, arrival: m.Arrival}
 }
 
 // invisibility is a request that sets an invisible time.
 type invisibility struct {
-	popFact
+	popSuccess
 	arrived int64
 	lasts   time.Duration
 }
 
+// delivery is a message that a pop has handed out, and what has become of it since.
 type delivery struct {
 	popped
-	popFact
+	popSuccess
 	fifo      bool
 	attemptID string
-	client    string   // the push consumer that asked, or ""
-	owner     string   // whose renewals it is owed, or ""
-	heir      string   // who is being made its owner
-	owners    []string // all that it may have had
-	handOver  string   // the ledger's key of the record that gave it its owner, if that was no pop
-	lasts     time.Duration
-	renewed   int64
-	end       popFact
+	client    string // the push consumer that asked, or ""
+	// owner is the consumer whose renewals must keep the message invisible, or "". While a hand-over waits for
+	// its answer, owner is "" and nextOwner names the receiver.
+	owner, nextOwner string
+	owners           []string      // every owner that it may have had; a release by any of them counts
+	handOver         string        // the ledger's key of the hand-over that gave it its owner, or ""
+	lasts            time.Duration // the invisible time that the pop asked for
+	renewed          int64         // when its owner or a new master last renewed it, or 0
+	end              popSuccess    // its acknowledgement or dead letter
 }
 
 func (w *Watch) pops(group string) *popHistory {
 	if w.popHistories[group] == nil {
-		w.popHistories[group] = &popHistory{Watch: w, group: group, stored: map[popQueue]map[int64]ha.LogOffset{}, queues: map[popQueue][]*delivery{}, byHandle: map[popHandle]*delivery{},
-			asked: map[popHandle]askedEnds{}, changes: map[popHandle][]*invisibility{}, releases: map[[2]string][]*invisibility{}, tries: map[[2]string]tries{},
-			doubts: map[[2]string][]int64{}}
+		w.popHistories[group] = &popHistory{
+			Watch:    w,
+			group:    group,
+			stored:   map[popQueue]map[int64]ha.LogOffset{},
+			queues:   map[popQueue][]*delivery{},
+			byHandle: map[popHandle]*delivery{},
+			asked:    map[popHandle]askedEnds{},
+			changes:  map[popHandle][]*invisibility{},
+			releases: map[[2]string][]*invisibility{},
+			doubts:   map[[2]string][]int64{},
+			tries:    map[[2]string]tries{},
+		}
 	}
 	return w.popHistories[group]
 }
@@ -101,8 +113,8 @@ func (p *popHistory) expired(q popQueue, offset int64) bool {
 }
 
 // binds reports whether a later success had to take an earlier one into account.
-func (p *popHistory) binds(earlier, later popFact) bool {
-	if earlier.letter != "" && p.judge.Ledger.LossAllowed(earlier.letter) {
+func (p *popHistory) binds(earlier, later popSuccess) bool {
+	if earlier.deadLetterKey != "" && p.judge.Ledger.LossAllowed(earlier.deadLetterKey) {
 		return false
 	}
 	return earlier.epoch != 0 && earlier.epoch <= later.epoch && earlier.at < later.at && !p.judge.Ledger.LossAllowed(earlier.record)
@@ -133,7 +145,7 @@ func (p *popHistory) popAsked(r *wire.PopRequest) {
 	p.tries[k] = tries{owners, p.world.Now()}
 	for _, d := range p.owned {
 		if d.group == r.ConsumerGroup && d.attemptID == r.AttemptID && d.owner != r.Owner {
-			d.owner, d.heir, d.renewed = "", "", 0
+			d.owner, d.nextOwner, d.renewed = "", "", 0
 		}
 	}
 }
@@ -145,16 +157,16 @@ func (p *popHistory) handOverAsked(h popHandle, from, to string) bool {
 		return false
 	}
 	d.owners = append(d.owners, to)
-	if d.owner != from && d.heir != from {
+	if d.owner != from && d.nextOwner != from {
 		return false
 	}
-	d.owner, d.heir, d.renewed = "", to, 0
+	d.owner, d.nextOwner, d.renewed = "", to, 0
 	return true
 }
 
 func (p *popHistory) handedOver(h popHandle, to, record string) {
-	if d := p.byHandle[h]; d != nil && d.heir == to {
-		d.owner, d.heir, d.handOver = to, "", record
+	if d := p.byHandle[h]; d != nil && d.nextOwner == to {
+		d.owner, d.nextOwner, d.handOver = to, "", record
 	}
 }
 
@@ -178,7 +190,7 @@ func (w *Watch) Promoted(name string) {
 }
 
 // delivered judges a message in the answer to a pop.
-func (p *popHistory) delivered(r *wire.PopRequest, m popped, batch []popped, log View, fact popFact) {
+func (p *popHistory) delivered(r *wire.PopRequest, m popped, batch []popped, log View, success popSuccess) {
 	if p.stored[m.popQueue] == nil {
 		p.stored[m.popQueue] = map[int64]ha.LogOffset{}
 	}
@@ -189,22 +201,26 @@ func (p *popHistory) delivered(r *wire.PopRequest, m popped, batch []popped, log
 	_, unordered := log.Sets(groupRow(m.group), func(row string) bool { return !fromJSON[wire.SubscriptionGroupConfig](row).ConsumeMessageOrderly })
 	row := m.flightRow(m.offset)
 	// A repeated pop gets its batch, even one from before the group became FIFO.
-	repeat := slices.ContainsFunc(log.Changes, func(c Change) bool { return c.At < fact.at && c.Row == row && hasToken(m.token)(c.Value) })
-	d := &delivery{popped: m, popFact: fact, fifo: r.Order || !unordered && !repeat, attemptID: r.AttemptID,
-		client: r.Client, owner: r.Owner, owners: []string{r.Owner, r.Client}, lasts: millis(r.InvisibleTime)}
-	if _, allowed := log.Sets(groupRow(m.group), func(row string) bool {
+	repeat := slices.ContainsFunc(log.Changes, func(c Change) bool { return c.At < success.at && c.Row == row && hasToken(m.token)(c.Value) })
+	d := &delivery{
+		popped: m, popSuccess: success, fifo: r.Order || (!unordered && !repeat), attemptID: r.AttemptID,
+		client: r.Client, owner: r.Owner, owners: []string{r.Owner, r.Client}, lasts: millis(r.InvisibleTime),
+	}
+	_, attemptAllowed := log.Sets(groupRow(m.group), func(row string) bool {
 		return row == "" || m.attempt <= fromJSON[wire.SubscriptionGroupConfig](row).RetryMaxTimes+1
-	}); !allowed && !repeat {
+	})
+	if !attemptAllowed && !repeat {
 		p.fail("too-many-attempts", "%s delivers the message %s for attempt %d", d.node, m, m.attempt)
 	}
 	for _, old := range p.queues[m.popQueue] {
-		if same := old.offset == m.offset && old.log == m.log; same || d.fifo {
+		same := old.offset == m.offset && old.log == m.log
+		if same || d.fifo {
 			p.compare(old, d, same)
 		}
 	}
 	for _, offset := range log.tables.inFlight[m.popQueue] {
 		left := !slices.ContainsFunc(batch, func(x popped) bool { return x.id == m.id && x.offset == offset })
-		if p.expired(m.popQueue, offset) && log.putTwice(m.popHandle, fact.at) && hasToken(m.token)(log.tables.rows[m.flightRow(offset)]) {
+		if p.expired(m.popQueue, offset) && log.putTwice(m.popHandle, success.at) && hasToken(m.token)(log.tables.rows[m.flightRow(offset)]) {
 			continue // an earlier try gave it out with this one, and it may have expired since
 		}
 		if d.fifo && offset < m.offset && left && log.tables.complete {
@@ -212,7 +228,7 @@ func (p *popHistory) delivered(r *wire.PopRequest, m popped, batch []popped, log
 		}
 	}
 	if d.fifo && !repeat && log.tables.complete {
-		p.checkFollower(d, batch, log)
+		p.checkBehindReturned(d, batch, log)
 	}
 	if p.byHandle[m.popHandle] != nil {
 		p.judge.Marks[PopRepeated]++
@@ -227,13 +243,16 @@ func (p *popHistory) delivered(r *wire.PopRequest, m popped, batch []popped, log
 	}
 }
 
-// checkFollower judges a message of a FIFO batch that lies behind one which has returned (C5).
-func (p *popHistory) checkFollower(d *delivery, batch []popped, log View) {
+// checkBehindReturned judges a message of a FIFO batch whose first message is delivered again. It must not be a
+// new message, and must not spend an attempt (C5).
+func (p *popHistory) checkBehindReturned(d *delivery, batch []popped, log View) {
 	first := batch[slices.IndexFunc(batch, func(x popped) bool { return x.id == d.id })]
-	if _, returned := log.attemptsBefore(first.popHandle, d.at); !returned || first.offset == d.offset {
+	_, firstReturned := log.attemptsBefore(first.popHandle, d.at)
+	if !firstReturned || first.offset == d.offset {
 		return
 	}
-	switch attempts, returned := log.attemptsBefore(d.popHandle, d.at); {
+	attempts, returned := log.attemptsBefore(d.popHandle, d.at)
+	switch {
 	case !returned:
 		p.fail("out-of-order", "%s delivers the new message %s while offset %d is unacknowledged", d.node, d.popped, first.offset)
 	case d.attempt > max(attempts, 1):
@@ -244,19 +263,21 @@ func (p *popHistory) checkFollower(d *delivery, batch []popped, log View) {
 // compare judges a delivery by an earlier one of the same message, or of the same FIFO queue.
 func (p *popHistory) compare(old, d *delivery, same bool) {
 	switch {
-	case same && p.binds(old.end, d.popFact):
+	case same && p.binds(old.end, d.popSuccess):
 		p.fail("acknowledged-returns", "%s delivers the message %s, whose acknowledgement %s answered", d.node, d.popped, old.end.node)
 	case same && old.end.epoch != 0 && old.end.epoch < d.epoch:
 		p.judge.Marks[PopAckUndone]++
-	case old.token == d.token, p.asked[old.popHandle] != askedEnds{}, !p.binds(old.popFact, d.popFact):
+	case old.token == d.token, p.asked[old.popHandle] != askedEnds{}, !p.binds(old.popSuccess, d.popSuccess):
 	default:
 		until, name := p.invisibleUntil(old, d.epoch), "two-holders"
 		if !d.fifo {
 			name = "returned-early"
 		}
 		if p.world.Now() < until && !p.clockShortens(old) {
-			p.fail(name, "%s delivers the message %s, and the one at offset %d is invisible until %s: %s delivered it for %v on a pop of %s, last renewed at %s",
-				d.node, d.popped, old.offset, script.Instant(until), old.node, old.lasts, script.Instant(old.arrival.At), script.Instant(old.renewed))
+			const text = "%s delivers the message %s, and the one at offset %d is invisible until %s: " +
+				"%s delivered it for %v on a pop of %s, last renewed at %s"
+			p.fail(name, text, d.node, d.popped, old.offset, script.Instant(until),
+				old.node, old.lasts, script.Instant(old.arrival.At), script.Instant(old.renewed))
 		}
 	}
 }
@@ -267,8 +288,10 @@ func (p *popHistory) invisibleUntil(d *delivery, epoch ha.MasterEpoch) int64 {
 	end := func(from int64, lasts time.Duration) int64 { return from + int64(lasts*9/10-driftMargin) }
 	longest := millis(p.setup.BrokerOptions(0, d.node).RenewMaxTimeMillis)
 	until := max(end(d.arrival.At, d.lasts), min(end(d.renewed, d.lasts), end(d.arrival.At, longest)))
-	doubted := slices.ContainsFunc(p.doubts[[2]string{d.group, d.client}], func(at int64) bool { return at >= d.arrival.At && at-d.arrival.At < int64(doubtReach) })
-	if doubted || d.handOver != "" && p.judge.Ledger.LossAllowed(d.handOver) {
+	doubted := slices.ContainsFunc(p.doubts[[2]string{d.group, d.client}], func(at int64) bool {
+		return at >= d.arrival.At && at-d.arrival.At < int64(doubtReach)
+	})
+	if doubted || (d.handOver != "" && p.judge.Ledger.LossAllowed(d.handOver)) {
 		until = end(d.arrival.At, d.lasts)
 	}
 	tried, ownedSince := p.tries[[2]string{d.group, d.attemptID}], d.arrival.At
@@ -293,7 +316,8 @@ func (p *popHistory) invisibleUntil(d *delivery, epoch ha.MasterEpoch) int64 {
 	return until
 }
 
-// doubtReach is how long after its arrival a doubt can concern a pop: its long poll, and the transit of its answer.
+// doubtReach is how long after a pop's arrival a ReqDoubtAnswers can concern it. That covers its long poll, and the
+// transit of its answer.
 const doubtReach = time.Minute
 
 // driftMargin covers how far two brokers' clocks drift apart between two stamps of the group clock.
@@ -302,35 +326,40 @@ const driftMargin = 100 * time.Millisecond
 // clockShortens reports whether injected clock faults may have shortened an invisible time.
 func (p *popHistory) clockShortens(d *delivery) bool {
 	wrongWall := p.setup.WallOffset() > 0 || judge.Faults(p.truth.Truth).Clocks(p.world.Now(), setup.IsBroker).Wall > 0
-	return p.setup.Wild || wrongWall && p.lastBoot >= d.arrival.At && p.setup.BrokerOptions(0, d.node).TimerCountDowntime
+	return p.setup.Wild || (wrongWall && p.lastBoot >= d.arrival.At && p.setup.BrokerOptions(0, d.node).TimerCountDowntime)
 }
 
-// ended judges an acknowledgement or a dead letter. The message had a token when the log ended it.
-func (p *popHistory) ended(h popHandle, token wire.PopToken, dead bool, fact popFact) {
+// ended judges an acknowledgement or a dead letter. token is the one that the message had when the log ended it.
+func (p *popHistory) ended(h popHandle, token wire.PopToken, dead bool, success popSuccess) {
 	d := p.byHandle[h]
 	if d == nil {
 		return
 	}
-	if h.token = token; !dead && !p.asked[h].ack && !p.expired(h.popQueue, h.offset) {
-		p.fail("ended-unasked", "%s has ended the message %s, and its latest holder has not acknowledged it", fact.node, h)
+	h.token = token
+	if !dead && !p.asked[h].ack && !p.expired(h.popQueue, h.offset) {
+		p.fail("ended-unasked", "%s has ended the message %s, and its latest holder has not acknowledged it", success.node, h)
 	}
-	if fact.letter == "" && fact.record == d.end.record { // a repeated request shows no copy
-		fact.letter = d.end.letter
+	if success.deadLetterKey == "" && success.record == d.end.record { // a repeated request shows no copy
+		success.deadLetterKey = d.end.deadLetterKey
 	}
-	if !p.binds(d.end, fact) {
-		d.end = fact
+	if !p.binds(d.end, success) {
+		d.end = success
 	}
-	if fact.epoch > d.epoch && token == d.token {
+	if success.epoch > d.epoch && token == d.token {
 		p.judge.Marks[HandleOutlivedMaster]++
 	}
 }
 
 // changed demands that a handle counts for nothing once its message or its FIFO queue has another holder.
-func (p *popHistory) changed(h popHandle, fact popFact) {
+func (p *popHistory) changed(h popHandle, success popSuccess) {
 	d := p.byHandle[h]
+	if d == nil {
+		return
+	}
 	for _, later := range p.queues[h.popQueue] {
-		if d != nil && later.token != h.token && (later.fifo || later.offset == h.offset) && p.binds(d.popFact, later.popFact) && p.binds(later.popFact, fact) {
-			p.fail("two-holders", "%s prolongs the message %s for an earlier holder than that of offset %d", fact.node, h, later.offset)
+		otherHolder := later.token != h.token && (later.fifo || later.offset == h.offset)
+		if otherHolder && p.binds(d.popSuccess, later.popSuccess) && p.binds(later.popSuccess, success) {
+			p.fail("two-holders", "%s prolongs the message %s for an earlier holder than that of offset %d", success.node, h, later.offset)
 		}
 	}
 }

@@ -23,8 +23,8 @@ func TestDeadLetterBindsOnlyWithItsCopy(t *testing.T) {
 		return ledger.Stored(checker.Ack{Key: "dead letter", Group: "g", Master: 1, Epoch: 1, Log: at}, false)
 	}
 	p := &popHistory{Watch: &Watch{judge: &judge.Judge{Ledger: ledger}}}
-	end := popFact{epoch: 1, at: endAt, record: store(endAt), letter: store(copyAt)}
-	delivery := popFact{epoch: 2, at: 300}
+	end := popSuccess{epoch: 1, at: endAt, record: store(endAt), deadLetterKey: store(copyAt)}
+	delivery := popSuccess{epoch: 2, at: 300}
 	if !p.binds(end, delivery) {
 		t.Error("the message may return although its copy is in the log")
 	}

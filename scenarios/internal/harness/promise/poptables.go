@@ -28,8 +28,8 @@ func (q popQueue) row(kind string, offset int64) Row {
 // flightRow is a message in flight.
 func (q popQueue) flightRow(offset int64) Row { return q.row("flight", offset) }
 
-// endRow is how it last left the flight: its value is the token that it had, and "dead" with the
-// offset of its copy if it became a dead letter.
+// endRow says how a message last stopped being in flight. Its value is the token that the message had. For a
+// dead letter, "dead" and the offset of the copy follow.
 func (q popQueue) endRow(offset int64) Row { return q.row("end", offset) }
 
 func modeRow(group, topic string) Row { return Row("mode " + group + " " + topic) }
@@ -52,7 +52,8 @@ func (v View) attemptsBefore(h popHandle, record ha.LogOffset) (attempts int32, 
 	return 0, false
 }
 
-// popUpdate applies an entry of kind 31, or of kind 32 if its messages become dead letters.
+// popUpdate applies an entryPop, or an entryDeadLetters if dead is set. Each lists the messages that it puts in
+// flight or makes dead letters, and then those that it ends.
 func (t *tables) popUpdate(payload []byte, dead bool) {
 	r, copyAt := fields{varint.Reader{Rest: payload}}, int64(0)
 	if dead {
@@ -63,7 +64,8 @@ func (t *tables) popUpdate(payload []byte, dead bool) {
 	for range r.Uint(wire.MaxPopMessages) {
 		offset += r.Int()
 		flags := r.Byte()
-		if number := func() uint64 { return r.Uint(math.MaxUint64) }; flags&1 == 0 {
+		if flags&1 == 0 { // otherwise the message has the values of the one before
+			number := func() uint64 { return r.Uint(math.MaxUint64) }
 			until, receive, token := number(), number(), number()
 			value = fmt.Sprint(token, until, receive, number(), number(), number())
 		}
@@ -114,12 +116,14 @@ func (t *tables) endFlights(q popQueue, below int64) {
 	}
 }
 
-// commitFlights follows a commit. One that goes back ends all messages in flight. Those that remain give the offset.
+// commitFlights applies an offset commit to the messages in flight. It ends those below the offset, or all of them
+// if it goes back. The first message that remains in flight then gives the group's offset.
 func (t *tables) commitFlights(q popQueue, offset int64) {
 	if held := t.inFlight[q]; len(held) > 0 && offset < held[0] {
 		offset = math.MaxInt64
 	}
-	if t.endFlights(q, offset); len(t.inFlight[q]) > 0 {
+	t.endFlights(q, offset)
+	if len(t.inFlight[q]) > 0 {
 		t.set(queueRow("offset", q.group, q.topic, q.id), strconv.FormatInt(t.inFlight[q][0], 10))
 	}
 }

@@ -45,13 +45,13 @@ type Claim struct {
 	Refused func(w *Watch, made Made, log View)
 }
 
-// Made is a promise that was made.
+// Made is a broker's answer to a request with a Claim.
 type Made struct {
 	Node    string
-	Epoch   ha.MasterEpoch
+	Epoch   ha.MasterEpoch // the epoch in which the broker answers; 0 if it is no master
 	Arrival Arrival
 	Answer  *wire.Frame
-	Keys    []string
+	Keys    []string // the ledger's key of each witness
 }
 
 // Arrival is when a request reached a broker.
@@ -59,8 +59,8 @@ type Arrival struct {
 	Number  int // rises with each request of the run
 	At      int64
 	Session node.SessionID
-	Newest  ha.MasterEpoch // of the group
-	Led     ha.MasterEpoch // the newest whose master had begun to serve
+	Newest  ha.MasterEpoch // the group's epoch in force
+	Led     ha.MasterEpoch // the group's newest epoch whose master had begun to serve
 	Repeat  bool           // an earlier try may have stored it
 }
 
@@ -113,35 +113,38 @@ type Watch struct {
 
 	brokers         map[string]*brokerState
 	rows            *rowCache
-	arrivals        int
-	found           map[string]int
+	arrivals        int            // the last Arrival.Number
+	found           map[string]int // how many findings of each name there were
 	offsets         offsetHistory
-	resets          map[[2]string]bool // consumer groups and topics for which one was asked
+	resets          map[[2]string]bool // the consumer groups and topics for which an offset reset was asked
 	locks           lockHistory
 	order           sendOrder
 	popHistories    map[string]*popHistory // by broker group
-	lastBoot        int64                  // of a broker
+	lastBoot        int64                  // when any broker last started
 	tries           map[string]bool        // sends that have reached a broker, by a proxy's id or by key
 	raftDisks       map[string]*raftDisk
-	controllerNodes []string            // that have written to their stores
+	controllerNodes []string            // the controllers that have written to their stores
 	records         map[string][]string // see Stands
 }
 
 // brokerState is what is known of one incarnation of a broker.
 type brokerState struct {
 	log        Log
-	scarred    scarredSegments
+	damaged    damagedSegments
 	open       []*request
-	level      feature.Level // that the controllers have told it,
-	levelHeard int64         // and when
+	level      feature.Level // the highest feature level that the controllers have told it
+	levelHeard int64         // when they did
 }
 
-// hear notes the feature level in a controller's answer.
-func (b *brokerState) hear(answer *wire.Frame, now int64) {
-	if text, told := answer.Head.Ext.Get("lsGroupLevel"); told {
-		if level, err := strconv.ParseUint(text, 10, 32); err == nil && feature.Level(level) > b.level {
-			b.level, b.levelHeard = feature.Level(level), now
-		}
+// noteLevel notes the feature level in a controller's answer.
+func (b *brokerState) noteLevel(answer *wire.Frame, now int64) {
+	text, told := answer.Head.Ext.Get("lsGroupLevel")
+	if !told {
+		return
+	}
+	level, err := strconv.ParseUint(text, 10, 32)
+	if err == nil && feature.Level(level) > b.level {
+		b.level, b.levelHeard = feature.Level(level), now
 	}
 }
 
@@ -159,16 +162,33 @@ type request struct {
 	Arrival
 	promise      *Promise
 	code, opaque int32
-	from         ha.LogOffset // where the log ended
+	from         ha.LogOffset // where the log ended when it arrived
 	later        []string     // values that later requests asked for the same row
 	forwarded    bool
 }
 
 // Start lets a Watch observe a world. The judge must observe it already.
 func Start(world World, s *setup.Setup, j *judge.Judge, t *judge.Truth, nodes Nodes, fail func(judge, name, format string, args ...any)) *Watch {
-	w := &Watch{world: world, setup: s, judge: j, truth: judge.Written(t), nodes: nodes, report: fail, brokers: map[string]*brokerState{}, found: map[string]int{},
-		offsets: offsetHistory{}, resets: map[[2]string]bool{}, locks: lockHistory{}, order: sendOrder{}, tries: map[string]bool{},
-		raftDisks: map[string]*raftDisk{}, records: map[string][]string{}, popHistories: map[string]*popHistory{}, rows: newRowCache()}
+	w := &Watch{
+		world:  world,
+		setup:  s,
+		judge:  j,
+		truth:  judge.Written(t),
+		nodes:  nodes,
+		report: fail,
+
+		brokers:      map[string]*brokerState{},
+		rows:         newRowCache(),
+		found:        map[string]int{},
+		offsets:      offsetHistory{},
+		resets:       map[[2]string]bool{},
+		locks:        lockHistory{},
+		order:        sendOrder{},
+		popHistories: map[string]*popHistory{},
+		tries:        map[string]bool{},
+		raftDisks:    map[string]*raftDisk{},
+		records:      map[string][]string{},
+	}
 	world.Observe(w)
 	if world.Host() == "sim" { // elsewhere frames, disks and machines are not seen at one instant
 		for _, start := range observers {
@@ -182,7 +202,8 @@ func Start(world World, s *setup.Setup, j *judge.Judge, t *judge.Truth, nodes No
 const maxRepeats = 3
 
 func (w *Watch) fail(name, format string, args ...any) {
-	if w.found[name]++; w.found[name] <= maxRepeats {
+	w.found[name]++
+	if w.found[name] <= maxRepeats {
 		w.report("promise", name, format, args...)
 	}
 }
@@ -215,7 +236,7 @@ func (w *Watch) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 		return
 	}
 	if f.Head.Response() {
-		w.broker(to).hear(f, w.world.Now())
+		w.broker(to).noteLevel(f, w.world.Now())
 		return
 	}
 	p := promises[f.Head.Code]
@@ -227,7 +248,10 @@ func (w *Watch) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 		return
 	}
 	w.arrivals++
-	r := &request{Claim: claim, promise: p, code: f.Head.Code, opaque: f.Head.Opaque, Arrival: Arrival{Number: w.arrivals, At: w.world.Now(), Session: s}}
+	r := &request{
+		Claim: claim, promise: p, code: f.Head.Code, opaque: f.Head.Opaque,
+		Arrival: Arrival{Number: w.arrivals, At: w.world.Now(), Session: s},
+	}
 	r.Repeat = w.repeats(f)
 	r.Newest, _ = w.truth.Newest(setup.GroupOf(to))
 	r.Led = w.judge.Led[setup.GroupOf(to)]
@@ -243,7 +267,7 @@ func (w *Watch) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 	if claim.Arrived != nil {
 		claim.Arrived(w, setup.GroupOf(to), r.Arrival)
 	}
-	if f.Head.Oneway() || claim.Witnesses == nil && claim.Kept == nil {
+	if f.Head.Oneway() || (claim.Witnesses == nil && claim.Kept == nil) {
 		return
 	}
 	if claim.Witnesses != nil {
@@ -259,7 +283,8 @@ func (w *Watch) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	}
 	b := w.broker(from)
 	if !f.Head.Response() {
-		for _, r := range b.open { // the master's own answer is judged
+		// The broker forwards requests of this kind. The master's own answer to them is judged instead.
+		for _, r := range b.open {
 			r.forwarded = r.forwarded || r.code == f.Head.Code
 		}
 		return
@@ -281,7 +306,10 @@ func (w *Watch) OnSend(from string, s node.SessionID, f *wire.Frame) {
 
 func (w *Watch) answered(from string, r *request, answer *wire.Frame) {
 	made := Made{Node: from, Epoch: w.judge.Answering(from), Arrival: r.Arrival, Answer: answer}
-	if r.Unlogged != nil && r.Unlogged(w, made) || r.Witnesses != nil && !w.witness(r, &made) {
+	if r.Unlogged != nil && r.Unlogged(w, made) {
+		return
+	}
+	if r.Witnesses != nil && !w.witness(r, &made) {
 		return
 	}
 	if r.Kept != nil {
@@ -302,7 +330,8 @@ func (w *Watch) witness(r *request, made *Made) bool {
 		// A record expires only behind a confirmed checkpoint, so the log's first record stands in for it.
 		key, kept := "", max(off, w.truth.MinOffset(group, id))
 		if log.raw(kept) != nil {
-			key = w.judge.Ledger.Stored(checker.Ack{Key: what, Group: group, Master: id, Epoch: made.Epoch, Log: kept, At: w.world.Now()}, r.Renews || kept > off)
+			ack := checker.Ack{Key: what, Group: group, Master: id, Epoch: made.Epoch, Log: kept, At: w.world.Now()}
+			key = w.judge.Ledger.Stored(ack, r.Renews || kept > off)
 		}
 		made.Keys = append(made.Keys, key)
 	}
@@ -310,7 +339,7 @@ func (w *Watch) witness(r *request, made *Made) bool {
 	return true
 }
 
-// OnDisk follows a cut of the log. A request that has waited through it gets its records from there on.
+// OnDisk follows a truncation of the log. A request that has waited through it gets its records from there on.
 func (w *Watch) OnDisk(name string, res *storage.Result) {
 	b := w.brokers[name]
 	if b == nil || res.Op.Kind != storage.OpTruncate {

@@ -69,7 +69,7 @@ func TestSetsFindsTheWitness(t *testing.T) {
 		{15, "", nil, false},
 		{0, "c", nil, false},
 	} {
-		if at, ok := (View{Log: log, From: c.from}).Sets("r", is(c.value)); ok != c.ok || ok && !slices.Equal(at, c.want) {
+		if at, ok := (View{Log: log, From: c.from}).Sets("r", is(c.value)); ok != c.ok || (ok && !slices.Equal(at, c.want)) {
 			t.Errorf("%q from %d: %v, %v", c.value, c.from, at, ok)
 		}
 	}

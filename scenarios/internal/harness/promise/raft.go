@@ -40,7 +40,7 @@ const (
 
 // parseRaft reads the varint fields of the protocol buffer in a frame.
 func parseRaft(body []byte) (m raftMessage) {
-	if len(body) < frameHead || body[0] != controllerFrame && body[0] != dledgerFrame {
+	if len(body) < frameHead || (body[0] != controllerFrame && body[0] != dledgerFrame) {
 		return m
 	}
 	r := varint.Reader{Rest: body[frameHead:]}
@@ -52,10 +52,14 @@ func parseRaft(body []byte) (m raftMessage) {
 	}
 	var field [16]uint64
 	for len(r.Rest) > 0 && r.Err == nil {
-		if tag := r.Uint(math.MaxUint32); tag&7 != 0 {
+		tag := r.Uint(math.MaxUint32)
+		if tag&7 != 0 { // no varint
 			r.Bytes(math.MaxInt32)
-		} else if value := r.Uint(math.MaxUint64); tag>>3 < uint64(len(field)) {
-			field[tag>>3] = value
+			continue
+		}
+		value := r.Uint(math.MaxUint64)
+		if number := tag >> 3; number < uint64(len(field)) {
+			field[number] = value
 		}
 	}
 	return raftMessage{kind: field[1], to: field[2], term: field[4], index: field[6], reject: field[10]}
@@ -67,7 +71,7 @@ func (p *raftPromises) OnSend(from string, _ node.SessionID, f *wire.Frame) {
 		return
 	}
 	m := parseRaft(f.Body)
-	if m.reject != 0 || m.kind != appendResponse && m.kind != voteResponse {
+	if m.reject != 0 || (m.kind != appendResponse && m.kind != voteResponse) {
 		return
 	}
 	var term, vote uint64
@@ -79,9 +83,10 @@ func (p *raftPromises) OnSend(from string, _ node.SessionID, f *wire.Frame) {
 	} else {
 		return
 	}
+	durable := (m.kind == voteResponse && vote == m.to) || (m.kind == appendResponse && holds)
 	switch {
 	case term > m.term: // a later term has replaced what it promised
-	case term == m.term && (m.kind == voteResponse && vote == m.to || m.kind == appendResponse && holds):
+	case term == m.term && durable:
 		p.w.judge.Marks["promise kept: Raft"]++
 	case !p.w.nodes.Disk(from).Sound():
 		p.w.excuse(checker.DamagedVoter, "%s in term %d", from, m.term)
@@ -107,7 +112,8 @@ func (p *raftPromises) dledgerMember(name string, index storage.RaftIndex) (term
 	if at, known := log.trailers[index]; known {
 		trailer := log.raw(at)
 		holds = trailer == nil || p.w.truth.DurableIs(log.group, log.id, at, trailer) // nil: it has expired
-		if rec, reason := storage.DecodeRecord(trailer); holds && reason == "" {
+		rec, reason := storage.DecodeRecord(trailer)
+		if holds && reason == "" {
 			// A start takes the term of its last entry, with no vote, if the file is behind.
 			if e, err := storage.DecodeTrailer(&rec); err == nil && uint64(e.Term) > term {
 				return uint64(e.Term), 0, true

@@ -25,7 +25,7 @@ type resends struct {
 
 type relayedTry struct {
 	proxy string
-	askedAt
+	requestID
 }
 
 // OnSend checks a try as it leaves.
@@ -43,7 +43,7 @@ func (r *resends) OnSend(from string, s node.SessionID, f *wire.Frame) {
 		r.w.fail("resend-unmarked", "%s resends %s without its mark, and an earlier try has no answer", from, id)
 	}
 	r.unanswered[[2]string{from, id}]++
-	r.asked[relayedTry{from, askedAt{s, f.Head.Opaque}}] = id
+	r.asked[relayedTry{from, requestID{s, f.Head.Opaque}}] = id
 }
 
 // OnDeliver notes the answer to a try.
@@ -51,7 +51,7 @@ func (r *resends) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 	if f.Link != wire.Remoting || !f.Head.Response() || !setup.IsProxy(to) {
 		return
 	}
-	try := relayedTry{to, askedAt{s, f.Head.Opaque}}
+	try := relayedTry{to, requestID{s, f.Head.Opaque}}
 	if id, open := r.asked[try]; open {
 		delete(r.asked, try)
 		r.unanswered[[2]string{to, id}]--

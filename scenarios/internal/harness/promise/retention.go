@@ -24,8 +24,9 @@ type retention struct {
 	w *Watch
 	// filled is the true time at which a log of the group first reached the end of a segment.
 	filled map[segmentEnd]int64
-	// wrote lists the ends of the segments that each running broker has filled as master.
+	// leads says which brokers serve as master now.
 	leads map[string]bool
+	// wrote lists the ends of the segments that each running broker has filled as master.
 	wrote map[string][]ha.LogOffset
 }
 

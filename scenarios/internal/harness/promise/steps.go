@@ -21,7 +21,8 @@ func (p *stepBudgets) OnStep(name string, work node.Work, fx *node.Effects) {
 		p.w.judge.Marks["step budget spent"]++
 	}
 	if work.Exceeded() {
-		p.w.fail("step-over-budget", "%s does work of %d bytes in one step, %d of them in its largest job; maxStepBytes is %d", name, work.Spent, work.Largest, work.Limit)
+		p.w.fail("step-over-budget", "%s does work of %d bytes in one step, %d of them in its largest job; maxStepBytes is %d",
+			name, work.Spent, work.Largest, work.Limit)
 	}
 	pulled := node.Work{Limit: work.Limit}
 	for i := range fx.Sends {
@@ -41,7 +42,7 @@ func (p *stepBudgets) forwards(name string) (ever bool) {
 		return true // A proxy builds no answer to a pull.
 	}
 	b.Gauges(func(gauge string, value float64) {
-		ever = ever || gauge == "broker_requests_forwarded_total" && value > 0
+		ever = ever || (gauge == "broker_requests_forwarded_total" && value > 0)
 	})
 	return ever
 }

@@ -55,13 +55,15 @@ const dropped = "dropped"
 
 // tables is the judge's own model of the metadata records, written apart from the broker's.
 type tables struct {
-	rows     map[Row]string
-	cache    *rowCache
-	complete bool    // the log was read from its start or from a checkpoint
-	partial  *tables // the checkpoint whose parts are being read
-	nextPart uint32
-	at       ha.LogOffset
-	changes  []Change
+	rows  map[Row]string
+	cache *rowCache
+	// complete is set if rows has every row: the log was read from its start or from a checkpoint, and no record
+	// since then was torn or skipped.
+	complete bool
+	partial  *tables              // the checkpoint whose parts are being read
+	nextPart uint32               // the part of it that must come next
+	at       ha.LogOffset         // the record that is being applied
+	changes  []Change             // what that record has changed so far
 	inFlight map[popQueue][]int64 // ascending offsets
 	// base is where the newest complete checkpoint begins, or 0. A broker needs the log from there on to derive the rows.
 	base ha.LogOffset
@@ -70,41 +72,63 @@ type tables struct {
 // entryKind is the number of a metadata entry in the log.
 type entryKind byte
 
+// The kinds that change a row. The numbers are those of metadata.Kind in the broker.
+const (
+	entryTopic          entryKind = 1
+	entryTopicDeleted   entryKind = 2
+	entryGroup          entryKind = 3
+	entryGroupDeleted   entryKind = 4
+	entryOffset         entryKind = 5
+	entryOffsetsDeleted entryKind = 6
+	entryLock           entryKind = 13
+	entryRelease        entryKind = 14
+	entryUser           entryKind = 24
+	entryUserDeleted    entryKind = 25
+	entryOverrides      entryKind = 28
+	entryReset          entryKind = 29
+	entryPop            entryKind = 31
+	entryDeadLetters    entryKind = 32
+	entryRequestMode    entryKind = 33
+	entryRulesAdded     entryKind = 35
+	entryRulesRemoved   entryKind = 36
+	entryOffsetRun      entryKind = 48
+)
+
 // entryKinds says what each entry does. Kinds that are not listed change no row.
 var entryKinds = map[entryKind]func(t *tables, payload []byte){
-	1: func(t *tables, p []byte) {
+	entryTopic: func(t *tables, p []byte) {
 		value := string(p)
 		t.set(t.cache.topic(value), value)
 	},
-	2: func(t *tables, p []byte) {
+	entryTopicDeleted: func(t *tables, p []byte) {
 		t.set(topicRow(string(p)), "")
 		gone := func(_, topic string) bool { return topic == string(p) }
 		t.dropOffsets(gone)
 		t.dropModes(gone)
 	},
-	3: func(t *tables, p []byte) {
+	entryGroup: func(t *tables, p []byte) {
 		value := string(p)
 		t.set(t.cache.group(value), value)
 	},
-	4: func(t *tables, p []byte) {
+	entryGroupDeleted: func(t *tables, p []byte) {
 		t.set(groupRow(string(p)), "")
 		t.dropModes(func(group, _ string) bool { return group == string(p) })
 	},
-	5: func(t *tables, p []byte) {
+	entryOffset: func(t *tables, p []byte) {
 		r := fields{varint.Reader{Rest: p}}
 		q, offset := popQueue{r.text(), r.text(), r.queue()}, r.offset()
 		t.set(queueRow("offset", q.group, q.topic, q.id), strconv.FormatInt(offset, 10))
 		t.commitFlights(q, offset)
 	},
-	6: func(t *tables, p []byte) {
+	entryOffsetsDeleted: func(t *tables, p []byte) {
 		t.dropOffsets(func(group, _ string) bool { return group == string(p) })
 		t.changes = append(t.changes, Change{t.at, offsetsRow(string(p)), dropped})
 	},
-	13: func(t *tables, p []byte) {
+	entryLock: func(t *tables, p []byte) {
 		r := fields{varint.Reader{Rest: p}}
 		t.set(queueRow("lock", r.text(), r.text(), r.queue()), r.text())
 	},
-	14: func(t *tables, p []byte) {
+	entryRelease: func(t *tables, p []byte) {
 		r := fields{varint.Reader{Rest: p}}
 		holder, queue, target := r.text(), r.queue(), r.text()
 		c := Change{t.at, releaseRow(holder, queue, r.offset()), dropped}
@@ -113,14 +137,14 @@ var entryKinds = map[entryKind]func(t *tables, payload []byte){
 		}
 		t.changes = append(t.changes, c)
 	},
-	24: func(t *tables, p []byte) {
+	entryUser: func(t *tables, p []byte) {
 		if u, err := acl.DecodeUser(p); err == nil {
 			t.set(userRow(u.Name), string(p))
 		}
 	},
-	25: func(t *tables, p []byte) { t.set(userRow(string(p)), "") },
-	28: func(t *tables, p []byte) { t.set(overridesRow, string(p)) },
-	29: func(t *tables, p []byte) {
+	entryUserDeleted: func(t *tables, p []byte) { t.set(userRow(string(p)), "") },
+	entryOverrides:   func(t *tables, p []byte) { t.set(overridesRow, string(p)) },
+	entryReset: func(t *tables, p []byte) {
 		r := fields{varint.Reader{Rest: p}}
 		q := popQueue{r.text(), r.text(), r.queue()}
 		target := strconv.FormatInt(r.offset(), 10)
@@ -130,15 +154,15 @@ var entryKinds = map[entryKind]func(t *tables, payload []byte){
 			t.set(queueRow("offset", q.group, q.topic, q.id), target)
 		}
 	},
-	31: func(t *tables, p []byte) { t.popUpdate(p, false) },
-	32: func(t *tables, p []byte) { t.popUpdate(p, true) },
-	33: func(t *tables, p []byte) {
+	entryPop:         func(t *tables, p []byte) { t.popUpdate(p, false) },
+	entryDeadLetters: func(t *tables, p []byte) { t.popUpdate(p, true) },
+	entryRequestMode: func(t *tables, p []byte) {
 		m := fromJSON[wire.RequestMode](string(p))
 		t.set(modeRow(m.ConsumerGroup, m.Topic), string(p))
 	},
-	35: func(t *tables, p []byte) { t.changeUser(p, withPart) },
-	36: func(t *tables, p []byte) { t.changeUser(p, withoutPart) },
-	48: func(t *tables, p []byte) {
+	entryRulesAdded:   func(t *tables, p []byte) { t.changeUser(p, withPart) },
+	entryRulesRemoved: func(t *tables, p []byte) { t.changeUser(p, withoutPart) },
+	entryOffsetRun: func(t *tables, p []byte) {
 		r := fields{varint.Reader{Rest: p}}
 		group, topic := r.text(), r.text()
 		for queue := r.queue(); len(r.Rest) > 0 && r.Err == nil; queue++ {
@@ -149,7 +173,7 @@ var entryKinds = map[entryKind]func(t *tables, payload []byte){
 	},
 }
 
-// changeUser applies a part of a user to the stored one, by the requests that have that effect.
+// changeUser applies an entry that holds only some of a user's rules to the stored user. change adds or removes them.
 func (t *tables) changeUser(payload []byte, change func(u, part *acl.User) (*acl.User, error)) {
 	part := storedUser(string(payload))
 	old := t.rows[userRow(part.Name)]
@@ -174,7 +198,8 @@ func withPart(u, part *acl.User) (*acl.User, error) {
 func withoutPart(u, part *acl.User) (_ *acl.User, err error) {
 	for _, p := range part.ACL("").Policies {
 		for _, e := range p.Entries {
-			if u, err = u.WithoutRule(e.Resource, p.PolicyType); err != nil {
+			u, err = u.WithoutRule(e.Resource, p.PolicyType)
+			if err != nil {
 				return nil, err
 			}
 		}
@@ -200,7 +225,8 @@ func (t *tables) set(row Row, value string) {
 	if t.rows[row] == value && t.complete {
 		return
 	}
-	if t.rows[row] = value; value == "" {
+	t.rows[row] = value
+	if value == "" {
 		delete(t.rows, row)
 	}
 	t.changes = append(t.changes, Change{t.at, row, value})
@@ -225,12 +251,13 @@ func (t *tables) apply(at ha.LogOffset, body []byte) (changes []Change, differs 
 	case !h.Checkpoint:
 		t.partial = nil
 		t.read(entries)
-	case h.Part == 1 || t.partial != nil && h.Part == t.nextPart:
+	case h.Part == 1 || (t.partial != nil && h.Part == t.nextPart):
 		if h.Part == 1 {
 			t.partial = &tables{rows: make(map[Row]string, len(t.rows)), cache: t.cache, base: at}
 		}
 		t.partial.read(entries)
-		if t.nextPart = h.Part + 1; h.Part == h.Parts {
+		t.nextPart = h.Part + 1
+		if h.Part == h.Parts {
 			t.inFlight, t.base = t.partial.inFlight, t.partial.base
 			differs = t.replace(t.partial.rows)
 		}
@@ -240,7 +267,9 @@ func (t *tables) apply(at ha.LogOffset, body []byte) (changes []Change, differs 
 
 func (t *tables) read(entries []byte) {
 	for r := (varint.Reader{Rest: entries}); len(r.Rest) > 0 && r.Err == nil; {
-		if do, payload := entryKinds[entryKind(r.Byte())], r.Bytes(math.MaxInt32); do != nil && r.Err == nil {
+		do := entryKinds[entryKind(r.Byte())]
+		payload := r.Bytes(math.MaxInt32)
+		if do != nil && r.Err == nil {
 			do(t, payload)
 		}
 	}
@@ -318,14 +347,14 @@ func (w *Watch) CheckTables(name string) bool {
 // awaitsCheckpoint reports a slave whose last checkpoint has gone with a damaged segment (R9). Like a new slave,
 // it has no tables until it copies the next one. A master must have them, and so must a slave whose damage lay elsewhere (M3).
 func (b *brokerState) awaitsCheckpoint(first, segmentBytes ha.LogOffset, serving bool) bool {
-	return !serving && b.scarred.tookCheckpoint(b.log.tables.base, first, segmentBytes)
+	return !serving && b.damaged.tookCheckpoint(b.log.tables.base, first, segmentBytes)
 }
 
 // RowsDiffer names the first row that only one of two sorted tables has, or is "".
 func RowsDiffer(want, got []string) string {
 	for i := range max(len(want), len(got)) {
 		switch {
-		case i >= len(got) || i < len(want) && want[i] < got[i]:
+		case i >= len(got) || (i < len(want) && want[i] < got[i]):
 			return "missing: " + want[i]
 		case i >= len(want) || got[i] < want[i]:
 			return "extra: " + got[i]

@@ -11,25 +11,25 @@ import (
 	"lockstep/storage/vfs"
 )
 
-// scarredSegments lists the segments of a log that are damaged, or were when they were deleted. It maps
-// the start of each to its file. A deletion removes the scars, so they are noted before each disk operation.
-type scarredSegments map[ha.LogOffset]string
+// damagedSegments lists the segments of a log that are damaged, or were when they were deleted. It maps
+// the start of each to its file. A disk forgets the damage of a deleted file, so it is noted before each disk operation.
+type damagedSegments map[ha.LogOffset]string
 
 var _ sim.IssueObserver = (*Watch)(nil)
 
 // OnIssue notes a broker's damaged segments.
 func (w *Watch) OnIssue(name string, _ *storage.Op) {
 	if setup.IsBroker(name) {
-		w.broker(name).scarred.note(w.nodes.Disk(name))
+		w.broker(name).damaged.note(w.nodes.Disk(name))
 	}
 }
 
-func (s *scarredSegments) note(disk *vfs.Mem) {
+func (s *damagedSegments) note(disk *vfs.Mem) {
 	if len(*s) == 0 && disk.Sound() {
 		return
 	}
 	if *s == nil {
-		*s = scarredSegments{}
+		*s = damagedSegments{}
 	}
 	maps.DeleteFunc(*s, func(_ ha.LogOffset, file string) bool {
 		_, exists := disk.CachedAt(file, 0, 1)
@@ -42,7 +42,7 @@ func (s *scarredSegments) note(disk *vfs.Mem) {
 
 // tookCheckpoint reports whether a log that now begins at first has lost the checkpoint at base with a damaged
 // segment (R9). A log has no holes, so that is the checkpoint's own segment or a later one.
-func (s *scarredSegments) tookCheckpoint(base, first, segmentBytes ha.LogOffset) bool {
+func (s *damagedSegments) tookCheckpoint(base, first, segmentBytes ha.LogOffset) bool {
 	for start := range *s { // tidy:unordered any one decides
 		if base < start+segmentBytes && start < first {
 			return true
