@@ -28,7 +28,7 @@ var _ = register(Workload{Name: "batches", Start: func(c *Client) {
 type batches struct {
 	*Client
 	bodies map[string]uint64 // checksums by key
-	next   int64
+	next   int64             // the offset of the next pull
 }
 
 func (b *batches) message() wire.BatchEntry {
@@ -40,7 +40,9 @@ func (b *batches) message() wire.BatchEntry {
 
 func (b *batches) send(addr string) {
 	first := b.message()
-	h := &wire.SendMessageRequest{ProducerGroup: "drill-batches", Topic: batchTopic, DefaultTopic: "TBW102", DefaultTopicQueueNums: 1, Properties: first.Properties}
+	h := &wire.SendMessageRequest{
+		ProducerGroup: "drill-batches", Topic: batchTopic, DefaultTopic: "TBW102", DefaultTopicQueueNums: 1, Properties: first.Properties,
+	}
 	if b.Rnd.Chance(1, 3) {
 		b.Ask(addr, wire.NewRequest(wire.ReqSendMessage, 0, h, first.Body), nil)
 		return
@@ -65,8 +67,10 @@ func (b *batches) pull() {
 		from := h.QueueOffset
 		for rest := answer.Body; len(rest) > 0; from++ {
 			rec, err := checker.ParseRecord(rest)
-			if key := string(rec.Property("UNIQ_KEY")); err != nil || rec.QueueOffset != from || b.bodies[key] != checker.Sum(rec.Body) {
-				b.Fail("batches", "wrong-message", "offset %d of %s is answered with %q at offset %d, or with another body (%v)", from, batchTopic, key, rec.QueueOffset, err)
+			key := string(rec.Property("UNIQ_KEY"))
+			if err != nil || rec.QueueOffset != from || b.bodies[key] != checker.Sum(rec.Body) {
+				b.Fail("batches", "wrong-message", "offset %d of %s is answered with %q at offset %d, or with another body (%v)",
+					from, batchTopic, key, rec.QueueOffset, err)
 				return
 			}
 			rest = rest[rec.Size:]

@@ -15,31 +15,32 @@ import (
 	"lockstep/sim"
 )
 
-// Client is a workload's node. No fault strikes it, so it also reaches servers that are cut off.
+// Client is a workload's node. No fault is injected at it, so it also reaches servers that are cut off.
 type Client struct {
 	*cluster.Cluster
 	Rnd *prng.Source
-	// Drain runs the healed world until the workload is done, and reports whether the world found nothing.
-	// Finish judges the workload at the end of the run. Both may be nil.
-	Drain  func() bool
+	// Drain runs the healed world until the workload is done, and reports whether the world found nothing. It may be nil.
+	Drain func() bool
+	// Finish judges the workload at the end of the run. It may be nil.
 	Finish func(figure func(name string, value int64))
 
-	post  *load.Postman
-	heard map[string]int64 // when each address last answered
-	open  []*letter        // requests to the first group that have no answer
+	post       *load.Postman
+	lastAnswer map[string]int64 // when each address last answered
+	open       []*openRequest   // requests to the first group that have no answer
 }
 
-// letter is a request that may have to be repeated.
-type letter struct {
+// openRequest is a request without an answer, which may have to be repeated.
+type openRequest struct {
 	frame wire.Frame
 	done  func(answer *wire.Frame)
 }
 
-// silence is how long a connection may leave a request without any answer before it is replaced.
-const silence = 4 * time.Second
+// answerTimeout is how long a connection may leave a request without any answer before it is replaced.
+const answerTimeout = 4 * time.Second
 
 func newClient(c *cluster.Cluster, name string) *Client {
-	own, client := "x-"+name, &Client{Cluster: c, Rnd: prng.New(prng.Hash(c.Seed, prng.HashString(name))), heard: map[string]int64{}}
+	own := "x-" + name
+	client := &Client{Cluster: c, Rnd: prng.New(prng.Hash(c.Seed, prng.HashString(name))), lastAnswer: map[string]int64{}}
 	client.post = load.NewPostman(func() { c.World.Wake(own) }, func(addr string, f *wire.Frame) {
 		if !f.Head.Oneway() {
 			client.post.Reply(addr, f)
@@ -65,20 +66,21 @@ func (c *Client) Every(period time.Duration, do func()) {
 
 // Ask sends a request. done is called with a success, and may be nil.
 func (c *Client) Ask(addr string, f wire.Frame, done func(answer *wire.Frame)) {
-	asked, l := c.World.Now(), &letter{load.KeepFrame(&f), done}
+	asked, l := c.World.Now(), &openRequest{load.KeepFrame(&f), done}
 	if c.servesFirstGroup(addr) {
 		c.open = append(c.open, l)
 	}
-	forget := func() { c.open = slices.DeleteFunc(c.open, func(x *letter) bool { return x == l }) }
+	forget := func() { c.open = slices.DeleteFunc(c.open, func(x *openRequest) bool { return x == l }) }
 	c.post.Post(addr, f, func(answer *wire.Frame) {
 		forget()
-		if c.heard[addr] = c.World.Now(); done != nil && answer.Head.Code == wire.CodeSuccess {
+		c.lastAnswer[addr] = c.World.Now()
+		if done != nil && answer.Head.Code == wire.CodeSuccess {
 			done(answer)
 		}
 	})
-	c.After(silence, func() {
-		if c.heard[addr] < asked {
-			c.heard[addr] = c.World.Now()
+	c.After(answerTimeout, func() {
+		if c.lastAnswer[addr] < asked {
+			c.lastAnswer[addr] = c.World.Now()
 			c.post.HangUp(addr)
 		}
 	})
@@ -86,7 +88,7 @@ func (c *Client) Ask(addr string, f wire.Frame, done func(answer *wire.Frame)) {
 
 func (c *Client) servesFirstGroup(addr string) bool {
 	host, _, _ := strings.Cut(addr, ":")
-	return setup.IsBroker(host) && setup.GroupOf(host) == setup.GroupName(0) || isProxy(addr)
+	return (setup.IsBroker(host) && setup.GroupOf(host) == setup.GroupName(0)) || isProxy(addr)
 }
 
 func isProxy(addr string) bool {
@@ -113,7 +115,7 @@ const Repeated = "unanswered request repeated"
 // Broker draws an address of the first group.
 func (c *Client) Broker() string { return brokerAddress(c.Cluster, c.Rnd) }
 
-// Controller is mostly the leader's address. Other controllers refuse, or do not know yet that they should.
+// Controller draws a controller's address, mostly the leader's. Other controllers refuse, or do not know yet that they should.
 func (c *Client) Controller() string {
 	name := c.One("@leader")
 	if name == "" || c.Rnd.Chance(1, 4) {
@@ -122,10 +124,11 @@ func (c *Client) Controller() string {
 	return setup.Addr(name, setup.ControllerPort)
 }
 
-// brokerAddress is a proxy's, or mostly the master's. Other brokers refuse or forward, and a replaced
+// brokerAddress draws a proxy's address or, without proxies, mostly the master's. Other brokers refuse or forward, and a replaced
 // master may not know yet that it should.
 func brokerAddress(c *cluster.Cluster, rnd *prng.Source) string {
-	switch s, master := c.Setup, c.One("@master/a"); {
+	s, master := c.Setup, c.One("@master/a")
+	switch {
 	case s.Proxies > 0:
 		return setup.Addr(setup.ProxyNode(rnd.Intn(s.Proxies)), setup.ProxyPort+1)
 	case formerMaster(c) != "" && rnd.Chance(1, 2):

@@ -33,9 +33,9 @@ var switchingTopics = []string{"DrillSwitchA", "DrillSwitchB"}
 // been given every message that its offsets have passed.
 var _ = register(Workload{Name: ConsumerTypeWorkload, Start: startSwitching})
 
-// queuePlace is an offset in the only queue of a topic. A log that has lost its end uses a place again, and
-// a consumer's commit may then pass the second message. So the workload accounts for places.
-type queuePlace struct {
+// queuePosition is an offset in the only queue of a topic. A log that has lost its end uses an offset again, and
+// a consumer's commit may then pass the second message. So the workload accounts for offsets, not for messages.
+type queuePosition struct {
 	topic  string
 	offset int64
 }
@@ -45,12 +45,12 @@ type switchingLoad struct {
 	grpc    *GRPCClient // nil without a proxy
 	pulling bool
 	sent    int
-	given   map[queuePlace]bool
-	begun   map[string]bool // by topic: a success has shown that the group's start is confirmed
+	given   map[queuePosition]bool // what the group has received, by pull or by pop
+	begun   map[string]bool        // by topic: a success has shown that the group's start is confirmed
 }
 
 func startSwitching(c *Client) {
-	l := &switchingLoad{Client: c, pulling: true, given: map[queuePlace]bool{}, begun: map[string]bool{}}
+	l := &switchingLoad{Client: c, pulling: true, given: map[queuePosition]bool{}, begun: map[string]bool{}}
 	if c.Setup.Proxies > 0 {
 		l.grpc = &GRPCClient{Client: c, id: ConsumerTypeWorkload}
 	}
@@ -61,7 +61,8 @@ func startSwitching(c *Client) {
 		}
 	})
 	c.Every(300*time.Millisecond, l.consume)
-	c.Drain, c.Finish = func() bool { return !l.pops(0) || l.awaitProgress(l.behind) }, l.finish
+	c.Drain = func() bool { return !l.mustServePop(0) || l.awaitProgress(l.behind) }
+	c.Finish = l.finish
 }
 
 // send also creates the topics, again if a failover has lost them.
@@ -88,6 +89,7 @@ func (l *switchingLoad) consume() {
 	}
 }
 
+// fails draws whether the consumer fails to process a message.
 func (l *switchingLoad) fails() bool { return !l.Healing && l.Rnd.Chance(1, 3) }
 
 func (l *switchingLoad) records(f *wire.Frame) (all []checker.Record) {
@@ -97,7 +99,7 @@ func (l *switchingLoad) records(f *wire.Frame) (all []checker.Record) {
 			l.Fail("pop", "wrong-message", "%s gets a record that does not parse: %v", switchingGroup, err)
 			return nil
 		}
-		l.given[queuePlace{string(rec.Topic), rec.QueueOffset}] = true
+		l.given[queuePosition{string(rec.Topic), rec.QueueOffset}] = true
 		all, rest = append(all, rec), rest[rec.Size:]
 	}
 	return all
@@ -134,14 +136,15 @@ func (l *switchingLoad) pullFrom(topic string, offset int64) {
 		for _, rec := range l.records(f) {
 			if l.fails() {
 				open++
-				l.Ask(l.Broker(), wire.NewRequest(wire.ReqSendBack, 0, &wire.SendBackRequest{Offset: int64(rec.Log), Group: switchingGroup, DelayLevel: 1}, nil), finish)
+				sendBack := &wire.SendBackRequest{Offset: int64(rec.Log), Group: switchingGroup, DelayLevel: 1}
+				l.Ask(l.Broker(), wire.NewRequest(wire.ReqSendBack, 0, sendBack, nil), finish)
 			}
 		}
 		finish(nil)
 	})
 }
 
-// checkTopic demands that a retry goes to a consumer of its own topic. A message's body names that.
+// checkTopic demands that a retry goes to a consumer of its own topic. A message's body is the name of its topic.
 func (l *switchingLoad) checkTopic(asked string, body []byte, retry bool) {
 	if string(body) != asked {
 		l.Fail("pop", "wrong-message", "%s asks for %s, and gets a message of %q", switchingGroup, asked, body)
@@ -182,7 +185,8 @@ func (l *switchingLoad) started(topic string) bool {
 
 func (l *switchingLoad) receive(topic string) {
 	s := Subscriber{switchingGroup, topic}
-	l.grpc.Receive(s.Request(setup.GroupName(0), 8, leastInvisible, setup.Pick(l.Rnd, 0, 1500*time.Millisecond)), func(_ pb.Code, messages []*pb.Message) {
+	request := s.Request(setup.GroupName(0), 8, leastInvisible, setup.Pick(l.Rnd, 0, 1500*time.Millisecond))
+	l.grpc.Receive(request, func(_ pb.Code, messages []*pb.Message) {
 		for _, m := range messages {
 			p, at := m.GetSystemProperties(), topic
 			_, err := wire.ParsePopHandle(p.GetReceiptHandle())
@@ -190,7 +194,7 @@ func (l *switchingLoad) receive(topic string) {
 			if retry {
 				at = switchingRetries
 			}
-			l.given[queuePlace{at, p.GetQueueOffset()}] = true
+			l.given[queuePosition{at, p.GetQueueOffset()}] = true
 			l.checkTopic(m.GetTopic().GetName(), m.GetBody(), retry)
 			if !l.fails() {
 				l.grpc.Ack(s, p.GetReceiptHandle(), func(pb.Code) {})
@@ -217,14 +221,14 @@ func (l *switchingLoad) behind() string {
 // finish looks in the last master's log for a message that the group has passed without being given it.
 func (l *switchingLoad) finish(func(string, int64)) {
 	name, group := l.One("@master/a"), setup.GroupName(0)
-	if !l.accountable(0, name) {
+	if !l.canJudgeLog(0, name) {
 		return
 	}
 	b, expired := l.BrokerAt(name), l.Truth.Expired(group)
-	var missed []queuePlace
+	var missed []queuePosition
 	dead := map[string]bool{} // by origin: every answer with such a message may have been lost
 	judge.Written(l.Truth).Scan(group, l.Truth.ID(name), l.Truth.MinOffset(group, l.Truth.ID(name)), func(rec *checker.Record) {
-		at := queuePlace{string(rec.Topic), rec.QueueOffset}
+		at := queuePosition{string(rec.Topic), rec.QueueOffset}
 		if at.topic == "%DLQ%"+switchingGroup {
 			dead[string(rec.Property(wire.PropPopOrigin))] = true
 		}

@@ -1,12 +1,19 @@
 // Package workload has one file for each feature under test, with its set-up, load and check.
 //
-// Each workload runs in one world of three, beside the plain producers and consumers. --set
-// workloads=locks,tables selects them in any drill.
+// A file registers its Workload, and the harness takes it through these steps:
+//
+//  1. Draw picks it for one random world in three. Its SetUp may adjust the setup, or decline it.
+//  2. Start gives it a Client: a node without faults, and a random source of its own. It sends its requests
+//     from Client.Every, beside the plain producers and consumers. Package promise judges each answer of a broker.
+//  3. Once the faults have healed, Client.Drain runs the world until the workload has nothing left to do.
+//  4. Client.Finish judges what only the end of the run shows, usually from the last master's log.
+//
+// --set workloads=locks,tables selects workloads in any drill. These exist:
 //
 //   - "batches" pipelines batches and single sends, reads them back, and commits with its pulls.
-//   - consumer-type moves a group with two topics between pull and pop, with retries and messages in
+//   - "consumer-type" moves a group with two topics between pull and pop, with retries and messages in
 //     flight.
-//   - late-commit decides transactions after they were discarded, some of them twice.
+//   - "late-commit" decides transactions after they were discarded, some of them twice.
 //   - "operator" moves the master and the controllers' leader. With spareController=true it adds and
 //     removes a controller. It removes lost brokers.
 //   - "registers" counts in a register of the controllers by compare-and-swap.
@@ -19,5 +26,6 @@
 //   - "gateway" has two broker groups and two proxies. New gRPC consumers, whose calls go to either
 //     proxy, must get all that is sent after their first receive.
 //
-// Timers, recalls, transactions and send-backs have the option pendingRate.
+// Three loads are not registered. PendingLoad sends timers, recalls, transactions and send-backs, and has the
+// option pendingRate. A drill starts ProbeKeys and ProbeRecords itself.
 package workload

@@ -32,7 +32,7 @@ const (
 // of a broker. At the end, each must have got all that was sent after its first receive.
 var _ = register(Workload{Name: GatewayWorkload,
 	SetUp: func(rnd *prng.Source, s *setup.Setup) bool {
-		fits := s.Groups == 2 || s.Proxies > 0 && rnd.Chance(1, 4)
+		fits := s.Groups == 2 || (s.Proxies > 0 && rnd.Chance(1, 4))
 		if fits {
 			FitGateway(s)
 		}
@@ -57,15 +57,15 @@ type gatewayLoad struct {
 type gatewayConsumer struct {
 	Subscriber
 	push     bool
-	began    int64 // when its first receive was answered, or 0
-	turn     int
-	open     map[string]bool   // the queues with an open receive, or "" for a simple consumer's
-	attempts map[string]string // a push consumer repeats the id of a receive that has failed
-	got      map[string]bool
-	handles  map[gatewayPlace][]string // all that it has got
+	began    int64                        // when its first receive was answered, or 0
+	turn     int                          // counts the calls of receive, which takes the broker groups and queues in turn
+	open     map[string]bool              // the queues with an open receive, or "" for a simple consumer's
+	attempts map[string]string            // by the same keys, the id that a push consumer repeats after a failed receive
+	got      map[string]bool              // by message id
+	handles  map[gatewayPosition][]string // every handle that it has got for a message
 }
 
-type gatewayPlace struct {
+type gatewayPosition struct {
 	group  string
 	queue  int32
 	offset int64
@@ -84,7 +84,7 @@ func startGateway(c *Client) {
 	for _, kind := range []string{"simple", "push"} {
 		who := Subscriber{promise.PopGroupPrefix + "-" + kind, gatewayTopic}
 		consumer := &gatewayConsumer{Subscriber: who, push: kind == "push", open: map[string]bool{},
-			attempts: map[string]string{}, got: map[string]bool{}, handles: map[gatewayPlace][]string{}}
+			attempts: map[string]string{}, got: map[string]bool{}, handles: map[gatewayPosition][]string{}}
 		l.consumers = append(l.consumers, consumer)
 		joinsAfter := c.Rnd.Intn(12)
 		c.Every(200*time.Millisecond, func() {
@@ -155,7 +155,7 @@ func (l *gatewayLoad) receive(c *gatewayConsumer) {
 			}
 			handle := m.GetSystemProperties().GetReceiptHandle()
 			h, _ := wire.ParsePopHandle(handle) // a wrong one fails its acknowledgement
-			at := gatewayPlace{h.BrokerName, h.QueueID, h.Offset}
+			at := gatewayPosition{h.BrokerName, h.QueueID, h.Offset}
 			c.got[id], c.handles[at] = true, append(c.handles[at], handle)
 			work := time.Duration(l.Rnd.Between(0, int64(300*time.Millisecond)))
 			if l.Healing {
@@ -186,7 +186,7 @@ func (l *gatewayLoad) ackAgain(c *gatewayConsumer) {
 		b := l.BrokerAt(l.masterOf(group))
 		for q := int32(0); q < gatewayQueues && b != nil && l.Healing; q++ {
 			offset, _, _ := b.ConsumerOffset(c.Group, gatewayTopic, q)
-			for _, handle := range c.handles[gatewayPlace{setup.GroupName(group), q, offset}] {
+			for _, handle := range c.handles[gatewayPosition{setup.GroupName(group), q, offset}] {
 				l.via().Ack(c.Subscriber, handle, func(pb.Code) {})
 			}
 		}
@@ -201,7 +201,7 @@ func (l *gatewayLoad) masterOf(group int) string {
 func (l *gatewayLoad) behind() string {
 	for group := range l.Setup.Groups {
 		b := l.BrokerAt(l.masterOf(group))
-		if !l.pops(group) {
+		if !l.mustServePop(group) {
 			continue
 		}
 		if b == nil {
@@ -225,7 +225,7 @@ func (l *gatewayLoad) finish(func(string, int64)) {
 	for i := range l.Setup.Groups {
 		name, group := l.masterOf(i), setup.GroupName(i)
 		b := l.BrokerAt(name)
-		if !l.accountable(i, name) {
+		if !l.canJudgeLog(i, name) {
 			continue
 		}
 		expired := l.Truth.Expired(group)
@@ -236,7 +236,8 @@ func (l *gatewayLoad) finish(func(string, int64)) {
 			id := string(rec.Property("UNIQ_KEY"))
 			for _, c := range l.consumers {
 				consumed, _, _ := b.ConsumerOffset(c.Group, gatewayTopic, rec.Queue)
-				switch owed := c.began > 0 && l.sent[id] > c.began && rec.QueueOffset < consumed; {
+				owed := c.began > 0 && l.sent[id] > c.began && rec.QueueOffset < consumed
+				switch {
 				case !owed:
 				case c.got[id]:
 					l.Mark(GatewayJudged)
@@ -244,7 +245,8 @@ func (l *gatewayLoad) finish(func(string, int64)) {
 				case l.Judge.Ledger.ExcusedLoss(group):
 					l.Judge.Ledger.Excused.Use(checker.StartLost, id)
 				default:
-					l.Fail("grpc", "skipped", "%s never gets %s, at offset %d of queue %d in %s, which was sent after its first receive", c.Group, id, rec.QueueOffset, rec.Queue, group)
+					l.Fail("grpc", "skipped", "%s never gets %s, at offset %d of queue %d in %s, which was sent after its first receive",
+						c.Group, id, rec.QueueOffset, rec.Queue, group)
 				}
 			}
 		})

@@ -22,10 +22,10 @@ const callTimeout = 3 * time.Second
 type GRPCClient struct {
 	*Client
 	id      string
-	proxy   int
+	proxy   int  // rises with each reconnect; see Endpoint
 	streams bool // it opens a telemetry stream on each connection
 	onCheck func(*pb.RecoverOrphanedTransactionCommand)
-	topic   string // whose checks it answers
+	topic   string // the topic whose check-backs onCheck answers
 }
 
 // NewGRPCClient adds a client that begins with the proxy of that number. The setup must have one.
@@ -41,7 +41,8 @@ func (g *GRPCClient) Endpoint() string {
 // Reconnect drops the connection, and goes on with the next proxy.
 func (g *GRPCClient) Reconnect() {
 	g.post.HangUp(g.Endpoint())
-	if g.proxy++; g.onCheck != nil {
+	g.proxy++
+	if g.onCheck != nil {
 		g.AnswerChecks(g.topic, g.onCheck)
 	} else if g.streams {
 		g.openStream()
@@ -77,7 +78,8 @@ func messagesIn[M any, P messageType[M]](g *GRPCClient, f *wire.Frame) (out []P)
 	for rest := f.Body; len(rest) > 0; {
 		raw, next, err := wire.NextCallMessage(rest)
 		m := P(new(M))
-		if rest = next; err != nil || proto.Unmarshal(raw, m) != nil {
+		rest = next
+		if err != nil || proto.Unmarshal(raw, m) != nil {
 			g.Fail("grpc", "malformed-answer", "%s gets an answer that does not decode", g.id)
 			return nil
 		}
@@ -86,7 +88,8 @@ func messagesIn[M any, P messageType[M]](g *GRPCClient, f *wire.Frame) (out []P)
 	return out
 }
 
-// call calls done once: with the answer's messages, or with one nil at the deadline.
+// call makes a gRPC call, and calls done once. done gets the answer's messages followed by a nil, or only the nil
+// at the deadline. So it may always read the first message.
 func call[M any, P messageType[M]](g *GRPCClient, method wire.Method, request proto.Message, timeout time.Duration, done func([]P)) {
 	open, via := true, g.proxy
 	g.begin(method, request, timeout, func(f *wire.Frame) {
@@ -99,7 +102,8 @@ func call[M any, P messageType[M]](g *GRPCClient, method wire.Method, request pr
 		if !open {
 			return
 		}
-		if open = false; via == g.proxy {
+		open = false
+		if via == g.proxy {
 			g.Reconnect()
 		}
 		done([]P{nil})
@@ -109,7 +113,8 @@ func call[M any, P messageType[M]](g *GRPCClient, method wire.Method, request pr
 // Send makes one try. The entry is nil unless the message is stored.
 func (g *GRPCClient) Send(m *pb.Message, done func(*pb.SendResultEntry)) {
 	call(g, wire.MethodSendMessage, &pb.SendMessageRequest{Messages: []*pb.Message{m}}, callTimeout, func(got []*pb.SendMessageResponse) {
-		switch entries := got[0].GetEntries(); {
+		entries := got[0].GetEntries()
+		switch {
 		case got[0].GetStatus().GetCode() != pb.Code_OK:
 			done(nil)
 		case len(entries) != 1:
@@ -170,7 +175,11 @@ func (g *GRPCClient) LoseAnswerBehindGateway(r *pb.ReceiveMessageRequest, lost f
 
 // Ack acknowledges a message.
 func (g *GRPCClient) Ack(s Subscriber, handle string, done func(pb.Code)) {
-	r := &pb.AckMessageRequest{Group: &pb.Resource{Name: s.Group}, Topic: &pb.Resource{Name: s.Topic}, Entries: []*pb.AckMessageEntry{{ReceiptHandle: handle}}}
+	r := &pb.AckMessageRequest{
+		Group:   &pb.Resource{Name: s.Group},
+		Topic:   &pb.Resource{Name: s.Topic},
+		Entries: []*pb.AckMessageEntry{{ReceiptHandle: handle}},
+	}
 	call(g, wire.MethodAckMessage, r, callTimeout, func(got []*pb.AckMessageResponse) { done(got[0].GetStatus().GetCode()) })
 }
 
@@ -181,7 +190,12 @@ func (g *GRPCClient) Heartbeat(group string) {
 
 // Commit ends a transaction.
 func (g *GRPCClient) Commit(m *pb.Message, transaction string, done func(pb.Code)) {
-	r := &pb.EndTransactionRequest{Topic: m.GetTopic(), MessageId: m.GetSystemProperties().GetMessageId(), TransactionId: transaction, Resolution: pb.TransactionResolution_COMMIT}
+	r := &pb.EndTransactionRequest{
+		Topic:         m.GetTopic(),
+		MessageId:     m.GetSystemProperties().GetMessageId(),
+		TransactionId: transaction,
+		Resolution:    pb.TransactionResolution_COMMIT,
+	}
 	call(g, wire.MethodEndTransaction, r, callTimeout, func(got []*pb.EndTransactionResponse) { done(got[0].GetStatus().GetCode()) })
 }
 
@@ -209,7 +223,8 @@ func (g *GRPCClient) CreateMixedTopic(topic string, queues int32, done func()) {
 	f.Head.Ext.Set("attributes", "+message.type=MIXED")
 	for group := range g.Setup.Groups {
 		g.Ask(setup.Addr(setup.ProxyNode(0), setup.ProxyPort+1+group), f, func(*wire.Frame) {
-			if open--; open == 0 {
+			open--
+			if open == 0 {
 				done()
 			}
 		})

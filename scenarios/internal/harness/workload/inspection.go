@@ -26,7 +26,7 @@ const inspectionRound = time.Second
 // inspection asks its questions in rounds, until each has had a right answer.
 type inspection struct {
 	*Client
-	// These are drawn anew for each round. The message is one of the queue's.
+	// These are chosen anew for each round: a queue, its first and last message, and a drawn one.
 	master  string
 	queue   int32
 	first   queuedMessage
@@ -82,7 +82,7 @@ func (in *inspection) run() bool {
 // findMaster reports whether the first group has a master whose log the judges can read.
 func (in *inspection) findMaster() bool {
 	in.master = in.One("@master/a")
-	if in.master != "" && in.hasHoles(in.master) {
+	if in.master != "" && in.hasDamagedLog(in.master) {
 		in.Judge.Ledger.Excused.Use(checker.DamagedLog, "the answers of "+in.master)
 		return false
 	}

@@ -70,8 +70,10 @@ func (in *inspection) aboutMessages(master string) []question {
 		right:   isMessage,
 	}, {
 		about: "a message by its key", addr: master,
-		request: headerRequest(wire.ReqQueryMessage, wire.QueryMessageRequest{Topic: setup.Topic, Key: m.key, MaxNum: 1, EndTimestamp: math.MaxInt64, Unique: in.Rnd.Chance(1, 2)}),
-		right:   isMessage,
+		request: headerRequest(wire.ReqQueryMessage, wire.QueryMessageRequest{
+			Topic: setup.Topic, Key: m.key, MaxNum: 1, EndTimestamp: math.MaxInt64, Unique: in.Rnd.Chance(1, 2),
+		}),
+		right: isMessage,
 	}, {
 		about: "a consume queue's entries", addr: master,
 		request: headerRequest(wire.ReqQueryConsumeQueue, wire.ConsumeQueueRequest{Topic: setup.Topic, QueueID: in.queue, Index: m.offset, Count: 1}),
@@ -91,12 +93,15 @@ func (in *inspection) aboutMessages(master string) []question {
 func (in *inspection) aboutOffsets(master string) []question {
 	offset := in.message.offset
 	commit := func() *wire.Frame {
-		return new(headerRequest(wire.ReqUpdateConsumerOffset, wire.UpdateOffsetRequest{ConsumerGroup: inspector, Topic: setup.Topic, QueueID: in.queue, CommitOffset: offset}))
+		h := wire.UpdateOffsetRequest{ConsumerGroup: inspector, Topic: setup.Topic, QueueID: in.queue, CommitOffset: offset}
+		return new(headerRequest(wire.ReqUpdateConsumerOffset, h))
 	}
 	return []question{{
 		about: "a committed offset", addr: master, before: commit(),
-		request: headerRequest(wire.ReqQueryConsumerOffset, wire.QueryOffsetRequest{ConsumerGroup: inspector, Topic: setup.Topic, QueueID: in.queue, KeepUnset: true}),
-		right:   inHeader(func(h wire.OffsetResponse) bool { return h.Offset == offset }),
+		request: headerRequest(wire.ReqQueryConsumerOffset, wire.QueryOffsetRequest{
+			ConsumerGroup: inspector, Topic: setup.Topic, QueueID: in.queue, KeepUnset: true,
+		}),
+		right: inHeader(func(h wire.OffsetResponse) bool { return h.Offset == offset }),
 	}, {
 		about: "all offsets", addr: master, before: commit(),
 		request: request(wire.ReqGetAllConsumerOffset, nil),
@@ -120,9 +125,15 @@ func (in *inspection) aboutOffsets(master string) []question {
 
 func aboutClients(master string) []question {
 	heartbeat := func() *wire.Frame {
-		consumer := wire.ConsumerData{GroupName: inspector, ConsumeType: "CONSUME_ACTIVELY", MessageModel: "CLUSTERING", ConsumeFromWhere: "CONSUME_FROM_FIRST_OFFSET",
-			Subscriptions: []wire.SubscriptionData{{Topic: setup.Topic, SubString: "*", ExpressionType: "TAG"}}}
-		data := wire.HeartbeatData{ClientID: inspector, ProducerDataSet: []wire.ProducerData{{GroupName: inspector}}, ConsumerDataSet: []wire.ConsumerData{consumer}}
+		consumer := wire.ConsumerData{
+			GroupName: inspector, ConsumeType: "CONSUME_ACTIVELY", MessageModel: "CLUSTERING", ConsumeFromWhere: "CONSUME_FROM_FIRST_OFFSET",
+			Subscriptions: []wire.SubscriptionData{{Topic: setup.Topic, SubString: "*", ExpressionType: "TAG"}},
+		}
+		data := wire.HeartbeatData{
+			ClientID:        inspector,
+			ProducerDataSet: []wire.ProducerData{{GroupName: inspector}},
+			ConsumerDataSet: []wire.ConsumerData{consumer},
+		}
 		return new(request(wire.ReqHeartbeat, wire.MarshalBody(data)))
 	}
 	alone := func(all []wire.Connection) bool { return len(all) == 1 && all[0].ClientID == inspector }

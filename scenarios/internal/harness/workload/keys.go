@@ -26,20 +26,20 @@ const keyProbePeriod = time.Second
 
 // keyProbe looks up keys that it reads from the brokers' disks.
 type keyProbe struct {
-	run  *cluster.Cluster
-	post *load.Postman
-	rnd  *prng.Source
-	cuts int
-	// cutAt is where each node last truncated its log: a stale index misses what follows.
-	cutAt map[string]ha.LogOffset
+	run         *cluster.Cluster
+	post        *load.Postman
+	rnd         *prng.Source
+	truncations int // counts the truncations at all brokers; a query that spans one is not judged
+	// truncatedAt is where each node last truncated its log: a stale index misses what follows.
+	truncatedAt map[string]ha.LogOffset
 }
 
-// ProbeKeys has the postman query brokers by key until the load stops, and judges the answers.
+// ProbeKeys queries the brokers by key through post until the load stops, and judges the answers.
 func ProbeKeys(r *cluster.Cluster, post *load.Postman) {
-	p := &keyProbe{run: r, post: post, rnd: prng.New(prng.Hash(r.Seed, prng.HashString("keys"))), cutAt: map[string]ha.LogOffset{}}
-	r.Each(event.Truncated, nil, func(e event.Event) { p.cuts, p.cutAt[e.Node] = p.cuts+1, e.Off })
+	p := &keyProbe{run: r, post: post, rnd: prng.New(prng.Hash(r.Seed, prng.HashString("keys"))), truncatedAt: map[string]ha.LogOffset{}}
+	r.Each(event.Truncated, nil, func(e event.Event) { p.truncations, p.truncatedAt[e.Node] = p.truncations+1, e.Off })
 	r.Each(event.Serving, nil, func(e event.Event) {
-		if off, ok := p.cutAt[e.Node]; ok {
+		if off, ok := p.truncatedAt[e.Node]; ok {
 			p.ask(e.Node, off, 0)
 		}
 	})
@@ -78,13 +78,13 @@ func (p *keyProbe) ask(node string, from, least ha.LogOffset) {
 			key, at, stored = rec.Key(), rec.Log, bytes.Clone(judge.Written(r.Truth).Cached(group, id, rec.Log, rec.Size))
 		}
 	})
-	asked, cuts, machine := r.World.Now(), p.cuts, r.BrokerAt(node)
+	asked, truncations, machine := r.World.Now(), p.truncations, r.BrokerAt(node)
 	query := &wire.QueryMessageRequest{Topic: setup.Topic, Key: key, MaxNum: 32, EndTimestamp: math.MaxInt64, Unique: p.rnd.Chance(1, 2)}
 	addr := setup.Addr(node, setup.BrokerPort)
 	p.post.Post(addr, wire.NewRequest(wire.ReqRelayHello, 0, nil, nil), nil) // so that the query is not forwarded
 	p.post.Post(addr, wire.NewRequest(wire.ReqQueryMessage, 0, query, nil), func(f *wire.Frame) {
 		mark := map[int32]string{wire.CodeSuccess: KeyFound, wire.CodeQueryNotFound: KeyAbsent}[f.Head.Code]
-		if mark == "" || machine == nil || machine != r.BrokerAt(node) || cuts != p.cuts {
+		if mark == "" || machine == nil || machine != r.BrokerAt(node) || truncations != p.truncations {
 			return
 		}
 		r.Mark(mark)
@@ -92,8 +92,13 @@ func (p *keyProbe) ask(node string, from, least ha.LogOffset) {
 			r.Fail("keys", "wrong-code", "%s answers a query for %s with code %d and %d bytes", node, key, f.Head.Code, len(f.Body))
 		}
 		serving, until := r.Judge.Serving(node)
-		l := checker.Lookup{Key: key, Messages: f.Body, Master: serving != 0 || until >= asked, Confirm: machine.Beliefs().Confirm,
-			Stored: stored != nil && bytes.Equal(stored, judge.Written(r.Truth).Cached(group, id, at, len(stored))) && r.Load.Used(key)}
+		l := checker.Lookup{
+			Key:      key,
+			Messages: f.Body,
+			Master:   serving != 0 || until >= asked,
+			Confirm:  machine.Beliefs().Confirm,
+			Stored:   stored != nil && bytes.Equal(stored, judge.Written(r.Truth).Cached(group, id, at, len(stored))) && r.Load.Used(key),
+		}
 		if name, text := l.Check(); name != "" {
 			r.Fail("keys", name, "%s %s", node, text)
 		}

@@ -39,13 +39,14 @@ var _ = register(Workload{Name: LateCommitWorkload,
 		l := &lateLoad{Client: c}
 		c.Every(700*time.Millisecond, l.begin)
 		c.Every(200*time.Millisecond, l.repeatCommits)
-		c.Drain, c.Finish = func() bool { return !l.pops(0) || l.awaitProgress(l.unsettled) }, l.finish
+		c.Drain = func() bool { return !l.mustServePop(0) || l.awaitProgress(l.unsettled) }
+		c.Finish = l.finish
 	},
 })
 
 type lateTransaction struct {
 	wire.EndTransactionRequest
-	settledIn ha.MasterEpoch // its master has answered that the transaction has ended
+	settledIn ha.MasterEpoch // the last epoch whose master has answered that the transaction has ended
 }
 
 func (t *lateTransaction) commits() bool { return t.CommitOrRollback == wire.TransactionCommit }
@@ -56,7 +57,7 @@ type lateLoad struct {
 	all  []*lateTransaction
 }
 
-// master returns the present one, if its group has the level for late commits.
+// master returns the present master, or "" if there is none or its group lacks the feature level for late commits.
 func (l *lateLoad) master() (addr string, epoch ha.MasterEpoch) {
 	name := l.One("@master/a")
 	if b := l.BrokerAt(name); b != nil {
@@ -70,7 +71,8 @@ func (l *lateLoad) master() (addr string, epoch ha.MasterEpoch) {
 }
 
 func (l *lateLoad) begin() {
-	if addr, _ := l.master(); addr == "" || l.Healing {
+	addr, _ := l.master()
+	if addr == "" || l.Healing {
 		return
 	}
 	l.sent++
@@ -137,12 +139,13 @@ func (l *lateLoad) unsettled() string {
 func (l *lateLoad) finish(func(string, int64)) {
 	name, group := l.One("@master/a"), setup.GroupName(0)
 	addr, epoch := l.master()
-	if addr == "" || !l.accountable(0, name) {
+	if addr == "" || !l.canJudgeLog(0, name) {
 		return
 	}
 	halves, copies, discarded := map[string][]ha.LogOffset{}, map[string]int{}, map[string]bool{}
 	judge.Written(l.Truth).Scan(group, l.Truth.ID(name), l.Truth.MinOffset(group, l.Truth.ID(name)), func(rec *checker.Record) {
-		switch key := string(rec.Property("UNIQ_KEY")); string(rec.Topic) {
+		key := string(rec.Property("UNIQ_KEY"))
+		switch string(rec.Topic) {
 		case storage.PendingTopic:
 			halves[key] = append(halves[key], rec.Log)
 		case "TRANS_CHECK_MAX_TIME_TOPIC":

@@ -20,7 +20,9 @@ var _ = register(Workload{Name: "locks",
 			for _, queue := range setup.Pick(c.Rnd, []int32{0}, []int32{1}, []int32{0, 1}) {
 				body.Queues = append(body.Queues, wire.MessageQueue{BrokerName: setup.GroupName(0), Topic: setup.Topic, QueueID: queue})
 			}
-			c.Ask(c.Broker(), request(setup.Pick[int32](c.Rnd, wire.ReqLockBatch, wire.ReqLockBatch, wire.ReqLockBatch, wire.ReqUnlockBatch), wire.MarshalBody(body)), nil)
+			addr := c.Broker()
+			code := setup.Pick[int32](c.Rnd, wire.ReqLockBatch, wire.ReqLockBatch, wire.ReqLockBatch, wire.ReqUnlockBatch)
+			c.Ask(addr, request(code, wire.MarshalBody(body)), nil)
 		})
 	},
 })

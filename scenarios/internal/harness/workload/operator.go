@@ -34,7 +34,7 @@ var _ = register(Workload{Name: "operator",
 
 type operator struct {
 	*Client
-	added bool // the spare controller
+	added bool // the spare controller has been seen as a voter
 }
 
 var consent = wire.Consent{Login: "drill"}
@@ -73,7 +73,8 @@ func (o *operator) administer() {
 }
 
 func (o *operator) inspect() {
-	code := setup.Pick[int32](o.Rnd, wire.ReqGetHealth, wire.ReqGetSyncStateData, wire.ReqGetControllerConfig, wire.ReqControllerStatus, wire.ReqGetAudit, wire.ReqBackupControllers)
+	code := setup.Pick[int32](o.Rnd, wire.ReqGetHealth, wire.ReqGetSyncStateData, wire.ReqGetControllerConfig,
+		wire.ReqControllerStatus, wire.ReqGetAudit, wire.ReqBackupControllers)
 	var body []byte
 	if code == wire.ReqGetSyncStateData {
 		body = wire.MarshalBody([]string{setup.GroupName(0)})
@@ -86,7 +87,8 @@ func (o *operator) changeMembers() {
 	spare := setup.ControllerNode(o.Setup.Controllers)
 	if o.added {
 		if o.Rnd.Chance(1, 3) {
-			o.do("removes a controller", o.Controller(), wire.NewRequest(wire.ReqRemoveController, 0, wire.ControllerAction{ID: setup.ControllerID(spare), Consent: consent}, nil))
+			h := wire.ControllerAction{ID: setup.ControllerID(spare), Consent: consent}
+			o.do("removes a controller", o.Controller(), wire.NewRequest(wire.ReqRemoveController, 0, h, nil))
 		}
 		return
 	}
@@ -96,7 +98,8 @@ func (o *operator) changeMembers() {
 			return
 		}
 		self := status.Self
-		if o.added = o.added || self.Role == wire.ControllerVoter || self.Role == wire.ControllerLeader; !o.added {
+		o.added = o.added || self.Role == wire.ControllerVoter || self.Role == wire.ControllerLeader
+		if !o.added {
 			h := wire.ControllerAction{ID: self.ID, Address: self.Address, RaftAddress: self.RaftAddress, Store: self.Store, Consent: consent}
 			o.do("adds a controller", o.Controller(), wire.NewRequest(wire.ReqAddController, 0, h, nil))
 		}
@@ -108,7 +111,9 @@ func (o *operator) removeLost() {
 	group, accepted := setup.GroupName(0), wire.Consent{Login: consent.Login, AcceptLoss: true, Reason: "the disk is gone"}
 	rec := o.Truth.Refresh(group)
 	for i := range rec.Members {
-		if id := rec.Members[i].ID; o.Truth.Node(group, id) == "" && !rec.History().Has(id) && len(o.Truth.Brokers(group)) == o.Setup.Brokers() {
+		id := rec.Members[i].ID
+		lost := o.Truth.Node(group, id) == "" && !rec.History().Has(id)
+		if lost && len(o.Truth.Brokers(group)) == o.Setup.Brokers() {
 			h := wire.CleanBrokerDataRequest{ClusterName: setup.ClusterName, BrokerName: group, IDs: fmt.Sprint(int64(id)), Consent: accepted}
 			o.do("removes a lost broker", o.Controller(), wire.NewRequest(wire.ReqCleanBrokerData, 0, h, nil))
 		}

@@ -37,7 +37,7 @@ const (
 )
 
 // PendingLoad sends delayed, timer, retried and transactional messages. It never repeats a
-// send, so a second copy is the broker's. Faults do not strike its node.
+// send, so a second copy is the broker's. No fault is injected at its node.
 type PendingLoad struct {
 	run       *cluster.Cluster
 	post      *load.Postman
@@ -52,7 +52,7 @@ type pendingMessage struct {
 	checker.Pending
 	body    []byte // nil for a message that was sent back
 	queue   int32
-	recalls int // that have or may have succeeded
+	recalls int // how many recalls have succeeded or may have
 }
 
 // StartPending starts the workload. It returns nil if the setup has none.
@@ -106,13 +106,17 @@ func (l *PendingLoad) ask(addr string, f wire.Frame, done func(*wire.Frame)) {
 
 func (l *PendingLoad) add(delay time.Duration, size int) *pendingMessage {
 	n := len(l.messages)
-	m := &pendingMessage{Pending: checker.Pending{Key: "pending-" + strconv.Itoa(n), Sent: l.now(), Delay: delay}, body: bytes.Repeat([]byte{byte(n)}, size)}
+	m := &pendingMessage{
+		Pending: checker.Pending{Key: "pending-" + strconv.Itoa(n), Sent: l.now(), Delay: delay},
+		body:    bytes.Repeat([]byte{byte(n)}, size),
+	}
 	l.messages, l.byKey[m.Key] = append(l.messages, m), m
 	return m
 }
 
 func (l *PendingLoad) sendOne() {
-	if load := l.run.Load; !load.Ready() || l.run.Healing || load.Idle || !load.Offer() {
+	plain := l.run.Load
+	if !plain.Ready() || l.run.Healing || plain.Idle || !plain.Offer() {
 		return
 	}
 	m := l.add(0, 1+l.rnd.Intn(l.run.Setup.BodyBytes))
@@ -178,7 +182,8 @@ func (l *PendingLoad) sendTimer(m *pendingMessage) {
 // recall withdraws a timer. If the only try is refused, the timer is owed again.
 func (l *PendingLoad) recall(m *pendingMessage, handle string) {
 	m.recalls++
-	l.post.Post(l.address(), wire.NewRequest(wire.ReqRecallMessage, 0, &wire.RecallRequest{Topic: PendingTopic, RecallHandle: handle}, nil), func(f *wire.Frame) {
+	h := &wire.RecallRequest{Topic: PendingTopic, RecallHandle: handle}
+	l.post.Post(l.address(), wire.NewRequest(wire.ReqRecallMessage, 0, h, nil), func(f *wire.Frame) {
 		if f.Head.Code == wire.CodeSuccess {
 			m.Recalled = true
 			l.run.Mark(Recalled)
@@ -225,7 +230,9 @@ func (l *PendingLoad) answerCheck(addr string, f *wire.Frame) {
 		return
 	}
 	l.run.Mark(CheckedBack)
-	l.decide(addr, l.byKey[h.MsgID], wire.EndTransactionRequest{TranStateTableOffset: h.TranStateTableOffset, CommitLogOffset: h.CommitLogOffset, FromTransactionCheck: true})
+	l.decide(addr, l.byKey[h.MsgID], wire.EndTransactionRequest{
+		TranStateTableOffset: h.TranStateTableOffset, CommitLogOffset: h.CommitLogOffset, FromTransactionCheck: true,
+	})
 }
 
 // Marks of pending messages.
@@ -240,19 +247,24 @@ const (
 // pendingLog is what the judge has read in the masters' confirmed logs. It reads along,
 // because retention deletes the evidence.
 type pendingLog struct {
-	master   *broker.Broker
-	epoch    ha.MasterEpoch
-	next     ha.LogOffset
-	records  []pendingRecord
+	master  *broker.Broker
+	epoch   ha.MasterEpoch
+	next    ha.LogOffset // where to read on
+	records []pendingRecord
+	// lastCopy is the newest message that has entered PendingTopic. Send-backs name it.
 	lastCopy ha.LogOffset
-	gap      time.Duration // when a part last expired before it was read intact
-	awaited  bool          // the healed group was otherwise quiet
+	// gap is when a part of the log last expired before it was read. Messages sent until then may have gone unseen.
+	gap time.Duration
+	// awaited is set once the healed group was quiet but for its pending messages. Only then must all have arrived.
+	awaited bool
 }
 
+// pendingRecord is a record of one of the load's messages.
 type pendingRecord struct {
-	message         *pendingMessage
-	at              ha.LogOffset
-	queued, changed bool
+	message *pendingMessage
+	at      ha.LogOffset
+	queued  bool // it is the copy in the message's queue, and not the record that holds the message back
+	changed bool // that copy has another queue or body than was sent
 }
 
 // readLog reads what the master has confirmed since the last call. A new master's log
@@ -260,7 +272,8 @@ type pendingRecord struct {
 func (l *PendingLoad) readLog() {
 	r, g, group, name := l.run, &l.log, setup.GroupName(0), l.run.One("@master/a")
 	b := r.BrokerAt(name)
-	if serving, _ := r.Judge.Serving(name); b == nil || serving == 0 {
+	serving, _ := r.Judge.Serving(name)
+	if b == nil || serving == 0 {
 		return
 	}
 	id, status := r.Truth.ID(name), b.Status()
@@ -303,7 +316,8 @@ func (x *expiries) OnIssue(name string, op *storage.Op) {
 		return
 	}
 	l.readLog()
-	if b := l.run.BrokerAt(name); b != nil && l.run.Setup.Strict {
+	b := l.run.BrokerAt(name)
+	if b != nil && l.run.Setup.Strict {
 		l.readUpTo(b.Status().Confirm, l.run.Truth.ID(name))
 	}
 }
@@ -408,8 +422,10 @@ func (l *PendingLoad) Judge() []checker.Finding {
 	clocks := clockErrorsOf(r)
 	for _, m := range l.messages {
 		p := m.Pending
-		p.Accepted, p.Recalled = p.Accepted && r.Promises.Stands(m.Key), p.Recalled && r.Promises.Stands(promise.RecallOf(m.Key))
-		p.Withdrawn, p.Delay = p.Withdrawn || m.recalls > 0, l.leastDelay(m, clocks)
+		p.Accepted = p.Accepted && r.Promises.Stands(m.Key)
+		p.Recalled = p.Recalled && r.Promises.Stands(promise.RecallOf(m.Key))
+		p.Withdrawn = p.Withdrawn || m.recalls > 0
+		p.Delay = l.leastDelay(m, clocks)
 		unread := m.Sent <= l.log.gap
 		if complete && unread && p.Owed() {
 			r.Judge.Ledger.Excused.Use(checker.ExpiredUnread, m.Key)

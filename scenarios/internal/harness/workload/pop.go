@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"lockstep/checker"
-	"lockstep/internal/feature"
 	"lockstep/internal/prng"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness/judge"
@@ -43,7 +42,7 @@ var _ = register(Workload{Name: PopWorkload,
 	Start: func(c *Client) { startPop(c, popTransports[c.Rnd.Intn(len(popTransports))](c)) },
 })
 
-// popTransports make the ways in which the consumers may reach the brokers.
+// popTransports lists the protocols by which the consumers may reach the brokers.
 var popTransports = []func(*Client) popTransport{newRemotingPop, newGRPCPop}
 
 // popTransport sends requests. A callback may never be called.
@@ -93,7 +92,9 @@ func startPop(c *Client, via popTransport) {
 	l := &popLoad{Client: c, via: via, sums: map[string]uint64{}}
 	for _, name := range []string{promise.PopGroupPrefix, promise.PopGroupPrefix + "-fifo", "drill-reset-pop"} {
 		g := &popGroup{SubscriptionGroupConfig: wire.NewSubscriptionGroup(name), ended: map[string]bool{}, forwarded: map[string]bool{}}
-		g.RetryMaxTimes, g.ConsumeMessageOrderly, g.tag = int32(c.Rnd.Between(1, 2)), strings.HasSuffix(name, "fifo"), setup.Pick(c.Rnd, "", "", wantedTag)
+		g.RetryMaxTimes = int32(c.Rnd.Between(1, 2))
+		g.ConsumeMessageOrderly = strings.HasSuffix(name, "fifo")
+		g.tag = setup.Pick(c.Rnd, "", "", wantedTag)
 		l.groups = append(l.groups, g)
 	}
 	l.judged = l.groups[:2]
@@ -124,22 +125,35 @@ func (l *popLoad) send() {
 func (l *popLoad) administer() {
 	g, reset := setup.Pick(l.Rnd, l.judged...), l.groups[2].GroupName
 	l.Ask(l.Broker(), topicUpdate(PopTopic, popQueues), nil)
-	l.Ask(l.Broker(), request(wire.ReqUpdateGroupList, wire.MarshalBody(wire.GroupConfigList{Groups: []wire.SubscriptionGroupConfig{
-		l.judged[0].SubscriptionGroupConfig, l.judged[1].SubscriptionGroupConfig}})), nil)
+	settings := wire.GroupConfigList{Groups: []wire.SubscriptionGroupConfig{l.judged[0].SubscriptionGroupConfig, l.judged[1].SubscriptionGroupConfig}}
+	l.Ask(l.Broker(), request(wire.ReqUpdateGroupList, wire.MarshalBody(settings)), nil)
 	l.via.owner(g, l.Healing || l.Rnd.Chance(1, 4))
 	if l.Rnd.Chance(1, 3) {
-		l.Ask(l.Broker(), setup.Pick(l.Rnd,
-			wire.NewRequest(wire.ReqResetOffset, 0, &wire.ResetOffsetRequest{Topic: PopTopic, Group: reset, Timestamp: l.Rnd.Between(-1, 0), Force: true}, nil),
-			wire.NewRequest(wire.ReqDeleteGroup, 0, &wire.DeleteGroupRequest{GroupName: reset, CleanOffset: true}, nil),
-			wire.NewRequest(wire.ReqUpdateConsumerOffset, 0, &wire.UpdateOffsetRequest{ConsumerGroup: reset, Topic: PopTopic, CommitOffset: l.Rnd.Between(0, 20)}, nil),
-			request(wire.ReqSetMessageRequestMode, wire.MarshalBody(wire.RequestMode{ConsumerGroup: reset, Topic: PopTopic, Mode: setup.Pick(l.Rnd, wire.RequestModePop, wire.RequestModePull)})),
-		), nil)
+		l.Ask(l.Broker(), l.disturbance(reset), nil)
 	}
+}
+
+// disturbance draws a request that moves a group's offsets, deletes the group, or changes its request mode.
+func (l *popLoad) disturbance(group string) wire.Frame {
+	reset := &wire.ResetOffsetRequest{Topic: PopTopic, Group: group, Timestamp: l.Rnd.Between(-1, 0), Force: true}
+	commit := &wire.UpdateOffsetRequest{ConsumerGroup: group, Topic: PopTopic, CommitOffset: l.Rnd.Between(0, 20)}
+	mode := wire.RequestMode{ConsumerGroup: group, Topic: PopTopic, Mode: setup.Pick(l.Rnd, wire.RequestModePop, wire.RequestModePull)}
+	return setup.Pick(l.Rnd,
+		wire.NewRequest(wire.ReqResetOffset, 0, reset, nil),
+		wire.NewRequest(wire.ReqDeleteGroup, 0, &wire.DeleteGroupRequest{GroupName: group, CleanOffset: true}, nil),
+		wire.NewRequest(wire.ReqUpdateConsumerOffset, 0, commit, nil),
+		request(wire.ReqSetMessageRequestMode, wire.MarshalBody(mode)),
+	)
 }
 
 func (l *popLoad) receive(g *popGroup) {
 	l.count++
-	r := popReceive{max: int32(l.Rnd.Between(1, 4)), invisible: 500*time.Millisecond + l.upTo(2*time.Second), wait: setup.Pick(l.Rnd, 0, 0, l.upTo(time.Second)), owned: l.Rnd.Chance(1, 6)}
+	r := popReceive{
+		max:       int32(l.Rnd.Between(1, 4)),
+		invisible: 500*time.Millisecond + l.upTo(2*time.Second),
+		wait:      setup.Pick(l.Rnd, 0, 0, l.upTo(time.Second)),
+		owned:     l.Rnd.Chance(1, 6),
+	}
 	switch {
 	case l.Healing:
 		r.max, r.owned = wire.MaxPopMessages, false
@@ -152,7 +166,7 @@ func (l *popLoad) receive(g *popGroup) {
 	l.via.receive(g, r, func(messages []popMessage) {
 		g.served = g.served || len(messages) > 0
 		for _, m := range messages {
-			if l.sums[m.key] != m.sum || g.tag != "" && m.tag != g.tag {
+			if l.sums[m.key] != m.sum || (g.tag != "" && m.tag != g.tag) {
 				l.Fail("pop", "wrong-message", "%s gets %q with the tag %q, or with another body", g.GroupName, m.key, m.tag)
 			}
 		}
@@ -171,7 +185,8 @@ func (l *popLoad) ack(g *popGroup, messages []popMessage) {
 		g.ended[m.key] = true
 	}
 	l.via.ack(g, messages, func() {
-		if l.Mark(PopAcknowledged); l.lastAck > 0 && !l.Healing {
+		l.Mark(PopAcknowledged)
+		if l.lastAck > 0 && !l.Healing {
 			l.gap = max(l.gap, time.Duration(l.World.Now()-l.lastAck))
 		}
 		l.lastAck = l.World.Now()
@@ -214,45 +229,7 @@ func (l *popLoad) behind() string {
 // drain waits until the consumers, which now acknowledge all that they get, have nothing left. A low
 // bound on messages in flight makes them slow, so only a standstill is a finding.
 func (l *popLoad) drain() bool {
-	return !l.pops(0) || l.awaitProgress(l.behind)
-}
-
-// awaitProgress runs the world until nothing is behind. It is a finding if the same is behind until the cluster counts as stuck.
-func (c *Client) awaitProgress(behind func() string) bool {
-	last, patient := "", c.Patience()
-	for now := behind(); now != ""; now = behind() {
-		if now != last {
-			last, patient = now, c.Patience()
-		}
-		if !patient() {
-			c.Fail("pop", "never-returns", "stuck after healing: %s", now)
-			break
-		}
-		if !c.World.Run(c.World.Now() + int64(250*time.Millisecond)) {
-			return false
-		}
-	}
-	return true
-}
-
-// pops reports whether a group must serve pop consumers: it has a master, and is not held at a lower feature level.
-func (c *Client) pops(group int) bool {
-	held := c.Setup.Controllers > 0 && c.Setup.ControllerOptions(0).HoldFeatureLevel && c.Truth.Refresh(setup.GroupName(group)).Level < feature.Pop
-	return !held && !c.NeedsOperator(group)
-}
-
-// hasHoles reports a broker whose log a fault beyond the model has left damaged.
-func (c *Client) hasHoles(broker string) bool {
-	return c.Judge.Damaged(broker) && len(judge.Written(c.Truth).Scars(broker)) > 0
-}
-
-// accountable reports whether a group has converged on a master whose log the judge can read.
-func (c *Client) accountable(group int, master string) bool {
-	if c.hasHoles(master) {
-		c.Judge.Ledger.Excused.Use(checker.DamagedLog, "the answers of "+master)
-		return false
-	}
-	return c.Quiet && c.pops(group)
+	return !l.mustServePop(0) || l.awaitProgress(l.behind)
 }
 
 // finish accounts for each consumed message in the last master's log. A dead letter lies behind its
@@ -261,7 +238,7 @@ func (l *popLoad) finish(figure func(string, int64)) {
 	figure(PopGap, l.gap.Milliseconds())
 	name, group := l.One("@master/a"), setup.GroupName(0)
 	b := l.BrokerAt(name)
-	if !l.accountable(0, name) {
+	if !l.canJudgeLog(0, name) {
 		return
 	}
 	expired := l.Truth.Expired(group)
@@ -276,9 +253,14 @@ func (l *popLoad) finish(figure func(string, int64)) {
 				copies[origin] = append(copies[origin], rec.ReconsumeTimes)
 				l.Mark(PopDeadLetter)
 			case PopTopic:
-				if consumed, _, _ := b.ConsumerOffset(g.GroupName, PopTopic, rec.Queue); rec.QueueOffset < consumed && rec.Log >= expired {
-					originals = append(originals, checker.Popped{Name: fmt.Sprint(key, " ", PopTopic, " ", rec.Queue, " ", rec.QueueOffset),
-						Wanted: g.tag == "" || g.tag == string(rec.Property("TAGS")), Acknowledged: g.ended[key], Forwarded: g.forwarded[key]})
+				consumed, _, _ := b.ConsumerOffset(g.GroupName, PopTopic, rec.Queue)
+				if rec.QueueOffset < consumed && rec.Log >= expired {
+					originals = append(originals, checker.Popped{
+						Name:         fmt.Sprint(key, " ", PopTopic, " ", rec.Queue, " ", rec.QueueOffset),
+						Wanted:       g.tag == "" || g.tag == string(rec.Property("TAGS")),
+						Acknowledged: g.ended[key],
+						Forwarded:    g.forwarded[key],
+					})
 				}
 			}
 		})

@@ -52,7 +52,8 @@ func (t grpcPop) started(g *popGroup) bool {
 
 // receive shortens the invisible time afterwards, so that messages expire as often as with remoting.
 func (t grpcPop) receive(g *popGroup, r popReceive, got func([]popMessage)) {
-	if r.owned = false; !t.started(g) {
+	r.owned = false
+	if !t.started(g) {
 		remotingPop{Client: t.Client}.receive(g, r, got)
 		return
 	}

@@ -25,8 +25,11 @@ func (t remotingPop) send(key, tag string, queue int32, body []byte) {
 }
 
 func (t remotingPop) receive(g *popGroup, r popReceive, got func([]popMessage)) {
-	h := &wire.PopRequest{ConsumerGroup: g.GroupName, Topic: PopTopic, QueueID: setup.Pick(t.Rnd, wire.AllQueues, wire.AllQueues, 0, 1), MaxMsgNums: r.max,
-		InvisibleTime: r.invisible.Milliseconds(), PollTime: r.wait.Milliseconds(), Exp: g.tag, Order: t.order && g.ConsumeMessageOrderly, AttemptID: r.attemptID}
+	h := &wire.PopRequest{
+		ConsumerGroup: g.GroupName, Topic: PopTopic, QueueID: setup.Pick(t.Rnd, wire.AllQueues, wire.AllQueues, 0, 1),
+		MaxMsgNums: r.max, InvisibleTime: r.invisible.Milliseconds(), PollTime: r.wait.Milliseconds(),
+		Exp: g.tag, Order: t.order && g.ConsumeMessageOrderly, AttemptID: r.attemptID,
+	}
 	if r.owned {
 		h.Owner = popOwner
 	}
@@ -36,10 +39,13 @@ func (t remotingPop) receive(g *popGroup, r popReceive, got func([]popMessage)) 
 		err := f.Header(&head)
 		for rest := f.Body; len(rest) > 0 && err == nil; {
 			var rec checker.Record
-			if rec, err = checker.ParseRecord(rest); err == nil {
-				handle := head.Handle(setup.GroupName(0), rec.Queue, rec.QueueOffset).String()
-				messages, rest = append(messages, popMessage{string(rec.Property("UNIQ_KEY")), string(rec.Property("TAGS")), handle, checker.Sum(rec.Body)}), rest[rec.Size:]
+			rec, err = checker.ParseRecord(rest)
+			if err != nil {
+				break
 			}
+			handle := head.Handle(setup.GroupName(0), rec.Queue, rec.QueueOffset).String()
+			messages = append(messages, popMessage{string(rec.Property("UNIQ_KEY")), string(rec.Property("TAGS")), handle, checker.Sum(rec.Body)})
+			rest = rest[rec.Size:]
 		}
 		if err != nil || len(messages) == 0 || len(messages) > int(r.max) {
 			t.Fail("pop", "wrong-message", "a pop for %d messages is answered with %d (%v)", r.max, len(messages), err)

@@ -10,14 +10,15 @@ import (
 	"lockstep/scenarios/internal/harness/setup"
 )
 
-// ProbeRecords has the postman read a group's record from every controller just after each
-// commit. Brokers ask only one controller, and rarely, so porcupine would not see a deposed
+// ProbeRecords reads a group's record from every controller, through post, just after each commit.
+// Brokers ask only one controller, and rarely, so the linearizability check would not see a deposed
 // leader's stale answer in their reads.
 func ProbeRecords(r *cluster.Cluster, post *load.Postman) {
 	probe := func(e event.Event) {
 		r.After(time.Microsecond, func() { // a read at the instant of the commit could be ordered before it
 			for _, addr := range r.Setup.ControllerAddrs() {
-				post.Post(addr, wire.NewRequest(wire.ReqGetReplicaInfo, 0, &wire.ReplicaInfoRequest{BrokerName: e.Group, ClusterName: setup.ClusterName}, nil), nil)
+				h := &wire.ReplicaInfoRequest{BrokerName: e.Group, ClusterName: setup.ClusterName}
+				post.Post(addr, wire.NewRequest(wire.ReqGetReplicaInfo, 0, h, nil), nil)
 			}
 		})
 	}

@@ -15,7 +15,8 @@ import (
 var _ = register(Workload{Name: "registers",
 	SetUp: func(_ *prng.Source, s *setup.Setup) bool { return s.Mode == broker.ModeController },
 	Start: func(c *Client) {
-		if r := (&counter{Client: c, won: map[int]bool{}}); c.Setup.Controllers > 0 {
+		r := &counter{Client: c, won: map[int]bool{}}
+		if c.Setup.Controllers > 0 {
 			c.Every(400*time.Millisecond, func() { setup.Pick(c.Rnd, r.read, r.step)() })
 		}
 	},
@@ -25,8 +26,9 @@ const counterName = "drill-counter"
 
 type counter struct {
 	*Client
-	known, tried int // the highest value that was answered, and that was asked for
-	won          map[int]bool
+	known int          // the highest value that a controller has answered with
+	tried int          // the highest value that a swap has asked for
+	won   map[int]bool // the values that a swap has succeeded with
 }
 
 func (c *counter) read() {

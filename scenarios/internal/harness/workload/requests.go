@@ -27,7 +27,8 @@ var _ = register(Workload{Name: "requests", SetUp: withRoot, Start: func(c *Clie
 		c.Ask(setup.Pick(c.Rnd, c.Setup.NamesrvAddrs()...), anyRequest(c, setup.Pick(c.Rnd, routeCodes...)), nil)
 		for range 10 {
 			// Each new master gives the owners of messages in flight a full period (C6), so the switches end with the faults.
-			if f := anyRequest(c, setup.Pick(c.Rnd, codes...)); f.Head.Code != wire.ReqSwitchMaster || !c.Healing {
+			f := anyRequest(c, setup.Pick(c.Rnd, codes...))
+			if f.Head.Code != wire.ReqSwitchMaster || !c.Healing {
 				c.Ask(addr, f, nil)
 			}
 		}
@@ -58,11 +59,19 @@ func anyRequest(c *Client, code int32) wire.Frame {
 	if c.Rnd.Chance(1, 2) {
 		wall = math.MaxInt64 / 2
 	}
-	fields := []string{"defaultTopic", "TBW102", "defaultTopicQueueNums", "2", "readQueueNums", "2", "writeQueueNums", "2", "perm", "6", "topicFilterType", "SINGLE_TAG",
-		"topic", toolTopic, "brokerName", setup.GroupName(0), "clusterName", setup.ClusterName, "username", "tool", "subject", acl.SubjectPrefix + "tool",
-		"queueId", "0", "offset", small(), "queueOffset", small(), "commitOffset", small(), "index", small(), "delayLevel", "1", "count", "8", "maxNum", "8", "maxMsgNums", "8",
-		"timestamp", strconv.FormatInt(wall, 10), "beginTimestamp", "0", "endTimestamp", strconv.FormatInt(math.MaxInt64, 10), "isForce", strconv.FormatBool(c.Rnd.Chance(1, 2)),
-		"sysFlag", "0", "flag", "0", "bornTimestamp", "0", "subVersion", "0", "suspendTimeoutMillis", "0", "key", "tool", "namespace", "tool", "value", small(), "statsName", "TOPIC_PUT_NUMS", "statsKey", toolTopic}
+	fields := []string{
+		"defaultTopic", "TBW102", "defaultTopicQueueNums", "2",
+		"readQueueNums", "2", "writeQueueNums", "2", "perm", "6", "topicFilterType", "SINGLE_TAG",
+		"topic", toolTopic, "brokerName", setup.GroupName(0), "clusterName", setup.ClusterName,
+		"username", "tool", "subject", acl.SubjectPrefix + "tool",
+		"queueId", "0", "offset", small(), "queueOffset", small(), "commitOffset", small(), "index", small(),
+		"delayLevel", "1", "count", "8", "maxNum", "8", "maxMsgNums", "8",
+		"timestamp", strconv.FormatInt(wall, 10), "beginTimestamp", "0", "endTimestamp", strconv.FormatInt(math.MaxInt64, 10),
+		"isForce", strconv.FormatBool(c.Rnd.Chance(1, 2)),
+		"sysFlag", "0", "flag", "0", "bornTimestamp", "0", "subVersion", "0", "suspendTimeoutMillis", "0",
+		"key", "tool", "namespace", "tool", "value", small(),
+		"statsName", "TOPIC_PUT_NUMS", "statsKey", toolTopic,
+	}
 	for _, name := range []string{"consumerGroup", "producerGroup", "group", "groupName", "clientId", "clientID"} {
 		fields = append(fields, name, toolGroup)
 	}
@@ -72,9 +81,15 @@ func anyRequest(c *Client, code int32) wire.Frame {
 func anyBody(code int32) []byte {
 	switch code {
 	case wire.ReqHeartbeat:
-		consumer := wire.ConsumerData{GroupName: toolGroup, ConsumeType: "CONSUME_PASSIVELY", MessageModel: "CLUSTERING", ConsumeFromWhere: "CONSUME_FROM_FIRST_OFFSET",
-			Subscriptions: []wire.SubscriptionData{{Topic: toolTopic, SubString: "*", ExpressionType: "TAG"}}}
-		return wire.MarshalBody(wire.HeartbeatData{ClientID: toolGroup, ProducerDataSet: []wire.ProducerData{{GroupName: toolGroup}}, ConsumerDataSet: []wire.ConsumerData{consumer}})
+		consumer := wire.ConsumerData{
+			GroupName: toolGroup, ConsumeType: "CONSUME_PASSIVELY", MessageModel: "CLUSTERING", ConsumeFromWhere: "CONSUME_FROM_FIRST_OFFSET",
+			Subscriptions: []wire.SubscriptionData{{Topic: toolTopic, SubString: "*", ExpressionType: "TAG"}},
+		}
+		return wire.MarshalBody(wire.HeartbeatData{
+			ClientID:        toolGroup,
+			ProducerDataSet: []wire.ProducerData{{GroupName: toolGroup}},
+			ConsumerDataSet: []wire.ConsumerData{consumer},
+		})
 	case wire.ReqUpdateBrokerConfig:
 		return nil
 	}

@@ -17,8 +17,11 @@ import (
 // replica, so some come twice.
 var _ = register(Workload{Name: "tables", SetUp: withRoot, Start: func(c *Client) {
 	c.Every(300*time.Millisecond, func() {
-		f, addr := setup.Pick(c.Rnd, topicChange, groupChange, offsetChange, userChange, ruleChange, settingChange)(c.Rnd), c.Broker()
-		if c.Ask(addr, f, nil); c.Rnd.Chance(1, 4) {
+		change := setup.Pick(c.Rnd, topicChange, groupChange, offsetChange, userChange, ruleChange, settingChange)
+		f := change(c.Rnd)
+		addr := c.Broker()
+		c.Ask(addr, f, nil)
+		if c.Rnd.Chance(1, 4) {
 			c.Ask(addr, load.KeepFrame(&f), nil)
 		}
 	})
@@ -54,20 +57,27 @@ func offsetChange(rnd *prng.Source) wire.Frame {
 		h.Topic, h.CommitOffset = setup.Topic, rnd.Between(0, 8)
 	}
 	if rnd.Chance(1, 4) {
-		reset := &wire.ResetOffsetRequest{Topic: h.Topic, Group: h.ConsumerGroup, Timestamp: setup.Pick[int64](rnd, -1, 0, math.MaxInt64/2), Force: rnd.Chance(1, 2)}
+		reset := &wire.ResetOffsetRequest{
+			Topic: h.Topic, Group: h.ConsumerGroup, Timestamp: setup.Pick[int64](rnd, -1, 0, math.MaxInt64/2), Force: rnd.Chance(1, 2),
+		}
 		return wire.NewRequest(wire.ReqResetOffset, 0, reset, nil)
 	}
 	return wire.NewRequest(wire.ReqUpdateConsumerOffset, 0, h, nil)
 }
 
 func userChange(rnd *prng.Source) wire.Frame {
-	user := wire.UserInfo{Username: oneOfTwo(rnd, "user"), Password: fmt.Sprint("a-long-secret-", rnd.Intn(4)), UserStatus: setup.Pick(rnd, "enable", "disable")}
+	user := wire.UserInfo{
+		Username:   oneOfTwo(rnd, "user"),
+		Password:   fmt.Sprint("a-long-secret-", rnd.Intn(4)),
+		UserStatus: setup.Pick(rnd, "enable", "disable"),
+	}
 	code := setup.Pick[int32](rnd, wire.ReqCreateUser, wire.ReqCreateUser, wire.ReqUpdateUser, wire.ReqDeleteUser)
 	return signed(request(code, wire.MarshalBody(user), "username", user.Username))
 }
 
 func ruleChange(rnd *prng.Source) wire.Frame {
-	subject, rule := acl.SubjectPrefix+oneOfTwo(rnd, "user"), wire.PolicyEntry{Resource: oneOfTwo(rnd, "Topic:Table"), Actions: []string{"Pub"}, Decision: "Allow"}
+	subject := acl.SubjectPrefix + oneOfTwo(rnd, "user")
+	rule := wire.PolicyEntry{Resource: oneOfTwo(rnd, "Topic:Table"), Actions: []string{"Pub"}, Decision: "Allow"}
 	body := wire.ACLInfo{Subject: subject, Policies: []wire.PolicyInfo{{PolicyType: "Custom", Entries: []wire.PolicyEntry{rule}}}}
 	code := setup.Pick[int32](rnd, wire.ReqCreateACL, wire.ReqUpdateACL, wire.ReqDeleteACL)
 	return signed(request(code, wire.MarshalBody(body), "subject", subject, "resource", rule.Resource, "policyType", "Custom"))

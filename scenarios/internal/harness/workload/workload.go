@@ -16,7 +16,7 @@ type Workload struct {
 	Name string
 	// SetUp adjusts a drawn setup, and reports whether the workload fits it. It may be nil.
 	SetUp func(rnd *prng.Source, s *setup.Setup) bool
-	// Start begins the load. Package promise judges the answers; what else must hold, it checks itself.
+	// Start begins the load. Package promise judges the brokers' answers, and the workload checks the rest itself.
 	Start func(c *Client)
 }
 
@@ -28,7 +28,7 @@ func register(w Workload) bool {
 	return true
 }
 
-// Draw gives a setup each workload with probability 1/3. A new one does not change which others a key draws.
+// Draw gives a setup each workload with probability 1/3. Adding a workload does not change which others a key draws.
 func Draw(key uint64, s *setup.Setup) {
 	for _, w := range registry {
 		rnd := prng.New(prng.Hash(key, prng.HashString(w.Name)))

@@ -1,0 +1,52 @@
+package workload
+
+import (
+	"time"
+
+	"lockstep/checker"
+	"lockstep/internal/feature"
+	"lockstep/scenarios/internal/harness/judge"
+	"lockstep/scenarios/internal/harness/setup"
+)
+
+// The workloads share these helpers for Client.Drain and Client.Finish.
+
+// awaitProgress runs the world until behind returns "", and reports whether the world found nothing. It is a finding
+// if behind returns the same text until the cluster counts as stuck.
+func (c *Client) awaitProgress(behind func() string) bool {
+	last, patient := "", c.Patience()
+	for now := behind(); now != ""; now = behind() {
+		if now != last {
+			last, patient = now, c.Patience()
+		}
+		if !patient() {
+			c.Fail("pop", "never-returns", "stuck after healing: %s", now)
+			break
+		}
+		if !c.World.Run(c.World.Now() + int64(250*time.Millisecond)) {
+			return false
+		}
+	}
+	return true
+}
+
+// mustServePop reports whether a group must serve pop consumers: it needs no operator, and is not held at a lower feature level.
+func (c *Client) mustServePop(group int) bool {
+	levelHeld := c.Setup.Controllers > 0 && c.Setup.ControllerOptions(0).HoldFeatureLevel
+	belowPop := levelHeld && c.Truth.Refresh(setup.GroupName(group)).Level < feature.Pop
+	return !belowPop && !c.NeedsOperator(group)
+}
+
+// hasDamagedLog reports whether a fault beyond the model has left a broker's log damaged.
+func (c *Client) hasDamagedLog(broker string) bool {
+	return c.Judge.Damaged(broker) && len(judge.Written(c.Truth).Scars(broker)) > 0
+}
+
+// canJudgeLog reports whether a group has converged on a master whose log the judge can read. A damaged log counts as an excuse.
+func (c *Client) canJudgeLog(group int, master string) bool {
+	if c.hasDamagedLog(master) {
+		c.Judge.Ledger.Excused.Use(checker.DamagedLog, "the answers of "+master)
+		return false
+	}
+	return c.Quiet && c.mustServePop(group)
+}
