@@ -20,7 +20,9 @@ var _ = harness.Register(theme, blackoutAsync)
 var blackoutAsync = &harness.Drill{
 	ID: "P-blackout-async", Name: "blackout-async", Beyond: true,
 	Economy: harness.EarlyFaults | harness.ShortPhases,
-	Story:   "Under ASYNC_FLUSH and received acks the whole group loses power at once. Every claim is broken, nobody is electable; while one member is missing the group stays down and says for whom it waits; when all are back the longest log leads, and what is lost is counted and is exactly what the power took (P16).",
+	Story: "Under ASYNC_FLUSH and received acks the whole group loses power at once. " +
+		"Every claim is broken, nobody is electable; while one member is missing the group stays down and says for whom it waits; " +
+		"when all are back the longest log leads, and what is lost is counted and is exactly what the power took (P16).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.Trio(rnd, s, 2, 3, 3)
 		s.Flush, s.Class = broker.AsyncFlush, ha.ClassReceived
@@ -38,53 +40,69 @@ var blackoutAsync = &harness.Drill{
 	Chaos: int64(70 * time.Second),
 	Least: checker.Activity{Before: 20, After: 20},
 	Assertions: []harness.Assertion{
-		{Name: "down while one is missing", Text: "nobody leads before every member has registered again", Check: func(r *harness.Run) string {
-			e, ok := r.Judge.First(event.Serving, func(e event.Event) bool { return e.Group == harness.GroupName(0) && e.At > r.Judge.FirstFault })
-			if !ok {
-				return "nobody led after the blackout"
-			}
-			missing, last := lastBack(r)
-			if last == 0 {
-				return fmt.Sprintf("broker %d leads, broker %d had not come back", e.Broker, missing)
-			}
-			if e.At < last {
-				return fmt.Sprintf("broker %d led at %s, the last member registered at %s", e.Broker, harness.Instant(e.At), harness.Instant(last))
-			}
-			return ""
-		}},
-		{Name: "the missing are named", Text: "while it is down the controllers say for whom they wait", Check: func(r *harness.Run) string {
-			missing, back := lastBack(r)
-			if _, ok := r.Judge.First(event.ElectionFailed, func(e event.Event) bool {
-				return e.At > r.Judge.FirstFault && e.At < back && e.Set.Has(missing)
-			}); !ok {
-				return fmt.Sprintf("no failed election says that broker %d is waited for, which was back at %s", missing, harness.Instant(back))
-			}
-			return ""
-		}},
-		{Name: "longest log of all leads", Text: "the election is by the rule for a group that is back as a whole, and counted as unclean", Check: func(r *harness.Run) string {
-			s, _ := r.Judge.First(event.Serving, func(e event.Event) bool { return e.Group == harness.GroupName(0) && e.At > r.Judge.FirstFault })
-			e, ok := r.Judge.First(event.Elected, func(e event.Event) bool { return e.Group == s.Group && e.Epoch == s.Epoch })
-			if ok && e.Text != "all-back" {
-				return fmt.Sprintf("broker %d was elected %s", e.Broker, e.Text)
-			}
-			mine, _ := lastStart(r, e.Broker, e.At)
-			if x := greatestLog(r, e.At); ok && (x.Epoch != mine.Epoch || x.Off != mine.Off) {
-				return fmt.Sprintf("broker %d was elected, the log of broker %d ends at %d in epoch %d", e.Broker, x.Broker, x.Off, x.Epoch)
-			}
-			return ""
-		}},
-		{Name: "loss is what the power took", Text: "every lost message had no copy left but those that the power loss took", Check: func(r *harness.Run) string {
-			if c := r.Judge.Ledger.Counts; c.Lost != c.LossAllowed {
-				return fmt.Sprintf("%d lost, %d allowed", c.Lost, c.LossAllowed)
-			}
-			return ""
-		}},
+		{
+			Name: "down while one is missing",
+			Text: "nobody leads before every member has registered again",
+			Check: func(r *harness.Run) string {
+				e, ok := r.Judge.First(event.Serving, func(e event.Event) bool { return e.Group == harness.GroupName(0) && e.At > r.Judge.FirstFault })
+				if !ok {
+					return "nobody led after the blackout"
+				}
+				missing, last := lastToRegister(r)
+				if last == 0 {
+					return fmt.Sprintf("broker %d leads, broker %d had not come back", e.Broker, missing)
+				}
+				if e.At < last {
+					return fmt.Sprintf("broker %d led at %s, the last member registered at %s", e.Broker, harness.Instant(e.At), harness.Instant(last))
+				}
+				return ""
+			},
+		},
+		{
+			Name: "the missing are named",
+			Text: "while it is down the controllers say for whom they wait",
+			Check: func(r *harness.Run) string {
+				missing, back := lastToRegister(r)
+				namesMissing := func(e event.Event) bool { return e.At > r.Judge.FirstFault && e.At < back && e.Set.Has(missing) }
+				if _, ok := r.Judge.First(event.ElectionFailed, namesMissing); !ok {
+					return fmt.Sprintf("no failed election says that broker %d is waited for, which was back at %s", missing, harness.Instant(back))
+				}
+				return ""
+			},
+		},
+		{
+			Name: "longest log of all leads",
+			Text: "the election is by the rule for a group that is back as a whole, and counted as unclean",
+			Check: func(r *harness.Run) string {
+				s, _ := r.Judge.First(event.Serving, func(e event.Event) bool { return e.Group == harness.GroupName(0) && e.At > r.Judge.FirstFault })
+				e, ok := r.Judge.First(event.Elected, func(e event.Event) bool { return e.Group == s.Group && e.Epoch == s.Epoch })
+				if ok && e.Text != "all-back" {
+					return fmt.Sprintf("broker %d was elected %s", e.Broker, e.Text)
+				}
+				mine, _ := lastStart(r, e.Broker, e.At)
+				x := greatestLog(r, e.At)
+				if ok && (x.Epoch != mine.Epoch || x.Off != mine.Off) {
+					return fmt.Sprintf("broker %d was elected, the log of broker %d ends at %d in epoch %d", e.Broker, x.Broker, x.Off, x.Epoch)
+				}
+				return ""
+			},
+		},
+		{
+			Name: "loss is what the power took",
+			Text: "every lost message had no copy left but those that the power loss took",
+			Check: func(r *harness.Run) string {
+				if c := r.Judge.Ledger.Counts; c.Lost != c.LossAllowed {
+					return fmt.Sprintf("%d lost, %d allowed", c.Lost, c.LossAllowed)
+				}
+				return ""
+			},
+		},
 	},
 }
 
-// lastBack is who was the last of group a to register after the first fault, and when;
-// 0 for one that never did.
-func lastBack(r *harness.Run) (missing ha.BrokerID, back int64) {
+// lastToRegister returns the broker of group a that was the last to register after the first fault, and when it
+// did. If a broker never did, it returns that one, and the time 0.
+func lastToRegister(r *harness.Run) (missing ha.BrokerID, back int64) {
 	for id := ha.BrokerID(1); int(id) <= r.Setup.Replicas; id++ {
 		x, ok := r.Judge.First(event.BrokerRegistered, func(x event.Event) bool { return steps.OfBroker(id)(x) && x.At > r.Judge.FirstFault })
 		if !ok {
@@ -101,19 +119,21 @@ func lastBack(r *harness.Run) (missing ha.BrokerID, back int64) {
 // instant.
 func lastStart(r *harness.Run, id ha.BrokerID, by int64) (last event.Event, ok bool) {
 	for i := range r.Judge.Events {
-		if e := &r.Judge.Events[i]; e.Kind == event.Started && e.Broker == id && e.Group == harness.GroupName(0) && e.At > r.Judge.FirstFault && e.At <= by {
+		e := &r.Judge.Events[i]
+		startsAgain := e.Kind == event.Started && e.At > r.Judge.FirstFault && e.At <= by
+		if startsAgain && e.Broker == id && e.Group == harness.GroupName(0) {
 			last, ok = *e, true
 		}
 	}
 	return last, ok
 }
 
-// greatestLog is the newest start of the broker of group a whose log was the greatest,
-// by last epoch and end, of all that had started again by then.
+// greatestLog compares the logs with which the brokers of group a had last started by an instant, first by their
+// last epoch and then by their end. It returns the start with the greatest.
 func greatestLog(r *harness.Run, by int64) (best event.Event) {
 	for id := ha.BrokerID(1); int(id) <= r.Setup.Replicas; id++ {
 		last, _ := lastStart(r, id, by)
-		if last.Epoch > best.Epoch || last.Epoch == best.Epoch && last.Off > best.Off {
+		if last.Epoch > best.Epoch || (last.Epoch == best.Epoch && last.Off > best.Off) {
 			best = last
 		}
 	}

@@ -13,10 +13,12 @@ import (
 
 var _ = harness.Register(theme, changedFloor)
 
+// changedFloor lowers minInSyncReplicas, the floor, at the only survivor of two, and raises it again.
 var changedFloor = &harness.Drill{
 	ID: "M-changed-floor", Name: "changed-floor",
 	Economy: harness.Frugal,
-	Story:   "One of two replicas dies. The other is restarted with a floor or a replica count of 1, and takes writes alone. Restarted with the old settings, it commits the floor of 2 again. Its set never changes.",
+	Story: "One of two replicas dies. The other is restarted with a floor or a replica count of 1, and takes writes alone. " +
+		"Restarted with the old settings, it commits the floor of 2 again. Its set never changes.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.Trio(rnd, s, 2)
 		s.Min = 1 // what the ledger may demand throughout
@@ -53,18 +55,26 @@ var changedFloor = &harness.Drill{
 	Chaos: int64(90 * time.Second),
 	Least: checker.Activity{Before: 20, After: 20},
 	Assertions: []harness.Assertion{
-		{Name: "a lower floor takes effect", Text: "the survivor acknowledges alone", Check: func(r *harness.Run) string {
-			if steps.AcksBetween(r, harness.GroupName(0), r.Stamp("lowered"), r.Stamp("raised")) == 0 {
-				return "nothing was acknowledged under the floor of 1"
-			}
-			return ""
-		}},
-		{Name: "a higher floor takes effect", Text: "the floor of 2 is committed while the survivor is alone", Check: func(r *harness.Run) string {
-			if r.Stamp("raise committed") == 0 {
-				return "the committed floor stayed at 1"
-			}
-			return ""
-		}},
+		{
+			Name: "a lower floor takes effect",
+			Text: "the survivor acknowledges alone",
+			Check: func(r *harness.Run) string {
+				if steps.AcksBetween(r, harness.GroupName(0), r.Stamp("lowered"), r.Stamp("raised")) == 0 {
+					return "nothing was acknowledged under the floor of 1"
+				}
+				return ""
+			},
+		},
+		{
+			Name: "a higher floor takes effect",
+			Text: "the floor of 2 is committed while the survivor is alone",
+			Check: func(r *harness.Run) string {
+				if r.Stamp("raise committed") == 0 {
+					return "the committed floor stayed at 1"
+				}
+				return ""
+			},
+		},
 		steps.NoLoss,
 	},
 }

@@ -28,7 +28,8 @@ var lanProfile = &harness.Drill{
 		return needsSpare(s)
 	},
 	Faults: func(c *harness.Cast) []*sim.Fault {
-		return []*sim.Fault{harness.Strike(harness.Pick(c.Rnd, sim.CrashSilent, sim.PowerLoss), c.Between(2*time.Second, 7*time.Second), 5*time.Second, "@master/a")}
+		kind := harness.Pick(c.Rnd, sim.CrashSilent, sim.PowerLoss)
+		return []*sim.Fault{harness.Strike(kind, c.Between(2*time.Second, 7*time.Second), 5*time.Second, "@master/a")}
 	},
 	Chaos:      int64(14 * time.Second),
 	Least:      checker.Activity{Before: 10, After: 10},

@@ -20,7 +20,9 @@ var _ = harness.Register(theme, longerLog)
 var longerLog = &harness.Drill{
 	ID: "M-longer-log", Name: "longer-log",
 	Economy: harness.Frugal,
-	Story:   "Unclean elections are allowed. A cut-off master with most of the clients appends a long branch that nobody acknowledges, while a new epoch acknowledges a little. Then the new master dies, its slave loses power and may not lead cleanly, and the old master is back: the last epoch decides, not the length, so nothing is lost.",
+	Story: "Unclean elections are allowed. A cut-off master with most of the clients appends a long branch that nobody acknowledges, " +
+		"while a new epoch acknowledges a little. Then the new master dies, its slave loses power and may not lead cleanly, " +
+		"and the old master is back: the last epoch decides, not the length, so nothing is lost.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.Trio(rnd, s, 3)
 		s.Unclean, s.Lease, s.Flush, s.Class = true, broker.LeaseOff, broker.AsyncFlush, ha.ClassReceived
@@ -28,27 +30,36 @@ var longerLog = &harness.Drill{
 	},
 	Begin: func(r *harness.Run) { r.Stage("longer-log", func(f *sim.Fault) { longBranch(r, f) }) },
 	Faults: func(c *harness.Cast) []*sim.Fault {
-		return []*sim.Fault{harness.Stage("longer-log", c.Between(2*time.Second, 4*time.Second), c.Drawn(25*time.Second, 30*time.Second), c.Rnd.Between(3000, 6000))}
+		when, down := c.Between(2*time.Second, 4*time.Second), c.Drawn(25*time.Second, 30*time.Second)
+		return []*sim.Fault{harness.Stage("longer-log", when, down, c.Rnd.Between(3000, 6000))}
 	},
 	Chaos: int64(75 * time.Second),
 	Least: checker.Activity{Before: 20, After: 20, Marks: []string{"two branches"}},
 	Assertions: []harness.Assertion{
-		{Name: "the last epoch wins", Text: "the unclean election takes the log of the newest epoch", Check: func(r *harness.Run) string {
-			e, ok := steps.ElectionAfter(r, r.Stamp("two branches"))
-			if !ok {
-				return "nobody was elected"
-			}
-			if e.Broker != r.Victim {
-				return fmt.Sprintf("broker %d is elected (%s), the newest epoch is in the log of %d", e.Broker, e.Text, r.Victim)
-			}
-			return ""
-		}},
-		{Name: harness.NoLoss, Text: "the unclean election costs nothing that was acknowledged, allowed or not", Check: func(r *harness.Run) string {
-			if n := r.Judge.Ledger.Counts.Lost; n > 0 {
-				return fmt.Sprintf("%d lost", n)
-			}
-			return ""
-		}},
+		{
+			Name: "the last epoch wins",
+			Text: "the unclean election takes the log of the newest epoch",
+			Check: func(r *harness.Run) string {
+				e, ok := steps.ElectionAfter(r, r.Stamp("two branches"))
+				if !ok {
+					return "nobody was elected"
+				}
+				if e.Broker != r.Victim {
+					return fmt.Sprintf("broker %d is elected (%s), the newest epoch is in the log of %d", e.Broker, e.Text, r.Victim)
+				}
+				return ""
+			},
+		},
+		{
+			Name: harness.NoLoss,
+			Text: "the unclean election costs nothing that was acknowledged, allowed or not",
+			Check: func(r *harness.Run) string {
+				if n := r.Judge.Ledger.Counts.Lost; n > 0 {
+					return fmt.Sprintf("%d lost", n)
+				}
+				return ""
+			},
+		},
 	},
 }
 
@@ -61,15 +72,15 @@ func longBranch(r *harness.Run, f *sim.Fault) {
 	r.On(event.SetAltered, func(e event.Event) bool {
 		return steps.GroupIs(e, 0) && e.Epoch > steps.EpochAtFault(r) && len(e.Set) == 2
 	}, func(e event.Event) {
-		a := r.Truth.Node(e.Group, e.Broker)
-		b := r.Truth.Node(e.Group, e.Set.Without(e.Broker)[0])
-		r.Victim = r.IDOf(b)
+		successor := r.Truth.Node(e.Group, e.Broker)
+		slave := r.Truth.Node(e.Group, e.Set.Without(e.Broker)[0])
+		r.Victim = r.IDOf(slave)
 		r.After(time.Duration(f.Arg)*time.Millisecond, func() {
 			r.Mark("two branches")
 			r.Note("two branches")
 			r.End(cut)
-			r.Strike(sim.CrashExit, time.Duration(f.For), a)
-			r.Inject(&sim.Fault{Kind: sim.PowerLoss, Nodes: []string{b}, For: int64(300 * time.Millisecond), Arg: -2})
+			r.Strike(sim.CrashExit, time.Duration(f.For), successor)
+			r.Inject(&sim.Fault{Kind: sim.PowerLoss, Nodes: []string{slave}, For: int64(300 * time.Millisecond), Arg: -2})
 		})
 	})
 }

@@ -16,7 +16,8 @@ import (
 )
 
 var _ = harness.Register(theme, looksDead("P-looks-dead", "looks-dead", true,
-	"A firewall resets and refuses the master's connections to controllers and slaves, while clients still reach it. A successor is elected at once. The old master keeps its lease, but completes no send and grants no lock."))
+	"A firewall resets and refuses the master's connections to controllers and slaves, while clients still reach it. A successor is elected at once. "+
+		"The old master keeps its lease, but completes no send and grants no lock."))
 
 var _ = harness.Register(theme, looksDead("P-looks-dead-count", "looks-dead-count", false,
 	"The master only looks dead, and acknowledges by a count of replicas. It does not need its successor for that, so the election waits for its lease."))
@@ -27,6 +28,7 @@ const (
 	markStale = "a replaced master renewed a lock"
 )
 
+// looksDead is a drill in which the master's peers are refused as if its process had exited, while it keeps running.
 func looksDead(id, name string, allInSync bool, story string) *harness.Drill {
 	return &harness.Drill{
 		ID: id, Name: name, Story: story, Needs: needsSpare,
@@ -49,15 +51,23 @@ func looksDead(id, name string, allInSync bool, story string) *harness.Drill {
 		Chaos: int64(22 * time.Second),
 		Least: checker.Activity{Before: 10, After: 10, Marks: []string{markOwner}},
 		Assertions: []harness.Assertion{
-			{Name: "early only under all-in-sync", Text: "the successor is writable during the old lease exactly when the old master needs it to acknowledge", Check: overlapsByPolicy},
-			{Name: "no second lock owner", Text: "during an overlap the old master grants and renews no lock, and the successor honours the old ones", Check: func(r *harness.Run) string {
-				for _, mark := range []string{markRival, markStale} {
-					if r.Judge.Marks[mark] > 0 {
-						return mark
+			{
+				Name:  "early only under all-in-sync",
+				Text:  "the successor is writable during the old lease exactly when the old master needs it to acknowledge",
+				Check: overlapsByPolicy,
+			},
+			{
+				Name: "no second lock owner",
+				Text: "during an overlap the old master grants and renews no lock, and the successor honours the old ones",
+				Check: func(r *harness.Run) string {
+					for _, mark := range []string{markRival, markStale} {
+						if r.Judge.Marks[mark] > 0 {
+							return mark
+						}
 					}
-				}
-				return ""
-			}},
+					return ""
+				},
+			},
 		},
 	}
 }
@@ -73,7 +83,9 @@ func rejectMaster(r *harness.Run, master string, lasts time.Duration) {
 	}
 	steps.EverySecond(r, time.Second, 6*time.Second, func() {
 		askLock(r, master, "rival", 1, markRival)
-		if successor := r.Resolve("@master/a"); len(successor) == 1 && successor[0] != master && r.Setup.Lease != broker.LeaseOff {
+		successor := r.Resolve("@master/a")
+		replaced := len(successor) == 1 && successor[0] != master
+		if replaced && r.Setup.Lease != broker.LeaseOff {
 			askLock(r, master, "owner", 0, markStale)
 		}
 		for _, slave := range slaves {
@@ -84,7 +96,8 @@ func rejectMaster(r *harness.Run, master string, lasts time.Duration) {
 
 // askLock asks a broker for a queue lock, and sets the mark if it is granted.
 func askLock(r *harness.Run, node, client string, queue int32, mark string) {
-	body := wire.MarshalBody(wire.LockBatchRequest{ConsumerGroup: "orderly", ClientID: client, Queues: []wire.MessageQueue{{Topic: harness.Topic, QueueID: queue}}})
+	queues := []wire.MessageQueue{{Topic: harness.Topic, QueueID: queue}}
+	body := wire.MarshalBody(wire.LockBatchRequest{ConsumerGroup: "orderly", ClientID: client, Queues: queues})
 	r.Post.Post(harness.Addr(node, harness.BrokerPort), wire.NewRequest(wire.ReqLockBatch, 0, nil, body), func(f *wire.Frame) {
 		if bytes.Contains(f.Body, []byte(harness.Topic)) {
 			r.Mark(mark)
@@ -92,6 +105,7 @@ func askLock(r *harness.Run, node, client string, queue int32, mark string) {
 	})
 }
 
+// overlapsByPolicy demands that the successor is writable before the old lease ends exactly if the setup elects early.
 func overlapsByPolicy(r *harness.Run) string {
 	if r.Setup.Lease == broker.LeaseOff {
 		return harness.Moot

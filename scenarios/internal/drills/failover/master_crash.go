@@ -12,14 +12,15 @@ import (
 
 var _ = harness.Register(theme, masterCrash)
 
-// masterCrash is the chapter's main walk-through (13.10) and its drawn variants.
+// masterCrash is the basic failover: the master dies with a send in flight.
 var masterCrash = &harness.Drill{
 	ID: "A3", Name: "master-crash", Real: true,
 	Economy: harness.EarlyFaults | harness.ShortPhases,
-	Story:   "The master dies under load: by process exit, silence of its host or loss of power. A member of the SyncStateSet takes over, nothing acknowledged is lost, the old master comes back fenced and follows.",
+	Story: "The master dies under load: by process exit, silence of its host or loss of power. " +
+		"A member of the SyncStateSet takes over, nothing acknowledged is lost, the old master comes back fenced and follows.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		s.Replicas, s.Min, s.Controllers = max(3, s.Replicas), 1, 3
-		if rnd.Chance(1, 3) { // 13.10's own assumptions
+		if rnd.Chance(1, 3) { // the standard setup without a lease, for which the assertions' texts give times
 			groups := s.Groups
 			*s = harness.StandardSetup()
 			s.Groups, s.Min = groups, 1
@@ -31,11 +32,15 @@ var masterCrash = &harness.Drill{
 	Least:  checker.Activity{Before: 20, InFlight: 1, After: 20},
 	Rare:   []string{steps.FlightAppended, steps.FlightAbsent},
 	Assertions: append([]harness.Assertion{
-		{Name: "first success in its window", Text: "clients succeed at most two scans and a retry after the election was due: by T+30 under the chapter's figures", Check: func(r *harness.Run) string {
-			if r.Setup.Replicas <= r.Setup.Copies() { // they wait for the old master
-				return harness.Moot
-			}
-			return stageWithin(r, checker.FirstSend, 15*time.Second)
-		}},
-	}, recovery...),
+		{
+			Name: "first success in its window",
+			Text: "clients succeed at most two scans and a retry after the election was due: by T+30 under the chapter's figures",
+			Check: func(r *harness.Run) string {
+				if r.Setup.Replicas <= r.Setup.Copies() { // they wait for the old master
+					return harness.Moot
+				}
+				return stageWithin(r, checker.FirstSend, 15*time.Second)
+			},
+		},
+	}, recoveryAssertions...),
 }

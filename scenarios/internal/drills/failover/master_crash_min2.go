@@ -11,7 +11,7 @@ import (
 
 var _ = harness.Register(theme, masterCrashMin2)
 
-// masterCrashMin2 is A3 with a floor of two.
+// masterCrashMin2 is masterCrash with minInSyncReplicas=2.
 var masterCrashMin2 = &harness.Drill{
 	ID: "A4", Name: "master-crash-min2",
 	Economy: harness.Frugal,
@@ -31,19 +31,23 @@ var masterCrashMin2 = &harness.Drill{
 	Faults: loseMasterInFlight,
 	Least:  checker.Activity{Before: 20, InFlight: 1, After: 20},
 	Assertions: append([]harness.Assertion{
-		{Name: "not writable below the floor", Text: "in the new epoch nothing is acknowledged before a set of two is committed", Check: func(r *harness.Run) string {
-			e, ok := steps.ElectedAfterFault(r)
-			if !ok {
-				return harness.Moot
-			}
-			grown := steps.FirstSetOf(r, e.Epoch, 2)
-			for i := range r.Judge.AckLog {
-				a := &r.Judge.AckLog[i]
-				if a.Group == harness.GroupName(0) && a.Epoch == e.Epoch && (grown == 0 || a.At < grown) {
-					return fmt.Sprintf("acknowledged at %s, when no set of two had been committed", harness.Instant(a.At))
+		{
+			Name: "not writable below the floor",
+			Text: "in the new epoch nothing is acknowledged before a set of two is committed",
+			Check: func(r *harness.Run) string {
+				e, ok := steps.ElectedAfterFault(r)
+				if !ok {
+					return harness.Moot
 				}
-			}
-			return ""
-		}},
-	}, recovery...),
+				grown := steps.FirstSetOf(r, e.Epoch, 2)
+				for i := range r.Judge.AckLog {
+					a := &r.Judge.AckLog[i]
+					if a.Group == harness.GroupName(0) && a.Epoch == e.Epoch && (grown == 0 || a.At < grown) {
+						return fmt.Sprintf("acknowledged at %s, when no set of two had been committed", harness.Instant(a.At))
+					}
+				}
+				return ""
+			},
+		},
+	}, recoveryAssertions...),
 }

@@ -18,7 +18,8 @@ var _ = harness.Register(theme, outsideSet)
 var outsideSet = &harness.Drill{
 	ID: "M-outside-set", Name: "outside-set",
 	Economy: harness.Frugal,
-	Story:   "Floor 1. The slaves lose the master but not the controllers and leave the set; the master acknowledges alone, then dies. The slaves are alive and nobody's members: none of them leads, the group waits for its master.",
+	Story: "Floor 1. The slaves lose the master but not the controllers and leave the set; the master acknowledges alone, then dies. " +
+		"The slaves are alive and nobody's members: none of them leads, the group waits for its master.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		s.Groups, s.Controllers, s.All, s.Min, s.Throttle = 1, 3, true, 1, 0
 		s.Replicas = harness.Pick(rnd, 2, 3, 3)
@@ -39,17 +40,22 @@ var outsideSet = &harness.Drill{
 		})
 	},
 	Faults: func(c *harness.Cast) []*sim.Fault {
-		return []*sim.Fault{harness.Stage("outside-set", c.Between(2*time.Second, 4*time.Second), c.Drawn(18*time.Second, 25*time.Second), c.Rnd.Between(1000, 3000))}
+		when, down := c.Between(2*time.Second, 4*time.Second), c.Drawn(18*time.Second, 25*time.Second)
+		return []*sim.Fault{harness.Stage("outside-set", when, down, c.Rnd.Between(1000, 3000))}
 	},
 	Chaos: int64(60 * time.Second),
 	Least: checker.Activity{Before: 20, After: 20, Marks: []string{"alone"}},
 	Assertions: []harness.Assertion{
-		{Name: "nobody outside the set leads", Text: "while the only member is away no other replica is elected", Check: func(r *harness.Run) string {
-			if e, ok := steps.ElectionAfter(r, r.Stamp("alone")); ok && e.Broker != r.Victim {
-				return fmt.Sprintf("broker %d is elected (%s) at %s with set {%d}", e.Broker, e.Text, harness.Instant(e.At), r.Victim)
-			}
-			return ""
-		}},
+		{
+			Name: "nobody outside the set leads",
+			Text: "while the only member is away no other replica is elected",
+			Check: func(r *harness.Run) string {
+				if e, ok := steps.ElectionAfter(r, r.Stamp("alone")); ok && e.Broker != r.Victim {
+					return fmt.Sprintf("broker %d is elected (%s) at %s with set {%d}", e.Broker, e.Text, harness.Instant(e.At), r.Victim)
+				}
+				return ""
+			},
+		},
 		steps.NoLoss,
 	},
 }

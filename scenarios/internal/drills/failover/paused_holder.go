@@ -8,4 +8,5 @@ import (
 var _ = harness.Register(theme, pausedHolder)
 
 var pausedHolder = absentHolder("M-paused-holder", "paused-holder", sim.Pause,
-	"Two of three acknowledge. One slave lags inside the set, the other pauses, and the master dies. The election hears only the laggard, so it waits and names the others (P21).")
+	"Two of three acknowledge. One slave lags inside the set, the other pauses, and the master dies. "+
+		"The election hears only the laggard, so it waits and names the others (P21).")

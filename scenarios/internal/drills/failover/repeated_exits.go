@@ -52,7 +52,7 @@ func needsSpare(s *harness.Setup) string {
 	return ""
 }
 
-// writableWithin is the clause that each fault is followed by a failover within the limit.
+// writableWithin asserts that each fault is followed by a failover within the limit.
 func writableWithin(limit time.Duration) harness.Assertion {
 	text := fmt.Sprintf("a new master is writable and in the route within %v of each fault", limit)
 	return harness.Assertion{Name: "writable in time", Text: text, Check: func(r *harness.Run) string {

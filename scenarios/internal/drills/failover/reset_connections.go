@@ -15,8 +15,9 @@ var _ = harness.Register(theme, resetConnections)
 var resetConnections = &harness.Drill{
 	ID: "P-reset-connections", Name: "reset-connections",
 	Economy: harness.Frugal,
-	Story:   "All of the master's connections are reset, but it accepts new ones. Later it is reset and refused for the controllers alone, then for its slaves alone. None of this elects anybody.",
-	Pin:     defaultTrio, Needs: steps.Replicas2,
+	Story: "All of the master's connections are reset, but it accepts new ones. " +
+		"Later it is reset and refused for the controllers alone, then for its slaves alone. None of this elects anybody.",
+	Pin: defaultTrio, Needs: steps.Replicas2,
 	Begin: func(r *harness.Run) {
 		r.Stage("reset-connections", func(*sim.Fault) {
 			master := r.Resolve("@master/a")
@@ -35,12 +36,16 @@ var resetConnections = &harness.Drill{
 	Chaos: int64(15 * time.Second),
 	Least: checker.Activity{Before: 10, After: 10},
 	Assertions: []harness.Assertion{
-		{Name: "epoch unchanged", Text: "part of the evidence of an exit elects nobody", Check: func(r *harness.Run) string {
-			if e, ok := steps.ElectedAfterFault(r); ok {
-				return fmt.Sprintf("epoch %d elected at %s", e.Epoch, harness.Instant(e.At))
-			}
-			return ""
-		}},
+		{
+			Name: "epoch unchanged",
+			Text: "part of the evidence of an exit elects nobody",
+			Check: func(r *harness.Run) string {
+				if e, ok := steps.ElectedAfterFault(r); ok {
+					return fmt.Sprintf("epoch %d elected at %s", e.Epoch, harness.Instant(e.At))
+				}
+				return ""
+			},
+		},
 		steps.NoLoss,
 	},
 }
