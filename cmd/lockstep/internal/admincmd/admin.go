@@ -1,5 +1,3 @@
-// Package admincmd implements lockstep admin. Each subcommand has a file of its own,
-// which registers it.
 package admincmd
 
 import (

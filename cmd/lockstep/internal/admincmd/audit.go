@@ -11,7 +11,8 @@ import (
 func init() { register(newAudit) }
 
 func newAudit(t *tool) *cobra.Command {
-	return &cobra.Command{Use: "audit", Short: "List operators' actions, oldest first", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+	c := &cobra.Command{Use: "audit", Short: "List operators' actions, oldest first", Args: cobra.NoArgs}
+	c.RunE = func(cmd *cobra.Command, _ []string) error {
 		log, err := readControllers[wire.AuditLog](t, wire.ReqGetAudit)
 		if err != nil {
 			return err
@@ -21,5 +22,6 @@ func newAudit(t *tool) *cobra.Command {
 			text.row(time.UnixMilli(r.UnixMillis).UTC().Format(time.RFC3339), r.User, r.Action, r.Target, r.Reason, r.Risk)
 		}
 		return show(cmd, t, append([]wire.AuditRecord{}, log.Records...), text)
-	}}
+	}
+	return c
 }

@@ -47,8 +47,8 @@ func (r *groupRemoval) run(cmd *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	namesakes := slices.DeleteFunc(slices.Clone(c.Groups), func(g *survey.Group) bool { return g.Name != name })
-	groups := slices.DeleteFunc(slices.Clone(namesakes), func(g *survey.Group) bool { return cluster != "" && g.Cluster != cluster })
+	sameName := slices.DeleteFunc(slices.Clone(c.Groups), func(g *survey.Group) bool { return g.Name != name })
+	groups := slices.DeleteFunc(slices.Clone(sameName), func(g *survey.Group) bool { return cluster != "" && g.Cluster != cluster })
 	if err := checkRemoval(c, groups); err != nil {
 		return fmt.Errorf("nothing was changed: %w", err)
 	}
@@ -67,7 +67,7 @@ func (r *groupRemoval) run(cmd *cobra.Command, args []string) error {
 		}
 	}
 	// Name servers know a group by its name alone, and the controllers also by its cluster.
-	if len(groups) == len(namesakes) {
+	if len(groups) == len(sameName) {
 		if err := r.removeFromRosters(cmd, c, name); err != nil {
 			return err
 		}
@@ -76,13 +76,13 @@ func (r *groupRemoval) run(cmd *cobra.Command, args []string) error {
 		say(cmd, "No broker runs that could name controllers. If the group had some, repeat the command with --controller.")
 	}
 	text := newTable(name + " is forgotten. Before you take it out of proxyGroups, write the other groups there as NAME:PORT.")
-	if len(groups) < len(namesakes) {
+	if len(groups) < len(sameName) {
 		text = newTable(args[0] + " is forgotten. Another cluster still has a group of that name.")
 	}
 	return show(cmd, r.tool, applied{name, "removed"}, text)
 }
 
-// checkRemoval fails unless the group is stopped, and all that may remember it answer.
+// checkRemoval fails unless the group is stopped, and the name servers and controllers that may remember it answer.
 func checkRemoval(c *survey.Cluster, groups []*survey.Group) error {
 	if c.OnlyThroughProxy() {
 		return errors.New("only a proxy answers: give --namesrv all name servers")
@@ -114,7 +114,7 @@ func (r *groupRemoval) removeRecord(cmd *cobra.Command, g *survey.Group) error {
 	header := wire.CleanBrokerDataRequest{ClusterName: g.Cluster, BrokerName: g.Name, Consent: r.consent.header()}
 	wait := remoting.NewWait(cmd.ErrOrStderr(), time.Now)
 	return retryFor(r.wait, func() (again bool, err error) {
-		_, err = r.command(wire.NewRequest(wire.ReqCleanBrokerData, 0, header, nil))
+		_, err = r.askLeader(wire.NewRequest(wire.ReqCleanBrokerData, 0, header, nil))
 		again = remoting.HasCode(err, wire.CodeInvalidCleanBrokerData) && strings.Contains(err.Error(), "is alive")
 		if again {
 			wait.For("the lease of " + g.Name + " has not ended")
@@ -123,7 +123,8 @@ func (r *groupRemoval) removeRecord(cmd *cobra.Command, g *survey.Group) error {
 	})
 }
 
-// removeFromRosters also tells the name servers that the other groups use. RocketMQ's have nothing to forget.
+// removeFromRosters makes the name servers forget a group. Beside those that were given, it tells those that the other
+// groups register with. RocketMQ's name servers have nothing to forget.
 func (r *groupRemoval) removeFromRosters(cmd *cobra.Command, c *survey.Cluster, name string) error {
 	var given, used []string
 	for _, n := range c.Namesrvs {

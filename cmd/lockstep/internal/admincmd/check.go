@@ -11,16 +11,17 @@ import (
 
 const checkPeriod = 250 * time.Millisecond
 
-// check repeats a test of the cluster until it passes or --wait is over.
-type check struct{ wait time.Duration }
+// clusterCheck repeats a test of the cluster until it passes or --wait is over.
+type clusterCheck struct{ wait time.Duration }
 
-func (k *check) flags(c *cobra.Command) *cobra.Command {
+func (k *clusterCheck) flags(c *cobra.Command) *cobra.Command {
 	c.Flags().DurationVar(&k.wait, "wait", 0, "repeat the check for up to `DURATION` until it passes")
 	return c
 }
 
-// run repeats obstacle, which returns "" if the test passes.
-func (k *check) run(cmd *cobra.Command, t *tool, obstacle func(*survey.Cluster) string) error {
+// run calls obstacle with a new survey until it returns "" or the wait is over. The caller keeps the last result:
+// run fails only for wrong flags.
+func (k *clusterCheck) run(cmd *cobra.Command, t *tool, obstacle func(*survey.Cluster) string) error {
 	if len(t.Namesrvs()) == 0 {
 		return remoting.ErrNoNamesrv
 	}

@@ -29,7 +29,7 @@ func (k *consent) reasonFlag(c *cobra.Command) {
 	c.Flags().StringVar(&k.reason, "reason", "", "`TEXT` for the audit log")
 }
 
-// header accepts no loss.
+// header returns the user and the reason for the audit log. It accepts no loss.
 func (k *consent) header() wire.Consent {
 	login := fmt.Sprintf("uid %d", os.Getuid())
 	if u, err := user.Current(); err == nil {
@@ -52,7 +52,8 @@ func (k *consent) accept(cmd *cobra.Command, risk string) (wire.Consent, error) 
 	return h, nil
 }
 
-// call performs an action whose risk a controller states, and records.
+// call performs an action of the controllers. It first sends the request without consent. If they refuse it and state
+// a risk, it prints that, and sends the request again if the flags accept it. The controllers write the audit record.
 func (k *consent) call(cmd *cobra.Command, send func(wire.Consent) (wire.Frame, error)) (wire.Frame, error) {
 	f, err := send(k.header())
 	refusal, ok := errors.AsType[*remoting.ResponseError](err)
@@ -77,7 +78,7 @@ func (k *consent) confirm(cmd *cobra.Command, t *tool, action, target, risk stri
 		return nil
 	}
 	note := wire.AuditNote{Action: action, Target: target, Risk: risk, Consent: h}
-	if _, err := t.command(wire.NewRequest(wire.ReqAppendAudit, 0, note, nil)); err != nil {
+	if _, err := t.askLeader(wire.NewRequest(wire.ReqAppendAudit, 0, note, nil)); err != nil {
 		return fmt.Errorf("nothing was changed, because the audit record could not be written: %w", err)
 	}
 	return nil

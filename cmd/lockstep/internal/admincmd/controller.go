@@ -15,7 +15,8 @@ func init() {
 	register(func(t *tool) *cobra.Command {
 		list := &cobra.Command{Use: "list", Short: "Show the controllers, their roles and run-time settings", Args: cobra.NoArgs,
 			RunE: func(cmd *cobra.Command, _ []string) error { return listControllers(cmd, t) }}
-		return parent("controller", "List, add, remove or recover controllers", list, newControllerAdd(t), newControllerRemove(t), newTransferLeader(t), newRecover(t))
+		return parent("controller", "List, add, remove or recover controllers",
+			list, newControllerAdd(t), newControllerRemove(t), newTransferLeader(t), newRecover(t))
 	})
 }
 
@@ -42,12 +43,14 @@ func showControllers(cmd *cobra.Command, t *tool, s *wire.ControllerStatus) erro
 // awaitRole waits until the controller at addr has one of the roles, and shows its view.
 func awaitRole(cmd *cobra.Command, t *tool, limit time.Duration, addr string, roles ...wire.ControllerRole) error {
 	var s wire.ControllerStatus
-	if err := awaitSuccess(cmd, limit, func() (err error) {
-		if s, err = readNode[wire.ControllerStatus](t, addr, wire.ReqControllerStatus); err == nil && !slices.Contains(roles, s.Self.Role) {
+	hasRole := func() (err error) {
+		s, err = readNode[wire.ControllerStatus](t, addr, wire.ReqControllerStatus)
+		if err == nil && !slices.Contains(roles, s.Self.Role) {
 			err = fmt.Errorf("%s is no %s yet: %s", s.Self.ID, roles[0], s.Detail)
 		}
 		return err
-	}); err != nil {
+	}
+	if err := awaitSuccess(cmd, limit, hasRole); err != nil {
 		return err
 	}
 	return showControllers(cmd, t, &s)
@@ -56,8 +59,10 @@ func awaitRole(cmd *cobra.Command, t *tool, limit time.Duration, addr string, ro
 func newControllerAdd(t *tool) *cobra.Command {
 	var k consent
 	var wait time.Duration
-	c := &cobra.Command{Use: "add ADDR", Short: "Add a running, empty controller", Long: `Add the controller whose address for brokers is ADDR. Start it first, with an empty store and
-with itself and the running controllers in controllerDLegerPeers. It votes once it has caught up.`, Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
+	c := &cobra.Command{Use: "add ADDR", Short: "Add a running, empty controller", Args: cobra.ExactArgs(1)}
+	c.Long = `Add the controller whose address for brokers is ADDR. Start it first, with an empty store and
+with itself and the running controllers in controllerDLegerPeers. It votes once it has caught up.`
+	c.RunE = func(cmd *cobra.Command, args []string) error {
 		cluster, err := readControllers[wire.ControllerStatus](t, wire.ReqControllerStatus)
 		if err != nil {
 			return err
@@ -67,14 +72,15 @@ with itself and the running controllers in controllerDLegerPeers. It votes once 
 			return fmt.Errorf("start the new controller first, and give its address for brokers: %w", err)
 		}
 		if s.Cluster != "" && !slices.ContainsFunc(cluster.Members, func(m wire.ControllerMember) bool { return m.Store == s.Self.Store }) {
-			return fmt.Errorf("%s holds the state of cluster %s: stop it, empty its controllerStorePath, and start it with the running controllers in controllerDLegerPeers", s.Self.ID, s.Cluster)
+			return fmt.Errorf("%s holds the state of cluster %s: stop it, empty its controllerStorePath, "+
+				"and start it with the running controllers in controllerDLegerPeers", s.Self.ID, s.Cluster)
 		}
 		h := wire.ControllerAction{ID: s.Self.ID, Address: s.Self.Address, RaftAddress: s.Self.RaftAddress, Store: s.Self.Store, Consent: k.header()}
-		if _, err := t.command(wire.NewRequest(wire.ReqAddController, 0, h, nil)); err != nil {
+		if _, err := t.askLeader(wire.NewRequest(wire.ReqAddController, 0, h, nil)); err != nil {
 			return err
 		}
 		return awaitRole(cmd, t, wait, args[0], wire.ControllerVoter, wire.ControllerLeader)
-	}}
+	}
 	k.reasonFlag(c)
 	c.Flags().DurationVar(&wait, "wait", time.Minute, "how long to wait for it to catch up")
 	return c
@@ -82,7 +88,8 @@ with itself and the running controllers in controllerDLegerPeers. It votes once 
 
 func newControllerRemove(t *tool) *cobra.Command {
 	var k consent
-	c := &cobra.Command{Use: "remove ID", Short: "Remove a controller, unless the rest would have no quorum", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
+	c := &cobra.Command{Use: "remove ID", Short: "Remove a controller, unless the rest would have no quorum", Args: cobra.ExactArgs(1)}
+	c.RunE = func(cmd *cobra.Command, args []string) error {
 		before, err := readControllers[wire.ControllerStatus](t, wire.ReqControllerStatus)
 		if err != nil {
 			return err
@@ -92,19 +99,20 @@ func newControllerRemove(t *tool) *cobra.Command {
 				t.Controller = m.Address + ";" + t.Controller
 			}
 		}
-		if _, err := t.command(wire.NewRequest(wire.ReqRemoveController, 0, wire.ControllerAction{ID: args[0], Consent: k.header()}, nil)); err != nil {
+		if _, err := t.askLeader(wire.NewRequest(wire.ReqRemoveController, 0, wire.ControllerAction{ID: args[0], Consent: k.header()}, nil)); err != nil {
 			return err
 		}
 		return listControllers(cmd, t)
-	}}
+	}
 	k.reasonFlag(c)
 	return c
 }
 
 func newTransferLeader(t *tool) *cobra.Command {
 	var h wire.ControllerAction
-	c := &cobra.Command{Use: "transfer-leader [--to ID]", Short: "Move the controllers' leadership", Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
-		f, err := t.command(wire.NewRequest(wire.ReqTransferLeader, 0, h, nil))
+	c := &cobra.Command{Use: "transfer-leader [--to ID]", Short: "Move the controllers' leadership", Args: cobra.NoArgs}
+	c.RunE = func(cmd *cobra.Command, _ []string) error {
+		f, err := t.askLeader(wire.NewRequest(wire.ReqTransferLeader, 0, h, nil))
 		if err != nil {
 			return err
 		}
@@ -112,16 +120,18 @@ func newTransferLeader(t *tool) *cobra.Command {
 			return err
 		}
 		var meta wire.ControllerMetadata
-		if err := awaitSuccess(cmd, t.Timeout, func() (err error) {
-			if meta, err = t.Leader(); err == nil && meta.LeaderID != h.ID {
+		tookOver := func() (err error) {
+			meta, err = t.Leader()
+			if err == nil && meta.LeaderID != h.ID {
 				err = fmt.Errorf("%s did not take over and %s leads: try again", h.ID, meta.LeaderID)
 			}
 			return err
-		}); err != nil {
+		}
+		if err := awaitSuccess(cmd, t.Timeout, tookOver); err != nil {
 			return err
 		}
 		return awaitRole(cmd, t, t.Timeout, meta.LeaderAddress, wire.ControllerLeader)
-	}}
+	}
 	c.Flags().StringVar(&h.ID, "to", "", "`ID` of the new leader, such as n1")
 	return c
 }

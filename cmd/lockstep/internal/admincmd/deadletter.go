@@ -18,11 +18,13 @@ const replayGroup = health.ReplayGroup
 func init() {
 	register(func(t *tool) *cobra.Command {
 		d := &deadLetters{scope: &scope{tool: t}}
-		list := &cobra.Command{Use: "list GROUP", Short: "List the dead letters that were not replayed yet, oldest first", Args: cobra.ExactArgs(1), RunE: d.run(d.list)}
-		replay := &cobra.Command{Use: "replay GROUP", Short: "Deliver dead letters to their group again", Args: cobra.ExactArgs(1), RunE: d.change(d.replay),
-			Long: `Deliver dead letters to their group again, with all retries.
+		list := &cobra.Command{Use: "list GROUP", Args: cobra.ExactArgs(1), RunE: d.run(d.list)}
+		list.Short = "List the dead letters that were not replayed yet, oldest first"
+		replay := &cobra.Command{Use: "replay GROUP", Args: cobra.ExactArgs(1), RunE: d.change(d.replay)}
+		replay.Short = "Deliver dead letters to their group again"
+		replay.Long = `Deliver dead letters to their group again, with all retries.
 No other group gets them. The broker remembers how far a replay came, so repeat the command to go on.
-A replay with --id or --all is not remembered.`}
+A replay with --id or --all is not remembered.`
 		c := d.flags(parent("dlq", "List and replay a consumer group's dead letters", list, replay))
 		c.PersistentFlags().IntVar(&d.limit, "limit", 100, "stop after `N` messages; 0 is no limit")
 		c.PersistentFlags().BoolVar(&d.all, "all", false, "include those that were replayed")
@@ -48,7 +50,8 @@ func (d *deadLetters) list(cmd *cobra.Command, args []string, masters []master) 
 func (d *deadLetters) replay(cmd *cobra.Command, args []string, masters []master) error {
 	return d.report(cmd, args[0], masters, func(m master, batch []storedMessage) error {
 		for _, letter := range batch {
-			if _, err := m.call(wire.NewRequest(wire.ReqReplayDeadLetter, 0, wire.SendBackRequest{Group: args[0], Offset: int64(letter.LogOffset)}, nil)); err != nil {
+			h := wire.SendBackRequest{Group: args[0], Offset: int64(letter.LogOffset)}
+			if _, err := m.call(wire.NewRequest(wire.ReqReplayDeadLetter, 0, h, nil)); err != nil {
 				return fmt.Errorf("%w; a repeat may deliver up to %d messages twice", err, len(batch))
 			}
 		}
@@ -104,7 +107,7 @@ func (d *deadLetters) report(cmd *cobra.Command, group string, masters []master,
 	return errors.Join(err, show(cmd, d.tool, seen, text))
 }
 
-// walk reads each queue up to its present end, so that it never meets a letter that died again.
+// walk reads each queue up to its present end, so that it never meets a replayed message that has become a dead letter again.
 func (d *deadLetters) walk(m master, topic string, visit visitor) error {
 	queues, err := queueRanges([]master{m}, topic)
 	if remoting.HasCode(err, wire.CodeTopicNotExist) {
@@ -119,16 +122,19 @@ func (d *deadLetters) walk(m master, topic string, visit visitor) error {
 func (d *deadLetters) walkQueue(m master, topic string, q queueRange, visit visitor) error {
 	next := q.First
 	if !d.all && d.id == "" {
-		mark, err := remoting.Header[wire.OffsetResponse](m.call(wire.NewRequest(wire.ReqQueryConsumerOffset, 0,
-			wire.QueryOffsetRequest{ConsumerGroup: replayGroup, Topic: topic, QueueID: q.Queue, KeepUnset: true}, nil)))
+		query := wire.QueryOffsetRequest{ConsumerGroup: replayGroup, Topic: topic, QueueID: q.Queue, KeepUnset: true}
+		replayed, err := remoting.Header[wire.OffsetResponse](m.call(wire.NewRequest(wire.ReqQueryConsumerOffset, 0, query, nil)))
 		if err != nil && !remoting.HasCode(err, wire.CodeQueryNotFound) {
 			return err
 		}
-		next = max(next, mark.Offset)
+		next = max(next, replayed.Offset)
 	}
 	for next < q.End {
-		answer, err := m.call(wire.NewRequest(wire.ReqPull, 0, &wire.PullRequest{ConsumerGroup: replayGroup, Topic: topic, QueueID: q.Queue, QueueOffset: next,
-			MaxMsgNums: int32(min(q.End-next, 32)), SysFlag: wire.PullSubscription, Subscription: "*"}, nil))
+		pull := &wire.PullRequest{
+			ConsumerGroup: replayGroup, Topic: topic, QueueID: q.Queue, QueueOffset: next,
+			MaxMsgNums: int32(min(q.End-next, 32)), SysFlag: wire.PullSubscription, Subscription: "*",
+		}
+		answer, err := m.call(wire.NewRequest(wire.ReqPull, 0, pull, nil))
 		if err != nil {
 			return err
 		}

@@ -23,7 +23,9 @@ type comparison struct {
 	findings, notices []survey.Finding
 
 	accepted compare.Accepted
-	harmful  map[string]bool // of each thing that was reported for a group; one earlier group to differ from is enough
+	// harmful has an entry for each difference that was reported for a group, and says whether it was harmful. A group
+	// that differs from several others in the same thing is reported once, or twice if a later difference is the first harmful one.
+	harmful map[string]bool
 }
 
 // compareGroups compares the Lockstep groups of each cluster that have a master. Java groups are left to migrate plan.

@@ -20,9 +20,10 @@ type diagnosis struct {
 }
 
 func newDoctor(t *tool) *cobra.Command {
-	var k check
+	var k clusterCheck
 	var accepted compare.Accepted
-	doctor := k.flags(&cobra.Command{Use: "doctor", Short: "Say what is wrong and what to do next", Long: `Ask every node for its state, and list the problems in the order of repair: the
+	doctor := k.flags(&cobra.Command{Use: "doctor", Short: "Say what is wrong and what to do next", Args: cobra.NoArgs})
+	doctor.Long = `Ask every node for its state, and list the problems in the order of repair: the
 controllers' quorum, the broker groups, then the routes and proxies. Exit code 0 means
 that all is healthy. Without --controller, the controllers are found through the brokers.
 If --namesrv names a proxy, the name servers are found through it.
@@ -32,39 +33,39 @@ order or delivery is a problem. Comparing users needs the credentials of a super
 
 Notices follow the problems, and do not change the exit code. They name settings
 without effect, messages that no consumer will get as things stand, refusals that
-clients hide from their applications, and tables that are nearly full.`,
-		Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := accepted.Check(); err != nil {
-				return err
+clients hide from their applications, and tables that are nearly full.`
+	doctor.RunE = func(cmd *cobra.Command, _ []string) error {
+		if err := accepted.Check(); err != nil {
+			return err
+		}
+		var d diagnosis
+		var compared *comparison
+		err := k.run(cmd, t, func(c *survey.Cluster) string {
+			findings := c.Diagnose()
+			compared = nil
+			if len(findings) == 0 { // reading all tables is too costly for a wait on something else
+				compared = t.compareGroups(c, accepted)
+				findings = append(findings, compared.findings...)
 			}
-			var d diagnosis
-			var compared *comparison
-			err := k.run(cmd, t, func(c *survey.Cluster) string {
-				findings := c.Diagnose()
-				compared = nil
-				if len(findings) == 0 { // reading all tables is too costly for a wait on something else
-					compared = t.compareGroups(c, accepted)
-					findings = append(findings, compared.findings...)
-				}
-				d = diagnosis{Healthy: len(findings) == 0, Findings: findings, Cluster: c}
-				if d.Healthy {
-					return ""
-				}
-				return findings[0].Subject + ": " + findings[0].Problem
-			})
-			if err != nil {
-				return err
+			d = diagnosis{Healthy: len(findings) == 0, Findings: findings, Cluster: c}
+			if d.Healthy {
+				return ""
 			}
-			if compared == nil {
-				compared = t.compareGroups(d.Cluster, accepted)
-				d.Findings = append(d.Findings, compared.findings...)
-			}
-			d.Notices = append(d.Cluster.Notices(&t.Client), compared.notices...)
-			if err := show(cmd, t, d, d.table()); err != nil || d.Healthy {
-				return err
-			}
-			return errors.New("the cluster is not healthy")
-		}})
+			return findings[0].Subject + ": " + findings[0].Problem
+		})
+		if err != nil {
+			return err
+		}
+		if compared == nil {
+			compared = t.compareGroups(d.Cluster, accepted)
+			d.Findings = append(d.Findings, compared.findings...)
+		}
+		d.Notices = append(d.Cluster.Notices(&t.Client), compared.notices...)
+		if err := show(cmd, t, d, d.table()); err != nil || d.Healthy {
+			return err
+		}
+		return errors.New("the cluster is not healthy")
+	}
 	acceptFlag(doctor, &accepted)
 	return doctor
 }

@@ -31,7 +31,8 @@ func (m master) consumerGroup(name string) (wire.SubscriptionGroupConfig, error)
 	return remoting.Body[wire.SubscriptionGroupConfig](m.call(wire.NewRequest(wire.ReqGetGroupConfig, 0, wire.GroupConfigRequest{Group: name}, nil)))
 }
 
-// groupOnEach returns a consumer group's settings on each master. One that lacks it gets those of its cluster, or the defaults.
+// groupOnEach returns a consumer group's settings on each master. A master that lacks the group gets the settings that
+// the group has elsewhere in its cluster, or the defaults.
 func groupOnEach(masters []master, name string) (map[master]wire.SubscriptionGroupConfig, error) {
 	stored := map[master]wire.SubscriptionGroupConfig{}
 	ofCluster := map[string]wire.SubscriptionGroupConfig{}
@@ -87,7 +88,8 @@ type consumerGroupRow struct {
 }
 
 func newGroupList(s *scope) *cobra.Command {
-	return &cobra.Command{Use: "list", Short: "List the consumer groups", Args: cobra.NoArgs, RunE: s.run(func(cmd *cobra.Command, _ []string, masters []master) error {
+	c := &cobra.Command{Use: "list", Short: "List the consumer groups", Args: cobra.NoArgs}
+	c.RunE = s.run(func(cmd *cobra.Command, _ []string, masters []master) error {
 		rows, text := []consumerGroupRow{}, newTable("CONSUMER GROUP", "BROKER GROUP", "ENABLED", "MAX RETRIES", "FIFO")
 		for _, m := range masters {
 			groups, err := m.consumerGroups()
@@ -101,37 +103,39 @@ func newGroupList(s *scope) *cobra.Command {
 			}
 		}
 		return show(cmd, s.tool, rows, text)
-	})}
+	})
+	return c
 }
 
 func newGroupCreate(s *scope) *cobra.Command {
 	given := wire.NewSubscriptionGroup("")
-	c := &cobra.Command{Use: "create GROUP", Aliases: []string{"update"}, Short: "Create a consumer group, or update the settings that are given",
-		Args: cobra.ExactArgs(1), RunE: s.change(func(cmd *cobra.Command, args []string, masters []master) error {
-			if cmd.CalledAs() == "update" {
-				if err := requireGroup(masters, args[0]); err != nil {
-					return err
-				}
-			}
-			stored, err := groupOnEach(masters, args[0])
-			if err != nil {
+	c := &cobra.Command{Use: "create GROUP", Aliases: []string{"update"}, Args: cobra.ExactArgs(1)}
+	c.Short = "Create a consumer group, or update the settings that are given"
+	c.RunE = s.change(func(cmd *cobra.Command, args []string, masters []master) error {
+		if cmd.CalledAs() == "update" {
+			if err := requireGroup(masters, args[0]); err != nil {
 				return err
 			}
-			return s.apply(cmd, masters, "saved", func(m master) error {
-				g := stored[m]
-				if cmd.Flags().Changed("enabled") {
-					g.ConsumeEnable = given.ConsumeEnable
-				}
-				if cmd.Flags().Changed("max-retries") {
-					g.RetryMaxTimes = given.RetryMaxTimes
-				}
-				if cmd.Flags().Changed("fifo") {
-					g.ConsumeMessageOrderly = given.ConsumeMessageOrderly
-				}
-				_, err = m.call(wire.NewRequest(wire.ReqUpdateGroup, 0, nil, wire.MarshalBody(g)))
-				return err
-			})
-		})}
+		}
+		stored, err := groupOnEach(masters, args[0])
+		if err != nil {
+			return err
+		}
+		return s.apply(cmd, masters, "saved", func(m master) error {
+			g := stored[m]
+			if cmd.Flags().Changed("enabled") {
+				g.ConsumeEnable = given.ConsumeEnable
+			}
+			if cmd.Flags().Changed("max-retries") {
+				g.RetryMaxTimes = given.RetryMaxTimes
+			}
+			if cmd.Flags().Changed("fifo") {
+				g.ConsumeMessageOrderly = given.ConsumeMessageOrderly
+			}
+			_, err = m.call(wire.NewRequest(wire.ReqUpdateGroup, 0, nil, wire.MarshalBody(g)))
+			return err
+		})
+	})
 	c.Flags().BoolVar(&given.ConsumeEnable, "enabled", given.ConsumeEnable, "whether the group may pull; --enabled=false pauses it")
 	c.Flags().BoolVar(&given.ConsumeMessageOrderly, "fifo", false, "pop and gRPC consumers get each queue in order, one holder at a time")
 	c.Flags().Int32Var(&given.RetryMaxTimes, "max-retries", given.RetryMaxTimes, "`N` retries before a message goes to the dead-letter topic")
@@ -140,7 +144,8 @@ func newGroupCreate(s *scope) *cobra.Command {
 
 func newGroupDelete(s *scope) *cobra.Command {
 	var k consent
-	c := &cobra.Command{Use: "delete GROUP", Short: "Delete a consumer group and its offsets", Args: cobra.ExactArgs(1), RunE: s.change(func(cmd *cobra.Command, args []string, masters []master) error {
+	c := &cobra.Command{Use: "delete GROUP", Short: "Delete a consumer group and its offsets", Args: cobra.ExactArgs(1)}
+	c.RunE = s.change(func(cmd *cobra.Command, args []string, masters []master) error {
 		name := args[0]
 		if err := requireOffline(masters, name); err != nil {
 			return err
@@ -152,7 +157,8 @@ func newGroupDelete(s *scope) *cobra.Command {
 		if err != nil {
 			return err
 		}
-		risk := fmt.Sprintf("group %s loses its pending retries, and its offsets in %d queues, which hold %d messages that it has not consumed", name, len(queues), totalLag(queues))
+		risk := fmt.Sprintf("group %s loses its pending retries, and its offsets in %d queues, which hold %d messages that it has not consumed",
+			name, len(queues), totalLag(queues))
 		if err := k.confirm(cmd, s.tool, "group delete", name, risk); err != nil {
 			return err
 		}
@@ -160,7 +166,7 @@ func newGroupDelete(s *scope) *cobra.Command {
 			_, err := m.call(wire.NewRequest(wire.ReqDeleteGroup, 0, wire.DeleteGroupRequest{GroupName: name, CleanOffset: true}, nil))
 			return err
 		})
-	})}
+	})
 	k.flags(c)
 	return c
 }

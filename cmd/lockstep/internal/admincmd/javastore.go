@@ -18,7 +18,8 @@ type preparedStore struct {
 // javaCommands move a stopped group's stores between the systems. See docs/operate/migration.md#moving-the-stores.
 func (t *storeTool) javaCommands() []*cobra.Command {
 	var masterDir string
-	from := t.command("from-rocketmq", "Prepare a store that RocketMQ has stopped on; exit 1 if it holds state that Lockstep does not take over", func(cmd *cobra.Command, store *storage.Offline) error {
+	const fromShort = "Prepare a store that RocketMQ has stopped on; exit 1 if it holds state that Lockstep does not take over"
+	from := t.command("from-rocketmq", fromShort, func(cmd *cobra.Command, store *storage.Offline) error {
 		var master vfs.FS
 		if masterDir != "" {
 			master = vfs.OS(masterDir)
@@ -39,7 +40,8 @@ func (t *storeTool) javaCommands() []*cobra.Command {
 		return show(cmd, &t.tool, preparedStore{For: "Lockstep"}, newTable("The store is ready for Lockstep."))
 	})
 	from.Flags().StringVar(&masterDir, "master", "", "for a slave: the master's store, or a `DIR` with copies of its config/ and epochFileCheckpoint.lockstep")
-	to := t.command("to-rocketmq", "Prepare a controller-mode store for RocketMQ's brokers under new controllers", func(cmd *cobra.Command, store *storage.Offline) error {
+	const toShort = "Prepare a controller-mode store for RocketMQ's brokers under new controllers"
+	to := t.command("to-rocketmq", toShort, func(cmd *cobra.Command, store *storage.Offline) error {
 		if err := store.ToRocketMQ(); err != nil {
 			return err
 		}

@@ -47,10 +47,11 @@ func (t *tool) findControllers() {
 	}
 }
 
-// command sends a request to the leading controller. It waits out a change of leader, and
+// askLeader sends a request to the leading controller. It waits out a change of leader, and
 // repeats the request only if it surely had no effect.
-func (t *tool) command(request wire.Frame) (f wire.Frame, err error) {
-	if t.findControllers(); len(t.Controllers()) == 0 {
+func (t *tool) askLeader(request wire.Frame) (f wire.Frame, err error) {
+	t.findControllers()
+	if len(t.Controllers()) == 0 {
 		return f, fmt.Errorf("%w; classic and DLedger groups have none", remoting.ErrNoController)
 	}
 	err = retryFor(t.Timeout, func() (bool, error) {
@@ -63,7 +64,8 @@ func (t *tool) command(request wire.Frame) (f wire.Frame, err error) {
 			return true, err
 		}
 		defer conn.Close()
-		if f, err = conn.Call(request); err != nil {
+		f, err = conn.Call(request)
+		if err != nil {
 			err = fmt.Errorf("controller %s: %w", meta.LeaderID, err)
 		}
 		return remoting.HasCode(err, wire.CodeNotLeader) || remoting.HasCode(err, wire.CodeSystemBusy), err

@@ -88,7 +88,7 @@ func spansClusters(groups []*survey.Group) bool {
 	return slices.ContainsFunc(groups, func(g *survey.Group) bool { return g.Cluster != groups[0].Cluster })
 }
 
-// takeSurvey also notes the controllers, so that audit records are kept without the flag.
+// takeSurvey surveys the cluster. It also notes the controllers, so that audit records are kept without --controller.
 func (t *tool) takeSurvey() (*survey.Cluster, error) {
 	if len(t.Namesrvs()) == 0 {
 		return nil, remoting.ErrNoNamesrv
@@ -102,9 +102,10 @@ func (t *tool) takeSurvey() (*survey.Cluster, error) {
 	return c, c.Unanswered()
 }
 
-// survey returns the groups in scope, in the order of groups.
+// survey returns the master of each group in scope, in the order of scope.groups. A missing master has no address.
 func (s *scope) survey() (list []master, err error) {
-	if s.surveyed, err = s.takeSurvey(); err != nil {
+	s.surveyed, err = s.takeSurvey()
+	if err != nil {
 		return nil, err
 	}
 	return s.selected(s.surveyed)
@@ -125,8 +126,8 @@ func (s *scope) unusable(g *survey.Group, reason error) error {
 	return fmt.Errorf("%w: %s", reason, remedy)
 }
 
-// masters is for a command that reads. It fails if a group in scope has no master, so that no result is
-// silently partial. It only warns of a group of which nothing but the name is known.
+// masters finds the masters for a command that reads. It fails if a group in scope has no master, so that no result
+// is silently partial. A stopped group of which only the name is known gets a warning instead.
 func (s *scope) masters(cmd *cobra.Command) (list []master, err error) {
 	all, err := s.survey()
 	if err != nil {
@@ -146,7 +147,8 @@ func (s *scope) masters(cmd *cobra.Command) (list []master, err error) {
 	return list, nil
 }
 
-// writableMasters is for a command that changes something. It checks all groups in scope, and says how far the command reaches.
+// writableMasters finds the masters for a command that changes something. It fails unless all groups in scope are
+// writable, and tells the user which clusters the command reaches.
 func (s *scope) writableMasters(cmd *cobra.Command) ([]master, error) {
 	list, err := s.survey()
 	if err != nil {
@@ -155,7 +157,8 @@ func (s *scope) writableMasters(cmd *cobra.Command) ([]master, error) {
 	groups := s.groups()
 	for i, g := range groups {
 		// A single master refuses for itself, and leaves no partial change.
-		if err := s.surveyed.CheckWritable(g); err != nil && (len(list) > 1 || list[i].addr == "") {
+		err := s.surveyed.CheckWritable(g)
+		if err != nil && (len(list) > 1 || list[i].addr == "") {
 			return nil, fmt.Errorf("nothing was changed: %w", s.unusable(g, err))
 		}
 	}
@@ -209,7 +212,7 @@ func (m master) call(request wire.Frame) (wire.Frame, error) {
 	return f, err
 }
 
-// peer is for many requests. The caller closes it.
+// peer returns a connection for many requests. The caller closes it.
 func (m master) peer() *remoting.Peer { return m.client.Peer(m.group+" at "+m.addr, m.addr) }
 
 // applied is the result of a change on one broker group.
@@ -223,7 +226,8 @@ func (s *scope) apply(cmd *cobra.Command, masters []master, result string, chang
 	var done []applied
 	text := newTable("BROKER GROUP", "RESULT")
 	for _, m := range masters {
-		if err = change(m); err != nil {
+		err = change(m)
+		if err != nil {
 			break
 		}
 		done = append(done, applied{m.group, result})

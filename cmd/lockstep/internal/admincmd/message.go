@@ -27,7 +27,7 @@ type messageSearch struct {
 	limit          int32
 	since          time.Duration
 
-	ended      bool     // a held record matches, and waits no longer
+	ended      bool     // a pending record matches, but its message is no longer held back
 	unsearched []string // why brokers did not search their pending messages
 }
 
@@ -171,7 +171,8 @@ func (s *messageSearch) byOffsetID(addr string) ([]storedMessage, error) {
 		return nil, err
 	}
 	messages, err := decodeMessages(answer.Body)
-	return slices.DeleteFunc(messages, func(m storedMessage) bool { return m.realTopic() != s.topic || !strings.EqualFold(m.OffsetID, s.id) }), err
+	other := func(m storedMessage) bool { return m.realTopic() != s.topic || !strings.EqualFold(m.OffsetID, s.id) }
+	return slices.DeleteFunc(messages, other), err
 }
 
 func decodeMessages(body []byte) (messages []storedMessage, err error) {

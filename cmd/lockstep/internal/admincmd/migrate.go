@@ -75,7 +75,8 @@ func (t *migrateTool) check() error {
 }
 
 func (t *migrateTool) command(name, short string, steps ...migrateStep) *cobra.Command {
-	return &cobra.Command{Use: name + " --from GROUP --to GROUP", Short: short, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) (err error) {
+	c := &cobra.Command{Use: name + " --from GROUP --to GROUP", Short: short, Args: cobra.NoArgs}
+	c.RunE = func(cmd *cobra.Command, _ []string) (err error) {
 		if err := t.check(); err != nil {
 			return err
 		}
@@ -91,7 +92,8 @@ func (t *migrateTool) command(name, short string, steps ...migrateStep) *cobra.C
 			err = steps[i](move, result, text)
 		}
 		return errors.Join(err, show(cmd, t.tool, result, text))
-	}}
+	}
+	return c
 }
 
 func copyStep(move *migrate.Move, _ *migration, text *table) error {
@@ -111,7 +113,8 @@ func switchStep(move *migrate.Move, _ *migration, text *table) error {
 }
 
 func (t *migrateTool) plan(move *migrate.Move, result *migration, text *table) (err error) {
-	if result.Plan, result.Obligations, err = move.Plan(); err != nil {
+	result.Plan, result.Obligations, err = move.Plan()
+	if err != nil {
 		return err
 	}
 	addItems(text, "TO COPY", result.Items)

@@ -63,14 +63,16 @@ func groupProgress(masters []master, group, topic string) ([]queueProgress, erro
 func storedProgress(masters []master, group, topic string) ([]queueProgress, error) {
 	list := []queueProgress{}
 	for _, m := range masters {
-		stats, err := remoting.Body[wire.ConsumeStats](m.call(wire.NewRequest(wire.ReqGetConsumeStats, 0, wire.ConsumeStatsRequest{ConsumerGroup: group, TopicList: topic}, nil)))
+		h := wire.ConsumeStatsRequest{ConsumerGroup: group, TopicList: topic}
+		stats, err := remoting.Body[wire.ConsumeStats](m.call(wire.NewRequest(wire.ReqGetConsumeStats, 0, h, nil)))
 		if err != nil {
 			return nil, err
 		}
 		ranges := map[string][]queueRange{}
 		for _, q := range slices.SortedFunc(maps.Keys(stats.OffsetTable), compareQueues) {
 			if ranges[q.Topic] == nil {
-				if ranges[q.Topic], err = queueRanges([]master{m}, q.Topic); err != nil {
+				ranges[q.Topic], err = queueRanges([]master{m}, q.Topic)
+				if err != nil {
 					return nil, err
 				}
 			}
@@ -91,7 +93,8 @@ func storedProgress(masters []master, group, topic string) ([]queueProgress, err
 }
 
 func newOffsetShow(s *scope) *cobra.Command {
-	return &cobra.Command{Use: "show GROUP [TOPIC]", Short: "Show a consumer group's offsets and lag", Args: cobra.RangeArgs(1, 2), RunE: s.run(func(cmd *cobra.Command, args []string, masters []master) error {
+	c := &cobra.Command{Use: "show GROUP [TOPIC]", Short: "Show a consumer group's offsets and lag", Args: cobra.RangeArgs(1, 2)}
+	c.RunE = s.run(func(cmd *cobra.Command, args []string, masters []master) error {
 		args = append(args, "") // all topics
 		queues, err := groupProgress(masters, args[0], args[1])
 		if err != nil {
@@ -107,11 +110,14 @@ func newOffsetShow(s *scope) *cobra.Command {
 		}
 		text.row("total lag: " + number(totalLag(queues)))
 		text.notices(notices)
-		for i := 0; s.json && i < len(notices); i++ { // the result is a list of queues
-			cmd.PrintErrln(printable("Notice: " + notices[i].Subject + ": " + notices[i].Problem))
+		if s.json { // the JSON is a list of queues, and has no place for notices
+			for _, n := range notices {
+				say(cmd, "Notice: "+n.Subject+": "+n.Problem)
+			}
 		}
 		return show(cmd, s.tool, queues, text)
-	})}
+	})
+	return c
 }
 
 // resetTarget finds a queue's new offset.
@@ -159,8 +165,9 @@ type offsetReset struct {
 
 func newOffsetReset(s *scope) *cobra.Command {
 	r := &offsetReset{scope: s}
-	c := &cobra.Command{Use: "reset GROUP TOPIC --to WHERE", Short: "Move a consumer group's offsets", Long: `Move a consumer group's offsets in a topic. Its consumers must be stopped.
-Moving back delivers messages again. Moving forward skips them, and needs --accept-loss.`, Args: cobra.ExactArgs(2), RunE: r.run}
+	c := &cobra.Command{Use: "reset GROUP TOPIC --to WHERE", Short: "Move a consumer group's offsets", Args: cobra.ExactArgs(2), RunE: r.run}
+	c.Long = `Move a consumer group's offsets in a topic. Its consumers must be stopped.
+Moving back delivers messages again. Moving forward skips them, and needs --accept-loss.`
 	c.Flags().StringVar(&r.to, "to", "", "`WHERE` to continue: first, last, an offset, or a time such as 2026-01-31T09:00:00Z")
 	c.Flags().Int32Var(&r.queue, "queue", 0, "only the queue with this `ID` (default all)")
 	c.Flags().BoolVar(&r.dryRun, "dry-run", false, "only show the new offsets")
@@ -186,7 +193,7 @@ func (r *offsetReset) plan(masters []master, group, topic string, oneQueue bool)
 		return nil, 0, err
 	}
 	for _, q := range queues {
-		if q.removed || oneQueue && q.Queue != r.queue {
+		if q.removed || (oneQueue && q.Queue != r.queue) {
 			continue
 		}
 		to, err := target(q)
@@ -214,7 +221,8 @@ func (r *offsetReset) reset(cmd *cobra.Command, args []string, masters []master)
 		return err
 	}
 	if skipped > 0 {
-		if err := r.consent.confirm(cmd, r.tool, "offset reset", group, fmt.Sprintf("group %s skips %d messages of topic %s", group, skipped, topic)); err != nil {
+		risk := fmt.Sprintf("group %s skips %d messages of topic %s", group, skipped, topic)
+		if err := r.consent.confirm(cmd, r.tool, "offset reset", group, risk); err != nil {
 			return err
 		}
 	}
@@ -229,9 +237,11 @@ func (r *offsetReset) reset(cmd *cobra.Command, args []string, masters []master)
 // store resets one queue. A master of an earlier release refuses that for a group without
 // consumers, and takes a commit instead.
 func (m *offsetMove) store(group string) error {
-	_, err := m.master.call(wire.NewRequest(wire.ReqResetOffset, 0, wire.ResetOffsetRequest{Group: group, Topic: m.Topic, QueueID: &m.Queue, Offset: &m.To, Force: true}, nil))
+	reset := wire.ResetOffsetRequest{Group: group, Topic: m.Topic, QueueID: &m.Queue, Offset: &m.To, Force: true}
+	_, err := m.master.call(wire.NewRequest(wire.ReqResetOffset, 0, reset, nil))
 	if remoting.HasCode(err, wire.CodeConsumerNotOnline) {
-		_, err = m.master.call(wire.NewRequest(wire.ReqUpdateConsumerOffset, 0, wire.UpdateOffsetRequest{ConsumerGroup: group, Topic: m.Topic, QueueID: m.Queue, CommitOffset: m.To}, nil))
+		commit := wire.UpdateOffsetRequest{ConsumerGroup: group, Topic: m.Topic, QueueID: m.Queue, CommitOffset: m.To}
+		_, err = m.master.call(wire.NewRequest(wire.ReqUpdateConsumerOffset, 0, commit, nil))
 	}
 	return err
 }

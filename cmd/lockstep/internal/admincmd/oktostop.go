@@ -18,39 +18,40 @@ type stopVerdict struct {
 }
 
 func newOKToStop(t *tool) *cobra.Command {
-	var k check
+	var k clusterCheck
 	var allowShorter bool
-	command := k.flags(&cobra.Command{Use: "ok-to-stop NODE...", Short: "Check that the cluster can spare a node", Long: `Exit with 0 if sends, elections and route lookups can go on after the nodes get SIGTERM.
+	command := k.flags(&cobra.Command{Use: "ok-to-stop NODE...", Short: "Check that the cluster can spare a node", Args: cobra.MinimumNArgs(1)})
+	command.Long = `Exit with 0 if sends, elections and route lookups can go on after the nodes get SIGTERM.
 NODE is an address, a controller's id or GROUP/ID, as doctor shows them. Name all nodes
 that stop together, such as a name server and its embedded controller.
 
-The answer reserves nothing: run one rolling restart at a time.`,
-		Args: cobra.MinimumNArgs(1), RunE: func(cmd *cobra.Command, nodes []string) error {
-			var v stopVerdict
-			err := k.run(cmd, t, func(c *survey.Cluster) string {
-				v.Objections = c.Objections(nodes)
-				if !allowShorter {
-					v.Notices = c.RetentionNotices(nodes)
-				}
-				v.OK = len(v.Objections) == 0
-				return strings.Join(v.Objections, "; ")
-			})
-			if err != nil {
-				return err
+The answer reserves nothing: run one rolling restart at a time.`
+	command.RunE = func(cmd *cobra.Command, nodes []string) error {
+		var v stopVerdict
+		err := k.run(cmd, t, func(c *survey.Cluster) string {
+			v.Objections = c.Objections(nodes)
+			if !allowShorter {
+				v.Notices = c.RetentionNotices(nodes)
 			}
-			names := strings.Join(nodes, ", ")
-			if v.OK {
-				text := newTable("ok to stop " + names)
-				text.notices(v.Notices)
-				return show(cmd, t, v, text)
-			}
-			text := &table{}
-			for _, why := range v.Objections {
-				text.row(why)
-			}
+			v.OK = len(v.Objections) == 0
+			return strings.Join(v.Objections, "; ")
+		})
+		if err != nil {
+			return err
+		}
+		names := strings.Join(nodes, ", ")
+		if v.OK {
+			text := newTable("ok to stop " + names)
 			text.notices(v.Notices)
-			return errors.Join(show(cmd, t, v, text), errors.New("not ok to stop "+names))
-		}})
+			return show(cmd, t, v, text)
+		}
+		text := &table{}
+		for _, why := range v.Objections {
+			text.row(why)
+		}
+		text.notices(v.Notices)
+		return errors.Join(show(cmd, t, v, text), errors.New("not ok to stop "+names))
+	}
 	command.Flags().BoolVar(&allowShorter, allowShorterFlag, false, "give no notice if the other replicas lack the oldest unexpired messages")
 	return command
 }

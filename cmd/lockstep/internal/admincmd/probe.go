@@ -31,36 +31,38 @@ type probeResult struct {
 }
 
 func newProbe(t *tool) *cobra.Command {
-	var k check
+	var k clusterCheck
 	var topic string
 	s := &scope{tool: t}
-	c := &cobra.Command{Use: "probe", Short: "Send a message to each broker group and read it back", Long: `Send a message to the master that the name servers list for each broker group, read it
+	c := &cobra.Command{Use: "probe", Short: "Send a message to each broker group and read it back", Args: cobra.NoArgs}
+	c.Long = `Send a message to the master that the name servers list for each broker group, read it
 back and compare it. By default it goes to the system topic that has the group's name,
-so that no application sees it. Exit code 1 if any group fails.`,
-		Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
-			var results []probeResult
-			var failed error
-			err := k.run(cmd, t, func(c *survey.Cluster) string {
-				results, failed = s.probe(c, topic)
-				for _, r := range results {
-					if r.Error != "" {
-						return r.Group + ": " + r.Error
-					}
-				}
-				if failed != nil {
-					return failed.Error()
-				}
-				return ""
-			})
-			if len(results) == 0 {
-				return errors.Join(err, failed)
-			}
-			text := newTable("BROKER GROUP", "MASTER", "SEND", "READ", "DURABILITY", "RESULT")
+so that no application sees it. Exit code 1 if any group fails.`
+	c.RunE = func(cmd *cobra.Command, _ []string) error {
+		var results []probeResult
+		var failed error
+		err := k.run(cmd, t, func(c *survey.Cluster) string {
+			results, failed = s.probe(c, topic)
 			for _, r := range results {
-				text.row(r.Group, r.Master, r.Send.Round(time.Microsecond).String(), r.Read.Round(time.Microsecond).String(), r.Durability, cmp.Or(r.Error, "ok"))
+				if r.Error != "" {
+					return r.Group + ": " + r.Error
+				}
 			}
-			return errors.Join(show(cmd, t, results, text), failed)
-		}}
+			if failed != nil {
+				return failed.Error()
+			}
+			return ""
+		})
+		if len(results) == 0 {
+			return errors.Join(err, failed)
+		}
+		text := newTable("BROKER GROUP", "MASTER", "SEND", "READ", "DURABILITY", "RESULT")
+		for _, r := range results {
+			send, read := r.Send.Round(time.Microsecond), r.Read.Round(time.Microsecond)
+			text.row(r.Group, r.Master, send.String(), read.String(), r.Durability, cmp.Or(r.Error, "ok"))
+		}
+		return errors.Join(show(cmd, t, results, text), failed)
+	}
 	c.Flags().StringVarP(&topic, "topic", "t", "", "an existing `TOPIC` to use instead; its consumers get the message")
 	return s.flags(k.flags(c))
 }
@@ -99,8 +101,11 @@ func (r *probeResult) roundTrip(client *remoting.Client, topic string) error {
 	if err != nil {
 		return fmt.Errorf("send: %w", err)
 	}
-	f, err = conn.Call(wire.NewRequest(wire.ReqPull, 0, wire.PullRequest{ConsumerGroup: "TOOLS_CONSUMER", Topic: topic, QueueID: sent.QueueID, QueueOffset: sent.QueueOffset,
-		MaxMsgNums: 1, SysFlag: wire.PullSuspend | wire.PullSubscription, SuspendTimeoutMillis: client.Timeout.Milliseconds() / 2, Subscription: "*"}, nil))
+	pull := wire.PullRequest{
+		ConsumerGroup: "TOOLS_CONSUMER", Topic: topic, QueueID: sent.QueueID, QueueOffset: sent.QueueOffset, MaxMsgNums: 1,
+		SysFlag: wire.PullSuspend | wire.PullSubscription, SuspendTimeoutMillis: client.Timeout.Milliseconds() / 2, Subscription: "*",
+	}
+	f, err = conn.Call(wire.NewRequest(wire.ReqPull, 0, pull, nil))
 	r.Read = time.Since(began) - r.Send
 	if err != nil {
 		return fmt.Errorf("read: %w", err)

@@ -39,7 +39,8 @@ func messageOf(r *storage.Record) storedMessage {
 	}
 	for rest := r.Properties; len(rest) > 0; {
 		name, value, next, ok := storage.NextProperty(rest)
-		if rest = next; ok && string(name) != storage.PropCRC {
+		rest = next
+		if ok && string(name) != storage.PropCRC {
 			m.Properties[string(name)] = string(value)
 		}
 	}

@@ -19,8 +19,9 @@ func init() {
 }
 
 func newBackup(t *tool) *cobra.Command {
-	return &cobra.Command{Use: "backup FILE", Short: "Save the controllers' state to a new file", Args: cobra.ExactArgs(1), RunE: func(cmd *cobra.Command, args []string) error {
-		f, err := t.command(wire.NewRequest(wire.ReqBackupControllers, 0, nil, nil))
+	c := &cobra.Command{Use: "backup FILE", Short: "Save the controllers' state to a new file", Args: cobra.ExactArgs(1)}
+	c.RunE = func(cmd *cobra.Command, args []string) error {
+		f, err := t.askLeader(wire.NewRequest(wire.ReqBackupControllers, 0, nil, nil))
 		if err != nil {
 			return err
 		}
@@ -39,7 +40,8 @@ func newBackup(t *tool) *cobra.Command {
 		text := newTable("FILE", "BYTES", "GROUPS")
 		text.row(result.File, number(result.Bytes), number(result.Groups))
 		return show(cmd, t, result, text)
-	}}
+	}
+	return c
 }
 
 // writeBackup never replaces a file, and leaves no partial one after an error.
@@ -77,24 +79,26 @@ run lockstep admin controller add for each. See docs/operate/admin.md#changing-a
 
 func newRestore(t *tool) *cobra.Command {
 	var k consent
-	c := &cobra.Command{Use: "restore FILE ADDR", Short: "Start a new controller cluster from a backup (can lose data)", Args: cobra.ExactArgs(2),
-		Long: "Make the running controller at ADDR the only member of a new cluster with the backup's state.\nNo epoch goes down, however old the backup is." + recoverySteps,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			backup, err := readBackup(args[0])
-			if err != nil {
-				return err
-			}
-			return recoverAt(cmd, t, &k, args[1], backup)
-		}}
+	c := &cobra.Command{Use: "restore FILE ADDR", Short: "Start a new controller cluster from a backup (can lose data)", Args: cobra.ExactArgs(2)}
+	c.Long = "Make the running controller at ADDR the only member of a new cluster with the backup's state.\n" +
+		"No epoch goes down, however old the backup is." + recoverySteps
+	c.RunE = func(cmd *cobra.Command, args []string) error {
+		backup, err := readBackup(args[0])
+		if err != nil {
+			return err
+		}
+		return recoverAt(cmd, t, &k, args[1], backup)
+	}
 	k.flags(c)
 	return c
 }
 
 func newRecover(t *tool) *cobra.Command {
 	var k consent
-	c := &cobra.Command{Use: "recover ADDR", Short: "Start a new cluster after the quorum is lost for good (can lose data)", Args: cobra.ExactArgs(1),
-		Long: "Make the running controller at ADDR the only member of a new cluster. Name a survivor, or an\nempty controller if none has survived." + recoverySteps,
-		RunE: func(cmd *cobra.Command, args []string) error { return recoverAt(cmd, t, &k, args[0], nil) }}
+	c := &cobra.Command{Use: "recover ADDR", Short: "Start a new cluster after the quorum is lost for good (can lose data)", Args: cobra.ExactArgs(1)}
+	c.Long = "Make the running controller at ADDR the only member of a new cluster. Name a survivor, or an\n" +
+		"empty controller if none has survived." + recoverySteps
+	c.RunE = func(cmd *cobra.Command, args []string) error { return recoverAt(cmd, t, &k, args[0], nil) }
 	k.flags(c)
 	return c
 }
@@ -103,17 +107,20 @@ func recoverAt(cmd *cobra.Command, t *tool, k *consent, addr string, backup []by
 	// The controller itself cannot tell a lost majority from one that it does not reach.
 	t.findControllers()
 	for _, other := range t.Controllers() {
-		if s, err := readNode[wire.ControllerStatus](t, other, wire.ReqControllerStatus); err == nil && s.Self.Role == wire.ControllerLeader && other != addr && s.Self.Address != addr {
+		s, err := readNode[wire.ControllerStatus](t, other, wire.ReqControllerStatus)
+		leads := err == nil && s.Self.Role == wire.ControllerLeader
+		if leads && other != addr && s.Self.Address != addr {
 			return fmt.Errorf("%s at %s leads a quorum: replace lost controllers with lockstep admin controller remove and add", s.Self.ID, other)
 		}
 	}
-	if _, err := k.call(cmd, func(given wire.Consent) (f wire.Frame, err error) {
+	send := func(given wire.Consent) (f wire.Frame, err error) {
 		err = retryFor(t.Timeout, func() (bool, error) {
 			f, err = t.Call(addr, wire.NewRequest(wire.ReqRecoverControllers, 0, given, backup))
 			return remoting.HasCode(err, wire.CodeSystemBusy), err
 		})
 		return f, err
-	}); err != nil {
+	}
+	if _, err := k.call(cmd, send); err != nil {
 		return err
 	}
 	cmd.PrintErrln("Next: start the other controllers with empty stores, and run lockstep admin controller add ADDR for each.")

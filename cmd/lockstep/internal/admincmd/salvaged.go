@@ -54,7 +54,7 @@ One without that key is sent each time. Half messages of transactions are never 
 	return list, resend
 }
 
-// each shows the selected messages, after act if that is given. It stops at the first error.
+// each shows the selected messages. If act is given, it first calls act with each of them, and stops at the first error.
 func (s *salvageTool) each(cmd *cobra.Command, args []string, act func(group string, r *storage.Record) (string, error)) error {
 	if len(args) != 1 || args[0] == "" {
 		return remoting.UsageError("give one directory: the broker's storePathRootDir")
@@ -73,18 +73,23 @@ func (s *salvageTool) each(cmd *cobra.Command, args []string, act func(group str
 		}
 		damaged := f.Messages(func(r *storage.Record) {
 			m := salvagedMessage{File: f.Name, storedMessage: messageOf(r), Confirmed: f.Confirmed(r)}
-			if topic, _ := destination(r); err != nil || s.topic != "" && s.topic != topic {
+			topic, _ := destination(r)
+			selected := s.topic == "" || s.topic == topic
+			if err != nil || !selected {
 				return
 			}
-			if act == nil {
+			switch {
+			case act == nil:
 				m.addTo(text, f.Name)
-			} else if m.Confirmed && !s.confirmed {
+			case m.Confirmed && !s.confirmed:
 				m.Result = "left out: consumers could read it; --confirmed sends it"
 				text.row(f.Name, number(m.LogOffset), m.Topic, m.Result)
-			} else if m.Result, err = act(group, r); err != nil {
-				err = fmt.Errorf("the message at log offset %d of %s: %w", r.Physical, f.Name, err)
-				return
-			} else {
+			default:
+				m.Result, err = act(group, r)
+				if err != nil {
+					err = fmt.Errorf("the message at log offset %d of %s: %w", r.Physical, f.Name, err)
+					return
+				}
 				text.row(f.Name, number(m.LogOffset), m.Topic, m.Result)
 			}
 			messages = append(messages, m)
@@ -117,13 +122,16 @@ func destination(r *storage.Record) (topic string, queue int32) {
 // resend sends one message to its group's master, and says what came of it.
 func (s *salvageTool) resend(group string, r *storage.Record) (result string, err error) {
 	pending := string(r.Topic) == storage.PendingTopic
-	if kind := r.SysFlag & storage.FlagTransactionMask; pending && r.QueueID == storage.HalfQueue || kind == storage.FlagPrepared || kind == storage.FlagRollback {
+	half := pending && r.QueueID == storage.HalfQueue
+	kind := r.SysFlag & storage.FlagTransactionMask
+	if half || kind == storage.FlagPrepared || kind == storage.FlagRollback {
 		return "left out: its transaction is not known to have committed", nil
 	}
 	topic, queue := destination(r)
 	route, known := s.routes[topic]
 	if !known {
-		if route, err = s.Route(topic); err != nil {
+		route, err = s.Route(topic)
+		if err != nil {
 			return "", fmt.Errorf("%w; create the topic, or choose others with --topic", err)
 		}
 		s.routes[topic] = route
@@ -131,9 +139,11 @@ func (s *salvageTool) resend(group string, r *storage.Record) (result string, er
 	if id, ok := storage.Property(r.Properties, storage.PropUniqueKey); ok {
 		search := messageSearch{tool: s.tool, topic: topic, id: string(id), limit: 1}
 		for _, g := range route.BrokerDatas { // the producer may have sent it again itself
-			if found, err := search.searchGroup(g); len(found) > 0 {
+			found, err := search.searchGroup(g)
+			if len(found) > 0 {
 				return "already in " + g.BrokerName, nil
-			} else if err != nil {
+			}
+			if err != nil {
 				return "", fmt.Errorf("look for it in %s: %w", g.BrokerName, err)
 			}
 		}
@@ -149,14 +159,18 @@ func (s *salvageTool) resend(group string, r *storage.Record) (result string, er
 	if to.BrokerAddrs[0] == "" {
 		return "", fmt.Errorf("%s has no master", to.BrokerName)
 	}
-	h := wire.SendMessageRequest{ProducerGroup: "lockstep-resend", Topic: topic, DefaultTopic: topic, QueueID: queue, Flag: r.Flag, BornTimestamp: r.BornMillis,
-		SysFlag: r.SysFlag &^ (storage.FlagTransactionMask | storage.FlagBornHostV6 | storage.FlagStoreHostV6), Properties: producersProperties(r, pending), ReconsumeTimes: r.ReconsumeTimes}
+	h := wire.SendMessageRequest{
+		ProducerGroup: "lockstep-resend", Topic: topic, DefaultTopic: topic, QueueID: queue,
+		Flag: r.Flag, BornTimestamp: r.BornMillis, ReconsumeTimes: r.ReconsumeTimes,
+		SysFlag:    r.SysFlag &^ (storage.FlagTransactionMask | storage.FlagBornHostV6 | storage.FlagStoreHostV6),
+		Properties: producersProperties(r, pending),
+	}
 	sent, err := remoting.Header[wire.SendMessageResponse](s.Call(to.BrokerAddrs[0], wire.NewRequest(wire.ReqSendMessageV2, 0, h, r.Body)))
 	return fmt.Sprintf("sent to %s as %s", to.BrokerName, cmp.Or(sent.MsgID, "a new message")), err
 }
 
-// producersProperties drops what brokers have added. A message that has been delivered once
-// also loses what would make it wait again.
+// producersProperties returns a record's properties without those that brokers have added. A message that is no
+// longer pending also loses its delay, so that it does not wait again.
 func producersProperties(r *storage.Record, pending bool) string {
 	var kept []byte
 	for rest := r.Properties; len(rest) > 0; {
@@ -164,7 +178,8 @@ func producersProperties(r *storage.Record, pending bool) string {
 		n := string(name)
 		added := n == storage.PropCRC || n == storage.PropTicket || n == propRealTopic || n == propRealQueue || n == "TRAN_MSG"
 		waits := n == storage.PropDelay || n == "__STARTDELIVERTIME" || strings.HasPrefix(n, "TIMER_")
-		if rest = next; ok && !added && (pending || !waits) {
+		rest = next
+		if ok && !added && (pending || !waits) {
 			kept = storage.AppendProperty(kept, n, string(value))
 		}
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"lockstep/cmd/lockstep/internal/remoting"
-	"lockstep/cmd/lockstep/internal/survey"
 	"lockstep/internal/ha"
 	"lockstep/internal/health"
 	"lockstep/node/wire"
@@ -58,11 +57,8 @@ func (s *skipDamaged) target(cmd *cobra.Command, args []string) (string, error) 
 			return "", err
 		}
 		return masters[0].addr, nil
-	case s.Controller == "" && len(s.Namesrvs()) > 0:
-		for _, x := range survey.Take(&s.Client, nil).Controllers {
-			s.Controller += x.Addr + ";"
-		}
 	}
+	s.findControllers()
 	return s.broker, nil
 }
 
@@ -80,18 +76,22 @@ func (s *skipDamaged) run(cmd *cobra.Command, args []string) error {
 		return fmt.Errorf("broker %s: %w", addr, err)
 	}
 	h := wire.SkipDamagedRequest{Offset: ha.LogOffset(s.offset), Consent: s.consent.header()}
-	if s.offset < 0 && len(report.Unrepaired) == 0 && report.Damage != "" {
-		return fmt.Errorf("broker %s has nothing to skip yet: %s", addr, report.Damage)
-	} else if s.offset < 0 && len(report.Unrepaired) == 0 {
-		return fmt.Errorf("broker %s knows of no record that the other replicas could not repair", addr)
-	} else if s.offset < 0 {
-		h.Offset = slices.Min(report.Unrepaired)
+	if s.offset < 0 {
+		switch {
+		case len(report.Unrepaired) > 0:
+			h.Offset = slices.Min(report.Unrepaired)
+		case report.Damage != "":
+			return fmt.Errorf("broker %s has nothing to skip yet: %s", addr, report.Damage)
+		default:
+			return fmt.Errorf("broker %s knows of no record that the other replicas could not repair", addr)
+		}
 	}
 	for _, controller := range report.Controllers {
 		if !slices.Contains(s.Controllers(), controller) {
 			s.Controller += ";" + controller
 		}
 	}
+	// Without AcceptLoss the broker refuses, and says what would be lost.
 	_, err = s.Call(addr, wire.NewRequest(wire.ReqSkipDamaged, 0, h, nil))
 	risk, ok := errors.AsType[*remoting.ResponseError](err)
 	if !ok || risk.Code != wire.CodeLossNotAccepted {

@@ -41,7 +41,8 @@ func NewStore() *cobra.Command {
 	dump.Flags().Uint64Var(&t.from, "from", 0, "first log offset")
 	dump.Flags().Uint64Var(&t.limit, "limit", 0, "stop after so many records (default: all)")
 	salvaged, resend := t.salvageCommands()
-	c := parent("store", "Verify, dump or rebuild the store of a stopped broker, resend what it has salvaged, or prepare it for a move", verify, dump, rebuild, salvaged, resend)
+	c := parent("store", "Verify, dump or rebuild the store of a stopped broker, resend what it has salvaged, or prepare it for a move",
+		verify, dump, rebuild, salvaged, resend)
 	c.AddCommand(t.javaCommands()...)
 	c.PersistentFlags().BoolVar(&t.json, "json", false, "print JSON instead of tables")
 	return c
@@ -123,10 +124,15 @@ func (t *storeTool) dump(cmd *cobra.Command, store *storage.Offline) (err error)
 			return true
 		}
 		m := messageOf(r)
-		if count++; t.json {
+		count++
+		if t.json {
 			err = lines.Encode(m)
-		} else if m.addTo(page, number(m.LogOffset)); count%dumpPageRows == 0 {
-			err, page = show(cmd, &t.tool, count, page), &table{}
+		} else {
+			m.addTo(page, number(m.LogOffset))
+			if count%dumpPageRows == 0 {
+				err = show(cmd, &t.tool, count, page)
+				page = &table{}
+			}
 		}
 		return err == nil && count != t.limit
 	})

@@ -27,11 +27,12 @@ type electedMaster struct {
 
 func newSwitch(t *tool) *cobra.Command {
 	var k consent
-	c := &cobra.Command{Use: "switch GROUP [--to ID]", Short: "Move a live master without losing a message", Long: `Move a group's master to a slave that is in sync. The master stops taking writes, waits
+	c := &cobra.Command{Use: "switch GROUP [--to ID]", Short: "Move a live master without losing a message"}
+	c.Long = `Move a group's master to a slave that is in sync. The master stops taking writes, waits
 until its slaves have the whole log, and goes on as a slave.
 
 Controller mode needs --controller or --namesrv, and DLedger mode --namesrv.
-A classic master cannot move.`}
+A classic master cannot move.`
 	k.reasonFlag(c)
 	allowShorter := c.Flags().Bool(allowShorterFlag, false, "accept a master whose log lacks the oldest unexpired messages")
 	return electionCommand(c, t, func(h wire.ReplicaAction) (wire.Frame, error) {
@@ -42,10 +43,12 @@ A classic master cannot move.`}
 		}
 		h.Consent = k.header()
 		request := wire.NewRequest(wire.ReqSwitchMaster, 0, h, nil)
-		f, err := t.command(request)
-		if len(t.Namesrvs()) == 0 || len(t.Controllers()) > 0 && !remoting.HasCode(err, wire.CodeBrokerMetadataNotExist) {
+		f, err := t.askLeader(request)
+		controllersDecide := len(t.Controllers()) > 0 && !remoting.HasCode(err, wire.CodeBrokerMetadataNotExist)
+		if len(t.Namesrvs()) == 0 || controllersDecide {
 			return f, err
 		}
+		// No controller knows the group, so its master is asked. In DLedger mode it moves the leadership itself.
 		addr, err := t.routedMaster(h)
 		if err != nil {
 			return f, err
@@ -60,7 +63,8 @@ const allowShorterFlag = "allow-shorter-log"
 func (t *tool) checkSuccessor(h wire.ReplicaAction) error {
 	for _, g := range survey.Take(&t.Client, nil).Groups {
 		named := g.Name == h.BrokerName && (h.ClusterName == "" || h.ClusterName == g.Cluster)
-		if why := g.HiddenBy(h.BrokerID); named && why != "" {
+		why := g.HiddenBy(h.BrokerID)
+		if named && why != "" {
 			return fmt.Errorf("consumers would skip messages: %s. Choose another replica with --to, rebuild that one, or give --%s", why, allowShorterFlag)
 		}
 	}
@@ -69,18 +73,19 @@ func (t *tool) checkSuccessor(h wire.ReplicaAction) error {
 
 func newElect(t *tool) *cobra.Command {
 	var k consent
-	c := &cobra.Command{Use: "elect GROUP [--to ID]", Short: "Force an election outside the SyncStateSet (can lose data)", Long: `Give a group a master when the replicas that its election waits for are gone for good.
+	c := &cobra.Command{Use: "elect GROUP [--to ID]", Short: "Force an election outside the SyncStateSet (can lose data)"}
+	c.Long = `Give a group a master when the replicas that its election waits for are gone for good.
 Without --to, the live broker with the newest log wins. What it lacks is lost.
 
 Under writeLease=replicas the old master may still write with its slaves, so the election
-waits until one of them answers. If all are switched off, say so with --fenced.`}
+waits until one of them answers. If all are switched off, say so with --fenced.`
 	k.flags(c)
 	fenced := c.Flags().Bool("fenced", false, "confirm that the old master is stopped; if it still runs, the group has two masters")
 	return electionCommand(c, t, func(h wire.ReplicaAction) (wire.Frame, error) {
 		h.Fenced = *fenced
 		return k.call(c, func(given wire.Consent) (wire.Frame, error) {
 			h.Consent = given
-			return t.command(wire.NewRequest(wire.ReqForceElection, 0, h, nil))
+			return t.askLeader(wire.NewRequest(wire.ReqForceElection, 0, h, nil))
 		})
 	})
 }
@@ -107,8 +112,13 @@ func electionCommand(c *cobra.Command, t *tool, ask func(wire.ReplicaAction) (wi
 			return err
 		}
 		var m electedMaster
-		if err := awaitSuccess(cmd, *wait, func() (err error) { m, err = t.servingMaster(h, &chosen); return err }); err != nil {
-			return fmt.Errorf("%s was chosen but does not serve after %v; run lockstep admin doctor: %w", ha.BrokerName(h.BrokerName, chosen.MasterBrokerID), *wait, err)
+		serves := func() (err error) {
+			m, err = t.servingMaster(h, &chosen)
+			return err
+		}
+		if err := awaitSuccess(cmd, *wait, serves); err != nil {
+			name := ha.BrokerName(h.BrokerName, chosen.MasterBrokerID)
+			return fmt.Errorf("%s was chosen but does not serve after %v; run lockstep admin doctor: %w", name, *wait, err)
 		}
 		text := newTable("GROUP", "MASTER", "ADDRESS", "EPOCH", "BROKER")
 		text.row(m.Group, number(m.Master), m.Address, number(m.Epoch), ha.BrokerName(m.Group, m.Master))
@@ -121,7 +131,8 @@ func electionCommand(c *cobra.Command, t *tool, ask func(wire.ReplicaAction) (wi
 func (t *tool) servingMaster(h wire.ReplicaAction, chosen *wire.ElectMasterResponse) (m electedMaster, err error) {
 	m = electedMaster{Group: h.BrokerName, Master: chosen.MasterBrokerID, Address: chosen.MasterAddress, Epoch: chosen.MasterEpoch}
 	if m.Address == "" {
-		if m.Address, err = t.routedMaster(h); err != nil {
+		m.Address, err = t.routedMaster(h)
+		if err != nil {
 			return m, err
 		}
 		epochs, err := readNode[wire.EpochCache](t, m.Address, wire.ReqGetEpochCache)
@@ -144,7 +155,8 @@ func (t *tool) servingMaster(h wire.ReplicaAction, chosen *wire.ElectMasterRespo
 func (t *tool) routedMaster(h wire.ReplicaAction) (string, error) {
 	groups, err := t.Brokers()
 	g := groups[h.BrokerName]
-	if err == nil && (g.BrokerAddrs[0] == "" || h.ClusterName != "" && h.ClusterName != g.Cluster) {
+	otherCluster := h.ClusterName != "" && h.ClusterName != g.Cluster
+	if err == nil && (g.BrokerAddrs[0] == "" || otherCluster) {
 		err = fmt.Errorf("the name servers know no master of %q: lockstep status lists the groups", h.BrokerName)
 	}
 	return g.BrokerAddrs[0], err

@@ -84,7 +84,8 @@ type topicRow struct {
 
 func newTopicList(s *scope) *cobra.Command {
 	var system bool
-	c := &cobra.Command{Use: "list", Short: "List the topics", Args: cobra.NoArgs, RunE: s.run(func(cmd *cobra.Command, _ []string, masters []master) error {
+	c := &cobra.Command{Use: "list", Short: "List the topics", Args: cobra.NoArgs}
+	c.RunE = s.run(func(cmd *cobra.Command, _ []string, masters []master) error {
 		rows, text := []topicRow{}, newTable("TOPIC", "BROKER GROUP", "READ QUEUES", "WRITE QUEUES", "PERM")
 		for _, m := range masters {
 			topics, err := m.topics()
@@ -96,21 +97,23 @@ func newTopicList(s *scope) *cobra.Command {
 				return err
 			}
 			for _, name := range slices.Sorted(maps.Keys(topics)) {
-				if c := topics[name]; system || !slices.Contains(own.TopicList, name) {
-					r := topicRow{name, m.group, c.ReadQueueNums, c.WriteQueueNums, topicPerm(c.Perm)}
+				if system || !slices.Contains(own.TopicList, name) {
+					config := topics[name]
+					r := topicRow{name, m.group, config.ReadQueueNums, config.WriteQueueNums, topicPerm(config.Perm)}
 					rows = append(rows, r)
 					text.row(name, m.group, number(r.ReadQueues), number(r.WriteQueues), r.Perm.String())
 				}
 			}
 		}
 		return show(cmd, s.tool, rows, text)
-	})}
+	})
 	c.Flags().BoolVar(&system, "system", false, "include the brokers' own topics")
 	return c
 }
 
 func newTopicShow(s *scope) *cobra.Command {
-	return &cobra.Command{Use: "show TOPIC", Short: "Show a topic's queues", Args: cobra.ExactArgs(1), RunE: s.run(func(cmd *cobra.Command, args []string, masters []master) error {
+	c := &cobra.Command{Use: "show TOPIC", Short: "Show a topic's queues", Args: cobra.ExactArgs(1)}
+	c.RunE = s.run(func(cmd *cobra.Command, args []string, masters []master) error {
 		holders, err := findTopic(masters, args[0])
 		if err != nil {
 			return err
@@ -124,7 +127,8 @@ func newTopicShow(s *scope) *cobra.Command {
 			text.row(q.Group, number(q.Queue), number(q.First), number(q.End), number(q.End-q.First))
 		}
 		return show(cmd, s.tool, queues, text)
-	})}
+	})
+	return c
 }
 
 // topicPerm is RocketMQ's permission mask as a flag.
@@ -153,7 +157,8 @@ func (p *topicPerm) Set(text string) error {
 
 func newTopicDelete(s *scope) *cobra.Command {
 	var k consent
-	c := &cobra.Command{Use: "delete TOPIC", Short: "Delete a topic with its messages and offsets", Args: cobra.ExactArgs(1), RunE: s.change(func(cmd *cobra.Command, args []string, masters []master) error {
+	c := &cobra.Command{Use: "delete TOPIC", Short: "Delete a topic with its messages and offsets", Args: cobra.ExactArgs(1)}
+	c.RunE = s.change(func(cmd *cobra.Command, args []string, masters []master) error {
 		clusters, err := s.wholeClusters(masters)
 		if err != nil {
 			return err
@@ -177,7 +182,7 @@ func newTopicDelete(s *scope) *cobra.Command {
 			return err
 		}
 		return s.deleteRoute(topic, clusters)
-	})}
+	})
 	k.flags(c)
 	return c
 }

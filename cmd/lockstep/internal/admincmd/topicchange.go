@@ -73,7 +73,8 @@ func (f *topicFlags) read(cmd *cobra.Command, topic string) (*topicchange.Change
 			continue // a topic's route knows a group by its name alone
 		}
 		group := topicchange.Group{Cluster: g.Cluster, Name: g.Name, Selected: f.selects(g)}
-		if m := f.masterOf(f.surveyed, g); group.Selected || (m.addr != "" && !g.Stopped()) {
+		m := f.masterOf(f.surveyed, g)
+		if group.Selected || (m.addr != "" && !g.Stopped()) {
 			group.Master = m.peer()
 		}
 		change.Groups = append(change.Groups, group)
@@ -85,7 +86,8 @@ func (f *topicFlags) read(cmd *cobra.Command, topic string) (*topicchange.Change
 	return change, nil
 }
 
-// store also writes an unchanged topic, which waits until an earlier attempt is replicated.
+// store writes the topic on each master. It also writes an unchanged topic, because the answer then waits until an
+// earlier attempt is replicated.
 func (f *topicFlags) store(cmd *cobra.Command, masters []master, change *topicchange.Change, want topicchange.Layout, result string) error {
 	return change.Apply(want, func() error {
 		return f.apply(cmd, masters, result, func(m master) error {
@@ -122,7 +124,8 @@ func (f *topicFlags) create(cmd *cobra.Command, args []string, masters []master)
 	change.Creates = true
 	want := topicchange.Layout{}
 	for _, m := range masters {
-		if want[m.group], err = f.created(cmd, change, m); err != nil {
+		want[m.group], err = f.created(cmd, change, m)
+		if err != nil {
 			return err
 		}
 	}
@@ -150,7 +153,8 @@ func (f *topicFlags) created(cmd *cobra.Command, change *topicchange.Change, m m
 	switch {
 	case err != nil || !extends:
 	case compare.TopicType(c) != compare.TopicType(template):
-		err = fmt.Errorf("topic %s has the type %s on other groups: omit --type, or use lockstep admin topic update", change.Topic, compare.TopicType(template))
+		err = fmt.Errorf("topic %s has the type %s on other groups: omit --type, or use lockstep admin topic update",
+			change.Topic, compare.TopicType(template))
 	case topicPerm(c.Perm)&readWrite != readWrite && !cmd.Flags().Changed("perm"):
 		err = fmt.Errorf("topic %s is fully open on no group, as during a migration: give --perm with --broker-group %s", change.Topic, m.group)
 	}
@@ -159,7 +163,8 @@ func (f *topicFlags) created(cmd *cobra.Command, change *topicchange.Change, m m
 
 func newTopicUpdate(s *scope) *cobra.Command {
 	f := &topicFlags{scope: s}
-	c := &cobra.Command{Use: "update TOPIC", Short: "Change a topic's queue count, permission or message type", Args: cobra.ExactArgs(1), RunE: s.change(f.update)}
+	c := &cobra.Command{Use: "update TOPIC", Args: cobra.ExactArgs(1), RunE: s.change(f.update)}
+	c.Short = "Change a topic's queue count, permission or message type"
 	c.Long = c.Short + ".\n\n" + guardHelp
 	f.add(c)
 	c.Flag("perm").DefValue = ""
@@ -188,14 +193,15 @@ func (f *topicFlags) update(cmd *cobra.Command, args []string, masters []master)
 		return fmt.Errorf("%q: %w", topic, errNoTopic)
 	}
 	if cmd.Flags().Changed("queues") {
-		if change.Risks, err = resizeRisks(holders, topic, f.queues); err != nil {
+		change.Risks, err = resizeRisks(holders, topic, f.queues)
+		if err != nil {
 			return err
 		}
 	}
 	return f.store(cmd, holders, change, want, "updated")
 }
 
-// resizeRisks has one even if the removed queues are empty, because a send may be under way.
+// resizeRisks returns a risk if the new count removes queues. It does so even if they are empty, because a send may be under way.
 func resizeRisks(masters []master, topic string, count int32) ([]string, error) {
 	if count < 1 {
 		return nil, remoting.UsageError("--queues must be at least 1")

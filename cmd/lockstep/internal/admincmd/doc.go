@@ -1,0 +1,28 @@
+// Package admincmd implements lockstep admin, which works on a running cluster, and lockstep store, which works
+// on a broker's files.
+//
+// A subcommand of admin has a file of its own, which calls register. New builds them all around one tool, which
+// holds the shared flags and the client. A new subcommand also needs its place in New's help groups.
+//
+// # Reaching the cluster
+//
+//   - A command for the controllers uses tool.askLeader or readControllers (leader.go). Without --controller, they
+//     find the controllers through the brokers.
+//   - A command for topics, consumer groups or offsets uses a scope (masters.go). That surveys the cluster, and
+//     selects the masters by --cluster and --broker-group. scope.run is for commands that read. scope.change first
+//     checks that the groups are writable, so that a change seldom stops halfway.
+//   - doctor, probe and ok-to-stop repeat a survey until it passes or --wait is over (check.go).
+//
+// Packages survey, compare, topicchange and migrate hold the rules of the larger commands.
+//
+// # Actions that can lose data
+//
+// Such an action prints what is at risk, and goes ahead only with --accept-loss and --reason (consent.go). If the
+// controllers perform it, they state the risk and write the audit record: see consent.call. Otherwise the command
+// has the audit record written before it acts: see consent.confirm.
+//
+// # Output
+//
+// A command builds both a result and a table, and show prints one of them, depending on --json. Warnings and
+// progress go to standard error. Text from the cluster passes through printable, which table.row and say do themselves.
+package admincmd
