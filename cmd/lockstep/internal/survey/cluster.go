@@ -1,5 +1,3 @@
-// Package survey asks every node of a cluster for its state, and draws the conclusions
-// that doctor, ok-to-stop and the web page show.
 package survey
 
 import (
@@ -13,14 +11,20 @@ import (
 
 // Cluster is the result of one survey.
 type Cluster struct {
-	Groups      []*Group          `json:"groups"`
-	Controllers []*Controller     `json:"controllers"`
-	Namesrvs    []*Namesrv        `json:"nameServers"`
-	Proxies     []*Proxy          `json:"proxies"`
-	through     *Proxy            // set if the cluster can be seen only through this proxy
-	exits       []wire.Seeker     // brokers that have told a name server why they end
-	roster      map[string]string // the cluster of each group that a name server remembers; nil if none keeps a roster
-	wholeRoster bool              // some name server has known each of its groups from that group's first start
+	Groups      []*Group      `json:"groups"`
+	Controllers []*Controller `json:"controllers"`
+	Namesrvs    []*Namesrv    `json:"nameServers"`
+	Proxies     []*Proxy      `json:"proxies"`
+
+	// onlyProxy is set if no name server answers, so that the cluster can be seen only through this proxy.
+	onlyProxy *Proxy
+	// exits are the brokers that have told a name server why their process ends.
+	exits []wire.Seeker
+	// roster maps each group that a name server remembers, running or not, to its cluster. It is nil if no name
+	// server keeps a roster.
+	roster map[string]string
+	// wholeRoster is set if some name server has known each of its groups from that group's first start.
+	wholeRoster bool
 }
 
 // Node is a server that was asked.
@@ -53,8 +57,8 @@ type Controller struct {
 	Leads    bool               `json:"leads"`
 	LeaderID string             `json:"leaderId"`
 	Term     uint64             `json:"term"`
-	Report   *health.Controller `json:"-"` // nil from the first release
-	peers    string
+	Report   *health.Controller `json:"-"` // nil if it has not answered, or runs the first release
+	peers    string             // the members that it lists, each as ID:ADDR
 }
 
 // Group is a broker group.
@@ -62,9 +66,9 @@ type Group struct {
 	Cluster string `json:"cluster"`
 	Name    string `json:"name"`
 	health.Verdict
-	Brokers []*Broker `json:"brokers"`
-	Master  *Broker   `json:"-"` // nil if there is none
-	record  health.GroupRecord
+	Brokers []*Broker          `json:"brokers"`
+	Master  *Broker            `json:"-"` // nil if there is none
+	record  health.GroupRecord // what the controllers have of the group; empty if they do not list it
 	// outranked is the address of a master that a name server ignores, because a former master had a higher epoch.
 	outranked string
 }
@@ -75,7 +79,7 @@ type Broker struct {
 	health.Broker
 	legacy  *legacyBroker
 	clock   clockRange
-	cluster string // its own brokerClusterName, which is read only if its group has a namesake
+	cluster string // its own brokerClusterName, which is read only if another cluster has a group of the same name
 }
 
 // Leader returns the leading controller, or nil.
@@ -97,7 +101,11 @@ func (c *Cluster) Votes(x *Controller) bool {
 	if leader == nil || !x.Up() || x.LeaderID != leader.ID || x.Term != leader.Term {
 		return false
 	}
-	return x.Report == nil || x.Report.Voter && (leader.Report == nil || x.Report.Applied+maxRaftLag >= leader.Report.Applied)
+	if x.Report == nil {
+		return true
+	}
+	upToDate := leader.Report == nil || x.Report.Applied+maxRaftLag >= leader.Report.Applied
+	return x.Report.Voter && upToDate
 }
 
 // Majority is the controllers' quorum.
@@ -110,8 +118,8 @@ func (c *Cluster) Majority() int {
 
 // Route returns the master's address as clients learn it, or "".
 func (c *Cluster) Route(g *Group) (addr string) {
-	if c.through != nil {
-		return c.through.Routes[g.Name]
+	if c.onlyProxy != nil {
+		return c.onlyProxy.Routes[g.Name]
 	}
 	for _, n := range c.Namesrvs {
 		if addr == "" || n.routes(g) {
@@ -155,7 +163,7 @@ func (g *Group) Role(b *Broker) string {
 	return "slave"
 }
 
-// assess ignores a master that the controllers have replaced.
+// assess decides the group's state and finds its master. It ignores a master that the controllers have replaced.
 func (g *Group) assess() {
 	var reports []*health.Broker
 	for _, b := range g.Brokers {

@@ -16,17 +16,27 @@ type Finding struct {
 	Runbook string `json:"runbook"`
 }
 
+// remedy is the next step for a problem, and the anchor of its section in the runbook.
 type remedy struct{ next, section string }
 
 var (
-	restoreQuorum   = remedy{"Start a majority of the controllers, or repair the network between them, before touching any broker.", "the-controllers-lose-their-quorum"}
-	startController = remedy{"Start the controller with its old store. If it runs, read its /readyz; if it exits, the last line of its log.", "the-controller-leader-dies"}
-	startNamesrv    = remedy{"Start the name server, or correct --namesrv.", "a-name-server-dies"}
-	checkRoute      = remedy{"Check that the master runs, lists this name server in namesrvAddr and reaches it.", "a-name-server-dies"}
-	startBroker     = remedy{"Start the broker, or read its /readyz. In controller mode, lockstep admin replica remove drops one that is gone for good.", "a-slaves-host-dies"}
-	checkLink       = remedy{"Check the address in the broker's file, and the network between the two.", "a-link-is-cut-or-slow"}
-	checkDisk       = remedy{"Check the disk for errors and latency. The cluster works around it meanwhile.", "a-disk-is-full-slow-or-damaged"}
-	fixRefusal      = remedy{"Correct the broker's file or store as the reason says. It keeps asking.", "a-slaves-host-dies"}
+	restoreQuorum = remedy{
+		"Start a majority of the controllers, or repair the network between them, before touching any broker.",
+		"the-controllers-lose-their-quorum",
+	}
+	startController = remedy{
+		"Start the controller with its old store. If it runs, read its /readyz; if it exits, the last line of its log.",
+		"the-controller-leader-dies",
+	}
+	startBroker = remedy{
+		"Start the broker, or read its /readyz. In controller mode, lockstep admin replica remove drops one that is gone for good.",
+		"a-slaves-host-dies",
+	}
+	startNamesrv = remedy{"Start the name server, or correct --namesrv.", "a-name-server-dies"}
+	checkRoute   = remedy{"Check that the master runs, lists this name server in namesrvAddr and reaches it.", "a-name-server-dies"}
+	checkLink    = remedy{"Check the address in the broker's file, and the network between the two.", "a-link-is-cut-or-slow"}
+	checkDisk    = remedy{"Check the disk for errors and latency. The cluster works around it meanwhile.", "a-disk-is-full-slow-or-damaged"}
+	fixRefusal   = remedy{"Correct the broker's file or store as the reason says. It keeps asking.", "a-slaves-host-dies"}
 
 	restartInTurn = remedy{
 		"Replace no disk: files that were removed and are still open may be the last copies. Restart the brokers that miss them one at a time, " +
@@ -53,16 +63,40 @@ var (
 	}
 
 	remedies = map[health.Cause]remedy{
-		health.CauseNoMaster:    {"", "a-group-has-no-master-or-takes-no-sends"},
-		health.CauseControllers: {"Restore the controllers' quorum, then the network between them and the master.", "the-master-is-cut-off-from-the-controllers"},
-		health.CauseMasterDisk:  {"Check the master's disk for space, errors and latency. Move the master to a healthy replica.", "a-disk-is-full-slow-or-damaged"},
-		health.CauseRefusing:    {"Wait for the hand-over or lease renewal to finish. The master's /writable lists what is missing.", "sends-fail-or-are-slow"},
-		health.CauseReplicaDown: {"Start the missing broker, or repair its link to the master. If the group is meant to be smaller, lower totalReplicas.", "a-slaves-host-dies"},
-		health.CauseReplicaLag: {"See whether the lag shrinks. If not, check for reconnects and the replication throttle, then the replica's disk, link and CPU. " +
-			"Then slow the producers or rebuild the replica.", "a-slave-lags"},
-		health.CauseReplicaDisk: {"Check the replica's disk for space, errors and latency, or replace the disk and let it copy the log.", "a-disk-is-full-slow-or-damaged"},
-		health.CauseReplicaLink: {"Check the replica's host, and the network between it and the master. It rejoins by itself.", "a-link-is-cut-or-slow"},
-		health.CauseUnelectable: {"Wait for the replica to rejoin. If it does not, read its /readyz and check that it reaches the controllers.", "a-slaves-host-dies"},
+		health.CauseNoMaster: {"", "a-group-has-no-master-or-takes-no-sends"}, // noMaster has the next step
+		health.CauseControllers: {
+			"Restore the controllers' quorum, then the network between them and the master.",
+			"the-master-is-cut-off-from-the-controllers",
+		},
+		health.CauseMasterDisk: {
+			"Check the master's disk for space, errors and latency. Move the master to a healthy replica.",
+			"a-disk-is-full-slow-or-damaged",
+		},
+		health.CauseRefusing: {
+			"Wait for the hand-over or lease renewal to finish. The master's /writable lists what is missing.",
+			"sends-fail-or-are-slow",
+		},
+		health.CauseReplicaDown: {
+			"Start the missing broker, or repair its link to the master. If the group is meant to be smaller, lower totalReplicas.",
+			"a-slaves-host-dies",
+		},
+		health.CauseReplicaLag: {
+			"See whether the lag shrinks. If not, check for reconnects and the replication throttle, then the replica's disk, link and CPU. " +
+				"Then slow the producers or rebuild the replica.",
+			"a-slave-lags",
+		},
+		health.CauseReplicaDisk: {
+			"Check the replica's disk for space, errors and latency, or replace the disk and let it copy the log.",
+			"a-disk-is-full-slow-or-damaged",
+		},
+		health.CauseReplicaLink: {
+			"Check the replica's host, and the network between it and the master. It rejoins by itself.",
+			"a-link-is-cut-or-slow",
+		},
+		health.CauseUnelectable: {
+			"Wait for the replica to rejoin. If it does not, read its /readyz and check that it reaches the controllers.",
+			"a-slaves-host-dies",
+		},
 	}
 )
 
@@ -91,7 +125,7 @@ func (c *Cluster) Diagnose() []Finding {
 		list = slices.Concat(list, g.diagnose(c.UniqueName(g)), g.diagnoseClocks())
 	}
 	list = slices.Concat(list, c.diagnoseLinks(), c.diagnoseRoutes(), c.diagnoseProxies())
-	if len(list) == 0 { // nothing misses a broker that has exited
+	if len(list) == 0 { // a broker's exit is no problem while the cluster is healthy without it
 		return list
 	}
 	return slices.Insert(list, afterControllers, c.diagnoseExits()...)
@@ -122,7 +156,8 @@ func (c *Cluster) diagnoseControllers() (list []Finding) {
 	return list
 }
 
-// quorumRemedy is a recovery if a controller has its state, and too few others do.
+// quorumRemedy advises a recovery if some controllers are still members, but too few for a majority. Otherwise it
+// advises to start the controllers.
 func (c *Cluster) quorumRemedy() remedy {
 	outside := 0
 	for _, x := range c.Controllers {
@@ -130,10 +165,15 @@ func (c *Cluster) quorumRemedy() remedy {
 			outside++
 		}
 	}
-	if rest := len(c.Controllers) - outside; outside == 0 || rest == 0 || rest >= c.Majority() {
+	rest := len(c.Controllers) - outside
+	if outside == 0 || rest == 0 || rest >= c.Majority() {
 		return restoreQuorum
 	}
-	return remedy{"Too few controllers have a store that may vote. If their newest stores are lost, run lockstep admin controller recover for one that is still a member.", restoreQuorum.section}
+	return remedy{
+		"Too few controllers have a store that may vote. " +
+			"If their newest stores are lost, run lockstep admin controller recover for one that is still a member.",
+		restoreQuorum.section,
+	}
 }
 
 func (x *Controller) diagnose() (list []Finding) {
@@ -214,7 +254,8 @@ func (g *Group) diagnose(uniqueName string) (list []Finding) {
 	for _, b := range g.Brokers {
 		subject := g.subject(b)
 		list = append(list, b.diagnoseRepairs(subject)...)
-		switch r := g.Replica(b.ID); {
+		r := g.Replica(b.ID)
+		switch {
 		case !b.Up():
 			list = append(list, startBroker.finding(subject, b.Error))
 		case b == g.Master:

@@ -38,8 +38,10 @@ func askLegacy(client *remoting.Client, addr string) (health.Broker, *legacyBrok
 	status, statusErr := remoting.Body[wire.HARuntimeInfo](client.Call(addr, request(wire.ReqGetHAStatus)))
 	epochs, err := remoting.Body[wire.EpochCache](client.Call(addr, request(wire.ReqGetEpochCache)))
 	l := &legacyBroker{config, status}
-	report := health.Broker{Group: epochs.BrokerName, ID: epochs.BrokerID, Mode: health.ModeController, End: epochs.MaxOffset,
-		Controllers: remoting.SplitAddrs(l.config["controllerAddr"])}
+	report := health.Broker{
+		Group: epochs.BrokerName, ID: epochs.BrokerID, Mode: health.ModeController, End: epochs.MaxOffset,
+		Controllers: remoting.SplitAddrs(l.config["controllerAddr"]),
+	}
 	for _, e := range epochs.EpochList {
 		report.Epoch = e.Epoch
 	}
@@ -85,8 +87,8 @@ func (g *Group) committedSet(client *remoting.Client, leader *Controller) (ha.ID
 	return set.SyncStateSet, err
 }
 
-// legacyReplicas cannot match the master's connections to ids. If a member of the set
-// has no proven connection, none counts as electable.
+// legacyReplicas lists a legacy master's replicas. That master reports its connections without broker ids. So if
+// fewer are in sync than the set has slaves, the missing one is unknown, and no replica counts as electable.
 func (g *Group) legacyReplicas(master *Broker, set ha.IDs) (list []health.Replica) {
 	proven := 1
 	for _, c := range master.legacy.status.Connections {

@@ -10,7 +10,7 @@ import (
 
 const refusalsSection = "docs/operate/monitoring.md#refusals-and-full-tables"
 
-// limitNotices names what a node has refused unseen, and the tables that will soon refuse more.
+// limitNotices names the refusals of a node that clients hide from their applications, and its tables that are nearly full.
 func limitNotices(subject string, n health.Notices) (list []Finding) {
 	for _, r := range n.Refusals {
 		problem := fmt.Sprintf("%s refused (%d since the start, the latest %v ago): %s",

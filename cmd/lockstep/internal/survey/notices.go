@@ -9,7 +9,7 @@ import (
 	"lockstep/node/wire"
 )
 
-// A notice is a Finding that leaves the cluster healthy: a setting without effect, or messages that wait
+// A notice is a Finding that leaves the cluster healthy, such as a setting without effect, or messages that wait
 // for somebody's decision.
 
 const (
@@ -18,10 +18,12 @@ const (
 	replicasSection = "docs/operate/configure.md#changing-the-floor-or-the-replica-count"
 )
 
-// parkedTexts have the problem, as a format for the number of messages, the group and the topic, and the remedy.
+// parkedTexts has a problem and a remedy for each reason why messages wait. The problem is a format for the number
+// of messages, the group and the topic.
 var parkedTexts = map[health.ParkedReason]struct{ problem, next string }{
 	health.ParkedRetries: {"%[1]d retries of group %[2]s wait in %[3]s, which no connected member subscribes",
-		"Start a push consumer of the group, or a gRPC consumer for each topic that they came from. Retries of a topic that nobody reads can hold up the others."},
+		"Start a push consumer of the group, or a gRPC consumer for each topic that they came from. " +
+			"Retries of a topic that nobody reads can hold up the others."},
 	health.ParkedDeadLetters: {"group %[2]s has %[1]d dead letters in %[3]s",
 		"lockstep admin dlq lists and replays them."},
 	health.ParkedRemovedQueues: {"%[1]d messages of topic %[3]s are in queues that readQueueNums does not cover",
@@ -53,7 +55,8 @@ func NoticesOf(subject string, n health.Notices) (list []Finding) {
 		list = append(list, Finding{subject, problem, text.next, parkedSection})
 	}
 	if n.Unlisted > 0 {
-		list = append(list, Finding{subject, fmt.Sprintf("messages wait in %d more places", n.Unlisted), "lockstep admin group show lists those of one group.", parkedSection})
+		problem := fmt.Sprintf("messages wait in %d more places", n.Unlisted)
+		list = append(list, Finding{subject, problem, "lockstep admin group show lists those of one group.", parkedSection})
 	}
 	for _, warning := range n.Warnings {
 		list = append(list, Finding{Subject: subject, Problem: warning, Runbook: warningsSection})
@@ -61,7 +64,8 @@ func NoticesOf(subject string, n health.Notices) (list []Finding) {
 	return list
 }
 
-// Notices asks every node that has answered the survey. One of an earlier release has none.
+// Notices collects the notices of every node that has answered the survey, and adds those about whole groups. A node
+// of an earlier release has none.
 func (c *Cluster) Notices(client *remoting.Client) []Finding {
 	type asked struct{ subject, addr string }
 	var nodes []asked
@@ -86,7 +90,8 @@ func (c *Cluster) Notices(client *remoting.Client) []Finding {
 	}
 	lists := make([][]Finding, len(nodes))
 	parallel(len(nodes), func(i int) {
-		switch n, err := askReport[health.Notices](client, nodes[i].addr, wire.ReqGetNotices); {
+		n, err := askReport[health.Notices](client, nodes[i].addr, wire.ReqGetNotices)
+		switch {
 		case err == nil:
 			lists[i] = NoticesOf(nodes[i].subject, n)
 		case !remoting.Unsupported(err):
@@ -94,7 +99,7 @@ func (c *Cluster) Notices(client *remoting.Client) []Finding {
 		}
 	})
 	for _, g := range c.Groups {
-		lists = append(lists, g.spareNotices(), g.settingNotices(), g.beginningNotices())
+		lists = append(lists, g.spareNotices(), g.settingNotices(), g.logStartNotices())
 	}
 	lists = append(lists, c.rosterNotices())
 	return append([]Finding{}, slices.Concat(lists...)...)

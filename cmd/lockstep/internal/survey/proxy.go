@@ -42,8 +42,8 @@ type lookup struct {
 	table     wire.ClusterInfo
 }
 
-// askLookup tells the two apart by a watch: a name server answers one with an outdated
-// version at once, and every release of the proxy refuses it.
+// askLookup asks a name server or a proxy for the groups. It first finds out which of the two it is, by a watch with an
+// outdated version: a name server answers that at once, and every release of the proxy refuses it.
 func askLookup(client *remoting.Client, addr string, knownProxy bool) lookup {
 	l := lookup{Node: Node{Addr: addr}, proxy: knownProxy}
 	watch := request(wire.ReqGetClusterInfo)
@@ -61,7 +61,7 @@ func askLookup(client *remoting.Client, addr string, knownProxy bool) lookup {
 		l.partial = remoting.PartialRoster(f)
 		_, l.grpcOnly = f.Head.Ext.Get(wire.NoGroupsField)
 		l.table, err = remoting.Body[wire.ClusterInfo](f, err)
-		l.proxy = l.proxy && !remoting.Unsupported(err) // a broker or controller knows neither
+		l.proxy = l.proxy && !remoting.Unsupported(err) // a broker or controller refuses both requests
 	}
 	l.note(err)
 	return l
@@ -102,7 +102,8 @@ func (c *Cluster) lookBehindProxies(client *remoting.Client, earlier *Cluster) {
 			addrs = append(addrs, n.Addr)
 		}
 	}
-	if addrs = slices.DeleteFunc(addrs, c.isProxy); len(addrs) == 0 {
+	addrs = slices.DeleteFunc(addrs, c.isProxy)
+	if len(addrs) == 0 {
 		addrs = c.namesrvsBehindProxies(client)
 	}
 	c.askLookups(client, addrs, nil)
@@ -110,9 +111,9 @@ func (c *Cluster) lookBehindProxies(client *remoting.Client, earlier *Cluster) {
 	if i < 0 || slices.ContainsFunc(c.Namesrvs, (*Namesrv).Up) {
 		return
 	}
-	c.Namesrvs, c.through = []*Namesrv{}, c.Proxies[i]
-	for name, data := range c.through.table.BrokerAddrTable {
-		c.group(data.Cluster, name).add(c.through.Routes[name], 0)
+	c.Namesrvs, c.onlyProxy = []*Namesrv{}, c.Proxies[i]
+	for name, data := range c.onlyProxy.table.BrokerAddrTable {
+		c.group(data.Cluster, name).add(c.onlyProxy.Routes[name], 0)
 	}
 }
 
@@ -122,13 +123,14 @@ func (c *Cluster) isProxy(addr string) bool {
 
 // checkProxies sends a request through each proxy to each master.
 func (c *Cluster) checkProxies(client *remoting.Client) {
-	if c.through != nil {
+	if c.onlyProxy != nil {
 		return
 	}
 	problems := make([]string, len(c.Proxies)*len(c.Groups))
 	parallel(len(problems), func(i int) { problems[i] = c.Proxies[i/len(c.Groups)].problem(client, c.Groups[i%len(c.Groups)]) })
 	for i, problem := range problems {
-		if p := c.Proxies[i/len(c.Groups)]; problem != "" {
+		if problem != "" {
+			p := c.Proxies[i/len(c.Groups)]
 			p.Problems = append(p.Problems, problem)
 		}
 	}
@@ -172,15 +174,15 @@ func (c *Cluster) diagnoseProxies() (list []Finding) {
 			list = append(list, checkProxy.finding("proxy "+p.Addr, problem))
 		}
 	}
-	if c.through != nil {
-		list = append(list, askInside.finding("proxy "+c.through.Addr, "no name server behind it was reached, so only the masters were asked"))
+	if c.onlyProxy != nil {
+		list = append(list, askInside.finding("proxy "+c.onlyProxy.Addr, "no name server behind it was reached, so only the masters were asked"))
 	}
 	return list
 }
 
 // Unanswered returns an error unless a name server or proxy has listed the groups.
 func (c *Cluster) Unanswered() error {
-	if c.through != nil || slices.ContainsFunc(c.Namesrvs, (*Namesrv).Up) {
+	if c.onlyProxy != nil || slices.ContainsFunc(c.Namesrvs, (*Namesrv).Up) {
 		return nil
 	}
 	var errs []error

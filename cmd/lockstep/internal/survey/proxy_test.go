@@ -25,7 +25,9 @@ func loneProxy(t *testing.T) string {
 	}
 	report, _ := json.Marshal(health.Broker{Group: "a", ID: 2, Mode: health.ModeClassic, Master: &health.Master{Timeout: 3000, Expected: 1, Floor: 1}})
 	bodies := map[int32][]byte{wire.ReqGetHealth: report, wire.ReqGetBrokerConfig: []byte("namesrvAddr=" + closed.Addr().String()),
-		wire.ReqGetClusterInfo: wire.MarshalBody(&wire.ClusterInfo{BrokerAddrTable: map[string]wire.BrokerData{"a": {BrokerAddrs: map[int64]string{0: ln.Addr().String()}}}})}
+		wire.ReqGetClusterInfo: wire.MarshalBody(&wire.ClusterInfo{
+			BrokerAddrTable: map[string]wire.BrokerData{"a": {BrokerAddrs: map[int64]string{0: ln.Addr().String()}}},
+		})}
 	go func() {
 		for conn, err := ln.Accept(); err == nil; conn, err = ln.Accept() {
 			in, decoder := make([]byte, 4096), wire.Decoder{Link: wire.Remoting}

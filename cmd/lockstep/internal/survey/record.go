@@ -13,8 +13,10 @@ var raiseLevel = remedy{"Run all controllers and the master with this version an
 
 // diagnoseRecord lists what the controllers' record of a group lacks or has too much of. Neither harms a healthy group.
 func (g *Group) diagnoseRecord() (list []Finding) {
-	if m := g.Master; m != nil && g.record.PolicyUnknown && !m.Master.AllAck && m.Master.Acks >= 2 {
-		problem := fmt.Sprintf("the master acknowledges with %d copies, which the controllers cannot record at feature level 0: a failover can lose acknowledged messages", m.Master.Acks)
+	m := g.Master
+	if m != nil && g.record.PolicyUnknown && !m.Master.AllAck && m.Master.Acks >= 2 {
+		problem := fmt.Sprintf("the master acknowledges with %d copies, which the controllers cannot record at feature level 0: "+
+			"a failover can lose acknowledged messages", m.Master.Acks)
 		list = append(list, raiseLevel.finding("group "+g.Name, problem))
 	}
 	for _, id := range slices.Sorted(maps.Keys(g.record.Members)) {
@@ -22,15 +24,17 @@ func (g *Group) diagnoseRecord() (list []Finding) {
 		if successor == nil {
 			continue
 		}
-		remove := remedy{fmt.Sprintf("If its disk is gone for good, run lockstep admin replica remove %s %d once %s is in sync.", g.Name, id, g.NameOf(successor)), "a-slaves-disk-is-destroyed"}
-		problem := fmt.Sprintf("%s has taken its address %s with another store. The controllers still wait for the old id after a restore, and before they raise the feature level",
-			g.NameOf(successor), successor.Addr)
+		next := fmt.Sprintf("If its disk is gone for good, run lockstep admin replica remove %s %d once %s is in sync.", g.Name, id, g.NameOf(successor))
+		remove := remedy{next, "a-slaves-disk-is-destroyed"}
+		problem := fmt.Sprintf("%s has taken its address %s with another store. "+
+			"The controllers still wait for the old id after a restore, and before they raise the feature level", g.NameOf(successor), successor.Addr)
 		list = append(list, remove.finding(ha.BrokerName(g.Name, id), problem))
 	}
 	return list
 }
 
-// successorOf returns the registered broker that runs at the address of a member which runs nowhere, or nil.
+// successorOf returns the broker that has replaced a member: it has registered at the member's address under another
+// id, and no broker has the member's id any more. It returns nil if there is none.
 func (g *Group) successorOf(id ha.BrokerID) *Broker {
 	if slices.ContainsFunc(g.Brokers, func(b *Broker) bool { return b.ID == id }) {
 		return nil

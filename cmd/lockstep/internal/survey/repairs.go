@@ -21,7 +21,10 @@ var (
 	fixExit     = remedy{"Do what the reason says, and then start the broker.", "a-disk-is-full-slow-or-damaged"}
 	checkStore  = remedy{"Check that controllerStorePath is right and mounted, and do what the reason says.", "the-controllers-lose-their-quorum"}
 	fixRead     = remedy{"Do what the reason says. The broker serves everything else meanwhile.", "a-disk-is-full-slow-or-damaged"}
-	findCopy    = remedy{"Start every replica of the group. If none has the record, restore its file and restart. Otherwise lockstep admin skip-damaged gives it up.", "a-disk-is-full-slow-or-damaged"}
+	findCopy    = remedy{
+		"Start every replica of the group. If none has the record, restore its file and restart. Otherwise lockstep admin skip-damaged gives it up.",
+		"a-disk-is-full-slow-or-damaged",
+	}
 )
 
 func (b *Broker) readRemedy() remedy {
@@ -35,7 +38,8 @@ func (b *Broker) diagnoseRepairs(subject string) (list []Finding) {
 	if b.Gap != "" {
 		list = append(list, fixRead.finding(subject, b.Gap))
 	}
-	// A gap, and the log that a classic master waits for, are unrepaired without a damaged file.
+	// A broker also lists offsets as unrepaired if its log has a gap, or if it is a classic master that waits for its log.
+	// Neither case has a damaged file, and each gets another finding.
 	explained := len(b.DamagedFiles) == 0 && (b.Gap != "" || b.Recovering)
 	if len(b.Unrepaired) > 0 && !explained {
 		problem := fmt.Sprintf("no replica has supplied the damaged records at log offsets %v", b.Unrepaired)
@@ -47,17 +51,19 @@ func (b *Broker) diagnoseRepairs(subject string) (list []Finding) {
 		list = append(list, b.readRemedy().finding(subject, "a read fails: "+b.Damage))
 	}
 	if b.RecentRepairs >= manyRepairs {
-		list = append(list, replaceDisk.finding(subject, fmt.Sprintf("its disk keeps needing repairs: %d damaged records in %d days", b.RecentRepairs, health.RepairWindow/(24*time.Hour))))
+		problem := fmt.Sprintf("its disk keeps needing repairs: %d damaged records in %d days", b.RecentRepairs, health.RepairWindow/(24*time.Hour))
+		list = append(list, replaceDisk.finding(subject, problem))
 	}
 	return list
 }
 
-// addSeekers adds the brokers that no route lists because they have no role or too low an epoch, and notes those that have exited.
-func (c *Cluster) addSeekers(client *remoting.Client, answers []lookup) {
+// addUnrouted adds the brokers that no route lists because they have no role or too low an epoch, and notes those that have exited.
+func (c *Cluster) addUnrouted(client *remoting.Client, answers []lookup) {
 	var seekers []wire.Seeker
 	for _, l := range answers {
 		for _, s := range l.table.Seekers {
-			switch routed := slices.Collect(maps.Values(l.table.BrokerAddrTable[s.BrokerName].BrokerAddrs)); {
+			routed := slices.Collect(maps.Values(l.table.BrokerAddrTable[s.BrokerName].BrokerAddrs))
+			switch {
 			case slices.Contains(seekers, s), slices.Contains(c.exits, s):
 			case s.Exit != "":
 				c.exits = append(c.exits, s)

@@ -17,7 +17,10 @@ var setClock = remedy{"Correct the wrong clock, and check that host's time servi
 var (
 	keepDisk = remedy{"If those messages are needed, do not replace its disk or rebuild it until they expire. " +
 		"Consumers that have not read them skip them while another replica is the master.", retentionSection}
-	switchFirst = remedy{"If consumers have not read them, first move the master to a replica that has them, with lockstep admin switch --to.", retentionSection}
+	switchFirst = remedy{
+		"If consumers have not read them, first move the master to a replica that has them, with lockstep admin switch --to.",
+		retentionSection,
+	}
 )
 
 // clockRange bounds how far a broker's clock is ahead of this host's. The round trip makes it a range.
@@ -54,8 +57,9 @@ func (g *Group) diagnoseClocks() (list []Finding) {
 	return list
 }
 
-// lacks reports whether another broker holds unexpired messages in front of b's log. An operator who has set
-// cleanFileForciblyEnable has accepted that, and so has one who has given most replicas b's shorter setting.
+// lacks reports whether another broker holds unexpired messages that lie before the start of b's log. It reports false
+// if b has cleanFileForciblyEnable, because the operator has accepted the loss. For the same reason, b's fileReservedTime
+// counts instead of the other broker's longer one, once most replicas keep their messages no longer than b.
 func (g *Group) lacks(b, other *Broker) bool {
 	if b.Retention == nil || other.Retention == nil || b.Retention.Forced {
 		return false
@@ -73,9 +77,9 @@ func (g *Group) beginsLater(b, holder *Broker) string {
 		g.NameOf(b), b.Retention.First, g.NameOf(holder), holder.Retention.First)
 }
 
-// beginningNotices names each replica that lacks unexpired messages. That is no fault by itself: replicas stop
+// logStartNotices names each replica that lacks unexpired messages. That is no fault by itself: replicas stop
 // deleting at different times when fileReservedTime is raised in turn. A gap has a finding of its own.
-func (g *Group) beginningNotices() (list []Finding) {
+func (g *Group) logStartNotices() (list []Finding) {
 	for _, b := range g.Brokers {
 		holder := g.longestLogFor(b)
 		if holder == nil || b.Gap != "" {
@@ -110,17 +114,22 @@ func (g *Group) settingNotices() (list []Finding) {
 		return nil
 	}
 	reserved := func(b *Broker) time.Duration { return time.Duration(b.Retention.Reserved) * time.Millisecond }
-	align := remedy{"Give all replicas the same value. The longest counts until a disk is above diskMaxUsedSpaceRatio, or its broker has been away for retentionWaitMillis.", retentionSection}
+	align := remedy{
+		"Give all replicas the same value. " +
+			"The longest counts until a disk is above diskMaxUsedSpaceRatio, or its broker has been away for retentionWaitMillis.",
+		retentionSection,
+	}
 	for _, b := range g.reportingRetention() {
 		if reserved(b) != reserved(g.Master) {
-			list = append(list, align.finding(g.subject(b), fmt.Sprintf("its fileReservedTime is %v, and the master's %v", reserved(b), reserved(g.Master))))
+			problem := fmt.Sprintf("its fileReservedTime is %v, and the master's %v", reserved(b), reserved(g.Master))
+			list = append(list, align.finding(g.subject(b), problem))
 		}
 	}
 	return list
 }
 
-// HiddenBy says which of the master's messages a successor would hide, or is "". With 0 any
-// replica may be the successor.
+// HiddenBy says which of the master's unexpired messages a successor lacks, and would hide from consumers. It returns
+// "" if there are none. With the id 0, it looks at every replica that could be elected.
 func (g *Group) HiddenBy(successor ha.BrokerID) string {
 	for _, b := range g.Brokers {
 		candidate := b.ID == successor || (successor == 0 && !b.Learner && b.Gap == "") // elections avoid a gap
@@ -144,7 +153,8 @@ func (c *Cluster) RetentionNotices(names []string) []Finding {
 				continue
 			}
 			lastHolder := !slices.ContainsFunc(left, func(other *Broker) bool { return !g.lacks(other, b) })
-			switch hidden := g.HiddenBy(0); {
+			hidden := g.HiddenBy(0)
+			switch {
 			case lastHolder:
 				list = append(list, keepDisk.finding(g.subject(b), "it has the only copy of some messages: "+g.beginsLater(left[0], b)))
 			case b == g.Master && hidden != "":

@@ -17,7 +17,9 @@ func retaining(minutes ...int64) *Group {
 	for i, m := range minutes {
 		b := &Broker{Node: Node{Addr: fmt.Sprint("b", i+1)}}
 		b.ID = ha.BrokerID(i + 1)
-		b.Retention = &health.Retention{Clock: now, Reserved: health.MillisOf(time.Hour), First: ha.LogOffset(100 - m), FirstStored: health.UnixMillis(now - m*60_000)}
+		b.Retention = &health.Retention{
+			Clock: now, Reserved: health.MillisOf(time.Hour), First: ha.LogOffset(100 - m), FirstStored: health.UnixMillis(now - m*60_000),
+		}
 		g.Brokers = append(g.Brokers, b)
 	}
 	g.Master = g.Brokers[0]
@@ -45,7 +47,7 @@ func TestLogsThatBeginLater(t *testing.T) {
 				noSwitch += b.Addr
 			}
 		}
-		if found := g.beginningNotices(); len(found) != x.notices || warned != x.warned || noSwitch != x.noSwitch {
+		if found := g.logStartNotices(); len(found) != x.notices || warned != x.warned || noSwitch != x.noSwitch {
 			t.Errorf("%v: %v; %q stop with a notice, and %q not lead", x.minutes, found, warned, noSwitch)
 		}
 	}
@@ -58,7 +60,7 @@ func TestLogThatBeginsLaterIsOnlyANotice(t *testing.T) {
 	if found := (&Cluster{Groups: []*Group{g}}).Diagnose(); len(found) > 0 {
 		t.Errorf("doctor fails: %v", found)
 	}
-	if notices := g.beginningNotices(); len(notices) != 2 || !strings.Contains(notices[0].Next, "do not replace the disk of g/3") {
+	if notices := g.logStartNotices(); len(notices) != 2 || !strings.Contains(notices[0].Next, "do not replace the disk of g/3") {
 		t.Errorf("the notices do not name the longest log: %v", notices)
 	}
 }

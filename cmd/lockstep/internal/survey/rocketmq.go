@@ -40,7 +40,8 @@ func (g *Group) completeRocketMQ() {
 			}
 			lag := max(0, int64(master.End-b.End))
 			master.Master.Expected++
-			master.Master.Replicas = append(master.Master.Replicas, health.Replica{ID: b.ID, Connected: b.Up(), InSync: b.Up() && lag < maxGap, Acked: b.End, LagBytes: lag})
+			replica := health.Replica{ID: b.ID, Connected: b.Up(), InSync: b.Up() && lag < maxGap, Acked: b.End, LagBytes: lag}
+			master.Master.Replicas = append(master.Master.Replicas, replica)
 		}
 	}
 }

@@ -36,7 +36,7 @@ func (c *Cluster) KnowsStoppedGroups() bool {
 	return remembered || !slices.ContainsFunc(c.Groups, unrecorded)
 }
 
-// MissedGroups is what a command says that has changed all known groups, unless KnowsStoppedGroups.
+// MissedGroups is the warning of a command that changes all known groups, for when KnowsStoppedGroups is false.
 const MissedGroups = "A stopped group would be missed: the name servers do not remember one, have lost their files, or not all answer."
 
 // rosterNotices says so if the name servers remember groups, but perhaps not all.
@@ -53,7 +53,7 @@ func (c *Cluster) rosterNotices() []Finding {
 }
 
 // OnlyThroughProxy reports whether the name servers and controllers are out of reach.
-func (c *Cluster) OnlyThroughProxy() bool { return c.through != nil }
+func (c *Cluster) OnlyThroughProxy() bool { return c.onlyProxy != nil }
 
 // HasRecord reports whether the controllers list the group.
 func (g *Group) HasRecord() bool { return g.record.Name != "" }

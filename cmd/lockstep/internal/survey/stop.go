@@ -17,7 +17,8 @@ func (c *Cluster) Objections(names []string) []string {
 	list, stop, addrs := []string{}, stopping{}, c.addresses()
 	for _, name := range names {
 		if len(addrs[name]) == 0 {
-			list = append(list, fmt.Sprintf("%q is not a node of this cluster: give an address, a controller's id or GROUP/ID as doctor shows them%s", name, c.unanswered()))
+			const problem = "%q is not a node of this cluster: give an address, a controller's id or GROUP/ID as doctor shows them%s"
+			list = append(list, fmt.Sprintf(problem, name, c.unanswered()))
 		}
 		for _, addr := range addrs[name] {
 			stop[addr] = true
@@ -43,6 +44,7 @@ func (c *Cluster) unanswered() string {
 	return text.String()
 }
 
+// addresses maps each name that Objections accepts to the addresses of its nodes.
 func (c *Cluster) addresses() map[string][]string {
 	addrs := map[string][]string{}
 	add := func(addr, alias string) {
@@ -78,7 +80,8 @@ func (c *Cluster) votersLeft(stop stopping) (n int) {
 }
 
 func (c *Cluster) controllerObjection(stop stopping) string {
-	if left := c.votersLeft(stop); left < c.Majority() && slices.ContainsFunc(c.Controllers, func(x *Controller) bool { return stop[x.Addr] }) {
+	left := c.votersLeft(stop)
+	if left < c.Majority() && slices.ContainsFunc(c.Controllers, func(x *Controller) bool { return stop[x.Addr] }) {
 		return fmt.Sprintf("the controllers need %d up-to-date voters for a quorum and would have %d", c.Majority(), left)
 	}
 	return ""
@@ -100,11 +103,14 @@ func (c *Cluster) groupObjection(g *Group, stop stopping) string {
 	m, left := g.Master.Master, 0
 	for _, b := range g.Brokers {
 		r := g.Replica(b.ID)
-		if !stop[b.Addr] && (b == g.Master || b.Up() && b.Unready == "" && b.DiskProblem == "" && r != nil && m.Electable(*r) && !r.Impaired) {
+		works := b.Up() && b.Unready == "" && b.DiskProblem == ""
+		inSync := works && r != nil && m.Electable(*r) && !r.Impaired
+		if !stop[b.Addr] && (b == g.Master || inSync) {
 			left++
 		}
 	}
-	switch master := stop[g.Master.Addr]; {
+	master := stop[g.Master.Addr]
+	switch {
 	case master && g.Mode() == health.ModeClassic:
 		return "is in classic mode and takes no sends without its master"
 	case left < m.Needed():
@@ -131,7 +137,7 @@ func (c *Cluster) proxyObjection(stop stopping) string {
 	stopped := func(p *Proxy) bool { return stop[p.Addr] }
 	serves := func(p *Proxy) bool { return !stopped(p) && p.Up() && len(p.Problems) == 0 }
 	switch {
-	case c.through != nil:
+	case c.onlyProxy != nil:
 		return "only a proxy answers, so the other nodes are unknown: give --namesrv the name servers"
 	case slices.ContainsFunc(c.Proxies, stopped) && !slices.ContainsFunc(c.Proxies, serves):
 		return "no other proxy of --proxy serves every group"

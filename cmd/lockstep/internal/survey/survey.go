@@ -30,17 +30,18 @@ func Take(client *remoting.Client, earlier *Cluster) *Cluster {
 		}
 	}
 	c.askLookups(client, slices.Concat(client.Namesrvs(), proxies), proxies)
-	if c.lookBehindProxies(client, earlier); c.through != nil {
+	c.lookBehindProxies(client, earlier)
+	if c.onlyProxy != nil {
 		seeds, earlier = nil, nil // they would list the masters again, under their own addresses
 	}
 	c.askControllers(client, seeds)
-	c.recall(earlier)
+	c.addEarlierBrokers(earlier)
 	c.askBrokers(client)
-	if len(seeds) == 0 && c.through == nil {
+	if len(seeds) == 0 && c.onlyProxy == nil {
 		c.askControllers(client, c.configuredControllers())
 		c.askBrokers(client)
 	}
-	c.separateNamesakes(client)
+	c.dropForeignReports(client)
 	c.addRemembered()
 	for _, g := range c.Groups {
 		slices.SortFunc(g.Brokers, func(a, b *Broker) int { return cmp.Or(cmp.Compare(a.ID, b.ID), cmp.Compare(a.Addr, b.Addr)) })
@@ -72,7 +73,12 @@ func parallel(n int, ask func(i int)) {
 
 func request(code int32) wire.Frame { return wire.NewRequest(code, 0, nil, nil) }
 
-func askReport[Report health.Broker | health.Controller | health.Usage | health.Notices](client *remoting.Client, addr string, code int32) (r Report, err error) {
+// anyReport is what a node answers with in JSON.
+type anyReport interface {
+	health.Broker | health.Controller | health.Usage | health.Notices
+}
+
+func askReport[Report anyReport](client *remoting.Client, addr string, code int32) (r Report, err error) {
 	f, err := client.Call(addr, request(code))
 	if err == nil {
 		err = json.Unmarshal(f.Body, &r)
@@ -99,7 +105,8 @@ func (g *Group) add(addr string, id ha.BrokerID) {
 		if b.Addr != addr {
 			continue
 		}
-		if answered := b.Group != "" && b.Up(); !answered {
+		answered := b.Group != "" && b.Up()
+		if !answered {
 			b.ID = max(b.ID, id)
 		}
 		return
@@ -107,17 +114,18 @@ func (g *Group) add(addr string, id ha.BrokerID) {
 	g.Brokers = append(g.Brokers, &Broker{Node: Node{Addr: addr}, Broker: health.Broker{ID: id}})
 }
 
-// recall keeps earlier brokers until their group is healthy without them. Groups that the
-// controllers list need no memory.
-func (c *Cluster) recall(earlier *Cluster) {
-	if earlier == nil || earlier.through != nil {
+// addEarlierBrokers adds the brokers of an earlier survey, so that one which has stopped is still missed. A broker is
+// dropped once its group is healthy without it. A group that the controllers list is left to them.
+func (c *Cluster) addEarlierBrokers(earlier *Cluster) {
+	if earlier == nil || earlier.onlyProxy != nil {
 		return
 	}
 	for _, g := range earlier.Groups {
 		if g.record.Name != "" && c.Leader() != nil {
 			continue
 		}
-		if removed := earlier.roster[g.Name] != "" && c.roster != nil && c.roster[g.Name] == ""; removed {
+		removed := earlier.roster[g.Name] != "" && c.roster != nil && c.roster[g.Name] == ""
+		if removed {
 			continue
 		}
 		for _, b := range g.Brokers {
@@ -150,7 +158,7 @@ func (c *Cluster) askLookups(client *remoting.Client, addrs, proxies []string) {
 			}
 		}
 	}
-	c.addSeekers(client, answers)
+	c.addUnrouted(client, answers)
 }
 
 // askControllers asks the seeds, and then the members that the best-informed seed lists.
@@ -213,7 +221,7 @@ func (c *Cluster) configuredControllers() []string {
 	return addrs
 }
 
-// askBrokers asks those that have not been asked.
+// askBrokers asks the brokers that have not been asked yet. It sets their Group, which marks them as asked.
 func (c *Cluster) askBrokers(client *remoting.Client) {
 	var brokers []*Broker
 	for _, g := range c.Groups {

@@ -54,7 +54,7 @@ func TestObjections(t *testing.T) {
 		{"s1 s2", "no other name server", func(c *Cluster, _ *health.Master) { clear(c.Namesrvs[2].Masters) }},
 	} {
 		got := strings.Join(sample(c.change).Objections(strings.Fields(c.stop)), "\n")
-		if !strings.Contains(got, c.want) || c.want == "" && got != "" {
+		if !strings.Contains(got, c.want) || (c.want == "" && got != "") {
 			t.Errorf("case %d, stopping %s: %q, want %q", i, c.stop, got, c.want)
 		}
 	}
@@ -111,7 +111,10 @@ func TestRemediesLinkToTheRunbook(t *testing.T) {
 		t.Fatal(err)
 	}
 	anchors := strings.NewReplacer(" ", "-", "'", "", ",", "").Replace(strings.ToLower(string(text)))
-	all := []remedy{restoreQuorum, startController, startNamesrv, checkRoute, startBroker, checkLink, checkDisk, fixRefusal, replaceDisk, findCopy, awaitPeers, fixExit, fixRead, checkStore, startProxy, checkProxy, askInside}
+	all := []remedy{
+		restoreQuorum, startController, startNamesrv, checkRoute, startBroker, checkLink, checkDisk, fixRefusal,
+		replaceDisk, findCopy, awaitPeers, fixExit, fixRead, checkStore, startProxy, checkProxy, askInside,
+	}
 	for _, r := range remedies {
 		all = append(all, r, r.forDiskOf(&Broker{Broker: health.Broker{DiskProblem: "full"}}))
 	}
@@ -157,7 +160,12 @@ func TestNodesWithoutARoleAreExplained(t *testing.T) {
 		b[1].Damage, b[2].Error = "a file has gone", "down"
 	})
 	got := fmt.Sprint(c.Diagnose())
-	for _, want := range []string{"c3 it is no member: its store is empty", "b3 it has exited: a copy", "b2 a read fails: a file has gone", "b1 not ready: store: copying " + awaitPeers.next} {
+	for _, want := range []string{
+		"c3 it is no member: its store is empty",
+		"b3 it has exited: a copy",
+		"b2 a read fails: a file has gone",
+		"b1 not ready: store: copying " + awaitPeers.next,
+	} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%q is missing from %s", want, got)
 		}

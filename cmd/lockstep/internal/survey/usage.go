@@ -25,7 +25,8 @@ type Rates struct {
 // Since derives the rates from an earlier answer. A failover or restart leaves them unknown.
 func (u *GroupUsage) Since(earlier *GroupUsage, elapsed time.Duration) {
 	now, then := u.Traffic, earlier.Traffic
-	if u.Addr == earlier.Addr && now != nil && then != nil && now.Sent >= then.Sent && now.Consumed >= then.Consumed && elapsed > 0 {
+	sameProcess := u.Addr == earlier.Addr && now != nil && then != nil && now.Sent >= then.Sent && now.Consumed >= then.Consumed
+	if sameProcess && elapsed > 0 {
 		u.Rates = &Rates{float64(now.Sent-then.Sent) / elapsed.Seconds(), float64(now.Consumed-then.Consumed) / elapsed.Seconds()}
 	}
 }
@@ -37,7 +38,7 @@ func (c *Cluster) Usage(client *remoting.Client) []GroupUsage {
 		g, u := c.Groups[i], &list[i]
 		u.Group = g.Name
 		for _, b := range g.Brokers {
-			if b == g.Master || b.Up() && u.Addr == "" {
+			if b == g.Master || (b.Up() && u.Addr == "") {
 				u.Addr = b.Addr
 			}
 		}

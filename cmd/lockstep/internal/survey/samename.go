@@ -11,13 +11,13 @@ import (
 // Controllers know a group by its cluster and name, and routes by its name alone. After a change of
 // brokerClusterName, two groups can therefore list one address. It counts only for the broker's present cluster.
 
-func (c *Cluster) namesakes(g *Group) []*Group {
+func (c *Cluster) othersWithName(g *Group) []*Group {
 	return slices.DeleteFunc(slices.Clone(c.Groups), func(other *Group) bool { return other == g || other.Name != g.Name })
 }
 
 // UniqueName returns a group's name, as CLUSTER/GROUP if another cluster has that name too.
 func (c *Cluster) UniqueName(g *Group) string {
-	if len(c.namesakes(g)) > 0 {
+	if len(c.othersWithName(g)) > 0 {
 		return g.Cluster + "/" + g.Name
 	}
 	return g.Name
@@ -25,13 +25,13 @@ func (c *Cluster) UniqueName(g *Group) string {
 
 // Superseded reports whether the routes give a group's name to a group of another cluster.
 func (c *Cluster) Superseded(g *Group) bool {
-	return c.Route(g) == "" && slices.ContainsFunc(c.namesakes(g), func(other *Group) bool { return c.Route(other) != "" })
+	return c.Route(g) == "" && slices.ContainsFunc(c.othersWithName(g), func(other *Group) bool { return c.Route(other) != "" })
 }
 
-// separateNamesakes discards the reports that came from a broker of another cluster.
-func (c *Cluster) separateNamesakes(client *remoting.Client) {
+// dropForeignReports discards the reports that came from a broker of another cluster.
+func (c *Cluster) dropForeignReports(client *remoting.Client) {
 	for _, g := range c.Groups {
-		if len(c.namesakes(g)) == 0 {
+		if len(c.othersWithName(g)) == 0 {
 			continue
 		}
 		for _, b := range g.Brokers {
