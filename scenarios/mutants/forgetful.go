@@ -93,7 +93,7 @@ var _ = add(
 		Name: "majority-yields-to-a-lost-branch", Rule: "V5",
 		Why:  "two controllers give up their stores to the one that returns with the lost entries",
 		File: consensusDir + "branch.go",
-		Old:  "if followed(m) || rf.state", New: "if true || rf.state",
+		Old:  "if hasMajority(m) || rf.state", New: "if true || rf.state",
 		Drills: []string{"R"}, Seeds: 1000,
 	},
 	Mutant{

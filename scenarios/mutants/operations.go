@@ -27,7 +27,7 @@ var _ = add(
 	Mutant{
 		Name: "removal-costs-quorum", Rule: "membership",
 		Why:  "a controller is removed although the rest have no majority",
-		File: "node/controller/internal/consensus/members.go",
+		File: "node/controller/internal/consensus/admin.go",
 		Old:  "case 2*live <= total:", New: "case total == 0:",
 		Drills: []string{"D5"},
 	},

@@ -29,7 +29,7 @@ import (
 //     asked, prevents it: it may be the one that remembers.
 //   - Everybody else waits for a member that names its store among the voters.
 
-// SettleMembership moves an empty controller on.
+// SettleMembership lets an empty controller join a cluster or initialise one, if it may.
 func (rf *Raft) SettleMembership(now node.Now) {
 	if rf.Local.Phase != peers.PhaseEmpty {
 		return
@@ -104,7 +104,7 @@ func (rf *Raft) joined(rec raftstore.Recovered) {
 		rf.env.Leave(node.ExitFailed, err.Error())
 		return
 	}
-	rf.announceStart()
+	rf.campaignIfAlone()
 	if r := rf.recovering; r != nil {
 		rf.recovering = nil
 		rf.env.Reply(r.Session, r.Frame, env.Answer{})

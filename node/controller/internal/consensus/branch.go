@@ -17,11 +17,12 @@ import (
 	"lockstep/node/internal/raftnode"
 )
 
-// A quorum with a blind member may begin a second branch of the log, while an absent controller holds the
-// first. This file keeps the two apart (V5): they share no term, and the one that a majority follows survives.
+// If a controller goes on blindly (see logDoubt), its quorum may begin a second branch of the log, while an absent
+// controller holds the first. This file keeps the two branches apart (V5): they share no term, and the one that a
+// majority follows survives.
 
-// followedField of a Raft message says that its sender leads, and that a majority has taken an entry of its term.
-const followedField protowire.Number = 1004
+// majorityField of a Raft message says that its sender leads, and that a majority has taken an entry of its term.
+const majorityField protowire.Number = 1004
 
 // A blind controller skips leastSkip terms, and a drawn number below skipSpread more. The lost
 // branch may have skipped from the same term, so a fixed number would lead both to the same one.
@@ -30,10 +31,12 @@ const (
 	skipSpread = 4096
 )
 
-// strangers are the peers whose logs contradict what this controller has applied.
-type strangers struct {
-	ids     []uint64
-	applied uint64 // once more is applied, a leader with a majority has been heard, and it deals with them
+// divergedPeers are the leaders without a majority whose logs contradict what this controller has applied.
+type divergedPeers struct {
+	ids []uint64
+	// applied is this controller's applied index when it met them. Once it applies more, it has heard a leader with a
+	// majority. That leader deals with them, so the list is dropped.
+	applied uint64
 }
 
 // skipTerms leaves the terms in which this controller may have voted, and returns its new term. Raft has
@@ -50,12 +53,12 @@ func (rf *Raft) skipTerms(now node.Now, from uint64) uint64 {
 	return term
 }
 
-// announceFollowed adds followedField to an encoded Raft message.
-func (rf *Raft) announceFollowed(message []byte) []byte {
+// announceMajority adds majorityField to an encoded Raft message.
+func (rf *Raft) announceMajority(message []byte) []byte {
 	if !rf.Ready() || rf.state.Level < feature.LostEntries || !rf.majorityVerified() {
 		return message
 	}
-	return protowire.AppendBytes(protowire.AppendTag(message, followedField, protowire.BytesType), nil)
+	return protowire.AppendBytes(protowire.AppendTag(message, majorityField, protowire.BytesType), nil)
 }
 
 // majorityVerified reports whether a majority has matched on its present connections. The followers of a
@@ -70,29 +73,30 @@ func (rf *Raft) majorityVerified() bool {
 	return 2*matched > len(voters)
 }
 
-func followed(m *pb.Message) bool {
-	_, found := unknownField(m, followedField)
+func hasMajority(m *pb.Message) bool {
+	_, found := unknownField(m, majorityField)
 	return found
 }
 
-// shuns reports whether a message asks this controller to support a stranger.
-func (rf *Raft) shuns(m *pb.Message) bool {
-	if rf.strangers.applied != rf.Applied {
-		rf.strangers = strangers{}
+// fromDivergedPeer reports whether a diverged peer asks for a vote, or sends as a leader without a majority.
+func (rf *Raft) fromDivergedPeer(m *pb.Message) bool {
+	if rf.diverged.applied != rf.Applied {
+		rf.diverged = divergedPeers{}
 	}
 	kind := m.GetType()
 	asks := kind == pb.MsgPreVote || kind == pb.MsgVote || raftnode.FromLeader(kind)
-	return asks && !followed(m) && slices.Contains(rf.strangers.ids, m.GetFrom())
+	return asks && !hasMajority(m) && slices.Contains(rf.diverged.ids, m.GetFrom())
 }
 
-// meetOtherBranch answers a leader that has another entry at an applied index. If it has a majority, this
-// controller gives up its store. Otherwise it may be the only one on its branch, and gets no more support.
-func (rf *Raft) meetOtherBranch(m *pb.Message, index uint64) {
-	if followed(m) || rf.state.Level < feature.LostEntries {
-		rf.discard(fmt.Sprintf("the leader has another entry %d than this controller has committed: the disk of another controller lost confirmed writes", index))
+// handleOtherBranch deals with a leader that has another entry at an applied index. If that leader has a majority, this
+// controller gives up its store. Otherwise the leader may be alone on its branch, and gets no more support from here.
+func (rf *Raft) handleOtherBranch(m *pb.Message, index uint64) {
+	if hasMajority(m) || rf.state.Level < feature.LostEntries {
+		rf.discard(fmt.Sprintf("the leader has another entry %d than this controller has committed: "+
+			"the disk of another controller lost confirmed writes", index))
 		return
 	}
-	rf.strangers = strangers{append(rf.strangers.ids, m.GetFrom()), rf.Applied}
+	rf.diverged = divergedPeers{append(rf.diverged.ids, m.GetFrom()), rf.Applied}
 }
 
 // contradiction finds an entry of the leader that differs from one that is applied here. Raft rules that
@@ -105,7 +109,8 @@ func (rf *Raft) contradiction(m *pb.Message) (index uint64, found bool) {
 		}
 		term, err := rf.log.Term(theirs.Index)
 		differs := err == nil && term != theirs.Term
-		if differs || errors.Is(err, raft.ErrCompacted) && theirs.Term > rf.appTerm {
+		newerThanApplied := errors.Is(err, raft.ErrCompacted) && theirs.Term > rf.appliedTerm
+		if differs || newerThanApplied {
 			return theirs.Index, true
 		}
 	}

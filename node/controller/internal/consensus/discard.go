@@ -24,16 +24,18 @@ func (rf *Raft) discard(why string) {
 	}
 }
 
-// restartEmpty follows the durable mark.
+// restartEmpty ends the process once the store is durably marked as discarded.
 func (rf *Raft) restartEmpty() {
 	rf.env.Leave(node.ExitFailed, rf.discarded+": the next start sets controllerStorePath aside, and rejoins as a new member")
 	rf.env.Exit.Again = true
 }
 
-// noticeReplacement discards a store from before this controller was taken in anew. A controller that
-// began empty has been refused for good reason, and may still get such an answer.
+// noticeReplacement discards a store that the cluster has replaced with a newer one of this controller. That
+// applies only to a store that was loaded at the start: a controller that began empty may still get the answers
+// that rightly refused it before it was taken in.
 func (rf *Raft) noticeReplacement() {
-	if by := rf.mesh.KnownWithAnotherStore(); by != "" && rf.loaded {
+	by := rf.mesh.KnownWithAnotherStore()
+	if by != "" && rf.loaded {
 		rf.guard.Supersede()
 		rf.discard(fmt.Sprintf("%s knows this controller with a newer store than %s", by, rf.Local.Identity.Store))
 	}

@@ -20,13 +20,13 @@ import (
 // This file stands between Raft and a store that may have gone back in time (R8). raftnode.Guard
 // has the rule. A controller that it finds to have lost entries discards its store.
 
-// blindField of a Raft message says that its sender has taken part blindly. Released controllers skip it.
+// blindField of a Raft message says that its sender has taken part blindly. A controller of an earlier release skips it.
 const blindField protowire.Number = 1003
 
-// doubt tracks whether the log may lack committed entries (P28). A restarted controller is blind if it
-// takes part without the word of every other voter. Had it been rolled back, it and a lagging voter could
-// now be a quorum that has never seen the newest entries.
-type doubt struct {
+// logDoubt tracks whether the log may lack committed entries (P28). A restarted controller is blind if it
+// takes part before every other voter has reported its log. If its store was rolled back, it and a lagging voter
+// can now be a quorum that has never seen the newest entries.
+type logDoubt struct {
 	// blind is set from this controller's first blind step until it applies a Doubt command.
 	blind bool
 	// term is the term in which this controller learnt of a blind one, until it applies a Doubt command of
@@ -52,7 +52,7 @@ func (rf *Raft) newGuard() *raftnode.Guard {
 	return guard
 }
 
-// followVoters tells the guard whose word counts.
+// followVoters tells the guard whose reports count.
 func (rf *Raft) followVoters() {
 	var others []uint64
 	for _, id := range slices.Concat(rf.Conf.GetVoters(), rf.Conf.GetVotersOutgoing()) {
@@ -63,11 +63,11 @@ func (rf *Raft) followVoters() {
 	rf.guard.SetPeers(others)
 }
 
-// followChangedVoters follows the entry that was just applied. If that was committed after this controller
-// started, a new voter holds no promise that the store can have forgotten.
+// followChangedVoters is followVoters for a membership change that was just applied. If the change was committed after
+// this controller started, the store can have promised nothing to a new voter. So the guard need not wait for its report.
 func (rf *Raft) followChangedVoters() {
 	replayOver := rf.replayed > 0 && rf.Applied > rf.replayed
-	afterStart := replayOver && rf.guard.Precedes(raftnode.Position{Term: rf.appTerm, Index: rf.Applied})
+	afterStart := replayOver && rf.guard.Precedes(raftnode.Position{Term: rf.appliedTerm, Index: rf.Applied})
 	rf.followVoters()
 	if afterStart {
 		rf.guard.ExcuseUnheard()
@@ -82,7 +82,8 @@ func (rf *Raft) lastEntry() raftnode.Position {
 	return raftnode.Position{Term: term, Index: index}
 }
 
-// sendReport follows the welcome of a member, which may have just started.
+// sendReport tells a member this controller's term and log end, for its guard. It follows each accepted hello, because
+// the member may have just started.
 func (rf *Raft) sendReport(id node.SessionID, s *peers.Session) {
 	if rf.rn == nil || s.RaftID == 0 || rf.state.Level < feature.LostEntries {
 		return
@@ -112,18 +113,19 @@ func (rf *Raft) admit(now node.Now, s *peers.Session, m *pb.Message) bool {
 	if rf.state.Level < feature.LostEntries {
 		rf.guard.Trust() // no peer reports
 	}
-	if rf.shuns(m) {
+	if rf.fromDivergedPeer(m) {
 		return false
 	}
 	term := max(rf.rn.BasicStatus().GetTerm(), 1)
-	if _, blind := unknownField(m, blindField); blind && !s.Blind {
+	_, blind := unknownField(m, blindField)
+	if blind && !s.Blind {
 		s.Blind, rf.doubt.term = true, term
 		rf.env.News()
 	}
 	verdict := rf.guard.Admit(m, rf.lastEntry())
 	if verdict == raftnode.Blind && !rf.doubt.blind {
 		term = rf.skipTerms(now, max(term, m.GetTerm()))
-		rf.doubt = doubt{blind: true, term: term}
+		rf.doubt = logDoubt{blind: true, term: term}
 	}
 	switch {
 	case verdict == raftnode.Refused:
@@ -138,13 +140,16 @@ func (rf *Raft) admit(now node.Now, s *peers.Session, m *pb.Message) bool {
 	return rf.admitFromFollower(s, m)
 }
 
+// admitFromLeader drops a leader's message that shows this log to have lost entries, or to be on another branch.
+// It believes a heartbeat's commit index only as far as the two logs are known to match.
 func (rf *Raft) admitFromLeader(m *pb.Message) bool {
 	if rf.guard.Audit(m, rf.log) != raftnode.NoLoss {
-		rf.discard(fmt.Sprintf("entry %d was acknowledged, and the log, which ends at %d, lacks it: the disk lost confirmed writes", rf.guard.Claimed(m.GetTerm()), rf.lastEntry().Index))
+		rf.discard(fmt.Sprintf("entry %d was acknowledged, and the log, which ends at %d, lacks it: the disk lost confirmed writes",
+			rf.guard.Claimed(m.GetTerm()), rf.lastEntry().Index))
 		return false
 	}
 	if at, forked := rf.contradiction(m); forked {
-		rf.meetOtherBranch(m, at)
+		rf.handleOtherBranch(m, at)
 		return false
 	}
 	if m.GetType() == pb.MsgHeartbeat {
@@ -191,12 +196,13 @@ func (rf *Raft) matchedIn(term uint64) uint64 {
 
 // Unmatched says why this controller's log is not known to be the leader's, or is "".
 func (rf *Raft) Unmatched() string {
+	neverMatched := rf.matched.Index == 0 && !rf.hasLed
 	switch {
 	case rf.discarded != "":
 		return rf.discarded
 	case rf.lead != nil || rf.Leader == 0:
 		return ""
-	case rf.matched.Index == 0 && !rf.hasLed || rf.guard.Claimed(rf.term) > rf.matchedIn(rf.term):
+	case neverMatched || rf.guard.Claimed(rf.term) > rf.matchedIn(rf.term):
 		return "its log has not matched that of " + rf.LeaderNode() + " yet"
 	}
 	return ""
@@ -213,7 +219,7 @@ func (rf *Raft) announceBlind(message []byte) []byte {
 // InDoubt reports whether the log may lack committed entries, and the records do not say so yet.
 func (rf *Raft) InDoubt() bool { return rf.doubt.term != 0 && rf.state.Level >= feature.LostEntries }
 
-// SettleDoubt proposes to mark the records, and reports whether it did.
+// SettleDoubt proposes a Doubt command while the log is InDoubt, and reports whether it did.
 func (rf *Raft) SettleDoubt(now node.Now) bool {
 	cmd := &state.Doubt{}
 	if !rf.InDoubt() || rf.Proposing(cmd) {
@@ -223,13 +229,14 @@ func (rf *Raft) SettleDoubt(now node.Now) bool {
 	return ok
 }
 
-// doubtApplied follows a Doubt command. One of an earlier term says nothing of what was lost since.
+// doubtApplied ends the doubt when a Doubt command is applied. A command of an earlier term, or one that is only
+// replayed, says nothing of what was lost since.
 func (rf *Raft) doubtApplied() {
-	if rf.appTerm < rf.doubt.term || rf.Applied <= rf.replayed {
+	if rf.appliedTerm < rf.doubt.term || rf.Applied <= rf.replayed {
 		return
 	}
 	if rf.doubt.blind {
 		rf.guard.Trust()
 	}
-	rf.doubt = doubt{}
+	rf.doubt = logDoubt{}
 }

@@ -29,7 +29,8 @@ func (rf *Raft) CheckRaft() {
 	}
 	rf.guard.Check()
 	stored := rf.store.durable
-	invariant.That(stored.Term == st.GetTerm() && stored.Vote == st.GetVote(), "the vote is %d in term %d, and the store was given %+v", st.GetVote(), st.GetTerm(), stored)
+	invariant.That(stored.Term == st.GetTerm() && stored.Vote == st.GetVote(), "the vote is %d in term %d, and the store was given %+v",
+		st.GetVote(), st.GetTerm(), stored)
 	invariant.That(rf.snapped <= rf.Applied && rf.matched.Term <= st.GetTerm(), "a snapshot at %d and a match %+v; applied is %d, the term %d",
 		rf.snapped, rf.matched, rf.Applied, st.GetTerm())
 	saving := slices.ContainsFunc(rf.store.inFlight, func(op storeOp) bool { return op.request.Kind == raftstore.KindSave })

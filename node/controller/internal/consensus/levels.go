@@ -37,7 +37,8 @@ func (rf *Raft) noteLevel(s *peers.Session, m *pb.Message) {
 		return
 	}
 	value, _ := protowire.ConsumeVarint(unknown[n:]) // 0 if malformed
-	if level := feature.Level(min(value, math.MaxUint32)); level != s.Level {
+	level := feature.Level(min(value, math.MaxUint32))
+	if level != s.Level {
 		s.Level = level
 		rf.env.News()
 	}

@@ -31,43 +31,47 @@ type Raft struct {
 	duties Duties
 
 	configured config.Options // o without the run-time settings
-	recovering *env.Request   // answered when the new cluster is durable
-	loaded     bool           // it was a member when it started
-	restarted  bool           // and has not founded another cluster since
-	discarded  string         // why its store is given up; "" while it is not
+	recovering *env.Request   // the request for a recovery, which is answered when the new cluster is durable
+	loaded     bool           // the store held a membership when this controller started
+	restarted  bool           // loaded, and no recovery has founded another cluster since; the store may have forgotten promises
+	discarded  string         // why the store is given up; "" while it is not
 	Why        string         // what an empty controller waits for, or why it is refused
 
-	Applied  uint64 // log index the state covers
-	appTerm  uint64 // term of that entry
-	replayed uint64 // entries up to here were applied in an earlier life: no events again
+	Applied     uint64 // the index of the last entry that the state covers
+	appliedTerm uint64 // the term of that entry
+	// replayed is the index up to which an earlier incarnation, or the sender of a snapshot, may have applied the
+	// log. Those entries emit no events again.
+	replayed uint64
 
-	rn      *raftnode.Node
-	log     *raft.MemoryStorage
+	rn      *raftnode.Node      // nil until this controller is a member
+	log     *raft.MemoryStorage // the durable entries; an append enters it when the store has finished it
 	Conf    *pb.ConfState
-	Leader  uint64 // raft id of the leader, 0 unknown
+	Leader  uint64 // the leader's Raft id, or 0 if none is known
 	term    uint64
 	lead    *leadership // nil unless this node leads
 	store   storeLane
 	saving  bool   // a snapshot of this node is being written
-	snapped uint64 // index of its newest durable snapshot
-	changed uint64 // index of the newest membership change applied
+	snapped uint64 // the index of its newest durable snapshot
+	changed uint64 // the index of the newest membership change applied
 
-	guard     *raftnode.Guard
-	doubt     doubt
-	strangers strangers
-	matched   raftnode.Position // the newest acknowledgement since the start: a leader's term, and how far the logs are equal
-	hasLed    bool              // since the start
+	guard    *raftnode.Guard
+	doubt    logDoubt
+	diverged divergedPeers
+	// matched is the newest acknowledgement that this controller has sent since it started. It holds the leader's
+	// term, and the index up to which their logs are equal.
+	matched raftnode.Position
+	hasLed  bool // this controller has led since it started
 
-	transfers suspicion.Backoff // of the leadership to followers that hear more
+	transfers suspicion.Backoff // slows down repeated transfers of the leadership to followers that hear more brokers
 	pending   []*proposal       // in order of proposal
-	sequence  uint64
-	Commits   metric.Histogram
-	reads     []*read // waiting for a read barrier, in order of arrival
-	rounds    []round // read barriers under way
+	sequence  uint64            // numbers this controller's proposals
+	Commits   metric.Histogram  // the time from a proposal until it is applied
+	reads     []*read           // waiting for a read barrier, in order of arrival
+	rounds    []round           // read barriers under way
 	roundSeq  uint64
 
 	NextTick node.Time
-	silence  int // ticks since the leader was heard, or more
+	silence  int // at least the number of ticks since the leader was last heard
 }
 
 // NewRaft returns a member that knows no cluster yet.
@@ -88,7 +92,8 @@ func (rf *Raft) Load(rec raftstore.Recovered) error {
 			return fmt.Errorf("controller %s %s", rf.o.SelfID, peers.RemovedRemedy)
 		}
 		if !ok || v.Store != rec.Identity.Store {
-			return fmt.Errorf("controller store: the cluster knows %s with another store than this one (%s): it was replaced; move controllerStorePath away, and it rejoins as a new member", rf.o.SelfID, rec.Identity.Store)
+			return fmt.Errorf("controller store: the cluster knows %s with another store than this one (%s): it was replaced; "+
+				"move controllerStorePath away, and it rejoins as a new member", rf.o.SelfID, rec.Identity.Store)
 		}
 		if err := rf.sameNodes(&stored); err != nil {
 			return err
@@ -118,13 +123,12 @@ func (rf *Raft) sameNodes(s *state.State) error {
 	if s.Reconfigured() || slices.Equal(members, configured) {
 		return nil
 	}
-	return fmt.Errorf("controllerDLegerPeers names %s, the cluster of this controller's store has %s: name exactly those; it learns of added and removed controllers from the others",
-		strings.Join(configured, ", "), strings.Join(members, ", "))
+	return fmt.Errorf("controllerDLegerPeers names %s, the cluster of this controller's store has %s: name exactly those; "+
+		"it learns of added and removed controllers from the others", strings.Join(configured, ", "), strings.Join(members, ", "))
 }
 
-// announceStart stands for election at once when nobody else could: a cluster of
-// one need not wait for a silence.
-func (rf *Raft) announceStart() {
+// campaignIfAlone stands for election at once if this controller is the only voter. It need not wait for a time-out.
+func (rf *Raft) campaignIfAlone() {
 	if rf.rn != nil && len(rf.Conf.GetVoters()) == 1 && rf.Conf.GetVoters()[0] == rf.Local.RaftID {
 		rf.campaign()
 	}
@@ -135,13 +139,15 @@ func (rf *Raft) campaign() {
 	invariant.That(err == nil, "raft refused to campaign: %v", err)
 }
 
-// SettleStop exits once leadership is somebody else's, or after a bound.
+// SettleStop ends a controller that is asked to stop. A leader first hands its leadership to a follower, and waits for
+// that until env.StopBy.
 func (rf *Raft) SettleStop(now node.Now) {
 	if !rf.env.Stopping || rf.env.Exit != nil {
 		return
 	}
 	if rf.lead != nil && now.Mono < rf.env.StopBy {
-		if to := rf.rn.Transferee(func(id uint64, pr tracker.Progress) bool { return pr.RecentActive && rf.verified(id) }); to != 0 {
+		to := rf.rn.Transferee(func(id uint64, pr tracker.Progress) bool { return pr.RecentActive && rf.verified(id) })
+		if to != 0 {
 			if !rf.lead.transferring {
 				rf.lead.transferring = true
 				rf.rn.TransferLeader(to)
@@ -157,12 +163,12 @@ func (rf *Raft) SettleStop(now node.Now) {
 // leadership is Raft's side of one term of leading.
 type leadership struct {
 	term         uint64
-	since        node.Time // the term began, on this node's clock
-	ticks        int       // of the term
-	transferring bool      // a stop hands leadership on
-	nextTransfer node.Time // no further transfer before
-	offered      []uint64  // Raft ids, see nextHeir
-	changeAt     node.Time // next proposal of a membership change not before
+	since        node.Time // when the term began, on this node's clock
+	ticks        int       // how many ticks the term has lasted
+	transferring bool      // SettleStop has begun to hand the leadership on
+	nextTransfer node.Time // the earliest time to offer the leadership again
+	offered      []uint64  // the Raft ids that nextTransferee has tried
+	changeAt     node.Time // the earliest time to propose another membership change
 }
 
 // endLeadership forgets a term. Requests that wait for a barrier are answered "not

@@ -7,7 +7,7 @@ import (
 
 // Duties is the leader's work beside Raft.
 type Duties interface {
-	// BeginTerm and endTerm enclose a term of leading.
+	// BeginTerm and EndTerm enclose a term of leading.
 	BeginTerm(term uint64, now node.Time)
 	EndTerm()
 	// RecordApplied follows every applied command, on every controller.

@@ -36,12 +36,19 @@ func (rf *Raft) Propose(now node.Now, cmd state.Command, from *env.Request, desc
 	}
 	invariant.That(rf.state.Reads(cmd), "command %T needs a feature level above %d", cmd, rf.state.Level)
 	rf.sequence++
-	p := &proposal{state.Origin{Node: rf.Local.RaftID, Term: rf.term, Sequence: rf.sequence}, cmd, from, now.Mono.Add(rf.o.RequestTimeout), describe}
+	p := &proposal{
+		origin:   state.Origin{Node: rf.Local.RaftID, Term: rf.term, Sequence: rf.sequence},
+		cmd:      cmd,
+		from:     from,
+		deadline: now.Mono.Add(rf.o.RequestTimeout),
+		describe: describe,
+	}
 	data := state.EncodeCommand(p.origin, cmd)
 	if _, _, err := state.DecodeCommand(data); err != nil {
 		// Every controller would stop at an entry that does not decode.
 		if from != nil {
-			rf.env.Refuse(from.Session, from.Frame, wire.CodeInvalidRequest, "request %d: a text is longer than %d bytes or a number out of range", from.Frame.Head.Code, codec.MaxText)
+			rf.env.Refuse(from.Session, from.Frame, wire.CodeInvalidRequest,
+				"request %d: a text is longer than %d bytes or a number out of range", from.Frame.Head.Code, codec.MaxText)
 		}
 		return 0, false
 	}
@@ -103,7 +110,8 @@ func (rf *Raft) Expire(now node.Now) (some bool) {
 		rf.pending, some = slices.Delete(rf.pending, 0, 1), true
 		if p.from != nil {
 			rf.env.Emit(event.Event{Kind: event.RequestRefused, Code: wire.CodeSystemError, Count: int64(p.from.Frame.Head.Code), Text: "outcome unknown"})
-			rf.env.Reply(p.from.Session, p.from.Frame, env.Answer{Code: wire.CodeSystemError, Remark: "the outcome is unknown: the change was not committed in time and may still take effect"})
+			const remark = "the outcome is unknown: the change was not committed in time and may still take effect"
+			rf.env.Reply(p.from.Session, p.from.Frame, env.Answer{Code: wire.CodeSystemError, Remark: remark})
 		}
 	}
 	rf.expireReads(now)

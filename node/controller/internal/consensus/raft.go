@@ -29,7 +29,7 @@ const (
 // startRaft makes the raft member from what the store holds.
 func (rf *Raft) startRaft(rec raftstore.Recovered) error {
 	rf.log = raft.NewMemoryStorage()
-	rf.Conf, rf.guard, rf.doubt = &pb.ConfState{}, rf.newGuard(), doubt{}
+	rf.Conf, rf.guard, rf.doubt = &pb.ConfState{}, rf.newGuard(), logDoubt{}
 	if s := rec.Snapshot; s != nil {
 		if err := rf.restore(snapshotToRaft(s)); err != nil {
 			return err
@@ -68,7 +68,7 @@ func (rf *Raft) restore(s *pb.Snapshot) error {
 		return fmt.Errorf("controller snapshot at %d: %w", s.GetMetadata().GetIndex(), err)
 	}
 	*rf.state = restored
-	rf.Applied, rf.appTerm = s.GetMetadata().GetIndex(), s.GetMetadata().GetTerm()
+	rf.Applied, rf.appliedTerm = s.GetMetadata().GetIndex(), s.GetMetadata().GetTerm()
 	rf.Conf = s.GetMetadata().GetConfState()
 	rf.followSettings()
 	rf.followVoters()
@@ -84,7 +84,7 @@ func (rf *Raft) DrainRaft(now node.Now) bool {
 	for rf.rn.HasReady() && rf.env.Exit == nil {
 		rf.followRole(now)
 		if rf.lead != nil {
-			rf.SettleDoubt(now) // in one write with the term's first entry, so that a crash cannot forget it
+			rf.SettleDoubt(now) // in one write with the term's first entry, so that a crash cannot forget the doubt
 		}
 		rd := rf.rn.Ready()
 		for _, rs := range rd.ReadStates {
@@ -118,7 +118,7 @@ func (rf *Raft) respond(ms []*pb.Message) { rf.rn.Deliver(ms, rf.sendRaft) }
 // applyEntry applies one committed entry.
 func (rf *Raft) applyEntry(now node.Now, e *pb.Entry) {
 	invariant.That(e.GetIndex() == rf.Applied+1, "entry %d applied after %d", e.GetIndex(), rf.Applied)
-	rf.Applied, rf.appTerm = e.GetIndex(), e.GetTerm()
+	rf.Applied, rf.appliedTerm = e.GetIndex(), e.GetTerm()
 	rf.env.News()
 	if e.GetType() != pb.EntryNormal {
 		rf.applyMembership(now, e)
@@ -165,7 +165,7 @@ func (rf *Raft) followCommand(cmd state.Command) {
 	case *state.ChangeMember:
 		rf.mesh.FollowMembers()
 	case *state.Doubt:
-		rf.state.NoteFork(rf.appTerm)
+		rf.state.NoteFork(rf.appliedTerm)
 		rf.doubtApplied()
 	}
 }
@@ -182,7 +182,9 @@ func (rf *Raft) applyMembership(now node.Now, e *pb.Entry) {
 		rf.env.Leave(node.ExitRefused, fmt.Sprintf("log entry %d: membership change: %v", e.GetIndex(), err))
 		return
 	}
-	if context := cc.AsV2().GetContext(); len(context) > 0 && context[0] == state.CommandContext {
+	// An operator's change carries a command. Any other is the leader's own: a readmission or a promotion.
+	context := cc.AsV2().GetContext()
+	if len(context) > 0 && context[0] == state.CommandContext {
 		if !rf.applyCommand(now, e, context[1:]) {
 			return
 		}
@@ -218,7 +220,7 @@ func (rf *Raft) followRole(now node.Now) {
 		rf.lead, rf.hasLed = &leadership{term: st.GetTerm(), since: now.Mono}, true
 		rf.duties.BeginTerm(rf.lead.term, now.Mono)
 	}
-	if st.Lead != rf.Leader || st.GetTerm() != rf.term && st.Lead != 0 {
+	if st.Lead != rf.Leader || (st.GetTerm() != rf.term && st.Lead != 0) {
 		rf.env.Emit(event.Event{Kind: event.LeaderChanged, Broker: state.NumberOf(st.Lead), Count: int64(st.GetTerm())})
 	}
 	rf.Leader, rf.term = st.Lead, st.GetTerm()
@@ -227,26 +229,26 @@ func (rf *Raft) followRole(now node.Now) {
 // Ready reports whether this node may act and answer as the leader: everything
 // committed before its term is applied.
 func (rf *Raft) Ready() bool {
-	return rf.lead != nil && rf.env.Exit == nil && rf.appTerm == rf.lead.term
+	return rf.lead != nil && rf.env.Exit == nil && rf.appliedTerm == rf.lead.term
 }
 
 // sendRaft sends m to its peer, or tells raft that it could not.
 func (rf *Raft) sendRaft(m *pb.Message) {
 	rf.noteAck(m)
 	body := rf.announceLevel(raftnode.Encode(raftnode.NewBody(0), m))
-	body = rf.announceFollowed(rf.announceBlind(rf.announceHeard(m, body)))
+	body = rf.announceMajority(rf.announceBlind(rf.announceHeard(m, body)))
 	rf.rn.ReportSent(m, rf.mesh.SendPeer(m.GetTo(), body))
 }
 
-// receiveRaft steps a message of a verified peer. The message may still be
-// anything: its end points must be the session's, and it may not claim that this
-// node holds what it does not.
+// receiveRaft steps a message of a verified peer. The message itself is not trusted: its sender and receiver must
+// be those of the session, and it may not claim that this node holds an entry that it lacks.
 func (rf *Raft) receiveRaft(now node.Now, s *peers.Session, body []byte) error {
 	m, err := raftnode.Decode(body, s.RaftID, rf.Local.RaftID)
 	if err != nil {
 		return err
 	}
-	if snap := m.GetSnapshot(); m.GetType() == pb.MsgSnap && snap != nil {
+	snap := m.GetSnapshot()
+	if m.GetType() == pb.MsgSnap && snap != nil {
 		if _, err := state.DecodeState(snap.GetData()); err != nil {
 			return err
 		}
@@ -259,7 +261,7 @@ func (rf *Raft) receiveRaft(now node.Now, s *peers.Session, body []byte) error {
 	if m.GetFrom() == st.Lead && m.GetTerm() == st.GetTerm() && raftnode.FromLeader(m.GetType()) {
 		rf.silence = 0
 	}
-	// What raft does not want (a response from a removed peer) it ignores by an error.
+	// Raft returns an error for a message that it ignores, such as a response from a removed peer.
 	if err := rf.rn.Step(m); err != nil {
 		return nil
 	}
@@ -289,7 +291,8 @@ func (rf *Raft) PeerFrame(now node.Now, id node.SessionID, f *wire.Frame) error 
 	if kind != peers.FrameRaft {
 		rf.env.News()
 	}
-	switch verified := !s.Dialed && s.RaftID != 0; {
+	verified := !s.Dialed && s.RaftID != 0
+	switch {
 	case kind == peers.FrameRaft && verified && rf.rn != nil:
 		s.Peer.SpokeAt = now.Mono
 		rf.tickIdle(now.Mono)

@@ -17,7 +17,7 @@ import (
 // to cover that index.
 type read struct {
 	*env.Request
-	at      node.Time // it arrived
+	at      node.Time // when it arrived
 	round   uint64    // the round that serves it, 0 while none has begun
 	serve   func(node.Now)
 	expired func(node.Now) // nil answers with an error
@@ -92,6 +92,7 @@ func (rf *Raft) expireReads(now node.Now) {
 			r.expired(now)
 			continue
 		}
-		rf.env.Reply(r.Session, r.Frame, env.Answer{Code: wire.CodeSystemError, Remark: "no quorum of controllers confirmed this leader in time; nothing was changed"})
+		const remark = "no quorum of controllers confirmed this leader in time; nothing was changed"
+		rf.env.Reply(r.Session, r.Frame, env.Answer{Code: wire.CodeSystemError, Remark: remark})
 	}
 }

@@ -52,10 +52,12 @@ func (rf *Raft) RecoverRequest(now node.Now, id node.SessionID, f *wire.Frame) {
 		source = "an empty state"
 	}
 	risk := fmt.Sprintf("%s becomes the only controller of a new cluster, from %s (broker groups: %d). Newer audit records and settings are lost. "+
-		"Every group stops writing for at least %v, and until all its replicas have reported. If a majority of the old controllers ever runs again, a group can get two masters.",
+		"Every group stops writing for at least %v, and until all its replicas have reported. "+
+		"If a majority of the old controllers ever runs again, a group can get two masters.",
 		rf.o.SelfID, source, len(from.State.Groups), rf.o.LeaseDuration)
 	r := env.Requester(id, f)
-	if record := rf.env.AuditRecord(now, r, k, action, rf.o.SelfID); rf.env.Accepted(r, k, &record, risk) {
+	record := rf.env.AuditRecord(now, r, k, action, rf.o.SelfID)
+	if rf.env.Accepted(r, k, &record, risk) {
 		from.State.AppendAudit(record)
 		rf.env.Emit(state.AuditEvent(&record))
 		rf.recovering = r
@@ -67,18 +69,24 @@ func (rf *Raft) RecoverRequest(now node.Now, id node.SessionID, f *wire.Frame) {
 // a backup, because a cluster of one initialises itself.
 func (rf *Raft) recoveryObstacle(now node.Time, restoring bool) (code int32, why string) {
 	live, total := rf.votersWithout(now, 0)
-	switch alone := len(rf.state.Voters) == 1 && restoring; {
+	alone := len(rf.state.Voters) == 1 && restoring
+	writing := rf.Local.Phase == peers.PhaseSaving || len(rf.store.inFlight) > 0
+	switch {
 	case rf.mesh.Removed():
 		return wire.CodeInvalidRequest, rf.o.SelfID + " " + peers.RemovedRemedy
 	case rf.Leader != 0 && 2*live > total && !alone:
-		return wire.CodeInvalidRequest, "the controllers have a quorum (" + rf.LeaderDetail() + "): replace lost ones with lockstep admin controller remove and add"
-	case rf.Local.Phase == peers.PhaseSaving || len(rf.store.inFlight) > 0 || rf.env.Stopping || now < rf.env.Awake.Add(rf.o.ElectionTimeout()):
+		return wire.CodeInvalidRequest, "the controllers have a quorum (" + rf.LeaderDetail() +
+			"): replace lost ones with lockstep admin controller remove and add"
+	case writing || rf.env.Stopping || now < rf.env.Awake.Add(rf.o.ElectionTimeout()):
 		return wire.CodeSystemBusy, "this controller has just started, or is writing its store: ask again"
 	}
 	for _, p := range rf.mesh.Peers {
 		// A member that refuses this controller belongs to a cluster that goes on without it.
-		if p.Up && (p.Refused.Cluster != "" || rf.Local.Phase == peers.PhaseEmpty && p.Heard.Cluster != "") {
-			return wire.CodeInvalidRequest, fmt.Sprintf("%s at %s runs with controller state: recover that one if it has no quorum, or stop it for good", p.Node, p.Addr)
+		refuses := p.Refused.Cluster != ""
+		knowsMore := rf.Local.Phase == peers.PhaseEmpty && p.Heard.Cluster != ""
+		if p.Up && (refuses || knowsMore) {
+			const problem = "%s at %s runs with controller state: recover that one if it has no quorum, or stop it for good"
+			return wire.CodeInvalidRequest, fmt.Sprintf(problem, p.Node, p.Addr)
 		}
 	}
 	if rf.Leader != 0 && rf.lead == nil && slices.Contains(rf.Conf.GetVoters(), rf.Local.RaftID) {
@@ -127,7 +135,8 @@ func (rf *Raft) foundCluster(now node.Now, s state.State, term uint64) {
 	s.Cluster = fmt.Sprintf("%016x", prng.Hash(uint64(now.Wall), term, prng.HashString(string(rf.Local.Identity.Store))))
 	s.Voters, s.Added, s.Removed = []state.Voter{{RaftID: rf.Local.RaftID, Node: rf.o.SelfID, Store: rf.Local.Identity.Store}}, nil, nil
 	s.Level, s.Recovered = max(s.Level, feature.Operations), true
-	s.Settings = slices.DeleteFunc(s.Settings, func(x config.Setting) bool { // it may have been turned off since
+	// A setting that allows unclean elections is dropped, because it may have been turned off since.
+	s.Settings = slices.DeleteFunc(s.Settings, func(x config.Setting) bool {
 		o, _ := config.Override(config.DefaultOptions(), []config.Setting{x})
 		return o.EnableElectUncleanMaster
 	})

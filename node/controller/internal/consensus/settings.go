@@ -54,7 +54,7 @@ func (rf *Raft) UpdateConfigRequest(now node.Now, id node.SessionID, f *wire.Fra
 		rf.env.Reply(id, f, env.Answer{})
 	case rf.Leader == 0 || rf.env.Stopping:
 		rf.NotLeader(id, f)
-	case !rf.env.Upgraded(r), record.Risk != "" && !rf.env.MayLoseData(r):
+	case !rf.env.Upgraded(r), record.Risk != "" && !rf.env.MayLoseData(r): // each has refused the request itself
 	case rf.Ready():
 		rf.Propose(now, &state.Audited{Record: record, Inner: &state.Configure{Settings: settings}}, r, nil)
 	default:
@@ -72,7 +72,12 @@ func (rf *Raft) forwardSettings(now node.Now, cmd state.Command, r *env.Request)
 	}
 	// A follower can restart within a term, so the time takes the term's place.
 	rf.sequence++
-	p := &proposal{state.Origin{Node: rf.Local.RaftID, Term: uint64(now.Wall), Sequence: rf.sequence}, cmd, r, now.Mono.Add(rf.o.RequestTimeout), nil}
+	p := &proposal{
+		origin:   state.Origin{Node: rf.Local.RaftID, Term: uint64(now.Wall), Sequence: rf.sequence},
+		cmd:      cmd,
+		from:     r,
+		deadline: now.Mono.Add(rf.o.RequestTimeout),
+	}
 	rf.pending = append(rf.pending, p)
 	rf.env.Out.Send(leader.Out, raftnode.Frame(peers.FrameSettings, state.EncodeCommand(p.origin, cmd)))
 }
@@ -84,7 +89,8 @@ func (rf *Raft) receiveSettings(s *peers.Session, payload []byte) error {
 	if err != nil || !ok || o.Node != s.RaftID {
 		return peers.ErrUnexpected
 	}
-	if _, err := config.Override(rf.configured, change.Settings); err != nil || !rf.Ready() || rf.state.Level < feature.Operations {
+	_, err = config.Override(rf.configured, change.Settings)
+	if err != nil || !rf.Ready() || rf.state.Level < feature.Operations {
 		return err
 	}
 	return rf.rn.Propose(slices.Clone(payload))

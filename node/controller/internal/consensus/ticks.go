@@ -6,15 +6,14 @@ import (
 	"lockstep/node"
 )
 
-// Raft counts ticks. Most of them only count: a follower stands for election after
-// ElectionTicks of silence at the earliest, and a leader speaks at every HeartbeatTicks-th
-// and asks itself whether it still has a quorum at every ElectionTicks-th. Nobody is
-// woken for those in between; they are counted before whatever comes next.
+// Raft measures time in ticks, and most ticks have no effect. A follower stands for election after ElectionTicks of
+// silence at the earliest. A leader sends heartbeats every HeartbeatTicks, and checks its quorum every ElectionTicks.
+// The controller is not woken for the idle ticks in between. It gives them to Raft just before the next thing happens.
 
 // Begin starts Raft's time.
 func (rf *Raft) Begin(now node.Time) {
 	rf.NextTick = now.Add(rf.o.Tick)
-	rf.announceStart()
+	rf.campaignIfAlone()
 }
 
 // IdleTicks is how many of the next ticks raft will only count.
@@ -24,17 +23,15 @@ func (rf *Raft) IdleTicks() int {
 	case rf.lead != nil:
 		return min(beat-rf.lead.ticks%beat, election-rf.lead.ticks%election) - 1
 	case rf.Leader != 0:
-		// Until after the leader's next heartbeat, and never up to an election: while it
-		// slept this controller may as well have stood still, which is no evidence of
-		// silence (P15).
+		// A follower sleeps until after the leader's next heartbeat, but never up to an election. It cannot tell
+		// sleep from a pause of its own process, which is no evidence that the leader was silent (P15).
 		return max(min(beat+1, election-2-rf.silence), 0)
 	}
 	return 0
 }
 
-// tickIdle gives raft the idle ticks that were slept through: what comes next has to find
-// them counted. Those beyond are gone but for the last: a controller that did not run has
-// no evidence of silence.
+// tickIdle gives Raft the idle ticks that the controller has slept through. If more ticks than those are overdue,
+// all but one are dropped: a controller that did not run has no evidence that others were silent.
 func (rf *Raft) tickIdle(now node.Time) {
 	for left := rf.IdleTicks(); left > 0 && now >= rf.NextTick; left-- {
 		rf.tickOnce()
@@ -44,7 +41,7 @@ func (rf *Raft) tickIdle(now node.Time) {
 	}
 }
 
-// Tick gives raft what is due, a tick that may have an effect among it.
+// Tick gives Raft the idle ticks that are due, and then at most one that may have an effect.
 func (rf *Raft) Tick(now node.Time) {
 	rf.tickIdle(now)
 	if now >= rf.NextTick {

@@ -19,15 +19,15 @@ import (
 // which the leader misses, or whose disk is far faster (P26).
 
 const (
-	// heardField of a Raft heartbeat response lists the brokers that its sender hears. Released
-	// controllers skip it, like levelField.
+	// heardField of a Raft heartbeat response lists the brokers that its sender hears. A controller
+	// of an earlier release skips it.
 	heardField protowire.Number = 1002
 	// maxTransferWait bounds the wait between two transfers that bring no end to the trouble.
 	maxTransferWait = 5 * time.Minute
 )
 
-// patience is how long a reason to give way must last: as long as followers wait for a leader.
-func (rf *Raft) patience() time.Duration { return time.Duration(rf.o.ElectionTicks) * rf.o.Tick }
+// transferAfter is how long a reason to transfer the leadership must last: as long as followers wait for a leader.
+func (rf *Raft) transferAfter() time.Duration { return time.Duration(rf.o.ElectionTicks) * rf.o.Tick }
 
 // DiskWait is how long the oldest store operation has been waiting.
 func (rf *Raft) DiskWait(now node.Time) time.Duration {
@@ -39,7 +39,9 @@ func (rf *Raft) DiskWait(now node.Time) time.Duration {
 
 // SlowDisk reports whether the store keeps this controller from leading.
 func (rf *Raft) SlowDisk(now node.Time) bool {
-	return rf.DiskWait(now) >= rf.patience() || rf.store.took >= rf.patience() && now < rf.store.finished.Add(2*rf.store.took)
+	slowNow := rf.DiskWait(now) >= rf.transferAfter()
+	slowLately := rf.store.took >= rf.transferAfter() && now < rf.store.finished.Add(2*rf.store.took)
+	return slowNow || slowLately
 }
 
 // announceHeard adds heardField to the encoded form of m, if this controller could lead.
@@ -78,7 +80,7 @@ func (rf *Raft) considerTransfer(now node.Time, s *peers.Session, m *pb.Message)
 		return
 	}
 	better, sure := rf.duties.BetterLeader(now, announcedHeard(m))
-	wait := rf.transfers.Scale(now, rf.patience(), maxTransferWait)
+	wait := rf.transfers.Scale(now, rf.transferAfter(), maxTransferWait)
 	if !sure {
 		wait *= 3
 	}
@@ -90,7 +92,7 @@ func (rf *Raft) considerTransfer(now node.Time, s *peers.Session, m *pb.Message)
 	case now > max(s.BetterSince, rf.lead.since, rf.env.Stalled).Add(wait) && now >= rf.lead.nextTransfer:
 		s.BetterSince = 0 // if the transfer fails, another follower is tried first
 		rf.transfers.Strike(now)
-		rf.giveWay(now, s.RaftID, "it hears brokers that this controller misses")
+		rf.offerLeadership(now, s.RaftID, "it hears brokers that this controller misses")
 	}
 }
 
@@ -109,17 +111,18 @@ func (rf *Raft) SettleDisk(now node.Time) (tried bool) {
 		if op.overtaken == 0 {
 			op.overtaken = max(now, 1)
 		}
-		if suspicion.Stalled(now.Sub(op.issued), op.overtaken.Sub(op.issued), rf.patience()) {
-			rf.giveWay(now, rf.nextHeir(now), "this controller's disk has not answered for "+now.Sub(op.issued).Round(time.Millisecond).String())
+		if suspicion.Stalled(now.Sub(op.issued), op.overtaken.Sub(op.issued), rf.transferAfter()) {
+			waited := now.Sub(op.issued).Round(time.Millisecond)
+			rf.offerLeadership(now, rf.nextTransferee(now), "this controller's disk has not answered for "+waited.String())
 			return true
 		}
 	}
 	return false
 }
 
-// nextHeir takes the reachable voters in turn. A leader that cannot apply entries does not know which of
+// nextTransferee takes the reachable voters in turn. A leader that cannot apply entries does not know which of
 // them have been removed since, and those never take over.
-func (rf *Raft) nextHeir(now node.Time) uint64 {
+func (rf *Raft) nextTransferee(now node.Time) uint64 {
 	untried := func(id uint64, _ tracker.Progress) bool {
 		return rf.reachable(now, id) && !slices.Contains(rf.lead.offered, id)
 	}
@@ -131,8 +134,9 @@ func (rf *Raft) nextHeir(now node.Time) uint64 {
 	return to
 }
 
-func (rf *Raft) giveWay(now node.Time, to uint64, why string) {
-	if v, ok := rf.state.Voter(to); ok && rf.rn.BasicStatus().RaftState == raft.StateLeader { // rf.lead lags within a batch
+func (rf *Raft) offerLeadership(now node.Time, to uint64, why string) {
+	v, ok := rf.state.Voter(to)
+	if ok && rf.rn.BasicStatus().RaftState == raft.StateLeader { // rf.lead lags within a batch
 		rf.lead.nextTransfer = now.Add(2 * rf.o.ElectionTimeout())
 		rf.env.Emit(event.Event{Kind: event.LeadershipOffered, Text: "to " + v.Node + ": " + why})
 		rf.rn.TransferLeader(to)

@@ -16,7 +16,7 @@ import (
 )
 
 // Operators change the controllers one at a time. A new one is a learner until
-// settleControllers promotes it, so adding never costs the quorum.
+// SettleControllers promotes it, so adding never costs the quorum.
 
 // reachable reports whether a member is connected. A leader also needs a recent answer.
 func (rf *Raft) reachable(now node.Time, id uint64) bool {
@@ -30,8 +30,14 @@ func (rf *Raft) reachable(now node.Time, id uint64) bool {
 // StatusRequest lists the controllers and their roles.
 func (rf *Raft) StatusRequest(now node.Now, id node.SessionID, f *wire.Frame) {
 	status := wire.ControllerStatus{
-		Self:    wire.ControllerMember{ID: rf.env.Self.Node, Address: rf.env.Self.Addr, RaftAddress: rf.env.Self.Raft, Store: rf.Local.Identity.Store, Reachable: true},
-		Cluster: rf.mesh.Cluster(), Detail: rf.LeaderDetail(), Applied: int64(rf.Applied), Level: rf.state.Level, Settings: config.SettingLines(rf.state.Settings),
+		Self: wire.ControllerMember{
+			ID: rf.env.Self.Node, Address: rf.env.Self.Addr, RaftAddress: rf.env.Self.Raft, Store: rf.Local.Identity.Store, Reachable: true,
+		},
+		Cluster:  rf.mesh.Cluster(),
+		Detail:   rf.LeaderDetail(),
+		Applied:  int64(rf.Applied),
+		Level:    rf.state.Level,
+		Settings: config.SettingLines(rf.state.Settings),
 	}
 	for _, v := range rf.state.Voters {
 		m := wire.ControllerMember{ID: v.Node, Store: v.Store, Role: wire.ControllerLearner, Reachable: rf.reachable(now.Mono, v.RaftID)}
@@ -65,11 +71,13 @@ func (rf *Raft) AddControllerRequest(now node.Now, id node.SessionID, f *wire.Fr
 	grown := *rf.o
 	grown.Peers, grown.AllowEvenPeers = append(slices.Clone(rf.mesh.Members()), cmd.Peer), true
 	wrong := grown.PeerComplaints()
-	switch v, member := rf.state.VoterOf(h.ID); {
+	v, member := rf.state.VoterOf(h.ID)
+	switch {
 	case member && v.Store == h.Store:
 		rf.env.Reply(id, f, env.Answer{})
 	case member:
-		rf.env.Refuse(id, f, wire.CodeInvalidRequest, "%s is a member with another store: run lockstep admin controller remove %[1]s first, or use a new id", h.ID)
+		rf.env.Refuse(id, f, wire.CodeInvalidRequest,
+			"%s is a member with another store: run lockstep admin controller remove %[1]s first, or use a new id", h.ID)
 	case len(wrong) > 0:
 		rf.env.Refuse(id, f, wire.CodeInvalidRequest, "%s", wrong[0])
 	default:
@@ -85,7 +93,8 @@ func (rf *Raft) RemoveControllerRequest(now node.Now, id node.SessionID, f *wire
 		return
 	}
 	v, member := rf.state.VoterOf(h.ID)
-	switch live, total := rf.votersWithout(now.Mono, v.RaftID); {
+	live, total := rf.votersWithout(now.Mono, v.RaftID)
+	switch {
 	case !member && rf.state.RemovedAs(h.ID) != 0:
 		rf.env.Reply(id, f, env.Answer{})
 	case !member:
@@ -93,12 +102,14 @@ func (rf *Raft) RemoveControllerRequest(now node.Now, id node.SessionID, f *wire
 	case 2*live <= total && now.Mono < rf.lead.since.Add(rf.o.ElectionTimeout()):
 		rf.env.Refuse(id, f, wire.CodeSystemBusy, "this leader is new and has not heard from enough voters: ask again")
 	case 2*live <= total:
-		rf.env.Refuse(id, f, wire.CodeInvalidRequest, "without %s, %d of %d voters are reachable, which is no majority: start, remove or add other controllers first", h.ID, live, total)
+		rf.env.Refuse(id, f, wire.CodeInvalidRequest,
+			"without %s, %d of %d voters are reachable, which is no majority: start, remove or add other controllers first", h.ID, live, total)
 	case v.RaftID == rf.Local.RaftID:
 		rf.transferLeader(now, env.Requester(id, f), "", wire.CodeNotLeader)
 	default:
 		r := env.Requester(id, f)
-		rf.proposeMember(now, r, &state.ChangeMember{Remove: true, RaftID: v.RaftID, Peer: config.Peer{Node: v.Node}}, rf.env.AuditRecord(now, r, h.Consent, "controller remove", h.ID))
+		cmd := &state.ChangeMember{Remove: true, RaftID: v.RaftID, Peer: config.Peer{Node: v.Node}}
+		rf.proposeMember(now, r, cmd, rf.env.AuditRecord(now, r, h.Consent, "controller remove", h.ID))
 	}
 }
 
@@ -108,7 +119,8 @@ func (rf *Raft) votersWithout(now node.Time, without uint64) (reachable, total i
 		if id == without {
 			continue
 		}
-		if total++; rf.reachable(now, id) {
+		total++
+		if rf.reachable(now, id) {
 			reachable++
 		}
 	}
@@ -124,9 +136,18 @@ func (rf *Raft) proposeMember(now node.Now, r *env.Request, cmd *state.ChangeMem
 		kind = pb.ConfChangeRemoveNode
 	}
 	rf.sequence++
-	p := &proposal{state.Origin{Node: rf.Local.RaftID, Term: rf.term, Sequence: rf.sequence}, &state.Audited{Record: record, Inner: cmd}, r, now.Mono.Add(rf.o.RequestTimeout), nil}
-	cc := &pb.ConfChangeV2{Context: append([]byte{state.CommandContext}, state.EncodeCommand(p.origin, p.cmd)...), Changes: []*pb.ConfChangeSingle{change(kind, cmd.RaftID)}}
-	if now.Mono < rf.lead.changeAt || len(rf.Conf.GetVotersOutgoing()) > 0 || len(rf.pending) >= config.MaxPending || rf.rn.ProposeConfChange(cc) != nil {
+	p := &proposal{
+		origin:   state.Origin{Node: rf.Local.RaftID, Term: rf.term, Sequence: rf.sequence},
+		cmd:      &state.Audited{Record: record, Inner: cmd},
+		from:     r,
+		deadline: now.Mono.Add(rf.o.RequestTimeout),
+	}
+	cc := &pb.ConfChangeV2{
+		Context: append([]byte{state.CommandContext}, state.EncodeCommand(p.origin, p.cmd)...),
+		Changes: []*pb.ConfChangeSingle{change(kind, cmd.RaftID)},
+	}
+	changeUnderWay := now.Mono < rf.lead.changeAt || len(rf.Conf.GetVotersOutgoing()) > 0
+	if changeUnderWay || len(rf.pending) >= config.MaxPending || rf.rn.ProposeConfChange(cc) != nil {
 		rf.env.Refuse(r.Session, r.Frame, wire.CodeSystemBusy, "another change of the controllers is under way; nothing was done")
 		return
 	}
@@ -164,5 +185,9 @@ func (rf *Raft) transferLeader(now node.Now, r *env.Request, want string, code i
 		return
 	}
 	rf.rn.TransferLeader(to.RaftID)
-	rf.env.Reply(r.Session, r.Frame, env.Answer{Code: code, Remark: "the leadership moves to " + to.Node, Ext: wire.EncodeExt(wire.ControllerAction{ID: to.Node})})
+	rf.env.Reply(r.Session, r.Frame, env.Answer{
+		Code:   code,
+		Remark: "the leadership moves to " + to.Node,
+		Ext:    wire.EncodeExt(wire.ControllerAction{ID: to.Node}),
+	})
 }

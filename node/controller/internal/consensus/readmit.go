@@ -38,7 +38,8 @@ func (rf *Raft) promotion() *pb.ConfChangeV2 {
 	}
 	progress := rf.rn.Status().Progress
 	for _, id := range rf.Conf.GetLearners() {
-		if p, ok := progress[id]; ok && p.RecentActive && rf.verified(id) && p.Match >= rf.Applied {
+		p, ok := progress[id]
+		if ok && p.RecentActive && rf.verified(id) && p.Match >= rf.Applied {
 			return &pb.ConfChangeV2{Changes: []*pb.ConfChangeSingle{change(pb.ConfChangeAddNode, id)}}
 		}
 	}
@@ -66,10 +67,11 @@ func (rf *Raft) replacement(now node.Time) *pb.ConfChangeV2 {
 // canSpare reports whether the other voters are a healthy majority of all, and no learner is catching up.
 func (rf *Raft) canSpare(now node.Time, id uint64) bool {
 	healthy, _ := rf.votersWithout(now, id)
-	return 2*healthy > len(rf.Conf.GetVoters()) && !slices.ContainsFunc(rf.Conf.GetLearners(), func(learner uint64) bool {
+	otherCatchesUp := func(learner uint64) bool {
 		p := rf.mesh.PeerWith(learner)
 		return learner != id && p != nil && p.Up && p.Rejoin == ""
-	})
+	}
+	return 2*healthy > len(rf.Conf.GetVoters()) && !slices.ContainsFunc(rf.Conf.GetLearners(), otherCatchesUp)
 }
 
 func change(kind pb.ConfChangeType, id uint64) *pb.ConfChangeSingle {
