@@ -61,7 +61,8 @@ func (c *conf) controller(p *daemonconf.Process) (unit, []string) {
 		c.refuseTemporaryStore("controllerStorePath", path)
 	}
 	u := unit{name: "controller " + o.SelfID, phase: "the raft log is being opened", ports: "controllerRPCAddrs sets the port for remoting, controllerDLegerPeers that for raft",
-		admin: p.Admin(), idle: p.ServerChannelMaxIdleTimeSeconds, connections: p.MaxConnections,
+		admin: p.Admin(), profiles: p.EnablePprof,
+		idle: p.ServerChannelMaxIdleTimeSeconds, connections: p.MaxConnections,
 		open: func(_ context.Context, log *slog.Logger) (opened, error) { return openController(o, s, path, log) }}
 	if read.JavaStyle {
 		u.ports = fmt.Sprintf("controllerDLegerPeers sets the port for remoting, and that port + %d is for raft", daemonconf.DefaultRaftDistance)

@@ -34,6 +34,7 @@ type unit struct {
 	phase           string // what opening does, for /readyz
 	ports           string // which keys set the ports of the node's listeners
 	admin           string // address of the admin port; "" for none
+	profiles        bool   // the admin port serves /debug/pprof/
 	idle            time.Duration
 	optional        string // a listener that may fail to open
 	withoutOptional string // the warning if it does
@@ -262,6 +263,9 @@ func (r *running) start(ctx context.Context, log *slog.Logger) error {
 		security.Balancers = &r.balancers
 		if r.port, err = admin.ListenSecure(r.admin, r.phase, log, security); err != nil {
 			return listenError(fmt.Errorf("%s: %w", r.name, err))
+		}
+		if r.profiles {
+			r.port.ServeProfiles()
 		}
 	}
 	began := time.Now()

@@ -40,7 +40,8 @@ func loadNamesrv(c *conf, f *confFlags) (unit, []string, error) {
 	// The host knows clients from nodes, so it applies the lower of the two limits, and the machine must take its reserve too.
 	connections, withReserve := min(cmp.Or(p.MaxConnections, min(host.DefaultMaxSessions, host.PossibleSessions())), o.MaxSessions), o
 	withReserve.MaxSessions = max(o.MaxSessions, connections+host.NodePlaces(connections))
-	u := unit{name: "namesrv " + o.ListenAddr, phase: "about to listen", ports: "listenPort sets the port", admin: p.Admin(), idle: p.ServerChannelMaxIdleTimeSeconds, connections: connections,
+	u := unit{name: "namesrv " + o.ListenAddr, phase: "about to listen", ports: "listenPort sets the port", admin: p.Admin(), profiles: p.EnablePprof,
+		idle: p.ServerChannelMaxIdleTimeSeconds, connections: connections,
 		open: func(_ context.Context, log *slog.Logger) (opened, error) {
 			return kv.open(withReserve, daemonconf.Effective(nil, &p, kv), log)
 		}}

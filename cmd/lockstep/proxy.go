@@ -95,7 +95,8 @@ func loadProxy(c *conf, f *confFlags) (unit, []string, error) {
 		c.Notes = append(c.Notes, "proxyHoldMillis is not below the 3000 ms that stock clients wait: raise their time-out, or held sends are stored after they gave up")
 	}
 	addr := join(o.Host, o.ListenPort)
-	u := unit{messages: true, name: "proxy " + addr, phase: "about to listen", ports: proxyPortsHint(o.ListenPort), admin: p.Admin(), idle: p.ServerChannelMaxIdleTimeSeconds, connections: p.MaxConnections,
+	u := unit{messages: true, name: "proxy " + addr, phase: "about to listen", ports: proxyPortsHint(o.ListenPort), admin: p.Admin(), profiles: p.EnablePprof,
+		idle: p.ServerChannelMaxIdleTimeSeconds, connections: p.MaxConnections,
 		open: func(ctx context.Context, log *slog.Logger) (opened, error) {
 			resolved, err := host.Resolve(ctx, net.DefaultResolver, addr)
 			if err == nil {

@@ -16,6 +16,8 @@ type Process struct {
 	// AdminPort serves /livez, /readyz, /writable and /metrics: 0 is listenPort +
 	// 1000, -1 is off.
 	AdminPort int `key:"adminPort"`
+	// EnablePprof also serves Go's profiles on the admin port, at /debug/pprof/.
+	EnablePprof bool `key:"enablePprof"`
 	// ServerChannelMaxIdleTimeSeconds closes a remoting session that is silent both
 	// ways.
 	ServerChannelMaxIdleTimeSeconds time.Duration `key:"serverChannelMaxIdleTimeSeconds" unit:"s"` //nolint:staticcheck // named after its key

@@ -40,6 +40,7 @@ const (
 // Port is one node's admin port.
 type Port struct {
 	server *http.Server
+	routes *http.ServeMux
 	ln     net.Listener
 	node   atomic.Pointer[host.Node] // nil until the node runs
 	phase  atomic.Pointer[string]    // what the process does until then
@@ -84,6 +85,7 @@ func newPort(ln net.Listener, phase string) *Port {
 }
 
 func (p *Port) serve(mux *http.ServeMux, log *slog.Logger, security Security) {
+	p.routes = mux
 	p.server = &http.Server{Handler: mux, ReadHeaderTimeout: AnswerTimeout, ReadTimeout: writeTime, WriteTimeout: writeTime, IdleTimeout: time.Minute, MaxHeaderBytes: 16 << 10,
 		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelDebug)}
 	room := newPlaces(security.protect(p.server, p.ln, log))
