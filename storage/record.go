@@ -40,6 +40,12 @@ type Prepared = record.Prepared
 // stored form is refused with the reason.
 func PrepareRecord(buf []byte, d *Draft) (Prepared, error) { return record.PrepareRecord(buf, d) }
 
+// PrepareAroundBody is PrepareRecord without the copy of the body. The result refers to the draft's body,
+// which must not change, and its Bytes lack it. Only Place gives the whole record.
+func PrepareAroundBody(buf []byte, d *Draft) (Prepared, error) {
+	return record.PrepareAroundBody(buf, d)
+}
+
 // Blank fills dst with a blank record: its size, its magic, then zeros, so that
 // replicas are equal byte for byte (rule P20). dst is the rest of a segment and
 // holds at least BlankHeader bytes.

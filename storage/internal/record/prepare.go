@@ -3,6 +3,7 @@ package record
 import (
 	"encoding/binary"
 	"fmt"
+	"hash/crc32"
 	"slices"
 
 	"lockstep/internal/ha"
@@ -30,16 +31,26 @@ type Draft struct {
 // Prepared is a stored record with three holes. It is a plain value: the bytes
 // may be shared and are not changed by Place.
 type Prepared struct {
-	Bytes    []byte
+	Bytes    []byte // the whole record, except after PrepareAroundBody
 	PropCRC  bool
-	storePos int // position of the store time, behind a born host of either family
+	storePos int    // position of the store time, behind a born host of either family
+	body     []byte // the body, if Bytes lacks it
+	bodyPos  int    // where that belongs
+	bodySum  uint32 // its CRC-32
 }
 
 // PrepareRecord lays out the stored record of a draft behind buf, which may be
 // nil, and returns it. It is the work of a session's goroutine; the loop then
 // only copies and fills holes (performance list, item 5). A draft that has no
 // stored form is refused with the reason.
-func PrepareRecord(buf []byte, d *Draft) (Prepared, error) {
+func PrepareRecord(buf []byte, d *Draft) (Prepared, error) { return prepare(buf, d, d.Body, nil) }
+
+// PrepareAroundBody is PrepareRecord without the copy of the body. The result refers to the draft's body,
+// which must not change, and its Bytes lack it. Only Place gives the whole record.
+func PrepareAroundBody(buf []byte, d *Draft) (Prepared, error) { return prepare(buf, d, nil, d.Body) }
+
+// prepare gets the draft's body either as copied or as shared.
+func prepare(buf []byte, d *Draft, copied, shared []byte) (Prepared, error) {
 	props := len(d.Properties)
 	if d.PropCRC {
 		if props > 0 && d.Properties[props-1] != PropertySeparator {
@@ -53,14 +64,16 @@ func PrepareRecord(buf []byte, d *Draft) (Prepared, error) {
 		return Prepared{}, err
 	}
 	start := len(buf)
-	b := appendFixed(slices.Grow(buf, size), d, size)
+	bodySum := crc32.ChecksumIEEE(d.Body)
+	b := appendFixed(slices.Grow(buf, size-len(shared)), d, size, bodySum&crcMask)
 	storePos := len(b) - start
 	b = binary.BigEndian.AppendUint64(b, 0) // hole: store time
 	b = d.StoreHost.append(b)
 	b = binary.BigEndian.AppendUint32(b, uint32(d.ReconsumeTimes))
 	b = binary.BigEndian.AppendUint64(b, uint64(d.PreparedOffset))
 	b = binary.BigEndian.AppendUint32(b, uint32(len(d.Body)))
-	b = append(b, d.Body...)
+	bodyPos := len(b) - start
+	b = append(b, copied...)
 	if topicWidth(d.Topic) == 2 {
 		b = append(b, byte(len(d.Topic)>>8))
 	}
@@ -74,8 +87,11 @@ func PrepareRecord(buf []byte, d *Draft) (Prepared, error) {
 		}
 		b = append(b, make([]byte, CRCTailBytes)...)
 	}
-	invariant.That(len(b)-start == size, "prepared %d bytes, computed %d", len(b)-start, size)
-	return Prepared{Bytes: b[start:], PropCRC: d.PropCRC, storePos: storePos}, nil
+	p := Prepared{Bytes: b[start:], PropCRC: d.PropCRC, storePos: storePos, body: shared, bodyPos: bodyPos, bodySum: bodySum}
+	if p.Size() != size {
+		invariant.That(false, "prepared %d bytes, computed %d", p.Size(), size)
+	}
+	return p, nil
 }
 
 func topicWidth(topic string) int {
@@ -105,7 +121,7 @@ func checkDraft(d *Draft, props, size int) error {
 
 // appendFixed writes the fields up to the born host, with the holes of queue
 // and physical offset.
-func appendFixed(b []byte, d *Draft, size int) []byte {
+func appendFixed(b []byte, d *Draft, size int, bodyCRC uint32) []byte {
 	magic := MagicV1
 	if topicWidth(d.Topic) == 2 {
 		magic = MagicV2
@@ -119,7 +135,7 @@ func appendFixed(b []byte, d *Draft, size int) []byte {
 	}
 	b = binary.BigEndian.AppendUint32(b, uint32(size))
 	b = binary.BigEndian.AppendUint32(b, magic)
-	b = binary.BigEndian.AppendUint32(b, CRC(d.Body))
+	b = binary.BigEndian.AppendUint32(b, bodyCRC)
 	b = binary.BigEndian.AppendUint32(b, uint32(d.QueueID))
 	b = binary.BigEndian.AppendUint32(b, uint32(d.Flag))
 	b = binary.BigEndian.AppendUint64(b, 0) // hole: queue offset
@@ -130,20 +146,22 @@ func appendFixed(b []byte, d *Draft, size int) []byte {
 }
 
 // Size is the stored size in bytes.
-func (p *Prepared) Size() int { return len(p.Bytes) }
+func (p *Prepared) Size() int { return len(p.Bytes) + len(p.body) }
 
 // Place copies the record to dst, which must be exactly as long, fills its three
 // holes and computes the property CRC when it has one. It does not allocate.
 func (p *Prepared) Place(dst []byte, queueOffset int64, physical ha.LogOffset, storeMillis int64) {
-	if len(dst) != len(p.Bytes) { // the arguments of an assertion are boxed even when it holds
-		invariant.That(false, "room of %d bytes for a record of %d", len(dst), len(p.Bytes))
+	if len(dst) != p.Size() { // the arguments of an assertion are boxed even when it holds
+		invariant.That(false, "room of %d bytes for a record of %d", len(dst), p.Size())
 	}
-	copy(dst, p.Bytes)
+	n := copy(dst, p.Bytes[:p.bodyPos])
+	n += copy(dst[n:], p.body)
+	copy(dst[n:], p.Bytes[p.bodyPos:])
 	binary.BigEndian.PutUint64(dst[posQueueOff:], uint64(queueOffset))
 	binary.BigEndian.PutUint64(dst[PosPhysical:], uint64(physical))
 	binary.BigEndian.PutUint64(dst[p.storePos:], uint64(storeMillis))
 	if p.PropCRC {
-		putPropCRC(dst)
+		putPropCRC(dst, summedBody{pos: p.bodyPos, size: len(p.body), sum: p.bodySum})
 	}
 }
 

@@ -92,6 +92,11 @@ func (r *Record) bornV6() bool { return r.SysFlag&FlagBornHostV6 != 0 }
 
 func (r *Record) storeV6() bool { return r.SysFlag&FlagStoreHostV6 != 0 }
 
+// bodyPos is where the body begins.
+func (r *Record) bodyPos() int {
+	return posBornHost + hostWidth(r.bornV6()) + 8 + hostWidth(r.storeV6()) + 16
+}
+
 // MessageID is the record's offset message id.
 func (r *Record) MessageID() string { return MessageID(r.StoreHost(), r.Physical) }
 
@@ -202,7 +207,9 @@ func hostWidth(v6 bool) int {
 
 // CRC is the checksum of bodies and records: CRC-32 (IEEE) without the top bit,
 // because Java keeps it in a signed int.
-func CRC(b []byte) uint32 { return crc32.ChecksumIEEE(b) & 0x7FFFFFFF }
+func CRC(b []byte) uint32 { return crc32.ChecksumIEEE(b) & crcMask }
+
+const crcMask = 0x7FFFFFFF
 
 // HasPropCRC reports whether the record carries a property CRC.
 func (r *Record) HasPropCRC() bool {
@@ -226,9 +233,10 @@ func (r *Record) propCRC() (sum uint32, ok bool) {
 }
 
 // putPropCRC writes the property CRC over the last bytes of a placed record.
-func putPropCRC(rec []byte) {
+// A zero body says that its sum is not known.
+func putPropCRC(rec []byte, body summedBody) {
 	n := len(rec) - CRCTailBytes
-	sum := CRC(rec[:n])
+	sum := body.crcAround(rec[:n])
 	tail := append(rec[:n], PropCRC...)
 	tail = append(tail, NameValueSeparator)
 	for range crcDigits {

@@ -121,7 +121,8 @@ func (r *Record) Verify(at ha.LogOffset, rule PropCRCRule) string {
 	if r.Physical != at {
 		return "physical offset field differs from the position"
 	}
-	if CRC(r.Body) != r.BodyCRC {
+	body := sumBody(r.bodyPos(), r.Body)
+	if body.crc() != r.BodyCRC {
 		return "body checksum differs"
 	}
 	if rule == PropCRCIgnored {
@@ -131,21 +132,21 @@ func (r *Record) Verify(at ha.LogOffset, rule PropCRCRule) string {
 		if rule == PropCRCRequired {
 			return "property checksum is missing"
 		}
-		if len(r.Properties) >= CRCTailBytes && r.endsWithItsCRC() {
+		if len(r.Properties) >= CRCTailBytes && r.endsWithItsCRC(body) {
 			return "the name of the property checksum is damaged"
 		}
 		return ""
 	}
-	if !r.endsWithItsCRC() {
+	if !r.endsWithItsCRC(body) {
 		return "property checksum differs"
 	}
 	return ""
 }
 
 // endsWithItsCRC reports whether the digits in the place of a property CRC fit the record.
-func (r *Record) endsWithItsCRC() bool {
+func (r *Record) endsWithItsCRC(body summedBody) bool {
 	sum, ok := r.propCRC()
-	return ok && sum == CRC(r.Raw[:len(r.Raw)-CRCTailBytes])
+	return ok && sum == body.crcAround(r.Raw[:len(r.Raw)-CRCTailBytes])
 }
 
 // SizeOf is the size of the verified record or blank that b begins with.

@@ -22,7 +22,7 @@ func WithStoreHost(records []byte, h Host) []byte {
 		}
 		h.append(r.Raw[:posBornHost+hostWidth(r.bornV6())+8])
 		if r.HasPropCRC() {
-			putPropCRC(r.Raw)
+			putPropCRC(r.Raw, summedBody{})
 		}
 	}
 	return out
@@ -38,7 +38,7 @@ func AppendRedelivery(dst []byte, r *Record, n int32) []byte {
 	times := min(int64(r.ReconsumeTimes)+int64(n), math.MaxInt32)
 	binary.BigEndian.PutUint32(raw[posBornHost+hostWidth(r.bornV6())+8+hostWidth(r.storeV6()):], uint32(times))
 	if r.HasPropCRC() {
-		putPropCRC(raw)
+		putPropCRC(raw, summedBody{})
 	}
 	return dst
 }
