@@ -136,11 +136,8 @@ func (pr *Service) prepareSingle(now node.Now, p *preparedSend, f *wire.Frame) {
 	}
 	// One buffer holds the record and, behind it, the edited properties it is laid
 	// out from; the parts never overlap.
-	edited := len(h.Properties) + editRoom
-	if p.try != "" || pr.o.DeduplicationWindow > 0 {
-		edited += dedup.Size
-	}
-	buf := make([]byte, 0, storage.MinRecord+64+len(h.Topic)+len(f.Body)+2*edited)
+	edited := len(h.Properties) + editRoom + pr.markRoom(p)
+	buf := make([]byte, 0, recordRoom+len(h.Topic)+2*edited)
 	props := pr.edit(p, pr.mark(p, buf[cap(buf)-edited : cap(buf)][:0], f.Body, h.Properties, h.Flag), h.Properties)
 	if p.illegal != nil {
 		return
@@ -160,19 +157,36 @@ func (pr *Service) prepareSingle(now node.Now, p *preparedSend, f *wire.Frame) {
 // another allocation.
 const editRoom = 128
 
-// layOut appends the record of one message, laid out in buf, to p.messages.
-func (pr *Service) layOut(p *preparedSend, buf, body, props []byte) {
+// recordRoom is what a record takes beside its body, topic and properties, bytes.
+const recordRoom = storage.MinRecord + 64
+
+// mayBeRewritten reports whether the send's record may be decoded again, to hold it back or to make it a dead letter.
+func (p *preparedSend) mayBeRewritten() bool {
+	return p.hold != (holdRequest{}) || strings.HasPrefix(p.topic, names.RetryPrefix)
+}
+
+// layOut appends the record of one message to p.messages, and returns what it has left of buf.
+// The body of an ordinary send stays in its frame until the log copies it.
+func (pr *Service) layOut(p *preparedSend, buf, body, props []byte) []byte {
 	h := &p.header
-	r, err := storage.PrepareRecord(buf, &storage.Draft{
+	draft := storage.Draft{
 		Topic: h.Topic, Flag: h.Flag, SysFlag: h.SysFlag, BornMillis: h.BornTimestamp, BornHost: p.born,
 		StoreHost: pr.env.StoreHost, ReconsumeTimes: h.ReconsumeTimes, Body: body, Properties: props,
 		PropCRC: pr.o.EnabledAppendPropCRC, MaxRecord: pr.o.MaxRecordBytes(),
-	})
+	}
+	var r storage.Prepared
+	var err error
+	if p.mayBeRewritten() {
+		r, err = storage.PrepareRecord(buf, &draft)
+	} else {
+		r, err = storage.PrepareAroundBody(buf, &draft)
+	}
 	if err != nil {
 		p.illegalf("%v", err)
-		return
+		return nil
 	}
 	p.messages = append(p.messages, preparedMessage{record: r, tag: p.tag, mark: p.mark})
+	return r.Bytes[len(r.Bytes):]
 }
 
 // prepareBatch lays out each message of a batch body.
@@ -196,6 +210,11 @@ func (pr *Service) prepareBatch(p *preparedSend, body []byte) {
 	}
 	pr.scanProperties(p, p.header.Properties, nil) // WAIT counts; the rest of them is dropped
 	p.messages = make([]preparedMessage, 0, len(entries))
+	room := len(entries) * (recordRoom + len(p.header.Topic) + pr.markRoom(p))
+	for i := range entries {
+		room += len(entries[i].Properties)
+	}
+	buf := make([]byte, 0, room)
 	var props []byte
 	for _, e := range entries {
 		props = pr.edit(p, pr.mark(p, props[:0], e.Body, e.Properties, e.Flag), e.Properties)
@@ -203,7 +222,7 @@ func (pr *Service) prepareBatch(p *preparedSend, body []byte) {
 			return
 		}
 		p.header.Flag = e.Flag
-		pr.layOut(p, nil, e.Body, props)
+		buf = pr.layOut(p, buf, e.Body, props)
 	}
 	p.uniqKey = "" // the messages' ids are offset ids
 }

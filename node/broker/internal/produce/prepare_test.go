@@ -2,6 +2,7 @@ package produce
 
 import (
 	"bytes"
+	"slices"
 	"strings"
 	"testing"
 
@@ -240,4 +241,24 @@ func FuzzPrepareBatch(f *testing.F) {
 			}
 		}
 	})
+}
+
+// An ordinary send leaves its body in the frame, and a batch allocates nothing for each message.
+func TestPrepareCopiesNoBody(t *testing.T) {
+	b, body := newPreparer(), make([]byte, 64<<10)
+	if r := prepare(b, sendFrame("T", props("UNIQ_KEY", "K"), body)).messages[0].record; cap(r.Bytes) > 1<<10 || r.Size() < len(body) {
+		t.Errorf("a record of %d bytes takes %d beside its frame", r.Size(), cap(r.Bytes))
+	}
+	allocations := func(messages int) float64 {
+		entries := slices.Repeat([]wire.BatchEntry{{Body: body[:1<<10], Properties: props("UNIQ_KEY", "K", "TAGS", "t")}}, messages)
+		f := wire.NewRequest(wire.ReqSendBatch, 7, &wire.SendMessageRequest{Topic: "T", Batch: true}, batchBody(entries...))
+		return testing.AllocsPerRun(3, func() {
+			if p := prepare(b, &f); len(p.messages) != messages {
+				t.Fatalf("%d messages: %v", len(p.messages), p.illegal)
+			}
+		})
+	}
+	if few, many := allocations(2), allocations(100); many > few {
+		t.Errorf("%v allocations for 100 messages, and %v for 2", many, few)
+	}
 }

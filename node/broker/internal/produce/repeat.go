@@ -19,6 +19,14 @@ func (pr *Service) mark(p *preparedSend, dst, body []byte, properties string, fl
 	return p.mark.Append(dst)
 }
 
+// markRoom is the most that a mark adds to the properties of a send's message, bytes.
+func (pr *Service) markRoom(p *preparedSend) int {
+	if p.try != "" || pr.o.DeduplicationWindow > 0 {
+		return dedup.Size
+	}
+	return 0
+}
+
 // awaitsIndex reports whether a send has to wait until this broker knows what it stored before its start.
 func (pr *Service) awaitsIndex(p *preparedSend) bool {
 	return p.mayRepeat && pr.log.IsMaster() && !pr.repeats.Ready()

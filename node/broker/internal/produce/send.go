@@ -237,8 +237,8 @@ func (pr *Service) appendSend(now node.Now, s node.SessionID, f *wire.Frame, p *
 			ids = pr.appendID(ids, at.Log)
 		}
 		w.End = at.End
-		size += len(m.record.Bytes)
-		pr.env.Totals.Add(traffic.Series{Subject: traffic.In, Topic: c.TopicName, Type: p.messageType()}, 1, int64(len(m.record.Bytes)))
+		size += m.record.Size()
+		pr.env.Totals.Add(traffic.Series{Subject: traffic.In, Topic: c.TopicName, Type: p.messageType()}, 1, int64(m.record.Size()))
 	}
 	pr.count(c.TopicName, len(p.messages)-len(p.originals), size)
 	if p.gaveUp != "" {
