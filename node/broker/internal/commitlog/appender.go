@@ -338,7 +338,7 @@ func (cl *Log) writeDeadline() node.Time {
 
 // Placement is a record on its way into the log: the stored bytes with holes for
 // queue offset, physical offset and store time (storage.PrepareRecord), laid out
-// on the session's goroutine.
+// on the session's goroutine. A send's body may still lie in its frame.
 type Placement struct {
 	Topic  string
 	Queue  int32

@@ -13,8 +13,9 @@ import (
 // its end is always a record's end; a record that has come in part waits in memory
 // and is acknowledged by nothing.
 
-// arriveRecord places one verified record and enters it in all derived state.
-func (cl *Log) arriveRecord(r *storage.Record) string {
+// arriveRecord places one verified record and enters it in all derived state. If run is not nil, it is
+// what has arrived up to the record's end, and the tail keeps that in place of a copy.
+func (cl *Log) arriveRecord(r *storage.Record, run []byte) string {
 	e, listed := entryOf(r)
 	var q *Queue
 	if listed {
@@ -24,8 +25,13 @@ func (cl *Log) arriveRecord(r *storage.Record) string {
 		}
 	}
 	at := cl.marks.end
-	dst := cl.tail.extend(at, len(r.Raw))
-	copy(dst, r.Raw)
+	dst := r.Raw
+	if run != nil {
+		cl.tail.borrow(at-ha.LogOffset(len(run)-len(r.Raw)), run)
+	} else {
+		dst = cl.tail.extend(at, len(r.Raw))
+		copy(dst, r.Raw)
+	}
 	cl.noteArrival(at, r.StoreMillis)
 	cl.marks.end += ha.LogOffset(len(r.Raw))
 	if !r.HasPropCRC() {
@@ -72,14 +78,19 @@ func (cl *Log) openArrived(r *storage.Record) *Queue {
 
 // Arrive takes body, the log bytes from off on, which must continue what has
 // arrived. It places every whole record and keeps the rest. The text says what is
-// wrong with the bytes, or is "".
+// wrong with the bytes, or is "". The bytes must never change, because the tail
+// keeps a large body in place of a copy.
 func (cl *Log) Arrive(body []byte) (rest []byte, why string) {
-	used := 0
+	used, borrows := 0, len(body) >= minChunkBytes
 	for used < len(body) {
 		f := storage.Next(body[used:], cl.marks.end, cl.check)
 		switch f.Kind {
 		case storage.FoundRecord:
-			if why := cl.arriveRecord(&f.Record); why != "" {
+			var run []byte
+			if borrows {
+				run = body[:used+f.Size]
+			}
+			if why := cl.arriveRecord(&f.Record, run); why != "" {
 				return nil, why
 			}
 			used += f.Size
@@ -88,6 +99,7 @@ func (cl *Log) Arrive(body []byte) (rest []byte, why string) {
 			if len(body)-used < f.Size {
 				break
 			}
+			borrows = false // the blank gets a chunk of its own
 			storage.Blank(cl.tail.extend(cl.marks.end, f.Size))
 			cl.marks.end += ha.LogOffset(f.Size)
 			cl.env.Emit(event.Event{Kind: event.Rolled, Off: cl.marks.end})

@@ -1,6 +1,8 @@
 package commitlog
 
 import (
+	"slices"
+
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
 	"lockstep/node"
@@ -59,6 +61,18 @@ func (t *tail) extend(at ha.LogOffset, n int) []byte {
 	t.held += int64(cap(c.buf))
 	t.chunks = append(t.chunks, c)
 	return c.buf
+}
+
+// borrow puts bytes that never change at the tail's end, without a copy. They begin at log offset at.
+// If the last chunk begins there too, it is an earlier part of the same bytes, and they replace it.
+func (t *tail) borrow(at ha.LogOffset, bytes []byte) {
+	if k := len(t.chunks); k > 0 && t.chunks[k-1].base == at {
+		t.held -= int64(cap(t.chunks[k-1].buf))
+		t.chunks = t.chunks[:k-1]
+	}
+	t.chunks = append(t.chunks, chunk{base: at, buf: slices.Clip(bytes)})
+	t.held += int64(len(bytes))
+	t.size = 0 // a large chunk between two borrowed ones would stay nearly empty
 }
 
 // run returns up to n bytes from off that lie in one chunk; nil when off is not

@@ -28,6 +28,14 @@ func TestTail(t *testing.T) {
 				continue
 			}
 			n := rapid.IntRange(1, 40_000).Draw(t, "n")
+			if rapid.Bool().Draw(t, "borrowed") { // record by record, and the frame's rest stays the frame's
+				frame := bytes.Repeat([]byte{byte(n)}, n+100)
+				tl.borrow(end, frame[:rapid.IntRange(1, n).Draw(t, "first record")])
+				tl.borrow(end, frame[:n])
+				log, end = append(log, frame[:n]...), end+ha.LogOffset(n)
+				kept = append(kept, [2]any{frame, bytes.Clone(frame)})
+				continue
+			}
 			dst := tl.extend(end, n)
 			if len(dst) != n {
 				t.Fatalf("room of %d, want %d", len(dst), n)
