@@ -24,6 +24,8 @@ const (
 	maxFrameSlab = 16
 	// maxSlabFrameBytes is the largest frame in a slab, which keeps the bytes of all its frames alive.
 	maxSlabFrameBytes = 16 << 10
+	// headerSlack is by how much the headers of a client's sends differ, such as in their numbers.
+	headerSlack = 64
 	// minFrameRate is what a large frame has to arrive at, bytes a second.
 	minFrameRate = 64 << 10
 )
@@ -88,6 +90,7 @@ type reader struct {
 	start int // of the unfinished rest in buf
 	size  int // of an ordinary buffer
 	reads int // into buf
+	last  int // size of the newest frame
 
 	dec   wire.Decoder
 	batch []Received
@@ -174,7 +177,11 @@ func (r *reader) advance() error {
 	}
 	rest := r.buf[r.start:]
 	r.unfinished(len(rest), used > 0)
-	if cap(r.buf)-len(r.buf) >= cap(r.buf)/8 && !(r.held.frame && used > 0) {
+	expected := 0
+	if used > 0 && len(rest) == 0 {
+		expected = r.nextLargeFrame()
+	}
+	if cap(r.buf)-len(r.buf) >= max(cap(r.buf)/8, expected) && !(r.held.frame && used > 0) {
 		return nil
 	}
 	size := r.size
@@ -185,6 +192,9 @@ func (r *reader) advance() error {
 		size = max(size/2, minReadBytes)
 	}
 	next := r.roomFor(rest, size)
+	if 0 < expected && expected < next {
+		next -= next % expected
+	}
 	if next > maxReadBytes || !r.ordinary(next) {
 		if r.loan.active {
 			return errMustWait
@@ -199,6 +209,15 @@ func (r *reader) advance() error {
 	}
 	r.buf, r.start, r.size, r.reads = append(make([]byte, 0, next), rest...), 0, size, 0
 	return nil
+}
+
+// nextLargeFrame guesses that a large frame is followed by one of the same size, and is 0 after a small one.
+// A buffer that ends between two such frames spares a read, and the copy of a frame's first part.
+func (r *reader) nextLargeFrame() int {
+	if r.last <= maxSlabFrameBytes || r.last > maxReadBytes/2 {
+		return 0
+	}
+	return r.last + headerSlack
 }
 
 // roomFor is the size of the next buffer. A large frame gets room as its bytes
@@ -330,7 +349,7 @@ func (r *reader) deliver(b []byte) (used int, err error) {
 		if err := r.admit(int64(k), price); err != nil {
 			return used, err
 		}
-		used += k
+		used, r.last = used+k, k
 		r.batch = append(r.batch, Received{p, int32(k), int32(price)})
 	}
 	return used, nil

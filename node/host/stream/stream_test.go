@@ -171,3 +171,24 @@ func TestFrameTime(t *testing.T) {
 		}
 	}
 }
+
+// Once the buffer has grown, no frame of a run of equal large ones lies across its end.
+func TestEqualLargeFramesTakeOneReadEach(t *testing.T) {
+	const warming, counted = 10, 20
+	s, g, far, work := open(t, wire.Raft)
+	frame, _ := wire.AppendFrame(nil, &wire.Frame{Link: wire.Raft, Body: make([]byte, 66_000)}, wire.JSON)
+	var before uint32
+	for i := range warming + counted {
+		if i == warming {
+			before = s.active.Load() // it may lack the last read so far
+		}
+		if _, err := far.Write(frame); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_ = far.Close()
+	work.Wait()
+	if reads := s.active.Load() - before; reads > counted+2 || len(g.frames) != warming+counted { // one more finds the end
+		t.Errorf("%d reads for %d frames; %d arrived in all", reads, counted, len(g.frames))
+	}
+}
