@@ -26,7 +26,8 @@
 //     the machine drifts between systems, so nothing else may run on it. Before a turn, all dirty pages are
 //     written, and the daemons get up to 0.6 s to become idle. An unsynced system thus does some of its
 //     disk writes outside its turns. A turn of RocketMQ or Lockstep counts only if it begins and ends
-//     with three replicas in sync (not checked with TLS). A failed turn is repeated once.
+//     with three replicas in sync (not checked with TLS). A failed turn is repeated once. A cell that
+//     deviates by more than a quarter is measured again, at most twice, and the last measurement counts.
 //   - Sends have 1 KiB and go to 8 queues or subjects. Each producer has its own connection and waits
 //     for its answer. The p99, CPU and memory rows use 64 producers, which get 0.5 s to connect. 64 KiB
 //     uses 16. Pipelined is 4 producers with 32 sends in flight. Batches are 16 producers with 32

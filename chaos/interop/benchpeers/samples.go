@@ -91,6 +91,18 @@ func (c *column) replace(turns []figures) {
 	c.Rows = fresh
 }
 
+// unsteady lists the rows of the turns whose cells deviate by more than maxSpread.
+func (c *column) unsteady(turns []figures) (rows []row) {
+	for _, f := range turns {
+		for r := range f {
+			if c.Rows[r].spread() > maxSpread && !slices.Contains(rows, r) {
+				rows = append(rows, r)
+			}
+		}
+	}
+	return rows
+}
+
 func (v series) mean() float64 {
 	var sum float64
 	for _, x := range v {
