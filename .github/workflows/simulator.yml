@@ -48,11 +48,15 @@ jobs:
   nightly:
     if: github.event.schedule == '17 2 * * *' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
-    timeout-minutes: 360
+    timeout-minutes: 120
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [tests, drills, worlds, damage, searches, mutants, daemons, clients, deployments, speed]
     steps:
       - uses: actions/checkout@v4
         with:
-          fetch-depth: 0 # the compatibility checks build the release
+          fetch-depth: 0 # some parts build the releases
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod
@@ -60,18 +64,19 @@ jobs:
         run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
       - run: make nightly
         env:
-          MAY_SKIP: guest|images|rollout|Prometheus|deployments # the runner lacks root, or their tools
+          PART: ${{ matrix.part }}
+          MAY_SKIP: images|rollout|Prometheus|deployments # the runner lacks root, or their tools
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: nightly-plans
+          name: nightly-plans-${{ matrix.part }}
           path: out/plans
           if-no-files-found: ignore
 
-  guest: # the nightly leaves it out without root
+  guest: # the part of the nightly that needs root
     if: github.event.schedule == '17 2 * * *' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
         with:
@@ -79,7 +84,7 @@ jobs:
       - uses: actions/setup-go@v5
         with:
           go-version-file: go.mod
-      - run: sudo env "PATH=$PATH" make guest
+      - run: sudo env "PATH=$PATH" PART=guest make nightly
 
   kubernetes:
     if: github.event.schedule == '47 4 * * 0' || github.event_name == 'workflow_dispatch'
