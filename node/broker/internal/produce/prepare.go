@@ -134,11 +134,12 @@ func (pr *Service) prepareSingle(now node.Now, p *preparedSend, f *wire.Frame) {
 	if !pr.checkSizes(p, f.Body, h.Properties) {
 		return
 	}
-	// One buffer holds the record and, behind it, the edited properties it is laid
-	// out from; the parts never overlap.
+	// One allocation has room for the edited properties, and for the record without its body. Neither
+	// part can grow into the other.
 	edited := len(h.Properties) + editRoom + pr.markRoom(p)
-	buf := make([]byte, 0, recordRoom+len(h.Topic)+2*edited)
-	props := pr.edit(p, pr.mark(p, buf[cap(buf)-edited : cap(buf)][:0], f.Body, h.Properties, h.Flag), h.Properties)
+	room := make([]byte, 2*edited+recordRoom+len(h.Topic))
+	props, buf := room[:0:edited], room[edited:edited]
+	props = pr.edit(p, pr.mark(p, props, f.Body, h.Properties, h.Flag), h.Properties)
 	if p.illegal != nil {
 		return
 	}

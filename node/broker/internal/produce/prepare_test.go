@@ -262,3 +262,24 @@ func TestPrepareCopiesNoBody(t *testing.T) {
 		t.Errorf("%v allocations for 100 messages, and %v for 2", many, few)
 	}
 }
+
+// The record and its properties share an allocation, and a body of any size leaves both whole.
+func TestPrepareAnySizeOfBody(t *testing.T) {
+	b := newPreparer()
+	for _, c := range []struct{ topic, key, value string }{
+		{"T", "x", "y"}, {"T", "TIMER_DELAY_SEC", "3"}, {"T", "TRAN_MSG", "false"}, {names.RetryPrefix + "g", "x", "y"},
+	} {
+		for size := 1; size < 1000; size++ {
+			body := bytes.Repeat([]byte{'b'}, size)
+			record := prepare(b, sendFrame(c.topic, props(c.key, c.value), body)).messages[0].record
+			raw := make([]byte, record.Size())
+			record.Place(raw, 0, 0, 0)
+			r := storage.Next(raw, 0, storage.Check{}).Record
+			value, _ := storage.Property(r.Properties, c.key)
+			cluster, _ := storage.Property(r.Properties, "CLUSTER")
+			if !bytes.Equal(r.Body, body) || string(r.Topic) != c.topic || string(value) != c.value || string(cluster) != b.o.BrokerClusterName {
+				t.Fatalf("%v with a body of %d bytes: %q", c, size, raw)
+			}
+		}
+	}
+}
