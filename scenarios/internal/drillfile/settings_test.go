@@ -180,3 +180,16 @@ func TestOverlaysAloneKeepTheTopology(t *testing.T) {
 		}
 	}
 }
+
+// Its slaves are no quorum: they cannot replace it.
+func TestHealingRestartsAClassicMaster(t *testing.T) {
+	d, err := parse("x.yaml", []byte("name: classic-master-dies\ntopology: {mode: classic}\nload: {rate: 10}\nduration: 5s\nfaults: [crash: master]"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, seed := range []uint64{6, 9, 10} { // these draw a core of slaves
+		if _, rep, err := harness.Execute(d, seed, harness.RunOptions{}); err != nil || rep.Verdict != harness.Pass {
+			t.Errorf("seed %d: %v %+v", seed, err, rep)
+		}
+	}
+}

@@ -101,6 +101,10 @@ func (h *Healing) coreOf(g int) []string {
 			out = append(out, n)
 		}
 	}
+	master := h.Truth.Node(setup.GroupName(g), rec.Master)
+	if h.Setup.Mode == broker.ModeClassic && master != "" && !slices.Contains(out, master) { // no slave takes its place
+		out = append(out, master)
+	}
 	return out
 }
 
