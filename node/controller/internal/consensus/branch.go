@@ -24,12 +24,22 @@ import (
 // majorityField of a Raft message says that its sender leads, and that a majority has taken an entry of its term.
 const majorityField protowire.Number = 1004
 
-// A blind controller skips leastSkip terms, and a drawn number below skipSpread more. The lost
-// branch may have skipped from the same term, so a fixed number would lead both to the same one.
+// A blind controller skips leastSkip terms, and a drawn number more. The lost branch may have skipped
+// from the same term, so a fixed number would lead both to the same one.
 const (
-	leastSkip  = 256
-	skipSpread = 4096
+	leastSkip = 256
+	// wideTerms are those in which skips are drawn from a wide range.
+	wideTerms = 1 << 30
+	// leastSpread is the range behind them.
+	leastSpread = 4096
 )
+
+// skipSpread is the range from which a skip is drawn, and so one over the chance that two branches meet. It is
+// about a million. A lease's generation has only 32 bits for the term, so it shrinks after thousands of skips.
+func skipSpread(term uint64) uint64 {
+	left := wideTerms - min(term, wideTerms)
+	return max(left>>10, leastSpread)
+}
 
 // divergedPeers are the leaders without a majority whose logs contradict what this controller has applied.
 type divergedPeers struct {
@@ -43,7 +53,7 @@ type divergedPeers struct {
 // no call for that, but takes any higher term from an answer. A leader of the old term steps down when it hears of it.
 func (rf *Raft) skipTerms(now node.Now, from uint64) uint64 {
 	self := rf.Local.RaftID
-	term := from + leastSkip + prng.Hash(uint64(now.Wall), self)%skipSpread
+	term := from + leastSkip + prng.Hash(uint64(now.Wall), self)%skipSpread(from)
 	err := rf.rn.Step(&pb.Message{Type: pb.MsgAppResp.Enum(), From: new(self), To: new(self), Term: new(term)})
 	if errors.Is(err, raft.ErrStepPeerNotFound) { // it is no member, so nobody counts on it
 		return from

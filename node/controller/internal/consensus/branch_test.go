@@ -1,0 +1,20 @@
+package consensus
+
+import (
+	"math"
+	"testing"
+)
+
+// Two branches rarely skip to one term, and the terms last for a million skips.
+func TestSkipsAreWideAndLast(t *testing.T) {
+	if got := skipSpread(10); got < 1<<19 {
+		t.Errorf("the first skip is drawn from %d terms", got)
+	}
+	term, skips := uint64(1), 0
+	for ; term < math.MaxUint32; skips++ {
+		term += leastSkip + skipSpread(term)/2
+	}
+	if skips < 1_000_000 {
+		t.Errorf("the terms last for %d skips", skips)
+	}
+}
