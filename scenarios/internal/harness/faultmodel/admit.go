@@ -47,7 +47,7 @@ func Admit(s *Settings, w *State, f Fault) Verdict {
 		return refuse(OnlyCopy)
 	case f.Kind == WipeControllers, f.Kind == LoseEntries, f.Kind == RollBackMajority:
 		return q.lossOfRecord()
-	case !f.ofEngine() && q.atController():
+	case f.Kind == RotController, !f.ofEngine() && q.atController(): // w.Controllers lacks the spare
 		return q.lossOfControllerStore()
 	case !s.Strict:
 		return q.inOpenWorld()

@@ -143,3 +143,14 @@ func TestAFrozenMasterHearsLate(t *testing.T) {
 		t.Errorf("until %d, %d and %d", before, during, heard())
 	}
 }
+
+// The spare controller can lead, and its store counts like any other controller's.
+func TestSpareControllerIsNoSecondLostStore(t *testing.T) {
+	for allVote, want := range map[bool]Action{true: Allow, false: Refuse} {
+		s, w := usual(broker.ModeController)
+		s.Strict, s.Spare, w.AllVote = false, true, allVote
+		if v := Admit(s, w, at(RotController, 0, "c4")); v.Action != want {
+			t.Errorf("all vote: %v; got %v", allVote, v.Action)
+		}
+	}
+}
