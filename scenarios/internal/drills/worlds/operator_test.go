@@ -6,6 +6,8 @@ import (
 
 	"lockstep/scenarios/internal/harness"
 	"lockstep/sim"
+	"lockstep/storage"
+	"lockstep/storage/vfs"
 )
 
 func TestRepairWorldIsUpgradedOnlyIfItsElectionWaits(t *testing.T) {
@@ -29,4 +31,27 @@ func TestRepairWorldIsUpgradedOnlyIfItsElectionWaits(t *testing.T) {
 	r.World.Run(r.World.Now() + 1)
 	expect("the master is down, and no election has failed", false, false)
 	expect("the master is down, and an election has failed", true, true)
+}
+
+func TestOperatorRemovesAGarbledIdentityOnlyIfNoFileNamesTheOwner(t *testing.T) {
+	r, rep, err := harness.Execute(randomWorld, 1, harness.RunOptions{Plan: strictPlan(t, defaults, "crash p1")})
+	if err != nil || rep.Verdict != harness.Pass {
+		t.Fatal(err, rep)
+	}
+	beginRepair(r)
+	node := r.One("@slave/a/0")
+	disk := r.Disk(node)
+	r.Operate(func() { r.Strike(sim.Stop, 3*time.Second, node) })
+	r.World.Run(r.World.Now() + int64(2*time.Second))
+	garbled := storage.EncodeIdentity(harness.ClusterName, "broker%a", r.IDOf(node))
+	if err := vfs.WriteAtomic(disk, storage.NameIdentity, garbled); err != nil || ownerIsUnknown(r, node) {
+		t.Fatalf("%v; or a broker that refuses this store would get help, although %s names its group", err, storeFile)
+	}
+	r.Operate(func() {
+		err = r.World.Inject(&sim.Fault{Kind: sim.DiskDamage, Nodes: []string{node}, Text: "missing:lockstep", When: sim.Trigger{At: r.World.Now()}})
+	})
+	r.World.Run(r.World.Now() + int64(10*time.Second))
+	if err != nil || r.Judge.Marks[garbledNameMark] != 1 || r.BrokerAt(node) == nil {
+		t.Errorf("%v; the operator came %d times, and %s runs: %v", err, r.Judge.Marks[garbledNameMark], node, r.BrokerAt(node) != nil)
+	}
 }
