@@ -114,7 +114,8 @@
 //   - A DLedger member whose disk was ever replaced or rolled back may doubt its store at any time. So may
 //     a slave that retention has passed, until it has healed.
 //   - Any earlier harm to a disk explains the repair of a derived file on it.
-//   - A controller that has ever lost power need not notice the damage of its store.
+//   - A controller that has ever lost power need not notice the damage of its store. None need notice
+//     it in a write that its crash has cut short, or in a snapshot that it has just replaced.
 //   - Liveness beside a lasting fault is demanded only if the fault model covers that fault.
 //
 // A run in real time has no checks that need frames, disks and machines at one instant: those of leases,

@@ -2,6 +2,7 @@ package worlds
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -148,5 +149,20 @@ func TestStrictPlanMayRaiseTheRetention(t *testing.T) {
 		if got := countable(harness.Stage(stage, harness.At(0), 0, 0)); got != want {
 			t.Errorf("%s is countable: %v", stage, got)
 		}
+	}
+}
+
+func TestOnlyAReplacedSnapshotHidesItsDamage(t *testing.T) {
+	const file = "controller/snapshot"
+	disk := vfs.NewMem(vfs.MemOptions{})
+	err := errors.Join(vfs.MkdirAllSync(disk, "controller"), vfs.WriteAtomic(disk, file, []byte("old")), vfs.WriteAtomic(disk, file+".new", []byte("new")))
+	if err != nil || snapshotReplaced(disk, file) {
+		t.Fatalf("%v; or the next start need not notice damage of the snapshot that it reads", err)
+	}
+	if err := disk.Rename(file+".new", file); err != nil || !snapshotReplaced(disk, file) {
+		t.Fatalf("%v; or it must notice damage of a file that has no name any more", err)
+	}
+	if err := disk.SyncDir("controller"); err != nil || snapshotReplaced(disk, file) {
+		t.Fatalf("%v; or it need not notice damage of the new snapshot", err)
 	}
 }

@@ -222,12 +222,24 @@ func (c *chain) rotController(s step) {
 		return
 	}
 	file := "controller/" + harness.Pick(rnd, harness.Pick(rnd, names...), lastLog(names))
-	if size, _ := r.Disk(node).DurableSize(file); size > 0 && strike(r, harness.Pick(rnd, sim.DiskRot, sim.DiskRot, sim.DiskBad), node, file, harness.Pick(rnd, size-1, int64(rnd.Intn(int(size))))) {
-		// The last write of a log may be one that the crash cut short, and that nobody was told of.
-		if r.Mark(controllerMark); !writing || file != "controller/"+lastLog(names) {
-			harness.State[repairJudge](r).controller = node
-		}
+	size, _ := r.Disk(node).DurableSize(file)
+	replaced := snapshotReplaced(r.Disk(node), file)
+	if size == 0 || !strike(r, harness.Pick(rnd, sim.DiskRot, sim.DiskRot, sim.DiskBad), node, file, harness.Pick(rnd, size-1, int64(rnd.Intn(int(size))))) {
+		return
 	}
+	r.Mark(controllerMark)
+	// The last write of a log may be one that the crash cut short, and that nobody was told of.
+	mayBeTorn := writing && file == "controller/"+lastLog(names)
+	if !mayBeTorn && !replaced {
+		harness.State[repairJudge](r).controller = node
+	}
+}
+
+// snapshotReplaced reports a snapshot over which a newer one was renamed, without a sync of the folder yet.
+// Damage then hits the older file, which the next start does not read.
+func snapshotReplaced(disk *vfs.Mem, file string) bool {
+	current, readable := disk.CachedFile(file)
+	return file == "controller/snapshot" && readable && !disk.DurableEqual(file, 0, current)
 }
 
 // lastLog is the newest log among a controller's files, or its identity.
