@@ -5,9 +5,11 @@ import (
 
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
+	"lockstep/node/broker"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/harness/faultmodel"
+	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/sim"
 )
 
@@ -22,18 +24,20 @@ type operator struct {
 	*harness.Run
 	waiting  map[string]bool // groups whose last election has failed
 	rebuilds map[string]bool // brokers that have asked for an empty store, and have had no role since
+	// askedAt is where the log of such a broker ended when it asked.
+	askedAt  map[string]ha.LogOffset
 	upgraded bool
 }
 
 func beginOperator(r *harness.Run) {
 	o := harness.State[operator](r)
-	o.Run, o.waiting, o.rebuilds = r, map[string]bool{}, map[string]bool{}
+	o.Run, o.waiting, o.rebuilds, o.askedAt = r, map[string]bool{}, map[string]bool{}, map[string]ha.LogOffset{}
 	if r.Post == nil {
 		r.Post = r.AddPostman()
 	}
 	r.Each(event.ElectionFailed, nil, func(e event.Event) { o.waiting[e.Group] = true })
 	r.EachCommit(event.Elected, func(e event.Event) { o.waiting[e.Group] = false })
-	r.Each(event.RebuildNeeded, nil, func(e event.Event) { o.rebuilds[e.Node] = true })
+	r.Each(event.RebuildNeeded, nil, func(e event.Event) { o.rebuilds[e.Node], o.askedAt[e.Node] = true, e.Off })
 	for _, hasRole := range []event.Kind{event.Following, event.Serving} {
 		r.Each(hasRole, nil, func(e event.Event) { o.rebuilds[e.Node] = false })
 	}
@@ -98,14 +102,28 @@ func releaseHeldElection(r *harness.Run, group string) {
 	}
 }
 
+// rebuildPassedMaster gives a classic master the empty store that it asks for, if it has cut its log at a damaged
+// record whose copies have expired. No slave can then continue that log.
+func rebuildPassedMaster(r *harness.Run, group string) {
+	o, lead := harness.State[operator](r), r.One(master)
+	passed := o.rebuilds[lead] && o.askedAt[lead] < r.Truth.Expired(group)
+	if r.Setup.Mode == broker.ModeClassic && passed && judge.Harmed(r.Truth, lead) {
+		o.Operate(func() { o.replaceDisk(lead) })
+	}
+}
+
 // replaceDisks gives an empty store to each broker that asks for one, and each slave that refuses to run.
 func (o *operator) replaceDisks(g int, master ha.BrokerID) {
 	for i := range o.Setup.Brokers() {
 		if n := harness.BrokerNode(g, i); o.rebuilds[n] || o.IDOf(n) != master && refusesToRun(o.Run, n) {
-			o.rebuilds[n] = false
-			o.Mark("disk replaced")
-			o.Operator("replaces the disk of " + n)
-			o.Reinstall(n, 300*time.Millisecond)
+			o.replaceDisk(n)
 		}
 	}
+}
+
+func (o *operator) replaceDisk(node string) {
+	o.rebuilds[node] = false
+	o.Mark("disk replaced")
+	o.Operator("replaces the disk of " + node)
+	o.Reinstall(node, 300*time.Millisecond)
 }

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"lockstep/internal/ha"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/sim"
 	"lockstep/storage"
@@ -54,4 +55,27 @@ func TestOperatorRemovesAGarbledIdentityOnlyIfNoFileNamesTheOwner(t *testing.T) 
 	if err != nil || r.Judge.Marks[garbledNameMark] != 1 || r.BrokerAt(node) == nil {
 		t.Errorf("%v; the operator came %d times, and %s runs: %v", err, r.Judge.Marks[garbledNameMark], node, r.BrokerAt(node) != nil)
 	}
+}
+
+func TestClassicMasterIsRebuiltOnlyIfRetentionHasPassedItsDamage(t *testing.T) {
+	options := defaults + " strict=false mode=classic controllers=0 writeLease=off fileReservedTime=4s mappedFileSizeCommitLog=16384 bodyBytes=3072"
+	r, rep, err := harness.Execute(randomWorld, 1, harness.RunOptions{Plan: strictPlan(t, options, "crash p1")})
+	if err != nil || rep.Verdict != harness.Pass {
+		t.Fatal(err, rep)
+	}
+	r.World.Run(r.World.Now() + int64(30*time.Second))
+	o, group, lead := harness.State[operator](r), harness.GroupName(0), r.One(master)
+	expect := func(when string, end ha.LogOffset, rebuilt bool) {
+		t.Helper()
+		o.rebuilds[lead], o.askedAt[lead] = true, end
+		rebuildPassedMaster(r, group)
+		if o.rebuilds[lead] == rebuilt {
+			t.Fatalf("%s, with all below %d expired: rebuilt is %v", when, r.Truth.Expired(group), !rebuilt)
+		}
+	}
+	expect("no fault has touched its disk", 1, false)
+	file, offset := place(r, r.Truth.MinOffset(group, r.IDOf(lead)))
+	o.Operate(func() { strike(r, sim.DiskRot, lead, file, offset) })
+	expect("a slave can continue its log", r.Truth.Expired(group), false)
+	expect("retention has passed its log", 1, true)
 }

@@ -187,6 +187,7 @@ func awaitRepairs(r *harness.Run) bool {
 		if r.World.Now() >= due {
 			releaseHeldElection(r, harness.GroupName(0))
 			skipExpired(r)
+			rebuildPassedMaster(r, harness.GroupName(0))
 		}
 		return j.notWhole(r)
 	})
