@@ -133,4 +133,10 @@ var _ = add(
 		Old:  "level := ms.ownLevel()", New: "level := feature.Base",
 		Drills: []string{"R"}, Survivor: true, Scope: "first-policy",
 	},
+	Mutant{
+		Name: "late-hello-hides-the-live-stream", Rule: "P17",
+		Why:  "an old hello that the network has held up takes the place of a rejoined controller's stream, and it never gets its vote",
+		File: consensusDir + "raft.go", Old: "if rf.mesh.EndIfSuperseded(now.Mono, id) {", New: "if false {",
+		Drills: []string{"R"}, Seeds: 1000, Plan: "late-hello-of-a-rejoined-controller",
+	},
 )

@@ -294,6 +294,9 @@ func (rf *Raft) PeerFrame(now node.Now, id node.SessionID, f *wire.Frame) error 
 	verified := !s.Dialed && s.RaftID != 0
 	switch {
 	case kind == peers.FrameRaft && verified && rf.rn != nil:
+		if rf.mesh.EndIfSuperseded(now.Mono, id) {
+			return nil
+		}
 		s.Peer.SpokeAt = now.Mono
 		rf.tickIdle(now.Mono)
 		return rf.receiveRaft(now, s, payload)

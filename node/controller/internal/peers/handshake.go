@@ -146,6 +146,19 @@ func (ms *Mesh) greeted(id node.SessionID, s *Session, h Hello) error {
 	return nil
 }
 
+// EndIfSuperseded ends a verified inbound session that the peer still uses, although a later hello came on another
+// one that has ended since. That hello was an old one which the network had held up, and this controller now knows
+// nothing current of the peer. The peer dials again, and says who it is.
+func (ms *Mesh) EndIfSuperseded(now node.Time, id node.SessionID) (ended bool) {
+	if ms.Sessions[ms.Sessions[id].Peer.In] != nil {
+		return false
+	}
+	ms.env.HangUp(id)
+	ms.PeerDown(now, id, "superseded")
+	ms.env.News()
+	return true
+}
+
 // probeAfterReconnect repeats the hello to a peer that has dialled again without closing its last session.
 // Its host may have lost power, and then resets the session to it. Followers write nothing else to each
 // other, so the dead session would otherwise swallow a vote of the next election.

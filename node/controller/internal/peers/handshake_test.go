@@ -56,3 +56,25 @@ func TestUnansweredHelloEndsItsStream(t *testing.T) {
 		})
 	}
 }
+
+func TestLateHelloOfAnEndedStreamEndsTheLiveOne(t *testing.T) {
+	o := config.DefaultOptions()
+	o.SelfID, o.Peers = "n0", []config.Peer{{Node: "n0"}, {Node: "n1"}}
+	en := env.NewEnv(o)
+	ms := NewMesh(en, &Membership{Phase: PhaseMember, RaftID: 1})
+	const live, old node.SessionID = 1, 2
+	for _, id := range []node.SessionID{live, old} {
+		ms.PeerUp(id, wire.Raft)
+		hello := Hello{Group: o.ControllerGroup, Node: "n1", To: "n0", Store: "s", RaftID: 2}
+		if err := ms.Handshake(id, ms.Sessions[id], FrameHello, hello.Encode()); err != nil {
+			t.Fatal(err)
+		}
+		if ms.EndIfSuperseded(0, live) {
+			t.Fatalf("the stream of the newest hello, %d, is open, and another is ended", id)
+		}
+	}
+	ms.PeerDown(0, old, "closed by peer")
+	if !ms.EndIfSuperseded(0, live) || len(en.Out.Closes) != 1 || en.Out.Closes[0] != live {
+		t.Errorf("closed %v, and nothing would make the peer say hello again", en.Out.Closes)
+	}
+}
