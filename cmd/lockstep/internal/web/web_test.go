@@ -61,7 +61,7 @@ func TestAdviceLinksToServedRunbookSections(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, m := range regexp.MustCompile(`(?:(?:\."|""), "|runbook\.md#)([a-z]+(?:-[a-z]+)+)"`).FindAllStringSubmatch(string(text), -1) {
+		for _, m := range regexp.MustCompile(`(?:(?:\."|""),\s+"|runbook\.md#)([a-z]+(?:-[a-z]+)+)"`).FindAllStringSubmatch(string(text), -1) {
 			if links++; !strings.Contains(w.Body.String(), ` id="`+m[1]+`"`) {
 				t.Errorf("%s: the served runbook has no section %s", file, m[1])
 			}
