@@ -40,7 +40,7 @@
 //   - All of the ledger but seen-lost and change-lost, and all of the queue judge but read-lost.
 //   - A stored message that never reaches its consumers: pending/lost, pop/never-delivered,
 //     pop/never-returns, pop/vanished and grpc/skipped.
-//   - promise/expired-early, and the drill's assertions.
+//   - promise/expired-early, promise/lease-granted-twice, and the drill's assertions.
 //
 // Any other finding is counted by its name under the excuse Rewritten. That includes those which are made
 // at the end and cannot be dated, such as register/not-linearizable. The price is that such a world finds

@@ -65,6 +65,9 @@ var findingRules = map[string]findingRule{
 	"register/vacuous":      {scope: untilFork, backdated: true},
 	"promise/expired-early": {scope: untilFork},
 
+	// No rewrite explains two leases at once.
+	"promise/lease-granted-twice": {scope: untilFork},
+
 	// These are losses too: the log holds a message, and its consumers never get it.
 	"pending/lost":        {scope: untilFork, backdated: true},
 	"pop/never-delivered": {scope: untilFork},

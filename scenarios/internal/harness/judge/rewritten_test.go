@@ -43,7 +43,7 @@ func (h *history) stands(finding string, at int64) bool {
 func TestRewriteFiltersOnlyLaterFindingsOfFeatures(t *testing.T) {
 	standing := strings.Fields(`world/panic plan/stale activity/vacuous liveness/not-quiet convergence/diverged repair/not-salvaged
 		strict/single-copy invariant/stale-alter members/no-successor ledger/lost ledger/cut-promised queue/lost queue/phantom
-		register/vacuous promise/expired-early pending/lost pop/never-delivered pop/never-returns pop/vanished grpc/skipped`)
+		register/vacuous promise/expired-early promise/lease-granted-twice pending/lost pop/never-delivered pop/never-returns pop/vanished grpc/skipped`)
 	prompt := strings.Fields("ledger/seen-lost ledger/change-lost promise/two-holders keys/denied pop/wrong-message pending/early")
 	backdated := strings.Fields("queue/read-lost register/not-linearizable pending/duplicated")
 	for cause, rewrite := range rewrites {
