@@ -41,6 +41,13 @@ func skipSpread(term uint64) uint64 {
 	return max(left>>10, leastSpread)
 }
 
+// termAfterLoss is where a recovered cluster begins. Brokers follow the highest term, and the lost
+// controllers may have held elections, and skipped, since the known one.
+func termAfterLoss(known uint64) uint64 {
+	const elections, skips = 100_000, 32
+	return known + elections + skips*(leastSkip+skipSpread(known))
+}
+
 // divergedPeers are the leaders without a majority whose logs contradict what this controller has applied.
 type divergedPeers struct {
 	ids []uint64

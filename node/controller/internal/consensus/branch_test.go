@@ -18,3 +18,15 @@ func TestSkipsAreWideAndLast(t *testing.T) {
 		t.Errorf("the terms last for %d skips", skips)
 	}
 }
+
+func TestRecoveryPassesTheSkipsOfTheLostControllers(t *testing.T) {
+	for _, known := range []uint64{0, 7, 5_000_000, wideTerms} {
+		lost := known
+		for range 32 {
+			lost += leastSkip + skipSpread(lost)
+		}
+		if got := termAfterLoss(known); got <= lost {
+			t.Errorf("a backup of term %d leads to %d, and brokers may know %d", known, got, lost)
+		}
+	}
+}

@@ -42,7 +42,7 @@
 // # Recovered controllers
 //
 // A recovery discards the SyncStateSets (P23). So that no epoch is used twice, it adds 1,000 to each
-// master epoch, and 100,000 to set epochs and the Raft term. The next election also goes above every
+// master epoch, 100,000 to set epochs, and 32 skips (V5) to the Raft term. The next election also goes above every
 // epoch that a broker reports. A group that the recovered state does not list has only that second
 // protection. For such a group, mqadmin electMaster skips the wait for all replicas, and therefore
 // needs the right LoseData.

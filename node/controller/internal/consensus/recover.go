@@ -14,7 +14,6 @@ import (
 	"lockstep/node"
 	"lockstep/node/controller/internal/config"
 	"lockstep/node/controller/internal/env"
-	"lockstep/node/controller/internal/group"
 	"lockstep/node/controller/internal/peers"
 	"lockstep/node/controller/internal/state"
 	"lockstep/node/wire"
@@ -61,7 +60,7 @@ func (rf *Raft) RecoverRequest(now node.Now, id node.SessionID, f *wire.Frame) {
 		from.State.AppendAudit(record)
 		rf.env.Emit(state.AuditEvent(&record))
 		rf.recovering = r
-		rf.foundCluster(now, from.State, from.Term+group.TermGap)
+		rf.foundCluster(now, from.State, termAfterLoss(from.Term))
 	}
 }
 

@@ -6,7 +6,6 @@ import "lockstep/internal/ha"
 const (
 	epochGap    ha.MasterEpoch = 1000
 	setEpochGap ha.SetEpoch    = 100_000
-	TermGap                    = 100_000 // brokers follow the highest term
 )
 
 // SkipEpochs moves the record above epochs that only absent nodes may know.
