@@ -202,10 +202,13 @@ func (r *offsetReset) plan(masters []master, group, topic string, oneQueue bool)
 		}
 		moves, skipped = append(moves, offsetMove{q, to}), skipped+q.before(to)
 	}
-	if len(moves) == 0 {
+	switch {
+	case len(moves) > 0:
+		return moves, skipped, nil
+	case oneQueue:
 		return nil, 0, fmt.Errorf("topic %s has no readable queue %d: see lockstep admin topic show", topic, r.queue)
 	}
-	return moves, skipped, nil
+	return nil, 0, fmt.Errorf("topic %s has no readable queue: see lockstep admin topic show", topic)
 }
 
 func (r *offsetReset) reset(cmd *cobra.Command, args []string, masters []master) error {

@@ -93,6 +93,9 @@ func (s *skipDamaged) run(cmd *cobra.Command, args []string) error {
 	}
 	// Without AcceptLoss the broker refuses, and says what would be lost.
 	_, err = s.Call(addr, wire.NewRequest(wire.ReqSkipDamaged, 0, h, nil))
+	if err == nil {
+		return fmt.Errorf("broker %s has not said what would be lost: check it with lockstep admin doctor", addr)
+	}
 	risk, ok := errors.AsType[*remoting.ResponseError](err)
 	if !ok || risk.Code != wire.CodeLossNotAccepted {
 		return fmt.Errorf("broker %s: %w", addr, err)
