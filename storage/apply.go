@@ -221,6 +221,8 @@ func (r *recovery) settleQueues() error {
 			r.redo = true
 		case lo > want.Min && storefs.LogOff(r.log.MinOffset()) == r.list.LogMin:
 			r.redo = true // its beginning is gone, and not because the log's is
+		case lo > want.Min && !q.ExpiredInOrder(want.Min):
+			r.redo = true
 		}
 	}
 	return nil

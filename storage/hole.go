@@ -46,6 +46,8 @@ type Hole struct {
 	staleEnd int64
 	// unread says that a read has failed, so records may reach beyond End.
 	unread bool
+	// sealed says that the last run has stopped cleanly, so nothing lies behind Synced.
+	sealed bool
 	// Synced is the durable floor.
 	Synced ha.LogOffset
 	// Confirmed says that it lies below the confirm offset. If the floor is lost, all that the other
@@ -116,7 +118,7 @@ func (r *recovery) holeOf() *Hole {
 // stopAt leaves the store waiting for a repair, and reports what a repair needs to know.
 func (r *recovery) stopAt(s *Store, h *Hole) (Recovered, error) {
 	s.readOnly, s.stoppedAt, h.Synced = errHole, h, r.floor.Durable
-	s.stoppedEpochs = new(ha.Epochs)
+	s.stoppedEpochs, h.sealed = new(ha.Epochs), r.run.Sealed
 	floorLost := !r.found.Floor.Good()
 	h.Confirmed = h.Damage.Log < r.floor.Confirm || floorLost && h.Damage.Log < h.Synced
 	r.log.EndWithFiles()

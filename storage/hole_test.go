@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"lockstep/internal/feature"
+	"lockstep/internal/ha"
 	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
@@ -57,6 +58,48 @@ func TestStoreTakesWritesAfterABadSector(t *testing.T) {
 			}
 			if passed == 0 {
 				t.Error("no bad sector was passed")
+			}
+		})
+	}
+}
+
+// The last page goes bad, and the only copy ends inside it.
+func TestClearedPageHidesNoLoss(t *testing.T) {
+	for name, c := range map[string]struct {
+		floorAt, copied int // records of the page in front of the floor, and in the copy
+		wantHole        bool
+	}{
+		"the copy ends below the floor": {floorAt: 3, copied: 2, wantHole: true},
+		"the copy ends at the floor":    {floorAt: 2, copied: 2},
+		"the copy ends above the floor": {floorAt: 2, copied: 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			whole := vfs.NewMem(vfs.MemOptions{})
+			before := openStore(t, whole, repairOptions(1))
+			var ends []ha.LogOffset
+			for i := range 4 {
+				before.append(Draft{Topic: "Orders", Body: []byte("body")})
+				before.sync()
+				before.file()
+				if i+1 == c.floorAt {
+					before.checkpoint()
+				}
+				ends = append(ends, before.end)
+			}
+			fsys := whole.CrashClone(vfs.PowerLoss, vfs.KeepNothing)
+			for at := int64(0); at < int64(before.end); at += vfs.SectorSize {
+				succeed(t, fsys.BadSector(storefs.SegmentName(storefs.DirCommitLog, 0), at))
+			}
+
+			a := openStore(t, fsys, repairOptions(2))
+			a.must(Op{Kind: OpRepair, Blob: bytes.Join(before.stored[:c.copied], nil), Dispatched: ha.MaxLogOffset, WholePages: true})
+			rec := a.must(Op{Kind: OpReopen}).Recovered
+			end := rec.End
+			if rec.Hole != nil {
+				end = rec.Hole.Damage.Log
+			}
+			if end != ends[c.copied-1] || (rec.Hole != nil) != c.wantHole || rec.Claim != ha.ClaimBroken {
+				t.Errorf("records end at %v; the log ends at %d with the hole %+v and the claim %v", ends, end, rec.Hole, rec.Claim)
 			}
 		})
 	}

@@ -102,7 +102,8 @@ type Op struct {
 	// Sync, OpAppend: sync after the write, as by an OpSync. The machine has no other sync
 	// under way.
 	Sync bool
-	// WholePages, OpRepair: unreadable bytes that share a page with the copy become zeros.
+	// WholePages, OpRepair: unreadable bytes that share a page with the copy become zeros. That breaks
+	// the claim if they may have been acknowledged and no hole would remain.
 	WholePages bool
 	// Salvaged: OpCopy returns the record that a cut has kept from Off, if any, and further ones within Max behind it.
 	// OpRepair takes them as far as this log shows that they are its own, and otherwise fails with ErrInvalid.

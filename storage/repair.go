@@ -10,6 +10,7 @@ import (
 	"lockstep/storage/internal/record"
 	"lockstep/storage/internal/salvage"
 	"lockstep/storage/internal/storefs"
+	"lockstep/storage/vfs"
 )
 
 // ForkError says that two logs hold valid but different records.
@@ -117,7 +118,11 @@ func (s *Store) repair(res *Result) error {
 			return fmt.Errorf("%w: nothing shows that the salvaged record is the damaged one at %d", ErrInvalid, op.Off)
 		}
 	}
-	records, next, err := s.puller.Reader.Repair(int64(op.Off), copied, min(end, int64(op.Dispatched)), op.WholePages)
+	end = min(end, int64(op.Dispatched))
+	records, next, err := s.puller.Reader.Repair(int64(op.Off), copied, end, false)
+	if op.WholePages && errors.Is(err, vfs.ErrIO) && s.log.Usable() == nil {
+		records, next, err = s.repairWholePages(int64(op.Off), copied, end)
+	}
 	res.Offset = int64(records)
 	if records > 0 && (s.stoppedAt == nil || next < int64(s.stoppedAt.Synced)) {
 		_, behind := s.puller.Reader.Copy(next, next+1)
@@ -128,6 +133,19 @@ func (s *Store) repair(res *Result) error {
 		res.Readable = storefs.LogOff(min(readable, next))
 	}
 	return err
+}
+
+// repairWholePages writes a copy that ends inside an unreadable page, and clears the rest of that page. Behind the
+// floor, the zeros will pass for the end of the log, and a crashed run may have acknowledged what lay there.
+func (s *Store) repairWholePages(from int64, copied []byte, end int64) (records int, next int64, err error) {
+	last := min(from+int64(len(copied)), end) - 1
+	pageEnd := last - last%vfs.PageSize + vfs.PageSize
+	if h := s.stoppedAt; h != nil && !h.sealed && pageEnd > int64(h.Synced) {
+		if err := saveClaim(s.fsys, fmt.Sprintf("no replica has supplied all of the unreadable page at %d", pageEnd-vfs.PageSize)); err != nil {
+			return 0, 0, err
+		}
+	}
+	return s.puller.Reader.Repair(from, copied, end, true)
 }
 
 // recreate performs an OpRecreate.

@@ -174,6 +174,25 @@ func (q *Queue) EndedBy(offset, log int64) bool {
 	return offset == 1 || q.unitOnDisk(offset-2).EndsBy(last.Log)
 }
 
+// ExpiredInOrder reports whether the entry in front of the queue's beginning follows the earlier ones, from a
+// queue offset on. No record is left to confirm that it has expired, and a wrong one would hide the others (R6).
+// It is compared with its neighbour, and with one entry of each file.
+func (q *Queue) ExpiredInOrder(from int64) bool {
+	begin, _ := q.Bounds()
+	last, perFile := q.unitOnDisk(begin-1), q.set.fileBytes/UnitBytes
+	precedes := func(offset int64) bool {
+		u := q.unitOnDisk(offset)
+		return !u.Message() || !last.Message() || u.EndsBy(last.Log)
+	}
+	first, _ := q.extent()
+	for offset := max(from, first); offset < begin-1; offset += perFile - offset%perFile {
+		if !precedes(offset) {
+			return false
+		}
+	}
+	return precedes(begin - 2)
+}
+
 // unitOnDisk reads a unit whatever the queue's bounds are. It is zero if it cannot be read.
 func (q *Queue) unitOnDisk(offset int64) Unit {
 	if offset < 0 {

@@ -11,6 +11,7 @@ import (
 	"lockstep/storage/internal/commitlog"
 	"lockstep/storage/internal/consumequeue"
 	"lockstep/storage/internal/record"
+	"lockstep/storage/internal/storefs"
 )
 
 // RaftTopic holds the trailer records of a DLedger log. A Raft entry is a run of ordinary
@@ -114,5 +115,19 @@ func readRaftEntries(p *consumequeue.Puller, lo, confirm, end ha.LogOffset) ([]R
 	if len(list) > 1 && (lo > 0 || list[1].End <= confirm) {
 		list = list[1:]
 	}
-	return list, nil
+	return list, checkConsecutive(list)
+}
+
+// checkConsecutive refuses a log that lacks trailers. A skip leaves none where nothing shows that there
+// were any, and a later segment may be restored afterwards.
+func checkConsecutive(list []RaftEntry) error {
+	for i := 1; i < len(list); i++ {
+		prev, e := list[i-1], list[i]
+		if e.Index != prev.Index+1 {
+			return fmt.Errorf("%w: commitlog/ lacks the Raft entries between %d and %d, from log offset %d on. "+
+				"Print what is left with `lockstep store dump`, then move storePathRootDir and any storePathCommitLog away and start empty",
+				storefs.ErrCorrupt, prev.Index, e.Index, prev.End)
+		}
+	}
+	return nil
 }

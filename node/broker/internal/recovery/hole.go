@@ -8,12 +8,8 @@ import (
 
 // The conditions of the stages AtHole and WithGap.
 
-const (
-	// maxBlindCut bounds what is cut although no master has overruled it. It all fits in the salvaged file.
-	maxBlindCut = 64 << 20
-	// MaxBadEnd bounds what is cut because no copy covers the whole of the log's unreadable last page.
-	MaxBadEnd = 16 << 10
-)
+// maxBlindCut bounds what is cut although no master has overruled it. It all fits in the salvaged file.
+const maxBlindCut = 64 << 20
 
 func givenUp(e *Evidence) bool        { return e.GivenUp }
 func filled(e *Evidence) bool         { return e.Repair.Filled }
@@ -52,8 +48,7 @@ func nobodyHasIt(e *Evidence) bool {
 	return len(e.Peers) > 0 && e.said(Lacks, MasterLacks, Newer) == len(e.Peers)
 }
 
-func smallCut(e *Evidence) bool   { return e.Own.End-e.Own.Hole.Damage.Log <= maxBlindCut }
-func inLastPage(e *Evidence) bool { return e.Own.End-e.Own.Hole.Damage.Log <= MaxBadEnd }
+func smallCut(e *Evidence) bool { return e.Own.End-e.Own.Hole.Damage.Log <= maxBlindCut }
 
 // dispensable holds if a cut at the hole hides no loss (R13): the record was not confirmed, or a
 // peer's log of a newer epoch takes its place.

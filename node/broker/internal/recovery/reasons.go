@@ -30,7 +30,6 @@ const (
 	ExpiredHereToo
 	Replaced
 	Outdated
-	LastPageBad
 	Dispensable
 	LostEndAwaited
 	LostEnd
@@ -117,7 +116,6 @@ var wordings = [reasons]wording{
 	ExpiredHereToo:     {when: "a replica with the same log has expired the record, and it is older than `fileReservedTime`"},
 	Replaced:           {when: "the serving master has another epoch there, or begins behind all that the logs share"},
 	Outdated:           {when: "another replica begins behind all that the logs share, and the record has expired here too or nothing follows it"},
-	LastPageBad:        {when: "a replica has the record, and it lies in an unreadable page within the last 16 KiB"},
 	Dispensable:        {when: "every replica lacks the record, it is unconfirmed or in a newer epoch, and at most 64 MiB follow"},
 	LostEndAwaited:     {when: "the log has lost its end, and a replica is silent"},
 	LostEnd:            {when: "the log has lost its end, and that was unconfirmed, or controllers or a registered master answer for it"},

@@ -51,7 +51,6 @@ var table = [...][]row{
 
 		{Replaced, said(Overruled), Cut, 0},
 		{Outdated, all(said(Ahead), cutsNothingRetained), Cut, 0},
-		{LastPageBad, all(said(Unwritable), inLastPage), Cut, 0},
 		{Dispensable, all(nobodyHasIt, smallCut, dispensable), Cut, 0},
 		{LostEndAwaited, othersAnswerForEnd, Wait, cutWait},
 		{LostEnd, othersAnswerForEnd, Cut, 0},

@@ -34,7 +34,6 @@ var examples = map[Reason]Evidence{
 	OldestStillMissing: atHole(storage.Hole{Oldest: true, Known: true}, Repair{AskedAll: true}),
 	MasterTailAwaited:  atHole(storage.Hole{Doubtful: true, Precious: true}, Repair{AskedAll: true}, Silent),
 	StaleDispensable:   atHole(storage.Hole{Stale: true}, Repair{AskedAll: true}, Lacks, Newer),
-	LastPageBad:        atHole(storage.Hole{Confirmed: true}, Repair{Passed: true}, Unwritable),
 	Copied:             {Stage: Moved, Start: Start{Twin: true}},
 	OriginAwaited:      {Stage: Moved, Start: Start{Searching: true}, Waited: time.Second},
 	OriginGone:         {Stage: Moved, Start: Start{Searching: true}, Waited: originWait},
@@ -58,6 +57,14 @@ func TestExamples(t *testing.T) {
 		if got := Decide(&e).Reason; got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+// The replica that has the record may lack those behind it in the same page.
+func TestUnreadablePageIsNoReasonToCutConfirmedRecords(t *testing.T) {
+	e := atHole(storage.Hole{Confirmed: true}, Repair{AskedAll: true, Passed: true}, Unwritable)
+	if plan := Decide(&e); plan.Action != Wait {
+		t.Errorf("the plan is %q", plan.Reason)
 	}
 }
 

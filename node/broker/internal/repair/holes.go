@@ -24,6 +24,8 @@ const (
 	// A hole that nobody could fill is asked for again after pauses that double.
 	firstRetry = 500 * time.Millisecond
 	lastRetry  = 30 * time.Second
+	// maxBadEnd bounds the unsynced end of a log in which unreadable pages count as a torn write.
+	maxBadEnd = 16 << 10
 )
 
 // hole is a place where the log cannot be read. A record begins there.
@@ -238,7 +240,7 @@ func (hs *holes) write(h *hole, addr string, records []byte, end ha.LogOffset) {
 			hs.blocked(h, addr, op)
 			return
 		}
-		hs.extend(h, addr, records[:end-h.at])
+		hs.extend(h, addr, op)
 	})
 }
 
@@ -254,10 +256,10 @@ func (hs *holes) writeSalvaged(h *hole, addr string, records []byte) {
 	})
 }
 
-// blocked follows a copy that ends inside an unreadable page. In the middle of the log, recovery clears
-// the rest of that page, which is then the next hole. At the end it cuts the log instead.
+// blocked follows a copy that ends inside an unreadable page. Recovery clears the rest of that page,
+// which is then the next hole. It leaves an unsynced end to the rows for a torn write.
 func (hs *holes) blocked(h *hole, addr string, op storage.Op) {
-	if !hs.atHole() || !hs.usable() || h.closed || hs.unstarted().End-h.at <= recovery.MaxBadEnd {
+	if !hs.atHole() || !hs.usable() || h.closed || hs.atUnsyncedEnd(h) {
 		h.decide(addr, recovery.Unwritable)
 		return
 	}
@@ -269,20 +271,26 @@ func (hs *holes) blocked(h *hole, addr string, op storage.Op) {
 	})
 }
 
-// extend adds the next epoch's records to a copy that ends inside an unreadable page.
-func (hs *holes) extend(h *hole, addr string, records []byte) {
-	at := h.at + ha.LogOffset(len(records))
+func (hs *holes) atUnsyncedEnd(h *hole) bool {
+	stopped := hs.unstarted()
+	return stopped.Hole.Doubtful && stopped.End-h.at <= maxBadEnd
+}
+
+// extend adds the next epoch's records to the copy of op, which ends with its epoch inside an unreadable page.
+func (hs *holes) extend(h *hole, addr string, op storage.Op) {
+	at := op.Dispatched
 	hs.peers.read(addr, wire.ReadLogRequest{Offset: at, Bytes: askBytes}, func(a *answer) {
 		if hs.followLog(); a == nil || h.closed || !hs.usable() {
 			h.decide(addr, recovery.Silent)
 			return
 		}
 		own := hs.describe(at)
-		if end, _ := recovery.SharedEnd(&own, &a.ReadLogResponse, ha.LogOffset(hs.o.MappedFileSizeCommitLog)); end > at && len(a.records) > 0 {
-			hs.write(h, addr, slices.Concat(records, a.records), end)
-		} else {
-			h.decide(addr, recovery.Unwritable)
+		end, _ := recovery.SharedEnd(&own, &a.ReadLogResponse, ha.LogOffset(hs.o.MappedFileSizeCommitLog))
+		if end <= at || len(a.records) == 0 {
+			hs.blocked(h, addr, op)
+			return
 		}
+		hs.write(h, addr, slices.Concat(op.Blob[:at-h.at], a.records), end)
 	})
 }
 

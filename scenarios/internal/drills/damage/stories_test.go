@@ -36,7 +36,8 @@ func TestSlowCopyIsFetchedOnce(t *testing.T) {
 func TestKnownCircumstances(t *testing.T) {
 	for _, r := range play(t, known(1)...) {
 		want := Healed
-		if r.Circumstance == Crowded {
+		noCopy := len(r.Faults) > 1 && r.Faults[0].Role != r.Faults[1].Role
+		if r.Circumstance == Crowded || noCopy {
 			want = Refused
 		}
 		if r.Outcome != want {
