@@ -221,7 +221,8 @@ func (r *recovery) settleQueues() error {
 			r.redo = true
 		case lo > want.Min && storefs.LogOff(r.log.MinOffset()) == r.list.LogMin:
 			r.redo = true // its beginning is gone, and not because the log's is
-		case lo > want.Min && !q.ExpiredInOrder(want.Min):
+		case lo > want.Min && !q.ExpiredInOrder(want.Min), r.beginsInGap(q):
+			q.DropEntries(r.dispatched)
 			r.redo = true
 		}
 	}
@@ -342,7 +343,7 @@ func (r *recovery) rewrite(f Found, at int64) error {
 // ones by the checkpoints that follow.
 func (r *recovery) seal(s *Store) error {
 	r.queues.SetFiled(r.log.EndOffset(), r.tail.Start)
-	if r.ids.Foreign() { // nobody knows what another broker has synced
+	if r.ids.Foreign() || !r.found.Floor.Good() { // nobody knows what was synced
 		if err := r.log.EachFile(0, vfs.File.Sync); err != nil {
 			return err
 		}

@@ -119,6 +119,17 @@ func (r *recovery) lostEndBefore(missing *Hole) *Hole {
 	return h
 }
 
+// beginsInGap reports a queue whose first entry has no record behind a new gap. Only damage keeps such an
+// entry, and consumers would pass it by.
+func (r *recovery) beginsInGap(q *consumequeue.Queue) bool {
+	lo, hi := q.Bounds()
+	if r.gap() == 0 || storefs.LogOff(r.log.MinOffset()) == r.list.LogMin || lo == hi {
+		return false
+	}
+	u, _ := q.UnitAt(lo) // an unreadable one proves nothing
+	return !r.proves(q, lo, u)
+}
+
 // outsideGap returns the queues that began where they do now before the oldest segments were lost. The list
 // of queues tells until it is written again. After that, the entries in front of a queue's beginning do.
 func (r *recovery) outsideGap(queues []QueueBounds) (outside []QueueBounds) {

@@ -229,6 +229,10 @@ func (s *Set) restore(r *record.Record, u Unit) error {
 	return q.fill(from, at, filler)
 }
 
+// DropEntries makes the queue begin at its end. RestartHeadless then has it written anew, if the
+// log has one of its records in front of dispatched. Only recovery may call it.
+func (q *Queue) DropEntries(dispatched int64) { q.min, q.through = q.max, dispatched }
+
 // RestartHeadless empties the queues that begin behind one of these entries of the log, so that
 // they are written anew. Only recovery may call it.
 func (s *Set) RestartHeadless(entries []QueueEntry) error {

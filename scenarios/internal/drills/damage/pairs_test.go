@@ -86,7 +86,9 @@ func TestKnownPairs(t *testing.T) {
 		{Refused, Place{dledger, 2, crash}, Fault{Slave, store, spoil.Zeroed}, Fault{Master, store, spoil.Missing}, stay, 14439888879345834318},
 		// The last entries pointed into the gap, so the queue passed for expired, and the log for one torn entry.
 		{Refused, Place{dledger, 1, stop}, Fault{Master, "commitlog/N:first", spoil.Empty}, Fault{Master, "consumequeue/rmq_sys_LOCKSTEP_RAFT/0/N:last", Exchanged}, move, 6792262894294900642},
-		{Refused, Place{controller, 1, stop}, Fault{Master, "commitlog/N:first", spoil.Empty}, Fault{Master, "consumequeue/DrillTopic/0/N:last", Exchanged}, stay, 1},
+		// The first entries did not point into the gap, so the queue began in it.
+		{Refused, Place{controller, 1, stop}, Fault{Master, "commitlog/N:first", spoil.Empty}, Fault{Master, "consumequeue/DrillTopic/0/N:first", spoil.Zeroed}, stay, 1},
+		{Refused, Place{classic, 1, stop}, Fault{Master, "commitlog/N:first", spoil.Empty}, Fault{Master, "consumequeue/DrillTopic/0/N:first", Exchanged}, stay, 1},
 	} {
 		for _, r := range play(t, Cell{Place: known.place, Faults: []Fault{known.a, known.b}, Moved: known.moved, Seed: known.seed}) {
 			if r.Outcome != known.want {
