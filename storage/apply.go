@@ -343,7 +343,7 @@ func (r *recovery) rewrite(f Found, at int64) error {
 // ones by the checkpoints that follow.
 func (r *recovery) seal(s *Store) error {
 	r.queues.SetFiled(r.log.EndOffset(), r.tail.Start)
-	if r.ids.Foreign() || !r.found.Floor.Good() { // nobody knows what was synced
+	if r.ids.Foreign() { // nobody knows what another broker has synced
 		if err := r.log.EachFile(0, vfs.File.Sync); err != nil {
 			return err
 		}

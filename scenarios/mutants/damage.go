@@ -29,13 +29,6 @@ var _ = add(
 		Old:  "return stopped.Hole.Doubtful && stopped.End", New: "return stopped.End",
 		Edits: []Edit{{recoveryPart + "hole.go", "e.said(Lacks, MasterLacks, Newer)", "e.said(Lacks, MasterLacks, Newer, Unwritable)"},
 			{recoveryPart + "hole.go", "e.said(Newer) > 0", "e.said(Newer, Unwritable) > 0"}},
-		Drills: []string{"D9"}, Seeds: 100,
-	},
-	Mutant{
-		Name: "lost-folder-passes-for-rocketmq", Rule: "R11",
-		Why:  "A store without lockstep/ takes its lost oldest segment for one that RocketMQ has expired.",
-		File: "storage/internal/verdict/identity.go",
-		Old:  "n.SystemQueues && !n.RocketMQBackup", New: "false",
-		Drills: []string{"D9"}, Seeds: 100,
+		Drills: []string{"D9"}, Seeds: 500,
 	},
 )

@@ -45,7 +45,6 @@ const (
 	firstSlot    spoil.Kind = "flipped in its first slot"
 	secondSlot   spoil.Kind = "flipped in its second slot"
 	headerAtStop spoil.Kind = "with the first header behind the last stop zeroed"
-	noSegment    spoil.Kind = "without any written segment"
 )
 
 var sideFiles = []string{
@@ -151,7 +150,7 @@ var logDamages = append(older(storefs.DirCommitLog),
 	inLog("without its first segment", func(m *vfs.Mem, owed []*entry, _ *driver) error { return remove(m, segmentFile(owed[0].at)) }),
 	inLog("without its second segment", func(m *vfs.Mem, owed []*entry, _ *driver) error { return remove(m, segmentFile(owed[0].at+segment)) }),
 	inLog("without its last written segment", func(m *vfs.Mem, owed []*entry, _ *driver) error { return remove(m, segmentFile(last(owed).at)) }),
-	inLog(noSegment, func(m *vfs.Mem, owed []*entry, _ *driver) (err error) {
+	inLog("without any written segment", func(m *vfs.Mem, owed []*entry, _ *driver) (err error) {
 		for at := segmentOf(owed[0].at); at <= last(owed).at && err == nil; at += segment {
 			err = remove(m, segmentFile(at))
 		}

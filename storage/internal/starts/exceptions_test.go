@@ -125,12 +125,10 @@ var exceptions = []exception{
 		},
 	},
 	{
-		"The oldest segments are lost. RocketMQ has run on the store, or seems to have because `lockstep/` is of an earlier run, or is lost with the queues or all records.",
+		"The oldest segments are lost. RocketMQ has run on the store, or seems to have because `lockstep/` is lost or of an earlier run.",
 		"They count as deleted by RocketMQ's retention.", "Copy them from another replica before the start.",
 		[]rule{falseClaim, takenAsExpired}, func(o *oracle, f finding) bool {
-			earlier := o.rolledBack(storefs.NameStore) && o.rolledBack(storefs.NameFloor)
-			noTrace := o.passesForRocketMQs() || o.harmed(storefs.NameStore) && o.harmed(storefs.NameFloor) && o.harmed(storefs.DirCommitLog, noSegment)
-			visited := o.truth.rocketMQWrote || earlier || noTrace
+			visited := o.truth.rocketMQWrote || o.harmed(storefs.NameStore) && o.harmed(storefs.NameFloor)
 			return visited && o.harmed(storefs.DirCommitLog) && f.record != nil && f.record.at < o.report().Min
 		},
 	},

@@ -122,7 +122,6 @@ const (
 	NeverBooted     Reason = "the store has no id, and is not ours"
 	BootInCleanMark Reason = "the clean-stop mark has the boot number"
 	HadRole         Reason = "the file of the highest epoch or of the vote shows a run"
-	QueuesOfOurRun  Reason = "our system topics have queues, and RocketMQ has not run"
 	NoRun           Reason = "no file shows a run that has registered"
 )
 
@@ -167,7 +166,6 @@ var boots = table[named, func(named) ha.Boot]{
 	{BootInCleanMark, func(n named) bool { return n.Clean.Good() && n.Clean.Value.Store == n.id }, func(n named) ha.Boot { return n.Clean.Value.Boot }},
 	// The controllers raise a counter that repeats a boot (P18).
 	{HadRole, func(n named) bool { return n.Epoch.Exists() || n.Vote.Exists() }, func(named) ha.Boot { return 1 }},
-	{QueuesOfOurRun, func(n named) bool { return n.SystemQueues && !n.RocketMQBackup }, func(named) ha.Boot { return 1 }},
 	{NoRun, always[named], noBoot},
 }
 

@@ -64,12 +64,10 @@ func known(seed uint64) []Cell {
 	cell := func(mode broker.Mode, f Fault, circumstance Circumstance) Cell {
 		return Cell{Place: Place{Mode: mode, Nodes: 3}, Faults: []Fault{f}, Circumstance: circumstance, Seed: seed}
 	}
-	pair := func(mode broker.Mode, a, b Fault) Cell {
-		return Cell{Place: Place{Mode: mode, Nodes: 2}, Faults: []Fault{a, b}, Seed: seed}
-	}
+	// Only some seeds roll the slave back into the master's last page.
+	shortCopy := []Fault{{Slave, spoil.WholeStore, spoil.Older}, {Master, "commitlog/", spoil.Unreadable}}
 	return []Cell{
-		pair(broker.ModeClassic, Fault{Slave, spoil.WholeStore, spoil.Older}, Fault{Master, "commitlog/", spoil.Unreadable}),
-		pair(broker.ModeController, Fault{Slave, first, spoil.Missing}, Fault{Slave, "lockstep/", spoil.Empty}),
+		{Place: Place{Mode: broker.ModeClassic, Nodes: 2}, Faults: shortCopy, Seed: 4731713162519480392},
 		cell(broker.ModeController, Fault{Slave, first, spoil.Missing}, Busy),
 		cell(broker.ModeDLedger, Fault{Master, first, spoil.Missing}, Crowded),
 		cell(broker.ModeController, Fault{Master, "commitlog/", spoil.Older}, Diverged),

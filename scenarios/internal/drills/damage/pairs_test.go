@@ -80,8 +80,6 @@ func TestKnownPairs(t *testing.T) {
 		{Healed, Place{controller, 3, stop}, Fault{Slave, store, spoil.Flipped}, Fault{Master, "config/", spoil.Empty}, stay, 13923621158634493293},
 		// The rolled-back slave has only a part of the master's last page, and the master cut the rest.
 		{Refused, Place{classic, 2, stop}, Fault{Slave, store, spoil.Older}, Fault{Master, "commitlog/", spoil.Unreadable}, stay, 4731713162519480392},
-		// The store passed for RocketMQ's, and its lost beginning for expired.
-		{Healed, Place{controller, 2, crash}, Fault{Slave, "commitlog/N:first", spoil.Missing}, Fault{Slave, "lockstep/", spoil.Empty}, stay, 7693175392351275285},
 		// The last segment was restored behind skipped ones, so the first trailer is not that of the first entry.
 		{Refused, Place{dledger, 2, crash}, Fault{Slave, store, spoil.Zeroed}, Fault{Master, store, spoil.Missing}, stay, 14439888879345834318},
 		// The last entries pointed into the gap, so the queue passed for expired, and the log for one torn entry.

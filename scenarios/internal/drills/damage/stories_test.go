@@ -36,8 +36,7 @@ func TestSlowCopyIsFetchedOnce(t *testing.T) {
 func TestKnownCircumstances(t *testing.T) {
 	for _, r := range play(t, known(1)...) {
 		want := Healed
-		noCopy := len(r.Faults) > 1 && r.Faults[0].Role != r.Faults[1].Role
-		if r.Circumstance == Crowded || noCopy {
+		if r.Circumstance == Crowded || len(r.Faults) > 1 {
 			want = Refused
 		}
 		if r.Outcome != want {
