@@ -103,7 +103,7 @@ type Op struct {
 	// under way.
 	Sync bool
 	// WholePages, OpRepair: unreadable bytes that share a page with the copy become zeros. That breaks
-	// the claim if they may have been acknowledged and no hole would remain.
+	// the claim of a crashed store that waits at a hole, if the page reaches beyond the floor.
 	WholePages bool
 	// Salvaged: OpCopy returns the record that a cut has kept from Off, if any, and further ones within Max behind it.
 	// OpRepair takes them as far as this log shows that they are its own, and otherwise fails with ErrInvalid.
