@@ -62,7 +62,8 @@ func disturbed(rep *scenarios.Report) bool {
 	for _, f := range rep.Findings {
 		judge, name, _ := strings.Cut(f, "/")
 		clause, _, _ := strings.Cut(name, " at ")
-		if clause == scenarios.NoLoss || strings.Contains(clause, "loss") {
+		// A drill that must show a loss shows none if the stall has kept every send from its fault.
+		if clause == scenarios.NoLoss || strings.Contains(clause, "no loss") || rep.Lost > 0 && strings.Contains(clause, "loss") {
 			return false
 		}
 		if strings.HasPrefix(name, "vacuous ") { // it was too quiet, whoever says so

@@ -135,6 +135,9 @@ func TestDisturbed(t *testing.T) {
 		"late and more":     {scenarios.Report{Findings: []string{"assertion/x at 1.000s: late", "invariant/two-writers at 1.000s: a"}}, false},
 		"a loss":            {scenarios.Report{Findings: []string{"assertion/" + scenarios.NoLoss + " at 1.000s: 1 lost"}}, false},
 		"another loss":      {scenarios.Report{Lost: 2, LossAllowed: 2, Findings: []string{"assertion/no loss under all-ack at 1.000s: 2 lost"}}, false},
+		"an unexpected one": {scenarios.Report{Lost: 2, LossAllowed: 2, Findings: []string{"assertion/loss as predicted at 1.000s: 2 lost"}}, false},
+		"a missing one":     {scenarios.Report{Findings: []string{"assertion/loss as predicted at 1.000s: 0 lost"}}, true},
+		"a hidden one":      {scenarios.Report{Findings: []string{"assertion/a gateway hides no loss at 1.000s: k"}}, false},
 		"counted losses":    {scenarios.Report{Lost: 2, LossAllowed: 1, Findings: []string{"assertion/x at 1.000s: late"}}, false},
 		"allowed by policy": {scenarios.Report{Lost: 2, LossAllowed: 2, Findings: []string{"assertion/x at 1.000s: late"}}, true},
 	} {
