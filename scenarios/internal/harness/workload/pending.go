@@ -267,27 +267,47 @@ type pendingRecord struct {
 	changed bool // that copy has another queue or body than was sent
 }
 
-// readLog reads what the master has confirmed since the last call. A new master's log
-// replaces what was read before.
+// servedLog is the log of the serving master.
+type servedLog struct {
+	master         *broker.Broker
+	epoch          ha.MasterEpoch
+	first, confirm ha.LogOffset
+	// agrees says that no master has lacked what an earlier one has confirmed, as in a strict world.
+	agrees bool
+	// unclean says that an election has let such a master win.
+	unclean bool
+}
+
+// follow lets a new master's log replace what was read before. If the logs agree, it waits until that master has
+// confirmed as much, because the next one may have expired the rest.
+func (g *pendingLog) follow(log servedLog, now time.Duration) {
+	if g.next < log.first {
+		g.gap = now
+	}
+	sameLog := log.master == g.master && log.epoch == g.epoch && g.next >= log.first
+	if sameLog || log.agrees && log.confirm < g.next {
+		return
+	}
+	if log.first > 0 && log.epoch != g.epoch && log.unclean { // what it has expired may differ from what was read
+		g.records, g.gap = nil, now
+	}
+	g.master, g.epoch, g.next = log.master, log.epoch, log.first
+	g.records = slices.DeleteFunc(g.records, func(x pendingRecord) bool { return x.at >= log.first })
+}
+
+// readLog reads what the master has confirmed since the last call.
 func (l *PendingLoad) readLog() {
-	r, g, group, name := l.run, &l.log, setup.GroupName(0), l.run.One("@master/a")
+	r, group, name := l.run, setup.GroupName(0), l.run.One("@master/a")
 	b := r.BrokerAt(name)
 	serving, _ := r.Judge.Serving(name)
 	if b == nil || serving == 0 {
 		return
 	}
 	id, status := r.Truth.ID(name), b.Status()
-	first := r.Truth.MinOffset(group, id)
-	if g.next < first {
-		g.gap = l.now()
-	}
-	if b != g.master || status.Epoch != g.epoch || g.next < first {
-		if first > 0 && status.Epoch != g.epoch && r.Judge.Unclean(group) { // what it has expired may differ from what was read
-			g.records, g.gap = nil, l.now()
-		}
-		g.master, g.epoch, g.next = b, status.Epoch, first
-		g.records = slices.DeleteFunc(g.records, func(x pendingRecord) bool { return x.at >= first })
-	}
+	l.log.follow(servedLog{
+		master: b, epoch: status.Epoch, first: r.Truth.MinOffset(group, id), confirm: status.Confirm,
+		agrees: r.Setup.Strict, unclean: r.Judge.Unclean(group),
+	}, l.now())
 	l.readUpTo(status.Confirm, id)
 }
 
