@@ -117,19 +117,42 @@ func (c *controllers) checkApplied(name string) *member {
 // maxPipelined bounds the entries that a leader commits before it has applied the first of them.
 const maxPipelined = 8
 
-// checkCommitted demands that a majority of the voters holds an applied entry durably. Around a change of the
-// members, a majority of the smaller membership is enough.
-func (c *controllers) checkCommitted(name string, m *member) {
-	holders, damaged := 0, 0
-	for _, other := range c.w.controllerNodes {
-		stored, ok := c.w.raftStore(other)
+// raftCopy is what is known of one controller's log.
+type raftCopy struct {
+	stored       uint64 // the last entry on its disk
+	acknowledged uint64
+	damaged      bool // a fault has damaged or replaced that disk
+}
+
+// countHolders counts the controllers that hold an entry, and the damaged ones that may have held it. An
+// acknowledgement still counts if a fault takes the disk before the entry is applied: no leader can know that.
+func countHolders(copies []raftCopy, index uint64) (holders, damaged int) {
+	for _, c := range copies {
 		switch {
-		case ok && stored.LastIndex() >= m.applied:
+		case c.stored >= index, c.damaged && c.acknowledged >= index:
 			holders++
-		case judge.Harmed(c.w.truth.Truth, other) || c.w.judge.Emptied(other):
+		case c.damaged:
 			damaged++
 		}
 	}
+	return holders, damaged
+}
+
+func (w *Watch) raftCopies() (copies []raftCopy) {
+	for _, name := range w.controllerNodes {
+		c := raftCopy{acknowledged: w.raftAcks[name], damaged: judge.Harmed(w.truth.Truth, name) || w.judge.Emptied(name)}
+		if stored, ok := w.raftStore(name); ok {
+			c.stored = stored.LastIndex()
+		}
+		copies = append(copies, c)
+	}
+	return copies
+}
+
+// checkCommitted demands that a majority of the voters holds an applied entry durably. Around a change of the
+// members, a majority of the smaller membership is enough.
+func (c *controllers) checkCommitted(name string, m *member) {
+	holders, damaged := countHolders(c.w.raftCopies(), m.applied)
 	voters := len(m.state.Voters)
 	for back := range min(maxPipelined, m.applied) { // the former members commit their change, and entries close behind it
 		if s := c.states[c.place(m.state.Cluster, m.applied-back)]; s != nil {

@@ -123,6 +123,7 @@ type Watch struct {
 	lastBoot        int64                  // when any broker last started
 	tries           map[string]bool        // sends that have reached a broker, by a proxy's id or by key
 	raftDisks       map[string]*raftDisk
+	raftAcks        map[string]uint64   // the last entry that each member has acknowledged while its disk held it
 	controllerNodes []string            // the controllers that have written to their stores
 	records         map[string][]string // see Stands
 }
@@ -187,6 +188,7 @@ func Start(world World, s *setup.Setup, j *judge.Judge, t *judge.Truth, nodes No
 		popHistories: map[string]*popHistory{},
 		tries:        map[string]bool{},
 		raftDisks:    map[string]*raftDisk{},
+		raftAcks:     map[string]uint64{},
 		records:      map[string][]string{},
 	}
 	world.Observe(w)

@@ -130,3 +130,19 @@ func TestStatesDifferInAnyField(t *testing.T) {
 		t.Errorf("a state prints as %s", with(controller.Member{}))
 	}
 }
+
+func TestAcknowledgementOutlastsOnlyAFault(t *testing.T) {
+	for name, c := range map[string]struct {
+		log              raftCopy
+		holders, damaged int
+	}{
+		"on its disk":                 {raftCopy{stored: 50}, 1, 0},
+		"acknowledged before a fault": {raftCopy{acknowledged: 50, damaged: true}, 1, 0},
+		"an earlier one acknowledged": {raftCopy{acknowledged: 49, damaged: true}, 0, 1},
+		"gone without a fault":        {raftCopy{stored: 49, acknowledged: 50}, 0, 0},
+	} {
+		if holders, damaged := countHolders([]raftCopy{c.log}, 50); holders != c.holders || damaged != c.damaged {
+			t.Errorf("%s: %d holders, %d damaged", name, holders, damaged)
+		}
+	}
+}

@@ -88,6 +88,9 @@ func (p *raftPromises) OnSend(from string, _ node.SessionID, f *wire.Frame) {
 	case term > m.term: // a later term has replaced what it promised
 	case term == m.term && durable:
 		p.w.judge.Marks["promise kept: Raft"]++
+		if m.kind == appendResponse {
+			p.w.raftAcks[from] = m.index
+		}
 	case !p.w.nodes.Disk(from).Sound():
 		p.w.excuse(checker.DamagedVoter, "%s in term %d", from, m.term)
 	case m.kind == voteResponse:
