@@ -31,4 +31,25 @@ var _ = add(
 			{recoveryPart + "hole.go", "e.said(Newer) > 0", "e.said(Newer, Unwritable) > 0"}},
 		Drills: []string{"D9"}, Seeds: 500,
 	},
+	Mutant{
+		Name: "raft-log-lacks-trailers", Rule: "R11",
+		Why:  "A DLedger member starts with a log in which skipped segments have taken the trailers of some entries.",
+		File: "storage/internal/sysrecord/raftentry.go",
+		Old:  "if e.Index != prev.Index+1 {", New: "if e.Index <= prev.Index {",
+		Drills: []string{"D9"}, Seeds: 500,
+	},
+	Mutant{
+		Name: "queue-expires-out-of-order", Rule: "R6",
+		Why:  "One wrong entry that points in front of the log makes the rest of its queue pass for expired.",
+		File: "storage/apply.go",
+		Old:  "!q.ExpiredInOrder(want.Min)", New: "false",
+		Drills: []string{"D9"}, Seeds: 500,
+	},
+	Mutant{
+		Name: "queue-begins-in-a-gap", Rule: "R6",
+		Why:  "A queue with damaged first entries begins at a record of the missing segments, and consumers pass it by.",
+		File: "storage/extent.go",
+		Old:  "return !r.proves(q, lo, u)", New: "return !r.proves(q, lo, u) && lo < 0",
+		Drills: []string{"D9"}, Seeds: 500,
+	},
 )

@@ -64,10 +64,21 @@ func known(seed uint64) []Cell {
 	cell := func(mode broker.Mode, f Fault, circumstance Circumstance) Cell {
 		return Cell{Place: Place{Mode: mode, Nodes: 3}, Faults: []Fault{f}, Circumstance: circumstance, Seed: seed}
 	}
-	// Only some seeds roll the slave back into the master's last page.
-	shortCopy := []Fault{{Slave, spoil.WholeStore, spoil.Older}, {Master, "commitlog/", spoil.Unreadable}}
+	// A pair keeps its seed, because few others put both faults where they meet.
+	pair := func(place Place, a, b Fault, seed uint64) Cell {
+		return Cell{Place: place, Faults: []Fault{a, b}, Seed: seed}
+	}
+	const store, crash = spoil.WholeStore, true
+	emptied := Fault{Master, first, spoil.Empty}
 	return []Cell{
-		{Place: Place{Mode: broker.ModeClassic, Nodes: 2}, Faults: shortCopy, Seed: 4731713162519480392},
+		// The rolled-back slave has only a part of the master's last page.
+		pair(Place{broker.ModeClassic, 2, !crash}, Fault{Slave, store, spoil.Older}, Fault{Master, "commitlog/", spoil.Unreadable}, 4731713162519480392),
+		// The last segment is restored behind skipped ones, so the first trailer is not that of the first entry.
+		pair(Place{broker.ModeDLedger, 2, crash}, Fault{Slave, store, spoil.Zeroed}, Fault{Master, store, spoil.Missing}, 14439888879345834318),
+		// A queue's last entries point into the gap, as if it had expired.
+		pair(Place{broker.ModeDLedger, 1, !crash}, emptied, Fault{Master, "consumequeue/rmq_sys_LOCKSTEP_RAFT/0/N:last", Exchanged}, 6792262894294900642),
+		// A queue's first entries do not point into the gap, although their records lie there.
+		pair(Place{broker.ModeController, 1, !crash}, emptied, Fault{Master, "consumequeue/DrillTopic/0/N:first", spoil.Zeroed}, 1),
 		cell(broker.ModeController, Fault{Slave, first, spoil.Missing}, Busy),
 		cell(broker.ModeDLedger, Fault{Master, first, spoil.Missing}, Crowded),
 		cell(broker.ModeController, Fault{Master, "commitlog/", spoil.Older}, Diverged),

@@ -13,4 +13,8 @@
 //
 // "make test" runs a sample, and "make nightly" everything. Random worlds mix such damage with other
 // faults.
+//
+// One pair fails wherever it is drawn: a replica loses both lockstep/ and its oldest segment, and a peer
+// has that segment. The files are then those of a store that was copied after retention, so the start
+// cannot know; the manual lists that limit. The judge has no exemption for it, because the messages are hidden.
 package damage

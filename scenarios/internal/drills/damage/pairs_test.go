@@ -78,14 +78,9 @@ func TestKnownPairs(t *testing.T) {
 		{Refused, Place{dledger, 1, crash}, Fault{Master, "commitlog/", spoil.Older}, Fault{Master, "consumequeue/rmq_sys_LOCKSTEP_RAFT/0/N:middle", Exchanged}, move, 285881892788347905},
 		// A recovery has repaired a queue entry and stopped at a hole. The next one did not sync that file.
 		{Healed, Place{controller, 3, stop}, Fault{Slave, store, spoil.Flipped}, Fault{Master, "config/", spoil.Empty}, stay, 13923621158634493293},
-		// The rolled-back slave has only a part of the master's last page, and the master cut the rest.
-		{Refused, Place{classic, 2, stop}, Fault{Slave, store, spoil.Older}, Fault{Master, "commitlog/", spoil.Unreadable}, stay, 4731713162519480392},
-		// The last segment was restored behind skipped ones, so the first trailer is not that of the first entry.
-		{Refused, Place{dledger, 2, crash}, Fault{Slave, store, spoil.Zeroed}, Fault{Master, store, spoil.Missing}, stay, 14439888879345834318},
 		// The last entries pointed into the gap, so the queue passed for expired, and the log for one torn entry.
 		{Refused, Place{dledger, 1, stop}, Fault{Master, "commitlog/N:first", spoil.Empty}, Fault{Master, "consumequeue/rmq_sys_LOCKSTEP_RAFT/0/N:last", Exchanged}, move, 6792262894294900642},
 		// The first entries did not point into the gap, so the queue began in it.
-		{Refused, Place{controller, 1, stop}, Fault{Master, "commitlog/N:first", spoil.Empty}, Fault{Master, "consumequeue/DrillTopic/0/N:first", spoil.Zeroed}, stay, 1},
 		{Refused, Place{classic, 1, stop}, Fault{Master, "commitlog/N:first", spoil.Empty}, Fault{Master, "consumequeue/DrillTopic/0/N:first", Exchanged}, stay, 1},
 	} {
 		for _, r := range play(t, Cell{Place: known.place, Faults: []Fault{known.a, known.b}, Moved: known.moved, Seed: known.seed}) {
