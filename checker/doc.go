@@ -57,6 +57,8 @@
 //     election, if the record has changed since the restored image was taken.
 //   - A broker that restarts with an inherited epoch and no record may doubt its store, but only
 //     because its log is empty and was not in that epoch.
+//   - Wiped controllers may elect an epoch again, if no broker has begun to lead it or a later one, and
+//     no running broker has heard of it.
 //
 // # What is not judged
 //

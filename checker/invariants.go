@@ -3,6 +3,7 @@ package checker
 import (
 	"fmt"
 	"maps"
+	"slices"
 
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
@@ -20,7 +21,7 @@ type Invariants struct {
 	ExclusiveWriters bool
 	// Forgotten says that all controllers lost their data: in the first epoch of the
 	// rebuilt record set epochs begin anew, because no broker remembers them. Epochs
-	// still never go down.
+	// still never go down, except after Void.
 	Forgotten bool
 	// AllInSync exempts a master that an early election replaced from ExclusiveWriters.
 	// AcknowledgedAt judges it instead.
@@ -91,6 +92,16 @@ func (v *Invariants) Forget() {
 	for _, name := range sortedKeys(v.groups) {
 		v.groups[name].rebuilt = false
 	}
+}
+
+// Void forgets a group's elections from an epoch on. It is for those that the controllers have lost
+// before any broker knew of them.
+func (v *Invariants) Void(group string, from ha.MasterEpoch) {
+	g := v.group(group)
+	g.epoch = min(g.epoch, from-1)
+	g.overlaps = slices.DeleteFunc(g.overlaps, func(o overlap) bool { return o.epoch >= from })
+	maps.DeleteFunc(g.masters, func(epoch ha.MasterEpoch, _ ha.BrokerID) bool { return epoch >= from })
+	maps.DeleteFunc(v.told, func(c commit, _ string) bool { return c.group == group && c.epoch >= from })
 }
 
 // NodeDown forgets what a node that ended was doing.

@@ -39,6 +39,8 @@ type RegisterOp struct {
 	// Rebuilt marks the first election of a record that the controllers had lost:
 	// brokers remember epochs, nobody remembers set epochs.
 	Rebuilt bool
+	// ReusesEpoch marks such an election if no broker knew the epoch before it, which then need not rise.
+	ReusesEpoch bool
 }
 
 // SettleRegister decides the conditional writes of unknown outcome of a history in which
@@ -109,7 +111,7 @@ var registerModel = porcupine.Model{
 		case RegisterRead:
 			return out == s, s
 		case RegisterElect:
-			return out.Epoch > s.Epoch && (out.SetEpoch > s.SetEpoch || op.Rebuilt), out
+			return (out.Epoch > s.Epoch || op.ReusesEpoch) && (out.SetEpoch > s.SetEpoch || op.Rebuilt), out
 		}
 		applies := op.Base.Master == s.Master && op.Base.Epoch == s.Epoch && op.Base.SetEpoch == s.SetEpoch
 		next := op.wants()

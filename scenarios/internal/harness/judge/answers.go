@@ -20,6 +20,7 @@ type brokerSeen struct {
 	serving ha.MasterEpoch      // the epoch it serves, 0 while none
 	last    ha.MasterEpoch      // the one it served before,
 	until   int64               // and until when
+	role    ha.MasterEpoch      // the epoch of the last role that this process has applied
 	follows bool                // it has taken up a stream, and has not changed its role or cut its log since
 	torn    tornEntry           // that its log ended in when it started
 	asked   map[requestID]asked // sends and pulls under way

@@ -9,6 +9,7 @@ const (
 	StaleRecordRead Exemption = "exempt: read of a rolled-back record"
 	LostCheckpoint  Exemption = "exempt: tables without a checkpoint"
 	InterruptedCopy Exemption = "exempt: doubt after an interrupted copy"
+	UnknownEpoch    Exemption = "exempt: reuse of an epoch that no broker knew"
 )
 
 // Exempt counts one use of an exemption.

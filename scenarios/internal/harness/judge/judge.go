@@ -151,6 +151,7 @@ func (j *Judge) see(e event.Event) {
 		j.noteLostPlace(e)
 		return
 	}
+	reusesEpoch := j.voidUnknownEpochs(e)
 	if j.Invariants.Again(e) {
 		return
 	}
@@ -184,7 +185,8 @@ func (j *Judge) see(e event.Event) {
 		g := j.truth.Group(e.Group)
 		g.begun = max(g.begun, e.Epoch)
 	case event.RoleApplied:
-		j.broker(e.Node).follows = false
+		b := j.broker(e.Node)
+		b.role, b.follows = e.Epoch, false
 	case event.Following:
 		j.broker(e.Node).follows = true
 		j.truth.accountOf(e.Node).followed = true
@@ -212,6 +214,9 @@ func (j *Judge) see(e event.Event) {
 		j.Marks[e.Text]++
 	case event.Elected, event.SetAltered:
 		j.committed(e)
+		if reusesEpoch {
+			j.Records.markReuse(e.Group)
+		}
 	}
 	if m := rareState(&e); m != "" {
 		j.Marks[m]++
@@ -368,7 +373,7 @@ func (j *Judge) OnLife(l sim.LifeChange) {
 		j.Records.down(l.Node)
 		delete(j.relays, l.Node)
 		if b != nil {
-			b.serving, b.follows = 0, false
+			b.serving, b.role, b.follows = 0, 0, false
 		}
 	}
 	fire(&j.hooks, &j.hooks.lives, l)
@@ -410,12 +415,6 @@ func (j *Judge) Serving(node string) (epoch ha.MasterEpoch, until int64) {
 // InRole reports whether a broker serves as a master or follows one. Otherwise it may be deriving its state anew.
 func (j *Judge) InRole(node string) bool {
 	return j.broker(node).serving != 0 || j.broker(node).follows
-}
-
-// ControllersWiped notes that all controllers have lost their disks.
-func (j *Judge) ControllersWiped() {
-	j.truth.Forgotten()
-	j.Invariants.Forget()
 }
 
 // Answering is the epoch in which a broker answers now, 0 if none.

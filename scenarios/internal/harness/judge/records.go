@@ -76,6 +76,12 @@ func (k *records) committed(e event.Event, rebuilt bool) {
 	k.add(e.Group, op)
 }
 
+// markReuse notes that the election which was just entered has an epoch that no broker knew.
+func (k *records) markReuse(group string) {
+	ops := k.history[group]
+	ops[len(ops)-1].ReusesEpoch = true
+}
+
 // request notes a request that leaves a node, if it is about a record.
 func (k *records) request(from string, s node.SessionID, f *wire.Frame, at int64) {
 	switch f.Head.Code {

@@ -19,7 +19,7 @@ func RolledBackTo(j *Judge, imageTaken int64) {
 	for _, g := range j.truth.groups {
 		g.lost = g.last
 	}
-	j.ControllersWiped()
+	j.forgetRecords()
 	j.Rollbacks++
 	j.Records.rolledBack(imageTaken)
 }

@@ -58,6 +58,7 @@ type groupTruth struct {
 	forked bool
 
 	begun   ha.MasterEpoch // the highest epoch that a broker has begun to lead
+	wiped   ha.MasterEpoch // the highest epoch that wiped controllers had elected, until their first election
 	void    []voidElection // see takesLostPlace
 	expired ha.LogOffset   // see Expired
 }
