@@ -21,7 +21,7 @@ type Invariants struct {
 	ExclusiveWriters bool
 	// Forgotten says that all controllers lost their data: in the first epoch of the
 	// rebuilt record set epochs begin anew, because no broker remembers them. Epochs
-	// still never go down, except after Void.
+	// still never go down, except after ForgetElections.
 	Forgotten bool
 	// AllInSync exempts a master that an early election replaced from ExclusiveWriters.
 	// AcknowledgedAt judges it instead.
@@ -94,9 +94,9 @@ func (v *Invariants) Forget() {
 	}
 }
 
-// Void forgets a group's elections from an epoch on. It is for those that the controllers have lost
-// before any broker knew of them.
-func (v *Invariants) Void(group string, from ha.MasterEpoch) {
+// ForgetElections forgets a group's elections from an epoch on. It is for those that the controllers
+// have lost before any broker knew of them.
+func (v *Invariants) ForgetElections(group string, from ha.MasterEpoch) {
 	g := v.group(group)
 	g.epoch = min(g.epoch, from-1)
 	g.overlaps = slices.DeleteFunc(g.overlaps, func(o overlap) bool { return o.epoch >= from })

@@ -151,7 +151,7 @@ func (j *Judge) see(e event.Event) {
 		j.noteLostPlace(e)
 		return
 	}
-	reusesEpoch := j.voidUnknownEpochs(e)
+	reusesEpoch := j.forgetUnknownEpochs(e)
 	if j.Invariants.Again(e) {
 		return
 	}

@@ -20,10 +20,10 @@ func (j *Judge) forgetRecords() {
 	j.Invariants.Forget()
 }
 
-// voidUnknownEpochs lets the first election of wiped controllers use an epoch again that no broker could report (P17).
+// forgetUnknownEpochs lets the first election of wiped controllers use an epoch again that no broker could report (P17).
 // The earlier elections from that epoch on have never come into force, and are forgotten. It reports whether e is such
 // an election. A broker that still acts on an earlier one is judged as one without authority.
-func (j *Judge) voidUnknownEpochs(e event.Event) bool {
+func (j *Judge) forgetUnknownEpochs(e event.Event) bool {
 	if e.Kind != event.Elected || !setup.IsController(e.Node) {
 		return false
 	}
@@ -34,7 +34,7 @@ func (j *Judge) voidUnknownEpochs(e event.Event) bool {
 		return false
 	}
 	g.last, g.seen = &controller.Record{}, 0
-	j.Invariants.Void(e.Group, e.Epoch)
+	j.Invariants.ForgetElections(e.Group, e.Epoch)
 	Exempt(j, UnknownEpoch)
 	return true
 }
