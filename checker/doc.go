@@ -70,7 +70,7 @@
 //     world no epoch counts as unclean, whatever the controllers call it.
 //   - A disk that lies about syncs counts as durable until it loses power.
 //   - A controller whose disk a fault has taken still counts as a holder of the entries that it had
-//     acknowledged.
+//     acknowledged before, until the term changes.
 //   - Replicas that the last phase leaves broken are not compared with the master.
 //   - A delivery of the record that a repair world has forged is not compared with the other logs, and
 //     a pull may pass a message from then on.

@@ -22,6 +22,8 @@ type Loss = faultmodel.Loss
 type account struct {
 	// loss is the greatest loss since Forgive was last called for the node.
 	loss Loss
+	// losses counts all of its losses, forgiven or not.
+	losses int
 	// needsPeersSince is when a loss began that the node can detect only by asking its peers. It is 0 without such a loss.
 	needsPeersSince int64
 
@@ -87,6 +89,7 @@ func (t *Truth) lose(node string, l Loss) {
 		a.proposed, a.rejoined = false, false
 	}
 	a.loss = max(a.loss, l)
+	a.losses++
 	if t.NeedsWitnesses(node, l) && a.needsPeersSince == 0 {
 		a.needsPeersSince = t.now()
 	}
@@ -218,6 +221,9 @@ func Harmed(t *Truth, node string) bool {
 
 // Emptied reports whether a node's disk was ever replaced or rolled back.
 func (j *Judge) Emptied(node string) bool { return j.truth.accountOf(node).diskSince > 0 }
+
+// Losses counts the faults that have taken stored data from a node.
+func Losses(t *Truth, node string) int { return t.accountOf(node).losses }
 
 // AtRisk reports whether faults explain why a member's store would not count as intact.
 func (t *Truth) AtRisk(node string) bool {

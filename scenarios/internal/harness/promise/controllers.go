@@ -117,19 +117,27 @@ func (c *controllers) checkApplied(name string) *member {
 // maxPipelined bounds the entries that a leader commits before it has applied the first of them.
 const maxPipelined = 8
 
-// raftCopy is what is known of one controller's log.
-type raftCopy struct {
-	stored       uint64 // the last entry on its disk
-	acknowledged uint64
-	damaged      bool // a fault has damaged or replaced that disk
+// raftAck is an acknowledged append, with the number of losses that its sender had suffered by then.
+type raftAck struct {
+	term, index uint64
+	losses      int
 }
 
-// countHolders counts the controllers that hold an entry, and the damaged ones that may have held it. An
-// acknowledgement still counts if a fault takes the disk before the entry is applied: no leader can know that.
-func countHolders(copies []raftCopy, index uint64) (holders, damaged int) {
+// raftCopy is what is known of one controller's log.
+type raftCopy struct {
+	stored  uint64 // the last entry on its disk
+	ack     raftAck
+	losses  int
+	damaged bool // a fault has damaged or replaced that disk
+}
+
+// countHolders counts the controllers that hold an entry, and the damaged ones that may have held it. An acknowledgement
+// of the same term still counts if a fault takes the disk between it and the apply: no leader can know that.
+func countHolders(copies []raftCopy, term, index uint64) (holders, damaged int) {
 	for _, c := range copies {
+		lostSinceAck := c.ack.term == term && c.ack.index >= index && c.losses > c.ack.losses
 		switch {
-		case c.stored >= index, c.damaged && c.acknowledged >= index:
+		case c.stored >= index, lostSinceAck:
 			holders++
 		case c.damaged:
 			damaged++
@@ -140,7 +148,8 @@ func countHolders(copies []raftCopy, index uint64) (holders, damaged int) {
 
 func (w *Watch) raftCopies() (copies []raftCopy) {
 	for _, name := range w.controllerNodes {
-		c := raftCopy{acknowledged: w.raftAcks[name], damaged: judge.Harmed(w.truth.Truth, name) || w.judge.Emptied(name)}
+		c := raftCopy{ack: w.raftAcks[name], losses: judge.Losses(w.truth.Truth, name)}
+		c.damaged = judge.Harmed(w.truth.Truth, name) || w.judge.Emptied(name)
 		if stored, ok := w.raftStore(name); ok {
 			c.stored = stored.LastIndex()
 		}
@@ -152,7 +161,11 @@ func (w *Watch) raftCopies() (copies []raftCopy) {
 // checkCommitted demands that a majority of the voters holds an applied entry durably. Around a change of the
 // members, a majority of the smaller membership is enough.
 func (c *controllers) checkCommitted(name string, m *member) {
-	holders, damaged := countHolders(c.w.raftCopies(), m.applied)
+	var term uint64
+	if stored, ok := c.w.raftStore(name); ok {
+		term = stored.Hard.Term
+	}
+	holders, damaged := countHolders(c.w.raftCopies(), term, m.applied)
 	voters := len(m.state.Voters)
 	for back := range min(maxPipelined, m.applied) { // the former members commit their change, and entries close behind it
 		if s := c.states[c.place(m.state.Cluster, m.applied-back)]; s != nil {

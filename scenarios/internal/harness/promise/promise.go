@@ -123,7 +123,7 @@ type Watch struct {
 	lastBoot        int64                  // when any broker last started
 	tries           map[string]bool        // sends that have reached a broker, by a proxy's id or by key
 	raftDisks       map[string]*raftDisk
-	raftAcks        map[string]uint64   // the last entry that each member has acknowledged while its disk held it
+	raftAcks        map[string]raftAck  // the last acknowledgement of each member that its disk bore out
 	controllerNodes []string            // the controllers that have written to their stores
 	records         map[string][]string // see Stands
 }
@@ -188,7 +188,7 @@ func Start(world World, s *setup.Setup, j *judge.Judge, t *judge.Truth, nodes No
 		popHistories: map[string]*popHistory{},
 		tries:        map[string]bool{},
 		raftDisks:    map[string]*raftDisk{},
-		raftAcks:     map[string]uint64{},
+		raftAcks:     map[string]raftAck{},
 		records:      map[string][]string{},
 	}
 	world.Observe(w)

@@ -131,17 +131,19 @@ func TestStatesDifferInAnyField(t *testing.T) {
 	}
 }
 
-func TestAcknowledgementOutlastsOnlyAFault(t *testing.T) {
+func TestAcknowledgementOutlastsOnlyALaterFault(t *testing.T) {
 	for name, c := range map[string]struct {
 		log              raftCopy
 		holders, damaged int
 	}{
-		"on its disk":                 {raftCopy{stored: 50}, 1, 0},
-		"acknowledged before a fault": {raftCopy{acknowledged: 50, damaged: true}, 1, 0},
-		"an earlier one acknowledged": {raftCopy{acknowledged: 49, damaged: true}, 0, 1},
-		"gone without a fault":        {raftCopy{stored: 49, acknowledged: 50}, 0, 0},
+		"on its disk":                  {raftCopy{stored: 50}, 1, 0},
+		"acknowledged before a fault":  {raftCopy{ack: raftAck{term: 2, index: 50}, losses: 1, damaged: true}, 1, 0},
+		"acknowledged after a fault":   {raftCopy{ack: raftAck{term: 2, index: 50, losses: 1}, losses: 1, damaged: true}, 0, 1},
+		"an earlier one acknowledged":  {raftCopy{ack: raftAck{term: 2, index: 49}, losses: 1, damaged: true}, 0, 1},
+		"acknowledged in another term": {raftCopy{ack: raftAck{term: 1, index: 50}, losses: 1, damaged: true}, 0, 1},
+		"gone without a fault":         {raftCopy{stored: 49, ack: raftAck{term: 2, index: 50}}, 0, 0},
 	} {
-		if holders, damaged := countHolders([]raftCopy{c.log}, 50); holders != c.holders || damaged != c.damaged {
+		if holders, damaged := countHolders([]raftCopy{c.log}, 2, 50); holders != c.holders || damaged != c.damaged {
 			t.Errorf("%s: %d holders, %d damaged", name, holders, damaged)
 		}
 	}

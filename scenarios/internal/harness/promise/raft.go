@@ -11,6 +11,7 @@ import (
 	"lockstep/internal/varint"
 	"lockstep/node"
 	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
 	"lockstep/storage"
@@ -89,7 +90,7 @@ func (p *raftPromises) OnSend(from string, _ node.SessionID, f *wire.Frame) {
 	case term == m.term && durable:
 		p.w.judge.Marks["promise kept: Raft"]++
 		if m.kind == appendResponse {
-			p.w.raftAcks[from] = m.index
+			p.w.raftAcks[from] = raftAck{term: m.term, index: m.index, losses: judge.Losses(p.w.truth.Truth, from)}
 		}
 	case !p.w.nodes.Disk(from).Sound():
 		p.w.excuse(checker.DamagedVoter, "%s in term %d", from, m.term)
