@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"lockstep/internal/ha"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/sim"
 	"lockstep/storage"
@@ -21,9 +22,17 @@ func Renew(r *harness.Run, b string) {
 	r.Disk(b).Restore(img)
 }
 
+// narrowBytesPerSecond is the bandwidth that Narrow leaves.
+const narrowBytesPerSecond = 48 << 10
+
+// NarrowTransfer is the least time that a log up to end needs to cross the link that Narrow leaves.
+func NarrowTransfer(end ha.LogOffset) time.Duration {
+	return time.Duration(end) * time.Second / narrowBytesPerSecond
+}
+
 // Narrow leaves a link that carries the load of slowCatchUp and not much more.
 func Narrow(r *harness.Run, a, b string) {
-	r.Inject(&sim.Fault{Kind: sim.Bandwidth, Shape: sim.Split, Sides: [][]string{{a}, {b}}, Arg: 48 << 10, For: int64(40 * time.Second)})
+	r.Inject(&sim.Fault{Kind: sim.Bandwidth, Shape: sim.Split, Sides: [][]string{{a}, {b}}, Arg: narrowBytesPerSecond, For: int64(40 * time.Second)})
 }
 
 // PickKind is the n-th way to lose a process.

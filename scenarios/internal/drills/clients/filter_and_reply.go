@@ -79,6 +79,7 @@ func filterAndReplyAcrossCrash(r *harness.Run, lasts time.Duration) {
 	r.Post.Post(harness.Addr(r.One("@slave/a/0"), harness.BrokerPort), wire.NewRequest(wire.ReqUpdateBrokerConfig, 0, nil, []byte(override)), nil)
 	r.After(500*time.Millisecond, func() { r.Sever(sim.Cut, time.Second, []string{requesterNode}, []string{master}) })
 	r.After(time.Second, func() { r.Strike(sim.CrashExit, 500*time.Millisecond, master) })
+	r.After(lasts, r.NoteChange) // a paced reader might not pull again
 	r.After(lasts+time.Second, func() {
 		if addr := steps.MasterAddr(r); addr != "" {
 			r.Post.Post(addr, wire.NewRequest(wire.ReqGetBrokerConfig, 0, nil, nil), func(f *wire.Frame) { harness.State[finalConfig](r).text = string(f.Body) })

@@ -26,11 +26,15 @@ var keptIdentity = &harness.Drill{
 		r.Stage("kept-identity", func(f *sim.Fault) {
 			m, b := r.One("@master/a"), r.One("@slave/a/0")
 			r.Victim = r.IDOf(b)
+			delay := time.Duration(f.Arg) * time.Millisecond
+			if master := r.BrokerAt(m); master != nil { // a paced load can leave a log that is fetched sooner
+				delay = min(delay, steps.NarrowTransfer(master.Status().Confirm))
+			}
 			steps.Narrow(r, m, b)
 			steps.Renew(r, b)
 			r.Note("renewed")
 			r.On(event.Following, func(e event.Event) bool { return e.Node == b }, func(event.Event) {
-				r.After(time.Duration(f.Arg)*time.Millisecond, func() {
+				r.After(delay, func() {
 					for _, x := range r.Truth.Refresh(harness.GroupName(0)).Members {
 						if x.ID == r.Victim {
 							harness.State[renewed](r).electable = x.Electable
