@@ -112,6 +112,23 @@ func sampleLag(r *harness.Run) {
 	r.After(pause, func() { sampleLag(r) })
 }
 
+// firstOutsideSet is the first moment from then on at which the first group's master has a set without the slave.
+// A slow slave can get back into the set while its fault lasts, and sends then wait for it on purpose.
+func firstOutsideSet(events []event.Event, slave ha.BrokerID, from int64) (at int64, found bool) {
+	member := false
+	for i := range events {
+		e := &events[i]
+		if e.Kind != event.SetAdopted || !GroupIs(*e, 0) {
+			continue
+		}
+		if e.At > from && !member {
+			break
+		}
+		at, member = e.At, e.Set.Has(slave)
+	}
+	return max(from, at), !member
+}
+
 // LagAssertions hold for SlaveLag in every mode.
 var LagAssertions = []harness.Assertion{
 	{Name: "lag in bytes and seconds", Text: "the master's metrics show at least 2 s of lag, and a second's worth of bytes", Check: func(r *harness.Run) string {
@@ -120,14 +137,18 @@ var LagAssertions = []harness.Assertion{
 		}
 		return ""
 	}},
-	{Name: "catch-up spares live traffic", Text: "the slave catches up, and until it begins to join, p99 is at most 1.5 times that before", Check: func(r *harness.Run) string {
+	{Name: "catch-up spares live traffic", Text: "the slave catches up, and from when it has left the set until it begins to join, p99 is at most 1.5 times that before", Check: func(r *harness.Run) string {
 		if r.Stamp(CaughtUp) == 0 {
 			return "the slave never caught up"
 		}
 		if FirstDown(r) != "" || r.Setup.Copies() >= r.Setup.Replicas {
 			return harness.Moot
 		}
-		return LatencyKept(r, harness.GroupName(0), r.Stamp(LagEnded), r.Stamp(CaughtUp))
+		from, outside := firstOutsideSet(r.Judge.Events, r.Victim, r.Stamp(LagEnded))
+		if !outside {
+			return harness.Moot
+		}
+		return LatencyKept(r, harness.GroupName(0), from, r.Stamp(CaughtUp))
 	}},
 	{Name: "a passed slave rebuilds visibly", Text: "a slave that retention has passed reports its rebuild", Check: func(r *harness.Run) string {
 		if r.Stamp(LagPassed) == 0 {

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"lockstep/checker"
-	"lockstep/internal/event"
 	"lockstep/internal/prng"
 	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness"
@@ -63,11 +62,8 @@ var longLag = &harness.Drill{
 			}
 			return steps.ElectedWithout(r, harness.GroupName(0), r.Victim, r.Stamp(onlyLaggard))
 		}},
-		{Name: "rejoins the set", Text: "the slave is back in the set after it has caught up", Check: func(r *harness.Run) string {
-			if r.Judge.Count(event.SetAltered, func(e event.Event) bool { return e.At >= r.Stamp(steps.LagEnded) && e.Set.Has(r.Victim) }) == 0 {
-				return "no later set names it"
-			}
-			return ""
+		{Name: "rejoins the set", Text: "the slave is back in the set at the end", Check: func(r *harness.Run) string {
+			return steps.Unless(r.Truth.Refresh(harness.GroupName(0)).Set.Has(r.Victim), "the last set does not name it")
 		}},
 		steps.NoLoss,
 	}, steps.LagAssertions),
