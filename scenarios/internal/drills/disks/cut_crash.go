@@ -46,7 +46,12 @@ var cutCrash = &harness.Drill{
 			}
 			return ""
 		}},
-		steps.NothingToRepair,
+		{Name: steps.NothingToRepair.Name, Text: "no replica finds damage in its store, except a torn write of the catch-up", Check: func(r *harness.Run) string {
+			if harness.State[cutLog](r).torn && r.Judge.Count(event.DamageFound, nil) == 1 {
+				return harness.Moot
+			}
+			return steps.NothingToRepair.Check(r)
+		}},
 		steps.NoLoss,
 	},
 }
@@ -61,6 +66,7 @@ func crashInCut(r *harness.Run, f *sim.Fault) {
 	r.On(event.RoleApplied, func(e event.Event) bool { return e.Node == m && e.Text == "slave" }, func(event.Event) {
 		r.Mark("follows")
 		r.Note("follows")
+		watchCut(r, m)
 		crash := &sim.Fault{Kind: sim.PowerLoss, Nodes: []string{m}, For: int64(300 * time.Millisecond), When: sim.Trigger{At: r.World.Now(), DiskStep: int(f.Arg)}}
 		if err := r.World.Inject(crash); err != nil {
 			r.Fail("plan", "stale", "%s: %v", crash.Kind, err)
