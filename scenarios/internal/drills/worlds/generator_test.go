@@ -61,3 +61,14 @@ func TestPlansRepeatSeeds(t *testing.T) {
 		}
 	}
 }
+
+// The episodes of this DLedger world aim at controllers alone.
+func TestDenseWorldWithoutTargetsGetsAFault(t *testing.T) {
+	_, rep, err := harness.Execute(randomWorld, 201273995, harness.RunOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if rep.Verdict != harness.Pass {
+		t.Errorf("%s: %s", rep.Verdict, rep.Reason)
+	}
+}

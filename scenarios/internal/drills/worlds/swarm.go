@@ -2,6 +2,7 @@ package worlds
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"lockstep/internal/event"
@@ -72,6 +73,9 @@ func denseFaults(c *harness.Cast) (plan []*sim.Fault) {
 	case g.drawsMajorityRollback():
 		g.rollBackMajority()
 	}
+	if !slices.ContainsFunc(g.steps, g.strikes) { // a world in which nothing fails shows nothing
+		g.bounce()
+	}
 	if c.Rnd.Chance(1, 4) {
 		plan = append(plan, step{verb: filter, target: "@clients"}.entry())
 	}
@@ -79,6 +83,17 @@ func denseFaults(c *harness.Cast) (plan []*sim.Fault) {
 		plan = append(plan, s.entry())
 	}
 	return plan
+}
+
+// strikes reports whether a step is a fault that has a target. Episodes aim at controllers and slaves also where there are none.
+func (g *swarm) strikes(s step) bool {
+	if slices.Contains([]sim.FaultKind{burst, idle, mend, elect, updateTopic, deleteTopic}, s.verb) {
+		return false
+	}
+	sides := strings.FieldsFunc(s.target, func(r rune) bool { return r == '|' || r == '>' })
+	return !slices.ContainsFunc(sides, func(side string) bool {
+		return g.Setup.Controllers == 0 && (side == controllers || side == leader) || g.Setup.Replicas == 1 && side == slaves
+	})
 }
 
 // add appends a step at the pending cue.
