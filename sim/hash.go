@@ -213,7 +213,7 @@ type hashed interface{ Hash() uint64 }
 
 // hashOp is a hash of what an operation asks for.
 func hashOp(op *storage.Op) uint64 {
-	h := fold(uint64(op.Kind)|uint64(op.Lane)<<8|bit(op.Plain)<<16|bit(op.Sync)<<17|bit(op.WholePages)<<18|bit(op.Salvaged)<<19|bit(op.FindRemoved)<<20|uint64(op.Gen)<<32, op.ID)
+	h := fold(uint64(op.Kind)|uint64(op.Lane)<<8|bit(op.Plain)<<16|bit(op.Sync)<<17|bit(op.WholePages)<<18|bit(op.Salvaged)<<19|bit(op.FindRemoved)<<20|bit(op.RaiseFloor)<<21|uint64(op.Gen)<<32, op.ID)
 	h = fold4(fold(h, uint64(op.Off)), uint64(op.Max), uint64(op.Confirm), uint64(op.Dispatched), uint64(op.WallMillis))
 	for _, d := range op.Data {
 		h = sum(h, d)

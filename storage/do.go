@@ -38,11 +38,11 @@ func (s *Store) do(res *Result) {
 	switch op.Kind {
 	case OpAppend:
 		if res.Err = s.append(op); res.Err == nil && op.Sync {
-			res.Err = cmp.Or(s.log.Prefill(int64(op.Off)), s.log.Sync())
+			res.Err = cmp.Or(s.log.Prefill(int64(op.Off)), s.syncLog(op))
 		}
 		res.Unlinked = s.log.Unlinked()
 	case OpSync:
-		res.Err = s.log.Sync()
+		res.Err = s.syncLog(op)
 		res.Unlinked = s.log.Unlinked()
 	case OpTruncate:
 		if res.Err = s.truncate(res); res.Err == nil {
@@ -129,6 +129,21 @@ func (s *Store) append(op *Op) error {
 	return s.log.Append(int64(op.Off), op.Data)
 }
 
+// syncLog makes what is written durable, and the floor follow it if op asks for that.
+func (s *Store) syncLog(op *Op) error {
+	if err := s.log.Sync(); err != nil || !op.RaiseFloor {
+		return err
+	}
+	if err := s.writable(); err != nil {
+		return err
+	}
+	err := s.floor.Raise(storefs.LogOff(s.log.DurableEnd()))
+	if errors.Is(err, ErrDiskFull) {
+		return nil // the log is synced, and an append that fails must have written nothing; a checkpoint tries again
+	}
+	return s.failing(err)
+}
+
 // allowPlain lets records lack the property CRC up to the end of the segment that op ends
 // in, durably before the first of them is written: recovery and reads take one without it
 // for damage elsewhere.
@@ -190,7 +205,7 @@ func (s *Store) noteCut(op *Op) {
 // lowerMarks is the cutter's view of the floor and of the list of queues. The
 // caller holds meta, or is recovery.
 func (s *Store) lowerMarks(off ha.LogOffset) error {
-	if err := s.failing(s.floor.Write(s.floor.Mark().Lowered(off, s.o.Segment))); err != nil {
+	if err := s.failing(s.floor.Lower(off, s.o.Segment)); err != nil {
 		return err
 	}
 	return s.failing(consumequeue.LowerList(s.fsys, s.queues, off))

@@ -102,6 +102,9 @@ type Op struct {
 	// Sync, OpAppend: sync after the write, as by an OpSync. The machine has no other sync
 	// under way.
 	Sync bool
+	// RaiseFloor, OpSync and OpAppend with Sync: also record the synced end as the durable floor, unless
+	// the disk is too full for that. A record ends there, and no cut is under way.
+	RaiseFloor bool
 	// WholePages, OpRepair: unreadable bytes that share a page with the copy become zeros. That breaks
 	// the claim of a crashed store that waits at a hole, if the page reaches beyond the floor.
 	WholePages bool

@@ -113,4 +113,11 @@ var _ = add(Mutant{
 	Old:  "newNames = q.newNames || q.foundNames && len(q.dirty) > 0",
 	New:  "newNames = q.newNames",
 	Plan: "recovery-stops-after-it-made-a-queue-file",
+}, Mutant{
+	Name: "floor-stays-in-front-of-a-new-segment", Rule: "P5c",
+	Why:  "a replica acknowledges records in a segment that its floor has not reached, and does not miss them when that file is zeroed after a crash",
+	File: "node/broker/internal/commitlog/checkpoint.go",
+	Old:  "< to && !cl.listsCutEpoch",
+	New:  "< to && false",
+	Plan: "new-segment-is-zeroed-after-a-power-loss",
 })

@@ -20,6 +20,14 @@ var _ = add(
 		Drills: []string{"M-cut-crash"},
 	},
 	Mutant{
+		Name: "floor-overtakes-the-epoch-file", Rule: "P9",
+		Why:    "a sync raises the floor while the epoch file lists an epoch that was cut: after a crash the log passes for one that was rolled back",
+		File:   "node/broker/internal/commitlog/checkpoint.go",
+		Old:    " && !cl.listsCutEpoch",
+		New:    "",
+		Drills: []string{"R"}, Seeds: 600,
+	},
+	Mutant{
 		Name: "queue-table-not-rebuilt", Rule: "P7, M1",
 		Why:    "recovery does not dispatch the records that the queue files lack: the replica goes on with queues that begin where it came back, and hides what lies before when it leads",
 		File:   "storage/apply.go",

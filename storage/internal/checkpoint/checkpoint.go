@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io/fs"
+	"sync"
 
 	"lockstep/internal/ha"
 	"lockstep/storage/internal/commitlog"
@@ -164,10 +165,14 @@ func DecodeSlots(b []byte) (Floor, FloorState) {
 	return best, state
 }
 
-// FloorWriter writes the slots in turn. It is used under the store's meta lock.
+// FloorWriter writes the slots in turn. It is used under the store's meta lock,
+// except for Raise: a sync of the log must not wait for that of many queues.
 type FloorWriter struct {
+	mu   sync.Mutex
 	file vfs.File
 	last Floor
+	// raised is the offset of the last Raise. A mark that was read before it must not take it back.
+	raised ha.LogOffset
 }
 
 // OpenFloor opens or creates the floor file, so that its name is durable and its
@@ -191,11 +196,37 @@ func OpenFloor(fsys vfs.FS, mark Floor) (*FloorWriter, error) {
 }
 
 // Mark is what was written last.
-func (w *FloorWriter) Mark() Floor { return w.last }
+func (w *FloorWriter) Mark() Floor {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.last
+}
 
 // Write makes the mark durable.
 func (w *FloorWriter) Write(m Floor) error {
-	m.seq = w.last.seq + 1
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.write(m)
+}
+
+// Raise makes durable that the log is synced up to off. Only Lower takes that back.
+func (w *FloorWriter) Raise(off ha.LogOffset) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.raised = off
+	return w.write(w.last)
+}
+
+// Lower makes durable that the log is cut at off.
+func (w *FloorWriter) Lower(off ha.LogOffset, segment int64) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.raised = 0
+	return w.write(w.last.Lowered(off, segment))
+}
+
+func (w *FloorWriter) write(m Floor) error {
+	m.Durable, m.seq = max(m.Durable, w.raised), w.last.seq+1
 	if _, err := w.file.WriteAt(m.encode(), int64(m.seq%2)*floorSlot); err != nil {
 		return fmt.Errorf("write %s: %w", storefs.NameFloor, storefs.MapDisk(err))
 	}

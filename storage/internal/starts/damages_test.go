@@ -159,6 +159,9 @@ var logDamages = append(older(storefs.DirCommitLog),
 	inLog("with its last written segment halved", func(m *vfs.Mem, owed []*entry, _ *driver) error {
 		return spoil.Apply(unscarred{m}, segmentFile(last(owed).at), spoil.Halved, 0)
 	}),
+	inLog("with its last written segment zeroed", func(m *vfs.Mem, owed []*entry, _ *driver) error {
+		return spoil.Apply(unscarred{m}, segmentFile(last(owed).at), spoil.Zeroed, 0)
+	}),
 	inLog("with its first record flipped", func(m *vfs.Mem, owed []*entry, _ *driver) error { return editLog(m, owed[0].at, flipBody) }),
 	inLog("with its last acknowledged record flipped", func(m *vfs.Mem, owed []*entry, _ *driver) error { return editLog(m, last(owed).at, flipBody) }),
 	inLog("with the end of its last acknowledged record zeroed", func(m *vfs.Mem, owed []*entry, _ *driver) error {

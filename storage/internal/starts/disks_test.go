@@ -30,10 +30,7 @@ type script struct {
 // histories leave a broker running.
 var histories = []script{
 	{"blank segment", blankSegment},
-	{"first records", func(d *driver) {
-		blankSegment(d)
-		d.begin(1)
-	}},
+	{"first records", firstRecords},
 	{"few records", fewRecords},
 	{"next segment prepared", nextSegmentPrepared},
 	{"barriers expired", func(d *driver) {
@@ -72,13 +69,14 @@ var histories = []script{
 		d.write(1)
 		d.commit()
 	}},
-	{"segment begun since the checkpoint", func(d *driver) {
-		fewRecords(d)
-		for d.end() < segment+segment/4 {
-			d.write(1)
-		}
-		d.acknowledge()
-		d.prepareSegment()
+	{"first records, floor behind", func(d *driver) {
+		d.floorLags = true
+		firstRecords(d)
+	}},
+	{"segment begun since the checkpoint", segmentBegun},
+	{"segment begun, floor behind", func(d *driver) {
+		d.floorLags = true
+		segmentBegun(d)
 	}},
 	{"writes lost before", func(d *driver) {
 		fewRecords(d)
@@ -143,6 +141,11 @@ func blankSegment(d *driver) {
 	d.prepareSegment()
 }
 
+func firstRecords(d *driver) {
+	blankSegment(d)
+	d.begin(1)
+}
+
 // fewRecords has two runs and two epochs, in half a segment.
 func fewRecords(d *driver) {
 	blankSegment(d)
@@ -155,6 +158,15 @@ func fewRecords(d *driver) {
 	d.begin(2)
 	d.write(2)
 	d.commit()
+}
+
+func segmentBegun(d *driver) {
+	fewRecords(d)
+	for d.end() < segment+segment/4 {
+		d.write(1)
+	}
+	d.acknowledge()
+	d.prepareSegment()
 }
 
 func nextSegmentPrepared(d *driver) {
@@ -241,6 +253,12 @@ var steps = []struct {
 		d.write(2)
 		d.acked = d.end()
 	}, script{"stop after unsynced acknowledgements", (*driver).stop}},
+	{func(d *driver) {
+		fewRecords(d)
+		for d.end() < segment {
+			d.write(1)
+		}
+	}, script{"first sync of a segment", (*driver).acknowledge}},
 	{nextSegmentPrepared, script{"cut", func(d *driver) { d.cut(d.epochs.Last().Start) }}},
 	{nextSegmentPrepared, script{"retention", func(d *driver) { d.expire(2 * segment) }}},
 	{nextSegmentPrepared, script{"reset", func(d *driver) {

@@ -88,6 +88,8 @@ type driver struct {
 
 	// unconfirmed keeps the confirm offset at 0.
 	unconfirmed bool
+	// floorLags lets only checkpoints move the floor, as in releases up to 0.6.0.
+	floorLags bool
 
 	runs          uint64
 	ops           uint64
@@ -257,10 +259,14 @@ func (d *driver) append(draft storage.Draft) {
 
 // acknowledge syncs the log, and files its queue entries.
 func (d *driver) acknowledge() {
-	if !d.perform(storage.Op{Kind: storage.OpSync, Off: d.end()}) {
+	entersSegment := d.checkpointed < d.end() && d.checkpointed <= segmentOf(d.end()-1) && !d.rocketMQRuns && !d.floorLags
+	if !d.perform(storage.Op{Kind: storage.OpSync, Off: d.end(), RaiseFloor: entersSegment}) {
 		return
 	}
 	d.synced = d.end()
+	if entersSegment {
+		d.checkpointed = d.synced
+	}
 	if d.unsavedEpochs {
 		d.save(storage.NameEpochFile, storage.EncodeEpochFile(d.epochs))
 	}

@@ -90,7 +90,7 @@ var exceptions = []exception{
 		},
 	},
 	{
-		"After a crash, damage leaves only zeros of the log behind its durable offset, which is up to a second old.", claims,
+		"After a crash, damage leaves only zeros of the log behind its durable offset. That is up to a second old, but lies [in the newest segment](#the-durable-offset).", claims,
 		"None is needed if another replica [returns within 30 s](../fault-model.md#controller-mode).",
 		[]rule{falseClaim}, func(o *oracle, f finding) bool {
 			return o.harmed(storefs.DirCommitLog) && f.record != nil && f.record.end() > o.truth.checkpointed && !o.inLostFile(f.record)

@@ -51,6 +51,10 @@ var fixes = []struct {
 		"a prepared segment is not the log", "internal/verdict/extent.go", "syncedAreGone && l.segments.FirstIsBlank", "syncedAreGone && false",
 		"next_segment_prepared", "[commitlog without any written segment]", takenAsExpired,
 	},
+	{
+		"the floor enters each segment", "do.go", "err != nil || !op.RaiseFloor {", "err != nil || true {",
+		"segment_begun_since", "[commitlog with its last written segment zeroed]", falseClaim,
+	},
 }
 
 // TestEachRevertedFixFails shows that the enumeration can fail. Below the nightly's depth, it only checks that the edits fit.

@@ -197,8 +197,9 @@ func (cl *Log) settleWrite() {
 		return // waits for its segment
 	}
 	l.write = diskWork{to: to, at: cl.env.Now.Mono}
+	syncs := cl.syncsWrite(int64(to - l.issued))
 	l.write.id = cl.env.Disk(&storage.Op{Lane: storage.LaneLog, Kind: storage.OpAppend, Gen: l.gen, Off: l.issued, Data: l.data,
-		Plain: l.plain > l.issued, Sync: cl.syncsWrite(int64(to - l.issued))}, env.OwnerWrite)
+		Plain: l.plain > l.issued, Sync: syncs, RaiseFloor: syncs && cl.raisesFloor(to)}, env.OwnerWrite)
 	l.issued = to
 }
 
@@ -227,7 +228,8 @@ func (cl *Log) settleSync() {
 	}
 	l.syncDue = 0
 	l.sync = diskWork{to: l.written, at: cl.env.Now.Mono}
-	l.sync.id = cl.env.Disk(&storage.Op{Lane: storage.LaneSync, Kind: storage.OpSync, Gen: l.gen, Off: l.written}, env.OwnerSync)
+	l.sync.id = cl.env.Disk(&storage.Op{Lane: storage.LaneSync, Kind: storage.OpSync, Gen: l.gen, Off: l.written,
+		RaiseFloor: cl.raisesFloor(l.written)}, env.OwnerSync)
 }
 
 // syncAlways reports whether written bytes are synced at once: SYNC_FLUSH, a slave
@@ -265,7 +267,15 @@ func (cl *Log) writeDone(r *storage.Result) {
 	invariant.That(r.Op.Gen == l.gen && w.to == l.issued, "write to %d ended in generation %d, issued %d in %d", w.to, r.Op.Gen, l.issued, l.gen)
 	l.written = w.to
 	if r.Op.Sync {
-		l.durable = w.to
+		cl.synced(w.to, &r.Op)
+	}
+}
+
+// synced records that an operation has made the log durable up to an offset.
+func (cl *Log) synced(to ha.LogOffset, op *storage.Op) {
+	cl.marks.durable = to
+	if op.RaiseFloor {
+		cl.checkpoint.raised = to
 	}
 }
 
@@ -295,7 +305,7 @@ func (cl *Log) syncDone(r *storage.Result) {
 		return
 	}
 	invariant.That(s.to <= l.written && s.to >= l.durable, "sync to %d ended, durable %d, written %d", s.to, l.durable, l.written)
-	l.durable = s.to
+	cl.synced(s.to, &r.Op)
 }
 
 // cramped reports whether the next segment found no room.

@@ -15,6 +15,7 @@ import (
 type checkpoint struct {
 	durable, confirm ha.LogOffset // as persisted
 	roll             ha.LogOffset // end of the segment that durable lies in
+	raised           ha.LogOffset // the floor as a sync has persisted it
 	op               uint64
 	more             bool         // the store has more consume queues to write or sync
 	asked            checkpointed // what the outstanding operation persists
@@ -29,6 +30,16 @@ type checkpointed struct{ durable, confirm ha.LogOffset }
 // persisted notes what the store holds.
 func (c *checkpoint) persisted(durable, confirm ha.LogOffset, segment int64) {
 	c.durable, c.confirm, c.roll = durable, confirm, segmentCeil(durable+1, segment)
+}
+
+// raisesFloor reports whether a sync up to an offset must take the floor along. The first one in each segment
+// does, so that a start misses that file if it is zeroed or gone, however soon a crash follows (P5c).
+//
+// The exception is an epoch file that still lists an epoch which was cut. A start takes other records in that
+// epoch's place for a rollback of the log, if they lie below the floor (P9). The next sync or checkpoint makes up for it.
+func (cl *Log) raisesFloor(to ha.LogOffset) bool {
+	floor := max(cl.checkpoint.durable, cl.checkpoint.raised)
+	return segmentCeil(floor, cl.o.MappedFileSizeCommitLog) < to && !cl.listsCutEpoch
 }
 
 // SettleCheckpoint persists durable end and confirm once in an interval, and at

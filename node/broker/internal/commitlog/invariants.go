@@ -139,6 +139,9 @@ func (cl *Log) auditOperation(op *storage.Op) {
 		invariant.That(!cl.store.Failed(), "a store that has failed gets a %s", OpName(op.Kind))
 		invariant.That(cl.env.OpenOps(env.OwnerStop) == 0, "a %s follows the clean-stop mark", OpName(op.Kind))
 	}
+	if op.RaiseFloor {
+		cl.auditEpochFile()
+	}
 	switch op.Kind {
 	case storage.OpAppend:
 		invariant.That(op.Off == a.Written, "a write at %d, and the log is written up to %d", op.Off, a.Written)
@@ -182,6 +185,14 @@ func (cl *Log) auditCheckpoint(op *storage.Op) {
 	if op.Kind == storage.OpCleanStop {
 		invariant.That(durable == cl.marks.end, "a clean stop at %d of a log that ends at %d", durable, cl.marks.end)
 		cl.auditIdle(op, env.OwnerWrite, env.OwnerSync, env.OwnerPrepare, env.OwnerQueues, env.OwnerCheckpoint, env.OwnerCut, env.OwnerSave, env.OwnerRetention)
+	}
+}
+
+// auditEpochFile asserts that the epoch file lists no epoch which a cut has taken from the log (P9).
+func (cl *Log) auditEpochFile() {
+	listed, _ := storage.DecodeEpochFile(cl.env.Audit.Saved(storage.NameEpochFile)) // none before the first save
+	if last := listed.Last(); len(listed) > 0 && last.Start >= cl.marks.min {
+		invariant.That(slices.ContainsFunc(cl.epochs, last.Same), "a sync raises the floor while the epoch file has %v, and the log %v", listed, cl.epochs)
 	}
 }
 

@@ -41,6 +41,9 @@ type Log struct {
 	check      storage.Check       // how log bytes are judged
 	reading    map[uint64]ReadDone // reads of requests, by operation id
 	previous   previousStep        // only an audit keeps it
+
+	// listsCutEpoch says that the epoch file may still list an epoch which the log has lost.
+	listsCutEpoch bool
 }
 
 // Connect sets what this part works with. It comes before any other call.
@@ -60,6 +63,7 @@ func (cl *Log) Open(r storage.Recovered) {
 	cl.gap = r.Gap
 	cl.queues.markOutsideGap(r.OutsideGap)
 	if r.EpochFileOutdated {
+		cl.listsCutEpoch = true
 		cl.saveEpochList()
 	}
 }

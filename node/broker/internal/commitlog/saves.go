@@ -101,6 +101,9 @@ func (st *Store) saveDone(r *storage.Result) {
 			if !x.dirty {
 				x.blob = nil // tables can be large
 			}
+			if SaveSlot(s) == SaveEpochs && !x.dirty && len(st.log.epochs) > 0 { // beside an empty list, a start reads the backup
+				st.log.listsCutEpoch = false
+			}
 		}
 		return
 	}

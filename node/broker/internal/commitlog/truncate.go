@@ -133,13 +133,16 @@ func (cl *Log) cutDone(r *storage.Result) {
 	cl.repeats.Cut(c.at)
 	cl.queues.reset(r.Queues, c.at)
 	cl.confirm = min(cl.confirm, c.at)
+	listed := len(cl.epochs)
 	cl.epochs = cl.epochs.CutAt(c.at)
 	if c.origin {
 		cl.marks.min, cl.confirm, cl.checkpoint.confirm = c.at, c.at, min(cl.checkpoint.confirm, c.at)
 		cl.epochs = nil
 		cl.SetGap(c.gap)
 	}
+	cl.listsCutEpoch = cl.listsCutEpoch || len(cl.epochs) < listed
 	cl.saveEpochList()
+	cl.checkpoint.raised = min(cl.checkpoint.raised, c.at)
 	cl.checkpoint.persisted(min(cl.checkpoint.durable, c.at), min(cl.checkpoint.confirm, c.at), cl.o.MappedFileSizeCommitLog)
 	// The store drops a checkpoint that the cut has overtaken, and lowered its own.
 	x := &cl.checkpoint.asked
