@@ -25,7 +25,7 @@ var _ = add(
 		File:   "node/broker/internal/commitlog/checkpoint.go",
 		Old:    " && !cl.listsCutEpoch",
 		New:    "",
-		Drills: []string{"R"}, Seeds: 600,
+		Drills: []string{"scenarios/mutants/drills/floor-overtakes-the-epoch-file.yaml"}, Seeds: 40,
 	},
 	Mutant{
 		Name: "queue-table-not-rebuilt", Rule: "P7, M1",

@@ -128,7 +128,7 @@ type previousStep struct {
 // BeginAudit has each disk operation checked from now on. All of the recovered log is durable.
 func (cl *Log) BeginAudit() {
 	a := cl.env.Audit
-	a.Written, a.Durable = cl.marks.end, cl.marks.end
+	a.Written, a.Durable, a.Listed = cl.marks.end, cl.marks.end, slices.Clone(cl.epochs)
 	a.OnDisk = append(a.OnDisk, cl.auditOperation)
 }
 
@@ -190,7 +190,7 @@ func (cl *Log) auditCheckpoint(op *storage.Op) {
 
 // auditEpochFile asserts that the epoch file lists no epoch which a cut has taken from the log (P9).
 func (cl *Log) auditEpochFile() {
-	listed, _ := storage.DecodeEpochFile(cl.env.Audit.Saved(storage.NameEpochFile)) // none before the first save
+	listed := cl.env.Audit.Listed
 	if last := listed.Last(); len(listed) > 0 && last.Start >= cl.marks.min {
 		invariant.That(slices.ContainsFunc(cl.epochs, last.Same), "a sync raises the floor while the epoch file has %v, and the log %v", listed, cl.epochs)
 	}

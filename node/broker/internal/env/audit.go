@@ -12,6 +12,8 @@ import (
 type Audit struct {
 	// Written and Durable are the ends of the log, going by the results of writes, syncs and cuts.
 	Written, Durable ha.LogOffset
+	// Listed has the epochs of the epoch file. Until the first save they are those of the recovered log.
+	Listed ha.Epochs
 	// Fenced is the newest epoch of which a heartbeat has said that its master has stopped for good.
 	Fenced ha.MasterEpoch
 	// Skipped says that an operator has given up records in this incarnation.
@@ -88,8 +90,11 @@ func (a *Audit) answered(r *storage.Result) {
 		a.Written, a.Durable = op.Off, op.Off
 	case storage.OpSave:
 		a.saved[op.Name] = op.Blob
-		if op.Name == storage.NameHighestEpoch {
+		switch op.Name {
+		case storage.NameHighestEpoch:
 			a.savedEpoch, a.savedLog, _ = storage.DecodeHighestEpoch(op.Blob) // zero without a file
+		case storage.NameEpochFile:
+			a.Listed, _ = storage.DecodeEpochFile(op.Blob) // it was checked as it was issued
 		}
 	}
 }
