@@ -81,7 +81,7 @@ func (t *trial) named(w wound) bool {
 }
 
 // destroyed names a file of a node's log, or of a controller's store, in which readable data has
-// changed to something that it never held.
+// changed to something that it never held. A cut may remove it, if all that it removes is salvaged.
 func (t *trial) destroyed(name string) string {
 	dir := "commitlog"
 	if setup.IsController(name) {
@@ -97,11 +97,20 @@ func (t *trial) destroyed(name string) string {
 			}
 			now, there := t.disk(name).CachedAt(file, int64(i), 1)
 			if repaired := there && i < len(whole) && now[0] == whole[i]; !repaired && (!there || now[0] != was[i]) {
+				if t.salvaged(name, was[i:]) {
+					break
+				}
 				return file
 			}
 		}
 	}
 	return ""
+}
+
+// salvaged reports whether a node's newest cut has kept the rest of a file aside.
+func (t *trial) salvaged(name string, rest []byte) bool {
+	kept, _ := t.disk(name).CachedFile(storage.NameSalvaged) // none keeps nothing
+	return bytes.Contains(kept, bytes.TrimRight(rest, "\x00"))
 }
 
 // judgeRefusal checks a cluster that has not healed, and follows its advice.
