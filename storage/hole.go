@@ -161,9 +161,8 @@ func (r *recovery) stopAt(s *Store, h *Hole) (Recovered, error) {
 	}, func(int64, int64, error) {})
 	if r.tail.Unread { // only a whole page replaces a bad one
 		rec.End, h.unread = min(rec.End+vfs.PageSize, storefs.LogOff(r.log.EndOffset())), true
-	} else {
-		h.Litter = rec.End - proven
 	}
+	h.Litter = max(0, rec.End-proven)
 	h.End, rec.Epochs = rec.End, r.epochsWith(derived, newest, rec.End)
 	*s.stoppedEpochs = rec.Epochs
 	highest, name := highestEpochIn(r.found.Whole.Epoch)

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"bytes"
 	"errors"
 	"testing"
 
@@ -137,6 +138,28 @@ func TestPreparedSegmentHidesNoLostLog(t *testing.T) {
 			if rec = a.must(Op{Kind: OpReopen, Name: string(ReopenCutting)}).Recovered; rec.Hole != nil || rec.End != 0 {
 				t.Errorf("%d records, clean %v: after one cut the log ends at %d, with the hole %+v", records, clean, rec.End, rec.Hole)
 			}
+		}
+	}
+}
+
+// The floor lies behind the last record that a queue lists, and more may have followed.
+func TestSkipOfALostEndWarnsAfterACrash(t *testing.T) {
+	for _, clean := range []bool{true, false} {
+		fsys, a := wholeStore(t, 3)
+		if clean {
+			a.stop()
+		} else {
+			a.listQueuesNow(a.end)
+			a.fill(1)
+			a.sync()
+		}
+		fsys = fsys.CrashClone(vfs.PowerLoss, vfs.KeepNothing)
+		at := physical(a.stored[2])
+		for i, b := range bytes.Join(a.stored[2:], nil) {
+			spoilLog(t, fsys, at+ha.LogOffset(i), b)
+		}
+		if plan := openStore(t, fsys, repairOptions(2)).must(Op{Kind: OpSkip, Off: at}).Skip; plan.Unaccounted == clean {
+			t.Errorf("after a clean stop %v, the plan is %+v", clean, plan)
 		}
 	}
 }

@@ -1,10 +1,12 @@
 package storage
 
 import (
+	"errors"
 	"fmt"
 	"testing"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 	"lockstep/storage/vfs/crashenum"
 )
@@ -74,4 +76,22 @@ func (a *appender) moveAndFill(first ha.LogOffset) {
 	a.sync()
 	a.file()
 	a.checkpoint()
+}
+
+func TestQueueOfTrailersOutweighsNoRecord(t *testing.T) {
+	for _, c := range []struct{ records, queue, opens bool }{{false, true, true}, {true, true, false}, {false, false, false}} {
+		fsys := vfs.NewMem(vfs.MemOptions{})
+		a := openStore(t, fsys, repairOptions(1))
+		a.must(Op{Kind: OpPrepare})
+		if c.records {
+			a.fill(3)
+		}
+		a.stop()
+		if c.queue {
+			succeed(t, vfs.MkdirAllSync(fsys, storefs.DirConsumeQueue+"/"+RaftTopic))
+		}
+		if _, _, err := Open(fsys, memberOptions(2)); c.opens && err != nil || !c.opens && !errors.Is(err, ErrForeignStore) {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
 }

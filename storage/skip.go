@@ -82,7 +82,9 @@ func (s *Store) planFromSurvey(at ha.LogOffset, whole bool) (*SkipPlan, error) {
 	if err != nil {
 		return nil, err
 	}
-	plan := &SkipPlan{Packed: made.Packed, patches: made.Patches}
+	// A crashed log that has lost its end may have gone on behind its floor.
+	lostEnd := s.stoppedAt != nil && s.stoppedAt.Tail && !s.stoppedAt.sealed
+	plan := &SkipPlan{Packed: made.Packed, Unaccounted: lostEnd, patches: made.Patches}
 	for _, patch := range made.Patches {
 		if err := v.giveTrailersBodies(patch); err != nil {
 			return nil, err

@@ -42,4 +42,28 @@ var _ = add(
 		New:    "case ln.Withholds() && h.Term < w.term && h.Withhold == 0:",
 		Drills: []string{"R"}, Seeds: 1000, Survivor: true, Scope: "lease-deposed-leader",
 	},
+	Mutant{
+		Name: "dledger-store-passes-for-classic", Rule: "R10",
+		Why:    "a DLedger member that has lost lockstep/ and its first records refuses its own store",
+		File:   "storage/internal/identity/modemark.go",
+		Old:    "return !readable && slices",
+		New:    "return false && !readable && slices",
+		Drills: []string{"D9"}, Seeds: 500,
+	},
+	Mutant{
+		Name: "gap-removes-a-written-file", Rule: "R11",
+		Why:    "a short first segment with a bad first record is removed as if it were empty",
+		File:   "storage/extent.go",
+		Old:    "!h.Tail && r.beginsBlank() &&",
+		New:    "!h.Tail &&",
+		Drills: []string{"D9"}, Seeds: 500,
+	},
+	Mutant{
+		Name: "unreadable-end-passes-for-records", Rule: "R12",
+		Why:    "a classic master remembers the page behind a slave's unreadable end as a longer log, and waits for it",
+		File:   "storage/hole.go",
+		Old:    "h.Litter = max(0, rec.End-proven)",
+		New:    "if !h.unread {\n\t\th.Litter = max(0, rec.End-proven)\n\t}",
+		Drills: []string{"D9"}, Seeds: 500,
+	},
 )

@@ -141,8 +141,9 @@ func (s *segment) readAt(b []byte, off int64) error {
 	return err
 }
 
-// ShortInside reports whether the segment of off is short although another one follows it. No crash leaves that.
-func (l *Log) ShortInside(off int64) bool {
-	i := slices.IndexFunc(l.segs, func(s *segment) bool { return s.base <= off && off < s.base+l.size })
-	return i >= 0 && i < len(l.segs)-1 && l.segs[i].short
+// EndsInShortFile reports whether a tail lies in a segment that is shorter than a crash leaves it. A crash can
+// shorten only the last one, as it is made, cut or deallocated, and that file then ends with a record or in zeros.
+func (l *Log) EndsInShortFile(t Tail) bool {
+	i := slices.IndexFunc(l.segs, func(s *segment) bool { return s.base <= t.End && t.End < s.base+l.size })
+	return i >= 0 && l.segs[i].short && (i < len(l.segs)-1 || t.Last > t.End)
 }

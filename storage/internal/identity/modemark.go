@@ -50,7 +50,7 @@ func CheckMode(fsys vfs.FS, o Owner) error {
 	}
 	segments, err := storefs.ListDir(fsys, storefs.DirCommitLog)
 	segments = slices.DeleteFunc(segments, func(name string) bool { _, ok := storefs.ParseSegmentName(name); return !ok })
-	if len(segments) > 0 && !slices.ContainsFunc(segments[:min(len(segments), searchedSegments)], func(name string) bool { return hasTrailer(fsys, name) }) {
+	if len(segments) > 0 && !isRaftLog(fsys, segments[:min(len(segments), searchedSegments)]) {
 		return fmt.Errorf("%w: it was written in classic or controller mode: remove enableDLegerCommitLog, or %s", storefs.ErrForeignStore, noConversion)
 	}
 	return err
@@ -59,20 +59,36 @@ func CheckMode(fsys vfs.FS, o Owner) error {
 // A log that has lost its marks is searched for a Raft trailer in so many bytes of its first segments.
 const searchedSegments, searchedBytes = 3, 16 << 20
 
-func hasTrailer(fsys vfs.FS, segment string) bool {
+// isRaftLog reports whether one of the segments has a Raft trailer. If damage has left none of their records,
+// the consume queue of the trailers decides. It may be left from an earlier log, so it never outweighs a record.
+func isRaftLog(fsys vfs.FS, segments []string) bool {
+	readable := false
+	for _, name := range segments {
+		records, trailer := findTrailer(fsys, name)
+		if trailer {
+			return true
+		}
+		readable = readable || records > 0
+	}
+	queues, _ := storefs.ListDir(fsys, storefs.DirConsumeQueue) // what cannot be listed shows nothing
+	return !readable && slices.Contains(queues, sysrecord.RaftTopic)
+}
+
+// findTrailer reads a segment up to its first Raft trailer or damage, and counts the records in front of that.
+func findTrailer(fsys vfs.FS, segment string) (records int, trailer bool) {
 	f, err := fsys.Open(storefs.DirCommitLog + "/" + segment)
 	if err != nil {
-		return false
+		return 0, false
 	}
 	size, _ := f.Size()
 	b := make([]byte, min(size, searchedBytes))
 	n, _ := f.ReadAt(b, 0) // what can be read will do
 	_ = f.Close()
 	at, _ := storefs.ParseSegmentName(segment)
-	for b = b[:n]; ; {
+	for b = b[:n]; ; records++ {
 		found := record.Next(b, storefs.LogOff(at), record.Check{MaxRecord: searchedBytes})
 		if found.Kind != record.FoundRecord || string(found.Record.Topic) == sysrecord.RaftTopic {
-			return found.Kind == record.FoundRecord
+			return records, found.Kind == record.FoundRecord
 		}
 		b, at = b[found.Size:], at+int64(found.Size)
 	}

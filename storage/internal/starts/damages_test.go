@@ -159,6 +159,13 @@ var logDamages = append(older(storefs.DirCommitLog),
 	inLog("with its last written segment halved", func(m *vfs.Mem, owed []*entry, _ *driver) error {
 		return spoil.Apply(unscarred{m}, segmentFile(last(owed).at), spoil.Halved, 0)
 	}),
+	inLog("with its file ending in its last acknowledged record", func(m *vfs.Mem, owed []*entry, _ *driver) error {
+		f, err := m.Open(segmentFile(last(owed).at))
+		if err != nil {
+			return err
+		}
+		return errors.Join(f.Truncate(int64(last(owed).at%segment)+storage.MinRecord), f.Sync(), f.Close())
+	}),
 	inLog("with its last written segment zeroed", func(m *vfs.Mem, owed []*entry, _ *driver) error {
 		return spoil.Apply(unscarred{m}, segmentFile(last(owed).at), spoil.Zeroed, 0)
 	}),

@@ -63,7 +63,7 @@ var exceptions = []exception{
 		},
 	},
 	{
-		"A DLedger member has lost `lockstep/`, and its log does not begin with a whole entry.",
+		"A DLedger member has lost `lockstep/`. Its log begins with only a part of an entry, or has no record and no queue of trailers.",
 		"The broker exits, and takes the log for another mode's.", startEmpty,
 		[]rule{refused}, func(o *oracle, f finding) bool {
 			noEntry := o.truth.emptied || o.harmed(storefs.DirCommitLog)
@@ -239,10 +239,12 @@ func (c *trial) passesForRocketMQs() bool {
 	return len(c.disk.log) > 0 && !slices.ContainsFunc(ours, c.has)
 }
 
-// inLostFile reports a record whose file is missing or short, in front of another one. That shows the loss.
+// inLostFile reports a record whose file ends inside it, or is missing or short in front of another one. That shows the loss.
 func (c *trial) inLostFile(e *entry) bool {
 	info, err := c.damaged.Stat(segmentFile(e.at))
-	return c.has(segmentFile(e.at+segment)) && (err != nil || info.Size() < segment)
+	short := err == nil && info.Size() < segment
+	endsInside := short && info.Size() >= int64(e.at%segment)+storage.BlankHeader
+	return endsInside || c.has(segmentFile(e.at+segment)) && (err != nil || short)
 }
 
 var update = flag.Bool("update", false, "rewrite the manual's table")

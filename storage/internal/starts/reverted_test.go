@@ -55,6 +55,10 @@ var fixes = []struct {
 		"the floor enters each segment", "do.go", "err != nil || !op.RaiseFloor {", "err != nil || true {",
 		"segment_begun_since", "[commitlog with its last written segment zeroed]", falseClaim,
 	},
+	{
+		"a file that ends inside a record is no torn write", "internal/commitlog/short.go", " || t.Last > t.End)", ")",
+		"few_records", "[commitlog with its file ending in its last acknowledged record]", falseClaim,
+	},
 }
 
 // TestEachRevertedFixFails shows that the enumeration can fail. Below the nightly's depth, it only checks that the edits fit.

@@ -27,7 +27,7 @@ const (
 	NothingBehind    Reason = "only zeros follow the last record"
 	RocketMQLeftover Reason = "RocketMQ has stopped with its queues at this end, and leaves old records behind its own cuts"
 	DoubtSalvaged    Reason = "the bytes behind the last record are no torn write, and no replica is asked"
-	BehindLostFile   Reason = "the bytes behind the last record only look torn, because a file in front of them is short"
+	BehindLostFile   Reason = "the bytes behind the last record only look torn, because their file or one in front of them is short"
 	TornWrite        Reason = "the last write is torn"
 )
 

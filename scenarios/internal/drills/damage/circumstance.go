@@ -68,6 +68,10 @@ func known(seed uint64) []Cell {
 	pair := func(place Place, a, b Fault, seed uint64) Cell {
 		return Cell{Place: place, Faults: []Fault{a, b}, Seed: seed}
 	}
+	moved := func(c Cell) Cell {
+		c.Moved = true
+		return c
+	}
 	const store, crash = spoil.WholeStore, true
 	emptied := Fault{Master, first, spoil.Empty}
 	return []Cell{
@@ -79,6 +83,13 @@ func known(seed uint64) []Cell {
 		pair(Place{broker.ModeDLedger, 1, !crash}, emptied, Fault{Master, "consumequeue/rmq_sys_LOCKSTEP_RAFT/0/N:last", Exchanged}, 6792262894294900642),
 		// A queue's first entries do not point into the gap, although their records lie there.
 		pair(Place{broker.ModeController, 1, !crash}, emptied, Fault{Master, "consumequeue/DrillTopic/0/N:first", spoil.Zeroed}, 1),
+		// The slave describes a page behind its unreadable end, and its old address stays silent.
+		moved(pair(Place{broker.ModeClassic, 2, crash}, Fault{Slave, "commitlog/N:last", spoil.Unreadable},
+			Fault{Master, "consumequeue/rmq_sys_LOCKSTEP_META/0/", spoil.Empty}, 12621045360851540034)),
+		// Only a consume queue still shows the store's mode.
+		pair(Place{broker.ModeDLedger, 3, crash}, Fault{Slave, "lockstep/", spoil.Empty}, Fault{Slave, "commitlog/", spoil.Zeroed}, 4627740209521474634),
+		// The first file is short, and has the only copy of another segment's records.
+		moved(pair(Place{broker.ModeDLedger, 1, crash}, Fault{Master, "commitlog/N:last", Exchanged}, Fault{Master, first, spoil.Halved}, 10267236380302448969)),
 		cell(broker.ModeController, Fault{Slave, first, spoil.Missing}, Busy),
 		cell(broker.ModeDLedger, Fault{Master, first, spoil.Missing}, Crowded),
 		cell(broker.ModeController, Fault{Master, "commitlog/", spoil.Older}, Diverged),

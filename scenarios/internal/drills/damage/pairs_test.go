@@ -82,6 +82,14 @@ func TestKnownPairs(t *testing.T) {
 		{Refused, Place{dledger, 1, stop}, Fault{Master, "commitlog/N:first", spoil.Empty}, Fault{Master, "consumequeue/rmq_sys_LOCKSTEP_RAFT/0/N:last", Exchanged}, move, 6792262894294900642},
 		// The first entries did not point into the gap, so the queue began in it.
 		{Refused, Place{classic, 1, stop}, Fault{Master, "commitlog/N:first", spoil.Empty}, Fault{Master, "consumequeue/DrillTopic/0/N:first", Exchanged}, stay, 1},
+		// The half of a record at the end of a short file passed for a torn write, and was not salvaged.
+		{Refused, Place{controller, 1, stop}, Fault{Master, "commitlog/N:last", spoil.Halved}, Fault{Master, "lockstep/", spoil.Unreadable}, move, 12790585874472314647},
+		// The slave described a page behind its unreadable end, which the master remembered as a longer log.
+		{Healed, Place{classic, 2, crash}, Fault{Slave, "commitlog/N:last", spoil.Unreadable}, Fault{Master, "consumequeue/rmq_sys_LOCKSTEP_META/0/", spoil.Empty}, move, 12621045360851540034},
+		// No trailer is left, so the log passed for one of another mode.
+		{Healed, Place{dledger, 3, crash}, Fault{Slave, "lockstep/", spoil.Empty}, Fault{Slave, "commitlog/", spoil.Zeroed}, stay, 4627740209521474634},
+		// The first file had records of another segment, and was removed as if it were empty.
+		{Refused, Place{dledger, 1, crash}, Fault{Master, "commitlog/N:last", Exchanged}, Fault{Master, "commitlog/N:first", spoil.Halved}, move, 10267236380302448969},
 	} {
 		for _, r := range play(t, Cell{Place: known.place, Faults: []Fault{known.a, known.b}, Moved: known.moved, Seed: known.seed}) {
 			if r.Outcome != known.want {

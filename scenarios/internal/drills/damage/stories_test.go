@@ -35,8 +35,14 @@ func TestSlowCopyIsFetchedOnce(t *testing.T) {
 
 func TestKnownCircumstances(t *testing.T) {
 	for _, r := range play(t, known(1)...) {
+		damagedLogs := map[Role]bool{}
+		for _, f := range r.Faults {
+			if f.holdsLog() {
+				damagedLogs[f.Role] = true
+			}
+		}
 		want := Healed
-		if r.Circumstance == Crowded || len(r.Faults) > 1 {
+		if r.Circumstance == Crowded || len(damagedLogs) == r.Nodes {
 			want = Refused
 		}
 		if r.Outcome != want {
