@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"lockstep/internal/event"
 	"lockstep/node"
 	"lockstep/node/broker"
 	"lockstep/node/controller"
@@ -47,6 +48,8 @@ type cluster struct {
 	deposed, laggard string
 	acked            []message
 	sends            int
+	// blocked is why the controllers elect nobody, as "doctor" shows it.
+	blocked string
 }
 
 func newCluster(cell Cell) *cluster {
@@ -101,6 +104,16 @@ func (c *cluster) address(name string) string {
 func (c *cluster) OnLife(l sim.LifeChange) {
 	if l.Phase == sim.Refused || l.Phase == sim.Down {
 		c.exits[l.Node] = l.Reason
+	}
+}
+
+// OnEvent keeps the controllers' last word on the election.
+func (c *cluster) OnEvent(e event.Event) {
+	if e.Kind == event.ElectionFailed {
+		c.blocked = e.Text
+	}
+	if e.Kind == event.Elected {
+		c.blocked = ""
 	}
 }
 

@@ -30,6 +30,8 @@ const (
 	WriteID    Remedy = "write the broker id"
 	RemoveID   Remedy = "remove the broker id"
 	MakeRoom   Remedy = "make room"
+	// ElectByDoctor is Elect, if only the controllers advise it.
+	ElectByDoctor Remedy = "`admin elect`, as `doctor` advises"
 )
 
 // advice is how an operator recognises a remedy, and carries it out.
@@ -175,6 +177,10 @@ func (t *trial) followAdvice(key uint64) (followed []Remedy) {
 			a.follow(t, name, a.words.FindStringSubmatch(said))
 			followed = append(followed, a.remedy)
 		}
+	}
+	if len(followed) == 0 && strings.Contains(t.blocked, "lockstep admin elect") {
+		t.elect("", nil)
+		return []Remedy{ElectByDoctor}
 	}
 	return followed
 }

@@ -1,11 +1,13 @@
 package damage
 
 import (
+	"slices"
 	"testing"
 
 	"lockstep/node/broker"
 	"lockstep/storage"
 	"lockstep/storage/vfs"
+	"lockstep/storage/vfs/spoil"
 )
 
 func TestOnlySalvagedBytesMayBeCut(t *testing.T) {
@@ -29,5 +31,18 @@ func TestOnlySalvagedBytesMayBeCut(t *testing.T) {
 			t.Errorf("with %q salvaged, %q counts as destroyed, want %q", kept, got, want)
 		}
 		c.world.Close()
+	}
+}
+
+// One broker has lost its broker id, and the other is rolled back. Once the log is restored, neither sees a fault of its own.
+func TestControllersAdviseWhenNoBrokerDoes(t *testing.T) {
+	cell := Cell{Place: Place{Mode: broker.ModeController, Nodes: 2}, Moved: true,
+		Faults: []Fault{{Master, spoil.WholeStore, spoil.Flipped}, {Slave, spoil.WholeStore, spoil.Older}}, Seed: 8567165528192942754}
+	if v := Run(cell); v.Outcome != Refused || !slices.Equal(v.Remedies, []Remedy{Restore, ElectByDoctor}) {
+		t.Errorf("%s: %+v", cell, v)
+	}
+	silent := &trial{cluster: &cluster{blocked: "waiting for 2"}}
+	if followed := silent.followAdvice(0); len(followed) > 0 {
+		t.Errorf("nobody names a remedy, and the operator follows %v", followed)
 	}
 }
