@@ -38,14 +38,11 @@ func (r *recovery) segments() verdict.Segments {
 	for _, base := range r.log.Segments() {
 		s.Bases = append(s.Bases, storefs.LogOff(base))
 	}
-	s.FirstIsBlank = r.found.Floor.Value.Durable < s.First && r.beginsBlank()
+	if r.found.Floor.Value.Durable < s.First {
+		head := make([]byte, BlankHeader)
+		s.FirstIsBlank = r.reader.Fill(head, int64(s.First)) == nil && storefs.AllZero(head)
+	}
 	return s
-}
-
-// beginsBlank reports that nothing is written where the log's first record belongs.
-func (r *recovery) beginsBlank() bool {
-	head := make([]byte, BlankHeader)
-	return r.reader.Fill(head, r.log.MinOffset()) == nil && storefs.AllZero(head)
 }
 
 // beginning notices that the oldest segments are missing, and asks for the newest of them.
@@ -88,8 +85,9 @@ func (r *recovery) missingPart() (*Hole, error) {
 	if int64(damage.Log) == r.log.MinOffset() {
 		behind := r.o.segmentEnd(damage.Log)
 		h.Known = behind <= int64(repairStateIn(r.found.Whole.Repair).GapEnd) && len(r.log.Segments()) > 1
-		// A gap removes the file, so that must be blank.
-		h.Oldest = h.Known || !h.Tail && r.beginsBlank() && r.holdsCheckpoint(behind)
+		file, err := r.fsys.Stat(damage.File)
+		empty := err == nil && file.Size() == 0 // a gap removes the file
+		h.Oldest = h.Known || !h.Tail && empty && r.holdsCheckpoint(behind)
 		h.Usage, _ = r.fsys.Usage(storefs.DirCommitLog) // without it the disk counts as large enough
 	}
 	return h, nil

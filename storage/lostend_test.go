@@ -144,9 +144,9 @@ func TestPreparedSegmentHidesNoLostLog(t *testing.T) {
 
 // The floor lies behind the last record that a queue lists, and more may have followed.
 func TestSkipOfALostEndWarnsAfterACrash(t *testing.T) {
-	for _, clean := range []bool{true, false} {
+	for _, c := range []struct{ clean, short bool }{{true, false}, {true, true}, {false, false}, {false, true}} {
 		fsys, a := wholeStore(t, 3)
-		if clean {
+		if c.clean {
 			a.stop()
 		} else {
 			a.listQueuesNow(a.end)
@@ -155,11 +155,34 @@ func TestSkipOfALostEndWarnsAfterACrash(t *testing.T) {
 		}
 		fsys = fsys.CrashClone(vfs.PowerLoss, vfs.KeepNothing)
 		at := physical(a.stored[2])
-		for i, b := range bytes.Join(a.stored[2:], nil) {
-			spoilLog(t, fsys, at+ha.LogOffset(i), b)
+		if c.short {
+			shortenSegment(t, fsys, at+MinRecord)
+		} else {
+			for i, b := range bytes.Join(a.stored[2:], nil) {
+				spoilLog(t, fsys, at+ha.LogOffset(i), b)
+			}
 		}
-		if plan := openStore(t, fsys, repairOptions(2)).must(Op{Kind: OpSkip, Off: at}).Skip; plan.Unaccounted == clean {
-			t.Errorf("after a clean stop %v, the plan is %+v", clean, plan)
+		if plan := openStore(t, fsys, repairOptions(2)).must(Op{Kind: OpSkip, Off: at}).Skip; plan.Unaccounted == c.clean {
+			t.Errorf("%+v: the plan is %+v", c, plan)
+		}
+	}
+}
+
+// shortenSegment lets a segment's file end at a log offset.
+func shortenSegment(t *testing.T, fsys *vfs.Mem, at ha.LogOffset) {
+	f, err := fsys.Open(storefs.SegmentName(storefs.DirCommitLog, int64(at-at%testSegment)))
+	succeed(t, err)
+	succeed(t, errors.Join(f.Truncate(int64(at%testSegment)), f.Sync(), f.Close()))
+}
+
+func TestCrashWhileSpaceIsFreedKeepsTheClaim(t *testing.T) {
+	for steps := range uint64(4) {
+		fsys, a := wholeStore(t, 3)
+		fsys.StopAfter(fsys.OpCount() + steps)
+		_, _ = a.s.log.Deallocate(int64(a.end), testSegment) // it fails where the disk stops
+		fsys.Crash(vfs.ProcessExit, nil)
+		if rec := openStore(t, fsys, repairOptions(2)).rec; rec.Claim != ha.ClaimHolds || rec.End != a.end {
+			t.Errorf("after %d steps the log ends at %d of %d: %s", steps, rec.End, a.end, rec.Broken)
 		}
 	}
 }

@@ -54,6 +54,8 @@ type Options struct {
 	// RaftMember makes this a store of DLedger mode, and names its member and group. A store
 	// that was written with another value is refused; "" is a plain log.
 	RaftMember string
+	// RaftHasPeers says that the group has other members, which can replace a log that has lost its marks and first records.
+	RaftHasPeers bool
 	// ProcessID is the content of the native abort file.
 	ProcessID int
 	// Entropy gives the random bytes of store ids and boot nonces; it must not fail.
@@ -105,5 +107,5 @@ func (o Options) bad(key string, v any, want string) error {
 }
 
 func (o Options) owner() identity.Owner {
-	return identity.Owner{Cluster: o.Cluster, Group: o.Group, Segment: o.Segment, RaftMember: o.RaftMember, Entropy: o.Entropy}
+	return identity.Owner{Cluster: o.Cluster, Group: o.Group, Segment: o.Segment, RaftMember: o.RaftMember, RaftHasPeers: o.RaftHasPeers, Entropy: o.Entropy}
 }

@@ -78,8 +78,13 @@ func (a *appender) moveAndFill(first ha.LogOffset) {
 	a.checkpoint()
 }
 
-func TestQueueOfTrailersOutweighsNoRecord(t *testing.T) {
-	for _, c := range []struct{ records, queue, opens bool }{{false, true, true}, {true, true, false}, {false, false, false}} {
+func TestQueueOfTrailersShowsTheModeOfAnUnreadableLog(t *testing.T) {
+	for _, c := range []struct{ records, queue, peers, opens bool }{
+		{queue: true, peers: true, opens: true},
+		{queue: true, peers: true, records: true},
+		{queue: true},
+		{peers: true},
+	} {
 		fsys := vfs.NewMem(vfs.MemOptions{})
 		a := openStore(t, fsys, repairOptions(1))
 		a.must(Op{Kind: OpPrepare})
@@ -90,7 +95,9 @@ func TestQueueOfTrailersOutweighsNoRecord(t *testing.T) {
 		if c.queue {
 			succeed(t, vfs.MkdirAllSync(fsys, storefs.DirConsumeQueue+"/"+RaftTopic))
 		}
-		if _, _, err := Open(fsys, memberOptions(2)); c.opens && err != nil || !c.opens && !errors.Is(err, ErrForeignStore) {
+		o := memberOptions(2)
+		o.RaftHasPeers = c.peers
+		if _, _, err := Open(fsys, o); c.opens && err != nil || !c.opens && !errors.Is(err, ErrForeignStore) {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}

@@ -170,10 +170,14 @@ func (r *recovery) scanEnd() (err error) {
 		return fmt.Errorf("scan the log from %d: %w", r.from, err)
 	}
 	t := &r.tail
+	short, err := r.log.EndsInShortFile(*t)
+	if err != nil {
+		return err
+	}
 	r.scan = verdict.Scan{
 		First: storefs.LogOff(r.log.MinOffset()), FilesEnd: storefs.LogOff(x.Stop), Begin: r.floor.Begin, Durable: r.floor.Durable,
 		End: storefs.LogOff(t.End), Last: storefs.LogOff(t.Last), Later: storefs.LogOff(t.Later), Problem: t.Reason,
-		Doubtful: t.Doubtful(), Damaged: t.Damage != nil, Unread: t.Unread, InShortFile: r.log.EndsInShortFile(*t), Visited: r.visited(),
+		Doubtful: t.Doubtful(), Damaged: t.Damage != nil, Unread: t.Unread, InShortFile: short, Visited: r.visited(),
 	}
 	// The scan has this limit only for a log of ours.
 	if t.Last-t.End > commitlog.MaxSalvage && r.end().Action == verdict.SalvageAndCut {

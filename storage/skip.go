@@ -82,9 +82,7 @@ func (s *Store) planFromSurvey(at ha.LogOffset, whole bool) (*SkipPlan, error) {
 	if err != nil {
 		return nil, err
 	}
-	// A crashed log that has lost its end may have gone on behind its floor.
-	lostEnd := s.stoppedAt != nil && s.stoppedAt.Tail && !s.stoppedAt.sealed
-	plan := &SkipPlan{Packed: made.Packed, Unaccounted: lostEnd, patches: made.Patches}
+	plan := &SkipPlan{Packed: made.Packed, Unaccounted: s.mayHaveLostMore(), patches: made.Patches}
 	for _, patch := range made.Patches {
 		if err := v.giveTrailersBodies(patch); err != nil {
 			return nil, err
@@ -101,6 +99,15 @@ func (s *Store) planFromSurvey(at ha.LogOffset, whole bool) (*SkipPlan, error) {
 		plan.Ranges = append(plan.Ranges, patch.Range)
 	}
 	return plan, nil
+}
+
+// mayHaveLostMore reports a start that waits at the lost end of a crashed log, which may have gone on behind its floor.
+func (s *Store) mayHaveLostMore() bool {
+	h := s.stoppedAt
+	if h == nil || h.sealed {
+		return false
+	}
+	return h.Tail || h.Absent && s.o.segmentEnd(h.Damage.Log) >= int64(h.End)
 }
 
 func (v *surveyor) giveTrailersBodies(patch skipplan.Patch) error {

@@ -94,7 +94,7 @@ func (c *Reader) Broker() *Broker {
 	c.Problem(o.Validate())
 	so := storage.Options{Cluster: o.BrokerClusterName, Group: o.BrokerName, Segment: o.MappedFileSizeCommitLog,
 		QueueUnits: at.MappedFileSizeConsumeQueue / 20, MaxRecord: o.MaxRecordBytes(),
-		RequirePropCRC: o.EnabledAppendPropCRC, KeepReserve: true, Repair: true, RaftMember: o.RaftMember()}
+		RequirePropCRC: o.EnabledAppendPropCRC, KeepReserve: true, Repair: true, RaftMember: o.RaftMember(), RaftHasPeers: o.RaftHasPeers()}
 	if n := at.MappedFileSizeConsumeQueue; n <= 0 || n%20 != 0 {
 		c.Problemf("mappedFileSizeConsumeQueue=%d is not a multiple of 20 above 0", n)
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"lockstep/internal/ha"
+	"lockstep/storage/internal/record"
 	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
@@ -277,6 +278,9 @@ func (l *Log) Deallocate(end, n int64) (all bool, err error) {
 		return true, err
 	}
 	used := min(max(end-base, 0), l.size)
+	if used > 0 {
+		used = min(used+record.BlankHeader, l.size) // a file that ends with its last record counts as cut short
+	}
 	keep := max(used, l.size-n)
 	if err = errors.Join(seg.file.Truncate(keep), seg.file.Truncate(l.size), seg.file.Sync()); err != nil {
 		err = l.Fail(fmt.Errorf("free the unused end of %s: %w", l.SegmentFile(base), err))

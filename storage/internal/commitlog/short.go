@@ -141,9 +141,17 @@ func (s *segment) readAt(b []byte, off int64) error {
 	return err
 }
 
-// EndsInShortFile reports whether a tail lies in a segment that is shorter than a crash leaves it. A crash can
-// shorten only the last one, as it is made, cut or deallocated, and that file then ends with a record or in zeros.
-func (l *Log) EndsInShortFile(t Tail) bool {
+// EndsInShortFile reports whether a tail lies in a segment that is shorter than a crash leaves it. A crash can shorten
+// only the last one. That file then has no record yet, or a cut has completed it, or Deallocate has left a header of zeros.
+func (l *Log) EndsInShortFile(t Tail) (bool, error) {
 	i := slices.IndexFunc(l.segs, func(s *segment) bool { return s.base <= t.End && t.End < s.base+l.size })
-	return i >= 0 && l.segs[i].short && (i < len(l.segs)-1 || t.Last > t.End)
+	switch {
+	case i < 0 || !l.segs[i].short:
+		return false, nil
+	case i < len(l.segs)-1 || t.Last > t.End:
+		return true, nil
+	case t.End == l.segs[i].base:
+		return false, nil
+	}
+	return l.fileEndsBefore(t.End, t.End+record.BlankHeader)
 }

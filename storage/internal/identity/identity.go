@@ -73,6 +73,7 @@ type Owner struct {
 	Cluster, Group string
 	Segment        int64
 	RaftMember     string
+	RaftHasPeers   bool
 	Entropy        io.Reader
 }
 

@@ -50,28 +50,35 @@ func CheckMode(fsys vfs.FS, o Owner) error {
 	}
 	segments, err := storefs.ListDir(fsys, storefs.DirCommitLog)
 	segments = slices.DeleteFunc(segments, func(name string) bool { _, ok := storefs.ParseSegmentName(name); return !ok })
-	if len(segments) > 0 && !isRaftLog(fsys, segments[:min(len(segments), searchedSegments)]) {
-		return fmt.Errorf("%w: it was written in classic or controller mode: remove enableDLegerCommitLog, or %s", storefs.ErrForeignStore, noConversion)
+	if err != nil || len(segments) == 0 {
+		return err
 	}
-	return err
+	return checkRaftLog(fsys, segments[:min(len(segments), searchedSegments)], o)
 }
 
 // A log that has lost its marks is searched for a Raft trailer in so many bytes of its first segments.
 const searchedSegments, searchedBytes = 3, 16 << 20
 
-// isRaftLog reports whether one of the segments has a Raft trailer. If damage has left none of their records,
-// the consume queue of the trailers decides. It may be left from an earlier log, so it never outweighs a record.
-func isRaftLog(fsys vfs.FS, segments []string) bool {
+// checkRaftLog refuses segments without a Raft trailer. If damage has left none of their first records, the
+// consume queue of the trailers decides. It may be left from an earlier log, so it never outweighs a record.
+func checkRaftLog(fsys vfs.FS, segments []string, o Owner) error {
 	readable := false
 	for _, name := range segments {
 		records, trailer := findTrailer(fsys, name)
 		if trailer {
-			return true
+			return nil
 		}
 		readable = readable || records > 0
 	}
 	queues, _ := storefs.ListDir(fsys, storefs.DirConsumeQueue) // what cannot be listed shows nothing
-	return !readable && slices.Contains(queues, sysrecord.RaftTopic)
+	switch {
+	case readable || !slices.Contains(queues, sysrecord.RaftTopic):
+		return fmt.Errorf("%w: it was written in classic or controller mode: remove enableDLegerCommitLog, or %s", storefs.ErrForeignStore, noConversion)
+	case !o.RaftHasPeers: // the start would cut the log, and nobody could fill it again
+		return fmt.Errorf("%w: %s is missing, and %s/ begins with no readable record: restore both from a backup, or move storePathRootDir away and start empty",
+			storefs.ErrForeignStore, nameMode, storefs.DirCommitLog)
+	}
+	return nil
 }
 
 // findTrailer reads a segment up to its first Raft trailer or damage, and counts the records in front of that.

@@ -160,11 +160,10 @@ var logDamages = append(older(storefs.DirCommitLog),
 		return spoil.Apply(unscarred{m}, segmentFile(last(owed).at), spoil.Halved, 0)
 	}),
 	inLog("with its file ending in its last acknowledged record", func(m *vfs.Mem, owed []*entry, _ *driver) error {
-		f, err := m.Open(segmentFile(last(owed).at))
-		if err != nil {
-			return err
-		}
-		return errors.Join(f.Truncate(int64(last(owed).at%segment)+storage.MinRecord), f.Sync(), f.Close())
+		return cutFile(m, last(owed).at+storage.MinRecord)
+	}),
+	inLog("with its file ending in front of its last acknowledged record", func(m *vfs.Mem, owed []*entry, _ *driver) error {
+		return cutFile(m, last(owed).at)
 	}),
 	inLog("with its last written segment zeroed", func(m *vfs.Mem, owed []*entry, _ *driver) error {
 		return spoil.Apply(unscarred{m}, segmentFile(last(owed).at), spoil.Zeroed, 0)
@@ -218,6 +217,15 @@ func segmentFile(at ha.LogOffset) string {
 }
 
 func remove(m *vfs.Mem, name string) error { return spoil.Apply(unscarred{m}, name, spoil.Missing, 0) }
+
+// cutFile lets a segment end at a log offset.
+func cutFile(m *vfs.Mem, at ha.LogOffset) error {
+	f, err := m.Open(segmentFile(at))
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Truncate(int64(at%segment)), f.Sync(), f.Close())
+}
 
 // flipBody changes a bit in the body of the record that b begins with.
 func flipBody(b []byte) { b[storage.MinRecord] ^= 1 }

@@ -111,7 +111,7 @@ func newDriver() *driver {
 		disk:  vfs.NewMem(vfs.MemOptions{Audited: true}),
 		options: storage.Options{
 			Cluster: cluster, Group: group, Segment: segment, QueueUnits: queueUnits,
-			RequirePropCRC: true, QueueSync: segment, Repair: true,
+			RequirePropCRC: true, QueueSync: segment, Repair: true, RaftHasPeers: true,
 		},
 		wall: 1_000_000,
 	}

@@ -63,8 +63,8 @@ var exceptions = []exception{
 		},
 	},
 	{
-		"A DLedger member has lost `lockstep/`. Its log begins with only a part of an entry, or has no record and no queue of trailers.",
-		"The broker exits, and takes the log for another mode's.", startEmpty,
+		"A DLedger member has lost `lockstep/`. Its log begins with only a part of an entry, or with no record if it has no peer or no queue of trailers.",
+		"The broker exits, and may take the log for another mode's.", startEmpty,
 		[]rule{refused}, func(o *oracle, f finding) bool {
 			noEntry := o.truth.emptied || o.harmed(storefs.DirCommitLog)
 			return o.harmed(storage.NameRaftVote) && noEntry && strings.Contains(f.text, "enableDLegerCommitLog")
@@ -239,12 +239,13 @@ func (c *trial) passesForRocketMQs() bool {
 	return len(c.disk.log) > 0 && !slices.ContainsFunc(ours, c.has)
 }
 
-// inLostFile reports a record whose file ends inside it, or is missing or short in front of another one. That shows the loss.
+// inLostFile reports a record whose file is cut short, or is missing or empty in front of another one. That shows the loss.
 func (c *trial) inLostFile(e *entry) bool {
 	info, err := c.damaged.Stat(segmentFile(e.at))
-	short := err == nil && info.Size() < segment
-	endsInside := short && info.Size() >= int64(e.at%segment)+storage.BlankHeader
-	return endsInside || c.has(segmentFile(e.at+segment)) && (err != nil || short)
+	if err != nil || info.Size() == 0 {
+		return c.has(segmentFile(e.at + segment))
+	}
+	return info.Size() < segment
 }
 
 var update = flag.Bool("update", false, "rewrite the manual's table")

@@ -56,8 +56,12 @@ var fixes = []struct {
 		"segment_begun_since", "[commitlog with its last written segment zeroed]", falseClaim,
 	},
 	{
-		"a file that ends inside a record is no torn write", "internal/commitlog/short.go", " || t.Last > t.End)", ")",
+		"a file that ends inside a record is no torn write", "internal/commitlog/short.go", " || t.Last > t.End:", ":",
 		"few_records", "[commitlog with its file ending in its last acknowledged record]", falseClaim,
+	},
+	{
+		"a file that ends with a record is cut short", "internal/commitlog/short.go", "t.End+record.BlankHeader)", "t.End)",
+		"few_records", "[commitlog with its file ending in front of its last acknowledged record]", falseClaim,
 	},
 }
 

@@ -173,7 +173,7 @@ type Scan struct {
 	Damaged bool
 	// Unread says that a read has failed, so the log may reach beyond Last.
 	Unread bool
-	// InShortFile says that End lies in a file that is short or was missing. The last file counts only if a part of a record follows End.
+	// InShortFile says that End lies in a file that is short or was missing. The last file counts only if no crash can have left it so.
 	InShortFile bool
 	// Visited says that another broker has written behind our last run.
 	Visited bool

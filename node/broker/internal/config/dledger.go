@@ -81,6 +81,12 @@ func (o *Options) RaftMember() string {
 	return o.DLegerSelfID + " of " + o.RaftGroup()
 }
 
+// RaftHasPeers is the value for storage.Options.RaftHasPeers.
+func (o *Options) RaftHasPeers() bool {
+	peers, _ := o.DLedgerMembers() // Validate reports the error
+	return o.Mode == ModeDLedger && len(peers) > 1
+}
+
 // chosenDLedger replaces the settings that Raft decides, and names those that the operator chose.
 func (o *Options) chosenDLedger(chosen func(key string) bool) (notes []string) {
 	idle := []string{"brokerRole", "allAckInSyncStateSet", "inSyncReplicas", "minInSyncReplicas", "totalReplicas", "ackClass", "writeLease"}

@@ -88,6 +88,7 @@ func TestKnownPairs(t *testing.T) {
 		{Healed, Place{classic, 2, crash}, Fault{Slave, "commitlog/N:last", spoil.Unreadable}, Fault{Master, "consumequeue/rmq_sys_LOCKSTEP_META/0/", spoil.Empty}, move, 12621045360851540034},
 		// No trailer is left, so the log passed for one of another mode.
 		{Healed, Place{dledger, 3, crash}, Fault{Slave, "lockstep/", spoil.Empty}, Fault{Slave, "commitlog/", spoil.Zeroed}, stay, 4627740209521474634},
+		{Refused, Place{dledger, 1, crash}, Fault{Master, "lockstep/", spoil.Missing}, Fault{Master, "commitlog/", spoil.Zeroed}, stay, 4157385042500599266},
 		// The first file had records of another segment, and was removed as if it were empty.
 		{Refused, Place{dledger, 1, crash}, Fault{Master, "commitlog/N:last", Exchanged}, Fault{Master, "commitlog/N:first", spoil.Halved}, move, 10267236380302448969},
 	} {

@@ -73,7 +73,7 @@ func (ld *Loader) Broker(g, b int) func(l sim.Life) (node.Machine, sim.Doer, err
 	return func(l sim.Life) (node.Machine, sim.Doer, error) {
 		so := ld.Setup.StoreOptions(g)
 		o := ld.Setup.BrokerOptions(g, l.Node)
-		so.Entropy, so.RaftMember = l.Rand, o.RaftMember()
+		so.Entropy, so.RaftMember, so.RaftHasPeers = l.Rand, o.RaftMember(), o.RaftHasPeers()
 		if ld.OnStore != nil {
 			ld.OnStore(&so)
 		}
