@@ -134,6 +134,10 @@ var histories = []script{
 		d.writeTo(segment / 4)
 	}},
 	{"DLedger", dledger},
+	{"lone DLedger member", func(d *driver) {
+		d.options.RaftMember, d.options.RaftHasPeers = "n0", false
+		fewRecords(d)
+	}},
 }
 
 func blankSegment(d *driver) {

@@ -67,7 +67,8 @@ var exceptions = []exception{
 		"The broker exits, and may take the log for another mode's.", startEmpty,
 		[]rule{refused}, func(o *oracle, f finding) bool {
 			noEntry := o.truth.emptied || o.harmed(storefs.DirCommitLog)
-			return o.harmed(storage.NameRaftVote) && noEntry && strings.Contains(f.text, "enableDLegerCommitLog")
+			alone := !o.disk.options.RaftHasPeers && strings.Contains(f.text, "no readable record")
+			return o.harmed(storage.NameRaftVote) && noEntry && (alone || strings.Contains(f.text, "enableDLegerCommitLog"))
 		},
 	},
 	{
