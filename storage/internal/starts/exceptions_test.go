@@ -58,7 +58,7 @@ var exceptions = []exception{
 	},
 	{
 		"`lockstep/` is lost, and the last segment is short.", exits, "Extend that file with zeros to `mappedFileSizeCommitLog`.",
-		[]rule{refused}, func(o *oracle, f finding) bool {
+		[]rule{refused, holeStays}, func(o *oracle, f finding) bool {
 			return o.harmed(storefs.NameStore) && strings.Contains(f.text, "mappedFileSizeCommitLog")
 		},
 	},
