@@ -54,7 +54,7 @@ type Options struct {
 	// RaftMember makes this a store of DLedger mode, and names its member and group. A store
 	// that was written with another value is refused; "" is a plain log.
 	RaftMember string
-	// RaftHasPeers says that the group has other members, which can replace a log that has lost its marks and first records.
+	// RaftHasPeers says that the group has other members, which can fill a log that has lost its marks and is all zeros.
 	RaftHasPeers bool
 	// ProcessID is the content of the native abort file.
 	ProcessID int

@@ -78,10 +78,11 @@ func (a *appender) moveAndFill(first ha.LogOffset) {
 	a.checkpoint()
 }
 
-func TestQueueOfTrailersShowsTheModeOfAnUnreadableLog(t *testing.T) {
-	for _, c := range []struct{ records, queue, peers, opens bool }{
+func TestLogWithoutTrailersOpensOnlyIfNothingCanBeLost(t *testing.T) {
+	for _, c := range []struct{ records, headless, queue, peers, opens bool }{
 		{queue: true, peers: true, opens: true},
 		{queue: true, peers: true, records: true},
+		{queue: true, peers: true, records: true, headless: true},
 		{queue: true},
 		{peers: true},
 	} {
@@ -92,6 +93,9 @@ func TestQueueOfTrailersShowsTheModeOfAnUnreadableLog(t *testing.T) {
 			a.fill(3)
 		}
 		a.stop()
+		if c.headless {
+			spoilLog(t, fsys, BlankHeader-1, 1)
+		}
 		if c.queue {
 			succeed(t, vfs.MkdirAllSync(fsys, storefs.DirConsumeQueue+"/"+RaftTopic))
 		}

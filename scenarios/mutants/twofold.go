@@ -44,10 +44,10 @@ var _ = add(
 	},
 	Mutant{
 		Name: "dledger-store-passes-for-classic", Rule: "R10",
-		Why:    "a DLedger member that has lost lockstep/ and its first records refuses its own store",
+		Why:    "a DLedger member that has lost lockstep/ and has a log of zeros refuses its own store",
 		File:   "storage/internal/identity/modemark.go",
-		Old:    "case !o.RaftHasPeers:",
-		New:    "case true:",
+		Old:    "case !o.RaftHasPeers,",
+		New:    "case true,",
 		Drills: []string{"D9"}, Seeds: 500,
 	},
 	Mutant{

@@ -53,17 +53,17 @@ func CheckMode(fsys vfs.FS, o Owner) error {
 	if err != nil || len(segments) == 0 {
 		return err
 	}
-	return checkRaftLog(fsys, segments[:min(len(segments), searchedSegments)], o)
+	return checkRaftLog(fsys, segments, o)
 }
 
 // A log that has lost its marks is searched for a Raft trailer in so many bytes of its first segments.
 const searchedSegments, searchedBytes = 3, 16 << 20
 
-// checkRaftLog refuses segments without a Raft trailer. If damage has left none of their first records, the
-// consume queue of the trailers decides. It may be left from an earlier log, so it never outweighs a record.
+// checkRaftLog refuses a log whose first segments have no Raft trailer, because a start would cut all of it.
+// The exception has nothing to lose: its files hold only zeros, a consume queue shows its mode, and peers can fill it.
 func checkRaftLog(fsys vfs.FS, segments []string, o Owner) error {
 	readable := false
-	for _, name := range segments {
+	for _, name := range segments[:min(len(segments), searchedSegments)] {
 		records, trailer := findTrailer(fsys, name)
 		if trailer {
 			return nil
@@ -74,11 +74,29 @@ func checkRaftLog(fsys vfs.FS, segments []string, o Owner) error {
 	switch {
 	case readable || !slices.Contains(queues, sysrecord.RaftTopic):
 		return fmt.Errorf("%w: it was written in classic or controller mode: remove enableDLegerCommitLog, or %s", storefs.ErrForeignStore, noConversion)
-	case !o.RaftHasPeers: // the start would cut the log, and nobody could fill it again
+	case !o.RaftHasPeers, slices.ContainsFunc(segments, func(name string) bool { return !isZeroed(fsys, name) }):
 		return fmt.Errorf("%w: %s is missing, and %s/ begins with no readable record: restore both from a backup, or move storePathRootDir away and start empty",
 			storefs.ErrForeignStore, nameMode, storefs.DirCommitLog)
 	}
 	return nil
+}
+
+// isZeroed reports whether all of a segment can be read, and is zeros.
+func isZeroed(fsys vfs.FS, segment string) bool {
+	f, err := fsys.Open(storefs.DirCommitLog + "/" + segment)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = f.Close() }() // nothing was written
+	size, err := f.Size()
+	b := make([]byte, min(size, searchedBytes))
+	for at := int64(0); err == nil && at < size; at += int64(len(b)) {
+		b = b[:min(int64(len(b)), size-at)]
+		if err = storefs.ReadFullAt(f, b, at); !storefs.AllZero(b) {
+			return false
+		}
+	}
+	return err == nil
 }
 
 // findTrailer reads a segment up to its first Raft trailer or damage, and counts the records in front of that.

@@ -63,12 +63,12 @@ var exceptions = []exception{
 		},
 	},
 	{
-		"A DLedger member has lost `lockstep/`. Its log begins with only a part of an entry, or with no record if it has no peer or no queue of trailers.",
+		"A DLedger member has lost `lockstep/`, and its log does not begin with a whole entry. A member with peers does start if its log is all zeros.",
 		"The broker exits, and may take the log for another mode's.", startEmpty,
 		[]rule{refused}, func(o *oracle, f finding) bool {
 			noEntry := o.truth.emptied || o.harmed(storefs.DirCommitLog)
-			alone := !o.disk.options.RaftHasPeers && strings.Contains(f.text, "no readable record")
-			return o.harmed(storage.NameRaftVote) && noEntry && (alone || strings.Contains(f.text, "enableDLegerCommitLog"))
+			namesMode := strings.Contains(f.text, "lockstep/mode is missing") || strings.Contains(f.text, "enableDLegerCommitLog")
+			return o.harmed(storage.NameRaftVote) && noEntry && namesMode
 		},
 	},
 	{
