@@ -164,11 +164,16 @@ func (o *Offline) scan(at int64, visit func(*Found) bool, damage func(*DamageErr
 			at = o.reader.SkipDamage(at, o.synced)
 			continue
 		}
+		log.NoteShortFiles(at)
 		t := commitlog.Tail{End: at, Last: at, Later: -1}
-		if err := t.Judge(o.reader, commitlog.Extent{Stop: o.filesEnd(), Foreign: true}); err == nil && t.Damage == nil && !t.Doubtful() {
+		switch err := t.Judge(o.reader, commitlog.Extent{Stop: log.EndOffset(), Foreign: true}); {
+		case err != nil || t.Damage != nil || t.Doubtful():
+			damage(bad)
+		case o.cutShort(t):
+			damage(log.DamageAt(at, reasonCutShort))
+		default:
 			return at, t.Last - at
 		}
-		damage(bad)
 		if t.Later < 0 {
 			return at, 0
 		}
@@ -176,13 +181,15 @@ func (o *Offline) scan(at int64, visit func(*Found) bool, damage func(*DamageErr
 	}
 }
 
-// filesEnd is where the last segment's file ends: a crash during allocation leaves it short.
-func (o *Offline) filesEnd() int64 {
-	log := o.reader.Log
-	if info, err := o.fsys.Stat(log.SegmentFile(log.EndOffset() - log.SegmentSize())); err == nil {
-		return min(log.EndOffset(), log.EndOffset()-log.SegmentSize()+info.Size())
+const reasonCutShort = "the file is cut short, and more records may have followed"
+
+// cutShort reports a log that may have gone on behind the end of a file. A start has the same rule.
+func (o *Offline) cutShort(t commitlog.Tail) bool {
+	if o.clean && t.End == o.synced { // a clean stop has recorded this end
+		return false
 	}
-	return log.EndOffset()
+	short, err := o.reader.Log.EndsInShortFile(t)
+	return short || err != nil
 }
 
 // Records calls visit for each record that begins at or behind from, until it returns false.

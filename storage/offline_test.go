@@ -3,10 +3,13 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 
+	"lockstep/internal/ha"
 	"lockstep/storage/internal/consumequeue"
 	"lockstep/storage/internal/keyindex"
+	"lockstep/storage/internal/record"
 	"lockstep/storage/internal/storefs"
 	"lockstep/storage/vfs"
 )
@@ -126,5 +129,71 @@ func TestScrubRepairsEveryByteOfAnEntry(t *testing.T) {
 	a.stop()
 	if r := verifyStore(t, fsys); repaired != consumequeue.UnitBytes+1 || len(r.Findings) > 0 || r.IndexFiles != 3 {
 		t.Fatalf("%d repairs, then %+v", repaired, r)
+	}
+}
+
+// A crash can leave synced records above the floor, so only the file's size shows that they are gone.
+func TestOfflineReportsAFileThatIsCutShort(t *testing.T) {
+	for _, c := range []struct {
+		name            string
+		keep            ha.LogOffset // of the file, behind the floor
+		clean, prepared bool
+		damaged         bool
+	}{
+		{name: "in front of a record", damaged: true},
+		{name: "in the zeros of a record's size", keep: 2, damaged: true},
+		{name: "inside a record", keep: MinRecord, damaged: true},
+		{name: "in front of a record and a prepared segment", prepared: true, damaged: true},
+		{name: "inside a record, in front of a prepared segment", keep: MinRecord, prepared: true, damaged: true},
+		{name: "where a clean stop has ended the log", clean: true},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			fsys, a := indexedStore(t)
+			a.must(Op{Kind: OpSync, RaiseFloor: true})
+			floor := a.end
+			base := floor - floor%testSegment
+			if c.prepared {
+				a.must(Op{Kind: OpPrepare, Off: base + testSegment})
+			}
+			if c.clean {
+				a.stop()
+			} else {
+				a.append(keyed("acknowledged", 10))
+				a.sync()
+			}
+			fsys = fsys.CrashClone(vfs.PowerLoss, vfs.KeepNothing)
+			shortenSegment(t, fsys, floor+c.keep)
+
+			r := verifyStore(t, fsys)
+			want := []Finding{}
+			if c.damaged {
+				file := storefs.SegmentName(storefs.DirCommitLog, int64(base))
+				want = append(want, Finding{Part: PartLog, File: file, Byte: int64(floor - base), Reason: reasonCutShort})
+			}
+			if !slices.Equal(r.Findings, want) || r.EndOffset != floor {
+				t.Errorf("got %+v, want the end at %d and %+v", r, floor, want)
+			}
+			if claim := openStore(t, fsys, repairOptions(2)).rec.Claim; (claim == ha.ClaimBroken) != c.damaged {
+				t.Errorf("the start disagrees: its claim is %v", claim)
+			}
+		})
+	}
+}
+
+func TestOfflineAcceptsTheShortFilesOfACrash(t *testing.T) {
+	for _, interrupted := range []string{"preparing a segment", "freeing the unused end"} {
+		fsys, a := indexedStore(t)
+		a.append(keyed("acknowledged", 10))
+		a.sync()
+		fileEnd := a.end + record.BlankHeader
+		if interrupted == "preparing a segment" {
+			fileEnd = a.end - a.end%testSegment + testSegment
+			a.must(Op{Kind: OpPrepare, Off: fileEnd})
+		}
+		fsys = fsys.CrashClone(vfs.PowerLoss, vfs.KeepNothing)
+		shortenSegment(t, fsys, fileEnd)
+		if r := verifyStore(t, fsys); len(r.Findings) > 0 || r.EndOffset != a.end {
+			t.Errorf("after a crash while %s: %+v", interrupted, r)
+		}
 	}
 }

@@ -20,7 +20,7 @@ type segment struct {
 	refs  int
 	dead  bool // removed: the last reference closes the file
 	dirty bool // written since the last sync started
-	short bool // its file ends early; only while recovery runs or waits
+	short bool // its file ends early; only offline, and while recovery runs or waits
 	// counted says that the open file had a link when it was opened. Some file systems report 0 for every file.
 	counted bool
 }

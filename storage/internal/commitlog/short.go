@@ -12,7 +12,7 @@ import (
 )
 
 // A short segment is one whose file ends early. The rest reads as zeros, and a repair extends the
-// file. Only recovery knows short segments, and only it may call the functions of this file.
+// file. Only recovery and the offline tools know short segments, and may call the functions of this file.
 
 // maxAbsent bounds the segments that are taken for lost. More is a stray file or a wrong floor.
 const maxAbsent = 1 << 14
@@ -77,6 +77,17 @@ func (l *Log) ExpectFrom(first int64) error {
 		}
 	}
 	return nil
+}
+
+// NoteShortFiles finds the short segments that ExpectSegments has listed, from that of an offset on.
+// A read reports a file that is missing.
+func (l *Log) NoteShortFiles(from int64) {
+	for _, s := range l.segs {
+		if s.base+l.size > from {
+			info, err := l.fsys.Stat(l.SegmentFile(s.base))
+			s.short = err == nil && info.Size() < l.size
+		}
+	}
 }
 
 // CompleteShort gives short segments their full size, up to the first one that lacks a record below
