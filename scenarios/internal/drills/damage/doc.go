@@ -14,7 +14,10 @@
 // "make test" runs a sample, and "make nightly" everything. Random worlds mix such damage with other
 // faults.
 //
-// One pair fails wherever it is drawn: a replica loses both lockstep/ and its oldest segment, and a peer
-// has that segment. The files are then those of a store that was copied after retention, so the start
-// cannot know; the manual lists that limit. The judge has no exemption for it, because the messages are hidden.
+// Two pairs fail wherever they are drawn. The manual lists both limits, and the judge has no exemption for them:
+//
+//   - A replica loses both lockstep/ and its oldest segment, and a peer has that segment. The files are then
+//     those of a store that was copied after retention, so the start cannot know that messages are hidden.
+//   - A DLedger member loses lockstep/, and its first records are bad but not all zeros. It exits, because the
+//     log may be another mode's.
 package damage
