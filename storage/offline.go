@@ -29,6 +29,8 @@ type Offline struct {
 	clean  bool
 	synced int64 // the log is known to reach this far
 	queued int64 // consume queues are known to be complete below
+	// hasFloor says that the floor file could be read.
+	hasFloor bool
 	// queueFileBytes is 0 to take the size from the existing files.
 	queueFileBytes int64
 }
@@ -76,8 +78,8 @@ func (o *Offline) loadMarks() error {
 		o.reader.Shared = true
 		o.reader.CRCFrom.Store(int64(owner.CRCFrom))
 	}
-	o.begin = -1
-	if state == checkpoint.FloorGood {
+	o.begin, o.hasFloor = -1, state == checkpoint.FloorGood
+	if o.hasFloor {
 		o.begin = int64(floor.Begin)
 	}
 	return errors.Join(errAbort, errFloor, errList)

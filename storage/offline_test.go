@@ -197,3 +197,44 @@ func TestOfflineAcceptsTheShortFilesOfACrash(t *testing.T) {
 		}
 	}
 }
+
+func TestOfflineReportsALostEndWithoutTheFloor(t *testing.T) {
+	whole := vfs.NewMem(vfs.MemOptions{})
+	a := openStore(t, whole, testOptions(1))
+	a.append(BarrierDraft(Barrier{Epoch: 1, Store: a.rec.Identity.Store}, Host{}, 1))
+	a.fill(120)
+	a.sync()
+	a.file()
+	crashed := whole.CrashClone(vfs.ProcessExit, vfs.KeepNothing)
+	a.stop()
+	last := int64(a.end) / testSegment * testSegment
+	losses := map[string]func(*vfs.Mem, string){
+		"removed": func(m *vfs.Mem, name string) { succeed(t, storefs.RemoveDurably(m, name)) },
+		"zeroed":  func(m *vfs.Mem, name string) { succeed(t, vfs.WriteAtomic(m, name, make([]byte, testSegment))) },
+	}
+	for stop, store := range map[string]*vfs.Mem{"a clean stop": whole, "a crash": crashed} {
+		succeed(t, storefs.RemoveTree(store, storefs.DirLockstep, 0))
+		if r := verifyStore(t, store); len(r.Findings) > 0 {
+			t.Errorf("a whole log after %s: %+v", stop, r)
+		}
+		for loss, lose := range losses {
+			fsys := store.Clone()
+			for base := last; base >= 0; base -= testSegment {
+				lose(fsys, storefs.SegmentName(storefs.DirCommitLog, base))
+				if r := verifyStore(t, fsys); r.Damaged[PartLog] != 1 || int64(r.EndOffset) != base {
+					t.Errorf("%s from %d on after %s: %+v", loss, base, stop, r)
+				}
+			}
+		}
+	}
+}
+
+func TestOfflineAcceptsTheEntriesBehindACutOfRocketMQ(t *testing.T) {
+	j := newJavaStore(t)
+	j.add(100)
+	j.log = j.log[:physical(j.stored[99])]
+	j.write(true, 100)
+	if r := verifyStore(t, j.fsys); len(r.Findings) > 0 || r.Records != 99 {
+		t.Fatalf("%+v", r)
+	}
+}

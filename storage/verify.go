@@ -108,6 +108,9 @@ func (o *Offline) Verify() (Report, error) {
 		return true
 	}, func(d *DamageError) { r.add(PartLog, d) })
 	r.EndOffset, r.TornBytes = storefs.LogOff(end), torn
+	if r.Damaged[PartLog] == 0 && o.queuesOutliveLog(queues, end) {
+		r.add(PartLog, log.DamageAt(end, "the log ends here, the queues list more records, and "+storefs.NameFloor+" is lost"))
+	}
 	o.verifyState(&r)
 	err = keyindex.Verify(o.fsys, func(file string, err error) {
 		r.IndexFiles++
@@ -115,6 +118,13 @@ func (o *Offline) Verify() (Report, error) {
 	})
 	err = errors.Join(err, queues.Close())
 	return r, err
+}
+
+// queuesOutliveLog reports a store of Lockstep's that has lost its floor and the end of its log. RocketMQ's
+// stores have no floor either, but keep old queue entries behind their own cuts.
+func (o *Offline) queuesOutliveLog(queues *consumequeue.Set, end int64) bool {
+	ours := queues.Lookup(BarrierTopic, MetaQueue) != nil || queues.Lookup(RaftTopic, MetaQueue) != nil
+	return ours && !o.hasFloor && queues.ListsBehind(end)
 }
 
 func (o *Offline) verifyState(r *Report) {

@@ -28,6 +28,15 @@ func (s *Set) Within(from, to int64) []QueueEntry {
 	return out
 }
 
+// ListsBehind reports whether the queues' files have an entry for a record at or behind a log offset.
+func (s *Set) ListsBehind(log int64) bool {
+	return slices.ContainsFunc(s.Snapshot(), func(q *Queue) bool {
+		lo, hi := q.extent()
+		off, err := q.search(lo, hi, func(u Unit) bool { return u.before(log) })
+		return err == nil && off < hi && q.unitOnDisk(off).Message()
+	})
+}
+
 // extent is the offsets that a queue's files have room for, or its bounds if they were not listed.
 func (q *Queue) extent() (lo, hi int64) {
 	q.mu.Lock()
