@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"lockstep/internal/ha"
 	"lockstep/internal/invariant"
@@ -219,6 +220,11 @@ func (r *recovery) settleQueues() error {
 		case want.Min == want.Max:
 		case q == nil || hi < want.Max:
 			r.redo = true
+			if lo < hi && r.tail.Damage == nil && r.leadsToDamage(q, hi-1) {
+				if err := r.restartQueue(q); err != nil {
+					return err
+				}
+			}
 		case lo > want.Min && storefs.LogOff(r.log.MinOffset()) == r.list.LogMin:
 			r.redo = true // its beginning is gone, and not because the log's is
 		case lo > want.Min && !q.ExpiredInOrder(want.Min), r.beginsInGap(q):
@@ -227,6 +233,22 @@ func (r *recovery) settleQueues() error {
 		}
 	}
 	return nil
+}
+
+// leadsToDamage reports a unit whose record is too damaged to confirm it. If it is misplaced and ends
+// a short queue, a replay passes over the missing units in front of that record (R6).
+func (r *recovery) leadsToDamage(q *consumequeue.Queue, off int64) bool {
+	u, err := q.UnitAt(off)
+	if err == nil {
+		_, err = r.reader.Record(u.Log, int(u.Size), &commitlog.Window{})
+	}
+	return LogDamage(err) != nil || errors.Is(err, commitlog.ErrNoRecord)
+}
+
+// restartQueue empties a queue, and forgets the offsets that its units have given to damaged records.
+func (r *recovery) restartQueue(q *consumequeue.Queue) error {
+	r.passed = slices.DeleteFunc(r.passed, func(e QueueEntry) bool { return e.Topic == q.Topic && e.Queue == q.ID })
+	return q.Restart()
 }
 
 // trust is what may be believed of a queue.

@@ -52,4 +52,25 @@ var _ = add(
 		Old:  "return !r.proves(q, lo, u)", New: "return !r.proves(q, lo, u) && lo < 0",
 		Drills: []string{"D9"}, Seeds: 500,
 	},
+	Mutant{
+		Name: "misplaced-entry-ends-a-queue", Rule: "R6",
+		Why:  "A short queue ends with a misplaced entry of a damaged record, and its rebuild passes over the missing messages.",
+		File: "storage/apply.go",
+		Old:  "r.leadsToDamage(q, hi-1)", New: "false",
+		Drills: []string{"D9"}, Seeds: 500,
+	},
+	Mutant{
+		Name: "controllers-answer-for-a-lost-end", Rule: "R13",
+		Why:  "All replicas cut their lost end beside a silent address, and the controllers elect one of them.",
+		File: recoveryPart + "hole.go",
+		Old:  "p.Refuses && (p.Registered || e.Mode == config.ModeController)", New: "p.Refuses && p.Registered || e.Mode == config.ModeController",
+		Drills: []string{"D9"}, Seeds: 500,
+	},
+	Mutant{
+		Name: "dead-master-answers-for-a-lost-end", Rule: "R13",
+		Why:  "All replicas cut their lost end, because a name server still lists the address of a master that has died.",
+		File: recoveryPart + "hole.go",
+		Old:  "p.Refuses && (p.Registered || e.Mode == config.ModeController)", New: "p.Registered || p.Refuses && e.Mode == config.ModeController",
+		Drills: []string{"D9"}, Seeds: 500,
+	},
 )

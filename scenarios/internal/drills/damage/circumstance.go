@@ -60,7 +60,7 @@ func Varied(singles []Cell) (cells []Cell) {
 
 // known returns cells that are too rare for a draw to meet, and in which a wrong decision hides messages or forks a replica.
 func known(seed uint64) []Cell {
-	const first = "commitlog/N:first"
+	const first, last = "commitlog/N:first", "commitlog/N:last"
 	cell := func(mode broker.Mode, f Fault, circumstance Circumstance) Cell {
 		return Cell{Place: Place{Mode: mode, Nodes: 3}, Faults: []Fault{f}, Circumstance: circumstance, Seed: seed}
 	}
@@ -70,6 +70,10 @@ func known(seed uint64) []Cell {
 	}
 	moved := func(c Cell) Cell {
 		c.Moved = true
+		return c
+	}
+	silent := func(c Cell) Cell {
+		c.silent = true
 		return c
 	}
 	const store, crash = spoil.WholeStore, true
@@ -90,6 +94,10 @@ func known(seed uint64) []Cell {
 		pair(Place{broker.ModeDLedger, 3, crash}, Fault{Slave, "lockstep/", spoil.Empty}, Fault{Slave, "commitlog/", spoil.Zeroed}, 4627740209521474634),
 		// The first file is short, and has the only copy of another segment's records.
 		moved(pair(Place{broker.ModeDLedger, 1, crash}, Fault{Master, "commitlog/N:last", Exchanged}, Fault{Master, first, spoil.Halved}, 10267236380302448969)),
+		// A queue ends with a misplaced entry, whose record is damaged.
+		pair(Place{broker.ModeController, 1, !crash}, Fault{Master, "consumequeue/DrillTopic/0/N:middle", Exchanged}, Fault{Master, last, spoil.Flipped}, 17630228921534651827),
+		// Both replicas have lost their end. Their old addresses are silent, and one is still registered as the master.
+		silent(moved(pair(Place{broker.ModeController, 2, crash}, Fault{Master, last, spoil.Zeroed}, Fault{Slave, last, spoil.Zeroed}, 7))),
 		cell(broker.ModeController, Fault{Slave, first, spoil.Missing}, Busy),
 		cell(broker.ModeDLedger, Fault{Master, first, spoil.Missing}, Crowded),
 		cell(broker.ModeController, Fault{Master, "commitlog/", spoil.Older}, Diverged),

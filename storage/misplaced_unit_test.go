@@ -1,0 +1,78 @@
+package storage
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"testing"
+
+	"lockstep/storage/internal/consumequeue"
+	"lockstep/storage/internal/record"
+	"lockstep/storage/internal/storefs"
+	"lockstep/storage/vfs"
+)
+
+// exchangeQueueFiles gives two files of the queue A/0 each other's content.
+func exchangeQueueFiles(t *testing.T, fsys *vfs.Mem, o Options, files [2]int) {
+	t.Helper()
+	var names [2]string
+	for i, file := range files {
+		names[i] = storefs.SegmentName(consumequeue.Dir("A", 0), int64(file*o.QueueUnits*consumequeue.UnitBytes))
+	}
+	first, errFirst := vfs.ReadFile(fsys, names[0])
+	second, errSecond := vfs.ReadFile(fsys, names[1])
+	succeed(t, errors.Join(errFirst, errSecond, vfs.WriteAtomic(fsys, names[0], second), vfs.WriteAtomic(fsys, names[1], first)))
+}
+
+// A damaged record cannot say that its unit lies in the wrong place. That unit must hide no other message.
+func TestMisplacedUnitOfADamagedRecord(t *testing.T) {
+	o := repairOptions(2)
+	o.QueueUnits = 8
+	for _, messages := range []int{20, 24, 28} {
+		whole := vfs.NewMem(vfs.MemOptions{})
+		a := openStore(t, whole, o)
+		for i := range messages {
+			a.append(message("A", 0, body(i)))
+		}
+		a.sync()
+		a.file()
+		a.listQueuesNow(a.end)
+		a.checkpoint()
+		crashed := whole.CrashClone(vfs.PowerLoss, vfs.KeepNothing)
+		a.stop()
+
+		try := func(t *testing.T, fsys *vfs.Mem, files [2]int, damaged int, at int64) {
+			exchangeQueueFiles(t, fsys, o, files)
+			spoilLog(t, fsys, physical(a.stored[damaged])+storefs.LogOff(at), 1)
+			b := openWithoutCopy(t, fsys, o)
+			if next := b.next[consumequeue.Key{Topic: "A"}]; next != int64(messages) {
+				t.Errorf("the queue ends at %d", next)
+			}
+			for off, want := range a.stored {
+				got := b.do(Op{Kind: OpPull, Pull: PullArgs{Topic: "A", Offset: int64(off), MaxMsgs: 1, MaxBytes: MaxPullBytes, Limit: b.end}})
+				if off != damaged && LogDamage(got.Err) == nil && !bytes.Equal(got.Bytes, want) {
+					t.Errorf("message %d is hidden (%v)", off, got.Err)
+				}
+			}
+		}
+		for stop, fsys := range map[string]*vfs.Mem{"stop": whole, "crash": crashed} {
+			for _, files := range filePairs((messages + o.QueueUnits - 1) / o.QueueUnits) {
+				for damaged := range messages {
+					for part, at := range map[string]int64{"header": record.PosMagic, "body": 88} {
+						name := fmt.Sprintf("%d messages, %s, files %v, %s of %d", messages, stop, files, part, damaged)
+						t.Run(name, func(t *testing.T) { try(t, fsys.Clone(), files, damaged, at) })
+					}
+				}
+			}
+		}
+	}
+}
+
+func filePairs(files int) (pairs [][2]int) {
+	for second := range files {
+		for first := range second {
+			pairs = append(pairs, [2]int{first, second})
+		}
+	}
+	return pairs
+}
