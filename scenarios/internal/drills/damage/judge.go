@@ -201,8 +201,16 @@ func (t *trial) mixedUp() bool { return t.wounds[0].Kind == Copied || t.wounds[0
 // nobodyElectable reports a group in which every store may be rolled back (P1), and one member can never
 // return to vouch for the others (P16). The controllers may elect only with an operator's consent.
 func (t *trial) nobodyElectable() bool {
-	stranger := slices.ContainsFunc(t.wounds, wound.holdsStoreID)
+	stranger := slices.ContainsFunc(t.wounds, wound.holdsStoreID) || slices.ContainsFunc(t.brokers, t.losesBothIDs)
 	return t.cell.Mode == broker.ModeController && stranger && t.wounded(Fault.holdsClaim)
+}
+
+// losesBothIDs reports a store in which each file with its id has a fault of its own. An older file still has the id.
+func (t *trial) losesBothIDs(name string) bool {
+	loses := func(file spoil.Label) bool {
+		return slices.ContainsFunc(t.wounds, func(w wound) bool { return w.node == name && w.Structure == file && w.Kind != spoil.Older })
+	}
+	return loses("lockstep/store") && loses("lockstep/boot")
 }
 
 // mayBeForeign reports a store in which only one file still names the group, and that has a flipped bit.

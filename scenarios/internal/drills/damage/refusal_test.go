@@ -46,3 +46,27 @@ func TestControllersAdviseWhenNoBrokerDoes(t *testing.T) {
 		t.Errorf("nobody names a remedy, and the operator follows %v", followed)
 	}
 }
+
+// A store without any copy of its id counts as replaced, as it does without lockstep/.
+func TestOnlyALoneStoreWithoutItsIDMayNeedAnElection(t *testing.T) {
+	for _, c := range []struct {
+		nodes int
+		boot  spoil.Kind
+		want  Outcome
+	}{{1, spoil.Unreadable, Refused}, {1, spoil.Older, Healed}, {3, spoil.Unreadable, Healed}} {
+		cell := Cell{Place: Place{broker.ModeController, c.nodes, true}, Seed: 15791842687456919530,
+			Faults: []Fault{{Master, "lockstep/boot", c.boot}, {Master, "lockstep/store", spoil.Zeroed}}}
+		if v := Run(cell); v.Outcome != c.want {
+			t.Errorf("%s: want outcome %d, got %+v", cell, c.want, v)
+		}
+
+		x := &trial{cluster: newCluster(cell)}
+		for _, f := range cell.Faults {
+			x.wounds = append(x.wounds, wound{Fault: f, node: x.brokers[0]})
+		}
+		if x.mustHeal() != (c.want == Healed) {
+			t.Errorf("%s: mustHeal is %v", cell, x.mustHeal())
+		}
+		x.world.Close()
+	}
+}
