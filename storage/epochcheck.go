@@ -128,7 +128,7 @@ func (r *recovery) withNamed(list ha.Epochs, rec *Record) ha.Epochs {
 	if !ok || e.Epoch <= list.Last().Epoch || e.Start < list.Last().Start || !r.trustsNamedEpochs() {
 		return list
 	}
-	if len(list) == 0 && int64(e.Start) >= r.log.MinOffset() {
+	if len(list) == 0 && int64(e.Start) > r.log.MinOffset() {
 		return list
 	}
 	return list.Append(e)

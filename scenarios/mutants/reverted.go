@@ -120,4 +120,11 @@ var _ = add(Mutant{
 	Old:  "< to && !cl.listsCutEpoch",
 	New:  "< to && false",
 	Plan: "new-segment-is-zeroed-after-a-power-loss",
+}, Mutant{
+	Name: "first-epoch-needs-its-barrier", Rule: "P9",
+	Why:  "a broker without its first segment and its epoch file takes no copy of that segment, and joins the SyncStateSet with a gap",
+	File: "storage/epochcheck.go",
+	Old:  "int64(e.Start) > r.log.MinOffset()",
+	New:  "int64(e.Start) >= r.log.MinOffset()",
+	Plan: "first-segment-and-epoch-file-are-lost",
 })
