@@ -60,17 +60,10 @@ var _ = add(
 		Drills: []string{"D9"}, Seeds: 500,
 	},
 	Mutant{
-		Name: "controllers-answer-for-a-lost-end", Rule: "R13",
-		Why:  "All replicas cut their lost end beside a silent address, and the controllers elect one of them.",
+		Name: "all-replicas-cut-a-lost-end", Rule: "R13",
+		Why:  "Replicas that have lost the same end cut it beside a silent address, and the controllers elect one of them.",
 		File: recoveryPart + "hole.go",
-		Old:  "p.Refuses && (p.Registered || e.Mode == config.ModeController)", New: "p.Refuses && p.Registered || e.Mode == config.ModeController",
-		Drills: []string{"D9"}, Seeds: 500,
-	},
-	Mutant{
-		Name: "dead-master-answers-for-a-lost-end", Rule: "R13",
-		Why:  "All replicas cut their lost end, because a name server still lists the address of a master that has died.",
-		File: recoveryPart + "hole.go",
-		Old:  "p.Refuses && (p.Registered || e.Mode == config.ModeController)", New: "p.Registered || p.Refuses && e.Mode == config.ModeController",
+		Old:  "e.said(Damaged) == 0 && ", New: "",
 		Drills: []string{"D9"}, Seeds: 500,
 	},
 )

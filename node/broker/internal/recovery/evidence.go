@@ -53,8 +53,6 @@ type Peer struct {
 	Addr string
 	// Registered says that a name server lists it as the master.
 	Registered bool
-	// Refuses says that it runs, and has refused to give a verdict on the hole. Early releases serve no copies.
-	Refuses bool
 	// Verdict is its word on the hole, or on the gap. Before leading it is Contradicts if the peer has
 	// another record in this log's last epoch: two classic masters can begin one epoch at one offset.
 	// It is Damaged if the peer cannot read the record behind this log.

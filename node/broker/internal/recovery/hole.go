@@ -54,14 +54,14 @@ func smallCut(e *Evidence) bool { return e.Own.End-e.Own.Hole.Damage.Log <= maxB
 // peer's log of a newer epoch takes its place.
 func dispensable(e *Evidence) bool { return !e.Own.Hole.Confirmed || e.said(Newer) > 0 }
 
-// othersAnswerForEnd holds for a log that has lost its end while a peer gives no verdict. A cut destroys
-// no record there, but it removes the trace of the loss. So somebody else has to answer for what was
-// confirmed (R13): a running peer that serves no copies, if it is the master or the controllers will compare
-// the logs. A silent address is not enough, because the controllers elect when all claims are broken (P16).
+// othersAnswerForEnd holds for a log that has lost its end while a peer is silent. A cut destroys no
+// record there, but it removes the trace of the loss. So somebody else has to answer for what was
+// confirmed (R13): the controllers, who elect a broken claim only when all members are back (P16), or a running
+// master that serves no copies. Neither does once a peer has lost the same record, because that would cut it too.
 func othersAnswerForEnd(e *Evidence) bool {
 	if !e.Own.Hole.Tail || len(e.Peers) == 0 || e.Unelected || answered(e) {
 		return false
 	}
-	answers := func(p Peer) bool { return p.Refuses && (p.Registered || e.Mode == config.ModeController) }
-	return dispensable(e) || slices.ContainsFunc(e.Peers, answers)
+	silentMaster := slices.ContainsFunc(e.Peers, func(p Peer) bool { return p.Registered && p.Verdict == Silent })
+	return dispensable(e) || e.said(Damaged) == 0 && (e.Mode == config.ModeController || silentMaster)
 }

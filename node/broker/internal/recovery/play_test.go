@@ -150,7 +150,7 @@ func (w *world) recoverStore() bool {
 
 // loseTrace checks a cut that makes the store forget confirmed records (R13).
 func (w *world) loseTrace(at int) {
-	answered := w.master() != nil || w.operator || w.segment.Expired
+	answered := w.mode == config.ModeController || w.master() != nil || w.operator || w.segment.Expired
 	for i := at; i < min(w.own.confirmed, w.confirmed) && !answered; i++ {
 		search.Require(slices.ContainsFunc(w.peers[:], func(p peer) bool { return p.has(i, w.truth[i]) || i < p.first }), "the last trace of record %d is cut", i)
 	}

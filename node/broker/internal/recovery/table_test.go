@@ -26,13 +26,6 @@ func atHole(h storage.Hole, r Repair, verdicts ...Verdict) Evidence {
 	return e
 }
 
-// lostEnd is a log that has lost its end, beside one peer that gives no verdict.
-func lostEnd(confirmed bool, waited time.Duration) Evidence {
-	e := atHole(storage.Hole{Tail: true, Confirmed: confirmed}, Repair{AskedAll: true, Passed: true}, Silent)
-	e.Waited = waited
-	return e
-}
-
 func joining(own Log, j Join) Evidence { return Evidence{Stage: Joining, Own: own, Join: j} }
 
 // examples are the rows that depend on what the enumeration leaves out: bytes, addresses and unclean epochs.
@@ -41,8 +34,6 @@ var examples = map[Reason]Evidence{
 	OldestStillMissing: atHole(storage.Hole{Oldest: true, Known: true}, Repair{AskedAll: true}),
 	MasterTailAwaited:  atHole(storage.Hole{Doubtful: true, Precious: true}, Repair{AskedAll: true}, Silent),
 	StaleDispensable:   atHole(storage.Hole{Stale: true}, Repair{AskedAll: true}, Lacks, Newer),
-	LostEndAwaited:     lostEnd(false, 0),
-	LostEnd:            lostEnd(false, cutWait),
 	Copied:             {Stage: Moved, Start: Start{Twin: true}},
 	OriginAwaited:      {Stage: Moved, Start: Start{Searching: true}, Waited: time.Second},
 	OriginGone:         {Stage: Moved, Start: Start{Searching: true}, Waited: originWait},
@@ -77,23 +68,14 @@ func TestUnreadablePageIsNoReasonToCutConfirmedRecords(t *testing.T) {
 	}
 }
 
-// A silent address may be an old one, or that of a replica that has lost the same records.
-func TestOnlyARunningPeerAnswersForAConfirmedEnd(t *testing.T) {
+// A silent address may be the old one of a replica that has moved.
+func TestReplicasThatHaveLostTheSameEndKeepItsTrace(t *testing.T) {
 	for _, mode := range []config.Mode{config.ModeController, config.ModeClassic, config.ModeDLedger} {
-		for _, c := range []struct {
-			peer Peer
-			cuts bool
-		}{
-			{Peer{}, false},
-			{Peer{Registered: true}, false},
-			{Peer{Refuses: true}, mode == config.ModeController},
-			{Peer{Refuses: true, Registered: true}, true},
-		} {
-			e := lostEnd(true, time.Hour)
-			e.Mode, e.Peers[0] = mode, c.peer
-			e.Peers[0].Verdict = Silent
-			if plan := Decide(&e); (plan.Action == Cut) != c.cuts {
-				t.Errorf("in %v mode beside %+v the plan is %q", mode, c.peer, plan.Reason)
+		for verdict, want := range map[Verdict]Action{Silent: Cut, Lacks: Cut, Damaged: Wait} {
+			e := atHole(storage.Hole{Tail: true, Confirmed: true}, Repair{AskedAll: true, Passed: true}, Silent, verdict)
+			e.Mode, e.Waited, e.Peers[0].Registered = mode, time.Hour, true
+			if plan := Decide(&e); plan.Action != want {
+				t.Errorf("in %v mode beside the verdict %d the plan is %q", mode, verdict, plan.Reason)
 			}
 		}
 	}

@@ -33,7 +33,6 @@ type hole struct {
 	at       ha.LogOffset
 	asking   []string                    // peers whose answer, or whose copy's write, is awaited
 	verdicts map[string]recovery.Verdict // looked up, never ranged over
-	refusing map[string]bool             // peers that have last replied without a verdict; looked up, never ranged over
 	asked    node.Time                   // 0: never
 	next     node.Time
 	pause    time.Duration
@@ -69,7 +68,7 @@ func (hs *holes) note(d *storage.DamageError) *hole {
 		hs.peers.lookUpSoon(0)
 	}
 	hs.env.Emit(event.Event{Kind: event.DamageFound, Broker: hs.store.BrokerID(), Off: d.Log, Text: d.Error()})
-	h := &hole{at: d.Log, verdicts: map[string]recovery.Verdict{}, refusing: map[string]bool{}}
+	h := &hole{at: d.Log, verdicts: map[string]recovery.Verdict{}}
 	hs.list = append(hs.list, h)
 	return h
 }
@@ -121,10 +120,7 @@ func (hs *holes) settle() {
 		for _, addr := range hs.peers.addresses() {
 			if !slices.Contains(h.asking, addr) {
 				h.asking = append(h.asking, addr)
-				hs.peers.ask(addr, request, func(a *answer, reached bool) {
-					h.refusing[addr] = reached && a == nil
-					hs.answered(h, addr, a)
-				})
+				hs.peers.read(addr, request, func(a *answer) { hs.answered(h, addr, a) })
 			}
 		}
 	}

@@ -112,7 +112,7 @@ func (rc *recoverer) holeEvidence() *recovery.Evidence {
 		Passed:   r.passing,
 	}
 	for _, addr := range rc.peers.addresses() {
-		e.Peers = append(e.Peers, recovery.Peer{Addr: addr, Registered: addr == rc.peers.master, Refuses: r.hole.refusing[addr], Verdict: r.hole.verdicts[addr]})
+		e.Peers = append(e.Peers, recovery.Peer{Addr: addr, Registered: addr == rc.peers.master, Verdict: r.hole.verdicts[addr]})
 	}
 	return e
 }
