@@ -52,7 +52,7 @@ func evidenceOf(r *harness.Run, name string, b *broker.Broker) faultmodel.Eviden
 	_, e.Doubts = disk.DurableSize(storage.NameBrokenClaim)
 	if r.Setup.Mode == broker.ModeController {
 		e.Member = r.Judge.InSet(group, b.Status().Self) && len(r.Truth.Refresh(group).Set) >= r.Setup.Min
-		e.Rejoined = r.Truth.Rejoined(name)
+		e.Roleless, e.Rejoined = b.Status().Role == "none", r.Truth.Rejoined(name)
 		return e
 	}
 	e.Member = ready(b.Conditions())

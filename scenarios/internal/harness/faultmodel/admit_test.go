@@ -122,6 +122,7 @@ func TestUnhealed(t *testing.T) {
 		{Loss: Untraced, Whole: true, Member: true, Rejoined: true}: true,
 		{Loss: Untraced, Whole: true, Member: true}:                 false,
 		{Loss: DiskLoss, Whole: true, Member: true, Doubts: true}:   false,
+		{Loss: DiskLoss, Whole: true, Member: true, Roleless: true}: false,
 		{Loss: DiskLoss, Whole: true}:                               false,
 		{Loss: RecordLoss, Member: true}:                            false,
 	} {

@@ -100,6 +100,8 @@ type Evidence struct {
 	Whole bool
 	// Member says that the committed set names this life and reaches the floor. A node without a set must be ready.
 	Member bool
+	// Roleless says that the controllers have given it no role. The set may then name an earlier life whose boot it repeats.
+	Roleless bool
 	// Rejoined says that it was proposed after the loss, or needs no set.
 	Rejoined bool
 	// Doubts says that its disk still has a mark of the loss.
@@ -111,7 +113,7 @@ func Unhealed(e Evidence) string {
 	switch {
 	case !e.Whole:
 		return "is down, or its disk lacks bytes that a fault has destroyed"
-	case !e.Member:
+	case !e.Member || e.Roleless:
 		return "is not ready, or not in a set that reaches the floor"
 	case e.Loss == Untraced && !e.Rejoined: // it may repeat the boot that the set names
 		return "has not joined the set again"
