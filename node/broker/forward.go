@@ -150,7 +150,7 @@ func (fw *forwarder) settle(fx *node.Effects) {
 		return
 	}
 	if fw.role.Serving() { // what it holds from before need not wait for a name server
-		fw.relay.Learn(fw.master, fw.o.Address, fw.role.Epoch())
+		fw.relay.Learn(now, fw.master, fw.o.Address, fw.role.Epoch())
 	}
 	if fw.lingering() && (now >= fw.exitAt || fw.master.Deserted) {
 		fx.Exit = &node.Exit{Code: node.ExitClean, Reason: "stopped"}

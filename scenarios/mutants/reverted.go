@@ -127,4 +127,11 @@ var _ = add(Mutant{
 	Old:  "int64(e.Start) > r.log.MinOffset()",
 	New:  "int64(e.Start) >= r.log.MinOffset()",
 	Plan: "first-segment-and-epoch-file-are-lost",
+}, Mutant{
+	Name: "lost-watch-overrules-the-master", Rule: "Settle",
+	Why:  "a master's relay learns its own address, and then goes back to the old master when a watch times out in the same step",
+	File: "node/internal/relay/watch.go",
+	Old:  "	r.settleWatches() // one that times out may bring an older master back\n",
+	New:  "",
+	Plan: "watch-times-out-on-a-new-master",
 })

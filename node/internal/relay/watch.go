@@ -205,7 +205,9 @@ func (r *Relay) followMaster(g *Target) {
 }
 
 // Learn takes a group's master from another source than the name servers, if its epoch is news.
-func (r *Relay) Learn(g *Target, master string, epoch ha.MasterEpoch) {
+func (r *Relay) Learn(now node.Time, g *Target, master string, epoch ha.MasterEpoch) {
+	r.now = now
+	r.settleWatches() // one that times out may bring an older master back
 	if epoch > g.epoch {
 		g.epoch = epoch
 		r.point(g, master, true)
