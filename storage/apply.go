@@ -220,7 +220,7 @@ func (r *recovery) settleQueues() error {
 		case want.Min == want.Max:
 		case q == nil || hi < want.Max:
 			r.redo = true
-			if lo < hi && r.tail.Damage == nil && r.leadsToDamage(q, hi-1) {
+			if lo < hi && r.tail.Damage == nil && r.misplaced(q, lo, hi-1) {
 				if err := r.restartQueue(q); err != nil {
 					return err
 				}
@@ -235,14 +235,39 @@ func (r *recovery) settleQueues() error {
 	return nil
 }
 
-// leadsToDamage reports a unit whose record is too damaged to confirm it. If it is misplaced and ends
-// a short queue, a replay passes over the missing units in front of that record (R6).
-func (r *recovery) leadsToDamage(q *consumequeue.Queue, off int64) bool {
-	u, err := q.UnitAt(off)
-	if err == nil {
-		_, err = r.reader.Record(u.Log, int(u.Size), &commitlog.Window{})
+// misplaced reports a unit whose own record is too damaged to confirm it, and whose offset does not fit between
+// those of the queue's readable records. At the end of a short queue it would make a replay pass over some (R6).
+func (r *recovery) misplaced(q *consumequeue.Queue, first, off int64) (contradicted bool) {
+	u, confirmed := r.confirmedUnit(q, off)
+	if confirmed {
+		return false
 	}
-	return LogDamage(err) != nil || errors.Is(err, commitlog.ErrNoRecord)
+	from := r.log.MinOffset()
+	for earlier := off - 1; earlier >= first; earlier-- {
+		if e, ok := r.confirmedUnit(q, earlier); ok {
+			from = min(e.Log, u.Log-u.Log%r.log.SegmentSize())
+			break
+		}
+	}
+	_ = r.reader.WalkAround(from, r.tail.End, func(f *Found, at int64) bool { // the replay reports an error
+		e, queued := EntryOf(&f.Record)
+		if f.Kind != FoundRecord || !queued || e.Topic != q.Topic || e.Queue != q.ID {
+			return true
+		}
+		contradicted = at < u.Log && e.Offset >= off || at > u.Log && e.Offset <= off
+		return at < u.Log && !contradicted
+	}, func(int64, int64, error) {})
+	return contradicted
+}
+
+// confirmedUnit reads a unit, and reports whether it leads to its own record.
+func (r *recovery) confirmedUnit(q *consumequeue.Queue, off int64) (u consumequeue.Unit, ok bool) {
+	u, err := q.UnitAt(off)
+	if err != nil || !u.Message() {
+		return u, false
+	}
+	rec, err := r.reader.Record(u.Log, int(u.Size), &commitlog.Window{})
+	return u, err == nil && rec.QueueOffset == off && rec.QueueID == q.ID && string(rec.Topic) == q.Topic
 }
 
 // restartQueue empties a queue, and forgets the offsets that its units have given to damaged records.

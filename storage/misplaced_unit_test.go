@@ -68,6 +68,35 @@ func TestMisplacedUnitOfADamagedRecord(t *testing.T) {
 	}
 }
 
+// The unit is all that tells the queue and offset of a record without a header, so it stays if the log bears it out.
+func TestShortQueueKeepsTheUnitsOfDamagedRecords(t *testing.T) {
+	const messages, kept = 28, 16
+	o := repairOptions(2)
+	o.QueueUnits = 8
+	whole := vfs.NewMem(vfs.MemOptions{})
+	a := openStore(t, whole, o)
+	for i := range messages {
+		a.append(message("A", 0, body(i)))
+	}
+	a.sync()
+	a.file()
+	a.listQueuesNow(a.end)
+	a.checkpoint()
+	for damaged := 1; damaged <= 3; damaged++ {
+		fsys := whole.CrashClone(vfs.PowerLoss, vfs.KeepNothing)
+		for off := kept; off < messages; off += o.QueueUnits {
+			succeed(t, storefs.RemoveDurably(fsys, storefs.SegmentName(consumequeue.Dir("A", 0), int64(off*consumequeue.UnitBytes))))
+		}
+		for _, lost := range a.stored[kept-damaged : kept] {
+			spoilLog(t, fsys, physical(lost)+record.PosMagic, 1)
+		}
+		rec := openStore(t, fsys, o).must(Op{Kind: OpReopen, Name: string(ReopenPassing)}).Recovered
+		if rec.Hole != nil || len(rec.Passed) != damaged || rec.Queues[0].Max != messages {
+			t.Errorf("%d damaged: the hole is %+v, %d are passed, and the queues are %+v", damaged, rec.Hole, len(rec.Passed), rec.Queues)
+		}
+	}
+}
+
 func filePairs(files int) (pairs [][2]int) {
 	for second := range files {
 		for first := range second {

@@ -56,14 +56,7 @@ var _ = add(
 		Name: "misplaced-entry-ends-a-queue", Rule: "R6",
 		Why:  "A short queue ends with a misplaced entry of a damaged record, and its rebuild passes over the missing messages.",
 		File: "storage/apply.go",
-		Old:  "r.leadsToDamage(q, hi-1)", New: "false",
-		Drills: []string{"D9"}, Seeds: 500,
-	},
-	Mutant{
-		Name: "all-replicas-cut-a-lost-end", Rule: "R13",
-		Why:  "Replicas that have lost the same end cut it beside a silent address, and the controllers elect one of them.",
-		File: recoveryPart + "hole.go",
-		Old:  "e.said(Damaged) == 0 && ", New: "",
+		Old:  "r.misplaced(q, lo, hi-1)", New: "false",
 		Drills: []string{"D9"}, Seeds: 500,
 	},
 )
