@@ -56,12 +56,12 @@ func dispensable(e *Evidence) bool { return !e.Own.Hole.Confirmed || e.said(Newe
 
 // othersAnswerForEnd holds for a log that has lost its end while a peer is silent. A cut destroys no
 // record there, but it removes the trace of the loss. So somebody else has to answer for what was
-// confirmed (R13): the controllers, who elect a broken claim only when all members are back (P16), or a running
-// master that serves no copies. Neither does once a peer has lost the same record, because that would cut it too.
+// confirmed (R13): the controllers, for whom the election of a broken claim is unclean (P16), or a running
+// master that serves no copies. A broker that waited could not stand, and a shorter log might win that election.
 func othersAnswerForEnd(e *Evidence) bool {
 	if !e.Own.Hole.Tail || len(e.Peers) == 0 || e.Unelected || answered(e) {
 		return false
 	}
 	silentMaster := slices.ContainsFunc(e.Peers, func(p Peer) bool { return p.Registered && p.Verdict == Silent })
-	return dispensable(e) || e.said(Damaged) == 0 && (e.Mode == config.ModeController || silentMaster)
+	return dispensable(e) || e.Mode == config.ModeController || silentMaster
 }

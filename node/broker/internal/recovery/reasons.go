@@ -118,7 +118,7 @@ var wordings = [reasons]wording{
 	Outdated:           {when: "another replica begins behind all that the logs share, and the record has expired here too or nothing follows it"},
 	Dispensable:        {when: "every replica lacks the record, it is unconfirmed or in a newer epoch, and at most 64 MiB follow"},
 	LostEndAwaited:     {when: "the log has lost its end, and a replica is silent"},
-	LostEnd:            {when: "the lost end was unconfirmed; or controllers or a registered master answer for it, and no replica reports the same loss"},
+	LostEnd:            {when: "the log has lost its end, and that was unconfirmed, or controllers or a registered master answer for it"},
 	NoCopy:             {"no replica has supplied the record", findCopy},
 
 	Copied:        {"a broker with the same store runs at the old address", "move it away and start empty, or stop that broker first"},

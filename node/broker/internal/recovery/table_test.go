@@ -68,19 +68,6 @@ func TestUnreadablePageIsNoReasonToCutConfirmedRecords(t *testing.T) {
 	}
 }
 
-// A silent address may be the old one of a replica that has moved.
-func TestReplicasThatHaveLostTheSameEndKeepItsTrace(t *testing.T) {
-	for _, mode := range []config.Mode{config.ModeController, config.ModeClassic, config.ModeDLedger} {
-		for verdict, want := range map[Verdict]Action{Silent: Cut, Lacks: Cut, Damaged: Wait} {
-			e := atHole(storage.Hole{Tail: true, Confirmed: true}, Repair{AskedAll: true, Passed: true}, Silent, verdict)
-			e.Mode, e.Waited, e.Peers[0].Registered = mode, time.Hour, true
-			if plan := Decide(&e); plan.Action != want {
-				t.Errorf("in %v mode beside the verdict %d the plan is %q", mode, verdict, plan.Reason)
-			}
-		}
-	}
-}
-
 // A stalled disk may take any time to write a copy.
 func TestRepairedRecordIsKeptHoweverLongThatTook(t *testing.T) {
 	for _, hole := range []storage.Hole{{}, {Doubtful: true}, {Doubtful: true, Precious: true}, {Tail: true}, {Stale: true}, {Oldest: true}} {

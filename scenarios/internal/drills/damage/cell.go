@@ -59,8 +59,6 @@ type Cell struct {
 	Circumstance Circumstance
 	// unclean lets the controllers elect a replica that may lack messages.
 	unclean bool
-	// silent makes the crash close no connection, so the name server goes on listing the old master.
-	silent bool
 	// Seed draws the timing, the flipped bits and the older versions.
 	Seed uint64
 }

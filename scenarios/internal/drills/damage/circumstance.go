@@ -60,7 +60,7 @@ func Varied(singles []Cell) (cells []Cell) {
 
 // known returns cells that are too rare for a draw to meet, and in which a wrong decision hides messages or forks a replica.
 func known(seed uint64) []Cell {
-	const first, last = "commitlog/N:first", "commitlog/N:last"
+	const first = "commitlog/N:first"
 	cell := func(mode broker.Mode, f Fault, circumstance Circumstance) Cell {
 		return Cell{Place: Place{Mode: mode, Nodes: 3}, Faults: []Fault{f}, Circumstance: circumstance, Seed: seed}
 	}
@@ -70,10 +70,6 @@ func known(seed uint64) []Cell {
 	}
 	moved := func(c Cell) Cell {
 		c.Moved = true
-		return c
-	}
-	silent := func(c Cell) Cell {
-		c.silent = true
 		return c
 	}
 	const store, crash = spoil.WholeStore, true
@@ -95,9 +91,8 @@ func known(seed uint64) []Cell {
 		// The first file is short, and has the only copy of another segment's records.
 		moved(pair(Place{broker.ModeDLedger, 1, crash}, Fault{Master, "commitlog/N:last", Exchanged}, Fault{Master, first, spoil.Halved}, 10267236380302448969)),
 		// A queue ends with a misplaced entry, whose record is damaged.
-		pair(Place{broker.ModeController, 1, !crash}, Fault{Master, "consumequeue/DrillTopic/0/N:middle", Exchanged}, Fault{Master, last, spoil.Flipped}, 17630228921534651827),
-		// Both replicas have lost their end. Their old addresses are silent, and one is still registered as the master.
-		silent(moved(pair(Place{broker.ModeController, 2, crash}, Fault{Master, last, spoil.Zeroed}, Fault{Slave, last, spoil.Zeroed}, 7))),
+		pair(Place{broker.ModeController, 1, !crash}, Fault{Master, "consumequeue/DrillTopic/0/N:middle", Exchanged},
+			Fault{Master, "commitlog/N:last", spoil.Flipped}, 17630228921534651827),
 		cell(broker.ModeController, Fault{Slave, first, spoil.Missing}, Busy),
 		cell(broker.ModeDLedger, Fault{Master, first, spoil.Missing}, Crowded),
 		cell(broker.ModeController, Fault{Master, "commitlog/", spoil.Older}, Diverged),

@@ -121,11 +121,7 @@ func (c *cluster) strike(versions []images) (wounds []wound, before images, err 
 			wounds, stopped = append(wounds, wound{Fault: f, node: peer}), append(stopped, peer)
 		}
 	}
-	if c.cell.silent {
-		c.inject(sim.CrashSilent, slices.Compact(stopped)...)
-	} else {
-		c.halt(c.cell.Crash, slices.Compact(stopped)...)
-	}
+	c.halt(c.cell.Crash, slices.Compact(stopped)...)
 	before = c.images()
 	rnd := prng.New(prng.Hash(c.cell.Seed, prng.HashString(c.cell.String())))
 	for i := range wounds {

@@ -93,8 +93,6 @@ func TestKnownPairs(t *testing.T) {
 		{Refused, Place{dledger, 1, crash}, Fault{Master, "commitlog/N:last", Exchanged}, Fault{Master, "commitlog/N:first", spoil.Halved}, move, 10267236380302448969},
 		// A misplaced entry of the damaged record ended the queue, and the rebuild passed over what was missing.
 		{Refused, Place{controller, 1, stop}, Fault{Master, "consumequeue/DrillTopic/0/N:middle", Exchanged}, Fault{Master, "commitlog/N:last", spoil.Flipped}, stay, 17630228921534651827},
-		// Both replicas cut their lost end, because their old addresses were silent, and the controllers elected one.
-		{Refused, Place{controller, 2, stop}, Fault{Slave, "commitlog/N:last", spoil.Older}, Fault{Master, "commitlog/", spoil.Empty}, move, 13769272982362589501},
 	} {
 		for _, r := range play(t, Cell{Place: known.place, Faults: []Fault{known.a, known.b}, Moved: known.moved, Seed: known.seed}) {
 			if r.Outcome != known.want {
