@@ -250,8 +250,11 @@ func (r *recovery) misplaced(q *consumequeue.Queue, first, off int64) (contradic
 		}
 	}
 	_ = r.reader.WalkAround(from, r.tail.End, func(f *Found, at int64) bool { // the replay reports an error
+		if f.Kind != FoundRecord {
+			return true
+		}
 		e, queued := EntryOf(&f.Record)
-		if f.Kind != FoundRecord || !queued || e.Topic != q.Topic || e.Queue != q.ID {
+		if !queued || e.Topic != q.Topic || e.Queue != q.ID {
 			return true
 		}
 		contradicted = at < u.Log && e.Offset >= off || at > u.Log && e.Offset <= off

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 
 	"lockstep/storage/internal/consumequeue"
@@ -32,7 +33,7 @@ func TestMisplacedUnitOfADamagedRecord(t *testing.T) {
 		whole := vfs.NewMem(vfs.MemOptions{})
 		a := openStore(t, whole, o)
 		for i := range messages {
-			a.append(message("A", 0, body(i)))
+			a.append(message("A", 0, body(i)+strings.Repeat("x", 500))) // in more than one segment
 		}
 		a.sync()
 		a.file()
