@@ -49,6 +49,7 @@ func (r *Run) report() *Report {
 	r.blameLostHistory()
 	r.assert(rep)
 	rep.Figures = *State[figures](r)
+	rep.LeftOut = r.Setup.LeftOut()
 	r.verdict(rep)
 	r.answer(rep)
 	return rep

@@ -10,7 +10,6 @@ import (
 	"lockstep/internal/event"
 	"lockstep/node"
 	"lockstep/node/broker"
-	"lockstep/node/client"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/sim"
@@ -39,7 +38,7 @@ func MasterDiskFault(kind sim.FaultKind, when sim.Trigger, lasts time.Duration, 
 // FillSegments pins a load that rolls a segment every few seconds, so that a full disk is felt.
 func FillSegments(s *harness.Setup) {
 	s.SegmentBytes, s.Rate, s.BodyBytes, s.Queues = 64<<10, 20, 2048, 2
-	s.Daemons = append(s.Daemons, harness.Option{Name: "sendQueueTimeoutMillis", Value: "500"}) // before the client hangs up
+	s.SetKey("sendQueueTimeoutMillis", "500") // before the client hangs up
 }
 
 // SmallTail is a Drill.Broker hook that makes brokers read old records from disk.
@@ -164,10 +163,10 @@ func slowDiskRefuses(r *harness.Run) string {
 	if !DiskFaultIs(r, sim.DiskSlow) {
 		return harness.Moot
 	}
-	o := r.Setup.BrokerOptions(0, r.VictimNode)
+	o := r.Setup.View().Broker(r.VictimNode)
 	limit := r.Within(max(o.SendQueueTimeout, o.WaitTimeMillsInSendQueue) + 50*time.Millisecond)
 	verdict := "no send was refused as busy"
-	if r.Setup.Flush == broker.AsyncFlush || o.SendQueueTimeout >= client.DefaultOptions().SendMsgMaxTimeoutPerRequest {
+	if r.Setup.Flush == broker.AsyncFlush || o.SendQueueTimeout >= r.Setup.Profile.Options().SendMsgMaxTimeoutPerRequest {
 		verdict = harness.Moot // sends may not wait for the disk, or their client hangs up first
 	}
 	for _, x := range Responses(r) {

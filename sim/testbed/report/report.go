@@ -109,6 +109,8 @@ type Report struct {
 	CommandError string `json:"commandError,omitempty"`
 	// FileDigest identifies the contents of File.
 	FileDigest string `json:"fileDigest,omitempty"`
+	// LeftOut lists what the user's settings have ruled out.
+	LeftOut []Omission `json:"leftOut,omitempty"`
 
 	Version string `json:"version,omitempty"` // of the build that made the run
 	File    string `json:"file,omitempty"`    // of a drill that was read from YAML

@@ -52,8 +52,8 @@ var masterSlave = &harness.Drill{
 		if rnd.Chance(1, 12) {
 			s.Replicas, s.Reserved = 3, 6*time.Second
 		}
-		if read := (harness.Option{Name: "slaveReadEnable", Value: "true"}); rnd.Chance(2, 3) && !slices.Contains(s.Daemons, read) {
-			s.Daemons = append(s.Daemons, read)
+		if rnd.Chance(2, 3) {
+			s.SetKey("slaveReadEnable", "true")
 		}
 	},
 	Broker: func(r *harness.Run, l sim.Life, o *broker.Options) {
@@ -89,7 +89,7 @@ var masterSlave = &harness.Drill{
 				return harness.Moot
 			}
 			read := harness.State[outage](r).read
-			return steps.Unless(read > 0 == r.Setup.BrokerOptions(0, "a2").SlaveReadEnable, fmt.Sprintf("%d messages were read", read))
+			return steps.Unless(read > 0 == r.Setup.View().Broker("a2").SlaveReadEnable, fmt.Sprintf("%d messages were read", read))
 		}},
 		{Name: "progress survives the master's return", Text: "an offset committed at the slave reaches the master's log", Check: progressSurvives},
 		{Name: "exactly the tail is lost", Text: "a promotion loses the acknowledged messages beyond the slave's end, and none under SYNC_MASTER", Check: tailLost},

@@ -24,7 +24,7 @@ var unknownOutcome = &harness.Drill{
 		steps.QuickFailover(rnd, s)
 		s.Controllers, s.Rate, s.Flush, s.LeaseDuration = 1, 20, broker.SyncFlush, 7*time.Second
 		s.All, s.SlaveTimeout, s.NotCatchup, s.CheckSet = rnd.Chance(2, 3), time.Second, 3*time.Second, time.Second
-		s.Daemons = append(s.Daemons, harness.Option{Name: "syncFlushTimeout", Value: "1000"}) // before the client gives up
+		s.SetKey("syncFlushTimeout", "1000") // before the client gives up
 		if rnd.Chance(1, 3) {
 			s.SetKey("unknownOutcomeIsError", "true")
 		}

@@ -103,7 +103,7 @@ func foreignFile(name string) action {
 }
 
 func bothSwitches(*vfs.Mem, *prng.Source) error {
-	o := broker.DefaultOptions()
+	o := broker.DefaultOptions() // tidy:allow the drill has no cluster
 	_, err := o.Configure(&properties.File{Name: "broker.conf", Entries: []*properties.Entry{{Key: "enableDLegerCommitLog", Value: "true"}, {Key: "enableControllerMode", Value: "true"}}})
 	return err
 }

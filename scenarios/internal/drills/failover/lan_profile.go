@@ -40,9 +40,8 @@ const lanTimeout = 2500 * time.Millisecond
 
 func useLANProfile(s *harness.Setup) {
 	s.HeartbeatTimeout, s.LeaseDuration = lanTimeout, lanTimeout
-	s.Daemons = append(s.Daemons,
-		harness.Option{Name: "brokerHeartbeatInterval", Value: "250"},
-		harness.Option{Name: "writeLeaseMarginMillis", Value: "400"},
-		harness.Option{Name: "controllerTickMillis", Value: "50"},
-		harness.Option{Name: "controllerElectionTimeoutMillis", Value: "500"})
+	s.SetKey("brokerHeartbeatInterval", "250")
+	s.SetKey("writeLeaseMarginMillis", "400")
+	s.SetKey("controllerTickMillis", "50")
+	s.SetKey("controllerElectionTimeoutMillis", "500")
 }

@@ -28,7 +28,7 @@ var alterFencing = &harness.Drill{
 		s.Min = harness.Pick(rnd, 1, 2)
 		s.HeartbeatTimeout = harness.Pick(rnd, 3*time.Second, 5*time.Second)
 		// Under a count policy a restarted slave decides the election, which must end within the cut.
-		s.Daemons = append(s.Daemons, harness.Option{Name: "restartedElectionWaitMillis", Value: "3000"})
+		s.SetKey("restartedElectionWaitMillis", "3000")
 	},
 	Needs: func(s *harness.Setup) string {
 		if s.Controllers < 3 || s.Replicas < 3 {

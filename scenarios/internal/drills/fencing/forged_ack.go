@@ -75,7 +75,7 @@ func fakeSlave(r *harness.Run) *forger {
 			self = rec.Members[i].Incarnation()
 		}
 	}
-	o := r.Setup.BrokerOptions(0, forgerNode)
+	o := r.Setup.View().Broker(forgerNode)
 	say := func(h wire.Replica) []wire.Frame {
 		h.Term, h.Epoch = rec.Epoch, rec.Epoch
 		return []wire.Frame{{Link: wire.Replication, Replica: &h}}

@@ -64,7 +64,7 @@ var roleNotices = &harness.Drill{
 			if n := len(harness.State[Ways](r).Notices); n > 0 {
 				return fmt.Sprintf("%d notices came all the same", n)
 			}
-			return slowToApply(r, broker.DefaultOptions().SyncBrokerMetadataPeriod+4*time.Second)
+			return slowToApply(r, r.Setup.View().Broker(harness.BrokerNode(0, 0)).SyncBrokerMetadataPeriod+4*time.Second)
 		}},
 		{Name: "converges by notices alone", Text: "without periodic polls every living broker takes up a new epoch within the first repetitions of its notice, and some do before they ask for another reason", Check: func(r *harness.Run) string {
 			if !steps.Planned(r, "no-polls") {

@@ -71,7 +71,7 @@ func crashNamesrvs(r *harness.Run, lasts time.Duration) {
 	}
 	r.Strike(steps.PickKind(steps.Choice(r, 3)), lasts, down...)
 	ask := func(server int, topic string, codes *[]int32) {
-		addr := r.Setup.BrokerOptions(0, harness.BrokerNode(0, 0)).NamesrvAddr[server]
+		addr := r.Setup.View().Broker(harness.BrokerNode(0, 0)).NamesrvAddr[server]
 		r.Post.Post(addr, wire.NewRequest(wire.ReqGetRoute, 0, &wire.RouteRequest{Topic: topic}, nil), func(f *wire.Frame) { *codes = append(*codes, f.Head.Code) })
 	}
 	steps.EverySecond(r, lasts+500*time.Millisecond, lasts+12*time.Second, func() {

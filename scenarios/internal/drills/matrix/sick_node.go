@@ -64,7 +64,7 @@ var sickNode = steps.Scripted(outage, sicken, harness.Drill{
 			return ""
 		}, slowSlaveDisk, slowSlaveLink),
 		steps.Assert("consumers follow", "an old master that cannot reach its successor does not keep their long polls", func(r *harness.Run) string {
-			if !hasDefaults(r) || r.Setup.BrokerOptions(0, harness.BrokerNode(0, 0)).SlaveReadEnable { // it then serves them itself
+			if !hasDefaults(r) || r.Setup.View().Broker(harness.BrokerNode(0, 0)).SlaveReadEnable { // it then serves them itself
 				return harness.Moot
 			}
 			from := r.Stamp(steps.FaultBegan) + int64(longestGaps[masterIsolated])

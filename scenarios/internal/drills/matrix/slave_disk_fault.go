@@ -55,7 +55,7 @@ var slaveDiskFault = steps.Scripted(outage, breakSlaveDisk, harness.Drill{
 		}
 	},
 	Needs: func(s *harness.Setup) string {
-		if s.Is(diskRot) && (s.Mode == broker.ModeClassic || s.Replicas < 3 || !s.BrokerOptions(0, "a1").SlaveReadEnable) {
+		if s.Is(diskRot) && (s.Mode == broker.ModeClassic || s.Replicas < 3 || !s.View().Broker("a1").SlaveReadEnable) {
 			return "elections, three replicas and slaveReadEnable=true for disk-rot: only a read finds the damage"
 		}
 		return steps.Replicas2(s)

@@ -143,9 +143,9 @@ func isPreferredLeader(s *harness.Setup, node string) bool {
 	if s.Mode != broker.ModeDLedger {
 		return false
 	}
-	id := s.BrokerOptions(0, node).DLegerSelfID
+	id := s.View().Broker(node).DLegerSelfID
 	for b := range s.Replicas {
-		if s.BrokerOptions(0, harness.BrokerNode(0, b)).PreferredLeaderID == id {
+		if s.View().Broker(harness.BrokerNode(0, b)).PreferredLeaderID == id {
 			return true
 		}
 	}

@@ -33,7 +33,7 @@ var _ = harness.Register(theme, steps.Fixed(steps.Scripted(10*time.Second, readA
 		steps.VisibilityAssertions[0],
 		steps.Assert("slaves serve only if enabled", "the consumer gets messages from the slave exactly if slaveReadEnable is set", func(r *harness.Run) string {
 			read := harness.State[roamer](r).atSlave
-			return steps.Unless(read > 0 == r.Setup.BrokerOptions(0, r.VictimNode).SlaveReadEnable, fmt.Sprintf("it read %d messages", read))
+			return steps.Unless(read > 0 == r.Setup.View().Broker(r.VictimNode).SlaveReadEnable, fmt.Sprintf("it read %d messages", read))
 		}),
 		steps.Assert("offsets never step back", "no pull is told to move back, and the master continues where the slave stopped", func(r *harness.Run) string {
 			c := harness.State[roamer](r)

@@ -122,7 +122,7 @@ func shrinkInTime(r *harness.Run) string {
 	if r.Judge.Struck[0].Fault.Kind == sim.CrashSilent {
 		// The master ends a silent connection, or its system does, and the slave may have
 		// lagged a little.
-		silent := min(int64(r.Setup.BrokerOptions(0, harness.BrokerNode(0, 0)).HAHousekeepingInterval), r.Setup.World.Net.StreamTimeout)
+		silent := min(int64(r.Setup.View().Broker(harness.BrokerNode(0, 0)).HAHousekeepingInterval), r.Setup.World.Net.StreamTimeout)
 		least = min(int64(r.Setup.NotCatchup), silent) - r.Within(500*time.Millisecond)
 	}
 	if most := int64(r.Setup.NotCatchup+r.Setup.CheckSet) + r.Within(time.Second); took < least || took > most {

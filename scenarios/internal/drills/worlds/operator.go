@@ -84,7 +84,7 @@ func (o *operator) electionWaits(group string) bool {
 }
 
 func (o *operator) holdsLevel() bool {
-	return o.Setup.ControllerOptions(0).HoldFeatureLevel && !o.upgraded
+	return o.Setup.View().HoldsLevel() && !o.upgraded
 }
 
 // finishUpgrade restarts the controllers, which ends holdFeatureLevel in these worlds.

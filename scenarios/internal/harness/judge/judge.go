@@ -296,7 +296,7 @@ func (j *Judge) promoted(e event.Event) {
 		Unclean:   j.Unclean(e.Group) || j.policyUnrecorded[e.Group],
 		Electable: j.couldLead(e).With(id),
 	})
-	mayLackPolicy := !j.setup.All && j.setup.ControllerOptions(0).HoldFeatureLevel
+	mayLackPolicy := !j.setup.All && j.setup.View().HoldsLevel()
 	j.policyUnrecorded[e.Group] = mayLackPolicy && j.truth.Refresh(e.Group).Level < feature.AckPolicy
 	j.Led[e.Group] = max(j.Led[e.Group], e.Epoch) // a delayed master may begin to serve after its successor
 }

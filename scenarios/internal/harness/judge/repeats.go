@@ -6,6 +6,7 @@ import (
 
 	"lockstep/checker"
 	"lockstep/internal/event"
+	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
 )
@@ -29,19 +30,54 @@ func (j *Judge) AllowOneCopy(ops []checker.Op) {
 		return
 	}
 	windowed := j.HasWindow() && j.setup.Groups == 1 // a retry may go to another group
+	forgets := j.setup.View().MasterWith("deduplicationMaxMessages", func(o *broker.Options) bool {
+		return o.DeduplicationMaxMessages < len(ops)+workloadMessages
+	})
 	for i := range ops {
 		op := &ops[i]
 		switch {
 		case op.Kind != checker.Send:
-		case j.mayBeStoredAgain(op):
+		case j.setup.LeavesOut("the check that a retry is stored once", forgets), j.mayBeStoredAgain(op):
 			op.UnknownTries += j.setup.Proxies
-		case !windowed:
+		case !windowed, op.UnknownTries == 0:
+		case j.setup.LeavesOut("the check that a late retry is stored once", j.setup.View().WindowBelow(j.ageAtLastTry(op))):
 		case op.Status == checker.Done:
 			op.UnknownTries = 0
 		default:
 			op.UnknownTries = min(op.UnknownTries, 1)
 		}
 	}
+}
+
+// workloadMessages is more than the workloads of a run store beside the plain load.
+const workloadMessages = 5000
+
+// ageAtLastTry is the greatest age that a broker may see in a send's first copy when its last try arrives.
+// A broker that has restarted in between reads that age from wall clocks.
+func (j *Judge) ageAtLastTry(op *checker.Op) time.Duration {
+	age := time.Duration(max(0, j.lastTry[op.Key]-op.Invoke))
+	age += age / 10 // clocks drift
+	if len(j.restartedBetweenTries(op)) > 0 {
+		age += j.wallError()
+	}
+	return age
+}
+
+// wallError is how far the wall clocks of two brokers may differ.
+func (j *Judge) wallError() time.Duration {
+	return j.truth.faults.Clocks(j.now(), setup.IsBroker).Wall + 2*j.setup.WallOffset()
+}
+
+// restartedBetweenTries lists the brokers that have restarted between a send's first and last try.
+func (j *Judge) restartedBetweenTries(op *checker.Op) (nodes []string) {
+	last := j.lastTry[op.Key]
+	for i, l := range j.Lives {
+		brokerRestarts := l.Phase == sim.Up && l.Ordinal != 1 && setup.IsBroker(l.Node)
+		if brokerRestarts && op.Invoke < j.LivesAt[i] && j.LivesAt[i] <= last {
+			nodes = append(nodes, l.Node)
+		}
+	}
+	return nodes
 }
 
 // proxyMemory is how far back a restarted broker without a window reads its log for a proxy's resends.
@@ -56,17 +92,12 @@ func (j *Judge) mayBeStoredAgain(op *checker.Op) bool {
 	if kept > 0 && last-op.Invoke >= kept && j.expiredBetween(op.Invoke, last) {
 		return true
 	}
-	for i, l := range j.Lives {
-		brokerRestarts := l.Phase == sim.Up && l.Ordinal != 1 && setup.IsBroker(l.Node)
-		betweenTries := op.Invoke < j.LivesAt[i] && j.LivesAt[i] <= last
-		if !brokerRestarts || !betweenTries {
-			continue
-		}
-		wallError := j.truth.faults.Clocks(j.now(), setup.IsBroker).Wall + 2*j.setup.WallOffset()
-		if !j.HasWindow() && wallError+time.Duration(last-op.Invoke) > proxyMemory {
+	for _, node := range j.restartedBetweenTries(op) {
+		age := j.wallError() + time.Duration(last-op.Invoke)
+		if age > proxyMemory && j.setup.View().WindowBelow(age) != "" {
 			return true
 		}
-		if j.Damaged(l.Node) {
+		if j.Damaged(node) {
 			j.Ledger.Excused.Use(checker.DamagedLog, op.Key)
 			return true
 		}

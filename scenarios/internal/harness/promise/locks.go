@@ -83,7 +83,7 @@ func (w *Watch) checkOwner(k groupRowKey, client string, made Made, record strin
 	if made.Epoch < made.Arrival.Led && !w.setup.Wild {
 		w.fail("deposed-grant", "%s grants %s in epoch %d, and was asked when epoch %d had begun (P22)", made.Node, k.row, made.Epoch, made.Arrival.Led)
 	}
-	lasts := int64(w.setup.BrokerOptions(0, made.Node).RebalanceLockMaxLiveTime) * 9 / 10 // clocks drift
+	lasts := int64(w.setup.View().Broker(made.Node).RebalanceLockMaxLiveTime) * 9 / 10 // clocks drift
 	for _, o := range w.locks[k] {
 		held := o.granted.Number > o.released && o.granted.Number < made.Arrival.Number && w.world.Now() < o.granted.At+lasts
 		switch {

@@ -286,7 +286,7 @@ func (p *popHistory) compare(old, d *delivery, same bool) {
 // the last invisible time that was answered, unless a later request has asked for less.
 func (p *popHistory) invisibleUntil(d *delivery, epoch ha.MasterEpoch) int64 {
 	end := func(from int64, lasts time.Duration) int64 { return from + int64(lasts*9/10-driftMargin) }
-	longest := millis(p.setup.BrokerOptions(0, d.node).RenewMaxTimeMillis)
+	longest := millis(p.setup.View().Broker(d.node).RenewMaxTimeMillis)
 	until := max(end(d.arrival.At, d.lasts), min(end(d.renewed, d.lasts), end(d.arrival.At, longest)))
 	doubted := slices.ContainsFunc(p.doubts[[2]string{d.group, d.client}], func(at int64) bool {
 		return at >= d.arrival.At && at-d.arrival.At < int64(doubtReach)
@@ -326,7 +326,7 @@ const driftMargin = 100 * time.Millisecond
 // clockShortens reports whether injected clock faults may have shortened an invisible time.
 func (p *popHistory) clockShortens(d *delivery) bool {
 	wrongWall := p.setup.WallOffset() > 0 || judge.Faults(p.truth.Truth).Clocks(p.world.Now(), setup.IsBroker).Wall > 0
-	return p.setup.Wild || (wrongWall && p.lastBoot >= d.arrival.At && p.setup.BrokerOptions(0, d.node).TimerCountDowntime)
+	return p.setup.Wild || (wrongWall && p.lastBoot >= d.arrival.At && p.setup.View().Broker(d.node).TimerCountDowntime)
 }
 
 // ended judges an acknowledgement or a dead letter. token is the one that the message had when the log ended it.

@@ -63,7 +63,7 @@ func (x *retention) OnDisk(name string, r *storage.Result) {
 	if r.Op.Kind != storage.OpExpire || r.Err != nil {
 		return
 	}
-	o, log := x.w.setup.BrokerOptions(0, name), x.w.Log(name)
+	o, log := x.w.setup.View().Broker(name), x.w.Log(name)
 	x.w.truth.Expired(setup.GroupOf(name))
 	age := time.Duration(x.w.world.Now() - x.filled[segmentEnd{setup.GroupOf(name), r.Op.Off}])
 	first, err := checker.ParseRecord(log.raw(r.Op.Off))

@@ -1,9 +1,9 @@
 package setup
 
 import (
-	"slices"
+	"time"
 
-	"lockstep/sim/testbed/report"
+	"lockstep/node/broker"
 )
 
 // The window outlasts a run and its clock jumps.
@@ -12,7 +12,18 @@ const windowKey, longWindow = "deduplicationWindowMillis", "86400000"
 // Deduplicate makes the brokers store a client's retry once.
 func (s *Setup) Deduplicate() { s.SetKey(windowKey, longWindow) }
 
-// HasWindow reports whether Deduplicate was called.
+// HasWindow reports whether some master recognises a client's retry.
 func (s *Setup) HasWindow() bool {
-	return slices.Contains(s.Daemons, report.Option{Name: windowKey, Value: longWindow})
+	v := s.View()
+	for i := range v.brokers {
+		if o := &v.brokers[i].options; mayLead(o) && o.DeduplicationWindow > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// WindowBelow names a master's deduplication window that has ended when a message has that age.
+func (v *View) WindowBelow(age time.Duration) Setting {
+	return v.MasterWith(windowKey, func(o *broker.Options) bool { return o.DeduplicationWindow <= age })
 }

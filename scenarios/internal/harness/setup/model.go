@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"slices"
 
 	"lockstep/node/controller"
@@ -16,10 +17,14 @@ func ModelOf(s *Setup) *faultmodel.Settings {
 		Controllers: s.Controllers, Pebble: s.Pebble, Spare: s.Spares() > 0, Registers: slices.Contains(s.Workloads, "registers"),
 		Long: !s.Dense, WildClocks: s.Wild, Unclean: s.Unclean,
 	}
-	if s.Dense && s.Controllers > 0 {
-		o := s.ControllerOptions(0)
-		m.LeaseMargin, m.HeldLevel = o.LeaseMargin, o.HoldFeatureLevel
-		m.ShortElectionWait = o.RestartedElectionWait < controller.DefaultOptions().RestartedElectionWait
+	if !s.Dense {
+		return m
+	}
+	v := s.View()
+	m.HeldLevel = v.HoldsLevel()
+	for _, o := range v.controllers {
+		m.LeaseMargin = min(cmp.Or(m.LeaseMargin, o.LeaseMargin), o.LeaseMargin)
+		m.ShortElectionWait = m.ShortElectionWait || o.RestartedElectionWait < controller.DefaultOptions().RestartedElectionWait
 	}
 	return m
 }

@@ -99,6 +99,9 @@ type Setup struct {
 
 	Files   bool            // each daemon reads a file, and Daemons has the lines; see the package comment
 	Daemons []report.Option // what else brokers and controllers are configured with, by their own keys
+
+	view    *View             // see KeepView
+	leftOut []report.Omission // see LeavesOut
 }
 
 // StandardSetup is the standard world (ARCHITECTURE.md, determinism and replay). It
@@ -221,5 +224,6 @@ func (s *Setup) Spares() int {
 
 // SetKey sets a key of the daemons, replacing a drawn value.
 func (s *Setup) SetKey(key, value string) {
+	s.view = nil
 	s.Daemons = append(slices.DeleteFunc(slices.Clone(s.Daemons), func(o report.Option) bool { return o.Name == key }), report.Option{Name: key, Value: value})
 }

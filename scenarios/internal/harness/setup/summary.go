@@ -139,12 +139,7 @@ func (s *Setup) UnlikeMasters() (nodes []string) {
 
 // MayElectEarly reports whether any controller has enableEarlyElection.
 func (s *Setup) MayElectEarly() bool {
-	for i := range s.Controllers + s.Spares() {
-		if s.ControllerOptions(i).EnableEarlyElection {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(s.View().controllers, func(o controller.Options) bool { return o.EnableEarlyElection })
 }
 
 // AwaitsAll reports whether a broker, as master, waits for every member of its set.
@@ -152,7 +147,7 @@ func (s *Setup) AwaitsAll(node string) bool {
 	if !s.Files || s.All {
 		return s.All
 	}
-	return s.BrokerOptions(GroupIndex(GroupOf(node)), node).AllAckInSyncStateSet
+	return s.View().Broker(node).AllAckInSyncStateSet
 }
 
 // AnyAwaitsAll is AwaitsAll for any broker.

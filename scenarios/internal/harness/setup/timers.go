@@ -1,28 +1,33 @@
 package setup
 
 import (
+	"slices"
 	"time"
 
-	"lockstep/sim/testbed/report"
+	"lockstep/node/controller"
 )
 
 // ElectsEarly reports whether a master whose process exits is replaced at once (P22).
 func (s *Setup) ElectsEarly() bool {
-	return s.All && s.Replicas > 1 && s.Controllers > 0 && s.ControllerOptions(0).EnableEarlyElection
+	waits := func(o controller.Options) bool { return !o.EnableEarlyElection }
+	return s.All && s.Replicas > 1 && s.Controllers > 0 && !slices.ContainsFunc(s.View().controllers, waits)
 }
 
 // WaitForLease turns early elections off, for a drill that needs the time between a
 // master's exit and the election.
 func (s *Setup) WaitForLease() {
-	s.Daemons = append(s.Daemons, report.Option{Name: "enableEarlyElection", Value: "false"})
+	s.SetKey("enableEarlyElection", "false")
 }
 
 // Silence is how long a master is silent at least before it counts as dead.
 func (s *Setup) Silence() time.Duration {
-	if grace := s.ControllerOptions(0).SessionCloseGrace; grace >= 0 {
-		return min(grace, s.HeartbeatTimeout)
+	least := s.HeartbeatTimeout
+	for _, o := range s.View().controllers {
+		if o.SessionCloseGrace >= 0 {
+			least = min(least, o.SessionCloseGrace)
+		}
 	}
-	return s.HeartbeatTimeout
+	return least
 }
 
 // Replaced is how long after its last heartbeat a master is replaced at the latest.

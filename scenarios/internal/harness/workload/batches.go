@@ -14,7 +14,7 @@ const batchTopic = "DrillBatches"
 
 // A producer sends batches and single messages on one connection without waiting for the answers. A
 // consumer reads them back, and commits its offset with each pull.
-var _ = register(Workload{Name: "batches", Start: func(c *Client) {
+var _ = register(Workload{Name: "batches", Topics: []Topic{{batchTopic, 1}}, Start: func(c *Client) {
 	b := &batches{Client: c, bodies: map[string]uint64{}}
 	c.Every(700*time.Millisecond, func() {
 		addr := c.Broker()

@@ -31,7 +31,10 @@ var switchingTopics = []string{"DrillSwitchA", "DrillSwitchB"}
 // One group changes between pull and pop every few seconds, with messages in flight and retries on their
 // way. After healing it keeps its type. It must then get through both topics and its retries, and must have
 // been given every message that its offsets have passed.
-var _ = register(Workload{Name: ConsumerTypeWorkload, Start: startSwitching})
+var _ = register(Workload{Name: ConsumerTypeWorkload,
+	Topics: []Topic{{switchingTopics[0], 1}, {switchingTopics[1], 1}},
+	Start:  startSwitching,
+})
 
 // queuePosition is an offset in the only queue of a topic. A log that has lost its end uses an offset again, and
 // a consumer's commit may then pass the second message. So the workload accounts for offsets, not for messages.

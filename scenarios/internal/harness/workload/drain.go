@@ -32,7 +32,7 @@ func (c *Client) awaitProgress(behind func() string) bool {
 
 // mustServePop reports whether a group must serve pop consumers: it needs no operator, and is not held at a lower feature level.
 func (c *Client) mustServePop(group int) bool {
-	levelHeld := c.Setup.Controllers > 0 && c.Setup.ControllerOptions(0).HoldFeatureLevel
+	levelHeld := c.Setup.View().HoldsLevel()
 	belowPop := levelHeld && c.Truth.Refresh(setup.GroupName(group)).Level < feature.Pop
 	return !belowPop && !c.NeedsOperator(group)
 }

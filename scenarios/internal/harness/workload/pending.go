@@ -63,6 +63,7 @@ func StartPending(r *cluster.Cluster) *PendingLoad {
 	l := &PendingLoad{run: r, rnd: prng.New(prng.Hash(r.Seed, prng.HashString(setup.PendingOption))), byKey: map[string]*pendingMessage{}}
 	l.post = load.NewPostman(func() { r.World.Wake(pendingNode) }, l.answerCheck)
 	r.World.Add(sim.NodeSpec{Name: pendingNode, Steady: true, Boot: func(sim.Life) (node.Machine, sim.Doer, error) { return l.post, nil, nil }})
+	createTopics(r, "pending", Topic{PendingTopic, 2})
 	r.World.Observe(&expiries{load: l})
 	l.every(pendingTick, l.readLog)
 	l.every(pendingBeat, l.heartbeat)
@@ -138,8 +139,13 @@ func (l *PendingLoad) sendOne() {
 	}
 }
 
+// levelDelay is the shortest delay that a master gives a level.
 func (l *PendingLoad) levelDelay(level int64) time.Duration {
-	return l.run.Setup.BrokerOptions(0, setup.BrokerNode(0, 0)).MessageDelayLevel.Delay(level)
+	var delays []time.Duration
+	for _, o := range l.run.Setup.View().Masters() {
+		delays = append(delays, o.MessageDelayLevel.Delay(level))
+	}
+	return slices.Min(delays)
 }
 
 func timerProperty(delay time.Duration) []byte {
@@ -470,7 +476,7 @@ func clockErrorsOf(r *cluster.Cluster) clockErrors {
 	c.driftPPM += time.Duration(faults.FastPPM)
 	c.wall += faults.Wall
 	c.wall += now / 1_000_000 * (c.driftPPM + slow)
-	if !r.Setup.BrokerOptions(0, setup.BrokerNode(0, 0)).TimerCountDowntime {
+	if !slices.ContainsFunc(r.Setup.View().Brokers(), func(o *broker.Options) bool { return o.TimerCountDowntime }) {
 		return c
 	}
 	restarted := map[string]bool{}

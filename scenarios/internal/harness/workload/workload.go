@@ -16,6 +16,11 @@ type Workload struct {
 	Name string
 	// SetUp adjusts a drawn setup, and reports whether the workload fits it. It may be nil.
 	SetUp func(rnd *prng.Source, s *setup.Setup) bool
+	// Needs names a user's setting under which the workload cannot run or be judged. It is then left out, and the report
+	// says so. Needs sees the final options, in which the user's files have overridden the keys of SetUp. It may be nil.
+	Needs func(v *setup.View) setup.Setting
+	// Topics are those that its sends create, with their numbers of queues. If the brokers create none, the harness does.
+	Topics []Topic
 	// Start begins the load. Package promise judges the brokers' answers, and the workload checks the rest itself.
 	Start func(c *Client)
 }
@@ -63,10 +68,15 @@ type Running []*Client
 // Start starts the workloads of the cluster's setup.
 func Start(c *cluster.Cluster) (all Running) {
 	for _, w := range registry {
-		if slices.Contains(c.Setup.Workloads, w.Name) {
-			all = append(all, newClient(c, w.Name))
-			w.Start(all[len(all)-1])
+		if !slices.Contains(c.Setup.Workloads, w.Name) {
+			continue
 		}
+		if w.Needs != nil && c.Setup.LeavesOut("the workload "+w.Name, w.Needs(c.Setup.View())) {
+			continue
+		}
+		createTopics(c, w.Name, w.Topics...)
+		all = append(all, newClient(c, w.Name))
+		w.Start(all[len(all)-1])
 	}
 	return all
 }

@@ -1,0 +1,35 @@
+package tidy
+
+import (
+	"go/ast"
+	"go/types"
+	"slices"
+	"strings"
+)
+
+// optionMakers are the packages under scenarios/internal that make the nodes' options. All others ask Setup.View.
+var optionMakers = []string{"harness", "harness/setup", "harness/boot"}
+
+// unparsed are the members of a setup that bypass its view.
+var unparsed = []string{"Daemons", "BrokerOptions", "ControllerOptions", "ProxyOptions"}
+
+// CheckSettings reports a generator, workload, judge or assertion that reads settings as text, or assumes a machine's
+// defaults. Either would be wrong for some user's file.
+func CheckSettings(f *File) (out []Problem) {
+	dir, inTestbed := strings.CutPrefix(f.Dir(), "scenarios/internal/")
+	if !inTestbed || f.Test() || slices.Contains(optionMakers, dir) {
+		return nil
+	}
+	ast.Inspect(f.AST, func(n ast.Node) bool {
+		s, ok := n.(*ast.SelectorExpr)
+		if !ok {
+			return true
+		}
+		assumesDefaults := s.Sel.Name == "DefaultOptions" && types.ExprString(s.X) != "sim"
+		if (assumesDefaults || slices.Contains(unparsed, s.Sel.Name)) && !f.excused(s.Pos(), "allow") {
+			out = append(out, f.problem(s.Pos(), "settings", "%s bypasses the nodes' parsed options: ask Setup.View", types.ExprString(s)))
+		}
+		return true
+	})
+	return out
+}

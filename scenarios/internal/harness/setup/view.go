@@ -1,0 +1,117 @@
+package setup
+
+import (
+	"slices"
+
+	"lockstep/internal/properties"
+	"lockstep/node/broker"
+	"lockstep/node/controller"
+	"lockstep/node/proxy"
+)
+
+// View holds each node's options as its daemon has parsed them. Generators, workloads, judges and assertions
+// ask it, so that no spelling of a value and no line for a single node escapes them. They must not change it.
+type View struct {
+	of          *Setup
+	brokers     []member // a classic broker has the options of its first role
+	controllers []controller.Options
+	proxies     []proxy.Options
+}
+
+// Setting is a key with its value, such as "messageIndexEnable=false". It is empty if no node has what was asked for.
+type Setting string
+
+// KeepView parses the nodes' options once for all later calls of View. The setup's fields must be final.
+func (s *Setup) KeepView() { s.view = s.parse() }
+
+// View returns the nodes' options. A copy of a setup may have been changed, so it does not use the view that its original keeps.
+func (s *Setup) View() *View {
+	if s.view != nil && s.view.of == s {
+		return s.view
+	}
+	return s.parse()
+}
+
+func (s *Setup) parse() *View {
+	v := &View{of: s, brokers: make([]member, 0, s.Groups*s.Brokers())}
+	for g := range s.Groups {
+		for _, node := range s.brokerNodes(g) {
+			v.brokers = append(v.brokers, member{node, s.BrokerOptions(g, node)})
+		}
+	}
+	for i := range s.Controllers + s.Spares() {
+		v.controllers = append(v.controllers, s.ControllerOptions(i))
+	}
+	for _, node := range s.ProxyNodes() {
+		v.proxies = append(v.proxies, s.ProxyOptions(node))
+	}
+	return v
+}
+
+// Broker returns the options of one broker. A node that a drill has added counts as one of the first group.
+func (v *View) Broker(node string) *broker.Options {
+	for i := range v.brokers {
+		if v.brokers[i].name == node {
+			return &v.brokers[i].options
+		}
+	}
+	return new(v.of.BrokerOptions(0, node))
+}
+
+// Brokers lists the options of all brokers.
+func (v *View) Brokers() (all []*broker.Options) {
+	for i := range v.brokers {
+		all = append(all, &v.brokers[i].options)
+	}
+	return all
+}
+
+// Masters lists the options that a master can have. A classic slave that is promoted gets the master's file.
+func (v *View) Masters() []*broker.Options {
+	return slices.DeleteFunc(v.Brokers(), func(o *broker.Options) bool { return !mayLead(o) })
+}
+
+// BrokerWith returns a key's setting at the first broker that matches.
+func (v *View) BrokerWith(key string, matches func(*broker.Options) bool) Setting {
+	return firstWith(v.Brokers(), key, matches)
+}
+
+// MasterWith is BrokerWith for the brokers that can be master.
+func (v *View) MasterWith(key string, matches func(*broker.Options) bool) Setting {
+	return firstWith(v.Masters(), key, matches)
+}
+
+// ControllerWith is BrokerWith for the controllers.
+func (v *View) ControllerWith(key string, matches func(*controller.Options) bool) Setting {
+	return firstWith(pointers(v.controllers), key, matches)
+}
+
+// ProxyWith is BrokerWith for the proxies.
+func (v *View) ProxyWith(key string, matches func(*proxy.Options) bool) Setting {
+	return firstWith(pointers(v.proxies), key, matches)
+}
+
+// HoldsLevel reports whether the feature levels stay where they are. One controller with holdFeatureLevel is enough.
+func (v *View) HoldsLevel() bool {
+	return slices.ContainsFunc(v.controllers, func(o controller.Options) bool { return o.HoldFeatureLevel })
+}
+
+// daemonOptions are the options of a daemon that reads the user's settings.
+type daemonOptions interface {
+	broker.Options | controller.Options | proxy.Options
+}
+
+func pointers[O daemonOptions](nodes []O) (all []*O) {
+	for i := range nodes {
+		all = append(all, &nodes[i])
+	}
+	return all
+}
+
+func firstWith[O daemonOptions](nodes []*O, key string, matches func(*O) bool) Setting {
+	i := slices.IndexFunc(nodes, matches)
+	if i < 0 {
+		return ""
+	}
+	return Setting(properties.FormatSome(nodes[i], func(k string) bool { return k == key })[0])
+}
