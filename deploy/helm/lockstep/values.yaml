@@ -4,10 +4,16 @@ imagePullSecrets: []
 clusterDomain: cluster.local
 storageClass: "" # the cluster's default
 
-# The pods of each kind, and of each broker group, are always spread over hosts, and over this node label where possible.
+# The pods of each kind, and of each broker group, are spread over the hosts that take pods at that moment,
+# and over this node label where possible.
 zoneLabel: topology.kubernetes.io/zone
 # Leaves a pod pending rather than crowd a zone. Nodes without the label then take no pod.
 requireZones: false
+# While fewer hosts take pods, as during a drain, a controller or broker stays pending rather than join another of its set.
+# Set it to 3 if you have three hosts or more. With 0, a drain can put two replicas on one host, where they stay.
+minHosts: 0
+# The same for zones. It implies requireZones for controllers and brokers.
+minZones: 0
 
 # A Secret with certificates and credentials, mounted at /etc/lockstep-secrets in every pod.
 secretName: ""

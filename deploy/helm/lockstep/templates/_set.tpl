@@ -10,6 +10,17 @@ The proxies for outside clients also have own (their values) and external (the v
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,50}[a-z0-9]$" $name) }}
 {{- fail (printf "%q is no StatefulSet name: use lower-case letters, digits and dashes, 52 at most, for the release and the group together" $name) }}
 {{- end }}
+{{- range list "minHosts" "minZones" }}
+{{- if not (regexMatch "^(0|[1-9][0-9]*)$" (index $all . | default 0 | toString)) }}
+{{- fail (printf "%s=%v is no count: give a whole number such as 3, or 0 for no minimum" . (index $all .)) }}
+{{- end }}
+{{- end }}
+{{- if and (int $all.minZones) (not $all.zoneLabel) }}
+{{- fail "minZones needs zoneLabel, the node label that names a zone" }}
+{{- end }}
+{{- $replicated := has .daemon (list "controller" "broker") }}
+{{- $minHosts := ternary (int $all.minHosts) 0 $replicated }}
+{{- $minZones := ternary (int $all.minZones) 0 $replicated }}
 {{- $labels := dict "app.kubernetes.io/name" "lockstep" "app.kubernetes.io/instance" .root.Release.Name "app.kubernetes.io/component" .set | toJson }}
 {{- $file := include "lockstep.properties" (mergeOverwrite (dict "bindAddress" "0.0.0.0") .config $all.config $own.config) }}
 ---
@@ -97,9 +108,14 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       topologySpreadConstraints:
         {{- range list $all.zoneLabel "kubernetes.io/hostname" | compact | uniq }}
+        {{- $ofHosts := eq . "kubernetes.io/hostname" }}
+        {{- $least := max (ternary $minHosts 0 $ofHosts) (ternary $minZones 0 (eq . (toString $all.zoneLabel))) }}
         - topologyKey: {{ quote . }}
           maxSkew: 1
-          whenUnsatisfiable: {{ if or (eq . "kubernetes.io/hostname") $all.requireZones }}DoNotSchedule{{ else }}ScheduleAnyway{{ end }}
+          whenUnsatisfiable: {{ if or $ofHosts $all.requireZones $least }}DoNotSchedule{{ else }}ScheduleAnyway{{ end }}
+          {{- with $least }}
+          minDomains: {{ . }} # a cordoned node does not count, so its pod would join another replica
+          {{- end }}
           labelSelector: {matchLabels: {{ $labels }}}
           nodeTaintsPolicy: Honor # a node that takes no pod is not the emptiest
           {{- if not $own.storage }}
