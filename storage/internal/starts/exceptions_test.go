@@ -190,7 +190,7 @@ var exceptions = []exception{
 		[]rule{wrongQueue}, func(o *oracle, _ finding) bool {
 			unlisted := o.truth.id.Store == "" || o.harmed(storefs.NameStore) && o.harmed(consumequeue.NameQueues)
 			partly := o.harmed(storefs.DirConsumeQueue) && !o.harmed(storefs.DirConsumeQueue, spoil.Missing)
-			return (unlisted && partly) || (o.harmed(storefs.DirConsumeQueue) && o.harmed(storefs.DirCommitLog))
+			return (unlisted && partly) || (o.harmed(storefs.DirConsumeQueue) && o.harmed(storefs.DirCommitLog) && o.toldToCut)
 		},
 	},
 	{

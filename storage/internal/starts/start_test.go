@@ -27,6 +27,8 @@ type start struct {
 	refusal, err error
 	// gaveUp is the first hole that was cut although the replica has its record, or nil.
 	gaveUp *storage.Hole
+	// toldToCut says that some recovery was told to cut or clear the log.
+	toldToCut bool
 }
 
 func (s *start) report() *storage.Recovered { return &s.reports[len(s.reports)-1] }
@@ -58,6 +60,7 @@ func (s *start) run(m *vfs.Mem, o storage.Options, seed uint64) {
 		} else {
 			how = s.askReplica(h)
 		}
+		s.toldToCut = s.toldToCut || how == storage.ReopenCutting || how == storage.ReopenClearing
 		res := s.do(storage.Op{Kind: storage.OpReopen, Name: string(how)})
 		s.err = res.Err
 		if res.Err == nil {
