@@ -256,7 +256,7 @@ func hashResult(r *storage.Result) uint64 {
 		h = sumString(h, r.Err.Error())
 	}
 	h = fold4(h, uint64(r.Usage.Total), uint64(r.Usage.Free), uint64(r.Pull.Corrected), uint64(r.Digest))
-	h = sumEntries(fold(h, bit(r.More)|bit(r.Unlinked)<<1), r.Entries)
+	h = sumEntries(fold(h, bit(r.More)|bit(r.Unlinked)<<1|uint64(r.Location)<<2), r.Entries)
 	if k := r.Key; k != nil {
 		h = sumString(fold(h, bit(k.Unconfirmed)), k.Incomplete)
 	}

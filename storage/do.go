@@ -82,6 +82,7 @@ func (s *Store) do(res *Result) {
 	case OpReset:
 		res.Err = s.reset(res)
 	case OpUsage:
+		res.Location = vfs.Locate(s.disk)
 		if op.FindRemoved {
 			res.Removed = s.log.CloseRemoved(int64(op.Off))
 		}

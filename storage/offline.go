@@ -138,7 +138,7 @@ func (o *Offline) largestQueueFile(path string, depth int) (size int64) {
 		}
 		return 0
 	}
-	names, _ := o.fsys.List(path) // loading the queues reports an error
+	names, _ := storefs.ListDir(o.fsys, path) // loading the queues reports an error
 	for i, name := range names {
 		if i < sample || size == 0 {
 			size = max(size, o.largestQueueFile(path+"/"+name, depth-1))

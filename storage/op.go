@@ -154,6 +154,8 @@ type Result struct {
 	Removed []ha.LogOffset
 	// Unlinked: OpAppend, OpSync and OpUsage. The file of the log's newest segment has been removed since the store was opened.
 	Unlinked bool
+	// Location: OpUsage, also if it fails. Whether a restart would open the same store.
+	Location vfs.Location
 	// More: OpCheckpoint has written or synced a part of the consume queues; the next one goes on.
 	More bool
 	// Key: OpLookup, unless it failed.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"lockstep/internal/ha"
 	"lockstep/storage/internal/checkpoint"
@@ -54,6 +55,11 @@ type Report struct {
 	// Damaged counts the findings by part, listed or not.
 	Damaged  map[Part]int `json:"damaged"`
 	Findings []Finding    `json:"findings"`
+}
+
+// DiskFailed reports the mark that a broker leaves after a failed write or sync. No start removes it.
+func (r *Report) DiskFailed() bool {
+	return slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.File == storefs.NameSuspect })
 }
 
 func (r *Report) add(part Part, d *DamageError) (listed bool) {

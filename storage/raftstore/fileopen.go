@@ -76,7 +76,7 @@ func (s *File) survey(names []string) (logs []string, err error) {
 		switch {
 		case strings.HasPrefix(n, "log-") && len(n) == 24:
 			logs = append(logs, n)
-		case n == "identity", n == "snapshot", n == "lock", n == asideDir, vfs.IsAside(n):
+		case n == "identity", n == "snapshot", n == "lock", n == asideDir, n == vfs.LostAndFound, vfs.IsAside(n):
 		default:
 			return nil, fmt.Errorf("controller store %s holds %q, which this store did not write: choose an empty directory (a Pebble or Java controller's directory cannot be opened as files)", s.dir, n)
 		}

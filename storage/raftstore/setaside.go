@@ -83,7 +83,7 @@ func moveFiles(fsys vfs.FS, dir, to string) error {
 		return err
 	}
 	for _, name := range names {
-		if name == asideDir || name == "lost+found" || name[0] == '.' {
+		if name == asideDir || name == vfs.LostAndFound || name[0] == '.' {
 			continue
 		}
 		if err := fsys.Rename(path.Join(dir, name), path.Join(to, name)); err != nil {

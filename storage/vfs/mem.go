@@ -58,6 +58,7 @@ type Mem struct {
 	capacity int64
 	used     int64 // pages
 	readOnly bool
+	location Location
 	audited  bool
 	// untrue says that a fault has left bytes dirty which the program has synced. A power loss ends that.
 	untrue  bool

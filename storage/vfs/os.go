@@ -136,9 +136,12 @@ func (o *osFS) do(kind OpKind, name string, f func(root *os.Root, name string) e
 		return err
 	}
 	holder, inner := o.resolve(name)
+	if kind == OpMkdir && holder == o.mounted {
+		holder.forgetRemovedRoot()
+	}
 	root, err := holder.root(kind == OpMkdir)
 	if err == nil {
-		err = f(root, inner)
+		err = withCause(root, inner, f(root, inner))
 	}
 	if err != nil {
 		return opError(kind, name, mapError(err))
@@ -268,16 +271,25 @@ func (o *osFS) Lock(name string) (io.Closer, error) {
 // the total, so the ratio is the one that df prints.
 func (o *osFS) Usage(dir string) (u Usage, err error) {
 	err = o.do(OpUsage, dir, func(root *os.Root, name string) error {
-		f, err := root.Open(name)
-		if err != nil {
-			return err
-		}
-		var st unix.Statfs_t
-		err = retry(func() error { return unix.Fstatfs(int(f.Fd()), &st) })
-		u = Usage{Total: (int64(st.Blocks) - int64(st.Bfree) + int64(st.Bavail)) * int64(st.Bsize), Free: int64(st.Bavail) * int64(st.Bsize)}
-		return errors.Join(err, f.Close())
+		st, err := statfs(root, name)
+		u = usageOf(&st)
+		return err
 	})
 	return u, err
+}
+
+func statfs(root *os.Root, name string) (st unix.Statfs_t, err error) {
+	f, err := root.Open(name)
+	if err != nil {
+		return st, err
+	}
+	err = retry(func() error { return unix.Fstatfs(int(f.Fd()), &st) })
+	return st, errors.Join(err, f.Close())
+}
+
+func usageOf(st *unix.Statfs_t) Usage {
+	used, free := int64(st.Blocks)-int64(st.Bfree), int64(st.Bavail)
+	return Usage{Total: (used + free) * blockBytes(st), Free: free * blockBytes(st)}
 }
 
 // retry repeats a system call that a signal interrupted.

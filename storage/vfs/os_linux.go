@@ -69,3 +69,6 @@ func (f *osFile) Unlinked() bool {
 	})
 	return err == nil && st.Mask&unix.STATX_NLINK != 0 && st.Nlink == 0
 }
+
+// blockBytes is the unit of the block counts. Linux's f_bsize is only the best size for a transfer.
+func blockBytes(st *unix.Statfs_t) int64 { return int64(st.Frsize) }

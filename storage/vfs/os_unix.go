@@ -34,3 +34,6 @@ func (f *osFile) Unlinked() bool {
 	err := f.control(func(fd int) error { return unix.Fstat(fd, &st) })
 	return err == nil && st.Nlink == 0
 }
+
+// blockBytes is the unit of the block counts.
+func blockBytes(st *unix.Statfs_t) int64 { return int64(st.Bsize) }

@@ -20,6 +20,12 @@ import (
 // (ENOSPC). The file is as it was, up to a partial write.
 var ErrNoSpace = errors.New("no space left on device")
 
+// ErrNoInodes marks an ErrNoSpace of a file system that can hold no more files, however many bytes are free.
+var ErrNoInodes = errors.New("the file system has no inodes left")
+
+// ErrOutsideLink marks a name that leads through a symbolic link which OS does not follow.
+var ErrOutsideLink = errors.New("a symbolic link that is absolute or leads out of the store")
+
 // ErrIO marks a device error (EIO). After one from Sync or WriteAt the claim to
 // the store is gone: nothing written since the last good Sync may be believed.
 var ErrIO = errors.New("input/output error")
@@ -30,6 +36,10 @@ var ErrReadOnly = errors.New("read-only file system")
 
 // ErrLocked is returned by Lock when another owner holds the lock.
 var ErrLocked = errors.New("locked by another process")
+
+// LostAndFound is the directory that fsck keeps at the top of a volume. Any folder of a store may be such a top.
+// It is no part of the store, and usually only root can read it.
+const LostAndFound = "lost+found"
 
 // File is one open file. Methods may be used from several goroutines at once,
 // as pread and pwrite may.

@@ -40,7 +40,7 @@ var accepted = slices.Concat(
 	// Stranded finds the messages in these, and the check of a store's mode refuses DLedger's log.
 	[]string{popStore, messageStore, "config/lmqConsumerOffset.json", "dledger-*"},
 	// These are no broker's state.
-	[]string{"controller", "lost+found", "logs"},
+	[]string{"controller", "logs"},
 )
 
 // operatorFiles are patterns for the names of files that are no state, in whichever folder they are.
@@ -144,7 +144,7 @@ func holdsData(fsys vfs.FS, entry string, depth int) (bool, error) {
 	case depth == 0:
 		return true, nil
 	}
-	names, err := fsys.List(entry)
+	names, err := storefs.ListDir(fsys, entry)
 	if slices.Contains(names, rocksDBMark) {
 		names = slices.DeleteFunc(names, func(name string) bool { return !slices.Contains([]string{".sst", ".log", ".blob"}, path.Ext(name)) })
 	}

@@ -54,6 +54,9 @@ func (e *DamageError) Is(target error) bool { return target == ErrCorrupt }
 
 // MapDisk turns the file system's sentinel errors into the store's.
 func MapDisk(err error) error {
+	if errors.Is(err, vfs.ErrNoInodes) && !errors.Is(err, ErrDiskFull) {
+		return fmt.Errorf("%w: remove other files from the volume, or grow it (df -i counts its inodes): %w", ErrDiskFull, err)
+	}
 	if errors.Is(err, vfs.ErrNoSpace) && !errors.Is(err, ErrDiskFull) {
 		return fmt.Errorf("%w: free space (while a broker runs, a shorter fileReservedTime does too): %w", ErrDiskFull, err)
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 	"strings"
 
 	"lockstep/internal/ha"
@@ -57,7 +58,7 @@ func SyncDirs(fsys vfs.FS) error {
 	return nil
 }
 
-// ListDir lists a directory; an absent one is empty.
+// ListDir lists a directory without vfs.LostAndFound; an absent one is empty.
 func ListDir(fsys vfs.FS, dir string) ([]string, error) {
 	names, err := fsys.List(dir)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -66,7 +67,7 @@ func ListDir(fsys vfs.FS, dir string) ([]string, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list %s: %w", dir, err)
 	}
-	return names, nil
+	return slices.DeleteFunc(names, func(name string) bool { return name == vfs.LostAndFound }), nil
 }
 
 // RemoveTree removes the files in a directory and depth levels below it; the

@@ -1,0 +1,67 @@
+//go:build unix
+
+package vfs
+
+import (
+	"errors"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+)
+
+func shell(t *testing.T, dir, script string) {
+	t.Helper()
+	cmd := exec.Command("sh", "-ec", script)
+	cmd.Dir = dir
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%s: %v: %s", script, err, out)
+	}
+}
+
+func TestOSStaysWithItsDirectoriesAndSaysWhereThePathLeads(t *testing.T) {
+	for _, c := range []struct {
+		script string
+		want   Location
+		next   string // the directory that gets the next file
+	}{
+		{"true", InPlace, "s/log"},
+		{"mv s big; ln -s $PWD/big s", InPlace, "big/log"},
+		{"mv s/log big; ln -s $PWD/big s/log", InPlace, "big"},
+		{"cp -a s big; mv s old; ln -s big s", Displaced, "old/log"},
+		{"cp -a s/log big; mv s/log old; ln -s $PWD/big s/log", Displaced, "old"},
+		{"mv s old; mkdir s; ln -s $PWD/old/log s/log", Displaced, "old/log"},
+		{"mv s old", Displaced, "old/log"},
+		{"mv s old; ln -s s s", LocationUnknown, "old/log"},
+		{"rm -r s/log", Displaced, "s/log"},
+	} {
+		dir := t.TempDir()
+		fsys := OSWithMount(dir+"/s", "log", dir+"/s/log")
+		create := func(name string) {
+			if err := errors.Join(MkdirAllSync(fsys, "log"), WriteAtomic(fsys, name, nil)); err != nil {
+				t.Fatalf("%s: %v", c.script, err)
+			}
+		}
+		create("log/first")
+		shell(t, dir, c.script)
+		if got := Locate(fsys); got != c.want {
+			t.Errorf("%s: location %d, want %d", c.script, got, c.want)
+		}
+		create("log/next")
+		if _, err := os.Stat(dir + "/" + c.next + "/next"); err != nil {
+			t.Errorf("%s: %v", c.script, err)
+		}
+	}
+}
+
+func TestOSNamesALinkThatItDoesNotFollow(t *testing.T) {
+	dir := t.TempDir()
+	shell(t, dir, "mkdir -p s/real ssd; ln -s real s/queues; ln -s $PWD/ssd s/real/T")
+	fsys := OS(dir + "/s")
+	if err := fsys.MkdirAll("queues/U/0"); err != nil {
+		t.Errorf("a link within the root: %v", err)
+	}
+	if _, err := fsys.List("queues/T/0"); !errors.Is(err, ErrOutsideLink) || !strings.Contains(err.Error(), "/s/queues/T is a") {
+		t.Errorf("a link out of the root: %v", err)
+	}
+}
