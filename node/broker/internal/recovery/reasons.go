@@ -33,6 +33,7 @@ const (
 	Dispensable
 	LostEndAwaited
 	LostEnd
+	LogAwaited
 	NoCopy
 
 	Copied
@@ -81,6 +82,7 @@ const (
 const (
 	skipDamaged = "`lockstep admin skip-damaged TARGET`"
 	findCopy    = "start the other replicas; if none has it, restore that file and restart, or give it up with " + skipDamaged
+	mountLog    = "if the volume of commitlog/ is not mounted, stop the broker, mount it and start the broker"
 	startEmpty  = "move storePathRootDir and any storePathCommitLog away and start empty"
 	dumpFirst   = "print what only this store has with `lockstep store dump`, then " + startEmpty
 )
@@ -119,6 +121,7 @@ var wordings = [reasons]wording{
 	Dispensable:        {when: "every replica lacks the record, it is unconfirmed or in a newer epoch, and at most 64 MiB follow"},
 	LostEndAwaited:     {when: "the log has lost its end, and a replica is silent"},
 	LostEnd:            {when: "the log has lost its end, and that was unconfirmed, or controllers or a registered master answer for it"},
+	LogAwaited:         {"the log's files are gone, and no replica has supplied them", mountLog + "; otherwise " + findCopy},
 	NoCopy:             {"no replica has supplied the record", findCopy},
 
 	Copied:        {"a broker with the same store runs at the old address", "move it away and start empty, or stop that broker first"},
@@ -143,7 +146,8 @@ var wordings = [reasons]wording{
 	GapExpiredAtMaster: {when: "a serving master that misses nothing has expired them"},
 	GapLostEverywhere:  {when: "they have expired but for a pending message, and each replica lacks them, or is silent while the disk is full"},
 	GapOpen: {"the oldest segments are missing, and retention has not removed them",
-		"make room and restart to fetch them, or restore all of them and restart, or give them up with " + skipDamaged},
+		"make room and restart to fetch them, or restore all of them and restart; if a restart fetches nothing and the master has them, " +
+			"run `lockstep admin replica rebuild` or, in classic and DLedger mode, restart this slave with an empty store; or give them up with " + skipDamaged},
 
 	OtherLog:            {"the log has another name than the master's", "correct storePathRootDir, or move the directory away and start empty"},
 	EmptyAndPassed:      {when: "the log is empty, and the master's begins later"},

@@ -54,6 +54,7 @@ var table = [...][]row{
 		{Dispensable, all(nobodyHasIt, smallCut, dispensable), Cut, 0},
 		{LostEndAwaited, othersAnswerForEnd, Wait, cutWait},
 		{LostEnd, othersAnswerForEnd, Cut, 0},
+		{LogAwaited, logGone, Wait, 0},
 		{NoCopy, always, Wait, 0},
 	},
 	Moved: {

@@ -40,6 +40,7 @@ var examples = map[Reason]Evidence{
 	SourceDamaged:      {Stage: BeforeLeading, Peers: []Peer{{Log: &Log{End: 100}, Verdict: Damaged}}},
 	GapLostEverywhere:  {Stage: WithGap, Segment: Segment{Expired: true, Pinned: true, LostEverywhere: true}},
 	LogGivenUp:         {Stage: AtHole, GivenUp: true, Own: Log{Hole: &storage.Hole{Absent: true, Damage: &storage.DamageError{}}}},
+	LogAwaited:         {Stage: AtHole, Repair: Repair{Passed: true}, Own: Log{Hole: &storage.Hole{Absent: true, Damage: &storage.DamageError{}}}},
 	GapGivenUp:         {Stage: WithGap, GivenUp: true},
 	StoreDoubted:       {Stage: Stuck, Join: Join{Covered: true, Doubted: true}},
 	OthersFollow:       {Stage: Stuck, Join: Join{Covered: true, OthersFollow: true}},
@@ -185,6 +186,25 @@ func TestEachReasonHasOneRow(t *testing.T) {
 	for r, n := range rows {
 		if n != 1 || Reason(r).String() == "" {
 			t.Errorf("reason %d (%q) has %d rows", r, Reason(r), n)
+		}
+	}
+}
+
+func TestSilenceNeverCutsALogThatIsGone(t *testing.T) {
+	for _, c := range []struct {
+		peer Peer
+		want Reason
+	}{
+		{Peer{Verdict: Silent}, LogAwaited},
+		{Peer{Verdict: Silent, Registered: true}, LogAwaited},
+		{Peer{Verdict: Silent, ServesNoCopies: true}, LogAwaited},
+		{Peer{Verdict: Silent, Registered: true, ServesNoCopies: true}, LostEnd},
+	} {
+		e := atHole(storage.Hole{Absent: true, Tail: true, Confirmed: true}, Repair{AskedAll: true, Passed: true})
+		e.Own.First = e.Own.Hole.Damage.Log
+		e.Mode, e.Waited, e.Peers = config.ModeController, time.Hour, []Peer{c.peer}
+		if got := Decide(&e).Reason; got != c.want {
+			t.Errorf("beside %+v: got %q, want %q", c.peer, got, c.want)
 		}
 	}
 }

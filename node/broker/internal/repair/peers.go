@@ -29,6 +29,9 @@ const (
 
 // peer is another broker of the group.
 type peer struct {
+	// unsupported says that it has answered the last read with "request code not supported".
+	unsupported bool
+
 	addr string
 	seen node.Time
 	// greeted says that it knows this broker's address.
@@ -88,6 +91,10 @@ func (ps *peers) takeGrown() bool {
 func (ps *peers) forget(addr string) {
 	ps.list = slices.DeleteFunc(ps.list, func(p *peer) bool { return p.addr == addr })
 	ps.saver.setPeers(ps.addresses())
+}
+
+func (ps *peers) servesNoCopies(addr string) bool {
+	return slices.ContainsFunc(ps.list, func(p *peer) bool { return p.addr == addr && p.unsupported })
 }
 
 func (ps *peers) listed() bool { return ps.role.Serving() || ps.role.Following() }
@@ -187,6 +194,9 @@ func (ps *peers) ask(addr string, h wire.ReadLogRequest, done func(a *answer, re
 	h.ClusterName, h.BrokerName, h.Address = ps.o.BrokerClusterName, ps.o.BrokerName, ps.o.Address
 	ps.calls.start(addr, wire.NewRequest(wire.ReqReadLog, 0, h, nil), func(f *wire.Frame) {
 		var a answer
+		if i := slices.IndexFunc(ps.list, func(p *peer) bool { return p.addr == addr }); i >= 0 {
+			ps.list[i].unsupported = f != nil && f.Head.Code == wire.CodeRequestCodeNotSupported
+		}
 		if f != nil && f.Head.Code == wire.CodeInvalidParameter {
 			ps.forget(addr) // another group's broker has the address now
 		}

@@ -112,7 +112,9 @@ func (rc *recoverer) holeEvidence() *recovery.Evidence {
 		Passed:   r.passing,
 	}
 	for _, addr := range rc.peers.addresses() {
-		e.Peers = append(e.Peers, recovery.Peer{Addr: addr, Registered: addr == rc.peers.master, Verdict: r.hole.verdicts[addr]})
+		p := recovery.Peer{Addr: addr, Registered: addr == rc.peers.master, Verdict: r.hole.verdicts[addr]}
+		p.ServesNoCopies = rc.peers.servesNoCopies(addr)
+		e.Peers = append(e.Peers, p)
 	}
 	return e
 }

@@ -99,7 +99,12 @@ func (s *Service) Why() string {
 	return fmt.Sprintf("recovery waits for a copy of %s from byte %d, which is log offset %d (%s): %s", d.File, d.Offset, d.Log, d.Reason, s.remedy())
 }
 
-func (s *Service) remedy() string { return recovery.NoCopy.Remedy(s.target()) }
+func (s *Service) remedy() string {
+	if s.atHole() && recovery.Decide(s.recoverer.holeEvidence()).Reason == recovery.LogAwaited {
+		return recovery.LogAwaited.Remedy(s.target())
+	}
+	return recovery.NoCopy.Remedy(s.target())
+}
 
 // Unrepaired names the first damaged record that no replica has supplied, or is "".
 func (s *Service) Unrepaired() string {
