@@ -53,9 +53,13 @@ type Broker struct {
 	DamagedFiles    []string       `json:"damagedFiles,omitempty"`  // the segments that hold them
 	Gap             string         `json:"gap,omitempty"`           // names the oldest segments that it misses, and the remedy
 	Unlinked        bool           `json:"unlinked,omitempty"`      // its newest segment was removed, and its open files may be the last copy
+	Moved           bool           `json:"moved,omitempty"`         // its store's path no longer leads to its open files
 	Retention       *Retention     `json:"retention,omitempty"`     // nil while it recovers, and from earlier releases
 	Master          *Master        `json:"master,omitempty"`        // nil unless it serves as master
 }
+
+// NoInodes is the DiskProblem of a disk that can hold no more files.
+const NoInodes = "full: it has no inodes left, as df -i shows"
 
 // DiskSpeed names the condition of /readyz that a slow disk fails.
 const DiskSpeed = "diskSpeed"

@@ -90,6 +90,8 @@ func unwritable(b *Broker) Verdict {
 	m := b.Master
 	current, inSync := 1+m.Count(m.Current), 1+m.Count(isInSync)
 	switch {
+	case m.OutOfSpace && b.DiskProblem == NoInodes:
+		return Verdict{Unwritable, CauseMasterDisk, "the master's disk is " + NoInodes}
 	case m.OutOfSpace:
 		return Verdict{Unwritable, CauseMasterDisk, "the master's disk is full"}
 	case m.DiskWait >= m.Timeout:

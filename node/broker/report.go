@@ -42,7 +42,10 @@ func (b *Broker) report(now node.Time) *health.Broker {
 	r := &health.Broker{Group: b.o.BrokerName, ID: b.store.BrokerID(), Mode: health.Mode(b.o.Mode.String()), Epoch: b.role.Epoch(), End: b.log.End(), Learner: b.o.AsyncLearner,
 		DiskProblem: diskProblems[b.store.Health()], DiskUsedPercent: 100 * (disk.Total - disk.Free) / max(1, disk.Total)}
 	r.Damage, r.Unreached = b.store.DamageCause(), b.routes.Troubles()
-	r.Unlinked = b.store.Unlinked()
+	r.Unlinked, r.Moved = b.store.Unlinked(), b.store.Moved()
+	if b.store.OutOfInodes() {
+		r.DiskProblem = health.NoInodes
+	}
 	if b.o.Mode == ModeController {
 		r.Controllers, r.Unreached = b.o.ControllerAddr, append(r.Unreached, b.link.Troubles()...)
 	}

@@ -5,7 +5,6 @@ import (
 
 	"lockstep/internal/ha"
 	"lockstep/node"
-	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/metadata"
 )
 
@@ -46,8 +45,8 @@ func (b *Broker) Conditions() []node.Condition {
 		return []node.Condition{{Name: "store", Ready: true, Writable: true, Detail: b.repair.Why()}}
 	}
 	list := b.mode.conditions()
-	if b.store.Unlinked() {
-		list = append(list, node.Condition{Name: "commitlog", Writable: true, Detail: commitlog.UnlinkedDetail})
+	if why := b.store.Detached(); why != "" {
+		list = append(list, node.Condition{Name: "commitlog", Writable: true, Detail: why})
 	} else if why := cmp.Or(b.repair.Unrepaired(), b.store.DamageCause(), b.repair.Gap()); why != "" { // it serves everything else
 		list = append(list, node.Condition{Name: "commitlog", Detail: why})
 	}

@@ -43,6 +43,11 @@ var (
 			"even if ok-to-stop refuses, and wait each time until that broker no longer recovers.",
 		"a-disk-is-filling",
 	}
+	copyAgain = remedy{
+		"Keep the old folder, and start no broker on the copy that it has now. For each broker whose store was moved: " +
+			"stop it even if ok-to-stop refuses, delete the copy, copy the old folder again, and start it.",
+		"a-store-was-moved-while-its-broker-ran",
+	}
 	awaitRoute = remedy{
 		"If the group was restored from a backup, wait until its old brokers have been stopped for 2 minutes, or restart the name server. " +
 			"Otherwise start the group's other brokers, which may have a newer log.",
@@ -241,6 +246,9 @@ func (g *Group) diagnose(uniqueName string) (list []Finding) {
 		if g.Cause == health.CauseNoMaster && slices.ContainsFunc(g.Brokers, func(b *Broker) bool { return b.Recovering }) {
 			r = remedy{"Start the brokers that are down. The findings below say what those that recover wait for.", awaitPeers.section}
 		}
+		if slices.ContainsFunc(g.Brokers, func(b *Broker) bool { return b.Moved }) {
+			r = copyAgain
+		}
 		if slices.ContainsFunc(g.Brokers, func(b *Broker) bool { return b.Unlinked }) {
 			r = restartInTurn
 		}
@@ -258,7 +266,7 @@ func (g *Group) diagnose(uniqueName string) (list []Finding) {
 		switch {
 		case !b.Up():
 			list = append(list, startBroker.finding(subject, b.Error))
-		case b == g.Master:
+		case b == g.Master, b.Moved:
 		case b.Recovering:
 			list = append(list, awaitPeers.finding(subject, "not ready: "+b.Unready))
 		case b.Master != nil:

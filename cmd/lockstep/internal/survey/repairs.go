@@ -35,6 +35,9 @@ func (b *Broker) readRemedy() remedy {
 }
 
 func (b *Broker) diagnoseRepairs(subject string) (list []Finding) {
+	if b.Moved { // any other remedy would restart it on the copy
+		return []Finding{copyAgain.finding(subject, "its store was moved while it ran, and only the old folder has the newest messages")}
+	}
 	if b.Gap != "" {
 		list = append(list, fixRead.finding(subject, b.Gap))
 	}
@@ -46,7 +49,11 @@ func (b *Broker) diagnoseRepairs(subject string) (list []Finding) {
 		if len(b.DamagedFiles) > 0 { // earlier releases do not name them
 			problem += " in " + strings.Join(b.DamagedFiles, ", ")
 		}
-		list = append(list, findCopy.finding(subject, problem))
+		r := findCopy
+		if b.Recovering {
+			r.next = "Check that the store's volumes are mounted. " + r.next
+		}
+		list = append(list, r.finding(subject, problem))
 	} else if b.Damage != "" {
 		list = append(list, b.readRemedy().finding(subject, "a read fails: "+b.Damage))
 	}

@@ -8,7 +8,6 @@ import (
 	"lockstep/internal/event"
 	"lockstep/internal/health"
 	"lockstep/node"
-	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/replog"
 	"lockstep/node/broker/internal/role"
 	"lockstep/node/wire"
@@ -37,8 +36,8 @@ func (au *Authority) Unwritable(now node.Time) *replog.Refusal {
 		return au.noMaster()
 	case !au.lease.held(now):
 		return &replog.Refusal{Code: wire.CodeServiceNotAvailable, Remark: "service not available: no write lease from the controllers"}
-	case au.store.Unlinked():
-		return &replog.Refusal{Code: wire.CodeServiceNotAvailable, Remark: "service not available: " + commitlog.UnlinkedDetail}
+	case au.store.Detached() != "":
+		return &replog.Refusal{Code: wire.CodeServiceNotAvailable, Remark: "service not available: " + au.store.Detached()}
 	case au.log.Full():
 		return &replog.Refusal{Code: wire.CodeServiceNotAvailable, Remark: "service not available: the disk is full"}
 	case au.store.AboveWatermark():

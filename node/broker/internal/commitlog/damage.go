@@ -123,7 +123,7 @@ func (st *Store) Verify(p storage.Probe) { st.damage.ask(p) }
 // yet, but the next segment will not fit.
 func (st *Store) Health() wire.Health {
 	full := st.OutOfSpace() || st.space.lacks(2*storage.ReserveBytes(st.o.MappedFileSizeCommitLog))
-	switch damaged := st.damage.found != "" || st.log.gap > 0 || st.space.unlinked; {
+	switch damaged := st.damage.found != "" || st.log.gap > 0 || st.Detached() != ""; {
 	case full && damaged:
 		return wire.HealthFullAndDamaged
 	case full:

@@ -133,6 +133,7 @@ func (st *Store) diskFull(r *storage.Result) bool {
 		return false
 	}
 	st.log.marks.starved.add(env.OwnerOf(r))
+	st.space.noInodes = errors.Is(r.Err, vfs.ErrNoInodes)
 	if !st.log.marks.full {
 		st.log.marks.full = true
 		st.env.Emit(event.Event{Kind: event.DiskFull, Text: r.Err.Error()})

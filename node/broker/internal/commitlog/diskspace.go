@@ -30,6 +30,9 @@ type diskSpace struct {
 	nextListing node.Time
 	// unlinked repeats storage.Result.Unlinked. Only a restart ends it.
 	unlinked bool
+	location location
+	// noInodes says that the last operation that found no room lacked an inode.
+	noInodes bool
 }
 
 // above reports whether the watermark is set and exceeded.
@@ -58,7 +61,9 @@ func (st *Store) MeasureDisk() {
 	st.space.next = st.env.Now.Mono.Add(UsageInterval)
 	if st.space.op == 0 && !st.sealed() {
 		op := storage.Op{Lane: storage.LaneRead, Kind: storage.OpUsage, Gen: st.log.marks.gen}
-		if st.env.Now.Mono >= st.space.nextListing && !st.log.cut.wanted {
+		// A folder that was removed is displaced too, and only a listing tells that from a move.
+		listingDue := st.env.Now.Mono >= st.space.nextListing || st.space.location.displaced
+		if listingDue && !st.log.cut.wanted {
 			st.space.nextListing = st.env.Now.Mono.Add(listingInterval)
 			tables, _ := st.log.metadata.MetaCheckpoint()
 			op.FindRemoved, op.Off = true, min(tables, st.log.metadata.KeepFrom())
@@ -86,6 +91,7 @@ func (st *Store) Pressure(ratio config.Percent) expiry.Pressure {
 // usageDone applies the watermarks. After an error the last measurement stays in force.
 func (st *Store) usageDone(r *storage.Result) {
 	d := &st.space
+	st.noteLocation(r.Location)
 	if r.Op.ID != d.op {
 		return
 	}
@@ -112,8 +118,8 @@ func (st *Store) WatermarkDetail() string {
 		st.space.usage.Ratio(), st.o.DiskSpaceWarningLevelRatio)
 }
 
-// UnlinkedDetail says why a store that is Unlinked takes no sends.
-const UnlinkedDetail = "the newest file of commitlog/ was removed, so new messages would be lost: " +
+// unlinkedDetail says why a store that is Unlinked takes no sends.
+const unlinkedDetail = "the newest file of commitlog/ was removed, so new messages would be lost: " +
 	"let consumers finish if no other replica has the log, and restart the broker"
 
 // Unlinked reports that new records would go to a file that has been removed.
@@ -129,6 +135,9 @@ func (st *Store) noteUnlinked(r *storage.Result) {
 
 // OutOfSpace reports whether a write found no room or the warning level is exceeded.
 func (st *Store) OutOfSpace() bool { return st.log.marks.full || st.space.refusing }
+
+// OutOfInodes reports that the disk is full because it can hold no more files.
+func (st *Store) OutOfInodes() bool { return st.log.marks.full && st.space.noInodes }
 
 // cleansForcibly reports whether the oldest segment is deleted before it expires.
 func (st *Store) cleansForcibly() bool {

@@ -4,7 +4,6 @@ import (
 	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node"
-	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/replog"
 	"lockstep/node/broker/internal/role"
 	"lockstep/node/wire"
@@ -18,7 +17,6 @@ var (
 	refuseStopping = unavailable("the broker is shutting down")
 	refuseFollower = unavailable("this broker is no master (it does not lead its DLedger group)")
 	refuseFull     = unavailable("the disk is full")
-	refuseUnlinked = unavailable(commitlog.UnlinkedDetail)
 	refuseHandover = unavailable("the master hands over to another member")
 	refuseMinority = unavailable("a majority of the DLedger group does not answer")
 )
@@ -30,8 +28,8 @@ func (m *Member) unwritable() *replog.Refusal {
 		return refuseStopping
 	case !m.role.Serving():
 		return refuseFollower
-	case m.store.Unlinked():
-		return refuseUnlinked
+	case m.store.Detached() != "":
+		return unavailable(m.store.Detached())
 	case m.store.OutOfSpace():
 		return refuseFull
 	case m.handover.to != nil:

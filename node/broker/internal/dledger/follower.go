@@ -50,7 +50,7 @@ func (f *follower) rewriting() bool {
 // congested reports that the log takes no further entries now.
 func (f *follower) congested() bool {
 	blocked, _ := f.store.Shortage()
-	return blocked || f.rewriting() || int64(f.log.End()-f.log.Durable()) > f.o.HATransferWindow
+	return blocked || f.store.Moved() || f.rewriting() || int64(f.log.End()-f.log.Durable()) > f.o.HATransferWindow
 }
 
 // receiveHeartbeat steps a heartbeat. Raft believes its commit index unchecked, which is

@@ -9,7 +9,6 @@ import (
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
-	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/expiry"
 	"lockstep/node/broker/internal/recovery"
 	"lockstep/node/wire"
@@ -62,8 +61,8 @@ func (rm *removals) readMissing() {
 
 // explain names the removed segments that have not expired since, and the remedy. It is "" if there are none.
 func (rm *removals) explain() string {
-	if rm.store.Unlinked() {
-		return commitlog.UnlinkedDetail
+	if why := rm.store.Detached(); why != "" {
+		return why
 	}
 	expired, _ := slices.BinarySearch(rm.missing, rm.log.Min())
 	missing := rm.missing[expired:]

@@ -151,6 +151,9 @@ func (sl *Slave) Settle() {
 		return
 	}
 	u := &sl.up
+	if u.phase != upIdle && sl.store.Moved() {
+		sl.CloseUpstream("the store was moved")
+	}
 	if u.phase != upIdle && sl.tooFullToFollow() {
 		sl.CloseUpstream("the disk is full")
 		sl.link.PollNow() // the set may have shrunk, so that the group needs this slave
@@ -185,7 +188,7 @@ func (sl *Slave) Settle() {
 func (sl *Slave) dialMaster() {
 	u := &sl.up
 	// The Hello states the durable end as the end, so the log has to be quiet first.
-	if sl.env.Now.Mono < u.next || u.rebuild != "" || sl.log.Cutting() || !sl.log.Quiet() || sl.tooFullToFollow() {
+	if sl.env.Now.Mono < u.next || u.rebuild != "" || sl.log.Cutting() || !sl.log.Quiet() || sl.tooFullToFollow() || sl.store.Moved() {
 		return
 	}
 	if sl.waitsToDial() || !sl.digestReady() {
@@ -540,7 +543,7 @@ func (sl *Slave) Deadline() node.Time {
 	}
 	switch u.phase {
 	case upIdle:
-		if u.rebuild != "" || sl.log.Cutting() || !sl.log.Quiet() || sl.tooFullToFollow() || sl.waitsToDial() {
+		if u.rebuild != "" || sl.log.Cutting() || !sl.log.Quiet() || sl.tooFullToFollow() || sl.store.Moved() || sl.waitsToDial() {
 			return node.Never
 		}
 		return u.next
