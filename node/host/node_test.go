@@ -571,6 +571,8 @@ func TestEventLevels(t *testing.T) {
 	}{
 		{event.Event{Kind: event.DiskFailed}, "ERROR"}, {event.Event{Kind: event.FrameRejected}, "WARN"},
 		{event.Event{Kind: event.Elected}, "INFO"}, {event.Event{Kind: event.Mark}, "DEBUG"},
+		{event.Event{Kind: event.Elected, Text: "all-back"}, "WARN"}, {event.Event{Kind: event.Elected, Text: "unclean"}, "WARN"},
+		{event.Event{Kind: event.Elected, Text: "rebuilt"}, "WARN"}, {event.Event{Kind: event.Elected, Text: "clean"}, "INFO"},
 		{event.Event{Kind: event.ConfirmFrozen}, "INFO"}, {event.Event{Kind: event.ConfirmFrozen, Count: 1}, "WARN"},
 	} {
 		if got := levelOf(&c.e).String(); got != c.want {

@@ -126,6 +126,10 @@ func levelOf(e *event.Event) slog.Level {
 		event.ClientIDShared, event.FiltersDiffer, event.RefusedUnseen, event.CommitRefused, event.WritesWait,
 		event.RegisterRefused, event.FrameRejected, event.ClaimBroken, event.TablesFound, event.RecordRepaired, event.Salvaged, event.SendResent:
 		return slog.LevelWarn
+	case event.Elected:
+		if e.Text == "unclean" || e.Text == "all-back" || e.Text == "rebuilt" {
+			return slog.LevelWarn // the winner may lack acknowledged messages
+		}
 	case event.ConfirmFrozen:
 		if e.Count > 0 {
 			return slog.LevelWarn // the set shrank; every epoch begins with a set of one

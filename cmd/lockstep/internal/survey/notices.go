@@ -101,7 +101,7 @@ func (c *Cluster) Notices(client *remoting.Client) []Finding {
 	for _, g := range c.Groups {
 		lists = append(lists, g.spareNotices(), g.settingNotices(), g.logStartNotices())
 	}
-	lists = append(lists, c.rosterNotices())
+	lists = append(lists, c.uncleanNotices(client), c.rosterNotices())
 	return append([]Finding{}, slices.Concat(lists...)...)
 }
 

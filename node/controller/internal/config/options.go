@@ -78,7 +78,7 @@ type Options struct {
 	// without waiting for its heartbeat time-out or its lease.
 	EnableEarlyElection bool `key:"enableEarlyElection"`
 	// EnableElectUncleanMaster allows an election outside the electable members, which
-	// loses acknowledged messages.
+	// loses acknowledged messages. It also passes over members that wait for a repair.
 	EnableElectUncleanMaster bool `key:"enableElectUncleanMaster"`
 	// ElectUnknownReadiness allows electing brokers that do not report whether their store is
 	// promotable and intact, such as Java brokers.

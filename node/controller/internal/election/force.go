@@ -112,8 +112,25 @@ func (el *Elections) auditElection(now node.Now, rec *group.Record, w *watch, p 
 		}
 		return el.state.WithAudit(elect, record)
 	}
+	if p.winner.Unclean {
+		return el.state.WithAudit(elect, el.unprovenElection(now, rec, p.winner))
+	}
 	if s := w.switchover; s != nil && s.to == p.winner.Life.Broker {
 		return el.state.WithAudit(elect, s.record)
 	}
 	return elect
+}
+
+// unprovenElection is the record of an election among stores that may all have lost records (P16, P17).
+// Often nothing is lost, and the last reports need not show how much is.
+func (el *Elections) unprovenElection(now node.Now, rec *group.Record, win rule.Winner) wire.AuditRecord {
+	risk := "Acknowledged messages may be lost: the longest log was that of " + el.brokers.DescribeLog(rec, win.Life.Broker) + "."
+	return wire.AuditRecord{
+		UnixMillis: now.Wall,
+		User:       "controller " + el.o.SelfID,
+		Action:     "elect",
+		Target:     env.Clip(fmt.Sprintf("%s broker %d", rec.Key, win.Life.Broker), codec.MaxText),
+		Reason:     "all members are back, and too few can prove that their logs are whole",
+		Risk:       env.Clip(risk, codec.MaxText),
+	}
 }
