@@ -24,6 +24,7 @@ func newOKToStop(t *tool) *cobra.Command {
 	command.Long = `Exit with 0 if sends, elections and route lookups can go on after the nodes get SIGTERM.
 NODE is an address, a controller's id or GROUP/ID, as doctor shows them. Name all nodes
 that stop together, such as a name server and its embedded controller.
+A master may not stop while a possible successor lacks messages that a consumer group has not read.
 
 The answer reserves nothing: run one rolling restart at a time.`
 	command.RunE = func(cmd *cobra.Command, nodes []string) error {
@@ -31,6 +32,7 @@ The answer reserves nothing: run one rolling restart at a time.`
 		err := k.run(cmd, t, func(c *survey.Cluster) string {
 			v.Objections = c.Objections(nodes)
 			if !allowShorter {
+				v.Objections = append(v.Objections, c.BacklogObjections(&t.Client, nodes)...)
 				v.Notices = c.RetentionNotices(nodes)
 			}
 			v.OK = len(v.Objections) == 0
@@ -52,6 +54,6 @@ The answer reserves nothing: run one rolling restart at a time.`
 		text.notices(v.Notices)
 		return errors.Join(show(cmd, t, v, text), errors.New("not ok to stop "+names))
 	}
-	command.Flags().BoolVar(&allowShorter, allowShorterFlag, false, "give no notice if the other replicas lack the oldest unexpired messages")
+	command.Flags().BoolVar(&allowShorter, allowShorterFlag, false, "accept a successor whose log lacks the oldest unexpired messages, even unread ones")
 	return command
 }

@@ -142,10 +142,7 @@ func (g *Group) HiddenBy(successor ha.BrokerID) string {
 
 // RetentionNotices names the nodes whose stop could hide unexpired messages until they are back.
 func (c *Cluster) RetentionNotices(names []string) []Finding {
-	list, addrs := []Finding{}, c.addresses()
-	stops := func(b *Broker) bool {
-		return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(addrs[name], b.Addr) })
-	}
+	list, stops := []Finding{}, c.named(names)
 	for _, g := range c.Groups {
 		left := slices.DeleteFunc(slices.Clone(g.Brokers), func(b *Broker) bool { return stops(b) || !b.Up() })
 		for _, b := range g.Brokers {

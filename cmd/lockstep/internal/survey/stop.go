@@ -70,6 +70,14 @@ func (c *Cluster) addresses() map[string][]string {
 	return addrs
 }
 
+// named returns a test for the brokers among some names.
+func (c *Cluster) named(names []string) func(*Broker) bool {
+	addrs := c.addresses()
+	return func(b *Broker) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return slices.Contains(addrs[name], b.Addr) })
+	}
+}
+
 func (c *Cluster) votersLeft(stop stopping) (n int) {
 	for _, x := range c.Controllers {
 		if !stop[x.Addr] && c.Votes(x) {
