@@ -3,6 +3,7 @@ package worlds
 import (
 	"bytes"
 	"path"
+	"time"
 
 	"lockstep/checker"
 	"lockstep/internal/event"
@@ -15,19 +16,60 @@ import (
 	"lockstep/storage/vfs"
 )
 
-const salvagedMark = "cut messages salvaged"
+const (
+	salvagedMark = "cut messages salvaged"
+	outlivedMark = "expired messages left to the master"
+)
 
 // judgeSalvage demands that a truncation keeps the last message that it cuts (R7), unless that has
-// expired, cannot be read, or found no room.
+// expired, cannot be read, or found no room. A replica that starts over need not keep what is outlived.
 func judgeSalvage(r *harness.Run) {
-	tails := map[string]ha.LogOffset{} // by node, the last message before it may truncate
+	tails := map[string]logTail{} // by node
 	for _, kind := range []event.Kind{event.Started, event.Demoted} {
-		r.Each(kind, func(e event.Event) bool { return harness.IsBroker(e.Node) }, func(e event.Event) { tails[e.Node] = lastMessage(r, e.Node) })
+		r.Each(kind, func(e event.Event) bool { return harness.IsBroker(e.Node) }, func(e event.Event) { tails[e.Node] = tailOf(r, e.Node) })
 	}
 	r.Each(event.Truncated, nil, func(e event.Event) {
-		checkSalvage(r, e, tails[e.Node])
+		if tail := tails[e.Node]; tail.outlived(r, e, r.WallMillis(e.Node)) {
+			r.Mark(outlivedMark)
+		} else {
+			checkSalvage(r, e, tail.last)
+		}
 		delete(tails, e.Node)
 	})
+}
+
+// logTail is a broker's log before it may truncate: its first offset, and the offset and bytes of its last message.
+type logTail struct {
+	first, last ha.LogOffset
+	message     []byte
+}
+
+func tailOf(r *harness.Run, node string) logTail {
+	group, id := harness.GroupOf(node), r.IDOf(node)
+	tail := logTail{first: r.Truth.MinOffset(group, id), last: lastMessage(r, node)}
+	if tail.last == 0 {
+		return tail
+	}
+	r.Truth.Scan(group, id, tail.last, func(rec *checker.Record) {
+		if rec.Log == tail.last {
+			tail.message = bytes.Clone(r.Truth.Cached(group, id, rec.Log, rec.Size))
+		}
+	})
+	return tail
+}
+
+// outlived reports a cut of the whole log, whose last message is older than fileReservedTime and is still in the
+// master's log. Retention deletes whole segments, so such a message has not left the group yet.
+func (t logTail) outlived(r *harness.Run, cut event.Event, nowMillis int64) bool {
+	rec, err := checker.ParseRecord(t.message)
+	if err != nil || cut.Off > t.first {
+		return false
+	}
+	reserved := time.Duration(r.Setup.Policy().Reserved)
+	expired := reserved > 0 && nowMillis-rec.StoreMillis > reserved.Milliseconds()
+	group := harness.GroupOf(cut.Node)
+	master, found := r.Judge.First(event.Serving, func(e event.Event) bool { return e.Epoch == cut.Epoch && harness.GroupOf(e.Node) == group })
+	return expired && found && bytes.Equal(r.Truth.Cached(group, r.IDOf(master.Node), t.last, len(t.message)), t.message)
 }
 
 // checkSalvage judges one truncation of a log whose last message was at an offset.
