@@ -29,8 +29,12 @@ type message struct {
 func (m message) body() []byte { return bytes.Repeat([]byte(m.key), bodyBytes/len(m.key)) }
 
 // ask returns a broker's answer, or nil if there is none in time.
-func (c *cluster) ask(name string, request wire.Frame) (answer *wire.Frame) {
-	c.post.Post(c.address(name), request, func(f *wire.Frame) { answer = new(load.KeepFrame(f)) })
+func (c *cluster) ask(name string, request wire.Frame) *wire.Frame {
+	return c.askAt(c.address(name), request)
+}
+
+func (c *cluster) askAt(addr string, request wire.Frame) (answer *wire.Frame) {
+	c.post.Post(addr, request, func(f *wire.Frame) { answer = new(load.KeepFrame(f)) })
 	c.world.RunWhile(c.world.Now()+int64(askTimeout), func() bool { return answer == nil })
 	return answer
 }

@@ -43,6 +43,7 @@ type cluster struct {
 	controllers []string
 	moved       map[string]bool
 	exits       map[string]string                // by node, why it last ended or refused to start
+	exitCodes   map[string]int                   // by node, the code of that exit
 	tune        map[string]func(*broker.Options) // by node, what its next start has of its own
 	// deposed is the former master of the circumstance Diverged, and laggard the slave that Lagging leaves behind.
 	deposed, laggard string
@@ -63,6 +64,7 @@ func newCluster(cell Cell) *cluster {
 	s.Unclean = cell.unclean
 	s.FitMode()
 	c := &cluster{cell: cell, setup: s, moved: map[string]bool{}, exits: map[string]string{}, tune: map[string]func(*broker.Options){}}
+	c.exitCodes = map[string]int{}
 	c.world = sim.New(s.Hardware(), &sim.Plan{Seed: cell.Seed})
 	c.world.Observe(c)
 	loader := boot.New(&c.setup, cell.Seed)
@@ -103,7 +105,7 @@ func (c *cluster) address(name string) string {
 // OnLife keeps the last words of each node.
 func (c *cluster) OnLife(l sim.LifeChange) {
 	if l.Phase == sim.Refused || l.Phase == sim.Down {
-		c.exits[l.Node] = l.Reason
+		c.exits[l.Node], c.exitCodes[l.Node] = l.Reason, l.Code
 	}
 }
 

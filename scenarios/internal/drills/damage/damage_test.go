@@ -74,7 +74,8 @@ func playAll(t *testing.T, cells []Cell) (results []Result) {
 		counts[v.Outcome]++
 		results = append(results, Result{cell, v})
 	}
-	t.Logf("%d healed, %d refused, %d unnoticed, %d broken, %d without effect", counts[Healed], counts[Refused], counts[Unnoticed], counts[Broken], counts[NoEffect])
+	t.Logf("%d healed, %d refused, %d unnoticed, %d declared, %d broken, %d without effect",
+		counts[Healed], counts[Refused], counts[Unnoticed], counts[Declared], counts[Broken], counts[NoEffect])
 	return results
 }
 

@@ -14,12 +14,6 @@
 // "make test" runs a sample, and "make nightly" everything. Random worlds mix such damage with other
 // faults.
 //
-// Three pairs can fail when they are drawn. The manual lists these limits, and the judge has no exemption for them:
-//
-//   - A replica loses both lockstep/ and its oldest segment, and a peer has that segment. The files are then
-//     those of a store that was copied after retention, so the start cannot know that messages are hidden.
-//   - A DLedger member loses lockstep/, and its first records are bad but not all zeros. It exits, because the
-//     log may be another mode's.
-//   - Both replicas of a group in controller mode lose the same confirmed end, and an address is silent. Each cuts
-//     its log, and an election that counts as unclean follows. No operator is asked.
+// Three kinds of pair are owed less, as docs/fault-model.md declares. limits.go has the condition and the exact outcome of each.
+// A remedy that accepts a loss must still keep the messages in front of the first damage, unless it empties their last store.
 package damage

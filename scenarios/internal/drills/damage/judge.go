@@ -23,6 +23,7 @@ const (
 	Healed                   // without an operator
 	Refused                  // until an operator applied the remedy
 	Unnoticed                // messages are lost, and nothing could have told
+	Declared                 // the cell has exactly the outcome of one of the limits
 	Broken                   // the cell does not get what it is owed
 )
 
@@ -42,6 +43,8 @@ type Verdict struct {
 	Duty     Duty     // that is Broken
 	Detail   string   // what is broken or lost, or the refusal
 	Remedies []Remedy // that ended the refusal
+	// ofWorld says that the simulator has found a panic or a broken invariant, which no limit covers.
+	ofWorld bool
 }
 
 func broken(duty Duty, format string, args ...any) Verdict {
@@ -49,7 +52,19 @@ func broken(duty Duty, format string, args ...any) Verdict {
 }
 
 // Run plays a cell and judges it. observers see its world.
+// A pair that misses a duty is played again, and passes only with the outcome that a limit declares for its faults.
 func Run(cell Cell, observers ...sim.Observer) Verdict {
+	verdict := run(cell, (*trial).judge, observers...)
+	if verdict.Outcome != Broken || len(cell.Faults) < 2 || verdict.ofWorld {
+		return verdict
+	}
+	if limited := run(cell, (*trial).judgeLimit, observers...); limited.Outcome != NoEffect {
+		return limited
+	}
+	return verdict
+}
+
+func run(cell Cell, judge func(*trial) Verdict, observers ...sim.Observer) Verdict {
 	c := newCluster(cell)
 	defer c.world.Close()
 	for _, o := range observers {
@@ -66,9 +81,10 @@ func Run(cell Cell, observers ...sim.Observer) Verdict {
 		return broken(Heals, "the damage cannot be done: %v", err)
 	}
 	t := &trial{cluster: c, wounds: wounds, before: before, damaged: c.images()}
-	verdict := t.judge()
+	verdict := judge(t)
 	if found := c.world.Findings(); len(found) > 0 {
-		return broken(NothingHidden, "%v\n%s", found[0], found[0].Stack)
+		verdict = broken(NothingHidden, "%v\n%s", found[0], found[0].Stack)
+		verdict.ofWorld = true
 	}
 	return verdict
 }
@@ -78,9 +94,10 @@ type trial struct {
 	*cluster
 	wounds          []wound
 	before, damaged images
-	gaveUp          bool   // an operator has accepted the loss of messages
-	refusedSkip     string // why a broker would not give a record up
-	lost            string // the first sign that a master hides a message, or that a broker serves a wrong one
+	gaveUp          bool     // a loss is accepted, so only the messages in acked are compared
+	emptied         []string // the nodes whose stores an operator has moved away
+	refusedSkip     string   // why a broker would not give a record up
+	lost            string   // the first sign that a master hides a message, or that a broker serves a wrong one
 }
 
 func (t *trial) victims() (nodes []string) {
@@ -115,9 +132,6 @@ func (t *trial) judge() Verdict {
 func (t *trial) recover() string {
 	asked := map[string]ha.MasterEpoch{}
 	sent := false
-	if t.gaveUp { // the topic may be gone too
-		t.acked = nil
-	}
 	return t.await(func() string {
 		if master := t.master(); master != "" && asked[master] != t.broker(master).Status().Epoch {
 			asked[master] = t.broker(master).Status().Epoch

@@ -22,6 +22,15 @@ func TestKnownPairs(t *testing.T) {
 		moved bool
 		seed  uint64
 	}{
+		// One of each limit.
+		{Declared, Place{classic, 3, crash}, Fault{Master, "lockstep/", spoil.Missing}, Fault{Master, "commitlog/N:first", spoil.Missing}, stay, 3302136781334424884},
+		{Declared, Place{dledger, 3, stop}, Fault{Slave, "commitlog/", spoil.Unreadable}, Fault{Slave, "lockstep/", spoil.Empty}, stay, 8554179509288073484},
+		{Declared, Place{controller, 2, crash}, Fault{Master, "commitlog/N:last", spoil.Zeroed}, Fault{Slave, "commitlog/N:last", spoil.Zeroed}, move, 13485529502611124324},
+		{Declared, Place{dledger, 3, stop}, Fault{Master, "lockstep/", spoil.Older}, Fault{Master, "commitlog/N:first", spoil.Missing}, stay, 1091715854529924090},
+		// An election that is forced before the restored broker is back loses its messages.
+		{Refused, Place{controller, 2, stop}, Fault{Slave, "commitlog/N:middle", spoil.Empty}, Fault{Master, store, spoil.Older}, stay, 13425270633015057916},
+		// Both logs are gone, and the old addresses are silent. An empty master took sends.
+		{Refused, Place{controller, 2, stop}, Fault{Master, "commitlog/", spoil.Missing}, Fault{Slave, "commitlog/", spoil.Missing}, move, 1},
 		// No replica has the records, so none may cut its log (R13).
 		{Refused, Place{dledger, 2, crash}, Fault{Master, store, spoil.Unreadable}, Fault{Slave, "commitlog/N:last", spoil.Zeroed}, move, 3839380845294971509},
 		{Refused, Place{dledger, 2, stop}, Fault{Slave, "commitlog/N:last", spoil.Empty}, Fault{Master, store, spoil.Unreadable}, move, 2910456904817031729},

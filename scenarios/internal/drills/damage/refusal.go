@@ -139,6 +139,9 @@ func (t *trial) judgeRefusal(lack string) Verdict {
 			return broken(Refuses, "%s, and after %v no remedy is named: %s", lack, verdict.Remedies, t.complaint(t.wounds[0].node))
 		}
 		verdict.Remedies = append(verdict.Remedies, followed...)
+		if t.gaveUp {
+			t.acked = t.undamaged()
+		}
 		if lack = t.recover(); t.lost != "" {
 			return broken(Refuses, "after %v: %s", verdict.Remedies, t.lost)
 		} else if lack == "" {
@@ -164,25 +167,41 @@ func (t *trial) othersDisturbed() string {
 
 // followAdvice does for each damaged node one of the things that it says. key chooses among them.
 // Nodes that have exited come first: the others advise a loss only if those are gone for good.
+// A forced election comes last, because it would pass over a log that is just being repaired.
 func (t *trial) followAdvice(key uint64) (followed []Remedy) {
 	nodes := slices.DeleteFunc(t.victims(), func(name string) bool { return t.world.Machine(name) != nil })
 	if len(nodes) == 0 {
 		nodes = t.victims()
 	}
+	electionAdvised := false
 	for _, name := range nodes {
 		said := t.complaint(name)
 		given := slices.DeleteFunc(slices.Clone(advices), func(a advice) bool { return !a.words.MatchString(said) })
 		if len(given) > 0 {
 			a := given[key%uint64(len(given))]
+			if a.remedy == Elect {
+				electionAdvised = true
+				continue
+			}
 			a.follow(t, name, a.words.FindStringSubmatch(said))
 			followed = append(followed, a.remedy)
 		}
 	}
-	if len(followed) == 0 && strings.Contains(t.blocked, "lockstep admin elect") {
+	if len(followed) == 0 && electionAdvised {
+		t.elect("", nil)
+		return []Remedy{Elect}
+	}
+	// The controllers end the reason of any election without a quorum with this advice, also while a repair could bring one.
+	if len(followed) == 0 && !slices.ContainsFunc(t.brokers, t.awaitsRepair) && strings.Contains(t.blocked, "lockstep admin elect") {
 		t.elect("", nil)
 		return []Remedy{ElectByDoctor}
 	}
 	return followed
+}
+
+func (t *trial) awaitsRepair(name string) bool {
+	b := t.broker(name)
+	return b != nil && b.Health().Recovering
 }
 
 // restart changes a node's disk while it is down.
@@ -225,6 +244,7 @@ func (t *trial) removeID(name string, _ []string) {
 func (t *trial) startEmpty(name string, _ []string) {
 	t.gaveUp = t.gaveUp || !t.cell.ofControllers() && !t.mixedUp()
 	t.refusedSkip = ""
+	t.emptied = append(t.emptied, name)
 	t.restart(name, (*vfs.Mem).Wipe)
 }
 

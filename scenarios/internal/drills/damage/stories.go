@@ -35,6 +35,9 @@ var Stories = []Story{
 	{"a leader misses its oldest segment", broker.ModeDLedger, (*trial).masterWithGap},
 	{"an elected master misses its oldest segment", broker.ModeController, (*trial).masterWithGap},
 	{"padding lands on a master's record", broker.ModeClassic, (*trial).falsePadding},
+	{"running stores are moved", broker.ModeController, (*trial).storesMoved},
+	{"running members' stores are moved", broker.ModeDLedger, (*trial).storesMoved},
+	{"no log's volume is mounted", broker.ModeController, (*trial).logsUnmounted},
 }
 
 // Play runs a story, and says what went wrong.

@@ -1,0 +1,87 @@
+package damage
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+	"time"
+
+	"lockstep/node/broker"
+	"lockstep/sim"
+	"lockstep/storage/vfs"
+	"lockstep/storage/vfs/spoil"
+)
+
+// The stories in which an operator makes the same mistake on several hosts.
+
+// moveNoticed is the time within which a broker must notice that its store was moved.
+const moveNoticed = 3 * time.Second
+
+// locate sets where the paths of some running stores lead, and lets the brokers notice.
+func (t *trial) locate(where vfs.Location, names ...string) {
+	for _, name := range names {
+		t.disk(name).SetLocation(where)
+	}
+	t.pass(moveNoticed)
+}
+
+// storesMoved moves the master's store and puts it back. It then moves both slaves' stores, and follows their advice.
+func (t *trial) storesMoved([]images) string {
+	master := t.master()
+	t.locate(vfs.Displaced, master)
+	if t.master() == master || !t.broker(master).Health().Moved {
+		return master + " takes sends into a moved store, or does not say why not"
+	}
+	if t.cell.Mode != broker.ModeClassic {
+		if lack := t.sendSome(1); lack != "" {
+			return "no other broker takes over: " + lack
+		}
+	}
+	t.locate(vfs.InPlace, master)
+	if wrong := t.whole(); wrong != "" {
+		return wrong
+	}
+
+	slaves := t.others(t.master())
+	t.locate(vfs.Displaced, slaves...)
+	if t.sendSome(1) == "" {
+		return "a slave acknowledges a message that its next start would not find"
+	}
+	for _, name := range slaves {
+		if said := t.complaint(name); !strings.Contains(said, "copy the old folder again") {
+			return fmt.Sprintf("%s does not name the remedy: %s", name, said)
+		}
+		t.restart(name, func(disk *vfs.Mem) { disk.SetLocation(vfs.InPlace) })
+	}
+	return t.whole()
+}
+
+// logsUnmounted lets all brokers return twice without the volumes of their logs. The master comes late, and
+// the name server still lists it the first time, because a power loss closes no connection.
+func (t *trial) logsUnmounted([]images) string {
+	master := t.master()
+	slaves := t.others(master)
+	t.inject(sim.PowerLoss, t.brokers...)
+	volumes := t.images()
+	for _, name := range t.brokers {
+		if err := spoil.Apply(t.disk(name), "commitlog", spoil.Missing, 0); err != nil {
+			return err.Error()
+		}
+	}
+	for range 2 {
+		t.inject(sim.Start, slaves...)
+		wrong := t.waitsFor(slaves[0], "is not mounted")
+		t.inject(sim.Start, master)
+		if wrong = cmp.Or(wrong, t.waitsFor(master, "is not mounted")); wrong != "" {
+			return wrong
+		}
+		t.halt(false, t.brokers...)
+	}
+	for _, name := range t.brokers {
+		if err := spoil.Replace(t.disk(name), "commitlog", volumes[name]); err != nil {
+			return err.Error()
+		}
+	}
+	t.inject(sim.Start, t.brokers...)
+	return t.whole()
+}
