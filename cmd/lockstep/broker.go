@@ -57,6 +57,9 @@ func loadBroker(c *conf, f *confFlags) (unit, []string, error) {
 		idle: p.ServerChannelMaxIdleTimeSeconds, connections: p.MaxConnections, promise: o.Promise(), hint: hint, messages: true,
 		open: func(ctx context.Context, log *slog.Logger) (opened, error) {
 			o.StoreHost = storeHost(ctx, net.DefaultResolver, &o, log)
+			if err := paths.checkLinks(); err != nil {
+				return opened{}, err
+			}
 			if err := paths.checkWritable(); err != nil {
 				return opened{}, err
 			}
@@ -66,7 +69,7 @@ func loadBroker(c *conf, f *confFlags) (unit, []string, error) {
 			if err := paths.checkJavaPending(unreadState, b.Place.AbandonJavaPending, log); err != nil {
 				return opened{}, err
 			}
-			return openBroker(o, so, paths)
+			return openBroker(o, so, paths, log)
 		}}
 	if b.LookUpNamesrvs {
 		u.started = func(ctx context.Context, n *host.Node) { followNamesrvs(ctx, n, o.NamesrvAddr) }
@@ -84,7 +87,7 @@ func loadBroker(c *conf, f *confFlags) (unit, []string, error) {
 
 // openBroker recovers the store and makes the machine. Meanwhile it looks whether
 // the controllers' addresses are what they should be.
-func openBroker(o broker.Options, so storage.Options, paths storePaths) (opened, error) {
+func openBroker(o broker.Options, so storage.Options, paths storePaths, log *slog.Logger) (opened, error) {
 	wrong := make(chan error, 1)
 	go func() { wrong <- checkControllers(o.ControllerAddr) }()
 	s, err := paths.open(so)
@@ -99,5 +102,5 @@ func openBroker(o broker.Options, so storage.Options, paths storePaths) (opened,
 		s.close() // the reason to end is err
 		return opened{}, err
 	}
-	return opened{machine: m, disk: s.store, close: s.close, cautions: paths.salvageCautions()}, nil
+	return opened{machine: m, disk: s.store, close: s.close, cautions: append(paths.salvageCautions(), paths.warnOfCase(log)...)}, nil
 }

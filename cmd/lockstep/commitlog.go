@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -14,7 +15,10 @@ import (
 	"lockstep/storage/vfs"
 )
 
-const commitLogDir = "commitlog"
+const (
+	commitLogDir = "commitlog"
+	queuesDir    = "consumequeue"
+)
 
 // storePaths are a broker's absolute directories. A commit log outside the root is recorded
 // as the symbolic link root/commitlog, so that a changed file cannot silently abandon it.
@@ -41,24 +45,36 @@ func (p storePaths) open(o storage.Options) (s openedStore, err error) {
 	if err != nil {
 		return s, err
 	}
-	fsys, unlock := vfs.OS(p.root), func() error { return nil }
+	// The log is opened as a directory of its own, so that the store stays with it if it is renamed.
+	// Its path keeps its links, because the store watches where the next start would look.
+	fsys := vfs.OSWithMount(p.root, commitLogDir, cmp.Or(p.commitLog, p.link()))
+	unlock := func() error { return nil }
 	if dir != "" {
 		lock, err := p.claim(dir)
 		if err != nil {
 			return s, fmt.Errorf("commit log directory %s: %w", dir, err)
 		}
-		fsys, unlock = vfs.OSWithMount(p.root, commitLogDir, dir), lock.Close
+		unlock = lock.Close
 	}
 	if s.store, s.recovered, err = storage.Open(fsys, o); err != nil {
 		return s, errors.Join(fmt.Errorf("open storePathRootDir %s: %w", p.root, err), unlock())
 	}
-	s.close = func() error { return errors.Join(s.store.Close(), unlock()) }
+	s.close = func() error { return errors.Join(p.checkInPlace(fsys), s.store.Close(), unlock()) }
 	if dir != "" && !sameDir(p.link(), dir) {
 		if err := p.record(dir); err != nil {
 			return s, errors.Join(fmt.Errorf("link to storePathCommitLog: %w", err), s.close())
 		}
 	}
 	return s, nil
+}
+
+// checkInPlace is the last look at a store that closes. The broker has not noticed a move just before its stop.
+func (p storePaths) checkInPlace(fsys vfs.FS) error {
+	if vfs.Locate(fsys) != vfs.Displaced {
+		return nil
+	}
+	return fmt.Errorf("%s or its commitlog was moved or removed while the broker ran: "+
+		"if the old folder still exists, delete any copy of it, and copy it again before you start the broker", p.root)
 }
 
 // externalLog returns the commit log's directory, or "" if that is a plain root/commitlog.
@@ -85,6 +101,7 @@ func (p storePaths) externalLog() (string, error) {
 func (p storePaths) hasQueues() bool {
 	root := os.DirFS(p.root)
 	files, _ := fs.Glob(root, "consumequeue/*/*/*") // the pattern is valid
+	files = slices.DeleteFunc(files, func(name string) bool { return strings.Contains(name, vfs.LostAndFound) })
 	_, intact := fs.Stat(root, storage.NameBrokenClaim)
 	return len(files) > 0 && intact != nil
 }
@@ -103,7 +120,7 @@ func (p storePaths) claim(dir string) (*os.File, error) {
 		return nil, err
 	}
 	for _, e := range entries {
-		if !isSegment(e.Name()) && e.Name() != "lost+found" && !sameDir(dir, p.link()) {
+		if !isSegment(e.Name()) && e.Name() != vfs.LostAndFound && !sameDir(dir, p.link()) {
 			return nil, fmt.Errorf("it holds %q; give the commit log a directory of its own", e.Name())
 		}
 	}

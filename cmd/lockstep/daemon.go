@@ -296,7 +296,11 @@ func (r *running) start(ctx context.Context, log *slog.Logger) error {
 	r.node, err = r.protection.startHost(host.Options{Name: r.name, Machine: r.machine, Disk: r.disk, Idle: r.idle, InTotal: inTotal, MaxSessions: r.connections, Log: log, Listen: listen,
 		ProxyProtocolFrom: r.balancers.Networks, ProxyProtocolRequired: r.balancers.Required}, r.lookups)
 	if err != nil { // a listener's: all else was checked before
-		return listenError(fmt.Errorf("%s: %w; %s", r.name, err, r.ports))
+		hint := r.ports
+		if errors.Is(err, syscall.EADDRINUSE) {
+			hint += "; another daemon on this host may use the port as its adminPort, by default its listenPort + 1000: then set adminPort in that daemon's file"
+		}
+		return listenError(fmt.Errorf("%s: %w; %s", r.name, err, hint))
 	}
 	if r.metrics != nil {
 		r.metrics.Attach(r.node)

@@ -23,7 +23,6 @@ import (
 // queues, because those are first written after sends were acknowledged. With many queues that
 // is the longest part of a start, so several topics are walked at once.
 func (p storePaths) checkWritable() error {
-	const queuesDir = "consumequeue"
 	for _, name := range []string{".", commitLogDir, "config", "lockstep", queuesDir} {
 		if err := deniesWrites(filepath.Join(p.root, name)); err != nil {
 			return err
@@ -31,7 +30,10 @@ func (p storePaths) checkWritable() error {
 	}
 	topics, _ := os.ReadDir(filepath.Join(p.root, queuesDir)) // opening the store reports other errors
 	return vfs.Each(vfs.OS(p.root), len(topics), func(i int) error {
-		return filepath.WalkDir(filepath.Join(p.root, queuesDir, topics[i].Name()), func(path string, _ fs.DirEntry, _ error) error {
+		return filepath.WalkDir(filepath.Join(p.root, queuesDir, topics[i].Name()), func(path string, e fs.DirEntry, _ error) error {
+			if e != nil && e.IsDir() && e.Name() == vfs.LostAndFound {
+				return fs.SkipDir
+			}
 			return deniesWrites(path)
 		})
 	})

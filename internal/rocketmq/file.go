@@ -49,7 +49,7 @@ func holdsFiles(path string) bool {
 		return false
 	}
 	names, _ := os.ReadDir(dir) // an unreadable directory is no usable store
-	return len(names) > 0
+	return slices.ContainsFunc(names, func(e os.DirEntry) bool { return e.Name() != "lost+found" })
 }
 
 // dropProse keeps every line that may be a mistyped setting, so that it is refused later.

@@ -19,7 +19,7 @@ type Refusal struct {
 var Refusals = []Refusal{
 	{"storeType", "defaultRocksDB", "broker", "consume queues are kept in files; remove the line"},
 	{"isInBrokerContainer", "true", "broker", "run one process per broker"},
-	{"fetchNamesrvAddrByAddressServer", "true", "broker", "list the name servers in namesrvAddr"},
+	{"fetchNamesrvAddrByAddressServer", "true", "broker", "no address server is asked, only namesrvAddr counts; remove the line"},
 }
 
 // Refuse reports the Refusals that a daemon's file asks for, and marks their keys used.

@@ -91,17 +91,25 @@ func (t *storeTool) verify(cmd *cobra.Command, store *storage.Offline) error {
 		}
 		text.row(string(f.Part), f.File, number(f.Byte), f.Reason)
 	}
-	err = show(cmd, &t.tool, r, text)
-	if r.Damaged[storage.PartLog] > 0 {
-		err = errors.Join(err, errors.New("the log is damaged: start the broker, which copies these records from another replica"))
+	ofRocketMQ := storage.LeftByRocketMQ(vfs.OS(cmd.Flags().Arg(0)))
+	return errors.Join(show(cmd, &t.tool, r, text), damageRemedy(&r, ofRocketMQ))
+}
+
+// damageRemedy names the worst damage of a report and its remedy, or is nil. Each remedy also covers the damage below it.
+func damageRemedy(r *storage.Report, ofRocketMQ bool) error {
+	switch {
+	case r.DiskFailed():
+		return errors.New("a write or sync has failed: check the disk, and move the store away while a healthy replica is master")
+	case r.Damaged[storage.PartLog] > 0 && ofRocketMQ: // a start may take the damage for the log's end
+		return errors.New("the log is damaged: copy these segments from another replica before a broker starts here, and verify again")
+	case r.Damaged[storage.PartLog] > 0:
+		return errors.New("the log is damaged: start the broker, which copies these records from another replica or names the remedy")
+	case r.Damaged[storage.PartState] > 0:
+		return errors.New("the store's state is damaged: start the broker, which repairs it or names the remedy")
+	case r.Damaged[storage.PartQueue]+r.Damaged[storage.PartIndex] > 0:
+		return errors.New("derived data is damaged: run `lockstep store rebuild`")
 	}
-	if r.Damaged[storage.PartState] > 0 {
-		err = errors.Join(err, errors.New("the store's state is damaged: check the disk, and move the store away while a healthy replica is master"))
-	}
-	if r.Damaged[storage.PartQueue]+r.Damaged[storage.PartIndex] > 0 {
-		err = errors.Join(err, errors.New("derived data is damaged: run `lockstep store rebuild`"))
-	}
-	return err
+	return nil
 }
 
 func (t *storeTool) rebuild(cmd *cobra.Command, store *storage.Offline) error {
