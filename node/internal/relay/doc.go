@@ -21,6 +21,7 @@
 //   - A long poll is replayed for its remaining time, without the offset that it committed.
 //   - A list of a group's consumers is delayed for 300 ms after reconnecting, so that nobody rebalances
 //     on a partial list.
+//   - An error that the client would take for a fact about its group is dropped (Q1).
 //   - While a master owes an answer, the relay writes to the connection every second, so that a
 //     restarted host resets it.
 //

@@ -332,6 +332,11 @@ func (cs *Service) ServeQueryOffset(now node.Now, s node.SessionID, f *wire.Fram
 	}
 }
 
+// storedOffset is a group's committed offset, or metadata.NoOffset.
+func (cs *Service) storedOffset(k metadata.GroupQueue) int64 {
+	return cs.metadata.Committed(metadata.OffsetKey{Group: k.Group, Topic: k.Topic}, k.Queue)
+}
+
 // offsetUnset answers that the group has no offset.
 func (cs *Service) offsetUnset(s node.SessionID, f *wire.Frame) {
 	cs.env.Reply(s, f, wire.CodeQueryNotFound, "Not found, maybe this group consumer boot first", nil, nil)
