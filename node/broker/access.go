@@ -63,15 +63,15 @@ func (b *Broker) revoked(s node.SessionID, user wire.Caller, group, topic string
 func (b *Broker) userHandlers() []handler {
 	u := users.Service{Env: &b.env, Log: b.replog, Metadata: &b.metadata, Configured: b.guard.Configured, Protection: b.guard.Protection}
 	return []handler{
-		{wire.ReqCreateUser, "create a user", acl.Super, u.ServeChange, nil},
-		{wire.ReqUpdateUser, "update a user", acl.Super, u.ServeChange, nil},
-		{wire.ReqDeleteUser, "delete a user", acl.Super, u.ServeChange, nil},
-		{wire.ReqGetUser, "one user, without the secret", acl.Super, u.ServeGetUser, nil},
-		{wire.ReqListUsers, "all users, without secrets", acl.Super, u.ServeListUsers, nil},
-		{wire.ReqCreateACL, "add rules to a user", acl.Super, u.ServeChange, nil},
-		{wire.ReqUpdateACL, "replace rules of a user", acl.Super, u.ServeChange, nil},
-		{wire.ReqDeleteACL, "delete rules of a user", acl.Super, u.ServeChange, nil},
-		{wire.ReqGetACL, "rules of a user", acl.Super, u.ServeGetACL, nil},
-		{wire.ReqListACLs, "rules of all users", acl.Super, u.ServeListACLs, nil},
+		{wire.ReqCreateUser, "create a user", byMasterForUsers, acl.Super, u.ServeChange, nil},
+		{wire.ReqUpdateUser, "update a user", byMasterForUsers, acl.Super, u.ServeChange, nil},
+		{wire.ReqDeleteUser, "delete a user", byMasterForUsers, acl.Super, u.ServeChange, nil},
+		{wire.ReqGetUser, "one user, without the secret", byAny, acl.Super, u.ServeGetUser, nil},
+		{wire.ReqListUsers, "all users, without secrets", byAny, acl.Super, u.ServeListUsers, nil},
+		{wire.ReqCreateACL, "add rules to a user", byMasterForUsers, acl.Super, u.ServeChange, nil},
+		{wire.ReqUpdateACL, "replace rules of a user", byMasterForUsers, acl.Super, u.ServeChange, nil},
+		{wire.ReqDeleteACL, "delete rules of a user", byMasterForUsers, acl.Super, u.ServeChange, nil},
+		{wire.ReqGetACL, "rules of a user", byAny, acl.Super, u.ServeGetACL, nil},
+		{wire.ReqListACLs, "rules of all users", byAny, acl.Super, u.ServeListACLs, nil},
 	}
 }

@@ -31,10 +31,10 @@ func (m masterSlave) listeners() []node.Listener {
 
 func (m masterSlave) handlers() []handler {
 	return []handler{
-		{wire.ReqExchangeHAInfo, "replication address", acl.Node, m.b.master.ServeExchange, nil},
-		{wire.ReqGetHAStatus, "replication status", acl.Cluster(acl.Get), m.b.master.ServeHAStatus, nil},
-		{wire.ReqSwitchMaster, "move the master (DLedger mode)", acl.Cluster(acl.Update), m.refuseSwitch, nil},
-		{wire.ReqGetEpochCache, "epoch list", acl.Cluster(acl.Get), m.b.master.ServeEpochs, nil},
+		{wire.ReqExchangeHAInfo, "replication address", byAny, acl.Node, m.b.master.ServeExchange, nil},
+		{wire.ReqGetHAStatus, "replication status", byAny, acl.Cluster(acl.Get), m.b.master.ServeHAStatus, nil},
+		{wire.ReqSwitchMaster, "move the master (DLedger mode)", byMaster, acl.Cluster(acl.Update), m.refuseSwitch, nil},
+		{wire.ReqGetEpochCache, "epoch list", byAny, acl.Cluster(acl.Get), m.b.master.ServeEpochs, nil},
 	}
 }
 

@@ -37,6 +37,7 @@ func (m *classicMode) open(r storage.Recovered) error {
 	if b.o.SlaveReadEnable {
 		b.metadata.AcceptSlaveCommits()
 	}
+	b.currency.behind = r.Min == r.End
 	b.authority.Open(&b.metadata, &b.consume)
 	return m.authority.TakeRole(r.Identity)
 }

@@ -21,7 +21,7 @@ func (m controllerMode) open(storage.Recovered) error {
 
 func (m controllerMode) handlers() []handler {
 	return append(m.masterSlave.handlers(),
-		handler{wire.ReqRoleChanged, "role notice", acl.Node, m.b.link.ServeNotice, nil})
+		handler{wire.ReqRoleChanged, "role notice", byAny, acl.Node, m.b.link.ServeNotice, nil})
 }
 
 func (m controllerMode) sessionUp(s node.SessionID, p node.Peer) bool {

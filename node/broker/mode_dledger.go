@@ -37,9 +37,9 @@ func (m *dledgerMode) listeners() []node.Listener {
 
 func (m *dledgerMode) handlers() []handler {
 	return []handler{
-		{wire.ReqGetHAStatus, "replication status", acl.Cluster(acl.Get), m.member.ServeHAStatus, nil},
-		{wire.ReqSwitchMaster, "move the master (DLedger mode)", acl.Cluster(acl.Update), m.member.ServeSwitch, nil},
-		{wire.ReqGetEpochCache, "epoch list", acl.Cluster(acl.Get), m.member.ServeEpochs, nil},
+		{wire.ReqGetHAStatus, "replication status", byAny, acl.Cluster(acl.Get), m.member.ServeHAStatus, nil},
+		{wire.ReqSwitchMaster, "move the master (DLedger mode)", byMaster, acl.Cluster(acl.Update), m.member.ServeSwitch, nil},
+		{wire.ReqGetEpochCache, "epoch list", byAny, acl.Cluster(acl.Get), m.member.ServeEpochs, nil},
 	}
 }
 

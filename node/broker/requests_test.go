@@ -40,9 +40,13 @@ func TestRequestsPage(t *testing.T) {
 		name string
 		rows []Request
 	}{{"Broker", Requests()}, {"Name server", namesrv.Requests()}, {"Controller", controller.Requests()}} {
-		page += "\n## " + daemon.name + "\n\n| Code | Name | Request | Right |\n|---|---|---|---|\n"
+		head := "| Code | Name | Request | Right |\n|---|---|---|---|\n"
+		if daemon.name == "Broker" {
+			head = "| Code | Name | Request | Right | [Who answers](#who-answers) |\n|---|---|---|---|---|\n"
+		}
+		page += "\n## " + daemon.name + "\n\n" + head
 		seen := map[int32]bool{}
-		for _, r := range daemon.rows {
+		for i, r := range daemon.rows {
 			if seen[r.Code] {
 				t.Errorf("%s: code %d has two handlers", daemon.name, r.Code)
 			}
@@ -50,8 +54,17 @@ func TestRequestsPage(t *testing.T) {
 				t.Errorf("%s: code %d names no right", daemon.name, r.Code)
 			}
 			seen[r.Code] = true
-			page += fmt.Sprintf("| %d | `%s` | %s | %v |\n", r.Code, wire.RequestName(r.Code), r.Name, r.Right)
+			page += fmt.Sprintf("| %d | `%s` | %s | %v |", r.Code, wire.RequestName(r.Code), r.Name, r.Right)
+			if daemon.name == "Broker" {
+				page += " " + answerers[allHandlers()[i].by].name + " |"
+			}
+			page += "\n"
 		}
+	}
+	page += "\n## Who answers\n\n[Rule Q2](../internals/protocol.md#consumers-and-waiting-sends) says when a replica is current. One whose users are not current forwards a request for messages, or else refuses it. " +
+		"A classic slave with `slaveReadEnable` also takes commits, and any broker delivers a reply to a requester that is connected to it.\n\n| Value | Who answers |\n|---|---|\n"
+	for _, a := range answerers[byAny:] {
+		page += fmt.Sprintf("| %s | %s |\n", a.name, a.rule)
 	}
 	page += "\n## Message properties\n\nThese are the properties that RocketMQ 5.5's broker acts on. Any other is stored and delivered unchanged. A send with a refused one gets code 13.\n" + fieldTable(fields.Properties)
 	page += "\n## Request fields\n\nAny other field that RocketMQ 5.5's broker reads in the requests above is honoured. Booleans may be `0` and `1`, and enumerations their ordinals.\n" + fieldTable(fields.Headers)

@@ -23,6 +23,8 @@ type Env struct {
 
 	// Revoked returns the remark that refuses a waiting pull or pop whose user has lost the right to it, or "".
 	Revoked func(s node.SessionID, user wire.Caller, group, topic string) string
+	// KnowsCaller reports whether the users that have admitted a caller are up to date on this broker.
+	KnowsCaller func(caller wire.Caller) bool
 
 	Now          node.Now
 	Fx           *node.Effects // effects of the call under way: Out during facts, the host's during Settle

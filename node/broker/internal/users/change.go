@@ -26,11 +26,6 @@ type Service struct {
 	Protection func() acl.Protection
 }
 
-// IsChange reports whether a request code changes a user or its rules.
-func IsChange(code int32) bool {
-	return code >= wire.ReqCreateUser && code <= wire.ReqDeleteUser || code >= wire.ReqCreateACL && code <= wire.ReqDeleteACL
-}
-
 var (
 	errNoUser  = errors.New("the user does not exist: create it first")
 	errBadBody = errors.New("the request body is not valid JSON") // the decoder's error could quote a secret
