@@ -122,6 +122,8 @@ const (
 
 	FiltersDiffer // Text=the group, the topic and two members: they skip each other's messages
 
+	ConsumerMoved // Text=the group, the queue and both offsets: its position may stem from a lost tail of the log
+
 	numKinds
 )
 
@@ -149,6 +151,7 @@ var names = [numKinds]string{
 	AcksRaised:        "AcksRaised",
 	RefusedUnseen:     "RefusedUnseen",
 	ClientIDShared:    "ClientIDShared",
+	ConsumerMoved:     "ConsumerMoved",
 	FiltersDiffer:     "FiltersDiffer",
 	CommitRefused:     "CommitRefused",
 	RecordOutdated:    "RecordOutdated",

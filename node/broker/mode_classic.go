@@ -3,6 +3,7 @@ package broker
 import (
 	"time"
 
+	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker/internal/authority"
 	"lockstep/node/wire"
@@ -38,15 +39,24 @@ func (m *classicMode) open(r storage.Recovered) error {
 		b.metadata.AcceptSlaveCommits()
 	}
 	b.currency.behind = r.Min == r.End
+	if resumesOwnLog(r) {
+		b.consume.ResumeWholeLog()
+	}
 	b.authority.Open(&b.metadata, &b.consume)
 	return m.authority.TakeRole(r.Identity)
+}
+
+// resumesOwnLog reports a store that has led the last epoch of its log, and has lost nothing since a clean stop.
+func resumesOwnLog(r storage.Recovered) bool {
+	ledLast := r.ClassicRole == storage.ClassicMaster && r.Told.Led == r.Epochs.Last().Epoch
+	return ledLast && r.Clean && r.Claim == ha.ClaimHolds
 }
 
 func (m *classicMode) receive(s node.SessionID, f *wire.Frame) {
 	switch b, h := m.b, f.Replica; {
 	case h == nil:
 	case h.Kind == wire.ReplicaOffsets && b.master.Transfers(s):
-		if b.metadata.MergeSlaveCommits(b.env.Now, f.Body) == nil {
+		if b.metadata.MergeSlaveCommits(b.env.Now, s, f.Body) == nil {
 			return
 		} // otherwise the master rejects the frame
 	case s == b.slave.Session() && (h.Kind == wire.ReplicaWelcome || h.Kind == wire.ReplicaRefuse):
@@ -87,6 +97,15 @@ func (m *classicMode) settleReplication() {
 		m.nextForward = now.Add(classicPoll)
 		b.slave.Forward(b.metadata.SlaveCommits())
 	}
+	b.slave.Forward(b.metadata.TakeFirstReads(m.upstreamOfEpoch()))
+}
+
+// upstreamOfEpoch is the session with the master once this slave's log has reached that master's epoch, or else 0.
+func (m *classicMode) upstreamOfEpoch() node.SessionID {
+	if b := m.b; b.slave.Copying() && b.log.Epochs().Last().Epoch == b.role.Epoch() {
+		return b.slave.Session()
+	}
+	return 0
 }
 
 func (m *classicMode) lookupDue() node.Time {

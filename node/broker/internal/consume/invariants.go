@@ -14,6 +14,20 @@ func (cs *Service) Check() {
 	cs.checkClients()
 	cs.checkLocks()
 	cs.checkPulls()
+	cs.checkLostTail()
+}
+
+// checkLostTail asserts that only a master doubts positions, and that it can move a consumer to each noted end.
+func (cs *Service) checkLostTail() {
+	t, count := &cs.tail, 0
+	invariant.That(t.ends == nil || cs.log.IsMaster(), "a broker that is no master doubts positions")
+	for k, end := range t.ends { // tidy:unordered each is judged alone
+		invariant.That(end <= cs.log.QueueEnd(k.Topic, k.ID), "%v has shrunk below %d since the promotion", k, end)
+	}
+	for _, queues := range t.trusted { // tidy:unordered only a sum is made
+		count += len(queues)
+	}
+	invariant.That(count == t.count, "%d positions are trusted, and %d counted", count, t.count)
 }
 
 // checkClients counts the members of all groups again, and asserts that each is connected and will expire.

@@ -2,12 +2,17 @@ package metadata
 
 import (
 	"lockstep/internal/ha"
+	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
 )
 
 // Consumers is what this package needs of the connected consumers.
 type Consumers interface {
 	Online(group string) bool
+	// CertainOffset lowers a session's commit if it may stem from a lost tail of the log (Q4).
+	CertainOffset(s node.SessionID, k GroupQueue, offset int64) int64
+	// ReadAtSlave takes the offset from which a group has first read a queue at a slave of this master.
+	ReadAtSlave(k GroupQueue, from int64)
 }
 
 // Polls is what this package needs of the long polls. One that waits with a filter moves no offset,

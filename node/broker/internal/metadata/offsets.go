@@ -264,6 +264,9 @@ func (md *Tables) ServeUpdateOffset(now node.Now, s node.SessionID, f *wire.Fram
 	if md.ignoreOutdated(s, f, &h) {
 		return
 	}
+	if f.Head.Oneway() {
+		h.CommitOffset = md.consume.CertainOffset(s, GroupQueue{k.Group, k.Topic, h.QueueID}, h.CommitOffset)
+	}
 	md.WishGroup(h.ConsumerGroup)
 	md.commitCount++
 	md.commits.put(now, md, k, h.QueueID, h.CommitOffset)

@@ -87,10 +87,15 @@ func (md *Tables) SlaveCommits() (body []byte) {
 
 // MergeSlaveCommits takes a slave's batch at the master. Offsets only move forward, and a commit
 // that waits for its record is newer than any that a slave has held.
-func (md *Tables) MergeSlaveCommits(now node.Now, body []byte) error {
+func (md *Tables) MergeSlaveCommits(now node.Now, slave node.SessionID, body []byte) error {
 	entries, err := decodeEntries(metaVersion, body)
 	for _, e := range entries {
+		if e.Kind == PutLock {
+			md.mergeFirstRead(&e)
+			continue
+		}
 		k := OffsetKey{e.Name, e.Topic}
+		e.offset = md.consume.CertainOffset(slave, GroupQueue{e.Name, e.Topic, e.Queue}, e.offset)
 		if e.Kind == PutOffset && md.commits.get(k, e.Queue) == NoOffset && md.CheckCommit(k, e.Queue, e.offset) == nil && e.offset > md.Committed(k, e.Queue) && !md.outdated(k, e.Queue, e.offset) {
 			md.WishGroup(e.Name)
 			md.commits.put(now, md, k, e.Queue, e.offset)

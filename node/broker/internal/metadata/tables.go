@@ -26,6 +26,7 @@ type Tables struct {
 	commits      offsetCommits               // offset commits not yet in the log (M4, M6)
 	held         map[heldKey]heldOffset      // commits at a classic slave; nil where slaves take none
 	heldOrder    []heldKey                   // the keys of held, oldest first
+	reads        firstReads                  // at a classic slave
 	resets       map[GroupQueue]*openReset   // see openReset
 	groups       groupWishes                 // groups met while the log was not writable (M6)
 	system       map[string]wire.TopicConfig // topics that exist by configuration, see systemTopics
