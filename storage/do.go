@@ -464,7 +464,7 @@ func (s *Store) suspect(reason string) error {
 func checkSaveName(name string) error {
 	switch name {
 	case NameEpochFile, NameIdentity, NameIdentityTemp, NameHighestEpoch, NameReceivedAcks, NameBrokenClaim, NameDamage, NameClassicRole, NameRaftVote,
-		NameRepairState, NameFork,
+		NameRepairState, NameFork, NameSlaveHint,
 		NameTopicTable, NameGroupTable, NameOffsetTable:
 		return nil
 	}
@@ -473,5 +473,6 @@ func checkSaveName(name string) error {
 
 // removable reports whether a nil blob removes the file.
 func removable(name string) bool {
-	return name == NameDamage || name == NameClassicRole || name == NameBrokenClaim || name == NameIdentityTemp || name == NameReceivedAcks
+	return name == NameDamage || name == NameClassicRole || name == NameBrokenClaim || name == NameIdentityTemp || name == NameReceivedAcks ||
+		name == NameSlaveHint
 }

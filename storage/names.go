@@ -34,6 +34,9 @@ const (
 	NameBrokenClaim  = storefs.NameBrokenClaim
 )
 
+// NameSlaveHint is the file in which a classic slave keeps what its log cannot tell. The store does not look into it.
+const NameSlaveHint = storefs.DirLockstep + "/slave"
+
 // NameClassicRole is the file that holds a store's ClassicRole.
 const NameClassicRole = storefs.NameClassicRole
 

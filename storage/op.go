@@ -224,6 +224,8 @@ type Recovered struct {
 	// log when they were found.
 	Config      []ConfigFile
 	ConfigEpoch ha.MasterEpoch
+	// SlaveHint is the content of NameSlaveHint, unchecked. It is nil if the file is missing or unreadable.
+	SlaveHint []byte
 	// Pending counts the messages that a Java broker had yet to deliver.
 	Pending Pending
 	// Raft is nil unless Options.RaftMember is set.

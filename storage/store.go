@@ -153,6 +153,9 @@ func (r *recovery) start(s *Store) (Recovered, error) {
 		err = s.recoverRaft(&rec, raftVoteIn(r.found.Whole.Vote))
 	}
 	rec.Damage, rec.Passed, rec.Salvaged = readDamage(r.fsys), r.passed, r.salvaged
+	if rec.ClassicRole != "" {
+		rec.SlaveHint, _ = vfs.ReadFile(r.fsys, NameSlaveHint) // a broker does without it
+	}
 	rec.UnopenedQueues, rec.UnwrittenQueues = r.queues.Unopened()
 	s.crashed = !r.run.Clean()
 	s.keepReserve()

@@ -38,7 +38,7 @@ func (m *classicMode) open(r storage.Recovered) error {
 	if b.o.SlaveReadEnable {
 		b.metadata.AcceptSlaveCommits()
 	}
-	b.currency.behind = r.Min == r.End
+	b.currency.behind = b.metadata.LoadSlaveHint(r.SlaveHint) || r.Min == r.End
 	if resumesOwnLog(r) {
 		b.consume.ResumeWholeLog()
 	}
@@ -86,6 +86,13 @@ func (m *classicMode) settleAuthority() {
 	}
 }
 
+// settleBatch asks for the hint before the log issues its saves, and before a copy can begin.
+func (m *classicMode) settleBatch() {
+	m.masterSlave.settleBatch()
+	b := m.b
+	b.metadata.SettleSlaveHint(b.currency.behind && b.o.BrokerID != 0)
+}
+
 func (m *classicMode) settleReplication() {
 	m.masterSlave.settleReplication()
 	b, now := m.b, m.b.env.Now.Mono
@@ -124,7 +131,7 @@ func (m *classicMode) forwardDue() node.Time {
 }
 
 func (m *classicMode) deadline() node.Time {
-	return min(m.masterSlave.deadline(), m.lookupDue(), m.forwardDue())
+	return min(m.masterSlave.deadline(), m.lookupDue(), m.forwardDue(), m.b.metadata.SlaveHintDeadline())
 }
 
 func (m *classicMode) settleUplinks() {}

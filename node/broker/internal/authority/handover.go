@@ -162,6 +162,7 @@ func (au *Authority) settleDraining() {
 	if !s.flushed {
 		s.flushed = true
 		au.metadata.WriteJSONTables()
+		au.metadata.FlushSlaveHint()
 	}
 	if au.log.MarkCleanStop() {
 		au.role.SetStop(role.StopMark)

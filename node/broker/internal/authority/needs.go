@@ -16,6 +16,7 @@ type Master interface {
 // Metadata is what this package needs of the metadata tables.
 type Metadata interface {
 	FlushCommits(now node.Now)
+	FlushSlaveHint()
 	WriteJSONTables()
 }
 

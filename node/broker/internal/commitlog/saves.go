@@ -27,11 +27,12 @@ const (
 	SaveTopics   // the JSON tables
 	SaveGroups
 	SaveOffsets
+	SaveSlaveHint // like the tables, it gives way on a full disk
 	numSaves
 )
 
 var saveNames = [numSaves]string{storage.NameIdentity, storage.NameEpochFile, storage.NameHighestEpoch, storage.NameReceivedAcks, storage.NameBrokenClaim, storage.NameDamage, storage.NameClassicRole, storage.NameRaftVote,
-	storage.NameTopicTable, storage.NameGroupTable, storage.NameOffsetTable}
+	storage.NameTopicTable, storage.NameGroupTable, storage.NameOffsetTable, storage.NameSlaveHint}
 
 // saves are the small files on their way to the disk.
 type saves struct {

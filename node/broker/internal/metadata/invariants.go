@@ -36,6 +36,7 @@ func (md *Tables) Check() {
 func (md *Tables) checkCommits() {
 	c := &md.commits
 	invariant.That(md.log.IsMaster() || len(c.dirty) == 0, "offset commits wait on a broker that is no master")
+	invariant.That(len(md.held) == 0 || !md.log.IsMaster(), "a master holds %d commits outside its log", len(md.held))
 	invariant.That(len(md.held) == len(md.heldOrder), "a slave holds %d commits, and would forward %d", len(md.held), len(md.heldOrder))
 	offsets := 0
 	for _, row := range c.pending { // tidy:unordered only sums are made

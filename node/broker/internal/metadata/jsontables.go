@@ -108,5 +108,8 @@ func (st *State) offsetsText(pending map[OffsetKey]*pendingRow) []byte {
 	return append(b, "}}"...)
 }
 
-// TablesNotSaved notes that a table found no room: all are written again later.
-func (md *Tables) TablesNotSaved() { md.tables = jsonTables{stale: true} }
+// TablesNotSaved notes that a table or a slave's hint found no room: all are written again later.
+func (md *Tables) TablesNotSaved() {
+	md.tables = jsonTables{stale: true}
+	md.hintChanged()
+}

@@ -25,6 +25,7 @@ type Polls interface {
 // Store is what this package needs of the store around the log.
 type Store interface {
 	BrokerID() ha.BrokerID
+	Lineage() ha.StoreID
 	Save(s commitlog.SaveSlot, blob []byte)
 	Suspect() string
 	TakesCaches() bool

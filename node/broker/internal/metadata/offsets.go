@@ -205,10 +205,11 @@ func (md *Tables) Committed(k OffsetKey, queue int32) int64 {
 	if off := md.commits.get(k, queue); off != NoOffset {
 		return off
 	}
-	if h, ok := md.held[heldKey{k, queue}]; ok && !md.outdated(k, queue, h.offset) {
-		return max(h.offset, md.meta.offset(k, queue))
+	logged := md.meta.offset(k, queue)
+	if h, ok := md.held[heldKey{k, queue}]; ok && !h.overtakenBy(logged) && !md.outdated(k, queue, h.offset) {
+		return h.offset
 	}
-	return md.meta.offset(k, queue)
+	return logged
 }
 
 // CheckCommit returns why an offset may not be committed. Offsets are compared
@@ -244,7 +245,7 @@ func (md *Tables) ServeUpdateOffset(now node.Now, s node.SessionID, f *wire.Fram
 	if h.CommitOffset == NoOffset && f.Head.Oneway() {
 		return // The client has no position in this queue yet, so nothing is lost.
 	}
-	if md.held != nil && md.log.IsSlave() {
+	if md.takesSlaveCommits && md.log.IsSlave() {
 		md.holdCommit(s, f, &h)
 		return
 	}

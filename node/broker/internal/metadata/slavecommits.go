@@ -9,8 +9,8 @@ import (
 )
 
 // While a classic master is down, consumers commit their offsets at a slave. The slave
-// cannot write the log. It holds them in memory and forwards them until they come back
-// in the master's log.
+// cannot write the log. It holds them and forwards them until they come back
+// in the master's log. slavehint.go keeps them across a restart.
 
 // maxHeldOffsets bounds the queues for which a slave holds a commit.
 const maxHeldOffsets = 1_250_000
@@ -26,10 +26,17 @@ type heldKey struct {
 type heldOffset struct {
 	offset int64
 	logged int64 // what the log said at the commit
+	saved  bool  // it comes from before a restart
+}
+
+// overtakenBy reports that the log has reached a commit, or was reset since. A saved commit may be days old, so
+// it yields to any change: a reset may have been followed and closed meanwhile.
+func (h heldOffset) overtakenBy(logged int64) bool {
+	return logged >= h.offset || logged < h.logged || (h.saved && logged != h.logged)
 }
 
 // AcceptSlaveCommits lets consumers commit offsets while this broker is a slave.
-func (md *Tables) AcceptSlaveCommits() { md.held, md.heldOrder = map[heldKey]heldOffset{}, nil }
+func (md *Tables) AcceptSlaveCommits() { md.takesSlaveCommits = true }
 
 // HasSlaveCommits reports whether commits wait for the master.
 func (md *Tables) HasSlaveCommits() bool { return len(md.held) > 0 }
@@ -49,12 +56,32 @@ func (md *Tables) holdCommit(s node.SessionID, f *wire.Frame, h *wire.UpdateOffs
 		md.env.Reject(s, f, wire.CodeSystemBusy, "this slave holds as many offsets as it can: start the master")
 		return
 	}
+	md.commitCount++
+	md.hold(k, heldOffset{offset: h.CommitOffset, logged: md.meta.offset(k.OffsetKey, k.queue)})
+	md.env.Reply(s, f, wire.CodeSuccess, wire.RemarkHeldBySlave, nil, nil)
+}
+
+func (md *Tables) hold(k heldKey, h heldOffset) {
+	if md.held == nil {
+		md.held = map[heldKey]heldOffset{}
+	}
+	old, known := md.held[k]
 	if !known {
 		md.heldOrder = append(md.heldOrder, k)
 	}
-	md.commitCount++
-	md.held[k] = heldOffset{h.CommitOffset, md.meta.offset(k.OffsetKey, k.queue)}
-	md.env.Reply(s, f, wire.CodeSuccess, wire.RemarkHeldBySlave, nil, nil)
+	if !known || old != h {
+		md.hintChanged()
+	}
+	md.held[k] = h
+}
+
+// stillOwes reports whether a held commit has yet to enter the log.
+func (md *Tables) stillOwes(k heldKey, h heldOffset) bool {
+	refusal := md.CheckCommit(k.OffsetKey, k.queue, h.offset)
+	if refusal != nil && refusal.Code == wire.CodeSystemBusy { // The table has filled since the commit.
+		md.env.LeftOut(unseen.Commit, refusal.Code, refusal.Remark)
+	}
+	return refusal == nil && !h.overtakenBy(md.meta.offset(k.OffsetKey, k.queue)) && !md.outdated(k.OffsetKey, k.queue, h.offset)
 }
 
 // SlaveCommits encodes one batch of the commits that the log lacks. It drops those that
@@ -63,12 +90,9 @@ func (md *Tables) SlaveCommits() (body []byte) {
 	keys := md.heldOrder[:min(len(md.heldOrder), maxHeldVisits)]
 	kept := keys[:0]
 	for _, k := range keys {
-		h, logged := md.held[k], md.meta.offset(k.OffsetKey, k.queue)
-		refusal := md.CheckCommit(k.OffsetKey, k.queue, h.offset)
-		if refusal != nil && refusal.Code == wire.CodeSystemBusy { // The table has filled since the commit.
-			md.env.LeftOut(unseen.Commit, refusal.Code, refusal.Remark)
-		}
-		if logged >= h.offset || logged < h.logged || refusal != nil || md.outdated(k.OffsetKey, k.queue, h.offset) {
+		h := md.held[k]
+		if !md.stillOwes(k, h) {
+			md.hintChanged()
 			delete(md.held, k)
 			continue
 		}

@@ -24,7 +24,7 @@ type Tables struct {
 	importsEpoch ha.MasterEpoch              // the log's last one when they were found: later changes outdate them
 	tables       jsonTables                  // the tables as Java's files
 	commits      offsetCommits               // offset commits not yet in the log (M4, M6)
-	held         map[heldKey]heldOffset      // commits at a classic slave; nil where slaves take none
+	held         map[heldKey]heldOffset      // commits at a classic slave
 	heldOrder    []heldKey                   // the keys of held, oldest first
 	reads        firstReads                  // at a classic slave
 	resets       map[GroupQueue]*openReset   // see openReset
@@ -37,6 +37,9 @@ type Tables struct {
 	resetCount   int64
 	metaRefused  uint64 // metadata records of a version this broker cannot read
 	auditedClock Millis // the group clock after the step before; 0 after a truncation
+
+	takesSlaveCommits bool
+	hint              hintFile
 }
 
 // Connect sets what this part works with. It comes before any other call.
@@ -87,6 +90,7 @@ func (md *Tables) RoleChanged(now node.Now) {
 		md.restoreTornRelease(now)
 		Pop{md}.restoreTornDeadLetters(now)
 		md.publishTables(now)
+		md.adoptHeldCommits(now)
 	}
 }
 

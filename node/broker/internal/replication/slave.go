@@ -334,6 +334,9 @@ func (sl *Slave) startTransfer() {
 	if sl.log.Cutting() || !sl.log.Quiet() || !sl.originKnown() || !sl.logNamed() {
 		return
 	}
+	if sl.store.Saving(commitlog.SaveSlaveHint) { // a restart must not take a part of the copy for all of it (Q5)
+		return
+	}
 	invariant.That(sl.log.End() == u.point, "the log ends at %d after a cut to %d", sl.log.End(), u.point)
 	if !sl.stillJoins() {
 		return
