@@ -47,14 +47,14 @@ func loadBroker(c *conf, f *confFlags) (unit, []string, error) {
 	c.refuseTemporaryStore("storePathCommitLog", paths.commitLog)
 	c.checkSuperseded(f, paths)
 	unreadState, unreadLogs := c.unreadJavaState(), c.unreadJavaLogs()
-	hint := ""
+	hints := []string{o.UnknownOutcomeHint()}
 	if !c.File.Has("ackClass") {
-		hint = o.AckClassHint()
+		hints = append(hints, o.AckClassHint())
 	}
 	u := unit{name: o.BrokerName + "@" + o.Address, phase: "the store is being recovered", ports: "listenPort sets the port for remoting, haListenPort that for replication, and listenOnVipPort adds listenPort - 2",
 		optional: b.Optional, withoutOptional: "clients with vipChannelEnabled cannot send to this broker; free the port, or set listenOnVipPort=false",
 		exporter: b.Exporter, admin: p.Admin(), profiles: p.EnablePprof,
-		idle: p.ServerChannelMaxIdleTimeSeconds, connections: p.MaxConnections, promise: o.Promise(), hint: hint, messages: true,
+		idle: p.ServerChannelMaxIdleTimeSeconds, connections: p.MaxConnections, promise: o.Promise(), hints: hints, messages: true,
 		open: func(ctx context.Context, log *slog.Logger) (opened, error) {
 			o.StoreHost = storeHost(ctx, net.DefaultResolver, &o, log)
 			if err := paths.checkLinks(); err != nil {

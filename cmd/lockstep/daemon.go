@@ -43,7 +43,7 @@ type unit struct {
 	bindAddress     string // bound in place of an own address that is not local; "" for none
 	open            func(context.Context, *slog.Logger) (opened, error)
 	promise         string                            // what SEND_OK proves; "" for other nodes than brokers
-	hint            string                            // logged after the promise; may be ""
+	hints           []string                          // logged after the promise; each may be ""
 	started         func(context.Context, *host.Node) // runs beside the node; may be nil
 	exiting         func(*slog.Logger, error)         // gets the error with which the process ends; may be nil
 	next            *unit                             // shares the process: it starts after this unit and stops before it
@@ -148,8 +148,10 @@ func runDaemon(cmd *cobra.Command, l *logging, printOnly bool, load func(*slog.L
 		if u.promise != "" {
 			log.Info(u.promise)
 		}
-		if u.hint != "" {
-			log.Info(u.hint)
+		for _, hint := range u.hints {
+			if hint != "" {
+				log.Info(hint)
+			}
 		}
 	}
 	if printOnly {

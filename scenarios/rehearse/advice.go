@@ -60,6 +60,8 @@ func (r *Rehearsal) safetyRules() []rule {
 	s := &r.setup
 	controlled, alone := s.Mode == broker.ModeController, holders(s) == 1 && s.Replicas > 1
 	role, count := r.value("brokerRole"), r.value("inSyncReplicas")
+	master := brokerOptions(s)
+	timeoutsPass := master.UnknownOutcomeHint()
 	const noSlave = "SEND_OK waits for no slave, so the newest messages can be lost with the master. Waiting adds a round trip to each send."
 	return []rule{
 		{alone && (role == "ASYNC_MASTER" || role == "" && !controlled), "brokerRole=SYNC_MASTER", noSlave},
@@ -69,6 +71,7 @@ func (r *Rehearsal) safetyRules() []rule {
 		{s.Flush == broker.AsyncFlush, "flushDiskType=SYNC_FLUSH", "The master's copy of a new message does not survive a power cut. Flushing first adds a disk sync to each send."},
 		{s.Class == ha.ClassReceived && holders(s) > 1, "ackClass=durable", "Slaves acknowledge from memory, so their copies may not survive a power cut."},
 		{brokerOptions(s).AllowSendWithoutWait, "allowSendWithoutWait=false", "A send with WAIT=false is acknowledged before it is stored."},
+		{timeoutsPass != "", "unknownOutcomeIsError=true", timeoutsPass},
 		{s.Unclean, "enableElectUncleanMaster=false", "A replica that lacks acknowledged messages can be elected without an operator's decision."},
 		{controlled && !s.Leased() && holders(s) < s.Replicas, "writeLease=required", "A master that was replaced during a partition can go on acknowledging messages."},
 	}

@@ -95,6 +95,15 @@ func TestFollowingTheAdviceEndsTheLoss(t *testing.T) {
 	}
 }
 
+func TestAdviceSaysWhatJavaTakesForASuccess(t *testing.T) {
+	for line, want := range map[string]bool{"": true, "unknownOutcomeIsError=true": false} {
+		advice := review(t, controlled+line, "3").Advice
+		if slices.ContainsFunc(advice, func(a Advice) bool { return strings.Contains(a.Why, "FLUSH_SLAVE_TIMEOUT") }) != want {
+			t.Errorf("with %q the advice is %v", line, advice)
+		}
+	}
+}
+
 // measured gives one fault 100 runs in which seed n takes n seconds, with a change to seed 7.
 func measured(t *testing.T, id scenarios.Variant, change func(*scenarios.Report)) (*Rehearsal, *Fault) {
 	r := review(t, controlled, "3")

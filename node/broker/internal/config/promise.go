@@ -59,6 +59,15 @@ func (o *Options) AckClassHint() string {
 		"but a power loss of all of them can then lose acknowledged messages. ackClass=durable keeps the syncs and ends this hint."
 }
 
+// UnknownOutcomeHint says what Java takes for a success without unknownOutcomeIsError. With it, it is "".
+func (o *Options) UnknownOutcomeHint() string {
+	if o.UnknownOutcomeIsError {
+		return ""
+	}
+	return "Java's producer takes FLUSH_SLAVE_TIMEOUT and FLUSH_DISK_TIMEOUT for a success: it raises no exception, " +
+		"and a failover can still lose that message. unknownOutcomeIsError=true makes them errors."
+}
+
 // spareNotes warns of a group whose sends need every replica.
 func (o *Options) spareNotes() []string {
 	classicSlave := o.Mode == ModeClassic && o.BrokerID != 0
