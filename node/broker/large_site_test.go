@@ -100,13 +100,15 @@ func TestALargeBacklogOfSlaveCommitsIsForwardedWhole(t *testing.T) {
 	}
 	h.run()
 	first := h.b.metadata.SlaveCommits()
-	h.lead()
-	for queue := range int32(queues - 1) { // The log reaches all but the last.
-		h.b.metadata.WriteMeta(h.now, []metadata.Entry{{Kind: metadata.PutOffset, Name: group, Topic: topic, Queue: queue}})
+	// The log reaches all but the last.
+	master := newBench(t, benchOptions())
+	master.topic(topic, queues)
+	for queue := range int32(queues - 1) {
+		master.b.metadata.WriteMeta(master.now, []metadata.Entry{{Kind: metadata.PutOffset, Name: group, Topic: topic, Queue: queue}})
 	}
+	*h.b.metadata.State() = *master.b.metadata.State()
 	last := h.b.metadata.SlaveCommits()
 	if bytes.Count(last, []byte(group)) != 1 || bytes.Contains(first, last) {
 		t.Errorf("the first batch has %d bytes, and the last %d", len(first), len(last))
 	}
-	h.run()
 }

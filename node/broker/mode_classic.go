@@ -46,10 +46,9 @@ func (m *classicMode) open(r storage.Recovered) error {
 	return m.authority.TakeRole(r.Identity)
 }
 
-// resumesOwnLog reports a store that has led the last epoch of its log, and has lost nothing since a clean stop.
+// resumesOwnLog reports a store that has stopped cleanly as master, and has lost nothing since.
 func resumesOwnLog(r storage.Recovered) bool {
-	ledLast := r.ClassicRole == storage.ClassicMaster && r.Told.Led == r.Epochs.Last().Epoch
-	return ledLast && r.Clean && r.Claim == ha.ClaimHolds
+	return r.ClassicRole == storage.ClassicMaster && r.Clean && r.Claim == ha.ClaimHolds
 }
 
 func (m *classicMode) receive(s node.SessionID, f *wire.Frame) {

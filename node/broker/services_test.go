@@ -72,7 +72,9 @@ func (h *bench) open(o Options) {
 	if err != nil {
 		h.t.Fatalf("open: %v", err)
 	}
-	rec.Identity.Broker = 1
+	if o.Mode != ModeClassic {
+		rec.Identity.Broker = 1
+	}
 	h.store = store
 	h.answers = map[node.SessionID][]wire.Frame{}
 	if h.done == nil {

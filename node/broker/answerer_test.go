@@ -1,0 +1,49 @@
+package broker
+
+import (
+	"slices"
+	"testing"
+
+	"lockstep/node/wire"
+)
+
+func everyStanding() (all []standing) {
+	for bits := range 1 << 10 {
+		on := func(n int) bool { return bits>>n&1 == 1 }
+		s := standing{on(0), on(1), on(2), on(3), on(4), on(5), on(6), on(7), on(8), on(9)}
+		if !s.serving || (s.elected && !s.slave && !s.stopped) {
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
+func TestEveryRowInEveryStanding(t *testing.T) {
+	positions := []int32{wire.ReqQueryConsumerOffset, wire.ReqGetMaxOffset, wire.ReqGetMinOffset, wire.ReqSearchOffset, wire.ReqGetEarliestStoreTime}
+	messages := []int32{wire.ReqPull, wire.ReqLitePull, wire.ReqViewMessage, wire.ReqQueryMessage, wire.ReqQueryPending, wire.ReqConsumeDirectly}
+	reports := []int32{wire.ReqGetHealth, wire.ReqGetTopicStats, wire.ReqGetConsumeStats, wire.ReqGetBrokerConfig, wire.ReqHeartbeat}
+	standings := everyStanding()
+	for _, h := range append(allHandlers(), new(dledgerMode).handlers()...) {
+		if answerers[h.by].name == "" {
+			t.Fatalf("%s does not say who answers", h.name)
+		}
+		position, message := slices.Contains(positions, h.code), slices.Contains(messages, h.code)
+		for _, s := range standings {
+			inSync := s.current && s.knowsCaller && !s.stopped && !s.former
+			var want route
+			switch {
+			case slices.Contains(reports, h.code), s.serving && !s.former, inSync && (position || message):
+				want = toHandler
+			case s.serving:
+				continue
+			case position && !s.current, message && s.slaveReads && !s.knowsCaller, h.code == wire.ReqUnlockBatch:
+				want = forwardOrRefuse
+			default:
+				continue
+			}
+			if got := h.by.route(s); got != want {
+				t.Fatalf("%s at %+v: route %d, want %d", h.name, s, got, want)
+			}
+		}
+	}
+}

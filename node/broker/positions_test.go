@@ -1,0 +1,224 @@
+package broker
+
+import (
+	"fmt"
+	"strconv"
+	"testing"
+	"time"
+
+	"lockstep/node"
+	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
+	"lockstep/storage"
+	"lockstep/storage/vfs"
+)
+
+func classicBenchOptions(master bool) Options {
+	o := benchOptions()
+	o.Mode, o.ControllerAddr, o.SlaveReadEnable = ModeClassic, nil, true
+	o.BrokerID, o.BrokerRole, o.AllAckInSyncStateSet, o.InSyncReplicas = 0, AsyncMaster, false, 1
+	if !master {
+		o.BrokerID = 1
+	}
+	return o
+}
+
+// newClassicBench is a master with 10 messages in T, of which G has committed 4.
+func newClassicBench(t *testing.T) *bench {
+	h := &bench{t: t, fs: vfs.NewMem(vfs.MemOptions{})}
+	h.open(classicBenchOptions(true))
+	h.pass(time.Second)
+	h.topic("T", 1)
+	h.sendSome(10)
+	h.commit("G", "T", 0, 4)
+	h.pass(time.Second)
+	return h
+}
+
+func (h *bench) sendSome(n int) {
+	for range n {
+		h.ok(h.send("T", 0, "", "m"))
+	}
+}
+
+func (h *bench) restartClassic(clean, master bool) {
+	h.restart(clean, classicBenchOptions(master))
+	h.pass(time.Second)
+}
+
+// pushPull is the pull of a push consumer whose route calls the broker a slave. It returns the code and the next offset.
+func (h *bench) pushPull(s node.SessionID, group string, offset int64) string {
+	p := pullHeader("T", 0, offset, "*")
+	p.ConsumerGroup, p.CommitOffset = group, offset
+	answer := h.callOn(s, wire.ReqPull, p, nil)
+	return fmt.Sprint(answer.Head.Code, " ", answer.PullOK.NextBeginOffset)
+}
+
+func (h *bench) commitOneway(s node.SessionID, offset int64) {
+	f := h.request(wire.ReqUpdateConsumerOffset, &wire.UpdateOffsetRequest{ConsumerGroup: "G", Topic: "T", CommitOffset: offset}, nil)
+	f.Head.Flag |= wire.FlagOneway
+	h.put(s, f)
+	h.pass(time.Second)
+}
+
+func (h *bench) wantStored(want int64) {
+	h.t.Helper()
+	if got := extInt(h.t, h.ok(h.query("G", "T", 0)), "offset"); got != strconv.FormatInt(want, 10) {
+		h.t.Errorf("the group's offset is %s, want %d", got, want)
+	}
+}
+
+// The queue ended at 10 when the master began to serve, and ends at 20 when a consumer pulls at 15.
+func TestAPositionFromALostTailIsMovedBack(t *testing.T) {
+	const moved, served = "21 10", "0 20"
+	for name, c := range map[string]struct {
+		before      func(h *bench)
+		group, want string
+	}{
+		"at once":                     {func(*bench) {}, "G", moved},
+		"after its one-way commit":    {func(h *bench) { h.commitOneway(1, 15); h.wantStored(10) }, "G", moved},
+		"after another member's pull": {func(h *bench) { h.pushPull(2, "G", 4) }, "G", moved},
+		"after an offset query":       {func(h *bench) { h.wantStored(4) }, "G", moved},
+		"its first commit was lost":   {func(*bench) {}, "young", moved},
+		"a slave saw it begin there":  {func(h *bench) { h.readAtSlave(15) }, "G", moved},
+		"it came from the old end":    {func(h *bench) { h.pushPull(1, "G", 10) }, "G", served},
+		"it has read on at a slave":   {func(h *bench) { h.readAtSlave(10) }, "G", served},
+		"a tool has moved it":         {func(h *bench) { h.commit("G", "T", 0, 15) }, "G", served},
+		"a new group":                 {func(h *bench) { h.query("new", "T", 0) }, "new", served},
+		"five minutes later":          {func(h *bench) { h.pass(5 * time.Minute) }, "G", served},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newClassicBench(t)
+			h.restartClassic(true, false)
+			h.restartClassic(true, true)
+			h.sendSome(10)
+			c.before(h)
+			if got := h.pushPull(1, c.group, 15); got != c.want {
+				t.Errorf("the pull gets %s, want %s", got, c.want)
+			}
+		})
+	}
+}
+
+// readAtSlave gives the master the report of a slave at which G's first read began at an offset.
+func (h *bench) readAtSlave(from int64) {
+	var slave metadata.Tables
+	slave.TakeFirstReads(9)
+	slave.NoteRead(metadata.GroupQueue{Group: "G", Topic: "T"}, from)
+	if err := h.b.metadata.MergeSlaveCommits(h.now, 9, slave.TakeFirstReads(9)); err != nil {
+		h.t.Fatal(err)
+	}
+}
+
+func TestOnlyACleanStopSparesAMasterTheDoubt(t *testing.T) {
+	for clean, want := range map[bool]string{true: "0 20", false: "21 10"} {
+		h := newClassicBench(t)
+		h.restartClassic(clean, true)
+		h.sendSome(10)
+		if got := h.pushPull(1, "G", 15); got != want {
+			t.Errorf("clean stop %t: the pull gets %s, want %s", clean, got, want)
+		}
+	}
+}
+
+func TestAPromotedSlaveHasItsCommits(t *testing.T) {
+	for name, c := range map[string]struct {
+		clean   bool
+		wait    time.Duration
+		damaged bool
+		want    int64
+	}{
+		"clean stop":              {true, 0, false, 9},
+		"crash after an interval": {false, 6 * time.Second, false, 9},
+		"damaged file":            {true, 0, true, 4},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newClassicBench(t)
+			h.restartClassic(true, false)
+			h.commitOneway(1, 9)
+			h.pass(c.wait)
+			h.end(c.clean)
+			if c.damaged {
+				if err := vfs.WriteAtomic(h.fs, storage.NameSlaveHint, []byte("damaged")); err != nil {
+					t.Fatal(err)
+				}
+			}
+			o := classicBenchOptions(true)
+			o.SlaveReadEnable = false
+			h.open(o)
+			h.pass(10 * time.Second)
+			h.wantStored(c.want)
+			if exists, err := vfs.Exists(h.fs, storage.NameSlaveHint); exists || err != nil {
+				t.Errorf("the master keeps the slave's file (%v)", err)
+			}
+			h.commit("G", "T", 0, 2)
+			h.wantStored(2)
+		})
+	}
+}
+
+func TestAnOldHintUndoesNoLaterChange(t *testing.T) {
+	h := newClassicBench(t)
+	h.restartClassic(true, false)
+	h.commitOneway(1, 9)
+	h.restartClassic(true, false)
+	h.wantStored(9)
+	old, err := vfs.ReadFile(h.fs, storage.NameSlaveHint)
+	if err != nil {
+		t.Fatal(err)
+	}
+	h.restartClassic(true, true)
+	h.commit("G", "T", 0, 6)
+	h.end(true)
+	if err := vfs.WriteAtomic(h.fs, storage.NameSlaveHint, old); err != nil {
+		t.Fatal(err)
+	}
+	h.open(classicBenchOptions(true))
+	h.pass(time.Second)
+	h.wantStored(6)
+}
+
+func TestASlaveHoldsOnlyARepeatedPullOutsideItsQueue(t *testing.T) {
+	h := newClassicBench(t)
+	h.restartClassic(true, false)
+	h.heartbeat(1, "c", "cg", sub("T", "*", 1<<40))
+	h.want(h.call(wire.ReqPull, suspended("T", 0, 15), nil), wire.CodePullRetryImmediately, "")
+	repeat := h.hold(1, suspended("T", 0, 15))
+	h.pass(500 * time.Millisecond)
+	h.want(h.answer(1, repeat), wire.CodePullRetryImmediately, "")
+}
+
+func TestAPullWithoutAPositionGoesToTheStoredOffset(t *testing.T) {
+	if got := newClassicBench(t).pushPull(1, "G", -1); got != "21 4" {
+		t.Errorf("the pull gets %s", got)
+	}
+}
+
+func TestADeposedMasterTellsNoOffset(t *testing.T) {
+	h := newBench(t, benchOptions())
+	h.topic("T", 1)
+	h.follow()
+	h.want(h.query("G", "T", 0), wire.CodeServiceNotAvailable, "ask the master")
+	java4 := h.request(wire.ReqQueryConsumerOffset, &wire.QueryOffsetRequest{ConsumerGroup: "G", Topic: "T"}, nil)
+	java4.Head.Language, java4.Head.Version = wire.LanguageJava, 409
+	h.put(1, java4)
+	h.run()
+	if answer := h.answer(1, java4.Head.Opaque); answer != nil {
+		t.Errorf("Java 4 gets code %d", answer.Head.Code)
+	}
+}
+
+func TestOutdatedUsersGetNoMessage(t *testing.T) {
+	h := newProtected(t)
+	h.b.o.SlaveReadEnable = true
+	h.ok(h.sendAs("app", "own", []byte("m")))
+	pull := pullHeader("own", 0, 0, "*")
+	pull.ConsumerGroup = "own"
+	h.ok(h.as("app", h.request(wire.ReqPull, pull, nil)))
+	h.follow()
+	h.want(h.as("app", h.request(wire.ReqPull, pull, nil)), wire.CodeServiceNotAvailable, "ask the master")
+	h.ok(h.as("root", h.request(wire.ReqPull, pull, nil))) // a user from a file
+	h.want(h.as("app", h.request(wire.ReqGetHealth, nil, nil)), wire.CodeNoPermission, acl.DeniedRemark)
+	h.ok(h.as("root", h.request(wire.ReqGetHealth, nil, nil)))
+}
