@@ -39,8 +39,9 @@
 //   - All of the judges world, plan, activity, liveness, convergence, repair, invariant and members.
 //   - All of the ledger but seen-lost and change-lost, and all of the queue judge but read-lost.
 //   - A stored message that never reaches its consumers: pending/lost, pop/never-delivered,
-//     pop/never-returns, pop/vanished and grpc/skipped.
-//   - promise/expired-early, promise/lease-granted-twice, and the drill's assertions.
+//     pop/never-returns, pop/vanished, grpc/skipped, position/skip and position/stuck.
+//   - promise/expired-early, promise/lease-granted-twice, promise/silent-drop, position/spin, and the
+//     drill's assertions.
 //
 // Any other finding is counted by its name under the excuse Rewritten. That includes those which are made
 // at the end and cannot be dated, such as register/not-linearizable. The price is that such a world finds
@@ -57,6 +58,7 @@
 //     election, if the record has changed since the restored image was taken.
 //   - A broker that restarts with an inherited epoch and no record may doubt its store, but only
 //     because its log is empty and was not in that epoch.
+//   - A consumer may spin if maxHeldPulls is below 100, or polls are held for 50 ms at most.
 //   - Wiped controllers may elect an epoch again, if no broker has begun to lead it or a later one, and
 //     no running broker has heard of it.
 //
@@ -95,6 +97,10 @@
 //     between a torn or skipped record, or the start of a log that has expired, and the next checkpoint.
 //   - A query by key that spans a restart or a truncation is not judged.
 //   - The watchers' offsets are not compared with their commits after a reset of their group.
+//   - A watcher sets its own position, and may pass an offset at which it has read a lost message.
+//   - A replica owes no commit that was answered since it started or stopped leading. A classic slave
+//     without a master owes only those from before its log was last empty, and none if it has restarted
+//     since after a loss or a full disk.
 //   - A held pull has a second to be answered. A fault at its broker starts that second again.
 //   - The order of a connection's sends is checked among the last 16, and not for a repeated send.
 //   - Locks and invisible times may end a tenth early, for the drift of clocks. Invisible times and the

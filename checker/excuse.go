@@ -18,6 +18,7 @@ const (
 	DeposedGrant      Excuse = "deposed-grant"
 	ExpiredUnread     Excuse = "expired-unread"
 	StartLost         Excuse = "start-lost"
+	OffsetReused      Excuse = "offset-reused"
 	NeedsOperator     Excuse = "needs-operator"
 	ForkedRecord      Excuse = "forked-record"
 	Rewritten         Excuse = "rewritten"
@@ -57,7 +58,8 @@ var ExcuseTable = []ExcuseRule{
 	{DamagedVoter, "A Raft vote or entry that is not on a member's disk", "A fault damaged or replaced that disk."},
 	{DeposedGrant, "A queue lock that overlaps another", "An unclean election lies between them."},
 	{ExpiredUnread, "A pending message that was never seen in its queue", "A segment expired between its send and the judge's look at it. Or an unclean winner had expired one."},
-	{StartLost, "A new gRPC consumer group that skips messages", "Its broker group has lost records with an excuse, and the record of its start may be among them."},
+	{StartLost, "A new consumer group that skips messages", "Its broker group has lost records with an excuse, and the record of its start may be among them."},
+	{OffsetReused, "A push consumer that skips a message", "Its group had read a lost message at or behind that offset. It then missed the next master, or had read beside it, or that master had the skipped message from an earlier epoch."},
 	{NeedsOperator, "A group without a master at the end of a scripted drill", "Faults replaced a member's disk and left too few intact ones for a clean election. The controllers must name it."},
 	{ForkedRecord, "Broken promises to clients from then on, if every acknowledged message is still in a log or kept aside", "A majority of the controllers was rolled back, and then gave a replaced master a lease or used a set epoch again."},
 	{Rewritten, "Later findings about features, each counted by its name", "An open random world without `exactLoss` has had an unclean election, an excused loss, a skip, a forged record or a rollback of all controllers."},

@@ -16,15 +16,21 @@ const Diverged = "a diverged slave stops"
 // PromoteLongest promotes the running classic slave with the longest log, and returns that
 // log's end. The old master will start as a slave.
 func PromoteLongest(r *harness.Run) ha.LogOffset {
-	best, end := "", ha.LogOffset(-1)
+	best, end := LongestSlave(r)
+	r.SetClassicRole(r.One("@master/a"), false)
+	Promote(r, best)
+	return end
+}
+
+// LongestSlave returns the running slave with the longest log, and that log's end.
+func LongestSlave(r *harness.Run) (best string, end ha.LogOffset) {
+	end = -1
 	for _, n := range r.Resolve("@slaves/a") {
 		if b := r.BrokerAt(n); b != nil && b.Status().End > end {
 			best, end = n, b.Status().End
 		}
 	}
-	r.SetClassicRole(r.One("@master/a"), false)
-	Promote(r, best)
-	return end
+	return best, end
 }
 
 // Promote restarts a slave with brokerId=0.

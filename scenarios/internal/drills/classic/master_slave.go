@@ -12,6 +12,7 @@ import (
 	"lockstep/node/broker"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/harness/workload"
 	"lockstep/scenarios/internal/steps"
 	"lockstep/sim"
 )
@@ -49,6 +50,7 @@ var masterSlave = &harness.Drill{
 		s.Mode, s.Groups, s.Replicas, s.All = broker.ModeClassic, 1, harness.Pick(rnd, 2, 3), false
 		s.Min, s.Throttle, s.NotCatchup, s.CheckSet, s.BatchBytes = s.Count, 0, 3*time.Second, time.Second, 4<<10
 		steps.FillSegments(s)
+		s.Workloads = []string{workload.GroupWorkload}
 		if rnd.Chance(1, 12) {
 			s.Replicas, s.Reserved = 3, 6*time.Second
 		}
@@ -69,7 +71,7 @@ var masterSlave = &harness.Drill{
 		r.Stage("master-crash", func(f *sim.Fault) {
 			r.Strike(sim.DiskStall, 400*time.Millisecond, r.One("@master/a")) // it dies with unwritten records
 			r.After(300*time.Millisecond, func() { crash(r, f, "@master/a", masterDown, masterBack) })
-			r.After(2*time.Second, func() { consumeAtSlave(r) })
+			r.After(2*time.Second, func() { consumeAtSlave(r, r.One("@slave/a/0")) })
 		})
 		r.Stage("master-loss", func(f *sim.Fault) { loseMaster(r, f) })
 		r.On(event.StoreSuspect, nil, func(event.Event) { r.After(5*time.Second, func() { failOver(r) }) })
@@ -91,7 +93,7 @@ var masterSlave = &harness.Drill{
 			read := harness.State[outage](r).read
 			return steps.Unless(read > 0 == r.Setup.View().Broker("a2").SlaveReadEnable, fmt.Sprintf("%d messages were read", read))
 		}},
-		{Name: "progress survives the master's return", Text: "an offset committed at the slave reaches the master's log", Check: progressSurvives},
+		{Name: "progress survives the master's return", Text: "an offset committed at the slave reaches the master's log, also if that slave is promoted", Check: progressSurvives},
 		{Name: "exactly the tail is lost", Text: "a promotion loses the acknowledged messages beyond the slave's end, and none under SYNC_MASTER", Check: tailLost},
 		{Name: "a longer log is recognised", Text: "an old master with an unreplicated tail stops instead of following; no slave stops unless its master lost records", Check: longerLog},
 		neverTruncates,
@@ -141,12 +143,16 @@ func loseMaster(r *harness.Run, f *sim.Fault) {
 		r.ScanLog(harness.GroupName(0), r.IDOf(r.One("@master/a")), 0, func(rec *checker.Record) { seen.oldLog = append(seen.oldLog, rec.Log) })
 		seen.acknowledged = len(r.Judge.AckLog)
 		crash(r, f, "@master/a", masterDown, masterBack)
+		r.After(9*time.Second, func() {
+			successor, _ := steps.LongestSlave(r)
+			consumeAtSlave(r, successor)
+		})
 		r.After(11*time.Second, func() { failOver(r) }) // the new master asks for a longer log for 5 s more
 	})
 }
 
-func consumeAtSlave(r *harness.Run) {
-	seen, addr := harness.State[outage](r), harness.Addr(r.One("@slave/a/0"), harness.BrokerPort)
+func consumeAtSlave(r *harness.Run, slave string) {
+	seen, addr := harness.State[outage](r), harness.Addr(slave, harness.BrokerPort)
 	pull := wire.PullRequest{ConsumerGroup: slaveGroup, Topic: harness.Topic, MaxMsgNums: 8, SysFlag: wire.PullSubscription, Subscription: "*"}
 	r.Post.Post(addr, wire.NewRequest(wire.ReqPull, 0, pull, nil), func(f *wire.Frame) {
 		h, err := f.PullResponse()
@@ -170,7 +176,8 @@ func waitsForSlave(r *harness.Run) string {
 
 func progressSurvives(r *harness.Run) string {
 	read, master := harness.State[outage](r).read, r.BrokerAt(r.One("@master/a"))
-	if read == 0 || master == nil || r.Judge.Marks[steps.Diverged] > 0 {
+	slaveWiped := r.Judge.Marks[steps.Diverged] > 0 && r.Stamp(promoted) == 0
+	if read == 0 || master == nil || slaveWiped {
 		return harness.Moot
 	}
 	offset, _, _ := master.ConsumerOffset(slaveGroup, harness.Topic, 0)

@@ -25,6 +25,7 @@
 // or one of these:
 //
 //   - "elect", update-topic, delete-topic and "reinstall" are an operator's actions.
+//   - "promote" kills a classic master, and restarts the target as master. An open classic world ends so.
 //   - "burst" and "idle" change the load, and "filter" starts an SQL92 consumer.
 //   - "blackout" is a power loss that spares no page cache.
 //   - "mend" judges liveness and ends the lasting faults.

@@ -79,6 +79,9 @@ func denseFaults(c *harness.Cast) (plan []*sim.Fault) {
 	if c.Rnd.Chance(1, 4) {
 		plan = append(plan, step{verb: filter, target: "@clients"}.entry())
 	}
+	if promotes(c.Setup) {
+		g.promoteSlave()
+	}
 	for _, s := range g.steps {
 		plan = append(plan, s.entry())
 	}

@@ -31,6 +31,7 @@ var variants = []variant{
 	// The level rises once every controller has restarted.
 	{"feature level", inOpenWorlds(5, func(s *harness.Setup) { s.SetKey("holdFeatureLevel", "true") })},
 	{"workloads", func(rnd *prng.Source, s *harness.Setup) { workload.Draw(rnd.Uint64(), s) }},
+	{"group", addGroup},
 }
 
 func oneIn(n int, draw func(rnd *prng.Source, s *harness.Setup)) func(*prng.Source, *harness.Setup) {

@@ -10,6 +10,7 @@ const (
 	LostCheckpoint  Exemption = "exempt: tables without a checkpoint"
 	InterruptedCopy Exemption = "exempt: doubt after an interrupted copy"
 	UnknownEpoch    Exemption = "exempt: reuse of an epoch that no broker knew"
+	PullNotHeld     Exemption = "exempt: long poll that the settings do not hold"
 )
 
 // Exempt counts one use of an exemption.

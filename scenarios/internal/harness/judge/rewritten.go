@@ -68,11 +68,17 @@ var findingRules = map[string]findingRule{
 	// No rewrite explains two leases at once.
 	"promise/lease-granted-twice": {scope: untilFork},
 
+	// Nor does it explain a consumer that spins, or a send that only looks stored.
+	"position/spin":       {scope: untilFork},
+	"promise/silent-drop": {scope: untilFork},
+
 	// These are losses too: the log holds a message, and its consumers never get it.
 	"pending/lost":        {scope: untilFork, backdated: true},
 	"pop/never-delivered": {scope: untilFork},
 	"pop/never-returns":   {scope: untilFork},
 	"pop/vanished":        {scope: untilFork},
+	"position/skip":       {scope: untilFork},
+	"position/stuck":      {scope: untilFork},
 	"grpc/skipped":        {scope: untilFork},
 
 	"ledger/seen-lost":    {scope: untilRewrite},

@@ -33,6 +33,7 @@ type line struct {
 	session node.SessionID // 0: none
 	up      bool
 	letters []wire.Frame
+	asked   []int32 // the open requests of Ask
 }
 
 var _ node.Machine = (*Postman)(nil)
@@ -53,6 +54,25 @@ func (p *Postman) Post(addr string, f wire.Frame, answer func(f *wire.Frame)) {
 	p.wake()
 }
 
+// Ask is Post for a caller that also wants to hear of a broken connection, by an answer of nil.
+func (p *Postman) Ask(addr string, f wire.Frame, answer func(f *wire.Frame)) {
+	p.Post(addr, f, answer)
+	l := p.line(addr)
+	l.asked = append(slices.DeleteFunc(l.asked, func(opaque int32) bool { return p.awaits[opaque] == nil }), p.opaque)
+}
+
+// reset forgets a line's connection, and ends the requests of Ask.
+func (p *Postman) reset(l *line) {
+	asked := l.asked
+	*l = line{addr: l.addr}
+	for _, opaque := range asked {
+		if answer := p.awaits[opaque]; answer != nil {
+			delete(p.awaits, opaque)
+			answer(nil)
+		}
+	}
+}
+
 func (p *Postman) line(addr string) *line {
 	for _, l := range p.lines {
 		if l.addr == addr {
@@ -67,7 +87,7 @@ func (p *Postman) line(addr string) *line {
 func (p *Postman) HangUp(addr string) {
 	if l := p.line(addr); l.session != 0 {
 		p.closes = append(p.closes, l.session)
-		*l = line{addr: addr}
+		p.reset(l)
 		p.wake()
 	}
 }
@@ -91,7 +111,7 @@ func (p *Postman) SessionUp(_ node.Now, s node.SessionID, _ node.Peer) {
 // SessionDown drops what was not sent; the next letter dials again.
 func (p *Postman) SessionDown(_ node.Now, s node.SessionID, _ string) {
 	if l := p.of(s); l != nil {
-		*l = line{addr: l.addr}
+		p.reset(l)
 	}
 }
 

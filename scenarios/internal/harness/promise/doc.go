@@ -27,6 +27,7 @@
 //
 //   - Lock ownership. No other client is granted a lock that is neither released nor expired. A
 //     replaced master grants none that was asked for after its successor began to serve.
+//   - Offset queries. No broker tells less than a commit that it must know; rewind.go says which those are.
 //   - Order on a connection. Its sends enter a queue in the order of their arrival. A repeat keeps the
 //     place of its original.
 //   - Pop. An acknowledged message does not return, and no other returns while it is invisible. A FIFO
@@ -43,6 +44,7 @@
 // A promise that no log record backs has an observer of frames and disks, which a file registers with observe:
 //
 //   - Resends. A proxy marks a send as repeated while an earlier try has no answer.
+//   - No silent drop. A broker that has lost its role gives no send a code that Java takes for a success.
 //   - Long polling. A master answers a held pull within 1 s of confirming its message or losing its
 //     role. The queue end in an answer covers only confirmed messages.
 //   - Raft vote or append. A power loss at that instant would keep it. This covers controllers and

@@ -105,6 +105,9 @@ const Topic = "DrillTopic"
 // WatchGroup is the consumer group of the watching consumers.
 const WatchGroup = "drill-watch"
 
+// RebalancingGroup is the consumer group of the workload "group".
+const RebalancingGroup = "drill-group"
+
 // QueueName is how a queue is called in histories.
 func QueueName(group, topic string, queue int32) string {
 	return fmt.Sprintf("%s/%s/%d", group, topic, queue)

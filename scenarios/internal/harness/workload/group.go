@@ -1,0 +1,140 @@
+package workload
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"lockstep/internal/event"
+	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/setup"
+)
+
+// Names of the workload "group".
+const (
+	GroupWorkload = "group"
+
+	QueueTaken    = "group member took a queue"
+	MovedBack     = "group member moved back"
+	GroupJudged   = "all messages of a rebalancing group accounted for"
+	positionJudge = "position"
+)
+
+// Two or three stock push consumers share the plain load's queues in the first broker group. They join and
+// leave, often just as a broker starts or changes its role, and keep no position across a rebalance.
+// group_member.go and group_queue.go have their behaviour, and group_judge.go the checks.
+var _ = register(Workload{Name: GroupWorkload, Start: startGroup})
+
+type consumerGroup struct {
+	*Client
+	members []*member
+	// started says for each queue that a commit of offset 0 was acknowledged. Without it, a member might rightly begin at the end.
+	started []bool
+	history deliveryHistory
+	// cannotHoldPulls says that the settings make brokers answer some long polls at once.
+	cannotHoldPulls bool
+}
+
+func startGroup(c *Client) {
+	g := &consumerGroup{Client: c, started: make([]bool, c.Setup.Queues)}
+	g.cannotHoldPulls = slices.ContainsFunc(c.Setup.View().Brokers(), cannotHoldPulls)
+	for i := range setup.Pick(c.Rnd, 2, 2, 3) {
+		g.members = append(g.members, newMember(g, i))
+	}
+	g.commitStart()
+	c.Every(4*time.Second, g.churn)
+	inFirstGroup := func(e event.Event) bool { return setup.IsBroker(e.Node) && setup.GroupOf(e.Node) == setup.GroupName(0) }
+	for _, kind := range []event.Kind{event.Started, event.Serving, event.Demoted} {
+		c.Each(kind, inFirstGroup, func(event.Event) {
+			if c.Rnd.Chance(1, 2) {
+				c.After(setup.Pick(c.Rnd, 0, 0, 5*time.Millisecond, 200*time.Millisecond), g.restartOwner)
+			}
+		})
+	}
+	c.Each(event.Serving, inFirstGroup, g.noteMaster)
+	c.Drain = func() bool { return c.NeedsOperator(0) || c.awaitProgressAs(positionJudge, "stuck", g.behind) }
+	c.Finish = func(func(string, int64)) { g.checkNoSkip() }
+}
+
+func (g *consumerGroup) hasStarted() bool { return !slices.Contains(g.started, false) }
+
+// commitStart commits offset 0 until every queue has it, and then starts the members.
+func (g *consumerGroup) commitStart() {
+	if g.Load.Stopped {
+		return
+	}
+	if g.hasStarted() {
+		for _, m := range g.members {
+			m.start()
+		}
+		return
+	}
+	for queue, started := range g.started {
+		if !started && g.Load.Ready() {
+			h := &wire.UpdateOffsetRequest{ConsumerGroup: setup.RebalancingGroup, Topic: setup.Topic, QueueID: int32(queue)}
+			g.Ask(g.Broker(), wire.NewRequest(wire.ReqUpdateConsumerOffset, 0, h, nil), func(answer *wire.Frame) {
+				g.started[queue] = g.started[queue] || answer.Head.Remark != wire.RemarkHeldBySlave
+			})
+		}
+	}
+	g.After(200*time.Millisecond, g.commitStart)
+}
+
+// churn lets a member join or leave. The last one stays.
+func (g *consumerGroup) churn() {
+	m := setup.Pick(g.Rnd, g.members...)
+	alone := !slices.ContainsFunc(g.members, func(other *member) bool { return other != m && other.joined })
+	switch {
+	case g.Healing || !g.hasStarted():
+	case !m.joined:
+		m.join()
+	case !alone:
+		m.leave()
+	}
+}
+
+// restartOwner lets a member that has queues leave and join again. It keeps its route, as the consumers of one process do.
+func (g *consumerGroup) restartOwner() {
+	owners := slices.DeleteFunc(slices.Clone(g.members), func(m *member) bool { return len(m.queues) == 0 })
+	if len(owners) > 0 {
+		m := setup.Pick(g.Rnd, owners...)
+		m.leave()
+		m.join()
+	}
+}
+
+// behind names the queues that no member has read at the master, up to where they ended when the drain began.
+func (g *consumerGroup) behind() (state string) {
+	b := g.BrokerAt(g.One("@master/a"))
+	if b == nil || !b.Status().Serving {
+		return "there is no master"
+	}
+	h := &g.history
+	if h.drainEnds == nil {
+		h.drainBegan = g.World.Now()
+		for queue := range int32(g.Setup.Queues) {
+			_, end, _ := b.ConsumerOffset(setup.RebalancingGroup, setup.Topic, queue)
+			h.drainEnds = append(h.drainEnds, end)
+		}
+	}
+	for queue, end := range h.drainEnds {
+		if reached := g.reached(int32(queue)); reached < end {
+			state += fmt.Sprintf("%s has read queue %d up to %d of %d; ", setup.RebalancingGroup, queue, reached, end)
+		}
+	}
+	return state
+}
+
+// reached is the position of a queue's owner, if the master has served it since the drain began. Otherwise it is -1.
+func (g *consumerGroup) reached(queue int32) int64 {
+	for _, m := range g.members {
+		q := m.owned(queue)
+		if q == nil || q.moved || q.servedAt < g.history.drainBegan {
+			continue
+		}
+		if isProxy(q.servedBy) || q.servedBy == setup.Addr(g.One("@master/a"), setup.BrokerPort) {
+			return q.position
+		}
+	}
+	return -1
+}

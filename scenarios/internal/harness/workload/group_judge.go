@@ -1,0 +1,184 @@
+package workload
+
+import (
+	"slices"
+	"time"
+
+	"lockstep/checker"
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/node/broker"
+	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/judge"
+	"lockstep/scenarios/internal/harness/setup"
+)
+
+// The judges of the workload "group" look at what its members do: no skip, no rewind and no spin.
+// Package promise judges the offsets that brokers tell them.
+
+// placedMessage is a message at its place in a queue.
+type placedMessage struct {
+	key    string
+	queue  int32
+	offset int64
+	log    ha.LogOffset
+}
+
+func placeOf(rec *checker.Record) placedMessage {
+	return placedMessage{key: rec.Key(), queue: rec.Queue, offset: rec.QueueOffset, log: rec.Log}
+}
+
+// delivery is a message that a member has got.
+type delivery struct {
+	placedMessage
+	at int64
+}
+
+// mastership is a master that has begun to serve.
+type mastership struct {
+	at    int64
+	start ha.LogOffset // of its own records
+	// lacksStart says that it has no offset of the group for some queue, although one was acknowledged.
+	lacksStart bool
+}
+
+// deliveryHistory is what the members have got, and under which masters.
+type deliveryHistory struct {
+	deliveries []delivery
+	masters    []mastership
+	drainBegan int64
+	drainEnds  []int64 // by queue; nil before the drain
+}
+
+// steadyFor is the time since a master last began to serve.
+func (h *deliveryHistory) steadyFor(now int64) time.Duration {
+	if len(h.masters) == 0 {
+		return 0
+	}
+	return time.Duration(now - h.masters[len(h.masters)-1].at)
+}
+
+func (g *consumerGroup) noteMaster(e event.Event) {
+	m, b := mastership{at: e.At, start: e.Off}, g.BrokerAt(e.Node)
+	for queue, started := range g.started {
+		if started && b != nil {
+			_, _, known := b.ConsumerOffset(setup.RebalancingGroup, setup.Topic, int32(queue))
+			m.lacksStart = m.lacksStart || !known
+		}
+	}
+	g.history.masters = append(g.history.masters, m)
+}
+
+func (g *consumerGroup) noteDeliveries(body []byte) {
+	for len(body) > 0 {
+		rec, err := checker.ParseRecord(body)
+		if err != nil {
+			g.Fail(positionJudge, "wrong-message", "a member gets a record that does not parse: %v", err)
+			return
+		}
+		g.history.deliveries = append(g.history.deliveries, delivery{placeOf(&rec), g.World.Now()})
+		body = body[rec.Size:]
+	}
+}
+
+// checkNoSkip demands that the members have got every acknowledged message in the last master's log, up to the
+// end of the drain. It compares keys, because a log that has lost its tail uses offsets again.
+func (g *consumerGroup) checkNoSkip() {
+	master, group, h := g.One("@master/a"), setup.GroupName(0), &g.history
+	if !g.Quiet || h.drainEnds == nil || g.NeedsOperator(0) || !g.canReadLog(master) {
+		return
+	}
+	owed := map[string]bool{}
+	for i := range g.Load.Ops {
+		if op := &g.Load.Ops[i]; op.Kind == checker.Send && op.Status == checker.Done {
+			owed[op.Key] = true
+		}
+	}
+	for _, d := range h.deliveries {
+		delete(owed, d.key)
+	}
+	var missed []placedMessage
+	surviving, expired := map[placedMessage]bool{}, g.Truth.Expired(group)
+	g.ScanLog(group, g.IDOf(master), g.Truth.MinOffset(group, g.IDOf(master)), func(rec *checker.Record) {
+		m := placeOf(rec)
+		surviving[m] = true
+		drained := int(m.queue) < len(h.drainEnds) && m.offset < h.drainEnds[m.queue]
+		if owed[m.key] && drained && !rec.Skipped && m.log >= expired {
+			missed = append(missed, m)
+		}
+	})
+	startLost := g.Judge.Ledger.ExcusedLoss(group) && slices.ContainsFunc(h.masters, func(m mastership) bool { return m.lacksStart })
+	for _, m := range missed {
+		switch {
+		case startLost:
+			g.Judge.Ledger.Excused.Use(checker.StartLost, setup.RebalancingGroup)
+		case h.beyondRule(m, surviving):
+			g.Judge.Ledger.Excused.Use(checker.OffsetReused, m.key)
+		default:
+			g.Fail(positionJudge, "skip", "%s is at offset %d of queue %d, and no member of %s got it", m.key, m.offset, m.queue, setup.RebalancingGroup)
+			return
+		}
+	}
+	g.Mark(GroupJudged)
+}
+
+// beyondRule reports a message that the group has passed with a position from a lost tail, in a way that Q4 does
+// not cover. Q4 covers a group that goes from the lost tail to the next master, and that master's own messages.
+func (h *deliveryHistory) beyondRule(m placedMessage, surviving map[placedMessage]bool) bool {
+	var lostAt, resumedAt int64
+	for _, d := range h.deliveries {
+		switch {
+		case d.queue != m.queue || d.offset < m.offset:
+		case !surviving[d.placedMessage]:
+			lostAt, resumedAt = d.at, 0
+		case resumedAt == 0:
+			resumedAt = d.at
+		}
+	}
+	if lostAt == 0 {
+		return false
+	}
+	between := slices.DeleteFunc(slices.Clone(h.masters), func(x mastership) bool {
+		return x.at <= lostAt || (resumedAt > 0 && x.at > resumedAt)
+	})
+	return len(between) != 1 || m.log < between[0].start
+}
+
+// checkFreshStart judges a member that takes an error for "the group has no offset". It goes back to 0, or skips to the end.
+func (g *consumerGroup) checkFreshStart(q *ownedQueue, refusal *wire.Head) {
+	if owed := g.Promises.OwedOffset(setup.RebalancingGroup, q.id); owed >= 0 {
+		g.Fail(positionJudge, "rewind", "a %s member starts queue %d afresh after %s (%s); a commit of %d was answered before",
+			q.member.name, q.id, wire.ResponseName(refusal.Code), refusal.Remark, owed)
+	}
+}
+
+// A member spins if so many long polls in a row end within spinTime, and leave its position as it is.
+const (
+	spinPolls = 10
+	spinTime  = 50 * time.Millisecond
+)
+
+// fewHeldPulls is a maxHeldPulls that the consumers of a world can use up.
+const fewHeldPulls = 100
+
+func cannotHoldPulls(o *broker.Options) bool {
+	return o.MaxHeldPulls < fewHeldPulls || (!o.LongPollingEnable && o.ShortPollingTime <= spinTime)
+}
+
+// checkNoSpin takes the answer to a pull, and reports whether the member spins.
+func (g *consumerGroup) checkNoSpin(q *ownedQueue, asked int64, answer *wire.Head, next int64) bool {
+	if next != q.position || g.World.Now()-asked > int64(spinTime) {
+		q.spins = 0
+		return false
+	}
+	if g.cannotHoldPulls {
+		judge.Exempt(g.Judge, judge.PullNotHeld)
+		return true
+	}
+	q.spins++
+	if q.spins == spinPolls {
+		g.Fail(positionJudge, "spin", "%d long polls at offset %d of queue %d end at once, the last with %s (%s)",
+			spinPolls, q.position, q.id, wire.ResponseName(answer.Code), answer.Remark)
+	}
+	return q.spins >= spinPolls
+}

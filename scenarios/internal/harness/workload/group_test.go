@@ -1,0 +1,27 @@
+package workload
+
+import "testing"
+
+// A member has read offset 5 at time 10, and offset 6 at time 40. The last master has another message at offset 5.
+func TestOnlyASkipBeyondTheRuleIsExcused(t *testing.T) {
+	lost, next := placedMessage{"lost", 0, 5, 500}, placedMessage{"next", 0, 6, 700}
+	skipped := placedMessage{"skipped", 0, 5, 600}
+	both := []delivery{{lost, 10}, {next, 40}}
+	for name, c := range map[string]struct {
+		deliveries []delivery
+		masters    []mastership
+		want       bool
+	}{
+		"one promotion":                  {both, []mastership{{at: 1}, {at: 20, start: 550}}, false},
+		"a restart after its return":     {both, []mastership{{at: 20, start: 550}, {at: 50, start: 800}}, false},
+		"nothing lost was read":          {both[1:], []mastership{{at: 20, start: 550}, {at: 30, start: 650}}, false},
+		"a restart before its return":    {both, []mastership{{at: 20, start: 550}, {at: 30, start: 650}}, true},
+		"it read beside the next master": {both, []mastership{{at: 5, start: 550}}, true},
+		"a message of an earlier epoch":  {both, []mastership{{at: 20, start: 650}}, true},
+	} {
+		h := deliveryHistory{deliveries: c.deliveries, masters: c.masters}
+		if got := h.beyondRule(skipped, map[placedMessage]bool{skipped: true, next: true}); got != c.want {
+			t.Errorf("%s: excused %t", name, got)
+		}
+	}
+}

@@ -1,0 +1,65 @@
+package mutants
+
+// What consumers and waiting sends see in a failover.
+
+// gateWorlds reaches to the last random world of .ci/run.
+const gateWorlds = 400
+
+var _ = add(
+	Mutant{
+		Name: "offset-error-told", Rule: "Q1",
+		Why:  "Java 4 takes the error of an offset query for a group without an offset, and starts afresh",
+		File: "node/wire/misread.go",
+		Old:  "return request.Language == LanguageJava", New: "return false",
+		Drills: []string{"R"}, Seeds: gateWorlds,
+	},
+	Mutant{
+		Name: "any-replica-answers", Rule: "Q2",
+		Why:  "a replica that is empty or catching up tells an old offset",
+		File: "node/broker/answerer.go",
+		Old:  "return s.current && s.knowsCaller", New: "return s.knowsCaller",
+		Drills: []string{"R"}, Seeds: gateWorlds,
+	},
+	Mutant{
+		Name: "old-users-read", Rule: "Q2",
+		Why:  "a replica that is catching up gives messages to a deleted user",
+		File: "node/broker/answerer.go",
+		Old:  "return s.knowsCaller || !s.slaveReads", New: "return true",
+		Drills: []string{"M-catching-up"},
+	},
+	Mutant{
+		Name: "outside-pull-not-held", Rule: "Q3",
+		Why:  "a consumer that is ahead of a slave without a master spins",
+		File: "node/broker/internal/consume/outside.go",
+		Old:  "o.seen[pull] = true", New: "",
+		Drills: []string{"F1"},
+	},
+	Mutant{
+		Name: "lost-tail-trusted", Rule: "Q4",
+		Why:  "a consumer that has read a lost tail skips as many new messages",
+		File: "node/broker/internal/consume/service.go",
+		Old:  "cs.doubtPositions(now)", New: "",
+		Drills: []string{"R"}, Seeds: gateWorlds,
+	},
+	Mutant{
+		Name: "slave-commits-not-saved", Rule: "Q5",
+		Why:  "a promotion loses what consumers have committed at the slave",
+		File: "node/broker/internal/metadata/slavehint.go",
+		Old:  "md.hold(c.heldKey, held)", New: "",
+		Drills: []string{"F1"},
+	},
+	Mutant{
+		Name: "half-copy-forgotten", Rule: "Q5",
+		Why:  "a half-copied slave tells old offsets after a restart",
+		File: "node/broker/internal/metadata/slavehint.go",
+		Old:  "return h.behind", New: "return false",
+		Drills: []string{"M-catching-up"},
+	},
+	Mutant{
+		Name: "deposed-send-looks-stored", Rule: "S1",
+		Why:  "a master that has lost its role gives a code that Java takes for a success, and the message is cut",
+		File: "node/broker/internal/produce/send.go",
+		Old:  "v, asError = replog.SlaveTimeout, true", New: "v = replog.SlaveTimeout",
+		Drills: []string{"R"}, Seeds: gateWorlds,
+	},
+)
