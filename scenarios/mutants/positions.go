@@ -62,4 +62,11 @@ var _ = add(
 		Old:  "v, asError = replog.SlaveTimeout, true", New: "v = replog.SlaveTimeout",
 		Drills: []string{"R"}, Seeds: gateWorlds,
 	},
+	Mutant{
+		Name: "stopping-send-looks-stored", Rule: "S1",
+		Why:  "a master that loses its last slave while it stops gives a code that Java takes for a success",
+		File: "node/broker/internal/replication/waiters.go",
+		Old:  "ack.BelowFloor && qm.role.Stop() == role.StopNot:", New: "ack.BelowFloor:",
+		Drills: []string{"R"}, Plan: "stop-below-the-floor",
+	},
 )

@@ -46,7 +46,8 @@
 // # Forwarding
 //
 // A former master forwards sends, pulls, offset commits and queue locks, and holds them in the same
-// way. Every slave forwards code 36 too. Forwarded requests and their answers carry a checksum, even if
+// way. Other replicas forward what the broker's dispatch table says (Q2).
+// Forwarded requests and their answers carry a checksum, even if
 // the client sent none. No request is forwarded twice. A long poll that cannot reach the successor
 // within the hold is refused, so that its client asks for the route. A stopped master forwards until
 // forwardAfterStopMillis has passed, a second signal comes, or no member of its group is left. Once

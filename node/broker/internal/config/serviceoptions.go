@@ -86,7 +86,7 @@ type ServiceOptions struct {
 	// the log as one record (rule M4).
 	CommitOffsetInterval time.Duration `key:"commitOffsetInterval"`
 	// FlushConsumerOffsetInterval is the time between writes of the JSON tables, which
-	// only a Java broker reads (rule M10).
+	// only a Java broker reads (rule M10), and of the commits that a classic slave holds.
 	FlushConsumerOffsetInterval time.Duration `key:"flushConsumerOffsetInterval"`
 	// MetaCheckpointBytes: after this many log bytes a complete metadata checkpoint
 	// is written; never more than one segment apart (rule M3). Bytes.
