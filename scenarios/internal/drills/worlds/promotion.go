@@ -14,7 +14,7 @@ import (
 )
 
 // promote is the verb for a classic master that dies, and an operator who promotes the target in its place.
-// The old master returns as a slave when the step's time is over, and gets an empty disk if it has diverged.
+// As in the manual, the old master returns once the new one serves, after the step's time. It gets an empty disk if it has diverged.
 const promote sim.FaultKind = "promote"
 
 const promotedMark = "slave promoted"
@@ -37,15 +37,14 @@ func addGroup(_ *prng.Source, s *harness.Setup) {
 // It is the last episode, because the fault model knows a classic master by its name.
 func (g *swarm) promoteSlave() {
 	g.add(step{verb: mend, target: servers})
-	g.next = step{cue: cue{acked, 4, g.failover()}, after: g.between(time.Second, 3*time.Second)}
-	if g.Rnd.Chance(3, 4) {
+	g.next = step{cue: cue{acked, 4, g.failover()}, after: g.between(3*time.Second, 6*time.Second)}
+	if g.Rnd.Chance(7, 8) {
 		g.add(step{verb: sim.Cut, target: master + "|" + slaves, lasts: time.Second})
 		g.add(step{verb: burst, target: "@clients"})
 		g.next.after = g.brief()
 		g.add(step{verb: sim.Reset, target: master + "|" + slaves})
 	}
-	// An old master that returns within 6 s still gives its tail to the new one (R12).
-	g.add(step{verb: promote, target: successor, lasts: g.between(5*time.Second, 12*time.Second)})
+	g.add(step{verb: promote, target: successor, lasts: g.duration()})
 }
 
 func (c *chain) promote(s step) {
@@ -58,8 +57,12 @@ func (c *chain) promote(s step) {
 	r.Mark(promotedMark)
 	r.Each(event.RebuildNeeded, steps.IsDivergence, harness.State[operator](r).replaceDiverged)
 	r.SetClassicRole(old, false)
-	c.strike(&sim.Fault{Kind: sim.CrashExit, Nodes: []string{old}, For: int64(s.lasts)})
+	crash := r.Strike(sim.CrashExit, 0, old)
 	steps.Promote(r, targets[0])
+	c.await(cue{cueName(event.Serving.String()), 1, operatorPatience})
+	r.Burst()
+	r.World.Run(r.World.Now() + int64(s.lasts))
+	r.End(crash)
 	c.last = targets[0]
 }
 

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lockstep/internal/event"
+	"lockstep/node/broker"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness/setup"
 )
@@ -42,11 +43,16 @@ func startGroup(c *Client) {
 		g.members = append(g.members, newMember(g, i))
 	}
 	g.commitStart()
-	c.Every(4*time.Second, g.churn)
+	// In a calm group, positions outlast a whole outage.
+	churnOneIn := setup.Pick(c.Rnd, 2, 2, 8)
+	if c.Setup.Mode == broker.ModeClassic && !c.Setup.Strict {
+		churnOneIn = setup.Pick(c.Rnd, 2, 16, 16)
+	}
+	c.Every(time.Duration(churnOneIn)*2*time.Second, g.churn)
 	inFirstGroup := func(e event.Event) bool { return setup.IsBroker(e.Node) && setup.GroupOf(e.Node) == setup.GroupName(0) }
 	for _, kind := range []event.Kind{event.Started, event.Serving, event.Demoted} {
 		c.Each(kind, inFirstGroup, func(event.Event) {
-			if c.Rnd.Chance(1, 2) {
+			if c.Rnd.Chance(1, churnOneIn) {
 				c.After(setup.Pick(c.Rnd, 0, 0, 5*time.Millisecond, 200*time.Millisecond), g.restartOwner)
 			}
 		})
@@ -80,15 +86,23 @@ func (g *consumerGroup) commitStart() {
 	g.After(200*time.Millisecond, g.commitStart)
 }
 
+func (g *consumerGroup) joinedIDs() (ids []string) {
+	for _, m := range g.members {
+		if m.joined {
+			ids = append(ids, m.id)
+		}
+	}
+	return ids
+}
+
 // churn lets a member join or leave. The last one stays.
 func (g *consumerGroup) churn() {
 	m := setup.Pick(g.Rnd, g.members...)
-	alone := !slices.ContainsFunc(g.members, func(other *member) bool { return other != m && other.joined })
 	switch {
 	case g.Healing || !g.hasStarted():
 	case !m.joined:
 		m.join()
-	case !alone:
+	case len(g.joinedIDs()) > 1:
 		m.leave()
 	}
 }

@@ -34,12 +34,14 @@ var stockClients = []stockClient{
 	{name: "Go", language: wire.LanguageGo, version: wire.VersionGoClient, errorMeansNoMembers: true, movesAfter: time.Second},
 }
 
-// The clients' periods are about a tenth of the stock ones. Their time-outs must outlast a relay's hold, and are not shortened.
+// The clients' periods are about a tenth of the stock ones. Their time-outs must outlast a relay's hold, and their
+// pause after an error lets producers find a new master first. Those are not shortened.
 const (
 	rebalancePeriod = 2 * time.Second
 	requestTimeout  = 5 * time.Second
 	pullSuspend     = 2 * time.Second
-	pullErrorPause  = 500 * time.Millisecond
+	pullErrorPause  = 3 * time.Second
+	spinPause       = 500 * time.Millisecond
 )
 
 // member is one process with a push consumer.
@@ -50,6 +52,8 @@ type member struct {
 	post  *load.Postman
 	// fromLast says where it starts afresh: at the end of a queue, or else at 0.
 	fromLast bool
+	// listsElsewhere says that it gets the members from a healthy broker group, as it may if its topic has several.
+	listsElsewhere bool
 	// routeEvery is the number of rebalance periods from one route poll to the next.
 	routeEvery int
 	ticks      int
@@ -62,11 +66,12 @@ type member struct {
 
 func newMember(g *consumerGroup, number int) *member {
 	m := &member{
-		stockClient: setup.Pick(g.Rnd, stockClients...),
-		group:       g,
-		id:          "x-member" + strconv.Itoa(number),
-		fromLast:    g.Rnd.Chance(1, 2),
-		routeEvery:  setup.Pick(g.Rnd, 1, 3, 6),
+		stockClient:    setup.Pick(g.Rnd, stockClients...),
+		group:          g,
+		id:             "x-member" + strconv.Itoa(number),
+		fromLast:       g.Rnd.Chance(1, 2),
+		listsElsewhere: g.Rnd.Chance(1, 2),
+		routeEvery:     setup.Pick(g.Rnd, 1, 3, 6),
 	}
 	m.ticks = g.Rnd.Intn(m.routeEvery)
 	m.post = load.NewPostman(func() { g.World.Wake(m.id) }, func(_ string, f *wire.Frame) {
@@ -190,6 +195,10 @@ func (m *member) leave() {
 
 func (m *member) rebalance() {
 	if !m.joined || m.coordinator() == "" {
+		return
+	}
+	if m.listsElsewhere {
+		m.assign(m.group.joinedIDs())
 		return
 	}
 	m.round++

@@ -140,7 +140,7 @@ func (q *ownedQueue) pulled(addr string, asked int64, answer *wire.Frame) {
 		q.commitWithAnswer()
 	}
 	if spinning { // the world would spend all its steps on it
-		g.After(pullErrorPause, q.pull)
+		g.After(spinPause, q.pull)
 		return
 	}
 	q.pull()
