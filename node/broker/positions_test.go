@@ -62,6 +62,15 @@ func (h *bench) commitOneway(s node.SessionID, offset int64) {
 	h.pass(time.Second)
 }
 
+// commitAsGo expects to be told that the offset was not taken.
+func (h *bench) commitAsGo(offset int64) {
+	f := h.request(wire.ReqUpdateConsumerOffset, &wire.UpdateOffsetRequest{ConsumerGroup: "G", Topic: "T", CommitOffset: offset}, nil)
+	f.Head.Language, f.Head.Version = wire.LanguageGo, wire.VersionGoClient
+	h.put(1, f)
+	h.pass(time.Second)
+	h.want(h.answer(1, f.Head.Opaque), wire.CodeInvalidParameter, "pull first")
+}
+
 func (h *bench) wantStored(want int64) {
 	h.t.Helper()
 	if got := extInt(h.t, h.ok(h.query("G", "T", 0)), "offset"); got != strconv.FormatInt(want, 10) {
@@ -78,6 +87,7 @@ func TestAPositionFromALostTailIsMovedBack(t *testing.T) {
 	}{
 		"at once":                     {func(*bench) {}, "G", moved},
 		"after its one-way commit":    {func(h *bench) { h.commitOneway(1, 15); h.wantStored(10) }, "G", moved},
+		"after a Go client's commit":  {func(h *bench) { h.commitAsGo(15); h.wantStored(10) }, "G", moved},
 		"after another member's pull": {func(h *bench) { h.pushPull(2, "G", 4) }, "G", moved},
 		"after an offset query":       {func(h *bench) { h.wantStored(4) }, "G", moved},
 		"its first commit was lost":   {func(*bench) {}, "young", moved},

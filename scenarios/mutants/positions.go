@@ -42,6 +42,13 @@ var _ = add(
 		Drills: []string{"R"}, Seeds: gateWorlds,
 	},
 	Mutant{
+		Name: "go-commit-trusted", Rule: "Q4",
+		Why:  "a Go consumer's commit from a lost tail passes for a tool's",
+		File: "node/broker/internal/metadata/offsets.go",
+		Old:  "if fromStockConsumer(&f.Head) {", New: "if f.Head.Oneway() {",
+		Drills: []string{"R"}, Seeds: 1000,
+	},
+	Mutant{
 		Name: "slave-commits-not-saved", Rule: "Q5",
 		Why:  "a promotion loses what consumers have committed at the slave",
 		File: "node/broker/internal/metadata/slavehint.go",

@@ -265,15 +265,25 @@ func (md *Tables) ServeUpdateOffset(now node.Now, s node.SessionID, f *wire.Fram
 	if md.ignoreOutdated(s, f, &h) {
 		return
 	}
-	if f.Head.Oneway() {
+	asked := h.CommitOffset
+	if fromStockConsumer(&f.Head) {
 		h.CommitOffset = md.consume.CertainOffset(s, GroupQueue{k.Group, k.Topic, h.QueueID}, h.CommitOffset)
 	}
 	md.WishGroup(h.ConsumerGroup)
 	md.commitCount++
 	md.commits.put(now, md, k, h.QueueID, h.CommitOffset)
-	if !f.Head.Oneway() {
+	switch {
+	case f.Head.Oneway():
+	case h.CommitOffset != asked:
+		md.env.Reply(s, f, wire.CodeInvalidParameter, "the offset may stem from messages that a failover has lost: pull first", nil, nil)
+	default:
 		md.commits.waiting = append(md.commits.waiting, commitRequest{s, f.Head.Opaque, f.Head.Sealed})
 	}
+}
+
+// fromStockConsumer reports a commit that awaits no answer. RocketMQ's Go client ignores the answer without setting the flag.
+func fromStockConsumer(commit *wire.Head) bool {
+	return commit.Oneway() || (commit.Language == wire.LanguageGo && commit.Version == wire.VersionGoClient)
 }
 
 // ignoreOutdated answers a commit that an offset reset has overtaken, and reports whether it

@@ -15,7 +15,7 @@ import (
 	"lockstep/sim"
 )
 
-var _ = harness.Register(theme, steps.Scripted(30*time.Second, copySlowly, harness.Drill{
+var _ = harness.Register(theme, steps.Scripted(40*time.Second, copySlowly, harness.Drill{
 	ID: "M-catching-up", Name: "catching-up", Modes: []broker.Mode{broker.ModeClassic},
 	Story: "A user is created and deleted. A classic slave then gets an empty disk, and copies the log slowly. Its master dies " +
 		"in the middle, and the slave restarts. It tells no old offset (Q2, Q5), and gives the deleted user no message.",
@@ -59,8 +59,8 @@ func copySlowly(r *harness.Run, lasts time.Duration) {
 	atSlave := func(e event.Event) bool { return e.Node == slave }
 	r.World.SetEra(nil)
 	changeUser(wire.ReqCreateUser)
-	r.After(4*time.Second, func() { changeUser(wire.ReqDeleteUser) })
-	r.After(5*time.Second, func() {
+	r.After(12*time.Second, func() { changeUser(wire.ReqDeleteUser) })
+	r.After(13*time.Second, func() {
 		r.ReplaceDisk(slave)
 		r.On(event.Following, atSlave, func(event.Event) {
 			r.After(time.Second, func() {

@@ -125,9 +125,12 @@ func (m *member) ask(addr string, f wire.Frame, done func(answer *wire.Frame)) {
 	})
 }
 
-// tell sends a one-way request.
+// tell sends a one-way request. Go's client only ignores the answer, and sets no flag.
 func (m *member) tell(addr string, f wire.Frame) {
-	f.Head.Language, f.Head.Version, f.Head.Flag = m.language, m.version, wire.FlagOneway
+	f.Head.Language, f.Head.Version = m.language, m.version
+	if m.language != wire.LanguageGo {
+		f.Head.Flag = wire.FlagOneway
+	}
 	m.post.Post(addr, f, nil)
 }
 
