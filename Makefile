@@ -139,6 +139,7 @@ interop:
 	run -- --restart; \
 	run --short -- --mode classic --replicas 2 --restart; \
 	run --short -- --mode dledger; \
+	run --rebalance replacement,promotion; \
 	run --features rocketmq,mqadmin; \
 	run --features steady,controller,proxy,classic,dledger; \
 	run --features tls,acl; \

@@ -116,8 +116,12 @@ func send(p rocketmq.Producer, cmd peer.Command, key string) peer.Event {
 }
 
 func (c client) consume(cmd peer.Command, options ...consumer.Option) error {
-	push, err := rocketmq.NewPushConsumer(append(options, consumer.WithNameServer(c.namesrv), consumer.WithGroupName(cmd.Group), consumer.WithInstance(cmd.Actor),
-		consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset), consumer.WithMaxReconsumeTimes(cmd.MaxRetries), consumer.WithConsumeMessageBatchMaxSize(1))...)
+	options = append(options, consumer.WithNameServer(c.namesrv), consumer.WithGroupName(cmd.Group), consumer.WithInstance(cmd.Actor))
+	if !cmd.Defaults {
+		options = append(options, consumer.WithConsumeFromWhere(consumer.ConsumeFromFirstOffset),
+			consumer.WithMaxReconsumeTimes(cmd.MaxRetries), consumer.WithConsumeMessageBatchMaxSize(1))
+	}
+	push, err := rocketmq.NewPushConsumer(options...)
 	if err != nil {
 		return err
 	}

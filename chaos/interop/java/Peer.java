@@ -33,6 +33,7 @@ public final class Peer {
     private static final class Command {
         String op, actor, instance, group, topic;
         int pause, failBelow, maxRetries, delayLevel;
+        boolean defaults;
     }
 
     private static final class Event {
@@ -205,10 +206,12 @@ public final class Peer {
 
     private void subscribe(Command cmd, DefaultMQPushConsumer consumer) throws Exception {
         configure(consumer, cmd);
-        consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
-        consumer.setConsumeMessageBatchMaxSize(1);
-        consumer.setMaxReconsumeTimes(cmd.maxRetries);
-        consumer.setAwaitTerminationMillisWhenShutdown(10_000); // Handlers end before the locks are released.
+        if (!cmd.defaults) {
+            consumer.setConsumeFromWhere(ConsumeFromWhere.CONSUME_FROM_FIRST_OFFSET);
+            consumer.setConsumeMessageBatchMaxSize(1);
+            consumer.setMaxReconsumeTimes(cmd.maxRetries);
+            consumer.setAwaitTerminationMillisWhenShutdown(10_000); // Handlers end before the locks are released.
+        }
         consumer.subscribe(cmd.topic, "*");
         consumer.start();
         actors.put(cmd.actor, consumer::shutdown);

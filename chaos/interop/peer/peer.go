@@ -28,6 +28,10 @@ type Command struct {
 	Topic    string `json:"topic"`
 	Pause    Millis `json:"pause"` // between sends, or in the handler
 
+	// Defaults leaves every setting of a push consumer alone. Otherwise it takes MaxRetries,
+	// and starts at the first offset if its group has none.
+	Defaults bool `json:"defaults"`
+
 	FailBelow  int32 `json:"failBelow"`  // the handler fails while reconsumeTimes is lower
 	MaxRetries int32 `json:"maxRetries"` // maxReconsumeTimes; -1 is the client's default
 	DelayLevel int   `json:"delayLevel"` // of a retry; -1 asks for a dead letter

@@ -11,7 +11,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -153,6 +155,51 @@ func (d *deployment) killMaster() error {
 	d.killed = masters[0]
 	d.killed.kill()
 	return nil
+}
+
+func (d *deployment) brokers() []*daemon {
+	return slices.DeleteFunc(slices.Clone(d.daemons), func(x *daemon) bool { return x.port == 0 })
+}
+
+var logEndGauge = regexp.MustCompile(`(?m)^\w*broker_commitlog_max_offset\S* (\S+)`)
+
+// logEnd reads the end of a broker's log from its metrics.
+func (x *daemon) logEnd() (int64, error) {
+	metrics, err := metricsAt(loopback(x.port + 1000))
+	gauge := logEndGauge.FindSubmatch(metrics)
+	if gauge == nil {
+		return 0, errors.Join(err, fmt.Errorf("%s reports no end of its log", x.name))
+	}
+	end, err := strconv.ParseFloat(string(gauge[1]), 64)
+	return int64(end), err
+}
+
+// logsEndAlike checks that the brokers of a single group have copied all of their master's log.
+func (d *deployment) logsEndAlike() error {
+	var ends []int64
+	for _, x := range d.brokers() {
+		end, err := x.logEnd()
+		if err != nil {
+			return err
+		}
+		ends = append(ends, end)
+	}
+	if slices.Min(ends) != slices.Max(ends) {
+		return fmt.Errorf("the logs end at %v", ends)
+	}
+	return nil
+}
+
+// tool runs a lockstep command against the deployment, and returns its standard output.
+func (d *deployment) tool(ctx context.Context, args ...string) ([]byte, error) {
+	var stderr bytes.Buffer
+	cmd := exec.CommandContext(ctx, filepath.Join(d.bin, "lockstep"), append(args, "--namesrv", d.namesrv, "--timeout", "60s")...)
+	cmd.Stderr = &stderr
+	out, err := cmd.Output()
+	if err != nil {
+		return nil, fmt.Errorf("lockstep %s: %w: %s%s", args[0], err, out, &stderr)
+	}
+	return out, nil
 }
 
 // logged checks that a running daemon has logged the text.

@@ -42,6 +42,17 @@ func (h history) nothingLost(sent history, actors ...string) error {
 	return nil
 }
 
+// noRewind checks that nothing was consumed below its queue's committed offset.
+func (h history) noRewind(commits map[int]int64) error {
+	below := h.where(func(e peer.Event) bool { return e.Kind == peer.Consumed && e.Offset < commits[e.Queue] })
+	if len(below) == 0 {
+		return nil
+	}
+	first := below[0]
+	return fmt.Errorf("%d committed messages came again: %s consumed offset %d of queue %d, below the commit %d",
+		len(below), first.Actor, first.Offset, first.Queue, commits[first.Queue])
+}
+
 // fewestRetries checks the lowest reconsumeTimes that the actor consumed. Single messages
 // may have more, because a client also counts a try whose code 36 failed.
 func (h history) fewestRetries(actor string, want int32) error {

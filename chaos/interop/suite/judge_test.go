@@ -29,6 +29,8 @@ func TestJudge(t *testing.T) {
 		"all consumed":           {history{a, b}.nothingLost(sent, owner), ""},
 		"consumed by another":    {history{a, rivalB}.nothingLost(sent, owner), "first key b"},
 		"only rejected":          {history{a, {Kind: peer.Rejected, Actor: owner, Key: "b"}}.nothingLost(sent, owner), "first key b"},
+		"start at the commit":    {history{stopping, b, rivalB}.noRewind(map[int]int64{0: 1, 1: 5}), ""},
+		"start below the commit": {history{b, a}.noRewind(map[int]int64{0: 1}), "below the commit 1"},
 		"hand-over":              {history{a, stopping, rivalB}.oneOwner(owner, rival), ""},
 		"separate queues":        {history{a, read(rival, 1, 0, "b")}.oneOwner(owner, rival), ""},
 		"stolen queue":           {history{a, rivalB, stopping}.oneOwner(owner, rival), "two owners"},

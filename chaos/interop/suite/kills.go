@@ -158,7 +158,11 @@ func (c *cluster) masterMetrics(ctx context.Context) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	res, err := (&http.Client{Timeout: 5 * time.Second}).Get("http://" + master.admin + "/metrics")
+	return metricsAt(master.admin)
+}
+
+func metricsAt(admin string) ([]byte, error) {
+	res, err := (&http.Client{Timeout: 5 * time.Second}).Get("http://" + admin + "/metrics")
 	if err != nil {
 		return nil, err
 	}

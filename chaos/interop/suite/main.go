@@ -21,6 +21,7 @@ type options struct {
 	conf               string
 	features, sdks     string
 	namespace          string // of the Java feature program
+	rebalance          string
 	layouts            bool
 	spring             bool
 	gaps               bool
@@ -55,6 +56,7 @@ func main() {
 	flag.StringVar(&o.features, "features", "", "run these instead, separated by commas: rocketmq, steady, controller, proxy, classic, dledger, mqadmin, tls, acl, namespace, python, python-proxy, rocketmq-namespace, rocketmq-python, "+
 		"sdk, sdk-nginx, sdk-kills, sdk-deduplication, sdk-tls, sdk-acl, rocketmq-sdk")
 	flag.StringVar(&o.sdks, "sdks", "go", "with --features: the gRPC SDKs, separated by spaces")
+	flag.StringVar(&o.rebalance, "rebalance", "", "take consumer groups through these faults instead, separated by commas: replacement, promotion")
 	flag.BoolVar(&o.gaps, "gaps", false, "only measure the outage of a plain producer and consumer")
 	flag.IntVar(&o.kills.count, "kills", 0, "kill the victim so many times and measure the gaps, instead of the failover scenario")
 	flag.StringVar(&o.kills.victim, "victim", "master", "with --kills: master, sidecar (a proxy) or balanced (one of two proxies)")
@@ -83,6 +85,9 @@ func run(o options) (err error) {
 	}
 	if o.spring {
 		return runSpring(ctx, o)
+	}
+	if o.rebalance != "" {
+		return runRebalances(ctx, o)
 	}
 	if o.layouts {
 		return runLayouts(ctx, o)
