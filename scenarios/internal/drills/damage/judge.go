@@ -94,10 +94,11 @@ type trial struct {
 	*cluster
 	wounds          []wound
 	before, damaged images
-	gaveUp          bool     // a loss is accepted, so only the messages in acked are compared
-	emptied         []string // the nodes whose stores an operator has moved away
-	refusedSkip     string   // why a broker would not give a record up
-	lost            string   // the first sign that a master hides a message, or that a broker serves a wrong one
+	gaveUp          bool         // a loss is accepted, so only the messages in acked are compared
+	emptied         []string     // the nodes whose stores an operator has moved away
+	skippedGap      ha.LogOffset // the end of a gap that an operator has given up, or 0
+	refusedSkip     string       // why a broker would not give a record up
+	lost            string       // the first sign that a master hides a message, or that a broker serves a wrong one
 }
 
 func (t *trial) victims() (nodes []string) {

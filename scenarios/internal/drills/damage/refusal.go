@@ -259,6 +259,9 @@ func (t *trial) skip(name string, _ []string) {
 		if b == nil || len(b.Health().Unrepaired) == 0 {
 			return
 		}
+		if b.Health().Gap != "" {
+			t.skippedGap = max(t.skippedGap, b.Status().Min)
+		}
 		h := &wire.SkipDamagedRequest{Offset: slices.Min(b.Health().Unrepaired), Consent: consent}
 		if f := t.ask(name, wire.NewRequest(wire.ReqSkipDamaged, 0, h, nil)); f != nil && !succeeded(f) {
 			t.refusedSkip = f.Head.Remark

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"lockstep/checker"
+	"lockstep/internal/ha"
 	"lockstep/storage/vfs"
 	"lockstep/storage/vfs/spoil"
 )
@@ -14,6 +15,7 @@ import (
 // storedRecord is a record that a broker had before the damage.
 type storedRecord struct {
 	file string
+	at   ha.LogOffset
 	body []byte
 	// intact says that the damaged disk still gives its bytes.
 	intact bool
@@ -32,7 +34,7 @@ func (t *trial) records(name string) (list []storedRecord) {
 			if err != nil { // padding, or the log's end
 				break
 			}
-			list = append(list, storedRecord{file, r.Body, holds(damaged, file, int64(at), was[at:at+r.Size])})
+			list = append(list, storedRecord{file, r.Log, r.Body, holds(damaged, file, int64(at), was[at:at+r.Size])})
 			at += r.Size
 		}
 	}
@@ -68,11 +70,12 @@ func (t *trial) ackedAmong(records []storedRecord) []message {
 }
 
 // undamaged returns the messages that no remedy may lose: those in front of the first damage of a store that was not emptied.
+// An operator who gives up a gap does so although a peer may have its messages.
 func (t *trial) undamaged() []message {
 	var kept []storedRecord
 	for _, name := range t.others(t.emptied...) {
 		front, _ := t.splitAtDamage(name)
 		kept = append(kept, front...)
 	}
-	return t.ackedAmong(kept)
+	return t.ackedAmong(slices.DeleteFunc(kept, func(r storedRecord) bool { return r.at < t.skippedGap }))
 }
