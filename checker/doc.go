@@ -62,6 +62,8 @@
 //   - Wiped controllers may elect an epoch again, if no broker has begun to lead it or a later one, and
 //     no running broker has heard of it.
 //
+// A user's setting can give up a promise. docs/test/drills.md lists the checks that a run then leaves out and counts.
+//
 // # What is not judged
 //
 // Some cases are outside a judge's scope. Of logs and messages:

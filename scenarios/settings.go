@@ -39,3 +39,8 @@ func ConfiguredWith(set []Option, allowUnknown bool, files ...*properties.File) 
 func SetupOf(d *Drill, seed uint64, settings []Option) (*Setup, error) {
 	return harness.SetupOf(d, seed, settings)
 }
+
+// TakesSends runs a drill's cluster without faults. Its error names a setting that is valid, but allows no send.
+func TakesSends(d *Drill, seed uint64, settings []Option) error {
+	return harness.TakesSends(d, seed, settings)
+}

@@ -77,7 +77,7 @@ func (f *rehearseFlags) measure(cmd *cobra.Command, r *rehearse.Rehearsal) error
 	total, begun, failed := len(jobs)*int(f.lastSeed-f.firstSeed+1), 0, 0
 	cmd.PrintErrf("rehearsing %s: %d faults, %d runs\n", r.Name, len(faults), total)
 	progress := newProgress(cmd.ErrOrStderr(), total, 0)
-	workers := &pool.Pool{Workers: min(f.jobs, total), Report: func(rep *scenarios.Report) {
+	workers := &pool.Pool{Workers: min(f.jobs, total), Notes: cmd.ErrOrStderr(), Report: func(rep *scenarios.Report) {
 		r.Add(rep)
 		if rep.Verdict != scenarios.Pass {
 			failed++

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"lockstep/internal/program"
+	"lockstep/scenarios"
 	"lockstep/scenarios/rehearse"
 )
 
@@ -122,7 +123,7 @@ func (f *rehearseFlags) review(files []string) (*rehearse.Rehearsal, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r, takesSends(r.Measured()[0].Job(f.firstSeed).Drill, f.firstSeed, settings)
+	return r, scenarios.TakesSends(r.Measured()[0].Job(f.firstSeed).Drill, f.firstSeed, settings)
 }
 
 // commandLine spells the flags out for a shell.

@@ -227,6 +227,9 @@ func summary(out io.Writer, d *scenarios.Drill, rep *scenarios.Report) {
 		}
 		fmt.Fprintf(out, "%-5s %s %s\n", holds, a.Name, detail)
 	}
+	for _, o := range rep.LeftOut {
+		fmt.Fprintf(out, "left out: %s (%s)\n", o.What, o.Setting)
+	}
 	if d.Pure != nil {
 		fmt.Fprintf(out, "\n%s %s seed %d: %s, %d cases checked without a world\n", d.ID, d.Name, rep.Seed, rep.Verdict, rep.Acknowledged)
 		return

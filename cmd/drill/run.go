@@ -8,7 +8,6 @@ import (
 	"os"
 	"runtime"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -128,7 +127,7 @@ func runCommand() *cobra.Command {
 			defer stop()
 			t := out.table(cmd)
 			i := 0
-			p := &pool.Pool{Workers: min(jobs, len(drills)), Report: func(r *scenarios.Report) {
+			p := &pool.Pool{Workers: min(jobs, len(drills)), Notes: cmd.ErrOrStderr(), Report: func(r *scenarios.Report) {
 				printResult(cmd.ErrOrStderr(), r, t.runs()+1, drills)
 				t.add(r, out.write(r))
 			}}
@@ -162,11 +161,7 @@ func printDrawn(w io.Writer, drills []*scenarios.Drill, seed uint64, settings []
 		if err != nil {
 			return err
 		}
-		text := options(setup.Options())
-		if changes := setup.Scaled(); len(changes) > 0 {
-			text += "\nchanged for the simulator: " + strings.Join(changes, ", ")
-		}
-		fmt.Fprintf(w, "%s seed %d:\n%s\n\n", d.ID, seed, text)
+		fmt.Fprintf(w, "%s seed %d:\n%s\n\n", d.ID, seed, options(setup.Options()))
 	}
 	return nil
 }

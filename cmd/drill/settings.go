@@ -100,6 +100,7 @@ func (f *settingFlags) fitting(drills []*scenarios.Drill, named bool, from, to u
 	}
 	var fit []*scenarios.Drill
 	arranged := 0
+	needing := map[string][]string{} // the drills that are left out, by what they need
 	for _, d := range inMode(drills, settings, report) {
 		if !named && len(f.files) > 0 && d.Arranged() {
 			arranged++
@@ -111,11 +112,12 @@ func (f *settingFlags) fitting(drills []*scenarios.Drill, named bool, from, to u
 		case err == nil:
 			fit = append(fit, d)
 		case !named && errors.As(err, &unfit):
-			fmt.Fprintf(report, "left out: %v\n", err)
+			needing[unfit.Needs] = append(needing[unfit.Needs], d.ID)
 		default:
 			return nil, err
 		}
 	}
+	printLeftOut(report, needing)
 	if arranged > 0 {
 		fmt.Fprintf(report, "left out: %d drills M-… and P-…, each of which is about a configuration of its own\n", arranged)
 	}
@@ -123,23 +125,23 @@ func (f *settingFlags) fitting(drills []*scenarios.Drill, named bool, from, to u
 		return nil, errors.New("no drill can be run with these settings")
 	}
 	if len(f.files) > 0 {
-		return fit, takesSends(fit[0], from, settings)
+		return fit, scenarios.TakesSends(fit[0], from, settings)
 	}
 	return fit, nil
 }
 
-// takesSends runs a drill's cluster without faults, to find limits that are valid but allow no send.
-func takesSends(d *scenarios.Drill, seed uint64, settings []scenarios.Option) error {
-	if d.Pure != nil {
-		return nil
+// printLeftOut gives a reason that many drills share one line.
+func printLeftOut(report io.Writer, needing map[string][]string) {
+	for _, needs := range sorted(needing) {
+		ids := needing[needs]
+		if len(ids) > 2 {
+			fmt.Fprintf(report, "left out: %s need %s\n", strings.Join(ids, ", "), needs)
+			continue
+		}
+		for _, id := range ids {
+			fmt.Fprintf(report, "left out: %s needs %s\n", id, needs)
+		}
 	}
-	// The class and the form of a random world are about its faults.
-	settings = slices.DeleteFunc(slices.Clone(settings), func(o scenarios.Option) bool { return o.Name == "strict" || o.Name == "dense" })
-	_, rep, err := scenarios.Execute(&scenarios.Drill{ID: d.ID, Pin: d.Pin, Modes: d.Modes, Variants: d.Variants, Chaos: 1, Down: true}, seed, scenarios.RunOptions{Settings: settings})
-	if err == nil && strings.Contains(rep.Reason, "liveness/not-ready") {
-		return errors.New("--config: with these settings no send is acknowledged, even without faults; check their limits and time-outs (drill replay S0:1 with the same flags shows the start)")
-	}
-	return err
 }
 
 func checkSettings(d *scenarios.Drill, from, to uint64, settings []scenarios.Option) error {

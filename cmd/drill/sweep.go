@@ -116,7 +116,7 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 	progress := newProgress(cmd.ErrOrStderr(), total, f.lasts)
 	coverage, excuses := scenarios.Coverage{}, scenarios.Excuses{}
 	var found atomic.Bool
-	p := &pool.Pool{Workers: f.jobs, Report: func(r *scenarios.Report) {
+	p := &pool.Pool{Workers: f.jobs, Notes: cmd.ErrOrStderr(), Report: func(r *scenarios.Report) {
 		t.add(r, f.out.write(r))
 		coverage.Add(r)
 		excuses.Add(r)

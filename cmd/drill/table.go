@@ -11,6 +11,7 @@ import (
 	"lockstep/checker"
 	"lockstep/internal/program"
 	"lockstep/scenarios"
+	"lockstep/sim/testbed/report"
 )
 
 // row sums the runs of one drill.
@@ -22,9 +23,10 @@ type row struct {
 	allowed  int
 	causes   map[string]int // why a loss was expected → messages
 	rto      map[checker.Stage][]int64
-	gaps     []int64 // longest time without an acknowledged send of each run, ms
-	openGaps []int64 // those of the runs whose outage lasted to their end
-	digest   string  // of a drill file
+	gaps     []int64        // longest time without an acknowledged send of each run, ms
+	openGaps []int64        // those of the runs whose outage lasted to their end
+	digest   string         // of a drill file
+	service  report.Service // of its last run
 	simSec   float64
 	wallSec  float64
 	frail    bool           // a configuration was given that acknowledges what the master alone has
@@ -45,6 +47,8 @@ type table struct {
 	err       error
 	client    string // the client profile of the runs
 	wide      bool   // with the columns of --wide
+
+	departures departures
 
 	changedFile string // a drill file whose contents differ between the runs
 }
@@ -67,6 +71,10 @@ func (t *table) add(r *scenarios.Report, err error) {
 	}
 	x.runs++
 	t.worlds.add(r)
+	t.departures.add(r)
+	if r.File != "" {
+		x.service = r.AfterWarmUp
+	}
 	t.client = cmp.Or(r.ClientProfile, t.client)
 	x.verdicts[r.Verdict]++
 	x.acked += r.Acknowledged
@@ -128,6 +136,9 @@ func (t *table) fail(r *scenarios.Report) {
 func (t *table) finish() error {
 	t.print()
 	t.worlds.print(t.out)
+	if notes := t.services() + t.departures.text(t.runs()); notes != "" {
+		fmt.Fprint(t.out, "\n", notes)
+	}
 	if n := len(t.failed) - maxFailuresPrinted; n > 0 {
 		fmt.Fprintf(t.errw, "%d more failed: --json keeps every report\n", n)
 	}
@@ -146,6 +157,18 @@ func (t *table) finish() error {
 		return errFailed
 	}
 	return nil
+}
+
+// services tells what the clients got from each drill file that ran once.
+func (t *table) services() string {
+	var b strings.Builder
+	for _, id := range sorted(t.rows) {
+		if s := t.rows[id].service; t.rows[id].runs == 1 && s.Measured() && s.Until > 0 {
+			fmt.Fprintf(&b, "%s: failed-sends %v, send-p99 %v, delivery-p99 %v; %s\n",
+				id, s.Failed, s.SendP99.Round(time.Microsecond), s.DeliveryP99.Round(time.Microsecond), s.Span())
+		}
+	}
+	return b.String()
 }
 
 // oneCopy is what a table with an RPO of 0 would hide.

@@ -6,6 +6,8 @@ package pool
 
 import (
 	"context"
+	"fmt"
+	"io"
 
 	"lockstep/scenarios"
 	"lockstep/scenarios/internal/workers"
@@ -20,12 +22,15 @@ type Pool struct {
 	Report  func(*scenarios.Report) // called from one goroutine at a time
 	// Program is the workers' binary, if not this one. One built with -cover leaves its counters in CoverDir.
 	Program, CoverDir string
+	// Notes gets a line with the drill and seed of a run that takes long or is interrupted. It may be nil.
+	Notes io.Writer
 }
 
 // Run does every job that next gives, until next reports false or ctx ends. Runs that
 // are then under way are given up and not reported.
 func (p *Pool) Run(ctx context.Context, next func() (Job, bool)) error {
-	return (&workers.Pool{Workers: p.Workers, Report: p.Report, Program: workers.Program{Path: p.Program, CoverDir: p.CoverDir}}).Run(ctx, func() (workers.Job, bool) {
+	program := workers.Program{Path: p.Program, CoverDir: p.CoverDir}
+	return (&workers.Pool{Workers: p.Workers, Report: p.Report, Notes: p.Notes, Program: program}).Run(ctx, func() (workers.Job, bool) {
 		if j, ok := next(); ok {
 			return j.forWorker(), true
 		}
@@ -46,5 +51,6 @@ func (r *Runner) Do(ctx context.Context, j Job) (*scenarios.Report, error) {
 func (r *Runner) Close() { r.runner.Close() }
 
 func (j Job) forWorker() workers.Job {
-	return workers.Job{Line: j.String(), Broken: func(err error) *scenarios.Report { return broken(j, err) }}
+	name := fmt.Sprintf("%s seed %d", j.Drill.Source(), j.Seed)
+	return workers.Job{Name: name, Line: j.String(), Broken: func(err error) *scenarios.Report { return broken(j, err) }}
 }

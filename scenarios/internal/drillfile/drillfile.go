@@ -62,12 +62,11 @@ func Load(path string) (*harness.Drill, error) {
 // spec is a drill file as it is being read.
 type spec struct {
 	parser
-	drill         harness.Drill
-	options       []option
-	optionLines   map[string]int // by the key as it is written
-	faults        []fault
-	lasts         time.Duration // 0 if the file does not say
-	longestOutage time.Duration // that an expectation allows
+	drill       harness.Drill
+	options     []option
+	optionLines map[string]int // by the key as it is written
+	faults      []fault
+	lasts       time.Duration // 0 if the file does not say
 }
 
 // option is a setting of the run, with the entry that it comes from.
@@ -132,7 +131,7 @@ func (s *spec) section(e entry) {
 	case "topology":
 		s.readOptions(e, "mode", "groups", "replicas", "controllers", "namesrvs", "zones", "proxies")
 	case "load":
-		s.readOptions(e, "rate", "clients", "queues", "bodyBytes", "clientProfile")
+		s.readOptions(e, "rate", "clients", "queues", "bodyBytes", "fixedBodies", "unboundSends", "clientProfile")
 	case "settings":
 		s.readOptions(e)
 	case "duration":
@@ -226,8 +225,8 @@ func (s *spec) checkOptions() {
 	}
 }
 
-// schedule sets the length of the fault phase. By default, the final healing comes too late
-// to help a cluster meet an expectation.
+// schedule sets the length of the fault phase. No expectation has a say in it, because the length
+// decides the verdicts of the others.
 func (s *spec) schedule() {
 	for _, f := range s.faults {
 		start := f.at.hi + f.after.hi
@@ -237,7 +236,7 @@ func (s *spec) schedule() {
 		if f.on != 0 {
 			start += aftermath
 		}
-		s.drill.Chaos = max(s.drill.Chaos, int64(start+f.lasts.hi+max(aftermath, s.longestOutage+time.Second)))
+		s.drill.Chaos = max(s.drill.Chaos, int64(start+f.lasts.hi+aftermath))
 	}
 }
 

@@ -2,8 +2,6 @@ package drillfile
 
 import (
 	"fmt"
-	"slices"
-	"strings"
 	"time"
 
 	"lockstep/checker"
@@ -50,7 +48,8 @@ func (s *spec) expectFailures(e entry) {
 	}
 	s.expect(e, func(r *harness.Run) string {
 		if got := r.AfterWarmUp(); got.Failed > limit {
-			return fmt.Sprintf("%v of %d sends failed or have an unknown outcome; the drill allows %v (line %d)", got.Failed, got.Sends, limit, e.line)
+			const format = "%v of %d sends failed or have an unknown outcome; the drill allows %v (line %d); %s"
+			return fmt.Sprintf(format, got.Failed, got.Sends, limit, e.line, got.Span())
 		}
 		return ""
 	})
@@ -63,7 +62,7 @@ func (s *spec) expectLatency(e entry, what string, p99 func(report.Service) time
 		case !got.Measured():
 			return fmt.Sprintf("no send was acknowledged after the warm-up (line %d)", e.line)
 		case int64(p99(got)) > r.Within(limit):
-			return fmt.Sprintf("the p99 of the %s is %v; the drill allows %v (line %d)", what, p99(got).Round(time.Microsecond), limit, e.line)
+			return fmt.Sprintf("the p99 of the %s is %v; the drill allows %v (line %d); %s", what, p99(got).Round(time.Microsecond), limit, e.line, got.Span())
 		}
 		return ""
 	})
@@ -97,47 +96,4 @@ func (s *spec) expectEvents(e entry) {
 		}
 		return s.compare(e, want, n, kind.String()+" events happened")
 	})
-}
-
-func (s *spec) expectOutage(e entry, kind checker.OpKind, complaint string) {
-	limit := s.duration(e)
-	s.longestOutage = max(s.longestOutage, limit)
-	s.expect(e, func(r *harness.Run) string {
-		for _, o := range report.OpenOutages(r.Load.Ops) {
-			if o.Kind == kind {
-				const format = "%s %s for %.1fs from %s, until the run ended; the drill allows %v (line %d)"
-				return fmt.Sprintf(format, o.Group, complaint, o.Lasts.Seconds(), harness.Instant(int64(o.From)), limit, e.line)
-			}
-		}
-		for g := range r.Setup.Groups {
-			group := harness.GroupName(g)
-			if from, lasts := longestOutage(r.Load.Ops, group, kind); int64(lasts) > r.Within(limit) {
-				return fmt.Sprintf("%s %s for %.1fs from %s; the drill allows %v (line %d)", group, complaint, lasts.Seconds(), harness.Instant(from), limit, e.line)
-			}
-		}
-		return ""
-	})
-}
-
-// longestOutage is a group's longest time under load without a successful operation. An outage
-// that never ends counts too.
-func longestOutage(ops []checker.Op, group string, kind checker.OpKind) (from int64, lasts time.Duration) {
-	times, lastSend := []int64{harness.Ready}, harness.Ready
-	for i := range ops {
-		op := &ops[i]
-		if op.Kind == checker.Send {
-			lastSend = max(lastSend, op.Invoke)
-		}
-		if op.Kind == kind && (kind == checker.Read || op.Status == checker.Done) && op.Return > harness.Ready && strings.HasPrefix(op.Queue, group+"/") {
-			times = append(times, op.Return)
-		}
-	}
-	slices.Sort(times)
-	times = append(times, lastSend)
-	for i, at := range times[1:] {
-		if gap := time.Duration(at - times[i]); gap > lasts {
-			from, lasts = times[i], gap
-		}
-	}
-	return from, lasts
 }

@@ -16,6 +16,7 @@ type target struct {
 	written string // as the file spells it
 	// The smallest topology that has it.
 	groups, replicas, controllers, namesrvs, clients, zones, proxies int
+	brokers                                                          int // of a group, its learners included
 }
 
 const (
@@ -80,7 +81,7 @@ func nodeTarget(name string) target {
 	t, n := target{name: name}, number(name[1:])
 	switch name[0] {
 	case 'a', 'b':
-		t.groups, t.replicas = int(name[0]-'a')+1, n
+		t.groups, t.brokers = int(name[0]-'a')+1, n
 	case 'c':
 		t.controllers = n
 	case 'n':
@@ -102,6 +103,9 @@ func (t target) lacks(s *harness.Setup) string {
 		if x.have < x.need {
 			return fmt.Sprintf("%s: %d or more", x.key, x.need)
 		}
+	}
+	if s.Brokers() < t.brokers {
+		return fmt.Sprintf("replicas: %d or more", t.brokers-s.Learners)
 	}
 	return ""
 }

@@ -3,6 +3,7 @@ package harness
 import (
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -39,13 +40,43 @@ func SetupOf(d *Drill, seed uint64, settings []Option) (*Setup, error) {
 }
 
 // arrange makes the setup of a run, for the seed's variant or the next that fits the settings.
-func arrange(d *Drill, seed uint64, o RunOptions) (s *Setup, rnd *prng.Source, err error) {
+// If none fits, the error is that of the variant that lacks least.
+func arrange(d *Drill, seed uint64, o RunOptions) (*Setup, *prng.Source, error) {
+	var nearest *UnfitError
 	for skipped := range uint64(max(1, len(d.Variants))) {
-		if s, rnd, err = arrangeVariant(d, seed, seed-1+skipped, o); !errors.As(err, new(*UnfitError)) {
-			break
+		s, rnd, err := arrangeVariant(d, seed, seed-1+skipped, o)
+		unfit, isUnfit := errors.AsType[*UnfitError](err)
+		if !isUnfit {
+			return s, rnd, err
+		}
+		if nearest == nil || unfit.lacks() < nearest.lacks() {
+			nearest = unfit
 		}
 	}
-	return s, rnd, err
+	return nil, nil, nearest
+}
+
+// otherModes ends the reason of a drill that needs another mode.
+const otherModes = "F1 drills classic mode, F3 DLedger mode, and R any"
+
+// lacks counts the settings that the error lists. Another mode is more than any number of them.
+func (e *UnfitError) lacks() int {
+	if strings.HasSuffix(e.Needs, otherModes) {
+		return math.MaxInt
+	}
+	return strings.Count(e.Needs, "=")
+}
+
+// shippedShare: one random world of controller mode in so many has the timers that users get by default.
+const shippedShare = 6
+
+// drawShippedTimers draws from a source of its own. It passes over a count policy without a lease,
+// for which daemons do not shorten their timers.
+func drawShippedTimers(s *Setup, d *Drill, seed uint64, o RunOptions) {
+	drawsWorld := d.Dense != nil && o.Plan == nil && s.Mode == broker.ModeController
+	if drawsWorld && (s.All || s.Leased()) && prng.Hash(seed, prng.HashString("shipped timers"))%shippedShare == 0 {
+		s.UseShippedTimers()
+	}
 }
 
 // arrangeVariant draws the setup of a run and lays the plan's and the command line's
@@ -71,6 +102,7 @@ func arrangeVariant(d *Drill, seed, turn uint64, o RunOptions) (*Setup, *prng.So
 		s.Mode = broker.ModeController // unless the plan or a setting names the mode
 	}
 	drawn := s.Mode
+	drawShippedTimers(&s, d, seed, o)
 	if o.Plan != nil {
 		if err := s.Follow(o.Plan); err != nil {
 			return nil, nil, fmt.Errorf("plan: %w", err)
@@ -86,13 +118,16 @@ func arrangeVariant(d *Drill, seed, turn uint64, o RunOptions) (*Setup, *prng.So
 		return nil, nil, fmt.Errorf("%s seed %d, where options that are not set are drawn or the drill's: %w", d.ID, seed, err)
 	}
 	if !d.runsIn(s.Mode, drawn) {
-		return nil, nil, &UnfitError{d.ID, fmt.Sprintf("%v mode, not %v mode: F1 drills classic mode, F3 DLedger mode, and R any", drawn, s.Mode)}
+		return nil, nil, &UnfitError{d.ID, fmt.Sprintf("%v mode, not %v mode: %s", drawn, s.Mode, otherModes)}
 	}
 	if why := s.OutsideModel(); s.Strict && why != "" {
 		if o.Plan != nil || setup.Given(o.Settings, setup.StrictOption) {
 			return nil, nil, &UnfitError{d.ID, "strict=false: " + why + " is outside the fault model of strict worlds (docs/fault-model.md)"}
 		}
 		s.Strict = false
+		if len(o.Settings) > 0 {
+			s.LeavesOut("the checks of a strict world", setup.Setting(why))
+		}
 	}
 	if f := uncounted(d, o.Plan); s.Strict && f != nil {
 		entry := strings.Join(strings.Fields(fmt.Sprint(f.Kind, " ", f.Text)), " ")
@@ -136,12 +171,20 @@ func applySettings(s *Setup, d *Drill, o RunOptions) error {
 	case !s.Files && !expires:
 		s.Reserved = 0
 	case s.Files && expires && pinned > 0: // the drill is about retention, and cannot wait for the files' days
-		s.SetKey(retention, pinned.String())
+		s.Override(retention, pinned.String())
 		s.FollowFiles()
 	}
 	s.Clamp(o.Settings...)
 	s.FitMode()
 	s.FitTimes(o.Settings)
+	drawsBodies := d.File == "" && o.Plan == nil && !setup.Given(o.Settings, "bodyBytes")
+	if drawsBodies && s.Files {
+		s.FitBodies()
+	}
+	drawsProxies := d.Dense != nil && o.Plan == nil && !setup.Given(o.Settings, "proxies")
+	if drawsProxies && len(o.Settings) > 0 {
+		s.FitProxies()
+	}
 	return nil
 }
 

@@ -40,6 +40,8 @@ type Drill struct {
 	// Chaos and Calm are how long the faults and the healed phase last, simulated
 	// nanoseconds; zero takes the default.
 	Chaos, Calm int64
+	// Waits is how much longer the faults must last under timers that are slower than the drill's own. It may be nil.
+	Waits func(s *Setup) time.Duration
 	// Beyond marks runs outside the fault budget: losses must be exactly those the
 	// ledger allows, and there may be some.
 	Beyond bool
@@ -99,6 +101,8 @@ type Assertion struct {
 	// test, else what is wrong. A drill without a world has none: its findings carry the
 	// names of the clauses they break.
 	Check func(r *Run) string
+	// Recheck is called for a clause that has held, once the run's world is closed. It may thus make another run. It may be nil.
+	Recheck func(r *Run) string
 }
 
 // Moot is what a clause says whose premise did not come about: the run says nothing
@@ -116,6 +120,14 @@ type UnfitError struct{ Drill, Needs string }
 
 // Error names the drill and what it needs.
 func (e *UnfitError) Error() string { return e.Drill + " needs " + e.Needs }
+
+// Prolonged is how much longer than usual the drill's faults last under a setup's timers.
+func (d *Drill) Prolonged(s *Setup) time.Duration {
+	if d.Waits == nil {
+		return s.Patience()
+	}
+	return s.Patience() + d.Waits(s)
+}
 
 // Title is ID and name.
 func (d *Drill) Title() string { return d.ID + " " + d.Name }

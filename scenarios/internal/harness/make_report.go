@@ -49,6 +49,7 @@ func (r *Run) report() *Report {
 	r.blameLostHistory()
 	r.assert(rep)
 	rep.Figures = *State[figures](r)
+	rep.Changed = r.boot.Changes.List()
 	rep.LeftOut = r.Setup.LeftOut()
 	r.verdict(rep)
 	r.answer(rep)
@@ -93,6 +94,26 @@ func (r *Run) assert(rep *Report) {
 		rep.Assertions = append(rep.Assertions, AssertionMade{Name: a.Name, Holds: detail == "", Detail: detail})
 		if detail != "" {
 			r.Findings = append(r.Findings, checker.Finding{Judge: "assertion", Name: a.Name, Text: detail, At: r.World.Now()})
+		}
+	}
+}
+
+// recheck adds what Assertion.Recheck finds to a report.
+func (r *Run) recheck(rep *Report) {
+	for i := range rep.Assertions {
+		made, again := &rep.Assertions[i], r.Drill.Assertions[i].Recheck
+		if again == nil || !made.Holds {
+			continue
+		}
+		made.Detail = again(r)
+		if made.Detail == "" {
+			continue
+		}
+		f := checker.Finding{Judge: "assertion", Name: made.Name, Text: made.Detail, At: r.World.Now()}
+		made.Holds = false
+		r.Findings, rep.Findings = append(r.Findings, f), append(rep.Findings, f.String())
+		if rep.Verdict != Fail {
+			rep.Verdict, rep.Reason = Fail, f.String()
 		}
 	}
 }

@@ -36,7 +36,13 @@ func (r *Run) Failovers(since int64) (n int) {
 
 // AfterWarmUp is what the clients of a finished run got from Ready on.
 func (r *Run) AfterWarmUp() report.Service {
-	return report.ServiceOf(r.Queue.Sends, Ready, r.World.Now())
+	s := report.ServiceOf(r.Queue.Sends, Ready, r.World.Now())
+	for _, send := range r.Queue.Sends {
+		if send.Op.Invoke >= Ready {
+			s.From, s.Until = time.Duration(Ready), max(s.Until, time.Duration(send.Op.Invoke))
+		}
+	}
+	return s
 }
 
 // ExpiredUnread counts the acknowledged messages of a finished run that retention deleted before anybody read them.

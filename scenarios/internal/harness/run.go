@@ -3,6 +3,7 @@ package harness
 import (
 	"fmt"
 	"math"
+	"slices"
 	"sort"
 	"sync"
 	"time"
@@ -49,6 +50,7 @@ type Run struct {
 	Stamps     map[string]int64 // when named points were reached
 	Nodes      []string         // every node, in the order they were added
 
+	startsLate    bool             // see awaitReady
 	changedAt     int64            // see NoteChange
 	scriptedUntil int64            // see After
 	endedBy       *checker.Finding // see RunOptions.UntilFinding
@@ -86,6 +88,13 @@ func Execute(d *Drill, seed uint64, o RunOptions) (*Run, *Report, error) {
 	if err != nil {
 		return nil, nil, err
 	}
+	rep := r.execute(o)
+	r.recheck(rep)
+	return r, rep, nil
+}
+
+// execute runs the world, judges it and closes it.
+func (r *Run) execute(o RunOptions) *Report {
 	began := time.Duration(0)
 	if o.Wall != nil {
 		began = o.Wall()
@@ -104,8 +113,8 @@ func Execute(d *Drill, seed uint64, o RunOptions) (*Run, *Report, error) {
 		r.wall = o.Wall() - began
 	}
 	rep := r.report()
-	rep.Set, rep.File, rep.FileDigest = o.Settings, d.File, d.FileDigest
-	return r, rep, nil
+	rep.Set, rep.File, rep.FileDigest = o.Settings, r.Drill.File, r.Drill.FileDigest
+	return rep
 }
 
 // executePure runs a drill that needs no world.
@@ -184,13 +193,13 @@ func (r *Run) chaos() int64 {
 	if lasts == 0 {
 		lasts = DefaultChaos
 	}
-	return lasts + int64(r.Setup.Patience())
+	return lasts + int64(r.Drill.Prolonged(&r.Setup))
 }
 
 // act carries the run out: start, faults, healed phase, quiet.
 func (r *Run) act() {
 	w := r.World
-	if !w.RunWhile(Ready, func() bool { return !r.Load.Ready() }) {
+	if !r.awaitReady() {
 		if len(w.Findings()) == 0 {
 			r.Fail("liveness", "not-ready", "no acknowledged send in every group within %v of a fault-free start", time.Duration(Ready)-r.Setup.BootAt)
 		}
@@ -214,6 +223,19 @@ func (r *Run) act() {
 	}
 	r.Load.Stopped = true
 	r.quiesce()
+}
+
+// awaitReady runs the world until every group has acknowledged a send. A random world waits for a start that a setting slows down.
+func (r *Run) awaitReady() bool {
+	starting := func() bool { return !r.Load.Ready() }
+	if r.World.RunWhile(Ready, starting) {
+		return true
+	}
+	r.startsLate = r.Drill.Dense != nil && r.Setup.LeavesOut("the check of a quick start", r.Setup.View().SlowStart())
+	if r.startsLate && !r.Setup.Dense { // its faults come at fixed times
+		return true
+	}
+	return r.startsLate && r.World.RunWhile(Ready+r.Setup.StuckAfter(), starting)
 }
 
 // givenUpAfter is when a group that waits for an operator is first looked for.
@@ -297,6 +319,9 @@ func (r *Run) judge() {
 		MayHaveExpired: r.Judge.Ledger.MayHaveExpired, Excused: &r.Judge.Ledger.Excused}
 	found, rep := checker.CheckQueues(h)
 	r.Queue = rep
+	if r.GaveUp() { // the last master's log is not final; the ledger still finds a loss
+		found = slices.DeleteFunc(found, func(f checker.Finding) bool { return f.Name == "lost" || f.Name == "read-lost" })
+	}
 	r.Findings = append(r.Findings, found...)
 	r.Findings = append(r.Findings, checker.CheckLinear(h, linearLimit)...)
 	for g := range r.Setup.Groups {
@@ -311,8 +336,11 @@ func (r *Run) judge() {
 		at.LastHeal = min(at.LastHeal, r.Healed)
 	}
 	least := r.Drill.Least
-	if r.AnyDownForGood() {
+	if r.AnyDownForGood() || r.GaveUp() {
 		least.After = 0
+	}
+	if r.startsLate {
+		least.Before = 0
 	}
 	r.Findings = append(r.Findings, checker.CheckActivity(least, r.Load.Ops, at, r.Judge.Marks)...)
 	r.Findings = judge.Standing(r.Judge, r.Findings, r.Load.Ops)

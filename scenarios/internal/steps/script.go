@@ -2,7 +2,6 @@ package steps
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -48,7 +47,7 @@ func Scripted(lasts time.Duration, script Script, d harness.Drill) *harness.Dril
 		})
 	}
 	d.Faults = func(c *harness.Cast) []*sim.Fault {
-		return []*sim.Fault{harness.Stage(d.Name, c.Between(0, 5*time.Second), lasts+c.Setup.Patience(), c.Rnd.Between(0, 1<<20))} // any phase of the default scan
+		return []*sim.Fault{harness.Stage(d.Name, c.Between(0, 5*time.Second), lasts+d.Prolonged(c.Setup), c.Rnd.Between(0, 1<<20))} // any phase of the default scan
 	}
 	d.Chaos += int64(lasts + 7*time.Second)
 	d.Least = checker.Activity{Before: 20, After: 20, Marks: append(d.Least.Marks, FaultBegan)}
@@ -58,29 +57,21 @@ func Scripted(lasts time.Duration, script Script, d harness.Drill) *harness.Dril
 // Choice is a number below n that the plan holds for the script.
 func Choice(r *harness.Run, n uint64) int64 { return int64(uint64(StageOf(r, r.Drill.Name).Arg) % n) }
 
-// Fixed makes a drill an experiment on the options that fix sets, after ShortTimers and three
-// replicas. Settings that change one of them are refused as unfit.
+// Fixed makes a drill an experiment on the options that fix sets, with three replicas. Settings that change
+// one of them are refused as unfit. It also pins ShortTimers, which settings may change.
 func Fixed(d *harness.Drill, fix func(s *harness.Setup)) *harness.Drill {
 	apply := func(s *harness.Setup) {
 		s.Groups, s.Replicas = 1, 3
-		ShortTimers(s)
 		fix(s)
 	}
 	pin := d.Pin
 	d.Pin = func(rnd *prng.Source, s *harness.Setup) {
 		pin(rnd, s)
+		ShortTimers(s)
 		apply(s)
 	}
 	d.Needs = func(s *harness.Setup) string {
-		want, have := *s, s.Options()
-		apply(&want)
-		var lacks []string
-		for _, o := range want.Options() {
-			if !slices.Contains(have, o) {
-				lacks = append(lacks, o.Name+"="+o.Value)
-			}
-		}
-		return strings.Join(lacks, ", ")
+		return strings.Join(s.Lacks(apply), ", ")
 	}
 	return d
 }
@@ -94,6 +85,17 @@ func AcksIn(r *harness.Run, from, to time.Duration) int {
 func ShortTimers(s *harness.Setup) {
 	s.HeartbeatTimeout, s.ScanInterval, s.LeaseDuration = 3*time.Second, time.Second, 7*time.Second
 	s.NotCatchup, s.CheckSet, s.SlaveTimeout = 3*time.Second, time.Second, time.Second
+}
+
+// SlowerDrop is how much later than under ShortTimers a slave that lags has surely left the set.
+func SlowerDrop(s *harness.Setup) time.Duration { return max(0, s.NotCatchup+s.CheckSet-4*time.Second) }
+
+// KeepMaster cuts the link between two slaves that are cut off from their master. With haSuspectSlaveMillis,
+// one of them would otherwise take its role.
+func KeepMaster(r *harness.Run, lasts time.Duration, one, other []string) {
+	if r.Setup.SuspectAfter() > 0 {
+		r.Sever(sim.Cut, lasts, one, other)
+	}
 }
 
 // Durable pins acknowledgements that survive a power loss.

@@ -28,6 +28,7 @@ type Program struct {
 
 // Job is one run.
 type Job struct {
+	Name   string                         // for the user
 	Line   string                         // what the worker reads
 	Broken func(err error) *report.Report // the report if the worker crashes or hangs
 }
@@ -43,6 +44,7 @@ type Pool struct {
 	Workers int
 	Program Program
 	Report  func(*report.Report) // called from one goroutine at a time
+	Notes   io.Writer            // is told of each job that takes long or is interrupted; it may be nil
 	mu      sync.Mutex
 }
 
@@ -75,7 +77,7 @@ func (p *Pool) serve(ctx context.Context, next func() (Job, bool)) error {
 		if !ok || ctx.Err() != nil {
 			return nil
 		}
-		rep, err := r.Do(ctx, j)
+		rep, err := p.do(ctx, &r, j)
 		if err != nil && ctx.Err() != nil {
 			return nil
 		}

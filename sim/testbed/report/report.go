@@ -109,6 +109,8 @@ type Report struct {
 	CommandError string `json:"commandError,omitempty"`
 	// FileDigest identifies the contents of File.
 	FileDigest string `json:"fileDigest,omitempty"`
+	// Changed lists how the nodes' options differed from the user's files, apart from addresses and paths.
+	Changed []Change `json:"changed,omitempty"`
 	// LeftOut lists what the user's settings have ruled out.
 	LeftOut []Omission `json:"leftOut,omitempty"`
 

@@ -38,6 +38,9 @@ type Service struct {
 	// A message that was never delivered waits until the end of the run.
 	SendP99     time.Duration `json:"sendP99Nanos"`
 	DeliveryP99 time.Duration `json:"deliveryP99Nanos"`
+	// From and Until are the times of the run between which those sends began.
+	From  time.Duration `json:"fromNanos,omitempty"`
+	Until time.Duration `json:"untilNanos,omitempty"`
 }
 
 // ServiceOf measures the sends that began in [from, end].
@@ -67,3 +70,8 @@ func ServiceOf(sends []checker.Sent, from, end int64) (s Service) {
 
 // Measured reports whether any send was acknowledged. Without one the percentiles say nothing.
 func (s Service) Measured() bool { return s.Sends > 0 && s.Failed < 100 }
+
+// Span says in words which sends the figures cover.
+func (s Service) Span() string {
+	return fmt.Sprintf("the figures cover the sends from %.1fs to %.1fs", s.From.Seconds(), s.Until.Seconds())
+}

@@ -5,3 +5,10 @@ type Omission struct {
 	What    string `json:"what"`
 	Setting string `json:"setting"` // such as "messageIndexEnable=false"
 }
+
+// Change is a key with which a node has started, although the user's files give it another value.
+type Change struct {
+	Key  string `json:"key"`
+	From string `json:"from"`
+	To   string `json:"to"`
+}

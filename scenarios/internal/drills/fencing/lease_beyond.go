@@ -25,12 +25,13 @@ var leaseBeyond = &harness.Drill{
 		s.Groups, s.Replicas, s.Controllers, s.Throttle = 1, 3, 3, 0
 		s.Lease, s.Wild, s.Skew = broker.LeaseRequired, true, true
 		s.All, s.Min = true, harness.Pick(rnd, 1, 2)
+		s.WaitForLease()
 	},
 	Needs: func(s *harness.Setup) string {
 		if !s.All || s.Lease != broker.LeaseRequired || s.Replicas <= s.Min {
 			return "a lease that its clocks can break, and a successor who may write alone: writeLease=required, allAckInSyncStateSet=true, minInSyncReplicas below the replicas"
 		}
-		return ""
+		return steps.Unless(!s.MayElectEarly() || s.SuspectAfter() == 0, "enableEarlyElection=false: an early election does not rest on the lease")
 	},
 	Begin: func(r *harness.Run) { r.Judge.Invariants.ExclusiveWriters = true },
 	Faults: func(c *harness.Cast) []*sim.Fault {

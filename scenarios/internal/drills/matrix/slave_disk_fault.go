@@ -58,6 +58,9 @@ var slaveDiskFault = steps.Scripted(outage, breakSlaveDisk, harness.Drill{
 		if s.Is(diskRot) && (s.Mode == broker.ModeClassic || s.Replicas < 3 || !s.View().Broker("a1").SlaveReadEnable) {
 			return "elections, three replicas and slaveReadEnable=true for disk-rot: only a read finds the damage"
 		}
+		if s.Is(wipedHolder) && !s.All && s.Count < 2 && s.Mode == broker.ModeController {
+			return "inSyncReplicas=2 for wiped-holder: no slave holds a copy that was promised"
+		}
 		return steps.Replicas2(s)
 	},
 	Broker: steps.SmallTail, Begin: steps.AddLateReader,

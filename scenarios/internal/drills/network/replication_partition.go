@@ -15,16 +15,25 @@ var _ = harness.Register(theme, steps.Fixed(steps.Scripted(9*time.Second, cutRep
 	ID: "A14", Name: "replication-partition",
 	Economy: harness.Frugal,
 	Story:   "Only the replication links of the master are cut. Sends time out until the SyncStateSet has shrunk to the master. Then minInSyncReplicas decides whether it writes alone or refuses.",
+	Waits:   steps.SlowerDrop,
 	Begin:   steps.RecordResponses,
 	Assertions: []harness.Assertion{
 		steps.Assert("acknowledgements time out", "before the set shrinks, every answer is FLUSH_SLAVE_TIMEOUT", func(r *harness.Run) string {
-			return steps.AllSends(r, 500*time.Millisecond, 2*time.Second, func(x steps.Response) bool { return x.Code == wire.CodeFlushSlaveTimeout })
+			until := r.Setup.SlaveTimeout + time.Second
+			if until >= r.Setup.NotCatchup {
+				return harness.Moot
+			}
+			return steps.AllSends(r, 500*time.Millisecond, until, func(x steps.Response) bool {
+				asError := r.Setup.View().Broker(x.Node).UnknownOutcomeIsError
+				return wire.SendCode(x.Code, x.Remark) == wire.CodeFlushSlaveTimeout && asError == (x.Code == wire.CodeSystemError)
+			})
 		}),
 		steps.Assert("the set shrinks to the master", "a set of one is committed during the partition", func(r *harness.Run) string {
 			return steps.Unless(slices.ContainsFunc(steps.During(r, event.SetAltered), func(e event.Event) bool { return len(e.Set) == 1 }), "it kept a slave")
 		}),
 		steps.Assert("the floor decides", "afterwards sends succeed with a floor of 1, and are refused with a higher one", func(r *harness.Run) string {
-			return steps.AllSends(r, 7*time.Second, 9*time.Second, func(x steps.Response) bool {
+			shrunk := 7*time.Second + steps.SlowerDrop(&r.Setup)
+			return steps.AllSends(r, shrunk, shrunk+2*time.Second, func(x steps.Response) bool {
 				return r.Setup.Min == 1 && x.Code == wire.CodeSuccess || r.Setup.Min > 1 && steps.BelowFloor(x)
 			})
 		}),
@@ -38,4 +47,5 @@ var _ = harness.Register(theme, steps.Fixed(steps.Scripted(9*time.Second, cutRep
 // cutReplication cuts whole links: brokers use no other port of each other.
 func cutReplication(r *harness.Run, lasts time.Duration) {
 	r.Sever(sim.Cut, lasts, r.Resolve("@master/a"), r.Resolve("@slaves/a"))
+	steps.KeepMaster(r, lasts, r.Resolve("@slave/a/0"), r.Resolve("@slave/a/1"))
 }

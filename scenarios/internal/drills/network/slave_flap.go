@@ -18,7 +18,7 @@ var _ = harness.Register(theme, steps.Fixed(steps.Scripted(21*time.Second, flap,
 	Variants: []harness.Variant{"2s", "6s", "15s"},
 	Assertions: []harness.Assertion{
 		steps.Assert("only long stalls change the set", "the slave leaves and rejoins once for each stall that exceeds the limit", func(r *harness.Run) string {
-			short, _ := slices.BinarySearch(stalls, r.Setup.NotCatchup)
+			short, _ := slices.BinarySearch(stalls, r.Setup.DropsAfter())
 			got, want := len(steps.During(r, event.SetAltered)), 2*(len(stalls)-short)
 			r.Figure("set changes", int64(got))
 			return steps.Unless(got == want, fmt.Sprintf("%d set changes, expected %d", got, want))
@@ -44,7 +44,7 @@ func flap(r *harness.Run, _ time.Duration) {
 func boundedOutages(r *harness.Run) string {
 	var got, want time.Duration
 	for _, stall := range stalls {
-		want += min(stall, r.Setup.NotCatchup)
+		want += min(stall, r.Setup.DropsAfter())
 	}
 	last := r.Stamp(steps.FaultBegan)
 	for _, ack := range r.Judge.AckLog {

@@ -34,8 +34,9 @@ var (
 )
 
 var _ = harness.Register(theme, procedure(replace, func(s *harness.Setup) {
+	controllers := s.Controllers // any number will do
 	allInSync(s)
-	s.Controllers = 1
+	s.Controllers = controllers
 }, harness.Drill{
 	ID: "D4", Name: "replace",
 	Economy:  harness.Frugal,

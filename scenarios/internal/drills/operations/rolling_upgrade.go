@@ -25,7 +25,7 @@ var (
 )
 
 var _ = harness.Register(theme, procedure(rollingUpgrade, func(s *harness.Setup) {
-	s.Controllers, s.Namesrvs, s.Proxies, s.Unclean = 3, 2, 2, false
+	s.Controllers, s.Namesrvs, s.Proxies, s.Unclean = 3, max(2, s.Namesrvs), 2, false
 }, harness.Drill{
 	ID: "D1", Name: "rolling-upgrade",
 	Economy: harness.Frugal,

@@ -60,7 +60,7 @@ var slaveCrash = &harness.Drill{
 			}
 			return ""
 		}},
-		{Name: "shrink in time", Text: "a slave that falls silent is in the set for haMaxTimeSlaveNotCatchup and leaves it within checkSyncStateSetPeriod; one whose connection ends, as it does after haHousekeepingInterval, may leave sooner", Check: shrinkInTime},
+		{Name: "shrink in time", Text: "a slave that falls silent is in the set for haSuspectSlaveMillis or haMaxTimeSlaveNotCatchup, and leaves it within checkSyncStateSetPeriod of the latter; one whose connection ends, as it does after haHousekeepingInterval, may leave sooner", Check: shrinkInTime},
 		{Name: "back in the set", Text: "the slave catches up past the confirm offset in the current epoch and re-enters", Check: func(r *harness.Run) string {
 			shrunk, ok := steps.Shrunk(r)
 			if !ok {
@@ -123,7 +123,7 @@ func shrinkInTime(r *harness.Run) string {
 		// The master ends a silent connection, or its system does, and the slave may have
 		// lagged a little.
 		silent := min(int64(r.Setup.View().Broker(harness.BrokerNode(0, 0)).HAHousekeepingInterval), r.Setup.World.Net.StreamTimeout)
-		least = min(int64(r.Setup.NotCatchup), silent) - r.Within(500*time.Millisecond)
+		least = min(int64(r.Setup.DropsAfter()), silent) - r.Within(500*time.Millisecond)
 	}
 	if most := int64(r.Setup.NotCatchup+r.Setup.CheckSet) + r.Within(time.Second); took < least || took > most {
 		return fmt.Sprintf("took %.1fs, want %.1fs to %.1fs", float64(took)/1e9, float64(least)/1e9, float64(most)/1e9)

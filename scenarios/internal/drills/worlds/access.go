@@ -13,6 +13,6 @@ func drawAccess(rnd prng.Source, s *harness.Setup) {
 		s.Proxies = harness.Pick(own, 1, 2)
 	}
 	if own.Chance(1, 8) {
-		s.SetKey("forwardAfterStopMillis", "2000")
+		s.DrawPolicy("forwardAfterStopMillis", "2000")
 	}
 }

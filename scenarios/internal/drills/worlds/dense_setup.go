@@ -32,7 +32,7 @@ func denseSetup(rnd *prng.Source, s *harness.Setup) {
 	}
 	s.HeartbeatTimeout, s.ScanInterval, s.LeaseDuration = 2*time.Second, 250*time.Millisecond, 5100*time.Millisecond
 	s.NotCatchup, s.CheckSet = harness.Pick(rnd, 1500*time.Millisecond, 3*time.Second, 8*time.Second), 500*time.Millisecond
-	steps.SetKey(s, "writeLeaseMarginMillis", "500")
+	s.DrawPolicy("writeLeaseMarginMillis", "500")
 	if notCatchup := max(s.NotCatchup, 3*time.Second); s.Mode == broker.ModeController && rnd.Chance(1, 2) {
 		s.UseDefaultTimes()
 		s.NotCatchup = notCatchup

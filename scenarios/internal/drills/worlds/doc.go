@@ -6,6 +6,8 @@
 // with bursts, and short timers. The rest are long: up to two groups and 100 sends a second, timers up
 // to the defaults, and two to six faults at drawn times within a minute.
 //
+// In controller mode, about one world in six of either form has the timers that the daemons ship with.
+//
 // --set dense=true or dense=false selects one form. Settings that contradict the short timers get the
 // long one.
 //

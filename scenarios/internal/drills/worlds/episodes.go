@@ -61,7 +61,10 @@ func (g *swarm) splitOff() {
 
 // loseSlave removes slaves until the set has shrunk, or their logs have expired.
 func (g *swarm) loseSlave() {
-	away := g.Setup.NotCatchup + g.Setup.CheckSet + min(g.Setup.Reserved, time.Minute) + g.brief()
+	away := g.Setup.Outlast(g.Setup.NotCatchup+g.Setup.CheckSet) + g.brief()
+	if g.Setup.ExpiresSoon() {
+		away += g.Setup.Reserved
+	}
 	if target := harness.Pick(g.Rnd, successor, laggard, slaves); g.Rnd.Chance(1, 2) {
 		g.stop(target, away)
 	} else {
@@ -105,7 +108,7 @@ func (g *swarm) loseBytes() {
 func (g *swarm) lateProposal() {
 	g.add(step{verb: sim.CrashExit, target: successor, lasts: g.brief()})
 	g.on(3*time.Second, event.SlaveJoined, event.Started)
-	g.add(step{verb: sim.Stall, target: harness.Pick(g.Rnd, master+">"+controllers, master+">"+controllers, controllers+">"+master), lasts: g.between(time.Second, g.Setup.Replaced()+time.Second)})
+	g.add(step{verb: sim.Stall, target: harness.Pick(g.Rnd, master+">"+controllers, master+">"+controllers, controllers+">"+master), lasts: g.between(time.Second, g.Setup.Outlast(g.Setup.Replaced())+time.Second)})
 	g.on(time.Second, event.AlterProposed)
 	if g.Rnd.Chance(1, 2) { // the answer is lost, and the master asks again
 		g.next.after = g.brief()
@@ -121,9 +124,9 @@ func (g *swarm) lateProposal() {
 
 // lateBallot holds an election back, so that the silent master returns while it commits.
 func (g *swarm) lateBallot() {
-	due := g.Setup.Replaced()
+	due := g.Setup.Outlast(g.Setup.Replaced())
 	if g.Setup.All {
-		due = g.Setup.HeartbeatTimeout + g.Setup.ScanInterval
+		due = g.Setup.Outlast(g.Setup.HeartbeatTimeout + g.Setup.ScanInterval)
 	}
 	g.partition(master+"|"+harness.Pick(g.Rnd, controllers, servers), due+g.brief())
 	g.next.after = max(due-g.between(time.Second, 2*time.Second), 0)

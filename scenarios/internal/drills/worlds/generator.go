@@ -69,7 +69,7 @@ func (d *troubles) lasts() time.Duration {
 // away draws how long a process is stopped: where messages expire, often until they
 // have.
 func (d *troubles) away() time.Duration {
-	if d.Setup.Reserved > 0 && d.Rnd.Chance(1, 2) {
+	if d.Setup.ExpiresSoon() && d.Rnd.Chance(1, 2) {
 		return d.Setup.Reserved + d.Drawn(10*time.Second, 20*time.Second)
 	}
 	return d.lasts()
@@ -138,10 +138,10 @@ func (d *troubles) process() {
 // is back in it.
 func (d *troubles) outlast() {
 	s, g, begin := d.Setup, d.group(), min(time.Duration(d.when().At-harness.Ready), 15*time.Second)
-	away := s.NotCatchup + s.CheckSet + d.Drawn(0, 6*time.Second)
+	away := s.Outlast(s.NotCatchup+s.CheckSet) + d.Drawn(0, 6*time.Second)
 	kind := harness.Pick(d.Rnd, sim.CrashExit, sim.CrashSilent, sim.Stop, sim.Pause)
 	d.out = append(d.out, harness.Strike(kind, harness.At(begin), away, d.slave(g)),
-		harness.Strike(kind, harness.At(begin+away-d.Drawn(0, 3*time.Second)), s.HeartbeatTimeout+s.ScanInterval+d.Drawn(2*time.Second, 12*time.Second), "@master/"+g))
+		harness.Strike(kind, harness.At(begin+away-d.Drawn(0, 3*time.Second)), s.Outlast(s.HeartbeatTimeout+s.ScanInterval)+d.Drawn(2*time.Second, 12*time.Second), "@master/"+g))
 }
 
 // isolate leaves a master alone with a producer for long enough that another is
@@ -149,7 +149,7 @@ func (d *troubles) outlast() {
 func (d *troubles) isolate() {
 	s := d.Setup
 	side := []string{"@master/" + d.group(), harness.ProducerNode(d.Rnd.Intn(s.Clients))}
-	d.out = append(d.out, harness.Sever(harness.Pick(d.Rnd, sim.Cut, sim.Stall), sim.Split, d.when(), s.HeartbeatTimeout+s.ScanInterval+d.Drawn(time.Second, 12*time.Second), side, []string{"@rest"}))
+	d.out = append(d.out, harness.Sever(harness.Pick(d.Rnd, sim.Cut, sim.Stall), sim.Split, d.when(), s.Outlast(s.HeartbeatTimeout+s.ScanInterval)+d.Drawn(time.Second, 12*time.Second), side, []string{"@rest"}))
 }
 
 // everybody is every node of the world.
@@ -245,6 +245,9 @@ func (d *troubles) damage() {
 	}
 	f := &sim.Fault{Kind: harness.Pick(d.Rnd, sim.WipeDisk, sim.DiskRot, sim.DiskBad, sim.DiskLies, sim.DiskSyncDrop, sim.DiskEIO, sim.DiskReadOnly), Nodes: []string{v[d.Rnd.Intn(len(v))]},
 		When: d.when(), For: int64(d.lasts())}
+	if f.Kind == sim.DiskRot && !noticesRot(d.Setup) {
+		f.Kind = sim.DiskBad
+	}
 	switch f.Kind {
 	case sim.DiskRot, sim.DiskBad:
 		f.For, f.Text = 0, harness.Pick(d.Rnd, "commitlog", "commitlog", "consumequeue", "")
@@ -257,6 +260,11 @@ func (d *troubles) damage() {
 	d.out = append(d.out, f)
 }
 
+// noticesRot reports whether the brokers can tell a changed record from a valid one.
+func noticesRot(s *harness.Setup) bool {
+	return !s.LeavesOut("faults that change stored bytes", s.View().WithoutChecksums())
+}
+
 // clock adds a step of a wall clock, or drift within the margin of leases.
 func (d *troubles) clock() {
 	kind := harness.Pick(d.Rnd, sim.WallStep, sim.ClockDrift)
@@ -267,7 +275,7 @@ func (d *troubles) clock() {
 	if strings.Contains(f.Text, string(sim.WallStep)) {
 		f.For, f.Arg = 0, d.Rnd.Between(-7_200_000, 7_200_000)
 	} else {
-		f.Arg = d.Rnd.Between(-20_000, 20_000)
+		f.Arg = d.Setup.BoundDrift(d.Rnd.Between(-20_000, 20_000))
 	}
 	d.out = append(d.out, f)
 }

@@ -43,7 +43,7 @@ func (c *chain) judgeLiveness() {
 			return
 		}
 		if r.World.Now() > limit {
-			r.Fail("liveness", "starved", "stuck: a healthy quorum exists beside %v, but after %v the group acknowledges %d of %d sends", describeAll(c.state().Lasting), time.Duration(limit-from), acks, offered)
+			r.Overdue("liveness", "starved", "stuck: a healthy quorum exists beside %v, but after %v the group acknowledges %d of %d sends", describeAll(c.state().Lasting), time.Duration(limit-from), acks, offered)
 			return
 		}
 	}

@@ -84,7 +84,7 @@ func (g *swarm) rollBackMajority() {
 // changeRecord causes a change of the set or an election, and aims the next step at its end.
 func (g *swarm) changeRecord() {
 	if g.Rnd.Chance(2, 3) {
-		due := g.Setup.NotCatchup + g.Setup.CheckSet + 4*time.Second
+		due := g.Setup.Outlast(g.Setup.NotCatchup+g.Setup.CheckSet) + 4*time.Second
 		g.partition(harness.Pick(g.Rnd, successor, laggard)+"|"+servers, due+time.Second)
 		g.on(due, event.SetAdopted)
 		return
@@ -97,7 +97,7 @@ func (g *swarm) changeRecord() {
 // splitWithProposal leaves the leading controller with the master's proposal to drop a slave, which the other
 // controllers then elect.
 func (g *swarm) splitWithProposal() {
-	due := g.Setup.NotCatchup + g.Setup.CheckSet + time.Second
+	due := g.Setup.Outlast(g.Setup.NotCatchup+g.Setup.CheckSet) + time.Second
 	long := due + 3*g.failover()
 	g.add(step{verb: sim.Cut, target: successor + "|" + brokers, lasts: long})
 	g.next = step{cue: cue{cueName(event.AlterProposed.String()), 1, due}}
@@ -115,7 +115,7 @@ func (g *swarm) splitWithBallot() {
 
 // splitWithNeedlessBallot leaves the leading controller with the election of a slave, while the master drops that slave and goes on.
 func (g *swarm) splitWithNeedlessBallot() {
-	due := g.Setup.NotCatchup + g.Setup.CheckSet + 2*g.failover()
+	due := g.Setup.Outlast(g.Setup.NotCatchup+g.Setup.CheckSet) + 2*g.failover()
 	long := due + g.failover()
 	g.add(step{verb: sim.Cut, target: leader + "|" + controllers, lasts: long})
 	// The master looks dead to that leader, and is back before the others have chosen theirs.
@@ -129,7 +129,7 @@ func (g *swarm) splitWithNeedlessBallot() {
 // splitWithJoin leaves the leading controller with the master's proposal to take a slave back. The other
 // controllers commit the old set under the same set epoch.
 func (g *swarm) splitWithJoin() {
-	due := g.Setup.NotCatchup + g.Setup.CheckSet + time.Second
+	due := g.Setup.Outlast(g.Setup.NotCatchup+g.Setup.CheckSet) + time.Second
 	g.add(step{verb: sim.Cut, target: successor + "|" + brokers, lasts: due})
 	g.next.after = due - time.Millisecond
 	g.add(step{verb: burst, target: "@clients"})

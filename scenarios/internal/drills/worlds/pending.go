@@ -3,7 +3,6 @@ package worlds
 import (
 	"lockstep/internal/prng"
 	"lockstep/scenarios/internal/harness"
-	"lockstep/scenarios/internal/steps"
 )
 
 // drawPending gives one world in three delayed and transactional messages. In half of those,
@@ -15,6 +14,6 @@ func drawPending(rnd prng.Source, s *harness.Setup) {
 	}
 	s.UsePending(harness.Pick(own, 2, 4, 8))
 	if own.Chance(1, 2) {
-		steps.SetKey(s, "timerCountDowntime", "false")
+		s.DrawPolicy("timerCountDowntime", "false")
 	}
 }

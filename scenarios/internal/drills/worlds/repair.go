@@ -1,6 +1,7 @@
 package worlds
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -59,7 +60,14 @@ func repairOptions(r *harness.Run, o *broker.Options) {
 // drawsRepairWorld chooses two open worlds in five, from a copy of the source.
 func drawsRepairWorld(c *harness.Cast) bool {
 	rnd := *c.Rnd
-	return !c.Setup.Strict && c.Setup.Replicas > 1 && rnd.Uint64()%5 < 2
+	return !c.Setup.Strict && c.Setup.Replicas > 1 && rnd.Uint64()%5 < 2 && findsDamage(c.Setup)
+}
+
+// findsDamage reports whether the brokers promise to find every damaged record. That takes checksums and the scrub.
+func findsDamage(s *harness.Setup) bool {
+	v := s.View()
+	noScrub := v.BrokerWith("scrubBytesPerSecond", func(o *broker.Options) bool { return o.ScrubBytesPerSecond == 0 })
+	return !s.LeavesOut("damage that the brokers must find and repair", cmp.Or(v.WithoutChecksums(), noScrub))
 }
 
 // repairFaults mixes damage with the episodes that destroy nothing.
@@ -69,7 +77,7 @@ func repairFaults(c *harness.Cast) (plan []*sim.Fault) {
 	g.partitions = subset(c, sim.Cut, sim.Cut, sim.Stall)
 	g.moves = subset(c, g.process, g.process, g.network, g.disk, g.operator)
 	damages := subset(c, g.rotRunning, g.rotRunning, g.rotThenCrash, g.rotThenCrash, g.rotDeposed, g.rotDerived, g.rotSmallFile)
-	if c.Setup.Reserved > 0 {
+	if c.Setup.ExpiresSoon() {
 		damages = append(damages, g.rotWhileOthersExpire, g.rotWhileOthersExpire)
 	}
 	openings := subset(c, g.loseMaster, g.loseSlave, g.bounce, g.loseLeader)

@@ -30,9 +30,9 @@ func (s stored) record() storage.Record {
 	return r
 }
 
-func (s stored) valid() bool {
+func (s stored) valid(run *harness.Run) bool {
 	r, reason := storage.DecodeRecord(s.bytes)
-	return reason == "" && r.Verify(s.at, storage.PropCRCRequired) == ""
+	return reason == "" && r.Verify(s.at, run.Setup.View().ChecksumRule()) == ""
 }
 
 // place names a byte of the log for a fault.
@@ -250,6 +250,9 @@ func lastLog(names []string) string {
 // validTwin returns another valid record for the place of x.
 func validTwin(x stored) []byte {
 	rec := x.record()
+	if !rec.HasPropCRC() {
+		return nil
+	}
 	d := storage.Draft{Topic: string(rec.Topic), QueueID: rec.QueueID, Flag: rec.Flag, SysFlag: rec.SysFlag, BornMillis: rec.BornMillis + 1, BornHost: rec.BornHost(), StoreHost: rec.StoreHost(),
 		Body: rec.Body, Properties: rec.Properties[:bytes.LastIndex(rec.Properties, []byte(storage.PropCRC))], PropCRC: true}
 	p, err := storage.PrepareRecord(nil, &d)

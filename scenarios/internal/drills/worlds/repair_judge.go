@@ -71,7 +71,7 @@ func damagedRecords(r *harness.Run, node string, from, to ha.LogOffset) (all []s
 			all = append(all, stored{node, rec.Log, bytes.Clone(logs.Cached(group, id, rec.Log, rec.Size))})
 		}
 	})
-	return slices.DeleteFunc(all, func(x stored) bool { return !x.valid() }) // a torn write, or one without a checksum
+	return slices.DeleteFunc(all, func(x stored) bool { return !x.valid(r) }) // a torn write, or one without a checksum
 }
 
 // OnIssue notes what a repair has to bring back.
@@ -94,10 +94,10 @@ func (j *repairJudge) OnDisk(node string, res *storage.Result) {
 		scar, scarred := disk.ScarAt(file, offset, len(was.bytes))
 		now := stored{node, was.at, cached}
 		switch rec := now.record(); {
-		case now.valid() && rec.Skipped():
+		case now.valid(r) && rec.Skipped():
 		case !bytes.Equal(written, was.bytes):
 			r.Fail("repair", "other-record", "%s replaced its damaged record at %d by another one", node, was.at)
-		case scarred && scar.Mended && !disk.Lied(), was.at == res.Op.Off && !now.valid():
+		case scarred && scar.Mended && !disk.Lied(), was.at == res.Op.Off && !now.valid(r):
 			r.Fail("repair", "not-durable", "%s reports the repair of the record at %d, which is still damaged on its disk", node, was.at)
 		}
 	}
@@ -169,8 +169,8 @@ func (j *repairJudge) unnoticed(r *harness.Run) string {
 func await(r *harness.Run, name string, why func() string) (ok bool) {
 	bound := time.Duration(r.Setup.StuckAfter())
 	for limit := r.World.Now() + int64(bound); why() != ""; {
-		if r.World.Now() >= limit {
-			r.Fail("liveness", name, "stuck %v after the last fault: %s", bound, why())
+		if r.World.Now() >= limit || r.GaveUp() {
+			r.Overdue("liveness", name, "stuck %v after the last fault: %s", bound, why())
 			return false
 		}
 		if !r.World.Run(r.World.Now() + int64(100*time.Millisecond)) {
@@ -204,7 +204,7 @@ func holders(r *harness.Run) (nodes []string) {
 // calm ends the faults so far, and returns an old message once all replicas hold it and follow one master.
 func (c *chain) calm(s step) (x stored, ok bool) {
 	r := c.run
-	if !r.World.Run(max(r.World.Now(), c.until)) || !awaitRepairs(r) || r.Setup.Reserved > 0 || !r.AwaitSends(10) {
+	if !r.World.Run(max(r.World.Now(), c.until)) || !awaitRepairs(r) || r.Setup.MayExpire() || !r.AwaitSends(10) {
 		return x, false
 	}
 	if !r.World.Run(r.World.Now()+int64(3*time.Second)) || r.BrokerAt(r.One(master)) == nil {

@@ -22,7 +22,7 @@ const (
 
 // stepsClocks reports a world in which wall clocks may be stepped. Beside retention, that is one whose clocks
 // differ anyway: elsewhere the ledger demands true ages even of a broker that restarts alone.
-func stepsClocks(s *harness.Setup) bool { return s.Reserved == 0 || s.WallOffset() > 0 }
+func stepsClocks(s *harness.Setup) bool { return !s.MayExpire() || s.WallOffset() > 0 }
 
 // raise is an operator's change of fileReservedTime, with its judge: once it is acknowledged, no replica
 // with room deletes by the earlier value, however far behind it is.
@@ -58,7 +58,7 @@ func stageRaise(r *harness.Run) {
 // withRaise adds a raise to every other plan in which segments expire.
 func withRaise(c *harness.Cast, plan []*sim.Fault) []*sim.Fault {
 	reserved := c.Setup.Reserved
-	if reserved == 0 || reserved > time.Minute || c.Setup.Groups > 1 || c.Rnd.Chance(1, 2) {
+	if !c.Setup.ExpiresSoon() || c.Setup.Groups > 1 || c.Rnd.Chance(1, 2) {
 		return plan
 	}
 	return append(plan, harness.Stage(raiseStage, c.Between(time.Second, 2*reserved), c.Drawn(reserved, raisedBy*reserved), 0))

@@ -121,7 +121,7 @@ func (c *chain) awaitHealing(name string) {
 	r.Mark(delayedMark)
 	for limit := w.Now() + r.Setup.StuckAfter(); w.Run(w.Now()+int64(50*time.Millisecond)) && !healed(); {
 		if w.Now() > limit {
-			r.Fail("liveness", "voter-stuck", "stuck: %s has not become a full member again, although all others run", name)
+			r.Overdue("liveness", "voter-stuck", "stuck: %s has not become a full member again, although all others run", name)
 			return
 		}
 	}

@@ -1,6 +1,7 @@
 package worlds
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -46,7 +47,7 @@ func denseFaults(c *harness.Cast) (plan []*sim.Fault) {
 	if c.Setup.Strict && (c.Setup.Mode == broker.ModeDLedger || c.Rnd.Chance(1, 3)) {
 		openings = append(openings, g.pastOpenings()...)
 	}
-	if c.Setup.Strict && c.Rnd.Chance(1, 3) {
+	if c.Setup.Strict && c.Rnd.Chance(1, 3) && findsDamage(c.Setup) {
 		openings = append(openings, g.damageOneDisk, g.damageOneDisk)
 	}
 	if c.Setup.Strict && c.Setup.Mode == broker.ModeDLedger && c.Rnd.Chance(1, 8) {
@@ -76,7 +77,7 @@ func denseFaults(c *harness.Cast) (plan []*sim.Fault) {
 	if !slices.ContainsFunc(g.steps, g.strikes) { // a world in which nothing fails shows nothing
 		g.bounce()
 	}
-	if c.Rnd.Chance(1, 4) {
+	if c.Rnd.Chance(1, 4) && servesFilters(c.Setup) {
 		plan = append(plan, step{verb: filter, target: "@clients"}.entry())
 	}
 	if promotes(c.Setup) {
@@ -86,6 +87,12 @@ func denseFaults(c *harness.Cast) (plan []*sim.Fault) {
 		plan = append(plan, s.entry())
 	}
 	return plan
+}
+
+func servesFilters(s *harness.Setup) bool {
+	v := s.View()
+	refused := v.MasterWith("enablePropertyFilter", func(o *broker.Options) bool { return !o.EnablePropertyFilter })
+	return !s.LeavesOut("the consumer with an SQL92 filter", cmp.Or(refused, v.SmallTables()))
 }
 
 // strikes reports whether a step is a fault that has a target. Episodes aim at controllers and slaves also where there are none.
@@ -130,7 +137,7 @@ func (g *swarm) brief() time.Duration { return g.between(10*time.Millisecond, 60
 
 // failover is long enough for a master to be replaced.
 func (g *swarm) failover() time.Duration {
-	return g.Setup.Replaced() + g.between(500*time.Millisecond, 2*time.Second)
+	return g.Setup.Outlast(g.Setup.Replaced()) + g.between(500*time.Millisecond, 2*time.Second)
 }
 
 func (g *swarm) duration() time.Duration {
@@ -194,7 +201,7 @@ func (g *swarm) damage() {
 		g.process()
 		return
 	}
-	if g.drawsFileDamage() {
+	if g.drawsFileDamage() && noticesRot(g.Setup) {
 		g.damageFiles(harness.Pick(g.Rnd, g.Setup.Victims()...))
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"lockstep/node/broker"
 	"lockstep/node/client"
 	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/scenarios/internal/harness/workload"
 )
 
@@ -23,13 +24,13 @@ var variants = []variant{
 	{"clients", oneIn(12, func(rnd *prng.Source, s *harness.Setup) {
 		s.Profile = harness.Pick(rnd, client.ProfileJava, client.ProfileGo)
 	})},
-	{"early elections", oneIn(8, func(_ *prng.Source, s *harness.Setup) { s.WaitForLease() })},
+	{"early elections", oneIn(8, func(_ *prng.Source, s *harness.Setup) { s.DrawPolicy("enableEarlyElection", "false") })},
 	{"unclean elections", inOpenWorlds(4, func(s *harness.Setup) { s.Unclean = true })},
-	{"reads from slaves", oneIn(8, func(_ *prng.Source, s *harness.Setup) { s.SetKey("slaveReadEnable", "true") })},
-	{"deduplication", oneIn(4, func(_ *prng.Source, s *harness.Setup) { s.Deduplicate() })},
-	{"unknown outcomes", oneIn(4, func(_ *prng.Source, s *harness.Setup) { s.SetKey("unknownOutcomeIsError", "true") })},
+	{"reads from slaves", oneIn(8, func(_ *prng.Source, s *harness.Setup) { s.DrawPolicy("slaveReadEnable", "true") })},
+	{"deduplication", oneIn(4, func(_ *prng.Source, s *harness.Setup) { s.DrawPolicy("deduplicationWindowMillis", setup.LongWindow) })},
+	{"unknown outcomes", oneIn(4, func(_ *prng.Source, s *harness.Setup) { s.DrawPolicy("unknownOutcomeIsError", "true") })},
 	// The level rises once every controller has restarted.
-	{"feature level", inOpenWorlds(5, func(s *harness.Setup) { s.SetKey("holdFeatureLevel", "true") })},
+	{"feature level", inOpenWorlds(5, func(s *harness.Setup) { s.DrawPolicy("holdFeatureLevel", "true") })},
 	{"workloads", func(rnd *prng.Source, s *harness.Setup) { workload.Draw(rnd.Uint64(), s) }},
 	{"group", addGroup},
 }

@@ -48,7 +48,7 @@ func VerbsOf(s *harness.Setup, faults []*sim.Fault) (all []Verb) {
 	for _, name := range s.Workloads {
 		all = append(all, Verb(name))
 	}
-	if s.Reserved > 0 {
+	if s.ExpiresSoon() {
 		all = append(all, retention)
 	}
 	if s.PendingRate > 0 {

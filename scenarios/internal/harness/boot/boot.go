@@ -35,13 +35,17 @@ type Loader struct {
 	// Opened sees what each start of a broker has recovered. It may be nil.
 	Opened func(rec *storage.Recovered)
 
+	// Changes sees the options of each start.
+	Changes *setup.Changes
+
 	masters   map[string]bool // classic brokers whose role the operator has changed
 	raftDisks []raftDisk      // of each controller
 }
 
 // New returns the loader of a run.
 func New(s *setup.Setup, seed uint64) *Loader {
-	return &Loader{Setup: s, Seed: seed, Mode: s.Mode, masters: map[string]bool{}, raftDisks: make([]raftDisk, s.Controllers+s.Spares())}
+	return &Loader{Setup: s, Seed: seed, Mode: s.Mode, Changes: setup.NewChanges(s),
+		masters: map[string]bool{}, raftDisks: make([]raftDisk, s.Controllers+s.Spares())}
 }
 
 // Namesrv returns the boot function of a name server.
@@ -89,6 +93,7 @@ func (ld *Loader) Broker(g, b int) func(l sim.Life) (node.Machine, sim.Doer, err
 		if ld.OnBroker != nil {
 			ld.OnBroker(l, &o)
 		}
+		ld.Changes.Broker(g, l.Node, &o)
 		m, err := broker.New(o, rec)
 		if err != nil {
 			return nil, nil, err
@@ -110,6 +115,7 @@ func (ld *Loader) Controller(i int) func(l sim.Life) (node.Machine, sim.Doer, er
 		if ld.OnController != nil {
 			ld.OnController(l, &o)
 		}
+		ld.Changes.Controller(i, &o)
 		store, rec, err := ld.openRaft(i, l, raftstore.Options{
 			Node: o.SelfID, NewStore: drawStoreID(l.Rand), SegmentBytes: 64 << 10, SetAside: len(o.Peers) > 2})
 		if err != nil {
@@ -159,6 +165,8 @@ func (ld *Loader) configureClassic(g int, node string, o *broker.Options) {
 
 // Proxy starts a proxy.
 func (ld *Loader) Proxy(l sim.Life) (node.Machine, sim.Doer, error) {
-	m, err := proxy.New(ld.Setup.ProxyOptions(l.Node))
+	o := ld.Setup.ProxyOptions(l.Node)
+	ld.Changes.Proxy(l.Node, &o)
+	m, err := proxy.New(o)
 	return m, nil, err
 }

@@ -47,6 +47,7 @@ type Cluster struct {
 
 	controllers []Node
 	moved       map[string]string // nodes that Colocate moved, with their zones
+	gaveUp      bool              // see Overdue
 	findings    *[]checker.Finding
 }
 
@@ -91,7 +92,7 @@ func (c *Cluster) Stuck(name, format string, args ...any) {
 	if c.BeyondModel != nil && c.BeyondModel() != "" {
 		name, text = "needs-operator", c.BeyondModel()+". The cluster is "+text
 	}
-	c.Fail("liveness", name, "%s", text)
+	c.Overdue("liveness", name, "%s", text)
 }
 
 // ScanLog shows every message of the drill's topic that a broker has written from off, and

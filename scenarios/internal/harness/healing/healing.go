@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"lockstep/checker"
+	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/internal/prng"
 	"lockstep/node/broker"
@@ -261,7 +262,7 @@ func (h *Healing) WhoIsDown() string {
 
 // dledgerCore is any majority of a group, or all of it if a member may have to recover its vote.
 func (h *Healing) dledgerCore(all []string) []string {
-	if h.Setup.Reserved > 0 || judge.Faults(h.Truth).Ever(faultmodel.Destroys) {
+	if h.Setup.MayExpire() || h.Judge.Count(event.Expired, nil) > 0 || judge.Faults(h.Truth).Ever(faultmodel.Destroys) {
 		return all
 	}
 	return h.some(all, h.Setup.Count)

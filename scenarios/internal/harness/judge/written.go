@@ -7,6 +7,7 @@ import (
 
 	"lockstep/checker"
 	"lockstep/internal/ha"
+	"lockstep/storage"
 	"lockstep/storage/vfs"
 )
 
@@ -98,3 +99,6 @@ func (t *Truth) endLog(node string, end ha.LogOffset) {
 		disk.Abandon(s.File, s.Off+int64(end-OffsetOf(s)))
 	}
 }
+
+// ChecksumRule says whether a record without the property CRC is a damaged one.
+func (l Logs) ChecksumRule() storage.PropCRCRule { return l.setup.View().ChecksumRule() }

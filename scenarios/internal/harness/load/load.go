@@ -44,6 +44,8 @@ type Load struct {
 	// promise nothing for those.
 	sendsNoWait bool
 
+	fixedBodies, unboundSends bool // as in the setup
+
 	bursts int     // see Run.Burst
 	pace   *pacing // nil if every request is made
 
@@ -89,6 +91,7 @@ func NewLoad(s *setup.Setup, clock Clock) *Load {
 		}
 	}
 	l.sendsNoWait = !s.Weakest().AllowSendWithoutWait
+	l.fixedBodies, l.unboundSends = s.FixedBodies, s.UnboundSends
 	l.pullPause = max(watchRetry, s.Profile.PullPause())
 	l.Interval = time.Duration(int64(time.Second) * int64(s.Clients) / int64(s.Rate))
 	return l
@@ -192,7 +195,10 @@ func (p *producer) send(c *client.Client, now node.Now) {
 		// The property takes a byte more. The record keeps its size, because stored plans aim faults at log offsets.
 		msg.NoWait, msg.Body = true, msg.Body[:size-1]
 	}
-	bound := p.rnd.Chance(1, 2)
+	if p.l.fixedBodies {
+		msg.Body = p.body
+	}
+	bound := p.rnd.Chance(1, 2) && !p.l.unboundSends
 	if bound { // half are bound to a queue, half are free to choose a broker
 		msg.Broker = p.l.Groups[p.rnd.Intn(len(p.l.Groups))]
 		msg.Queue = int32(p.rnd.Intn(p.l.Queues))

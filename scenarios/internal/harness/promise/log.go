@@ -112,7 +112,7 @@ func (l *Log) expired(at ha.LogOffset, sum uint64) bool {
 
 func (l *Log) intact(at ha.LogOffset) bool {
 	r, reason := storage.DecodeRecord(l.raw(at))
-	return reason == "" && r.Verify(at, storage.PropCRCRequired) == ""
+	return reason == "" && r.Verify(at, l.truth.ChecksumRule()) == ""
 }
 
 // View is a log as one request sees it.

@@ -64,6 +64,7 @@ func ConfiguredWith(set []report.Option, allowUnknown bool, files ...*properties
 	s.FitMode()
 	s.FollowFiles()
 	s.Clamp()
+	s.FitBodies()
 	if err := s.Validate(); err != nil {
 		return nil, err
 	}

@@ -6,11 +6,13 @@ import (
 	"lockstep/node/broker"
 )
 
-// The window outlasts a run and its clock jumps.
-const windowKey, longWindow = "deduplicationWindowMillis", "86400000"
+const windowKey = "deduplicationWindowMillis"
+
+// LongWindow is a deduplication window that outlasts a run and its clock jumps.
+const LongWindow = "86400000"
 
 // Deduplicate makes the brokers store a client's retry once.
-func (s *Setup) Deduplicate() { s.SetKey(windowKey, longWindow) }
+func (s *Setup) Deduplicate() { s.SetKey(windowKey, LongWindow) }
 
 // HasWindow reports whether some master recognises a client's retry.
 func (s *Setup) HasWindow() bool {

@@ -3,6 +3,7 @@ package setup
 import (
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	"lockstep/node/broker"
@@ -30,6 +31,26 @@ func (s *Setup) UseDefaultTimes() {
 		s.Daemons = append(slices.DeleteFunc(slices.Clone(s.Daemons), func(old report.Option) bool { return old.Name == x.Name }), x)
 	}
 }
+
+// UseShippedTimers gives the setup the timers of daemons whose files set none, whatever its policy.
+func (s *Setup) UseShippedTimers() {
+	shipped := shippedSetup()
+	s.HeartbeatTimeout, s.ScanInterval, s.LeaseDuration = shipped.HeartbeatTimeout, shipped.ScanInterval, shipped.LeaseDuration
+	s.NotCatchup, s.CheckSet, s.SlaveTimeout = shipped.NotCatchup, shipped.CheckSet, shipped.SlaveTimeout
+	s.dropLines(func(_ scope, key string) bool { return key == "writeLeaseMarginMillis" })
+	for _, x := range derivedTimes(shipped.View().Broker(BrokerNode(0, 0))) {
+		s.SetKey(x.Name, x.Value)
+	}
+}
+
+// shippedSetup is a cluster whose files have only a name, the controller mode and addresses.
+var shippedSetup = sync.OnceValue(func() *Setup {
+	s := StandardSetup()
+	s.Files = true
+	s.FollowFiles()
+	s.KeepView()
+	return &s
+})
 
 // derivedTimes lists the keys that a broker derives and that have no option in a setup.
 func derivedTimes(o *broker.Options) []report.Option {

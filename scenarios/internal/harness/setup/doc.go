@@ -16,4 +16,9 @@
 // A node without a --config file of its own reads a copy of another. The harness adds addresses and a path, and
 // applies the table [Setup.scaled]. The policy's fields and the time-outs of the setup then only sum up what the
 // nodes have read, for the judges: see [Setup.FollowFiles].
+//
+// # Who reads them
+//
+// Everybody else asks [Setup.View] for the parsed options. What a user's setting rules out goes through
+// [Setup.LeavesOut], and [Changes] notes how each node's start differs from its file. Both end up in the report.
 package setup

@@ -72,12 +72,16 @@ func (s *Setup) useFiles(value string) error {
 	if value != "true" {
 		return fmt.Errorf("%s=%s: it can only be true", FilesOption, value)
 	}
+	builtIn := !s.Files
 	s.Files = true
 	derived := derivedTimes(&broker.Options{})
 	s.dropLines(func(in scope, key string) bool {
-		summed := slices.Contains(fileKeys, key) || Given(derived, key) || key == slaveReadKey
+		summed := slices.Contains(fileKeys, key) || Given(derived, key) || key == slaveReadKey || slices.Contains(s.policyKeys, key)
 		return in.isFile() || in == everybody && summed
 	})
+	if builtIn {
+		s.addedKeys = Names(len(s.Daemons), func(i int) string { return s.Daemons[i].Name })
+	}
 	return nil
 }
 
@@ -104,6 +108,7 @@ func (s *Setup) applyToFiles(name, value string) error {
 	}
 	_ = s.applyOwn(name, value) // FollowFiles decides, and the daemons know more spellings
 	s.SetKey(key, value)
+	s.addedKeys = slices.DeleteFunc(slices.Clone(s.addedKeys), func(added string) bool { return added == key })
 	if key == reservedKey && s.Reserved == 0 { // the default
 		s.dropLines(func(_ scope, old string) bool { return old == reservedKey })
 	}

@@ -21,7 +21,7 @@ import (
 func (s *Setup) scaled() []report.Option {
 	return []report.Option{
 		{Name: segmentKey, Value: strconv.FormatInt(s.SegmentBytes, 10)}, // so that a short run fills segments
-		{Name: queueFileKey, Value: strconv.Itoa(queueUnits * 20)},
+		{Name: queueFileKey, Value: strconv.Itoa(queueUnits * queueUnitBytes)},
 		{Name: "autoCreateSubscriptionGroup", Value: "true"}, // no operator prepares the clients' groups
 		{Name: "brokerPermission", Value: "6"},               // and the clients must write and read
 	}

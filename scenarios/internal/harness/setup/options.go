@@ -61,6 +61,9 @@ func (s *Setup) BrokerOptions(g int, host string) broker.Options {
 // queueUnits is the number of entries in a file of a consume queue.
 const queueUnits = 1000
 
+// queueUnitBytes is the size of such an entry.
+const queueUnitBytes = 20
+
 // StoreOptions is the store of that broker.
 func (s *Setup) StoreOptions(g int) storage.Options {
 	if s.Files {
@@ -68,8 +71,9 @@ func (s *Setup) StoreOptions(g int) storage.Options {
 		b.Store.QueueSync = s.QueueSyncBytes
 		return b.Store
 	}
+	checksums := s.BrokerOptions(g, BrokerNode(g, 0)).EnabledAppendPropCRC
 	return storage.Options{Cluster: ClusterName, Group: GroupName(g), Segment: s.SegmentBytes, QueueUnits: queueUnits, QueueSync: s.QueueSyncBytes,
-		MaxRecord: s.largestRecord(), RequirePropCRC: true, Repair: true, KeepReserve: s.KeepReserve}
+		MaxRecord: s.largestRecord(), RequirePropCRC: checksums, Repair: true, KeepReserve: s.KeepReserve}
 }
 
 // largestRecord is the largest record that the load may write.

@@ -75,6 +75,9 @@ type Setup struct {
 	Rate      int // sends per second over all producers and groups
 	BodyBytes int // largest body
 
+	FixedBodies  bool // every body of the plain load has BodyBytes
+	UnboundSends bool // no send of it is bound to a queue; otherwise half of them are
+
 	CodecInLoop bool // every frame is encoded and decoded
 	Linger      bool // idle machines wait a drawn moment before they settle
 	CheckAll    bool // invariants of a machine after each of its batches, not every 16th
@@ -100,8 +103,10 @@ type Setup struct {
 	Files   bool            // each daemon reads a file, and Daemons has the lines; see the package comment
 	Daemons []report.Option // what else brokers and controllers are configured with, by their own keys
 
-	view    *View             // see KeepView
-	leftOut []report.Omission // see LeavesOut
+	view       *View             // see KeepView
+	leftOut    []report.Omission // see LeavesOut
+	policyKeys []string          // see DrawPolicy
+	addedKeys  []string          // of the lines in Daemons that are the drill's, and not the user's
 }
 
 // StandardSetup is the standard world (ARCHITECTURE.md, determinism and replay). It

@@ -7,6 +7,7 @@ import (
 	"lockstep/node/broker"
 	"lockstep/node/controller"
 	"lockstep/node/proxy"
+	"lockstep/storage"
 )
 
 // View holds each node's options as its daemon has parsed them. Generators, workloads, judges and assertions
@@ -94,6 +95,21 @@ func (v *View) ProxyWith(key string, matches func(*proxy.Options) bool) Setting 
 // HoldsLevel reports whether the feature levels stay where they are. One controller with holdFeatureLevel is enough.
 func (v *View) HoldsLevel() bool {
 	return slices.ContainsFunc(v.controllers, func(o controller.Options) bool { return o.HoldFeatureLevel })
+}
+
+// WithoutChecksums names the setting under which a checksum covers only a record's body.
+func (v *View) WithoutChecksums() Setting {
+	return v.BrokerWith("enabledAppendPropCRC", func(o *broker.Options) bool { return !o.EnabledAppendPropCRC })
+}
+
+// ChecksumRule is how a judge verifies the brokers' records.
+func (v *View) ChecksumRule() storage.PropCRCRule {
+	for i := range v.brokers {
+		if !v.brokers[i].options.EnabledAppendPropCRC {
+			return storage.PropCRCPresent
+		}
+	}
+	return storage.PropCRCRequired
 }
 
 // daemonOptions are the options of a daemon that reads the user's settings.

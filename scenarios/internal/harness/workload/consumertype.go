@@ -32,6 +32,7 @@ var switchingTopics = []string{"DrillSwitchA", "DrillSwitchB"}
 // way. After healing it keeps its type. It must then get through both topics and its retries, and must have
 // been given every message that its offsets have passed.
 var _ = register(Workload{Name: ConsumerTypeWorkload,
+	Needs:  func(v *setup.View) setup.Setting { return slowLevels(v, 1) },
 	Topics: []Topic{{switchingTopics[0], 1}, {switchingTopics[1], 1}},
 	Start:  startSwitching,
 })

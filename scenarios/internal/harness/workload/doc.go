@@ -3,6 +3,7 @@
 // A file registers its Workload, and the harness takes it through these steps:
 //
 //  1. Draw picks it for one random world in three. Its SetUp may adjust the setup, or decline it.
+//     Once the user's settings are applied, its Needs may still rule it out.
 //  2. Start gives it a Client: a node without faults, and a random source of its own. It sends its requests
 //     from Client.Every, beside the plain producers and consumers. Package promise judges each answer of a broker.
 //  3. Once the faults have healed, Client.Drain runs the world until the workload has nothing left to do.

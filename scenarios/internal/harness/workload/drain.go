@@ -25,7 +25,7 @@ func (c *Client) awaitProgressAs(judgeName, finding string, behind func() string
 			last, patient = now, c.Patience()
 		}
 		if !patient() {
-			c.Fail(judgeName, finding, "stuck after healing: %s", now)
+			c.Overdue(judgeName, finding, "stuck after healing: %s", now)
 			break
 		}
 		if !c.World.Run(c.World.Now() + int64(250*time.Millisecond)) {

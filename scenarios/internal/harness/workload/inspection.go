@@ -69,7 +69,7 @@ func (in *inspection) run() bool {
 			break
 		}
 		if !patient() {
-			in.Fail("inspection", "wrong-answer", "stuck after healing: no right answer about %s", open[0].about)
+			in.Overdue("inspection", "wrong-answer", "stuck after healing: no right answer about %s", open[0].about)
 			break
 		}
 		if !in.round(open, answered) {

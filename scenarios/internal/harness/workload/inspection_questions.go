@@ -44,6 +44,10 @@ func (in *inspection) messageQueue() wire.MessageQueue {
 
 func (in *inspection) aboutMessages(master string) []question {
 	m, queue := in.message, wire.QueueOffsetRequest{Topic: setup.Topic, QueueID: in.queue}
+	indexed := master
+	if in.Setup.LeavesOut("queries by key", noKeyIndex(in.Setup.View())) {
+		indexed = ""
+	}
 	isMessage := func(f *wire.Frame) bool {
 		r, err := checker.ParseRecord(f.Body)
 		return err == nil && r.Log == m.log && r.Key() == m.key
@@ -69,7 +73,7 @@ func (in *inspection) aboutMessages(master string) []question {
 		request: headerRequest(wire.ReqViewMessage, wire.ViewMessageRequest{Topic: setup.Topic, Offset: int64(m.log)}),
 		right:   isMessage,
 	}, {
-		about: "a message by its key", addr: master,
+		about: "a message by its key", addr: indexed,
 		request: headerRequest(wire.ReqQueryMessage, wire.QueryMessageRequest{
 			Topic: setup.Topic, Key: m.key, MaxNum: 1, EndTimestamp: math.MaxInt64, Unique: in.Rnd.Chance(1, 2),
 		}),

@@ -36,6 +36,9 @@ type keyProbe struct {
 
 // ProbeKeys queries the brokers by key through post until the load stops, and judges the answers.
 func ProbeKeys(r *cluster.Cluster, post *load.Postman) {
+	if r.Setup.LeavesOut("queries by key", noKeyIndex(r.Setup.View())) {
+		return
+	}
 	p := &keyProbe{run: r, post: post, rnd: prng.New(prng.Hash(r.Seed, prng.HashString("keys"))), truncatedAt: map[string]ha.LogOffset{}}
 	r.Each(event.Truncated, nil, func(e event.Event) { p.truncations, p.truncatedAt[e.Node] = p.truncations+1, e.Off })
 	r.Each(event.Serving, nil, func(e event.Event) {

@@ -27,6 +27,7 @@ const (
 // Transactions are discarded after half a second, and most are decided later than that, some of them twice.
 // After healing every commit is repeated at the master. Each must then have entered its queue once.
 var _ = register(Workload{Name: LateCommitWorkload,
+	Needs:  noTransactions,
 	Topics: []Topic{{lateTopic, 1}},
 	SetUp: func(_ *prng.Source, s *setup.Setup) bool {
 		if s.PendingRate > 0 { // that load relies on check-backs

@@ -2,6 +2,7 @@ package workload
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -46,6 +47,8 @@ type PendingLoad struct {
 	byKey     map[string]*pendingMessage
 	sendBacks int
 	log       pendingLog
+	// The kinds of message that the user's settings rule out.
+	noTransactions, noTimers, noRecalls, noLevels bool
 }
 
 type pendingMessage struct {
@@ -63,6 +66,11 @@ func StartPending(r *cluster.Cluster) *PendingLoad {
 	l := &PendingLoad{run: r, rnd: prng.New(prng.Hash(r.Seed, prng.HashString(setup.PendingOption))), byKey: map[string]*pendingMessage{}}
 	l.post = load.NewPostman(func() { r.World.Wake(pendingNode) }, l.answerCheck)
 	r.World.Add(sim.NodeSpec{Name: pendingNode, Steady: true, Boot: func(sim.Life) (node.Machine, sim.Doer, error) { return l.post, nil, nil }})
+	s, v := r.Setup, r.Setup.View()
+	l.noTransactions = s.LeavesOut("transactions", cmp.Or(v.SmallTables(), noTransactions(v), noCheckBacks(v)))
+	l.noTimers = s.LeavesOut("timer messages", cmp.Or(v.SmallTables(), noTimers(v)))
+	l.noRecalls = s.LeavesOut("recalls", noRecalls(v))
+	l.noLevels = s.LeavesOut("delay levels and send-backs", cmp.Or(v.SmallTables(), slowLevels(v, 2)))
 	createTopics(r, "pending", Topic{PendingTopic, 2})
 	r.World.Observe(&expiries{load: l})
 	l.every(pendingTick, l.readLog)
@@ -127,6 +135,7 @@ func (l *PendingLoad) sendOne() {
 		l.transact(m)
 	case kind < 8:
 		l.sendTimer(m)
+	case l.noLevels:
 	case kind == 8 && l.sendBacks < maxSendBacks && l.log.lastCopy > 0:
 		l.sendBacks++
 		m.Delay, m.body = l.levelDelay(2), nil
@@ -175,6 +184,9 @@ func (l *PendingLoad) Burst(n, size int, delay time.Duration) (keys []string) {
 
 // sendTimer sends a timer that may outlast the retention time. Some are recalled, a few too late.
 func (l *PendingLoad) sendTimer(m *pendingMessage) {
+	if l.noTimers {
+		return
+	}
 	m.Delay = l.upTo(5*time.Second + min(2*l.run.Setup.Reserved, 25*time.Second))
 	l.send(l.address(), m, timerProperty(m.Delay), func(answer *wire.SendMessageResponse) {
 		for range setup.Pick(l.rnd, 0, 0, 0, 1, 2) {
@@ -187,6 +199,9 @@ func (l *PendingLoad) sendTimer(m *pendingMessage) {
 
 // recall withdraws a timer. If the only try is refused, the timer is owed again.
 func (l *PendingLoad) recall(m *pendingMessage, handle string) {
+	if l.noRecalls {
+		return
+	}
 	m.recalls++
 	h := &wire.RecallRequest{Topic: PendingTopic, RecallHandle: handle}
 	l.post.Post(l.address(), wire.NewRequest(wire.ReqRecallMessage, 0, h, nil), func(f *wire.Frame) {
@@ -201,9 +216,12 @@ func (l *PendingLoad) recall(m *pendingMessage, handle string) {
 
 // transact sends a half message, and its decision never, once or twice.
 func (l *PendingLoad) transact(m *pendingMessage) {
+	if l.noTransactions {
+		return
+	}
 	m.Half, m.Withdrawn = true, l.rnd.Chance(1, 3)
 	var properties []byte
-	if l.rnd.Chance(1, 5) {
+	if l.rnd.Chance(1, 5) && !l.noTimers {
 		m.Delay = l.upTo(2 * time.Second)
 		properties = timerProperty(m.Delay)
 	}
@@ -357,7 +375,7 @@ func (l *PendingLoad) see(rec *checker.Record, holder ha.BrokerID) {
 		key = string(rec.Property("UNIQ_KEY"))
 	}
 	m := l.byKey[key]
-	if m == nil || !intact(judge.Written(l.run.Truth).Cached(setup.GroupName(0), holder, rec.Log, rec.Size), rec.Log) {
+	if m == nil || !l.intact(judge.Written(l.run.Truth).Cached(setup.GroupName(0), holder, rec.Log, rec.Size), rec.Log) {
 		return
 	}
 	x := pendingRecord{message: m, at: rec.Log, queued: string(rec.Topic) == PendingTopic || string(rec.Topic) == retryPrefix+key}
@@ -371,9 +389,9 @@ func (l *PendingLoad) see(rec *checker.Record, holder ha.BrokerID) {
 }
 
 // intact reports whether a record has not rotted. Brokers serve no other.
-func intact(raw []byte, at ha.LogOffset) bool {
+func (l *PendingLoad) intact(raw []byte, at ha.LogOffset) bool {
 	r, reason := storage.DecodeRecord(raw)
-	return reason == "" && r.Verify(at, storage.PropCRCRequired) == ""
+	return reason == "" && r.Verify(at, l.run.Setup.View().ChecksumRule()) == ""
 }
 
 // Delivered lists the keys in the order in which they entered their queues.
@@ -440,7 +458,7 @@ func (l *PendingLoad) Judge() []checker.Finding {
 			m.Stored = true
 		}
 	}
-	complete := l.log.awaited && len(r.World.Findings()) == 0 && !r.NeedsOperator(0)
+	complete := l.log.awaited && len(r.World.Findings()) == 0 && !r.NeedsOperator(0) && !r.GaveUp()
 	if complete && l.log.gap == 0 && l.log.lastCopy > 0 {
 		r.Mark(PendingJudged)
 	}

@@ -18,6 +18,9 @@ import (
 // its promises.
 var _ = register(Workload{Name: "requests", SetUp: withRoot, Start: func(c *Client) {
 	codes, routeCodes := forTools(broker.Requests()), forTools(namesrv.Requests())
+	if c.Setup.LeavesOut("delay levels and send-backs", slowLevels(c.Setup.View(), 1)) {
+		codes = slices.DeleteFunc(codes, func(code int32) bool { return code == wire.ReqSendBack })
+	}
 	c.Every(2*time.Second, func() {
 		addr := c.Broker()
 		c.Ask(addr, topicUpdate(toolTopic, 2), nil)

@@ -1,6 +1,7 @@
 package workload
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -62,6 +63,13 @@ func Check(names []string) error {
 	return nil
 }
 
+func (w Workload) ruledOutBy(v *setup.View) setup.Setting {
+	if w.Needs == nil {
+		return v.SmallTables()
+	}
+	return cmp.Or(v.SmallTables(), w.Needs(v))
+}
+
 // Running are the workloads of a run.
 type Running []*Client
 
@@ -71,7 +79,7 @@ func Start(c *cluster.Cluster) (all Running) {
 		if !slices.Contains(c.Setup.Workloads, w.Name) {
 			continue
 		}
-		if w.Needs != nil && c.Setup.LeavesOut("the workload "+w.Name, w.Needs(c.Setup.View())) {
+		if c.Setup.LeavesOut("the workload "+w.Name, w.ruledOutBy(c.Setup.View())) {
 			continue
 		}
 		createTopics(c, w.Name, w.Topics...)

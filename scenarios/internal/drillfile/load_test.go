@@ -1,0 +1,35 @@
+package drillfile
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"lockstep/scenarios/internal/harness"
+)
+
+func TestFaultNamesALearner(t *testing.T) {
+	const file = "settings: {learners: 1}\nload: {rate: 5}\nduration: 6s\nfaults: [{delay: %s, by: 400ms, for: 5s}]\nexpect: {send-p99: 100ms}"
+	if _, rep := runText(t, fmt.Sprintf(file, "a4")); rep.Verdict != harness.Pass {
+		t.Error(rep.Reason)
+	}
+	if _, err := parse("x.yaml", fmt.Appendf(nil, file, "a5")); err == nil || !strings.Contains(err.Error(), "replicas: 4 or more") {
+		t.Errorf("a node beyond the learners: %v", err)
+	}
+}
+
+func TestShapeOfTheLoad(t *testing.T) {
+	const bodies = "topology: {mode: classic, replicas: 2}\nsettings: {brokerRole: SYNC_MASTER}\nload: {rate: 20, bodyBytes: 10000%s}\n" +
+		"duration: 11s\nfaults: [{bandwidth: master > slaves, bytes-per-second: 150000, for: 10s}]\nexpect: {send-p99: 1s}"
+	const sends = "topology: {groups: 2, mode: classic, replicas: 1}\nload: {rate: 10, clientProfile: java%s}\n" +
+		"duration: 11s\nfaults: [{crash: brokers, for: 10s}]\nexpect: {failed-sends: 1%%}"
+	for _, c := range []struct{ file, key, want string }{
+		{bodies, "", ""},
+		{bodies, ", fixedBodies: true", "the p99 of the sends is"},
+		{sends, "", "sends failed"},
+		{sends, ", unboundSends: true", ""},
+	} {
+		_, rep := runText(t, fmt.Sprintf(c.file, c.key))
+		wantAssertions(t, rep, c.want)
+	}
+}

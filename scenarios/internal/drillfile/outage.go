@@ -1,0 +1,108 @@
+package drillfile
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"lockstep/checker"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/steps"
+	"lockstep/sim"
+	"lockstep/sim/testbed/report"
+)
+
+// outageLimit is an expectation "writable-within" or "readable-within".
+type outageLimit struct {
+	kind      checker.OpKind
+	complaint string
+	limit     time.Duration
+	line      int
+}
+
+func (s *spec) expectOutage(e entry, kind checker.OpKind, complaint string) {
+	x := outageLimit{kind, complaint, s.duration(e), e.line}
+	s.expect(e, x.breach)
+	s.drill.Assertions[len(s.drill.Assertions)-1].Recheck = x.recheck
+}
+
+// recheck does not let the final healing help a cluster to meet the limit, unless the user has chosen the duration.
+// If the healing comes too early for that, a second run with a longer fault phase decides. Other expectations never see that run.
+func (x outageLimit) recheck(r *harness.Run) string {
+	missing := x.limit + time.Second - aftermath
+	if missing <= 0 || r.Setup.FaultPhase > 0 {
+		return ""
+	}
+	duration := time.Duration(r.HealsAt()-harness.Ready) + missing
+	if r.World.Host() != "sim" { // it cannot be repeated
+		if x.lastsUntilHealing(r) {
+			return fmt.Sprintf("a group %s until the final healing; add \"duration: %v\" to wait for it (line %d)", x.complaint, duration, x.line)
+		}
+		return ""
+	}
+	longer := *r.Drill
+	longer.Chaos += int64(missing)
+	longer.Assertions = nil
+	plan, err := sim.ParsePlan(r.Plan.Format())
+	if err != nil {
+		return err.Error()
+	}
+	again, rep, err := harness.Execute(&longer, r.Seed, harness.RunOptions{Plan: plan})
+	if err != nil {
+		return err.Error()
+	}
+	breach := x.breach(again)
+	if breach == "" && rep.Breach() {
+		breach = rep.Reason
+	}
+	return steps.Unless(breach == "", fmt.Sprintf("%s, in a second run with \"duration: %v\"", breach, duration))
+}
+
+// breach describes an outage of a run that exceeds the limit, or is "".
+func (x outageLimit) breach(r *harness.Run) string {
+	allowed := fmt.Sprintf("the drill allows %v (line %d)", x.limit, x.line)
+	for _, o := range report.OpenOutages(r.Load.Ops) {
+		if o.Kind == x.kind {
+			const format = "%s %s for %.1fs from %s, until the run ended; %s"
+			return fmt.Sprintf(format, o.Group, x.complaint, o.Lasts.Seconds(), harness.Instant(int64(o.From)), allowed)
+		}
+	}
+	for _, group := range r.Load.Groups {
+		if from, lasts := longestOutage(r.Load.Ops, group, x.kind); int64(lasts) > r.Within(x.limit) {
+			return fmt.Sprintf("%s %s for %.1fs from %s; %s", group, x.complaint, lasts.Seconds(), harness.Instant(from), allowed)
+		}
+	}
+	return ""
+}
+
+// lastsUntilHealing reports whether a group's longest outage was under way at the final healing.
+func (x outageLimit) lastsUntilHealing(r *harness.Run) bool {
+	return slices.ContainsFunc(r.Load.Groups, func(group string) bool {
+		from, lasts := longestOutage(r.Load.Ops, group, x.kind)
+		return from+r.Within(r.Load.Interval+time.Second) < r.Healed && r.Healed <= from+int64(lasts)
+	})
+}
+
+// longestOutage is a group's longest time under load without a successful operation. An outage
+// that never ends counts too.
+func longestOutage(ops []checker.Op, group string, kind checker.OpKind) (from int64, lasts time.Duration) {
+	times, lastSend := []int64{harness.Ready}, harness.Ready
+	for i := range ops {
+		op := &ops[i]
+		if op.Kind == checker.Send {
+			lastSend = max(lastSend, op.Invoke)
+		}
+		if op.Kind == kind && (kind == checker.Read || op.Status == checker.Done) && op.Return > harness.Ready && strings.HasPrefix(op.Queue, group+"/") {
+			times = append(times, op.Return)
+		}
+	}
+	slices.Sort(times)
+	times = append(times, lastSend)
+	for i, at := range times[1:] {
+		if gap := time.Duration(at - times[i]); gap > lasts {
+			from, lasts = times[i], gap
+		}
+	}
+	return from, lasts
+}
