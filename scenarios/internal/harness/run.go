@@ -315,7 +315,7 @@ func (r *Run) judge() {
 	r.Judge.Ledger.Heard(r.Load.Ops)
 	r.Findings = append(r.Findings, r.Judge.Ledger.Findings()...)
 	r.Findings = append(r.Findings, r.Judge.Invariants.Findings()...)
-	h := &checker.History{Ops: r.Load.Ops, Final: r.Final, LossAllowed: r.Judge.Ledger.LossAllowed, MinClients: setup.MinClients, MinOverlap: 10, Expires: r.Setup.Reserved > 0, FromFirst: true,
+	h := &checker.History{Ops: r.Load.Ops, Final: r.Final, LossAllowed: r.Judge.Ledger.LossAllowed, MinClients: setup.MinClients, MinOverlap: 10, Expires: r.Setup.DeletesSegments(), FromFirst: true,
 		MayHaveExpired: r.Judge.Ledger.MayHaveExpired, Excused: &r.Judge.Ledger.Excused}
 	found, rep := checker.CheckQueues(h)
 	r.Queue = rep

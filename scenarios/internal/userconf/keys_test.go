@@ -18,7 +18,7 @@ var mode = flag.String("mode", "controller", "the replication mode of TestEveryK
 // failedBefore are the values that have raised a false alarm or hung a run.
 var failedBefore = []string{
 	"fileReservedTime=48", "messageDelayLevel=10m 30m 1h", "deduplicationWindowMillis=60000", "messageIndexEnable=false",
-	"enabledAppendPropCRC=false", "maxOffsetRows=1", "maxClients=1", "forwardAfterStopMillis=6m0s",
+	"enabledAppendPropCRC=false", "maxOffsetRows=1", "maxClients=1", "forwardAfterStopMillis=6m0s", "cleanFileForciblyEnable=true",
 }
 
 // TestEveryKey runs ten worlds with each value.

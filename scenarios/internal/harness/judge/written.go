@@ -78,7 +78,7 @@ func (l Logs) Harm(group string, b ha.BrokerID, off ha.LogOffset, n int) string 
 func (l Logs) Scars(node string) []vfs.Scar {
 	disk := l.disk(node)
 	for _, s := range disk.Scars(logDir) {
-		if _, exists := disk.DurableSize(s.File); !exists && l.setup.Reserved > 0 && l.up(node) {
+		if _, exists := disk.DurableSize(s.File); !exists && l.setup.DeletesSegments() && l.up(node) {
 			disk.Abandon(s.File, 0)
 		}
 	}

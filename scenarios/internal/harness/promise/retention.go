@@ -8,6 +8,8 @@ import (
 	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
+	"lockstep/scenarios/internal/harness/faultmodel"
+	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
 	"lockstep/storage"
@@ -67,7 +69,11 @@ func (x *retention) OnDisk(name string, r *storage.Result) {
 	x.w.truth.Expired(setup.GroupOf(name))
 	age := time.Duration(x.w.world.Now() - x.filled[segmentEnd{setup.GroupOf(name), r.Op.Off}])
 	first, err := checker.ParseRecord(log.raw(r.Op.Off))
-	if err != nil || o.CleanFileForciblyEnable {
+	if err != nil {
+		return
+	}
+	if o.CleanFileForciblyEnable && judge.Faults(x.w.truth.Truth).Suffered(name, faultmodel.FillsDisk, 0) {
+		x.w.setup.LeavesOut("the check that a full disk keeps its messages", x.w.setup.View().CleansForcibly())
 		return
 	}
 	byClock := time.Duration(x.w.nodes.WallMillis(name)-first.StoreMillis) * time.Millisecond

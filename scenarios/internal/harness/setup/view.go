@@ -97,6 +97,11 @@ func (v *View) HoldsLevel() bool {
 	return slices.ContainsFunc(v.controllers, func(o controller.Options) bool { return o.HoldFeatureLevel })
 }
 
+// CleansForcibly names the setting under which a broker whose disk fills up deletes segments of any age.
+func (v *View) CleansForcibly() Setting {
+	return v.BrokerWith("cleanFileForciblyEnable", func(o *broker.Options) bool { return o.CleanFileForciblyEnable })
+}
+
 // WithoutChecksums names the setting under which a checksum covers only a record's body.
 func (v *View) WithoutChecksums() Setting {
 	return v.BrokerWith("enabledAppendPropCRC", func(o *broker.Options) bool { return !o.EnabledAppendPropCRC })

@@ -24,6 +24,9 @@ func (s *Setup) ExpiresSoon() bool { return s.Reserved > 0 && s.Reserved <= Long
 // MayExpire reports whether a segment can expire in a random world, if only by a wrong clock.
 func (s *Setup) MayExpire() bool { return s.Reserved > 0 && s.Reserved < beyondClockSteps }
 
+// DeletesSegments reports whether the judges must expect that a log loses its beginning.
+func (s *Setup) DeletesSegments() bool { return s.Reserved > 0 || s.View().CleansForcibly() != "" }
+
 // DropsAfter is how long a silent slave stays in a full SyncStateSet. haSuspectSlaveMillis drops it only
 // while the rest can still acknowledge.
 func (s *Setup) DropsAfter() time.Duration {
