@@ -73,6 +73,7 @@ const (
 
 	StoreDoubted
 	OthersFollow
+	RecordsRefused
 	EitherMayBeWrong
 
 	reasons = iota
@@ -165,6 +166,8 @@ var wordings = [reasons]wording{
 
 	StoreDoubted: {"the master holds all of this log, and this store has shown a loss", "if its store is the cause, " + startEmpty},
 	OthersFollow: {"the master holds all of this log, and another slave is in its SyncStateSet", "if its store is the cause, " + startEmpty},
+	RecordsRefused: {"the master holds all of this log, and nothing shows which of the two is wrong",
+		"keep this store until `lockstep store dump` shows that the master's log is the right one, and only then " + startEmpty},
 	EitherMayBeWrong: {"nothing shows which of the two is wrong",
 		"correct what the reason names, and keep this store until `lockstep store dump` shows that the master's log is the right one"},
 }

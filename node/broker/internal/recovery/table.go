@@ -99,6 +99,7 @@ var table = [...][]row{
 	Stuck: {
 		{StoreDoubted, all(covered, doubted), AdviseEmpty, 0},
 		{OthersFollow, all(covered, othersFollow), AdviseEmpty, 0},
+		{RecordsRefused, covered, Wait, 0},
 		{EitherMayBeWrong, always, Wait, 0},
 	},
 }

@@ -44,6 +44,7 @@ var examples = map[Reason]Evidence{
 	GapGivenUp:         {Stage: WithGap, GivenUp: true},
 	StoreDoubted:       {Stage: Stuck, Join: Join{Covered: true, Doubted: true}},
 	OthersFollow:       {Stage: Stuck, Join: Join{Covered: true, OthersFollow: true}},
+	RecordsRefused:     {Stage: Stuck, Join: Join{Covered: true}},
 	EitherMayBeWrong:   {Stage: Stuck, Join: Join{Doubted: true, OthersFollow: true}},
 	TablesCut: joining(Log{First: 100, End: 200, Epochs: ha.Epochs{{Epoch: 1}}},
 		Join{Delivered: true, Master: Log{End: 300, Epochs: ha.Epochs{{Epoch: 1}, {Epoch: 2, Start: 200, Unclean: true}}}}),

@@ -29,6 +29,8 @@ func TestKnownPairs(t *testing.T) {
 		{Declared, Place{dledger, 3, stop}, Fault{Master, "lockstep/", spoil.Older}, Fault{Master, "commitlog/N:first", spoil.Missing}, stay, 1091715854529924090},
 		// An election that is forced before the restored broker is back loses its messages.
 		{Refused, Place{controller, 2, stop}, Fault{Slave, "commitlog/N:middle", spoil.Empty}, Fault{Master, store, spoil.Older}, stay, 13425270633015057916},
+		// Only the slave's skip has counted a lost barrier, and the slave named no way to follow again.
+		{Refused, Place{classic, 2, stop}, Fault{Master, store, spoil.Halved}, Fault{Slave, "commitlog/N:first", spoil.Empty}, move, 15011519289074894274},
 		// Both logs are gone, and the old addresses are silent. An empty master took sends.
 		{Refused, Place{controller, 2, stop}, Fault{Master, "commitlog/", spoil.Missing}, Fault{Slave, "commitlog/", spoil.Missing}, move, 1},
 		// No replica has the records, so none may cut its log (R13).
