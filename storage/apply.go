@@ -199,6 +199,9 @@ func (r *recovery) settleQueues() error {
 	if err := r.queues.SettleAll(r.trust, !r.run.Clean() && r.tail.Damage == nil); err != nil {
 		return err
 	}
+	if err := r.restartQueuesOfEmptyLog(); err != nil {
+		return err
+	}
 	if len(r.queues.Snapshot()) == 0 {
 		r.redo = r.dispatched > r.log.MinOffset()
 	}
@@ -206,7 +209,7 @@ func (r *recovery) settleQueues() error {
 		// Only the list can tell a queue that is short. Another broker never had one, and its own
 		// rule says from where to dispatch, unless the log was ours before our files were lost.
 		// A store file shows that an earlier start has been interrupted, perhaps between two queues.
-		r.redo = r.redo || !r.ids.Foreign() || r.owned() || r.queues.Lookup(BarrierTopic, MetaQueue) != nil
+		r.redo = r.redo || !r.ids.Foreign() || r.owned() || r.queuesShowOurLog()
 		return nil
 	}
 	r.redo = r.redo || storefs.LogOff(r.log.MinOffset()) < r.list.LogMin // older segments have come back
@@ -279,6 +282,25 @@ func (r *recovery) restartQueue(q *consumequeue.Queue) error {
 	return q.Restart()
 }
 
+// queuesShowOurLog reports that Lockstep has written to the log, even if its own files are lost.
+func (r *recovery) queuesShowOurLog() bool { return r.queues.Lookup(BarrierTopic, MetaQueue) != nil }
+
+// restartQueuesOfEmptyLog lets every queue begin at 0 if the log was cut there. A queue that has lost its
+// first file would otherwise begin at its second, and a DLedger member could not number its first entry.
+func (r *recovery) restartQueuesOfEmptyLog() error {
+	if r.tail.End > 0 || r.tail.Damage != nil {
+		return nil
+	}
+	for _, q := range r.queues.Snapshot() {
+		if lo, hi := q.Bounds(); lo == hi && hi > 0 {
+			if err := r.restartQueue(q); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
 // trust is what may be believed of a queue.
 func (r *recovery) trust(q *consumequeue.Queue) consumequeue.Trust {
 	t := consumequeue.Trust{Dispatched: r.dispatched, LogMin: r.log.MinOffset(), End: consumequeue.MaxOffset}
@@ -286,7 +308,7 @@ func (r *recovery) trust(q *consumequeue.Queue) consumequeue.Trust {
 	if r.listed && int64(r.list.Dispatched) >= r.log.MinOffset() {
 		t.End = r.ends[consumequeue.Key{Topic: q.Topic, ID: q.ID}]
 	}
-	if !r.run.Clean() || !r.ids.Foreign() {
+	if !r.run.Clean() || !r.ids.Foreign() || r.queuesShowOurLog() {
 		t.Proves = func(off int64, u consumequeue.Unit) bool { return r.proves(q, off, u) }
 	}
 	return t

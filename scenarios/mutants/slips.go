@@ -22,4 +22,18 @@ var _ = add(
 		Old:  "blocked || f.store.Moved()", New: "blocked",
 		Drills: []string{"D9"}, Seeds: 100,
 	},
+	Mutant{
+		Name: "empty-log-keeps-queue-offsets", Rule: "R6",
+		Why:  "A DLedger member that has given its log up crashes at its first entry, whose queue begins above 0.",
+		File: "storage/apply.go",
+		Old:  "lo == hi && hi > 0", New: "lo == hi && hi < 0",
+		Drills: []string{"D9"}, Seeds: 100,
+	},
+	Mutant{
+		Name: "unmarked-store-believes-queue-ends", Rule: "R6",
+		Why:  "A broker that has lost lockstep/ believes a queue's misplaced last entries, and cannot start.",
+		File: "storage/apply.go",
+		Old:  "!r.ids.Foreign() || r.queuesShowOurLog() {", New: "!r.ids.Foreign() {",
+		Drills: []string{"D9"}, Seeds: 100,
+	},
 )

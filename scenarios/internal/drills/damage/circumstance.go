@@ -93,6 +93,12 @@ func known(seed uint64) []Cell {
 		// A queue ends with a misplaced entry, whose record is damaged.
 		pair(Place{broker.ModeController, 1, !crash}, Fault{Master, "consumequeue/DrillTopic/0/N:middle", Exchanged},
 			Fault{Master, "commitlog/N:last", spoil.Flipped}, 17630228921534651827),
+		// The log is given up, and a queue has only its later files.
+		pair(Place{broker.ModeDLedger, 1, !crash}, Fault{Master, "commitlog/", spoil.Empty},
+			Fault{Master, "consumequeue/rmq_sys_LOCKSTEP_RAFT/0/N:first", spoil.Missing}, 11483760876924133921),
+		// The store passes for one that RocketMQ has stopped on, and a queue ends with misplaced entries.
+		pair(Place{broker.ModeDLedger, 2, !crash}, Fault{Master, "lockstep/", spoil.Empty},
+			Fault{Master, "consumequeue/DrillTopic/0/N:middle", Exchanged}, 11975836411758097696),
 		cell(broker.ModeController, Fault{Slave, first, spoil.Missing}, Busy),
 		cell(broker.ModeDLedger, Fault{Master, first, spoil.Missing}, Crowded),
 		cell(broker.ModeController, Fault{Master, "commitlog/", spoil.Older}, Diverged),
