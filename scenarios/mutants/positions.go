@@ -23,8 +23,8 @@ var _ = add(
 	Mutant{
 		Name: "old-users-read", Rule: "Q2",
 		Why:  "a replica that is catching up gives messages to a deleted user",
-		File: "node/broker/answerer.go",
-		Old:  "return s.knowsCaller || !s.slaveReads", New: "return true",
+		File: "node/broker/current.go",
+		Old:  "return b.isCurrent() && (b.currency.metMaster || b.wasCurrentBefore(masterSearch))", New: "return true",
 		Drills: []string{"M-catching-up"},
 	},
 	Mutant{

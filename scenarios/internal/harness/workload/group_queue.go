@@ -163,10 +163,13 @@ func (q *ownedQueue) commitWithAnswer() {
 
 // move follows code 21: the member commits the new offset, and drops the queue until a rebalance.
 func (q *ownedQueue) move(to int64) {
-	q.moved = true
-	if to < q.position {
-		q.member.group.Mark(MovedBack)
+	if to > q.position { // A world's retention lasts seconds, and would outrun a member that paused.
+		q.position = to
+		q.pull()
+		return
 	}
+	q.moved = true
+	q.member.group.Mark(MovedBack)
 	q.member.group.After(q.member.movesAfter, func() {
 		if !q.dropped() {
 			q.position = to

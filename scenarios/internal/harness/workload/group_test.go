@@ -25,3 +25,11 @@ func TestOnlyASkipBeyondTheRuleIsExcused(t *testing.T) {
 		}
 	}
 }
+
+func TestAMemberFollowsRetentionWithoutAPause(t *testing.T) {
+	q := &ownedQueue{member: &member{stockClient: stockClients[0]}, position: 5}
+	q.move(9)
+	if q.moved || q.position != 9 {
+		t.Errorf("the member is at %d; it waits for a rebalance: %t", q.position, q.moved)
+	}
+}
