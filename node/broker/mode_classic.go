@@ -39,7 +39,7 @@ func (m *classicMode) open(r storage.Recovered) error {
 		b.metadata.AcceptSlaveCommits()
 	}
 	b.currency.behind = b.metadata.LoadSlaveHint(r.SlaveHint) || r.Min == r.End
-	if resumesOwnLog(r) {
+	if r.End == 0 || resumesOwnLog(r) {
 		b.consume.ResumeWholeLog()
 	}
 	b.authority.Open(&b.metadata, &b.consume)

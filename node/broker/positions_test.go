@@ -132,6 +132,12 @@ func TestOnlyACleanStopSparesAMasterTheDoubt(t *testing.T) {
 	}
 }
 
+func TestTheFirstMasterOfALogDoubtsNothing(t *testing.T) {
+	h := newClassicBench(t)
+	h.commitOneway(2, 8)
+	h.wantStored(8)
+}
+
 func TestAPromotedSlaveHasItsCommits(t *testing.T) {
 	for name, c := range map[string]struct {
 		clean   bool

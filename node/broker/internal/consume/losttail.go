@@ -46,7 +46,7 @@ type lostTail struct {
 	count   int // of the queues in trusted
 }
 
-// ResumeWholeLog says that this classic master has every record that a consumer can have read.
+// ResumeWholeLog says that this classic master begins a new log, or has every record that a consumer can have read.
 func (cs *Service) ResumeWholeLog() { cs.wholeLog = true }
 
 // doubtPositions begins the doubt at a new master that needs it. Nobody knows what a classic master's predecessor had.
