@@ -31,6 +31,9 @@ func (md *Tables) ApplyMeta(record []byte, at ha.LogOffset) {
 	if md.meta.TopicsVersion != before {
 		md.noteTopicRecord(r.Body, len(md.meta.Topics)-topics)
 	}
+	if len(md.held) > 0 {
+		md.dropDeletedCommits(r.Body)
+	}
 	md.tables.stale = true
 	if md.meta.end == r.End() {
 		md.outdatedImports(at)

@@ -1,11 +1,13 @@
 package metadata
 
 import (
+	"slices"
 	"strings"
 
 	"lockstep/node"
 	"lockstep/node/internal/unseen"
 	"lockstep/node/wire"
+	"lockstep/storage"
 )
 
 // While a classic master is down, consumers commit their offsets at a slave. The slave
@@ -82,6 +84,34 @@ func (md *Tables) stillOwes(k heldKey, h heldOffset) bool {
 		md.env.LeftOut(unseen.Commit, refusal.Code, refusal.Remark)
 	}
 	return refusal == nil && !h.overtakenBy(md.meta.offset(k.OffsetKey, k.queue)) && !md.outdated(k.OffsetKey, k.queue, h.offset)
+}
+
+// dropDeletedCommits takes a record that has entered the log. A deletion ends the held commits of its group or topic,
+// also where the log had no offset that could show the change.
+func (md *Tables) dropDeletedCommits(record []byte) {
+	h, rest, _ := storage.ParseMetaHeader(record)
+	if h.Checkpoint {
+		return
+	}
+	entries, _ := decodeEntries(h.Version, rest) // they were just applied
+	for i := range entries {
+		e := &entries[i]
+		ofGroup, ofTopic := e.Kind == DropGroup || e.Kind == DropOffsets, e.Kind == DropTopic
+		if !ofGroup && !ofTopic {
+			continue
+		}
+		before := len(md.held)
+		md.heldOrder = slices.DeleteFunc(md.heldOrder, func(k heldKey) bool {
+			deleted := (ofGroup && k.Group == e.Name) || (ofTopic && k.Topic == e.Name)
+			if deleted {
+				delete(md.held, k)
+			}
+			return deleted
+		})
+		if len(md.held) < before {
+			md.hint.due = md.env.Now.Mono // a restart would not see this record as new
+		}
+	}
 }
 
 // SlaveCommits encodes one batch of the commits that the log lacks. It drops those that

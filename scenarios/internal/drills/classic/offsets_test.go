@@ -43,3 +43,29 @@ func TestSlaveCommitsMerge(t *testing.T) {
 		}
 	}
 }
+
+// Two groups have committed only at a slave. One is deleted while that slave is stopped.
+func TestASavedCommitEndsWithItsGroup(t *testing.T) {
+	r := execute(t, broker.ModeClassic, harness.Drill{
+		Broker: func(_ *harness.Run, _ sim.Life, o *broker.Options) { o.SlaveReadEnable = true },
+		Begin: func(r *harness.Run) {
+			post := r.AddPostman()
+			ask := func(after time.Duration, at string, f wire.Frame) {
+				r.After(after, func() { post.Post(harness.Addr(at, harness.BrokerPort), f, nil) })
+			}
+			ask(9*time.Second, "a1", wire.NewRequest(wire.ReqUpdateGroup, 0, nil, wire.MarshalBody(wire.NewSubscriptionGroup("deleted"))))
+			r.After(10*time.Second, func() { r.Strike(sim.Stop, 3*time.Second, "a1") })
+			for _, group := range []string{"deleted", "kept"} {
+				h := wire.UpdateOffsetRequest{ConsumerGroup: group, Topic: harness.Topic, CommitOffset: 9}
+				ask(11*time.Second, "a2", wire.NewRequest(wire.ReqUpdateConsumerOffset, 0, h, nil))
+			}
+			r.After(12*time.Second, func() { r.Strike(sim.Stop, 12*time.Second, "a2") })
+			ask(21*time.Second, "a1", wire.NewRequest(wire.ReqDeleteGroup, 0, wire.DeleteGroupRequest{GroupName: "deleted"}, nil))
+		},
+	})
+	for group, want := range map[string]bool{"deleted": false, "kept": true} {
+		if _, _, known := r.BrokerAt("a1").ConsumerOffset(group, harness.Topic, 0); known != want {
+			t.Errorf("%s: the master has an offset: %t", group, known)
+		}
+	}
+}
