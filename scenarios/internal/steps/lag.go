@@ -48,9 +48,25 @@ func loadBytes(s *harness.Setup) int64 { return int64(max(1, s.Rate*s.BodyBytes/
 // PromptRetention is a Drill.Broker hook that scales retention's timers and the transfer's buffers to PinLag.
 func PromptRetention(_ *harness.Run, _ sim.Life, o *broker.Options) {
 	o.CleanResourceInterval, o.RetentionWait = time.Second, 2*time.Second
-	o.HATransferWindow, o.HAJoinLag = max(32<<10, int64(o.HATransferBatchSize)), joinLag
+	o.HATransferWindow, o.HAJoinLag = max(lagWindow, int64(o.HATransferBatchSize)), joinLag
 	o.MaxTailBytes = 64 << 10
 }
+
+// LagDrains is a Drill.Waits for SlaveLag. Frames that have entered a narrow link stay slow after the fault,
+// and a user's haTransferBatchSize may let more of them enter than the drill's own window.
+func LagDrains(s *harness.Setup) time.Duration {
+	if !s.Files {
+		return 0
+	}
+	beyondWindow := max(0, int64(s.BatchBytes)-lagWindow)
+	return min(time.Duration(beyondWindow/narrowLink(s))*time.Second, time.Minute)
+}
+
+// lagWindow is haTransferWindowBytes under PromptRetention, unless a batch is larger.
+const lagWindow = 32 << 10
+
+// narrowLink is the bandwidth of a lagging slave, in bytes a second.
+func narrowLink(s *harness.Setup) int64 { return 1 + loadBytes(s)/4 }
 
 // SlaveLag is the plan entry that keeps a slave of group a alive but too slow, in any mode.
 func SlaveLag(rnd *prng.Source, when sim.Trigger, lasts time.Duration) *sim.Fault {
@@ -73,7 +89,7 @@ func lag(r *harness.Run, cause sim.FaultKind, lasts time.Duration) {
 		r.Inject(&sim.Fault{Kind: cause, Nodes: []string{slave}, For: int64(lasts), Arg: 5000})
 	case sim.Bandwidth:
 		sides := [][]string{{slave}, Others(r.Resolve("@brokers/a"), slave)}
-		r.Inject(&sim.Fault{Kind: cause, Shape: sim.Split, Sides: sides, For: int64(lasts), Arg: 1 + loadBytes(&r.Setup)/4})
+		r.Inject(&sim.Fault{Kind: cause, Shape: sim.Split, Sides: sides, For: int64(lasts), Arg: narrowLink(&r.Setup)})
 	default:
 		for at := time.Duration(0); at < lasts; at += 6 * time.Second {
 			r.After(at, func() { r.Strike(cause, min(6*time.Second-time.Millisecond, lasts-at), slave) })

@@ -9,7 +9,6 @@ import (
 
 	"lockstep/internal/sample"
 	"lockstep/scenarios/internal/harness"
-	"lockstep/sim"
 )
 
 func shipped(t *testing.T, name string) string {
@@ -99,20 +98,25 @@ func TestDrillsWithTheDefaults(t *testing.T) {
 	}
 }
 
-// A10 draws its fault, so this test looks for a seed.
 func TestFullDiskWithTheDefaults(t *testing.T) {
-	d, settings := find(t, "A10"), mustConfigure(t, defaults["controller"])
+	mustPassWith(t, "A10", "disk-full", defaults["controller"])
+}
+
+// mustPassWith runs the first seed for which a drill draws that fault.
+func mustPassWith(t *testing.T, id, fault, file string) {
+	t.Helper()
+	d, settings := find(t, id), mustConfigure(t, file)
 	for seed := range uint64(100) {
 		_, faults, err := harness.Draft(d, seed, settings)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if strings.Contains(faults[0].Text, string(sim.DiskFull)) {
+		if strings.Contains(faults[0].Text, fault) {
 			mustPass(t, d, seed, settings)
 			return
 		}
 	}
-	t.Error("no seed fills the disk")
+	t.Errorf("no seed of %s draws %s", id, fault)
 }
 
 func TestDrillsWithOtherFiles(t *testing.T) {
@@ -143,4 +147,10 @@ func TestReasonIsThatOfTheNearestVariant(t *testing.T) {
 			t.Errorf("seed %d: %v", seed+1, err)
 		}
 	}
+}
+
+// With the default haTransferBatchSize, a narrow link still holds 20 s of frames when its fault ends.
+func TestLaggingSlaveWithTheDefaults(t *testing.T) {
+	sample.LeaveToCI(t)
+	mustPassWith(t, "F1", "lag bandwidth", defaults["classic"]+"brokerRole=ASYNC_MASTER\nfileReservedTime=48")
 }

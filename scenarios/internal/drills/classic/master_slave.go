@@ -78,6 +78,7 @@ var masterSlave = &harness.Drill{
 	},
 	Faults: classicFaults,
 	Chaos:  int64(34 * time.Second),
+	Waits:  steps.LagDrains,
 	Least:  checker.Activity{Before: 20, After: 20},
 	Rare:   []string{promoted, steps.Diverged, steps.LagPassed},
 	Assertions: slices.Concat([]harness.Assertion{
@@ -103,7 +104,7 @@ var masterSlave = &harness.Drill{
 func classicFaults(c *harness.Cast) []*sim.Fault {
 	when, lasts := c.Between(time.Second, 2*time.Second), c.Drawn(20*time.Second, 22*time.Second)
 	switch kind := c.Rnd.Intn(8); {
-	case (kind == 0 || c.Setup.Reserved > 0) && c.Setup.Copies() < c.Setup.Replicas && !c.Setup.All:
+	case (kind == 0 || c.Setup.ExpiresSoon()) && c.Setup.Copies() < c.Setup.Replicas && !c.Setup.All:
 		return []*sim.Fault{steps.SlaveLag(c.Rnd, when, lasts)}
 	case kind < 3:
 		return []*sim.Fault{steps.MasterDiskFault(harness.Pick(c.Rnd, steps.DiskFaults...), when, lasts, true)}

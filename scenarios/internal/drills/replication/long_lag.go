@@ -47,6 +47,7 @@ var longLag = &harness.Drill{
 		return faults
 	},
 	Chaos: int64(48 * time.Second), // also outlasts the faults under the default timers
+	Waits: steps.LagDrains,
 	Least: checker.Activity{Before: 20, After: 20, Marks: []string{steps.LagBegan}},
 	Rare:  []string{steps.LagPassed},
 	Assertions: slices.Concat([]harness.Assertion{
