@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"lockstep/cmd/lockstep/internal/admincmd"
 	"lockstep/node/broker"
 	"lockstep/node/host"
 	"lockstep/storage"
@@ -57,7 +58,7 @@ func loadBroker(c *conf, f *confFlags) (unit, []string, error) {
 		idle: p.ServerChannelMaxIdleTimeSeconds, connections: p.MaxConnections, promise: o.Promise(), hints: hints, messages: true,
 		open: func(ctx context.Context, log *slog.Logger) (opened, error) {
 			o.StoreHost = storeHost(ctx, net.DefaultResolver, &o, log)
-			if err := paths.checkLinks(); err != nil {
+			if err := admincmd.CheckStoreLinks(paths.root); err != nil {
 				return opened{}, err
 			}
 			if err := paths.checkWritable(); err != nil {

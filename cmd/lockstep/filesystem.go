@@ -1,27 +1,13 @@
 package main
 
 import (
-	"errors"
 	"io/fs"
 	"log/slog"
 	"os"
 	"path"
 	"slices"
 	"strings"
-
-	"lockstep/storage/vfs"
 )
-
-// checkLinks refuses a folder that the store cannot reach, before recovery takes its files for damaged.
-func (p storePaths) checkLinks() error {
-	fsys := vfs.OS(p.root)
-	for _, name := range []string{queuesDir, "config", "lockstep"} {
-		if _, err := fsys.Stat(name); errors.Is(err, vfs.ErrOutsideLink) {
-			return err
-		}
-	}
-	return nil
-}
 
 // warnOfCase logs a file system on which two topics can share a folder, and returns that warning for doctor.
 func (p storePaths) warnOfCase(log *slog.Logger) []string {

@@ -47,6 +47,7 @@ func TestRefusedStartNamesTheCause(t *testing.T) {
 		root := t.TempDir()
 		noError(t, os.Symlink(t.TempDir(), filepath.Join(root, folder)))
 		refused(64, folder+" is a symbolic link", loneBrokerFile(t, root, port))
+		wantCommand(t, 64, folder+" is a symbolic link", "store", "verify", root)
 	}
 	refused(64, "remove the line", loneBrokerFile(t, t.TempDir(), port, "fetchNamesrvAddrByAddressServer=true"))
 

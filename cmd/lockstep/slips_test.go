@@ -163,3 +163,23 @@ func TestSlipThatBreaksEveryClaimLeavesATrace(t *testing.T) {
 		t.Errorf("audit: %s", said)
 	}
 }
+
+func TestSlipOfMovingARunningStoreToAnotherDisk(t *testing.T) {
+	s := runningSite(t)
+	for i := range s.brokers {
+		runScript(t, `cp -a $store $store-disk || test -d $store-disk`, "store="+s.store(i))
+	}
+	s.sendForty()
+	for i, b := range s.brokers {
+		b.signal(syscall.SIGSTOP) // it would exit if it had to create a file
+		runScript(t, `rm -r $store; ln -s $store-disk $store`, "store="+s.store(i))
+		followManual(t, "runbook.md", "The files of a running broker were removed", fmt.Sprint("pid=", b.cmd.Process.Pid), "saved="+s.store(i)+"-saved")
+		b.signal(syscall.SIGKILL)
+		b.ends(-1)
+	}
+	for i := range s.brokers {
+		runScript(t, `cp $store-saved/* $store/commitlog/`, "store="+s.store(i))
+		s.startBroker(i)
+	}
+	s.wantMessages(80)
+}

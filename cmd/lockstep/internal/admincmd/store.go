@@ -54,6 +54,9 @@ func (t *storeTool) command(name, short string, run func(*cobra.Command, *storag
 			if len(args) != 1 || args[0] == "" {
 				return remoting.UsageError("give one directory: the broker's storePathRootDir")
 			}
+			if err := CheckStoreLinks(args[0]); err != nil {
+				return remoting.UsageError(err.Error())
+			}
 			fsys := vfs.OS(args[0])
 			if log, err := filepath.EvalSymlinks(filepath.Join(args[0], "commitlog")); err == nil { // storePathCommitLog
 				fsys = vfs.OSWithMount(args[0], "commitlog", log)
@@ -64,6 +67,17 @@ func (t *storeTool) command(name, short string, run func(*cobra.Command, *storag
 			}
 			return errors.Join(run(cmd, store), store.Close())
 		}}
+}
+
+// CheckStoreLinks refuses a linked folder that the store cannot reach, before anything takes its files for damaged.
+func CheckStoreLinks(root string) error {
+	fsys := vfs.OS(root)
+	for _, name := range []string{"consumequeue", "config", "lockstep"} {
+		if _, err := fsys.Stat(name); errors.Is(err, vfs.ErrOutsideLink) {
+			return err
+		}
+	}
+	return nil
 }
 
 func (t *storeTool) verify(cmd *cobra.Command, store *storage.Offline) error {
@@ -102,6 +116,9 @@ func damageRemedy(r *storage.Report, ofRocketMQ bool) error {
 		return errors.New("a write or sync has failed: check the disk, and move the store away while a healthy replica is master")
 	case r.Damaged[storage.PartLog] > 0 && ofRocketMQ: // a start may take the damage for the log's end
 		return errors.New("the log is damaged: copy these segments from another replica before a broker starts here, and verify again")
+	case r.Damaged[storage.PartLog] > 0 && r.Records == 0:
+		return errors.New("the log has no record: mount the volume of commitlog/ if it has one; " +
+			"otherwise start the broker, which copies the log from another replica or names the remedy")
 	case r.Damaged[storage.PartLog] > 0:
 		return errors.New("the log is damaged: start the broker, which copies these records from another replica or names the remedy")
 	case r.Damaged[storage.PartState] > 0:

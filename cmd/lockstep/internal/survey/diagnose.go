@@ -39,9 +39,10 @@ var (
 	fixRefusal   = remedy{"Correct the broker's file or store as the reason says. It keeps asking.", "a-slaves-host-dies"}
 
 	restartInTurn = remedy{
-		"Replace no disk: files that were removed and are still open may be the last copies. Restart the brokers that miss them one at a time, " +
-			"even if ok-to-stop refuses, and wait each time until that broker no longer recovers.",
-		"a-disk-is-filling",
+		"Replace no disk: files that were removed and are still open may be the last copies. " +
+			"If no replica has its files, stop no broker yet: save the open segments from /proc/PID/fd on every host, and put them back as the runbook shows. " +
+			"Otherwise restart the brokers that miss them one at a time, even if ok-to-stop refuses, and wait each time until that broker no longer recovers.",
+		"the-files-of-a-running-broker-were-removed",
 	}
 	copyAgain = remedy{
 		"Keep the old folder, and start no broker on the copy that it has now. For each broker whose store was moved: " +

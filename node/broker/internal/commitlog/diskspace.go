@@ -120,7 +120,8 @@ func (st *Store) WatermarkDetail() string {
 
 // unlinkedDetail says why a store that is Unlinked takes no sends.
 const unlinkedDetail = "the newest file of commitlog/ was removed, so new messages would be lost: " +
-	"let consumers finish if no other replica has the log, and restart the broker"
+	"if no other replica has its files, save the open segments on every host before you stop any broker " +
+	"(docs/runbook.md#the-files-of-a-running-broker-were-removed); otherwise restart the broker"
 
 // Unlinked reports that new records would go to a file that has been removed.
 func (st *Store) Unlinked() bool { return st.space.unlinked }

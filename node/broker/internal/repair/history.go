@@ -14,6 +14,8 @@ type history struct {
 
 	// recreated lists the newest segments whose file was removed and made again.
 	recreated []ha.LogOffset
+	// lostEndCounted says that this start has counted the lost end of its log.
+	lostEndCounted bool
 }
 
 func (hi *history) noteRepaired(at ha.LogOffset, records int64, from string) {
@@ -21,6 +23,13 @@ func (hi *history) noteRepaired(at ha.LogOffset, records int64, from string) {
 	hi.env.Emit(event.Event{Kind: event.RecordRepaired, Broker: hi.store.BrokerID(), Off: at, Count: records, Text: from})
 	if (hi.atHole() && hi.phase.Hole().Absent) || hi.wasRemoved(at) {
 		return // a file that was removed says nothing about the disk
+	}
+	// A lost end is one fault, however many records it held. A start on an older copy of the log has one too.
+	if hi.atHole() && hi.phase.Hole().Tail {
+		if hi.lostEndCounted {
+			return
+		}
+		hi.lostEndCounted, records = true, 1
 	}
 	hi.saver.addRepairs(records)
 }

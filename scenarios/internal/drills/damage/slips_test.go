@@ -86,3 +86,19 @@ func TestEmptyStoreEndsAGapThatNoRestartFills(t *testing.T) {
 	x.restart(name, (*vfs.Mem).Wipe)
 	x.wantWhole(t)
 }
+
+func TestLostEndCountsAsOneRepair(t *testing.T) {
+	x := lived(t, broker.ModeController)
+	defer x.world.Close()
+	name := x.playing(Slave)
+	last := segmentFile(int(x.broker(name).Status().End / segmentBytes))
+	x.restart(name, func(disk *vfs.Mem) {
+		if err := spoil.Apply(disk, last, spoil.Zeroed, 0); err != nil {
+			t.Fatal(err)
+		}
+	})
+	x.wantWhole(t)
+	if n := x.broker(name).Health().RecentRepairs; n != 1 {
+		t.Errorf("%d repairs speak against the disk", n)
+	}
+}
