@@ -42,7 +42,9 @@ func TestReplayLeadsWithTheFinding(t *testing.T) {
 		t.Fatal(err)
 	}
 	var out bytes.Buffer
-	if err := replay(command(&out), file+":1", replayOptions{}); !errors.Is(err, errFailed) {
+	cmd := command(&out)
+	cmd.SetErr(new(bytes.Buffer)) // a slow machine reports its progress there
+	if err := replay(cmd, file+":1", replayOptions{}); !errors.Is(err, errFailed) {
 		t.Fatalf("%v\n%s", err, &out)
 	}
 	checkPage(t, out.String(), "Faults in force", "FAULT power-loss a")

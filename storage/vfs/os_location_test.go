@@ -5,17 +5,36 @@ package vfs
 import (
 	"errors"
 	"os"
-	"os/exec"
+	"slices"
 	"strings"
 	"testing"
 )
 
+// shell does what a few commands would, because the tests run with nothing but Go on the PATH.
 func shell(t *testing.T, dir, script string) {
 	t.Helper()
-	cmd := exec.Command("sh", "-ec", script)
-	cmd.Dir = dir
-	if out, err := cmd.CombinedOutput(); err != nil {
-		t.Fatalf("%s: %v: %s", script, err, out)
+	t.Chdir(dir)
+	for command := range strings.SplitSeq(script, ";") {
+		words := slices.DeleteFunc(strings.Fields(command), func(word string) bool { return word[0] == '-' })
+		var err error
+		switch words[0] {
+		case "true":
+		case "mv":
+			err = os.Rename(words[1], words[2])
+		case "ln":
+			err = os.Symlink(strings.Replace(words[1], "$PWD", dir, 1), words[2])
+		case "cp":
+			err = os.CopyFS(words[2], os.DirFS(words[1]))
+		case "rm":
+			err = os.RemoveAll(words[1])
+		case "mkdir":
+			err = os.MkdirAll(words[1], 0o700)
+		default:
+			err = errors.ErrUnsupported
+		}
+		if err != nil {
+			t.Fatalf("%s: %v", command, err)
+		}
 	}
 }
 
@@ -56,7 +75,7 @@ func TestOSStaysWithItsDirectoriesAndSaysWhereThePathLeads(t *testing.T) {
 
 func TestOSNamesALinkThatItDoesNotFollow(t *testing.T) {
 	dir := t.TempDir()
-	shell(t, dir, "mkdir -p s/real ssd; ln -s real s/queues; ln -s $PWD/ssd s/real/T")
+	shell(t, dir, "mkdir -p s/real; mkdir ssd; ln -s real s/queues; ln -s $PWD/ssd s/real/T")
 	fsys := OS(dir + "/s")
 	if err := fsys.MkdirAll("queues/U/0"); err != nil {
 		t.Errorf("a link within the root: %v", err)
