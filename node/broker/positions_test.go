@@ -185,14 +185,14 @@ func TestAnOldHintUndoesNoLaterChange(t *testing.T) {
 		t.Fatal(err)
 	}
 	h.restartClassic(true, true)
-	h.commit("G", "T", 0, 6)
+	h.commit("G", "T", 0, 4) // as in the log at the save
 	h.end(true)
 	if err := vfs.WriteAtomic(h.fs, storage.NameSlaveHint, old); err != nil {
 		t.Fatal(err)
 	}
 	h.open(classicBenchOptions(true))
 	h.pass(time.Second)
-	h.wantStored(6)
+	h.wantStored(4)
 }
 
 func TestASlaveHoldsOnlyARepeatedPullOutsideItsQueue(t *testing.T) {

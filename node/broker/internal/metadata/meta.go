@@ -33,6 +33,7 @@ func (md *Tables) ApplyMeta(record []byte, at ha.LogOffset) {
 	}
 	if len(md.held) > 0 {
 		md.dropDeletedCommits(r.Body)
+		md.hintChanged()
 	}
 	md.tables.stale = true
 	if md.meta.end == r.End() {

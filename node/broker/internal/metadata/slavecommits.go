@@ -100,7 +100,6 @@ func (md *Tables) dropDeletedCommits(record []byte) {
 		if !ofGroup && !ofTopic {
 			continue
 		}
-		before := len(md.held)
 		md.heldOrder = slices.DeleteFunc(md.heldOrder, func(k heldKey) bool {
 			deleted := (ofGroup && k.Group == e.Name) || (ofTopic && k.Topic == e.Name)
 			if deleted {
@@ -108,9 +107,6 @@ func (md *Tables) dropDeletedCommits(record []byte) {
 			}
 			return deleted
 		})
-		if len(md.held) < before {
-			md.hint.due = md.env.Now.Mono // a restart would not see this record as new
-		}
 	}
 }
 

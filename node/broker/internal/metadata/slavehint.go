@@ -14,9 +14,10 @@ import (
 
 // A classic slave saves what its log cannot tell after a restart (Q5): that it is behind its master, and the commits
 // that it holds. The file is a hint. It exists only while there is something to say, and a damaged one counts as none.
+// Its commits count only beside the tables that they were saved with: any later record may be a reset or a deletion.
 //
-//	4  CRC-32 of the rest   1 version   1 behind   the log's name
-//	then until the end: group, topic, queue, offset, and the log's offset plus one
+//	4  CRC-32 of the rest   1 version   1 behind   the log's name   the end of its last metadata record
+//	then until the end: group, topic, queue, offset
 //
 // Texts have their length in front, and numbers are uvarints.
 const hintVersion = 1
@@ -26,15 +27,15 @@ const maxHintBytes = 16 << 20
 
 // slaveHint is the content of the file.
 type slaveHint struct {
-	behind  bool
-	log     ha.StoreID
-	commits []savedCommit
+	behind    bool
+	log       ha.StoreID
+	tablesEnd ha.LogOffset
+	commits   []savedCommit
 }
 
 type savedCommit struct {
 	heldKey
 	offset int64
-	logged int64 // what the log said at the save, or NoOffset
 }
 
 // encode returns nil if there is nothing to save.
@@ -47,12 +48,11 @@ func (h slaveHint) encode() []byte {
 		behind = 1
 	}
 	b := appendText([]byte{crc32.Size: hintVersion, behind}, string(h.log))
+	b = binary.AppendUvarint(b, uint64(h.tablesEnd))
 	for i := 0; i < len(h.commits) && len(b) < maxHintBytes; i++ {
 		c := &h.commits[i]
 		b = appendText(appendText(b, c.Group), c.Topic)
-		for _, n := range [...]int64{int64(c.queue), c.offset, c.logged + 1} {
-			b = binary.AppendUvarint(b, uint64(n))
-		}
+		b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(c.queue)), uint64(c.offset))
 	}
 	binary.BigEndian.PutUint32(b, crc32.ChecksumIEEE(b[crc32.Size:]))
 	return b
@@ -65,14 +65,13 @@ func decodeSlaveHint(b []byte) slaveHint {
 	}
 	r := varint.Reader{Rest: b[crc32.Size:]}
 	version := r.Byte()
-	h := slaveHint{behind: r.Uint(1) == 1, log: ha.StoreID(r.Bytes(MaxMetaName))}
+	h := slaveHint{behind: r.Uint(1) == 1, log: ha.StoreID(r.Bytes(MaxMetaName)), tablesEnd: ha.LogOffset(r.Uint(math.MaxInt64))}
 	for len(r.Rest) > 0 && r.Err == nil {
 		var c savedCommit
 		c.Group = string(r.Bytes(MaxMetaName))
 		c.Topic = string(r.Bytes(MaxMetaName))
 		c.queue = int32(r.Uint(names.MaxQueues - 1))
 		c.offset = int64(r.Uint(math.MaxInt64))
-		c.logged = int64(r.Uint(math.MaxInt64)) - 1
 		h.commits = append(h.commits, c)
 	}
 	if r.Err != nil || version != hintVersion {
@@ -94,9 +93,10 @@ type hintFile struct {
 func (md *Tables) LoadSlaveHint(file []byte) (behind bool) {
 	h := decodeSlaveHint(file)
 	md.hint = hintFile{exists: len(file) > 0, behind: h.behind}
+	sameTables := h.log == md.store.Lineage() && h.tablesEnd == md.meta.end
 	for _, c := range h.commits {
-		held := heldOffset{offset: c.offset, logged: c.logged, saved: true}
-		if h.log == md.store.Lineage() && md.stillOwes(c.heldKey, held) {
+		held := heldOffset{offset: c.offset, logged: md.meta.offset(c.OffsetKey, c.queue), saved: true}
+		if sameTables && md.stillOwes(c.heldKey, held) {
 			md.hold(c.heldKey, held)
 		}
 	}
@@ -136,10 +136,10 @@ func (md *Tables) FlushSlaveHint() {
 }
 
 func (md *Tables) saveHint() {
-	h := slaveHint{behind: md.hint.behind, log: md.store.Lineage()}
+	h := slaveHint{behind: md.hint.behind, log: md.store.Lineage(), tablesEnd: md.meta.end}
 	for _, k := range md.heldOrder {
 		if held, logged := md.held[k], md.meta.offset(k.OffsetKey, k.queue); !held.overtakenBy(logged) {
-			h.commits = append(h.commits, savedCommit{k, held.offset, logged})
+			h.commits = append(h.commits, savedCommit{k, held.offset})
 		}
 	}
 	file := h.encode()

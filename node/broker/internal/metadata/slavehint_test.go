@@ -11,10 +11,10 @@ import (
 
 func TestSlaveHintIsReadWholeOrNotAtAll(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		want, name := slaveHint{behind: rapid.Bool().Draw(t, "behind"), log: "log"}, rapid.StringN(1, 20, 80)
+		want, name := slaveHint{behind: rapid.Bool().Draw(t, "behind"), log: "log", tablesEnd: 700}, rapid.StringN(1, 20, 80)
 		for range rapid.IntRange(1, 4).Draw(t, "commits") {
 			key := heldKey{OffsetKey{name.Draw(t, "group"), name.Draw(t, "topic")}, rapid.Int32Range(0, 999).Draw(t, "queue")}
-			want.commits = append(want.commits, savedCommit{key, rapid.Int64Min(0).Draw(t, "offset"), rapid.Int64Range(NoOffset, 1<<40).Draw(t, "logged")})
+			want.commits = append(want.commits, savedCommit{key, rapid.Int64Min(0).Draw(t, "offset")})
 		}
 		file := want.encode()
 		if got := decodeSlaveHint(file); !reflect.DeepEqual(got, want) {
@@ -31,7 +31,7 @@ func TestSlaveHintIsReadWholeOrNotAtAll(t *testing.T) {
 }
 
 func FuzzSlaveHint(f *testing.F) {
-	f.Add(slaveHint{true, "log", []savedCommit{{heldKey{OffsetKey{"G", "T"}, 1}, 9, NoOffset}}}.encode()[crc32.Size:])
+	f.Add(slaveHint{true, "log", 700, []savedCommit{{heldKey{OffsetKey{"G", "T"}, 1}, 9}}}.encode()[crc32.Size:])
 	f.Fuzz(func(t *testing.T, content []byte) {
 		h := decodeSlaveHint(append(binary.BigEndian.AppendUint32(nil, crc32.ChecksumIEEE(content)), content...))
 		if again := decodeSlaveHint(h.encode()); again.behind != h.behind || !reflect.DeepEqual(again.commits, h.commits) {
