@@ -40,7 +40,7 @@ var (
 
 	restartInTurn = remedy{
 		"Replace no disk: files that were removed and are still open may be the last copies. " +
-			"If no replica has its files, stop no broker yet: save the open segments from /proc/PID/fd on every host, and put them back as the runbook shows. " +
+			"Unless a running replica is in sync and has its files, stop no broker yet: save the open segments from /proc/PID/fd on every host, and put them back as the runbook shows. " +
 			"Otherwise restart the brokers that miss them one at a time, even if ok-to-stop refuses, and wait each time until that broker no longer recovers.",
 		"the-files-of-a-running-broker-were-removed",
 	}

@@ -120,7 +120,7 @@ func (st *Store) WatermarkDetail() string {
 
 // unlinkedDetail says why a store that is Unlinked takes no sends.
 const unlinkedDetail = "the newest file of commitlog/ was removed, so new messages would be lost: " +
-	"if no other replica has its files, save the open segments on every host before you stop any broker " +
+	"unless a running replica is in sync and has its files, save the open segments on every host before you stop any broker " +
 	"(docs/runbook.md#the-files-of-a-running-broker-were-removed); otherwise restart the broker"
 
 // Unlinked reports that new records would go to a file that has been removed.
