@@ -32,7 +32,7 @@ func (md *Tables) ApplyMeta(record []byte, at ha.LogOffset) {
 		md.noteTopicRecord(r.Body, len(md.meta.Topics)-topics)
 	}
 	if len(md.held) > 0 {
-		md.dropDeletedCommits(r.Body)
+		md.dropOvertakenCommits(r.Body)
 		md.hintChanged()
 	}
 	md.tables.stale = true

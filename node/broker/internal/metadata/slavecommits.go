@@ -29,12 +29,13 @@ type heldOffset struct {
 	offset int64
 	logged int64 // what the log said at the commit
 	saved  bool  // it comes from before a restart
+	reset  bool  // it is saved, and the log has had a reset of its queue since
 }
 
 // overtakenBy reports that the log has reached a commit, or was reset since. A saved commit may be days old, so
-// it yields to any change: a reset may have been followed and closed meanwhile.
+// it yields to any change.
 func (h heldOffset) overtakenBy(logged int64) bool {
-	return logged >= h.offset || logged < h.logged || (h.saved && logged != h.logged)
+	return h.reset || logged >= h.offset || logged < h.logged || (h.saved && logged != h.logged)
 }
 
 // AcceptSlaveCommits lets consumers commit offsets while this broker is a slave.
@@ -86,9 +87,9 @@ func (md *Tables) stillOwes(k heldKey, h heldOffset) bool {
 	return refusal == nil && !h.overtakenBy(md.meta.offset(k.OffsetKey, k.queue)) && !md.outdated(k.OffsetKey, k.queue, h.offset)
 }
 
-// dropDeletedCommits takes a record that has entered the log. A deletion ends the held commits of its group or topic,
-// also where the log had no offset that could show the change.
-func (md *Tables) dropDeletedCommits(record []byte) {
+// dropOvertakenCommits takes a record that has entered the log. A deletion ends the held commits of its group or topic,
+// and a reset the saved one of its queue. The log's offset may be the same afterwards, and so not show either.
+func (md *Tables) dropOvertakenCommits(record []byte) {
 	h, rest, _ := storage.ParseMetaHeader(record)
 	if h.Checkpoint {
 		return
@@ -96,6 +97,11 @@ func (md *Tables) dropDeletedCommits(record []byte) {
 	entries, _ := decodeEntries(h.Version, rest) // they were just applied
 	for i := range entries {
 		e := &entries[i]
+		queue := heldKey{OffsetKey{e.Name, e.Topic}, e.Queue}
+		if held := md.held[queue]; e.Kind == putReset && held.saved {
+			held.reset = true
+			md.held[queue] = held
+		}
 		ofGroup, ofTopic := e.Kind == DropGroup || e.Kind == DropOffsets, e.Kind == DropTopic
 		if !ofGroup && !ofTopic {
 			continue

@@ -44,8 +44,8 @@ func TestSlaveCommitsMerge(t *testing.T) {
 	}
 }
 
-// Two groups have committed only at a slave. One is deleted while that slave is stopped.
-func TestASavedCommitEndsWithItsGroup(t *testing.T) {
+// Three groups have committed at a slave. While that is stopped, one is deleted, and one is reset to its offset in the log.
+func TestASavedCommitYieldsToAnOperator(t *testing.T) {
 	r := execute(t, broker.ModeClassic, harness.Drill{
 		Broker: func(_ *harness.Run, _ sim.Life, o *broker.Options) { o.SlaveReadEnable = true },
 		Begin: func(r *harness.Run) {
@@ -54,18 +54,23 @@ func TestASavedCommitEndsWithItsGroup(t *testing.T) {
 				r.After(after, func() { post.Post(harness.Addr(at, harness.BrokerPort), f, nil) })
 			}
 			ask(9*time.Second, "a1", wire.NewRequest(wire.ReqUpdateGroup, 0, nil, wire.MarshalBody(wire.NewSubscriptionGroup("deleted"))))
+			start := wire.UpdateOffsetRequest{ConsumerGroup: "reset", Topic: harness.Topic}
+			ask(9*time.Second, "a1", wire.NewRequest(wire.ReqUpdateConsumerOffset, 0, start, nil))
 			r.After(10*time.Second, func() { r.Strike(sim.Stop, 3*time.Second, "a1") })
-			for _, group := range []string{"deleted", "kept"} {
+			for _, group := range []string{"deleted", "kept", "reset"} {
 				h := wire.UpdateOffsetRequest{ConsumerGroup: group, Topic: harness.Topic, CommitOffset: 9}
 				ask(11*time.Second, "a2", wire.NewRequest(wire.ReqUpdateConsumerOffset, 0, h, nil))
 			}
 			r.After(12*time.Second, func() { r.Strike(sim.Stop, 12*time.Second, "a2") })
 			ask(21*time.Second, "a1", wire.NewRequest(wire.ReqDeleteGroup, 0, wire.DeleteGroupRequest{GroupName: "deleted"}, nil))
+			ask(21*time.Second, "a1", wire.NewRequest(wire.ReqResetOffset, 0, wire.ResetOffsetRequest{Group: "reset", Topic: harness.Topic}, nil))
+			follow := wire.PullRequest{ConsumerGroup: "reset", Topic: harness.Topic, SysFlag: wire.PullSubscription, Subscription: "*"}
+			ask(22*time.Second, "a1", wire.NewRequest(wire.ReqPull, 0, follow, nil))
 		},
 	})
-	for group, want := range map[string]bool{"deleted": false, "kept": true} {
-		if _, _, known := r.BrokerAt("a1").ConsumerOffset(group, harness.Topic, 0); known != want {
-			t.Errorf("%s: the master has an offset: %t", group, known)
+	for group, want := range map[string]bool{"deleted": false, "kept": true, "reset": false} {
+		if offset, _, _ := r.BrokerAt("a1").ConsumerOffset(group, harness.Topic, 0); (offset == 9) != want {
+			t.Errorf("%s: the master has offset %d", group, offset)
 		}
 	}
 }
