@@ -121,12 +121,14 @@ const (
 // judgePull is the rule for a doubted pull at an offset. progress is what a push consumer has consumed, and
 // metadata.NoOffset for a consumer that sets its own position.
 func judgePull(b queueBounds, offset, progress int64) (verdict pullVerdict, target int64) {
+	// A new group may have started at the end. Without a commit, nothing says where it could go back to.
+	hasBegun := progress > 0 || b.stored != metadata.NoOffset
 	switch {
 	case offset < 0, offset-b.limit >= longestLostTail:
 		return passPull, 0
 	case offset <= b.limit:
 		return trustPull, 0
-	case progress != metadata.NoOffset:
+	case progress != metadata.NoOffset && hasBegun:
 		return movePull, min(b.limit, max(b.stored, progress))
 	case offset <= b.end: // it may be a seek
 		return trustPull, 0

@@ -31,7 +31,10 @@ func TestEveryDoubtedPull(t *testing.T) {
 func misjudged(b queueBounds, offset, progress int64) string {
 	verdict, target := judgePull(b, offset, progress)
 	again, _ := judgePull(b, target, target)
-	switch push := progress != metadata.NoOffset; {
+	fresh := b.stored == metadata.NoOffset && progress <= 0
+	switch push := progress != metadata.NoOffset && !fresh; {
+	case fresh && verdict == movePull:
+		return "a new group is moved"
 	case offset <= b.limit && verdict != trustPull:
 		return "a certain position is doubted"
 	case !push && offset <= b.end && verdict != trustPull:
