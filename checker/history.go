@@ -89,6 +89,10 @@ type History struct {
 	MayHaveExpired func(key string) bool
 	// Excused is not used: this judge has no excuse.
 	Excused *Excused
+	// Tally counts what CheckLinear accepts. It may be nil.
+	Tally *Tally
+	// NoShortcut makes CheckLinear ask porcupine also about operations that overlap no other, which takes longer.
+	NoShortcut bool
 }
 
 func (h *History) allowed(key string) bool { return h.LossAllowed != nil && h.LossAllowed(key) }

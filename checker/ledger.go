@@ -177,6 +177,7 @@ type Ledger struct {
 	// OnExcusedLoss is called whenever a promised record is lost with an excuse. It may be nil.
 	OnExcusedLoss func()
 	stored        map[storedRecord]*message
+	compared      int // see Compared
 }
 
 // Counts is what the ledger measured.
@@ -375,6 +376,7 @@ func (m *message) class(b ha.BrokerID) ha.AckClass { return m.copyOf(b).class }
 
 // evidence demands what the policy promised, at this instant.
 func (l *Ledger) evidence(m *message) {
+	l.compared++
 	a, p := &m.ack, &m.account.policy
 	epoch, newest := l.truth.Newest(a.Group)
 	set := newest

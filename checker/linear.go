@@ -23,7 +23,10 @@ func CheckLinear(h *History, limit time.Duration) (out []Finding) {
 		if l.phantom {
 			continue
 		}
+		l.noShortcut = h.NoShortcut
 		switch l.explained(limit) {
+		case porcupine.Ok:
+			h.Tally.add(len(l.ops), l.byPorcupine)
 		case porcupine.Unknown:
 			out = append(out, finding("queue", "undecided", 0, "%s: of its %d operations some are not decided in %v, or more than %d overlap", queue, len(l.ops), limit, MaxLinear))
 		case porcupine.Illegal:
@@ -39,6 +42,9 @@ type linearLog struct {
 	first   int64                 // offset of the first entry
 	ops     []porcupine.Operation // the append of each entry of final first
 	phantom bool                  // it holds a message that nobody sent: the direct checker has told it
+
+	noShortcut  bool // see History
+	byPorcupine int  // operations that porcupine has accepted
 
 	rejected   []porcupine.Operation // the stretch that porcupine did not accept
 	rejectedAt int64                 // where the log ended before it
@@ -141,11 +147,12 @@ func (l *linearLog) explained(limit time.Duration) porcupine.CheckResult {
 		if n > MaxLinear {
 			return porcupine.Unknown
 		}
-		if n > 1 || !l.legal(before, rest[0].Input.(*Op)) {
+		if n > 1 || l.noShortcut || !l.legal(before, rest[0].Input.(*Op)) {
 			if r := porcupine.CheckOperationsTimeout(l.model(before), rest[:n], limit); r != porcupine.Ok {
 				l.rejected, l.rejectedAt = rest[:n], before
 				return r
 			}
+			l.byPorcupine += n
 		}
 		rest = rest[n:]
 	}

@@ -81,6 +81,10 @@ func (op *RegisterOp) wants() RegisterState {
 // CheckRegister checks a group's record as a linearizable register with
 // conditional writes; unknown outcomes stay open. An undecided check is a finding.
 func CheckRegister(group string, ops []RegisterOp, limit time.Duration) []Finding {
+	return checkRegister(group, ops, limit, nil)
+}
+
+func checkRegister(group string, ops []RegisterOp, limit time.Duration, tally *Tally) []Finding {
 	if len(ops) == 0 {
 		return []Finding{finding("register", "vacuous", 0, "no operation on the record of %s", group)}
 	}
@@ -96,6 +100,7 @@ func CheckRegister(group string, ops []RegisterOp, limit time.Duration) []Findin
 	}
 	switch porcupine.CheckOperationsTimeout(registerModel, history, limit) {
 	case porcupine.Ok:
+		tally.add(len(history), len(history))
 		return nil
 	case porcupine.Unknown:
 		return []Finding{finding("register", "undecided", 0, "record of %s: %d operations not decided in %v", group, len(history), limit)}

@@ -38,6 +38,7 @@ func (r *Run) report() *Report {
 	if r.Drill.File != "" {
 		r.countExpiredUnread(rep)
 	}
+	rep.Checked = r.checked
 	rep.Faults = r.Faults.Report()
 	rep.Coverage, rep.Excuses = r.Covered, r.Judge.Ledger.Excused.Uses()
 	switch {

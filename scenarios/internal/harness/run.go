@@ -50,6 +50,7 @@ type Run struct {
 	Stamps     map[string]int64 // when named points were reached
 	Nodes      []string         // every node, in the order they were added
 
+	checked       report.Checked
 	startsLate    bool             // see awaitReady
 	changedAt     int64            // see NoteChange
 	scriptedUntil int64            // see After
@@ -323,13 +324,15 @@ func (r *Run) judge() {
 		found = slices.DeleteFunc(found, func(f checker.Finding) bool { return f.Name == "lost" || f.Name == "read-lost" })
 	}
 	r.Findings = append(r.Findings, found...)
+	h.Tally = &r.checked.Queues
+	r.checked.Answers = r.Judge.Ledger.Compared()
 	r.Findings = append(r.Findings, checker.CheckLinear(h, linearLimit)...)
 	for g := range r.Setup.Groups {
 		if r.Setup.Controllers == 0 {
 			break // nobody keeps a record
 		}
 		name := GroupName(g)
-		r.Findings = append(r.Findings, checker.CheckRegister(name, r.Judge.Records.Of(name, r.World.Host() == "sim"), registerLimit)...)
+		r.Findings = append(r.Findings, r.checked.Controllers.CheckRegister(name, r.Judge.Records.Of(name, r.World.Host() == "sim"), registerLimit)...)
 	}
 	at := checker.Instants{FirstFault: r.Judge.FirstFault, LastHeal: r.Judge.LastHeal}
 	if r.Healed > 0 { // what ends later is outside the core

@@ -113,6 +113,8 @@ type Report struct {
 	Changed []Change `json:"changed,omitempty"`
 	// LeftOut lists what the user's settings have ruled out.
 	LeftOut []Omission `json:"leftOut,omitempty"`
+	// Checked is absent where no judge saw the disks.
+	Checked Checked `json:"checked,omitzero"`
 
 	Version string `json:"version,omitempty"` // of the build that made the run
 	File    string `json:"file,omitempty"`    // of a drill that was read from YAML
