@@ -25,6 +25,7 @@ name servers know, or the ones named by --group, as GROUP or CLUSTER/GROUP.
 
 Classic and DLedger groups have no controllers. With --namesrv alone, status asks each
 registered broker for its role and the end of its log.`, Args: cobra.NoArgs, RunE: func(cmd *cobra.Command, _ []string) error {
+		r.OnlyShows(cmd.ErrOrStderr())
 		addrs := r.Controllers()
 		if len(addrs) == 0 && r.Namesrv != "" {
 			return brokerStatus(cmd.OutOrStdout(), &r, groups)

@@ -22,8 +22,9 @@ var subcommands []func(*tool) *cobra.Command
 func register(build func(*tool) *cobra.Command) { subcommands = append(subcommands, build) }
 
 // New returns the admin command.
-func New() *cobra.Command {
-	t := &tool{}
+func New() *cobra.Command { return newAdmin(&tool{}) }
+
+func newAdmin(t *tool) *cobra.Command {
 	c := parent("admin", "Inspect and change a running cluster")
 	t.Flags(c.PersistentFlags(), 5*time.Second)
 	t.ControllerFlag(c.PersistentFlags())
@@ -33,6 +34,7 @@ func New() *cobra.Command {
 		if t.Timeout <= 0 {
 			return fmt.Errorf("--timeout %v: give a positive duration, such as 5s", t.Timeout)
 		}
+		t.WaitOnce()
 		return nil
 	}
 	for _, build := range subcommands {

@@ -13,6 +13,7 @@ func init() { register(newAudit) }
 func newAudit(t *tool) *cobra.Command {
 	c := &cobra.Command{Use: "audit", Short: "List operators' actions, oldest first", Args: cobra.NoArgs}
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
+		t.OnlyShows(cmd.ErrOrStderr())
 		log, err := readControllers[wire.AuditLog](t, wire.ReqGetAudit)
 		if err != nil {
 			return err

@@ -37,5 +37,6 @@ func (k *clusterCheck) run(cmd *cobra.Command, t *tool, obstacle func(*survey.Cl
 			return nil
 		}
 		wait.For(why)
+		t.AskAgain()
 	}
 }

@@ -14,7 +14,10 @@ import (
 func init() {
 	register(func(t *tool) *cobra.Command {
 		list := &cobra.Command{Use: "list", Short: "Show the controllers, their roles and run-time settings", Args: cobra.NoArgs,
-			RunE: func(cmd *cobra.Command, _ []string) error { return listControllers(cmd, t) }}
+			RunE: func(cmd *cobra.Command, _ []string) error {
+				t.OnlyShows(cmd.ErrOrStderr())
+				return listControllers(cmd, t)
+			}}
 		return parent("controller", "List, add, remove or recover controllers",
 			list, newControllerAdd(t), newControllerRemove(t), newTransferLeader(t), newRecover(t))
 	})

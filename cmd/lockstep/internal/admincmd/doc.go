@@ -12,6 +12,8 @@
 //     selects the masters by --cluster and --broker-group. scope.run is for commands that read. scope.change first
 //     checks that the groups are writable, so that a change seldom stops halfway.
 //   - doctor, probe and ok-to-stop repeat a survey until it passes or --wait is over (check.go).
+//   - A command waits once for a silent name server. One that only shows something calls Client.OnlyShows, as
+//     scope.run does, and goes on sooner.
 //
 // Packages survey, compare, topicchange and migrate hold the rules of the larger commands.
 //

@@ -181,7 +181,12 @@ func say(cmd *cobra.Command, text string) { cmd.PrintErrln(printable(text)) }
 type action func(cmd *cobra.Command, args []string, masters []master) error
 
 // run adapts an action that only reads to a command.
-func (s *scope) run(f action) func(*cobra.Command, []string) error { return onMasters(s.masters, f) }
+func (s *scope) run(f action) func(*cobra.Command, []string) error {
+	return func(cmd *cobra.Command, args []string) error {
+		s.OnlyShows(cmd.ErrOrStderr())
+		return onMasters(s.masters, f)(cmd, args)
+	}
+}
 
 // change adapts an action that changes something to a command.
 func (s *scope) change(f action) func(*cobra.Command, []string) error {

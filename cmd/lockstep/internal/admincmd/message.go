@@ -65,6 +65,7 @@ func (s *messageSearch) run(cmd *cobra.Command) error {
 	case s.limit < 1 || s.since < 0:
 		return remoting.UsageError("--limit and --since must be positive")
 	}
+	s.OnlyShows(cmd.ErrOrStderr())
 	route, err := s.Route(s.topic)
 	if err != nil {
 		return err

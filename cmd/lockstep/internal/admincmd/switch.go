@@ -113,6 +113,7 @@ func electionCommand(c *cobra.Command, t *tool, ask func(wire.ReplicaAction) (wi
 		}
 		var m electedMaster
 		serves := func() (err error) {
+			t.AskAgain()
 			m, err = t.servingMaster(h, &chosen)
 			return err
 		}

@@ -35,9 +35,14 @@ const clientPatience = 5 * time.Second
 
 type realWorld struct{ client *remoting.Client }
 
-func (w realWorld) namesrvs() []string  { return w.client.Namesrvs() }
-func (realWorld) now() time.Time        { return time.Now() }
-func (realWorld) sleep(d time.Duration) { time.Sleep(d) }
+func (w realWorld) namesrvs() []string { return w.client.Namesrvs() }
+func (realWorld) now() time.Time       { return time.Now() }
+
+// sleep ends a round. A name server that was silent in it may be back for the next.
+func (w realWorld) sleep(d time.Duration) {
+	time.Sleep(d)
+	w.client.AskAgain()
+}
 
 func (w realWorld) dial(addr string, how manner) (conn, error) {
 	client := *w.client

@@ -23,7 +23,9 @@ import (
 const requestTimeout = 5 * time.Second
 
 // New returns the mqadmin command.
-func New() *cobra.Command {
+func New() *cobra.Command { return newRoot(nil) }
+
+func newRoot(dialer remoting.Dialer) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "mqadmin",
 		Short: "Run one of RocketMQ's mqadmin commands, for init containers and health checks",
@@ -36,7 +38,7 @@ Unlike RocketMQ's, a command that fails exits with a code other than 0.`,
 		newUpdateTopic, newUpdateSubGroup, newClusterList, newTopicList, newTopicRoute, newBrokerStatus,
 	}
 	for _, build := range builders {
-		client := &remoting.Client{Timeout: requestTimeout}
+		client := &remoting.Client{Timeout: requestTimeout, Dialer: dialer}
 		c := build(client)
 		c.Flags().StringVarP(&client.Namesrv, "namesrvAddr", "n", os.Getenv("NAMESRV_ADDR"),
 			"name servers, `ADDR`;ADDR (default from NAMESRV_ADDR)")

@@ -17,6 +17,8 @@ import (
 // masterID is the id under which name servers list a group's master.
 const masterID = 0
 
+const errEmptyTarget remoting.UsageError = "the value of -b or -c is empty"
+
 var errNoBrokers = errors.New("no broker of that cluster has registered: check -c, or try again once a broker has started")
 
 // broker is one registered broker.
@@ -31,6 +33,10 @@ func registered(client *remoting.Client, cluster string) ([]broker, error) {
 	if err != nil {
 		return nil, err
 	}
+	return brokersOf(groups, cluster), nil
+}
+
+func brokersOf(groups map[string]wire.BrokerData, cluster string) []broker {
 	var list []broker
 	for _, name := range slices.Sorted(maps.Keys(groups)) {
 		g := groups[name]
@@ -42,7 +48,7 @@ func registered(client *remoting.Client, cluster string) ([]broker, error) {
 		}
 	}
 	slices.SortStableFunc(list, func(a, b broker) int { return cmp.Compare(a.cluster, b.cluster) })
-	return list, nil
+	return list
 }
 
 // target is the broker (-b) or the cluster (-c) that a command addresses. With both, the broker counts.
@@ -60,7 +66,7 @@ func (t *target) brokers(client *remoting.Client) ([]broker, error) {
 		return []broker{{addr: t.addr, id: masterID}}, nil
 	}
 	if t.cluster == "" {
-		return nil, remoting.UsageError("the value of -b or -c is empty")
+		return nil, errEmptyTarget
 	}
 	list, err := registered(client, t.cluster)
 	if err == nil && len(list) == 0 {
@@ -71,9 +77,19 @@ func (t *target) brokers(client *remoting.Client) ([]broker, error) {
 
 // masters fails if a group has no master, so that a change is never reported for a part of the cluster.
 func (t *target) masters(cmd *cobra.Command, client *remoting.Client) ([]broker, error) {
-	list, err := t.brokers(client)
+	if t.addr != "" {
+		return t.brokers(client)
+	}
+	if t.cluster == "" {
+		return nil, errEmptyTarget
+	}
+	known, partial, err := knownGroups(client)
 	if err != nil {
 		return nil, err
+	}
+	list := brokersOf(known, t.cluster)
+	if len(list) == 0 {
+		return nil, errNoBrokers
 	}
 	var masters []broker
 	for _, b := range list { // a master precedes its slaves
@@ -83,44 +99,45 @@ func (t *target) masters(cmd *cobra.Command, client *remoting.Client) ([]broker,
 			return nil, fmt.Errorf("broker group %s has no master: run lockstep admin doctor", b.group)
 		}
 	}
-	if t.addr != "" {
-		return masters, nil
-	}
-	return masters, t.checkCluster(cmd, client)
+	return masters, t.checkCluster(cmd, client, known, partial)
 }
 
-// knownGroups includes the stopped groups that the name servers remember. It asks the next one only while the list may be partial.
+// knownGroups merges the groups of all name servers, with the stopped ones that they remember.
+// The list is partial if each name server that answers says so of its own.
 func knownGroups(client *remoting.Client) (known map[string]wire.BrokerData, partial bool, err error) {
-	known = map[string]wire.BrokerData{}
-	for _, addr := range client.Namesrvs() {
-		f, failure := client.Call(addr, remoting.KnownGroupsRequest())
-		info, failure := remoting.Body[wire.ClusterInfo](f, failure)
-		if failure != nil {
-			err = fmt.Errorf("name server %s: %w", addr, failure)
+	addrs := client.Namesrvs()
+	if len(addrs) == 0 {
+		return nil, false, remoting.ErrNoNamesrv
+	}
+	ask := func(addr string) (wire.Frame, error) { return client.Call(addr, remoting.KnownGroupsRequest()) }
+	known, partial = map[string]wire.BrokerData{}, true
+	var errs []error
+	for i, reply := range remoting.AskEach(client, addrs, ask, remoting.ListsNoBroker) {
+		info, err := remoting.Body[wire.ClusterInfo](reply.Value, reply.Err)
+		if err != nil {
+			errs = append(errs, fmt.Errorf("%s: %w", addrs[i], err))
 			continue
 		}
 		for name, g := range remoting.KnownGroups(info) {
-			if known[name].BrokerAddrs[masterID] == "" {
+			listed := known[name].BrokerAddrs
+			addsMaster := listed[masterID] == "" && g.BrokerAddrs[masterID] != ""
+			if len(listed) == 0 || addsMaster {
 				known[name] = g
 			}
 		}
-		partial = remoting.PartialRoster(f)
-		if !partial {
-			return known, false, nil
-		}
+		partial = partial && remoting.PartialRoster(reply.Value)
 	}
-	if partial {
-		err = nil // one has answered
+	if len(errs) == len(addrs) {
+		return nil, false, fmt.Errorf("ask the name servers for broker groups: %w", errors.Join(errs...))
 	}
-	return known, partial, err
+	return known, partial, nil
 }
 
 // checkCluster fails if the cluster has several groups, and one of them takes no change now.
-func (t *target) checkCluster(cmd *cobra.Command, client *remoting.Client) error {
-	known, partial, err := knownGroups(client)
+func (t *target) checkCluster(cmd *cobra.Command, client *remoting.Client, known map[string]wire.BrokerData, partial bool) error {
 	maps.DeleteFunc(known, func(_ string, g wire.BrokerData) bool { return g.Cluster != t.cluster })
-	if err != nil || (len(known) < 2 && !partial) {
-		return err
+	if len(known) < 2 && !partial {
+		return nil
 	}
 	c := survey.Take(client, nil)
 	if partial && !c.KnowsStoppedGroups() {

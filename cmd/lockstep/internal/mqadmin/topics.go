@@ -17,16 +17,17 @@ func newTopicList(client *remoting.Client) *cobra.Command {
 	var details bool
 	c := &cobra.Command{Use: "topicList", Short: "List the topics that the name server knows"}
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
-		list, err := remoting.Body[wire.TopicList](client.CallNamesrv(wire.NewRequest(wire.ReqGetAllTopics, 0, nil, nil)))
+		client.OnlyShows(cmd.ErrOrStderr())
+		topics, err := client.Topics()
 		if err != nil {
 			return err
 		}
-		slices.Sort(list.TopicList)
+		slices.Sort(topics)
 		if details {
-			return listWithConsumers(cmd, client, list.TopicList)
+			return listWithConsumers(cmd, client, topics)
 		}
 		var out report
-		for _, topic := range list.TopicList {
+		for _, topic := range topics {
 			out.line("%s", topic)
 		}
 		return out.print(cmd)
@@ -84,6 +85,7 @@ func newTopicRoute(client *remoting.Client) *cobra.Command {
 	var asTable bool
 	c := &cobra.Command{Use: "topicRoute", Short: "Show a topic's brokers and queues"}
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
+		client.OnlyShows(cmd.ErrOrStderr())
 		route, err := client.Route(topic)
 		if err != nil {
 			return err

@@ -16,6 +16,7 @@ func newUpdateSubGroup(client *remoting.Client) *cobra.Command {
 	g.ConsumeFromMinEnable, g.ConsumeBroadcastEnable = false, false // mqadmin's defaults are not the broker's
 	c := &cobra.Command{Use: "updateSubGroup", Short: "Create a consumer group, or replace its settings"}
 	c.RunE = func(cmd *cobra.Command, _ []string) (err error) {
+		client.WaitOnce()
 		if g.Attributes, err = parseAttributes(attributes); err != nil {
 			return err
 		}

@@ -28,6 +28,7 @@ func newUpdateTopic(client *remoting.Client) *cobra.Command {
 	topic := wire.CreateTopicRequest{DefaultTopic: "TBW102", TopicFilterType: wire.FilterTypeSingleTag}
 	c := &cobra.Command{Use: "updateTopic", Short: "Create a topic, or replace its settings"}
 	c.RunE = func(cmd *cobra.Command, _ []string) error {
+		client.WaitOnce()
 		if unit {
 			topic.TopicSysFlag |= flagUnit
 		}

@@ -3,8 +3,11 @@
 package remoting
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
+	"net"
 	"os"
 	"slices"
 	"strings"
@@ -25,7 +28,14 @@ type Client struct {
 
 	Credentials func() (Credentials, error) // nil for none
 	Node        *mtls.Identity              // set instead when a daemon connects as a node
+	Dialer      Dialer                      // nil for the real network
+
+	silence  *silence  // set by WaitOnce
+	warnings io.Writer // set by OnlyShows
 }
+
+// Dialer opens a connection, like net.Dialer.DialContext.
+type Dialer func(ctx context.Context, network, addr string) (net.Conn, error)
 
 // Flags adds the flags that all tools share.
 func (c *Client) Flags(flags *pflag.FlagSet, timeout time.Duration) {

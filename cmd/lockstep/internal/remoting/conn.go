@@ -13,6 +13,7 @@ import (
 // Conn is a connection to one server. One goroutine may send while another receives.
 type Conn struct {
 	client  *Client
+	addr    string
 	conn    net.Conn
 	signer  *acl.Signer
 	decoder wire.Decoder
@@ -28,11 +29,15 @@ func (c *Client) Dial(addr string) (*Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	conn, err := c.connect(context.Background(), as, addr)
-	if err != nil {
+	if err := c.silence.earlierTimeout(addr); err != nil {
 		return nil, err
 	}
-	return &Conn{client: c, conn: conn, signer: as.signer(), decoder: wire.Decoder{Link: wire.Remoting}}, nil
+	conn, err := c.connect(context.Background(), as, addr)
+	if err != nil {
+		c.silence.note(addr, err)
+		return nil, err
+	}
+	return &Conn{client: c, addr: addr, conn: conn, signer: as.signer(), decoder: wire.Decoder{Link: wire.Remoting}}, nil
 }
 
 // Close closes the connection.
@@ -52,6 +57,7 @@ func (c *Conn) Send(requests ...wire.Frame) (err error) {
 		return err
 	}
 	_, err = c.conn.Write(c.out)
+	c.client.silence.note(c.addr, err)
 	return err
 }
 
@@ -66,6 +72,7 @@ func (c *Conn) Receive() (wire.Frame, error) {
 			return f, bad
 		case used > 0:
 		case err != nil:
+			c.client.silence.note(c.addr, err)
 			return f, err
 		default:
 			err = c.explainClose(c.fill())

@@ -134,7 +134,11 @@ func (c *Client) connect(ctx context.Context, as Credentials, addr string) (net.
 		ctx, cancel = context.WithTimeout(ctx, c.Timeout)
 		defer cancel()
 	}
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", addr)
+	dial := c.Dialer
+	if dial == nil {
+		dial = new(net.Dialer).DialContext
+	}
+	conn, err := dial(ctx, "tcp", addr)
 	if err != nil {
 		return nil, err
 	}

@@ -11,16 +11,30 @@ import (
 
 // CallNamesrv sends a query to the name servers until one answers with success.
 func (c *Client) CallNamesrv(request wire.Frame) (wire.Frame, error) {
-	if len(c.Namesrvs()) == 0 {
-		return wire.Frame{}, ErrNoNamesrv
-	}
-	return c.askNamesrvs(c.Namesrvs(), request)
+	return c.askNamesrvs(request, func(wire.Frame) bool { return false })
+}
+
+// Topics returns the names of the routed topics.
+func (c *Client) Topics() ([]string, error) {
+	list, err := Body[wire.TopicList](c.askNamesrvs(wire.NewRequest(wire.ReqGetAllTopics, 0, nil, nil), listsNoTopic))
+	return list.TopicList, err
+}
+
+func listsNoTopic(answer wire.Frame) bool {
+	list, err := Body[wire.TopicList](answer, nil)
+	return err != nil || len(list.TopicList) == 0
+}
+
+// ListsNoBroker reports whether an answer to a request for the cluster's brokers is empty or unreadable.
+func ListsNoBroker(answer wire.Frame) bool {
+	info, err := Body[wire.ClusterInfo](answer, nil)
+	return err != nil || len(info.BrokerAddrTable) == 0
 }
 
 // Brokers returns the registered brokers by group. Id 0 is the master.
 func (c *Client) Brokers() (map[string]wire.BrokerData, error) {
 	var info wire.ClusterInfo
-	f, err := c.CallNamesrv(wire.NewRequest(wire.ReqGetClusterInfo, 0, nil, nil))
+	f, err := c.askNamesrvs(wire.NewRequest(wire.ReqGetClusterInfo, 0, nil, nil), ListsNoBroker)
 	if err == nil {
 		err = wire.UnmarshalBody(f.Body, &info)
 	}

@@ -12,6 +12,7 @@ const (
 	// namesrvPatience is how long a name server may be silent before the next is asked too.
 	namesrvPatience = 150 * time.Millisecond
 	// secondOpinion is how long the others get to contradict a name server that lacks what was asked for.
+	// After Client.WaitOnce they get the whole timeout.
 	secondOpinion = time.Second
 )
 
@@ -26,10 +27,16 @@ type namesrvAnswer struct {
 	err   error
 }
 
-// askNamesrvs returns the first success. It asks the name servers in order, and the next one as soon as one has
-// failed or is late. The request must change nothing. Calls that lose end by themselves within the timeout.
-func (c *Client) askNamesrvs(addrs []string, request wire.Frame) (wire.Frame, error) {
+// askNamesrvs returns the first success that is not empty, or else an empty one. It asks the name servers in order,
+// and the next one as soon as one has failed, is empty or is late. The request must change nothing.
+// Calls that lose end by themselves within the timeout.
+func (c *Client) askNamesrvs(request wire.Frame, empty func(wire.Frame) bool) (wire.Frame, error) {
+	addrs := c.silence.lateLast(c.Namesrvs())
+	if len(addrs) == 0 {
+		return wire.Frame{}, ErrNoNamesrv
+	}
 	answers, errs := make(chan namesrvAnswer, len(addrs)), make([]error, len(addrs))
+	var emptyAnswer *wire.Frame
 	var giveUp <-chan time.Time
 	for asked, failed := 0, 0; failed < len(addrs); {
 		var late <-chan time.Time
@@ -40,6 +47,7 @@ func (c *Client) askNamesrvs(addrs []string, request wire.Frame) (wire.Frame, er
 				f, err := c.Call(addrs[i], own)
 				answers <- namesrvAnswer{i, f, err}
 			}(asked)
+			errs[asked] = errLate
 			asked++
 			late = time.After(namesrvPatience)
 		}
@@ -48,15 +56,32 @@ func (c *Client) askNamesrvs(addrs []string, request wire.Frame) (wire.Frame, er
 		case <-giveUp:
 			return wire.Frame{}, joinFailures(addrs, errs)
 		case a := <-answers:
-			if a.err == nil {
+			errs[a.index] = a.err
+			if a.err == nil && !empty(a.frame) {
+				c.goOnWithoutSilent(addrs[:a.index], errs) // those asked later have had less time than this one
 				return a.frame, nil
 			}
-			errs[a.index] = a.err
+			if a.err == nil {
+				emptyAnswer = &a.frame
+			}
 			failed++
-			if giveUp == nil && (HasCode(a.err, wire.CodeTopicNotExist) || HasCode(a.err, wire.CodeQueryNotFound)) {
+			notFound := HasCode(a.err, wire.CodeTopicNotExist) || HasCode(a.err, wire.CodeQueryNotFound)
+			if notFound && giveUp == nil && c.silence == nil {
 				giveUp = time.After(secondOpinion + time.Duration(len(addrs)-asked)*namesrvPatience)
 			}
 		}
 	}
+	if emptyAnswer != nil {
+		c.goOnWithoutSilent(addrs, errs)
+		return *emptyAnswer, nil
+	}
 	return wire.Frame{}, joinFailures(addrs, errs)
+}
+
+func (c *Client) goOnWithoutSilent(addrs []string, errs []error) {
+	for i, addr := range addrs {
+		if isSilent(errs[i]) {
+			c.goOnWithout(addr)
+		}
+	}
 }

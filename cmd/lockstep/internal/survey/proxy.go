@@ -44,7 +44,7 @@ type lookup struct {
 
 // askLookup asks a name server or a proxy for the groups. It first finds out which of the two it is, by a watch with an
 // outdated version: a name server answers that at once, and every release of the proxy refuses it.
-func askLookup(client *remoting.Client, addr string, knownProxy bool) lookup {
+func askLookup(client *remoting.Client, addr string, knownProxy bool) (lookup, error) {
 	l := lookup{Node: Node{Addr: addr}, proxy: knownProxy}
 	watch := request(wire.ReqGetClusterInfo)
 	watch.Head.Ext.Set(wire.WatchField, outdatedVersion)
@@ -63,9 +63,11 @@ func askLookup(client *remoting.Client, addr string, knownProxy bool) lookup {
 		l.table, err = remoting.Body[wire.ClusterInfo](f, err)
 		l.proxy = l.proxy && !remoting.Unsupported(err) // a broker or controller refuses both requests
 	}
-	l.note(err)
-	return l
+	return l, err
 }
+
+// namesNoBroker reports that a survey cannot go on with this answer alone. A proxy lists its own addresses.
+func (l lookup) namesNoBroker() bool { return l.proxy || len(l.table.BrokerAddrTable) == 0 }
 
 // outdatedVersion is one that no name server reaches.
 const outdatedVersion = "18446744073709551615"

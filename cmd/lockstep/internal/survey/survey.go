@@ -140,7 +140,15 @@ func (c *Cluster) addEarlierBrokers(earlier *Cluster) {
 func (c *Cluster) askLookups(client *remoting.Client, addrs, proxies []string) {
 	addrs = distinct(addrs)
 	answers := make([]lookup, len(addrs))
-	parallel(len(addrs), func(i int) { answers[i] = askLookup(client, addrs[i], slices.Contains(proxies, addrs[i])) })
+	ask := func(addr string) (lookup, error) { return askLookup(client, addr, slices.Contains(proxies, addr)) }
+	for i, reply := range remoting.AskEach(client, addrs, ask, lookup.namesNoBroker) {
+		l := reply.Value
+		if l.Addr == "" { // it was left behind
+			l = lookup{Node: Node{Addr: addrs[i]}, proxy: slices.Contains(proxies, addrs[i])}
+		}
+		l.note(reply.Err)
+		answers[i] = l
+	}
 	for _, l := range answers {
 		c.noteRoster(l)
 		if l.proxy {

@@ -1,0 +1,64 @@
+package mqadmin
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"lockstep/cmd/lockstep/internal/remoting/remotingtest"
+)
+
+var showingCommands = []string{"clusterList", "brokerStatus -c C", "topicList", "topicList -c", "topicRoute -t T"}
+
+func TestShowingGoesOnWithoutASilentNameServer(t *testing.T) {
+	const want = 150 * time.Millisecond // also for topicList -c, which asks for each topic's route
+	for _, line := range showingCommands {
+		r := remotingtest.Run(t, newRoot, line+" -n silent;up")
+		if r.Err != nil || r.Took != want || strings.Count(r.Stderr, "name server silent has not answered") != 1 {
+			t.Errorf("%s: %+v; want success after %v, and one warning", line, r, want)
+		}
+	}
+}
+
+func TestShowingWaitsAfterAnEmptyAnswer(t *testing.T) {
+	for _, line := range showingCommands {
+		want := remotingtest.Run(t, newRoot, line+" -n up").Stdout
+		for _, addrs := range []string{"empty;slow", "slow;empty"} {
+			r := remotingtest.Run(t, newRoot, line+" -n "+addrs)
+			if r.Err != nil || r.Stdout != want || r.Stderr != "" {
+				t.Errorf("%s -n %s: %+v; want %q", line, addrs, r, want)
+			}
+		}
+	}
+	r := remotingtest.Run(t, newRoot, "topicList -n empty;silent")
+	if r.Err != nil || r.Stdout != "" || r.Took != requestTimeout {
+		t.Errorf("%+v; want an empty list after the timeout", r)
+	}
+}
+
+func TestAChangeWaitsOnce(t *testing.T) {
+	succeeds := map[string]bool{
+		"updateTopic -c C -t T":         true,
+		"updateTopic -b a -t T":         true,
+		"updateSubGroup -c C -g G":      true,
+		"updateTopic -c C -t T -o true": false, // it writes to every name server
+	}
+	for line, want := range succeeds {
+		usual := remotingtest.Run(t, newRoot, line+" -n up").Took
+		for _, addrs := range []string{"silent;up", "up;silent", "silent;unreachable;up"} {
+			r := remotingtest.Run(t, newRoot, line+" -n "+addrs)
+			if r.Took != usual+requestTimeout || (r.Err == nil) != want {
+				t.Errorf("%s -n %s: %+v; want one timeout, and success: %v", line, addrs, r, want)
+			}
+		}
+	}
+}
+
+func TestAChangeReachesAGroupThatOnlyASlowNameServerLists(t *testing.T) {
+	for _, addrs := range []string{"onlyA;slow", "slow;onlyA"} {
+		r := remotingtest.Run(t, newRoot, "updateTopic -c C -t T -n "+addrs)
+		if !strings.Contains(r.Stdout, "create topic to b success") {
+			t.Errorf("-n %s: %+v", addrs, r)
+		}
+	}
+}
