@@ -25,7 +25,7 @@ namesrv:
   replicas: 2
   storage: 1Gi
   config: {}
-  resources: {requests: {cpu: 100m, memory: 128Mi}}
+  resources: {requests: {cpu: 100m, memory: 256Mi}}
 
 controller:
   replicas: 3 # changing it later also needs "lockstep admin controller add" or "remove"
