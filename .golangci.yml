@@ -1,4 +1,4 @@
-# "make lint" applies this to the files that are new since the first release.
+# "make lint" applies this to the files that are new since the first release, and govet to all.
 version: "2"
 run:
   build-tags: [compose, daemons, explore, monitoring, readme, release, shell]
@@ -8,3 +8,4 @@ linters:
 issues:
   max-issues-per-linter: 0
   max-same-issues: 0
+  uniq-by-line: false # an exempt finding must not hide one of govet

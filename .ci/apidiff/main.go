@@ -1,5 +1,5 @@
-// Command apidiff fails when the module in directory NEW breaks the exported API of the one
-// in OLD. Unlike golang.org/x/exp/cmd/apidiff, it accepts a type that moved to another
+// Command apidiff fails when the module in directory NEW breaks the exported API of one
+// in any OLD. Unlike golang.org/x/exp/cmd/apidiff, it accepts a type that moved to another
 // package and left an alias, and it still compares that type's fields and methods.
 package main
 
@@ -13,7 +13,6 @@ import (
 	"strings"
 
 	"golang.org/x/exp/apidiff"
-	"golang.org/x/tools/go/packages"
 )
 
 // module holds the importable packages of a module by path.
@@ -21,17 +20,20 @@ type module map[string]*types.Package
 
 func main() {
 	log.SetFlags(0)
-	if len(os.Args) != 3 {
-		log.Fatal("usage: apidiff OLD NEW")
+	if len(os.Args) < 3 {
+		log.Fatal("usage: apidiff OLD… NEW")
 	}
-	breaks, err := compare(os.Args[1], os.Args[2])
-	if err != nil {
-		log.Fatal(err)
+	last := len(os.Args) - 1
+	for _, old := range os.Args[1:last] {
+		breaks, err := compare(old, os.Args[last])
+		if err != nil {
+			log.Fatal(err)
+		}
+		if len(breaks) > 0 {
+			log.Fatalf("incompatible API changes since %s:\n%s", old, strings.Join(breaks, "\n"))
+		}
+		fmt.Println("the exported API is compatible with", old)
 	}
-	if len(breaks) > 0 {
-		log.Fatalf("incompatible API changes:\n%s", strings.Join(breaks, "\n"))
-	}
-	fmt.Println("the exported API is compatible")
 }
 
 func compare(oldDir, newDir string) (breaks []string, err error) {
@@ -72,23 +74,6 @@ func compare(oldDir, newDir string) (breaks []string, err error) {
 		}
 	}
 	return breaks, nil
-}
-
-func load(dir string) (module, error) {
-	loaded, err := packages.Load(&packages.Config{Dir: dir, Mode: packages.NeedName | packages.NeedTypes | packages.NeedImports}, "./...")
-	if err != nil {
-		return nil, err
-	}
-	if packages.PrintErrors(loaded) > 0 || len(loaded) == 0 {
-		return nil, fmt.Errorf("%s holds no module that compiles", dir)
-	}
-	m := module{}
-	for _, p := range loaded {
-		if p.Name != "main" && !internal(p.Types) {
-			m[p.PkgPath] = p.Types
-		}
-	}
-	return m, nil
 }
 
 // undoMoves gives each moved type its former package and name, by which apidiff matches types.
