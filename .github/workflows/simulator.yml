@@ -17,29 +17,29 @@ env:
 jobs:
   check:
     if: github.event_name == 'push' || github.event_name == 'pull_request'
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the compatibility checks build the release
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
       - run: bash .ci/run
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: plans
           path: out/plans
           if-no-files-found: ignore
 
   vulnerabilities:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 15
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
           check-latest: true
@@ -47,27 +47,29 @@ jobs:
 
   nightly:
     if: github.event.schedule == '17 2 * * *' || github.event_name == 'workflow_dispatch'
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
         part: [tests, drills, worlds, damage, searches, mutants, daemons, clients, deployments, speed]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # some parts build the releases
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      - name: Allow user namespaces, which Ubuntu restricts since 24.04
-        run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0
+      - name: Allow user namespaces and strace, which Ubuntu restricts
+        run: sudo sysctl --ignore --write kernel.apparmor_restrict_unprivileged_userns=0 kernel.yama.ptrace_scope=0
+      - if: matrix.part == 'daemons'
+        run: command -v strace || { sudo apt-get update && sudo apt-get install -y strace; }
       - run: make nightly
         env:
           PART: ${{ matrix.part }}
           MAY_SKIP: images|rollout|Prometheus|deployments # the runner lacks root, or their tools
       - if: failure()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: nightly-plans-${{ matrix.part }}
           path: out/plans
@@ -75,42 +77,42 @@ jobs:
 
   guest: # the part of the nightly that needs root
     if: github.event.schedule == '17 2 * * *' || github.event_name == 'workflow_dispatch'
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 120
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the upgrade begins at a release
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
       - run: sudo env "PATH=$PATH" PART=guest make nightly
 
   kubernetes:
     if: github.event.schedule == '47 4 * * 0' || github.event_name == 'workflow_dispatch'
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v5
         with:
           fetch-depth: 0 # the upgrade begins at a release
-      - uses: actions/setup-go@v5
+      - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: sudo env "PATH=$PATH" make guest PARTS=kubernetes
 
   sweep:
     if: github.event.schedule == '17 2 * * *' || github.event_name == 'workflow_dispatch'
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
         shard: [1, 2]
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
       - run: go build -o bin/drill ./cmd/drill
@@ -128,7 +130,7 @@ jobs:
         if: failure()
         run: find out -name '*.plan' -exec bin/drill replay {} --html {}.html ';'
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: shard-${{ matrix.shard }}
           path: out
@@ -138,21 +140,21 @@ jobs:
   merge:
     needs: sweep
     if: ${{ !cancelled() && needs.sweep.result != 'skipped' }}
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 15
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
+      - uses: actions/checkout@v5
+      - uses: actions/setup-go@v6
         with:
           go-version-file: go.mod
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           pattern: shard-*
           merge-multiple: true
           path: out
       - run: go run ./cmd/drill merge out/shard-*.jsonl --junit sweep.xml
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: junit
           path: sweep.xml

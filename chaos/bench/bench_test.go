@@ -190,7 +190,15 @@ func TestNamesAreDistinct(t *testing.T) {
 	}
 }
 
+func needsProc(t *testing.T) {
+	t.Helper()
+	if _, err := os.Stat("/proc/stat"); err != nil {
+		t.Skip("the benchmarks read memory and CPU time from Linux's /proc")
+	}
+}
+
 func TestOwnProcess(t *testing.T) {
+	needsProc(t)
 	if mib, err := resident(os.Getpid()); err != nil || mib < 1 || mib > 10_000 {
 		t.Error(mib, err)
 	}
@@ -203,6 +211,7 @@ func TestOwnProcess(t *testing.T) {
 }
 
 func TestManyQueuesOfASmallStore(t *testing.T) {
+	needsProc(t)
 	row, err := ManyQueues(t.TempDir(), 100, 1<<20)
 	if err != nil || row.Measured <= 0 || !row.Less {
 		t.Errorf("%+v %v", row, err)

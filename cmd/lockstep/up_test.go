@@ -541,6 +541,9 @@ func isRunning(pid int) bool {
 // When lockstep up itself is killed, its nodes stop, and the cluster can be
 // started again.
 func TestUpKilled(t *testing.T) {
+	if !isRunning(os.Getpid()) {
+		t.Skip("it needs Linux, which ends the children of a killed parent, and its /proc")
+	}
 	sample.LeaveToCI(t)
 	t.Parallel()
 	dir := t.TempDir()

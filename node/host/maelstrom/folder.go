@@ -33,7 +33,7 @@ func RunFolder() (string, error) {
 	parent := os.Getppid()
 	started, ok := startOf(parent)
 	if !ok {
-		return "", fmt.Errorf("process %d, which started this one, is not in /proc: name a folder with --data", parent)
+		return "", fmt.Errorf("process %d, which started this one, has ended: name a folder with --data", parent)
 	}
 	cwd, err := os.Getwd()
 	if err != nil {
@@ -45,12 +45,15 @@ func RunFolder() (string, error) {
 	return filepath.Join(base, fmt.Sprintf("%d-%s-%08x", parent, started, sum.Sum32())), nil
 }
 
+// unknownStart is the start of every process on a system without /proc, such as macOS.
+const unknownStart = "0"
+
 // startOf is the start of a process in the kernel's ticks since boot, which tells
 // two processes with one number apart.
 func startOf(pid int) (ticks string, ok bool) {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
-		return "", false
+		return unknownStart, !errors.Is(syscall.Kill(pid, 0), syscall.ESRCH)
 	}
 	// The name, in parentheses, may hold blanks; the start is the 20th field after it.
 	_, rest, found := strings.Cut(string(text[strings.LastIndexByte(string(text), ')')+1:]), " ")
@@ -74,7 +77,9 @@ func removeOld(base string) {
 		if err != nil || len(part) != 3 {
 			continue
 		}
-		if started, ok := startOf(pid); !ok || started != part[1] {
+		started, runs := startOf(pid)
+		reused := started != part[1] && started != unknownStart && part[1] != unknownStart
+		if !runs || reused {
 			_ = os.RemoveAll(filepath.Join(base, e.Name()))
 		}
 	}

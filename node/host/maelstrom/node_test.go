@@ -436,6 +436,9 @@ func TestFolder(t *testing.T) {
 		t.Fatal(err)
 	}
 	gone := strings.TrimSuffix(mine, mine[strings.LastIndex(mine, "/"):]) + "/1-99-deadbeef"
+	if started, _ := startOf(1); started == unknownStart { // only a free process id shows that a harness is gone
+		gone = strings.Replace(gone, "/1-99-", "/2000000000-0-", 1)
+	}
 	for _, dir := range []string{mine, gone, gone + "x-y"} {
 		if err := os.MkdirAll(dir, 0o750); err != nil {
 			t.Fatal(err)
