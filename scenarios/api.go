@@ -186,6 +186,9 @@ func Configured(allowUnknown bool, files ...*properties.File) (*Configuration, e
 // Drills returns all drills, families in order.
 func Drills() []*Drill { return harness.Drills() }
 
+// Exercises returns the seven exercises: cases of drills, with the shipped defaults and pinned faults. Two have two runs.
+func Exercises() []*Drill { return harness.Exercises() }
+
 // Find returns the drills whose id or name matches, or whose title is the
 // given text; an unknown name is an error that lists what exists. A name that ends
 // in .yaml or .yml is read as a drill file.

@@ -29,6 +29,9 @@ func momentOf(run *harness.Run, f *checker.Finding) moment {
 	if op := firstLost(run, f); op != nil {
 		return moment{acknowledged(run, op), "when the first lost message is acknowledged", true, op.Key}
 	}
+	if worst, found := worstMoment(run, f); found {
+		return worst
+	}
 	if from, lasts := outage(f); lasts > 0 {
 		return moment{at: from + lasts/2, text: "in the middle of the outage"}
 	}
@@ -44,6 +47,9 @@ func MarkOf(run *harness.Run, f *checker.Finding) *diagram.Mark {
 	if op := firstLost(run, f); op != nil {
 		return &diagram.Mark{At: acknowledged(run, op), Text: "the first lost message is acknowledged"}
 	}
+	if worst, found := worstMoment(run, f); found {
+		return &diagram.Mark{At: worst.at, Text: worst.text}
+	}
 	if from, lasts := outage(f); lasts > 0 {
 		return &diagram.Mark{At: from, Text: "the outage begins"}
 	}
@@ -53,7 +59,8 @@ func MarkOf(run *harness.Run, f *checker.Finding) *diagram.Mark {
 // firstLost is the send of the first lost message, if the finding is about losses.
 func firstLost(run *harness.Run, f *checker.Finding) *checker.Op {
 	lost := slices.IndexFunc(run.Load.Ops, func(op checker.Op) bool { return op.Kind == checker.Send && run.Judge.Ledger.LossAllowed(op.Key) })
-	if lost < 0 || !strings.Contains(f.Name, "lost") {
+	aboutLoss := strings.Contains(f.Name, "lost") || f.Name == "rpo=0"
+	if lost < 0 || !aboutLoss {
 		return nil
 	}
 	return &run.Load.Ops[lost]

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"lockstep/scenarios"
+	"lockstep/scenarios/internal/narrate"
 	"lockstep/sim"
 )
 
@@ -23,12 +24,17 @@ type Job struct {
 	Plan     *sim.Plan // replaces the plan that the seed draws
 	// UntilFinding is as in scenarios.RunOptions.
 	UntilFinding bool
+	// Narrate adds the Narrative to the report.
+	Narrate bool
 }
 
 const (
-	planField   = "@plan" // in a job's line, names the quoted plan
-	untilField  = "@untilFinding"
-	maxJobBytes = 256 << 20
+	planField    = "@plan" // in a job's line, names the quoted plan
+	untilField   = "@untilFinding"
+	narrateField = "@narrate"
+	fileField    = "@file" // the quoted drill file of a plan
+	requireField = "@require"
+	maxJobBytes  = 256 << 20
 )
 
 // Work answers each line "drill seed twice [name=value …]" with one report line.
@@ -101,6 +107,15 @@ func (j Job) String() string {
 	if j.UntilFinding {
 		parts = append(parts, untilField+"=true")
 	}
+	if j.Narrate {
+		parts = append(parts, narrateField+"=true")
+	}
+	if j.Drill.Required != "" {
+		parts = append(parts, requireField+"="+j.Drill.Required)
+	}
+	if j.Plan != nil && j.Drill.FileText != "" {
+		parts = append(parts, fileField+"="+strconv.Quote(j.Drill.FileText))
+	}
 	if j.Plan != nil {
 		parts = append(parts, planField+"="+strconv.Quote(j.Plan.Format()))
 	}
@@ -112,36 +127,38 @@ func parseJob(line string) (Job, error) {
 	if len(f) < 3 {
 		return Job{}, fmt.Errorf("worker: %q is not a job", line)
 	}
-	d, err := scenarios.Find(f[0])
-	if err != nil {
-		return Job{}, err
-	}
 	seed, err := strconv.ParseUint(f[1], 10, 64)
 	if err != nil {
 		return Job{}, fmt.Errorf("worker: seed %q: %w", f[1], err)
 	}
-	var settings []scenarios.Option
-	var plan *sim.Plan
-	untilFinding := false
+	j := Job{Seed: seed, Twice: f[2] == "true"}
+	var fileText, required string
 	for _, s := range f[3:] {
 		name, value, ok := strings.Cut(s, "=")
 		if !ok {
 			return Job{}, fmt.Errorf("worker: setting %q is not name=value", s)
 		}
-		if name == untilField {
-			untilFinding = true
-			continue
-		}
-		if name == planField {
+		switch name {
+		case untilField:
+			j.UntilFinding = true
+		case narrateField:
+			j.Narrate = true
+		case requireField:
+			required = value
+		case fileField:
+			fileText, err = strconv.Unquote(value)
+		case planField:
 			text, _ := strconv.Unquote(value) // empty, and so no plan, if it is malformed
-			if plan, err = sim.ParsePlan(text); err != nil {
-				return Job{}, fmt.Errorf("worker: %w", err)
-			}
-			continue
+			j.Plan, err = sim.ParsePlan(text)
+		default:
+			j.Settings = append(j.Settings, scenarios.Option{Name: name, Value: value})
 		}
-		settings = append(settings, scenarios.Option{Name: name, Value: value})
+		if err != nil {
+			return Job{}, fmt.Errorf("worker: %w", err)
+		}
 	}
-	return Job{Drill: d, Seed: seed, Twice: f[2] == "true", Settings: settings, Plan: plan, UntilFinding: untilFinding}, nil
+	j.Drill, err = scenarios.Restore(f[0], fileText, required)
+	return j, err
 }
 
 // began is where wall times count from.
@@ -150,9 +167,12 @@ var began = time.Now()
 func wall() time.Duration { return time.Since(began) }
 
 func runOnce(j Job) *scenarios.Report {
-	_, rep, err := scenarios.Execute(j.Drill, j.Seed, scenarios.RunOptions{Plan: j.Plan, Settings: j.Settings, UntilFinding: j.UntilFinding, Wall: wall})
+	run, rep, err := scenarios.Execute(j.Drill, j.Seed, scenarios.RunOptions{Plan: j.Plan, Settings: j.Settings, UntilFinding: j.UntilFinding, Wall: wall})
 	if err != nil {
 		return broken(j, err)
+	}
+	if j.Narrate && run != nil {
+		rep.Narrative = narrate.Run(run, rep)
 	}
 	return rep
 }

@@ -50,3 +50,48 @@ func (r *Rehearsal) StageChart() page.Chart {
 	}
 	return c
 }
+
+// Cell is a cell of the failure matrix on the page.
+type Cell struct {
+	Text  string
+	Fails bool
+}
+
+// MarkedMatrix is the Matrix of a rehearsal without its header. The name of a fault with any breach is marked,
+// and so is each figure that breaks the requirement.
+func (rep *Report) MarkedMatrix(r *Rehearsal) (rows [][]Cell) {
+	table := r.Matrix()
+	for i, f := range r.Measured() {
+		var q Requirement
+		if r == rep.Rehearsals[0] && f.Single {
+			q = rep.Require
+		}
+		fails := failingColumns(q, f)
+		var row []Cell
+		for column, text := range table[i+1] {
+			row = append(row, Cell{text, fails[table[0][column]]})
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// failingColumns are named by their headings.
+func failingColumns(q Requirement, f *Fault) map[string]bool {
+	fails := map[string]bool{"Lost": f.Lost > 0}
+	if f.CanLose != "" {
+		fails["Lost"] = q.NoLoss
+	}
+	switch {
+	case q.RTO == 0:
+	case f.RTO == nil:
+		fails["worst"] = f.Unwritable > 0
+	default:
+		fails["RTO p50"] = f.RTO.P50 > q.RTO
+		fails["p99"] = f.RTO.P99 > q.RTO
+		fails["worst"] = f.RTO.Worst > q.RTO
+	}
+	runFailed := slices.ContainsFunc(f.samples, func(s sample) bool { return s.failure != "" })
+	fails["Fault"] = runFailed || fails["Lost"] || len(check(q, f)) > 0
+	return fails
+}

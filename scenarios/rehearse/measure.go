@@ -4,22 +4,16 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"lockstep/checker"
 	"lockstep/scenarios"
+	"lockstep/scenarios/internal/limits"
 	"lockstep/scenarios/pool"
 	"lockstep/sim/testbed/report"
 )
 
 // Millis is a simulated time in milliseconds.
-type Millis int64
-
-// Duration converts the time.
-func (m Millis) Duration() time.Duration { return time.Duration(m) * time.Millisecond }
-
-// String is the time in seconds.
-func (m Millis) String() string { return fmt.Sprintf("%.1f", m.Duration().Seconds()) }
+type Millis = limits.Millis
 
 // Spread summarizes one time over the seeds.
 type Spread struct {
@@ -74,6 +68,7 @@ type sample struct {
 	consumeGap Millis
 	stages     map[string]int64
 	failure    string // of a run that did not pass
+	noFault    bool   // the run passed, but none of its faults was applied
 	service    report.Service
 	replay     string // the command
 }
@@ -101,8 +96,9 @@ func (r *Rehearsal) Add(rep *scenarios.Report) {
 	s := sample{MatrixOutcome: scenarios.OutcomeOf(rep), seed: rep.Seed, consumeGap: Millis(rep.ConsumeGapMillis), stages: rep.RTOMillis, service: rep.AfterWarmUp}
 	if rep.Verdict != scenarios.Pass {
 		s.failure = fmt.Sprintf("%s: %s", rep.Verdict, rep.Reason)
-	} else if missed := rep.MissedFaults(); len(missed) > 0 && len(missed) == len(rep.Faults) {
-		s.failure = fmt.Sprintf("%s: %v", scenarios.Stale, missed[0])
+	} else if missed := limits.NoFault(rep); missed != "" {
+		s.noFault = true
+		s.failure = fmt.Sprintf("%s: %v", scenarios.Stale, missed)
 	}
 	for _, f := range r.Measured() {
 		for _, s.placement = range f.cases() {

@@ -5,6 +5,9 @@ import (
 	"fmt"
 	"io"
 	"slices"
+
+	"lockstep/internal/program"
+	"lockstep/scenarios/internal/limits"
 )
 
 // Report is the result of drill rehearse.
@@ -16,23 +19,28 @@ type Report struct {
 	Passed     bool         `json:"passed"`
 	Breaches   []Breach     `json:"breaches"`
 	Rehearsals []*Rehearsal `json:"rehearsals"`
+	Build      string       `json:"build"` // the version of drill, which a replay needs
 }
 
 // Summarize ends the rehearsals and holds the first to the requirement. A run that fails its own
 // judges is a breach in any of them, because its figures cannot be trusted.
 func Summarize(seeds string, q Requirement, rehearsals ...*Rehearsal) *Report {
-	rep := &Report{Version: 1, Seeds: seeds, Require: q, Breaches: []Breach{}, Rehearsals: rehearsals,
+	rep := &Report{Version: 1, Seeds: seeds, Require: q, Breaches: []Breach{}, Rehearsals: rehearsals, Build: program.Version(),
 		Scope: "This predicts Lockstep's behaviour in a simulator, not that of RocketMQ's brokers."}
 	for i, r := range rehearsals {
 		for _, f := range r.Faults {
 			r.summarize(f)
 			if i == 0 {
-				rep.Breaches = append(rep.Breaches, q.check(f)...)
+				rep.Breaches = append(rep.Breaches, check(q, f)...)
 			}
 			if k := slices.IndexFunc(f.samples, func(s sample) bool { return s.failure != "" }); k >= 0 {
-				rep.Breaches = append(rep.Breaches, Breach{f.Name, "a run did not pass the simulator's judges (" + f.samples[k].failure + ")", r.replay(f, f.samples[k])})
+				replay := r.replay(f, f.samples[k])
+				if f.samples[k].noFault {
+					replay += " --require " + limits.SomeFault
+				}
+				rep.Breaches = append(rep.Breaches, Breach{f.Name, "a run did not pass the simulator's judges (" + f.samples[k].failure + ")", replay})
 			} else if f.Lost > 0 && f.CanLose == "" {
-				rep.Breaches = append(rep.Breaches, Breach{f.Name, "a run lost messages that the contract promises to keep", f.Lossiest})
+				rep.Breaches = append(rep.Breaches, Breach{f.Name, "a run lost messages that the contract promises to keep", requiring(f.Lossiest, Requirement{NoLoss: true})})
 			}
 		}
 	}

@@ -21,7 +21,7 @@ func TestRequirementsOfTheService(t *testing.T) {
 		"delivery-p99=5s": "deliveries is 20s second",
 	} {
 		q, err := ParseRequirement(text)
-		if got := fmt.Sprint(q.check(f)); err != nil || q.String() != text || !strings.Contains(got, want) {
+		if got := fmt.Sprint(check(q, f)); err != nil || q.String() != text || !strings.Contains(got, want) {
 			t.Errorf("%s reads as %v (%v), and gives %s", text, q, err, got)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"lockstep/internal/ha"
 	"lockstep/internal/page"
 	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/narrate"
 	"lockstep/sim/testbed/diagram"
 )
 
@@ -19,7 +20,7 @@ import (
 func (r *recorder) draw(f *diagram.Figure, lanes *diagram.Recorder) {
 	setup := &r.run.Setup
 	title := func(name string) string {
-		if harness.IsBroker(name) {
+		if harness.IsBroker(name) && !r.byHost {
 			return fmt.Sprintf("%s (%s)", BrokerName(r.run, name), name)
 		}
 		return name
@@ -28,20 +29,26 @@ func (r *recorder) draw(f *diagram.Figure, lanes *diagram.Recorder) {
 	for g := range setup.Groups {
 		replicas := harness.Names(setup.Brokers(), func(b int) string { return harness.BrokerNode(g, b) })
 		f.Height += diagram.LaneHeight / 2
-		f.Lane("epoch, set", epochs(r.run, harness.GroupName(g)), lanes.Now())
+		f.Lane("epoch, in-sync set", r.epochs(harness.GroupName(g)), lanes.Now())
 		f.Nodes(lanes, replicas, title)
 		r.offsets(f, replicas)
 	}
 	drawResults(f, r.run.Load.Ops)
+	drawLatency(f, r.run.Load.Ops)
 }
 
 // epochs lists a group's committed epochs and sets. Without controllers there are only epochs.
-func epochs(run *harness.Run, group string) (states []diagram.State) {
+func (r *recorder) epochs(group string) (states []diagram.State) {
+	run := r.run
 	for _, e := range run.Judge.Events {
 		switch {
 		case e.Group != group:
 		case e.Kind == event.Elected || e.Kind == event.SetAltered:
-			states = append(states, diagram.State{From: time.Duration(e.At), Style: "record", Text: fmt.Sprintf("e%d: %v", e.Epoch, e.Set)})
+			set := e.Set.String()
+			if r.byHost {
+				set = fmt.Sprint(narrate.Hosts(run, group, e.Set...))
+			}
+			states = append(states, diagram.State{From: time.Duration(e.At), Style: "record", Text: fmt.Sprintf("e%d: %v", e.Epoch, set)})
 		case e.Kind == event.Serving && run.Setup.Controllers == 0:
 			states = append(states, diagram.State{From: time.Duration(e.At), Style: "record", Text: fmt.Sprintf("e%d: %s", e.Epoch, e.Node)})
 		}
@@ -81,7 +88,11 @@ func (r *recorder) offsets(f *diagram.Figure, replicas []string) {
 		y := func(off ha.LogOffset) page.Pixels { // equal offsets are drawn side by side
 			return bottom + page.Pixels(2*i) - page.Pixels(min(max(off, lo), hi)-lo)*diagram.PlotHeight/page.Pixels(max(1, hi-lo))
 		}
-		f.Labels = append(f.Labels, diagram.Label{X: diagram.Left + 4 + page.Pixels(i)*110, Y: f.Height + 13, Style: "key " + colour, Text: "— " + BrokerName(r.run, name)})
+		key := BrokerName(r.run, name)
+		if r.byHost {
+			key = name
+		}
+		f.Labels = append(f.Labels, diagram.Label{X: diagram.Left + 4 + page.Pixels(i)*110, Y: f.Height + 13, Style: "key " + colour, Text: "— " + key})
 		f.Curves = append(f.Curves,
 			diagram.Curve{Style: colour, Path: steps(f.Window, list, func(s sample) page.Pixels { return y(s.end) }), Tip: name + ": log end"},
 			diagram.Curve{Style: "confirm " + colour, Path: steps(f.Window, list, func(s sample) page.Pixels { return y(s.confirm) }), Tip: name + ": confirm offset"})

@@ -31,6 +31,7 @@ type recorder struct {
 	windows []diagram.Window
 	message *message
 	samples map[string][]sample // by node
+	byHost  bool                // brokers are not named by their ids
 }
 
 // OnEvent follows roles.

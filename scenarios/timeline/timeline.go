@@ -17,8 +17,22 @@ import (
 
 // Page explains a finished run, which was made with the options o.
 func Page(run *harness.Run, rep *harness.Report, o harness.RunOptions) ([]byte, error) {
+	return diagram.Page(subject(run, rep, o, false))
+}
+
+// View is what Page shows.
+func View(run *harness.Run, rep *harness.Report, o harness.RunOptions) (*diagram.View, error) {
+	return diagram.Draw(subject(run, rep, o, false))
+}
+
+// Figures draws a finished run for its record, which calls each broker by its host alone.
+func Figures(run *harness.Run, rep *harness.Report, o harness.RunOptions) (*diagram.View, error) {
+	return diagram.Draw(subject(run, rep, o, true))
+}
+
+func subject(run *harness.Run, rep *harness.Report, o harness.RunOptions, byHost bool) diagram.Subject {
 	violation := diagram.FirstViolation(run.Findings)
-	rec := &recorder{message: involved(run, violation), samples: map[string][]sample{}}
+	rec := &recorder{message: involved(run, violation), samples: map[string][]sample{}, byHost: byHost}
 	var faults []time.Duration
 	var sent time.Duration
 	for _, s := range run.Judge.Struck {
@@ -28,12 +42,15 @@ func Page(run *harness.Run, rep *harness.Report, o harness.RunOptions) ([]byte, 
 		sent = rec.message.sent
 	}
 	rec.windows = diagram.Windows(time.Duration(run.World.Now()), faults, violation, sent)
+	if rec.windows[0].To > run.Setup.BootAt { // nothing happens before
+		rec.windows[0].From = run.Setup.BootAt
+	}
 	mark := inspect.MarkOf(run, violation)
 	if end := time.Duration(run.World.Now()); mark != nil && mark.At < end {
 		rec.windows = append(rec.windows, diagram.Window{Title: "Around the mark", From: max(0, mark.At-time.Second), To: min(end, mark.At+4*time.Second)})
 	}
 	var failure func() *inspect.Failure
-	return diagram.Page(diagram.Subject{Plan: run.Plan, Report: rep, Findings: run.Findings, Windows: rec.windows, Mark: mark, Lanes: rec.draw,
+	return diagram.Subject{Plan: run.Plan, Report: rep, Findings: run.Findings, Windows: rec.windows, Mark: mark, Lanes: rec.draw,
 		Rerun: func(observe func(*sim.World) *diagram.Recorder) (*harness.Report, error) {
 			return rec.rerun(run, o, func(w *sim.World) *diagram.Recorder {
 				if violation != nil {
@@ -55,7 +72,7 @@ func Page(run *harness.Run, rep *harness.Report, o harness.RunOptions) ([]byte, 
 			if rec.message != nil {
 				v.Key, v.History = rec.message.key, rec.message.rows
 			}
-		}})
+		}}
 }
 
 // BrokerName is the name of the broker on a simulated host, such as broker-a/2 on a1, or "none".

@@ -52,6 +52,11 @@ func Load(path string) (*harness.Drill, error) {
 	if err = errors.Join(err, f.Close()); err != nil {
 		return nil, fmt.Errorf("drill file: %w", err)
 	}
+	return Read(path, text)
+}
+
+// Read is Load for a file whose text is at hand.
+func Read(path string, text []byte) (*harness.Drill, error) {
 	d, err := parse(path, text)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
@@ -65,6 +70,7 @@ type spec struct {
 	drill       harness.Drill
 	options     []option
 	optionLines map[string]int // by the key as it is written
+	unread      []*yaml.Node   // the values of settings without effect
 	faults      []fault
 	lasts       time.Duration // 0 if the file does not say
 }
@@ -100,6 +106,7 @@ func parse(path string, text []byte) (*harness.Drill, error) {
 		return nil, s.err
 	}
 	d := &s.drill
+	d.FileText = portable(root.value, s.unread)
 	d.Pin, d.Needs, d.Begin, d.FileSettings = s.pin, s.needs, s.begin, s.settings(len(s.options))
 	d.Faults = func(c *harness.Cast) (plan []*sim.Fault) {
 		for _, f := range s.faults {
@@ -176,6 +183,9 @@ func (s *spec) readOption(e entry, name string) {
 	var trial harness.Setup
 	defaults(nil, &trial)
 	options := setups.Shape(harness.Option{Name: name, Value: s.text(e)})
+	if len(options) == 0 {
+		s.unread = append(s.unread, e.value)
+	}
 	for _, o := range options {
 		if err := trial.Apply(o.Name, o.Value); err != nil {
 			s.fail(e, err.Error())

@@ -94,6 +94,7 @@ func FuzzDrillFile(f *testing.F) {
 		if err != nil {
 			return
 		}
+		checkPortable(t, text)
 		if again, err := sim.ParsePlan(plan.Format()); err != nil || again.Format() != plan.Format() {
 			t.Fatalf("an accepted file's plan does not read back: %v", err)
 		}

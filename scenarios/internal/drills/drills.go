@@ -11,6 +11,7 @@ import (
 	_ "lockstep/scenarios/internal/drills/damage"
 	_ "lockstep/scenarios/internal/drills/disks"
 	_ "lockstep/scenarios/internal/drills/dledger"
+	_ "lockstep/scenarios/internal/drills/exercises"
 	_ "lockstep/scenarios/internal/drills/failover"
 	_ "lockstep/scenarios/internal/drills/fencing"
 	_ "lockstep/scenarios/internal/drills/identity"

@@ -19,6 +19,7 @@ import (
 type Drill struct {
 	ID    string // "A3"
 	Name  string // "master-crash"
+	Brief string // what happens, in a few words
 	Story string // what happens and what it proves, one or two sentences
 	Real  bool   // drill chaos does the same to real processes
 	Fine  bool   // it measures milliseconds: in a live world time must not run faster than it does
@@ -88,6 +89,14 @@ type Drill struct {
 	FileSettings []Option
 	// FileDigest identifies the contents of that file.
 	FileDigest string
+	// FileText is that file as a plan carries it: without comments, and without the settings that no run reads.
+	FileText string
+	// Required are the limits that were added to the drill's assertions, as "drill rehearse --require" takes them.
+	Required string
+	// Criterion says in a sentence when an exercise passes. Other drills have none.
+	Criterion string
+	// Instead is the exercise that stands in for this one under settings that it does not fit. It may be nil.
+	Instead *Drill
 }
 
 // Theme names a group of related drills, such as "failover".
@@ -103,6 +112,8 @@ type Assertion struct {
 	Check func(r *Run) string
 	// Recheck is called for a clause that has held, once the run's world is closed. It may thus make another run. It may be nil.
 	Recheck func(r *Run) string
+	// Measured replaces Check for a limit on the report's figures, which holds whatever the settings are.
+	Measured func(r *Run, rep *Report) string
 }
 
 // Moot is what a clause says whose premise did not come about: the run says nothing
@@ -145,7 +156,10 @@ func Find(name string) (*Drill, error) {
 			return d, nil
 		}
 	}
-	return nil, fmt.Errorf("no drill is called %q; drill list shows all %d", name, len(registry))
+	if d := findExercise(name); d != nil {
+		return d, nil
+	}
+	return nil, fmt.Errorf("no drill is called %q; drill list shows all %d", name, len(registry)+len(exercises))
 }
 
 // Register adds a drill to the catalogue, which is sorted by id. The result lets a file

@@ -85,7 +85,11 @@ func (r *Run) assert(rep *Report) {
 	unlike := r.Drill.File == "" && len(r.Setup.UnlikeMasters()) > 0
 	for _, a := range r.Drill.Assertions {
 		detail := Moot // a built-in drill predicts the outcome from one set of options
-		if !unlike {
+		switch {
+		case a.Measured != nil:
+			rep.Figures = *State[figures](r) // earlier clauses may have added some
+			detail = a.Measured(r, rep)
+		case !unlike:
 			detail = a.Check(r)
 		}
 		if detail == Moot {

@@ -325,6 +325,7 @@ func (r *Run) judge() {
 	}
 	r.Findings = append(r.Findings, found...)
 	h.Tally = &r.checked.Queues
+	h.NoShortcut = r.Drill.IsExercise()
 	r.checked.Answers = r.Judge.Ledger.Compared()
 	r.Findings = append(r.Findings, checker.CheckLinear(h, linearLimit)...)
 	for g := range r.Setup.Groups {

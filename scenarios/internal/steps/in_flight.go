@@ -17,7 +17,13 @@ const flightStage = "in-flight "
 // for disks and replicas.
 func MasterInFlight(rnd *prng.Source, when sim.Trigger, lasts time.Duration) *sim.Fault {
 	kind := harness.Pick(rnd, sim.CrashExit, sim.CrashSilent, sim.PowerLoss)
-	return harness.Stage(flightStage+string(kind), when, lasts, rnd.Between(0, int64(harness.Pick(rnd, 20*time.Microsecond, 6*time.Millisecond))))
+	intoSend := rnd.Between(0, int64(harness.Pick(rnd, 20*time.Microsecond, 6*time.Millisecond)))
+	return MasterDiesInFlight(kind, when, lasts, time.Duration(intoSend))
+}
+
+// MasterDiesInFlight is MasterInFlight with nothing drawn.
+func MasterDiesInFlight(kind sim.FaultKind, when sim.Trigger, lasts, intoSend time.Duration) *sim.Fault {
+	return harness.Stage(flightStage+string(kind), when, lasts, int64(intoSend))
 }
 
 // The marks of a send that the master was in the middle of when it was lost.

@@ -155,6 +155,12 @@ func Never(kind event.Kind) func(r *harness.Run) string {
 // ReplicationLag is how far WithLag leaves the slaves behind.
 const ReplicationLag = 500 * time.Millisecond
 
+// lagCut is how long the cut lasts that makes the lag.
+const lagCut = ReplicationLag + time.Millisecond
+
+// IsLag reports whether a fault is the one with which WithLag prepares another.
+func IsLag(f *sim.Fault) bool { return f.Kind == sim.Cut && f.For == int64(lagCut) }
+
 // WithLag holds back the master's replication stream and then injects a fault, so that the
 // fault meets an unreplicated tail. Recovery is measured from the fault.
 func WithLag(r *harness.Run, fault func()) { WithLagOf(r, r.Resolve("@slaves/a"), fault) }
@@ -162,7 +168,7 @@ func WithLag(r *harness.Run, fault func()) { WithLagOf(r, r.Resolve("@slaves/a")
 // WithLagOf is WithLag for some of the slaves.
 func WithLagOf(r *harness.Run, slaves []string, fault func()) {
 	if len(slaves) > 0 {
-		r.Sever(sim.Cut, ReplicationLag+time.Millisecond, r.Resolve("@master/a"), slaves)
+		r.Sever(sim.Cut, lagCut, r.Resolve("@master/a"), slaves)
 	}
 	r.After(ReplicationLag, func() {
 		r.MeasureFromNow()

@@ -7,6 +7,7 @@ import (
 	"cmp"
 	_ "embed"
 	"fmt"
+	"html/template"
 	"slices"
 	"strings"
 	"time"
@@ -78,6 +79,25 @@ type Subject struct {
 
 // Page runs the subject again and draws it.
 func Page(s Subject) ([]byte, error) {
+	v, err := Draw(s)
+	if err != nil {
+		return nil, err
+	}
+	return v.Page()
+}
+
+// Page is the view as a page of its own.
+func (v *View) Page() ([]byte, error) {
+	var out bytes.Buffer
+	err := page.New(content).Execute(&out, v)
+	return out.Bytes(), err
+}
+
+// Template makes a page with another "title" and "body". They may call "legend" with a View, and "figure" with a Figure.
+func Template(other string) *template.Template { return template.Must(page.New(content).Parse(other)) }
+
+// Draw runs the subject again, and returns what its page shows.
+func Draw(s Subject) (*View, error) {
 	var trace *sim.Recorder
 	rec := &Recorder{states: map[string][]State{}}
 	again, err := s.Rerun(func(w *sim.World) *Recorder {
@@ -113,9 +133,7 @@ func Page(s Subject) ([]byte, error) {
 		}
 	}
 	slices.SortStableFunc(v.History, func(a, b Row) int { return cmp.Compare(a.At, b.At) })
-	var out bytes.Buffer
-	err = page.New(content).Execute(&out, v)
-	return out.Bytes(), err
+	return &v, nil
 }
 
 func (s Subject) draw(rec *Recorder, violation *checker.Finding) (figures []*Figure) {

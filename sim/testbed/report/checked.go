@@ -12,3 +12,17 @@ type Checked struct {
 	// Answers were compared with the replicas' disks as they left a broker.
 	Answers int `json:"answers"`
 }
+
+// Add adds the counts of another run.
+func (c *Checked) Add(other Checked) {
+	c.Queues = sum(c.Queues, other.Queues)
+	c.Controllers = sum(c.Controllers, other.Controllers)
+	c.Answers += other.Answers
+}
+
+// Linearizable counts the histories of both kinds.
+func (c Checked) Linearizable() checker.Tally { return sum(c.Queues, c.Controllers) }
+
+func sum(a, b checker.Tally) checker.Tally {
+	return checker.Tally{Histories: a.Histories + b.Histories, Operations: a.Operations + b.Operations, ByPorcupine: a.ByPorcupine + b.ByPorcupine}
+}

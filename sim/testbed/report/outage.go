@@ -81,3 +81,28 @@ func (r *Report) OpenOutage() string {
 	}
 	return ""
 }
+
+// LongestWriteOutage is the longest time without an acknowledged send in any group, whether or not it has ended.
+func LongestWriteOutage(ops []checker.Op) (longest Outage) {
+	acknowledged := map[string][]int64{}
+	for i := range ops {
+		if op := &ops[i]; op.Kind == checker.Send && op.Status == checker.Done {
+			group, _, _ := strings.Cut(op.Queue, "/")
+			acknowledged[group] = append(acknowledged[group], op.Return)
+		}
+	}
+	for _, group := range slices.Sorted(maps.Keys(acknowledged)) {
+		times := slices.Sorted(slices.Values(acknowledged[group]))
+		for i, at := range times[1:] {
+			if gap := time.Duration(at - times[i]); gap > longest.Lasts {
+				longest = Outage{group, checker.Send, time.Duration(times[i]), gap}
+			}
+		}
+	}
+	for _, open := range OpenOutages(ops) {
+		if open.Kind == checker.Send && open.Lasts > longest.Lasts {
+			longest = open
+		}
+	}
+	return longest
+}

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -115,6 +116,11 @@ type Report struct {
 	LeftOut []Omission `json:"leftOut,omitempty"`
 	// Checked is absent where no judge saw the disks.
 	Checked Checked `json:"checked,omitzero"`
+	// Narrative is there only if the run's record was asked for.
+	Narrative *Narrative `json:"narrative,omitempty"`
+	// Path is File from the root, and Flags are the words of a shell that gave Set. Only a run that has not passed has them.
+	Path  string `json:"path,omitempty"`
+	Flags string `json:"flags,omitempty"`
 
 	Version string `json:"version,omitempty"` // of the build that made the run
 	File    string `json:"file,omitempty"`    // of a drill that was read from YAML
@@ -222,11 +228,12 @@ func some[T any](list []T) []T {
 func (r *Report) Repeat(drill string) string {
 	var b strings.Builder
 	b.WriteString(drill)
+	source := program.Quoted(cmp.Or(r.Path, r.Source()))
 	switch {
 	case r.Unlike: // one run by itself may well pass
-		fmt.Fprintf(&b, " sweep --drill %s --seeds %d..%d --twice 1", program.Quoted(r.Source()), r.Seed, r.Seed)
+		fmt.Fprintf(&b, " sweep --drill %s --seeds %d..%d --twice 1", source, r.Seed, r.Seed)
 	case r.Host == "live":
-		fmt.Fprintf(&b, " live %s --seed %d", program.Quoted(r.Source()), r.Seed)
+		fmt.Fprintf(&b, " live %s --seed %d", source, r.Seed)
 	case r.Host == "process":
 		fmt.Fprintf(&b, ` chaos --data "$(mktemp -d)" --seed %d`, r.Seed)
 		for _, o := range r.Set {
@@ -234,15 +241,24 @@ func (r *Report) Repeat(drill string) string {
 		}
 		return b.String()
 	default:
-		fmt.Fprintf(&b, " run %s --seed %d", program.Quoted(r.Source()), r.Seed)
+		fmt.Fprintf(&b, " run %s --seed %d", source, r.Seed)
 	}
-	for _, o := range r.Set {
-		fmt.Fprintf(&b, " --set %s", program.Quoted(o.Name+"="+o.Value))
+	if flags := cmp.Or(r.Flags, SetFlags(r.Set)); flags != "" {
+		b.WriteString(" " + flags)
 	}
 	if r.Pace > 0 {
 		fmt.Fprintf(&b, " --pace %d", r.Pace)
 	}
 	return b.String()
+}
+
+// SetFlags spells settings as the words of a shell.
+func SetFlags(settings []Option) string {
+	var words []string
+	for _, o := range settings {
+		words = append(words, "--set", program.Quoted(o.Name+"="+o.Value))
+	}
+	return strings.Join(words, " ")
 }
 
 // OneCopy reports whether messages were acknowledged that the master alone had, though

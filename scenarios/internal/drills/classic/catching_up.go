@@ -16,7 +16,7 @@ import (
 )
 
 var _ = harness.Register(theme, steps.Scripted(40*time.Second, copySlowly, harness.Drill{
-	ID: "M-catching-up", Name: "catching-up", Modes: []broker.Mode{broker.ModeClassic},
+	ID: "M-catching-up", Name: "catching-up", Brief: "A half-copied slave loses its master", Modes: []broker.Mode{broker.ModeClassic},
 	Story: "A user is created and deleted. A classic slave then gets an empty disk, and copies the log slowly. Its master dies " +
 		"in the middle, and the slave restarts. It tells no old offset (Q2, Q5), and gives the deleted user no message.",
 	Pin: func(_ *prng.Source, s *harness.Setup) {

@@ -42,7 +42,7 @@ type outage struct {
 }
 
 var masterSlave = &harness.Drill{
-	ID: "F1", Name: "classic",
+	ID: "F1", Name: "classic", Brief: "A group with fixed roles loses a broker",
 	Economy: harness.Frugal,
 	Story:   "A group with configured roles loses a slave, its master or the master's disk, or a slave lags. Nothing fails over by itself, and consumers can read from a slave. When an operator promotes a slave, exactly the unreplicated tail is lost, and the old master's longer log is recognised and kept.",
 	Needs:   steps.Replicas2,

@@ -30,7 +30,7 @@ const rivalAck = "acknowledged by the second master and discarded"
 type rivalOffsets []int64
 
 var nobodyDecides = &harness.Drill{
-	ID: "F2", Name: "nobody-decides",
+	ID: "F2", Name: "nobody-decides", Brief: "Two failover scripts promote two masters",
 	Economy: harness.EarlyFaults | harness.ShortPhases,
 	Story:   "The master dies and two failover scripts each promote a slave, and those cannot reach each other. The name server accepts both, and both acknowledge different messages at the same queue offsets. No script can prevent it: a name server has no conditional write, does not agree with its peers, and cannot fence the broker it replaces.",
 	Pin: func(_ *prng.Source, s *harness.Setup) {

@@ -27,7 +27,7 @@ const (
 )
 
 var toController = &harness.Drill{
-	ID: "D2", Name: "classic-to-controller",
+	ID: "D2", Name: "classic-to-controller", Brief: "A classic group moves to controller mode",
 	Economy: harness.Frugal,
 	Story:   "A classic group with data stops and restarts in controller mode. If the old master starts first, it is elected at once. If the slaves start first and lack its tail, nobody is elected until the old master is there.",
 	Needs: func(s *harness.Setup) string {

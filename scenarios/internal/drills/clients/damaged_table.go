@@ -17,7 +17,7 @@ import (
 var _ = harness.Register(theme, damagedTable)
 
 var damagedTable = &harness.Drill{
-	ID: "M-damaged-table", Name: "damaged-table",
+	ID: "M-damaged-table", Name: "damaged-table", Brief: "A bit flips in the slaves' consumer offsets",
 	Economy: harness.Frugal,
 	Story:   "A bit flips in consumerOffset.json of both slaves while they are down. One of them leads next, with the offset that the log holds (M2).",
 	Pin:     steps.QuickFailover,

@@ -37,7 +37,7 @@ type replies struct {
 type finalConfig struct{ text string }
 
 var filterAndReply = steps.Scripted(4*time.Second, filterAndReplyAcrossCrash, harness.Drill{
-	ID: "M-filter-reply", Name: "filter-and-reply", Modes: []broker.Mode{broker.ModeController, broker.ModeDLedger, broker.ModeClassic},
+	ID: "M-filter-reply", Name: "filter-and-reply", Brief: "Filters and replies survive a failover", Modes: []broker.Mode{broker.ModeController, broker.ModeDLedger, broker.ModeClassic},
 	Economy:  harness.Frugal,
 	Story:    "A consumer pulls through an SQL92 filter, a service sends replies, and an operator changes a setting through a slave. The master is killed while the requester is cut off from it.",
 	Variants: []harness.Variant{directAccess, proxiedAccess},

@@ -17,7 +17,7 @@ var _ = harness.Register(theme, freshReader)
 
 // freshReader lets a restarted slave lead and reads everything from it.
 var freshReader = &harness.Drill{
-	ID: "M-fresh-reader", Name: "fresh-reader",
+	ID: "M-fresh-reader", Name: "fresh-reader", Brief: "A new consumer reads rebuilt queues",
 	Economy: harness.Frugal,
 	Story:   "A slave is killed and comes back: its queues are rebuilt from its log. Then the master dies, that slave leads, and a consumer that nobody has seen before reads every queue from its beginning: it finds every message at its offset (P7, M1).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

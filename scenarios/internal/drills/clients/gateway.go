@@ -20,7 +20,7 @@ const (
 )
 
 var grpcGateway = steps.Fixed(steps.Scripted(8*time.Second, gatewayScript, harness.Drill{
-	ID: "M-gateway", Name: "grpc-gateway",
+	ID: "M-gateway", Name: "grpc-gateway", Brief: "gRPC consumers join during a failover",
 	Economy: harness.Frugal,
 	Story: "New gRPC consumers join an old topic in two broker groups, and each call goes to either of two proxies. A master or a proxy dies, " +
 		"or a whole broker group is paused. Each consumer gets all that is sent after its first receive.",

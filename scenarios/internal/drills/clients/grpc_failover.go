@@ -31,7 +31,7 @@ const (
 )
 
 var grpcFailover = steps.Scripted(4*time.Second, playCalls, harness.Drill{
-	ID: "M-grpc", Name: "grpc-failover", Modes: []broker.Mode{broker.ModeController, broker.ModeDLedger, broker.ModeClassic},
+	ID: "M-grpc", Name: "grpc-failover", Brief: "gRPC clients go through a failover", Modes: []broker.Mode{broker.ModeController, broker.ModeDLedger, broker.ModeClassic},
 	Economy: harness.Paced | harness.EarlyFaults, // it waits for invisible times to end
 	Story: "gRPC clients send, transact, receive and acknowledge through two proxies while a master or a proxy dies. Each message is stored once and received, " +
 		"none returns after its acknowledgement, and a push consumer keeps only what it has got.",

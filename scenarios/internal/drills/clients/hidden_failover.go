@@ -37,7 +37,7 @@ const (
 )
 
 var hiddenFailover = steps.Scripted(4*time.Second, replaceMaster, harness.Drill{
-	ID: "M-proxy", Name: "hidden-failover", Modes: []broker.Mode{broker.ModeController, broker.ModeDLedger, broker.ModeClassic},
+	ID: "M-proxy", Name: "hidden-failover", Brief: "A proxy hides a failover from clients", Modes: []broker.Mode{broker.ModeController, broker.ModeDLedger, broker.ModeClassic},
 	Economy:  harness.EarlyFaults | harness.ShortPhases,
 	Story:    "The master is killed or stopped behind a proxy, or stops and forwards. Stock clients go on as soon as there is a master, without a route poll. Sends keep their order, and no answer claims too much.",
 	Variants: []harness.Variant{proxiedExit, proxiedStop, proxiedOutage, forwardedStop},

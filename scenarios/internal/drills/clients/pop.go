@@ -25,7 +25,7 @@ const (
 )
 
 var popFailover = steps.Fixed(steps.Scripted(16*time.Second, popScript, harness.Drill{
-	ID: "M-pop", Name: "pop",
+	ID: "M-pop", Name: "pop", Brief: "Pop consumers go through a failover",
 	Economy: harness.Frugal,
 	Story: "Consumers pop, acknowledge, prolong and fail messages. The master dies as it writes a dead letter. " +
 		"No acknowledged message returns, every other one returns or becomes a dead letter once, and a FIFO queue never has two holders.",

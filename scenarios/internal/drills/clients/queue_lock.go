@@ -15,7 +15,7 @@ import (
 var _ = harness.Register(theme, lockFailover)
 
 var lockFailover = &harness.Drill{
-	ID: "M-queue-lock", Name: "queue-lock",
+	ID: "M-queue-lock", Name: "queue-lock", Brief: "A queue lock survives a failover",
 	Economy: harness.Frugal,
 	Story:   "An orderly consumer locks a queue and the master dies. A rival asks the new master first and is refused; the owner renews its lock there.",
 	Pin:     steps.QuickFailover,

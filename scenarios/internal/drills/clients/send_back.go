@@ -15,7 +15,7 @@ import (
 var _ = harness.Register(theme, sendBackFailover)
 
 var sendBackFailover = &harness.Drill{
-	ID: "M-send-back", Name: "send-back",
+	ID: "M-send-back", Name: "send-back", Brief: "A message is sent back during a failover",
 	Economy: harness.Paced | harness.EarlyFaults, // a copy reaches the retry topic after its delay
 	Story:   "A Go consumer, which takes any answer as success, sends a message back to every broker while the master dies. Each answer has its copy in the retry topic.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

@@ -16,7 +16,7 @@ import (
 var _ = harness.Register(theme, unknownOutcome)
 
 var unknownOutcome = &harness.Drill{
-	ID: "B3", Name: "unknown-outcome",
+	ID: "B3", Name: "unknown-outcome", Brief: "Sends time out, and may or may not be stored",
 	Economy: harness.Frugal,
 	Story:   "A connection is reset between append and reply, the master's disk stalls, and replication is cut. Sends end unknown, and their messages later turn out present or absent. A retry leaves a counted duplicate with the same key.",
 	Needs:   steps.Replicas2,

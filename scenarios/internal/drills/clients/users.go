@@ -24,7 +24,7 @@ const (
 
 // The load does not sign, so these brokers check signatures only on requests about users.
 var _ = harness.Register(theme, &harness.Drill{
-	ID: "M-users", Name: "users",
+	ID: "M-users", Name: "users", Brief: "Users and rules survive a failover",
 	Economy: harness.Frugal,
 	Story:   "An administrator creates users and a rule, through the master and a slave. The master loses its slaves, is asked to delete a user, and dies. The survivors know every acknowledged change.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

@@ -14,7 +14,7 @@ import (
 var _ = harness.Register(theme, visibility)
 
 var visibility = &harness.Drill{
-	ID: "B8", Name: "visibility",
+	ID: "B8", Name: "visibility", Brief: "Consumers never see an unreplicated tail",
 	Economy: harness.Frugal,
 	Story:   "The master appends while cut from its slaves, then dies. Consumers never see that tail. A consumer that is ahead of the new master's confirm offset is told to retry and keeps its position.",
 	Needs:   steps.Replicas2,

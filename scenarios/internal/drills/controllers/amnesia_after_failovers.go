@@ -19,7 +19,7 @@ var _ = harness.Register(theme, lateAmnesia)
 // lateAmnesia wipes every controller after masters were elected again and again, while a
 // deposed one holds a long branch.
 var lateAmnesia = &harness.Drill{
-	ID: "P-amnesia-after-failovers", Name: "amnesia-after-failovers",
+	ID: "P-amnesia-after-failovers", Name: "amnesia-after-failovers", Brief: "Controllers lose their data after failovers",
 	Economy: harness.Frugal,
 	Story:   "Two masters died and a third is cut off with most of the clients: it appends a long branch that nobody acknowledges, while a fourth leads. Then every controller loses its disk, with terms, epochs and sets, and the third is the first to come to the new ones; the others follow late, or never stopped. Nobody obeys an epoch of before, nobody is elected before all replicas are there, and then the newest epoch decides and not the length: the branch is cut, nothing is lost (P17).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

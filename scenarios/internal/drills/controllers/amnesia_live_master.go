@@ -16,7 +16,7 @@ import (
 var _ = harness.Register(theme, amnesiaLiveMaster)
 
 var amnesiaLiveMaster = &harness.Drill{
-	ID: "P-amnesia-live-master", Name: "amnesia-live-master",
+	ID: "P-amnesia-live-master", Name: "amnesia-live-master", Brief: "The controller loses its disk under a live master",
 	Economy: harness.Paced | harness.EarlyFaults, // the election waits for a lease
 	Story:   "The controller loses its disk while a master holds a lease and acknowledges with 2 of 3. The controller elects only when that lease has ended, and by reports from after that (P17).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

@@ -18,7 +18,7 @@ var _ = harness.Register(theme, controllerAmnesia)
 
 // controllerAmnesia wipes every controller while the brokers remember epochs.
 var controllerAmnesia = &harness.Drill{
-	ID: "P-controller-amnesia", Name: "controller-amnesia",
+	ID: "P-controller-amnesia", Name: "controller-amnesia", Brief: "A laggard is first to meet empty controllers",
 	Economy: harness.Frugal,
 	Story:   "All controllers lose their data while the brokers hold epoch 2 or more, and a laggard is the first to come to the new ones. A group whose brokers report epochs is no new group: nobody is elected before all replicas are there, then the best log leads, above every epoch ever seen (P17).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

@@ -20,7 +20,7 @@ var _ = harness.Register(theme, leaderCrash)
 // leaderCrash kills the controllers' leader, also in the middle of a set change
 // and together with a master.
 var leaderCrash = &harness.Drill{
-	ID: "A7", Name: "controller-leader-crash",
+	ID: "A7", Name: "controller-leader-crash", Brief: "The controllers' leader dies",
 	Economy: harness.Frugal,
 	Story:   "The controllers' leader dies: alone, at the moment of a set change, or with a master. Another takes over, heartbeats of the interval count, no broker demotes itself and none is fenced, under a required lease too.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

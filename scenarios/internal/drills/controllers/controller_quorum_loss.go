@@ -20,7 +20,7 @@ var _ = harness.Register(theme, quorumLoss)
 
 // quorumLoss isolates a majority of the controllers, then breaks a broker.
 var quorumLoss = &harness.Drill{
-	ID: "A8", Name: "controller-quorum-loss",
+	ID: "A8", Name: "controller-quorum-loss", Brief: "The controllers lose their majority",
 	Economy: harness.Frugal,
 	Story:   "A majority of the controllers dies or is isolated, each by itself; then a master or a slave dies, and an operator asks those that are left to elect; then all heals. Without quorum nobody is elected and no set changes, and the minority says why; with lease off writes go on, those that wait for a dead slave end in unknown, and with required all end by the deadline; afterwards it recovers by itself. Two of five lost is normal service.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

@@ -20,7 +20,7 @@ var _ = harness.Register(theme, initialise)
 
 // initialise starts every node in a drawn order.
 var initialise = &harness.Drill{
-	ID: "C4", Name: "initialise",
+	ID: "C4", Name: "initialise", Brief: "A new cluster starts in every order",
 	Economy: harness.Paced | harness.ShortPhases, // its nodes start late by themselves
 	Story:   "Controllers, brokers and name servers start in every order. A cluster of several controllers begins only with the opt-in, only once, by the lowest configured id, and not while one of them cannot be asked; two sides of a partition do not make two clusters. Restarts of all controllers, with the opt-in still there, initialise nothing again.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

@@ -25,7 +25,7 @@ const (
 var _ = harness.Register(theme, lostEntries)
 
 var lostEntries = &harness.Drill{
-	ID: "P-lost-entries", Name: "lost-entries",
+	ID: "P-lost-entries", Name: "lost-entries", Brief: "The controllers lose a committed entry",
 	Economy: harness.Frugal,
 	Story: "A slave leaves the set, and the controllers lose that entry. Either one is rolled back and forms a quorum with one that was down, while the other two brokers are away. " +
 		"Or all are restored from snapshots, while those brokers restart. The slave that kept running must not lead (P28).",

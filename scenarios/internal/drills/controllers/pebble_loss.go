@@ -27,7 +27,7 @@ const (
 var _ = harness.Register(theme, pebbleLoss)
 
 var pebbleLoss = &harness.Drill{
-	ID: "P-pebble-loss", Name: "pebble-loss",
+	ID: "P-pebble-loss", Name: "pebble-loss", Brief: "A controller's Pebble store is wiped or old",
 	Economy: harness.Frugal,
 	Story: "A controller's Pebble store is wiped, or rolled back to before a failover. " +
 		"It heals from the others, and the next failover needs its vote (R8). Two variants play P-lost-entries on Pebble.",

@@ -31,7 +31,7 @@ const (
 )
 
 var singleAndEmbedded = &harness.Drill{
-	ID: "B7", Name: "single-and-embedded",
+	ID: "B7", Name: "single-and-embedded", Brief: "The only controller dies",
 	Economy: harness.Frugal,
 	Story:   "The only controller dies: alone, with the name server that embeds it, or with that name server's directory. The master writes on without a lease, or until its lease ends. When it dies too, nobody is elected until the controller is back.",
 	Needs: func(s *harness.Setup) string {

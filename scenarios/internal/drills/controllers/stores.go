@@ -18,7 +18,7 @@ var _ = harness.Register(theme, controllerStores)
 
 // controllerStores crashes a controller's store at every write.
 var controllerStores = &harness.Drill{
-	ID: "C5", Name: "stores",
+	ID: "C5", Name: "stores", Brief: "A controller's store crashes at every step",
 	Story: "One drawn program of raft appends, votes, snapshots and installs on the file store, stopped before each of its file operations; what any crash there leaves recovers to the state before or after the request. So does Pebble, whose crashes are those of its own disk in memory; memory, opened again after every request, gives the same states.",
 	Assertions: []harness.Assertion{
 		{Name: ClauseEveryPoint, Text: "whatever a crash at a file operation leaves opens, and holds every request that was answered"},

@@ -10,7 +10,7 @@ import (
 const drawnSingles, drawnPairs, drawnVaried = 12, 6, 3
 
 var _ = harness.Register("disks", &harness.Drill{
-	ID: "D9", Name: "every-file",
+	ID: "D9", Name: "every-file", Brief: "Each file of a store is damaged",
 	Story: "The files and folders of stores that have run are listed, and a drawn few are made missing, empty, halved, zeroed, flipped, unreadable, older or exchanged, alone and in pairs: " +
 		"on lone brokers, masters and slaves of each mode and on controllers, after a clean stop and after a crash. " +
 		"Some have a diverged tail, a lagging peer, a slow copy or a busy disk beside them.",

@@ -9,7 +9,7 @@ import (
 var _ = harness.Register(theme, allCopiesDamaged)
 
 var allCopiesDamaged = healthDrill(harness.Drill{
-	ID: "M-all-damaged", Name: "all-damaged",
+	ID: "M-all-damaged", Name: "all-damaged", Brief: "One record rots on every replica",
 	Economy:    harness.Frugal,
 	Story:      "The same old record rots on every replica, and a new consumer asks for it. The slaves check their copies, so the master stays. All are healthy again once the files are restored.",
 	Assertions: []harness.Assertion{reportedByAll(event.DamageFound), reportedByAll(event.DamageGone), electionsAfterFault(0)},

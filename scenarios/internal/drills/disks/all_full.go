@@ -12,7 +12,7 @@ import (
 var _ = harness.Register(theme, allDisksFull)
 
 var allDisksFull = healthDrill(harness.Drill{
-	ID: "M-all-full", Name: "all-full",
+	ID: "M-all-full", Name: "all-full", Brief: "All disks fill up",
 	Economy:    harness.Frugal,
 	Story:      "All disks fill up, and the slaves get room a few seconds before the master. The master stays and resumes by itself.",
 	Assertions: []harness.Assertion{masterResumes, electionsAfterFault(0)},

@@ -18,7 +18,7 @@ var _ = harness.Register(theme, cutCrash)
 
 // cutCrash loses power in the middle of a long truncation.
 var cutCrash = &harness.Drill{
-	ID: "M-cut-crash", Name: "cut-crash",
+	ID: "M-cut-crash", Name: "cut-crash", Brief: "Power fails during a truncation",
 	Economy: harness.Frugal,
 	Story:   "A cut-off master appends many segments that nobody acknowledges. It is back, follows and cuts them; in the middle of the cut the power goes. Whatever of the cut the disk kept, the next start finishes it and the replica comes back (P10).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

@@ -11,7 +11,7 @@ import (
 var _ = harness.Register(theme, damagedMaster)
 
 var damagedMaster = healthDrill(harness.Drill{
-	ID: "M-damaged-master", Name: "damaged-master",
+	ID: "M-damaged-master", Name: "damaged-master", Brief: "A master with a rotten record hands over",
 	Economy: harness.Frugal,
 	Story:   "An old record rots on the master and on one slave, and a new consumer asks for it. Neither can open a connection to fetch a copy. The master hands over once, to the replica with the whole copy.",
 	Assertions: []harness.Assertion{successorWrites, electionsAfterFault(1),

@@ -18,7 +18,7 @@ var _ = harness.Register(theme, epochFile)
 
 // epochFile keeps a new epoch out of a slave's epoch file, but not out of its log.
 var epochFile = &harness.Drill{
-	ID: "M-epoch-file", Name: "epoch-file",
+	ID: "M-epoch-file", Name: "epoch-file", Brief: "A slave has no room for its epoch file",
 	Economy: harness.Frugal,
 	Story:   "The master dies. A slave that follows its successor has no room for small files: the log goes on in its segment, the epoch file does not. The slave is in the set when it loses power. Its log says which epochs it holds, whatever the file says, so it cuts nothing it has acknowledged (P9).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

@@ -20,7 +20,7 @@ var _ = harness.Register(theme, fsyncLie)
 // fsyncLie lets a sync fail and drop the pages, or lets the power go right after a
 // kill and a restart.
 var fsyncLie = &harness.Drill{
-	ID: "P-fsync-lie-restart", Name: "fsync-lie-restart",
+	ID: "P-fsync-lie-restart", Name: "fsync-lie-restart", Brief: "A failed sync drops a slave's pages",
 	Economy: harness.Frugal,
 	Story:   "A slave's sync fails: the kernel drops the dirty pages, leaves them readable and reports success next time. The process ends, is started again and loses power; or it is killed, started and loses power at once. Nothing that was only in the page cache counts as durable, the failed store is suspect, and with the others dead it leads only if it has everything (P5).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

@@ -11,7 +11,7 @@ import (
 var _ = harness.Register(theme, fullSlave)
 
 var fullSlave = healthDrill(harness.Drill{
-	ID: "M-full-slave", Name: "full-slave",
+	ID: "M-full-slave", Name: "full-slave", Brief: "A slave's disk fills up",
 	Economy: harness.Frugal,
 	Story:   "A slave's disk fills up. It leaves the SyncStateSet at once instead of holding up sends, and rejoins when it has room again.",
 	Assertions: []harness.Assertion{

@@ -17,7 +17,7 @@ var _ = harness.Register(theme, killedUnsynced)
 
 // killedUnsynced kills a slave whose last writes no sync has covered.
 var killedUnsynced = &harness.Drill{
-	ID: "M-killed-unsynced", Name: "killed-unsynced",
+	ID: "M-killed-unsynced", Name: "killed-unsynced", Brief: "A slave restarts with unsynced bytes",
 	Economy: harness.Frugal,
 	Story:   "Disks sync slowly. A slave is killed with bytes that are only in its page cache, or its sync fails, and it is started again. It reads them back, joins the set with them, and loses power; then the others die. What recovery believed it had first made durable (P5).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

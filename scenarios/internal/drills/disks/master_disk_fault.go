@@ -15,7 +15,7 @@ import (
 var _ = harness.Register(theme, masterDiskFault)
 
 var masterDiskFault = &harness.Drill{
-	ID: "A10", Name: "master-disk-fault",
+	ID: "A10", Name: "master-disk-fault", Brief: "The master's disk fails, fills up or slows down",
 	Economy: harness.EarlyFaults | harness.ShortPhases,
 	Story:   "The master's disk returns I/O errors, turns read-only, corrupts a record, fails one sync, fills up or slows down. A healthy replica replaces a broken master, which returns as a slave on the repaired or replaced disk. A corrupt record is repaired. A slow master refuses sends in time and does not affect the other group.",
 	Needs:   steps.Replicas2,

@@ -25,7 +25,7 @@ type repairedRead struct {
 }
 
 var repairFromPeers = steps.Fixed(steps.Scripted(8*time.Second, rotOneEach, harness.Drill{
-	ID: "M-repair", Name: "repair",
+	ID: "M-repair", Name: "repair", Brief: "Rotten records are repaired from other replicas",
 	Economy: harness.Frugal,
 	Story:   "Another old message rots on each replica, in any mode. A pull meets the master's, and is answered from a slave's copy. The scrub finds the others, and all logs end equal (R1).",
 	Modes:   []broker.Mode{broker.ModeController, broker.ModeClassic, broker.ModeDLedger},

@@ -20,7 +20,7 @@ var _ = harness.Register(theme, rotThenCrash)
 
 // rotThenCrash damages a slave's log below its end and then crashes the slave.
 var rotThenCrash = &harness.Drill{
-	ID: "P-rot-then-crash", Name: "rot-then-crash",
+	ID: "P-rot-then-crash", Name: "rot-then-crash", Brief: "A record rots, then its slave crashes",
 	Economy: harness.Frugal,
 	Story:   "A byte in the middle of a slave's log rots, then the slave crashes. Recovery must not take the bad record for a torn tail: it deletes nothing, and takes no role until it has copied the record. Then the master dies, and the slave may lead. Later it gets a new disk and rebuilds (P5, R3).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

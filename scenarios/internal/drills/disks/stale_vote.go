@@ -16,7 +16,7 @@ import (
 var _ = harness.Register(theme, staleVote)
 
 var staleVote = &harness.Drill{
-	ID: "P-stale-vote", Name: "stale-vote",
+	ID: "P-stale-vote", Name: "stale-vote", Brief: "A slave acknowledges on a disk that lies",
 	Economy: harness.Frugal,
 	Story:   "A slave acknowledges on a disk that lies, and restarts without the record. The old master is cut off, runs on and still counts that acknowledgement. Only the slave that kept running may replace it (P22).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

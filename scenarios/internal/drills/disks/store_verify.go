@@ -36,7 +36,7 @@ type stoppedStore struct {
 }
 
 var storeVerify = steps.Fixed(steps.Scripted(14*time.Second, rotUnreadData, harness.Drill{
-	ID: "D7", Name: "store-verify",
+	ID: "D7", Name: "store-verify", Brief: "Verify and scrub find flipped bytes",
 	Economy: harness.Frugal,
 	Story:   "Bytes flip in a stopped slave's log, consume queue and key index: verify names each file, and rebuild restores only the derived ones. Then data that nobody reads rots on running brokers. The scrub repairs the slave's queue and index, and the master, which cannot reach a copy at first, hands over and repairs its log later.",
 	Begin:   func(r *harness.Run) { r.ProbeKeys() },

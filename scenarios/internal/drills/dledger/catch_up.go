@@ -24,7 +24,7 @@ const (
 )
 
 var catchUp = &harness.Drill{
-	ID: "M-raft-catch-up", Name: "raft-catch-up",
+	ID: "M-raft-catch-up", Name: "raft-catch-up", Brief: "A wiped DLedger member catches up",
 	Economy: harness.Frugal,
 	Story:   "The preferred leader of a DLedger group is wiped, or stays away until retention has passed its log. It copies what is left without a restart and leads again. A follower that is restored from a backup notices and catches up.",
 	Needs:   needsThree,

@@ -28,7 +28,7 @@ const (
 const outage = 10 * time.Second
 
 var raftLog = &harness.Drill{
-	ID: "F3", Name: "raft-log",
+	ID: "F3", Name: "raft-log", Brief: "A DLedger leader dies or is cut off",
 	Economy: harness.Frugal,
 	Story:   "A DLedger group meets the faults of A3, A5, A6, A8, A10, B3 and B8: its leader dies, stops, is isolated, loses its majority or its disk. Only committed records are visible, a time-out stays unknown, and nothing is written without a majority.",
 	Needs:   needsThree,

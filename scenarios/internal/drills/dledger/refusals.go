@@ -18,7 +18,7 @@ import (
 )
 
 var _ = harness.Register(theme, &harness.Drill{
-	ID: "F4", Name: "refusals",
+	ID: "F4", Name: "refusals", Brief: "A store is opened in the wrong mode",
 	Story:      "A store is opened in another mode than the one that wrote it, or a file selects two modes. Each is refused before a byte is written, with the remedy.",
 	Pure:       checkRefusals,
 	Assertions: refusalAssertions(),

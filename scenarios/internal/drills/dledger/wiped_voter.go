@@ -19,7 +19,7 @@ const (
 )
 
 var wipedVoter = &harness.Drill{
-	ID: "M-wiped-voter", Name: "wiped-voter",
+	ID: "M-wiped-voter", Name: "wiped-voter", Brief: "A wiped DLedger member must not elect a laggard",
 	Economy: harness.Frugal,
 	Story:   "A DLedger leader commits with one follower while the other lags. That follower is wiped, and the leader dies before or just after the two have met again. The wiped member and the laggard are a majority, and must not elect.",
 	Needs:   needsThree,

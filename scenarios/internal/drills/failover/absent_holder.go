@@ -14,9 +14,9 @@ import (
 
 // absentHolder is a drill in which a fault takes away the only slave that holds the newest
 // acknowledged messages, just before the master dies.
-func absentHolder(id, name string, fault sim.FaultKind, story string) *harness.Drill {
+func absentHolder(id, name, brief string, fault sim.FaultKind, story string) *harness.Drill {
 	return &harness.Drill{
-		ID: id, Name: name, Story: story,
+		ID: id, Name: name, Brief: brief, Story: story,
 		Economy: harness.Frugal,
 		Pin: func(rnd *prng.Source, s *harness.Setup) {
 			steps.Trio(rnd, s, 3)

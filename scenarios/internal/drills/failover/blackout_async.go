@@ -18,7 +18,7 @@ var _ = harness.Register(theme, blackoutAsync)
 
 // blackoutAsync cuts the power of a whole group that acknowledges from the page cache.
 var blackoutAsync = &harness.Drill{
-	ID: "P-blackout-async", Name: "blackout-async", Beyond: true,
+	ID: "P-blackout-async", Name: "blackout-async", Brief: "A group with ASYNC_FLUSH loses power", Beyond: true,
 	Economy: harness.EarlyFaults | harness.ShortPhases,
 	Story: "Under ASYNC_FLUSH and received acks the whole group loses power at once. " +
 		"Every claim is broken, nobody is electable; while one member is missing the group stays down and says for whom it waits; " +

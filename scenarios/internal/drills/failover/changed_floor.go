@@ -15,7 +15,7 @@ var _ = harness.Register(theme, changedFloor)
 
 // changedFloor lowers minInSyncReplicas, the floor, at the only survivor of two, and raises it again.
 var changedFloor = &harness.Drill{
-	ID: "M-changed-floor", Name: "changed-floor",
+	ID: "M-changed-floor", Name: "changed-floor", Brief: "An operator lowers minInSyncReplicas",
 	Economy: harness.Frugal,
 	Story: "One of two replicas dies. The other is restarted with a floor or a replica count of 1, and takes writes alone. " +
 		"Restarted with the old settings, it commits the floor of 2 again. Its set never changes.",

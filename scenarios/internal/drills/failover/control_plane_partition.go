@@ -18,7 +18,7 @@ var _ = harness.Register(theme, controlPlanePartition)
 
 // controlPlanePartition cuts the master from the controllers and nothing else.
 var controlPlanePartition = &harness.Drill{
-	ID: "A5", Name: "control-plane-partition",
+	ID: "A5", Name: "control-plane-partition", Brief: "The master loses the controllers",
 	Economy: harness.Frugal,
 	Story: "The master loses the controllers but keeps clients and slaves. " +
 		"It is silent to them, a slave is elected and stops following; " +

@@ -15,7 +15,7 @@ var _ = harness.Register(theme, fastRestart)
 
 // fastRestart restarts the master before anybody can have missed it.
 var fastRestart = &harness.Drill{
-	ID: "M-fast-restart", Name: "fast-restart",
+	ID: "M-fast-restart", Name: "fast-restart", Brief: "The master restarts before anybody misses it",
 	Economy: harness.Frugal,
 	Story: "The master's process dies and is back within a second: its clients' routes still lead to it and nobody has missed it. " +
 		"It starts fenced, acknowledges nothing in the old epoch, and goes on only in a new one.",

@@ -16,7 +16,7 @@ var _ = harness.Register(theme, faultDomain)
 
 // faultDomain isolates the master with a client, or with a client and one slave.
 var faultDomain = &harness.Drill{
-	ID: "A6", Name: "fault-domain-isolation",
+	ID: "A6", Name: "fault-domain-isolation", Brief: "The master is cut off with some clients",
 	Economy: harness.EarlyFaults | harness.ShortPhases,
 	Story: "The master and a client, or the master, a slave and a client, are cut off from everything else. " +
 		"The majority elects; after healing the longer log does not win and the minority's tail is cut.",

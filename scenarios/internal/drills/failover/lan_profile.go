@@ -13,7 +13,7 @@ import (
 var _ = harness.Register(theme, lanProfile)
 
 var lanProfile = &harness.Drill{
-	ID: "P-lan-profile", Name: "lan-profile",
+	ID: "P-lan-profile", Name: "lan-profile", Brief: "A failover under the settings of deploy/lan",
 	Economy: harness.EarlyFaults | harness.ShortPhases,
 	Story:   "The master's host falls silent under the settings of deploy/lan. A successor is writable within 3 s, whatever the scan interval.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

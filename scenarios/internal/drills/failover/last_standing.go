@@ -16,7 +16,7 @@ var _ = harness.Register(theme, lastStanding)
 
 // lastStanding kills every new master before a slave has joined it.
 var lastStanding = &harness.Drill{
-	ID: "P-last-standing", Name: "last-standing",
+	ID: "P-last-standing", Name: "last-standing", Brief: "Two masters die in a row",
 	Economy: harness.Frugal,
 	Story: "The master dies, and its successor before any slave has joined it: the set is {successor}, below the floor. " +
 		"The others hold everything acknowledged and stay electable, so one of them leads, and confirm stood still meanwhile (P6).",

@@ -18,7 +18,7 @@ var _ = harness.Register(theme, longerLog)
 
 // longerLog makes an unclean election choose between epochs.
 var longerLog = &harness.Drill{
-	ID: "M-longer-log", Name: "longer-log",
+	ID: "M-longer-log", Name: "longer-log", Brief: "A longer log of an older epoch must not win",
 	Economy: harness.Frugal,
 	Story: "Unclean elections are allowed. A cut-off master with most of the clients appends a long branch that nobody acknowledges, " +
 		"while a new epoch acknowledges a little. Then the new master dies, its slave loses power and may not lead cleanly, " +

@@ -15,11 +15,11 @@ import (
 	"lockstep/sim"
 )
 
-var _ = harness.Register(theme, looksDead("P-looks-dead", "looks-dead", true,
+var _ = harness.Register(theme, looksDead("P-looks-dead", "looks-dead", "A firewall makes the master look dead", true,
 	"A firewall resets and refuses the master's connections to controllers and slaves, while clients still reach it. A successor is elected at once. "+
 		"The old master keeps its lease, but completes no send and grants no lock."))
 
-var _ = harness.Register(theme, looksDead("P-looks-dead-count", "looks-dead-count", false,
+var _ = harness.Register(theme, looksDead("P-looks-dead-count", "looks-dead-count", "A master that counts its copies looks dead", false,
 	"The master only looks dead, and acknowledges by a count of replicas. It does not need its successor for that, so the election waits for its lease."))
 
 const (
@@ -29,9 +29,9 @@ const (
 )
 
 // looksDead is a drill in which the master's peers are refused as if its process had exited, while it keeps running.
-func looksDead(id, name string, allInSync bool, story string) *harness.Drill {
+func looksDead(id, name, brief string, allInSync bool, story string) *harness.Drill {
 	return &harness.Drill{
-		ID: id, Name: name, Story: story, Needs: needsSpare,
+		ID: id, Name: name, Brief: brief, Story: story, Needs: needsSpare,
 		Economy: harness.Frugal,
 		Pin: func(rnd *prng.Source, s *harness.Setup) {
 			defaultTrio(rnd, s)

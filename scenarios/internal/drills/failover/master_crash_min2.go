@@ -13,7 +13,7 @@ var _ = harness.Register(theme, masterCrashMin2)
 
 // masterCrashMin2 is masterCrash with minInSyncReplicas=2.
 var masterCrashMin2 = &harness.Drill{
-	ID: "A4", Name: "master-crash-min2",
+	ID: "A4", Name: "master-crash-min2", Brief: "A new master must wait for a second replica",
 	Economy: harness.Frugal,
 	Story:   "The master dies with minInSyncReplicas 2: the new master is elected but not writable until a replica has re-entered the set.",
 	Needs: func(s *harness.Setup) string {

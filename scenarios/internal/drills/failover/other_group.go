@@ -20,7 +20,7 @@ var _ = harness.Register(theme, otherGroup)
 
 // otherGroup strikes one group while another serves.
 var otherGroup = &harness.Drill{
-	ID: "A18", Name: "other-group",
+	ID: "A18", Name: "other-group", Brief: "One group's fault must not affect another",
 	Economy: harness.EarlyFaults | harness.ShortPhases,
 	Story:   "Two groups; one loses its master or a slave, is partitioned in one of four ways, or has a disk that stands still. The other has no error, no epoch change, keeps its lease, and its latency stays. Sends that may go anywhere move to it, and those bound to the broken group move to its new master.",
 	Needs: func(s *harness.Setup) string {

@@ -16,7 +16,7 @@ var _ = harness.Register(theme, outsideSet)
 
 // outsideSet leaves the master alone in the set and then takes it.
 var outsideSet = &harness.Drill{
-	ID: "M-outside-set", Name: "outside-set",
+	ID: "M-outside-set", Name: "outside-set", Brief: "Only slaves outside the set are left",
 	Economy: harness.Frugal,
 	Story: "Floor 1. The slaves lose the master but not the controllers and leave the set; the master acknowledges alone, then dies. " +
 		"The slaves are alive and nobody's members: none of them leads, the group waits for its master.",

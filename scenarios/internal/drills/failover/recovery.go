@@ -77,7 +77,7 @@ var recoveryAssertions = []harness.Assertion{
 	},
 	{
 		Name: "role and route in their windows",
-		Text: "the new master applies its role and the route names it within seconds: by T+18 and T+20 under the chapter's figures",
+		Text: "the new master serves at most 3 s after the election was due, and the route names it after at most 5 s",
 		Check: func(r *harness.Run) string {
 			if late := stageWithin(r, checker.ApplyRole, 3*time.Second); late != "" {
 				return late

@@ -16,7 +16,7 @@ import (
 var _ = harness.Register(theme, repeatedExits)
 
 var repeatedExits = &harness.Drill{
-	ID: "P-repeated-exits", Name: "repeated-exits",
+	ID: "P-repeated-exits", Name: "repeated-exits", Brief: "Four masters exit in a row",
 	Economy: harness.EarlyFaults | harness.ShortPhases,
 	Story:   "Four masters in a row exit under all-in-sync, and each is restarted. Every successor is writable and in the route within a second.",
 	Pin:     defaultTrio,

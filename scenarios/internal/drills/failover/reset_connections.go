@@ -13,7 +13,7 @@ import (
 var _ = harness.Register(theme, resetConnections)
 
 var resetConnections = &harness.Drill{
-	ID: "P-reset-connections", Name: "reset-connections",
+	ID: "P-reset-connections", Name: "reset-connections", Brief: "The master's connections are reset",
 	Economy: harness.Frugal,
 	Story: "All of the master's connections are reset, but it accepts new ones. " +
 		"Later it is reset and refused for the controllers alone, then for its slaves alone. None of this elects anybody.",

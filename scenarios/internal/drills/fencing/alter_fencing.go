@@ -20,7 +20,7 @@ var _ = harness.Register(theme, alterFencing)
 
 // alterFencing asks for changes of the set in every wrong combination.
 var alterFencing = &harness.Drill{
-	ID: "C7", Name: "alter-fencing",
+	ID: "C7", Name: "alter-fencing", Brief: "Stale changes of the in-sync set are refused",
 	Economy: harness.Frugal,
 	Story:   "AlterSyncStateSet arrives from a stale master, with a stale or future epoch or set epoch, naming a dead, an unknown or another life of a member, or a set without its master, in every combination; and a true master's own proposal is answered after it was deposed. Only the exact request commits, and a late answer moves nobody.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

@@ -18,7 +18,7 @@ var _ = harness.Register(theme, equalEpoch)
 
 // equalEpoch sends brokers a notice of the epoch in force with another master.
 var equalEpoch = &harness.Drill{
-	ID: "M-equal-epoch", Name: "equal-epoch",
+	ID: "M-equal-epoch", Name: "equal-epoch", Brief: "Notices name a second master for one epoch",
 	Economy: harness.Frugal,
 	Story:   "Notices reach every broker that name another master for the epoch in force, with a newer set epoch. An epoch has one master: they are ignored, roles move with a higher epoch alone.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

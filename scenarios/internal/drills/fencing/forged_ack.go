@@ -19,7 +19,7 @@ var _ = harness.Register(theme, forgedAck)
 
 // forgedAck lets a stranger take a dead slave's place.
 var forgedAck = &harness.Drill{
-	ID: "M-forged-ack", Name: "forged-ack",
+	ID: "M-forged-ack", Name: "forged-ack", Brief: "A false slave acknowledges what it never got",
 	Economy: harness.Frugal,
 	Story:   "A slave dies and a stranger takes its name: it greets the master as this very life of the slave, with an empty log, and acknowledges more than it was ever sent. The master cuts it off, and nothing is acknowledged that the set does not hold (P8).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

@@ -18,7 +18,7 @@ var _ = harness.Register(theme, leaseBeyond)
 // leaseBeyond stops the clock of a master that is cut off: outside the contract of
 // leases, so the overlap must be found; durability does not rest on clocks.
 var leaseBeyond = &harness.Drill{
-	ID: "C1-beyond", Name: "lease-beyond", Expect: "lease-overlap",
+	ID: "C1-beyond", Name: "lease-beyond", Brief: "A frozen clock defeats the lease, as expected", Expect: "lease-overlap",
 	Economy: harness.EarlyFaults | harness.ShortPhases,
 	Story:   "The master's monotonic clock stands still while it is cut off with its clients: its lease never ends for it, and a successor becomes writable. That is outside what a lease promises, and the judges must find two writers at once. Under all-ack nothing acknowledged is lost all the same.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

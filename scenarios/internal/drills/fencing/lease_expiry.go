@@ -18,7 +18,7 @@ var _ = harness.Register(theme, leaseExpiry)
 
 // leaseExpiry loses, delays, repeats and reorders grants, on clocks inside the bound.
 var leaseExpiry = &harness.Drill{
-	ID: "C1", Name: "lease-expiry",
+	ID: "C1", Name: "lease-expiry", Brief: "Lease grants are lost, late or repeated",
 	Economy: harness.Frugal,
 	Story:   "Grants are lost, late, repeated and reordered by retries and by a change of the controllers' leader, on clocks that drift and machines that sleep within the margin. With a required lease writes end by the deadline and come back with the next grant; without one they go on. Never do two brokers write at once.",
 	Needs:   steps.Replicas2,

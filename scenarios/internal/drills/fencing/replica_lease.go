@@ -33,7 +33,7 @@ type lockOwners struct {
 }
 
 var replicaLease = steps.Scripted(45*time.Second, prolongLease, harness.Drill{
-	ID: "C9", Name: "replica-lease", Modes: []broker.Mode{broker.ModeController},
+	ID: "C9", Name: "replica-lease", Brief: "Slaves prolong the lease without controllers", Modes: []broker.Mode{broker.ModeController},
 	Economy:  harness.Frugal,
 	Story:    "Under writeLease=replicas the whole SyncStateSet prolongs its master's lease. Writes outlast the controllers, a master that is cut from everybody stops, and one queue lock has one owner through every kind of election.",
 	Variants: []harness.Variant{controllersDown, hiddenSet, cleanWinner, cutFromAll, fencedMember, forcedElection, recordLost},

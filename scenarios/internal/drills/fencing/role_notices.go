@@ -22,7 +22,7 @@ var _ = harness.Register(theme, roleNotices)
 
 // roleNotices makes the notices of elections, or the polls, unreliable.
 var roleNotices = &harness.Drill{
-	ID: "C6", Name: "role-notices",
+	ID: "C6", Name: "role-notices", Brief: "Notices of elections are lost or repeated",
 	Economy: harness.Frugal,
 	Story:   "Brokers learn of elections by notices (1008) and by polls. In a third of the runs every notice is lost, in a third nobody polls but for a reason; in the rest all notices come again, late, twice and in another order, with forgeries of an older epoch and of the same epoch with another master. Either way alone converges, and nothing is applied twice, backwards or in part.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

@@ -15,7 +15,7 @@ var _ = harness.Register(theme, wallStep)
 
 // wallStep sets the wall clock of a cut-off master back.
 var wallStep = &harness.Drill{
-	ID: "M-wall-step", Name: "wall-step",
+	ID: "M-wall-step", Name: "wall-step", Brief: "The master's wall clock jumps back",
 	Economy: harness.Frugal,
 	Story:   "A lease is required. The master loses the controllers and its wall clock jumps back by an hour. The lease ends by the monotonic clock all the same: nothing is acknowledged after its deadline, and no two masters are writable (P12).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

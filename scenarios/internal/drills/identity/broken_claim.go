@@ -19,7 +19,7 @@ const stillMember = "broken claim of a member of the set"
 
 // brokenClaim takes a member's page cache and then everybody else.
 var brokenClaim = &harness.Drill{
-	ID: "M-broken-claim", Name: "broken-claim",
+	ID: "M-broken-claim", Name: "broken-claim", Brief: "A slave loses acknowledged bytes to a power loss",
 	Economy: harness.Frugal,
 	Story:   "Received bytes are acknowledged. A member loses power and with it bytes it had acknowledged; when its new life registers, the others die. It says that its claim is broken, so it does not lead: the group waits until all are back, and then takes the longest log (P1, P16).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

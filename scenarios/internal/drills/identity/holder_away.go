@@ -19,7 +19,7 @@ const (
 )
 
 var holderAway = steps.Scripted(30*time.Second, keepHolderAway, harness.Drill{
-	ID: "M-holder-away", Name: "holder-away", Modes: []broker.Mode{broker.ModeController}, Beyond: true,
+	ID: "M-holder-away", Name: "holder-away", Brief: "An election waits for the only full copy", Modes: []broker.Mode{broker.ModeController}, Beyond: true,
 	Economy:  harness.EarlyFaults | harness.ShortPhases,
 	Story:    "A master acknowledges alone while its slaves are cut off. It then stops, or restarts with a damaged record that only a slave can supply. The election waits for it, because it has the longest log (P25).",
 	Variants: []harness.Variant{holderStops, holderRepairs},

@@ -20,7 +20,7 @@ var _ = harness.Register(theme, incarnation)
 // incarnation changes a member's life between its proposal and the commit, or
 // behind an unrelated shrink.
 var incarnation = &harness.Drill{
-	ID: "P-incarnation", Name: "incarnation",
+	ID: "P-incarnation", Name: "incarnation", Brief: "A replica loses data while it joins the set",
 	Economy: harness.Frugal,
 	Story:   "A member is (id, store, boot). A replica passes the join test and loses its disk before the proposal that names it commits; or a member comes back without its page cache and an unrelated shrink names the group again. Then the others die: the new life leads nothing before it has itself passed the join test (P2).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

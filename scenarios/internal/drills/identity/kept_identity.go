@@ -18,7 +18,7 @@ type renewed struct{ electable bool }
 
 // keptIdentity replaces a member's disk and keeps its identity file.
 var keptIdentity = &harness.Drill{
-	ID: "M-kept-identity", Name: "kept-identity",
+	ID: "M-kept-identity", Name: "kept-identity", Brief: "A slave returns with its id and an empty disk",
 	Economy: harness.Frugal,
 	Story:   "A member's disk is replaced, its identity file kept: the same id comes back with another store and fetches the log again. Before it has all of it the master dies. In the command that registered it the new store stopped being electable, so the group waits for the master (P1).",
 	Pin:     func(rnd *prng.Source, s *harness.Setup) { steps.SlowCatchUp(rnd, s, 2) },

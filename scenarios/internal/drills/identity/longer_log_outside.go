@@ -20,7 +20,7 @@ const (
 )
 
 var longerLogOutside = steps.Scripted(34*time.Second, restoreTheSet, harness.Drill{
-	ID: "M-longer-outside", Name: "longer-outside", Modes: []broker.Mode{broker.ModeController}, Beyond: true,
+	ID: "M-longer-outside", Name: "longer-outside", Brief: "The longest log is outside the in-sync set", Modes: []broker.Mode{broker.ModeController}, Beyond: true,
 	Economy:  harness.EarlyFaults | harness.ShortPhases,
 	Story:    "A slave is stopped and leaves the set. The rest of the set is then restored from older snapshots. The slave returns first with the longest log, and is elected (P25).",
 	Variants: []harness.Variant{pair, trio},

@@ -19,7 +19,7 @@ import (
 var _ = harness.Register(theme, lostIdentity)
 
 var lostIdentity = &harness.Drill{
-	ID: "M-lost-identity", Name: "lost-identity",
+	ID: "M-lost-identity", Name: "lost-identity", Brief: "All brokers lose their identity files",
 	Economy: harness.Frugal,
 	Story:   "All brokers of a group crash and lose brokerIdentity, and the store file, the boot counter or the epoch file too. They come back under their old ids, and the group elects a master.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

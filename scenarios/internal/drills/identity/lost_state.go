@@ -24,7 +24,7 @@ const (
 )
 
 var _ = harness.Register(theme, steps.Fixed(steps.Scripted(33*time.Second, loseState, harness.Drill{
-	ID: "C8", Name: "lost-state",
+	ID: "C8", Name: "lost-state", Brief: "Controllers or a slave lose their state",
 	Economy:  harness.Frugal,
 	Story:    "One controller, two or all three lose their stores, or a slave loses its epoch files or its identity. One controller rejoins by itself, and two need an operator. Then the master dies, to show that the repaired cluster elects safely.",
 	Variants: []harness.Variant{oneStore, twoStores, allStores, epochFiles, identityFile},

@@ -22,7 +22,7 @@ const (
 )
 
 var lostSynced = steps.Scripted(56*time.Second, loseSynced, harness.Drill{
-	ID: "M-lost-synced", Name: "lost-synced-writes", Modes: []broker.Mode{broker.ModeController},
+	ID: "M-lost-synced", Name: "lost-synced-writes", Brief: "Disks lose writes that they had synced", Modes: []broker.Mode{broker.ModeController},
 	Economy:  harness.Frugal,
 	Story:    "All servers crash. Slaves whose disks have lost synced writes return first, and the master 20 s later. The election waits for it. Under a floor of 1, a survivor whose peers stay away is elected after the stated time.",
 	Variants: []harness.Variant{oneLiar, twoLiars, evictedFirst, othersAreGone},

@@ -21,7 +21,7 @@ var _ = harness.Register(theme, otherCluster)
 
 // otherCluster puts the store of another cluster on a member's node.
 var otherCluster = &harness.Drill{
-	ID: "M-other-cluster", Name: "other-cluster",
+	ID: "M-other-cluster", Name: "other-cluster", Brief: "A slave returns with another cluster's store",
 	Economy: harness.Frugal,
 	Story:   "A member comes back with the store of another cluster whose groups have the same names: its epochs begin alike, its bytes are others. It is told apart by the store in which its log began, joins no set and says what to do; with an empty disk it is taken in again.",
 	Pin:     func(rnd *prng.Source, s *harness.Setup) { steps.Trio(rnd, s, 3); s.NotCatchup = 3 * time.Second },

@@ -18,7 +18,7 @@ var _ = harness.Register(theme, restoredBackup)
 
 // restoredBackup puts an older backup of a slave's disk back while it is a member.
 var restoredBackup = &harness.Drill{
-	ID: "P-restored-backup", Name: "restored-backup",
+	ID: "P-restored-backup", Name: "restored-backup", Brief: "A slave is restored from an old backup",
 	Economy: harness.Frugal,
 	Story:   "A slave's disk is replaced by a backup of an earlier life: same store id, shorter log, a boot number that was used or that rises as ever. It comes back while it still is in the set, and the master dies. In the command that registers it this life stops being electable, raises its boot and leads nothing before it has joined again (P1).",
 	Pin:     func(rnd *prng.Source, s *harness.Setup) { steps.Trio(rnd, s, 2, 3, 3); s.NotCatchup = 15 * time.Second },

@@ -18,7 +18,7 @@ var _ = harness.Register(theme, rolledBackLog)
 
 // rolledBackLog takes a member's log back and leaves its boot counter.
 var rolledBackLog = &harness.Drill{
-	ID: "M-rolled-back-log", Name: "rolled-back-log",
+	ID: "M-rolled-back-log", Name: "rolled-back-log", Brief: "A slave's log is rolled back unnoticed",
 	Economy: harness.Frugal,
 	Story:   "A member's disk is rolled back to an earlier state and only its boot counter is not: store, boot and claim all look right, the log is short. The others die at once. Its log ends below the confirm offset that the last change of the set recorded, so it is not elected (P1, the floor).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

@@ -13,7 +13,7 @@ import (
 var _ = harness.Register(theme, secondAbsence)
 
 var secondAbsence = steps.Scripted(66*time.Second, swapAbsentees, harness.Drill{
-	ID: "M-second-absence", Name: "second-absence", Modes: []broker.Mode{broker.ModeController},
+	ID: "M-second-absence", Name: "second-absence", Brief: "The awaited master crashes a second time", Modes: []broker.Mode{broker.ModeController},
 	Economy: harness.Frugal,
 	Story:   "Both members of the set crash, and the slave's disk has lost synced writes. The master returns and waits 50 s for it. The master then crashes again just as the others return. It gets a wait of its own (P25).",
 	Pin: func(_ *prng.Source, s *harness.Setup) {

@@ -12,7 +12,7 @@ import (
 )
 
 var drill = &harness.Drill{
-	ID: "D10", Name: "maintenance",
+	ID: "D10", Name: "maintenance", Brief: "Hosts go through routine maintenance",
 	Economy: harness.EarlyFaults,
 	Story: "Hosts with a broker and a controller each go through two or three steps of routine maintenance, with default time-outs: " +
 		"they are restarted, crash, stay down or are replaced, the master moves, and controllers and replicas come and go.",

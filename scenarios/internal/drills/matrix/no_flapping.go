@@ -25,7 +25,7 @@ const (
 )
 
 var noFlapping = steps.Scripted(40*time.Second, disturb, harness.Drill{
-	ID: "A21", Name: "no-flapping", Modes: []broker.Mode{broker.ModeController},
+	ID: "A21", Name: "no-flapping", Brief: "Trouble that no failover would cure causes none", Modes: []broker.Mode{broker.ModeController},
 	Economy:  harness.EarlyFaults | harness.ShortPhases,
 	Story:    "Trouble that no other master or set would cure changes neither: equally slow disks, a slave 50 ms further away, bursts over thin links, pauses of a second, or brokers that all lose each other. Pauses just above the time-out soon lengthen it.",
 	Variants: []harness.Variant{equallySlow, allCut, shortPauses, repeatedPauses, farSlave, thinLinks},

@@ -24,7 +24,7 @@ const (
 type openAtProxy string
 
 var proxyCrash = steps.Scripted(outage, killProxy, harness.Drill{
-	ID: "A19", Name: "proxy-crash", Modes: anyMode,
+	ID: "A19", Name: "proxy-crash", Brief: "A proxy dies with requests open", Modes: anyMode,
 	Economy:  harness.EarlyFaults | harness.ShortPhases,
 	Story:    "One of two proxies dies with long polls and a send open. The send's outcome is unknown, clients go on through the other proxy, and no message is skipped.",
 	Variants: []harness.Variant{proxyExit, proxyPowerLoss},

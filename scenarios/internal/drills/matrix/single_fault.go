@@ -24,7 +24,7 @@ const (
 )
 
 var singleFault = steps.Scripted(outage, injectSingleFault, harness.Drill{
-	ID: "A0", Name: "single-fault", Modes: anyMode,
+	ID: "A0", Name: "single-fault", Brief: "One fault of the failure matrix, in any mode", Modes: anyMode,
 	Economy:  harness.EarlyFaults | harness.ShortPhases,
 	Story:    "Exactly one fault of the failure matrix strikes a group of any mode. The group is writable before the repair exactly if its settings predict it.",
 	Variants: []harness.Variant{masterPowerLoss, masterExit, masterDiskLost, slaveCrash, slaveLag, controlPartition, leaderCrash, quorumLoss},

@@ -12,7 +12,7 @@ import (
 )
 
 var _ = harness.Register(theme, steps.Fixed(steps.Scripted(20*time.Second, cutOneWay, harness.Drill{
-	ID: "A16", Name: "asymmetric",
+	ID: "A16", Name: "asymmetric", Brief: "Packets are lost in one direction",
 	Economy:  harness.Frugal,
 	Story:    "Packets are lost in one direction between two roles, for each pair of roles that talk. No promise is broken, and the master's role does not bounce.",
 	Variants: oneWayCuts(),

@@ -24,7 +24,7 @@ const (
 )
 
 var _ = harness.Register(theme, steps.Fixed(steps.Scripted(15*time.Second, turnGray, harness.Drill{
-	ID: "A17", Name: "gray",
+	ID: "A17", Name: "gray", Brief: "A node hangs without dying",
 	Economy:  harness.Frugal,
 	Story:    "A node is neither up nor down: stopped by SIGSTOP, suspended, short of CPU, or taking requests without answering. Clients leave it after one try, and a master that resumes after its replacement is fenced.",
 	Variants: []harness.Variant{pausedMaster, suspendedMaster, muteMaster, slowMaster, pausedSlave, pausedLeader},

@@ -12,7 +12,7 @@ import (
 )
 
 var _ = harness.Register(theme, steps.Fixed(steps.Scripted(9*time.Second, cutReplication, harness.Drill{
-	ID: "A14", Name: "replication-partition",
+	ID: "A14", Name: "replication-partition", Brief: "The replication links are cut",
 	Economy: harness.Frugal,
 	Story:   "Only the replication links of the master are cut. Sends time out until the SyncStateSet has shrunk to the master. Then minInSyncReplicas decides whether it writes alone or refuses.",
 	Waits:   steps.SlowerDrop,

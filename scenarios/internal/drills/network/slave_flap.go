@@ -12,7 +12,7 @@ import (
 )
 
 var _ = harness.Register(theme, steps.Fixed(steps.Scripted(21*time.Second, flap, harness.Drill{
-	ID: "A2", Name: "slave-flap",
+	ID: "A2", Name: "slave-flap", Brief: "A slave's link stalls again and again",
 	Economy:  harness.Frugal,
 	Story:    "A slave's link stalls for 1, 4 and 8 s. The variant is haMaxTimeSlaveNotCatchup: a small value turns jitter into set changes, and a large one into time without writes.",
 	Variants: []harness.Variant{"2s", "6s", "15s"},

@@ -13,7 +13,7 @@ import (
 )
 
 var _ = harness.Register(theme, steps.Fixed(steps.Scripted(14*time.Second, cutBothSlaves, harness.Drill{
-	ID: "A15", Name: "two-slaves",
+	ID: "A15", Name: "two-slaves", Brief: "Both slaves are cut off at once",
 	Economy: harness.Frugal,
 	Story:   "Both slaves are cut off in the same instant. One returns before, during or after the change that removes them. The SyncStateSet ends as the master and that slave.",
 	Assertions: []harness.Assertion{

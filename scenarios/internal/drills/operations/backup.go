@@ -15,7 +15,7 @@ const laggardFirst harness.Variant = "laggard-first"
 var damageRefused = clause("a damaged backup is refused", "one flipped bit is found before anything changes")
 
 var _ = harness.Register(theme, procedure(backupAndRestore, fiveMachines, harness.Drill{
-	ID: "D8", Name: "backup",
+	ID: "D8", Name: "backup", Brief: "The controllers are restored from an old backup",
 	Economy:  harness.Frugal,
 	Story:    "The controllers are backed up under load. After a set change and an election they are all lost, and the outdated backup is restored on new machines. It lowers no epoch and elects no laggard.",
 	Variants: []harness.Variant{brokersRun, laggardFirst},

@@ -28,7 +28,7 @@ var (
 )
 
 var _ = harness.Register(theme, procedure(changeControllers, fiveMachines, harness.Drill{
-	ID: "D5", Name: "controller-members",
+	ID: "D5", Name: "controller-members", Brief: "Controllers are added, removed and replaced",
 	Economy:  harness.Frugal,
 	Story:    "Three controllers become five and three again, one is replaced, and the leadership is transferred. During each change the leader dies or the quorum is cut, or one controller misses the additions.",
 	Variants: []harness.Variant{leaderDies, quorumLost, missedChange},

@@ -32,7 +32,7 @@ var (
 )
 
 var _ = harness.Register(theme, procedure(recoverQuorum, allInSync, harness.Drill{
-	ID: "D6", Name: "quorum-recovery",
+	ID: "D6", Name: "quorum-recovery", Brief: "An operator recovers a lost controller quorum",
 	Economy:  harness.Frugal,
 	Story:    "The controllers' quorum is gone for good. The operator recovers from a survivor that missed a failover, or from an empty controller. Only a lagging replica may be running: the group waits for the others, or the operator forces its election and the loss is counted.",
 	Variants: []harness.Variant{oneSurvivor, noSurvivor, forcedSurvivor, forcedEmpty, brokersRun},

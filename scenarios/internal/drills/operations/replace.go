@@ -38,7 +38,7 @@ var _ = harness.Register(theme, procedure(replace, func(s *harness.Setup) {
 	allInSync(s)
 	s.Controllers = controllers
 }, harness.Drill{
-	ID: "D4", Name: "replace",
+	ID: "D4", Name: "replace", Brief: "An operator replaces a slave",
 	Economy:  harness.Frugal,
 	Story:    "A slave returns at a new address, with a new disk, or with another broker's identity, or it is rebuilt. The operator removes the id that is left over and moves the master to the replacement.",
 	Variants: []harness.Variant{newAddress, newDisk, sameIdentity, rebuilt},

@@ -27,7 +27,7 @@ var (
 var _ = harness.Register(theme, procedure(rollingUpgrade, func(s *harness.Setup) {
 	s.Controllers, s.Namesrvs, s.Proxies, s.Unclean = 3, max(2, s.Namesrvs), 2, false
 }, harness.Drill{
-	ID: "D1", Name: "rolling-upgrade",
+	ID: "D1", Name: "rolling-upgrade", Brief: "A rolling upgrade under load",
 	Economy: harness.Frugal,
 	Story:   "A cluster that writes the first release's formats restarts node by node under load: controller followers, one of them back and forth, the leader, slaves, the master after a switch, proxies, name servers and a client. The new formats begin only when the last hold is released.",
 	Controller: func(r *harness.Run, l sim.Life, o *controller.Options) {

@@ -40,7 +40,7 @@ var _ = harness.Register(theme, procedure(switchover, func(s *harness.Setup) {
 		allInSync(s)
 	}
 }, harness.Drill{
-	ID: "D3", Name: "planned-switchover",
+	ID: "D3", Name: "planned-switchover", Brief: "An operator moves the master under load",
 	Economy:    harness.EarlyFaults | harness.ShortPhases,
 	Story:      "An operator moves a live master under load: undisturbed, while only the master holds the newest messages, or while the target or the leading controller dies. Nothing is lost under any policy.",
 	Variants:   []harness.Variant{byAdmin, byMqadmin, slavesLag, targetDies, leaderDies, dledgerMode},

@@ -12,7 +12,7 @@ import (
 )
 
 var _ = harness.Register(theme, steps.Fixed(steps.Scripted(11*time.Second, injectLoss, harness.Drill{
-	ID: "B1", Name: "four-combinations", Beyond: true,
+	ID: "B1", Name: "four-combinations", Brief: "What each flush and replication policy loses", Beyond: true,
 	Economy:  harness.EarlyFaults | harness.ShortPhases,
 	Story:    "Each combination of flush, replication and acknowledgement class meets five faults. The measured loss matches the prediction, and each lost message is traced to flushing or to replication.",
 	Variants: []harness.Variant{processExit, powerLoss, blackout, diskLost, lyingDisk},

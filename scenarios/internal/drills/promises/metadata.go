@@ -38,7 +38,7 @@ const (
 type orderedTimers []string
 
 var metadataFailover = steps.Fixed(steps.Scripted(8*time.Second, metadataScript, harness.Drill{
-	ID: "B11", Name: "metadata",
+	ID: "B11", Name: "metadata", Brief: "Topics, offsets and timers survive a failover",
 	Economy: harness.Frugal,
 	Story: "The master fails the moment it has acknowledged a topic, a group and a consumer offset, while timers, retries and transactions are pending. " +
 		"The next master has all three. Each message enters its queue once and not early, and none that was recalled or rolled back does.",

@@ -16,7 +16,7 @@ const (
 )
 
 var _ = harness.Register(theme, steps.Fixed(steps.Scripted(8*time.Second, cutAllPower, harness.Drill{
-	ID: "B2", Name: "not-two-fsyncs", Beyond: true,
+	ID: "B2", Name: "not-two-fsyncs", Brief: "All replicas lose power before they flush", Beyond: true,
 	Economy:  harness.EarlyFaults | harness.ShortPhases,
 	Story:    "Three replicas with ASYNC_FLUSH acknowledge a message and lose power together. The variant is ackClass: synchronous replication alone does not put a message on any disk.",
 	Variants: []harness.Variant{received, durable},

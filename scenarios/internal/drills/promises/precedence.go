@@ -19,7 +19,7 @@ const (
 )
 
 var _ = harness.Register(theme, steps.Fixed(steps.Scripted(14*time.Second, cutSlavesInTurn, harness.Drill{
-	ID: "B4", Name: "precedence",
+	ID: "B4", Name: "precedence", Brief: "Which setting decides who must acknowledge",
 	Economy:  harness.Frugal,
 	Story:    "Under allAckInSyncStateSet and any inSyncReplicas, one slave is cut off and then the other. The set decides who must acknowledge, and minInSyncReplicas whether a set of one may.",
 	Variants: []harness.Variant{floorOne, floorTwo},

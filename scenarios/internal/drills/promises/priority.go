@@ -17,7 +17,7 @@ const (
 )
 
 var _ = harness.Register(theme, steps.Fixed(steps.Scripted(11*time.Second, loseMasterOfRankedSlaves, harness.Drill{
-	ID: "B15", Name: "priority",
+	ID: "B15", Name: "priority", Brief: "Election priority yields to a longer log",
 	Economy:  harness.Frugal,
 	Story:    "The master dies, and its slaves differ in brokerElectionPriority. The preferred slave wins if their logs are equal, and loses if its log is shorter.",
 	Variants: []harness.Variant{equalLogs, shorterLog},

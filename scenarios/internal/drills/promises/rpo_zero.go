@@ -11,7 +11,7 @@ import (
 )
 
 var _ = harness.Register(theme, steps.Fixed(steps.Scripted(17*time.Second, injectLoss, harness.Drill{
-	ID: "B9", Name: "rpo-zero", Beyond: true,
+	ID: "B9", Name: "rpo-zero", Brief: "Each weak setting is shown to lose messages", Beyond: true,
 	Economy:  harness.EarlyFaults | harness.ShortPhases,
 	Story:    "Which settings may claim RPO 0? Each of four faults defeats one weak setting: a single copy, a floor of 1, unclean election, or acknowledgements from the page cache. A run with that setting is a witness of the loss, and every other run loses nothing.",
 	Variants: []harness.Variant{diskLost, lastMemberLost, setDown, blackout},

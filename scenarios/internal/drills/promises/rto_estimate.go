@@ -36,7 +36,7 @@ var slowedStages = map[harness.Variant][]checker.Stage{
 }
 
 var _ = harness.Register(theme, steps.Scripted(21*time.Second, failOverSlowly, harness.Drill{
-	ID: "B10", Name: "rto-estimate",
+	ID: "B10", Name: "rto-estimate", Brief: "The measured RTO is compared with its formula",
 	Economy:  harness.EarlyFaults | harness.ShortPhases,
 	Story:    "The master's host goes silent. The measured RTO is compared with the sum of time-out, scan, election, promotion, route and client retry. Then one cause at a time is added, and only the stages that depend on it grow.",
 	Variants: []harness.Variant{baseline, backlog, slowPromotion, controllerJitter, slowRoutes},

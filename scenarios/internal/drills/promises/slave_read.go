@@ -20,7 +20,7 @@ const (
 )
 
 var _ = harness.Register(theme, steps.Fixed(steps.Scripted(10*time.Second, readAtSlave, harness.Drill{
-	ID: "B14", Name: "slave-read",
+	ID: "B14", Name: "slave-read", Brief: "A consumer reads from a slave",
 	Economy:  harness.Frugal,
 	Story:    "A consumer turns to a slave that holds an unconfirmed tail, while the master is overloaded or down. The slave serves confirmed messages if slaveReadEnable is set, and none otherwise. Then the consumer returns to the master.",
 	Variants: []harness.Variant{masterDown, masterOverloaded},

@@ -18,7 +18,7 @@ const (
 )
 
 var _ = harness.Register(theme, steps.Fixed(steps.Scripted(4*time.Second, slowOneSlave, harness.Drill{
-	ID: "B13", Name: "three-or-two", Fine: true,
+	ID: "B13", Name: "three-or-two", Brief: "What one slow slave does to the latency", Fine: true,
 	Economy:  harness.EarlyFaults | harness.ShortPhases,
 	Story:    "One slave's acknowledgements take 200 ms longer. It decides the latency of two or three replicas under allAckInSyncStateSet, and not that of 2 of 3.",
 	Variants: []harness.Variant{twoOfThree, allOfTwo, allOfThree},

@@ -17,7 +17,7 @@ const (
 )
 
 var _ = harness.Register(theme, steps.Fixed(steps.Scripted(21*time.Second, offerLaggard, harness.Drill{
-	ID: "B5", Name: "unclean", Beyond: true,
+	ID: "B5", Name: "unclean", Brief: "Only a lagging slave is left to elect", Beyond: true,
 	Economy:  harness.EarlyFaults | harness.ShortPhases,
 	Story:    "The whole SyncStateSet is down, and only a lagging slave is up. With enableElectUncleanMaster it is elected and the loss is counted. Without it the group stays down and says why.",
 	Variants: []harness.Variant{allowed, forbidden},

@@ -17,7 +17,7 @@ var _ = harness.Register(theme, coldCatchUp)
 // coldCatchUp lets the newest part of the log leave memory while a throttled slave is
 // still being sent it, in small frames that end inside records.
 var coldCatchUp = &harness.Drill{
-	ID: "M-cold-catch-up", Name: "cold-catch-up",
+	ID: "M-cold-catch-up", Name: "cold-catch-up", Brief: "A slave catches up from memory, then from disk",
 	Economy: harness.Frugal,
 	Story:   "A slave comes back far behind. It is sent the log from memory, throttled, in frames that end anywhere; then nobody writes, the memory is let go, and the rest comes from the disk. Every read from there begins where a record is known to begin: the master finds no damage in its own log, and the slave gets everything.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

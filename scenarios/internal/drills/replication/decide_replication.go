@@ -14,7 +14,7 @@ var _ = harness.Register(theme, decideReplication)
 
 // decideReplication compares the product's decision with a brute-force oracle.
 var decideReplication = &harness.Drill{
-	ID: "C3", Name: "decide-replication",
+	ID: "C3", Name: "decide-replication", Brief: "The acknowledgement rule against an oracle",
 	Story: "The pure function that acknowledges writes, against an oracle that tries every subset of the replicas, on drawn observations full of stale authorities, duplicates, strangers and offsets at the boundary; and the worked example of the authority document.",
 	Assertions: []harness.Assertion{
 		{Name: ClauseOracle, Text: "outcome, offset and durability are those of a search over all subsets of replicas"},

@@ -18,7 +18,7 @@ var _ = harness.Register(theme, expiredPrefix)
 
 // expiredPrefix keeps a slave away until retention has passed it.
 var expiredPrefix = &harness.Drill{
-	ID: "P-expired-prefix-bootstrap", Name: "expired-prefix-bootstrap",
+	ID: "P-expired-prefix-bootstrap", Name: "expired-prefix-bootstrap", Brief: "A slave needs a log that has expired",
 	Economy: harness.Frugal,
 	Story:   "A slave is away until the master's retention has removed the log it would need. It is told so, rebuilds from the master's first byte, and finds topics and groups in the metadata checkpoint that the log itself carries; then it leads and serves the topic nobody creates again (M3, P19).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

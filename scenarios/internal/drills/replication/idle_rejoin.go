@@ -16,7 +16,7 @@ var _ = harness.Register(theme, idleRejoin)
 
 // idleRejoin elects a master of a group to which nobody writes.
 var idleRejoin = &harness.Drill{
-	ID: "P-idle-rejoin", Name: "idle-rejoin",
+	ID: "P-idle-rejoin", Name: "idle-rejoin", Brief: "The master of an idle group dies",
 	Economy: harness.Frugal,
 	Story:   "Nobody writes. The master dies; its successor's set is {successor}, its slave holds exactly its log, and there is nothing to send. The prefix that the handshake verified counts as acknowledged, so the slave joins and the group is writable before the first write comes (P8).",
 	Pin:     func(rnd *prng.Source, s *harness.Setup) { steps.Trio(rnd, s, 2, 3, 3) },

@@ -15,7 +15,7 @@ var _ = harness.Register(theme, idleReturn)
 
 // idleReturn lets a slave come back to a group to which nobody writes.
 var idleReturn = &harness.Drill{
-	ID: "M-idle-return", Name: "idle-return",
+	ID: "M-idle-return", Name: "idle-return", Brief: "A slave returns to an idle group",
 	Economy: harness.Frugal,
 	Story:   "Nobody writes. The only slave dies, the set shrinks below the floor, and the slave comes back with exactly the master's log: there is nothing to send, in no new epoch. The prefix that the handshake verified counts as acknowledged, so it joins and the group is writable when the load comes (P8).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

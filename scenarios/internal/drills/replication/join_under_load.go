@@ -17,7 +17,7 @@ var _ = harness.Register(theme, joinUnderLoad)
 // joinUnderLoad brings a far slave back while its near sibling acknowledges
 // everything first.
 var joinUnderLoad = &harness.Drill{
-	ID: "P-join-under-load", Name: "join-under-load",
+	ID: "P-join-under-load", Name: "join-under-load", Brief: "A distant slave joins under constant load",
 	Economy: harness.EarlyFaults | harness.ShortPhases,
 	Story:   "One slave is near, the other a round trip further away, and producers never pause: whenever the far one acknowledges, confirm is already a little ahead. It leaves and comes back; it bounds confirm while it joins, so it is in the set within a bounded time, and acks stall for milliseconds only (P14).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

@@ -15,7 +15,7 @@ var _ = harness.Register(theme, lateAlter)
 
 // lateAlter changes a member's life while its proposal is on the way.
 var lateAlter = &harness.Drill{
-	ID: "M-late-alter", Name: "late-alter",
+	ID: "M-late-alter", Name: "late-alter", Brief: "A delayed proposal names a wiped slave",
 	Economy: harness.Frugal,
 	Story:   "The master proposes a slave that has passed the join test; the proposal is held up in the network. Meanwhile the slave's disk is replaced, its identity kept, and its new life registers. Then the proposal arrives: it names a life that is gone, and is refused (P2).",
 	Pin:     func(rnd *prng.Source, s *harness.Setup) { steps.SlowCatchUp(rnd, s, 3) },

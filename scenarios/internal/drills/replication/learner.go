@@ -26,7 +26,7 @@ const (
 const leastDistance = 100 * time.Millisecond
 
 var learner = &harness.Drill{
-	ID: "B6", Name: "learner",
+	ID: "B6", Name: "learner", Brief: "A distant learner copies, and never leads",
 	Economy: harness.EarlyFaults | harness.ShortPhases,
 	Story:   "A learner is 100 to 300 ms away, then stops answering, and then is the only broker left while unclean election is on. It copies the whole log, delays no acknowledgement, never enters the SyncStateSet and is never elected.",
 	Modes:   []broker.Mode{broker.ModeController, broker.ModeClassic},

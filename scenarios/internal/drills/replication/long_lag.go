@@ -17,7 +17,7 @@ var _ = harness.Register(theme, longLag)
 const onlyLaggard = "only the laggard is up"
 
 var longLag = &harness.Drill{
-	ID: "A12", Name: "long-lag",
+	ID: "A12", Name: "long-lag", Brief: "A slave falls far behind",
 	Economy: harness.Frugal,
 	Story:   "A slave stays alive but falls behind on a slow disk, a narrow link or repeated pauses, with or without huge messages and a replication throttle. It leaves the SyncStateSet and is not elected. Then it catches up without slowing producers, or rebuilds if retention has passed it.",
 	Needs:   steps.Replicas2,

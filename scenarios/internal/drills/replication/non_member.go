@@ -18,7 +18,7 @@ var _ = harness.Register(theme, nonMember)
 // nonMember leaves a slave that follows and is in no committed set, and stops the
 // one that is.
 var nonMember = &harness.Drill{
-	ID: "M-non-member", Name: "non-member",
+	ID: "M-non-member", Name: "non-member", Brief: "A slave outside the set must not count",
 	Economy: harness.Frugal,
 	Story:   "Two copies are asked for. A slave follows again but the controllers are out of reach, so no set lets it in; then the other slave, the member, stops. Acknowledgements of the one that is in no set do not count: sends wait.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

@@ -19,7 +19,7 @@ var _ = harness.Register(theme, parallelWait)
 // parallelWait gives the flush and the replication fixed times and looks at what an
 // acknowledgement takes.
 var parallelWait = &harness.Drill{
-	ID: "B12", Name: "parallel-wait", Fine: true,
+	ID: "B12", Name: "parallel-wait", Brief: "Flush and replication run in parallel", Fine: true,
 	Economy: harness.EarlyFaults | harness.ShortPhases,
 	Story:   "The disks flush in exactly F, the way to the slaves and back takes exactly D. A durable acknowledgement is back after D + F, because the slave flushes too; a received one after D. The master flushes meanwhile: sends are acknowledged after the longer of the two, never after their sum. A second group with slow disks changes nothing for the first.",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

@@ -16,7 +16,7 @@ var _ = harness.Register(theme, slaveCrash)
 
 // slaveCrash is one in-sync slave that exits and comes back.
 var slaveCrash = &harness.Drill{
-	ID: "A1", Name: "slave-crash",
+	ID: "A1", Name: "slave-crash", Brief: "A slave dies and returns",
 	Economy: harness.Frugal,
 	Story:   "An in-sync slave exits under load and comes back later. All-ack writes wait on the old set until the shrink commits, then go on or are refused exactly as the floor says; the slave catches up and re-enters, and the epoch never changes.",
 	Needs:   steps.Replicas2,

@@ -16,7 +16,7 @@ var _ = harness.Register(theme, slowCommitAlter)
 
 // slowCommitAlter lets a proposal commit after its master took it for lost.
 var slowCommitAlter = &harness.Drill{
-	ID: "P-slow-commit-alter", Name: "slow-commit-alter",
+	ID: "P-slow-commit-alter", Name: "slow-commit-alter", Brief: "A change of the set commits after its time-out",
 	Economy: harness.Frugal,
 	Story:   "The master proposes {M A B}; the controllers' disks stall, the call times out, a read shows the old set, B falls behind. Then the proposal commits, M and A die and B is elected: it must hold everything, because acks waited for the union until the set epoch rose (P3).",
 	Pin: func(rnd *prng.Source, s *harness.Setup) {

@@ -24,7 +24,7 @@ var _ = harness.Register(theme, randomWorld)
 
 // randomWorld is what a long sweep runs most: any setup, any faults within the budget.
 var randomWorld = &harness.Drill{
-	ID: "R", Name: "random-world", Vacant: true, Thresholds: true, Economy: harness.Paced | harness.ShortPhases,
+	ID: "R", Name: "random-world", Brief: "A random cluster, load and faults", Vacant: true, Thresholds: true, Economy: harness.Paced | harness.ShortPhases,
 	Story: "Six worlds in ten are strict: their faults stay inside the fault model and end with a last blow, nothing may be lost, and no operator helps. The others are open: any settings, damaged disks, and an operator at the end. Most worlds are short and dense: a chain of faults and operator actions, each aimed into the recovery from the one before, and often a lasting fault during which a healthy quorum must make progress. Some open ones are long, with two to six drawn troubles of every kind.",
 	Pin:   randomSetup,
 	Dense: denseSetup,

@@ -16,6 +16,7 @@ func standardWorld() *harness.Drill {
 	d := *randomWorld
 	d.Dense = nil // a benchmark needs the same world each time
 	d.ID, d.Name = "S1", "standard-world"
+	d.Brief = "Two groups under several random faults"
 	d.Economy = 0 // it is the yardstick of the simulator's speed
 	d.Story = "The standard world, two groups of three replicas at 100 operations a second, under two to six drawn troubles of every kind."
 	d.Pin = func(_ *prng.Source, s *harness.Setup) { *s = harness.StandardSetup() }

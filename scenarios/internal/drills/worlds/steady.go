@@ -14,7 +14,7 @@ var _ = harness.Register(theme, steady)
 // steady is the baseline: no fault, so that everything a run measures is the
 // cost of running.
 var steady = &harness.Drill{
-	ID: "S0", Name: "steady",
+	ID: "S0", Name: "steady", Brief: "No fault at all",
 	Modes: modes,
 	Story: "The standard world without a fault: every send is acknowledged and read, nothing is elected twice.",
 	Pin:   func(_ *prng.Source, s *harness.Setup) { *s = harness.StandardSetup() },

@@ -1,0 +1,73 @@
+package exercises
+
+import (
+	"fmt"
+	"time"
+
+	"lockstep/internal/event"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/steps"
+)
+
+var nothingLost = harness.Assertion{
+	Name: "nothing promised is lost",
+	Text: "no acknowledged message is lost, unless the settings allow that",
+	Check: func(r *harness.Run) string {
+		c := r.Judge.Ledger.Counts
+		return steps.Unless(c.Lost == c.LossAllowed, fmt.Sprintf("%d lost, %d of them allowed", c.Lost, c.LossAllowed))
+	},
+}
+
+var oneNewMaster = harness.Assertion{
+	Name: "one new master",
+	Text: "exactly one other broker becomes master",
+	Check: func(r *harness.Run) string {
+		if !steps.SparesOne(&r.Setup) {
+			return harness.Moot
+		}
+		n := r.Failovers(r.Judge.FirstFault)
+		return steps.Unless(n == 1, fmt.Sprintf("%d did", n))
+	},
+}
+
+var noSendFails = harness.Assertion{
+	Name: "no send fails",
+	Text: "every send is acknowledged",
+	Check: func(r *harness.Run) string {
+		got := r.AfterWarmUp()
+		return steps.Unless(got.Measured() && got.Failed == 0, fmt.Sprintf("%v of %d sends were not", got.Failed, got.Sends))
+	},
+}
+
+// lastAnswers is how long after a cut a master may still answer what its slaves had confirmed.
+const lastAnswers = 200 * time.Millisecond
+
+var loneMasterIsSilent = steps.Assert("no lone acknowledgement", "the cut-off master acknowledges no send that needs a second copy",
+	func(r *harness.Run) string {
+		began := r.Stamp(steps.FaultBegan)
+		master, served := r.Judge.First(event.Serving, func(e event.Event) bool { return e.Epoch == steps.EpochAtFault(r) })
+		if !served || r.Setup.Copies() < 2 {
+			return harness.Moot
+		}
+		for _, a := range r.Judge.AckLog {
+			if a.Node == master.Node && a.At > began+r.Within(lastAnswers) && a.At < r.Stamp(steps.FaultEnded) {
+				return a.Node + " acknowledged one at " + harness.Instant(a.At)
+			}
+		}
+		return ""
+	})
+
+var allRejoin = harness.Assertion{
+	Name:  steps.AllRejoin.Name,
+	Text:  "in the end every broker has the whole log and is in sync",
+	Check: steps.AllRejoin.Check,
+}
+
+// Assertions that several exercises take from their drills.
+var (
+	reportsState = harness.Assertion{Name: "the group reports its state", Text: "monitoring shows the fault while it lasts, and a healthy group afterwards"}
+	asPredicted  = harness.Assertion{Name: "writable as predicted", Text: "writes resume before the repair if, and only if, a master and enough replicas remain"}
+	masterGoesOn = harness.Assertion{Name: "the master goes on", Text: "writes go on if, and only if, enough replicas remain"}
+	backIn3s     = harness.Assertion{Name: "back within seconds", Text: "with the default settings and client, a master takes writes again within 3 s"}
+	noCircling   = harness.Assertion{Name: "one failover at most", Text: "the master changes once at most"}
+)

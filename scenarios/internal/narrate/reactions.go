@@ -1,0 +1,150 @@
+package narrate
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/sim/testbed/report"
+)
+
+// react tells an event, if an operator would care about it.
+func (n *narrator) react(e event.Event) {
+	switch {
+	case setup.IsController(e.Node):
+		n.ofController(e)
+	case harness.IsBroker(e.Node):
+		n.ofRole(e)
+		n.ofStore(e)
+	}
+}
+
+func (n *narrator) subjectOf(e event.Event) string { return Hosts(n.run, e.Group, e.Broker)[0] }
+
+var brokerByID = regexp.MustCompile(`\bbroker \d+\b`)
+
+// because is the event's own text, with hosts in place of ids.
+func (n *narrator) because(e event.Event) string {
+	if e.Text == "" {
+		return ""
+	}
+	text := strings.NewReplacer("service not available: ", "", ": handing over", "").Replace(e.Text)
+	return ": " + brokerByID.ReplaceAllStringFunc(text, func(words string) string {
+		id, _ := strconv.Atoi(strings.TrimPrefix(words, "broker ")) // the pattern has checked it
+		return Hosts(n.run, e.Group, ha.BrokerID(id))[0]
+	})
+}
+
+func (n *narrator) ofController(e event.Event) {
+	switch e.Kind {
+	case event.LeaderChanged:
+		leads := e.Broker > 0 && e.Node == harness.ControllerNode(int(e.Broker)-1)
+		if leads {
+			n.leader = e.Node
+			n.say(report.ByCluster, "the controllers choose "+e.Node+" as their leader")
+		} else if e.Node == n.leader {
+			n.leader = ""
+			n.say(report.ByCluster, e.Node+" steps down as the controllers' leader")
+		}
+	case event.BrokerSilent:
+		n.sayNew(e.Group, n.named(e.Node)+" has lost contact with "+n.named(n.subjectOf(e))+n.because(e))
+	case event.ElectionFailed:
+		n.sayNew(e.Group+" election", "the controllers can elect no master of "+e.Group+n.because(e))
+	case event.Elected:
+		n.tellElection(e)
+	case event.SetAltered:
+		n.tellSet(e)
+	}
+}
+
+func (n *narrator) tellElection(e event.Event) {
+	winner, was := n.subjectOf(e), ""
+	switch {
+	case e.Text == "unclean":
+		was = ", although it may lack messages,"
+	case slices.Contains(n.inSync[e.Group], winner):
+		was = ", which was in sync,"
+	}
+	n.inSync[e.Group] = Hosts(n.run, e.Group, e.Set...)
+	n.sayNew(e.Group, fmt.Sprintf("the controllers elect %s%s as master; the in-sync set starts anew as %v", winner, was, n.inSync[e.Group]))
+}
+
+func (n *narrator) tellSet(e event.Event) {
+	before, now := n.inSync[e.Group], Hosts(n.run, e.Group, e.Set...)
+	n.inSync[e.Group] = now
+	var changes []string
+	for _, node := range before {
+		if !slices.Contains(now, node) {
+			changes = append(changes, node+" is out of sync")
+		}
+	}
+	for _, node := range now {
+		if !slices.Contains(before, node) {
+			changes = append(changes, node+" has caught up")
+		}
+	}
+	if len(changes) > 0 {
+		n.sayNew(e.Group, fmt.Sprintf("%s: the in-sync set is now %v", strings.Join(changes, ", "), now))
+	}
+}
+
+func (n *narrator) ofRole(e event.Event) {
+	switch e.Kind {
+	case event.PromotionBegun, event.Serving:
+		if !n.serving[e.Node] && n.run.Setup.Controllers == 0 {
+			n.sayNew(e.Node, e.Node+" becomes master")
+		}
+		n.masters[e.Group] = e.Node
+		n.serving[e.Node] = true
+	case event.Demoted:
+		n.serving[e.Node] = false
+		n.sayNew(e.Node, e.Node+" steps down as master"+n.because(e))
+	case event.Writable:
+		n.sayNew(e.Node, "master "+e.Node+" takes writes")
+	case event.NotWritable:
+		if n.serving[e.Node] {
+			n.sayNew(e.Node, "master "+e.Node+" refuses writes"+n.because(e))
+		}
+	case event.SlaveSuspected:
+		n.sayNew(e.Node+" slaves", "master "+e.Node+" gives up on slave "+n.subjectOf(e)+n.because(e))
+	case event.Following:
+		master := n.masters[e.Group]
+		if n.run.Setup.Controllers > 0 {
+			master = n.subjectOf(e)
+		}
+		n.sayNew(e.Node, e.Node+" replicates from "+master+", as its slave")
+	}
+}
+
+// storeWords follow a broker's name, and precede the event's own text.
+var storeWords = map[event.Kind]string{
+	event.DiskFull:       "reports a full disk",
+	event.DiskRoom:       "reports that its disk has room",
+	event.DiskFailed:     "reports a failed disk",
+	event.ClaimBroken:    "reports that it may have lost data",
+	event.DamageFound:    "finds damage in its store",
+	event.RecordRepaired: "repairs its log from another replica",
+	event.RebuildNeeded:  "must copy the log anew",
+}
+
+func (n *narrator) ofStore(e event.Event) {
+	if e.Kind == event.DiskFull {
+		e.Text = "" // it names a file and the remedies
+	}
+	if words, told := storeWords[e.Kind]; told {
+		n.sayNew(e.Node+" store", e.Node+" "+words+n.because(e))
+	}
+	if e.Kind == event.Truncated && e.Count > 0 {
+		what := fmt.Sprintf("%s truncates %d bytes to match the master's log", e.Node, e.Count)
+		if n.run.Judge.Ledger.Counts.Lost == 0 && len(n.run.Findings) == 0 {
+			what += ", which loses nothing acknowledged"
+		}
+		n.say(report.ByCluster, what)
+	}
+}
