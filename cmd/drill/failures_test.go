@@ -39,14 +39,14 @@ func TestSweepShrinkAndExplain(t *testing.T) {
 		t.Fatal(err)
 	}
 	var junit junitRoot
-	if err := xml.Unmarshal(contentOf(t, "j.xml"), &junit); err != nil || junit.Suites[0].Failures != 2 || !strings.Contains(junit.Suites[0].Cases[1].Failure.Detail, "run lossy.yaml --seed 2") {
+	if err := xml.Unmarshal(contentOf(t, "j.xml"), &junit); err != nil || junit.Suites[0].Failures != 2 || !strings.Contains(junit.Suites[0].Cases[1].Failure.Detail, "/lossy.yaml --seed 2") {
 		t.Fatalf("%v\n%s", err, contentOf(t, "j.xml"))
 	}
 	plans, err := filepath.Glob("out/plans/*")
 	if err != nil || len(plans) != 1 {
 		t.Fatal(plans, err)
 	}
-	if plan := string(contentOf(t, plans[0])); strings.Contains(plan, "pause") || !strings.Contains(plan, "power-loss") {
+	if plan := string(contentOf(t, plans[0])); strings.Contains(plan, "as:pause") || !strings.Contains(plan, "as:power-loss") {
 		t.Errorf("not shrunk:\n%s", plan)
 	}
 	if _, err := executeWords(replayCommand(), plans[0]+" --html t.html"); !errors.Is(err, errFailed) {

@@ -7,12 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"regexp"
 
-	"lockstep/internal/plaintext"
-	"lockstep/internal/program"
 	"lockstep/scenarios"
-	"lockstep/sim"
 )
 
 const maxReportBytes = 64 << 20
@@ -57,22 +53,4 @@ func readReports(path string, see func(*scenarios.Report)) error {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	return nil
-}
-
-// A plan's version is a comment, which every release can read.
-const madeBy = "# made by drill "
-
-var madeByLine = regexp.MustCompile(madeBy + `(\S+)`)
-
-func planText(p *sim.Plan) string { return p.Format() + madeBy + program.Version() + "\n" }
-
-// requireFaults is a comment too. It holds a plan to the rule of its drill file.
-const requireFaults = "# every fault must be applied"
-
-// planVersion is the version that wrote a plan file, or "".
-func planVersion(text []byte) string {
-	if m := madeByLine.FindStringSubmatch(plaintext.Normalize(text)); m != nil {
-		return m[1]
-	}
-	return ""
 }

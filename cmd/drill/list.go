@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -15,17 +16,21 @@ func listCommand() *cobra.Command {
 	var verbose bool
 	c := &cobra.Command{
 		Use:   "list",
-		Short: "List the drills; -v prints what must be seen in each",
-		Long: `list prints every drill and where it runs: sim, the simulator (run, sweep, replay); live, one process with
-real sockets, files and clock (live); real, processes of their own under a stock client (chaos). What is pure
-checks a function or a store without nodes, alike under run and live.`,
+		Short: "List the drills by theme; -v prints what must be seen in each",
+		Long: `list prints the exercises, and every drill by theme, with what it does and where it runs: sim, the simulator
+(run, sweep, replay); live, one process with real sockets, files and clock (live); real, processes of their own
+under a stock client (chaos). What is pure checks a function or a store without nodes,
+alike under run and live.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			out, width := cmd.OutOrStdout(), 0
-			for _, d := range scenarios.Drills() {
-				width = max(width, len(d.ID))
+			out, width, drills := cmd.OutOrStdout(), 0, slices.DeleteFunc(catalogue(), isStandIn)
+			for _, d := range drills {
+				width = max(width, len(rowLabel(d)))
 			}
-			for _, d := range scenarios.Drills() {
+			for i, d := range drills {
+				if i > 0 && d.Theme != drills[i-1].Theme {
+					fmt.Fprintln(out)
+				}
 				host := "sim, live"
 				if d.Pure != nil {
 					host = "pure"
@@ -33,11 +38,11 @@ checks a function or a store without nodes, alike under run and live.`,
 				if d.Real || slices.ContainsFunc(chaos.Exercises(), func(e chaos.Exercise) bool { return e.Drill == d.ID }) {
 					host += ", real"
 				}
-				fmt.Fprintf(out, "%-*s %-28s %s\n", width, d.ID, d.Name, host)
+				fmt.Fprintf(out, "%-*s  %-12s %-50s %s\n", width, rowLabel(d), d.Theme, d.Brief, host)
 				if !verbose {
 					continue
 				}
-				fmt.Fprintf(out, "    %s\n", d.Story)
+				fmt.Fprintf(out, "    %s\n", strings.TrimSpace(d.Criterion+" "+d.Story))
 				if len(d.Variants) > 0 {
 					fmt.Fprintf(out, "    variants (--set variant=NAME): %v\n", d.Variants)
 				}
@@ -52,6 +57,21 @@ checks a function or a store without nodes, alike under run and live.`,
 	}
 	c.Flags().BoolVarP(&verbose, "verbose", "v", false, "print story, assertions and least activity")
 	return c
+}
+
+func isStandIn(d *scenarios.Drill) bool {
+	return d.IsExercise() && !slices.Contains(scenarios.Exercises(), d)
+}
+
+// catalogue lists the exercises with their stand-ins, and then the drills by theme.
+func catalogue() (all []*scenarios.Drill) {
+	for _, first := range scenarios.Exercises() {
+		for d := first; d != nil; d = d.Instead {
+			all = append(all, d)
+		}
+	}
+	byTheme := func(a, b *scenarios.Drill) int { return cmp.Compare(a.Theme, b.Theme) }
+	return append(all, slices.SortedStableFunc(slices.Values(scenarios.Drills()), byTheme)...)
 }
 
 func marksText(marks []string) string {

@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -45,6 +47,7 @@ function or a store have no nodes; they run as they do in drill run.`,
 			if drills, err = set.fitting(drills, !all, seed, seed, s.Settings, cmd.ErrOrStderr()); err != nil {
 				return err
 			}
+			out.flags = set.commandLine(s.Settings)
 			if verbose {
 				s.Log = slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), &slog.HandlerOptions{ReplaceAttr: host.DropOldFields}))
 			}
@@ -53,7 +56,7 @@ function or a store have no nodes; they run as they do in drill run.`,
 			}
 			ctx, stop := untilSignal(cmd)
 			defer stop()
-			l := &liveRuns{table: out.table(cmd), out: &out, pure: map[string]bool{}, mapped: map[string]bool{}}
+			l := &liveRuns{table: out.table(cmd), out: &out, seed: seed, pure: map[string]bool{}, mapped: map[string]bool{}}
 			err = l.run(ctx, drills, jobs, func(d *scenarios.Drill) (*scenarios.Report, error) { return live.Run(d, seed, s) })
 			return out.conclude(l.table, cmp.Or(err, interruption(ctx, l.table)), l.finish)
 		},
@@ -74,6 +77,7 @@ function or a store have no nodes; they run as they do in drill run.`,
 type liveRuns struct {
 	*table
 	out    *output
+	seed   uint64
 	mu     sync.Mutex
 	pure   map[string]bool // drills without nodes
 	mapped map[string]bool // how faults were carried out
@@ -93,7 +97,9 @@ func (l *liveRuns) run(ctx context.Context, drills []*scenarios.Drill, jobs int,
 	for range jobs {
 		wg.Go(func() {
 			for d := range queue {
+				ended := l.watch(ctx, d)
 				rep, err := run(d)
+				ended()
 				l.mu.Lock()
 				if err != nil {
 					errs = append(errs, err)
@@ -116,6 +122,33 @@ func (l *liveRuns) run(ctx context.Context, drills []*scenarios.Drill, jobs int,
 	close(queue)
 	wg.Wait()
 	return errors.Join(errs...)
+}
+
+// longLiveRun is the time after which a live run is named, and named again. Most take less.
+const longLiveRun = 30 * time.Second
+
+// watch names a run while it takes long, and at an interrupt.
+func (l *liveRuns) watch(ctx context.Context, d *scenarios.Drill) (ended func()) {
+	name := fmt.Sprintf("%s seed %d", d.Source(), l.seed)
+	notes := lockedWriter{&l.mu, l.errw}
+	stopReminders := patience(notes, name, longLiveRun)
+	stopWaiting := context.AfterFunc(ctx, func() { fmt.Fprintln(notes, name, "is under way") })
+	return func() {
+		stopWaiting()
+		stopReminders()
+	}
+}
+
+type lockedWriter struct {
+	mu *sync.Mutex
+	w  io.Writer
+}
+
+// Write implements io.Writer.
+func (l lockedWriter) Write(p []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.w.Write(p)
 }
 
 // take files one report.

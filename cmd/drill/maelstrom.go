@@ -15,6 +15,7 @@ import (
 	"lockstep/chaos/maelstrom"
 	"lockstep/chaos/maelstrom/check"
 	"lockstep/chaos/maelstrom/toy"
+	"lockstep/internal/program"
 )
 
 // Exit codes of Maelstrom beside those of its reports.
@@ -176,6 +177,7 @@ func (f *maelstromFlags) show(cmd *cobra.Command, rep *maelstrom.Report) error {
 			fmt.Fprintln(cmd.ErrOrStderr(), "maelstrom:", name)
 		}
 		fmt.Fprintln(cmd.ErrOrStderr(), "repeat with:", rep.Repeat)
+		fmt.Fprintln(cmd.ErrOrStderr(), "version:", program.Version())
 	}
 	if f.out.w == nil { // until something is to be written, an older file stays
 		if err := f.out.open(); err != nil || f.out.w == nil {

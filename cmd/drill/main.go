@@ -59,8 +59,9 @@ func rootCommand() *cobra.Command {
 controller, name server and client code as the daemons, under virtual time, with
 simulated disks and networks. Every run is judged; the same seed gives the same run.
 
-  drill list -v              what exists and what must be seen in each
-  drill run A3               one drill, one seed
+  drill run --exercises      seven failures that every cluster must survive: start here
+  drill list                 all drills; -v adds what must be seen in each
+  drill run A3               one drill, one seed: its record
   drill run --all            every drill once: the table of verdicts
   drill sweep --seeds 1..200 many seeds
   drill rehearse -c FILE     what your broker.conf promises, and what each fault costs

@@ -62,9 +62,9 @@ func (p *progress) step(failed int) {
 }
 
 // printResult tells of the nth run that has ended, if there are several drills to wait for.
-func printResult(w io.Writer, r *scenarios.Report, nth int, drills []*scenarios.Drill) {
+func printResult(w *statusLine, r *scenarios.Report, nth int, drills []*scenarios.Drill) {
 	i := slices.IndexFunc(drills, func(d *scenarios.Drill) bool { return d.ID == r.Drill })
 	if len(drills) > 1 && i >= 0 {
-		_, _ = fmt.Fprintf(w, "[%d/%d] %s %s\n", nth, len(drills), r.Verdict, rowLabel(drills[i])) // the table has it too
+		w.show(fmt.Sprintf("[%d/%d] %s %s", nth, len(drills), r.Verdict, rowLabel(drills[i])))
 	}
 }

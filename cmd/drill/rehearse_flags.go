@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"lockstep/internal/program"
 	"lockstep/scenarios"
 	"lockstep/scenarios/rehearse"
 )
@@ -118,26 +117,10 @@ func (f *rehearseFlags) review(files []string) (*rehearse.Rehearsal, error) {
 			return nil, fmt.Errorf("%s has no settings: name a broker's or a controller's file", file.Name)
 		}
 	}
-	r, err := rehearse.New(rehearse.Input{Files: flags.loaded, Settings: settings, Program: program.Call("drill"), Flags: flags.commandLine(),
+	r, err := rehearse.New(rehearse.Input{Files: flags.loaded, Settings: settings, Program: drillAnywhere(), Flags: flags.commandLine(settings),
 		Notes: strings.FieldsFunc(notes.String(), func(c rune) bool { return c == '\n' })})
 	if err != nil {
 		return nil, err
 	}
 	return r, scenarios.TakesSends(r.Measured()[0].Job(f.firstSeed).Drill, f.firstSeed, settings)
-}
-
-// commandLine spells the flags out for a shell.
-func (f *settingFlags) commandLine() string {
-	var words []string
-	for _, name := range f.files {
-		words = append(words, "-c", program.Quoted(name))
-	}
-	if f.allowUnknown {
-		words = append(words, "--allow-unknown")
-	}
-	words = append(words, "--client-profile", program.Quoted(f.profile))
-	for _, s := range f.set {
-		words = append(words, "--set", program.Quoted(s))
-	}
-	return strings.Join(words, " ")
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"lockstep/internal/program"
 	"lockstep/scenarios"
 	"lockstep/scenarios/inspect"
 	"lockstep/scenarios/timeline"
@@ -42,6 +43,7 @@ combined. With --events they leave out frames, connections and disk operations. 
 			if o.settings, err = set.read(cmd.ErrOrStderr()); err != nil {
 				return err
 			}
+			o.flags = set.commandLine(o.settings)
 			return replay(cmd, args[0], o)
 		},
 	}
@@ -49,6 +51,7 @@ combined. With --events they leave out frames, connections and disk operations. 
 	c.Flags().BoolVar(&o.verbose, "verbose", false, "trace every event, frame, connection and disk operation")
 	o.filters.add(c)
 	set.add(c)
+	addRequireFlag(c, &o.require)
 	c.Flags().StringVar(&o.save, "save", "", "write the run's plan to this file")
 	c.Flags().StringVar(&o.html, "html", "", "write the timeline to this `FILE` as a self-contained page")
 	return c
@@ -59,6 +62,8 @@ type replayOptions struct {
 	verbose  bool
 	filters  queryFlags
 	settings []scenarios.Option
+	flags    string // that gave the settings
+	require  []string
 	save     string
 	html     string
 }
@@ -68,6 +73,21 @@ func replay(cmd *cobra.Command, what string, o replayOptions) error {
 	if err != nil {
 		return err
 	}
+	if err := s.require(o.require); err != nil {
+		return err
+	}
+	err = replaySubject(cmd, s, what, o)
+	if errors.Is(err, errFailed) {
+		command := commandOf(drillAnywhere(), "replay", s.argument(what), o.flags)
+		if len(o.require) > 0 {
+			command += " --require " + s.drill.Required
+		}
+		cmd.PrintErr(againLines(command, program.Version()))
+	}
+	return err
+}
+
+func replaySubject(cmd *cobra.Command, s subject, what string, o replayOptions) error {
 	d := s.drill
 	if o.html != "" && d.Pure != nil {
 		return fmt.Errorf("--html: %s has no cluster, and so no timeline", d.ID)
@@ -143,18 +163,19 @@ func replay(cmd *cobra.Command, what string, o replayOptions) error {
 // writeFiles writes the plan and the timeline of a run, if they are wanted.
 func writeFiles(plan *os.File, html string, run *scenarios.Run, rep *scenarios.Report, o scenarios.RunOptions) error {
 	if plan != nil {
-		text := planText(run.Plan)
-		if run.Faults.Required {
-			text += requireFaults + "\n"
-		}
-		if err := write(plan, text); err != nil {
+		if err := write(plan, planOfRun(run)); err != nil {
 			return fmt.Errorf("--save: %w", err)
 		}
 	}
 	if html == "" {
 		return nil
 	}
-	page, err := timeline.Page(run, rep, o)
+	view, err := timeline.View(run, rep, o)
+	if err != nil {
+		return fmt.Errorf("--html: %w", err)
+	}
+	view.Plan = planOfRun(run)
+	page, err := view.Page()
 	if err == nil {
 		err = os.WriteFile(html, page, 0o666)
 	}

@@ -48,7 +48,10 @@ func printPage(out io.Writer, run *scenarios.Run, rep *scenarios.Report, rec *si
 		}
 		page.WriteString(failureText(failure))
 		next = nextFlags(failure)
-		if f.At > 0 {
+		switch {
+		case f.Judge == "assertion" && failure.Node == "": // an outage or a slow send; a loss shows only in what follows its step
+			until = int64(failure.At)
+		case f.At > 0:
 			until = f.At
 		}
 	}
@@ -159,8 +162,10 @@ func wrapped(text string, most int) string {
 }
 
 // folded breaks a line to the page's width and drops nothing, not even of a word that is wider than the page.
-func folded(line string) (text string) {
-	const indent = "      "
+func folded(line string) string { return foldedAt(line, "      ") }
+
+// foldedAt is folded with another indent of the further lines.
+func foldedAt(line, indent string) (text string) {
 	for utf8.RuneCountInString(line) > pageWidth {
 		head := string([]rune(line)[:pageWidth])
 		if blank := strings.LastIndexByte(head, ' '); blank > len(indent) {

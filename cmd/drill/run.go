@@ -21,6 +21,8 @@ type output struct {
 	file string
 	w    io.WriteCloser
 	wide bool
+	// flags are those that gave the settings of the runs, for the command that repeats a failure.
+	flags string
 
 	junit junitFile
 	shard *scenarios.Shard  // of a sweep
@@ -69,6 +71,12 @@ func (o *output) probe() error {
 
 func (o *output) write(r *scenarios.Report) error {
 	r.Version, r.Shard = cmp.Or(r.Version, program.Version()), cmp.Or(r.Shard, o.shard)
+	if r.Verdict != scenarios.Pass {
+		r.Flags = cmp.Or(r.Flags, o.flags)
+		if r.File != "" {
+			r.Path = cmp.Or(r.Path, absolute(r.File))
+		}
+	}
 	o.junit.add(r)
 	if o.w == nil {
 		return nil
@@ -87,67 +95,147 @@ func (o *output) close() error {
 // repeatedShare: run --all repeats one drill in so many to check determinism. The seed decides which.
 const repeatedShare = 10
 
+// runFlags say which runs drill run makes, and how it shows them.
+type runFlags struct {
+	all, exercises bool
+	seed           uint64
+	jobs           int
+	html           string
+	set            settingFlags
+	out            output
+}
+
 func runCommand() *cobra.Command {
-	var all bool
-	var seed uint64
-	var jobs int
-	var set settingFlags
-	var out output
+	var f runFlags
 	c := &cobra.Command{
-		Use:   "run NAME… | FILE.yaml… | --all",
-		Short: "Run drills by name with one seed, or every drill",
-		Example: `  drill run A3 --seed 17
+		Use:   "run NAME… | FILE.yaml… | --exercises | --all",
+		Short: "Run the seven exercises, drills by name, or every drill, with one seed",
+		Long: `run prints the record of one drill: what was injected, how the cluster reacted, what the clients got, and what
+was checked. For several drills it prints a table.`,
+		Example: `  drill run --exercises
+  drill run --exercises --config broker.conf --html exercises.html
+  drill run A3 --seed 17
   drill run --all
-  drill run A3 --config broker.conf
   drill run A3 --set minInSyncReplicas=2 --set writeLease=off`,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			if err := atLeast("jobs", jobs, 1); err != nil {
-				return err
-			}
-			drills, err := chosen(args, all)
-			if err != nil {
-				return err
-			}
-			settings, err := set.read(cmd.ErrOrStderr())
-			if err != nil {
-				return err
-			}
-			if drills, err = set.fitting(drills, !all, seed, seed, settings, cmd.ErrOrStderr()); err != nil {
-				return err
-			}
-			if !all {
-				if err := printDrawn(cmd.OutOrStdout(), drills, seed, settings); err != nil {
-					return err
-				}
-			}
-			if err := out.open(); err != nil {
-				return err
-			}
-			ctx, stop := untilSignal(cmd)
-			defer stop()
-			t := out.table(cmd)
-			i := 0
-			p := &pool.Pool{Workers: min(jobs, len(drills)), Notes: cmd.ErrOrStderr(), Report: func(r *scenarios.Report) {
-				printResult(cmd.ErrOrStderr(), r, t.runs()+1, drills)
-				t.add(r, out.write(r))
-			}}
-			err = p.Run(ctx, func() (pool.Job, bool) {
-				if i == len(drills) {
-					return pool.Job{}, false
-				}
-				i++
-				return pool.Job{Drill: drills[i-1], Seed: seed, Twice: all && (uint64(i)+seed)%repeatedShare == 0, Settings: settings}, true
-			})
-			return out.conclude(t, cmp.Or(err, interruption(ctx, t)), t.finish)
-		},
+		RunE: f.run,
 	}
-	c.Flags().BoolVar(&all, "all", false, "every drill that exists; one in ten runs twice and must give the same hash")
-	c.Flags().Uint64Var(&seed, "seed", 1, "the seed of the run")
-	c.Flags().IntVar(&jobs, "jobs", runtime.NumCPU(), "worker processes")
-	set.add(c)
-	out.addFlags(c)
+	c.Flags().BoolVar(&f.exercises, "exercises", false, "the seven exercises, with the shipped defaults or --config")
+	c.Flags().BoolVar(&f.all, "all", false, "every drill that exists; one in ten runs twice and must give the same hash")
+	c.Flags().Uint64Var(&f.seed, "seed", 1, "the seed of the run")
+	c.Flags().IntVar(&f.jobs, "jobs", runtime.NumCPU(), "worker processes")
+	c.Flags().StringVar(&f.html, "html", "", "write the records and timelines to this `FILE` as a self-contained page")
+	f.set.add(c)
+	f.out.addFlags(c)
 	c.ValidArgsFunction = completeDrills
 	return c
+}
+
+// choose checks the command line, and returns the runs that it asks for.
+func (f *runFlags) choose(names []string, notes io.Writer) (*series, error) {
+	if err := cmp.Or(atLeast("jobs", f.jobs, 1), f.probePage(names)); err != nil {
+		return nil, err
+	}
+	if f.exercises && (f.all || len(names) > 0) {
+		return nil, errors.New("give names, --exercises or --all, but only one of them")
+	}
+	settings, err := f.set.read(notes)
+	if err != nil {
+		return nil, err
+	}
+	f.out.flags = f.set.commandLine(settings)
+	s := &series{seed: f.seed, settings: settings, flags: f.out.flags, ofExercises: f.exercises}
+	if f.exercises {
+		return s, s.addExercises()
+	}
+	drills, err := chosen(names, f.all)
+	if err != nil {
+		return nil, err
+	}
+	for i, d := range drills {
+		if d.Instead != nil {
+			drills[i] = s.standIn(d)
+		}
+	}
+	drills, err = f.set.fitting(drills, !f.all, f.seed, f.seed, settings, notes)
+	for _, d := range drills {
+		s.records = append(s.records, &record{Drill: d})
+	}
+	return s, err
+}
+
+// probePage refuses a page that cannot be written, or that would replace another file of the command.
+func (f *runFlags) probePage(names []string) error {
+	for _, other := range slices.Concat(names, f.set.files, []string{f.out.file, f.out.junit.path}) {
+		if f.html != "" && (f.html == other || sameFile(f.html, other)) {
+			return fmt.Errorf("--html would overwrite %s: choose another name", other)
+		}
+	}
+	return probeFile("html", f.html)
+}
+
+func (f *runFlags) run(cmd *cobra.Command, names []string) error {
+	s, err := f.choose(names, cmd.ErrOrStderr())
+	if err != nil {
+		return err
+	}
+	drills := s.drills()
+	if f.out.wide && !f.all {
+		if err := printDrawn(cmd.OutOrStdout(), drills, f.seed, s.settings); err != nil {
+			return err
+		}
+	}
+	if err := f.out.open(); err != nil {
+		return err
+	}
+	ctx, stop := untilSignal(cmd)
+	defer stop()
+	t, status := f.out.table(cmd), newStatusLine(cmd.ErrOrStderr())
+	t.errw = status
+	p := &pool.Pool{Workers: min(f.jobs, len(drills)), Notes: status, Report: func(r *scenarios.Report) {
+		if status.inPlace || !f.exercises {
+			printResult(status, r, t.runs()+1, drills)
+		}
+		t.add(r, f.out.write(r))
+		s.add(r)
+	}}
+	i := 0
+	err = p.Run(ctx, func() (pool.Job, bool) {
+		if i == len(drills) {
+			return pool.Job{}, false
+		}
+		i++
+		twice := f.all && (uint64(i)+f.seed)%repeatedShare == 0
+		return pool.Job{Drill: drills[i-1], Seed: f.seed, Twice: twice, Settings: s.settings, Narrate: !f.all || f.html != ""}, true
+	})
+	status.clear()
+	if err == nil && f.html != "" {
+		err = s.writePage(ctx, f.html, t)
+	}
+	return f.out.conclude(t, cmp.Or(interruption(ctx, t), err), func() error { return f.print(s, t) })
+}
+
+// print shows the exercises, the record of one drill, or the table of several.
+func (f *runFlags) print(s *series, t *table) error {
+	first := s.records[0]
+	if len(s.settings) == 0 && first.Drill.IsExercise() && !t.wide {
+		t.departures = departures{} // no file of the user's was departed from
+	}
+	var text string
+	switch {
+	case f.exercises:
+		text = s.overview(t.checked, f.html)
+	case !f.all && len(s.records) == 1 && first.Report != nil:
+		text = first.text(t.wide)
+	default:
+		return t.finish()
+	}
+	if _, err := io.WriteString(t.out, text); err != nil {
+		return err
+	}
+	if t.wide || first.Drill.File != "" { // users' scripts read the row of their own drill
+		t.print()
+	}
+	return t.end()
 }
 
 // printDrawn says what each world is about to be made of; a drill without one has no
@@ -175,7 +263,7 @@ func chosen(names []string, all bool) ([]*scenarios.Drill, error) {
 		return scenarios.Drills(), nil
 	}
 	if len(names) == 0 {
-		return nil, fmt.Errorf("name a drill, or --all; drill list shows them")
+		return nil, fmt.Errorf("name a drill, or --all; drill list shows them, and drill run --exercises is a good start")
 	}
 	var out []*scenarios.Drill
 	for _, n := range names {
@@ -193,8 +281,8 @@ func chosen(names []string, all bool) ([]*scenarios.Drill, error) {
 
 func completeDrills(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 	var out []string
-	for _, d := range scenarios.Drills() {
-		out = append(out, d.ID+"\t"+d.Name)
+	for _, d := range catalogue() {
+		out = append(out, d.ID+"\t"+cmp.Or(d.Name, d.Brief))
 	}
 	return out, cobra.ShellCompDirectiveDefault
 }

@@ -25,6 +25,7 @@ const defaultShrinkLimit = time.Minute
 func shrinkCommand() *cobra.Command {
 	var set settingFlags
 	var path string
+	var require []string
 	var limit time.Duration
 	c := &cobra.Command{
 		Use:   "shrink DRILL:SEED | SEED | PLAN | REPORTS.jsonl",
@@ -40,6 +41,9 @@ the plan. At the time limit or Ctrl-C it writes the smallest plan so far. A bare
 			}
 			s, err := readSubject(args[0], settings, cmd.ErrOrStderr())
 			if err != nil {
+				return err
+			}
+			if err := s.require(require); err != nil {
 				return err
 			}
 			path = cmp.Or(path, s.planName())
@@ -59,6 +63,7 @@ the plan. At the time limit or Ctrl-C it writes the smallest plan so far. A bare
 		},
 	}
 	set.add(c)
+	addRequireFlag(c, &require)
 	c.Flags().StringVarP(&path, "save", "o", "", "write the plan to this `FILE` (default DRILL-SEED.shrunk.plan)")
 	c.Flags().DurationVar(&limit, "limit", defaultShrinkLimit, "stop searching after this long")
 	return c
@@ -99,8 +104,8 @@ func (s subject) shrink(ctx context.Context, limit time.Duration, path string) (
 	default:
 		return "", err
 	}
-	summary += fmt.Sprintf("  explain: %s replay %s --html timeline.html\n", program.Call("drill"), program.Quoted(path))
-	return summary, os.WriteFile(path, []byte(planText(plan)), 0o666)
+	summary += fmt.Sprintf("  explain: %s replay %s --html timeline.html\n  version: %s\n", drillAnywhere(), shellPath(path), program.Version())
+	return summary, os.WriteFile(path, []byte(planText(plan, s.drill)), 0o666)
 }
 
 func describeShrunk(r shrink.Result, took time.Duration) string {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -9,6 +10,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/spf13/cobra"
 
 	"lockstep/internal/plaintext"
 	"lockstep/internal/program"
@@ -58,8 +61,44 @@ func readSubject(what string, settings []scenarios.Option, warnings io.Writer) (
 	if err == nil && s.digest != "" && s.digest != s.drill.FileDigest {
 		_, err = fmt.Fprintf(warnings, "%s has changed since %s was made: the run may differ\n", s.drill.File, what)
 	}
+	if err == nil && s.Plan != nil && fileDiffers(s.drill) {
+		_, err = fmt.Fprintf(warnings, "%s has changed since %s was made: the plan's own copy is used\n", s.drill.File, what)
+	}
 	s.Settings = slices.Concat(s.Settings, settings)
 	return s, err
+}
+
+// fileDiffers reports whether a plan's drill file is at hand, and says something else than the plan's copy.
+func fileDiffers(d *scenarios.Drill) bool {
+	now, err := scenarios.Find(d.Source())
+	return err == nil && !slices.Equal(strings.Fields(now.FileText), strings.Fields(d.FileText))
+}
+
+func addRequireFlag(c *cobra.Command, limits *[]string) {
+	c.Flags().StringArrayVar(limits, "require", nil, "fail unless the run keeps these `LIMITS` of a rehearsal, such as rpo=0,rto=45s; they replace a plan's")
+}
+
+// require adds the limits of --require to what the run is judged by.
+func (s *subject) require(limits []string) (err error) {
+	if len(limits) == 0 {
+		return nil
+	}
+	if slices.Contains(limits, "") { // an empty shell variable must not pass
+		return errors.New("--require: write limits such as rpo=0,rto=45s")
+	}
+	s.drill, err = scenarios.Restore(s.drill.Source(), s.drill.FileText, strings.Join(limits, ","))
+	if err != nil {
+		return fmt.Errorf("--require: %w", err)
+	}
+	return nil
+}
+
+// argument spells what the subject was read from, for any directory.
+func (s subject) argument(what string) string {
+	if _, err := os.Stat(what); err == nil || s.drill.File != "" {
+		return shellPath(what)
+	}
+	return program.Quoted(what)
 }
 
 func planSubject(path string) (s subject, err error) {
@@ -75,8 +114,11 @@ func planSubject(path string) (s subject, err error) {
 	}
 	s.RequireFaults = strings.Contains(plaintext.Normalize(text), requireFaults)
 	s.seed, s.version = s.Plan.Seed, planVersion(text)
-	s.drill, err = scenarios.Find(s.Plan.Drill)
-	return s, err
+	s.drill, err = scenarios.Restore(s.Plan.Drill, planNotes(text, fileNote), strings.TrimSpace(planNotes(text, requireNote)))
+	if err != nil {
+		return s, fmt.Errorf("%s: %w", path, err)
+	}
+	return s, nil
 }
 
 // reportSubject takes the first run that did not pass, or else the first run.
@@ -99,6 +141,10 @@ func subjectOf(rep *scenarios.Report) (s subject, err error) {
 	}
 	s.seed, s.Settings, s.version = rep.Seed, rep.Set, cmp.Or(rep.Version, unknownVersion)
 	s.digest = rep.FileDigest
-	s.drill, err = scenarios.Find(rep.Source())
+	source := rep.Source()
+	if _, err := os.Stat(source); err != nil { // the report was made in another directory
+		source = cmp.Or(rep.Path, source)
+	}
+	s.drill, err = scenarios.Find(source)
 	return s, err
 }

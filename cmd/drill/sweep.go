@@ -46,8 +46,8 @@ func sweepCommand() *cobra.Command {
 		Short: "Run drills over many seeds",
 		Long: `sweep runs every drill (or those named with --drill) over a range of seeds, or for a
 time, in worker processes. Some runs are repeated and must give the same hash.
-Each failure prints the command that reproduces it. A summary of the results and the
-drawn options follows at the end, or after Ctrl-C.
+Each failure prints the command that reproduces it. A summary follows at the end, or
+after Ctrl-C. --wide adds the drawn options and the rare states that were reached.
 
 --with keeps the seeds whose plan has a fault or workload, and changes nothing in
 their runs. Add --runs to get a number of them.`,
@@ -148,8 +148,13 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 		problem = cmp.Or(problem, code.report(&functions))
 	}
 	return f.out.conclude(t, problem, func() error {
-		err := t.finish()
-		t.histogram()
+		t.printAll()
+		if t.wide {
+			t.histogram()
+		}
+		if t.wide || f.marks {
+			t.printHoles()
+		}
 		if len(excuses) > 0 {
 			fmt.Fprintf(cmd.OutOrStdout(), "\n%v\n", excuses)
 		}
@@ -159,7 +164,7 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 		if ctx.Err() == nil {
 			f.failures.report(ctx, cmd, t.failed)
 		}
-		return err
+		return t.end()
 	})
 }
 
@@ -194,7 +199,9 @@ func (f *sweepFlags) jobsOf(report io.Writer) (next func() (pool.Job, bool), tot
 	if err != nil {
 		return nil, 0, err
 	}
+	f.out.flags = f.set.commandLine(settings)
 	if f.recovery.file != "" { // only unpaced worlds measure a recovery
+		f.out.flags = commandOf("--set paced=false", f.out.flags)
 		settings = append([]scenarios.Option{{Name: "paced", Value: "false"}}, settings...)
 	}
 	from, to, err := f.rangeOf()

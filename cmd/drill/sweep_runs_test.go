@@ -38,7 +38,7 @@ func TestWithSelectsTheSeedsWhosePlanHasTheVerb(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		text := planText(plan)
+		text := plan.Format()
 		workloads, _ := plan.Setting("workloads")
 		rots, locks := strings.Contains(text, " rot-record "), strings.Contains(workloads, "locks")
 		for verbs, has := range map[string]bool{"rot-record": rots, "locks": locks, "locks,rot-record": rots && locks,

@@ -49,6 +49,7 @@ type table struct {
 	wide      bool   // with the columns of --wide
 
 	departures departures
+	checked    report.Checked // of all runs
 
 	changedFile string // a drill file whose contents differ between the runs
 }
@@ -71,6 +72,7 @@ func (t *table) add(r *scenarios.Report, err error) {
 	}
 	x.runs++
 	t.worlds.add(r)
+	t.checked.Add(r.Checked)
 	t.departures.add(r)
 	if r.File != "" {
 		x.service = r.AfterWarmUp
@@ -126,7 +128,13 @@ func (t *table) fail(r *scenarios.Report) {
 	if len(t.failed) > maxFailuresPrinted {
 		return
 	}
-	fmt.Fprintf(t.errw, "%s %s seed %d: %s\n    again: %s\n", strings.ToUpper(string(r.Verdict)), r.Drill, r.Seed, r.Reason, r.Repeat(program.Call("drill")))
+	fmt.Fprintf(t.errw, "%s %s seed %d: %s\n", strings.ToUpper(string(r.Verdict)), r.Drill, r.Seed, r.Reason)
+	for _, a := range r.Assertions {
+		if !a.Holds && !strings.Contains(r.Reason, "/"+a.Name+" at ") {
+			fmt.Fprintf(t.errw, "    also:  assertion/%s: %s\n", a.Name, a.Detail)
+		}
+	}
+	fmt.Fprint(t.errw, againLines(r.Repeat(drillAnywhere()), cmp.Or(r.Version, program.Version())))
 	if missed := r.MissedFaults(); r.File != "" && r.Verdict == scenarios.Fail && len(missed) > 0 {
 		fmt.Fprintf(t.errw, "    note:  %v\n", missed[0])
 	}
@@ -134,8 +142,21 @@ func (t *table) fail(r *scenarios.Report) {
 
 // finish prints the table and tells whether everything passed.
 func (t *table) finish() error {
+	t.printAll()
+	return t.end()
+}
+
+// printAll prints the table and the sums of its runs.
+func (t *table) printAll() {
 	t.print()
 	t.worlds.print(t.out)
+	if t.checked.Answers > 0 {
+		fmt.Fprint(t.out, "\n", checkedInAll(t.checked))
+	}
+}
+
+// end prints what follows the table, or what stands in its place, and tells whether everything passed.
+func (t *table) end() error {
 	if notes := t.services() + t.departures.text(t.runs()); notes != "" {
 		fmt.Fprint(t.out, "\n", notes)
 	}
@@ -255,6 +276,9 @@ func (t *table) histogram() {
 	for _, m := range sorted(t.marks) {
 		fmt.Fprintf(t.out, "  %-44s %d\n", m, t.marks[m])
 	}
+}
+
+func (t *table) printHoles() {
 	if holes := t.holes(); len(holes) > 0 {
 		fmt.Fprintln(t.out, "never reached:")
 		for _, h := range holes {

@@ -17,7 +17,8 @@ import (
 const tableLegend = `
 acked     sends answered with SEND_OK (cases checked, for a drill without a cluster)
 lost      acknowledged messages missing after a failover (RPO); the next line names the cause
-failover  time from the first fault to a new master's first acknowledged send, median; - if none
+failover  time from the first fault to a new master's first acknowledged send, median; - if none.
+          It exceeds the RTO if the old master went on acknowledging meanwhile.
 RTO       a run's longest time without an acknowledged send in a group: median and worst
 `
 
@@ -27,13 +28,12 @@ speed     simulated seconds per real second
 `
 
 func addWideFlag(c *cobra.Command, wide *bool) {
-	c.Flags().BoolVar(wide, "wide", false, "add recovery time by stage and simulation speed to the table")
+	c.Flags().BoolVar(wide, "wide", false, "print everything: all options and steps, recovery time by stage, speed, and a sweep's counters")
 }
 
 // print writes the rows, grouped by theme, and the legend.
 func (t *table) print() {
-	drills := slices.DeleteFunc(slices.Clone(scenarios.Drills()), func(d *scenarios.Drill) bool { return t.rows[d.ID] == nil })
-	slices.SortStableFunc(drills, func(a, b *scenarios.Drill) int { return cmp.Compare(a.Theme, b.Theme) })
+	drills := slices.DeleteFunc(catalogue(), func(d *scenarios.Drill) bool { return t.rows[d.ID] == nil })
 	for _, id := range sorted(t.rows) {
 		if !slices.ContainsFunc(drills, func(d *scenarios.Drill) bool { return d.ID == id }) {
 			drills = append(drills, &scenarios.Drill{ID: id, Theme: "drill files"})

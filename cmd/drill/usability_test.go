@@ -62,7 +62,7 @@ func TestEveryCommandHasAHeading(t *testing.T) {
 func TestRunPrintsEachResult(t *testing.T) {
 	var out bytes.Buffer
 	drills := scenarios.Drills()[:2]
-	printResult(&out, &scenarios.Report{Drill: drills[1].ID, Verdict: scenarios.Pass}, 1, drills)
+	printResult(newStatusLine(&out), &scenarios.Report{Drill: drills[1].ID, Verdict: scenarios.Pass}, 1, drills)
 	if want := "[1/2] pass " + drills[1].ID; !strings.HasPrefix(out.String(), want) {
 		t.Errorf("got %q, want %q", &out, want)
 	}

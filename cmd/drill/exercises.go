@@ -1,0 +1,138 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"lockstep/internal/program"
+	"lockstep/scenarios"
+	"lockstep/sim/testbed/report"
+)
+
+// series is the runs of one drill run, in the order in which they were asked for.
+type series struct {
+	seed        uint64
+	settings    []scenarios.Option
+	flags       string // that gave the settings
+	ofExercises bool
+	cluster     string // of the exercises, in a line
+	records     []*record
+}
+
+// standIn is the exercise, or its stand-in if only that fits the settings.
+func (s *series) standIn(d *scenarios.Drill) *scenarios.Drill {
+	fits := func(d *scenarios.Drill) bool { return scenarios.Check(d, s.seed, s.settings) == nil }
+	if d.Instead != nil && !fits(d) && fits(d.Instead) {
+		return d.Instead
+	}
+	return d
+}
+
+// addExercises adds every exercise. One that the settings rule out gets the reason in place of a report.
+func (s *series) addExercises() error {
+	for _, d := range scenarios.Exercises() {
+		r := &record{Drill: s.standIn(d)}
+		err := scenarios.Check(r.Drill, s.seed, s.settings)
+		if unfit, is := errors.AsType[*scenarios.UnfitError](err); is {
+			r.Needs, _, _ = strings.Cut(unfit.Needs, ": ") // the rest advises other drills
+		} else if err != nil {
+			return err
+		}
+		s.records = append(s.records, r)
+	}
+	drills := s.drills()
+	if len(drills) == 0 {
+		return fmt.Errorf("no exercise can be run with these settings: the first needs %s", s.records[0].Needs)
+	}
+	setup, err := scenarios.SetupOf(drills[0], s.seed, s.settings)
+	if err != nil {
+		return err
+	}
+	s.cluster = fmt.Sprintf("%d brokers, of which a write needs %d; %d controllers; times of the %v client (see --client-profile)",
+		setup.Replicas, setup.Copies(), setup.Controllers, setup.Profile)
+	if len(s.settings) == 0 {
+		return nil
+	}
+	return scenarios.TakesSends(drills[0], s.seed, s.settings)
+}
+
+// drills lists those that are run.
+func (s *series) drills() (out []*scenarios.Drill) {
+	for _, r := range s.records {
+		if r.Needs == "" {
+			out = append(out, r.Drill)
+		}
+	}
+	return out
+}
+
+func (s *series) add(rep *scenarios.Report) {
+	for _, r := range s.records {
+		if r.Drill.ID == rep.Drill {
+			r.Report = rep
+		}
+	}
+}
+
+// command prints the record of a drill of the series.
+func (s *series) command(drill string, d *scenarios.Drill) string {
+	source, seed := d.ID, ""
+	if d.File != "" {
+		source = shellPath(d.File)
+	}
+	if s.seed != 1 {
+		seed = fmt.Sprint("--seed ", s.seed)
+	}
+	return commandOf(drill, "run", source, seed, s.flags)
+}
+
+// heading says what was run.
+func (s *series) heading() string {
+	what, with := "Drills", ""
+	if s.ofExercises {
+		what, with = "Seven exercises", " with the shipped defaults"
+	}
+	if s.flags != "" {
+		with = " with " + s.flags
+	}
+	return fmt.Sprintf("%s on a simulated cluster%s, seed %d", what, with, s.seed)
+}
+
+const overviewLegend = "lost: acknowledged, then gone. doubled: stored twice by a retry, as allowed. RTO: longest pause of writes."
+
+// overview is the exercises on one screen. page is the file of --html, or "".
+func (s *series) overview(checked report.Checked, page string) string {
+	const row = "%-4s %-50s %-8s %5s %8s %7s"
+	var b strings.Builder
+	fmt.Fprintf(&b, "%s\n%s\n\n"+row+"\n", s.heading(), s.cluster, "", "exercise, and what must happen", "verdict", "lost", "doubled", "RTO")
+	for _, r := range s.records {
+		f := r.Figures()
+		fmt.Fprintf(&b, row+"\n", r.Drill.ID, r.Drill.Brief, r.Verdict(), f.Lost, f.Doubled, f.RTO)
+		for _, remark := range r.Remarks() {
+			fmt.Fprintf(&b, "       %s\n", remark)
+		}
+	}
+	fmt.Fprintf(&b, "\n%s\n%s\n", overviewLegend, checkedInAll(checked))
+	fmt.Fprintf(&b, "What happened in each, by id: %s\n", s.command(program.Call("drill"), s.mostTelling()))
+	if page == "" {
+		page = "add --html FILE"
+	}
+	fmt.Fprintf(&b, "All records, with timelines:  %s\n", page)
+	return b.String()
+}
+
+// mostTelling is the first drill that has not passed, or else the first with a failover.
+func (s *series) mostTelling() *scenarios.Drill {
+	for _, telling := range []func(*scenarios.Report) bool{
+		func(rep *scenarios.Report) bool { return rep.Verdict != scenarios.Pass },
+		func(rep *scenarios.Report) bool { return !rep.NoFailover },
+	} {
+		for _, r := range s.records {
+			if r.Report != nil && telling(r.Report) {
+				return r.Drill
+			}
+		}
+	}
+	return s.drills()[0]
+}

@@ -1,0 +1,144 @@
+package main
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"lockstep/checker"
+	"lockstep/node/client"
+	"lockstep/node/wire"
+	"lockstep/scenarios"
+	"lockstep/sim/testbed/report"
+)
+
+// This file puts a report's figures into the words of its record.
+
+func resultLines(rep *scenarios.Report) []recordLine {
+	n := rep.Narrative
+	stored := fmt.Sprintf("%d stored", rep.Stored)
+	if n.StoredUnknown > 0 {
+		stored += fmt.Sprintf(" (%d of them with unknown outcome)", n.StoredUnknown)
+	}
+	lines := []recordLine{
+		labelled("Sends", fmt.Sprintf("%d in all: %s", rep.Sent, resultsByCode(rep.ResultCodes))),
+		labelled("Messages", fmt.Sprintf("%d acknowledged, %s, %d delivered, %d lost, %d doubled", rep.Acknowledged, stored, n.Delivered, rep.Lost, rep.Duplicates)),
+	}
+	if rep.Unknown > 0 {
+		lines = append(lines, labelled("Unknown", "such a send was promised nothing, and may or may not be stored; its application has to send it again"))
+	}
+	if rep.Duplicates > 0 && rep.Verdict == scenarios.Pass {
+		lines = append(lines, labelled("Doubled", "a send of unknown outcome was retried, and both tries were stored; at-least-once delivery allows that"))
+	}
+	lines = append(lines, labelled("RPO", rpoText(rep)), labelled("RTO", rtoText(rep)))
+	if !rep.NoFailover && len(rep.RTOMillis) > 0 {
+		lines = append(lines, labelled("Failover", fmt.Sprintf("counted from the fault at %.3fs: %s", n.StagesFrom, stagesText(rep.RTOMillis))))
+	}
+	return lines
+}
+
+// resultsByCode reads keys such as "unknown code 12".
+func resultsByCode(counts map[string]int) string {
+	var parts []string
+	for _, key := range sorted(counts) {
+		status, code, _ := strings.Cut(key, " code ")
+		answer := "no answer"
+		if number, err := strconv.ParseInt(code, 10, 32); err == nil {
+			answer = wire.ResponseName(int32(number))
+		}
+		words := key
+		switch status {
+		case client.Done.String():
+			words = "acknowledged (SEND_OK)"
+		case client.Unknown.String():
+			words = "with unknown outcome (" + answer + ")"
+		case client.NotDone.String():
+			words = "refused (" + answer + ")"
+			if code == "" {
+				words = "reached no broker"
+			}
+		}
+		parts = append(parts, fmt.Sprint(counts[key], " ", words))
+	}
+	return strings.Join(parts, ", ")
+}
+
+func rpoText(rep *scenarios.Report) string {
+	switch {
+	case rep.Lost == 0:
+		return "0: no acknowledged message was lost"
+	case rep.Lost > rep.LossAllowed:
+		return fmt.Sprintf("%d lost, of which %d are NOT expected", rep.Lost, rep.Lost-rep.LossAllowed)
+	}
+	return fmt.Sprintf("%d lost, which can happen %s", rep.Lost, lossCause(rep))
+}
+
+func rtoOf(rep *scenarios.Report) string {
+	text := fmt.Sprintf("%.1fs", float64(rep.WriteGapMillis)/1e3)
+	if rep.WriteGapOpen {
+		return ">" + text
+	}
+	return text
+}
+
+func rtoText(rep *scenarios.Report) string {
+	text := rtoOf(rep) + ": the longest time without an acknowledged send"
+	switch {
+	case rep.OpenOutage() != "":
+		return text + "; " + rep.OpenOutage()
+	case rep.WriteGapMillis <= 2*rep.Narrative.SendIntervalMillis:
+		return text + ", which is about the usual pause between sends"
+	case rep.NoFailover:
+		return text + "; the master did not change"
+	}
+	return text
+}
+
+var stageWords = map[checker.Stage]string{
+	checker.Detect: "detected", checker.Elect: "elected", checker.ApplyRole: "promoted", checker.CatchUp: "enough replicas",
+	checker.Route: "routed", checker.FirstSend: "first send", checker.FirstConsume: "first delivery",
+}
+
+// stagesText lists the stages in the order in which they ended.
+func stagesText(millis map[string]int64) string {
+	byTime := func(a, b checker.Stage) int { return cmp.Compare(millis[string(a)], millis[string(b)]) }
+	var parts []string
+	for _, stage := range slices.SortedStableFunc(slices.Values(checker.Stages), byTime) {
+		if ms, reached := millis[string(stage)]; reached {
+			parts = append(parts, fmt.Sprintf("%s %.3fs", stageWords[stage], float64(ms)/1e3))
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+func checkedLines(c report.Checked) (lines []recordLine) {
+	if all := c.Linearizable(); all.Histories > 0 {
+		kinds := "a queue's sends and deliveries"
+		if c.Controllers.Histories > 0 {
+			kinds += ", or the controllers' decisions about a group"
+		}
+		lines = append(lines, labelled("Order", linearizableText(all)+". One history holds "+kinds+"."))
+	}
+	if c.Answers > 0 {
+		lines = append(lines, labelled("Disks", comparedText(c)+"."))
+	}
+	return lines
+}
+
+func linearizableText(t checker.Tally) string {
+	if t.ByPorcupine == t.Operations {
+		return fmt.Sprintf("Porcupine found %d histories with %d operations linearizable", t.Histories, t.Operations)
+	}
+	return fmt.Sprintf("%d histories with %d operations are linearizable (porcupine ordered %d; the others overlap none)", t.Histories, t.Operations, t.ByPorcupine)
+}
+
+func comparedText(c report.Checked) string {
+	return fmt.Sprintf("%d answers to sends and other writes were compared with what the disks held at that instant", c.Answers)
+}
+
+// checkedInAll has two lines about several runs.
+func checkedInAll(c report.Checked) string {
+	return linearizableText(c.Linearizable()) + ".\n" + comparedText(c) + ".\n"
+}
