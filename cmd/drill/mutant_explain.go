@@ -73,8 +73,8 @@ func (t *mutantTrial) explain(ctx context.Context, m mutants.Mutant, stem string
 		return "", childError("replay", errors.Join(err, missing))
 	}
 	summary, _, _ := bytes.Cut(shrunk, []byte("  explain: "))
-	return fmt.Sprintf("found by drill %s at seed %d, and shrunk:\n%stimeline: %s\nreplay: %s=%s %s replay %s\n", k.report.Drill, k.report.Seed, summary,
-		page, mutants.Switch, m.Name, program.Quoted(filepath.Join(filepath.Dir(stem), filepath.Base(bin))), program.Quoted(plan)), nil
+	return fmt.Sprintf("found by drill %s at seed %d, and shrunk:\n%stimeline: %s\nreplay: %s=%s %s replay %s\nversion: %s\n", k.report.Drill, k.report.Seed, summary,
+		page, mutants.Switch, m.Name, shellPath(filepath.Join(filepath.Dir(stem), filepath.Base(bin))), shellPath(plan), program.Version()), nil
 }
 
 // childError adds what a command printed to its error.

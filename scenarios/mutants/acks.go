@@ -14,7 +14,7 @@ var _ = add(
 		Drills: []string{"M-non-member"}, Scope: "two-of-three",
 	},
 	Mutant{
-		Name: "one-replica-counted-twice", Rule: "13.9.1 write quorum",
+		Name: "one-replica-counted-twice", Rule: "write quorum",
 		Why:    "a durable acknowledgement counts as a received one too, so one slave makes two: an isolated master with one slave satisfies what three were asked for",
 		File:   "node/broker/internal/ack/decide.go",
 		Old:    "remote, durable = remote+r, durable+d",
@@ -81,7 +81,7 @@ var _ = add(
 		Drills: []string{"C3", "A1", "R"},
 	},
 	Mutant{
-		Name: "serial-flush-then-replicate", Rule: "chapter 13.4",
+		Name: "serial-flush-then-replicate", Rule: "parallel waits",
 		Why:  "bytes go to the slaves only when they are durable here: an acknowledgement costs the sum of flush and replication and not the larger of the two",
 		File: "node/broker/internal/replication/transfer.go",
 		Old:  "\tfor r.sent < ms.log.End() && int64(r.sent-r.acked)", New: "\tfor r.sent < ms.log.Durable() && int64(r.sent-r.acked)",

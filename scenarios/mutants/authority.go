@@ -4,7 +4,7 @@ package mutants
 
 var _ = add(
 	Mutant{
-		Name: "start-fence-skipped", Rule: "13.9.1 start fence",
+		Name: "start-fence-skipped", Rule: "start fence",
 		Why:    "a broker that starts takes up the role that the last barrier in its log gave it, before it has heard from the controllers: a restarted master acknowledges alone",
 		File:   "node/broker/broker.go",
 		Old:    "\treturn b, nil\n",
@@ -12,7 +12,7 @@ var _ = add(
 		Drills: []string{"M-fast-restart", "A3"},
 	},
 	Mutant{
-		Name: "equal-epoch-accepted", Rule: "13.9.1 rising epochs",
+		Name: "equal-epoch-accepted", Rule: "rising epochs",
 		Why:    "a record of the epoch in force with another master is taken up instead of ignored: a role moves without a new epoch",
 		File:   "node/broker/internal/authority/view.go",
 		Old:    "\t\tau.env.Emit(event.Event{Kind: event.RequestRefused, Epoch: v.epoch, Broker: v.Master,\n\t\t\tText: fmt.Sprintf(\"epoch %d names master %d after master %d: ignored\", v.epoch, v.Master, old.Master)})\n\t\treturn\n",

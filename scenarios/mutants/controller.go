@@ -4,14 +4,14 @@ package mutants
 
 var _ = add(
 	Mutant{
-		Name: "elected-outside-the-set", Rule: "13.9.1 restricted election",
+		Name: "elected-outside-the-set", Rule: "restricted election",
 		Why:  "a live replica that is not in the SyncStateSet is elected: it lacks what was acknowledged since it left",
 		File: ruleDir + "tally.go",
 		Old:  "r.intact = t.history.Has(m.ID) && m.Electable", New: "r.intact = m.Electable",
 		Drills: []string{"M-outside-set"}, Scope: "all-in-sync",
 	},
 	Mutant{
-		Name: "new-set-keeps-old-members", Rule: "chapter 13.8",
+		Name: "new-set-keeps-old-members", Rule: "elections",
 		Why:    "the set of a new epoch keeps the members of the old one, which have not been aligned with the new master",
 		File:   "node/controller/internal/ballot/elect.go",
 		Old:    "\trec.Set = ha.NewIDs(win.Life.Broker)\n\trec.Retained = nil\n\tif rec.MinInSync > 1 && ch.Way != Unclean {\n\t\trec.Retained = others\n\t}\n",
@@ -19,7 +19,7 @@ var _ = add(
 		Drills: []string{"A3"}, Scope: "two-elections-without-restarts-two-of-three",
 	},
 	Mutant{
-		Name: "longer-log-wins", Rule: "chapter 13.9",
+		Name: "longer-log-wins", Rule: "elections",
 		Why:  "an election compares ends before epochs: a long branch of a deposed epoch beats the log that holds the newer one's messages. Among clean candidates any is right, so it shows in unclean elections alone",
 		File: ruleDir + "evidence.go",
 		Old:  "cmp.Compare(p.Epoch, q.Epoch), cmp.Compare(p.End, q.End)", New: "cmp.Compare(p.End, q.End), cmp.Compare(p.Epoch, q.Epoch)",

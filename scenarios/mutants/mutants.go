@@ -18,7 +18,7 @@ type Edit struct {
 // Mutant is one wrong variant.
 type Mutant struct {
 	Name string // stable, kebab-case
-	Rule string // the rule or defence it removes: "P3", "13.9.1 fencing", …
+	Rule string // the rule or defence it removes: "P3", "fencing", …
 	Why  string // what goes wrong in the world
 	// File, Old and New are the change; Edits are more of them, where one alone would
 	// leave a second defence standing.

@@ -51,7 +51,7 @@ func TestMutantsApply(t *testing.T) {
 // a mutant that removes it.
 func TestDefences(t *testing.T) {
 	for _, rule := range []string{
-		"13.9.1 start fence", "13.9.1 rising epochs", "13.9.1 restricted election", "13.9.1 log alignment", "13.9.1 route convergence", "13.9.1 write quorum",
+		"start fence", "rising epochs", "restricted election", "log alignment", "route convergence", "write quorum",
 	} {
 		found := false
 		for _, m := range All() {

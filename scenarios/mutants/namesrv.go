@@ -4,7 +4,7 @@ package mutants
 
 var _ = add(
 	Mutant{
-		Name: "stale-registration-wins", Rule: "13.9.1 route convergence",
+		Name: "stale-registration-wins", Rule: "route convergence",
 		Why:    "the registration that comes last wins the route: a deposed master that still registers takes clients back to itself",
 		File:   "node/namesrv/register.go",
 		Old:    "if why := stale(g, r); why != \"\" {",

@@ -4,7 +4,7 @@ package mutants
 
 var _ = add(
 	Mutant{
-		Name: "no-truncation-on-rejoin", Rule: "13.9.1 log alignment",
+		Name: "no-truncation-on-rejoin", Rule: "log alignment",
 		Why:    "the consistent point is the shorter end and not the end of the last common epoch: a returning master keeps the branch that nobody else has",
 		File:   "internal/ha/epochs.go",
 		Old:    "return min(epochEnd(slave, i, slaveEnd), epochEnd(master, j, masterEnd)), true",
