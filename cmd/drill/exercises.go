@@ -49,7 +49,7 @@ func (s *series) addExercises() error {
 	if err != nil {
 		return err
 	}
-	s.cluster = fmt.Sprintf("%d brokers, of which a write needs %d; %d controllers; times of the %v client (see --client-profile)",
+	s.cluster = fmt.Sprintf("%d brokers, of which a write needs at least %d; %d controllers; times of the %v client (--client-profile)",
 		setup.Replicas, setup.Copies(), setup.Controllers, setup.Profile)
 	if len(s.settings) == 0 {
 		return nil

@@ -30,7 +30,7 @@ func TestExercisesHaveTheirFaults(t *testing.T) {
 	t.Setenv(asDrill, "1")
 	t.Chdir(t.TempDir())
 	out, err := executeWords(runCommand(), "--exercises --seed 5 --jobs 1 --json r")
-	if err != nil || strings.Count(out, "\n") > 30 {
+	if err != nil || strings.Count(out, "\n") > 32 {
 		t.Errorf("%v\n%s", err, out)
 	}
 	want := map[string]string{

@@ -38,6 +38,7 @@ func TestHolesAreNamed(t *testing.T) {
 	if len(holes) != 1 || !strings.Contains(holes[0], d.Rare[0]) {
 		t.Errorf("holes %v, want %q alone", holes, d.Rare[0])
 	}
+	tab.histogram()
 	tab.printHoles()
 	if !strings.Contains(out.String(), holes[0]) {
 		t.Errorf("the sweep does not print %q", holes[0])

@@ -153,7 +153,8 @@ func rollOften(s *harness.Setup) { s.SegmentBytes, s.BodyBytes = 64<<10, 2048 }
 var fullDisk = exercise{
 	id: "E6b", title: "The master's disk is full", drill: "A10", pin: rollOften,
 	criterion: "The master reports it, hands over to a slave, and recovers without a restart.",
-	why:       "A master must not acknowledge what it cannot store, and one full disk must not stop the whole group.",
+	why: "A master must not acknowledge what it cannot store, and one full disk must not stop the whole group. " +
+		"The old master may count as in sync until its next write fails.",
 	faults: func(c *harness.Cast) []*sim.Fault {
 		return []*sim.Fault{steps.MasterDiskFault(sim.DiskFull, soon(c), c.Outage(20*time.Second, 22*time.Second), false)}
 	},
