@@ -27,7 +27,11 @@ func (n *narrator) react(e event.Event) {
 
 func (n *narrator) subjectOf(e event.Event) string { return Hosts(n.run, e.Group, e.Broker)[0] }
 
-var brokerByID = regexp.MustCompile(`\bbroker \d+\b`)
+var (
+	// byID matches "broker 2", and a set such as "{1 2}".
+	byID   = regexp.MustCompile(`\bbroker \d+\b|\{[\d ]*\}`)
+	number = regexp.MustCompile(`\d+`)
+)
 
 // because is the event's own text, with hosts in place of ids.
 func (n *narrator) because(e event.Event) string {
@@ -35,9 +39,17 @@ func (n *narrator) because(e event.Event) string {
 		return ""
 	}
 	text := strings.NewReplacer("service not available: ", "", ": handing over", "").Replace(e.Text)
-	return ": " + brokerByID.ReplaceAllStringFunc(text, func(words string) string {
-		id, _ := strconv.Atoi(strings.TrimPrefix(words, "broker ")) // the pattern has checked it
-		return Hosts(n.run, e.Group, ha.BrokerID(id))[0]
+	return ": " + byID.ReplaceAllStringFunc(text, func(words string) string {
+		var ids []ha.BrokerID
+		for _, digits := range number.FindAllString(words, -1) {
+			id, _ := strconv.Atoi(digits) // the pattern has checked it
+			ids = append(ids, ha.BrokerID(id))
+		}
+		hosts := Hosts(n.run, e.Group, ids...)
+		if strings.HasPrefix(words, "{") {
+			return fmt.Sprint(hosts)
+		}
+		return hosts[0]
 	})
 }
 
