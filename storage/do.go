@@ -464,7 +464,7 @@ func (s *Store) suspect(reason string) error {
 func checkSaveName(name string) error {
 	switch name {
 	case NameEpochFile, NameIdentity, NameIdentityTemp, NameHighestEpoch, NameReceivedAcks, NameBrokenClaim, NameDamage, NameClassicRole, NameRaftVote,
-		NameRepairState, NameFork, NameSlaveHint,
+		NameRepairState, NameFork, NameSlaveHint, NameHints,
 		NameTopicTable, NameGroupTable, NameOffsetTable:
 		return nil
 	}

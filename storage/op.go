@@ -226,6 +226,8 @@ type Recovered struct {
 	ConfigEpoch ha.MasterEpoch
 	// SlaveHint is the content of NameSlaveHint, unchecked. It is nil if the file is missing or unreadable.
 	SlaveHint []byte
+	// Hints are zero if the store has none.
+	Hints Hints
 	// Pending counts the messages that a Java broker had yet to deliver.
 	Pending Pending
 	// Raft is nil unless Options.RaftMember is set.

@@ -156,6 +156,7 @@ func (r *recovery) start(s *Store) (Recovered, error) {
 	if rec.ClassicRole != "" {
 		rec.SlaveHint, _ = vfs.ReadFile(r.fsys, NameSlaveHint) // a broker does without it
 	}
+	rec.Hints = s.readHints()
 	rec.UnopenedQueues, rec.UnwrittenQueues = r.queues.Unopened()
 	s.crashed = !r.run.Clean()
 	s.keepReserve()

@@ -18,7 +18,7 @@ func (b *Broker) ShowWarnings(warnings []string) { b.monitor.warnings = warnings
 
 // serveNotices answers with the broker's warnings and, as master, with all parked messages.
 func (b *Broker) serveNotices(_ node.Now, s node.SessionID, f *wire.Frame) {
-	warnings := slices.Concat(b.monitor.warnings, b.monitor.unread.Warnings(b.env.Now.Mono))
+	warnings := slices.Concat(b.monitor.warnings, b.monitor.unread.Warnings(b.env.Now.Mono), b.log.Scrub.Warnings())
 	if n := b.repair.Stats().Undelivered; n > 0 {
 		warnings = append(warnings, fmt.Sprintf("since its start it has cut %d messages from its log, which no consumer gets: lockstep store salvaged lists them", n))
 	}

@@ -28,6 +28,7 @@ type Log struct {
 	metadata Metadata
 	repeats  Repeats
 
+	hints      hintFile
 	marks      commitLog
 	confirm    ha.LogOffset
 	queues     queueTable
@@ -60,6 +61,8 @@ func (cl *Log) Open(r storage.Recovered) {
 	cl.queues.reset(r.Queues, r.End)
 	cl.checkpoint.persisted(r.End, cl.confirm, cl.o.MappedFileSizeCommitLog)
 	cl.checkpoint.more = r.UnwrittenQueues > 0
+	cl.hints.saved = r.Hints
+	cl.Scrub.open(r.Hints)
 	cl.gap = r.Gap
 	cl.queues.markOutsideGap(r.OutsideGap)
 	if r.EpochFileOutdated {
@@ -94,6 +97,7 @@ func (cl *Log) DiskDone(r *storage.Result) (done bool) {
 	switch owner {
 	case env.OwnerUsage:
 		cl.store.usageDone(r)
+		cl.saveHints()
 	case env.OwnerProbe:
 		cl.store.probeDone(r)
 	case env.OwnerWrite:

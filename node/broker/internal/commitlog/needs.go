@@ -23,6 +23,8 @@ type Master interface {
 
 // Repeats is what this package needs of the memory of recent sends.
 type Repeats interface {
+	// Hint is what the next start should know. It changes nothing.
+	Hint() storage.MarksHint
 	Cut(at ha.LogOffset)
 	Entered(record []byte)
 }

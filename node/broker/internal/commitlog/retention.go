@@ -112,6 +112,7 @@ func (cl *Log) retentionDone(r *storage.Result) {
 		return // its queue entries are not written yet
 	}
 	cl.store.space.invalidate()
+	cl.Scrub.expired(cl.marks.min, ha.LogOffset(r.Offset))
 	cl.marks.min = ha.LogOffset(r.Offset)
 	cl.Arrivals.keep(cl.marks.min, cl.marks.end)
 	cl.OnExpired(cl.queues.bounds(r.Queues))

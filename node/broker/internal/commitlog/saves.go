@@ -8,6 +8,7 @@ import (
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/env"
 	"lockstep/storage"
+	"lockstep/storage/vfs"
 )
 
 // SaveSlot names a small file of the core. The newest content of each is what
@@ -28,11 +29,12 @@ const (
 	SaveGroups
 	SaveOffsets
 	SaveSlaveHint // like the tables, it gives way on a full disk
+	saveHints     // its failure matters only if the device causes it
 	numSaves
 )
 
 var saveNames = [numSaves]string{storage.NameIdentity, storage.NameEpochFile, storage.NameHighestEpoch, storage.NameReceivedAcks, storage.NameBrokenClaim, storage.NameDamage, storage.NameClassicRole, storage.NameRaftVote,
-	storage.NameTopicTable, storage.NameGroupTable, storage.NameOffsetTable, storage.NameSlaveHint}
+	storage.NameTopicTable, storage.NameGroupTable, storage.NameOffsetTable, storage.NameSlaveHint, storage.NameHints}
 
 // saves are the small files on their way to the disk.
 type saves struct {
@@ -89,6 +91,9 @@ func (st *Store) saveDone(r *storage.Result) {
 			continue
 		}
 		x.op = 0
+		if SaveSlot(s) == saveHints && !errors.Is(r.Err, vfs.ErrIO) {
+			return
+		}
 		if SaveSlot(s) >= SaveTopics && errors.Is(r.Err, storage.ErrDiskFull) {
 			st.metadata.TablesNotSaved() // a cache is worth neither refusing messages nor a stop without its mark
 			return

@@ -24,7 +24,7 @@ type ScrubStats struct {
 }
 
 // Scrubber reads the whole log at a limited rate, pass after pass, to find damage before a
-// consumer or an election does.
+// consumer or an election does. After a restart it goes on where the store's hints say.
 type Scrubber struct {
 	log        *Log
 	at, end    ha.LogOffset // what is left of this pass; end is 0 between passes
@@ -32,6 +32,33 @@ type Scrubber struct {
 	next       node.Time    // 0 before the first Settle
 	busy       bool
 	stats      ScrubStats
+	// resumed says that at comes from a hint, and no read has shown yet that a record begins there.
+	resumed bool
+	// overtaken says that retention has deleted unread records of this pass, which then does not count.
+	overtaken bool
+	coverage  coverage
+}
+
+func (s *Scrubber) open(h storage.Hints) {
+	marks := &s.log.marks
+	if marks.min < h.Scrub.Next && h.Scrub.Next < marks.end {
+		s.at, s.resumed = h.Scrub.Next, true
+	}
+	s.coverage.reached = min(h.Scrub.Reached, marks.end)
+	if h.Store == "" {
+		s.coverage.reached = marks.end // nothing says what earlier runs have missed
+	}
+}
+
+func (s *Scrubber) hint() storage.ScrubHint {
+	return storage.ScrubHint{Next: s.at, Reached: s.coverage.reached}
+}
+
+// expired notes that retention has deleted [from, to).
+func (s *Scrubber) expired(from, to ha.LogOffset) {
+	if s.coverage.expired(from, to) && s.end != 0 {
+		s.overtaken = true
+	}
 }
 
 // Steady reports that no truncation, stop or failure keeps background work off the store.
@@ -59,17 +86,43 @@ func (s *Scrubber) settle() {
 	}
 	if s.end == 0 || s.generation != cl.marks.gen {
 		s.end, s.generation = min(cl.marks.durable, cl.queues.filed(cl.marks.durable)), cl.marks.gen
-		s.at -= s.at % ha.LogOffset(cl.o.MappedFileSizeCommitLog)
+		s.coverage.reached = min(s.coverage.reached, cl.marks.end)
+		if s.resumed {
+			s.resumed, s.busy = false, true
+			cl.Read(storage.Op{Kind: storage.OpRead, Off: s.at, Max: 1}, s.hintChecked)
+			return
+		}
+		s.rewindSegment()
 	}
 	if s.at = max(s.at, cl.marks.min); s.at >= s.end {
-		s.at, s.end, s.next = 0, 0, cl.env.Now.Mono.Add(cl.o.ScrubInterval)
-		s.stats.Passes++
-		s.stats.FinishedMillis = cl.env.Now.Wall
+		s.endPass()
 		return
 	}
 	s.busy = true
 	step := min(scrubStepBytes, cl.o.ScrubBytesPerSecond, int64(s.end-s.at))
 	cl.Read(storage.Op{Kind: storage.OpScrub, Off: s.at, Dispatched: s.end, Max: int(step)}, s.stepDone)
+}
+
+// rewindSegment goes back to the nearest offset at which a record surely begins.
+func (s *Scrubber) rewindSegment() { s.at -= s.at % ha.LogOffset(s.log.o.MappedFileSizeCommitLog) }
+
+// hintChecked keeps the scrub from reporting the middle of a record as damage.
+func (s *Scrubber) hintChecked(_ node.Now, r storage.Result) {
+	s.busy = false
+	if len(r.Bytes) == 0 || r.Err != nil {
+		s.rewindSegment()
+	}
+}
+
+func (s *Scrubber) endPass() {
+	now := s.log.env.Now
+	if !s.overtaken {
+		s.stats.Passes++
+		s.stats.FinishedMillis = now.Wall
+	}
+	s.coverage.passEnded()
+	s.at, s.end, s.overtaken = 0, 0, false
+	s.next = now.Mono.Add(s.log.o.ScrubInterval)
 }
 
 func (s *Scrubber) stepDone(now node.Now, r storage.Result) {
@@ -92,5 +145,6 @@ func (s *Scrubber) stepDone(now node.Now, r storage.Result) {
 		return
 	}
 	s.stats.Bytes += read
+	s.coverage.reached = max(s.coverage.reached, ha.LogOffset(r.Offset))
 	s.at, s.next = ha.LogOffset(r.Offset), now.Mono.Add(time.Duration(read*1e6/cl.o.ScrubBytesPerSecond+1)*time.Microsecond)
 }

@@ -87,6 +87,7 @@ type ServiceOptions struct {
 	CommitOffsetInterval time.Duration `key:"commitOffsetInterval"`
 	// FlushConsumerOffsetInterval is the time between writes of the JSON tables, which
 	// only a Java broker reads (rule M10), and of the commits that a classic slave holds.
+	// A table above 250 kB waits at least 20 s for each MB, up to a minute. A clean stop writes all.
 	FlushConsumerOffsetInterval time.Duration `key:"flushConsumerOffsetInterval"`
 	// MetaCheckpointBytes: after this many log bytes a complete metadata checkpoint
 	// is written; never more than one segment apart (rule M3). Bytes.

@@ -7,7 +7,8 @@
 // its reconsume count is the same too. A proxy's resend matches only another try of the same send or
 // send-back.
 //
-// A restarted broker reads the fingerprints back from the last segments of its log. If it is master
+// A restarted broker reads the fingerprints back from its log, from the oldest record that it remembered
+// when it last saved its hints. Without a hint it reads its last segments whole. If it is master
 // before that ends, sends that may be repeats wait, and are refused as busy after
 // sendQueueTimeoutMillis.
 package dedup

@@ -82,7 +82,7 @@ func (x *Index) Entered(record []byte) {
 func (x *Index) Cut(at ha.LogOffset) {
 	x.recent.cut(at)
 	if at < x.load.end {
-		x.loaded, x.load = table{}, load{end: at, began: x.load.began, turn: x.load.turn + 1}
+		x.loaded, x.load = table{}, load{end: at, hinted: min(x.load.hinted, at), began: x.load.began, turn: x.load.turn + 1}
 	}
 }
 

@@ -13,7 +13,8 @@ func (x *Index) Check() {
 	invariant.That(l.end <= x.log.End(), "marks are loaded up to %d, and the log ends at %d", l.end, x.log.End())
 	invariant.That(l.step >= loadForward || x.loaded.len() == 0, "%d marks are loaded before the load has begun", x.loaded.len())
 	invariant.That(x.Len() <= x.o.DeduplicationMaxMessages, "%d marks are remembered", x.Len())
-	x.loaded.check(0, l.end)
+	invariant.That(l.hinted <= l.end, "the hint passes %d, and the log of the start ends at %d", l.hinted, l.end)
+	x.loaded.check(l.hinted, l.end)
 	x.recent.check(l.end, x.log.End())
 }
 

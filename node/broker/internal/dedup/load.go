@@ -15,9 +15,10 @@ const (
 )
 
 // load reads the marks that were in the log at the start. It steps back through the segments
-// until one begins early enough, and then reads forward.
+// until one begins early enough or it meets the hint, and then reads forward.
 type load struct {
 	end    ha.LogOffset // of what Entered has not seen
+	hinted ha.LogOffset // no mark in front of it is needed; 0 without a hint
 	began  node.Time    // the first Settle
 	wanted bool
 	step   loadStep
@@ -39,8 +40,15 @@ const (
 	loadDone
 )
 
-// Open starts with a log that ends at end.
-func (x *Index) Open(end ha.LogOffset) { x.load.end = end }
+// first is the lowest offset that the load may read.
+func (x *Index) first() ha.LogOffset { return max(x.log.Min(), x.load.hinted) }
+
+// loadNeedless reports that the log had nothing to remember at the start, or that all of it is too old by now.
+func (x *Index) loadNeedless() bool {
+	l := &x.load
+	outlived := l.began != 0 && x.env.Now.Mono.Sub(l.began) > x.o.DeduplicationWindow+proxyMemory
+	return outlived || l.end <= x.first()
+}
 
 // Ready reports whether Find knows the whole log. If not, it will soon.
 func (x *Index) Ready() bool {
@@ -65,11 +73,10 @@ func (x *Index) settleLoad() {
 	if l.step == loadDone || l.busy {
 		return
 	}
-	outlived := l.began != 0 && x.env.Now.Mono.Sub(l.began) > x.o.DeduplicationWindow+proxyMemory
 	if l.step == loadForward && l.at >= l.end && x.stoppedEarly() {
 		x.loaded, l.step, l.at, l.until, l.oldest = table{}, loadBack, x.segmentOf(l.from-1), l.newest, 0
 	}
-	if outlived || l.end <= x.log.Min() || l.step == loadForward && l.at >= l.end {
+	if x.loadNeedless() || l.step == loadForward && l.at >= l.end {
 		l.step = loadDone
 		return
 	}
@@ -79,7 +86,7 @@ func (x *Index) settleLoad() {
 	if l.step == loadIdle {
 		l.step, l.at = loadBack, x.segmentOf(l.end-1)
 	}
-	l.at, l.busy = max(l.at, x.log.Min()), true
+	l.at, l.busy = max(l.at, x.first()), true
 	op, turn := storage.Op{Kind: storage.OpRead, Off: l.at, Max: 1}, l.turn
 	if l.step == loadForward {
 		op.Max = int(min(loadChunk, l.end-l.at))
@@ -102,7 +109,7 @@ func (x *Index) settleLoad() {
 // times. The clock may have jumped since they were written.
 func (x *Index) stoppedEarly() bool {
 	l := &x.load
-	return l.until == 0 && l.from > x.log.Min() && l.newest != 0 && !x.outdated(l.oldest, l.newest)
+	return l.until == 0 && l.from > x.first() && l.newest != 0 && !x.outdated(l.oldest, l.newest)
 }
 
 func (x *Index) outdated(stored, now int64) bool {
@@ -121,7 +128,9 @@ func (x *Index) next(b []byte) storage.Found {
 func (x *Index) stepBack(b []byte) {
 	l, f := &x.load, x.next(b)
 	switch {
-	case l.at <= x.log.Min(), f.Kind == storage.FoundRecord && x.outdated(f.Record.StoreMillis, cmp.Or(l.until, x.env.Now.Wall)):
+	case l.at == l.hinted && l.at > x.segmentOf(l.at) && len(b) == 0: // perhaps no record begins there
+		l.at, l.hinted = x.segmentOf(l.at), 0
+	case l.at <= x.first(), f.Kind == storage.FoundRecord && x.outdated(f.Record.StoreMillis, cmp.Or(l.until, x.env.Now.Wall)):
 		l.step, l.from = loadForward, l.at
 	case int64(x.segmentOf(l.end-1)-l.at) >= int64(x.o.DeduplicationMaxMessages)*loadBytesEach:
 		l.step, l.from = loadForward, 0 // it goes no further back

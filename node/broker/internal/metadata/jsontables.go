@@ -3,6 +3,7 @@ package metadata
 import (
 	"slices"
 	"strconv"
+	"time"
 
 	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
@@ -16,7 +17,19 @@ type jsonTables struct {
 	stale   bool          // a metadata record has come since they were written
 	due     node.Time     // when they are written; 0 while they are not stale
 	written tableVersions // what they hold
+	rests   tableRests
 }
+
+// A table is written whole, however little has changed. So a large one rests after a write, for a time that
+// grows with it: from 5 s to maxTableRest at 3 MB.
+const (
+	smallTableBytes  = 250_000
+	restPerTableByte = 20 * time.Microsecond
+	maxTableRest     = time.Minute
+)
+
+// tableRests say until when a change of each table causes no write. It still goes along with another table.
+type tableRests struct{ topics, groups, offsets node.Time }
 
 // tableVersions tell whether a table has changed.
 type tableVersions struct{ topics, groups, offsets wire.DataVersion }
@@ -31,7 +44,7 @@ func (md *Tables) SettleJSONTables() {
 	if t.due == 0 {
 		t.due = md.env.Now.Mono.Add(md.o.FlushConsumerOffsetInterval)
 	}
-	if md.env.Now.Mono >= t.due && !md.jsonTablesWait() {
+	if md.env.Now.Mono >= t.due && md.env.Now.Mono >= md.jsonTablesDeadline() {
 		md.WriteJSONTables()
 	}
 }
@@ -47,7 +60,29 @@ func (md *Tables) jsonTablesDeadline() node.Time {
 	if !md.tables.stale || md.jsonTablesWait() {
 		return node.Never
 	}
-	return md.tables.due
+	t, rested := &md.tables, node.Never
+	if md.meta.TopicsVersion != t.written.topics {
+		rested = t.rests.topics
+	}
+	if md.meta.GroupsVersion != t.written.groups {
+		rested = min(rested, t.rests.groups)
+	}
+	if md.meta.OffsetsVersion != t.written.offsets {
+		rested = min(rested, t.rests.offsets)
+	}
+	if rested == node.Never {
+		return t.due // nothing is written, but they are no longer stale
+	}
+	return max(t.due, rested)
+}
+
+// saveTable returns the end of the table's rest.
+func (md *Tables) saveTable(slot commitlog.SaveSlot, text []byte) node.Time {
+	md.store.Save(slot, text)
+	if len(text) <= smallTableBytes {
+		return 0
+	}
+	return md.env.Now.Mono.Add(min(time.Duration(len(text))*restPerTableByte, maxTableRest))
 }
 
 // WriteJSONTables writes the tables that have changed. Those of a Java broker that are
@@ -60,13 +95,13 @@ func (md *Tables) WriteJSONTables() {
 	}
 	now := tableVersions{md.meta.TopicsVersion, md.meta.GroupsVersion, md.meta.OffsetsVersion}
 	if now.topics != t.written.topics {
-		md.store.Save(commitlog.SaveTopics, md.TopicListing().Fill(wire.MarshalBody(wire.TopicConfigWrapper{DataVersion: now.topics})))
+		t.rests.topics = md.saveTable(commitlog.SaveTopics, md.TopicListing().Fill(wire.MarshalBody(wire.TopicConfigWrapper{DataVersion: now.topics})))
 	}
 	if now.groups != t.written.groups {
-		md.store.Save(commitlog.SaveGroups, md.GroupListing().Fill(wire.MarshalBody(wire.GroupConfigWrapper{DataVersion: now.groups})))
+		t.rests.groups = md.saveTable(commitlog.SaveGroups, md.GroupListing().Fill(wire.MarshalBody(wire.GroupConfigWrapper{DataVersion: now.groups})))
 	}
 	if now.offsets != t.written.offsets {
-		md.store.Save(commitlog.SaveOffsets, md.meta.offsetsText(nil))
+		t.rests.offsets = md.saveTable(commitlog.SaveOffsets, md.meta.offsetsText(nil))
 	}
 	t.written = now
 }
