@@ -170,9 +170,14 @@ func TestSlipOfMovingARunningStoreToAnotherDisk(t *testing.T) {
 		runScript(t, `cp -a $store $store-disk || test -d $store-disk`, "store="+s.store(i))
 	}
 	s.sendForty()
+	s.passes("admin topic create U") // each broker will write its table of topics
+	for i := range s.brokers {
+		runScript(t, `rm -r $store || rm -r $store; ln -s $store-disk $store`, "store="+s.store(i))
+	}
+	until(t, "doctor names the rescue", func() bool {
+		return strings.Count(s.try("admin doctor").stdout, "the newest file of commitlog/ was removed") >= len(s.brokers)
+	})
 	for i, b := range s.brokers {
-		b.signal(syscall.SIGSTOP) // it would exit if it had to create a file
-		runScript(t, `rm -r $store; ln -s $store-disk $store`, "store="+s.store(i))
 		followManual(t, "runbook.md", "The files of a running broker were removed", fmt.Sprint("pid=", b.cmd.Process.Pid), "saved="+s.store(i)+"-saved")
 		b.signal(syscall.SIGKILL)
 		b.ends(-1)

@@ -9,6 +9,13 @@ var _ = add(
 		Drills: []string{"D9"}, Seeds: 100,
 	},
 	Mutant{
+		Name: "removed-store-exits", Rule: "P5",
+		Why:  "A broker whose store was removed exits, and closes the last copy of its newest messages.",
+		File: "node/broker/internal/commitlog/disk.go",
+		Old:  "if f.marked && !st.Lingers() {", New: "if f.marked {",
+		Drills: []string{"D9"}, Seeds: 100,
+	},
+	Mutant{
 		Name: "moved-store-unnoticed", Rule: "P5",
 		Why:  "A master acknowledges sends into a folder that its next start does not open.",
 		File: "node/broker/internal/commitlog/location.go",

@@ -3,6 +3,7 @@ package commitlog
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 
 	"lockstep/internal/event"
 	"lockstep/node"
@@ -24,10 +25,11 @@ func (s *ownerSet) remove(o env.DiskOwner) { *s &^= 1 << o }
 // failure is a store whose claim has ended: a write or an fsync failed, or damage
 // was found. Nothing is tried again; the node leaves (DESIGN 4).
 type failure struct {
-	reason string
-	op     uint64 // outstanding OpSuspect
-	marked bool
-	intact bool // a restart helps: the store is not suspect
+	reason  string
+	op      uint64 // outstanding OpSuspect
+	marked  bool
+	intact  bool // a restart helps: the store is not suspect
+	removal removal
 }
 
 // Failed reports whether the store's claim has ended.
@@ -59,6 +61,11 @@ func (st *Store) DiskFailed(r *storage.Result) bool {
 		st.authority.LoseRole(reason)
 		return true
 	}
+	fileGone := errors.Is(r.Err, fs.ErrNotExist) || errors.Is(r.Err, storage.ErrMissingSegment)
+	if fileGone && !st.Failed() {
+		st.failure.removal.until = st.env.Now.Mono.Add(removalGrace)
+		st.space.nextListing = 0
+	}
 	st.FailStore(reason)
 	return true
 }
@@ -83,7 +90,9 @@ func (st *Store) SettleFailure() {
 		return
 	}
 	if f.intact {
-		st.env.Fx.Exit = &node.Exit{Code: node.ExitFailed, Reason: f.reason}
+		if !st.Lingers() {
+			st.env.Fx.Exit = &node.Exit{Code: node.ExitFailed, Reason: f.reason}
+		}
 		return
 	}
 	if f.op == 0 {
@@ -91,7 +100,7 @@ func (st *Store) SettleFailure() {
 	}
 	// Even a mark that could not be written ends the life: the controllers were
 	// told, and the next start sees an unclean stop.
-	if f.marked {
+	if f.marked && !st.Lingers() {
 		st.env.Fx.Exit = &node.Exit{Code: node.ExitSuspect, Reason: "store suspect: " + f.reason}
 	}
 }

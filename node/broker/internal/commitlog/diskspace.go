@@ -59,11 +59,11 @@ func (st *Store) MeasureDisk() {
 		return
 	}
 	st.space.next = st.env.Now.Mono.Add(UsageInterval)
-	if st.space.op == 0 && !st.sealed() {
+	if st.space.op == 0 && (!st.sealed() || st.Lingers()) {
 		op := storage.Op{Lane: storage.LaneRead, Kind: storage.OpUsage, Gen: st.log.marks.gen}
 		// A folder that was removed is displaced too, and only a listing tells that from a move.
 		listingDue := st.env.Now.Mono >= st.space.nextListing || st.space.location.displaced
-		if listingDue && !st.log.cut.wanted {
+		if listingDue && (!st.log.cut.wanted || st.Failed()) {
 			st.space.nextListing = st.env.Now.Mono.Add(listingInterval)
 			tables, _ := st.log.metadata.MetaCheckpoint()
 			op.FindRemoved, op.Off = true, min(tables, st.log.metadata.KeepFrom())
@@ -92,6 +92,7 @@ func (st *Store) Pressure(ratio config.Percent) expiry.Pressure {
 func (st *Store) usageDone(r *storage.Result) {
 	d := &st.space
 	st.noteLocation(r.Location)
+	st.failure.removal.listed(len(r.Removed), st.env.Now.Mono)
 	if r.Op.ID != d.op {
 		return
 	}

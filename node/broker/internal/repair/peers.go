@@ -143,6 +143,15 @@ func (ps *peers) settle() {
 	}
 }
 
+// settleLingering keeps a failed broker among the name servers' seekers, where lockstep admin doctor finds it.
+func (ps *peers) settleLingering() {
+	if ps.epoch != 0 {
+		ps.epoch = 0
+		ps.lookUpSoon(0)
+	}
+	ps.settle()
+}
+
 // lookingUp reports that the peers may not be known yet.
 func (ps *peers) lookingUp() bool {
 	return len(ps.list) == 0 && len(ps.o.NamesrvAddr) > 0 && (!ps.asked || len(ps.asking) > 0)

@@ -176,6 +176,8 @@ func (s *Service) Settle() {
 		s.comparison.settle()
 		s.gap.settle()
 		s.saver.settle()
+	} else if s.store.Lingers() {
+		s.peers.settleLingering()
 	}
 	s.recoverer.settle()
 	s.starter.settle()
@@ -187,6 +189,8 @@ func (s *Service) Deadline() node.Time {
 	d := min(s.calls.deadline(), s.expiry.Deadline(), s.held.deadline(), s.recoverer.deadline(), s.starter.deadline(), s.announcer.deadline())
 	if s.usable() {
 		d = min(d, s.peers.deadline(), s.holes.deadline(), s.comparison.deadline(), s.gap.deadline(), s.saver.deadline())
+	} else if s.store.Lingers() {
+		d = min(d, s.peers.deadline())
 	}
 	return d
 }

@@ -97,6 +97,9 @@ func (n *namesrvs) conn(s node.SessionID) *namesrvConn {
 // route: it does not register at all (fenced).
 func (rg *Registration) Settle() {
 	n := &rg.ns
+	if rg.store.Lingers() && !n.leave {
+		rg.Unregister()
+	}
 	outdated := n.built.valid && n.built.generation != rg.metadata.RegistrationGeneration() && rg.listed()
 	if outdated {
 		n.hurryTo(n.restUntil)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lockstep/node/broker"
+	"lockstep/node/wire"
 	"lockstep/sim"
 	"lockstep/storage/vfs"
 	"lockstep/storage/vfs/spoil"
@@ -81,6 +82,45 @@ func (t *trial) logsUnmounted([]images) string {
 		if err := spoil.Replace(t.disk(name), "commitlog", volumes[name]); err != nil {
 			return err.Error()
 		}
+	}
+	t.inject(sim.Start, t.brokers...)
+	return t.whole()
+}
+
+// storesRemoved deletes every running store, the small files first. The brokers must outlive that, so that an
+// operator can put their open segments into an earlier copy.
+func (t *trial) storesRemoved([]images) string {
+	copies := t.images()
+	if lack := t.sendSome(3); lack != "" {
+		return lack
+	}
+	var failed error
+	for _, name := range t.brokers {
+		failed = cmp.Or(failed, spoil.Apply(t.disk(name), "config", spoil.Missing, 0))
+	}
+	t.write(func() wire.Frame { // each broker will fail to write its table of topics
+		return wire.NewRequest(wire.ReqCreateTopic, 0, &wire.CreateTopicRequest{Topic: "late", DefaultTopic: "TBW102",
+			ReadQueueNums: 1, WriteQueueNums: 1, Perm: wire.PermRead, TopicFilterType: "SINGLE_TAG"}, nil)
+	})
+	t.pass(45 * time.Second)
+	open := t.images()
+	for _, name := range t.brokers {
+		failed = cmp.Or(failed, spoil.Apply(t.disk(name), "commitlog", spoil.Missing, 0))
+	}
+	t.pass(2 * time.Minute)
+	for _, name := range t.brokers {
+		said := t.complaint(name)
+		if t.broker(name) == nil || !strings.Contains(said, "file does not exist") || !strings.Contains(said, "save the open segments") {
+			return fmt.Sprintf("%s has closed the last copy, or does not name the failure and the rescue: %s", name, said)
+		}
+	}
+	t.halt(false, t.brokers...)
+	for _, name := range t.brokers {
+		t.disk(name).Restore(copies[name].Snapshot())
+		failed = cmp.Or(failed, spoil.Replace(t.disk(name), "commitlog", open[name]))
+	}
+	if failed != nil {
+		return failed.Error()
 	}
 	t.inject(sim.Start, t.brokers...)
 	return t.whole()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"lockstep/internal/sample"
 	"lockstep/node/broker"
@@ -23,6 +24,8 @@ func TestSlipsInOtherGroups(t *testing.T) {
 	}
 	for _, s := range []Story{
 		{"moved", broker.ModeClassic, (*trial).storesMoved},
+		{"removed", broker.ModeClassic, (*trial).storesRemoved},
+		{"removed", broker.ModeDLedger, (*trial).storesRemoved},
 		{"unmounted", broker.ModeClassic, (*trial).logsUnmounted},
 		{"unmounted", broker.ModeDLedger, (*trial).logsUnmounted},
 		{"unmounted after retention", broker.ModeController, afterRetention},
@@ -100,5 +103,20 @@ func TestLostEndCountsAsOneRepair(t *testing.T) {
 	x.wantWhole(t)
 	if n := x.broker(name).Health().RecentRepairs; n != 1 {
 		t.Errorf("%d repairs speak against the disk", n)
+	}
+}
+
+// Nothing is at stake while the log has its files, so a supervisor gets its exit.
+func TestBrokerThatMissesOnlySmallFilesExits(t *testing.T) {
+	x := lived(t, broker.ModeController)
+	defer x.world.Close()
+	name := x.playing(Slave)
+	if err := spoil.Apply(x.disk(name), "lockstep", spoil.Missing, 0); err != nil {
+		t.Fatal(err)
+	}
+	x.halt(false, x.master())
+	x.pass(90 * time.Second)
+	if !strings.Contains(x.exits[name], "store suspect") {
+		t.Errorf("exits: %v; %s", x.exits, x.complaint(name))
 	}
 }

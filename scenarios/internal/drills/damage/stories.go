@@ -38,6 +38,7 @@ var Stories = []Story{
 	{"running stores are moved", broker.ModeController, (*trial).storesMoved},
 	{"running members' stores are moved", broker.ModeDLedger, (*trial).storesMoved},
 	{"no log's volume is mounted", broker.ModeController, (*trial).logsUnmounted},
+	{"running stores are removed", broker.ModeController, (*trial).storesRemoved},
 }
 
 // Play runs a story, and says what went wrong.
