@@ -78,7 +78,11 @@ func (l *Log) Fail(err error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.failed == nil {
-		l.failed = fmt.Errorf("%w: restart the broker after checking the disk: %w", storefs.ErrFailed, err)
+		advice := "restart the broker after checking the disk"
+		if errors.Is(err, fs.ErrNotExist) { // a restart may close the last copy
+			advice = "files were removed, so run lockstep admin doctor before you stop any broker"
+		}
+		l.failed = fmt.Errorf("%w: %s: %w", storefs.ErrFailed, advice, err)
 	}
 	return l.failed
 }
