@@ -19,13 +19,14 @@
 //   - The last full heartbeat is replayed, without the groups that the client has left, if it is at
 //     most 120 s old.
 //   - A long poll is replayed for its remaining time, without the offset that it committed.
-//   - A list of a group's consumers is delayed for 300 ms after reconnecting, so that nobody rebalances
+//   - A list of a group's consumers is delayed for 300 ms after all have reconnected, so that nobody rebalances
 //     on a partial list.
 //   - An error that the client would take for a fact about its group is dropped (Q1).
 //   - While a master owes an answer, the relay writes to the connection every second, so that a
 //     restarted host resets it.
 //
 // One step sends or ends at most 2,048 requests, and the connections take turns of 256.
+// Connections with a held send are dialled again first, and the others at 64 in 10 ms.
 //
 // The proxy also keeps a client's sends in order. After a refusal or a new connection, it passes them
 // on one at a time until one is accepted. Only pipelined sends that were already in flight can overtake

@@ -55,6 +55,9 @@ func (t *tunnel) check() {
 
 // checkTimer asserts that a tunnel without news wakes for whatever it waits for.
 func (t *tunnel) checkTimer() {
+	if t.turn == turnAwaited {
+		invariant.That(slices.Contains(t.target.redials.waiting, t) && t.relay.due <= t.relay.now.Add(tick), "relay: no round will let a tunnel dial")
+	}
 	due := t.overdue
 	for _, q := range t.held {
 		due = min(due, q.expires)

@@ -35,6 +35,7 @@ type link struct {
 	leaveAt  node.Time // end of the switchGrace
 	rejoined node.Time // end of the rejoinTime
 	proof    sealProof
+	turn     redialTurn
 }
 
 // connect dials if there is something to say.
@@ -44,7 +45,7 @@ func (t *tunnel) connect() {
 	case t.upstream != 0 || t.target.Addr == "" || len(t.held) == 0 && !t.heartbeat.live(r.now):
 	case r.now < t.dialAt:
 		t.wakeAt(t.dialAt)
-	default:
+	case t.takeTurn():
 		t.upstream, t.addr = r.dial(t.target.Addr, true), t.target.Addr
 		r.out.Dials[len(r.out.Dials)-1].Translated = t.translated
 		r.sessions[t.upstream] = t
@@ -55,13 +56,14 @@ func (t *tunnel) connected() {
 	r := t.relay
 	if t.addr == t.target.Addr {
 		t.target.unreachable = false
+		t.target.redials.reached = true
 	}
 	if t.target.Group != "" {
 		t.greet()
 	}
 	t.replayHeartbeat()
 	if t.used {
-		t.rejoined = r.now.Add(min(rejoinTime, r.config.Hold/2))
+		t.rejoined = r.rejoinEnd()
 	}
 	t.up, t.used, t.retryAt = true, true, [classes]node.Time{}
 }
@@ -120,6 +122,7 @@ func (t *tunnel) settleLink() {
 func (t *tunnel) broken() {
 	if t.addr == t.target.Addr {
 		t.target.unreachable = t.target.unreachable || !t.up
+		t.target.redials.reached = false
 		t.failures++
 		t.dialAt = t.relay.now.Add(min(time.Duration(t.failures)*2*tick, maxDialPause))
 	}

@@ -178,6 +178,9 @@ func (r *Relay) Settle(now node.Time, fx *node.Effects) {
 	r.settleWatches()
 	if now >= r.due {
 		r.due = node.Never
+		for _, g := range r.groups {
+			r.settleRedials(g)
+		}
 		for _, t := range r.tunnels {
 			if now >= t.due {
 				r.touch(t)

@@ -35,6 +35,7 @@ type Target struct {
 	epoch       ha.MasterEpoch
 	unlisted    node.Time // since when
 	unreachable bool      // the last dial of Addr failed
+	redials     redials
 }
 
 // Unlisted is how long no name server has had a master, if Listed is false.
@@ -222,6 +223,7 @@ func (r *Relay) point(g *Target, addr string, listed bool) {
 		return
 	}
 	g.unreachable = false
+	g.redials.retargeted(r.now)
 	if g.Group != "" && listed {
 		r.out.Emit(event.Event{Kind: event.RouteLearned, Group: g.Group, Epoch: g.epoch, Text: addr})
 	}

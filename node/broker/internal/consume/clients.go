@@ -29,6 +29,7 @@ type clientTable struct {
 	// changed are groups whose members have to be told (code 40), in order.
 	changed   []string
 	isChanged map[string]bool
+	merged    mergedNotices
 	// orphaned are groups that members have left since the last Settle.
 	orphaned []string
 	// warnings have yet to be logged.
@@ -83,6 +84,7 @@ type consumerGroup struct {
 	anyMember   map[string]bool // the topics of all members; nil until it is needed after a change
 	// filtersDiffer is set while a member has differsIn. It is logged when it becomes set.
 	filtersDiffer bool
+	burst         burst
 }
 
 // subscription is one topic of a group.
@@ -310,7 +312,7 @@ func (t *clientTable) change(group string) {
 func (cs *Service) notifyChanged() {
 	t, refiltered := &cs.clients, map[string]bool{}
 	for _, name := range t.changed {
-		cs.notifyGroup(name)
+		cs.announceChange(name)
 		delete(t.isChanged, name)
 		if g := t.consumers[name]; g != nil && g.refiltered {
 			g.refiltered = false

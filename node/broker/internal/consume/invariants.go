@@ -1,6 +1,8 @@
 package consume
 
 import (
+	"slices"
+
 	"maps"
 
 	"lockstep/internal/invariant"
@@ -46,6 +48,9 @@ func (cs *Service) checkClients() {
 	}
 	for name, g := range t.consumers { // tidy:unordered only sums are made
 		g.checkFilters(name)
+		if g.burst.owedBy != 0 {
+			invariant.That(slices.Contains(t.merged.groups, name) && t.merged.due <= g.burst.due(), "group %s would not hear of its last change in time", name)
+		}
 		check(name, g.members)
 	}
 	for name, g := range t.producers { // tidy:unordered only sums are made
