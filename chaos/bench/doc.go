@@ -45,4 +45,7 @@
 //   - Groups. In the simulator, groups of three brokers share three controllers and two name servers,
 //     without clients. A zone with every master, the leading controller and a name server loses power
 //     for 25 s, and rejoins. The costs are those of the controllers and name servers.
+//
+// "drill bench --only large" does the same for two pauses that should hardly grow: that of a restart with
+// deduplication on a full segment, and that of a failover behind a proxy with many idle consumers.
 package bench

@@ -70,7 +70,7 @@ func sendName(flush, load string) string {
 
 // Names are all rows that Run can make.
 func Names() []string {
-	return slices.Concat(loadNames(), failoverNames(), timerNames(), []string{indexLookupName, indexSendsName}, Topics.Names(), Connections.Names())
+	return slices.Concat(loadNames(), failoverNames(), timerNames(), []string{indexLookupName, indexSendsName}, Topics.Names(), Connections.Names(), flatNames())
 }
 
 // loadNames are the rows of a cluster without faults.
@@ -119,6 +119,9 @@ func Run(ctx context.Context, o Options) error {
 		return err
 	}
 	if err := o.scale(ctx, Connections, possibleConnections(), (*running).useConnections); err != nil {
+		return err
+	}
+	if err := o.largeClusters(ctx); err != nil {
 		return err
 	}
 	if o.Wanted(dledgerName) {

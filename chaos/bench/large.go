@@ -1,0 +1,179 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"time"
+
+	"lockstep/chaos"
+	"lockstep/chaos/internal/remoting"
+	"lockstep/node/wire"
+)
+
+// flatCost is a pause that should hardly grow with the size of a cluster.
+type flatCost struct {
+	name, what, unit string
+	size             int // the larger of the two
+	cluster          chaos.Options
+	// prepare brings a new cluster to a size, and pause measures once.
+	prepare func(r *running, ctx context.Context, size int) error
+	pause   func(r *running, ctx context.Context, size int) (time.Duration, error)
+}
+
+const (
+	flatAim     = 2
+	flatSamples = 5
+
+	idleTopic  remoting.Topic = "Idle"
+	idleGroups                = 10
+)
+
+var flatCosts = []flatCost{{
+	name: "large.restart", what: "restart of a master until a deduplicated send", unit: "MiB of old messages", size: 800,
+	cluster: chaos.Options{Segment: 1 << 30, Broker: []string{"deduplicationWindowMillis=1000"}},
+	prepare: (*running).fillSegment, pause: (*running).pauseOfRestart,
+}, {
+	name: "large.consumers", what: "kill -9 of the master until a send through a proxy", unit: "idle consumers", size: 3000,
+	cluster: chaos.Options{Proxy: true},
+	prepare: (*running).createIdleTopic, pause: (*running).pauseBesideConsumers,
+}}
+
+func flatNames() (names []string) {
+	for _, c := range flatCosts {
+		names = append(names, c.name)
+	}
+	return names
+}
+
+func (o Options) largeClusters(ctx context.Context) error {
+	for _, c := range flatCosts {
+		if !o.Wanted(c.name) {
+			continue
+		}
+		usual, usualErr := o.medianPause(ctx, c, c.size/ScaleFactor)
+		large, largeErr := o.medianPause(ctx, c, c.size)
+		if err := errors.Join(usualErr, largeErr); err != nil {
+			return fmt.Errorf("%s: %w", c.name, err)
+		}
+		o.Report(Row{
+			Name: c.name, What: fmt.Sprintf("%s: with %d %s, divided by that with a tenth", c.what, c.size, c.unit),
+			Unit: "times", Measured: float64(large) / float64(usual), Aim: flatAim, Less: true,
+			Note: fmt.Sprintf("%.0f against %.0f ms; medians of %d", millis(large), millis(usual), flatSamples),
+		})
+	}
+	return nil
+}
+
+func (o Options) medianPause(ctx context.Context, c flatCost, size int) (_ time.Duration, err error) {
+	c.cluster.Bin, c.cluster.Log = o.Bin, o.Log
+	c.cluster.Data, c.cluster.DefaultTimes = filepath.Join(o.Data, "large"), true
+	r := &running{Options: o}
+	r.cluster, err = chaos.Start(ctx, c.cluster)
+	if err != nil {
+		return 0, err
+	}
+	defer func() { err = errors.Join(err, r.cluster.Kill(), os.RemoveAll(c.cluster.Data)) }()
+	if err := r.prepare(ctx); err != nil {
+		return 0, err
+	}
+	if err := c.prepare(r, ctx, size); err != nil {
+		return 0, err
+	}
+	pauses := make([]time.Duration, flatSamples)
+	for i := range pauses {
+		if err := r.prepare(ctx); err != nil {
+			return 0, err
+		}
+		pauses[i], err = c.pause(r, ctx, size)
+		if err != nil {
+			return 0, err
+		}
+	}
+	slices.Sort(pauses)
+	return pauses[flatSamples/2], nil
+}
+
+// keyedSend is a send that deduplication has to look up.
+func keyedSend(body []byte) wire.Frame {
+	return remoting.Topic(topic).Send(fmt.Sprintf("UNIQ_KEY\x01%032X\x02", time.Now().UnixNano()), body)
+}
+
+// fillSegment writes so many MiB, and waits until the window has passed and the brokers have saved their hints.
+func (r *running) fillSegment(ctx context.Context, mib int) error {
+	body := make([]byte, 1<<20)
+	for range mib {
+		send := keyedSend(body)
+		if err := retry(ctx, func() error { return call(ctx, r.master.Addr, &send) }); err != nil {
+			return err
+		}
+	}
+	return wait(ctx, 10*time.Second)
+}
+
+// pauseOfRestart stops all brokers, so that the next master has to read what it must remember.
+func (r *running) pauseOfRestart(ctx context.Context, _ int) (time.Duration, error) {
+	slaves := slices.DeleteFunc(r.cluster.Processes("broker"), func(p chaos.Process) bool { return p.Name == r.master.Name })
+	brokers := append(slaves, r.master)
+	for _, p := range brokers {
+		if err := r.cluster.End(p.Name, syscall.SIGTERM); err != nil {
+			return 0, err
+		}
+	}
+	began := time.Now()
+	for _, p := range brokers {
+		if err := r.cluster.Restart(p.Name, r.Bin); err != nil {
+			return 0, err
+		}
+	}
+	send := keyedSend([]byte(smallBody))
+	err := retry(ctx, func() error {
+		master, err := r.masterOtherThan(ctx, "")
+		if err != nil {
+			return err
+		}
+		return call(ctx, master, &send)
+	})
+	return time.Since(began), err
+}
+
+func (r *running) createIdleTopic(ctx context.Context, _ int) error {
+	_, err := remoting.Call(ctx, r.master.Addr, idleTopic.Create())
+	return err
+}
+
+// pauseBesideConsumers kills the master while so many consumers hold a long poll through the proxy.
+func (r *running) pauseBesideConsumers(ctx context.Context, n int) (time.Duration, error) {
+	routes, err := netip.ParseAddrPort(r.cluster.Processes("proxy")[0].Addr)
+	if err != nil {
+		return 0, err
+	}
+	proxy := netip.AddrPortFrom(routes.Addr(), routes.Port()+1).String()
+	for i := range n {
+		c, err := remoting.Dial(ctx, proxy)
+		if err != nil {
+			return 0, err
+		}
+		defer c.Close()
+		group := fmt.Sprint("group-", i%idleGroups)
+		_, err = c.Call(idleTopic.Heartbeat(group, fmt.Sprint("client-", i)))
+		if err := errors.Join(err, c.Send(idleTopic.Pull(group, 0, startWait))); err != nil {
+			return 0, err
+		}
+	}
+	if err := wait(ctx, settle); err != nil {
+		return 0, err
+	}
+	send, began := keyedSend([]byte(smallBody)), time.Now()
+	if err := r.cluster.End(r.master.Name, syscall.SIGKILL); err != nil {
+		return 0, err
+	}
+	err = retry(ctx, func() error { return call(ctx, proxy, &send) })
+	pause := time.Since(began)
+	return pause, errors.Join(err, r.cluster.Restart(r.master.Name, r.Bin))
+}
