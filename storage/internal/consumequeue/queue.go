@@ -1,5 +1,3 @@
-// Package consumequeue owns the consume queues: their files, the list of their synced ends,
-// pulls, and the repair of entries from the log.
 package consumequeue
 
 import (

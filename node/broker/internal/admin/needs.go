@@ -11,27 +11,43 @@ import (
 
 // Consumers is what this package needs of the connected consumers.
 type Consumers interface {
+	// Broadcasts reports a connected group whose members all keep their own offsets.
 	Broadcasts(group string) bool
+	// HasLag is false for a deleted or a broadcasting group, whose stored offsets nobody advances.
 	HasLag(group string) bool
+	// SubscriptionOf returns nil if no connected member subscribes the topic. The caller must not change the result.
 	SubscriptionOf(group, topic string) *wire.SubscriptionData
+	// CountClients counts the consumers of each group, and the producers' connections.
 	CountClients() map[consume.ClientKind]int64
+	// Subscriptions covers only the connected clustering groups.
 	Subscriptions() []metadata.OffsetKey
+	// Online reports whether a consumer of the group is connected to this broker.
 	Online(group string) bool
+	// Served returns totals since the start.
 	Served() consume.Counts
+	// Subscribers lists the connected groups that subscribe the topic, in order.
 	Subscribers(topic string) []string
+	// Unsubscribed reports a connected group that reads only other topics. Its retries, and topics of which it holds
+	// popped messages, count as read.
 	Unsubscribed(group, topic string) bool
 }
 
 // Producers is what this package needs of the send handlers.
 type Producers interface {
+	// Deadline is when the oldest queued send expires, or node.Never if none is queued.
 	Deadline() node.Time
+	// ForgetTopic must follow the deletion of a topic, or its turn of queues is kept for ever.
 	ForgetTopic(topic string)
+	// Latency covers the stored sends since the start.
 	Latency() produce.Latency
+	// Sent returns totals since the start.
 	Sent() produce.Counts
 }
 
 // Store is what this package needs of the store around the log.
 type Store interface {
+	// ExpireNow brings retention's next look forward. It deletes nothing that has not expired.
 	ExpireNow()
+	// Usage is the last measurement of the disk, and zero before the first.
 	Usage() vfs.Usage
 }

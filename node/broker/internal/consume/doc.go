@@ -1,2 +1,60 @@
-// Package consume answers consumers: heartbeats, pulls, long polls, queue offsets and locks.
+// Package consume answers consumers that pull: heartbeats, pulls, long polls, queue offsets, resets and queue locks.
+// Package metadata stores their offsets, and package pop serves the other kind of consumer.
+//
+// # Members
+//
+// Who is connected lives in each broker's memory, and is not replicated (M7). A heartbeat enters a client in its
+// groups. It leaves when its connection ends, when it unregisters, or when it is silent for too long. A group has the
+// topics of its last heartbeat, and for each the expression with the newest version.
+//
+// The members of a clustering group are told to rebalance after a change: at once, or together after a burst
+// (bursts.go). A changed expression also ends the group's held pulls, so that the old filter skips nothing. Two
+// connections with one client id are listed once. They repeat messages, but leave no queue without a reader.
+//
+// # The states of a pull
+//
+//   - Checked: role, permissions, group and filter. A slave serves pulls only with slaveReadEnable. A pull whose tag
+//     subscription is newer than the last heartbeat's gets every message, because clients filter again.
+//   - Redirected, if a reset is open (M11) or its position may stem from a lost tail (Q4, losttail.go). Only a pull
+//     that passes both commits the offset that it carries, and only at a master.
+//   - Held, if it finds nothing and may wait. A matching message or its deadline releases it, and it is not held a
+//     second time. A full table, or the master's loss of its role, answers it at once.
+//   - Postponed, while the step's budget or the memory for answers is used up.
+//   - Served from memory, or read from the disk. If the log was truncated meanwhile, the consumer asks again.
+//
+// The offset decides the answer of a master:
+//
+//	in missing segments (R11)             an error, because moving on would skip messages
+//	below the queue's first               moved to the first
+//	below the visible end                 messages
+//	from there to the stored end          nothing yet
+//	beyond the stored end                 moved to the visible end, but "nothing yet" while the master is unproven
+//
+// A slave may merely lag, so it never moves a consumer. It sends it to the master with its offset unchanged, and
+// holds a repeat of that pull for a moment (Q3).
+//
+// # Queue locks
+//
+// A lock's owner is in the log, and its end in the master's memory. A new lock is granted when its record satisfies
+// the policy. A renewal writes nothing, so owners go on while the log is not writable, but it needs a confirmed master
+// (P22). A DLedger leader has no other proof than a commit, and writes renewals too. An unlock does not wait for its
+// record: if that is lost, the lock expires. A new master gives every logged lock a full period.
+//
+// # Invariants
+//
+// The simulator checks these in invariants.go:
+//
+//   - A pull gets nothing beyond the visible end, and no more than it has asked for.
+//   - Each held pull can be found by its queue, its connection and its deadline.
+//   - Each member is connected and will expire, and will hear of its group's last change.
+//   - A successor would give each lock to its present owner.
+//
+// # A worked failure
+//
+// A consumer has read a queue up to offset 100 when the master dies. The successor stores all 100 messages, but its
+// confirm offset lags, and shows only 90. The consumer pulls at 100.
+//
+// If the successor judged by what it shows, it would move the consumer back to 90. Instead it holds the pull, because
+// 100 is within the stored end (P7). Once a slave has joined, the confirm offset passes the barrier, and the next
+// message releases the pull.
 package consume

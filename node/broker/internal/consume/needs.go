@@ -7,5 +7,6 @@ import (
 
 // Answerer sends the answer of a request that has waited.
 type Answerer interface {
+	// Answer is called exactly once for each waiter. Only the verdict Proven may become a success.
 	Answer(now node.Now, w replog.Waiter, v replog.Verdict)
 }

@@ -29,6 +29,7 @@ type Replica interface {
 
 	// The other methods are not called while the broker is recovering.
 
+	// Master is also true while the promotion is under way.
 	Master() bool
 	// Leads reports a master that holds its lease, and HasFollower one to which a replica is connected.
 	Leads() bool
@@ -45,9 +46,13 @@ type Replica interface {
 
 // Log is the replica's open commit log.
 type Log interface {
+	// Min is the log's first offset. Retention raises it by whole segments.
 	Min() ha.LogOffset
+	// End lies behind the last appended record, which may be neither written nor confirmed.
 	End() ha.LogOffset
+	// Confirm is the end of what consumers may see. No clean election removes anything below it.
 	Confirm() ha.LogOffset
+	// Cutting reports that a truncation is wanted or under way, so End may yet fall.
 	Cutting() bool
 }
 

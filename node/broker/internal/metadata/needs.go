@@ -8,6 +8,7 @@ import (
 
 // Consumers is what this package needs of the connected consumers.
 type Consumers interface {
+	// Online reports whether a consumer of the group is connected to this broker.
 	Online(group string) bool
 	// CertainOffset lowers a session's commit if it may stem from a lost tail of the log (Q4).
 	CertainOffset(s node.SessionID, k GroupQueue, offset int64) int64
@@ -24,9 +25,14 @@ type Polls interface {
 
 // Store is what this package needs of the store around the log.
 type Store interface {
+	// BrokerID is 0 until the store has got an id.
 	BrokerID() ha.BrokerID
+	// Lineage names the log by the store in which it began. It is "" if that is not known.
 	Lineage() ha.StoreID
+	// Save replaces a small file later, and nil removes it. Only the newest content of a slot is sure to be written.
 	Save(s commitlog.SaveSlot, blob []byte)
+	// Suspect says why the store must not be promoted, or is "".
 	Suspect() string
+	// TakesCaches is false while the disk is full, a truncation is due, or the store has failed or stops.
 	TakesCaches() bool
 }

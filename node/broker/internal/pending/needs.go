@@ -22,8 +22,14 @@ type Outcome struct {
 
 // Disk is what this package needs of the local commit log.
 type Disk interface {
+	// FullWhilePinned reports that sends are refused until the pinned segment is deleted, although the allocated segments
+	// have room for its messages.
 	FullWhilePinned() bool
+	// LostForGood reports that a read has failed on a pinned segment which was removed, and which no replica supplies.
 	LostForGood(err error) bool
+	// Pinned is the end of a segment that only pending messages keep from retention, or 0. The master must copy them to
+	// the log's end.
 	Pinned() ha.LogOffset
+	// Written is the end of what a disk read can find.
 	Written() ha.LogOffset
 }

@@ -6,6 +6,8 @@ import (
 
 // Consumers is what this package needs of the connected consumers.
 type Consumers interface {
+	// HoldsLocks reports a group that consumes in order: it has a lock that has not ended.
 	HoldsLocks(now node.Now, group string) bool
+	// Pulls reports that a member subscribes the group's retry topic, or that the group has pulled from the queue.
 	Pulls(group, topic string, queue int32) bool
 }

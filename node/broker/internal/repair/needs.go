@@ -15,6 +15,8 @@ type Parts interface {
 	Deliver(r *storage.Result)
 	// LogName is the name of the open log, "" when it is not known.
 	LogName() ha.StoreID
+	// GroupLevel is the feature level that every broker of the group reads, absent ones included. No record may need a
+	// higher one.
 	GroupLevel() feature.Level
 	// KeepFrom is the offset from which the log holds what retention must keep.
 	KeepFrom() ha.LogOffset

@@ -10,6 +10,7 @@ import (
 type Log interface {
 	// Ready reports whether this node leads and has applied all earlier terms.
 	Ready() bool
+	// CurrentTerm is the newest Raft term that this node knows, whether or not it leads.
 	CurrentTerm() uint64
 	// InDoubt reports whether the log may lack committed entries, and the records do not say so yet.
 	InDoubt() bool
