@@ -13,6 +13,7 @@ func (s *Set) Check(logEnd int64) {
 	invariant.That(s.start < s.filed && s.filed <= logEnd, "the queues have the record at %d and all below %d; the log ends at %d", s.start, s.filed, logEnd)
 	for _, q := range s.list {
 		q.checkFiles()
+		invariant.That(q.head.log <= logEnd, "%s would pass over a record at the log's end %d: its head is at %d", q.dir, logEnd, q.head.log)
 	}
 	h := s.handles
 	invariant.That(h.all.Len() == len(h.byName), "%d queue files are open, and %d can be looked up", h.all.Len(), len(h.byName))

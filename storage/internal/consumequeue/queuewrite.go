@@ -215,6 +215,7 @@ func (q *Queue) endBy(log int64) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	q.through, q.listed = min(q.through, log), listedEnd{min(q.listed.offset, q.max), min(q.listed.log, log)}
+	q.head.log = min(q.head.log, log)
 }
 
 // dropBehind removes everything from byte position pos on. Removed names are
@@ -296,6 +297,9 @@ func (q *Queue) removeFile(i int) error {
 // files that lie wholly below it, except the last.
 func (q *Queue) expire(log ha.LogOffset) error {
 	lo, hi := q.Bounds()
+	if q.beginsFrom(int64(log)) {
+		hi = lo // nothing is left to search
+	}
 	first, err := q.search(lo, hi, func(u Unit) bool { return u.before(int64(log)) })
 	if err == nil && q.set.fileOf(first) > q.set.fileOf(lo) {
 		err = q.open()

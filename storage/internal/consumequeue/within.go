@@ -72,8 +72,11 @@ func (p *Puller) Neighbours(log int64) (out []QueueEntry) {
 func (p *Puller) VerifyAround(log int64, cut bool) {
 	for _, q := range p.Queues.Snapshot() {
 		q.set.batch.Lock()
-		untouched := cut && int64(q.ceiling) <= log
+		untouched := int64(q.ceiling) <= log
 		q.set.batch.Unlock()
+		if !cut {
+			untouched = q.beginsFrom(log)
+		}
 		if untouched {
 			continue
 		}
@@ -95,6 +98,9 @@ func (p *Puller) repairAround(q *Queue, log int64) (changed bool) {
 		return changed
 	}
 	for off := max(lo, at-1); !changed && off < min(hi, at+1); off++ {
+		if off == at && p.noteHead(q, off) {
+			break
+		}
 		_, err = p.storeTime(q, off)
 		changed, _ = p.repairAfter(err)
 	}
