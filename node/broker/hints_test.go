@@ -72,6 +72,24 @@ func TestRestartReadsOnlyWhatMayBeRepeated(t *testing.T) {
 	}
 }
 
+func TestRunWithAWrongClockLeavesNoWrongHint(t *testing.T) {
+	h := newBench(t, windowOptions())
+	send := func() string {
+		return h.placeOf(h.call(wire.ReqSendMessage, sendHeader("T", 0, props("UNIQ_KEY", "k")), []byte("m")))
+	}
+	first := send()
+	h.fill(1 << 19)
+	for _, ahead := range []time.Duration{time.Hour, 0} {
+		h.restart(true, windowOptions())
+		h.now.Wall += ahead.Milliseconds()
+		h.lead()
+		h.pass(10 * time.Second)
+	}
+	if send() != first {
+		t.Error("a duplicate")
+	}
+}
+
 func TestWrongHintsCauseNoDuplicateAndNoAlarm(t *testing.T) {
 	for name, spoil := range map[string]func(*storage.Hints){
 		"another store":   func(x *storage.Hints) { x.Store = "other" },

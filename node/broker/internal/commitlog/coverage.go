@@ -7,7 +7,8 @@ import (
 )
 
 // expiredBytes counts the log that retention has deleted, and the part of it that the scrub never read.
-type expiredBytes struct{ all, unread ha.LogOffset }
+// scrubbed is all that the scrub has read meanwhile.
+type expiredBytes struct{ all, unread, scrubbed ha.LogOffset }
 
 // coverage tells whether the scrub reads the log before retention deletes it.
 type coverage struct {
@@ -30,7 +31,10 @@ func (c *coverage) passEnded() { c.previous, c.current = c.current, expiredBytes
 func (s *Scrubber) Warnings() []string {
 	c := &s.coverage
 	all, unread := c.previous.all+c.current.all, c.previous.unread+c.current.unread
-	if unread == 0 || s.log.o.ScrubBytesPerSecond == 0 {
+	// A replica that was stopped or rebuilt misses some segments, although its rate is high enough.
+	shortfall := all - c.previous.scrubbed - c.current.scrubbed
+	keepsUp := min(unread, shortfall) <= ha.LogOffset(s.log.o.MappedFileSizeCommitLog)
+	if keepsUp || s.log.o.ScrubBytesPerSecond == 0 {
 		return nil
 	}
 	return []string{fmt.Sprintf("the scrub cannot keep up: it has read %d%% of the log that expired lately, so damage may go unnoticed. "+

@@ -45,9 +45,6 @@ func (s *Scrubber) open(h storage.Hints) {
 		s.at, s.resumed = h.Scrub.Next, true
 	}
 	s.coverage.reached = min(h.Scrub.Reached, marks.end)
-	if h.Store == "" {
-		s.coverage.reached = marks.end // nothing says what earlier runs have missed
-	}
 }
 
 func (s *Scrubber) hint() storage.ScrubHint {
@@ -145,6 +142,7 @@ func (s *Scrubber) stepDone(now node.Now, r storage.Result) {
 		return
 	}
 	s.stats.Bytes += read
+	s.coverage.current.scrubbed += ha.LogOffset(read)
 	s.coverage.reached = max(s.coverage.reached, ha.LogOffset(r.Offset))
 	s.at, s.next = ha.LogOffset(r.Offset), now.Mono.Add(time.Duration(read*1e6/cl.o.ScrubBytesPerSecond+1)*time.Microsecond)
 }

@@ -34,6 +34,7 @@ type Index struct {
 	recent table // entered the log in this life
 	loaded table // were in it at the start
 	load   load
+	ends   pastEnds
 	counts Counts
 }
 
@@ -81,6 +82,7 @@ func (x *Index) Entered(record []byte) {
 // Cut forgets the records from a log offset on.
 func (x *Index) Cut(at ha.LogOffset) {
 	x.recent.cut(at)
+	x.ends.cut(at)
 	if at < x.load.end {
 		x.loaded, x.load = table{}, load{end: at, hinted: min(x.load.hinted, at), began: x.load.began, turn: x.load.turn + 1}
 	}

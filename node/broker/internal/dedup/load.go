@@ -63,6 +63,9 @@ func (x *Index) Settle() {
 		x.load.began = x.env.Now.Mono
 	}
 	x.forget()
+	if x.o.DeduplicationWindow > 0 {
+		x.ends.note(x.env.Now.Mono, x.log.End(), x.o.DeduplicationWindow)
+	}
 	if x.load.wanted || x.o.DeduplicationWindow > 0 {
 		x.settleLoad()
 	}
