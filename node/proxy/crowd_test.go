@@ -58,7 +58,7 @@ func TestHeldSendGoesAheadOfACrowd(t *testing.T) {
 	r := crowdedRig(t)
 	r.give(firstOfCrowd, request(wire.ReqGetConsumerList))
 	r.list("n1:1", 0, "a2:1", 2)
-	r.wait(400 * time.Millisecond)
+	r.wait(190 * time.Millisecond)
 	upstream, held := r.asked("a2:1", wire.ReqSendMessage)
 	if n := len(r.dials("a2:1")); held == nil || n > crowd/8 {
 		t.Fatalf("%d dials, and the send is %v", n, held)
@@ -87,5 +87,16 @@ func TestCrowdReconnectsWithoutAnAnswerToTheSend(t *testing.T) {
 		if n := len(r.dials(master)); n != crowd/2+1 {
 			t.Errorf("%d dials of %s", n, master)
 		}
+	}
+}
+
+func TestCommitDoesNotExpireBehindACrowd(t *testing.T) {
+	r := crowdedRig(t)
+	r.give(firstOfCrowd+crowd-1, request(wire.ReqUpdateConsumerOffset))
+	r.wait(2450 * time.Millisecond)
+	r.list("n1:1", 0, "a2:1", 2)
+	r.wait(time.Second)
+	if _, commit := r.asked("a2:1", wire.ReqUpdateConsumerOffset); commit == nil {
+		t.Error("the commit has not reached the master")
 	}
 }

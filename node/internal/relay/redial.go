@@ -14,7 +14,10 @@ const (
 	// unreachedRound is the length of a round while no dial succeeds. Otherwise a round takes a tick.
 	unreachedRound = 200 * time.Millisecond
 	// sendsFirstTime is the longest that held sends put off the second round at a new master.
-	sendsFirstTime = 500 * time.Millisecond
+	// It is below rejoinTime, which is all that other proxies allow for.
+	sendsFirstTime = 200 * time.Millisecond
+	// lastChance is how long before a held request expires its tunnel stops waiting for a round.
+	lastChance = 500 * time.Millisecond
 )
 
 // redials are the rounds of one target.
@@ -90,6 +93,15 @@ func (r *Relay) settleRedials(g *Target) {
 	}
 	r.due = min(r.due, r.now.Add(tick))
 	d.rejoined = r.rejoinEnd()
+	if d.reached {
+		d.waiting = slices.DeleteFunc(d.waiting, func(t *tunnel) bool {
+			urgent := slices.ContainsFunc(t.held, func(q *request) bool { return q.expires.Sub(r.now) < lastChance })
+			if urgent {
+				t.grantTurn()
+			}
+			return urgent
+		})
+	}
 	if !d.roundOver(r.now) {
 		return
 	}
@@ -99,17 +111,21 @@ func (r *Relay) settleRedials(g *Target) {
 	}
 	d.began, d.count = r.now, min(len(d.waiting), redialsPerRound)
 	for _, t := range d.waiting[:d.count] {
-		t.turn = turnNone
-		if t.upstream == 0 && r.has(t) {
-			t.turn = turnGranted
-			r.touch(t)
-		}
+		t.grantTurn()
 	}
 	d.waiting = slices.Delete(d.waiting, 0, d.count)
 }
 
-// has reports whether a tunnel has not been removed.
-func (r *Relay) has(t *tunnel) bool { return t.index < len(r.tunnels) && r.tunnels[t.index] == t }
+// grantTurn wakes a waiting tunnel, unless it has dialled for a send or was removed meanwhile.
+func (t *tunnel) grantTurn() {
+	r := t.relay
+	t.turn = turnNone
+	exists := t.index < len(r.tunnels) && r.tunnels[t.index] == t
+	if exists && t.upstream == 0 {
+		t.turn = turnGranted
+		r.touch(t)
+	}
+}
 
 func (r *Relay) rejoinEnd() node.Time { return r.now.Add(min(rejoinTime, r.config.Hold/2)) }
 
