@@ -79,7 +79,7 @@ func (l *Log) Fail(err error) error {
 	defer l.mu.Unlock()
 	if l.failed == nil {
 		advice := "restart the broker after checking the disk"
-		if errors.Is(err, fs.ErrNotExist) { // a restart may close the last copy
+		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, storefs.ErrMissingSegment) { // a restart may close the last copy
 			advice = "files were removed, so run lockstep admin doctor before you stop any broker"
 		}
 		l.failed = fmt.Errorf("%w: %s: %w", storefs.ErrFailed, advice, err)

@@ -25,11 +25,12 @@ func (s *ownerSet) remove(o env.DiskOwner) { *s &^= 1 << o }
 // failure is a store whose claim has ended: a write or an fsync failed, or damage
 // was found. Nothing is tried again; the node leaves (DESIGN 4).
 type failure struct {
-	reason  string
-	op      uint64 // outstanding OpSuspect
-	marked  bool
-	intact  bool // a restart helps: the store is not suspect
-	removal removal
+	reason string
+	op     uint64 // outstanding OpSuspect
+	marked bool
+	intact bool // a restart helps: the store is not suspect
+	// graceEnds is the end of removalGrace if the failure was a missing file, or 0.
+	graceEnds node.Time
 }
 
 // Failed reports whether the store's claim has ended.
@@ -63,7 +64,7 @@ func (st *Store) DiskFailed(r *storage.Result) bool {
 	}
 	fileGone := errors.Is(r.Err, fs.ErrNotExist) || errors.Is(r.Err, storage.ErrMissingSegment)
 	if fileGone && !st.Failed() {
-		st.failure.removal.until = st.env.Now.Mono.Add(removalGrace)
+		st.failure.graceEnds = st.env.Now.Mono.Add(removalGrace)
 		st.space.nextListing = 0
 	}
 	st.FailStore(reason)

@@ -31,6 +31,7 @@ type diskSpace struct {
 	// unlinked repeats storage.Result.Unlinked. Only a restart ends it.
 	unlinked bool
 	location location
+	removal  removal
 	// noInodes says that the last operation that found no room lacked an inode.
 	noInodes bool
 }
@@ -59,14 +60,19 @@ func (st *Store) MeasureDisk() {
 		return
 	}
 	st.space.next = st.env.Now.Mono.Add(UsageInterval)
-	if st.space.op == 0 && (!st.sealed() || st.Lingers()) {
+	watched := !st.sealed() || st.Lingers()
+	if st.space.op == 0 && watched {
 		op := storage.Op{Lane: storage.LaneRead, Kind: storage.OpUsage, Gen: st.log.marks.gen}
 		// A folder that was removed is displaced too, and only a listing tells that from a move.
 		listingDue := st.env.Now.Mono >= st.space.nextListing || st.space.location.displaced
-		if listingDue && (!st.log.cut.wanted || st.Failed()) {
+		cutAhead := st.log.cut.wanted && !st.Failed()
+		if listingDue && !cutAhead {
 			st.space.nextListing = st.env.Now.Mono.Add(listingInterval)
 			tables, _ := st.log.metadata.MetaCheckpoint()
-			op.FindRemoved, op.Off = true, min(tables, st.log.metadata.KeepFrom())
+			op.FindRemoved = true
+			if st.mayCloseRemoved() {
+				op.Off = min(tables, st.log.metadata.KeepFrom())
+			}
 		}
 		st.space.op = st.env.Disk(&op, env.OwnerUsage)
 	}
@@ -92,7 +98,13 @@ func (st *Store) Pressure(ratio config.Percent) expiry.Pressure {
 func (st *Store) usageDone(r *storage.Result) {
 	d := &st.space
 	st.noteLocation(r.Location)
-	st.failure.removal.listed(len(r.Removed), st.env.Now.Mono)
+	if r.Op.FindRemoved {
+		wentOn := d.removal.goesOn
+		d.removal.listed(len(r.Removed))
+		if wentOn || d.removal.goesOn {
+			d.nextListing = 0
+		}
+	}
 	if r.Op.ID != d.op {
 		return
 	}

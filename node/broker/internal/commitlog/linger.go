@@ -3,28 +3,28 @@ package commitlog
 import (
 	"time"
 
-	"lockstep/node"
 	"lockstep/node/broker/internal/role"
 )
 
 // A broker exits when its store fails, unless an operator is taking the store away. Its open files may then be the
 // last copies, as after mv to another disk on every host. It lingers instead: without a role, and until it is stopped.
 
-// removalGrace is how long a broker that misses a file waits to see whether its newest segment goes too.
-// A recursive removal takes the files in any order.
-const removalGrace = time.Minute
+// removalGrace is how long a broker that misses a file waits to see whether its segments go too.
+// A recursive removal takes the files in any order, and many queues take minutes.
+const removalGrace = 10 * time.Minute
 
-// removal is the evidence that the files of a failed store are being removed.
+// removal follows the number of segments that the listings miss.
 type removal struct {
-	until    node.Time // 0 unless the failure was a missing file
-	segments int       // the most that a listing has missed
+	segments int
+	goesOn   bool // the last listing has missed more than the one before
 }
 
-// listed extends the wait while ever more segments go.
-func (r *removal) listed(missing int, now node.Time) {
-	if r.until != 0 && missing > r.segments {
-		r.segments, r.until = missing, now.Add(removalGrace)
-	}
+func (r *removal) listed(missing int) { r.segments, r.goesOn = missing, missing > r.segments }
+
+// mayCloseRemoved reports that somebody has only made room. While a removal goes on, it may yet take the whole log.
+func (st *Store) mayCloseRemoved() bool {
+	over := st.space.removal.segments > 0 && !st.space.removal.goesOn
+	return over && !st.Failed() && !st.space.location.displaced
 }
 
 // Lingers reports that the store has failed, and that the broker stays only to keep its files open.
@@ -32,5 +32,5 @@ func (st *Store) Lingers() bool {
 	if !st.Failed() || st.role.Stop() != role.StopNot {
 		return false
 	}
-	return st.Detached() != "" || st.env.Now.Mono < st.failure.removal.until
+	return st.Detached() != "" || st.space.removal.goesOn || st.env.Now.Mono < st.failure.graceEnds
 }

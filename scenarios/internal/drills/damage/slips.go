@@ -107,7 +107,7 @@ func (t *trial) storesRemoved([]images) string {
 	for _, name := range t.brokers {
 		failed = cmp.Or(failed, spoil.Apply(t.disk(name), "commitlog", spoil.Missing, 0))
 	}
-	t.pass(2 * time.Minute)
+	t.pass(11 * time.Minute)
 	for _, name := range t.brokers {
 		said := t.complaint(name)
 		if t.broker(name) == nil || !strings.Contains(said, "file does not exist") || !strings.Contains(said, "save the open segments") {

@@ -108,6 +108,7 @@ func TestLostEndCountsAsOneRepair(t *testing.T) {
 
 // Nothing is at stake while the log has its files, so a supervisor gets its exit.
 func TestBrokerThatMissesOnlySmallFilesExits(t *testing.T) {
+	sample.LeaveToCI(t)
 	x := lived(t, broker.ModeController)
 	defer x.world.Close()
 	name := x.playing(Slave)
@@ -115,7 +116,7 @@ func TestBrokerThatMissesOnlySmallFilesExits(t *testing.T) {
 		t.Fatal(err)
 	}
 	x.halt(false, x.master())
-	x.pass(90 * time.Second)
+	x.pass(11 * time.Minute)
 	if !strings.Contains(x.exits[name], "store suspect") {
 		t.Errorf("exits: %v; %s", x.exits, x.complaint(name))
 	}
