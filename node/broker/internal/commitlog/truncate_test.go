@@ -12,6 +12,8 @@ import (
 
 type noRepeats struct{}
 
+func (noRepeats) Hint() storage.MarksHint { return storage.MarksHint{} }
+
 func (noRepeats) Cut(ha.LogOffset) {}
 func (noRepeats) Entered([]byte)   {}
 
