@@ -10,7 +10,15 @@ import (
 // for that (P22). Later it connects again, in case only this connection is dead.
 
 // HearsMaster reports whether a master has accepted this slave's connection and still speaks on it.
-func (sl *Slave) HearsMaster() bool { return sl.Attached() && !sl.up.silent }
+//
+// A slave that waits for the master's first records counts for a moment after each welcome. A slow disk may never
+// deliver them, and the controllers replace that master only if enough slaves could follow another (P26).
+func (sl *Slave) HearsMaster() bool {
+	if sl.up.phase == upSampling {
+		return sl.env.Now.Mono < sl.up.heard.Add(sl.o.ControllerHeartBeatTimeout/2)
+	}
+	return sl.Attached() && !sl.up.silent
+}
 
 // Joined reports whether this process has been in the SyncStateSet as a slave.
 func (sl *Slave) Joined() bool { return sl.joined }
