@@ -25,7 +25,8 @@ const noOffset = int64(ha.MaxLogOffset)
 // whose last listed epoch begins with its barrier, and whose log reaches the floor, costs one read.
 func (r *recovery) checkEpochs(proven bool) (*Hole, error) {
 	r.epochs = verdict.ListedEpochs(&r.found.Facts)
-	if !r.o.Repair || r.ids.Foreign() || !r.owned() || proven || len(r.epochs) == 0 {
+	cannotRepair := !r.o.Repair || r.ids.Foreign() || !r.owned()
+	if cannotRepair || proven || len(r.epochs) == 0 {
 		return nil, nil
 	}
 	at := r.firstUnbarriered()
@@ -33,7 +34,8 @@ func (r *recovery) checkEpochs(proven bool) (*Hole, error) {
 		return nil, nil
 	}
 	unlisted, fileIsOlder, err := r.firstUnlisted(min(at, r.tail.End))
-	if at = min(at, unlisted); err != nil || fileIsOlder || at == noOffset {
+	at = min(at, unlisted)
+	if err != nil || fileIsOlder || at == noOffset {
 		return nil, err
 	}
 	if int64(r.floor.Durable) <= at { // a crash has come between a cut and the file's next version
@@ -62,7 +64,9 @@ func (r *recovery) firstUnbarriered() int64 {
 			continue
 		}
 		rec, reason := DecodeRecord(raw)
-		if b, ok := barrierIn(&rec); reason == "" && (rec.Skipped() || ok && b.Epoch == e.Epoch) {
+		b, ok := barrierIn(&rec)
+		beginsEpoch := ok && b.Epoch == e.Epoch
+		if reason == "" && (rec.Skipped() || beginsEpoch) {
 			break
 		}
 		first = start

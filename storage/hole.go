@@ -140,7 +140,8 @@ func (r *recovery) stopAt(s *Store, h *Hole) (Recovered, error) {
 	proven := max(r.floor.Durable, h.Damage.Log)
 	err := r.reader.WalkAround(from, stop, func(f *Found, at int64) bool {
 		end := storefs.LogOff(at + int64(f.Size))
-		if rec.End = max(rec.End, end); f.Kind == FoundRecord { // a filler does not name its place
+		rec.End = max(rec.End, end)
+		if f.Kind == FoundRecord { // a filler does not name its place
 			proven = max(proven, end)
 		}
 		switch string(f.Record.Topic) {
@@ -166,7 +167,8 @@ func (r *recovery) stopAt(s *Store, h *Hole) (Recovered, error) {
 	h.End, rec.Epochs = rec.End, r.epochsWith(derived, newest, rec.End)
 	*s.stoppedEpochs = rec.Epochs
 	highest, name := highestEpochIn(r.found.Whole.Epoch)
-	if rec.HighestEpoch = max(highest, rec.Epochs.Last().Epoch); r.o.RaftMember == "" {
+	rec.HighestEpoch = max(highest, rec.Epochs.Last().Epoch)
+	if r.o.RaftMember == "" {
 		rec.Log = name
 	}
 	if err == nil {
@@ -201,7 +203,8 @@ func (s *Store) reopen(how Reopen) (*Recovered, error) {
 		return nil, err
 	}
 	first := storefs.LogOff(s.log.MinOffset())
-	if how == ReopenExpiring || how == ReopenDropping || how == ReopenCutting && s.stoppedAt.Damage.Log == first {
+	cutWholeLog := how == ReopenCutting && s.stoppedAt.Damage.Log == first
+	if how == ReopenExpiring || how == ReopenDropping || cutWholeLog {
 		s.settled.begin = first
 	}
 	if err := s.closeFiles(); err != nil {
@@ -327,7 +330,8 @@ func (r *recovery) settle(s *Store) (Recovered, error) {
 	if err != nil {
 		return Recovered{}, err
 	}
-	if h = cmp.Or(stale, r.lostEndBefore(h), h, r.holeOf()); h != nil && r.o.Repair {
+	h = cmp.Or(stale, r.lostEndBefore(h), h, r.holeOf())
+	if h != nil && r.o.Repair {
 		if r.doubt.SaveAtHole {
 			if err := r.saveClaim(); err != nil {
 				return Recovered{}, err

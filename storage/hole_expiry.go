@@ -61,7 +61,8 @@ func (s *Store) dropOldest(h *Hole) error {
 	if err != nil {
 		return err
 	}
-	if mark.Begin = storefs.LogOff(through); state == checkpoint.FloorGood {
+	mark.Begin = storefs.LogOff(through)
+	if state == checkpoint.FloorGood {
 		err = checkpoint.ReplaceFloor(s.fsys, mark)
 	} else {
 		err = storefs.RemoveDurably(s.fsys, consumequeue.NameQueues)

@@ -80,7 +80,8 @@ func (s *Store) expireWithReserve(op *Op) (int64, error) {
 // saveWithReserve is save that spends the reserve on the files that a role change waits for.
 func (s *Store) saveWithReserve(name string, blob []byte) error {
 	err := s.save(name, blob)
-	if errors.Is(err, ErrDiskFull) && s.o.KeepReserve && (name == NameHighestEpoch || name == NameEpochFile || name == NameReceivedAcks) {
+	blocksRole := name == NameHighestEpoch || name == NameEpochFile || name == NameReceivedAcks
+	if errors.Is(err, ErrDiskFull) && s.o.KeepReserve && blocksRole {
 		if err = s.spendReserve(); err == nil {
 			err = s.save(name, blob)
 		}

@@ -20,7 +20,8 @@ type ScrubResult struct {
 }
 
 func (r *ScrubResult) repaired(what string) {
-	if r.Repaired++; r.Repaired == 1 {
+	r.Repaired++
+	if r.Repaired == 1 {
 		r.FirstRepair = what
 	}
 }

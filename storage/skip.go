@@ -107,7 +107,8 @@ func (s *Store) mayHaveLostMore() bool {
 	if h == nil || h.sealed {
 		return false
 	}
-	return h.Tail || h.Absent && s.o.segmentEnd(h.Damage.Log) >= int64(h.End)
+	lastSegmentGone := h.Absent && s.o.segmentEnd(h.Damage.Log) >= int64(h.End)
+	return h.Tail || lastSegmentGone
 }
 
 func (v *surveyor) giveTrailersBodies(patch skipplan.Patch) error {
@@ -213,5 +214,6 @@ func (r *recovery) beginsSkipped() bool {
 		return false
 	}
 	rec, reason := DecodeRecord(first)
-	return record.IsBlank(first) || reason == "" && rec.Skipped()
+	placeholder := reason == "" && rec.Skipped()
+	return record.IsBlank(first) || placeholder
 }

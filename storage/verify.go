@@ -63,7 +63,8 @@ func (r *Report) DiskFailed() bool {
 }
 
 func (r *Report) add(part Part, d *DamageError) (listed bool) {
-	if r.Damaged[part]++; r.Damaged[part] > MaxFindings {
+	r.Damaged[part]++
+	if r.Damaged[part] > MaxFindings {
 		return false
 	}
 	r.Findings = append(r.Findings, Finding{Part: part, File: d.File, Byte: d.Offset, Reason: d.Reason})

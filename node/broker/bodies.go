@@ -83,7 +83,8 @@ func (h *row) sizeRefusal(f *wire.Frame) (code int32, remark string) {
 
 // Price implements node.Pricer. A send needs its size once more, which the host allows for anyway.
 func (b *Broker) Price(f *wire.Frame, _ node.Peer) int64 {
-	if f.Send != nil && !f.Send.Batch || len(f.Body) == 0 || f.Head.Response() {
+	singleSend := f.Send != nil && !f.Send.Batch
+	if singleSend || len(f.Body) == 0 || f.Head.Response() {
 		return 0
 	}
 	switch h := b.handlers[f.Head.Code]; {

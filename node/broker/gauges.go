@@ -34,7 +34,8 @@ func (b *Broker) serviceGauges(report func(name string, value float64)) {
 // Gauges reports the broker's numbers, in a fixed order.
 func (b *Broker) Gauges(report func(name string, value float64)) {
 	b.guard.Gauges(report)
-	if b.repair.Gauges(report); b.repair.Halted() {
+	b.repair.Gauges(report)
+	if b.repair.Halted() {
 		report("broker_store_damaged", 1)
 		return
 	}

@@ -54,7 +54,8 @@ func (b *Broker) report(now node.Time) *health.Broker {
 			r.Unready = cmp.Or(r.Unready, strings.TrimSuffix(c.Name+": "+c.Detail, ": "))
 		}
 	}
-	if b.repair.Report(r); !b.role.Serving() {
+	b.repair.Report(r)
+	if !b.role.Serving() {
 		return r
 	}
 	m := b.mode.report(now)

@@ -115,7 +115,9 @@ func (r *route) nextQueue(op *operation) target {
 	for _, avoid := range [...]string{op.avoid, ""} {
 		for i := range r.write {
 			at := (r.next + i) % len(r.write)
-			if q := r.write[at]; q.broker != avoid && (!op.fixed || q.broker == op.out.Broker && q.id == op.out.Queue) {
+			q := r.write[at]
+			sameQueue := q.broker == op.out.Broker && q.id == op.out.Queue
+			if q.broker != avoid && (!op.fixed || sameQueue) {
 				r.next = at + 1
 				return target{q.broker, q.addr, q.id}
 			}

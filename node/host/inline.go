@@ -17,7 +17,8 @@ func (n *Node) runInline() {
 	}
 	n.o.Turn.Lock()
 	defer n.o.Turn.Unlock()
-	if n.wakeBy = min(wakeBy, n.deadline()); n.wakeBy < wakeBy {
+	n.wakeBy = min(wakeBy, n.deadline())
+	if n.wakeBy < wakeBy {
 		n.wakeAfter(n.wakeBy.Sub(n.o.Clock().Mono))
 	}
 }

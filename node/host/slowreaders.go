@@ -66,7 +66,8 @@ func (n *Node) lookAtReaders(before map[*session]progress) map[*session]progress
 		}
 		why := fmt.Errorf("%w: %d bytes wait for it, and it took %d in %v", stream.ErrSlow, waiting, written-p.mark, n.o.OutTime/looksPerOutTime*time.Duration(p.stalled))
 		s.Close(why)
-		if closed++; closed == 1 { // one line a look
+		closed++
+		if closed == 1 { // one line a look
 			n.o.Log.Warn("closed a connection that does not read its answers", "node", n.o.Name, "peer", s.peer.Addr, "reason", why)
 		}
 	}

@@ -112,7 +112,8 @@ func (n *Node) feed(now node.Now, facts []fact, began time.Time) {
 		t.clock = s.service
 		s.service += tell(&s.deferred[0])
 		s.deferred[0] = fact{}
-		if s.deferred = s.deferred[1:]; len(s.deferred) > 0 {
+		s.deferred = s.deferred[1:]
+		if len(s.deferred) > 0 {
 			heap.Fix(t, 0)
 		} else {
 			s.deferred = nil

@@ -131,7 +131,8 @@ func (c *namesrvCheck) observe(fx *node.Effects) {
 
 // ping asks the name servers again and again while a lookup waits.
 func (c *namesrvCheck) ping(now node.Time, callWaits bool, out *node.Effects) {
-	if len(c.watches) < 2 || !callWaits && len(c.lookups) == 0 {
+	nobodyWaits := !callWaits && len(c.lookups) == 0
+	if len(c.watches) < 2 || nobodyWaits {
 		c.pingAt = node.Never
 		return
 	}

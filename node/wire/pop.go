@@ -67,7 +67,8 @@ func (f *Frame) PopRequest() (h PopRequest, err error) {
 	err = f.Header(&h)
 	rest := PullRequest{SuspendTimeoutMillis: h.PollTime}
 	rest.amend(f.Head.Remark)
-	if h.PollTime = rest.SuspendTimeoutMillis; h.AttemptID == "" {
+	h.PollTime = rest.SuspendTimeoutMillis
+	if h.AttemptID == "" {
 		try, _ := f.Try()
 		h.AttemptID, _, _ = strings.Cut(try, " ")
 	}

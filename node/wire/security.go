@@ -67,7 +67,8 @@ func (f *Frame) AmendPull(suspend time.Duration, repeated bool) {
 
 // SetTry gives a send the id that all its tries share, and says whether an earlier one may have been stored.
 func (f *Frame) SetTry(id string, repeated bool) {
-	if f.Head.Remark = f.RelayedFrom() + tryMark + id; repeated {
+	f.Head.Remark = f.RelayedFrom() + tryMark + id
+	if repeated {
 		f.Head.Remark += repeatMark
 	}
 }

@@ -30,7 +30,7 @@ var _ = add(
 		Name: "restarted-votes-at-once", Rule: "V1",
 		Why:  "a rolled-back member and a lagging one elect beside the holder of a committed entry",
 		File: guardFile,
-		Old:  "if g.trusted || w.heard", New: "if true || w.heard",
+		Old:  "if g.trusted || agrees", New: "if true || agrees",
 		Drills: []string{"R"}, Seeds: 1000, Scope: "dledger-restored",
 	},
 	Mutant{

@@ -12,7 +12,7 @@ var _ = add(
 	Mutant{
 		Name: "proxy-answers-send-back", Rule: "proxy",
 		Why:  "a Go client gets an error for code 36, takes it as success and drops the message",
-		File: "node/internal/relay/tunnel.go", Old: " || q.ignoresErrors() && code != wire.CodeSuccess", New: "",
+		File: "node/internal/relay/tunnel.go", Old: "q.ignoresErrors() && code != wire.CodeSuccess", New: "false",
 		Drills: []string{"M-proxy"},
 	},
 	Mutant{

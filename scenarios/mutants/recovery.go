@@ -26,7 +26,7 @@ var _ = add(
 		Name: "stale-log-believed", Rule: "P9",
 		Why:  "A rolled-back log keeps a deposed master's tail under its successor's epoch.",
 		File: "storage/epochcheck.go",
-		Old:  "if !r.o.Repair || r.ids.Foreign() ||", New: "if r.o.Repair || r.ids.Foreign() ||",
+		Old:  "cannotRepair := !r.o.Repair || r.ids.Foreign() ||", New: "cannotRepair := r.o.Repair || r.ids.Foreign() ||",
 		Drills: []string{"D9"}, Seeds: 100,
 	},
 	Mutant{

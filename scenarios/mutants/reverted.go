@@ -82,8 +82,8 @@ var _ = add(Mutant{
 	Name: "stranger-moves-no-leader", Rule: "P26",
 	Why:  "the leading controller keeps its place although only a follower hears the one broker that can win",
 	File: "node/controller/internal/election/leader.go",
-	Old:  "(helps || stranger && anyStuck) && !harms",
-	New:  "(helps || false && anyStuck) && !harms",
+	Old:  "stranger && anyStuck",
+	New:  "false && anyStuck",
 	Plan: "only-a-follower-hears-the-restarted-holder",
 }, Mutant{
 	Name: "stop-leaves-a-candidacy", Rule: "Settle",

@@ -64,11 +64,12 @@ func (s Security) refusal(r *http.Request) (status int, why string) {
 	needsUser := policy != nil && policy.Authenticate
 	encrypted, _ := r.Context().Value(encryptedKey{}).(bool)
 	name, password, _ := r.BasicAuth()
+	exposesPassword := needsUser && s.TLS != nil
 	switch path := r.URL.Path; {
 	case path == "/readyz" && s.TLS != nil && time.Now().After(s.TLS.Expiry()):
 		return http.StatusServiceUnavailable, "certificate: it has expired; replace the files"
 	case path == "/livez", path == "/readyz", path == "/writable":
-	case !encrypted && (s.Enforcing || needsUser && s.TLS != nil):
+	case !encrypted && (s.Enforcing || exposesPassword):
 		return http.StatusForbidden, "this page needs https"
 	case needsUser && !policy.MayMonitor(name, acl.Secret(password)):
 		return http.StatusUnauthorized, "give the accessKey and secretKey of an account in aclFile that has clusterPerm: Get"

@@ -174,8 +174,13 @@ func (s *supervisor) choose(r request) (chosen []*Child, err error) {
 	}
 	for _, name := range r.nodes {
 		i := slices.IndexFunc(s.children, func(c *Child) bool {
-			return name == c.Title() || name == c.Name || "controller-"+name == c.Name || name == join(Host, c.Port) ||
-				name == c.Group && name != "" && !c.ended && Probe(context.Background(), c.Admin, "/writable") == ""
+			named := name == c.Title() || name == c.Name || "controller-"+name == c.Name || name == join(Host, c.Port)
+			if named {
+				return true
+			}
+			// A group's name stands for its master.
+			inGroup := name == c.Group && name != ""
+			return inGroup && !c.ended && Probe(context.Background(), c.Admin, "/writable") == ""
 		})
 		if i < 0 {
 			return nil, fmt.Errorf("%q is neither a node nor a group with a writable master; the nodes are %s", name, strings.Join(titles, ", "))

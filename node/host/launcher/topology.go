@@ -69,7 +69,8 @@ func (s Shape) withDefaults() (Shape, error) {
 		}
 		usual.Namesrvs = cmp.Or(s.Controllers, usual.Controllers)
 	}
-	if s = s.or(usual); s.Embedded && s.Namesrvs < s.Controllers {
+	s = s.or(usual)
+	if s.Embedded && s.Namesrvs < s.Controllers {
 		return s, fmt.Errorf("--embedded-controller: %d controllers need as many --namesrvs", s.Controllers)
 	}
 	return s, nil

@@ -46,7 +46,8 @@ func (p *Poller) Run(round func()) error {
 	keys := make([]pollKey, 0, pollRound)
 	err := p.set.Read(func(set uintptr) (done bool) {
 		for !p.closed.Load() {
-			if keys, failed = events.ready(set, keys[:0]); len(keys) == 0 {
+			keys, failed = events.ready(set, keys[:0])
+			if len(keys) == 0 {
 				return failed != nil
 			}
 			for _, key := range keys {

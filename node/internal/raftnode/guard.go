@@ -242,7 +242,8 @@ func (g *Guard) vote(objects func(Report) bool, candidate Position) Verdict {
 func (g *Guard) afterRestart(objects func(Report) bool) Verdict {
 	verdict := Safe
 	for _, w := range g.witnesses {
-		if g.trusted || w.heard && !objects(w.report) {
+		agrees := w.heard && !objects(w.report)
+		if g.trusted || agrees {
 			continue
 		}
 		wait := reportWait

@@ -43,7 +43,8 @@ func Decode(payload []byte, from, to uint64) (*pb.Message, error) {
 // checkEntries refuses entries that Raft would panic on.
 func checkEntries(m *pb.Message) error {
 	for i, e := range m.GetEntries() {
-		if m.GetType() == pb.MsgApp && e.GetIndex() != m.GetIndex()+1+uint64(i) || len(e.GetData()) > raftstore.MaxEntryBytes {
+		outOfSequence := m.GetType() == pb.MsgApp && e.GetIndex() != m.GetIndex()+1+uint64(i)
+		if outOfSequence || len(e.GetData()) > raftstore.MaxEntryBytes {
 			return fmt.Errorf("raft message %s: entry %d does not follow", m.GetType(), e.GetIndex())
 		}
 		if e.GetTerm() > MaxNumber {

@@ -44,7 +44,8 @@ func changesMembership(f *wire.Frame) bool {
 // signed request counts unless it is denied.
 func (t *tunnel) countsAsMembership(q *request, answer int32) bool {
 	leaves := q.frame.Head.Code == wire.ReqUnregisterClient && q.frame.Signed() && answer != wire.CodeNoPermission
-	if answer != wire.CodeSuccess && !leaves || q.seq < t.membershipSeq && !leaves {
+	newestSuccess := answer == wire.CodeSuccess && q.seq >= t.membershipSeq
+	if !newestSuccess && !leaves {
 		return false
 	}
 	t.membershipSeq = max(t.membershipSeq, q.seq)

@@ -41,8 +41,9 @@ type link struct {
 // connect dials if there is something to say.
 func (t *tunnel) connect() {
 	r := t.relay
+	nothingToSay := len(t.held) == 0 && !t.heartbeat.live(r.now)
 	switch {
-	case t.upstream != 0 || t.target.Addr == "" || len(t.held) == 0 && !t.heartbeat.live(r.now):
+	case t.upstream != 0 || t.target.Addr == "" || nothingToSay:
 	case r.now < t.dialAt:
 		t.wakeAt(t.dialAt)
 	case t.takeTurn():

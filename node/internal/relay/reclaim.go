@@ -21,7 +21,8 @@ func (r *Relay) OwesSend(client node.SessionID) bool {
 // in order. Without that, a client that always has a send open would be relayed for ever.
 func (r *Relay) Reclaim(upstream node.SessionID, self string) (client node.SessionID, sends []*wire.Frame) {
 	t := r.sessions[upstream]
-	if t == nil || t.client == 0 || t.addr != self || !t.writable || t.flying[classSend] > 0 {
+	notToSelf := t == nil || t.client == 0 || t.addr != self
+	if notToSelf || !t.writable || t.flying[classSend] > 0 {
 		return 0, nil
 	}
 	mayBeStored := func(q *request) bool { return q.isSend() && q.unknown }

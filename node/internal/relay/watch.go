@@ -41,6 +41,14 @@ type Target struct {
 // Unlisted is how long no name server has had a master, if Listed is false.
 func (t *Target) Unlisted(now node.Time) time.Duration { return now.Sub(t.unlisted) }
 
+// prefers decides between two masters of one epoch. The present one wins while it can be reached, and loses otherwise.
+func (t *Target) prefers(addr, other string) bool {
+	if t.unreachable {
+		return other == t.Addr
+	}
+	return addr == t.Addr
+}
+
 // namesrv is the watch on one name server.
 type namesrv struct {
 	addr     string
@@ -162,7 +170,9 @@ func (r *Relay) retarget() {
 				known++
 			}
 		}
-		if known > most || known == most && n.addr == r.lookup.Addr {
+		// A change of name server costs every tunnel its connection.
+		keepsPlace := known == most && n.addr == r.lookup.Addr
+		if known > most || keepsPlace {
 			best, most = n.addr, known
 		}
 	}
@@ -183,7 +193,7 @@ func (r *Relay) followMaster(g *Target) {
 		for _, role := range slices.Sorted(maps.Keys(addrs)) { // tidy:allow the keys are sorted
 			switch addr := addrs[role]; {
 			case !node.Dialable(addr):
-			case role == MasterRole && (e > epoch || e == epoch && (addr == g.Addr && !g.unreachable || master == g.Addr && g.unreachable)):
+			case role == MasterRole && e > epoch, role == MasterRole && e == epoch && g.prefers(addr, master):
 				master, epoch = addr, e
 			case role != MasterRole && slave == "" && addr != g.Addr:
 				slave = addr
@@ -194,11 +204,12 @@ func (r *Relay) followMaster(g *Target) {
 	if g.Listed {
 		g.unlisted = r.now
 	}
+	masterGone := g.unreachable && r.now.Sub(g.unlisted) >= r.config.Hold
 	switch absent := r.now.Sub(g.unlisted); {
 	case master != "" && (epoch >= g.epoch || g.unreachable || absent >= epochMemory):
 		g.epoch = epoch
 		r.point(g, master, true)
-	case slave != "" && (g.Addr == "" || g.unreachable && absent >= r.config.Hold):
+	case slave != "" && (g.Addr == "" || masterGone):
 		r.point(g, slave, false)
 	default:
 		g.Listed = false

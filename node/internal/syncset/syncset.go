@@ -92,7 +92,8 @@ func (s *State) Bounds(slaves []Slave) (effective, certain ha.IDs) {
 // committed member, or be on its way in under an id that has no committed member.
 func (s *State) Votes(slave *Slave, effective ha.IDs) bool {
 	id := slave.Self.Broker
-	return s.Proves(slave.Self) || !s.Committed.Has(id) && !slave.Learner && effective.Has(id)
+	newcomer := !s.Committed.Has(id) && !slave.Learner && effective.Has(id)
+	return s.Proves(slave.Self) || newcomer
 }
 
 // Adopt takes a committed set with a higher set epoch, and ends every proposal. named are the members
@@ -125,7 +126,8 @@ func (s *State) proposedAs(id ha.BrokerID, set ha.IDs, epoch ha.SetEpoch, slaves
 	for i := range s.Proposals {
 		p := &s.Proposals[i]
 		m, ok := p.Members.Find(id)
-		if ok && p.Set.Equal(set) && epoch == s.Epoch+1 && (!found || !HasSession(slaves, named)) {
+		mayHaveMadeSet := ok && p.Set.Equal(set) && epoch == s.Epoch+1
+		if mayHaveMadeSet && (!found || !HasSession(slaves, named)) {
 			named, found = m, true
 		}
 	}

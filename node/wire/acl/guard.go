@@ -47,7 +47,8 @@ type session struct {
 
 // Protect sets the policy. The first call must precede all sessions.
 func (g *Guard[S]) Protect(p *Policy) {
-	if g.policy = p; g.sessions == nil {
+	g.policy = p
+	if g.sessions == nil {
 		g.sessions = map[S]*session{}
 	}
 }

@@ -70,19 +70,22 @@ type Rule struct {
 // That name and an unknown address match every denial.
 func (r *Rule) matches(kind Kind, name string, a Action, from netip.Addr) bool {
 	res := r.Resource
-	if r.Actions&a == 0 || res.Kind != AnyKind && res.Kind != kind {
+	otherKind := res.Kind != AnyKind && res.Kind != kind
+	if r.Actions&a == 0 || otherKind {
 		return false
 	}
 	named := name == res.Name || res.Prefix && strings.HasPrefix(name, res.Name) || name == "" && r.Deny
-	return named && (len(r.Sources) == 0 || r.Deny && !from.IsValid() ||
-		slices.ContainsFunc(r.Sources, func(p netip.Prefix) bool { return p.Contains(from) }))
+	deniesUnknown := r.Deny && !from.IsValid()
+	anySource := len(r.Sources) == 0 || deniesUnknown
+	return named && (anySource || slices.ContainsFunc(r.Sources, func(p netip.Prefix) bool { return p.Contains(from) }))
 }
 
 // rank is higher for the rule that takes precedence.
 func (r *Rule) rank() int {
 	rank := 0
 	for _, better := range [...]bool{!r.Default, r.Resource.Kind != AnyKind, !r.Resource.Prefix} {
-		if rank *= 2; better {
+		rank *= 2
+		if better {
 			rank++
 		}
 	}

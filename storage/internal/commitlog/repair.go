@@ -36,7 +36,8 @@ func (r *Reader) Copy(from, to int64) ([]byte, error) {
 		if out == nil {
 			out = make([]byte, 0, max(min(to, end, r.Log.SegmentEnd(from))-from, 0)+int64(f.Size))
 		}
-		if out = append(out, f.Record.Raw...); f.Kind == record.FoundBlank {
+		out = append(out, f.Record.Raw...)
+		if f.Kind == record.FoundBlank {
 			out = append(out, make([]byte, f.Size)...)
 			record.Blank(out[at-from:])
 		}
@@ -120,11 +121,13 @@ func (r *Reader) parseCopy(from int64, b []byte, end int64) copied {
 	for c.to < min(end, r.Log.SegmentEnd(from)) {
 		rest := b[c.to-from:]
 		f := r.next(rest, c.to)
-		if f.Kind != record.FoundRecord && f.Kind != record.FoundBlank || f.Size > len(rest) || c.to+int64(f.Size) > r.Log.EndOffset() {
+		invalid := f.Kind != record.FoundRecord && f.Kind != record.FoundBlank
+		if invalid || f.Size > len(rest) || c.to+int64(f.Size) > r.Log.EndOffset() {
 			break
 		}
 		s := span{c.to, c.to + int64(f.Size)}
-		if c.records, c.to = append(c.records, s), s.to; f.Kind == record.FoundRecord && f.Record.Skipped() {
+		c.records, c.to = append(c.records, s), s.to
+		if f.Kind == record.FoundRecord && f.Record.Skipped() {
 			c.placeholders = append(c.placeholders, s)
 		}
 	}
@@ -182,7 +185,8 @@ func (r *Reader) Repair(from int64, records []byte, end int64, clearNeighbours b
 		if !slices.ContainsFunc(holes, s.overlaps) || slices.ContainsFunc(kept, s.overlaps) {
 			continue
 		}
-		if repaired++; len(writes) > 0 && s.from-writes[len(writes)-1].to < vfs.PageSize && len(kept) == 0 {
+		repaired++
+		if len(writes) > 0 && s.from-writes[len(writes)-1].to < vfs.PageSize && len(kept) == 0 {
 			writes[len(writes)-1].to = s.to
 		} else {
 			writes = append(writes, s)

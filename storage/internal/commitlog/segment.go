@@ -230,10 +230,11 @@ func DropSegmentsAbove(fsys vfs.FS, off int64) error {
 func (l *Log) trim(keep int) (err error) {
 	excess, open := len(l.open)-keep, l.open[:0]
 	for _, s := range l.open {
+		idle := s.refs == 0 && !s.dirty
 		switch {
 		case s.file == nil:
 			excess--
-		case excess > 0 && s.refs == 0 && !s.dirty && !l.takesWrites(s) && !s.lostLinks():
+		case excess > 0 && idle && !l.takesWrites(s) && !s.lostLinks():
 			err = errors.Join(err, s.file.Close())
 			s.file = nil
 			excess--

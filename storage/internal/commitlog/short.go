@@ -146,7 +146,8 @@ func (s *segment) readAt(b []byte, off int64) error {
 		return storefs.ReadFullAt(s.file, b, off)
 	}
 	n, err := s.file.ReadAt(b, off)
-	if clear(b[n:]); errors.Is(err, io.EOF) {
+	clear(b[n:])
+	if errors.Is(err, io.EOF) {
 		return nil
 	}
 	return err

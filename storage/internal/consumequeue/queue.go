@@ -244,7 +244,8 @@ func (s *Set) SyncSome(queues []*Queue, limit int) (rest []*Queue, err error) {
 	for rest = queues; len(rest) > 0 && len(files)+len(dirs) < limit; rest = rest[1:] {
 		q := rest[0]
 		var newNames bool
-		if files, newNames = q.takeUnsynced(files); newNames {
+		files, newNames = q.takeUnsynced(files)
+		if newNames {
 			dirs = append(dirs, q.dir, path.Dir(q.dir))
 		}
 	}

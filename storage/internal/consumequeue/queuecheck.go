@@ -51,7 +51,11 @@ func (c *UnitChecker) Check(f *record.Found) *badUnit {
 	if e.Topic == ScheduleTopic {
 		got.Tag = want.Tag // a delivery time, which depends on the writer's delay levels
 	}
-	if held && got == want || q != nil && c.superseded(q, want.Log) {
+	if held && got == want {
+		return nil
+	}
+	// A record of a topic that was created again has no unit any more.
+	if q != nil && c.superseded(q, want.Log) {
 		return nil
 	}
 	position, size := e.Offset*UnitBytes, c.Puller.Queues.fileBytes

@@ -48,10 +48,10 @@ func (p *Puller) repairAfter(err error) (changed bool, damage error) {
 func (p *Puller) repair(q *Queue, off int64) (changed bool, damage error) {
 	lo, hi := q.Bounds()
 	asked, _ := q.UnitAt(off)
-	lost := asked.Size <= 0 // its record may lie behind a hole that an earlier unit points into
 	if _, ok := p.recordEnd(q, off); ok {
 		off = hi - 1 // a whole unit is refused when the last one points before it
 	}
+	// The walk begins behind the record of the nearest good unit.
 	from, stop, _ := p.Reader.Log.Bounds()
 	for ; off > lo; off-- {
 		if end, ok := p.recordEnd(q, off-1); ok {
@@ -62,41 +62,13 @@ func (p *Puller) repair(q *Queue, off int64) (changed bool, damage error) {
 	if off == 0 {
 		from = p.lastBeginning(q, from, stop)
 	}
-	old, _ := q.UnitAt(off)
-	inHole, hole := false, int64(-1)                                          // the first hole since the queue's previous record
-	_ = p.Reader.WalkAround(from, stop, func(f *record.Found, _ int64) bool { // a log that moved on repairs nothing
-		if f.Kind != record.FoundRecord || f.Record.QueueID != q.ID || f.Record.QueueOffset < off || string(f.Record.Topic) != q.Topic {
-			return !inHole || lost
-		}
-		if f.Record.QueueOffset == off {
-			damage = nil // it was another queue's
-		}
-		e, ok := EntryOf(&f.Record)
-		if !ok {
-			return true
-		}
-		u := Unit{Log: int64(e.Log), Size: e.Size, Tag: e.Tag}
-		if off < e.Offset && (hole < 0 && p.refillGap(q, off, e.Offset, u) || q.noteLost(lostRun{off, e.Offset, hole})) {
-			changed = true
-		}
-		off, hole = e.Offset+1, -1
-		if !p.RewriteUnit(q, e.Offset, u) {
-			return false
-		}
-		changed = true
-		return off < hi
-	}, func(from, to int64, cause error) {
-		if hole < 0 {
-			hole = from
-		}
-		if covers := old.Size != 0 && from <= old.Log && old.Log < to; !inHole && (damage == nil || covers) {
-			damage, inHole = cause, covers
-		}
-	})
-	if !inHole || lost {
-		changed = q.noteLost(lostRun{off, hi, hole}) || changed
+	w := repairWalk{puller: p, queue: q, next: off, end: hi, unitLost: asked.Size <= 0, hole: noHole}
+	w.first, _ = q.UnitAt(off)
+	_ = p.Reader.WalkAround(from, stop, w.visitRecord, w.visitHole) // a log that moved on repairs nothing
+	if w.searches() {
+		w.noteLost(hi)
 	}
-	return changed, damage
+	return w.changed, w.damage
 }
 
 // lastBeginning returns where to search for a queue's offset 0. A topic that was deleted and

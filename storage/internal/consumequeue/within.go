@@ -129,7 +129,8 @@ func (p *Puller) trueTag(q *Queue, off int64, u Unit, w *commitlog.Window) (tag 
 	if err != nil || q.Topic == ScheduleTopic { // its delivery times depend on the writer's delay levels
 		return u.Tag, false, err
 	}
-	if tag = entryTag(&r); tag != u.Tag {
+	tag = entryTag(&r)
+	if tag != u.Tag {
 		corrected = p.RewriteUnit(q, off, Unit{Log: u.Log, Size: u.Size, Tag: tag})
 	}
 	return tag, corrected, nil

@@ -187,7 +187,8 @@ func (x *Index) add(f *record.Found, at int64) {
 	}
 	for len(keys) > 0 {
 		var key []byte
-		if key, keys, _ = bytes.Cut(keys, keySeparator); len(key) > 0 && !bytes.Equal(key, unique) {
+		key, keys, _ = bytes.Cut(keys, keySeparator)
+		if len(key) > 0 && !bytes.Equal(key, unique) {
 			x.entries = append(x.entries, keyEntry{hashKey(r.Topic, key), uint32(at - run.from)})
 		}
 	}

@@ -134,10 +134,12 @@ func (s *keySearch) follow(base int64, entries []keyEntry) {
 
 // scan searches a range that the index does not cover.
 func (s *keySearch) scan(from, to int64) {
-	if to = min(to, s.end); from >= to || s.done {
+	to = min(to, s.end)
+	if from >= to || s.done {
 		return
 	}
-	if s.scanned += to - from; s.scanned > MaxLookupScan {
+	s.scanned += to - from
+	if s.scanned > MaxLookupScan {
 		s.Incomplete = fmt.Sprintf("the key index is being built, %d MiB of the log are left", s.scanned>>20)
 		return
 	}

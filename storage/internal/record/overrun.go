@@ -11,7 +11,8 @@ func (r *Record) Overruns() bool {
 	magic := binary.BigEndian.AppendUint32(nil, MagicV1)[:3] // both versions begin alike
 	for start := 1; start+PosMagic < len(r.Raw); start++ {
 		next := bytes.Index(r.Raw[start+PosMagic:], magic)
-		if start += next; next < 0 || start+posSysFlag > len(r.Raw) {
+		start += next
+		if next < 0 || start+posSysFlag > len(r.Raw) {
 			break
 		}
 		if binary.BigEndian.Uint64(r.Raw[start+PosPhysical:]) == uint64(r.Physical)+uint64(start) {

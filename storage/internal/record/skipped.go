@@ -48,10 +48,12 @@ func Placeholder(p Place, storeMillis int64) ([]byte, error) {
 	if room < 0 {
 		return nil, fmt.Errorf("no record fits the %d bytes at %d", p.Size, p.Log)
 	}
-	if d.PropCRC = room >= CRCTailBytes; d.PropCRC {
+	d.PropCRC = room >= CRCTailBytes
+	if d.PropCRC {
 		room -= CRCTailBytes
 	}
-	if d.Body = p.Body; p.Body == nil {
+	d.Body = p.Body
+	if p.Body == nil {
 		d.Body = make([]byte, room)
 	} else {
 		d.Properties = bytes.Repeat([]byte{PropertySeparator}, room)

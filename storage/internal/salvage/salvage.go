@@ -81,7 +81,8 @@ func (f *File) marked(m Mark, r *record.Record) bool {
 // A pending message is not readable and does not expire, so it needs the proof that the group has it.
 func (f *File) Confirmed(r *record.Record) bool {
 	pending := string(r.Topic) == consumequeue.PendingTopic
-	return f.marked(Shared, r) || !pending && f.marked(Shown, r)
+	wasReadable := !pending && f.marked(Shown, r)
+	return f.marked(Shared, r) || wasReadable
 }
 
 // Undelivered counts the messages that are not known to have been confirmed.

@@ -65,7 +65,9 @@ func DecodeTrailer(r *record.Record) (RaftEntry, error) {
 		Term: ha.MasterEpoch(d.Uint(uint64(ha.MaxEpoch))), TermStart: ha.LogOffset(d.Uint(uint64(ha.MaxLogOffset))),
 		Log: RaftLogID(d.Uint(math.MaxUint64)), Level: feature.Level(d.Uint(math.MaxUint32)),
 	}
-	if d.Err != nil || len(d.Rest) > 0 || e.Term == 0 || e.TermStart > r.Physical || r.QueueOffset < 0 || r.QueueOffset >= consumequeue.MaxOffset {
+	badTerm := e.Term == 0 || e.TermStart > r.Physical
+	badIndex := r.QueueOffset < 0 || r.QueueOffset >= consumequeue.MaxOffset
+	if d.Err != nil || len(d.Rest) > 0 || badTerm || badIndex {
 		return RaftEntry{}, fmt.Errorf("raft trailer at %d is malformed", r.Physical)
 	}
 	if e.Level > feature.Supported {

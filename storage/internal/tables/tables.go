@@ -99,7 +99,9 @@ func (c *Cache) Changed(fsys vfs.FS, last ha.MasterEpoch, empty, visited bool) (
 		}
 		sum := tableSum(text)
 		foreign := visited || backup || m.found[i] == sum || empty && m.own[i] == ""
-		if strings.Contains(m.own[i], sum) || !marked && !foreign {
+		// Without the mark, only evidence of another broker lets a table override the log (M2).
+		presumedOwn := !marked && !foreign
+		if strings.Contains(m.own[i], sum) || presumedOwn {
 			c.mark.own[i] = sum
 			continue
 		}

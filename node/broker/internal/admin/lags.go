@@ -49,7 +49,8 @@ func (s *scrape) addLags(now node.Now, done func()) {
 	measure := func(i int) (work int) {
 		k := keys[i]
 		c, ok := ad.metadata.Topic(k.Topic)
-		if queues += int(c.ReadQueueNums); !ok || queues > maxLagQueues || !ad.listsLag(k) {
+		queues += int(c.ReadQueueNums)
+		if !ok || queues > maxLagQueues || !ad.listsLag(k) {
 			return budget.Visit
 		}
 		_, retry := names.RetryGroup(k.Topic)
@@ -126,7 +127,8 @@ func (r *lagReader) timesKnown(ad *Service, times []int64) {
 			*oldest = min(cmp.Or(*oldest, stored), stored)
 		}
 	}
-	if r.left = r.left[len(times):]; len(r.left) == 0 {
+	r.left = r.left[len(times):]
+	if len(r.left) == 0 {
 		r.done()
 		return
 	}

@@ -36,7 +36,8 @@ func quantile(counts []uint64, permille uint64, longest time.Duration) string {
 		all += n
 	}
 	for i, bound := range metric.Buckets {
-		if below += counts[i]; 1000*below >= permille*all {
+		below += counts[i]
+		if 1000*below >= permille*all {
 			longest = min(longest, bound)
 			break
 		}

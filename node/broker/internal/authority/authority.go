@@ -82,8 +82,9 @@ func (au *Authority) BootRaised() {
 // moves reports whether something of what this broker is may have to change: its role, its
 // lease, its life or the end of its log.
 func (au *Authority) moves() bool {
-	return au.link.reg.notice.at != 0 || au.view.epoch > au.role.Epoch() || au.role.Pending() ||
-		au.lease.open && !au.lease.held(au.env.Now.Mono) || au.role.Stop() != role.StopNot || au.log.Cutting()
+	roleMayChange := au.link.reg.notice.at != 0 || au.view.epoch > au.role.Epoch() || au.role.Pending()
+	leaseRanOut := au.lease.open && !au.lease.held(au.env.Now.Mono)
+	return roleMayChange || leaseRanOut || au.role.Stop() != role.StopNot || au.log.Cutting()
 }
 
 // SettleLeaving ends the life when something decided so.

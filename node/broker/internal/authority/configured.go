@@ -64,7 +64,9 @@ func (c Configured) FollowEpoch(epoch ha.MasterEpoch) {
 
 // Settle moves the role and a stop on. copied reports that no connected slave lags.
 func (c Configured) Settle(copied bool) {
-	if c.role.Stop() == role.StopSet && (copied && c.quorum.Waiting() == 0 || c.env.Now.Mono >= c.stop.deadline) {
+	slavesHaveAll := copied && c.quorum.Waiting() == 0
+	outOfTime := c.env.Now.Mono >= c.stop.deadline
+	if c.role.Stop() == role.StopSet && (slavesHaveAll || outOfTime) {
 		c.beginDraining()
 	}
 	if c.role.Stop() == role.StopDraining {

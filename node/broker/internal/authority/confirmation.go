@@ -106,7 +106,11 @@ func (ln *Link) hurryLeader() {
 // prolongLease extends a granted lease to the set's confirmation plus the grant's length (P27).
 func (au *Authority) prolongLease() {
 	l := &au.lease
-	if !au.view.ReplicaLease || l.deadline == 0 || l.authority.Epoch != au.role.Epoch() || au.link.Withholds() || au.quorum.Least() < 2 {
+	// Only the controllers can begin a lease.
+	neverGranted := l.deadline == 0 || l.authority.Epoch != au.role.Epoch()
+	// No election could fence a set of one.
+	mayBeAlone := au.quorum.Least() < 2
+	if !au.view.ReplicaLease || neverGranted || au.link.Withholds() || mayBeAlone {
 		return
 	}
 	if confirmed := au.quorum.Confirmed(); confirmed > 0 && confirmed.Add(l.length) > max(l.deadline, au.env.Now.Mono) {

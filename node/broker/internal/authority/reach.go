@@ -35,10 +35,11 @@ func (ln *Link) reachReport() wire.ReachReport {
 
 // stalled is the delay of the disk operations that keep this broker from doing its part.
 func (au *Authority) stalled(now node.Time) time.Duration {
+	slaveAcksDurable := !au.role.Master() && au.o.AckClass == ha.ClassDurable
 	switch {
 	case au.role.Promoting() || au.role.Phase() == role.Settling:
 		return au.env.DelayOf(now, env.OwnerWrite, env.OwnerSync, env.OwnerSave)
-	case au.o.FlushDiskType == config.SyncFlush || !au.role.Master() && au.o.AckClass == ha.ClassDurable:
+	case au.o.FlushDiskType == config.SyncFlush || slaveAcksDurable:
 		return au.env.DelayOf(now, env.OwnerWrite, env.OwnerSync)
 	}
 	return au.env.DelayOf(now, env.OwnerWrite)
@@ -119,7 +120,8 @@ func (ln *Link) ProbeEnded(s node.SessionID, answered bool) {
 // settleProbes ends a round, and reports its result at once if that is news.
 func (ln *Link) settleProbes() {
 	p := &ln.probes
-	if p.until == 0 || len(p.open) > 0 && ln.env.Now.Mono < p.until {
+	awaitsAnswers := len(p.open) > 0 && ln.env.Now.Mono < p.until
+	if p.until == 0 || awaitsAnswers {
 		return
 	}
 	ln.endProbes()

@@ -86,8 +86,9 @@ func (au *Authority) TakeAdvice(a wire.HealthAdvice) {
 // mayStepDownFor reports whether a hand-over is needed and loses nothing. A retained
 // member is sure to hold all acknowledged records only under all-in-sync (P6).
 func (au *Authority) mayStepDownFor(successor ha.BrokerID) bool {
-	return au.role.Master() && au.role.Stop() == role.StopNot && au.store.Health() != wire.HealthGood &&
-		(au.quorum.Members().Has(successor) || au.env.Policy.Kind == ack.AllInSyncSet)
+	sickMaster := au.role.Master() && au.role.Stop() == role.StopNot && au.store.Health() != wire.HealthGood
+	losesNothing := au.quorum.Members().Has(successor) || au.env.Policy.Kind == ack.AllInSyncSet
+	return sickMaster && losesNothing
 }
 
 // mayStepDownIsolated reports whether this master lacks the slaves to write, and need not drain.
@@ -109,7 +110,8 @@ func (au *Authority) stepDownSlow() {
 		return
 	}
 	timeout := max(au.o.HandoverTimeout, 3*au.o.BrokerHeartbeatInterval)
-	if s.drainEnd = now.Add(timeout); au.slavesHoldAll() || !au.role.Serving() || au.quorum.SetHasAll() {
+	s.drainEnd = now.Add(timeout)
+	if au.slavesHoldAll() || !au.role.Serving() || au.quorum.SetHasAll() {
 		s.drainEnd, s.asideEnd = 0, now.Add(timeout)
 		au.LoseRole(fmt.Sprintf("the disk takes %v, far longer than the other replicas' disks: handing over", au.stalled(now).Round(time.Millisecond)))
 	}

@@ -124,7 +124,9 @@ func (b *Budget) Full(s node.SessionID) bool {
 			own += l.jobs.Len()
 		}
 	}
-	return own >= maxOwnJobs || own >= fewJobs && b.jobs >= maxJobs
+	// A connection with few jobs goes on when others have filled the total.
+	addsToOverload := own >= fewJobs && b.jobs >= maxJobs
+	return own >= maxOwnJobs || addsToOverload
 }
 
 // overfull reports a connection that may keep no more. When a few connections have filled the total,

@@ -156,12 +156,16 @@ func (st *Store) OutOfInodes() bool { return st.log.marks.full && st.space.noIno
 // cleansForcibly reports whether the oldest segment is deleted before it expires.
 func (st *Store) cleansForcibly() bool {
 	d := &st.space
-	return st.o.CleanFileForciblyEnable && d.current &&
-		(d.above(st.o.DiskSpaceCleanForciblyRatio) || d.refusing || st.log.marks.full && d.lacks(st.o.MappedFileSizeCommitLog))
+	// A write can also fail for a quota or for inodes. Only a measured lack of bytes justifies a deletion.
+	noRoomForSegment := st.log.marks.full && d.lacks(st.o.MappedFileSizeCommitLog)
+	return st.o.CleanFileForciblyEnable && d.current && (d.above(st.o.DiskSpaceCleanForciblyRatio) || d.refusing || noRoomForSegment)
 }
 
 // Shortage reports whether lack of room blocks the log, and whether it soon will.
 func (st *Store) Shortage() (blocked, short bool) {
 	l := &st.log.marks
-	return l.starved.has(env.OwnerWrite) || l.cramped() && l.end > l.ready, l.cramped() || l.starved.has(env.OwnerQueues) || st.space.refusing
+	awaitsSegment := l.cramped() && l.end > l.ready
+	blocked = l.starved.has(env.OwnerWrite) || awaitsSegment
+	short = l.cramped() || l.starved.has(env.OwnerQueues) || st.space.refusing
+	return blocked, short
 }

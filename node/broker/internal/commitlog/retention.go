@@ -55,11 +55,17 @@ func (cl *Log) settleRetention() {
 	// The segment being written never goes, nor what consumers may not see yet.
 	// The one before it goes only when space is short.
 	short := cl.store.OutOfSpace() || cl.store.space.above(cl.o.DiskMaxUsedSpaceRatio) || cl.store.cleansForcibly()
-	if through >= cl.marks.durable || !short && through >= cl.marks.durable/seg*seg || through > cl.confirm {
+	tooRecent := !short && through >= cl.marks.durable/seg*seg
+	if through >= cl.marks.durable || tooRecent || through > cl.confirm {
 		return
 	}
 	start, end := cl.metadata.MetaCheckpoint()
-	if end == 0 || end > cl.confirm || start < through || !short && cl.heldBySlave(through) {
+	// A start and a new slave take their tables from that checkpoint (M3).
+	losesCheckpoint := end == 0 || end > cl.confirm || start < through
+	if losesCheckpoint {
+		return
+	}
+	if !short && cl.heldBySlave(through) {
 		return
 	}
 	t.through = through
@@ -196,7 +202,9 @@ func (cl *Log) pruneEpochs() {
 // retentionDeadline is the next look.
 func (cl *Log) retentionDeadline() node.Time {
 	seg := ha.LogOffset(cl.o.MappedFileSizeCommitLog)
-	if cl.retention.op != 0 || cl.store.Failed() || cl.cut.wanted || cl.role.Stop() != role.StopNot || cl.marks.min/seg == cl.marks.durable/seg {
+	paused := cl.store.Failed() || cl.cut.wanted || cl.role.Stop() != role.StopNot
+	oneSegment := cl.marks.min/seg == cl.marks.durable/seg
+	if cl.retention.op != 0 || paused || oneSegment {
 		return node.Never
 	}
 	return cl.retention.next

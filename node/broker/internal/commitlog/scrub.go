@@ -91,7 +91,8 @@ func (s *Scrubber) settle() {
 		}
 		s.rewindSegment()
 	}
-	if s.at = max(s.at, cl.marks.min); s.at >= s.end {
+	s.at = max(s.at, cl.marks.min)
+	if s.at >= s.end {
 		s.endPass()
 		return
 	}
@@ -130,7 +131,10 @@ func (s *Scrubber) stepDone(now node.Now, r storage.Result) {
 		cl.env.Emit(event.Event{Kind: event.DamageRepaired, Broker: cl.store.id.Broker, Count: int64(r.Scrub.Repaired), Text: r.Scrub.FirstRepair})
 	}
 	damaged := storage.ProbeOf(&r) != ""
-	if r.Op.Gen != cl.marks.gen || cl.cut.issued() || r.Err != nil && !damaged {
+	truncated := r.Op.Gen != cl.marks.gen || cl.cut.issued()
+	// Such a step is repeated. Damage is reported and passed.
+	passingError := r.Err != nil && !damaged
+	if truncated || passingError {
 		return
 	}
 	if damaged {

@@ -23,7 +23,8 @@ const DefaultDelayLevels DelayLevels = "1s 5s 10s 30s 1m 2m 3m 4m 5m 6m 7m 8m 9m
 func (l DelayLevels) Delay(level int64) time.Duration {
 	last := ""
 	for last = range strings.FieldsSeq(string(l)) {
-		if level--; level <= 0 {
+		level--
+		if level <= 0 {
 			break
 		}
 	}

@@ -30,7 +30,8 @@ const (
 func (o *Options) DLedgerMembers() ([]DLedgerPeer, error) {
 	var peers []DLedgerPeer
 	for item := range strings.SplitSeq(o.DLegerPeers, ";") {
-		if item = strings.TrimSpace(item); item == "" {
+		item = strings.TrimSpace(item)
+		if item == "" {
 			continue
 		}
 		name, addr, _ := strings.Cut(item, "-")

@@ -25,6 +25,7 @@ func (o *Options) policyPromise() string {
 		remote = "in memory"
 	}
 	proves := fmt.Sprintf("In %v mode, SEND_OK proves that the message is ", o.Mode)
+	needsNoSlave := !o.AllAckInSyncStateSet && o.InSyncReplicas <= 1
 	switch {
 	case o.Mode == ModeDLedger:
 		return proves + "committed: it is on disk at a majority of dLegerPeers."
@@ -32,7 +33,7 @@ func (o *Options) policyPromise() string {
 		return "In classic mode, a slave takes no sends: the master's file decides what SEND_OK proves."
 	case o.AsyncLearner:
 		return "SEND_OK proves nothing about this learner, which never counts for an acknowledgement."
-	case o.BrokerRole == AsyncMaster || !o.AllAckInSyncStateSet && o.InSyncReplicas <= 1:
+	case o.BrokerRole == AsyncMaster || needsNoSlave:
 		if o.Mode == ModeClassic {
 			return proves + local + " at the master only, so it can be lost with that machine."
 		}

@@ -61,7 +61,8 @@ func (cs *Service) ServeCheckClient(_ node.Now, s node.SessionID, f *wire.Frame)
 			cs.env.Reject(s, f, r.Code, r.Remark)
 			return
 		}
-		if _, why := filterOf(new(rowOf(d))); why != "" || !sql && !tagExpression(d.ExpressionType) {
+		unknownType := !sql && !tagExpression(d.ExpressionType)
+		if _, why := filterOf(new(rowOf(d))); why != "" || unknownType {
 			cs.env.Reject(s, f, wire.CodeSubscriptionParseFailed, "the expression "+names.QuoteShort(d.SubString)+" of type "+names.QuoteShort(d.ExpressionType)+" does not compile: "+cmp.Or(why, "the types are TAG and SQL92"))
 			return
 		}

@@ -386,7 +386,8 @@ func (m members) eachBackward(visit func(*member)) {
 func (cs *Service) notifyGroup(name string) {
 	g := cs.clients.consumers[name]
 	config, ok := cs.metadata.Group(name)
-	if g == nil || g.broadcasting() || ok && !config.NotifyConsumerIDsChangedEnable {
+	switchedOff := ok && !config.NotifyConsumerIDsChangedEnable
+	if g == nil || g.broadcasting() || switchedOff {
 		return
 	}
 	cs.notify(g.members.withTwins(), wire.ReqConsumerIDsChanged, &wire.ConsumerGroupRequest{ConsumerGroup: name}, nil)

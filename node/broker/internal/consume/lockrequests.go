@@ -102,7 +102,9 @@ func (r LockRequest) ServeLock(now node.Now, s node.SessionID, f *wire.Frame) {
 		}
 		owns := owner.Client == body.ClientID && cs.o.Mode != config.ModeDLedger
 		safe := !replicated || owns && owner.Granted <= cs.log.Confirm()
-		if !safe && !writable || !cs.locks.lock(now, cs, k.Group, commitlog.QueueKey{Topic: k.Topic, ID: k.Queue}, body.ClientID, r.arrival) {
+		// A successor that lacks the lock's record would give the queue to another client.
+		unprovable := !safe && !writable
+		if unprovable || !cs.locks.lock(now, cs, k.Group, commitlog.QueueKey{Topic: k.Topic, ID: k.Queue}, body.ClientID, r.arrival) {
 			continue
 		}
 		if !safe && !owns {

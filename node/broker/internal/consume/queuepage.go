@@ -34,7 +34,9 @@ func (cs *Service) ServeConsumeQueue(_ node.Now, s node.SessionID, f *wire.Frame
 	}
 	topic, exists := cs.metadata.Topic(h.Topic)
 	p := &queuePage{session: s, frame: *f, queue: cs.log.QueueOf(h.Topic, h.QueueID), next: h.Index}
-	if !exists || p.queue == nil && (h.QueueID < 0 || h.QueueID >= topic.ReadQueueNums) {
+	// A queue beyond readQueueNums can be shown while it has records.
+	noSuchQueue := p.queue == nil && (h.QueueID < 0 || h.QueueID >= topic.ReadQueueNums)
+	if !exists || noSuchQueue {
 		cs.env.Reject(s, f, wire.CodeSystemError, fmt.Sprintf("queue %d of topic %.255s does not exist", h.QueueID, h.Topic))
 		return
 	}
@@ -98,7 +100,8 @@ func (p *queuePage) add(record []byte) bool {
 	p.next = r.QueueOffset + 1
 	if selector := p.filter.selector; selector != nil {
 		e.Matches = selector.Matches(r.Properties)
-		if p.cost += selector.Cost(r.Properties); p.cost >= selectorBudget {
+		p.cost += selector.Cost(r.Properties)
+		if p.cost >= selectorBudget {
 			p.end = p.next
 		}
 	}

@@ -57,12 +57,13 @@ func (cs *Service) admitReset(now node.Now, h *wire.ResetOffsetRequest) (topic w
 	}
 	topic, exists := cs.metadata.Topic(h.Topic)
 	_, stored := cs.metadata.State().Groups[h.Group]
+	noSuchQueue := h.QueueID != nil && *h.QueueID >= topic.ReadQueueNums
 	switch {
 	case !exists:
 		why = &replog.Refusal{Code: wire.CodeTopicNotExist, Remark: "topic " + names.QuoteShort(h.Topic) + " does not exist"}
 	case !stored && !cs.Online(h.Group) && !names.SystemGroup(h.Group) && len(cs.metadata.TopicsOf(h.Group)) == 0:
 		why = &replog.Refusal{Code: wire.CodeGroupNotExist, Remark: "group " + names.QuoteShort(h.Group) + " does not exist: check its name, or create it"}
-	case topic.ReadQueueNums == 0 || h.QueueID != nil && *h.QueueID >= topic.ReadQueueNums:
+	case topic.ReadQueueNums == 0 || noSuchQueue:
 		why = &replog.Refusal{Code: wire.CodeSystemError, Remark: fmt.Sprintf("no queue to reset: topic %s has %d read queues", h.Topic, topic.ReadQueueNums)}
 	case h.QueueID != nil && *h.QueueID >= 0 && h.Offset != nil && *h.Offset != -1:
 		// RocketMQ allows one more than the end.

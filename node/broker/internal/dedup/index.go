@@ -90,7 +90,8 @@ func (x *Index) Cut(at ha.LogOffset) {
 
 func (x *Index) remember(t *table, r *storage.Record) {
 	m, ok := parse(r.Properties)
-	if !ok || m.kind == kindCopy && string(r.Topic) == names.TransCheckTopic { // earlier releases left the mark on it
+	discardedHalf := m.kind == kindCopy && string(r.Topic) == names.TransCheckTopic // earlier releases left the mark on it
+	if !ok || discardedHalf {
 		return
 	}
 	// Clocks that differ can move the window, but take nothing from proxyMemory.
@@ -107,7 +108,8 @@ func (x *Index) remember(t *table, r *storage.Record) {
 	} else if bytes.HasPrefix(r.Topic, []byte(names.DLQPrefix)) {
 		e.place = placeDeadLetters
 	}
-	if t.push(e, r.StoreHost()); x.Len() > x.o.DeduplicationMaxMessages {
+	t.push(e, r.StoreHost())
+	if x.Len() > x.o.DeduplicationMaxMessages {
 		x.forget()
 	}
 }

@@ -40,6 +40,9 @@ const (
 	loadDone
 )
 
+// atEnd reports that the forward pass has read all.
+func (l *load) atEnd() bool { return l.step == loadForward && l.at >= l.end }
+
 // first is the lowest offset that the load may read.
 func (x *Index) first() ha.LogOffset { return max(x.log.Min(), x.load.hinted) }
 
@@ -76,14 +79,15 @@ func (x *Index) settleLoad() {
 	if l.step == loadDone || l.busy {
 		return
 	}
-	if l.step == loadForward && l.at >= l.end && x.stoppedEarly() {
+	if l.atEnd() && x.stoppedEarly() {
 		x.loaded, l.step, l.at, l.until, l.oldest = table{}, loadBack, x.segmentOf(l.from-1), l.newest, 0
 	}
-	if x.loadNeedless() || l.step == loadForward && l.at >= l.end {
+	if x.loadNeedless() || l.atEnd() {
 		l.step = loadDone
 		return
 	}
-	if x.log.ReadsFull() || !x.log.IsMaster() && !x.log.IsSlave() {
+	noRole := !x.log.IsMaster() && !x.log.IsSlave()
+	if x.log.ReadsFull() || noRole {
 		return
 	}
 	if l.step == loadIdle {
@@ -149,7 +153,8 @@ func (x *Index) stepForward(b []byte) {
 	f := x.next(b)
 	for ; f.Kind == storage.FoundRecord && l.at < l.end; f = x.next(b) {
 		x.remember(&x.loaded, &f.Record)
-		if l.newest = f.Record.StoreMillis; l.oldest == 0 {
+		l.newest = f.Record.StoreMillis
+		if l.oldest == 0 {
 			l.oldest = l.newest
 		}
 		b, l.at = b[f.Size:], l.at+ha.LogOffset(f.Size)

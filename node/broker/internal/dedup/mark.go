@@ -117,7 +117,8 @@ func parse(properties []byte) (Mark, bool) {
 	var raw [rawBytes]byte
 	n, err := base64.RawURLEncoding.Decode(raw[:], properties[len(prefix)+1:Size-1])
 	m := Mark{fingerprint(raw[:]), binary.BigEndian.Uint32(raw[len(fingerprint{}):]), kind(properties[len(prefix)])}
-	return m, err == nil && n == rawBytes && (m.kind == kindWindow || m.kind == kindProxy || m.kind == kindCopy)
+	knownKind := m.kind == kindWindow || m.kind == kindProxy || m.kind == kindCopy
+	return m, err == nil && n == rawBytes && knownKind
 }
 
 // ForCopy returns the properties for the record that takes the place of the pending one at from.

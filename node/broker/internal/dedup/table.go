@@ -73,7 +73,8 @@ func (t *table) follow(l uint32) uint64 { return t.first + uint64((l-link(t.firs
 func (t *table) chain(n uint64) {
 	e := t.at(n)
 	head := t.bucket(&e.print)
-	if e.older = 0; *head != 0 {
+	e.older = 0
+	if *head != 0 {
 		e.older = uint32(n - t.follow(*head))
 	}
 	*head = link(n)
@@ -100,7 +101,8 @@ func (t *table) push(e entry, host storage.Host) {
 		t.hosts = append(t.hosts, hostRun{e.log, host})
 	}
 	*t.at(t.next) = e
-	if t.next++; t.len() > len(t.buckets) {
+	t.next++
+	if t.len() > len(t.buckets) {
 		t.rehash()
 	} else {
 		t.chain(t.next - 1)
@@ -115,7 +117,8 @@ func (t *table) dropOldest() {
 	if len(t.hosts) > 1 && t.hosts[1].from <= e.log {
 		t.hosts = t.hosts[1:]
 	}
-	if t.first++; t.first%pageEntries == 0 {
+	t.first++
+	if t.first%pageEntries == 0 {
 		t.pages[0], t.pages = nil, t.pages[1:]
 	}
 	if len(t.buckets) > minBuckets && t.len() < len(t.buckets)/8 {

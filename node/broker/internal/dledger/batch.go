@@ -52,7 +52,10 @@ func parseBatch(start ha.LogOffset, data []byte) (batch, error) {
 func (b *batch) follows(prev position, term ha.MasterEpoch) error {
 	start := b.start
 	for _, e := range b.entries {
-		if e.Index != prev.index+1 || e.Term < prev.term || e.Term > term || e.Term > prev.term && e.TermStart < start {
+		termOutOfOrder := e.Term < prev.term || e.Term > term
+		// A new term cannot begin inside the entry before it.
+		claimsOlderBytes := e.Term > prev.term && e.TermStart < start
+		if e.Index != prev.index+1 || termOutOfOrder || claimsOlderBytes {
 			return fmt.Errorf("entry %d of term %d does not follow entry %d of term %d", e.Index, e.Term, prev.index, prev.term)
 		}
 		prev, start = positionOf(e), e.End

@@ -108,12 +108,14 @@ func (f *follower) receiveChunk(e envelope) error {
 		return nil
 	}
 	b := batch{f.fetch.partial.start, append(f.fetch.partial.bytes, e.records...), chunk.entries}
-	if b, f.fetch.partial = b.split(len(b.entries)); len(b.entries) == 0 {
+	b, f.fetch.partial = b.split(len(b.entries))
+	if len(b.entries) == 0 {
 		return nil
 	}
 	if f.window.unanchored() {
 		var first batch
-		if first, b = b.split(1); first.entries[0].Term > f.window.term() || !f.place(first) {
+		first, b = b.split(1)
+		if first.entries[0].Term > f.window.term() || !f.place(first) {
 			f.cutTornEntry()
 			return fmt.Errorf("the entry at %d is malformed", first.start)
 		}
@@ -131,7 +133,9 @@ func (f *follower) receiveChunk(e envelope) error {
 // only good copy of a later record, so it stays until the leader has served all that they can share (R9).
 func (f *follower) receiveExpired(origin, gap ha.LogOffset) {
 	segment := ha.LogOffset(f.o.MappedFileSizeCommitLog)
-	if f.rewriting() || origin <= f.fetchOffset() || origin%segment != 0 || gap%segment != 0 || gap > origin {
+	// Retention and gaps take whole segments.
+	malformed := origin%segment != 0 || gap%segment != 0 || gap > origin
+	if f.rewriting() || origin <= f.fetchOffset() || malformed {
 		return
 	}
 	f.fetch.origin, f.fetch.served, f.fetch.gap = origin, origin, gap

@@ -54,7 +54,8 @@ func (r *replicator) newTerm() {
 // disk is busy they accumulate, which is the group commit.
 func (m *Member) Propose() {
 	open := m.log.End() - m.window.last().End
-	if !m.role.Master() || open == 0 || m.log.Writing() && open < ha.LogOffset(m.o.HATransferBatchSize) {
+	accumulates := m.log.Writing() && open < ha.LogOffset(m.o.HATransferBatchSize)
+	if !m.role.Master() || open == 0 || accumulates {
 		return
 	}
 	if m.raft.Propose(nil) == nil { // refused only during a leadership transfer

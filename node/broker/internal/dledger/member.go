@@ -129,7 +129,8 @@ func (m *Member) tick() {
 		m.ledAt = m.env.Now.Mono
 	}
 	// An election does not time out on this member's own disk.
-	if m.raft == nil || !m.role.Master() && m.store.Saving(commitlog.SaveVote) {
+	savesVote := !m.role.Master() && m.store.Saving(commitlog.SaveVote)
+	if m.raft == nil || savesVote {
 		return
 	}
 	// No follower can catch up from a hung disk, so none may become fit for a hand-over. Without heartbeats they elect one.

@@ -112,7 +112,8 @@ func (ps *peerSet) sayHello(p *peer) {
 }
 
 func (ps *peerSet) send(p *peer, kind byte, e envelope) {
-	if e.term = ps.window.term(); p.up {
+	e.term = ps.window.term()
+	if p.up {
 		ps.env.Fx.Send(p.out, raftnode.Seal(kind, e.body(0)))
 	}
 }

@@ -112,7 +112,8 @@ func (m *Member) dropHeld() { m.held = fifo.Queue[heldMessages]{} }
 
 // campaigns reports whether a message opens an election for its sender.
 func campaigns(msg *pb.Message) bool {
-	return msg.GetType() == pb.MsgPreVote || msg.GetType() == pb.MsgPreVoteResp && msg.GetTo() == msg.GetFrom()
+	ownPreVote := msg.GetType() == pb.MsgPreVoteResp && msg.GetTo() == msg.GetFrom()
+	return msg.GetType() == pb.MsgPreVote || ownPreVote
 }
 
 // releaseHeld delivers the messages whose promises are durable.

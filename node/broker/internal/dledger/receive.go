@@ -13,7 +13,8 @@ import (
 // Receive takes a peer's frame. A bad one closes its connection.
 func (m *Member) Receive(s node.SessionID, f *wire.Frame) {
 	from, inbound := m.peers.inbound[s]
-	if !m.active() || !inbound && m.peers.dialled(s) == nil {
+	unknownSession := !inbound && m.peers.dialled(s) == nil
+	if !m.active() || unknownSession {
 		return
 	}
 	kind, payload, err := raftnode.Open(f)

@@ -40,7 +40,8 @@ func (m *Member) switchTarget(want ha.BrokerID) (to ha.BrokerID, why string) {
 	}
 	to = ha.BrokerID(m.raft.Transferee(func(id uint64, _ tracker.Progress) bool {
 		p := m.peers.byID(ha.BrokerID(id))
-		return (want <= 0 || p.ID == want) && p.inSync && p.reachable() && p.status.fitness == fit
+		wanted := want <= 0 || p.ID == want
+		return wanted && p.inSync && p.reachable() && p.status.fitness == fit
 	}))
 	if to == 0 {
 		return 0, fmt.Sprintf("the successor must be a healthy follower that is in sync; in sync are %v, and broker %d leads", m.InSync(), m.id)

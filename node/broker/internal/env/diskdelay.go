@@ -18,7 +18,8 @@ type diskDelay struct {
 }
 
 func (d *diskDelay) begin(now node.Time) {
-	if d.open++; d.open == 1 {
+	d.open++
+	if d.open == 1 {
 		d.since = now
 	}
 }

@@ -112,7 +112,8 @@ func (q *Queue) Due(now Millis, limit int, renewed func(Message) Millis) (due []
 		if !current {
 			continue
 		}
-		if d.at = renewed(m); d.at > now {
+		d.at = renewed(m)
+		if d.at > now {
 			q.deadlines.push(d)
 		} else {
 			due = append(due, m)

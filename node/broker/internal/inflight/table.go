@@ -135,7 +135,8 @@ func addCount[ID ReceiveID | OwnerID](counts map[ID]int32, id ID, n int32) {
 	if id == 0 {
 		return
 	}
-	if counts[id] += n; counts[id] == 0 {
+	counts[id] += n
+	if counts[id] == 0 {
 		delete(counts, id)
 	}
 }

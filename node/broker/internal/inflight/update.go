@@ -96,7 +96,8 @@ func appendNumbers(b []byte, numbers ...uint64) []byte {
 func Decode(b []byte) (*Update, error) {
 	r := varint.Reader{Rest: b}
 	step := func(from int64) int64 {
-		if from += r.Int(); from < 0 || from >= maxOffset {
+		from += r.Int()
+		if from < 0 || from >= maxOffset {
 			r.Fail()
 		}
 		return from
@@ -108,7 +109,8 @@ func Decode(b []byte) (*Update, error) {
 	for range count {
 		m.Offset = step(m.Offset)
 		flags := r.Uint(flagRepeats | flagSuspended)
-		if m.Suspended = flags&flagSuspended != 0; flags&flagRepeats == 0 {
+		m.Suspended = flags&flagSuspended != 0
+		if flags&flagRepeats == 0 {
 			m.Until, m.Receive = Millis(r.Uint(uint64(Never))), ReceiveID(r.Uint(math.MaxUint64))
 			m.Token, m.Attempts = wire.PopToken(r.Uint(math.MaxInt32)), int32(r.Uint(maxAttempts))
 			m.Owner, m.Period = OwnerID(r.Uint(math.MaxUint64)), int32(r.Uint(math.MaxInt32))

@@ -43,7 +43,8 @@ func (s *Service) ServeQuery(now node.Now, session node.SessionID, f *wire.Frame
 		return
 	}
 	indexType, _ := f.Head.Ext.Get("indexType")
-	if h.Unique = h.Unique || indexType == "U"; h.Unique {
+	h.Unique = h.Unique || indexType == "U"
+	if h.Unique {
 		h.MaxNum = uniqueKeyMatches
 	}
 	if code, remark := s.refusal(&h, indexType); remark != "" {

@@ -98,7 +98,8 @@ func (s *Service) Deadline() node.Time {
 		d = s.indexDue()
 	}
 	for _, q := range s.waiting {
-		if d = min(d, q.expires); s.canStart(q) {
+		d = min(d, q.expires)
+		if s.canStart(q) {
 			d = min(d, q.retry)
 		}
 	}

@@ -39,7 +39,9 @@ func (md *Tables) importTables(files []storage.ConfigFile, epoch ha.MasterEpoch)
 		}
 	}
 	md.imports = slices.DeleteFunc(md.imports, func(e Entry) bool {
-		return e.Kind == PutTopic && md.SystemTopic(e.Name) || e.Kind == PutGroup && names.SystemGroup(e.Name)
+		systemTopic := e.Kind == PutTopic && md.SystemTopic(e.Name)
+		systemGroup := e.Kind == PutGroup && names.SystemGroup(e.Name)
+		return systemTopic || systemGroup
 	})
 	if len(md.imports) > 0 {
 		md.env.Emit(event.Event{Kind: event.TablesFound, Broker: md.store.BrokerID(), Epoch: epoch, Count: int64(len(md.imports)),
@@ -75,7 +77,8 @@ func (st *State) olderThan(e Entry) bool {
 
 // noteJavaPending reports the messages that a Java broker had yet to deliver.
 func (md *Tables) noteJavaPending(p storage.Pending) {
-	if md.javaPending = p.Total() > 0 && md.JavaUnlisted(); md.javaPending {
+	md.javaPending = p.Total() > 0 && md.JavaUnlisted()
+	if md.javaPending {
 		md.env.Emit(event.Event{Kind: event.TablesFound, Broker: md.store.BrokerID(), Count: p.Total(), Text: "the store holds pending messages of a Java broker: " +
 			p.String() + "; the master takes them over once all members of the group run this release, and no segment expires before that"})
 	}

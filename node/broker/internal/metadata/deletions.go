@@ -15,7 +15,9 @@ const dropPending Kind = 30
 // DropPending returns the entry that ends the messages that are now pending for a topic. They
 // leave the backlog when they fall due, or when the master purges it.
 func (md *Tables) DropPending(topic string) []Entry {
-	if md.log.GroupLevel() < feature.PendingDeletion || md.meta.pending.stamp == (Stamp{}) && len(md.JavaQueues()) == 0 {
+	// A stamp of the group clock precedes the first pending message.
+	neverHadPending := md.meta.pending.stamp == (Stamp{}) && len(md.JavaQueues()) == 0
+	if md.log.GroupLevel() < feature.PendingDeletion || neverHadPending {
 		return nil
 	}
 	return []Entry{{Kind: dropPending, Name: topic, offset: int64(md.log.End())}}
@@ -38,7 +40,8 @@ func (st *State) NewestDrop() ha.LogOffset { return st.newestDrop }
 
 func (st *State) dropPending(e *Entry) {
 	st.newestDrop = max(st.newestDrop, ha.LogOffset(e.offset))
-	if st.dropped[e.Name] = ha.LogOffset(e.offset); e.offset == 0 {
+	st.dropped[e.Name] = ha.LogOffset(e.offset)
+	if e.offset == 0 {
 		delete(st.dropped, e.Name)
 	}
 }

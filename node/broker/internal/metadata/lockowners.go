@@ -93,7 +93,8 @@ func (st *State) LockRows() []LockRow {
 // make it unconfirmed again.
 func (l lockOwners) keepGrants(before lockOwners, end ha.LogOffset) {
 	for k, owner := range l { // tidy:unordered each lock is judged alone
-		if owner.Granted = end; before[k].Client == owner.Client {
+		owner.Granted = end
+		if before[k].Client == owner.Client {
 			owner = before[k]
 		}
 		l[k] = owner

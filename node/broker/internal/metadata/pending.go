@@ -166,7 +166,9 @@ func (md *Tables) Unpin(now node.Now, off ha.LogOffset) {
 // JavaQueues lists the queues in which a Java broker kept pending messages.
 func (md *Tables) JavaQueues() (keys []commitlog.QueueKey) {
 	for _, q := range md.log.Queues() {
-		if t := q.Topic(); (t == names.ScheduleTopic || t == names.TimerTopic || t == names.HalfTopic) && q.Min() < q.Next() && q.ID() < names.MaxQueues {
+		t := q.Topic()
+		pendingTopic := t == names.ScheduleTopic || t == names.TimerTopic || t == names.HalfTopic
+		if pendingTopic && q.Min() < q.Next() && q.ID() < names.MaxQueues {
 			keys = append(keys, commitlog.QueueKey{Topic: t, ID: q.ID()})
 		}
 	}

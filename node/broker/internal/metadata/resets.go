@@ -201,5 +201,7 @@ func (md *Tables) outdated(k OffsetKey, queue int32, offset int64) bool {
 		return false
 	}
 	unseenPulls := r.followed && md.o.SlaveReadEnable
-	return offset < r.low || offset > r.high && !unseenPulls
+	// A consumer cannot have consumed what nobody has given it since the reset (M11).
+	notPulledSince := offset > r.high && !unseenPulls
+	return offset < r.low || notPulledSince
 }

@@ -152,7 +152,11 @@ func (md *Tables) MergeSlaveCommits(now node.Now, slave node.SessionID, body []b
 		}
 		k := OffsetKey{e.Name, e.Topic}
 		e.offset = md.consume.CertainOffset(slave, GroupQueue{e.Name, e.Topic, e.Queue}, e.offset)
-		if e.Kind == PutOffset && md.commits.get(k, e.Queue) == NoOffset && md.CheckCommit(k, e.Queue, e.offset) == nil && e.offset > md.Committed(k, e.Queue) && !md.outdated(k, e.Queue, e.offset) {
+		if e.Kind != PutOffset || md.commits.get(k, e.Queue) != NoOffset {
+			continue
+		}
+		advances := md.CheckCommit(k, e.Queue, e.offset) == nil && e.offset > md.Committed(k, e.Queue)
+		if advances && !md.outdated(k, e.Queue, e.offset) {
 			md.WishGroup(e.Name)
 			md.commits.put(now, md, k, e.Queue, e.offset)
 		}

@@ -74,7 +74,8 @@ func (md *Tables) Deadline(d node.Time) node.Time {
 	if md.groups.pausedUntil != 0 {
 		d = min(d, md.groups.pausedUntil)
 	}
-	if d = min(d, md.commits.deadline()); md.tables.due < d {
+	d = min(d, md.commits.deadline())
+	if md.tables.due < d {
 		return min(d, md.jsonTablesDeadline())
 	}
 	return d

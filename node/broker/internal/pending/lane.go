@@ -82,7 +82,8 @@ func (l *lane) has(seq Seq) bool {
 
 // step does what can be done now, and reports whether another step may do more.
 func (l *lane) step() bool {
-	if l.load(); l.loading {
+	l.load()
+	if l.loading {
 		return false
 	}
 	l.compact()
@@ -119,7 +120,8 @@ func (l *lane) loadCold(first Seq) {
 	l.loading = true
 	args := storage.PullArgs{Topic: l.key.Topic, Queue: l.key.ID, Offset: int64(first), MaxMsgs: indexChunk}
 	l.store.log.Read(storage.Op{Kind: storage.OpEntries, Pull: args}, func(_ node.Now, r storage.Result) {
-		if l.loading = false; len(r.Entries) == 0 {
+		l.loading = false
+		if len(r.Entries) == 0 {
 			l.schedule.push(newItem(first, 0, 0))
 			return
 		}

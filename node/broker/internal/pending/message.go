@@ -77,7 +77,8 @@ func (m *Message) Remove(unwanted ...string) {
 	kept := make([]byte, 0, len(m.Properties)+64)
 	for rest := m.Properties; len(rest) > 0; {
 		name, value, next, good := storage.NextProperty(rest)
-		if rest = next; good && !slices.Contains(unwanted, string(name)) {
+		rest = next
+		if good && !slices.Contains(unwanted, string(name)) {
 			kept = append(append(kept, name...), storage.NameValueSeparator)
 			kept = append(append(kept, value...), storage.PropertySeparator)
 		}

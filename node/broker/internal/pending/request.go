@@ -74,7 +74,11 @@ func (s *Store) admit() *replog.Refusal {
 
 // endable reports whether a client may end a message: it is pending, or was discarded and is still stored.
 func (l *lane) endable(seq Seq) bool {
-	return l.has(seq) || l.store.metadata.State().Discarded(l.key, seq) && int64(seq) >= l.queue().Min()
+	if l.has(seq) {
+		return true
+	}
+	discarded := l.store.metadata.State().Discarded(l.key, seq)
+	return discarded && int64(seq) >= l.queue().Min()
 }
 
 // candidate returns the next pending message that may be the one wanted.

@@ -150,7 +150,8 @@ func (s *Store) Stamp(forced bool) {
 
 // KeepTime keeps the log's clock current until it has passed a time. It returns when to call again.
 func (s *Store) KeepTime(until Millis) node.Time {
-	if s.follow(); s.term == nil || s.clock.stamp.Clock >= until || s.log.Admit(s.env.Now) != nil {
+	s.follow()
+	if s.term == nil || s.clock.stamp.Clock >= until || s.log.Admit(s.env.Now) != nil {
 		return node.Never
 	}
 	s.stamp()
@@ -214,7 +215,11 @@ func (s *Store) write(batch ...metadata.Release) {
 func (s *Store) Settle() {
 	s.follow()
 	t, now := s.term, s.env.Now
-	if t == nil || t.idle && s.disk.Pinned() == 0 {
+	if t == nil {
+		return
+	}
+	// An idle master must still move the messages that hold up retention.
+	if t.idle && s.disk.Pinned() == 0 {
 		return
 	}
 	t.wake = node.Never
@@ -234,7 +239,8 @@ func (s *Store) Settle() {
 		s.wakeAt(l.deadline())
 		s.wakeAt(l.purgeDeadline())
 	}
-	if t.idle = count == 0 && t.java.done; count > 0 {
+	t.idle = count == 0 && t.java.done
+	if count > 0 {
 		s.stamp()
 		s.wakeAt(s.clock.when(s.clock.stamp.Clock + stampInterval))
 	}
@@ -244,7 +250,8 @@ func (s *Store) Settle() {
 // writable reports whether records may be appended. A disk that refuses sends still takes
 // those that let retention free it.
 func (s *Store) writable() bool {
-	return s.log.Admit(s.env.Now) == nil || s.disk.FullWhilePinned() && s.log.Leads(s.env.Now.Mono)
+	freesDisk := s.disk.FullWhilePinned() && s.log.Leads(s.env.Now.Mono)
+	return s.log.Admit(s.env.Now) == nil || freesDisk
 }
 
 // wakeAt asks for a Settle at a future time. What is overdue waits for the disk instead.

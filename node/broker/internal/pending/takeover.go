@@ -33,7 +33,8 @@ func (s *Store) settleTakeOver() {
 	case s.metadata.JavaUnlisted():
 		t.scanAt = node.Never
 		s.log.Read(storage.Op{Kind: storage.OpJavaPending, Off: s.log.End()}, func(now node.Now, r storage.Result) {
-			if t.scanAt = now.Mono.Add(commitlog.DamageRetry); r.Err == nil {
+			t.scanAt = now.Mono.Add(commitlog.DamageRetry)
+			if r.Err == nil {
 				t.found = &r
 			}
 		})

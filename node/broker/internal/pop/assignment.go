@@ -114,10 +114,11 @@ func assign(req *wire.AssignmentRequest, mode wire.RequestMode, route *wire.Rout
 		share = int(mode.PopShareQueueNum)
 	}
 	var mine []wire.MessageQueue
+	sharesWithAll := self >= 0 && share >= len(members)-1
 	switch popping := mode.Mode == wire.RequestModePop; {
 	case req.MessageModel == wire.ModelBroadcasting:
 		mine, mode.Mode = queues, wire.RequestModePull
-	case popping && (share <= 0 || self >= 0 && share >= len(members)-1):
+	case popping && (share <= 0 || sharesWithAll):
 		for _, q := range queues {
 			if q.QueueID == 0 {
 				mine = append(mine, wire.MessageQueue{BrokerName: q.BrokerName, Topic: q.Topic, QueueID: wire.AllQueues})

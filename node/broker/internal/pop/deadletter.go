@@ -136,7 +136,8 @@ func (sv *Service) endLost(k inflight.Key, queue int32, offsets ...int64) {
 func (sv *Service) forward(r *receipt, h handle, m inflight.Message) bool {
 	raw := r.record
 	if !r.hasRead {
-		if raw = sv.hot(h.Topic, h.position); raw == nil {
+		raw = sv.hot(h.Topic, h.position)
+		if raw == nil {
 			sv.readOriginal(r, h)
 			return false
 		}

@@ -38,7 +38,8 @@ func (sv *Service) compile(kind, expression string) (f filter, why *replog.Refus
 		return f, nil
 	}
 	for tag := range strings.SplitSeq(expression, "||") {
-		if tag = strings.TrimSpace(tag); tag != "" && len(f.tags) <= maxTags {
+		tag = strings.TrimSpace(tag)
+		if tag != "" && len(f.tags) <= maxTags {
 			f.tags = append(f.tags, tag)
 		}
 	}

@@ -59,7 +59,8 @@ func (pl *plan) hasMemory(bytes int) bool {
 	}
 	pl.working, p.parked = true, true
 	sv.env.Budget.Later(p.session, bytes, func() {
-		if p.parked = false; !p.ended {
+		p.parked = false
+		if !p.ended {
 			sv.tryPolls(sub, func(x *poll) bool { return x == p })
 			sv.rest(sub)
 		}

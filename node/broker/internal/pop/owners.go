@@ -48,7 +48,8 @@ func (sv *Service) hear(id inflight.OwnerID) {
 	if o.heard == nil {
 		o.heard = map[inflight.OwnerID]inflight.Millis{}
 	}
-	if o.heard[id] = sv.now(); len(o.heard) > 2*t.Owners()+64 {
+	o.heard[id] = sv.now()
+	if len(o.heard) > 2*t.Owners()+64 {
 		maps.DeleteFunc(o.heard, func(id inflight.OwnerID, _ inflight.Millis) bool { return !t.Owns(id) })
 	}
 }

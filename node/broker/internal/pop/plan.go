@@ -163,7 +163,8 @@ func (pl *plan) searchBatch(pt *part, q *inflight.Queue) {
 
 // again plans what becomes of a message in flight. The filter has chosen it before.
 func (pl *plan) again(pt *part, m inflight.Message) {
-	if pl.candidates++; pl.full() {
+	pl.candidates++
+	if pl.full() {
 		return
 	}
 	r, state := pl.record(pt, m.Offset, 1)
@@ -200,7 +201,8 @@ func (pl *plan) searchNew(pt *part) {
 	if s := p.skipped[pt.id]; s.from <= from {
 		pt.cursor = max(from, s.to)
 	}
-	if pt.cursor = max(pt.cursor, first); max(from, first) < end {
+	pt.cursor = max(pt.cursor, first)
+	if max(from, first) < end {
 		pl.candidates++
 	}
 	passed, unbroken := pt.cursor, true
@@ -228,14 +230,16 @@ func (pl *plan) searchNew(pt *part) {
 		if wanted {
 			wanted, cost = p.selection().matches(&r)
 		}
-		if pl.cost += recordCost + cost; wanted && !pl.fits(&r) {
+		pl.cost += recordCost + cost
+		if wanted && !pl.fits(&r) {
 			break
 		}
 		if wanted {
 			pl.fresh++
 			pl.take(pt, delivery{inflight.Message{Offset: pt.cursor}, 1, r})
 		}
-		if unbroken = unbroken && !wanted; unbroken {
+		unbroken = unbroken && !wanted
+		if unbroken {
 			passed = pt.cursor + 1
 		}
 	}

@@ -223,14 +223,17 @@ func (sv *Service) close(sub *subscription) {
 // removePolls forgets the polls for which done returns true.
 func (sv *Service) removePolls(sub *subscription, done func(*poll) bool) {
 	sub.polls = slices.DeleteFunc(sub.polls, func(p *poll) bool {
-		if p.ended = done(p); p.ended {
+		p.ended = done(p)
+		if p.ended {
 			sv.waiting--
 			sv.env.Budget.Keep(p.session, -p.filter.bytes())
 			sv.release(p)
-			if sv.pollsOfGroup[sub.key.Group]--; sv.pollsOfGroup[sub.key.Group] == 0 {
+			sv.pollsOfGroup[sub.key.Group]--
+			if sv.pollsOfGroup[sub.key.Group] == 0 {
 				delete(sv.pollsOfGroup, sub.key.Group)
 			}
-			if sv.polls[p.session]--; sv.polls[p.session] == 0 {
+			sv.polls[p.session]--
+			if sv.polls[p.session] == 0 {
 				delete(sv.polls, p.session)
 			}
 		}
@@ -240,7 +243,8 @@ func (sv *Service) removePolls(sub *subscription, done func(*poll) bool) {
 
 // endPolls is removePolls outside Settle.
 func (sv *Service) endPolls(sub *subscription, done func(*poll) bool) {
-	if sv.removePolls(sub, done); len(sub.polls) == 0 {
+	sv.removePolls(sub, done)
+	if len(sub.polls) == 0 {
 		sv.touch(sub)
 	}
 }

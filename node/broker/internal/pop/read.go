@@ -95,7 +95,8 @@ func (pl *plan) record(pt *part, offset, ahead int64) (storage.Record, recordSta
 		return storage.Record{}, recordMissing
 	}
 	count := int(min(ahead, int64(pl.poll.max-pl.taken)))
-	if pl.taken += count; !pl.poll.selection().all() {
+	pl.taken += count
+	if !pl.poll.selection().all() {
 		count = int(min(ahead, filteredRead))
 	}
 	if n := len(pl.missing) - 1; n >= 0 && pl.missing[n].queue == at.queue && pl.missing[n].offset+int64(pl.missing[n].count) == offset {
@@ -150,7 +151,8 @@ func (r *round) issue(p *poll, op storage.Op, done func(*storage.Result)) {
 	r.log.Read(op, func(_ node.Now, res storage.Result) {
 		p.outstanding--
 		sv.env.Budget.Reading(sub.key.Group, -1)
-		if sub.reading[queue]--; sub.reading[queue] == 0 {
+		sub.reading[queue]--
+		if sub.reading[queue] == 0 {
 			delete(sub.reading, queue)
 		}
 		switch {

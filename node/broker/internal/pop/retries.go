@@ -87,7 +87,8 @@ func (r *round) mayVisit(p *poll) bool {
 // visitEnds reports whether a visitor that has no answer goes back.
 func (pl *plan) visitEnds() bool {
 	p := pl.poll
-	return p.away && !p.owed && (!pl.working || p.refusal != nil || pl.env.Now.Mono >= p.moveAt)
+	nothingToWaitFor := !pl.working || p.refusal != nil || pl.env.Now.Mono >= p.moveAt
+	return p.away && !p.owed && nothingToWaitFor
 }
 
 // move continues a poll at the other of its two topics. What it has read and passed over stays behind,

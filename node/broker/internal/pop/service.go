@@ -91,7 +91,8 @@ func (sv *Service) Settle() {
 
 // SettleClock keeps the log's clock current while messages are in flight. It follows all polls of a step.
 func (sv *Service) SettleClock() {
-	if sv.stamp = node.Never; sv.table().Len() > 0 {
+	sv.stamp = node.Never
+	if sv.table().Len() > 0 {
 		sv.stamp = sv.clock.KeepTime(metadata.Millis(sv.table().Latest()))
 	}
 }

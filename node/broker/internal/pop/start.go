@@ -116,7 +116,8 @@ func (r *round) young(p *poll, id int32) (young, known bool) {
 	case hot:
 		return near(e.Log), true
 	}
-	if young, known = p.young[id]; !known && r.sub.reading[id] == 0 {
+	young, known = p.young[id]
+	if !known && r.sub.reading[id] == 0 {
 		if p.young == nil {
 			p.young = map[int32]bool{}
 		}

@@ -49,7 +49,8 @@ func (pr *Service) heldForm(p *preparedSend, c *wire.TopicConfig, queue int32) (
 		return nil, nil // it waits for commitlog.RetryRest in its queue
 	}
 	m := messageOf(p.messages[0].record, int64(p.hold.level))
-	if m.QueueID = queue; c.TopicFilterType == wire.FilterTypeMultiTag {
+	m.QueueID = queue
+	if c.TopicFilterType == wire.FilterTypeMultiTag {
 		m.SysFlag |= storage.FlagMultiTags
 	}
 	if why := pr.holders.Timers.Check(m); why != nil {

@@ -106,8 +106,10 @@ func (r *sendBack) notFound() *replog.Refusal {
 // store appends the copy of record and queues the answer. The caller admitted.
 func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
 	original, reason := storage.DecodeRecord(record)
-	if reason != "" || original.Verify(ha.LogOffset(r.header.Offset), storage.PropCRCPresent) != "" || !consumable(string(original.Topic)) ||
-		original.Overruns() || !acl.MayRead(&r.frame, string(original.Topic)) {
+	// The client has named the offset, and must learn nothing of a record that it may not read.
+	noRecord := reason != "" || original.Verify(ha.LogOffset(r.header.Offset), storage.PropCRCPresent) != ""
+	noMessage := noRecord || !consumable(string(original.Topic)) || original.Overruns()
+	if noMessage || !acl.MayRead(&r.frame, string(original.Topic)) {
 		r.refuse(pr, r.notFound())
 		return
 	}
@@ -117,7 +119,8 @@ func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
 	}
 	retries := min(original.ReconsumeTimes, math.MaxInt32-1) + 1
 	if r.replays() {
-		if retries = 0; string(original.Topic) != names.DLQPrefix+r.header.Group || pr.metadata.State().Deleted(&original) {
+		retries = 0
+		if string(original.Topic) != names.DLQPrefix+r.header.Group || pr.metadata.State().Deleted(&original) {
 			r.refuse(pr, &replog.Refusal{Code: wire.CodeInvalidParameter, Remark: "the message is no dead letter of group " + names.QuoteShort(r.header.Group)})
 			return
 		}
@@ -219,7 +222,12 @@ func (r *sendBack) target(pr *Service, retries int32) (t sendTarget, why *replog
 func retryProperties(out []byte, original *storage.Record) []byte {
 	for rest := original.Properties; len(rest) > 0; {
 		name, value, next, good := storage.NextProperty(rest)
-		if rest = next; good && string(name) != storage.PropCRC && string(name) != storage.PropDelay && string(name) != dedup.Property && string(name) != wire.PropPopOrigin {
+		rest = next
+		switch string(name) {
+		case storage.PropCRC, storage.PropDelay, dedup.Property, wire.PropPopOrigin:
+			continue // they are true only of the original's record
+		}
+		if good {
 			out = storage.AppendProperty(out, string(name), string(value))
 		}
 	}

@@ -47,7 +47,10 @@ func holdsMastersGap(e *Evidence) bool {
 // retention relied (M3). The master has all that is left of the log.
 func tablesCut(e *Evidence) bool {
 	at, known := e.joinsAt()
-	if e.Join.OutOfRange || e.Join.HoldsTables || !known || at < e.Own.End || e.Own.First <= e.Join.Master.First {
+	notJoinedAtEnd := !known || at < e.Own.End
+	// A rebuild helps only if the master's log begins earlier.
+	masterHasNoMore := e.Own.First <= e.Join.Master.First
+	if e.Join.OutOfRange || e.Join.HoldsTables || notJoinedAtEnd || masterHasNoMore {
 		return false
 	}
 	return slices.ContainsFunc(e.Join.Master.Epochs, func(x ha.EpochStart) bool { return x.Unclean && x.Start >= e.Own.First })

@@ -66,7 +66,8 @@ func (e *Evidence) Furthest() Position {
 			continue
 		}
 		shown := p.Log.Position()
-		if shown.End -= max(p.Log.Litter, 0); shown.Compare(furthest) > 0 {
+		shown.End -= max(p.Log.Litter, 0)
+		if shown.Compare(furthest) > 0 {
 			furthest = shown
 		}
 	}

@@ -61,7 +61,12 @@ func (c *comparison) joined() bool {
 }
 
 func (c *comparison) deadline() node.Time {
-	if c.busy || len(c.peers.list) == 0 || !c.leaderUnchecked() && (len(c.ranges) == 0 || !c.joined() || c.ranges[0].to > c.log.Confirm()) {
+	if c.busy || len(c.peers.list) == 0 {
+		return node.Never
+	}
+	// Unconfirmed records may differ without a fork.
+	rangeDue := len(c.ranges) > 0 && c.joined() && c.ranges[0].to <= c.log.Confirm()
+	if !c.leaderUnchecked() && !rangeDue {
 		return node.Never
 	}
 	return c.next
@@ -84,11 +89,13 @@ func (c *comparison) settle() {
 	request := wire.ReadLogRequest{Offset: r.from, Bytes: int32(min(r.to-r.from, storage.MaxCopyBytes)), Compare: true, Digest: int64(r.digest)}
 	c.peers.read(addr, request, func(a *answer) {
 		last := c.log.Epochs().Last()
+		// The digest then no longer describes this log.
+		ownLogChanged := !c.usable() || !c.joined() || generation != c.log.Generation()
 		switch {
 		case a == nil || a.MasterEpoch != last.Epoch || a.MasterStart != last.Start:
 			c.peers.master = ""
 			c.compareLater(r)
-		case !c.usable() || !c.joined() || generation != c.log.Generation() || !recovery.SameName(a.Log, c.parts.LogName()) || a.End < r.to:
+		case ownLogChanged || !recovery.SameName(a.Log, c.parts.LogName()) || a.End < r.to:
 			c.compareLater(r)
 		default:
 			c.peers.master = addr
@@ -100,7 +107,8 @@ func (c *comparison) settle() {
 // leaderUnchecked reports a DLedger follower that does not have its leader's barrier. Raft has
 // no handshake that would notice why.
 func (c *comparison) leaderUnchecked() bool {
-	return c.o.Mode == config.ModeDLedger && c.role.Following() && !c.joined() && c.checked != c.role.Epoch() && c.log.Confirm() > c.log.Min()
+	lacksBarrier := c.o.Mode == config.ModeDLedger && c.role.Following() && !c.joined()
+	return lacksBarrier && c.checked != c.role.Epoch() && c.log.Confirm() > c.log.Min()
 }
 
 // checkLeader asks which epoch the leader has at the last confirmed byte.
@@ -154,14 +162,16 @@ func (c *comparison) judge(r digested, master string, a *answer) {
 }
 
 func (c *comparison) compareLater(r digested) {
-	if c.tries++; c.tries == maxTries {
+	c.tries++
+	if c.tries == maxTries {
 		c.compareNext(r)
 	}
 	c.busy, c.next = false, c.env.Now.Mono.Add(comparePause)
 }
 
 func (c *comparison) compareNext(r digested) {
-	if c.busy, c.tries, c.next = false, 0, c.env.Now.Mono.Add(askPause); len(c.ranges) > 0 && c.ranges[0] == r {
+	c.busy, c.tries, c.next = false, 0, c.env.Now.Mono.Add(askPause)
+	if len(c.ranges) > 0 && c.ranges[0] == r {
 		c.ranges = slices.Delete(c.ranges, 0, 1)
 	}
 }

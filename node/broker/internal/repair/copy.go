@@ -80,7 +80,9 @@ func (st *starter) compareSource(addr string, source description) {
 // stillHolds reports whether an answer for an offset comes from the log that was described, and from no master.
 func (d description) stillHolds(at ha.LogOffset, a *answer) bool {
 	was := d.log.At(at)
-	return a.Store == d.store && a.MasterEpoch == 0 && a.Min <= at && at < a.End && a.Epoch == was.Epoch && a.EpochStart == was.EpochStart
+	hasOffset := a.Min <= at && at < a.End
+	sameEpoch := a.Epoch == was.Epoch && a.EpochStart == was.EpochStart
+	return a.Store == d.store && a.MasterEpoch == 0 && hasOffset && sameEpoch
 }
 
 // validRecords returns the whole records with which a copy begins. plain says that one has no property CRC.
@@ -88,7 +90,8 @@ func (st *starter) validRecords(at ha.LogOffset, b []byte) (records []byte, plai
 	n := 0
 	for {
 		f := storage.Next(b[n:], at+ha.LogOffset(n), storage.Check{MaxRecord: len(b), Segment: st.o.MappedFileSizeCommitLog})
-		if f.Kind != storage.FoundRecord && f.Kind != storage.FoundBlank || n+f.Size > len(b) {
+		invalid := f.Kind != storage.FoundRecord && f.Kind != storage.FoundBlank
+		if invalid || n+f.Size > len(b) {
 			return b[:n], plain
 		}
 		n, plain = n+f.Size, plain || f.Kind == storage.FoundRecord && !f.Record.HasPropCRC()

@@ -77,12 +77,15 @@ func (hr *heldReads) inspect(r *storage.Result, w *heldRead) (held bool) {
 	if w == nil {
 		w = &heldRead{until: hr.env.Now.Mono.Add(holdFor(r))}
 	}
-	if hr.holes.followLog(); r.Op.Kind != storage.OpRead || d.Log != r.Op.Off || hr.holes.at(d.Log) != nil || env.OwnerOf(r) == env.OwnerRetention {
+	hr.holes.followLog()
+	if r.Op.Kind != storage.OpRead || d.Log != r.Op.Off || hr.holes.at(d.Log) != nil || env.OwnerOf(r) == env.OwnerRetention {
 		w.hole = hr.holes.note(d)
 	} else if !hr.resolveDoubt(r, w) {
 		return false
 	}
-	if w.hole != nil && w.hole.failed && r.Op.Kind != storage.OpLoadMeta || w.reruns == maxReruns {
+	// The tables wait even after a failed repair, because the broker exits without them.
+	hopeless := w.hole != nil && w.hole.failed && r.Op.Kind != storage.OpLoadMeta
+	if hopeless || w.reruns == maxReruns {
 		return false
 	}
 	w.result, hr.list = *r, append(hr.list, w)
@@ -107,7 +110,8 @@ func (hr *heldReads) resolveDoubt(r *storage.Result, w *heldRead) (begun bool) {
 		default:
 			w.until = 0
 		}
-		if _, inside := errors.AsType[*storage.ForkError](v.Err); inside || d != nil && d.Log != v.Op.Off {
+		damageElsewhere := d != nil && d.Log != v.Op.Off
+		if _, inside := errors.AsType[*storage.ForkError](v.Err); inside || damageElsewhere {
 			hr.doubt.next = hr.env.Now.Mono.Add(doubtPause)
 		}
 	})
@@ -150,7 +154,8 @@ func (hr *heldReads) rerun(w *heldRead) {
 	w.reruns++
 	hr.disk(w.result.Op, func(r *storage.Result) {
 		again := *r
-		if again.Op = w.result.Op; !hr.Halted() && !hr.inspect(&again, w) {
+		again.Op = w.result.Op
+		if !hr.Halted() && !hr.inspect(&again, w) {
 			hr.parts.Deliver(&again)
 		}
 	})

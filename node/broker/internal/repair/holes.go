@@ -136,7 +136,8 @@ func (h *hole) decide(addr string, v recovery.Verdict) {
 
 // answered writes a peer's copy, if its log has the same record at the hole.
 func (hs *holes) answered(h *hole, addr string, a *answer) {
-	if hs.followLog(); a == nil || h.closed || !hs.usable() {
+	hs.followLog()
+	if a == nil || h.closed || !hs.usable() {
 		h.decide(addr, recovery.Silent)
 		return
 	}
@@ -204,13 +205,15 @@ func (hs *holes) endBeforePadding(at ha.LogOffset, own wire.ReadLogResponse, a *
 	const barrierBytes, bytesPerEpoch = 512, 16
 	segment, peer := ha.LogOffset(hs.o.MappedFileSizeCommitLog), a.ReadLogResponse
 	if peer.EpochEnd != 0 {
-		if peer.EpochEnd = min(peer.EpochEnd, hs.endOfRecords(at, a.records)); peer.EpochEnd <= at {
+		peer.EpochEnd = min(peer.EpochEnd, hs.endOfRecords(at, a.records))
+		if peer.EpochEnd <= at {
 			return 0
 		}
 	}
 	if own.EpochEnd != 0 && own.EpochEnd%segment == 0 {
 		next := hs.describe(own.EpochEnd).Epoch
-		if own.EpochEnd -= barrierBytes + bytesPerEpoch*ha.LogOffset(next); next == 0 || own.EpochEnd <= at {
+		own.EpochEnd -= barrierBytes + bytesPerEpoch*ha.LogOffset(next)
+		if next == 0 || own.EpochEnd <= at {
 			return 0
 		}
 	}
@@ -280,7 +283,8 @@ func (hs *holes) atUnsyncedEnd(h *hole) bool {
 func (hs *holes) extend(h *hole, addr string, op storage.Op) {
 	at := op.Dispatched
 	hs.peers.read(addr, wire.ReadLogRequest{Offset: at, Bytes: askBytes}, func(a *answer) {
-		if hs.followLog(); a == nil || h.closed || !hs.usable() {
+		hs.followLog()
+		if a == nil || h.closed || !hs.usable() {
 			h.decide(addr, recovery.Silent)
 			return
 		}
@@ -302,7 +306,8 @@ func (hs *holes) written(h *hole, addr string, r *storage.Result) (taken bool) {
 		if r.Offset > 0 {
 			hs.history.noteRepaired(h.at, r.Offset, addr)
 		}
-		if hs.filled(h); r.Op.Gen != hs.log.Generation() {
+		hs.filled(h)
+		if r.Op.Gen != hs.log.Generation() {
 			break
 		}
 		hs.drop(func(x *hole) bool { return h.at < x.at && x.at < r.Readable }) // each would fetch the same copy again

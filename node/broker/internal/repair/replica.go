@@ -65,7 +65,8 @@ func (rp *replica) fileOf(at ha.LogOffset) string {
 
 // target names this broker for `lockstep admin skip-damaged`. A damaged record is given up on the master.
 func (rp *replica) target() string {
-	if rp.Halted() || rp.hasGap() && !rp.role.Master() {
+	slaveWithGap := !rp.Halted() && rp.hasGap() && !rp.role.Master()
+	if rp.Halted() || slaveWithGap {
 		return "--broker " + rp.o.Address
 	}
 	return rp.o.BrokerName

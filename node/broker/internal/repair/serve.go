@@ -46,13 +46,16 @@ func (sv *server) serve(id node.SessionID, f *wire.Frame) {
 	if sv.stale() {
 		trusted = sv.phase.Hole().Damage.Log
 	}
+	beyondLog := h.Offset >= d.End && !salvaged
+	// Only a master's log can show a fork (R4).
+	mayNotCompare := h.Compare && d.MasterEpoch == 0
 	switch {
 	case h.Bytes < 0 || h.Bytes > storage.MaxCopyBytes:
 		sv.env.Reject(id, f, wire.CodeSystemError, fmt.Sprintf("%d bytes were asked for: the limit is %d", h.Bytes, storage.MaxCopyBytes))
 	case h.Expiry:
 		sv.expireWithPeer()
 		sv.env.Reply(id, f, wire.CodeSuccess, "", wire.EncodeExt(d), sv.expiry.Answer())
-	case h.Bytes == 0 || h.Offset < d.Min || h.Offset >= d.End && !salvaged || h.Compare && d.MasterEpoch == 0:
+	case h.Bytes == 0 || h.Offset < d.Min || beyondLog || mayNotCompare:
 		sv.env.ReplyOK(id, f, d)
 	case h.Offset >= trusted && !salvaged:
 		d.Damaged = true
@@ -67,11 +70,13 @@ func (sv *server) serve(id node.SessionID, f *wire.Frame) {
 		} else if h.SalvagedRun {
 			op.Max = int(h.Bytes)
 		}
-		if sv.serving++; h.Compare {
+		sv.serving++
+		if h.Compare {
 			op.Kind = storage.OpVerify
 		}
 		sv.disk(op, func(r *storage.Result) {
-			if sv.serving--; !sv.usable() || r.Op.Gen != sv.log.Generation() {
+			sv.serving--
+			if !sv.usable() || r.Op.Gen != sv.log.Generation() {
 				busy()
 			} else if d, records, ok := sv.wasRead(&h, r); ok {
 				sv.env.Reply(id, &request, wire.CodeSuccess, "", wire.EncodeExt(d), records)

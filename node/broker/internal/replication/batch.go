@@ -31,9 +31,9 @@ func (ms *Master) SettleBatch() {
 // holdsBatch reports whether the records after the batch wait. A full frame's worth never does.
 func (ms *Master) holdsBatch() bool {
 	b, waiting := ms.batch, &ms.quorum.waiters.queue
-	return waiting.Len() > 0 && waiting.Front().End <= b.end &&
-		ms.log.End()-b.end < ha.LogOffset(ms.o.HATransferBatchSize) && ms.env.Now.Mono < b.at.Add(ms.o.MaxBatchWait) &&
-		ms.role.Serving() && ms.role.Stop() == role.StopNot
+	batchAwaited := waiting.Len() > 0 && waiting.Front().End <= b.end
+	mayGrow := ms.log.End()-b.end < ha.LogOffset(ms.o.HATransferBatchSize) && ms.env.Now.Mono < b.at.Add(ms.o.MaxBatchWait)
+	return batchAwaited && mayGrow && ms.role.Serving() && ms.role.Stop() == role.StopNot
 }
 
 // batchDeadline is when held records leave without that answer.

@@ -113,7 +113,9 @@ func (qm *Quorum) followSet() {
 }
 
 func (qm *Quorum) inSync(r *replica) bool {
-	return r.phase == replicaStarted && !r.learner && qm.keepsUp(r) && (r.proven || int64(qm.log.Confirm()-r.acked) <= qm.o.HAJoinLag)
+	// Bytes count only for a join, so that a burst drops no member.
+	closeEnough := r.proven || int64(qm.log.Confirm()-r.acked) <= qm.o.HAJoinLag
+	return r.phase == replicaStarted && !r.learner && qm.keepsUp(r) && closeEnough
 }
 
 // greet sends the Hello, with what a master needs to judge a classic log.
@@ -128,7 +130,9 @@ func (sl *Slave) greet(h *wire.Replica) {
 // waitsToDial reports that the master's address or the digest is still missing.
 func (sl *Slave) waitsToDial() bool {
 	v := sl.authority.View()
-	return v.MasterHA == "" && v.MasterAddr == "" || sl.up.digest != nil && !sl.up.digest.done()
+	noAddress := v.MasterHA == "" && v.MasterAddr == ""
+	readsDigest := sl.up.digest != nil && !sl.up.digest.done()
+	return noAddress || readsDigest
 }
 
 // Copying reports whether the slave is connected to its master.

@@ -76,7 +76,9 @@ func (d *digest) value() wire.Digest {
 // digestReady computes the digest for the Hello of a log that a classic master wrote.
 func (sl *Slave) digestReady() bool {
 	u := &sl.up
-	if sl.log.Min() == sl.log.End() || sl.store.ClassicRole() == "" && len(sl.log.Epochs()) > 0 {
+	// Controllers give each epoch to one master.
+	epochsSuffice := sl.store.ClassicRole() == "" && len(sl.log.Epochs()) > 0
+	if sl.log.Min() == sl.log.End() || epochsSuffice {
 		u.digest = nil
 		return true
 	}

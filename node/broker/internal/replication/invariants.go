@@ -209,7 +209,8 @@ func (qm *Quorum) holders(set ha.IDs, end ha.LogOffset) (n int) {
 	for _, id := range set {
 		r := qm.master.transferring(id)
 		stranger := r == nil || !r.proven && qm.set.Committed.Has(id)
-		if id == qm.store.BrokerID() || !stranger && r.acked >= end {
+		slaveHolds := !stranger && r.acked >= end
+		if id == qm.store.BrokerID() || slaveHolds {
 			n++
 		}
 	}

@@ -11,8 +11,10 @@ import (
 // policy of a master that is alone can wait for the first join.
 func (qm *Quorum) policyOutdated() bool {
 	v := qm.authority.View()
-	return v.MinInSync > 0 && int(v.MinInSync) != qm.o.MinInSync() || v.PolicyWanted && len(qm.set.Committed) > 1 ||
-		len(qm.set.Committed) >= qm.authority.Floor() && v.ReplicaLease != qm.wantsReplicaLease(qm.set.Committed)
+	floorDiffers := v.MinInSync > 0 && int(v.MinInSync) != qm.o.MinInSync()
+	policyDue := v.PolicyWanted && len(qm.set.Committed) > 1
+	leaseDiffers := len(qm.set.Committed) >= qm.authority.Floor() && v.ReplicaLease != qm.wantsReplicaLease(qm.set.Committed)
+	return floorDiffers || policyDue || leaseDiffers
 }
 
 // wantsReplicaLease reports whether a set is to prolong this master's lease (P27).

@@ -120,7 +120,8 @@ func (qm *Quorum) peersOf(r *replica, limit time.Duration) (p peers, ok bool) {
 	}
 	slices.Sort(disks)
 	slices.Sort(acks)
-	if p.disk, p.slaves = disks[qm.Needed()-1], len(acks); p.slaves > 0 {
+	p.disk, p.slaves = disks[qm.Needed()-1], len(acks)
+	if p.slaves > 0 {
 		p.ack = acks[max(qm.Needed()-2, 0)]
 	}
 	return p, true
@@ -150,5 +151,9 @@ func (qm *Quorum) welcomeBack(r *replica) bool {
 		return false
 	}
 	own, peer := qm.comparable(r, r.pace.delay(now, now.Add(-limit)), peers)
-	return !spare || now >= qm.set.conductOf(r.self.Broker).rejoin && !suspicion.Slower(own, peer, limit)
+	if !spare {
+		return true
+	}
+	waited := now >= qm.set.conductOf(r.self.Broker).rejoin
+	return waited && !suspicion.Slower(own, peer, limit)
 }

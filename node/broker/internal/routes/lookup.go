@@ -47,7 +47,8 @@ func (rg *Registration) lookupAnswered(f *wire.Frame) bool {
 	if f.Head.Code != wire.CodeSuccess || wire.UnmarshalBody(f.Body, route) != nil {
 		route = nil
 	}
-	if rg.lookups[i].waiting--; route != nil || rg.lookups[i].waiting == 0 {
+	rg.lookups[i].waiting--
+	if route != nil || rg.lookups[i].waiting == 0 {
 		rg.endLookup(i, route)
 	}
 	return true

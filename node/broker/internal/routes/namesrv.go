@@ -271,7 +271,8 @@ func (rg *Registration) Deadline() node.Time {
 		if rg.ns.leave {
 			break
 		}
-		if c.Session == 0 || c.Up && rg.listed() {
+		registers := c.Up && rg.listed()
+		if c.Session == 0 || registers {
 			d = min(d, c.Next)
 		}
 		d = min(d, c.SpareDue(rg.o.ControllerRequestTimeout), c.WatchDue())

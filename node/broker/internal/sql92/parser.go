@@ -71,14 +71,16 @@ func (p *parser) term() condition {
 		p.require(")")
 		return c
 	}
-	if p.predicates++; p.predicates > MaxPredicates {
+	p.predicates++
+	if p.predicates > MaxPredicates {
 		p.fail(at, fmt.Sprintf("more than %d comparisons: combine equalities with IN", MaxPredicates))
 	}
 	return p.predicate(p.operand())
 }
 
 func (p *parser) nested(at int, inner func() condition) condition {
-	if p.depth++; p.depth > MaxDepth {
+	p.depth++
+	if p.depth > MaxDepth {
 		p.fail(at, fmt.Sprintf("parentheses and NOT nest more than %d deep", MaxDepth))
 	}
 	c := inner()

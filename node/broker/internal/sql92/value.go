@@ -51,7 +51,8 @@ func parseAs(k kind, text string) (value, bool) {
 	case kindInt64:
 		v.integer, err = strconv.ParseInt(text, 10, 64)
 	case kindFloat:
-		if text = strings.TrimSpace(text); span(text, digits+".eE+-") < len(text) {
+		text = strings.TrimSpace(text)
+		if span(text, digits+".eE+-") < len(text) {
 			return v, false // Go would also read "inf" and "nan"
 		}
 		v.float, err = strconv.ParseFloat(text, 64)

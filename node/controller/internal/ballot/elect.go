@@ -122,7 +122,8 @@ func (c *Ballot) Pool(rec *group.Record) []*Candidate {
 		x := &c.Candidates[i]
 		m := rec.Member(x.Life.Broker)
 		ready := x.Ready == wire.ReadyYes || x.Ready == wire.ReadyUnknown && c.UnknownReady
-		if m == nil || !m.Registered || m.Incarnation() != x.Life || m.Learner || !ready || m.ID == c.Exclude {
+		unregistered := m == nil || !m.Registered || m.Incarnation() != x.Life
+		if unregistered || m.Learner || !ready || m.ID == c.Exclude {
 			continue
 		}
 		if x.End < 0 || !rec.Believable(max(x.Highest, x.LastEpoch)) {
@@ -138,7 +139,8 @@ func (c *Ballot) Pool(rec *group.Record) []*Candidate {
 func (c *Ballot) best(pool []*Candidate, pass func(*Candidate, *group.Member) bool, rec *group.Record) *Candidate {
 	var win *Candidate
 	for _, x := range pool {
-		if c.Designated != ha.NoBroker && x.Life.Broker != c.Designated || !pass(x, rec.Member(x.Life.Broker)) {
+		otherDesignated := c.Designated != ha.NoBroker && x.Life.Broker != c.Designated
+		if otherDesignated || !pass(x, rec.Member(x.Life.Broker)) {
 			continue
 		}
 		if win == nil || x.better(win) {

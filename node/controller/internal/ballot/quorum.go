@@ -50,7 +50,8 @@ func (x *Candidate) provenBy(witnesses []*Candidate, rec *group.Record) bool {
 			continue
 		}
 		// A master that restarted before its barrier may have lost the tail it won with.
-		if w.Life == rec.MasterAt || w.Life.Broker == rec.Master && w.LastEpoch == rec.Epoch {
+		masterWithBarrier := w.Life.Broker == rec.Master && w.LastEpoch == rec.Epoch
+		if w.Life == rec.MasterAt || masterWithBarrier {
 			return true
 		}
 		covered++
@@ -65,7 +66,8 @@ func (c *Ballot) awaitQuorum(rec *group.Record) string {
 	for _, w := range c.Witnesses(rec) {
 		heard = append(heard, w.Life.Broker)
 	}
-	if rec.MayLack == 0 || len(heard) == 0 || c.Designated != ha.NoBroker && !heard.Has(c.Designated) {
+	designatedUnheard := c.Designated != ha.NoBroker && !heard.Has(c.Designated)
+	if rec.MayLack == 0 || len(heard) == 0 || designatedUnheard {
 		return ""
 	}
 	var missing []string

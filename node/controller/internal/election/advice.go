@@ -39,7 +39,8 @@ func (el *Elections) adviseOnSet(now node.Time, k group.Key, id ha.BrokerID, adv
 			continue
 		}
 		o := el.brokers.RegisteredLife(k, m)
-		if !m.Electable || el.brokers.Silent(now, k, m) || o != nil && o.Report.Ready == wire.ReadyNo {
+		unready := o != nil && o.Report.Ready == wire.ReadyNo
+		if !m.Electable || el.brokers.Silent(now, k, m) || unready {
 			advice.Unelectable = advice.Unelectable.With(m.ID)
 		}
 		if o != nil && o.Health.Health > wire.HealthGood {

@@ -85,7 +85,12 @@ func (el *Elections) vouch(now node.Now, rec *group.Record, w *watch) (proposed 
 // without a replica whose later epoch would outrank those messages. It goes on with what it knew before: it
 // may not change its set, takes no news from the record, and gets a lease only if leasesUnderDoubt says so.
 func (el *Elections) MayBeDeposed(now node.Time, rec *group.Record) bool {
-	if el.lead == nil || !rec.Elected() || !rec.Doubted && !el.raft.InDoubt() {
+	if el.lead == nil || !rec.Elected() {
+		return false
+	}
+	// The leader's own doubt counts before it is committed to the record (P28).
+	inDoubt := rec.Doubted || el.raft.InDoubt()
+	if !inDoubt {
 		return false
 	}
 	return el.outdated(rec) != nil || !el.settled(now, rec, el.lead.watch(rec.Key).doubt)

@@ -57,7 +57,11 @@ func (el *Elections) replacesSilent(rec *group.Record, w *watch) bool {
 
 // prepareEarly returns the election that a refused probe would start, or nil.
 func (el *Elections) prepareEarly(now node.Time, rec *group.Record, w *watch) *proposal {
-	if w.electing != 0 || !el.suspect(rec) && !el.replacesSilent(rec, w) {
+	if w.electing != 0 {
+		return nil
+	}
+	looksDead := el.suspect(rec) || el.replacesSilent(rec, w)
+	if !looksDead {
 		return nil
 	}
 	why := el.need(rec, w)

@@ -79,7 +79,9 @@ func (el *Elections) fenceHolds(now node.Time, rec *group.Record, f *fence) node
 		o := el.brokers.RegisteredLife(rec.Key, m)
 		// A broker that announces no interval is of a release that never confirms.
 		obeys := o != nil && (o.Reach.IntervalMillis == 0 || o.Reach.Withheld == f.order)
-		if !obeys || setKnown(rec) && !rec.History().Has(m.ID) {
+		// The old master needs no confirmation of it, so its obedience fences nothing.
+		outsider := setKnown(rec) && !rec.History().Has(m.ID)
+		if !obeys || outsider {
 			delete(f.obeyed, m.ID)
 			continue
 		}

@@ -100,7 +100,9 @@ func (el *Elections) electionRisk(rec *group.Record, win rule.Winner) string {
 func (el *Elections) auditElection(now node.Now, rec *group.Record, w *watch, p *proposal, from *env.Request) state.Command {
 	recordLost := !rec.Elected() && rec.Highest > 0
 	elect := &state.Elect{Ballot: p.Ballot}
-	if p.winner.Way == ballot.Unclean || p.cause == causeDesignated && recordLost {
+	// No set shows that the winner has all messages.
+	chosenWithoutRecord := p.cause == causeDesignated && recordLost
+	if p.winner.Way == ballot.Unclean || chosenWithoutRecord {
 		record := wire.AuditRecord{UnixMillis: now.Wall, User: "controller " + el.o.SelfID}
 		if from != nil && p.cause == causeDesignated {
 			record = el.env.AuditRecord(now, from, wire.Consent{}, "", "")

@@ -24,7 +24,8 @@ const (
 func (el *Elections) advise(now node.Time, k group.Key, id ha.BrokerID) wire.HealthAdvice {
 	advice := wire.HealthAdvice{Advised: el.raft.Ready()}
 	rec := el.state.Group(k)
-	if !advice.Advised || rec == nil || rec.Lost || rec.Member(rec.Master) == nil || el.brokers.AllHealthy(rec) {
+	masterless := rec == nil || rec.Lost || rec.Member(rec.Master) == nil
+	if !advice.Advised || masterless || el.brokers.AllHealthy(rec) {
 		return advice
 	}
 	master := el.brokers.RegisteredLife(k, rec.Member(rec.Master))

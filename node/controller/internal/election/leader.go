@@ -32,7 +32,10 @@ func (el *Elections) BetterLeader(now node.Time, heard []byte) (better, sure boo
 	}
 	stranger := theirs.Has(bit) && !own.Has(bit) // it may be a member that has restarted, and cannot register here
 	sure = gains && !loses
-	return sure || stranger && !loses || (helps || stranger && anyStuck) && !harms, sure
+	mayGain := stranger && !loses
+	strangerMayHelp := stranger && anyStuck
+	mayUnblock := (helps || strangerMayHelp) && !harms
+	return sure || mayGain || mayUnblock, sure
 }
 
 // stuck reports whether a group has no master, or its master lacks the slaves to write.

@@ -77,7 +77,8 @@ func (o obstacle) equal(other obstacle) bool {
 
 // failed reports whether the obstacle is worth an event: it does not pass within moments by itself.
 func (o obstacle) failed() bool {
-	return o.delay == delayLevel || o.delay == noDelay && o.wait.Reason != rule.ReportDue
+	ruleRefuses := o.delay == noDelay && o.wait.Reason != rule.ReportDue
+	return o.delay == delayLevel || ruleRefuses
 }
 
 // explain words an obstacle for an operator. It is "" for none.

@@ -55,8 +55,8 @@ func (el *Elections) peers(now node.Time, rec *group.Record) (out []peer) {
 	for i := range rec.Members {
 		m := &rec.Members[i]
 		o := el.brokers.RegisteredLife(rec.Key, m)
-		if o != nil && m.ID != rec.Master && !m.Learner && !el.brokers.Silent(now, rec.Key, m) &&
-			o.Report.Ready != wire.ReadyNo && o.Health.Health <= wire.HealthGood {
+		liveSlave := o != nil && m.ID != rec.Master && !m.Learner && !el.brokers.Silent(now, rec.Key, m)
+		if liveSlave && o.Report.Ready != wire.ReadyNo && o.Health.Health <= wire.HealthGood {
 			out = append(out, peer{m.ID, o})
 		}
 	}
@@ -77,7 +77,8 @@ func (p peer) follows(master *liveness.Observation) bool {
 // connects reports whether p can connect to a member. A released broker does not probe, and is
 // taken to reach everybody.
 func (p peer) connects(id ha.BrokerID) bool {
-	return p.Reach.IntervalMillis == 0 || p.Reach.Probed && p.Reach.Reached.Has(id)
+	probeAnswered := p.Reach.Probed && p.Reach.Reached.Has(id)
+	return p.Reach.IntervalMillis == 0 || probeAnswered
 }
 
 func count(peers []peer, pass func(peer) bool) (n int) {
@@ -126,7 +127,12 @@ func (el *Elections) slowMaster(now node.Time, rec *group.Record, st *reach, mas
 		st.disk = suspicion.Trend{}
 		return false
 	}
-	peers = slices.DeleteFunc(slices.Clone(peers), func(p peer) bool { return p.Reach.IntervalMillis == 0 || p.Detached && master.Reach.Probed })
+	peers = slices.DeleteFunc(slices.Clone(peers), func(p peer) bool {
+		reportsNoDisk := p.Reach.IntervalMillis == 0
+		// Nobody can follow a master in promotion, so only one that serves shows who does not.
+		doesNotFollow := p.Detached && master.Reach.Probed
+		return reportsNoDisk || doesNotFollow
+	})
 	if len(peers) < needed(rec) {
 		return false
 	}
@@ -151,7 +157,9 @@ func (el *Elections) isolatedMaster(now node.Time, rec *group.Record, st *reach,
 		st.short = max(now, 1)
 	}
 	// Without a committed policy, a clean election does not prove the winner's log complete.
-	if len(peers) < needed(rec) || rec.Level < feature.AckPolicy || rec.Policy == 1 || rec.Policy == ha.AckUnknown && len(rec.Set) > 1 {
+	policyUnknown := rec.Policy == ha.AckUnknown && len(rec.Set) > 1
+	mayHoldOnlyCopy := rec.Level < feature.AckPolicy || rec.Policy == 1 || policyUnknown
+	if len(peers) < needed(rec) || mayHoldOnlyCopy {
 		return false
 	}
 	waited := now.Sub(st.short)
@@ -161,7 +169,10 @@ func (el *Elections) isolatedMaster(now node.Time, rec *group.Record, st *reach,
 	}
 	// A slave that can connect to the master is expected to follow it, for a while.
 	cutOff := func(p peer) bool { return !p.follows(master) && p.Reach.Probed && !p.Reach.Reached.Has(rec.Master) }
-	stays := func(p peer) bool { return p.follows(master) || !cutOff(p) && (waited < streamWait || !p.Detached) }
+	stays := func(p peer) bool {
+		mayYetFollow := !cutOff(p) && (waited < streamWait || !p.Detached)
+		return p.follows(master) || mayYetFollow
+	}
 	if waited < st.handOvers.Scale(now, master.Timeout*2/3, maxHandOverWait) || 1+count(peers, stays) >= needed(rec) {
 		return false
 	}

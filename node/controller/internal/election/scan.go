@@ -43,7 +43,8 @@ func (el *Elections) Calm() bool {
 	for i := range el.state.Groups {
 		rec := &el.state.Groups[i]
 		w := el.lead.watch(rec.Key)
-		if el.need(rec, w) != noCause || len(w.notices) > 0 || el.suspect(rec) || w.switchover != nil || rec.Doubted || el.outdated(rec) != nil {
+		changing := el.need(rec, w) != noCause || len(w.notices) > 0 || el.suspect(rec) || w.switchover != nil
+		if changing || rec.Doubted || el.outdated(rec) != nil {
 			return false
 		}
 		if m := rec.Member(rec.Master); m != nil {

@@ -147,7 +147,8 @@ func (el *Elections) RecordApplied(cmd state.Command, out state.Outcome) {
 	if !ok || !out.OK() {
 		return
 	}
-	if el.brokers.Admit(el.state.Group(e.Key)); el.lead == nil {
+	el.brokers.Admit(el.state.Group(e.Key))
+	if el.lead == nil {
 		return
 	}
 	w := el.lead.watch(e.Key)

@@ -23,7 +23,9 @@ func (r *Record) OutdatedBy(id ha.BrokerID, told Version) bool {
 		return false
 	}
 	newer := told.Epoch > r.Epoch || told.Epoch == r.Epoch && told.SetEpoch > r.SetEpoch
-	return newer || r.Doubted && r.partsFrom(id, told)
+	// A doubted record may have gone on where the lost entries did (P28).
+	otherBranch := r.Doubted && r.partsFrom(id, told)
+	return newer || otherBranch
 }
 
 // believes reports whether a broker's word counts. A store that has never been in the set may come

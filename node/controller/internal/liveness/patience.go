@@ -31,7 +31,8 @@ func (lv *View) AwaitedBeforeTerm(rec *group.Record, missing ha.IDs) node.Time {
 			since = max(since, o.Since)
 		}
 	}
-	if since = since.Add(max(timeout, lv.o.LeaseDuration)); since >= lv.since { // no wait begins before the old master's end
+	since = since.Add(max(timeout, lv.o.LeaseDuration))
+	if since >= lv.since { // no wait begins before the old master's end
 		return node.Never
 	}
 	return max(since, lv.since.Add(timeout-lv.o.RestartedElectionWait))

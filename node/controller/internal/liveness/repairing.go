@@ -30,5 +30,6 @@ func (lv *View) NoteRepair(now node.Time, k group.Key, h *wire.BrokerHeartbeat) 
 func (lv *View) Repairing(now node.Time, k group.Key, m *group.Member) (Repair, bool) {
 	r, said := lv.repairs[memberKey{k, m.ID}]
 	o := lv.Newest(k, m.ID)
-	return r, said && r.Store == m.Store && now < r.At.Add(repairBelieved) && (o == nil || o.Arrived < r.At)
+	noLaterHeartbeat := o == nil || o.Arrived < r.At
+	return r, said && r.Store == m.Store && now < r.At.Add(repairBelieved) && noLaterHeartbeat
 }

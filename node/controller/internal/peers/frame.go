@@ -89,7 +89,8 @@ func decodeHello(b []byte) (Hello, error) {
 		h.Yours, h.Level = 0, feature.Level(h.Yours)
 	}
 	if len(r.Rest) > 0 {
-		if h.raft, h.addr = r.Text(), r.Text(); h.raft == "" {
+		h.raft, h.addr = r.Text(), r.Text()
+		if h.raft == "" {
 			r.Fail()
 		}
 	}

@@ -113,7 +113,11 @@ func (ms *Mesh) greeted(id node.SessionID, s *Session, h Hello) error {
 			}
 		}
 		ms.env.Out.Send(id, raftnode.Frame(FrameRefuse, x.encode()))
-		if p := ms.PeerOf(h.Node); p == nil && s.objects != x.Reason || p != nil && p.objects != x.Reason {
+		p, logged := ms.PeerOf(h.Node), s.objects
+		if p != nil {
+			logged = p.objects // it outlasts the session, so that each redial does not log again
+		}
+		if logged != x.Reason {
 			s.objects = x.Reason
 			ms.env.Emit(event.Event{Kind: event.HandshakeRefused, Text: "controller " + h.Node + ": " + x.Reason})
 			if p != nil {

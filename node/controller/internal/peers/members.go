@@ -71,7 +71,8 @@ func (ms *Mesh) setPeer(to config.Peer) {
 	case p == nil:
 		ms.Peers = append(ms.Peers, &peer{Peer: to, number: number})
 	case p.Peer != to:
-		if p.Peer = to; p.Up {
+		p.Peer = to
+		if p.Up {
 			ms.env.HangUp(p.Out)
 		}
 	}
@@ -90,7 +91,8 @@ func (ms *Mesh) joinedLater(h Hello) bool {
 func (ms *Mesh) learnPeer(h Hello) {
 	v, known := ms.state.VoterOf(h.Node)
 	unlisted := ms.PeerOf(h.Node) == nil && (ms.joinedLater(h) || known && v.Store == h.Store)
-	if (unlisted || known && ms.joinedLater(h)) && node.Dialable(h.raft) && len(ms.Peers) < 2*codec.MaxControllers {
+	replaced := known && ms.joinedLater(h)
+	if (unlisted || replaced) && node.Dialable(h.raft) && len(ms.Peers) < 2*codec.MaxControllers {
 		ms.setPeer(config.Peer{Node: h.Node, Raft: h.raft, Addr: h.addr})
 	}
 }

@@ -161,7 +161,8 @@ func (ms *Mesh) SettlePeers(now node.Now) {
 		ms.expireHello(now.Mono, p)
 		h := ms.helloTo(p)
 		again := p.Refused.Reason != "" || p.outdated()
-		if p.Up && (p.said != h || again && now.Mono >= p.againAt) {
+		repeatDue := again && now.Mono >= p.againAt
+		if p.Up && (p.said != h || repeatDue) {
 			p.againAt = now.Mono.Add(2 * ms.o.RedialPause)
 			ms.sayHello(p, h)
 		}
@@ -205,7 +206,8 @@ func (ms *Mesh) PeerDown(now node.Time, id node.SessionID, reason string) bool {
 		if p.Out == id {
 			p.Out, p.Up, p.Welcome, p.said, p.Heard = 0, false, false, Hello{}, Hello{}
 			p.askedAt = 0
-			if p.ended = reason; !strings.Contains(reason, p.Raft) {
+			p.ended = reason
+			if !strings.Contains(reason, p.Raft) {
 				p.ended = p.Raft + ": " + reason
 			}
 			p.dialAt = now.Add(ms.o.RedialPause)
@@ -219,7 +221,11 @@ func (ms *Mesh) PeerDown(now node.Time, id node.SessionID, reason string) bool {
 // dialled session; false when there is none that the peer has accepted as a fellow member.
 func (ms *Mesh) SendPeer(to uint64, body []byte) bool {
 	p := ms.PeerWith(to)
-	if p == nil || !p.Up || !p.Welcome || p.Heard.Cluster != ms.Cluster() || p.Heard.Cluster == "" || p.Heard.RaftID != to {
+	if p == nil || !p.Up || !p.Welcome {
+		return false
+	}
+	otherCluster := p.Heard.Cluster != ms.Cluster() || p.Heard.Cluster == ""
+	if otherCluster || p.Heard.RaftID != to {
 		return false
 	}
 	ms.env.Out.Send(p.Out, raftnode.Seal(FrameRaft, body))

@@ -25,7 +25,9 @@ func (t *tally) withoutSet(waived Waivers) Verdict {
 func (t *tally) rebuilt(waived Waivers) Verdict {
 	absent, standing := t.absentReplicas(), t.all.where(stands)
 	allBack := len(absent) == 0 && t.rec.Registered() >= t.rec.Replicas()
-	if len(standing) == 0 || !allBack && !waived.Quorum {
+	// Without a set, any absent replica may have the longest log (P17).
+	awaitsReplicas := !allBack && !waived.Quorum
+	if len(standing) == 0 || awaitsReplicas {
 		return t.wait(RecordLost, absent)
 	}
 	winners := standing.where(func(r *replica) bool { return standing.where(r.comparable).coveredBy(r.Position) })

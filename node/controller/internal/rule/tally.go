@@ -36,7 +36,8 @@ func count(rec *group.Record, e *Evidence) *tally {
 	for i := range e.Reports {
 		r := &replica{Report: &e.Reports[i], record: rec.Member(e.Reports[i].Life.Broker)}
 		m, highest := r.record, max(r.Highest, r.Epoch)
-		if m == nil || !m.Registered || m.Incarnation() != r.Life || r.End < 0 || !rec.Believable(highest) {
+		unregistered := m == nil || !m.Registered || m.Incarnation() != r.Life
+		if unregistered || r.End < 0 || !rec.Believable(highest) {
 			continue
 		}
 		// The master knows where its log ends even while it stops.
@@ -67,7 +68,9 @@ func (t *tally) inHistory(r *replica) bool { return t.history.Has(r.Life.Broker)
 
 // comparable reports whether two logs may have one name. An empty log can become any.
 func (r *replica) comparable(other *replica) bool {
-	return r.Log == other.Log || r.Log == "" || other.Log == "" || r.End == 0 || other.End == 0
+	unnamed := r.Log == "" || other.Log == ""
+	empty := r.End == 0 || other.End == 0
+	return r.Log == other.Log || unnamed || empty
 }
 
 // mayFollow reports whether nothing shows that a replica has another log than the members.
@@ -82,7 +85,8 @@ func (t *tally) hasGroupLog(r *replica) bool {
 		return r.Log == t.log
 	}
 	beganInSet := r.Log != "" && slices.ContainsFunc(t.rec.Members, func(m group.Member) bool { return m.SetStore == r.Log })
-	return beganInSet || r.record.Store != "" && r.record.Store == r.record.SetStore
+	wasInSet := r.record.Store != "" && r.record.Store == r.record.SetStore
+	return beganInSet || wasInSet
 }
 
 // replicated reports whether every acknowledged message is on a slave too. A new master has

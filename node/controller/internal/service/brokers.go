@@ -69,7 +69,9 @@ func (sv *Service) RegisterRequest(now node.Now, id node.SessionID, f *wire.Fram
 		}
 	}
 	// A store that has seen a later epoch than that report's log may have been truncated since.
-	if o := sv.brokers.Newest(k, h.BrokerID); o != nil && h.Store != "" && o.Life.Store == h.Store && o.Life.Boot < h.Boot && max(cmd.Report.Highest, h.LastEpoch) <= o.Report.LastEpoch {
+	o := sv.brokers.Newest(k, h.BrokerID)
+	earlierBoot := o != nil && h.Store != "" && o.Life.Store == h.Store && o.Life.Boot < h.Boot
+	if earlierBoot && max(cmd.Report.Highest, h.LastEpoch) <= o.Report.LastEpoch {
 		cmd.Heard = o.Report.End
 	}
 	if sv.state.Level >= feature.GroupLevels {

@@ -85,7 +85,8 @@ func (s *State) AppendAudit(r wire.AuditRecord) {
 		if (s.Audit[i].Risk == "") != (r.Risk == "") {
 			continue
 		}
-		if alike++; alike > maxAudit {
+		alike++
+		if alike > maxAudit {
 			s.Audit = slices.Delete(s.Audit, i, i+1)
 		}
 	}

@@ -59,7 +59,9 @@ func (s *Service) verify(c *call) {
 		q.waiting = append(q.waiting, c)
 		return
 	}
-	if n := c.conn.inquiries; n >= maxInquiries || n >= fewInquiries && !c.conn.authenticated {
+	n := c.conn.inquiries
+	strangerAtLimit := n >= fewInquiries && !c.conn.authenticated
+	if n >= maxInquiries || strangerAtLimit {
 		s.refuse(c, status(pb.Code_TOO_MANY_REQUESTS, "proxy busy: %d credentials from this connection wait to be checked", n))
 		return
 	}

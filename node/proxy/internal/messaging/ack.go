@@ -33,7 +33,8 @@ func (s *Service) ack(c *call, r *pb.AckMessageRequest) {
 	for i, e := range r.GetEntries() {
 		result := func(st *pb.Status) {
 			answer.Entries[i] = &pb.AckMessageResultEntry{MessageId: e.GetMessageId(), ReceiptHandle: e.GetReceiptHandle(), Status: st}
-			if open--; open == 0 {
+			open--
+			if open == 0 {
 				answer.Status = overall(answer.Entries)
 				s.count(answer.Status)
 				s.reply(c, answer)

@@ -147,7 +147,8 @@ func (s *Service) review(c *client) {
 	}
 	silence := s.now.Mono.Sub(c.seen)
 	unconnected := c.connections == 0 && (silence >= linger || !c.authenticated)
-	if c.questions > 0 || c.leaving > 0 || !c.left && !unconnected && silence < clientExpiry {
+	mayReturn := !c.left && !unconnected && silence < clientExpiry
+	if c.questions > 0 || c.leaving > 0 || mayReturn {
 		return
 	}
 	for _, t := range c.tunnels {

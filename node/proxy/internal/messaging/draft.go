@@ -76,7 +76,8 @@ func (c *Checks) draftsOf(messages []*pb.Message) ([]draft, *pb.Status) {
 		if fault := drafts[i].fill(m, c); fault != nil {
 			return nil, fault
 		}
-		if size += len(drafts[i].body); size > c.sendBytes() {
+		size += len(drafts[i].body)
+		if size > c.sendBytes() {
 			return nil, status(pb.Code_PAYLOAD_TOO_LARGE, "the inflated bodies exceed %d bytes: send fewer messages at a time", c.sendBytes())
 		}
 		if d := &drafts[i]; d.topic != drafts[0].topic || d.group != drafts[0].group {

@@ -101,7 +101,8 @@ func methodOf(f *wire.Frame) *method {
 // check weighs a message, and says why it may not be decoded.
 func (m *method) check(body []byte, checks *Checks) (weight, *pb.Status) {
 	isSend := m == methods[wire.MethodSendMessage]
-	if len(body) > checks.sendBytes() || len(body) > maxOtherRequest && !isSend {
+	tooLargeForMethod := len(body) > maxOtherRequest && !isSend
+	if len(body) > checks.sendBytes() || tooLargeForMethod {
 		return weight{}, status(pb.Code_PAYLOAD_TOO_LARGE, "a request of %d bytes is too large: a send may have %d (see maxMessageSize), and others %d",
 			len(body), checks.sendBytes(), maxOtherRequest)
 	}

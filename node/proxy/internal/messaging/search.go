@@ -84,7 +84,8 @@ func (s *Service) passOver(se *search, group string, why *pb.Status) {
 		return
 	}
 	se.alive--
-	if se.alive == 0 || group == se.named() && why.GetCode() < pb.Code_INTERNAL_ERROR {
+	namedGroupObjects := group == se.named() && why.GetCode() < pb.Code_INTERNAL_ERROR
+	if se.alive == 0 || namedGroupObjects {
 		s.fail(se.receive, why)
 	}
 }

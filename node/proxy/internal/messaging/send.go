@@ -88,7 +88,8 @@ func (s *Service) store(c *call, group string, queue int32) {
 		s.ask(via, group, wire.NewRequest(wire.ReqSendMessageV2, 0, header, d.body), func(f *wire.Frame) {
 			h.sendEnded(s.now.Mono)
 			answer.Entries[i] = s.sendResult(group, d, f)
-			if open--; open == 0 {
+			open--
+			if open == 0 {
 				answer.Status = overall(answer.Entries)
 				s.count(answer.Status)
 				s.reply(c, answer)
