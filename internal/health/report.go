@@ -54,6 +54,8 @@ type Broker struct {
 	Gap             string         `json:"gap,omitempty"`           // names the oldest segments that it misses, and the remedy
 	Unlinked        bool           `json:"unlinked,omitempty"`      // its newest segment was removed, and its open files may be the last copy
 	Moved           bool           `json:"moved,omitempty"`         // its store's path no longer leads to its open files
+	MissesFiles     bool           `json:"missesFiles,omitempty"`   // a write has failed because a file of its store was removed
+	Suspect         bool           `json:"suspect,omitempty"`       // its store had failed before this start, and takes no role as master
 	Retention       *Retention     `json:"retention,omitempty"`     // nil while it recovers, and from earlier releases
 	Master          *Master        `json:"master,omitempty"`        // nil unless it serves as master
 }

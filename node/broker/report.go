@@ -43,6 +43,7 @@ func (b *Broker) report(now node.Time) *health.Broker {
 		DiskProblem: diskProblems[b.store.Health()], DiskUsedPercent: 100 * (disk.Total - disk.Free) / max(1, disk.Total)}
 	r.Damage, r.Unreached = b.store.DamageCause(), b.routes.Troubles()
 	r.Unlinked, r.Moved = b.store.Unlinked(), b.store.Moved()
+	r.MissesFiles, r.Suspect = b.store.MissesFiles(), b.store.Suspect() != ""
 	if b.store.OutOfInodes() {
 		r.DiskProblem = health.NoInodes
 	}

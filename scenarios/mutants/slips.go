@@ -12,7 +12,7 @@ var _ = add(
 		Name: "removed-store-exits", Rule: "P5",
 		Why:  "A broker whose store was removed exits, and closes the last copy of its newest messages.",
 		File: "node/broker/internal/commitlog/disk.go",
-		Old:  "if f.marked && !st.Lingers() {", New: "if f.marked {",
+		Old:  "if !st.Lingers() {", New: "if true {",
 		Drills: []string{"D9"}, Seeds: 100,
 	},
 	Mutant{

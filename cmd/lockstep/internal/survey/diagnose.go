@@ -44,6 +44,14 @@ var (
 			"Otherwise restart the brokers that miss them one at a time, even if ok-to-stop refuses, and wait each time until that broker no longer recovers.",
 		"the-files-of-a-running-broker-were-removed",
 	}
+	restartAfterRemoval = remedy{
+		"If a mv or rm of the store still runs, let it end and run doctor again. Otherwise restart the brokers that miss files.",
+		restartInTurn.section,
+	}
+	replaceStore = remedy{
+		"Check the disk. Once another broker is master, start this one with an empty store, and keep the old one until the group is healthy.",
+		checkDisk.section,
+	}
 	copyAgain = remedy{
 		"Keep the old folder, and start no broker on the copy that it has now. For each broker whose store was moved: " +
 			"stop it even if ok-to-stop refuses, delete the copy, copy the old folder again, and start it.",
@@ -247,6 +255,9 @@ func (g *Group) diagnose(uniqueName string) (list []Finding) {
 		if g.Cause == health.CauseNoMaster && slices.ContainsFunc(g.Brokers, func(b *Broker) bool { return b.Recovering }) {
 			r = remedy{"Start the brokers that are down. The findings below say what those that recover wait for.", awaitPeers.section}
 		}
+		if slices.ContainsFunc(g.Brokers, func(b *Broker) bool { return b.MissesFiles }) {
+			r = restartAfterRemoval
+		}
 		if slices.ContainsFunc(g.Brokers, func(b *Broker) bool { return b.Moved }) {
 			r = copyAgain
 		}
@@ -272,6 +283,10 @@ func (g *Group) diagnose(uniqueName string) (list []Finding) {
 			list = append(list, awaitPeers.finding(subject, "not ready: "+b.Unready))
 		case b.Master != nil:
 			list = append(list, remedies[health.CauseControllers].finding(subject, fmt.Sprintf("it still acts as master of epoch %d", b.Epoch)))
+		case b.MissesFiles && !b.Unlinked:
+			list = append(list, restartAfterRemoval.finding(subject, "not ready: "+b.Unready))
+		case b.Suspect:
+			list = append(list, replaceStore.finding(subject, "not ready: "+b.Unready))
 		case b.DiskProblem != "":
 			list = append(list, remedies[health.CauseReplicaDisk].forDiskOf(b).finding(subject, "its disk is "+b.DiskProblem))
 		case strings.HasPrefix(b.Unready, health.DiskSpeed):

@@ -196,3 +196,19 @@ func TestRemovedFilesNeedARestartAndNoNewDisk(t *testing.T) {
 		t.Error(found)
 	}
 }
+
+func TestFailedStoreIsNotWaitedFor(t *testing.T) {
+	for want, fail := range map[string]func(*Broker){
+		restartAfterRemoval.next: func(b *Broker) { b.MissesFiles = true },
+		replaceStore.next:        func(b *Broker) { b.Suspect = true },
+	} {
+		found := sample(func(c *Cluster, _ *health.Master) {
+			slave := c.Groups[0].Brokers[1]
+			slave.Unready = "store: failed"
+			fail(slave)
+		}).Diagnose()
+		if !slices.ContainsFunc(found, func(f Finding) bool { return f.Next == want }) {
+			t.Error(found)
+		}
+	}
+}

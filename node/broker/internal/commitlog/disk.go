@@ -78,7 +78,9 @@ func (st *Store) FailStore(reason string) {
 	}
 	st.failure.reason = reason
 	st.env.Emit(event.Event{Kind: event.DiskFailed, Text: reason})
-	st.env.Emit(event.Event{Kind: event.StoreSuspect, Text: reason})
+	if !st.MissesFiles() {
+		st.env.Emit(event.Event{Kind: event.StoreSuspect, Text: reason})
+	}
 	st.authority.LoseRole("the store failed: " + reason)
 	st.link.Hurry() // the controllers hear of it before this node leaves
 }
@@ -90,7 +92,7 @@ func (st *Store) SettleFailure() {
 	if f.reason == "" {
 		return
 	}
-	if f.intact {
+	if f.intact || st.MissesFiles() {
 		if !st.Lingers() {
 			st.env.Fx.Exit = &node.Exit{Code: node.ExitFailed, Reason: f.reason}
 		}

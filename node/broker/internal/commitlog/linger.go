@@ -27,6 +27,10 @@ func (st *Store) mayCloseRemoved() bool {
 	return over && !st.Failed() && !st.space.location.displaced
 }
 
+// MissesFiles reports that the store has failed because a file has gone. That says nothing against the device,
+// so the store is not marked as suspect. The next start treats it as after a crash, and finds what is missing.
+func (st *Store) MissesFiles() bool { return st.failure.graceEnds != 0 }
+
 // Lingers reports that the store has failed, and that the broker stays only to keep its files open.
 func (st *Store) Lingers() bool {
 	if !st.Failed() || st.role.Stop() != role.StopNot {

@@ -87,13 +87,8 @@ func (t *trial) logsUnmounted([]images) string {
 	return t.whole()
 }
 
-// storesRemoved deletes every running store, the small files first. The brokers must outlive that, so that an
-// operator can put their open segments into an earlier copy.
-func (t *trial) storesRemoved([]images) string {
-	copies := t.images()
-	if lack := t.sendSome(3); lack != "" {
-		return lack
-	}
+// removeTables deletes config/ under every running broker, and makes each miss it.
+func (t *trial) removeTables() error {
 	var failed error
 	for _, name := range t.brokers {
 		failed = cmp.Or(failed, spoil.Apply(t.disk(name), "config", spoil.Missing, 0))
@@ -102,6 +97,17 @@ func (t *trial) storesRemoved([]images) string {
 		return wire.NewRequest(wire.ReqCreateTopic, 0, &wire.CreateTopicRequest{Topic: "late", DefaultTopic: "TBW102",
 			ReadQueueNums: 1, WriteQueueNums: 1, Perm: wire.PermRead, TopicFilterType: "SINGLE_TAG"}, nil)
 	})
+	return failed
+}
+
+// storesRemoved deletes every running store, the small files first. The brokers must outlive that, so that an
+// operator can put their open segments into an earlier copy.
+func (t *trial) storesRemoved([]images) string {
+	copies := t.images()
+	if lack := t.sendSome(3); lack != "" {
+		return lack
+	}
+	failed := t.removeTables()
 	t.pass(45 * time.Second)
 	open := t.images()
 	for _, name := range t.brokers {

@@ -111,13 +111,17 @@ func TestBrokerThatMissesOnlySmallFilesExits(t *testing.T) {
 	sample.LeaveToCI(t)
 	x := lived(t, broker.ModeController)
 	defer x.world.Close()
-	name := x.playing(Slave)
-	if err := spoil.Apply(x.disk(name), "lockstep", spoil.Missing, 0); err != nil {
+	if err := x.removeTables(); err != nil {
 		t.Fatal(err)
 	}
-	x.halt(false, x.master())
 	x.pass(11 * time.Minute)
-	if !strings.Contains(x.exits[name], "store suspect") {
-		t.Errorf("exits: %v; %s", x.exits, x.complaint(name))
+	for _, name := range x.brokers {
+		if !strings.Contains(x.exits[name], "files were removed") {
+			t.Errorf("exits: %v; %s", x.exits, x.complaint(name))
+		}
+		if x.broker(name) == nil {
+			x.inject(sim.Start, name)
+		}
 	}
+	x.wantWhole(t)
 }
