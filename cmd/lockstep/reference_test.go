@@ -23,7 +23,6 @@ var update = flag.Bool("update", false, "rewrite the generated part of docs/refe
 
 const (
 	referencePage   = "../../docs/reference/configuration.md"
-	guidePage       = "../../docs/operate/configure.md"
 	referenceMarker = "<!-- The rest of this page is generated. -->\n"
 )
 
@@ -46,17 +45,13 @@ func TestConfigurationPageIsCurrent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	guide, err := os.ReadFile(guidePage)
-	if err != nil {
-		t.Fatal(err)
-	}
-	page, _, _ := strings.Cut(string(old), referenceMarker)
-	page += referenceMarker + "\n## Refused settings\n\n| setting | why |\n|---|---|\n"
+	preface, _, _ := strings.Cut(string(old), referenceMarker)
+	page := preface + referenceMarker + "\n## Refused settings\n\n| setting | why |\n|---|---|\n"
 	for _, r := range rocketmq.Refusals {
 		page += fmt.Sprintf("| `%s=%s` | %s |\n", r.Key, r.Value, r.Why)
 	}
 	for _, d := range daemonReferences {
-		page += d.section(t, string(guide)+page)
+		page += d.section(t, preface)
 	}
 	page += proxySection()
 	if *update {
@@ -68,7 +63,7 @@ func TestConfigurationPageIsCurrent(t *testing.T) {
 	}
 }
 
-// section lists a daemon's keys. A key without a struct field must be explained in the guide, or above the table.
+// section lists a daemon's keys. A key without a struct field must be explained in the page's preface.
 func (d daemonReference) section(t *testing.T, above string) string {
 	loaded := loadText(t, d.kind, d.minimal)
 	defaults, err := properties.Parse(d.kind, []byte(strings.ReplaceAll(loaded.stdout, "|", "\n")))
@@ -81,7 +76,7 @@ func (d daemonReference) section(t *testing.T, above string) string {
 	for _, key := range keys {
 		doc, value, own := docs[key], defaults.Value(key), ""
 		if doc.text == "" {
-			if !strings.Contains(above, "`"+key) {
+			if !strings.Contains(above, "`"+key+"`") {
 				t.Errorf("%s: describe %s in a comment on its field, or in docs/reference/configuration.md", d.kind, key)
 			}
 			continue

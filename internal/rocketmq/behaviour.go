@@ -61,7 +61,7 @@ var behaviours = []behaviour{
 	{defaults{"enableMixedMessageType": "false"}, "topics of the type MIXED are always allowed"},
 	{defaults{"msgTraceTopicName": "RMQ_SYS_TRACE_TOPIC"}, "traceTopicEnable creates only RMQ_SYS_TRACE_TOPIC; create another trace topic yourself"},
 	{defaults{"enableRegisterProducer": "true"}, "producers are always registered"},
-	{defaults{"brokerFastFailureEnable": "true"}, "a send that has waited for waitTimeMillsInSendQueue is still refused"},
+	{defaults{"brokerFastFailureEnable": "true"}, "a send that has waited for sendQueueTimeoutMillis is still refused"},
 
 	// Timers
 	{defaults{"timerPrecisionMs": "1000"}, "timers have millisecond precision"},
@@ -153,7 +153,7 @@ var behaviours = []behaviour{
 	{defaults{"useEndpointPortFromRequest": "false"}, "a route always names the endpoints that the client has asked with"},
 	{defaults{"enableRemotingLocalProxyGrpc": "true"}, "every port serves gRPC too"},
 	{defaults{"enableMessageBodyEmptyCheck": "true"}, "the brokers refuse a message without a body"},
-	{defaults{"grpcMaxInboundMessageSize": "136314880"}, "a send may have 12 MiB, and maxMessageSize bounds each body"},
+	{defaults{"grpcMaxInboundMessageSize": "136314880"}, "a send may have 8 MiB, or a MiB more than maxMessageSize"},
 	{defaults{"grpcMaxConcurrentCallsPerConnection": "2147483647"}, "proxyMaxClientBytes bounds a connection's calls"},
 	{defaults{"defaultInvisibleTimeMills": "60000", "minInvisibleTimeMillsForRecv": "10000", "maxInvisibleTimeMills": "43200000"},
 		"a receive may ask for 10 s to 12 h, and a push consumer's messages are renewed for 60 s at a time"},
