@@ -99,11 +99,7 @@ func (st *Store) usageDone(r *storage.Result) {
 	d := &st.space
 	st.noteLocation(r.Location)
 	if r.Op.FindRemoved {
-		wentOn := d.removal.goesOn
-		d.removal.listed(len(r.Removed))
-		if wentOn || d.removal.goesOn {
-			d.nextListing = 0
-		}
+		d.removal.listed(len(r.Removed), st.env.Now.Mono)
 	}
 	if r.Op.ID != d.op {
 		return

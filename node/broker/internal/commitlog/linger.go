@@ -3,6 +3,7 @@ package commitlog
 import (
 	"time"
 
+	"lockstep/node"
 	"lockstep/node/broker/internal/role"
 )
 
@@ -13,18 +14,31 @@ import (
 // A recursive removal takes the files in any order, and many queues take minutes.
 const removalGrace = 10 * time.Minute
 
+// removalPause is how long no segment must have gone before a removal counts as over.
+const removalPause = 30 * time.Second
+
 // removal follows the number of segments that the listings miss.
 type removal struct {
 	segments int
-	goesOn   bool // the last listing has missed more than the one before
+	ends     node.Time // unless a further one goes
 }
 
-func (r *removal) listed(missing int) { r.segments, r.goesOn = missing, missing > r.segments }
+func (r *removal) listed(missing int, now node.Time) {
+	if missing > r.segments {
+		r.ends = now.Add(removalPause)
+	}
+	r.segments = missing
+}
 
-// mayCloseRemoved reports that somebody has only made room. While a removal goes on, it may yet take the whole log.
+// mayCloseRemoved reports whether removed segments may give their room back. A removal that goes on may yet take the
+// whole log, and a copy from before it may lack their ends. Only a full disk does not wait for that.
 func (st *Store) mayCloseRemoved() bool {
-	over := st.space.removal.segments > 0 && !st.space.removal.goesOn
-	return over && !st.Failed() && !st.space.location.displaced
+	if st.Failed() || st.space.location.displaced {
+		return false
+	}
+	over := st.space.removal.segments > 0 && st.env.Now.Mono >= st.space.removal.ends
+	_, short := st.Shortage()
+	return over || short || st.OutOfSpace()
 }
 
 // MissesFiles reports that the store has failed because a file has gone. That says nothing against the device,
@@ -36,5 +50,5 @@ func (st *Store) Lingers() bool {
 	if !st.Failed() || st.role.Stop() != role.StopNot {
 		return false
 	}
-	return st.Detached() != "" || st.space.removal.goesOn || st.env.Now.Mono < st.failure.graceEnds
+	return st.Detached() != "" || st.env.Now.Mono < max(st.failure.graceEnds, st.space.removal.ends)
 }

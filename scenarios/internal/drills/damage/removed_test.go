@@ -120,3 +120,20 @@ func TestOpenFilesRestoreALogThatWasRemovedEverywhere(t *testing.T) {
 		})
 	}
 }
+
+// The removal may be the second half of a mv, whose copy lacks the ends of those segments.
+func TestRemovedSegmentsStayOpenWhileTheRemovalGoesOn(t *testing.T) {
+	x := lived(t, broker.ModeController)
+	defer x.world.Close()
+	disk := x.disk(x.playing(Slave))
+	for n := range 2 {
+		removeSegments(t, disk, n)
+		x.pass(25 * time.Second)
+	}
+	for _, closed := range []bool{false, true} { // a segment is fetched again once it is closed
+		if fetched, _ := vfs.Exists(disk, segmentFile(0)); fetched != closed {
+			t.Errorf("fetched: %v, want %v", fetched, closed)
+		}
+		x.pass(40 * time.Second)
+	}
+}
