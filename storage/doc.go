@@ -37,12 +37,13 @@
 //     the file.
 //   - salvaged is the newest cut, and salvaged.N are earlier ones. Each has a line with the log offset,
 //     and then the log's bytes.
+//   - hints holds [Hints], and slave a classic slave's held commits. A start does without either.
 //   - reserve only holds space.
 //
 // "go doc ./storage/internal/verdict" says what a start concludes from each file.
 //
 // Small files are written aside, synced and renamed. Those in lockstep/ are text with a CRC, except
-// "floor", "queues", the salvaged files and the index.
+// "floor", "queues", "slave", the salvaged files and the index.
 //
 // # A full disk
 //

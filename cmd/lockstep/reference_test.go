@@ -50,8 +50,9 @@ func TestConfigurationPageIsCurrent(t *testing.T) {
 	for _, r := range rocketmq.Refusals {
 		page += fmt.Sprintf("| `%s=%s` | %s |\n", r.Key, r.Value, r.Why)
 	}
+	above := page
 	for _, d := range daemonReferences {
-		page += d.section(t, preface)
+		page += d.section(t, above)
 	}
 	page += proxySection()
 	if *update {
@@ -76,7 +77,7 @@ func (d daemonReference) section(t *testing.T, above string) string {
 	for _, key := range keys {
 		doc, value, own := docs[key], defaults.Value(key), ""
 		if doc.text == "" {
-			if !strings.Contains(above, "`"+key+"`") {
+			if !strings.Contains(above, "`"+key+"`") && !strings.Contains(above, "| `"+key+"=") {
 				t.Errorf("%s: describe %s in a comment on its field, or in docs/reference/configuration.md", d.kind, key)
 			}
 			continue

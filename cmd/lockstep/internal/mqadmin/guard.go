@@ -2,6 +2,7 @@ package mqadmin
 
 import (
 	"cmp"
+	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -98,7 +99,7 @@ func groupsAround(client *remoting.Client, masters []broker) (groups []topicchan
 		}
 		return client.Peer("broker "+addr, addr)
 	}
-	known, _, _ := knownGroups(client) // -b needs no name server, and then only that broker is checked
+	known, _, _ := knownGroups(client, io.Discard) // -b needs no name server, and then only that broker is checked
 	for _, m := range masters {
 		for name, g := range known {
 			if m.group == "" && g.BrokerAddrs[masterID] == m.addr {

@@ -47,6 +47,9 @@ func TestAChangeWaitsOnce(t *testing.T) {
 		usual := remotingtest.Run(t, newRoot, line+" -n up").Took
 		for _, addrs := range []string{"silent;up", "up;silent", "silent;unreachable;up"} {
 			r := remotingtest.Run(t, newRoot, line+" -n "+addrs)
+			if strings.Contains(line, "-c") && !strings.Contains(r.Stderr, "silent") {
+				t.Errorf("%s -n %s does not warn: %+v", line, addrs, r)
+			}
 			if r.Took != usual+requestTimeout || (r.Err == nil) != want {
 				t.Errorf("%s -n %s: %+v; want one timeout, and success: %v", line, addrs, r, want)
 			}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io"
 	"maps"
 	"slices"
 
@@ -83,7 +84,7 @@ func (t *target) masters(cmd *cobra.Command, client *remoting.Client) ([]broker,
 	if t.cluster == "" {
 		return nil, errEmptyTarget
 	}
-	known, partial, err := knownGroups(client)
+	known, partial, err := knownGroups(client, cmd.ErrOrStderr())
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +105,7 @@ func (t *target) masters(cmd *cobra.Command, client *remoting.Client) ([]broker,
 
 // knownGroups merges the groups of all name servers, with the stopped ones that they remember.
 // The list is partial if each name server that answers says so of its own.
-func knownGroups(client *remoting.Client) (known map[string]wire.BrokerData, partial bool, err error) {
+func knownGroups(client *remoting.Client, warnings io.Writer) (known map[string]wire.BrokerData, partial bool, err error) {
 	addrs := client.Namesrvs()
 	if len(addrs) == 0 {
 		return nil, false, remoting.ErrNoNamesrv
@@ -129,6 +130,9 @@ func knownGroups(client *remoting.Client) (known map[string]wire.BrokerData, par
 	}
 	if len(errs) == len(addrs) {
 		return nil, false, fmt.Errorf("ask the name servers for broker groups: %w", errors.Join(errs...))
+	}
+	for _, err := range errs {
+		_, _ = fmt.Fprintf(warnings, "warning: a group that only this name server knows is not changed: %v\n", err)
 	}
 	return known, partial, nil
 }
