@@ -58,6 +58,7 @@ func startGroup(c *Client) {
 		})
 	}
 	c.Each(event.Serving, inFirstGroup, g.noteMaster)
+	c.Each(event.Started, inFirstGroup, g.history.noteStart)
 	c.Drain = func() bool { return c.NeedsOperator(0) || c.awaitProgressAs(positionJudge, "stuck", g.behind) }
 	c.Finish = func(func(string, int64)) { g.checkNoSkip() }
 }

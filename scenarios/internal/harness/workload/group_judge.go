@@ -38,6 +38,9 @@ type delivery struct {
 type mastership struct {
 	at    int64
 	start ha.LogOffset // of its own records
+	node  string
+	// restartedAt is when its broker next started, and so forgot its doubts; 0 if it has not.
+	restartedAt int64
 	// lacksStart says that it has no offset of the group for some queue, although one was acknowledged.
 	lacksStart bool
 }
@@ -59,7 +62,7 @@ func (h *deliveryHistory) steadyFor(now int64) time.Duration {
 }
 
 func (g *consumerGroup) noteMaster(e event.Event) {
-	m, b := mastership{at: e.At, start: e.Off}, g.BrokerAt(e.Node)
+	m, b := mastership{at: e.At, start: e.Off, node: e.Node}, g.BrokerAt(e.Node)
 	for queue, started := range g.started {
 		if started && b != nil {
 			_, _, known := b.ConsumerOffset(setup.RebalancingGroup, setup.Topic, int32(queue))
@@ -67,6 +70,14 @@ func (g *consumerGroup) noteMaster(e event.Event) {
 		}
 	}
 	g.history.masters = append(g.history.masters, m)
+}
+
+func (h *deliveryHistory) noteStart(e event.Event) {
+	for i := range h.masters {
+		if m := &h.masters[i]; m.node == e.Node && m.restartedAt == 0 {
+			m.restartedAt = e.At
+		}
+	}
 }
 
 func (g *consumerGroup) noteDeliveries(body []byte) {
@@ -141,7 +152,12 @@ func (h *deliveryHistory) beyondRule(m placedMessage, surviving map[placedMessag
 	between := slices.DeleteFunc(slices.Clone(h.masters), func(x mastership) bool {
 		return x.at <= lostAt || (resumedAt > 0 && x.at > resumedAt)
 	})
-	return len(between) != 1 || m.log < between[0].start
+	if len(between) != 1 {
+		return true
+	}
+	next := between[0]
+	restartedBefore := next.restartedAt != 0 && next.restartedAt < resumedAt // it serves pulls before it leads again
+	return restartedBefore || m.log < next.start
 }
 
 // checkFreshStart judges a member that takes an error for "the group has no offset". It goes back to 0, or skips to the end.

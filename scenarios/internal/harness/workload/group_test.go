@@ -13,7 +13,8 @@ func TestOnlyASkipBeyondTheRuleIsExcused(t *testing.T) {
 		want       bool
 	}{
 		"one promotion":                  {both, []mastership{{at: 1}, {at: 20, start: 550}}, false},
-		"a restart after its return":     {both, []mastership{{at: 20, start: 550}, {at: 50, start: 800}}, false},
+		"a restart after its return":     {both, []mastership{{at: 20, start: 550, restartedAt: 45}, {at: 50, start: 800}}, false},
+		"it read before the re-election": {both, []mastership{{at: 20, start: 550, restartedAt: 30}, {at: 50, start: 800}}, true},
 		"nothing lost was read":          {both[1:], []mastership{{at: 20, start: 550}, {at: 30, start: 650}}, false},
 		"a restart before its return":    {both, []mastership{{at: 20, start: 550}, {at: 30, start: 650}}, true},
 		"it read beside the next master": {both, []mastership{{at: 5, start: 550}}, true},
