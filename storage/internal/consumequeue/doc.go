@@ -36,7 +36,9 @@
 //
 // A read compares each unit with its record's topic, queue and offset. If they differ, Puller.Repairing finds the last
 // good unit in front, walks the log from there, rewrites the damaged run, and repeats the read. If the record is damaged
-// too, the read fails with the log's damage. The queue then remembers where that lies, for its searches.
+// too, the read fails with the log's damage. A zeroed unit then stays as it is, and a search would place it
+// behind every log offset: a truncation would drop it with all later units. So the queue notes in memory where
+// the log's damage begins, and searches take the unit to lie there.
 //
 // # Invariants
 //

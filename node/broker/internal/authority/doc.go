@@ -13,7 +13,7 @@
 //
 // A broker starts without a role. Only a view with a higher epoch gives it one, so a role that was lost never
 // returns in the same epoch. A view that names an earlier boot of this store as master is ignored, because this
-// boot may lack what that one wrote (P4).
+// boot may lack what that one wrote (P4). The controllers elect again once this boot has registered.
 //
 // Every change begins with LoseRole, which acts at once. It ends the lease, closes all replication sessions and drops
 // the set. Waiting producers get "outcome unknown" (S1). The new role then passes through phases. Each is a condition
@@ -23,7 +23,8 @@
 //     no producer waits and the new epoch is saved.
 //   - Following: a slave copies from its master.
 //   - Barrier: a master has kept its whole tail, and has appended the first record of its epoch (P7). It waits until
-//     that record, the epoch list and the highest epoch are durable. ASYNC_FLUSH also needs the flag of P1.
+//     that record, the epoch list and the highest epoch are durable. ASYNC_FLUSH also needs a flag on the disk, which
+//     tells the next start that a crash may have lost acknowledged records (P1). No lease and no slave is needed.
 //   - Serving: a master takes the set of its election, which is usually itself alone.
 //
 // A serving master may still be unwritable. Unwritable gives the first reason in this order: a failed store, a stop,
@@ -43,18 +44,19 @@
 //
 // A lease does not prove that no successor exists, because an early election may pass it (P22). Sends are safe, since
 // they need the winner's acknowledgement. A request that writes nothing, such as a lock renewal, needs
-// AwaitConfirmation: a grant without doubt, or under all-in-sync an answer of the whole set, to something that was
-// sent after the request arrived. It is refused after slaveTimeout.
+// AwaitConfirmation. It waits for the answer to something that was sent after its arrival, at most for slaveTimeout.
+// A grant is such an answer, unless the controllers fear that they have lost entries (P28). Under all-in-sync, so are
+// the answers of the whole set.
 //
 // # Stopping and handing over
 //
 // A graceful stop has four stages (P20). A slave, or a master without a successor, begins with the third.
 //
-//  1. The master admits no more, and waits until the set has its whole log.
-//  2. It ends its lease and says so, which lets the controllers elect its successor at once. It names the member that
-//     has acknowledged most. The first two stages together last at most handoverTimeoutMillis.
-//  3. The broker leaves the routes and its role, and writes the log, the queues and the JSON tables.
-//  4. It writes the clean-stop mark, as its last operation.
+//  1. StopSet. The master admits no more, and waits until the set has its whole log.
+//  2. StopHandover. It ends its lease and says so, which lets the controllers elect its successor at once. It names the member that
+//     has acknowledged most, and waits for a higher epoch. The first two stages together last at most handoverTimeoutMillis.
+//  3. StopDraining. The broker leaves the routes and its role, and writes the log, the queues and the JSON tables.
+//  4. StopMark. It writes the clean-stop mark, as its last operation.
 //
 // A second signal, or a disk too full for the third stage, ends the broker without the mark.
 //

@@ -30,6 +30,7 @@
 //	from there to the stored end          nothing yet
 //	beyond the stored end                 moved to the visible end, but "nothing yet" while the master is unproven
 //
+// "Nothing yet" is PULL_NOT_FOUND with the offset unchanged, and "moved" is PULL_OFFSET_MOVED.
 // A slave may merely lag, so it never moves a consumer. It sends it to the master with its offset unchanged, and
 // holds a repeat of that pull for a moment (Q3).
 //
@@ -39,6 +40,9 @@
 // the policy. A renewal writes nothing, so owners go on while the log is not writable, but it needs a confirmed master
 // (P22). A DLedger leader has no other proof than a commit, and writes renewals too. An unlock does not wait for its
 // record: if that is lost, the lock expires. A new master gives every logged lock a full period.
+//
+// While the log is not writable, a free queue is left out of the answer's list. An unlock then succeeds in memory alone,
+// and the log keeps the owner until a later sweep can write.
 //
 // # Invariants
 //

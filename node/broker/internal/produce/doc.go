@@ -13,14 +13,15 @@
 //   - Appended, in the same step. A delayed or half message goes to package pending instead of its queue. A repeat
 //     is not stored again (M12). Of a repeated batch, only the messages that the log lacks are appended.
 //   - Waiting. The log holds its replog.Waiter. A repeat waits for the log's present end, so that its original is
-//     proven under this master. A one-way send does not wait. WAIT=false does, unless allowSendWithoutWait is set.
+//     proven under this master. A one-way send does not wait. WAIT=false is ignored without allowSendWithoutWait.
 //   - Answered, by Service.Answer.
 //
 // # Answers
 //
 // SEND_OK carries the end of the lease, and the host withholds it after that. FLUSH_DISK_TIMEOUT and
 // FLUSH_SLAVE_TIMEOUT mean that the record is in this log, and may or may not survive. Java raises no exception for
-// them, so unknownOutcomeIsError turns them into an error. A master that has lost its role or lease always does (S1).
+// them, so unknownOutcomeIsError turns them into an error. After the loss of role or lease, the answer is always
+// an error (S1).
 //
 // # Retries
 //

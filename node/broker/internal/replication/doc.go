@@ -38,9 +38,10 @@
 //
 // # The set
 //
-// The controllers commit the set, and the master only proposes. One proposal is under way at a time.
-// A proposal stays possible until the controllers have judged and refused it, or a higher set epoch is known.
-// A time-out or "not the leader" does not end it. So Quorum derives two sets (P3):
+// The controllers commit the set, and the master only proposes. It awaits one answer at a time, but several
+// proposals may be possible: each stays so until the controllers have refused it, or a higher set epoch is known.
+// After a time-out or "not the leader", the master proposes what it wants by then, at the same set epoch. Whichever
+// proposal commits first raises that epoch, and thereby ends the others. So Quorum derives two sets (P3):
 //
 //   - The effective set is the union of the committed set, the possible ones and the joining slaves.
 //     It bounds the confirm offset, and all-in-sync waits for all of it.

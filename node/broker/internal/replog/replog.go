@@ -55,6 +55,7 @@ type Appender interface {
 type Awaiter interface {
 	// Await has the waiter answered exactly once: as proven, timed out or deposed. Its End must not lie below that of an
 	// earlier one.
+	// A zero Deadline means the policy's time-out. Await itself never answers, even if End is confirmed already.
 	Await(w Waiter)
 	// Waiting counts the requests whose records are appended, and that have no answer yet.
 	Waiting() int
