@@ -31,14 +31,13 @@ func (r *removal) listed(missing int, now node.Time) {
 }
 
 // mayCloseRemoved reports whether removed segments may give their room back. A removal that goes on may yet take the
-// whole log, and a copy from before it may lack their ends. Only a full disk does not wait for that.
+// whole log, and a copy from before it may lack their ends. A full disk waits too, because it is the usual
+// reason for a move.
 func (st *Store) mayCloseRemoved() bool {
 	if st.Failed() || st.space.location.displaced {
 		return false
 	}
-	over := st.space.removal.segments > 0 && st.env.Now.Mono >= st.space.removal.ends
-	_, short := st.Shortage()
-	return over || short || st.OutOfSpace()
+	return st.space.removal.segments > 0 && st.env.Now.Mono >= st.space.removal.ends
 }
 
 // MissesFiles reports that the store has failed because a file has gone. That says nothing against the device,
