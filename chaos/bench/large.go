@@ -29,10 +29,10 @@ type flatCost struct {
 const (
 	flatAim     = 2
 	flatSamples = 5
-
-	idleTopic  remoting.Topic = "Idle"
-	idleGroups                = 10
+	idleGroups  = 10
 )
+
+const idleTopic remoting.Topic = "Idle"
 
 var flatCosts = []flatCost{{
 	name: "large.restart", what: "restart of a master until a deduplicated send", unit: "MiB of old messages", size: 800,
