@@ -30,7 +30,7 @@ var _ = add(
 		Drills: []string{"M-forged-ack"},
 	},
 	Mutant{
-		Name: "ack-before-fsync", Rule: "DESIGN 5",
+		Name: "ack-before-fsync", Rule: "durable copies",
 		Why:    "a slave acknowledges durably what is only written: a power loss takes it",
 		File:   "node/broker/internal/replication/slave.go",
 		Old:    "\tend := sl.log.Durable()\n\tif sl.o.AckClass == ha.ClassReceived",
@@ -38,7 +38,7 @@ var _ = add(
 		Drills: []string{"A3", "A1"},
 	},
 	Mutant{
-		Name: "master-before-fsync", Rule: "DESIGN 5",
+		Name: "master-before-fsync", Rule: "durable copies",
 		Why:    "under SYNC_FLUSH the master's own watermark is what it has written, not what is durable",
 		File:   "node/broker/internal/commitlog/appender.go",
 		Old:    "\treturn cl.marks.durable, ha.ClassDurable\n",
@@ -65,7 +65,7 @@ var _ = add(
 		Drills: []string{"A1", "A4"},
 	},
 	Mutant{
-		Name: "set-of-one-called-replicated", Rule: "DESIGN 5",
+		Name: "set-of-one-called-replicated", Rule: "proof of replication",
 		Why:    "an acknowledgement that rests on the master's copy alone says Replicated",
 		File:   "node/broker/internal/ack/decide.go",
 		Old:    "\t\treturn Local\n",
@@ -73,7 +73,7 @@ var _ = add(
 		Drills: []string{"A1", "A3"},
 	},
 	Mutant{
-		Name: "proposed-member-proves-it", Rule: "DESIGN 5",
+		Name: "proposed-member-proves-it", Rule: "proof of replication",
 		Why:    "a replica that is only proposed, and may be refused, makes an acknowledgement of a set of one say Replicated",
 		File:   "node/broker/internal/ack/decide.go",
 		Old:    "id == o.Current.Broker || !o.Counted.Has(id) {",
@@ -97,7 +97,7 @@ var _ = add(
 		Drills: []string{"P-last-standing"},
 	},
 	Mutant{
-		Name: "confirm-passes-the-absent", Rule: "DESIGN 5",
+		Name: "confirm-passes-the-absent", Rule: "confirm offset",
 		Why:    "a member whose session has ended no longer holds confirm where it is: consumers read what that member lacks, and it may lead next",
 		File:   "node/broker/internal/replication/confirm.go",
 		Old:    "if id != qm.store.BrokerID() {",

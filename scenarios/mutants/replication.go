@@ -12,7 +12,7 @@ var _ = add(
 		Drills: []string{"A5", "A6"},
 	},
 	Mutant{
-		Name: "other-clusters-log", Rule: "DESIGN 5",
+		Name: "other-clusters-log", Rule: "log alignment",
 		Why:    "epochs alone decide whether two logs belong together: the store of another cluster joins with other bytes",
 		File:   recoveryPart + "join.go",
 		Old:    "!SameName(e.Own.Name, e.Join.Master.Name)",
