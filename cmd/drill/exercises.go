@@ -7,7 +7,6 @@ import (
 
 	"lockstep/internal/program"
 	"lockstep/scenarios"
-	"lockstep/sim/testbed/report"
 )
 
 // series is the runs of one drill run, in the order in which they were asked for.
@@ -91,18 +90,18 @@ func (s *series) command(drill string, d *scenarios.Drill) string {
 func (s *series) heading() string {
 	what, with := "Drills", ""
 	if s.ofExercises {
-		what, with = "Seven exercises", " with the shipped defaults"
+		what, with = "Seven exercises (E5 and E6 in two parts)", " with the shipped defaults"
 	}
 	if s.flags != "" {
 		with = " with " + s.flags
 	}
-	return fmt.Sprintf("%s on a simulated cluster%s, seed %d", what, with, s.seed)
+	return fmt.Sprintf("%s, simulated%s, seed %d", what, with, s.seed)
 }
 
 const overviewLegend = "lost: acknowledged, then gone. doubled: stored twice by a retry, as allowed. RTO: longest pause of writes."
 
 // overview is the exercises on one screen. page is the file of --html, or "".
-func (s *series) overview(checked report.Checked, page string) string {
+func (s *series) overview(checked, page string) string {
 	const row = "%-4s %-50s %-8s %5s %8s %7s"
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s\n%s\n\n"+row+"\n", s.heading(), s.cluster, "", "exercise, and what must happen", "verdict", "lost", "doubled", "RTO")
@@ -113,7 +112,7 @@ func (s *series) overview(checked report.Checked, page string) string {
 			fmt.Fprintf(&b, "       %s\n", remark)
 		}
 	}
-	fmt.Fprintf(&b, "\n%s\n%s\n", overviewLegend, checkedInAll(checked))
+	fmt.Fprintf(&b, "\n%s\n%s\n", overviewLegend, checked)
 	fmt.Fprintf(&b, "What happened in each, by id: %s\n", s.command(program.Call("drill"), s.mostTelling()))
 	if page == "" {
 		page = "add --html FILE"

@@ -12,21 +12,26 @@ import (
 	"lockstep/scenarios"
 )
 
+const hostsLegend = `sim:  in the simulator (drill run, sweep, replay)
+live: in one process with real sockets, files and clock (drill live)
+real: as separate processes under a stock client (drill chaos)
+pure: checks a function or a store, without nodes (drill run, live)`
+
 func listCommand() *cobra.Command {
 	var verbose bool
 	c := &cobra.Command{
 		Use:   "list",
 		Short: "List the drills by theme; -v prints what must be seen in each",
-		Long: `list prints the exercises, and every drill by theme, with what it does and where it runs: sim, the simulator
-(run, sweep, replay); live, one process with real sockets, files and clock (live); real, processes of their own
-under a stock client (chaos). What is pure checks a function or a store without nodes,
-alike under run and live.`,
-		Args: cobra.NoArgs,
+		Long:  "list prints the exercises, and every drill by theme, with what it does and where it runs.\n\n" + hostsLegend,
+		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			out, width, drills := cmd.OutOrStdout(), 0, slices.DeleteFunc(catalogue(), isStandIn)
 			for _, d := range drills {
 				width = max(width, len(rowLabel(d)))
 			}
+			// Scripts take the first word of each line for an id, so the header and the legend go to standard error.
+			const row = "%-*s  %-12s %-50s %s\n"
+			cmd.PrintErrf(row, width, "id and name", "theme", "what happens", "where it runs")
 			for i, d := range drills {
 				if i > 0 && d.Theme != drills[i-1].Theme {
 					fmt.Fprintln(out)
@@ -38,7 +43,7 @@ alike under run and live.`,
 				if d.Real || slices.ContainsFunc(chaos.Exercises(), func(e chaos.Exercise) bool { return e.Drill == d.ID }) {
 					host += ", real"
 				}
-				fmt.Fprintf(out, "%-*s  %-12s %-50s %s\n", width, rowLabel(d), d.Theme, d.Brief, host)
+				fmt.Fprintf(out, row, width, rowLabel(d), d.Theme, d.Brief, host)
 				if !verbose {
 					continue
 				}
@@ -52,6 +57,7 @@ alike under run and live.`,
 				fmt.Fprintf(out, "    least activity: %d acknowledged before, %d in flight at, %d after the faults%s\n\n",
 					d.Least.Before, d.Least.InFlight, d.Least.After, marksText(d.Least.Marks))
 			}
+			cmd.PrintErrln("\n" + hostsLegend)
 			return nil
 		},
 	}

@@ -74,9 +74,8 @@ func (r *record) Remarks() (remarks []string) {
 	if r.Report.LossAllowed > 0 {
 		remarks = append(remarks, fmt.Sprintf("%d lost, which can happen %s.", r.Report.LossAllowed, lossCause(r.Report)))
 	}
-	moot := slices.DeleteFunc(slices.Clone(r.Report.Assertions), func(a scenarios.AssertionMade) bool { return !a.Moot })
-	if len(moot) > 0 && len(r.Report.Set) > 0 {
-		remarks = append(remarks, fmt.Sprintf("These settings leave %d of its %d assertions untested.", len(moot), len(r.Report.Assertions)))
+	if unchecked := uncheckedText(r.Report); unchecked != "" && len(r.Report.Set) > 0 {
+		remarks = append(remarks, "With these settings: "+unchecked+". Its record names them.")
 	}
 	return remarks
 }
@@ -122,38 +121,36 @@ func (r *record) stepLines(all bool) (lines []recordLine) {
 	return lines
 }
 
-// checkLines has every assertion, the first finding of each other kind, and how much the judges have verified.
+// checkLines has every assertion, the other findings, and how much the judges have verified.
 func (r *record) checkLines() (lines []recordLine) {
 	rep := r.Report
 	for _, made := range rep.Assertions {
 		text := r.assertionText(made.Name)
+		if made.Note != "" && !made.Moot {
+			text += " (" + made.Note + ")"
+		}
 		switch {
 		case made.Moot:
-			lines = append(lines, labelled("n/a", text+" (did not arise)"))
+			lines = append(lines, labelled("n/a", "not checked: "+text+" ("+cmp.Or(made.Note, "it needs other settings or events")+")"))
 		case made.Holds:
 			lines = append(lines, labelled("pass", text))
 		default:
 			lines = append(lines, labelled("FAIL", text+": "+made.Detail))
 		}
 	}
-	var others strings.Builder
-	findings(&others, slices.DeleteFunc(slices.Clone(rep.Findings), func(f string) bool { return strings.HasPrefix(f, "assertion/") }))
-	if len(rep.Findings) == 0 {
-		others.WriteString(rep.Reason)
-	}
-	for finding := range strings.Lines(others.String()) {
-		lines = append(lines, labelled(r.Verdict(), strings.TrimSpace(finding)))
+	for _, finding := range findingTexts(rep) {
+		lines = append(lines, labelled(r.Verdict(), finding))
 	}
 	if r.Drill.Expect != "" && rep.Verdict == scenarios.Pass {
 		lines = append(lines, labelled("pass", "the checks report "+r.Drill.Expect+", which this drill provokes on purpose"))
 	}
 	for _, use := range rep.Excuses {
-		lines = append(lines, labelled("excused", fmt.Sprintf("%d × %s (see docs/test/sweeps.md)", use.Count, use.Name)))
+		lines = append(lines, labelled("excused", excuseText(rep, use)))
 	}
 	if rep.Host == "pure" {
 		return append(lines, labelled("Cases", fmt.Sprintf("%d, without a cluster", rep.Acknowledged)))
 	}
-	return append(lines, checkedLines(rep.Checked)...)
+	return append(lines, checkedLines(rep.Checked, !judgeObjects(rep))...)
 }
 
 // assertionText leaves out the name if the text was written to stand alone.
@@ -172,7 +169,11 @@ func (r *record) assertionText(name string) string {
 // text is the record for a terminal.
 func (r *record) text(allSteps bool) string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s (simulated, seed %d): %s\n", r.Title(), r.Report.Seed, r.Verdict())
+	verdict := r.Verdict()
+	if unchecked := uncheckedText(r.Report); unchecked != "" {
+		verdict += ", with " + unchecked
+	}
+	fmt.Fprintf(&b, "%s (simulated, seed %d): %s\n", r.Title(), r.Report.Seed, verdict)
 	for _, s := range r.Sections(allSteps) {
 		if s.Title != "" {
 			fmt.Fprintf(&b, "\n%s\n", s.Title)

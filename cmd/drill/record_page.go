@@ -35,7 +35,7 @@ func (s *series) writePage(ctx context.Context, path string, t *table) error {
 	defer patience(t.errw, "drawing the timelines", progressEvery)()
 	page := recordPage{
 		OfExercises: s.ofExercises, Heading: s.heading(), Cluster: s.cluster, Version: program.Version(), Legend: overviewLegend,
-		Checked: checkedInAll(t.checked), Departures: t.departures.text(t.runs()), Runs: t.runs(), Failed: len(t.failed),
+		Checked: t.checkedInAll(), Departures: t.departures.text(t.runs()), Runs: t.runs(), Failed: len(t.failed),
 	}
 	for _, r := range s.records {
 		if ctx.Err() != nil {

@@ -30,13 +30,19 @@ func resultLines(rep *scenarios.Report) []recordLine {
 		lines = append(lines, labelled("Unknown", "such a send was promised nothing, and may or may not be stored; its application has to send it again"))
 	}
 	if rep.Duplicates > 0 && rep.Verdict == scenarios.Pass {
-		lines = append(lines, labelled("Doubled", "a send of unknown outcome was retried, and both tries were stored; at-least-once delivery allows that"))
+		lines = append(lines, labelled("Doubled", "a retry stored a second copy, as at-least-once delivery allows; the other counts leave that copy out"))
 	}
 	lines = append(lines, labelled("RPO", rpoText(rep)), labelled("RTO", rtoText(rep)))
 	if !rep.NoFailover && len(rep.RTOMillis) > 0 {
 		lines = append(lines, labelled("Failover", fmt.Sprintf("counted from the fault at %.3fs: %s", n.StagesFrom, stagesText(rep.RTOMillis))))
 	}
 	return lines
+}
+
+// systemErrorWords tell the two meanings of SYSTEM_ERROR apart, as a client does by the answer's remark.
+var systemErrorWords = map[string]string{
+	client.NotDone.String(): " before the write, as when too few replicas are in sync",
+	client.Unknown.String(): " during the write, as when a copy is not confirmed",
 }
 
 // resultsByCode reads keys such as "unknown code 12".
@@ -47,6 +53,9 @@ func resultsByCode(counts map[string]int) string {
 		answer := "no answer"
 		if number, err := strconv.ParseInt(code, 10, 32); err == nil {
 			answer = wire.ResponseName(int32(number))
+		}
+		if answer == wire.ResponseName(wire.CodeSystemError) {
+			answer += systemErrorWords[status]
 		}
 		words := key
 		switch status {
@@ -93,12 +102,12 @@ func rtoText(rep *scenarios.Report) string {
 	case rep.NoFailover:
 		return text + "; the master did not change"
 	}
-	return text
+	return text + ", counted from the last one and not from the fault"
 }
 
 var stageWords = map[checker.Stage]string{
-	checker.Detect: "detected", checker.Elect: "elected", checker.ApplyRole: "promoted", checker.CatchUp: "enough replicas",
-	checker.Route: "routed", checker.FirstSend: "first send", checker.FirstConsume: "first delivery",
+	checker.Detect: "controllers react", checker.Elect: "elected", checker.ApplyRole: "promoted", checker.CatchUp: "enough replicas",
+	checker.Route: "routed", checker.FirstSend: "first send acknowledged", checker.FirstConsume: "first delivery",
 }
 
 // stagesText lists the stages in the order in which they ended.
@@ -113,7 +122,7 @@ func stagesText(millis map[string]int64) string {
 	return strings.Join(parts, ", ")
 }
 
-func checkedLines(c report.Checked) (lines []recordLine) {
+func checkedLines(c report.Checked, agree bool) (lines []recordLine) {
 	if all := c.Linearizable(); all.Histories > 0 {
 		kinds := "a queue's sends and deliveries"
 		if c.Controllers.Histories > 0 {
@@ -122,7 +131,7 @@ func checkedLines(c report.Checked) (lines []recordLine) {
 		lines = append(lines, labelled("Order", linearizableText(all)+". One history holds "+kinds+"."))
 	}
 	if c.Answers > 0 {
-		lines = append(lines, labelled("Disks", comparedText(c)+"."))
+		lines = append(lines, labelled("Disks", comparedText(c, agree)+"."))
 	}
 	return lines
 }
@@ -134,11 +143,16 @@ func linearizableText(t checker.Tally) string {
 	return fmt.Sprintf("%d histories with %d operations are linearizable (porcupine ordered %d; the others overlap none)", t.Histories, t.Operations, t.ByPorcupine)
 }
 
-func comparedText(c report.Checked) string {
-	return fmt.Sprintf("%d answers to sends and other writes were compared with what the disks held at that instant", c.Answers)
+// comparedText gives a result only if the judges agree. Otherwise their findings give it.
+func comparedText(c report.Checked, agree bool) string {
+	if agree {
+		return fmt.Sprintf("%d answers to writes were compared with the disks at that instant: no unexpected mismatch", c.Answers)
+	}
+	return fmt.Sprintf("%d answers to writes were compared with the disks; any mismatch is among the findings", c.Answers)
 }
 
 // checkedInAll has two lines about several runs.
-func checkedInAll(c report.Checked) string {
-	return linearizableText(c.Linearizable()) + ".\n" + comparedText(c) + ".\n"
+func (t *table) checkedInAll() string {
+	agree := !slices.ContainsFunc(t.failed, judgeObjects)
+	return linearizableText(t.checked.Linearizable()) + ".\n" + comparedText(t.checked, agree) + ".\n"
 }

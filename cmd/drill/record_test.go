@@ -18,7 +18,8 @@ func TestRecordOfAFailover(t *testing.T) {
 		t.Errorf("%v\n%s", err, out)
 	}
 	old, elected := firstMatch(t, `with master (a\d)`, out), firstMatch(t, `elect (a\d), which was in sync`, out)
-	inOrder := []string{"kill -9 of master " + old, "master " + elected + " takes writes", old + " is started again",
+	inOrder := []string{"kill -9 of master " + old, "elect early", "master " + elected + " takes writes",
+		old + " is started again",
 		old + " replicates from " + elected, "SEND_OK", " 0 lost", "first send", "exactly one other broker", "Porcupine found 5 histories"}
 	story := "(?s)(" + strings.Join(inOrder, ".*") + ")"
 	firstMatch(t, story+`.*\n1 runs in .*, 0 failed\n$`, out)
@@ -51,6 +52,22 @@ func TestExercisesHaveTheirFaults(t *testing.T) {
 	})
 	if err != nil || len(want) > 0 {
 		t.Errorf("%v; not run: %v", err, want)
+	}
+}
+
+func TestRecordExplainsItself(t *testing.T) {
+	sample.LeaveToCI(t)
+	t.Setenv(asDrill, "1")
+	for words, want := range map[string]string{
+		"E2 --set minInSyncReplicas=3 --set rate=12": `2 of 9 assertions not checked.*succeed again.*before the write.*not checked: exactly one.*needs every broker.*these do not`,
+		"E3 --set slaveTimeout=1ms --set rate=12":    `after the warm-up of 20s got no SEND_OK.*too little happened.*too little happened`,
+		"B5": `has sent nothing.*no outage.*prefers a loss to an outage`,
+	} {
+		out, err := executeWords(runCommand(), words)
+		if err != nil && !errors.Is(err, errFailed) {
+			t.Errorf("%s: %v", words, err)
+		}
+		firstMatch(t, "("+want+")", strings.Join(strings.Fields(out), " "))
 	}
 }
 

@@ -223,7 +223,7 @@ func (f *runFlags) print(s *series, t *table) error {
 	var text string
 	switch {
 	case f.exercises:
-		text = s.overview(t.checked, f.html)
+		text = s.overview(t.checkedInAll(), f.html)
 	case !f.all && len(s.records) == 1 && first.Report != nil:
 		text = first.text(t.wide)
 	default:

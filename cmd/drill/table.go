@@ -128,7 +128,7 @@ func (t *table) fail(r *scenarios.Report) {
 	if len(t.failed) > maxFailuresPrinted {
 		return
 	}
-	fmt.Fprintf(t.errw, "%s %s seed %d: %s\n", strings.ToUpper(string(r.Verdict)), r.Drill, r.Seed, r.Reason)
+	fmt.Fprintf(t.errw, "%s %s seed %d: %s\n", strings.ToUpper(string(r.Verdict)), r.Drill, r.Seed, reasonText(r))
 	for _, a := range r.Assertions {
 		if !a.Holds && !strings.Contains(r.Reason, "/"+a.Name+" at ") {
 			fmt.Fprintf(t.errw, "    also:  assertion/%s: %s\n", a.Name, a.Detail)
@@ -151,7 +151,7 @@ func (t *table) printAll() {
 	t.print()
 	t.worlds.print(t.out)
 	if t.checked.Answers > 0 {
-		fmt.Fprint(t.out, "\n", checkedInAll(t.checked))
+		fmt.Fprint(t.out, "\n", t.checkedInAll())
 	}
 }
 

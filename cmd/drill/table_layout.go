@@ -103,7 +103,7 @@ func (x *row) openOutages() string {
 	if len(x.openGaps) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("    open outage: in %d of %d runs a group never took a write again\n", len(x.openGaps), x.runs)
+	return fmt.Sprintf("    open outage: in %d of %d runs a group's sends still failed when the load ended\n", len(x.openGaps), x.runs)
 }
 
 func percentileSeconds(millis []int64, percent int) string {

@@ -114,6 +114,8 @@ type Assertion struct {
 	Recheck func(r *Run) string
 	// Measured replaces Check for a limit on the report's figures, which holds whatever the settings are.
 	Measured func(r *Run, rep *Report) string
+	// Note tells a reader what the settings mean for the clause, such as why it is moot. It decides nothing, and may be nil.
+	Note func(s *Setup) string
 }
 
 // Moot is what a clause says whose premise did not come about: the run says nothing

@@ -92,11 +92,17 @@ func (r *Run) assert(rep *Report) {
 		case !unlike:
 			detail = a.Check(r)
 		}
+		note := ""
+		if unlike && a.Measured == nil {
+			note = "the brokers' files differ, so no one outcome is expected"
+		} else if a.Note != nil {
+			note = a.Note(&r.Setup)
+		}
 		if detail == Moot {
-			rep.Assertions = append(rep.Assertions, AssertionMade{Name: a.Name, Holds: true, Moot: true})
+			rep.Assertions = append(rep.Assertions, AssertionMade{Name: a.Name, Holds: true, Moot: true, Note: note})
 			continue
 		}
-		rep.Assertions = append(rep.Assertions, AssertionMade{Name: a.Name, Holds: detail == "", Detail: detail})
+		rep.Assertions = append(rep.Assertions, AssertionMade{Name: a.Name, Holds: detail == "", Detail: detail, Note: note})
 		if detail != "" {
 			r.Findings = append(r.Findings, checker.Finding{Judge: "assertion", Name: a.Name, Text: detail, At: r.World.Now()})
 		}

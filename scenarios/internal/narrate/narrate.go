@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"lockstep/checker"
+	"lockstep/internal/event"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/sim/testbed/report"
 )
@@ -27,6 +28,7 @@ type narrator struct {
 	serving map[string]bool     // by broker
 	inSync  map[string][]string // by group
 	last    map[string]string   // by subject, what was last said of it; see sayNew
+	early   event.Event         // the last ElectedEarly, which comes just before its Elected
 }
 
 // moment is something to tell. Its words depend on the roles at its time.
@@ -54,7 +56,7 @@ func Run(run *harness.Run, rep *report.Report) *report.Narrative {
 	for _, e := range run.Judge.Events {
 		n.at(e.At, func() { n.react(e) })
 	}
-	n.addOutage(rep)
+	n.addOutages(rep, begins)
 	slices.SortStableFunc(n.moments, func(a, b moment) int { return cmp.Compare(a.at, b.at) })
 	for _, m := range n.moments {
 		n.now = m.at
@@ -108,25 +110,47 @@ func (n *narrator) addOperator() {
 	}
 }
 
-// addOutage tells the pause that is the run's RTO. Under a load that rests, the longest pause may be another.
-func (n *narrator) addOutage(rep *report.Report) {
-	o := report.LongestWriteOutage(n.run.Load.Ops)
-	isRTO := o.Lasts-time.Duration(rep.WriteGapMillis)*time.Millisecond < 50*time.Millisecond
-	if !isRTO || o.Lasts <= 2*n.run.Load.Interval {
-		return
+// addOutages tells the pause that is the run's RTO, and those that outlast the load. Nothing is told before begins.
+func (n *narrator) addOutages(rep *report.Report, begins int64) {
+	tell := func(o report.Outage, ending string) {
+		end := int64(o.From + o.Lasts)
+		if end < begins {
+			return
+		}
+		felt := n.firstFelt(o)
+		wasIdle := end-felt < int64(n.run.Load.Interval)
+		if wasIdle {
+			what := fmt.Sprintf("the drill has sent nothing to %s for %.1fs: the RTO counts that pause, but it is no outage", o.Group, o.Lasts.Seconds())
+			n.at(end, func() { n.say(report.ByClients, what) })
+			return
+		}
+		beginning := fmt.Sprintf("sends to %s wait or fail: no acknowledgement since %.3fs", o.Group, o.From.Seconds())
+		n.at(max(begins, felt), func() { n.say(report.ByClients, beginning) })
+		n.at(end, func() {
+			n.say(report.ByClients, fmt.Sprintf("%s, after %.1fs without an acknowledgement", ending, o.Lasts.Seconds()))
+		})
 	}
-	overdue := int64(o.From + n.run.Load.Interval) // an earlier send may have begun before the cause
-	first := slices.IndexFunc(n.run.Load.Ops, func(op checker.Op) bool {
-		ofGroup := n.run.Setup.Groups == 1 || strings.HasPrefix(op.Queue, o.Group+"/")
-		return op.Kind == checker.Send && ofGroup && op.Invoke > overdue && op.Invoke < int64(o.From+o.Lasts)
-	})
-	if first >= 0 {
-		n.at(n.run.Load.Ops[first].Invoke, func() { n.say(report.ByClients, "sends to "+o.Group+" begin to wait or fail") })
+	longest, open := report.LongestWriteOutage(n.run.Load.Ops), report.OpenOutages(n.run.Load.Ops)
+	// Under a load that rests, the longest pause may be another than the RTO.
+	isRTO := longest.Lasts-time.Duration(rep.WriteGapMillis)*time.Millisecond < 50*time.Millisecond
+	if isRTO && longest.Lasts > 2*n.run.Load.Interval && !slices.Contains(open, longest) {
+		tell(longest, "sends succeed again")
 	}
-	if rep.WriteGapOpen {
-		return
+	for _, o := range open {
+		if o.Kind == checker.Send && rep.WriteGapOpen {
+			tell(o, "the load on "+o.Group+" ends")
+		}
 	}
-	n.at(int64(o.From+o.Lasts), func() {
-		n.say(report.ByClients, fmt.Sprintf("sends succeed again, after %.1fs without an acknowledgement", o.Lasts.Seconds()))
-	})
+}
+
+// firstFelt is when an acknowledgement was first overdue while a send was under way.
+func (n *narrator) firstFelt(o report.Outage) int64 {
+	overdue, felt := int64(o.From+n.run.Load.Interval), int64(o.From+o.Lasts)
+	for _, op := range n.run.Load.Ops {
+		ofGroup := n.run.Setup.Groups == 1 || op.Queue == "" || strings.HasPrefix(op.Queue, o.Group+"/")
+		if op.Kind == checker.Send && ofGroup && cmp.Or(op.Ended, op.Return) > overdue {
+			felt = min(felt, max(op.Invoke, overdue))
+		}
+	}
+	return felt
 }

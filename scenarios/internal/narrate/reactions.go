@@ -9,6 +9,7 @@ import (
 
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
+	"lockstep/node/controller"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim/testbed/report"
@@ -68,6 +69,8 @@ func (n *narrator) ofController(e event.Event) {
 		n.sayNew(e.Group, n.named(e.Node)+" has lost contact with "+n.named(n.subjectOf(e))+n.because(e))
 	case event.ElectionFailed:
 		n.sayNew(e.Group+" election", "the controllers can elect no master of "+e.Group+n.because(e))
+	case event.ElectedEarly:
+		n.early = e
 	case event.Elected:
 		n.tellElection(e)
 	case event.SetAltered:
@@ -84,7 +87,21 @@ func (n *narrator) tellElection(e event.Event) {
 		was = ", which was in sync,"
 	}
 	n.inSync[e.Group] = Hosts(n.run, e.Group, e.Set...)
-	n.sayNew(e.Group, fmt.Sprintf("the controllers elect %s%s as master; the in-sync set starts anew as %v", winner, was, n.inSync[e.Group]))
+	what := fmt.Sprintf("the controllers elect %s%s as master; the in-sync set starts anew as %v", winner, was, n.inSync[e.Group])
+	isEarly := n.early.At == e.At && n.early.Group == e.Group
+	if isEarly && n.run.Setup.Leased() {
+		what += fmt.Sprintf(". They elect early, within %[1]s's lease. That is safe: %[1]s can acknowledge nothing without %[2]s", n.subjectOf(n.early), winner)
+	}
+	n.sayNew(e.Group, what)
+}
+
+// leaseMargin explains why a master stops before its lease has ended, if that is the event's cause.
+func leaseMargin(e event.Event) string {
+	if !strings.Contains(e.Text, "no write lease") {
+		return ""
+	}
+	return fmt.Sprintf(". A lease counts from its last renewal, and a master stops early (by default %v), in case its clock is slow",
+		controller.DefaultOptions().LeaseMargin)
 }
 
 func (n *narrator) tellSet(e event.Event) {
@@ -121,7 +138,7 @@ func (n *narrator) ofRole(e event.Event) {
 		n.sayNew(e.Node, "master "+e.Node+" takes writes")
 	case event.NotWritable:
 		if n.serving[e.Node] {
-			n.sayNew(e.Node, "master "+e.Node+" refuses writes"+n.because(e))
+			n.sayNew(e.Node, "master "+e.Node+" refuses writes"+n.because(e)+leaseMargin(e))
 		}
 	case event.SlaveSuspected:
 		n.sayNew(e.Node+" slaves", "master "+e.Node+" gives up on slave "+n.subjectOf(e)+n.because(e))

@@ -75,9 +75,9 @@ func lastOpsByGroup(ops []checker.Op) (groups map[string]*lastOps, lastSend int6
 func (r *Report) OpenOutage() string {
 	switch {
 	case r.WriteGapOpen:
-		return fmt.Sprintf("open outage: a group never took a write again, so the RTO is at least %.1fs", float64(r.WriteGapMillis)/1e3)
+		return fmt.Sprintf("open outage: a group's sends still failed when the load ended, so the RTO is at least %.1fs", float64(r.WriteGapMillis)/1e3)
 	case r.ConsumeGapOpen:
-		return "open outage: a group never delivered a message again"
+		return "open outage: a group's deliveries had not resumed when the load ended"
 	}
 	return ""
 }

@@ -157,6 +157,7 @@ type AssertionMade struct {
 	Holds  bool   `json:"holds"`
 	Moot   bool   `json:"moot,omitempty"` // its premise did not come about: nothing was tested
 	Detail string `json:"detail,omitempty"`
+	Note   string `json:"note,omitempty"` // what the settings mean for it, such as why it was not tested
 }
 
 // Latencies, milliseconds, by when the send began: before the first fault, until every

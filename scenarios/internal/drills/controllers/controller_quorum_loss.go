@@ -210,7 +210,7 @@ func askMinority(r *harness.Run, _ *sim.Fault) {
 			h.BrokerID, h.DesignateElect = r.IDOf(harness.BrokerNode(0, turn/2%r.Setup.Replicas)), true
 		}
 		turn++
-		r.Operator("asks every controller for a master of " + harness.GroupName(0))
+		r.Operator("tries to make each controller elect a new master of " + harness.GroupName(0))
 		for i := range r.Setup.Controllers {
 			name := harness.ControllerNode(i)
 			r.Post.Post(harness.Addr(name, harness.ControllerPort), wire.NewRequest(wire.ReqElectMaster, 0, h, nil), func(f *wire.Frame) {

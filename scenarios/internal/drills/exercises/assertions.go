@@ -12,6 +12,7 @@ import (
 var nothingLost = harness.Assertion{
 	Name: "nothing promised is lost",
 	Text: "no acknowledged message is lost, unless the settings allow that",
+	Note: lossAllowedBy,
 	Check: func(r *harness.Run) string {
 		c := r.Judge.Ledger.Counts
 		return steps.Unless(c.Lost == c.LossAllowed, fmt.Sprintf("%d lost, %d of them allowed", c.Lost, c.LossAllowed))
@@ -21,12 +22,13 @@ var nothingLost = harness.Assertion{
 var oneNewMaster = harness.Assertion{
 	Name: "one new master",
 	Text: "exactly one other broker becomes master",
+	Note: noSpareBroker,
 	Check: func(r *harness.Run) string {
 		if !steps.SparesOne(&r.Setup) {
 			return harness.Moot
 		}
 		n := r.Failovers(r.Judge.FirstFault)
-		return steps.Unless(n == 1, fmt.Sprintf("%d did", n))
+		return steps.Unless(n == 1, fmt.Sprintf("%d other brokers became master", n))
 	},
 }
 
@@ -35,15 +37,19 @@ var noSendFails = harness.Assertion{
 	Text: "every send is acknowledged",
 	Check: func(r *harness.Run) string {
 		got := r.AfterWarmUp()
-		return steps.Unless(got.Measured() && got.Failed == 0, fmt.Sprintf("%v of %d sends were not", got.Failed, got.Sends))
+		detail := fmt.Sprintf("%v of the %d sends after the warm-up of %v got no SEND_OK", got.Failed, got.Sends, time.Duration(harness.Ready))
+		return steps.Unless(got.Measured() && got.Failed == 0, detail)
 	},
 }
 
 // lastAnswers is how long after a cut a master may still answer what its slaves had confirmed.
 const lastAnswers = 200 * time.Millisecond
 
-var loneMasterIsSilent = steps.Assert("no lone acknowledgement", "the cut-off master acknowledges no send that needs a second copy",
-	func(r *harness.Run) string {
+var loneMasterIsSilent = harness.Assertion{
+	Name: "no lone acknowledgement",
+	Text: "the cut-off master acknowledges no send that needs a second copy",
+	Note: noSecondCopy,
+	Check: func(r *harness.Run) string {
 		began := r.Stamp(steps.FaultBegan)
 		master, served := r.Judge.First(event.Serving, func(e event.Event) bool { return e.Epoch == steps.EpochAtFault(r) })
 		if !served || r.Setup.Copies() < 2 {
@@ -55,7 +61,8 @@ var loneMasterIsSilent = steps.Assert("no lone acknowledgement", "the cut-off ma
 			}
 		}
 		return ""
-	})
+	},
+}
 
 var allRejoin = harness.Assertion{
 	Name:  steps.AllRejoin.Name,
@@ -68,6 +75,6 @@ var (
 	reportsState = harness.Assertion{Name: "the group reports its state", Text: "monitoring shows the fault while it lasts, and a healthy group afterwards"}
 	asPredicted  = harness.Assertion{Name: "writable as predicted", Text: "writes resume before the repair if, and only if, a master and enough replicas remain"}
 	masterGoesOn = harness.Assertion{Name: "the master goes on", Text: "writes go on if, and only if, enough replicas remain"}
-	backIn3s     = harness.Assertion{Name: "back within seconds", Text: "with the default settings and client, a master takes writes again within 3 s"}
+	backIn3s     = harness.Assertion{Name: "back within seconds", Text: "with the defaults, a master takes writes again within 3 s", Note: notTheDefaults}
 	noCircling   = harness.Assertion{Name: "one failover at most", Text: "the master changes once at most"}
 )

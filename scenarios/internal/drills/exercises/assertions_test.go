@@ -29,3 +29,16 @@ func TestOwnAssertionsCanFail(t *testing.T) {
 		}
 	}
 }
+
+func TestNoteSaysWhetherLossIsAllowed(t *testing.T) {
+	var s harness.Setup
+	steps.Durable(&s)
+	s.All, s.Min = true, 2
+	if got := lossAllowedBy(&s); got != "these do not" {
+		t.Errorf("two durable copies: %q", got)
+	}
+	s.Min, s.Unclean = 1, true
+	if got := lossAllowedBy(&s); got != "these may: one copy is enough, and a lagging slave may be elected" {
+		t.Errorf("one copy and unclean elections: %q", got)
+	}
+}

@@ -46,7 +46,7 @@ var slaveExits = exercise{
 
 var masterDies = exercise{
 	id: "E2", title: "The master dies", drill: "A3",
-	criterion: "One in-sync slave takes over in time. The old master returns as a slave.",
+	criterion: "With the defaults, an in-sync slave is master within 3 s. The old master returns as a slave.",
 	why:       "A slave in the in-sync set has kept up with the master, so it can take over. Two masters would write two different logs.",
 	faults: func(c *harness.Cast) []*sim.Fault {
 		intoSend := c.Drawn(0, time.Millisecond)
@@ -54,10 +54,11 @@ var masterDies = exercise{
 	},
 	assertions: []harness.Assertion{
 		oneNewMaster,
-		{Name: "elected when due", Text: "it is elected within 2 s of the exit, or of the time-out if the settings require that wait"},
-		{Name: "role and route in their windows", Text: "it serves within 3 s, and the name servers route to it within 5 s"},
-		{Name: "first success in its window", Text: "a send succeeds at most 15 s after the heartbeat time-out or lease, plus the client's own delay"},
-		{Name: "clients succeed again", Text: "the new master acknowledges sends"},
+		{Name: "elected when due", Text: "a successor is elected within 2 s of the exit, or of the time-out if the settings require that wait"},
+		{Name: "role and route in their windows", Text: "it has the role within 3 s and the route within 5 s; to take writes, it also needs enough replicas"},
+		{Name: "first success in its window", Note: noSpareBroker,
+			Text: "a send succeeds at most 15 s after the heartbeat time-out or lease, plus the client's own delay"},
+		{Name: "clients succeed again", Text: "the new master acknowledges sends before the run ends"},
 		{Name: "in-flight sends are sorted", Text: "of the sends in flight at the crash, acknowledged ones are stored and refused ones are not"},
 		{Name: "old master returns fenced and follows", Text: "the old master takes no write after its restart, and follows the new one"},
 		{Name: "old master re-enters", Text: "it drops what only it had, catches up and rejoins the in-sync set"},
@@ -102,8 +103,9 @@ var majorityLost = exercise{
 		{Name: "nothing committed without quorum", Text: "without a majority, neither the master nor the in-sync set changes"},
 		{Name: "the minority elects nobody", Text: "the operator's election is refused, and no second master appears"},
 		{Name: "minority's answer says why", Text: "each refusal says that the quorum is missing"},
-		{Name: "required: writes end by the deadline", Text: "under a lease (writeLease=required), the master acknowledges nothing after its lease has ended"},
-		{Name: "lease off: writes go on", Text: "without a lease (writeLease=off), the master goes on acknowledging"},
+		{Name: "required: writes end by the deadline", Note: leaseNotRequired,
+			Text: "under a lease (writeLease=required), the master acknowledges nothing after its lease has ended"},
+		{Name: "lease off: writes go on", Note: leaseNotOff, Text: "without a lease (writeLease=off), the master goes on acknowledging"},
 		{Name: "recovers by itself", Text: "when the majority is back, a controller leads and sends succeed, without an operator"},
 	},
 }
@@ -115,7 +117,7 @@ var masterCutOff = exercise{
 		"The slaves still reach each other, so together they can make two copies.",
 	assertions: []harness.Assertion{
 		loneMasterIsSilent, backIn3s, noCircling,
-		{Name: "consumers follow", Text: "consumers get messages from the new master within 5 s more"},
+		{Name: "consumers follow", Text: "consumers get messages from the new master within 5 s more", Note: notTheDefaults},
 		allRejoin,
 	},
 }

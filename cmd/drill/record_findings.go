@@ -1,0 +1,90 @@
+package main
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"lockstep/checker"
+	"lockstep/scenarios"
+)
+
+// This file puts what the judges found, excused or left unchecked into the words of a record.
+
+// uncheckedText counts the assertions that a run did not test, or is empty.
+func uncheckedText(rep *scenarios.Report) string {
+	moot := slices.DeleteFunc(slices.Clone(rep.Assertions), func(a scenarios.AssertionMade) bool { return !a.Moot })
+	if len(moot) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("%d of %d assertions not checked", len(moot), len(rep.Assertions))
+}
+
+var (
+	failedAssertion = regexp.MustCompile(`^assertion/(.+?) at [\d.]+s:`)
+	tooQuiet        = regexp.MustCompile(`^\w+/vacuous at [\d.]+s:`)
+)
+
+// findingText drops the time of a finding about the whole run.
+func findingText(finding string) string {
+	finding = failedAssertion.ReplaceAllString(finding, `the assertion "$1" does not hold:`)
+	return tooQuiet.ReplaceAllString(finding, "too little happened to prove anything:")
+}
+
+// reasonText is in words for an exercise. Scripts read the reasons of other drills.
+func reasonText(rep *scenarios.Report) string {
+	isExercise := func(d *scenarios.Drill) bool { return d.ID == rep.Drill && d.IsExercise() }
+	if rep.File == "" && slices.ContainsFunc(catalogue(), isExercise) {
+		return findingText(rep.Reason)
+	}
+	return rep.Reason
+}
+
+// findingTexts lists the first few findings of each kind, apart from assertions.
+func findingTexts(rep *scenarios.Report) (texts []string) {
+	const perKind = 3
+	if len(rep.Findings) == 0 && rep.Reason != "" {
+		return []string{rep.Reason}
+	}
+	seen, more := map[string]int{}, 0
+	for _, finding := range rep.Findings {
+		kind, _, _ := strings.Cut(finding, " at ")
+		seen[kind]++
+		switch {
+		case failedAssertion.MatchString(finding):
+		case seen[kind] > perKind:
+			more++
+		default:
+			texts = append(texts, findingText(finding))
+		}
+	}
+	if more > 0 {
+		texts = append(texts, fmt.Sprintf("%d more of the same kinds, which --json lists", more))
+	}
+	return texts
+}
+
+// judgeObjects reports whether a run has a breach other than of its own assertions.
+func judgeObjects(rep *scenarios.Report) bool {
+	isBreach := func(finding string) bool {
+		return !failedAssertion.MatchString(finding) && !tooQuiet.MatchString(finding)
+	}
+	return slices.ContainsFunc(rep.Findings, isBreach)
+}
+
+func excuseText(rep *scenarios.Report, use checker.ExcuseUse) string {
+	text := fmt.Sprintf("%d × %s", use.Count, use.Name)
+	i := slices.IndexFunc(checker.ExcuseTable, func(rule checker.ExcuseRule) bool { return strings.HasPrefix(string(use.Name), string(rule.Name)) })
+	if i < 0 {
+		return text
+	}
+	rule := checker.ExcuseTable[i]
+	if use.Name == checker.NoHolderCouldLead && slices.Contains(rep.Options, scenarios.Option{Name: "enableElectUncleanMaster", Value: "true"}) {
+		rule.Needs = "No broker with a copy could be elected, and enableElectUncleanMaster=true prefers a loss to an outage."
+	}
+	if rule.Allows == "The loss of a record" {
+		rule.Allows += " (a message, or another write such as a consumer's offset)"
+	}
+	return strings.ReplaceAll(fmt.Sprintf("%s. %s is allowed here. %s", text, rule.Allows, rule.Needs), "`", "")
+}
