@@ -9,7 +9,6 @@ import (
 
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
-	"lockstep/node/controller"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim/testbed/report"
@@ -96,12 +95,12 @@ func (n *narrator) tellElection(e event.Event) {
 }
 
 // leaseMargin explains why a master stops before its lease has ended, if that is the event's cause.
-func leaseMargin(e event.Event) string {
+func (n *narrator) leaseMargin(e event.Event) string {
 	if !strings.Contains(e.Text, "no write lease") {
 		return ""
 	}
-	return fmt.Sprintf(". A lease counts from its last renewal, and a master stops early (by default %v), in case its clock is slow",
-		controller.DefaultOptions().LeaseMargin)
+	return fmt.Sprintf(". A lease counts from its last renewal, and a master stops at least %v early, in case its clock is slow",
+		n.run.Setup.View().Broker(e.Node).LeaseMargin)
 }
 
 func (n *narrator) tellSet(e event.Event) {
@@ -138,7 +137,7 @@ func (n *narrator) ofRole(e event.Event) {
 		n.sayNew(e.Node, "master "+e.Node+" takes writes")
 	case event.NotWritable:
 		if n.serving[e.Node] {
-			n.sayNew(e.Node, "master "+e.Node+" refuses writes"+n.because(e)+leaseMargin(e))
+			n.sayNew(e.Node, "master "+e.Node+" refuses writes"+n.because(e)+n.leaseMargin(e))
 		}
 	case event.SlaveSuspected:
 		n.sayNew(e.Node+" slaves", "master "+e.Node+" gives up on slave "+n.subjectOf(e)+n.because(e))
