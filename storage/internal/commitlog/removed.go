@@ -45,6 +45,15 @@ func (l *Log) Recreate(base int64) error {
 	return f.Close()
 }
 
+// recreateFolder lets a log whose folder was removed go on serving its open files. It fails if lockstep/ has gone too.
+// Nothing would then tell the next start that segments are missing, and it would take the new one for the whole log.
+func (l *Log) recreateFolder() error {
+	if _, err := l.fsys.Stat(storefs.DirLockstep); err != nil {
+		return err
+	}
+	return vfs.MkdirAllSync(l.fsys, storefs.DirCommitLog)
+}
+
 // Unlinked reports that the segment at the durable offset, or a later one, has lost its file since the log was opened.
 // New records may then not survive a restart, and the open files may be the group's last copy. So the broker takes
 // no sends, and the log closes no removed file. Writes and syncs still succeed, because an exit would close them all.

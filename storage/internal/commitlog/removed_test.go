@@ -2,7 +2,9 @@ package commitlog
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
+	"io/fs"
 	"math"
 	"testing"
 
@@ -24,6 +26,7 @@ func filledLog(t *testing.T, length int64, maxOpen int) testLog {
 	disk := vfs.NewMem(vfs.MemOptions{})
 	l := testLog{New(disk, testSegment, maxOpen), t, disk}
 	l.must(vfs.MkdirAllSync(disk, storefs.DirCommitLog))
+	l.must(vfs.MkdirAllSync(disk, storefs.DirLockstep))
 	l.grow(length)
 	l.must(l.Sync())
 	return l
@@ -83,6 +86,22 @@ func TestNoOrderOfStepsClosesARemovedLog(t *testing.T) {
 				}
 			}
 		}
+	}
+}
+
+func TestEmptiedStoreStaysEmpty(t *testing.T) {
+	l := filledLog(t, testSegment/2, 4)
+	for _, name := range []string{l.SegmentFile(0), storefs.DirCommitLog, storefs.DirLockstep} {
+		l.must(l.disk.Remove(name))
+	}
+	if err := l.Prepare(testSegment); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("the next segment: %v", err)
+	}
+	if _, err := l.disk.Stat(storefs.DirCommitLog); err == nil {
+		t.Error("the folder is back")
+	}
+	if !l.holdsOpen(0) {
+		t.Error("the last copy is closed")
 	}
 }
 

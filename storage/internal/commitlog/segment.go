@@ -150,8 +150,8 @@ func (l *Log) EachFile(off int64, do func(vfs.File) error) error {
 func (l *Log) create(base int64) (vfs.File, error) {
 	name := l.SegmentFile(base)
 	f, err := l.fsys.Create(name)
-	if errors.Is(err, fs.ErrNotExist) { // the folder was removed, and a failure would close the files that were in it
-		if err = vfs.MkdirAllSync(l.fsys, storefs.DirCommitLog); err == nil {
+	if errors.Is(err, fs.ErrNotExist) {
+		if err = l.recreateFolder(); err == nil {
 			f, err = l.fsys.Create(name)
 		}
 	}

@@ -100,7 +100,8 @@ var (
 			"a-slave-lags",
 		},
 		health.CauseReplicaDisk: {
-			"Check the replica's disk for space, errors and latency, or replace the disk and let it copy the log.",
+			"Check the replica's disk for space, errors and latency. " +
+				"A new disk copies the master's log, so replace it only if lockstep admin ok-to-stop does not say that it has the only copy of some messages.",
 			"a-disk-is-full-slow-or-damaged",
 		},
 		health.CauseReplicaLink: {
