@@ -106,7 +106,7 @@ func (c cast) draw(seed uint64) *sim.Plan {
 	if c.allows(RareBranches) && rnd.Chance(1, 2) {
 		p.Set(branchesSetting, strconv.Itoa(oneOf(rnd, 20, 250)))
 	}
-	for _, s := range d.strikes() {
+	for _, s := range append(d.strikes(), c.earlyAnswers(seed)...) {
 		p.Faults = append(p.Faults, s.entry())
 	}
 	if c.allows(MessageFaults) && len(c.servers) > 1 && rnd.Chance(1, 2) {

@@ -48,6 +48,7 @@ type machine[M any] struct {
 	lastDial node.SessionID
 	syncs    map[uint64]pendingSync
 	lastOp   uint64
+	changes  int // of its disk
 }
 
 type timer struct {
@@ -136,6 +137,7 @@ func (m *machine[M]) beforeChange(op vfs.Op, fails error) {
 		m.unwound = true
 		panic(crashed{})
 	}
+	m.changes++
 	m.run.record.diskOp(m.env.Name, op, fails)
 	if op.Kind == vfs.OpRemove {
 		m.run.nemesis.disks.removed(m.env.Name, op.Name)
@@ -183,7 +185,7 @@ func (m *machine[M]) SessionUp(_ node.Now, s node.SessionID, p node.Peer) {
 // Receive gives a message to the node.
 func (m *machine[M]) Receive(now node.Now, s node.SessionID, f *wire.Frame) {
 	m.now = now
-	m.arrive(packet{messageID(f.Head.Opaque), m.peers[s], m.env.Name, f.Body})
+	m.arrive(packet{id: messageID(f.Head.Opaque), from: m.peers[s], to: m.env.Name, body: f.Body})
 }
 
 // SessionDown loses what has waited. The next message dials again.

@@ -17,6 +17,7 @@ type packet struct {
 	id       messageID
 	from, to string
 	body     []byte
+	echo     bool // it is a copy that offerCopy has made
 }
 
 // fate is what faults do to one message. The zero value is nothing.
@@ -45,6 +46,7 @@ func (f fate) String() string {
 type cause struct {
 	from     string    // the sender, if it handles a message
 	reaction bool      // a message or a sync, not a timer or the start
+	early    bool      // the message is an echo, and a sync is under way
 	origin   *delivery // the message that led to it, also through a sync or one timer
 	synced   []shape   // the kinds of files that it has synced so far, or whose Env.Sync it handles
 }
@@ -65,7 +67,7 @@ func describe[M any](body []byte) string {
 func (m *machine[M]) send(to string, body []byte, s shape) {
 	r := m.run
 	r.lastMessage++
-	p := packet{r.lastMessage, m.env.Name, to, body}
+	p := packet{id: r.lastMessage, from: m.env.Name, to: to, body: body}
 	if r.record != nil {
 		r.record.sent(p, describe[M](body), m.cause.origin)
 	}
@@ -179,7 +181,11 @@ func (m *machine[M]) deliver(p packet) {
 	invariant.That(err == nil, "a message must survive encoding/json, so it can hold no interface: %v", err)
 	if m.awake() {
 		origin := m.run.record.delivered(p.id)
-		m.handle(cause{from: p.from, reaction: true, origin: origin}, func() { m.user.Receive(p.from, message) })
+		changes, early := m.changes, p.echo && len(m.syncs) > 0
+		m.handle(cause{from: p.from, reaction: true, early: early, origin: origin}, func() { m.user.Receive(p.from, message) })
 		m.run.heard(p)
+		if m.changes > changes {
+			m.offerCopy(p)
+		}
 	}
 }

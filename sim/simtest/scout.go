@@ -136,6 +136,9 @@ func (s *scout) sent(from string, m *outgoing, c cause) {
 	if len(s.unsynced[from]) > 0 {
 		what = append(what, onUnsyncedSend)
 	}
+	if c.early && to == c.from {
+		what = append(what, onEarlyAnswer)
+	}
 	s.syncs.acknowledge(c.synced)
 	if s.syncs.resynced[from] {
 		what = append(what, onResyncedSend)

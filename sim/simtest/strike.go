@@ -148,14 +148,16 @@ const (
 	onAckSync      cue = "ack-sync"      // a sync of written bytes begins, and a message is likely to follow it
 	onPageSync     cue = "page-sync"     // a sync begins of writes that have reached the end of a page
 	onResyncedSend cue = "resynced-send" // by a server whose sync has succeeded after one that dropped bytes
+	onSyncing      cue = "syncing"       // a message has made a server write, and an Env.Sync is under way
+	onEarlyAnswer  cue = "early-answer"  // to the copy of such a message, while a sync is still under way
 )
 
 var (
 	messageCues = []cue{onSend, onRareSend, onRareReply, onAnswer, onRequest, onRareRequest}
 	plainCues   = map[cue]cue{onRareWrite: onWrite, onRareSend: onSend, onRareReply: onSend, onRareRequest: onRequest, onResyncedSend: onSend}
 	cues        = append([]cue{onRole, onElected, onStart, onWrite, onRareWrite, onUnsyncedSend}, messageCues...)
-	// allCues has those too that only the episodes of Test.ExtraFaults draw.
-	allCues = append([]cue{onAckSync, onPageSync, onResyncedSend}, cues...)
+	// allCues has those too that only earlyAnswers and the episodes of Test.ExtraFaults draw.
+	allCues = append([]cue{onAckSync, onPageSync, onResyncedSend, onSyncing, onEarlyAnswer}, cues...)
 )
 
 func joinTargets(list []target) string {
@@ -264,7 +266,9 @@ func (s strike) check(names []string) error {
 	case (s.effect == changedByte || s.effect == badSector) && (s.arg < 0 || s.arg >= places || s.lasts > 0):
 		return fmt.Errorf("%s takes no duration, and its arg is a place from 0 to %d", s.effect, places-1)
 	case s.effect.ofMessage():
-		if s.left != nil || s.after > 0 || !slices.Contains(messageCues, s.on) {
+		repeats := s.effect == repeatMessage || s.effect == repeatAlike
+		hasMessage := slices.Contains(messageCues, s.on) || (repeats && s.on == onSyncing)
+		if s.left != nil || s.after > 0 || !hasMessage {
 			return fmt.Errorf("%s takes no targets and no after, and needs on= with one of %q", s.effect, messageCues)
 		}
 		if loses := s.effect == loseMessage || s.effect == loseAlike; !loses && (s.arg <= 0 || s.arg > int64(maxDuration)) {

@@ -1,4 +1,4 @@
-// Package raftkv is an example for simtest: a key-value store on etcd-raft, with three bugs that
+// Package raftkv is an example for simtest: a key-value store on etcd-raft, with four bugs that
 // can be switched on.
 package raftkv
 
@@ -23,6 +23,7 @@ type Bugs struct {
 	AnswerBeforeSync bool // a server goes on without waiting for its log
 	LocalReads       bool // a server that believes it leads answers reads by itself
 	TrustsCache      bool // after a restart, a server takes a log that it can read and sync for durable
+	AnswersRepeats   bool // a follower acknowledges a repeated append at once, although its sync may be under way
 }
 
 // Message is one of Raft's, a request or its answer.
@@ -80,6 +81,9 @@ func (s *server) Receive(from string, m Message) {
 	var step pb.Message
 	switch op := m.Request; {
 	case op == nil && proto.Unmarshal(m.Raft, &step) == nil:
+		if s.bugs.AnswersRepeats {
+			s.answerRepeat(from, &step)
+		}
 		_ = s.raft.Step(&step)
 	case op == nil || !s.leads():
 	case op.Value == "" && s.bugs.LocalReads:
@@ -90,6 +94,19 @@ func (s *server) Receive(from string, m Message) {
 		_ = s.raft.Propose(data)
 	}
 	s.advance()
+}
+
+// answerRepeat acknowledges an append whose entries are in the log already.
+func (s *server) answerRepeat(from string, m *pb.Message) {
+	status := s.raft.BasicStatus()
+	if m.GetType() != pb.MsgApp || len(m.Entries) == 0 || m.GetTerm() != status.GetTerm() {
+		return
+	}
+	last := m.Entries[len(m.Entries)-1]
+	if term, err := s.log.Term(last.GetIndex()); err == nil && term == last.GetTerm() {
+		data, _ := proto.Marshal(&pb.Message{Type: new(pb.MsgAppResp), From: m.To, To: m.From, Term: m.Term, Index: last.Index})
+		s.env.Send(from, Message{Raft: data})
+	}
 }
 
 // advance stores what Raft has ready, and then acts on it.

@@ -111,6 +111,55 @@ func TestALogThatTrustsTheCacheIsFound(t *testing.T) {
 	t.Log(err)
 }
 
+// commitsAgree returns an invariant for one world. Without it, servers that disagree reject each other's appends in a loop.
+func commitsAgree() func(map[string]simtest.Node[Message]) error {
+	terms := map[uint64]uint64{} // by index
+	return func(nodes map[string]simtest.Node[Message]) error {
+		for _, name := range Servers {
+			s, runs := nodes[name].(*server)
+			if !runs || s.syncing {
+				continue
+			}
+			status := s.raft.BasicStatus()
+			index := status.GetCommit()
+			term, err := s.log.Term(index)
+			terms[index] = cmp.Or(terms[index], term)
+			if err == nil && term != terms[index] {
+				return fmt.Errorf("%s commits another entry at %d", name, index)
+			}
+		}
+		return nil
+	}
+}
+
+func watchedStore(t *testing.T, bugs Bugs) simtest.Test[Message] {
+	plain := store(bugs)
+	return simtest.Test[Message]{Servers: Servers, Clients: plain.Clients, Model: &model, Out: t.TempDir(),
+		NewWorld: func() simtest.World[Message] {
+			return simtest.World[Message]{Start: plain.Start, Invariant: commitsAgree()}
+		}}
+}
+
+func TestAnEarlyAnswerToARepeatIsFound(t *testing.T) {
+	sample.LeaveToCI(t)
+	t.Setenv("SIMTEST_SHRINK", "0")
+	for _, seeds := range []string{"1..100", "101..200", "201..300", "301..400", "401..500"} {
+		t.Run(seeds, func(t *testing.T) {
+			t.Setenv("SIMTEST_SEEDS", seeds)
+			err := watchedStore(t, Bugs{AnswersRepeats: true}).Search(t)
+			f, found := errors.AsType[*simtest.Failure](err)
+			if !found || !strings.Contains(f.Finding, "another entry") {
+				t.Fatalf("want a lost write, got %v", err)
+			}
+			t.Logf("seed %d: %.100s", f.Seed, f.Finding)
+		})
+	}
+	t.Run("without the bug", func(t *testing.T) {
+		t.Setenv("SIMTEST_SEEDS", "1..10")
+		watchedStore(t, Bugs{}).Run(t)
+	})
+}
+
 // fatal keeps the message of a test that is expected to fail.
 type fatal struct {
 	testing.TB
