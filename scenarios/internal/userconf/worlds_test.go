@@ -31,6 +31,15 @@ func TestNoFaultWaitsForRetention(t *testing.T) {
 	}
 }
 
+// The ledger allows a second for drift, and once took what was left of this time for "nothing expires".
+func TestRetentionOfOneSecondIsNoLoss(t *testing.T) {
+	sample.LeaveToCI(t)
+	r, _ := mustPass(t, find(t, "R"), 4, mustConfigure(t, defaults["controller"], "fileReservedTime=1s"))
+	if r.Judge.Ledger.Counts.Expired == 0 {
+		t.Error("no message has expired")
+	}
+}
+
 func timersOf(s *harness.Setup) [5]time.Duration {
 	o := s.View().Broker("a1")
 	return [...]time.Duration{o.BrokerHeartbeatInterval, o.ControllerHeartBeatTimeout, o.HASuspectSlave, o.LeaseDuration, o.HAMaxTimeSlaveNotCatchup}

@@ -198,7 +198,7 @@ func (s *Setup) surelyKept() int64 {
 	case s.WallOffset() > 0: // wall clocks are minutes apart, so package promise checks the age at each deletion
 		return 1
 	}
-	return int64(s.Reserved - time.Second)
+	return max(1, int64(s.Reserved-time.Second))
 }
 
 // WallOffset is how far a node's wall clock may be off when it starts.
