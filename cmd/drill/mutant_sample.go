@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -12,18 +14,19 @@ import (
 	"lockstep/scenarios/mutants/generated"
 )
 
-// worldsPerProgress is the number of worlds between two lines of progress.
-const worldsPerProgress = 10
+// casesPerProgress is the number of worlds, plans or drill runs between two lines of progress.
+const casesPerProgress = 50
 
 // mutantSample holds the flags of "drill mutants" that choose generated mutants.
 type mutantSample struct {
 	size, together int
 	seed           uint64
-	only           []string
+	only, stages   []string
 }
 
 func (s *mutantSample) addFlags(c *cobra.Command) {
-	c.Flags().IntVar(&s.size, "generate", 0, "draw `N` mechanical mutants of the machines and the store, and measure how many random worlds kill")
+	c.Flags().IntVar(&s.size, "generate", 0, "draw `N` mechanical mutants of the machines and the store, and measure how many CI kills")
+	c.Flags().StringSliceVar(&s.stages, "stages", sampleStages, "the `STAGES` that generated mutants go through; the worlds always run")
 	c.Flags().Uint64Var(&s.seed, "seed", 1, "with --generate: the seed that draws the sample")
 	c.Flags().StringSliceVar(&s.only, "generated", nil, "try the generated mutants with these `NAMES`, which a sample's report gives")
 	c.Flags().IntVar(&s.together, "together", 1, "let this many generated survivors share a world: faster, but the rate is an estimate")
@@ -38,8 +41,7 @@ func (s *mutantSample) addFlags(c *cobra.Command) {
 
 // wanted reports whether the command line is about generated mutants.
 func (s *mutantSample) wanted(cmd *cobra.Command) bool {
-	flags := cmd.Flags()
-	return flags.Changed("generate") || flags.Changed("generated") || flags.Changed("seed") || flags.Changed("together")
+	return slices.ContainsFunc([]string{"generate", "generated", "seed", "together", "stages"}, cmd.Flags().Changed)
 }
 
 func (s *mutantSample) run(cmd *cobra.Command, args []string, t *mutantTrial, list bool) error {
@@ -48,6 +50,11 @@ func (s *mutantSample) run(cmd *cobra.Command, args []string, t *mutantTrial, li
 		return errors.New("a sample takes no names; give those of generated mutants to --generated")
 	case len(s.only) == 0 && s.size < 1:
 		return errors.New("give --generate with 1 or more, or --generated with names")
+	}
+	for _, name := range s.stages {
+		if !slices.Contains(sampleStages, name) {
+			return fmt.Errorf("--stages: no stage is called %q; there are %s", name, strings.Join(sampleStages, ", "))
+		}
 	}
 	if err := errors.Join(atLeast("jobs", t.jobs, 1), atLeast("seeds", t.seeds, 0), atLeast("together", s.together, 1)); err != nil {
 		return err
@@ -86,21 +93,39 @@ func (s *mutantSample) measure(ctx context.Context, cmd *cobra.Command, t *mutan
 		return nil
 	}
 	cmd.PrintErrf("building %d of %d possible mutants\n", len(ms), len(source.Mutants))
-	bin, err := build(ctx, t.root, t.dir, "drill", source.Overlay(ms))
+	return s.try(ctx, cmd, t, ms, source.Overlay(ms))
+}
+
+// try takes the mutants through the stages, and prints the report.
+func (s *mutantSample) try(ctx context.Context, cmd *cobra.Command, t *mutantTrial, ms []generated.Mutant, overlay map[string]string) error {
+	later, err := laterStages(t.root, s.stages)
 	if err != nil {
 		return err
 	}
-	trial := generated.Trial{Binary: bin, Mutants: ms, Drill: randomWorld, Seeds: t.seeds, Jobs: t.jobs, Together: s.together}
-	if trial.Seeds == 0 {
-		trial.Seeds = defaultWorlds
+	bin, err := build(ctx, t.root, t.dir, "drill", overlay)
+	if err != nil {
+		return err
 	}
+	trial := generated.Trial{Binary: bin, Mutants: ms, Drill: randomWorld, Seeds: t.seeds, Later: later, Jobs: t.jobs, Together: s.together}
+	if trial.Seeds == 0 {
+		trial.Skipped, trial.Seeds = gateFirstWorld-1, gateLastWorld
+	}
+	cases := 0
 	trial.Progress = func(r *generated.Report) {
-		if r.Worlds%worldsPerProgress == 0 {
-			cmd.PrintErrf("%s, in %d runs\n", r.Rate(), r.Runs)
+		cases++
+		if cases%casesPerProgress == 0 {
+			cmd.PrintErrf("%s: %s, in %d runs\n", r.Stages[len(r.Stages)-1].Name, r.Rate(), r.Runs)
 		}
 	}
 	report, err := trial.Run(ctx)
-	_, _ = fmt.Fprint(out, report)
+	if err == nil && slices.Contains(s.stages, generated.UnitTestStage) {
+		tests := generated.UnitTests{Root: t.root, Build: func(ctx context.Context, folder string) (string, error) {
+			cmd.PrintErrf("building the tests of %s\n", folder)
+			return compile(ctx, t.root, t.dir, strings.ReplaceAll(folder, "/", "-")+".test", overlay, "./"+folder, "test", "-c", "-vet=off")
+		}}
+		err = tests.Run(ctx, report)
+	}
+	_, _ = fmt.Fprint(cmd.OutOrStdout(), report)
 	if err == nil && report.Worlds == 0 {
 		return errors.New("every world fails without a mutant; fix that first")
 	}

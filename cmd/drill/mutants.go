@@ -34,8 +34,9 @@ the drills that should notice, until the first failure. It prints the seeds, the
 judge that found it. A variant that names a plan must die in that plan. A variant that survives
 fails the command. Needs the repository and Go.
 
-With --generate it draws mechanical mutants instead, and reports how many of them random worlds
-kill. That is a measurement: survivors are listed, and do not fail the command.`,
+With --generate it draws mechanical mutants instead, and reports how many of them CI kills: with its
+random worlds, then the corpus, the drills and the unit tests. That is a measurement:
+survivors are listed, and do not fail the command.`,
 		Example: "  drill mutants --list\n  drill mutants\n  drill mutants --random\n  drill mutants ack-before-fsync --explain out\n  drill mutants --share 3/8\n  drill mutants --generate 200 --seed 7",
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 			return mutantNames(), cobra.ShellCompDirectiveNoFileComp
@@ -73,7 +74,7 @@ kill. That is a measurement: survivors are listed, and do not fail the command.`
 	}
 	c.Flags().BoolVar(&list, "list", false, "print the mutants and what each removes")
 	c.Flags().IntVar(&t.jobs, "jobs", runtime.NumCPU(), "worker processes of each sweep")
-	c.Flags().IntVar(&t.seeds, "seeds", 0, "at most this many seeds a drill; 0 takes the mutant's own number, or 100 random worlds")
+	c.Flags().IntVar(&t.seeds, "seeds", 0, "at most this many seeds a drill; 0 takes the mutant's own number, 100 random worlds, or CI's for generated mutants")
 	c.Flags().BoolVar(&t.random, "random", false, "sweep random worlds instead of each mutant's own drills")
 	c.Flags().BoolVar(&t.thenDrills, "then-drills", false, "with --random: try each survivor against its own drills")
 	c.Flags().StringVar(&t.keep, "keep", "", "keep the binaries in this folder; "+mutants.Switch+"=NAME selects a mutant of the shared one")
@@ -130,8 +131,16 @@ func killAll(ctx context.Context, cmd *cobra.Command, ms []mutants.Mutant, t *mu
 	out := cmd.OutOrStdout()
 	fmt.Fprintf(out, "%-40s %-26s %6s %7s  %s\n", "mutant", "killed by", "seeds", "CPU s", "finding")
 	survived := 0
+	var outsideGate []string
 	for i, m := range ms {
 		k, err := t.kill(ctx, m)
+		if err == nil && k.report != nil && !t.random {
+			var inGate bool
+			inGate, err = t.diesInGate(ctx, m, k)
+			if !inGate {
+				outsideGate = append(outsideGate, m.Name)
+			}
+		}
 		switch {
 		case ctx.Err() != nil || interrupted(err):
 			return &exitError{exitInterrupted, fmt.Sprintf("interrupted: %d of %d mutants were tried, %d survived", i, len(ms), survived)}
@@ -148,6 +157,9 @@ func killAll(ctx context.Context, cmd *cobra.Command, ms []mutants.Mutant, t *mu
 		}
 	}
 	fmt.Fprintf(out, "\n%d mutants, %d survived\n", len(ms), survived)
+	for _, name := range outsideGate {
+		fmt.Fprintf(out, "%s dies only at a seed that .ci/run leaves out; unless a test kills it, give it a plan with --explain\n", name)
+	}
 	if t.random {
 		fmt.Fprintf(out, "%d killed by random worlds\n", t.byWorlds)
 	}
@@ -189,12 +201,18 @@ type killed struct {
 
 // sweepLimits bound the sweep of one mutant.
 type sweepLimits struct {
-	jobs  int
-	seeds int // 0: the mutant's own
+	jobs    int
+	seeds   int // 0: the mutant's own
+	skipped int // so many of the first seeds are left out
 }
 
 // build compiles the drill binary with the mutant's files laid over the originals.
 func build(ctx context.Context, root, dir, name string, texts map[string]string) (string, error) {
+	return compile(ctx, root, dir, name, texts, "./cmd/drill", "build")
+}
+
+// compile makes a binary of a package with a command of go, such as "build".
+func compile(ctx context.Context, root, dir, name string, texts map[string]string, pkg string, command ...string) (string, error) {
 	scratch, err := os.MkdirTemp("", "lockstep-overlay-") // in a folder of the module, the files would be a broken package
 	if err != nil {
 		return "", err
@@ -217,7 +235,7 @@ func build(ctx context.Context, root, dir, name string, texts map[string]string)
 		return "", err
 	}
 	bin := filepath.Join(dir, name)
-	c := exec.CommandContext(ctx, "go", "build", "-ldflags=-s", "-overlay", over, "-o", bin, "./cmd/drill")
+	c := exec.CommandContext(ctx, "go", append(command, "-ldflags=-s", "-overlay", over, "-o", bin, pkg)...)
 	c.Dir = root
 	if msg, err := c.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build: %w\n%s", err, msg)
@@ -232,7 +250,7 @@ func sweepMutant(ctx context.Context, bin, mutant, drill string, limits sweepLim
 	if err != nil {
 		return killed{}, err // a drill that does not exist kills nothing
 	}
-	c := exec.CommandContext(ctx, bin, "sweep", "--first", "--until-finding", "--shrink=false", "--twice", "0", "--drill", drill, "--jobs", strconv.Itoa(limits.jobs), "--seeds", fmt.Sprintf("1..%d", limits.seeds), "--json", bin+".jsonl")
+	c := exec.CommandContext(ctx, bin, "sweep", "--first", "--until-finding", "--shrink=false", "--twice", "0", "--drill", drill, "--jobs", strconv.Itoa(limits.jobs), "--seeds", fmt.Sprintf("%d..%d", limits.skipped+1, limits.seeds), "--json", bin+".jsonl")
 	c.Env = append(os.Environ(), mutants.Switch+"="+mutant)
 	c.Stdout, c.Stderr = io.Discard, io.Discard
 	c.Cancel = func() error { return c.Process.Signal(os.Interrupt) } // so that it ends its workers

@@ -15,6 +15,27 @@ type Report struct {
 	Failing  []uint64 // seeds that fail without any mutant, and so kill none
 	Estimate bool     // see Trial.Together
 	Runs     int
+	Stages   []StageTotal // those that have begun
+	LeftOut  []string     // the cases and tests of later stages that fail without any mutant
+}
+
+// StageTotal counts the runs of one stage.
+type StageTotal struct {
+	Name string
+	Runs int
+}
+
+func (r *Report) countRun() {
+	r.Runs++
+	r.Stages[len(r.Stages)-1].Runs++
+}
+
+func (r *Report) leaveOut(stage string, c Case) {
+	if stage == WorldStage {
+		r.Failing = append(r.Failing, c.Seed)
+	} else {
+		r.LeftOut = append(r.LeftOut, c.String())
+	}
 }
 
 // tally counts mutants by their fate.
@@ -36,10 +57,9 @@ func (r *Report) Rate() string {
 	t := r.total()
 	changing := t[Changed] + t[Killed]
 	if changing == 0 {
-		return fmt.Sprintf("none of %d mutants changed any of %d worlds", len(r.Outcomes), r.Worlds)
+		return fmt.Sprintf("none of %d mutants changed a run", len(r.Outcomes))
 	}
-	return fmt.Sprintf("%d worlds killed %d of the %d mutants that changed a run (%d %%)",
-		r.Worlds, t[Killed], changing, (100*t[Killed]+changing/2)/changing)
+	return fmt.Sprintf("killed %d of the %d mutants that changed a run (%d %%)", t[Killed], changing, (100*t[Killed]+changing/2)/changing)
 }
 
 // String lists the mutants by their fate, and counts them by package and by operator.
@@ -52,6 +72,7 @@ func (r *Report) String() string {
 	r.table(&b, "operator", func(o Outcome) string { return string(o.Operator) })
 	r.table(&b, "package", func(o Outcome) string { return path.Dir(o.File) })
 	b.WriteString(r.total().row("all"))
+	r.stageTable(&b)
 	fmt.Fprintf(&b, "\n%s, in %d runs\n", r.Rate(), r.Runs)
 	if r.Estimate {
 		b.WriteString("This is an estimate, because survivors shared their worlds.\n")
@@ -59,7 +80,24 @@ func (r *Report) String() string {
 	if len(r.Failing) > 0 {
 		fmt.Fprintf(&b, "The seeds %v were left out, because they fail without a mutant.\n", slices.Sorted(slices.Values(r.Failing)))
 	}
+	for _, name := range r.LeftOut {
+		fmt.Fprintf(&b, "%s was left out, because it fails without a mutant.\n", name)
+	}
 	return b.String()
+}
+
+func (r *Report) stageTable(b *strings.Builder) {
+	kills, sum := map[string]int{}, 0
+	for _, o := range r.Outcomes {
+		if o.Fate == Killed {
+			kills[o.Stage]++
+		}
+	}
+	fmt.Fprintf(b, "\n%-10s %7s %7s %7s\n", "stage", "runs", "killed", "so far")
+	for _, s := range r.Stages {
+		sum += kills[s.Name]
+		fmt.Fprintf(b, "%-10s %7d %7d %7d\n", s.Name, s.Runs, kills[s.Name], sum)
+	}
 }
 
 func (r *Report) list(b *strings.Builder, fate Fate, title string) {
@@ -80,15 +118,15 @@ func (r *Report) list(b *strings.Builder, fate Fate, title string) {
 }
 
 func (r *Report) detail(o Outcome) string {
-	reach := fmt.Sprintf("reached in %d worlds, decides otherwise in %d", o.Reached, o.Differs)
+	reach := fmt.Sprintf("reached in %d runs, decides otherwise in %d", o.Reached, o.Differs)
 	switch {
 	case o.Fate == Killed:
 		finding, _, _ := strings.Cut(o.Finding, "\n")
-		return fmt.Sprintf("seed %d: %.160s", o.Seed, finding)
+		return fmt.Sprintf("%s: %.160s", o.Where, finding)
 	case o.Fate == Changed && r.Estimate:
-		return fmt.Sprintf("%s, changes seed %d", reach, o.Seed)
+		return fmt.Sprintf("%s, changes %s", reach, o.Where)
 	case o.Fate == Changed:
-		return fmt.Sprintf("%s, changes %d, first seed %d", reach, o.Changed, o.Seed)
+		return fmt.Sprintf("%s, changes %d, first %s", reach, o.Changed, o.Where)
 	case o.Fate == NoEffect:
 		return reach
 	}

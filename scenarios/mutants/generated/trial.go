@@ -3,6 +3,8 @@ package generated
 import (
 	"context"
 	"errors"
+	"fmt"
+	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -43,7 +45,9 @@ type Outcome struct {
 	Reached int    // worlds that ran its code, until it died
 	Differs int    // those of them in which it decides otherwise; only these are run with it
 	Changed int    // those of them that went another way
-	Seed    uint64 // the first world that gave it its fate
+	Seed    uint64 // of the first run that gave it its fate
+	Stage   string // of that run
+	Where   string // that run, as DRILL:SEED, a plan's name or a package
 	Finding string // that killed it
 }
 
@@ -53,10 +57,36 @@ func (o *Outcome) quiet() bool {
 	return o.Changed*quietRatio < tried
 }
 
-func (o *Outcome) raise(fate Fate, seed uint64, finding string) {
-	if fate > o.Fate || (fate == o.Fate && seed < o.Seed) {
-		o.Fate, o.Seed, o.Finding = fate, seed, finding
+func (o *Outcome) raise(fate Fate, stage string, c Case, finding string) {
+	earlier := stage == o.Stage && c.Seed < o.Seed
+	if fate > o.Fate || (fate == o.Fate && earlier) {
+		o.Fate, o.Finding = fate, finding
+		o.Stage, o.Seed, o.Where = stage, c.Seed, c.String()
 	}
+}
+
+// WorldStage is the name of the first stage.
+const WorldStage = "worlds"
+
+// Stage is a list of simulated runs.
+type Stage struct {
+	Name  string
+	Cases []Case
+}
+
+// Case is a drill with a seed, or else the file of a plan.
+type Case struct {
+	Drill string
+	Seed  uint64
+	Plan  string
+}
+
+// String names the case in a report.
+func (c Case) String() string {
+	if c.Plan != "" {
+		return filepath.Base(c.Plan)
+	}
+	return fmt.Sprintf("%s:%d", filepath.Base(c.Drill), c.Seed)
 }
 
 // Trial runs worlds against the mutants of one build.
@@ -68,21 +98,23 @@ type Trial struct {
 	Binary  string   // built with the overlay of Mutants
 	Mutants []Mutant // by ID
 	Drill   string
-	Seeds   int // the worlds are 1 to Seeds
+	Seeds   int // the worlds are Skipped+1 to Seeds
+	Skipped int
+	Later   []Stage // the survivors of the worlds go through these in turn
 	Jobs    int
 	// Together is how many mutants share a world although they are known to change runs. Above 1 the
 	// result is an estimate: a mutant may pass in company a world that would kill it alone.
 	Together int
-	// Progress is called after each world.
+	// Progress is called after each case.
 	Progress func(*Report)
 
 	newRunner func(binary string) runner
 	mu        sync.Mutex
-	started   uint64 // the last seed that a worker has taken
+	stage     Stage // under way, with the cases that no worker has taken
 	report    Report
 }
 
-// Run tries all worlds. If ctx ends first, the report covers those that were tried.
+// Run tries all stages. If ctx ends first, the report covers the cases that were tried.
 func (t *Trial) Run(ctx context.Context) (*Report, error) {
 	if t.newRunner == nil {
 		t.newRunner = newProcess
@@ -91,27 +123,50 @@ func (t *Trial) Run(ctx context.Context) (*Report, error) {
 	for _, m := range t.Mutants {
 		t.report.Outcomes = append(t.report.Outcomes, Outcome{Mutant: m})
 	}
+	worlds := Stage{Name: WorldStage}
+	for seed := t.Skipped + 1; seed <= t.Seeds; seed++ {
+		worlds.Cases = append(worlds.Cases, Case{Drill: t.Drill, Seed: uint64(seed)})
+	}
+	for _, stage := range append([]Stage{worlds}, t.Later...) {
+		if err := t.runStage(ctx, stage); err != nil {
+			return &t.report, err
+		}
+	}
+	return &t.report, nil
+}
+
+func (t *Trial) runStage(ctx context.Context, stage Stage) error {
+	t.stage = stage
+	t.report.Stages = append(t.report.Stages, StageTotal{Name: stage.Name})
 	errs := make([]error, t.Jobs)
 	var wg sync.WaitGroup
 	for i := range errs {
 		wg.Go(func() { errs[i] = t.work(ctx) })
 	}
 	wg.Wait()
-	return &t.report, errors.Join(errs...)
+	return errors.Join(errs...)
+}
+
+// take returns the stage's next case, while any mutant lives.
+func (t *Trial) take() (next Case, ok bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if len(t.stage.Cases) == 0 || t.report.total()[Killed] == len(t.Mutants) {
+		return Case{}, false
+	}
+	next, t.stage.Cases = t.stage.Cases[0], t.stage.Cases[1:]
+	return next, true
 }
 
 func (t *Trial) work(ctx context.Context) error {
 	r := t.newRunner(t.Binary)
 	defer r.close()
 	for {
-		w := world{Trial: t, runner: r}
-		t.locked(func() {
-			t.started++
-			w.seed = t.started
-		})
-		if w.seed > uint64(t.Seeds) {
+		next, ok := t.take()
+		if !ok {
 			return nil
 		}
+		w := world{Trial: t, runner: r, of: next}
 		if err := w.tryAll(ctx); err != nil {
 			return err
 		}
@@ -124,11 +179,11 @@ func (t *Trial) locked(do func()) {
 	do()
 }
 
-// world is the trial of one seed.
+// world is the trial of one case.
 type world struct {
 	*Trial
 	runner   runner
-	seed     uint64
+	of       Case
 	baseline result
 }
 
@@ -137,7 +192,7 @@ func (w *world) tryAll(ctx context.Context) (err error) {
 		return err
 	}
 	if w.baseline.breach {
-		w.locked(func() { w.report.Failing = append(w.report.Failing, w.seed) })
+		w.locked(func() { w.report.leaveOut(w.stage.Name, w.of) })
 		return nil
 	}
 	for _, group := range w.groups() {
@@ -146,7 +201,9 @@ func (w *world) tryAll(ctx context.Context) (err error) {
 		}
 	}
 	w.locked(func() {
-		w.report.Worlds++
+		if w.stage.Name == WorldStage {
+			w.report.Worlds++
+		}
 		if w.Progress != nil {
 			w.Progress(&w.report)
 		}
@@ -165,7 +222,7 @@ func (w *world) groups() (groups [][]mutation.ID) {
 			continue
 		}
 		o.Reached++
-		o.raise(NoEffect, w.seed, "")
+		o.raise(NoEffect, w.stage.Name, w.of, "")
 		if !w.baseline.differs(id) {
 			continue
 		}
@@ -214,9 +271,9 @@ func (w *world) judge(group []mutation.ID, r result) bool {
 	o := &w.report.Outcomes[group[0]]
 	o.Changed++
 	if r.breach {
-		o.raise(Killed, w.seed, r.reason)
+		o.raise(Killed, w.stage.Name, w.of, r.reason)
 	} else {
-		o.raise(Changed, w.seed, "")
+		o.raise(Changed, w.stage.Name, w.of, "")
 	}
 	return true
 }
@@ -224,7 +281,7 @@ func (w *world) judge(group []mutation.ID, r result) bool {
 // run does one job. A failure that decides something is repeated in a new process,
 // because an earlier mutant may have left damage in the old one.
 func (w *world) run(ctx context.Context, on []mutation.ID, limit time.Duration) (result, error) {
-	j := job{Drill: w.Drill, Seed: w.seed, On: on, Limit: limit}
+	j := job{Case: w.of, On: on, Limit: limit}
 	r, err := w.runOnce(ctx, j)
 	if err == nil && r.breach && len(on) <= 1 && r.reason != overLimit {
 		return w.runOnce(ctx, j)
@@ -237,6 +294,6 @@ func (w *world) runOnce(ctx context.Context, j job) (result, error) {
 	if r.breach {
 		w.runner.close()
 	}
-	w.locked(func() { w.report.Runs++ })
+	w.locked(w.report.countRun)
 	return r, err
 }

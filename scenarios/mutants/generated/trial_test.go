@@ -77,7 +77,7 @@ func TestGroupsFindWhatSingleRunsFind(t *testing.T) {
 			var want Outcome
 			for seed := uint64(1); seed <= testWorlds; seed++ {
 				if seed != p.failing {
-					want.raise(does(seed), seed, "")
+					want.raise(does(seed), WorldStage, Case{Seed: seed}, "")
 				}
 			}
 			got := r.Outcomes[id]
@@ -108,8 +108,8 @@ func TestRunsAreSaved(t *testing.T) {
 		"survivors, shared": {Changed, quietGroup, quietGroup + testWorlds - 1},
 		"killed, repeated":  {Killed, 1, 2 * quietGroup},
 	} {
-		if r := (pretender{mutants: always(c.fate)}).try(t, 1, c.together); r.Runs != testWorlds+c.runs {
-			t.Errorf("%s: %d runs beside the baselines, want %d", name, r.Runs-testWorlds, c.runs)
+		if r := (pretender{mutants: always(c.fate)}).try(t, 1, c.together); r.Runs != r.Worlds+c.runs {
+			t.Errorf("%s: %d runs beside the baselines, want %d", name, r.Runs-r.Worlds, c.runs)
 		}
 	}
 }

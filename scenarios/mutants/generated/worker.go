@@ -16,6 +16,7 @@ import (
 	"lockstep/internal/mutation"
 	"lockstep/scenarios"
 	"lockstep/scenarios/internal/workers"
+	"lockstep/sim"
 )
 
 // Verb is the argument with which a Trial starts its binary, which must then call Work.
@@ -32,9 +33,8 @@ const (
 
 // job is one world with some mutants switched on.
 type job struct {
-	Drill string
-	Seed  uint64
-	On    []mutation.ID
+	Case
+	On []mutation.ID
 	// Limit bounds the CPU time, so that a loaded machine makes no run look like a hang.
 	Limit time.Duration
 }
@@ -78,16 +78,35 @@ func Work(in io.Reader, out io.Writer) error {
 	return nil
 }
 
-func (j job) run() *scenarios.Report {
-	d, err := scenarios.Find(j.Drill)
-	if err != nil {
-		return broken(err)
+// execute runs a case until its first finding. A plan gets exact losses, as in the test of the corpus.
+func (c Case) execute() (*scenarios.Report, error) {
+	o := scenarios.RunOptions{UntilFinding: true}
+	if c.Plan != "" {
+		text, err := os.ReadFile(c.Plan)
+		if err != nil {
+			return nil, err
+		}
+		o.Plan, err = sim.ParsePlan(string(text))
+		if err != nil {
+			return nil, err
+		}
+		c.Drill, c.Seed = o.Plan.Drill, o.Plan.Seed
+		o.Settings = []scenarios.Option{{Name: "exactLoss", Value: "true"}}
 	}
+	d, err := scenarios.Find(c.Drill)
+	if err != nil {
+		return nil, err
+	}
+	_, r, err := scenarios.Execute(d, c.Seed, o)
+	return r, err
+}
+
+func (j job) run() *scenarios.Report {
 	began, done := cpuTime(), make(chan struct{})
 	defer close(done)
 	go watch(began+j.Limit, done)
 	mutation.Reset(j.On...)
-	_, r, err := scenarios.Execute(d, j.Seed, scenarios.RunOptions{UntilFinding: true})
+	r, err := j.execute()
 	if err != nil {
 		return broken(err)
 	}
