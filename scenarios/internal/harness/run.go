@@ -219,11 +219,19 @@ func (r *Run) act() {
 	if r.Setup.Dense && !r.Setup.Paced { // a thin load would add its own gaps
 		r.Figure(report.LastRecovery, r.LongestGap(GroupName(0), lastFault).Milliseconds())
 	}
+	if r.Drill.Dense != nil && !r.probe() {
+		return
+	}
 	if r.Pending != nil && !r.Pending.Drain() || !r.Drill.Down && !r.workloads.Drain() {
 		return
 	}
 	r.Load.Stopped = true
 	r.quiesce()
+}
+
+// probe demands that the workloads' requests succeed, and reports whether the world found nothing.
+func (r *Run) probe() bool {
+	return (r.Pending == nil || r.Pending.Probe()) && r.workloads.Probe()
 }
 
 // awaitReady runs the world until every group has acknowledged a send. A random world waits for a start that a setting slows down.

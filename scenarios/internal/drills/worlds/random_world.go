@@ -42,6 +42,7 @@ var randomWorld = &harness.Drill{
 	},
 	Begin: func(r *harness.Run) {
 		r.Truth.Unscripted = true
+		judgeDecisions(r)
 		if r.Setup.Dense {
 			beginChain(r)
 			judgeSalvage(r)

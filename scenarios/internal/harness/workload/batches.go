@@ -14,7 +14,7 @@ const batchTopic = "DrillBatches"
 
 // A producer sends batches and single messages on one connection without waiting for the answers. A
 // consumer reads them back, and commits its offset with each pull.
-var _ = register(Workload{Name: "batches", Topics: []Topic{{batchTopic, 1}}, Start: func(c *Client) {
+var _ = register(Workload{Name: "batches", Probe: probeBatches, Topics: []Topic{{batchTopic, 1}}, Start: func(c *Client) {
 	b := &batches{Client: c, bodies: map[string]uint64{}}
 	c.Every(700*time.Millisecond, func() {
 		addr := c.Broker()
@@ -78,4 +78,14 @@ func (b *batches) pull() {
 		b.Mark("batch read back")
 		b.next = from
 	})
+}
+
+func probeBatches(p *probe) {
+	p.create(probeGroup)
+	single, h := p.send(nil), p.sendHeader(nil)
+	body, err := wire.AppendBatchEntry(nil, wire.BatchEntry{Body: []byte("p"), Properties: h.Properties})
+	invariant.That(err == nil, "a small batch does not encode")
+	h.Batch = true
+	p.succeed(wire.NewRequest(wire.ReqSendBatch, 0, h, body))
+	p.pull(single.QueueOffset + 1)
 }

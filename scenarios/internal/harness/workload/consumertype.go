@@ -31,7 +31,7 @@ var switchingTopics = []string{"DrillSwitchA", "DrillSwitchB"}
 // One group changes between pull and pop every few seconds, with messages in flight and retries on their
 // way. After healing it keeps its type. It must then get through both topics and its retries, and must have
 // been given every message that its offsets have passed.
-var _ = register(Workload{Name: ConsumerTypeWorkload,
+var _ = register(Workload{Name: ConsumerTypeWorkload, Probe: probeBothTypes,
 	Needs:  func(v *setup.View) setup.Setting { return slowLevels(v, 1) },
 	Topics: []Topic{{switchingTopics[0], 1}, {switchingTopics[1], 1}},
 	Start:  startSwitching,
@@ -249,4 +249,9 @@ func (l *switchingLoad) finish(func(string, int64)) {
 		}
 	}
 	l.Mark(ConsumerTypeJudged)
+}
+
+func probeBothTypes(p *probe) {
+	probePull(p)
+	probePop(p)
 }

@@ -6,7 +6,8 @@
 //     Once the user's settings are applied, its Needs may still rule it out.
 //  2. Start gives it a Client: a node without faults, and a random source of its own. It sends its requests
 //     from Client.Every, beside the plain producers and consumers. Package promise judges each answer of a broker.
-//  3. Once the faults have healed, Client.Drain runs the world until the workload has nothing left to do.
+//  3. Once the faults of a random world have healed, its Probe demands that each kind of its requests succeeds.
+//     In any drill, Client.Drain then runs the world until the workload has nothing left to do.
 //  4. Client.Finish judges what only the end of the run shows, usually from the last master's log.
 //
 // --set workloads=locks,tables selects workloads in any drill. These exist:

@@ -30,7 +30,7 @@ const (
 // A producer, a simple consumer and a push consumer use a topic in two broker groups, and each call
 // goes to a drawn proxy. The consumers join when the topic is old. Package promise judges each answer
 // of a broker. At the end, each must have got all that was sent after its first receive.
-var _ = register(Workload{Name: GatewayWorkload,
+var _ = register(Workload{Name: GatewayWorkload, Probe: probePop,
 	SetUp: func(rnd *prng.Source, s *setup.Setup) bool {
 		fits := s.Groups == 2 || (s.Proxies > 0 && rnd.Chance(1, 4))
 		if fits {

@@ -24,7 +24,7 @@ const (
 // Two or three stock push consumers share the plain load's queues in the first broker group. They join and
 // leave, often just as a broker starts or changes its role, and keep no position across a rebalance.
 // group_member.go and group_queue.go have their behaviour, and group_judge.go the checks.
-var _ = register(Workload{Name: GroupWorkload, Start: startGroup})
+var _ = register(Workload{Name: GroupWorkload, Probe: probePull, Start: startGroup})
 
 type consumerGroup struct {
 	*Client

@@ -26,7 +26,7 @@ const (
 
 // Transactions are discarded after half a second, and most are decided later than that, some of them twice.
 // After healing every commit is repeated at the master. Each must then have entered its queue once.
-var _ = register(Workload{Name: LateCommitWorkload,
+var _ = register(Workload{Name: LateCommitWorkload, Probe: probeTransaction,
 	Needs:  noTransactions,
 	Topics: []Topic{{lateTopic, 1}},
 	SetUp: func(_ *prng.Source, s *setup.Setup) bool {
@@ -170,5 +170,18 @@ func (l *lateLoad) finish(func(string, int64)) {
 		case n == 1 && discarded[t.MsgID]:
 			l.Mark(LateCommitJudged)
 		}
+	}
+}
+
+func probeTransaction(p *probe) {
+	if !p.serves(feature.PendingMessages) {
+		return
+	}
+	p.create(probeGroup)
+	for _, decision := range []wire.EndTransactionRequest{{CommitOrRollback: wire.TransactionCommit}, {CommitOrRollback: wire.TransactionRollback}} {
+		half := p.send(storage.AppendProperty(nil, "TRAN_MSG", "true"))
+		decision.ProducerGroup, decision.MsgID = pendingGroup, half.TransactionID
+		decision.TranStateTableOffset, decision.CommitLogOffset = half.QueueOffset, int64(judge.LogOf(&half))
+		p.succeed(headerRequest(wire.ReqEndTransaction, decision))
 	}
 }

@@ -12,7 +12,7 @@ import (
 
 // An operator does what must lose nothing, whatever else is going on: moves the master and the
 // controllers' leader, changes a setting, adds and removes a controller, and reads reports and backups.
-var _ = register(Workload{Name: "operator",
+var _ = register(Workload{Name: "operator", Probe: probeReports,
 	SetUp: func(rnd *prng.Source, s *setup.Setup) bool {
 		s.SpareController = s.Controllers == 3 && rnd.Chance(1, 2)
 		return s.Mode != broker.ModeClassic
@@ -72,14 +72,29 @@ func (o *operator) administer() {
 	o.do("moves the leadership", o.Controller(), wire.NewRequest(wire.ReqTransferLeader, 0, h, nil))
 }
 
-func (o *operator) inspect() {
-	code := setup.Pick[int32](o.Rnd, wire.ReqGetHealth, wire.ReqGetSyncStateData, wire.ReqGetControllerConfig,
-		wire.ReqControllerStatus, wire.ReqGetAudit, wire.ReqBackupControllers)
-	var body []byte
+var reportCodes = []int32{wire.ReqGetHealth, wire.ReqGetSyncStateData, wire.ReqGetControllerConfig,
+	wire.ReqControllerStatus, wire.ReqGetAudit, wire.ReqBackupControllers}
+
+func reportRequest(code int32) wire.Frame {
 	if code == wire.ReqGetSyncStateData {
-		body = wire.MarshalBody([]string{setup.GroupName(0)})
+		return request(code, wire.MarshalBody([]string{setup.GroupName(0)}))
 	}
-	o.Ask(o.Controller(), request(code, body), nil)
+	return request(code, nil)
+}
+
+func (o *operator) inspect() {
+	f := reportRequest(setup.Pick(o.Rnd, reportCodes...))
+	o.Ask(o.Controller(), f, nil)
+}
+
+// probeReports leaves out the changes of roles and members, which would end the calm. The drills D3 to D5 demand those.
+func probeReports(p *probe) {
+	if p.Setup.Controllers == 0 {
+		return
+	}
+	for _, code := range reportCodes {
+		p.succeedAtLeader(reportRequest(code))
+	}
 }
 
 // changeMembers adds the spare controller, and later removes it.

@@ -11,6 +11,7 @@ import (
 
 	"lockstep/checker"
 	"lockstep/internal/event"
+	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/internal/prng"
 	"lockstep/node"
@@ -250,11 +251,18 @@ func (l *PendingLoad) decide(addr string, m *pendingMessage, h wire.EndTransacti
 // answerCheck answers most check-backs.
 func (l *PendingLoad) answerCheck(addr string, f *wire.Frame) {
 	var h wire.CheckTransactionRequest
-	if f.Head.Code != wire.ReqCheckTransaction || f.Header(&h) != nil || l.byKey[h.MsgID] == nil || l.rnd.Chance(1, 4) {
+	if f.Head.Code != wire.ReqCheckTransaction || f.Header(&h) != nil {
+		return
+	}
+	m := l.byKey[h.MsgID]
+	if strings.HasPrefix(h.MsgID, probePrefix) {
+		m = &pendingMessage{Pending: checker.Pending{Key: h.MsgID, Withdrawn: true}}
+	}
+	if m == nil || l.rnd.Chance(1, 4) {
 		return
 	}
 	l.run.Mark(CheckedBack)
-	l.decide(addr, l.byKey[h.MsgID], wire.EndTransactionRequest{
+	l.decide(addr, m, wire.EndTransactionRequest{
 		TranStateTableOffset: h.TranStateTableOffset, CommitLogOffset: h.CommitLogOffset, FromTransactionCheck: true,
 	})
 }
@@ -522,3 +530,22 @@ func (l *PendingLoad) leastDelay(m *pendingMessage, c clockErrors) time.Duration
 }
 
 func (l *PendingLoad) address() string { return brokerAddress(l.run, l.rnd) }
+
+// Probe demands that a transaction, a timer and its recall succeed. It reports whether the world found nothing.
+func (l *PendingLoad) Probe() bool {
+	const delaySeconds = 5
+	tooShort := l.run.Setup.View().MasterWith("timerMaxDelaySec", func(o *broker.Options) bool { return o.TimerMaxDelaySec < delaySeconds })
+	noRecalls := l.noTimers || l.noRecalls || l.run.Setup.LeavesOut("the check that a recall succeeds", tooShort)
+	c := &Client{Cluster: l.run, Rnd: l.rnd, post: l.post}
+	return c.runProbe("pending", func(p *probe) {
+		if !l.noTransactions {
+			probeTransaction(p)
+		}
+		if noRecalls || !p.serves(feature.PendingMessages) {
+			return
+		}
+		p.create(probeGroup)
+		timer := p.send(timerProperty(delaySeconds * time.Second))
+		p.succeed(headerRequest(wire.ReqRecallMessage, wire.RecallRequest{Topic: probeTopic, RecallHandle: timer.RecallHandle}))
+	})
+}

@@ -34,7 +34,7 @@ const (
 // Consumers share two queues by pop. They acknowledge, prolong, fail, forget and forward messages, and
 // present handles twice and too late. Package promise judges each answer. At the end, every message
 // must have been acknowledged or be a dead letter, once.
-var _ = register(Workload{Name: PopWorkload,
+var _ = register(Workload{Name: PopWorkload, Probe: probePop,
 	SetUp: func(rnd *prng.Source, s *setup.Setup) bool {
 		s.SetKey("maxInFlightPerGroup", setup.Pick(rnd, "6", "100000", "100000"))
 		return true

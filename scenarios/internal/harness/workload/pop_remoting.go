@@ -63,15 +63,22 @@ func handleOf(m popMessage) wire.PopHandle {
 func (t remotingPop) ack(g *popGroup, messages []popMessage, done func()) {
 	f := wire.NewRequest(wire.ReqAck, 0, handleOf(messages[0]).Ack(g.GroupName, PopTopic), nil)
 	if len(messages) > 1 {
-		var batch wire.BatchAckRequest
+		var handles []wire.PopHandle
 		for _, m := range messages {
-			h := handleOf(m)
-			batch.Acks = append(batch.Acks, wire.BatchAck{ConsumerGroup: g.GroupName, Topic: PopTopic, QueueID: h.QueueID, Token: h.Token,
-				Start: h.Offset - h.Offset%8, Bits: base64.StdEncoding.EncodeToString([]byte{1 << (h.Offset % 8)})})
+			handles = append(handles, handleOf(m))
 		}
-		f = request(wire.ReqBatchAck, wire.MarshalBody(batch))
+		f = batchAck(g.GroupName, PopTopic, handles...)
 	}
 	t.Ask(t.Broker(), f, func(*wire.Frame) { done() })
+}
+
+func batchAck(group, topic string, handles ...wire.PopHandle) wire.Frame {
+	var batch wire.BatchAckRequest
+	for _, h := range handles {
+		batch.Acks = append(batch.Acks, wire.BatchAck{ConsumerGroup: group, Topic: topic, QueueID: h.QueueID, Token: h.Token,
+			Start: h.Offset - h.Offset%8, Bits: base64.StdEncoding.EncodeToString([]byte{1 << (h.Offset % 8)})})
+	}
+	return request(wire.ReqBatchAck, wire.MarshalBody(batch))
 }
 
 func (t remotingPop) change(g *popGroup, m popMessage, invisible time.Duration, suspend bool) {

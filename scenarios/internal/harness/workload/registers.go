@@ -12,7 +12,7 @@ import (
 
 // Clients count in one of the controllers' registers by compare-and-swap. No two may win the same step,
 // and a read shows every step that was won before it began.
-var _ = register(Workload{Name: "registers",
+var _ = register(Workload{Name: "registers", Probe: probeRegister,
 	SetUp: func(_ *prng.Source, s *setup.Setup) bool { return s.Mode == broker.ModeController },
 	Start: func(c *Client) {
 		r := &counter{Client: c, won: map[int]bool{}}
@@ -59,4 +59,16 @@ func (c *counter) step() {
 			c.Mark("register swapped")
 		})
 	}
+}
+
+func probeRegister(p *probe) {
+	if p.Setup.Controllers == 0 {
+		return
+	}
+	name := p.unique()
+	p.succeedAtLeader(headerRequest(wire.ReqSwapRegister, wire.RegisterRequest{Name: name, From: "0", Value: "1", Create: true}))
+	p.succeedAtLeader(headerRequest(wire.ReqSwapRegister, wire.RegisterRequest{Name: name, From: "1", Value: "2"}))
+	var got wire.RegisterResponse
+	err := p.succeedAtLeader(headerRequest(wire.ReqReadRegister, wire.RegisterRequest{Name: name})).Header(&got)
+	p.expect(err == nil && got.Value == "2", "a register reads %q after a swap to 2", got.Value)
 }

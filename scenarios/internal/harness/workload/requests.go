@@ -16,7 +16,7 @@ import (
 // A tool sends every request of the brokers' and name servers' dispatch tables, so a new one is tried without an edit here.
 // The headers name a topic and a group that nothing else uses. The broker must keep its invariants and
 // its promises.
-var _ = register(Workload{Name: "requests", SetUp: withRoot, Start: func(c *Client) {
+var _ = register(Workload{Name: "requests", Probe: probePull, SetUp: withRoot, Start: func(c *Client) {
 	codes, routeCodes := forTools(broker.Requests()), forTools(namesrv.Requests())
 	if c.Setup.LeavesOut("delay levels and send-backs", slowLevels(c.Setup.View(), 1)) {
 		codes = slices.DeleteFunc(codes, func(code int32) bool { return code == wire.ReqSendBack })

@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"time"
 
+	"lockstep/internal/feature"
 	"lockstep/internal/prng"
 	"lockstep/node/wire"
 	"lockstep/node/wire/acl"
@@ -15,7 +16,7 @@ import (
 
 // An operator changes topics, groups, offsets, users and settings. Tools repeat a request for each
 // replica, so some come twice.
-var _ = register(Workload{Name: "tables", SetUp: withRoot, Start: func(c *Client) {
+var _ = register(Workload{Name: "tables", Probe: probeTables, SetUp: withRoot, Start: func(c *Client) {
 	c.Every(300*time.Millisecond, func() {
 		change := setup.Pick(c.Rnd, topicChange, groupChange, offsetChange, userChange, ruleChange, settingChange)
 		f := change(c.Rnd)
@@ -72,18 +73,75 @@ func userChange(rnd *prng.Source) wire.Frame {
 		UserStatus: setup.Pick(rnd, "enable", "disable"),
 	}
 	code := setup.Pick[int32](rnd, wire.ReqCreateUser, wire.ReqCreateUser, wire.ReqUpdateUser, wire.ReqDeleteUser)
+	return userRequest(code, user)
+}
+
+func userRequest(code int32, user wire.UserInfo) wire.Frame {
 	return signed(request(code, wire.MarshalBody(user), "username", user.Username))
 }
 
 func ruleChange(rnd *prng.Source) wire.Frame {
-	subject := acl.SubjectPrefix + oneOfTwo(rnd, "user")
-	rule := wire.PolicyEntry{Resource: oneOfTwo(rnd, "Topic:Table"), Actions: []string{"Pub"}, Decision: "Allow"}
+	user, resource := oneOfTwo(rnd, "user"), oneOfTwo(rnd, "Topic:Table")
+	return ruleRequest(setup.Pick[int32](rnd, wire.ReqCreateACL, wire.ReqUpdateACL, wire.ReqDeleteACL), user, resource)
+}
+
+func ruleRequest(code int32, user, resource string) wire.Frame {
+	subject := acl.SubjectPrefix + user
+	rule := wire.PolicyEntry{Resource: resource, Actions: []string{"Pub"}, Decision: "Allow"}
 	body := wire.ACLInfo{Subject: subject, Policies: []wire.PolicyInfo{{PolicyType: "Custom", Entries: []wire.PolicyEntry{rule}}}}
-	code := setup.Pick[int32](rnd, wire.ReqCreateACL, wire.ReqUpdateACL, wire.ReqDeleteACL)
 	return signed(request(code, wire.MarshalBody(body), "subject", subject, "resource", rule.Resource, "policyType", "Custom"))
 }
 
 func settingChange(rnd *prng.Source) wire.Frame {
 	key := setup.Pick(rnd, "maxMsgsNumBatch", "maxTransferCountOnMessageInMemory", "defaultTopicQueueNums")
 	return request(wire.ReqUpdateBrokerConfig, fmt.Appendf(nil, "%s=%d", key, rnd.Between(8, 32)))
+}
+
+// probeTables ends by deleting its group, whose open reset would redirect the pulls of other probes.
+func probeTables(p *probe) {
+	p.create(probeGroup)
+	probeResets(p)
+	p.succeed(headerRequest(wire.ReqDeleteGroup, wire.DeleteGroupRequest{GroupName: probeGroup, CleanOffset: true}))
+	p.succeed(topicUpdate("Table0", 1))
+	p.succeed(request(wire.ReqDeleteTopicInBroker, nil, "topic", "Table0"))
+	if p.serves(feature.ConfigOverrides) {
+		p.succeed(settingChange(p.Rnd))
+	}
+	if p.Setup.RootUser && p.serves(feature.Users) {
+		probeUsers(p)
+	}
+}
+
+// probeResets compares where each reset goes with what it has asked for.
+func probeResets(p *probe) {
+	p.send(nil)
+	last := p.send(nil).QueueOffset
+	p.awaitVisible(last)
+	var first wire.OffsetResponse
+	err := p.succeed(headerRequest(wire.ReqGetMinOffset, wire.QueueOffsetRequest{Topic: probeTopic})).Header(&first)
+	p.expect(err == nil, "the start of a queue does not parse: %v", err)
+	for _, c := range []struct {
+		what  string
+		reset wire.ResetOffsetRequest
+		want  int64
+	}{
+		{"a reset to the end", wire.ResetOffsetRequest{Timestamp: -1, Force: true}, last + 1},
+		{"a reset to an offset", wire.ResetOffsetRequest{QueueID: new(int32(0)), Offset: &last}, last},
+		{"a reset forward without force", wire.ResetOffsetRequest{Timestamp: -1}, last},
+		{"a reset to an early time", wire.ResetOffsetRequest{}, first.Offset},
+	} {
+		c.reset.Topic, c.reset.Group = probeTopic, probeGroup
+		p.succeed(headerRequest(wire.ReqResetOffset, c.reset))
+		p.expectOffset(c.what, c.want)
+	}
+}
+
+func probeUsers(p *probe) {
+	user := wire.UserInfo{Username: p.unique(), Password: "a-long-secret-0", UserStatus: "enable"}
+	p.succeed(userRequest(wire.ReqCreateUser, user))
+	p.succeed(userRequest(wire.ReqUpdateUser, user))
+	for _, code := range []int32{wire.ReqCreateACL, wire.ReqUpdateACL, wire.ReqDeleteACL} {
+		p.succeed(ruleRequest(code, user.Username, "Topic:"+probeTopic))
+	}
+	p.succeed(userRequest(wire.ReqDeleteUser, user))
 }

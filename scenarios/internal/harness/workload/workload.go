@@ -24,6 +24,8 @@ type Workload struct {
 	Topics []Topic
 	// Start begins the load. Package promise judges the brokers' answers, and the workload checks the rest itself.
 	Start func(c *Client)
+	// Probe makes one of each kind of its requests in a healed random world, where all must succeed. It is nil if Client.Drain demands that.
+	Probe func(p *probe)
 }
 
 var registry []Workload
@@ -83,10 +85,22 @@ func Start(c *cluster.Cluster) (all Running) {
 			continue
 		}
 		createTopics(c, w.Name, w.Topics...)
-		all = append(all, newClient(c, w.Name))
-		w.Start(all[len(all)-1])
+		client := newClient(c, w.Name)
+		client.workload = w
+		all = append(all, client)
+		w.Start(client)
 	}
 	return all
+}
+
+// Probe runs each workload's probe, and reports whether the world found nothing.
+func (all Running) Probe() bool {
+	for _, c := range all {
+		if c.workload.Probe != nil && !c.runProbe(c.workload.Name, c.workload.Probe) {
+			return false
+		}
+	}
+	return true
 }
 
 // Drain lets each workload complete, and reports whether the world found nothing.
