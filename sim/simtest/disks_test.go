@@ -247,8 +247,10 @@ func TestSeedsWithoutExtraFaultsDrawWhatTheyDid(t *testing.T) {
 		digest, same := sha256.New(), 0
 		for seed := range uint64(300) {
 			c := cast{servers: someNames[:1+seed%5], clients: someNames[5:], faults: faults, duration: 10 * time.Second, tolerant: seed%2 == 0}
-			plan := c.draw(seed).Format()
-			digest.Write([]byte(plan))
+			drawn := c.draw(seed)
+			plan := drawn.Format()
+			drawn.Faults = drawn.Faults[:len(drawn.Faults)-len(c.earlyAnswers(seed))] // they come on top
+			digest.Write([]byte(drawn.Format()))
 			c.extra = extraFaults
 			if c.draw(seed).Format() == plan {
 				same++
