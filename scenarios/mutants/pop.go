@@ -6,7 +6,7 @@ func popMutant(name, rule, why, file, old, with string) Mutant {
 
 func retryMutant(name, why, file, old, with string) Mutant {
 	m := popMutant(name, "C7", why, file, old, with)
-	m.Drills = []string{"R"}
+	m.Drills, m.Seeds = []string{"R"}, 200
 	return m
 }
 
