@@ -83,6 +83,18 @@ func TestAbandonedGroupReturnsItsPlacesInFlight(t *testing.T) {
 	h.wantPop("a/1", atMost(1))
 }
 
+func TestCommitCountsAfterPlacesWereReturned(t *testing.T) {
+	h := fullFlightBench(t, false)
+	h.pass(11 * time.Minute)
+	h.wantRoomInFlight()
+	h.reopenPop()
+	commit := h.request(wire.ReqUpdateConsumerOffset, &wire.UpdateOffsetRequest{ConsumerGroup: "G", Topic: "T", CommitOffset: 2}, nil)
+	h.put(1, commit)
+	h.pass(time.Second)
+	h.ok(h.answer(1, commit.Head.Opaque))
+	h.wantCommitted(2)
+}
+
 func TestOnlyDeletionReturnsPlacesAroundAnAcknowledgedMessage(t *testing.T) {
 	h := fullFlightBench(t, true)
 	h.pass(11 * time.Minute)
