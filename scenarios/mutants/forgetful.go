@@ -116,7 +116,7 @@ var _ = add(
 		File: "node/controller/internal/group/version.go",
 		Old:  "return wonLostElection ||", New: "return false && wonLostElection ||",
 		Edits:  []Edit{unaskedMaster},
-		Drills: []string{"R"}, Seeds: 1000,
+		Drills: []string{"R"}, Seeds: 1000, Plan: "two-winners-of-one-epoch",
 	},
 	Mutant{
 		Name: "unseen-election-trusted", Rule: "P28",

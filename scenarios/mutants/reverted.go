@@ -38,11 +38,11 @@ var _ = add(Mutant{
 	Plan: "clocks-outvote-a-restarted-writer",
 }, Mutant{
 	Name: "rewind-leaves-a-reset-open", Rule: "pop",
-	Why:  "after the broker has returned a group's messages in flight, it ignores that group's commits as after a reset",
-	File: "node/broker/internal/metadata/resets.go",
-	Old:  "t.Queue}), offset)",
-	New:  "t.Queue}))",
-	Plan: "commit-after-a-reclaim",
+	Why:    "after the broker has returned a group's messages in flight, it ignores that group's commits as after a reset",
+	File:   "node/broker/internal/metadata/resets.go",
+	Old:    "t.Queue}), offset)",
+	New:    "t.Queue}))",
+	Drills: []string{"M-pop-reclaim"},
 }, Mutant{
 	Name: "truncated-replica-counts-as-short", Rule: "P25",
 	Why:  "a replica that restarts after a truncation is compared with its earlier log, and is no longer electable",
