@@ -50,9 +50,20 @@ func TestConfigurationPageIsCurrent(t *testing.T) {
 	for _, r := range rocketmq.Refusals {
 		page += fmt.Sprintf("| `%s=%s` | %s |\n", r.Key, r.Value, r.Why)
 	}
-	above := page
+	var sections []keySection
 	for _, d := range daemonReferences {
-		page += d.section(t, above)
+		sections = append(sections, d.section(t, page))
+	}
+	shared := sections[0]
+	for _, s := range sections[1:] {
+		shared.keep(func(entry string) bool { return slices.Contains(s.rows, entry) || slices.Contains(s.ignored, entry) })
+	}
+	page += "\n## Keys of brokers, controllers and name servers\n" + shared.String()
+	for i, s := range sections {
+		s.keep(func(entry string) bool {
+			return !slices.Contains(shared.rows, entry) && !slices.Contains(shared.ignored, entry)
+		})
+		page += "\n## " + daemonReferences[i].title + " keys\n" + s.String()
 	}
 	page += proxySection()
 	if *update {
@@ -64,8 +75,21 @@ func TestConfigurationPageIsCurrent(t *testing.T) {
 	}
 }
 
+// keySection has a table's row for each key that takes effect, and the names of the other keys.
+type keySection struct{ rows, ignored []string }
+
+func (s *keySection) keep(wanted func(entry string) bool) {
+	unwanted := func(entry string) bool { return !wanted(entry) }
+	s.rows = slices.DeleteFunc(slices.Clone(s.rows), unwanted)
+	s.ignored = slices.DeleteFunc(slices.Clone(s.ignored), unwanted)
+}
+
+func (s *keySection) String() string {
+	return "\n| key | default | meaning |\n|---|---|---|\n" + strings.Join(s.rows, "") + ignoredKeys(s.ignored)
+}
+
 // section lists a daemon's keys. A key without a struct field must be explained in the page's preface.
-func (d daemonReference) section(t *testing.T, above string) string {
+func (d daemonReference) section(t *testing.T, above string) keySection {
 	loaded := loadText(t, d.kind, d.minimal)
 	defaults, err := properties.Parse(d.kind, []byte(strings.ReplaceAll(loaded.stdout, "|", "\n")))
 	if err != nil || loaded.code != 0 {
@@ -73,7 +97,7 @@ func (d daemonReference) section(t *testing.T, above string) string {
 	}
 	docs, java := keyDocs(t, "*.go", "../../internal/daemonconf/*.go", "../../internal/security/settings.go", d.sources), rocketmq.Keys(d.kind)
 	keys := slices.Compact(slices.Sorted(slices.Values(optionKeys(d.kind))))
-	out := "\n## " + d.title + " keys\n\n| key | default | meaning |\n|---|---|---|\n"
+	var rows []string
 	for _, key := range keys {
 		doc, value, own := docs[key], defaults.Value(key), ""
 		if doc.text == "" {
@@ -90,12 +114,12 @@ func (d daemonReference) section(t *testing.T, above string) string {
 		if !slices.Contains(java, key) {
 			own = " †"
 		}
-		out += fmt.Sprintf("| `%s`%s | %s | %s |\n", key, own, value, doc.text)
+		rows = append(rows, fmt.Sprintf("| `%s`%s | %s | %s |\n", key, own, value, doc.text))
 	}
 	idle := slices.DeleteFunc(java, func(key string) bool {
 		return slices.Contains(keys, key) || strings.HasPrefix(key, "jRaft") && strings.Contains(above, "`"+key+"`")
 	})
-	return out + ignoredKeys(idle)
+	return keySection{rows, idle}
 }
 
 // proxySection has only the ignored keys of rmq-proxy.json. proxy.md describes the others.

@@ -76,15 +76,6 @@ func share(reports []*scenarios.Report, is func(scenarios.MatrixOutcome) bool) s
 	return fmt.Sprintf("%d of %d runs", n, len(reports))
 }
 
-// Remedies lists what the operator does about each fault.
-func (*page) Remedies() string {
-	out := heading("Fault", "Remedy", "Drill in depth")
-	for _, row := range scenarios.FailureMatrix() {
-		out += line(row.Fault, row.Remedy, row.Detail)
-	}
-	return out
-}
-
 // Losses is the cells of one row of a loss table, one for each variant of the drill.
 func (p *page) Losses(id, settings string) string {
 	var cells []string

@@ -19,7 +19,7 @@ type PopOptions struct {
 	PopPollingSize int `key:"popPollingSize"`
 	// MaxInFlightPerGroup bounds the messages that one group has popped and not acknowledged.
 	MaxInFlightPerGroup int `key:"maxInFlightPerGroup"`
-	// MaxInFlightMessages bounds those of all groups together. A group without any still gets one.
+	// MaxInFlightMessages bounds the popped, unacknowledged messages of all groups. A group without any still gets one.
 	MaxInFlightMessages int `key:"maxInFlightMessages"`
 	// RenewMaxTimeMillis is how long after its delivery a gRPC push consumer's heartbeats keep a
 	// message invisible. 0 stands for the default.

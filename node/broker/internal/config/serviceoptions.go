@@ -41,7 +41,7 @@ type ServiceOptions struct {
 	// DeduplicationWindow is for how long a send that equals a stored one, UNIQ_KEY included, is
 	// answered with that one's place instead of being stored. 0 is off. All replicas need the same value.
 	DeduplicationWindow time.Duration `key:"deduplicationWindowMillis"`
-	// DeduplicationMaxMessages bounds the messages remembered for that and for proxies' resends,
+	// DeduplicationMaxMessages bounds the messages remembered for deduplication and for proxies' resends,
 	// at about 56 bytes each. Beyond it the oldest are forgotten.
 	DeduplicationMaxMessages int `key:"deduplicationMaxMessages"`
 
