@@ -18,4 +18,71 @@
 // The engine's nodes are fixed, so a spare or retired server is a machine that has not started the
 // user's node. A strike that stays outlasts the faults, for a degraded phase in which liveness is
 // judged too. Only the run that draws a failure records which message caused which.
+//
+// # Where faults are aimed
+//
+// Most faults strike the leader, or a node just after a change of role, a message or a write. They restart
+// it at once, strike it again while it recovers, or depose each new leader as it takes office. They cut a
+// leader off while clients still reach it, and then step its wall clock or repeat what it last heard. They
+// hold one reply until its receiver has moved on. Every fifth seed also repeats requests during their
+// Env.Sync, and cuts the power if the copy is answered.
+//
+// If no node says that it leads, and servers take turns to send the same kind of message, as the proposers
+// of Paxos do, half of the seeds strike whole rounds. A round misses one receiver, or its replies wait for
+// the sender's next round, or it is held until each receiver has heard from a rival, for up to 1 s. With
+// Crash, the receiver may restart in between.
+//
+// Without Env.Role, a new kind of message counts as a change of role. Kinds of messages differ in a field
+// whose name ends in Kind, Type, Op, Tag, Cmd, Phase or Method, or in the flags, pointers, strings and
+// lists that are set.
+//
+// Failed syncs aim at the syncs that a message follows, at those of an election, and at those that end a
+// page of a log. A power loss follows once the server has synced again and spoken.
+//
+// # Actions in a plan
+//
+// The text of an action has this form:
+//
+//	[then] [heal] [stay] EFFECT [TARGETS] [on=CUE] [of=TARGET] [nth=N] [after=TIME]
+//
+// The optional words mean this:
+//
+//   - then: The action waits for the one before it.
+//   - heal: The action ends all earlier ones, except clock drifts and those that stay.
+//   - stay: A crash, power loss, pause or two-way partition lasts through the degraded phase. Its targets,
+//     or those of its left side, are the absent servers.
+//   - of, nth, after: Whose cues count, which one fires, and the delay from it to the fault.
+//
+// These are the effects:
+//
+//   - crash, power-loss, pause, disk-slow, disk-stall, disk-eio, disk-full, wall-step, clock-drift: The
+//     engine's fault, on a list of servers.
+//   - failed-sync: The next sync of written bytes fails on each of these servers. With "for", all do for
+//     that long. "arg" pages reach the disk first.
+//   - changed-byte, bad-sector, empty-disk: Damage to each of these servers in turn, as far as the test
+//     tolerates it. For the first two, "arg" is a place from 0 to 999999. Each file has an equal share of
+//     the places, in the order of the names. Pages with unsynced writes have none.
+//   - drop, cut, delay, repeat: Messages between A|B, or from A>B, are lost, are held, are "arg"
+//     nanoseconds slower, or arrive again that much later.
+//   - lose-message, delay-message, repeat-message: The message that gives the cue is lost, or it or its
+//     copy is "arg" nanoseconds late. With -alike in place of -message, so are all of its kind.
+//
+// A target is a name, or one of these:
+//
+//   - @leader; @follower and @follower2, the followers beside it; @rare, the follower with the rarest role
+//   - @role/WORD, the running servers whose role begins with that word
+//   - @actor, who gave the cue; @peer, the receiver of its last message; @previous, the victim of the
+//     action before
+//   - @others; @all; @rest, the servers on no side
+//
+// These are the cues:
+//
+//   - role, elected, start, write
+//   - send (by a server), unsynced-send (while a write is not durable), answer (to a client), request (by a
+//     client)
+//   - rare-write, rare-send, rare-reply (to the server whose message is handled), rare-request
+//   - syncing (a message has led to a write and an Env.Sync; repeat-message copies it), early-answer (to
+//     that copy)
+//   - For failed syncs: ack-sync (a message has followed such syncs before), page-sync (its writes reach
+//     the end of a page), resynced-send (a sync has succeeded after one that dropped bytes)
 package simtest

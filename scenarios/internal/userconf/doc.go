@@ -3,4 +3,50 @@
 //
 // TestEveryKey takes the keys from the daemons' option structs, so it tries a new key without an edit. If it fails for
 // yours, let the generator, workload or judge ask Setup.View, and add the value to failedBefore.
+//
+// # What the simulator changes
+//
+// A run prints each difference between a node's options and its file. Beyond addresses and paths, these
+// occur:
+//
+//   - mappedFileSizeCommitLog is at most 1 MiB and mappedFileSizeConsumeQueue 20,000 bytes, so that a short
+//     run fills files.
+//   - autoCreateSubscriptionGroup is true and brokerPermission 6, which the simulator's clients need.
+//   - fileReservedTime, cleanResourceInterval and retentionWaitMillis are seconds in one random world of
+//     six. The last two are also short in any world whose file changes the first.
+//   - scrubIntervalMillis, tailIdleMillis and a very low scrubBytesPerSecond are quicker in some random
+//     worlds, so that damage is found during the run.
+//   - A random world's workloads set transactionTimeOut, transactionCheckInterval, transactionCheckMax,
+//     rebalanceLockMaxLiveTime, maxInFlightPerGroup and youngTopicBytes, unless the file has the key.
+//   - In a random world, holdFeatureLevel ends when a controller restarts.
+//   - A built-in drill that is about a key sets that key.
+//
+// # What settings leave out
+//
+// A run leaves out what a setting makes impossible or no longer promises, and prints it with the key:
+//
+//   - The key index, SQL92 filters, timers, recalls or transactions are off: the requests of that feature.
+//   - One of the first two delay levels exceeds a minute: delay levels and send-backs.
+//   - Check-backs begin after over a minute, are over 30 s apart, or end within five minutes: transactions
+//     that rely on them.
+//   - enabledAppendPropCRC=false: faults that change stored bytes, and damage that the brokers must find
+//     and repair.
+//   - scrubBytesPerSecond=0: damage that the brokers must find and repair.
+//   - cleanFileForciblyEnable=true: the age check of a deleted segment, at a broker whose disk has been
+//     full.
+//   - The deduplication window is short, or has room for only a few thousand messages: the check that a
+//     retry beyond it is stored once.
+//   - There is room for fewer than 64 topics, groups, offset rows or clients, or 4 subscriptions: the
+//     workloads.
+//   - maxMessageSize, proxyMaxConnections or writeLeaseMarginMillis is low: larger bodies, proxies, or
+//     clock drift beyond the margin.
+//   - timerMaxDelaySec is below 5: the check that a recall succeeds.
+//   - Queue locks live for over a minute: the check that a free queue is granted.
+//   - Failover timers exceed a minute: faults that outlast them.
+//   - Another timer, such as forwardAfterStopMillis, or a replication throttle can delay a recovery beyond
+//     the five minutes that a run waits: the checks that need a recovered cluster, and only in a run that
+//     has not recovered. Lost messages still fail it.
+//   - redialPauseMillis or dLegerElectionTimeoutMillis is above 5 s: in random worlds, the check that the
+//     cluster starts within 20 s.
+//   - The policy is outside the fault model: the checks of a strict world.
 package userconf

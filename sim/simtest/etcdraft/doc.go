@@ -3,6 +3,22 @@
 // asynchronous writes. It checks general properties, and knows no bug. For etcd-raft v3.6, build
 // it with the tag raft36.
 //
+// # What it runs and checks
+//
+// Five servers, two of them spares, keep a write-ahead log with snapshots and compaction, and read through
+// ReadIndex. Each world chooses asynchronous writes, pre-vote or CheckQuorum or both, small batches, a slow
+// replay after a start, and how often to snapshot. An operator adds, promotes, demotes and removes members,
+// makes joint changes, transfers leadership, and starts campaigns.
+//
+//   - Safety: Clients see linearizable registers, and no read is served from a state older than itself. A
+//     term has one leader, which is a voter. All stores pass through the same states.
+//   - Liveness: Clients make progress and members catch up, also while a minority stays away. Raft leaves a
+//     joint configuration by itself.
+//
+// Two of its rules are easy to miss in an application. A server takes no snapshot from the leader while
+// committed entries wait to be applied, because Raft adopts the snapshot's members at once. A former member
+// is retired only when all voters know durably that it has left.
+//
 // # Bugs that it finds
 //
 // The first bug below is in the released v3.6.0. For each of the others, the behaviour before the
