@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"lockstep/internal/event"
 	"lockstep/storage"
@@ -53,6 +54,28 @@ func TestChangedOffsetTable(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestOffsetTableFollowsPopConsumers(t *testing.T) {
+	h := newPendingBench(t, benchOptions())
+	wantOffset := func(offset string) {
+		t.Helper()
+		text, err := vfs.ReadFile(h.fs, storage.NameOffsetTable)
+		if err != nil || !strings.Contains(string(text), `"T@G":{"0":`+offset+"}") {
+			t.Errorf("want the offset %s, got %s, %v", offset, text, err)
+		}
+	}
+	h.sendAll("a", "b")
+	held := h.wantPop("a/1 b/1")
+	h.pass(h.b.o.FlushConsumerOffsetInterval + time.Second)
+	wantOffset("0")
+	h.ok(h.ack(held[0]))
+	h.pass(h.b.o.FlushConsumerOffsetInterval + time.Second)
+	wantOffset("1")
+	h.ok(h.ack(held[1]))
+	h.sameMeta()
+	h.end(true)
+	wantOffset("2")
 }
 
 func TestPendingJavaMessagesWarn(t *testing.T) {

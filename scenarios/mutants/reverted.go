@@ -44,6 +44,13 @@ var _ = add(Mutant{
 	New:    "t.Queue}))",
 	Drills: []string{"M-pop-reclaim"},
 }, Mutant{
+	Name: "popped-offsets-are-not-saved", Rule: "M10",
+	Why:  "the JSON table misses what pop consumers have acknowledged, so RocketMQ would deliver that again",
+	File: "node/broker/internal/metadata/pop.go",
+	Old:  "st.OffsetsVersion.Counter++",
+	New:  "",
+	Plan: "pop-moves-an-offset-without-a-version",
+}, Mutant{
 	Name: "truncated-replica-counts-as-short", Rule: "P25",
 	Why:  "a replica that restarts after a truncation is compared with its earlier log, and is no longer electable",
 	File: "node/controller/internal/service/brokers.go",

@@ -9,6 +9,7 @@ import (
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/inflight"
 	"lockstep/node/broker/internal/names"
+	"lockstep/node/wire"
 	"lockstep/storage"
 )
 
@@ -107,6 +108,30 @@ func (md *Tables) AuditStep(deadline node.Time) {
 	clock := md.meta.pending.stamp.Clock
 	invariant.That(clock >= md.auditedClock, "the group clock goes back from %d to %d", md.auditedClock, clock)
 	md.auditedClock = clock
+	md.auditOffsetsVersion()
+}
+
+// offsetsAudit describes the offset table after a metadata record. It is zero after a truncation.
+type offsetsAudit struct {
+	end     ha.LogOffset
+	version wire.DataVersion
+	sum     int64
+}
+
+// auditOffsetsVersion asserts that no offset changes without the table's version. The JSON table would stay old (M10).
+func (md *Tables) auditOffsetsVersion() {
+	before, now := md.auditedOffsets, offsetsAudit{end: md.meta.end, version: md.meta.OffsetsVersion}
+	if now.end == before.end {
+		return
+	}
+	for _, row := range md.meta.Offsets { // tidy:unordered only a sum is made
+		for _, offset := range row {
+			now.sum += offset - NoOffset
+		}
+	}
+	sameVersion := before.end > 0 && now.version == before.version
+	invariant.That(!sameVersion || now.sum == before.sum, "offsets have changed in front of %d, and the version of their table has not", now.end)
+	md.auditedOffsets = now
 }
 
 // auditCopies asserts that the newest record names the place of each copy behind it. A successor whose log

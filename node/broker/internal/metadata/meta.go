@@ -50,7 +50,7 @@ func (md *Tables) ApplyMeta(record []byte, at ha.LogOffset) {
 // ResetMeta makes the state a function of records alone: the newest complete
 // checkpoint and everything after it. At open and after each truncation (M2).
 func (md *Tables) ResetMeta(records [][]byte) {
-	md.auditedClock = 0
+	md.auditedClock, md.auditedOffsets = 0, offsetsAudit{}
 	md.meta = newMetaState()
 	md.topicsChanged()
 	md.tables.stale = true

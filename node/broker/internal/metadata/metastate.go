@@ -111,6 +111,7 @@ func (st *State) applyDelta(encoded []byte, end ha.LogOffset) error {
 	st.end = end
 	st.pending.released, st.pop.deadLetters = st.pending.released[:0], nil
 	st.applyEntries(entries)
+	st.versionPopped(entries)
 	return nil
 }
 

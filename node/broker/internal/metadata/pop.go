@@ -100,6 +100,17 @@ func (st *State) applyPop(e *Entry) {
 	delete(st.resets, GroupQueue{u.Group, u.Topic, u.Queue})
 }
 
+// versionPopped gives the offset table a new version after a record of pop consumption. Such a record moves
+// committed offsets (C1) but carries no version, and the JSON table is written only for a new one (M10).
+func (st *State) versionPopped(entries []Entry) {
+	for i := range entries {
+		if kind := entries[i].Kind; kind == popUpdate || kind == popDeadLetters {
+			st.OffsetsVersion.Counter++
+			return
+		}
+	}
+}
+
 // resetPopped ends a queue's messages in flight at a reset. They may have carried the committed
 // offset past the target: see inflight.Table.Commit.
 func (st *State) resetPopped(q GroupQueue) {

@@ -19,24 +19,25 @@ type Tables struct {
 	consume Consumers
 	polls   []Polls
 
-	meta         State                       // a function of the log up to its end
-	imports      []Entry                     // tables of a Java broker, published at the next mastership (M2, M10)
-	importsEpoch ha.MasterEpoch              // the log's last one when they were found: later changes outdate them
-	tables       jsonTables                  // the tables as Java's files
-	commits      offsetCommits               // offset commits not yet in the log (M4, M6)
-	held         map[heldKey]heldOffset      // commits at a classic slave
-	heldOrder    []heldKey                   // the keys of held, oldest first
-	reads        firstReads                  // at a classic slave
-	resets       map[GroupQueue]*openReset   // see openReset
-	groups       groupWishes                 // groups met while the log was not writable (M6)
-	system       map[string]wire.TopicConfig // topics that exist by configuration, see systemTopics
-	topicUpdates []wire.TopicConfigWrapper   // see TakeTopicUpdates
-	topicsGen    uint64                      // rises when the topic table must be registered again
-	javaPending  bool                        // a Java broker left pending messages in this store
-	commitCount  int64
-	resetCount   int64
-	metaRefused  uint64 // metadata records of a version this broker cannot read
-	auditedClock Millis // the group clock after the step before; 0 after a truncation
+	meta           State                       // a function of the log up to its end
+	imports        []Entry                     // tables of a Java broker, published at the next mastership (M2, M10)
+	importsEpoch   ha.MasterEpoch              // the log's last one when they were found: later changes outdate them
+	tables         jsonTables                  // the tables as Java's files
+	commits        offsetCommits               // offset commits not yet in the log (M4, M6)
+	held           map[heldKey]heldOffset      // commits at a classic slave
+	heldOrder      []heldKey                   // the keys of held, oldest first
+	reads          firstReads                  // at a classic slave
+	resets         map[GroupQueue]*openReset   // see openReset
+	groups         groupWishes                 // groups met while the log was not writable (M6)
+	system         map[string]wire.TopicConfig // topics that exist by configuration, see systemTopics
+	topicUpdates   []wire.TopicConfigWrapper   // see TakeTopicUpdates
+	topicsGen      uint64                      // rises when the topic table must be registered again
+	javaPending    bool                        // a Java broker left pending messages in this store
+	commitCount    int64
+	resetCount     int64
+	metaRefused    uint64 // metadata records of a version this broker cannot read
+	auditedClock   Millis // the group clock after the step before; 0 after a truncation
+	auditedOffsets offsetsAudit
 
 	takesSlaveCommits bool
 	hint              hintFile
