@@ -78,6 +78,21 @@ func TestOffsetTableFollowsPopConsumers(t *testing.T) {
 	wantOffset("2")
 }
 
+func TestTablesAreNotSavedBeforeTheFirstCheckpoint(t *testing.T) {
+	h := newBench(t, benchOptions())
+	h.topic("A", 1)
+	h.topic("B", 1)
+	records := h.loadMeta()
+	for _, known := range [][][]byte{records[len(records)-1:], records} { // as on a slave that begins at B's record
+		h.b.metadata.ResetMeta(known)
+		h.b.metadata.WriteJSONTables()
+	}
+	h.run()
+	if text, err := vfs.ReadFile(h.fs, storage.NameTopicTable); err != nil || !strings.Contains(string(text), `"A":`) {
+		t.Errorf("the table lacks a topic: %s, %v", text, err)
+	}
+}
+
 func TestPendingJavaMessagesWarn(t *testing.T) {
 	h := &bench{t: t, fs: vfs.NewMem(vfs.MemOptions{})}
 	h.javaWrites(benchOptions(), 0, "SCHEDULE_TOPIC_XXXX", 4, 0, 3)

@@ -63,6 +63,9 @@ func (st *State) applyPart(h storage.MetaHeader, encoded []byte, at, end ha.LogO
 	return st.complete(a, end)
 }
 
+// whole reports that the state rests on a checkpoint, and so has all rows.
+func (st *State) whole() bool { return st.checkpoint.end > 0 }
+
 // complete replaces the state by a checkpoint. A replica that has followed the log has its rows already.
 // Comparing them costs a small part of building them again.
 func (st *State) complete(a *checkpointAssembly, end ha.LogOffset) error {

@@ -111,7 +111,7 @@ func (md *Tables) AuditStep(deadline node.Time) {
 	md.auditOffsetsVersion()
 }
 
-// offsetsAudit describes the offset table after a metadata record. It is zero after a truncation.
+// offsetsAudit describes the offset table after a metadata record. It is zero after a truncation, and until the state is whole.
 type offsetsAudit struct {
 	end     ha.LogOffset
 	version wire.DataVersion
@@ -121,7 +121,7 @@ type offsetsAudit struct {
 // auditOffsetsVersion asserts that no offset changes without the table's version. The JSON table would stay old (M10).
 func (md *Tables) auditOffsetsVersion() {
 	before, now := md.auditedOffsets, offsetsAudit{end: md.meta.end, version: md.meta.OffsetsVersion}
-	if now.end == before.end {
+	if now.end == before.end || !md.meta.whole() {
 		return
 	}
 	for _, row := range md.meta.Offsets { // tidy:unordered only a sum is made

@@ -87,10 +87,12 @@ func (md *Tables) saveTable(slot commitlog.SaveSlot, text []byte) node.Time {
 
 // WriteJSONTables writes the tables that have changed. Those of a Java broker that are
 // not published yet exist nowhere else and stay, and a suspect store is left as it is.
+// A slave that has begun in the middle of the log has only some rows until its first checkpoint. It
+// must not write those, because the checkpoint can bring the others under the same versions.
 func (md *Tables) WriteJSONTables() {
 	t := &md.tables
 	t.stale, t.due = false, 0
-	if len(md.imports) > 0 || md.store.Suspect() != "" {
+	if len(md.imports) > 0 || md.store.Suspect() != "" || !md.meta.whole() {
 		return
 	}
 	now := tableVersions{md.meta.TopicsVersion, md.meta.GroupsVersion, md.meta.OffsetsVersion}
