@@ -47,3 +47,18 @@ func TestEveryRowInEveryStanding(t *testing.T) {
 		}
 	}
 }
+
+func TestFormerMasterForwardsPullsUnlessItServesThem(t *testing.T) {
+	for _, s := range everyStanding() {
+		if !s.former || s.serving || !s.knowsCaller {
+			continue
+		}
+		want := forwardOrHandle
+		if s.slaveReads && !s.stopping {
+			want = toHandler
+		}
+		if got := byReader.route(s); got != want {
+			t.Fatalf("%+v: route %d, want %d", s, got, want)
+		}
+	}
+}
