@@ -84,7 +84,7 @@ func (cl *Log) InheritEpochs(list ha.Epochs) {
 // done is false for a result that another part waits for.
 func (cl *Log) DiskDone(r *storage.Result) (done bool) {
 	owner := env.OwnerOf(r)
-	if owner != env.OwnerCut && cl.cut.emptying() && !cl.store.Failed() {
+	if owner != env.OwnerCut && cl.DropsResults() {
 		return true // it met a store that was already gone, or is of one that will be
 	}
 	if owner > env.OwnerCheckpoint {
@@ -211,6 +211,9 @@ func (cl *Log) Writing() bool { return cl.marks.write.id != 0 }
 
 // Expiring reports that retention may be about to move Min.
 func (cl *Log) Expiring() bool { return cl.retention.op != 0 }
+
+// DropsResults reports that the store is being thrown away, after which the broker exits. Only the cut still gets its disk results.
+func (cl *Log) DropsResults() bool { return cl.cut.emptying() && !cl.store.Failed() }
 
 // Emptying reports that the truncation empties the log.
 func (cl *Log) Emptying() bool { return cl.cut.origin }

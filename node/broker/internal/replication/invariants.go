@@ -18,9 +18,15 @@ import (
 func (ms *Master) Check() {
 	ms.quorum.checkWaiters()
 	ms.checkReplicas()
-	invariant.That(ms.catchupReads == ms.env.OpenOps(env.OwnerCatchup), "the count of catch-up reads differs from those under way")
+	ms.checkCatchupReads()
 	ms.quorum.checkSet()
 	ms.slave.check()
+}
+
+// checkCatchupReads asserts their count. A former master that starts over never learns the end of a late one.
+func (ms *Master) checkCatchupReads() {
+	counted := ms.catchupReads == ms.env.OpenOps(env.OwnerCatchup)
+	invariant.That(counted || ms.log.DropsResults(), "the count of catch-up reads differs from those under way")
 }
 
 // checkWaiters asserts the order of the queue.
