@@ -76,6 +76,13 @@ func (md *Tables) jsonTablesDeadline() node.Time {
 	return max(t.due, rested)
 }
 
+// forgetOffsetsVersion has the offset table written again, because its versions may now repeat with other
+// offsets. A master before 0.8.0 counts no version for pop records, so its checkpoint lowers a slave's counter.
+func (md *Tables) forgetOffsetsVersion() {
+	md.tables.written.offsets = wire.DataVersion{}
+	md.auditedOffsets = offsetsAudit{}
+}
+
 // saveTable returns the end of the table's rest.
 func (md *Tables) saveTable(slot commitlog.SaveSlot, text []byte) node.Time {
 	md.store.Save(slot, text)
