@@ -81,6 +81,7 @@ func TestThereAndBack(t *testing.T) {
 	h.edit(storage.NameTopicTable, `"Gone":`, `"New":`)
 	h.edit(storage.NameTopicTable, `"topicName":"Gone"`, `"topicName":"New"`)
 	h.edit(storage.NameOffsetTable, `"T@cg":{"0":1}`, `"T@cg":{"0":3},"New@cg":{0:1}`)
+	h.indentAsJava(storage.NameTopicTable, storage.NameOffsetTable)
 
 	h.open(o)
 	h.restart(true, o)  // a clean stop leaves alone what exists nowhere else

@@ -7,8 +7,10 @@ import (
 	"time"
 
 	"lockstep/internal/event"
+	"lockstep/node/broker/internal/metadata"
 	"lockstep/storage"
 	"lockstep/storage/vfs"
+	"lockstep/storage/vfs/spoil"
 )
 
 // A changed table wins over the log only on evidence that another broker wrote it.
@@ -53,6 +55,58 @@ func TestChangedOffsetTable(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func (h *bench) indentAsJava(tables ...string) {
+	h.t.Helper()
+	for _, name := range tables {
+		h.edit(name, `{"dataVersion"`, "{\n\t\"dataVersion\"")
+	}
+}
+
+func TestOwnTablesAreNotImported(t *testing.T) {
+	for ending, clean := range map[string]bool{"stop": true, "crash": false} {
+		for _, kind := range spoil.Kinds() {
+			t.Run(ending+"/"+string(kind), func(t *testing.T) {
+				o := benchOptions()
+				h := newBench(t, o)
+				h.end(true)
+				earlier := h.fs.Clone()
+				h.open(o)
+				h.lead()
+				h.topic("T", 1)
+				h.ok(h.send("T", 0, "a", "m"))
+				h.commit("cg", "T", 0, 1)
+				h.pass(2 * o.FlushConsumerOffsetInterval)
+				h.end(clean)
+				if kind == spoil.Older {
+					must(spoil.Replace(h.fs, "lockstep", earlier))
+				} else {
+					must(spoil.Apply(h.fs, "lockstep", kind, 1))
+				}
+				h.open(o)
+				if imports := h.b.metadata.Inspect().Imports; imports > 0 || h.loggedOffset("cg", "T", 0) != 1 {
+					t.Errorf("%d entries would replace the log's, whose offset is %d", imports, h.loggedOffset("cg", "T", 0))
+				}
+			})
+		}
+	}
+}
+
+// A master of 0.7.0 counts no version for a pop record, so its checkpoint takes a slave's version back.
+func TestOffsetTableIsSavedUnderARepeatedVersion(t *testing.T) {
+	h := newPendingBench(t, benchOptions())
+	h.sendAll("a", "b")
+	held := h.wantPop("a/1 b/1")
+	ofOldMaster := h.b.metadata.State().OffsetsVersion
+	h.ok(h.ack(held[0]))
+	h.pass(h.b.o.FlushConsumerOffsetInterval + time.Second)
+	h.b.metadata.WriteMeta(h.now, []metadata.Entry{{Kind: metadata.OffsetVersion, Version: ofOldMaster}})
+	h.ok(h.ack(held[1]))
+	h.end(true)
+	if text, err := vfs.ReadFile(h.fs, storage.NameOffsetTable); err != nil || !strings.Contains(string(text), `"T@G":{"0":2}`) {
+		t.Errorf("want the offset 2, got %s, %v", text, err)
 	}
 }
 

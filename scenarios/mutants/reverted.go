@@ -51,6 +51,13 @@ var _ = add(Mutant{
 	New:  "",
 	Plan: "pop-moves-an-offset-without-a-version",
 }, Mutant{
+	Name: "own-tables-are-imported", Rule: "M2",
+	Why:  "a broker that has lost lockstep/ takes its own JSON tables for RocketMQ's, and moves consumers back when it leads",
+	File: "storage/internal/tables/tables.go",
+	Old:  "visited && inJavaLayout(text)",
+	New:  "visited",
+	Plan: "own-tables-pass-for-rocketmqs",
+}, Mutant{
 	Name: "truncated-replica-counts-as-short", Rule: "P25",
 	Why:  "a replica that restarts after a truncation is compared with its earlier log, and is no longer electable",
 	File: "node/controller/internal/service/brokers.go",

@@ -2,6 +2,7 @@
 package tables
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -98,7 +99,9 @@ func (c *Cache) Changed(fsys vfs.FS, last ha.MasterEpoch, empty, visited bool) (
 			return nil, 0, err
 		}
 		sum := tableSum(text)
-		foreign := visited || backup || m.found[i] == sum || empty && m.own[i] == ""
+		// A store whose lockstep/ is lost or outdated also seems visited, so the table must bear that out.
+		leftByVisitor := visited && inJavaLayout(text)
+		foreign := leftByVisitor || backup || m.found[i] == sum || empty && m.own[i] == ""
 		// Without the mark, only evidence of another broker lets a table override the log (M2).
 		presumedOwn := !marked && !foreign
 		if strings.Contains(m.own[i], sum) || presumedOwn {
@@ -119,6 +122,9 @@ func (c *Cache) Changed(fsys vfs.FS, last ha.MasterEpoch, empty, visited bool) (
 	c.mark.epoch = m.epoch
 	return files, epoch, err
 }
+
+// inJavaLayout reports an indented table, as RocketMQ writes it. Every release of Lockstep writes one line.
+func inJavaLayout(text []byte) bool { return bytes.HasPrefix(text, []byte("{\n")) }
 
 // keepAside copies a table that is going to be replaced and returns the copy's name. A
 // copy that cannot be made is no reason to stay down.

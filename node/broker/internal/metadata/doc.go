@@ -44,8 +44,9 @@
 // in its log, and also writes those files so that RocketMQ can open the store. The files are as new as
 // the log after a clean stop, and up to flushConsumerOffsetInterval (5 s) older after a crash.
 //
-// A table is imported only on evidence that RocketMQ ran on the store: its records in the log, a .bak
-// file, or a newer data version. That happens when the broker next leads, unless another master has
-// changed the group's tables meanwhile. Any other change counts as damage: the broker warns and
-// rebuilds the table from the log. Either way the file is kept as NAME.aside.
+// A table is imported only on evidence that RocketMQ wrote it: a .bak file, a newer data version, or
+// RocketMQ's indented layout together with its records in the log. The import happens when the broker
+// next leads, unless another master has changed the group's tables meanwhile. Any other change counts
+// as damage: the broker warns and rebuilds the table from the log. Either way the file is kept as
+// NAME.aside.
 package metadata
