@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"lockstep/internal/event"
-	"lockstep/node/broker/internal/metadata"
 	"lockstep/storage"
 	"lockstep/storage/vfs"
 	"lockstep/storage/vfs/spoil"
@@ -94,19 +93,15 @@ func TestOwnTablesAreNotImported(t *testing.T) {
 	}
 }
 
-// A master of 0.7.0 counts no version for a pop record, so its checkpoint takes a slave's version back.
-func TestOffsetTableIsSavedUnderARepeatedVersion(t *testing.T) {
+// Earlier releases derive the version from the same log, and RocketMQ counts on from theirs.
+func TestPopRecordsKeepTheDataVersion(t *testing.T) {
 	h := newPendingBench(t, benchOptions())
-	h.sendAll("a", "b")
-	held := h.wantPop("a/1 b/1")
-	ofOldMaster := h.b.metadata.State().OffsetsVersion
+	h.sendAll("a")
+	held := h.wantPop("a/1")
+	before := h.b.metadata.State().OffsetsVersion
 	h.ok(h.ack(held[0]))
-	h.pass(h.b.o.FlushConsumerOffsetInterval + time.Second)
-	h.b.metadata.WriteMeta(h.now, []metadata.Entry{{Kind: metadata.OffsetVersion, Version: ofOldMaster}})
-	h.ok(h.ack(held[1]))
-	h.end(true)
-	if text, err := vfs.ReadFile(h.fs, storage.NameOffsetTable); err != nil || !strings.Contains(string(text), `"T@G":{"0":2}`) {
-		t.Errorf("want the offset 2, got %s, %v", text, err)
+	if after := h.b.metadata.State().OffsetsVersion; after != before || h.loggedOffset("G", "T", 0) != 1 {
+		t.Errorf("the version went from %v to %v, with the offset %d", before, after, h.loggedOffset("G", "T", 0))
 	}
 }
 

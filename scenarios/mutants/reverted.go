@@ -47,7 +47,7 @@ var _ = add(Mutant{
 	Name: "popped-offsets-are-not-saved", Rule: "M10",
 	Why:  "the JSON table misses what pop consumers have acknowledged, so RocketMQ would deliver that again",
 	File: "node/broker/internal/metadata/pop.go",
-	Old:  "st.OffsetsVersion.Counter++",
+	Old:  "st.popEnd = st.end",
 	New:  "",
 	Plan: "pop-moves-an-offset-without-a-version",
 }, Mutant{

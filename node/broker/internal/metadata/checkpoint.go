@@ -83,8 +83,10 @@ func (st *State) complete(a *checkpointAssembly, end ha.LogOffset) error {
 	}
 	whole.records, whole.previous, whole.checkpoint, whole.end = st.records, st.checkpoint, checkpointRange{a.start, end, whole.pending.keepFrom(a.start)}, end
 	whole.LockEnded, whole.rowBytes = st.LockEnded, len(a.rows)
+	whole.popEnd = st.popEnd
 	if st.checkpoint.end == 0 { // what came before it is not known
 		whole.LockEnded = end
+		whole.popEnd = end
 	}
 	*st = *whole
 	return nil

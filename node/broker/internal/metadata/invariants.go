@@ -9,7 +9,6 @@ import (
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/inflight"
 	"lockstep/node/broker/internal/names"
-	"lockstep/node/wire"
 	"lockstep/storage"
 )
 
@@ -108,19 +107,19 @@ func (md *Tables) AuditStep(deadline node.Time) {
 	clock := md.meta.pending.stamp.Clock
 	invariant.That(clock >= md.auditedClock, "the group clock goes back from %d to %d", md.auditedClock, clock)
 	md.auditedClock = clock
-	md.auditOffsetsVersion()
+	md.auditOffsetsRevision()
 }
 
 // offsetsAudit describes the offset table after a metadata record. It is zero after a truncation, and until the state is whole.
 type offsetsAudit struct {
-	end     ha.LogOffset
-	version wire.DataVersion
-	sum     int64
+	end      ha.LogOffset
+	revision offsetsRevision
+	sum      int64
 }
 
-// auditOffsetsVersion asserts that no offset changes without the table's version. The JSON table would stay old (M10).
-func (md *Tables) auditOffsetsVersion() {
-	before, now := md.auditedOffsets, offsetsAudit{end: md.meta.end, version: md.meta.OffsetsVersion}
+// auditOffsetsRevision asserts that no offset changes without the table's revision. The JSON table would stay old (M10).
+func (md *Tables) auditOffsetsRevision() {
+	before, now := md.auditedOffsets, offsetsAudit{end: md.meta.end, revision: md.meta.offsetsRevision()}
 	if now.end == before.end || !md.meta.whole() {
 		return
 	}
@@ -129,8 +128,8 @@ func (md *Tables) auditOffsetsVersion() {
 			now.sum += offset - NoOffset
 		}
 	}
-	sameVersion := before.end > 0 && now.version == before.version
-	invariant.That(!sameVersion || now.sum == before.sum, "offsets have changed in front of %d, and the version of their table has not", now.end)
+	sameRevision := before.end > 0 && now.revision == before.revision
+	invariant.That(!sameRevision || now.sum == before.sum, "offsets have changed in front of %d, and the revision of their table has not", now.end)
 	md.auditedOffsets = now
 }
 
@@ -164,7 +163,7 @@ func (md *Tables) auditCopies() {
 // BeginAudit has each JSON table checked from now on.
 func (md *Tables) BeginAudit() { md.env.Audit.OnDisk = append(md.env.Audit.OnDisk, md.auditJSONTable) }
 
-// auditJSONTable asserts that a table can be imported again, and that the offsets in it are those of its version.
+// auditJSONTable asserts that a table can be imported again, and that the offsets in it are those of its revision.
 func (md *Tables) auditJSONTable(op *storage.Op) {
 	if op.Kind != storage.OpSave {
 		return
@@ -180,7 +179,8 @@ func (md *Tables) auditJSONTable(op *storage.Op) {
 		entries, err = importOffsets(op.Blob)
 	}
 	invariant.That(err == nil, "%s is saved, and cannot be read: %v", op.Name, err)
-	if len(entries) == 0 || entries[len(entries)-1].Version != md.meta.OffsetsVersion {
+	poppedSince := md.tables.written.offsets.popEnd != md.meta.popEnd // a slow disk holds a save back
+	if len(entries) == 0 || poppedSince || entries[len(entries)-1].Version != md.meta.OffsetsVersion {
 		return
 	}
 	for _, e := range entries[:len(entries)-1] {

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/wire"
@@ -32,7 +33,21 @@ const (
 type tableRests struct{ topics, groups, offsets node.Time }
 
 // tableVersions tell whether a table has changed.
-type tableVersions struct{ topics, groups, offsets wire.DataVersion }
+type tableVersions struct {
+	topics, groups wire.DataVersion
+	offsets        offsetsRevision
+}
+
+// offsetsRevision changes whenever an offset does. The data version alone misses pop records, which carry
+// none. They must not raise it either: it is compared with the versions of other releases and of RocketMQ.
+type offsetsRevision struct {
+	version wire.DataVersion
+	popEnd  ha.LogOffset
+}
+
+func (st *State) offsetsRevision() offsetsRevision {
+	return offsetsRevision{st.OffsetsVersion, st.popEnd}
+}
 
 // SettleJSONTables writes the tables that have changed, once in an interval and on
 // every role: whose store a Java broker opens next is not known.
@@ -67,20 +82,13 @@ func (md *Tables) jsonTablesDeadline() node.Time {
 	if md.meta.GroupsVersion != t.written.groups {
 		rested = min(rested, t.rests.groups)
 	}
-	if md.meta.OffsetsVersion != t.written.offsets {
+	if md.meta.offsetsRevision() != t.written.offsets {
 		rested = min(rested, t.rests.offsets)
 	}
 	if rested == node.Never {
 		return t.due // nothing is written, but they are no longer stale
 	}
 	return max(t.due, rested)
-}
-
-// forgetOffsetsVersion has the offset table written again, because its versions may now repeat with other
-// offsets. A master before 0.8.0 counts no version for pop records, so its checkpoint lowers a slave's counter.
-func (md *Tables) forgetOffsetsVersion() {
-	md.tables.written.offsets = wire.DataVersion{}
-	md.auditedOffsets = offsetsAudit{}
 }
 
 // saveTable returns the end of the table's rest.
@@ -102,7 +110,7 @@ func (md *Tables) WriteJSONTables() {
 	if len(md.imports) > 0 || md.store.Suspect() != "" || !md.meta.whole() {
 		return
 	}
-	now := tableVersions{md.meta.TopicsVersion, md.meta.GroupsVersion, md.meta.OffsetsVersion}
+	now := tableVersions{md.meta.TopicsVersion, md.meta.GroupsVersion, md.meta.offsetsRevision()}
 	if now.topics != t.written.topics {
 		t.rests.topics = md.saveTable(commitlog.SaveTopics, md.TopicListing().Fill(wire.MarshalBody(wire.TopicConfigWrapper{DataVersion: now.topics})))
 	}

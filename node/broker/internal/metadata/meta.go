@@ -20,7 +20,6 @@ func (md *Tables) ApplyMeta(record []byte, at ha.LogOffset) {
 	r, reason := storage.DecodeRecord(record)
 	invariant.That(reason == "", "metadata record at %d does not decode: %s", int64(at), reason)
 	before, topics := md.meta.TopicsVersion, len(md.meta.Topics)
-	offsetsBefore := md.meta.OffsetsVersion
 	if err := md.meta.apply(r.Body, at, r.End()); err != nil {
 		// Only a newer version writes what this one cannot read. Guessing would make
 		// this replica's tables differ from its master's, so the record is left out
@@ -31,9 +30,6 @@ func (md *Tables) ApplyMeta(record []byte, at ha.LogOffset) {
 	}
 	if md.meta.TopicsVersion != before {
 		md.noteTopicRecord(r.Body, len(md.meta.Topics)-topics)
-	}
-	if md.meta.OffsetsVersion.Counter < offsetsBefore.Counter {
-		md.forgetOffsetsVersion()
 	}
 	if len(md.held) > 0 {
 		md.dropOvertakenCommits(r.Body)

@@ -53,6 +53,8 @@ type State struct {
 	TopicsVersion  wire.DataVersion
 	GroupsVersion  wire.DataVersion
 	OffsetsVersion wire.DataVersion
+	// popEnd is the end of the last record with which pop consumers may have moved a committed offset.
+	popEnd ha.LogOffset
 
 	Overrides config.Overrides // set by updateBrokerConfig
 
@@ -111,7 +113,7 @@ func (st *State) applyDelta(encoded []byte, end ha.LogOffset) error {
 	st.end = end
 	st.pending.released, st.pop.deadLetters = st.pending.released[:0], nil
 	st.applyEntries(entries)
-	st.versionPopped(entries)
+	st.notePopRecord(entries)
 	return nil
 }
 

@@ -100,12 +100,12 @@ func (st *State) applyPop(e *Entry) {
 	delete(st.resets, GroupQueue{u.Group, u.Topic, u.Queue})
 }
 
-// versionPopped gives the offset table a new version after a record of pop consumption. Such a record moves
-// committed offsets (C1) but carries no version, and the JSON table is written only for a new one (M10).
-func (st *State) versionPopped(entries []Entry) {
+// notePopRecord gives the offset table a new revision after a record of pop consumption, which moves
+// committed offsets (C1).
+func (st *State) notePopRecord(entries []Entry) {
 	for i := range entries {
 		if kind := entries[i].Kind; kind == popUpdate || kind == popDeadLetters {
-			st.OffsetsVersion.Counter++
+			st.popEnd = st.end
 			return
 		}
 	}
