@@ -105,7 +105,7 @@ func (o *Offline) FromRocketMQ(master vfs.FS) error {
 // copyTables replaces the files under config/, which include the progress of the pending messages.
 func copyTables(to, from vfs.FS) error {
 	if !LeftByRocketMQ(from) {
-		return errors.New("the master's directory has no tables that RocketMQ wrote last: give its storePathRootDir, or a copy with config/, before Lockstep starts there")
+		return errors.New("the master's directory has no tables that RocketMQ wrote last: give its storePathRootDir, or a copy with config/ and its .bak files, before Lockstep starts there")
 	}
 	names, err := from.List(storefs.DirConfig)
 	if err != nil {
