@@ -1,9 +1,11 @@
 package worlds
 
 import (
+	"slices"
 	"testing"
 	"time"
 
+	"lockstep/checker"
 	"lockstep/internal/ha"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/sim"
@@ -78,4 +80,25 @@ func TestClassicMasterIsRebuiltOnlyIfRetentionHasPassedItsDamage(t *testing.T) {
 	o.Operate(func() { strike(r, sim.DiskRot, lead, file, offset) })
 	expect("a slave can continue its log", r.Truth.Expired(group), false)
 	expect("retention has passed its log", 1, true)
+}
+
+func TestRefusedSkipFailsUnlessTheRecordHasExpired(t *testing.T) {
+	options := defaults + " strict=false fileReservedTime=4s mappedFileSizeCommitLog=16384 bodyBytes=3072"
+	r, rep, err := harness.Execute(randomWorld, 1, harness.RunOptions{Plan: strictPlan(t, options, "crash p1")})
+	if err != nil || rep.Verdict != harness.Pass {
+		t.Fatal(err, rep)
+	}
+	r.World.Run(r.World.Now() + int64(30*time.Second))
+	lead := r.One(master)
+	notSkipped := func(f checker.Finding) bool { return f.Name == "not-skipped" }
+	expect := func(when string, at ha.LogOffset, stuck bool) {
+		t.Helper()
+		skipped := skip(r, stored{node: lead, at: at})
+		if skipped || slices.ContainsFunc(r.Findings, notSkipped) != stuck {
+			t.Fatalf("%s: skipped is %v, and the findings are %v", when, skipped, r.Findings)
+		}
+	}
+	expect("an expired record", r.Truth.Expired(harness.GroupName(0))-1, false)
+	r.Operate(func() { r.Strike(sim.CrashExit, 0, r.One("@slave/a/0")) })
+	expect("a record that one disk keeps", r.BrokerAt(lead).Status().Confirm-1, true)
 }

@@ -51,19 +51,24 @@ func (c *chain) rotEverywhere(s step) {
 }
 
 // skip is the operator who gives a record up. It reports whether the master has agreed.
+// The operator stops asking if retention removes the record first.
 func skip(r *harness.Run, x stored) bool {
 	skipped := false
 	r.Judge.Ledger.SkipRequested(harness.GroupName(0), x.at)
 	judge.NoteRewrite(r.Judge, judge.SkipRequest)
-	if !await(r, "not-skipped", func() string {
+	ended := await(r, "not-skipped", func() string {
+		if skipped || expiredEverywhere(r, x) {
+			return ""
+		}
 		lead := r.One(master)
-		if skipped || lead == "" {
-			return steps.Unless(skipped, "there is no master")
+		if lead == "" {
+			return "there is no master"
 		}
 		h := wire.SkipDamagedRequest{Offset: x.at, Consent: wire.Consent{AcceptLoss: true, Reason: "no copy is left"}}
 		r.Post.Post(harness.Addr(lead, harness.BrokerPort), wire.NewRequest(wire.ReqSkipDamaged, 0, &h, nil), func(f *wire.Frame) { skipped = skipped || f.Head.Code == wire.CodeSuccess })
 		return "the master refuses to skip the record"
-	}) {
+	})
+	if !ended || !skipped {
 		return false
 	}
 	r.Operator(fmt.Sprintf("skips the record at %d", x.at))
@@ -73,6 +78,12 @@ func skip(r *harness.Run, x stored) bool {
 		r.GiveUp(message)
 	}
 	return true
+}
+
+// expiredEverywhere reports that the log on each replica's disk begins behind the record.
+func expiredEverywhere(r *harness.Run, x stored) bool {
+	keeps := func(n string) bool { return r.Truth.MinOffset(harness.GroupName(0), r.IDOf(n)) <= x.at }
+	return r.Setup.MayExpire() && !slices.ContainsFunc(r.Resolve(brokers), keeps)
 }
 
 // skipExpired gives up a damaged record of the master whose good copies have all expired on the other replicas.
