@@ -58,6 +58,13 @@ var _ = add(Mutant{
 	New:  "visited",
 	Plan: "own-tables-pass-for-rocketmqs",
 }, Mutant{
+	Name: "new-leader-stops-without-hand-over", Rule: "DLedger",
+	Why:  "a DLedger leader that stops just after its election finds no successor, so writes wait for an election time-out",
+	File: "node/broker/internal/dledger/handover.go",
+	Old:  "(stopping && holdsConfirmed)",
+	New:  "(stopping && holdsConfirmed && p.inSync)",
+	Plan: "leader-stops-just-after-its-election",
+}, Mutant{
 	Name: "truncated-replica-counts-as-short", Rule: "P25",
 	Why:  "a replica that restarts after a truncation is compared with its earlier log, and is no longer electable",
 	File: "node/controller/internal/service/brokers.go",

@@ -7,6 +7,7 @@ import (
 
 	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/broker/internal/role"
 	"lockstep/node/wire"
 )
 
@@ -48,10 +49,14 @@ func (m *Member) successor() *peer {
 	if p := m.peers.byID(m.preferred); p != nil && ready(p) && p.status.fitness == fit {
 		return p
 	}
+	stopping := m.role.Stop() == role.StopSet
 	for want := fit; want > m.fitness(); want-- {
-		id := m.raft.Transferee(func(id uint64, _ tracker.Progress) bool {
+		id := m.raft.Transferee(func(id uint64, pr tracker.Progress) bool {
 			p := m.peers.byID(ha.BrokerID(id))
-			return ready(p) && p.status.fitness == want
+			// No follower is inSync in the first ticks of a term, and a leader that stops cannot wait for that.
+			holdsConfirmed := p.reachable() && index(pr.Match) >= m.window.confirmed
+			canTakeOver := ready(p) || (stopping && holdsConfirmed)
+			return canTakeOver && p.status.fitness == want
 		})
 		if id != 0 {
 			return m.peers.byID(ha.BrokerID(id))
