@@ -73,6 +73,9 @@ type Drill struct {
 	// Down says that the drill leaves a group without a master on purpose: it need
 	// not be writable at the end.
 	Down bool
+	// HealsAll lets the last phase heal and await every node, instead of a drawn core. An assertion on the
+	// final state of a particular node needs that.
+	HealsAll bool
 	// Dense turns a pinned setup into a short, cheap one. Most seeds use it, unless the setting "dense" decides.
 	Dense func(rnd *prng.Source, s *Setup)
 	// Thresholds lets three dense runs in four draw small values for the daemons' numeric keys.

@@ -212,7 +212,7 @@ func (r *Run) act() {
 	r.Healed = w.Now()
 	lastFault := r.Judge.LastHeal
 	r.Judge.LastHeal = max(r.Judge.LastHeal, r.Healed)
-	r.healing.Begin(r.Drill.Down)
+	r.healing.Begin(r.Drill.Down || r.Drill.HealsAll)
 	if !r.Drill.Down && !r.recover() {
 		return
 	}

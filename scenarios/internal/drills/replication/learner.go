@@ -61,8 +61,9 @@ var learner = &harness.Drill{
 	Faults: func(c *harness.Cast) []*sim.Fault {
 		return []*sim.Fault{harness.Stage("remote-learner", c.Between(0, time.Second), c.Outage(16*time.Second, 17*time.Second), int64(c.Drawn(leastDistance, 3*leastDistance)))}
 	},
-	Chaos: int64(30 * time.Second),
-	Least: checker.Activity{Before: 20, After: 20, Marks: []string{learnerAlone}},
+	HealsAll: true,
+	Chaos:    int64(30 * time.Second),
+	Least:    checker.Activity{Before: 20, After: 20, Marks: []string{learnerAlone}},
 	Assertions: []harness.Assertion{
 		{Name: "never delays an ack", Text: "every send succeeds in less than a round trip to the learner", Check: func(r *harness.Run) string {
 			for _, op := range r.Load.Ops {
