@@ -128,6 +128,7 @@ func (c *chain) replicaState(name string) faultmodel.Replica {
 		r.Truth.EndOutrun(name)
 	}
 	x := faultmodel.Replica{Name: name, Up: r.BrokerAt(name) != nil, Exposure: judge.ExposureOf(r.Truth, name)}
+	x.Full = judge.Faults(r.Truth).Suffered(name, faultmodel.FillsDisk, faultmodel.Lately(r.World.Now()))
 	x.Loss, x.Since = r.Truth.Counted(name)
 	for _, f := range c.faults {
 		if armed := f.When.DiskStep > 0 && f.Fired == 0 && f.Refused == ""; armed && f.Nodes[0] == name {

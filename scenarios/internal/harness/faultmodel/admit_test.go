@@ -102,6 +102,26 @@ func TestAdmit(t *testing.T) {
 	}
 }
 
+func TestStopOnAFullDiskCountsAsACrash(t *testing.T) {
+	for _, c := range []struct {
+		when     circumstance
+		exposure Exposure
+		want     Action
+	}{
+		{lostDisk, Exposure{Cached: true, Full: true}, Refuse},
+		{lostDisk, Exposure{Cached: true}, Allow},
+		{lostDisk, Exposure{Full: true}, Allow},
+		{always, Exposure{Cached: true, Full: true}, Allow},
+	} {
+		s, w := usual(broker.ModeController)
+		c.when.change(s, w)
+		w.Groups[0].Replicas[0].Exposure = c.exposure
+		if v := Admit(s, w, at(sim.Stop, 1, "a1")); v.Action != c.want {
+			t.Errorf("%s; %+v: %q, want %q", c.when.text, c.exposure, v.Action, c.want)
+		}
+	}
+}
+
 // TestReplacementsEnd: a world asks again after each, so there must be a last one.
 func TestReplacementsEnd(t *testing.T) {
 	for _, x := range examples {

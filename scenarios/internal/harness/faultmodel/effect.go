@@ -90,6 +90,7 @@ type Exposure struct {
 	Cached   bool // acknowledgements may rest on its page cache
 	MayCache bool // they would if it were master
 	Lies     bool // its disk ignores syncs, or has done so since it last lost power
+	Full     bool // its disk is full, or it may not have tried a write since
 }
 
 // LossOf is what a fault would take from a broker now.
@@ -109,6 +110,7 @@ func LossOf(mode broker.Mode, f *sim.Fault, x Exposure) Loss {
 	}
 	armed := f.When.DiskStep > 0 && f.Fired == 0 // the node may lead when that step comes
 	cached := x.Cached || (x.MayCache && armed)
+	uncleanStop := f.Kind == sim.Stop && x.Full
 	switch e := EffectOf(f); {
 	case e.Has(IgnoresSyncs), e.Has(DropsCache) && x.Lies:
 		return Untraced
@@ -116,7 +118,7 @@ func LossOf(mode broker.Mode, f *sim.Fault, x Exposure) Loss {
 		return RecordLoss
 	case e.Has(DropsWrites | DamagesFiles | ReplacesDisk), e.Has(DropsCache) && cached:
 		return DiskLoss
-	case e.Has(Kills) && cached, tears(f):
+	case e.Has(Kills) && cached, uncleanStop && cached, tears(f):
 		return ClaimLoss
 	}
 	return NoLoss
