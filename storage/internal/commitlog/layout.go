@@ -66,6 +66,8 @@ func (l *Log) loadSegment(base int64, mayBeShort, known, repairable bool) error 
 	case err != nil:
 		err = fmt.Errorf("size of %s: %w", name, err)
 	case size == l.size:
+	case mayBeShort && !known && 0 < size && size < l.size:
+		err = fmt.Errorf("%w; if it is right and the file was cut short, extend the file with zeros", l.wrongSize(base, size))
 	case size > l.size, size > 0 && !known:
 		err = l.wrongSize(base, size)
 	case repairable:

@@ -102,3 +102,31 @@ func TestRefusedSkipFailsUnlessTheRecordHasExpired(t *testing.T) {
 	r.Operate(func() { r.Strike(sim.CrashExit, 0, r.One("@slave/a/0")) })
 	expect("a record that one disk keeps", r.BrokerAt(lead).Status().Confirm-1, true)
 }
+
+func TestOperatorExtendsAShortSegmentOnlyIfNoFileGivesItsSize(t *testing.T) {
+	plan := strictPlan(t, defaults+" mappedFileSizeCommitLog=1048576", "crash p1")
+	r, rep, err := harness.Execute(randomWorld, 1, harness.RunOptions{Plan: plan})
+	if err != nil || rep.Verdict != harness.Pass {
+		t.Fatal(err, rep)
+	}
+	beginRepair(r)
+	node := r.One("@slave/a/0")
+	r.Operate(func() { r.Strike(sim.Stop, 3*time.Second, node) })
+	r.World.Run(r.World.Now() + int64(2*time.Second))
+	expect := func(damage string, needsHelp bool) {
+		t.Helper()
+		r.Operate(func() {
+			err = r.World.Inject(&sim.Fault{Kind: sim.DiskDamage, Nodes: []string{node}, Text: damage, When: sim.Trigger{At: r.World.Now()}})
+		})
+		r.World.Run(r.World.Now() + 1)
+		if _, unknown := segmentOfUnknownSize(r, node); err != nil || unknown != needsHelp {
+			t.Fatalf("after %s: %v; the size is unknown: %v", damage, err, unknown)
+		}
+	}
+	expect("halved:commitlog", false)
+	expect("missing:lockstep", true)
+	r.World.Run(r.World.Now() + int64(10*time.Second))
+	if why := unhealed(r, node); r.Judge.Marks[shortSegmentMark] != 1 || why != "" {
+		t.Errorf("the operator came %d times; %s", r.Judge.Marks[shortSegmentMark], why)
+	}
+}

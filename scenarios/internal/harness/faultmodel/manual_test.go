@@ -32,7 +32,7 @@ var rows = []struct {
 		condition: "Another replica holds each damaged record. An unacknowledged record that only this broker has may need [an operator](runbook.md#no-replica-has-the-record).",
 		kinds:     []sim.FaultKind{RotRecord, BadSector}},
 	{text: "Any of a broker's files are damaged or missing.",
-		condition: "As for damaged records. A garbled name in `brokerIdentity` needs [an operator](reference/recovery.md#what-a-start-refuses-or-cannot-know) if `lockstep/store` is lost too. " +
+		condition: "As for damaged records. A garbled name in `brokerIdentity`, or an only segment that is cut short, needs [an operator](reference/recovery.md#what-a-start-refuses-or-cannot-know) if `lockstep/store` is lost too. " +
 			"So do [three pairs](#known-limits): the oldest segments with `lockstep/` or with both epoch files, and a DLedger member's first records with `lockstep/`.",
 		kinds: []sim.FaultKind{DamageFile}},
 	{text: "A broker's disk is rolled back.",

@@ -1,0 +1,86 @@
+package worlds
+
+import (
+	"errors"
+	"strings"
+	"time"
+
+	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/harness/judge"
+	"lockstep/sim"
+	"lockstep/storage"
+	"lockstep/storage/vfs/spoil"
+)
+
+// A store that has lost lockstep/store cannot tell some damage from a wrong configuration: a brokerIdentity that
+// names another group, and an only segment of another size. The broker must refuse it. These are the two pairs of
+// damaged files for which a repair world has an operator.
+
+const (
+	garbledNameMark  = "garbled identity removed"
+	shortSegmentMark = "short segment extended"
+)
+
+// storeFile names a store's owner and its segment size, under a checksum.
+const storeFile = "lockstep/store"
+
+// OnLife follows the advice of those refusals.
+func (j *repairJudge) OnLife(l sim.LifeChange) {
+	r := j.run
+	switch {
+	case l.Phase != sim.Refused:
+	case strings.Contains(l.Reason, "garbled, remove "+storage.NameIdentity):
+		r.After(time.Second, func() { removeGarbledIdentity(r, l.Node) })
+	case strings.Contains(l.Reason, "extend the file with zeros"):
+		r.After(time.Second, func() { extendOnlySegment(r, l.Node) })
+	}
+}
+
+func removeGarbledIdentity(r *harness.Run, node string) {
+	if r.BrokerAt(node) != nil || !ownerIsUnknown(r, node) {
+		return
+	}
+	r.Mark(garbledNameMark)
+	r.Operator("removes the garbled identity of " + node)
+	startAfterRemedy(r, node, spoil.Apply(r.Disk(node), storage.NameIdentity, spoil.Missing, 0))
+}
+
+func extendOnlySegment(r *harness.Run, node string) {
+	name, unknown := segmentOfUnknownSize(r, node)
+	if r.BrokerAt(node) != nil || !unknown {
+		return
+	}
+	r.Mark(shortSegmentMark)
+	r.Operator("extends the short segment of " + node)
+	f, err := r.Disk(node).Open(name)
+	if err == nil {
+		err = errors.Join(f.Truncate(r.Setup.SegmentBytes), f.Sync(), f.Close())
+	}
+	startAfterRemedy(r, node, err)
+}
+
+func startAfterRemedy(r *harness.Run, node string, failure error) {
+	if failure != nil {
+		r.Fail("plan", "stale", "%s: %v", node, failure)
+	}
+	r.Operate(func() { r.Strike(sim.Start, 0, node) })
+}
+
+// segmentOfUnknownSize returns the log's only file, if faults have left nothing that gives the size of a segment.
+func segmentOfUnknownSize(r *harness.Run, node string) (name string, unknown bool) {
+	_, sizeNoted := r.Disk(node).CachedFile(storeFile)
+	names, err := r.Disk(node).Clone().List("commitlog")
+	if sizeNoted || err != nil || len(names) != 1 {
+		return "", false
+	}
+	return "commitlog/" + names[0], judge.Harmed(r.Truth, node)
+}
+
+// ownerIsUnknown reports whether faults have left no file that names the store's group.
+func ownerIsUnknown(r *harness.Run, node string) bool {
+	_, named := r.Disk(node).CachedFile(storeFile)
+	raw, _ := r.Disk(node).CachedFile(storage.NameIdentity)
+	cluster, group, _, _, err := storage.DecodeIdentity(raw)
+	garbled := err == nil && (cluster != harness.ClusterName || group != harness.GroupOf(node))
+	return !named && garbled && judge.Harmed(r.Truth, node)
+}
