@@ -266,7 +266,7 @@ func readDoubt(h *wire.OwnerRequest) *Claim {
 	}}
 }
 
-// readHandOver claims a record only for the messages that still had the former owner.
+// readHandOver claims a record only for the messages that get the next owner. An earlier try may have written it.
 func readHandOver(h *wire.HandOverRequest) *Claim {
 	from, to := strings.Clone(h.From), strings.Clone(h.To)
 	places, _ := wire.ParsePopPlaces(h.Places)
@@ -280,8 +280,8 @@ func readHandOver(h *wire.HandOverRequest) *Claim {
 		},
 		Witnesses: func(_ *wire.Frame, log View) (all []ha.LogOffset, ok bool) {
 			for _, m := range handles {
-				if at, ok := log.puts(m); ok {
-					all, moved = append(all, at), append(moved, m)
+				if at, ok := log.Sets(m.flightRow(m.offset), m.ownedBy(to)); ok {
+					all, moved = append(all, at...), append(moved, m)
 				}
 			}
 			return all, true

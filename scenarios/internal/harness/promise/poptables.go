@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"lockstep/internal/ha"
+	"lockstep/internal/prng"
 	"lockstep/internal/varint"
 	"lockstep/node/wire"
 )
@@ -37,6 +38,16 @@ func modeRow(group, topic string) Row { return Row("mode " + group + " " + topic
 func hasToken(token wire.PopToken) func(string) bool {
 	prefix := strconv.Itoa(int(token)) + " "
 	return func(value string) bool { return strings.HasPrefix(value, prefix) }
+}
+
+// ownedBy accepts the row of this delivery if it names that owner.
+func (h popHandle) ownedBy(owner string) func(string) bool {
+	const ownerField = 4
+	id := "0"
+	if owner != "" {
+		id = fmt.Sprint(prng.Hash(prng.HashString(h.group), prng.HashString(owner)) | 1)
+	}
+	return func(value string) bool { return hasToken(h.token)(value) && strings.Fields(value)[ownerField] == id }
 }
 
 // attemptsBefore is how often a message had been delivered before a record, if it was in flight then.
