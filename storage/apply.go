@@ -460,11 +460,27 @@ func (r *recovery) seal(s *Store) error {
 	return nil
 }
 
-// confirm is the persisted confirm offset: ours, or the native one of a store
-// that only a Java broker has used.
+// confirm is the persisted confirm offset: the floor's, or else the native checkpoint's. That has no checksum, and is
+// written in place. So ours counts only if it equals the flushed offset beside it, or is a boundary in front of that.
 func (r *recovery) confirm() ha.LogOffset {
 	if r.found.Floor.Good() {
 		return r.floor.Confirm
 	}
-	return max(r.found.Whole.Checkpoint.Confirm, 0)
+	c := r.found.Whole.Checkpoint
+	plausible := c.Confirm == c.MasterFlushed || c.Confirm < c.MasterFlushed && r.betweenRecords(int64(c.Confirm))
+	if r.found.Earlier.Origin == verdict.Ours && !plausible {
+		return 0
+	}
+	return max(c.Confirm, 0)
+}
+
+// betweenRecords reports whether a record or padding begins at an offset, or the log ends there.
+func (r *recovery) betweenRecords(off int64) bool {
+	end := r.log.EndOffset()
+	if off < r.log.MinOffset() || off >= end {
+		return off == end
+	}
+	s := r.reader.Scanner(off, end, commitlog.WindowBytes)
+	f, _, _, err := s.Next()
+	return err == nil && (f.Kind == FoundRecord || f.Kind == FoundBlank)
 }

@@ -352,8 +352,8 @@ func (s *Store) writeMarks(m checkpoint.Floor, wall int64, queuesSynced bool) er
 	return s.failing(s.writeNative(m, queuesSynced))
 }
 
-// writeNative updates the native checkpoint in place, as Java does. Only Java
-// reads it, so it is synced together with the queues and not each time.
+// writeNative updates the native checkpoint in place, as Java does. A start needs it
+// only without a floor, so it is synced together with the queues and not each time.
 func (s *Store) writeNative(m checkpoint.Floor, sync bool) error {
 	if s.native == nil {
 		f, err := s.fsys.Open(storefs.NameCheckpoint)

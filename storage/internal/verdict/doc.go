@@ -41,7 +41,7 @@
 //   - abort says that a broker was running. For RocketMQ's store it is the only sign of a crash.
 //   - brokerIdentity has the broker id. That is proven only if boot has the same.
 //   - checkpoint has a second durable offset, without a checksum. It helps to guess a lost floor, and shows an
-//     older one.
+//     older one. Its confirm offset stands in for a lost floor's, if the two offsets and the log fit together.
 //   - epochFileCheckpoint, or else its backup, lists the epochs. It counts where the log has no barrier for
 //     them. Beside an empty log it shows a loss.
 //   - config/consumerOffset.json.bak shows that RocketMQ has run since Lockstep last wrote that table.
