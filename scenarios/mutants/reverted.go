@@ -155,4 +155,18 @@ var _ = add(Mutant{
 	Old:  "	r.settleWatches() // one that times out may bring an older master back\n",
 	New:  "",
 	Plan: "watch-times-out-on-a-new-master",
+}, Mutant{
+	Name: "unconfirmed-master-moves-consumer-back", Rule: "P22",
+	Why:  "a replaced master sends a consumer back that has read at its successor",
+	File: "node/broker/internal/consume/moveback.go",
+	Old:  "return movesBack &&",
+	New:  "return false && movesBack &&",
+	Plan: "consumer-returns-to-a-replaced-master",
+}, Mutant{
+	Name: "damaged-checkpoint-confirms", Rule: "P5c",
+	Why:  "a start without a floor believes any confirm offset in the checkpoint, which has no checksum",
+	File: "storage/apply.go",
+	Old:  "verdict.Ours && !plausible",
+	New:  "verdict.Ours && !plausible && false",
+	Plan: "floor-is-lost-and-checkpoint-is-flipped",
 })
