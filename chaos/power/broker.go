@@ -181,6 +181,11 @@ func (brokerWorkload) judge(dir string, h history) (err error) {
 		found = *result.Recovered
 	}
 	if found.Hole != nil {
+		for _, m := range h.acknowledged() {
+			if m.LogOffset >= found.Hole.Damage.Log {
+				return fmt.Errorf("%w: message %d is behind damage: %w", errLost, m.Acknowledged, found.Hole.Damage)
+			}
+		}
 		return fmt.Errorf("the store needs a repair: %w", found.Hole.Damage)
 	}
 	acknowledged, expiredBelow := h.acknowledged(), min(found.Min, mayHaveExpired(h))

@@ -64,9 +64,10 @@ func run(args []string) error {
 		err := w.record(r)
 		return errors.Join(err, r.killAll())
 	case verb == "check":
-		return check(w, args[2])
+		return check(w, args[2], func(err error) bool { return err != nil })
 	case verb == "expect-loss":
-		err := check(w, args[2])
+		// A store can miss a synced record before anything is acknowledged, which does not show that a loss is found.
+		err := check(w, args[2], func(err error) bool { return errors.Is(err, errLost) })
 		if !errors.Is(err, errLost) {
 			return fmt.Errorf("the missing sync was not found; the check's error is %v", err)
 		}

@@ -19,8 +19,8 @@ const (
 	blockBytes     = 4096
 )
 
-// check loses power at points of a recording, and returns the first failure.
-func check(w workload, writeLog string) error {
+// check loses power at points of a recording, and returns the first failure that counts.
+func check(w workload, writeLog string, counts func(error) bool) error {
 	file, err := os.Open(writeLog)
 	if err != nil {
 		return err
@@ -37,7 +37,7 @@ func check(w workload, writeLog string) error {
 	durable := make([]byte, diskBytes)
 	for i, f := range r.flushes {
 		if points[i] {
-			if err := losePower(w, r.historyAt(f), durable, f.writes, random); err != nil {
+			if err := losePower(w, r.historyAt(f), durable, f.writes, random); counts(err) {
 				return fmt.Errorf("before flush %d, in phase %q: %w", i, r.historyAt(f).phase(), err)
 			}
 		}
