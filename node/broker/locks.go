@@ -3,7 +3,6 @@ package broker
 import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/authority"
-	"lockstep/node/broker/internal/replog"
 	"lockstep/node/wire"
 )
 
@@ -18,23 +17,6 @@ func (b *Broker) serveLock(_ node.Now, s node.SessionID, f *wire.Frame) {
 	} else {
 		ready(authority.NoProof)
 	}
-}
-
-// confirmMaster is the consume.Confirmer. A classic master has nobody to ask, and a DLedger leader would have to
-// write a record, so both count as confirmed.
-func (b *Broker) confirmMaster(then func(*replog.Refusal)) {
-	if b.o.Mode != ModeController {
-		then(nil)
-		return
-	}
-	b.authority.AwaitConfirmation(func(proof authority.Proof) {
-		if b.authority.Leads(b.env.Now.Mono) {
-			then(proof())
-		} else {
-			then(&replog.Refusal{Code: wire.CodeSystemError, Remark: "this master is stopping, or has lost its lease or role: ask again"})
-		}
-	})
-	b.env.Changed() // a held pull asks after the replication has settled
 }
 
 // serveUnlock does not overtake a lock request of its connection, which would take the queue again.

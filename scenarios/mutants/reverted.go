@@ -156,13 +156,6 @@ var _ = add(Mutant{
 	New:  "",
 	Plan: "watch-times-out-on-a-new-master",
 }, Mutant{
-	Name: "unconfirmed-master-moves-consumer-back", Rule: "P22",
-	Why:  "a replaced master sends a consumer back that has read at its successor",
-	File: "node/broker/internal/consume/moveback.go",
-	Old:  "return movesBack &&",
-	New:  "return false && movesBack &&",
-	Plan: "consumer-returns-to-a-replaced-master",
-}, Mutant{
 	Name: "damaged-checkpoint-confirms", Rule: "P5c",
 	Why:  "a start without a floor believes any confirm offset in the checkpoint, which has no checksum",
 	File: "storage/apply.go",

@@ -31,9 +31,12 @@
 //	beyond the stored end                 moved to the visible end, but "nothing yet" while the master is unproven
 //
 // "Nothing yet" is PULL_NOT_FOUND with the offset unchanged, and "moved" is PULL_OFFSET_MOVED.
-// In controller mode, a move back may wait until the master is confirmed (moveback.go).
 // A slave may merely lag, so it never moves a consumer. It sends it to the master with its offset unchanged, and
 // holds a repeat of that pull for a moment (Q3).
+//
+// A replaced master that has not heard of its successor moves a consumer back that has read there, which repeats
+// messages. It cannot tell that position from one in a restored or rebuilt log. Refusing the pull until the master is
+// confirmed would make the latter skip what arrives before its next try.
 //
 // # Queue locks
 //

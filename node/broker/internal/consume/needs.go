@@ -10,7 +10,3 @@ type Answerer interface {
 	// Answer is called exactly once for each waiter. Only the verdict Proven may become a success.
 	Answer(now node.Now, w replog.Waiter, v replog.Verdict)
 }
-
-// Confirmer finds out whether this master has been replaced. It calls then exactly once, perhaps before it
-// returns: with nil if the master may act, and otherwise with the reason. then must not call it again.
-type Confirmer func(then func(*replog.Refusal))
