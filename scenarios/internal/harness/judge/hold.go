@@ -10,7 +10,8 @@ import (
 // holding follows who counts for the acknowledged messages: which life of which
 // replica the committed set names, and when it was proposed.
 type holding struct {
-	registered map[replicaID]string              // its newest life, in the order of the controllers' log
+	registered map[replicaID]string // its newest life, in the order of the controllers' log
+	told       map[registration]bool
 	lives      map[string]map[ha.BrokerID]string // by group, of the newest committed set
 	detached   map[replicaID]bool                // restarted, and has not followed a master since
 	proposed   map[string]int                    // proposal → messages acknowledged when it was first made
@@ -22,8 +23,24 @@ type replicaID struct {
 	broker ha.BrokerID
 }
 
+// registration is an entry of the controllers' log.
+type registration struct {
+	replicaID
+	index int64
+	life  string
+}
+
 func newHolding() holding {
-	return holding{detached: map[replicaID]bool{}, registered: map[replicaID]string{}, lives: map[string]map[ha.BrokerID]string{}, proposed: map[string]int{}}
+	return holding{detached: map[replicaID]bool{}, registered: map[replicaID]string{}, told: map[registration]bool{},
+		lives: map[string]map[ha.BrokerID]string{}, proposed: map[string]int{}}
+}
+
+// register counts a registration when the first controller applies it. One that lags tells of an older life later.
+func (h *holding) register(e event.Event) {
+	r := registration{replicaID{e.Group, e.Broker}, e.Count, e.Text}
+	if !h.told[r] {
+		h.told[r], h.registered[r.replicaID] = true, r.life
+	}
 }
 
 // proposal names what a conditional write would make of the set.

@@ -39,3 +39,18 @@ func TestRejoinAfterARollback(t *testing.T) {
 		}
 	}
 }
+
+func TestALaggingControllerBringsNoOlderLifeBack(t *testing.T) {
+	h := newHistory(t)
+	older, newer := ha.Incarnation{Broker: 2, Store: "s", Boot: 3}, ha.Incarnation{Broker: 2, Store: "s", Boot: 4}
+	apply := func(controller string, index int64, life ha.Incarnation) {
+		h.OnEvent(event.Event{Kind: event.BrokerRegistered, Node: controller, Group: group, Broker: 2, Count: index, Text: life.String()})
+	}
+	apply("c1", 62, older)
+	apply("c1", 69, newer)
+	apply("c2", 62, older)
+	h.entered(event.Event{Kind: event.Elected, Group: group, Broker: 2, Epoch: 2, SetEpoch: 2, Set: ha.NewIDs(2)})
+	if !h.InSet(group, newer) || h.InSet(group, older) {
+		t.Errorf("the set names %v, want %v", h.holding.lives[group], newer)
+	}
+}

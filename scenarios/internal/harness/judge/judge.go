@@ -171,7 +171,7 @@ func (j *Judge) see(e event.Event) {
 		if j.truth.reseat(e.Group, e.Broker) {
 			j.Ledger.Renumbered(e.Group, e.Broker)
 		}
-		j.holding.registered[replicaID{e.Group, e.Broker}] = e.Text
+		j.holding.register(e)
 		j.truth.Refresh(e.Group)
 	case event.Started:
 		j.truth.endLog(e.Node, e.Off)
