@@ -43,12 +43,21 @@ type mastership struct {
 	restartedAt int64
 	// lacksStart says that it has no offset of the group for some queue, although one was acknowledged.
 	lacksStart bool
+	// second says that its clean epoch continues an unclean one, whose master wrote its barrier and never served.
+	second bool
+}
+
+// promotion is a barrier record whose master has yet to serve.
+type promotion struct {
+	end             ha.LogOffset
+	unclean, second bool // see mastership
 }
 
 // deliveryHistory is what the members have got, and under which masters.
 type deliveryHistory struct {
 	deliveries []delivery
 	masters    []mastership
+	promotion  promotion
 	drainBegan int64
 	drainEnds  []int64 // by queue; nil before the drain
 }
@@ -61,8 +70,19 @@ func (h *deliveryHistory) steadyFor(now int64) time.Duration {
 	return time.Duration(now - h.masters[len(h.masters)-1].at)
 }
 
+// then is the promotion that follows p with a barrier from start to end.
+func (p promotion) then(start, end ha.LogOffset, unclean bool) promotion {
+	continuesUnclean := start == p.end && (p.unclean || p.second)
+	return promotion{end: end, unclean: unclean, second: continuesUnclean && !unclean}
+}
+
+func (g *consumerGroup) noteBarrier(e event.Event) {
+	g.history.promotion = g.history.promotion.then(e.Off, e.Off2, g.Truth.Refresh(setup.GroupName(0)).Unclean)
+}
+
 func (g *consumerGroup) noteMaster(e event.Event) {
-	m, b := mastership{at: e.At, start: e.Off, node: e.Node}, g.BrokerAt(e.Node)
+	m, b := mastership{at: e.At, start: e.Off, node: e.Node, second: g.history.promotion.second}, g.BrokerAt(e.Node)
+	g.history.promotion = promotion{}
 	for queue, started := range g.started {
 		if started && b != nil {
 			_, _, known := b.ConsumerOffset(setup.RebalancingGroup, setup.Topic, int32(queue))
@@ -157,7 +177,7 @@ func (h *deliveryHistory) beyondRule(m placedMessage, surviving map[placedMessag
 	}
 	next := between[0]
 	restartedBefore := next.restartedAt != 0 && next.restartedAt < resumedAt // it serves pulls before it leads again
-	return restartedBefore || m.log < next.start
+	return restartedBefore || next.second || m.log < next.start
 }
 
 // checkFreshStart judges a member that takes an error for "the group has no offset". It goes back to 0, or skips to the end.
