@@ -219,6 +219,7 @@ func TestManyQueuesOfASmallStore(t *testing.T) {
 }
 
 func TestRecoveryOfASmallLog(t *testing.T) {
+	needsProc(t)
 	row, err := Recovery(t.TempDir(), 8<<20)
 	if err != nil || row.Measured <= 0 || !row.Less {
 		t.Errorf("%+v %v", row, err)

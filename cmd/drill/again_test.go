@@ -67,7 +67,8 @@ func installDrill(t *testing.T) {
 		t.Fatal(err)
 	}
 	t.Setenv(asDrill, "1")
-	t.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
+	// The command lines use cat, sed and rm, also where the caller's path has only Go.
+	t.Setenv("PATH", strings.Join([]string{bin, os.Getenv("PATH"), "/usr/bin", "/bin"}, string(os.PathListSeparator)))
 }
 
 // TestEveryFailureTravels takes each way to report a failure. Its command must give the same finding in

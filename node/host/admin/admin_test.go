@@ -93,7 +93,11 @@ func TestProbes(t *testing.T) {
 	check("/readyz", 503, "role: no controller answers\nidentity")
 	check("/writable", 503, "role: no controller answers\nlease: expired")
 	_, text := get(t, p, "/metrics")
-	for _, want := range []string{"lockstep_queue_length 7", `lockstep_events_total{kind="Serving"}`, "lockstep_loop_batches_total", "lockstep_sessions 0", "process_resident_memory_bytes", "go_goroutines"} {
+	wanted := []string{"lockstep_queue_length 7", `lockstep_events_total{kind="Serving"}`, "lockstep_loop_batches_total", "lockstep_sessions 0", "go_goroutines"}
+	if _, err := os.Stat("/proc/stat"); err == nil { // the process's metrics come from there
+		wanted = append(wanted, "process_resident_memory_bytes")
+	}
+	for _, want := range wanted {
 		if !strings.Contains(text, want) {
 			t.Errorf("no %s in\n%s", want, text)
 		}

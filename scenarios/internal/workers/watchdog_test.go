@@ -25,7 +25,7 @@ func TestWaitsForACoreDoNotCount(t *testing.T) {
 }
 
 func TestWaitsAreReadFromTheScheduler(t *testing.T) {
-	text, _ := os.ReadFile("/proc/self/schedstat")
+	text, _ := os.ReadFile(fmt.Sprintf("/proc/%d/schedstat", os.Getpid()))
 	var ran, mainThread time.Duration
 	_, _ = fmt.Sscan(string(text), &ran, &mainThread) // 0 where the system does not tell
 	if waited := waitedForCore(os.Getpid()); waited < mainThread {
