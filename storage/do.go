@@ -353,7 +353,7 @@ func (s *Store) writeMarks(m checkpoint.Floor, wall int64, queuesSynced bool) er
 }
 
 // writeNative updates the native checkpoint in place, as Java does. A start needs it
-// only without a floor, so it is synced together with the queues and not each time.
+// only if the floor is lost or older, so it is synced together with the queues and not each time.
 func (s *Store) writeNative(m checkpoint.Floor, sync bool) error {
 	if s.native == nil {
 		f, err := s.fsys.Open(storefs.NameCheckpoint)
