@@ -41,6 +41,28 @@ func TestOffsetChanges(t *testing.T) {
 	}})
 }
 
+// A full disk takes a part of a record, and the broker writes it again when there is room.
+func TestAPartialWriteIsReadAgain(t *testing.T) {
+	repeated := func(completed bool) func(*history) {
+		return func(h *history) {
+			h.emit("a1", event.Serving, 1)
+			whole := h.encode(offsetRecord(5), 0)
+			partial := make([]byte, len(whole))
+			copy(partial, whole[:90])
+			h.write("a1", firstSegment, 0, partial, true)
+			answer := h.ask("a1", commitRequest(5))
+			if completed {
+				h.write("a1", firstSegment, 0, whole, true)
+			}
+			answer(success())
+		}
+	}
+	judgeAll(t, classic, []testCase{
+		{"the record is completed", accepted, repeated(true)},
+		{"it stays partial", "not-in-log", repeated(false)},
+	})
+}
+
 func TestCommittedOffsets(t *testing.T) {
 	queried := func(told int64, unanswered ...int64) func(*history) {
 		return func(h *history) {

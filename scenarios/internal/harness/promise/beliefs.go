@@ -75,8 +75,9 @@ func (w *Watch) checkMarks(name string, marked []ha.LogOffset, status broker.Sta
 
 // checkMatched checks a DLedger follower that believes its log to equal its leader's up to end. It compares the last bytes.
 func (w *Watch) checkMatched(name string, term ha.MasterEpoch, end ha.LogOffset) {
+	const comparedBytes = 64
 	group := setup.GroupOf(name)
-	from := max(end-headBytes, w.truth.Expired(group))
+	from := max(end-comparedBytes, w.truth.Expired(group))
 	for _, id := range w.truth.Brokers(group) {
 		leader := w.truth.Node(group, id)
 		b, _ := w.world.Machine(leader).(*broker.Broker)

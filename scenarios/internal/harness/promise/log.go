@@ -24,13 +24,13 @@ type Log struct {
 	group      string
 	id         ha.BrokerID
 	first, end ha.LogOffset // the range that has been read
-	// last is the offset of the last record that was read, and head is a copy of its first bytes. If the disk no
-	// longer has those bytes, the log was truncated, and is read again from its start.
-	last     ha.LogOffset
-	head     []byte
-	tables   tables
-	plain    map[queuePosition]ha.LogOffset     // the messages of the plain load
-	trailers map[storage.RaftIndex]ha.LogOffset // in DLedger mode, the record that ends each Raft entry
+	// last is the offset of the last record that was read, and lastBytes is a copy of it. If the disk no longer has
+	// those bytes, the log was truncated or a partial write was completed. It is then read again from its start.
+	last      ha.LogOffset
+	lastBytes []byte
+	tables    tables
+	plain     map[queuePosition]ha.LogOffset     // the messages of the plain load
+	trailers  map[storage.RaftIndex]ha.LogOffset // in DLedger mode, the record that ends each Raft entry
 }
 
 type queuePosition struct {
@@ -48,13 +48,10 @@ type Record struct {
 	Sum            uint64 // of the body
 }
 
-// headBytes of a record cover its size, checksum, offsets and time of birth.
-const headBytes = 64
-
 // refresh reads what is new on the disk. If a checkpoint contradicts the records before it, differs says how.
 func (l *Log) refresh(t judge.Logs, name string, cache *rowCache) (differs string) {
 	group, id := setup.GroupOf(name), t.ID(name)
-	if len(l.head) == 0 || l.id != id || !bytes.Equal(l.head, t.Cached(group, id, l.last, headBytes)) {
+	if len(l.lastBytes) == 0 || l.id != id || !bytes.Equal(l.lastBytes, t.Cached(group, id, l.last, len(l.lastBytes))) {
 		first := t.MinOffset(group, id)
 		*l = Log{
 			truth: t, group: group, id: id, first: first, end: first,
@@ -88,7 +85,7 @@ func (l *Log) refresh(t judge.Logs, name string, cache *rowCache) (differs strin
 		}
 	})
 	if last >= 0 {
-		l.last, l.head = last, append(l.head[:0], t.Cached(group, id, last, headBytes)...)
+		l.last, l.lastBytes = last, append(l.lastBytes[:0], t.Cached(group, id, last, int(l.end-last))...)
 	}
 	return differs
 }

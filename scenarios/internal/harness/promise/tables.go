@@ -376,7 +376,7 @@ func (w *Watch) CheckReplica(slave, master string) bool {
 		return false
 	}
 	ours, theirs := w.Log(slave), w.Log(master)
-	if ours.end != end || theirs.end != end || !bytes.Equal(ours.head, theirs.head) || !ours.tables.complete {
+	if ours.end != end || theirs.end != end || !bytes.Equal(ours.lastBytes, theirs.lastBytes) || !ours.tables.complete {
 		return false
 	}
 	if why := RowsDiffer(b.Derived(), a.Derived()); why != "" {
