@@ -57,7 +57,6 @@ func startGroup(c *Client) {
 			}
 		})
 	}
-	c.Each(event.BarrierAppended, inFirstGroup, g.noteBarrier)
 	c.Each(event.Serving, inFirstGroup, g.noteMaster)
 	c.Each(event.Started, inFirstGroup, g.history.noteStart)
 	c.Drain = func() bool { return c.NeedsOperator(0) || c.awaitProgressAs(positionJudge, "stuck", g.behind) }

@@ -11,6 +11,7 @@ import (
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/storage"
 )
 
 // The judges of the workload "group" look at what its members do: no skip, no rewind and no spin.
@@ -43,21 +44,14 @@ type mastership struct {
 	restartedAt int64
 	// lacksStart says that it has no offset of the group for some queue, although one was acknowledged.
 	lacksStart bool
-	// second says that its clean epoch continues an unclean one, whose master wrote its barrier and never served.
+	// second says that on its disk, its clean epoch continues an unclean one that holds only its barrier.
 	second bool
-}
-
-// promotion is a barrier record whose master has yet to serve.
-type promotion struct {
-	end             ha.LogOffset
-	unclean, second bool // see mastership
 }
 
 // deliveryHistory is what the members have got, and under which masters.
 type deliveryHistory struct {
 	deliveries []delivery
 	masters    []mastership
-	promotion  promotion
 	drainBegan int64
 	drainEnds  []int64 // by queue; nil before the drain
 }
@@ -70,19 +64,38 @@ func (h *deliveryHistory) steadyFor(now int64) time.Duration {
 	return time.Duration(now - h.masters[len(h.masters)-1].at)
 }
 
-// then is the promotion that follows p with a barrier from start to end.
-func (p promotion) then(start, end ha.LogOffset, unclean bool) promotion {
-	continuesUnclean := start == p.end && (p.unclean || p.second)
-	return promotion{end: end, unclean: unclean, second: continuesUnclean && !unclean}
+// logEnd describes the barriers with which a log ends.
+type logEnd struct {
+	unclean   bool // one of them is
+	lastClean bool
 }
 
-func (g *consumerGroup) noteBarrier(e event.Event) {
-	g.history.promotion = g.history.promotion.then(e.Off, e.Off2, g.Truth.Refresh(setup.GroupName(0)).Unclean)
+func (l *logEnd) see(rec *checker.Record) {
+	if string(rec.Topic) == storage.BarrierTopic {
+		if barrier, err := storage.DecodeBarrier(rec.Body); err == nil {
+			*l = logEnd{unclean: l.unclean || !barrier.Clean, lastClean: barrier.Clean}
+			return
+		}
+	}
+	*l = logEnd{}
+}
+
+func (l *logEnd) continuesUnclean() bool { return l.unclean && l.lastClean }
+
+// logEndAt reads a broker's disk up to an offset.
+func (g *consumerGroup) logEndAt(name string, end ha.LogOffset) *logEnd {
+	group, id, l := setup.GroupName(0), g.IDOf(name), &logEnd{}
+	judge.Written(g.Truth).Scan(group, id, g.Truth.MinOffset(group, id), func(rec *checker.Record) {
+		if rec.Log < end {
+			l.see(rec)
+		}
+	})
+	return l
 }
 
 func (g *consumerGroup) noteMaster(e event.Event) {
-	m, b := mastership{at: e.At, start: e.Off, node: e.Node, second: g.history.promotion.second}, g.BrokerAt(e.Node)
-	g.history.promotion = promotion{}
+	m, b := mastership{at: e.At, start: e.Off, node: e.Node}, g.BrokerAt(e.Node)
+	m.second = g.logEndAt(e.Node, e.Off).continuesUnclean()
 	for queue, started := range g.started {
 		if started && b != nil {
 			_, _, known := b.ConsumerOffset(setup.RebalancingGroup, setup.Topic, int32(queue))

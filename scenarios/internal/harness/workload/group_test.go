@@ -1,6 +1,13 @@
 package workload
 
-import "testing"
+import (
+	"strings"
+	"testing"
+
+	"lockstep/checker"
+	"lockstep/internal/ha"
+	"lockstep/storage"
+)
 
 // A member has read offset 5 at time 10, and offset 6 at time 40. The last master has another message at offset 5.
 func TestOnlyASkipBeyondTheRuleIsExcused(t *testing.T) {
@@ -29,19 +36,28 @@ func TestOnlyASkipBeyondTheRuleIsExcused(t *testing.T) {
 }
 
 func TestAMasterIsSecondOnlyBehindAnUncleanBarrier(t *testing.T) {
-	clean, unclean := promotion{}.then(100, 200, false), promotion{}.then(100, 200, true)
+	barrier := func(clean bool) checker.Record {
+		b := storage.Barrier{Epoch: 2, Master: 1, Store: ha.StoreID(strings.Repeat("a", 32)), Clean: clean}
+		return checker.Record{Topic: []byte(storage.BarrierTopic), Body: storage.EncodeBarrier(b)}
+	}
+	clean, unclean, message := barrier(true), barrier(false), checker.Record{Topic: []byte("T")}
 	for name, c := range map[string]struct {
-		promotion
+		log  []checker.Record
 		want bool
 	}{
-		"the barrier has survived": {unclean.then(200, 300, false), true},
-		"and so has the next":      {unclean.then(200, 300, false).then(300, 400, false), true},
-		"the barrier is lost":      {unclean.then(100, 200, false), false},
-		"unclean again":            {unclean.then(200, 300, true), false},
-		"both are clean":           {clean.then(200, 300, false), false},
+		"the barrier has survived": {[]checker.Record{message, unclean, clean}, true},
+		"and so has the next":      {[]checker.Record{unclean, clean, clean}, true},
+		"the barrier is lost":      {[]checker.Record{message, clean}, false},
+		"its master has served":    {[]checker.Record{unclean, message, clean}, false},
+		"unclean again":            {[]checker.Record{unclean, unclean}, false},
+		"both are clean":           {[]checker.Record{clean, clean}, false},
 	} {
-		if c.second != c.want {
-			t.Errorf("%s: second is %t", name, c.second)
+		var end logEnd
+		for i := range c.log {
+			end.see(&c.log[i])
+		}
+		if got := end.continuesUnclean(); got != c.want {
+			t.Errorf("%s: second is %t", name, got)
 		}
 	}
 }
