@@ -101,9 +101,16 @@ func (g *swarm) strikes(s step) bool {
 		return false
 	}
 	sides := strings.FieldsFunc(s.target, func(r rune) bool { return r == '|' || r == '>' })
-	return !slices.ContainsFunc(sides, func(side string) bool {
+	partsALoneBroker := g.Setup.Replicas == 1 && len(sides) == 2 && !slices.ContainsFunc(sides, g.reachesBeyondGroup)
+	return !partsALoneBroker && !slices.ContainsFunc(sides, func(side string) bool {
 		return g.Setup.Controllers == 0 && (side == controllers || side == leader) || g.Setup.Replicas == 1 && side == slaves
 	})
+}
+
+// reachesBeyondGroup reports whether a target surely has a node that is no broker.
+func (g *swarm) reachesBeyondGroup(target string) bool {
+	namesControllers := target == controllers || target == leader || target == servers
+	return target == everyNode || (namesControllers && g.Setup.Controllers > 0)
 }
 
 // add appends a step at the pending cue.
