@@ -14,3 +14,10 @@ func TestNewMasterDoesNotRenewADoubtedMessage(t *testing.T) {
 		}
 	}
 }
+
+// Logs hold these ids, and the judge of hand-overs computes them too.
+func TestOwnerIDsDoNotChange(t *testing.T) {
+	if got := ownerOf("group", "client"); got != 13241859228398852943 {
+		t.Errorf("the id is %d", got)
+	}
+}
