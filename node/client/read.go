@@ -149,14 +149,14 @@ func (op *operation) request() (code int32, header any, body []byte) {
 
 // judgeRead: reads have no effect, so that every failure may be tried again while
 // the budget lasts, unless it says that the request itself is wrong.
-func (c *Client) judgeRead(op *operation, f *wire.Frame) verdict {
+func (c *Client) judgeRead(op *operation, t *Try, f *wire.Frame) verdict {
 	switch code := f.Head.Code; code {
 	case wire.CodeTopicNotExist, wire.CodeGroupNotExist, wire.CodeInvalidParameter, wire.CodeNoPermission, wire.CodeSubscriptionParseFailed,
 		wire.CodeFilterDataNotExist, wire.CodeFilterDataNotLatest, wire.CodeRequestCodeNotSupported:
 		return verdict{end: TryRefused, final: true}
 	case wire.CodePullNotFound, wire.CodePullRetryImmediately, wire.CodePullOffsetMoved:
 		if op.kind == OpPull {
-			return c.takePull(op, f)
+			return c.takePull(op, t, f)
 		}
 	case wire.CodeQueryNotFound:
 		if op.kind == OpQueryOffset {
@@ -164,7 +164,7 @@ func (c *Client) judgeRead(op *operation, f *wire.Frame) verdict {
 		}
 	case wire.CodeSuccess:
 		if op.kind == OpPull {
-			return c.takePull(op, f)
+			return c.takePull(op, t, f)
 		}
 		var h wire.OffsetResponse
 		if err := f.Header(&h); err != nil {
@@ -179,7 +179,7 @@ func (c *Client) judgeRead(op *operation, f *wire.Frame) verdict {
 
 // takePull takes the answer to a pull. One that cannot be read is tried again;
 // nothing of it is delivered.
-func (c *Client) takePull(op *operation, f *wire.Frame) verdict {
+func (c *Client) takePull(op *operation, t *Try, f *wire.Frame) verdict {
 	h, err := f.PullResponse()
 	if err != nil {
 		f.Head.Remark = err.Error()
@@ -194,6 +194,9 @@ func (c *Client) takePull(op *operation, f *wire.Frame) verdict {
 	}
 	op.out.Messages = matching(messages, op.pull.Subscription)
 	op.out.Next, op.out.Min, op.out.Max = h.NextBeginOffset, h.MinOffset, h.MaxOffset
+	if h.NextBeginOffset > op.pull.QueueOffset {
+		c.doubtRoute(op, t)
+	}
 	op.from = h.SuggestWhichBrokerID
 	return verdict{end: TryDone, final: true}
 }

@@ -58,13 +58,17 @@ type route struct {
 	absentAt node.Time // when the name servers that answer last agreed that there is no such topic
 	code     int32     // of the last answer that was no route
 	remark   string
+
+	source       int       // the name server of the last route
+	doubtedUntil node.Time // pulls wait for an answer until then: see doubtRoute
 }
 
 // question is a route's outstanding request to one name server.
 type question struct {
-	conn  *conn
-	sent  bool
-	until node.Time
+	conn   *conn
+	server int
+	sent   bool
+	until  node.Time
 	// opaque of the request once it was sent.
 	opaque int32
 }
@@ -221,7 +225,7 @@ func (c *Client) askNextServer(r *route) bool {
 		r.remark = fmt.Sprintf("no stream to a name server: %d are open, the limit (maxSessions)", c.opt.MaxSessions)
 		return false
 	}
-	r.asks = append(r.asks, &question{conn: k, until: c.now.Mono.Add(c.opt.RouteTimeout)})
+	r.asks = append(r.asks, &question{conn: k, server: pick, until: c.now.Mono.Add(c.opt.RouteTimeout)})
 	r.askNextAt = node.Never
 	if !c.opt.Profile.Stock() && slices.Contains(r.asked, false) {
 		r.askNextAt = c.now.Mono.Add(routePatience)
@@ -351,7 +355,7 @@ func (c *Client) routeAnswered(r *route, f *wire.Frame) {
 	}
 	c.endOtherQuestions(r, q)
 	r.newRound()
-	r.absentAt = 0
+	r.absentAt, r.doubtedUntil, r.source = 0, 0, q.server
 	r.code, r.remark = wire.CodeSuccess, ""
 	r.wanted, r.learned = false, c.now.Mono
 	r.pollAt = c.nextPoll(r)

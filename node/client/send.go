@@ -155,7 +155,7 @@ func (c *Client) judge(op *operation, t *Try, f *wire.Frame) verdict {
 	case OpCommit:
 		v = judgeRepeatable(wire.ReqUpdateConsumerOffset, &f.Head)
 	default:
-		v = c.judgeRead(op, f)
+		v = c.judgeRead(op, t, f)
 	}
 	v.goAway = f.Head.Code == wire.CodeGoAway
 	return v

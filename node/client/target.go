@@ -122,6 +122,9 @@ func (op *operation) owed(addr string) bool {
 // for pulls the role that the broker suggested; without a master, the smallest
 // slave may have the data.
 func (c *Client) chooseReplica(op *operation, r *route) (target, node.Time) {
+	if op.kind == OpPull && c.now.Mono < r.doubtedUntil {
+		return target{}, r.doubtedUntil
+	}
 	addr := c.replicaAddr(op, r)
 	if addr == "" {
 		return target{}, node.Never

@@ -156,6 +156,13 @@ var _ = add(Mutant{
 	New:  "",
 	Plan: "watch-times-out-on-a-new-master",
 }, Mutant{
+	Name: "route-older-than-position", Rule: "route convergence",
+	Why:  "a pull that has waited at a former master takes the client beyond the master of its route, which moves it back",
+	File: "node/client/doubt.go",
+	Old:  "if c.imitates(op) ||",
+	New:  "if true || c.imitates(op) ||",
+	Plan: "pull-waits-through-a-failover",
+}, Mutant{
 	Name: "damaged-checkpoint-confirms", Rule: "P5c",
 	Why:  "a start without a floor believes any confirm offset in the checkpoint, which has no checksum",
 	File: "storage/apply.go",
