@@ -2,13 +2,16 @@ package damage
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
 	"strings"
 	"time"
 
 	"lockstep/node/broker"
 	"lockstep/node/wire"
 	"lockstep/sim"
+	"lockstep/storage"
 	"lockstep/storage/vfs"
 	"lockstep/storage/vfs/spoil"
 )
@@ -100,6 +103,20 @@ func (t *trial) removeTables() error {
 	return failed
 }
 
+// missedFiles notes the nodes that could not save a small file, because its folder is gone. The last broker may
+// not have tried: it writes no tables while it cannot confirm its own records.
+type missedFiles struct {
+	sim.Deaf
+	at map[string]bool
+}
+
+// OnDisk implements sim.Observer.
+func (m *missedFiles) OnDisk(name string, res *storage.Result) {
+	if res.Op.Kind == storage.OpSave && errors.Is(res.Err, fs.ErrNotExist) {
+		m.at[name] = true
+	}
+}
+
 // storesRemoved deletes every running store, the small files first. The brokers must outlive that, so that an
 // operator can put their open segments into an earlier copy.
 func (t *trial) storesRemoved([]images) string {
@@ -107,8 +124,13 @@ func (t *trial) storesRemoved([]images) string {
 	if lack := t.sendSome(3); lack != "" {
 		return lack
 	}
+	missed := &missedFiles{at: map[string]bool{}}
+	t.world.Observe(missed)
 	failed := t.removeTables()
 	t.pass(45 * time.Second)
+	if len(missed.at) < len(t.brokers)-1 {
+		return fmt.Sprintf("only %d brokers have missed their tables", len(missed.at))
+	}
 	open := t.images()
 	for _, name := range t.brokers {
 		failed = cmp.Or(failed, spoil.Apply(t.disk(name), "commitlog", spoil.Missing, 0))
@@ -116,7 +138,8 @@ func (t *trial) storesRemoved([]images) string {
 	t.pass(11 * time.Minute)
 	for _, name := range t.brokers {
 		said := t.complaint(name)
-		if t.broker(name) == nil || !strings.Contains(said, "file does not exist") || !strings.Contains(said, "save the open segments") {
+		hidesFailure := missed.at[name] && !strings.Contains(said, "file does not exist")
+		if t.broker(name) == nil || hidesFailure || !strings.Contains(said, "save the open segments") {
 			return fmt.Sprintf("%s has closed the last copy, or does not name the failure and the rescue: %s", name, said)
 		}
 	}

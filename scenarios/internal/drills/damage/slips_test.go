@@ -106,6 +106,14 @@ func TestLostEndCountsAsOneRepair(t *testing.T) {
 	}
 }
 
+// With this seed, two masters in a row fail before the third broker has written its tables.
+func TestTheLastBrokerNeedNotMissItsTables(t *testing.T) {
+	sample.LeaveToCI(t)
+	if wrong := (Story{"removed", broker.ModeController, (*trial).storesRemoved}).Play(28); wrong != "" {
+		t.Error(wrong)
+	}
+}
+
 // Nothing is at stake while the log has its files, so a supervisor gets its exit.
 func TestBrokerThatMissesOnlySmallFilesExits(t *testing.T) {
 	sample.LeaveToCI(t)
