@@ -100,7 +100,16 @@ func (t *trial) lostMarksAndFirstEntry() bool {
 		return false
 	}
 	front, _ := t.splitAtDamage(t.victims()[0])
-	return len(t.ackedAmong(front)) == 0
+	return len(t.ackedAmong(front)) == 0 && holdsData(t.damaged[t.victims()[0]])
+}
+
+// holdsData is false for a readable log of zeros. That has nothing to lose, and must heal.
+func holdsData(disk *vfs.Mem) bool {
+	files, _, _ := spoil.Files(disk, "commitlog") // a simulated disk lists its files
+	return slices.ContainsFunc(files, func(file string) bool {
+		content, err := vfs.ReadFile(disk, file)
+		return err != nil || len(bytes.Trim(content, "\x00")) > 0
+	})
 }
 
 func (t *trial) checkExitsUntilEmptied() string {
