@@ -423,11 +423,6 @@ func (r *recovery) rewrite(f Found, at int64) error {
 // ones by the checkpoints that follow.
 func (r *recovery) seal(s *Store) error {
 	r.queues.SetFiled(r.log.EndOffset(), r.tail.Start)
-	if r.ids.Foreign() { // nobody knows what another broker has synced
-		if err := r.log.EachFile(0, vfs.File.Sync); err != nil {
-			return err
-		}
-	}
 	if err := r.log.Sync(); err != nil {
 		return err
 	}

@@ -23,6 +23,7 @@ var durableOrder = []struct {
 }{
 	{(*order).appends, (*order).beforeAppend},
 	{writes(storefs.NameFloor), (*order).beforeFloor},
+	{replaces(storefs.NameFloor), (*order).beforeNewFloor},
 	{replaces(consumequeue.NameQueues), (*order).beforeQueueList},
 	{replaces(NameBrokenClaim), (*order).beforeBrokenClaim},
 	{removes(NameReceivedAcks), (*order).beforeFlagGoes},
@@ -66,6 +67,11 @@ func (o *order) beforeFloor(_ vfs.Op, data []byte) string {
 		return "the list of queues"
 	}
 	return o.unsyncedLog(int64(was.Durable), int64(next.Durable))
+}
+
+// beforeNewFloor: the next start cannot tell a guessed floor from one that followed a sync (P5c).
+func (o *order) beforeNewFloor(op vfs.Op, _ []byte) string {
+	return o.unsyncedLog(0, int64(o.floorIn(op.Name).Durable))
 }
 
 // beforeQueueList: recovery takes the ends of the queues from their list.

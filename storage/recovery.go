@@ -145,6 +145,9 @@ func (r *recovery) judge() error {
 		r.reader.CRCFrom.Store(int64(r.owner.CRCFrom))
 	}
 	r.reader.Shared, r.reader.Others = extent.Shared, extent.Others
+	if err := r.syncIfGuessed(); err != nil {
+		return err
+	}
 	if !r.run.Clean() {
 		if err := r.dropCaches(); err != nil {
 			return err
@@ -275,6 +278,18 @@ func (r *recovery) startByTime(bound int64) (int64, error) {
 		}
 	}
 	return r.log.MinOffset(), nil
+}
+
+// syncIfGuessed syncs every segment if the durable offset does not come from the floor. The other files show
+// what was written, which a killed process or another broker may not have synced. The guess then becomes
+// the floor, and replay writes nothing below it again (P5c).
+//
+// It comes before dropCaches, which cannot drop unsynced pages. So the scan reads what the device has.
+func (r *recovery) syncIfGuessed() error {
+	if r.found.Floor.Good() && !r.ids.Foreign() {
+		return nil
+	}
+	return storefs.MapDisk(r.log.EachFile(0, vfs.File.Sync))
 }
 
 // dropCaches drops what the operating system keeps of the tail, so that the scan

@@ -53,6 +53,14 @@ var _ = add(
 		Drills: []string{"M-killed-unsynced", "P-fsync-lie-restart"},
 	},
 	Mutant{
+		Name: "guessed-floor-is-not-synced", Rule: "P5c",
+		Why:  "a start without a floor takes the segments that a killed process wrote for durable, and never syncs them",
+		File: "storage/recovery.go",
+		Old:  "if r.found.Floor.Good() && !r.ids.Foreign() {",
+		New:  "if !r.ids.Foreign() {",
+		Plan: "floor-is-lost-beside-unsynced-segments",
+	},
+	Mutant{
 		Name: "p5-torn-tail", Rule: "P5",
 		Why:    "every bad record is taken for a torn tail: recovery cuts acknowledged data behind a rotten byte",
 		File:   "storage/internal/commitlog/tail.go",

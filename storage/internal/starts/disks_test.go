@@ -263,6 +263,12 @@ var steps = []struct {
 			d.write(1)
 		}
 	}, script{"first sync of a segment", (*driver).acknowledge}},
+	{func(d *driver) {
+		fewRecords(d)
+		for d.end() < 2*segment {
+			d.write(1)
+		}
+	}, script{"allocation after unsynced segments", (*driver).prepareSegment}},
 	{nextSegmentPrepared, script{"cut", func(d *driver) { d.cut(d.epochs.Last().Start) }}},
 	{nextSegmentPrepared, script{"retention", func(d *driver) { d.expire(2 * segment) }}},
 	{nextSegmentPrepared, script{"reset", func(d *driver) {

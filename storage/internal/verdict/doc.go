@@ -28,6 +28,7 @@
 //     its offset is RocketMQ's. Beside abort it says that RocketMQ has run and crashed.
 //   - floor has the range that the log must hold. What the log lacks of it is a hole, and only what lies behind
 //     it can be a torn write. Without it the claim is broken, and the range is guessed from the other files.
+//     They do not show what was synced, so every segment is synced before the scan.
 //   - queues lists the ends of the consume queues. Without it, or if it is older than floor, the whole log
 //     is dispatched again.
 //   - received-acks says that a crash may have lost acknowledged bytes. epoch has a copy of that mark.
