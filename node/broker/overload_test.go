@@ -173,3 +173,38 @@ func TestALoneMasterRefusesByItsOwnTimeout(t *testing.T) {
 		t.Errorf("%d sends were admitted, and %d with twice the time-out", short, long)
 	}
 }
+
+// One slow proof and then a stall look like the beginning of an overload.
+func TestASuspicionDelaysSendsAndRefusesNone(t *testing.T) {
+	w := started(t, 3, func(_ int, o *Options) { o.SendQueueTimeout = 500 * time.Millisecond })
+	m := w.master()
+	c := w.client(m)
+	eachSlave := func(do func(*machine)) {
+		for _, s := range w.slaves() {
+			do(s)
+		}
+	}
+	pause := func(s *machine) { s.paused = true }
+	eachSlave(pause)
+	c.send("slow")
+	w.run(150 * time.Millisecond)
+	eachSlave((*machine).resume)
+	w.until("an answer", time.Second, func() bool { return len(m.answers) > 0 })
+	eachSlave(pause)
+	w.run(50 * time.Millisecond) // the sample ends
+	c.send(strings.Repeat("x", 16<<10))
+	w.run(600 * time.Millisecond)
+
+	end := m.b.log.End()
+	c.send("held")
+	w.run(400 * time.Millisecond)
+	if m.b.log.End() != end {
+		t.Error("the send did not wait for the next sample")
+	}
+	w.run(200 * time.Millisecond)
+	eachSlave((*machine).resume)
+	w.until("all answers", time.Second, func() bool { return len(m.answers) == 3 })
+	if a := m.answers["held"]; a.code != wire.CodeSuccess {
+		t.Errorf("code %d %s, want success", a.code, a.remark)
+	}
+}

@@ -4,6 +4,7 @@ package mutants
 
 const (
 	overloadRule    = "node/broker/internal/overload/rule.go"
+	overloadMeter   = "node/broker/internal/overload/meter.go"
 	overloadSamples = "node/broker/internal/overload/samples.go"
 )
 
@@ -26,7 +27,7 @@ var _ = add(
 		Name: "burst-is-refused", Rule: "overload",
 		Why:  "a burst is refused although all of it would be acknowledged",
 		File: overloadRule,
-		Old:  "> l.Timeout*6/5", New: "> l.target()",
+		Old:  "> l.Timeout+margin", New: "> l.target()+0*margin",
 		Drills: []string{"A23"},
 	},
 	Mutant{
@@ -67,7 +68,7 @@ var _ = add(
 	Mutant{
 		Name: "sample-ends-within-a-write", Rule: "overload",
 		Why:  "the first of the proofs that one write brings looks like a stall",
-		File: "node/broker/internal/overload/meter.go",
+		File: overloadMeter,
 		Old:  "m.openUntil = now.Add(l.resolution())", New: "m.openUntil = now",
 		Drills: []string{"A22"}, Plan: "sample-ends-within-a-write",
 	},
@@ -75,8 +76,53 @@ var _ = add(
 		Name: "send-queue-opens-before-the-sample", Rule: "overload",
 		Why:  "seconds of sends are stored just before the proof that reveals the overload",
 		File: "node/broker/internal/produce/sendqueue.go",
-		Old:  "if caughtUp &&", New: "if false && caughtUp &&",
+		Old:  "return suspects && roomy", New: "return false && suspects && roomy",
 		Drills: []string{"A22"}, Plan: "send-queue-opens-before-the-sample",
+	},
+	Mutant{
+		Name: "prompt-proof-ends-a-suspicion", Rule: "overload",
+		Why:  "the first small write after a wait makes the master forget its samples",
+		File: overloadMeter,
+		Old:  "Shedding || suspects &&", New: "Shedding || false && suspects &&",
+		Drills: []string{"A22"}, Plan: "prompt-proof-ends-a-suspicion",
+	},
+	Mutant{
+		Name: "slow-samples-lower-the-capacity", Rule: "overload",
+		Why:  "a burst is refused because three samples agreed while the slaves' disks fell behind",
+		File: overloadSamples,
+		Old:  "max(s.mean(2), s.mean(maxSamples))", New: "s.mean(2)",
+		Drills: []string{"A23"}, Plan: "slow-samples-lower-the-capacity",
+	},
+	// TestDisksThatTakeTurnsCarryTheirMean
+	Mutant{
+		Name: "catch-up-is-the-capacity", Rule: "overload",
+		Why:  "refusals begin late, because one sample was far above what the disks carry",
+		File: overloadSamples,
+		Old:  "if len(s) <= lasting {", New: "if true {",
+		Drills: []string{"R"}, Survivor: true,
+	},
+	// TestSuspects
+	Mutant{
+		Name: "slow-onset-raises-no-suspicion", Rule: "overload",
+		Why:  "seconds of sends are stored because a throttled disk's first write looked like a slow sync",
+		File: overloadMeter,
+		Old:  "bound, e.samples[0].efficient(l)", New: "bound, false",
+		Drills: []string{"A22"}, Survivor: true,
+	},
+	Mutant{
+		Name: "exact-capacity-has-a-wide-margin", Rule: "overload",
+		Why:  "under a mild overload, sends time out for seconds before the first refusal",
+		File: overloadRule,
+		Old:  "if e.Exact {", New: "if false {",
+		Drills: []string{"R"}, Plan: "exact-capacity-has-a-wide-margin",
+	},
+	// TestASuspicionDelaysSendsAndRefusesNone
+	Mutant{
+		Name: "suspicion-refuses-sends", Rule: "overload",
+		Why:  "a send is refused because it has waited for a sample during a stall",
+		File: "node/broker/internal/produce/sendqueue.go",
+		Old:  "if expired && !heldBack {", New: "if expired {",
+		Drills: []string{"A23"}, Survivor: true,
 	},
 	// TestNoStallIsOverload
 	Mutant{

@@ -20,7 +20,9 @@
 // grow. Slow syncs delay even the first small write, and give erratic rates.
 //
 // A throttled disk proves few and ever larger batches, so a master has only two or three samples before it is too late.
-// While one is due, the send queue waits for it (Meter.Suspects).
+// While one is due (Meter.Suspects), the master stores only what the highest rate so far would prove in time. The rest waits
+// in the send queue, where it can still be refused. A send whose time in the queue is over is stored, so a wrong suspicion
+// refuses nothing.
 //
 // # Deciding
 //
@@ -30,9 +32,9 @@
 //
 // # A worked overload
 //
-// The links carry 1 MB/s, clients offer 2 MB/s, and the time-out is 3 s. After 3.6 s the backlog is 3.6 MB. Refusals begin,
-// and the last 0.6 MB that were stored time out. After 6 s the backlog is 1.2 MB. From then on every second send is
-// refused, and the others are acknowledged after 1.2 s.
+// The links carry 1 MB/s, clients offer 2 MB/s, and the time-out is 3 s. After 3.15 s the backlog is 3.15 MB. Refusals
+// begin, and the last 0.3 MB that were stored time out. After 5 s the backlog is 1.2 MB. From then on every second
+// send is refused, and the others are acknowledged after 1.2 s.
 //
 // Nothing here affects safety: a refused send has stored nothing, and no acknowledgement depends on a Meter.
 package overload

@@ -79,7 +79,7 @@ func (m *Meter) prove(now node.Time, proven ha.LogOffset, l Limits) {
 	if s.latency > l.Timeout {
 		m.Failed(now, l)
 	}
-	if s.latency < l.prompt() && !m.Estimate(now).Shedding {
+	if s.latency < l.prompt() && !m.holdsBack(now, l) {
 		m.episode = episode{lastPrompt: s.latency}
 		m.open, m.openUntil = sample{}, 0
 		return
@@ -95,6 +95,12 @@ func (m *Meter) prove(now node.Time, proven ha.LogOffset, l Limits) {
 	}
 }
 
+// holdsBack reports that proofs may be prompt only because sends are refused, or have waited outside the log.
+func (m *Meter) holdsBack(now node.Time, l Limits) bool {
+	_, suspects := m.Suspects(now, l)
+	return m.Estimate(now).Shedding || suspects && Bytes(m.end-m.proven) > l.Batch
+}
+
 // Age is how long the oldest unproven record has waited.
 func (m *Meter) Age(now node.Time) time.Duration {
 	if m.marks.Len() == 0 {
@@ -103,11 +109,19 @@ func (m *Meter) Age(now node.Time) time.Duration {
 	return now.Sub(m.marks.Front().at)
 }
 
-// Suspects reports an overload that the next sample may confirm.
-func (m *Meter) Suspects(now node.Time, l Limits) bool {
+// Suspects reports an overload that the next sample may confirm. A backlog above the bound would then outlast the time-out.
+func (m *Meter) Suspects(now node.Time, l Limits) (bound Bytes, suspects bool) {
 	e := &m.episode
-	young := len(e.samples) < lasting // with a long round trip, an episode never ends
-	return young && e.gradual && e.capacity == 0 && m.Age(now) >= l.Late()
+	young := len(e.samples) > 0 && len(e.samples) < lasting // slow syncs and long round trips can last for ever
+	late := now < m.lateProof || m.Age(now) >= l.Late()
+	if !young || !late || m.Estimate(now).Shedding {
+		return 0, false
+	}
+	bound = max(l.Batch, e.samples.best().bytesIn(l.Timeout))
+	if e.gradual {
+		return bound, true
+	}
+	return 2 * bound, e.samples[0].efficient(l) // slow syncs begin like this too, and there a wait costs a whole sync
 }
 
 // Proven is the highest proven end so far.
@@ -137,7 +151,11 @@ func (m *Meter) Estimate(now node.Time) Estimate {
 	if now >= m.lateProof {
 		return Estimate{}
 	}
-	return Estimate{Capacity: m.episode.capacity, Rough: m.episode.rough, Failing: now < m.failure, Shedding: now < m.refusal && m.episode.capacity > 0}
+	e := &m.episode
+	return Estimate{
+		Capacity: e.capacity, Rough: e.rough, Exact: !e.rough && e.samples.agree(lasting, 105),
+		Failing: now < m.failure, Shedding: now < m.refusal && e.capacity > 0,
+	}
 }
 
 // Check asserts that the marks cover exactly the backlog.

@@ -18,6 +18,7 @@ var shipped = Limits{Timeout: 3 * time.Second, Patience: 3 * time.Second, Batch:
 func TestRefuses(t *testing.T) {
 	saturated := Estimate{Capacity: mB}
 	rough := Estimate{Capacity: mB, Rough: true, Failing: true}
+	exact := Estimate{Capacity: mB, Exact: true}
 	failing := Estimate{Capacity: mB, Failing: true}
 	shedding := Estimate{Capacity: mB, Shedding: true}
 	alone := shipped
@@ -32,6 +33,8 @@ func TestRefuses(t *testing.T) {
 		"no capacity is known":            {Estimate{Failing: true}, all(100 * mB), shipped, false},
 		"within the margin":               {saturated, all(3600 * kB), shipped, false},
 		"beyond the margin":               {saturated, all(3700 * kB), shipped, true},
+		"exact, and within the margin":    {exact, all(3150 * kB), shipped, false},
+		"exact, and beyond the margin":    {exact, all(3200 * kB), shipped, true},
 		"a lone master waits longer":      {saturated, all(5 * mB), alone, false},
 		"but sheds down to the same wait": {shedding, all(1300 * kB), alone, true},
 		"queued sends have more time":     {saturated, Backlog{Queued: 5 * mB}, shipped, false},
@@ -47,6 +50,52 @@ func TestRefuses(t *testing.T) {
 	} {
 		if got := Refuses(c.estimate, c.backlog, c.limits); got != c.want {
 			t.Errorf("%s: refuses = %v, want %v", name, got, c.want)
+		}
+	}
+}
+
+func TestSuspects(t *testing.T) {
+	const now = node.Time(time.Minute)
+	large := sample{bytes: 200 * kB, busy: time.Second, latency: time.Second}
+	small := sample{bytes: 10 * kB, busy: time.Second, latency: time.Second}
+	meter := func(gradual bool, s ...sample) Meter {
+		return Meter{episode: episode{samples: s, gradual: gradual}, lateProof: now + 1}
+	}
+	forgotten, shedding := meter(true, large), meter(true, large)
+	forgotten.lateProof = now
+	shedding.refusal, shedding.episode.capacity = now+1, mB
+	for name, c := range map[string]struct {
+		meter Meter
+		bound Bytes // 0 if nothing is suspected
+	}{
+		"a stall gives no sample":          {meter(true), 0},
+		"a gradual onset":                  {meter(true, small, large), 600 * kB},
+		"one batch is never too much":      {meter(true, small), shipped.Batch},
+		"a sudden onset, and small writes": {meter(false, small), 0},
+		"a sudden onset, and a large one":  {meter(false, large, small), 1200 * kB},
+		"a long episode":                   {meter(true, large, large, large, large), 0},
+		"nothing is late":                  {forgotten, 0},
+		"refusals have begun":              {shedding, 0},
+	} {
+		bound, suspects := c.meter.Suspects(now, shipped)
+		if suspects != (c.bound > 0) || suspects && bound != c.bound {
+			t.Errorf("%s: suspects = %v above %d bytes, want %d", name, suspects, bound, c.bound)
+		}
+	}
+}
+
+func TestDisksThatTakeTurnsCarryTheirMean(t *testing.T) {
+	little, much := sample{bytes: 100 * kB, busy: time.Second}, sample{bytes: 300 * kB, busy: time.Second}
+	for name, c := range map[string]struct {
+		samples samples
+		want    Rate
+	}{
+		"a young episode":           {samples{little, much, little}, 300 * kB},
+		"a long one":                {samples{little, much, little, much, little}, 200 * kB},
+		"the newest may be the end": {samples{much, little, much, little, much}, 300 * kB},
+	} {
+		if got := c.samples.best(); got != c.want {
+			t.Errorf("%s: %d bytes a second, want %d", name, got, c.want)
 		}
 	}
 }

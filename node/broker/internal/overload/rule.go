@@ -14,6 +14,8 @@ func (r Rate) TimeFor(b Bytes) time.Duration {
 	return time.Duration(min(int64(b)*1000/int64(r), longestMillis)) * time.Millisecond
 }
 
+func (r Rate) bytesIn(d time.Duration) Bytes { return Bytes(int64(r) / 1000 * d.Milliseconds()) }
+
 // Limits are the settings that the rule depends on.
 type Limits struct {
 	// Timeout is how long a stored send waits for its proof.
@@ -30,9 +32,6 @@ func (l Limits) target() time.Duration { return l.Patience * 2 / 5 }
 // resolution is the time within which appends, or proofs, count as simultaneous.
 func (l Limits) resolution() time.Duration { return l.Patience / 100 }
 
-// SampleDelay is how soon after the master's own write a Meter usually has its sample.
-func (l Limits) SampleDelay() time.Duration { return 2 * l.resolution() }
-
 // prompt is the latency below which nothing is measured.
 func (l Limits) prompt() time.Duration { return l.Patience / 30 }
 
@@ -48,6 +47,8 @@ type Estimate struct {
 	Capacity Rate
 	// Rough says that the capacity is only the highest of a few unsteady samples.
 	Rough bool
+	// Exact says that several samples agree closely.
+	Exact bool
 	// Failing says that sends have just timed out, or found no place in the send queue.
 	Failing bool
 	// Shedding says that refusals have begun.
@@ -86,5 +87,9 @@ func Refuses(e Estimate, b Backlog, l Limits) bool {
 		return wait > l.Patience
 	}
 	// The time-out begins only with the append. The margin is for a capacity that was measured too low.
-	return e.Capacity.TimeFor(b.Unproven) > l.Timeout*6/5
+	margin := l.Timeout / 5
+	if e.Exact {
+		margin = l.Timeout / 20
+	}
+	return e.Capacity.TimeFor(b.Unproven) > l.Timeout+margin
 }

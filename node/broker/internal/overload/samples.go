@@ -61,6 +61,19 @@ func (s samples) mean(n int) Rate {
 	return max(sum.rate(), 1)
 }
 
+// best is the highest rate. Disks that take turns prove little and then much, so in a long episode the older samples count in pairs.
+func (s samples) best() Rate {
+	if len(s) <= lasting {
+		_, peak := s.extremes()
+		return peak
+	}
+	peak := s[0].rate()
+	for i := range len(s) - 1 {
+		peak = max(peak, s[i:].mean(2))
+	}
+	return peak
+}
+
 // steady is how a full link or a throttled volume looks. Samples of few proofs agree by chance, so more is asked of them.
 func (s samples) steady() bool {
 	const manyProofs = 4
@@ -141,14 +154,13 @@ func (e *episode) add(x sample, shedding bool, l Limits) {
 	case x.latency < l.Late():
 		e.capacity = 0
 	case s.steady() && (s.lengthening() || x.latency >= l.Patience/3):
-		e.capacity, e.rough = s.mean(2), false
+		e.capacity, e.rough = max(s.mean(2), s.mean(maxSamples)), false // a few samples also agree while slaves fall behind
 	case s.jammed(l) && x.standing >= 2*l.Patience: // slow syncs alone hover near the time-out
 		e.capacity, e.rough = s.mean(lasting), false
 	case e.gradual && e.capacity > 0:
 		e.capacity, e.rough = max(e.capacity, s.mean(lasting)), true
 	case e.gradual && s.swelling(e.onset, l): // a disk's batches grow too fast to wait for steady samples
-		_, e.capacity = s.extremes()
-		e.rough = true
+		e.capacity, e.rough = s.best(), true
 	default:
 		e.capacity = 0
 	}

@@ -11,7 +11,7 @@ import (
 // QueuedSendOverhead is what a queued message is charged beside its record, in bytes.
 const QueuedSendOverhead = 1 << 10
 
-// queuedSend is a send that waits for a slow disk. Nothing of it is stored yet.
+// queuedSend is a send that waits for a slow disk, or for the meter. Nothing of it is stored yet.
 type queuedSend struct {
 	session node.SessionID
 	frame   wire.Frame
@@ -25,9 +25,6 @@ type queuedSend struct {
 type sendQueue struct {
 	sends fifo.Queue[queuedSend]
 	bytes int64
-
-	behind      bool      // sends waited for the disk at the last Settle
-	pausedUntil node.Time // see pauseForSample
 }
 
 // push adds a send unless the queue would then exceed limit bytes.
@@ -55,15 +52,12 @@ func (q *sendQueue) deadline() node.Time {
 	if q.sends.Len() == 0 {
 		return node.Never
 	}
-	if q.pausedUntil != 0 {
-		return min(q.pausedUntil, q.sends.Front().expires)
-	}
 	return q.sends.Front().expires
 }
 
 // queueSend queues or refuses a send that cannot be appended now, and reports whether it did.
 func (pr *Service) queueSend(s node.SessionID, f *wire.Frame, p *preparedSend) bool {
-	if pr.sendQueue.sends.Len() == 0 && !pr.log.DiskBehind() && !pr.awaitsIndex(p) {
+	if pr.sendQueue.sends.Len() == 0 && !pr.log.DiskBehind() && !pr.awaitsIndex(p) && !pr.awaitsSample() {
 		return false
 	}
 	if pr.log.DiskBehind() {
@@ -86,34 +80,28 @@ func (pr *Service) queueSend(s node.SessionID, f *wire.Frame, p *preparedSend) b
 	return true
 }
 
-// pauseForSample keeps the queue shut for a moment after a slow write, if that write's proof may reveal an overload.
-// Otherwise all that has gathered meanwhile would be stored first, and take several time-outs to write.
-func (pr *Service) pauseForSample() {
-	q, now := &pr.sendQueue, pr.env.Now.Mono
-	wasBehind := q.behind
-	q.behind = q.sends.Len() > 0 && pr.log.DiskBehind()
-	if now >= q.pausedUntil {
-		q.pausedUntil = 0
-	}
-	caughtUp := wasBehind && !q.behind && q.sends.Len() > 0
-	if caughtUp && pr.meter.Suspects(now, pr.overloadLimits()) {
-		q.pausedUntil = now.Add(pr.overloadLimits().SampleDelay())
-	}
+// awaitsSample reports that sends should wait until the meter knows more. Otherwise several time-outs' worth of them would be
+// stored before the first refusal. This wait refuses nothing: it ends early if the queue is short of room, or a send of time.
+func (pr *Service) awaitsSample() bool {
+	bound, suspects := pr.meter.Suspects(pr.env.Now.Mono, pr.overloadLimits())
+	roomy := 2*(pr.sendQueue.bytes+int64(pr.o.MaxMessageSize)) <= pr.o.MaxSendQueueBytes
+	return suspects && roomy && overload.Bytes(pr.log.End()-pr.log.EssentialEnd()) > bound
 }
 
 // SettleSendQueue serves queued sends once the disk has caught up, and refuses those
 // that have waited too long.
 func (pr *Service) SettleSendQueue() {
 	pr.measureBacklog()
-	pr.pauseForSample()
 	q := &pr.sendQueue
 	for q.sends.Len() > 0 {
 		expired := pr.env.Now.Mono >= q.sends.Front().expires
-		if !expired && (q.pausedUntil != 0 || pr.log.DiskBehind() || pr.awaitsIndex(q.sends.Front().send)) {
+		blocked := pr.log.DiskBehind() || pr.awaitsIndex(q.sends.Front().send)
+		heldBack := !blocked && pr.awaitsSample()
+		if !expired && (blocked || heldBack) {
 			return
 		}
 		x := q.pop()
-		if expired {
+		if expired && !heldBack {
 			pr.meter.Failed(pr.env.Now.Mono, pr.overloadLimits())
 			pr.refuseSend(x.session, &x.frame, replog.Busy(replog.ThrottleQueueTimeout,
 				"[TIMEOUT_CLEAN_QUEUE]broker busy: the send waited %d ms for the disk (sendQueueTimeoutMillis)", pr.o.MaxSendWait().Milliseconds()))
