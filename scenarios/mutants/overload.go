@@ -59,13 +59,6 @@ var _ = add(
 		Drills: []string{"R"}, Plan: "prompt-write-hides-a-throttle",
 	},
 	Mutant{
-		Name: "held-up-write-is-a-stall", Rule: "overload",
-		Why:  "a small write that has waited for a large one spoils two samples",
-		File: overloadSamples,
-		Old:  "return collapseFactor*x.rate() < s[0].rate()", New: "return false",
-		Drills: []string{"A22"}, Plan: "held-up-write-is-a-stall",
-	},
-	Mutant{
 		Name: "sample-ends-within-a-write", Rule: "overload",
 		Why:  "the first of the proofs that one write brings looks like a stall",
 		File: overloadMeter,
@@ -101,6 +94,22 @@ var _ = add(
 		Old:  "if len(s) <= lasting {", New: "if true {",
 		Drills: []string{"R"}, Survivor: true,
 	},
+	// TestTheLoadOnALongLinkIsNotItsCapacity
+	Mutant{
+		Name: "long-round-trip-is-measured", Rule: "overload",
+		Why:  "a burst to distant slaves is refused, because the usual load was taken for the capacity",
+		File: overloadMeter,
+		Old:  "if !shedding && m.episode.samples.level(l) {", New: "if false {",
+		Drills: []string{"A23"}, Survivor: true,
+	},
+	// TestABurstSoonAfterAnOverloadIsServed
+	Mutant{
+		Name: "shedding-outlasts-the-overload", Rule: "overload",
+		Why:  "each of a series of bursts is refused because the last one was",
+		File: overloadMeter,
+		Old:  "if m.calm(now, l) {", New: "if false {",
+		Drills: []string{"A23"}, Survivor: true,
+	},
 	// TestSuspects
 	Mutant{
 		Name: "slow-onset-raises-no-suspicion", Rule: "overload",
@@ -124,7 +133,7 @@ var _ = add(
 		Old:  "if expired && !heldBack {", New: "if expired {",
 		Drills: []string{"A23"}, Survivor: true,
 	},
-	// TestNoStallIsOverload
+	// TestAnOrdinaryDayRefusesNothing
 	Mutant{
 		Name: "long-stall-is-overload", Rule: "overload",
 		Why:  "sends are refused while a group catches up after a stall",

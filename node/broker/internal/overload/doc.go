@@ -16,8 +16,9 @@
 //     the last. The capacity is then only rough.
 //   - Jammed: for several samples in a row, every record has waited too long.
 //
-// A stall makes the rate collapse, and TCP's slow start makes it soar. A long round trip gives a latency that does not
-// grow. Slow syncs delay even the first small write, and give erratic rates.
+// A stall makes the rate collapse, and TCP's slow start makes it soar. Slow syncs delay even the first small write,
+// and give erratic rates. A long round trip gives a latency that stays level. The Meter learns that latency, and takes no
+// samples until proofs exceed it.
 //
 // A throttled disk proves few and ever larger batches, so a master has only two or three samples before it is too late.
 // While one is due (Meter.Suspects), the master stores only what the highest rate so far would prove in time. The rest waits
@@ -28,7 +29,8 @@
 //
 // Refuses is the rule. It has two thresholds. Refusals begin only when a send would clearly miss its time-out, so a
 // burst that can be served is served. From then on the master sheds: it keeps the backlog well below the time-out.
-// Shedding ends when for a while no send was refused, or no proof was late.
+// Shedding ends when the group has kept up with all sends for half a time-out. It also ends when for three times as long
+// no send was refused, or no proof was late.
 //
 // # A worked overload
 //

@@ -27,9 +27,12 @@ type Meter struct {
 	open      sample
 	openUntil node.Time // 0 while the open sample is too short
 	episode   episode
+	usual     time.Duration // the latency of a group that keeps up, such as a long round trip
 
 	// Each of these is remembered until then.
 	failure, refusal, lateProof node.Time
+	// calmFrom is when the last refusal or late proof is old enough to end the shedding.
+	calmFrom node.Time
 }
 
 // Observe notes how far the log is appended and proven. The proven end may go back, when a member joins.
@@ -37,9 +40,11 @@ func (m *Meter) Observe(now node.Time, proven, end ha.LogOffset, l Limits) {
 	if m.end == 0 { // what the master has inherited tells nothing
 		m.end, m.proven = end, end
 	}
+	if m.calm(now, l) {
+		m.refusal = 0
+	}
 	if m.openUntil != 0 && now >= m.openUntil {
-		m.episode.add(m.open, m.Estimate(now).Shedding, l)
-		m.open, m.openUntil = sample{}, 0
+		m.takeSample(now, l)
 	}
 	if end > m.end {
 		m.appended(now, end, l)
@@ -47,6 +52,15 @@ func (m *Meter) Observe(now node.Time, proven, end ha.LogOffset, l Limits) {
 	if proven > m.proven {
 		m.prove(now, proven, l)
 	}
+}
+
+func (m *Meter) takeSample(now node.Time, l Limits) {
+	shedding := m.Estimate(now).Shedding
+	m.episode.add(m.open, shedding, l)
+	if !shedding && m.episode.samples.level(l) { // such samples measure only the load
+		m.usual, m.episode = m.open.latency, episode{}
+	}
+	m.open, m.openUntil = sample{}, 0
 }
 
 func (m *Meter) appended(now node.Time, end ha.LogOffset, l Limits) {
@@ -74,13 +88,14 @@ func (m *Meter) prove(now node.Time, proven ha.LogOffset, l Limits) {
 	s.standing = m.Age(now)
 	m.proven, m.provenAt = proven, now
 	if s.latency >= l.Late() {
-		m.lateProof = now.Add(l.Memory())
+		m.lateProof, m.calmFrom = now.Add(l.Memory()), now.Add(l.calm())
 	}
 	if s.latency > l.Timeout {
 		m.Failed(now, l)
 	}
-	if s.latency < l.prompt() && !m.holdsBack(now, l) {
-		m.episode = episode{lastPrompt: s.latency}
+	m.usual = min(m.usual, s.latency)
+	if delay := s.latency - m.usual; delay < l.prompt() && !m.holdsBack(now, l) {
+		m.episode = episode{lastPrompt: delay}
 		m.open, m.openUntil = sample{}, 0
 		return
 	}
@@ -89,7 +104,7 @@ func (m *Meter) prove(now node.Time, proven ha.LogOffset, l Limits) {
 	}
 	// A sample grows with the latency: short ones notice an overload early, and long ones are exact.
 	longEnough := s.busy >= max(l.prompt(), min(s.latency, l.Patience)/3)
-	if m.openUntil == 0 && longEnough && !m.episode.samples.heldUp(*s, l) {
+	if m.openUntil == 0 && longEnough {
 		// One write can bring several proofs. The first alone would look like a stall, and the others like a slow start.
 		m.openUntil = now.Add(l.resolution())
 	}
@@ -100,6 +115,9 @@ func (m *Meter) holdsBack(now node.Time, l Limits) bool {
 	_, suspects := m.Suspects(now, l)
 	return m.Estimate(now).Shedding || suspects && Bytes(m.end-m.proven) > l.Batch
 }
+
+// calm reports a group that has kept up with all sends for a while.
+func (m *Meter) calm(now node.Time, l Limits) bool { return now >= m.calmFrom && m.Age(now) < l.Late() }
 
 // Age is how long the oldest unproven record has waited.
 func (m *Meter) Age(now node.Time) time.Duration {
@@ -112,7 +130,7 @@ func (m *Meter) Age(now node.Time) time.Duration {
 // Suspects reports an overload that the next sample may confirm. A backlog above the bound would then outlast the time-out.
 func (m *Meter) Suspects(now node.Time, l Limits) (bound Bytes, suspects bool) {
 	e := &m.episode
-	young := len(e.samples) > 0 && len(e.samples) < lasting // slow syncs and long round trips can last for ever
+	young := len(e.samples) > 0 && len(e.samples) < lasting // slow syncs can last for ever
 	late := now < m.lateProof || m.Age(now) >= l.Late()
 	if !young || !late || m.Estimate(now).Shedding {
 		return 0, false
@@ -132,7 +150,7 @@ func (m *Meter) Failed(now node.Time, l Limits) { m.failure = now.Add(l.Memory()
 
 // Refused notes that the rule has refused a send. One large write can outlast the memory, so a late record counts like a late proof.
 func (m *Meter) Refused(now node.Time, l Limits) {
-	m.refusal = now.Add(l.Memory())
+	m.refusal, m.calmFrom = now.Add(l.Memory()), now.Add(l.calm())
 	if m.Age(now) >= l.Late() {
 		m.lateProof = m.refusal
 	}

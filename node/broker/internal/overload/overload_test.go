@@ -145,6 +145,7 @@ func TestAnOrdinaryDayRefusesNothing(t *testing.T) {
 			"a nearly full link": {flat(990 * kB), flat(mB)},
 			"a short stall":      {flat(700 * kB), step(mB, 0, 1500*time.Millisecond)},
 			"a long stall":       {flat(mB), step(100*mB, 0, 10*time.Second)},
+			"a stall at once":    {flat(mB), spans(100*mB, span{600 * time.Millisecond, 100 * mB}, span{10600 * time.Millisecond, 0})},
 			"a burst":            {step(100*kB, 2*mB, 2*time.Second), flat(mB)},
 			"a sudden burst":     {step(100*kB, 200*mB, 100*time.Millisecond), flat(10 * mB)},
 		} {
@@ -156,7 +157,7 @@ func TestAnOrdinaryDayRefusesNothing(t *testing.T) {
 }
 
 func TestNoStallIsOverload(t *testing.T) {
-	for roundTrip := time.Duration(0); roundTrip <= 300*time.Millisecond; roundTrip += 100 * time.Millisecond {
+	for roundTrip := time.Duration(0); roundTrip <= 600*time.Millisecond; roundTrip += 100 * time.Millisecond {
 		for stall := 100 * time.Millisecond; stall <= 6*time.Second; stall += 200 * time.Millisecond {
 			for _, link := range []Rate{3 * mB, 10 * mB, 100 * mB} {
 				if last := lastRefusal(flat(mB), step(link, 0, stall), roundTrip); last != 0 {
@@ -176,6 +177,46 @@ func TestRefusalsLastAsLongAsTheOverload(t *testing.T) {
 	} {
 		if last := lastRefusal(c.load, c.link, 0); (last - ends).Abs() > time.Second {
 			t.Errorf("%s: the last refusal is at %v, want about %v", name, last, ends)
+		}
+	}
+}
+
+// span is a rate that holds until some time.
+type span struct {
+	until time.Duration
+	rate  Rate
+}
+
+// spans follows them in turn, and then keeps the last rate.
+func spans(last Rate, all ...span) curve {
+	return func(at time.Duration) Rate {
+		for _, s := range all {
+			if at < s.until {
+				return s.rate
+			}
+		}
+		return last
+	}
+}
+
+// After a stall, a real connection delivers what its buffers hold, and then carries only the usual load until its window has grown.
+func TestTheLoadOnALongLinkIsNotItsCapacity(t *testing.T) {
+	const ms = time.Millisecond
+	for roundTrip := 100 * ms; roundTrip <= 400*ms; roundTrip += 50 * ms {
+		load := spans(mB, span{10100 * ms, mB}, span{10200 * ms, 35 * mB})
+		link := spans(10*mB, span{10000 * ms, 10 * mB}, span{11000 * ms, 0}, span{11010 * ms, 100 * mB}, span{11400 * ms, mB})
+		if last := lastRefusal(load, link, roundTrip); last != 0 {
+			t.Errorf("round trip %v: a refusal at %v", roundTrip, last)
+		}
+	}
+}
+
+func TestABurstSoonAfterAnOverloadIsServed(t *testing.T) {
+	const burst = 13 * time.Second
+	load := spans(100*kB, span{10 * time.Second, 2 * mB}, span{burst, 100 * kB}, span{burst + time.Second, 3 * mB})
+	for _, roundTrip := range []time.Duration{0, 150 * time.Millisecond} {
+		if last := lastRefusal(load, flat(mB), roundTrip); last == 0 || last >= burst {
+			t.Errorf("round trip %v: the last refusal is at %v, want it in the overload", roundTrip, last)
 		}
 	}
 }

@@ -32,11 +32,14 @@ func (l Limits) target() time.Duration { return l.Patience * 2 / 5 }
 // resolution is the time within which appends, or proofs, count as simultaneous.
 func (l Limits) resolution() time.Duration { return l.Patience / 100 }
 
-// prompt is the latency below which nothing is measured.
+// prompt is the delay below which nothing is measured.
 func (l Limits) prompt() time.Duration { return l.Patience / 30 }
 
 // Late is the latency from which a group may be saturated.
 func (l Limits) Late() time.Duration { return l.Patience / 6 }
+
+// calm is how long a group must keep up before its next burst is judged afresh.
+func (l Limits) calm() time.Duration { return l.Patience / 2 }
 
 // Memory is how long a failure, a refusal or a late proof counts.
 func (l Limits) Memory() time.Duration { return l.Patience * 3 / 2 }

@@ -92,17 +92,14 @@ func (s samples) lengthening() bool {
 	return slices.ContainsFunc(s, func(x sample) bool { return 2*s[0].latency >= 3*x.latency })
 }
 
+// level reports a latency that has stayed the same for long, and is not late.
+func (s samples) level(l Limits) bool {
+	differs := func(x sample) bool { return x.latency >= l.Late() || (x.latency-s[0].latency).Abs() >= l.prompt() }
+	return len(s) == maxSamples && !slices.ContainsFunc(s, differs)
+}
+
 // collapseFactor is how many times lower than before a rate must be to tell of a stall.
 const collapseFactor = 6
-
-// heldUp reports a single proof that is far slower than the last sample, and not yet a long stall. A small write that has
-// waited for a large one looks like this, and the next proof makes up for it.
-func (s samples) heldUp(x sample, l Limits) bool {
-	if len(s) == 0 || x.proofs > 1 || x.busy > l.Patience {
-		return false
-	}
-	return collapseFactor*x.rate() < s[0].rate()
-}
 
 // swelling reports a latency that grows, while the rate neither collapses as in a stall, nor soars as in a slow start.
 func (s samples) swelling(onset time.Duration, l Limits) bool {
