@@ -171,7 +171,7 @@ func (m *Meter) Estimate(now node.Time) Estimate {
 	}
 	e := &m.episode
 	return Estimate{
-		Capacity: e.capacity, Rough: e.rough, Exact: !e.rough && e.samples.agree(lasting, 105),
+		Capacity: e.capacity, Rough: e.rough, Exact: !e.rough && e.samples.settled(),
 		Failing: now < m.failure, Shedding: now < m.refusal && e.capacity > 0,
 	}
 }

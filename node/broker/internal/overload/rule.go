@@ -50,7 +50,7 @@ type Estimate struct {
 	Capacity Rate
 	// Rough says that the capacity is only the highest of a few unsteady samples.
 	Rough bool
-	// Exact says that several samples agree closely.
+	// Exact says that the newer samples agree closely with the older ones.
 	Exact bool
 	// Failing says that sends have just timed out, or found no place in the send queue.
 	Failing bool

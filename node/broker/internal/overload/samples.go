@@ -81,6 +81,16 @@ func (s samples) steady() bool {
 	return fine || s.agree(3, 102)
 }
 
+// settled reports that the newer half has the rate of the older one. Means hide a proof that has slipped into the next sample.
+func (s samples) settled() bool {
+	if len(s) < lasting {
+		return false
+	}
+	half := len(s) / 2
+	newer, older := s.mean(half), s[half:].mean(half)
+	return 100*max(newer, older) <= 105*min(newer, older)
+}
+
 // jammed reports proofs that keep coming, and are all too late.
 func (s samples) jammed(l Limits) bool {
 	inTime := func(x sample) bool { return x.standing < l.Patience }
