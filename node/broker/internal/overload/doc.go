@@ -22,8 +22,8 @@
 //
 // A throttled disk proves few and ever larger batches, so a master has only two or three samples before it is too late.
 // While one is due (Meter.Suspects), the master stores only what the highest rate so far would prove in time. The rest waits
-// in the send queue, where it can still be refused. A send whose time in the queue is over is stored, so a wrong suspicion
-// refuses nothing.
+// in the send queue, where it can still be refused. A send whose time in the queue is over is stored, unless the disk is
+// behind by then or Refuses applies.
 //
 // # Deciding
 //
