@@ -1,10 +1,12 @@
 package host
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net"
 	"strconv"
+	"syscall"
 	"time"
 )
 
@@ -16,20 +18,37 @@ const (
 	portTries        = 200
 )
 
+// Between the choice of ports and their use, another process could choose them too. So ports are chosen in
+// blocks, and a block is claimed for a while by a UDP socket on its first port, which leaves the TCP port free.
+const (
+	portBlock = 8
+	portClaim = time.Minute
+)
+
 // FreePorts finds n consecutive ports of this machine on which nothing listens now, and
-// returns the first.
+// returns the first. For a minute, or until this process ends, no other call returns any of them.
 func FreePorts(n int) (int, error) {
 	room := highestLocalPort - lowestLocalPort - n
 	for try := 0; room > 0 && try < portTries; try++ {
-		base, taken := lowestLocalPort+rand.IntN(room), false
+		base, taken := lowestLocalPort+rand.IntN(room)/portBlock*portBlock, false
 		for i := 0; i < n && !taken; i++ {
-			taken = PortTaken(base+i) != nil
+			taken = i%portBlock == 0 && !claimBlock(base+i) || PortTaken(base+i) != nil
 		}
 		if !taken {
 			return base, nil
 		}
 	}
 	return 0, fmt.Errorf("no %d free ports in a row between %d and %d", n, lowestLocalPort, highestLocalPort)
+}
+
+// claimBlock reports false if the block of ports has been claimed before.
+func claimBlock(first int) bool {
+	claim, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1), Port: first})
+	if err != nil {
+		return !errors.Is(err, syscall.EADDRINUSE) // a machine without UDP does without claims
+	}
+	time.AfterFunc(portClaim, func() { _ = claim.Close() })
+	return true
 }
 
 // PortTaken is an error when something listens on a port of this machine. It asks by

@@ -28,3 +28,21 @@ func TestPorts(t *testing.T) {
 		t.Error("a million ports in a row are free")
 	}
 }
+
+// By chance alone, about 14 pairs of these ranges would overlap.
+func TestFreePortsAreGivenOutOnce(t *testing.T) {
+	const calls, each = 150, 12
+	given := map[int]bool{}
+	for range calls {
+		base, err := FreePorts(each)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for port := base; port < base+each; port++ {
+			if given[port] {
+				t.Fatalf("port %d was given out twice", port)
+			}
+			given[port] = true
+		}
+	}
+}
