@@ -68,6 +68,9 @@ func (m *classicMode) receive(s node.SessionID, f *wire.Frame) {
 		} // otherwise the master rejects the frame
 	case s == b.slave.Session() && (h.Kind == wire.ReplicaWelcome || h.Kind == wire.ReplicaRefuse):
 		m.authority.FollowEpoch(h.Term)
+		if h.Kind == wire.ReplicaWelcome { // a master that refuses may be another group's
+			m.authority.KeepEpoch()
+		}
 	}
 	m.masterSlave.receive(s, f)
 }

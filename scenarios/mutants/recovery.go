@@ -44,6 +44,13 @@ var _ = add(
 		Drills: []string{"D9"}, Seeds: 100,
 	},
 	Mutant{
+		Name: "classic-epoch-forgotten", Rule: "R12",
+		Why:  "A promoted slave takes the epoch of its old master, whose longer log then passes for the newer.",
+		File: "node/broker/mode_classic.go",
+		Old:  "m.authority.KeepEpoch()", New: "",
+		Plan: "promoted-slave-has-only-heard-the-epoch",
+	},
+	Mutant{
 		Name: "shown-log-forgotten", Rule: "R12",
 		Why:  "A classic master that crashes during its copy leads with a part of the log.",
 		File: "storage/peers.go",

@@ -62,6 +62,14 @@ func (c Configured) FollowEpoch(epoch ha.MasterEpoch) {
 	}
 }
 
+// KeepEpoch saves the master's epoch if no record tells of it yet. A slave that is promoted
+// then takes a higher one, so that the old master's log does not pass for the newer (R12).
+func (c Configured) KeepEpoch() {
+	if c.role.Following() && c.role.Epoch() > c.log.Epochs().Last().Epoch {
+		c.store.SaveSeen()
+	}
+}
+
 // Settle moves the role and a stop on. copied reports that no connected slave lags.
 func (c Configured) Settle(copied bool) {
 	slavesHaveAll := copied && c.quorum.Waiting() == 0
