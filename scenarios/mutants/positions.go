@@ -35,6 +35,13 @@ var _ = add(
 		Drills: []string{"F1"},
 	},
 	Mutant{
+		Name: "expiring-pull-not-held", Rule: "Q3",
+		Why:  "a consumer spins while the segment with its next message is being deleted",
+		File: "node/broker/internal/consume/pullhot.go",
+		Old:  "cs.runPull(que, q)", New: "q.suspend = 0; cs.runPull(que, q)",
+		Plan: "poll-meets-expiring-segment",
+	},
+	Mutant{
 		Name: "lost-tail-trusted", Rule: "Q4",
 		Why:  "a consumer that has read a lost tail skips as many new messages",
 		File: "node/broker/internal/consume/service.go",

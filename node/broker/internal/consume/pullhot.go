@@ -125,7 +125,9 @@ func (c *coldPull) done(cs *Service, now node.Now, r storage.Result) {
 	case r.Op.Gen != cs.log.Generation() || que == nil:
 		out.remark = "MESSAGE_WAS_REMOVING"
 	case errors.Is(r.Err, storage.ErrRange): // expired while we read
-		out.code, out.remark, out.next = wire.CodePullNotFound, "OFFSET_FOUND_NULL", max(q.offset, cs.metadata.MinOf(que))
+		q.stalled = q.offset >= cs.metadata.MinOf(que) // the deletion has not ended yet (Q3)
+		cs.runPull(que, q)
+		return
 	case r.Err != nil:
 		cs.env.Emit(event.Event{Kind: event.DiskFailed, Text: "pull " + q.key.Topic + ": " + r.Err.Error()})
 		cs.failPull(q, wire.CodeSystemError, "store getMessage failed: "+r.Err.Error())
