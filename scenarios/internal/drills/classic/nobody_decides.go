@@ -62,10 +62,8 @@ var nobodyDecides = &harness.Drill{
 		}},
 		{Name: "one offset, two messages", Text: "each offset that the replaced master acknowledged holds another message in the surviving log", Check: func(r *harness.Run) string {
 			for _, offset := range *harness.State[rivalOffsets](r) {
-				if !slices.ContainsFunc(r.Load.Ops, func(op checker.Op) bool {
-					return op.Kind == checker.Send && op.Status == checker.Done && op.Offset == offset
-				}) {
-					return fmt.Sprintf("offset %d was acknowledged only once", offset)
+				if !holdsClientMessage(r, offset) {
+					return fmt.Sprintf("offset %d holds no message of the other clients", offset)
 				}
 			}
 			return ""
@@ -76,6 +74,15 @@ var nobodyDecides = &harness.Drill{
 		}},
 		neverTruncates,
 	},
+}
+
+// holdsClientMessage reports whether the surviving log has a client's message at an offset. Its send may have ended unknown.
+func holdsClientMessage(r *harness.Run, offset int64) bool {
+	return slices.ContainsFunc(r.Load.Ops, func(op checker.Op) bool {
+		return op.Kind == checker.Send && slices.ContainsFunc(r.Final[op.Queue], func(e checker.Entry) bool {
+			return e.Offset == offset && e.Key == op.Key
+		})
+	})
 }
 
 // twoScripts promotes both slaves with equal logs. Only the postman reaches the rival, so
