@@ -141,7 +141,8 @@ type Options struct {
 	// sends wait in the send queue instead of being appended.
 	WaitTimeMillsInSendQueue time.Duration `key:"waitTimeMillsInSendQueue"`
 	// SendQueueTimeout is how long a send waits in the send queue before it is refused.
-	// WaitTimeMillsInSendQueue counts instead where it is longer.
+	// WaitTimeMillsInSendQueue counts instead where it is longer. A send that only waits
+	// while an overload is being measured is stored after this time.
 	SendQueueTimeout time.Duration `key:"sendQueueTimeoutMillis"`
 	// MaxSendQueueBytes bounds the send queue. 0 refuses instead of queueing.
 	MaxSendQueueBytes int64 `key:"maxSendQueueBytes"`
