@@ -125,6 +125,13 @@ var _ = add(
 		Old:  "if e.Exact {", New: "if false {",
 		Drills: []string{"R"}, Plan: "exact-capacity-has-a-wide-margin",
 	},
+	Mutant{
+		Name: "small-write-hides-a-slow-disk", Rule: "P26",
+		Why:  "a master hands over to a slave whose disk is just as throttled, and nothing is acknowledged for seconds",
+		File: "node/broker/internal/env/diskdelay.go",
+		Old:  "return max(delay, slowTrace)", New: "return delay",
+		Plan: "equally-throttled-disks",
+	},
 	// TestASuspicionDelaysSendsAndRefusesNone
 	Mutant{
 		Name: "suspicion-refuses-sends", Rule: "overload",

@@ -10,12 +10,22 @@ import (
 // delayMemory is the least time for which a finished operation describes the disk.
 const delayMemory = time.Second
 
+// Of equally throttled disks, one may have finished a small write after a large one, and look far faster than the others.
+// So after an operation of slowOperation, a disk's delay is at least slowTrace for slowTraceLasts. All three are
+// modest, because a real hand-over or drop can wait meanwhile.
+const (
+	slowOperation  = time.Second
+	slowTrace      = 500 * time.Millisecond
+	slowTraceLasts = 3 * time.Second
+)
+
 // diskDelay times the operations of one owner, which finish in order.
 type diskDelay struct {
 	open     int
 	since    node.Time // the oldest unfinished one got its turn
 	took     time.Duration
 	finished node.Time
+	traced   node.Time // until then it has a slowTrace
 }
 
 func (d *diskDelay) begin(now node.Time) {
@@ -26,8 +36,12 @@ func (d *diskDelay) begin(now node.Time) {
 }
 
 func (d *diskDelay) end(now node.Time) {
-	if d.open > 0 {
-		d.open, d.took, d.finished, d.since = d.open-1, now.Sub(d.since), now, now
+	if d.open == 0 {
+		return
+	}
+	d.open, d.took, d.finished, d.since = d.open-1, now.Sub(d.since), now, now
+	if d.took >= slowOperation {
+		d.traced = now.Add(slowTraceLasts)
 	}
 }
 
@@ -51,10 +65,14 @@ func (en *Env) DelayOf(now node.Time, owners ...DiskOwner) (delay time.Duration)
 	return delay
 }
 
-// DiskDelay is DelayOf the small writes and syncs. A checkpoint follows the last append, so a
-// disk that hangs shows it even if no further message arrives.
+// DiskDelay is what other disks are compared with: DelayOf the small writes and syncs, or the log's slowTrace. A checkpoint
+// follows the last append, so a disk that hangs shows it even if no further message arrives.
 func (en *Env) DiskDelay(now node.Time) time.Duration {
-	return en.DelayOf(now, OwnerWrite, OwnerSync, OwnerSave, OwnerCheckpoint)
+	delay := en.DelayOf(now, OwnerWrite, OwnerSync, OwnerSave, OwnerCheckpoint)
+	if now < max(en.delays[OwnerWrite].traced, en.delays[OwnerSync].traced) {
+		return max(delay, slowTrace)
+	}
+	return delay
 }
 
 // SyncTimes counts the syncs of the commit log by how long they took.
