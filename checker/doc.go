@@ -94,6 +94,7 @@
 //   - A raised fileReservedTime is demanded only in strict worlds with one group and equal wall clocks,
 //     and only of a broker whose disk has never needed room.
 //   - A master need not agree to skip a damaged record that expires on all replicas meanwhile.
+//   - A store's queues are not compared with its log while a truncation waits for room on the disk.
 //   - With several groups, a client's retry is not held to one copy, because it may go to another group.
 //
 // Of features:

@@ -3,8 +3,8 @@ package storage
 import "lockstep/internal/invariant"
 
 // check asserts what must hold of a store after an operation has succeeded, while no other is under way.
-// Only a simulated disk has it called.
-func (s *Store) check(op *Op) {
+// Only a simulated disk has it called. midCut says that a cut has run out of space, and is yet to cut the queues.
+func (s *Store) check(op *Op, midCut bool) {
 	if op.Lane == LaneRead || s.stoppedAt != nil || s.stopped.Load() {
 		return
 	}
@@ -16,7 +16,8 @@ func (s *Store) check(op *Op) {
 	invariant.That(int64(max(floor.Durable, floor.Confirm, floor.Dispatched)) <= end, "the floor is %+v, and the log ends at %d", floor, end)
 	invariant.That(int64(floor.Durable) <= max(first, s.log.DurableEnd()), "the floor is %+v, and the log is synced up to %d", floor, s.log.DurableEnd())
 	invariant.That(floor.Anchor <= floor.Dispatched, "the floor %+v has its anchor behind its queues", floor)
-	if op.Kind != OpAppend && op.Kind != OpSync && op.Kind != OpQueue { // these are too frequent
+	frequent := op.Kind == OpAppend || op.Kind == OpSync || op.Kind == OpQueue
+	if !frequent && !midCut {
 		s.queues.Check(end)
 		s.keys.Check()
 	}

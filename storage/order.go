@@ -238,10 +238,10 @@ func (o *order) end(err error) {
 		return
 	}
 	o.disk.Succeeded(o.mayLag)
-	log := o.store.log
+	log, midCut := o.store.log, slices.Contains(o.marks, storefs.NameCut)
 	switch o.op.Kind {
 	case OpNone, OpReopen, OpTruncate, OpReset:
-		o.start = log.EndOffset()
+		o.start, midCut = log.EndOffset(), false
 	case OpAppend, OpSync:
 		if o.op.Kind == OpSync || o.op.Sync {
 			missing := o.unsyncedLog(o.start, log.EndOffset())
@@ -249,7 +249,7 @@ func (o *order) end(err error) {
 			o.start = log.EndOffset()
 		}
 	}
-	o.store.check(o.op)
+	o.store.check(o.op, midCut)
 }
 
 // before applies the rules to a change, and then notes it.

@@ -1,7 +1,9 @@
 package storage
 
 import (
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -38,6 +40,32 @@ func TestOrderAcceptsTheStoresOwnSteps(t *testing.T) {
 		t.Errorf("the log begins at %d, want %d", got, segment)
 	}
 	a.stop()
+}
+
+func TestQueuesMayPassTheLogOnlyInTheMiddleOfACut(t *testing.T) {
+	for _, marked := range []bool{true, false} {
+		disk := vfs.NewMem(vfs.MemOptions{Audited: true})
+		a := openStore(t, disk, testOptions(1))
+		a.fill(10)
+		cut := a.end
+		a.fill(1)
+		a.sync()
+		a.file()
+		disk.SetFaults(vfs.FaultFunc(func(op vfs.Op) vfs.Fault {
+			if op.Kind == vfs.OpAllocate {
+				return vfs.Fault{Err: vfs.ErrNoSpace}
+			}
+			return vfs.Fault{}
+		}))
+		if r := a.do(Op{Kind: OpTruncate, Off: cut}); !errors.Is(r.Err, ErrDiskFull) {
+			t.Fatalf("a cut on a full disk: %v", r.Err)
+		}
+		a.s.order.marks = slices.DeleteFunc(a.s.order.marks, func(string) bool { return !marked })
+		got := violation(func() { a.must(Op{Kind: OpSave, Name: NameEpochFile, Blob: EncodeEpochFile(nil)}) })
+		if passes := !strings.Contains(got, "the queues have the record"); passes != marked || marked && got != "" {
+			t.Errorf("with a cut under way %v: %q", marked, got)
+		}
+	}
 }
 
 func TestOrderRefusesAStepThatComesTooEarly(t *testing.T) {
