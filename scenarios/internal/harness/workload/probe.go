@@ -93,6 +93,21 @@ func (p *probe) await(what, addr string, send func(done func())) {
 	}
 }
 
+// insist repeats a request whose refusals are withheld, as those of a Go client's send-back are. Each would otherwise
+// double the time-out, and leave a world in which writes often time out too few attempts.
+func (p *probe) insist(request func()) {
+	const repeats = 3
+	if p.failure != "" {
+		return
+	}
+	timeout := p.timeout
+	request()
+	for i := 0; i < repeats && p.failure != ""; i++ {
+		p.failure, p.timeout = "", timeout
+		request()
+	}
+}
+
 // succeedAt demands a success from an address, and returns it.
 func (p *probe) succeedAt(addr string, f wire.Frame) *wire.Frame {
 	what, answer := wire.RequestName(f.Head.Code), new(wire.Frame)
@@ -190,6 +205,8 @@ func probePull(p *probe) {
 	p.succeed(headerRequest(wire.ReqGetConsumerList, wire.ConsumerGroupRequest{ConsumerGroup: toolGroup}))
 	p.pull(sent.QueueOffset)
 	const toDeadLetters = -1 // leaves no timer behind
-	p.succeed(headerRequest(wire.ReqSendBack, wire.SendBackRequest{Offset: int64(judge.LogOf(&sent)), Group: probeGroup, DelayLevel: toDeadLetters}))
+	p.insist(func() {
+		p.succeed(headerRequest(wire.ReqSendBack, wire.SendBackRequest{Offset: int64(judge.LogOf(&sent)), Group: probeGroup, DelayLevel: toDeadLetters}))
+	})
 	p.commit(sent.QueueOffset + 1)
 }
