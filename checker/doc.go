@@ -133,6 +133,8 @@
 //   - Any earlier harm to a disk explains the repair of a derived file on it.
 //   - A controller that has ever lost power need not notice the damage of its store. None need notice
 //     it in a write that its crash has cut short, or in a snapshot that it has just replaced.
+//   - A master that acknowledges alone, and needs a slave for its floor, may stop writing under overload
+//     and recover late. Behind a proxy, the sends after that stop may end unknown.
 //   - Liveness beside a lasting fault is demanded only if the fault model covers that fault.
 //
 // A run in real time has no checks that need frames, disks and machines at one instant: those of leases,

@@ -118,8 +118,11 @@ func (o *Overload) CheckGoodput() string {
 }
 
 // CheckUnknown judges the share of the sends whose outcome is unknown.
-func (o *Overload) CheckUnknown() string {
-	sends := SendsBetween(o.run, o.settled, o.ended)
+func (o *Overload) CheckUnknown() string { return o.CheckUnknownBefore(o.ended) }
+
+// CheckUnknownBefore is CheckUnknown for the sends that began before an instant.
+func (o *Overload) CheckUnknownBefore(until int64) string {
+	sends := SendsBetween(o.run, o.settled, min(until, o.ended))
 	percent := sends.Percent(sends.Unknown)
 	o.run.Figure("unknownPercent", percent)
 	const format = "%d of the %d sends %s ended unknown, want under %d%%"

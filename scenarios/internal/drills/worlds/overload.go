@@ -1,6 +1,7 @@
 package worlds
 
 import (
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -112,6 +113,16 @@ func outrunsFloor(s *harness.Setup, target string) bool {
 	return acknowledgesAlone && s.Min > 1 && target != brokers
 }
 
+// proxyHoldsFrom is when writes first stop after an instant, or the end of time if the world has no proxy. A proxy then holds
+// each try for a successor, so a client that tries again times out although nothing is stored.
+func proxyHoldsFrom(s *harness.Setup, events []event.Event, since int64) int64 {
+	stop := slices.IndexFunc(events, func(e event.Event) bool { return e.Kind == event.NotWritable && e.At >= since })
+	if s.Proxies == 0 || stop < 0 {
+		return math.MaxInt64
+	}
+	return events[stop].At
+}
+
 // awaitSecondSlave waits a little until the master of a larger group no longer leads a mere pair.
 func awaitSecondSlave(r *harness.Run) {
 	const longest, step = 5 * time.Second, 100 * time.Millisecond
@@ -138,7 +149,7 @@ func (c *chain) overload(s step) {
 	}
 	r.Load.PlainOnly = true // workloads would take an unknown share of the capacity
 	defer func() { r.Load.PlainOnly = false }()
-	measured := steps.Overload{Grace: slowOnset(&r.Setup)}
+	measured, began := steps.Overload{Grace: slowOnset(&r.Setup)}, r.World.Now()
 	measured.Measure(r, capacity, s.lasts)
 	if !r.World.Run(r.World.Now() + int64(s.lasts+overloadAftermath)) {
 		return
@@ -150,13 +161,14 @@ func (c *chain) overload(s step) {
 		return
 	}
 	r.Mark(goodputMark)
-	recovery := measured.CheckRecovery()
+	recovery, unknown := measured.CheckRecovery(), measured.CheckUnknown()
 	if outrunsFloor(&r.Setup, s.target) {
 		recovery = ""
+		unknown = measured.CheckUnknownBefore(proxyHoldsFrom(&r.Setup, r.Judge.Events, began))
 	}
 	for _, check := range []struct{ finding, complaint string }{
 		{"goodput", measured.CheckGoodput()},
-		{"unknown", measured.CheckUnknown()},
+		{"unknown", unknown},
 		{"hand-overs", measured.CheckHandOvers()},
 		{"recovery", recovery},
 	} {

@@ -1,9 +1,11 @@
 package worlds
 
 import (
+	"math"
 	"slices"
 	"testing"
 
+	"lockstep/internal/event"
 	"lockstep/scenarios/internal/harness"
 )
 
@@ -61,6 +63,20 @@ func TestOnlyAMasterThatOutrunsItsFloorMayRecoverLate(t *testing.T) {
 		s.All, s.Count, s.Min = false, c.count, c.minInSync
 		if got := outrunsFloor(&s, c.target); got != c.want {
 			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}
+
+func TestUnknownOutcomesCountUnlessAProxyHoldsTheSends(t *testing.T) {
+	events := []event.Event{{Kind: event.NotWritable, At: 5}, {Kind: event.Writable, At: 12}, {Kind: event.NotWritable, At: 20}}
+	for _, c := range []struct {
+		proxies     int
+		since, want int64
+	}{{1, 10, 20}, {0, 10, math.MaxInt64}, {1, 21, math.MaxInt64}} {
+		s := harness.StandardSetup()
+		s.Proxies = c.proxies
+		if got := proxyHoldsFrom(&s, events, c.since); got != c.want {
+			t.Errorf("%+v: got %d", c, got)
 		}
 	}
 }
