@@ -38,8 +38,15 @@ var _ = add(
 		Name: "expiring-pull-not-held", Rule: "Q3",
 		Why:  "a consumer spins while the segment with its next message is being deleted",
 		File: "node/broker/internal/consume/pullhot.go",
-		Old:  "cs.runPull(que, q)", New: "q.suspend = 0; cs.runPull(que, q)",
+		Old:  "cs.postpone(*q, 0)", New: "q.suspend = 0; cs.postpone(*q, 0)",
 		Plan: "poll-meets-expiring-segment",
+	},
+	Mutant{
+		Name: "expired-pull-served-twice-in-a-step", Rule: "Q3",
+		Why:  "the end of a read and the repeated pull are two jobs in a step whose budget is spent",
+		File: "node/broker/internal/consume/pullhot.go",
+		Old:  "cs.postpone(*q, 0)", New: "cs.runPull(que, q)",
+		Plan: "expired-pull-in-a-full-step",
 	},
 	Mutant{
 		Name: "lost-tail-trusted", Rule: "Q4",

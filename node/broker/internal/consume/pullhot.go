@@ -126,7 +126,7 @@ func (c *coldPull) done(cs *Service, now node.Now, r storage.Result) {
 		out.remark = "MESSAGE_WAS_REMOVING"
 	case errors.Is(r.Err, storage.ErrRange): // expired while we read
 		q.stalled = q.offset >= cs.metadata.MinOf(que) // the deletion has not ended yet (Q3)
-		cs.runPull(que, q)
+		cs.postpone(*q, 0)
 		return
 	case r.Err != nil:
 		cs.env.Emit(event.Event{Kind: event.DiskFailed, Text: "pull " + q.key.Topic + ": " + r.Err.Error()})
