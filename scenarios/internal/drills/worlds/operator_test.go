@@ -1,6 +1,7 @@
 package worlds
 
 import (
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -37,6 +38,15 @@ func TestRepairWorldIsUpgradedOnlyIfItsElectionWaits(t *testing.T) {
 }
 
 func TestOperatorRemovesAGarbledIdentityOnlyIfNoFileNamesTheOwner(t *testing.T) {
+	t.Run("another group", func(t *testing.T) {
+		checkOperatorRemovesIdentity(t, func(id ha.BrokerID) []byte { return storage.EncodeIdentity(harness.ClusterName, "broker%a", id) }, "lockstep")
+	})
+	t.Run("empty", func(t *testing.T) {
+		checkOperatorRemovesIdentity(t, func(ha.BrokerID) []byte { return nil }, "lockstep", "consumequeue")
+	})
+}
+
+func checkOperatorRemovesIdentity(t *testing.T, garble func(ha.BrokerID) []byte, lost ...string) {
 	r, rep, err := harness.Execute(randomWorld, 1, harness.RunOptions{Plan: strictPlan(t, defaults, "crash p1")})
 	if err != nil || rep.Verdict != harness.Pass {
 		t.Fatal(err, rep)
@@ -46,12 +56,14 @@ func TestOperatorRemovesAGarbledIdentityOnlyIfNoFileNamesTheOwner(t *testing.T) 
 	disk := r.Disk(node)
 	r.Operate(func() { r.Strike(sim.Stop, 3*time.Second, node) })
 	r.World.Run(r.World.Now() + int64(2*time.Second))
-	garbled := storage.EncodeIdentity(harness.ClusterName, "broker%a", r.IDOf(node))
+	garbled := garble(r.IDOf(node))
 	if err := vfs.WriteAtomic(disk, storage.NameIdentity, garbled); err != nil || ownerIsUnknown(r, node) {
 		t.Fatalf("%v; or a broker that refuses this store would get help, although %s names its group", err, storeFile)
 	}
 	r.Operate(func() {
-		err = r.World.Inject(&sim.Fault{Kind: sim.DiskDamage, Nodes: []string{node}, Text: "missing:lockstep", When: sim.Trigger{At: r.World.Now()}})
+		for _, folder := range lost {
+			err = errors.Join(err, r.World.Inject(&sim.Fault{Kind: sim.DiskDamage, Nodes: []string{node}, Text: "missing:" + folder, When: sim.Trigger{At: r.World.Now()}}))
+		}
 	})
 	r.World.Run(r.World.Now() + int64(10*time.Second))
 	if err != nil || r.Judge.Marks[garbledNameMark] != 1 || r.BrokerAt(node) == nil {

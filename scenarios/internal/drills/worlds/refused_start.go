@@ -2,6 +2,7 @@ package worlds
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,8 +14,8 @@ import (
 )
 
 // A store that has lost lockstep/store cannot tell some damage from a wrong configuration: a brokerIdentity that
-// names another group, and an only segment of another size. The broker must refuse it. These are the two pairs of
-// damaged files for which a repair world has an operator.
+// names another group, and an only segment of another size. The broker must refuse it, and also an unreadable
+// brokerIdentity in a store that passes for RocketMQ's. These are the pairs of damaged files for which a repair world has an operator.
 
 const (
 	garbledNameMark  = "garbled identity removed"
@@ -29,7 +30,7 @@ func (j *repairJudge) OnLife(l sim.LifeChange) {
 	r := j.run
 	switch {
 	case l.Phase != sim.Refused:
-	case strings.Contains(l.Reason, storage.AdviceRemoveIdentity):
+	case strings.Contains(l.Reason, storage.AdviceRemoveIdentity), strings.HasPrefix(l.Reason, storage.NameIdentity):
 		r.After(time.Second, func() { removeGarbledIdentity(r, l.Node) })
 	case strings.Contains(l.Reason, storage.AdviceExtendSegment):
 		r.After(time.Second, func() { extendOnlySegment(r, l.Node) })
@@ -82,5 +83,15 @@ func ownerIsUnknown(r *harness.Run, node string) bool {
 	raw, _ := r.Disk(node).CachedFile(storage.NameIdentity)
 	cluster, group, _, _, err := storage.DecodeIdentity(raw)
 	garbled := err == nil && (cluster != harness.ClusterName || group != harness.GroupOf(node))
-	return !named && garbled && judge.Harmed(r.Truth, node)
+	unreadable := err != nil && !showsLockstep(r, node)
+	return !named && (garbled || unreadable) && judge.Harmed(r.Truth, node)
+}
+
+// showsLockstep reports whether a store has a file or a queue that RocketMQ's would not have.
+func showsLockstep(r *harness.Run, node string) bool {
+	disk := r.Disk(node).Clone()
+	own, _ := disk.List("lockstep") // a missing folder shows nothing
+	topics, _ := disk.List("consumequeue")
+	return slices.Contains(own, "boot") || slices.Contains(own, "floor") ||
+		slices.Contains(topics, storage.BarrierTopic) || slices.Contains(topics, storage.MetaTopic)
 }
