@@ -126,6 +126,13 @@ var _ = add(
 		Drills: []string{"R"}, Plan: "exact-capacity-has-a-wide-margin",
 	},
 	Mutant{
+		Name: "lull-forgets-the-capacity", Rule: "overload",
+		Why:  "clients pause during an overload, and the burst that follows is stored and times out",
+		File: overloadSamples,
+		Old:  "e.capacity > 0 && s.steady():", New: "false:",
+		Plan: "lull-in-an-overload",
+	},
+	Mutant{
 		Name: "small-write-hides-a-slow-disk", Rule: "P26",
 		Why:  "a master hands over to a slave whose disk is just as throttled, and nothing is acknowledged for seconds",
 		File: "node/broker/internal/env/diskdelay.go",

@@ -100,6 +100,25 @@ func TestDisksThatTakeTurnsCarryTheirMean(t *testing.T) {
 	}
 }
 
+func TestAQuickSampleKeepsOnlyACapacityThatItConfirms(t *testing.T) {
+	late := sample{bytes: mB, proofs: 10, busy: time.Second, latency: time.Second}
+	for name, c := range map[string]struct {
+		before, rate, want Rate
+	}{
+		"the load has paused":    {mB, 950 * kB, mB},
+		"the group has sped up":  {mB, 2 * mB, 0},
+		"the load is lower":      {mB, 500 * kB, 0},
+		"no capacity was known":  {0, mB, 0},
+		"it was a little higher": {mB, 1100 * kB, 1050 * kB},
+	} {
+		e := episode{samples: samples{late}, capacity: c.before}
+		e.add(sample{bytes: Bytes(c.rate), proofs: 10, busy: time.Second, latency: 200 * time.Millisecond}, false, shipped)
+		if e.capacity != c.want {
+			t.Errorf("%s: a capacity of %d, want %d", name, e.capacity, c.want)
+		}
+	}
+}
+
 // curve gives a rate for each time.
 type curve func(time.Duration) Rate
 

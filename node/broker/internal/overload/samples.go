@@ -158,6 +158,8 @@ func (e *episode) add(x sample, shedding bool, l Limits) {
 		return
 	}
 	switch s := e.samples; {
+	case x.latency < l.Late() && e.capacity > 0 && s.steady(): // the backlog has shrunk at the same rate, so only the load has paused
+		e.capacity, e.rough = max(e.capacity, s.mean(2)), false
 	case x.latency < l.Late():
 		e.capacity = 0
 	case s.steady() && (s.lengthening() || x.latency >= l.Patience/3):
