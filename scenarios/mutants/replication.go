@@ -27,6 +27,13 @@ var _ = add(
 		Drills: []string{"A3", "A1"}, Scope: "all-in-sync",
 	},
 	Mutant{
+		Name: "cut-in-an-expiring-segment", Rule: "P10",
+		Why:  "a slave cuts its log in a segment that retention is deleting, and exits as if its disk had failed",
+		File: "node/broker/internal/replication/slave.go",
+		Old:  "sl.log.Deleting(plan.At)", New: "false",
+		Plan: "cut-in-an-expiring-segment",
+	},
+	Mutant{
 		Name: "epoch-entry-before-its-data", Rule: "P9",
 		Why:    "a slave records the master's epochs at the handshake, before it holds a byte of them: after a crash its list says more than its log holds",
 		File:   "node/broker/internal/replication/slave.go",

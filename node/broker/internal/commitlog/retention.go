@@ -23,6 +23,7 @@ type retention struct {
 	next    node.Time // next look
 	op      uint64    // outstanding OpRead or OpExpire
 	through ha.LogOffset
+	deletes bool         // op is the OpExpire
 	noRoom  bool         // the last deletion found the disk full
 	pinned  ha.LogOffset // see Log.Pinned
 	waited  node.Time    // since when a slave in catch-up holds it up; 0: nobody does
@@ -102,7 +103,7 @@ func (cl *Log) heldBySlave(off ha.LogOffset) bool {
 // retentionDone looks at the age that was read, or takes the new minimum.
 func (cl *Log) retentionDone(r *storage.Result) {
 	t := &cl.retention
-	t.op = 0
+	t.op, t.deletes = 0, false
 	if errors.Is(r.Err, storage.ErrStale) || errors.Is(r.Err, storage.ErrRange) {
 		return
 	}
@@ -175,6 +176,12 @@ func (cl *Log) expire(remark string) {
 		lane = storage.LaneLog
 	}
 	t.op = cl.env.Disk(&storage.Op{Lane: lane, Kind: storage.OpExpire, Gen: cl.marks.gen, Off: t.through, Name: remark}, env.OwnerRetention)
+	t.deletes = true
+}
+
+// Deleting reports that an offset lies in a segment whose deletion is under way. The log cannot be cut there.
+func (cl *Log) Deleting(off ha.LogOffset) bool {
+	return cl.retention.deletes && off < cl.retention.through
 }
 
 // storeMillis is the store time of the first record in bytes that lie at off.

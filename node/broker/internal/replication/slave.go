@@ -320,6 +320,10 @@ func (sl *Slave) welcomed(h *wire.Replica) {
 		sl.stayApart(e, plan)
 		return
 	}
+	if plan.Action == recovery.Cut && sl.log.Deleting(plan.At) { // the next handshake decides on the log that remains
+		sl.CloseUpstream("retention is deleting the point at which the logs part")
+		return
+	}
 	u.welcome, u.point, u.phase = h, plan.At, upCutting
 	u.named, u.refusals, u.told = 0, 0, ""
 	sl.link.Hurry()
