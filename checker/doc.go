@@ -122,6 +122,7 @@
 //   - Votes, appends and commits are not compared with a controller's store on Pebble. A store that a
 //     fault has ever harmed need not open, nor one whose peers have shown that it lost writes.
 //   - For eight entries after a change of members, a majority of the smaller membership commits.
+//   - A controller that the operator has removed need not rejoin, nor start.
 //   - A controller with a lost branch of the log is not judged until it has rejoined the others.
 //   - What rolled-back controllers commit under epochs that were in use never comes into force, nor does
 //     an election that overlooks a lost change of the set. A broker that acts on either is judged.

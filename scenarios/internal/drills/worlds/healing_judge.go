@@ -26,10 +26,12 @@ func unhealed(r *harness.Run, name string) string {
 	var e faultmodel.Evidence
 	switch m := r.World.Machine(name).(type) {
 	case *controller.Controller:
-		settled := ready(m.Conditions()) || harness.State[dismissals](r).has(name)
-		e = faultmodel.Evidence{Whole: true, Member: settled && notVoting(r) == ""}
+		e = faultmodel.Evidence{Whole: true, Member: ready(m.Conditions()) && notVoting(r) == ""}
 	case *broker.Broker:
 		e = evidenceOf(r, name, m)
+	}
+	if harness.State[dismissals](r).has(name) { // it need not even start
+		e = faultmodel.Evidence{Whole: true, Member: notVoting(r) == ""}
 	}
 	why := faultmodel.Unhealed(e)
 	return steps.Unless(why == "", name+" "+why)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lockstep/checker"
+	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/sim"
@@ -140,5 +141,29 @@ func TestOperatorExtendsAShortSegmentOnlyIfNoFileGivesItsSize(t *testing.T) {
 	r.World.Run(r.World.Now() + int64(10*time.Second))
 	if why := unhealed(r, node); r.Judge.Marks[shortSegmentMark] != 1 || why != "" {
 		t.Errorf("the operator came %d times; %s", r.Judge.Marks[shortSegmentMark], why)
+	}
+}
+
+func TestARemovedControllerNeedNotStart(t *testing.T) {
+	plan := strictPlan(t, defaults+" spareController=true", "crash p1")
+	r, rep, err := harness.Execute(randomWorld, 1, harness.RunOptions{Plan: plan})
+	if err != nil || rep.Verdict != harness.Pass {
+		t.Fatal(err, rep)
+	}
+	stop := func(node string) {
+		r.Operate(func() { r.Strike(sim.Stop, time.Minute, node) })
+		r.World.Run(r.World.Now() + int64(5*time.Second))
+	}
+	stop("c4")
+	if unhealed(r, "c4") == "" {
+		t.Error("c4 counts as healed, although it is down and nobody has removed it")
+	}
+	harness.State[dismissals](r).note(event.Event{Text: "controller remove n3 by drill (unverified)"})
+	if why := unhealed(r, "c4"); why != "" {
+		t.Errorf("%s, although it was removed", why)
+	}
+	stop("c1")
+	if unhealed(r, "c4") == "" {
+		t.Error("c4 counts as healed, although a remaining member is down")
 	}
 }
