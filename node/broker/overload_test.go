@@ -175,36 +175,47 @@ func TestALoneMasterRefusesByItsOwnTimeout(t *testing.T) {
 }
 
 // One slow proof and then a stall look like the beginning of an overload.
-func TestASuspicionDelaysSendsAndRefusesNone(t *testing.T) {
+// suspicious stalls the slaves, so that the master awaits its next sample of the capacity.
+func suspicious(t *testing.T) (*world, *client) {
 	w := started(t, 3, func(_ int, o *Options) { o.SendQueueTimeout = 500 * time.Millisecond })
 	m := w.master()
 	c := w.client(m)
-	eachSlave := func(do func(*machine)) {
-		for _, s := range w.slaves() {
-			do(s)
-		}
-	}
 	pause := func(s *machine) { s.paused = true }
-	eachSlave(pause)
+	w.eachSlave(pause)
 	c.send("slow")
 	w.run(150 * time.Millisecond)
-	eachSlave((*machine).resume)
+	w.eachSlave((*machine).resume)
 	w.until("an answer", time.Second, func() bool { return len(m.answers) > 0 })
-	eachSlave(pause)
+	w.eachSlave(pause)
 	w.run(50 * time.Millisecond) // the sample ends
 	c.send(strings.Repeat("x", 16<<10))
 	w.run(600 * time.Millisecond)
+	return w, c
+}
 
-	end := m.b.log.End()
-	c.send("held")
-	w.run(400 * time.Millisecond)
-	if m.b.log.End() != end {
-		t.Error("the send did not wait for the next sample")
+func (w *world) eachSlave(do func(*machine)) {
+	for _, s := range w.slaves() {
+		do(s)
 	}
-	w.run(200 * time.Millisecond)
-	eachSlave((*machine).resume)
-	w.until("all answers", time.Second, func() bool { return len(m.answers) == 3 })
-	if a := m.answers["held"]; a.code != wire.CodeSuccess {
-		t.Errorf("code %d %s, want success", a.code, a.remark)
+}
+
+func TestASuspicionDelaysSendsAndRefusesNone(t *testing.T) {
+	for _, lateTimer := range []bool{false, true} {
+		w, c := suspicious(t)
+		m := w.master()
+		end := m.b.log.End()
+		c.send("held")
+		w.run(480 * time.Millisecond)
+		if m.b.log.End() != end {
+			t.Error("the send did not wait for the next sample")
+		}
+		m.paused = lateTimer
+		w.run(40 * time.Millisecond)
+		m.resume()
+		w.eachSlave((*machine).resume)
+		w.until("all answers", time.Second, func() bool { return len(m.answers) == 3 })
+		if a := m.answers["held"]; a.code != wire.CodeSuccess {
+			t.Errorf("late timer %v: code %d %s, want success", lateTimer, a.code, a.remark)
+		}
 	}
 }

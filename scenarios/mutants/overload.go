@@ -147,6 +147,21 @@ var _ = add(
 		Old:  "if expired && !heldBack {", New: "if expired {",
 		Drills: []string{"A23"}, Survivor: true,
 	},
+	// TestASuspicionDelaysSendsAndRefusesNone
+	Mutant{
+		Name: "held-send-is-too-old", Rule: "overload",
+		Why:  "a send that has waited for a sample is refused if its timer fires a moment late",
+		File: "node/broker/internal/produce/send.go",
+		Old:  "waited-p.heldBack >", New: "waited >",
+		Drills: []string{"A23"}, Survivor: true,
+	},
+	Mutant{
+		Name: "suspicion-delays-a-refusal", Rule: "overload",
+		Why:  "a master below its floor holds each send for seconds before it refuses it",
+		File: "node/broker/internal/produce/sendqueue.go",
+		Old:  " && pr.log.Admit(pr.env.Now) == nil", New: "",
+		Plan: "below-the-floor-after-a-stall",
+	},
 	// TestAnOrdinaryDayRefusesNothing
 	Mutant{
 		Name: "long-stall-is-overload", Rule: "overload",

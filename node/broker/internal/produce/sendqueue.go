@@ -82,10 +82,11 @@ func (pr *Service) queueSend(s node.SessionID, f *wire.Frame, p *preparedSend) b
 
 // awaitsSample reports that sends should wait until the meter knows more. Otherwise several time-outs' worth of them would be
 // stored before the first refusal. This wait refuses nothing: it ends early if the queue is short of room, or a send of time.
+// Nor does it delay a refusal that has another cause.
 func (pr *Service) awaitsSample() bool {
 	bound, suspects := pr.meter.Suspects(pr.env.Now.Mono, pr.overloadLimits())
 	roomy := 2*(pr.sendQueue.bytes+int64(pr.o.MaxMessageSize)) <= pr.o.MaxSendQueueBytes
-	return suspects && roomy && overload.Bytes(pr.log.End()-pr.log.EssentialEnd()) > bound
+	return suspects && roomy && overload.Bytes(pr.log.End()-pr.log.EssentialEnd()) > bound && pr.log.Admit(pr.env.Now) == nil
 }
 
 // SettleSendQueue serves queued sends once the disk has caught up, and refuses those
@@ -106,6 +107,9 @@ func (pr *Service) SettleSendQueue() {
 			pr.refuseSend(x.session, &x.frame, replog.Busy(replog.ThrottleQueueTimeout,
 				"[TIMEOUT_CLEAN_QUEUE]broker busy: the send waited %d ms for the disk (sendQueueTimeoutMillis)", pr.o.MaxSendWait().Milliseconds()))
 			continue
+		}
+		if heldBack {
+			x.send.heldBack = pr.o.MaxSendWait()
 		}
 		pr.storeSend(pr.env.Now, x.session, &x.frame, x.send)
 	}

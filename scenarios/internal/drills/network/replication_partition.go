@@ -31,10 +31,13 @@ var _ = harness.Register(theme, steps.Fixed(steps.Scripted(9*time.Second, cutRep
 		steps.Assert("the set shrinks to the master", "a set of one is committed during the partition", func(r *harness.Run) string {
 			return steps.Unless(slices.ContainsFunc(steps.During(r, event.SetAltered), func(e event.Event) bool { return len(e.Set) == 1 }), "it kept a slave")
 		}),
-		steps.Assert("the floor decides", "afterwards sends succeed with a floor of 1, and are refused with a higher one", func(r *harness.Run) string {
+		steps.Assert("the floor decides", "afterwards sends succeed with a floor of 1, and are refused at once with a higher one", func(r *harness.Run) string {
 			shrunk := 7*time.Second + steps.SlowerDrop(&r.Setup)
 			return steps.AllSends(r, shrunk, shrunk+2*time.Second, func(x steps.Response) bool {
-				return r.Setup.Min == 1 && x.Code == wire.CodeSuccess || r.Setup.Min > 1 && steps.BelowFloor(x)
+				if r.Setup.Min == 1 {
+					return x.Code == wire.CodeSuccess
+				}
+				return steps.BelowFloor(x) && x.Took < time.Second
 			})
 		}),
 		steps.Assert("no election", "the controllers keep the master that they still hear", steps.Never(event.Elected)),
