@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"lockstep/checker"
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
 	"lockstep/internal/prng"
 	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness"
@@ -61,6 +63,9 @@ var longLag = &harness.Drill{
 			if r.Stamp(onlyLaggard) == 0 || r.Setup.Unclean || r.Setup.Min >= r.Setup.Replicas {
 				return harness.Moot
 			}
+			if rejoinedBefore(r.Judge.Events, r.Victim, r.Stamp(onlyLaggard)) {
+				return harness.Moot // even a slow disk can catch up, with one large write
+			}
 			return steps.ElectedWithout(r, harness.GroupName(0), r.Victim, r.Stamp(onlyLaggard))
 		}},
 		{Name: "rejoins the set", Text: "the slave is back in the set at the end", Check: func(r *harness.Run) string {
@@ -68,4 +73,16 @@ var longLag = &harness.Drill{
 		}},
 		steps.NoLoss,
 	}, steps.LagAssertions),
+}
+
+// rejoinedBefore reports that a broker has left the set, and that the last set before an instant names it again.
+func rejoinedBefore(events []event.Event, id ha.BrokerID, at int64) bool {
+	var joined, left, member bool
+	for i := range events {
+		if e := &events[i]; e.Kind == event.SetAltered && e.At < at {
+			member = e.Set.Has(id)
+			joined, left = joined || member, left || joined && !member
+		}
+	}
+	return left && member
 }
