@@ -44,4 +44,11 @@ var _ = add(
 		Old:  "return m.receiveLateChunk(p, e)", New: "return nil",
 		Drills: []string{"M-raft-thin-link"},
 	},
+	Mutant{
+		Name: "outdated-chunk-answers-nothing", Rule: "catch-up",
+		Why:  "a returning member stops catching up for two election time-outs, because an append has overtaken its fetch",
+		File: dledgerDir + "catchup.go",
+		Old:  "if e.offset == f.fetch.asked {", New: "if false {",
+		Plan: "append-overtakes-a-chunk",
+	},
 )

@@ -22,8 +22,9 @@ import (
 type fetch struct {
 	heard   bool // a heartbeat of this term has set target
 	target  index
-	partial batch     // records of an entry whose trailer has not come yet
-	next    node.Time // of the next request; a time-out while one is open
+	partial batch        // records of an entry whose trailer has not come yet
+	next    node.Time    // of the next request; a time-out while one is open
+	asked   ha.LogOffset // in the last request
 	// origin is the leader's first offset, once that has passed the matched entry. The leader has
 	// then served its log from there up to served.
 	origin, served ha.LogOffset
@@ -53,7 +54,8 @@ func (m *Member) SettleFetch() {
 		f.partial, f.origin = batch{}, 0
 	} else if leader != nil && m.raft != nil && m.active() && m.env.Now.Mono >= f.next && !m.follower.congested() {
 		f.next = m.env.Now.Mono.Add(2 * m.o.DLegerElectionTimeout)
-		m.peers.send(leader, frameFetch, envelope{offset: m.follower.fetchOffset()})
+		f.asked = m.follower.fetchOffset()
+		m.peers.send(leader, frameFetch, envelope{offset: f.asked})
 	}
 }
 
@@ -133,16 +135,16 @@ func (r *replicator) chunkRead(res *storage.Result) {
 // receiveChunk appends the entries that a chunk completes.
 func (f *follower) receiveChunk(e envelope) error {
 	if e.offset != f.fetchOffset() || f.congested() {
+		if e.offset == f.fetch.asked { // of no use, for example after an append, but the request is answered
+			f.fetch.next = f.nextFetch(e)
+		}
 		return nil
 	}
 	chunk, err := parseBatch(e.offset, e.records)
 	if err != nil {
 		return err
 	}
-	f.fetch.next = f.env.Now.Mono
-	if rate := f.o.MaxHATransferByteInSecond; rate > 0 {
-		f.fetch.next = f.fetch.next.Add(time.Duration(int64(len(e.records)) * int64(time.Second) / rate))
-	}
+	f.fetch.next = f.nextFetch(e)
 	if f.fetch.origin != 0 {
 		f.fetch.served = chunk.end()
 		newerTerm := len(chunk.entries) > 0 && chunk.entries[len(chunk.entries)-1].Term > f.window.last().Term
@@ -169,6 +171,14 @@ func (f *follower) receiveChunk(e envelope) error {
 		Type: pb.MsgApp.Enum(), From: new(uint64(f.raft.leaderID())), To: new(uint64(f.id)), Term: new(uint64(e.term)),
 		Index: new(uint64(prev.Index)), LogTerm: new(uint64(prev.Term)), Commit: new(uint64(e.index)),
 	}, b)
+}
+
+// nextFetch is when the throttle allows a request after this chunk.
+func (f *follower) nextFetch(chunk envelope) node.Time {
+	if rate := f.o.MaxHATransferByteInSecond; rate > 0 {
+		return f.env.Now.Mono.Add(time.Duration(int64(len(chunk.records)) * int64(time.Second) / rate))
+	}
+	return f.env.Now.Mono
 }
 
 // receiveExpired learns that the leader's log begins behind the matched entry. This log may hold the
