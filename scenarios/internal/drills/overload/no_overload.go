@@ -49,7 +49,9 @@ var noOverload = steps.Scripted(12*time.Second, delayProofs, harness.Drill{
 	Pin:      pinNoOverload,
 	Waits:    noRoutePoll,
 	Needs: func(s *harness.Setup) string {
-		return cmp.Or(needsOneGroup(s), steps.Unless(s.Replicas >= 3, "replicas=3 or more"))
+		needsNoUplink := situationOf(s) == thinUplink && !s.All && s.Copies() == 1 // such a master rightly stays
+		return cmp.Or(needsOneGroup(s), steps.Unless(s.Replicas >= 3, "replicas=3 or more"),
+			steps.Unless(!needsNoUplink, "a policy that waits for a slave"))
 	},
 	Begin: func(r *harness.Run) { steps.CountRefusals(r) },
 	Assertions: []harness.Assertion{
