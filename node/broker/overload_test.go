@@ -174,8 +174,8 @@ func TestALoneMasterRefusesByItsOwnTimeout(t *testing.T) {
 	}
 }
 
-// One slow proof and then a stall look like the beginning of an overload.
 // suspicious stalls the slaves, so that the master awaits its next sample of the capacity.
+// One slow proof and then a stall look like the beginning of an overload.
 func suspicious(t *testing.T) (*world, *client) {
 	w := started(t, 3, func(_ int, o *Options) { o.SendQueueTimeout = 500 * time.Millisecond })
 	m := w.master()

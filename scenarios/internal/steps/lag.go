@@ -73,6 +73,13 @@ func SlaveLag(rnd *prng.Source, when sim.Trigger, lasts time.Duration) *sim.Faul
 	return harness.Stage("lag "+string(harness.Pick(rnd, lagCauses...)), when, lasts, 0)
 }
 
+// LagSetsThePace reports that the plan narrows the link of a slave that every send needs. The group is then
+// overloaded, so the master refuses what the link does not carry, and the slave need not fall behind.
+func LagSetsThePace(r *harness.Run) bool {
+	return Planned(r, "lag "+string(sim.Bandwidth)) && r.Setup.Copies() >= r.Setup.Replicas &&
+		r.Setup.View().Broker(harness.BrokerNode(0, 0)).RefuseOverload
+}
+
 // StageLag registers the stages of SlaveLag.
 func StageLag(r *harness.Run) {
 	for _, cause := range lagCauses {
@@ -149,6 +156,9 @@ func firstOutsideSet(events []event.Event, slave ha.BrokerID, from int64) (at in
 var LagAssertions = []harness.Assertion{
 	{Name: "lag in bytes and seconds", Text: "the master's metrics show at least 2 s of lag, and a second's worth of bytes", Check: func(r *harness.Run) string {
 		if most := harness.State[lagSample](r); int64(most.bytes) < loadBytes(&r.Setup) || most.age < 2*time.Second {
+			if LagSetsThePace(r) {
+				return harness.Moot
+			}
 			return fmt.Sprintf("they showed at most %d bytes and %v", most.bytes, most.age)
 		}
 		return ""

@@ -102,6 +102,12 @@ func TestFullDiskWithTheDefaults(t *testing.T) {
 	mustPassWith(t, "A10", "disk-full", defaults["controller"])
 }
 
+func TestNarrowLinkInAPair(t *testing.T) {
+	for _, refuses := range []string{"true", "false"} {
+		mustPassWith(t, "A12", "bandwidth", defaults["controller"]+"totalReplicas=2\nrefuseOverload="+refuses)
+	}
+}
+
 // mustPassWith runs the first seed for which a drill draws that fault.
 func mustPassWith(t *testing.T, id, fault, file string) {
 	t.Helper()

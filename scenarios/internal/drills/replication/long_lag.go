@@ -1,6 +1,7 @@
 package replication
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -17,6 +18,9 @@ import (
 var _ = harness.Register(theme, longLag)
 
 const onlyLaggard = "only the laggard is up"
+
+// pacedFor is the last part of a lag, in which a master that refuses the excess must acknowledge something.
+const pacedFor = 5 * time.Second
 
 var longLag = &harness.Drill{
 	ID: "A12", Name: "long-lag", Brief: "A slave falls far behind",
@@ -35,6 +39,7 @@ var longLag = &harness.Drill{
 	},
 	Begin: func(r *harness.Run) {
 		steps.StageLag(r)
+		steps.CountRefusals(r)
 		r.Stage("lose-the-others", func(f *sim.Fault) {
 			r.Note(onlyLaggard)
 			r.Strike(sim.CrashExit, time.Duration(f.For), steps.Others(r.Resolve("@brokers/a"), r.VictimNode)...)
@@ -53,12 +58,7 @@ var longLag = &harness.Drill{
 	Least: checker.Activity{Before: 20, After: 20, Marks: []string{steps.LagBegan}},
 	Rare:  []string{steps.LagPassed},
 	Assertions: slices.Concat([]harness.Assertion{
-		{Name: "leaves the set", Text: "a SyncStateSet without the slave is committed while it lags", Check: func(r *harness.Run) string {
-			if e, ok := steps.Shrunk(r); !ok || e.Set.Has(r.Victim) || e.At > r.Stamp(steps.LagEnded) {
-				return "it stayed in the set"
-			}
-			return ""
-		}},
+		{Name: "leaves the set", Text: "a SyncStateSet without the slave is committed while it lags, unless sends need it and go on at its link's pace", Check: leavesTheSet},
 		{Name: "alive is not eligible", Text: "the laggard is not elected, even as the only broker that is up", Check: func(r *harness.Run) string {
 			if r.Stamp(onlyLaggard) == 0 || r.Setup.Unclean || r.Setup.Min >= r.Setup.Replicas {
 				return harness.Moot
@@ -73,6 +73,22 @@ var longLag = &harness.Drill{
 		}},
 		steps.NoLoss,
 	}, steps.LagAssertions),
+}
+
+func leavesTheSet(r *harness.Run) string {
+	ended := r.Stamp(steps.LagEnded)
+	if e, ok := steps.Shrunk(r); ok && !e.Set.Has(r.Victim) && e.At <= ended {
+		return ""
+	}
+	if !steps.LagSetsThePace(r) {
+		return "it stayed in the set"
+	}
+	if steps.CountRefusals(r).Count == 0 {
+		return "it stayed in the set, and the master refused no send"
+	}
+	ended = cmp.Or(r.Stamp(onlyLaggard), ended)
+	acks := steps.AcksBetween(r, harness.GroupName(0), ended-int64(pacedFor), ended)
+	return steps.Unless(acks > 0, "it stayed in the set, and sends stopped")
 }
 
 // rejoinedBefore reports that a broker has left the set, and that the last set before an instant names it again.
