@@ -389,8 +389,11 @@ func (r *Run) finalOf(group string) {
 	master := rec.Master
 	down := r.NeedsOperator(GroupIndex(group))
 	if down {
-		master = r.Fullest(group)
 		r.Judge.Ledger.Excused.Use(checker.NeedsOperator, group)
+	}
+	down = down || r.lacksSuccessor(group, master)
+	if down {
+		master = r.Fullest(group)
 	}
 	if master <= 0 || r.Truth.Node(group, master) == "" {
 		return
@@ -409,6 +412,13 @@ func (r *Run) finalOf(group string) {
 		sort.Slice(entries, func(i, j int) bool { return entries[i].Offset < entries[j].Offset })
 		r.Final[q] = entries
 	}
+}
+
+// lacksSuccessor reports that the run has failed to recover, and that a fault has touched the store of the
+// group's last master. What that store lacks says nothing about a loss.
+func (r *Run) lacksSuccessor(group string, master ha.BrokerID) bool {
+	stuck := r.Healed > 0 && r.Back == 0 && !r.Drill.Down
+	return stuck && master > 0 && r.Truth.AtRisk(r.Truth.Node(group, master))
 }
 
 // readLog decodes the whole commit log on a broker's disk.
