@@ -44,11 +44,14 @@ func TestEveryKey(t *testing.T) {
 
 func tryValue(t *testing.T, file, line string, seeds []uint64) {
 	d, settings := find(t, "R"), mustConfigure(t, file, line)
-	if err := harness.TakesSends(d, seeds[0], settings); err != nil {
-		if name, _, _ := strings.Cut(line, "="); !strings.Contains(err.Error(), name) {
+	refused := func(seed uint64) bool {
+		err := harness.TakesSends(d, seed, settings)
+		if name, _, _ := strings.Cut(line, "="); err != nil && !strings.Contains(err.Error(), name) {
 			t.Errorf("the refusal does not name the key: %v", err)
 		}
-		t.Log(err)
+		return err != nil
+	}
+	if refused(seeds[0]) {
 		return
 	}
 	for _, seed := range seeds {
@@ -58,7 +61,8 @@ func tryValue(t *testing.T, file, line string, seeds []uint64) {
 		}
 		slow := string(r.Setup.SlowRecovery())
 		tooSlowToRecover := slow != "" && strings.Contains(rep.Reason, slow) && rep.Lost == rep.LossAllowed
-		if rep.Verdict != harness.Pass && !tooSlowToRecover {
+		// A limit may admit the sends of a small world, and none of a larger one.
+		if rep.Verdict != harness.Pass && !tooSlowToRecover && !refused(seed) {
 			t.Errorf("R:%d: %s", seed, rep.Reason)
 		}
 		if most := 3 * time.Duration(r.Setup.StuckAfter()); rep.SimulatedSeconds > most.Seconds() {
