@@ -43,6 +43,13 @@ var _ = add(
 		Drills: []string{"R"}, Seeds: 300, Plan: "repair-fails-half-way",
 	},
 	Mutant{
+		Name: "throttle-passes-for-silence", Rule: "R3",
+		Why:  "The throttle holds back recovery's question for so long that it cuts a record which a peer holds.",
+		File: "node/broker/internal/repair/holes.go",
+		Old:  "if !hs.stopsRecovery(h) {", New: "if true {",
+		Plan: "throttled-repair-before-a-torn-record",
+	},
+	Mutant{
 		Name: "recovery-without-repair", Rule: "R3",
 		Why:  "One flipped bit and a crash leave a store read-only until an operator comes.",
 		File: "storage/hole.go",

@@ -11,8 +11,9 @@
 // the table of package recovery.
 //
 // A running broker takes at most 10 MiB a second from each replica, and recovery 80 MiB.
-// maxHaTransferByteInSecond limits both. A record that nobody has supplied is asked for again after 0.5
-// to 30 s, and whenever a broker starts. The command "doctor" names a broker with three repaired
+// maxHaTransferByteInSecond limits both, but never delays the question for the record at which recovery
+// has stopped. A record that nobody has supplied is asked for again after 0.5 to 30 s, and whenever
+// a broker starts. The command "doctor" names a broker with three repaired
 // records within seven days. Records of a missing or shortened segment do not count. A replica also
 // gets a damaged record from its salvaged files. It takes that copy only if what it can still read of
 // that record, or of a later one in its segment, is equal.

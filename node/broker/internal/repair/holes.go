@@ -50,6 +50,8 @@ type holes struct {
 
 	list    []*hole
 	nextAsk node.Time
+	// throttled is when maxHaTransferByteInSecond admits the next copy.
+	throttled node.Time
 	// generation is that of the log to which the holes belong.
 	generation uint32
 }
@@ -100,9 +102,18 @@ func (hs *holes) deadline() node.Time {
 		if h.postponed {
 			return node.Never
 		}
-		d = min(d, max(h.next, hs.nextAsk))
+		due := max(h.next, hs.nextAsk)
+		if !hs.stopsRecovery(h) {
+			due = max(due, hs.throttled)
+		}
+		d = min(d, due)
 	}
 	return d
+}
+
+// stopsRecovery reports the hole that no throttle holds back: recovery soon takes silence about it for evidence (R3).
+func (hs *holes) stopsRecovery(h *hole) bool {
+	return hs.atHole() && hs.phase.Hole().Damage.Log == h.at
 }
 
 // settle asks all peers at once for the hole that has waited longest, so that a silent
@@ -111,6 +122,9 @@ func (hs *holes) settle() {
 	now := hs.env.Now.Mono
 	if now >= hs.deadline() {
 		h := slices.MinFunc(hs.list, func(a, b *hole) int { return int(a.next.Sub(b.next) / time.Millisecond) })
+		if now < hs.throttled { // only the hole that stops recovery is due, and its copy begins a new pause
+			h, hs.throttled = hs.at(hs.phase.Hole().Damage.Log), now
+		}
 		h.pause = min(max(2*h.pause, firstRetry), lastRetry)
 		h.asked, h.next, hs.nextAsk = max(now, 1), now.Add(h.pause), now.Add(askPause)
 		request := wire.ReadLogRequest{Offset: h.at, Bytes: askBytes, Salvaged: !hs.stale(), SalvagedRun: true}
@@ -155,7 +169,7 @@ func (hs *holes) answered(h *hole, addr string, a *answer) {
 	case a.Salvaged:
 		hs.writeSalvaged(h, addr, bytes.Clone(a.records))
 	default:
-		hs.nextAsk = hs.afterCopy(len(a.records))
+		hs.throttled = hs.afterCopy(len(a.records))
 		hs.takeCopy(h, addr, bytes.Clone(a.records), end)
 	}
 }
@@ -192,7 +206,7 @@ func (hs *holes) compareBeginning(h *hole, addr string, first ha.LogOffset) {
 
 // afterCopy returns when the next copy may be asked for, if one of so many bytes has just come.
 func (hs *holes) afterCopy(bytes int) node.Time {
-	next := max(hs.nextAsk, hs.env.Now.Mono)
+	next := max(hs.nextAsk, hs.throttled, hs.env.Now.Mono)
 	if rate := hs.o.MaxHATransferByteInSecond; rate > 0 {
 		return next.Add(time.Duration(int64(bytes) * int64(time.Second) / rate))
 	}
@@ -249,7 +263,7 @@ func (hs *holes) write(h *hole, addr string, records []byte, end ha.LogOffset) {
 
 // writeSalvaged offers the store records that a peer has cut from its log (R7).
 func (hs *holes) writeSalvaged(h *hole, addr string, records []byte) {
-	hs.nextAsk = hs.afterCopy(len(records))
+	hs.throttled = hs.afterCopy(len(records))
 	end := h.at + ha.LogOffset(len(records))
 	op := storage.Op{Lane: storage.LaneMeta, Kind: storage.OpRepair, Gen: hs.log.Generation(), Off: h.at, Blob: records, Dispatched: end, Salvaged: true}
 	hs.disk(op, func(r *storage.Result) {
