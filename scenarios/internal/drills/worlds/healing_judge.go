@@ -47,7 +47,9 @@ func (d *dismissals) note(audited event.Event) {
 	}
 }
 
-func (d *dismissals) has(name string) bool { return slices.Contains(d.ids, setup.ControllerID(name)) }
+func (d *dismissals) has(name string) bool {
+	return setup.IsController(name) && slices.Contains(d.ids, setup.ControllerID(name))
+}
 
 func evidenceOf(r *harness.Run, name string, b *broker.Broker) faultmodel.Evidence {
 	e, group, disk := faultmodel.Evidence{Whole: r.Truth.Whole(name), Rejoined: true}, harness.GroupOf(name), r.Disk(name)

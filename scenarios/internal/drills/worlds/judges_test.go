@@ -142,6 +142,9 @@ func TestOnlyARemovedControllerMayStayOut(t *testing.T) {
 	if d.has("c3") || !d.has("c4") {
 		t.Errorf("%v are removed, want only n3", d.ids)
 	}
+	if d.has("a4") {
+		t.Error("the removal of the fourth controller excuses the fourth broker")
+	}
 }
 
 func TestStrictPlanMayRaiseTheRetention(t *testing.T) {
