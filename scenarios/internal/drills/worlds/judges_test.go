@@ -169,3 +169,18 @@ func TestOnlyAReplacedSnapshotHidesItsDamage(t *testing.T) {
 		t.Fatalf("%v; or it need not notice damage of the new snapshot", err)
 	}
 }
+
+func TestFailedWaitIsNotRepeated(t *testing.T) {
+	r, _, err := harness.Execute(randomWorld, 1, harness.RunOptions{Plan: strictPlan(t, defaults, "crash p1")})
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Fail("liveness", "unrepaired", "stuck")
+	began := r.World.Now()
+	if await(r, "unrepaired", func() string { return "still stuck" }) || r.World.Now() != began || len(r.Findings) != 1 {
+		t.Errorf("it has waited %d ns, and found %v", r.World.Now()-began, r.Findings)
+	}
+	if !await(r, "not-healed", func() string { return "" }) {
+		t.Error("another wait has failed too")
+	}
+}

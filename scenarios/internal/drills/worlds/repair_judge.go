@@ -166,7 +166,11 @@ func (j *repairJudge) unnoticed(r *harness.Run) string {
 }
 
 // await runs the world while why says what is missing, and fails when the cluster counts as stuck.
+// A wait that has failed is not repeated.
 func await(r *harness.Run, name string, why func() string) (ok bool) {
+	if slices.ContainsFunc(r.Findings, func(f checker.Finding) bool { return f.Name == name }) {
+		return false
+	}
 	bound := time.Duration(r.Setup.StuckAfter())
 	for limit := r.World.Now() + int64(bound); why() != ""; {
 		if r.World.Now() >= limit {
