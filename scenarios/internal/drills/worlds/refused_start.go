@@ -2,6 +2,7 @@ package worlds
 
 import (
 	"errors"
+	"io/fs"
 	"slices"
 	"strings"
 	"time"
@@ -77,14 +78,23 @@ func segmentOfUnknownSize(r *harness.Run, node string) (name string, unknown boo
 	return "commitlog/" + names[0], judge.Harmed(r.Truth, node)
 }
 
-// ownerIsUnknown reports whether faults have left no file that names the store's group.
+// ownerIsUnknown reports whether faults have left data, and no file that names its group.
 func ownerIsUnknown(r *harness.Run, node string) bool {
 	_, named := r.Disk(node).CachedFile(storeFile)
 	raw, _ := r.Disk(node).CachedFile(storage.NameIdentity)
 	cluster, group, _, _, err := storage.DecodeIdentity(raw)
 	garbled := err == nil && (cluster != harness.ClusterName || group != harness.GroupOf(node))
 	unreadable := err != nil && !showsLockstep(r, node)
-	return !named && (garbled || unreadable) && judge.Harmed(r.Truth, node)
+	return !named && (garbled || unreadable) && !isWiped(r, node) && judge.Harmed(r.Truth, node)
+}
+
+// isWiped reports a store without records, queues or tables. It has nothing to lose, so it must start without help.
+func isWiped(r *harness.Run, node string) bool {
+	disk := r.Disk(node).Clone()
+	return !slices.ContainsFunc([]string{"commitlog", "consumequeue", "config"}, func(folder string) bool {
+		names, err := disk.List(folder)
+		return len(names) > 0 || err != nil && !errors.Is(err, fs.ErrNotExist)
+	})
 }
 
 // showsLockstep reports whether a store has a file or a queue that RocketMQ's would not have.
