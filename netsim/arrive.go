@@ -119,7 +119,7 @@ func (n *Net) deliver(s *stream, side int, id uint32, f *wire.Frame, size int64)
 	r := 1 - side
 	n.stats.Delivered++
 	s.pipe[side].unread += size
-	x := n.world.Deliver(s.node[r])
+	x := n.report(s.node[r], s.session[r])
 	x.Kind, x.Session, x.Frame, x.Bytes = Receive, s.session[r], f, size
 	x.stream, x.serial, x.side = id, s.serial, uint8(r)
 }

@@ -118,7 +118,10 @@ func (n *Net) leave(now int64, sid uint32, id int, cut func(side int)) {
 }
 
 // forget drops the node's table of sessions: ids of a later life are new.
-func (n *Net) forget(id int) { n.nodes[id].sessions = Sessions[uint32]{} }
+func (n *Net) forget(id int) {
+	n.nodes[id].sessions = Sessions[uint32]{}
+	n.nodes[id].backlogs = Sessions[*backlog]{}
+}
 
 // HostUp brings the kernel of a silent host back, without any of its streams:
 // packets of old streams are answered with resets.

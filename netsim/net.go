@@ -37,15 +37,17 @@ const (
 
 // Fact is one report for one node.
 type Fact struct {
-	Kind    FactKind
-	side    uint8
-	Session node.SessionID
-	Peer    *node.Peer  // SessionUp
-	Frame   *wire.Frame // Receive: the receiver's own copy
-	Reason  string      // SessionDown
-	Bytes   int64       // Receive: counts against the receive buffer until Read
-	stream  uint32
-	serial  uint32
+	Kind FactKind
+	side uint8
+	// backlogOf is 1 + the index of the node in whose backlog the fact has waited, or 0.
+	backlogOf uint16
+	Session   node.SessionID
+	Peer      *node.Peer  // SessionUp
+	Frame     *wire.Frame // Receive: the receiver's own copy
+	Reason    string      // SessionDown
+	Bytes     int64       // Receive: counts against the receive buffer until Read
+	stream    uint32
+	serial    uint32
 }
 
 // Stats count what a net did.
@@ -68,10 +70,11 @@ type endpoint struct {
 	deaf      int
 	silent    bool // the host lost its kernel state; HostUp ends it
 	listeners []node.Listener
-	sessions  Sessions[uint32] // stream index
-	live      []uint32         // streams of the node in the order they came, pruned lazily
-	accepted  node.SessionID   // last id given to an accepted stream of this life
-	dials     []uint32         // dials made so far, by target: ordinals of sessions
+	sessions  Sessions[uint32]   // stream index
+	backlogs  Sessions[*backlog] // see Mute
+	live      []uint32           // streams of the node in the order they came, pruned lazily
+	accepted  node.SessionID     // last id given to an accepted stream of this life
+	dials     []uint32           // dials made so far, by target: ordinals of sessions
 	enc       wire.HeaderEncoding
 	nicFree   int64 // when the sending side of the node is free again
 }
@@ -247,6 +250,7 @@ func (n *Net) sideOf(id uint32, from int, session node.SessionID) int {
 // Close ends a session from its own side: what was sent before still arrives,
 // then the peer sees the end. The closing machine gets its SessionDown too.
 func (n *Net) Close(now int64, from int, session node.SessionID) {
+	n.discardBacklog(from, session)
 	id, ok := n.nodes[from].sessions.Get(session)
 	if !ok {
 		return
@@ -264,8 +268,11 @@ func (n *Net) Close(now int64, from int, session node.SessionID) {
 }
 
 // Read gives the bytes of a received frame back to the receive buffer: the
-// machine took it.
+// machine took it. After a Mute, that may deliver further facts.
 func (n *Net) Read(now int64, f *Fact) {
+	if f.backlogOf != 0 {
+		defer n.readOn(int(f.backlogOf)-1, f.Session, f.Bytes)
+	}
 	s := &n.streams[f.stream]
 	if s.serial != f.serial || !s.used {
 		return

@@ -149,7 +149,7 @@ func (n *Net) end(id uint32, side int, reason string) {
 	s.side[side] = gone
 	e := n.nodes[s.node[side]]
 	e.sessions.Close(s.session[side])
-	*n.world.Deliver(s.node[side]) = Fact{Kind: SessionDown, Session: s.session[side], Reason: reason,
+	*n.report(s.node[side], s.session[side]) = Fact{Kind: SessionDown, Session: s.session[side], Reason: reason,
 		stream: id, serial: s.serial, side: uint8(side)}
 }
 

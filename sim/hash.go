@@ -46,10 +46,11 @@ const (
 	StepLife                     // A=ordinal, code and reason, B=phase
 	StepFault                    // A=index and text, B=1 when it ended; A=hash of the core, B=2 when it is healed
 	StepDecision                 // A=hash of site and key, B=value
+	StepMute                     // A=1 when reading stops, B=session
 )
 
 var stepNames = [...]string{"batch", "event", "send", "take", "issue", "land", "done", "dial", "close",
-	"exit", "life", "fault", "decide"}
+	"exit", "life", "fault", "decide", "mute"}
 
 // Step is one unit of the rolling hash.
 type Step struct {

@@ -271,8 +271,9 @@ func (w *World) giveFact(n *host, now node.Now, f *netsim.Fact) {
 		from, _ := n.peers.Get(f.Session)
 		n.prepare.Prepare(now, f.Frame, from)
 	}
+	session, frame := f.Session, f.Frame // a fact that Read delivers may take the place of f
 	w.net.Read(w.now, f)
-	n.machine.Receive(now, f.Session, f.Frame)
+	n.machine.Receive(now, session, frame)
 }
 
 // giveSession tells the machine that a session began or ended.
@@ -314,7 +315,7 @@ func (w *World) contain(n *host, done *bool) {
 
 // effectCount is the number of effects, events included.
 func effectCount(fx *node.Effects) int {
-	k := len(fx.Sends) + len(fx.Disk) + len(fx.Dials) + len(fx.Closes) + len(fx.Events)
+	k := len(fx.Sends) + len(fx.Disk) + len(fx.Dials) + len(fx.Closes) + len(fx.Mutes) + len(fx.Events)
 	if fx.Exit != nil {
 		k++
 	}
@@ -330,6 +331,9 @@ func describeEffects(fx *node.Effects) string {
 	}
 	for i := range fx.Disk {
 		text += "; disk " + opName(&fx.Disk[i])
+	}
+	for _, m := range fx.Mutes {
+		text += fmt.Sprintf("; mute %d %t", m.Session, m.On)
 	}
 	for i := range fx.Events {
 		text += "; event " + fx.Events[i].String()

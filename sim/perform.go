@@ -30,6 +30,9 @@ func (w *World) perform(n *host) {
 	if len(fx.Dials)+len(fx.Closes) > 0 {
 		w.connect(n, at)
 	}
+	for _, m := range fx.Mutes {
+		w.mute(n, m)
+	}
 	if fx.Exit != nil {
 		w.exit(n, *fx.Exit)
 	}
@@ -65,6 +68,7 @@ func (w *World) cutShort(n *host) {
 	cut(&fx.Disk, &left)
 	cut(&fx.Dials, &left)
 	cut(&fx.Closes, &left)
+	cut(&fx.Mutes, &left)
 	if left == 0 {
 		fx.Exit = nil
 	}
@@ -100,6 +104,16 @@ func (w *World) connect(n *host, at int64) {
 		w.step(n, SubNet, StepClose, 0, uint64(s))
 		w.net.Close(at, n.index, s)
 	}
+}
+
+// mute stops or resumes the reading of a session.
+func (w *World) mute(n *host, m node.Mute) {
+	var on uint64
+	if m.On {
+		on = 1
+	}
+	w.step(n, SubNet, StepMute, on, uint64(m.Session))
+	w.net.Mute(n.index, m.Session, m.On)
 }
 
 // send shows a frame to the judges and gives it to the network.
