@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"lockstep/scenarios/internal/harness"
+	"lockstep/sim"
 )
 
 func TestFaultNamesALearner(t *testing.T) {
@@ -58,6 +59,30 @@ func TestThrottledDisks(t *testing.T) {
 	for limit, want := range map[int]string{30_000: "", 9000: "the p99 of the sends is"} {
 		_, rep := runText(t, fmt.Sprintf(file, limit))
 		wantAssertions(t, rep, want)
+	}
+}
+
+func TestPlanKeepsItsDiskModel(t *testing.T) {
+	const file = "settings: {maxSyncedWriteBytes: 0}\nload: {rate: 10, bodyBytes: 1000}\nduration: 3s\n" +
+		"faults: [{disk-bandwidth: brokers, bytes-per-second: 9000}]"
+	r, drawn := runText(t, file)
+	replay := func(text string) string {
+		plan, err := sim.ParsePlan(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, rep, err := harness.Execute(r.Drill, r.Seed, harness.RunOptions{Plan: plan})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return rep.Hash
+	}
+	saved := r.Plan.Format()
+	if got := replay(saved); got != drawn.Hash {
+		t.Errorf("the saved plan has the hash %s, want %s", got, drawn.Hash)
+	}
+	if replay(strings.Replace(saved, "option diskWriteBack true\n", "", 1)) == drawn.Hash {
+		t.Error("a plan without diskWriteBack, as 0.9.0 saved it, runs with write-back")
 	}
 }
 

@@ -22,6 +22,7 @@ func (s *Setup) Options() []report.Option {
 		out = append(out, report.Option{Name: f.name, Value: f.get()})
 	}
 	out = slices.DeleteFunc(out, func(o report.Option) bool { v, ok := unprinted[o.Name]; return ok && v == o.Value })
+	out = slices.DeleteFunc(out, func(o report.Option) bool { return o.Name == writeBackOption })
 	usual := sim.DefaultOptions()
 	known := usual.Settings()
 	for i, x := range s.World.Settings() {
@@ -154,7 +155,7 @@ func (s *Setup) fields() []field {
 		intField("haTransferBatchSize", &s.BatchBytes), intField("maxHaTransferByteInSecond", &s.Throttle), timeField("fileReservedTime", &s.Reserved, time.Hour),
 		intField("queues", &s.Queues), intField("clients", &s.Clients), intField("rate", &s.Rate), intField("bodyBytes", &s.BodyBytes),
 		wordField("clientProfile", &s.Profile, client.ProfileJava, client.ProfileGo, client.ProfileLockstep),
-		s.goRetryField(),
+		s.goRetryField(), s.writeBackField(),
 		boolField("codecInLoop", &s.CodecInLoop), boolField(DenseOption, &s.Dense), boolField(StrictOption, &s.Strict), boolField("exactLoss", &s.ExactLoss), boolField("keepReserve", &s.KeepReserve), boolField("linger", &s.Linger), boolField("checkAll", &s.CheckAll),
 		boolField("fixedBodies", &s.FixedBodies), boolField("unboundSends", &s.UnboundSends), intField(LoadPercentOption, &s.LoadPercent),
 		intField("queueSyncBytes", &s.QueueSyncBytes),

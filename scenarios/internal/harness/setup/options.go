@@ -159,6 +159,7 @@ const checkEvery = 16
 // Hardware is how the world behaves under the setup.
 func (s *Setup) Hardware() sim.Options {
 	o := s.World
+	o.DiskWriteBack = !s.NoWriteBack
 	o.Net.Codec = o.Net.Codec || s.CodecInLoop
 	if s.Linger {
 		o.Linger = decide.Dist{Lo: 0, Hi: int64(200 * time.Microsecond)}

@@ -153,6 +153,7 @@ func (s *Setup) Follow(p *sim.Plan) error {
 	s.policyKeys, s.FixedBodies, s.UnboundSends = nil, false, false
 	s.Proxies, s.PendingRate, s.Learners, s.SpareController, s.RootUser, s.Workloads = 0, 0, 0, false, false, nil
 	s.GoAvoidsFailedGroup = hasOldGoProfile(p)
+	s.NoWriteBack = true // unless the plan has writeBackOption
 	_, s.Files = p.Setting(FilesOption) // a plan of 0.6.0 or earlier has none, and keeps the defaults that it ran with
 	for _, x := range p.Settings {
 		if x.Name == FilesOption && x.Value == "true" {
