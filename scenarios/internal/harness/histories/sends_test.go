@@ -68,6 +68,30 @@ func TestSendIsStoredAsSent(t *testing.T) {
 	})
 }
 
+func TestOneWaySendClaimsNoAnswer(t *testing.T) {
+	keyed := func(key string, flag int32) wire.Frame {
+		header := wire.SendMessageRequest{Topic: setup.Topic, Properties: string(storage.AppendProperty(nil, storage.PropKeys, key))}
+		f := withBody(request(wire.ReqSendMessage, header), []byte(key))
+		f.Head.Flag = flag
+		return f
+	}
+	oneWay := keyed("x", wire.FlagOneway)
+	judgeAll(t, classic, []testCase{
+		{"a heartbeat with its opaque succeeds", accepted, func(h *history) {
+			h.emit("a1", event.Serving, 1)
+			h.deliver("a1", oneWay)
+			h.deliver("a1", bodyRequest(wire.ReqHeartbeat, nil))
+			h.send("a1", successWith(wire.SendMessageResponse{}))
+		}},
+		{"an awaited send with its opaque is not stored", "not-appended", func(h *history) {
+			h.emit("a1", event.Serving, 1)
+			h.deliver("a1", keyed("y", 0))
+			h.deliver("a1", oneWay)
+			h.send("a1", h.sendOK(100))
+		}},
+	})
+}
+
 func TestOrderOnAConnection(t *testing.T) {
 	x := relayed(sendRequest(setup.Topic, "x"), "x", false)
 	y := relayed(sendRequest(setup.Topic, "y"), "y", false)

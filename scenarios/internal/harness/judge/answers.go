@@ -90,7 +90,9 @@ func (j *Judge) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 		j.broker(to).asked[id] = asked{pull: true}
 	case wire.ReqSendMessage, wire.ReqSendMessageV2, wire.ReqSendBatch:
 		if key := keyOfSend(f); key != "" {
-			j.broker(to).asked[id] = asked{key: key}
+			if !f.Head.Oneway() { // it gets no answer, and a relay may use its opaque for another request
+				j.broker(to).asked[id] = asked{key: key}
+			}
 			j.noteTry(key)
 			j.Ledger.Began(setup.GroupOf(to), key, j.now())
 		}
