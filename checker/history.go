@@ -32,6 +32,7 @@ type Op struct {
 	Client int
 	Kind   OpKind
 	Status Status
+	OneWay bool   // a send that asks for no answer, and so is never Done
 	Key    string // unique per logical message
 	Queue  string // broker group, topic and queue with '/' between them: one append-only log
 	Offset int64  // queue offset: result of a Done send, place of a Read

@@ -23,6 +23,14 @@ type Sent struct {
 	Copies int   // in the final queues
 }
 
+// Failed reports whether a send was not acknowledged. A one-way send has failed only if its message is lost.
+func (s *Sent) Failed() bool {
+	if s.Op.OneWay {
+		return s.Copies == 0 && s.Read == Open
+	}
+	return s.Op.Status != Done
+}
+
 // CheckQueues is the direct checker of append/read logs; it always decides:
 //   - a queue offset holds one value for ever, whoever saw it: producer, consumer, final state;
 //   - an acknowledged send is at its offset in the final queue, and so is whatever a

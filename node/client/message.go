@@ -23,6 +23,8 @@ type Message struct {
 	Queue  int32
 	// NoWait sets WAIT=false. A broker with allowSendWithoutWait then answers after the append (no promise).
 	NoWait bool
+	// OneWay sets the flag that forbids an answer. The send ends Unknown as soon as a stream has taken it.
+	OneWay bool
 }
 
 // Property is one message property.

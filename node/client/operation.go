@@ -44,6 +44,7 @@ type operation struct {
 	send   *wire.SendMessageRequest // OpSend: header of the first try
 	body   []byte
 	fixed  bool              // the caller chose the queue
+	oneWay bool              // no answer is asked for
 	pull   *wire.PullRequest // OpPull: header of every try
 	create *creation
 	from   int64  // role id that reads prefer; 0 is the master
@@ -208,6 +209,9 @@ func (c *Client) connectTry(op *operation) bool {
 		return true
 	case k.lost:
 		c.tryNeverSent(op, "no connection: "+k.reason)
+		return true
+	case k.up && op.oneWay:
+		c.postOneWay(op)
 		return true
 	case k.up:
 		n := len(op.out.Tries) - 1

@@ -40,6 +40,7 @@ func (c *Client) Send(now node.Now, m Message) (Ticket, error) {
 	op := c.newOperation(OpSend)
 	op.out.Topic, op.out.Broker, op.out.Queue, op.out.Key, op.out.Offset = m.Topic, m.Broker, m.Queue, m.Key, -1
 	op.body, op.fixed, op.maxReach = m.Body, m.Broker != "", 1+c.opt.RetryTimesWhenSendFailed
+	op.oneWay = m.OneWay
 	op.send = c.asSend.next()
 	*op.send = wire.SendMessageRequest{ProducerGroup: c.opt.ProducerGroup, Topic: m.Topic, DefaultTopic: templateTopic,
 		DefaultTopicQueueNums: newTopicQueues, BornTimestamp: now.Wall, Properties: props}
@@ -128,6 +129,20 @@ func (c *Client) properties(m *Message) (string, error) {
 		return "", fmt.Errorf("properties take %d bytes, at most %d", len(b), storage.MaxProperties)
 	}
 	return string(b), nil
+}
+
+// postOneWay hands the only try of a one-way send to its stream, and ends the operation.
+func (c *Client) postOneWay(op *operation) {
+	op.conn.takesHeartbeats(c)
+	code, header, body := op.request()
+	f := wire.NewRequest(code, 0, header, body)
+	f.Head.Flag = wire.FlagOneway
+	c.post(op.conn, f)
+	op.reached++
+	t := op.current()
+	t.End, t.Code = TrySilent, NoCode
+	t.Ended = c.now.Mono
+	c.finish(op, "one-way")
 }
 
 // sendHeader is the header of a send's current try.

@@ -720,3 +720,18 @@ func TestFailureRefreshesRoute(t *testing.T) {
 		}
 	}
 }
+
+func TestOneWaySendEndsWhenItLeaves(t *testing.T) {
+	r := one(t)
+	r.send(Message{OneWay: true})
+	if f := r.next(); !f.Head.Oneway() {
+		t.Errorf("flag = %d, want the one-way flag", f.Head.Flag)
+	}
+	o := r.outcome()
+	r.want(o, Unknown, NoCode, TrySilent)
+	r.advance(10 * time.Second)
+	r.none()
+	if len(r.closed) > 0 {
+		t.Errorf("the connections %v were closed, although they owe no answer", r.closed)
+	}
+}

@@ -138,7 +138,7 @@ func (s *spec) section(e entry) {
 	case "topology":
 		s.readOptions(e, "mode", "groups", "replicas", "controllers", "namesrvs", "zones", "proxies")
 	case "load":
-		s.readOptions(e, "rate", "clients", "queues", "bodyBytes", "fixedBodies", "unboundSends", "clientProfile")
+		s.readOptions(e, "rate", "clients", setups.OneWayOption, "queues", "bodyBytes", "fixedBodies", "unboundSends", "clientProfile")
 	case "settings":
 		s.readOptions(e)
 	case "duration":
@@ -243,7 +243,7 @@ func (s *spec) schedule() {
 		if s.lasts > 0 && start >= s.lasts {
 			s.fail(f.entry, fmt.Sprintf("it may begin at %v, but the duration is %v", start, s.lasts))
 		}
-		if end := start + f.lasts.hi; f.isLoadStep() && s.lasts > 0 && end > s.lasts {
+		if end := start + f.lasts.hi; (f.isLoadStep() || f.isLoader()) && s.lasts > 0 && end > s.lasts {
 			s.fail(f.entry, fmt.Sprintf("it may last until %v, but the duration is %v", end, s.lasts))
 		}
 		if f.on != 0 {

@@ -24,6 +24,7 @@ type fault struct {
 	at, after, lasts interval[time.Duration]
 	on               event.Kind
 	occurrence, arg  int64
+	inFlight         int // of a loader
 }
 
 // amounts names the key that sets Fault.Arg, for the kinds that need one.
@@ -54,11 +55,14 @@ func (p *parser) readFault(item entry) fault {
 	kinds := faultKinds()
 	entries := p.mapping(item)
 	i := slices.IndexFunc(entries, func(e entry) bool { return slices.Contains(kinds, sim.FaultKind(e.key)) })
+	if i < 0 && slices.ContainsFunc(entries, func(e entry) bool { return e.key == harness.LoaderStage }) {
+		return p.readLoader(item)
+	}
 	if i < 0 && slices.ContainsFunc(entries, func(e entry) bool { return e.key == harness.LoadStage }) {
 		return p.readLoadStep(item)
 	}
 	if i < 0 {
-		p.fail(item, fmt.Sprintf(`write "KIND: TARGET", where KIND is one of %v, or "rate: N" for a step of load`, kinds))
+		p.fail(item, fmt.Sprintf(`write "KIND: TARGET", where KIND is one of %v, or "rate: N" for a step of load, or "loader: N"`, kinds))
 		return fault{}
 	}
 	f := fault{entry: entries[i], occurrence: 1}
@@ -195,6 +199,9 @@ func (f *fault) targets() string {
 func (f *fault) draw(c *harness.Cast) *sim.Fault {
 	if f.isLoadStep() {
 		return harness.LoadStep(c.Between(f.at.lo, f.at.hi), c.Drawn(f.lasts.lo, f.lasts.hi), int(f.arg))
+	}
+	if f.isLoader() {
+		return harness.LoaderStep(c.Between(f.at.lo, f.at.hi), c.Drawn(f.lasts.lo, f.lasts.hi), f.inFlight, int(f.arg))
 	}
 	targets := f.targets()
 	drawn := harness.Strike(f.kind(), c.Between(f.at.lo, f.at.hi), c.Drawn(f.lasts.lo, f.lasts.hi), targets)

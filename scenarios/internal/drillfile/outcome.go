@@ -37,5 +37,8 @@ func (f *fault) became(planned *sim.Fault) bool {
 	if f.isLoadStep() {
 		return planned.Text == harness.StagePrefix+harness.LoadStage && planned.Arg == f.arg
 	}
+	if f.isLoader() {
+		return strings.HasPrefix(planned.Text, harness.StagePrefix+harness.LoaderStage) && planned.Arg == f.arg
+	}
 	return strings.HasSuffix(planned.Text, f.key+" "+f.targets())
 }

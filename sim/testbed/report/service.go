@@ -32,7 +32,7 @@ func (p Percent) String() string {
 // Service is what clients got for the sends that began after the warm-up.
 type Service struct {
 	Sends int `json:"sends"`
-	// Failed is the share that was refused, or whose outcome is unknown.
+	// Failed is the share that was refused, or whose outcome is unknown. A one-way send counts only if it is lost.
 	Failed Percent `json:"failedPercent"`
 	// Unknown is the share whose outcome is unknown.
 	Unknown Percent `json:"unknownPercent,omitempty"`
@@ -48,14 +48,17 @@ type Service struct {
 // ServiceOf measures the sends that began in [from, end].
 func ServiceOf(sends []checker.Sent, from, end int64) (s Service) {
 	var answers, deliveries []int64
-	unknown := 0
+	failed, unknown := 0, 0
 	for _, send := range sends {
 		op := send.Op
 		if op.Invoke < from {
 			continue
 		}
 		s.Sends++
-		if op.Status == checker.Unknown {
+		if send.Failed() {
+			failed++
+		}
+		if op.Status == checker.Unknown && !op.OneWay {
 			unknown++
 		}
 		if op.Status != checker.Done {
@@ -68,7 +71,7 @@ func ServiceOf(sends []checker.Sent, from, end int64) (s Service) {
 		answers, deliveries = append(answers, op.Return-op.Invoke), append(deliveries, max(delivered-op.Invoke, 0))
 	}
 	if s.Sends > 0 {
-		s.Failed = Percent(100 * float64(s.Sends-len(answers)) / float64(s.Sends))
+		s.Failed = Percent(100 * float64(failed) / float64(s.Sends))
 		s.Unknown = Percent(100 * float64(unknown) / float64(s.Sends))
 	}
 	s.SendP99, s.DeliveryP99 = time.Duration(checker.Percentile(answers, 99)), time.Duration(checker.Percentile(deliveries, 99))

@@ -54,6 +54,9 @@ type Load struct {
 	steps  int     // calls of SetInterval
 	pace   *pacing // nil if every request is made
 
+	firstOneWay int // the producers from this one on send one-way
+	loaders     []*Loader
+
 	open []openSend // oldest first
 	// GroupErrors counts, by group, tries of sends bound to that group that did not
 	// succeed; Moved are keys whose tries went to more than one group.
@@ -77,9 +80,10 @@ type sendEnd struct {
 type openSend struct {
 	client int
 	ticket client.Ticket
-	op     int   // index in Ops
-	free   bool  // it may go to any group
-	bytes  int32 // of its body
+	op     int     // index in Ops
+	free   bool    // it may go to any group
+	bytes  int32   // of its body
+	job    *Loader // nil unless a loader has sent it
 }
 
 // UsualOps is what a history has room for before it grows: sends and reads of a run.
@@ -98,6 +102,7 @@ func NewLoad(s *setup.Setup, clock Clock) *Load {
 	}
 	l.sendsNoWait = !s.Weakest().AllowSendWithoutWait
 	l.fixedBodies, l.unboundSends = s.FixedBodies, s.UnboundSends
+	l.firstOneWay = s.Clients - s.OneWayClients
 	l.pullPause = max(watchRetry, s.Profile.PullPause())
 	l.Interval = time.Duration(int64(time.Second) * int64(s.Clients) / int64(s.Rate))
 	return l
@@ -141,8 +146,7 @@ func (l *Load) NewProducer(id, life int, rnd *prng.Source) *producer {
 	if _, err := rnd.Read(p.body); err != nil {
 		panic(err) // a prng.Source never fails
 	}
-	// An earlier life will not learn how its sends ended.
-	l.open = slices.DeleteFunc(l.open, func(s openSend) bool { return s.client == id })
+	l.forgetSends(id)
 	return p
 }
 
@@ -178,6 +182,9 @@ func (p *producer) Turn(now node.Now, m node.Machine) bool {
 		p.send(c, now)
 		work = true
 	}
+	if p.made && !p.l.Stopped && p.runLoaders(c, now) {
+		work = true
+	}
 	return work
 }
 
@@ -192,12 +199,13 @@ func (p *producer) Deadline() node.Time {
 	return p.next
 }
 
-func (p *producer) send(c *client.Client, now node.Now) {
+// send reports whether the client has taken the message.
+func (p *producer) send(c *client.Client, now node.Now) bool {
 	p.number++
 	p.key = strconv.AppendInt(append(p.key[:0], p.name...), int64(p.number), 10)
 	key := string(p.key)
 	size := 1 + p.rnd.Intn(len(p.body))
-	msg := client.Message{Topic: setup.Topic, Key: key, Body: p.body[:size], Tag: "drill"}
+	msg := client.Message{Topic: setup.Topic, Key: key, Body: p.body[:size], Tag: "drill", OneWay: p.id >= p.l.firstOneWay}
 	if p.l.sendsNoWait && p.number%2 == 1 && size > 1 {
 		// The property takes a byte more. The record keeps its size, because stored plans aim faults at log offsets.
 		msg.NoWait, msg.Body = true, msg.Body[:size-1]
@@ -213,11 +221,13 @@ func (p *producer) send(c *client.Client, now node.Now) {
 	t, err := c.Send(now, msg)
 	if err != nil {
 		p.l.unbegun["client: "+err.Error()]++
-		return
+		return false
 	}
 	p.l.Sent++
-	p.l.open = append(p.l.open, openSend{p.id, t, len(p.l.Ops), !bound, int32(len(msg.Body))})
+	p.l.open = append(p.l.open, openSend{p.id, t, len(p.l.Ops), !bound, int32(len(msg.Body)), nil})
 	p.l.Ops = append(p.l.Ops, checker.Op{Client: p.id, Kind: checker.Send, Key: key, Invoke: p.l.Clock(), Return: checker.Open, Status: checker.Unknown, UnknownTries: maxTries, Sum: checker.Sum(msg.Body)})
+	p.l.Ops[len(p.l.Ops)-1].OneWay = msg.OneWay
+	return true
 }
 
 // maxTries bounds the copies that a send which never ended may have left.
@@ -240,6 +250,9 @@ func (p *producer) take(o *client.Outcome) {
 	}
 	send := p.l.open[i]
 	p.l.open = slices.Delete(p.l.open, i, i+1)
+	if send.job != nil {
+		send.job.open--
+	}
 	op := &p.l.Ops[send.op]
 	op.Ended = at
 	op.UnknownTries = o.UnknownTries()

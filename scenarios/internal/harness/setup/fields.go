@@ -158,6 +158,7 @@ func (s *Setup) fields() []field {
 		s.goRetryField(), s.writeBackField(),
 		boolField("codecInLoop", &s.CodecInLoop), boolField(DenseOption, &s.Dense), boolField(StrictOption, &s.Strict), boolField("exactLoss", &s.ExactLoss), boolField("keepReserve", &s.KeepReserve), boolField("linger", &s.Linger), boolField("checkAll", &s.CheckAll),
 		boolField("fixedBodies", &s.FixedBodies), boolField("unboundSends", &s.UnboundSends), intField(LoadPercentOption, &s.LoadPercent),
+		intField(OneWayOption, &s.OneWayClients),
 		intField("queueSyncBytes", &s.QueueSyncBytes),
 		boolField("watchAll", &s.WatchAll), boolField("skew", &s.Skew), boolField("wildClocks", &s.Wild), boolField("pebble", &s.Pebble),
 		timeField(FaultPhaseOption, &s.FaultPhase, time.Millisecond),
@@ -191,6 +192,7 @@ const (
 	PacedOption   = "paced"
 
 	LoadPercentOption = "loadPercent"
+	OneWayOption      = "oneWayClients"
 
 	shortPhasesOption = "shortPhases"
 	bootAtOption      = "bootAt"
@@ -205,8 +207,8 @@ func KeepsEconomy(option string) bool {
 var unprinted = map[string]string{"zones": "0", "masterZone": "0", "failedZone": "0",
 	VariantOption: "", DenseOption: "false", StrictOption: "false", "exactLoss": "false", "keepReserve": "false", PendingOption: "0",
 	FaultPhaseOption: "0s", "learners": "0", "spareController": "false", "rootUser": "false", "workloads": "", "queueSyncBytes": "0",
-	LoadPercentOption: "0",
-	PacedOption:       "false", shortPhasesOption: "false", bootAtOption: "0s", "fixedBodies": "false", "unboundSends": "false", goRetryOption: "false"}
+	LoadPercentOption: "0", OneWayOption: "0",
+	PacedOption: "false", shortPhasesOption: "false", bootAtOption: "0s", "fixedBodies": "false", "unboundSends": "false", goRetryOption: "false"}
 
 func listField(name string, p *[]string) field {
 	return field{name, func() string { return strings.Join(*p, ",") }, func(v string) error {

@@ -106,6 +106,9 @@ func (s *Setup) validateShape() error {
 			return fmt.Errorf("%s %d is not in %d..%d", x.name, x.value, x.lo, x.hi)
 		}
 	}
+	if s.OneWayClients < 0 || s.OneWayClients >= s.Clients {
+		return fmt.Errorf("%s %d is not in 0..%d: one of the clients must await its sends", OneWayOption, s.OneWayClients, s.Clients-1)
+	}
 	if s.FaultPhase < 0 || s.FaultPhase > MaxFaultPhase {
 		return fmt.Errorf("%s %v is not in 0s..%v", FaultPhaseOption, s.FaultPhase, MaxFaultPhase)
 	}
@@ -153,7 +156,8 @@ func (s *Setup) Follow(p *sim.Plan) error {
 	s.policyKeys, s.FixedBodies, s.UnboundSends = nil, false, false
 	s.Proxies, s.PendingRate, s.Learners, s.SpareController, s.RootUser, s.Workloads = 0, 0, 0, false, false, nil
 	s.GoAvoidsFailedGroup = hasOldGoProfile(p)
-	s.NoWriteBack = true // unless the plan has writeBackOption
+	s.OneWayClients = 0
+	s.NoWriteBack = true                // unless the plan has writeBackOption
 	_, s.Files = p.Setting(FilesOption) // a plan of 0.6.0 or earlier has none, and keeps the defaults that it ran with
 	for _, x := range p.Settings {
 		if x.Name == FilesOption && x.Value == "true" {
