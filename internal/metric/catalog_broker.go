@@ -56,6 +56,10 @@ var brokerSections = []Section{
 	{"Brokers: consumers", []Description{
 		{"broker_consumer_groups_online", nil, "Consumer groups with a member that is registered at this broker."},
 		{"broker_unread_expired_total", nil, "Messages that retention deleted before a group consumed them, counted once for each group."},
+		{"consumer_dead_letters_total", byGroup("consumer_group"),
+			"Dead letters that this broker has stored for the group as master, for the groups that got one last."},
+		{"consumer_dead_letter_age_seconds", byGroup("consumer_group"), "Seconds since this broker last stored a dead letter for the group."},
+		{"broker_dead_letter_groups_omitted", nil, "Consumer groups that got dead letters at this broker, and have no series for that."},
 		{"broker_pulls_total", nil, "Pull requests that this broker has served."},
 		{"broker_pulls_held", nil, "Pull requests that wait for a message (long polls)."},
 		{"broker_pulls_held_total", nil, "Pull requests that have had to wait for a message."},

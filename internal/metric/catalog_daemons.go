@@ -25,7 +25,7 @@ var daemonSections = []Section{
 		{"access_denied_total", nil, "Requests that access control has denied. It is absent without access control."},
 		{"tls_certificate_expiry_timestamp_seconds", nil, "Unix time in seconds at which the first certificate in this node's chains expires."},
 		{"tls_certificate_notice_timestamp_seconds", nil,
-			"Unix time in seconds from which a certificate of this node has less than 14 days and less than a fifth of its life left."},
+			"Unix time in seconds from which a certificate of this node is so close to its expiry that doctor names it."},
 		{"security_reload_failed", nil, "1 while a changed certificate or account file cannot be used."},
 	}},
 	{"Controllers", []Description{

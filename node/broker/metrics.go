@@ -19,6 +19,7 @@ func (b *Broker) Metrics(now node.Now) (s metric.Samples) {
 	s.Add("broker_disk_free_bytes", float64(b.store.Usage().Free))
 	s.AddHistogram("broker_sync_duration_seconds", b.env.SyncTimes(), b.labels()...)
 	b.produce.AddMetrics(&s)
+	b.addDeadLetterMetrics(&s, now.Mono)
 	health.AddTableMetrics(&s, b.tables())
 	if d := b.monitor.term.FirstSend; d > 0 {
 		s.AddStage(metric.StageFirstSend, d)
@@ -74,6 +75,18 @@ func (b *Broker) addExpiryMetrics(s *metric.Samples, now node.Time) {
 		if age, recent := row.SinceConnectedLoss(now); recent {
 			s.Add("consumer_connected_expiry_age_seconds", age.Seconds(), labels...)
 		}
+	}
+}
+
+// addDeadLetterMetrics also runs on a former master: it has counted only the letters that it stored itself.
+// An alert needs the age, because Prometheus sees no increase in the first value of a counter.
+func (b *Broker) addDeadLetterMetrics(s *metric.Samples, now node.Time) {
+	rows, omitted := b.env.Traffic.Dead.Rows()
+	s.Add("broker_dead_letter_groups_omitted", float64(omitted))
+	for _, row := range rows {
+		labels := b.labels(metric.Label{Name: "consumer_group", Value: row.Group})
+		s.Add("consumer_dead_letters_total", float64(row.Messages), labels...)
+		s.Add("consumer_dead_letter_age_seconds", now.Sub(row.Last).Seconds(), labels...)
 	}
 }
 

@@ -10,8 +10,8 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/ack"
 	"lockstep/node/broker/internal/commitlog"
-	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/monitor"
+	"lockstep/node/broker/internal/traffic"
 	"lockstep/node/wire"
 )
 
@@ -117,10 +117,11 @@ func (b *Broker) countUnread(expired map[commitlog.QueueKey]commitlog.OffsetRang
 }
 
 // forgetSeries drops the series of a deleted group or topic. Every replica does, because any may have been master.
-func (b *Broker) forgetSeries(deleted func(metadata.OffsetKey) bool) {
+func (b *Broker) forgetSeries(deleted traffic.Deletion) {
 	b.monitor.unread.Forget(deleted)
 	b.monitor.usage.Forget(deleted)
-	b.env.Totals.Forget(func(group, topic string) bool { return deleted(metadata.OffsetKey{Group: group, Topic: topic}) })
+	b.env.Totals.Forget(deleted)
+	b.env.Traffic.Dead.Forget(deleted)
 }
 
 func (b *Broker) usage(now node.Time) health.Usage { return b.monitor.usage.Get(now, b.usageSource()) }

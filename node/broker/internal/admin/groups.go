@@ -10,6 +10,7 @@ import (
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/replog"
+	"lockstep/node/broker/internal/traffic"
 	"lockstep/node/wire"
 )
 
@@ -119,7 +120,9 @@ func (ad *Service) ServeDeleteGroup(now node.Now, s node.SessionID, f *wire.Fram
 		entries = append(entries, metadata.Entry{Kind: metadata.DropGroup, Name: h.GroupName},
 			metadata.Entry{Kind: metadata.GroupVersion, Version: ad.metadata.NextVersion(now, ad.metadata.State().GroupsVersion)})
 	} else { // It may have consumed without being stored.
-		ad.env.Totals.Forget(func(group, _ string) bool { return group == h.GroupName })
+		deletion := traffic.Deletion{Groups: map[string]bool{h.GroupName: true}}
+		ad.env.Totals.Forget(deletion)
+		ad.env.Traffic.Dead.Forget(deletion)
 	}
 	if h.CleanOffset {
 		ad.metadata.DropGroupCommits(h.GroupName)

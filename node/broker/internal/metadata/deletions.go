@@ -4,6 +4,7 @@ import (
 	"lockstep/internal/feature"
 	"lockstep/internal/ha"
 	"lockstep/node/broker/internal/names"
+	"lockstep/node/broker/internal/traffic"
 	"lockstep/storage"
 )
 
@@ -62,7 +63,7 @@ func (md *Tables) announceDeletions(record []byte) {
 			topics[e.Name] = true
 		}
 	}
-	md.OnDeleted(func(k OffsetKey) bool { return groups[k.Group] || topics[k.Topic] })
+	md.OnDeleted(traffic.Deletion{Groups: groups, Topics: topics})
 }
 
 // Dropped reports whether a pending message at a log offset went with its topic or group.

@@ -6,6 +6,7 @@ import (
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/replog"
+	"lockstep/node/broker/internal/traffic"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -40,7 +41,7 @@ type Tables struct {
 	auditedOffsets offsetsAudit
 
 	// OnDeleted, if set, hears of each deletion of a group or topic as it enters the log.
-	OnDeleted func(deleted func(OffsetKey) bool)
+	OnDeleted func(traffic.Deletion)
 	replaying bool // ResetMeta applies records again
 
 	takesSlaveCommits bool

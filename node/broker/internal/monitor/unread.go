@@ -2,7 +2,6 @@ package monitor
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/metadata"
+	"lockstep/node/broker/internal/traffic"
 )
 
 // unreadNotice is how long doctor names a subscription after its last unread message has expired.
@@ -38,7 +38,8 @@ func (r *UnreadRow) SinceConnectedLoss(now node.Time) (age time.Duration, recent
 type Unread struct {
 	Total int64
 
-	rows map[metadata.OffsetKey]*UnreadRow // at most one for each row of offsets
+	rows  map[metadata.OffsetKey]*UnreadRow // at most one for each row of offsets
+	index traffic.Index[*UnreadRow]
 	// The health.MaxRows that were affected last, and as many of those that had a consumer then.
 	latest, connected []*UnreadRow
 }
@@ -80,25 +81,16 @@ func (u *Unread) add(now node.Time, k metadata.OffsetKey, messages int64, connec
 	if row == nil {
 		row = &UnreadRow{OffsetKey: k}
 		u.rows[k] = row
+		u.index.Add(row, k.Group, k.Topic)
 	}
 	u.Total += messages
 	row.Messages += messages
 	row.last = now
-	u.latest = keepLatest(u.latest, row)
+	u.latest = traffic.KeepLatest(u.latest, row)
 	if connected {
 		row.connectedUntil = now.Add(unreadNotice)
-		u.connected = keepLatest(u.connected, row)
+		u.connected = traffic.KeepLatest(u.connected, row)
 	}
-}
-
-// keepLatest moves a row to the end of a list of at most health.MaxRows.
-func keepLatest(list []*UnreadRow, row *UnreadRow) []*UnreadRow {
-	if i := slices.Index(list, row); i >= 0 {
-		list = slices.Delete(list, i, i+1)
-	} else if len(list) == health.MaxRows {
-		list = slices.Delete(list, 0, 1)
-	}
-	return append(list, row)
 }
 
 // Rows lists the subscriptions that were affected last, beginning with those that had consumers.
@@ -113,9 +105,9 @@ func (u *Unread) Rows() (listed []*UnreadRow, omitted int) {
 }
 
 // Forget drops the rows of a deleted group or topic.
-func (u *Unread) Forget(deleted func(metadata.OffsetKey) bool) {
-	maps.DeleteFunc(u.rows, func(k metadata.OffsetKey, _ *UnreadRow) bool { return deleted(k) })
-	isDeleted := func(row *UnreadRow) bool { return deleted(row.OffsetKey) }
+func (u *Unread) Forget(d traffic.Deletion) {
+	u.index.Remove(d, func(row *UnreadRow) { delete(u.rows, row.OffsetKey) })
+	isDeleted := func(row *UnreadRow) bool { return d.Covers(row.Group, row.Topic) }
 	u.latest = slices.DeleteFunc(u.latest, isDeleted)
 	u.connected = slices.DeleteFunc(u.connected, isDeleted)
 }

@@ -11,6 +11,7 @@ import (
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/names"
+	"lockstep/node/broker/internal/traffic"
 )
 
 // A scan runs on the broker's loop. A large one is reused for a time that grows with its
@@ -171,10 +172,10 @@ func byLag(a, b health.Subscription) int {
 }
 
 // Forget takes a deleted group or topic out of the lags of the latest result, which may be reused for a while.
-func (u *Usage) Forget(deleted func(metadata.OffsetKey) bool) {
+func (u *Usage) Forget(d traffic.Deletion) {
 	var kept []health.Subscription
 	for _, sub := range u.last.Subscriptions {
-		if deleted(metadata.OffsetKey{Group: sub.Group, Topic: sub.Topic}) {
+		if d.Covers(sub.Group, sub.Topic) {
 			u.last.SubscriptionCount--
 			u.last.Backlog -= sub.Lag
 		} else {

@@ -45,6 +45,7 @@ func (f *Flow) Pulled(queue int32, next int64) {
 // Table holds the flows. The zero value is empty.
 type Table struct {
 	In, Out   Counter // of the whole broker
+	Dead      DeadLetterCounts
 	flows     map[Key]*Flow
 	nextSweep node.Time
 }
@@ -73,6 +74,7 @@ func (t *Table) Open(now node.Time, k Key) *Flow {
 // Sent records a stored send.
 func (t *Table) Sent(now node.Time, topic string, messages, bytes int) {
 	t.In.Add(now, messages, bytes)
+	t.Dead.stored(now, topic, messages)
 	if f := t.Open(now, Key{Topic: topic}); f != nil {
 		f.Add(now, messages, bytes)
 	}

@@ -1,7 +1,6 @@
 package traffic
 
 import (
-	"maps"
 	"strings"
 
 	"lockstep/node"
@@ -58,6 +57,7 @@ type Series struct {
 type Total struct {
 	Count, Sum int64
 	Buckets    [9]int64 // not cumulative
+	series     Series
 }
 
 // Totals are the counters behind RocketMQ's Prometheus metrics. A nil Totals counts nothing.
@@ -65,6 +65,7 @@ type Totals struct {
 	Series map[Series]*Total
 	// Uncounted is how often Add has found no room for a series.
 	Uncounted int64
+	index     Index[*Total]
 	open      map[node.SessionID]map[int32]openRequest
 }
 
@@ -94,8 +95,10 @@ func (t *Totals) Add(s Series, n int, value int64) {
 			t.Uncounted++
 			return
 		}
-		s.Topic, s.Group, total = strings.Clone(s.Topic), strings.Clone(s.Group), &Total{}
+		s.Topic, s.Group = strings.Clone(s.Topic), strings.Clone(s.Group)
+		total = &Total{series: s}
 		t.Series[s] = total
+		t.index.Add(total, s.Group, s.Topic)
 	}
 	total.Count, total.Sum = total.Count+int64(n), total.Sum+value
 	for i, bound := range Bounds[s.Subject] {
@@ -107,9 +110,9 @@ func (t *Totals) Add(s Series, n int, value int64) {
 }
 
 // Forget drops the series of a deleted group or topic.
-func (t *Totals) Forget(deleted func(group, topic string) bool) {
+func (t *Totals) Forget(d Deletion) {
 	if t != nil {
-		maps.DeleteFunc(t.Series, func(s Series, _ *Total) bool { return deleted(s.Group, s.Topic) })
+		t.index.Remove(d, func(total *Total) { delete(t.Series, total.series) })
 	}
 }
 
