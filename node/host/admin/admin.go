@@ -16,7 +16,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"lockstep/node"
 	"lockstep/node/host"
@@ -29,7 +28,7 @@ const AnswerTimeout = 2 * time.Second
 const (
 	// writeTime bounds one answer, from the question to the last byte that the client
 	// takes, and a question with the body that some clients send along; it is above
-	// AnswerTimeout, which is part of it.
+	// AnswerTimeout, which is part of it. A scrape gets scrapeTime instead.
 	writeTime = 3 * time.Second
 	// maxScrapes is how many clients may ask for metrics at once; one more gets a 503.
 	maxScrapes = 4
@@ -72,7 +71,7 @@ func ListenSecure(addr, phase string, log *slog.Logger, security Security) (*Por
 	})
 	reg := prometheus.NewRegistry()
 	reg.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), &collector{p})
-	mux.Handle("GET /metrics", promhttp.HandlerFor(reg, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes}))
+	mux.Handle("GET /metrics", scrapeHandler(func(context.Context) prometheus.Gatherer { return reg }))
 	security.register(reg)
 	p.serve(mux, log, security)
 	return p, nil

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -10,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"lockstep/internal/metric"
 	"lockstep/node"
@@ -30,9 +30,11 @@ func ListenRocketMQ(addr string, labels map[string]string, log *slog.Logger, sec
 		return nil, fmt.Errorf("%w; metricsPromExporterPort sets it", host.ListenError("RocketMQ's metrics", addr, err))
 	}
 	p := newPort(ln, "the store is being recovered")
-	reg := prometheus.NewRegistry()
-	reg.MustRegister(rocketMQCollector{p, labels})
-	metrics := promhttp.HandlerFor(reg, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes})
+	metrics := scrapeHandler(func(ctx context.Context) prometheus.Gatherer {
+		reg := prometheus.NewRegistry()
+		reg.MustRegister(rocketMQCollector{ctx, p, labels})
+		return reg
+	})
 	mux := http.NewServeMux()
 	mux.Handle("GET /", metrics)
 	for _, probe := range []string{"/livez", "/readyz", "/writable"} { // Security leaves these paths open
@@ -42,7 +44,9 @@ func ListenRocketMQ(addr string, labels map[string]string, log *slog.Logger, sec
 	return p, nil
 }
 
+// rocketMQCollector serves one scrape.
 type rocketMQCollector struct {
+	scrape context.Context
 	port   *Port
 	labels prometheus.Labels
 }
@@ -76,7 +80,7 @@ func (c rocketMQCollector) samples() (metric.Samples, error) {
 	if n == nil {
 		return nil, fmt.Errorf("starting: %s", *c.port.phase.Load())
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), AnswerTimeout)
+	ctx, cancel := context.WithTimeout(c.scrape, AnswerTimeout)
 	defer cancel()
 	got := make(chan metric.Samples, 1) // the machine may answer after the timeout
 	err := n.Call(ctx, func(now node.Now, m node.Machine) {
@@ -90,7 +94,7 @@ func (c rocketMQCollector) samples() (metric.Samples, error) {
 	select {
 	case s := <-got:
 		return s, nil
-	case <-ctx.Done():
-		return nil, fmt.Errorf("the disk did not give the store times within %v", AnswerTimeout)
+	case <-c.scrape.Done():
+		return nil, errors.New("the broker has not collected its series in time: check its disk, or raise scrape_timeout")
 	}
 }
