@@ -8,14 +8,20 @@ import (
 )
 
 // A certificate deserves a notice once it has less than maxNotice and less than one noticeShare of its life left.
-// Issuers of short-lived certificates renew them earlier, usually with a third left.
+// One that lives for about a month or less is renewed by an agent, and gets shortNoticeShare: Vault's agent waits
+// until a tenth is left.
 const (
-	maxNotice   = 14 * 24 * time.Hour
-	noticeShare = 5
+	maxNotice        = 14 * 24 * time.Hour
+	noticeShare      = 5
+	shortLife        = 33 * 24 * time.Hour // Vault's default is 32 days
+	shortNoticeShare = 20
 )
 
 func noticeTime(cert *x509.Certificate) time.Time {
 	life := cert.NotAfter.Sub(cert.NotBefore)
+	if life < shortLife {
+		return cert.NotAfter.Add(-life / shortNoticeShare)
+	}
 	return cert.NotAfter.Add(-min(maxNotice, life/noticeShare))
 }
 
