@@ -79,6 +79,10 @@ func TestPrometheusAcrossFailover(t *testing.T) {
 	await("lockstep:consumer_lag_messages == 40")
 	await("count(count by (stage) (lockstep_recovery_stage_seconds)) == 6")
 	launch(t, "consume", "-n", c.namesrv(), "-t", "orders", "-g", "connected")
+	await(`absent(ALERTS{alertname="LockstepDeadLetters"})`)
+	c.wantAdmin(0, "topic create --queues 1 %DLQ%billing")
+	until(t, "a dead letter", func() bool { return command(t, "send", "-n", c.namesrv(), "-t", "%DLQ%billing", "m").code == 0 })
+	await(`ALERTS{alertname="LockstepDeadLetters",alertstate="firing",consumer_group="billing"}`)
 	for _, name := range regexp.MustCompile(`lockstep[_:]\w+`).FindAllString(monitoringFile(t, "alerts.yml"), -1) {
 		switch {
 		case !strings.HasPrefix(name, "lockstep_tls_") && name != "lockstep_consumer_connected_expiry_age_seconds":

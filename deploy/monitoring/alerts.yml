@@ -10,7 +10,15 @@ groups:
           or 4 * max by (broker_cluster, broker_group) (max_over_time(lockstep_broker_info[1d]))
 
       - record: lockstep:consumer_lag_messages
-        expr: sum by (broker_cluster, consumer_group, topic) (min without (instance) (lockstep_consumer_lag_messages))
+        expr: >-
+          sum by (broker_cluster, consumer_group, topic)
+          (min by (broker_cluster, broker_group, consumer_group, topic) (lockstep_consumer_lag_messages))
+
+      # Lockstep's targets: the job of prometheus.yml, the chart's pods, and whatever has had its series within a day.
+      - record: lockstep:up
+        expr: >-
+          up{job="lockstep"} or up{app_kubernetes_io_name="lockstep"}
+          or (up and on (job, instance) last_over_time(lockstep_sessions[1d]))
 
       - alert: LockstepGroupUnwritable
         expr: lockstep:group_state == 4
@@ -81,7 +89,7 @@ groups:
           runbook_url: docs/runbook.md#the-masters-disk-is-destroyed
 
       - alert: LockstepNodeDown
-        expr: up{job="lockstep"} == 0
+        expr: lockstep:up == 0
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -155,6 +163,14 @@ groups:
           summary: "Messages of {{ $labels.topic }} expired before the connected group {{ $labels.consumer_group }} read them."
           runbook_url: docs/runbook.md#messages-expire-unread
 
+      - alert: LockstepDeadLetters
+        # increase(lockstep_consumer_dead_letters_total[30m]) would miss the letters before a group's first sample.
+        expr: min by (broker_cluster, consumer_group) (lockstep_consumer_dead_letter_age_seconds) < 1800
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.consumer_group }} has failed messages until they became dead letters."
+          runbook_url: docs/runbook.md#dead-letters-pile-up
+
       - alert: LockstepTableNearlyFull
         # An abandoned group can stay at its own limit and harm nobody. A connected one causes LockstepHiddenRefusals.
         expr: lockstep_table_used_ratio{key!="maxInFlightPerGroup"} >= 0.8
@@ -173,7 +189,7 @@ groups:
           runbook_url: docs/runbook.md#clients-are-refused-without-an-error
 
       - alert: LockstepCertificateExpires
-        # A short-lived certificate counts only in the last fifth of its life. Releases up to 0.8.0 lack the second series.
+        # A short-lived certificate counts only near the end of its life. Releases up to 0.8.0 lack the second series.
         expr: >-
           lockstep_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
           unless lockstep_tls_certificate_notice_timestamp_seconds > time()

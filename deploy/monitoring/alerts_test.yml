@@ -256,7 +256,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: x}
             exp_annotations: {summary: "x cannot use its new certificates or accounts.", runbook_url: "docs/runbook.md#a-certificate-expires-or-a-reload-fails"}
-  - name: a short-lived certificate warns only in its last fifth
+  - name: a short-lived certificate warns only from its notice time on
     interval: 1m
     input_series:
       - {series: 'lockstep_tls_certificate_expiry_timestamp_seconds{instance="x"}', values: 3600x60}
@@ -282,6 +282,46 @@ tests:
           - exp_labels: {severity: warning, broker_cluster: c, consumer_group: g, topic: t}
             exp_annotations: {summary: "Messages of t expired before the connected group g read them.", runbook_url: "docs/runbook.md#messages-expire-unread"}
       - {eval_time: 85m, alertname: LockstepUnreadMessagesExpired}
+  - name: DeadLetters fires for a single burst, and neither for old letters nor for a master that returns
+    interval: 1m
+    input_series:
+      - {series: 'lockstep_consumer_dead_letters_total{broker_cluster="c",consumer_group="g",instance="x"}', values: _x10 200x80}
+      - {series: 'lockstep_consumer_dead_letter_age_seconds{broker_cluster="c",consumer_group="g",instance="x"}', values: _x10 5+60x80}
+      - {series: 'lockstep_consumer_dead_letters_total{broker_cluster="c",consumer_group="old",instance="y"}', values: _x15 70x75}
+      - {series: 'lockstep_consumer_dead_letter_age_seconds{broker_cluster="c",consumer_group="old",instance="y"}', values: _x15 9000+60x75}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: LockstepDeadLetters}
+      - eval_time: 20m
+        alertname: LockstepDeadLetters
+        exp_alerts:
+          - exp_labels: {severity: warning, broker_cluster: c, consumer_group: g}
+            exp_annotations: {summary: "g has failed messages until they became dead letters.", runbook_url: "docs/runbook.md#dead-letters-pile-up"}
+      - {eval_time: 45m, alertname: LockstepDeadLetters}
+  - name: NodeDown knows Lockstep's pods under any job name, and no others
+    interval: 1m
+    input_series:
+      - {series: 'up{job="kubernetes-pods",instance="never",app_kubernetes_io_name="lockstep"}', values: 0x60}
+      - {series: 'up{job="kubernetes-pods",instance="foreign",app_kubernetes_io_name="shop"}', values: 0x60}
+      - {series: 'up{job="mq/monitor",instance="was"}', values: 1x20 0x40}
+      - {series: 'lockstep_sessions{job="mq/monitor",instance="was"}', values: 3x20 stale}
+    alert_rule_test:
+      - eval_time: 45m
+        alertname: LockstepNodeDown
+        exp_alerts:
+          - exp_labels: {severity: warning, job: kubernetes-pods, instance: never, app_kubernetes_io_name: lockstep}
+            exp_annotations: {summary: "never does not answer.", runbook_url: "docs/runbook.md#first-steps"}
+          - exp_labels: {severity: warning, job: mq/monitor, instance: was}
+            exp_annotations: {summary: "was does not answer.", runbook_url: "docs/runbook.md#first-steps"}
+  - name: a replaced master's lag is not added, whatever labels its pod has
+    interval: 1m
+    input_series:
+      - {series: 'lockstep_consumer_lag_messages{broker_cluster="c",broker_group="a",consumer_group="g",topic="t",instance="x",pod="a-0"}', values: 900x20}
+      - {series: 'lockstep_consumer_lag_messages{broker_cluster="c",broker_group="a",consumer_group="g",topic="t",instance="y",pod="a-1"}', values: 7x20}
+    promql_expr_test:
+      - expr: lockstep:consumer_lag_messages
+        eval_time: 15m
+        exp_samples:
+          - {labels: 'lockstep:consumer_lag_messages{broker_cluster="c",consumer_group="g",topic="t"}', value: 7}
   - name: TableNearlyFull ignores a peak, and one group's own limit
     interval: 1m
     input_series:

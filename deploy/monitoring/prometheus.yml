@@ -1,5 +1,5 @@
 # List the admin port of every node: adminPort, by default listenPort + 1000.
-# The rules and the dashboard expect the job name "lockstep".
+# Under another job name than "lockstep", the rules know a node only once it has answered.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
