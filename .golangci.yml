@@ -1,7 +1,7 @@
 # "make lint" applies this to the files that are new since the first release, and govet to all.
 version: "2"
 run:
-  build-tags: [compose, daemons, explore, monitoring, readme, release, shell]
+  build-tags: [chart, compose, daemons, explore, monitoring, readme, release, shell]
   allow-parallel-runners: true
 linters:
   default: standard # errcheck, govet, ineffassign, staticcheck, unused

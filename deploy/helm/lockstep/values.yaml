@@ -2,7 +2,19 @@
 image: lockstep:dev
 imagePullSecrets: []
 clusterDomain: cluster.local
-storageClass: "" # the cluster's default
+storageClass: "" # the cluster's default; namesrv, controller and broker can each have their own
+
+# These eight apply to all pods. Each can also stand under namesrv, controller, broker, proxy or external.
+# There, its keys and variables replace those of the same name, and its tolerations are added.
+nodeSelector: {}
+tolerations: []
+priorityClassName: ""
+podLabels: {}
+podAnnotations: {}
+env: [] # as in a container. Unless it has GOMEMLIMIT, that is nine tenths of resources.limits.memory.
+# The keys of these two replace the chart's, which allow no root and no privileges. null removes one, such as fsGroup.
+podSecurityContext: {}
+securityContext: {} # of the container
 
 # The pods of each kind, and of each broker group, are spread over the hosts that take pods at that moment,
 # and over this node label where possible.
@@ -49,7 +61,7 @@ proxy:
   config: {}
   resources: {requests: {cpu: 500m, memory: 1Gi}}
 
-# More proxies, for clients outside Kubernetes. They take the config and resources of "proxy".
+# More proxies, for clients outside Kubernetes. They take the config, resources and pod settings of "proxy".
 external:
   type: "" # LoadBalancer or NodePort; empty for none
   host: "" # the name or address that those clients dial

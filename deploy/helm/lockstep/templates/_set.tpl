@@ -21,9 +21,30 @@ The proxies for outside clients also have own (their values) and external (the v
 {{- $replicated := has .daemon (list "controller" "broker") }}
 {{- $minHosts := ternary (int $all.minHosts) 0 $replicated }}
 {{- $minZones := ternary (int $all.minZones) 0 $replicated }}
-{{- $labels := dict "app.kubernetes.io/name" "lockstep" "app.kubernetes.io/instance" .root.Release.Name "app.kubernetes.io/component" .set | toJson }}
-{{- $file := include "lockstep.properties" (mergeOverwrite (dict "bindAddress" "0.0.0.0") .config $all.config $own.config) }}
+{{- $selector := dict "app.kubernetes.io/name" "lockstep" "app.kubernetes.io/instance" .root.Release.Name "app.kubernetes.io/component" .set }}
+{{- $labels := toJson $selector }}
+{{- $file := include "lockstep.properties" (mergeOverwrite (dict "bindAddress" "0.0.0.0") .config ($all.config | default dict) ($own.config | default dict)) }}
+{{- $pod := dict
+  "podLabels" (deepCopy $selector)
+  "podAnnotations" (dict "prometheus.io/scrape" "true" "prometheus.io/port" .ports.admin)
+  "podSecurityContext" (dict "runAsNonRoot" true "fsGroup" 65532 "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault"))
+  "securityContext" (dict "allowPrivilegeEscalation" false "readOnlyRootFilesystem" true "capabilities" (dict "drop" (list "ALL")))
+  "nodeSelector" dict "tolerations" list "env" list }}
+{{- include "lockstep.overlay" (list $pod "" $all) }}
+{{- include "lockstep.overlay" (list $pod (print .daemon ".") (index $all .daemon)) }}
+{{- include "lockstep.overlay" (list $pod "external." (.external | default dict)) }}
+{{- range $key, $value := $selector }}
+{{- if ne (toString (index $pod.podLabels $key)) $value }}
+{{- fail (printf "podLabels has %s, by which the chart finds its pods: remove it" $key) }}
+{{- end }}
+{{- end }}
+{{- $_ := set $pod.podAnnotations "checksum/config" (sha256sum $file) }}
 ---
+{{- if eq .set "namesrv" }}
+{{- with include "lockstep.unknownValues" .root }}
+# WARNING: the chart ignores these unknown values: {{ . }}
+{{- end }}
+{{- end }}
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: {{ $name }}, labels: {{ $labels }}}
@@ -85,27 +106,29 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources: {requests: {storage: {{ $own.storage }}}}
-        {{- with $all.storageClass }}
+        {{- with $own.storageClass | default $all.storageClass }}
         storageClassName: {{ quote . }}
         {{- end }}
   {{- end }}
   template:
     metadata:
-      labels: {{ $labels }}
-      annotations:
-        checksum/config: {{ sha256sum $file | quote }}
-        prometheus.io/scrape: "true"
-        prometheus.io/port: {{ quote .ports.admin }}
+      labels: {{ include "lockstep.strings" $pod.podLabels }}
+      annotations: {{ include "lockstep.strings" $pod.podAnnotations }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
       terminationGracePeriodSeconds: 120
       imagePullSecrets: {{ toJson $all.imagePullSecrets }}
-      securityContext:
-        runAsNonRoot: true
-        fsGroup: 65532
-        fsGroupChangePolicy: OnRootMismatch
-        seccompProfile: {type: RuntimeDefault}
+      securityContext: {{ include "lockstep.securityContext" $pod.podSecurityContext }}
+      {{- with $pod.nodeSelector }}
+      nodeSelector: {{ include "lockstep.strings" . }}
+      {{- end }}
+      {{- with $pod.tolerations }}
+      tolerations: {{ toJson . }}
+      {{- end }}
+      {{- with $pod.priorityClassName }}
+      priorityClassName: {{ quote . }}
+      {{- end }}
       topologySpreadConstraints:
         {{- range list $all.zoneLabel "kubernetes.io/hostname" | compact | uniq }}
         {{- $ofHosts := eq . "kubernetes.io/hostname" }}
@@ -126,10 +149,8 @@ spec:
         - name: {{ .daemon }}
           image: {{ quote $all.image }}
           args: [{{ .daemon }}, -c, /etc/lockstep/{{ .daemon }}.conf{{ with .podConfig }}, --set, {{ quote . }}{{ end }}]
-          {{- if .podConfig }}
-          env:
-            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            - {name: POD_INDEX, valueFrom: {fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}}
+          {{- with include "lockstep.env" (dict "given" $pod.env "resources" $own.resources "namesPod" .podConfig) }}
+          env: {{- trim . | nindent 12 }}
           {{- end }}
           ports:
             {{- range $port, $number := .ports }}
@@ -149,7 +170,7 @@ spec:
           {{- end }}
           resources: {{ toJson $own.resources }}
           terminationMessagePolicy: FallbackToLogsOnError
-          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          securityContext: {{ include "lockstep.securityContext" $pod.securityContext }}
           volumeMounts:
             - {name: config, mountPath: /etc/lockstep}
             {{- if $own.storage }}

@@ -21,7 +21,7 @@ The defaults stand here too, because "helm upgrade --reuse-values" does not read
 {{- $own := dict
   "replicas" ($external.replicas | default 2)
   "resources" .Values.proxy.resources
-  "config" (mergeOverwrite (dict) .Values.proxy.config $fixed ($external.config | default dict)) }}
+  "config" (mergeOverwrite (dict) (.Values.proxy.config | default dict) $fixed ($external.config | default dict)) }}
 {{ include "lockstep.set" (dict "root" $ "set" "external" "daemon" "proxy" "ports" $ports "own" $own "external" $external
   "config" (dict
     "namesrvAddr" (include "lockstep.addresses" (list $ "namesrv" 9876))
