@@ -49,5 +49,14 @@ func (c *cluster) checkRetryTopicDeletion(client *remoting.Client) {
 	}
 	c.wantAdmin(0, "group delete interrupted"+withConsent)
 	wantRoute("%RETRY%interrupted", false)
+
+	c.wantAdmin(0, "group create failing")
+	letter := &wire.SendMessageRequest{ProducerGroup: "p", Topic: "%DLQ%failing"}
+	call(create(letter.Topic)["broker-b"], wire.NewRequest(wire.ReqSendMessageV2, 0, letter, []byte("m")))
+	c.wantAdmin(0, "group delete failing"+withConsent, "dlq list failing --all", "topic delete %DLQ%failing")
+	c.wantAdmin(0, "dlq list failing --all", "%DLQ%failing")
+	c.wantAdmin(1, "dlq replay failing", "no consumer group")
+	c.wantAdmin(0, "topic delete %DLQ%failing"+withConsent)
+	c.wantAdmin(1, "dlq list failing", "no consumer group")
 	c.wantAdmin(0, "doctor --wait 50s")
 }

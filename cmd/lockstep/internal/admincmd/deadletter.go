@@ -44,10 +44,18 @@ type deadLetters struct {
 type visitor func(m master, batch []storedMessage) error
 
 func (d *deadLetters) list(cmd *cobra.Command, args []string, masters []master) error {
+	if missing := requireGroup(masters, args[0]); missing != nil {
+		if _, err := findTopic(masters, wire.DLQPrefix+args[0]); err != nil { // dead letters outlive their group
+			return missing
+		}
+	}
 	return d.report(cmd, args[0], masters, func(master, []storedMessage) error { return nil })
 }
 
 func (d *deadLetters) replay(cmd *cobra.Command, args []string, masters []master) error {
+	if err := requireGroup(masters, args[0]); err != nil {
+		return err
+	}
 	return d.report(cmd, args[0], masters, func(m master, batch []storedMessage) error {
 		for _, letter := range batch {
 			h := wire.SendBackRequest{Group: args[0], Offset: int64(letter.LogOffset)}
@@ -69,9 +77,6 @@ func (d *deadLetters) replay(cmd *cobra.Command, args []string, masters []master
 func (d *deadLetters) report(cmd *cobra.Command, group string, masters []master, visit visitor) error {
 	if d.limit < 0 {
 		return remoting.UsageError("--limit must not be negative")
-	}
-	if err := requireGroup(masters, group); err != nil {
-		return err
 	}
 	seen, text := []storedMessage{}, newMessageTable("GROUP")
 	errFull := errors.New("the limit is reached")
@@ -151,4 +156,23 @@ func (d *deadLetters) walkQueue(m master, topic string, q queueRange, visit visi
 		}
 	}
 	return nil
+}
+
+// mentionDeadLetters says where the dead letters of a deleted group stay.
+func mentionDeadLetters(cmd *cobra.Command, masters []master, group string) {
+	topic := wire.DLQPrefix + group
+	holders, err := findTopic(masters, topic)
+	switch {
+	case errors.Is(err, errNoTopic):
+	case err != nil:
+		say(cmd, fmt.Sprintf("warning: dead letters may be left in topic %s: %v", topic, err))
+	default:
+		var names []string
+		for _, m := range holders {
+			names = append(names, m.group)
+		}
+		say(cmd, fmt.Sprintf("The group's dead letters stay in topic %[1]s on %[2]s.\n"+
+			"Read them with: lockstep admin dlq list %[3]s --all\n"+
+			"Remove them with: lockstep admin topic delete %[1]s", topic, strings.Join(names, ", "), group))
+	}
 }

@@ -169,6 +169,7 @@ func newGroupDelete(s *scope) *cobra.Command {
 		})
 		if err == nil {
 			s.finishRetryTopic(cmd, masters, name)
+			mentionDeadLetters(cmd, masters, name)
 		}
 		return err
 	})

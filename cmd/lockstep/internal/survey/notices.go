@@ -25,7 +25,8 @@ var parkedTexts = map[health.ParkedReason]struct{ problem, next string }{
 		"Start a push consumer of the group, or a gRPC consumer for each topic that they came from. " +
 			"Retries of a topic that nobody reads can hold up the others."},
 	health.ParkedDeadLetters: {"group %[2]s has %[1]d dead letters in %[3]s",
-		"lockstep admin dlq lists and replays them."},
+		"lockstep admin dlq list GROUP shows them, and dlq replay GROUP delivers them again. " +
+			"If the group was deleted, topic delete removes them."},
 	health.ParkedRemovedQueues: {"%[1]d messages of topic %[3]s are in queues that readQueueNums does not cover",
 		"Raise the topic's read queues until they are consumed."},
 	health.ParkedUnreadable: {"%[1]d messages of group %[2]s wait in topic %[3]s, which may not be read",
