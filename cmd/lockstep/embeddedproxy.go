@@ -41,7 +41,7 @@ func (c *conf) embeddedProxy(f *confFlags, o *broker.Options, at *daemonconf.Pro
 		p.ByDefault("adminPort", "-1")
 	}
 	if p.File.Has("proxyGroups") {
-		p.ByDefault("proxyHost", cmp.Or(c.File.Value("brokerIP1"), firstIP()))
+		p.ByDefault("proxyHost", cmp.Or(c.File.Value("brokerIP1"), at.Advertised(c.Machine)))
 	}
 	ownCertificate := p.File.Has("tls.server.certPath")
 	for _, e := range c.File.Entries {

@@ -9,21 +9,6 @@ import (
 	"time"
 )
 
-// firstIP is the address others reach this machine by when the file names none:
-// the first IPv4 address that is no loopback.
-func firstIP() string {
-	addrs, err := net.InterfaceAddrs()
-	if err != nil {
-		return "127.0.0.1"
-	}
-	for _, a := range addrs {
-		if n, ok := a.(*net.IPNet); ok && n.IP.To4() != nil && !n.IP.IsLoopback() && !n.IP.IsLinkLocalUnicast() {
-			return n.IP.String()
-		}
-	}
-	return "127.0.0.1"
-}
-
 // probeTime bounds the look at one address before the start.
 const probeTime = 250 * time.Millisecond
 

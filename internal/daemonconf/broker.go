@@ -168,7 +168,12 @@ func (at *BrokerPlace) replicationPort(c *Reader, p *Process) OwnPort {
 // addresses derives what is bound and what others dial from RocketMQ's keys.
 func (c *Reader) addresses(o *broker.Options, at *BrokerPlace, p *Process) {
 	if at.BrokerIP1 == "" {
-		at.BrokerIP1 = c.Machine.IP()
+		at.BrokerIP1 = p.Advertised(c.Machine)
+		unasked := net.ParseIP(p.BindAddress).IsUnspecified() && !c.File.Has("brokerAddr")
+		if unasked && net.ParseIP(at.BrokerIP1).IsLoopback() {
+			c.Notes = append(c.Notes, "only loopback is up, so this broker advertises "+at.BrokerIP1+
+				", which no other machine can reach: set brokerIP1, or start it after the network")
+		}
 	}
 	if at.BrokerIP2 == "" {
 		at.BrokerIP2 = at.BrokerIP1

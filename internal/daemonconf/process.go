@@ -100,3 +100,11 @@ func (p *Process) Admin() string {
 
 // defaultAdminDistance is from the remoting port to the admin port.
 const defaultAdminDistance = 1000
+
+// Advertised is the address that others dial if the file names none: the one that is bound, or else the machine's.
+func (p *Process) Advertised(m Machine) string {
+	if bound := net.ParseIP(p.BindAddress); bound != nil && !bound.IsUnspecified() {
+		return p.BindAddress
+	}
+	return m.IP()
+}
