@@ -47,11 +47,15 @@ type guarded interface{ Protect(*acl.Policy) }
 
 func (p *protection) open(warn func(string)) error {
 	s := &p.settings
+	hasUsers := s.Authenticate || s.ACLFile != "" || p.initUser != nil
+	if forbidden := security.Signatures.Forbidden(); hasUsers && forbidden != nil {
+		return forbidden
+	}
 	var err error
 	if s.Mode != security.Disabled {
 		p.tls, err = mtls.Load(*s)
 	}
-	if err == nil && (s.Authenticate || s.VerifyNodes || s.ACLFile != "" || p.initUser != nil) {
+	if err == nil && (hasUsers || s.VerifyNodes) {
 		_, err = p.readAccounts(warn)
 	}
 	return err
@@ -82,7 +86,8 @@ func (p *protection) readAccounts(warn func(string)) (changed bool, err error) {
 	if u := p.initUser; u != nil && users[u.Name] == nil {
 		users[u.Name] = u
 	}
-	p.policy.Store(&acl.Policy{Authenticate: s.Authenticate, Authorize: s.Authorize, VerifyNodes: s.VerifyNodes, Cluster: p.cluster, Users: users})
+	p.policy.Store(&acl.Policy{Authenticate: s.Authenticate, Authorize: s.Authorize, VerifyNodes: s.VerifyNodes, Cluster: p.cluster, Users: users,
+		NoSignatures: security.Signatures.Forbidden() != nil})
 	return true, nil
 }
 

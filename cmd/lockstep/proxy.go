@@ -13,6 +13,7 @@ import (
 
 	"lockstep/internal/daemonconf"
 	"lockstep/internal/properties"
+	"lockstep/internal/security"
 	"lockstep/node/host"
 	"lockstep/node/host/proxyproto"
 	"lockstep/node/proxy"
@@ -81,6 +82,7 @@ func loadProxy(c *conf, f *confFlags) (unit, []string, error) {
 		o.GRPCPort = o.ListenPort + 1
 	}
 	c.Problem(o.Validate())
+	c.Problem(security.Digests.Forbidden()) // each of its ports serves gRPC
 	c.checkAccessControl()
 	groups, _ := o.GroupPorts() // Validate has reported the error
 	var ports []daemonconf.OwnPort

@@ -15,6 +15,7 @@ import (
 
 	"lockstep/cmd/lockstep/internal/remoting"
 	"lockstep/internal/properties"
+	"lockstep/internal/security"
 	"lockstep/node"
 	"lockstep/node/host"
 	"lockstep/node/proxy"
@@ -123,6 +124,9 @@ func (f *standaloneFlags) proxyUnit(bound, local, namesrv, group string, maxMess
 	o.MaxMessageSize = max(o.MaxMessageSize, maxMessageSize)
 	if f.grpcPort < 1 || f.grpcPort > 65535 {
 		return unit{}, fmt.Errorf("--grpc-port %d is no port: write 1 to 65535, or -1 for none", f.grpcPort)
+	}
+	if err := security.Digests.Forbidden(); err != nil {
+		return unit{}, fmt.Errorf("%w; --grpc-port -1 leaves the proxy out", err)
 	}
 	return unit{name: "proxy " + join(local, f.grpcPort), lookups: true, optional: join(bound, f.grpcPort),
 		withoutOptional: "gRPC clients cannot connect; free the port, or choose another with --grpc-port",

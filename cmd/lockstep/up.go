@@ -17,6 +17,7 @@ import (
 	"lockstep/cmd/lockstep/internal/survey"
 	"lockstep/internal/program"
 	"lockstep/internal/properties"
+	"lockstep/internal/security"
 	"lockstep/node/host"
 	"lockstep/node/host/launcher"
 )
@@ -98,6 +99,9 @@ func (f *upFlags) check() error {
 		} else if !known("namesrv", s) && !known("controller", s) && !known("broker", s) && !known("proxy", s) {
 			errs = append(errs, fmt.Errorf("--set %s: no daemon has this property", s))
 		}
+	}
+	if f.Secure {
+		errs = append(errs, security.Signatures.Forbidden())
 	}
 	if f.data == "" {
 		errs = append(errs, errors.New("--data is empty: name a directory"))

@@ -44,6 +44,15 @@ func passes(u *User, trust wire.Trust, f *wire.Frame, r Right) bool {
 	return g.Check(1, f, r, Users{u.Name: u}) == nil
 }
 
+func TestNoSignaturesRefusesAReplicatedUser(t *testing.T) {
+	var g Guard[int]
+	g.Protect(&Policy{Authenticate: true, NoSignatures: true})
+	g.Open(1, "10.0.0.1:5", wire.TrustNone)
+	if err := g.Check(1, signed("T1", "body"), AnyUser, Users{"alice": userWith(t)}); err != errNoSHA1 {
+		t.Errorf("a signed request gets %v", err)
+	}
+}
+
 func TestSignature(t *testing.T) {
 	if got, _ := signed("T1", "body").Head.Ext.Get(wire.SignatureField); got != "Tb86SRFEb5aIQaVz4e50gUPv0+w=" { // HMAC-SHA1 of "aliceg1T1body"
 		t.Errorf("signature %s", got)

@@ -17,6 +17,9 @@ type Policy struct {
 	VerifyNodes  bool // nodes must show a certificate
 	Cluster      string
 	Users        Users // from files; they take precedence over replicated users
+	// NoSignatures refuses what needs a signature, because this process may not compute HMAC-SHA1.
+	// The log can hold users although the node's own file has none.
+	NoSignatures bool
 }
 
 // MayMonitor checks a password on the admin port, which needs Get on the cluster.
@@ -95,6 +98,7 @@ func (g *Guard[S]) Gauges(report func(string, float64)) {
 var (
 	errUnsigned  = errors.New("the request is not signed: give the client an access key and a secret key")
 	errSignature = errors.New("the access key is unknown or disabled on this node, or the signature is wrong")
+	errNoSHA1    = errors.New("this node cannot check signatures, because it runs with GODEBUG=fips140=only")
 	errNoUsers   = errors.New("only super users may do this, and this node has none: set initAuthenticationUser or aclFile")
 )
 
@@ -145,6 +149,9 @@ func (g *Guard[S]) check(s *session, f *wire.Frame, r Right, replicated Users) e
 // authenticate verifies every request: trusting a session after one signature would turn one
 // replayed request into all of a user's rights.
 func (s *session) authenticate(f *wire.Frame, p *Policy, replicated Users) error {
+	if p.NoSignatures {
+		return errNoSHA1
+	}
 	name, ok := f.Head.Ext.Get(wire.AccessKeyField)
 	if !ok {
 		return errUnsigned

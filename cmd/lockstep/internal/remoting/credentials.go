@@ -67,6 +67,9 @@ func LoadCredentials(path string) (Credentials, error) {
 	if (c.AccessKey == "") != (c.SecretKey == "") {
 		return c, errors.New("give both the access key and the secret key")
 	}
+	if err := security.Signatures.Forbidden(); err != nil && c.AccessKey != "" {
+		return c, err
+	}
 	c.TLS, err = clientTLS(cmp.Or(first.CAFile, second.CAFile), cmp.Or(first.CertFile, second.CertFile), cmp.Or(first.KeyFile, second.KeyFile))
 	return c, err
 }
