@@ -64,7 +64,8 @@ func pinTrial(rnd *prng.Source, s *harness.Setup) {
 	if mode == broker.ModeClassic {
 		err = cmp.Or(err, s.Apply("a1.brokerRole", "SYNC_MASTER"), s.Apply("inSyncReplicas", "2"))
 	}
-	floor, shipped := int64(steps.LoadOf(s, messagesIn(floorLasts))), broker.DefaultOptions()
+	floor := int64(steps.LoadOf(s, messagesIn(floorLasts)))
+	shipped := s.View().Broker(harness.BrokerNode(0, 0))
 	err = cmp.Or(err, s.Apply("minSendWindowBytes", fmt.Sprint(floor)))
 	if s.OneWayClients > 0 { // no flood would reach the shipped sizes, at which its connection is slowed
 		err = cmp.Or(err, s.Apply("maxSendQueueBytes", fmt.Sprint(shipped.MaxSendQueueBytes*floor/shipped.MinSendWindowBytes)))
