@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"fmt"
 	"strconv"
 	"strings"
 	"time"
@@ -40,6 +41,7 @@ func (r *Run) StartLoader(threads, messages int, lasts time.Duration) {
 	all := State[loaders](r)
 	producer := all.started % (r.Setup.Clients - r.Setup.OneWayClients)
 	all.started++
+	r.Operator(fmt.Sprintf("starts a loader at %s: %d messages, %d in flight", ProducerNode(producer), messages, threads))
 	job := r.Load.StartLoader(producer, threads, messages)
 	if lasts > 0 {
 		r.After(lasts, job.Stop)

@@ -96,7 +96,11 @@ func load(s *harness.Setup) string {
 	if s.Paced {
 		rate = "up to " + rate
 	}
-	return fmt.Sprintf("%d producers send %s messages a second in all, and consumers read them (%v client)", s.Clients, rate, s.Profile)
+	text := fmt.Sprintf("%d producers send %s messages a second in all, and consumers read them (%v client)", s.Clients, rate, s.Profile)
+	if s.OneWayClients > 0 {
+		text += fmt.Sprintf(". Sends are one-way at %d of the producers, and so have an unknown outcome", s.OneWayClients)
+	}
+	return text
 }
 
 func promise(s *harness.Setup) string {

@@ -127,7 +127,7 @@ func (t *trial) limitCapacity() {
 func (t *trial) startLoaders() {
 	jobs := harness.Pick(t.rnd, 1, 1, 3)
 	threads := messagesIn(t.backlog)
-	t.tell(fmt.Sprintf("%d loaders with %v in flight", jobs, t.backlog))
+	t.tell(fmt.Sprintf("%v in flight over %d of the producers", t.backlog, jobs))
 	for range jobs {
 		t.StartLoader(threads/jobs, messagesIn(loadLasts)/jobs, 0)
 	}
