@@ -58,6 +58,7 @@ func lastOpsByGroup(ops []checker.Op) (groups map[string]*lastOps, lastSend int6
 			continue
 		case op.Status == checker.Done:
 			last.acknowledged = max(last.acknowledged, op.Return)
+		case op.OneWay && op.Status == checker.Unknown: // it has left, and no answer is due
 		default:
 			last.failed = max(last.failed, op.Invoke)
 		}

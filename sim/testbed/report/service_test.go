@@ -3,6 +3,7 @@ package report
 import (
 	"math/rand/v2"
 	"testing"
+	"time"
 
 	"lockstep/checker"
 )
@@ -45,4 +46,16 @@ func FuzzParsePercent(f *testing.F) {
 			t.Errorf("%q prints as %v: %v", text, p, again)
 		}
 	})
+}
+
+func TestOneWaySendOpensNoOutage(t *testing.T) {
+	for _, oneWay := range []bool{false, true} {
+		ops := []checker.Op{
+			{Kind: checker.Send, Status: checker.Done, Queue: "g/T/0", Invoke: 1, Return: 2},
+			{Kind: checker.Send, Status: checker.Unknown, OneWay: oneWay, Queue: "g/T/0", Invoke: int64(time.Minute), Return: checker.Open},
+		}
+		if open := OpenOutages(ops); (len(open) == 0) != oneWay {
+			t.Errorf("one-way %t: open outages = %v", oneWay, open)
+		}
+	}
 }
