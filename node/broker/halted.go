@@ -28,6 +28,11 @@ func (p repairedParts) Deliver(r *storage.Result) {
 	}
 }
 
+func (p repairedParts) LeaderSilent() bool {
+	m, ok := p.b.mode.(*dledgerMode)
+	return ok && m.member.LeaderSilent()
+}
+
 func (p repairedParts) LogName() ha.StoreID {
 	if m, ok := p.b.mode.(*dledgerMode); ok {
 		return m.member.LogName()

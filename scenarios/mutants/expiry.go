@@ -25,4 +25,32 @@ var _ = add(
 		Old:  "return !p.masterHeard", New: "return !p.masterHeard && (len(p.silent) > 0 || p.asked == 0)",
 		Drills: []string{"R"}, Survivor: true, Scope: "expiry-setting",
 	},
+	Mutant{
+		Name: "leaderless-member-is-up-to-date", Rule: "R14",
+		Why:  "A cut-off DLedger follower deletes by a fileReservedTime that was raised since.",
+		File: expiryPart + "judge.go",
+		Old:  "&& j.replica.LeaderSilent()", New: "&& false",
+		Drills: []string{"R"}, Plan: "cut-off-follower-outlasts-its-wait", Scope: "expiry-setting",
+	},
+	Mutant{
+		Name: "wait-ends-before-an-election", Rule: "R14",
+		Why:  "A cut-off DLedger follower deletes by its old setting before Raft has noticed the leader's silence.",
+		File: expiryPart + "poll.go",
+		Old:  "max(j.o.RetentionWait, j.leastWait)", New: "j.o.RetentionWait",
+		Drills: []string{"R"}, Plan: "retention-wait-shorter-than-an-election",
+	},
+	Mutant{
+		Name: "known-peers-are-all-members", Rule: "R14",
+		Why:  "Cut-off DLedger members that lack the others' addresses delete by an old setting.",
+		File: expiryPart + "rule.go",
+		Old:  " && len(a.Poll.Peers) >= a.OtherMembers", New: "",
+		Drills: []string{"R"}, Survivor: true, Scope: "expiry-setting",
+	},
+	Mutant{
+		Name: "wait-runs-without-a-leader", Rule: "R14",
+		Why:  "After a long cut, the first heartbeat lets a DLedger follower delete by its old setting.",
+		File: expiryPart + "poll.go",
+		Old:  " || j.leaderSilent() {", New: " {",
+		Drills: []string{"R"}, Survivor: true, Scope: "expiry-setting",
+	},
 )

@@ -11,7 +11,7 @@
 //
 // A disk below diskMaxUsedSpaceRatio can afford to wait. The longest value in any file counts, and all clocks
 // must agree. A replica without a master deletes nothing unless all its peers answer, because it may have
-// missed an override.
+// missed an override. A DLedger member that hears no leader has no master, and its peers are all of dLegerPeers.
 //
 // Above that ratio, a replica ignores its peers' files. If it may have missed an override, it takes the longer
 // of its own file and the newest override that it hears of. Two clocks outvote a third, with one exception: the
@@ -26,7 +26,8 @@
 //
 // A replica can therefore delete too early if it has missed a longer override and no peer tells it. It must
 // also be above diskMaxUsedSpaceRatio, be recovering, lack its peers' addresses, or have had a stalled stream
-// for retentionWaitMillis.
+// for retentionWaitMillis. A replaced DLedger leader that was suspended also counts as a master for an election
+// time-out or two after it resumes.
 //
 // # The enumerations
 //
@@ -36,4 +37,5 @@
 //   - In one enumeration, a single replica has a wrong clock, file or override.
 //   - In the other, the override has changed and any number of replicas lack the change. A peer answers, is of an
 //     earlier release, refuses, is silent or has no known address. The replica looks until its wait is over.
+//     In a DLedger group it may also be cut off from its leader, or have been.
 package expiry

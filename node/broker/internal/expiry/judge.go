@@ -29,6 +29,10 @@ type Judge struct {
 	longerHeard node.Time
 	// fileRatio is diskMaxUsedSpaceRatio without an override.
 	fileRatio config.Percent
+	// otherMembers gives the field of Aging that has its name.
+	otherMembers int
+	// leastWait keeps a short retentionWaitMillis from ending before a DLedger member can tell that its leader is silent.
+	leastWait time.Duration
 	// started is the first reading of the clocks, or zero.
 	started node.Now
 
@@ -52,6 +56,11 @@ func (j *Judge) Open(m Memory) {
 	j.setting = reservedTime{file: j.o.FileReservedTime, override: m.Override}
 	j.longerFile, j.inherited, j.saved = m.PeerFile, m.Dates, m.Dates
 	j.fileRatio = j.o.DiskMaxUsedSpaceRatio
+	if j.o.Mode == config.ModeDLedger {
+		members, _ := j.o.DLedgerMembers() // the options are valid
+		j.otherMembers = len(members) - 1
+		j.leastWait = 3 * j.o.DLegerElectionTimeout // Raft needs up to two
+	}
 }
 
 func (j *Judge) remember() {
@@ -67,6 +76,8 @@ func (j *Judge) Reserved() time.Duration { return j.setting.value() }
 func (j *Judge) CaughtUp() bool {
 	return !j.replica.Recovering() && j.replica.Following() && j.replica.CaughtUp()
 }
+
+func (j *Judge) leaderSilent() bool { return !j.replica.Recovering() && j.replica.LeaderSilent() }
 
 // RetainedSince is a wall time, in ms, in front of which nothing needs to be salvaged. A replica that
 // starts over is far behind, so it takes the longer setting.
@@ -100,6 +111,7 @@ func (j *Judge) evidence(end ha.LogOffset, behind storage.SegmentDate) *Aging {
 	now := j.now.Mono
 	a := &Aging{Stored: behind, Own: j.opinion(), Jumped: j.jumped()}
 	a.Recovering, a.CaughtUp = j.replica.Recovering(), j.CaughtUp()
+	a.LeaderSilent, a.OtherMembers = j.leaderSilent(), j.otherMembers
 	if p := j.last; p != nil && now < p.until.Add(pollLifetime) {
 		a.Poll = p.outcome(now)
 		a.Poll.Missed, a.Poll.EarlierFile = j.missed(), j.longerFile

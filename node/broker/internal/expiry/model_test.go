@@ -35,6 +35,7 @@ type activity string
 const (
 	leading      activity = "leading"
 	streaming    activity = "streaming" // it takes itself for caught up, also if its stream has stalled
+	cutOff       activity = "cut off"   // a DLedger member that takes itself for caught up, and hears no leader
 	disconnected activity = "disconnected"
 	roleless     activity = "roleless"
 	recovering   activity = "recovering"
@@ -56,6 +57,7 @@ type replica struct {
 	judge Judge
 	now   node.Now
 
+	dledger  bool
 	does     activity
 	reach    reach
 	end      ha.LogOffset
@@ -69,7 +71,11 @@ type replica struct {
 // start opens the judge, with an override that its log and its memory agree on.
 func (r *replica) start(file time.Duration, m Memory) *replica {
 	r.now.Mono = node.Time(time.Second)
-	r.judge.Connect(&config.Options{FileReservedTime: file, RetentionWait: retentionWait, CleanResourceInterval: lookInterval}, &r.now, r, r, r, r)
+	o := &config.Options{FileReservedTime: file, RetentionWait: retentionWait, CleanResourceInterval: lookInterval}
+	if r.dledger {
+		o.Mode, o.DLegerPeers = config.ModeDLedger, []string{1: "n0-a:1;n1-b:1", 2: "n0-a:1;n1-b:1;n2-c:1"}[len(r.peers)]
+	}
+	r.judge.Connect(o, &r.now, r, r, r, r)
 	r.judge.Open(m)
 	r.judge.setting.latest, r.judge.setting.writtenBy = m.Override, 1 // parsing it would take most of the time
 	r.judge.Settle()
@@ -80,11 +86,11 @@ func (r *replica) Recovering() bool                 { return r.does == recoverin
 func (r *replica) LogName() ha.StoreID              { return "" }
 func (r *replica) Position() recovery.Position      { return recovery.Position{Epoch: 1, End: r.end} }
 func (r *replica) HighestEpoch() ha.MasterEpoch     { return 1 }
-func (r *replica) Following() bool                  { return r.does == streaming || r.does == disconnected }
+func (r *replica) Following() bool                  { return r.CaughtUp() || r.does == disconnected }
 func (r *replica) Remember(Memory)                  {}
 func (r *replica) Master() bool                     { return r.does == leading }
 func (r *replica) Leads() bool                      { return r.does == leading }
-func (r *replica) CaughtUp() bool                   { return r.does == streaming }
+func (r *replica) CaughtUp() bool                   { return r.does == streaming || r.does == cutOff }
 func (r *replica) Overrides() config.Overrides      { return "" }
 func (r *replica) Pressure(config.Percent) Pressure { return r.pressure }
 func (r *replica) LookAgain()                       {}
@@ -93,6 +99,10 @@ func (r *replica) End() ha.LogOffset                { return r.end }
 func (r *replica) Confirm() ha.LogOffset            { return r.end }
 func (r *replica) Cutting() bool                    { return false }
 func (r *replica) LookingUp() bool                  { return false }
+
+func (r *replica) LeaderSilent() bool {
+	return r.dledger && (r.does == cutOff || r.does == roleless)
+}
 
 func (r *replica) HasFollower() bool {
 	return r.Master() && slices.ContainsFunc(r.peers, (*replica).CaughtUp)

@@ -36,6 +36,8 @@ type Replica interface {
 	HasFollower() bool
 	// CaughtUp reports a follower that gets the master's records as they are written, as far as it can tell.
 	CaughtUp() bool
+	// LeaderSilent reports a DLedger member that knows no leader. It may still take itself for caught up.
+	LeaderSilent() bool
 	// Overrides are the settings at the log's end.
 	Overrides() config.Overrides
 	// Pressure rates the disk against a value of diskMaxUsedSpaceRatio.

@@ -137,8 +137,11 @@ func (p *poll) unanswered(follows bool) bool {
 
 // expectsAnswer reports a sign that the replica whose answer matters runs: it is connected. A follower that
 // hears all the peers that it knows needs no such sign, because it may lack its master's address.
+//
+// No wait runs while the leader is silent. Otherwise it would be over when the first heartbeat returns, which
+// comes before the records that were missed.
 func (j *Judge) expectsAnswer() bool {
-	if j.replica.Recovering() {
+	if j.replica.Recovering() || j.leaderSilent() {
 		return false
 	}
 	hearsAllKnown := j.last.asked > 0 && len(j.last.opinions) == j.last.asked
@@ -152,7 +155,7 @@ func (j *Judge) missed() bool {
 		return false
 	}
 	j.missedSince = cmp.Or(j.missedSince, j.now.Mono)
-	return j.now.Mono < j.missedSince.Add(j.o.RetentionWait)
+	return j.now.Mono < j.missedSince.Add(max(j.o.RetentionWait, j.leastWait))
 }
 
 // noteFiles remembers a longer value in a peer's file, so that a restart of either broker does not end the dispute.

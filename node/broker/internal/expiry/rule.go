@@ -72,6 +72,10 @@ type Aging struct {
 	Jumped time.Duration
 	// CaughtUp says that this broker follows a master, and holds all that the master has confirmed.
 	CaughtUp bool
+	// LeaderSilent says that this DLedger member knows no leader, so CaughtUp is outdated.
+	LeaderSilent bool
+	// OtherMembers counts the other members of a DLedger group. It is 0 in the modes that have no fixed list.
+	OtherMembers int
 	// Recovering says that the broker cannot catch up before it has an answer.
 	Recovering bool
 	Pressure   Pressure
@@ -130,7 +134,7 @@ func Decide(a *Aging) Ruling {
 	votes := a.count(limit)
 	oldWithoutJump := a.Own.since(a.Stored.Millis)-a.Jumped >= limit
 	switch {
-	case mayWait && !a.settingKnown():
+	case mayWait && !a.settingCertain():
 		return SettingUnknown
 	case mayWait && a.Poll.Missed && a.Poll.Asked > 0:
 		return PollMissed
@@ -202,6 +206,14 @@ func (a *Aging) hearsMaster() bool {
 
 // settingKnown reports whether the furthest log has the group's present override.
 func (a *Aging) settingKnown() bool { return a.hearsMaster() || a.CaughtUp || a.Poll.complete() }
+
+// settingCertain is settingKnown for a replica that can afford to wait. A DLedger member may be cut off with
+// all the peers whose addresses it knows, while the others go on.
+func (a *Aging) settingCertain() bool {
+	upToDate := a.CaughtUp && !a.LeaderSilent
+	allAnswered := a.Poll.complete() && len(a.Poll.Peers) >= a.OtherMembers
+	return a.hearsMaster() || upToDate || allAnswered
+}
 
 // reserved is the effective fileReservedTime. Of files that differ the longest counts, while there is room.
 func (a *Aging) reserved() time.Duration {

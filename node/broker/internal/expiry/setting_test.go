@@ -25,10 +25,12 @@ const (
 	uneventful prelude = "has missed no poll"
 	thenYoung  prelude = "missed a poll a day ago, and then found its oldest segment young"
 	thenIdle   prelude = "missed a poll a day ago, and has had no segment to judge since"
+	justHealed prelude = "was cut off for longer than its wait, and has got one heartbeat since"
 )
 
 // settingWorld is a group whose setting has changed. Its clocks and files are right, and any number of replicas lag.
 type settingWorld struct {
+	dledger  bool
 	own      member
 	peers    []member
 	change   change
@@ -50,9 +52,10 @@ func settingWorlds() []settingWorld {
 			ws = append(ws, settingWorld{peers: []member{first, second}})
 		}
 	}
-	ws = crossed(ws, func(w *settingWorld, m member) { w.own = m }, members(leading, streaming, disconnected, roleless, recovering)...)
+	ws = crossed(ws, func(w *settingWorld, m member) { w.own = m }, members(leading, streaming, cutOff, disconnected, roleless, recovering)...)
+	ws = crossed(ws, func(w *settingWorld, on bool) { w.dledger = on }, false, true)
 	ws = crossed(ws, func(w *settingWorld, p Pressure) { w.pressure = p }, Relaxed, Short, Critical)
-	ws = crossed(ws, func(w *settingWorld, p prelude) { w.prelude = p }, uneventful, thenYoung, thenIdle)
+	ws = crossed(ws, func(w *settingWorld, p prelude) { w.prelude = p }, uneventful, thenYoung, thenIdle, justHealed)
 	ws = slices.DeleteFunc(ws, func(w settingWorld) bool { return !w.possible() })
 	ws = crossed(ws, func(w *settingWorld, c change) { w.change = c }, change{day, 5 * day}, change{day, 0}, change{5 * day, day})
 	return crossed(ws, func(w *settingWorld, age time.Duration) { w.age = age }, 2*day, 6*day)
@@ -75,6 +78,10 @@ func (w settingWorld) possible() bool {
 		return false
 	case w.own.does == recovering && w.pressure > Relaxed: // it has not measured its disk
 		return false
+	case !w.dledger && (w.own.does == cutOff || w.prelude == justHealed):
+		return false
+	case w.dledger && w.own.does != cutOff && (w.cannotWait() || w.prelude == thenYoung || w.prelude == thenIdle): // as in the other modes
+		return false
 	}
 	return w.prelude == uneventful || (w.own.does == streaming && w.pressure == Relaxed)
 }
@@ -96,6 +103,8 @@ func (w settingWorld) mayErr(waited time.Duration) bool {
 		return w.pressure == Critical
 	case w.cannotWait():
 		return true
+	case w.dledger && w.own.does != streaming:
+		return false
 	case w.own.does == roleless:
 		return unaware
 	}
@@ -106,15 +115,16 @@ func (w settingWorld) mayErr(waited time.Duration) bool {
 func (w settingWorld) dueWithin() (limit time.Duration, due bool) {
 	master := func(r reach) bool { return w.has(func(m member) bool { return m.does == leading && m.reach == r }) }
 	allAnswer := w.count(func(m member) bool { return m.reach == answers }) > 1 &&
-		!w.has(func(m member) bool { return m.reach != answers && m.reach != unknown })
-	seemsCaughtUp := w.own.does == streaming && (!w.own.lags || !master(earlierRelease))
+		!w.has(func(m member) bool { return m.reach != answers && (m.reach != unknown || w.dledger) })
+	trustsStream := w.own.does == streaming || (w.own.does == cutOff && w.cannotWait()) // a disk that needs room goes on as before
+	seemsCaughtUp := trustsStream && (!w.own.lags || !master(earlierRelease))
 	learnsOfChange := w.hearsRunning() && (!w.own.lags || w.cannotWait())
 	switch {
 	case w.age < w.change.from && !learnsOfChange:
 		return 0, false
 	case !master(answers) && !allAnswer && !seemsCaughtUp:
 		return 0, w.cannotWait() && w.age > fileValue
-	case w.cannotWait(), w.own.does == roleless:
+	case w.cannotWait(), w.own.does == roleless, w.own.does == cutOff:
 		return 0, true
 	case w.own.does == leading && w.count(func(m member) bool { return m.reach != silent && m.reach != unknown }) > 1:
 		return 0, true
@@ -124,8 +134,10 @@ func (w settingWorld) dueWithin() (limit time.Duration, due bool) {
 	return retentionWait + lookInterval, true
 }
 
-func (w settingWorld) replica(m member) *replica {
-	r, override := &replica{does: m.does, reach: m.reach, end: groupEnd, pressure: w.pressure}, w.change.to
+// replica starts a member. Only the judging one has peers, and only there does the mode matter.
+func (w settingWorld) replica(m member, peers ...*replica) *replica {
+	r, override := &replica{does: m.does, reach: m.reach, end: groupEnd, pressure: w.pressure, peers: peers}, w.change.to
+	r.dledger = w.dledger && len(peers) > 0
 	if m.lags {
 		r.end, override = laggingEnd, w.change.from
 	}
@@ -135,12 +147,13 @@ func (w settingWorld) replica(m member) *replica {
 
 // group returns the judging replica after its prelude.
 func (w settingWorld) group() *replica {
-	r := w.replica(w.own)
+	var peers []*replica
 	for _, m := range w.peers {
 		m.reach = silent
-		r.peers = append(r.peers, w.replica(m))
+		peers = append(peers, w.replica(m))
 	}
-	if w.prelude != uneventful {
+	r := w.replica(w.own, peers...)
+	if w.prelude == thenYoung || w.prelude == thenIdle {
 		r.look(millisAt(-30 * day))
 	}
 	if w.prelude == thenYoung {
@@ -148,6 +161,14 @@ func (w settingWorld) group() *replica {
 		r.look(r.now.Wall)
 	}
 	r.pass(day)
+	if w.prelude == justHealed {
+		r.does = cutOff
+		for range retentionWait/lookInterval + 1 {
+			r.look(millisAt(-30 * day))
+			r.pass(lookInterval)
+		}
+		r.does = streaming
+	}
 	for i, m := range w.peers {
 		r.peers[i].reach = m.reach
 	}
@@ -156,7 +177,7 @@ func (w settingWorld) group() *replica {
 
 func (w settingWorld) String() string {
 	return fmt.Sprintf(" 1. The replica %s.\n 2. The override changes from %v to %v.\n 3. The replica is %+v, and its peers are %+v.\n"+
-		" 4. It judges a segment of %v under pressure %d.", w.prelude, w.change.from, w.change.to, w.own, w.peers, w.age, w.pressure)
+		" 4. It judges a segment of %v under pressure %d. DLedger mode: %v.", w.prelude, w.change.from, w.change.to, w.own, w.peers, w.age, w.pressure, w.dledger)
 }
 
 // violation lets the replica look at the segment until its wait is over.

@@ -26,6 +26,7 @@ func (n *expiryNeeds) Master() bool                 { return n.role.Master() }
 func (n *expiryNeeds) Leads() bool                  { return n.parts.Leads() }
 func (n *expiryNeeds) HasFollower() bool            { return n.parts.HasFollower() }
 func (n *expiryNeeds) CaughtUp() bool               { return n.parts.CaughtUp() }
+func (n *expiryNeeds) LeaderSilent() bool           { return n.parts.LeaderSilent() }
 func (n *expiryNeeds) Overrides() config.Overrides  { return n.parts.Overrides() }
 func (n *expiryNeeds) Remember(m expiry.Memory)     { n.saver.setExpiry(m) }
 func (n *expiryNeeds) Addresses() []string          { return n.peers.addresses() }

@@ -27,4 +27,6 @@ type Parts interface {
 	HasFollower() bool
 	// CaughtUp reports a follower that gets the master's records as they are written.
 	CaughtUp() bool
+	// LeaderSilent reports a DLedger member that knows no leader.
+	LeaderSilent() bool
 }
