@@ -51,6 +51,7 @@ type syncSet struct {
 	frozen      bool      // confirm does not move: the committed set is below the floor
 	thaws       int64     // how often that has ended in this epoch
 	unheard     unheard
+	attendance  attendance
 	rollCalled  node.Time // when the newest slave connected, under a count policy
 	reached     bool      // confirm has reached the start of the epoch (P7)
 	// named are the members of the proposal whose success is being taken in: then it
@@ -192,6 +193,7 @@ func (qm *Quorum) SettleSet() {
 	if qm.set.dirty { // a proposal counts from the moment it is made
 		qm.refreshSet()
 	}
+	qm.settleAttendance()
 	if qm.role.Stop() != role.StopNot && qm.authority.HandoverMoves() {
 		qm.env.Changed()
 	}
