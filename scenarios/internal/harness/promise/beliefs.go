@@ -54,12 +54,13 @@ func (w *Watch) checkMarks(name string, marked []ha.LogOffset, status broker.Sta
 	if n := len(marked); n > 0 && marked[n-1] >= status.End {
 		w.fail("marks-differ", "%s remembers a send at %d, and its log ends at %d", name, marked[n-1], status.End)
 	}
-	if w.Log(name).end < status.Written {
+	log := w.Log(name)
+	if log.end < status.Written {
 		return // the log has been truncated on the disk, and the broker has yet to hear of it
 	}
 	first := w.truth.MinOffset(group, id)
 	marked = slices.DeleteFunc(marked, func(at ha.LogOffset) bool { return at < first || at >= status.Written })
-	if len(marked) == 0 {
+	if len(marked) == 0 || log.hasMarks(marked, status.Written) {
 		return
 	}
 	var stored []ha.LogOffset
@@ -72,6 +73,27 @@ func (w *Watch) checkMarks(name string, marked []ha.LogOffset, status broker.Sta
 	if !slices.Equal(stored, marked) {
 		w.fail("marks-differ", "%s remembers %d sends from %d on, and its log holds %d marked records there", name, len(marked), marked[0], len(stored))
 	}
+}
+
+// markedRecord is a record with markProperty, or a skipped one whose properties are unknown.
+type markedRecord struct {
+	at      ha.LogOffset
+	unknown bool
+}
+
+// hasMarks reports whether the records that have been read, from the first mark up to end, have exactly these marks.
+// That saves reading the log again, unless a repair has changed it.
+func (l *Log) hasMarks(marks []ha.LogOffset, end ha.LogOffset) bool {
+	rest := marks
+	for _, rec := range l.marked {
+		switch {
+		case len(rest) > 0 && rec.at == rest[0]:
+			rest = rest[1:]
+		case rec.at >= marks[0] && rec.at < end && !rec.unknown:
+			return false
+		}
+	}
+	return len(rest) == 0
 }
 
 // checkMatched checks a DLedger follower that believes its log to equal its leader's up to end. It compares the last bytes.

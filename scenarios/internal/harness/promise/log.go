@@ -20,6 +20,7 @@ type Log struct {
 	Records []Record // all but those of the plain load and the metadata
 	Changes []Change
 
+	marked     []markedRecord // the records that deduplication may remember
 	truth      judge.Logs
 	group      string
 	id         ha.BrokerID
@@ -65,6 +66,9 @@ func (l *Log) refresh(t judge.Logs, name string, cache *rowCache) (differs strin
 		last, l.end = rec.Log, rec.Log+ha.LogOffset(rec.Size) // a truncation may take the padding behind it
 		if rec.Skipped && string(rec.Topic) != setup.Topic {  // it may have held rows
 			l.tables.complete = false
+		}
+		if marked := rec.Property(markProperty) != nil; marked || rec.Skipped {
+			l.marked = append(l.marked, markedRecord{at: rec.Log, unknown: !marked})
 		}
 		switch string(rec.Topic) {
 		case storage.BarrierTopic:
