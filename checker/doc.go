@@ -119,8 +119,8 @@
 //
 // Of controllers, elections and healing:
 //
-//   - Votes, appends and commits are not compared with a controller's store on Pebble. A store that a
-//     fault has ever harmed need not open, nor one whose peers have shown that it lost writes.
+//   - A controller's store that a fault has ever harmed need not open, nor one whose peers have shown that
+//     it lost writes.
 //   - For eight entries after a change of members, a majority of the smaller membership commits.
 //   - A controller that the operator has removed need not rejoin, nor start.
 //   - A controller with a lost branch of the log is not judged until it has rejoined the others.

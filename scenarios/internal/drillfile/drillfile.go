@@ -108,6 +108,9 @@ func parse(path string, text []byte) (*harness.Drill, error) {
 	d := &s.drill
 	d.FileText = portable(root.value, s.unread)
 	d.Pin, d.Needs, d.Begin, d.FileSettings = s.pin, s.needs, s.begin, s.settings(len(s.options))
+	d.DamagesController = func([]*sim.Fault) bool {
+		return slices.ContainsFunc(s.faults, func(f fault) bool { return f.damagesController() })
+	}
 	d.Faults = func(c *harness.Cast) (plan []*sim.Fault) {
 		for _, f := range s.faults {
 			plan = append(plan, f.draw(c))
@@ -154,6 +157,7 @@ func (s *spec) section(e entry) {
 func defaults(_ *prng.Source, setup *harness.Setup) {
 	*setup = harness.StandardSetup()
 	setup.Groups, setup.Files = 1, true
+	setup.Pebble = true
 }
 
 func (s *spec) pin(rnd *prng.Source, setup *harness.Setup) {

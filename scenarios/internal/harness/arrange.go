@@ -109,6 +109,7 @@ func arrangeVariant(d *Drill, seed, turn uint64, o RunOptions) (*Setup, *prng.So
 	if setup.Given(o.Settings, setup.FilesOption) {
 		s.Daemons = nil // the files decide what the seed has drawn
 	}
+	drawStore(&s, d, seed, o)
 	if err := chooseVariant(&s, d, turn, o); err != nil {
 		return nil, nil, err
 	}
@@ -185,6 +186,9 @@ func applySettings(s *Setup, d *Drill, o RunOptions) error {
 	if s.Files {
 		s.FitMode()
 		s.FollowFiles()
+	}
+	if s.Files && mayChooseStore(o) {
+		s.FollowStoreKey()
 	}
 	// Where logs part may have expired after an unclean election, and only an operator helps then.
 	expires := !s.Unclean || d.Dense != nil || o.Plan != nil

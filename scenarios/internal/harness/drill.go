@@ -30,6 +30,8 @@ type Drill struct {
 	Needs func(s *Setup) string
 	// Counts reports whether a strict world can count a plan's entry against the fault model.
 	Counts func(f *sim.Fault) bool
+	// DamagesController reports a plan that may damage the bytes of a controller's store, and so needs the file store. It may be nil.
+	DamagesController func(plan []*sim.Fault) bool
 	// Faults makes the plan entries. Times count from Ready.
 	Faults func(c *Cast) []*sim.Fault
 	// Assertions are the clauses of "must be seen", each by name.

@@ -22,6 +22,7 @@
 //   - A random world's workloads set transactionTimeOut, transactionCheckInterval, transactionCheckMax,
 //     rebalanceLockMaxLiveTime, maxInFlightPerGroup and youngTopicBytes, unless the file has the key.
 //   - In a random world, holdFeatureLevel ends when a controller restarts.
+//   - controllerStore is file if a fault damages the bytes of a controller, or if one controller's file says so.
 //   - A built-in drill that is about a key sets that key.
 //
 // # What settings leave out

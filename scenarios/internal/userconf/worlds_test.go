@@ -112,7 +112,7 @@ func TestNoTimerExcusesAStuckCluster(t *testing.T) {
 var shortened = []string{
 	"mappedFileSizeCommitLog", "mappedFileSizeConsumeQueue", "fileReservedTime", "cleanResourceInterval", "retentionWaitMillis",
 	"scrubIntervalMillis", "tailIdleMillis", "transactionTimeOut", "transactionCheckInterval", "transactionCheckMax",
-	"rebalanceLockMaxLiveTime", "maxInFlightPerGroup", "youngTopicBytes",
+	"rebalanceLockMaxLiveTime", "maxInFlightPerGroup", "youngTopicBytes", "controllerStore",
 }
 
 func TestEveryChangeIsReported(t *testing.T) {

@@ -53,6 +53,7 @@ func beginChain(r *harness.Run) {
 	r.ProbeKeys()
 	r.JudgeMembers()
 	r.Each(event.DamageRepaired, nil, func(e event.Event) { checkCause(r, e) })
+	r.Each(event.DiskFailed, nil, c.restartController)
 	r.Each(event.Audited, nil, harness.State[dismissals](r).note)
 	if r.Setup.Strict {
 		r.Each(event.ClaimBroken, nil, func(e event.Event) { checkDoubt(r, e) })

@@ -61,6 +61,9 @@
 // In an open world, only the last minInSyncReplicas − 1 brokers by name lose acknowledged bytes.
 // "blackout" exceeds that when acknowledgements rest on page caches.
 //
+// One episode in eight begins with a controller's disk that is full or fails for a while. That controller exits
+// at its next write, and an operator starts it when the fault ends, also in a strict world.
+//
 // # Overloaded worlds
 //
 // One dense world in twenty has one group, bodies of 8 kB and a single episode. Before that, it limits all links
@@ -98,8 +101,7 @@
 //
 // # Disks that go back in time
 //
-// Strict worlds draw these for brokers of every mode, and for one of three controllers with the file
-// store.
+// Strict worlds draw these for brokers of every mode, and for one of three controllers.
 //
 //   - snapshot-disk takes an image of the target's disk. With arg N it does so N ms after the world's
 //     start.
@@ -141,6 +143,7 @@
 // others draw their mode, their policy, the lease and the number of controllers. Smaller shares get
 // proxies, reads from slaves, zones, a learner, two groups or a stock client's profile. Only open
 // worlds get unclean elections or feature level 0. Three worlds in four get small thresholds.
+// About half of the worlds with controllers give them Pebble. One that draws rot-controller has the file store.
 //
 // Thresholds come from the daemons' option tables, so a new numeric key is drawn without an edit. Each
 // count or size is made small with a probability of 1/2 or 1/6, and each duration with 1/10.

@@ -66,9 +66,12 @@ var randomWorld = &harness.Drill{
 	},
 	Faults: func(c *harness.Cast) []*sim.Fault { return withRaise(c, randomFaults(c)) },
 	Counts: countable,
-	Least:  checker.Activity{Before: 10, After: 10},
+
+	DamagesController: rotsController,
+
+	Least: checker.Activity{Before: 10, After: 10},
 	Rare: []string{"log cut", "set change refused", "confirm frozen", "lease expired", "nobody electable", "elected from the retained",
-		"elected when all were back", "disk replaced", "rebuild needed", forcedMark, promotedMark, goneMark, amnesiaMark, untracedMark, remountedMark, voterRolledBackMark, entriesLostMark, majorityMark, liveMark, repairedMark, salvagedMark, controllerMark, queueFileMark, fileDamageMark, skippedMark, forkedMark, harness.PendingJudged, harness.Moved, harness.KeyFound, harness.KeyAbsent,
+		"elected when all were back", "disk replaced", "rebuild needed", forcedMark, promotedMark, goneMark, amnesiaMark, untracedMark, remountedMark, voterRolledBackMark, entriesLostMark, majorityMark, liveMark, repairedMark, salvagedMark, controllerMark, controllerDiskMark, queueFileMark, fileDamageMark, skippedMark, forkedMark, harness.PendingJudged, harness.Moved, harness.KeyFound, harness.KeyAbsent,
 		harness.QueuesUnopened, harness.QueuesUnwritten, goodputMark},
 	Assertions: []harness.Assertion{
 		{Name: harness.NoLoss, Text: "a strict world loses nothing, and an open one only what its policy and its faults allow", Check: func(r *harness.Run) string {

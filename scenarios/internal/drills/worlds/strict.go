@@ -88,7 +88,7 @@ func countable(f *sim.Fault) bool {
 	}
 	s, _ := parseStep(f)
 	known := repairActions[s.verb] == nil || slices.Contains(oneDiskVerbs, s.verb)
-	return strings.HasPrefix(f.Text, harness.ChainPrefix) && !faultmodel.Unaimed(s.verb) && known
+	return strings.HasPrefix(f.Text, harness.ChainPrefix) && (!faultmodel.Unaimed(s.verb) || s.failsControllerDisk()) && known
 }
 
 func (c *chain) gone(s step) {

@@ -60,6 +60,7 @@ func denseFaults(c *harness.Cast) (plan []*sim.Fault) {
 	}
 	for range episodes {
 		g.next = step{cue: cue{acked, int(c.Rnd.Between(1, 4)), g.failover()}, after: g.between(0, 300*time.Millisecond)}
+		g.failControllerDisk()
 		g.prelude()
 		harness.Pick(c.Rnd, openings...)()
 		for range c.Rnd.Between(0, 3) {

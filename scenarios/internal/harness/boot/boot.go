@@ -115,7 +115,7 @@ func (ld *Loader) Controller(i int) func(l sim.Life) (node.Machine, sim.Doer, er
 		if ld.OnController != nil {
 			ld.OnController(l, &o)
 		}
-		ld.Changes.Controller(i, &o)
+		ld.Changes.Controller(i, &o, ld.Setup.Store())
 		store, rec, err := ld.openRaft(i, l, raftstore.Options{
 			Node: o.SelfID, NewStore: drawStoreID(l.Rand), SegmentBytes: 64 << 10, SetAside: len(o.Peers) > 2})
 		if err != nil {

@@ -69,6 +69,9 @@ func TakesDown(f *sim.Fault) bool { return f.Kind == sim.Stop || EffectOf(f).Has
 // Has reports whether the two sets share an effect.
 func (e Effect) Has(some Effect) bool { return e&some != 0 }
 
+// DamagesBytes reports a fault that changes durable bytes in place, or makes them unreadable.
+func DamagesBytes(kind sim.FaultKind) bool { return effects[kind].Has(DamagesRecords | DamagesFiles) }
+
 // Unaimed reports a fault that may strike a record's only copy, or end a broker until an operator acts.
 // The model cannot tell what it costs.
 func Unaimed(kind sim.FaultKind) bool {

@@ -215,7 +215,11 @@ func (t *Truth) damaged(node string) bool { return !t.setup.Strict && Harmed(t, 
 
 // Harmed reports whether a node's present disk has ever been damaged or unreliable.
 func Harmed(t *Truth, node string) bool {
-	return t.disk(node).Harms() > 0 || t.faults.Suffered(node, faultmodel.Unreliable, t.accountOf(node).diskSince)
+	harmful := faultmodel.Unreliable
+	if t.Unscripted && node[0] == 'c' { // a world makes a controller's disk fail only for a while, which must leave no trace
+		harmful &^= faultmodel.FailsIO
+	}
+	return t.disk(node).Harms() > 0 || t.faults.Suffered(node, harmful, t.accountOf(node).diskSince)
 }
 
 // Emptied reports whether a node's disk was ever replaced or rolled back.

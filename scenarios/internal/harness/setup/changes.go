@@ -41,9 +41,10 @@ func (c *Changes) Broker(g int, node string, o *broker.Options) {
 	c.note(queueFileKey, strconv.Itoa(int(file.Store.QueueUnits)*queueUnitBytes), strconv.Itoa(queueUnits*queueUnitBytes))
 }
 
-// Controller notes the start of the i-th controller.
-func (c *Changes) Controller(i int, o *controller.Options) {
+// Controller notes the start of the i-th controller on a store.
+func (c *Changes) Controller(i int, o *controller.Options, store string) {
 	if c != nil {
+		c.note(storeKey, c.written.writtenStore(i), store)
 		c.compare(properties.Format(new(c.written.ControllerOptions(i))), properties.Format(o))
 	}
 }

@@ -70,7 +70,7 @@ func (g *givenFiles) listedBy(b *brokerConf) (nodes []string) {
 }
 
 func onlyOfBrokers(key string) bool {
-	return !slices.Contains(properties.Keys(&controller.Options{}), key) && !slices.Contains(proxyKeys(), key)
+	return key != storeKey && !slices.Contains(properties.Keys(&controller.Options{}), key) && !slices.Contains(proxyKeys(), key)
 }
 
 func onlyOfControllers(key string) bool {
@@ -135,6 +135,9 @@ func (c *controllerConf) numbered(group string) numbered {
 		if line != defaults[i] || c.file.Has(key) {
 			out.lines = append(out.lines, report.Option{Name: key, Value: value})
 		}
+	}
+	if c.file.Has(storeKey) {
+		out.lines = append(out.lines, report.Option{Name: storeKey, Value: c.file.Value(storeKey)})
 	}
 	if mode := c.options.LeaseOf(group); mode != c.options.WriteLease {
 		leases := Names(maxGroups, func(g int) string { return GroupName(g) + "=" + mode.String() })

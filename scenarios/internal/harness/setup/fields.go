@@ -13,6 +13,7 @@ import (
 	"lockstep/node/client"
 	"lockstep/sim"
 	"lockstep/sim/testbed/report"
+	"lockstep/storage/raftstore"
 )
 
 // Options lists the setup's fields by name, in a fixed order.
@@ -50,6 +51,9 @@ func (s *Setup) Apply(name, value string) (err error) {
 		return s.applyToFiles(name, value)
 	case scopedName.MatchString(name):
 		return fmt.Errorf("%s: only a drill file or --config gives each node settings of its own", name)
+	case name == storeKey:
+		s.Pebble = value != raftstore.StoreFile
+		return checkStore(name, value)
 	case name == roleKey || name == flowControlKey:
 		for _, o := range Translate(report.Option{Name: name, Value: value}) {
 			err = errors.Join(err, s.applyOwn(o.Name, o.Value))
@@ -160,7 +164,7 @@ func (s *Setup) fields() []field {
 		boolField("fixedBodies", &s.FixedBodies), boolField("unboundSends", &s.UnboundSends), intField(LoadPercentOption, &s.LoadPercent),
 		intField(OneWayOption, &s.OneWayClients),
 		intField("queueSyncBytes", &s.QueueSyncBytes),
-		boolField("watchAll", &s.WatchAll), boolField("skew", &s.Skew), boolField("wildClocks", &s.Wild), boolField("pebble", &s.Pebble),
+		boolField("watchAll", &s.WatchAll), boolField("skew", &s.Skew), boolField("wildClocks", &s.Wild), boolField(PebbleOption, &s.Pebble),
 		timeField(FaultPhaseOption, &s.FaultPhase, time.Millisecond),
 		boolField(PacedOption, &s.Paced), boolField(shortPhasesOption, &s.ShortPhases), timeField(bootAtOption, &s.BootAt, time.Millisecond),
 		intField("learners", &s.Learners), boolField("spareController", &s.SpareController), boolField("rootUser", &s.RootUser), listField("workloads", &s.Workloads),

@@ -95,5 +95,5 @@ func Shape(o report.Option) []report.Option {
 
 // hasOption reports whether Apply takes a key of the daemons.
 func hasOption(key string) bool {
-	return new(Setup).hasField(key) || inFiles[key] != "" || ofDaemons(key)
+	return new(Setup).hasField(key) || inFiles[key] != "" || ofDaemons(key) || key == storeKey
 }

@@ -63,7 +63,7 @@ var onlyScoped = []string{segmentKey, queueFileKey, "autoCreateSubscriptionGroup
 
 // isLine reports whether a key goes into the nodes' files as it is written.
 func isLine(key string) bool {
-	return ofDaemons(key) || key == reservedKey || slices.Contains(fileKeys, key) && !slices.Contains(shapeKeys, key)
+	return ofDaemons(key) || key == reservedKey || key == storeKey || slices.Contains(fileKeys, key) && !slices.Contains(shapeKeys, key)
 }
 
 // The keys that each kind of daemon takes.

@@ -137,7 +137,7 @@ func checkLine(key, value string) error {
 	f := &properties.File{}
 	f.Set(key, value)
 	_, err := f.Switch(flowControlKey)
-	for _, problem := range []error{f.Bind(&broker.Options{}), f.Bind(&controller.Options{}), f.Bind(&proxy.Options{})} {
+	for _, problem := range []error{checkStore(key, value), f.Bind(&broker.Options{}), f.Bind(&controller.Options{}), f.Bind(&proxy.Options{})} {
 		if err == nil {
 			err = problem
 		}
