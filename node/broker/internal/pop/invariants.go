@@ -6,8 +6,10 @@ import (
 
 	"lockstep/internal/invariant"
 	"lockstep/node"
+	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/inflight"
 	"lockstep/node/wire"
+	"lockstep/storage"
 )
 
 // Check counts the waiting polls again, and asserts that a new message finds each subscription.
@@ -19,6 +21,7 @@ func (sv *Service) Check() {
 		for _, p := range sub.polls {
 			invariant.That(!p.ended && p.held >= 0, "a poll of %v that has ended still waits", sub.key)
 			invariant.That(sub.anyTag.in != nil || len(sub.tags) > 0, "no message wakes the polls of %v", sub.key)
+			sv.checkPassedOver(sub, p)
 			waiting++
 			ofSession[p.session]++
 			ofGroup[sub.key.Group]++
@@ -27,6 +30,42 @@ func (sv *Service) Check() {
 	invariant.That(len(sv.all) == len(sv.subscriptions), "%d subscriptions are listed, and %d can be looked up", len(sv.all), len(sv.subscriptions))
 	invariant.That(waiting == sv.waiting && maps.Equal(ofSession, sv.polls) && maps.Equal(ofGroup, sv.pollsOfGroup),
 		"%d polls wait, by group %v; counted are %d and %v", waiting, ofGroup, sv.waiting, sv.pollsOfGroup)
+}
+
+// checkPassedOver asserts that a waiting poll has passed over no message that it wants. Its time-out would hide that.
+func (sv *Service) checkPassedOver(sub *subscription, p *poll) {
+	if p.selection().all() {
+		return
+	}
+	topic, _ := sv.metadata.Topic(sub.key.Topic)
+	for id := range topic.ReadQueueNums {
+		q := sv.log.QueueOf(sub.key.Topic, id)
+		if q == nil || (p.queue >= 0 && p.queue != id) {
+			continue
+		}
+		from := max(sv.metadata.State().Cursor(sub.key, id), q.Min())
+		passed := from
+		if s := p.skipped[id]; s.from <= from {
+			passed = max(from, s.to)
+		}
+		for at := from; at < min(sub.nextWanted(id, passed), q.Confirmed()); at++ {
+			invariant.That(!sv.wantsHot(p, q, at), "a poll of %v sleeps beside offset %d of queue %d, which it wants", sub.key, at, id)
+		}
+	}
+}
+
+// wantsHot reports a message that is in memory and passes the poll's filter.
+func (sv *Service) wantsHot(p *poll, q *commitlog.Queue, offset int64) bool {
+	e, hot := q.Entry(offset)
+	if !hot {
+		return false
+	}
+	r, damage := storage.DecodeRecord(sv.log.Hot(e.Log, e.Size))
+	if damage != "" || r.Skipped() {
+		return false
+	}
+	wanted, _ := p.selection().matches(&r)
+	return wanted
 }
 
 // AuditStep asserts that what a master knows of owners and answers is of its own epoch (C6).

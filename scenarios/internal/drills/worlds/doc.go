@@ -196,6 +196,8 @@
 //   - Doubts. In a strict world, a broker doubts its store only after a loss, and every loss heals once
 //     the faults are over.
 //   - Return. At the end, each replica is in the set, and each controller has applied the whole log.
+//   - Encore. Once a world with early elections has been judged, its master exits. An election must follow
+//     within 250 ms, twelve network delays and four syncs.
 //   - Stale reads. After each commit, a probe reads the record from every controller, across
 //     partitions. porcupine checks the answers.
 //

@@ -72,7 +72,7 @@ var randomWorld = &harness.Drill{
 	Least: checker.Activity{Before: 10, After: 10},
 	Rare: []string{"log cut", "set change refused", "confirm frozen", "lease expired", "nobody electable", "elected from the retained",
 		"elected when all were back", "disk replaced", "rebuild needed", forcedMark, promotedMark, goneMark, amnesiaMark, untracedMark, remountedMark, voterRolledBackMark, entriesLostMark, majorityMark, liveMark, repairedMark, salvagedMark, controllerMark, controllerDiskMark, queueFileMark, fileDamageMark, skippedMark, forkedMark, harness.PendingJudged, harness.Moved, harness.KeyFound, harness.KeyAbsent,
-		harness.QueuesUnopened, harness.QueuesUnwritten, goodputMark},
+		harness.QueuesUnopened, harness.QueuesUnwritten, goodputMark, harness.EncoreMark},
 	Assertions: []harness.Assertion{
 		{Name: harness.NoLoss, Text: "a strict world loses nothing, and an open one only what its policy and its faults allow", Check: func(r *harness.Run) string {
 			if c := r.Judge.Ledger.Counts; c.Lost != c.LossAllowed {
@@ -91,6 +91,7 @@ const randomChaos = 60 * time.Second
 // they are away may have expired when they are back. Some groups are a broker alone.
 func randomSetup(rnd *prng.Source, s *harness.Setup) {
 	s.Mode = drawMode(*rnd, s.Strict)
+	s.Encore = s.Mode == broker.ModeController
 	drawAccess(*rnd, s)
 	drawPending(*rnd, s)
 	if rnd.Chance(1, 4) {

@@ -74,7 +74,7 @@ func runStrict(t *testing.T, set string, texts ...string) *harness.Report {
 
 func strictPlan(t *testing.T, set string, texts ...string) *sim.Plan {
 	t.Helper()
-	drawn, err := harness.Drawn(randomWorld, 1, options("strict=true groups=1 replicas=3 learners=0 workloads= pendingRate=0 pebble=false fileReservedTime=0 "+set))
+	drawn, err := harness.Drawn(randomWorld, 1, options("strict=true groups=1 replicas=3 learners=0 workloads= pendingRate=0 pebble=false encore=false fileReservedTime=0 "+set))
 	if err != nil {
 		t.Fatal(err)
 	}

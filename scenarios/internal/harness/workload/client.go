@@ -68,6 +68,15 @@ func (c *Client) Every(period time.Duration, do func()) {
 
 // Ask sends a request. done is called with a success, and may be nil.
 func (c *Client) Ask(addr string, f wire.Frame, done func(answer *wire.Frame)) {
+	c.AskAny(addr, f, func(answer *wire.Frame) {
+		if done != nil && answer.Head.Code == wire.CodeSuccess {
+			done(answer)
+		}
+	})
+}
+
+// AskAny sends a request. done is called with any answer.
+func (c *Client) AskAny(addr string, f wire.Frame, done func(answer *wire.Frame)) {
 	asked, l := c.World.Now(), &openRequest{load.KeepFrame(&f), done}
 	if c.servesFirstGroup(addr) {
 		c.open = append(c.open, l)
@@ -76,9 +85,7 @@ func (c *Client) Ask(addr string, f wire.Frame, done func(answer *wire.Frame)) {
 	c.post.Post(addr, f, func(answer *wire.Frame) {
 		forget()
 		c.lastAnswer[addr] = c.World.Now()
-		if done != nil && answer.Head.Code == wire.CodeSuccess {
-			done(answer)
-		}
+		done(answer)
 	})
 	c.After(answerTimeout, func() {
 		if c.lastAnswer[addr] < asked {
@@ -107,7 +114,7 @@ func (c *Client) repeat() {
 	c.open = nil
 	for _, l := range open {
 		c.Mark(Repeated)
-		c.Ask(c.Broker(), l.frame, l.done)
+		c.AskAny(c.Broker(), l.frame, l.done)
 	}
 }
 

@@ -15,6 +15,7 @@
 //   - "batches" pipelines batches and single sends, reads them back, and commits with its pulls.
 //   - "consumer-type" moves a group with two topics between pull and pop, with retries and messages in
 //     flight.
+//   - "filters" waits for messages by pull and by pop, with tags and with SQL92 expressions from the grammar.
 //   - "group" has two or three push consumers that rebalance as Java 4, Java 5 and Go do. They must not
 //     skip a message, start below an acknowledged commit, or spin.
 //   - "late-commit" decides transactions after they were discarded, some of them twice.
