@@ -100,12 +100,17 @@ func New(opts Options, world World, decider *decide.Decider) *Net {
 	return &Net{opts: opts, world: world, decider: decider}
 }
 
+// usualPairs is the step in which the table of links grows, so that Add seldom allocates.
+const usualPairs = 16 * 16
+
 // Add makes a node and returns its index, counted from 0. All nodes are added
 // before the first dial.
 func (n *Net) Add(name, host, zone string) int {
 	invariant.That(len(n.streams) == 0, "node %s added to a network in use", name)
 	n.nodes = append(n.nodes, &endpoint{name: name, host: host, zone: zone, actor: n.decider.Actor(name)})
-	n.links = make([]link, len(n.nodes)*len(n.nodes))
+	pairs := len(n.nodes) * len(n.nodes)
+	n.links = slices.Grow(n.links[:0], (pairs/usualPairs+1)*usualPairs)[:pairs]
+	clear(n.links)
 	for a, e := range n.nodes {
 		e.dials = make([]uint32, len(n.nodes))
 		for b, to := range n.nodes {

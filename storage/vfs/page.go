@@ -1,5 +1,7 @@
 package vfs
 
+import "bytes"
+
 // Sizes of the simulated storage, in bytes. A page is what the cache holds and the
 // kernel writes back; a sector is what a device writes without tearing.
 const (
@@ -141,8 +143,8 @@ func (pg *page) persist(p *pool) {
 		pg.lo, pg.hi = 0, 0
 		return
 	}
-	if pg.cache == nil || pg.hi == PageSize {
-		// The page is full or gone: keep one buffer for both layers.
+	if pg.cache == nil || pg.hi == PageSize || pg.isNew() {
+		// The page is full, gone or perhaps all of a small file: keep one buffer for both layers.
 		p.put(pg.plat)
 		pg.plat = pg.cache
 	} else {
@@ -152,6 +154,11 @@ func (pg *page) persist(p *pool) {
 		copy(pg.plat.b[pg.lo:pg.hi], pg.cache.b[pg.lo:pg.hi])
 	}
 	pg.lo, pg.hi = 0, 0
+}
+
+// isNew reports a page whose unsynced bytes are all that it has ever held.
+func (pg *page) isNew() bool {
+	return pg.plat == nil && pg.lo == 0 && bytes.Equal(pg.cache.b[pg.hi:], zeroPage[pg.hi:])
 }
 
 // ownPlat makes the platter buffer writable and apart from the cache's.

@@ -3,16 +3,22 @@ package judge
 import (
 	"lockstep/checker"
 	"lockstep/internal/ha"
+	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/storage/vfs"
 )
 
 // Scan decodes a broker's commit log from an offset on, with the judge's own decoder. It returns the offset at
 // which it found no further record.
 func (t *Truth) Scan(group string, b ha.BrokerID, off ha.LogOffset, see func(rec *checker.Record)) ha.LogOffset {
-	return t.scan(group, b, off, (*vfs.Mem).CachedAt, see)
+	return t.scan(group, b, off, (*vfs.Mem).CachedAt, nil, see)
 }
 
-func (t *Truth) scan(group string, b ha.BrokerID, off ha.LogOffset, read reader, see func(rec *checker.Record)) ha.LogOffset {
+// Skim is Scan for a caller that keeps no byte of the plain load's messages. Those that span pages share one buffer.
+func (l Logs) Skim(group string, b ha.BrokerID, off ha.LogOffset, buffer *[]byte, see func(rec *checker.Record)) ha.LogOffset {
+	return l.scan(group, b, off, (*vfs.Mem).WrittenAt, buffer, see)
+}
+
+func (t *Truth) scan(group string, b ha.BrokerID, off ha.LogOffset, read reader, buffer *[]byte, see func(rec *checker.Record)) ha.LogOffset {
 	seg := ha.LogOffset(t.setup.SegmentBytes)
 	win := Window{Read: func(off ha.LogOffset, n int) []byte { return t.log(group, b, off, n, read) }, Segment: seg}
 	var rec *checker.Record // made for the first record: most scans find none
@@ -33,7 +39,13 @@ func (t *Truth) scan(group string, b ha.BrokerID, off ha.LogOffset, read reader,
 		if rec == nil {
 			rec = new(checker.Record)
 		}
-		*rec, err = checker.ParseRecord(win.At(off, int(size)))
+		borrowed := buffer != nil && size > vfs.PageSize/2
+		if borrowed {
+			*rec, err = checker.ParseRecord(win.gather(off, int(size), buffer))
+		}
+		if !borrowed || err != nil || string(rec.Topic) != setup.Topic {
+			*rec, err = checker.ParseRecord(win.At(off, int(size)))
+		}
 		if err != nil || rec.Log != off {
 			return off
 		}
@@ -65,4 +77,19 @@ func (w *Window) At(off ha.LogOffset, n int) []byte {
 		}
 	}
 	return w.Read(off, n) // the file ends sooner, or part of the piece cannot be read
+}
+
+// gather is At for bytes that may span pages. It copies them into a buffer.
+func (w *Window) gather(off ha.LogOffset, n int, buffer *[]byte) []byte {
+	out := (*buffer)[:0]
+	for len(out) < n {
+		at := off + ha.LogOffset(len(out))
+		piece := w.At(at, min(n-len(out), vfs.PageSize-int(at%w.Segment)%vfs.PageSize))
+		if piece == nil || at/w.Segment != off/w.Segment {
+			return nil
+		}
+		out = append(out, piece...)
+	}
+	*buffer = out
+	return out
 }

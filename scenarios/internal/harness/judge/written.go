@@ -44,7 +44,7 @@ func (l Logs) DurableIs(group string, b ha.BrokerID, off ha.LogOffset, want []by
 
 // Scan decodes what the broker has written.
 func (l Logs) Scan(group string, b ha.BrokerID, off ha.LogOffset, see func(rec *checker.Record)) ha.LogOffset {
-	return l.scan(group, b, off, (*vfs.Mem).WrittenAt, see)
+	return l.scan(group, b, off, (*vfs.Mem).WrittenAt, nil, see)
 }
 
 // Actual is what the broker would read.

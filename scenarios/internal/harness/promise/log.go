@@ -29,6 +29,7 @@ type Log struct {
 	// those bytes, the log was truncated or a partial write was completed. It is then read again from its start.
 	last      ha.LogOffset
 	lastBytes []byte
+	buffer    []byte // of Skim
 	tables    tables
 	plain     map[queuePosition]ha.LogOffset     // the messages of the plain load
 	trailers  map[storage.RaftIndex]ha.LogOffset // in DLedger mode, the record that ends each Raft entry
@@ -62,7 +63,7 @@ func (l *Log) refresh(t judge.Logs, name string, cache *rowCache) (differs strin
 		}
 	}
 	last := ha.LogOffset(-1)
-	t.Scan(group, id, l.end, func(rec *checker.Record) {
+	t.Skim(group, id, l.end, &l.buffer, func(rec *checker.Record) {
 		last, l.end = rec.Log, rec.Log+ha.LogOffset(rec.Size) // a truncation may take the padding behind it
 		if rec.Skipped && string(rec.Topic) != setup.Topic {  // it may have held rows
 			l.tables.complete = false
