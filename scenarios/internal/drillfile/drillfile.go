@@ -163,6 +163,7 @@ func defaults(_ *prng.Source, setup *harness.Setup) {
 func (s *spec) pin(rnd *prng.Source, setup *harness.Setup) {
 	defaults(rnd, setup)
 	setup.FaultPhase = s.lasts
+	setup.NumbersKeepNodes = true
 	for _, o := range s.options {
 		_ = setup.Apply(o.Name, o.Value) // readOptions has applied it before
 	}

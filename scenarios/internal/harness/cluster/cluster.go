@@ -48,6 +48,8 @@ type Cluster struct {
 	controllers []Node
 	moved       map[string]string // nodes that Colocate moved, with their zones
 	findings    *[]checker.Finding
+
+	numbered numbering
 }
 
 // BudgetExceeded marks a run in which a fault destroyed every copy of acknowledged bytes on purpose.

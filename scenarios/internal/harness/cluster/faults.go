@@ -72,6 +72,9 @@ func (l *FaultLog) Act(entry, f *sim.Fault) {
 	c := l.cluster
 	kind, targets, _ := strings.Cut(strings.TrimPrefix(f.Text, script.ActPrefix), " ")
 	act := &sim.Fault{Kind: sim.FaultKind(kind), When: sim.Trigger{At: c.World.Now()}, For: f.For, Arg: f.Arg}
+	if c.Setup.NumbersKeepNodes {
+		c.assignNumbers(targets, l.Entry(entry).Open)
+	}
 	cast := l.cast(entry, act, targets)
 	if act.Kind.Network() {
 		act.Shape = sim.Split

@@ -74,7 +74,7 @@ func (c *Cluster) resolveBroker(parts []string) []string {
 	case "slaves":
 		return others
 	case "slave":
-		return kth(others, parts)
+		return c.numbered.pick(others, parts)
 	}
 	return append(nonEmpty(master), others...)
 }
@@ -114,7 +114,7 @@ func (c *Cluster) resolveController(parts []string) []string {
 	case "followers":
 		return followers
 	case "follower":
-		return kth(followers, parts)
+		return c.numbered.pick(followers, parts)
 	}
 	return append(nonEmpty(leader), followers...)
 }

@@ -159,7 +159,7 @@ func (s *Setup) fields() []field {
 		intField("haTransferBatchSize", &s.BatchBytes), intField("maxHaTransferByteInSecond", &s.Throttle), timeField("fileReservedTime", &s.Reserved, time.Hour),
 		intField("queues", &s.Queues), intField("clients", &s.Clients), intField("rate", &s.Rate), intField("bodyBytes", &s.BodyBytes),
 		wordField("clientProfile", &s.Profile, client.ProfileJava, client.ProfileGo, client.ProfileLockstep),
-		s.goRetryField(), s.writeBackField(),
+		s.goRetryField(), s.writeBackField(), boolField(numbersOption, &s.NumbersKeepNodes),
 		boolField("codecInLoop", &s.CodecInLoop), boolField(DenseOption, &s.Dense), boolField(StrictOption, &s.Strict), boolField("exactLoss", &s.ExactLoss), boolField("keepReserve", &s.KeepReserve), boolField("linger", &s.Linger), boolField("checkAll", &s.CheckAll),
 		boolField("fixedBodies", &s.FixedBodies), boolField("unboundSends", &s.UnboundSends), intField(LoadPercentOption, &s.LoadPercent),
 		intField(OneWayOption, &s.OneWayClients),
@@ -208,12 +208,15 @@ func KeepsEconomy(option string) bool {
 	return slices.Contains([]string{VariantOption, LoadPercentOption, PacedOption, shortPhasesOption, bootAtOption}, option)
 }
 
+// numbersOption is the name of Setup.NumbersKeepNodes.
+const numbersOption = "numbersKeepNodes"
+
 // unprinted are the values that reports and plans leave out.
 var unprinted = map[string]string{"zones": "0", "masterZone": "0", "failedZone": "0",
 	VariantOption: "", DenseOption: "false", StrictOption: "false", "exactLoss": "false", "keepReserve": "false", PendingOption: "0",
 	FaultPhaseOption: "0s", "learners": "0", "spareController": "false", "rootUser": "false", "workloads": "", "queueSyncBytes": "0",
 	"encore":          "false",
-	LoadPercentOption: "0", OneWayOption: "0",
+	LoadPercentOption: "0", OneWayOption: "0", numbersOption: "false",
 	PacedOption: "false", shortPhasesOption: "false", bootAtOption: "0s", "fixedBodies": "false", "unboundSends": "false", goRetryOption: "false"}
 
 func listField(name string, p *[]string) field {

@@ -158,6 +158,7 @@ func (s *Setup) Follow(p *sim.Plan) error {
 	s.GoAvoidsFailedGroup = hasOldGoProfile(p)
 	s.OneWayClients = 0
 	s.Encore = false
+	s.NumbersKeepNodes = false
 	s.NoWriteBack = true                // unless the plan has writeBackOption
 	_, s.Files = p.Setting(FilesOption) // a plan of 0.6.0 or earlier has none, and keeps the defaults that it ran with
 	for _, x := range p.Settings {
