@@ -12,6 +12,9 @@ const (
 	ElectedRebuilt    = "rebuilt"
 )
 
+// ExpiredByForce is the Text of an Expired event for a segment that was deleted to make room.
+const ExpiredByForce = "deleted regardless of age: the disk is short of space and cleanFileForciblyEnable is set"
+
 // The roles of a broker, as its status names them. The Text of RoleApplied is RoleMaster or RoleSlave.
 const (
 	RoleNone      = "none"

@@ -169,6 +169,9 @@ func (n *narrator) ofStore(e event.Event) {
 	if words, told := storeWords[e.Kind]; told {
 		n.sayNew(e.Node+" store", e.Node+" "+words+n.because(e))
 	}
+	if e.Kind == event.Expired && e.Text == event.ExpiredByForce {
+		n.sayNew(e.Node+" cleaning", e.Node+" begins to make room by deleting its oldest segments, because it has cleanFileForciblyEnable=true")
+	}
 	if e.Kind == event.Truncated && e.Count > 0 {
 		what := fmt.Sprintf("%s truncates %d bytes to match the master's log", e.Node, e.Count)
 		if n.run.Judge.Ledger.Counts.Lost == 0 && len(n.run.Findings) == 0 {

@@ -144,6 +144,9 @@ func fullDiskResumes(r *harness.Run) string {
 		return harness.Moot
 	}
 	full, ok := VictimEvent(r, event.DiskFull, 0)
+	if !ok && MadeRoom(r) { // before it needed the next segment
+		return harness.Moot
+	}
 	if !ok {
 		return "the full disk was not reported"
 	}

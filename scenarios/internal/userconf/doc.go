@@ -6,6 +6,7 @@
 //
 // TestContractOfEveryPolicy checks the contract and the advice for all 1,740 replication policies, without a run.
 // TestExercisesOfSampledPolicies runs the exercises with enough of them to cover each pair of values.
+// TestExercisesWithRocketMQDefaults runs them with each key whose default differs from RocketMQ's, at RocketMQ's value.
 //
 // # What the simulator changes
 //

@@ -71,7 +71,7 @@ func (cl *Log) settleRetention() {
 	}
 	t.through = through
 	if cl.store.cleansForcibly() {
-		cl.expire("deleted regardless of age: the disk is short of space and cleanFileForciblyEnable is set")
+		cl.expire(event.ExpiredByForce)
 		return
 	}
 	t.dating = expiry.Dating{FirstMillis: t.first.Millis}

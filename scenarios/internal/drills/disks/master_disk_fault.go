@@ -40,13 +40,17 @@ var masterDiskFault = &harness.Drill{
 				return harness.Moot
 			}
 			e, ok := r.Judge.First(event.Serving, func(e event.Event) bool { return e.At > r.Stamp(steps.DiskBroken) && e.Node != r.VictimNode })
+			if !ok && steps.MadeRoom(r) {
+				return harness.Moot
+			}
 			if !ok || e.At > r.Stamp(steps.DiskRepaired) {
 				return "no other broker served in time"
 			}
 			return ""
 		}},
 		{Name: "returns as a slave only", Text: "the old master follows its successor and is not promoted again", Check: func(r *harness.Run) string {
-			if steps.DiskFaultIs(r, sim.DiskSlow, sim.DiskRot) {
+			staysMaster := steps.MadeRoom(r) && r.Failovers(r.Stamp(steps.DiskBroken)) == 0
+			if steps.DiskFaultIs(r, sim.DiskSlow, sim.DiskRot) || staysMaster {
 				return harness.Moot
 			}
 			if e, ok := steps.VictimEvent(r, event.PromotionBegun, r.Stamp(steps.DiskBroken)); ok {

@@ -71,6 +71,18 @@ var allRejoin = harness.Assertion{
 	Check: steps.AllRejoin.Check,
 }
 
+var makesRoom = harness.Assertion{
+	Name: "forced cleaning makes room",
+	Text: "with cleanFileForciblyEnable=true, the broker makes room by deleting its oldest segments, read or not",
+	Note: keepsSegments,
+	Check: func(r *harness.Run) string {
+		if !steps.CleansForcibly(r) {
+			return harness.Moot
+		}
+		return steps.Unless(steps.MadeRoom(r), r.VictimNode+" deleted none")
+	},
+}
+
 // Assertions that several exercises take from their drills.
 var (
 	reportsState = harness.Assertion{Name: "the group reports its state", Text: "monitoring shows the fault while it lasts, and a healthy group afterwards"}

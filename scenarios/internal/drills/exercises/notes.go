@@ -36,6 +36,14 @@ func leaseNotOff(s *harness.Setup) string {
 	return steps.Unless(s.Lease == broker.LeaseOff, fmt.Sprintf("this run has writeLease=%v", s.Lease))
 }
 
+func keepsSegments(s *harness.Setup) string {
+	return steps.Unless(s.View().CleansForcibly() != "", "this run has cleanFileForciblyEnable=false")
+}
+
+func staysByCleaning(s *harness.Setup) string {
+	return steps.Unless(s.View().CleansForcibly() == "", "with cleanFileForciblyEnable=true, a master that makes room in time keeps its role")
+}
+
 // lossAllowedBy says whether the settings risk a loss.
 func lossAllowedBy(s *harness.Setup) string {
 	var risks []string

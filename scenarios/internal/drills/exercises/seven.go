@@ -189,13 +189,14 @@ var fullDisk = exercise{
 	},
 	assertions: []harness.Assertion{
 		{Name: "a full disk refuses and resumes", Text: "the master reports its full disk, refuses or forwards sends, and recovers without a restart"},
-		{Name: "a healthy replica takes over", Text: "another broker is master before the disk has room again"},
-		{Name: "returns as a slave only", Text: "the old master follows the new one, and is not elected again"},
+		{Name: "a healthy replica takes over", Text: "another broker is master before the disk has room again", Note: staysByCleaning},
+		{Name: "returns as a slave only", Text: "the old master follows the new one, and is not elected again", Note: staysByCleaning},
+		makesRoom,
 	},
 	instead: &exercise{
 		id: "E6bx", title: "A slave's disk is full", drill: "A11", variant: "disk-full", pin: rollOften, criterion: ifEnoughRemain,
 		why:        copiesFirst,
-		assertions: []harness.Assertion{masterGoesOn, reportsState, allRejoin},
+		assertions: []harness.Assertion{masterGoesOn, reportsState, makesRoom, allRejoin},
 	},
 }
 

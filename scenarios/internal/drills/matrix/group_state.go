@@ -82,6 +82,9 @@ func slaveDiskState(r *harness.Run) []health.State {
 	if !r.Setup.Is(disabling...) || mayKeepUp(&r.Setup) || backAtProbe(r) {
 		return nil
 	}
+	if steps.MadeRoom(r) {
+		return intact(r)
+	}
 	return afterLosing(r, 1)
 }
 

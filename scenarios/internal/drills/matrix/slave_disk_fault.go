@@ -67,7 +67,7 @@ var slaveDiskFault = steps.Scripted(outage, breakSlaveDisk, harness.Drill{
 	Broker: steps.SmallTail, Begin: steps.AddLateReader,
 	Assertions: []harness.Assertion{
 		steps.Assert("leaves the set", "a SyncStateSet without the slave is committed before the repair", func(r *harness.Run) string {
-			if r.Setup.Mode != broker.ModeController || !steps.SparesOne(&r.Setup) || mayKeepUp(&r.Setup) {
+			if r.Setup.Mode != broker.ModeController || !steps.SparesOne(&r.Setup) || mayKeepUp(&r.Setup) || steps.MadeRoom(r) {
 				return harness.Moot
 			}
 			return steps.Unless(slices.ContainsFunc(steps.During(r, event.SetAltered), func(e event.Event) bool { return !e.Set.Has(r.Victim) }), "it stayed")
@@ -79,7 +79,7 @@ var slaveDiskFault = steps.Scripted(outage, breakSlaveDisk, harness.Drill{
 			if backAtProbe(r) {
 				return noAcksWithoutVictim(r)
 			}
-			return steps.WritableIf(r, steps.SparesOne(&r.Setup))
+			return steps.WritableIf(r, steps.SparesOne(&r.Setup) || steps.MadeRoom(r))
 		}, disabling...),
 		steps.Assert("a damaged log is not elected", "the slave reports the record that it cannot read, and a healthy one succeeds the master", damagedPassedOver, diskRot),
 		steps.Assert("a wiped replica completes no quorum", "with 2 of 3, the wiped slave and a lagging one elect nobody while the master is down", func(r *harness.Run) string {
