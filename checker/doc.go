@@ -136,7 +136,8 @@
 //     it in a write that its crash has cut short, or in a snapshot that it has just replaced.
 //   - A master that acknowledges alone, and needs a slave for its floor, may stop writing under overload
 //     and recover late. Behind a proxy, the sends after that stop may end unknown.
-//   - Liveness beside a lasting fault is demanded only if the fault model covers that fault.
+//   - Liveness beside a lasting fault is demanded only if the fault model covers that fault. In an open
+//     world, a classic slave that has diverged and exited counts as gone.
 //
 // A run in real time has no checks that need frames, disks and machines at one instant: those of leases,
 // Raft, held pulls, retention, step budgets and derived state, and those of reads of a record.

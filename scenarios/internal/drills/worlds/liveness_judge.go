@@ -1,10 +1,14 @@
 package worlds
 
 import (
+	"slices"
 	"time"
 
+	"lockstep/internal/event"
+	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/harness/faultmodel"
+	"lockstep/scenarios/internal/steps"
 	"lockstep/sim"
 	"lockstep/sim/testbed/report"
 )
@@ -25,7 +29,7 @@ func (c *chain) judgeLiveness() {
 	}
 	defer r.Load.HoldFull()()
 	offered, limit := r.Setup.Rate*int(livenessWindow/time.Second)/r.Setup.Groups, from+r.Setup.StuckAfter()
-	for faultmodel.Live(c.model, c.state()) {
+	for faultmodel.Live(c.model, withoutDiverged(&r.Setup, c.state(), r.Judge.Events)) {
 		before, acks := len(r.Judge.AckLog), 0
 		if !r.World.Run(r.World.Now() + int64(livenessWindow)) {
 			return
@@ -47,6 +51,34 @@ func (c *chain) judgeLiveness() {
 			return
 		}
 	}
+}
+
+// withoutDiverged counts a slave as gone if it has diverged from its classic master and waits for an operator.
+// Inside the fault model no slave diverges, so a strict world has no such excuse.
+func withoutDiverged(s *harness.Setup, state *faultmodel.State, events []event.Event) *faultmodel.State {
+	if s.Mode != broker.ModeClassic || s.Strict {
+		return state
+	}
+	for i, x := range state.Groups[0].Replicas {
+		if !x.Up && lastRunDiverged(events, x.Name) {
+			state.Groups[0].Replicas[i].Loss = faultmodel.ForGood
+		}
+	}
+	return state
+}
+
+// lastRunDiverged reports whether a broker has found since its last start that it has diverged.
+func lastRunDiverged(events []event.Event, name string) bool {
+	for _, e := range slices.Backward(events) {
+		switch {
+		case e.Node != name:
+		case e.Kind == event.RebuildNeeded:
+			return steps.IsDivergence(e)
+		case e.Kind == event.Started:
+			return false
+		}
+	}
+	return false
 }
 
 func describeAll(faults []*sim.Fault) (texts []string) {
