@@ -38,11 +38,15 @@ type heldPull struct {
 	stored        ha.LogOffset // where the message at that offset lies, once it is acknowledged
 	confirmed     int64        // when that message was first seen confirmed
 	served        bool         // the broker has served as master since the pull arrived
+	starved       bool         // at the last look, answers that wait inside the broker filled its memory
 	demoted       int64        // when the broker then lost that role, or 0
 }
 
 // wakeLimit is how long the answer may take.
 const wakeLimit = time.Second
+
+// lookAfter is the wait from which the broker's memory is looked at. That is costly, and most pulls are answered at once.
+const lookAfter = wakeLimit / 10
 
 // OnDeliver notes a pull. It replaces an earlier one for its queue, whose connection may be gone.
 func (p *longPolls) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
@@ -58,6 +62,11 @@ func (p *longPolls) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 
 // OnSend ends a pull that is answered, and looks at the others with each SEND_OK.
 func (p *longPolls) OnSend(from string, s node.SessionID, f *wire.Frame) {
+	for _, h := range p.held[from] {
+		if h.confirmed > 0 && p.w.world.Now()-h.confirmed > int64(lookAfter) {
+			h.noteMemory(p.w.world.Now(), p.memoryIsFull(from))
+		}
+	}
 	if f.Link != wire.Remoting || len(p.held[from]) == 0 {
 		return
 	}
@@ -107,6 +116,28 @@ func (p *longPolls) check(name string, h *heldPull) {
 		p.w.fail("pull-not-woken", "%s holds a pull for offset %d of queue %d, which is confirmed since %s",
 			name, h.offset, h.queue, script.Instant(h.confirmed))
 	}
+}
+
+// memoryIsFull reports that answers which wait inside a broker have used up maxUnsentBytes, as a pop's does until
+// its record is replicated. A large answer to a pull must then wait too.
+func (p *longPolls) memoryIsFull(name string) (full bool) {
+	b, isBroker := p.w.world.Machine(name).(*broker.Broker)
+	if !isBroker {
+		return false
+	}
+	limit := float64(p.w.setup.View().Broker(name).MaxUnsentBytes)
+	b.Gauges(func(gauge string, value float64) {
+		full = full || (gauge == "broker_answers_held_bytes" && value >= limit)
+	})
+	return full
+}
+
+// noteMemory starts the wait again while the broker's memory is full, and once more when it has room.
+func (h *heldPull) noteMemory(now int64, full bool) {
+	if full || h.starved {
+		h.confirmed = now
+	}
+	h.starved = full
 }
 
 // overdue reports whether a pull has waited too long since an instant. A fault at the broker starts the wait again.

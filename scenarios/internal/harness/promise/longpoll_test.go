@@ -43,3 +43,27 @@ func TestPullMayWaitForAReadThatOutlastsItsFault(t *testing.T) {
 		}
 	}
 }
+
+func TestPullMayWaitWhileOtherAnswersFillTheMemory(t *testing.T) {
+	const s = time.Second
+	for name, c := range map[string]struct {
+		full    []bool // at 2 s, 3 s and so on
+		overdue bool
+	}{
+		"it is still full":     {[]bool{true, true, true}, false},
+		"it has just got room": {[]bool{true, true, false}, false},
+		"it has long had room": {[]bool{true, false, false, false}, true},
+		"it was never full":    {[]bool{false, false}, true},
+	} {
+		host := &slowHost{now: s}
+		p := newLongPolls(&Watch{world: host, nodes: host, truth: judge.Written(judge.NewTruth(&setup.Setup{}))})
+		pull := &heldPull{confirmed: host.Now()}
+		for _, full := range c.full {
+			host.now += s
+			pull.noteMemory(host.Now(), full)
+		}
+		if got := p.overdue("a1", pull, &pull.confirmed); got != c.overdue {
+			t.Errorf("%s: overdue is %v", name, got)
+		}
+	}
+}
