@@ -136,7 +136,7 @@
 //   - A controller that has ever lost power need not notice the damage of its store. None need notice
 //     it in a write that its crash has cut short, or in a snapshot that it has just replaced.
 //   - A master that acknowledges alone, and needs a slave for its floor, may stop writing under overload
-//     and recover late. Behind a proxy, the sends after that stop may end unknown.
+//     and recover late. Behind a proxy, the sends that begin while it cannot write may end unknown.
 //   - Liveness beside a lasting fault is demanded only if the fault model covers that fault. In an open
 //     world, a classic slave that has diverged and exited counts as gone.
 //

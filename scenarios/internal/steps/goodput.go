@@ -118,11 +118,19 @@ func (o *Overload) CheckGoodput() string {
 }
 
 // CheckUnknown judges the share of the sends whose outcome is unknown.
-func (o *Overload) CheckUnknown() string { return o.CheckUnknownBefore(o.ended) }
+func (o *Overload) CheckUnknown() string { return o.CheckUnknownOutside(nil) }
 
-// CheckUnknownBefore is CheckUnknown for the sends that began before an instant.
-func (o *Overload) CheckUnknownBefore(until int64) string {
-	sends := SendsBetween(o.run, o.settled, min(until, o.ended))
+// Span is the time from one instant up to another.
+type Span struct{ From, To int64 }
+
+// CheckUnknownOutside is CheckUnknown for the sends that began outside some spans, which do not overlap.
+func (o *Overload) CheckUnknownOutside(exempt []Span) string {
+	sends := SendsBetween(o.run, o.settled, o.ended)
+	for _, span := range exempt {
+		inside := SendsBetween(o.run, max(span.From, o.settled), min(span.To, o.ended))
+		sends.All -= inside.All
+		sends.Unknown -= inside.Unknown
+	}
 	percent := sends.Percent(sends.Unknown)
 	o.run.Figure("unknownPercent", percent)
 	const format = "%d of the %d sends %s ended unknown, want under %d%%"

@@ -113,14 +113,27 @@ func outrunsFloor(s *harness.Setup, target string) bool {
 	return acknowledgesAlone && s.Min > 1 && target != brokers
 }
 
-// proxyHoldsFrom is when writes first stop after an instant, or the end of time if the world has no proxy. A proxy then holds
-// each try for a successor, so a client that tries again times out although nothing is stored.
-func proxyHoldsFrom(s *harness.Setup, events []event.Event, since int64) int64 {
-	stop := slices.IndexFunc(events, func(e event.Event) bool { return e.Kind == event.NotWritable && e.At >= since })
-	if s.Proxies == 0 || stop < 0 {
-		return math.MaxInt64
+// proxyHolds lists the times in which the first group's master could not write, if the world has a proxy. A proxy
+// then holds each try for a successor, so a client that tries again times out although nothing is stored.
+func proxyHolds(s *harness.Setup, events []event.Event) (spans []steps.Span) {
+	if s.Proxies == 0 {
+		return nil
 	}
-	return events[stop].At
+	var master event.Event // its last Writable
+	stopped := false
+	for _, e := range events {
+		switch {
+		case e.Group != harness.GroupName(0):
+		case e.Kind == event.Writable && e.Epoch >= master.Epoch:
+			if stopped {
+				spans[len(spans)-1].To = e.At
+			}
+			master, stopped = e, false
+		case e.Kind == event.NotWritable && e.Node == master.Node && !stopped:
+			spans, stopped = append(spans, steps.Span{From: e.At, To: math.MaxInt64}), true
+		}
+	}
+	return spans
 }
 
 // awaitSecondSlave waits a little until the master of a larger group no longer leads a mere pair.
@@ -149,7 +162,7 @@ func (c *chain) overload(s step) {
 	}
 	r.Load.PlainOnly = true // workloads would take an unknown share of the capacity
 	defer func() { r.Load.PlainOnly = false }()
-	measured, began := steps.Overload{Grace: slowOnset(&r.Setup)}, r.World.Now()
+	measured := steps.Overload{Grace: slowOnset(&r.Setup)}
 	measured.Measure(r, capacity, s.lasts)
 	if !r.World.Run(r.World.Now() + int64(s.lasts+overloadAftermath)) {
 		return
@@ -164,7 +177,7 @@ func (c *chain) overload(s step) {
 	recovery, unknown := measured.CheckRecovery(), measured.CheckUnknown()
 	if outrunsFloor(&r.Setup, s.target) {
 		recovery = ""
-		unknown = measured.CheckUnknownBefore(proxyHoldsFrom(&r.Setup, r.Judge.Events, began))
+		unknown = measured.CheckUnknownOutside(proxyHolds(&r.Setup, r.Judge.Events))
 	}
 	for _, check := range []struct{ finding, complaint string }{
 		{"goodput", measured.CheckGoodput()},

@@ -6,7 +6,9 @@ import (
 	"testing"
 
 	"lockstep/internal/event"
+	"lockstep/internal/ha"
 	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/steps"
 )
 
 func TestOneWorldInTwentyIsOverloaded(t *testing.T) {
@@ -68,15 +70,26 @@ func TestOnlyAMasterThatOutrunsItsFloorMayRecoverLate(t *testing.T) {
 }
 
 func TestUnknownOutcomesCountUnlessAProxyHoldsTheSends(t *testing.T) {
-	events := []event.Event{{Kind: event.NotWritable, At: 5}, {Kind: event.Writable, At: 12}, {Kind: event.NotWritable, At: 20}}
-	for _, c := range []struct {
-		proxies     int
-		since, want int64
-	}{{1, 10, 20}, {0, 10, math.MaxInt64}, {1, 21, math.MaxInt64}} {
+	const starts, stops = event.Writable, event.NotWritable
+	at := func(at int64, node string, kind event.Kind, epoch ha.MasterEpoch) event.Event {
+		return event.Event{At: at, Node: node, Group: harness.GroupOf(node), Kind: kind, Epoch: epoch}
+	}
+	for name, c := range map[string]struct {
+		proxies int
+		events  []event.Event
+		want    []steps.Span
+	}{
+		"no proxy":          {0, []event.Event{at(5, "a1", stops, 1)}, nil},
+		"writes stay down":  {1, []event.Event{at(5, "a1", stops, 1)}, []steps.Span{{From: 5, To: math.MaxInt64}}},
+		"writes resume":     {1, []event.Event{at(5, "a1", stops, 1), at(8, "a1", starts, 1)}, []steps.Span{{From: 5, To: 8}}},
+		"a successor":       {1, []event.Event{at(5, "a1", stops, 1), at(8, "a2", starts, 2)}, []steps.Span{{From: 5, To: 8}}},
+		"a replaced master": {1, []event.Event{at(5, "a2", starts, 2), at(6, "a1", starts, 1), at(8, "a1", stops, 1)}, nil},
+		"another group":     {1, []event.Event{at(2, "b1", starts, 1), at(5, "b1", stops, 1)}, nil},
+	} {
 		s := harness.StandardSetup()
 		s.Proxies = c.proxies
-		if got := proxyHoldsFrom(&s, events, c.since); got != c.want {
-			t.Errorf("%+v: got %d", c, got)
+		if got := proxyHolds(&s, append([]event.Event{at(1, "a1", starts, 1)}, c.events...)); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %v, want %v", name, got, c.want)
 		}
 	}
 }
