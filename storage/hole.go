@@ -272,7 +272,9 @@ func (r *recovery) identify(at int64) (QueueEntry, bool) {
 	if r.blocksWrites(end) {
 		return QueueEntry{}, false
 	}
-	if found := r.queues.Within(at, end); fillsFront(found, at, end) {
+	// From r.dispatched on, a power loss can bring back the entries of records that a truncation has removed.
+	// They agree with each other, so only the next valid record can bear them out.
+	if found := r.queues.Within(at, end); fillsFront(found, at, end) && (at < r.dispatched || fillsAll(found, at, end)) {
 		return found[0], true
 	}
 	return entryOfDamaged(r.reader, at, end)
@@ -344,4 +346,15 @@ func (r *recovery) settle(s *Store) (Recovered, error) {
 		return r.stopAt(s, &Hole{Damage: d}) // below what the scan covered
 	}
 	return rec, err
+}
+
+// fillsAll reports whether entries follow each other without a gap, from the beginning of a damaged range to its end.
+func fillsAll(entries []QueueEntry, from, to int64) bool {
+	for _, e := range entries {
+		if int64(e.Log) != from {
+			return false
+		}
+		from += int64(e.Size)
+	}
+	return from == to
 }

@@ -106,6 +106,13 @@ var _ = add(
 		Drills: []string{"R"}, Seeds: 1000, Plan: "cut-beside-a-lost-unit-and-a-damaged-record",
 	},
 	Mutant{
+		Name: "truncated-entries-pass-damage", Rule: "R6",
+		Why:  "A start takes the size of an unreadable record from a truncated record's queue entry, and waits for ever inside the next record.",
+		File: "storage/hole.go",
+		Old:  "(at < r.dispatched || fillsAll(found, at, end))", New: "true",
+		Drills: []string{"R"}, Seeds: 1000, Plan: "truncated-entries-pass-a-bad-sector",
+	},
+	Mutant{
 		Name: "notice-gives-a-role-without-an-id", Rule: "P1",
 		Why:  "A broker with an empty disk follows as broker -1, and its master and the name servers refuse it.",
 		File: "node/broker/internal/authority/notice.go",
