@@ -59,8 +59,8 @@ func TestBadArguments(t *testing.T) {
 		{sweepFlags{seeds: "1..2", drill: []string{"nope"}}, "drill list"},
 		{sweepFlags{seeds: "1..2", set: settingFlags{set: []string{"min"}}}, "name=value"},
 		{sweepFlags{seeds: "1..2", set: settingFlags{set: []string{"foo=1"}}}, `no option is called "foo"`},
-		{sweepFlags{lasts: time.Hour, set: settingFlags{set: []string{"replicas=2", "minInSyncReplicas=3"}}}, "no write could ever be admitted"},
-		{sweepFlags{seeds: "1..99", drill: []string{"R"}, set: settingFlags{set: []string{"minInSyncReplicas=3"}}}, "where options that are not set are drawn"},
+		{sweepFlags{lasts: time.Hour, drill: []string{"A3"}, set: settingFlags{set: []string{"replicas=2", "minInSyncReplicas=3"}}}, "no write could ever be admitted"},
+		{sweepFlags{seeds: "1..99", drill: []string{"R"}, set: settingFlags{set: []string{"mode=controller", "minInSyncReplicas=9"}}}, "where options that are not set are drawn"},
 	}
 	for _, c := range cases {
 		if _, _, err := c.f.jobsOf(io.Discard); err == nil || !strings.Contains(err.Error(), c.want) {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -25,6 +26,8 @@ type settingFlags struct {
 	profile      string
 	loaded       []*properties.File // by read
 	assumed      string             // what those files leave open
+	// anySeed lets a drill fit if one of its seeds does. The caller then leaves out the others.
+	anySeed bool
 }
 
 func (f *settingFlags) add(c *cobra.Command) {
@@ -101,6 +104,8 @@ func (f *settingFlags) fitting(drills []*scenarios.Drill, named bool, from, to u
 		fmt.Fprintf(report, "without effect in a built-in drill without --config: %s\n", strings.Join(without, ", "))
 	}
 	var fit []*scenarios.Drill
+	var sample *drillSeed // a run that can have the settings
+	var conflict error    // of a drill whose seeds all draw something that contradicts them
 	arranged := 0
 	needing := map[string][]string{} // the drills that are left out, by what they need
 	for _, d := range inMode(drills, settings, report) {
@@ -108,13 +113,15 @@ func (f *settingFlags) fitting(drills []*scenarios.Drill, named bool, from, to u
 			arranged++
 			continue
 		}
-		err := checkSettings(d, from, to, settings)
+		seed, err := f.checkSettings(d, from, to, settings)
 		var unfit *scenarios.UnfitError
 		switch {
 		case err == nil:
-			fit = append(fit, d)
+			fit, sample = append(fit, d), cmp.Or(sample, &drillSeed{d, seed})
 		case !named && errors.As(err, &unfit):
 			needing[unfit.Needs] = append(needing[unfit.Needs], d.ID)
+		case f.anySeed && !errors.As(err, &unfit):
+			fit, conflict = append(fit, d), cmp.Or(conflict, err)
 		default:
 			return nil, err
 		}
@@ -123,11 +130,11 @@ func (f *settingFlags) fitting(drills []*scenarios.Drill, named bool, from, to u
 	if arranged > 0 {
 		fmt.Fprintf(report, "left out: %d drills M-… and P-…, each of which is about a configuration of its own\n", arranged)
 	}
-	if len(fit) == 0 {
-		return nil, errors.New("no drill can be run with these settings")
+	if sample == nil {
+		return nil, cmp.Or(conflict, errors.New("no drill can be run with these settings"))
 	}
 	if len(f.files) > 0 {
-		return fit, scenarios.TakesSends(fit[0], from, settings)
+		return fit, scenarios.TakesSends(sample.drill, sample.seed, settings)
 	}
 	return fit, nil
 }
@@ -146,13 +153,22 @@ func printLeftOut(report io.Writer, needing map[string][]string) {
 	}
 }
 
-func checkSettings(d *scenarios.Drill, from, to uint64, settings []scenarios.Option) error {
+// drillSeed names one run.
+type drillSeed struct {
+	drill *scenarios.Drill
+	seed  uint64
+}
+
+// checkSettings returns a seed with which the drill can have the settings, or the first seed's reason against them.
+func (f *settingFlags) checkSettings(d *scenarios.Drill, from, to uint64, settings []scenarios.Option) (fitting uint64, first error) {
 	for seed := from; seed <= to && seed-from < seedsChecked; seed++ {
-		if err := scenarios.Check(d, seed, settings); err != nil {
-			return err
+		err := scenarios.Check(d, seed, settings)
+		if err == nil && f.anySeed {
+			return seed, nil
 		}
+		first = cmp.Or(first, err)
 	}
-	return nil
+	return from, first
 }
 
 // seedsChecked is how many seeds of a sweep are looked at beforehand: each option is

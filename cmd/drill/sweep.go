@@ -161,6 +161,7 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 		if f.cover {
 			fmt.Fprintf(cmd.OutOrStdout(), "\n%v\n%s", coverage, &functions)
 		}
+		fmt.Fprint(cmd.OutOrStdout(), f.list.leftOutNote())
 		if ctx.Err() == nil {
 			f.failures.report(ctx, cmd, t.failed)
 		}
@@ -208,6 +209,7 @@ func (f *sweepFlags) jobsOf(report io.Writer) (next func() (pool.Job, bool), tot
 	if err != nil {
 		return nil, 0, err
 	}
+	f.set.anySeed = true
 	if drills, err = f.set.fitting(drills, len(f.drill) > 0, from, to, settings, report); err != nil {
 		return nil, 0, err
 	}
@@ -217,7 +219,7 @@ func (f *sweepFlags) jobsOf(report io.Writer) (next func() (pool.Job, bool), tot
 	}
 	f.list = runList{drills: drills, settings: settings, situation: situation, from: from, to: to, limit: uint64(f.runs)}
 	counted := patience(report, "the search for seeds", progressEvery)
-	runs, err := f.list.count(f.lasts > 0)
+	runs, err := f.list.count(f.lasts > 0, parts > 1)
 	counted()
 	if err != nil {
 		return nil, 0, err

@@ -83,7 +83,7 @@ func TestDrillsTakeTheDaemonsSettings(t *testing.T) {
 			for _, id := range []string{"A3", "R"} {
 				d, missing := scenarios.Find(id)
 				if err = errors.Join(err, missing); err == nil {
-					err = checkSettings(inMode([]*scenarios.Drill{d}, settings, io.Discard)[0], 1, 20, settings)
+					_, err = f.checkSettings(inMode([]*scenarios.Drill{d}, settings, io.Discard)[0], 1, 20, settings)
 				}
 			}
 			if err != nil {
