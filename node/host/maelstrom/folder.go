@@ -22,14 +22,14 @@ type folder struct {
 
 // RunFolder is the default folder of all nodes of one run:
 //
-//	TMP/lockstep-maelstrom/PARENT-STARTED-PLACE
+//	TMP/lockstep-maelstrom-UID/PARENT-STARTED-PLACE
 //
 // named after the process that started this one, the instant it started, and the
 // working folder. A node that is killed and started again by the same harness finds
 // its data; another run is another harness process and begins empty, although the
 // nodes have the same names. Folders of harnesses that are gone are removed.
 func RunFolder() (string, error) {
-	base := filepath.Join(os.TempDir(), "lockstep-maelstrom")
+	base := filepath.Join(os.TempDir(), fmt.Sprint("lockstep-maelstrom-", os.Geteuid())) // another user could not write to it
 	parent := os.Getppid()
 	started, ok := startOf(parent)
 	if !ok {

@@ -487,3 +487,15 @@ func BenchmarkKafka(b *testing.B) {
 		})
 	}
 }
+
+func TestRunFolderAvoidsAnotherUsersFolder(t *testing.T) {
+	tmp := t.TempDir()
+	t.Setenv("TMPDIR", tmp)
+	run, err := RunFolder()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := fmt.Sprintf("%s/lockstep-maelstrom-%d/", tmp, os.Geteuid()); !strings.HasPrefix(run, want) {
+		t.Errorf("the run's folder is %s, want one in %s", run, want)
+	}
+}
