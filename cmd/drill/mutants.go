@@ -184,10 +184,16 @@ func interrupted(err error) bool {
 func repository() (string, error) {
 	text, err := exec.Command("go", "env", "GOMOD").Output()
 	mod := strings.TrimSpace(string(text))
-	if err != nil || mod == "" || mod == os.DevNull {
-		return "", errors.New("mutants are built from source: run this inside the repository, with go installed")
+	if err != nil || mod == "" || mod == os.DevNull || !hasMutants(filepath.Dir(mod)) {
+		return "", errors.New("mutants are built from source: run this inside Lockstep's repository, with go installed")
 	}
 	return filepath.Dir(mod), nil
+}
+
+// hasMutants tells Lockstep's module from another one, whatever a fork has named it.
+func hasMutants(root string) bool {
+	_, err := os.Stat(filepath.Join(root, "scenarios", "mutants", "mutants.go"))
+	return err == nil
 }
 
 // killed is how a mutant ended; report is nil when it survived.
