@@ -17,10 +17,10 @@ func (r *record) chain(findings []checker.Finding) (rows []diagram.Row) {
 	}
 	var last *delivery
 	switch f := findings[0]; {
-	case len(r.world.Findings()) > 0:
-		last = r.lastStep
 	case f.Judge == "model":
 		last = r.answers[f.At]
+	case len(r.world.Findings()) > 0:
+		last = r.lastStep
 	}
 	return last.Chain()
 }

@@ -80,6 +80,7 @@ func (e *Env[M]) Call(input any) (end func(output any)) {
 	return func(output any) {
 		if !e.m.unwound { // the node's own recover may have caught its crash
 			record(output)
+			e.m.run.storm.progressed()
 			e.m.run.record.answered(e.m.run.history.last, e.m.cause.origin)
 		}
 	}

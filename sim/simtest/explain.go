@@ -36,7 +36,7 @@ func (s *search) explain(seed uint64, found answer) error {
 	w, plan := s.worker(), s.draw(seed)
 	defer w.stop()
 	if !found.Lost {
-		again, err := w.do(job{Plan: plan.Format(), Twice: true})
+		again, err := w.do(job{Plan: plan.Format(), Twice: true, Bounded: found.Bounded})
 		if err != nil {
 			return err
 		}
@@ -46,9 +46,13 @@ func (s *search) explain(seed uint64, found answer) error {
 		found = again
 	}
 	var shrinkMore string
+	storm := laterStorm(found.Report)
 	if !found.Lost {
 		small, cutShort, err := s.shrink(w, plan, found)
 		plan = small
+		if found.Bounded {
+			plan.Set(boundSetting, "true")
+		}
 		if cutShort {
 			shrinkMore = fmt.Sprintf("%s=%s %s -timeout 0", shrinkVariable, s.shrinkLimit.longer(), s.command(seedsVariable, fmt.Sprintf("%d..%d", seed, seed)))
 		}
@@ -59,6 +63,7 @@ func (s *search) explain(seed uint64, found answer) error {
 			return fmt.Errorf("seed %d fails, and cannot be shrunk and drawn: %w", seed, err)
 		}
 	}
+	found.Report.Reason += storm
 	return s.failure(seed, s.file(fmt.Sprint(seed)), plan, found, shrinkMore)
 }
 
@@ -107,7 +112,7 @@ func (s *search) show(plan, title string) (answer, error) {
 	}
 	w := s.worker()
 	defer w.stop()
-	return w.do(job{Plan: plan, Twice: true, Draw: true, Title: title})
+	return w.do(job{Plan: plan, Twice: true, Draw: true, Title: title, Bounded: a.Bounded})
 }
 
 // repeatSeed shows one seed as it is drawn. Its files do not replace those of the shrunk plan.
@@ -118,6 +123,10 @@ func (s *search) repeatSeed(seed uint64) error {
 	case err != nil:
 		return err
 	case a.Report.Breach():
+		if a.Bounded {
+			plan.Set(boundSetting, "true")
+		}
+		a.Report.Reason += laterStorm(a.Report)
 		return s.failure(seed, base, plan, a, "")
 	}
 	return s.savePassing(base+".html", a)
@@ -165,7 +174,7 @@ func (s *search) replay(file string) error {
 		return nil
 	}
 	if err == nil && !a.Lost {
-		a, err = w.do(job{Plan: string(text), Draw: true, Title: filepath.Base(file)})
+		a, err = w.do(job{Plan: string(text), Draw: true, Title: filepath.Base(file), Bounded: a.Bounded})
 	}
 	return s.replayError(file, a, err)
 }

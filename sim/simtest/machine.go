@@ -113,12 +113,14 @@ func (m *machine[M]) visible() bool {
 type crashed struct{}
 
 // handle runs one handler of the user's node.
-func (m *machine[M]) handle(c cause, handler func()) {
+func (m *machine[M]) handle(in input, c cause, handler func()) {
 	if m.unchecked { // the engine checks only after a batch, and this handler may undo the damage
 		m.CheckInvariants()
 	}
 	m.cause, m.handling, m.unchecked = c, true, true
+	in.node = m.env.Name
 	m.run.record.step(c.origin)
+	m.run.countStep(in)
 	defer func() {
 		m.handling = false
 		if m.unwound {
@@ -152,7 +154,7 @@ func (m *machine[M]) awake() bool {
 		retired := m.run.retired[m.env.Name]
 		m.drawStandby(retired)
 		if !retired {
-			m.handle(cause{}, m.start)
+			m.handle(input{}, cause{}, m.start)
 		}
 	}
 	return m.running()
@@ -214,7 +216,8 @@ func (m *machine[M]) DiskDone(now node.Now, r *storage.Result) {
 	delete(m.syncs, r.Op.ID)
 	m.now = now
 	if m.awake() && pending.done != nil {
-		m.handle(cause{reaction: true, origin: pending.origin, synced: pending.synced}, func() { pending.done(r.Err) })
+		c := cause{reaction: true, origin: pending.origin, synced: pending.synced}
+		m.handle(input{synced: pending.done}, c, func() { pending.done(r.Err) })
 	}
 }
 
@@ -231,7 +234,7 @@ func (m *machine[M]) Settle(now node.Now, fx *node.Effects) {
 	for m.awake() && m.Deadline() <= now.Mono {
 		t := m.timers[0]
 		m.timers = m.timers[1:]
-		m.handle(cause{origin: t.origin}, t.do)
+		m.handle(input{timer: t.do}, cause{origin: t.origin}, t.do)
 	}
 	fx.Take(&m.out)
 	if !m.doomed {

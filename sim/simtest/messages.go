@@ -67,6 +67,7 @@ func describe[M any](body []byte) string {
 func (m *machine[M]) send(to string, body []byte, s shape) {
 	r := m.run
 	r.lastMessage++
+	r.storm.sent()
 	p := packet{id: r.lastMessage, from: m.env.Name, to: to, body: body}
 	if r.record != nil {
 		r.record.sent(p, describe[M](body), m.cause.origin)
@@ -182,7 +183,8 @@ func (m *machine[M]) deliver(p packet) {
 	if m.awake() {
 		origin := m.run.record.delivered(p.id)
 		changes, early := m.changes, p.echo && len(m.syncs) > 0
-		m.handle(cause{from: p.from, reaction: true, early: early, origin: origin}, func() { m.user.Receive(p.from, message) })
+		c := cause{from: p.from, reaction: true, early: early, origin: origin}
+		m.handle(input{id: p.id, from: p.from, body: p.body}, c, func() { m.user.Receive(p.from, message) })
 		m.run.heard(p)
 		if m.changes > changes {
 			m.offerCopy(p)

@@ -39,6 +39,7 @@ type run[M any] struct {
 	retired     map[string]bool    // servers that wait for Env.Launch
 	absent      []string           // servers that stay down or cut off in the degraded phase
 
+	storm     stormWatch
 	history   history
 	reached   []string
 	culprit   string // the first message after the run has left the steps of an earlier one
@@ -57,6 +58,8 @@ func (t *Test[M]) play(plan *sim.Plan, prepare func(*run[M])) (*run[M], error) {
 	}
 	r := &run[M]{plan: plan, names: slices.Concat(t.Servers, t.Clients), unreliable: set.unreliable,
 		applied: tally{}, fates: map[messageID]fate{}, exits: map[string]string{}, retired: map[string]bool{}}
+	r.storm.bounded = set.boundsSteps
+	storming.Store(false)
 	for _, name := range t.Spares {
 		r.retired[name] = true
 	}
@@ -222,10 +225,11 @@ func (r *run[M]) judge() {
 		}
 		found = append(found, checker.Finding{Judge: "world", Name: f.Kind, Text: f.Text + panicFrames(f.Stack), At: f.At})
 	}
-	if len(found) == 0 && r.test.Model != nil && r.world.Diverged() == nil {
+	stormed := len(found) > 0 && found[0].Name == stormFinding
+	if (len(found) == 0 || stormed) && r.test.Model != nil && r.world.Diverged() == nil {
 		if len(r.history.ends) > 0 {
-			found = r.history.judge(*r.test.Model, r.names)
-		} else if len(r.findings) == 0 && !r.struckEarly() {
+			found = append(r.history.judge(*r.test.Model, r.names), found...)
+		} else if len(r.findings) == 0 && !stormed && !r.struckEarly() {
 			found = []checker.Finding{{Judge: "model", Name: "vacuous", Text: "no operation ended, so the run shows nothing: see Env.Call"}}
 		}
 	}
@@ -265,7 +269,10 @@ func (t Test[M]) answer(j job) (a answer, err error) {
 		if err != nil {
 			return nil, err
 		}
-		return t.play(plan, prepare)
+		return t.play(plan, func(r *run[M]) {
+			r.storm.bounded = r.storm.bounded || j.Bounded
+			prepare(r)
+		})
 	}
 	r, err := again(func(r *run[M]) {
 		r.narrating, r.until = j.Narrate, j.Until

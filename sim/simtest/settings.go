@@ -22,6 +22,7 @@ const (
 	settingsSetting   = "settings-permille" // of Settings.Choose, the share that the seed draws
 	choicesSetting    = "choices-permille"  // likewise of Env.Choose
 	rolesSetting      = "declared-roles"    // followers are known by Env.Role; not in plans of earlier releases
+	boundSetting      = "bound-steps"       // a storm ends the run
 	unreliableSetting = "unreliable"        // message faults, in plans of earlier releases
 )
 
@@ -36,6 +37,7 @@ type settings struct {
 	unreliable       bool
 	declaredRoles    bool
 	rivals           bool
+	boundsSteps      bool
 }
 
 func readSettings(plan *sim.Plan, duration time.Duration) (settings, error) {
@@ -58,9 +60,11 @@ func readSettings(plan *sim.Plan, duration time.Duration) (settings, error) {
 			s.declaredRoles = x.Value == "true"
 		case x.Name == rivalsSetting && (x.Value == "true" || x.Value == "false"):
 			s.rivals = x.Value == "true"
+		case x.Name == boundSetting && (x.Value == "true" || x.Value == "false"):
+			s.boundsSteps = x.Value == "true"
 		default:
-			return s, fmt.Errorf("setting %s=%s: want %s or %s of at most %v, one of %q of at most 1000, or %s, %s or %s as true or false",
-				x.Name, x.Value, durationSetting, latestSetting, maxDuration, allRates, rolesSetting, rivalsSetting, unreliableSetting)
+			return s, fmt.Errorf("setting %s=%s: want %s or %s of at most %v, one of %q of at most 1000, or %s, %s, %s or %s as true or false",
+				x.Name, x.Value, durationSetting, latestSetting, maxDuration, allRates, rolesSetting, rivalsSetting, boundSetting, unreliableSetting)
 		}
 	}
 	return s, err

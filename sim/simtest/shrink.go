@@ -63,6 +63,7 @@ type shrinker struct {
 	worker  *worker
 	names   []string
 	until   time.Duration // see job
+	bounded bool          // likewise
 	subject reduce.Subject
 	want    report.Signature
 
@@ -78,7 +79,7 @@ type shrinker struct {
 func (s *search) shrink(w *worker, plan *sim.Plan, found answer) (small *sim.Plan, cutShort bool, err error) {
 	ctx, cancel := s.shrinkContext()
 	defer cancel()
-	k := &shrinker{ctx: ctx, worker: w, names: slices.Concat(s.servers, s.clients), plan: plan, most: s.shrinkLimit.runs}
+	k := &shrinker{ctx: ctx, worker: w, names: slices.Concat(s.servers, s.clients), plan: plan, most: s.shrinkLimit.runs, bounded: found.Bounded}
 	if found.At > 0 {
 		k.until = found.At + shrinkSlack
 	}
@@ -125,7 +126,7 @@ func (k *shrinker) mayRun(share int) bool {
 // run gives the report of a plan, with only the gist of its finding.
 func (k *shrinker) run(p *sim.Plan) (*report.Report, error) {
 	k.runs++
-	a, err := k.worker.do(job{Plan: p.Format(), Until: k.until})
+	a, err := k.worker.do(job{Plan: p.Format(), Until: k.until, Bounded: k.bounded})
 	if a.Error != "" { // an edit has made the plan invalid
 		return lost("%s", a.Error).Report, nil
 	}
@@ -168,6 +169,7 @@ func (k *shrinker) adoptFirst(j job) bool {
 		return false
 	}
 	j.Plan, j.Until = k.plan.Format(), k.until
+	j.Bounded = k.bounded
 	var a answer
 	a, k.err = k.worker.do(j)
 	for _, text := range a.Plans {

@@ -40,6 +40,7 @@ type job struct {
 	Pin         drawKind      // answer with Plans of the same run whose draws of this kind can be removed one by one
 	Partitions  bool          // answer with Plans that have a partition in the place of lost messages
 	Title       string        // of the page
+	Bounded     bool          // a storm ends the run
 	Stacks      bool          // is no run: print where the present one is, and end
 }
 
@@ -55,6 +56,7 @@ type answer struct {
 	Chain   string        // of a run that was drawn
 	Disks   string        // what failed syncs and damage took before the finding
 	Page    []byte
+	Bounded bool   // the job had Bounded, or was given it after a time-out
 	Lost    bool   // the run hung, died or cannot be repeated, so it is not shrunk
 	Error   string // the job could not be done
 }
@@ -81,6 +83,9 @@ func serve(c Caller, do func(job) (answer, error)) {
 			}
 			if j.Stacks {
 				fmt.Println(stacksOfRun())
+				if storming.Load() {
+					os.Exit(exitStorming)
+				}
 				os.Exit(1)
 			}
 			queue <- j
@@ -173,12 +178,19 @@ func (w *worker) do(j job) (answer, error) {
 	case errors.Is(err, os.ErrDeadlineExceeded):
 		w.output.take()
 		_ = json.NewEncoder(w.jobs).Encode(job{Stacks: true})
-		return lost("the run hangs, or needs more than the Timeout of %v:\n%s", w.timeout, w.stop()), nil
+		child := w.cmd
+		stacks := w.stop()
+		if child.ProcessState.ExitCode() == exitStorming && !j.Bounded {
+			j.Bounded = true
+			return w.do(j)
+		}
+		return lost("the run hangs, or needs more than the Timeout of %v:\n%s", w.timeout, stacks), nil
 	case err != nil:
 		return lost("the run ended its process:\n%s", w.stop()), nil
 	case a.Error != "":
 		return a, errors.New("simtest: " + a.Error)
 	default:
+		a.Bounded = j.Bounded
 		return a, nil
 	}
 }
