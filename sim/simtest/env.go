@@ -35,7 +35,10 @@ func (e *Env[M]) Now() time.Time { return time.UnixMilli(e.m.clock().Wall).UTC()
 func (e *Env[M]) Uptime() time.Duration { return e.m.clock().Mono.Sub(e.m.born) }
 
 // After calls f once d has passed.
-func (e *Env[M]) After(d time.Duration, f func()) { e.m.after(d, f) }
+func (e *Env[M]) After(d time.Duration, f func()) {
+	e.m.run.handlers.note("after", "", int64(d))
+	e.m.after(d, f)
+}
 
 // Send sends a copy of m, which may be lost, delayed, duplicated or overtaken.
 func (e *Env[M]) Send(to string, m M) {
@@ -43,12 +46,16 @@ func (e *Env[M]) Send(to string, m M) {
 	body, err := json.Marshal(m)
 	invariant.That(err == nil, "Send needs a message that encoding/json can write: %v", err)
 	invariant.That(len(body) <= maxMessage, "Send takes at most %d bytes of JSON, and got %d", maxMessage, len(body))
+	if log := e.m.run.handlers; log != nil { // spares other runs the copy
+		log.note(to, string(body), 0)
+	}
 	e.m.send(to, body, shapeOf(m))
 }
 
 // Sync syncs a file in the disk's own time, and then calls done. Other disk calls take no time.
 func (e *Env[M]) Sync(f vfs.File, done func(error)) {
 	m := e.m
+	m.run.handlers.note("sync", "", 0)
 	m.lastOp++
 	m.syncs[m.lastOp] = pendingSync{file: f, done: done, origin: m.cause.origin}
 	m.out.Disk = append(m.out.Disk, storage.Op{ID: m.lastOp, Lane: storage.LaneSync, Kind: storage.OpSync})
@@ -58,12 +65,14 @@ func (e *Env[M]) Sync(f vfs.File, done func(error)) {
 func (e *Env[M]) Exit(why error) {
 	if e.m.exit == nil {
 		e.m.exit = &node.Exit{Code: node.ExitFailed, Reason: fmt.Sprint(why)}
+		e.m.run.handlers.note("exit", e.m.exit.Reason, 0)
 	}
 }
 
 // Log records an event for the timeline.
 func (e *Env[M]) Log(format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
+	e.m.run.handlers.note("log", text, 0)
 	e.m.out.Emit(event.Event{Kind: event.Mark, Text: text})
 	e.m.run.narrate(e.Name, text)
 }

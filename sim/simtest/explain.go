@@ -41,7 +41,7 @@ func (s *search) explain(seed uint64, found answer) error {
 			return err
 		}
 		if !again.Lost && again.Report.Hash != found.Report.Hash {
-			again = lost("the code is not deterministic: another process does not repeat %q.\n%s", found.Report.Reason, usualCauses)
+			again = s.otherProcess(job{Plan: plan.Format(), Bounded: found.Bounded}, found.Report.Reason)
 		}
 		found = again
 	}

@@ -123,6 +123,7 @@ func (m *machine[M]) handle(in input, c cause, handler func()) {
 	m.run.countStep(in)
 	defer func() {
 		m.handling = false
+		m.run.handled(in)
 		if m.unwound {
 			_ = recover() // also what deferred calls made of it: a dead process runs none
 		}
@@ -140,6 +141,7 @@ func (m *machine[M]) beforeChange(op vfs.Op, fails error) {
 		panic(crashed{})
 	}
 	m.changes++
+	m.run.handlers.note(op.Kind.String(), op.Name, op.Off+int64(op.Len))
 	m.run.record.diskOp(m.env.Name, op, fails)
 	if op.Kind == vfs.OpRemove {
 		m.run.nemesis.disks.removed(m.env.Name, op.Name)

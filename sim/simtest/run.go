@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"lockstep/checker"
@@ -40,6 +41,7 @@ type run[M any] struct {
 	absent      []string           // servers that stay down or cut off in the degraded phase
 
 	storm     stormWatch
+	handlers  *handlerLog // nil unless the run is compared with another
 	history   history
 	reached   []string
 	culprit   string // the first message after the run has left the steps of an earlier one
@@ -279,6 +281,9 @@ func (t Test[M]) answer(j job) (a answer, err error) {
 		if j.Twice {
 			r.world.Keep(&steps)
 		}
+		if j.Twice || j.Digests {
+			r.handlers = &handlerLog{expected: j.Expected}
+		}
 	})
 	if err != nil {
 		return a, err
@@ -286,6 +291,9 @@ func (t Test[M]) answer(j job) (a answer, err error) {
 	a.Report, a.Idle, a.Reached = r.report, append(r.world.Stale(), r.nemesis.idle()...), r.reached
 	a.Applied = r.appliedFaults()
 	a.Ended = r.lastEnd()
+	if j.Digests {
+		a.Digests, a.Culprit = r.handlers.digests, r.handlers.culprit
+	}
 	if len(r.findings) > 0 && r.findings[0].Judge != "liveness" {
 		a.At = time.Duration(r.findings[0].At)
 	}
@@ -299,14 +307,18 @@ func (t Test[M]) answer(j job) (a answer, err error) {
 		a.Plans = partitionsFor(*r.plan, r.noise.losses)
 	}
 	if j.Twice {
-		second, err := again(func(r *run[M]) { r.world.Compare(&steps) })
+		second, err := again(func(second *run[M]) {
+			second.world.Compare(&steps)
+			second.handlers = &handlerLog{expected: r.handlers.digests}
+		})
 		if err != nil {
 			return a, err
 		}
+		hints := second.handlers.culprit + usualCauses
 		if d := second.world.Diverged(); d != nil {
-			return lost("the code is not deterministic: in a second run, %s%s%s", d, second.culprit, usualCauses), nil
+			return lost("the code is not deterministic: a second run differs.\n%s\nIts %s", hints, strings.TrimSpace(d.String()+second.culprit)), nil
 		} else if second.report.Hash != r.report.Hash || second.report.Reason != r.report.Reason {
-			return lost("the code is not deterministic: one run ends with %q, and a second with %q.\n%s", r.report.Reason, second.report.Reason, usualCauses), nil
+			return lost("the code is not deterministic: one run ends with %q, and a second with %q.\n%s", r.report.Reason, second.report.Reason, hints), nil
 		}
 	}
 	if j.Draw {

@@ -41,7 +41,9 @@ type job struct {
 	Partitions  bool          // answer with Plans that have a partition in the place of lost messages
 	Title       string        // of the page
 	Bounded     bool          // a storm ends the run
-	Stacks      bool          // is no run: print where the present one is, and end
+	Digests     bool          // answer with those of the handlers, and with the first that is not as Expected
+	Expected    []uint64
+	Stacks      bool // is no run: print where the present one is, and end
 }
 
 type answer struct {
@@ -56,6 +58,8 @@ type answer struct {
 	Chain   string        // of a run that was drawn
 	Disks   string        // what failed syncs and damage took before the finding
 	Page    []byte
+	Digests []uint64 // see handlerLog
+	Culprit string
 	Bounded bool   // the job had Bounded, or was given it after a time-out
 	Lost    bool   // the run hung, died or cannot be repeated, so it is not shrunk
 	Error   string // the job could not be done
