@@ -120,6 +120,7 @@ type worker struct {
 	jobs, answers *os.File
 	decoder       *json.Decoder
 	output        *output
+	scratch       string // the child's temporary folder, because it exits without a test's clean-up
 }
 
 // pattern selects exactly one test.
@@ -147,15 +148,20 @@ func (w *worker) start() error {
 		printed = io.MultiWriter(w.output, &unframed{to: w.echo})
 	}
 	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = printed, printed, quitWait
+	scratch, noScratch := os.MkdirTemp("", "simtest")
+	if noScratch == nil { // else the child cannot leave anything there either
+		cmd.Env = append(cmd.Env, "TMPDIR="+scratch, "GOTMPDIR="+scratch) // t.TempDir prefers the second
+	}
 	if err = errors.Join(selfErr, jobsErr, err); err == nil {
 		err = cmd.Start()
 	}
 	_, _ = jobsIn.Close(), answersOut.Close()
 	if err != nil {
 		_, _ = jobsOut.Close(), answersIn.Close()
+		_ = os.RemoveAll(scratch)
 		return fmt.Errorf("simtest: start a worker: %w", err)
 	}
-	w.cmd = cmd
+	w.cmd, w.scratch = cmd, scratch
 	if _, err := w.await(max(w.timeout, time.Minute)); err != nil {
 		return fmt.Errorf("simtest: a worker ran %s and did not reach this call; the test must make it in every run:\n%s", w.caller, w.stop())
 	}
@@ -209,6 +215,7 @@ func (w *worker) stop() string {
 	kill := time.AfterFunc(quitWait, func() { _ = child.Kill() })
 	_, _, _ = w.jobs.Close(), w.cmd.Wait(), w.answers.Close()
 	kill.Stop()
+	_ = os.RemoveAll(w.scratch) // what stays harms no run
 	w.cmd = nil
 	return cmp.Or(w.output.take(), "(no output)")
 }
