@@ -156,6 +156,9 @@ func replaySubject(cmd *cobra.Command, s subject, what string, o replayOptions) 
 	if world != nil && (o.events || o.verbose) {
 		printStacks(out, world)
 	}
+	if query != nil && len(query.Messages) > 0 {
+		return verdictOnMessages(cmd, d, rep, query)
+	}
 	verdict(out, d, rep)
 	return outcome(cmd, rep)
 }

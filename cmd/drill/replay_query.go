@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -100,4 +101,18 @@ func printQuery(out io.Writer, session *inspect.Session, run *scenarios.Run, o s
 	}
 	_, err := fmt.Fprintf(buffered, "\n%s\n", wrapped("Nodes: "+legend(run), findingLines))
 	return errors.Join(err, buffered.Flush())
+}
+
+// verdictOnMessages ends a trace of some messages. It lists their findings, and only counts the others.
+func verdictOnMessages(cmd *cobra.Command, d *scenarios.Drill, rep *scenarios.Report, q *inspect.Query) error {
+	own := slices.DeleteFunc(slices.Clone(rep.Findings), func(f string) bool { return !q.Concerns(f) })
+	findings(cmd.OutOrStdout(), own)
+	summary(cmd.OutOrStdout(), d, rep)
+	if others := len(rep.Findings) - len(own); others > 0 {
+		cmd.PrintErrf("%d of the run's findings do not name %s; a replay without --message shows them\n", others, strings.Join(q.Messages, " or "))
+	}
+	if rep.Verdict != scenarios.Pass {
+		return errFailed
+	}
+	return nil
 }

@@ -36,6 +36,11 @@ type Query struct {
 
 func (q *Query) selects(node string) bool { return len(q.Nodes) == 0 || slices.Contains(q.Nodes, node) }
 
+// Concerns reports whether a finding names one of the query's messages, or the query has none.
+func (q *Query) Concerns(finding string) bool {
+	return len(q.Messages) == 0 || newFollower(q.Messages).inText(finding)
+}
+
 // Session answers a query in two runs.
 type Session struct {
 	query Query

@@ -82,7 +82,7 @@ func (p *printer) printFindingsBefore(at time.Duration) {
 	for len(p.findings) > 0 && time.Duration(p.findings[0].At) < at {
 		f := p.findings[0]
 		p.findings = p.findings[1:]
-		if p.covers(time.Duration(f.At)) {
+		if p.covers(time.Duration(f.At)) && p.Concerns(f.String()) {
 			p.writeLine(time.Duration(f.At), "", fmt.Sprintf("FINDING %s/%s: %s", f.Judge, f.Name, f.Text))
 		}
 	}

@@ -161,18 +161,14 @@ func (r *Run) verdict(rep *Report) {
 	if r.Drill.Expect != "" {
 		r.expect()
 	}
-	quiet, stale, breach := 0, 0, -1
-	for i, f := range r.Findings {
+	quiet, stale, breach := 0, 0, checker.Headline(r.Findings)
+	for _, f := range r.Findings {
 		rep.Findings = append(rep.Findings, f.String())
 		switch f.Name {
 		case "vacuous":
 			quiet++
 		case "stale":
 			stale++
-		default:
-			if breach < 0 {
-				breach = i
-			}
 		}
 	}
 	switch {

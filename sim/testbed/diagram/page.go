@@ -165,22 +165,13 @@ func (s Subject) draw(rec *Recorder, violation *checker.Finding) (figures []*Fig
 // Timed reports whether a finding has an instant. Assertions are about the whole run.
 func Timed(f *checker.Finding) bool { return f != nil && f.At > 0 && f.Judge != "assertion" }
 
-// FirstViolation prefers judges that watch the run: the queue judge dates a loss back to the send.
+// FirstViolation is the finding that checker.Headline chooses, or nil.
 func FirstViolation(findings []checker.Finding) *checker.Finding {
-	breaches := slices.DeleteFunc(slices.Clone(findings), func(f checker.Finding) bool { return f.Name == "vacuous" || f.Name == "stale" })
-	if len(breaches) == 0 {
+	i := checker.Headline(findings)
+	if i < 0 {
 		return nil
 	}
-	rank := func(f checker.Finding) int {
-		switch {
-		case !Timed(&f):
-			return 2
-		case f.Judge == "queue":
-			return 1
-		}
-		return 0
-	}
-	return new(slices.MinFunc(breaches, func(a, b checker.Finding) int { return cmp.Or(rank(a)-rank(b), cmp.Compare(a.At, b.At)) }))
+	return new(findings[i])
 }
 
 // Window is the part of a run that a figure shows.

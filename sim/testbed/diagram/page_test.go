@@ -13,7 +13,7 @@ import (
 
 func TestFirstViolationIsTheCause(t *testing.T) {
 	got := FirstViolation([]checker.Finding{
-		{Judge: "liveness", At: 90}, {Judge: "activity", Name: "vacuous", At: 1}, {Judge: "register"}, {Judge: "queue", At: 5}, {Judge: "ledger", At: 30},
+		{Judge: "liveness", At: 90}, {Judge: "activity", Name: "vacuous", At: 1}, {Judge: "register"}, {Judge: "queue", Name: "lost", At: 5}, {Judge: "ledger", At: 30},
 	})
 	if got.Judge != "ledger" {
 		t.Errorf("got %v", got)
