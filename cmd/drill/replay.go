@@ -54,6 +54,10 @@ combined. With --events they leave out frames, connections and disk operations. 
 	addRequireFlag(c, &o.require)
 	c.Flags().StringVar(&o.save, "save", "", "write the run's plan to this file")
 	c.Flags().StringVar(&o.html, "html", "", "write the timeline to this `FILE` as a self-contained page")
+	c.Flags().StringVar(&o.breakAt, "break", "", "run once, and call inspect.Break for a debugger before the step of `NODE@TIME`, such as a1@25.200134s")
+	for _, other := range []string{"events", "verbose", "node", "message", "from", "to", "state", "save", "html"} {
+		c.MarkFlagsMutuallyExclusive("break", other)
+	}
 	return c
 }
 
@@ -66,6 +70,7 @@ type replayOptions struct {
 	require  []string
 	save     string
 	html     string
+	breakAt  string
 }
 
 func replay(cmd *cobra.Command, what string, o replayOptions) error {
@@ -88,6 +93,9 @@ func replay(cmd *cobra.Command, what string, o replayOptions) error {
 }
 
 func replaySubject(cmd *cobra.Command, s subject, what string, o replayOptions) error {
+	if cmd.Flags().Changed("break") {
+		return replayToBreak(cmd, s, o)
+	}
 	d := s.drill
 	if o.html != "" && d.Pure != nil {
 		return fmt.Errorf("--html: %s has no cluster, and so no timeline", d.ID)
