@@ -17,7 +17,19 @@ func LoadStep(when sim.Trigger, lasts time.Duration, rate int) *sim.Fault {
 }
 
 // loadSteps holds the rates of the steps that are in force, oldest first.
-type loadSteps struct{ rates []*int }
+type loadSteps struct {
+	rates   []*int
+	changes []RateChange
+}
+
+// RateChange says how many messages a second the producers send from an instant on.
+type RateChange struct {
+	At   int64
+	Rate int
+}
+
+// RateChanges lists what the steps of load have done so far.
+func RateChanges(r *Run) []RateChange { return State[loadSteps](r).changes }
 
 // StepLoad makes the producers send so many messages a second in all. The step ends after lasts, unless that
 // is 0, and with the fault phase at the latest. Of steps that overlap, the one that began last counts.
@@ -53,6 +65,7 @@ func (r *Run) setLoadSteps(rates []*int) {
 	if len(rates) > 0 {
 		rate = *rates[len(rates)-1]
 	}
+	steps.changes = append(steps.changes, RateChange{r.World.Now(), rate})
 	r.Load.SetInterval(time.Second * time.Duration(r.Setup.Clients) / time.Duration(rate))
 	for i := range r.Setup.Clients {
 		r.World.Wake(ProducerNode(i))

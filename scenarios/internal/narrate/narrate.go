@@ -40,7 +40,7 @@ type moment struct {
 // Run tells a run that had a cluster.
 func Run(run *harness.Run, rep *report.Report) *report.Narrative {
 	n := &narrator{run: run, masters: map[string]string{}, serving: map[string]bool{}, inSync: map[string][]string{}, last: map[string]string{}}
-	out := &report.Narrative{Load: load(&run.Setup), Promise: promise(&run.Setup), SendIntervalMillis: run.Load.Interval.Milliseconds()}
+	out := &report.Narrative{Load: load(&run.Setup) + steppedLoad(run), Promise: promise(&run.Setup), SendIntervalMillis: run.Load.Interval.Milliseconds()}
 	begins := min(harness.Ready, run.World.Now())
 	if len(run.Judge.Struck) > 0 {
 		begins = min(begins, run.Judge.Struck[0].At)
@@ -53,6 +53,7 @@ func Run(run *harness.Run, rep *report.Report) *report.Narrative {
 	n.addOperator()
 	n.addFaults()
 	n.addRestarts()
+	n.addLoad()
 	for _, e := range run.Judge.Events {
 		n.at(e.At, func() { n.react(e) })
 	}

@@ -142,6 +142,7 @@ func (j *Judge) OnSend(from string, s node.SessionID, f *wire.Frame) {
 		j.Marks[Forwarded]++
 	case f.Head.Code != wire.CodeSuccess:
 		j.RefusedLog = append(j.RefusedLog, RefusedSeen{j.now(), from, f.Head.Code})
+		j.noteOverload(from, f)
 	case want.pull:
 		j.served(from, b.serving, f.Body)
 	default:

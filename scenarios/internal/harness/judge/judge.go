@@ -41,6 +41,7 @@ type Judge struct {
 	LivesAt    []int64   // when each of Lives happened
 	AckLog     []AckSeen // every SEND_OK, whether or not a client heard it
 	RefusedLog []RefusedSeen
+	Overloads  []Overload
 	Forged     []byte // a valid record that a fault has put on one disk
 
 	Resent  map[string]int         // by handle, how often proxies repeated a recall
