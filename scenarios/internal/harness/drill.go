@@ -129,6 +129,8 @@ type Assertion struct {
 	Measured func(r *Run, rep *Report) string
 	// Note tells a reader what the settings mean for the clause, such as why it is moot. It decides nothing, and may be nil.
 	Note func(s *Setup) string
+	// Shows replaces the Note of a clause that has held, with what the run has shown. It may be nil.
+	Shows func(r *Run) string
 }
 
 // Moot is what a clause says whose premise did not come about: the run says nothing

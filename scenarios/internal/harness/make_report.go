@@ -133,6 +133,9 @@ func (r *Run) evaluate(a Assertion, rep *Report) AssertionMade {
 		made.Moot, made.Detail = true, ""
 	}
 	made.Holds = made.Detail == ""
+	if made.Holds && !made.Moot && a.Shows != nil {
+		made.Note = a.Shows(r)
+	}
 	return made
 }
 

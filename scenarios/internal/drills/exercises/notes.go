@@ -44,6 +44,14 @@ func staysByCleaning(s *harness.Setup) string {
 	return steps.Unless(s.View().CleansForcibly() == "", "with cleanFileForciblyEnable=true, a master that makes room in time keeps its role")
 }
 
+func cleansBelowAlert(s *harness.Setup) string {
+	return steps.Unless(s.View().CleansForcibly() == "", "cleanFileForciblyEnable=true keeps the disk below the ratio of LockstepDiskFilling")
+}
+
+func waitsForNoSync(s *harness.Setup) string {
+	return steps.Unless(!s.Lossy(), "these settings do not wait for every sync, so a slow one can go unnoticed")
+}
+
 // lossAllowedBy says whether the settings risk a loss.
 func lossAllowedBy(s *harness.Setup) string {
 	var risks []string

@@ -166,12 +166,12 @@ var slowDisk = exercise{
 	id: "E6a", title: "The master's disk is slow", drill: "A20", variant: "slow-master-disk",
 	criterion:  "With the defaults, a slave takes over within 3 s. The master changes only once.",
 	why:        "A master with a slow disk still sends heartbeats, yet holds up the sends. It has to notice that itself, and hand over.",
-	assertions: []harness.Assertion{backIn3s, noCircling, allRejoin},
+	assertions: []harness.Assertion{backIn3s, noCircling, raisesAlert(waitsForNoSync), allRejoin},
 	instead: &exercise{
 		id: "E6ax", title: "A slave's disk is slow", drill: "A11", variant: "disk-slow",
 		criterion:  "Writes that can do without that slave go on. Others wait for it, and may time out.",
 		why:        copiesFirst,
-		assertions: []harness.Assertion{masterGoesOn, reportsState, allRejoin},
+		assertions: []harness.Assertion{masterGoesOn, reportsState, raisesAlert(waitsForNoSync), allRejoin},
 	},
 }
 
@@ -191,12 +191,12 @@ var fullDisk = exercise{
 		{Name: "a full disk refuses and resumes", Text: "the master reports its full disk, refuses or forwards sends, and recovers without a restart"},
 		{Name: "a healthy replica takes over", Text: "another broker is master before the disk has room again", Note: staysByCleaning},
 		{Name: "returns as a slave only", Text: "the old master follows the new one, and is not elected again", Note: staysByCleaning},
-		makesRoom,
+		makesRoom, raisesAlert(cleansBelowAlert),
 	},
 	instead: &exercise{
 		id: "E6bx", title: "A slave's disk is full", drill: "A11", variant: "disk-full", pin: rollOften, criterion: ifEnoughRemain,
 		why:        copiesFirst,
-		assertions: []harness.Assertion{masterGoesOn, reportsState, makesRoom, allRejoin},
+		assertions: []harness.Assertion{masterGoesOn, reportsState, makesRoom, raisesAlert(cleansBelowAlert), allRejoin},
 	},
 }
 
