@@ -26,15 +26,18 @@ type rehearseFlags struct {
 	replicas, proxies, jobs int
 	rtt, diskP99            time.Duration
 	seeds, html, json       string
+	budget                  peakFlags
 
 	// Set by parse.
 	firstSeed, lastSeed uint64
 	requirement         rehearse.Requirement
+	peak                *rehearse.Peak
 }
 
 func (f *rehearseFlags) add(c *cobra.Command) {
 	f.settings.profile = "java"
 	f.settings.add(c)
+	f.budget.add(c)
 	flags := c.Flags()
 	flags.StringArrayVar(&f.compare, "compare", nil, "also rehearse with `FILE` in place of the first -c file (repeat it for the second)")
 	flags.StringArrayVar(&f.require, "require", nil, "exit 1 unless every single fault keeps these `LIMITS`: any of rpo=0,rto=45s,failed-sends=5%,send-p99=3s,delivery-p99=20s")
@@ -60,6 +63,9 @@ func (f *rehearseFlags) parse(cmd *cobra.Command) (err error) {
 		if f.requirement, err = rehearse.ParseRequirement(strings.Join(f.require, ",")); err != nil {
 			return fmt.Errorf("--require: %w", err)
 		}
+	}
+	if f.peak, err = f.budget.read(cmd); err != nil {
+		return err
 	}
 	set, err := f.environment(cmd.Flags().Changed)
 	f.settings.set = append(set, f.settings.set...)
@@ -118,7 +124,7 @@ func (f *rehearseFlags) review(files []string) (*rehearse.Rehearsal, error) {
 		}
 	}
 	r, err := rehearse.New(rehearse.Input{Files: flags.loaded, Settings: settings, Program: drillAnywhere(), Flags: flags.commandLine(settings),
-		Notes: strings.FieldsFunc(notes.String(), func(c rune) bool { return c == '\n' })})
+		Peak: f.peak, Notes: strings.FieldsFunc(notes.String(), func(c rune) bool { return c == '\n' })})
 	if err != nil {
 		return nil, err
 	}

@@ -23,6 +23,7 @@ type Input struct {
 	Notes    []string           // what the runs leave out or assume
 	Program  string             // how drill is called
 	Flags    string             // that give drill replay the same settings
+	Peak     *Peak              // nil asks for no Budget
 }
 
 // Rehearsal is the review of one configuration.
@@ -35,6 +36,7 @@ type Rehearsal struct {
 	Advice        []Advice  `json:"advice"`
 	Defaults      []Default `json:"defaults"`
 	Notes         []string  `json:"notes,omitempty"`
+	Budget        *Budget   `json:"bandwidth,omitempty"`
 
 	in    Input
 	setup scenarios.Setup
@@ -56,6 +58,9 @@ func New(in Input) (*Rehearsal, error) {
 		r.Cluster += fmt.Sprintf("; proxies %d", s.Proxies)
 	}
 	r.ClientProfile, r.Contract, r.Advice, r.Defaults = s.Profile.String(), contract(s), r.advise(), r.differingDefaults()
+	if in.Peak != nil {
+		r.Budget = budgetOf(s, *in.Peak)
+	}
 	for _, row := range matrix.RowsIn(s.Mode) {
 		canLose := setup.ContractOf(s).CanLose(matrix.LeftBy(s, row.Variant))
 		several := row.Variant == brokersCut || (row.Variant == quorumLoss && s.Controllers >= 3)
