@@ -73,13 +73,13 @@ var allRejoin = harness.Assertion{
 
 var makesRoom = harness.Assertion{
 	Name: "forced cleaning makes room",
-	Text: "with cleanFileForciblyEnable=true, the broker makes room by deleting its oldest segments, read or not",
-	Note: keepsSegments,
+	Text: "the broker makes room by deleting its oldest segments, read or not, if, and only if, its file says so",
+	Note: forcedCleaning,
 	Check: func(r *harness.Run) string {
 		if !steps.CleansForcibly(r) {
-			return harness.Moot
+			return steps.Unless(!steps.DeletedByForce(r), r.VictimNode+" deleted some")
 		}
-		return steps.Unless(steps.MadeRoom(r), r.VictimNode+" deleted none")
+		return steps.Unless(steps.DeletedByForce(r), r.VictimNode+" deleted none")
 	},
 }
 

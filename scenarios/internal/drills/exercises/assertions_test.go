@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"lockstep/internal/event"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/steps"
 )
@@ -24,6 +25,9 @@ func TestOwnAssertionsCanFail(t *testing.T) {
 		{nothingLost, func() { r.Judge.Ledger.Counts.Lost++ }},
 		{loneMasterIsSilent, func() { r.Judge.AckLog[0].At = r.Stamp(steps.FaultBegan) + int64(time.Second) }},
 		{oneNewMaster, func() { r.Judge.FirstFault = r.Healed }},
+		{makesRoom, func() {
+			r.Judge.Events = append(r.Judge.Events, event.Event{Kind: event.Expired, Node: r.VictimNode, Text: event.ExpiredByForce})
+		}},
 	} {
 		c.spoil()
 		if got := c.assertion.Check(r); got == "" || got == harness.Moot {

@@ -36,8 +36,8 @@ func leaseNotOff(s *harness.Setup) string {
 	return steps.Unless(s.Lease == broker.LeaseOff, fmt.Sprintf("this run has writeLease=%v", s.Lease))
 }
 
-func keepsSegments(s *harness.Setup) string {
-	return steps.Unless(s.View().CleansForcibly() != "", "this run has cleanFileForciblyEnable=false")
+func forcedCleaning(s *harness.Setup) string {
+	return fmt.Sprint("this run has cleanFileForciblyEnable=", s.View().CleansForcibly() != "")
 }
 
 func staysByCleaning(s *harness.Setup) string {
