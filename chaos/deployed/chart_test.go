@@ -50,8 +50,9 @@ type renderedPod struct {
 	Priority     string               `yaml:"priorityClassName"`
 	Security     map[string]yaml.Node `yaml:"securityContext"`
 	Containers   []struct {
-		Env      []struct{ Name, Value string }
-		Security map[string]yaml.Node `yaml:"securityContext"`
+		Env       []struct{ Name, Value string }
+		Resources map[string]yaml.Node
+		Security  map[string]yaml.Node `yaml:"securityContext"`
 	}
 }
 
@@ -151,6 +152,9 @@ func TestChartSetsGoMemoryLimit(t *testing.T) {
 		"resources: {limits: {memory: '2000000000'}}":                                "GOMEMLIMIT=1800000000",
 		"resources: {limits: {memory: '2e9'}}":                                       "GOMEMLIMIT=1800000000",
 		"resources: {limits: {memory: '0'}}":                                         "",
+		"resources: {limits: {memory: 16Mi}}":                                        "GOMEMLIMIT=15099494",
+		"resources: {limits: {memory: 4096m}}":                                       "",
+		"resources: {limits: {memory: 4096}}":                                        "",
 		"resources: {limits: {cpu: 1}}":                                              "",
 		"resources: {limits: null}":                                                  "",
 		"resources: null, config: null":                                              "",
@@ -174,6 +178,53 @@ func TestChartNamesUnknownValues(t *testing.T) {
 	}
 	if text, err := runHelm("{}", "install", "--dry-run=client"); err != nil || strings.Contains(text, "unknown values") {
 		t.Errorf("a value of values.yaml is unknown: %v\n%s", err, text)
+	}
+}
+
+// chartWarnings returns the warnings in the manifests' comments, and checks that the notes have the same.
+func chartWarnings(t *testing.T, values string) []string {
+	t.Helper()
+	text, err := runHelm(values, "install", "--dry-run=client", "--set", "minHosts=3")
+	if err != nil {
+		t.Fatalf("%s: %v: %s", values, err, text)
+	}
+	var comments, notes []string
+	for line := range strings.SplitSeq(text, "\n") {
+		if warning, ok := strings.CutPrefix(line, "# WARNING: "); ok {
+			comments = append(comments, warning)
+		}
+		if warning, ok := strings.CutPrefix(line, "WARNING: "); ok {
+			notes = append(notes, warning)
+		}
+	}
+	if !slices.Equal(comments, notes) {
+		t.Errorf("%s: the manifests warn %q, and the notes %q", values, comments, notes)
+	}
+	return comments
+}
+
+func TestChartIgnoresAndNamesUnknownKeysOfResources(t *testing.T) {
+	const values = "broker: {resources: {limit: {memory: 4Gi}, removed: null, limits: {cpu: 2}, claims: [{name: a}]}}"
+	wantValue(t, "the warnings", strings.Join(chartWarnings(t, values), "\n"), `the chart ignores these unknown values: "broker.resources.limit"`)
+	resources := renderSets(t, values)["broker-a"].Spec.Template.Spec.Containers[0].Resources
+	wantValue(t, "the rendered keys", strings.Join(slices.Sorted(maps.Keys(resources)), " "), "claims limits requests")
+}
+
+func TestChartWarnsOfLimitsThatCannotWork(t *testing.T) {
+	for values, want := range map[string][]string{
+		"broker: {resources: {limits: {memory: 4096m}}}":               {`"broker.resources.limits.memory" is "4096m", which is too little`},
+		"proxy: {resources: {requests: null, limits: {memory: 4096}}}": {`"proxy.resources.limits.memory" is 4096, which is too little`},
+		"broker: {resources: {limits: {cpu: 500m, memory: 1Gi}}}": {
+			`"broker.resources.limits.cpu" is "500m", below the request of "1"`,
+			`"broker.resources.limits.memory" is "1Gi", below the request of "2Gi"`,
+		},
+		"broker: {resources: {limits: {cpu: 1000m, memory: 2048Mi}}}":                       nil,
+		"broker: {resources: {requests: {memory: null}, limits: {memory: 1Gi}}}":            nil,
+		"broker: {resources: {requests: {memory: much}, limits: {cpu: many, memory: 1Gi}}}": nil,
+	} {
+		if got := chartWarnings(t, values); !slices.EqualFunc(got, want, strings.HasPrefix) {
+			t.Errorf("%s: warnings = %q, want %q", values, got, want)
+		}
 	}
 }
 

@@ -65,19 +65,6 @@ Any value may be absent, because "helm upgrade --reuse-values" does not read val
 {{- toJson $context }}
 {{- end }}
 
-{{/* Nine tenths of a Kubernetes quantity, in bytes. */}}
-{{- define "lockstep.goMemoryLimit" -}}
-{{- $quantity := include "lockstep.string" . | trim }}
-{{- $number := regexFind "^[+]?([0-9]+[.]?[0-9]*|[.][0-9]+)([eE][-+]?[0-9]+)?" $quantity }}
-{{- $units := dict "" 1 "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18
-  "Ki" 0x1p10 "Mi" 0x1p20 "Gi" 0x1p30 "Ti" 0x1p40 "Pi" 0x1p50 "Ei" 0x1p60 }}
-{{- $unit := index $units (trimPrefix $number $quantity) }}
-{{- if not (and $number $unit) }}
-  {{- fail (printf "resources.limits.memory=%s is no quantity: write it like 2Gi or 512Mi" $quantity) }}
-{{- end }}
-{{- mulf $number $unit 0.9 | int64 }}
-{{- end }}
-
 {{/*
 The entries of a container's env. Takes a dict: given (a list), resources, and namesPod (whether the arguments need the pod's name).
 A name keeps its first place and takes its last value, because a variable can refer only to those before it.

@@ -44,6 +44,9 @@ The proxies for outside clients also have own (their values) and external (the v
 {{- with include "lockstep.unknownValues" .root }}
 # WARNING: the chart ignores these unknown values: {{ . }}
 {{- end }}
+{{- range include "lockstep.limitWarnings" .root | fromJsonArray }}
+# WARNING: {{ . }}
+{{- end }}
 {{- end }}
 apiVersion: v1
 kind: ConfigMap
@@ -168,7 +171,7 @@ spec:
           lifecycle: # new connections arrive until every node has withdrawn the pod's endpoint
             preStop: {exec: {command: [sleep, "10"]}}
           {{- end }}
-          resources: {{ toJson $own.resources }}
+          resources: {{ include "lockstep.resources" $own.resources }}
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext: {{ include "lockstep.securityContext" $pod.securityContext }}
           volumeMounts:

@@ -19,6 +19,12 @@ They are not refused, because an upgrade must go on working with the values that
     {{- range $key, $inner := $value }}
       {{- if not (or (has $key (index $sections $name)) (kindIs "invalid" $inner)) }}
         {{- $unknown = append $unknown (printf "%s.%s" $name $key | quote) }}
+      {{- else if and (eq $key "resources") (kindIs "map" $inner) }}
+        {{- range $field, $given := omit $inner "requests" "limits" "claims" }}
+          {{- if not (kindIs "invalid" $given) }}
+            {{- $unknown = append $unknown (printf "%s.resources.%s" $name $field | quote) }}
+          {{- end }}
+        {{- end }}
       {{- end }}
     {{- end }}
   {{- else if not (or (has $name $top) (kindIs "invalid" $value)) }}
