@@ -14,6 +14,11 @@ groups:
           sum by (broker_cluster, consumer_group, topic)
           (min by (broker_cluster, broker_group, consumer_group, topic) (lockstep_consumer_lag_messages))
 
+      - record: lockstep:consumer_dead_letter_timestamp_seconds
+        expr: >-
+          max by (broker_cluster, consumer_group)
+          (timestamp(lockstep_consumer_dead_letter_age_seconds) - lockstep_consumer_dead_letter_age_seconds)
+
       # Lockstep's targets: the job of prometheus.yml, the chart's pods, and whatever has had its series within a day.
       - record: lockstep:up
         expr: >-
@@ -165,7 +170,8 @@ groups:
 
       - alert: LockstepDeadLetters
         # increase(lockstep_consumer_dead_letters_total[30m]) would miss the letters before a group's first sample.
-        expr: min by (broker_cluster, consumer_group) (lockstep_consumer_dead_letter_age_seconds) < 1800
+        # The range remembers the last letter of a broker that has stopped or restarted since, and so lost its series.
+        expr: time() - max_over_time(lockstep:consumer_dead_letter_timestamp_seconds[30m]) < 1800
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.consumer_group }} has failed messages until they became dead letters."

@@ -297,6 +297,19 @@ tests:
           - exp_labels: {severity: warning, broker_cluster: c, consumer_group: g}
             exp_annotations: {summary: "g has failed messages until they became dead letters.", runbook_url: "docs/runbook.md#dead-letters-pile-up"}
       - {eval_time: 45m, alertname: LockstepDeadLetters}
+  - name: DeadLetters lasts 30 minutes from the last letter, also if the broker that stored it restarts
+    interval: 1m
+    input_series:
+      - {series: 'lockstep_consumer_dead_letter_age_seconds{broker_cluster="c",consumer_group="g",instance="x"}', values: _x10 5+60x2 stale}
+      - {series: 'lockstep_consumer_dead_letter_age_seconds{broker_cluster="c",consumer_group="old",instance="x"}', values: 1800+60x12 stale}
+    alert_rule_test:
+      - {eval_time: 5m, alertname: LockstepDeadLetters}
+      - eval_time: 39m
+        alertname: LockstepDeadLetters
+        exp_alerts:
+          - exp_labels: {severity: warning, broker_cluster: c, consumer_group: g}
+            exp_annotations: {summary: "g has failed messages until they became dead letters.", runbook_url: "docs/runbook.md#dead-letters-pile-up"}
+      - {eval_time: 40m, alertname: LockstepDeadLetters}
   - name: NodeDown knows Lockstep's pods under any job name, and no others
     interval: 1m
     input_series:
