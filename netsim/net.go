@@ -68,6 +68,7 @@ type endpoint struct {
 	up bool
 	// deaf > 0: no packet is answered or taken (host silent, suspended).
 	deaf      int
+	certified bool // see Certify
 	silent    bool // the host lost its kernel state; HostUp ends it
 	listeners []node.Listener
 	sessions  Sessions[uint32]   // stream index
@@ -173,6 +174,7 @@ func (n *Net) Dial(now int64, from int, d node.Dial) {
 	s.node, s.actor = [2]int{from, to}, [2]decide.Actor{e.actor, n.nodes[to].actor}
 	s.way = [2]*link{n.link(from, to), n.link(to, from)}
 	s.ordinal, s.link, s.addr = e.dials[to], d.Link, d.Addr
+	s.trust = e.trustOf(d)
 	s.session[0], s.side[0] = d.Session, connecting
 	e.sessions.Open(d.Session, id)
 	e.live = append(e.live, id)
@@ -203,6 +205,32 @@ func (n *Net) Unsent(from int, session node.SessionID) int64 {
 		return n.streams[e.stream].pipe[e.side].queued
 	}
 	return 0
+}
+
+// UnsentToClients adds up Unsent over the remoting sessions that the node has accepted.
+func (n *Net) UnsentToClients(from int) (bytes int64) {
+	live := n.nodes[from].live
+	for i, id := range live {
+		s := &n.streams[id]
+		accepted := s.used && s.node[1] == from && s.side[1] == open && s.link == wire.Remoting
+		if accepted && s.pipe[1].queued > 0 && !contains(live[:i], id) {
+			bytes += s.pipe[1].queued
+		}
+	}
+	return bytes
+}
+
+// Certify gives a node a node's certificate. Whoever accepts its streams then sees their Trust.
+func (n *Net) Certify(index int) { n.nodes[index].certified = true }
+
+func (e *endpoint) trustOf(d node.Dial) wire.Trust {
+	switch {
+	case !e.certified:
+		return wire.TrustNone
+	case d.Relayed:
+		return wire.TrustRelay
+	}
+	return wire.TrustNode
 }
 
 // Send puts a frame on a session. A frame for a session that is not open is

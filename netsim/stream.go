@@ -86,6 +86,7 @@ type stream struct {
 	ordinal uint32          // of the dials from node 0 to node 1
 	link    wire.Link
 	addr    string
+	trust   wire.Trust // of the node that has dialled
 	dialEnd int64
 	cut     int64 // since when the path is cut either way, -1 when it is not
 	timer   int64 // time of the outstanding timeout check, -1 none

@@ -149,6 +149,9 @@ func (w *World) batch(n *host) {
 	inputs := n.pending()
 	if inputs > 1 && !n.spec.Steady {
 		inputs = w.batchSize(n, inputs)
+		if w.opts.Crowded {
+			n.deferClients()
+		}
 	}
 	n.batches++
 	w.stats.Batches++

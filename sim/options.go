@@ -39,9 +39,12 @@ type Options struct {
 	// SettleTwice calls Settle again after each batch and wants no new effect.
 	SettleTwice bool
 	// Poison hands buffers whose contract ends early to stores and scribbles on
-	// them afterwards, spoils recycled effects, and checks that neither the data of
+	// them afterwards, spoils recycled effects and bodies, and checks that neither the data of
 	// operations nor sent frames change while a host may still read them.
 	Poison bool
+	// Crowded makes each node behave as a real host under load. Disk results, heartbeats and the frames of
+	// servers overtake the waiting frames of clients, and a machine learns what waits for all its clients.
+	Crowded bool
 	// CheckEvery calls CheckInvariants after the first and every n-th batch of a node; 1 is
 	// every batch, 0 never. Unless it is 0, each effect and each file operation is audited too.
 	CheckEvery int

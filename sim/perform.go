@@ -130,6 +130,9 @@ func (w *World) send(n *host, at int64, s *node.Send) {
 		w.net.Close(at, n.index, s.To) // as the host does
 		return
 	}
+	if w.opts.Poison && s.Recycle {
+		spoilRecycled(&s.Frame)
+	}
 	if w.opts.Poison {
 		w.watchFrame(n, &s.Frame, sum)
 	}

@@ -64,6 +64,8 @@ type NodeSpec struct {
 	// Steady exempts the node from noise on its clock, CPU and batches (judges'
 	// and operators' own clients).
 	Steady bool
+	// Certified gives the node a node's certificate, as Peer.Trust shows it. Nothing is encrypted.
+	Certified bool
 	// Late keeps the node down until a start fault names it.
 	Late bool
 }

@@ -15,17 +15,23 @@ type StepObserver interface {
 type outbox struct {
 	net   *netsim.Net
 	index int
+	total bool // see Options.Crowded
 }
 
 // Unsent implements node.Outbox.
 func (o *outbox) Unsent(s node.SessionID) int64 { return o.net.Unsent(o.index, s) }
 
-// UnsentTotal implements node.Outbox. It is 0: no simulated host closes the slow readers that would fill it.
-func (*outbox) UnsentTotal() int64 { return 0 }
+// UnsentTotal implements node.Outbox. Unless the world is Crowded, it is 0.
+func (o *outbox) UnsentTotal() int64 {
+	if !o.total {
+		return 0
+	}
+	return o.net.UnsentToClients(o.index)
+}
 
 func (w *World) beginStep(n *host, now node.Now) {
 	if n.stepper != nil {
-		n.outbox = outbox{w.net, n.index}
+		n.outbox = outbox{w.net, n.index, w.opts.Crowded}
 		n.stepper.BeginStep(now, &n.outbox)
 	}
 }

@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"bytes"
+
 	"lockstep/internal/decide"
 	"lockstep/netsim"
 	"lockstep/node/wire"
@@ -52,4 +54,13 @@ func (w *World) checkWatched(n *host) {
 	}
 	clear(n.watched[len(keep):])
 	n.watched = keep
+}
+
+// spoilRecycled gives a frame a copy of its body, and overwrites the buffer as a later pull would.
+func spoilRecycled(f *wire.Frame) {
+	buffer := f.Body
+	f.Body = bytes.Clone(buffer)
+	for i := range buffer {
+		buffer[i] = ^buffer[i]
+	}
 }

@@ -113,6 +113,9 @@ func (w *World) Add(spec NodeSpec) Node {
 	}
 	n := &host{index: w.net.Add(spec.Name, spec.Host, spec.Zone), spec: spec, nameSum: prng.HashString(spec.Name),
 		actor: w.decider.Actor(spec.Name), runAt: -1, wakeAt: -1, bootAt: -1, cpuTimes: 1, diskTimes: 1}
+	if spec.Certified {
+		w.net.Certify(n.index)
+	}
 	n.disk = vfs.NewMem(vfs.MemOptions{Capacity: w.opts.DiskBytes, Audited: w.opts.CheckEvery > 0,
 		Now: func() int64 { return n.clock.now(w.now).Wall * 1_000_000 }})
 	n.damage = damage{w: w, n: n, hits: map[FaultKind]uint64{}}

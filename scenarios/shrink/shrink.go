@@ -48,5 +48,5 @@ var sizes = []reduce.Size{
 // same plan always gives the same result.
 func Minimize(ctx context.Context, d *harness.Drill, plan *sim.Plan, oracle Oracle) (Result, error) {
 	return reduce.Minimize(ctx, reduce.Subject{Start: harness.Ready, Sizes: sizes, PhaseOption: harness.FaultPhaseOption,
-		Noise: []string{"pebble", "skew", "linger", "codecInLoop", "watchAll"}, Scripted: d.File == "" && !d.Vacant}, plan, oracle)
+		Noise: []string{"pebble", "skew", "linger", "codecInLoop", "watchAll", "crowded", "certificates", "namesrvFiles"}, Scripted: d.File == "" && !d.Vacant}, plan, oracle)
 }

@@ -143,6 +143,8 @@
 // others draw their mode, their policy, the lease and the number of controllers. Smaller shares get
 // proxies, reads from slaves, zones, a learner, two groups or a stock client's profile. Only open
 // worlds get unclean elections or feature level 0. Three worlds in four get small thresholds.
+// A third have crowded hosts, where clients' frames wait for all other facts. In a third, servers have certificates.
+// In half, name servers keep their file and drop a broker that misses three registrations.
 // About half of the worlds with controllers give them Pebble. One that draws rot-controller has the file store.
 //
 // Thresholds come from the daemons' option tables, so a new numeric key is drawn without an edit. Each

@@ -31,6 +31,9 @@ var variants = []variant{
 	{"unknown outcomes", oneIn(4, func(_ *prng.Source, s *harness.Setup) { s.DrawPolicy("unknownOutcomeIsError", "true") })},
 	// The level rises once every controller has restarted.
 	{"feature level", inOpenWorlds(5, func(s *harness.Setup) { s.DrawPolicy("holdFeatureLevel", "true") })},
+	{"crowded hosts", oneIn(3, func(_ *prng.Source, s *harness.Setup) { s.Crowded = true })},
+	{"certificates", oneIn(3, func(_ *prng.Source, s *harness.Setup) { s.Certificates = true })},
+	{"name servers", oneIn(2, drawNamesrvFiles)},
 	{"workloads", func(rnd *prng.Source, s *harness.Setup) { workload.Draw(rnd.Uint64(), s) }},
 	{"group", addGroup},
 }
@@ -50,6 +53,14 @@ func inOpenWorlds(n int, set func(s *harness.Setup)) func(*prng.Source, *harness
 			set(s)
 		}
 	})
+}
+
+// drawNamesrvFiles also makes some worlds register so often that a fault outlasts a broker's expiry.
+func drawNamesrvFiles(rnd *prng.Source, s *harness.Setup) {
+	s.NamesrvFiles = true
+	if rnd.Chance(1, 3) {
+		s.DrawPolicy("registerNameServerPeriod", "1000")
+	}
 }
 
 // drawProtocol spreads the worlds over the policies, the lease and the size of the controllers' quorum.

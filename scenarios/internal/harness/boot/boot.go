@@ -2,6 +2,7 @@ package boot
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"lockstep/internal/ha"
@@ -10,10 +11,8 @@ import (
 	"lockstep/node/broker"
 	"lockstep/node/client"
 	"lockstep/node/controller"
-	"lockstep/node/namesrv"
 	"lockstep/node/openfail"
 	"lockstep/node/proxy"
-	"lockstep/node/wire/acl"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
 	"lockstep/storage"
@@ -48,16 +47,6 @@ func New(s *setup.Setup, seed uint64) *Loader {
 		masters: map[string]bool{}, raftDisks: make([]raftDisk, s.Controllers+s.Spares())}
 }
 
-// Namesrv returns the boot function of a name server.
-func (ld *Loader) Namesrv(i int) func(l sim.Life) (node.Machine, sim.Doer, error) {
-	return func(l sim.Life) (node.Machine, sim.Doer, error) {
-		o := namesrv.DefaultOptions()
-		o.ListenAddr = setup.Addr(l.Node, setup.NamesrvPort)
-		m, err := namesrv.New(o)
-		return m, nil, err
-	}
-}
-
 // Client returns the boot function of a client node.
 func (ld *Loader) Client(name string) func(l sim.Life) (node.Machine, sim.Doer, error) {
 	return func(l sim.Life) (node.Machine, sim.Doer, error) {
@@ -90,6 +79,7 @@ func (ld *Loader) Broker(g, b int) func(l sim.Life) (node.Machine, sim.Doer, err
 		}
 		ld.configureClassic(g, l.Node, &o)
 		o.WaitTimeMillsInSendQueue += ld.Slack // a device that others use too is not a slow disk
+		o.CountForRocketMQ = slices.Contains(ld.Setup.Workloads, setup.ScrapeWorkload)
 		if ld.OnBroker != nil {
 			ld.OnBroker(l, &o)
 		}
@@ -98,8 +88,8 @@ func (ld *Loader) Broker(g, b int) func(l sim.Life) (node.Machine, sim.Doer, err
 		if err != nil {
 			return nil, nil, err
 		}
-		if ld.Setup.RootUser {
-			m.Protect(&acl.Policy{Users: acl.Users{setup.Root: {Name: setup.Root, Secret: setup.Root, Super: true}}})
+		if ld.Setup.RootUser || ld.Setup.Certificates {
+			m.Protect(ld.brokerPolicy())
 		}
 		if ld.Booted != nil {
 			ld.Booted(m)
@@ -124,6 +114,9 @@ func (ld *Loader) Controller(i int) func(l sim.Life) (node.Machine, sim.Doer, er
 		m, err := controller.New(o, rec)
 		if err != nil {
 			return nil, nil, err
+		}
+		if ld.Setup.Certificates {
+			m.Protect(nodesOnly())
 		}
 		return m, store, nil
 	}

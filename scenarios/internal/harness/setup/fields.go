@@ -165,7 +165,7 @@ func (s *Setup) fields() []field {
 		intField(OneWayOption, &s.OneWayClients),
 		intField("queueSyncBytes", &s.QueueSyncBytes),
 		boolField("watchAll", &s.WatchAll), boolField("skew", &s.Skew), boolField("wildClocks", &s.Wild), boolField(PebbleOption, &s.Pebble),
-		boolField("encore", &s.Encore),
+		boolField("encore", &s.Encore), boolField("crowded", &s.Crowded), boolField("certificates", &s.Certificates), boolField("namesrvFiles", &s.NamesrvFiles),
 		timeField(FaultPhaseOption, &s.FaultPhase, time.Millisecond),
 		boolField(PacedOption, &s.Paced), boolField(shortPhasesOption, &s.ShortPhases), timeField(bootAtOption, &s.BootAt, time.Millisecond),
 		intField("learners", &s.Learners), boolField("spareController", &s.SpareController), boolField("rootUser", &s.RootUser), listField("workloads", &s.Workloads),
@@ -196,6 +196,9 @@ const (
 	StrictOption  = "strict"
 	PacedOption   = "paced"
 
+	// ScrapeWorkload is the workload under which brokers count for Prometheus.
+	ScrapeWorkload = "scrape"
+
 	LoadPercentOption = "loadPercent"
 	OneWayOption      = "oneWayClients"
 
@@ -215,7 +218,7 @@ const numbersOption = "numbersKeepNodes"
 var unprinted = map[string]string{"zones": "0", "masterZone": "0", "failedZone": "0",
 	VariantOption: "", DenseOption: "false", StrictOption: "false", "exactLoss": "false", "keepReserve": "false", PendingOption: "0",
 	FaultPhaseOption: "0s", "learners": "0", "spareController": "false", "rootUser": "false", "workloads": "", "queueSyncBytes": "0",
-	"encore":          "false",
+	"encore": "false", "crowded": "false", "certificates": "false", "namesrvFiles": "false",
 	LoadPercentOption: "0", OneWayOption: "0", numbersOption: "false",
 	PacedOption: "false", shortPhasesOption: "false", bootAtOption: "0s", "fixedBodies": "false", "unboundSends": "false", goRetryOption: "false"}
 

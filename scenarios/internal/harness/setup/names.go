@@ -2,6 +2,7 @@ package setup
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -92,6 +93,11 @@ func GroupOf(node string) string {
 
 // IsBroker reports whether a node name is that of a broker.
 func IsBroker(node string) bool { return len(node) == 2 && node[0] >= 'a' && node[0] <= 'b' }
+
+// IsServer reports whether a node is a broker, a controller, a name server or a proxy.
+func (s *Setup) IsServer(node string) bool {
+	return s.hasNode(node) || slices.Contains(Names(s.Namesrvs, NamesrvNode), node)
+}
 
 // GroupIndex is the index of a group by its name.
 func GroupIndex(group string) int { return int(group[len(group)-1] - 'a') }

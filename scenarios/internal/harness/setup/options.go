@@ -160,6 +160,7 @@ const checkEvery = 16
 func (s *Setup) Hardware() sim.Options {
 	o := s.World
 	o.DiskWriteBack = !s.NoWriteBack
+	o.Crowded = s.Crowded
 	o.Net.Codec = o.Net.Codec || s.CodecInLoop
 	if s.Linger {
 		o.Linger = decide.Dist{Lo: 0, Hi: int64(200 * time.Microsecond)}

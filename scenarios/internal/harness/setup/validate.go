@@ -157,7 +157,8 @@ func (s *Setup) Follow(p *sim.Plan) error {
 	s.Proxies, s.PendingRate, s.Learners, s.SpareController, s.RootUser, s.Workloads = 0, 0, 0, false, false, nil
 	s.GoAvoidsFailedGroup = hasOldGoProfile(p)
 	s.OneWayClients = 0
-	s.Encore = false
+	s.Encore, s.Crowded = false, false
+	s.Certificates, s.NamesrvFiles = false, false
 	s.NumbersKeepNodes = false
 	s.NoWriteBack = true                // unless the plan has writeBackOption
 	_, s.Files = p.Setting(FilesOption) // a plan of 0.6.0 or earlier has none, and keeps the defaults that it ran with
