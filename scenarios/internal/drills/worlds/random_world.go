@@ -16,6 +16,7 @@ import (
 	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/harness/faultmodel"
 	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/scenarios/internal/harness/workload"
 	"lockstep/scenarios/internal/steps"
 	"lockstep/sim"
 )
@@ -72,7 +73,7 @@ var randomWorld = &harness.Drill{
 	Least: checker.Activity{Before: 10, After: 10},
 	Rare: []string{"log cut", "set change refused", "confirm frozen", "lease expired", "nobody electable", "elected from the retained",
 		"elected when all were back", "disk replaced", "rebuild needed", forcedMark, promotedMark, goneMark, amnesiaMark, untracedMark, remountedMark, voterRolledBackMark, entriesLostMark, majorityMark, liveMark, repairedMark, salvagedMark, controllerMark, controllerDiskMark, queueFileMark, fileDamageMark, skippedMark, forkedMark, harness.PendingJudged, harness.Moved, harness.KeyFound, harness.KeyAbsent,
-		harness.QueuesUnopened, harness.QueuesUnwritten, goodputMark, harness.EncoreMark},
+		harness.QueuesUnopened, harness.QueuesUnwritten, goodputMark, harness.EncoreMark, workload.DialogueHeld},
 	Assertions: []harness.Assertion{
 		{Name: harness.NoLoss, Text: "a strict world loses nothing, and an open one only what its policy and its faults allow", Check: func(r *harness.Run) string {
 			if c := r.Judge.Ledger.Counts; c.Lost != c.LossAllowed {

@@ -26,6 +26,7 @@ type Client struct {
 
 	workload    Workload     // zero for a client that Start has not made
 	groupScript *GroupScript // nil unless the workload is "group"
+	talk        *talk        // nil unless it holds dialogues
 	post        *load.Postman
 	lastAnswer  map[string]int64 // when each address last answered
 	open        []*openRequest   // requests to the first group that have no answer
@@ -77,13 +78,20 @@ func (c *Client) Ask(addr string, f wire.Frame, done func(answer *wire.Frame)) {
 
 // AskAny sends a request. done is called with any answer.
 func (c *Client) AskAny(addr string, f wire.Frame, done func(answer *wire.Frame)) {
-	asked, l := c.World.Now(), &openRequest{load.KeepFrame(&f), done}
+	l := &openRequest{load.KeepFrame(&f), done}
 	if c.servesFirstGroup(addr) {
 		c.open = append(c.open, l)
 	}
-	forget := func() { c.open = slices.DeleteFunc(c.open, func(x *openRequest) bool { return x == l }) }
+	c.askOnce(addr, f, func(answer *wire.Frame) {
+		c.open = slices.DeleteFunc(c.open, func(x *openRequest) bool { return x == l })
+		done(answer)
+	})
+}
+
+// askOnce is AskAny for a request that is never repeated.
+func (c *Client) askOnce(addr string, f wire.Frame, done func(answer *wire.Frame)) {
+	asked := c.World.Now()
 	c.post.Post(addr, f, func(answer *wire.Frame) {
-		forget()
 		c.lastAnswer[addr] = c.World.Now()
 		done(answer)
 	})

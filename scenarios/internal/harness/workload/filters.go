@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"lockstep/checker"
-	"lockstep/node/broker"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/setup"
@@ -22,10 +21,7 @@ const (
 
 // Consumers wait for messages with a tag or with a drawn SQL92 expression, by pull and by pop. They must get only
 // what their filter selects, and a pull may pass over nothing of that. The broker's invariants see one that sleeps beside it.
-var _ = register(Workload{Name: "filters", Probe: probePull, Topics: []Topic{{filterTopic, 1}},
-	Needs: func(v *setup.View) setup.Setting {
-		return v.MasterWith("enablePropertyFilter", func(o *broker.Options) bool { return !o.EnablePropertyFilter })
-	},
+var _ = register(Workload{Name: "filters", Probe: probePull, Topics: []Topic{{filterTopic, 1}}, Needs: noPropertyFilters,
 	Start: func(c *Client) {
 		l := &filterLoad{Client: c, articles: map[string]article{}, stored: map[int64]article{}}
 		l.popped = l.drawFilter()

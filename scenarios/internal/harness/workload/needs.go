@@ -30,6 +30,10 @@ func noRecalls(v *setup.View) setup.Setting {
 	return v.MasterWith("recallMessageEnable", func(o *broker.Options) bool { return !o.RecallMessageEnable })
 }
 
+func noPropertyFilters(v *setup.View) setup.Setting {
+	return v.MasterWith("enablePropertyFilter", func(o *broker.Options) bool { return !o.EnablePropertyFilter })
+}
+
 func noKeyIndex(v *setup.View) setup.Setting {
 	return v.MasterWith("messageIndexEnable", func(o *broker.Options) bool { return !o.MessageIndexEnable })
 }

@@ -1,0 +1,239 @@
+package workload
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"lockstep/internal/ha"
+	"lockstep/internal/prng"
+	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/setup"
+)
+
+// A dialogue is a list of requests whose answers follow from the earlier ones. It is held again and again under
+// faults, and once more as the workload's probe.
+//
+// Under faults any request may be refused, which ends the dialogue. A wrong answer is a finding if nothing has
+// disturbed the servers since the dialogue began. The probe demands the right answer to every request.
+type dialogue struct {
+	servers   []string // whose state the answers show
+	exchanges []exchange
+}
+
+// exchange is one step of a dialogue. It calls done at most once.
+type exchange struct {
+	about string
+	start func(done func(outcome))
+}
+
+// outcome is how an exchange has ended. The zero value is the right answer.
+type outcome struct {
+	refused bool // the server has not done it, or does not know yet
+	problem string
+}
+
+func notYet(why string) outcome { return outcome{refused: true, problem: why} }
+
+// differs is the outcome of an answer that must say want.
+func differs[T comparable](got, want T) outcome {
+	if got == want {
+		return outcome{}
+	}
+	return outcome{problem: fmt.Sprintf("it says %v, and should say %v", got, want)}
+}
+
+// DialogueHeld marks a dialogue that has reached its end before the healing.
+const DialogueHeld = "dialogue held under faults"
+
+// dialoguePeriod is the mean time between two dialogues of a workload.
+const dialoguePeriod = 8 * time.Second
+
+// dialoguePatience is how long an exchange may take before the next dialogue begins.
+const dialoguePatience = answerTimeout + time.Second
+
+// withDialogue makes a workload of the dialogues that a function draws. That gets the first group's master.
+func withDialogue(w Workload, begin func(c *Client) func(master string) dialogue) Workload {
+	fits := w.SetUp
+	w.SetUp = func(rnd *prng.Source, s *setup.Setup) bool { // most of a dialogue's paths need no rare fault
+		if fits != nil {
+			return fits(rnd, s)
+		}
+		return rnd.Chance(1, 2)
+	}
+	w.Start = func(c *Client) {
+		c.talk = &talk{Client: c, draw: begin(c)}
+		c.Every(dialoguePeriod, c.talk.begin)
+	}
+	w.Probe = func(p *probe) { p.talk.probe(p) }
+	return w
+}
+
+// talk holds one workload's dialogues, one at a time.
+type talk struct {
+	*Client
+	draw       func(master string) dialogue
+	current    int   // counts the dialogues
+	busyUntil  int64 // the current one may still get an answer
+	unanswered int   // exchanges of all dialogues
+}
+
+func (t *talk) begin() {
+	master, began := t.One("@master/a"), t.World.Now()
+	if t.Healing || master == "" || began < t.busyUntil {
+		return
+	}
+	t.current++
+	own, d := t.current, t.draw(master)
+	epoch, _ := t.Judge.Serving(master)
+	alone := t.unanswered == 0 // a request of an earlier dialogue may arrive at any time
+	var next func(i int)
+	next = func(i int) {
+		if i == len(d.exchanges) {
+			t.Mark(DialogueHeld)
+			return
+		}
+		t.unanswered++
+		t.busyUntil = t.World.Now() + int64(dialoguePatience)
+		d.exchanges[i].start(func(o outcome) {
+			t.unanswered--
+			if own != t.current {
+				return
+			}
+			t.busyUntil = 0
+			switch {
+			case o.problem == "":
+				next(i + 1)
+			case !o.refused && alone && t.undisturbed(d.servers, began) && t.stillLeads(master, epoch):
+				t.Fail(t.workload.Name, "wrong-answer", "%s: %s", d.exchanges[i].about, o.problem)
+			}
+		})
+	}
+	next(0)
+}
+
+func (t *talk) undisturbed(servers []string, since int64) bool {
+	return !slices.ContainsFunc(servers, func(name string) bool { return t.Truth.Troubled(name, since) })
+}
+
+func (t *talk) stillLeads(master string, epoch ha.MasterEpoch) bool {
+	own, _ := t.Judge.Serving(master)
+	newest, _ := t.Truth.Newest(setup.GroupName(0))
+	return epoch != 0 && own == epoch && newest <= epoch
+}
+
+// probe is left out where a held feature level or a user's files may rule out any of the requests.
+func (t *talk) probe(p *probe) {
+	if p.failure != "" || t.Setup.Files || t.Setup.View().HoldsLevel() {
+		return
+	}
+	t.current++
+	for _, x := range t.draw(t.One("@master/a")).exchanges {
+		open := p.failure == ""
+		if !open {
+			return
+		}
+		x.start(func(o outcome) {
+			p.expect(!open || o.problem == "", "%s: %s", x.about, o.problem)
+			open = false
+		})
+		p.World.RunWhile(p.World.Now()+int64(max(p.timeout, dialoguePatience)), func() bool { return open })
+		if open {
+			p.expect(false, "%s: there is no answer", x.about)
+			p.timeout, open = min(2*p.timeout, setup.LongestWait), false
+		}
+	}
+}
+
+// party is a client and the address that it talks to.
+type party struct {
+	*Client
+	addr string
+}
+
+// asks is an exchange of one request, which is made only when its turn has come.
+func (p party) asks(about string, request func() wire.Frame, judge func(answer *wire.Frame) outcome) exchange {
+	return exchange{about, func(done func(outcome)) {
+		p.askOnce(p.addr, sealed(request()), func(answer *wire.Frame) { done(judge(answer)) })
+	}}
+}
+
+// gets demands a success that says the right thing.
+func (p party) gets(about string, f wire.Frame, judge func(answer *wire.Frame) outcome) exchange {
+	return p.asks(about, func() wire.Frame { return f }, ifSuccess(judge))
+}
+
+// does demands a success.
+func (p party) does(about string, f wire.Frame) exchange {
+	return p.asks(about, func() wire.Frame { return f }, anySuccess)
+}
+
+var anySuccess = ifSuccess(func(*wire.Frame) outcome { return outcome{} })
+
+// isRefused demands a refusal with a code. Another one may have a cause of its own.
+func (p party) isRefused(about string, f wire.Frame, code int32) exchange {
+	return p.asks(about, func() wire.Frame { return f }, func(answer *wire.Frame) outcome {
+		switch answer.Head.Code {
+		case code:
+			return outcome{}
+		case wire.CodeSuccess:
+			return outcome{problem: "it succeeds"}
+		}
+		return refusalOf(answer)
+	})
+}
+
+const aPause = "a pause"
+
+// waits lets time pass.
+func (c *Client) waits(d time.Duration) exchange {
+	return exchange{aPause, func(done func(outcome)) { c.After(d, func() { done(outcome{}) }) }}
+}
+
+func refusalOf(answer *wire.Frame) outcome {
+	return notYet("it gets " + wire.ResponseName(answer.Head.Code) + ": " + answer.Head.Remark)
+}
+
+func ifSuccess(judge func(*wire.Frame) outcome) func(*wire.Frame) outcome {
+	return func(answer *wire.Frame) outcome {
+		if answer.Head.Code != wire.CodeSuccess {
+			return refusalOf(answer)
+		}
+		return judge(answer)
+	}
+}
+
+// saying judges an answer by its JSON body.
+func saying[T comparable, B wireBody](want T, read func(B) T) func(*wire.Frame) outcome {
+	return func(answer *wire.Frame) outcome {
+		var b B
+		if err := wire.UnmarshalBody(answer.Body, &b); err != nil {
+			return outcome{problem: err.Error()}
+		}
+		return differs(read(b), want)
+	}
+}
+
+// wireBody is the bodies that dialogues read.
+type wireBody interface {
+	wire.RouteData | wire.TopicList | wire.KVTable | wire.TopicConfig | wire.SubscriptionGroupConfig | wire.Assignments | wire.ClusterInfo
+}
+
+// some draws n of the exchanges.
+func some(c *Client, n int, all ...exchange) (drawn []exchange) {
+	for range n {
+		drawn = append(drawn, setup.Pick(c.Rnd, all...))
+	}
+	return drawn
+}
+
+// brokerParty talks to a broker's own port.
+func brokerParty(c *Client, broker string) party {
+	return party{c, setup.Addr(broker, setup.BrokerPort)}
+}
+
+// sealed gives a request a checksum, because a damaged one would rightly get another answer.
+func sealed(f wire.Frame) wire.Frame {
+	wire.Seal(&f)
+	return f
+}
