@@ -26,6 +26,8 @@ type GRPCClient struct {
 	streams bool // it opens a telemetry stream on each connection
 	onCheck func(*pb.RecoverOrphanedTransactionCommand)
 	topic   string // the topic whose check-backs onCheck answers
+
+	authorization, date string // of a client that signs in
 }
 
 // NewGRPCClient adds a client that begins with the proxy of that number. The setup must have one.
@@ -64,7 +66,7 @@ func (g *GRPCClient) begin(method wire.Method, request proto.Message, timeout ti
 	if command, ok := request.(*pb.TelemetryCommand); ok && command.GetSettings().GetSubscription() != nil {
 		id += "@" + command.GetSettings().GetSubscription().GetGroup().GetName()
 	}
-	f := (&wire.Call{Method: method, ClientID: id, Timeout: timeout}).Frame(0, body)
+	f := (&wire.Call{Method: method, ClientID: id, Timeout: timeout, Authorization: g.authorization, DateTime: g.date}).Frame(0, body)
 	wire.Seal(&f) // TLS would detect a damaged byte
 	g.post.Post(g.Endpoint(), f, answer)
 }
