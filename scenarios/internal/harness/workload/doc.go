@@ -30,6 +30,19 @@
 //   - "locks" has three clients lock and unlock two queues.
 //   - "gateway" has two broker groups and two proxies. New gRPC consumers, whose calls go to either
 //     proxy, must get all that is sent after their first receive.
+//   - "consent" asks the controllers for what may lose data, without accepting that.
+//
+// The others are dialogues: lists of requests whose answers follow from the earlier ones. One world in six draws each,
+// and "sdk" one in three of those with a proxy. Their probe is left out with a user's files or a held feature level.
+//
+//   - "assignment" lets the master share queues between two consumers.
+//   - "letters" replays a pop consumer's dead letter, and asks for the messages that no consumer gets.
+//   - "names" keeps keys in a name server, and registers a pair of RocketMQ's brokers whose master falls silent.
+//   - "retries" sends to a retry topic up to and beyond the group's limit, and makes illegal sends.
+//   - "scrape" reads the metrics of all servers, and compares a consumer's lag with its commit.
+//   - "sdk" is a whole gRPC session, from sign-in to goodbye.
+//   - "settings" changes the attributes of a topic and a group, with mistakes.
+//   - "subscriptions" pulls with the filter of a heartbeat, and makes a consumer's mistakes.
 //
 // Three loads are not registered. PendingLoad sends timers, recalls, transactions and send-backs, and has the
 // option pendingRate. A drill starts ProbeKeys and ProbeRecords itself.
