@@ -14,11 +14,11 @@ import (
 )
 
 // covered are the packages that simulated worlds can run: the machines and the store.
-var covered = []string{"lockstep/node/broker/...", "lockstep/node/controller/...", "lockstep/node/namesrv", "lockstep/node/proxy",
-	"lockstep/node/internal/...", "lockstep/storage", "lockstep/storage/internal/..."}
+var covered = []string{"lockstep/node/broker/...", "lockstep/node/controller/...", "lockstep/node/namesrv/...", "lockstep/node/proxy/...",
+	"lockstep/node/internal/...", "lockstep/storage", "lockstep/storage/internal/...", "lockstep/storage/raftstore"}
 
 // codeCoverage is a temporary folder with an instrumented drill binary and its workers' counters.
-type codeCoverage struct{ dir string }
+type codeCoverage struct{ dir, root string }
 
 // instrument builds that binary from the repository, and makes the pool run it.
 func instrument(ctx context.Context, p *pool.Pool) (*codeCoverage, error) {
@@ -30,7 +30,7 @@ func instrument(ctx context.Context, p *pool.Pool) (*codeCoverage, error) {
 	if err != nil {
 		return nil, err
 	}
-	c, bin := &codeCoverage{dir}, filepath.Join(dir, "drill")
+	c, bin := &codeCoverage{dir, root}, filepath.Join(dir, "drill")
 	// Only a main package that is instrumented itself writes counters.
 	build := exec.CommandContext(ctx, "go", "build", "-cover", "-coverpkg", "lockstep/cmd/drill,"+strings.Join(covered, ","), "-o", bin, "./cmd/drill")
 	build.Dir = root
@@ -43,25 +43,32 @@ func instrument(ctx context.Context, p *pool.Pool) (*codeCoverage, error) {
 
 func (c *codeCoverage) close() error { return os.RemoveAll(c.dir) }
 
-// report prints the functions that no run entered, and the share of statements that ran.
-func (c *codeCoverage) report(out io.Writer) error {
+// report prints the functions that no run entered, and the share of each package's statements that ran.
+func (c *codeCoverage) report(out io.Writer) (reach, error) {
 	functions, err := exec.Command("go", "tool", "covdata", "func", "-i", c.dir, "-pkg", strings.Join(covered, ",")).CombinedOutput()
 	if err != nil {
-		return fmt.Errorf("go tool covdata: %w: %s", err, functions)
+		return nil, fmt.Errorf("go tool covdata: %w: %s", err, functions)
 	}
-	_, err = io.WriteString(out, neverEntered(string(functions)))
-	return err
+	file := filepath.Join(c.dir, "profile")
+	if text, err := exec.Command("go", "tool", "covdata", "textfmt", "-i", c.dir, "-o", file).CombinedOutput(); err != nil {
+		return nil, fmt.Errorf("go tool covdata: %w: %s", err, text)
+	}
+	profile, err := os.ReadFile(file)
+	if err != nil {
+		return nil, err
+	}
+	r := readReach(string(profile), os.DirFS(c.root))
+	_, err = io.WriteString(out, neverEntered(string(functions))+r.String())
+	return r, err
 }
 
 // neverEntered condenses the output of "go tool covdata func" to a line for each file.
 func neverEntered(functions string) string {
 	var b strings.Builder
-	last, total, missed, all := "", "0%", 0, 0
+	last, missed, all := "", 0, 0
 	for line := range strings.Lines(functions) {
 		switch words := strings.Fields(line); {
-		case len(words) != 3:
-		case words[0] == "total":
-			total = words[2]
+		case len(words) != 3, words[0] == "total":
 		case words[2] != "0.0%":
 			all++
 		default:
@@ -73,5 +80,5 @@ func neverEntered(functions string) string {
 			missed, all = missed+1, all+1
 		}
 	}
-	return fmt.Sprintf("\nfunctions that no run entered%s\n%d of %d functions were never entered; %s of the statements ran\n", b.String(), missed, all, total)
+	return fmt.Sprintf("\nfunctions that no run entered%s\n%d of %d functions were never entered\n", b.String(), missed, all)
 }

@@ -14,7 +14,10 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// The flags that name files. A name means the same in every command. --recovery is an input, unless it is updated.
+// baselineFlags name an input, unless it is updated.
+var baselineFlags = []string{"recovery", "reach"}
+
+// The flags that name files. A name means the same in every command.
 var (
 	outputFlags  = []string{"json", "junit", "html", "save", "write"}
 	inputFlags   = []string{"config", "compare"}
@@ -24,10 +27,12 @@ var (
 // refuseOverwrites runs before every command. No output may be a file that the command reads, or another of its outputs.
 func refuseOverwrites(cmd *cobra.Command, args []string) error {
 	outputs, inputs := outputFlags, argumentFiles(cmd, args)
-	if slices.Contains(flagValues(cmd, "update-recovery"), "true") {
-		outputs = append(slices.Clone(outputs), "recovery")
-	} else {
-		inputs = append(inputs, flagValues(cmd, "recovery")...)
+	for _, name := range baselineFlags {
+		if slices.Contains(flagValues(cmd, "update-"+name), "true") {
+			outputs = append(slices.Clone(outputs), name)
+		} else {
+			inputs = append(inputs, flagValues(cmd, name)...)
+		}
 	}
 	inputs = slices.Concat(inputs, flagValues(cmd, inputFlags...), drillFiles(flagValues(cmd, "drill")), programFiles(cmd))
 

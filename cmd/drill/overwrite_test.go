@@ -74,7 +74,7 @@ func TestOutputsThatOverwriteNothing(t *testing.T) {
 
 func TestEveryFileFlagIsGuarded(t *testing.T) {
 	namesFile := regexp.MustCompile("`FILE`|this file")
-	known := slices.Concat(outputFlags, inputFlags, []string{"recovery"})
+	known := slices.Concat(outputFlags, inputFlags, baselineFlags)
 	for _, cmd := range rootCommand().Commands() {
 		cmd.Flags().VisitAll(func(flag *pflag.Flag) {
 			if namesFile.MatchString(flag.Usage) && !slices.Contains(known, flag.Name) {

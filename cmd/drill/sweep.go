@@ -36,6 +36,7 @@ type sweepFlags struct {
 
 	failures failureFlags
 	recovery recoveryFlags
+	reach    reachFlags
 	list     runList
 }
 
@@ -70,13 +71,14 @@ their runs. Add --runs to get a number of them.`,
 	c.Flags().BoolVar(&f.first, "first", false, "stop at the first failure")
 	c.Flags().BoolVar(&f.brief, "until-finding", false, "end a failing run at its first finding; its replay runs whole")
 	c.Flags().BoolVar(&f.marks, "require-marks", false, "fail if a drill has an assertion or a rare state that no run reached")
-	c.Flags().BoolVar(&f.cover, "coverage", false, "print how many runs reached each fault kind × role × protocol phase, and the functions that no run entered")
+	c.Flags().BoolVar(&f.cover, "coverage", false, "print how many runs reached each fault kind × role × protocol phase, the functions that no run entered, and the share of each package that ran")
 	f.set.add(c)
 	addWideFlag(c, &f.out.wide)
 	c.Flags().StringVar(&f.out.file, "json", "", "write one report a line to this file")
 	f.out.junit.addFlag(c)
 	f.failures.add(c)
 	f.recovery.add(c)
+	f.reach.add(c)
 	if err := errors.Join(c.RegisterFlagCompletionFunc("drill", completeDrills), c.RegisterFlagCompletionFunc("with", completeVerbs)); err != nil {
 		panic(err) // the flags were defined above
 	}
@@ -97,7 +99,7 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 	if cmd.Flags().Changed("with") && len(f.with) == 0 {
 		f.with = []string{""} // an empty shell variable must not select every seed
 	}
-	if err := errors.Join(atLeast("jobs", f.jobs, 1), atLeast("twice", f.twice, 0), f.notBackwards(), f.failures.check(), f.recovery.read()); err != nil {
+	if err := errors.Join(atLeast("jobs", f.jobs, 1), atLeast("twice", f.twice, 0), f.notBackwards(), f.failures.check(), f.recovery.read(), f.reach.read(f.cover)); err != nil {
 		return err
 	}
 	if f.shard != "" && f.recovery.file != "" {
@@ -127,7 +129,9 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 	}}
 	var code *codeCoverage
 	if f.cover {
-		if code, err = instrument(ctx, p); err != nil {
+		if code, err = instrument(ctx, p); err != nil && f.reach.file != "" {
+			return fmt.Errorf("--reach: %w", err)
+		} else if err != nil {
 			fmt.Fprintf(cmd.ErrOrStderr(), "functions are not listed: %v\n", err)
 		} else {
 			defer func() { _ = code.close() }() // a temporary folder
@@ -145,7 +149,11 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 	}
 	var functions strings.Builder
 	if code != nil {
-		problem = cmp.Or(problem, code.report(&functions))
+		reached, err := code.report(&functions)
+		problem = cmp.Or(problem, err)
+		if problem == nil && len(t.failed) == 0 {
+			problem = f.reach.judge(reached)
+		}
 	}
 	return f.out.conclude(t, problem, func() error {
 		t.printAll()
