@@ -101,7 +101,7 @@ bench-peers: ## Compare speed with other brokers
 	mkdir -p out
 	bin/benchpeers --lockstep bin/lockstep --drill bin/drill --sdk-load bin/sdk-load --nats-server bin/nats-server --samples out/peers.json $(ARGS)
 
-bench-overload: ## Measure goodput on overloaded links
+bench-overload: ## Measure goodput on overloaded links and volumes; needs root
 	$(GO) build -o bin/ ./cmd/lockstep
 	$(GO) build -C chaos/interop -o "$(CURDIR)/bin/benchoverload" ./benchoverload
 	bin/benchoverload $(ARGS) $(or $(SYSTEMS),bin/lockstep rocketmq)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strconv"
 	"strings"
@@ -65,13 +66,19 @@ func (r result) percent(o outcome) float64 {
 	return 100 * float64(r.sends[o]) / float64(r.sends[acknowledged]+r.sends[refused]+r.sends[unknown])
 }
 
-// runLoad starts a group, offers it one load and kills it.
-func runLoad(ctx context.Context, group twin.Group, start twin.Starter, factor loadFactor, duration time.Duration) (result, error) {
+// runLoad starts a group with a bottleneck, offers it one load, kills it and removes the bottleneck.
+func runLoad(ctx context.Context, group twin.Group, start twin.Starter, limit bottleneck, factor loadFactor, duration time.Duration) (_ result, err error) {
+	var undo cleanup
 	defer func() {
+		err = errors.Join(err, undo.run())
 		for _, member := range group {
 			member.Kill()
 		}
 	}()
+	start, err = limit.impose(group, start, &undo)
+	if err != nil {
+		return result{}, err
+	}
 	master, err := group.Start(ctx, start)
 	if err != nil {
 		return result{}, err
@@ -80,7 +87,7 @@ func runLoad(ctx context.Context, group twin.Group, start twin.Starter, factor l
 		return result{}, err
 	}
 	l := openLoop{controller: group[1].Addr, master: master.Addr}
-	l.run(ctx, factor, duration)
+	l.run(ctx, bodiesPerSecond(factor)*limit.capacity(), duration)
 	return l.result, ctx.Err()
 }
 
@@ -109,9 +116,9 @@ type openLoop struct {
 	result result
 }
 
-func (l *openLoop) run(ctx context.Context, factor loadFactor, duration time.Duration) {
+func (l *openLoop) run(ctx context.Context, rate bodiesPerSecond, duration time.Duration) {
 	var calls sync.WaitGroup
-	interval := time.Duration(float64(time.Second) / (float64(factor) * capacity))
+	interval := time.Duration(float64(time.Second) / float64(rate))
 	began := time.Now()
 	for due := time.Duration(0); due < duration && ctx.Err() == nil; due += interval {
 		time.Sleep(time.Until(began.Add(due)))

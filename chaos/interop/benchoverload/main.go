@@ -1,11 +1,13 @@
-// Command benchoverload measures the goodput of real daemons whose replication links are overloaded.
+// Command benchoverload measures the goodput of real daemons whose replication links or volumes are overloaded.
 // docs/operate/performance.md has the method and the results.
 //
 //	make bench-overload
-//	make bench-overload SYSTEMS="bin/lockstep /path/to/older/lockstep" ARGS="--loads 2"
+//	make bench-overload SYSTEMS="bin/lockstep /path/to/older/lockstep" ARGS="--limits links --loads 2"
 //
-// A system is a lockstep binary, or the word rocketmq, and takes about three minutes. The command runs in a
+// A system is a lockstep binary, or the word rocketmq, and takes about six minutes. The command runs in a
 // network namespace of its own. It needs Linux with unshare, ip and tc, and for RocketMQ Maven and JDK 17.
+// Volumes also need root, mkfs.ext4, loop devices and the block I/O controller of control groups.
+// Their images lie in TMPDIR, where a tmpfs keeps the real disk out of the measurement.
 package main
 
 import (
@@ -34,17 +36,46 @@ type loadFactor float64
 
 const minLoad, maxLoad loadFactor = 0.1, 16
 
+const minCapacity, maxCapacity bodiesPerSecond = 1, 1000
+
+// plan is what each system is measured with.
+type plan struct {
+	limits   []bottleneck
+	factors  []loadFactor
+	duration time.Duration
+}
+
 func main() {
-	loads := flag.String("loads", "0.5,1,2,4", "offered loads, as `MULTIPLES` of the capacity")
+	limitNames := flag.String("limits", "links,volumes", "the `RESOURCES` to overload, one after the other")
+	linkRate := flag.Uint64("link-rate", 16_000_000, "`BITS` a second that a broker may send to its slaves")
+	volumeRate := flag.Uint64("volume-rate", 2_000_000, "`BYTES` a second that a broker may write to its volume")
+	loads := flag.String("loads", "0.5,1,1.4,2,4", "offered loads, as `MULTIPLES` of the capacity")
 	duration := flag.Duration("duration", 30*time.Second, "length of each load, of which the first 10 s are not measured")
 	flag.Parse()
-	factors, err := parseLoads(*loads)
+	limits, limitsErr := parseLimits(*limitNames, links{rate: bitsPerSecond(*linkRate)}, volumes{rate: bytesPerSecond(*volumeRate)})
+	factors, loadsErr := parseLoads(*loads)
+	err := errors.Join(limitsErr, loadsErr)
 	if err == nil {
-		err = run(flag.Args(), factors, *duration)
+		err = run(flag.Args(), plan{limits: limits, factors: factors, duration: *duration})
 	}
 	if err != nil {
 		log.Fatal(err)
 	}
+}
+
+func parseLimits(list string, known ...bottleneck) (limits []bottleneck, err error) {
+	for name := range strings.SplitSeq(list, ",") {
+		i := slices.IndexFunc(known, func(b bottleneck) bool { return b.String() == name })
+		if i < 0 {
+			return nil, fmt.Errorf("--limits has %q: give links, volumes or both, separated by a comma", name)
+		}
+		if capacity := known[i].capacity(); capacity < minCapacity || capacity > maxCapacity {
+			return nil, fmt.Errorf("the %s would carry %.1f messages a second: choose a --link-rate or --volume-rate that gives %v to %v",
+				name, capacity, minCapacity, maxCapacity)
+		}
+		limits = append(limits, known[i])
+	}
+	return limits, nil
 }
 
 func parseLoads(list string) (factors []loadFactor, err error) {
@@ -60,14 +91,19 @@ func parseLoads(list string) (factors []loadFactor, err error) {
 	return factors, nil
 }
 
-func run(systems []string, factors []loadFactor, duration time.Duration) error {
+func run(systems []string, p plan) error {
 	if len(systems) == 0 {
 		return errors.New("no system to measure: name lockstep binaries, or rocketmq")
 	}
-	if duration < ramp+time.Second {
+	if p.duration < ramp+time.Second {
 		return fmt.Errorf("--duration must be at least %v", ramp+time.Second)
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	// Isolate makes any user look like root, so this check comes first.
+	if os.Geteuid() != 0 && slices.ContainsFunc(p.limits, needsRoot) {
+		return errors.New(volumeRemedy)
+	}
+	// A closed terminal or pipe must not skip the cleanup either.
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
 	defer stop()
 	if slices.Contains(systems, rocketMQ) {
 		if _, err := javamq.Classpath(ctx); err != nil {
@@ -77,22 +113,43 @@ func run(systems []string, factors []loadFactor, duration time.Duration) error {
 	if err := javamq.Isolate(); err != nil {
 		return err
 	}
-	if err := limitUplinks(twin.New("")); err != nil {
-		return err
+	for _, limit := range p.limits {
+		if err := probe(limit); err != nil {
+			return err
+		}
+		fmt.Printf("Capacity of the %v: %.1f messages of %d bytes a second\n", limit, limit.capacity(), bodyBytes)
 	}
-	fmt.Printf("Capacity: %.1f messages of %d bytes a second\n\n", capacity, bodyBytes)
-	fmt.Println("| System | Load | Goodput, % of capacity | Refused, % of sends | Unknown, % of sends | Elections |")
-	fmt.Println("|---|---|---|---|---|---|")
-	for _, system := range systems {
-		if err := measure(ctx, system, factors, duration); err != nil {
-			return fmt.Errorf("%s: %w", system, err)
+	fmt.Println("\n| Limit | System | Load | Goodput, % of capacity | Refused, % of sends | Unknown, % of sends | Elections |")
+	fmt.Println("|---|---|---|---|---|---|---|")
+	for _, limit := range p.limits {
+		for _, system := range systems {
+			if err := measure(ctx, system, limit, p); err != nil {
+				return fmt.Errorf("%s: %w", system, err)
+			}
 		}
 	}
 	return nil
 }
 
-// measure prints a row for each load. It keeps the daemons' files only if it fails.
-func measure(ctx context.Context, system string, factors []loadFactor, duration time.Duration) error {
+func needsRoot(limit bottleneck) bool {
+	_, isVolumes := limit.(volumes)
+	return isVolumes
+}
+
+// probe sets a bottleneck up and removes it, so that a missing right or tool shows before the first measurement.
+func probe(limit bottleneck) error {
+	dir, err := os.MkdirTemp("", "benchoverload")
+	if err != nil {
+		return err
+	}
+	var undo cleanup
+	undo.add(func() error { return os.RemoveAll(dir) })
+	_, err = limit.impose(twin.New(dir), nil, &undo)
+	return errors.Join(err, undo.run())
+}
+
+// measure prints a row for each load. It keeps the daemons' files only if it fails, and never their volumes.
+func measure(ctx context.Context, system string, limit bottleneck, p plan) error {
 	dir, err := os.MkdirTemp("", "benchoverload")
 	if err != nil {
 		return err
@@ -106,14 +163,18 @@ func measure(ctx context.Context, system string, factors []loadFactor, duration 
 	if system == rocketMQ {
 		start = twin.RocketMQ()
 	}
-	for i, factor := range factors {
+	for i, factor := range p.factors {
 		group := twin.New(filepath.Join(dir, strconv.Itoa(i)), "mappedFileSizeCommitLog=67108864")
-		r, err := runLoad(ctx, group, start, factor, duration)
+		r, err := runLoad(ctx, group, start, limit, factor, p.duration)
+		if ctx.Err() != nil {
+			err = errors.Join(context.Cause(ctx), err)
+		}
 		if err != nil {
 			return fmt.Errorf("%w: see the logs in %s", err, dir)
 		}
-		goodput := 100 * float64(r.sends[acknowledged]) / (capacity * (duration - ramp).Seconds())
-		fmt.Printf("| %s | %v | %.0f | %.1f | %.1f | %d |\n", system, factor, goodput, r.percent(refused), r.percent(unknown), r.elections)
+		goodput := 100 * float64(r.sends[acknowledged]) / (float64(limit.capacity()) * (p.duration - ramp).Seconds())
+		fmt.Printf("| %v | %s | %v | %.0f | %.1f | %.1f | %d |\n",
+			limit, system, factor, goodput, r.percent(refused), r.percent(unknown), r.elections)
 		if r.refusal != "" {
 			log.Printf("the last refusal: %s", r.refusal)
 		}
