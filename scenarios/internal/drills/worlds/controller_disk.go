@@ -36,7 +36,8 @@ func (s step) failsControllerDisk() bool {
 var controllerName = regexp.MustCompile(`^c\d+$`)
 
 // restartController is the operator who starts a controller once its disk works again. No supervisor does that
-// after a failed write, so a strict world needs this help too.
+// after a failed write, so a strict world needs this help too. The help ends with the fault phase: the healing starts
+// every node, and a controller that fails after that must stay down for the judges to see.
 func (c *chain) restartController(e event.Event) {
 	r := c.run
 	if !slices.Contains(r.Resolve(controllers), e.Node) {
@@ -53,7 +54,7 @@ func (c *chain) restartController(e event.Event) {
 	}
 	c.extend(wait)
 	r.Cluster.After(wait, func() {
-		if refusesToRun(r, e.Node) {
+		if r.Healed == 0 && refusesToRun(r, e.Node) {
 			r.Mark(controllerDiskMark)
 			r.Operator("starts " + e.Node + " again")
 			r.Strike(sim.Start, 0, e.Node)
