@@ -63,6 +63,9 @@
 //     its visible end: with code 21, to the target of Q6. That never excuses a skip.
 //   - Wiped controllers may elect an epoch again, if no broker has begun to lead it or a later one, and
 //     no running broker has heard of it.
+//   - A name server may name an earlier master again, if no registration with a later epoch has reached it
+//     for brokerExpiryMillis, less a tenth for drift. A fault at each such broker, or at the name server,
+//     must explain that silence.
 //
 // A user's setting can give up a promise. docs/test/drills.md lists the checks that a run then leaves out and counts.
 //

@@ -104,6 +104,17 @@ func (v *Invariants) ForgetElections(group string, from ha.MasterEpoch) {
 	maps.DeleteFunc(v.told, func(c commit, _ string) bool { return c.group == group && c.epoch >= from })
 }
 
+// LowerRoute lets a name server go back to the master that a RouteChanged names. It is for one that may
+// have forgotten the later epochs. It reports whether the event does go back.
+func (v *Invariants) LowerRoute(e event.Event) bool {
+	r := route{e.Node, e.Group}
+	if !namesMaster(e) || e.Epoch >= v.routes[r] {
+		return false
+	}
+	v.routes[r] = e.Epoch
+	return true
+}
+
 // NodeDown forgets what a node that ended was doing.
 func (v *Invariants) NodeDown(node string) {
 	for _, name := range sortedKeys(v.groups) {
@@ -210,7 +221,7 @@ func (v *Invariants) node(name string) *nodeFacts {
 // is gone, epoch 0 a peer that gives none.
 func (v *Invariants) routed(e event.Event) {
 	r := route{e.Node, e.Group}
-	if e.Broker != 0 || e.Text == "" || e.Epoch == 0 {
+	if !namesMaster(e) {
 		return
 	}
 	if e.Epoch < v.routes[r] {
@@ -218,6 +229,8 @@ func (v *Invariants) routed(e event.Event) {
 	}
 	v.routes[r] = max(v.routes[r], e.Epoch)
 }
+
+func namesMaster(e event.Event) bool { return e.Broker == 0 && e.Text != "" && e.Epoch != 0 }
 
 func (v *Invariants) elected(e event.Event) {
 	g := v.group(e.Group)

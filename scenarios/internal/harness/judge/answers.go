@@ -84,6 +84,8 @@ func (j *Judge) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 		if _, ofBroker := f.Head.Ext.Get("lsStore"); !ofBroker {
 			j.switched = j.now()
 		}
+	case wire.ReqRegisterBroker:
+		j.noteRegistration(to, f)
 	case wire.ReqUpdateControllerConfig:
 		j.allowsUnclean = j.allowsUnclean || bytes.Contains(f.Body, []byte("enableElectUncleanMaster"))
 	case wire.ReqPull, wire.ReqLitePull:

@@ -12,6 +12,7 @@ const (
 	UnknownEpoch    Exemption = "exempt: reuse of an epoch that no broker knew"
 	PullNotHeld     Exemption = "exempt: long poll that the settings do not hold"
 	ReplacedMaster  Exemption = "exempt: move back at a replaced master"
+	ExpiredEpoch    Exemption = "exempt: route to an earlier master after an expiry"
 )
 
 // Exempt counts one use of an exemption.

@@ -58,6 +58,7 @@ type Judge struct {
 	lastTry     map[string]int64          // by key, when a broker last received or answered a try of a send
 	holding     holding
 	relays      relays
+	registrants registrants
 	switched    int64 // when an operator last asked for another master
 	// policyUnrecorded is set for a group whose last master began below feature.AckPolicy. The controllers then
 	// do not know how many copies that master waited for, so the next election cannot apply P21.
@@ -124,6 +125,7 @@ func NewJudge(s *setup.Setup, t *Truth, now func() int64) *Judge {
 		lastTry:          map[string]int64{},
 		holding:          newHolding(),
 		relays:           relays{},
+		registrants:      registrants{},
 		policyUnrecorded: map[string]bool{},
 		forced:           map[string]bool{},
 		unclean:          map[string]bool{},
@@ -161,6 +163,7 @@ func (j *Judge) see(e event.Event) {
 	if e.Kind == event.Writable {
 		j.noteStalledBrokers(e.Group)
 	}
+	j.forgetExpiredRoute(e)
 	if !j.awaitsLostPlace(e) {
 		j.Invariants.See(e)
 	}
@@ -374,6 +377,7 @@ func (j *Judge) OnLife(l sim.LifeChange) {
 	if l.Phase == sim.Down {
 		j.Invariants.NodeDown(l.Node)
 		j.Records.down(l.Node)
+		j.registrants.down(l.Node)
 		delete(j.relays, l.Node)
 		if b != nil {
 			b.serving, b.role, b.follows = 0, 0, false
