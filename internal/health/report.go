@@ -102,7 +102,7 @@ type Master struct {
 	Acks            int        `json:"acks"`           // otherwise it waits for this many
 	Replicas        []Replica  `json:"replicas"`       // the others, ascending by id
 
-	// OverloadedAt is the capacity beyond which it refuses sends now, or 0.
+	// OverloadedAt is the capacity beyond which it delays or refuses sends now, or 0.
 	OverloadedAt BytesPerSecond `json:"overloadedAtBytesPerSecond,omitempty"`
 }
 

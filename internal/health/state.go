@@ -135,7 +135,7 @@ func degraded(b *Broker) Verdict {
 func slow(b *Broker) Verdict {
 	m := b.Master
 	if m.OverloadedAt > 0 {
-		return Verdict{Slow, CauseOverload, fmt.Sprintf("overload: the disks or links carry %d bytes a second, and the master refuses the excess", m.OverloadedAt)}
+		return Verdict{Slow, CauseOverload, fmt.Sprintf("overload: the disks or links carry %d bytes a second, and the master delays or refuses the excess", m.OverloadedAt)}
 	}
 	if m.DiskWait >= SlowAfter {
 		return m.diskWait(Slow)

@@ -18,6 +18,7 @@ type masterSlave struct{ b *Broker }
 func (m masterSlave) connectTo(auth replication.Authority) wiring {
 	b := m.b
 	b.authority.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, &b.link, &b.master, &b.quorum, &b.slave, &b.routes, &b.metadata)
+	b.authority.ConnectSendQueue(sendRouter{b})
 	b.link.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, &b.authority, &b.quorum)
 	b.master.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, auth, &b.link, &b.quorum, &b.slave, &b.repair)
 	b.quorum.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, auth, &b.link, &b.master, &b.produce)

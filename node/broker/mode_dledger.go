@@ -21,7 +21,9 @@ func (m *dledgerMode) connect() wiring {
 	b, r := m.b, &m.member
 	// Raft is only safe if acknowledged entries are synced.
 	b.o.FlushDiskType, b.o.AckClass = SyncFlush, ha.ClassDurable
-	r.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, dledger.Services{Routes: &b.routes, Metadata: &b.metadata, Consumers: &b.consume, Producers: &b.produce, Forks: &b.repair})
+	r.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, dledger.Services{
+		Routes: &b.routes, Metadata: &b.metadata, Consumers: &b.consume, Producers: &b.produce, SendQueue: sendRouter{b}, Forks: &b.repair,
+	})
 	return wiring{admitter: r, awaiter: r, authority: r, link: r, master: r, follower: r, raftTerm: r.Term}
 }
 

@@ -2,11 +2,14 @@ package broker
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"lockstep/internal/health"
+	"lockstep/node"
+	"lockstep/node/internal/chain"
 	"lockstep/node/wire"
 	"lockstep/storage"
 )
@@ -17,9 +20,18 @@ type throttledDisk struct {
 	written int
 }
 
-// offer lets 50 ms pass with one send, and reports whether that was refused.
-func (d *throttledDisk) offer() (refused bool) {
-	const bytesPerTick = 4 << 10
+const bytesPerTick = 4 << 10
+
+// thinOptions scale the window's floor to a throttledDisk.
+func thinOptions() Options {
+	o := benchOptions()
+	o.MinSendWindowBytes = 32 << 10
+	o.MappedFileSizeCommitLog = 8 << 20
+	return o
+}
+
+// tick lets 50 ms pass.
+func (d *throttledDisk) tick() {
 	h := d.h
 	h.stuck = true
 	d.written += bytesPerTick
@@ -36,82 +48,127 @@ func (d *throttledDisk) offer() (refused bool) {
 		h.b.DiskDone(h.now, &result)
 		h.run()
 	}
-	refused = refusedAsExcess(h, h.request(wire.ReqSendMessage, sendHeader("T", 0, ""), make([]byte, 4*bytesPerTick)))
+	if len(h.held) == 0 {
+		d.written = 0
+	}
 	h.pass(50 * time.Millisecond)
-	return refused
 }
 
-// throttled overloads a master until it refuses a send or 8 s have passed.
-func throttled(h *bench) (refused bool) {
-	disk := throttledDisk{h: h}
-	for range 160 {
-		if disk.offer() {
+// offer is a tick with one send on session 1.
+func (d *throttledDisk) offer() {
+	d.h.put(1, d.h.request(wire.ReqSendMessage, sendHeader("T", 0, ""), make([]byte, 4*bytesPerTick)))
+	d.h.run()
+	d.tick()
+}
+
+func isExcess(answer wire.Frame) bool {
+	return strings.HasPrefix(answer.Head.Remark, wire.RemarkSaturated)
+}
+
+// overload reports whether a send is refused for its excess within 10 s.
+func (d *throttledDisk) overload() (refused bool) {
+	for range 200 {
+		d.offer()
+		if slices.ContainsFunc(d.h.answers[1], isExcess) {
 			return true
 		}
 	}
 	return false
 }
 
-func refusedAsExcess(h *bench, f wire.Frame) bool {
-	h.put(1, f)
-	h.run()
-	answer := h.answer(1, f.Head.Opaque)
-	return answer != nil && strings.HasPrefix(answer.Head.Remark, wire.RemarkSaturated)
+// refuses keeps the overload up, and reports whether one more send is refused for it.
+func (d *throttledDisk) refuses(s node.SessionID, f wire.Frame) bool {
+	before := d.h.b.produce.Sent().Sends
+	for range 100 { // until the window has just been filled, so that this send has to wait
+		if d.offer(); d.h.b.produce.Sent().Sends > before {
+			break
+		}
+	}
+	for range 8 {
+		d.offer()
+	}
+	d.h.put(s, f)
+	for range 10 {
+		d.offer()
+	}
+	answer := d.h.answer(s, f.Head.Opaque)
+	return answer != nil && isExcess(*answer)
 }
 
 func TestOverloadRefusesOnlyNewMessagesOfProducers(t *testing.T) {
 	const stored = "UNIQ_KEY\x01first\x02"
-	o := benchOptions()
-	o.DeduplicationWindow, o.AllowSendWithoutWait = time.Minute, true
-	h := newBench(t, o)
-	h.topic("T", 1)
-	h.topic("%DLQ%G", 1)
-	send := func(topic, properties string) wire.Frame {
-		return h.request(wire.ReqSendMessage, sendHeader(topic, 0, properties), []byte("m"))
-	}
-	refusedAsExcess(h, send("T", stored))
-	if !throttled(h) {
-		t.Fatal("nothing was refused")
-	}
-	if v := health.Assess(h.b.Health()); v.Cause != health.CauseOverload {
-		t.Errorf("the group's state is %+v, want overload", v)
-	}
-	oneWay := send("T", "")
-	oneWay.Head.Flag |= wire.FlagOneway
-	for name, c := range map[string]struct {
-		send    wire.Frame
-		refused int64
+	for _, c := range []struct {
+		name, topic, properties string
+		session                 node.SessionID
+		edit                    func(*wire.Frame)
+		refused                 bool
 	}{
-		"a new message": {send("T", "UNIQ_KEY\x01second\x02"), 1},
-		"a repeat":      {send("T", stored), 0},
-		"a retry":       {send("%RETRY%G", ""), 0},
-		"a dead letter": {send("%DLQ%G", ""), 0},
-		"no wait":       {send("T", "WAIT\x01false\x02"), 0},
-		"one way":       {oneWay, 0},
+		{name: "a new message", topic: "T", properties: "UNIQ_KEY\x01second\x02", refused: true},
+		{name: "the Go client's", topic: "T", edit: func(f *wire.Frame) { f.Head.Language = wire.LanguageGo }, refused: true},
+		{name: "a small producer's", topic: "T", session: 2},
+		{name: "a repeat", topic: "T", properties: stored},
+		{name: "a retry", topic: "%RETRY%G"},
+		{name: "a dead letter", topic: "%DLQ%G"},
+		{name: "no wait", topic: "T", properties: "WAIT\x01false\x02"},
+		{name: "a relay's first one-way send", topic: "T", edit: (*wire.Frame).AwaitOneWay},
 	} {
-		before := h.b.produce.Sent().SendsRefused
-		refusedAsExcess(h, c.send)
-		if got := h.b.produce.Sent().SendsRefused - before; got != c.refused {
-			t.Errorf("%s: %d refusals, want %d", name, got, c.refused)
+		o := thinOptions()
+		o.DeduplicationWindow, o.AllowSendWithoutWait = time.Minute, true
+		h := newBench(t, o)
+		h.topic("T", 1)
+		h.topic("%DLQ%G", 1)
+		h.ok(h.call(wire.ReqSendMessage, sendHeader("T", 0, stored), []byte("m")))
+		disk := throttledDisk{h: h}
+		if !disk.overload() {
+			t.Fatal("nothing was refused")
+		}
+		if v := health.Assess(h.b.Health()); v.Cause != health.CauseOverload {
+			t.Errorf("the group's state is %+v, want overload", v)
+		}
+		send := h.request(wire.ReqSendMessage, sendHeader(c.topic, 0, c.properties), []byte("m"))
+		if c.edit != nil {
+			c.edit(&send)
+		}
+		if got := disk.refuses(max(c.session, 1), send); got != c.refused {
+			t.Errorf("%s: refused = %v, want %v", c.name, got, c.refused)
 		}
 	}
 }
 
-func TestOneKeyTurnsTheRefusalsOff(t *testing.T) {
-	o := benchOptions()
-	o.RefuseOverload = false
-	h := newBench(t, o)
-	h.topic("T", 1)
-	if throttled(h) {
-		t.Error("a send was refused")
+func TestEitherKeyTurnsTheWindowOff(t *testing.T) {
+	for key, turnOff := range map[string]func(*Options){
+		"refuseOverload":    func(o *Options) { o.RefuseOverload = false },
+		"maxSendQueueBytes": func(o *Options) { o.MaxSendQueueBytes = 0 },
+	} {
+		o := thinOptions()
+		o.WaitTimeMillsInSendQueue = time.Minute // no send waits for the disk
+		turnOff(&o)
+		h := newBench(t, o)
+		h.topic("T", 1)
+		disk := throttledDisk{h: h}
+		for range 100 {
+			h.sendOneWay(2, 1)
+			disk.offer()
+		}
+		if got := h.b.log.QueueEnd("T", 0); got != 200 {
+			t.Errorf("%s: %d sends were stored at once, want all 200", key, got)
+		}
+		if len(h.muted) > 0 {
+			t.Errorf("%s: a connection was slowed", key)
+		}
 	}
 }
 
 func TestNothingOfAChainFollowsARefusal(t *testing.T) {
-	h := newBench(t, benchOptions())
+	h := newBench(t, thinOptions())
 	h.topic("T", 1)
-	throttled(h)
-	h.want(h.sendChained(1, 0, "a"), wire.CodeServiceNotAvailable, wire.RemarkSaturated)
+	disk := throttledDisk{h: h}
+	disk.overload()
+	first := h.request(wire.ReqSendMessage, sendHeader("T", 0, ""), []byte("a"))
+	first.SetTry(chain.ID(1).Try(0), false)
+	if !disk.refuses(1, first) {
+		t.Fatal("the first message was not refused")
+	}
 	h.unstick()
 	h.want(h.sendChained(1, 1, "b"), wire.CodeServiceNotAvailable, "FIFO call")
 	h.ok(h.sendChained(2, 0, "a"))
@@ -119,7 +176,7 @@ func TestNothingOfAChainFollowsARefusal(t *testing.T) {
 
 func TestOverloadRefusesNoWorkOnStoredMessages(t *testing.T) {
 	const timerDue = 15 * time.Second
-	h := newPendingBench(t, benchOptions())
+	h := newPendingBench(t, thinOptions())
 	h.topic("Timers", 1)
 	h.sendAll("m")
 	inFlight, half := h.wantPop("m/1", func(r *wire.PopRequest) { r.InvisibleTime = time.Minute.Milliseconds() })[0], h.begin("half")
@@ -131,18 +188,16 @@ func TestOverloadRefusesNoWorkOnStoredMessages(t *testing.T) {
 	}
 	h.ok(h.call(wire.ReqSendMessage, sendHeader("Timers", 0, props("TIMER_DELAY_MS", fmt.Sprint(timerDue.Milliseconds()))), []byte("due")))
 	disk := throttledDisk{h: h}
-	for end := h.now.Mono.Add(timerDue + 100*time.Millisecond); h.now.Mono < end; {
+	for end := h.now.Mono.Add(timerDue + 3*time.Second); h.now.Mono < end; {
 		disk.offer()
 	}
 	if h.b.log.QueueEnd("Timers", 0) != 1 {
 		t.Error("the timer is held back")
 	}
-	// A large message that is exempt makes the backlog far longer than any that is admitted.
-	h.put(1, h.request(wire.ReqSendMessage, sendHeader("%RETRY%G", 0, ""), make([]byte, 128<<10)))
 	for _, f := range requests {
 		h.put(1, f)
 	}
-	if !refusedAsExcess(h, h.request(wire.ReqSendMessage, sendHeader("T", 0, ""), []byte("new"))) {
+	if !h.b.produce.Overloaded() {
 		t.Fatal("the master refuses nothing")
 	}
 	h.unstick()
@@ -154,68 +209,60 @@ func TestOverloadRefusesNoWorkOnStoredMessages(t *testing.T) {
 	}
 }
 
-// A master that acknowledges alone waits for syncFlushTimeout, so a longer one lets it take a longer burst.
-func TestALoneMasterRefusesByItsOwnTimeout(t *testing.T) {
-	admitted := func(timeout time.Duration) int64 {
-		o := benchOptions()
-		o.AllAckInSyncStateSet, o.InSyncReplicas = false, 1
-		o.SyncFlushTimeout = timeout
-		o.WaitTimeMillsInSendQueue = time.Minute // no send waits before its append
-		h := newBench(t, o)
-		h.topic("T", 1)
-		if !throttled(h) {
-			t.Fatalf("nothing was refused with a time-out of %v", timeout)
-		}
-		return h.b.produce.Sent().Sends
+func TestDueTimersTakeAPartOfTheWindow(t *testing.T) {
+	const timers, size = 40, 8 << 10
+	o := thinOptions()
+	o.MaxSyncedWrite = 0 // writes go on while no sync ends
+	h := newPendingBench(t, o)
+	h.topic("Timers", 1)
+	for range timers {
+		h.ok(h.call(wire.ReqSendMessage, sendHeader("Timers", 0, props("TIMER_DELAY_MS", "5000")), make([]byte, size)))
 	}
-	slaveTimeout := benchOptions().SlaveTimeout
-	if short, long := admitted(slaveTimeout), admitted(2*slaveTimeout); long <= short {
-		t.Errorf("%d sends were admitted, and %d with twice the time-out", short, long)
+	h.pass(3 * time.Second)
+	h.ok(h.send("T", 0, "", "the window forgets the burst"))
+	h.syncsStuck = true
+	h.pass(3 * time.Second)
+	if got := h.b.log.QueueEnd("Timers", 0); got == 0 || got*size > h.b.o.MinSendWindowBytes {
+		t.Errorf("%d timers were delivered without a proof, want some, and no more than the window holds", got)
+	}
+	h.syncsStuck = false
+	h.unstick()
+	if got := h.b.log.QueueEnd("Timers", 0); got != timers {
+		t.Errorf("%d timers were delivered, want %d", got, timers)
 	}
 }
 
-// suspicious stalls the slaves, so that the master awaits its next sample of the capacity.
-// One slow proof and then a stall look like the beginning of an overload.
-func suspicious(t *testing.T) (*world, *client) {
-	w := started(t, 3, func(_ int, o *Options) { o.SendQueueTimeout = 500 * time.Millisecond })
+// The disk's time-out is for sends that a broker without a window would have queued too.
+func TestASendThatOnlyTheWindowHoldsOutlastsAStall(t *testing.T) {
+	h := newBench(t, thinOptions())
+	h.topic("T", 1)
+	h.stuck = true
+	h.put(1, h.request(wire.ReqSendMessage, sendHeader("T", 0, ""), make([]byte, 256<<10)))
+	h.run()
+	h.pass(160 * time.Millisecond)
+	held := h.request(wire.ReqSendMessage, sendHeader("T", 0, ""), []byte("held"))
+	h.put(1, held)
+	h.run()
+	if h.b.produce.QueuedBytes() == 0 {
+		t.Fatal("the send did not wait")
+	}
+	h.pass(2500 * time.Millisecond)
+	h.unstick()
+	h.ok(h.answer(1, held.Head.Opaque))
+}
+
+func TestAFullWindowDelaysNoOtherRefusal(t *testing.T) {
+	w := startedWithFloor(t, func(_ int, o *Options) { o.MinSendWindowBytes = 4 << 10 })
 	m := w.master()
-	c := w.client(m)
-	pause := func(s *machine) { s.paused = true }
-	w.eachSlave(pause)
-	c.send("slow")
-	w.run(150 * time.Millisecond)
-	w.eachSlave((*machine).resume)
-	w.until("an answer", time.Second, func() bool { return len(m.answers) > 0 })
-	w.eachSlave(pause)
-	w.run(50 * time.Millisecond) // the sample ends
-	c.send(strings.Repeat("x", 16<<10))
-	w.run(600 * time.Millisecond)
-	return w, c
-}
-
-func (w *world) eachSlave(do func(*machine)) {
 	for _, s := range w.slaves() {
-		do(s)
+		s.paused = true
 	}
-}
-
-func TestASuspicionDelaysSendsAndRefusesNone(t *testing.T) {
-	for _, lateTimer := range []bool{false, true} {
-		w, c := suspicious(t)
-		m := w.master()
-		end := m.b.log.End()
-		c.send("held")
-		w.run(480 * time.Millisecond)
-		if m.b.log.End() != end {
-			t.Error("the send did not wait for the next sample")
-		}
-		m.paused = lateTimer
-		w.run(40 * time.Millisecond)
-		m.resume()
-		w.eachSlave((*machine).resume)
-		w.until("all answers", time.Second, func() bool { return len(m.answers) == 3 })
-		if a := m.answers["held"]; a.code != wire.CodeSuccess {
-			t.Errorf("late timer %v: code %d %s, want success", lateTimer, a.code, a.remark)
-		}
+	c := w.client(m)
+	c.send(strings.Repeat("x", 64<<10))
+	w.until("a master that cannot write", time.Minute, func() bool { return m.b.replog.Admit(w.clock()) != nil })
+	c.send("refused")
+	w.run(20 * time.Millisecond)
+	if a, answered := m.answers["refused"]; !answered || a.code == wire.CodeSuccess {
+		t.Errorf("answered = %v with code %d, want a refusal at once", answered, a.code)
 	}
 }

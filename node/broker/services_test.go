@@ -34,15 +34,17 @@ type bench struct {
 	fx    node.Effects
 	epoch ha.MasterEpoch
 
-	done     map[storage.OpKind]int // operations performed, of all lives
-	held     []storage.Op           // issued while stuck
-	stuck    bool                   // the log lanes do not answer
-	answers  map[node.SessionID][]wire.Frame
-	events   []event.Event
-	opaque   int32
-	exit     *node.Exit
-	lastRead storage.OpKind
-	reads    int
+	done       map[storage.OpKind]int // operations performed, of all lives
+	held       []storage.Op           // issued while stuck
+	stuck      bool                   // the log lanes do not answer
+	syncsStuck bool                   // only syncs do not answer
+	answers    map[node.SessionID][]wire.Frame
+	muted      map[node.SessionID]bool
+	events     []event.Event
+	opaque     int32
+	exit       *node.Exit
+	lastRead   storage.OpKind
+	reads      int
 }
 
 // benchOptions are a group of one without a lease.
@@ -77,6 +79,7 @@ func (h *bench) open(o Options) {
 	}
 	h.store = store
 	h.answers = map[node.SessionID][]wire.Frame{}
+	h.muted = map[node.SessionID]bool{}
 	if h.done == nil {
 		h.done = map[storage.OpKind]int{}
 	}
@@ -122,7 +125,7 @@ func (h *bench) run() {
 		h.collect()
 		ops := slices.Clone(h.fx.Disk)
 		for _, op := range ops {
-			if h.stuck && (op.Lane == storage.LaneLog || op.Lane == storage.LaneSync || op.Kind == storage.OpSeek) {
+			if h.syncsStuck && op.Kind == storage.OpSync || h.stuck && (op.Lane == storage.LaneLog || op.Lane == storage.LaneSync || op.Kind == storage.OpSeek) {
 				h.held = append(h.held, op)
 				continue
 			}
@@ -159,6 +162,9 @@ func (h *bench) collect() {
 		if s.To&node.Dialled == 0 {
 			h.answers[s.To] = append(h.answers[s.To], s.Frame)
 		}
+	}
+	for _, m := range h.fx.Mutes {
+		h.muted[m.Session] = m.On
 	}
 	h.events = append(h.events, h.fx.Events...)
 	if h.fx.Exit != nil {

@@ -8,6 +8,7 @@ import (
 
 	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/internal/relay"
 	"lockstep/node/wire"
 )
 
@@ -37,6 +38,8 @@ type rig struct {
 	dead    map[string]bool
 	sent    map[node.SessionID][]wire.Frame
 	closed  []node.SessionID
+	muted   map[node.SessionID]bool
+	marks   int // that a silent broker has got
 	exited  bool
 	version int
 	brokers brokerKind
@@ -53,6 +56,7 @@ func newRig(t *testing.T, adjust ...func(*Options)) *rig {
 		t.Fatal(err)
 	}
 	r := &rig{T: t, p: p, dialled: map[string]node.SessionID{}, addrs: map[node.SessionID]string{}, dead: map[string]bool{}, sent: map[node.SessionID][]wire.Frame{}}
+	r.muted = map[node.SessionID]bool{}
 	for i, port := range []int{1, 1, 0} {
 		p.SessionUp(r.now, alice+node.SessionID(i), node.Peer{Local: p.Listeners()[port].Addr})
 	}
@@ -67,6 +71,9 @@ func (r *rig) wait(d time.Duration) {
 		r.p.Settle(r.now, &fx)
 		r.p.CheckInvariants()
 		r.closed, r.exited = append(r.closed, fx.Closes...), fx.Exit != nil
+		for _, m := range fx.Mutes {
+			r.muted[m.Session] = m.On
+		}
 		answered := false
 		for _, s := range fx.Sends {
 			switch h := &s.Frame.Head; {
@@ -76,6 +83,8 @@ func (r *rig) wait(d time.Duration) {
 				answer := wire.NewResponse(h, wire.CodeSuccess, nil, nil)
 				answer.Head.Sealed, answered = h.Sealed && r.brokers == lockstepBroker, true
 				r.p.Receive(r.now, s.To, &answer)
+			case h.Opaque == relay.MarkOpaque:
+				r.marks++
 			}
 		}
 		for _, d := range fx.Dials {

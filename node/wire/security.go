@@ -49,6 +49,7 @@ const (
 	suspendMark = " suspend="
 	repeatMark  = " repeated"
 	tryMark     = " try="
+	oneWayMark  = " one-way"
 )
 
 // RelayedFrom is the client's address in a signed request that came through a relay.
@@ -71,6 +72,18 @@ func (f *Frame) SetTry(id string, repeated bool) {
 	if repeated {
 		f.Head.Remark += repeatMark
 	}
+}
+
+// AwaitOneWay turns a one-way send into one that is answered, so that its relay learns of a refusal. It follows SetTry.
+func (f *Frame) AwaitOneWay() {
+	from := f.RelayedFrom()
+	f.Head.Remark = from + oneWayMark + f.Head.Remark[len(from):]
+	f.Head.Flag &^= FlagOneway
+}
+
+// OneWaySend reports a send whose client learns no outcome: it has the one-way flag, or had it before AwaitOneWay.
+func (f *Frame) OneWaySend() bool {
+	return f.Head.Oneway() || strings.Contains(f.Head.Remark, oneWayMark)
 }
 
 // Try returns what SetTry wrote, or "". The id only matches sends that are otherwise equal, so the sender needs no trust.

@@ -4,7 +4,6 @@ package mutants
 // The comment of a survivor names the unit test that kills it.
 
 const (
-	shedding    = "node/broker/internal/produce/shed.go"
 	sendStorage = "node/broker/internal/produce/send.go"
 	trialRule   = "node/controller/internal/election/trial.go"
 
@@ -38,25 +37,17 @@ var _ = add(
 	},
 	// TestOverloadRefusesOnlyNewMessagesOfProducers
 	Mutant{
-		Name: "one-way-send-is-shed", Rule: "overload",
-		Why:  "a message is dropped, and its client cannot know",
-		File: shedding,
-		Old:  "!f.Head.Oneway() && ", New: "",
-		Drills: []string{"A22"}, Survivor: true,
-	},
-	// TestOverloadRefusesOnlyNewMessagesOfProducers
-	Mutant{
 		Name: "no-wait-send-is-shed", Rule: "overload",
 		Why:  "a send is refused although it cannot time out",
-		File: shedding,
-		Old:  "(p.wait || !pr.o.AllowSendWithoutWait)", New: "true",
+		File: sendQueue,
+		Old:  "awaitsProof := p.wait || !pr.o.AllowSendWithoutWait", New: "awaitsProof := true",
 		Drills: []string{"A22"}, Survivor: true,
 	},
 	// TestOverloadRefusesOnlyNewMessagesOfProducers
 	Mutant{
 		Name: "retry-is-shed", Rule: "overload",
 		Why:  "a consumer cannot return a message that it has failed on",
-		File: shedding,
+		File: sendQueue,
 		Old:  "fromConsumer := retry ||", New: "fromConsumer := retry && false ||",
 		Drills: []string{"A22"}, Survivor: true,
 	},
@@ -64,7 +55,7 @@ var _ = add(
 	Mutant{
 		Name: "dead-letter-is-shed", Rule: "overload",
 		Why:  "a consumer cannot give a message up",
-		File: shedding,
+		File: sendQueue,
 		Old:  "strings.HasPrefix(p.topic, names.DLQPrefix)", New: "strings.HasPrefix(p.topic, names.DLQPrefix) && false",
 		Drills: []string{"A22"}, Survivor: true,
 	},
@@ -72,23 +63,15 @@ var _ = add(
 	Mutant{
 		Name: "repeat-is-shed", Rule: "overload",
 		Why:  "a client is told that a stored message was refused",
-		File: shedding,
+		File: sendQueue,
 		Old:  " && !pr.repeats.Has(p.messages[0].mark, p.topic)", New: "",
 		Drills: []string{"A22"}, Survivor: true,
-	},
-	// TestALoneMasterRefusesByItsOwnTimeout
-	Mutant{
-		Name: "lone-master-sheds-by-slave-timeout", Rule: "overload",
-		Why:  "a master that acknowledges alone refuses a burst that it would acknowledge whole",
-		File: shedding,
-		Old:  "pr.log.WaitTimeout()", New: "pr.o.SlaveTimeout",
-		Drills: []string{"A23"}, Survivor: true,
 	},
 	Mutant{
 		Name: "forwarded-pulls-share-a-full-link", Rule: "overload",
 		Why:  "after a hand-over, the answers to stock clients' pulls halve the goodput",
 		File: "node/broker/forward.go",
-		Old:  "if isPull && fw.produce.ForwardingFull() {", New: "if isPull && false {",
+		Old:  "if isPull && fw.produce.Overloaded() {", New: "if isPull && false {",
 		Drills: []string{"A22"},
 	},
 	Mutant{

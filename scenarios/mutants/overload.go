@@ -1,136 +1,148 @@
 package mutants
 
-// Flow control under overload, and the hand-over that tries another master.
+// The send window, and the hand-over that tries another master. The comment of a survivor names the unit test that kills it.
 
 const (
-	overloadRule    = "node/broker/internal/overload/rule.go"
-	overloadMeter   = "node/broker/internal/overload/meter.go"
-	overloadSamples = "node/broker/internal/overload/samples.go"
+	windowRule = "node/broker/internal/overload/window.go"
+	windowUse  = "node/broker/internal/produce/window.go"
+	sendQueue  = "node/broker/internal/produce/sendqueue.go"
 )
 
 var _ = add(
 	Mutant{
 		Name: "overload-is-stored", Rule: "overload",
-		Why:  "the master stores every send, and all of them time out",
-		File: overloadRule,
-		Old:  "if e.Capacity == 0 || ahead <= l.Batch {", New: "if true {",
+		Why:    "the master stores every send, and all of them time out",
+		File:   windowUse,
+		Old:    "if !pr.windowed() || pr.open() < size ||",
+		New:    "if true ||",
 		Drills: []string{"A22"},
 	},
 	Mutant{
 		Name: "shedding-keeps-a-long-backlog", Rule: "overload",
-		Why:  "the sends that are not refused still time out",
-		File: overloadRule,
-		Old:  "return wait > l.target()", New: "return wait > l.Timeout*6/5",
+		Why:    "the sends that are not refused still time out",
+		File:   windowRule,
+		Old:    "\t\treturn w.NarrowSize(l)\n",
+		New:    "\t\treturn 3 * w.NarrowSize(l)\n",
+		Drills: []string{"A22"},
+	},
+	Mutant{
+		Name: "refusals-stay-slow", Rule: "overload",
+		Why:    "Java's further tries are stored too late",
+		File:   windowRule,
+		Old:    "if now < w.shedUntil {",
+		New:    "if false {",
 		Drills: []string{"A22"},
 	},
 	Mutant{
 		Name: "burst-is-refused", Rule: "overload",
-		Why:  "a burst is refused although all of it would be acknowledged",
-		File: overloadRule,
-		Old:  "> l.Timeout+margin", New: "> l.target()+0*margin",
-		Drills: []string{"A23"},
+		Why:    "a burst is refused although all of it would be acknowledged",
+		File:   windowRule,
+		Old:    "\tstale := min(",
+		New:    "\tl.Patience /= 3\n\tstale := min(",
+		Drills: []string{"A23", "A24"},
+	},
+	// TestSendsThatHaveTimedOutAreNoExcess
+	Mutant{
+		Name: "timed-out-sends-count-twice", Rule: "overload",
+		Why:    "a loader is refused for the sends that it has given up",
+		File:   windowRule,
+		Old:    "awaited := w.open - stale + queued",
+		New:    "awaited := w.open - 0*stale + queued",
+		Drills: []string{"A24"}, Survivor: true,
+	},
+	// TestTheExcessEndsWithTheOverloadAlsoUnderALoader
+	Mutant{
+		Name: "excess-never-ends", Rule: "overload",
+		Why:    "threads that send again at once are refused for ever",
+		File:   windowRule,
+		Old:    "\tif awaited <= max(",
+		New:    "\tif !w.Narrow(now) && awaited <= max(",
+		Drills: []string{"A24"}, Survivor: true,
 	},
 	Mutant{
-		Name: "straggler-causes-refusals", Rule: "overload",
-		Why:  "sends are refused for a slow slave that is about to leave the set",
-		File: overloadRule,
-		Old:  "case b.Essential < b.Unproven/2:", New: "case false:",
-		Drills: []string{"A23"}, Plan: "straggler-causes-refusals",
+		Name: "short-round-is-the-capacity", Rule: "overload",
+		Why:    "a burst is refused because a small round's latency was taken for the capacity",
+		File:   windowRule,
+		Old:    "return float64(awaited) > benefit*",
+		New:    "return float64(awaited) > min(benefit, 1)*",
+		Drills: []string{"A24"},
 	},
 	Mutant{
 		Name: "slow-syncs-are-overload", Rule: "overload",
-		Why:  "sends are refused although that makes no sync quicker",
-		File: overloadSamples,
-		Old:  "e.gradual = e.creptUp(l) || x.efficient(l)", New: "e.gradual = true",
-		Drills: []string{"A23"},
+		Why:    "sends are refused although that makes no sync quicker",
+		File:   windowRule,
+		Old:    "return r.stall >= l.span()/2 &&",
+		New:    "return false && r.stall >= l.span()/2 &&",
+		Drills: []string{"A23", "A24"},
 	},
 	Mutant{
-		Name: "throttled-disk-is-noticed-late", Rule: "overload",
-		Why:  "a disk's backlog takes many time-outs to drain",
-		File: overloadSamples,
-		Old:  "case e.gradual && s.swelling(e.onset, l):", New: "case false:",
-		Drills: []string{"A22"},
+		Name: "window-holds-a-cold-loader", Rule: "overload",
+		Why:    "a loader's first sends wait for the window to grow, and time out",
+		File:   windowUse,
+		Old:    "return !awaited || !pr.window.Prompt(pr.env.Now.Mono, pr.limits())",
+		New:    "return true",
+		Drills: []string{"A24"},
 	},
+	// TestEitherKeyTurnsTheWindowOff
 	Mutant{
-		Name: "prompt-write-hides-a-throttle", Rule: "overload",
-		Why:  "a throttled disk is taken for slow syncs, because its first write was too quick to be measured",
-		File: overloadSamples,
-		Old:  "steepestStep*e.lastPrompt", New: "steepestStep*0",
-		Drills: []string{"R"}, Plan: "prompt-write-hides-a-throttle",
+		Name: "window-stays-on", Rule: "overload",
+		Why:    "sends are held back although a key has turned the window off",
+		File:   "node/broker/internal/config/options.go",
+		Old:    "return o.RefuseOverload && o.MaxSendQueueBytes > 0",
+		New:    "return o.MaxSendQueueBytes > 0",
+		Drills: []string{"A24"}, Survivor: true,
 	},
+	// TestASendThatOnlyTheWindowHoldsOutlastsAStall
 	Mutant{
-		Name: "sample-ends-within-a-write", Rule: "overload",
-		Why:  "the first of the proofs that one write brings looks like a stall",
-		File: overloadMeter,
-		Old:  "m.openUntil = now.Add(l.resolution())", New: "m.openUntil = now",
-		Drills: []string{"A22"}, Plan: "sample-ends-within-a-write",
+		Name: "held-send-gets-the-disks-time-out", Rule: "overload",
+		Why:    "a send is refused in a stall that it would have outlasted without the window",
+		File:   sendQueue,
+		Old:    "limit = max(limit, limits.Lifetime())",
+		New:    "limit = min(limit, limits.Lifetime())",
+		Drills: []string{"A24"}, Survivor: true,
 	},
+	// TestAFullWindowDelaysNoOtherRefusal
 	Mutant{
-		Name: "send-queue-opens-before-the-sample", Rule: "overload",
-		Why:  "seconds of sends are stored just before the proof that reveals the overload",
-		File: "node/broker/internal/produce/sendqueue.go",
-		Old:  "return suspects && roomy", New: "return false && suspects && roomy",
-		Drills: []string{"A22"}, Plan: "send-queue-opens-before-the-sample",
+		Name: "window-delays-a-refusal", Rule: "overload",
+		Why:    "a master below its floor holds each send for seconds before it refuses it",
+		File:   sendQueue,
+		Old:    "return why != nil && why.Throttle == replog.NotThrottled",
+		New:    "return why != nil && false",
+		Drills: []string{"A22"}, Survivor: true,
 	},
+	// TestOverloadRefusesOnlyNewMessagesOfProducers
 	Mutant{
-		Name: "prompt-proof-ends-a-suspicion", Rule: "overload",
-		Why:  "the first small write after a wait makes the master forget its samples",
-		File: overloadMeter,
-		Old:  "Shedding || suspects &&", New: "Shedding || false && suspects &&",
-		Drills: []string{"A22"}, Plan: "prompt-proof-ends-a-suspicion",
+		Name: "small-producer-is-shed", Rule: "overload",
+		Why:    "a connection that sends little is refused beside one that overloads the group",
+		File:   sendQueue,
+		Old:    "overloaded && l.size >= heavy",
+		New:    "overloaded && l.size >= 0*heavy",
+		Drills: []string{"A22"}, Survivor: true,
 	},
+	// TestDueTimersTakeAPartOfTheWindow
 	Mutant{
-		Name: "slow-samples-lower-the-capacity", Rule: "overload",
-		Why:  "a burst is refused because three samples agreed while the slaves' disks fell behind",
-		File: overloadSamples,
-		Old:  "max(s.mean(2), s.mean(maxSamples))", New: "s.mean(2)",
-		Drills: []string{"A23"}, Plan: "slow-samples-lower-the-capacity",
-	},
-	// TestDisksThatTakeTurnsCarryTheirMean
-	Mutant{
-		Name: "catch-up-is-the-capacity", Rule: "overload",
-		Why:  "refusals begin late, because one sample was far above what the disks carry",
-		File: overloadSamples,
-		Old:  "if len(s) <= lasting {", New: "if true {",
-		Drills: []string{"R"}, Survivor: true,
-	},
-	// TestTheLoadOnALongLinkIsNotItsCapacity
-	Mutant{
-		Name: "long-round-trip-is-measured", Rule: "overload",
-		Why:  "a burst to distant slaves is refused, because the usual load was taken for the capacity",
-		File: overloadMeter,
-		Old:  "if !shedding && m.episode.samples.level(l) {", New: "if false {",
-		Drills: []string{"A23"}, Survivor: true,
-	},
-	// TestABurstSoonAfterAnOverloadIsServed
-	Mutant{
-		Name: "shedding-outlasts-the-overload", Rule: "overload",
-		Why:  "each of a series of bursts is refused because the last one was",
-		File: overloadMeter,
-		Old:  "if m.calm(now, l) {", New: "if false {",
-		Drills: []string{"A23"}, Survivor: true,
-	},
-	// TestSuspects
-	Mutant{
-		Name: "slow-onset-raises-no-suspicion", Rule: "overload",
-		Why:  "seconds of sends are stored because a throttled disk's first write looked like a slow sync",
-		File: overloadMeter,
-		Old:  "bound, e.samples[0].efficient(l)", New: "bound, false",
+		Name: "timers-fill-the-log", Rule: "overload",
+		Why:    "timers that fall due together lock the producers out",
+		File:   windowUse,
+		Old:    "\tcase !pr.windowed():\n\t\treturn math.MaxInt64",
+		New:    "\tcase true:\n\t\treturn math.MaxInt64",
 		Drills: []string{"A22"}, Survivor: true,
 	},
 	Mutant{
-		Name: "exact-capacity-has-a-wide-margin", Rule: "overload",
-		Why:  "under a mild overload, sends time out for seconds before the first refusal",
-		File: overloadRule,
-		Old:  "if e.Exact {", New: "if false {",
-		Drills: []string{"R"}, Plan: "exact-capacity-has-a-wide-margin",
+		Name: "former-master-floods-its-link", Rule: "overload",
+		Why:    "after a hand-over, the sends of stock clients time out on their way to the successor",
+		File:   sendQueue,
+		Old:    "if !isSend || !pr.windowed() {",
+		New:    "if !isSend || true {",
+		Drills: []string{"A22"},
 	},
 	Mutant{
-		Name: "lull-forgets-the-capacity", Rule: "overload",
-		Why:  "clients pause during an overload, and the burst that follows is stored and times out",
-		File: overloadSamples,
-		Old:  "e.capacity > 0 && s.steady():", New: "false:",
-		Plan: "lull-in-an-overload",
+		Name: "straggler-causes-refusals", Rule: "overload",
+		Why:    "sends are refused for a slow slave that is about to leave the set",
+		File:   windowUse,
+		Old:    "if !pr.progress.master || pr.flooded ||",
+		New:    "if true ||",
+		Drills: []string{"A23"}, Plan: "straggler-causes-refusals",
 	},
 	Mutant{
 		Name: "small-write-hides-a-slow-disk", Rule: "P26",
@@ -138,52 +150,6 @@ var _ = add(
 		File: "node/broker/internal/env/diskdelay.go",
 		Old:  "return max(delay, slowTrace)", New: "return delay",
 		Plan: "equally-throttled-disks",
-	},
-	// TestASuspicionDelaysSendsAndRefusesNone
-	Mutant{
-		Name: "suspicion-refuses-sends", Rule: "overload",
-		Why:  "a send is refused because it has waited for a sample during a stall",
-		File: "node/broker/internal/produce/sendqueue.go",
-		Old:  "if expired && !heldBack {", New: "if expired {",
-		Drills: []string{"A23"}, Survivor: true,
-	},
-	// TestASuspicionDelaysSendsAndRefusesNone
-	Mutant{
-		Name: "held-send-is-too-old", Rule: "overload",
-		Why:  "a send that has waited for a sample is refused if its timer fires a moment late",
-		File: "node/broker/internal/produce/send.go",
-		Old:  "waited-p.heldBack >", New: "waited >",
-		Drills: []string{"A23"}, Survivor: true,
-	},
-	Mutant{
-		Name: "suspicion-delays-a-refusal", Rule: "overload",
-		Why:  "a master below its floor holds each send for seconds before it refuses it",
-		File: "node/broker/internal/produce/sendqueue.go",
-		Old:  " && pr.log.Admit(pr.env.Now) == nil", New: "",
-		Plan: "below-the-floor-after-a-stall",
-	},
-	// TestAnOrdinaryDayRefusesNothing
-	Mutant{
-		Name: "long-stall-is-overload", Rule: "overload",
-		Why:  "sends are refused while a group catches up after a stall",
-		File: overloadSamples,
-		Old:  "if s[0].busy > l.Patience {", New: "if false {",
-		Drills: []string{"A23"}, Survivor: true,
-	},
-	Mutant{
-		Name: "former-master-floods-its-link", Rule: "overload",
-		Why:  "after a hand-over, the sends of stock clients time out on their way to the successor",
-		File: "node/broker/internal/produce/shed.go",
-		Old:  "if now >= c.until {", New: "if true {",
-		Drills: []string{"A22"},
-	},
-	// TestAFormerMasterRefusesOnlyWhileTheOverloadLasts
-	Mutant{
-		Name: "former-master-refuses-a-later-burst", Rule: "overload",
-		Why:  "a burst is refused long after the overload",
-		File: "node/broker/internal/produce/shed.go",
-		Old:  "c.until = min(now.Add(l.Memory()), c.latest)", New: "c.until = c.latest",
-		Drills: []string{"A23"}, Survivor: true,
 	},
 	Mutant{
 		Name: "join-stops-an-overloaded-group", Rule: "overload",

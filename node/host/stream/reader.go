@@ -34,20 +34,22 @@ const (
 // number and bytes: the reader stops at the limit, and the peer feels it through
 // TCP.
 type credit struct {
-	maxFrames, maxBytes int64
-	frames, bytes       atomic.Int64
-	starved             atomic.Bool
-	resume              chan struct{} // holds one token
+	maxFrames     int64
+	maxBytes      atomic.Int64
+	frames, bytes atomic.Int64
+	starved       atomic.Bool
+	resume        chan struct{} // holds one token
 }
 
 func (c *credit) init(frames int, bytes int64) {
-	c.maxFrames, c.maxBytes, c.resume = int64(frames), bytes, make(chan struct{}, 1)
+	c.maxFrames, c.resume = int64(frames), make(chan struct{}, 1)
+	c.maxBytes.Store(bytes)
 }
 
 // full reports whether a frame of size must wait; one frame always may enter.
 func (c *credit) full(size int64) bool {
 	k := c.frames.Load()
-	return k >= c.maxFrames || k > 0 && c.bytes.Load()+size > c.maxBytes
+	return k >= c.maxFrames || k > 0 && c.bytes.Load()+size > c.maxBytes.Load()
 }
 
 // take waits for room; false when the stream ended first.
@@ -381,7 +383,9 @@ func (r *reader) admit(size, price int64) error {
 // pauseRetry is how often a paused reader asks again.
 const pauseRetry = 5 * time.Millisecond
 
-func (r *reader) paused(size int64) bool { return r.o.Pause != nil && r.o.Pause(size) }
+func (r *reader) paused(size int64) bool {
+	return r.muted.Load() || r.o.Pause != nil && r.o.Pause(size)
+}
 
 // resume waits until a frame need not pause; false when the stream ended first.
 func (r *reader) resume(size int64) bool {

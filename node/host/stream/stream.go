@@ -82,6 +82,7 @@ type Stream struct {
 	credit  credit
 	out     outbox
 	written atomic.Int64
+	muted   atomic.Bool
 	active  atomic.Uint32 // counts reads and writes, for the idle check
 
 	conn   net.Conn               // nil before Run; guarded by out.mu
@@ -122,6 +123,18 @@ func (s *Stream) Run(conn net.Conn) bool {
 func (s *Stream) Took(size int32) {
 	s.credit.give(int64(size))
 	s.o.Taken.give(int64(size))
+}
+
+// mutedCredit replaces a larger InBytes once a stream was muted. Its socket is full whenever it resumes, and many such
+// streams must not deliver all of that before they can be muted again.
+const mutedCredit = 256 << 10
+
+// Mute stops or resumes the delivery of frames. A muted stream is not closed as idle.
+func (s *Stream) Mute(on bool) {
+	s.muted.Store(on)
+	if on {
+		s.credit.maxBytes.Store(min(s.o.InBytes, mutedCredit))
+	}
 }
 
 // Starved reports whether the reader waits for credit.

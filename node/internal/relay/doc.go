@@ -14,8 +14,8 @@
 //     nothing was stored.
 //   - A send that was in flight at the crash is resent within its hold. If that fails, its outcome is
 //     unknown.
-//   - A one-way send is held, and never resent. It is lost if a master refuses it after accepting
-//     earlier ones.
+//   - A one-way send is held for at least proxyAnswerTimeoutMillis, and never resent. It is lost if a master
+//     refuses it after accepting earlier ones. A client whose one-way sends do not get through is not read.
 //   - The last full heartbeat is replayed, without the groups that the client has left, if it is at
 //     most 120 s old.
 //   - A long poll is replayed for its remaining time, without the offset that it committed.

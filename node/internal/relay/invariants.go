@@ -42,12 +42,18 @@ func (t *tunnel) check() {
 	for _, q := range t.inFlight { // tidy:unordered only sums are made
 		_, alsoHeld := slices.BinarySearchFunc(t.held, q, byArrival)
 		invariant.That(t.up && !alsoHeld && q.tries > 0, "relay: a request is in flight without a connection, or held too")
-		invariant.That(t.overdue <= q.answerBy, "relay: nobody waits for the answer to a request")
+		invariant.That(t.overdue <= max(q.answerBy, t.movesUntil()), "relay: nobody waits for the answer to a request")
 		repeatedSend := q.class == classSend && q.unknown
 		invariant.That(!repeatedSend || t.relay.config.Resend && q.id != "", "relay: a send is repeated, and no broker could tell")
 		bytes += q.bytes
 		flying[q.class]++
 	}
+	var marked int64
+	for _, bytes := range t.oneWay.marks {
+		marked += bytes
+	}
+	invariant.That(marked == t.oneWay.marked && (t.up || marked == 0), "relay: %d bytes lie before marks, %d counted", marked, t.oneWay.marked)
+	invariant.That(t.dirty || !t.oneWay.muted || marked+t.oneWay.waiting > 0, "relay: a client is not read, and nothing will resume it")
 	invariant.That(flying == t.flying, "relay: %v requests in flight, %v counted", flying, t.flying)
 	invariant.That(bytes == t.bytes, "relay: a tunnel keeps %d bytes, %d charged", bytes, t.bytes)
 	invariant.That(t.upstream != 0 || !t.up && !t.writable, "relay: a tunnel without a connection counts as up, or as writable")

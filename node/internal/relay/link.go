@@ -80,7 +80,7 @@ func (t *tunnel) greet() {
 func (t *tunnel) probe() {
 	now := t.relay.now
 	switch {
-	case !t.up || t.target.Group == "" || len(t.inFlight) == t.flying[classPull]:
+	case !t.up || t.target.Group == "" || len(t.inFlight)+len(t.oneWay.marks) == t.flying[classPull]:
 		t.probeAt = 0
 		return
 	case t.probeAt == 0:
@@ -114,6 +114,7 @@ func (t *tunnel) settleLink() {
 	for _, q := range t.inFlight { // tidy:unordered a minimum
 		t.overdue = min(t.overdue, q.answerBy)
 	}
+	t.overdue = max(t.overdue, t.movesUntil())
 	if now >= t.overdue {
 		t.hangUp()
 	}
@@ -144,5 +145,6 @@ func (t *tunnel) disconnect() {
 	delete(t.relay.sessions, t.upstream)
 	t.upstream, t.up, t.writable, t.overdue = 0, false, false, node.Never
 	t.proof = sealProof{}
+	t.forgetMarks()
 	t.recall(func(*request) bool { return true })
 }

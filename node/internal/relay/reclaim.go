@@ -16,8 +16,8 @@ func (r *Relay) OwesSend(client node.SessionID) bool {
 	return t != nil && (t.flying[classSend] > 0 || slices.ContainsFunc(t.held, (*request).isSend))
 }
 
-// OwedSendBytes is the size of all sends that are held or in flight.
-func (r *Relay) OwedSendBytes() int64 { return r.sendBytes }
+// SendBytes is the size of the sends that are held or in flight, and of all that masters have accepted.
+func (r *Relay) SendBytes() (owed, accepted int64) { return r.sendBytes, r.acceptedBytes }
 
 // Reclaim is for a forwarder that is master again, at the address self, and so relays to itself. Once it has
 // accepted a send of the upstream session and no other is in flight, Reclaim gives back the held ones

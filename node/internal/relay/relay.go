@@ -45,13 +45,14 @@ type Rewrite func(request int32, answer *wire.Frame)
 
 // Relay is a part of a machine: it takes facts, and Settle hands out its effects.
 type Relay struct {
-	config     Config
-	newSession func() node.SessionID
-	now        node.Time
-	out        node.Effects
-	stats      Stats
-	sendBytes  int64 // the part of stats.Bytes that sends take
-	unseen     unseen.Ledger
+	config        Config
+	newSession    func() node.SessionID
+	now           node.Time
+	out           node.Effects
+	stats         Stats
+	sendBytes     int64 // of the sends that are held, in flight or before an unanswered mark
+	acceptedBytes int64 // of the sends that masters have stored, or read before a mark
+	unseen        unseen.Ledger
 
 	namesrvs []*namesrv
 	lookup   Target // the name server that answers clients
@@ -216,7 +217,7 @@ func (r *Relay) Deadline() node.Time {
 	return d
 }
 
-// Drain refuses new requests and ends the long polls, which Go and Java 4.9 clients would
+// Drain refuses new requests but one-way sends, and ends the long polls, which Go and Java 4.9 clients would
 // otherwise wait out on a closed socket.
 func (r *Relay) Drain() {
 	r.draining = true
@@ -228,7 +229,7 @@ func (r *Relay) Drain() {
 
 // Idle reports whether every request has been answered.
 func (r *Relay) Idle() bool {
-	return !slices.ContainsFunc(r.tunnels, func(t *tunnel) bool { return len(t.held)+len(t.inFlight) > 0 })
+	return !slices.ContainsFunc(r.tunnels, func(t *tunnel) bool { return len(t.held)+len(t.inFlight)+len(t.oneWay.marks) > 0 })
 }
 
 // Authenticated reports whether a broker has accepted a client's signature.

@@ -2,6 +2,7 @@ description: The master's own links carry half of the load. Its refusals keep ev
 settings:
   controllerHeartBeatTimeoutMills: 10000
   brokerHeartbeatInterval: 1000
+  minSendWindowBytes: 65536
 load:
   rate: 14
   bodyBytes: 12000

@@ -119,8 +119,8 @@ func (ad *Service) runtimeInfo(now node.Now, earliest int64) map[string]string {
 	number("putMessageSizeTotal", ad.produce.Sent().SendBytes)
 	number("putMessageAverageSize", ad.produce.Sent().SendBytes/max(ad.produce.Sent().Sends, 1))
 	number("pageCacheLockTimeMills", ad.env.DiskSilence().Milliseconds())
-	if expires := ad.produce.Deadline(); expires != node.Never {
-		number("sendThreadPoolQueueHeadWaitTimeMills", max(0, ad.o.MaxSendWait()-expires.Sub(now.Mono)).Milliseconds())
+	if waited := ad.produce.LongestWait(now.Mono); waited > 0 {
+		number("sendThreadPoolQueueHeadWaitTimeMills", waited.Milliseconds())
 	}
 	t["commitLogDirCapacity"] = fmt.Sprintf("Total : %d MiB, Free : %d MiB.", ad.store.Usage().Total>>20, ad.store.Usage().Free>>20)
 	ad.noteDay(now)

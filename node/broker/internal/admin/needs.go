@@ -1,6 +1,8 @@
 package admin
 
 import (
+	"time"
+
 	"lockstep/node"
 	"lockstep/node/broker/internal/consume"
 	"lockstep/node/broker/internal/metadata"
@@ -34,8 +36,8 @@ type Consumers interface {
 
 // Producers is what this package needs of the send handlers.
 type Producers interface {
-	// Deadline is when the oldest queued send expires, or node.Never if none is queued.
-	Deadline() node.Time
+	// LongestWait is how long the oldest queued send has waited, or 0 if none is queued.
+	LongestWait(now node.Time) time.Duration
 	// ForgetTopic must follow the deletion of a topic, or its turn of queues is kept for ever.
 	ForgetTopic(topic string)
 	// Latency covers the stored sends since the start.

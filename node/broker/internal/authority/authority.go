@@ -24,6 +24,8 @@ type Authority struct {
 	routes   Routes
 	metadata Metadata
 
+	sendQueue SendQueue
+
 	listeners     []RoleListener
 	view          View
 	lease         lease
@@ -43,6 +45,9 @@ type Authority struct {
 func (au *Authority) Connect(o *config.Options, e *env.Env, r *role.State, log *commitlog.Log, store *commitlog.Store, link *Link, master Master, quorum Quorum, slave Slave, routes Routes, tables Metadata) {
 	au.o, au.env, au.role, au.log, au.store, au.link, au.master, au.quorum, au.slave, au.routes, au.metadata = o, e, r, log, store, link, master, quorum, slave, routes, tables
 }
+
+// ConnectSendQueue follows Connect.
+func (au *Authority) ConnectSendQueue(q SendQueue) { au.sendQueue = q }
 
 // Open starts fenced: no role and no lease.
 func (au *Authority) Open(listeners ...RoleListener) {

@@ -26,6 +26,12 @@ type Metadata interface {
 	WriteJSONTables()
 }
 
+// SendQueue holds sends that are not stored yet.
+type SendQueue interface {
+	// BeforeHandOver appends those that a hand-over would lose. The caller has been admitted.
+	BeforeHandOver()
+}
+
 // Quorum is what this package needs of the SyncStateSet and its acknowledgements.
 type Quorum interface {
 	// AckOf is the end that a broker has acknowledged on a session that counts, or -1.

@@ -71,6 +71,7 @@ func (au *Authority) TakeAdvice(a wire.HealthAdvice) {
 	case now >= s.retry:
 		if au.Admit(au.env.Now) == nil {
 			au.metadata.FlushCommits(au.env.Now)
+			au.sendQueue.BeforeHandOver()
 		}
 		s.drainEnd, s.retry = now.Add(timeout), now.Add(stepDownBackoff*timeout)
 	case now < s.drainEnd && au.quorum.Waiting() == 0 && au.quorum.SetHasAll():

@@ -18,6 +18,7 @@ func (au *Authority) switchTo(to ha.BrokerID, timeout time.Duration) {
 	}
 	if au.Admit(au.env.Now) == nil {
 		au.metadata.FlushCommits(au.env.Now)
+		au.sendQueue.BeforeHandOver()
 	}
 	s.drainEnd = now.Add(timeout)
 	if drained := au.quorum.Waiting() == 0 && au.quorum.SetHasAll(); drained {

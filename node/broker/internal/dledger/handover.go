@@ -89,6 +89,7 @@ func (m *Member) settleHandover() {
 
 func (m *Member) beginHandover(to *peer) {
 	m.flushOffsets()
+	m.services.SendQueue.BeforeHandOver()
 	now := m.env.Now.Mono
 	m.handover = handover{to: to, began: now, retry: now.Add(handoverBackoff * 2 * m.o.DLegerElectionTimeout)}
 }

@@ -12,6 +12,7 @@ type Services struct {
 	Metadata  Metadata
 	Consumers RoleListener
 	Producers Answerer
+	SendQueue SendQueue
 	Forks     Forks
 }
 
@@ -40,6 +41,12 @@ type Metadata interface {
 
 // RoleListener is a part whose volatile state ends with the role.
 type RoleListener interface{ RoleChanged(now node.Now) }
+
+// SendQueue holds sends that are not stored yet.
+type SendQueue interface {
+	// BeforeHandOver appends those that a hand-over would lose.
+	BeforeHandOver()
+}
 
 // Answerer sends the answer of a request that has waited.
 type Answerer interface {

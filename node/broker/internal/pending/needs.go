@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"lockstep/internal/ha"
+	"lockstep/node/broker/internal/overload"
 )
 
 // Handler decides what becomes of the messages of one kind.
@@ -18,6 +19,12 @@ type Handler interface {
 type Outcome struct {
 	Next  *Message
 	Again time.Duration
+}
+
+// Window is what this package needs of the send window.
+type Window interface {
+	// ReleaseRoom is how many bytes of messages may be appended now, after a batch that ended there.
+	ReleaseRoom(lastBatch ha.LogOffset) overload.Bytes
 }
 
 // Disk is what this package needs of the local commit log.

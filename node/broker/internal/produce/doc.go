@@ -5,17 +5,27 @@
 //
 //   - Prepared. The connection's goroutine has parsed it and laid its records out, without touching the broker's
 //     state. What is wrong with it is only noted, because refusals must come in RocketMQ's order.
-//   - Queued, only if the disk is behind, deduplication still reads the log, or an earlier send is queued. Appending
-//     it would end in a flush time-out, which stock clients do not retry. It is refused as busy beyond
-//     maxSendQueueBytes or sendQueueTimeoutMillis.
+//   - Queued, only if the disk is behind, the window of package overload is full, deduplication still reads the log,
+//     or an earlier send is queued. Appending it would end in a flush time-out, which stock clients do not retry.
 //   - Admitted or refused. The checks are: its time in the broker, the role, the header, the topic and queue, a
-//     retry's group, the message, whether the log is writable, and last the rule of package overload.
+//     retry's group, the message, and whether the log is writable.
 //     Only an admitted send creates its topic.
 //   - Appended, in the same step. A delayed or half message goes to package pending instead of its queue. A repeat
 //     is not stored again (M12). Of a repeated batch, only the messages that the log lacks are appended.
 //   - Waiting. The log holds its replog.Waiter. A repeat waits for the log's present end, so that its original is
 //     proven under this master. A one-way send does not wait. WAIT=false is ignored without allowSendWithoutWait.
 //   - Answered, by Service.Answer.
+//
+// # The send queue
+//
+// Each connection has a line. The oldest send goes first. In an overload, and while one-way sends wait, the line that
+// has had the fewest bytes goes first instead. A former master's sends pass the same queue on their way to the relay.
+//
+// An awaited send is refused during an excess, unless its line is light, and in any case before its client gives up.
+// A one-way send waits for as long as the group moves. Once the queue is half full, its sender is slowed, and if the
+// queue overflows, the next sends are stored at once. So are those that a stop or a hand-over would lose.
+//
+// Without a window there is no slowing, the order is that of arrival, and every send expires.
 //
 // # Answers
 //
@@ -36,7 +46,7 @@
 // # Invariants
 //
 //   - A refused send has stored nothing, and an appended one is never refused.
-//   - Sends are appended in their order of arrival.
+//   - A connection's sends are appended in their order of arrival.
 //   - The queue's bytes are counted exactly, and stay within their limit.
 //
 // # A worked failure

@@ -14,7 +14,7 @@ func (pr *Service) wouldTimeOut(now node.Now, s node.SessionID, f *wire.Frame, p
 	if !pr.log.Unprovable(now) {
 		return false
 	}
-	// A relay clears the flag of a one-way send to learn whether this broker is writable. It gives such a send no try id.
-	mayBeOneWay := f.Head.Oneway() || (p.try == "" && pr.env.Relayed(s))
+	// A relay up to 0.9.0 clears the flag of a one-way send to learn whether this broker is writable. It gives such a send no try id.
+	mayBeOneWay := f.OneWaySend() || (p.try == "" && pr.env.Relayed(s))
 	return !mayBeOneWay && (p.wait || !pr.o.AllowSendWithoutWait)
 }

@@ -13,8 +13,8 @@ import (
 type Answerer interface {
 	// Answer is called exactly once for each waiter. Only the verdict Proven may become a success.
 	Answer(now node.Now, w replog.Waiter, v replog.Verdict)
-	// Shedding reports that sends are refused for overload.
-	Shedding() bool
+	// Overloaded reports that sends are refused for overload, or held back for long.
+	Overloaded() bool
 }
 
 // Authority is what this package needs of whoever decides the role.

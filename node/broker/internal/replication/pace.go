@@ -87,10 +87,10 @@ func (ms *Master) Reached() (ids ha.IDs) {
 	return ids
 }
 
-// linkFull reports a slave whose answers are in time only because sends are refused. Another master may do better.
+// linkFull reports a slave whose answers are in time only because sends are held back or refused. Another master may do better.
 func (ms *Master) linkFull(r *replica) bool {
 	late := ms.o.SlaveTimeout / 4
-	return ms.quorum.produce.Shedding() && r.pace.disk < late/4 && r.pace.answered.Sub(r.pace.echoed) >= late
+	return ms.quorum.produce.Overloaded() && r.pace.disk < late/4 && r.pace.answered.Sub(r.pace.echoed) >= late
 }
 
 // ExcuseSlaves forgets the delays measured while this broker itself stood still (P15).

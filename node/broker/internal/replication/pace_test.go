@@ -15,7 +15,7 @@ type flowControl struct {
 	shedding bool
 }
 
-func (f flowControl) Shedding() bool { return f.shedding }
+func (f flowControl) Overloaded() bool { return f.shedding }
 
 // Refusals keep a full link's answers well within a long heartbeat time-out.
 func TestASlaveBehindAFullLinkIsNotReached(t *testing.T) {

@@ -30,5 +30,8 @@ var throttleNames = [Throttles]string{
 	ThrottleOverload:     "overload",
 }
 
+// SparesWaiting reports a limit that only keeps producers from waiting in vain. It is no reason to lose a one-way send.
+func (t Throttle) SparesWaiting() bool { return t == ThrottleWaiters || t == ThrottleDiskStuck }
+
 // String returns the value of the metric's label.
 func (t Throttle) String() string { return throttleNames[t] }

@@ -2,6 +2,7 @@ package overload
 
 import (
 	"cmp"
+	"strconv"
 	"strings"
 	"time"
 
@@ -10,6 +11,7 @@ import (
 	"lockstep/node/broker"
 	"lockstep/node/client"
 	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/scenarios/internal/steps"
 	"lockstep/sim"
 )
@@ -58,7 +60,7 @@ func pinShipped(rnd *prng.Source, s *harness.Setup) {
 	s.BodyBytes, s.FixedBodies = 12_000, true
 	s.Profile = harness.Pick(rnd, client.ProfileJava, client.ProfileLockstep)
 	mode, _, _ := strings.Cut(string(variant), "-")
-	err := s.Apply("mode", mode)
+	err := cmp.Or(s.Apply("mode", mode), s.Apply("minSendWindowBytes", strconv.Itoa(setup.ScaledWindowFloor)))
 	if s.Mode == broker.ModeClassic {
 		err = cmp.Or(err, s.Apply("a1.brokerRole", "SYNC_MASTER"), s.Apply("inSyncReplicas", "2"))
 	}

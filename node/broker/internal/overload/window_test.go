@@ -1,0 +1,157 @@
+package overload
+
+import (
+	"testing"
+	"time"
+
+	"lockstep/node"
+)
+
+const (
+	mB   = 1_000_000
+	tick = 10 * time.Millisecond
+)
+
+var shipped = Limits{Patience: 3 * time.Second, Floor: 1 << 20}
+
+// link proves bytes in order, at a capacity and after a round trip.
+type link struct {
+	Window
+	now       node.Time
+	capacity  Rate
+	underWay  []Bytes // sent in each tick of the round trip
+	unsent    Bytes
+	unproven  Bytes
+	queued    Bytes
+	exceeded  bool // at some time
+	mostOpen  Bytes
+	lastProof Bytes
+}
+
+func newLink(capacity Rate, roundTrip time.Duration) *link {
+	return &link{now: node.Time(time.Hour), capacity: capacity, underWay: make([]Bytes, roundTrip/tick)}
+}
+
+// run offers so many bytes in each tick.
+func (k *link) run(d time.Duration, offer func() Bytes) {
+	for range d / tick {
+		k.now = k.now.Add(tick)
+		sent := min(k.unsent, k.capacity.bytesIn(tick))
+		k.underWay = append(k.underWay, sent)
+		k.lastProof, k.underWay = k.underWay[0], k.underWay[1:]
+		k.unsent -= sent
+		k.unproven -= k.lastProof
+		k.queued += offer()
+		k.Observe(k.now, k.lastProof, k.unproven, k.queued, shipped)
+		taken := k.queued
+		if !k.Prompt(k.now, shipped) {
+			taken = min(taken, max(k.Size(k.now, shipped)-k.unproven, 0))
+		}
+		k.queued -= taken
+		k.unsent += taken
+		k.unproven += taken
+		k.Observe(k.now, 0, k.unproven, k.queued, shipped)
+		k.Check()
+		k.exceeded = k.exceeded || k.Exceeded(k.now, k.queued, shipped)
+		k.mostOpen = max(k.mostOpen, k.unproven)
+	}
+}
+
+func steady(r Rate) func() Bytes { return func() Bytes { return r.bytesIn(tick) } }
+
+// loader keeps so many bytes in flight.
+func (k *link) loader(inFlight Bytes) func() Bytes {
+	return func() Bytes { return max(inFlight-k.unproven-k.queued, 0) }
+}
+
+func (k *link) stall(d time.Duration, offer func() Bytes) {
+	capacity := k.capacity
+	k.capacity = 0
+	k.run(d, offer)
+	k.capacity = capacity
+}
+
+func TestALoaderThatIsInTimeCausesNoExcess(t *testing.T) {
+	for _, capacity := range []Rate{mB / 2, 2 * mB, 100 * mB} {
+		for inFlight := 500 * time.Millisecond; inFlight <= 2800*time.Millisecond; inFlight += 100 * time.Millisecond {
+			k := newLink(capacity, 0)
+			k.run(20*time.Second, k.loader(capacity.bytesIn(inFlight)))
+			if k.exceeded {
+				t.Errorf("%v in flight at %d bytes a second: an excess", inFlight, capacity)
+			}
+		}
+	}
+}
+
+func TestAStallIsNoExcess(t *testing.T) {
+	for _, roundTrip := range []time.Duration{0, 150 * time.Millisecond, 400 * time.Millisecond} {
+		k := newLink(20*mB, roundTrip)
+		k.run(5*time.Second, steady(5*mB))
+		k.stall(2300*time.Millisecond, steady(5*mB))
+		k.run(5*time.Second, steady(5*mB))
+		if k.exceeded {
+			t.Errorf("round trip %v: an excess", roundTrip)
+		}
+	}
+}
+
+func TestALongLatencyIsNoExcess(t *testing.T) {
+	k := newLink(100*mB, 2500*time.Millisecond)
+	k.run(5*time.Second, steady(10_000))
+	k.run(20*time.Second, steady(mB))
+	k.run(2*time.Second, steady(3*mB))
+	if k.exceeded || k.queued > 0 {
+		t.Errorf("excess = %v with %d queued bytes, want none", k.exceeded, k.queued)
+	}
+}
+
+func TestSendsThatHaveTimedOutAreNoExcess(t *testing.T) {
+	const inFlight = 4 * mB
+	k := newLink(2*mB, 0)
+	k.run(10*time.Second, k.loader(inFlight))
+	k.stall(3*time.Second, steady(0))
+	if k.Exceeded(k.now, inFlight, shipped) {
+		t.Error("the sends that replace them count twice")
+	}
+	if !k.Exceeded(k.now, 2*inFlight, shipped) {
+		t.Error("twice as many new sends are no excess")
+	}
+}
+
+func TestAnOverloadNarrowsTheWindow(t *testing.T) {
+	for _, capacity := range []Rate{mB, 100 * mB} {
+		for _, percent := range []Rate{140, 200, 400} {
+			k := newLink(capacity, 0)
+			k.run(15*time.Second, steady(capacity*percent/100))
+			if limit := capacity.bytesIn(3200 * time.Millisecond); k.mostOpen > limit {
+				t.Errorf("%d%% of %d: up to %d bytes were open, want at most %d", percent, capacity, k.mostOpen, limit)
+			}
+			if want := capacity.bytesIn(shipped.span()); k.unproven < want*9/10 || k.unproven > want*11/10 {
+				t.Errorf("%d%% of %d: %d bytes are open, want about %d", percent, capacity, k.unproven, want)
+			}
+		}
+	}
+}
+
+func TestTheExcessEndsWithTheOverloadAlsoUnderALoader(t *testing.T) {
+	k := newLink(2*mB, 0)
+	k.run(15*time.Second, steady(8*mB))
+	k.queued, k.exceeded = 0, false
+	k.run(10*time.Second, k.loader(k.capacity.bytesIn(2800*time.Millisecond)))
+	if k.exceeded || k.Narrow(k.now) {
+		t.Errorf("excess = %v and narrow = %v, want neither", k.exceeded, k.Narrow(k.now))
+	}
+}
+
+func TestRefusalsAreQuickOnlyAfterTheFirst(t *testing.T) {
+	var w Window
+	now := node.Time(time.Hour)
+	first := w.MaxWait(now, shipped)
+	w.Shed(now, shipped)
+	if got := w.MaxWait(now, shipped); 3*got+shipped.span() > shipped.Patience || first < time.Second {
+		t.Errorf("sends wait for %v and then %v, want over a second and then time for three tries", first, got)
+	}
+	if got := w.MaxWait(now.Add(shipped.Patience), shipped); got != first {
+		t.Errorf("a later overload begins with a wait of %v, want %v", got, first)
+	}
+}

@@ -1,0 +1,171 @@
+package produce
+
+import (
+	"container/heap"
+	"slices"
+
+	"lockstep/node"
+	"lockstep/node/broker/internal/overload"
+	"lockstep/node/wire"
+)
+
+// QueuedSendOverhead is what a queued message is charged beside its record, in bytes.
+const QueuedSendOverhead = 1 << 10
+
+// queuedSend is a send that waits for a slow disk, or for room in the window. Nothing of it is stored yet.
+type queuedSend struct {
+	frame   wire.Frame
+	send    *preparedSend
+	size    overload.Bytes // of its records
+	number  uint64         // in order of arrival
+	queued  node.Time
+	endless bool // it is a one-way send, which never expires
+}
+
+// line holds the queued sends of one connection, in order. It outlives the connection.
+type line struct {
+	session node.SessionID
+	sends   []queuedSend
+	size    overload.Bytes
+	endless int            // of its sends
+	served  overload.Bytes // counted from the queue's clock at the line's creation
+	slowed  bool
+	index   int // in the heap
+}
+
+// lines is the send queue. No line is empty.
+type lines struct {
+	bySession map[node.SessionID]*line // looked up, never ranged over
+	heap      []*line
+	fair      bool           // the line that was served least goes first, and not the oldest send
+	clock     overload.Bytes // served, of the line that had the last turn
+	arrivals  uint64
+	size      overload.Bytes
+	awaited   overload.Bytes // of the sends that are not one-way
+	count     int
+	endless   int
+}
+
+func charge(size overload.Bytes, count int) int64 {
+	return int64(size) + int64(count)*QueuedSendOverhead
+}
+
+// bytes is what counts against maxSendQueueBytes.
+func (q *lines) bytes() int64 { return charge(q.size, q.count) }
+
+func (l *line) bytes() int64 { return charge(l.size, len(l.sends)) }
+
+// Len implements heap.Interface.
+func (q *lines) Len() int { return len(q.heap) }
+
+// Less implements heap.Interface.
+func (q *lines) Less(i, j int) bool {
+	a, b := q.heap[i], q.heap[j]
+	if q.fair && a.served != b.served {
+		return a.served < b.served
+	}
+	return a.sends[0].number < b.sends[0].number
+}
+
+// Swap implements heap.Interface.
+func (q *lines) Swap(i, j int) {
+	q.heap[i], q.heap[j] = q.heap[j], q.heap[i]
+	q.heap[i].index, q.heap[j].index = i, j
+}
+
+// Push implements heap.Interface.
+func (q *lines) Push(x any) {
+	l := x.(*line)
+	l.index = len(q.heap)
+	q.heap = append(q.heap, l)
+	q.bySession[l.session] = l
+}
+
+// Pop implements heap.Interface.
+func (q *lines) Pop() any {
+	last := len(q.heap) - 1
+	l := q.heap[last]
+	q.heap = slices.Delete(q.heap, last, last+1)
+	delete(q.bySession, l.session)
+	return l
+}
+
+// next is the line whose turn it is.
+func (q *lines) next() *line { return q.heap[0] }
+
+// all returns a copy, so that the caller may remove sends.
+func (q *lines) all() []*line { return slices.Clone(q.heap) }
+
+// takeTurns sets the order. Turns begin level, whatever a line has had before.
+func (q *lines) takeTurns(fair bool) {
+	if q.fair == fair {
+		return
+	}
+	q.fair = fair
+	for _, l := range q.heap {
+		l.served = q.clock
+	}
+	heap.Init(q)
+}
+
+func (q *lines) add(s node.SessionID, x queuedSend) *line {
+	q.arrivals++
+	x.number = q.arrivals
+	l := q.bySession[s]
+	if l == nil {
+		l = &line{session: s, sends: []queuedSend{x}, served: q.clock}
+		heap.Push(q, l)
+	} else {
+		l.sends = append(l.sends, x)
+	}
+	q.note(l, &x, 1)
+	return l
+}
+
+// take removes a line's first send for its turn.
+func (q *lines) take(l *line) queuedSend {
+	x := l.sends[0]
+	l.sends[0] = queuedSend{}
+	l.sends = l.sends[1:]
+	q.clock = l.served
+	l.served += x.size
+	q.note(l, &x, -1)
+	q.reorder(l)
+	return x
+}
+
+// drop removes the sends for which ended returns true, and asks it in their order.
+func (q *lines) drop(l *line, ended func(*queuedSend) bool) {
+	kept := 0
+	for i := range l.sends {
+		if x := &l.sends[i]; ended(x) {
+			q.note(l, x, -1)
+		} else {
+			l.sends[kept] = *x
+			kept++
+		}
+	}
+	l.sends = slices.Delete(l.sends, kept, len(l.sends))
+	q.reorder(l)
+}
+
+// note counts a send in or out.
+func (q *lines) note(l *line, x *queuedSend, sign int) {
+	l.size += overload.Bytes(sign) * x.size
+	q.size += overload.Bytes(sign) * x.size
+	q.count += sign
+	if x.endless {
+		l.endless += sign
+		q.endless += sign
+	} else {
+		q.awaited += overload.Bytes(sign) * x.size
+	}
+}
+
+func (q *lines) reorder(l *line) {
+	if len(l.sends) == 0 {
+		heap.Remove(q, l.index)
+	} else {
+		heap.Fix(q, l.index)
+	}
+}

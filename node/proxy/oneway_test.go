@@ -1,0 +1,114 @@
+package proxy
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"lockstep/node/internal/relay"
+	"lockstep/node/wire"
+)
+
+func oneWaySend(size int) wire.Frame {
+	f := send(strings.Repeat("x", size))
+	f.Head.Flag |= wire.FlagOneway
+	return f
+}
+
+// slowedRig has a client that floods a broker which answers no mark.
+func slowedRig(t *testing.T) *rig {
+	r := newRig(t)
+	r.brokers = silentBroker
+	r.give(alice, oneWaySend(1))
+	if first := r.serve("a1:1", wire.ReqSendMessage, wire.CodeSuccess, nil); first.Head.Oneway() || !first.OneWaySend() {
+		t.Fatalf("the first send has the head %+v, want one that is answered and never refused", first.Head)
+	}
+	for sent := 0; !r.muted[alice]; sent++ {
+		if sent == 100 {
+			t.Fatal("the client is not slowed")
+		}
+		r.give(alice, oneWaySend(64<<10))
+	}
+	clear(r.sent)
+	return r
+}
+
+func (r *rig) answerMark() {
+	r.marks--
+	r.give(r.dialled["a1:1"], wire.NewResponse(&wire.Head{Opaque: relay.MarkOpaque}, wire.CodeSuccess, nil, nil))
+}
+
+func TestAProxyPassesTheSlowingOn(t *testing.T) {
+	r := slowedRig(t)
+	if r.muted[bob] {
+		t.Error("another client is slowed")
+	}
+	r.answerMark()
+	if r.muted[alice] {
+		t.Error("the client is not read on")
+	}
+}
+
+func TestALinkThatIsMerelySlowIsNotReplaced(t *testing.T) {
+	r := slowedRig(t)
+	upstream := r.dialled["a1:1"]
+	r.give(alice, request(wire.ReqGetMaxOffset))
+	for r.marks > 0 {
+		r.wait(10 * time.Second)
+		r.answerMark()
+	}
+	if slices.Contains(r.closed, upstream) {
+		t.Fatal("the link was replaced while it carried one-way sends")
+	}
+	r.wait(16 * time.Second)
+	if !slices.Contains(r.closed, upstream) {
+		t.Error("the link is kept although it owes an answer and carries nothing")
+	}
+}
+
+func TestAClientIsReadOnWhenItsLinkBreaks(t *testing.T) {
+	r := slowedRig(t)
+	r.kill("a1:1")
+	if r.muted[alice] {
+		t.Error("the client is not read on")
+	}
+}
+
+func TestALinkOutlivesItsClientUntilItHasCarriedTheSends(t *testing.T) {
+	r := slowedRig(t)
+	upstream := r.dialled["a1:1"]
+	r.p.SessionDown(r.now, alice, "closed")
+	r.wait(5 * time.Second)
+	if slices.Contains(r.closed, upstream) {
+		t.Fatal("the link was closed")
+	}
+	for r.marks > 0 {
+		r.answerMark()
+	}
+	if !slices.Contains(r.closed, upstream) {
+		t.Error("the link stays open")
+	}
+}
+
+func TestAStoppingProxyPassesOnWhatItsClientsSocketHolds(t *testing.T) {
+	r := slowedRig(t)
+	r.p.Stop(r.now)
+	r.wait(0)
+	if r.muted[alice] || r.exited {
+		t.Fatalf("muted = %v and exited = %v, want neither", r.muted[alice], r.exited)
+	}
+	r.give(alice, oneWaySend(1))
+	r.expect(r.dialled["a1:1"], wire.ReqSendMessage)
+}
+
+func TestAOneWaySendOutlastsALongSwitch(t *testing.T) {
+	r := newRig(t)
+	r.dead["a1:1"] = true
+	r.give(alice, oneWaySend(1))
+	r.wait(2500 * time.Millisecond)
+	r.list("n1:1", 0, "a1:1", 1)
+	r.wait(2500 * time.Millisecond)
+	r.list("n1:1", 0, "a2:1", 2)
+	r.expect(r.dialled["a2:1"], wire.ReqSendMessage)
+}

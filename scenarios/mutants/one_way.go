@@ -1,0 +1,97 @@
+package mutants
+
+// One-way sends, which are slowed and never refused. The comment of a survivor names the unit test that kills it.
+
+const relayOneWay = "node/internal/relay/oneway.go"
+
+var _ = add(
+	Mutant{
+		Name: "one-way-send-is-shed", Rule: "overload",
+		Why:    "a message is dropped, and its client cannot know",
+		File:   sendQueue,
+		Old:    "endless := f.OneWaySend() && pr.windowed()",
+		New:    "endless := false",
+		Drills: []string{"A24"},
+	},
+	// TestAFloodIsSlowedAndStoredInOrder
+	Mutant{
+		Name: "flood-is-not-slowed", Rule: "overload",
+		Why:    "a flood fills the log, and nothing is acknowledged",
+		File:   sendQueue,
+		Old:    "if endless && pr.floods(l) {",
+		New:    "if false {",
+		Drills: []string{"A24"}, Survivor: true,
+	},
+	// TestAFloodLocksNoSmallProducerOut
+	Mutant{
+		Name: "flood-fills-the-window", Rule: "overload",
+		Why:    "a small producer times out beside a flood",
+		File:   windowUse,
+		Old:    "if pr.flooded && !awaited {",
+		New:    "if false {",
+		Drills: []string{"A24"}, Survivor: true,
+	},
+	// TestAOneWaySendThatDoesNotFitIsStored
+	Mutant{
+		Name: "stuck-disk-drops-a-one-way-send", Rule: "overload",
+		Why:    "a one-way send that does not fit the queue is refused",
+		File:   sendStorage,
+		Old:    "store != nil && endless && store.Throttle.SparesWaiting()",
+		New:    "store != nil && endless && false",
+		Drills: []string{"A24"}, Survivor: true,
+	},
+	// TestAConnectionIsReadAgainWhileTheGroupStandsStill
+	Mutant{
+		Name: "standstill-mutes-for-ever", Rule: "overload",
+		Why:    "a slowed client's consumer starves while its group cannot write",
+		File:   sendQueue,
+		Old:    ">= standstill*pr.limits().Patience {",
+		New:    ">= standstill*time.Hour {",
+		Drills: []string{"A24"}, Survivor: true,
+	},
+	// TestACleanStopStoresWhatWaitsAndWhatTheSocketHolds
+	Mutant{
+		Name: "stop-leaves-the-socket-unread", Rule: "overload",
+		Why:    "a clean stop drops the one-way sends that it has slowed down",
+		File:   "node/broker/broker.go",
+		Old:    "if b.produce.BeforeStop() {",
+		New:    "if b.produce.BeforeStop() && false {",
+		Drills: []string{"A24"}, Survivor: true,
+	},
+	// TestAHandOverStoresWhatCannotBeForwarded
+	Mutant{
+		Name: "switch-drops-waiting-sends", Rule: "overload",
+		Why:    "a switch drops the one-way sends that cannot be forwarded",
+		File:   sendQueue,
+		Old:    "{ return !pr.router.Forwards(s) })",
+		New:    "{ return false })",
+		Drills: []string{"A24"}, Survivor: true,
+	},
+	// TestARelayIsSlowedByItsMarks
+	Mutant{
+		Name: "marks-are-answered-at-once", Rule: "overload",
+		Why:    "a flood through a proxy is not slowed",
+		File:   "node/broker/sendrouter.go",
+		Old:    "slows := p.slowed || p.parked",
+		New:    "slows := false",
+		Drills: []string{"A24"}, Survivor: true,
+	},
+	// TestAProxyPassesTheSlowingOn
+	Mutant{
+		Name: "relay-reads-on", Rule: "overload",
+		Why:    "a proxy buffers a flood until it closes the link",
+		File:   relayOneWay,
+		Old:    "if t.client != 0 && (behind || o.muted) {",
+		New:    "if false {",
+		Drills: []string{"A24"}, Survivor: true,
+	},
+	// TestALinkThatIsMerelySlowIsNotReplaced
+	Mutant{
+		Name: "slowed-link-is-replaced", Rule: "overload",
+		Why:    "a proxy closes a link that is merely slow, and loses its one-way sends",
+		File:   "node/internal/relay/link.go",
+		Old:    "t.overdue = max(t.overdue, t.movesUntil())",
+		New:    "",
+		Drills: []string{"A24"}, Survivor: true,
+	},
+)
