@@ -266,3 +266,13 @@ func TestAFullWindowDelaysNoOtherRefusal(t *testing.T) {
 		t.Errorf("answered = %v with code %d, want a refusal at once", answered, a.code)
 	}
 }
+
+func TestAMasterThatCannotWriteQueuesNothing(t *testing.T) {
+	h := newBench(t, benchOptions())
+	h.topic("T", 1)
+	h.fillDisk()
+	h.sendOneWay(1, 1)
+	if got := h.b.produce.QueuedBytes(); got != 0 {
+		t.Errorf("%d bytes wait for a full disk", got)
+	}
+}

@@ -63,8 +63,8 @@ var _ = add(
 		Name: "short-round-is-the-capacity", Rule: "overload",
 		Why:    "a burst is refused because a small round's latency was taken for the capacity",
 		File:   windowRule,
-		Old:    "return float64(awaited) > benefit*",
-		New:    "return float64(awaited) > min(benefit, 1)*",
+		Old:    "> benefitPercent*",
+		New:    "> min(benefitPercent, 100)*",
 		Drills: []string{"A24"},
 	},
 	Mutant{
@@ -101,10 +101,10 @@ var _ = add(
 		New:    "limit = min(limit, limits.Lifetime())",
 		Drills: []string{"A24"}, Survivor: true,
 	},
-	// TestAFullWindowDelaysNoOtherRefusal
+	// TestAMasterThatCannotWriteQueuesNothing
 	Mutant{
 		Name: "window-delays-a-refusal", Rule: "overload",
-		Why:    "a master below its floor holds each send for seconds before it refuses it",
+		Why:    "a master that cannot write holds sends for seconds before it refuses them",
 		File:   sendQueue,
 		Old:    "return why != nil && why.Throttle == replog.NotThrottled",
 		New:    "return why != nil && false",

@@ -9,10 +9,10 @@ type Bytes int64
 type Rate int64
 
 func rateOf(b Bytes, took time.Duration) Rate {
-	return Rate(float64(b) / max(took, time.Microsecond).Seconds())
+	return Rate(int64(b) * 1000 / max(took.Milliseconds(), 1))
 }
 
-func (r Rate) bytesIn(d time.Duration) Bytes { return Bytes(float64(r) * d.Seconds()) }
+func (r Rate) bytesIn(d time.Duration) Bytes { return Bytes(int64(r) * d.Milliseconds() / 1000) }
 
 // Limits are the settings that a Window depends on.
 type Limits struct {
