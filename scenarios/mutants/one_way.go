@@ -5,13 +5,14 @@ package mutants
 const relayOneWay = "node/internal/relay/oneway.go"
 
 var _ = add(
+	// TestAFloodIsSlowedAndStoredInOrder
 	Mutant{
 		Name: "one-way-send-is-shed", Rule: "overload",
 		Why:    "a message is dropped, and its client cannot know",
 		File:   sendQueue,
 		Old:    "endless := f.OneWaySend() && pr.windowed()",
 		New:    "endless := false",
-		Drills: []string{"A24"},
+		Drills: []string{"A24"}, Survivor: true,
 	},
 	// TestAFloodIsSlowedAndStoredInOrder
 	Mutant{

@@ -59,13 +59,14 @@ var _ = add(
 		New:    "\tif !w.Narrow(now) && awaited <= max(",
 		Drills: []string{"A24"}, Survivor: true,
 	},
+	// TestAnEarlyBurstOnALongLinkIsNoExcess
 	Mutant{
 		Name: "short-round-is-the-capacity", Rule: "overload",
 		Why:    "a burst is refused because a small round's latency was taken for the capacity",
 		File:   windowRule,
 		Old:    "> benefitPercent*",
 		New:    "> min(benefitPercent, 100)*",
-		Drills: []string{"A24"},
+		Drills: []string{"A24"}, Survivor: true,
 	},
 	Mutant{
 		Name: "slow-syncs-are-overload", Rule: "overload",

@@ -95,6 +95,16 @@ func TestAStallIsNoExcess(t *testing.T) {
 	}
 }
 
+func TestAnEarlyBurstOnALongLinkIsNoExcess(t *testing.T) {
+	k := newLink(100*mB, 200*time.Millisecond)
+	k.run(time.Second, steady(mB))
+	k.run(100*time.Millisecond, steady(50*mB))
+	k.run(3*time.Second, steady(mB))
+	if k.exceeded {
+		t.Error("the load of the first rounds was taken for the capacity")
+	}
+}
+
 func TestALongLatencyIsNoExcess(t *testing.T) {
 	k := newLink(100*mB, 2500*time.Millisecond)
 	k.run(5*time.Second, steady(10_000))
