@@ -24,7 +24,7 @@ const (
 	// baselineFile is how much of a file is allocated at a time.
 	baselineFile = 256 << 20
 	// As in a broker, prefillBytes of zeros go ahead of a write of up to maxPrefilledWrite.
-	prefillBytes, maxPrefilledWrite = 512 << 10, 32 << 10
+	prefillBytes, maxPrefilledWrite = 128 << 10, 32 << 10
 	// maxBatchBytes bounds a batch between the baseline's processes.
 	maxBatchBytes = 64 << 20
 )

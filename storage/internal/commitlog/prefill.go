@@ -7,8 +7,9 @@ import (
 )
 
 const (
-	// prefillBytes is how far zeros are written ahead of the log.
-	prefillBytes = 512 << 10
+	// prefillBytes is how far zeros are written ahead of the log. One sync pays for them all. On a throttled volume,
+	// more would look like a slow disk, and the send window would then miss the onset of an overload.
+	prefillBytes = 128 << 10
 	// maxPrefilledWrite is the size above which writing each block twice costs a busy log more than it saves.
 	maxPrefilledWrite = 32 << 10
 )
