@@ -72,8 +72,8 @@ var _ = add(
 		Name: "slow-syncs-are-overload", Rule: "overload",
 		Why:    "sends are refused although that makes no sync quicker",
 		File:   windowRule,
-		Old:    "slowSyncs := r.stall >= l.span()/2 &&",
-		New:    "slowSyncs := false && r.stall >= l.span()/2 &&",
+		Old:    "slowSyncs := r.stall >= l.slowRound() &&",
+		New:    "slowSyncs := false && r.stall >= l.slowRound() &&",
 		Drills: []string{"A23", "A24"},
 	},
 	Mutant{
@@ -141,13 +141,46 @@ var _ = add(
 		New:    "if true {",
 		Drills: []string{"A22"}, Plan: "busy-disk-seems-slow",
 	},
-	// TestAStallDoesNotExcuseAMildOverload
 	Mutant{
-		Name: "first-sync-excuses-an-overload", Rule: "overload",
-		Why:    "a mild overload stops a group for many seconds, because its first sync was slow",
+		Name: "quick-first-sync-hides-slow-ones", Rule: "overload",
+		Why:    "two sends in three are refused under slow syncs, because the first of them took under 600 ms",
 		File:   windowRule,
-		Old:    " && !disproved",
-		New:    " && (true || !disproved)",
+		Old:    "r.stall >= l.slowRound() &&",
+		New:    "r.stall >= 2*l.slowRound() &&",
+		Drills: []string{"A23"}, Plan: "quick-first-sync-hides-slow-ones",
+	},
+	Mutant{
+		Name: "late-lump-hides-slow-syncs", Rule: "overload",
+		Why:    "the first slow round counts as the capacity, because its proof has also covered later sends",
+		File:   "node/broker/internal/overload/progress.go",
+		Old:    "|| own.provedLittle(l) &&",
+		New:    "|| false &&",
+		Drills: []string{"A23"}, Plan: "late-lump-hides-slow-syncs",
+	},
+	Mutant{
+		Name: "repeats-make-a-loader-grow", Rule: "overload",
+		Why:    "a small loader is refused, because its client repeats the sends that have timed out",
+		File:   "node/broker/internal/overload/load.go",
+		Old:    "awaited > 3*(d.level+l.Floor/2)",
+		New:    "gained > 2*d.level+d.level/2",
+		Drills: []string{"A24"}, Plan: "repeats-make-a-loader-grow",
+	},
+	// TestAStallExcusesAnOverloadOnlyForAWhile
+	Mutant{
+		Name: "stall-excuses-any-backlog", Rule: "overload",
+		Why:    "a steep overload after a stall stops a group for most of a minute",
+		File:   windowRule,
+		Old:    " && !hopeless",
+		New:    " && (true || !hopeless)",
+		Drills: []string{"A22"}, Survivor: true,
+	},
+	// TestOneLuckyRoundIsNotThePace
+	Mutant{
+		Name: "lucky-round-is-the-capacity", Rule: "overload",
+		Why:    "one short round on a throttled volume hides a mild overload",
+		File:   "node/broker/internal/overload/progress.go",
+		Old:    ".plus(r.last[0]).plus(r.last[1])",
+		New:    ".plus(r.last[0])",
 		Drills: []string{"A22"}, Survivor: true,
 	},
 	// TestAWellKnownPaceIsTheMeanWithoutAStall

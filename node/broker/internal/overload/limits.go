@@ -26,6 +26,9 @@ type Limits struct {
 // half the Patience, which is all that node/client gives one try.
 func (l Limits) span() time.Duration { return l.Patience * 2 / 5 }
 
+// slowRound is a time that a healthy group does not need for a few bytes.
+func (l Limits) slowRound() time.Duration { return l.span() / 4 }
+
 // tooLong is a time that no client waits for, even by chance.
 func (l Limits) tooLong() time.Duration { return l.Patience * 3 / 2 }
 

@@ -32,6 +32,6 @@ func (d *load) observe(now node.Time, backlog, awaited Bytes, l Limits) {
 	case age < l.Patience/2: // few clients have repeated a send yet
 		d.grown = d.grown || gained > d.level+d.level/2
 	default: // repeats can double a loader's bytes
-		d.grown = d.grown || gained > 2*d.level+d.level/2
+		d.grown = d.grown || awaited > 3*(d.level+l.Floor/2)
 	}
 }

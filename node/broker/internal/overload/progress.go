@@ -77,6 +77,11 @@ func (r round) plus(other round) round { return round{r.proven + other.proven, r
 // pace takes a quick round for longer than it was, because a throttle may let a short burst pass.
 func (r round) pace(l Limits) Rate { return rateOf(r.proven, max(r.took, l.grace())) }
 
+// provedLittle reports a round that was slower than the least supported capacity. Its size is not to blame.
+func (r round) provedLittle(l Limits) bool {
+	return r.took >= l.grace() && r.pace(l).bytesIn(l.span()) < l.Floor/2
+}
+
 // rounds times one round after another.
 type rounds struct {
 	began point
@@ -111,14 +116,16 @@ func (r *rounds) finish(proof point, l Limits) {
 		r.last, r.busy, r.stall = [len(r.last)]round{}, 0, 0
 	}
 	x := round{proof.end - r.began.end, proof.at.Sub(r.began.at)}
+	own := round{r.end - r.began.end, x.took} // without the later bytes that the same proof has covered
 	r.took, r.end = x.took, 0
-	if tooLittle := x.pace(l).bytesIn(l.span()) < l.Floor/2; tooLittle && x.took >= l.grace() { // its size is not to blame
-		if r.busy < l.span()/2 { // in a group that is already busy, it may have waited for other work
-			r.stall = max(r.stall, x.took)
-		}
+	stalled := x.provedLittle(l) || own.provedLittle(l) && own.took >= l.span()
+	if stalled && r.busy < l.span()/2 { // in a group that is already busy, it may have waited for other work
+		r.stall = max(r.stall, x.took)
+	}
+	if x.provedLittle(l) {
 		return
 	}
-	if x.took >= l.tooLong() {
+	if x.took >= l.wellKnown() {
 		r.stall = 0
 	}
 	copy(r.last[1:], r.last[:])
@@ -132,7 +139,7 @@ func (r *rounds) best(proof point, l Limits) Rate {
 	if r.busy+r.present(proof).took >= l.wellKnown() {
 		return r.mean(proof, l)
 	}
-	pace := r.present(proof).plus(r.last[0]).pace(l)
+	pace := r.present(proof).plus(r.last[0]).plus(r.last[1]).pace(l) // the present round may have no proof yet
 	for i := 1; i < len(r.last) && r.last[i].took > 0; i++ {
 		pace = max(pace, r.last[i-1].plus(r.last[i]).pace(l))
 	}

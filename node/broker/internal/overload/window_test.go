@@ -148,12 +148,24 @@ func TestOnlyAGrowingBacklogFillsTheWindow(t *testing.T) {
 	}
 }
 
-// The first sync on a throttled volume can take long, however little it has to write.
-func TestAStallDoesNotExcuseAMildOverload(t *testing.T) {
-	k := newLink(2*mB, 0)
-	k.stall(700*time.Millisecond, steady(k.capacity*14/10))
-	if k.run(8*time.Second, steady(k.capacity*14/10)); !k.exceeded {
-		t.Error("no excess")
+func TestAStallExcusesAnOverloadOnlyForAWhile(t *testing.T) {
+	for _, percent := range []Rate{140, 200, 400} {
+		k := newLink(4*mB, 0)
+		load := steady(k.capacity * percent / 100)
+		k.run(tick, steady(mB))
+		k.stall(700*time.Millisecond, load)
+		k.run(30*time.Second, load)
+		if limit := k.capacity.bytesIn(12 * time.Second); !k.exceeded || k.mostOpen > limit {
+			t.Errorf("%d%%: excess = %v with up to %d open bytes, want one with at most %d", percent, k.exceeded, k.mostOpen, limit)
+		}
+	}
+}
+
+// A slave's sync can end just after the master's, and prove much in a short round.
+func TestOneLuckyRoundIsNotThePace(t *testing.T) {
+	r := rounds{last: [4]round{{5 * mB, time.Second}, {3 * mB, 3 * time.Second}}, busy: 4 * time.Second}
+	if got := r.best(point{}, shipped); got != 2*mB {
+		t.Errorf("%d bytes a second, want %d", got, 2*mB)
 	}
 }
 
