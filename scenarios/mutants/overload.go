@@ -133,13 +133,14 @@ var _ = add(
 		New:    "if false {",
 		Drills: []string{"A22"}, Plan: "classic-disks-take-turns",
 	},
+	// TestOnlyAGroupThatWasIdleStalls
 	Mutant{
 		Name: "busy-disk-seems-slow", Rule: "overload",
 		Why:    "an overload is stored for many seconds, because one small round has waited for other work",
 		File:   "node/broker/internal/overload/progress.go",
-		Old:    "if r.busy < l.span()/2 {",
-		New:    "if true {",
-		Drills: []string{"A22"}, Plan: "busy-disk-seems-slow",
+		Old:    "if stalled && r.busy < l.span()/2 {",
+		New:    "if stalled {",
+		Drills: []string{"A22"}, Survivor: true,
 	},
 	Mutant{
 		Name: "quick-first-sync-hides-slow-ones", Rule: "overload",
@@ -159,7 +160,7 @@ var _ = add(
 	},
 	Mutant{
 		Name: "repeats-make-a-loader-grow", Rule: "overload",
-		Why:    "a small loader is refused, because its client repeats the sends that have timed out",
+		Why:    "a small loader is refused, because it replaces the sends that have timed out",
 		File:   "node/broker/internal/overload/load.go",
 		Old:    "awaited > 3*(d.level+l.Floor/2)",
 		New:    "gained > 2*d.level+d.level/2",
@@ -283,7 +284,7 @@ var _ = add(
 		Why:  "acknowledgements wait for a slave that cannot catch up",
 		File: "node/broker/internal/replication/proven.go",
 		Old:  "return prompt || level ||", New: "return true || prompt || level ||",
-		Drills: []string{"A22"},
+		Drills: []string{"A22"}, Plan: "join-stops-an-overloaded-group",
 	},
 	Mutant{
 		Name: "overload-circles-the-master", Rule: "P26",

@@ -161,6 +161,16 @@ func TestAStallExcusesAnOverloadOnlyForAWhile(t *testing.T) {
 	}
 }
 
+func TestOnlyAGroupThatWasIdleStalls(t *testing.T) {
+	small := point{1000, node.Time(time.Second)}
+	for busy, want := range map[time.Duration]time.Duration{0: time.Second, 2 * time.Second: 0} {
+		r := rounds{end: small.end, took: busy, busy: busy}
+		if r.finish(small, shipped); r.stall != want {
+			t.Errorf("busy for %v: a stall of %v, want %v", busy, r.stall, want)
+		}
+	}
+}
+
 // A slave's sync can end just after the master's, and prove much in a short round.
 func TestOneLuckyRoundIsNotThePace(t *testing.T) {
 	r := rounds{last: [4]round{{5 * mB, time.Second}, {3 * mB, 3 * time.Second}}, busy: 4 * time.Second}
