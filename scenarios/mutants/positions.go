@@ -21,6 +21,13 @@ var _ = add(
 		Drills: []string{"R"}, Seeds: gateWorlds,
 	},
 	Mutant{
+		Name: "first-heartbeat-ends-a-catch-up", Rule: "Q2",
+		Why:  "a restarted DLedger follower tells an old offset, because the leader has not yet found out what it lacks",
+		File: "node/broker/internal/dledger/lag.go",
+		Old:  " && f.holds(f.fetch.stated)", New: " && f.holds(0)",
+		Drills: []string{"R"}, Plan: "first-heartbeat-ends-a-catch-up",
+	},
+	Mutant{
 		Name: "old-users-read", Rule: "Q2",
 		Why:  "a replica that is catching up gives messages to a deleted user",
 		File: "node/broker/current.go",

@@ -22,6 +22,7 @@ import (
 type fetch struct {
 	heard   bool // a heartbeat of this term has set target
 	target  index
+	stated  index        // the leader's last entry before that heartbeat, if it was of this term
 	partial batch        // records of an entry whose trailer has not come yet
 	next    node.Time    // of the next request; a time-out while one is open
 	asked   ha.LogOffset // in the last request

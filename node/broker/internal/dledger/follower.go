@@ -55,7 +55,8 @@ func (f *follower) congested() bool {
 
 // receiveHeartbeat steps a heartbeat. Raft believes its commit index unchecked, which is
 // wrong for a log that was lost or restored, so it is capped at what is known to match.
-func (f *follower) receiveHeartbeat(msg *pb.Message, fetchTo index) {
+// stated is where the leader last said that its log ends.
+func (f *follower) receiveHeartbeat(msg *pb.Message, fetchTo index, stated position) {
 	term, commit := ha.MasterEpoch(msg.GetTerm()), index(msg.GetCommit())
 	if f.disproved(msg) {
 		return
@@ -67,6 +68,9 @@ func (f *follower) receiveHeartbeat(msg *pb.Message, fetchTo index) {
 	f.raft.step(msg)
 	if term != f.window.term() {
 		return
+	}
+	if !f.fetch.heard && stated.term == term {
+		f.fetch.stated = stated.index
 	}
 	f.fetch.target, f.fetch.heard = fetchTo, true
 	if commit < fetchTo && fetchTo <= f.matched {

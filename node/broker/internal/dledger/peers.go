@@ -26,16 +26,17 @@ const (
 type peer struct {
 	config.DLedgerPeer
 	progress
-	out        node.SessionID
-	up         bool
-	in         node.SessionID // its newest connection to this member
-	dialAt     node.Time
-	helloIn    int    // ticks until the next hello
-	unanswered int    // ticks since the last welcome
-	silent     int    // ticks since its last frame
-	problem    string // why the last connection ended; "" after a welcome
-	status     status
-	stores     peerStores
+	out         node.SessionID
+	up          bool
+	in          node.SessionID // its newest connection to this member
+	dialAt      node.Time
+	helloIn     int    // ticks until the next hello
+	unanswered  int    // ticks since the last welcome
+	silent      int    // ticks since its last frame
+	problem     string // why the last connection ended; "" after a welcome
+	status      status
+	greetedWith position // its last entry at its last hello, which precedes its other frames
+	stores      peerStores
 }
 
 // peerSet keeps the connections to and from the other members.
@@ -163,6 +164,7 @@ func (ps *peerSet) greeted(s node.SessionID, payload []byte) error {
 			ps.hangUp(p.in, "replaced") // frames of an earlier incarnation must not follow this hello
 		}
 		ps.inbound[s], p.in, p.silent, p.dialAt, p.status.fitness = p, s, 0, 0, st.fitness
+		p.greetedWith = st.last
 		p.stores.speaksAs = st.generations[ps.stores.slot(p.ID)]
 		ps.stores.hear(p, st)
 	}

@@ -156,7 +156,7 @@ func (m *Member) receiveRaft(p *peer, e envelope) error {
 		}
 		return m.follower.receiveAppend(msg, b)
 	case pb.MsgHeartbeat:
-		m.follower.receiveHeartbeat(msg, e.index)
+		m.follower.receiveHeartbeat(msg, e.index, p.greetedWith)
 		return nil
 	case pb.MsgPreVote, pb.MsgVote:
 	case pb.MsgTimeoutNow: // the leader may remember a longer log than this member has
