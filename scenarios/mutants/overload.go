@@ -166,6 +166,14 @@ var _ = add(
 		New:    "gained > 2*d.level+d.level/2",
 		Drills: []string{"A24"}, Plan: "repeats-make-a-loader-grow",
 	},
+	Mutant{
+		Name: "overload-outlasts-its-backlog", Rule: "overload",
+		Why:    "a batch job is refused in a stall, because an overload has ended seconds before",
+		File:   windowRule,
+		Old:    "if w.calmSince != 0 &&",
+		New:    "if false &&",
+		Drills: []string{"scenarios/mutants/drills/loader-after-an-overload.yaml"},
+	},
 	// TestAStallExcusesAnOverloadOnlyForAWhile
 	Mutant{
 		Name: "stall-excuses-any-backlog", Rule: "overload",

@@ -208,6 +208,22 @@ func TestAnOverloadBesideALoaderIsAnExcess(t *testing.T) {
 	}
 }
 
+func TestOnlyAnExpectedOverloadOutlastsACalm(t *testing.T) {
+	for _, expected := range []bool{false, true} {
+		k := newLink(2*mB, 0)
+		k.run(8*time.Second, steady(2*k.capacity))
+		if k.queued = 0; expected {
+			k.ExpectExcess(k.now, shipped)
+		}
+		if k.run(1500*time.Millisecond, steady(0)); !k.Narrow(k.now) {
+			t.Error("the window is wide as soon as the backlog has gone")
+		}
+		if k.run(2*time.Second, steady(0)); k.Narrow(k.now) != expected {
+			t.Errorf("expected = %v: narrow = %v", expected, !expected)
+		}
+	}
+}
+
 func TestARefusalKeepsTheWindowNarrow(t *testing.T) {
 	var w Window
 	now := node.Time(time.Hour)
