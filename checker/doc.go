@@ -112,7 +112,8 @@
 //     without a master owes only those from before its log was last empty, and none if it has restarted
 //     since after a loss or a full disk.
 //   - A held pull has a second to be answered. A fault at its broker starts that second again. So do
-//     other answers that fill maxUnsentBytes while they wait for replication.
+//     other answers that fill maxUnsentBytes while they wait for replication, or their connection's eighth of it
+//     while they are under way.
 //   - The order of a connection's sends is checked among the last 16, and not for a repeated send.
 //   - Locks and invisible times may end a tenth early, for the drift of clocks. Invisible times and the
 //     order of pops are judged only for the consumer groups whose offsets nothing resets.

@@ -29,6 +29,14 @@ func (o *outbox) UnsentTotal() int64 {
 	return o.net.UnsentToClients(o.index)
 }
 
+// Unsent is the bytes that a node has sent on a session and that have not arrived.
+func (w *World) Unsent(name string, s node.SessionID) int64 {
+	if n := w.byName[name]; n != nil {
+		return w.net.Unsent(n.index, s)
+	}
+	return 0
+}
+
 func (w *World) beginStep(n *host, now node.Now) {
 	if n.stepper != nil {
 		n.outbox = outbox{w.net, n.index, w.opts.Crowded}

@@ -124,3 +124,13 @@ func (c *Cluster) Operate(do func()) {
 		w.Operate(do)
 	}
 }
+
+// Unsent is the bytes that a simulated node has sent on a session and that have not arrived.
+func (c *Cluster) Unsent(name string, s node.SessionID) int64 {
+	if w, ok := c.World.(interface {
+		Unsent(name string, s node.SessionID) int64
+	}); ok {
+		return w.Unsent(name, s)
+	}
+	return 0
+}

@@ -27,6 +27,12 @@ func TestLongPolls(t *testing.T) {
 			h.send("a1", b.do(sendRequest(setup.Topic, "second")))
 		}
 	}
+	heldBehindUnsent := func(beyondShare int64) func(*history) {
+		return func(h *history) {
+			h.world.host("a1").unsent = h.Setup.View().Broker("a1").MaxUnsentBytes/8 + beyondShare
+			heldBehindMessage(2*time.Second, true)(h)
+		}
+	}
 	demoted := func(answers bool) func(*history) {
 		return func(h *history) {
 			h.emit("a1", event.Serving, 1)
@@ -50,6 +56,8 @@ func TestLongPolls(t *testing.T) {
 		{"held for a second", accepted, heldBehindMessage(time.Second, true)},
 		{"held for longer", "pull-not-woken", heldBehindMessage(time.Second+1, true)},
 		{"its consumer has gone", accepted, heldBehindMessage(time.Second+1, false)},
+		{"its connection is clogged", accepted, heldBehindUnsent(0)},
+		{"its connection has room", "pull-not-woken", heldBehindUnsent(-1)},
 		{"a former master answers", accepted, demoted(true)},
 		{"a former master holds on", "pull-stranded", demoted(false)},
 		{"the end covers what is confirmed", accepted, toldEnd(1)},

@@ -111,6 +111,13 @@ func TestControllerState(t *testing.T) {
 		{"the applied epoch", accepted, answers("masterEpoch", "3")},
 		{"a later epoch", "answer-uncommitted", answers("masterEpoch", "4")},
 		{"a later set", "answer-uncommitted", answers("syncStateSetEpoch", "2")},
+		{"a store that only lacks room to open", accepted, func(h *history) {
+			for _, name := range []string{"c1", "c2", "c3"} {
+				h.persist(name, raftstore.HardState{Term: 1}, entry)
+				h.Disk(name).SetCapacity(0)
+			}
+			apply(h, "c1", entry)
+		}},
 		{"a store that would not open", "store-unreadable", func(h *history) {
 			committed(h)
 			h.write("c3", setup.ControllerDir+"/identity", 0, []byte("no identity"), true)

@@ -28,12 +28,15 @@ type timer struct {
 type host struct {
 	machine node.Machine
 	disk    *vfs.Mem
-	hungUp  bool // its sessions are closed
+	hungUp  bool  // its sessions are closed
+	unsent  int64 // on each of them
 }
 
 func (n *host) Machine() node.Machine                 { return n.machine }
 func (n *host) Disk() *vfs.Mem                        { return n.disk }
 func (n *host) Peer(node.SessionID) (node.Peer, bool) { return node.Peer{}, !n.hungUp }
+
+func (w *world) Unsent(name string, _ node.SessionID) int64 { return w.host(name).unsent }
 
 func (w *world) host(name string) *host {
 	if w.hosts[name] == nil {

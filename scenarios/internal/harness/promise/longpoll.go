@@ -38,7 +38,7 @@ type heldPull struct {
 	stored        ha.LogOffset // where the message at that offset lies, once it is acknowledged
 	confirmed     int64        // when that message was first seen confirmed
 	served        bool         // the broker has served as master since the pull arrived
-	starved       bool         // at the last look, answers that wait inside the broker filled its memory
+	starved       bool         // at the last look, other answers filled the broker's memory, or the connection's share
 	demoted       int64        // when the broker then lost that role, or 0
 }
 
@@ -64,7 +64,7 @@ func (p *longPolls) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 func (p *longPolls) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	for _, h := range p.held[from] {
 		if h.confirmed > 0 && p.w.world.Now()-h.confirmed > int64(lookAfter) {
-			h.noteMemory(p.w.world.Now(), p.memoryIsFull(from))
+			h.noteMemory(p.w.world.Now(), p.memoryIsFull(from) || p.shareIsFull(from, h.session))
 		}
 	}
 	if f.Link != wire.Remoting || len(p.held[from]) == 0 {
@@ -130,6 +130,12 @@ func (p *longPolls) memoryIsFull(name string) (full bool) {
 		full = full || (gauge == "broker_answers_held_bytes" && value >= limit)
 	})
 	return full
+}
+
+// shareIsFull reports that earlier frames which have not arrived fill a connection's eighth of maxUnsentBytes.
+func (p *longPolls) shareIsFull(name string, s node.SessionID) bool {
+	const connectionShare = 8
+	return p.w.nodes.Unsent(name, s) >= max(p.w.setup.View().Broker(name).MaxUnsentBytes/connectionShare, 1)
 }
 
 // noteMemory starts the wait again while the broker's memory is full, and once more when it has room.

@@ -280,6 +280,7 @@ const (
 // because retention deletes the evidence.
 type pendingLog struct {
 	master  *broker.Broker
+	classic string // see servedLog
 	epoch   ha.MasterEpoch
 	next    ha.LogOffset // where to read on
 	records []pendingRecord
@@ -308,6 +309,8 @@ type servedLog struct {
 	agrees bool
 	// unclean says that an election has let such a master win.
 	unclean bool
+	// classic names the master of a classic group, whose operator may promote such a slave. Otherwise it is "".
+	classic string
 }
 
 // follow lets a new master's log replace what was read before. If the logs agree, it waits until that master has
@@ -320,10 +323,11 @@ func (g *pendingLog) follow(log servedLog, now time.Duration) {
 	if sameLog || log.agrees && log.confirm < g.next {
 		return
 	}
-	if log.first > 0 && log.epoch != g.epoch && log.unclean { // what it has expired may differ from what was read
+	promoted := !log.agrees && g.classic != "" && log.classic != g.classic
+	if log.first > 0 && log.epoch != g.epoch && (log.unclean || promoted) { // what it has expired may differ from what was read
 		g.records, g.gap = nil, now
 	}
-	g.master, g.epoch, g.next = log.master, log.epoch, log.first
+	g.master, g.classic, g.epoch, g.next = log.master, log.classic, log.epoch, log.first
 	g.records = slices.DeleteFunc(g.records, func(x pendingRecord) bool { return x.at >= log.first })
 }
 
@@ -336,10 +340,14 @@ func (l *PendingLoad) readLog() {
 		return
 	}
 	id, status := r.Truth.ID(name), b.Status()
-	l.log.follow(servedLog{
+	served := servedLog{
 		master: b, epoch: status.Epoch, first: r.Truth.MinOffset(group, id), confirm: status.Confirm,
 		agrees: r.Setup.Strict, unclean: r.Judge.Unclean(group),
-	}, l.now())
+	}
+	if r.Truth.Mode() == broker.ModeClassic {
+		served.classic = name
+	}
+	l.log.follow(served, l.now())
 	l.readUpTo(status.Confirm, id)
 }
 

@@ -27,3 +27,21 @@ func TestRecordsOutlastAMasterThatConfirmsLess(t *testing.T) {
 		}
 	}
 }
+
+// A record at 80 was read from a1. The next master's log begins at 90, and may lack the copy that followed the record.
+func TestOnlyALossyPromotionForgetsExpiredRecords(t *testing.T) {
+	for name, c := range map[string]struct {
+		master       string
+		agrees, kept bool
+	}{
+		"a slave is promoted":       {master: "a2"},
+		"the master has restarted":  {master: "a1", kept: true},
+		"no promotion loses a copy": {master: "a2", agrees: true, kept: true},
+	} {
+		log := pendingLog{classic: "a1", epoch: 1, next: 100, records: []pendingRecord{{at: 80}}}
+		log.follow(servedLog{classic: c.master, epoch: 2, first: 90, confirm: 120, agrees: c.agrees}, time.Second)
+		if kept := len(log.records) == 1; kept != c.kept {
+			t.Errorf("%s: %+v", name, log)
+		}
+	}
+}
