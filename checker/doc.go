@@ -114,7 +114,8 @@
 //   - A held pull has a second to be answered. A fault at its broker starts that second again. So do
 //     other answers that fill maxUnsentBytes while they wait for replication, or their connection's eighth of it
 //     while they are under way.
-//   - The order of a connection's sends is checked among the last 16, and not for a repeated send.
+//   - The order of a connection's sends is checked among the last 16, and not for a repeated send,
+//     or for one that is repeated on another connection before its answer.
 //   - Locks and invisible times may end a tenth early, for the drift of clocks. Invisible times and the
 //     order of pops are judged only for the consumer groups whose offsets nothing resets.
 //   - An SQL92 filter must deliver only matches. That it passes over none is checked only where no

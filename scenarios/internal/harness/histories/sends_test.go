@@ -6,6 +6,7 @@ import (
 
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
+	"lockstep/node"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/storage"
@@ -95,6 +96,17 @@ func TestOneWaySendClaimsNoAnswer(t *testing.T) {
 func TestOrderOnAConnection(t *testing.T) {
 	x := relayed(sendRequest(setup.Topic, "x"), "x", false)
 	y := relayed(sendRequest(setup.Topic, "y"), "y", false)
+	repeatedOn := func(s node.SessionID) func(*history) {
+		return func(h *history) {
+			answerX, answerY := h.ask("a1", x), h.ask("a1", y)
+			repeat := h.numbered(y)
+			for _, o := range h.world.observers {
+				o.OnDeliver("a1", s, &repeat)
+			}
+			answerX(h.sendOK(200))
+			answerY(h.sendOK(100))
+		}
+	}
 	judgeAll(t, classic, []testCase{
 		{"answered in reverse", accepted, func(h *history) {
 			answer := h.ask("a1", x)
@@ -105,6 +117,8 @@ func TestOrderOnAConnection(t *testing.T) {
 			h.ask("a1", x)(h.sendOK(200))
 			h.ask("a1", y)(h.sendOK(100))
 		}},
+		{"a repeat on another connection is stored first", accepted, repeatedOn(session + 1)},
+		{"a repeat on the same connection cannot be", "connection-order", repeatedOn(session)},
 		{"a repeat has the place of its original", accepted, func(h *history) {
 			h.ask("a1", y)
 			h.ask("a1", x)(h.sendOK(200))

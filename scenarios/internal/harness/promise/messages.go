@@ -48,9 +48,9 @@ func readSend(f *wire.Frame) *Claim {
 	}
 }
 
-// repeats notes a send or send-back, and reports whether brokers may answer it with the place of an earlier try.
-func (w *Watch) repeats(f *wire.Frame) bool {
-	id, _ := f.Try()
+// repeats notes a send or send-back. Brokers may answer it with the place of an earlier try that has the same id.
+func (w *Watch) repeats(f *wire.Frame) (id string, repeat bool) {
+	id, _ = f.Try()
 	code := f.Head.Code
 	isSend := code == wire.ReqSendMessage || code == wire.ReqSendMessageV2 || code == wire.ReqSendBatch
 	if w.judge.HasWindow() && isSend {
@@ -59,10 +59,11 @@ func (w *Watch) repeats(f *wire.Frame) bool {
 		}
 	}
 	if id == "" || w.tries[id] {
-		return id != ""
+		return strings.Clone(id), id != ""
 	}
-	w.tries[strings.Clone(id)] = true
-	return false
+	id = strings.Clone(id)
+	w.tries[id] = true
+	return id, false
 }
 
 // batchSums are the checksums of the bodies in a batch. An entry starts with its size, magic, CRC, flag and body size.

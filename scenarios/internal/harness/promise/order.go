@@ -26,10 +26,17 @@ type storedSend struct {
 // orderWindow is how many sends are compared with each other.
 const orderWindow = 16
 
+// noteRepeat marks the open tries that a repeat can pass, because connections take turns in the send queue.
+func (b *brokerState) noteRepeat(repeat *request) {
+	for _, r := range b.open {
+		r.Overtaken = r.Overtaken || r.try == repeat.try && r.Session != repeat.Session
+	}
+}
+
 // checkOrder demands that the sends of one connection enter a queue in the order in which they arrived.
 func (w *Watch) checkOrder(topic string, made Made) {
 	h, err := judge.AnswerOf(made.Answer)
-	if err != nil || made.Arrival.Repeat {
+	if err != nil || made.Arrival.Repeat || made.Arrival.Overtaken {
 		return
 	}
 	h.MsgID, _, _ = strings.Cut(h.MsgID, ",")
