@@ -149,7 +149,7 @@ func TestOnlyAGrowingBacklogFillsTheWindow(t *testing.T) {
 }
 
 func TestAStallExcusesAnOverloadOnlyForAWhile(t *testing.T) {
-	for _, percent := range []Rate{140, 200, 400} {
+	for _, percent := range []Rate{140, 200, 400, 1000} {
 		k := newLink(4*mB, 0)
 		load := steady(k.capacity * percent / 100)
 		k.run(tick, steady(mB))
