@@ -159,6 +159,14 @@ var _ = add(
 		Drills: []string{"A23"}, Plan: "late-lump-hides-slow-syncs",
 	},
 	Mutant{
+		Name: "syncs-in-turn-seem-slow", Rule: "overload",
+		Why:    "an overload stops a group on small volumes, because a round there has half their pace",
+		File:   "node/broker/internal/overload/progress.go",
+		Old:    "< l.Floor/4",
+		New:    "< l.Floor/2",
+		Drills: []string{"scenarios/mutants/drills/overload-on-small-volumes.yaml"},
+	},
+	Mutant{
 		Name: "repeats-make-a-loader-grow", Rule: "overload",
 		Why:    "a small loader is refused, because it replaces the sends that have timed out",
 		File:   "node/broker/internal/overload/load.go",

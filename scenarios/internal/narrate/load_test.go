@@ -14,7 +14,7 @@ func TestRecordTellsStepsOfLoadAndRefusals(t *testing.T) {
 load: {rate: 10, bodyBytes: 16000, fixedBodies: true}
 duration: 20s
 faults:
-  - {disk-bandwidth: brokers, bytes-per-second: 320000, for: 14s}
+  - {disk-bandwidth: brokers, bytes-per-second: 500000, for: 14s}
   - {rate: 50, at: 1s, for: 12s}
   - {loader: 7, in-flight: 2, at: 18s}
 `))
