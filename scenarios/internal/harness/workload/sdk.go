@@ -40,6 +40,7 @@ type sdkLoad struct {
 	last      *GRPCClient
 	sent      map[string]string // each message as spellMessage has it, by id
 	cancelled map[string]bool   // messages that were recalled or rolled back
+	unended   int64             // delayed and half messages that may still be pending
 }
 
 // sdkSession is one client's life at one proxy.

@@ -89,10 +89,35 @@ func (s *sdkSession) sendOne(about string, result *pb.SendResultEntry, prepare f
 // sendPending sends a delayed or a transactional message, which stays pending if a fault ends the dialogue. So it
 // leaves those to PendingLoad where that runs, which demands that none remains.
 func (s *sdkSession) sendPending() []exchange {
-	if s.Setup.PendingRate > 0 {
+	if s.Setup.PendingRate > 0 || s.mayHaveFilled(s.Setup.View().Broker(setup.BrokerNode(0, 0)).MaxPendingMessages) {
 		return nil
 	}
-	return setup.Pick(s.Rnd, s.sendDelayed, s.sendTransaction)()
+	return s.countUnended(setup.Pick(s.Rnd, s.sendDelayed, s.sendTransaction)())
+}
+
+// mayHaveFilled reports that a master may rightly refuse the next pending message. A proxy can have stored each one twice.
+func (l *sdkLoad) mayHaveFilled(maxPending int64) bool { return 2*l.unended >= maxPending }
+
+// countUnended counts a message from the start of its send until the exchange that ends it has succeeded.
+func (l *sdkLoad) countUnended(pair []exchange) []exchange {
+	if len(pair) == 0 {
+		return nil
+	}
+	send, end := pair[0], pair[1]
+	return []exchange{
+		{send.about, func(done func(outcome)) {
+			l.unended++
+			send.start(done)
+		}},
+		{end.about, func(done func(outcome)) {
+			end.start(func(o outcome) {
+				if o.problem == "" {
+					l.unended--
+				}
+				done(o)
+			})
+		}},
+	}
 }
 
 // sendDelayed sends a message for a time that no clock of the run is near, and recalls it.
