@@ -308,3 +308,26 @@ func TestAQueuedSendThatTheRelayTakesOverIsNotForgotten(t *testing.T) {
 	}
 	h.b.auditOwedAtRest()
 }
+
+func TestASmallProducerOutlastsAPauseInAnOverload(t *testing.T) {
+	h := newBench(t, thinOptions())
+	h.topic("T", 1)
+	disk := throttledDisk{h: h}
+	if !disk.overload() {
+		t.Fatal("nothing was refused")
+	}
+	large := h.request(wire.ReqSendMessage, sendHeader("T", 0, ""), make([]byte, 4*bytesPerTick))
+	small := h.request(wire.ReqSendMessage, sendHeader("T", 0, ""), []byte("m"))
+	h.put(1, large)
+	h.put(2, small)
+	for range 10 {
+		h.put(1, h.request(wire.ReqSendMessage, sendHeader("T", 0, ""), make([]byte, 4*bytesPerTick)))
+		h.pass(50 * time.Millisecond) // the disk writes nothing
+	}
+	if answer := h.answer(1, large.Head.Opaque); answer == nil || !isExcess(*answer) {
+		t.Errorf("the large producer got %v, want a refusal", answer)
+	}
+	if answer := h.answer(2, small.Head.Opaque); answer != nil {
+		t.Errorf("the small producer got %q, want it to wait", answer.Head.Remark)
+	}
+}

@@ -253,7 +253,7 @@ var _ = add(
 		New:    "return why != nil && false",
 		Drills: []string{"A22"}, Survivor: true,
 	},
-	// TestOverloadRefusesOnlyNewMessagesOfProducers
+	// TestASmallProducerOutlastsAPauseInAnOverload
 	Mutant{
 		Name: "small-producer-is-shed", Rule: "overload",
 		Why:    "a connection that sends little is refused beside one that overloads the group",

@@ -246,10 +246,10 @@ func TestAStallIsNoExcess(t *testing.T) {
 }
 
 func TestAnEarlyBurstOnALongLinkIsNoExcess(t *testing.T) {
-	k := newLink(100*mB, 200*time.Millisecond)
-	k.run(time.Second, steady(mB))
-	k.run(100*time.Millisecond, steady(50*mB))
-	k.run(3*time.Second, steady(mB))
+	k := newLink(100*mB, 280*time.Millisecond)
+	k.run(time.Second, steady(2*mB))
+	k.run(300*time.Millisecond, steady(50*mB))
+	k.run(3*time.Second, steady(2*mB))
 	if k.exceeded {
 		t.Error("the load of the first rounds was taken for the capacity")
 	}
