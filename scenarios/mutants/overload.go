@@ -162,9 +162,17 @@ var _ = add(
 		Name: "syncs-in-turn-seem-slow", Rule: "overload",
 		Why:    "an overload stops a group on small volumes, because a round there has half their pace",
 		File:   "node/broker/internal/overload/progress.go",
-		Old:    "< l.Floor/4",
+		Old:    "< l.Floor/3",
 		New:    "< l.Floor/2",
 		Drills: []string{"scenarios/mutants/drills/overload-on-small-volumes.yaml"},
+	},
+	Mutant{
+		Name: "large-sends-hide-slow-syncs", Rule: "overload",
+		Why:    "sends are refused under slow syncs, because the bytes of the first slow round seem to explain it",
+		File:   "node/broker/internal/overload/progress.go",
+		Old:    "< l.Floor/3",
+		New:    "< l.Floor/4",
+		Drills: []string{"A23"},
 	},
 	Mutant{
 		Name: "repeats-make-a-loader-grow", Rule: "overload",

@@ -77,10 +77,10 @@ func (r round) plus(other round) round { return round{r.proven + other.proven, r
 // pace takes a quick round for longer than it was, because a throttle may let a short burst pass.
 func (r round) pace(l Limits) Rate { return rateOf(r.proven, max(r.took, l.grace())) }
 
-// provedLittle reports a round that was slower than the least supported capacity, even with two disks that take turns.
-// Its size is not to blame.
+// provedLittle reports a round that was far slower than the least supported capacity. Its size is not to blame.
+// A higher bound takes small volumes that sync in turn for slow syncs, and a lower one misses slow syncs on a long link.
 func (r round) provedLittle(l Limits) bool {
-	return r.took >= l.grace() && r.pace(l).bytesIn(l.span()) < l.Floor/4
+	return r.took >= l.grace() && r.pace(l).bytesIn(l.span()) < l.Floor/3
 }
 
 // rounds times one round after another.
