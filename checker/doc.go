@@ -105,6 +105,7 @@
 //   - A broker's tables are not compared while it has no role or truncates its log, nor if its disk does
 //     not catch up with it within half a second. Tables and the order of a FIFO queue are not judged
 //     between a torn or skipped record, or the start of a log that has expired, and the next checkpoint.
+//   - A dialogue's answers are not judged once it has lasted for channelExpiredTimeout.
 //   - A query by key that spans a restart or a truncation is not judged.
 //   - The watchers' offsets are not compared with their commits after a reset of their group.
 //   - A watcher sets its own position, and may pass an offset at which it has read a lost message.
@@ -128,6 +129,7 @@
 //   - A controller's store that a fault has ever harmed need not open, nor one whose peers have shown that
 //     it lost writes.
 //   - For eight entries after a change of members, a majority of the smaller membership commits.
+//   - The failover after the healing may take longer by the waits for packets that servers lose meanwhile.
 //   - A controller that the operator has removed need not rejoin, nor start.
 //   - A controller with a lost branch of the log is not judged until it has rejoined the others.
 //   - What rolled-back controllers commit under epochs that were in use never comes into force, nor does

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"lockstep/internal/sample"
+	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/mutants"
 	"lockstep/sim"
@@ -54,6 +55,7 @@ var proofs = map[string]proof{
 	"first-message-of-a-queue-is-skipped.plan":       marked("damaged record skipped"),
 	"other-group-elects-first-after-a-rollback.plan": marked(string(judge.StaleRecordRead)),
 	"power-loss-before-the-first-copied-record.plan": marked(string(judge.InterruptedCopy)),
+	"lost-packet-delays-a-failover.plan":             marked(harness.EncoreMark),
 	"recovery-expires-the-last-checkpoint.plan":      marked(string(judge.LostCheckpoint)),
 }
 

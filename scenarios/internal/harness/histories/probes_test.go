@@ -46,6 +46,12 @@ func TestProbeOfADialogueHidesNoWrongAnswer(t *testing.T) {
 	judgeWorkload(t, oneBroker, run, workload.Probed, []flaw{
 		{"one refusal", accepted, once(func(f *wire.Frame) { f.Head.Code = wire.CodeSystemBusy })},
 		{"one wrong answer", "wrong-answer", once(func(f *wire.Frame) { f.Body = []byte("{}") })},
+		{"one wrong answer after the client may have expired", accepted, func(s *server) {
+			once(func(f *wire.Frame) {
+				f.Body = []byte("{}")
+				s.world.now += int64(s.Setup.View().Masters()[0].ClientExpiry)
+			})(s)
+		}},
 		{"the first drawn type of topic is always refused", "never-succeeds", func(s *server) {
 			first := ""
 			s.before[wire.ReqCreateTopic] = func(f *wire.Frame) {

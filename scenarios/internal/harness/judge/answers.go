@@ -126,6 +126,7 @@ func (j *Judge) OnSend(from string, s node.SessionID, f *wire.Frame) {
 			fire(&j.hooks, &j.hooks.proxied, sendSeen{requestID{node: from}, strings.Clone(keyOfSend(f))})
 		}
 		j.relay(from, s, f)
+		j.noteMembers(f)
 		j.Records.request(from, s, f, j.now())
 		return
 	}

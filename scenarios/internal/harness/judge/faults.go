@@ -131,6 +131,9 @@ var _ sim.LossObserver = (*Judge)(nil)
 
 // OnRetransmit notes where a lossy network, with no fault of the plan, keeps a server from a controller.
 func (j *Judge) OnRetransmit(from, to string, wait time.Duration) {
+	if inCore := func(n string) bool { return setup.IsBroker(n) || setup.IsController(n) }; inCore(from) && inCore(to) {
+		j.Retransmitted += wait
+	}
 	if setup.IsController(from) || setup.IsController(to) {
 		j.truth.faults.LosePacket(from, to, j.now(), wait, j.setup.HeartbeatTimeout)
 	}

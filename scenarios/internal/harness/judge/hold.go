@@ -2,9 +2,11 @@ package judge
 
 import (
 	"fmt"
+	"strings"
 
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
+	"lockstep/node/wire"
 )
 
 // holding follows who counts for the acknowledged messages: which life of which
@@ -48,18 +50,29 @@ func proposal(e event.Event, base ha.SetEpoch) string {
 	return fmt.Sprintf("%s/%d/%d/%s", e.Group, e.Epoch, base, e.Set)
 }
 
-// offered notes a proposal; copies of it count from the first. But each has its members
-// noted, because a proposal of the same ids may name newer incarnations.
+// offered notes a proposal; copies of it count from the first.
 func (j *Judge) offered(e event.Event) {
 	key := proposal(e, e.SetEpoch)
 	if _, again := j.holding.proposed[key]; !again {
 		j.holding.proposed[key] = j.Ledger.Acked(e.Group)
 	}
-	for _, id := range e.Set {
-		// Over a half-open connection, the join test rests on an incarnation that has ended.
-		if id == e.Broker || !j.holding.detached[replicaID{e.Group, id}] && j.truth.up(j.truth.Node(e.Group, id)) {
-			j.Ledger.Proposed(e.Group, id)
-			j.truth.accountOf(j.truth.Node(e.Group, id)).proposed = true
+}
+
+// noteMembers notes who has passed the join test by each copy of a proposal, because a later one may name newer incarnations.
+func (j *Judge) noteMembers(request *wire.Frame) {
+	var h wire.AlterSyncStateSetRequest
+	if request.Head.Code != wire.ReqAlterSyncStateSet || wire.DecodeExt(request.Head.Ext, &h) != nil {
+		return
+	}
+	group := strings.Clone(h.BrokerName)
+	for _, member := range h.Members {
+		id, name := replicaID{group, member.Broker}, j.truth.Node(group, member.Broker)
+		// Over a half-open connection or in a repeated proposal, the test rests on an incarnation that has ended.
+		life, registered := j.holding.registered[id]
+		ended := j.holding.detached[id] || !j.truth.up(name) || registered && life != member.String()
+		if member.Broker == h.MasterBrokerID || !ended {
+			j.Ledger.Proposed(group, member.Broker)
+			j.truth.accountOf(name).proposed = true
 		}
 	}
 }

@@ -32,17 +32,19 @@ type Judge struct {
 	Roles      []report.RoleChange
 	Marks      map[string]int
 	Truncated  int64
-	Rollbacks  int      // of the controllers' log
-	LostBranch string   // the controller that may still hold the entries which the last rollback has lost
-	FirstFault int64    // 0 while none
-	Struck     []Struck // every fault that began, actions left out
-	LastHeal   int64
-	Lives      []sim.LifeChange
-	LivesAt    []int64   // when each of Lives happened
-	AckLog     []AckSeen // every SEND_OK, whether or not a client heard it
-	RefusedLog []RefusedSeen
-	Overloads  []Overload
-	Forged     []byte // a valid record that a fault has put on one disk
+	// Retransmitted is the sum of the waits for lost packets between brokers and controllers.
+	Retransmitted time.Duration
+	Rollbacks     int      // of the controllers' log
+	LostBranch    string   // the controller that may still hold the entries which the last rollback has lost
+	FirstFault    int64    // 0 while none
+	Struck        []Struck // every fault that began, actions left out
+	LastHeal      int64
+	Lives         []sim.LifeChange
+	LivesAt       []int64   // when each of Lives happened
+	AckLog        []AckSeen // every SEND_OK, whether or not a client heard it
+	RefusedLog    []RefusedSeen
+	Overloads     []Overload
+	Forged        []byte // a valid record that a fault has put on one disk
 
 	Resent  map[string]int         // by handle, how often proxies repeated a recall
 	brokers map[string]*brokerSeen // by node

@@ -119,7 +119,7 @@ func (t *talk) drawJudged(master string) (judged []exchange) {
 			t.unanswered++
 			x.start(func(o outcome) {
 				t.unanswered--
-				wrong := o.problem != "" && !o.refused
+				wrong := o.problem != "" && !o.refused && !t.mayBeForgotten(master, began)
 				if wrong && alone && own == t.current && t.undisturbed(d.servers, began) && t.stillLeads(master, epoch) {
 					t.Fail(t.workload.Name, "wrong-answer", "%s: %s", x.about, o.problem)
 				}
@@ -128,6 +128,11 @@ func (t *talk) drawJudged(master string) (judged []exchange) {
 		}})
 	}
 	return judged
+}
+
+// mayBeForgotten reports that lost packets have drawn a dialogue out for so long that its heartbeats may have expired.
+func (t *talk) mayBeForgotten(master string, began int64) bool {
+	return time.Duration(t.World.Now()-began) >= t.Setup.View().Broker(master).ClientExpiry
 }
 
 func (t *talk) undisturbed(servers []string, since int64) bool {
