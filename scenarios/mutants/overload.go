@@ -172,7 +172,7 @@ var _ = add(
 		File:   "node/broker/internal/overload/progress.go",
 		Old:    "< l.Floor/3",
 		New:    "< l.Floor/4",
-		Drills: []string{"A23"},
+		Drills: []string{"A23"}, Plan: "large-sends-hide-slow-syncs",
 	},
 	Mutant{
 		Name: "repeats-make-a-loader-grow", Rule: "overload",
