@@ -11,13 +11,6 @@ var _ = add(
 		Drills: []string{"F2"},
 	},
 	Mutant{
-		Name: "classic-expired-epoch-diverges", Rule: "classic: prefix check",
-		Why:  "a slave that ends where the master's log and an epoch begin is taken for another log, and exits",
-		File: "node/broker/internal/replication/classic.go",
-		Old:  "return known && next.Start == first &&", New: "return known && next.Start > first &&",
-		Drills: []string{"R"}, Plan: "slave-ends-at-an-expired-epoch",
-	},
-	Mutant{
 		Name: "classic-sends-unflushed", Rule: "classic: send only what is stored",
 		Why:  "a crash of the master leaves its slaves with records that it lacks",
 		File: "node/broker/internal/replication/classic.go",

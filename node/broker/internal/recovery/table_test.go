@@ -62,21 +62,6 @@ func TestExamples(t *testing.T) {
 	}
 }
 
-func TestLogThatEndsWhereTheMastersBegins(t *testing.T) {
-	for want, master := range map[Reason]Log{
-		PassedByRetention: {Name: "a", First: 100, End: 200},
-		NotJoinable:       {First: 100, End: 200},
-		OtherLog:          {Name: "b", First: 100, End: 200},
-		MasterHasGap:      {Name: "a", First: 100, End: 200, Gap: 50},
-	} {
-		e := joining(Log{Name: "a", End: 100}, Join{OutOfRange: true, Delivered: true, Promised: 100, Master: master})
-		e.Mode = config.ModeClassic
-		if got := Decide(&e).Reason; got != want {
-			t.Errorf("got %q, want %q", got, want)
-		}
-	}
-}
-
 // The replica that has the record may lack those behind it in the same page.
 func TestUnreadablePageIsNoReasonToCutConfirmedRecords(t *testing.T) {
 	e := atHole(storage.Hole{Confirmed: true}, Repair{AskedAll: true, Passed: true}, Unwritable)

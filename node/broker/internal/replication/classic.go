@@ -50,7 +50,7 @@ func (ms *Master) admitsClassic(r *replica) bool {
 		return true
 	case h.Log != ms.store.Lineage() && h.Log != "" && ms.store.Lineage() != "": // a lost name leaves the epochs and the digest
 		ms.refuseDiverged(r, fmt.Sprintf("the slave's began in store %q, the master's in %q", h.Log, ms.store.Lineage()))
-	case !common && !passedByRetention(h, ms.log.Epochs(), ms.log.Min()):
+	case !common && h.Offset >= ms.log.Min():
 		ms.refuseDiverged(r, "they share no epoch")
 	case common && point < h.Offset:
 		ms.refuseDiverged(r, fmt.Sprintf("the slave holds %d bytes from offset %d that the master lacks", h.Offset-point, point))
@@ -58,17 +58,6 @@ func (ms *Master) admitsClassic(r *replica) bool {
 		return true
 	}
 	return false
-}
-
-// passedByRetention explains why a slave shares no epoch with a master whose log begins at first: the
-// master has forgotten them with their records. The recovery table then decides about the slave's log.
-// A slave that ends exactly at first still shares an epoch, unless a later one starts there.
-func passedByRetention(slave *wire.Replica, master ha.Epochs, first ha.LogOffset) bool {
-	if slave.Offset != first {
-		return slave.Offset < first
-	}
-	next, _, known := master.At(first, first)
-	return known && next.Start == first && next.Epoch > slave.Epochs.Last().Epoch
 }
 
 // Transfers reports whether the session is that of an admitted slave.
