@@ -329,6 +329,15 @@ func TestReentryClauseFails(t *testing.T) {
 	}
 }
 
+// TestReentryIsAwaited: in this seed a throttled old master catches up only after the load has ended.
+func TestReentryIsAwaited(t *testing.T) {
+	d, err := harness.Find("A3")
+	if err != nil {
+		t.Fatal(err)
+	}
+	passes(t, d, 175000016)
+}
+
 // TestRebuildClausesFail: a replica that lost its store takes the log from a segment's
 // begin, and is a member again.
 func TestRebuildClausesFail(t *testing.T) {

@@ -150,16 +150,21 @@ func fullDiskResumes(r *harness.Run) string {
 	if !ok {
 		return "the full disk was not reported"
 	}
-	if !slices.ContainsFunc(Responses(r), func(x Response) bool {
-		return x.Node == r.VictimNode && !x.Pull && x.At >= full.At && x.Code == wire.CodeServiceNotAvailable
-	}) && r.Judge.Marks[harness.Forwarded] == 0 {
-		return "no send was refused with SERVICE_NOT_AVAILABLE"
-	}
 	_, restarted := VictimEvent(r, event.Started, full.At)
-	if _, room := VictimEvent(r, event.DiskRoom, full.At); !room || restarted {
+	room, ok := VictimEvent(r, event.DiskRoom, full.At)
+	if !ok || restarted {
 		return "the broker did not resume by itself"
 	}
-	return ""
+	refused, asked := r.Judge.Marks[harness.Forwarded] > 0, !MadeRoom(r) // forced cleaning can make room between two sends
+	for _, x := range Responses(r) {
+		if x.Node != r.VictimNode || x.Pull {
+			continue
+		}
+		arrived := x.At - int64(x.Took)
+		asked = asked || (arrived >= full.At && arrived < room.At)
+		refused = refused || (x.At >= full.At && x.Code == wire.CodeServiceNotAvailable)
+	}
+	return Unless(refused || !asked, "no send was refused with SERVICE_NOT_AVAILABLE")
 }
 
 func slowDiskRefuses(r *harness.Run) string {

@@ -7,8 +7,11 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"lockstep/internal/event"
 	"lockstep/internal/sample"
+	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/narrate"
 	"lockstep/scenarios/internal/steps"
@@ -93,5 +96,30 @@ func TestFullDiskWithForcedCleaning(t *testing.T) {
 				t.Error("the assertion holds for a broker that has deleted nothing")
 			}
 		})
+	}
+}
+
+// In this seed the disk is full for 4 ms, and no send arrives meanwhile.
+func TestFullDiskBetweenTwoSends(t *testing.T) {
+	d := find(t, "E6b")
+	run, _ := mustPass(t, d, 175000001, mustConfigure(t, groups["controller"]+strings.Join(rocketMQDefaults, "\n")))
+	if slices.ContainsFunc(steps.Responses(run), func(x steps.Response) bool { return x.Code == wire.CodeServiceNotAvailable }) {
+		t.Fatal("a send was refused: take another seed")
+	}
+	room := slices.IndexFunc(run.Judge.Events, func(e event.Event) bool { return e.Kind == event.DiskRoom })
+	run.Judge.Events[room].At += int64(time.Second)
+	i := slices.IndexFunc(d.Assertions, func(a harness.Assertion) bool { return a.Name == "a full disk refuses and resumes" })
+	if why := d.Assertions[i].Check(run); !strings.Contains(why, "no send was refused") {
+		t.Errorf("a disk that takes sends while it is full gives %q", why)
+	}
+}
+
+func TestSlowMasterNeedsSyncs(t *testing.T) {
+	variant := harness.Variant("controller-slow-master-disk").Option()
+	for flush, fits := range map[string]bool{"SYNC_FLUSH": true, "ASYNC_FLUSH": false} {
+		err := harness.Check(find(t, "A23"), 1, append(mustConfigure(t, groups["controller"]+"flushDiskType="+flush), variant))
+		if (err == nil) != fits {
+			t.Errorf("%s: %v", flush, err)
+		}
 	}
 }

@@ -27,7 +27,7 @@ var masterCrash = &harness.Drill{
 			s.Lease = broker.LeaseOff
 		}
 	},
-	Begin:  func(r *harness.Run) { steps.StageInFlight(r) },
+	Begin:  stageRecovery,
 	Faults: loseMasterInFlight,
 	Least:  checker.Activity{Before: 20, InFlight: 1, After: 20},
 	Rare:   []string{steps.FlightAppended, steps.FlightAbsent},

@@ -27,7 +27,7 @@ var masterCrashMin2 = &harness.Drill{
 		s.All = rnd.Chance(3, 4)
 		s.Throttle = 0
 	},
-	Begin:  func(r *harness.Run) { steps.StageInFlight(r) },
+	Begin:  stageRecovery,
 	Faults: loseMasterInFlight,
 	Least:  checker.Activity{Before: 20, InFlight: 1, After: 20},
 	Assertions: append([]harness.Assertion{

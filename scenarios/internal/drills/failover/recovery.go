@@ -16,6 +16,12 @@ func loseMasterInFlight(c *harness.Cast) []*sim.Fault {
 	return []*sim.Fault{steps.MasterInFlight(c.Rnd, c.Between(2*time.Second, 8*time.Second), c.Outage(30*time.Second, 45*time.Second))}
 }
 
+// stageRecovery prepares a run for that plan and for recoveryAssertions.
+func stageRecovery(r *harness.Run) {
+	steps.StageInFlight(r)
+	r.AwaitMembers()
+}
+
 // recoveryAssertions are shared by the drills in which the master crashes with a send in flight.
 var recoveryAssertions = []harness.Assertion{
 	{

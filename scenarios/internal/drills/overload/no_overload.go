@@ -49,9 +49,10 @@ var noOverload = steps.Scripted(12*time.Second, delayProofs, harness.Drill{
 	Pin:      pinNoOverload,
 	Waits:    noRoutePoll,
 	Needs: func(s *harness.Setup) string {
-		needsNoUplink := situationOf(s) == thinUplink && !s.All && s.Copies() == 1 // such a master rightly stays
+		needsNoUplink := situationOf(s) == thinUplink && !s.All && s.Copies() == 1  // such a master rightly stays
+		needsNoSync := situationOf(s) == slowMaster && s.Flush == broker.AsyncFlush // and so does this one
 		return cmp.Or(needsOneGroup(s), steps.Unless(s.Replicas >= 3, "replicas=3 or more"),
-			steps.Unless(!needsNoUplink, "a policy that waits for a slave"))
+			steps.Unless(!needsNoUplink, "a policy that waits for a slave"), steps.Unless(!needsNoSync, "flushDiskType=SYNC_FLUSH"))
 	},
 	Begin: func(r *harness.Run) { steps.CountRefusals(r) },
 	Assertions: []harness.Assertion{

@@ -214,8 +214,8 @@
 // Package faultmodel decides about each step, and docs/reference/left-out.md lists its reasons. The
 // controllers lose entries only as a last blow, which ends all other faults, and gives way to "gone" if
 // the model refuses it. A lasting slowdown of a disk ends its earlier one, because an operation under
-// both could outlast the run. Worlds that damage a disk scrub every 2 to 4 s, so that the damage is
-// found before they end.
+// both could outlast the run. Worlds that damage a disk scrub every 2 to 4 s, and do not end
+// before the damage can have been found.
 //
 // Some steps are not drawn with certain settings, and so are not counted:
 //

@@ -150,6 +150,26 @@ func allPairs() (all []pair) {
 	return all
 }
 
+// Each of these worlds is at rest before its cluster has dealt with the second fault.
+func TestPairsThatEndEarly(t *testing.T) {
+	for seed, verbs := range map[uint64][2]sim.FaultKind{
+		1034060293212: {sim.Pause, wipeControllers}, // the controllers wait for the old lease, so there is no encore
+		870146839781:  {sim.DiskLies, damageFile},   // no scrub has run yet
+	} {
+		plan, err := pair{broker.ModeController, verbs, true}.plan(seed)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, rep, err := harness.Execute(randomWorld, seed, harness.RunOptions{Plan: plan})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if rep.Verdict != harness.Pass {
+			t.Errorf("%v: %s", verbs, rep.Reason)
+		}
+	}
+}
+
 func TestPairsOfFaults(t *testing.T) {
 	ran, leftOut := 0, 0
 	for _, p := range sample.Of(t, 200, allPairs(), pair.String) {

@@ -50,6 +50,9 @@ func beginRepair(r *harness.Run) {
 	j := harness.State[repairJudge](r)
 	j.run, j.mending = r, map[string][]stored{}
 	r.World.Observe(j)
+	if r.Setup.Strict { // the others end with awaitRepairs
+		r.AwaitScrubs()
+	}
 	r.Each(event.RecordRepaired, nil, func(event.Event) { r.Mark(repairedMark) })
 	r.Each(event.DamageFound, func(e event.Event) bool { return e.Node == j.controller }, func(event.Event) { j.controller = "" })
 	r.Each(event.LogForked, nil, func(e event.Event) { j.checkFork(r, e) })

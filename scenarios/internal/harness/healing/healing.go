@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"lockstep/checker"
 	"lockstep/internal/event"
@@ -26,6 +27,8 @@ type Healing struct {
 	*cluster.Cluster
 	// Strict also demands that every healed replica is in the set, and every healed controller up to date.
 	Strict bool
+	// Scrubs says that the brokers must find the damage of their logs by themselves, within two scrubs.
+	Scrubs bool
 	// HeldBack says what the first group's master still has to release, or "". It may be nil.
 	HeldBack func(master *broker.Broker) string
 
@@ -237,6 +240,22 @@ func (h *Healing) diverged(g int) string {
 		}
 	}
 	return ""
+}
+
+// AwaitsScrub reports whether logs differ while one has damage that a scrub can still find, so long after the load ended.
+func (h *Healing) AwaitsScrub(quiet time.Duration) bool {
+	const twoScrubs = 10 * time.Second
+	if !h.Scrubs || quiet >= twoScrubs {
+		return false
+	}
+	unmended := func(s vfs.Scar) bool { return !s.Mended }
+	damaged := func(n string) bool { return slices.ContainsFunc(judge.Written(h.Truth).Scars(n), unmended) }
+	for g := range h.Setup.Groups {
+		if h.diverged(g) != "" && slices.ContainsFunc(h.slaves(g, ""), damaged) {
+			return true
+		}
+	}
+	return false
 }
 
 // WhoIsDown describes the groups that do not serve, for liveness findings.
