@@ -48,6 +48,9 @@ func repairWorld(r *harness.Run) bool {
 	})
 }
 
+// twoScrubs is how long two scrubs take under repairOptions.
+const twoScrubs = 10 * time.Second
+
 // repairOptions make a repair world's brokers read from their disks, and scrub them often.
 func repairOptions(r *harness.Run, o *broker.Options) {
 	if repairWorld(r) {

@@ -51,7 +51,7 @@ func beginRepair(r *harness.Run) {
 	j.run, j.mending = r, map[string][]stored{}
 	r.World.Observe(j)
 	if r.Setup.Strict { // the others end with awaitRepairs
-		r.AwaitScrubs()
+		r.AwaitScrubs(twoScrubs)
 	}
 	r.Each(event.RecordRepaired, nil, func(event.Event) { r.Mark(repairedMark) })
 	r.Each(event.DamageFound, func(e event.Event) bool { return e.Node == j.controller }, func(event.Event) { j.controller = "" })

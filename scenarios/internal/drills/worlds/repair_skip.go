@@ -125,7 +125,6 @@ func (c *chain) bringGoodCopyBack(away *sim.Fault, x stored) {
 	r := c.run
 	r.End(away)
 	for _, n := range away.Nodes {
-		const twoScrubs = 10 * time.Second
 		if !await(r, "not-following", func() string { return steps.Unless(r.Judge.InRole(n), n+" takes no role") }) || !r.World.Run(r.World.Now()+int64(twoScrubs)) {
 			return
 		}

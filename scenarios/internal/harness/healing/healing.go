@@ -27,8 +27,8 @@ type Healing struct {
 	*cluster.Cluster
 	// Strict also demands that every healed replica is in the set, and every healed controller up to date.
 	Strict bool
-	// Scrubs says that the brokers must find the damage of their logs by themselves, within two scrubs.
-	Scrubs bool
+	// ScrubsWithin is how long after the load's end the brokers may still find damage in their logs.
+	ScrubsWithin time.Duration
 	// HeldBack says what the first group's master still has to release, or "". It may be nil.
 	HeldBack func(master *broker.Broker) string
 
@@ -242,10 +242,9 @@ func (h *Healing) diverged(g int) string {
 	return ""
 }
 
-// AwaitsScrub reports whether logs differ while one has damage that a scrub can still find, so long after the load ended.
-func (h *Healing) AwaitsScrub(quiet time.Duration) bool {
-	const twoScrubs = 10 * time.Second
-	if !h.Scrubs || quiet >= twoScrubs {
+// AwaitsScrub reports whether logs differ while one has damage that a scrub can still find.
+func (h *Healing) AwaitsScrub(sinceLoad time.Duration) bool {
+	if sinceLoad >= h.ScrubsWithin {
 		return false
 	}
 	unmended := func(s vfs.Scar) bool { return !s.Mended }
