@@ -150,10 +150,10 @@ func allPairs() (all []pair) {
 	return all
 }
 
-// Each of these worlds is at rest before its cluster has dealt with the second fault.
+// Each of these worlds seems at rest before its cluster has dealt with the second fault.
 func TestPairsThatEndEarly(t *testing.T) {
 	for seed, verbs := range map[uint64][2]sim.FaultKind{
-		1034060293212: {sim.Pause, wipeControllers}, // the controllers wait for the old lease, so there is no encore
+		1034060293212: {sim.Pause, wipeControllers}, // the controllers still wait for the old lease
 		870146839781:  {sim.DiskLies, damageFile},   // no scrub has run yet
 	} {
 		plan, err := pair{broker.ModeController, verbs, true}.plan(seed)

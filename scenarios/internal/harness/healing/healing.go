@@ -146,6 +146,9 @@ func (h *Healing) unsettledGroup(g int) string {
 	if h.NeedsOperator(g) {
 		return ""
 	}
+	if h.Truth.UnelectedSinceWipe(setup.GroupName(g)) { // its master serves only until the old lease ends
+		return "the wiped controllers have elected nobody"
+	}
 	rec := h.Truth.Refresh(setup.GroupName(g))
 	node := h.Truth.Node(setup.GroupName(g), rec.Master)
 	m := h.BrokerAt(node)

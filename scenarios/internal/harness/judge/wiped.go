@@ -15,8 +15,8 @@ func (j *Judge) ControllersWiped() {
 	j.forgetRecords()
 }
 
-// AwaitsRebuild reports whether wiped controllers have yet to elect a master for a group that had one.
-func (t *Truth) AwaitsRebuild(group string) bool { return t.Group(group).wiped > 0 }
+// UnelectedSinceWipe reports whether wiped controllers have yet to elect a master for a group that had one.
+func (t *Truth) UnelectedSinceWipe(group string) bool { return t.Group(group).wiped > 0 }
 
 func (j *Judge) forgetRecords() {
 	j.truth.Forgotten()
