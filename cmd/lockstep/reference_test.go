@@ -126,7 +126,7 @@ func (d daemonReference) section(t *testing.T, above string) keySection {
 func proxySection() string {
 	own := optionKeys("proxy")
 	idle := slices.DeleteFunc(rocketmq.Keys("proxy"), func(key string) bool { return slices.Contains(own, key) || rocketmq.ProxyReads(key) })
-	return "\n## Proxy keys\n\n[proxy.md](../operate/proxy.md#settings) has the keys that take effect.\n" + ignoredKeys(idle)
+	return "\n## Proxy keys\n\n[proxy.md](proxy.md#settings) has the keys that take effect.\n" + ignoredKeys(idle)
 }
 
 // ignoredKeys lists keys by their class. Behaviour keys with one consequence share a row.

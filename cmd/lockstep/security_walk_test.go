@@ -102,7 +102,7 @@ func (c *secureCluster) walkPort(p port, as remoting.Credentials, lacks func(acl
 		f, err := conn.Call(walkRequest(row.Code))
 		ok := f.Head.Code == wire.CodeNoPermission && strings.HasPrefix(f.Head.Remark, acl.DeniedRemark) && len(f.Body) == 0
 		switch {
-		case row.Code == wire.ReqGetRoute || row.Code == wire.ReqGetClusterInfo: // the list in docs/operate/security.md
+		case row.Code == wire.ReqGetRoute || row.Code == wire.ReqGetClusterInfo: // the list in docs/reference/access.md
 			ok = err == nil
 		case row.Right == acl.AnyUser && as.AccessKey == "weak", strings.HasPrefix(f.Head.Remark, "this is a proxy"):
 			ok = f.Head.Code != wire.CodeSuccess

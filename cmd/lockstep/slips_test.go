@@ -96,7 +96,7 @@ func TestSlipOfMovingARunningStore(t *testing.T) {
 			t.Errorf("doctor: %+v", r)
 		}
 		s.whileStopped(func(store string) {
-			followManual(t, "runbook.md", "A store was moved while its broker ran", "old="+store+"-disk1", "new="+store+"-disk2")
+			followManual(t, "reference/rescue.md", "Copy a moved store again", "old="+store+"-disk1", "new="+store+"-disk2")
 		})
 		s.wantMessages(80)
 
@@ -178,7 +178,7 @@ func TestSlipOfMovingARunningStoreToAnotherDisk(t *testing.T) {
 		return strings.Count(s.try("admin doctor").stdout, "the newest file of commitlog/ was removed") >= len(s.brokers)
 	})
 	for i, b := range s.brokers {
-		followManual(t, "runbook.md", "The files of a running broker were removed", fmt.Sprint("pid=", b.cmd.Process.Pid), "saved="+s.store(i)+"-saved")
+		followManual(t, "reference/rescue.md", "Save the open segments", fmt.Sprint("pid=", b.cmd.Process.Pid), "saved="+s.store(i)+"-saved")
 		b.signal(syscall.SIGKILL)
 		b.ends(-1)
 	}

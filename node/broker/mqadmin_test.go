@@ -55,7 +55,7 @@ func TestOverridesOutliveRetentionAndRestart(t *testing.T) {
 }
 
 func TestRuntimeKeysExistAndAreDocumented(t *testing.T) {
-	page, err := os.ReadFile("../../docs/operate/configure.md")
+	page, err := os.ReadFile("../../docs/reference/settings.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,6 @@
 // Package simtest runs your own distributed code in Lockstep's deterministic simulator, from an
 // ordinary go test. It draws faults from seeds, and shrinks and draws each failure that it finds.
-// Start with docs/test/simtest-tutorial.md. The reference is docs/test/simtest.md.
+// Start with docs/test/simtest-tutorial.md. The rules are in docs/test/simtest.md.
 //
 // # How it works
 //

@@ -1,5 +1,5 @@
 // Command benchoverload measures the goodput of real daemons whose replication links or volumes are overloaded.
-// docs/operate/performance.md has the results.
+// docs/reference/benchmarks.md has the results.
 //
 //	make bench-overload
 //	make bench-overload SYSTEMS="bin/lockstep /path/to/older/lockstep" ARGS="--limits links --loads 2"

@@ -1,5 +1,5 @@
 // Command benchpeers measures RocketMQ, NATS JetStream and Lockstep one at a time under the
-// same loads, and writes the tables and the chart of docs/operate/performance.md.
+// same loads, and writes the chart and the tables of docs/reference/benchmarks.md.
 //
 // # Running the comparison
 //
@@ -11,7 +11,7 @@
 //	make bench-peers
 //	make bench-peers ARGS="--only async --rows KiB"
 //	make bench-peers ARGS="--systems lockstep --duration 1s --warmup 30s --samples out/quick.json"
-//	make bench-peers ARGS="--runs 0 --document docs/operate/performance.md --chart docs/peers.svg"
+//	make bench-peers ARGS="--runs 0 --document docs/reference/benchmarks.md --chart docs/peers.svg"
 //
 // The second line repeats one row, and the third takes a quick look at Lockstep alone. The last
 // measures nothing, and writes the tables and the chart.

@@ -93,7 +93,7 @@ func (o options) selected() (list []part) {
 func measureAll(o options, all samples) (failures error) {
 	list := o.selected()
 	if len(list) == 0 {
-		return errors.New("--only, --systems and --rows select nothing: see the tables of docs/operate/performance.md for the names")
+		return errors.New("--only, --systems and --rows select nothing: see the tables of docs/reference/benchmarks.md for the names")
 	}
 	if err := all.save(o.samplesFile); err != nil {
 		return err

@@ -77,7 +77,7 @@ func TestEachAsyncSystemHasItsOwnRatios(t *testing.T) {
 }
 
 func TestTheManualGetsEveryTable(t *testing.T) {
-	manual, err := os.ReadFile("../../../docs/operate/performance.md")
+	manual, err := os.ReadFile("../../../docs/reference/benchmarks.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +93,7 @@ func TestTheManualGetsEveryTable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantAll(t, got, "## Tuning")
+	wantAll(t, got, "## Overloaded links")
 	wantAll(t, s.warmupTable().String(), "| sync: rocketmq-sync | 150 | +10% | **no** | 20 |")
 	if n := strings.Count(got, "| 64 producers |"); n != len(parts) || strings.Count(got, "| 4,321 |") != n {
 		t.Errorf("old and new rows are mixed:\n%s", got)

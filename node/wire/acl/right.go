@@ -46,7 +46,7 @@ const (
 
 // Rights that name no header field.
 var (
-	// Public needs no credentials. docs/operate/security.md must list each use.
+	// Public needs no credentials. docs/reference/access.md must list each use.
 	Public = Right{holder: everyone}
 	// AnyUser needs a valid signature. The handler checks the rest, for example with MayRead.
 	AnyUser = Right{holder: users}

@@ -1,4 +1,4 @@
-// Package drillfile reads drills written in YAML. docs/test/drills.md#drill-files describes the format.
+// Package drillfile reads drills written in YAML. docs/reference/drill-files.md describes the format.
 //
 // # Outcomes of faults
 //

@@ -36,7 +36,7 @@ func TestAPushConsumerWithinThePromiseSkipsNothing(t *testing.T) {
 
 // Each scope allows one known limit. The search must find a skip there, and the manual must name the case.
 func TestTheManualNamesEachOtherSkip(t *testing.T) {
-	const limits, clients = "fault-model.md", "operate/clients.md"
+	const limits, clients, rules = "reference/rare-faults.md", "operate/clients.md", "reference/clients.md"
 	for _, c := range []struct {
 		page, words string
 		kind        failover
@@ -49,8 +49,8 @@ func TestTheManualNamesEachOtherSkip(t *testing.T) {
 		{limits, "somebody asked for it before this consumer returned", snapshot, positionScope{secondStart: true}},
 		{limits, "Another member of the consumer group fetched past", snapshot, positionScope{othersFetch: true}},
 		{"operate/backup.md", "nothing shows the revert, and it skips new messages", fullRevert, positionScope{}},
-		{clients, "pulls before its heartbeat", cleanElection, positionScope{replacedServes: true, postsSubscription: true, lateHeartbeat: true}},
-		{clients, "One with `CONSUME_FROM_LAST_OFFSET`", cleanElection, positionScope{replacedServes: true, endAtReplaced: true}},
+		{rules, "pulls before its heartbeat", cleanElection, positionScope{replacedServes: true, postsSubscription: true, lateHeartbeat: true}},
+		{rules, "One with `CONSUME_FROM_LAST_OFFSET`", cleanElection, positionScope{replacedServes: true, endAtReplaced: true}},
 	} {
 		t.Run(c.words, func(t *testing.T) {
 			c.scope.sends, c.scope.members = maxSends, maxMembers

@@ -1,4 +1,4 @@
-// Package sql92 compiles and evaluates RocketMQ's SQL92 message selectors. See docs/operate/clients.md#sql92-filters.
+// Package sql92 compiles and evaluates RocketMQ's SQL92 message selectors. See docs/reference/clients.md#sql92-syntax.
 package sql92
 
 import (

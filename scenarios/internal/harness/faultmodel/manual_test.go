@@ -29,7 +29,7 @@ var rows = []struct {
 		condition: "None",
 		kinds:     []sim.FaultKind{sim.WipeDisk, Reinstall, UnmountDisk, RemountDisk}},
 	{text: "A broker's records rot or get bad sectors.",
-		condition: "Another replica holds each damaged record. An unacknowledged record that only this broker has may need [an operator](runbook.md#no-replica-has-the-record).",
+		condition: "Another replica holds each damaged record. An unacknowledged record that only this broker has may need [an operator](reference/rescue.md#no-replica-has-the-record).",
 		kinds:     []sim.FaultKind{RotRecord, BadSector}},
 	{text: "Any of a broker's files are damaged or missing.",
 		condition: "As for damaged records. A few [combinations](#damage-that-needs-an-operator) need an operator.",
