@@ -12,6 +12,8 @@ type Finding struct {
 	Name  string // stable name of the kind of breach, for shrinking and tables
 	Text  string
 	At    int64 // nanoseconds of world time; 0 when it has no instant
+	// Miss is set for a bound on speed that a heuristic meets only mostly. Any other finding is a violation.
+	Miss bool
 }
 
 // String prints the finding on one line.

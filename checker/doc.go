@@ -7,6 +7,9 @@
 // have taken from them, promise checks each answer as it leaves, workload checks what each feature's
 // clients see, and healing checks convergence. The rest of this comment holds for all of them.
 //
+// A finding is a violation, or a miss of a bound on speed; see Finding.Miss. A miss never ends a run, and
+// only a sweep of fresh seeds allows it. docs/test/sweeps.md lists the bounds with their hard limits.
+//
 // # The specification
 //
 // These cases may look like faults. They are correct behaviour in every run, strict or not.

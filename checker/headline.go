@@ -17,7 +17,7 @@ var datedBack = []string{"lost", "read-lost", "passed-over"}
 
 // Headline returns the index of the finding by which a run is reported and shrunk, or -1 if all are vacuous or stale.
 // Safety comes before liveness and speed, and then the earliest. A finding that does not tell when the
-// breach happened follows those that do.
+// breach happened follows those that do. A miss comes after every violation.
 func Headline(findings []Finding) int {
 	best := -1
 	for i, f := range findings {
@@ -32,7 +32,10 @@ func Headline(findings []Finding) int {
 }
 
 func rank(f Finding) int {
-	const datedRank, untimedRank, progressRank = 1, 2, 3
+	const datedRank, untimedRank, progressRank, missRank = 1, 2, 3, 6
+	if f.Miss {
+		return missRank
+	}
 	rank := 0
 	switch {
 	case f.Judge == "world": // it has ended the run, and the judges may take what is unfinished for more breaches
@@ -45,4 +48,9 @@ func rank(f Finding) int {
 		rank += progressRank
 	}
 	return rank
+}
+
+// HasViolation reports whether some finding is not a miss. A run goes on as usual while it has only misses.
+func HasViolation(findings []Finding) bool {
+	return slices.ContainsFunc(findings, func(f Finding) bool { return !f.Miss })
 }

@@ -20,6 +20,7 @@ func TestHeadline(t *testing.T) {
 		"a loss before its send":       {unsynced, Finding{Judge: "queue", Name: "lost", At: 3}},
 		"a time before none":           {unsynced, Finding{Judge: "queue", Name: "gap"}},
 		"liveness before an assertion": {goodput, Finding{Judge: "assertion", Name: "rto", At: 30}},
+		"any violation before a miss":  {Finding{Judge: "assertion", Name: "rto", At: 30}, Finding{Judge: "overload", Name: "goodput", At: 3, Miss: true}},
 		"anything before a stale plan": {goodput, stale},
 	} {
 		for _, found := range [][]Finding{{c.first, c.second}, {c.second, c.first}} {

@@ -127,7 +127,7 @@ jobs:
           mkdir -p out
           first=$((GITHUB_RUN_NUMBER * WORLDS))
           bin/drill sweep --drill R --seeds "$first..$((first + WORLDS - 1))" --shard "$SHARD/$SHARDS" \
-            --json "out/shard-$SHARD.jsonl" --shrink-limit 5m
+            --fresh --json "out/shard-$SHARD.jsonl" --shrink-limit 5m
       - name: Draw the failures
         if: failure()
         run: find out -name '*.plan' -exec bin/drill replay {} --html {}.html ';'

@@ -37,8 +37,8 @@ func groupFailures(failed []*scenarios.Report) (groups []failureGroup) {
 	return groups
 }
 
-// String names the finding and its first runs.
-func (g failureGroup) String() string {
+// firstRuns names runs as drill replay takes them.
+func (g failureGroup) firstRuns() string {
 	var runs []string
 	for _, r := range g[:min(len(g), seedsListed)] {
 		runs = append(runs, fmt.Sprintf("%s:%d", r.Source(), r.Seed))
@@ -46,7 +46,12 @@ func (g failureGroup) String() string {
 	if len(g) > seedsListed {
 		runs = append(runs, "…")
 	}
-	text := fmt.Sprintf("%d × %s (%s)", len(g), g[0].Signature(), strings.Join(runs, " "))
+	return strings.Join(runs, " ")
+}
+
+// String names the finding and its first runs.
+func (g failureGroup) String() string {
+	text := fmt.Sprintf("%d × %s (%s)", len(g), g[0].Signature(), g.firstRuns())
 	classes := map[report.Class]int{}
 	for _, r := range g {
 		classes[r.Class]++

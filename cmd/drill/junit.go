@@ -12,6 +12,7 @@ import (
 
 	"lockstep/scenarios"
 	"lockstep/scenarios/rehearse"
+	"lockstep/sim/testbed/report"
 )
 
 // junitFile collects runs as JUnit XML: a suite for each drill, a case for each seed. A rehearsal has a suite
@@ -77,7 +78,10 @@ func (j *junitFile) add(r *scenarios.Report) {
 	if r.Class != "" {
 		c.World = &junitProperty{"class", string(r.Class)}
 	}
-	if r.Verdict != scenarios.Pass {
+	if r.Verdict == report.Miss {
+		c.Note = strings.TrimSpace(fmt.Sprintf("miss: %s\nagain: %s\n%s", r.Reason, r.Repeat("drill"), c.Note))
+	}
+	if r.Fails() {
 		var detail strings.Builder
 		findings(&detail, r.Findings)
 		fmt.Fprintf(&detail, "again: %s\nversion: %s\n", r.Repeat("drill"), r.Version)

@@ -25,7 +25,7 @@ func mergeCommand() *cobra.Command {
 		Short: "Combine the reports of a sweep's shards",
 		Long: `merge prints one table and the findings for the files that "sweep --shard I/N --json FILE" wrote. It fails if a
 run failed, if a shard is missing, incomplete or repeated, or if the files come from different sweeps, versions or
-contents of a drill file.`,
+contents of a drill file. It holds the misses of shards with --fresh to the budget of the whole sweep.`,
 		Example: "  drill merge shard-*.jsonl --junit sweep.xml",
 		Args:    cobra.MinimumNArgs(1),
 		RunE:    func(cmd *cobra.Command, files []string) error { return merge(cmd, files, &out, &recovery) },
@@ -64,7 +64,7 @@ func merge(cmd *cobra.Command, files []string, out *output, recovery *recoveryFl
 		problem = &exitError{exitFailed, strings.Join(problems, "; ")}
 		out.junit.problemCase = junitCase{Class: "merge", Name: "every shard is complete", Error: &junitProblem{Type: "merge/incomplete"}}
 	} else if len(t.failed) == 0 {
-		problem = recovery.judge(t.worlds)
+		problem = cmp.Or(t.checks.overBudget(), recovery.judge(t.worlds))
 	}
 	return out.conclude(t, problem, func() error {
 		err := t.finish()

@@ -121,11 +121,11 @@ func planSubject(path string) (s subject, err error) {
 	return s, nil
 }
 
-// reportSubject takes the first run that did not pass, or else the first run.
+// reportSubject takes the first run that failed, or else the first miss, or else the first run.
 func reportSubject(path string) (s subject, err error) {
 	var rep *scenarios.Report
 	err = readReports(path, func(r *scenarios.Report) {
-		if rep == nil || rep.Verdict == scenarios.Pass && r.Verdict != scenarios.Pass {
+		if rep == nil || (rep.Verdict == scenarios.Pass && r.Verdict != scenarios.Pass) || (!rep.Fails() && r.Fails()) {
 			rep = r
 		}
 	})

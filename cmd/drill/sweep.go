@@ -27,6 +27,7 @@ type sweepFlags struct {
 	jobs  int
 	shard string
 	twice int
+	fresh bool
 	first bool
 	brief bool
 	set   settingFlags
@@ -51,7 +52,11 @@ Each failure prints the command that reproduces it. A summary follows at the end
 after Ctrl-C. --wide adds the drawn options and the rare states that were reached.
 
 --with keeps the seeds whose plan has a fault or workload, and changes nothing in
-their runs. Add --runs to get a number of them.`,
+their runs. Add --runs to get a number of them.
+
+Flow control misses its bounds on speed in a few seeds. Such a miss fails its run,
+unless --fresh says that the seeds are not known to pass. The sweep then fails if a
+bound is missed in over 3% of its checks, and in more than 2 plus one in 40.`,
 		Example: `  drill sweep --seeds 1..200 --drill A3
   drill sweep --seeds 1..1000 --drill A3 --config broker.conf
   drill sweep --for 5m
@@ -68,8 +73,9 @@ their runs. Add --runs to get a number of them.`,
 	c.Flags().IntVar(&f.jobs, "jobs", runtime.NumCPU(), "worker processes")
 	c.Flags().StringVar(&f.shard, "shard", "", "I/N: only the I-th of N parts, 1 ≤ I ≤ N")
 	c.Flags().IntVar(&f.twice, "twice", 20, "repeat one run in this many to check determinism; 0 repeats none")
+	c.Flags().BoolVar(&f.fresh, "fresh", false, "the seeds are not known to pass: count missed bounds on speed against a budget, instead of failing their runs")
 	c.Flags().BoolVar(&f.first, "first", false, "stop at the first failure")
-	c.Flags().BoolVar(&f.brief, "until-finding", false, "end a failing run at its first finding; its replay runs whole")
+	c.Flags().BoolVar(&f.brief, "until-finding", false, "end a failing run at its first violation; its replay runs whole")
 	c.Flags().BoolVar(&f.marks, "require-marks", false, "fail if a drill has an assertion or a rare state that no run reached")
 	c.Flags().BoolVar(&f.cover, "coverage", false, "print how many runs reached each fault kind × role × protocol phase, the functions that no run entered, and the share of each package that ran")
 	f.set.add(c)
@@ -119,7 +125,7 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 	coverage, excuses := scenarios.Coverage{}, scenarios.Excuses{}
 	var found atomic.Bool
 	p := &pool.Pool{Workers: f.jobs, Notes: cmd.ErrOrStderr(), Report: func(r *scenarios.Report) {
-		t.add(r, f.out.write(r))
+		f.take(t, r)
 		coverage.Add(r)
 		excuses.Add(r)
 		progress.step(len(t.failed))
@@ -145,7 +151,7 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 	})
 	problem := cmp.Or(err, f.list.err, interruption(ctx, t))
 	if problem == nil && len(t.failed) == 0 {
-		problem = cmp.Or(f.recovery.judge(t.worlds), f.unreached(t))
+		problem = cmp.Or(f.overBudget(t), f.recovery.judge(t.worlds), f.unreached(t))
 	}
 	var functions strings.Builder
 	if code != nil {
@@ -175,6 +181,22 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 		}
 		return t.end()
 	})
+}
+
+// take settles a run's verdict before any output has it.
+func (f *sweepFlags) take(t *table, r *scenarios.Report) {
+	if f.fresh {
+		r.AllowMisses()
+	}
+	t.add(r, f.out.write(r))
+}
+
+// overBudget leaves a shard's misses to drill merge, because the budget is that of the whole sweep.
+func (f *sweepFlags) overBudget(t *table) error {
+	if f.shard != "" {
+		return nil
+	}
+	return t.checks.overBudget()
 }
 
 // unreached is the verdict of --require-marks.
@@ -238,6 +260,9 @@ func (f *sweepFlags) jobsOf(report io.Writer) (next func() (pool.Job, bool), tot
 		}
 	}
 	f.out.shard = &scenarios.Shard{Sweep: f.list.name(), Index: cmp.Or(part, parts), Count: parts, Runs: total}
+	if f.fresh {
+		f.out.shard.Sweep += ", with --fresh"
+	}
 	return f.jobsOfShard(part, parts), total, nil
 }
 

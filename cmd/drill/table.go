@@ -53,6 +53,8 @@ type table struct {
 	advice     []string // of all runs, each once
 	departures departures
 	checked    report.Checked // of all runs
+	checks     checkSums
+	missed     int // runs with the verdict Miss
 
 	changedFile string // a drill file whose contents differ between the runs
 }
@@ -76,6 +78,7 @@ func (t *table) add(r *scenarios.Report, err error) {
 	x.runs++
 	t.worlds.add(r)
 	t.checked.Add(r.Checked)
+	t.checks.add(r)
 	t.departures.add(r)
 	if r.File != "" {
 		x.service = r.AfterWarmUp
@@ -132,16 +135,30 @@ func (t *table) add(r *scenarios.Report, err error) {
 			x.tested[r.Assertions[i].Name]++
 		}
 	}
-	if r.Verdict != scenarios.Pass {
+	if r.Fails() {
 		t.fail(r)
+	}
+	if r.Verdict == report.Miss {
+		t.miss(r)
+	}
+}
+
+func (t *table) miss(r *scenarios.Report) {
+	t.missed++
+	if t.missed <= maxFailuresPrinted {
+		t.tell(r)
 	}
 }
 
 func (t *table) fail(r *scenarios.Report) {
 	t.failed = append(t.failed, r)
-	if len(t.failed) > maxFailuresPrinted {
-		return
+	if len(t.failed) <= maxFailuresPrinted {
+		t.tell(r)
 	}
+}
+
+// tell prints a run's finding, and the command that repeats it.
+func (t *table) tell(r *scenarios.Report) {
 	fmt.Fprintf(t.errw, "%s %s seed %d: %s\n", strings.ToUpper(string(r.Verdict)), r.Drill, r.Seed, reasonText(r))
 	for _, a := range r.Assertions {
 		if !a.Holds && !strings.Contains(r.Reason, "/"+a.Name+" at ") {
@@ -164,6 +181,7 @@ func (t *table) finish() error {
 func (t *table) printAll() {
 	t.print()
 	t.worlds.print(t.out)
+	t.checks.printMisses(t.out)
 	if t.checked.Answers > 0 {
 		fmt.Fprint(t.out, "\n", t.checkedInAll())
 	}
@@ -218,7 +236,7 @@ func (x *row) verdict() string {
 	if x.verdicts[scenarios.Pass] == x.runs {
 		return "pass"
 	}
-	for _, v := range []scenarios.Verdict{scenarios.Broken, scenarios.Fail, scenarios.Stale, scenarios.Vacuous} {
+	for _, v := range []scenarios.Verdict{scenarios.Broken, scenarios.Fail, scenarios.Stale, scenarios.Vacuous, report.Miss} {
 		if n := x.verdicts[v]; n > 0 {
 			return fmt.Sprintf("%s %d", v, n)
 		}

@@ -50,7 +50,7 @@ func (w *worlds) add(r *scenarios.Report) {
 	}
 	c := w.classes[r.Class]
 	c.runs, c.excused, c.lost = c.runs+1, c.excused+min(len(r.Excuses), 1), c.lost+r.Lost
-	if r.Verdict != scenarios.Pass {
+	if r.Fails() {
 		c.failed++
 	}
 	mode := slices.IndexFunc(r.Options, func(o scenarios.Option) bool { return o.Name == "mode" })

@@ -35,7 +35,7 @@ spec:
           args:
             - |
               shard=$((JOB_COMPLETION_INDEX + 1))
-              exec drill sweep --drill R --seeds 1..100000 --shard "$shard/8" --jobs 2 --json "shard-$shard.jsonl" --plans plans
+              exec drill sweep --drill R --seeds 1..100000 --fresh --shard "$shard/8" --jobs 2 --json "shard-$shard.jsonl" --plans plans
           resources:
             requests: {cpu: "2", memory: 1Gi}
             limits: {memory: 2Gi}

@@ -54,6 +54,9 @@ func (r *Run) report() *Report {
 	}
 	rep.Changed = r.boot.Changes.List()
 	rep.LeftOut = r.Setup.LeftOut()
+	if r.Drill.Expect != "" {
+		r.expect()
+	}
 	r.verdict(rep)
 	r.answer(rep)
 	return rep
@@ -146,27 +149,24 @@ func (r *Run) recheck(rep *Report) {
 		if again == nil || !made.Holds {
 			continue
 		}
-		made.Detail = again(r)
-		if made.Detail == "" {
-			continue
+		if made.Detail = again(r); made.Detail != "" {
+			made.Holds = false
+			r.Fail("assertion", made.Name, "%s", made.Detail)
 		}
-		f := checker.Finding{Judge: "assertion", Name: made.Name, Text: made.Detail, At: r.World.Now()}
-		made.Holds = false
-		r.Findings, rep.Findings = append(r.Findings, f), append(rep.Findings, f.String())
-		if rep.Verdict != Fail {
-			rep.Verdict, rep.Reason = Fail, f.String()
-		}
+		r.verdict(rep)
 	}
 }
 
+// verdict sums up the findings and checks so far.
 func (r *Run) verdict(rep *Report) {
-	rep.Verdict = Pass
-	if r.Drill.Expect != "" {
-		r.expect()
-	}
+	rep.Verdict, rep.Findings, rep.Misses = Pass, nil, nil
+	rep.Checks = r.Judge.Checks
 	quiet, stale, breach := 0, 0, checker.Headline(r.Findings)
 	for _, f := range r.Findings {
 		rep.Findings = append(rep.Findings, f.String())
+		if f.Miss {
+			rep.Misses = append(rep.Misses, checker.Check(f.Judge+"/"+f.Name))
+		}
 		switch f.Name {
 		case "vacuous":
 			quiet++

@@ -173,7 +173,7 @@ func (r *Run) brokersAreReady() bool {
 // findingsPause is the time between two looks of endAtFinding.
 const findingsPause = 250 * time.Millisecond
 
-// endAtFinding stops the world once a judge has found a breach that nothing later can excuse.
+// endAtFinding stops the world once a judge has found a violation that nothing later can excuse.
 func (r *Run) endAtFinding() {
 	w, simulated := r.World.(Simulated)
 	if !simulated || r.Drill.Expect != "" || judge.MayFork(r.Judge) {
@@ -181,7 +181,7 @@ func (r *Run) endAtFinding() {
 	}
 	for _, found := range [][]checker.Finding{r.Findings, r.Judge.Ledger.Findings(), r.Judge.Invariants.Findings()} {
 		for _, f := range found {
-			if f.Name != "stale" && f.Name != "vacuous" && judge.ExcuseFor(r.Judge, f) == "" {
+			if !f.Miss && f.Name != "stale" && f.Name != "vacuous" && judge.ExcuseFor(r.Judge, f) == "" {
 				r.endedBy = &f
 				w.Fail("", "ended", "the run was ended at its first finding")
 				return

@@ -24,6 +24,12 @@ const (
 	mostHandOvers       = 1
 )
 
+// The hard limits. A random world may miss the bounds above now and then, but beyond these it has collapsed.
+const (
+	collapsedGoodputPercent = leastGoodputPercent / 2
+	collapsedUnknownPercent = 50
+)
+
 // BytesPerSecond is a load or a capacity.
 type BytesPerSecond int64
 
@@ -109,14 +115,19 @@ func (o *Overload) Measure(r *harness.Run, capacity BytesPerSecond, lasts time.D
 }
 
 // CheckGoodput counts only the bodies, so a group cannot quite reach 100 %.
-func (o *Overload) CheckGoodput() string {
+func (o *Overload) CheckGoodput() string { return o.checkGoodput(leastGoodputPercent) }
+
+// CheckGoodputCollapse is the hard limit of CheckGoodput.
+func (o *Overload) CheckGoodputCollapse() string { return o.checkGoodput(collapsedGoodputPercent) }
+
+func (o *Overload) checkGoodput(leastPercent int64) string {
 	possible := int64(o.capacity) * time.Duration(o.ended-o.settled).Milliseconds() / 1000
 	clients := int64(o.run.Setup.Clients)
 	possible -= possible * int64(o.run.Setup.OneWayClients) / clients // their turns bring no acknowledgement
 	percent := 100 * o.carried / max(possible, 1)
 	o.run.Figure("goodputPercent", percent)
 	const format = "%d%% of the capacity of %d bytes a second was acknowledged %s, want at least %d%%"
-	return Unless(percent >= leastGoodputPercent, fmt.Sprintf(format, percent, o.capacity, o.span(), leastGoodputPercent))
+	return Unless(percent >= leastPercent, fmt.Sprintf(format, percent, o.capacity, o.span(), leastPercent))
 }
 
 // CheckUnknown judges the share of the sends whose outcome is unknown.
@@ -127,6 +138,15 @@ type Span struct{ From, To int64 }
 
 // CheckUnknownOutside is CheckUnknown for the sends that began outside some spans, which do not overlap.
 func (o *Overload) CheckUnknownOutside(exempt []Span) string {
+	return o.checkUnknown(exempt, unknownPercentLimit)
+}
+
+// CheckUnknownCollapse is the hard limit of CheckUnknownOutside.
+func (o *Overload) CheckUnknownCollapse(exempt []Span) string {
+	return o.checkUnknown(exempt, collapsedUnknownPercent)
+}
+
+func (o *Overload) checkUnknown(exempt []Span, percentLimit int64) string {
 	sends := SendsBetween(o.run, o.settled, o.ended)
 	for _, span := range exempt {
 		inside := SendsBetween(o.run, max(span.From, o.settled), min(span.To, o.ended))
@@ -136,7 +156,7 @@ func (o *Overload) CheckUnknownOutside(exempt []Span) string {
 	percent := sends.Percent(sends.Unknown)
 	o.run.Figure("unknownPercent", percent)
 	const format = "%d of the %d sends %s ended unknown, want under %d%%"
-	return Unless(percent < unknownPercentLimit, fmt.Sprintf(format, sends.Unknown, sends.All, o.span(), unknownPercentLimit))
+	return Unless(percent < percentLimit, fmt.Sprintf(format, sends.Unknown, sends.All, o.span(), percentLimit))
 }
 
 // CheckHandOvers counts the changes of master from the overload's beginning until now.
@@ -153,6 +173,13 @@ func (o *Overload) CheckRecovery() string {
 	o.run.Figure("recoveryMillis", took.Milliseconds())
 	const format = "a send was refused or failed %v after the overload, want at most %v"
 	return Unless(int64(took) <= o.run.Within(OverloadLingers), fmt.Sprintf(format, took, OverloadLingers))
+}
+
+// CheckRecoveryCollapse is the hard limit of CheckRecovery: most sends succeed once none should fail any more.
+func (o *Overload) CheckRecoveryCollapse() string {
+	late := SendsBetween(o.run, o.ended+o.run.Within(OverloadLingers), o.run.World.Now())
+	const format = "%d of the %d sends that began over %v after the overload have failed, want at most half"
+	return Unless(2*late.Failed <= late.All, fmt.Sprintf(format, late.Failed, late.All, OverloadLingers))
 }
 
 func (o *Overload) span() string {

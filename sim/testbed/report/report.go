@@ -15,10 +15,11 @@ import (
 // Verdict is how a run ended.
 type Verdict string
 
-// The verdicts. Everything but Pass fails a sweep.
+// The verdicts. Everything but Pass and Miss fails a sweep.
 const (
 	Pass    Verdict = "pass"
 	Fail    Verdict = "fail"    // a judge or an assertion of the drill found a breach
+	Miss    Verdict = "miss"    // all findings are misses, and a sweep of fresh seeds counts them; see AllowMisses
 	Vacuous Verdict = "vacuous" // the run was too quiet to show anything
 	Stale   Verdict = "stale"   // a plan's entries did not fire
 	Broken  Verdict = "broken"  // the run itself could not be carried out
@@ -131,6 +132,10 @@ type Report struct {
 	LeftOut []Omission `json:"leftOut,omitempty"`
 	// Checked is absent where no judge saw the disks.
 	Checked Checked `json:"checked,omitzero"`
+	// Checks counts the checks that a judge may skip, and those of the bounds that a run may miss.
+	Checks checker.Checks `json:"checks,omitempty"`
+	// Misses names those of Findings that are misses. Each name is also a key of Checks.
+	Misses []checker.Check `json:"misses,omitempty"`
 	// Narrative is there only if the run's record was asked for.
 	Narrative *Narrative `json:"narrative,omitempty"`
 	// Path is File from the root, and Flags are the words of a shell that gave Set. Only a run that has not passed has them.

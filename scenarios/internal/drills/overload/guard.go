@@ -39,7 +39,7 @@ var guard = withIdleRate(steps.Scripted(20*time.Second, runTrial, harness.Drill{
 	Assertions: []harness.Assertion{{
 		Name: "flow control does no harm",
 		Text: "if every send succeeds within 2.8 s with refuseOverload=false, none fails; " +
-			"otherwise the share that fails is at most five points higher",
+			"otherwise at least a quarter as many succeed, and it is a miss if the share that fails is over five points higher",
 		Check:   countSends,
 		Recheck: compareWithoutFlowControl,
 	},
@@ -78,15 +78,25 @@ func (t *tally) String() string {
 // comparison has both halves of a trial.
 type comparison struct{ on, off tally }
 
-// harm says which rule flow control has broken, or is "".
-func (c comparison) harm() string {
+// violation says which rule flow control has broken, or is "".
+func (c comparison) violation() string {
 	switch {
 	case c.off.harmless() && c.on.failed > 0:
-		return "sends fail that would all have succeeded in time"
-	case c.on.failedPercent() > c.off.failedPercent()+allowedPoints:
-		return fmt.Sprintf("the share that fails is over %d points higher", allowedPoints)
+		return c.with("sends fail that would all have succeeded in time")
+	case collapsed(100-c.on.failedPercent(), 100-c.off.failedPercent()):
+		return c.with("a collapse, in which under a quarter as many sends succeed")
 	}
 	return ""
+}
+
+// miss says that flow control has exceeded allowedPoints, or is "".
+func (c comparison) miss() string {
+	within := c.on.failedPercent() <= c.off.failedPercent()+allowedPoints
+	return steps.Unless(within, c.with(fmt.Sprintf("the share that fails is over %d points higher", allowedPoints)))
+}
+
+func (c comparison) with(harm string) string {
+	return fmt.Sprintf("%s: %v; with %s=false %v", harm, &c.on, refuseKey, &c.off)
 }
 
 func tallyOf(r *harness.Run) (t tally) {
@@ -137,8 +147,8 @@ func compareWithoutFlowControl(r *harness.Run) string {
 	if rep.Breach() {
 		return fmt.Sprintf("with %s=false: %s", refuseKey, rep.Reason)
 	}
-	harm := both.harm()
-	return steps.Unless(harm == "", fmt.Sprintf("%s: %v; with %s=false %v", harm, &both.on, refuseKey, &both.off))
+	r.Bound("overload", "five-points", both.miss())
+	return both.violation()
 }
 
 // checkOneWayOrder covers what the judge of a connection's order cannot see, because it reads the answers.

@@ -32,7 +32,10 @@ var (
 	// In harmless variants, every send is acknowledged.
 	harmless = variantsOf(allModes, stall, longRoundTrip, burst, slowSlave)
 	// In costly ones some fail, and refusals would save none.
-	costly = append(variantsOf(allModes, slowSyncs), variantsOf([]broker.Mode{broker.ModeController, broker.ModeDLedger}, failover)...)
+	costly = slices.Concat(slowlySynced, failedOver)
+	// Slow syncs look like an overload at first, so the master rarely refuses sends all the same.
+	slowlySynced = variantsOf(allModes, slowSyncs)
+	failedOver   = variantsOf([]broker.Mode{broker.ModeController, broker.ModeDLedger}, failover)
 	// In curable ones, another master does better.
 	curable = variantsOf([]broker.Mode{broker.ModeController}, thinUplink, slowMaster)
 )
@@ -56,7 +59,8 @@ var noOverload = steps.Scripted(12*time.Second, delayProofs, harness.Drill{
 	},
 	Begin: func(r *harness.Run) { steps.CountRefusals(r) },
 	Assertions: []harness.Assertion{
-		steps.Assert("nothing is refused", "no broker answers [OVERLOAD]", checkNoRefusal, slices.Concat(harmless, costly)...),
+		steps.Assert("nothing is refused", "no broker answers [OVERLOAD]", checkNoRefusal, slices.Concat(harmless, failedOver)...),
+		steps.Assert("slow syncs cause no collapse", "an answer [OVERLOAD] is a miss, and a quarter of the sends must then still succeed", checkSlowSyncs, slowlySynced...),
 		steps.Assert("no send fails", "every send is acknowledged", checkNoFailure, harmless...),
 		steps.Assert("a slow master hands over", "one successor serves within seconds, and refuses nothing", checkHandOver, curable...),
 		steps.PromisedLoss,
@@ -120,6 +124,17 @@ func checkNoRefusal(r *harness.Run) string {
 	seen := harness.State[steps.Refusals](r)
 	r.Figure("refusals", int64(seen.Count))
 	return steps.Unless(seen.Count == 0, fmt.Sprintf("%d sends were refused for overload, the last at %s", seen.Count, harness.Instant(seen.Last)))
+}
+
+func checkSlowSyncs(r *harness.Run) string {
+	refusals := checkNoRefusal(r)
+	r.Bound("overload", "slow-syncs", refusals)
+	if refusals == "" {
+		return ""
+	}
+	sends := steps.SendsBetween(r, r.Stamp(steps.FaultBegan), r.Stamp(steps.FaultEnded))
+	hasCollapsed := collapsed(float64(sends.All-sends.Failed), float64(sends.All))
+	return steps.Unless(!hasCollapsed, fmt.Sprintf("%d of %d sends failed, and %s", sends.Failed, sends.All, refusals))
 }
 
 func checkNoFailure(r *harness.Run) string {

@@ -9,7 +9,7 @@
 // The group carries 330 kB/s, so the window's floor is scaled down to 0.4 s of that. With one-way senders, the send
 // queue and the sockets' buffers are scaled alike.
 //
-//	go test ./scenarios/internal/drills/overload -v -run TestGuard -guard-from 1 -guard-runs 60
+//	go run ./cmd/drill sweep --drill A24 --seeds 1..60 --fresh
 //	go run ./cmd/drill run A24 --seed 18 --set refuseOverload=false
 package overload
 

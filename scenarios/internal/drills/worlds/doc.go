@@ -71,7 +71,8 @@
 // of that, which is 125 to 400. There are two verbs:
 //
 //   - "overload" pauses the workloads, and holds the group to the bounds of drill A22. Below twice the
-//     capacity, the backlog grows slowly, so the measurement begins up to 15 s later.
+//     capacity, the backlog grows slowly, so the measurement begins up to 15 s later. All bounds but that on
+//     hand-overs are misses, up to a hard limit; the finding beyond it is overload/collapse.
 //   - "surge" measures nothing. The workloads go on, and the episode strikes the overloaded group.
 //
 // A master sheds nothing for slaves that its acknowledgements can do without. So a pair with minInSyncReplicas=1 is

@@ -37,8 +37,8 @@ func TestWorldsNoticeAMasterThatStoresEverything(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := rep.Signature(); got != "overload/goodput" {
-		t.Errorf("finding = %q (%s), want overload/goodput", got, rep.Reason)
+	if got := rep.Signature(); got != "overload/collapse" {
+		t.Errorf("finding = %q (%s), want overload/collapse", got, rep.Reason)
 	}
 }
 

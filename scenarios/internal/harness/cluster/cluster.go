@@ -87,6 +87,15 @@ func (c *Cluster) Fail(judge, name, format string, args ...any) {
 	*c.findings = append(*c.findings, checker.Finding{Judge: judge, Name: name, Text: fmt.Sprintf(format, args...), At: c.World.Now()})
 }
 
+// Bound counts one check of a bound on speed that a heuristic meets only mostly. A complaint records a miss.
+// The caller also checks the bound's hard limit, and calls Fail beyond it.
+func (c *Cluster) Bound(judge, name, complaint string) {
+	c.Judge.Checks.Made(checker.Check(judge + "/" + name))
+	if complaint != "" {
+		*c.findings = append(*c.findings, checker.Finding{Judge: judge, Name: name, Text: complaint, At: c.World.Now(), Miss: true})
+	}
+}
+
 // Stuck records a finding of liveness. It does not blame the product for faults that it need not survive.
 func (c *Cluster) Stuck(name, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)

@@ -30,6 +30,7 @@ type Judge struct {
 	Timeline   []report.TimelineEntry
 	Roles      []report.RoleChange
 	Marks      map[string]int
+	Checks     checker.Checks // how often the judges have made and skipped each
 	Truncated  int64
 	// Retransmitted is the sum of the waits for lost packets between brokers and controllers.
 	Retransmitted time.Duration

@@ -121,7 +121,7 @@ func Standing(j *Judge, found []checker.Finding, ops []checker.Op) []checker.Fin
 		}
 		return excuse != ""
 	})
-	if forked && len(found) == 0 {
+	if forked && !checker.HasViolation(found) {
 		j.Ledger.Counts.LossAllowed = j.Ledger.Counts.Lost
 	}
 	return found

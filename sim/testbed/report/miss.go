@@ -1,0 +1,16 @@
+package report
+
+// AllowMisses gives the verdict Miss to a run that has failed by misses alone. Only a sweep of fresh seeds
+// calls it, and then holds the misses of all its runs to MissBudget.
+func (r *Report) AllowMisses() {
+	if r.Verdict == Fail && len(r.Misses) > 0 && len(r.Misses) == len(r.Findings) {
+		r.Verdict = Miss
+	}
+}
+
+// Fails reports whether the run alone fails its command.
+func (r *Report) Fails() bool { return r.Verdict != Pass && r.Verdict != Miss }
+
+// MissBudget is how many misses a bound may have in a sweep that has checked it so many times: 3 %.
+// Below 400 checks, chance alone would often exceed that share, so the budget is 2 and one for every 40 checks.
+func MissBudget(checks int) int { return max(3*checks/100, 2+checks/40) }
