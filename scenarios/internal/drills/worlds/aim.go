@@ -66,7 +66,7 @@ func (c *chain) role(target string) []string {
 		return r.Resolve(target)
 	}
 	if !slices.Contains(r.Nodes, target) {
-		r.Fail("plan", "stale", "%q is neither a node of this world nor a role; docs/test/sweeps.md#random-worlds lists the roles", target)
+		r.Fail("plan", "stale", "%q is neither a node of this world nor a role; docs/reference/plans.md lists the roles", target)
 		return nil
 	}
 	return []string{target}

@@ -17,43 +17,14 @@
 // makes the replicas' logs differ, causes a recovery, and injects up to three more faults while that
 // recovery runs. The world begins after ten acknowledged sends and ends when the cluster has converged.
 //
-// In a plan with "option dense true", the steps act in the order of their lines. Their "at" has no
-// effect.
-//
-//	fault action - at 0s for 6s text "do:then crash @master/a"
-//	fault action - at 0s for 300ms text "do:then power-loss @event on=PromotionBegun#1 within=8s disk=3"
-//
-// A step has a verb and a target. The verb is a fault kind of sim/fault.go, one of the later sections,
-// or one of these:
+// docs/reference/plans.md has the syntax of a step, its options and the roles that it can aim at.
+// Its verb is a fault kind of sim/fault.go, one of the later sections, or one of these:
 //
 //   - "elect", update-topic, delete-topic and "reinstall" are an operator's actions.
 //   - "promote" kills a classic master, and restarts the target as master. An open classic world ends so.
 //   - "burst" and "idle" change the load, and "filter" starts an SQL92 consumer.
 //   - "blackout" is a power loss that spares no page cache.
 //   - "mend" judges liveness and ends the lasting faults.
-//
-// The target lists nodes or roles, separated by commas. A network fault takes A|B, or A>B for one
-// direction. These options may follow:
-//
-//   - on=EVENT#K: Wait for the K-th such event. "any" is any event of a recovery, and "ack" is a
-//     SEND_OK.
-//   - within=D: Act after this time even without the event.
-//   - after=D: Wait this much longer.
-//   - disk=N: Crash inside the target's N-th next file operation.
-//   - files=TEXT: Limit a disk fault to files whose name contains the text.
-//
-// Roles are resolved when the step acts:
-//
-//   - @master/a, @slaves/a, @brokers/a: By the committed record.
-//   - @successor, @laggard: The running slave with the longest or the shortest log.
-//   - @event: The broker that the last awaited event was about.
-//   - @last, @others: The node struck last, and all other brokers.
-//   - @imaged, @bystanders: The node whose disk was copied or unmounted last, and all other slaves.
-//   - @leader, @controllers, @namesrvs, @proxies, @clients: The controllers' leader, or all nodes of a
-//     kind.
-//   - @follower: A controller that does not lead.
-//   - @zone/@master/a: The servers in the master's zone.
-//   - @servers, @rest: Brokers and controllers, or every node.
 //
 // A fault without "for" lasts until liveness has been judged. Worlds draw such faults to cut links
 // between servers, or to slow or hang a disk or a slave's link.

@@ -68,7 +68,7 @@ func parseStep(f *sim.Fault) (step, error) {
 	}
 	s := step{verb: sim.FaultKind(words[0]), target: words[1], lasts: time.Duration(f.For), arg: f.Arg}
 	if s.verb == sim.Action || actions[s.verb] == nil && !slices.Contains(sim.Kinds(), s.verb) {
-		return step{}, fmt.Errorf("%q is neither a fault nor an action; docs/test/sweeps.md#random-worlds lists them", s.verb)
+		return step{}, fmt.Errorf("%q is neither a fault nor an action; docs/reference/plans.md lists them", s.verb)
 	}
 	for _, word := range words[2:] {
 		if err := s.set(word); err != nil {
