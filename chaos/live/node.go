@@ -10,6 +10,7 @@ import (
 
 	"lockstep/internal/event"
 	"lockstep/internal/invariant"
+	"lockstep/internal/panicsite"
 	"lockstep/internal/prng"
 	"lockstep/node"
 	"lockstep/node/host"
@@ -355,7 +356,7 @@ func (t *turn) check() {
 			if _, ok := r.(invariant.Violation); ok {
 				kind = "invariant"
 			}
-			t.n.w.find(t.n.spec.Name, kind, fmt.Sprint(r))
+			t.n.w.find(t.n.spec.Name, kind, fmt.Sprint(r)+panicsite.Note(string(debug.Stack())))
 		}
 	}()
 	t.n.machine.CheckInvariants()

@@ -52,7 +52,7 @@ func TestSweepShrinkAndExplain(t *testing.T) {
 	if _, err := executeWords(replayCommand(), plans[0]+" --html t.html"); !errors.Is(err, errFailed) {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"acknowledged messages were lost; the drill expects 0 (line ", ">the first lost message is acknowledged<", "broker-a/1 (a", "master, epoch 2", "down: power-loss", "a2: log end", "answers SEND_OK", "has it on disk", "no longer has it"} {
+	for _, want := range []string{"acknowledged messages were lost; the drill expects 0 (line ", ">the first lost message is acknowledged<", "e1: {a1 a2}", `class="lease"`, "<summary>SEND_MESSAGE", "master, epoch 2", "down: power-loss", "a2: log end", "answers SEND_OK", "has it on disk", "no longer has it"} {
 		if !bytes.Contains(contentOf(t, "t.html"), []byte(want)) {
 			t.Errorf("the page lacks %q", want)
 		}

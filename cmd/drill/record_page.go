@@ -67,7 +67,7 @@ func (s *series) draw(r *record) (*diagram.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	view, err := timeline.Figures(run, r.Report, o)
+	view, err := timeline.View(run, r.Report, o)
 	if err != nil {
 		return nil, err
 	}

@@ -152,7 +152,7 @@ func replaySubject(cmd *cobra.Command, s subject, what string, o replayOptions) 
 			return err
 		}
 	case o.events:
-		fmt.Fprintf(out, "%s\n\n%s\n%s\n", options(rep.Options), legend(run), rec.Timeline())
+		fmt.Fprintf(out, "%s\n\n%s\n%s\n", options(rep.Options), legend(run), run.HostNames().In(rec.Timeline()))
 		fmt.Fprint(out, faultOutcomes(rep, len(rep.Faults)))
 	default:
 		if err := printPage(out, run, rep, rec, s.RunOptions); err != nil || rep.Verdict == scenarios.Pass {
@@ -162,7 +162,7 @@ func replaySubject(cmd *cobra.Command, s subject, what string, o replayOptions) 
 		return errFailed
 	}
 	if world != nil && (o.events || o.verbose) {
-		printStacks(out, world)
+		printStacks(out, run, world)
 	}
 	if query != nil && len(query.Messages) > 0 {
 		return verdictOnMessages(cmd, d, rep, query)
@@ -197,10 +197,10 @@ func writeFiles(plan *os.File, html string, run *scenarios.Run, rep *scenarios.R
 }
 
 // printStacks says where the machines of a run have panicked.
-func printStacks(out io.Writer, w *sim.World) {
+func printStacks(out io.Writer, run *scenarios.Run, w *sim.World) {
 	for _, f := range w.Findings() {
 		if f.Stack != "" {
-			_, _ = fmt.Fprintf(out, "%s\n%s\n", f, f.Stack) // as for the timeline
+			_, _ = fmt.Fprintf(out, "%s\n%s\n", run.HostNames().In(f.String()), f.Stack) // as for the timeline
 		}
 	}
 }
@@ -220,13 +220,13 @@ func options(list []scenarios.Option) string {
 	return b.String()
 }
 
-// legend says what the names of columns mean, and by which ids events call the brokers.
+// legend says what the names of nodes mean, and which ids the brokers have in the fields of frames.
 func legend(run *scenarios.Run) string {
-	text := "n name server, c controller, p producer, w watching consumer; the hosts' brokers at the end:"
+	text := "a, b broker, n name server, c controller, p producer, w watching consumer; broker ids in frames, at the end:"
 	for g := range run.Setup.Groups {
 		for b := range run.Setup.Replicas {
 			name := scenarios.BrokerNode(g, b)
-			text += fmt.Sprintf(" %s=%s", name, timeline.BrokerName(run, name))
+			text += fmt.Sprintf(" %s=%d", name, run.Truth.ID(name))
 		}
 	}
 	return text

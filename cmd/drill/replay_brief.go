@@ -10,6 +10,7 @@ import (
 	"unicode/utf8"
 
 	"lockstep/checker"
+	"lockstep/checker/rules"
 	"lockstep/scenarios"
 	"lockstep/scenarios/inspect"
 	"lockstep/sim"
@@ -35,6 +36,7 @@ func printPage(out io.Writer, run *scenarios.Run, rep *scenarios.Report, rec *si
 	var page strings.Builder
 	if rep.Verdict != scenarios.Pass {
 		page.WriteString(wrapped(strings.ToUpper(string(rep.Verdict))+"  "+rep.Reason, findingLines))
+		page.WriteString(ruleText(rep.Reason))
 		for _, f := range otherFindings(rep) {
 			page.WriteString(wrapped("also  "+f, 2))
 		}
@@ -55,7 +57,7 @@ func printPage(out io.Writer, run *scenarios.Run, rep *scenarios.Report, rec *si
 			until = f.At
 		}
 	}
-	page.WriteString(rec.Brief(until))
+	page.WriteString(run.HostNames().In(rec.Brief(until)))
 	page.WriteString(faultOutcomes(rep, pageFaults))
 	shown := slices.DeleteFunc(slices.Clone(rep.Options), func(o scenarios.Option) bool { return !slices.Contains(decisive, o.Name) })
 	page.WriteString(wrapped("Settings: "+options(shown), findingLines))
@@ -72,6 +74,16 @@ func printPage(out io.Writer, run *scenarios.Run, rep *scenarios.Report, rec *si
 		}
 	}
 	return nil
+}
+
+// ruleText is a line with the rule that a finding breaks. An assertion's name is its rule already.
+func ruleText(finding string) string {
+	f, _ := checker.ParseFinding(finding)
+	sentence := rules.Sentence(f.Judge, f.Name)
+	if sentence == "" || failedAssertion(f) {
+		return ""
+	}
+	return wrapped("Rule: "+sentence, findingLines)
 }
 
 // otherFindings returns the first findings of other kinds than the report's reason.
@@ -119,7 +131,7 @@ func failureText(f *inspect.Failure) (text string) {
 	}
 	switch {
 	case len(f.Chain) > 0:
-		text += fmt.Sprintf("\nWhat led to that step of %s, each line causing the next:\n%s\n", f.Node, causal.Format(f.Chain))
+		text += fmt.Sprintf("\nWhat led to that step of %s, from cause to effect:\n%s\n", f.Node, causal.Format(f.Chain))
 	case f.Node != "":
 		text += fmt.Sprintf("\nNo message caused that step of %s: it had just started, or a timer was due.\n", f.Node)
 	}

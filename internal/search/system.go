@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"lockstep/internal/invariant"
+	"lockstep/internal/panicsite"
 )
 
 // System is a pointer to live objects: product code, and a model of its surroundings.
@@ -36,7 +37,7 @@ func Attempt(do func()) (broken Violation) {
 		case Violation:
 			broken = p
 		case invariant.Violation:
-			broken = Violation(p.Error())
+			broken = Violation(p.Error() + panicsite.Note(string(debug.Stack())))
 		default:
 			broken = Violation(fmt.Sprintf("panic: %v\n%s", p, debug.Stack()))
 		}

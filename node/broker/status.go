@@ -39,6 +39,9 @@ func (b *Broker) Status() Status {
 	}
 }
 
+// LeaseEnd is when the write lease runs out, by the broker's own clock. It is 0 if there is none.
+func (b *Broker) LeaseEnd() node.Time { return b.replog.LeaseEnd() }
+
 // Conditions lists what readiness and writability depend on.
 func (b *Broker) Conditions() []node.Condition {
 	if b.repair.Halted() {

@@ -19,7 +19,7 @@ type Failure struct {
 	State string
 	// Node made the failing step. It is empty if a judge has made the finding between steps.
 	Node string
-	// Chain lists the inputs that led to that step. It is empty if a timer began the step.
+	// Chain lists the inputs and events that led to that step. It may be empty if a timer began the step.
 	Chain []diagram.Row
 	// Message is the key of the message that the finding is about, if any.
 	Message string
@@ -41,6 +41,7 @@ func Watch(w *sim.World, run *harness.Run, f *checker.Finding) (result func() *F
 	m := momentOf(run, f)
 	failure := &Failure{At: m.at, Message: m.message}
 	t := newTracer(w)
+	t.names = run.HostNames()
 	before := map[string]row{} // a panic leaves no machine to ask afterwards
 	t.beforeStep = func(name string) {
 		if !m.inStep || t.now() != m.at {
@@ -64,7 +65,7 @@ func Watch(w *sim.World, run *harness.Run, f *checker.Finding) (result func() *F
 			}
 		}
 		failure.State = fmt.Sprintf("State at %.3fs, %s:\n%s", at.Seconds(), m.text, t.stateTable(rows))
-		failure.Chain = t.node(failure.Node).cause.Chain()
+		failure.Chain = t.chainOf(failure.Node)
 		t.terse = true
 	}}}
 	return func() *Failure {

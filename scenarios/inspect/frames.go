@@ -128,6 +128,22 @@ func describeRemoting(f *wire.Frame, request *frame) content {
 	return c
 }
 
+// briefFields is how many fields of a frame a chain of causes shows at once.
+const briefFields = 3
+
+// fieldOrBody matches what field and describeBody print.
+var fieldOrBody = regexp.MustCompile(` [\w.-]+=("(\\.|[^"\\])*"|\S*)| \{.*`)
+
+// splitFields cuts the text of a frame after its first few fields, or else before its body.
+func splitFields(text string) (brief, more string) {
+	for i, at := range fieldOrBody.FindAllStringIndex(text, briefFields+1) {
+		if i == briefFields || text[at[0]+1] == '{' {
+			return text[:at[0]], text[at[0]:]
+		}
+	}
+	return text, ""
+}
+
 func describeBody(body []byte) string {
 	if len(body) == 0 || body[0] != '{' || !utf8.Valid(body) {
 		return ""

@@ -5,8 +5,8 @@
 // frames never arrive, and what becomes of each fault. A second, identical run prints each line as it
 // happens and keeps none. Sweeps attach nothing of this package.
 //
-// The chain of causes follows the last input of each step, back to a timer or for ten inputs. A step may have had
-// other inputs, which --node shows.
+// The chain of causes follows the last input of each step, back to a timer or for ten inputs. It shows the events
+// of these steps, and of earlier ones. A step may have had other inputs, which --node shows.
 //
 // For --break, a time with fewer digits stops at each step that rounds to it. Simulated time stands still in the
 // debugger.
@@ -15,7 +15,7 @@
 //
 // The state is each node's own view, as of its last step:
 //
-//   - id, set: The broker id, by which sets and findings name it, and a master's SyncStateSet.
+//   - id, set: The broker id, which appears only in the fields of frames, and a master's SyncStateSet.
 //   - role, epoch, lease: For a controller, epoch is its Raft term. Only a master has a lease.
 //   - end, durable, confirm: Where the log ends, and how far it is synced and visible to consumers. For a controller,
 //     confirm is the last Raft entry applied.
@@ -81,7 +81,7 @@ func (s *Session) Print(out io.Writer, run *harness.Run, o harness.RunOptions) e
 			return fmt.Errorf("this run has no node %q; it has %s", name, strings.Join(run.Nodes, " "))
 		}
 	}
-	p := &printer{Query: s.query, out: out, hindsight: s.first, findings: timedFindings(run.Findings)}
+	p := &printer{Query: s.query, out: out, names: run.HostNames(), hindsight: s.first, findings: timedFindings(run.Findings)}
 	for _, f := range s.first.world.Faults() { // the second run reuses the faults of a plan
 		p.remarks = append(p.remarks, s.first.world.Outcomes().Remark(f))
 	}
@@ -89,6 +89,7 @@ func (s *Session) Print(out io.Writer, run *harness.Run, o harness.RunOptions) e
 	err := repeat(run, o, func(w *sim.World) {
 		t = newTracer(w)
 		t.printer, t.follower = p, newFollower(s.query.Messages)
+		t.names = p.names
 		for _, at := range slices.Sorted(slices.Values(s.query.States)) {
 			t.stops = append(t.stops, stop{at, func(at time.Duration) { p.write(t.detailedState(at, &s.query)) }})
 		}

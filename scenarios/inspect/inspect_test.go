@@ -78,7 +78,7 @@ func TestFilters(t *testing.T) {
 	match(t, text, false, `p0\.1-3\d`, `MsgHeartbeat`)
 
 	text = answer(t, d, Query{States: []time.Duration{time.Hour, 21 * time.Second}})
-	match(t, text, true, `(?s)State at 21\.0.*a1 +down +a start, after: crash.*State at .*master +\d +\{1 2 3\} +held`)
+	match(t, text, true, `(?s)State at 21\.0.*a1 +down +a start, after: crash.*State at .*master +\d +\{a1 a2 a3\} +held`)
 }
 
 func TestFailureShowsWhatCausedItsStep(t *testing.T) {
@@ -93,9 +93,36 @@ expect: {lost: 0}`)
 	if err != nil || len(f.Chain) < 2 {
 		t.Fatalf("%+v, %v", f, err)
 	}
-	match(t, f.State, true, f.Node+` +\d +master .*broker \d to acknowledge`)
+	match(t, f.State, true, f.Node+` +\d +master .*broker a\d(#\d)? to acknowledge`)
 	match(t, f.Chain[0].Text, true, `SEND_MESSAGE.*KEYS=`+f.Message)
 	match(t, f.Chain[len(f.Chain)-1].Text, true, `disk .*sync`)
+}
+
+func TestChainShowsTheElectionBehindAPromotion(t *testing.T) {
+	d := drillOf(t, "faults: [{crash: master, for: 4s}]")
+	trace := answer(t, d, Query{Trace: true, From: 20 * time.Second})
+	serving := regexp.MustCompile(`([\d.]+s) +(a\d) +Serving broker=(a\d) epoch=2`).FindStringSubmatch(trace)
+	if serving == nil || serving[2] != serving[3] {
+		t.Fatalf("no successor serves under its own name: %q in\n%s", serving, trace)
+	}
+	at, err := time.ParseDuration(serving[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	text := answer(t, d, Query{Nodes: serving[2:3], States: []time.Duration{at + time.Microsecond}})
+	match(t, text, true, `(?s)EVENT Elected group=broker-a broker=`+serving[2]+`.*EVENT Serving`)
+}
+
+func TestLongFramesAreCutAfterTheirFirstFields(t *testing.T) {
+	for _, c := range []struct{ brief, more string }{
+		{"PULL #1 a=1 b=2 c=3", " d=4 e=5"},
+		{`ERROR #1 remark="x=1 \" y=2 {z}" [k@7] b=2 c=3`, ""},
+		{"SUCCESS #1 a=1", " {set:[1,2], b=2}"},
+	} {
+		if brief, more := splitFields(c.brief + c.more); brief != c.brief || more != c.more {
+			t.Errorf("got %q and %q, want %q and %q", brief, more, c.brief, c.more)
+		}
+	}
 }
 
 func TestEveryDiskOperationHasAName(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"lockstep/checker"
+	"lockstep/scenarios/internal/harness/hostnames"
 	"lockstep/sim/testbed/causal"
 )
 
@@ -35,6 +36,7 @@ type line struct {
 type printer struct {
 	Query
 	out       io.Writer
+	names     *hostnames.Names
 	hindsight *tracer           // of the first run
 	remarks   []string          // on the outcome of each fault, in the world's order
 	findings  []checker.Finding // not yet printed, in order of time
@@ -75,6 +77,7 @@ func (p *printer) print(l line) {
 }
 
 func (p *printer) writeLine(at time.Duration, heading, text string) {
+	text = p.names.About(heading, text)
 	p.write(fmt.Sprintf("%11.6fs  %-9s %s\n", at.Seconds(), heading, strings.ReplaceAll(text, "\n", " ")))
 }
 
@@ -115,7 +118,7 @@ func (p *printer) frameSent(f *frame) {
 	if p == nil {
 		return
 	}
-	l := line{at: f.Sent, node: f.From, heading: f.From + " > " + f.To, text: f.Text, followed: p.fate(f).followed}
+	l := line{at: f.Sent, node: f.From, heading: f.From + " > " + f.To, text: f.Text + f.More, followed: p.fate(f).followed}
 	if !p.fate(f).arrived {
 		l.text = "(never arrives) " + l.text
 		if p.selects(f.To) {
@@ -134,7 +137,7 @@ func (p *printer) frameArrived(f *frame) {
 	if late == "" && p.selects(f.From) && p.covers(f.Sent) {
 		return
 	}
-	p.print(line{at: f.Arrived, node: f.To, heading: f.To + " < " + f.From, text: f.Text + late, followed: p.fate(f).followed})
+	p.print(line{at: f.Arrived, node: f.To, heading: f.To + " < " + f.From, text: f.Text + f.More + late, followed: p.fate(f).followed})
 }
 
 // took remarks on a frame or a disk operation that was slow.

@@ -32,14 +32,14 @@ func (t *tracer) stateTable(rows []row) string {
 	head := row{"node", "id", "role", "epoch", "set", "lease", "end", "durable", "confirm", []string{"waits for"}}
 	for _, r := range append([]row{head}, rows...) {
 		cells := []string{"", r.node, r.id, r.role, r.epoch, r.set, r.lease, r.end, r.durable, r.confirm, strings.Join(r.waits, "; ")}
-		_, _ = fmt.Fprintln(table, strings.Join(cells, "\t")) // a Builder does not fail
+		_, _ = fmt.Fprintln(table, t.names.About(r.node, strings.Join(cells, "\t"))) // a Builder does not fail
 	}
 	_ = table.Flush()
 	var text string
 	for line := range strings.Lines(b.String()) {
 		text += strings.TrimRight(line, " \n") + "\n"
 	}
-	return text + t.records()
+	return text + t.names.In(t.records())
 }
 
 func (t *tracer) records() (text string) {
@@ -72,7 +72,7 @@ func (t *tracer) detailedState(at time.Duration, q *Query) string {
 	text := fmt.Sprintf("\nState at %.6fs:\n%s", at.Seconds(), t.stateTable(rows))
 	for _, name := range q.Nodes {
 		if n := t.node(name); n.cause != nil {
-			text += fmt.Sprintf("\nWhat caused the last step of %s:\n%s\n", name, causal.Format(n.cause.Chain()))
+			text += fmt.Sprintf("\nWhat caused the last step of %s:\n%s\n", name, causal.Format(t.chainOf(name)))
 		}
 		if b, ok := t.world.Machine(name).(*broker.Broker); ok && b.Status().End > 0 {
 			text += fmt.Sprintf("\nReplicated tables of %s:\n  %s\n", name, strings.Join(b.Derived(), "\n  "))

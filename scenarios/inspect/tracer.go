@@ -10,6 +10,7 @@ import (
 	"lockstep/netsim"
 	"lockstep/node"
 	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/hostnames"
 	"lockstep/sim"
 	"lockstep/sim/testbed/causal"
 	"lockstep/storage"
@@ -38,7 +39,7 @@ type requestID struct {
 
 // nodeTrace is what the tracer knows of one incarnation of a node.
 type nodeTrace struct {
-	cause       *causal.Input // the last input of its last step; nil if only time had passed
+	cause       *causal.Input // the last input of its last step; nil if only time had passed, without an event
 	stepped     time.Duration // when that step was
 	downBecause string
 	requests    map[requestID]*frame             // that await an answer
@@ -62,20 +63,23 @@ type stop struct {
 type tracer struct {
 	sim.Deaf
 	world      *sim.World
-	printer    *printer  // nil prints nothing
-	follower   *follower // nil follows no message
-	terse      bool      // nobody will read the text of a frame
-	stops      []stop    // in order of time
+	printer    *printer         // nil prints nothing
+	follower   *follower        // nil follows no message
+	names      *hostnames.Names // of an earlier run; nil in the first
+	terse      bool             // nobody will read the text of a frame
+	stops      []stop           // in order of time
 	beforeStep func(name string)
 
 	nodes     map[string]*nodeTrace
 	inTransit map[netsim.Direction][]*frame
 	unserved  map[requestID]*frame // requests whose receiver may still answer
-	fates     []fate               // by the number of a frame
+	elections elections
+	fates     []fate // by the number of a frame
 }
 
 func newTracer(w *sim.World) *tracer {
 	t := &tracer{world: w, nodes: map[string]*nodeTrace{}, inTransit: map[netsim.Direction][]*frame{}, unserved: map[requestID]*frame{}}
+	t.elections = elections{}
 	w.Observe(t)
 	w.SetTap(t)
 	return t
@@ -130,6 +134,9 @@ func (t *tracer) OnFrame(from, to string, d netsim.Direction, f *wire.Frame) {
 	request := t.unserved[answered]
 	c := describeFrame(f, request)
 	sent.Text, sent.name, sent.method = c.text, c.name, c.method
+	if f.Link == wire.Remoting { // the other links' frames are described by a few chosen fields
+		sent.Text, sent.More = splitFields(c.text)
+	}
 	followed := t.follower.inFrame(from, f, c)
 	switch {
 	case c.role == asks:
@@ -139,6 +146,8 @@ func (t *tracer) OnFrame(from, to string, d netsim.Direction, f *wire.Frame) {
 		sent.answers = &answered
 		if sent.Cause == nil { // it has waited for a timer, or for its turn
 			sent.Cause = &request.Input
+		} else if timed := *sent.Cause; timed.Text == timerInput {
+			timed.Cause, sent.Cause = &request.Input, &timed
 		}
 		followed = followed || t.fates[request.number].followed
 		t.fates[request.number].followed = followed
@@ -248,8 +257,9 @@ func (t *tracer) OnDiskDone(name string, r *storage.Result) {
 // landmarks are the events that decide what becomes of any message.
 var landmarks = []event.Kind{event.Serving, event.Demoted, event.SetAdopted, event.Truncated, event.Started}
 
-// OnEvent prints an event.
+// OnEvent prints an event, and adds it to the input of its step.
 func (t *tracer) OnEvent(e event.Event) {
+	t.chainEvent(e)
 	l := line{kind: happening, node: e.Node, text: e.String()}
 	if slices.Contains(landmarks, e.Kind) {
 		l.kind = landmark

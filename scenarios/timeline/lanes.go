@@ -12,25 +12,21 @@ import (
 	"lockstep/internal/ha"
 	"lockstep/internal/page"
 	"lockstep/scenarios/internal/harness"
-	"lockstep/scenarios/internal/narrate"
 	"lockstep/sim/testbed/diagram"
 )
 
 // draw adds the lanes of a cluster.
 func (r *recorder) draw(f *diagram.Figure, lanes *diagram.Recorder) {
 	setup := &r.run.Setup
-	title := func(name string) string {
-		if harness.IsBroker(name) && !r.byHost {
-			return fmt.Sprintf("%s (%s)", BrokerName(r.run, name), name)
-		}
-		return name
-	}
-	f.Nodes(lanes, slices.Concat(setup.ProxyNodes(), harness.Names(setup.Namesrvs, harness.NamesrvNode), harness.Names(setup.Controllers+setup.Spares(), harness.ControllerNode)), title)
+	f.Nodes(lanes, slices.Concat(setup.ProxyNodes(), harness.Names(setup.Namesrvs, harness.NamesrvNode), harness.Names(setup.Controllers+setup.Spares(), harness.ControllerNode)))
 	for g := range setup.Groups {
 		replicas := harness.Names(setup.Brokers(), func(b int) string { return harness.BrokerNode(g, b) })
 		f.Height += diagram.LaneHeight / 2
 		f.Lane("epoch, in-sync set", r.epochs(harness.GroupName(g)), lanes.Now())
-		f.Nodes(lanes, replicas, title)
+		if leases := r.leases.spans(harness.GroupName(g)); len(leases) > 0 {
+			f.Spans("lease", leases)
+		}
+		f.Nodes(lanes, replicas)
 		r.offsets(f, replicas)
 	}
 	drawResults(f, r.run.Load.Ops)
@@ -44,10 +40,7 @@ func (r *recorder) epochs(group string) (states []diagram.State) {
 		switch {
 		case e.Group != group:
 		case e.Kind == event.Elected || e.Kind == event.SetAltered:
-			set := e.Set.String()
-			if r.byHost {
-				set = fmt.Sprint(narrate.Hosts(run, group, e.Set...))
-			}
+			set := r.names.About(group, e.Set.String())
 			states = append(states, diagram.State{From: time.Duration(e.At), Style: "record", Text: fmt.Sprintf("e%d: %v", e.Epoch, set)})
 		case e.Kind == event.Serving && run.Setup.Controllers == 0:
 			states = append(states, diagram.State{From: time.Duration(e.At), Style: "record", Text: fmt.Sprintf("e%d: %s", e.Epoch, e.Node)})
@@ -88,11 +81,7 @@ func (r *recorder) offsets(f *diagram.Figure, replicas []string) {
 		y := func(off ha.LogOffset) page.Pixels { // equal offsets are drawn side by side
 			return bottom + page.Pixels(2*i) - page.Pixels(min(max(off, lo), hi)-lo)*diagram.PlotHeight/page.Pixels(max(1, hi-lo))
 		}
-		key := BrokerName(r.run, name)
-		if r.byHost {
-			key = name
-		}
-		f.Labels = append(f.Labels, diagram.Label{X: diagram.Left + 4 + page.Pixels(i)*110, Y: f.Height + 13, Style: "key " + colour, Text: "— " + key})
+		f.Labels = append(f.Labels, diagram.Label{X: diagram.Left + 4 + page.Pixels(i)*110, Y: f.Height + 13, Style: "key " + colour, Text: "— " + name})
 		f.Curves = append(f.Curves,
 			diagram.Curve{Style: colour, Path: steps(f.Window, list, func(s sample) page.Pixels { return y(s.end) }), Tip: name + ": log end"},
 			diagram.Curve{Style: "confirm " + colour, Path: steps(f.Window, list, func(s sample) page.Pixels { return y(s.confirm) }), Tip: name + ": confirm offset"})

@@ -11,6 +11,7 @@ import (
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/sim/testbed/diagram"
 )
 
@@ -60,7 +61,7 @@ func involved(run *harness.Run, f *checker.Finding) *message {
 		if p.Delivery {
 			verb = "delivers it"
 		}
-		m.note(p.At, run.Truth.Node(p.Group, p.Master), fmt.Sprintf("%s as %s in epoch %d, log offset %d", verb, ha.BrokerName(p.Group, p.Master), p.Epoch, p.Log))
+		m.note(p.At, judge.HostOf(run.Truth, p.Group, p.Master), fmt.Sprintf("%s in epoch %d, log offset %d", verb, p.Epoch, p.Log))
 	}
 	m.addContext(run.Judge)
 	return m

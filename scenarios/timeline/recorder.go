@@ -11,6 +11,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness"
+	"lockstep/scenarios/internal/harness/hostnames"
 	"lockstep/sim"
 	"lockstep/sim/testbed/diagram"
 	"lockstep/storage"
@@ -28,10 +29,12 @@ type recorder struct {
 	sim.Deaf
 	lanes   *diagram.Recorder
 	run     *harness.Run
+	world   *sim.World
 	windows []diagram.Window
 	message *message
 	samples map[string][]sample // by node
-	byHost  bool                // brokers are not named by their ids
+	leases  leases
+	names   *hostnames.Names
 }
 
 // OnEvent follows roles.
@@ -59,23 +62,29 @@ func (r *recorder) OnDisk(name string, _ *storage.Result) {
 	}
 }
 
-// OnLife ends the samples of a node that is down.
+// OnLife ends the samples and the lease of a node that is down.
 func (r *recorder) OnLife(l sim.LifeChange) {
 	if l.Phase == sim.Down || l.Phase == sim.Refused {
 		r.samples[l.Node] = append(r.samples[l.Node], sample{at: r.lanes.Now()})
+		r.leases.orphan(l.Node, r.lanes.Now())
 	}
 	if harness.IsBroker(l.Node) {
 		r.message.inspect(r.run, l.Node)
 	}
 }
 
-// look records a broker's own view of its role and offsets.
+// look records a broker's own view of its role, lease and offsets.
 func (r *recorder) look(name string) {
 	b := r.run.BrokerAt(name)
 	if b == nil {
 		return
 	}
 	s := b.Status()
+	var left time.Duration
+	if end := b.LeaseEnd(); end != 0 {
+		left = end.Sub(r.world.Clock(name).Mono)
+	}
+	r.leases.note(name, s.Epoch, r.lanes.Now(), left)
 	switch text := fmt.Sprintf("%s, epoch %d", s.Role, s.Epoch); {
 	case s.Writable:
 		r.lanes.Enter(name, diagram.Leading, text)

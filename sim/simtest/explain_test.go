@@ -132,5 +132,5 @@ again: `)
 	if !want.MatchString(f.Error()) {
 		t.Error(f)
 	}
-	wantInFile(t, f.Timeline, "The messages that led to it", "&lt;boom&gt;")
+	wantInFile(t, f.Timeline, "What led to it", "&lt;boom&gt;")
 }

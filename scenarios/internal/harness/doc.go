@@ -7,6 +7,7 @@
 //	   ├─ workload   one file for each feature: set-up, load and check
 //	   ├─ healing    the last phase: which nodes are healed, and whether they converge
 //	   ├─ boot       machines and stores from a setup
+//	   ├─ hostnames  rewrites broker ids as hosts, for reports
 //	cluster    roles, zones, faults, operator actions
 //	   ├─ promise    what each answer promises, compared with the disks as it leaves
 //	   ├─ judge      frames, events and faults into the checkers; Truth reads the disks

@@ -57,6 +57,7 @@ func (r *Run) report() *Report {
 	if r.Drill.Expect != "" {
 		r.expect()
 	}
+	r.nameHosts(rep)
 	r.verdict(rep)
 	r.answer(rep)
 	return rep

@@ -2,6 +2,7 @@ package diagram
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -81,7 +82,18 @@ func (f *Figure) span(from, to time.Duration, y, height page.Pixels, s Style, te
 
 func textWidth(text string) page.Pixels { return page.Pixels(len(text)+1) * charWidth }
 
-// Lane draws states that follow each other until end, each with as much of its text as fits.
+// bar draws an interval with as much of its text as fits.
+func (f *Figure) bar(s Span, y page.Pixels) {
+	b, text := f.span(s.From, s.To, y, BarHeight, s.Style, s.Text), s.Text
+	for text != "" && textWidth(text) > b.Width {
+		text = text[:max(0, strings.LastIndexAny(text, ",:"))]
+	}
+	if text != "" {
+		f.Labels = append(f.Labels, Label{b.X + 4, b.Y + 13, "inside " + s.Style, text})
+	}
+}
+
+// Lane draws states that follow each other until end.
 func (f *Figure) Lane(name string, states []State, end time.Duration) {
 	f.Name(name)
 	for i, s := range states {
@@ -89,16 +101,34 @@ func (f *Figure) Lane(name string, states []State, end time.Duration) {
 		if i+1 < len(states) {
 			to = states[i+1].From
 		}
-		if !f.Overlaps(s.From, to) {
-			continue
-		}
-		b, text := f.span(s.From, to, f.Height, BarHeight, s.Style, s.Text), s.Text
-		for text != "" && textWidth(text) > b.Width {
-			text = text[:max(0, strings.LastIndexAny(text, ",:"))]
-		}
-		if text != "" {
-			f.Labels = append(f.Labels, Label{b.X + 4, b.Y + 13, "inside " + s.Style, text})
+		if f.Overlaps(s.From, to) {
+			f.bar(Span{s.From, to, s.Style, s.Text}, f.Height)
 		}
 	}
 	f.Height += LaneHeight
+}
+
+// Span is an interval with a text.
+type Span struct {
+	From, To time.Duration
+	Style    Style
+	Text     string
+}
+
+// Spans draws intervals, which are in the order of their beginnings. The lane gets another row only where they overlap.
+func (f *Figure) Spans(name string, spans []Span) {
+	f.Name(name)
+	ends := []time.Duration{0} // of each row's last span
+	for _, s := range spans {
+		if !f.Overlaps(s.From, s.To) {
+			continue
+		}
+		row := slices.IndexFunc(ends, func(end time.Duration) bool { return end <= s.From })
+		if row < 0 {
+			row, ends = len(ends), append(ends, 0)
+		}
+		ends[row] = s.To
+		f.bar(s, f.Height+page.Pixels(row)*LaneHeight)
+	}
+	f.Height += page.Pixels(len(ends)) * LaneHeight
 }

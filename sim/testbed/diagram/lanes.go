@@ -38,7 +38,7 @@ func (f *Figure) faults(r *Recorder) {
 }
 
 // Nodes draws each node's roles, underlined by the faults that touch it.
-func (f *Figure) Nodes(r *Recorder, names []string, title func(name string) string) {
+func (f *Figure) Nodes(r *Recorder, names []string) {
 	for _, name := range names {
 		for _, s := range r.faults {
 			touched := s.Nodes
@@ -49,6 +49,6 @@ func (f *Figure) Nodes(r *Recorder, names []string, title func(name string) stri
 				f.span(from, to, f.Height+BarHeight, 3, faultStyle(s), FaultName(s.Fault))
 			}
 		}
-		f.Lane(title(name), r.states[name], r.Now())
+		f.Lane(name, r.states[name], r.Now())
 	}
 }

@@ -34,6 +34,7 @@ import (
 	"time"
 
 	"lockstep/checker"
+	"lockstep/checker/rules"
 	"lockstep/internal/event"
 	"lockstep/internal/page"
 	"lockstep/internal/program"
@@ -52,23 +53,28 @@ const (
 // View is what the template shows.
 type View struct {
 	*report.Report
-	Build, Key, Brokers, Story, Plan, Stack string
-	Summary                                 string // of a program that is no broker cluster
-	Title                                   string // instead of the drill and its seed
-	Traffic                                 bool   // the figures show messages and disk operations
-	Losses, Steps                           []Row  // what faults took or delayed; the last messages and disk operations
-	Chain                                   []Row  // the messages that led to the violation
-	State                                   string // of the nodes at the violation, as a table
-	FromPlan                                bool
-	Violation                               *checker.Finding
-	Drawings                                []*Figure
-	History, Before                         []Row
-	Listed                                  []string // the first findings
-	Objections                              []checker.Objection
+	Build, Key, Story, Plan, Stack string
+	Brokers                        bool   // the nodes are a broker cluster
+	Leases                         bool   // the figures show some
+	Summary                        string // of a program that is no broker cluster
+	Title                          string // instead of the drill and its seed
+	Traffic                        bool   // the figures show messages and disk operations
+	Losses, Steps                  []Row  // what faults took or delayed; the last messages and disk operations
+	Chain                          []Row  // the messages and events that led to the violation
+	State                          string // of the nodes at the violation, as a table
+	FromPlan                       bool
+	Violation                      *checker.Finding
+	Drawings                       []*Figure
+	History, Before                []Row
+	Listed                         []string // the first findings
+	Objections                     []checker.Objection
 }
 
 // ViolationAt is the time of the violation.
 func (v View) ViolationAt() time.Duration { return time.Duration(v.Violation.At) }
+
+// Rule is the sentence of the rule that was violated.
+func (v View) Rule() string { return rules.Sentence(v.Violation.Judge, v.Violation.Name) }
 
 // Mark is the instant that the figures point at.
 type Mark struct {
@@ -81,6 +87,7 @@ type Row struct {
 	At         time.Duration
 	Node, Text string
 	Bad        bool
+	More       string // what a reader may unfold
 }
 
 // Subject is a finished run.
@@ -176,7 +183,7 @@ func (s Subject) draw(rec *Recorder, violation *checker.Finding) (figures []*Fig
 		if f.faults(rec); s.Lanes != nil {
 			s.Lanes(f, rec)
 		} else {
-			f.Nodes(rec, rec.nodes, func(name string) string { return name })
+			f.Nodes(rec, rec.nodes)
 		}
 		figures = append(figures, f)
 	}
@@ -243,7 +250,7 @@ func eventsBefore(entries []sim.Entry, at int64) (rows []Row) {
 			}
 			continue
 		}
-		rows = append(rows, Row{time.Duration(e.At), e.Node, e.Text, fault})
+		rows = append(rows, Row{At: time.Duration(e.At), Node: e.Node, Text: e.Text, Bad: fault})
 	}
 	return rows[max(0, len(rows)-maxRows):]
 }

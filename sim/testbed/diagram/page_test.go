@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"lockstep/checker"
+	"lockstep/internal/page"
 	"lockstep/node"
 	"lockstep/sim"
 	"lockstep/sim/testbed/report"
@@ -36,5 +37,18 @@ func TestPageNeedsNoBroker(t *testing.T) {
 		if err != nil || !bytes.Contains(html, []byte(want)) {
 			t.Errorf("the page lacks %q: %v", want, err)
 		}
+	}
+}
+
+func TestOnlyOverlappingSpansGetAnotherRow(t *testing.T) {
+	f := &Figure{Window: Window{To: 100}}
+	f.Spans("lease", []Span{{From: 0, To: 20}, {From: 20, To: 50}, {From: 40, To: 60}, {From: 70, To: 80}})
+	for i, row := range []page.Pixels{0, 0, 1, 0} {
+		if got, want := f.Boxes[i].Y, row*LaneHeight; got != want {
+			t.Errorf("span %d: y = %d, want %d", i, got, want)
+		}
+	}
+	if want := 2 * LaneHeight; f.Height != want {
+		t.Errorf("height = %d, want %d", f.Height, want)
 	}
 }

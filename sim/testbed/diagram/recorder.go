@@ -10,13 +10,14 @@ import (
 // Style is a CSS class of timeline.html.
 type Style string
 
-// The styles of states and faults.
+// The styles of states, leases and faults.
 const (
 	Leading      Style = "leading"
 	Blocked      Style = "blocked"
 	Following    Style = "following"
 	Running      Style = "running"
 	Down         Style = "down"
+	Lease        Style = "lease"
 	nodeFault    Style = "fault"
 	networkFault Style = "partition"
 )

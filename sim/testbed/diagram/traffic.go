@@ -76,10 +76,10 @@ func (t Traffic) Faulty() Traffic {
 func (t Traffic) Rows(w Window) (rows []Row) {
 	t = t.within(w)
 	for _, m := range t.Messages {
-		rows = append(rows, Row{m.Sent, m.From, "to " + m.To + ": " + m.text(), m.Style != Delivered})
+		rows = append(rows, Row{At: m.Sent, Node: m.From, Text: "to " + m.To + ": " + m.text(), Bad: m.Style != Delivered})
 	}
 	for _, op := range t.Disk {
-		rows = append(rows, Row{op.At, op.Node, op.Text, op.Style == Lost})
+		rows = append(rows, Row{At: op.At, Node: op.Node, Text: op.Text, Bad: op.Style == Lost})
 	}
 	slices.SortStableFunc(rows, func(a, b Row) int { return cmp.Compare(a.At, b.At) })
 	return rows[max(0, len(rows)-maxSteps):]
@@ -127,7 +127,7 @@ func (f *Figure) Exchange(r *Recorder, names []string, t Traffic) {
 	tops := map[string]page.Pixels{}
 	for _, name := range names {
 		tops[name] = f.Height
-		f.Nodes(r, []string{name}, func(name string) string { return name })
+		f.Nodes(r, []string{name})
 		f.Height += laneGap
 	}
 	t = t.within(f.Window)

@@ -28,7 +28,7 @@ func (s Signature) Judge() string {
 	return judge
 }
 
-var particulars = regexp.MustCompile(`\{[\d ]*\}|broker-[a-z]\b|-?\w*\d[\w.]*`)
+var particulars = regexp.MustCompile(`\{[a-c\d# ]*\}|broker-[a-z]\b|-?\w*\d[\w.#]*`)
 
 // Signature is that of the finding that failed the run; empty if it passed. Panics and failed
 // assertions in the product are told apart by their text, without numbers and node names.
