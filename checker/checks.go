@@ -9,6 +9,11 @@ type CheckCount struct {
 	Skipped int `json:"skipped"`
 }
 
+// SkippedShare lies between 0 and 1.
+func (n CheckCount) SkippedShare() float64 {
+	return float64(n.Skipped) / float64(max(n.Made+n.Skipped, 1))
+}
+
 // Checks counts the checks of one run or of many. The zero value is ready for use.
 type Checks map[Check]CheckCount
 

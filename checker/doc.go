@@ -53,7 +53,8 @@
 //
 // # Counted exemptions
 //
-// These hold in strict worlds too. A report counts each use among its marks, under "exempt:".
+// These hold in strict worlds too. A report counts each use among its marks, under "exempt:", and as a
+// skipped check.
 //
 //   - A slave's tables are not compared while it lacks its last checkpoint, if it has deleted a damaged
 //     segment that held the checkpoint or lay behind it.
@@ -74,7 +75,12 @@
 //
 // # What is not judged
 //
-// Some cases are outside a judge's scope. Of logs and messages:
+// Some cases are outside a judge's scope. A judge that skips a check for one of them says so through
+// Checks.Skips, with a Check from skippable.go, and a sweep prints the counts. Cases that only widen a
+// limit are not counted. Nor are those of a repair world's own damage, of a controller with a lost branch,
+// and the checks that a run in real time lacks.
+//
+// Of logs and messages:
 //
 //   - What a slave or a deposed master delivers is not compared with the SyncStateSet. It must still be
 //     on every later master.
@@ -108,7 +114,8 @@
 //   - A broker's tables are not compared while it has no role or truncates its log, nor if its disk does
 //     not catch up with it within half a second. Tables and the order of a FIFO queue are not judged
 //     between a torn or skipped record, or the start of a log that has expired, and the next checkpoint.
-//   - A dialogue's answers are not judged once it has lasted for channelExpiredTimeout.
+//   - A dialogue's answers are not judged after a fault at its servers or a change of master, nor once its
+//     first heartbeat is older than channelExpiredTimeout.
 //   - A subscription is owed nothing once a deployment has dropped it, not even what was sent before. Its duty is not
 //     judged while the feature level is held, or after an excused loss.
 //   - A query by key that spans a restart or a truncation is not judged.
@@ -119,7 +126,8 @@
 //     since after a loss or a full disk.
 //   - A held pull has a second to be answered. A fault at its broker starts that second again. So do
 //     other answers that fill maxUnsentBytes while they wait for replication, or their connection's eighth of it
-//     while they are under way.
+//     while they are under way. The broker's word that its memory is full counts for three times the
+//     longer of slaveTimeout and syncFlushTimeout.
 //   - The order of a connection's sends is checked among the last 16, and not for a repeated send,
 //     or for one that is repeated on another connection before its answer.
 //   - Locks and invisible times may end a tenth early, for the drift of clocks. Invisible times and the

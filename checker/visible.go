@@ -52,11 +52,12 @@ func (l *Ledger) Served(group string, master ha.BrokerID, epoch ha.MasterEpoch, 
 func (l *Ledger) confirmed(m *message) {
 	a := &m.ack
 	if p := &m.account.policy; p.Majority {
+		l.Checks.Made(DeliveryHolders)
 		l.committed(m, p)
 		return
 	}
 	epoch, set := l.truth.Newest(a.Group)
-	if epoch != a.Epoch {
+	if l.Checks.Skips(DeliveryHolders, epoch != a.Epoch) {
 		return
 	}
 	if p := &m.account.policy; p.LocalReads {

@@ -52,7 +52,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [tests, drills, worlds, damage, searches, mutants, daemons, clients, deployments, speed]
+        part: [tests, drills, worlds, hunt, damage, searches, mutants, daemons, clients, deployments, speed]
     steps:
       - uses: actions/checkout@v5
         with:

@@ -32,6 +32,20 @@ func (c *checkSums) add(r *scenarios.Report) {
 	}
 }
 
+// printCounts prints how often each check was made and skipped.
+func (c *checkSums) printCounts(out io.Writer) {
+	if len(c.counts) == 0 {
+		return
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "\n%-38s %10s %9s %7s\n", "check", "made", "skipped", "share")
+	for _, check := range slices.Sorted(maps.Keys(c.counts)) {
+		n := c.counts[check]
+		fmt.Fprintf(&b, "%-38s %10d %9d %6.1f%%\n", check, n.Made, n.Skipped, 100*n.SkippedShare())
+	}
+	_, _ = io.WriteString(out, b.String()) // unchecked, as every other line of the table
+}
+
 func (c *checkSums) printMisses(out io.Writer) {
 	if len(c.misses) == 0 {
 		return

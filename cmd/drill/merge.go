@@ -2,6 +2,7 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"maps"
@@ -20,6 +21,7 @@ const unknownVersion = "unknown"
 func mergeCommand() *cobra.Command {
 	var out output
 	var recovery recoveryFlags
+	var skips skipFlags
 	c := &cobra.Command{
 		Use:   "merge REPORTS.jsonl…",
 		Short: "Combine the reports of a sweep's shards",
@@ -28,15 +30,16 @@ run failed, if a shard is missing, incomplete or repeated, or if the files come 
 contents of a drill file. It holds the misses of shards with --fresh to the budget of the whole sweep.`,
 		Example: "  drill merge shard-*.jsonl --junit sweep.xml",
 		Args:    cobra.MinimumNArgs(1),
-		RunE:    func(cmd *cobra.Command, files []string) error { return merge(cmd, files, &out, &recovery) },
+		RunE:    func(cmd *cobra.Command, files []string) error { return merge(cmd, files, &out, &recovery, &skips) },
 	}
 	out.addFlags(c)
 	recovery.add(c)
+	skips.add(c)
 	return c
 }
 
-func merge(cmd *cobra.Command, files []string, out *output, recovery *recoveryFlags) error {
-	if err := recovery.read(); err != nil {
+func merge(cmd *cobra.Command, files []string, out *output, recovery *recoveryFlags, skips *skipFlags) error {
+	if err := errors.Join(recovery.read(), skips.read()); err != nil {
 		return err
 	}
 	if err := out.open(); err != nil {
@@ -64,10 +67,12 @@ func merge(cmd *cobra.Command, files []string, out *output, recovery *recoveryFl
 		problem = &exitError{exitFailed, strings.Join(problems, "; ")}
 		out.junit.problemCase = junitCase{Class: "merge", Name: "every shard is complete", Error: &junitProblem{Type: "merge/incomplete"}}
 	} else if len(t.failed) == 0 {
-		problem = cmp.Or(t.checks.overBudget(), recovery.judge(t.worlds))
+		problem = cmp.Or(t.checks.overBudget(), recovery.judge(t.worlds), skips.judge(t.checks.counts))
 	}
 	return out.conclude(t, problem, func() error {
-		err := t.finish()
+		t.printAll()
+		t.checks.printCounts(t.out)
+		err := t.end()
 		if len(excuses) > 0 {
 			_, _ = fmt.Fprintf(cmd.OutOrStdout(), "\n%v\n", excuses) // unchecked, as the table
 		}

@@ -15,7 +15,7 @@ import (
 )
 
 // baselineFlags name an input, unless it is updated.
-var baselineFlags = []string{"recovery", "reach"}
+var baselineFlags = []string{"recovery", "reach", "skips"}
 
 // The flags that name files. A name means the same in every command.
 var (

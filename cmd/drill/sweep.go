@@ -38,6 +38,7 @@ type sweepFlags struct {
 	failures failureFlags
 	recovery recoveryFlags
 	reach    reachFlags
+	skips    skipFlags
 	list     runList
 }
 
@@ -85,6 +86,7 @@ bound is missed in over 3% of its checks, and in more than 2 plus one in 40.`,
 	f.failures.add(c)
 	f.recovery.add(c)
 	f.reach.add(c)
+	f.skips.add(c)
 	if err := errors.Join(c.RegisterFlagCompletionFunc("drill", completeDrills), c.RegisterFlagCompletionFunc("with", completeVerbs)); err != nil {
 		panic(err) // the flags were defined above
 	}
@@ -105,11 +107,15 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 	if cmd.Flags().Changed("with") && len(f.with) == 0 {
 		f.with = []string{""} // an empty shell variable must not select every seed
 	}
-	if err := errors.Join(atLeast("jobs", f.jobs, 1), atLeast("twice", f.twice, 0), f.notBackwards(), f.failures.check(), f.recovery.read(), f.reach.read(f.cover)); err != nil {
+	files := errors.Join(f.recovery.read(), f.reach.read(f.cover), f.skips.read())
+	if err := errors.Join(atLeast("jobs", f.jobs, 1), atLeast("twice", f.twice, 0), f.notBackwards(), f.failures.check(), files); err != nil {
 		return err
 	}
 	if f.shard != "" && f.recovery.file != "" {
 		return errors.New("--recovery compares a whole sweep, not one --shard: give it to drill merge")
+	}
+	if f.shard != "" && f.skips.file != "" {
+		return errors.New("--skips compares a whole sweep, not one --shard: give it to drill merge")
 	}
 	next, total, err := f.jobsOf(cmd.ErrOrStderr())
 	if err != nil {
@@ -151,7 +157,7 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 	})
 	problem := cmp.Or(err, f.list.err, interruption(ctx, t))
 	if problem == nil && len(t.failed) == 0 {
-		problem = cmp.Or(f.overBudget(t), f.recovery.judge(t.worlds), f.unreached(t))
+		problem = cmp.Or(f.overBudget(t), f.recovery.judge(t.worlds), f.skips.judge(t.checks.counts), f.unreached(t))
 	}
 	var functions strings.Builder
 	if code != nil {
@@ -163,6 +169,7 @@ func sweep(cmd *cobra.Command, f *sweepFlags) error {
 	}
 	return f.out.conclude(t, problem, func() error {
 		t.printAll()
+		t.checks.printCounts(t.out)
 		if t.wide {
 			t.histogram()
 		}

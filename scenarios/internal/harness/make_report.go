@@ -2,6 +2,7 @@ package harness
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -160,8 +161,10 @@ func (r *Run) recheck(rep *Report) {
 
 // verdict sums up the findings and checks so far.
 func (r *Run) verdict(rep *Report) {
-	rep.Verdict, rep.Findings, rep.Misses = Pass, nil, nil
-	rep.Checks = r.Judge.Checks
+	rep.Verdict = Pass
+	rep.Findings, rep.Misses = nil, nil
+	rep.Checks = maps.Clone(r.Judge.Checks)
+	rep.Checks.Add(r.Judge.Ledger.Checks)
 	quiet, stale, breach := 0, 0, checker.Headline(r.Findings)
 	for _, f := range r.Findings {
 		rep.Findings = append(rep.Findings, f.String())

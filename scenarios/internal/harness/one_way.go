@@ -42,14 +42,13 @@ func (r *Run) judgeOneWay() {
 	// Only the window promises this. It does not pace a master that acknowledges alone, whose slaves can then fall so far behind
 	// that minInSyncReplicas stops writes for longer than sends wait.
 	o := r.Setup.View().Broker(BrokerNode(0, 0))
-	if outrunsFloor := o.Mode != broker.ModeDLedger && o.Policy().Kind == broker.LocalDurable && o.MinInSync() > 1; !o.HasSendWindow() || outrunsFloor {
+	outrunsFloor := o.Mode != broker.ModeDLedger && o.Policy().Kind == broker.LocalDurable && o.MinInSync() > 1
+	// A later fault that takes acknowledged messages, and retention, can also remove one that was stored and not yet read.
+	mayBeRemoved := r.Queue.Lost > 0 || r.Setup.DeletesSegments()
+	if r.Judge.Checks.Skips(checker.OneWaySends, !o.HasSendWindow() || outrunsFloor || mayBeRemoved) {
 		return
 	}
 	due, lost := r.oneWayDue(), []*checker.Op(nil)
-	// A later fault that takes acknowledged messages, and retention, can also remove one that was stored and not yet read.
-	if r.Queue.Lost > 0 || r.Setup.DeletesSegments() {
-		return
-	}
 	for _, s := range r.Queue.Sends {
 		if op := s.Op; op.OneWay && op.Status == checker.Unknown && op.Invoke >= Ready && op.Ended != 0 && op.Ended < due {
 			r.Mark(OneWayJudged)

@@ -19,7 +19,7 @@ var schema = []string{"acknowledged", "answers", "assertions", "consumeGapMillis
 	"simulatedSeconds", "stored", "timeline", "truncatedBytes", "unknown", "verdict", "wallSeconds", "writeGapMillis"}
 
 // optional are the fields that only some reports have.
-var optional = []string{"afterWarmUp", "noFailover", "clientProfile", "version", "checked"}
+var optional = []string{"afterWarmUp", "noFailover", "clientProfile", "version", "checked", "checks"}
 
 // TestReportsAreWhole: a report of whatever kind has every field of the schema, and no
 // list or table in it is null.

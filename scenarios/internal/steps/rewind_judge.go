@@ -3,6 +3,7 @@ package steps
 import (
 	"slices"
 
+	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/node"
 	"lockstep/node/wire"
@@ -21,6 +22,8 @@ func JudgeRewinds(r *harness.Run) { r.World.Observe(newRewindJudge(rewindRun{r})
 type rewindWorld interface {
 	Fail(judge, name, format string, args ...any)
 	exempt()
+	// judged counts an answer that no exemption has covered.
+	judged()
 	// replaced reports a broker that answers as master although a later epoch of its group has served.
 	replaced(broker string) bool
 	// stored is the broker's offset of the members for a queue, or -1.
@@ -30,6 +33,8 @@ type rewindWorld interface {
 type rewindRun struct{ *harness.Run }
 
 func (r rewindRun) exempt() { judge.Exempt(r.Judge, judge.ReplacedMaster) }
+
+func (r rewindRun) judged() { r.Judge.Checks.Made(checker.MoveBack) }
 
 func (r rewindRun) replaced(broker string) bool {
 	own := r.Judge.Answering(broker)
@@ -127,6 +132,7 @@ func (j *rewindJudge) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	}
 	h, err := f.PullResponse()
 	if err != nil || h.NextBeginOffset >= pull.offset {
+		j.world.judged()
 		return
 	}
 	moved, move := f.Head.Code == wire.CodePullOffsetMoved, relayedMove{from, h.NextBeginOffset}

@@ -12,6 +12,7 @@ type splitGroup struct{ verdict string }
 
 func (g *splitGroup) Fail(_, name, _ string, _ ...any) { g.verdict += name }
 func (g *splitGroup) exempt()                          { g.verdict += "exempt" }
+func (*splitGroup) judged()                            {}
 func (*splitGroup) replaced(broker string) bool        { return broker == "a1" }
 func (*splitGroup) stored(string, int32) int64         { return 2 }
 

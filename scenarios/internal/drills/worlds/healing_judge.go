@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
@@ -78,10 +79,14 @@ func checkDoubt(r *harness.Run, e event.Event) {
 	l, _ := r.Truth.Counted(e.Node)
 	late := r.Setup.Mode == broker.ModeDLedger && r.Judge.Emptied(e.Node)
 	switch {
-	case l > faultmodel.NoLoss || late || r.Truth.Outrun(e.Node):
+	case l > faultmodel.NoLoss:
+		r.Judge.Checks.Made(checker.DoubtCause)
+	case late || r.Truth.Outrun(e.Node):
+		r.Judge.Checks.Skips(checker.DoubtCause, true)
 	case judge.CopyInterrupted(r.Truth, e):
 		judge.Exempt(r.Judge, judge.InterruptedCopy)
 	default:
+		r.Judge.Checks.Made(checker.DoubtCause)
 		r.Fail("members", "needless-doubt", "%s doubts its store, and no fault explains that: %s", e.Node, e.Text)
 	}
 }

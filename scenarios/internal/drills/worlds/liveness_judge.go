@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/node/broker"
 	"lockstep/scenarios/internal/harness"
@@ -41,16 +42,19 @@ func (c *chain) judgeLiveness() {
 		}
 		if 2*acks >= offered {
 			r.Mark(liveMark)
+			r.Judge.Checks.Made(checker.LastingLiveness)
 			if !r.Setup.Paced { // so that all recovery times are of the same worlds
 				r.Figure(report.LastingRecovery, r.LongestGap(harness.GroupName(0), from).Milliseconds())
 			}
 			return
 		}
 		if r.World.Now() > limit {
+			r.Judge.Checks.Made(checker.LastingLiveness)
 			r.Overdue("liveness", "starved", "stuck: a healthy quorum exists beside %v, but after %v the group acknowledges %d of %d sends", describeAll(c.state().Lasting), time.Duration(limit-from), acks, offered)
 			return
 		}
 	}
+	r.Judge.Checks.Skips(checker.LastingLiveness, true)
 }
 
 // withoutDiverged counts a slave as gone if it has diverged from its classic master and waits for an operator.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node/wire"
@@ -91,8 +92,10 @@ func (x *raise) OnDisk(name string, res *storage.Result) {
 		x.short[name] = true
 	}
 	s := &x.r.Setup
-	inForce := x.since > 0 && !x.ended && s.Strict && s.Groups == 1
-	if res.Op.Kind != storage.OpExpire || res.Err != nil || !inForce || x.short[name] || stepsClocks(s) {
+	if res.Op.Kind != storage.OpExpire || res.Err != nil || x.since == 0 || x.ended {
+		return
+	}
+	if x.r.Judge.Checks.Skips(checker.RaisedRetention, !s.Strict || s.Groups != 1 || x.short[name] || stepsClocks(s)) {
 		return
 	}
 	if x.protects(res.Op.Off, s.Reserved, x.r.World.Now()) {

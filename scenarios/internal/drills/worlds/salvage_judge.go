@@ -31,6 +31,7 @@ func judgeSalvage(r *harness.Run) {
 	r.Each(event.Truncated, nil, func(e event.Event) {
 		if tail := tails[e.Node]; tail.outlived(r, e, r.WallMillis(e.Node)) {
 			r.Mark(outlivedMark)
+			r.Judge.Checks.Skips(checker.Salvage, true)
 		} else {
 			checkSalvage(r, e, tail.last)
 		}
@@ -75,7 +76,8 @@ func (t logTail) outlived(r *harness.Run, cut event.Event, nowMillis int64) bool
 // checkSalvage judges one truncation of a log whose last message was at an offset.
 func checkSalvage(r *harness.Run, e event.Event, last ha.LogOffset) {
 	full := judge.Faults(r.Truth).Suffered(e.Node, faultmodel.FillsDisk, 0)
-	if last == 0 || last < max(e.Off, r.Truth.Expired(harness.GroupOf(e.Node))) || last >= e.Off2 || full {
+	cutsMessage := last != 0 && last >= e.Off && last < e.Off2
+	if !cutsMessage || r.Judge.Checks.Skips(checker.Salvage, last < r.Truth.Expired(harness.GroupOf(e.Node)) || full) {
 		return
 	}
 	found := false

@@ -140,7 +140,7 @@ func (c *Cluster) watchRoles() {
 	c.Each(event.Serving, ofBroker, func(e event.Event) {
 		c.Promises.CheckOffsets(e.Node, e.Epoch)
 		c.Promises.Promoted(e.Node)
-		c.soon(func() bool {
+		c.soon(checker.Tables, func() bool {
 			serving, _ := c.Judge.Serving(e.Node)
 			return serving != e.Epoch || c.Promises.CheckTables(e.Node)
 		})
@@ -148,7 +148,7 @@ func (c *Cluster) watchRoles() {
 	c.Each(event.AlterRefused, ofBroker, func(event.Event) { c.CheckDerived() })
 	c.Each(event.Following, ofBroker, func(e event.Event) {
 		group := setup.GroupOf(e.Node)
-		c.soon(func() bool {
+		c.soon(checker.ReplicaTables, func() bool {
 			if c.Judge.InRole(e.Node) {
 				c.Promises.CheckBeliefs(e.Node)
 			}
@@ -170,21 +170,28 @@ func (c *Cluster) CheckDerived() {
 		if !setup.IsBroker(n) || !c.Judge.InRole(n) || c.World.Host() != "sim" {
 			continue
 		}
-		c.Promises.CheckTables(n)
+		if !c.Promises.CheckTables(n) {
+			c.Judge.Checks.Skips(checker.Tables, true)
+		}
 		c.Promises.CheckBeliefs(n)
-		if master := c.Truth.Node(setup.GroupOf(n), c.Truth.Refresh(setup.GroupOf(n)).Master); master != n && c.serves(master) {
-			c.Promises.CheckReplica(n, master)
+		master := c.Truth.Node(setup.GroupOf(n), c.Truth.Refresh(setup.GroupOf(n)).Master)
+		if master != n && c.serves(master) && !c.Promises.CheckReplica(n, master) {
+			c.Judge.Checks.Skips(checker.ReplicaTables, true)
 		}
 	}
 }
 
-// soon repeats a check in a simulated world until it could be made, for half a second at most.
-func (c *Cluster) soon(check func() (made bool)) {
+// soon repeats a check in a simulated world until it could be made, for half a second at most. It then counts as skipped.
+func (c *Cluster) soon(name checker.Check, check func() (made bool)) {
 	const tries, pause = 25, 20 * time.Millisecond
 	var try func(left int)
 	try = func(left int) {
-		if c.World.Host() == "sim" && !check() && left > 1 {
+		switch {
+		case c.World.Host() == "sim" && check():
+		case c.World.Host() == "sim" && left > 1:
 			c.After(pause, func() { try(left - 1) })
+		default:
+			c.Judge.Checks.Skips(name, true)
 		}
 	}
 	try(tries)

@@ -293,11 +293,15 @@ func (h *Healing) dledgerCore(all []string) []string {
 func (h *Healing) Converged() {
 	h.Quiet = true
 	for _, n := range h.healed {
-		if setup.IsBroker(n) && h.World.Host() == "sim" {
-			h.Promises.CheckTables(n)
+		if setup.IsBroker(n) && h.World.Host() == "sim" && !h.Promises.CheckTables(n) {
+			h.Judge.Checks.Skips(checker.Tables, true)
 		}
 	}
 	for g := range h.Setup.Groups {
+		compared := h.slaves(g, "")
+		for _, n := range setup.Names(h.Setup.Brokers(), func(i int) string { return setup.BrokerNode(g, i) }) {
+			h.Judge.Checks.Skips(checker.FinalReplica, h.NeedsOperator(g) || !slices.Contains(compared, n))
+		}
 		if d := h.diverged(g); d != "" && !h.NeedsOperator(g) {
 			h.Fail("convergence", "diverged", "%s", d)
 		}

@@ -46,7 +46,7 @@ func TestProbeOfADialogueHidesNoWrongAnswer(t *testing.T) {
 	judgeWorkload(t, oneBroker, run, workload.Probed, []flaw{
 		{"one refusal", accepted, once(func(f *wire.Frame) { f.Head.Code = wire.CodeSystemBusy })},
 		{"one wrong answer", "wrong-answer", once(func(f *wire.Frame) { f.Body = []byte("{}") })},
-		{"one wrong answer after the client may have expired", accepted, func(s *server) {
+		{"one late wrong answer that follows no heartbeat", "wrong-answer", func(s *server) {
 			once(func(f *wire.Frame) {
 				f.Body = []byte("{}")
 				s.world.now += int64(s.Setup.View().Masters()[0].ClientExpiry)
@@ -61,5 +61,28 @@ func TestProbeOfADialogueHidesNoWrongAnswer(t *testing.T) {
 				}
 			}
 		}},
+	})
+}
+
+func TestOnlyAnExpiredHeartbeatExcusesAWrongAnswer(t *testing.T) {
+	run := func(s *server) {
+		s.Setup.Workloads = []string{"subscriptions"}
+		s.Healing, s.Load.Stopped = true, true
+		workload.Start(s.Cluster).Probe()
+	}
+	answersWrongly := func(expired bool) func(*server) {
+		return func(s *server) {
+			s.after[wire.ReqGetMaxOffset] = func(f *wire.Frame) {
+				*f = successWith(wire.OffsetResponse{Offset: 99})
+				if expired {
+					s.world.now += int64(s.Setup.View().Masters()[0].ClientExpiry)
+				}
+				delete(s.after, wire.ReqGetMaxOffset)
+			}
+		}
+	}
+	judgeWorkload(t, oneBroker, run, workload.Probed, []flaw{
+		{"while the heartbeat counts", "wrong-answer", answersWrongly(false)},
+		{"once it has expired", accepted, answersWrongly(true)},
 	})
 }

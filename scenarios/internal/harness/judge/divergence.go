@@ -18,6 +18,7 @@ import (
 // divergenceJudge checks the refusals of classic masters.
 type divergenceJudge struct {
 	truth  *Truth
+	checks *checker.Checks
 	fail   func(judge, name, format string, args ...any)
 	slaves map[masterSession]ha.BrokerID // who has greeted
 }
@@ -29,7 +30,7 @@ type masterSession struct {
 
 // JudgeDivergence fails a run in which a master refuses a slave whose log is a prefix of its own.
 func (j *Judge) JudgeDivergence(fail func(judge, name, format string, args ...any)) {
-	j.divergence = &divergenceJudge{j.truth, fail, map[masterSession]ha.BrokerID{}}
+	j.divergence = &divergenceJudge{j.truth, &j.Checks, fail, map[masterSession]ha.BrokerID{}}
 }
 
 func (d *divergenceJudge) delivered(to string, s node.SessionID, h *wire.Replica) {
@@ -44,7 +45,8 @@ func (d *divergenceJudge) sent(master string, s node.SessionID, h *wire.Replica)
 	}
 	group := setup.GroupOf(master)
 	slave := d.slaves[masterSession{master, s}]
-	if from, end, isPrefix := d.truth.isPrefix(group, slave, d.truth.ID(master)); isPrefix {
+	from, end, isPrefix := d.truth.isPrefix(group, slave, d.truth.ID(master))
+	if !d.checks.Skips(checker.Divergence, from >= end) && isPrefix {
 		const text = "%s refuses %s (%s), but their disks have the same bytes from %d to that slave's end at %d"
 		d.fail("convergence", "false-divergence", text, master, d.truth.Node(group, slave), h.Reason, from, end)
 	}

@@ -1,5 +1,7 @@
 package judge
 
+import "lockstep/checker"
+
 // Exemption names a check that a judge has left out for a reason inside the fault model. Unlike an
 // excuse, a strict world may have one. A report counts each among its marks.
 type Exemption string
@@ -15,5 +17,19 @@ const (
 	ExpiredEpoch    Exemption = "exempt: route to an earlier master after an expiry"
 )
 
-// Exempt counts one use of an exemption.
-func Exempt(j *Judge, x Exemption) { j.Marks[string(x)]++ }
+// exemptsFrom has the check that each exemption skips.
+var exemptsFrom = map[Exemption]checker.Check{
+	StaleRecordRead: checker.RecordRead,
+	LostCheckpoint:  checker.Tables,
+	InterruptedCopy: checker.DoubtCause,
+	UnknownEpoch:    checker.NewEpoch,
+	PullNotHeld:     checker.PullSpin,
+	ReplacedMaster:  checker.MoveBack,
+	ExpiredEpoch:    checker.RouteEpoch,
+}
+
+// Exempt counts one use of an exemption, and its check as skipped.
+func Exempt(j *Judge, x Exemption) {
+	j.Marks[string(x)]++
+	j.Checks.Skips(exemptsFrom[x], true)
+}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 
+	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node/wire"
@@ -108,7 +109,10 @@ func (j *Judge) entered(e event.Event) {
 // moves forward has no record behind its new end.
 func (j *Judge) cut(e event.Event) {
 	id := j.truth.ID(e.Node)
-	if rec := j.truth.Refresh(e.Group); rec.Set.Has(id) && e.Off <= e.Off2 && !j.Unclean(e.Group) && !j.discardsExpired(e) && !j.cutsTornEntry(e) {
+	if rec := j.truth.Refresh(e.Group); !rec.Set.Has(id) || e.Off > e.Off2 {
+		return
+	}
+	if !j.Checks.Skips(checker.Truncation, j.Unclean(e.Group) || j.discardsExpired(e) || j.cutsTornEntry(e)) {
 		j.Ledger.Cut(e.Group, id, e.Off, j.now())
 	}
 }

@@ -132,6 +132,7 @@ func NewJudge(s *setup.Setup, t *Truth, now func() int64) *Judge {
 	j.Invariants.AllInSync = s.AnyAwaitsAll()
 	j.Ledger.OnExcusedLoss = func() { NoteRewrite(j, ExcusedLoss) }
 	j.Ledger.DeletesAnyAge = t.deletesAnyAge
+	j.Records.checks = &j.Checks
 	j.Records.exempt = func() { Exempt(j, StaleRecordRead) }
 	for g := range s.Groups {
 		j.Ledger.SetPolicy(setup.GroupName(g), s.Policy())

@@ -3,6 +3,7 @@ package judge
 import (
 	"slices"
 
+	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
@@ -41,9 +42,6 @@ func (j *Judge) JudgeMembers(brokerAt func(node string) *broker.Broker, fail fun
 // message (P1, P2). A disk that has lost them without a trace is left out, because P25 deals with it.
 func (m *memberJudge) checkHolders(e event.Event) {
 	rec := m.truth.Refresh(e.Group)
-	if m.Unclean(e.Group) {
-		return
-	}
 	for _, id := range rec.History() {
 		node := m.truth.Node(e.Group, id)
 		b, acct := m.brokerAt(node), m.truth.accountOf(node)
@@ -51,8 +49,10 @@ func (m *memberJudge) checkHolders(e event.Event) {
 		// A group's only member has lost data, so there is no clean election. The ledger judges the one that follows.
 		allBack := !m.setup.Strict && acct.rejoining() && len(rec.History()) == 1
 		untraced := acct.loss == faultmodel.Untraced && acct.rejoining()
-		mustHoldAll := registered && !untraced && !m.Damaged(node) && !allBack
-		if mustHoldAll && controller.Successors(rec, ha.NewIDs(id)).Has(id) {
+		if !registered || !controller.Successors(rec, ha.NewIDs(id)).Has(id) {
+			continue
+		}
+		if !m.Checks.Skips(checker.ElectableMember, m.Unclean(e.Group) || untraced || m.Damaged(node) || allBack) {
 			m.Ledger.StaysElectable(e.Group, id, e.At)
 		}
 	}
@@ -62,13 +62,15 @@ func (m *memberJudge) checkHolders(e event.Event) {
 func (m *memberJudge) checkCause(e event.Event) {
 	m.impaired[electionID{e.Group, e.Epoch}] = m.isImpaired(m.truth.Node(e.Group, e.Broker))
 	old, found := m.First(event.Elected, func(x event.Event) bool { return x.Group == e.Group && x.Epoch == e.Epoch-1 })
-	if !found || m.impaired[electionID{e.Group, old.Epoch}] {
+	if !found {
 		return
 	}
 	name, since := m.truth.Node(e.Group, old.Broker), faultmodel.Lately(old.At)
 	suspects := append(setup.Names(m.setup.Controllers+m.setup.Spares(), setup.ControllerNode), name)
 	troubled := slices.ContainsFunc(suspects, func(n string) bool { return m.truth.Troubled(n, since) })
-	if !troubled && !m.truth.AtRisk(name) && m.switched <= max(since, 0) {
+	hasCause := troubled || m.switched > max(since, 0)
+	mayHaveOne := m.impaired[electionID{e.Group, old.Epoch}] || m.truth.AtRisk(name)
+	if !m.Checks.Skips(checker.ElectionCause, !hasCause && mayHaveOne) && !hasCause {
 		m.fail("members", "needless-election", "epoch %d replaces %s, and no fault has touched it or a controller since its election at %s",
 			e.Epoch, name, script.Instant(old.At))
 	}

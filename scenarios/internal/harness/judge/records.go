@@ -25,6 +25,7 @@ type records struct {
 	// of its record. Reads of the record that began before it are not judged, and exempt counts them.
 	staleUntil map[string]int64
 	exempt     func()
+	checks     *checker.Checks
 }
 
 // replicaSet is what the body of an answer says.
@@ -42,6 +43,7 @@ type askedRecord struct {
 
 func newRecords() records {
 	return records{
+		checks:  new(checker.Checks),
 		history: map[string][]checker.RegisterOp{}, asked: map[requestID]askedRecord{},
 		sets: map[string]replicaSet{}, committedAt: map[string]int64{}, staleUntil: map[string]int64{},
 	}
@@ -123,6 +125,7 @@ func (k *records) answer(to string, s node.SessionID, f *wire.Frame, at int64) {
 			k.exempt()
 			return
 		}
+		k.checks.Made(checker.RecordRead)
 		k.add(asked.group, checker.RegisterOp{Client: clientOf(to), Kind: checker.RegisterRead, Invoke: asked.at, Return: at, Status: checker.Done,
 			Result: checker.RegisterState{Master: h.MasterBrokerID, Epoch: h.MasterEpoch, SetEpoch: b.epoch, Set: b.set}})
 		return

@@ -35,6 +35,7 @@ func (j *Judge) AllowOneCopy(ops []checker.Op) {
 	})
 	for i := range ops {
 		op := &ops[i]
+		retried, oneCopy := op.Kind == checker.Send && op.UnknownTries > 0, false
 		switch {
 		case op.Kind != checker.Send:
 		case j.setup.LeavesOut("the check that a retry is stored once", forgets), j.mayBeStoredAgain(op):
@@ -42,9 +43,12 @@ func (j *Judge) AllowOneCopy(ops []checker.Op) {
 		case !windowed, op.UnknownTries == 0:
 		case j.setup.LeavesOut("the check that a late retry is stored once", j.setup.View().WindowBelow(j.ageAtLastTry(op))):
 		case op.Status == checker.Done:
-			op.UnknownTries = 0
+			op.UnknownTries, oneCopy = 0, true
 		default:
-			op.UnknownTries = min(op.UnknownTries, 1)
+			op.UnknownTries, oneCopy = min(op.UnknownTries, 1), true
+		}
+		if retried {
+			j.Checks.Skips(checker.RetryStoredOnce, !oneCopy)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node/wire"
@@ -82,5 +83,7 @@ func (j *Judge) forgetExpiredRoute(e event.Event) {
 	brokers := j.registrants[routeID{e.Node, e.Group}]
 	if i, _ := indexOfHost(brokers, e.Text); i >= 0 && brokers[i].outlasted && j.Invariants.LowerRoute(e) {
 		Exempt(j, ExpiredEpoch)
+		return
 	}
+	j.Checks.Made(checker.RouteEpoch)
 }

@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node/controller"
@@ -34,6 +35,7 @@ func (j *Judge) forgetUnknownEpochs(e event.Event) bool {
 	usedBefore := e.Epoch <= g.wiped
 	g.wiped = 0
 	if !usedBefore || e.Epoch <= j.knownEpoch(g) {
+		j.Checks.Made(checker.NewEpoch)
 		return false
 	}
 	g.last, g.seen = &controller.Record{}, 0

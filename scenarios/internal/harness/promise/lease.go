@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
@@ -142,11 +143,10 @@ func (l *leases) grant(to string, epoch ha.MasterEpoch, until int64) {
 	}
 	for _, old := range l.granted[group] {
 		left := time.Duration(old.until - l.w.world.Now())
-		switch {
-		case left <= 0 || old.resigned || old.epoch > epoch || s.Wild:
-		case s.MayElectEarly() && (s.AwaitsAll(old.node) || len(l.w.truth.Set(group, old.epoch)) < s.Min):
-			// An early election is safe here: the successor fences the old master, and must hold all that it acknowledges (P22).
-		default:
+		overlaps := left > 0 && !old.resigned && old.epoch <= epoch
+		// An early election is safe here: the successor fences the old master, and must hold all that it acknowledges (P22).
+		early := s.MayElectEarly() && (s.AwaitsAll(old.node) || len(l.w.truth.Set(group, old.epoch)) < s.Min)
+		if !l.w.skips(checker.LeaseOverlap, overlaps && (s.Wild || early)) && overlaps {
 			l.w.fail("lease-granted-twice", "%s gets a lease for epoch %d, and that of %s for epoch %d lasts %v more", to, epoch, old.node, old.epoch, left)
 		}
 	}

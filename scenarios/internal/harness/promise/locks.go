@@ -75,6 +75,7 @@ func readLock(f *wire.Frame) *Claim {
 // late, so the two periods are compared by when the requests arrived.
 func (w *Watch) checkOwner(k groupRowKey, client string, made Made, record string) {
 	if made.Epoch < made.Arrival.Newest && !w.fencesLocks() {
+		w.skips(checker.LockOwner, true)
 		return
 	}
 	if made.Epoch < made.Arrival.Led && !w.setup.Wild {
@@ -84,7 +85,8 @@ func (w *Watch) checkOwner(k groupRowKey, client string, made Made, record strin
 	for _, o := range w.locks[k] {
 		held := o.granted.Number > o.released && o.granted.Number < made.Arrival.Number && w.world.Now() < o.granted.At+lasts
 		switch {
-		case o.client == client || !held || w.setup.Wild || w.judge.Ledger.LossAllowed(o.record):
+		case o.client == client:
+		case w.skips(checker.LockOwner, held && (w.setup.Wild || w.judge.Ledger.LossAllowed(o.record))), !held:
 		case w.judge.Unclean(k.group) && o.granted.Newest < made.Epoch:
 			w.excuse(checker.DeposedGrant, "%s for %s in epoch %d", k.row, o.client, o.granted.Newest)
 		default:

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
@@ -18,7 +19,7 @@ import (
 var _ = observe(func(w *Watch) sim.Observer { return newLongPolls(w) })
 
 func newLongPolls(w *Watch) *longPolls {
-	return &longPolls{w: w, held: map[string][]*heldPull{}, slowUntil: map[string]int64{}}
+	return &longPolls{w: w, held: map[string][]*heldPull{}, slowUntil: map[string]int64{}, fullSince: map[string]int64{}}
 }
 
 // longPolls demands that a master answers a watcher's held pull once it has confirmed a message for it,
@@ -29,6 +30,8 @@ type longPolls struct {
 	held map[string][]*heldPull // by broker
 	// slowUntil is when each broker's disk has finished the operations that it began under a fault.
 	slowUntil map[string]int64
+	// fullSince is when a pull first found each broker's memory full, unless one has since found room or been answered.
+	fullSince map[string]int64
 }
 
 type heldPull struct {
@@ -40,6 +43,7 @@ type heldPull struct {
 	served        bool         // the broker has served as master since the pull arrived
 	starved       bool         // at the last look, other answers filled the broker's memory, or the connection's share
 	demoted       int64        // when the broker then lost that role, or 0
+	excused       bool         // a fault or other answers have started its wait again
 }
 
 // wakeLimit is how long the answer may take.
@@ -53,10 +57,21 @@ func (p *longPolls) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 	if f.Pull == nil || f.Pull.ConsumerGroup != setup.WatchGroup || !setup.IsBroker(to) {
 		return
 	}
-	p.held[to] = slices.DeleteFunc(p.held[to], func(h *heldPull) bool { return h.queue == f.Pull.QueueID })
+	p.end(to, func(h *heldPull) bool { return h.queue == f.Pull.QueueID })
 	epoch, _ := p.w.judge.Serving(to)
 	p.held[to] = append(p.held[to], &heldPull{
 		session: s, opaque: f.Head.Opaque, queue: f.Pull.QueueID, offset: f.Pull.QueueOffset, served: epoch != 0,
+	})
+}
+
+// end forgets some of a broker's pulls, and counts their checks.
+func (p *longPolls) end(name string, ended func(h *heldPull) bool) {
+	p.held[name] = slices.DeleteFunc(p.held[name], func(h *heldPull) bool {
+		if !ended(h) {
+			return false
+		}
+		p.w.skips(checker.HeldPull, h.excused)
+		return true
 	})
 }
 
@@ -64,16 +79,19 @@ func (p *longPolls) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 func (p *longPolls) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	for _, h := range p.held[from] {
 		if h.confirmed > 0 && p.w.world.Now()-h.confirmed > int64(lookAfter) {
-			h.noteMemory(p.w.world.Now(), p.memoryIsFull(from) || p.shareIsFull(from, h.session))
+			h.noteMemory(p.w.world.Now(), p.memoryExcuses(from) || p.shareIsFull(from, h.session))
 		}
 	}
 	if f.Link != wire.Remoting || len(p.held[from]) == 0 {
 		return
 	}
-	p.held[from] = slices.DeleteFunc(p.held[from], func(h *heldPull) bool {
+	p.end(from, func(h *heldPull) bool {
 		answered := f.Head.Response() && h.session == s && h.opaque == f.Head.Opaque
 		if answered && f.PullOK != nil {
 			p.checkEnd(from, h.queue, f.PullOK.MaxOffset)
+		}
+		if answered && h.excused {
+			delete(p.fullSince, from)
 		}
 		forwarded := f.Pull != nil && f.Pull.QueueID == h.queue
 		return answered || forwarded
@@ -108,7 +126,10 @@ func (p *longPolls) OnFault(f *sim.Fault, ended bool) {
 }
 
 // OnLife forgets an incarnation's pulls.
-func (p *longPolls) OnLife(l sim.LifeChange) { delete(p.held, l.Node) }
+func (p *longPolls) OnLife(l sim.LifeChange) {
+	p.end(l.Node, func(*heldPull) bool { return true })
+	delete(p.fullSince, l.Node)
+}
 
 func (p *longPolls) check(name string, h *heldPull) {
 	b, _ := p.w.world.Machine(name).(*broker.Broker)
@@ -116,6 +137,27 @@ func (p *longPolls) check(name string, h *heldPull) {
 		p.w.fail("pull-not-woken", "%s holds a pull for offset %d of queue %d, which is confirmed since %s",
 			name, h.offset, h.queue, script.Instant(h.confirmed))
 	}
+}
+
+// memoryExcuses takes the broker's word that its memory is full, but only for a while. Each answer leaves at its
+// time-out, and a few may be ahead of the pull. A broker that stays full for longer has leaked its memory.
+func (p *longPolls) memoryExcuses(name string) bool {
+	const answersAhead = 3
+	o := p.w.setup.View().Broker(name)
+	return p.fullWithin(name, p.memoryIsFull(name), answersAhead*max(o.SlaveTimeout, o.SyncFlushTimeout))
+}
+
+// fullWithin notes one look at a broker's memory. It reports whether that is full, and has been for at most a limit.
+func (p *longPolls) fullWithin(name string, full bool, limit time.Duration) bool {
+	if !full {
+		delete(p.fullSince, name)
+		return false
+	}
+	now := p.w.world.Now()
+	if p.fullSince[name] == 0 || p.w.truth.Troubled(name, p.fullSince[name]) {
+		p.fullSince[name] = now
+	}
+	return now-p.fullSince[name] <= int64(limit)
 }
 
 // memoryIsFull reports that answers which wait inside a broker have used up maxUnsentBytes, as a pop's does until
@@ -141,7 +183,7 @@ func (p *longPolls) shareIsFull(name string, s node.SessionID) bool {
 // noteMemory starts the wait again while the broker's memory is full, and once more when it has room.
 func (h *heldPull) noteMemory(now int64, full bool) {
 	if full || h.starved {
-		h.confirmed = now
+		h.confirmed, h.excused = now, true
 	}
 	h.starved = full
 }
@@ -150,6 +192,7 @@ func (h *heldPull) noteMemory(now int64, full bool) {
 func (p *longPolls) overdue(name string, h *heldPull, since *int64) bool {
 	now := p.w.world.Now()
 	if *since == 0 || p.w.truth.Troubled(name, *since) {
+		h.excused = h.excused || *since != 0
 		*since = now
 	}
 	return now-max(*since, p.slowUntil[name]) > int64(wakeLimit) && p.w.nodes.Connected(name, h.session)

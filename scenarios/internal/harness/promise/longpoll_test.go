@@ -67,3 +67,27 @@ func TestPullMayWaitWhileOtherAnswersFillTheMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestFullMemoryExcusesOnlyForAWhile(t *testing.T) {
+	const limit = 2 * time.Second
+	for name, c := range map[string]struct {
+		full    []bool // a second apart
+		excuses bool
+	}{
+		"up to the limit":    {[]bool{true, true, true}, true},
+		"beyond it":          {[]bool{true, true, true, true}, false},
+		"full a second time": {[]bool{true, true, false, true, true, true}, true},
+		"with room":          {[]bool{true, false}, false},
+	} {
+		host := &slowHost{}
+		p := newLongPolls(&Watch{world: host, nodes: host, truth: judge.Written(judge.NewTruth(&setup.Setup{}))})
+		got := false
+		for _, full := range c.full {
+			host.now += time.Second
+			got = p.fullWithin("a1", full, limit)
+		}
+		if got != c.excuses {
+			t.Errorf("%s: excuses = %t, want %t", name, got, c.excuses)
+		}
+	}
+}

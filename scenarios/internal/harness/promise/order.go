@@ -3,6 +3,7 @@ package promise
 import (
 	"strings"
 
+	"lockstep/checker"
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/scenarios/internal/harness/judge"
@@ -36,7 +37,7 @@ func (b *brokerState) noteRepeat(repeat *request) {
 // checkOrder demands that the sends of one connection enter a queue in the order in which they arrived.
 func (w *Watch) checkOrder(topic string, made Made) {
 	h, err := judge.AnswerOf(made.Answer)
-	if err != nil || made.Arrival.Repeat || made.Arrival.Overtaken {
+	if w.skips(checker.ConnectionOrder, err != nil || made.Arrival.Repeat || made.Arrival.Overtaken) {
 		return
 	}
 	h.MsgID, _, _ = strings.Cut(h.MsgID, ",")

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"lockstep/checker"
 	"lockstep/internal/ha"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness/judge"
@@ -227,7 +228,7 @@ func (p *popHistory) delivered(r *wire.PopRequest, m popped, batch []popped, log
 			p.fail("out-of-order", "%s delivers the message %s before offset %d", d.node, m, offset)
 		}
 	}
-	if d.fifo && !repeat && log.tables.complete {
+	if d.fifo && !p.skips(checker.PopOrder, !log.tables.complete) && !repeat {
 		p.checkBehindReturned(d, batch, log)
 	}
 	if p.byHandle[m.popHandle] != nil {
@@ -273,7 +274,8 @@ func (p *popHistory) compare(old, d *delivery, same bool) {
 		if !d.fifo {
 			name = "returned-early"
 		}
-		if p.world.Now() < until && !p.clockShortens(old) {
+		early := p.world.Now() < until
+		if !p.skips(checker.InvisibleTime, early && p.clockShortens(old)) && early {
 			const text = "%s delivers the message %s, and the one at offset %d is invisible until %s: " +
 				"%s delivered it for %v on a pop of %s, last renewed at %s"
 			p.fail(name, text, d.node, d.popped, old.offset, script.Instant(until),

@@ -69,11 +69,11 @@ func (x *retention) OnDisk(name string, r *storage.Result) {
 	x.w.truth.Expired(setup.GroupOf(name))
 	age := time.Duration(x.w.world.Now() - x.filled[segmentEnd{setup.GroupOf(name), r.Op.Off}])
 	first, err := checker.ParseRecord(log.raw(r.Op.Off))
-	if err != nil {
-		return
-	}
-	if o.CleanFileForciblyEnable && judge.Faults(x.w.truth.Truth).Suffered(name, faultmodel.FillsDisk, 0) {
+	forced := err == nil && o.CleanFileForciblyEnable && judge.Faults(x.w.truth.Truth).Suffered(name, faultmodel.FillsDisk, 0)
+	if forced {
 		x.w.setup.LeavesOut("the check that a full disk keeps its messages", x.w.setup.View().CleansForcibly())
+	}
+	if x.w.skips(checker.SegmentAge, err != nil || forced) {
 		return
 	}
 	byClock := time.Duration(x.w.nodes.WallMillis(name)-first.StoreMillis) * time.Millisecond

@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node/broker"
@@ -30,7 +31,7 @@ func readQuery(h *wire.QueryOffsetRequest) *Claim {
 	}
 	row, atArrival := queueRow("offset", h.ConsumerGroup, h.Topic, h.QueueID), int64(-1)
 	check := func(w *Watch, made Made, told int64) {
-		if w.resets[[2]string{h.ConsumerGroup, h.Topic}] {
+		if w.skips(checker.OffsetQuery, w.resets[[2]string{h.ConsumerGroup, h.Topic}]) {
 			return
 		}
 		commits, epoch, finding := w.offsets[groupRowKey{setup.GroupOf(made.Node), row}], made.Epoch, "stale-offset"

@@ -1,8 +1,10 @@
 package promise
 
 import (
+	"lockstep/checker"
 	"lockstep/node"
 	"lockstep/node/broker"
+	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
 )
 
@@ -30,7 +32,10 @@ func (p *stepBudgets) OnStep(name string, work node.Work, fx *node.Effects) {
 			pulled.Spent, pulled.Largest = pulled.Spent+int64(len(f.Body)), max(pulled.Largest, int64(len(f.Body)))
 		}
 	}
-	if pulled.Exceeded() && !p.forwards(name) {
+	if pulled.Spent == 0 || !setup.IsBroker(name) { // a proxy builds no answer to a pull
+		return
+	}
+	if !p.w.skips(checker.StepBytes, pulled.Exceeded() && p.forwards(name)) && pulled.Exceeded() {
 		p.w.fail("step-over-budget", "%s answers pulls with %d bytes in one step; maxStepBytes is %d", name, pulled.Spent, work.Limit)
 	}
 }
@@ -39,7 +44,7 @@ func (p *stepBudgets) OnStep(name string, work node.Work, fx *node.Effects) {
 func (p *stepBudgets) forwards(name string) (ever bool) {
 	b, isBroker := p.w.world.Machine(name).(*broker.Broker)
 	if !isBroker {
-		return true // A proxy builds no answer to a pull.
+		return true
 	}
 	b.Gauges(func(gauge string, value float64) {
 		ever = ever || (gauge == "broker_requests_forwarded_total" && value > 0)

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"lockstep/checker"
 	"lockstep/internal/ha"
 	"lockstep/internal/varint"
 	"lockstep/node/broker"
@@ -322,12 +323,14 @@ func (w *Watch) CheckTables(name string) bool {
 		return false
 	}
 	if !log.tables.complete {
+		w.skips(checker.Tables, true)
 		return true
 	}
 	if w.broker(name).awaitsCheckpoint(w.truth.MinOffset(log.group, log.id), ha.LogOffset(w.setup.SegmentBytes), status.Serving) {
 		judge.Exempt(w.judge, judge.LostCheckpoint)
 		return true
 	}
+	w.judge.Checks.Made(checker.Tables)
 	var want []string
 	for row, value := range log.tables.rows {
 		if text := w.rows.describe(row, value); text != "" {
@@ -379,6 +382,7 @@ func (w *Watch) CheckReplica(slave, master string) bool {
 	if ours.end != end || theirs.end != end || !bytes.Equal(ours.lastBytes, theirs.lastBytes) || !ours.tables.complete {
 		return false
 	}
+	w.judge.Checks.Made(checker.ReplicaTables)
 	if why := RowsDiffer(b.Derived(), a.Derived()); why != "" {
 		w.fail("replica-differs", "%s and its master %s have one log up to %d: %s", slave, master, end, why)
 	}

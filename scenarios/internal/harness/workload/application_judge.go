@@ -13,7 +13,7 @@ import (
 // drain finishes the deployment, waits while owed messages arrive, and gives the verdict. It reports whether the world found nothing.
 func (a *subscriberApp) drain() bool {
 	place, known := a.placement()
-	if !known || !a.producer.hasAged() {
+	if a.Judge.Checks.Skips(checker.OwedMessages, !known || !a.producer.hasAged()) {
 		return true
 	}
 	a.draining = true

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"lockstep/checker"
 	"lockstep/internal/ha"
 	"lockstep/internal/prng"
 	"lockstep/node/wire"
@@ -28,10 +29,12 @@ type exchange struct {
 	start func(done func(outcome))
 }
 
-// outcome is how an exchange has ended. The zero value is the right answer.
+// outcome is how an exchange has ended. Without a problem, it has had the right answer.
 type outcome struct {
 	refused bool // the server has not done it, or does not know yet
 	problem string
+	// registers says that the request was a heartbeat. Later answers may depend on it, until it expires.
+	registers bool
 }
 
 func notYet(why string) outcome { return outcome{refused: true, problem: why} }
@@ -114,14 +117,20 @@ func (t *talk) drawJudged(master string) (judged []exchange) {
 	own, began, d := t.current, t.World.Now(), t.draw(master)
 	epoch, _ := t.Judge.Serving(master)
 	alone := t.unanswered == 0 // a request of an earlier dialogue may arrive at any time
+	registered := int64(0)     // when the first heartbeat was sent
 	for _, x := range d.exchanges {
 		judged = append(judged, exchange{x.about, func(done func(outcome)) {
 			t.unanswered++
+			asked := t.World.Now()
 			x.start(func(o outcome) {
 				t.unanswered--
-				wrong := o.problem != "" && !o.refused && !t.mayBeForgotten(master, began)
-				if wrong && alone && own == t.current && t.undisturbed(d.servers, began) && t.stillLeads(master, epoch) {
+				calm := alone && own == t.current && t.undisturbed(d.servers, began) && t.stillLeads(master, epoch)
+				skip := o.refused || !calm || t.mayBeForgotten(master, registered)
+				if x.about != aPause && !t.Judge.Checks.Skips(checker.DialogueAnswer, skip) && o.problem != "" {
 					t.Fail(t.workload.Name, "wrong-answer", "%s: %s", x.about, o.problem)
+				}
+				if o.registers && registered == 0 {
+					registered = asked
 				}
 				done(o)
 			})
@@ -130,9 +139,10 @@ func (t *talk) drawJudged(master string) (judged []exchange) {
 	return judged
 }
 
-// mayBeForgotten reports that lost packets have drawn a dialogue out for so long that its heartbeats may have expired.
-func (t *talk) mayBeForgotten(master string, began int64) bool {
-	return time.Duration(t.World.Now()-began) >= t.Setup.View().Broker(master).ClientExpiry
+// mayBeForgotten reports that lost packets have drawn a dialogue out for so long that its first heartbeat may have
+// expired. An answer that follows no heartbeat has no such excuse.
+func (t *talk) mayBeForgotten(master string, registered int64) bool {
+	return registered != 0 && time.Duration(t.World.Now()-registered) >= t.Setup.View().Broker(master).ClientExpiry
 }
 
 func (t *talk) undisturbed(servers []string, since int64) bool {
@@ -191,7 +201,21 @@ func (p party) gets(about string, f wire.Frame, judge func(answer *wire.Frame) o
 
 // does demands a success.
 func (p party) does(about string, f wire.Frame) exchange {
-	return p.asks(about, func() wire.Frame { return f }, anySuccess)
+	x := p.asks(about, func() wire.Frame { return f }, anySuccess)
+	if f.Head.Code == wire.ReqHeartbeat {
+		return registering(x)
+	}
+	return x
+}
+
+// registering marks an exchange by which a client becomes known to a broker.
+func registering(x exchange) exchange {
+	return exchange{x.about, func(done func(outcome)) {
+		x.start(func(o outcome) {
+			o.registers = true
+			done(o)
+		})
+	}}
 }
 
 var anySuccess = ifSuccess(func(*wire.Frame) outcome { return outcome{} })

@@ -40,7 +40,7 @@ func (c *Client) hasDamagedLog(broker string) bool {
 
 // canJudgeLog reports whether a group has converged on a master whose log the judge can read.
 func (c *Client) canJudgeLog(group int, master string) bool {
-	return c.canReadLog(master) && c.Quiet && !c.NeedsOperator(group)
+	return !c.Judge.Checks.Skips(checker.FinalAccount, !c.canReadLog(master) || !c.Quiet || c.NeedsOperator(group))
 }
 
 // canReadLog reports whether the judge can read a master's log. A damaged log counts as an excuse.

@@ -142,7 +142,7 @@ func (l *filterLoad) judgeDelivery(filter expression, records []byte) (delivered
 
 // finish judges what was passed over. That needs an offset to name one message throughout the run.
 func (l *filterLoad) finish(func(string, int64)) {
-	if !l.Setup.Strict || l.Setup.Lossy() {
+	if l.Judge.Checks.Skips(checker.FilterMatches, !l.Setup.Strict || l.Setup.Lossy()) {
 		return
 	}
 	for _, p := range l.passed {

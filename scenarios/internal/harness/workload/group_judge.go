@@ -221,6 +221,7 @@ func cannotHoldPulls(o *broker.Options) bool {
 // checkNoSpin takes the answer to a pull, and reports whether the member spins.
 func (g *consumerGroup) checkNoSpin(q *ownedQueue, asked int64, answer *wire.Head, next int64) bool {
 	if next != q.position || g.World.Now()-asked > int64(spinTime) {
+		g.Judge.Checks.Made(checker.PullSpin)
 		q.spins = 0
 		return false
 	}
@@ -228,6 +229,7 @@ func (g *consumerGroup) checkNoSpin(q *ownedQueue, asked int64, answer *wire.Hea
 		judge.Exempt(g.Judge, judge.PullNotHeld)
 		return true
 	}
+	g.Judge.Checks.Made(checker.PullSpin)
 	q.spins++
 	if q.spins == spinPolls {
 		g.Fail(positionJudge, "spin", "%d long polls at offset %d of queue %d end at once, the last with %s (%s)",

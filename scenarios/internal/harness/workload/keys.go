@@ -87,7 +87,7 @@ func (p *keyProbe) ask(node string, from, least ha.LogOffset) {
 	p.post.Post(addr, wire.NewRequest(wire.ReqRelayHello, 0, nil, nil), nil) // so that the query is not forwarded
 	p.post.Post(addr, wire.NewRequest(wire.ReqQueryMessage, 0, query, nil), func(f *wire.Frame) {
 		mark := map[int32]string{wire.CodeSuccess: KeyFound, wire.CodeQueryNotFound: KeyAbsent}[f.Head.Code]
-		if mark == "" || machine == nil || machine != r.BrokerAt(node) || truncations != p.truncations {
+		if mark == "" || r.Judge.Checks.Skips(checker.KeyQuery, machine == nil || machine != r.BrokerAt(node) || truncations != p.truncations) {
 			return
 		}
 		r.Mark(mark)

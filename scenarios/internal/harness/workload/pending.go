@@ -489,7 +489,8 @@ func (l *PendingLoad) Judge() []checker.Finding {
 		if complete && unread && p.Owed() {
 			r.Judge.Ledger.Excused.Use(checker.ExpiredUnread, m.Key)
 		}
-		found = append(found, checker.CheckPending([]*checker.Pending{&p}, complete && !unread)...)
+		skipped := r.Judge.Checks.Skips(checker.PendingAccount, !complete || unread)
+		found = append(found, checker.CheckPending([]*checker.Pending{&p}, !skipped)...)
 	}
 	return found
 }

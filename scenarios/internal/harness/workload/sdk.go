@@ -74,7 +74,7 @@ func (l *sdkLoad) draw(master string) dialogue {
 	topic.Head.Ext.Set("attributes", "+message.type=MIXED")
 	return dialogue{[]string{master, setup.ProxyNode(proxy)}, slices.Concat(
 		[]exchange{operator.does("a topic", topic), operator.does("a group", groupUpdate(s.group))},
-		[]exchange{s.route(), s.producerSettings(), s.consumerSettings(), s.assignment(), s.heartbeat()},
+		[]exchange{s.route(), registering(s.producerSettings()), s.consumerSettings(), s.assignment(), s.heartbeat()},
 		some(l.Client, 5, s.mistakes()...),
 		s.sendPending(), []exchange{s.sendGroup()},
 		s.consume(),

@@ -1,0 +1,92 @@
+package main
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"lockstep/checker"
+)
+
+// skipFlags compare the checks that a sweep has skipped with those of an earlier one.
+type skipFlags struct {
+	file   string
+	update bool
+	before checker.Checks
+}
+
+func (f *skipFlags) add(c *cobra.Command) {
+	c.Flags().StringVar(&f.file, "skips", "", "fail if the skipped share of a check has doubled since `FILE` was written, or its other share has halved")
+	c.Flags().BoolVar(&f.update, "update-skips", false, "write the file of --skips instead")
+}
+
+// read is called before the sweep, so that a wrong name costs no time.
+func (f *skipFlags) read() error {
+	switch {
+	case f.file == "" && f.update:
+		return errors.New("--update-skips needs --skips FILE")
+	case f.file == "":
+		return nil
+	case f.update:
+		return probeFile("skips", f.file)
+	}
+	raw, err := os.ReadFile(f.file)
+	if err == nil {
+		err = json.Unmarshal(raw, &f.before)
+	}
+	foreign := slices.Contains(slices.Collect(maps.Values(f.before)), checker.CheckCount{})
+	if err == nil && (foreign || len(f.before) == 0) {
+		err = errors.New("it holds no counts of checks")
+	}
+	if err != nil {
+		return fmt.Errorf("--skips %s: %w; --update-skips writes the file", f.file, err)
+	}
+	return nil
+}
+
+func (f *skipFlags) judge(now checker.Checks) error {
+	if f.update {
+		if len(now) == 0 {
+			return errors.New("--update-skips: no run has counted a check; sweep drill R")
+		}
+		raw, err := json.MarshalIndent(now, "", "  ")
+		return errors.Join(err, os.WriteFile(f.file, append(raw, '\n'), 0o666))
+	}
+	var worse []string
+	for _, check := range slices.Sorted(maps.Keys(f.before)) {
+		if why := checksLess(f.before[check], now[check]); why != "" {
+			worse = append(worse, fmt.Sprintf("%q %s", check, why))
+		}
+	}
+	if len(worse) > 0 {
+		return &exitError{exitFailed, "LESS IS CHECKED: " + strings.Join(worse, "; ") + ". If that is intended, repeat the sweep with --update-skips"}
+	}
+	return nil
+}
+
+// Any change of the code shifts the runs, and one run can skip a check many times. So a change counts only from
+// this many checks, and this share of all.
+const (
+	leastShift      = 10
+	leastShiftShare = 0.01
+)
+
+// checksLess says how a check has lost its force, or is "". A share above one half cannot double, so the rest must not halve.
+func checksLess(was, is checker.CheckCount) string {
+	due := is.Made + is.Skipped
+	if due == 0 && was.Made >= leastShift {
+		return "is no longer made"
+	}
+	before, now := was.SkippedShare(), is.SkippedShare()
+	shifted := now-before >= leastShiftShare && (now-before)*float64(due) >= leastShift
+	if shifted && (now >= 2*before || 2*(1-now) <= 1-before) {
+		return fmt.Sprintf("is skipped in %.1f %% of the cases, and was in %.1f %%", 100*now, 100*before)
+	}
+	return ""
+}
