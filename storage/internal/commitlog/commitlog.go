@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"sync"
+	"sync/atomic"
 
 	"lockstep/internal/invariant"
 	"lockstep/storage/internal/storefs"
@@ -32,10 +33,12 @@ type Log struct {
 	min     int64      // first byte held
 	end     int64      // after the last byte written
 	durable int64      // everything below was synced in this life or before
-	cuts    uint64     // truncations so far: tells a read that was overtaken
 	failed  error      // sticky: the device failed a write or a sync
 	// unlinked is sticky: see Unlinked.
 	unlinked bool
+
+	// cuts counts truncations, and so tells a read that was overtaken. It changes under mu.
+	cuts atomic.Uint64
 }
 
 // New returns a log without segments, which holds at most maxOpen idle files open.
@@ -62,7 +65,7 @@ func (l *Log) EndOffset() int64 {
 func (l *Log) Bounds() (lo, end int64, cuts uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.min, l.end, l.cuts
+	return l.min, l.end, l.cuts.Load()
 }
 
 // Usable returns the sticky failure, wrapped, or nil.
@@ -186,7 +189,7 @@ func (l *Log) Sync() error {
 			list = append(list, s)
 		}
 	}
-	cuts := l.cuts
+	cuts := l.cuts.Load()
 	l.mu.Unlock()
 	var err error
 	for _, s := range list {
@@ -202,7 +205,7 @@ func (l *Log) Sync() error {
 		return err
 	}
 	l.mu.Lock()
-	if l.cuts == cuts {
+	if l.cuts.Load() == cuts {
 		l.durable = max(l.durable, end)
 	}
 	l.mu.Unlock()
@@ -230,7 +233,8 @@ func (l *Log) CutFiles(off int64) error {
 			drop = append(drop, s)
 		}
 	}
-	l.segs, l.cuts = keep, l.cuts+1
+	l.segs = keep
+	l.cuts.Add(1)
 	l.end, l.durable = min(l.end, off), min(l.durable, off)
 	l.mu.Unlock()
 	for i := len(drop) - 1; i >= 0; i-- {

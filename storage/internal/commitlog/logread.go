@@ -152,7 +152,7 @@ func (r *Reader) verify(buf []byte, off int64) (whole, need int, err error) {
 // Overtaken replaces the outcome of a read by ErrStale when the log was cut
 // meanwhile: its bytes, or the damage it saw, may be those of either history.
 func (r *Reader) Overtaken(cuts uint64, err error) error {
-	if _, _, now := r.Log.Bounds(); now != cuts {
+	if r.Log.cuts.Load() != cuts {
 		return storefs.ErrStale
 	}
 	return err
@@ -165,20 +165,12 @@ var ErrNoRecord = errors.New("entry points to no record of its size")
 // Record returns the verified record of size bytes at off. window, when it holds
 // the record already, saves the read; it is refilled otherwise.
 func (r *Reader) Record(off int64, size int, w *Window) (record.Record, error) {
-	lo, end, cuts := r.Log.Bounds()
-	if off < lo || off > end-int64(size) {
-		return record.Record{}, fmt.Errorf("%w: record of %d bytes at %d, the log holds [%d, %d)", storefs.ErrRange, size, off, lo, end)
+	if !w.holds(off, size) || w.cuts != r.Log.cuts.Load() {
+		if err := r.refill(w, off, size); err != nil {
+			return record.Record{}, err
+		}
 	}
-	if size < record.MinRecord || size > r.Limit || off%r.Log.size+int64(size) > r.Log.size {
-		return record.Record{}, ErrNoRecord
-	}
-	b, err := w.get(r, off, size, end)
-	if Unreadable(err) && w.Through > off+int64(size) {
-		b, err = w.get(r, off, size, off+int64(size)) // the bad sector may belong to a later record
-	}
-	if err != nil {
-		return record.Record{}, r.Overtaken(cuts, r.asDamage(off, err))
-	}
+	b, cuts := w.buf[off-w.off:][:size], w.cuts
 	f := r.next(b, off)
 	if f.Kind == record.FoundRecord && f.Size == size {
 		return f.Record, r.Overtaken(cuts, nil)
@@ -190,6 +182,26 @@ func (r *Reader) Record(off int64, size int, w *Window) (record.Record, error) {
 	return record.Record{}, r.Overtaken(cuts, ErrNoRecord)
 }
 
+// refill reads the record of size bytes at off into a window.
+func (r *Reader) refill(w *Window, off int64, size int) error {
+	lo, end, cuts := r.Log.Bounds()
+	if off < lo || off > end-int64(size) {
+		return fmt.Errorf("%w: record of %d bytes at %d, the log holds [%d, %d)", storefs.ErrRange, size, off, lo, end)
+	}
+	if size < record.MinRecord || size > r.Limit || off%r.Log.size+int64(size) > r.Log.size {
+		return ErrNoRecord
+	}
+	w.cuts = cuts
+	err := w.fill(r, off, size, end)
+	if Unreadable(err) && w.Through > off+int64(size) {
+		err = w.fill(r, off, size, off+int64(size)) // the bad sector may belong to a later record
+	}
+	if err != nil {
+		return r.Overtaken(cuts, r.asDamage(off, err))
+	}
+	return nil
+}
+
 // WindowBytes is how much a window reads ahead.
 const WindowBytes = 64 << 10
 
@@ -198,7 +210,8 @@ const WindowBytes = 64 << 10
 type Window struct {
 	buf     []byte
 	off     int64
-	Through int64 // more records are wanted below this log offset: read ahead, up to it
+	cuts    uint64 // of the log before the read
+	Through int64  // more records are wanted below this log offset: read ahead, up to it
 }
 
 // windows are those that no pull uses: a fresh one for each would cost a broker whose
@@ -216,12 +229,13 @@ func (w *Window) Free() {
 	}
 }
 
-// get returns the size bytes at off, which lie in one segment and below end.
-func (w *Window) get(r *Reader, off int64, size int, end int64) ([]byte, error) {
-	if off >= w.off && off+int64(size) <= w.off+int64(len(w.buf)) {
-		i := off - w.off
-		return w.buf[i : i+int64(size)], nil
-	}
+// holds reports whether a record of size bytes at off may lie in the window.
+func (w *Window) holds(off int64, size int) bool {
+	return size >= record.MinRecord && off >= w.off && off-w.off <= int64(len(w.buf)-size)
+}
+
+// fill reads at least the size bytes at off, which lie in one segment and below end.
+func (w *Window) fill(r *Reader, off int64, size int, end int64) error {
 	segEnd := off - off%r.Log.size + r.Log.size
 	n := min(max(int64(size), min(w.Through-off, WindowBytes)), min(end, segEnd)-off)
 	if int64(cap(w.buf)) < n {
@@ -230,9 +244,9 @@ func (w *Window) get(r *Reader, off int64, size int, end int64) ([]byte, error) 
 	w.buf, w.off = w.buf[:n], off
 	if err := r.Fill(w.buf, off); err != nil {
 		w.buf = w.buf[:0]
-		return nil, err
+		return err
 	}
-	return w.buf[:size], nil
+	return nil
 }
 
 // logScanner walks the records of a log in order, reading ahead in chunks.

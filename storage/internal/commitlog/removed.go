@@ -113,7 +113,7 @@ func (l *Log) checkName(base int64) {
 func (l *Log) CloseRemoved(below int64) (removed []ha.LogOffset) {
 	l.mu.Lock()
 	before := slices.Clone(l.segs) // one that is prepared meanwhile may not be listed
-	durable, cuts := l.durable, l.cuts
+	durable, cuts := l.durable, l.cuts.Load()
 	l.mu.Unlock()
 	names, err := storefs.ListDir(l.fsys, storefs.DirCommitLog)
 	present := map[int64]bool{}
@@ -124,7 +124,7 @@ func (l *Log) CloseRemoved(below int64) (removed []ha.LogOffset) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if err != nil || l.cuts != cuts {
+	if err != nil || l.cuts.Load() != cuts {
 		return nil // the next look tries again
 	}
 	gone := slices.DeleteFunc(before, func(s *segment) bool { return l.find(s.base) != s || present[s.base] })
