@@ -58,8 +58,8 @@ func (pr *Service) endWait(l *line, x *queuedSend, sheds bool) (leaves bool) {
 	case why == nil:
 		return false
 	case x.endless:
-		if now, limits := pr.env.Now.Mono, pr.limits(); pr.diskReadyAt >= x.queued && pr.window.Moves(now, limits) && pr.jobsFill() {
-			pr.window.Shed(now, limits) // also if it was taken for a loader: its repeats would never end
+		if pr.showsExcess(x) {
+			pr.window.Shed(pr.env.Now.Mono, pr.limits())
 		}
 		pr.answerEarly(l, x)
 		return false
@@ -67,6 +67,14 @@ func (pr *Service) endWait(l *line, x *queuedSend, sheds bool) (leaves bool) {
 	pr.tries.expectRepeat(pr.env.Now.Mono, x.send, pr.limits().Patience)
 	pr.refuseSend(l.session, &x.frame, why)
 	return true
+}
+
+// showsExcess reports that a send which may be one-way has waited out a full window. That counts for C++ also if its backlog
+// was taken for a loader's, because its repeats would never end. A loader of the Go client gets through with its further tries.
+func (pr *Service) showsExcess(x *queuedSend) bool {
+	now, limits := pr.env.Now.Mono, pr.limits()
+	spared := x.frame.FromGoClient() && pr.window.Spares(now, limits)
+	return pr.diskReadyAt >= x.queued && pr.window.Moves(now, limits) && pr.jobsFill() && !spared
 }
 
 // answerEarly ends the wait of a client that may not be listening. Its send keeps its turn, as a one-way send.
