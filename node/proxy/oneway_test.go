@@ -160,3 +160,36 @@ func TestNobodyIsSlowedWhileTheGroupCannotWrite(t *testing.T) {
 		t.Error("the client is not read")
 	}
 }
+
+func TestSendsFollowAFirstOneThatTheBrokerHasTaken(t *testing.T) {
+	for name, c := range map[string]struct {
+		broker brokerKind
+		want   []int32
+	}{
+		"it answers a later hello":   {lockstepBroker, []int32{wire.ReqSendMessage}},
+		"it is silent":               {silentBroker, nil},
+		"it may answer in any order": {rocketMQBroker, nil},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			r.brokers = c.broker
+			r.give(alice, goSend(1), goSend(2))
+			r.expect(r.dialled["a1:1"], wire.ReqSendMessage)
+			r.wait(1100 * time.Millisecond)
+			r.expect(r.dialled["a1:1"], c.want...)
+		})
+	}
+}
+
+func TestAnAwaitedOneWaySendIsResentUnderItsID(t *testing.T) {
+	r := newRig(t)
+	r.give(alice, oneWaySend(1))
+	first := r.expect(r.dialled["a1:1"], wire.ReqSendMessage)[0]
+	r.kill("a1:1")
+	r.list("n1:1", 0, "a2:1", 2)
+	again := r.expect(r.dialled["a2:1"], wire.ReqSendMessage)[0]
+	want, _ := first.Try()
+	if id, repeated := again.Try(); id == "" || id != want || !repeated || !again.OneWaySend() {
+		t.Errorf("the tries have the remarks %q and %q", first.Head.Remark, again.Head.Remark)
+	}
+}

@@ -95,4 +95,28 @@ var _ = add(
 		New:    "",
 		Drills: []string{"A24"}, Survivor: true,
 	},
+	Mutant{
+		Name: "awaited-one-way-send-not-resent", Rule: "overload",
+		Why:    "a former master drops a one-way send whose refusal is still on its way when the master changes again",
+		File:   "node/internal/relay/tunnel.go",
+		Old:    " || q.isOneWaySend() && r.config.ResendOneWay",
+		New:    "",
+		Drills: []string{"A24"}, Plan: "awaited-one-way-send-not-resent",
+	},
+	Mutant{
+		Name: "first-send-holds-the-others", Rule: "overload",
+		Why:    "a proxy gathers seconds of sends behind a slow first one, and the master stores them all although nobody waits",
+		File:   "node/internal/relay/link.go",
+		Old:    "!t.writable && !t.first.taken && ",
+		New:    "!t.writable && ",
+		Drills: []string{"R"}, Plan: "first-send-holds-the-others",
+	},
+	Mutant{
+		Name: "go-loader-is-shed", Rule: "overload",
+		Why:    "one early answer makes a master refuse most of a Go loader that would have got through",
+		File:   "node/broker/internal/produce/sweep.go",
+		Old:    " && !spared",
+		New:    " && (!spared || true)",
+		Drills: []string{"A24"}, Plan: "go-loader-is-shed",
+	},
 )

@@ -44,7 +44,7 @@ func (t *tunnel) check() {
 		invariant.That(t.up && !alsoHeld && q.tries > 0, "relay: a request is in flight without a connection, or held too")
 		invariant.That(t.overdue <= max(q.answerBy, t.movesUntil()), "relay: nobody waits for the answer to a request")
 		repeatedSend := q.class == classSend && q.unknown
-		invariant.That(!repeatedSend || t.relay.config.Resend && q.id != "", "relay: a send is repeated, and no broker could tell")
+		invariant.That(!repeatedSend || t.relay.resends(q) && q.id != "", "relay: a send is repeated, and no broker could tell")
 		bytes += q.bytes
 		flying[q.class]++
 	}

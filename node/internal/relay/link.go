@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"slices"
 	"time"
 
 	"lockstep/node"
@@ -27,6 +28,7 @@ type link struct {
 	// writable says that the last send was not refused. Until then sends go one at a time,
 	// so that a later one cannot be stored ahead of a refused one.
 	writable bool
+	first    firstSend
 	used     bool // there was an earlier connection
 	failures int  // connections in a row that answered nothing
 	dialAt   node.Time
@@ -37,6 +39,16 @@ type link struct {
 	proof    sealProof
 	turn     redialTurn
 }
+
+// firstSend follows a send that goes alone. Lockstep refuses for its role at once, so if it answers a later hello, it has
+// taken the send. The others then follow, or a slow answer would gather seconds of sends whose clients have given up.
+type firstSend struct {
+	hello int32 // the number of that question, or helloOpaque
+	taken bool
+}
+
+// sendsWait reports that a send must wait for the answer to another.
+func (t *tunnel) sendsWait() bool { return !t.writable && !t.first.taken && t.flying[classSend] > 0 }
 
 // connect dials if there is something to say.
 func (t *tunnel) connect() {
@@ -88,9 +100,31 @@ func (t *tunnel) probe() {
 		t.probeAt = now.Add(probePause)
 	case now >= t.probeAt:
 		t.probeAt = now.Add(probePause)
-		t.greet()
+		t.greetAgain()
 	}
 	t.wakeAt(t.probeAt)
+}
+
+// greetAgain wants an answer only if sends wait behind the first.
+func (t *tunnel) greetAgain() {
+	if !t.sendsWait() || t.first.hello != helloOpaque || !slices.ContainsFunc(t.held, (*request).isSend) {
+		t.greet()
+		return
+	}
+	t.opaque++
+	t.first.hello = t.opaque
+	t.ask(t.opaque)
+}
+
+// ask sends a hello that wants an answer. Only Lockstep seals that.
+func (t *tunnel) ask(opaque int32) {
+	hello := wire.NewRequest(wire.ReqRelayHello, opaque, nil, nil)
+	wire.Seal(&hello)
+	t.relay.out.Send(t.upstream, hello)
+}
+
+func (f *firstSend) noteAnswer(h *wire.Head) {
+	f.taken = f.taken || f.hello != helloOpaque && h.Opaque == f.hello && h.Sealed
 }
 
 func (t *tunnel) retargeted() {
@@ -145,7 +179,7 @@ func (t *tunnel) disconnect() {
 	}
 	delete(t.relay.sessions, t.upstream)
 	t.upstream, t.up, t.writable, t.overdue = 0, false, false, node.Never
-	t.proof = sealProof{}
+	t.proof, t.first = sealProof{}, firstSend{}
 	t.forgetMarks()
 	t.recall(func(*request) bool { return true })
 }

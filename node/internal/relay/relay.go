@@ -15,6 +15,7 @@ type Config struct {
 	Hold          time.Duration  // how long a request waits for a master
 	AnswerTimeout time.Duration  // a connection that owes an answer for so long is replaced
 	Resend        bool           // repeat a send whose connection broke
+	ResendOneWay  bool           // do so at least if it is one-way, and its answer was awaited
 	FailFast      bool           // stop holding sends once a hold has run out: clients have other groups
 	VerifyPolls   bool           // have a broker answer the first signed long poll of a client at once, and then repeat it
 	ReturnPulls   bool           // refuse a long poll that finds no connection within Hold: its client may reach the master

@@ -48,9 +48,7 @@ func (t *tunnel) awaitsProof(q *request) bool {
 	}
 	if !t.proof.asked {
 		t.proof.asked, t.proof.until = true, t.relay.now.Add(proofTime)
-		hello := wire.NewRequest(wire.ReqRelayHello, helloOpaque, nil, nil)
-		wire.Seal(&hello)
-		t.relay.out.Send(t.upstream, hello)
+		t.ask(helloOpaque)
 	}
 	return t.relay.now < t.proof.until
 }

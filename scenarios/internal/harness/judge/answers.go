@@ -29,8 +29,9 @@ type brokerSeen struct {
 
 // asked is what a request wants.
 type asked struct {
-	pull bool
-	key  string // of a send
+	pull   bool
+	key    string // of a send
+	resent bool   // a relay has marked the send as its repeat
 }
 
 // requestID names a request that reached a node, or that one made.
@@ -96,7 +97,8 @@ func (j *Judge) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 	case wire.ReqSendMessage, wire.ReqSendMessageV2, wire.ReqSendBatch:
 		if key := keyOfSend(f); key != "" {
 			if !f.Head.Oneway() { // it gets no answer, and a relay may use its opaque for another request
-				j.broker(to).asked[id] = asked{key: key}
+				_, resent := f.Try()
+				j.broker(to).asked[id] = asked{key: key, resent: resent}
 			}
 			j.noteTry(key)
 			j.Ledger.Began(setup.GroupOf(to), key, j.now())
@@ -155,13 +157,13 @@ func (j *Judge) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	case want.pull:
 		j.served(from, b.serving, f.Body)
 	default:
-		j.acknowledged(from, b.epochAt(j.now()), want.key, f)
+		j.acknowledged(from, b.epochAt(j.now()), want, f)
 	}
 }
 
 // acknowledged takes a SEND_OK.
-func (j *Judge) acknowledged(from string, epoch ha.MasterEpoch, key string, f *wire.Frame) {
-	group, now := setup.GroupOf(from), j.now()
+func (j *Judge) acknowledged(from string, epoch ha.MasterEpoch, send asked, f *wire.Frame) {
+	key, group, now := send.key, setup.GroupOf(from), j.now()
 	resp, err := AnswerOf(f)
 	if err != nil {
 		j.Ledger.Acknowledged(checker.Ack{Key: key, Group: group, Log: -1, At: now})
@@ -170,7 +172,7 @@ func (j *Judge) acknowledged(from string, epoch ha.MasterEpoch, key string, f *w
 	j.Invariants.AcknowledgedAt(from, group, epoch, LogOf(&resp), now)
 	j.AckLog = append(j.AckLog, AckSeen{At: now, Group: group, Epoch: epoch, Node: from, Log: LogOf(&resp)})
 	j.Ledger.Acknowledged(checker.Ack{Key: key, Group: group, Master: j.truth.ID(from), Epoch: epoch, Log: LogOf(&resp), QueueOffset: resp.QueueOffset, Claim: resp.Durability, At: now,
-		MayRepeat: j.deduplicates()})
+		MayRepeat: j.deduplicates() || send.resent})
 	if r := j.Recoveries[group]; r != nil {
 		r.Acknowledged(epoch, now)
 	}
