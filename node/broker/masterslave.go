@@ -94,6 +94,8 @@ func (m masterSlave) settleStall() {
 	b.lastSettle = now.Mono
 }
 
+func (masterSlave) sendStored() {}
+
 func (m masterSlave) settleBatch() { m.b.master.SettleBatch() }
 
 func (m masterSlave) settleReplication() {

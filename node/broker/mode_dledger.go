@@ -56,6 +56,7 @@ func (m *dledgerMode) receive(s node.SessionID, f *wire.Frame)      { m.member.R
 func (m *dledgerMode) sessionDown(s node.SessionID, reason string)  { m.member.SessionDown(s, reason) }
 func (m *dledgerMode) diskDone(r *storage.Result)                   { m.member.DiskDone(r) }
 func (m *dledgerMode) stop()                                        { m.member.BeginStop() }
+func (m *dledgerMode) sendStored()                                  { m.member.ProposeIfFull() }
 func (m *dledgerMode) settleAuthority()                             { m.member.Settle() }
 func (m *dledgerMode) settleBatch()                                 { m.member.Propose() }
 func (m *dledgerMode) settleReplication()                           { m.member.SettleFetch() }

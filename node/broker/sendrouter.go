@@ -37,6 +37,9 @@ func (r sendRouter) Forwards(s node.SessionID, oneWay bool) bool {
 	return fw.enabled() && fw.relays[s] == nil && (fw.role.Stop() == role.StopNot || fw.staysOn())
 }
 
+// Stored implements produce.Router.
+func (r sendRouter) Stored() { r.b.mode.sendStored() }
+
 // HandingOver implements produce.Router.
 func (r sendRouter) HandingOver() bool { return r.b.mode.handingOver() || r.b.forward.hasSuccessor }
 

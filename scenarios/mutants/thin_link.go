@@ -3,6 +3,13 @@ package mutants
 // The catch-up of a DLedger member on a thin link.
 var _ = add(
 	Mutant{
+		Name: "burst-is-one-entry", Rule: "catch-up",
+		Why:  "a burst becomes one entry, whose followers hear nothing for seconds and elect a leader that cuts it",
+		File: dledgerDir + "leader.go",
+		Old:  "if m.role.Master() && m.entryFull() {", New: "if false {",
+		Drills: []string{"A24"}, Plan: "burst-is-one-entry",
+	},
+	Mutant{
 		Name: "raft-chunks-ignore-link", Rule: "catch-up",
 		Why:  "chunks have the largest size on any link, and heartbeats wait behind them",
 		File: dledgerDir + "catchup.go",
