@@ -26,6 +26,11 @@ type RaftVote struct {
 	// FloorTerm and FloorIndex name an entry beyond which the member has lost nothing, until it is Intact again.
 	FloorTerm  ha.MasterEpoch
 	FloorIndex RaftIndex
+	// Discarded says that the member was Intact until it discarded its log, whose last entry OwnTerm and OwnIndex name.
+	// Only a rollback can have made it promise more.
+	Discarded bool
+	OwnTerm   ha.MasterEpoch
+	OwnIndex  RaftIndex
 	// Founding says that the member has found every other one empty, and so has promised nothing yet.
 	Founding bool
 	// Generations has this store's own number, and the newest that it has heard of the others.
@@ -47,6 +52,9 @@ func EncodeRaftVote(v RaftVote) []byte {
 	}
 	if v.FloorTerm != 0 {
 		lines = append(lines, sidefile.FieldInt(survey.KeyFloorTerm, int64(v.FloorTerm)), sidefile.FieldInt("floor-index", int64(v.FloorIndex)))
+	}
+	if v.Discarded {
+		lines = append(lines, sidefile.FieldInt("own-term", int64(v.OwnTerm)), sidefile.FieldInt("own-index", int64(v.OwnIndex)))
 	}
 	if v.Founding {
 		lines = append(lines, sidefile.Field("founding", "true"))
@@ -73,6 +81,11 @@ func raftVoteIn(s sidefile.Fields) RaftVote {
 	floorIndex, indexErr := s.Number("floor-index")
 	if termErr == nil && indexErr == nil && floorTerm <= int64(ha.MaxEpoch) {
 		v.FloorTerm, v.FloorIndex = ha.MasterEpoch(floorTerm), RaftIndex(floorIndex)
+	}
+	ownTerm, termErr := s.Number("own-term")
+	ownIndex, indexErr := s.Number("own-index")
+	if termErr == nil && indexErr == nil && ownTerm <= int64(ha.MaxEpoch) {
+		v.Discarded, v.OwnTerm, v.OwnIndex = true, ha.MasterEpoch(ownTerm), RaftIndex(ownIndex)
 	}
 	v.Founding = s.Get("founding") == "true"
 	for i := range v.Generations { // peers refuse a status with one above MaxInt32

@@ -30,7 +30,7 @@ func TestEmptiedLogKeepsItsClaimOnlyBesideAFloor(t *testing.T) {
 
 func TestCrashDuringAMoveKeepsTheVoteFloor(t *testing.T) {
 	const target = 5 * testSegment
-	vote := RaftVote{Term: 3, FloorTerm: 3, FloorIndex: 7}
+	vote := RaftVote{Term: 3, FloorTerm: 3, FloorIndex: 7, Discarded: true, OwnTerm: 2, OwnIndex: 5}
 	for _, first := range []ha.LogOffset{0, 2 * testSegment} {
 		fsys := vfs.NewMem(vfs.MemOptions{})
 		a := openStore(t, fsys, memberOptions(1))

@@ -122,6 +122,8 @@ const (
 
 	ConsumerMoved // Text=the group, the queue and both offsets: it would have skipped messages
 
+	FloorLowered // Text: a DLedger member that copies the log anew no longer waits for an absent one
+
 	numKinds
 )
 
@@ -150,6 +152,7 @@ var names = [numKinds]string{
 	RefusedUnseen:     "RefusedUnseen",
 	ClientIDShared:    "ClientIDShared",
 	ConsumerMoved:     "ConsumerMoved",
+	FloorLowered:      "FloorLowered",
 	CommitRefused:     "CommitRefused",
 	RecordOutdated:    "RecordOutdated",
 	WritesWait:        "WritesWait",

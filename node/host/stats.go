@@ -122,7 +122,7 @@ func levelOf(e *event.Event) slog.Level {
 	case event.DiskFailed, event.DamageFound, event.StoreSuspect, event.RebuildNeeded, event.LogForked, event.RecordOutdated:
 		return slog.LevelError
 	case event.DiskFull, event.LeaseExpired, event.ElectionFailed, event.HandshakeRefused, event.ChunkRefused, event.DamageRepaired,
-		event.SlaveSuspected, event.LeadershipOffered, event.Unreached, event.InFlightLost, event.UnreadExpired, event.AcksLowered,
+		event.SlaveSuspected, event.LeadershipOffered, event.Unreached, event.InFlightLost, event.UnreadExpired, event.AcksLowered, event.FloorLowered,
 		event.ClientIDShared, event.RefusedUnseen, event.CommitRefused, event.WritesWait, event.ConsumerMoved,
 		event.RegisterRefused, event.FrameRejected, event.ClaimBroken, event.TablesFound, event.RecordRepaired, event.Salvaged, event.SendResent:
 		return slog.LevelWarn

@@ -3,6 +3,13 @@ package mutants
 // DLedger mode.
 var _ = add(
 	Mutant{
+		Name: "holder-awaited-for-ever", Rule: "Raft",
+		Why:  "a member that copies the log anew withholds its vote for as long as its former leader is away",
+		File: dledgerDir + "discarded.go",
+		Old:  "m.holderTicks++;", New: "m.holderTicks = 0;",
+		Drills: []string{"R"}, Plan: "holder-awaited-for-ever",
+	},
+	Mutant{
 		Name: "raft-ack-before-sync", Rule: "P11",
 		Why:  "a follower acknowledges entries that are not on its disk",
 		File: "node/broker/internal/dledger/ready.go",

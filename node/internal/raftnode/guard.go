@@ -180,6 +180,15 @@ func (g *Guard) RecoverTo(floor Position) {
 	}
 }
 
+// LowerFloor gives up the part of a recovery's floor that lies beyond an entry.
+func (g *Guard) LowerFloor(to Position) {
+	for i := range g.witnesses {
+		if w := &g.witnesses[i]; to.Before(w.floor) {
+			w.floor = to
+		}
+	}
+}
+
 // Recovered ends a recovery: the durable log has reached the floor.
 func (g *Guard) Recovered() { g.recovering = false }
 

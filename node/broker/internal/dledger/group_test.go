@@ -63,6 +63,12 @@ func newGroup(t *testing.T, seed uint64) *testGroup {
 
 // start starts members and gives them time to elect n0.
 func (g *testGroup) start(members ...int) *testGroup {
+	g.boot(members...)
+	g.run(30 * time.Second)
+	return g
+}
+
+func (g *testGroup) boot(members ...int) {
 	for _, i := range members {
 		m := g.members[i]
 		store, rec, err := storage.Open(m.disk, storage.Options{Cluster: "c", Group: "g", Segment: m.options.MappedFileSizeCommitLog, QueueUnits: 100, Entropy: g.rnd, RaftMember: m.options.RaftMember()})
@@ -76,8 +82,6 @@ func (g *testGroup) start(members ...int) *testGroup {
 		m.store = store
 		m.broker.SessionUp(g.now, clientSession, node.Peer{Link: wire.Remoting})
 	}
-	g.run(30 * time.Second)
-	return g
 }
 
 func (g *testGroup) crash(i int) {

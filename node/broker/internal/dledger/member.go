@@ -51,7 +51,8 @@ type Member struct {
 	nextTick node.Time
 	ledAt    node.Time // the last tick at which a leader was known
 	// pledged: a recovery has the reports of all peers, and has taken its term and generation from them.
-	pledged bool
+	pledged     bool
+	holderTicks int // see awaitHolder
 
 	stores      generations
 	peers       peerSet
@@ -129,6 +130,7 @@ func (m *Member) tick() {
 		m.services.SendQueue.ExpectOverload()
 	}
 	m.guard.Tick()
+	m.awaitHolder()
 	if m.leader != 0 || m.ledAt == 0 {
 		m.ledAt = m.env.Now.Mono
 	}
