@@ -118,8 +118,8 @@ var _ = add(
 		Name: "unknown-outcome-refused", Rule: "outcomes",
 		Why:    "a send that may still be committed is reported as refused (after nats-streaming-server#549)",
 		File:   "node/broker/internal/produce/send.go",
-		Old:    "wire.CodeFlushDiskTimeout, wire.CodeFlushSlaveTimeout}[v]",
-		New:    "wire.CodeFlushDiskTimeout, wire.CodeSystemBusy}[v]",
+		Old:    "wire.CodeSystemError, wire.UnprovenRemark(code)",
+		New:    "wire.CodeSystemBusy, wire.ResponseName(code)",
 		Drills: []string{"R"}, Seeds: 1000,
 	},
 )
