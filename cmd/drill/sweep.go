@@ -57,7 +57,7 @@ their runs. Add --runs to get a number of them.
 
 Flow control misses its bounds on speed in a few seeds. Such a miss fails its run,
 unless --fresh says that the seeds are not known to pass. The sweep then fails if a
-bound is missed in over 3% of its checks, and in more than 2 plus one in 40.`,
+bound is missed in over 3% of its checks, rounded up to a whole run.`,
 		Example: `  drill sweep --seeds 1..200 --drill A3
   drill sweep --seeds 1..1000 --drill A3 --config broker.conf
   drill sweep --for 5m

@@ -11,6 +11,5 @@ func (r *Report) AllowMisses() {
 // Fails reports whether the run alone fails its command.
 func (r *Report) Fails() bool { return r.Verdict != Pass && r.Verdict != Miss }
 
-// MissBudget is how many misses a bound may have in a sweep that has checked it so many times: 3 %.
-// Below 400 checks, chance alone would often exceed that share, so the budget is 2 and one for every 40 checks.
-func MissBudget(checks int) int { return max(3*checks/100, 2+checks/40) }
+// MissBudget is how many misses a bound may have in a sweep that has checked it so many times: 3 %, rounded up.
+func MissBudget(checks int) int { return (3*checks + 99) / 100 }
