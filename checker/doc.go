@@ -142,7 +142,8 @@
 //   - A controller's store that a fault has ever harmed need not open, nor one whose peers have shown that
 //     it lost writes.
 //   - For eight entries after a change of members, a majority of the smaller membership commits.
-//   - The failover after the healing may take longer by the waits for packets that servers lose meanwhile.
+//   - The failover after the healing may take longer by the waits for packets that servers lose meanwhile,
+//     or still await at its start.
 //   - A controller that the operator has removed need not rejoin, nor start.
 //   - A controller with a lost branch of the log is not judged until it has rejoined the others.
 //   - What rolled-back controllers commit under epochs that were in use never comes into force, nor does

@@ -133,11 +133,15 @@ var _ sim.LossObserver = (*Judge)(nil)
 func (j *Judge) OnRetransmit(from, to string, wait time.Duration) {
 	if inCore := func(n string) bool { return setup.IsBroker(n) || setup.IsController(n) }; inCore(from) && inCore(to) {
 		j.Retransmitted += wait
+		j.resentAt = max(j.resentAt, j.now()+int64(wait))
 	}
 	if setup.IsController(from) || setup.IsController(to) {
 		j.truth.faults.LosePacket(from, to, j.now(), wait, j.setup.HeartbeatTimeout)
 	}
 }
+
+// StillAwaited is for how much longer a packet that is lost already holds up a stream between brokers and controllers.
+func (j *Judge) StillAwaited() time.Duration { return time.Duration(max(j.resentAt-j.now(), 0)) }
 
 // OnDescheduled is called by live worlds, where a slow processor multiplies a batch's real
 // time, which can exceed a lease.

@@ -34,6 +34,7 @@ type Judge struct {
 	Truncated  int64
 	// Retransmitted is the sum of the waits for lost packets between brokers and controllers.
 	Retransmitted time.Duration
+	resentAt      int64    // when the last of those waits ends
 	Rollbacks     int      // of the controllers' log
 	LostBranch    string   // the controller that may still hold the entries which the last rollback has lost
 	FirstFault    int64    // 0 while none

@@ -82,6 +82,18 @@ func TestLostHeartbeats(t *testing.T) {
 	}
 }
 
+func TestOnlyAPacketThatServersStillAwaitDelaysAFailover(t *testing.T) {
+	j, now := testJudge()
+	j.OnRetransmit("a1", "c1", time.Second)
+	j.OnRetransmit("p1", "a1", time.Minute)
+	if *now += int64(400 * time.Millisecond); j.StillAwaited() != 600*time.Millisecond {
+		t.Errorf("%v are left of the wait, want 600ms", j.StillAwaited())
+	}
+	if *now += int64(time.Second); j.StillAwaited() != 0 {
+		t.Errorf("%v are left after the packet has arrived", j.StillAwaited())
+	}
+}
+
 // TestLookingUsesUpNoFault: a fault that hits the next read waits for the node's.
 func TestLookingUsesUpNoFault(t *testing.T) {
 	j, _ := testJudge()
