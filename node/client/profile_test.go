@@ -102,3 +102,25 @@ func TestProfileRetriesWithTwoGroups(t *testing.T) {
 		}
 	}
 }
+
+func TestJavaLeavesASilentNameServerOnlyAtItsNextPoll(t *testing.T) {
+	r := newRig(t, func(o *Options) {
+		*o = ProfileJava.Options()
+		o.NamesrvAddrs, o.ProducerGroup, o.ConsumerGroup = []string{ns1, ns2}, "pg", "cg"
+	})
+	r.routes["T"], r.refuse[addrA] = routed(1, "ga", addrA), true
+	ask := func(after time.Duration, want ...string) {
+		t.Helper()
+		r.send(profileMessage) // keeps the route in use
+		if r.advance(after); !slices.Equal(r.asked, want) {
+			t.Fatalf("the questions are %q, want %q", r.asked, want)
+		}
+		r.asked = nil
+	}
+	ask(time.Second, ns1+" T")
+	ask(30*time.Second, ns1+" T")
+	r.silent[ns1] = true
+	ask(30*time.Second, ns1+" T")
+	ask(28 * time.Second)
+	ask(2*time.Second, ns2+" T")
+}

@@ -106,6 +106,9 @@ func (c *Client) routeOf(topic string) *route {
 		start := prng.Hash(c.routes.seed, prng.HashString(topic))
 		r = &route{topic: topic, wanted: true, pollAt: node.Never, code: NoCode, next: int(start >> 33),
 			server: int(start % uint64(len(c.opt.NamesrvAddrs))), asked: make([]bool, len(c.opt.NamesrvAddrs))}
+		if c.opt.Profile.keepsNameServer() {
+			r.server = 0
+		}
 		c.routes.byTopic[topic] = r
 		c.routes.list = append(c.routes.list, r)
 	}
@@ -180,6 +183,12 @@ func (c *Client) stepRoute(r *route) bool {
 	}
 	for _, q := range r.asks {
 		switch k := q.conn; {
+		case now >= q.until && c.opt.Profile.keepsNameServer() && r.data != nil: // it asks the next one only at its next poll
+			c.failed(k.addr, true)
+			c.endQuestion(r, q)
+			c.endRound(r)
+			c.suspect(k, now-node.Time(c.opt.RouteTimeout))
+			return true
 		case k.lost:
 			c.routeFailed(r, q, "no connection to "+k.addr+": "+k.reason)
 			return true
@@ -356,6 +365,9 @@ func (c *Client) routeAnswered(r *route, f *wire.Frame) {
 	c.endOtherQuestions(r, q)
 	r.newRound()
 	r.absentAt, r.doubtedUntil, r.source = 0, 0, q.server
+	if c.opt.Profile.keepsNameServer() {
+		r.server = q.server
+	}
 	r.code, r.remark = wire.CodeSuccess, ""
 	r.wanted, r.learned = false, c.now.Mono
 	r.pollAt = c.nextPoll(r)

@@ -53,7 +53,7 @@ func (r *Rehearsal) advise() []Advice {
 		out = append(out, Advice{Downtime, "One zone holds so many servers that writes stop without it.", "placement", "--zones a,b,c"})
 	}
 	if s.Profile.Stock() && s.Proxies > 0 && !s.Balancer {
-		out = append(out, Advice{Downtime, "Stock clients keep a dead proxy's address for up to 30 s. These runs have no load balancer.", "proxies", "proxyHost=<one address for all of them>"})
+		out = append(out, Advice{Downtime, "Stock clients keep a dead proxy's address for up to 30 s, and Java a silent one's for 60 s. These runs have no load balancer.", "proxies", "proxyHost=<one address for all of them>"})
 	} else if s.Profile.Stock() && s.Proxies == 0 && s.Mode != broker.ModeClassic && s.Replicas > 1 {
 		out = append(out, Advice{Downtime, "Stock clients keep a dead master's address for up to 30 s, however quick the election is. A proxy avoids that: see --proxies 2.", "Java clients", "setPollNameServerInterval(5000)"})
 	}

@@ -25,6 +25,7 @@ const (
 	masterIsolated   scenarios.Variant = "master-cut-from-slaves"
 	brokersCut       scenarios.Variant = "brokers-cut"
 	proxyExit        scenarios.Variant = "proxy-exit"
+	proxyPowerLoss   scenarios.Variant = "proxy-power-loss"
 )
 
 // Clause is one question of a configuration review, with its answer.

@@ -49,11 +49,22 @@ func sickensSlave(row scenarios.MatrixRow) bool {
 // formula is nil for a fault that interrupts nothing, or that only a repair ends.
 func formula(s *scenarios.Setup, row scenarios.MatrixRow) Formula {
 	f := groupFormula(s, row)
-	takesProxy := row.Variant == proxyExit || row.Variant == masterZone
-	if other := proxyFormula(s); takesProxy && other.Total() > f.Total() {
-		return other
+	silences := row.Variant == proxyPowerLoss || row.Variant == masterZone
+	if other := proxyFormula(s); (silences || row.Variant == proxyExit) && other.Total() > f.Total() {
+		f = other
+	}
+	if silences {
+		return withSilentPoll(s, f)
 	}
 	return f
+}
+
+// withSilentPoll is for a fault that silences some clients' name server or proxy.
+func withSilentPoll(s *scenarios.Setup, f Formula) Formula {
+	if f == nil || s.SilentPoll() == 0 {
+		return f
+	}
+	return append(f, term("poll without an answer", s.SilentPoll()))
 }
 
 // proxyFormula is how long the clients of a dead proxy take to reach another one.

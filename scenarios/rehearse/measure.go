@@ -51,7 +51,7 @@ type Fault struct {
 	Lost       int     `json:"lost"`                    // acknowledged messages, in the worst run
 	RTO        *Spread `json:"rtoMillis"`               // nil if a run waited for the repair
 	GroupPause *Spread `json:"groupPauseMillis"`        // the same for the time without any acknowledged send
-	ConsumeGap *Spread `json:"consumeGapMillis"`        // the same for deliveries
+	ConsumeGap *Spread `json:"consumeGapMillis"`        // a consumer's longest time without a delivery
 	Stages     []Stage `json:"stageMillis,omitempty"`   // of failovers
 	Slowest    string  `json:"replaySlowest,omitempty"` // commands
 	Lossiest   string  `json:"replayLoss,omitempty"`
@@ -97,7 +97,7 @@ func (f *Fault) cases() []placement {
 
 // Add takes the report of a Job, in any order.
 func (r *Rehearsal) Add(rep *scenarios.Report) {
-	s := sample{MatrixOutcome: scenarios.OutcomeOf(rep), seed: rep.Seed, consumeGap: Millis(rep.ConsumeGapMillis), stages: rep.RTOMillis, service: rep.AfterWarmUp}
+	s := sample{MatrixOutcome: scenarios.OutcomeOf(rep), seed: rep.Seed, consumeGap: Millis(max(rep.ConsumeGapMillis, rep.ConsumerGapMillis)), stages: rep.RTOMillis, service: rep.AfterWarmUp}
 	if rep.Verdict != scenarios.Pass {
 		s.failure = fmt.Sprintf("%s: %s", rep.Verdict, rep.Reason)
 	} else if missed := limits.NoFault(rep); missed != "" {

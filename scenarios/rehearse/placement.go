@@ -60,7 +60,7 @@ func placeMasters(s *scenarios.Setup, f *Fault) {
 func placeZones(s *scenarios.Setup, own *Fault) *Fault {
 	other := &Fault{
 		ID: otherZone, Name: "Another zone loses power", Single: true, Remedy: own.Remedy,
-		Formula: proxyFormula(s), row: own.row, settings: own.settings,
+		Formula: withSilentPoll(s, proxyFormula(s)), row: own.row, settings: own.settings,
 	}
 	other.row.Failover = false
 	for master := 1; master <= min(s.Zones, s.Replicas); master++ {

@@ -87,7 +87,7 @@ func New(in Input) (*Rehearsal, error) {
 		several := row.Variant == brokersCut || (row.Variant == quorumLoss && s.Controllers >= 3)
 		f := &Fault{ID: row.Variant, Name: row.Fault, Remedy: row.Remedy, CanLose: canLose, Formula: formula(s, row),
 			Single: !several, row: row, settings: row.Settings(in.Settings)}
-		if row.Variant == proxyExit {
+		if row.Variant == proxyExit || row.Variant == proxyPowerLoss {
 			f.settings = append(f.settings, scenarios.Option{Name: "proxies", Value: strconv.Itoa(s.Proxies)})
 		}
 		var unfit *scenarios.UnfitError

@@ -16,7 +16,7 @@ const untilRepair = "until repair"
 func (*Report) Legend() string {
 	return "Lost: acknowledged messages in the worst run; a master dies while its slaves lag by 0.5 s. " +
 		"RTO: a producer's longest wait for an acknowledgement, in seconds. Formula: the estimate from the settings. " +
-		"Group: the worst time without any acknowledged send; up to 0.5 is the pause between sends. Consume: the worst time without a delivery. " +
+		"Group: the worst time without any acknowledged send; up to 0.5 is the pause between sends. Consume: a consumer's worst time without a delivery. " +
 		"Readable: some broker serves pulls before the repair. * More than one failure, so --require does not cover it."
 }
 

@@ -62,7 +62,7 @@ func (r *Run) measureRepair(rep *Report) {
 		return
 	}
 	repairs, wait := Repairs(r), LongestWait(r)
-	rep.ClientWait = &wait
+	rep.ClientWait, rep.ConsumerGapMillis = &wait, report.LongestConsumerGap(r.Load.Ops).Milliseconds()
 	if r.Drill.Outlasts && len(repairs) > 0 {
 		last := repairs[len(repairs)-1]
 		if _, down := OutageAt(r, last); down || r.spans(wait.Outage(), last) {

@@ -10,12 +10,13 @@ import (
 // With the option worstPhase, a run of one fault does not leave the phase of the route polls to its seed.
 
 // worstPollDelay moves the clients' route polls as if one had come just too early to learn of the change. That
-// poll would have brought the route which they have, so leaving it out changes nothing else.
+// poll would have brought the route which they have, so leaving it out changes nothing else. The next one comes later by
+// Setup.LastSend.
 func (r *Run) worstPollDelay() time.Duration {
 	if r.Judge.FirstFault == 0 {
 		return 0
 	}
-	next := r.routesChangedAt() + int64(r.Setup.Profile.Options().PollNameServerInterval)
+	next := r.routesChangedAt() + int64(r.Setup.Profile.Options().PollNameServerInterval+r.Setup.LastSend())
 	return time.Duration(next - r.World.Now())
 }
 

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"lockstep/checker"
 )
@@ -114,8 +115,19 @@ func percentiles(nanos []int64) Percentiles {
 	return Percentiles{P50: float64(checker.Percentile(nanos, 50)/1e3) / 1e3, P99: float64(checker.Percentile(nanos, 99)/1e3) / 1e3}
 }
 
+// LongestConsumerGap is the longest time between two reads of one client. A healthy consumer thus hides no other's outage.
+func LongestConsumerGap(ops []checker.Op) time.Duration {
+	reads := map[int][]int64{}
+	for i := range ops {
+		if op := &ops[i]; op.Kind == checker.Read {
+			reads[op.Client] = append(reads[op.Client], op.Return)
+		}
+	}
+	return time.Duration(longestGap(reads))
+}
+
 // longestGap is the longest time between two neighbours in one group.
-func longestGap(groups map[string][]int64) (gap int64) {
+func longestGap[K comparable](groups map[K][]int64) (gap int64) {
 	for _, at := range groups { // tidy:unordered a maximum
 		slices.Sort(at)
 		for i := 1; i < len(at); i++ {

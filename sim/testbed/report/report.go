@@ -102,6 +102,8 @@ type Report struct {
 	Faults []FaultOutcome `json:"faults,omitempty"`
 	// ClientWait is the longest wait of an unharmed producer. Drill files, exercises and the failure matrix have it; see RTO.
 	ClientWait *Wait `json:"clientWait,omitempty"`
+	// ConsumerGapMillis is the longest time between two deliveries to one consumer. Runs with a ClientWait have it.
+	ConsumerGapMillis int64 `json:"consumerGapMillis,omitempty"`
 	// WriteGapOpen and ConsumeGapOpen say that an outage lasted to the end of the run. The gap is then a lower bound.
 	WriteGapOpen   bool `json:"writeGapOpen,omitempty"`
 	ConsumeGapOpen bool `json:"consumeGapOpen,omitempty"`

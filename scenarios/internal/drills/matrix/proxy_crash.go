@@ -25,6 +25,7 @@ type openAtProxy string
 var proxyCrash = steps.Scripted(outage, killProxy, harness.Drill{
 	ID: "A19", Name: "proxy-crash", Brief: "A proxy dies with requests open", Modes: anyMode,
 	Outlasts: true,
+	Waits:    (*harness.Setup).SilentPoll,
 	Economy:  harness.EarlyFaults | harness.ShortPhases,
 	Story:    "One of two proxies dies with long polls and a send open. The send's outcome is unknown, clients go on through the other proxy, and no message is skipped.",
 	Variants: []harness.Variant{proxyExit, proxyPowerLoss},

@@ -45,6 +45,7 @@ func Rows() []Row {
 		{"The controller leader is cut off from some brokers", sickNode, leaderIsolated, "A20", false, "Repair the network; another controller leads."},
 		{"A name server dies", namesrvCrash, oneNamesrv, "A13", false, "Restart it. Give clients several addresses."},
 		{"A proxy dies", proxyCrash, proxyExit, "A19", false, "Restart it. Put several behind one address."},
+		{"A proxy's host loses power", proxyCrash, proxyPowerLoss, "A19", false, "Restart it. Put several behind one address."},
 	}
 }
 

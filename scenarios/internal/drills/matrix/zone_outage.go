@@ -34,6 +34,7 @@ type darkZone struct {
 var zoneOutage = steps.Scripted(outage+6*time.Second, loseZone, harness.Drill{
 	ID: "A9", Name: "zone-outage", Brief: "The master's zone loses power", Modes: anyMode,
 	Outlasts: true,
+	Waits:    (*harness.Setup).SilentPoll,
 	Economy:  harness.EarlyFaults | harness.ShortPhases,
 	Story:    "The master's zone loses power, and later returns at once with its old files. With one broker, controller and name server in each zone the group fails over. With two controllers or the whole SyncStateSet in that zone it stays down and says why.",
 	Variants: []harness.Variant{spreadZones, twoControllers, wholeSet},

@@ -130,6 +130,9 @@ func (j *Judge) OnSend(from string, s node.SessionID, f *wire.Frame) {
 		return
 	}
 	if !f.Head.Response() {
+		if len(j.hooks.proxied) > 0 && f.Head.Code == wire.ReqPull {
+			j.hooks.pulling[from] = true
+		}
 		if len(j.hooks.proxied) > 0 && f.Send != nil {
 			fire(&j.hooks, &j.hooks.proxied, sendSeen{requestID{node: from}, strings.Clone(keyOfSend(f))})
 		}

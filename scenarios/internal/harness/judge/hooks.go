@@ -30,6 +30,7 @@ type Hooks struct {
 	events         map[event.Kind][]hook[event.Event]
 	lives          []hook[sim.LifeChange]
 	sends, proxied []hook[sendSeen]
+	pulling        map[string]bool // nodes that have sent a pull since OnProxiedSend
 }
 
 // fire schedules the hooks that wait for seen, and drops those that fire once.
@@ -74,9 +75,13 @@ func (h *Hooks) OnLife(node string, phase sim.Phase, do func(l sim.LifeChange)) 
 	h.lives = append(h.lives, hook[sim.LifeChange]{match: func(l sim.LifeChange) bool { return l.Node == node && l.Phase == phase }, do: do})
 }
 
-// OnProxiedSend does something once, when a proxy has passed the next send on.
+// OnProxiedSend does something once, when a proxy has passed a send on. For a second it waits for one that has passed a pull on too.
 func (h *Hooks) OnProxiedSend(do func(proxy, key string)) {
-	h.proxied = []hook[sendSeen]{{match: func(s sendSeen) bool { return setup.IsProxy(s.node) }, do: func(s sendSeen) { do(s.node, s.key) }}}
+	anyProxy := false
+	h.After(time.Second, func() { anyProxy = true })
+	h.pulling = map[string]bool{}
+	fits := func(s sendSeen) bool { return setup.IsProxy(s.node) && (anyProxy || h.pulling[s.node]) }
+	h.proxied = []hook[sendSeen]{{match: fits, do: func(s sendSeen) { do(s.node, s.key) }}}
 }
 
 // InFlight does something while a node holds a send that it has not answered. It waits for the next send, and

@@ -54,6 +54,23 @@ func (s *Setup) ClientDelay() time.Duration {
 	return s.BalancerNotices() + s.Profile.Options().PollNameServerInterval + s.Profile.PullPause()
 }
 
+// SilentPoll is how much longer still they take if their name server or proxy is silent, and they know another.
+func (s *Setup) SilentPoll() time.Duration {
+	if len(s.ClientAddrs()) < 2 {
+		return 0
+	}
+	return s.Profile.SilentPoll()
+}
+
+// LastSend is how long a stock producer may still wait for a send that began just before it could know better.
+// A run counts that only in the worst phase, because its producers do not await one send before the next.
+func (s *Setup) LastSend() time.Duration {
+	if !s.WorstPhase || !s.Profile.Stock() {
+		return 0
+	}
+	return s.Profile.Options().SendMsgMaxTimeoutPerRequest
+}
+
 // longestRecovery bounds what a run waits for a user's timer.
 const longestRecovery = time.Hour
 
