@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"lockstep/node/client"
+	"lockstep/node/wire"
 )
 
 // SendEnded is how a client's send ended, for drills that ask who answered.
@@ -23,7 +24,7 @@ const MovedOn = "a send moved on to another group"
 // RecordEnds keeps how each send of the run ends; Begin calls it.
 func (r *Run) RecordEnds() {
 	r.Load.OnDone = func(o *client.Outcome, free bool, at int64) {
-		e := SendEnded{At: at, Status: o.Status, Code: o.Code, Group: o.Broker, Free: free}
+		e := SendEnded{At: at, Status: o.Status, Code: wire.SendCode(o.Code, o.Remark), Group: o.Broker, Free: free}
 		if n := len(o.Tries); n > 0 {
 			e.Addr, e.Tried = o.Tries[n-1].Addr, o.Tries[0].Broker
 		}

@@ -37,8 +37,8 @@ func StageUnknownOutcomes(r *harness.Run) {
 	record := r.Load.OnDone
 	r.Load.OnDone = func(o *client.Outcome, free bool, at int64) {
 		record(o, free, at)
-		if slices.Contains(TimeoutCodes, o.Code) {
-			r.Mark(TimeoutMark(o.Code))
+		if code := wire.SendCode(o.Code, o.Remark); slices.Contains(TimeoutCodes, code) {
+			r.Mark(TimeoutMark(code))
 		}
 		if o.UnknownTries() > 0 {
 			r.Mark(UnknownTry)
@@ -66,7 +66,7 @@ func cutReplication(r *harness.Run, f *sim.Fault) {
 
 // UnknownOutcomeAssertions hold for StageUnknownOutcomes in every mode.
 var UnknownOutcomeAssertions = []harness.Assertion{
-	{Name: "a time-out is unknown", Text: "a send answered with code 10, 11 or 12 is reported as neither success nor failure", Check: func(r *harness.Run) string {
+	{Name: "a time-out is unknown", Text: "a send whose answer names a time-out of the disk or the slaves is reported as neither success nor failure", Check: func(r *harness.Run) string {
 		verdict := harness.Moot
 		for _, s := range r.Sends {
 			if slices.Contains(TimeoutCodes, s.Code) {
