@@ -245,6 +245,9 @@ func (c *Client) askNextServer(r *route) bool {
 // pickServer is the next name server of the round, -1 when the rest are not worth
 // a question yet.
 func (c *Client) pickServer(r *route) int {
+	if c.opt.Profile.keepsNameServer() && r.data == nil && c.opt.Starting != nil && c.opt.Starting() {
+		return slices.Index(r.asked[:1], false)
+	}
 	late := -1
 	for i := range r.asked {
 		at := (r.server + i) % len(r.asked)
@@ -519,6 +522,9 @@ func (c *Client) touchTopic(topic string) {
 
 // inUse reports whether a route is worth refreshing without a reason.
 func (c *Client) inUse(r *route) bool {
+	if r.topic == clusterTable && c.opt.Profile.keepsNameServer() {
+		return false // its time-out would spare a topic's poll, and the real client does not poll it
+	}
 	if c.now.Mono.Sub(r.used) < 2*c.opt.PollNameServerInterval {
 		return true
 	}

@@ -30,8 +30,8 @@ func worstOfFirstSeed(t *testing.T, lines string, id scenarios.Variant, seed uin
 
 func TestNoFirstSeedIsLuckyWithTheRoutePoll(t *testing.T) {
 	for seed := uint64(1); seed <= 3; seed++ {
-		if got := worstOfFirstSeed(t, controlled, masterPowerLoss, seed); got < 31*time.Second || got > 35*time.Second {
-			t.Errorf("seed %d: the RTO is %v, want the election and a whole poll interval of 30s", seed, got)
+		if got := worstOfFirstSeed(t, controlled, masterPowerLoss, seed); got < 34*time.Second || got > 38*time.Second {
+			t.Errorf("seed %d: the RTO is %v, want the election, a whole poll interval of 30s and a send's time-out", seed, got)
 		}
 	}
 }

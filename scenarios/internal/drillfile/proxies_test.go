@@ -24,6 +24,15 @@ func TestHealthyProducersHideNoOutage(t *testing.T) {
 	}
 }
 
+func TestEachProxyHasJavaClientsThatLeaveItAtTheirSecondPoll(t *testing.T) {
+	for _, proxy := range []string{"proxy1", "proxy2", "proxy3"} {
+		_, rep := runText(t, strings.Replace(proxiesInZones, "45s", "70s", 1)+"faults: [{power-loss: "+proxy+", at: 1s}]")
+		if got, _ := rep.RTO(); got < 30_000 || got > 64_000 {
+			t.Errorf("%s: the RTO is %d ms, want between one and two poll intervals", proxy, got)
+		}
+	}
+}
+
 func TestAProducersOwnFaultIsNoOutage(t *testing.T) {
 	const file = "load: {rate: 8}\nduration: 8s\nfaults: [{%s, at: 1s, for: 5s}]\n"
 	for fault, counts := range map[string]bool{
