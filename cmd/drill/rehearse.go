@@ -23,7 +23,7 @@ func rehearseCommand() *cobra.Command {
 		Long: `rehearse states what a configuration of any mode promises, runs each fault of the failure matrix
 against it in the simulator, and names the lines that cost safety or time. It dials no address
 in the files. It exits 1 if --require is not met or a run fails, and 2 on bad input.`,
-		Example: `  drill rehearse -c deploy/conf/orders.conf --require rpo=0,rto=45s
+		Example: `  drill rehearse -c deploy/conf/orders.conf --require rpo=0,rto=75s
   drill rehearse -c new.conf --compare old.conf --html report.html`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return f.run(cmd) },
