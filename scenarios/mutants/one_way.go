@@ -107,8 +107,8 @@ var _ = add(
 		Name: "first-send-holds-the-others", Rule: "overload",
 		Why:    "a proxy gathers seconds of sends behind a slow first one, and the master stores them all although nobody waits",
 		File:   "node/internal/relay/link.go",
-		Old:    "!t.writable && !t.first.taken && ",
-		New:    "!t.writable && ",
+		Old:    "h.Opaque == t.asked && h.Sealed",
+		New:    "false",
 		Drills: []string{"R"}, Plan: "first-send-holds-the-others",
 	},
 	Mutant{

@@ -28,9 +28,9 @@ type link struct {
 	// writable says that the last send was not refused. Until then sends go one at a time,
 	// so that a later one cannot be stored ahead of a refused one.
 	writable bool
-	first    firstSend
-	used     bool // there was an earlier connection
-	failures int  // connections in a row that answered nothing
+	asked    int32 // the number of a hello behind a send that goes alone, or helloOpaque
+	used     bool  // there was an earlier connection
+	failures int   // connections in a row that answered nothing
 	dialAt   node.Time
 	downAt   node.Time // when the last connection ended
 	probeAt  node.Time // 0 while no answer is owed
@@ -40,15 +40,8 @@ type link struct {
 	turn     redialTurn
 }
 
-// firstSend follows a send that goes alone. Lockstep refuses for its role at once, so if it answers a later hello, it has
-// taken the send. The others then follow, or a slow answer would gather seconds of sends whose clients have given up.
-type firstSend struct {
-	hello int32 // the number of that question, or helloOpaque
-	taken bool
-}
-
 // sendsWait reports that a send must wait for the answer to another.
-func (t *tunnel) sendsWait() bool { return !t.writable && !t.first.taken && t.flying[classSend] > 0 }
+func (t *tunnel) sendsWait() bool { return !t.writable && t.flying[classSend] > 0 }
 
 // connect dials if there is something to say.
 func (t *tunnel) connect() {
@@ -107,12 +100,12 @@ func (t *tunnel) probe() {
 
 // greetAgain wants an answer only if sends wait behind the first.
 func (t *tunnel) greetAgain() {
-	if !t.sendsWait() || t.first.hello != helloOpaque || !slices.ContainsFunc(t.held, (*request).isSend) {
+	if !t.sendsWait() || t.asked != helloOpaque || !slices.ContainsFunc(t.held, (*request).isSend) {
 		t.greet()
 		return
 	}
 	t.opaque++
-	t.first.hello = t.opaque
+	t.asked = t.opaque
 	t.ask(t.opaque)
 }
 
@@ -123,8 +116,12 @@ func (t *tunnel) ask(opaque int32) {
 	t.relay.out.Send(t.upstream, hello)
 }
 
-func (f *firstSend) noteAnswer(h *wire.Head) {
-	f.taken = f.taken || f.hello != helloOpaque && h.Opaque == f.hello && h.Sealed
+// noteTaken follows an answer. Lockstep refuses for its role at once, so if it answers a later hello, it has taken the first
+// send. The others then follow, or a slow answer would gather seconds of sends whose clients have given up.
+func (t *tunnel) noteTaken(h *wire.Head) {
+	if t.asked != helloOpaque && h.Opaque == t.asked && h.Sealed {
+		t.writable = true
+	}
 }
 
 func (t *tunnel) retargeted() {
@@ -179,7 +176,7 @@ func (t *tunnel) disconnect() {
 	}
 	delete(t.relay.sessions, t.upstream)
 	t.upstream, t.up, t.writable, t.overdue = 0, false, false, node.Never
-	t.proof, t.first = sealProof{}, firstSend{}
+	t.proof, t.asked = sealProof{}, helloOpaque
 	t.forgetMarks()
 	t.recall(func(*request) bool { return true })
 }
