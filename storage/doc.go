@@ -19,6 +19,7 @@
 //     RocketMQ led.
 //   - brokerIdentity holds cluster#brokerName#id.
 //   - checkpoint, abort and lock are as in RocketMQ. The lock excludes a RocketMQ broker too.
+//     The checkpoint also has an inverted copy of its flushed offset, in bytes that RocketMQ leaves alone.
 //
 // These are in lockstep/:
 //

@@ -170,6 +170,13 @@ var _ = add(Mutant{
 	New:  "verdict.Ours && !plausible && false",
 	Plan: "floor-is-lost-and-checkpoint-is-flipped",
 }, Mutant{
+	Name: "torn-checkpoint-is-believed", Rule: "P5c",
+	Why:  "after a power loss, a garbled checkpoint makes a torn write pass for damage, so a lone broker waits for an operator",
+	File: "storage/internal/survey/files.go",
+	Old:  "if checkpoint.FlushedIsTorn(b) {",
+	New:  "if false {",
+	Plan: "power-loss-garbles-the-checkpoint",
+}, Mutant{
 	Name: "new-floor-confirms-nothing", Rule: "R13",
 	Why:  "a crash in a start without a floor loses the confirm offset; TestConfirmOffsetOutlastsAKilledStart finds that",
 	File: "storage/apply.go",

@@ -24,6 +24,9 @@ const (
 	posIndexTime     = 16
 	posMasterFlushed = 24
 	posConfirm       = 32
+	// posFlushedCopy is Lockstep's addition: MasterFlushed with its bits inverted. It lies in the same sector,
+	// and far from the fields that RocketMQ appends.
+	posFlushedCopy = 504
 	// nativeSlackMillis is how far before its recorded time a native checkpoint is
 	// trusted.
 	nativeSlackMillis = 3000
@@ -42,6 +45,7 @@ func (c Native) Encode(b []byte) []byte {
 	binary.BigEndian.PutUint64(b[posIndexTime:], uint64(c.IndexMillis))
 	binary.BigEndian.PutUint64(b[posMasterFlushed:], uint64(c.MasterFlushed))
 	binary.BigEndian.PutUint64(b[posConfirm:], uint64(c.Confirm))
+	binary.BigEndian.PutUint64(b[posFlushedCopy:], ^uint64(c.MasterFlushed))
 	return b
 }
 
@@ -55,6 +59,16 @@ func DecodeNative(b []byte) (Native, bool) {
 		PhysicMillis: at(posPhysicTime), LogicsMillis: at(posLogicsTime), IndexMillis: at(posIndexTime),
 		MasterFlushed: ha.LogOffset(at(posMasterFlushed)), Confirm: ha.LogOffset(at(posConfirm)),
 	}, true
+}
+
+// FlushedIsTorn reports a native checkpoint whose MasterFlushed differs from its copy. The file is written in place,
+// so a power loss can leave any value there. RocketMQ and releases before 0.11.0 write no copy.
+func FlushedIsTorn(b []byte) bool {
+	if len(b) < posFlushedCopy+8 {
+		return false
+	}
+	inverted := binary.BigEndian.Uint64(b[posFlushedCopy:])
+	return inverted != 0 && ^inverted != binary.BigEndian.Uint64(b[posMasterFlushed:])
 }
 
 // Bound is the store time up to which the log and its queues were durable.

@@ -2,6 +2,7 @@ package checkpoint
 
 import (
 	"encoding/binary"
+	"slices"
 	"testing"
 )
 
@@ -12,4 +13,22 @@ func FuzzFloor(f *testing.F) {
 			t.Fatalf("decoded %+v", m)
 		}
 	})
+}
+
+func TestAnyGarbledByteOfTheFlushedOffsetShows(t *testing.T) {
+	written := Native{MasterFlushed: 349, Confirm: 349}.Encode(make([]byte, NativeBytes))
+	if FlushedIsTorn(written) {
+		t.Error("a whole checkpoint counts as torn")
+	}
+	for i := range 8 {
+		garbled := slices.Clone(written)
+		garbled[posMasterFlushed+i] ^= 0xA0
+		if !FlushedIsTorn(garbled) {
+			t.Errorf("byte %d is garbled, and the offset is believed", i)
+		}
+	}
+	clear(written[posFlushedCopy:])
+	if FlushedIsTorn(written) || FlushedIsTorn(written[:posConfirm+8]) {
+		t.Error("a checkpoint without a copy counts as torn")
+	}
 }

@@ -110,12 +110,13 @@ func readQueues(s *Survey, name string) {
 }
 
 func readCheckpoint(s *Survey, name string) {
-	native := read(s, name, func(b []byte) (checkpoint.Native, error) {
-		c, _ := checkpoint.DecodeNative(b) // a short one is the zero checkpoint, which trusts nothing
-		return c, nil
+	s.Checkpoint = read(s, name, func(b []byte) (verdict.Checkpoint, error) {
+		s.Whole.Checkpoint, _ = checkpoint.DecodeNative(b) // a short one is the zero checkpoint, which trusts nothing
+		if checkpoint.FlushedIsTorn(b) {
+			return verdict.Checkpoint{}, nil
+		}
+		return verdict.Checkpoint{Flushed: s.Whole.Checkpoint.MasterFlushed}, nil
 	})
-	s.Whole.Checkpoint = native.Value
-	s.Checkpoint = verdict.File[verdict.Checkpoint]{State: native.State, Value: verdict.Checkpoint{Flushed: native.Value.MasterFlushed}}
 }
 
 func readFields(s *Survey, name, kind string) verdict.File[sidefile.Fields] {

@@ -142,6 +142,7 @@ type Vote struct {
 // Checkpoint is RocketMQ's checkpoint.
 type Checkpoint struct {
 	// Flushed is the durable offset if Lockstep wrote the file, and means something else if RocketMQ did.
+	// It is 0 if a write has torn it.
 	Flushed ha.LogOffset
 }
 
