@@ -54,3 +54,11 @@ var _ = add(
 		Drills: []string{"R"}, Survivor: true, Scope: "expiry-setting",
 	},
 )
+
+var _ = add(Mutant{
+	Name: "lone-clock-is-believed", Rule: "R14",
+	Why:  "A lone broker that starts with its clock ahead deletes unexpired messages an hour later.",
+	File: expiryPart + "rule.go",
+	Old:  " && !oldWithoutPause && mayWait:", New: " && !oldWithoutPause && false:",
+	Plan: "lone-broker-starts-with-its-clock-ahead", Scope: "expiry-lone",
+})

@@ -24,6 +24,8 @@ type Arrivals struct {
 	list []arrival // ascending
 	// opened is when the segments of the recovered log were first seen, or 0.
 	opened node.Time
+	// starts has the store times of segments' first records, ascending by offset. They are read only when a ruling needs them.
+	starts []storage.SegmentDate
 }
 
 func (cl *Log) noteArrival(offset ha.LogOffset, storedMillis int64) {
@@ -39,6 +41,7 @@ func (cl *Log) noteArrival(offset ha.LogOffset, storedMillis int64) {
 // keep forgets the records outside [first, end).
 func (as *Arrivals) keep(first, end ha.LogOffset) {
 	as.list = slices.DeleteFunc(as.list, func(a arrival) bool { return a.offset < first || a.offset >= end })
+	as.starts = slices.DeleteFunc(as.starts, func(d storage.SegmentDate) bool { return d.Offset < first || d.Offset >= end })
 }
 
 // Held is how long this process has had the record that begins a segment. The log must hold that record.

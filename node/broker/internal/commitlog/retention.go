@@ -37,6 +37,8 @@ type retention struct {
 	firstRead bool
 	// dating is the search for the oldest segment's store time.
 	dating expiry.Dating
+	// readsStarts says that op is a read for Arrivals.starts.
+	readsStarts bool
 }
 
 // settleRetention looks at the oldest segment at each interval. Its age is the
@@ -105,7 +107,12 @@ func (cl *Log) heldBySlave(off ha.LogOffset) bool {
 // retentionDone looks at the age that was read, or takes the new minimum.
 func (cl *Log) retentionDone(r *storage.Result) {
 	t := &cl.retention
-	t.op, t.deletes = 0, false
+	readStart := t.readsStarts
+	t.op, t.deletes, t.readsStarts = 0, false, false
+	if readStart && !errors.Is(r.Err, storage.ErrStale) {
+		cl.startRead(r)
+		return
+	}
 	if errors.Is(r.Err, storage.ErrStale) || errors.Is(r.Err, storage.ErrRange) {
 		return
 	}
@@ -149,11 +156,46 @@ func (cl *Log) storeTimeRead(r *storage.Result) {
 	seg := ha.LogOffset(cl.o.MappedFileSizeCommitLog)
 	step := seg + (r.Op.Off-t.through)/seg/4*seg
 	next := min(r.Op.Off+step, (cl.marks.durable-1)/seg*seg)
-	switch {
-	case !dated && next > r.Op.Off:
+	if !dated && next > r.Op.Off {
 		cl.readStoreTime(next)
-	case cl.Expiry.Expired(t.through, t.dating.Stored):
+		return
+	}
+	switch ruling := cl.Expiry.RuleOnReadable(t.through, t.dating.Stored, cl.Arrivals.starts); {
+	case ruling.Expired():
 		cl.expire("")
+	case ruling == expiry.PauseUnconfirmed:
+		cl.readNextStart()
+	}
+}
+
+// readNextStart reads when the next segment began, which may divide the longest pause. It reports whether one was left.
+func (cl *Log) readNextStart() bool {
+	t, starts := &cl.retention, cl.Arrivals.starts
+	last := t.through
+	if len(starts) > 0 {
+		last = max(last, starts[len(starts)-1].Offset)
+	}
+	next := last + ha.LogOffset(cl.o.MappedFileSizeCommitLog)
+	t.readsStarts = next < cl.marks.durable
+	if t.readsStarts {
+		cl.readStoreTime(next)
+	}
+	return t.readsStarts
+}
+
+// startRead notes a segment's first store time, and looks at the oldest segment again after the last.
+// An unreadable record gets the time 0, and is left to the scrub.
+func (cl *Log) startRead(r *storage.Result) {
+	if cl.cut.wanted || cl.store.Failed() || cl.role.Stop() != role.StopNot {
+		return
+	}
+	start := storage.SegmentDate{Offset: r.Op.Off}
+	if stored, ok := storeMillis(r.Bytes, r.Op.Off, cl.check); ok {
+		start.Millis = stored
+	}
+	cl.Arrivals.starts = append(cl.Arrivals.starts, start)
+	if !cl.readNextStart() {
+		cl.retention.next = cl.env.Now.Mono
 	}
 }
 

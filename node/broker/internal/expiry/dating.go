@@ -2,6 +2,8 @@ package expiry
 
 import (
 	"cmp"
+	"slices"
+	"time"
 
 	"lockstep/storage"
 )
@@ -28,4 +30,16 @@ func (d *Dating) Offer(stored storage.SegmentDate, nowMillis int64) (done bool) 
 	}
 	d.Stored = stored
 	return true
+}
+
+// longestPause is the longest of the intervals into which some store times divide the time between two instants.
+// It leaves out a store time that is out of order, which a wrong clock gave. That only makes the result longer.
+func longestPause(fromMillis int64, between []storage.SegmentDate, nowMillis int64) time.Duration {
+	longest, next := int64(0), nowMillis
+	for _, d := range slices.Backward(between) {
+		if fromMillis <= d.Millis && d.Millis <= next {
+			longest, next = max(longest, next-d.Millis), d.Millis
+		}
+	}
+	return max(milliseconds(longest), Opinion{ClockMillis: next}.since(fromMillis))
 }

@@ -13,6 +13,13 @@
 // segment for an hour, or for fileReservedTime if that is shorter. The time runs from when the process first leads
 // or has caught up with a master, because controllers may return long after the brokers.
 //
+// # With one clock
+//
+// A lone broker cannot tell a long stop from a clock that was set forward during a short one. Nor can one whose peers
+// are silent. But such a step lies between the beginnings of two segments, or after the last. So on a disk below
+// diskMaxUsedSpaceRatio, the longest of those pauses does not count towards the age of a readable segment. Under a
+// steady load that keeps one segment more. It ends once the process has run for fileReservedTime.
+//
 // # When replicas disagree
 //
 // A disk below diskMaxUsedSpaceRatio can afford to wait. The longest value in any file counts, and all clocks
@@ -41,7 +48,8 @@
 // except within the known limits of the fault model, and an expired one must go unless the rule names a reason.
 //
 //   - In one enumeration, a single replica has a wrong clock, file or override.
-//   - In the other, the override has changed and any number of replicas lack the change. A peer answers, is of an
+//   - In the second, the override has changed and any number of replicas lack the change. A peer answers, is of an
 //     earlier release, refuses, is silent or has no known address. The replica looks until its wait is over.
 //     In a DLedger group it may also be cut off from its leader, or have been.
+//   - In the third, a lone broker's clock was stepped at any point of its log, and perhaps stepped back.
 package expiry

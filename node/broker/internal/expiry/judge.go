@@ -88,13 +88,14 @@ func (j *Judge) RetainedSince() int64 {
 	return max(1, j.now.Wall-reserved.Milliseconds())
 }
 
-// Expired says whether retention may delete the segment in front of an offset, by a record behind it.
-func (j *Judge) Expired(end ha.LogOffset, behind storage.SegmentDate) bool {
+// RuleOnReadable judges for retention the segment that ends at an offset, by a record after it.
+// later has the store times at which some of the following segments began, in the log's order.
+func (j *Judge) RuleOnReadable(end ha.LogOffset, behind storage.SegmentDate, later []storage.SegmentDate) Ruling {
 	return j.decide(func() *Aging {
 		a := j.evidence(end, behind)
-		a.Readable = true
+		a.Readable, a.LongestPause = true, longestPause(behind.Millis, later, j.now.Wall)
 		return a
-	}).Expired()
+	})
 }
 
 // Rule judges the lost or damaged segment in front of a record.

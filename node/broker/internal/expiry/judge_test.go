@@ -57,6 +57,7 @@ func TestConsumersGetAnHourFromTheFirstMaster(t *testing.T) {
 	r.now.Wall = nowMillis
 	r.start(fileValue, Memory{})
 	old := storage.SegmentDate{Offset: segmentEnd, Millis: millisAt(-4 * day)}
+	hourly := startsEach(time.Hour, old.Millis, nowMillis)
 	for i, step := range []struct {
 		does    activity
 		lasts   time.Duration
@@ -65,7 +66,7 @@ func TestConsumersGetAnHourFromTheFirstMaster(t *testing.T) {
 		r.does = step.does
 		r.judge.Settle()
 		r.pass(step.lasts)
-		if got := r.judge.Expired(segmentEnd, old); got != step.expired {
+		if got := r.judge.RuleOnReadable(segmentEnd, old, hourly).Expired(); got != step.expired {
 			t.Errorf("step %d: expired = %v, want %v", i, got, step.expired)
 		}
 	}

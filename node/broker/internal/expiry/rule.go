@@ -74,6 +74,9 @@ type Aging struct {
 	Readable bool
 	// Served is the time since this process first led its group, or had caught up with its master. Until then it is 0.
 	Served time.Duration
+	// LongestPause is the longest time since Stored in which no segment is known to have begun, by the wall clock.
+	// A step of that clock which no process saw lies in one such pause.
+	LongestPause time.Duration
 
 	Own Opinion
 	// Jumped is how far this broker's wall clock has gained on its monotonic clock since the start.
@@ -114,6 +117,8 @@ const (
 	SeenYoung
 	// JumpUnconfirmed is old only by a step of this broker's clock, which no peer shares.
 	JumpUnconfirmed
+	// PauseUnconfirmed is old only with its longest pause, and no second clock says that this time has really passed.
+	PauseUnconfirmed
 	// Agreed has expired by every clock.
 	Agreed
 	// MayHaveStamped is young by a clock that may have given the store time, and is then right whatever it shows.
@@ -131,7 +136,7 @@ func (r Ruling) Expired() bool { return r == HeldLongEnough || r == Agreed || r 
 func (r Ruling) WantsPoll() bool { return r != Young && r != ConsumersAwaited && !r.Expired() }
 
 // Decide says whether a segment is older than fileReservedTime (R14). One replica's wrong clock or
-// outdated setting expires nothing while another replica answers.
+// outdated setting expires nothing while another replica answers. Nor does one step of a lone clock, while the disk has room.
 func Decide(a *Aging) Ruling {
 	mayWait := a.Pressure == Relaxed && !a.Recovering
 	switch {
@@ -145,6 +150,8 @@ func Decide(a *Aging) Ruling {
 	limit := a.reserved() + a.Poll.Age
 	votes := a.count(limit)
 	oldWithoutJump := a.Own.since(a.Stored.Millis)-a.Jumped >= limit
+	oldWithoutPause := a.Own.since(a.Stored.Millis)-a.LongestPause >= limit
+	ownClockAlone := votes.young == 0 && votes.old == 1
 	switch {
 	case mayWait && !a.settingCertain():
 		return SettingUnknown
@@ -158,8 +165,10 @@ func Decide(a *Aging) Ruling {
 		return Undated
 	case votes.seenYoung, 0 < a.AtMost && a.AtMost < limit:
 		return SeenYoung
-	case votes.young == 0 && votes.old == 1 && !oldWithoutJump && a.Pressure < Critical:
+	case ownClockAlone && !oldWithoutJump && a.Pressure < Critical:
 		return JumpUnconfirmed
+	case ownClockAlone && !oldWithoutPause && mayWait:
+		return PauseUnconfirmed
 	case votes.young == 0:
 		return Agreed
 	case votes.ownMayHaveStamped, votes.masterMayHaveStamped && a.Pressure < Critical:

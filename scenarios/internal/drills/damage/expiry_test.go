@@ -191,3 +191,28 @@ func TestReplicasDeleteTogether(t *testing.T) {
 	x.pass(reserved)
 	x.wantDeleted(true)
 }
+
+func TestLoneBrokerCountsAllButItsLongestPause(t *testing.T) {
+	sample.LeaveToCI(t)
+	c := newCluster(Cell{Place: Place{Mode: broker.ModeClassic, Nodes: 1}, Faults: []Fault{{Role: Master}}, Seed: 1})
+	t.Cleanup(func() { c.world.Close() })
+	lone := c.brokers[0]
+	c.tune[lone] = func(o *broker.Options) { o.FileReservedTime = 110 * time.Minute }
+	x := aging{&trial{cluster: c}, t}
+	x.must(c.await(c.unsettled))
+	x.fillSegments()
+	oldEnd := x.broker(lone).Status().End
+	x.pass(30 * time.Minute)
+	x.fillSegments()
+	x.pass(30 * time.Minute)
+	x.fillSegments()
+	x.step(lone, fourDays)
+	x.bounce(lone)
+	x.fillSegments()
+	x.bounce(lone) // Now the log has the step too.
+	x.pass(65 * time.Minute)
+	x.wantDeleted(true)
+	if first := x.broker(lone).Status().Min; first > oldEnd {
+		t.Errorf("the log begins at %d, but only the segments before %d have expired", first, oldEnd)
+	}
+}

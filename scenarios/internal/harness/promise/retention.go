@@ -2,6 +2,7 @@ package promise
 
 import (
 	"cmp"
+	"errors"
 	"slices"
 	"time"
 
@@ -16,11 +17,11 @@ import (
 )
 
 var _ = observe(func(w *Watch) sim.Observer {
-	return &retention{w: w, filled: map[segmentEnd]int64{}, leads: map[string]bool{}, wrote: map[string][]ha.LogOffset{}}
+	return &retention{w: w, filled: map[segmentEnd]int64{}, leads: map[string]bool{}, wrote: map[string][]ha.LogOffset{}, short: map[string]bool{}}
 })
 
 // retention demands that a broker deletes only segments that are truly older than fileReservedTime. Its
-// wall clock is an excuse only for a segment that this process has not written itself.
+// wall clock is an excuse only for a segment that this process has not written itself, and never for a lone broker with room.
 type retention struct {
 	sim.Deaf
 	w *Watch
@@ -30,6 +31,8 @@ type retention struct {
 	leads map[string]bool
 	// wrote lists the ends of the segments that each running broker has filled as master.
 	wrote map[string][]ha.LogOffset
+	// short says which brokers' disks have been full, or above diskMaxUsedSpaceRatio.
+	short map[string]bool
 }
 
 type segmentEnd struct {
@@ -62,6 +65,7 @@ func (x *retention) OnLife(l sim.LifeChange) {
 
 // OnDisk checks a deletion as it takes effect.
 func (x *retention) OnDisk(name string, r *storage.Result) {
+	x.noteRoom(name, r)
 	if r.Op.Kind != storage.OpExpire || r.Err != nil {
 		return
 	}
@@ -77,17 +81,25 @@ func (x *retention) OnDisk(name string, r *storage.Result) {
 		return
 	}
 	byClock := time.Duration(x.w.nodes.WallMillis(name)-first.StoreMillis) * time.Millisecond
-	if expiredEarly(o.FileReservedTime, age, byClock, slices.Contains(x.wrote[name], r.Op.Off)) {
+	aloneWithRoom := x.w.setup.Brokers() == 1 && !x.short[name]
+	if expiredEarly(o.FileReservedTime, age, byClock, aloneWithRoom || slices.Contains(x.wrote[name], r.Op.Off)) {
 		x.w.fail("expired-early", "%s deletes its log below %d, which is %v old, and %v by its clock; fileReservedTime is %v",
 			name, r.Op.Off, age, byClock, o.FileReservedTime)
 	}
 }
 
+func (x *retention) noteRoom(name string, r *storage.Result) {
+	measured := r.Op.Kind == storage.OpUsage && r.Err == nil
+	if errors.Is(r.Err, storage.ErrDiskFull) || measured && 100*r.Usage.Ratio() >= float64(x.w.setup.View().Broker(name).DiskMaxUsedSpaceRatio) {
+		x.short[name] = true
+	}
+}
+
 // expiredEarly allows for the drift of a monotonic clock, and for a step too small for the writer to correct.
-func expiredEarly(reserved, age, byClock time.Duration, wrote bool) bool {
+func expiredEarly(reserved, age, byClock time.Duration, knowsAge bool) bool {
 	least := reserved - reserved/20
 	if byClock < reserved {
 		return age < least
 	}
-	return wrote && age < least-time.Second/2
+	return knowsAge && age < least-time.Second/2
 }
