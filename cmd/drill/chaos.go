@@ -18,7 +18,7 @@ func chaosCommand() *cobra.Command {
 	var names []string
 	c := &cobra.Command{
 		Use:   "chaos",
-		Short: "Run nine failure exercises on real processes under a stock RocketMQ client",
+		Short: "Inject failures into real processes under a stock RocketMQ client",
 		Long: `chaos starts three brokers, three controllers and a name server as processes on loopback,
 produces and consumes with a stock client, injects a fault, and reconciles every key with the
 logs on disk. In a checkout it builds what it needs. The exercises:

@@ -109,9 +109,6 @@ Try it on this machine:
 Each daemon answers HTTP at its adminPort, by default its port + 1000: /livez,
 /readyz, /writable (a broker's only while it is master and takes sends), /metrics.
 
-Daemons ignore SIGHUP. While stderr is blocked they keep 1 MiB of log lines, then
-drop lines and report how many.
-
 Exit codes: 0 stopped as asked, 1 something failed or a port is busy, 64 the configuration or the
 store cannot be used (the message says what to change), 70 the disk failed. Do
 not restart automatically after 64 and 70.`,
