@@ -1,6 +1,7 @@
 package namesrv
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -12,17 +13,27 @@ import (
 // that list, most message groups would change their queue and overtake their earlier messages. So the roster has
 // each group's queues of such topics, as its master last registered them, and proxies are told those of absent groups.
 
+// Remoting producers choose the queue themselves, from those of their route that have a master. A route with
+// orderTopicConf overrules that list. So while a group is away, a FIFO topic's route names all its queues there.
+
+// keyedTopic is a group's part of a topic that takes message groups.
+type keyedTopic struct {
+	Queues wire.QueueData `json:"queues"`
+	// FIFO is false for a MIXED topic, whose sends without a key must not fail for an absent group.
+	FIFO bool `json:"fifo,omitempty"`
+}
+
 // maxRetired bounds the names of removed groups that are told to proxies.
 const maxRetired = 16
 
-// noteKeyedTopics takes the topics of a master's registration, and reports whether that has changed the roster.
+// noteKeyedTopics takes the topics of a master's registration as its group now routes them, and reports whether that has changed the roster.
 // All groups together keep at most limit topics. A registration that would exceed that changes nothing.
-func (rs *rosters) noteKeyedTopics(r *registration, limit int) bool {
+func (rs *rosters) noteKeyedTopics(g *group, r *registration, limit int) bool {
 	entry, enrolled := rs.current[r.head.BrokerName]
 	if !enrolled {
 		return false
 	}
-	keyed := map[string]wire.QueueData{}
+	keyed := map[string]keyedTopic{}
 	if incremental := len(r.names) <= 1; incremental {
 		maps.Copy(keyed, entry.Keyed)
 	}
@@ -32,9 +43,7 @@ func (rs *rosters) noteKeyedTopics(r *registration, limit int) bool {
 			delete(keyed, name)
 			continue
 		}
-		keyed[strings.Clone(name)] = wire.QueueData{
-			BrokerName: r.head.BrokerName, Perm: t.Perm, ReadQueueNums: t.ReadQueueNums, WriteQueueNums: t.WriteQueueNums,
-		}
+		keyed[strings.Clone(name)] = keyedTopic{Queues: g.topics[name], FIFO: t.IsFIFO()}
 	}
 	if maps.Equal(keyed, entry.Keyed) || rs.current.keyedTopics()-len(entry.Keyed)+len(keyed) > limit {
 		return false
@@ -49,6 +58,16 @@ func (r roster) keyedTopics() (n int) {
 		n += len(entry.Keyed)
 	}
 	return n
+}
+
+// changeKeyedPerm follows an operator's change of a group's routes. It reports whether the roster has such topics.
+func (rs *rosters) changeKeyedPerm(group string, change func(int32) int32) bool {
+	keyed := rs.current[group].Keyed
+	for name, t := range keyed { // tidy:unordered each is changed alone
+		t.Queues.Perm = change(t.Queues.Perm)
+		keyed[name] = t
+	}
+	return len(keyed) > 0
 }
 
 // deleteKeyedTopic forgets a topic in one cluster, or in all for "". It reports whether that has changed the roster.
@@ -77,9 +96,37 @@ func (n *NameServer) awayQueues(topic string) (away []wire.QueueData) {
 	for name, entry := range n.rosters.current { // tidy:unordered sorted below
 		q, has := entry.Keyed[topic]
 		if g := n.groups.byName[name]; has && (g == nil || g.slot(masterRole) == nil) {
-			away = append(away, q)
+			away = append(away, q.Queues)
 		}
 	}
-	slices.SortFunc(away, func(a, b wire.QueueData) int { return strings.Compare(a.BrokerName, b.BrokerName) })
+	slices.SortFunc(away, byGroupName)
 	return away
 }
+
+// pinnedQueues is the orderTopicConf under which a FIFO topic's keys keep their queues, or "" if none would move.
+// None moves if no group can take sends either. A client with such an empty list asks for the route at each send.
+func (n *NameServer) pinnedQueues(topic string, listed []wire.QueueData) string {
+	takesNoSends := func(q wire.QueueData) bool { return q.Perm&wire.PermWrite == 0 || q.WriteQueueNums == 0 }
+	away := slices.DeleteFunc(n.awayQueues(topic), func(q wire.QueueData) bool {
+		return takesNoSends(q) || !n.rosters.current[q.BrokerName].Keyed[topic].FIFO
+	})
+	if len(away) == 0 {
+		return ""
+	}
+	present := slices.DeleteFunc(slices.Clone(listed), func(q wire.QueueData) bool {
+		return takesNoSends(q) || n.groups.byName[q.BrokerName].slot(masterRole) == nil
+	})
+	if len(present) == 0 {
+		return ""
+	}
+	var parts []string
+	for _, q := range slices.SortedFunc(slices.Values(append(present, away...)), byGroupName) {
+		if strings.ContainsAny(q.BrokerName, ":;") { // the Go and C++ clients would crash
+			return ""
+		}
+		parts = append(parts, fmt.Sprintf("%s:%d", q.BrokerName, q.WriteQueueNums))
+	}
+	return strings.Join(parts, ";")
+}
+
+func byGroupName(a, b wire.QueueData) int { return strings.Compare(a.BrokerName, b.BrokerName) }

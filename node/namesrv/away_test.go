@@ -93,3 +93,55 @@ func TestADeletedTopicIsNotAway(t *testing.T) {
 	restarted.registerTyped(2, broker{group: "a"}, wire.TypeFIFO)
 	restarted.wantAway("")
 }
+
+// wantPinned checks the orderTopicConf that a stock client gets for T.
+func (s *savingServer) wantPinned(want string) {
+	s.t.Helper()
+	var route wire.RouteData
+	if err := wire.UnmarshalBody(s.serve(1, wire.NewRequest(wire.ReqGetRoute, 1, &wire.RouteRequest{Topic: "T"}, nil)).Body, &route); err != nil {
+		s.t.Fatal(err)
+	}
+	if route.OrderTopicConf != want {
+		s.t.Fatalf("orderTopicConf = %q, want %q", route.OrderTopicConf, want)
+	}
+}
+
+func TestRemotingProducersKeepTheQueuesOfAFIFOTopic(t *testing.T) {
+	for kind, want := range map[string]string{wire.TypeFIFO: "a:4;b:4", wire.TypeMixed: "", "NORMAL": ""} {
+		s := startWithTwoGroups(t, kind)
+		s.wantPinned("")
+		s.down(2)
+		s.wantPinned(want)
+		s.registerTyped(4, broker{group: "a", role: 1, acting: wire.True}, kind)
+		s.wantPinned(want)
+
+		restarted := startSaving(t, s.file)
+		restarted.registerTyped(3, broker{group: "b"}, kind)
+		restarted.wantPinned(want)
+
+		s.down(3)
+		s.wantPinned("")
+		s.registerTyped(2, broker{group: "a"}, kind)
+		s.registerTyped(3, broker{group: "b"}, kind)
+		s.wantPinned("")
+	}
+}
+
+func TestADrainedGroupGetsNoKeysBackWhenItStops(t *testing.T) {
+	s := startWithTwoGroups(t, wire.TypeFIFO)
+	wipe := wire.NewRequest(wire.ReqWipeWritePerm, 1, nil, nil)
+	wipe.Head.Ext.Set("brokerName", "b")
+	s.serve(1, wipe)
+	s.down(3)
+	s.wantPinned("")
+	s.wantAway("b has 4 queues with permission 4")
+}
+
+func TestNoClientGetsAnOrderConfThatItCannotRead(t *testing.T) {
+	s := startSaving(t, nil)
+	s.registerTyped(2, broker{group: "a;x"}, wire.TypeFIFO)
+	s.registerTyped(3, broker{group: "b"}, wire.TypeFIFO)
+	s.down(3)
+	s.wantAway(bIsAway)
+	s.wantPinned("")
+}

@@ -23,7 +23,7 @@ type rosterEntry struct {
 	// Other groups may then have run too, and be stopped since.
 	Late bool `json:"late,omitempty"`
 	// Keyed has its queues of the topics that take message groups, by topic. See away.go.
-	Keyed map[string]wire.QueueData `json:"keyed,omitempty"`
+	Keyed map[string]keyedTopic `json:"keyed,omitempty"`
 }
 
 // rosters are saved with the KV table.

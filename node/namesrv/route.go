@@ -36,6 +36,8 @@ func (n *NameServer) route(f *wire.Frame) answer {
 	}
 	if _, wanted := f.Head.Ext.Get(wire.AwayField); wanted {
 		r.Away, r.Retired = n.awayQueues(h.Topic), n.rosters.retired
+	} else if r.OrderTopicConf == "" {
+		r.OrderTopicConf = n.pinnedQueues(h.Topic, r.QueueDatas)
 	}
 	return success().withBody(&r)
 }
@@ -192,6 +194,9 @@ func (n *NameServer) setWritePerm(f *wire.Frame, counter string, change func(int
 			q.Perm = change(q.Perm)
 			g.topics[t] = q
 			count++
+		}
+		if n.rosters.changeKeyedPerm(name, change) {
+			n.kv.due = n.kv.enabled
 		}
 	}
 	a := success()

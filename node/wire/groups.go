@@ -6,7 +6,7 @@ const RosterField = "lsRoster"
 // RosterPartial is the RosterField of an answer whose roster may lack a stopped group.
 const RosterPartial = "partial"
 
-// AwayField asks a name server for RouteData.Away and RouteData.Retired.
+// AwayField asks a name server for RouteData.Away and RouteData.Retired, in place of an orderTopicConf that lists absent groups.
 const AwayField = "lsAway"
 
 // ReqForgetGroup takes a stopped broker group out of a name server's roster.

@@ -86,6 +86,7 @@ func (n *nameServers) routes(topics []string) (map[string][]route, error) {
 	requests := make([]wire.Frame, len(topics))
 	for i, topic := range topics {
 		requests[i] = wire.NewRequest(wire.ReqGetRoute, 0, wire.RouteRequest{Topic: topic}, nil)
+		requests[i].Head.Ext.Set(wire.AwayField, "true") // an orderTopicConf is then the operator's
 	}
 	all := map[string][]route{}
 	for _, addr := range n.world.namesrvs() {
