@@ -308,6 +308,7 @@ func TestWhoseDoubtAnOffsetQueryEnds(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			h := newClassicBench(t)
 			c.restart(h)
+			h.pass(2 * time.Minute) // Until then, a new group starts at the promotion.
 			h.sendSome(5)
 			h.callOn(2, wire.ReqQueryConsumerOffset, &wire.QueryOffsetRequest{ConsumerGroup: "young", Topic: "T"}, nil)
 			h.sendSome(5)

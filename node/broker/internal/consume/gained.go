@@ -33,6 +33,9 @@ func (cs *Service) goesBack(q *pullQuery, m *member) bool {
 	if knowsOffset && !sub.Differs() || q.offset < 0 {
 		return false
 	}
+	if q.asMaster && m == nil && q.progress == unknownProgress {
+		cs.startBeforeHeartbeat(q)
+	}
 	e := cs.evidenceOf(q)
 	e.atSlave = !q.asMaster
 	e.notCurrent = e.atSlave && !cs.env.IsCurrent()

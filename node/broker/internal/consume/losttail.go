@@ -49,16 +49,12 @@ func (cs *Service) doubtPositions(now node.Now) {
 	if !mayLackTail {
 		return
 	}
-	queues := cs.log.Queues()
 	cs.tail = lostTail{
 		until:   now.Mono.Add(lostTailTime),
-		ends:    make(map[commitlog.QueueKey]int64, len(queues)),
+		ends:    cs.queueEnds(),
 		trusted: map[node.SessionID]map[metadata.GroupQueue]bool{},
 		served:  map[metadata.GroupQueue]int64{},
 		starts:  map[metadata.GroupQueue]int64{},
-	}
-	for _, que := range queues {
-		cs.tail.ends[commitlog.QueueKey{Topic: que.Topic(), ID: que.ID()}] = que.Next()
 	}
 }
 

@@ -21,6 +21,7 @@ import (
 // its own, so only a master that proves to have no successor moves it (endmoves.go). One without a lease moves nobody.
 //
 // Q7: A group's start is fixed once (starts.go), so that a member which gains a queue later begins there too.
+// A new master allows for groups that began while it was away (lateclients.go).
 //
 // Q8: While a group has several filters, a member's offset is the mark of its own filter (marks.go).
 //

@@ -24,7 +24,7 @@ func (cs *Service) fixStart(k metadata.OffsetKey) (queues int) {
 		young := cs.wholeLogIsYoung() && !cs.beginningExpired(k.Topic, id)
 		q := cs.metadata.Subscription(k).Queue(id)
 		if first < end && !young && !q.HasStart && cs.metadata.Committed(k, id) == metadata.NoOffset {
-			q.Start, q.HasStart = end, true
+			q.Start, q.HasStart = cs.endForNewGroup(k.Topic, id), true
 			cs.metadata.SetQueueState(k, id, q)
 		}
 	}
@@ -39,26 +39,36 @@ func (cs *Service) beginningExpired(topic string, id int32) bool {
 
 // startFor is the group's start in a queue, or metadata.NoOffset if there is none or the connection's consumer has its own idea.
 func (cs *Service) startFor(s node.SessionID, k metadata.OffsetKey, id int32) int64 {
-	fromLast := true
-	if m := cs.clients.memberOn(s, k.Group); m != nil {
-		fromLast = m.fromLast
-	} else if g := cs.clients.consumers[k.Group]; g != nil {
-		fromLast = g.from == wire.ConsumeFromLast
-	}
-	if !fromLast {
+	if !cs.beginsAtEnd(s, k.Group) {
 		return metadata.NoOffset
 	}
 	return cs.metadata.StartOf(k, id)
 }
 
+// beginsAtEnd reports that a connection's consumer has CONSUME_FROM_LAST_OFFSET. Before any heartbeat, that default is assumed.
+func (cs *Service) beginsAtEnd(s node.SessionID, group string) bool {
+	if m := cs.clients.memberOn(s, group); m != nil {
+		return m.fromLast
+	}
+	g := cs.clients.consumers[group]
+	return g == nil || g.from == wire.ConsumeFromLast
+}
+
 // startAt follows a member's pull in a queue where its group has no offset. The first one fixes the start, and a lower one lowers it.
 func (cs *Service) startAt(m *member, k metadata.GroupQueue, offset int64) {
+	if !m.broadcasts {
+		cs.lowerStart(k, offset, m.fromLast)
+	}
+}
+
+// lowerStart lowers a queue's start to an offset. If mayFix is set, it also gives one to a queue that has none.
+func (cs *Service) lowerStart(k metadata.GroupQueue, offset int64, mayFix bool) {
 	key := metadata.OffsetKey{Group: k.Group, Topic: k.Topic}
-	if m.broadcasts || !remembered(key) || offset > cs.log.QueueEnd(k.Topic, k.Queue) || cs.storedOffset(k) != metadata.NoOffset {
+	if !remembered(key) || offset > cs.log.QueueEnd(k.Topic, k.Queue) || cs.storedOffset(k) != metadata.NoOffset {
 		return
 	}
 	start := cs.metadata.StartOf(key, k.Queue)
-	fixes := start == metadata.NoOffset && m.fromLast && cs.metadata.HasRoomFor(key, metadata.Filter{}, k.Queue+1)
+	fixes := start == metadata.NoOffset && mayFix && cs.metadata.HasRoomFor(key, metadata.Filter{}, k.Queue+1)
 	if fixes || offset < start {
 		q := cs.metadata.Subscription(key).Queue(k.Queue)
 		q.Start, q.HasStart = offset, true
