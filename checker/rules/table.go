@@ -209,6 +209,7 @@ var table = []section{
 	}},
 	{"subscription", "Applications that publish and subscribe.", []rule{
 		{"never-arrives", "A subscriber gets each acknowledged message that was sent after it had subscribed."},
+		{"key-moves", "No outage changes the list of queues over which a remoting producer spreads the keys of a FIFO topic."},
 		{"out-of-order", "A subscriber consumes the messages of one FIFO key in their order."},
 		{"wrong-message", "A subscriber gets only valid answers and records."},
 	}},

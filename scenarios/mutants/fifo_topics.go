@@ -23,6 +23,12 @@ var _ = add(
 		File: "node/namesrv/away.go", Old: "has && (g == nil", New: "false && has && (g == nil",
 		Drills: subscriptionDrills,
 	},
+	Mutant{
+		Name: "route-drops-a-stopped-groups-queues", Rule: "FIFO keys",
+		Why:  "during an outage, a remoting producer's selector moves FIFO keys past their backlog",
+		File: "node/namesrv/route.go", Old: `} else if r.OrderTopicConf == "" {`, New: "} else if false {",
+		Plan: "selector-polls-during-an-outage",
+	},
 	// TestNoMessageGroupMovesWhileABrokerGroupIsAway
 	Mutant{
 		Name: "proxy-forgets-a-stopped-group", Rule: "FIFO keys",

@@ -35,6 +35,13 @@ var _ = add(
 		Drills: subscriptionDrills, Survivor: true,
 	},
 	Mutant{
+		Name: "late-group-starts-at-the-end", Rule: "Q7",
+		Why:  "a group that began during an outage skips what was sent until it has found the new master",
+		File: consumePart + "lateclients.go",
+		Old:  "if cs.log.Epochs().Last().Start > 0 {", New: "if false {",
+		Plan: "group-starts-during-an-outage",
+	},
+	Mutant{
 		Name: "start-is-not-told", Rule: "Q7",
 		Why:  "each member of a new group starts a queue at the end that it has then",
 		File: consumePart + "position.go",

@@ -22,7 +22,7 @@ var subscriptions = steps.Fixed(steps.Scripted(14*time.Second, subscriptionsScri
 	Economy: harness.Frugal,
 	Story: "An application begins to read an old topic. It deploys a release with another tag or topic, runs as a short job, broadcasts, " +
 		"or reads a FIFO topic. The master or a slave dies meanwhile. In fifo-outage, a whole broker group stops and the proxy restarts. " +
-		"In the last two variants, the master is moved or stopped during a deployment, and forwards. " +
+		"In two variants, the master is moved or stopped during a deployment, and forwards. In the last, the application starts while all brokers are down. " +
 		"The group gets every message that was sent after it had subscribed, and each FIFO key in order.",
 	Variants: workload.ApplicationKinds(),
 	Pin:      func(*prng.Source, *harness.Setup) {},
@@ -61,6 +61,10 @@ func subscriptionsScript(r *harness.Run, lasts time.Duration) {
 			r.Strike(sim.CrashExit, lasts/2, r.Resolve("@brokers/b")...)
 			r.Strike(sim.CrashExit, time.Second, harness.ProxyNode(0))
 		})
+		return
+	}
+	if r.Setup.Is(workload.StartsInOutage) {
+		r.After(lasts/8, func() { r.Strike(sim.Stop, lasts/3, r.Resolve("@brokers/a")...) })
 		return
 	}
 	if r.Setup.Is(workload.AddsTagAtSwitch, workload.AddsTagAtStop) {

@@ -46,6 +46,8 @@ const (
 	// AddsTagAtSwitch and AddsTagAtStop are AddsTag for a drill in which the former master forwards.
 	AddsTagAtSwitch setup.Variant = "adds-tag-at-switch"
 	AddsTagAtStop   setup.Variant = "adds-tag-at-stop"
+	// StartsInOutage is a new group that starts while the broker group has no master, and finds the next one late.
+	StartsInOutage setup.Variant = "starts-in-outage"
 )
 
 // applicationKind is what a kind of application does.
@@ -58,6 +60,8 @@ type applicationKind struct {
 	canaries bool
 	// keepsRoute says that a route lasts for several steps of a deployment, and that every broker in it gets heartbeats.
 	keepsRoute bool
+	// startsInOutage says that its first process waits for an outage.
+	startsInOutage bool
 	// handlerTime is the longest time for a message. Each process draws its own.
 	handlerTime time.Duration
 
@@ -82,6 +86,7 @@ var (
 		{name: FIFOOutage, processes: 1, pops: true, fifo: true, handlerTime: time.Second},
 		{name: AddsTagAtSwitch, processes: 3, changes: tagChanges[:1], keepsRoute: true},
 		{name: AddsTagAtStop, processes: 3, changes: tagChanges[:1], keepsRoute: true},
+		{name: StartsInOutage, processes: 1, startsInOutage: true},
 	}
 
 	// drawnKinds cover the others: a deployment that rolls also adds tags and topics.
@@ -169,6 +174,9 @@ func startApplication(c *Client) {
 	c.World.Observe(newSubscriptionWatch(a))
 	a.startProducer()
 	a.keepDeploying()
+	if name == FIFOOutage {
+		a.watchQueueList()
+	}
 	c.Drain = a.drain
 }
 

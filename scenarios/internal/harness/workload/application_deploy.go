@@ -76,6 +76,8 @@ func (a *subscriberApp) deploy() {
 	case !a.producer.hasAged():
 	case r.pause > 0:
 		r.pause--
+	case a.startsInOutage:
+		a.startInOutage()
 	case a.job:
 		a.runJob()
 	case a.canaries && r.next == 1 && r.previous != nil && a.Rnd.Chance(1, 3):
@@ -110,6 +112,36 @@ func (a *subscriberApp) runJob() {
 			p.running = false
 		}
 	})
+}
+
+// routeLag is how much later than the producers an application that has started in an outage finds the master.
+const routeLag = 2 * time.Second
+
+// startInOutage starts the only process if there is no master. A real one would consume from other broker groups at once,
+// so all later messages are owed to it.
+func (a *subscriberApp) startInOutage() {
+	p := a.processes[0]
+	if p.running || a.masterServes() {
+		return
+	}
+	p.release, p.running = a.rollout.target, true
+	for _, w := range p.release {
+		a.judge.Begin(checker.Interest{Subscriber: p.subscriber, BrokerGroup: setup.GroupName(0), Topic: w.topic, Tag: w.tag}, a.World.Now())
+	}
+	var findMaster func()
+	findMaster = func() {
+		if !a.masterServes() {
+			a.After(routeLag, findMaster)
+			return
+		}
+		a.After(routeLag, func() { p.start(p.release) })
+	}
+	findMaster()
+}
+
+func (a *subscriberApp) masterServes() bool {
+	master := a.BrokerAt(a.masterOf(0))
+	return master != nil && master.Status().Serving
 }
 
 // replace stops a process if it runs, and starts the target release in its place.
