@@ -136,6 +136,15 @@ func (n *Net) passSharedLink(now int64, id uint32, side int, pk *packet) int64 {
 	return at
 }
 
+// LastArrival is when the newest packet from a to b arrives, or has arrived.
+func (n *Net) LastArrival(a, b int) (at int64) {
+	n.between(a, b, func(id uint32) {
+		s := &n.streams[id]
+		at = max(at, s.pipe[slices.Index(s.node[:], a)].last)
+	})
+	return at
+}
+
 // postpone delays each packet by what another stream sends of [begin, end) before that packet has left.
 // A call of Fire that now comes too early asks for a later one.
 func (p *pipe) postpone(begin, end service) {

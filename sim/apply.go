@@ -135,6 +135,9 @@ func (w *World) applyLink(x atom, on bool) {
 		w.net.AddCorrupt(a, b, s*arg)
 	case Bandwidth:
 		w.net.SetBandwidth(a, b, w.narrowest(Bandwidth, a, b))
+		if !on {
+			x.fault.Drained = max(x.fault.Drained, w.net.LastArrival(a, b))
+		}
 	case Reset:
 		// Both orders of a pair are atoms; one reset is enough.
 		if on && (a < b || x.fault.Shape == Away) {

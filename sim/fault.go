@@ -121,6 +121,8 @@ type Fault struct {
 	Ended   bool
 	// Hits counts the file operations that a fault of a disk failed or lied about.
 	Hits int64
+	// Drained is when the last frame arrives that was waiting at the end of a Bandwidth fault. Such frames keep their late arrival.
+	Drained int64
 }
 
 // Name is what reports call the fault: its label, or else its kind.

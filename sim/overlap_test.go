@@ -180,6 +180,22 @@ func TestOverlappingBandwidth(t *testing.T) {
 	}
 }
 
+func TestBandwidthNotesWhenItsBacklogHasArrived(t *testing.T) {
+	p := plan(t, "bandwidth c1|s1 at 2s for 1s arg 10", "bandwidth c1|s1 at 40s for 1s arg 100000000")
+	w := New(DefaultOptions(), p)
+	defer w.Close()
+	for _, s := range []NodeSpec{echoSpec("s1"), pingSpec("c1", "s1:1")} {
+		w.Add(s)
+	}
+	w.Run(42 * sec)
+	if narrow := p.Faults[0].Drained; narrow < 4*sec {
+		t.Errorf("a frame at 10 bytes a second has arrived at %d ns", narrow)
+	}
+	if wide := p.Faults[1].Drained; wide > 41*sec+100*ms {
+		t.Errorf("a wide link has a backlog until %d ns", wide)
+	}
+}
+
 // TestFactorsHaveBounds: however many faults of one kind overlap, time does not overflow
 // and clocks do not run backwards.
 func TestFactorsHaveBounds(t *testing.T) {

@@ -27,11 +27,20 @@ func (r *Run) oneWayDue() int64 {
 	}
 	for i := len(r.Judge.Struck) - 1; i >= 0; i-- {
 		s := r.Judge.Struck[i]
-		if endless := s.Fault.For == 0; s.At < due && (endless || s.At+s.Fault.For > due) {
+		if endless := s.Fault.For == 0; s.At < due && (endless || max(s.At+s.Fault.For, s.Fault.Drained) > due) {
 			due = s.At - settles
 		}
 	}
 	return due
+}
+
+// AwaitOneWay runs until the one-way sends that a limit has delayed must be stored. A later fault is then no excuse for their loss.
+func (r *Run) AwaitOneWay() {
+	drained := r.World.Now()
+	for _, s := range r.Judge.Struck {
+		drained = max(drained, s.Fault.Drained)
+	}
+	r.World.Run(drained + int64(OneWaySettles))
 }
 
 // judgeOneWay looks for the one-way sends that have left their clients, and that no fault can have taken.
