@@ -34,8 +34,8 @@ func (d *Dating) Offer(stored storage.SegmentDate, nowMillis int64) (done bool) 
 
 // longestPause is the longest of the intervals into which some store times divide the time between two instants.
 // It leaves out a store time that is out of order, which a wrong clock gave. That only makes the result longer.
-func longestPause(fromMillis int64, between []storage.SegmentDate, nowMillis int64) time.Duration {
-	longest, next := int64(0), nowMillis
+func longestPause(fromMillis int64, between []storage.SegmentDate, toMillis int64) time.Duration {
+	longest, next := int64(0), toMillis
 	for _, d := range slices.Backward(between) {
 		if fromMillis <= d.Millis && d.Millis <= next {
 			longest, next = max(longest, next-d.Millis), d.Millis

@@ -16,7 +16,7 @@
 // # With one clock
 //
 // A lone broker cannot tell a long stop from a clock that was set forward during a short one. Nor can one whose peers
-// are silent. But such a step lies between the beginnings of two segments, or after the last. So on a disk below
+// are silent. But such a step lies between the beginnings of two segments, or between the last and the start. So on a disk below
 // diskMaxUsedSpaceRatio, the longest of those pauses does not count towards the age of a readable segment. Under a
 // steady load that keeps one segment more. It ends once the process has run for fileReservedTime.
 //

@@ -93,7 +93,8 @@ func (j *Judge) RetainedSince() int64 {
 func (j *Judge) RuleOnReadable(end ha.LogOffset, behind storage.SegmentDate, later []storage.SegmentDate) Ruling {
 	return j.decide(func() *Aging {
 		a := j.evidence(end, behind)
-		a.Readable, a.LongestPause = true, longestPause(behind.Millis, later, j.now.Wall)
+		startMillis := j.now.Wall - j.now.Mono.Sub(j.started.Mono).Milliseconds() // by the clock as it is now
+		a.Readable, a.LongestPause = true, longestPause(behind.Millis, later, startMillis)
 		return a
 	})
 }

@@ -74,8 +74,8 @@ type Aging struct {
 	Readable bool
 	// Served is the time since this process first led its group, or had caught up with its master. Until then it is 0.
 	Served time.Duration
-	// LongestPause is the longest time since Stored in which no segment is known to have begun, by the wall clock.
-	// A step of that clock which no process saw lies in one such pause.
+	// LongestPause is the longest time between Stored and this process's start in which no segment is known to have begun.
+	// A step of the wall clock that this process did not see lies in one such pause.
 	LongestPause time.Duration
 
 	Own Opinion
