@@ -41,6 +41,14 @@ var _ = add(
 		Old:  "if cs.log.Epochs().Last().Start > 0 {", New: "if false {",
 		Plan: "group-starts-during-an-outage",
 	},
+	// TestGoConsumerThatForgetsItsOffsetInARebalanceStays
+	Mutant{
+		Name: "go-rebalance-looks-like-a-missed-offset", Rule: "Q9",
+		Why:  "a Go consumer that gives up one queue is moved back in its others, and repeats messages",
+		File: consumePart + "gained.go",
+		Old:  "knowsOffset && goClient && began >= 0", New: "knowsOffset && goClient && began >= 0 && false",
+		Drills: subscriptionDrills, Survivor: true,
+	},
 	Mutant{
 		Name: "start-is-not-told", Rule: "Q7",
 		Why:  "each member of a new group starts a queue at the end that it has then",

@@ -19,7 +19,7 @@ func (cs *Service) sharesOffsets(q *pullQuery, m *member) bool {
 
 // goesBack answers a pull that has not begun where its group stands (Q9), and reports whether it did.
 // Otherwise the pull may fix the group's start. m is the member on the pull's connection, or nil.
-func (cs *Service) goesBack(q *pullQuery, m *member) bool {
+func (cs *Service) goesBack(q *pullQuery, m *member, goClient bool) bool {
 	key, k := q.subscription(), q.groupQueue()
 	sub := cs.metadata.Subscription(key)
 	if row := m.row(key.Topic); q.asMaster && row != nil && sub != nil && sub.Find(row.digest) < 0 {
@@ -27,7 +27,10 @@ func (cs *Service) goesBack(q *pullQuery, m *member) bool {
 		sub = cs.metadata.Subscription(key)
 	}
 	knowsOffset := q.progress > 0 || q.progress != unknownProgress && cs.storedOffset(k) != metadata.NoOffset
-	if knowsOffset {
+	// When the Go client gives up one queue, it forgets its offsets in all the others. Its next pulls are no first ones.
+	if began := min(q.offset, q.progress); knowsOffset && goClient && began >= 0 {
+		cs.firstPulls.keep(q.session, k, began)
+	} else if knowsOffset {
 		cs.firstPulls.forget(q.session, k)
 	}
 	if knowsOffset && !sub.Differs() || q.offset < 0 {

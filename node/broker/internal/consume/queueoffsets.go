@@ -315,6 +315,9 @@ func (cs *Service) ServeQueryOffset(now node.Now, s node.SessionID, f *wire.Fram
 	if off == metadata.NoOffset && cs.metadata.CheckCommit(k, h.QueueID, 0) == nil { // the consumer starts afresh, in this log
 		cs.startAfresh(s, metadata.GroupQueue{Group: k.Group, Topic: k.Topic, Queue: h.QueueID})
 	}
+	if off == metadata.NoOffset && f.FromGoClient() { // It gains the queue anew, so its earlier pulls prove nothing.
+		cs.firstPulls.forget(s, metadata.GroupQueue{Group: k.Group, Topic: k.Topic, Queue: h.QueueID})
+	}
 	if off == metadata.NoOffset && !h.KeepUnset {
 		if start := cs.metadata.StartOfUnreadable(k, h.QueueID); start != metadata.NoOffset {
 			cs.env.ReplyOK(s, f, &wire.OffsetResponse{Offset: start})

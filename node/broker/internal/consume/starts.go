@@ -102,6 +102,7 @@ func (cs *Service) startEarlierPulls(group string, m *member) {
 const maxFirstPulls = 1 << 18
 
 // firstPulls has the lowest offset at which each connection has pulled a queue, while its consumer or its group has no offset there.
+// A Go client's entry stays beyond that.
 type firstPulls struct {
 	lowest map[node.SessionID]map[metadata.GroupQueue]int64
 	count  int
@@ -124,6 +125,15 @@ func (p *firstPulls) note(s node.SessionID, k metadata.GroupQueue, offset int64)
 	}
 	p.lowest[s][detached(k)] = offset
 	return offset
+}
+
+// keep notes a pull that needs no entry yet. Such pulls leave half of the table to the others.
+func (p *firstPulls) keep(s node.SessionID, k metadata.GroupQueue, offset int64) {
+	if p.count < maxFirstPulls/2 {
+		p.note(s, k, offset)
+	} else {
+		p.forget(s, k)
+	}
 }
 
 func (p *firstPulls) forget(s node.SessionID, k metadata.GroupQueue) {
