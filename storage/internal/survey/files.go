@@ -110,6 +110,7 @@ func readQueues(s *Survey, name string) {
 }
 
 func readCheckpoint(s *Survey, name string) {
+	s.Whole.Checkpoint = checkpoint.Native{}
 	s.Checkpoint = read(s, name, func(b []byte) (verdict.Checkpoint, error) {
 		s.Whole.Checkpoint, _ = checkpoint.DecodeNative(b) // a short one is the zero checkpoint, which trusts nothing
 		if checkpoint.FlushedIsTorn(b) {
