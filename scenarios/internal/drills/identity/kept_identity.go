@@ -41,6 +41,7 @@ var keptIdentity = &harness.Drill{
 						}
 					}
 					r.Mark("master lost")
+					r.Sever(sim.Reset, 0, []string{m}, []string{b}) // A real socket would still deliver the rest of the log.
 					r.Strike(sim.CrashExit, time.Duration(f.For), m)
 				})
 			})
