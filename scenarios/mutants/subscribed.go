@@ -38,16 +38,15 @@ var _ = add(
 		Name: "late-group-starts-at-the-end", Rule: "Q7",
 		Why:  "a group that began during an outage skips what was sent until it has found the new master",
 		File: consumePart + "lateclients.go",
-		Old:  "if cs.log.Epochs().Last().Start > 0 {", New: "if false {",
-		Plan: "group-starts-during-an-outage",
+		Old:  "return min(visible, max(first, p.ends[k]))", New: "return visible",
+		Plan: "group-starts-during-an-outage", Scope: "position-late",
 	},
-	// TestGoConsumerThatForgetsItsOffsetInARebalanceStays
 	Mutant{
 		Name: "go-rebalance-looks-like-a-missed-offset", Rule: "Q9",
 		Why:  "a Go consumer that gives up one queue is moved back in its others, and repeats messages",
 		File: consumePart + "gained.go",
 		Old:  "knowsOffset && goClient && began >= 0", New: "knowsOffset && goClient && began >= 0 && false",
-		Drills: subscriptionDrills, Survivor: true,
+		Plan: "go-consumer-gives-up-a-queue",
 	},
 	Mutant{
 		Name: "start-is-not-told", Rule: "Q7",

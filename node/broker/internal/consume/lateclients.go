@@ -51,7 +51,12 @@ func (cs *Service) endForNewGroup(topic string, id int32) int64 {
 	if !cs.awaitsClients() {
 		return visible
 	}
-	return min(visible, max(first, cs.promoted.ends[commitlog.QueueKey{Topic: topic, ID: id}]))
+	return cs.promoted.endOf(commitlog.QueueKey{Topic: topic, ID: id}, first, visible)
+}
+
+// endOf is where a queue ended, within the bounds that it has now.
+func (p promotionEnds) endOf(k commitlog.QueueKey, first, visible int64) int64 {
+	return min(visible, max(first, p.ends[k]))
 }
 
 // startBeforeHeartbeat fixes the start for a push consumer that pulls before its first heartbeat, as the C++ client can.

@@ -84,6 +84,9 @@ func TestAGroupGetsWhatItHasSubscribed(t *testing.T) {
 		"position-forwarded":         {sends: fewest, resubscribes: true, forwards: true},
 		"position-slave":             {sends: 2, oneFilter: true, failedQuery: true, readsAtSlave: true, losesLease: true},
 		"position-slave-filters":     {sends: fewest, readsAtSlave: true, resubscribes: true},
+		"position-late":              {sends: many, oneFilter: true, late: true, failsOver: true, failedQuery: true},
+		"position-go":                {sends: few, goClient: true, overlap: true, failsOver: true, oneFilter: true, failedQuery: true},
+		"position-go-filters":        {sends: fewest, goClient: true, resubscribes: true, overlap: true},
 		"position-ordered":           {sends: many, ordered: true, failsOver: true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -93,5 +96,12 @@ func TestAGroupGetsWhatItHasSubscribed(t *testing.T) {
 			}
 			t.Log(result)
 		})
+	}
+}
+
+func TestALateGroupSkipsIfItsMasterIsReplacedFirst(t *testing.T) {
+	scope := subscribedScope{sends: 1, oneFilter: true, late: true, failsOver: true, replacedSoon: true}
+	if result := scope.search(); result.Violation == "" {
+		t.Errorf("the search finds no skip, so the manual's limit is outdated: %v", result)
 	}
 }

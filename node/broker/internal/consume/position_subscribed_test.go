@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"lockstep/internal/search"
+	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/wire"
 )
@@ -44,6 +45,7 @@ type subscriber struct {
 	lowestPull         int8     // on its connection, or none
 	lowestAtSlave      int8
 	sole               bool // see soleFilter
+	goClient           bool
 }
 
 type subscribedWorld struct {
@@ -56,6 +58,8 @@ type subscribedWorld struct {
 	slaveEnd       int8
 	held           heldCommit
 	begunDirectly  bool // the first member has become a reader of the wide filter on its own connection
+	begunElsewhere bool // the group has begun at another broker group, before this one got its master
+	promotedAt     int8 // the queue's end then, or none if the master does not know it
 }
 
 // heldCommit is a commit of the first member that waits at a former master, which has named that member.
@@ -78,6 +82,9 @@ type subscribedScope struct {
 	sideChannel  bool // queries and commits may come on a connection without a heartbeat
 	resubscribes bool // the first member may change its filter while it holds the queue
 	forwards     bool // the first member may pull and commit through a former master
+	late         bool // the group may begin during an outage
+	replacedSoon bool // the master may then be replaced before it has heard of the group
+	goClient     bool // the first member is the Go client, which may forget its progress
 	ordered      bool // all messages have one key, and count as done only in their order
 }
 
@@ -181,7 +188,11 @@ func (s *subscriber) admits(e evidence, lowest *int8) bool {
 	}
 	e.offset, e.lowestPull = int64(s.position), int64(*lowest)
 	e.progress = progressOf(&wire.PullRequest{CommitOffset: int64(s.progress)}, false, true)
-	if s.progress != none { // It matters no more.
+	switch {
+	case s.progress == none:
+	case s.goClient:
+		*lowest = min(*lowest, s.progress)
+	default: // It matters no more.
 		*lowest = none
 	}
 	r := decide(gainedQueue, e)
@@ -299,6 +310,15 @@ func (w *subscribedWorld) consume(s *subscriber, ordered bool) {
 	}
 }
 
+// endForNewGroup follows the method of Service.
+func (w *subscribedWorld) endForNewGroup() int8 {
+	if w.promotedAt == none {
+		return w.end
+	}
+	p := promotionEnds{ends: map[commitlog.QueueKey]int64{{}: int64(w.promotedAt)}}
+	return int8(p.endOf(commitlog.QueueKey{}, 0, int64(w.end)))
+}
+
 // skips reports an owed message that no member would get any more, if all left and one with the widest filter came.
 func (w *subscribedWorld) skips() bool {
 	filter := narrow
@@ -306,6 +326,9 @@ func (w *subscribedWorld) skips() bool {
 		filter = wide
 	}
 	position, _ := w.query(filter)
+	if w.master.named == [2]bool{} {
+		position = w.endForNewGroup()
+	}
 	return w.owed&^w.done&(1<<position-1) != 0
 }
 
@@ -321,7 +344,8 @@ func (sc *subscribedScope) search() search.Result {
 	seed := maphash.MakeSeed()
 	tables := modelTables{stored: none, start: none, marks: [2]int8{none, none}}
 	absent := subscriber{filter: none, lowestPull: none, lowestAtSlave: none}
-	start := subscribedWorld{master: tables, logged: tables, members: [maxMembers]subscriber{absent, absent}}
+	start := subscribedWorld{master: tables, logged: tables, members: [maxMembers]subscriber{absent, absent}, promotedAt: none}
+	start.members[0].goClient = sc.goClient
 	return search.Model[subscribedWorld, positionStep]{
 		Starts:      slices.Values([]subscribedWorld{start}),
 		Describe:    positionStep.String,
@@ -381,11 +405,15 @@ func (s *subscribedStepper) brokerSteps() {
 	w := &s.next
 	for tag := messages(0); tag <= 1 && w.end < s.sends; tag++ {
 		w.tagB |= tag << w.end
-		if w.master.named[wide] || w.master.named[narrow] && tag == 0 {
+		if w.begunElsewhere || w.master.named[wide] || w.master.named[narrow] && tag == 0 {
 			w.owed |= 1 << w.end
 		}
 		w.end++
 		s.emit(nobody, []string{"a message with tag A gets offset #", "a message with tag B gets offset #"}[tag], w.end-1)
+	}
+	if s.late && !w.begunElsewhere && w.master.named == [2]bool{} {
+		w.begunElsewhere, w.promotedAt = true, w.end
+		s.emit(nobody, "the group begins elsewhere, and a master is promoted at offset #", w.end)
 	}
 	if w.held.waits {
 		w.release()
@@ -395,10 +423,11 @@ func (s *subscribedStepper) brokerSteps() {
 		w.replicate()
 		s.emit(nobody, "the master's changes are replicated")
 	}
-	if !s.failsOver || w.failedOver {
+	awaitsGroup := w.begunElsewhere && w.master.named == [2]bool{}
+	if !s.failsOver || w.failedOver || awaitsGroup && !s.replacedSoon {
 		return
 	}
-	w.master, w.failedOver = w.logged, true
+	w.master, w.failedOver, w.promotedAt = w.logged, true, none
 	for i := range w.members {
 		w.members[i].reconnect()
 	}
@@ -452,10 +481,23 @@ func (s *subscribedStepper) memberSteps(i int8) {
 		w.commit(claimant{}, progress)
 		s.emit(i, "commits # on another connection", progress)
 	}
+	if m.goClient {
+		m.progress = none
+		s.emit(i, "forgets its progress")
+	}
 	m.reconnect()
 	s.emit(i, "reconnects")
-	*m = subscriber{filter: m.filter, sole: m.sole, lowestPull: none, lowestAtSlave: none}
+	m.drop()
 	s.emit(i, "drops the queue")
+}
+
+// drop leaves what the broker keeps of a Go client's pulls.
+func (s *subscriber) drop() {
+	lowest := none
+	if s.goClient {
+		lowest = s.lowestPull
+	}
+	*s = subscriber{filter: s.filter, sole: s.sole, goClient: s.goClient, lowestPull: lowest, lowestAtSlave: none}
 }
 
 func (s *subscriber) reconnect() {
@@ -477,7 +519,7 @@ func (s *subscribedStepper) heartbeat(i, filter int8) {
 		}
 	}
 	if t.named == [2]bool{} {
-		t.start = w.end
+		t.start, w.promotedAt = w.endForNewGroup(), none
 	}
 	if !t.named[filter] {
 		t.named[filter] = true
@@ -500,7 +542,7 @@ func (s *subscribedStepper) takeQueue(i int8) {
 	if s.sideChannel {
 		begin(w.query(unknownFilter))
 	}
-	if s.failedQuery {
+	if s.failedQuery && !m.goClient { // That client leaves the queue to its next rebalance.
 		begin(w.end, none)
 	}
 }

@@ -15,6 +15,7 @@ import (
 )
 
 // The judges of the workload "group" look at what its members do: no skip, no rewind and no spin.
+// group_repeats.go finds needless moves.
 // Package promise judges the offsets that brokers tell them.
 
 // placedMessage is a message at its place in a queue.

@@ -26,6 +26,7 @@ type ownedQueue struct {
 	servedBy string // the address that last served a pull,
 	servedAt int64  // and when
 	spins    int    // see checkNoSpin
+	read     steadyRead
 }
 
 // take asks for the group's offset, and begins to pull there. Without a position it leaves the queue to the next rebalance.
@@ -120,7 +121,7 @@ func (q *ownedQueue) pull() {
 		return
 	}
 	if len(q.fetched) > maxFetched {
-		m.group.After(flowControlPause, q.pull)
+		q.pullAfter(flowControlPause)
 		return
 	}
 	addr, listed := m.route[q.from]
@@ -134,12 +135,19 @@ func (q *ownedQueue) pull() {
 	if addr == m.route[0] && q.progress > 0 {
 		h.SysFlag |= wire.PullCommitOffset
 	}
-	asked := m.group.World.Now()
+	asked, epoch := m.group.World.Now(), m.group.epochAt(addr)
 	m.ask(addr, wire.NewRequest(wire.ReqPull, 0, h, nil), func(answer *wire.Frame) {
 		if !q.dropped() {
+			m.group.checkNoRepeat(q, addr, epoch, h.CommitOffset, answer)
 			q.pulled(addr, asked, answer)
 		}
 	})
+}
+
+// pullAfter pauses. Meanwhile no open pull would tell of a broken connection.
+func (q *ownedQueue) pullAfter(pause time.Duration) {
+	q.read = steadyRead{}
+	q.member.group.After(pause, q.pull)
 }
 
 var pullOutcomes = []int32{wire.CodeSuccess, wire.CodePullNotFound, wire.CodePullRetryImmediately, wire.CodePullOffsetMoved}
@@ -150,7 +158,7 @@ func (q *ownedQueue) pulled(addr string, asked int64, answer *wire.Frame) {
 	var h wire.PullResponse
 	if answer == nil || !slices.Contains(pullOutcomes, answer.Head.Code) || answer.Header(&h) != nil {
 		q.spins = 0
-		g.After(pullErrorPause, q.pull)
+		q.pullAfter(pullErrorPause)
 		return
 	}
 	if answer.Head.Code == wire.CodePullOffsetMoved {
@@ -171,7 +179,7 @@ func (q *ownedQueue) pulled(addr string, asked int64, answer *wire.Frame) {
 		q.commitWithAnswer()
 	}
 	if spinning { // the world would spend all its steps on it
-		g.After(spinPause, q.pull)
+		q.pullAfter(spinPause)
 		return
 	}
 	q.pull()

@@ -6,6 +6,7 @@ import (
 
 	"lockstep/checker"
 	"lockstep/internal/ha"
+	"lockstep/node/wire"
 	"lockstep/storage"
 )
 
@@ -79,5 +80,30 @@ func TestAMoveDiscardsWhatWasFetched(t *testing.T) {
 	q.move(9)
 	if got := q.firstUnconsumed(); got != 9 {
 		t.Errorf("first unconsumed offset after the move = %d, want 9", got)
+	}
+}
+
+// Master 1 has served a pull with the progress 4. The member is at 7, and the queue ends at 9.
+func TestOnlyAMoveWithinASteadyReadIsNeedless(t *testing.T) {
+	served, moved := &wire.Frame{}, &wire.Frame{Head: wire.Head{Code: wire.CodePullOffsetMoved}}
+	read := steadyRead{}.after(1, 4, served)
+	for name, c := range map[string]struct {
+		read             steadyRead
+		position, target int64
+		want             bool
+	}{
+		"to the stated progress":  {read.after(1, noPosition, moved), 7, 4, true},
+		"to a later commit":       {read.after(1, 6, served), 7, 5, true},
+		"to an older commit":      {read, 7, 3, false},
+		"forward":                 {read, 7, 8, false},
+		"from beyond the end":     {read, 10, 4, false},
+		"on a new connection":     {read.after(1, 4, nil).after(1, 4, moved), 7, 4, false},
+		"by another master":       {read.after(2, 4, moved), 7, 4, false},
+		"after a read at a slave": {read.after(0, 4, served), 7, 4, false},
+		"without any progress":    {steadyRead{}.after(1, noPosition, served), 7, 4, false},
+	} {
+		if got := c.read.needless(c.position, &wire.PullResponse{NextBeginOffset: c.target, MaxOffset: 9}); got != c.want {
+			t.Errorf("a move %s: needless is %t", name, got)
+		}
 	}
 }
