@@ -10,8 +10,9 @@
 //   - Messages. Two consumers, one of them 5 s behind, must each get every acknowledged message once,
 //     unchanged and not early. One message in 100 is queried by key.
 //   - Growth. The median of the last quarter may exceed that of the second by 5% and a margin. For a
-//     surviving daemon that is 6 MiB resident, 3 MiB of heap goal, 8 goroutines and 6 open files; for a
+//     surviving daemon that is 6 MiB resident, 3 MiB of heap goal, 8 goroutines and 6 open files; for its
 //     store, 6 files and 4 MiB.
+//   - Leftovers. Within 90 s after the load, each killed broker's store must be within that margin of the survivor's.
 //
 // A run also fails if it acknowledges under half of its load or expires no segment. To see it fail on
 // growth, run drill soak --duration 2m --set fileReservedTime=72.

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"lockstep/chaos"
 	"lockstep/checker"
 )
 
@@ -62,7 +63,7 @@ func (r *run) note(daemon string, of resource, value float64) {
 	r.series[i].values = append(r.series[i].values, value)
 }
 
-// sample measures the survivors' processes, and the stores of killed brokers too: crashes may leave files behind.
+// sample measures the survivors' processes and stores.
 func (r *run) sample(ctx context.Context, _ int) error {
 	for _, p := range r.survivors {
 		for _, g := range gauges {
@@ -73,7 +74,7 @@ func (r *run) sample(ctx context.Context, _ int) error {
 			r.note(p.Name, g.resource, value/g.unit)
 		}
 	}
-	for _, p := range slices.Concat(r.brokers, r.survivors[1:2]) {
+	for _, p := range r.survivors[:2] {
 		files, size, err := stored(filepath.Join(r.Data, p.Name))
 		if err != nil {
 			return err
@@ -95,6 +96,35 @@ func stored(dir string) (files, size float64, err error) {
 		return err
 	})
 	return files, size, err
+}
+
+// judgeLeftovers looks for files that crashes have left behind. A broker deletes nothing for a time after each start, so
+// the killed ones are compared with the survivor once the kills have ended.
+func (r *run) judgeLeftovers(ctx context.Context) error {
+	var excess error
+	err := chaos.Until(ctx, retention+recoveryWait, "the killed brokers' stores to shrink", func() bool {
+		excess = r.leftovers()
+		return excess == nil
+	})
+	return errors.Join(err, excess)
+}
+
+// leftovers names the first broker whose store exceeds the survivor's.
+func (r *run) leftovers() error {
+	usualFiles, usualSize, err := stored(filepath.Join(r.Data, r.survivors[0].Name))
+	if err != nil {
+		return err
+	}
+	for _, p := range r.brokers {
+		files, size, err := stored(filepath.Join(r.Data, p.Name))
+		if err != nil {
+			return err
+		}
+		if files > usualFiles+storedFiles.slack || size > usualSize+storedMiB.slack*mib {
+			return fmt.Errorf("%s has %.0f files and %.1f MiB; the broker that was never killed has %.0f and %.1f", p.Name, files, size/mib, usualFiles, usualSize/mib)
+		}
+	}
+	return nil
 }
 
 func (r *run) judgeGrowth() (err error) {

@@ -77,7 +77,7 @@ func Run(ctx context.Context, o Options) (err error) {
 	if err := r.load(ctx); err != nil {
 		return err
 	}
-	return errors.Join(r.judgeWork(ctx), r.judgeGrowth())
+	return errors.Join(r.judgeWork(ctx), r.judgeGrowth(), r.judgeLeftovers(ctx))
 }
 
 // load returns when every acknowledged message has been consumed, or at the first failure.

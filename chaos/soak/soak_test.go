@@ -4,7 +4,12 @@ import (
 	"errors"
 	"io"
 	"log"
+	"os"
+	"path/filepath"
+	"strconv"
 	"testing"
+
+	"lockstep/chaos"
 )
 
 func TestGrowthVerdict(t *testing.T) {
@@ -28,6 +33,30 @@ func TestGrowthVerdict(t *testing.T) {
 			r.note("subject", storedFiles, float64(c.value(i)))
 		}
 		if err := r.judgeGrowth(); (err != nil) != c.fails {
+			t.Errorf("%s: verdict %v, want failure %v", name, err, c.fails)
+		}
+	}
+}
+
+func TestLeftoversVerdict(t *testing.T) {
+	for name, c := range map[string]struct {
+		files, bytes int
+		fails        bool
+	}{
+		"within the margin": {6, 1000, false},
+		"many files":        {7, 0, true},
+		"a large file":      {1, 5 * mib, true},
+	} {
+		r := run{Options: Options{Data: t.TempDir()}, brokers: []chaos.Process{{Name: "survivor"}, {Name: "killed"}}}
+		r.survivors = r.brokers[:1]
+		err := errors.Join(os.Mkdir(filepath.Join(r.Data, "survivor"), 0o700), os.Mkdir(filepath.Join(r.Data, "killed"), 0o700))
+		for i := range c.files {
+			err = errors.Join(err, os.WriteFile(filepath.Join(r.Data, "killed", strconv.Itoa(i)), make([]byte, c.bytes), 0o600))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := r.leftovers(); (err != nil) != c.fails {
 			t.Errorf("%s: verdict %v, want failure %v", name, err, c.fails)
 		}
 	}
