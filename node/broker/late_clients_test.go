@@ -44,3 +44,13 @@ func TestAPullFromTheFirstOffsetKeepsItsPlaceAtANewMaster(t *testing.T) {
 	h.ok(h.pullUnknown(0))
 	(&stockMember{h: h, session: 8}).wantQuery(0)
 }
+
+func TestAGoConsumerThatWasToldNoOffsetGoesBack(t *testing.T) {
+	h := newReturnedBench(t)
+	answer := h.asGo(7, h.request(wire.ReqQueryConsumerOffset, &wire.QueryOffsetRequest{ConsumerGroup: "G", Topic: "T"}, nil))
+	if answer.Head.Code != wire.CodeQueryNotFound {
+		t.Fatalf("a query before any heartbeat gets code %d", answer.Head.Code)
+	}
+	h.join(8, "*").commit(4)
+	h.join(7, "*").wantMove(h.pullAsGo(7, 5, -1), 4)
+}

@@ -623,21 +623,28 @@ func TestComingReplayIsNamed(t *testing.T) {
 	}
 }
 
+// asGo sends a request as RocketMQ's Go client.
+func (h *bench) asGo(s node.SessionID, f wire.Frame) *wire.Frame {
+	f.Head.Language, f.Head.Version = wire.LanguageGo, wire.VersionGoClient
+	h.put(s, f)
+	h.run()
+	return h.answer(s, f.Head.Opaque)
+}
+
+func (h *bench) pullAsGo(s node.SessionID, offset, progress int64) *wire.Frame {
+	pull := &wire.PullRequest{ConsumerGroup: "G", Topic: "T", QueueOffset: offset, CommitOffset: progress, MaxMsgNums: 1, SubVersion: 1}
+	return h.asGo(s, h.request(wire.ReqPull, pull, nil))
+}
+
 func TestGoConsumerThatForgetsItsOffsetInARebalanceStays(t *testing.T) {
 	h := newAgedBench(t)
 	m := h.join(2, "*")
 	h.sendTagged("a4 a5 a6")
-	pull := func(s node.SessionID, offset, progress int64) *wire.Frame {
-		f := h.request(wire.ReqPull, &wire.PullRequest{ConsumerGroup: "G", Topic: "T", QueueOffset: offset, CommitOffset: progress, MaxMsgNums: 1, SubVersion: 1}, nil)
-		f.Head.Language, f.Head.Version = wire.LanguageGo, wire.VersionGoClient
-		h.put(s, f)
-		h.run()
-		return h.answer(s, f.Head.Opaque)
-	}
 	m.commit(4)
-	h.ok(pull(2, 4, 4))
-	h.ok(pull(2, 5, -1))
-	h.join(3, "*").wantMove(pull(3, 5, -1), 4) // A connection's first pull is still doubted.
+	h.ok(h.pullAsGo(2, 4, 4))
+	h.ok(h.pullAsGo(2, 5, -1))
+	h.join(3, "*")
+	h.ok(h.pullAsGo(3, 5, -1)) // as after a restart of the broker
 }
 
 func TestConsumerThatHasMissedItsOffsetGoesBack(t *testing.T) {

@@ -44,9 +44,17 @@ var _ = add(
 	Mutant{
 		Name: "go-rebalance-looks-like-a-missed-offset", Rule: "Q9",
 		Why:  "a Go consumer that gives up one queue is moved back in its others, and repeats messages",
-		File: consumePart + "gained.go",
-		Old:  "knowsOffset && goClient && began >= 0", New: "knowsOffset && goClient && began >= 0 && false",
+		File: consumePart + "position.go",
+		Old:  "return !goClient || doubtedHere || e.noneStored()", New: "return true",
 		Plan: "go-consumer-gives-up-a-queue",
+	},
+	// TestAGoConsumerThatWasToldNoOffsetGoesBack
+	Mutant{
+		Name: "go-consumer-is-never-doubted", Rule: "Q9",
+		Why:  "a Go consumer that asked before its group's start was fixed skips what was sent since the promotion",
+		File: consumePart + "position.go",
+		Old:  "!goClient || doubtedHere ||", New: "!goClient ||",
+		Drills: []string{"R"}, Survivor: true, Scope: "position-go",
 	},
 	Mutant{
 		Name: "start-is-not-told", Rule: "Q7",

@@ -27,10 +27,7 @@ func (cs *Service) goesBack(q *pullQuery, m *member, goClient bool) bool {
 		sub = cs.metadata.Subscription(key)
 	}
 	knowsOffset := q.progress > 0 || q.progress != unknownProgress && cs.storedOffset(k) != metadata.NoOffset
-	// When the Go client gives up one queue, it forgets its offsets in all the others. Its next pulls are no first ones.
-	if began := min(q.offset, q.progress); knowsOffset && goClient && began >= 0 {
-		cs.firstPulls.keep(q.session, k, began)
-	} else if knowsOffset {
+	if knowsOffset {
 		cs.firstPulls.forget(q.session, k)
 	}
 	if knowsOffset && !sub.Differs() || q.offset < 0 {
@@ -43,7 +40,7 @@ func (cs *Service) goesBack(q *pullQuery, m *member, goClient bool) bool {
 	e.atSlave = !q.asMaster
 	e.notCurrent = e.atSlave && !cs.env.IsCurrent()
 	e.lowestPull = metadata.NoOffset
-	if !knowsOffset {
+	if !knowsOffset && e.mayHaveMissed(goClient, cs.firstPulls.has(q.session, k)) {
 		e.lowestPull = cs.firstPulls.note(q.session, k, q.offset)
 		e.setFixedStart(cs.startFor(q.session, key, k.Queue))
 	}

@@ -188,6 +188,12 @@ func (e evidence) groupPosition() int64 {
 	return e.stored
 }
 
+// mayHaveMissed says whether a pull without a progress may be that of a consumer which has missed its offset. The Go client
+// begins at the end only if it is told that there is none, and it forgets the progress of all its queues when it gives up one.
+func (e evidence) mayHaveMissed(goClient, doubtedHere bool) bool {
+	return !goClient || doubtedHere || e.noneStored()
+}
+
 // beganInTime is false for a consumer that would skip messages after the group's position. A client says that it knows no
 // offset until it has finished a message, so its connection's lowest pull counts, and not this one.
 func (e evidence) beganInTime() bool {

@@ -85,7 +85,8 @@ func TestAGroupGetsWhatItHasSubscribed(t *testing.T) {
 		"position-slave":             {sends: 2, oneFilter: true, failedQuery: true, readsAtSlave: true, losesLease: true},
 		"position-slave-filters":     {sends: fewest, readsAtSlave: true, resubscribes: true},
 		"position-late":              {sends: many, oneFilter: true, late: true, failsOver: true, failedQuery: true},
-		"position-go":                {sends: few, goClient: true, overlap: true, failsOver: true, oneFilter: true, failedQuery: true},
+		"position-go":                {sends: 2, goClient: true, overlap: true, late: true, oneFilter: true},
+		"position-go-kept":           {sends: few, goClient: true, failsOver: true, late: true, oneFilter: true},
 		"position-go-filters":        {sends: fewest, goClient: true, resubscribes: true, overlap: true},
 		"position-ordered":           {sends: many, ordered: true, failsOver: true},
 	} {
@@ -99,9 +100,15 @@ func TestAGroupGetsWhatItHasSubscribed(t *testing.T) {
 	}
 }
 
-func TestALateGroupSkipsIfItsMasterIsReplacedFirst(t *testing.T) {
-	scope := subscribedScope{sends: 1, oneFilter: true, late: true, failsOver: true, replacedSoon: true}
-	if result := scope.search(); result.Violation == "" {
-		t.Errorf("the search finds no skip, so the manual's limit is outdated: %v", result)
+// The manual names each of these.
+func TestALateGroupSkipsAfterASecondFault(t *testing.T) {
+	for name, scope := range map[string]subscribedScope{
+		"its master is replaced":     {failsOver: true, replacedSoon: true},
+		"its Go consumer reconnects": {goClient: true, overlap: true, reconnectsEarly: true},
+	} {
+		scope.sends, scope.oneFilter, scope.late = 2, true, true
+		if result := scope.search(); result.Violation == "" {
+			t.Errorf("%s: the search finds no skip: %v", name, result)
+		}
 	}
 }

@@ -2,6 +2,7 @@ package consume
 
 import (
 	"hash/maphash"
+	"math"
 	"slices"
 
 	"lockstep/internal/search"
@@ -46,6 +47,7 @@ type subscriber struct {
 	lowestAtSlave      int8
 	sole               bool // see soleFilter
 	goClient           bool
+	toldNone           bool // it has begun at the end, and has not pulled yet
 }
 
 type subscribedWorld struct {
@@ -72,20 +74,21 @@ type heldCommit struct {
 
 // subscribedScope says which steps may happen. Only sends and failovers have a bound.
 type subscribedScope struct {
-	sends        int8
-	oneFilter    bool
-	overlap      bool // two members may hold the queue
-	failsOver    bool
-	readsAtSlave bool // a member may pull at a slave, which has the replicated changes
-	losesLease   bool
-	failedQuery  bool // a member may begin at the end after a failed query
-	sideChannel  bool // queries and commits may come on a connection without a heartbeat
-	resubscribes bool // the first member may change its filter while it holds the queue
-	forwards     bool // the first member may pull and commit through a former master
-	late         bool // the group may begin during an outage
-	replacedSoon bool // the master may then be replaced before it has heard of the group
-	goClient     bool // the first member is the Go client, which may forget its progress
-	ordered      bool // all messages have one key, and count as done only in their order
+	sends           int8
+	oneFilter       bool
+	overlap         bool // two members may hold the queue
+	failsOver       bool
+	readsAtSlave    bool // a member may pull at a slave, which has the replicated changes
+	losesLease      bool
+	failedQuery     bool // a member may begin at the end after a failed query
+	sideChannel     bool // queries and commits may come on a connection without a heartbeat
+	resubscribes    bool // the first member may change its filter while it holds the queue
+	forwards        bool // the first member may pull and commit through a former master
+	late            bool // the group may begin during an outage
+	replacedSoon    bool // the master may then be replaced before it has heard of the group
+	goClient        bool // the first member is the Go client, which may forget its progress
+	reconnectsEarly bool // it may lose its connection between an answer without an offset and its first pull
+	ordered         bool // all messages have one key, and count as done only in their order
 }
 
 func (w *subscribedWorld) selects(filter, offset int8) bool {
@@ -183,16 +186,15 @@ func (w *subscribedWorld) commit(c claimant, offset int8) {
 
 // admits follows Service.goesBack, and what the member does with its answer. lowest belongs to the connection.
 func (s *subscriber) admits(e evidence, lowest *int8) bool {
-	if *lowest == none || s.position < *lowest {
-		*lowest = s.position
+	e.offset, e.lowestPull, s.toldNone = int64(s.position), metadata.NoOffset, false
+	if e.mayHaveMissed(s.goClient, *lowest != none) {
+		if *lowest == none || s.position < *lowest {
+			*lowest = s.position
+		}
+		e.lowestPull = int64(*lowest)
 	}
-	e.offset, e.lowestPull = int64(s.position), int64(*lowest)
 	e.progress = progressOf(&wire.PullRequest{CommitOffset: int64(s.progress)}, false, true)
-	switch {
-	case s.progress == none:
-	case s.goClient:
-		*lowest = min(*lowest, s.progress)
-	default: // It matters no more.
+	if s.progress != none { // It matters no more.
 		*lowest = none
 	}
 	r := decide(gainedQueue, e)
@@ -437,11 +439,14 @@ func (s *subscribedStepper) brokerSteps() {
 func (s *subscribedStepper) memberSteps(i int8) {
 	w, m := &s.next, &s.next.members[i]
 	for _, filter := range []int8{narrow, wide} {
-		if (!m.holds || s.mayResubscribe(i)) && (filter == wide || !s.oneFilter) {
+		if (!m.holds || m.filter == none || s.mayResubscribe(i)) && (filter == wide || !s.oneFilter) {
 			s.heartbeat(i, filter)
 		}
 	}
 	if m.filter == none {
+		if m.goClient && !m.holds {
+			s.askBeforeHeartbeat(i)
+		}
 		return
 	}
 	if !m.holds {
@@ -485,19 +490,21 @@ func (s *subscribedStepper) memberSteps(i int8) {
 		m.progress = none
 		s.emit(i, "forgets its progress")
 	}
-	m.reconnect()
-	s.emit(i, "reconnects")
-	m.drop()
+	if !m.toldNone || s.reconnectsEarly {
+		m.reconnect()
+		s.emit(i, "reconnects")
+	}
+	*m = subscriber{filter: m.filter, sole: m.sole, goClient: m.goClient, lowestPull: none, lowestAtSlave: none}
 	s.emit(i, "drops the queue")
 }
 
-// drop leaves what the broker keeps of a Go client's pulls.
-func (s *subscriber) drop() {
-	lowest := none
-	if s.goClient {
-		lowest = s.lowestPull
+// askBeforeHeartbeat lets the Go client hear that there is no offset.
+func (s *subscribedStepper) askBeforeHeartbeat(i int8) {
+	w, m := &s.next, &s.next.members[i]
+	if position, progress := w.query(unknownFilter); progress == none {
+		m.holds, m.position, m.progress, m.lowestPull, m.toldNone = true, position, none, math.MaxInt8, true
+		s.emit(i, "is told no offset, and takes the queue at #", position)
 	}
-	*s = subscriber{filter: s.filter, sole: s.sole, goClient: s.goClient, lowestPull: lowest, lowestAtSlave: none}
 }
 
 func (s *subscriber) reconnect() {

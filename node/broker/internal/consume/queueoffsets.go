@@ -315,9 +315,6 @@ func (cs *Service) ServeQueryOffset(now node.Now, s node.SessionID, f *wire.Fram
 	if off == metadata.NoOffset && cs.metadata.CheckCommit(k, h.QueueID, 0) == nil { // the consumer starts afresh, in this log
 		cs.startAfresh(s, metadata.GroupQueue{Group: k.Group, Topic: k.Topic, Queue: h.QueueID})
 	}
-	if off == metadata.NoOffset && f.FromGoClient() { // It gains the queue anew, so its earlier pulls prove nothing.
-		cs.firstPulls.forget(s, metadata.GroupQueue{Group: k.Group, Topic: k.Topic, Queue: h.QueueID})
-	}
 	if off == metadata.NoOffset && !h.KeepUnset {
 		if start := cs.metadata.StartOfUnreadable(k, h.QueueID); start != metadata.NoOffset {
 			cs.env.ReplyOK(s, f, &wire.OffsetResponse{Offset: start})
@@ -358,6 +355,9 @@ func (cs *Service) answerOffsetQuery(s node.SessionID, f *wire.Frame, h *wire.Qu
 	if r := decide(offsetQuery, e); r.verdict == move {
 		cs.env.ReplyOK(s, f, &wire.OffsetResponse{Offset: r.target(e)})
 		return
+	}
+	if f.FromGoClient() {
+		cs.firstPulls.expect(s, metadata.GroupQueue{Group: k.Group, Topic: k.Topic, Queue: h.QueueID})
 	}
 	cs.offsetUnset(s, f)
 }

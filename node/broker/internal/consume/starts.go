@@ -2,6 +2,7 @@ package consume
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"lockstep/node"
@@ -102,7 +103,6 @@ func (cs *Service) startEarlierPulls(group string, m *member) {
 const maxFirstPulls = 1 << 18
 
 // firstPulls has the lowest offset at which each connection has pulled a queue, while its consumer or its group has no offset there.
-// A Go client's entry stays beyond that.
 type firstPulls struct {
 	lowest map[node.SessionID]map[metadata.GroupQueue]int64
 	count  int
@@ -127,17 +127,21 @@ func (p *firstPulls) note(s node.SessionID, k metadata.GroupQueue, offset int64)
 	return offset
 }
 
-// keep notes a pull that needs no entry yet. Such pulls leave half of the table to the others.
-func (p *firstPulls) keep(s node.SessionID, k metadata.GroupQueue, offset int64) {
+// expect makes the connection's next pull its first one. It leaves half of the table to queues that are pulled.
+func (p *firstPulls) expect(s node.SessionID, k metadata.GroupQueue) {
+	p.forget(s, k)
 	if p.count < maxFirstPulls/2 {
-		p.note(s, k, offset)
-	} else {
-		p.forget(s, k)
+		p.note(s, k, math.MaxInt64)
 	}
 }
 
+func (p *firstPulls) has(s node.SessionID, k metadata.GroupQueue) bool {
+	_, known := p.lowest[s][k]
+	return known
+}
+
 func (p *firstPulls) forget(s node.SessionID, k metadata.GroupQueue) {
-	if _, known := p.lowest[s][k]; known {
+	if p.has(s, k) {
 		delete(p.lowest[s], k)
 		p.count--
 	}

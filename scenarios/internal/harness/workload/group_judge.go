@@ -14,8 +14,7 @@ import (
 	"lockstep/storage"
 )
 
-// The judges of the workload "group" look at what its members do: no skip, no rewind and no spin.
-// group_repeats.go finds needless moves.
+// The judges of the workload "group" look at what its members do: no skip, no rewind, no needless repeat and no spin.
 // Package promise judges the offsets that brokers tell them.
 
 // placedMessage is a message at its place in a queue.
@@ -47,6 +46,8 @@ type mastership struct {
 	lacksStart bool
 	// second says that on its disk, its clean epoch continues an unclean one that holds only its barrier.
 	second bool
+	// mayLackTail says that members may have read messages which it does not have (Q4).
+	mayLackTail bool
 }
 
 // deliveryHistory is what the members have fetched and consumed, and under which masters.
@@ -97,7 +98,9 @@ func (g *consumerGroup) logEndAt(name string, end ha.LogOffset) *logEnd {
 
 func (g *consumerGroup) noteMaster(e event.Event) {
 	m, b := mastership{at: e.At, start: e.Off, node: e.Node}, g.BrokerAt(e.Node)
-	m.second = g.logEndAt(e.Node, e.Off).continuesUnclean()
+	end := g.logEndAt(e.Node, e.Off)
+	first, _ := g.Judge.First(event.Serving, func(other event.Event) bool { return setup.GroupOf(other.Node) == setup.GroupOf(e.Node) })
+	m.second, m.mayLackTail = end.continuesUnclean(), end.unclean || g.Setup.Mode == broker.ModeClassic && e.At > first.At
 	for queue, started := range g.started {
 		if started && b != nil {
 			_, _, known := b.ConsumerOffset(setup.RebalancingGroup, setup.Topic, int32(queue))
@@ -203,6 +206,20 @@ func (g *consumerGroup) checkFreshStart(q *ownedQueue, refusal *wire.Head) {
 	if owed := g.Promises.OwedOffset(setup.RebalancingGroup, q.id); owed >= 0 {
 		g.Fail(positionJudge, "rewind", "a %s member starts queue %d afresh after %s (%s); a commit of %d was answered before",
 			q.member.name, q.id, wire.ResponseName(refusal.Code), refusal.Remark, owed)
+	}
+}
+
+// needless reports a move back that only repeats messages: the member has skipped none, and its position is in this log.
+func (h *deliveryHistory) needless(q *ownedQueue, move *wire.PullResponse) bool {
+	inDoubt := slices.ContainsFunc(h.masters, func(m mastership) bool { return m.mayLackTail || m.lacksStart })
+	return q.told && !inDoubt && move.NextBeginOffset < q.position && q.position <= move.MaxOffset
+}
+
+// checkNoRepeat takes an answer with code 21.
+func (g *consumerGroup) checkNoRepeat(q *ownedQueue, move *wire.PullResponse) {
+	if g.history.needless(q, move) {
+		g.Fail(positionJudge, "repeat", "a %s member goes back from offset %d to %d of queue %d, although it has begun at the group's offset",
+			q.member.name, q.position, move.NextBeginOffset, q.id)
 	}
 }
 

@@ -22,11 +22,11 @@ type ownedQueue struct {
 	fetched  []delivery // and not consumed yet
 	from     int64      // the broker id that the last answer has suggested
 	moved    bool       // code 21 has ended its pulls
+	told     bool       // it has begun at an offset that a broker told it
 
 	servedBy string // the address that last served a pull,
 	servedAt int64  // and when
 	spins    int    // see checkNoSpin
-	read     steadyRead
 }
 
 // take asks for the group's offset, and begins to pull there. Without a position it leaves the queue to the next rebalance.
@@ -38,7 +38,7 @@ func (m *member) take(queue int32) {
 		switch {
 		case q.dropped():
 		case answer == nil, succeeded(answer):
-			q.progress = offsetIn(answer)
+			q.progress, q.told = offsetIn(answer), true
 			q.beginAt(answer)
 		case answer.Head.Code == wire.CodeQueryNotFound:
 			q.startAfresh()
@@ -121,7 +121,7 @@ func (q *ownedQueue) pull() {
 		return
 	}
 	if len(q.fetched) > maxFetched {
-		q.pullAfter(flowControlPause)
+		m.group.After(flowControlPause, q.pull)
 		return
 	}
 	addr, listed := m.route[q.from]
@@ -135,19 +135,12 @@ func (q *ownedQueue) pull() {
 	if addr == m.route[0] && q.progress > 0 {
 		h.SysFlag |= wire.PullCommitOffset
 	}
-	asked, epoch := m.group.World.Now(), m.group.epochAt(addr)
+	asked := m.group.World.Now()
 	m.ask(addr, wire.NewRequest(wire.ReqPull, 0, h, nil), func(answer *wire.Frame) {
 		if !q.dropped() {
-			m.group.checkNoRepeat(q, addr, epoch, h.CommitOffset, answer)
 			q.pulled(addr, asked, answer)
 		}
 	})
-}
-
-// pullAfter pauses. Meanwhile no open pull would tell of a broken connection.
-func (q *ownedQueue) pullAfter(pause time.Duration) {
-	q.read = steadyRead{}
-	q.member.group.After(pause, q.pull)
 }
 
 var pullOutcomes = []int32{wire.CodeSuccess, wire.CodePullNotFound, wire.CodePullRetryImmediately, wire.CodePullOffsetMoved}
@@ -158,10 +151,11 @@ func (q *ownedQueue) pulled(addr string, asked int64, answer *wire.Frame) {
 	var h wire.PullResponse
 	if answer == nil || !slices.Contains(pullOutcomes, answer.Head.Code) || answer.Header(&h) != nil {
 		q.spins = 0
-		q.pullAfter(pullErrorPause)
+		g.After(pullErrorPause, q.pull)
 		return
 	}
 	if answer.Head.Code == wire.CodePullOffsetMoved {
+		g.checkNoRepeat(q, &h)
 		q.move(h.NextBeginOffset)
 		return
 	}
@@ -179,7 +173,7 @@ func (q *ownedQueue) pulled(addr string, asked int64, answer *wire.Frame) {
 		q.commitWithAnswer()
 	}
 	if spinning { // the world would spend all its steps on it
-		q.pullAfter(spinPause)
+		g.After(spinPause, q.pull)
 		return
 	}
 	q.pull()

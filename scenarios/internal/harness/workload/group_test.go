@@ -83,26 +83,23 @@ func TestAMoveDiscardsWhatWasFetched(t *testing.T) {
 	}
 }
 
-// Master 1 has served a pull with the progress 4. The member is at 7, and the queue ends at 9.
-func TestOnlyAMoveWithinASteadyReadIsNeedless(t *testing.T) {
-	served, moved := &wire.Frame{}, &wire.Frame{Head: wire.Head{Code: wire.CodePullOffsetMoved}}
-	read := steadyRead{}.after(1, 4, served)
+// The queue ends at 9.
+func TestWhichMovesAreNeedless(t *testing.T) {
 	for name, c := range map[string]struct {
-		read             steadyRead
-		position, target int64
-		want             bool
+		queue  ownedQueue
+		target int64
+		master mastership
+		want   bool
 	}{
-		"to the stated progress":  {read.after(1, noPosition, moved), 7, 4, true},
-		"to a later commit":       {read.after(1, 6, served), 7, 5, true},
-		"to an older commit":      {read, 7, 3, false},
-		"forward":                 {read, 7, 8, false},
-		"from beyond the end":     {read, 10, 4, false},
-		"on a new connection":     {read.after(1, 4, nil).after(1, 4, moved), 7, 4, false},
-		"by another master":       {read.after(2, 4, moved), 7, 4, false},
-		"after a read at a slave": {read.after(0, 4, served), 7, 4, false},
-		"without any progress":    {steadyRead{}.after(1, noPosition, served), 7, 4, false},
+		"back within the queue": {ownedQueue{told: true, position: 9}, 4, mastership{}, true},
+		"forward":               {ownedQueue{told: true, position: 3}, 4, mastership{}, false},
+		"from beyond the end":   {ownedQueue{told: true, position: 10}, 4, mastership{}, false},
+		"after a fresh start":   {ownedQueue{position: 9}, 4, mastership{}, false},
+		"after a lost tail":     {ownedQueue{told: true, position: 9}, 4, mastership{mayLackTail: true}, false},
+		"after a lost offset":   {ownedQueue{told: true, position: 9}, 4, mastership{lacksStart: true}, false},
 	} {
-		if got := c.read.needless(c.position, &wire.PullResponse{NextBeginOffset: c.target, MaxOffset: 9}); got != c.want {
+		h := deliveryHistory{masters: []mastership{c.master, {}}}
+		if got := h.needless(&c.queue, &wire.PullResponse{NextBeginOffset: c.target, MaxOffset: 9}); got != c.want {
 			t.Errorf("a move %s: needless is %t", name, got)
 		}
 	}
