@@ -94,6 +94,8 @@ type settled struct {
 	begin ha.LogOffset
 	// epochsProven says that a peer has the same record at a stale hole.
 	epochsProven bool
+	// wrongBytes says that the log had readable damage, which may reach beyond what a repair replaces.
+	wrongBytes bool
 }
 
 // errHole is the state of a store that waits for a repair.
@@ -119,6 +121,7 @@ func (r *recovery) holeOf() *Hole {
 func (r *recovery) stopAt(s *Store, h *Hole) (Recovered, error) {
 	s.readOnly, s.stoppedAt, h.Synced = errHole, h, r.floor.Durable
 	s.stoppedEpochs, h.sealed = new(ha.Epochs), r.run.Sealed
+	s.settled.wrongBytes = s.settled.wrongBytes || !r.tail.Unread
 	floorLost := !r.found.Floor.Good()
 	h.Confirmed = h.Damage.Log < r.floor.Confirm || floorLost && h.Damage.Log < h.Synced
 	r.log.EndWithFiles()

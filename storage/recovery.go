@@ -166,7 +166,7 @@ func (r *recovery) scanEnd() (err error) {
 		return err
 	}
 	x := commitlog.Extent{From: r.from, Stop: r.log.EndOffset(), Floor: int64(r.floor.Durable), Sealed: -1, Foreign: r.ids.Foreign(), Pass: r.pass}
-	if r.run.Sealed {
+	if r.run.Sealed && !r.found.Earlier.WrongBytes {
 		x.Sealed = int64(r.found.Clean.Value.End)
 	}
 	if r.tail, err = commitlog.FindTail(r.reader, x); err != nil {

@@ -15,6 +15,14 @@ var _ = add(
 		Old:  "s.asksReplicas() && s.scan.End < s.scan.Durable", New: "s.asksReplicas() && s.scan.End < 0",
 		Drills: []string{"D9"}, Seeds: 500,
 	},
+	// TestKnownPairs
+	Mutant{
+		Name: "repaired-log-keeps-its-seal", Rule: "P5b",
+		Why:  "After a clean stop and a repair, another segment's bytes stay behind the end of the log.",
+		File: "storage/recovery.go",
+		Old:  "r.run.Sealed && !r.found.Earlier.WrongBytes", New: "r.run.Sealed",
+		Drills: []string{"D9"}, Survivor: true,
+	},
 	Mutant{
 		Name: "classic-master-asks-nobody", Rule: "R12",
 		Why:  "A wiped or rolled-back classic master leads, and the slaves with the only copies exit.",

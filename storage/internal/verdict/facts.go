@@ -87,6 +87,8 @@ type Earlier struct {
 	GapLeft bool
 	// Begin is where the log begins, now that what lay in front has expired, was cut or was given up.
 	Begin ha.LogOffset
+	// WrongBytes says that the log had readable damage. Zeros at its end then do not show that nothing follows.
+	WrongBytes bool
 }
 
 // StoreFile is lockstep/store.

@@ -104,6 +104,8 @@ func TestKnownPairs(t *testing.T) {
 		{Refused, Place{dledger, 1, crash}, Fault{Master, "commitlog/N:last", Exchanged}, Fault{Master, "commitlog/N:first", spoil.Halved}, move, 10267236380302448969},
 		// A misplaced entry of the damaged record ended the queue, and the rebuild passed over what was missing.
 		{Refused, Place{controller, 1, stop}, Fault{Master, "consumequeue/DrillTopic/0/N:middle", Exchanged}, Fault{Master, "commitlog/N:last", spoil.Flipped}, stay, 17630228921534651827},
+		// Another segment's bytes had zeros just where the log had ended, so the rest of them stayed.
+		{Healed, Place{classic, 2, stop}, Fault{Slave, "commitlog/N:last", Exchanged}, Fault{Slave, "commitlog/N:first", spoil.Halved}, move, 1231701861407941259},
 	} {
 		for _, r := range play(t, Cell{Place: known.place, Faults: []Fault{known.a, known.b}, Moved: known.moved, Seed: known.seed}) {
 			if r.Outcome != known.want {
