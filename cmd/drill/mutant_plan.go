@@ -40,9 +40,7 @@ func replayMutant(ctx context.Context, bin string, m mutants.Mutant, plan string
 		return killed{}, fmt.Errorf("the report of %s: %w", plan, err)
 	}
 	k := killed{seeds: 1, cpu: c.ProcessState.UserTime() + c.ProcessState.SystemTime(), subject: plan}
-	if r.Marks[m.Exemption] > 0 && control.Marks[m.Exemption] == 0 {
-		r.Reason = "only the mutant needs the mark " + m.Exemption
-	} else if !r.Breach() {
+	if !r.Breach() {
 		const remedy = "%s no longer reaches the bug; drill mutants %s --random --seeds 1000 --explain DIR looks for a new plan"
 		k.miss = fmt.Sprintf(remedy, filepath.Base(plan), m.Name)
 		return k, nil

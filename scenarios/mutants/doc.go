@@ -10,7 +10,6 @@
 // "make mutants" leaves out those that only an exhaustive search kills, and the known survivors, which
 // only a unit test kills. drill mutants NAME tries any one.
 //
-// A mutant may also name a counted exemption, and dies if only its run of the plan needs that. "make mutants" lists
-// those that die only at a seed which .ci/run leaves out. With --random, drill mutants tries random worlds in place
-// of a mutant's drills.
+// "make mutants" lists those that die only at a seed which .ci/run leaves out. With --random, drill mutants tries
+// random worlds in place of a mutant's drills.
 package mutants

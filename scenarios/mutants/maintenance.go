@@ -50,6 +50,6 @@ var _ = add(
 		Why:  "a master that returns stores a connection's new sends before those that it still holds",
 		File: "node/broker/forward.go",
 		Old:  "return wire.IsSend(code) &&", New: "return false &&",
-		Drills: []string{"D10"}, Seeds: 1000,
+		Plan: "switch-over-a-slow-link",
 	},
 )

@@ -30,8 +30,6 @@ type Mutant struct {
 	Drills []string
 	// Plan names a plan of the corpus that must kill it, or is "". The drills are then not tried.
 	Plan string
-	// Exemption is the mark of a counted exemption, or "". The plan also kills the mutant if only its run has that mark.
-	Exemption string
 	// Seeds tried per drill before it counts as surviving.
 	Seeds int
 	// Scope names a scope of the exhaustive search that kills it too, or is "".

@@ -161,7 +161,8 @@ var _ = add(Mutant{
 	File: "node/client/doubt.go",
 	Old:  "if c.imitates(op) ||",
 	New:  "if true || c.imitates(op) ||",
-	Plan: "pull-waits-through-a-failover", Exemption: "exempt: move back at a replaced master",
+	// TestMessagesFromAFormerMasterRenewTheRoute. In controller mode, a replaced master does not move this client.
+	Drills: []string{"R"}, Survivor: true,
 }, Mutant{
 	Name: "damaged-checkpoint-confirms", Rule: "P5c",
 	Why:  "a start without a floor believes any confirm offset in the checkpoint, which has no checksum",
