@@ -28,8 +28,8 @@ func TestReplayKeepsSignatures(t *testing.T) {
 	broker.Open(1, "", wire.TrustRelay)
 	got := r.expect(r.dialled["a2:1"], wire.ReqHeartbeat, wire.ReqUnregisterClient, wire.ReqPull)
 	for _, f := range got {
-		if err := broker.Check(1, &f, acl.AnyUser, acl.Users{user.Name: user}); err != nil || f.RelayedFrom() == "10.9.9.9:1" {
-			t.Errorf("code %d from %q: %v", f.Head.Code, f.RelayedFrom(), err)
+		if err := broker.Check(1, &f, acl.AnyUser, acl.Users{user.Name: user}); err != nil || f.Relayed().From == "10.9.9.9:1" {
+			t.Errorf("code %d from %q: %v", f.Head.Code, f.Relayed().From, err)
 		}
 	}
 	if h, err := got[2].PullRequest(); err != nil || h.SuspendTimeoutMillis != 12_000 || h.SysFlag != wire.PullSuspend {

@@ -121,7 +121,7 @@ func (f *Frame) PullRequest() (PullRequest, error) {
 	}
 	var h PullRequest
 	err := DecodeExt(f.ExtFields(), &h)
-	h.amend(f.Head.Remark)
+	h.amend(f.Relayed().Poll)
 	return h, err
 }
 

@@ -1,7 +1,8 @@
 package wire
 
 import (
-	"fmt"
+	"errors"
+	"strconv"
 	"strings"
 )
 
@@ -17,38 +18,37 @@ type Member struct {
 	Broadcasts bool
 }
 
-// A Member stands in the remark, which is not signed.
-const (
-	memberMark   = " member="
-	memberFormat = "%x,%x,%d,%d,%t"
-	// broadcastMark precedes a broadcasting member. 0.11.0 would take it for a reader of the group's offsets,
-	// but cannot parse this form, and so ignores it.
-	broadcastMark = "*"
-)
+// broadcastMark precedes a broadcasting member. 0.11.0 would take it for a reader of the group's offsets,
+// but cannot parse this form, and so ignores it.
+const broadcastMark = "*"
 
-// SetMember replaces the member that a request names. It takes nil for none, and comes before AmendPull.
-func (f *Frame) SetMember(m *Member) {
-	f.Head.Remark, _, _ = strings.Cut(f.Head.Remark, memberMark)
-	if m == nil {
-		return
-	}
-	mark := memberMark
+// appendTo writes the member's fields in their order, between commas. The hashes are hexadecimal.
+func (m *Member) appendTo(text []byte) []byte {
 	if m.Broadcasts {
-		mark += broadcastMark
+		text = append(text, broadcastMark...)
 	}
-	f.Head.Remark += mark + fmt.Sprintf(memberFormat, m.Client, m.Filter, m.Version, m.Since, m.Pushes)
+	text = append(strconv.AppendUint(text, m.Client, 16), ',')
+	text = append(strconv.AppendUint(text, m.Filter, 16), ',')
+	text = append(strconv.AppendInt(text, m.Version, 10), ',')
+	text = append(strconv.AppendInt(text, m.Since, 10), ',')
+	return strconv.AppendBool(text, m.Pushes)
 }
 
-// Member returns what SetMember wrote, or nil.
-func (f *Frame) Member() *Member {
-	_, text, named := strings.Cut(f.Head.Remark, memberMark)
-	if !named {
-		return nil
-	}
-	m := new(Member)
+// parseMember is the inverse of appendTo. It returns the zero Member for any other text.
+func parseMember(text string) (m Member) {
 	text, m.Broadcasts = strings.CutPrefix(text, broadcastMark)
-	if _, err := fmt.Sscanf(text, memberFormat, &m.Client, &m.Filter, &m.Version, &m.Since, &m.Pushes); err != nil || m.Client == 0 || m.Version < 0 {
-		return nil
+	var fields [5]string
+	for i := range fields {
+		fields[i], text, _ = strings.Cut(text, ",")
+	}
+	var errs [len(fields)]error
+	m.Client, errs[0] = strconv.ParseUint(fields[0], 16, 64)
+	m.Filter, errs[1] = strconv.ParseUint(fields[1], 16, 64)
+	m.Version, errs[2] = strconv.ParseInt(fields[2], 10, 64)
+	m.Since, errs[3] = strconv.ParseInt(fields[3], 10, 64)
+	m.Pushes, errs[4] = strconv.ParseBool(fields[4])
+	if errors.Join(errs[:]...) != nil || m.Client == 0 || m.Version < 0 {
+		return Member{}
 	}
 	return m
 }

@@ -65,12 +65,10 @@ type PopRequest struct {
 // attempt id if the client gave none.
 func (f *Frame) PopRequest() (h PopRequest, err error) {
 	err = f.Header(&h)
-	rest := PullRequest{SuspendTimeoutMillis: h.PollTime}
-	rest.amend(f.Head.Remark)
-	h.PollTime = rest.SuspendTimeoutMillis
+	relayed := f.Relayed()
+	h.PollTime = relayed.Poll.shorten(h.PollTime)
 	if h.AttemptID == "" {
-		try, _ := f.Try()
-		h.AttemptID, _, _ = strings.Cut(try, " ")
+		h.AttemptID = relayed.Try
 	}
 	return h, err
 }

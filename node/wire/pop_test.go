@@ -46,8 +46,7 @@ func TestBatchAckOffsets(t *testing.T) {
 func TestRelayAmendsPop(t *testing.T) {
 	var f Frame
 	f.SetHeader(&PopRequest{ConsumerGroup: "g", Topic: "t", PollTime: 15000})
-	f.SetTry("a.b", false)
-	f.AmendPull(2*time.Second, true)
+	f.SetRelayed(Relayed{Try: "a.b", Poll: PollAmendment{Shortened: true, Rest: 2 * time.Second, DropsCommit: true}})
 	if h, err := f.PopRequest(); err != nil || h.PollTime != 2000 || h.AttemptID != "a.b" {
 		t.Errorf("header %+v, %v", h, err)
 	}

@@ -1,11 +1,5 @@
 package wire
 
-import (
-	"strconv"
-	"strings"
-	"time"
-)
-
 // Requests about users and their rules.
 const (
 	ReqCreateUser int32 = 3001 + iota
@@ -41,70 +35,6 @@ const (
 func (f *Frame) Signed() bool {
 	_, ok := f.Head.Ext.Get(SignatureField)
 	return ok
-}
-
-// A relay writes what it adds to a signed request into the remark, which is not signed:
-// the client's address, and for a delayed pull or a send these marks.
-const (
-	suspendMark = " suspend="
-	repeatMark  = " repeated"
-	tryMark     = " try="
-	oneWayMark  = " one-way"
-)
-
-// RelayedFrom is the client's address in a signed request that came through a relay.
-func (f *Frame) RelayedFrom() string {
-	addr, _, _ := strings.Cut(f.Head.Remark, " ")
-	return addr
-}
-
-// AmendPull shortens a signed pull's long poll. A repeated pull commits no offset.
-func (f *Frame) AmendPull(suspend time.Duration, repeated bool) {
-	f.Head.Remark += suspendMark + strconv.FormatInt(suspend.Milliseconds(), 10)
-	if repeated {
-		f.Head.Remark += repeatMark
-	}
-}
-
-// SetTry gives a send the id that all its tries share, and says whether an earlier one may have been stored.
-func (f *Frame) SetTry(id string, repeated bool) {
-	f.Head.Remark = f.RelayedFrom() + tryMark + id
-	if repeated {
-		f.Head.Remark += repeatMark
-	}
-}
-
-// AwaitOneWay turns a one-way send into one that is answered, so that its relay learns of a refusal. It follows SetTry.
-func (f *Frame) AwaitOneWay() {
-	from := f.RelayedFrom()
-	f.Head.Remark = from + oneWayMark + f.Head.Remark[len(from):]
-	f.Head.Flag &^= FlagOneway
-}
-
-// OneWaySend reports a send whose client learns no outcome: it has the one-way flag, or had it before AwaitOneWay.
-func (f *Frame) OneWaySend() bool {
-	return f.Head.Oneway() || strings.Contains(f.Head.Remark, oneWayMark)
-}
-
-// Try returns what SetTry wrote, or "". The id only matches sends that are otherwise equal, so the sender needs no trust.
-func (f *Frame) Try() (id string, repeated bool) {
-	_, id, _ = strings.Cut(f.Head.Remark, tryMark)
-	return strings.CutSuffix(id, repeatMark)
-}
-
-// amend applies AmendPull. It only takes away, so the sender needs no trust.
-func (h *PullRequest) amend(remark string) {
-	_, text, ok := strings.Cut(remark, suspendMark)
-	if !ok {
-		return
-	}
-	text, repeated := strings.CutSuffix(text, repeatMark)
-	if millis, err := strconv.ParseInt(text, 10, 64); err == nil {
-		h.SuspendTimeoutMillis = min(h.SuspendTimeoutMillis, millis)
-	}
-	if repeated {
-		h.SysFlag &^= PullCommitOffset
-	}
 }
 
 // signedSend reads a signed send header without reflection, if it has nothing unusual.

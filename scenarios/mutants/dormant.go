@@ -17,7 +17,7 @@ var _ = add(
 	Mutant{
 		Name: "refusal-clears-the-repeat-flag", Rule: "deduplication",
 		Why:  "a proxy's resend loses its mark after a refusal, and a restarted master stores it twice",
-		File: "node/internal/relay/request.go", Old: "f.SetTry(q.id, q.unknown)", New: "f.SetTry(q.id, q.broke)",
+		File: "node/internal/relay/request.go", Old: "came.Repeated || q.unknown", New: "came.Repeated || q.broke",
 		Drills: []string{"R"}, Seeds: 1000,
 	},
 )

@@ -39,7 +39,7 @@ var _ = add(
 	Mutant{
 		Name: "no-wait-send-is-shed", Rule: "overload",
 		Why:  "a send is refused although it cannot time out",
-		File: sendSweep,
+		File: sendTurn,
 		Old:  "awaitsProof := p.wait || !pr.o.AllowSendWithoutWait", New: "awaitsProof := true",
 		Drills: []string{"A22"}, Survivor: true,
 	},
@@ -47,7 +47,7 @@ var _ = add(
 	Mutant{
 		Name: "retry-is-shed", Rule: "overload",
 		Why:  "a consumer cannot return a message that it has failed on",
-		File: sendSweep,
+		File: sendTurn,
 		Old:  "fromConsumer := retry ||", New: "fromConsumer := retry && false ||",
 		Drills: []string{"A22"}, Survivor: true,
 	},
@@ -55,7 +55,7 @@ var _ = add(
 	Mutant{
 		Name: "dead-letter-is-shed", Rule: "overload",
 		Why:  "a consumer cannot give a message up",
-		File: sendSweep,
+		File: sendTurn,
 		Old:  "strings.HasPrefix(p.topic, names.DLQPrefix)", New: "strings.HasPrefix(p.topic, names.DLQPrefix) && false",
 		Drills: []string{"A22"}, Survivor: true,
 	},
@@ -63,7 +63,7 @@ var _ = add(
 	Mutant{
 		Name: "repeat-is-shed", Rule: "overload",
 		Why:  "a client is told that a stored message was refused",
-		File: sendSweep,
+		File: sendTurn,
 		Old:  " && !pr.repeats.Has(p.messages[0].mark, p.topic)", New: "",
 		Drills: []string{"A22"}, Survivor: true,
 	},
@@ -71,7 +71,7 @@ var _ = add(
 		Name: "forwarded-pulls-share-a-full-link", Rule: "overload",
 		Why:  "after a hand-over, the answers to stock clients' pulls halve the goodput",
 		File: "node/broker/internal/core/forward.go",
-		Old:  "if isPull && fw.produce.Overloaded() {", New: "if isPull && false {",
+		Old:  "if isPull && fw.sends.Overloaded() {", New: "if isPull && false {",
 		Drills: []string{"A22"},
 	},
 	Mutant{

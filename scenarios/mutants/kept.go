@@ -55,9 +55,9 @@ var _ = add(
 	Mutant{
 		Name: "sends-pass-the-queue", Rule: "send order",
 		Why:    "a send overtakes those of its connection that wait for the disk",
-		File:   "node/broker/internal/produce/sendqueue.go",
-		Old:    "q.Len() == 0 && !pr.mustWait(&x, x.awaited)",
-		New:    "!pr.mustWait(&x, x.awaited) || q.count%4 == 3",
+		File:   "node/broker/internal/sendqueue/queue.go",
+		Old:    "q.lines.Len() == 0 && !q.mustWait(&x, f, x.waitsAs.mayBeAwaited())",
+		New:    "!q.mustWait(&x, f, x.waitsAs.mayBeAwaited()) || q.lines.count%4 == 3",
 		Drills: []string{"R"}, Seeds: 300,
 	},
 	Mutant{

@@ -4,9 +4,10 @@ package mutants
 
 const (
 	windowRule = "node/broker/internal/overload/window.go"
-	windowUse  = "node/broker/internal/produce/window.go"
-	sendSweep  = "node/broker/internal/produce/sweep.go"
-	sendQueue  = "node/broker/internal/produce/sendqueue.go"
+	windowUse  = "node/broker/internal/sendqueue/window.go"
+	sendSweep  = "node/broker/internal/sendqueue/sweep.go"
+	sendQueue  = "node/broker/internal/sendqueue/queue.go"
+	sendTurn   = "node/broker/internal/produce/queued.go"
 )
 
 var _ = add(
@@ -14,7 +15,7 @@ var _ = add(
 		Name: "overload-is-stored", Rule: "overload",
 		Why:    "the master stores every send, and all of them time out",
 		File:   windowUse,
-		Old:    "if !pr.windowed() || pr.open() < size ||",
+		Old:    "if !q.windowed() || q.open() < size ||",
 		New:    "if true ||",
 		Drills: []string{"A22"},
 	},
@@ -81,7 +82,7 @@ var _ = add(
 		Name: "window-holds-a-cold-loader", Rule: "overload",
 		Why:    "a loader's first sends wait for the window to grow, and time out",
 		File:   windowUse,
-		Old:    "return floods || !pr.window.Spares(pr.env.Now.Mono, pr.limits())",
+		Old:    "return floods || !q.window.Spares(q.env.Now.Mono, q.limits())",
 		New:    "return floods || true",
 		Drills: []string{"A24"},
 	},
@@ -114,8 +115,8 @@ var _ = add(
 		Name: "warning-awaits-a-refusal", Rule: "overload",
 		Why:    "a hand-over comes before the first refusal, and the successor stores all that has piled up",
 		File:   windowUse,
-		Old:    "return pr.Overloaded() || pr.progress.master &&",
-		New:    "return pr.Overloaded() || false &&",
+		Old:    "return q.Overloaded() || q.progress.master &&",
+		New:    "return q.Overloaded() || false &&",
 		Drills: []string{"A22"}, Plan: "warning-awaits-a-refusal",
 	},
 	Mutant{
@@ -130,7 +131,7 @@ var _ = add(
 		Name: "classic-disks-take-turns", Rule: "overload",
 		Why:    "a narrow window is one batch, which the master and its slaves sync in turn",
 		File:   windowUse,
-		Old:    "if pr.batchFull() {",
+		Old:    "if q.batchFull() {",
 		New:    "if false {",
 		Drills: []string{"A22"}, Plan: "classic-disks-take-turns",
 	},
@@ -232,8 +233,8 @@ var _ = add(
 		Name: "trickle-is-a-flood", Rule: "overload",
 		Why:    "a few one-way sends beside a loader are held, and its master counts as overloaded",
 		File:   windowUse,
-		Old:    "(pr.flooded || !pr.window.Trickles(pr.limits()))",
-		New:    "(true || !pr.window.Trickles(pr.limits()))",
+		Old:    "(q.flooded || !q.window.Trickles(q.limits()))",
+		New:    "(true || !q.window.Trickles(q.limits()))",
 		Drills: []string{"A24"}, Survivor: true,
 	},
 	// TestEitherKeyTurnsTheWindowOff
@@ -277,7 +278,7 @@ var _ = add(
 		Name: "timers-fill-the-log", Rule: "overload",
 		Why:    "timers that fall due together lock the producers out",
 		File:   windowUse,
-		Old:    "\tcase !pr.windowed():\n\t\treturn math.MaxInt64",
+		Old:    "\tcase !q.windowed():\n\t\treturn math.MaxInt64",
 		New:    "\tcase true:\n\t\treturn math.MaxInt64",
 		Drills: []string{"A22"}, Survivor: true,
 	},
@@ -285,15 +286,15 @@ var _ = add(
 		Name: "former-master-floods-its-link", Rule: "overload",
 		Why:    "after a hand-over, the sends of stock clients time out on their way to the successor",
 		File:   sendQueue,
-		Old:    "if !isSend || !pr.windowed() {",
-		New:    "if !isSend || true {",
+		Old:    "if !q.windowed() {\n\t\treturn false\n\t}\n\tif q.Offer(",
+		New:    "if true {\n\t\treturn false\n\t}\n\tif q.Offer(",
 		Drills: []string{"A22"},
 	},
 	Mutant{
 		Name: "straggler-causes-refusals", Rule: "overload",
 		Why:    "sends are refused for a slow slave that is about to leave the set",
 		File:   windowUse,
-		Old:    "if !pr.progress.master || pr.flooded ||",
+		Old:    "if !q.progress.master || q.flooded ||",
 		New:    "if true ||",
 		Drills: []string{"A23"}, Plan: "straggler-causes-refusals",
 	},

@@ -2,7 +2,7 @@ package mutants
 
 // Sends that returned normally and were lost under the default settings. The comment of a survivor names the unit test that kills it.
 
-const triesFile = "node/broker/internal/produce/tries.go"
+const triesFile = "node/broker/internal/sendqueue/tries.go"
 
 var _ = add(
 	Mutant{
@@ -84,8 +84,8 @@ var _ = add(
 	Mutant{
 		Name: "pause-ends-the-copying", Rule: "overload",
 		Why:    "a master hands over during a pause of its congested links, and its successor cuts a one-way job",
-		File:   "node/broker/internal/produce/unproven.go",
-		Old:    "patience/2+4*pr.proofTook",
+		File:   "node/broker/internal/sendqueue/unproven.go",
+		Old:    "patience/2+4*q.proofTook",
 		New:    "patience/2",
 		Drills: []string{"M-congested-job"},
 	},

@@ -27,15 +27,15 @@ func TestWhichTriesNameTheirMember(t *testing.T) {
 			if signed {
 				in.Head.Ext.Set(wire.SignatureField, "s")
 			}
-			in.SetMember(&member)
+			in.SetRelayed(wire.Relayed{Member: member})
 			q := newRequest(&in, 0)
 			q.tries = c.tries
-			q.outgoing(&out, "10.0.0.1:5", node.Time(time.Second))
+			q.outgoing(&out, "10.0.0.1:5", node.Time(time.Second), true)
 			if got := out.Member(); (got != nil) != c.named || c.named && *got != member {
 				t.Errorf("%s, signed %v: the remark is %q", name, signed, out.Head.Remark)
 			}
-			if signed && out.RelayedFrom() != "10.0.0.1:5" {
-				t.Errorf("%s: it comes from %q", name, out.RelayedFrom())
+			if signed && out.Relayed().From != "10.0.0.1:5" {
+				t.Errorf("%s: it comes from %q", name, out.Relayed().From)
 			}
 			h, err := out.PullRequest()
 			if commits := h.SysFlag&wire.PullCommitOffset != 0; c.code == wire.ReqPull && (err != nil || h.SuspendTimeoutMillis != 14000 || commits != (c.tries == 0)) {

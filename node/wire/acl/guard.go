@@ -173,7 +173,7 @@ func (s *session) authenticate(f *wire.Frame, p *Policy, replicated Users) error
 	if signer != s.signer {
 		addr := s.addr
 		if s.trust == wire.TrustRelay {
-			addr = f.RelayedFrom()
+			addr = f.Relayed().From
 		}
 		from, _ := netip.ParseAddrPort(addr) // rules handle an unknown address
 		s.signer, s.caller = signer, &caller{u, from.Addr().Unmap().WithZone(""), p}

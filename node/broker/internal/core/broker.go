@@ -27,6 +27,7 @@ import (
 	"lockstep/node/broker/internal/replog"
 	"lockstep/node/broker/internal/role"
 	"lockstep/node/broker/internal/routes"
+	"lockstep/node/broker/internal/sendqueue"
 	"lockstep/node/broker/internal/timer"
 	"lockstep/node/broker/internal/transaction"
 	"lockstep/node/wire"
@@ -44,6 +45,7 @@ type broker struct {
 	routes   routes.Registration
 	metadata metadata.Tables
 	produce  produce.Service
+	sends    sendqueue.Queue
 	repeats  dedup.Index
 	consume  consume.Service
 	members  members.Table
@@ -103,8 +105,9 @@ func (b *broker) connect() {
 	b.transactions.Connect(&b.o, &b.env, log, &b.metadata, &b.pending, &b.timers, &b.members)
 	b.repeats.Connect(&b.o, &b.env, log, &b.metadata)
 	b.produce.Connect(&b.o, &b.env, log, &b.metadata, b.consumers(), &b.repeats, produce.Holders{Store: &b.pending, Timers: &b.timers, Transactions: &b.transactions})
-	b.produce.ConnectRouter(sendRouter{b})
-	b.pending.ConnectWindow(&b.produce)
+	b.sends.Connect(&b.o, &b.env, log, &b.produce, sendRouter{b})
+	b.produce.ConnectQueue(&b.sends, sendRouter{b})
+	b.pending.ConnectWindow(&b.sends)
 	b.locks.Connect(&b.o, &b.env, log, &b.metadata, &b.produce)
 	b.members.Connect(&b.o, &b.env, &b.metadata, &b.consume)
 	b.consume.Connect(&b.o, &b.env, log, &b.metadata, &b.members, &b.locks, overview{b}, b.confirmMaster)
@@ -112,10 +115,10 @@ func (b *broker) connect() {
 	b.peers.Connect(&b.o, &b.env, log, &b.metadata, &b.routes, b.consumers())
 	b.pop.Connect(&b.o, &b.env, log, &b.metadata, &b.pending, b.consumers(), &b.routes, overview{b})
 	b.metadata.ConnectPolls(&b.consume, &b.pop)
-	b.admin.Connect(&b.o, &b.env, log, &b.store, &b.metadata, &b.produce, b.consumers())
+	b.admin.Connect(&b.o, &b.env, log, &b.store, &b.metadata, b.producers(), b.consumers())
 	b.admin.ConnectTimers(&b.timers, &b.pending)
-	b.forward = forwarder{o: &b.o, namesrvs: b.o.NamesrvAddr, env: &b.env, role: &b.role, produce: &b.produce, members: &b.members,
-		addrOf: b.guard.Addr, relays: map[node.SessionID]*relayPeer{}}
+	b.forward = forwarder{o: &b.o, namesrvs: b.o.NamesrvAddr, env: &b.env, role: &b.role, produce: &b.produce, sends: &b.sends,
+		members: &b.members, addrOf: b.guard.Addr, relays: map[node.SessionID]*relayPeer{}}
 }
 
 func newBroker(o config.Options, r storage.Recovered) (*broker, error) {
@@ -246,7 +249,7 @@ func (b *broker) Receive(now node.Now, s node.SessionID, f *wire.Frame) {
 func (b *broker) SessionDown(now node.Now, s node.SessionID, reason string) {
 	b.env.Begin(now)
 	b.env.News()
-	b.produce.SessionDown(s)
+	b.sends.SessionDown(s)
 	b.forward.sessionDown(s)
 	b.guard.Close(s)
 	b.env.Totals.SessionDown(s)
@@ -291,7 +294,7 @@ func (b *broker) Stop(now node.Now) {
 		b.forward.exitAt = now.Mono
 		return
 	}
-	if b.role.Stop() == role.StopNot && !b.repair.Halted() && b.produce.BeginStop() {
+	if b.role.Stop() == role.StopNot && !b.repair.Halted() && b.sends.BeginStop() {
 		b.stopAt = now.Mono.Add(lastRead)
 		return
 	}
@@ -309,7 +312,7 @@ func (b *broker) stopNow() {
 	}
 	if b.role.Stop() == role.StopNot {
 		b.forward.hasSuccessor = b.forward.enabled() && (!b.role.Master() || b.mode.hasWritableSuccessor())
-		b.produce.EndStop(b.forward.hasSuccessor)
+		b.sends.EndStop(b.forward.hasSuccessor)
 	}
 	b.env.News() // a stopping broker is no candidate
 	b.mode.stop()
@@ -354,7 +357,7 @@ func (b *broker) settleParts(now node.Now, fx *node.Effects) {
 		}
 	}
 	if b.forward.lingering() {
-		b.produce.SettleSendQueue()
+		b.sends.Settle()
 	}
 	b.settleLastLead()
 	b.forward.settle(fx)
@@ -369,7 +372,7 @@ func (b *broker) settle() {
 	b.mode.settleAuthority()
 	b.settleCurrency()
 	b.repeats.Settle()
-	b.produce.SettleSendQueue()
+	b.sends.Settle()
 	sendRouter{b}.settle()
 	b.log.SettleQueues()
 	b.settleServices(b.env.Now)
@@ -416,7 +419,7 @@ func (b *broker) Deadline() node.Time {
 	if b.repair.Halted() {
 		return min(b.forward.deadline(), b.repair.Deadline(), cmp.Or(b.stopAt, node.Never))
 	}
-	d := min(b.repair.Deadline(), b.forward.deadline(), b.mode.deadline(), b.uplinksDeadline(), b.produce.Deadline(), b.pending.Deadline(), b.keys.Deadline())
+	d := min(b.repair.Deadline(), b.forward.deadline(), b.mode.deadline(), b.uplinksDeadline(), b.sends.Deadline(), b.pending.Deadline(), b.keys.Deadline())
 	d = min(d, b.consume.Deadline(), b.members.Deadline(), b.locks.Deadline(), b.peers.Deadline(), b.pop.Deadline())
 	d = min(d, b.env.Budget.Deadline(b.env.Now.Mono), cmp.Or(b.stopAt, node.Never))
 	return b.metadata.Deadline(b.log.Deadline(d))

@@ -11,7 +11,7 @@ import (
 // sendChained sends one message of a FIFO call, as a proxy does.
 func (h *bench) sendChained(id chain.ID, position int, body string) *wire.Frame {
 	f := h.request(wire.ReqSendMessage, sendHeader("T", 0, ""), []byte(body))
-	f.SetTry(id.Try(position), false)
+	f.SetRelayed(wire.Relayed{Try: id.Try(position)})
 	h.put(1, f)
 	h.run()
 	return h.answer(1, f.Head.Opaque)

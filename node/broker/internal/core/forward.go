@@ -12,6 +12,7 @@ import (
 	"lockstep/node/broker/internal/members"
 	"lockstep/node/broker/internal/produce"
 	"lockstep/node/broker/internal/role"
+	"lockstep/node/broker/internal/sendqueue"
 	"lockstep/node/internal/relay"
 	"lockstep/node/internal/unseen"
 	"lockstep/node/wire"
@@ -25,6 +26,7 @@ type forwarder struct {
 	env      *env.Env
 	role     *role.State
 	produce  *produce.Service
+	sends    *sendqueue.Queue
 	members  *members.Table
 
 	addrOf func(node.SessionID) string // of a client
@@ -57,18 +59,18 @@ func (fw *forwarder) passesOn() bool {
 
 // owesOneWay reports one-way sends or kept send-backs that an exit would lose.
 func (fw *forwarder) owesOneWay() bool {
-	return fw.produce.Unheard() > 0 || fw.relay != nil && (fw.relay.OwesOneWay() || fw.relay.Kept() > 0)
+	return fw.sends.Unheard() > 0 || fw.relay != nil && (fw.relay.OwesOneWay() || fw.relay.Kept() > 0)
 }
 
 // reportLeft says how many one-way sends an exit loses. A classic master has no successor that would cut its log.
 func (fw *forwarder) reportLeft(fx *node.Effects) {
-	waiting, uncopied := fw.produce.Unheard(), 0
+	waiting, uncopied := fw.sends.Unheard(), 0
 	if fw.relay != nil {
 		waiting += fw.relay.HeldOneWay()
 		fw.relay.ReportKept(fx)
 	}
 	if fw.o.Mode != config.ModeClassic {
-		uncopied = fw.produce.Unproven()
+		uncopied = fw.sends.Unproven()
 	}
 	if left := waiting + uncopied; left > 0 {
 		const format = "%s: at the exit, %d were still waiting (forwardAfterStopMillis), and %d were not copied, which a successor may cut (handoverTimeoutMillis)"
@@ -123,7 +125,7 @@ func (fw *forwarder) take(by answerer, s node.SessionID, f *wire.Frame) bool {
 	}
 	// The answers to pulls would share a full link with replication, and halve the sends. Consumers can wait for their next route.
 	isPull := f.Head.Code == wire.ReqPull || f.Head.Code == wire.ReqLitePull
-	if isPull && fw.produce.Overloaded() {
+	if isPull && fw.sends.Overloaded() {
 		return false
 	}
 	fw.start()
@@ -132,7 +134,7 @@ func (fw *forwarder) take(by answerer, s node.SessionID, f *wire.Frame) bool {
 	}
 	from := fw.addrOf(s)
 	if relayed {
-		from = cmp.Or(f.RelayedFrom(), from)
+		from = cmp.Or(f.Relayed().From, from)
 	}
 	fw.relay.Open(s, from, fw.master, nil)
 	fw.relay.Receive(fw.env.Now.Mono, s, fw.members.NameMember(s, f))
@@ -182,7 +184,7 @@ func (fw *forwarder) sessionDown(s node.SessionID) {
 
 // forget gives a closed connection up, unless its queued sends may still need the tunnel. It reports whether it did.
 func (fw *forwarder) forget(s node.SessionID) bool {
-	if fw.produce.Holds(s) {
+	if fw.sends.Holds(s) {
 		return false
 	}
 	delete(fw.relays, s)
@@ -232,7 +234,7 @@ func (fw *forwarder) deadline() node.Time {
 	case fw.relay == nil:
 		return node.Never
 	case fw.lingering():
-		return min(fw.exitAt, fw.relay.Deadline(), fw.produce.Deadline())
+		return min(fw.exitAt, fw.relay.Deadline(), fw.sends.Deadline())
 	}
 	return fw.relay.Deadline()
 }

@@ -63,7 +63,7 @@ func TestMasterIgnoresAMemberThatItKnowsBetter(t *testing.T) {
 			s, query := m.request(wire.ReqQueryConsumerOffset, &wire.QueryOffsetRequest{ConsumerGroup: "G", Topic: "T"})
 			named := query.Member()
 			c.change(m, named)
-			query.SetMember(named)
+			query.SetRelayed(wire.Relayed{Member: *named})
 			h.put(s, query)
 			h.run()
 			var answer wire.OffsetResponse
@@ -77,7 +77,7 @@ func TestMasterIgnoresAMemberThatItKnowsBetter(t *testing.T) {
 func TestForwarderReplacesAMemberThatTheClientNames(t *testing.T) {
 	h := newPendingBench(t, benchOptions())
 	f := h.request(wire.ReqPull, &wire.PullRequest{ConsumerGroup: "G", Topic: "T"}, nil)
-	f.SetMember(&wire.Member{Client: 1})
+	f.SetRelayed(wire.Relayed{Member: wire.Member{Client: 1}})
 	if named := h.b.members.NameMember(3, &f).Member(); named != nil {
 		t.Errorf("a connection without a heartbeat is named as %+v", named)
 	}

@@ -69,7 +69,7 @@ func (b *broker) Gauges(report func(name string, value float64)) {
 	report("broker_scrub_repairs_total", float64(scrub.Repairs))
 	report("broker_scrub_errors_total", float64(scrub.Errors))
 	report("broker_scrub_last_pass_timestamp_seconds", float64(scrub.FinishedMillis/1000))
-	report("broker_send_queue_bytes", float64(b.produce.QueuedBytes()))
+	report("broker_send_queue_bytes", float64(b.sends.Bytes()))
 	b.serviceGauges(report)
 	b.pendingGauges(report)
 	b.popGauges(report)

@@ -26,7 +26,7 @@ func (b *broker) CheckInvariants() {
 	b.metadata.Check()
 	b.repeats.Check()
 	b.pending.CheckInvariants()
-	b.produce.Check()
+	b.sends.Check()
 	b.members.Check()
 	b.consume.Check()
 	b.locks.Check()
@@ -107,7 +107,7 @@ const answerTime = 3 * time.Second
 // auditOwed asserts that no request is forgotten: each one waits for something that is under way.
 func (b *broker) auditOwed() {
 	waits := b.log.ReadsWaiting() + b.replog.Waiting() + b.env.Budget.Waiting() + b.env.Budget.Lines() + b.keys.Waiting() + b.members.Calls()
-	if waits > 0 || b.produce.QueuedBytes() > 0 || b.metadata.CommitsWait() || b.env.OpenOps(env.OwnerRepair) > 0 {
+	if waits > 0 || b.sends.Bytes() > 0 || b.metadata.CommitsWait() || b.env.OpenOps(env.OwnerRepair) > 0 {
 		return
 	}
 	b.auditOwedAtRest()

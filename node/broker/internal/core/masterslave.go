@@ -22,7 +22,7 @@ func (m masterSlave) connectTo(auth replication.Authority) wiring {
 	b.authority.ConnectSendQueue(sendRouter{b})
 	b.link.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, &b.authority, &b.quorum)
 	b.master.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, auth, &b.link, &b.quorum, &b.slave, &b.repair)
-	b.quorum.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, auth, &b.link, &b.master, &b.produce)
+	b.quorum.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, auth, &b.link, &b.master, b.producers())
 	b.slave.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, auth, &b.link, &b.master)
 	return wiring{admitter: &b.authority, awaiter: &b.quorum, authority: &b.authority, link: &b.link, master: &b.master, follower: &b.slave}
 }

@@ -23,7 +23,7 @@ func (m *dledgerMode) connect() wiring {
 	// Raft is only safe if acknowledged entries are synced.
 	b.o.FlushDiskType, b.o.AckClass = config.SyncFlush, ha.ClassDurable
 	r.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, dledger.Services{
-		Routes: &b.routes, Metadata: &b.metadata, Consumers: b.consumers(), Producers: &b.produce, SendQueue: sendRouter{b}, Forks: &b.repair,
+		Routes: &b.routes, Metadata: &b.metadata, Consumers: b.consumers(), Producers: b.producers(), SendQueue: sendRouter{b}, Forks: &b.repair,
 	})
 	return wiring{admitter: r, awaiter: r, authority: r, link: r, master: r, follower: r, raftTerm: r.Term}
 }

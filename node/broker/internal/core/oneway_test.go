@@ -124,7 +124,7 @@ func TestAFewOneWaySendsAreSparedWithALoader(t *testing.T) {
 		small.Head.Flag |= wire.FlagOneway
 		f.h.put(flooder, small)
 		f.h.run()
-		if f.h.b.produce.Holds(flooder) {
+		if f.h.b.sends.Holds(flooder) {
 			t.Fatal("a one-way send is held back")
 		}
 		f.tick()

@@ -110,7 +110,7 @@ func TestOverloadRefusesOnlyNewMessagesOfProducers(t *testing.T) {
 		{name: "a retry", topic: "%RETRY%G"},
 		{name: "a dead letter", topic: "%DLQ%G"},
 		{name: "no wait", topic: "T", properties: "WAIT\x01false\x02"},
-		{name: "a relay's first one-way send", topic: "T", edit: (*wire.Frame).AwaitOneWay},
+		{name: "a relay's first one-way send", topic: "T", edit: awaitOneWay},
 	} {
 		o := thinOptions()
 		o.DeduplicationWindow, o.AllowSendWithoutWait = time.Minute, true
@@ -165,7 +165,7 @@ func TestNothingOfAChainFollowsARefusal(t *testing.T) {
 	disk := throttledDisk{h: h}
 	disk.overload()
 	first := h.request(wire.ReqSendMessage, sendHeader("T", 0, ""), []byte("a"))
-	first.SetTry(chain.ID(1).Try(0), false)
+	first.SetRelayed(wire.Relayed{Try: chain.ID(1).Try(0)})
 	if !disk.refuses(1, first) {
 		t.Fatal("the first message was not refused")
 	}
@@ -197,7 +197,7 @@ func TestOverloadRefusesNoWorkOnStoredMessages(t *testing.T) {
 	for _, f := range requests {
 		h.put(1, f)
 	}
-	if !h.b.produce.Overloaded() {
+	if !h.b.sends.Overloaded() {
 		t.Fatal("the master refuses nothing")
 	}
 	h.unstick()
@@ -249,7 +249,7 @@ func TestASendThatOnlyTheWindowHoldsOutlastsAStall(t *testing.T) {
 	h.pass(650 * time.Millisecond)
 	put(256 << 10) // the backlog grows, so it is no loader's
 	held := put(4)
-	if h.b.produce.QueuedBytes() == 0 {
+	if h.b.sends.Bytes() == 0 {
 		t.Fatal("the send did not wait")
 	}
 	h.pass(2500 * time.Millisecond)
@@ -290,11 +290,11 @@ func TestAMasterThatCannotWriteKeepsAOneWaySendForAWhile(t *testing.T) {
 	h.fillDisk()
 	h.sendOneWay(1, 1)
 	h.pass(14 * time.Second)
-	if h.b.produce.Unheard() != 1 {
+	if h.b.sends.Unheard() != 1 {
 		t.Error("the send has not outlasted a short outage")
 	}
 	h.pass(2 * time.Second)
-	if got := h.b.produce.QueuedBytes(); got != 0 {
+	if got := h.b.sends.Bytes(); got != 0 {
 		t.Errorf("%d bytes wait for a full disk", got)
 	}
 }
@@ -312,7 +312,7 @@ func TestAQueuedSendThatTheRelayTakesOverIsNotForgotten(t *testing.T) {
 	h.pass(time.Second)
 	h.put(1, h.request(wire.ReqSendMessage, sendHeader("T", 0, ""), []byte("queued")))
 	h.run()
-	if h.b.produce.QueuedBytes() == 0 {
+	if h.b.sends.Bytes() == 0 {
 		t.Fatal("the send did not wait")
 	}
 	h.pass(time.Second)

@@ -28,7 +28,7 @@ func (h *bench) placeOf(f *wire.Frame) string {
 // tried makes a request as a proxy does.
 func (h *bench) tried(id string, again bool, code int32, header any, body string) *wire.Frame {
 	f := h.request(code, header, []byte(body))
-	f.SetTry(id, again)
+	f.SetRelayed(wire.Relayed{Try: id, Repeated: again})
 	return h.callAs("JAVA", f)
 }
 

@@ -64,7 +64,7 @@ func (b *broker) report(now node.Time) *health.Broker {
 	m := b.mode.report(now)
 	m.Since, m.OutOfSpace = health.UnixMillis(b.monitor.term.Began.Wall), b.store.OutOfSpace()
 	m.DiskWait, m.Timeout = health.MillisOf(b.log.Stuck()), health.MillisOf(b.o.WaitTimeout())
-	m.OverloadedAt = health.BytesPerSecond(b.produce.OverloadedAt(now))
+	m.OverloadedAt = health.BytesPerSecond(b.sends.OverloadedAt(now))
 	m.Expected = max(m.Expected, 1+m.Count(func(x health.Replica) bool { return x.InSync || x.Connected && !x.Learner }))
 	for i := range m.Replicas {
 		if x := &m.Replicas[i]; x.Connected {

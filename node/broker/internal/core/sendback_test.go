@@ -90,7 +90,7 @@ func TestWhichFailedSendBackABrokerKeeps(t *testing.T) {
 		"not durable": {func(h *bench, _ *wire.Frame) { h.stuck = true }, true},
 		"no message":  {func(_ *bench, f *wire.Frame) { f.SetHeader(&wire.SendBackRequest{Offset: -1, Group: "cg"}) }, false},
 		"later C++":   {func(h *bench, f *wire.Frame) { h.follow(); wire.LaterCPP.Announce(&f.Head) }, false},
-		"relayed":     {func(h *bench, f *wire.Frame) { h.follow(); f.SetTry("1.", false) }, false},
+		"relayed":     {func(h *bench, f *wire.Frame) { h.follow(); f.SetRelayed(wire.Relayed{Try: "1."}) }, false},
 	} {
 		h := newBench(t, benchOptions())
 		h.ok(h.send("T", 0, "a", "m"))

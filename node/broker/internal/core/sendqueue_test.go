@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"lockstep/node/broker/internal/produce"
+	"lockstep/node/broker/internal/sendqueue"
 	"lockstep/node/wire"
 )
 
@@ -19,7 +19,7 @@ func TestSendQueue(t *testing.T) {
 	}{
 		{"served in order", 1 << 20, time.Second, []string{"a", "b", "c"}, ""},
 		{"bounded by time", 1 << 20, 2 * time.Second, []string{"a"}, "sendQueueTimeoutMillis"},
-		{"bounded by bytes", 2 * produce.QueuedSendOverhead, time.Second, []string{"a", "b"}, "maxSendQueueBytes"},
+		{"bounded by bytes", 2 * sendqueue.QueuedSendOverhead, time.Second, []string{"a", "b"}, "maxSendQueueBytes"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			o := benchOptions()
@@ -44,8 +44,8 @@ func TestSendQueue(t *testing.T) {
 					h.want(h.answer(1, opaque), wire.CodeServiceNotAvailable, c.refusal)
 				}
 			}
-			if got := bodies(t, h.ok(h.pull("T", 0, 0, "*"))); !slices.Equal(got, c.stored) || h.b.produce.QueuedBytes() != 0 {
-				t.Errorf("stored %v, want %v; %d bytes still queued", got, c.stored, h.b.produce.QueuedBytes())
+			if got := bodies(t, h.ok(h.pull("T", 0, 0, "*"))); !slices.Equal(got, c.stored) || h.b.sends.Bytes() != 0 {
+				t.Errorf("stored %v, want %v; %d bytes still queued", got, c.stored, h.b.sends.Bytes())
 			}
 		})
 	}

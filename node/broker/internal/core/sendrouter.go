@@ -6,20 +6,30 @@ import (
 
 	"lockstep/node"
 	"lockstep/node/broker/internal/overload"
+	"lockstep/node/broker/internal/produce"
 	"lockstep/node/broker/internal/role"
+	"lockstep/node/broker/internal/sendqueue"
 	"lockstep/node/internal/relay"
 	"lockstep/node/wire"
 )
 
-// sendRouter implements produce.Router.
+// producers joins the two parts that serve sends, for the parts that ask both.
+type producers struct {
+	*produce.Service
+	*sendqueue.Queue
+}
+
+func (b *broker) producers() producers { return producers{&b.produce, &b.sends} }
+
+// sendRouter implements produce.Router and sendqueue.Router.
 type sendRouter struct{ b *broker }
 
-// Forward implements produce.Router.
+// Forward implements sendqueue.Router.
 func (r sendRouter) Forward(s node.SessionID, f *wire.Frame) bool {
 	return r.b.divert(byMasterViaFollower, s, f)
 }
 
-// Forwarded implements produce.Router.
+// Forwarded implements sendqueue.Router.
 func (r sendRouter) Forwarded() (owed, accepted overload.Bytes) {
 	if r.b.forward.relay == nil {
 		return 0, 0
@@ -28,7 +38,7 @@ func (r sendRouter) Forwarded() (owed, accepted overload.Bytes) {
 	return overload.Bytes(open), overload.Bytes(done)
 }
 
-// Forwards implements produce.Router.
+// Forwards implements sendqueue.Router.
 func (r sendRouter) Forwards(s node.SessionID, oneWay bool) bool {
 	fw := &r.b.forward
 	if oneWay {
@@ -51,21 +61,21 @@ func (r sendRouter) Keep(s node.SessionID, f *wire.Frame) {
 // Stored implements produce.Router.
 func (r sendRouter) Stored() { r.b.mode.sendStored() }
 
-// HandingOver implements produce.Router.
+// HandingOver implements sendqueue.Router.
 func (r sendRouter) HandingOver() bool { return r.b.mode.handingOver() || r.b.forward.hasSuccessor }
 
-// TakingOver implements produce.Router.
+// TakingOver implements sendqueue.Router.
 func (r sendRouter) TakingOver() bool {
 	return r.b.env.Now.Mono.Sub(r.b.forward.followedAt) < relay.DefaultConfig().Hold
 }
 
-// Stopping implements produce.Router.
+// Stopping implements sendqueue.Router.
 func (r sendRouter) Stopping() bool { return r.b.role.Stop() != role.StopNot }
 
 // CopiesUnheard implements authority.SendQueue.
-func (r sendRouter) CopiesUnheard() bool { return r.b.produce.CopiesUnheard() }
+func (r sendRouter) CopiesUnheard() bool { return r.b.sends.CopiesUnheard() }
 
-// Slow implements produce.Router. A relay's connection is read on, so that it loses nothing when it leaves for
+// Slow implements sendqueue.Router. A relay's connection is read on, so that it loses nothing when it leaves for
 // another master, and does not take this broker for dead.
 func (r sendRouter) Slow(s node.SessionID, on bool) {
 	en, peer := &r.b.env, r.b.forward.relays[s]
@@ -92,10 +102,10 @@ func (r sendRouter) answerMarks(s node.SessionID) {
 }
 
 // Strained implements authority.SendQueue.
-func (r sendRouter) Strained() bool { return r.b.produce.Strained() }
+func (r sendRouter) Strained() bool { return r.b.sends.Strained() }
 
 // ExpectOverload implements authority.SendQueue.
-func (r sendRouter) ExpectOverload() { r.b.produce.ExpectOverload() }
+func (r sendRouter) ExpectOverload() { r.b.sends.ExpectOverload() }
 
 // BeforeHandOver stores the sends that would be lost. The relays that were slowed stay so, and keep their clients' further
 // sends for the successor.
@@ -107,7 +117,7 @@ func (r sendRouter) BeforeHandOver() {
 			fw.parked = append(fw.parked, s)
 		}
 	}
-	r.b.produce.BeforeHandOver()
+	r.b.sends.BeforeHandOver()
 }
 
 // settle lets those relays go on if the hand-over has come to nothing. Otherwise they leave.

@@ -132,7 +132,7 @@ func TestAListeningClientKeepsItsGoodputAndLeavesNoBacklog(t *testing.T) {
 		if got, carried := len(s.done)-before, 20*20/4; got < carried*7/10 {
 			t.Errorf("%s: %d sends succeeded in 20 s, in which the disk writes %d", name, got, carried)
 		}
-		if waiting := s.h.b.produce.LongestWait(s.h.now.Mono); waiting > 2*time.Second {
+		if waiting := s.h.b.sends.LongestWait(s.h.now.Mono); waiting > 2*time.Second {
 			t.Errorf("%s: a send has waited for %v", name, waiting)
 		}
 	}
@@ -144,7 +144,7 @@ func TestAnUnflaggedSendIsRefusedAtOnceWhileTheGroupCannotWrite(t *testing.T) {
 		s.h.fillDisk()
 		s.seen = len(s.h.answers[flooder])
 		s.try(1)
-		if answers := s.h.answers[flooder][s.seen:]; len(answers) != 1 || s.h.b.produce.QueuedBytes() != 0 {
+		if answers := s.h.answers[flooder][s.seen:]; len(answers) != 1 || s.h.b.sends.Bytes() != 0 {
 			t.Errorf("%s: %d answers, want a refusal", name, len(answers))
 		}
 	}
@@ -154,7 +154,7 @@ func TestAFullQueueSlowsOnlyTheFullestAndRefusesNoSmallProducer(t *testing.T) {
 	const trickler = 3
 	f := newFlood(t)
 	f.untilMuted()
-	if got := f.h.b.produce.QueuedBytes(); got < floodQueue {
+	if got := f.h.b.sends.Bytes(); got < floodQueue {
 		t.Errorf("the flood is slowed at %d bytes of %d", got, floodQueue)
 	}
 	f.lasts(5 * time.Second)
@@ -174,7 +174,7 @@ func TestARelayLearnsAtOnceThatItsFirstOneWaySendCannotBeStored(t *testing.T) {
 	h.topic("T", 1)
 	h.fillDisk()
 	first := h.request(wire.ReqSendMessage, sendHeader("T", 0, ""), []byte("m"))
-	first.AwaitOneWay()
+	awaitOneWay(&first)
 	h.put(flooder, first)
 	h.run()
 	if answer := h.answer(flooder, first.Head.Opaque); answer == nil || answer.Head.Code == wire.CodeSuccess {
@@ -216,4 +216,10 @@ func TestManyClosedConnectionsLockNobodyOut(t *testing.T) {
 	f.sent += closed
 	f.h.unstick()
 	f.wantAllStored()
+}
+
+// awaitOneWay turns a one-way send into the first one of a relay, which wants an answer.
+func awaitOneWay(f *wire.Frame) {
+	f.SetRelayed(wire.Relayed{OneWay: true})
+	f.Head.Flag &^= wire.FlagOneway
 }

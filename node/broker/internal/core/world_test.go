@@ -416,7 +416,7 @@ func (m *machine) deadlines() string {
 	b := m.b
 	return fmt.Sprint(b.quorum.Waiting(), " waiters, authority ", b.authority.Deadline(), " master ", b.master.Deadline(), " slave ", b.slave.Deadline(),
 		" log ", b.log.Deadline(node.Never), " uplinks ", b.uplinksDue(), " metadata ", b.metadata.Deadline(node.Never),
-		" produce ", b.produce.Deadline(), " consume ", b.consume.Deadline())
+		" produce ", b.sends.Deadline(), " consume ", b.consume.Deadline())
 }
 
 func (m *machine) perform(fx *node.Effects) {

@@ -19,7 +19,9 @@ func (t *Table) NameMember(s node.SessionID, f *wire.Frame) *wire.Frame {
 		return f
 	}
 	named := *f
-	named.SetMember(t.MemberOn(s, k.Group).describe(k.Topic))
+	relayed := f.Relayed()
+	relayed.Member = t.MemberOn(s, k.Group).describe(k.Topic)
+	named.SetRelayed(relayed)
 	return &named
 }
 
@@ -45,13 +47,13 @@ func subscriptionOfRequest(f *wire.Frame) (k metadata.OffsetKey, ofMember bool) 
 	return k, false
 }
 
-// describe is nil unless the member subscribes the topic. The member may be nil.
-func (m *Member) describe(topic string) *wire.Member {
+// describe is the zero value unless the member subscribes the topic. The member may be nil.
+func (m *Member) describe(topic string) wire.Member {
 	row := m.Row(topic)
 	if row == nil {
-		return nil
+		return wire.Member{}
 	}
-	return new(m.AsReader(row))
+	return m.AsReader(row)
 }
 
 // AsReader names the member together with one of its subscriptions.

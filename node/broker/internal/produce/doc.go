@@ -5,7 +5,7 @@
 //
 //   - Prepared. The connection's goroutine has parsed it and laid its records out, without touching the broker's
 //     state. What is wrong with it is only noted, because refusals must come in RocketMQ's order.
-//   - Queued, only if the disk is behind, the window of package overload is full, deduplication still reads the log,
+//   - Queued in package sendqueue, only if the disk is behind, the window is full, deduplication still reads the log,
 //     or an earlier send is queued. Appending it would end in a flush time-out, which stock clients do not retry.
 //   - Admitted or refused. The checks are: its time in the broker, the role, the header, the topic and queue, a
 //     retry's group, the message, and whether the log is writable.
@@ -15,23 +15,6 @@
 //   - Waiting. The log holds its replog.Waiter. A repeat waits for the log's present end, so that its original is
 //     proven under this master. A one-way send does not wait. WAIT=false is ignored without allowSendWithoutWait.
 //   - Answered, by Service.Answer.
-//
-// # The send queue
-//
-// Each connection has a line. The oldest send goes first. In an overload, and while one-way sends wait, the line that
-// has had the fewest bytes goes first instead. Those of closed connections count as one.
-// A former master's sends pass the same queue on their way to the relay.
-//
-// An awaited send is refused during an excess, unless its line is light, and in any case before its client gives up.
-// A send whose client may not hear that is endless: it waits for as long as the group moves. Once the queue is full, the
-// fullest connections are slowed. After a hand-over or a stop, endless sends go on to the successor if there is one.
-//
-// The Go and C++ clients set no flag on a one-way send, so each of their sends is both awaited and endless. In place of
-// a refusal it is answered early, and is a one-way send from then on. A prompt repeat shows that its client listens:
-// it supersedes the first try, and can be refused. If every try were stored, half the capacity would be an overload too.
-// C++ gives each try a new key, so its repeat is only an equal send. It counts once most errors of that connection have had one.
-//
-// Without a window there is no slowing, the order is that of arrival, and every send expires.
 //
 // # Answers
 //
@@ -51,7 +34,6 @@
 //
 //   - A refused send has stored nothing, and an appended one is never refused.
 //   - A connection's sends are appended in their order of arrival.
-//   - The queue's bytes are counted exactly, and stay within twice their limit.
 //
 // # A worked failure
 //

@@ -73,18 +73,18 @@ func (pr *Service) repeatTimer(now node.Now, s node.SessionID, f *wire.Frame, p 
 		if handle, ok := pr.holders.Timers.RecallHandleOf(record); ok {
 			pr.answerRepeat(now, s, f, p, &replog.Recall{Handle: handle})
 		} else {
-			pr.refuseSend(s, f, &replog.Refusal{Code: wire.CodeSystemError, Remark: "the first try of this send cannot be read from the disk"})
+			pr.Refuse(s, f, &replog.Refusal{Code: wire.CodeSystemError, Remark: "the first try of this send cannot be read from the disk"})
 		}
 	}
 	switch record := pr.log.HotRecord(p.originals[0].Log); {
 	case record != nil:
 		answer(now, record)
 	case pr.log.ReadsFull():
-		pr.refuseSend(s, f, &replog.Refusal{Code: wire.CodeServiceNotAvailable, Remark: env.Overloaded})
+		pr.Refuse(s, f, &replog.Refusal{Code: wire.CodeServiceNotAvailable, Remark: env.Overloaded})
 	default:
 		pr.log.Read(storage.Op{Kind: storage.OpRead, Off: p.originals[0].Log, Max: 1}, func(now node.Now, r storage.Result) {
 			if why := pr.log.Admit(now); why != nil {
-				pr.refuseSend(s, f, why)
+				pr.Refuse(s, f, why)
 			} else if r.Op.Gen != pr.log.Generation() {
 				answer(now, nil)
 			} else {

@@ -97,7 +97,7 @@ func (s *Service) store(c *call, group string, queue int32) {
 			BornTimestamp: cmp.Or(d.bornAt, s.now.Wall), Properties: d.properties}
 		request := wire.NewRequest(wire.ReqSendMessageV2, 0, header, d.body)
 		if chained {
-			request.SetTry(id.Try(i), false)
+			request.SetRelayed(wire.Relayed{Try: id.Try(i)})
 		}
 		h.sendBegan(s.now.Mono)
 		s.ask(via, group, request, func(f *wire.Frame) {

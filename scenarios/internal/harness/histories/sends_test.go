@@ -31,7 +31,7 @@ func (h *history) sendOK(places ...ha.LogOffset) wire.Frame {
 }
 
 func relayed(f wire.Frame, id string, repeated bool) wire.Frame {
-	f.SetTry(id, repeated)
+	f.SetRelayed(wire.Relayed{Try: id, Repeated: repeated})
 	return f
 }
 

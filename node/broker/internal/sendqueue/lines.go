@@ -1,4 +1,4 @@
-package produce
+package sendqueue
 
 import (
 	"cmp"
@@ -15,13 +15,11 @@ const QueuedSendOverhead = 1 << 10
 
 // queuedSend is a send that waits for a slow disk, or for room in the window. Nothing of it is stored yet.
 type queuedSend struct {
+	*Ticket
 	frame   wire.Frame
-	send    *preparedSend
-	size    overload.Bytes // of its records
-	number  uint64         // in order of arrival
+	number  uint64 // in order of arrival
 	queued  node.Time
-	endless bool // its client may not hear a refusal, so it never expires
-	awaited bool // its client may be waiting for the answer
+	waitsAs Kind // an early answer makes it OneWay, and a broker that stops takes every send for Awaited
 }
 
 // line holds the queued sends of one connection, in order. It outlives the connection.
@@ -29,8 +27,8 @@ type line struct {
 	session node.SessionID
 	sends   []queuedSend
 	size    overload.Bytes
-	endless int // of its sends
-	awaited int
+	unheard int            // of its sends, those that may be so
+	awaited int            // likewise
 	served  overload.Bytes // counted from the queue's clock at the line's creation
 	slowed  bool
 	closed  bool // its connection is
@@ -46,175 +44,177 @@ type lines struct {
 	closedClock overload.Bytes // where the next turn of a closed line begins
 	arrivals    uint64
 	size        overload.Bytes
-	awaited     overload.Bytes // of such sends
-	refusable   int64          // what the sends that are not endless are charged
+	awaited     overload.Bytes // of the sends that may be so
+	refusable   int64          // what the Awaited sends are charged
 	count       int
-	endless     int
-	oneWay      int // sends that are not awaited
+	unheard     int // sends that may be so
+	oneWay      int
 }
 
 func charge(size overload.Bytes, count int) int64 {
 	return int64(size) + int64(count)*QueuedSendOverhead
 }
 
+func (x *queuedSend) charge() int64 { return charge(x.Size, 1) }
+
 // bytes is what counts against maxSendQueueBytes.
-func (q *lines) bytes() int64 { return charge(q.size, q.count) }
+func (ls *lines) bytes() int64 { return charge(ls.size, ls.count) }
 
 func (l *line) bytes() int64 { return charge(l.size, len(l.sends)) }
 
 // hasListener reports that a client waits for the line's next turn, or surely for a later one.
 func (l *line) hasListener() bool {
-	return l.endless < len(l.sends) || len(l.sends) > 0 && l.sends[0].awaited
+	return l.unheard < len(l.sends) || len(l.sends) > 0 && l.sends[0].waitsAs.mayBeAwaited()
 }
 
 // Len implements heap.Interface.
-func (q *lines) Len() int { return len(q.heap) }
+func (ls *lines) Len() int { return len(ls.heap) }
 
 // Less implements heap.Interface.
-func (q *lines) Less(i, j int) bool { return q.order(q.heap[i], q.heap[j]) < 0 }
+func (ls *lines) Less(i, j int) bool { return ls.order(ls.heap[i], ls.heap[j]) < 0 }
 
 // order compares the turns of two lines.
-func (q *lines) order(a, b *line) int {
-	if q.fair && a.served != b.served {
+func (ls *lines) order(a, b *line) int {
+	if ls.fair && a.served != b.served {
 		return cmp.Compare(a.served, b.served)
 	}
 	return cmp.Compare(a.sends[0].number, b.sends[0].number)
 }
 
 // Swap implements heap.Interface.
-func (q *lines) Swap(i, j int) {
-	q.heap[i], q.heap[j] = q.heap[j], q.heap[i]
-	q.heap[i].index, q.heap[j].index = i, j
+func (ls *lines) Swap(i, j int) {
+	ls.heap[i], ls.heap[j] = ls.heap[j], ls.heap[i]
+	ls.heap[i].index, ls.heap[j].index = i, j
 }
 
 // Push implements heap.Interface.
-func (q *lines) Push(x any) {
+func (ls *lines) Push(x any) {
 	l := x.(*line)
-	l.index = len(q.heap)
-	q.heap = append(q.heap, l)
-	q.bySession[l.session] = l
+	l.index = len(ls.heap)
+	ls.heap = append(ls.heap, l)
+	ls.bySession[l.session] = l
 }
 
 // Pop implements heap.Interface.
-func (q *lines) Pop() any {
-	last := len(q.heap) - 1
-	l := q.heap[last]
-	q.heap = slices.Delete(q.heap, last, last+1)
-	delete(q.bySession, l.session)
+func (ls *lines) Pop() any {
+	last := len(ls.heap) - 1
+	l := ls.heap[last]
+	ls.heap = slices.Delete(ls.heap, last, last+1)
+	delete(ls.bySession, l.session)
 	return l
 }
 
 // next is the line whose turn it is.
-func (q *lines) next() *line { return q.heap[0] }
+func (ls *lines) next() *line { return ls.heap[0] }
 
 // all returns a copy, so that the caller may remove sends.
-func (q *lines) all() []*line { return slices.Clone(q.heap) }
+func (ls *lines) all() []*line { return slices.Clone(ls.heap) }
 
 // inTurn returns the lines that pass a test, in the order of their turns.
-func (q *lines) inTurn(passes func(*line) bool) (found []*line) {
-	for _, l := range q.heap {
+func (ls *lines) inTurn(passes func(*line) bool) (found []*line) {
+	for _, l := range ls.heap {
 		if passes(l) {
 			found = append(found, l)
 		}
 	}
-	slices.SortFunc(found, q.order)
+	slices.SortFunc(found, ls.order)
 	return found
 }
 
 // takeTurns sets the order. Turns begin level, whatever a line has had before.
-func (q *lines) takeTurns(fair bool) {
-	if q.fair == fair {
+func (ls *lines) takeTurns(fair bool) {
+	if ls.fair == fair {
 		return
 	}
-	q.fair = fair
-	q.closedClock = q.clock
-	for _, l := range q.heap {
-		l.served = q.clock
-		q.shareTurn(l)
+	ls.fair = fair
+	ls.closedClock = ls.clock
+	for _, l := range ls.heap {
+		l.served = ls.clock
+		ls.shareTurn(l)
 	}
-	heap.Init(q)
+	heap.Init(ls)
 }
 
 // close notes the end of a line's connection.
-func (q *lines) close(l *line) {
+func (ls *lines) close(l *line) {
 	l.closed = true
-	q.shareTurn(l)
-	q.reorder(l)
+	ls.shareTurn(l)
+	ls.reorder(l)
 }
 
 // shareTurn lets all closed lines together take the turns of one. Otherwise many short one-way jobs would lock others out.
-func (q *lines) shareTurn(l *line) {
+func (ls *lines) shareTurn(l *line) {
 	if l.closed && len(l.sends) > 0 {
-		l.served = max(q.closedClock, q.clock)
-		q.closedClock = l.served + l.sends[0].size
+		l.served = max(ls.closedClock, ls.clock)
+		ls.closedClock = l.served + l.sends[0].Size
 	}
 }
 
-func (q *lines) add(s node.SessionID, x queuedSend) *line {
-	q.arrivals++
-	x.number = q.arrivals
-	l := q.bySession[s]
+func (ls *lines) add(s node.SessionID, x queuedSend) *line {
+	ls.arrivals++
+	x.number = ls.arrivals
+	l := ls.bySession[s]
 	if l == nil {
-		l = &line{session: s, sends: []queuedSend{x}, served: q.clock}
-		heap.Push(q, l)
+		l = &line{session: s, sends: []queuedSend{x}, served: ls.clock}
+		heap.Push(ls, l)
 	} else {
 		l.sends = append(l.sends, x)
 	}
-	q.note(l, &x, 1)
+	ls.note(l, &x, 1)
 	return l
 }
 
 // take removes a line's first send for its turn.
-func (q *lines) take(l *line) queuedSend {
+func (ls *lines) take(l *line) queuedSend {
 	x := l.sends[0]
 	l.sends[0] = queuedSend{}
 	l.sends = l.sends[1:]
-	q.clock = l.served
-	l.served += x.size
-	q.shareTurn(l)
-	q.note(l, &x, -1)
-	q.reorder(l)
+	ls.clock = l.served
+	l.served += x.Size
+	ls.shareTurn(l)
+	ls.note(l, &x, -1)
+	ls.reorder(l)
 	return x
 }
 
 // drop removes the sends for which ended returns true. It asks in their order, beginning at an index.
-func (q *lines) drop(l *line, from int, ended func(*queuedSend) bool) {
+func (ls *lines) drop(l *line, from int, ended func(*queuedSend) bool) {
 	kept := from
 	for i := from; i < len(l.sends); i++ {
 		if x := &l.sends[i]; ended(x) {
-			q.note(l, x, -1)
+			ls.note(l, x, -1)
 		} else {
 			l.sends[kept] = *x
 			kept++
 		}
 	}
 	l.sends = slices.Delete(l.sends, kept, len(l.sends))
-	q.reorder(l)
+	ls.reorder(l)
 }
 
 // note counts a send in or out.
-func (q *lines) note(l *line, x *queuedSend, sign int) {
-	l.size += overload.Bytes(sign) * x.size
-	q.size += overload.Bytes(sign) * x.size
-	q.count += sign
-	if x.endless {
-		l.endless += sign
-		q.endless += sign
+func (ls *lines) note(l *line, x *queuedSend, sign int) {
+	l.size += overload.Bytes(sign) * x.Size
+	ls.size += overload.Bytes(sign) * x.Size
+	ls.count += sign
+	if x.waitsAs.mayBeUnheard() {
+		l.unheard += sign
+		ls.unheard += sign
 	} else {
-		q.refusable += int64(sign) * charge(x.size, 1)
+		ls.refusable += int64(sign) * x.charge()
 	}
-	if x.awaited {
+	if x.waitsAs.mayBeAwaited() {
 		l.awaited += sign
-		q.awaited += overload.Bytes(sign) * x.size
+		ls.awaited += overload.Bytes(sign) * x.Size
 	} else {
-		q.oneWay += sign
+		ls.oneWay += sign
 	}
 }
 
-func (q *lines) reorder(l *line) {
+func (ls *lines) reorder(l *line) {
 	if len(l.sends) == 0 {
-		heap.Remove(q, l.index)
+		heap.Remove(ls, l.index)
 	} else {
-		heap.Fix(q, l.index)
+		heap.Fix(ls, l.index)
 	}
 }

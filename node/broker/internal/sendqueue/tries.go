@@ -1,4 +1,4 @@
-package produce
+package sendqueue
 
 import (
 	"crypto/sha256"
@@ -21,16 +21,17 @@ type tryKey struct {
 }
 
 // keyOf describes a send of the Go or C++ client.
-func keyOf(s node.SessionID, f *wire.Frame, p *preparedSend) tryKey {
+func keyOf(s node.SessionID, f *wire.Frame) tryKey {
+	header, _ := f.SendRequest() // A malformed send is refused at its turn.
 	const separator = string(rune(storage.PropertySeparator))
-	properties := strings.Split(p.header.Properties, separator)
+	properties := strings.Split(header.Properties, separator)
 	unnamed := wire.ClientOf(&f.Head).RenewsKeyInRetry
 	if unnamed {
 		properties = slices.DeleteFunc(properties, func(pair string) bool { return strings.HasPrefix(pair, "UNIQ_KEY") })
 	}
 	slices.Sort(properties) // Go writes them in another order each time
 	h := sha256.New()
-	_, _ = io.WriteString(h, p.topic+separator+strings.Join(properties, separator)+separator) // a hash takes all
+	_, _ = io.WriteString(h, header.Topic+separator+strings.Join(properties, separator)+separator) // a hash takes all
 	h.Write(f.Body)
 	return tryKey{s, [16]byte(h.Sum(nil)), unnamed}
 }
@@ -43,7 +44,7 @@ type call struct {
 	recurs bool
 	// repeatUntil ends the time in which an equal send is the client's reaction to an error. It is 0 otherwise.
 	repeatUntil node.Time
-	first       *preparedSend // the try that was answered early, while it waits
+	first       *Ticket // the try that was answered early, while it waits
 
 	failed, followed bool // it is counted so in its connection's habit
 }
@@ -102,7 +103,7 @@ func (t *tries) arrive(now node.Time, key tryKey) (c *call, repeat bool) {
 
 // expectRepeat notes that a try has got an error. Stock clients repeat at once. The time is short, because a
 // message that the application sends again by itself within it takes the place of the first.
-func (t *tries) expectRepeat(now node.Time, p *preparedSend, patience time.Duration) {
+func (t *tries) expectRepeat(now node.Time, p *Ticket, patience time.Duration) {
 	c := p.call
 	if c == nil || c.recurs {
 		return
@@ -116,7 +117,7 @@ func (t *tries) expectRepeat(now node.Time, p *preparedSend, patience time.Durat
 }
 
 // leave notes that a try waits no longer.
-func (t *tries) leave(p *preparedSend) {
+func (t *tries) leave(p *Ticket) {
 	c := p.call
 	if c == nil {
 		return
