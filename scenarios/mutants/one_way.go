@@ -82,7 +82,7 @@ var _ = add(
 		Name: "relay-reads-on", Rule: "overload",
 		Why:    "a proxy buffers a flood until it closes the link",
 		File:   relayOneWay,
-		Old:    "if t.client != 0 && (behind || o.muted) {",
+		Old:    "if on != t.oneWay.muted {",
 		New:    "if false {",
 		Drills: []string{"A24"}, Survivor: true,
 	},

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"lockstep/node"
+	"lockstep/node/internal/pause"
 	"lockstep/node/wire"
 )
 
@@ -146,8 +147,7 @@ func (t *tunnel) outageAt() node.Time {
 	return t.oneWay.stuckAt.Add(t.relay.config.Hold)
 }
 
-// settleMute stops or resumes the reading of the client. A stop is repeated, because a forwarder's send queue may have
-// resumed the same connection.
+// settleMute stops or resumes the reading of the client.
 func (t *tunnel) settleMute() {
 	o, now := &t.oneWay, t.relay.now
 	withheld := o.marked >= oneWayWindow || o.marked > 0 && now.Sub(o.movedAt) >= markPatience
@@ -156,8 +156,12 @@ func (t *tunnel) settleMute() {
 	if behind && crowded {
 		t.wakeAt(t.outageAt())
 	}
-	if t.client != 0 && (behind || o.muted) {
-		t.relay.out.Mutes = append(t.relay.out.Mutes, node.Mute{Session: t.client, On: behind})
+	t.mute(behind && t.client != 0)
+}
+
+func (t *tunnel) mute(on bool) {
+	if on != t.oneWay.muted {
+		t.oneWay.muted = on
+		t.relay.config.Paused.Note(&t.relay.out, t.client, pause.RelayBehind, on)
 	}
-	o.muted = behind
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"lockstep/node"
+	"lockstep/node/internal/pause"
 	"lockstep/node/internal/unseen"
 	"lockstep/node/wire"
 )
@@ -22,6 +23,7 @@ type Config struct {
 	MarkEvery     int64          // bytes of sends that may be unheard, from one mark to the next
 	Seal          bool           // the master is known to be Lockstep, so signed requests are sealed without a proof
 	Unseen        *unseen.Ledger // of the daemon; nil gives the relay its own
+	Paused        *pause.Set     // likewise
 	MaxBytes      int64          // of all unanswered requests and saved heartbeats
 	ClientBytes   int64          // the same for one client connection
 }
@@ -85,6 +87,9 @@ const (
 // New returns a relay, which dials the name servers at its first Settle. newSession
 // numbers the sessions that it dials.
 func New(c Config, newSession func() node.SessionID) *Relay {
+	if c.Paused == nil {
+		c.Paused = &pause.Set{}
+	}
 	r := &Relay{config: c, newSession: newSession, sessions: map[node.SessionID]*tunnel{}, due: node.Never}
 	for _, addr := range c.Namesrvs {
 		r.namesrvs = append(r.namesrvs, &namesrv{addr: addr})
@@ -186,6 +191,7 @@ func (r *Relay) SessionDown(now node.Time, s node.SessionID) {
 		return
 	case s == t.client:
 		delete(r.sessions, s)
+		t.mute(false)
 		t.client = 0
 	default:
 		t.broken()

@@ -13,6 +13,7 @@ import (
 	"lockstep/node/broker/internal/produce"
 	"lockstep/node/broker/internal/role"
 	"lockstep/node/broker/internal/sendqueue"
+	"lockstep/node/internal/pause"
 	"lockstep/node/internal/relay"
 	"lockstep/node/internal/unseen"
 	"lockstep/node/wire"
@@ -30,6 +31,7 @@ type forwarder struct {
 	members  *members.Table
 
 	addrOf func(node.SessionID) string // of a client
+	paused pause.Set                   // by the send queue and by the relay
 
 	relay        *relay.Relay // nil until it is needed
 	master       *relay.Target
@@ -146,6 +148,7 @@ func (fw *forwarder) start() {
 		c := relay.DefaultConfig()
 		c.Namesrvs, c.FailFast, c.ReturnPulls, c.Seal = fw.namesrvs, true, true, true
 		c.Unseen, c.ResendOneWay = &fw.env.Unseen, true
+		c.Paused = &fw.paused
 		if fw.o.HasSendWindow() { // it sees one-way sends only by their marks, and a burst between two would delay this slave's acknowledgements
 			c.MarkEvery = min(c.MarkEvery, fw.o.MinSendWindowBytes/4)
 		}

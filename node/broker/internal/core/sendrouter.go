@@ -9,6 +9,7 @@ import (
 	"lockstep/node/broker/internal/produce"
 	"lockstep/node/broker/internal/role"
 	"lockstep/node/broker/internal/sendqueue"
+	"lockstep/node/internal/pause"
 	"lockstep/node/internal/relay"
 	"lockstep/node/wire"
 )
@@ -78,10 +79,9 @@ func (r sendRouter) CopiesUnheard() bool { return r.b.sends.CopiesUnheard() }
 // Slow implements sendqueue.Router. A relay's connection is read on, so that it loses nothing when it leaves for
 // another master, and does not take this broker for dead.
 func (r sendRouter) Slow(s node.SessionID, on bool) {
-	en, peer := &r.b.env, r.b.forward.relays[s]
-	if peer == nil || !on {
-		en.Fx.Mutes = append(en.Fx.Mutes, node.Mute{Session: s, On: on})
-	}
+	fw := &r.b.forward
+	peer := fw.relays[s]
+	fw.paused.Note(fw.env.Fx, s, pause.QueueFull, on && peer == nil)
 	if peer == nil {
 		return
 	}

@@ -194,15 +194,15 @@ func (q *Queue) relieve(l *line) {
 	}
 }
 
-// slow stops or resumes a line's sender. A stop is repeated, because the forwarder may have resumed the same connection.
+// slow stops or resumes a line's sender.
 func (q *Queue) slow(l *line, on bool) {
 	switch {
-	case on && !l.slowed:
-		q.slowed++
-	case !on && l.slowed:
-		q.slowed--
-	case !on:
+	case on == l.slowed:
 		return
+	case on:
+		q.slowed++
+	default:
+		q.slowed--
 	}
 	l.slowed = on
 	q.router.Slow(l.session, on)
