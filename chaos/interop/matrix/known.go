@@ -37,8 +37,6 @@ var faults = []known{
 	{"late-broadcaster", `(job\+extension|extension\+job) \S+/broadcast/\w+ never-arrives|\S*(job|deployment)\S* java-\S+/broadcast/sql never-arrives`,
 		"A broadcaster that restarts before it has read from a broker group skips what that group has stored. That happens if its topic is extended while it is stopped. " +
 			"A Java broadcaster with SQL92 can also wait 30 s for its first answer."},
-	{"revert-skip", `\S*revert\S* \S+/(push|ordered|broadcast|pull)/\w+ never-arrives`,
-		"After a revert, a running consumer can skip new messages, if the queue grows past its old position before it pulls again."},
 	{"go-keys-move", `\S+ go-2.1.2/\w+/keyed (key-moves|out-of-order)`,
 		"A Go producer's keys move while a broker group is down. They can also move when it starts, because it can list the broker groups in either order."},
 	{"topic-created-again", `\S+ (java-|go-)\S+/keyed-one-group (key-moves|out-of-order)`,
@@ -49,8 +47,6 @@ var faults = []known{
 
 // rareFaults are not fixed either. They need a coincidence, so a run may miss them.
 var rareFaults = []known{
-	{"go-first-pull", `\S*deployment\S* go-2.1.2/\w+/(push|ordered)/sql unwanted`,
-		"If the first pull of a Go consumer with a new SQL92 filter overtakes its first heartbeat, it gets messages that only the old filter selects."},
 	{"cpp-orderly-stall", `unreachable\+first-start cpp/direct/ordered/\w+ never-arrives`,
 		"When a broker group becomes reachable again, two orderly C++ consumers can leave queues unread for more than 100 s. The cause is not known."},
 	{"late-answer", `\S*(outage|unreachable)\S* sdk-\S+/(push|ordered)/\w+ never-arrives`,

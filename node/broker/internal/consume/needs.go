@@ -12,6 +12,8 @@ type Confirmer func(then func(confirmed bool))
 type Overview interface {
 	// IsCurrent reports whether a replica's log may answer for the group (Q2).
 	IsCurrent() bool
+	// HasSeenLiveLog reports that this process has served as a master, or has caught up with one.
+	HasSeenLiveLog() bool
 	// KnowsCaller reports whether the users that have admitted a caller are up to date on this broker.
 	KnowsCaller(caller wire.Caller) bool
 	// ServeAgain takes a client's request that has waited as if it had just arrived.

@@ -15,7 +15,7 @@ func (q *pullQuery) position() *position.Pull {
 	from := position.Origin{Session: q.session, Forwarded: q.forwarded}
 	return &position.Pull{
 		Origin: from, Queue: q.groupQueue(), Offset: q.offset, Progress: q.progress,
-		Broadcast: q.broadcast, KeepsOffset: q.client.KeepsOffsetAfterMove,
+		Broadcast: q.broadcast || q.ofBroadcaster, OfMember: q.ofMember, KeepsOffset: q.client.KeepsOffsetAfterMove,
 	}
 }
 

@@ -36,6 +36,7 @@ type currency struct {
 	// since is when this process first led or was not behind, or node.Never. Outdated users may have denied heartbeats before.
 	since     node.Time
 	metMaster bool // this process has caught up once
+	served    bool // it has been a serving master
 }
 
 // heartbeatRound is a little more than the 30 s between a stock consumer's heartbeats.
@@ -46,6 +47,7 @@ const masterSearch = 2 * time.Second
 
 func (b *broker) settleCurrency() {
 	c, f := &b.currency, b.wiring.follower
+	c.served = c.served || b.role.Serving()
 	switch {
 	case b.role.Serving(), b.log.Min() == b.log.End(), f.FarBehind():
 		c.behind, c.goal = true, 0

@@ -11,6 +11,8 @@ type overview struct{ b *broker }
 
 func (v overview) IsCurrent() bool { return v.b.isCurrent() }
 
+func (v overview) HasSeenLiveLog() bool { return v.b.currency.metMaster || v.b.currency.served }
+
 func (v overview) KnowsCaller(caller wire.Caller) bool { return v.b.knowsCaller(caller) }
 
 func (v overview) Revoked(s node.SessionID, user wire.Caller, group, topic string) string {

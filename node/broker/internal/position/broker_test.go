@@ -54,6 +54,8 @@ type brokerState struct {
 	lowestPull    [connections]smallOffset
 	toldNoneAt    [connections]smallOffset
 	choices       [connections]choice
+	sideChoice    bool        // the tool's connection has one
+	sideEnd       smallOffset // of that choice
 	promotedAt    smallOffset // the queue's end then, while the master awaits clients
 	openStart     smallOffset
 	openOfMember  bool
@@ -239,6 +241,12 @@ func loadBroker(s *brokerState, r request) *modelBroker {
 			toldNoneAt: s.toldNoneAt[c].large()})
 		t.records.setChoice(sessionOf(c), modelQueue.Topic, modelQueue.Queue, record{choice: s.choices[c]})
 	}
+	if s.sideChoice {
+		t.sideChoices.toldNoOffset(t.now(), sessionOf(tool), modelQueue)
+	}
+	if s.sideEnd.known {
+		t.sideChoices.toldEnd(t.now(), sessionOf(tool), ofAnyGroup(modelQueue.Topic, modelQueue.Queue), int64(s.sideEnd.offset))
+	}
 	t.fences.set(modelQueue, unpackFence(s.fence))
 	if s.openStart.known {
 		t.openStarts[keyOf(modelQueue)] = &openStart{logEnd: logEnd, offsets: []int64{int64(s.openStart.offset)}, ofMember: s.openOfMember}
@@ -287,6 +295,11 @@ func (b *modelBroker) state() brokerState {
 	if oldEnd, on := t.tail.ends[queue]; on {
 		start, known := t.tail.starts[modelQueue]
 		s.doubt = modelDoubt{on: true, ownLog: t.tail.ownLog, oldEnd: int8(oldEnd), served: int8(t.tail.served[modelQueue]), start: small(start, known)}
+	}
+	for _, c := range t.sideChoices.get(t.now(), ofAnyGroup(modelQueue.Topic, modelQueue.Queue)) {
+		if c.asker == sessionOf(tool) {
+			s.sideChoice, s.sideEnd = true, small(c.end.offset, c.end.known)
+		}
 	}
 	s.fence = packFence(t.fences[modelQueue])
 	promotedAt, awaits := t.promoted.ends[queue]

@@ -16,8 +16,9 @@
 // A master may lack the tail of the log that consumers have read, and then gives those queue offsets to new
 // messages. A consumer that went on at its old position would skip them. The end of the queue does not show that,
 // because a busy queue passes the old position before the consumer returns. So such a master doubts positions beyond
-// evidence.limit. Only code 21 lowers a client's own offset. The C++ client keeps it even then, so its old offsets are
-// fenced off after every move back (fence.go).
+// evidence.limit. That includes every master that has met no other since its start, because all stores may be snapshots.
+// Only code 21 lowers a push consumer's own offset. The C++ client keeps it even then, so its old offsets are
+// fenced off after every move back (fence.go). A broadcaster or a pull consumer is sent back once, unless it has sought.
 //
 // # A pull beyond the queue's end (Q6)
 //
@@ -33,7 +34,7 @@
 // (filters.go). A group's start is fixed once (starts.go), so that a member which gains a queue later
 // begins there too. It is no later than the start in the topic's other broker groups, which package peerstarts finds.
 // A new master also allows for groups that began while it was away (lateclients.go). A consumer that may have its own
-// idea is not told the start. It is sent back there if it begins at the end (ownposition.go). A broadcaster has a start
+// idea is not told the start. It is sent back there if it begins at the end (ownposition.go, sidechoices.go). A broadcaster has a start
 // of its own, which lasts while it runs (broadcasters.go).
 //
 // # Several filters (Q8)

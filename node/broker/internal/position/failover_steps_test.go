@@ -15,9 +15,8 @@ type failover string
 
 const (
 	cleanElection failover = "a clean election"
-	promotion     failover = "a promotion"              // or an unclean election: the successor doubts
-	snapshot      failover = "a snapshot"               // a classic master resumes its own log, and doubts
-	fullRevert    failover = "a revert of all replicas" // nobody knows of the loss
+	promotion     failover = "a promotion" // or an unclean election: the successor doubts
+	snapshot      failover = "a snapshot"  // a master resumes its own log after a start, and doubts
 )
 
 // positionScope says which steps may happen. Pulls, commits, rebalances and reconnects have no bound.

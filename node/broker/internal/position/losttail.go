@@ -71,9 +71,10 @@ func (t *Tracker) CheckLostTail(p *Pull) (v Verdict, doubted bool) {
 		return Verdict{Action: Pass}, false
 	}
 	e := t.evidenceOf(p)
+	e.ofMember, e.chosen = p.OfMember, t.choseOffset(p)
 	r := decide(doubtedPull, e)
 	t.tail.setServed(p.Queue, e.servedAfterDoubt())
-	if r.ruling == trust {
+	if r.ruling == trust || r.ruling == rewind { // An application that keeps its own offsets may insist.
 		t.trust(p.Session, p.Queue)
 	}
 	t.storeTarget(p.Queue, r, e)

@@ -17,9 +17,7 @@ func TestEveryDoubtedPull(t *testing.T) {
 					for progress := int64(UnknownProgress); progress <= offset; progress++ {
 						for b.start = oldEnd; b.start <= end+1; b.start++ {
 							for _, b.ownLog = range []bool{false, true} {
-								if wrong := misjudged(b, offset, progress); wrong != "" {
-									t.Fatalf("%+v, a pull at %d with progress %d: %s", b, offset, progress, wrong)
-								}
+								judgeEachPuller(t, b, offset, progress)
 							}
 						}
 					}
@@ -32,13 +30,23 @@ func TestEveryDoubtedPull(t *testing.T) {
 	}
 }
 
+func judgeEachPuller(t *testing.T, b evidence, offset, progress int64) {
+	for _, b.ofMember = range []bool{false, true} {
+		for _, b.chosen = range []bool{false, true} {
+			if wrong := misjudged(b, offset, progress); wrong != "" {
+				t.Fatalf("%+v, a pull at %d with progress %d: %s", b, offset, progress, wrong)
+			}
+		}
+	}
+}
+
 func judgePull(e evidence, offset, progress int64) (ruling, int64) {
 	e.offset, e.progress = offset, progress
 	r := decide(doubtedPull, e)
-	if r.ruling != move {
+	if r.target == nil {
 		return r.ruling, 0
 	}
-	return move, r.target(e)
+	return r.ruling, r.target(e)
 }
 
 func misjudged(b evidence, offset, progress int64) string {
@@ -50,8 +58,14 @@ func misjudged(b evidence, offset, progress int64) string {
 		return "a new group is not served"
 	case offset <= b.limit && verdict != trust:
 		return "a certain position is doubted"
-	case !push && offset <= b.end && verdict != trust:
+	case !push && offset <= b.end && b.chosen && verdict != trust:
 		return "a seek is undone"
+	case !push && offset <= b.end && !b.ofMember && verdict != trust && verdict != pass:
+		return "a tool is moved"
+	case !push && !fresh && offset > b.limit && !b.chosen && verdict == trust:
+		return "a consumer is trusted before its heartbeat"
+	case !push && !fresh && offset > b.limit && !b.chosen && b.ofMember && (verdict != rewind || target != b.limit):
+		return "a member with its own offsets skips new messages"
 	case verdict == stall && (progress != UnknownProgress || b.stored != metadata.NoOffset):
 		return "a consumer waits although its progress is known"
 	case push && offset > b.limit && verdict != move && verdict != stall:

@@ -45,14 +45,33 @@ func (t *Tracker) toldNoOffset(s node.SessionID, k metadata.GroupQueue) {
 
 // AsksForEnd follows a request for the end of an existing queue.
 func (t *Tracker) AsksForEnd(s node.SessionID, topic string, queue int32) {
+	end := t.broker.Bounds(topic, queue).Visible
+	t.sideChoices.toldEnd(t.now(), s, ofAnyGroup(topic, queue), end)
 	if t.records.get(s, ofAnyGroup(topic, queue)).choice != sought {
-		t.records.setChoice(s, topic, queue, record{choice: askedForEnd, toldEnd: t.broker.Bounds(topic, queue).Visible})
+		t.records.setChoice(s, topic, queue, record{choice: askedForEnd, toldEnd: end})
 	}
 }
 
 // Seeks follows a request for the first offset of an existing queue, or for the offset of a time.
 func (t *Tracker) Seeks(s node.SessionID, topic string, queue int32) {
+	t.sideChoices.sought(t.now(), s, ofAnyGroup(topic, queue))
 	t.records.setChoice(s, topic, queue, record{choice: sought})
+}
+
+// choseOffset reports a pull at a position that its connection has asked this broker about.
+func (t *Tracker) choseOffset(p *Pull) bool {
+	asked := t.records.get(p.Session, ofAnyGroup(p.Queue.Topic, p.Queue.Queue))
+	return asked.choice == sought || asked.choice == askedForEnd && asked.toldEnd == p.Offset
+}
+
+// adoptSideChoice treats the connection of a pull consumer as if it had asked for its offset and for the end itself.
+func (t *Tracker) adoptSideChoice(p *Pull) {
+	if p.Progress != metadata.NoOffset || !t.sideChoices.take(t.now(), p) || t.records.counts.toldNone >= maxFirstPulls {
+		return
+	}
+	r := t.records.get(p.Session, p.Queue)
+	r.toldNoneAt = some(p.Offset)
+	t.records.set(p.Session, p.Queue, r)
 }
 
 // tookEnd reports a pull whose consumer has begun at the queue's end because it was told that there is no offset.

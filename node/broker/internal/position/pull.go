@@ -11,7 +11,8 @@ type Pull struct {
 	Queue     metadata.GroupQueue
 	Offset    int64
 	Progress  int64 // see ProgressOf
-	Broadcast bool  // it relies on the subscription of a broadcasting group
+	Broadcast bool  // its member broadcasts, or it relies on the subscription of a broadcasting group
+	OfMember  bool  // its consumer has sent a heartbeat on this connection, or a forwarder has named it
 	// KeepsOffset says that its client has the habit KeepsOffsetAfterMove.
 	KeepsOffset bool
 }
@@ -51,6 +52,9 @@ func (t *Tracker) Pull(p *Pull, a *Arrival) Verdict {
 			return v
 		}
 		t.hasBegun(p, &a.Consumer)
+		if t.awaitsHeartbeat(p, a) {
+			return Verdict{Action: Stall}
+		}
 		// Only a tool pulls with its own subscription and without a heartbeat. It gets what it asks for.
 		ofMember := a.Consumer.Registered || p.Forwarded != nil || !a.OwnSubscription
 		hasMarks = several && ofMember
@@ -81,6 +85,7 @@ func (t *Tracker) joinFilters(k metadata.OffsetKey, c *Consumer) (several bool) 
 // checkBeginning objects to a pull that has not begun where its group stands (Q9). Otherwise the pull may fix the group's start.
 func (t *Tracker) checkBeginning(p *Pull, a *Arrival, severalFilters bool) Verdict {
 	k, c := p.Queue, &a.Consumer
+	t.adoptSideChoice(p)
 	tookEnd := t.tookEnd(p, c)
 	knowsOffset := p.Progress > 0 || p.Progress != UnknownProgress && t.storedOffset(k) != metadata.NoOffset && !tookEnd
 	if knowsOffset {

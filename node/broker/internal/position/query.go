@@ -60,6 +60,9 @@ func (t *Tracker) QueryWithFirst(q *Query, first ha.LogOffset, found bool) Verdi
 func (t *Tracker) answerQuery(q *Query, young bool) Verdict {
 	k := q.Queue
 	c := t.members.ConsumerOn(q.Session, keyOf(k))
+	if !c.Registered && q.Named == nil {
+		t.noteNewcomer(q.Session)
+	}
 	begins := t.storedOffset(k) == metadata.NoOffset && t.tables.CheckCommit(keyOf(k), k.Queue, 0) == nil
 	mayWait := begins && !young && !q.Waited
 	if mayWait && t.awaitsStart(&c, k, c.Registered) {
@@ -75,6 +78,9 @@ func (t *Tracker) answerQuery(q *Query, young bool) Verdict {
 	v := decide(offsetQuery, e).verdict(e)
 	if v.Action == Pass && begins {
 		t.toldNoOffset(q.Session, k)
+		if !c.Registered {
+			t.sideChoices.toldNoOffset(t.now(), q.Session, k)
+		}
 	}
 	return v
 }

@@ -53,7 +53,6 @@ func TestTheManualNamesEachOtherSkip(t *testing.T) {
 		{limits, "one of its listeners takes longer than a long poll", promotion, positionScope{postsSubscription: true, cpp: true, slowHandlers: true}},
 		{limits, "somebody asked for it before this consumer returned", snapshot, positionScope{secondStart: true}},
 		{limits, "Another member of the consumer group fetched past", snapshot, positionScope{othersFetch: true}},
-		{"operate/backup.md", "nothing shows the revert, and it skips new messages", fullRevert, positionScope{}},
 		{rules, "One with `CONSUME_FROM_LAST_OFFSET`", cleanElection, positionScope{replacedServes: true, endAtReplaced: true}},
 	} {
 		t.Run(c.words, func(t *testing.T) {
@@ -96,6 +95,7 @@ func TestAGroupGetsWhatItHasSubscribed(t *testing.T) {
 		"position-elsewhere-go":      {sends: 2, oneFilter: true, unreachable: true, goClient: true, overlap: true},
 		"position-elsewhere-pull":    {sends: 2, oneFilter: true, unreachable: true, polls: true, overlap: true},
 		"position-pull":              {sends: many, polls: true, oneFilter: true, overlap: true},
+		"position-pull-vip":          {sends: many, polls: true, oneFilter: true, sideChannel: true},
 		"position-ordered":           {sends: many, ordered: true, failsOver: true},
 	} {
 		t.Run(name, func(t *testing.T) {

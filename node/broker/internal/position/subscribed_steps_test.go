@@ -100,6 +100,9 @@ func (s *subscribedStepper) forgetProofs() {
 func (s *subscribedStepper) forgetIdlePulls() {
 	w := &s.next
 	w.master.forgetChoice(tool)
+	if !s.polls { // Only a pull consumer takes it over.
+		w.master.sideChoice, w.master.sideEnd = false, smallOffset{}
+	}
 	for i := range w.members {
 		m := &w.members[i]
 		if !m.holds {

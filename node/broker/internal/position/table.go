@@ -19,7 +19,9 @@ var positionTable = [...][]row{
 		// An idle client then takes its position as its progress, and a busy one gets a progress from its first message.
 		{evidence.nothingKnown, stall, nil},
 		{evidence.pushes, move, func(e evidence) int64 { return min(e.limit, max(e.stored, e.progress)) }},
-		{evidence.withinQueue, trust, nil}, // it may be a seek
+		{evidence.seeks, trust, nil},
+		{evidence.isOfMember, rewind, func(e evidence) int64 { return e.limit }},
+		{evidence.withinQueue, pass, nil}, // it is a tool's, or its heartbeat is still to come
 		{evidence.noneStored, pass, nil},
 		{always, move, func(e evidence) int64 { return e.stored }},
 	},
@@ -75,7 +77,7 @@ const (
 	stall                         // the answer is "no new message", and the pull's commit does not count
 	refuse                        // the answer is an error, and the pull's commit does not count
 	move                          // the target replaces the position, and the pull's commit does not count
-	rewind                        // as move, for a consumer that has fetched nothing
+	rewind                        // as move, but the consumer keeps what it has fetched
 	moveToEnd                     // the target replaces the position
 	moveIfConfirmed               // so it does once this master has proved that it has no successor; else the pull stalls
 )
@@ -139,6 +141,8 @@ type evidence struct {
 	hasStart bool
 	ownLog   bool  // see Promotion
 	served   int64 // see servedAfterAnswer
+	ofMember bool  // see Pull
+	chosen   bool  // see Tracker.choseOffset
 }
 
 const (
@@ -164,6 +168,8 @@ func (e evidence) keepsOwnOffsets() bool { return !e.pushes() }
 func (e evidence) asksForEnd() bool      { return e.offset-e.end >= longestLostTail }
 func (e evidence) tracksServed() bool    { return e.ownLog && !e.broadcast }
 func (e evidence) servedSince() bool     { return e.tracksServed() && e.offset <= e.served }
+func (e evidence) seeks() bool           { return e.chosen && e.withinQueue() }
+func (e evidence) isOfMember() bool      { return e.ofMember }
 func (e evidence) mayBeReplaced() bool   { return e.leaseEnded }
 func (e evidence) hasOffset() bool       { return !e.noneStored() }
 func (e evidence) isYoung() bool         { return e.young }
@@ -214,7 +220,7 @@ func (e evidence) startedHere() bool {
 
 // servedAfterAnswer extends the served range by an answer that takes the consumer to next.
 //
-// A classic master that resumes its own log has lost nothing, unless its store is a snapshot. So what it has since
+// A master that resumes its own log has lost nothing, unless its store is a snapshot. So what it has since
 // served a group, without a gap from a certain position, is certain on all connections. That does not raise the limit.
 // A consumer beyond it would be moved there, past messages that another member has fetched and may never consume.
 func (e evidence) servedAfterAnswer(next int64) int64 {

@@ -20,6 +20,9 @@ type Tracker struct {
 	records records
 	fences  fences
 
+	sideChoices sideChoices
+	newcomers   map[node.SessionID]node.Time // until when their pulls wait for a heartbeat
+
 	// The rest lasts as long as a master's role.
 	tail        lostTail
 	promoted    promotionEnds
@@ -34,6 +37,7 @@ func NewTracker(o *config.Options, n Needs) *Tracker {
 		o: o, tables: n.Tables, log: n.Log, broker: n.Broker, members: n.Members,
 		records:    records{bySession: map[node.SessionID]map[metadata.GroupQueue]record{}},
 		fences:     fences{},
+		newcomers:  map[node.SessionID]node.Time{},
 		openStarts: map[metadata.OffsetKey]*openStart{},
 		filterUses: map[metadata.OffsetKey]*filterUses{},
 	}
@@ -42,7 +46,7 @@ func NewTracker(o *config.Options, n Needs) *Tracker {
 // Promotion is what a new master knows of its log.
 type Promotion struct {
 	MayLackTail bool // consumers may have read records that it lacks
-	OwnLog      bool // it is a classic broker that was the last master of this log
+	OwnLog      bool // it knows of no loss, so only a revert to a snapshot can have caused one
 	FirstMaster bool // the log was empty, so no consumer can have missed a predecessor
 }
 
@@ -73,7 +77,10 @@ func (t *Tracker) Promoted(now node.Time, p Promotion) {
 }
 
 // SessionDown forgets a connection.
-func (t *Tracker) SessionDown(s node.SessionID) { t.records.dropSession(s) }
+func (t *Tracker) SessionDown(s node.SessionID) {
+	t.records.dropSession(s)
+	delete(t.newcomers, s)
+}
 
 // evidenceAt is what the broker knows of an offset, whoever has named it.
 func (t *Tracker) evidenceAt(k metadata.GroupQueue, offset int64) evidence {

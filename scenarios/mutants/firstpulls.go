@@ -1,0 +1,42 @@
+package mutants
+
+var firstPullDrills = []string{"M-first-pull"}
+
+// What keeps a connection's first pull from skipping messages.
+var _ = add(
+	Mutant{
+		Name: "restarted-group-is-trusted", Rule: "Q4",
+		Why:  "after a revert of all replicas, a running consumer skips what is stored below its old offset",
+		File: "node/broker/internal/consume/service.go",
+		Old:  "!cs.overview.HasSeenLiveLog()", New: "false",
+		Drills: firstPullDrills,
+	},
+	Mutant{
+		Name: "own-offset-taken-for-a-seek", Rule: "Q4",
+		Why:  "after a lost tail, a broadcaster or a pull consumer skips what is stored below its old offset",
+		File: positionPart + "table.go",
+		Old:  "e.chosen && e.withinQueue()", New: "e.withinQueue()",
+		Drills: firstPullDrills,
+	},
+	Mutant{
+		Name: "seek-undone-after-restart", Rule: "Q4",
+		Why:  "a pull consumer that seeks soon after a restart of all brokers is sent back",
+		File: positionPart + "ownposition.go",
+		Old:  "return asked.choice == sought || ", New: "return ",
+		Drills: firstPullDrills,
+	},
+	Mutant{
+		Name: "vip-channel-begins-at-the-end", Rule: "Q7",
+		Why:  "a pull consumer with vipChannelEnabled skips what was sent between two runs",
+		File: positionPart + "pull.go",
+		Old:  "\tt.adoptSideChoice(p)\n", New: "",
+		Drills: firstPullDrills, Scope: "position-pull-vip",
+	},
+	Mutant{
+		Name: "newcomer-gets-the-old-filter", Rule: "Q10",
+		Why:  "a Go consumer whose first pull overtakes its heartbeat is served with the filter that it replaces",
+		File: positionPart + "newcomers.go",
+		Old:  "return a.GoClient && ", New: "return false && ",
+		Drills: firstPullDrills,
+	},
+)
