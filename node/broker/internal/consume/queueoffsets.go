@@ -25,8 +25,9 @@ func (cs *Service) ServeQueueOffset(now node.Now, s node.SessionID, f *wire.Fram
 	if !cs.env.Header(s, f, &h) {
 		return
 	}
+	var end int64
 	if f.Head.Code != wire.ReqGetEarliestStoreTime {
-		cs.noteBeginning(s, f, h.Topic, h.QueueID)
+		end = cs.noteBeginning(s, f, h.Topic, h.QueueID)
 	}
 	que := cs.log.QueueOf(h.Topic, h.QueueID)
 	switch {
@@ -45,22 +46,23 @@ func (cs *Service) ServeQueueOffset(now node.Now, s node.SessionID, f *wire.Fram
 	case h.Uncommitted:
 		cs.env.ReplyOK(s, f, &wire.OffsetResponse{Offset: que.Next()})
 	default:
-		cs.env.ReplyOK(s, f, &wire.OffsetResponse{Offset: cs.log.Visible(que)})
+		cs.env.ReplyOK(s, f, &wire.OffsetResponse{Offset: end})
 	}
 }
 
-// noteBeginning takes a request by which a consumer chooses its own position: code 29, 30 or 31.
-func (cs *Service) noteBeginning(s node.SessionID, f *wire.Frame, topic string, queue int32) {
+// noteBeginning takes a request by which a consumer chooses its own position: code 29, 30 or 31. It returns the answer to code 30.
+func (cs *Service) noteBeginning(s node.SessionID, f *wire.Frame, topic string, queue int32) (end int64) {
 	if wire.ClientOf(&f.Head).TakesQueryTimeoutForNoOffset && f.Head.Code != wire.ReqGetMinOffset {
 		cs.positions.Begins(s, topic, queue)
 	}
 	switch {
 	case cs.log.QueueOf(topic, queue) == nil: // All its offsets are 0.
 	case f.Head.Code == wire.ReqGetMaxOffset:
-		cs.positions.AsksForEnd(s, topic, queue)
+		end = cs.positions.AsksForEnd(s, topic, queue)
 	default:
 		cs.positions.Seeks(s, topic, queue)
 	}
+	return end
 }
 
 // firstUse says what the first message of a queue is read for.

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"strings"
 	"testing"
 
 	"lockstep/node/wire"
@@ -16,8 +17,8 @@ func newSecondRunBench(t *testing.T) *bench {
 	return h
 }
 
-// ask sends requests about the queue, and checks that each tells the truth.
-func (m *stockMember) ask(codes ...int32) {
+// ask sends requests about the queue, and returns the ends that it is told.
+func (m *stockMember) ask(codes ...int32) (ends string) {
 	m.h.t.Helper()
 	for _, code := range codes {
 		switch code {
@@ -28,36 +29,49 @@ func (m *stockMember) ask(codes ...int32) {
 		case wire.ReqGetMinOffset:
 			m.h.ok(m.call(code, &wire.QueueOffsetRequest{Topic: "T"}))
 		case wire.ReqGetMaxOffset:
-			if end := extInt(m.h.t, m.h.ok(m.call(code, &wire.QueueOffsetRequest{Topic: "T"})), "offset"); end != "5" {
-				m.h.t.Fatalf("the queue's end is told as %s, want 5", end)
-			}
+			ends += " " + extInt(m.h.t, m.h.ok(m.call(code, &wire.QueueOffsetRequest{Topic: "T"})), "offset")
 		}
 	}
+	return strings.TrimSpace(ends)
 }
 
 func TestPullConsumerKeepsItsOwnPosition(t *testing.T) {
 	const query, end, first, byTime = wire.ReqQueryConsumerOffset, wire.ReqGetMaxOffset, wire.ReqGetMinOffset, wire.ReqSearchOffset
 	for name, c := range map[string]struct {
 		asks   []int32
+		ends   string
 		offset int64
 		want   string
 	}{
-		"at its default":                     {[]int32{query, end}, 5, "a4 a5"},
-		"a query that it gave up comes late": {[]int32{query, end, query}, 5, "a4 a5"},
-		"from the first offset":              {[]int32{query}, 0, "a1 a2 a3 a4 a5"},
-		"from a time":                        {[]int32{query, byTime}, 5, ""},
-		"it seeks to the end":                {[]int32{query, end, first, end}, 5, ""},
-		"its seek overlaps its query":        {[]int32{end, first, query, end}, 5, ""},
-		"it never asks for an offset":        {[]int32{end}, 5, ""},
-		"it only asks for what it stored":    {[]int32{query}, 5, ""},
+		"at its default":                     {[]int32{query, end}, "3", 3, "a4 a5"},
+		"its first answer is lost":           {[]int32{query, end, query, end}, "3 5", 5, "a4 a5"},
+		"a query that it gave up comes late": {[]int32{query, end, end, query}, "3 5", 5, "a4 a5"},
+		"from the first offset":              {[]int32{query}, "", 0, "a1 a2 a3 a4 a5"},
+		"from a time":                        {[]int32{query, byTime}, "", 5, ""},
+		"it seeks to the end":                {[]int32{query, end, end, first, end}, "3 5 5", 5, ""},
+		"it seeks straight after its query":  {[]int32{query, first, end}, "5", 5, ""},
+		"its seek overlaps its query":        {[]int32{end, first, query, end}, "5 5", 5, ""},
+		"it never asks for an offset":        {[]int32{end}, "5", 5, ""},
+		"it only asks for what it stored":    {[]int32{query}, "", 5, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			m := newSecondRunBench(t).join(3, "*", polls)
-			m.ask(c.asks...)
+			if ends := m.ask(c.asks...); ends != c.ends {
+				t.Errorf("it is told the ends %q, want %q", ends, c.ends)
+			}
 			m.offset = c.offset
 			m.read(c.want)
 			m.read("") // It is not sent back again.
 		})
+	}
+}
+
+func TestRunningPullConsumerIsToldItsTrueLag(t *testing.T) {
+	m := newSecondRunBench(t).join(3, "*", polls)
+	m.offset = 3
+	m.read("a4 a5")
+	if end := m.ask(wire.ReqQueryConsumerOffset, wire.ReqGetMaxOffset); end != "5" {
+		t.Errorf("it is told the end %s, want 5", end)
 	}
 }
 

@@ -113,7 +113,7 @@ func TestAPositionFromALostTailIsMovedBack(t *testing.T) {
 
 // The queue ended at 10 at the promotion and ends at 20. Connection 1 pulls at 15, and G has committed 4.
 func TestWhoIsMovedBackAmongThoseThatSendASubscription(t *testing.T) {
-	const moved, served = "21 4", "0 20"
+	const moved, sentBack, served = "21 4", "20 10", "0 20"
 	const push, pull, shares = wire.ConsumePassively, wire.ConsumeActively, wire.ModelClustering
 	type beat struct {
 		session            node.SessionID
@@ -122,6 +122,7 @@ func TestWhoIsMovedBackAmongThoseThatSendASubscription(t *testing.T) {
 	for name, c := range map[string]struct {
 		beats    []beat
 		leaves   bool
+		seeks    bool
 		byHand   bool // the pull has no version of its subscription
 		progress int64
 		want     string
@@ -129,13 +130,14 @@ func TestWhoIsMovedBackAmongThoseThatSendASubscription(t *testing.T) {
 		"a push consumer without an offset":   {progress: -1, want: moved},
 		"a push consumer at 0":                {beats: []beat{{1, "G", push, shares}}, want: moved},
 		"the same beside a pull consumer":     {beats: []beat{{1, "G", push, shares}, {2, "G", pull, shares}}, want: moved},
-		"a pull consumer":                     {beats: []beat{{1, "G", pull, shares}}, want: served},
-		"the same beside a push consumer":     {beats: []beat{{1, "G", pull, shares}, {2, "G", push, shares}}, want: served},
-		"a broadcasting consumer":             {beats: []beat{{1, "G", push, wire.ModelBroadcasting}, {2, "G", push, shares}}, want: served},
+		"a pull consumer":                     {beats: []beat{{1, "G", pull, shares}}, want: sentBack},
+		"the same beside a push consumer":     {beats: []beat{{1, "G", pull, shares}, {2, "G", push, shares}}, want: sentBack},
+		"a broadcasting consumer":             {beats: []beat{{1, "G", push, wire.ModelBroadcasting}, {2, "G", push, shares}}, want: sentBack},
+		"a pull consumer that seeks":          {beats: []beat{{1, "G", pull, shares}}, seeks: true, want: served},
 		"a tool under the group's name":       {beats: []beat{{2, "G", push, shares}}, want: served},
-		"a tool that registers as a pusher":   {beats: []beat{{1, "G", push, shares}}, byHand: true, want: served},
+		"a tool that registers as a pusher":   {beats: []beat{{1, "G", push, shares}}, byHand: true, want: sentBack},
 		"a client that pushes for another":    {beats: []beat{{1, "other", push, shares}}, want: served},
-		"a client that has changed to pulls":  {beats: []beat{{1, "G", push, shares}, {1, "G", pull, shares}}, want: served},
+		"a client that has changed to pulls":  {beats: []beat{{1, "G", push, shares}, {1, "G", pull, shares}}, want: sentBack},
 		"a client whose push consumer closed": {beats: []beat{{1, "G", push, shares}, {1, "other", push, shares}}, leaves: true, want: served},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -150,6 +152,9 @@ func TestWhoIsMovedBackAmongThoseThatSendASubscription(t *testing.T) {
 			}
 			if c.leaves {
 				h.ok(h.callOn(1, wire.ReqUnregisterClient, &wire.UnregisterClientRequest{ClientID: "c1", ConsumerGroup: "G"}, nil))
+			}
+			if c.seeks {
+				h.ok(h.callOn(1, wire.ReqGetMinOffset, &wire.QueueOffsetRequest{Topic: "T"}, nil))
 			}
 			p := pullHeader("T", 0, 15, "*")
 			p.ConsumerGroup, p.CommitOffset = "G", c.progress

@@ -54,6 +54,7 @@ type brokerState struct {
 	lowestPull    [connections]smallOffset
 	toldNoneAt    [connections]smallOffset
 	choices       [connections]choice
+	nextEnds      [connections]smallOffset
 	sideChoice    bool        // the tool's connection has one
 	sideEnd       smallOffset // of that choice
 	promotedAt    smallOffset // the queue's end then, while the master awaits clients
@@ -197,7 +198,7 @@ func (b *brokerState) disconnect(connection int8) {
 
 // forgetChoice drops the note that a connection was told no offset, so that there are fewer states.
 func (b *brokerState) forgetChoice(connection int8) {
-	b.toldNoneAt[connection], b.choices[connection] = smallOffset{}, noChoice
+	b.toldNoneAt[connection], b.choices[connection], b.nextEnds[connection] = smallOffset{}, noChoice, smallOffset{}
 }
 
 // pullOf makes the request for a pull's header.
@@ -239,7 +240,7 @@ func loadBroker(s *brokerState, r request) *modelBroker {
 	for c := range int8(connections) {
 		t.records.set(sessionOf(c), modelQueue, record{trusted: s.doubt.trusted[c], lowestPull: s.lowestPull[c].large(),
 			toldNoneAt: s.toldNoneAt[c].large()})
-		t.records.setChoice(sessionOf(c), modelQueue.Topic, modelQueue.Queue, record{choice: s.choices[c]})
+		t.records.setChoice(sessionOf(c), modelQueue.Topic, modelQueue.Queue, record{choice: s.choices[c], nextEnd: s.nextEnds[c].large()})
 	}
 	if s.sideChoice {
 		t.sideChoices.toldNoOffset(t.now(), sessionOf(tool), modelQueue)
@@ -309,7 +310,8 @@ func (b *modelBroker) state() brokerState {
 		s.doubt.trusted[c] = r.trusted
 		s.lowestPull[c] = small(r.lowestPull.offset, r.lowestPull.known)
 		s.toldNoneAt[c] = small(r.toldNoneAt.offset, r.toldNoneAt.known)
-		s.choices[c] = t.records.get(sessionOf(c), ofAnyGroup(modelQueue.Topic, modelQueue.Queue)).choice
+		asked := t.records.get(sessionOf(c), ofAnyGroup(modelQueue.Topic, modelQueue.Queue))
+		s.choices[c], s.nextEnds[c] = asked.choice, small(asked.nextEnd.offset, asked.nextEnd.known)
 		if s.choices[c] == askedForEnd { // It differs only for a broadcaster.
 			s.choices[c] = noChoice
 		}

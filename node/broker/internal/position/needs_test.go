@@ -54,7 +54,7 @@ func (b *modelBroker) serve() answer {
 		t.Begins(s, modelQueue.Topic, modelQueue.Queue)
 		fallthrough
 	case endChosen:
-		t.AsksForEnd(s, modelQueue.Topic, modelQueue.Queue)
+		return answer{target: int8(t.AsksForEnd(s, modelQueue.Topic, modelQueue.Queue))}
 	case firstHeartbeat:
 		t.Joined(s, key.Group, consumer.FromLast)
 		fallthrough

@@ -6,9 +6,9 @@ import (
 )
 
 // Only a push consumer's heartbeat says where it wants to begin. That of a pull consumer always says "at the end". So any
-// other consumer is told that its group has no offset, and chooses by itself. If it takes the queue's end, its first pull
-// is sent back to the group's start (Q7). The request for the end gets the truth, because it names no group, and a seek
-// compares its target with the answer.
+// other consumer is told that its group has no offset, and chooses by itself. If it asks for the queue's end straight after
+// that, it is told the group's start (Q7). That request names no group, and a seek compares its target with the answer. So it
+// gets the truth unless the broker is sure who asks. A consumer that then begins there is sent back at its first pull.
 
 // choice is what a connection has asked about a queue since its last pull there.
 type choice uint8
@@ -31,25 +31,39 @@ func ofAnyGroup(topic string, queue int32) metadata.GroupQueue {
 
 // toldNoOffset follows that answer to a consumer's query. Only the first one counts, because the consumer may have given up
 // a query that is answered later.
-func (t *Tracker) toldNoOffset(s node.SessionID, k metadata.GroupQueue) {
+func (t *Tracker) toldNoOffset(s node.SessionID, c *Consumer, k metadata.GroupQueue) {
+	if !c.Registered {
+		t.sideChoices.toldNoOffset(t.now(), s, k)
+	}
 	r := t.records.get(s, k)
 	if r.toldNoneAt.known || t.records.counts.toldNone >= maxFirstPulls {
 		return
 	}
 	r.toldNoneAt = some(t.broker.Bounds(k.Topic, k.Queue).Visible)
 	t.records.set(s, k, r)
-	if t.records.get(s, ofAnyGroup(k.Topic, k.Queue)).choice != sought {
-		t.records.setChoice(s, k.Topic, k.Queue, record{choice: undecided})
+	if t.records.get(s, ofAnyGroup(k.Topic, k.Queue)).choice == sought {
+		return
 	}
+	next := record{choice: undecided}
+	// One that has pulled here before only wants to know its lag.
+	if start := t.startFor(c, k); start != metadata.NoOffset && c.Registered && !r.lowestPull.known && !t.members.SeveralGroupsOn(s) {
+		next.nextEnd = some(start)
+	}
+	t.records.setChoice(s, k.Topic, k.Queue, next)
 }
 
-// AsksForEnd follows a request for the end of an existing queue.
-func (t *Tracker) AsksForEnd(s node.SessionID, topic string, queue int32) {
-	end := t.broker.Bounds(topic, queue).Visible
+// AsksForEnd answers a request for the end of an existing queue.
+func (t *Tracker) AsksForEnd(s node.SessionID, topic string, queue int32) (end int64) {
+	b, asked := t.broker.Bounds(topic, queue), t.records.get(s, ofAnyGroup(topic, queue))
+	end = b.Visible
+	if asked.nextEnd.known {
+		end = min(end, max(asked.nextEnd.offset, b.First))
+	}
 	t.sideChoices.toldEnd(t.now(), s, ofAnyGroup(topic, queue), end)
-	if t.records.get(s, ofAnyGroup(topic, queue)).choice != sought {
+	if asked.choice != sought {
 		t.records.setChoice(s, topic, queue, record{choice: askedForEnd, toldEnd: end})
 	}
+	return end
 }
 
 // Seeks follows a request for the first offset of an existing queue, or for the offset of a time.

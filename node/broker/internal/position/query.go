@@ -77,10 +77,7 @@ func (t *Tracker) answerQuery(q *Query, young bool) Verdict {
 	}
 	v := decide(offsetQuery, e).verdict(e)
 	if v.Action == Pass && begins {
-		t.toldNoOffset(q.Session, k)
-		if !c.Registered {
-			t.sideChoices.toldNoOffset(t.now(), q.Session, k)
-		}
+		t.toldNoOffset(q.Session, &c, k)
 	}
 	return v
 }

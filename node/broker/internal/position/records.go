@@ -29,9 +29,10 @@ type record struct {
 	broadcasts bool
 	// ownStart is where a broadcasting consumer has to begin. It lasts until it has.
 	ownStart optionalOffset
-	// choice and toldEnd are only in the records of ofAnyGroup, which hold nothing else.
+	// The next three are only in the records of ofAnyGroup, which hold nothing else.
 	choice  choice
-	toldEnd int64 // with askedForEnd
+	toldEnd int64          // with askedForEnd
+	nextEnd optionalOffset // with undecided: the answer if its next request asks for the end
 	// reset is the target of a reset that a broadcasting consumer has yet to follow (M11).
 	reset optionalOffset
 }

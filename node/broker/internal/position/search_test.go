@@ -95,6 +95,7 @@ func TestAGroupGetsWhatItHasSubscribed(t *testing.T) {
 		"position-elsewhere-go":      {sends: 2, oneFilter: true, unreachable: true, goClient: true, overlap: true},
 		"position-elsewhere-pull":    {sends: 2, oneFilter: true, unreachable: true, polls: true, overlap: true},
 		"position-pull":              {sends: many, polls: true, oneFilter: true, overlap: true},
+		"position-pull-reconnects":   {sends: 2, polls: true, oneFilter: true, late: true, reconnectsEarly: true},
 		"position-pull-vip":          {sends: many, polls: true, oneFilter: true, sideChannel: true},
 		"position-ordered":           {sends: many, ordered: true, failsOver: true},
 	} {
@@ -111,9 +112,8 @@ func TestAGroupGetsWhatItHasSubscribed(t *testing.T) {
 // The manual names each of these.
 func TestALateGroupSkipsAfterASecondFault(t *testing.T) {
 	for name, scope := range map[string]subscribedScope{
-		"its master is replaced":       {failsOver: true, replacedSoon: true},
-		"its pull consumer reconnects": {polls: true, reconnectsEarly: true},
-		"its Go consumer reconnects":   {goClient: true, overlap: true, reconnectsEarly: true},
+		"its master is replaced":     {failsOver: true, replacedSoon: true},
+		"its Go consumer reconnects": {goClient: true, overlap: true, reconnectsEarly: true},
 	} {
 		scope.sends, scope.oneFilter, scope.late = 2, true, true
 		if result := scope.search(); result.Violation == "" {

@@ -80,8 +80,7 @@ func (b *brokerState) query(connection int8, sender modelConsumer) (position, pr
 		b.serve(request{kind: peersAnswer})
 		return b.query(connection, sender)
 	}
-	b.serve(request{kind: endChosen, connection: connection})
-	return b.end, none
+	return b.serve(request{kind: endChosen, connection: connection}).target, none
 }
 
 func (w *subscribedWorld) commit(connection int8, sender modelConsumer, offset int8) {

@@ -16,6 +16,7 @@ var positionTable = [...][]row{
 		{evidence.withinLimit, trust, nil},
 		{evidence.servedSince, trust, nil},
 		{evidence.startedHere, trust, nil},
+		{evidence.endUnproven, stall, nil}, // P7
 		// An idle client then takes its position as its progress, and a busy one gets a progress from its first message.
 		{evidence.nothingKnown, stall, nil},
 		{evidence.pushes, move, func(e evidence) int64 { return min(e.limit, max(e.stored, e.progress)) }},
