@@ -221,7 +221,6 @@ func (p *Proxy) Settle(now node.Now, fx *node.Effects) {
 	fx.Take(&p.out)
 	if p.stopBy != node.Never && (now.Mono >= p.stopBy || p.relay.Idle()) {
 		fx.Exit = &node.Exit{Code: node.ExitClean, Reason: "stopped"}
-		p.relay.ReportKept(fx)
 	}
 }
 

@@ -11,8 +11,8 @@ func (f *Frame) MayBeUnheard() bool {
 	return IsSend(f.Head.Code) && (f.OneWaySend() || ClientOf(&f.Head).OmitsOneWayFlag)
 }
 
-// MustBeKept reports a send-back whose client drops the message whatever the answer is, and also without one.
-func MustBeKept(request *Head) bool {
+// CommitsWhateverFollows reports a send-back whose client commits the message whatever the answer is, and also without one.
+func CommitsWhateverFollows(request *Head) bool {
 	return request.Code == ReqSendBack && !request.Oneway() && ClientOf(request).CommitsAfterFailedSendBack
 }
 

@@ -22,16 +22,22 @@ var _ = add(
 		Drills: []string{"M-cpp-retry"},
 	},
 	Mutant{
-		Name: "refused-send-back-dropped", Rule: "code 36",
+		Name: "refused-send-back-dropped", Rule: "Q11",
 		Why:  "a master that cannot write refuses the send-back of a C++ consumer, which commits",
-		File: "node/broker/internal/produce/sendback.go", Old: "\t\tpr.router.Keep(r.session, &r.frame)\n", New: "",
+		File: "node/broker/internal/produce/sendback.go", Old: "\t\tpr.consume.SendBackFailed(r.failed)\n", New: "",
 		Drills: []string{"M-cpp-retry"},
 	},
 	Mutant{
-		Name: "held-send-back-expires", Rule: "code 36",
-		Why:  "a proxy gives up the send-back of a C++ consumer when its hold ends",
-		File: "node/internal/relay/tunnel.go", Old: "\tt.keepIfFailed(q, &answer.Head)\n", New: "",
-		Drills: []string{"M-cpp-retry"}, Plan: "cpp-send-back-outlasts-its-hold",
+		Name: "cpp-reconnect-trusted", Rule: "Q11",
+		Why:  "a C++ consumer whose send-back has found no server commits the failed message on its next connection",
+		File: "node/broker/internal/position/retries.go", Old: "return t.records.counts.steady >= maxFirstPulls", New: "return true",
+		Drills: []string{"M-cpp-retry"}, Scope: "position-cpp-retry",
+	},
+	Mutant{
+		Name: "commit-passes-a-refused-send-back", Rule: "Q11",
+		Why:  "a C++ consumer is moved back after a refusal, but its commit of the failed message counts",
+		File: "node/broker/internal/position/commit.go", Old: "if h.CommitsFailures && t.mayPassFailure(s, k) {", New: "if false {",
+		Drills: []string{"M-cpp-retry"}, Scope: "position-cpp-retry",
 	},
 	Mutant{
 		Name: "cpp-broadcaster-gets-batches", Rule: "code 36",

@@ -23,9 +23,9 @@ var exceptions = []known{
 		"If an ordered send of the C++ client fails or times out, the client repeats it in the next queue, so its key moves. " +
 			"See `sendAutoRetrySelectImpl` in `DefaultMQProducer.cpp`. The send does not carry its key, so a broker cannot know its queue."},
 	{"cpp-send-back", `\S*(restart|roll|kill|partition|unreachable|outage|reboot)\S* cpp/direct/push/\w+ never-arrives`,
-		"The C++ client commits a failed message and its batch even if their send-back never left. That happens if the broker of the pull has died since, " +
-			"or while the client is connecting to a dead one. `sendMessageBack` in `DefaultMQPushConsumer.cpp` only logs the error. " +
-			"No broker gets a request, and the commit looks like a success."},
+		"While the C++ client is connecting to a dead broker, it drops its send-backs to all others: `CreateTransport` in `TcpRemotingClient.cpp` " +
+			"gives up on its lock. `sendMessageBack` in `DefaultMQPushConsumer.cpp` only logs the error, and the client commits the failed message " +
+			"and its batch. The healthy broker gets no request and loses no connection, so the commit looks like a success."},
 	{"go-pull-dead-letter", `none go-2.1.2/\w+/pull/\w+ never-arrives`,
 		"The pull consumer of the Go client makes a dead letter of a message that fails once. `defaultPullConsumerOptions` in " +
 			"`consumer/option.go` leaves `MaxReconsumeTimes` at 0. That is also how an application asks for no retries, so a broker must obey. " +

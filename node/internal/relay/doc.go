@@ -18,7 +18,7 @@
 //     one. Later ones are lost if that master crashes. A client whose one-way sends do not get through is not read.
 //     The connection to a replaced master stays open until that has read them, for at most proxyAnswerTimeoutMillis.
 //   - Any send of the Go or C++ client may be one-way. Its hold does not run while a master is slow to answer it, or hands over.
-//   - A send-back of the C++ client is kept after its hold, until a master takes it (keep.go).
+//   - After refusing a send-back of the C++ client, the relay connects anew. The master then delivers the message again (Q11).
 //   - The last full heartbeat is replayed, without the groups that the client has left, if it is at
 //     most 120 s old.
 //   - A long poll is replayed for its remaining time, without the offset that it committed.

@@ -48,10 +48,6 @@ func (t *tunnel) check() {
 		bytes += q.bytes
 		flying[q.class]++
 	}
-	for _, q := range t.backlog {
-		bytes += q.bytes
-	}
-	invariant.That(t.dirty || len(t.backlog) == 0 || len(t.held)+len(t.inFlight) > 0, "relay: nothing will try the kept send-backs")
 	var marked int64
 	for _, mark := range t.oneWay.marks {
 		marked += mark.all

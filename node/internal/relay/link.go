@@ -42,6 +42,10 @@ type link struct {
 	rejoined node.Time // end of the rejoinTime
 	proof    sealProof
 	turn     redialTurn
+
+	// hidesFailure says that the relay has refused a send-back whose client commits all the same. The master knows nothing of
+	// that. It moves the consumer back only on a new connection (Q11).
+	hidesFailure bool
 }
 
 // sendsWait reports that a send must wait for the answer to another.
@@ -144,6 +148,10 @@ func (t *tunnel) retargeted() {
 // settleLink leaves a broker that was replaced, or that owes an answer for too long.
 func (t *tunnel) settleLink() {
 	now := t.relay.now
+	if t.hidesFailure {
+		t.renewHoldsInFlight()
+		t.leave()
+	}
 	if t.upstream != 0 && t.addr != t.target.Addr {
 		if now >= t.leaveAt || len(t.inFlight) == t.flying[classPull] {
 			t.renewHoldsInFlight()
@@ -190,6 +198,7 @@ func (t *tunnel) disconnect() {
 	delete(t.relay.sessions, t.upstream)
 	t.upstream, t.up, t.writable, t.overdue = 0, false, false, node.Never
 	t.proof, t.asked = sealProof{}, helloOpaque
+	t.hidesFailure = false
 	t.forgetMarks()
 	t.recall(func(*request) bool { return true })
 }

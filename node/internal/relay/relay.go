@@ -107,18 +107,9 @@ func (r *Relay) dial(addr string, relayed bool) node.SessionID {
 // address. rewrite may be nil.
 func (r *Relay) Open(client node.SessionID, from string, to *Target, rewrite Rewrite) {
 	if r.sessions[client] == nil {
-		t := r.newTunnel(to)
-		t.client = client
-		t.from = from
-		t.rewrite = rewrite
-		r.sessions[client] = t
+		t := &tunnel{relay: r, index: len(r.tunnels), client: client, from: from, target: to, rewrite: rewrite, inFlight: map[int32]*request{}, due: node.Never, overdue: node.Never}
+		r.sessions[client], r.tunnels = t, append(r.tunnels, t)
 	}
-}
-
-func (r *Relay) newTunnel(to *Target) *tunnel {
-	t := &tunnel{relay: r, index: len(r.tunnels), target: to, inFlight: map[int32]*request{}, due: node.Never, overdue: node.Never}
-	r.tunnels = append(r.tunnels, t)
-	return t
 }
 
 // Translate says that the machine itself reads the answers of an open session (node.Dial.Translated).
@@ -129,9 +120,6 @@ func (r *Relay) remove(t *tunnel) {
 	r.tunnels[t.index], r.tunnels[last].index = r.tunnels[last], t.index
 	r.tunnels = slices.Delete(r.tunnels, last, last+1)
 	r.stats.Bytes -= t.bytes
-	if t.isKeeper() {
-		t.target.keeper = nil
-	}
 }
 
 func (r *Relay) touch(t *tunnel) {

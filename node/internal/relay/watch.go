@@ -38,7 +38,6 @@ type Target struct {
 	unlisted    node.Time // since when
 	unreachable bool      // the last dial of Addr failed
 	redials     redials
-	keeper      *tunnel // nil while no send-back is kept
 }
 
 // Unlisted is how long no name server has had a master, if Listed is false.

@@ -330,6 +330,7 @@ func (cs *Service) ServeQueryOffset(now node.Now, s node.SessionID, f *wire.Fram
 	}
 	k := metadata.GroupQueue{Group: h.ConsumerGroup, Topic: h.Topic, Queue: h.QueueID}
 	q := position.Query{Session: s, Named: f.Member(), Queue: k, Tool: h.KeepUnset, Waited: cs.starts.resuming}
+	q.Habits = habitsOf(wire.ClientOf(&f.Head))
 	if v := cs.positions.Query(&q); v.Action == position.ReadFirst {
 		cs.readFirst(now, s, f, cs.log.QueueOf(h.Topic, h.QueueID), firstForOffset, new(q))
 	} else {

@@ -7,6 +7,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/position"
+	"lockstep/node/broker/internal/replog"
 	"lockstep/node/wire"
 )
 
@@ -15,8 +16,12 @@ func (q *pullQuery) position() *position.Pull {
 	from := position.Origin{Session: q.session, Forwarded: q.forwarded}
 	return &position.Pull{
 		Origin: from, Queue: q.groupQueue(), Offset: q.offset, Progress: q.progress,
-		Broadcast: q.broadcast || q.ofBroadcaster, OfMember: q.ofMember, KeepsOffset: q.client.KeepsOffsetAfterMove,
+		Broadcast: q.broadcast || q.ofBroadcaster, OfMember: q.ofMember, Habits: habitsOf(q.client),
 	}
+}
+
+func habitsOf(c *wire.Client) position.Habits {
+	return position.Habits{KeepsOffset: c.KeepsOffsetAfterMove, CommitsFailures: c.CommitsAfterFailedSendBack}
 }
 
 func (q *pullQuery) groupQueue() metadata.GroupQueue {
@@ -60,6 +65,8 @@ func (cs *Service) movePull(q *pullQuery, v position.Verdict) {
 		why := "its consumer would skip messages"
 		if v.Reason == position.LostTail {
 			why = "it may have read messages that this master lacks"
+		} else if v.Reason == position.LostRetry {
+			why = "its C++ consumer may have lost the retry of a failed message"
 		}
 		cs.env.Emit(event.Event{Kind: event.ConsumerMoved, Text: fmt.Sprintf(
 			"group %s goes back from offset %d to %d in queue %d of %s: %s", q.group, q.offset, v.Target, q.key.ID, q.key.Topic, why)})
@@ -106,7 +113,7 @@ func (cs *Service) answerQuery(s node.SessionID, f *wire.Frame, q *position.Quer
 
 // CertainOffset implements metadata.Consumers.
 func (cs *Service) CertainOffset(s node.SessionID, k metadata.GroupQueue, offset int64, from *wire.Client) (certain int64, counts bool) {
-	v := cs.positions.Commit(s, k, offset, from.KeepsOffsetAfterMove)
+	v := cs.positions.Commit(s, k, offset, habitsOf(from))
 	return v.Target, v.Action != position.Stall
 }
 
@@ -117,6 +124,15 @@ func (cs *Service) NoteCommit(s node.SessionID, named *wire.Member, k metadata.O
 
 // ReadAtSlave implements metadata.Consumers.
 func (cs *Service) ReadAtSlave(k metadata.GroupQueue, from int64) { cs.positions.ReadAtSlave(k, from) }
+
+// SendBackFailed implements produce.Consumers.
+func (cs *Service) SendBackFailed(b *replog.SendBack) {
+	if b.Topic == "" {
+		cs.positions.UnknownSendBackFailed(b.Group)
+		return
+	}
+	cs.positions.SendBackFailed(metadata.GroupQueue{Group: b.Group, Topic: b.Topic, Queue: b.Queue}, b.QueueOffset)
+}
 
 // NotePop implements pop.Consumers.
 func (cs *Service) NotePop(k metadata.OffsetKey, f metadata.Filter, until node.Time) {

@@ -61,7 +61,7 @@ func TestProgressBeyondItsPullIsFencedAtTheNextMaster(t *testing.T) {
 	m := h.join(2, "*")
 	h.sendTagged("a1 a2 a3 a4")
 	m.commit(1)
-	m.client = wire.CPP
+	m.client = wire.LaterCPP
 	h.ok(m.pull(2, 3))
 	m.commit(3)
 	m.wantQuery(1)

@@ -59,9 +59,9 @@ func (fw *forwarder) passesOn() bool {
 	return fw.enabled() && (fw.role.Stop() == role.StopNot || fw.hasSuccessor || fw.staysOn())
 }
 
-// owesOneWay reports one-way sends or kept send-backs that an exit would lose.
+// owesOneWay reports one-way sends that an exit would lose.
 func (fw *forwarder) owesOneWay() bool {
-	return fw.sends.Unheard() > 0 || fw.relay != nil && (fw.relay.OwesOneWay() || fw.relay.Kept() > 0)
+	return fw.sends.Unheard() > 0 || fw.relay != nil && fw.relay.OwesOneWay()
 }
 
 // reportLeft says how many one-way sends an exit loses. A classic master has no successor that would cut its log.
@@ -69,7 +69,6 @@ func (fw *forwarder) reportLeft(fx *node.Effects) {
 	waiting, uncopied := fw.sends.Unheard(), 0
 	if fw.relay != nil {
 		waiting += fw.relay.HeldOneWay()
-		fw.relay.ReportKept(fx)
 	}
 	if fw.o.Mode != config.ModeClassic {
 		uncopied = fw.sends.Unproven()

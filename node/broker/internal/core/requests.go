@@ -7,6 +7,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/budget"
 	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/replog"
 	"lockstep/node/wire"
 	"lockstep/node/wire/acl"
 )
@@ -182,6 +183,9 @@ func (b *broker) divert(by answerer, s node.SessionID, f *wire.Frame) bool {
 	}
 	route := by.route(standing)
 	forward := route != toHandler || b.forward.wouldOvertake(s, f.Head.Code)
+	if forward && wire.CommitsWhateverFollows(&f.Head) {
+		b.doubtForwardedSendBack(f)
+	}
 	switch {
 	case forward && b.forward.take(by, s, f):
 	case b.refusesRead(s, f):
@@ -191,6 +195,14 @@ func (b *broker) divert(by answerer, s node.SessionID, f *wire.Frame) bool {
 		return false
 	}
 	return true
+}
+
+// doubtForwardedSendBack assumes the worst, because a slave without a master takes commits (Q11).
+func (b *broker) doubtForwardedSendBack(f *wire.Frame) {
+	var h wire.SendBackRequest
+	if f.Header(&h) == nil {
+		b.consume.SendBackFailed(&replog.SendBack{Group: h.Group})
+	}
 }
 
 // listBytes is assumed of the answer to a list request before it is built.

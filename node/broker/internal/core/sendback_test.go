@@ -80,30 +80,6 @@ func TestFailedSendBackIsNotAnsweredToGo(t *testing.T) {
 	}
 }
 
-func TestWhichFailedSendBackABrokerKeeps(t *testing.T) {
-	for name, c := range map[string]struct {
-		spoil func(*bench, *wire.Frame)
-		want  bool
-	}{
-		"stored":      {func(*bench, *wire.Frame) {}, false},
-		"slave":       {func(h *bench, _ *wire.Frame) { h.follow() }, true},
-		"not durable": {func(h *bench, _ *wire.Frame) { h.stuck = true }, true},
-		"no message":  {func(_ *bench, f *wire.Frame) { f.SetHeader(&wire.SendBackRequest{Offset: -1, Group: "cg"}) }, false},
-		"later C++":   {func(h *bench, f *wire.Frame) { h.follow(); wire.LaterCPP.Announce(&f.Head) }, false},
-		"relayed":     {func(h *bench, f *wire.Frame) { h.follow(); f.SetRelayed(wire.Relayed{Try: "1."}) }, false},
-	} {
-		h := newBench(t, benchOptions())
-		h.ok(h.send("T", 0, "a", "m"))
-		f := h.request(wire.ReqSendBack, &wire.SendBackRequest{Offset: int64(h.recordAt("T", 0).Physical), Group: "cg"}, nil)
-		wire.CPP.Announce(&f.Head)
-		c.spoil(h, &f)
-		h.callAs(wire.LanguageCPP, f)
-		if relay := h.b.forward.relay; (relay != nil && relay.Kept() == 1) != c.want {
-			t.Errorf("%s: kept is not %v", name, c.want)
-		}
-	}
-}
-
 func TestResendWithZeroRetries(t *testing.T) {
 	for language, topic := range map[string]string{wire.LanguageGo: "%RETRY%cg", "JAVA": "%DLQ%cg"} {
 		h := newBench(t, benchOptions())

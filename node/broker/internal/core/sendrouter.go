@@ -48,17 +48,6 @@ func (r sendRouter) Forwards(s node.SessionID, oneWay bool) bool {
 	return fw.enabled() && fw.relays[s] == nil && (fw.role.Stop() == role.StopNot || fw.staysOn())
 }
 
-// Keep implements produce.Router. It needs no forwardToMaster, because the master that takes the send-back may be this
-// broker. One that has come through a relay is kept there; the id of its try shows that after the connection has ended.
-func (r sendRouter) Keep(s node.SessionID, f *wire.Frame) {
-	fw := &r.b.forward
-	if try, _ := f.Try(); try != "" || fw.relays[s] != nil {
-		return
-	}
-	fw.start()
-	fw.relay.Keep(fw.env.Now.Mono, fw.master, fw.addrOf(s), f)
-}
-
 // Stored implements produce.Router.
 func (r sendRouter) Stored() { r.b.mode.sendStored() }
 

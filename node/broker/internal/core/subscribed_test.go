@@ -689,9 +689,9 @@ func TestPullOfAnEarlierTurnDoesNotHideAMissedOffset(t *testing.T) {
 	} {
 		h := newPendingBench(t, benchOptions())
 		m := h.join(2, "*")
-		m.client = wire.CPP
 		h.sendTagged("a1")
 		m.commit(1)
+		m.client = wire.LaterCPP
 		h.sendTagged("a2 a3")
 		h.ok(m.pull(1, -1))
 		h.ok(m.call(code, header))

@@ -57,6 +57,7 @@ type brokerState struct {
 	nextEnds      [connections]smallOffset
 	sideChoice    bool        // the tool's connection has one
 	sideEnd       smallOffset // of that choice
+	steady        [connections]bool
 	promotedAt    smallOffset // the queue's end then, while the master awaits clients
 	openStart     smallOffset
 	openOfMember  bool
@@ -115,7 +116,8 @@ const (
 	firstHeartbeat
 	laterHeartbeat
 	peersAnswer
-	missedMessage // a pull has found the first message that an orderly consumer has missed
+	missedMessage   // a pull has found the first message that an orderly consumer has missed
+	refusedSendBack // The pause after it is over by the next request.
 	promotionNotice
 	sessionEnd
 )
@@ -130,7 +132,7 @@ type request struct {
 	offset                             int8
 	progress, commitOffset             int8 // of a pull
 	commits, ownSubscription, goClient bool
-	keepsOffset                        bool // of a pull or a commit
+	habits                             Habits
 	unanswered                         bool // a pull that finds nothing stays held
 	promotion                          Promotion
 }
@@ -241,6 +243,9 @@ func loadBroker(s *brokerState, r request) *modelBroker {
 		t.records.set(sessionOf(c), modelQueue, record{trusted: s.doubt.trusted[c], lowestPull: s.lowestPull[c].large(),
 			toldNoneAt: s.toldNoneAt[c].large()})
 		t.records.setChoice(sessionOf(c), modelQueue.Topic, modelQueue.Queue, record{choice: s.choices[c], nextEnd: s.nextEnds[c].large()})
+		if s.steady[c] {
+			t.makeSteady(sessionOf(c), modelQueue)
+		}
 	}
 	if s.sideChoice {
 		t.sideChoices.toldNoOffset(t.now(), sessionOf(tool), modelQueue)
@@ -308,6 +313,7 @@ func (b *modelBroker) state() brokerState {
 	for c := range int8(connections) {
 		r := t.records.get(sessionOf(c), modelQueue)
 		s.doubt.trusted[c] = r.trusted
+		s.steady[c] = t.isSteady(sessionOf(c), modelQueue)
 		s.lowestPull[c] = small(r.lowestPull.offset, r.lowestPull.known)
 		s.toldNoneAt[c] = small(r.toldNoneAt.offset, r.toldNoneAt.known)
 		asked := t.records.get(sessionOf(c), ofAnyGroup(modelQueue.Topic, modelQueue.Queue))

@@ -6,10 +6,13 @@ import (
 )
 
 // Commit judges the commit of a consumer that awaits no answer (Q4). The verdict's target is the offset to store, also
-// if the commit passes. One that stalls does not count. keepsOffset is as in Pull.
-func (t *Tracker) Commit(s node.SessionID, k metadata.GroupQueue, offset int64, keepsOffset bool) Verdict {
+// if the commit passes. One that stalls does not count.
+func (t *Tracker) Commit(s node.SessionID, k metadata.GroupQueue, offset int64, h Habits) Verdict {
+	if h.CommitsFailures && t.mayPassFailure(s, k) {
+		return Verdict{Action: Stall}
+	}
 	f, fenced := t.fences[k]
-	fenced = fenced && keepsOffset
+	fenced = fenced && h.KeepsOffset
 	if fenced && f.holdsUp(offset) {
 		return Verdict{Action: Stall}
 	}

@@ -48,4 +48,9 @@
 // A consumer may pull a queue without having begun at that offset. The C++ client begins at the end after a failed
 // query, and a member may change its filter while it holds a queue. Both go back. An idle client takes the position of
 // an empty answer for its progress, so a slave moves the C++ client too, and a broker that cannot decide answers an error.
+//
+// # A lost retry (Q11)
+//
+// The old C++ client commits a failed message also if its send-back has found no server, or was refused. So it goes back
+// to its group's position on a new connection, at a new master, and after a refusal that will pass (retries.go).
 package position

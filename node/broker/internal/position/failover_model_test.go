@@ -51,6 +51,8 @@ type modelMember struct {
 	fetched            byOffset // and not consumed
 	awaited            bool     // it held the queue at a loss, and no master has served it since
 	cpp                bool     // it has the habit KeepsOffsetAfterMove
+	commitsFailures    bool     // it has the habit CommitsAfterFailedSendBack
+	cutOff             messages // fetched on a connection that has ended, so their send-backs may find no server
 	highest            int8     // which it commits whenever it has consumed all that it has fetched
 }
 
@@ -66,6 +68,11 @@ type positionWorld struct {
 
 func (w *positionWorld) awaitsMember() bool {
 	return slices.ContainsFunc(w.members[:], func(m modelMember) bool { return m.awaited })
+}
+
+// repeatsAfterMove reports a C++ member that has yet to fetch all its messages again.
+func (w *positionWorld) repeatsAfterMove() bool {
+	return w.master.fence != [5]int8{} && slices.ContainsFunc(w.members[:], func(m modelMember) bool { return m.position < m.highest })
 }
 
 func (b *modelMaster) call(r request) answer {
@@ -85,8 +92,8 @@ func (b *modelMaster) store(offset int8) {
 	}
 }
 
-func (b *modelMaster) updateOffset(connection int8, head *wire.Head, offset int8) {
-	r := request{kind: toolCommit, connection: connection, offset: offset, keepsOffset: wire.ClientOf(head).KeepsOffsetAfterMove}
+func (b *modelMaster) updateOffset(connection int8, head *wire.Head, m *modelMember) {
+	r := request{kind: toolCommit, connection: connection, offset: m.progress, habits: m.habits()}
 	if metadata.FromStockConsumer(head) {
 		r.kind = commitRequest
 	}
@@ -94,8 +101,8 @@ func (b *modelMaster) updateOffset(connection int8, head *wire.Head, offset int8
 }
 
 // queryOffset returns none if the consumer is told that there is no offset.
-func (b *modelMaster) queryOffset(connection int8) int8 {
-	if a := b.call(request{kind: queryRequest, connection: connection}); a.action == Move {
+func (b *modelMaster) queryOffset(connection int8, h Habits) int8 {
+	if a := b.call(request{kind: queryRequest, connection: connection, habits: h}); a.action == Move {
 		return a.target
 	}
 	b.forgetChoice(connection) // This search fixes no start.
@@ -134,6 +141,17 @@ func (b *modelMaster) successor(end, stored int8) modelMaster {
 	return next
 }
 
+func (m *modelMember) habits() Habits {
+	return Habits{KeepsOffset: m.cpp, CommitsFailures: m.commitsFailures}
+}
+
+// loseConnection matters only to a member that cannot tell a lost send-back from a stored one.
+func (m *modelMember) loseConnection() {
+	if m.commitsFailures {
+		m.cutOff = m.fetched.before(maxSends)
+	}
+}
+
 func (m *modelMember) request(flags int32) *wire.PullRequest {
 	h := &wire.PullRequest{QueueOffset: int64(m.position), CommitOffset: int64(m.progress), SysFlag: flags, SubVersion: 1}
 	if m.progress <= 0 {
@@ -152,6 +170,7 @@ func (m *modelMember) take(a modelAnswer) {
 	}
 	if a.message != 0 {
 		m.fetched[m.position] = a.message
+		m.cutOff &^= a.message
 		if m.cpp {
 			m.highest = max(m.highest, a.next)
 		}
@@ -176,6 +195,7 @@ func (m *modelMember) consume() messages {
 	for offset, message := range m.fetched {
 		if message != 0 {
 			m.fetched[offset] = 0
+			m.cutOff &^= message
 			m.progress = int8(offset) + 1
 			if m.cpp {
 				m.progress = m.cppProgress()

@@ -28,15 +28,17 @@ type positionScope struct {
 	toolSeeks                         bool
 	postsSubscription                 bool
 	cpp                               bool // the members have the habit KeepsOffsetAfterMove
+	listenersFail                     bool // and CommitsAfterFailedSendBack. A stored send-back counts as consumed.
 	notesFirstPulls                   bool // otherwise the tracker has no room for them, so Q4 and Q6 get no help from Q9
 
 	// Each of these allows a known limit.
-	late          bool // the doubt may end before a member has returned
-	lateHeartbeat bool // a member may pull with progress 0 before its heartbeat has come on that connection
-	slowHandlers  bool // a C++ member's handlers may outlast the hold of its pull
-	endAtReplaced bool // a member may start at the end of the former master's queue
-	secondStart   bool // after a snapshot, a member may hear that the group has no offset before another returns
-	othersFetch   bool // after a snapshot, a skip counts even if another connection has fetched the message
+	late            bool // the doubt may end before a member has returned
+	lateHeartbeat   bool // a member may pull with progress 0 before its heartbeat has come on that connection
+	slowHandlers    bool // a C++ member's handlers may outlast the hold of its pull
+	changesInReplay bool // with listenersFail, the master may change while a member repeats messages after a move
+	endAtReplaced   bool // a member may start at the end of the former master's queue
+	secondStart     bool // after a snapshot, a member may hear that the group has no offset before another returns
+	othersFetch     bool // after a snapshot, a skip counts even if another connection has fetched the message
 }
 
 // nobody is the connection of a step that no member takes.
@@ -147,7 +149,7 @@ func (s *stepper) brokerSteps() {
 	}
 	b.doubt = modelDoubt{}
 	s.emit(positionStep{member: nobody, text: "the doubt ends"})
-	if w.failovers == s.failovers {
+	if w.failovers == s.failovers || s.listenersFail && !s.changesInReplay && w.repeatsAfterMove() {
 		return
 	}
 	for _, kind := range s.kinds {
@@ -190,6 +192,7 @@ func (s *stepper) failOver(kind failover, end, stored int8) {
 	}
 	for i, m := range w.members {
 		w.members[i].awaited = m.phase != idle && kind != cleanElection
+		w.members[i].loseConnection()
 	}
 	s.emit(positionStep{member: nobody, kind: kind, text: " leaves the end # and the group's offset #", numbers: [2]int8{end, stored}})
 }
@@ -201,12 +204,14 @@ func (s *stepper) memberSteps(i int8) {
 		s.requests(i, true)
 	}
 	w.master.disconnect(i)
+	m.loseConnection()
 	s.emit(positionStep{member: i, text: "reconnects"})
 	if m.phase == idle {
 		return
 	}
 	w.done |= m.consume()
 	s.emit(positionStep{member: i, text: "consumes up to #", numbers: [2]int8{m.progress}})
+	s.failMessage(i)
 	if m.phase == pulling && w.resetTo != none {
 		m.move(w.resetTo)
 		s.emit(positionStep{member: i, text: "hears of the reset"})
@@ -218,6 +223,22 @@ func (s *stepper) memberSteps(i int8) {
 	}
 	*m = modelMember{}
 	s.emit(positionStep{member: i, text: "drops the queue"})
+}
+
+// failMessage lets a listener fail the first fetched message, and leaves that without a copy.
+func (s *stepper) failMessage(i int8) {
+	m, b := &s.next.members[i], &s.next.master
+	offset := int8(slices.IndexFunc(m.fetched[:], func(message messages) bool { return message != 0 }))
+	if !s.listenersFail || offset < 0 {
+		return
+	}
+	if m.cutOff&m.fetched[offset] != 0 {
+		m.consume()
+		s.emit(positionStep{member: i, text: "fails message #, whose send-back finds no server", numbers: [2]int8{offset}})
+	}
+	m.consume()
+	b.call(request{kind: refusedSendBack, offset: offset})
+	s.emit(positionStep{member: i, text: "fails message #, whose send-back is refused", numbers: [2]int8{offset}})
 }
 
 // requests are the steps of a member at one master.
@@ -239,13 +260,13 @@ func (s *stepper) requests(i int8, atReplaced bool) {
 		return
 	}
 	if m.progress != none && m.cpp {
-		b.updateOffset(i, &wire.Head{Language: wire.LanguageCPP}, m.progress)
+		b.updateOffset(i, &wire.Head{Language: wire.LanguageCPP}, m)
 		emit("is at #, and commits # as the C++ client does")
 	}
 	if m.progress != none && !m.cpp {
-		b.updateOffset(i, &wire.Head{Flag: wire.FlagOneway}, m.progress)
+		b.updateOffset(i, &wire.Head{Flag: wire.FlagOneway}, m)
 		emit("is at #, and commits #")
-		b.updateOffset(i, &wire.Head{Language: wire.LanguageGo, Version: wire.VersionGoClient}, m.progress)
+		b.updateOffset(i, &wire.Head{Language: wire.LanguageGo, Version: wire.VersionGoClient}, m)
 		emit("is at #, and commits # as the Go client does")
 	}
 	if m.phase != pulling {
@@ -259,7 +280,8 @@ func (s *stepper) requests(i int8, atReplaced bool) {
 	pushMember := s.postsSubscription && m.progress == 0 && !s.lateHeartbeat
 	pull := func(flags int32) {
 		r := pullOf(i, m.request(flags), pushMember)
-		r.keepsOffset, r.unanswered = m.cpp, m.fetched != byOffset{} && !s.slowHandlers
+		r.habits = m.habits()
+		r.unanswered = m.fetched != byOffset{} && !s.slowHandlers
 		m.take(b.pull(r))
 	}
 	pull(flags)
@@ -272,16 +294,17 @@ func (s *stepper) requests(i int8, atReplaced bool) {
 func (s *stepper) takeQueue(i int8, b *modelMaster, emit func(text string)) {
 	const text = "takes the queue at # with progress #"
 	w := &s.next
+	habits := Habits{KeepsOffset: s.cpp, CommitsFailures: s.listenersFail}
 	begin := func(position, progress int8) {
-		b.queryOffset(i)
-		w.members[i] = modelMember{phase: pulling, position: position, progress: progress, cpp: s.cpp}
+		b.queryOffset(i, habits)
+		w.members[i] = modelMember{phase: pulling, position: position, progress: progress, cpp: s.cpp, commitsFailures: s.listenersFail}
 		if s.cpp { // It may have had the queue before.
 			w.members[i].highest = position + 1
 		}
 		emit(text)
 	}
 	if b.stored != none {
-		offset := b.queryOffset(i)
+		offset := b.queryOffset(i, habits)
 		begin(offset, offset)
 		return
 	}

@@ -83,6 +83,9 @@ func (t *Tracker) Moved(p *Pull, target int64, why Reason) {
 	if p.Progress == UnknownProgress && why == MissedOffset { // It has begun at this offset.
 		low = p.Offset
 	}
+	if why == LostRetry { // After an earlier move, it may hold messages before its progress.
+		low = target
+	}
 	f := t.fences[p.Queue]
 	// When it regains a queue, the client counts its first offset as fetched.
 	f.add(span{max(low, target+1), max(p.Offset+1, p.Progress)})

@@ -34,7 +34,7 @@ func (b *modelBroker) serve() answer {
 		named = new(b.sender.reader())
 	}
 	from, consumer := t.OriginOf(s, named, key), b.ConsumerOn(s, key)
-	pull := &Pull{Origin: from, Queue: modelQueue, Offset: int64(b.offset), Progress: int64(b.progress), KeepsOffset: b.keepsOffset}
+	pull := &Pull{Origin: from, Queue: modelQueue, Offset: int64(b.offset), Progress: int64(b.progress), Habits: b.habits}
 	switch b.kind {
 	case pullRequest:
 		v := b.pull(pull, consumer)
@@ -43,13 +43,13 @@ func (b *modelBroker) serve() answer {
 		}
 		return answerOf(v)
 	case commitRequest:
-		if v := t.Commit(s, modelQueue, int64(b.offset), b.keepsOffset); v.Action != Stall {
+		if v := t.Commit(s, modelQueue, int64(b.offset), b.habits); v.Action != Stall {
 			b.StoreOffset(from, modelQueue, v.Target)
 		}
 	case toolCommit:
 		b.StoreOffset(from, modelQueue, int64(b.offset))
 	case queryRequest:
-		return answerOf(t.Query(&Query{Session: s, Named: named, Queue: modelQueue}))
+		return answerOf(t.Query(&Query{Session: s, Named: named, Queue: modelQueue, Habits: b.habits}))
 	case endRequest:
 		t.Begins(s, modelQueue.Topic, modelQueue.Queue)
 		fallthrough
@@ -65,6 +65,8 @@ func (b *modelBroker) serve() answer {
 		t.CloseStart(key, true, []int64{int64(b.elsewhere.offset)})
 	case missedMessage:
 		t.StartInOrder(pull, int64(b.offset))
+	case refusedSendBack:
+		t.SendBackFailed(modelQueue, int64(b.offset))
 	case sessionEnd:
 		t.SessionDown(s)
 	case promotionNotice:
@@ -78,6 +80,7 @@ func (b *modelBroker) serve() answer {
 func (b *modelBroker) pull(p *Pull, c Consumer) Verdict {
 	t := b.tracker
 	a := Arrival{Consumer: c, Commits: b.commits, CommitOffset: int64(b.commitOffset), OwnSubscription: b.ownSubscription, GoClient: b.goClient}
+	a.Versioned = true
 	v := t.Pull(p, &a)
 	switch {
 	case v.Action != Pass:

@@ -13,8 +13,13 @@ type Pull struct {
 	Progress  int64 // see ProgressOf
 	Broadcast bool  // its member broadcasts, or it relies on the subscription of a broadcasting group
 	OfMember  bool  // its consumer has sent a heartbeat on this connection, or a forwarder has named it
-	// KeepsOffset says that its client has the habit KeepsOffsetAfterMove.
-	KeepsOffset bool
+	Habits
+}
+
+// Habits are those of wire.Habits that concern a client's commits.
+type Habits struct {
+	KeepsOffset     bool // KeepsOffsetAfterMove
+	CommitsFailures bool // CommitsAfterFailedSendBack
 }
 
 // Arrival is what matters of a pull only when it arrives.
@@ -24,6 +29,7 @@ type Arrival struct {
 	CommitOffset    int64
 	OneWay          bool
 	OwnSubscription bool // it carries its filter
+	Versioned       bool // it states its filter's version, which the pull consumer of the C++ client does not
 	GoClient        bool
 	Waited          bool // after the verdict Await
 }
@@ -49,6 +55,9 @@ func (t *Tracker) Pull(p *Pull, a *Arrival) Verdict {
 	if shares := !a.OneWay && !a.Consumer.Broadcasts; shares {
 		several := t.joinFilters(keyOf(p.Queue), &a.Consumer)
 		if v := t.checkBeginning(p, a, several); v.Action != Pass {
+			return v
+		}
+		if v := t.checkRetries(p, a); v.Action != Pass {
 			return v
 		}
 		t.hasBegun(p, &a.Consumer)
@@ -131,7 +140,7 @@ func (t *Tracker) commitFromPull(p *Pull, a *Arrival) {
 	case r.ruling == move, r.ruling == stall:
 		t.storeTarget(p.Queue, r, e)
 	case a.Commits:
-		if v := t.Commit(p.Session, p.Queue, a.CommitOffset, p.KeepsOffset); v.Action != Stall {
+		if v := t.Commit(p.Session, p.Queue, a.CommitOffset, p.Habits); v.Action != Stall {
 			t.broker.StoreOffset(p.Origin, p.Queue, v.Target)
 		}
 	}

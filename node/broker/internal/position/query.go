@@ -14,6 +14,7 @@ type Query struct {
 	Queue   metadata.GroupQueue
 	Tool    bool // it wants only a committed offset
 	Waited  bool // after the verdict Await
+	Habits
 }
 
 // Query says where a consumer begins. A group without an offset begins at the first message of a queue that is empty or
@@ -74,6 +75,9 @@ func (t *Tracker) answerQuery(q *Query, young bool) Verdict {
 	}
 	if m := t.marksFor(t.OriginOf(q.Session, q.Named, keyOf(k)), k, metadata.NoOffset); m != nil {
 		e.stored = m.of(m.own)
+	}
+	if q.CommitsFailures && (begins || e.hasOffset()) {
+		t.makeSteady(q.Session, k)
 	}
 	v := decide(offsetQuery, e).verdict(e)
 	if v.Action == Pass && begins {

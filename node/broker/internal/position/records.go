@@ -25,6 +25,8 @@ type record struct {
 	lowestPull optionalOffset
 	// toldNoneAt is the queue's visible end when it was told that the group has no offset. It lasts until it has begun (Q7).
 	toldNoneAt optionalOffset
+	// steadySince is when it has last begun at its group's position, or 0 (Q11).
+	steadySince turn
 	// broadcasts says that a broadcasting member has pulled here.
 	broadcasts bool
 	// ownStart is where a broadcasting consumer has to begin. It lasts until it has.
@@ -51,7 +53,7 @@ type records struct {
 }
 
 // recordCounts counts the records that fall under each limit.
-type recordCounts struct{ trusted, pulled, toldNone, choices, broadcasts int }
+type recordCounts struct{ trusted, pulled, toldNone, choices, broadcasts, steady int }
 
 func (c *recordCounts) add(r record, n int) {
 	if r.trusted {
@@ -62,6 +64,9 @@ func (c *recordCounts) add(r record, n int) {
 	}
 	if r.toldNoneAt.known {
 		c.toldNone += n
+	}
+	if r.steadySince != 0 {
+		c.steady += n
 	}
 	if r.broadcasts {
 		c.broadcasts += n

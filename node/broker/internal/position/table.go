@@ -57,6 +57,17 @@ var positionTable = [...][]row{
 		{evidence.beganAtEnd, rewind, evidence.groupPosition},
 		{always, move, evidence.groupPosition},
 	},
+	unsteadyPull: {
+		{evidence.retriesByItself, trust, nil},
+		{evidence.withinResumption, trust, nil},
+		{evidence.keepsOwnOffsets, pass, nil}, // A broadcaster and a member with progress 0 look alike before their heartbeats.
+		{evidence.mayLackHistory, stall, nil},
+		{evidence.beyondQueue, pass, nil}, // Q6 decides
+		{evidence.startToCome, pass, nil},
+		{evidence.noRoomForStart, trust, nil},
+		{evidence.sendBacksFail, stall, nil},
+		{always, move, evidence.resumption},
+	},
 }
 
 type question uint8
@@ -67,6 +78,7 @@ const (
 	anyPull                       // Q6, unless Q4 has stalled or moved it
 	offsetQuery                   // Q7, Q8: the target is the answer
 	gainedQueue                   // Q9, between Q4 and Q6
+	unsteadyPull                  // Q11, after Q9. Until a row trusts the connection, its commits do not count.
 )
 
 // ruling is what one row says.
@@ -136,6 +148,12 @@ type evidence struct {
 	atSlave       bool
 	notCurrent    bool // the slave refuses offset queries (Q2)
 
+	// These matter only to a connection that is not steady.
+	sendsNothingBack bool
+	registered       bool // see Consumer
+	fromLast         bool
+	justFailed       bool // a send-back has failed within retryPause
+
 	// The rest matters only while the master doubts positions.
 	limit    int64 // the queue's end at the promotion, or the stored offset if that is higher
 	start    int64 // the visible end when this master first said that the group has no offset
@@ -196,6 +214,18 @@ func (e evidence) groupPosition() int64 {
 	}
 	return e.stored
 }
+
+func (e evidence) retriesByItself() bool  { return e.sendsNothingBack }
+func (e evidence) withinResumption() bool { return e.offset <= e.resumption() }
+func (e evidence) mayLackHistory() bool   { return e.mayBeReplaced() || e.notCurrent }
+func (e evidence) beyondQueue() bool      { return !e.withinQueue() }
+func (e evidence) sendBacksFail() bool    { return e.justFailed }
+func (e evidence) lacksStart() bool       { return e.fromLast && e.groupPosition() == metadata.NoOffset }
+func (e evidence) startToCome() bool      { return e.lacksStart() && !e.registered }
+func (e evidence) noRoomForStart() bool   { return e.lacksStart() && e.registered }
+
+// resumption is where a consumer goes on whose own progress proves nothing.
+func (e evidence) resumption() int64 { return max(e.groupPosition(), e.first) }
 
 // mayHaveMissed says whether a pull without a progress may be that of a consumer which has missed its offset. The Go client
 // begins at the end only if it is told that there is none, and it forgets the progress of all its queues when it gives up one.

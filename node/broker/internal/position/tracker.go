@@ -25,6 +25,7 @@ type Tracker struct {
 
 	// The rest lasts as long as a master's role.
 	tail        lostTail
+	retries     retries
 	promoted    promotionEnds
 	openStarts  map[metadata.OffsetKey]*openStart
 	filterUses  map[metadata.OffsetKey]*filterUses
@@ -38,6 +39,7 @@ func NewTracker(o *config.Options, n Needs) *Tracker {
 		records:    records{bySession: map[node.SessionID]map[metadata.GroupQueue]record{}},
 		fences:     fences{},
 		newcomers:  map[node.SessionID]node.Time{},
+		retries:    retries{turn: 1, failed: map[metadata.GroupQueue]failedSendBack{}},
 		openStarts: map[metadata.OffsetKey]*openStart{},
 		filterUses: map[metadata.OffsetKey]*filterUses{},
 	}
@@ -53,6 +55,7 @@ type Promotion struct {
 // RoleChanged forgets what the broker has learned as a master.
 func (t *Tracker) RoleChanged() {
 	t.endDoubt()
+	t.retries.doubtAll()
 	t.promoted = promotionEnds{}
 	clear(t.openStarts)
 	clear(t.filterUses)

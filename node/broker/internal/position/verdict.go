@@ -45,6 +45,7 @@ const (
 	Reset                      // M11
 	LostTail                   // Q4
 	MissedOffset               // Q9
+	LostRetry                  // Q11
 )
 
 // Replay narrows a member's pull to what its group has missed (Q8). Its zero value changes nothing.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"strconv"
+	"strings"
 
 	"lockstep/internal/ha"
 	"lockstep/node"
@@ -33,6 +34,7 @@ type sendBack struct {
 	frame   wire.Frame
 	header  wire.SendBackRequest
 	mark    dedup.Mark
+	failed  *replog.SendBack // nil unless its client commits the message whatever the answer is
 }
 
 // ServeSendBack answers code 36 once the copy satisfies the acknowledgement policy.
@@ -43,8 +45,16 @@ func (pr *Service) ServeSendBack(now node.Now, s node.SessionID, f *wire.Frame) 
 		r.refuse(pr, &replog.Refusal{Code: wire.CodeSystemError, Remark: err.Error()})
 		return
 	}
-	if why := pr.log.Admit(now); why != nil {
+	if wire.CommitsWhateverFollows(&f.Head) {
+		r.failed = &replog.SendBack{Group: strings.Clone(r.header.Group), Log: ha.LogOffset(r.header.Offset)}
+	}
+	refusesLater := r.failed != nil && pr.log.IsMaster() // once it knows the message's queue
+	if why := pr.log.Admit(now); why != nil && !refusesLater {
 		r.refuse(pr, why)
+		return
+	}
+	if _, confirmed := pr.earlierCopy(now, r.failed); confirmed {
+		pr.env.ReplyOK(s, f, nil)
 		return
 	}
 	if try, repeated := f.Try(); !r.replays() {
@@ -72,14 +82,11 @@ func (pr *Service) ServeSendBack(now node.Now, s node.SessionID, f *wire.Frame) 
 }
 
 func (r *sendBack) done(pr *Service, now node.Now, res storage.Result) {
-	switch why := pr.log.Admit(now); {
-	case why != nil:
-		r.refuse(pr, why)
-	case res.Err != nil || res.Op.Gen != pr.log.Generation():
-		r.refuse(pr, r.notFound())
-	default:
-		r.store(pr, now, commitlog.FirstRecord(res.Bytes))
+	if res.Err != nil || res.Op.Gen != pr.log.Generation() {
+		r.refuse(pr, cmp.Or(pr.log.Admit(now), r.notFound()))
+		return
 	}
+	r.store(pr, now, commitlog.FirstRecord(res.Bytes))
 }
 
 // ignoresErrors reports a client that must not be told of a failure. After a time-out it keeps the message.
@@ -92,8 +99,8 @@ func (r *sendBack) refuse(pr *Service, why *replog.Refusal) {
 	if r.ignoresErrors() {
 		r.frame.Head.Flag |= wire.FlagOneway
 	}
-	if wire.MustBeKept(&r.frame.Head) && wire.SendBackMaySucceed(why.Code, why.Remark) {
-		pr.router.Keep(r.session, &r.frame)
+	if r.failed != nil && wire.SendBackMaySucceed(why.Code, why.Remark) {
+		pr.consume.SendBackFailed(r.failed)
 	}
 	pr.env.Reject(r.session, &r.frame, why.Code, why.Remark)
 }
@@ -102,7 +109,7 @@ func (r *sendBack) notFound() *replog.Refusal {
 	return &replog.Refusal{Code: wire.CodeSystemError, Remark: fmt.Sprintf("look message by offset failed, %d", r.header.Offset)}
 }
 
-// store appends the copy of record and queues the answer. The caller admitted.
+// store appends the copy of record and queues the answer.
 func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
 	original, reason := storage.DecodeRecord(record)
 	// The client has named the offset, and must learn nothing of a record that it may not read.
@@ -112,7 +119,15 @@ func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
 		r.refuse(pr, r.notFound())
 		return
 	}
-	if _, repeat := pr.repeats.Find(r.mark, ""); repeat {
+	if b := r.failed; b != nil {
+		b.Topic, b.Queue, b.QueueOffset = string(original.Topic), original.QueueID, original.QueueOffset
+	}
+	if why := pr.log.Admit(now); why != nil {
+		r.refuse(pr, why)
+		return
+	}
+	copied, _ := pr.earlierCopy(now, r.failed)
+	if _, repeat := pr.repeats.Find(r.mark, ""); repeat || copied {
 		r.await(pr, pr.log.End())
 		return
 	}
@@ -157,6 +172,9 @@ func (r *sendBack) store(pr *Service, now node.Now, record []byte) {
 		return
 	}
 	r.count(pr, &original, topic, len(again.Bytes))
+	if r.failed != nil {
+		pr.noteCopy(now, r.failed, at.End)
+	}
 	r.await(pr, at.End)
 }
 
@@ -169,9 +187,7 @@ func (r *sendBack) await(pr *Service, end ha.LogOffset) {
 	if r.ignoresErrors() {
 		w.Kind = replog.WaitSuccess
 	}
-	if wire.MustBeKept(head) {
-		w.SendBack = r.frame.Detached()
-	}
+	w.SendBack = r.failed
 	pr.log.Await(w)
 }
 

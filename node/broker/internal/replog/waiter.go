@@ -53,7 +53,7 @@ type Waiter struct {
 	Held        int            // bytes of the budget for answers, which its end releases
 	Result      *Result        // of a WaitRepeatable; nil for a bare success
 	Recall      *Recall        // nil for a plain send
-	SendBack    *wire.Frame    // a request to keep unless it is proven, or nil
+	SendBack    *SendBack      // nil unless its client commits the message whatever the answer is
 	Sealed      bool           // the request carried an end-to-end checksum; so does the answer
 	Durability  ack.Durability // what proven rests on; 0 where nothing was waited for
 }
@@ -71,6 +71,16 @@ const (
 type Recall struct {
 	Handle    string // to its send
 	MessageID string // to its recall
+}
+
+// SendBack is a message that a consumer group has failed.
+type SendBack struct {
+	Group string
+	Log   ha.LogOffset
+	// Topic is empty until the record has been read.
+	Topic       string
+	Queue       int32
+	QueueOffset int64
 }
 
 // Result is the head of an answer.

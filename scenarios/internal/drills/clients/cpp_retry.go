@@ -2,6 +2,7 @@ package clients
 
 import (
 	"fmt"
+	"maps"
 	"time"
 
 	"lockstep/checker"
@@ -25,12 +26,15 @@ const (
 	cppConsumerStarts = 7 * time.Second
 	lastSlaveIsCutOff = 9 * time.Second
 	listenerFailsFor  = 8 * time.Second // from then on
+	serverIsDownFor   = 3 * time.Second
 	cppOutageEnds     = 22 * time.Second
-	cppRetryLasts     = 32 * time.Second
+	successorStarts   = 30 * time.Second
+	cppRetryLasts     = 36 * time.Second
 )
 
 const (
 	cppClustering   harness.Variant = "clustering"
+	cppServerDies   harness.Variant = "server-dies"
 	cppBroadcasting harness.Variant = "broadcasting"
 )
 
@@ -43,9 +47,10 @@ var cppRetry = steps.Scripted(cppRetryLasts, failAfterFailover, harness.Drill{
 	ID: "M-cpp-retry", Name: "cpp-retry", Brief: "A C++ listener fails messages after a failover",
 	Economy: harness.Paced | harness.EarlyFaults,
 	Story: "The master dies. A C++ consumer reads its messages from the successor, directly or through a proxy, and fails them " +
-		"while that broker cannot write. The client ignores every refusal and commits. Each failed message still gets its retry. " +
+		"while that broker cannot write, or after the server of its pulls has died. The client commits all the same, and stops. " +
+		"Each failed message still gets its retry, or is delivered again. " +
 		"A broadcaster drops the rest of a pull after a failure, and still sees every message.",
-	Variants: []harness.Variant{cppClustering, cppBroadcasting},
+	Variants: []harness.Variant{cppClustering, cppServerDies, cppBroadcasting},
 	Pin: func(rnd *prng.Source, s *harness.Setup) {
 		steps.QuickFailover(rnd, s)
 		s.Replicas = cppReplicas
@@ -57,8 +62,8 @@ var cppRetry = steps.Scripted(cppRetryLasts, failAfterFailover, harness.Drill{
 	},
 	Broker: func(_ *harness.Run, l sim.Life, o *broker.Options) { o.StoreHost = storeHostOf(l.Node) },
 	Assertions: []harness.Assertion{
-		steps.Assert("every failed message is retried", "the master's log has a copy of each message in a failed pull",
-			everyFailureHasACopy, cppClustering),
+		steps.Assert("every failed message is retried", "each message in a failed pull has a copy in the master's log, or has been delivered again",
+			everyFailureIsRetried, cppClustering, cppServerDies),
 		steps.Assert("a broadcaster sees every message", "its listener gets each message in a failed pull", everyFailureIsSeen, cppBroadcasting),
 		steps.NoLoss,
 	},
@@ -70,18 +75,37 @@ func failAfterFailover(r *harness.Run, _ time.Duration) {
 	app := harness.State[failingApp](r)
 	app.run = r
 	app.failsFrom = r.World.Now() + int64(lastSlaveIsCutOff)
-	rarely := stockclient.Schedule{Every: 15, Next: 15}
-	app.consumer = stockclient.New(stockclient.Config{
-		Client: wire.CPP, ID: "cpp", Group: failingGroup, Queues: int32(r.Setup.Queues), Suspend: 2 * time.Second,
+	app.again = map[string]bool{}
+	failing, successor := app.newConsumer("cpp"), app.newConsumer("successor")
+	r.After(cppConsumerStarts, func() { failing.Start(stockclient.TickPeriod) })
+	r.After(lastSlaveIsCutOff, func() {
+		switch master := r.One("@master/a"); {
+		case !r.Setup.Is(cppServerDies):
+			r.Strike(sim.CrashExit, cppOutageEnds-lastSlaveIsCutOff, steps.Others(r.Resolve("@brokers/a"), first, master)...)
+		case r.Setup.Proxies > 0:
+			r.Strike(sim.CrashExit, serverIsDownFor, harness.ProxyNode(0))
+		default:
+			r.Strike(sim.CrashExit, serverIsDownFor, master)
+		}
+	})
+	r.After(cppOutageEnds-time.Second, func() { failing.Stop(0) })
+	if !r.Setup.Is(cppBroadcasting) {
+		r.After(successorStarts, func() { successor.Start(stockclient.TickPeriod) })
+	}
+}
+
+func (a *failingApp) newConsumer(id string) *stockclient.Consumer {
+	r, rarely := a.run, stockclient.Schedule{Every: 15, Next: 15}
+	c := stockclient.New(stockclient.Config{
+		Client: wire.CPP, ID: id, Group: failingGroup, Queues: int32(r.Setup.Queues), Suspend: 2 * time.Second,
 		Subscriptions: []stockclient.Subscription{{Topic: harness.Topic, Text: "*"}}, RoutePolls: rarely, Heartbeats: rarely,
 		Broadcasts: r.Setup.Is(cppBroadcasting),
-	}, app, storeHostPost{r.Post}, app)
-	app.consumer.Fails = app.fails
-	r.After(cppConsumerStarts, func() { app.consumer.Start(stockclient.TickPeriod) })
-	r.After(lastSlaveIsCutOff, func() {
-		r.Strike(sim.CrashExit, cppOutageEnds-lastSlaveIsCutOff, steps.Others(r.Resolve("@brokers/a"), first, r.One("@master/a"))...)
-	})
-	r.After(cppOutageEnds-time.Second, func() { app.consumer.Stop(0) })
+	}, a, storeHostPost{r.Post}, a)
+	if r.Setup.Is(cppServerDies) {
+		c.RoutePolls = stockclient.Schedule{Every: 1, Next: 1}
+	}
+	c.Fails = a.fails
+	return c
 }
 
 // storeHostOf gives a broker an IP address for its records.
@@ -107,10 +131,10 @@ func (p storeHostPost) Ask(addr string, f wire.Frame, answer func(*wire.Frame)) 
 // failingApp is the world and the application of a consumer whose listener fails all that it has fetched before the outage.
 type failingApp struct {
 	run       *harness.Run
-	consumer  *stockclient.Consumer
 	failsFrom int64
-	failed    []string // the keys of the messages in failed pulls
-	seen      int      // how many of them the listener has got
+	failed    []string        // the keys of the messages in failed pulls
+	seen      int             // how many of them the listener has got
+	again     map[string]bool // the keys that the listener has handled after the failures
 }
 
 func (a *failingApp) Now() int64                       { return a.run.World.Now() }
@@ -124,6 +148,8 @@ func (a *failingApp) Handled(_ *stockclient.Queue, messages []stockclient.Messag
 	for _, m := range messages {
 		if m.FetchedAt < a.failsFrom {
 			a.failed = append(a.failed, m.Name)
+		} else {
+			a.again[m.Name] = true
 		}
 	}
 }
@@ -161,20 +187,21 @@ func everyFailureIsSeen(r *harness.Run) string {
 	return steps.Unless(app.seen == len(app.failed), fmt.Sprintf("the listener has got %d of %d messages", app.seen, len(app.failed)))
 }
 
-func everyFailureHasACopy(r *harness.Run) string {
-	failed, copied := harness.State[failingApp](r).failed, map[string]bool{}
+func everyFailureIsRetried(r *harness.Run) string {
+	app := harness.State[failingApp](r)
+	failed, retried := app.failed, maps.Clone(app.again)
 	if len(failed) == 0 {
 		return harness.Moot
 	}
 	judge.Written(r.Truth).Scan(harness.GroupName(0), r.IDOf(r.One("@master/a")), 0, func(rec *checker.Record) {
 		const retries = "%RETRY%" + failingGroup
 		if string(rec.Topic) == retries || string(rec.Property(storage.PropRealTopic)) == retries {
-			copied[rec.Key()] = true
+			retried[rec.Key()] = true
 		}
 	})
 	for _, key := range failed {
-		if !copied[key] {
-			return fmt.Sprintf("%s has no copy; %d of %d failed messages have one", key, len(copied), len(failed))
+		if !retried[key] {
+			return fmt.Sprintf("%s, one of %d failed messages, has no copy and was not delivered again", key, len(failed))
 		}
 	}
 	return ""
