@@ -123,28 +123,31 @@ var (
 	}}
 	// Java41 is the Java client from 4.1 to 4.9.3.
 	Java41 = &Client{Name: "Java 4.1 to 4.9.3", Language: LanguageJava, Version: 399, Habits: Habits{
-		SignsBeforeUniqueKey:       true,
-		AnnouncesRebalance:         true,
-		KeepsOffsetsAtSlave:        true,
-		TakesQueryErrorForNoOffset: true,
-		CopiesReportedOffsets:      true,
-		DelaysMove:                 true,
+		RepeatsOpenSendsAfterTimeout: true,
+		SignsBeforeUniqueKey:         true,
+		AnnouncesRebalance:           true,
+		KeepsOffsetsAtSlave:          true,
+		TakesQueryErrorForNoOffset:   true,
+		CopiesReportedOffsets:        true,
+		DelaysMove:                   true,
 	}}
 	// Java4 is the Java client from 4.9.4 to 4.9.8.
 	Java4 = &Client{Name: "Java 4", Language: LanguageJava, Version: 409, Habits: Habits{
-		AnnouncesRebalance:         true,
-		KeepsOffsetsAtSlave:        true,
-		TakesQueryErrorForNoOffset: true,
-		CopiesReportedOffsets:      true,
-		DelaysMove:                 true,
+		RepeatsOpenSendsAfterTimeout: true,
+		AnnouncesRebalance:           true,
+		KeepsOffsetsAtSlave:          true,
+		TakesQueryErrorForNoOffset:   true,
+		CopiesReportedOffsets:        true,
+		DelaysMove:                   true,
 	}}
 	// Java5 is the Java client from 5.0 on. The habits are those of 5.5.0.
 	Java5 = &Client{Name: "Java 5", Language: LanguageJava, Version: Version, Habits: Habits{
-		FailsRequestsOnClose:  true,
-		HeartbeatsOnConnect:   true,
-		AnnouncesRebalance:    true,
-		KeepsOffsetsAtSlave:   true,
-		CopiesReportedOffsets: true,
+		RepeatsOpenSendsAfterTimeout: true,
+		FailsRequestsOnClose:         true,
+		HeartbeatsOnConnect:          true,
+		AnnouncesRebalance:           true,
+		KeepsOffsetsAtSlave:          true,
+		CopiesReportedOffsets:        true,
 	}}
 	// Go is rocketmq-client-go 2.1.2.
 	Go = &Client{Name: "Go", Language: LanguageGo, Version: VersionGoClient, Habits: Habits{

@@ -29,8 +29,6 @@ var unobserved = map[string][]*wire.Client{
 
 // contradicted lists the real clients that show the opposite of their entry. The test fails if one agrees with it.
 var contradicted = map[string][]*wire.Client{
-	// They repeat the open sends too, but with the same keys. A true in their entries would change the broker's overload rule.
-	"RepeatsOpenSendsAfterTimeout": {wire.Java41, wire.Java4, wire.Java5},
 	// The tool of 3.2.6 lets the broker clone. The entry also covers 4.0, whose tool copies.
 	"CopiesReportedOffsets": {wire.Java3},
 }

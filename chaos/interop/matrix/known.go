@@ -41,8 +41,6 @@ var faults = []known{
 		"A Go producer's keys move while a broker group is down. They can also move when it starts, because it can list the broker groups in either order."},
 	{"topic-created-again", `\S+ (java-|go-)\S+/keyed-one-group (key-moves|out-of-order)`,
 		"A producer that gets no route for a FIFO topic creates the topic on another broker group, and its keys move."},
-	{"stored-late", `\S*(partition|unreachable)\S* \S+/keyed(-one-group)? stored-late`,
-		"After a partition, a send that has timed out is stored after later sends of its key."},
 }
 
 // rareFaults are not fixed either. They need a coincidence, so a run may miss them.

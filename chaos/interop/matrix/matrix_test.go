@@ -73,6 +73,8 @@ func TestACellThatSawNothingFails(t *testing.T) {
 }
 
 func TestAFaultThatNoCellShowsFails(t *testing.T) {
+	defer func(listed []known) { faults = listed }(faults)
+	faults = []known{{Name: "stored-late", Cells: `partition \S+ stored-late`}, {Name: "fixed", Cells: `\S+ \S+ never-arrives`}}
 	shown := []result{{Events: "partition", Cell: "go-2.1.2/direct/keyed", Findings: []checker.Finding{{Name: "stored-late"}}}}
 	text := checkKnown(shown).Error()
 	for _, k := range faults {

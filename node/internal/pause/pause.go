@@ -40,3 +40,6 @@ func (p *Set) Note(fx *node.Effects, s node.SessionID, why Reason, holds bool) {
 		fx.Mutes = append(fx.Mutes, node.Mute{Session: s, On: holds})
 	}
 }
+
+// Has reports a connection that is not read.
+func (p *Set) Has(s node.SessionID) bool { return p.reasons[s] != 0 }

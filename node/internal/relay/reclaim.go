@@ -9,6 +9,8 @@ import (
 
 func (q *request) isSend() bool { return q.class == classSend }
 
+func (q *request) isPull() bool { return q.class == classPull }
+
 // OwesSend reports whether a send of the client is held or in flight. A later send that bypassed the
 // relay could overtake it.
 func (r *Relay) OwesSend(client node.SessionID) bool {

@@ -239,9 +239,26 @@ func (r *Relay) Deadline() node.Time {
 func (r *Relay) Drain() {
 	r.draining = true
 	for _, t := range r.tunnels {
-		t.recall(func(q *request) bool { return q.class == classPull })
+		t.recall((*request).isPull)
 		r.touch(t)
 	}
+}
+
+// EndPolls refuses the pulls of a client whose connection is about to be closed.
+func (r *Relay) EndPolls(now node.Time, client node.SessionID) {
+	t := r.sessions[client]
+	if t == nil {
+		return
+	}
+	r.now = now
+	t.recall((*request).isPull)
+	for _, q := range t.held {
+		if q.isPull() {
+			t.refuse(q, wire.CodeServiceNotAvailable, "service not available: this server closes the connection")
+		}
+	}
+	t.held = slices.DeleteFunc(t.held, (*request).isPull)
+	r.touch(t)
 }
 
 // Idle reports whether every request has been answered.

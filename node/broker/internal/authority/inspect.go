@@ -14,7 +14,7 @@ type Snapshot struct {
 // Inspect returns a snapshot.
 func (au *Authority) Inspect() Snapshot {
 	g := &au.link.reg
-	s := Snapshot{Promotable: au.promotable(), HandsOver: au.handsOver(),
+	s := Snapshot{Promotable: au.promotable(), HandsOver: au.HandsOver(),
 		Registered: g.registered, RegisteredDetail: au.registeredDetail(), Heartbeats: g.sequence}
 	for _, c := range g.conns {
 		s.Controllers = append(s.Controllers, c.Uplink)

@@ -242,7 +242,7 @@ func (ln *Link) heartbeat(c *controllerConn) {
 		Epoch: ln.authority.CurrentEpoch(), MaxOffset: ln.log.Describe().Position().End, ConfirmOffset: ln.log.Confirm(),
 		HeartbeatTimeoutMillis: ln.o.ControllerHeartBeatTimeout.Milliseconds(), ElectionPriority: wirePriority(ln.o.BrokerElectionPriority),
 		ReplicaReport: ln.report(), LeaseWanted: ln.role.Master() && ln.o.WriteLease != config.LeaseOff && ln.role.Stop() < role.StopHandover,
-		LeaseGeneration: ln.authority.lease.generation, Fenced: ln.authority.fenced, HandOver: ln.authority.handsOver(), HealthReport: ln.store.HealthReport(),
+		LeaseGeneration: ln.authority.lease.generation, Fenced: ln.authority.fenced, HandOver: ln.authority.HandsOver(), HealthReport: ln.store.HealthReport(),
 		Sequence: ln.reg.sequence, Echo: c.echo, Detached: !ln.role.Master() && !ln.authority.slave.HearsMaster(),
 		ReachReport: ln.reachReport(),
 	}, nil)

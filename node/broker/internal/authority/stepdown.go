@@ -44,8 +44,8 @@ func (s *stepDown) standsAside(epoch ha.MasterEpoch, now node.Time) bool {
 	return s.epoch == epoch && now < s.asideEnd
 }
 
-// handsOver reports whether heartbeats ask for a successor other than this broker.
-func (au *Authority) handsOver() bool {
+// HandsOver reports whether heartbeats ask for a successor other than this broker.
+func (au *Authority) HandsOver() bool {
 	return au.role.Stop() == role.StopHandover || au.stepDown.standsAside(au.role.Epoch(), au.env.Now.Mono)
 }
 

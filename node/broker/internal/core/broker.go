@@ -15,6 +15,7 @@ import (
 	"lockstep/node/broker/internal/dedup"
 	"lockstep/node/broker/internal/env"
 	"lockstep/node/broker/internal/keyquery"
+	"lockstep/node/broker/internal/latesend"
 	"lockstep/node/broker/internal/members"
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/peerstarts"
@@ -46,6 +47,7 @@ type broker struct {
 	metadata metadata.Tables
 	produce  produce.Service
 	sends    sendqueue.Queue
+	late     latesend.Table
 	repeats  dedup.Index
 	consume  consume.Service
 	members  members.Table
@@ -76,6 +78,7 @@ type broker struct {
 	wiring     wiring
 	currency   currency
 	lastLead   lastLead
+	tenure     tenure
 	handlers   map[int32]*row // looked up, never ranged over
 	lastSettle node.Time
 	due        node.Time // when controllers or name servers are owed something without news
@@ -118,7 +121,7 @@ func (b *broker) connect() {
 	b.admin.Connect(&b.o, &b.env, log, &b.store, &b.metadata, b.producers(), b.consumers())
 	b.admin.ConnectTimers(&b.timers, &b.pending)
 	b.forward = forwarder{o: &b.o, namesrvs: b.o.NamesrvAddr, env: &b.env, role: &b.role, produce: &b.produce, sends: &b.sends,
-		members: &b.members, addrOf: b.guard.Addr, relays: map[node.SessionID]*relayPeer{}}
+		late: &b.late, members: &b.members, addrOf: b.guard.Addr, relays: map[node.SessionID]*relayPeer{}}
 }
 
 func newBroker(o config.Options, r storage.Recovered) (*broker, error) {
@@ -192,6 +195,7 @@ func (b *broker) SessionUp(now node.Now, s node.SessionID, p node.Peer) {
 	case s&node.Dialled == 0 && p.Link == wire.Remoting:
 		b.env.Adopt(s, env.SessionClient)
 		b.guard.Open(s, p.Addr, p.Trust)
+		b.late.Open(now.Mono, s, p.Addr)
 	case b.env.KindOf(s) == env.SessionRepair:
 		b.repair.SessionUp(s)
 	case b.repair.Halted():
@@ -215,6 +219,8 @@ func (b *broker) Receive(now node.Now, s node.SessionID, f *wire.Frame) {
 		b.forward.relay.Receive(now.Mono, s, f)
 		return
 	case f.Link == wire.Remoting && !b.permit(s, f):
+		return
+	case f.Link == wire.Remoting && s&node.Dialled == 0 && b.refusesLate(s, f):
 		return
 	case b.forward.lingering():
 		b.receiveLingering(s, f)
@@ -360,6 +366,7 @@ func (b *broker) settleParts(now node.Now, fx *node.Effects) {
 		b.sends.Settle()
 	}
 	b.settleLastLead()
+	b.closeOutdated()
 	b.forward.settle(fx)
 }
 
@@ -370,6 +377,7 @@ func (b *broker) settleParts(now node.Now, fx *node.Effects) {
 // is one.
 func (b *broker) settle() {
 	b.mode.settleAuthority()
+	b.followTenure()
 	b.settleCurrency()
 	b.repeats.Settle()
 	b.sends.Settle()

@@ -9,6 +9,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/config"
 	"lockstep/node/broker/internal/env"
+	"lockstep/node/broker/internal/latesend"
 	"lockstep/node/broker/internal/members"
 	"lockstep/node/broker/internal/produce"
 	"lockstep/node/broker/internal/role"
@@ -28,6 +29,7 @@ type forwarder struct {
 	role     *role.State
 	produce  *produce.Service
 	sends    *sendqueue.Queue
+	late     *latesend.Table
 	members  *members.Table
 
 	addrOf func(node.SessionID) string // of a client
@@ -190,6 +192,7 @@ func (fw *forwarder) forget(s node.SessionID) bool {
 		return false
 	}
 	delete(fw.relays, s)
+	fw.late.Forget(s)
 	if fw.relay != nil {
 		fw.relay.SessionDown(fw.env.Now.Mono, s)
 	}
@@ -234,11 +237,11 @@ func (fw *forwarder) settle(fx *node.Effects) {
 func (fw *forwarder) deadline() node.Time {
 	switch {
 	case fw.relay == nil:
-		return node.Never
+		return fw.late.Deadline()
 	case fw.lingering():
-		return min(fw.exitAt, fw.relay.Deadline(), fw.sends.Deadline())
+		return min(fw.exitAt, fw.relay.Deadline(), fw.sends.Deadline(), fw.late.Deadline())
 	}
-	return fw.relay.Deadline()
+	return min(fw.relay.Deadline(), fw.late.Deadline())
 }
 
 func (fw *forwarder) forwarded() int64 {

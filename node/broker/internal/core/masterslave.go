@@ -130,3 +130,7 @@ func (m masterSlave) hasWritableSuccessor() bool {
 }
 
 func (m masterSlave) handingOver() bool { return m.b.authority.Switching() }
+
+func (m masterSlave) gaveWay() bool {
+	return m.b.o.Mode == config.ModeClassic || m.b.authority.HandsOver()
+}

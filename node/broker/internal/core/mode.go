@@ -38,6 +38,7 @@ type mode interface {
 	settleOutcome()     // writability and exit
 
 	handingOver() bool          // a healthy master refuses writes because it passes its role on
+	gaveWay() bool              // the role of master that has just ended was given up on purpose
 	hasWritableSuccessor() bool // the other members could take sends without this master
 	deadline() node.Time
 	uplinksDue() node.Time

@@ -68,3 +68,4 @@ func (m *dledgerMode) uplinksDue() node.Time                        { return nod
 func (m *dledgerMode) conditions() []node.Condition                 { return m.member.Conditions() }
 func (m *dledgerMode) hasWritableSuccessor() bool                   { return m.member.OthersAreMajority() }
 func (m *dledgerMode) handingOver() bool                            { return m.member.HandingOver() }
+func (m *dledgerMode) gaveWay() bool                                { return m.member.GaveWay() }

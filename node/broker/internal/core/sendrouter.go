@@ -27,7 +27,7 @@ type sendRouter struct{ b *broker }
 
 // Forward implements sendqueue.Router.
 func (r sendRouter) Forward(s node.SessionID, f *wire.Frame) bool {
-	return r.b.divert(byMasterViaFollower, s, f)
+	return r.b.refusesOutdated(s, f) || r.b.divert(byMasterViaFollower, s, f)
 }
 
 // Forwarded implements sendqueue.Router.
@@ -71,6 +71,9 @@ func (r sendRouter) Slow(s node.SessionID, on bool) {
 	fw := &r.b.forward
 	peer := fw.relays[s]
 	fw.paused.Note(fw.env.Fx, s, pause.QueueFull, on && peer == nil)
+	if !on {
+		fw.late.Resumed(fw.env.Now.Mono, s)
+	}
 	if peer == nil {
 		return
 	}

@@ -40,6 +40,7 @@ type bench struct {
 	syncsStuck bool                   // only syncs do not answer
 	answers    map[node.SessionID][]wire.Frame
 	dials      []node.Dial
+	closed     []node.SessionID
 	outgoing   []node.Send // on connections that the broker has dialled
 	muted      map[node.SessionID]bool
 	events     []event.Event
@@ -96,8 +97,13 @@ func (h *bench) open(o Options) {
 	h.epoch = max(h.epoch, h.b.store.Highest())
 }
 
-// elect tells the broker who is master of the next epoch.
+// elect tells the broker who is master of the next epoch. A master takes that for a hand-over, so its connections stay usable.
 func (h *bench) elect(master ha.BrokerID, addr, haAddr string) {
+	h.b.tenure.serves = false
+	h.electUnasked(master, addr, haAddr)
+}
+
+func (h *bench) electUnasked(master ha.BrokerID, addr, haAddr string) {
 	h.epoch++
 	set := wire.SyncStateSetBody{SyncStateSet: ha.NewIDs(master), SyncStateSetEpoch: ha.SetEpoch(h.epoch)}
 	h.b.link.BelieveAnswer(authority.ViewOf(master, addr, h.epoch, set, wire.MasterView{HAAddress: haAddr}))
@@ -168,6 +174,7 @@ func (h *bench) collect() {
 		}
 	}
 	h.dials = append(h.dials, h.fx.Dials...)
+	h.closed = append(h.closed, h.fx.Closes...)
 	for _, m := range h.fx.Mutes {
 		h.muted[m.Session] = m.On
 	}

@@ -106,3 +106,6 @@ func (m *Member) OthersAreMajority() bool { return m.peers.countReachable() >= m
 
 // HandingOver reports whether this member leads and has chosen a successor.
 func (m *Member) HandingOver() bool { return m.role.Master() && m.handover.to != nil }
+
+// GaveWay reports whether this member had chosen a successor when it last led.
+func (m *Member) GaveWay() bool { return m.handover.to != nil }

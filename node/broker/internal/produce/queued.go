@@ -6,6 +6,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker/internal/names"
 	"lockstep/node/broker/internal/replog"
+	"lockstep/node/broker/internal/sendqueue"
 	"lockstep/node/wire"
 )
 
@@ -13,6 +14,14 @@ import (
 func (pr *Service) QueueForwarded(s node.SessionID, f *wire.Frame) bool {
 	p, isSend := f.Prepared.(*preparedSend)
 	return isSend && pr.queue.OfferForwarded(s, f, &p.ticket)
+}
+
+// KindOf returns the kind that a send's client has given it.
+func (pr *Service) KindOf(f *wire.Frame) sendqueue.Kind {
+	if p, prepared := f.Prepared.(*preparedSend); prepared {
+		return p.ticket.KindOf(f)
+	}
+	return sendqueue.KindOf(f)
 }
 
 // AwaitsIndex implements sendqueue.Producer.

@@ -39,7 +39,7 @@ type Producer interface {
 
 // Router is what this package needs of the broker's connections and its forwarder.
 type Router interface {
-	// Forward passes on a send whose turn has come if the broker's role demands that, and reports whether it did.
+	// Forward passes on or refuses a send whose turn has come if this broker must not store it, and reports whether it did.
 	Forward(s node.SessionID, f *wire.Frame) bool
 	// Forwarded is the size of the forwarded sends that have no answer yet, and of all that a master has accepted.
 	Forwarded() (owed, accepted overload.Bytes)

@@ -97,7 +97,8 @@ func (q *Queue) expired(x *queuedSend, sheds bool) *replog.Refusal {
 	if x.waitsAs.mayBeUnheard() { // a repeat after the client's own time-out would be none, so the answer must surely come first
 		limit = min(limit, limits.Patience*3/4)
 	}
-	if wire.ClientOf(&x.frame.Head).RepeatsOpenSendsAfterTimeout && q.window.Narrow(now) {
+	// After one time-out such a client adds copies of all its open sends, which nothing can recognise as repeats.
+	if c := wire.ClientOf(&x.frame.Head); c.RepeatsOpenSendsAfterTimeout && c.RenewsKeyInRetry && q.window.Narrow(now) {
 		limit = min(limit, limits.InTime())
 	}
 	switch {

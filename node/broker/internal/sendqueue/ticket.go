@@ -47,5 +47,13 @@ type Ticket struct {
 // HadTurn reports that the send has passed the window, so that its wait is no reason to refuse it.
 func (t *Ticket) HadTurn() bool { return t.hadTurn }
 
+// KindOf returns the kind of the ticket's send. An early answer has set the one-way flag of an Ambiguous one.
+func (t *Ticket) KindOf(f *wire.Frame) Kind {
+	if t.kind == Ambiguous {
+		return Ambiguous
+	}
+	return KindOf(f)
+}
+
 // MayBeUnheard reports that the send's client may not hear a refusal. Without a window, no send is treated so.
 func (t *Ticket) MayBeUnheard() bool { return t.kind.mayBeUnheard() }
