@@ -18,7 +18,15 @@ var _ = add(
 		Why:  "a lite pull group skips what was sent between two runs",
 		File: positionPart + "table.go",
 		Old:  "passedStart := e.tookEnd &&", New: "passedStart := false &&",
-		Drills: startDrills, Scope: "position-pull",
+		Drills: firstPullDrills, Scope: "position-pull-vip",
+	},
+	// TestPullConsumerKeepsItsOwnPosition
+	Mutant{
+		Name: "pull-consumer-is-told-the-true-end", Rule: "Q7",
+		Why:  "a lite pull group skips what was sent between two runs, if it reconnects before its first pull",
+		File: positionPart + "ownposition.go",
+		Old:  "if asked.nextEnd.known {", New: "if false {",
+		Drills: startDrills, Survivor: true, Scope: "position-pull-reconnects",
 	},
 	// TestPullConsumerKeepsItsOwnPosition
 	Mutant{
