@@ -172,6 +172,24 @@ func TestRenewalEndsWhenAnAnswerMayHaveDiedWithItsConnection(t *testing.T) {
 	}
 }
 
+func TestMessagesThatComeJustBeforeTheDeadlineAreGivenBack(t *testing.T) {
+	for wait, late := range map[time.Duration]bool{2400 * time.Millisecond: false, 2600 * time.Millisecond: true} {
+		r := newCallRig(t)
+		r.head.Timeout = 3 * time.Second
+		r.answers[wire.ReqPop] = never
+		r.pushReceive()
+		r.pass(wait)
+		pop := r.pending[len(r.pending)-1]
+		r.give(pop.on, *success(&pop.Frame, &wire.PopResponse{InvisibleTime: 30_000, Token: 5}, record(t, 0, 0, "", []byte("late"))))
+		r.run()
+		r.pass(2 * time.Second)
+		released, renewed := len(r.asked(wire.ReqReleaseOwner)), len(r.asked(wire.ReqHandOver))
+		if (released == 1) != late || (renewed == 1) == late {
+			t.Errorf("after %v: %d releases and %d hand-overs", wait, released, renewed)
+		}
+	}
+}
+
 func TestLostCallOfAPushConsumerIsReportedToAllGroups(t *testing.T) {
 	stream := func(kind pb.ClientType) func(*callRig) {
 		return func(r *callRig) {

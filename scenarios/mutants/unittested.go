@@ -26,6 +26,14 @@ var _ = add(
 		Old:  "\tback.Suspend = true\n", New: "",
 		Drills: []string{"M-grpc"}, Survivor: true,
 	},
+	// TestMessagesThatComeJustBeforeTheDeadlineAreGivenBack
+	Mutant{
+		Name: "answer-races-the-deadline", Rule: "gRPC delivery",
+		Why:  "messages that a push consumer misses by a time-out are renewed for hours",
+		File: "node/proxy/internal/messaging/delivery.go",
+		Old:  "s.now.Mono > r.lastAnswer", New: "false",
+		Drills: []string{"M-grpc"}, Survivor: true,
+	},
 	// TestOnlyAnOversizeMessagePaysForACancelledAnswer
 	Mutant{
 		Name: "oversize-try-is-free", Rule: "gRPC delivery",

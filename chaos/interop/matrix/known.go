@@ -47,8 +47,6 @@ var faults = []known{
 var rareFaults = []known{
 	{"cpp-orderly-stall", `unreachable\+first-start cpp/direct/ordered/\w+ never-arrives`,
 		"When a broker group becomes reachable again, two orderly C++ consumers can leave queues unread for more than 100 s. The cause is not known."},
-	{"late-answer", `\S*(outage|unreachable)\S* sdk-\S+/(push|ordered)/\w+ never-arrives`,
-		"If a gRPC push consumer's receive times out just as a broker group returns, the messages stored there can wait for longer than the matrix does, which is 100 s."},
 }
 
 func (k known) covers(r result, f checker.Finding) bool {

@@ -73,6 +73,9 @@ func (s *Service) deliver(r *receive, group string, f *wire.Frame) *pb.Status {
 	if err != nil {
 		return unreadable(err)
 	}
+	if !r.gone() && s.now.Mono > r.lastAnswer { // A client that times out during the answer would hold messages that it lacks.
+		s.refuse(r.call, noMessage)
+	}
 	if r.gone() && r.holder != "" {
 		s.abandon(r)
 		return noMessage

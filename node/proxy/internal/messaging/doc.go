@@ -18,6 +18,9 @@
 // proxy's buffers. If a consumer makes its next receive at another proxy and stops within that second,
 // the unacknowledged messages of that answer return after 60 s, not 1 s.
 //
+// Messages that come in the last half second before a call's deadline are given back. The client might time out just
+// as they are written, and its next receive would then look like their receipt.
+//
 // Suppose that the proxy has written a message for a push consumer, and the gateway dies before passing
 // it on. The proxy takes the message for delivered, and the consumer's heartbeats keep it invisible. It
 // is not lost, and returns in one of these ways:

@@ -35,9 +35,11 @@ type receive struct {
 	asked  *pb.ReceiveMessageRequest
 	header wire.PopRequest
 	end    node.Time // of the long poll
-	shards []shard   // the readable ones; none if the topic could not be read
-	start  *start
-	holder string // owns a push consumer's messages until they are handed over
+	// lastAnswer is the latest time at which its answer is sure to reach the client before the call's deadline.
+	lastAnswer node.Time
+	shards     []shard // the readable ones; none if the topic could not be read
+	start      *start
+	holder     string // owns a push consumer's messages until they are handed over
 }
 
 // named is the broker group in the request.
@@ -58,6 +60,10 @@ func (r *receive) subscription() subscription {
 func (s *Service) receive(c *call, asked *pb.ReceiveMessageRequest) {
 	header, fault := popOf(asked, pollOf(asked, c))
 	r := &receive{call: c, asked: asked, header: *header, end: s.now.Mono.Add(time.Duration(header.PollTime) * time.Millisecond)}
+	r.lastAnswer = node.Never
+	if timeout := c.head.Timeout; timeout > 0 {
+		r.lastAnswer = s.now.Mono.Add(timeout - min(pollMargin, timeout/2)/2)
+	}
 	fault = cmp.Or(fault, s.checkBrokerGroup(r.named()))
 	if fault != nil {
 		s.refuse(c, fault)
