@@ -15,10 +15,11 @@ import (
 	"slices"
 )
 
-// Any change of the code shifts the runs. So a habit has changed only if one sweep shows it in leastRuns,
+// Any change of the code shifts the runs. So a habit has changed only if one sweep shows it in LeastRuns,
 // and in over factor times as many as the other. At that bound, chance does so once in 2,000 times.
 const (
-	leastRuns = 15
+	// LeastRuns is also the smallest sweep that can show a change.
+	LeastRuns = 15
 	factor    = 10
 )
 
@@ -51,7 +52,7 @@ func Changes(before, now Counts) (changes []Change) {
 	all := maps.Clone(before)
 	maps.Copy(all, now)
 	for _, h := range slices.Sorted(maps.Keys(all)) {
-		if most := max(before[h], now[h]); most >= leastRuns && most > factor*min(before[h], now[h]) {
+		if most := max(before[h], now[h]); most >= LeastRuns && most > factor*min(before[h], now[h]) {
 			changes = append(changes, Change{h, before[h], now[h]})
 		}
 	}

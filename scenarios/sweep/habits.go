@@ -54,6 +54,8 @@ func (s *habitSums) judge(b Baseline[Habits]) error {
 	switch {
 	case b.File == "":
 		return nil
+	case s.now.Runs < habit.LeastRuns:
+		return fmt.Errorf("--habits cannot fail with fewer than %d runs, and this sweep has made %d: give it more seeds", habit.LeastRuns, s.now.Runs)
 	case b.Update:
 		return b.write(s.now)
 	case s.now.Runs != b.before.Runs:

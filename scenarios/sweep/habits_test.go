@@ -38,4 +38,6 @@ func TestHabitsAreComparedWithTheirFile(t *testing.T) {
 	}
 	want(sweep(false, 20, "elects"), "hands over: in 0 runs, and was in 20", "elects: in 20 runs, and was in 0; see R:1")
 	want(sweep(false, 21, "hands over"), "is of 20 runs, and this sweep has made 21")
+	want(sweep(true, 14, "hands over"), "cannot fail with fewer than 15 runs")
+	want(sweep(false, 14, "hands over"), "cannot fail with fewer than 15 runs")
 }
