@@ -86,9 +86,9 @@ Data: each node uses a folder named after itself inside --data. A node that was
 killed and starts again with the same --data has everything it acknowledged.
 Without --data the folder's name is derived from the parent process, its start time
 and the working folder: a node restarted by the same harness finds its data,
-the next run begins empty, and folders of harnesses that are gone are removed. Give
-each run a folder of its own where one harness runs several tests in turn
-(--test-count).
+the next run begins empty, and folders of harnesses that are gone are removed. So
+does the next test of one harness (--test-count), which the node recognises by an
+init from one of the first clients. A folder named by --data is never emptied.
 
 The node ends when standard input does. Standard error has the timers at the start
 and then log lines; nothing but messages goes to standard output.

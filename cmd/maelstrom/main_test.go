@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"io"
 	"os"
@@ -15,6 +16,7 @@ import (
 	"lockstep/chaos/maelstrom/check"
 	"lockstep/internal/sample"
 	"lockstep/node"
+	"lockstep/node/host/maelstrom"
 )
 
 // asNode tells a copy of the test binary to be the command.
@@ -104,6 +106,30 @@ no JSON
 	}
 	if !strings.HasPrefix(report, "timers: ") || !strings.Contains(report, "skipped a line") {
 		t.Errorf("report %q", report)
+	}
+}
+
+func TestOnlyANewTestEmptiesTheDefaultFolder(t *testing.T) {
+	t.Setenv("TMPDIR", t.TempDir())
+	byDefault, err := maelstrom.RunFolder()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, c := range []struct {
+		client, data string
+		kept         bool
+	}{{"c0", "", false}, {"c1", "", false}, {"c2", "", true}, {"c0", t.TempDir(), true}} {
+		earlier := filepath.Join(cmp.Or(c.data, byDefault), "n0", "earlier")
+		if err := os.MkdirAll(earlier, 0o750); err != nil {
+			t.Fatal(err)
+		}
+		init := `{"src":"` + c.client + `","dest":"n0","body":{"type":"init","msg_id":1,"node_id":"n0","node_ids":["n0","n1"]}}`
+		if out, _, err := run(t, init+"\n", "--data", c.data); err != nil || !strings.Contains(out, "init_ok") {
+			t.Fatalf("%q, %v", out, err)
+		}
+		if _, err := os.Stat(earlier); (err == nil) != c.kept {
+			t.Errorf("%+v: %v", c, err)
+		}
 	}
 }
 

@@ -5,8 +5,8 @@
 // hash of the working directory; it needs /proc. A restart by the same harness therefore recovers, and the next run
 // starts empty. A starting node removes the folders of harnesses that have exited.
 //
-// If one harness runs several tests in one working directory (Maelstrom's --test-count), give each test its own
-// --data. Otherwise it recovers the previous test's data.
+// One harness may run several tests in one working directory (Maelstrom's --test-count). Each test's first clients, c0 to
+// c(N-1), initialise its N nodes, so a node empties its default folder when one of those does. It never empties --data.
 //
 // # Timers
 //

@@ -45,6 +45,14 @@ func RunFolder() (string, error) {
 	return filepath.Join(base, fmt.Sprintf("%d-%s-%08x", parent, started, sum.Sum32())), nil
 }
 
+// beginsTest reports that an init begins a test, of which one harness process may run several. Each test has a new
+// network, whose first clients, c0, c1 and so on, initialise one node each. A restarted node hears from a later client.
+func beginsTest(client string, nodes int) bool {
+	digits, isClient := strings.CutPrefix(client, "c")
+	number, err := strconv.ParseUint(digits, 10, 32)
+	return isClient && err == nil && int(number) < nodes
+}
+
 // unknownStart is the start of every process on a system without /proc, such as macOS.
 const unknownStart = "0"
 
@@ -121,6 +129,20 @@ func (f *folder) hold() error {
 			return fmt.Errorf("data folder %s: another process uses it: %w", f.path, err)
 		}
 	}
+}
+
+// empty removes what an earlier test has stored.
+func (f *folder) empty() error {
+	entries, err := os.ReadDir(f.path)
+	for _, e := range entries {
+		if e.Name() != "lock" && e.Name() != "life" {
+			err = errors.Join(err, os.RemoveAll(f.file(e.Name())))
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("data folder: %w", err)
+	}
+	return nil
 }
 
 // lockWait is how long a node that was killed may take to be gone.

@@ -101,7 +101,7 @@ func Run(o Options) error {
 }
 
 // initialise begins the node's life; a node that has data joins its group at once.
-func (h *Host) initialise(self string, nodes []string) error {
+func (h *Host) initialise(client, self string, nodes []string) error {
 	if !slices.Contains(nodes, self) || len(nodes) > maxNodes {
 		return rpc.NewRPCError(rpc.MalformedRequest, fmt.Sprintf("init: node_id %q is not one of the at most %d node_ids", self, maxNodes))
 	}
@@ -118,6 +118,9 @@ func (h *Host) initialise(self string, nodes []string) error {
 	var dir *folder
 	if err == nil {
 		dir, err = openFolder(run, self)
+	}
+	if err == nil && h.o.Data == "" && beginsTest(client, len(h.nodes)) {
+		err = dir.empty()
 	}
 	if err == nil {
 		h.gossip, err = openGossip(h, dir)

@@ -17,7 +17,7 @@ func (h *Host) register() {
 		if err := m.Decode(&b); err != nil {
 			return err
 		}
-		return h.initialise(b.NodeID, b.NodeIDs)
+		return h.initialise(m.Src, b.NodeID, b.NodeIDs)
 	})
 	serve := func(typ string, fn rpc.HandlerFunc) { n.HandleNow(typ, h.begun(fn)) }
 	serve("echo", h.echo)
