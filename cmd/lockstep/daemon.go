@@ -14,6 +14,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/spf13/cobra"
 
 	"lockstep/node"
@@ -182,6 +183,7 @@ func serve(log *slog.Logger, stderr *host.LogBuffer, u unit) error {
 		stderr.Flush()
 		os.Exit(node.ExitFailed)
 	}()
+	limitHeap(log, memlimit.FromCgroup)
 	if u.carriesMessages() {
 		keepHeadroom()
 		if err := relaxTimers(); err != nil {

@@ -132,3 +132,34 @@ var _ = add(
 		Drills: []string{"F1"}, Survivor: true,
 	},
 )
+
+// What only sends that no simulated client makes, or more of them than a run holds, can show.
+var _ = add(
+	// TestLargeBacklogOfOneWaySendsLeavesRoomInTheWindow
+	Mutant{
+		Name: "burst-fills-a-wide-window", Rule: "overload",
+		Why:    "a burst of one-way sends is stored far ahead of the slaves, and awaited sends time out behind it",
+		File:   windowUse,
+		Old:    " || q.lines.charged >= floodBytes",
+		New:    "",
+		Drills: []string{"A24"}, Survivor: true,
+	},
+	// TestAQueuedSendIsChargedWhatItKeeps
+	Mutant{
+		Name: "properties-are-charged-once", Rule: "overload",
+		Why:    "queued sends with large properties take a broker beyond its memory cap",
+		File:   "node/broker/internal/produce/prepare.go",
+		Old:    "overload.Bytes(p.copies(f))",
+		New:    "0",
+		Drills: []string{"A24"}, Survivor: true,
+	},
+	// TestEqualBatchWithoutAKeyIsNoRepeat
+	Mutant{
+		Name: "equal-go-batch-is-a-repeat", Rule: "overload",
+		Why:    "a one-way batch of the Go client is dropped if an equal one follows its early answer",
+		File:   triesFile,
+		Old:    "unnamed := !slices.ContainsFunc(properties, isKey)",
+		New:    "unnamed := wire.ClientOf(&f.Head).RenewsKeyInRetry",
+		Drills: []string{"A24"}, Survivor: true,
+	},
+)

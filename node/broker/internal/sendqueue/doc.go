@@ -19,7 +19,8 @@
 // The Go and C++ clients set no flag on a one-way send, so all their sends are Ambiguous. In place of a refusal, such a send
 // is answered early, and is OneWay from then on. A prompt repeat shows that its client listens: it supersedes the first try,
 // and is Awaited. If every try were stored, half the capacity would be an overload too.
-// C++ gives each try a new key, so its repeat is only an equal send. It counts once most errors of that connection have had one.
+// C++ gives each try a new key, and Go gives a batch none, so such a repeat is only an equal send. It counts once most errors of
+// that connection have had one.
 //
 // Without a window there is no slowing, the order is that of arrival, and every send is Awaited.
 //

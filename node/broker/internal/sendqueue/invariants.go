@@ -10,13 +10,13 @@ func (q *Queue) Check() {
 	for i, l := range q.lines.heap {
 		invariant.That(l.index == i && q.lines.bySession[l.session] == l, "the line of session %d is not where the queue looks for it", l.session)
 		l.check()
-		bytes += l.bytes()
+		bytes += l.charged
 		if l.slowed {
 			slowed++
 		}
 	}
 	invariant.That(len(q.lines.bySession) == q.lines.Len(), "%d connections have queued sends, and %d take turns", len(q.lines.bySession), q.lines.Len())
-	invariant.That(bytes == q.lines.bytes(), "the queued sends have %d bytes, and %d are counted", bytes, q.lines.bytes())
+	invariant.That(bytes == q.lines.charged, "the queued sends have %d bytes, and %d are counted", bytes, q.lines.charged)
 	invariant.That(bytes <= overdraft*q.o.MaxSendQueueBytes && q.lines.refusable <= q.o.MaxSendQueueBytes,
 		"the queued sends have %d bytes, and the refusable ones %d, of %d", bytes, q.lines.refusable, q.o.MaxSendQueueBytes)
 	invariant.That(len(q.tries.habits) <= len(q.tries.calls), "the habits of %d connections outlast their calls", len(q.tries.habits))
@@ -39,6 +39,6 @@ func (l *line) check() {
 		}
 	}
 	invariant.That(len(l.sends) > 0, "session %d takes turns without a send", l.session)
-	invariant.That(bytes == l.bytes() && unheard == l.unheard && awaited == l.awaited, "the queued sends of session %d are miscounted", l.session)
+	invariant.That(bytes == l.charged && unheard == l.unheard && awaited == l.awaited, "the queued sends of session %d are miscounted", l.session)
 	invariant.That(!l.slowed || unheard > 0, "session %d is slowed without a one-way send", l.session)
 }

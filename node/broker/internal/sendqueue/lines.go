@@ -10,7 +10,7 @@ import (
 	"lockstep/node/wire"
 )
 
-// QueuedSendOverhead is what a queued message is charged beside its record, in bytes.
+// QueuedSendOverhead is what a queued send is charged beside its records and their copies, in bytes.
 const QueuedSendOverhead = 1 << 10
 
 // queuedSend is a send that waits for a slow disk, or for room in the window. Nothing of it is stored yet.
@@ -27,6 +27,7 @@ type line struct {
 	session node.SessionID
 	sends   []queuedSend
 	size    overload.Bytes
+	charged int64
 	unheard int            // of its sends, those that may be so
 	awaited int            // likewise
 	served  overload.Bytes // counted from the queue's clock at the line's creation
@@ -43,7 +44,7 @@ type lines struct {
 	clock       overload.Bytes // served, of the line that had the last turn
 	closedClock overload.Bytes // where the next turn of a closed line begins
 	arrivals    uint64
-	size        overload.Bytes
+	charged     int64
 	awaited     overload.Bytes // of the sends that may be so
 	refusable   int64          // what the Awaited sends are charged
 	count       int
@@ -51,16 +52,8 @@ type lines struct {
 	oneWay      int
 }
 
-func charge(size overload.Bytes, count int) int64 {
-	return int64(size) + int64(count)*QueuedSendOverhead
-}
-
-func (x *queuedSend) charge() int64 { return charge(x.Size, 1) }
-
-// bytes is what counts against maxSendQueueBytes.
-func (ls *lines) bytes() int64 { return charge(ls.size, ls.count) }
-
-func (l *line) bytes() int64 { return charge(l.size, len(l.sends)) }
+// charge is what a send counts against maxSendQueueBytes.
+func (t *Ticket) charge() int64 { return int64(t.Size+t.Copies) + QueuedSendOverhead }
 
 // hasListener reports that a client waits for the line's next turn, or surely for a later one.
 func (l *line) hasListener() bool {
@@ -195,7 +188,8 @@ func (ls *lines) drop(l *line, from int, ended func(*queuedSend) bool) {
 // note counts a send in or out.
 func (ls *lines) note(l *line, x *queuedSend, sign int) {
 	l.size += overload.Bytes(sign) * x.Size
-	ls.size += overload.Bytes(sign) * x.Size
+	l.charged += int64(sign) * x.charge()
+	ls.charged += int64(sign) * x.charge()
 	ls.count += sign
 	if x.waitsAs.mayBeUnheard() {
 		l.unheard += sign

@@ -108,7 +108,7 @@ func (q *Queue) add(s node.SessionID, x queuedSend) {
 	if x.waitsAs.mayBeUnheard() && q.floods(l) {
 		q.slow(l, true)
 	}
-	for q.lines.refusable > q.o.MaxSendQueueBytes || q.lines.bytes() > overdraft*q.o.MaxSendQueueBytes {
+	for q.lines.refusable > q.o.MaxSendQueueBytes || q.lines.charged > overdraft*q.o.MaxSendQueueBytes {
 		q.serve(q.lines.next())
 	}
 }
@@ -178,13 +178,13 @@ func (q *Queue) makesRoom(f *wire.Frame) bool {
 
 // Full is the refusal of a send for which the queue has no room.
 func (q *Queue) Full() *replog.Refusal {
-	return replog.Busy(replog.ThrottleQueueFull, "[OVERLOAD]broker busy: %d bytes of sends wait for the disk (maxSendQueueBytes)", q.lines.bytes())
+	return replog.Busy(replog.ThrottleQueueFull, "[OVERLOAD]broker busy: %d bytes of sends wait for the disk (maxSendQueueBytes)", q.lines.charged)
 }
 
 // floods reports that the queue is full, and that a line is among the fullest: it has at least half an equal share.
 func (q *Queue) floods(l *line) bool {
 	limit := q.o.MaxSendQueueBytes
-	return l.unheard > 0 && !q.lastRead && q.lines.bytes() >= limit && l.bytes()*int64(q.lines.Len()) >= limit/2
+	return l.unheard > 0 && !q.lastRead && q.lines.charged >= limit && l.charged*int64(q.lines.Len()) >= limit/2
 }
 
 // relieve lets a line's sender go on, if it may.
@@ -333,7 +333,7 @@ func (q *Queue) SessionDown(s node.SessionID) {
 func (q *Queue) Holds(s node.SessionID) bool { return q.lines.bySession[s] != nil }
 
 // Bytes is the size of the queued sends.
-func (q *Queue) Bytes() int64 { return q.lines.bytes() }
+func (q *Queue) Bytes() int64 { return q.lines.charged }
 
 // LongestWait is how long the oldest queued send has waited, or 0.
 func (q *Queue) LongestWait(now node.Time) (longest time.Duration) {

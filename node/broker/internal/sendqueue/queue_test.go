@@ -21,6 +21,7 @@ type rig struct {
 	o          config.Options
 	env        env.Env
 	diskBehind bool
+	end        ha.LogOffset // nothing is ever proven
 	slowed     map[node.SessionID]bool
 	did        []string
 }
@@ -39,15 +40,19 @@ func (r *rig) IsMaster() bool                 { return true }
 func (r *rig) CurrentEpoch() ha.MasterEpoch   { return 1 }
 func (r *rig) DiskBehind() bool               { return r.diskBehind }
 func (r *rig) WaitTimeout() time.Duration     { return r.o.SlaveTimeout }
-func (r *rig) End() ha.LogOffset              { return 0 }
+func (r *rig) End() ha.LogOffset              { return r.end }
 func (r *rig) Durable() ha.LogOffset          { return 0 }
 func (r *rig) EssentialEnd() ha.LogOffset     { return 0 }
 func (r *rig) ProvenEnd() ha.LogOffset        { return 0 }
 
 func (r *rig) AwaitsIndex(*wire.Frame) bool                { return false }
 func (r *rig) Sheddable(*wire.Frame) bool                  { return true }
-func (r *rig) Store(_ node.SessionID, f *wire.Frame)       { r.note("store", f) }
 func (r *rig) AnswerEarly(_ node.SessionID, f *wire.Frame) { r.note("answer", f) }
+
+func (r *rig) Store(_ node.SessionID, f *wire.Frame) {
+	r.end += 1000
+	r.note("store", f)
+}
 
 func (r *rig) Refuse(_ node.SessionID, f *wire.Frame, _ *replog.Refusal) { r.note("refuse", f) }
 
@@ -120,7 +125,7 @@ func TestPromptRepeatSupersedesTheFirstTry(t *testing.T) {
 
 func TestFloodIsSlowedAndTakesTurns(t *testing.T) {
 	r := newRig(t)
-	r.o.MaxSendQueueBytes = 3 * charge(1000, 1)
+	r.o.MaxSendQueueBytes = 3 * (1000 + QueuedSendOverhead)
 	for _, body := range []string{"a", "b", "c"} {
 		r.offer(1, sendOf(OneWay, body))
 	}
@@ -131,5 +136,27 @@ func TestFloodIsSlowedAndTakesTurns(t *testing.T) {
 	r.finish("store a", "store x", "store b", "store c")
 	if r.slowed[1] {
 		t.Error("connection 1 is still slowed")
+	}
+}
+
+func TestEqualBatchWithoutAKeyIsNoRepeat(t *testing.T) {
+	r := newRig(t)
+	batch := wire.NewRequest(wire.ReqSendMessage, 1, &wire.SendMessageRequest{Topic: "T", Batch: true}, []byte("a"))
+	wire.Go.Announce(&batch.Head)
+	r.offer(1, new(batch))
+	r.pass(r.o.MaxSendWait() + 20*time.Millisecond)
+	r.offer(1, new(batch))
+	r.finish("answer a", "store a", "store a")
+}
+
+func TestLargeBacklogOfOneWaySendsLeavesRoomInTheWindow(t *testing.T) {
+	r := newRig(t)
+	for r.q.Bytes() < floodBytes {
+		r.q.Offer(1, sendOf(OneWay, "a"), &Ticket{Size: 1000, Copies: 1 << 12})
+	}
+	r.diskBehind = false
+	r.pass(10 * time.Millisecond)
+	if r.end == 0 || int64(r.end) >= r.o.MinSendWindowBytes {
+		t.Errorf("%d bytes are stored ahead of the slaves, want some, and under %d", r.end, r.o.MinSendWindowBytes)
 	}
 }

@@ -37,6 +37,8 @@ func (k Kind) mayBeAwaited() bool { return k != OneWay }
 type Ticket struct {
 	// Size is what the send adds to the log, or keeps in memory if it is malformed.
 	Size overload.Bytes
+	// Copies is what it keeps in memory beyond that and the fixed overhead.
+	Copies overload.Bytes
 
 	kind       Kind  // at its arrival
 	hadTurn    bool  // it has passed the window

@@ -25,11 +25,12 @@ func keyOf(s node.SessionID, f *wire.Frame) tryKey {
 	header, _ := f.SendRequest() // A malformed send is refused at its turn.
 	const separator = string(rune(storage.PropertySeparator))
 	properties := strings.Split(header.Properties, separator)
-	unnamed := wire.ClientOf(&f.Head).RenewsKeyInRetry
-	if unnamed {
-		properties = slices.DeleteFunc(properties, func(pair string) bool { return strings.HasPrefix(pair, "UNIQ_KEY") })
+	isKey := func(pair string) bool { return strings.HasPrefix(pair, "UNIQ_KEY") }
+	if wire.ClientOf(&f.Head).RenewsKeyInRetry {
+		properties = slices.DeleteFunc(properties, isKey)
 	}
-	slices.Sort(properties) // Go writes them in another order each time
+	unnamed := !slices.ContainsFunc(properties, isKey) // Go gives a batch no key
+	slices.Sort(properties)                            // Go writes them in another order each time
 	h := sha256.New()
 	_, _ = io.WriteString(h, header.Topic+separator+strings.Join(properties, separator)+separator) // a hash takes all
 	h.Write(f.Body)

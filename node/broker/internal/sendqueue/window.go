@@ -15,6 +15,10 @@ type progress struct {
 	proven overload.Bytes
 }
 
+// floodBytes in the queue make one-way sends a flood, whatever the window says. A link that lets a short burst pass
+// shows a pace that it cannot keep, and a wide window would then put tens of megabytes before every awaited send.
+const floodBytes = 16 << 20
+
 // windowed reports whether the window applies. Without it, sends wait only for a slow disk.
 func (q *Queue) windowed() bool { return q.o.HasSendWindow() && !q.stopping }
 
@@ -53,7 +57,8 @@ func (q *Queue) measure() {
 		q.movedAt = now
 	}
 	full := q.window.Slow(limits) && q.windowFull(false)
-	q.flooded = q.lines.oneWay > 0 && (q.flooded || full || q.window.Narrow(now) || q.slowed > 0)
+	backlog := q.slowed > 0 || q.lines.charged >= floodBytes
+	q.flooded = q.lines.oneWay > 0 && (q.flooded || full || q.window.Narrow(now) || backlog)
 }
 
 // straggling is the part of the open bytes that waits only for a straggler. It must not count, or the window would keep that
