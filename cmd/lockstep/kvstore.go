@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -21,6 +22,7 @@ type kvStore struct {
 	// required is false for the default path: a name server must also run without a usable home directory.
 	required bool
 	log      *slog.Logger
+	disk     namesrv.Disk
 }
 
 func (c *conf) kvStore(port int) *kvStore {
@@ -50,15 +52,12 @@ func (kv *kvStore) open(o namesrv.Options, settings []string, log *slog.Logger) 
 		return opened{}, err
 	}
 	m.ShowSettings(settings)
-	content, err := os.ReadFile(kv.KVConfigPath)
-	if kv.KVConfigPath != "" && errors.Is(err, fs.ErrNotExist) {
-		err = nil
-	}
+	content, journal, err := kv.read()
 	if err != nil { // the first release ignored the key, so a working file may name any path
 		log.Warn("known broker groups and KV entries will not survive a restart: set kvConfigPath to a readable place", "error", err)
 		return opened{machine: m}, nil
 	}
-	if err := m.PersistKV(content); err != nil {
+	if err := m.PersistKV(content, journal); err != nil {
 		return opened{}, fmt.Errorf("kvConfigPath %s: %w; copy another name server's file there, or remove it to start without KV entries", kv.KVConfigPath, err)
 	}
 	if kv.required {
@@ -68,17 +67,30 @@ func (kv *kvStore) open(o namesrv.Options, settings []string, log *slog.Logger) 
 	return opened{machine: m, disk: kv}, nil
 }
 
-// Do replaces the file atomically.
+// read returns the file and its journal. Each is empty if it does not exist.
+func (kv *kvStore) read() (content, journal []byte, err error) {
+	content, err = os.ReadFile(kv.KVConfigPath)
+	if err == nil {
+		journal, err = os.ReadFile(kv.KVConfigPath + namesrv.JournalSuffix)
+	}
+	if kv.KVConfigPath != "" && errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	return content, journal, err
+}
+
+// Do saves the file, or extends its journal. It opens the directory anew, which an operator may have repaired.
 func (kv *kvStore) Do(r *storage.Result) {
 	dir := filepath.Dir(kv.KVConfigPath)
-	err := vfs.MakeDir(dir)
-	if err == nil {
-		err = vfs.WriteAtomic(vfs.OS(dir), filepath.Base(kv.KVConfigPath), r.Op.Blob)
+	made := vfs.MakeDir(dir)
+	kv.disk.FS, kv.disk.Name = vfs.OS(dir), filepath.Base(kv.KVConfigPath)
+	kv.disk.Do(r)
+	if r.Err == nil || errors.Is(r.Err, namesrv.ErrSaveWhole) {
+		return
 	}
-	if err != nil {
-		kv.log.Error("known broker groups and KV entries will not survive a restart: set kvConfigPath to a writable place", "file", kv.KVConfigPath, "error", err)
-	}
-	if kv.required {
-		r.Err = err
+	r.Err = cmp.Or(made, r.Err)
+	kv.log.Error("known broker groups and KV entries will not survive a restart: set kvConfigPath to a writable place", "file", kv.KVConfigPath, "error", r.Err)
+	if !kv.required {
+		r.Err = nil
 	}
 }

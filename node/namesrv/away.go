@@ -26,31 +26,53 @@ type keyedTopic struct {
 // maxRetired bounds the names of removed groups that are told to proxies.
 const maxRetired = 16
 
-// noteKeyedTopics takes the topics of a master's registration as its group now routes them, and reports whether that has changed the roster.
-// All groups together keep at most limit topics. A registration that would exceed that changes nothing.
-func (rs *rosters) noteKeyedTopics(g *group, r *registration, limit int) bool {
-	entry, enrolled := rs.current[r.head.BrokerName]
+// noteKeyedTopics takes the topics of a master's registration as its group now routes them.
+// Its work follows the size of the registration. All groups together keep at most maxTopics, and further ones are not noted.
+func (n *NameServer) noteKeyedTopics(g *group, r *registration) {
+	entry, enrolled := n.rosters.current[g.name]
 	if !enrolled {
-		return false
+		return
 	}
-	keyed := map[string]keyedTopic{}
-	if incremental := len(r.names) <= 1; incremental {
-		maps.Copy(keyed, entry.Keyed)
+	change := func(topic string, keyed *keyedTopic) {
+		n.changeRoster(rosterChange{Group: g.name, Master: r.head.BrokerAddr, Topic: strings.Clone(topic), Keyed: keyed})
 	}
+	if len(entry.Keyed) == 0 {
+		n.rosters.current.apply(rosterChange{Group: g.name, Master: r.head.BrokerAddr})
+	} else if entry.Master != r.head.BrokerAddr {
+		change("", nil)
+	}
+	table := r.body.Topics.TopicConfigTable
+	if whole := len(r.names) > 1; whole {
+		var dropped []string
+		for name := range entry.Keyed { // tidy:unordered sorted below
+			if _, still := table[name]; !still {
+				dropped = append(dropped, name)
+			}
+		}
+		slices.Sort(dropped)
+		for _, name := range dropped {
+			change(name, nil)
+		}
+	}
+	room := n.opt.MaxTopics - n.rosters.current.keyedTopics()
 	for _, name := range r.names {
-		t := r.body.Topics.TopicConfigTable[name]
+		t := table[name]
+		old, had := entry.Keyed[name]
 		if !t.TakesMessageGroups() {
-			delete(keyed, name)
+			if had {
+				change(name, nil)
+			}
 			continue
 		}
-		keyed[strings.Clone(name)] = keyedTopic{Queues: g.topics[name], FIFO: t.IsFIFO()}
+		keyed := keyedTopic{Queues: g.topics[name], FIFO: t.IsFIFO()}
+		switch {
+		case had && keyed != old:
+			change(name, new(keyed))
+		case !had && room > 0:
+			room--
+			change(name, new(keyed))
+		}
 	}
-	if maps.Equal(keyed, entry.Keyed) || rs.current.keyedTopics()-len(entry.Keyed)+len(keyed) > limit {
-		return false
-	}
-	entry.Keyed = keyed
-	rs.current[r.head.BrokerName] = entry
-	return true
 }
 
 func (r roster) keyedTopics() (n int) {
@@ -70,15 +92,22 @@ func (rs *rosters) changeKeyedPerm(group string, change func(int32) int32) bool 
 	return len(keyed) > 0
 }
 
-// deleteKeyedTopic forgets a topic in one cluster, or in all for "". It reports whether that has changed the roster.
-func (rs *rosters) deleteKeyedTopic(topic, cluster string) (changed bool) {
-	for _, entry := range rs.current { // tidy:unordered each is changed alone
-		if _, has := entry.Keyed[topic]; has && (cluster == "" || entry.Cluster == cluster) {
-			delete(entry.Keyed, topic)
-			changed = true
+// deleteKeyedTopic forgets a topic in one cluster, or in all for "". A dormant roster may be this cluster's, so it forgets the topic too.
+func (n *NameServer) deleteKeyedTopic(topic, cluster string) {
+	for i, r := range append([]roster{n.rosters.current}, n.rosters.dormant...) {
+		for _, name := range slices.Sorted(maps.Keys(r)) {
+			entry := r[name]
+			if _, has := entry.Keyed[topic]; !has || (cluster != "" && entry.Cluster != cluster) {
+				continue
+			}
+			if dormant := i > 0; dormant {
+				delete(entry.Keyed, topic)
+				n.kv.due = n.kv.enabled
+			} else {
+				n.changeRoster(rosterChange{Group: name, Master: entry.Master, Topic: topic})
+			}
 		}
 	}
-	return changed
 }
 
 // retire notes a removed group, which running proxies would otherwise keep.

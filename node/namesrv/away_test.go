@@ -48,7 +48,7 @@ func (s *savingServer) wantAway(want string) {
 const bIsAway = "b has 4 queues with permission 6"
 
 func startWithTwoGroups(t *testing.T, kind string) *savingServer {
-	s := startSaving(t, nil)
+	s := startSaving(t, files{})
 	s.registerTyped(2, broker{group: "a"}, kind)
 	s.registerTyped(3, broker{group: "b"}, kind)
 	s.wantAway("")
@@ -138,7 +138,7 @@ func TestADrainedGroupGetsNoKeysBackWhenItStops(t *testing.T) {
 }
 
 func TestNoClientGetsAnOrderConfThatItCannotRead(t *testing.T) {
-	s := startSaving(t, nil)
+	s := startSaving(t, files{})
 	s.registerTyped(2, broker{group: "a;x"}, wire.TypeFIFO)
 	s.registerTyped(3, broker{group: "b"}, wire.TypeFIFO)
 	s.down(3)

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 
+	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/wire"
 	"lockstep/storage"
@@ -20,12 +21,13 @@ type kvDocument struct {
 // kvFile holds back the answers to KV changes until the table is saved. One save runs at a time.
 type kvFile struct {
 	enabled bool
-	due     bool       // the roster needs a save, for which no answer waits
+	due     bool       // the roster needs a save of the whole file, for which no answer waits
 	busy    bool       // a save is under way
 	failed  bool       // the last save has failed, so the next registration tries again
 	waiting []kvWaiter // for the next save
 	saving  []kvWaiter
 	saves   uint64
+	journal journal
 }
 
 type kvWaiter struct {
@@ -33,9 +35,9 @@ type kvWaiter struct {
 	request wire.Head
 }
 
-// PersistKV loads the KV table from its file's content, which may be empty. From then on every change
-// issues a storage.OpSave with the new content. It must precede the first fact.
-func (n *NameServer) PersistKV(content []byte) error {
+// PersistKV loads the KV table and the rosters from the contents of their file and its journal, which may be empty.
+// From then on every change issues an operation for a Disk. It must precede the first fact.
+func (n *NameServer) PersistKV(content, journal []byte) error {
 	n.kv.enabled = true
 	if len(content) == 0 {
 		return nil
@@ -46,6 +48,9 @@ func (n *NameServer) PersistKV(content []byte) error {
 	}
 	if doc.Table == nil {
 		return errors.New("it has no configTable")
+	}
+	if len(doc.Rosters) > 0 {
+		doc.Rosters[0].replay(content, journal)
 	}
 	n.rosters.dormant = doc.Rosters[:min(len(doc.Rosters), maxDormantRosters)]
 	for space, entries := range doc.Table { // tidy:unordered copied into another table
@@ -66,15 +71,25 @@ func (n *NameServer) awaitSave(s node.SessionID, h *wire.Head) bool {
 
 func (n *NameServer) settleSave() {
 	kv := &n.kv
-	wanted := kv.due || len(kv.waiting) > 0
-	if kv.busy || !wanted {
+	whole := kv.due || len(kv.waiting) > 0
+	if kv.busy || (!whole && len(kv.journal.pending) == 0) {
 		return
 	}
 	kv.saving, kv.waiting = kv.waiting, nil
 	kv.busy, kv.due = true, false
 	kv.saves++
-	content := wire.MarshalBody(kvDocument{n.config.spaces, n.rosters.all()})
-	n.out.Disk = append(n.out.Disk, storage.Op{ID: kv.saves, Lane: storage.LaneMeta, Kind: storage.OpSave, Blob: content})
+	op := storage.Op{ID: kv.saves, Lane: storage.LaneMeta, Kind: storage.OpSave}
+	if whole {
+		op.Blob = wire.MarshalBody(kvDocument{n.config.spaces, n.rosters.all()})
+		kv.journal.restart(op.Blob)
+	} else {
+		op.Name = JournalSuffix
+		op.Off = ha.LogOffset(kv.journal.size)
+		op.Blob = kv.journal.pending
+		kv.journal.size += len(op.Blob)
+		kv.journal.pending = nil
+	}
+	n.out.Disk = append(n.out.Disk, op)
 }
 
 func (n *NameServer) saveDone(err error) {
@@ -88,4 +103,5 @@ func (n *NameServer) saveDone(err error) {
 		}
 	}
 	n.kv.saving, n.kv.busy, n.kv.failed = nil, false, err != nil
+	n.kv.due = n.kv.due || errors.Is(err, ErrSaveWhole)
 }

@@ -12,7 +12,7 @@ import (
 
 func TestKVChangesAreAnsweredOnceSaved(t *testing.T) {
 	r := newRig(t, nil)
-	if err := r.n.PersistKV([]byte(`{"configTable":{"java":{"kept":"1","gone":"2"}}}`)); err != nil {
+	if err := r.n.PersistKV([]byte(`{"configTable":{"java":{"kept":"1","gone":"2"}}}`), nil); err != nil {
 		t.Fatal(err)
 	}
 	r.up(1)
@@ -35,12 +35,12 @@ func TestKVChangesAreAnsweredOnceSaved(t *testing.T) {
 		}
 	}
 	restarted := newRig(t, nil).n
-	err := restarted.PersistKV(fx.Disk[1].Blob)
+	err := restarted.PersistKV(fx.Disk[1].Blob, nil)
 	if want := map[string]map[string]string{"java": {"kept": "1"}, "n": {"k": "好\"\n\x01"}}; err != nil || !reflect.DeepEqual(restarted.config.spaces, want) {
 		t.Fatalf("restored %v: %v", restarted.config.spaces, err)
 	}
 	for _, damaged := range []string{`{"configTable":{"a"`, `{}`, "\x00"} {
-		if restarted.PersistKV([]byte(damaged)) == nil {
+		if restarted.PersistKV([]byte(damaged), nil) == nil {
 			t.Errorf("%q was accepted", damaged)
 		}
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 func TestARestartedNameServerKnowsItsBrokers(t *testing.T) {
-	s := startSaving(t, nil)
+	s := startSaving(t, files{})
 	s.join(2, "a", "1")
 	if got := s.n.Members(); !slices.Contains(got, "a:1") {
 		t.Errorf("members = %q, want a:1 among them", got)

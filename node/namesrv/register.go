@@ -63,8 +63,8 @@ func (n *NameServer) register(s *session, f *wire.Frame) answer {
 	if n.rosters.enrol(g.name, g.cluster, r.head.Store, r.ranBefore(), n.opt.MaxGroups) || n.kv.failed {
 		n.kv.due = n.kv.enabled
 	}
-	if r.head.BrokerID == masterRole && n.rosters.noteKeyedTopics(g, r, n.opt.MaxTopics) {
-		n.kv.due = n.kv.enabled
+	if r.head.BrokerID == masterRole {
+		n.noteKeyedTopics(g, r)
 	}
 	return n.registered(g, r)
 }

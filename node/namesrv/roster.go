@@ -24,6 +24,8 @@ type rosterEntry struct {
 	Late bool `json:"late,omitempty"`
 	// Keyed has its queues of the topics that take message groups, by topic. See away.go.
 	Keyed map[string]keyedTopic `json:"keyed,omitempty"`
+	// Master is the address of its last master. A change is only saved at once if it has such topics. 0.11.0 saved none.
+	Master string `json:"master,omitempty"`
 }
 
 // rosters are saved with the KV table.
@@ -52,8 +54,8 @@ func (rs *rosters) wake(belongs func(roster) bool) {
 			for name, entry := range rs.current { // tidy:unordered copied into another table
 				if earlier, known := r[name]; known {
 					entry.Late = earlier.Late
-					if entry.Keyed == nil {
-						entry.Keyed = earlier.Keyed
+					if entry.Master == "" {
+						entry.Keyed, entry.Master = earlier.Keyed, earlier.Master
 					}
 				}
 				r[name] = entry
@@ -83,7 +85,7 @@ func (rs *rosters) enrol(name, cluster string, store ha.StoreID, ranBefore bool,
 	if store != "" && !slices.Contains(stores, store) {
 		stores = append(stores[max(0, len(stores)+1-maxRosterStores):], store)
 	}
-	rs.current[name] = rosterEntry{Cluster: cluster, Stores: stores, Late: entry.Late || (ranBefore && !known), Keyed: entry.Keyed}
+	rs.current[name] = rosterEntry{Cluster: cluster, Stores: stores, Late: entry.Late || (ranBefore && !known), Keyed: entry.Keyed, Master: entry.Master}
 	rs.unretire(name)
 	return true
 }

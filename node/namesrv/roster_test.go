@@ -10,17 +10,27 @@ import (
 	"lockstep/node"
 	"lockstep/node/wire"
 	"lockstep/storage"
+	"lockstep/storage/vfs"
 )
 
-// savingServer is a name server whose saves succeed at once.
+// savingServer is a name server whose saves end at once.
 type savingServer struct {
 	*rig
-	file []byte
+	file    files
+	disk    Disk
+	written int // bytes
 }
 
-func startSaving(t *testing.T, file []byte) *savingServer {
-	s := &savingServer{newRig(t, nil), file}
-	if err := s.n.PersistKV(file); err != nil {
+// files are the contents of the KV file and its journal.
+type files struct{ table, journal []byte }
+
+func startSaving(t *testing.T, file files) *savingServer {
+	return startSavingWith(t, file, nil)
+}
+
+func startSavingWith(t *testing.T, file files, change func(*Options)) *savingServer {
+	s := &savingServer{rig: newRig(t, change), file: file, disk: Disk{FS: vfs.NewMem(vfs.MemOptions{}), Name: "kv"}}
+	if err := s.n.PersistKV(file.table, file.journal); err != nil {
 		t.Fatal(err)
 	}
 	s.up(1)
@@ -31,11 +41,15 @@ func (s *savingServer) serve(session node.SessionID, f wire.Frame) wire.Frame {
 	var fx node.Effects
 	s.n.Receive(s.now, session, &f)
 	s.n.Settle(s.now, &fx)
-	for _, op := range fx.Disk {
-		s.file = op.Blob
-		s.n.DiskDone(s.now, &storage.Result{Op: op})
+	for i := 0; i < len(fx.Disk); i++ {
+		r := storage.Result{Op: fx.Disk[i]}
+		s.disk.Do(&r)
+		s.written += len(r.Op.Blob)
+		s.file.table, _ = vfs.ReadFile(s.disk.FS, "kv")
+		s.file.journal, _ = vfs.ReadFile(s.disk.FS, "kv"+JournalSuffix)
+		s.n.DiskDone(s.now, &r)
+		s.n.Settle(s.now, &fx)
 	}
-	s.n.Settle(s.now, &fx)
 	s.n.CheckInvariants()
 	return fx.Sends[0].Frame
 }
@@ -82,7 +96,7 @@ func TestARosterIsWholeOnlyIfItSawEachGroupBegin(t *testing.T) {
 		changes int64
 		partial bool
 	}{{1, 1, false}, {2, 1, true}, {1, 2, true}} {
-		s := startSaving(t, nil)
+		s := startSaving(t, files{})
 		if !s.partial() {
 			t.Error("an empty roster is whole")
 		}
@@ -97,7 +111,7 @@ func TestARosterIsWholeOnlyIfItSawEachGroupBegin(t *testing.T) {
 }
 
 func TestOnlyAnOperatorRemovesAGroup(t *testing.T) {
-	s := startSaving(t, nil)
+	s := startSaving(t, files{})
 	s.join(2, "a", "1")
 	s.join(3, "b", "2")
 	if s.forget("b") == wire.CodeSuccess {
@@ -121,7 +135,7 @@ func TestOnlyAnOperatorRemovesAGroup(t *testing.T) {
 }
 
 func TestClustersThatShareAFileKeepTheirOwnRosters(t *testing.T) {
-	s := startSaving(t, nil)
+	s := startSaving(t, files{})
 	s.join(2, "a", "1")
 	s.join(3, "b", "2")
 	s.join(4, "retired", "3")

@@ -174,9 +174,7 @@ func (n *NameServer) deleteTopic(f *wire.Frame) answer {
 			n.groups.deleteTopic(g, h.Topic)
 		}
 	}
-	if n.rosters.deleteKeyedTopic(h.Topic, h.ClusterName) {
-		n.kv.due = n.kv.enabled
-	}
+	n.deleteKeyedTopic(h.Topic, h.ClusterName)
 	return success()
 }
 

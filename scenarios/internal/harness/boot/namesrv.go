@@ -9,7 +9,6 @@ import (
 	"lockstep/node/openfail"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
-	"lockstep/storage"
 	"lockstep/storage/vfs"
 )
 
@@ -30,15 +29,13 @@ func (ld *Loader) Namesrv(i int) func(l sim.Life) (node.Machine, sim.Doer, error
 			return m, nil, nil
 		}
 		content, err := vfs.ReadFile(l.Disk, kvFileName)
+		var journal []byte
+		if err == nil {
+			journal, err = vfs.ReadFile(l.Disk, kvFileName+namesrv.JournalSuffix)
+		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, nil, openfail.Error{Cause: err}
 		}
-		return m, kvFile{l.Disk}, m.PersistKV(content)
+		return m, &namesrv.Disk{FS: l.Disk, Name: kvFileName}, m.PersistKV(content, journal)
 	}
 }
-
-// kvFile saves a name server's table as the daemon does.
-type kvFile struct{ disk vfs.FS }
-
-// Do implements sim.Doer.
-func (f kvFile) Do(r *storage.Result) { r.Err = vfs.WriteAtomic(f.disk, kvFileName, r.Op.Blob) }
