@@ -1,7 +1,6 @@
 package namesrv
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -12,14 +11,12 @@ import (
 // A proxy hashes a message group over all queues of its topic. If a broker group without a master dropped out of
 // that list, most message groups would change their queue and overtake their earlier messages. So the roster has
 // each group's queues of such topics, as its master last registered them, and proxies are told those of absent groups.
-
-// Remoting producers choose the queue themselves, from those of their route that have a master. A route with
-// orderTopicConf overrules that list. So while a group is away, a FIFO topic's route names all its queues there.
+// keys.go uses the same for remoting producers.
 
 // keyedTopic is a group's part of a topic that takes message groups.
 type keyedTopic struct {
 	Queues wire.QueueData `json:"queues"`
-	// FIFO is false for a MIXED topic, whose sends without a key must not fail for an absent group.
+	// FIFO is false for a MIXED topic, whose sends without a key must not fail for an absent group. RocketMQ's order flag sets it too.
 	FIFO bool `json:"fifo,omitempty"`
 }
 
@@ -58,13 +55,13 @@ func (n *NameServer) noteKeyedTopics(g *group, r *registration) {
 	for _, name := range r.names {
 		t := table[name]
 		old, had := entry.Keyed[name]
-		if !t.TakesMessageGroups() {
+		if !t.TakesMessageGroups() && !t.Order {
 			if had {
 				change(name, nil)
 			}
 			continue
 		}
-		keyed := keyedTopic{Queues: g.topics[name], FIFO: t.IsFIFO()}
+		keyed := keyedTopic{Queues: g.topics[name], FIFO: t.IsFIFO() || t.Order}
 		switch {
 		case had && keyed != old:
 			change(name, new(keyed))
@@ -130,32 +127,6 @@ func (n *NameServer) awayQueues(topic string) (away []wire.QueueData) {
 	}
 	slices.SortFunc(away, byGroupName)
 	return away
-}
-
-// pinnedQueues is the orderTopicConf under which a FIFO topic's keys keep their queues, or "" if none would move.
-// None moves if no group can take sends either. A client with such an empty list asks for the route at each send.
-func (n *NameServer) pinnedQueues(topic string, listed []wire.QueueData) string {
-	takesNoSends := func(q wire.QueueData) bool { return q.Perm&wire.PermWrite == 0 || q.WriteQueueNums == 0 }
-	away := slices.DeleteFunc(n.awayQueues(topic), func(q wire.QueueData) bool {
-		return takesNoSends(q) || !n.rosters.current[q.BrokerName].Keyed[topic].FIFO
-	})
-	if len(away) == 0 {
-		return ""
-	}
-	present := slices.DeleteFunc(slices.Clone(listed), func(q wire.QueueData) bool {
-		return takesNoSends(q) || n.groups.byName[q.BrokerName].slot(masterRole) == nil
-	})
-	if len(present) == 0 {
-		return ""
-	}
-	var parts []string
-	for _, q := range slices.SortedFunc(slices.Values(append(present, away...)), byGroupName) {
-		if strings.ContainsAny(q.BrokerName, ":;") { // the Go and C++ clients would crash
-			return ""
-		}
-		parts = append(parts, fmt.Sprintf("%s:%d", q.BrokerName, q.WriteQueueNums))
-	}
-	return strings.Join(parts, ";")
 }
 
 func byGroupName(a, b wire.QueueData) int { return strings.Compare(a.BrokerName, b.BrokerName) }

@@ -9,6 +9,9 @@ import (
 	"lockstep/node/wire"
 )
 
+// orderFlag is the kind of a topic that has no type, and RocketMQ's order flag.
+const orderFlag = "flag"
+
 // registerTyped registers a broker whose topic T has a type. Its store id repeats the session's digit.
 func (s *savingServer) registerTyped(session node.SessionID, b broker, kind string) {
 	s.up(session)
@@ -20,6 +23,7 @@ func (s *savingServer) registerTyped(session node.SessionID, b broker, kind stri
 	}
 	topic := body.Topics.TopicConfigTable["T"]
 	topic.Attributes = map[string]string{wire.TypeAttribute: kind}
+	topic.Order = kind == orderFlag
 	body.Topics.TopicConfigTable["T"] = topic
 	s.serve(session, wire.NewRequest(wire.ReqRegisterBroker, 1, h, wire.MarshalBody(&body)))
 }
@@ -97,17 +101,13 @@ func TestADeletedTopicIsNotAway(t *testing.T) {
 // wantPinned checks the orderTopicConf that a stock client gets for T.
 func (s *savingServer) wantPinned(want string) {
 	s.t.Helper()
-	var route wire.RouteData
-	if err := wire.UnmarshalBody(s.serve(1, wire.NewRequest(wire.ReqGetRoute, 1, &wire.RouteRequest{Topic: "T"}, nil)).Body, &route); err != nil {
-		s.t.Fatal(err)
-	}
-	if route.OrderTopicConf != want {
+	if route, _ := s.routeFor(wire.Java5); route.OrderTopicConf != want {
 		s.t.Fatalf("orderTopicConf = %q, want %q", route.OrderTopicConf, want)
 	}
 }
 
 func TestRemotingProducersKeepTheQueuesOfAFIFOTopic(t *testing.T) {
-	for kind, want := range map[string]string{wire.TypeFIFO: "a:4;b:4", wire.TypeMixed: "", "NORMAL": ""} {
+	for kind, want := range map[string]string{wire.TypeFIFO: "a:4;b:4", orderFlag: "a:4;b:4", wire.TypeMixed: "", "NORMAL": ""} {
 		s := startWithTwoGroups(t, kind)
 		s.wantPinned("")
 		s.down(2)

@@ -15,6 +15,7 @@ const orderTopicConfig = "ORDER_TOPIC_CONFIG"
 // route serves code 105. The three answers are kept apart: a route; 17 for a
 // topic that nobody has; and, while a fresh name server may simply not have heard
 // of it, 1 "name server not ready", upon which clients ask elsewhere or again.
+// Lockstep's own daemons and tools are told only of brokers that run. See keys.go for the other clients.
 func (n *NameServer) route(f *wire.Frame) answer {
 	n.stats.routes++
 	var h wire.RouteRequest
@@ -24,7 +25,11 @@ func (n *NameServer) route(f *wire.Frame) answer {
 	if why := nameFault(h.Topic); why != "" {
 		return *refuse(wire.CodeInvalidParameter, "route query refused: topic %.80q %s", h.Topic, why)
 	}
-	r := n.routeOf(h.Topic)
+	r, away := n.routeOf(h.Topic), n.awayQueues(h.Topic)
+	_, wantsAway := f.Head.Ext.Get(wire.AwayField)
+	if client := wire.ClientOf(&f.Head); !wantsAway && client != wire.Lockstep {
+		n.keepKeysInPlace(&r, h.Topic, away, client)
+	}
 	if len(r.BrokerDatas) == 0 {
 		if !n.ready {
 			return *refuse(wire.CodeSystemError, "name server not ready")
@@ -32,12 +37,12 @@ func (n *NameServer) route(f *wire.Frame) answer {
 		if n.opt.NeedWaitForService && n.groups.topics == 0 { // as after a crash of everything, until the leases are over
 			return *refuse(wire.CodeSystemError, "name server not ready: no master has registered")
 		}
-		return *refuse(wire.CodeTopicNotExist, "No topic route info in name server for the topic: %s; create it at a broker, or wait for its brokers to register", h.Topic)
+		if !wantsAway || len(away) == 0 {
+			return *refuse(wire.CodeTopicNotExist, "No topic route info in name server for the topic: %s; create it at a broker, or wait for its brokers to register", h.Topic)
+		}
 	}
-	if _, wanted := f.Head.Ext.Get(wire.AwayField); wanted {
-		r.Away, r.Retired = n.awayQueues(h.Topic), n.rosters.retired
-	} else if r.OrderTopicConf == "" {
-		r.OrderTopicConf = n.pinnedQueues(h.Topic, r.QueueDatas)
+	if wantsAway {
+		r.Away, r.Retired = away, n.rosters.retired
 	}
 	return success().withBody(&r)
 }

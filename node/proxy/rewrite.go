@@ -1,6 +1,8 @@
 package proxy
 
 import (
+	"strings"
+
 	"lockstep/node/internal/relay"
 	"lockstep/node/wire"
 	"lockstep/storage"
@@ -44,7 +46,7 @@ func (p *Proxy) advertise(d wire.BrokerData) wire.BrokerData {
 			return d
 		}
 	}
-	if !p.o.GRPCOnly {
+	if !p.o.GRPCOnly && !strings.HasSuffix(d.BrokerName, wire.AwaySuffix) {
 		p.bypassed++
 	}
 	return d

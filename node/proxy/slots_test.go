@@ -38,6 +38,12 @@ func (r *callRig) routes(route wire.RouteData) {
 	r.answers[wire.ReqGetRoute] = func(f *wire.Frame) *wire.Frame { return success(f, nil, wire.MarshalBody(route)) }
 }
 
+func TestATopicWhoseBrokerGroupsAreAwayIsNotCalledMissing(t *testing.T) {
+	r := newCallRig(t)
+	r.routes(wire.RouteData{Away: []wire.QueueData{{BrokerName: "b", Perm: 6, ReadQueueNums: 4, WriteQueueNums: 4}}})
+	unary[pb.QueryRouteResponse](r, wire.MethodQueryRoute, &pb.QueryRouteRequest{Topic: topicT}, pb.Code_HA_NOT_AVAILABLE)
+}
+
 func TestNoMessageGroupMovesWhileABrokerGroupIsAway(t *testing.T) {
 	running := newTwoGroupRig(t)
 	a, b := running.queues[:1], running.queues[1:]

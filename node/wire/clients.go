@@ -32,6 +32,14 @@ type Habits struct {
 	// SignsBeforeUniqueKey: the signature of its query by unique key does not cover the field _UNIQUE_KEY_QUERY.
 	SignsBeforeUniqueKey bool
 
+	// Routes
+
+	// IgnoresOrderConf: its selectors get only the queues of broker groups with a master, also if the route has an orderTopicConf.
+	IgnoresOrderConf bool
+	// UsesDefaultTopicWithoutMaster: its producer takes the route of TBW102 if no broker group in the topic's route has a master.
+	// Other clients do that only if they get no route.
+	UsesDefaultTopicWithoutMaster bool
+
 	// Sends
 
 	// RenewsKeyInRetry: each try of one send has another UNIQ_KEY.
@@ -152,6 +160,7 @@ var (
 	// Go is rocketmq-client-go 2.1.2.
 	Go = &Client{Name: "Go", Language: LanguageGo, Version: VersionGoClient, Habits: Habits{
 		OmitsOneWayFlag:             true,
+		IgnoresOrderConf:            true,
 		WritesZeroRetryLimit:        true,
 		AnnouncesRebalance:          true,
 		TakesListErrorForNoMembers:  true,
@@ -164,20 +173,21 @@ var (
 	}}
 	// CPP is rocketmq-client-cpp up to 1.2.4, which the Python package rocketmq 0.4.4 wraps.
 	CPP = &Client{Name: "C++", Language: LanguageCPP, Version: 252, Habits: Habits{
-		OmitsOneWayFlag:              true,
-		RenewsKeyInRetry:             true,
-		RepeatsOpenSendsAfterTimeout: true,
-		KeepsOffsetsAtSlave:          true,
-		TakesQueryErrorForNoOffset:   true,
-		TakesQueryTimeoutForNoOffset: true,
-		PullsWithSubscription:        true,
-		LacksSelectors:               true,
-		RepeatsFailedPullAtOnce:      true,
-		KeepsOffsetAfterMove:         true,
-		CannotReadReset:              true,
-		CommitsAfterFailedSendBack:   true,
-		SendsBackWholeBatch:          true,
-		SendsBackToStoreHost:         true,
+		OmitsOneWayFlag:               true,
+		UsesDefaultTopicWithoutMaster: true,
+		RenewsKeyInRetry:              true,
+		RepeatsOpenSendsAfterTimeout:  true,
+		KeepsOffsetsAtSlave:           true,
+		TakesQueryErrorForNoOffset:    true,
+		TakesQueryTimeoutForNoOffset:  true,
+		PullsWithSubscription:         true,
+		LacksSelectors:                true,
+		RepeatsFailedPullAtOnce:       true,
+		KeepsOffsetAfterMove:          true,
+		CannotReadReset:               true,
+		CommitsAfterFailedSendBack:    true,
+		SendsBackWholeBatch:           true,
+		SendsBackToStoreHost:          true,
 	}}
 )
 

@@ -9,6 +9,9 @@ const RosterPartial = "partial"
 // AwayField asks a name server for RouteData.Away and RouteData.Retired, in place of an orderTopicConf that lists absent groups.
 const AwayField = "lsAway"
 
+// AwaySuffix ends the name of a broker group's stand-in in a route. No real name has a blank.
+const AwaySuffix = " is away"
+
 // ReqForgetGroup takes a stopped broker group out of a name server's roster.
 const ReqForgetGroup int32 = 19180
 

@@ -33,8 +33,33 @@ var _ = add(
 	Mutant{
 		Name: "route-drops-a-stopped-groups-queues", Rule: "FIFO keys",
 		Why:  "during an outage, a remoting producer's selector moves FIFO keys past their backlog",
-		File: "node/namesrv/route.go", Old: `} else if r.OrderTopicConf == "" {`, New: "} else if false {",
+		File: "node/namesrv/keys.go", Old: `case r.OrderTopicConf == "":`, New: "case false:",
 		Plan: "selector-polls-during-an-outage",
+	},
+	Mutant{
+		Name: "go-route-drops-a-stopped-groups-queues", Rule: "FIFO keys",
+		Why:  "a Go producer ignores orderTopicConf, so its keys move during an outage",
+		File: "node/namesrv/keys.go", Old: "case client.IgnoresOrderConf:", New: "case false:",
+		Plan: "selector-polls-during-an-outage",
+	},
+	Mutant{
+		Name: "fifo-topic-ends-with-its-brokers", Rule: "FIFO keys",
+		Why:  "a producer that starts while a FIFO topic's brokers are down creates the topic on another group",
+		File: "node/namesrv/keys.go", Old: "\tif len(away) == 0 {\n", New: "\tif len(away) == 0 || len(r.BrokerDatas) == 0 {\n",
+		Plan: "producer-starts-without-its-brokers",
+	},
+	Mutant{
+		Name: "cpp-route-has-no-master", Rule: "FIFO keys",
+		Why:  "during a failover, a C++ producer creates its FIFO topic on another group",
+		File: "node/namesrv/keys.go", Old: ", client.UsesDefaultTopicWithoutMaster && !hasMaster:", New: ", false && !hasMaster:",
+		Plan: "producer-starts-without-its-brokers",
+	},
+	// TestATopicCostsTheSameAmongTenTimesAsMany
+	Mutant{
+		Name: "each-fifo-topic-saves-all", Rule: "name server file",
+		Why:  "a name server writes all its FIFO topics for each new one",
+		File: "node/namesrv/journal.go", Old: "kv.due = kv.failed || !kv.journal.add(c)", New: "kv.due = true",
+		Drills: subscriptionDrills, Survivor: true,
 	},
 	// TestNoMessageGroupMovesWhileABrokerGroupIsAway
 	Mutant{

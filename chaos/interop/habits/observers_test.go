@@ -74,6 +74,33 @@ func (s observers) SignsBeforeUniqueKey() bool {
 	return s.agree(signedWithout("_UNIQUE_KEY_QUERY"), !signedWithout(wire.SignatureField))
 }
 
+// Routes
+
+// The route has one queue, and its orderTopicConf two.
+func (s observers) IgnoresOrderConf() bool {
+	s.change(func() { s.reroute = func(r *wire.RouteData) { r.OrderTopicConf = brokerName + ":2" } })
+	s.produce()
+	for _, body := range []string{"first", "second"} {
+		try, result := s.send(body, driver.Awaited)
+		try.write(s.usualAnswer(try))
+		<-result
+		if try.number("queueId")+try.number("e") == 1 {
+			return false
+		}
+	}
+	return true
+}
+
+// Some Java clients look the default topic up by themselves, so only the lookups of a second send count.
+func (s observers) UsesDefaultTopicWithoutMaster() bool {
+	s.change(func() { s.brokerID = 1 })
+	s.start(driver.Request{Op: driver.Producer})
+	<-s.call(sendRequest("first", driver.Awaited))
+	before := len(s.requests())
+	<-s.call(sendRequest("second", driver.Awaited))
+	return slices.ContainsFunc(s.requests()[before:], func(r request) bool { return r.is(wire.ReqGetRoute) && r.field("topic") == "TBW102" })
+}
+
 // Sends
 
 // Version 3 has no key, and tries a broker group only once.

@@ -33,7 +33,8 @@ type server struct {
 	mu       sync.Mutex
 	queues   int32
 	brokerID int64
-	members  []string // of the group; a heartbeat adds its sender
+	reroute  func(*wire.RouteData) // changes the topic's route; it may be nil
+	members  []string              // of the group; a heartbeat adds its sender
 	offset   int64
 	withheld []int32
 	log      []request
@@ -120,10 +121,14 @@ func (s *server) usualAnswer(r request) wire.Frame {
 		if name := r.field("topic"); name != topic && name != "%RETRY%"+oldGroup {
 			return r.response(wire.CodeTopicNotExist, nil, nil)
 		}
-		body = wire.RouteData{
+		route := wire.RouteData{
 			BrokerDatas: []wire.BrokerData{{BrokerName: brokerName, BrokerAddrs: map[int64]string{s.brokerID: s.broker}}},
 			QueueDatas:  []wire.QueueData{{BrokerName: brokerName, Perm: wire.PermRead | wire.PermWrite, ReadQueueNums: s.queues, WriteQueueNums: s.queues}},
 		}
+		if s.reroute != nil {
+			s.reroute(&route)
+		}
+		body = route
 	case wire.ReqHeartbeat:
 		if id := r.heartbeat().ClientID; !slices.Contains(s.members, id) {
 			s.members = append(s.members, id)

@@ -166,6 +166,9 @@ func (s *Service) topicOf(name string, f *wire.Frame) (*topic, *pb.Status) {
 		return &topic{shards: shards, slots: s.slotsOf(&route, shards, s.topics[name]), read: s.now.Mono, loaded: s.now.Mono}, nil
 	}
 	delete(s.topics, name)
+	if len(route.Away) > 0 {
+		return nil, status(pb.Code_HA_NOT_AVAILABLE, "all broker groups of the topic %s are away, such as %s", name, route.Away[0].BrokerName)
+	}
 	if f.Head.Code == wire.CodeSuccess || f.Head.Code == wire.CodeTopicNotExist {
 		return nil, status(pb.Code_TOPIC_NOT_FOUND, "the topic %s does not exist: create it first, for example with lockstep admin topic create", name)
 	}

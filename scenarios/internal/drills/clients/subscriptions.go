@@ -24,6 +24,7 @@ var subscriptions = steps.Fixed(steps.Scripted(14*time.Second, subscriptionsScri
 	Economy: harness.Frugal,
 	Story: "An application begins to read an old topic. It deploys a release with another tag or topic, runs as a short job, broadcasts, " +
 		"or reads a FIFO topic. The master or a slave dies meanwhile. In fifo-outage, a whole broker group stops and the proxy restarts. " +
+		"In fifo-one-group, the topic's only broker group loses its master and then its slaves. " +
 		"In three variants, the master is moved or stopped, and forwards. In one, the application starts while all brokers are down. " +
 		"In two, its connections end between two pulls. In one, each of 32 processes has its own filter. " +
 		"The group gets every message that was sent after it had subscribed, and each FIFO key in order.",
@@ -48,7 +49,7 @@ var subscriptions = steps.Fixed(steps.Scripted(14*time.Second, subscriptionsScri
 	if s.Is(workload.PopAddsTag, workload.FIFOPush, workload.FIFOOutage) {
 		s.Proxies = 1
 	}
-	if s.Is(workload.FIFOOutage) {
+	if s.Is(workload.FIFOOutage, workload.FIFOOneGroup) {
 		s.Groups = 2
 	}
 	if s.Is(workload.AddsTagAtSwitch, workload.AddsTagAtStop, workload.BroadcastAtSwitch) {
@@ -67,6 +68,14 @@ func subscriptionsScript(r *harness.Run, lasts time.Duration) {
 		r.After(lasts/4, func() {
 			r.Strike(sim.CrashExit, lasts/2, r.Resolve("@brokers/b")...)
 			r.Strike(sim.CrashExit, time.Second, harness.ProxyNode(0))
+		})
+		return
+	}
+	if r.Setup.Is(workload.FIFOOneGroup) {
+		r.After(lasts/3, func() {
+			master, slaves := r.Resolve("@master/a"), r.Resolve("@slaves/a")
+			r.Strike(sim.CrashExit, lasts/2, master...)
+			r.After(lasts/7, func() { r.Strike(sim.CrashExit, lasts/4, slaves...) })
 		})
 		return
 	}

@@ -48,6 +48,8 @@ const (
 	FIFOPush setup.Variant = "fifo-push"
 	// FIFOOutage is FIFO for a drill that stops a broker group.
 	FIFOOutage setup.Variant = "fifo-outage"
+	// FIFOOneGroup is FIFO for a drill that stops the topic's only broker group, while another runs.
+	FIFOOneGroup setup.Variant = "fifo-one-group"
 	// AddsTagAtSwitch and AddsTagAtStop are AddsTag for a drill in which the former master forwards.
 	AddsTagAtSwitch setup.Variant = "adds-tag-at-switch"
 	AddsTagAtStop   setup.Variant = "adds-tag-at-stop"
@@ -113,6 +115,7 @@ var (
 		{name: RollsAndReconnects, processes: 2, changes: tagChanges, canaries: true, reconnects: true},
 		{name: OwnFilters, processes: 32, ownTags: true, keepsRoute: true},
 		{name: PopGivesBack, processes: 3, changes: tagChanges, canaries: true, pops: true, handlerTime: 300 * time.Millisecond},
+		{name: FIFOOneGroup, processes: 1, pops: true, fifo: true},
 		{name: Stranded, processes: 2},
 	}
 
@@ -208,7 +211,7 @@ func startApplication(c *Client) {
 	c.World.Observe(newSubscriptionWatch(a))
 	a.startProducer()
 	a.keepDeploying()
-	if a.name == FIFOOutage {
+	if a.fifo {
 		a.watchQueueList()
 	}
 	if a.concurrent {

@@ -1,47 +1,117 @@
 package workload
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"lockstep/checker"
+	"lockstep/node"
 	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/setup"
 )
 
-// watchQueueList polls the FIFO topic's route as a remoting producer does. Its selector hashes a key over the queues
-// of that route, so a shorter list moves keys past their earlier messages.
+// defaultTopic lends its route to a producer that gets none.
+const defaultTopic = "TBW102"
+
+// selectingClients are the remoting producers that look the FIFO topic up.
+var selectingClients = []*wire.Client{wire.Java5, wire.Go, wire.CPP}
+
+// selectorQueue is an entry of the list over which a selector hashes its keys.
+type selectorQueue struct {
+	group string
+	id    int
+}
+
+// routeSource is one client's view of one name server. Only a name server that has known the whole topic can keep its keys in place.
+// A restart begins another view, because the crash may have come before the save.
+type routeSource struct {
+	client  *wire.Client
+	namesrv node.Machine
+}
+
+// watchQueueList starts a remoting producer twice a second, and checks the list that its selector would get.
+// Each key must have the queue that it had in the first complete list.
 func (a *subscriberApp) watchQueueList() {
-	a.Every(time.Second, func() {
-		if a.Healing || !a.producer.open {
+	complete := map[routeSource][]selectorQueue{}
+	rnd := sourceOf(a.Seed, "selectors")
+	var start func()
+	start = func() {
+		if a.Healing || a.Load.Stopped {
 			return
 		}
-		a.askOnce(a.Setup.NamesrvAddrs()[0], wire.NewRequest(wire.ReqGetRoute, 0, &wire.RouteRequest{Topic: ordersTopic}, nil), func(f *wire.Frame) {
-			var route wire.RouteData
-			if !succeeded(f) || wire.UnmarshalBody(f.Body, &route) != nil {
-				return
-			}
-			if got, all := selectorQueues(&route), a.brokerGroups()*applicationQueues; got != 0 && got != all {
-				a.Fail(checker.SubscriptionJudge, "key-moves", "a remoting producer would hash the keys of %s over %d of its %d queues", ordersTopic, got, all)
+		a.After(time.Second/2, start)
+		if !a.producer.open || a.Load.Idle {
+			return
+		}
+		name := setup.NamesrvNode(rnd.Intn(len(a.Setup.NamesrvAddrs())))
+		source := routeSource{setup.Pick(rnd, selectingClients...), a.World.Machine(name)}
+		a.findQueues(setup.Addr(name, setup.NamesrvPort), source.client, ordersTopic, func(topic string, queues []selectorQueue) {
+			switch first := complete[source]; {
+			case a.World.Machine(name) != source.namesrv, len(queues) == 0:
+			case first == nil:
+				if topic == ordersTopic && countGroups(queues) == a.brokerGroups() {
+					complete[source] = queues
+				}
+			case !slices.Equal(queues, first):
+				a.Fail(checker.SubscriptionJudge, "key-moves", "a %s producer hashes the keys of %s over %v from the route of %s, and earlier over %v",
+					source.client.Name, ordersTopic, queues, topic, first)
 			}
 		})
+	}
+	start()
+}
+
+// findQueues looks a topic up as a new producer does. done gets the topic whose route it has taken.
+func (a *subscriberApp) findQueues(addr string, client *wire.Client, topic string, done func(topic string, queues []selectorQueue)) {
+	request := wire.NewRequest(wire.ReqGetRoute, 0, &wire.RouteRequest{Topic: topic}, nil)
+	client.Announce(&request.Head)
+	a.askOnce(addr, request, func(f *wire.Frame) {
+		var route wire.RouteData
+		routed := succeeded(f) && wire.UnmarshalBody(f.Body, &route) == nil
+		queues := selectorQueues(&route, client)
+		if topic != defaultTopic && (!routed || (len(queues) == 0 && client.UsesDefaultTopicWithoutMaster)) {
+			a.findQueues(addr, client, defaultTopic, done)
+		} else {
+			done(topic, queues)
+		}
 	})
 }
 
-// selectorQueues counts the queues that stock clients offer to a selector.
-func selectorQueues(route *wire.RouteData) (queues int) {
-	if route.OrderTopicConf != "" {
+// selectorQueues lists the queues that a client offers to a selector. A stand-in that cannot be dialled counts as its group.
+func selectorQueues(route *wire.RouteData, client *wire.Client) (queues []selectorQueue) {
+	add := func(group string, count int) {
+		for id := range count {
+			queues = append(queues, selectorQueue{group, id})
+		}
+	}
+	if route.OrderTopicConf != "" && !client.IgnoresOrderConf {
 		for part := range strings.SplitSeq(route.OrderTopicConf, ";") {
-			_, count, _ := strings.Cut(part, ":")
-			n, _ := strconv.Atoi(count) // as for the Go client, a bad number is 0
-			queues += n
+			group, count, _ := strings.Cut(part, ":")
+			n, _ := strconv.Atoi(count) // a bad number leaves the group out, which is a finding
+			add(group, n)
 		}
 		return queues
 	}
-	for i, q := range route.QueueDatas {
-		if q.Perm&wire.PermWrite != 0 && route.BrokerDatas[i].BrokerAddrs[0] != "" {
-			queues += int(q.WriteQueueNums)
+	for _, q := range route.QueueDatas {
+		i := slices.IndexFunc(route.BrokerDatas, func(d wire.BrokerData) bool { return d.BrokerName == q.BrokerName })
+		if i < 0 || q.Perm&wire.PermWrite == 0 {
+			continue
+		}
+		if master := route.BrokerDatas[i].BrokerAddrs[0]; strings.Contains(master, ":") {
+			add(q.BrokerName, int(q.WriteQueueNums))
+		} else if master != "" {
+			add(strings.TrimSuffix(q.BrokerName, wire.AwaySuffix), int(q.WriteQueueNums))
 		}
 	}
 	return queues
+}
+
+func countGroups(queues []selectorQueue) int {
+	groups := map[string]bool{}
+	for _, q := range queues {
+		groups[q.group] = true
+	}
+	return len(groups)
 }
