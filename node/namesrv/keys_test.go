@@ -3,9 +3,11 @@ package namesrv
 import (
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 	"testing"
 
+	"lockstep/node"
 	"lockstep/node/wire"
 )
 
@@ -139,4 +141,46 @@ func TestARestartedNameServerDoesNotCutOffAGroupThatHasYetToRegister(t *testing.
 	s.wantMasters(wire.Go, "a 2 a:2", "b 6 b:3")
 	s.advance(s.n.opt.WaitSecondsForService)
 	s.wantMasters(wire.Go, "a is away 2 a is away", "b 6 b:3")
+}
+
+// goSelectorGroups lists the groups as the Go client does for a selector. Like that client, it changes the route.
+func goSelectorGroups(route wire.RouteData) (groups []string) {
+	sort.Slice(route.QueueDatas, func(i, j int) bool { return i >= j })
+	for _, q := range route.QueueDatas {
+		if takesSends(q) {
+			groups = append(groups, strings.TrimSuffix(q.BrokerName, wire.AwaySuffix))
+		}
+	}
+	return groups
+}
+
+func TestAGoProducerListsTheGroupsOfAFIFOTopicInOneOrder(t *testing.T) {
+	for groups := 2; groups <= maxReversed/2; groups++ {
+		s := startSaving(t, files{})
+		for i := range groups {
+			s.registerTyped(node.SessionID(2+i), broker{group: fmt.Sprint("g", i)}, wire.TypeFIFO)
+		}
+		route, _ := s.routeFor(wire.Go)
+		want := goSelectorGroups(route)
+		if readable := slices.DeleteFunc(route.QueueDatas, func(q wire.QueueData) bool { return q.Perm&wire.PermRead == 0 }); len(readable) != groups {
+			t.Errorf("a consumer gets %v from %d groups", readable, groups)
+		}
+		for stopped := range groups {
+			s.down(node.SessionID(2 + stopped))
+			route, _ = s.routeFor(wire.Go)
+			for range 2 {
+				if got := goSelectorGroups(route); !slices.Equal(got, want) {
+					t.Errorf("with %d stopped groups the order is %v, want %v", stopped+1, got, want)
+				}
+			}
+		}
+	}
+}
+
+func TestOtherRoutesListEachGroupOnce(t *testing.T) {
+	for kind, client := range map[string]*wire.Client{wire.TypeFIFO: wire.Java5, orderFlag: wire.Lockstep, wire.TypeMixed: wire.Go, "NORMAL": wire.Go} {
+		if route, _ := startWithTwoGroups(t, kind).routeFor(client); len(route.QueueDatas) != 2 {
+			t.Errorf("%s gets %v for a %s topic", client.Name, route.QueueDatas, kind)
+		}
+	}
 }

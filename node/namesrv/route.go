@@ -29,6 +29,9 @@ func (n *NameServer) route(f *wire.Frame) answer {
 	_, wantsAway := f.Head.Ext.Get(wire.AwayField)
 	if client := wire.ClientOf(&f.Head); !wantsAway && client != wire.Lockstep {
 		n.keepKeysInPlace(&r, h.Topic, away, client)
+		if client.ReversesGroups {
+			n.mirrorQueues(&r, h.Topic)
+		}
 	}
 	if len(r.BrokerDatas) == 0 {
 		if !n.ready {

@@ -36,6 +36,8 @@ type Habits struct {
 
 	// IgnoresOrderConf: its selectors get only the queues of broker groups with a master, also if the route has an orderTopicConf.
 	IgnoresOrderConf bool
+	// ReversesGroups: its selectors get the broker groups in the route's order, or in the opposite one. That can change with each new route.
+	ReversesGroups bool
 	// UsesDefaultTopicWithoutMaster: its producer takes the route of TBW102 if no broker group in the topic's route has a master.
 	// Other clients do that only if they get no route.
 	UsesDefaultTopicWithoutMaster bool
@@ -161,6 +163,7 @@ var (
 	Go = &Client{Name: "Go", Language: LanguageGo, Version: VersionGoClient, Habits: Habits{
 		OmitsOneWayFlag:             true,
 		IgnoresOrderConf:            true,
+		ReversesGroups:              true,
 		WritesZeroRetryLimit:        true,
 		AnnouncesRebalance:          true,
 		TakesListErrorForNoMembers:  true,

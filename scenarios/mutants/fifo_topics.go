@@ -54,6 +54,12 @@ var _ = add(
 		File: "node/namesrv/keys.go", Old: ", client.UsesDefaultTopicWithoutMaster && !hasMaster:", New: ", false && !hasMaster:",
 		Plan: "producer-starts-without-its-brokers",
 	},
+	Mutant{
+		Name: "go-route-depends-on-its-direction", Rule: "FIFO keys",
+		Why:  "a Go producer's keys move when its client reverses the list of broker groups",
+		File: "node/namesrv/route.go", Old: "if client.ReversesGroups {", New: "if false {",
+		Plan: "selector-polls-during-an-outage",
+	},
 	// TestATopicCostsTheSameAmongTenTimesAsMany
 	Mutant{
 		Name: "each-fifo-topic-saves-all", Rule: "name server file",

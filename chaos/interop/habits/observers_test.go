@@ -91,6 +91,27 @@ func (s observers) IgnoresOrderConf() bool {
 	return true
 }
 
+// New producers send one key to a topic with two groups. The Go driver has two producers in each instance, so each order is as likely.
+func (s observers) ReversesGroups() bool {
+	toSecond := map[bool]bool{}
+	for i := 0; i < 16 && len(toSecond) < 2; i++ {
+		p := s.another()
+		p.change(func() {
+			p.reroute = func(r *wire.RouteData) {
+				r.BrokerDatas = append(r.BrokerDatas, wire.BrokerData{BrokerName: "b", BrokerAddrs: map[int64]string{0: p.storeHost}})
+				r.QueueDatas = append(r.QueueDatas, r.QueueDatas[0])
+				r.QueueDatas[1].BrokerName = "b"
+			}
+		})
+		p.start(driver.Request{Op: driver.Producer})
+		keyed := sendRequest("m", driver.Awaited)
+		keyed.Message.Group = "key"
+		<-p.call(keyed)
+		toSecond[p.await(sends...).to(p.storeHost)] = true
+	}
+	return len(toSecond) == 2
+}
+
 // Some Java clients look the default topic up by themselves, so only the lookups of a second send count.
 func (s observers) UsesDefaultTopicWithoutMaster() bool {
 	s.change(func() { s.brokerID = 1 })

@@ -37,10 +37,6 @@ var faults = []known{
 	{"late-broadcaster", `(job\+extension|extension\+job) \S+/broadcast/\w+ never-arrives|\S*(job|deployment)\S* java-\S+/broadcast/sql never-arrives`,
 		"A broadcaster that restarts before it has read from a broker group skips what that group has stored. That happens if its topic is extended while it is stopped. " +
 			"A Java broadcaster with SQL92 can also wait 30 s for its first answer."},
-	{"go-keys-move", `\S+ go-2.1.2/\w+/keyed (key-moves|out-of-order)`,
-		"A Go producer's keys move while a broker group is down. They can also move when it starts, because it can list the broker groups in either order."},
-	{"topic-created-again", `\S+ (java-|go-)\S+/keyed-one-group (key-moves|out-of-order)`,
-		"A producer that gets no route for a FIFO topic creates the topic on another broker group, and its keys move."},
 }
 
 // rareFaults are not fixed either. They need a coincidence, so a run may miss them.

@@ -74,6 +74,7 @@ func subscriptionsScript(r *harness.Run, lasts time.Duration) {
 	if r.Setup.Is(workload.FIFOOneGroup) {
 		r.After(lasts/3, func() {
 			master, slaves := r.Resolve("@master/a"), r.Resolve("@slaves/a")
+			r.Strike(sim.CrashExit, lasts/7, r.Resolve("@controllers")...) // so that no slave is elected
 			r.Strike(sim.CrashExit, lasts/2, master...)
 			r.After(lasts/7, func() { r.Strike(sim.CrashExit, lasts/4, slaves...) })
 		})

@@ -31,48 +31,56 @@ type routeSource struct {
 	namesrv node.Machine
 }
 
-// watchQueueList starts a remoting producer twice a second, and checks the list that its selector would get.
+// watchQueueList starts a remoting producer of each client every second, and checks the list that its selector would get.
 // Each key must have the queue that it had in the first complete list.
 func (a *subscriberApp) watchQueueList() {
 	complete := map[routeSource][]selectorQueue{}
 	rnd := sourceOf(a.Seed, "selectors")
-	var start func()
-	start = func() {
-		if a.Healing || a.Load.Stopped {
-			return
-		}
-		a.After(time.Second/2, start)
-		if !a.producer.open || a.Load.Idle {
-			return
-		}
-		name := setup.NamesrvNode(rnd.Intn(len(a.Setup.NamesrvAddrs())))
-		source := routeSource{setup.Pick(rnd, selectingClients...), a.World.Machine(name)}
-		a.findQueues(setup.Addr(name, setup.NamesrvPort), source.client, ordersTopic, func(topic string, queues []selectorQueue) {
+	check := func(namesrv string, client *wire.Client) {
+		source := routeSource{client, a.World.Machine(namesrv)}
+		a.findQueues(setup.Addr(namesrv, setup.NamesrvPort), client, ordersTopic, rnd.Chance(1, 2), func(topic string, queues []selectorQueue) {
 			switch first := complete[source]; {
-			case a.World.Machine(name) != source.namesrv, len(queues) == 0:
+			case a.World.Machine(namesrv) != source.namesrv, len(queues) == 0:
 			case first == nil:
 				if topic == ordersTopic && countGroups(queues) == a.brokerGroups() {
 					complete[source] = queues
 				}
 			case !slices.Equal(queues, first):
 				a.Fail(checker.SubscriptionJudge, "key-moves", "a %s producer hashes the keys of %s over %v from the route of %s, and earlier over %v",
-					source.client.Name, ordersTopic, queues, topic, first)
+					client.Name, ordersTopic, queues, topic, first)
 			}
 		})
 	}
-	start()
+	var round func()
+	round = func() {
+		if a.Healing || a.Load.Stopped {
+			return
+		}
+		a.After(time.Second, round)
+		if a.producer.open && !a.Load.Idle {
+			namesrv := setup.NamesrvNode(rnd.Intn(len(a.Setup.NamesrvAddrs())))
+			for _, client := range selectingClients {
+				check(namesrv, client)
+			}
+		}
+	}
+	round()
 }
 
 // findQueues looks a topic up as a new producer does. done gets the topic whose route it has taken.
-func (a *subscriberApp) findQueues(addr string, client *wire.Client, topic string, done func(topic string, queues []selectorQueue)) {
+// reversed is the order that a client has drawn, if it has that habit.
+func (a *subscriberApp) findQueues(addr string, client *wire.Client, topic string, reversed bool, done func(topic string, queues []selectorQueue)) {
 	request := wire.NewRequest(wire.ReqGetRoute, 0, &wire.RouteRequest{Topic: topic}, nil)
 	client.Announce(&request.Head)
 	a.askOnce(addr, request, func(f *wire.Frame) {
 		var route wire.RouteData
 		routed := succeeded(f) && wire.UnmarshalBody(f.Body, &route) == nil
+		if reversed && client.ReversesGroups {
+			slices.Reverse(route.QueueDatas)
+		}
 		queues := selectorQueues(&route, client)
 		if topic != defaultTopic && (!routed || (len(queues) == 0 && client.UsesDefaultTopicWithoutMaster)) {
-			a.findQueues(addr, client, defaultTopic, done)
+			a.findQueues(addr, client, defaultTopic, reversed, done)
 		} else {
 			done(topic, queues)
 		}
