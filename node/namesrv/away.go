@@ -1,7 +1,6 @@
 package namesrv
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
@@ -92,16 +91,19 @@ func (rs *rosters) changeKeyedPerm(group string, change func(int32) int32) bool 
 // deleteKeyedTopic forgets a topic in one cluster, or in all for "". A dormant roster may be this cluster's, so it forgets the topic too.
 func (n *NameServer) deleteKeyedTopic(topic, cluster string) {
 	for i, r := range append([]roster{n.rosters.current}, n.rosters.dormant...) {
-		for _, name := range slices.Sorted(maps.Keys(r)) {
-			entry := r[name]
-			if _, has := entry.Keyed[topic]; !has || (cluster != "" && entry.Cluster != cluster) {
-				continue
+		var groups []string
+		for name, entry := range r { // tidy:unordered sorted below
+			if _, has := entry.Keyed[topic]; has && (cluster == "" || entry.Cluster == cluster) {
+				groups = append(groups, name)
 			}
+		}
+		slices.Sort(groups)
+		for _, name := range groups {
 			if dormant := i > 0; dormant {
-				delete(entry.Keyed, topic)
+				delete(r[name].Keyed, topic)
 				n.kv.due = n.kv.enabled
 			} else {
-				n.changeRoster(rosterChange{Group: name, Master: entry.Master, Topic: topic})
+				n.changeRoster(rosterChange{Group: name, Master: r[name].Master, Topic: topic})
 			}
 		}
 	}
