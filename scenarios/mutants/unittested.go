@@ -34,6 +34,14 @@ var _ = add(
 		Old:  "s.now.Mono > r.lastAnswer", New: "false",
 		Drills: []string{"M-grpc"}, Survivor: true,
 	},
+	// TestAFormerFilterDoesNotMakeEveryWaitingPopSearch
+	Mutant{
+		Name: "every-pop-searches-after-a-deployment", Rule: "C8",
+		Why:  "after a change of the filter, each message makes every waiting pop search every queue",
+		File: "node/broker/internal/pop/round.go",
+		Old:  "searchedAll && !hasMark", New: "searchedAll && !hasMark && pl.filters == nil",
+		Drills: []string{"M-pop"}, Survivor: true,
+	},
 	// TestOnlyAnOversizeMessagePaysForACancelledAnswer
 	Mutant{
 		Name: "oversize-try-is-free", Rule: "gRPC delivery",

@@ -33,6 +33,7 @@ type bench struct {
 	now   node.Now
 	fx    node.Effects
 	epoch ha.MasterEpoch
+	work  int64 // that all steps have spent
 
 	done       map[storage.OpKind]int // operations performed, of all lives
 	held       []storage.Op           // issued while stuck
@@ -129,6 +130,7 @@ func (h *bench) run() {
 	for range 1000 {
 		h.fx.Reset()
 		h.b.Settle(h.now, &h.fx)
+		h.work += h.b.StepWork().Spent
 		h.b.CheckInvariants()
 		h.collect()
 		ops := slices.Clone(h.fx.Disk)

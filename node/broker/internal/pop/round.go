@@ -2,6 +2,7 @@ package pop
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"lockstep/internal/prng"
@@ -36,7 +37,26 @@ type round struct {
 	filters     []groupFilter // if the group has several
 	unspent     int           // the work of compiling them, which the first poll pays
 
-	drained bool // no queue has anything for a poll that does not ask for an order of its own
+	// drained has the filters for which no queue has anything, unless a poll asks for an order of its own.
+	drained []metadata.FilterDigest
+}
+
+// filterOf names a poll's filter in drained. What a search finds depends on it only if the poll has marks of its own.
+func (pl *plan) filterOf() metadata.FilterDigest {
+	if pl.sharesCursor() {
+		return pl.poll.digest
+	}
+	return 0
+}
+
+// noteDrained follows a search that has found nothing, and spares the polls like it theirs.
+func (pl *plan) noteDrained() {
+	p := pl.poll
+	searchedAll := !p.away && p.queue < 0 && p.takes() && (pl.fifo || !p.order)
+	hasMark := slices.ContainsFunc(pl.parts, func(pt part) bool { return pt.ownMark != nil })
+	if pl.candidates == 0 && searchedAll && !hasMark && !slices.Contains(pl.drained, pl.filterOf()) {
+		pl.drained = append(pl.drained, pl.filterOf())
+	}
 }
 
 // try reports whether the poll has ended.
@@ -58,7 +78,7 @@ func (pl *plan) try() bool {
 	case r.mayVisit(p):
 		pl.move()
 		return true
-	case r.drained && !first && now < p.end && !p.order:
+	case slices.Contains(r.drained, pl.filterOf()) && !first && now < p.end && !p.order:
 	case (p.takes() || p.starts || p.away) && !r.start(p):
 		pl.working = true
 	default:
@@ -122,7 +142,7 @@ func (pl *plan) settle() bool {
 	case p.owed && pl.incomplete: // the rest would stay invisible for a consumer that has never seen it
 		return false
 	case pl.found == 0:
-		pl.drained = pl.drained || pl.candidates == 0 && pl.filters == nil && !p.away && p.queue < 0 && p.takes() && (pl.fifo || !p.order)
+		pl.noteDrained()
 		pl.logSkips(maxUnloggedSkips)
 		return false
 	case p.code == wire.ReqNotification:
