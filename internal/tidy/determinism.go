@@ -10,7 +10,7 @@ import (
 // same seed (DESIGN section 3). node/host is the real world and exempt; so is
 // storage/vfs, which has the real files beside the simulated ones.
 var Deterministic = []string{"internal/ha", "internal/prng", "internal/event", "internal/decide", "node/broker", "node/controller", "node/namesrv",
-	"node/client", "node/proxy", "node/internal/chain", "node/internal/groupstart", "node/internal/relay", "node/internal/suspicion", "node/internal/unseen", "node/wire", "node/host/maelstrom/session", "sim", "netsim", "node", "storage", "storage/internal", "storage/raftstore"}
+	"node/client", "node/proxy", "node/internal/chain", "node/internal/groupstart", "node/internal/pause", "node/internal/relay", "node/internal/suspicion", "node/internal/unseen", "node/wire", "node/host/maelstrom/session", "sim", "netsim", "node", "storage", "storage/internal", "storage/raftstore"}
 
 // bannedImports may not appear in deterministic packages, nor may packages below them.
 var bannedImports = map[string]string{
