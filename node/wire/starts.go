@@ -18,4 +18,9 @@ type StartRequest struct {
 type StartResponse struct {
 	Started   bool  `ext:"started,always"`
 	AgeMillis int64 `ext:"ageMillis"`
+
+	// The rest concerns a broadcasting member.
+	Resumed          bool  `ext:"resumed"`          // it has begun a queue at an offset of its own
+	ResumedAgeMillis int64 `ext:"resumedAgeMillis"` // of the newest message before such an offset
+	Incomplete       bool  `ext:"incomplete"`       // it has yet to pull some of the queues
 }

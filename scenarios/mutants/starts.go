@@ -61,7 +61,14 @@ var _ = add(
 		Name: "late-broadcaster-stays-at-the-end", Rule: "Q7",
 		Why:  "a running broadcaster skips what a broker group has stored before it first reaches it",
 		File: positionPart + "broadcasters.go",
-		Old:  "if start < began {", New: "if false {",
+		Old:  "if first != nil && start < first.offset {", New: "if false {",
+		Drills: startDrills,
+	},
+	Mutant{
+		Name: "resumed-broadcaster-passes-for-new", Rule: "Q7",
+		Why:  "a broadcaster that was stopped while its topic was extended skips what the new queues have stored",
+		File: positionPart + "broadcasters.go",
+		Old:  "if first.resumed {", New: "if false {",
 		Drills: startDrills,
 	},
 	// TestDeletedGroupTakesNoOldStartOver

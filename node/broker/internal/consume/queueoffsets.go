@@ -62,6 +62,7 @@ func (cs *Service) noteBeginning(s node.SessionID, f *wire.Frame, topic string, 
 	default:
 		cs.positions.Seeks(s, topic, queue)
 	}
+	cs.positions.AskedForPosition(s, topic, queue, f.Head.Code != wire.ReqGetMaxOffset, end)
 	return end
 }
 

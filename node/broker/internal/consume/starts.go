@@ -12,6 +12,7 @@ import (
 // startWaits has the requests that wait while their group's start is open (Q7).
 type startWaits struct {
 	byStart  map[metadata.OffsetKey][]func() // It has an entry for each question under way.
+	members  map[memberKey]*memberQuestion   // in their first rounds
 	kept     int64                           // bytes of those requests
 	resuming bool                            // The request that is being served has waited.
 }
@@ -94,21 +95,4 @@ func (cs *Service) serveAfterStart(s node.SessionID, f *wire.Frame, k metadata.O
 		cs.overview.ServeAgain(s, held)
 		cs.starts.resuming = false
 	})
-}
-
-// askForMember carries out the verdict of that name.
-func (cs *Service) askForMember(s node.SessionID, f *wire.Frame, k metadata.GroupQueue, clientID string, began int64) {
-	start := metadata.NoOffset
-	release := cs.keep(s, f, func(held *wire.Frame) {
-		if start != metadata.NoOffset {
-			cs.positions.MemberStarted(s, k, began, start)
-		}
-		cs.overview.ServeAgain(s, held)
-	})
-	if release != nil {
-		cs.peers.FindMember(k, clientID, func(offset int64) {
-			start = offset
-			release()
-		})
-	}
 }

@@ -72,7 +72,17 @@ func (p *pair) serve(addr string, f *wire.Frame) *wire.Frame {
 	}
 	p.b.put(peerSession, *f)
 	p.b.run()
+	if answer := p.b.answer(peerSession, f.Head.Opaque); answer != nil {
+		return answer
+	}
+	p.b.pass(600 * time.Millisecond) // It waits for a broadcaster's pulls.
 	return p.b.answer(peerSession, f.Head.Opaque)
+}
+
+// passBriefly lets only a's time pass.
+func (p *pair) passBriefly(d time.Duration) {
+	p.exchange()
+	p.a.pass(d)
 }
 
 func (p *pair) pass(d time.Duration) {
@@ -317,7 +327,7 @@ func (p *pair) wantBroadcast(m *stockMember, want string, asks ...int32) {
 	p.a.t.Helper()
 	m.ask(asks...)
 	pull := p.begin(wire.ReqPull, &wire.PullRequest{ConsumerGroup: "G", Topic: "T", QueueOffset: 5, MaxMsgNums: 32, SubVersion: 1}, nil)
-	p.exchange()
+	p.passBriefly(time.Second)
 	m.offset = pull().PullOK.NextBeginOffset
 	m.read(want)
 }

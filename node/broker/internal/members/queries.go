@@ -51,14 +51,14 @@ func (t *Table) SeveralGroupsOn(s node.SessionID) bool {
 	return registered != nil && len(registered.latest) > 1
 }
 
-// SubscribedAt is a time since which a connected member has subscribed a topic.
-func (t *Table) SubscribedAt(k metadata.OffsetKey, clientID string) (at node.Time, known bool) {
+// Subscriber finds a connected member that subscribes a topic, and says since when it is there.
+func (t *Table) Subscriber(k metadata.OffsetKey, clientID string) (s node.SessionID, at node.Time, known bool) {
 	if g := t.consumers[k.Group]; g != nil {
 		if i, found := g.members.find(clientID); found && g.members[i].Row(k.Topic) != nil {
-			return g.members[i].subscribed, true
+			return g.members[i].Session, g.members[i].subscribed, true
 		}
 	}
-	return 0, false
+	return 0, 0, false
 }
 
 // Sessions lists the connections of the group's members.

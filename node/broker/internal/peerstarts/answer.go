@@ -1,7 +1,7 @@
 package peerstarts
 
 import (
-	"math"
+	"strings"
 
 	"lockstep/internal/ha"
 	"lockstep/node"
@@ -14,9 +14,9 @@ import (
 const (
 	// longAgo is the date of a start whose records have expired, or cannot be read.
 	longAgo = 0
-	// maxDatedQueues bounds the queues that date a group without a start. Fewer queues only give an earlier date.
+	// maxDatedQueues bounds the queues that date a group without a start, or a broadcaster. Fewer queues only give an earlier date.
 	maxDatedQueues = 16
-	// maxWaitingReads bounds the reads that other masters can leave here.
+	// maxWaitingReads bounds the reads and holds that other masters can leave here.
 	maxWaitingReads = 1 << 16
 )
 
@@ -26,7 +26,7 @@ func (sv *Service) header(s node.SessionID, f *wire.Frame) (h wire.StartRequest,
 	case !sv.env.Header(s, f, &h):
 	case !sv.log.IsMaster():
 		sv.env.Reject(s, f, wire.CodeServiceNotAvailable, "service not available: only the master knows where a consumer group has started")
-	case sv.reads.Len() >= maxWaitingReads:
+	case sv.reads.Len()+sv.holds.Len() >= maxWaitingReads:
 		sv.env.Reject(s, f, wire.CodeSystemBusy, "too many questions about starts wait for the disk")
 	default:
 		return h, true
@@ -49,17 +49,13 @@ func (sv *Service) ServeStart(_ node.Now, s node.SessionID, f *wire.Frame) {
 	}
 	request := wire.Frame{Head: wire.Head{Opaque: f.Head.Opaque, Flag: f.Head.Flag, Sealed: f.Head.Sealed}}
 	answer := func(date int64) {
-		age := max(sv.env.Now.Wall-date, 0)
-		if date == longAgo {
-			age = math.MaxInt64
-		}
-		sv.env.ReplyOK(s, &request, &wire.StartResponse{Started: true, AgeMillis: age})
+		sv.env.ReplyOK(s, &request, &wire.StartResponse{Started: true, AgeMillis: sv.ageOf(date)})
 	}
 	k := metadata.OffsetKey{Group: h.ConsumerGroup, Topic: h.Topic}
 	switch sub := sv.metadata.Subscription(k); {
 	case h.ClientID != "":
-		at, known := sv.consumers.SubscribedAt(k, h.ClientID)
-		sv.env.ReplyOK(s, f, &wire.StartResponse{Started: known, AgeMillis: sv.env.Now.Mono.Sub(at).Milliseconds()})
+		reply := func(member *wire.StartResponse) { sv.env.ReplyOK(s, &request, member) }
+		sv.describeMember(k.Detached(), strings.Clone(h.ClientID), sv.env.Now.Mono.Add(memberHold), reply)
 	case sub != nil && sub.Started > 0:
 		sv.dateOffset(sub.Started, answer)
 	case sv.metadata.HasStarted(k):
@@ -107,7 +103,17 @@ func (sv *Service) dateOffset(at ha.LogOffset, done func(millis int64)) {
 // reading when the newest message before its offsets was stored.
 func (sv *Service) dateProgress(k metadata.OffsetKey, done func(millis int64)) {
 	topic, _ := sv.metadata.Topic(k.Topic) // A deleted one has no queues.
+	var offsets []metadata.QueueOffset
+	for id := range min(topic.ReadQueueNums, maxDatedQueues) {
+		offsets = append(offsets, metadata.QueueOffset{Queue: id, Offset: sv.metadata.CommittedOrStart(k, id)})
+	}
+	sv.dateNewestBefore(k.Topic, offsets, done)
+}
+
+// dateNewestBefore finds the store time of the newest message that comes just before one of some offsets.
+func (sv *Service) dateNewestBefore(topic string, offsets []metadata.QueueOffset, done func(millis int64)) {
 	newest, open := ha.LogOffset(-1), 1
+	reads := 0
 	take := func(at ha.LogOffset) {
 		newest = max(newest, at)
 		open--
@@ -115,17 +121,21 @@ func (sv *Service) dateProgress(k metadata.OffsetKey, done func(millis int64)) {
 			sv.dateOffset(newest, done)
 		}
 	}
-	for id := range min(topic.ReadQueueNums, maxDatedQueues) {
-		que, last := sv.log.QueueOf(k.Topic, id), sv.metadata.CommittedOrStart(k, id)-1
-		if que == nil || last < sv.metadata.MinOf(que) {
+	for _, o := range offsets {
+		que, last := sv.log.QueueOf(topic, o.Queue), o.Offset-1
+		if que == nil || last < sv.metadata.MinOf(que) || last >= que.Next() {
 			continue
 		}
 		if e, hot := que.Entry(last); hot {
 			newest = max(newest, e.Log)
 			continue
 		}
+		if reads == maxDatedQueues {
+			continue
+		}
+		reads++
 		open++
-		args := storage.PullArgs{Topic: que.Topic(), Queue: id, Offset: last, MaxMsgs: 1}
+		args := storage.PullArgs{Topic: que.Topic(), Queue: o.Queue, Offset: last, MaxMsgs: 1}
 		sv.read(storage.Op{Kind: storage.OpEntries, Pull: args}, func(res *storage.Result) {
 			if res.Err != nil || len(res.Entries) == 0 {
 				take(-1)

@@ -14,7 +14,8 @@
 // A master that has gained a topic does not wait for its groups, which may be stopped. It takes their starts over before the
 // topic's queues grow old (gained.go). One silent master then costs a returning group nothing.
 //
-// A broadcaster is asked about by its client id. The other masters answer from their tables of members.
+// A broadcaster is asked about by its client id. Each master says since when it is connected, and how old the messages are
+// after which it has resumed its queues (member.go).
 //
 // # A worked failure
 //

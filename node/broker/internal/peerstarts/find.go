@@ -19,7 +19,14 @@ type Found struct {
 // Find calls done once, in a later call of this part or of the log. The broker's role may have changed by then.
 func (sv *Service) Find(k metadata.OffsetKey, done func(Found)) {
 	asked := sv.env.Now.Wall
-	sv.askForStart(wire.StartRequest{Topic: k.Topic, ConsumerGroup: k.Group}, func(answers groupstart.Answers) {
+	var answers groupstart.Answers
+	take := func(h *wire.StartResponse) {
+		if h.Started {
+			answers.Add(max(asked-h.AgeMillis, 1))
+		}
+	}
+	sv.askForStart(wire.StartRequest{Topic: k.Topic, ConsumerGroup: k.Group}, take, func(silent bool) {
+		answers.Silent = silent
 		found := Found{Elsewhere: answers.Earliest != 0, Silent: answers.Silent}
 		topic, _ := sv.metadata.Topic(k.Topic) // A deleted one has no queues.
 		if !found.Elsewhere && !found.Silent || topic.ReadQueueNums == 0 {
@@ -29,7 +36,7 @@ func (sv *Service) Find(k metadata.OffsetKey, done func(Found)) {
 		since, open := max(answers.Since(asked), sv.deleted[k.Group]), topic.ReadQueueNums
 		found.Offsets = make([]int64, open)
 		for id := range topic.ReadQueueNums {
-			sv.seek(k.Topic, id, since, func(offset int64) {
+			sv.Seek(k.Topic, id, since, func(offset int64) {
 				found.Offsets[id] = offset
 				open--
 				if open == 0 {
@@ -40,44 +47,21 @@ func (sv *Service) Find(k metadata.OffsetKey, done func(Found)) {
 	})
 }
 
-// FindMember is Find for one queue and one broadcasting member. This master's own knowledge counts too, because a
-// client takes no queue while it waits for another broker. done gets metadata.NoOffset if no master knows that member.
-// Silence counts for nothing here, because every new member would get a minute of old messages.
-func (sv *Service) FindMember(k metadata.GroupQueue, clientID string, done func(offset int64)) {
-	sv.askForStart(wire.StartRequest{Topic: k.Topic, ConsumerGroup: k.Group, ClientID: clientID}, func(answers groupstart.Answers) {
-		if at, known := sv.consumers.SubscribedAt(metadata.OffsetKey{Group: k.Group, Topic: k.Topic}, clientID); known {
-			answers.Add(max(sv.env.Now.Wall-sv.env.Now.Mono.Sub(at).Milliseconds(), 1))
-		}
-		if answers.Earliest == 0 {
-			done(metadata.NoOffset)
-			return
-		}
-		sv.seek(k.Topic, k.Queue, answers.Earliest, done)
-	})
-}
-
-// askForStart counts each age back from now. The time that an answer takes thus makes a start earlier, and never later.
-func (sv *Service) askForStart(header wire.StartRequest, done func(groupstart.Answers)) {
-	asked := sv.env.Now.Wall
-	var answers groupstart.Answers
-	p := &poll{code: wire.ReqGetStart, header: header}
-	p.take = func(f *wire.Frame) bool {
+// askForStart calls take for each answer, and then done. The caller counts each age back from the time of this call.
+// The time that an answer takes thus makes a start earlier, and never later.
+func (sv *Service) askForStart(header wire.StartRequest, take func(*wire.StartResponse), done func(silent bool)) {
+	sv.ask(&poll{code: wire.ReqGetStart, header: header, done: done, take: func(f *wire.Frame) bool {
 		var h wire.StartResponse
-		understood := f.Header(&h) == nil && h.AgeMillis >= 0
-		if understood && h.Started {
-			answers.Add(max(asked-h.AgeMillis, 1))
+		understood := f.Header(&h) == nil && h.AgeMillis >= 0 && h.ResumedAgeMillis >= 0
+		if understood {
+			take(&h)
 		}
 		return understood
-	}
-	p.done = func(silent bool) {
-		answers.Silent = silent
-		done(answers)
-	}
-	sv.ask(p)
+	}})
 }
 
-// seek finds a queue's first message since a time. A queue that cannot be read gets offset 0.
-func (sv *Service) seek(topic string, id int32, millis int64, done func(offset int64)) {
+// Seek finds a queue's first message since a time. A queue that cannot be read gets offset 0.
+func (sv *Service) Seek(topic string, id int32, millis int64, done func(offset int64)) {
 	que := sv.log.QueueOf(topic, id)
 	if que == nil {
 		done(0)

@@ -1,7 +1,6 @@
 package peerstarts
 
 import (
-	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/wire"
@@ -18,8 +17,8 @@ type Consumers interface {
 	// SeekHot looks among the messages in memory for the first that was stored at a time or later. ok is false if an older
 	// message may qualify too.
 	SeekHot(que *commitlog.Queue, millis int64) (offset int64, ok bool)
-	// SubscribedAt is since when a connected member has subscribed a topic.
-	SubscribedAt(k metadata.OffsetKey, clientID string) (at node.Time, known bool)
+	// BroadcasterOf describes a connected member.
+	BroadcasterOf(k metadata.OffsetKey, clientID string) Member
 	// AdoptStart fixes the start of a group that has none here. See Found.Offsets.
 	AdoptStart(k metadata.OffsetKey, offsets []int64)
 }

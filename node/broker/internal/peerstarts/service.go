@@ -23,8 +23,10 @@ type Service struct {
 	links   []*link
 	reads   fifo.Queue[read] // that wait for their turn
 	reading int
-	deleted map[string]int64 // when this master has deleted a group, by its wall clock
-	gained  gainedTopics
+	// Each of these has one delay, so its timers are in order.
+	holds, repeats fifo.Queue[timer]
+	deleted        map[string]int64 // when this master has deleted a group, by its wall clock
+	gained         gainedTopics
 }
 
 // Connect sets what this part works with. It comes before any other call.
@@ -35,15 +37,34 @@ func (sv *Service) Connect(o *config.Options, e *env.Env, log replog.Log, tables
 // HasPeers reports that this broker can learn of other broker groups.
 func (sv *Service) HasPeers() bool { return len(sv.o.NamesrvAddr) > 0 }
 
-// Settle ends the polls whose time is over.
+type timer struct {
+	at  node.Time
+	run func()
+}
+
+func firstOf(timers *fifo.Queue[timer]) node.Time {
+	if timers.Len() == 0 {
+		return node.Never
+	}
+	return timers.Front().at
+}
+
+// Settle runs the timers that are due, and ends the polls whose time is over.
 func (sv *Service) Settle() {
+	for _, timers := range [...]*fifo.Queue[timer]{&sv.holds, &sv.repeats} {
+		for firstOf(timers) <= sv.env.Now.Mono {
+			timers.Pop().run()
+		}
+	}
 	for sv.pollDeadline() <= sv.env.Now.Mono {
 		sv.endPoll(*sv.polls.Front())
 	}
 }
 
 // Deadline is when Settle or SettleGained has something to do.
-func (sv *Service) Deadline() node.Time { return min(sv.pollDeadline(), sv.gainedDeadline()) }
+func (sv *Service) Deadline() node.Time {
+	return min(sv.pollDeadline(), sv.gainedDeadline(), firstOf(&sv.holds), firstOf(&sv.repeats))
+}
 
 // maxReading leaves most of maxDiskReads to consumers. Further reads wait, because a refusal would cost a group messages.
 const maxReading = 8

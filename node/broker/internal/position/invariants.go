@@ -17,6 +17,13 @@ func (t *Tracker) Check(connected func(node.SessionID) bool) {
 	invariant.That(counts == t.records.counts, "the records of positions add up to %+v, and %+v are counted", counts, t.records.counts)
 	invariant.That(t.tail.ends != nil || counts.trusted == 0, "%d positions are trusted without a doubt", counts.trusted)
 
+	notes := 0
+	for s, b := range t.beginnings.bySession { // tidy:unordered only a sum is made
+		invariant.That(connected(s), "the beginnings of session %d outlive it", s)
+		notes += len(b.asked) + len(b.first)
+	}
+	invariant.That(notes == t.beginnings.count, "%d beginnings are noted, and %d are counted", notes, t.beginnings.count)
+
 	invariant.That(len(t.openStarts) == 0 || t.log.IsMaster(), "a broker that is no master has an open start")
 
 	// Only a master doubts positions, and it can move a consumer to each noted end.

@@ -109,7 +109,7 @@ func (t *Tracker) tookEnd(p *Pull, c *Consumer) bool {
 }
 
 // hasBegun follows a pull that may stay where it is. Until then each try is sent back, because an answer can be lost.
-func (t *Tracker) hasBegun(p *Pull, c *Consumer) {
+func (t *Tracker) hasBegun(p *Pull) {
 	if t.records.counts.toldNone == 0 && t.records.counts.choices == 0 {
 		return
 	}
@@ -117,10 +117,7 @@ func (t *Tracker) hasBegun(p *Pull, c *Consumer) {
 		r.toldNoneAt = optionalOffset{}
 		t.records.set(p.Session, p.Queue, r)
 	}
-	mayBroadcast := !c.Registered && p.Progress == metadata.NoOffset // The C++ client can pull before its heartbeat.
-	if !mayBroadcast || t.records.get(p.Session, ofAnyGroup(p.Queue.Topic, p.Queue.Queue)).choice != askedForEnd {
-		t.records.setChoice(p.Session, p.Queue.Topic, p.Queue.Queue, record{})
-	}
+	t.records.setChoice(p.Session, p.Queue.Topic, p.Queue.Queue, record{})
 }
 
 // setChoice notes no new choice without room. The consumer may then be sent back needlessly.

@@ -38,6 +38,7 @@ type Arrival struct {
 // A pull that passes may still lie outside its queue: see Tracker.BeyondEnd.
 func (t *Tracker) Pull(p *Pull, a *Arrival) Verdict {
 	t.fenceProgress(p)
+	t.noteFirstPull(p, a)
 	if !a.OneWay { // Nobody would hear of a move.
 		if v := t.Redirect(p); v.Action != Pass {
 			return v
@@ -60,7 +61,7 @@ func (t *Tracker) Pull(p *Pull, a *Arrival) Verdict {
 		if v := t.checkRetries(p, a); v.Action != Pass {
 			return v
 		}
-		t.hasBegun(p, &a.Consumer)
+		t.hasBegun(p)
 		if t.awaitsHeartbeat(p, a) {
 			return Verdict{Action: Stall}
 		}

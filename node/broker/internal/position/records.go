@@ -27,8 +27,6 @@ type record struct {
 	toldNoneAt optionalOffset
 	// steadySince is when it has last begun at its group's position, or 0 (Q11).
 	steadySince turn
-	// broadcasts says that a broadcasting member has pulled here.
-	broadcasts bool
 	// ownStart is where a broadcasting consumer has to begin. It lasts until it has.
 	ownStart optionalOffset
 	// The next three are only in the records of ofAnyGroup, which hold nothing else.
@@ -53,7 +51,7 @@ type records struct {
 }
 
 // recordCounts counts the records that fall under each limit.
-type recordCounts struct{ trusted, pulled, toldNone, choices, broadcasts, steady int }
+type recordCounts struct{ trusted, pulled, toldNone, choices, steady int }
 
 func (c *recordCounts) add(r record, n int) {
 	if r.trusted {
@@ -67,9 +65,6 @@ func (c *recordCounts) add(r record, n int) {
 	}
 	if r.steadySince != 0 {
 		c.steady += n
-	}
-	if r.broadcasts {
-		c.broadcasts += n
 	}
 	if r.choice != noChoice {
 		c.choices += n

@@ -17,8 +17,9 @@ type Tracker struct {
 	broker  Broker
 	members Members
 
-	records records
-	fences  fences
+	records    records
+	fences     fences
+	beginnings beginnings
 
 	sideChoices sideChoices
 	newcomers   map[node.SessionID]node.Time // until when their pulls wait for a heartbeat
@@ -38,6 +39,7 @@ func NewTracker(o *config.Options, n Needs) *Tracker {
 		o: o, tables: n.Tables, log: n.Log, broker: n.Broker, members: n.Members,
 		records:    records{bySession: map[node.SessionID]map[metadata.GroupQueue]record{}},
 		fences:     fences{},
+		beginnings: beginnings{bySession: map[node.SessionID]*sessionBeginnings{}},
 		newcomers:  map[node.SessionID]node.Time{},
 		retries:    retries{turn: 1, failed: map[metadata.GroupQueue]failedSendBack{}},
 		openStarts: map[metadata.OffsetKey]*openStart{},
@@ -82,6 +84,7 @@ func (t *Tracker) Promoted(now node.Time, p Promotion) {
 // SessionDown forgets a connection.
 func (t *Tracker) SessionDown(s node.SessionID) {
 	t.records.dropSession(s)
+	t.beginnings.dropSession(s)
 	delete(t.newcomers, s)
 }
 

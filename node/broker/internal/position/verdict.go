@@ -29,8 +29,8 @@ const (
 	MoveIfConfirmed
 	// Await holds a query or a pull while its group's start is open. The request is then served again.
 	Await
-	// AskForMember holds a broadcaster's pull until the other masters have said since when they know it.
-	// The target is where it has begun. See Tracker.MemberStarted.
+	// AskForMember holds a broadcaster's pull until all masters have said since when it is owed messages.
+	// See Tracker.MemberStarted.
 	AskForMember
 	// ReadFirst asks for the queue's first message, and then for a call of Tracker.QueryWithFirst.
 	ReadFirst

@@ -15,12 +15,13 @@ import (
 var _ = harness.Register(theme, starts)
 
 const (
-	startsElsewhere harness.Variant = "elsewhere"
-	peerIsSilent    harness.Variant = "silent-peer"
-	topicIsExtended harness.Variant = "extended"
-	broadcaster     harness.Variant = "broadcaster"
-	secondRun       harness.Variant = "second-run"
-	secondRunFirst  harness.Variant = "second-run-from-first"
+	startsElsewhere    harness.Variant = "elsewhere"
+	peerIsSilent       harness.Variant = "silent-peer"
+	topicIsExtended    harness.Variant = "extended"
+	broadcaster        harness.Variant = "broadcaster"
+	broadcasterReturns harness.Variant = "broadcaster-returns"
+	secondRun          harness.Variant = "second-run"
+	secondRunFirst     harness.Variant = "second-run-from-first"
 
 	startedTopic = "DrillStarted"
 	groupBegan   = "the late group got a message"
@@ -39,9 +40,9 @@ var starts = steps.Fixed(steps.Scripted(6*time.Second, startsScript, harness.Dri
 	Economy: harness.Frugal,
 	Story: "A consumer group starts an old topic at broker group b, and reaches a only after a has stored more messages. " +
 		"In silent-peer, a cannot reach b by then. In extended, a gets the topic after the start, and b is down by then. " +
-		"In broadcaster, the group's only member broadcasts. " +
+		"In broadcaster, the group's only member broadcasts. In broadcaster-returns, it was stopped meanwhile, and has an offset only at b. " +
 		"In two variants, a pull group starts at a and returns, at its default or from the first offset.",
-	Variants: []harness.Variant{startsElsewhere, peerIsSilent, topicIsExtended, broadcaster, secondRun, secondRunFirst},
+	Variants: []harness.Variant{startsElsewhere, peerIsSilent, topicIsExtended, broadcaster, broadcasterReturns, secondRun, secondRunFirst},
 	Pin:      func(*prng.Source, *harness.Setup) {},
 	Least:    checker.Activity{Marks: []string{groupBegan}},
 	Assertions: []harness.Assertion{
@@ -73,7 +74,7 @@ func (s script) run() {
 func startsScript(r *harness.Run, lasts time.Duration) {
 	const a, b, pause = "@master/a", "@master/b", 500 * time.Millisecond
 	g := harness.State[lateGroup](r)
-	g.broadcasts = r.Setup.Is(broadcaster)
+	g.broadcasts = r.Setup.Is(broadcaster, broadcasterReturns)
 	g.polls = r.Setup.Is(secondRun, secondRunFirst) || steps.Choice(r, 2) == 0
 	ask := func(role string, f wire.Frame) func(next func()) {
 		return func(next func()) { askUntilDone(r, role, f, func(*wire.Frame) { next() }) }
@@ -87,12 +88,15 @@ func startsScript(r *harness.Run, lasts time.Duration) {
 	if r.Setup.Is(secondRun, secondRunFirst) {
 		first = a
 	}
-	if r.Setup.Is(topicIsExtended) {
+	switch {
+	case r.Setup.Is(topicIsExtended):
 		s = append(s, ask(b, g.heartbeat()), ask(a, create))
-	} else {
+	case r.Setup.Is(broadcasterReturns):
+		s = append(s, ask(b, send), ask(b, send), ask(a, create))
+	default:
 		s = append(s, ask(a, create), ask(a, send), wait, ask(first, g.heartbeat()), wait)
 	}
-	if !r.Setup.Is(topicIsExtended, secondRunFirst) {
+	if !r.Setup.Is(topicIsExtended, broadcasterReturns, secondRunFirst) {
 		g.owed = 1
 	}
 	s = append(s, ask(a, send), ask(a, send), wait, func(next func()) {
@@ -105,7 +109,11 @@ func startsScript(r *harness.Run, lasts time.Duration) {
 			r.Strike(sim.CrashExit, time.Second, r.One("@slave/b/0"))
 		}
 		next()
-	}, wait, ask(a, g.heartbeat()), func(next func()) {
+	}, wait)
+	if r.Setup.Is(broadcasterReturns) {
+		s = append(s, ask(b, g.heartbeat()), ask(b, g.pullRequest(1)))
+	}
+	s = append(s, ask(a, g.heartbeat()), func(next func()) {
 		g.choose(r, func(offset int64) {
 			askUntilDone(r, a, send, func(*wire.Frame) { g.pull(r, offset) })
 		})
@@ -172,13 +180,17 @@ func (g *lateGroup) choose(r *harness.Run, begin func(offset int64)) {
 	})
 }
 
-// pull goes on until it gets a message.
-func (g *lateGroup) pull(r *harness.Run, offset int64) {
+func (g *lateGroup) pullRequest(offset int64) wire.Frame {
 	h := &wire.PullRequest{ConsumerGroup: consumerGroup, Topic: startedTopic, QueueOffset: offset, MaxMsgNums: 1}
 	if g.polls {
 		h.SysFlag, h.Subscription = wire.PullSubscription, "*"
 	}
-	askUntilDone(r, "@master/a", wire.NewRequest(wire.ReqPull, 0, h, nil), func(answer *wire.Frame) {
+	return wire.NewRequest(wire.ReqPull, 0, h, nil)
+}
+
+// pull goes on until it gets a message.
+func (g *lateGroup) pull(r *harness.Run, offset int64) {
+	askUntilDone(r, "@master/a", g.pullRequest(offset), func(answer *wire.Frame) {
 		var next wire.PullResponse
 		if answer.Head.Code == wire.CodeSuccess {
 			g.began = offset
