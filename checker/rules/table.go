@@ -200,7 +200,7 @@ var table = []section{
 	{"position", "A consumer group whose members rebalance.", []rule{
 		{"skip", "The group's offset passes only messages that a member has consumed."},
 		{"rewind", "A member does not start a queue afresh after a commit was answered."},
-		{"repeat", "A member that has begun at its group's offset goes back only if its position may stem from another log."},
+		{"repeat", "A member that has begun at its group's offset goes back only if its position may stem from another log, or if it is a C++ member on a new connection."},
 		{"spin", "A long poll at a queue's end waits."},
 		{"stuck", "After the healing, the group consumes each queue to its end."},
 		{"wrong-message", "A member gets only valid records."},

@@ -26,8 +26,8 @@ var exceptions = []known{
 		"While the C++ client is connecting to a dead broker, it drops its send-backs to all others: `CreateTransport` in `TcpRemotingClient.cpp` " +
 			"gives up on its lock. `sendMessageBack` in `DefaultMQPushConsumer.cpp` only logs the error, and the client commits the failed message " +
 			"and its batch. The healthy broker gets no request and loses no connection, so the commit looks like a success."},
-	{"java-unstored-start", `\S*(job|deployment)\S* java-4\S+/direct/broadcast/sql never-arrives`,
-		"A Java 4 broadcaster with SQL92 can wait 30 s for its first answer, and stores no offset before it: `computePullFromWhereWithException` " +
+	{"java-unstored-start", `\S*(job|deployment)\S* java-\S+/broadcast/sql never-arrives`,
+		"A Java broadcaster with SQL92 can wait 30 s for its first answer, and stores no offset before it: `computePullFromWhereWithException` " +
 			"in `RebalancePushImpl.java` does not save the end that it takes. If it restarts in that time, nothing tells it from a new member."},
 	{"go-pull-dead-letter", `none go-2.1.2/\w+/pull/\w+ never-arrives`,
 		"The pull consumer of the Go client makes a dead letter of a message that fails once. `defaultPullConsumerOptions` in " +

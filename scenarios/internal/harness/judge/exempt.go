@@ -14,6 +14,7 @@ const (
 	UnknownEpoch    Exemption = "exempt: reuse of an epoch that no broker knew"
 	PullNotHeld     Exemption = "exempt: long poll that the settings do not hold"
 	ReplacedMaster  Exemption = "exempt: move back at a replaced master"
+	LostRetry       Exemption = "exempt: move back of a C++ member that has reconnected"
 	ExpiredEpoch    Exemption = "exempt: route to an earlier master after an expiry"
 )
 
@@ -25,6 +26,7 @@ var exemptsFrom = map[Exemption]checker.Check{
 	UnknownEpoch:    checker.NewEpoch,
 	PullNotHeld:     checker.PullSpin,
 	ReplacedMaster:  checker.MoveBack,
+	LostRetry:       checker.MoveBack,
 	ExpiredEpoch:    checker.RouteEpoch,
 }
 

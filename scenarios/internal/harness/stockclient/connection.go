@@ -74,6 +74,9 @@ func (c *Consumer) send(addr string, f wire.Frame, post func(wire.Frame)) {
 		c.dialled = append(c.dialled, addr)
 	}
 	connects := !c.transport.Connected(addr)
+	if connects {
+		c.connects[addr]++
+	}
 	c.Client.Announce(&f.Head)
 	post(f)
 	greets := connects && c.Client.HeartbeatsOnConnect && c.joined && f.Head.Code != wire.ReqHeartbeat
@@ -81,5 +84,13 @@ func (c *Consumer) send(addr string, f wire.Frame, post func(wire.Frame)) {
 		c.Ask(addr, c.heartbeatRequest(), func(*wire.Frame) {})
 	}
 }
+
+// connection names one of a consumer's connections.
+type connection struct {
+	addr   string
+	number int
+}
+
+func (c *Consumer) connectionTo(addr string) connection { return connection{addr, c.connects[addr]} }
 
 func succeeded(answer *wire.Frame) bool { return answer != nil && answer.Head.Code == wire.CodeSuccess }

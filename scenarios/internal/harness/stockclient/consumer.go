@@ -68,11 +68,12 @@ type Consumer struct {
 	queues  []*Queue
 
 	hadQueue map[queueName]bool // since it has joined
+	connects map[string]int     // by address
 }
 
 // New returns a consumer that has not started.
 func New(config Config, w World, t Transport, app Application) *Consumer {
-	return &Consumer{Config: config, world: w, transport: t, app: app, hadQueue: map[queueName]bool{}}
+	return &Consumer{Config: config, world: w, transport: t, app: app, hadQueue: map[queueName]bool{}, connects: map[string]int{}}
 }
 
 // Start finds the route and joins the group. Like the real clients, it rebalances only after the answer to its first heartbeat.

@@ -49,6 +49,7 @@ func (q *Queue) pull() {
 			q.pulled(addr, asked, answer)
 		}
 	})
+	q.Reconnected = q.Reconnected || c.connectionTo(addr) != q.queriedOn
 }
 
 // pullRequest has the flag for its commit only if it goes to the route's master.

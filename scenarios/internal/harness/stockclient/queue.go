@@ -20,6 +20,8 @@ type Queue struct {
 	Progress int64
 	Told     bool // it has begun at an offset that a broker told it
 	Moved    bool // code 21 has ended its pulls
+	// Reconnected says that a pull has gone out on another connection than the offset query.
+	Reconnected bool
 
 	ServedBy string // the address that last served a pull,
 	ServedAt int64  // and when
@@ -30,6 +32,7 @@ type Queue struct {
 	highest   int64     // the offset after the highest one that it has ever fetched
 	suggested int64     // the broker id in the last answer
 
+	queriedOn    connection
 	failedPullAt int64 // when the pull ended of which the listener has last failed a message
 }
 
@@ -48,6 +51,7 @@ func (c *Consumer) take(s Subscription, id int32) {
 	}
 	h := &wire.QueryOffsetRequest{ConsumerGroup: c.Group, Topic: q.Topic, QueueID: id}
 	c.Ask(c.coordinator(), wire.NewRequest(wire.ReqQueryConsumerOffset, 0, h, nil), q.queried)
+	q.queriedOn = c.connectionTo(c.coordinator())
 }
 
 func (q *Queue) queried(answer *wire.Frame) {

@@ -203,9 +203,23 @@ func (h *deliveryHistory) needless(q *stockclient.Queue, move *wire.PullResponse
 	return q.Told && !inDoubt && move.NextBeginOffset < q.Position && q.Position <= move.MaxOffset
 }
 
+// mayHaveLostRetry reports a member that Q11 may move back, because its master may see it on a new connection.
+// troubled says that a fault may have broken a relay's connection since it took the queue.
+func (h *deliveryHistory) mayHaveLostRetry(client *wire.Client, q *stockclient.Queue, troubled bool) bool {
+	newMaster := slices.ContainsFunc(h.masters, func(m mastership) bool { return m.at >= q.TakenAt })
+	return client.CommitsAfterFailedSendBack && (q.Reconnected || newMaster || troubled)
+}
+
 // checkNoRepeat takes an answer with code 21.
 func (m *member) checkNoRepeat(q *stockclient.Queue, move *wire.PullResponse) {
-	if g := m.group; g.history.needless(q, move) {
+	g := m.group
+	if !g.history.needless(q, move) {
+		return
+	}
+	troubled := slices.ContainsFunc(g.Resolve("@brokers/a"), func(name string) bool { return g.Truth.Troubled(name, q.TakenAt) })
+	if g.history.mayHaveLostRetry(m.Client, q, troubled) {
+		judge.Exempt(g.Judge, judge.LostRetry)
+	} else {
 		g.Fail(positionJudge, "repeat", "a %s member goes back from offset %d to %d of queue %d, although it has begun at the group's offset",
 			m.Client.Name, q.Position, move.NextBeginOffset, q.ID)
 	}

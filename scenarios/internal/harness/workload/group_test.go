@@ -64,6 +64,25 @@ func TestAMasterIsSecondOnlyBehindAnUncleanBarrier(t *testing.T) {
 	}
 }
 
+func TestWhoMayGoBackForALostRetry(t *testing.T) {
+	h := deliveryHistory{masters: []mastership{{at: 5}}}
+	for name, c := range map[string]struct {
+		client         *wire.Client
+		queue          stockclient.Queue
+		troubled, want bool
+	}{
+		"a steady C++ member": {wire.CPP, stockclient.Queue{TakenAt: 6}, false, false},
+		"after a reconnect":   {wire.CPP, stockclient.Queue{TakenAt: 6, Reconnected: true}, false, true},
+		"at a new master":     {wire.CPP, stockclient.Queue{TakenAt: 4}, false, true},
+		"after a fault":       {wire.CPP, stockclient.Queue{TakenAt: 6}, true, true},
+		"another client":      {wire.Java4, stockclient.Queue{TakenAt: 4, Reconnected: true}, true, false},
+	} {
+		if got := h.mayHaveLostRetry(c.client, &c.queue, c.troubled); got != c.want {
+			t.Errorf("%s: %t, want %t", name, got, c.want)
+		}
+	}
+}
+
 // The queue ends at 9.
 func TestWhichMovesAreNeedless(t *testing.T) {
 	for name, c := range map[string]struct {
