@@ -30,9 +30,6 @@ const (
 	// So running groups are repeated until the route has entriesPerAbsentGroup entries for each absent one, or maxRouteEntries.
 	entriesPerAbsentGroup = 32
 	maxRouteEntries       = 128
-
-	// maxReversed is the longest list that Go's sort.Slice sorts by insertion. The Go client shuffles a longer one.
-	maxReversed = 12
 )
 
 // keepKeysInPlace changes a topic's route for a stock client. away has the topic's queues in the groups without a master.
@@ -122,34 +119,6 @@ func (n *NameServer) addStandIns(r *wire.RouteData, away []wire.QueueData) {
 	entries := min((len(r.BrokerDatas)-len(running))*entriesPerAbsentGroup, maxRouteEntries)
 	for i := 0; len(r.BrokerDatas) < entries; i++ {
 		r.BrokerDatas = append(r.BrokerDatas, running[i%len(running)])
-	}
-}
-
-// mirrorQueues makes the writable queues of a FIFO topic read the same in both directions: the groups a, b become a, b, b, a.
-// Consumers do not see the second half.
-//
-// routeData2PublishInfo in the Go client's internal/route.go sorts the route by index, which reverses it in place. It runs twice for each
-// producer of a client instance, in no fixed order. So of two producers either may get the reversed list, and a single one has it for a moment.
-func (n *NameServer) mirrorQueues(r *wire.RouteData, topic string) {
-	groups, fifo := 0, false
-	for _, entry := range n.rosters.current { // tidy:unordered only counted
-		if t, has := entry.Keyed[topic]; has {
-			groups++ // also one that is away, so that its return changes nothing
-			fifo = fifo || t.FIFO
-		}
-	}
-	if !fifo {
-		return
-	}
-	var mirror []wire.QueueData
-	for _, q := range slices.Backward(r.QueueDatas) {
-		if takesSends(q) {
-			q.Perm = wire.PermWrite
-			mirror = append(mirror, q)
-		}
-	}
-	if len(mirror) > 1 && groups+len(mirror) <= maxReversed {
-		r.QueueDatas = append(r.QueueDatas, mirror...)
 	}
 }
 

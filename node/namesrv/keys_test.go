@@ -27,12 +27,11 @@ func (s *savingServer) routeFor(client *wire.Client) (route wire.RouteData, code
 func (s *savingServer) wantMasters(client *wire.Client, want ...string) {
 	s.t.Helper()
 	route, code := s.routeFor(client)
-	var got, seen []string
+	var got []string
 	for _, q := range route.QueueDatas {
-		if !slices.Contains(seen, q.BrokerName) {
+		if q != (wire.QueueData{}) { // padding
 			d := route.BrokerDatas[slices.IndexFunc(route.BrokerDatas, func(d wire.BrokerData) bool { return d.BrokerName == q.BrokerName })]
 			got = append(got, strings.TrimSpace(fmt.Sprintln(q.BrokerName, q.Perm, d.BrokerAddrs[masterRole])))
-			seen = append(seen, q.BrokerName)
 		}
 	}
 	if code != wire.CodeSuccess {
@@ -155,13 +154,16 @@ func goSelectorGroups(route wire.RouteData) (groups []string) {
 }
 
 func TestAGoProducerListsTheGroupsOfAFIFOTopicInOneOrder(t *testing.T) {
-	for groups := 2; groups <= maxReversed/2; groups++ {
+	for _, groups := range []int{2, 3, 7, len(steadyPlaces)} {
 		s := startSaving(t, files{})
 		for i := range groups {
-			s.registerTyped(node.SessionID(2+i), broker{group: fmt.Sprint("g", i)}, wire.TypeFIFO)
+			s.registerTyped(node.SessionID(2+i), broker{group: fmt.Sprintf("g%02d", i)}, wire.TypeFIFO)
 		}
 		route, _ := s.routeFor(wire.Go)
 		want := goSelectorGroups(route)
+		if len(want) != groups || !slices.IsSorted(want) {
+			t.Errorf("the order is %v, and Java's is by name", want)
+		}
 		if readable := slices.DeleteFunc(route.QueueDatas, func(q wire.QueueData) bool { return q.Perm&wire.PermRead == 0 }); len(readable) != groups {
 			t.Errorf("a consumer gets %v from %d groups", readable, groups)
 		}

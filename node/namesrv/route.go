@@ -30,7 +30,7 @@ func (n *NameServer) route(f *wire.Frame) answer {
 	if client := wire.ClientOf(&f.Head); !wantsAway && client != wire.Lockstep {
 		n.keepKeysInPlace(&r, h.Topic, away, client)
 		if client.ReversesGroups {
-			n.mirrorQueues(&r, h.Topic)
+			n.padQueues(&r, h.Topic)
 		}
 	}
 	if len(r.BrokerDatas) == 0 {

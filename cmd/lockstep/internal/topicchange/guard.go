@@ -25,7 +25,6 @@ type slot struct {
 	queues   int32
 	readable bool // proxies prefer the readable queues
 	pinned   bool // producers may follow the name servers' orderTopicConf
-	mirrored bool // name servers list the group twice for Go producers
 }
 
 // slots lists the groups that get keys. A topic that is closed everywhere counts as open, so that
@@ -39,13 +38,7 @@ func (l Layout) slots() map[string]slot {
 	for group, c := range l {
 		perm := c.Perm | (readWrite &^ anywhere)
 		if perm&wire.PermWrite != 0 && c.WriteQueueNums > 0 {
-			slots[group] = slot{queues: c.WriteQueueNums, readable: perm&wire.PermRead != 0, pinned: c.Order}
-		}
-	}
-	if len(slots) > 1 && l.Declared() {
-		for group, s := range slots {
-			s.mirrored = true
-			slots[group] = s
+			slots[group] = slot{c.WriteQueueNums, perm&wire.PermRead != 0, c.Order}
 		}
 	}
 	return slots

@@ -43,19 +43,6 @@ func TestWhichChangesMoveKeys(t *testing.T) {
 	}
 }
 
-func TestTheTypeFIFOMovesKeysOnlyOnSeveralGroups(t *testing.T) {
-	for text, want := range map[string]bool{"a4rw": false, "a4rw b4r": false, "a4rw b4rw": true} {
-		fifo := layoutOf(text)
-		for group, c := range fifo {
-			c.Attributes = map[string]string{wire.TypeAttribute: wire.TypeFIFO}
-			fifo[group] = c
-		}
-		if got := MovesKeys(layoutOf(text), fifo); got != want {
-			t.Errorf("%q: keys move = %t, want %t", text, got, want)
-		}
-	}
-}
-
 func TestGuard(t *testing.T) {
 	fifo, plain := map[string]bool{"g": true}, map[string]bool{"g": false}
 	behind := Backlog{Stored: 5, Unread: map[string]int64{"g": 1}}

@@ -2,6 +2,7 @@ package workload
 
 import (
 	"slices"
+	"sort"
 	"strconv"
 	"strings"
 	"time"
@@ -76,7 +77,7 @@ func (a *subscriberApp) findQueues(addr string, client *wire.Client, topic strin
 		var route wire.RouteData
 		routed := succeeded(f) && wire.UnmarshalBody(f.Body, &route) == nil
 		if reversed && client.ReversesGroups {
-			slices.Reverse(route.QueueDatas)
+			sort.Slice(route.QueueDatas, func(i, j int) bool { return i >= j }) // This reverses only a short list.
 		}
 		queues := selectorQueues(&route, client)
 		if topic != defaultTopic && (!routed || (len(queues) == 0 && client.UsesDefaultTopicWithoutMaster)) {
