@@ -206,7 +206,7 @@ var table = []section{
 		{"wrong-message", "A member gets only valid records."},
 	}},
 	{"offsets", "The answers to pulls.", []rule{
-		{"moved-back", "A consumer is sent back only by a reset, or by the rule for a replaced master."},
+		{"moved-back", "A consumer is sent back only by a reset, or by the rules for a replaced master and for a restarted group."},
 	}},
 	{"subscription", "Applications that publish and subscribe.", []rule{
 		{"never-arrives", "A subscriber gets each acknowledged message that was sent after it had subscribed."},

@@ -15,24 +15,39 @@ import (
 
 // JudgeRewinds demands that no broker sends a watcher or a member of the workload "group" back. It needs a run in
 // which nothing that was read is lost. A replaced master cannot know better, so its move under Q6 is a counted
-// exemption. Whether a move skips a message is for the workload's own judge, which knows no such exemption.
+// exemption. So is a watcher's return from a slave to a master that must fear a revert (Q4). Whether a move skips
+// a message is for the workload's own judge, which knows no such exemption.
 func JudgeRewinds(r *harness.Run) { r.World.Observe(newRewindJudge(rewindRun{r})) }
 
 // rewindWorld is what a rewindJudge needs of a run.
 type rewindWorld interface {
 	Fail(judge, name, format string, args ...any)
-	exempt()
+	exempt(judge.Exemption)
 	// judged counts an answer that no exemption has covered.
 	judged()
 	// replaced reports a broker that answers as master although a later epoch of its group has served.
 	replaced(broker string) bool
+	// fearsRevert reports a master since whose start no other broker of its group has begun to serve.
+	fearsRevert(broker string) bool
 	// stored is the broker's offset of the members for a queue, or -1.
 	stored(broker string, queue int32) int64
 }
 
 type rewindRun struct{ *harness.Run }
 
-func (r rewindRun) exempt() { judge.Exempt(r.Judge, judge.ReplacedMaster) }
+func (r rewindRun) exempt(e judge.Exemption) { judge.Exempt(r.Judge, e) }
+
+func (r rewindRun) fearsRevert(broker string) (fears bool) {
+	for _, e := range r.Judge.Events {
+		switch {
+		case e.Kind == event.Started && e.Node == broker:
+			fears = true
+		case e.Kind == event.Serving && e.Node != broker && setup.GroupOf(e.Node) == setup.GroupOf(broker):
+			fears = false
+		}
+	}
+	return fears && r.Judge.Answering(broker) > 1
+}
 
 func (r rewindRun) judged() { r.Judge.Checks.Made(checker.MoveBack) }
 
@@ -78,10 +93,16 @@ type rewindJudge struct {
 	world   rewindWorld
 	asked   map[pullID]judgedPull
 	relayed map[relayedMove]int
+	served  map[servedQueue]int64 // the highest next offset that a watcher was told
+}
+
+type servedQueue struct {
+	broker string
+	queue  int32
 }
 
 func newRewindJudge(w rewindWorld) *rewindJudge {
-	return &rewindJudge{world: w, asked: map[pullID]judgedPull{}, relayed: map[relayedMove]int{}}
+	return &rewindJudge{world: w, asked: map[pullID]judgedPull{}, relayed: map[relayedMove]int{}, served: map[servedQueue]int64{}}
 }
 
 // OnDeliver implements sim.Observer.
@@ -131,7 +152,11 @@ func (j *rewindJudge) OnSend(from string, s node.SessionID, f *wire.Frame) {
 		return
 	}
 	h, err := f.PullResponse()
+	at := servedQueue{from, pull.queue}
 	if err != nil || h.NextBeginOffset >= pull.offset {
+		if !pull.push {
+			j.served[at] = max(j.served[at], h.NextBeginOffset)
+		}
 		j.world.judged()
 		return
 	}
@@ -141,7 +166,9 @@ func (j *rewindJudge) OnSend(from string, s node.SessionID, f *wire.Frame) {
 		j.relayed[move]--
 	case moved && pull.push && f.Head.Remark == wire.RemarkOffsetReset: // Q4 also moves members if nothing was lost
 	case moved && j.world.replaced(from) && j.followsRule(from, pull, h.MaxOffset, h.NextBeginOffset):
-		j.world.exempt()
+		j.world.exempt(judge.ReplacedMaster)
+	case f.Head.Code == wire.CodePullRetryImmediately && !pull.push && j.served[at] < pull.offset && j.world.fearsRevert(from):
+		j.world.exempt(judge.ReadAtSlave)
 	default:
 		j.world.Fail("offsets", "moved-back", "%s sends a consumer from offset %d back to %d: %s", from, pull.offset, h.NextBeginOffset, f.Head.Remark)
 	}

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/setup"
 )
 
@@ -11,7 +12,8 @@ import (
 type splitGroup struct{ verdict string }
 
 func (g *splitGroup) Fail(_, name, _ string, _ ...any) { g.verdict += name }
-func (g *splitGroup) exempt()                          { g.verdict += "exempt" }
+func (g *splitGroup) exempt(judge.Exemption)           { g.verdict += "exempt" }
+func (*splitGroup) fearsRevert(broker string) bool     { return broker == "a4" }
 func (*splitGroup) judged()                            {}
 func (*splitGroup) replaced(broker string) bool        { return broker == "a1" }
 func (*splitGroup) stored(string, int32) int64         { return 2 }
@@ -26,19 +28,21 @@ func TestRewindJudge(t *testing.T) {
 		relayed       bool
 		want          string
 	}{
-		"no move":                    {"a2", watcher, moved, 9, false, ""},
-		"forward":                    {"a2", watcher, moved, 10, false, ""},
-		"at the present master":      {"a2", watcher, moved, 6, false, "moved-back"},
-		"a member there":             {"a2", member, moved, 2, false, "moved-back"},
-		"to a replaced master's end": {"a1", watcher, moved, 6, false, "exempt"},
-		"with another code":          {"a1", watcher, wire.CodePullNotFound, 6, false, "moved-back"},
-		"a watcher before that end":  {"a1", watcher, moved, 2, false, "moved-back"},
-		"to the stored offset":       {"a1", member, moved, 2, false, "exempt"},
-		"to the progress":            {"a1", member, moved, 4, false, "exempt"},
-		"past the progress":          {"a1", member, moved, 6, false, "moved-back"},
-		"to neither":                 {"a1", member, moved, 1, false, "moved-back"},
-		"after the end":              {"a1", member, moved, 7, false, "moved-back"},
-		"only passed on":             {"a3", member, moved, 2, true, ""},
+		"no move":                      {"a2", watcher, moved, 9, false, ""},
+		"forward":                      {"a2", watcher, moved, 10, false, ""},
+		"at the present master":        {"a2", watcher, moved, 6, false, "moved-back"},
+		"a member there":               {"a2", member, moved, 2, false, "moved-back"},
+		"to a replaced master's end":   {"a1", watcher, moved, 6, false, "exempt"},
+		"with another code":            {"a1", watcher, wire.CodePullNotFound, 6, false, "moved-back"},
+		"a watcher before that end":    {"a1", watcher, moved, 2, false, "moved-back"},
+		"to the stored offset":         {"a1", member, moved, 2, false, "exempt"},
+		"to the progress":              {"a1", member, moved, 4, false, "exempt"},
+		"past the progress":            {"a1", member, moved, 6, false, "moved-back"},
+		"to neither":                   {"a1", member, moved, 1, false, "moved-back"},
+		"after the end":                {"a1", member, moved, 7, false, "moved-back"},
+		"from a slave after a restart": {"a4", watcher, wire.CodePullRetryImmediately, 6, false, "exempt"},
+		"the same without a restart":   {"a2", watcher, wire.CodePullRetryImmediately, 6, false, "moved-back"},
+		"only passed on":               {"a3", member, moved, 2, true, ""},
 	} {
 		world := &splitGroup{}
 		j := newRewindJudge(world)
@@ -52,5 +56,19 @@ func TestRewindJudge(t *testing.T) {
 		if world.verdict != c.want {
 			t.Errorf("%s: verdict = %q, want %q", name, world.verdict, c.want)
 		}
+	}
+}
+
+func TestARestartedMasterMayNotTakeBackWhatItHasServed(t *testing.T) {
+	world := &splitGroup{}
+	j := newRewindJudge(world)
+	for _, step := range [][2]int64{{6, 9}, {9, 6}} {
+		pull := wire.NewRequest(wire.ReqPull, 7, &wire.PullRequest{ConsumerGroup: setup.WatchGroup, Topic: setup.Topic, QueueOffset: step[0]}, nil)
+		answer := wire.NewResponse(&pull.Head, wire.CodePullRetryImmediately, &wire.PullResponse{NextBeginOffset: step[1], MaxOffset: 9}, nil)
+		j.OnDeliver("a4", 1, &pull)
+		j.OnSend("a4", 1, &answer)
+	}
+	if world.verdict != "moved-back" {
+		t.Errorf("verdict = %q, want moved-back", world.verdict)
 	}
 }
