@@ -25,7 +25,7 @@ var _ = add(
 		Name: "refused-send-back-dropped", Rule: "Q11",
 		Why:  "a master that cannot write refuses the send-back of a C++ consumer, which commits",
 		File: "node/broker/internal/produce/sendback.go", Old: "\t\tpr.consume.SendBackFailed(r.failed)\n", New: "",
-		Drills: []string{"M-cpp-retry"},
+		Drills: []string{"M-cpp-retry"}, Plan: "cpp-send-back-is-refused",
 	},
 	Mutant{
 		Name: "cpp-reconnect-trusted", Rule: "Q11",

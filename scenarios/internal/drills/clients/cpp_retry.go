@@ -75,6 +75,7 @@ func failAfterFailover(r *harness.Run, _ time.Duration) {
 	app := harness.State[failingApp](r)
 	app.run = r
 	app.failsFrom = r.World.Now() + int64(lastSlaveIsCutOff)
+	app.spreads = !r.Setup.Is(cppClustering) || steps.Choice(r, 2) == 0
 	app.again = map[string]bool{}
 	failing, successor := app.newConsumer("cpp"), app.newConsumer("successor")
 	r.After(cppConsumerStarts, func() { failing.Start(stockclient.TickPeriod) })
@@ -132,6 +133,7 @@ func (p storeHostPost) Ask(addr string, f wire.Frame, answer func(*wire.Frame)) 
 type failingApp struct {
 	run       *harness.Run
 	failsFrom int64
+	spreads   bool            // otherwise every send-back comes so late that it is refused
 	failed    []string        // the keys of the messages in failed pulls
 	seen      int             // how many of them the listener has got
 	again     map[string]bool // the keys that the listener has handled after the failures
@@ -160,6 +162,9 @@ func (a *failingApp) Garbled(err error) {
 
 // IsHandling spreads the failures, so that the first copies are not confirmed, and the later ones refused.
 func (a *failingApp) IsHandling(m stockclient.Message) bool {
+	if !a.spreads {
+		return a.Now() < a.failsFrom+int64(listenerFailsFor)
+	}
 	return a.Now() < a.failsFrom+min(m.Offset*int64(time.Second), int64(listenerFailsFor))
 }
 
