@@ -62,11 +62,14 @@ const positionUnknown = "the consumer may not have begun at its group's offset, 
 // movePull answers with code 21. It logs the move unless an operator has asked for it.
 func (cs *Service) movePull(q *pullQuery, v position.Verdict) {
 	if v.Reason != position.Reset {
-		why := "its consumer would skip messages"
-		if v.Reason == position.LostTail {
+		var why string
+		switch v.Reason {
+		case position.LostTail:
 			why = "it may have read messages that this master lacks"
-		} else if v.Reason == position.LostRetry {
+		case position.LostRetry:
 			why = "its C++ consumer may have lost the retry of a failed message"
+		default:
+			why = "its consumer would skip messages"
 		}
 		cs.env.Emit(event.Event{Kind: event.ConsumerMoved, Text: fmt.Sprintf(
 			"group %s goes back from offset %d to %d in queue %d of %s: %s", q.group, q.offset, v.Target, q.key.ID, q.key.Topic, why)})
