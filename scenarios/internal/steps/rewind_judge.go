@@ -27,7 +27,7 @@ type rewindWorld interface {
 	judged()
 	// replaced reports a broker that answers as master although a later epoch of its group has served.
 	replaced(broker string) bool
-	// fearsRevert reports a master since whose start no other broker of its group has begun to serve.
+	// fearsRevert is judge.FearsRevert.
 	fearsRevert(broker string) bool
 	// stored is the broker's offset of the members for a queue, or -1.
 	stored(broker string, queue int32) int64
@@ -37,17 +37,7 @@ type rewindRun struct{ *harness.Run }
 
 func (r rewindRun) exempt(e judge.Exemption) { judge.Exempt(r.Judge, e) }
 
-func (r rewindRun) fearsRevert(broker string) (fears bool) {
-	for _, e := range r.Judge.Events {
-		switch {
-		case e.Kind == event.Started && e.Node == broker:
-			fears = true
-		case e.Kind == event.Serving && e.Node != broker && setup.GroupOf(e.Node) == setup.GroupOf(broker):
-			fears = false
-		}
-	}
-	return fears && r.Judge.Answering(broker) > 1
-}
+func (r rewindRun) fearsRevert(broker string) bool { return judge.FearsRevert(r.Judge, broker) }
 
 func (r rewindRun) judged() { r.Judge.Checks.Made(checker.MoveBack) }
 

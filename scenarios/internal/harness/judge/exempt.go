@@ -1,6 +1,10 @@
 package judge
 
-import "lockstep/checker"
+import (
+	"lockstep/checker"
+	"lockstep/internal/event"
+	"lockstep/scenarios/internal/harness/setup"
+)
 
 // Exemption names a check that a judge has left out for a reason inside the fault model. Unlike an
 // excuse, a strict world may have one. A report counts each among its marks.
@@ -36,4 +40,17 @@ var exemptsFrom = map[Exemption]checker.Check{
 func Exempt(j *Judge, x Exemption) {
 	j.Marks[string(x)]++
 	j.Checks.Skips(exemptsFrom[x], true)
+}
+
+// FearsRevert reports a master that has a predecessor, and since whose start no other broker of its group has begun to serve.
+func FearsRevert(j *Judge, master string) (fears bool) {
+	for _, e := range j.Events {
+		switch {
+		case e.Kind == event.Started && e.Node == master:
+			fears = true
+		case e.Kind == event.Serving && e.Node != master && setup.GroupOf(e.Node) == setup.GroupOf(master):
+			fears = false
+		}
+	}
+	return fears && j.Answering(master) > 1
 }

@@ -217,9 +217,14 @@ func (m *member) checkNoRepeat(q *stockclient.Queue, move *wire.PullResponse) {
 		return
 	}
 	troubled := slices.ContainsFunc(g.Resolve("@brokers/a"), func(name string) bool { return g.Truth.Troubled(name, q.TakenAt) })
-	if g.history.mayHaveLostRetry(m.Client, q, troubled) {
+	slavesServe := slices.ContainsFunc(g.Resolve("@brokers/a"), func(name string) bool { return g.Setup.View().Broker(name).SlaveReadEnable })
+	masters := g.history.masters
+	switch {
+	case g.history.mayHaveLostRetry(m.Client, q, troubled):
 		judge.Exempt(g.Judge, judge.LostRetry)
-	} else {
+	case slavesServe && len(masters) > 0 && judge.FearsRevert(g.Judge, masters[len(masters)-1].node):
+		judge.Exempt(g.Judge, judge.ReadAtSlave)
+	default:
 		g.Fail(positionJudge, "repeat", "a %s member goes back from offset %d to %d of queue %d, although it has begun at the group's offset",
 			m.Client.Name, q.Position, move.NextBeginOffset, q.ID)
 	}
