@@ -64,8 +64,9 @@
 //   - A consumer may spin if maxHeldPulls is below 100, or polls are held for 50 ms at most.
 //   - A broker that answers as master after a later epoch has served may move a consumer back from beyond
 //     its visible end: with code 21, to the target of Q6. That never excuses a skip.
-//   - The first master after a restart of its whole group may send a watcher back with code 20, from an offset to which
-//     only a slave has taken it. With slaveReadEnable, it may move a member back. It cannot tell the restart from a revert (Q4).
+//   - With slaveReadEnable, the first master after a restart of its whole group may move a member back, and send a watcher
+//     back with code 20. It cannot tell the restart from a revert, nor what a slave has served (Q4). A classic master may
+//     send a watcher back too, if its claim was broken or another broker was master before.
 //   - Wiped controllers may elect an epoch again, if no broker has begun to lead it or a later one, and
 //     no running broker has heard of it.
 //   - A name server may name an earlier master again, if no registration with a later epoch has reached it

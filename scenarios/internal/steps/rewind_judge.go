@@ -6,6 +6,7 @@ import (
 	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/node"
+	"lockstep/node/broker"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness"
 	"lockstep/scenarios/internal/harness/judge"
@@ -15,7 +16,7 @@ import (
 
 // JudgeRewinds demands that no broker sends a watcher or a member of the workload "group" back. It needs a run in
 // which nothing that was read is lost. A replaced master cannot know better, so its move under Q6 is a counted
-// exemption. So is a watcher's return from a slave to a master that must fear a revert (Q4). Whether a move skips
+// exemption. So is a watcher's move at a restarted master that cannot trust what it has served (Q4). Whether a move skips
 // a message is for the workload's own judge, which knows no such exemption.
 func JudgeRewinds(r *harness.Run) { r.World.Observe(newRewindJudge(rewindRun{r})) }
 
@@ -27,8 +28,8 @@ type rewindWorld interface {
 	judged()
 	// replaced reports a broker that answers as master although a later epoch of its group has served.
 	replaced(broker string) bool
-	// fearsRevert is judge.FearsRevert.
-	fearsRevert(broker string) bool
+	// doubtsOwnAnswers reports a master that cannot trust a position just because it has served that far (Q4).
+	doubtsOwnAnswers(broker string) bool
 	// stored is the broker's offset of the members for a queue, or -1.
 	stored(broker string, queue int32) int64
 }
@@ -37,7 +38,15 @@ type rewindRun struct{ *harness.Run }
 
 func (r rewindRun) exempt(e judge.Exemption) { judge.Exempt(r.Judge, e) }
 
-func (r rewindRun) fearsRevert(broker string) bool { return judge.FearsRevert(r.Judge, broker) }
+func (r rewindRun) doubtsOwnAnswers(name string) bool {
+	ofGroup := func(e event.Event) bool { return setup.GroupOf(e.Node) == setup.GroupOf(name) }
+	slavesServe := r.Judge.Count(event.Started, func(e event.Event) bool {
+		return ofGroup(e) && setup.IsBroker(e.Node) && r.Setup.View().Broker(e.Node).SlaveReadEnable
+	})
+	signsOfLoss := r.Judge.Count(event.ClaimBroken, func(e event.Event) bool { return e.Node == name }) +
+		r.Judge.Count(event.Serving, func(e event.Event) bool { return ofGroup(e) && e.Node != name })
+	return judge.FearsRevert(r.Judge, name) && (slavesServe > 0 || r.Setup.Mode == broker.ModeClassic && signsOfLoss > 0)
+}
 
 func (r rewindRun) judged() { r.Judge.Checks.Made(checker.MoveBack) }
 
@@ -75,6 +84,7 @@ type judgedPull struct {
 // relayedMove is a move that a forwarding broker has got from another. It was judged when it left that one.
 type relayedMove struct {
 	broker string
+	code   int32
 	target int64
 }
 
@@ -83,16 +93,10 @@ type rewindJudge struct {
 	world   rewindWorld
 	asked   map[pullID]judgedPull
 	relayed map[relayedMove]int
-	served  map[servedQueue]int64 // the highest next offset that a watcher was told
-}
-
-type servedQueue struct {
-	broker string
-	queue  int32
 }
 
 func newRewindJudge(w rewindWorld) *rewindJudge {
-	return &rewindJudge{world: w, asked: map[pullID]judgedPull{}, relayed: map[relayedMove]int{}, served: map[servedQueue]int64{}}
+	return &rewindJudge{world: w, asked: map[pullID]judgedPull{}, relayed: map[relayedMove]int{}}
 }
 
 // OnDeliver implements sim.Observer.
@@ -120,11 +124,11 @@ func (j *rewindJudge) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 }
 
 func (j *rewindJudge) noteRelayed(to string, f *wire.Frame) {
-	if f.Head.Code != wire.CodePullOffsetMoved {
+	if f.Head.Code != wire.CodePullOffsetMoved && f.Head.Code != wire.CodePullRetryImmediately {
 		return
 	}
 	if h, err := f.PullResponse(); err == nil {
-		j.relayed[relayedMove{to, h.NextBeginOffset}]++
+		j.relayed[relayedMove{to, f.Head.Code, h.NextBeginOffset}]++
 	}
 }
 
@@ -142,23 +146,19 @@ func (j *rewindJudge) OnSend(from string, s node.SessionID, f *wire.Frame) {
 		return
 	}
 	h, err := f.PullResponse()
-	at := servedQueue{from, pull.queue}
 	if err != nil || h.NextBeginOffset >= pull.offset {
-		if !pull.push {
-			j.served[at] = max(j.served[at], h.NextBeginOffset)
-		}
 		j.world.judged()
 		return
 	}
-	moved, move := f.Head.Code == wire.CodePullOffsetMoved, relayedMove{from, h.NextBeginOffset}
+	moved, move := f.Head.Code == wire.CodePullOffsetMoved, relayedMove{from, f.Head.Code, h.NextBeginOffset}
 	switch {
-	case moved && j.relayed[move] > 0:
+	case j.relayed[move] > 0:
 		j.relayed[move]--
 	case moved && pull.push && f.Head.Remark == wire.RemarkOffsetReset: // Q4 also moves members if nothing was lost
 	case moved && j.world.replaced(from) && j.followsRule(from, pull, h.MaxOffset, h.NextBeginOffset):
 		j.world.exempt(judge.ReplacedMaster)
-	case f.Head.Code == wire.CodePullRetryImmediately && !pull.push && j.served[at] < pull.offset && j.world.fearsRevert(from):
-		j.world.exempt(judge.ReadAtSlave)
+	case f.Head.Code == wire.CodePullRetryImmediately && !pull.push && j.world.doubtsOwnAnswers(from):
+		j.world.exempt(judge.RestartedMaster)
 	default:
 		j.world.Fail("offsets", "moved-back", "%s sends a consumer from offset %d back to %d: %s", from, pull.offset, h.NextBeginOffset, f.Head.Remark)
 	}

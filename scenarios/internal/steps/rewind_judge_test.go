@@ -11,12 +11,12 @@ import (
 // splitGroup has the replaced master a1 and its successor a2. Both store the offset 2.
 type splitGroup struct{ verdict string }
 
-func (g *splitGroup) Fail(_, name, _ string, _ ...any) { g.verdict += name }
-func (g *splitGroup) exempt(judge.Exemption)           { g.verdict += "exempt" }
-func (*splitGroup) fearsRevert(broker string) bool     { return broker == "a4" }
-func (*splitGroup) judged()                            {}
-func (*splitGroup) replaced(broker string) bool        { return broker == "a1" }
-func (*splitGroup) stored(string, int32) int64         { return 2 }
+func (g *splitGroup) Fail(_, name, _ string, _ ...any)  { g.verdict += name }
+func (g *splitGroup) exempt(judge.Exemption)            { g.verdict += "exempt" }
+func (*splitGroup) doubtsOwnAnswers(broker string) bool { return broker == "a4" }
+func (*splitGroup) judged()                             {}
+func (*splitGroup) replaced(broker string) bool         { return broker == "a1" }
+func (*splitGroup) stored(string, int32) int64          { return 2 }
 
 // Each pull is at offset 9 with the progress 4. The queue ends at 6.
 func TestRewindJudge(t *testing.T) {
@@ -56,19 +56,5 @@ func TestRewindJudge(t *testing.T) {
 		if world.verdict != c.want {
 			t.Errorf("%s: verdict = %q, want %q", name, world.verdict, c.want)
 		}
-	}
-}
-
-func TestARestartedMasterMayNotTakeBackWhatItHasServed(t *testing.T) {
-	world := &splitGroup{}
-	j := newRewindJudge(world)
-	for _, step := range [][2]int64{{6, 9}, {9, 6}} {
-		pull := wire.NewRequest(wire.ReqPull, 7, &wire.PullRequest{ConsumerGroup: setup.WatchGroup, Topic: setup.Topic, QueueOffset: step[0]}, nil)
-		answer := wire.NewResponse(&pull.Head, wire.CodePullRetryImmediately, &wire.PullResponse{NextBeginOffset: step[1], MaxOffset: 9}, nil)
-		j.OnDeliver("a4", 1, &pull)
-		j.OnSend("a4", 1, &answer)
-	}
-	if world.verdict != "moved-back" {
-		t.Errorf("verdict = %q, want moved-back", world.verdict)
 	}
 }

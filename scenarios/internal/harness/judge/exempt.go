@@ -19,7 +19,7 @@ const (
 	PullNotHeld     Exemption = "exempt: long poll that the settings do not hold"
 	ReplacedMaster  Exemption = "exempt: move back at a replaced master"
 	LostRetry       Exemption = "exempt: move back of a C++ member that has reconnected"
-	ReadAtSlave     Exemption = "exempt: return from a slave after a restart of the group"
+	RestartedMaster Exemption = "exempt: move back at a restarted master"
 	ExpiredEpoch    Exemption = "exempt: route to an earlier master after an expiry"
 )
 
@@ -32,7 +32,7 @@ var exemptsFrom = map[Exemption]checker.Check{
 	PullNotHeld:     checker.PullSpin,
 	ReplacedMaster:  checker.MoveBack,
 	LostRetry:       checker.MoveBack,
-	ReadAtSlave:     checker.MoveBack,
+	RestartedMaster: checker.MoveBack,
 	ExpiredEpoch:    checker.RouteEpoch,
 }
 

@@ -223,7 +223,7 @@ func (m *member) checkNoRepeat(q *stockclient.Queue, move *wire.PullResponse) {
 	case g.history.mayHaveLostRetry(m.Client, q, troubled):
 		judge.Exempt(g.Judge, judge.LostRetry)
 	case slavesServe && len(masters) > 0 && judge.FearsRevert(g.Judge, masters[len(masters)-1].node):
-		judge.Exempt(g.Judge, judge.ReadAtSlave)
+		judge.Exempt(g.Judge, judge.RestartedMaster)
 	default:
 		g.Fail(positionJudge, "repeat", "a %s member goes back from offset %d to %d of queue %d, although it has begun at the group's offset",
 			m.Client.Name, q.Position, move.NextBeginOffset, q.ID)
