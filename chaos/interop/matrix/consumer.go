@@ -23,7 +23,7 @@ func (c *cell) subscribers() []string {
 // readsInOrderByGroup says whether the group's FIFO flag, and not the client, asks for order.
 func (c *cell) readsInOrderByGroup() bool { return c.op == driver.Push && c.topicType == fifo }
 
-// losesFailures names the cells that known.go lists for a failed message alone.
+// losesFailures names the cells that exceptions.go lists for a failed message alone.
 // Their listeners fail nothing during an event, so that this loss hides no other.
 func (c *cell) losesFailures() bool {
 	return c.client == driver.Go && c.op == driver.Pull

@@ -10,6 +10,6 @@
 //   - stage.go: The course of one run.
 //   - members.go, consumer.go, producer.go: The applications.
 //   - verdict.go: Asks checker.Subscriptions, the judge that the simulator's applications have too.
-//   - known.go: The exceptions, and the faults that are not fixed yet.
+//   - exceptions.go: The defects of clients that no broker can make up for.
 //   - page.go: Writes docs/reference/client-matrix.md.
 package main

@@ -178,17 +178,13 @@ func (o options) playAll(ctx context.Context) error {
 	}
 	jobs.Wait()
 	all := slices.Concat(results...)
-	whole := o.series == "" && o.pairs == 0 && o.cells == "" && len(strings.Fields(o.clients)) == len(driver.Clients)
-	if whole {
-		errs = append(errs, checkKnown(all))
-	}
 	if o.page != "" {
 		errs = append(errs, writePage(o.page, names, all))
 	}
 	return errors.Join(errs...)
 }
 
-// report prints what a series has shown. It fails if a cell has a finding that known.go does not list.
+// report prints what a series has shown. It fails if a cell has a finding that exceptions.go does not list.
 func report(name string, results []result, took time.Duration, dir string) error {
 	var lines strings.Builder
 	failed, listed, owed := 0, 0, 0
@@ -205,7 +201,7 @@ func report(name string, results []result, took time.Duration, dir string) error
 			listed++
 		}
 	}
-	fmt.Printf("%s: %d cells, %d messages owed, %d failed, %d with a listed fault or exception, %.0f s\n%s", name, len(results), owed, failed, listed, took.Seconds(), &lines)
+	fmt.Printf("%s: %d cells, %d messages owed, %d failed, %d with an exception, %.0f s\n%s", name, len(results), owed, failed, listed, took.Seconds(), &lines)
 	if failed > 0 {
 		return fmt.Errorf("%s: %d cells failed; the ledger and the logs are in %s", name, failed, dir)
 	}

@@ -72,18 +72,6 @@ func TestACellThatSawNothingFails(t *testing.T) {
 	}
 }
 
-func TestAFaultThatNoCellShowsFails(t *testing.T) {
-	defer func(listed []known) { faults = listed }(faults)
-	faults = []known{{Name: "stored-late", Cells: `partition \S+ stored-late`}, {Name: "fixed", Cells: `\S+ \S+ never-arrives`}}
-	shown := []result{{Events: "partition", Cell: "go-2.1.2/direct/keyed", Findings: []checker.Finding{{Name: "stored-late"}}}}
-	text := checkKnown(shown).Error()
-	for _, k := range faults {
-		if strings.Contains(text, " "+k.Name+" ") == (k.Name == "stored-late") {
-			t.Errorf("%s: %s", k.Name, text)
-		}
-	}
-}
-
 func TestDrawnPairsCanBePlayed(t *testing.T) {
 	pairs := drawPairs(7, 200)
 	if !slices.Equal(pairs, drawPairs(7, 200)) || slices.Equal(pairs, drawPairs(8, 200)) {

@@ -25,11 +25,11 @@ type table struct {
 
 func writePage(file string, names []string, results []result) error {
 	page := struct {
-		Cells              int
-		Events             [][2]string
-		Tables             []table
-		Exceptions, Faults []known
-	}{Cells: len(results), Exceptions: exceptions, Faults: slices.Concat(faults, rareFaults)}
+		Cells      int
+		Events     [][2]string
+		Tables     []table
+		Exceptions []exception
+	}{Cells: len(results), Exceptions: exceptions}
 	for _, e := range events {
 		page.Events = append(page.Events, [2]string{e.name, e.text})
 	}
