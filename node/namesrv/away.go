@@ -132,3 +132,19 @@ func (n *NameServer) awayQueues(topic string) (away []wire.QueueData) {
 }
 
 func byGroupName(a, b wire.QueueData) int { return strings.Compare(a.BrokerName, b.BrokerName) }
+
+// keyedElsewhere lists in order the keyed topics of a group's cluster that are not among its own, which are in order too.
+func (n *NameServer) keyedElsewhere(g *group, own []string) (topics []string) {
+	for name, entry := range n.rosters.current { // tidy:unordered sorted below
+		if name == g.name || entry.Cluster != g.cluster {
+			continue
+		}
+		for topic := range entry.Keyed { // tidy:unordered sorted below
+			if _, has := slices.BinarySearch(own, topic); !has {
+				topics = append(topics, topic)
+			}
+		}
+	}
+	slices.Sort(topics)
+	return slices.Compact(topics)
+}

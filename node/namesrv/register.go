@@ -66,7 +66,7 @@ func (n *NameServer) register(s *session, f *wire.Frame) answer {
 	if r.head.BrokerID == masterRole {
 		n.noteKeyedTopics(g, r)
 	}
-	return n.registered(g, r)
+	return n.registered(g, r, wire.ClientOf(&f.Head))
 }
 
 // readRegistration decodes and checks what can be checked without the table.
@@ -347,15 +347,19 @@ func (n *NameServer) applyTopics(m *member, r *registration, newVersion bool) {
 }
 
 // registered answers a taken registration: a slave learns its master.
-func (n *NameServer) registered(g *group, r *registration) answer {
+func (n *NameServer) registered(g *group, r *registration, from *wire.Client) answer {
 	var h wire.RegisterBrokerResponse
 	if master := g.slot(masterRole); master != nil && r.head.BrokerID != masterRole {
 		h.HAServerAddr, h.MasterAddr = master.haAddr, master.addr
 	}
 	a := success()
 	a.ext = wire.EncodeExt(&h)
-	if order := n.config.namespace(orderTopicConfig); len(order) > 0 {
-		return a.withBody(&wire.KVTable{Table: order})
+	body := wire.Registered{KVTable: wire.KVTable{Table: n.config.namespace(orderTopicConfig)}}
+	if whole := len(r.names) > 1; whole && from == wire.Lockstep {
+		body.KeyedElsewhere = n.keyedElsewhere(g, r.names)
+	}
+	if len(body.Table)+len(body.KeyedElsewhere) > 0 {
+		return a.withBody(&body)
 	}
 	return a
 }

@@ -46,6 +46,13 @@ type KVTable struct {
 	Table map[string]string `json:"table"`
 }
 
+// Registered is the body of the answer to code 103.
+type Registered struct {
+	KVTable
+	// KeyedElsewhere lists in order the FIFO and MIXED topics that only other groups of the cluster have. Only Lockstep's brokers get it.
+	KeyedElsewhere []string `json:"lsKeyedElsewhere,omitempty"`
+}
+
 // TopicList is the body of code 206 and its relatives.
 type TopicList struct {
 	BrokerAddr string   `json:"brokerAddr,omitempty"`

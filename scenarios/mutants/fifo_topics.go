@@ -60,6 +60,12 @@ var _ = add(
 		File: "node/namesrv/route.go", Old: "if client.ReversesGroups {", New: "if false {",
 		Plan: "selector-polls-during-an-outage",
 	},
+	Mutant{
+		Name: "failed-lookup-spreads-a-fifo-topic", Rule: "FIFO keys",
+		Why:  "a producer whose first lookup has timed out creates a FIFO topic on a further broker group, and its keys move for good",
+		File: "node/namesrv/register.go", Old: "whole && from == wire.Lockstep", New: "whole && from == nil",
+		Drills: []string{"M-auto-create"},
+	},
 	// TestATopicCostsTheSameAmongTenTimesAsMany
 	Mutant{
 		Name: "each-fifo-topic-saves-all", Rule: "name server file",

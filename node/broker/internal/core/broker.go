@@ -110,6 +110,7 @@ func (b *broker) connect() {
 	b.produce.Connect(&b.o, &b.env, log, &b.metadata, b.consumers(), &b.repeats, produce.Holders{Store: &b.pending, Timers: &b.timers, Transactions: &b.transactions})
 	b.sends.Connect(&b.o, &b.env, log, &b.produce, sendRouter{b})
 	b.produce.ConnectQueue(&b.sends, sendRouter{b})
+	b.produce.ConnectRoutes(&b.routes)
 	b.pending.ConnectWindow(&b.sends)
 	b.locks.Connect(&b.o, &b.env, log, &b.metadata, &b.produce)
 	b.members.Connect(&b.o, &b.env, &b.metadata, &b.consume)

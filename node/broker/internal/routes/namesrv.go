@@ -26,6 +26,8 @@ type Registration struct {
 	ns       namesrvs
 	lookups  []lookup            // oldest first
 	masterAt func(haAddr string) // set in classic mode, see Unfenced
+
+	keyedElsewhere map[string][]string // by name server, in order
 }
 
 // Connect sets what this part works with. It comes before any other call.
@@ -61,6 +63,7 @@ type namesrvConn struct {
 	// outdated says that the whole table follows the open call's answer. A table for each
 	// change would keep a slow name server from ever catching up.
 	outdated bool
+	whole    bool // the open call has the whole table
 }
 
 // Encoding the table takes the broker's loop, and reading it the name server's. After a large one they rest
@@ -149,6 +152,7 @@ func (rg *Registration) registerWith(c *namesrvConn) {
 		}
 	}
 	rg.send(c, n.body)
+	c.whole = true
 }
 
 // registerUpdate sends one changed topic to the name servers that have the rest of the table.
@@ -169,6 +173,7 @@ func (rg *Registration) registerUpdate(update wire.TopicConfigWrapper) {
 
 func (rg *Registration) send(c *namesrvConn, body []byte) {
 	c.call.Begin(rg.env.NextOpaque(), c.Session, rg.env.Now.Mono)
+	c.whole = false
 	c.Ask(rg.env.Now.Mono)
 	rg.env.Request(c.Session, c.call.Opaque, wire.ReqRegisterBroker, wire.RegisterBrokerRequest{
 		BrokerName: rg.o.BrokerName, BrokerAddr: rg.o.Address, ClusterName: rg.o.BrokerClusterName, HAServerAddr: rg.o.HAAddress,
@@ -189,6 +194,9 @@ func (rg *Registration) registerAnswered(c *namesrvConn, f *wire.Frame) {
 	c.takesUpdates = c.registered && wire.ClientOf(&f.Head) == wire.Lockstep
 	rg.env.UplinkAnswered(&c.Uplink, f, rg.store.BrokerID(), "namesrvAddr", "name server")
 	rg.learnMaster(f)
+	if c.takesUpdates && c.whole {
+		rg.learnKeyedTopics(c, f)
+	}
 	if !c.registered {
 		c.Next = min(c.Next, rg.env.Now.Mono.Add(rg.o.RedialPause))
 	} else if c.outdated {
