@@ -26,6 +26,13 @@ var _ = add(
 		Drills: firstPullDrills,
 	},
 	Mutant{
+		Name: "restarted-broadcaster-repeats", Rule: "Q4",
+		Why:  "a broadcaster that restarts soon after all brokers have repeats what it has read since",
+		File: positionPart + "losttail.go",
+		Old:  "\t\tt.tail.noteReached(p, next)\n", New: "",
+		Drills: firstPullDrills,
+	},
+	Mutant{
 		Name: "vip-channel-begins-at-the-end", Rule: "Q7",
 		Why:  "a pull consumer with vipChannelEnabled skips what was sent between two runs",
 		File: positionPart + "pull.go",

@@ -143,13 +143,13 @@ func TestInitAgain(t *testing.T) {
 	if err := os.MkdirAll(inTheWay, 0o750); err != nil {
 		t.Fatal(err)
 	}
-	if err := h.initialise("n0", []string{"n0"}); err == nil {
+	if err := h.initialise("c0", "n0", []string{"n0"}); err == nil {
 		t.Fatal("a node begins without its file")
 	}
 	if err := os.Remove(inTheWay); err != nil {
 		t.Fatal(err)
 	}
-	if err := h.initialise("n0", []string{"n0"}); err != nil {
+	if err := h.initialise("c0", "n0", []string{"n0"}); err != nil {
 		t.Fatal(err)
 	}
 	h.box.put(fact{kind: factStop})

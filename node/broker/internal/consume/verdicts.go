@@ -16,7 +16,7 @@ func (q *pullQuery) position() *position.Pull {
 	from := position.Origin{Session: q.session, Forwarded: q.forwarded}
 	return &position.Pull{
 		Origin: from, Queue: q.groupQueue(), Offset: q.offset, Progress: q.progress,
-		Broadcast: q.broadcast || q.ofBroadcaster, OfMember: q.ofMember, Habits: habitsOf(q.client),
+		Broadcast: q.broadcast || q.broadcaster != 0, Broadcaster: q.broadcaster, OfMember: q.ofMember, Habits: habitsOf(q.client),
 	}
 }
 

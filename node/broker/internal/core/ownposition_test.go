@@ -75,6 +75,18 @@ func TestRunningPullConsumerIsToldItsTrueLag(t *testing.T) {
 	}
 }
 
+func TestAnApplicationThatAsksByItselfIsToldTheTrueEnd(t *testing.T) {
+	for name, subscriptions := range map[string][]wire.SubscriptionData{"assign": nil, "DefaultMQPullConsumer": {sub("T", "*", 0)}} {
+		m := newSecondRunBench(t).join(3, "*", polls)
+		m.leave()
+		m.data.Subscriptions = subscriptions
+		m.h.ok(m.beat())
+		if end := m.ask(wire.ReqQueryConsumerOffset, wire.ReqGetMaxOffset); end != "5" {
+			t.Errorf("%s: it is told the end %s, want 5", name, end)
+		}
+	}
+}
+
 func TestPullConsumerIsSentBackUntilItFollows(t *testing.T) {
 	m := newSecondRunBench(t).join(3, "*", polls)
 	m.ask(wire.ReqQueryConsumerOffset, wire.ReqGetMaxOffset)

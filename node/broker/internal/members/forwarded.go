@@ -56,6 +56,18 @@ func (m *Member) describe(topic string) wire.Member {
 	return m.AsReader(row)
 }
 
+// BroadcasterID is a hash of the id of the member, or else of the one that a forwarder has named. It is 0 unless that one
+// broadcasts. Both may be nil.
+func (m *Member) BroadcasterID(named *wire.Member) uint64 {
+	switch {
+	case m != nil && m.Broadcasts:
+		return m.idHash
+	case m == nil && named != nil && named.Broadcasts:
+		return named.Client
+	}
+	return 0
+}
+
 // AsReader names the member together with one of its subscriptions.
 func (m *Member) AsReader(row *Row) wire.Member {
 	return wire.Member{

@@ -10,7 +10,7 @@ import (
 
 const (
 	lostTailTime = 5 * time.Minute
-	// maxServedQueues bounds lostTail.served and lostTail.starts.
+	// maxServedQueues bounds each map of lostTail but its ends.
 	maxServedQueues = 1 << 18
 )
 
@@ -22,6 +22,21 @@ type lostTail struct {
 	ends   map[commitlog.QueueKey]int64 // at the promotion
 	served map[metadata.GroupQueue]int64
 	starts map[metadata.GroupQueue]int64
+	// reached is how far each broadcaster has come from a certain position. It may restart, and resume there.
+	reached map[broadcasterQueue]int64
+}
+
+type broadcasterQueue struct {
+	client uint64
+	queue  metadata.GroupQueue
+}
+
+// noteReached follows a trusted connection to an offset.
+func (t *lostTail) noteReached(p *Pull, offset int64) {
+	k := broadcasterQueue{p.Broadcaster, p.Queue}
+	if was, known := t.reached[k]; p.Broadcaster != 0 && offset > was && (known || len(t.reached) < maxServedQueues) {
+		t.reached[broadcasterQueue{p.Broadcaster, detached(p.Queue)}] = offset // an assignment replaces the key too
+	}
 }
 
 func (t *lostTail) setServed(k metadata.GroupQueue, end int64) {
@@ -71,8 +86,12 @@ func (t *Tracker) CheckLostTail(p *Pull) (v Verdict, doubted bool) {
 		return Verdict{Action: Pass}, false
 	}
 	e := t.evidenceOf(p)
-	e.ofMember, e.chosen = p.OfMember, t.choseOffset(p)
+	e.ofMember = p.OfMember
+	e.chosen = t.choseOffset(p) || p.Offset <= t.tail.reached[broadcasterQueue{p.Broadcaster, p.Queue}]
 	r := decide(doubtedPull, e)
+	if r.ruling == trust {
+		t.tail.noteReached(p, p.Offset)
+	}
 	t.tail.setServed(p.Queue, e.servedAfterDoubt())
 	if r.ruling == trust || r.ruling == rewind { // An application that keeps its own offsets may insist.
 		t.trust(p.Session, p.Queue)
@@ -83,8 +102,12 @@ func (t *Tracker) CheckLostTail(p *Pull) (v Verdict, doubted bool) {
 
 // Served follows an answer that takes a consumer forward to next without moving it.
 func (t *Tracker) Served(p *Pull, next int64) {
-	if t.tail.ends != nil {
-		t.tail.setServed(p.Queue, t.evidenceOf(p).servedAfterAnswer(next))
+	if t.tail.ends == nil {
+		return
+	}
+	t.tail.setServed(p.Queue, t.evidenceOf(p).servedAfterAnswer(next))
+	if t.records.get(p.Session, p.Queue).trusted {
+		t.tail.noteReached(p, next)
 	}
 }
 

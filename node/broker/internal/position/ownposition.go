@@ -45,8 +45,10 @@ func (t *Tracker) toldNoOffset(s node.SessionID, c *Consumer, k metadata.GroupQu
 		return
 	}
 	next := record{choice: undecided}
-	// One that has pulled here before only wants to know its lag.
-	if start := t.startFor(c, k); start != metadata.NoOffset && c.Registered && !r.lowestPull.known && !t.members.SeveralGroupsOn(s) {
+	// Only a subscription with a version is a client's own, which then asks by itself. With DefaultMQPullConsumer or assign(),
+	// or after a first pull, it is the application that asks, perhaps for its lag or to seek.
+	byClient := c.Reader.Version > 0 && !r.lowestPull.known && !t.members.SeveralGroupsOn(s)
+	if start := t.startFor(c, k); start != metadata.NoOffset && byClient {
 		next.nextEnd = some(start)
 	}
 	t.records.setChoice(s, k.Topic, k.Queue, next)

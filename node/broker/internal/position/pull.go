@@ -13,6 +13,8 @@ type Pull struct {
 	Progress  int64 // see ProgressOf
 	Broadcast bool  // its member broadcasts, or it relies on the subscription of a broadcasting group
 	OfMember  bool  // its consumer has sent a heartbeat on this connection, or a forwarder has named it
+	// Broadcaster is a hash of that consumer's client id if it broadcasts, and otherwise 0.
+	Broadcaster uint64
 	Habits
 }
 

@@ -161,7 +161,7 @@ type evidence struct {
 	ownLog   bool  // see Promotion
 	served   int64 // see servedAfterAnswer
 	ofMember bool  // see Pull
-	chosen   bool  // see Tracker.choseOffset
+	chosen   bool  // its consumer has asked for the position, or has reached it under this master
 }
 
 const (

@@ -68,11 +68,12 @@ func (t *Tracker) RoleChanged() {
 func (t *Tracker) Promoted(now node.Time, p Promotion) {
 	if p.MayLackTail {
 		t.tail = lostTail{
-			until:  now.Add(lostTailTime),
-			ownLog: p.OwnLog,
-			ends:   t.broker.QueueEnds(),
-			served: map[metadata.GroupQueue]int64{},
-			starts: map[metadata.GroupQueue]int64{},
+			until:   now.Add(lostTailTime),
+			ownLog:  p.OwnLog,
+			ends:    t.broker.QueueEnds(),
+			served:  map[metadata.GroupQueue]int64{},
+			starts:  map[metadata.GroupQueue]int64{},
+			reached: map[broadcasterQueue]int64{},
 		}
 	}
 	if !p.FirstMaster {

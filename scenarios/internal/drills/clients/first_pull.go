@@ -20,6 +20,7 @@ const (
 	revertedPull        harness.Variant = "reverted-pull"
 	revertedBroadcaster harness.Variant = "reverted-broadcaster"
 	seeksAfterRestart   harness.Variant = "seek"
+	broadcasterRestarts harness.Variant = "restarted-broadcaster"
 	vipChannel          harness.Variant = "vip-channel"
 	newGoFilter         harness.Variant = "new-go-filter"
 
@@ -42,9 +43,10 @@ var firstPull = steps.Fixed(steps.Scripted(25*time.Second, firstPullScript, harn
 	ID: "M-first-pull", Name: "first-pull", Brief: "A connection's first pull skips nothing",
 	Economy: harness.Frugal,
 	Story: "In the variants reverted-*, all brokers restart, and a consumer returns with an offset that this log had not reached, " +
-		"as after a revert to a snapshot. In seek, it has chosen that offset. In vip-channel, a pull consumer asks for the end on " +
+		"as after a revert to a snapshot. In seek, it has chosen that offset, and in restarted-broadcaster it has reached it on an earlier connection. " +
+		"In vip-channel, a pull consumer asks for the end on " +
 		"a second connection. In new-go-filter, the first pull of a Go consumer with a new filter overtakes its heartbeat.",
-	Variants: []harness.Variant{revertedPush, revertedPull, revertedBroadcaster, seeksAfterRestart, vipChannel, newGoFilter},
+	Variants: []harness.Variant{revertedPush, revertedPull, revertedBroadcaster, seeksAfterRestart, vipChannel, newGoFilter, broadcasterRestarts},
 	Pin:      func(*prng.Source, *harness.Setup) {},
 	Begin: func(r *harness.Run) {
 		harness.State[firstPuller](r).other = r.AddRequester("first-pull-other", func(*wire.Frame) {})
@@ -100,6 +102,11 @@ func firstPullScript(r *harness.Run, _ time.Duration) {
 			c.owed = 2
 			s = append(s, c.ask(own, wire.NewRequest(wire.ReqGetMinOffset, 0, queue, nil)))
 		}
+		if r.Setup.Is(broadcasterRestarts) {
+			c.owed = 2
+			earlier := &wire.PullRequest{ConsumerGroup: consumerGroup, Topic: firstPullTopic, QueueOffset: 1, MaxMsgNums: 1}
+			s = append(s, c.ask(other, c.heartbeat("new")), c.ask(other, wire.NewRequest(wire.ReqPull, 0, earlier, nil)), c.ask(own, c.heartbeat("new")))
+		}
 		s = append(s, pullAt(2))
 	}
 	s.run()
@@ -138,7 +145,7 @@ func (c *firstPuller) heartbeat(id string) wire.Frame {
 	if c.polls {
 		d.ConsumeType = wire.ConsumeActively
 	}
-	if c.r.Setup.Is(revertedBroadcaster) {
+	if c.r.Setup.Is(revertedBroadcaster, broadcasterRestarts) {
 		d.MessageModel = wire.ModelBroadcasting
 	}
 	return wire.NewRequest(wire.ReqHeartbeat, 0, nil, wire.MarshalBody(wire.HeartbeatData{ClientID: id, ConsumerDataSet: []wire.ConsumerData{d}}))
