@@ -19,9 +19,9 @@ var exceptions = []exception{
 	{"cpp-key-retry", `\S+ cpp/\w+/keyed(-one-group)? (key-moves|out-of-order)`,
 		"If an ordered send of the C++ client fails or times out, the client repeats it in the next queue, so its key moves. " +
 			"See `sendAutoRetrySelectImpl` in `DefaultMQProducer.cpp`. The send does not carry its key, so a broker cannot know its queue."},
-	{"cpp-send-back", `\S*(restart|roll|kill|partition|unreachable|outage|reboot)\S* cpp/direct/push/\w+ never-arrives`,
-		"While the C++ client is connecting to a dead broker, it drops its send-backs to all others: `CreateTransport` in `TcpRemotingClient.cpp` " +
-			"gives up on its lock. `sendMessageBack` in `DefaultMQPushConsumer.cpp` only logs the error, and the client commits the failed message " +
+	{"cpp-send-back", `\S*(restart|roll|kill|partition|unreachable|outage|reboot)\S* cpp/direct/push/\w+ never-arrives|\S*outage\S* cpp/proxy/push/\w+ never-arrives`,
+		"The C++ client drops a send-back if another thread holds the lock of its connections, above all while it is connecting to a dead broker. " +
+			"`CreateTransport` in `TcpRemotingClient.cpp` does not wait for that lock. `sendMessageBack` in `DefaultMQPushConsumer.cpp` only logs the error, and the client commits the failed message " +
 			"and its batch. The healthy broker gets no request and loses no connection, so the commit looks like a success."},
 	{"cpp-two-notices", `unreachable\+first-start cpp/direct/ordered/\w+ never-arrives`,
 		"A C++ consumer can hang until its restart if several brokers announce a change of its group at once, as when it reaches them again. " +
