@@ -34,6 +34,9 @@ type rewindWorld interface {
 	stored(broker string, queue int32) int64
 }
 
+// withoutProof are the elections whose winner may lack a tail of the log.
+var withoutProof = []string{event.ElectedUnclean, event.ElectedAllBack, event.ElectedRebuilt}
+
 type rewindRun struct{ *harness.Run }
 
 func (r rewindRun) exempt(e judge.Exemption) { judge.Exempt(r.Judge, e) }
@@ -45,7 +48,10 @@ func (r rewindRun) doubtsOwnAnswers(name string) bool {
 	})
 	signsOfLoss := r.Judge.Count(event.ClaimBroken, func(e event.Event) bool { return e.Node == name }) +
 		r.Judge.Count(event.Serving, func(e event.Event) bool { return ofGroup(e) && e.Node != name })
-	return judge.FearsRevert(r.Judge, name) && (slavesServe > 0 || r.Setup.Mode == broker.ModeClassic && signsOfLoss > 0)
+	_, unclean := r.Judge.First(event.Elected, func(e event.Event) bool {
+		return e.Group == setup.GroupOf(name) && e.Epoch == r.Judge.Answering(name) && slices.Contains(withoutProof, e.Text)
+	})
+	return unclean || judge.FearsRevert(r.Judge, name) && (slavesServe > 0 || r.Setup.Mode == broker.ModeClassic && signsOfLoss > 0)
 }
 
 func (r rewindRun) judged() { r.Judge.Checks.Made(checker.MoveBack) }
