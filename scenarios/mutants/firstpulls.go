@@ -32,6 +32,14 @@ var _ = add(
 		Old:  "\t\tt.tail.noteReached(p, next)\n", New: "",
 		Drills: firstPullDrills,
 	},
+	// TestBroadcasterThatReconnectsBeforeItsFirstPullIsSentBack
+	Mutant{
+		Name: "reconnect-forgets-the-told-end", Rule: "Q7",
+		Why:  "a broadcaster that reconnects between its request for the end and its first pull skips what it is owed",
+		File: positionPart + "reconnects.go",
+		Old:  "earlier == nil || earlier == b", New: "true",
+		Drills: firstPullDrills, Survivor: true,
+	},
 	Mutant{
 		Name: "vip-channel-begins-at-the-end", Rule: "Q7",
 		Why:  "a pull consumer with vipChannelEnabled skips what was sent between two runs",

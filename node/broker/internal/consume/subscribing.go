@@ -34,6 +34,9 @@ func (cs *Service) Entered(group string, m *members.Member, first bool) {
 	if first && !m.Broadcasts && cs.log.IsMaster() {
 		cs.positions.Joined(m.Session, group, m.FromLast)
 	}
+	if first && m.Broadcasts {
+		cs.positions.BroadcasterJoined(m.Session, m.BroadcasterID(nil))
+	}
 	cs.heartbeat.note(cs, group, m)
 }
 

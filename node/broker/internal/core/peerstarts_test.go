@@ -322,6 +322,24 @@ func TestBroadcasterThatTakesAQueueLateGetsWhatWasSentSinceItsHeartbeat(t *testi
 	p.wantBroadcast(m, "a2 a3 a4 a5", wire.ReqGetMaxOffset)
 }
 
+func TestBroadcasterThatReconnectsBeforeItsFirstPullIsSentBack(t *testing.T) {
+	for _, closed := range []bool{false, true} {
+		p := newPair(t)
+		there := p.b.join(2, "*", broadcasts)
+		p.send("a2 a3 a4 a5", 30*time.Second)
+		p.b.ok(there.beat())
+		first := p.a.join(3, "*", broadcasts)
+		first.leave()
+		first.id = there.id
+		p.a.ok(first.beat())
+		first.ask(wire.ReqGetMaxOffset)
+		if closed {
+			p.a.b.SessionDown(p.a.now, first.session, "closed")
+		}
+		p.wantBroadcast(p.a.join(2, "*", broadcasts), "a2 a3 a4 a5")
+	}
+}
+
 // wantBroadcast lets a broadcaster at a ask some questions, and begin at offset 5.
 func (p *pair) wantBroadcast(m *stockMember, want string, asks ...int32) {
 	p.a.t.Helper()

@@ -18,9 +18,10 @@ import (
 // maxBeginnings bounds the notes of all connections.
 const maxBeginnings = 1 << 18
 
-// beginnings is how the consumers on each connection have begun their queues. It lasts as long as the connection.
+// beginnings is how the consumers on each connection have begun their queues. Most of it ends with the connection.
 type beginnings struct {
 	bySession map[node.SessionID]*sessionBeginnings
+	byClient  map[uint64]*sessionBeginnings // each broadcaster's latest connection; see reconnects.go
 	count     int
 }
 
@@ -30,6 +31,7 @@ type sessionBeginnings struct {
 	first map[metadata.GroupQueue]*firstPull
 	// incomplete says that a request had no room, so a first pull may only seem to resume.
 	incomplete bool
+	client     uint64 // the key in byClient, if it has one
 }
 
 // askedPositions is what a connection has asked about a queue.
@@ -71,6 +73,7 @@ func (bs *beginnings) dropSession(s node.SessionID) {
 	if b := bs.bySession[s]; b != nil {
 		bs.count -= len(b.asked) + len(b.first)
 		delete(bs.bySession, s)
+		bs.keepUnusedEnds(b)
 	}
 }
 
