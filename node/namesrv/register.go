@@ -354,7 +354,7 @@ func (n *NameServer) registered(g *group, r *registration, from *wire.Client) an
 	}
 	a := success()
 	a.ext = wire.EncodeExt(&h)
-	body := wire.Registered{KVTable: wire.KVTable{Table: n.config.namespace(orderTopicConfig)}}
+	body := wire.Registered{Table: n.config.namespace(orderTopicConfig)}
 	if whole := len(r.names) > 1; whole && from == wire.Lockstep {
 		body.KeyedElsewhere = n.keyedElsewhere(g, r.names)
 	}

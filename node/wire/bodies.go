@@ -48,7 +48,7 @@ type KVTable struct {
 
 // Registered is the body of the answer to code 103.
 type Registered struct {
-	KVTable
+	Table map[string]string `json:"table"` // as in KVTable
 	// KeyedElsewhere lists in order the FIFO and MIXED topics that only other groups of the cluster have. Only Lockstep's brokers get it.
 	KeyedElsewhere []string `json:"lsKeyedElsewhere,omitempty"`
 }
