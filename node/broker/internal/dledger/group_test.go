@@ -171,6 +171,13 @@ func (g *testGroup) settle(m *testMember) {
 	}
 }
 
+// redial gives the client a new connection to n0. A leader that was replaced refuses sends on the old one.
+func (g *testGroup) redial() *testGroup {
+	g.members[0].broker.SessionDown(g.now, clientSession, "closed")
+	g.members[0].broker.SessionUp(g.now, clientSession, node.Peer{Link: wire.Remoting})
+	return g
+}
+
 // send gives n0 all the bodies at once, and expects one answer code for each.
 func (g *testGroup) send(topic string, want int32, bodies ...[]byte) {
 	g.t.Helper()

@@ -106,7 +106,7 @@ func TestDamagedVoteFileIsRecovered(t *testing.T) {
 		t.Fatal(err)
 	}
 	g.start(1).wantUnready(1, "every member")
-	g.start(2).send("orders", wire.CodeSuccess, body)
+	g.start(2).redial().send("orders", wire.CodeSuccess, body)
 	g.wantConverged()
 }
 
