@@ -83,7 +83,7 @@ func (s observers) IgnoresOrderConf() bool {
 	for _, body := range []string{"first", "second"} {
 		try, result := s.send(body, driver.Awaited)
 		try.write(s.usualAnswer(try))
-		_ = <-result // Only where it was sent matters.
+		s.ignore(<-result)
 		if try.number("queueId")+try.number("e") == 1 {
 			return false
 		}
@@ -106,7 +106,7 @@ func (s observers) ReversesGroups() bool {
 		p.start(driver.Request{Op: driver.Producer})
 		keyed := sendRequest("m", driver.Awaited)
 		keyed.Message.Group = "key"
-		_ = <-p.call(keyed) // Only where it was sent matters.
+		s.ignore(<-p.call(keyed))
 		toSecond[p.await(sends...).to(p.storeHost)] = true
 	}
 	return len(toSecond) == 2
@@ -116,9 +116,9 @@ func (s observers) ReversesGroups() bool {
 func (s observers) UsesDefaultTopicWithoutMaster() bool {
 	s.change(func() { s.brokerID = 1 })
 	s.start(driver.Request{Op: driver.Producer})
-	_ = <-s.call(sendRequest("first", driver.Awaited)) // It fails without a master.
+	s.ignore(<-s.call(sendRequest("first", driver.Awaited)))
 	before := len(s.requests())
-	_ = <-s.call(sendRequest("second", driver.Awaited))
+	s.ignore(<-s.call(sendRequest("second", driver.Awaited)))
 	return slices.ContainsFunc(s.requests()[before:], func(r request) bool { return r.is(wire.ReqGetRoute) && r.field("topic") == "TBW102" })
 }
 

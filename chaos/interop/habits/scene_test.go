@@ -220,3 +220,10 @@ func (s *scene) agree(first, second bool) bool {
 	}
 	return first
 }
+
+// ignore takes the result of a send of which only the destination matters.
+func (s *scene) ignore(err error) {
+	if err != nil {
+		s.t.Log("the send has failed:", err)
+	}
+}
