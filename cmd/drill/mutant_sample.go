@@ -25,7 +25,7 @@ type mutantSample struct {
 func (s *mutantSample) addFlags(c *cobra.Command) {
 	c.Flags().IntVar(&s.size, "generate", 0, "draw `N` mechanical mutants of the machines and the store, and measure how many CI kills")
 	c.Flags().StringSliceVar(&s.stages, "stages", trial.Stages, "the `STAGES` that generated mutants go through; the worlds always run")
-	c.Flags().Uint64Var(&s.seed, "seed", 1, "with --generate: the seed that draws the sample")
+	c.Flags().Uint64Var(&s.seed, "seed", 1, "with --generate: the seed that draws the sample; with --answers: that of the first world")
 	c.Flags().StringSliceVar(&s.only, "generated", nil, "try the generated mutants with these `NAMES`, which a sample's report gives")
 	c.Flags().IntVar(&s.together, "together", 1, "let this many generated survivors share a world: faster, but the rate is an estimate")
 	for _, chooser := range []string{"generate", "generated"} {

@@ -16,7 +16,8 @@ import (
 )
 
 func mutantsCommand() *cobra.Command {
-	var list bool
+	var list, answers bool
+	var tries int
 	var share, explain string
 	var t trial.Trial
 	var sample mutantSample
@@ -30,12 +31,19 @@ fails the command. Needs the repository and Go.
 
 With --generate it draws mechanical mutants instead, and reports how many of them CI kills: with its
 random worlds, then the corpus, the drills and the unit tests. That is a measurement:
-survivors are listed, and do not fail the command.`,
-		Example: "  drill mutants --list\n  drill mutants\n  drill mutants --random\n  drill mutants ack-before-fsync --explain out\n  drill mutants --share 3/8\n  drill mutants --generate 200 --seed 7",
+survivors are listed, and do not fail the command.
+
+With --answers it falsifies the servers' answers instead, one field at a time, and demands that a judge
+notices each within a few random worlds. That needs no build. Names may be patterns, such as
+'broker/PULL_MESSAGE/body.*' or namesrv.`,
+		Example: "  drill mutants --list\n  drill mutants\n  drill mutants --random\n  drill mutants ack-before-fsync --explain out\n  drill mutants --share 3/8\n  drill mutants --generate 200 --seed 7\n  drill mutants --answers broker/GET_MIN_OFFSET",
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
 			return mutantNames(), cobra.ShellCompDirectiveNoFileComp
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if answers {
+				return falsifyAnswers(cmd, args, list, trial.Answers{Jobs: t.Jobs, First: sample.seed, Worlds: t.Seeds, Tries: tries})
+			}
 			if sample.wanted(cmd) {
 				return sample.run(cmd, args, &t, list)
 			}
@@ -74,7 +82,12 @@ survivors are listed, and do not fail the command.`,
 	c.Flags().StringVar(&t.Keep, "keep", "", "keep the binaries in this folder; "+mutants.Switch+"=NAME selects a mutant of the shared one")
 	c.Flags().StringVar(&explain, "explain", "", "shrink the run that finds the mutant, and write its plan, its timeline and the binary to `DIR`")
 	c.Flags().StringVar(&share, "share", "", "I/N: only the I-th of N parts")
+	c.Flags().BoolVar(&answers, "answers", false, "falsify each field of each kind of answer, and check that the judges notice")
+	c.Flags().IntVar(&tries, "tries", 4, "with --answers: in how many worlds a lie is told before it counts as unnoticed")
 	sample.addFlags(c)
+	for _, other := range []string{"generate", "generated", "stages", "together", "share", "explain", "keep", "random", "then-drills"} {
+		c.MarkFlagsMutuallyExclusive("answers", other)
+	}
 	return c
 }
 

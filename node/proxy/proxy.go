@@ -69,6 +69,9 @@ func New(o Options) (*Proxy, error) {
 	return p, err
 }
 
+// Methods lists the gRPC methods that a proxy serves.
+func Methods() []wire.Method { return messaging.Methods() }
+
 func (p *Proxy) newSession() node.SessionID {
 	p.dials++
 	return node.Dialled | p.dials

@@ -13,6 +13,7 @@ import (
 	"lockstep/scenarios"
 	"lockstep/scenarios/habit"
 	"lockstep/scenarios/internal/narrate"
+	"lockstep/scenarios/mutants/lies"
 	"lockstep/sim"
 )
 
@@ -29,6 +30,8 @@ type Job struct {
 	Narrate bool
 	// Habits adds the Habits to the report.
 	Habits bool
+	// Lie names a lie that the servers tell, or lies.Honest. It adds the Lies to the report.
+	Lie string
 }
 
 const (
@@ -36,6 +39,7 @@ const (
 	untilField   = "@untilFinding"
 	narrateField = "@narrate"
 	habitsField  = "@habits"
+	lieField     = "@lie"
 	fileField    = "@file" // the quoted drill file of a plan
 	requireField = "@require"
 	maxJobBytes  = 256 << 20
@@ -117,6 +121,9 @@ func (j Job) String() string {
 	if j.Habits {
 		parts = append(parts, habitsField+"=true")
 	}
+	if j.Lie != "" {
+		parts = append(parts, lieField+"="+j.Lie)
+	}
 	if j.Drill.Required != "" {
 		parts = append(parts, requireField+"="+j.Drill.Required)
 	}
@@ -152,6 +159,8 @@ func parseJob(line string) (Job, error) {
 			j.Narrate = true
 		case habitsField:
 			j.Habits = true
+		case lieField:
+			j.Lie = value
 		case requireField:
 			required = value
 		case fileField:
@@ -181,11 +190,19 @@ func runOnce(j Job) *scenarios.Report {
 	if j.Habits {
 		o.Observe = watch.Observe
 	}
+	var liar *lies.Liar
+	if j.Lie != "" {
+		liar = lies.NewLiar(j.Lie)
+		o.Observe = func(w *sim.World) { w.Observe(liar) }
+	}
 	run, rep, err := scenarios.Execute(j.Drill, j.Seed, o)
 	if err != nil {
 		return broken(j, err)
 	}
 	rep.Habits = watch.Habits()
+	if liar != nil {
+		rep.Lies = liar.Lies
+	}
 	if j.Narrate && run != nil {
 		rep.Narrative = narrate.Run(run, rep)
 	}

@@ -140,6 +140,8 @@ type Report struct {
 	Misses []checker.Check `json:"misses,omitempty"`
 	// Habits is there only between a worker and a sweep that compares them; see package habit.
 	Habits []string `json:"habits,omitempty"`
+	// Lies is there only between a worker and the gate of answers; see package lies.
+	Lies Lies `json:"lies,omitzero"`
 	// Narrative is there only if the run's record was asked for.
 	Narrative *Narrative `json:"narrative,omitempty"`
 	// Path is File from the root, and Flags are the words of a shell that gave Set. Only a run that has not passed has them.

@@ -1,6 +1,9 @@
 package messaging
 
 import (
+	"maps"
+	"slices"
+
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
 	"google.golang.org/protobuf/proto"
 
@@ -86,6 +89,9 @@ func init() {
 			}),
 	}
 }
+
+// Methods lists the rows of the dispatch table.
+func Methods() []wire.Method { return slices.Sorted(maps.Keys(methods)) } // tidy:allow they are sorted
 
 // methodOf is the row for a frame with a message, or nil.
 func methodOf(f *wire.Frame) *method {

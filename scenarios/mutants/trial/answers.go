@@ -1,0 +1,119 @@
+package trial
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"lockstep/scenarios"
+	"lockstep/scenarios/mutants/lies"
+	"lockstep/scenarios/pool"
+)
+
+// worldsPerRound is how many honest worlds are added before each open lie is tried once more.
+const worldsPerRound = 10
+
+// Lie is what became of a falsified answer.
+type Lie struct {
+	*lies.Lie
+	Seeds   []uint64 // of the worlds in which it was told
+	Finding string   // of the last of them; "" if no judge has noticed
+}
+
+// Answers tells lies in random worlds, until a judge notices each.
+type Answers struct {
+	Jobs   int    // worker processes
+	First  uint64 // seed
+	Worlds int    // at most so many honest runs; 0 is the default
+	Tries  int    // in how many worlds a lie is told before it counts as unnoticed
+
+	// Failed has the honest runs that failed, which are left out. Misfits are those of all honest runs.
+	Failed  []*scenarios.Report
+	Misfits []string
+	Runs    int
+
+	drill  *scenarios.Drill
+	honest []*scenarios.Report // that have passed
+}
+
+// Try fills in Seeds and Finding.
+func (a *Answers) Try(ctx context.Context, all []*Lie) (err error) {
+	if a.drill, err = scenarios.Find(randomWorld); err != nil {
+		return err
+	}
+	worlds := cmp.Or(a.Worlds, defaultWorlds)
+	open := slices.Clone(all)
+	for done := 0; len(open) > 0 && done < worlds+a.Tries*worldsPerRound; done += worldsPerRound {
+		if err := a.survey(ctx, a.First+uint64(done), min(worldsPerRound, worlds-done)); err != nil {
+			return err
+		}
+		if err := a.tell(ctx, open); err != nil {
+			return err
+		}
+		open = slices.DeleteFunc(open, func(l *Lie) bool { return l.Finding != "" || len(l.Seeds) == a.Tries })
+	}
+	return nil
+}
+
+// survey runs honest worlds, which count the chances of each lie.
+func (a *Answers) survey(ctx context.Context, first uint64, n int) error {
+	var jobs []pool.Job
+	for i := range n {
+		jobs = append(jobs, pool.Job{Drill: a.drill, Seed: first + uint64(i), Lie: lies.Honest})
+	}
+	return a.run(ctx, jobs, func(r *scenarios.Report) {
+		a.Misfits = slices.Compact(slices.Sorted(slices.Values(append(a.Misfits, r.Lies.Misfits...))))
+		if r.Verdict == scenarios.Pass {
+			a.honest = append(a.honest, r)
+		} else {
+			a.Failed = append(a.Failed, r)
+		}
+	})
+}
+
+// tell tries each lie in one more world. The honest run of that world has no finding, so any is due to the lie.
+func (a *Answers) tell(ctx context.Context, open []*Lie) error {
+	var jobs []pool.Job
+	byName := map[string]*Lie{}
+	for _, l := range open {
+		if world := a.bestWorld(l); world != nil {
+			l.Seeds, byName[l.Name] = append(l.Seeds, world.Seed), l
+			jobs = append(jobs, pool.Job{Drill: a.drill, Seed: world.Seed, Lie: l.Name, UntilFinding: true})
+		}
+	}
+	return a.run(ctx, jobs, func(r *scenarios.Report) {
+		if l := byName[r.Lies.Told]; l != nil && r.Verdict == scenarios.Fail {
+			l.Finding = r.Reason
+		}
+	})
+}
+
+// bestWorld is one in which the lie has not been told yet, or nil. The first is the one with the earliest chance,
+// which costs least if a judge notices at once. The others are those with the most chances.
+func (a *Answers) bestWorld(l *Lie) *scenarios.Report {
+	worlds := slices.DeleteFunc(slices.Clone(a.honest), func(r *scenarios.Report) bool {
+		return r.Lies.Chances[l.Name].Count == 0 || slices.Contains(l.Seeds, r.Seed)
+	})
+	if len(worlds) == 0 {
+		return nil
+	}
+	return slices.MinFunc(worlds, func(x, y *scenarios.Report) int {
+		cx, cy := x.Lies.Chances[l.Name], y.Lies.Chances[l.Name]
+		order := cmp.Compare(cy.Count, cx.Count)
+		if len(l.Seeds) == 0 {
+			order = cmp.Compare(cx.First, cy.First)
+		}
+		return cmp.Or(order, cmp.Compare(x.Seed, y.Seed))
+	})
+}
+
+func (a *Answers) run(ctx context.Context, jobs []pool.Job, report func(*scenarios.Report)) error {
+	a.Runs += len(jobs)
+	err := (&pool.Pool{Workers: a.Jobs, Report: report}).Run(ctx, func() (j pool.Job, ok bool) {
+		if len(jobs) > 0 {
+			j, jobs, ok = jobs[0], jobs[1:], true
+		}
+		return j, ok
+	})
+	return cmp.Or(err, ctx.Err())
+}
