@@ -25,6 +25,7 @@ const (
 	Tables          Check = "tables of a broker"
 	ReplicaTables   Check = "tables of a slave and its master"
 	DialogueAnswer  Check = "answer in a dialogue"
+	ModelAnswer     Check = "answer compared with the model"
 	HeldPull        Check = "wake-up of a held pull"
 	PullSpin        Check = "spin of a member's long poll"
 	MoveBack        Check = "next offset in a pull's answer"

@@ -256,6 +256,10 @@ var table = []section{
 	{"consent", "Requests that can lose data.", []rule{
 		{"not-refused", "Such a request is refused unless the operator accepts the loss."},
 	}},
+	{"answer", "Each request that reaches a server, and its answer.", []rule{
+		{"wrong", "An answer is right at some instant between its request and its departure, and a refusal has a cause."},
+		{"late", "A server that nothing disturbs answers each request in time, and sends each notice that is due."},
+	}},
 	{"workload", "Any workload.", []rule{
 		{"never-succeeds", "After the healing, a workload's requests succeed."},
 	}},

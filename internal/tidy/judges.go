@@ -11,6 +11,7 @@ import (
 var judgeDirs = []string{
 	"scenarios/internal/harness/judge",
 	"scenarios/internal/harness/promise",
+	"scenarios/internal/harness/model",
 	"scenarios/internal/harness/workload",
 	"scenarios/internal/harness/healing",
 }

@@ -7,8 +7,10 @@ import (
 	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
+	"lockstep/internal/prng"
 	"lockstep/node/client"
 	"lockstep/node/controller"
+	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/load"
 	"lockstep/scenarios/internal/harness/promise"
@@ -37,6 +39,8 @@ type Cluster struct {
 	Quiet      bool          // the healed cluster has converged
 	Unattended bool          // the faults are all injected, and operators do nothing more
 
+	// Question draws any request to any server, with those that go before it. It is nil unless the world is simulated.
+	Question func(rnd *prng.Source, healing bool) (addr string, requests []wire.Frame)
 	// Retired, if set, reports a broker that waits for an operator whom the drill does not have. It need not converge.
 	Retired func(node string) bool
 	// BeyondModel, if set, says why the faults may have left the cluster stuck, or returns "".

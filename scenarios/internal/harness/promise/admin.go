@@ -13,14 +13,14 @@ import (
 // Changes of topics, groups, users and settings (M5).
 var _ = declare(
 	Promise{"topic update", []int32{wire.ReqCreateTopic}, withHeader(func(h *wire.CreateTopicRequest) *Claim {
-		return setsRow(topicRow(h.Topic), func(value string) bool {
-			c := fromJSON[wire.TopicConfig](value)
+		return setsRow(TopicRow(h.Topic), func(value string) bool {
+			c := FromJSON[wire.TopicConfig](value)
 			sameQueues := c.ReadQueueNums == h.ReadQueueNums && c.WriteQueueNums == h.WriteQueueNums
 			return value != "" && sameQueues && c.Perm == h.Perm && c.Order == h.Order
 		})
 	})},
 	Promise{"topic deletion", []int32{wire.ReqDeleteTopicInBroker}, withHeader(func(h *wire.TopicRequest) *Claim {
-		claim := setsRow(topicRow(h.Topic), is(""))
+		claim := setsRow(TopicRow(h.Topic), is(""))
 		// A slave answers with success, because mqadmin asks every broker and stops at a refusal.
 		// It may have become a slave in the step that brought the request.
 		claim.Unlogged = func(w *Watch, made Made) bool {
@@ -31,7 +31,7 @@ var _ = declare(
 	})},
 	Promise{"group update", []int32{wire.ReqUpdateGroup}, readGroupUpdate},
 	Promise{"group deletion", []int32{wire.ReqDeleteGroup}, withHeader(func(h *wire.DeleteGroupRequest) *Claim {
-		return setsRow(groupRow(h.GroupName), is(""))
+		return setsRow(GroupRow(h.GroupName), is(""))
 	})},
 	Promise{"user change", []int32{
 		wire.ReqCreateUser, wire.ReqUpdateUser, wire.ReqDeleteUser, wire.ReqCreateACL, wire.ReqUpdateACL, wire.ReqDeleteACL,
@@ -56,8 +56,8 @@ func readGroupUpdate(f *wire.Frame) *Claim {
 	if wire.UnmarshalBody(f.Body, &want) != nil {
 		return nil
 	}
-	return setsRow(groupRow(want.GroupName), func(value string) bool {
-		c := fromJSON[wire.SubscriptionGroupConfig](value)
+	return setsRow(GroupRow(want.GroupName), func(value string) bool {
+		c := FromJSON[wire.SubscriptionGroupConfig](value)
 		return value != "" && c.RetryMaxTimes == want.RetryMaxTimes && c.RetryQueueNums == want.RetryQueueNums && c.ConsumeEnable == want.ConsumeEnable
 	})
 }
@@ -80,7 +80,7 @@ func readUserChange(f *wire.Frame) *Claim {
 		value, _ := f.Head.Ext.Get(key)
 		return strings.Clone(value)
 	}
-	row := userRow(cmp.Or(field("username"), strings.TrimPrefix(field("subject"), acl.SubjectPrefix)))
+	row := UserRow(cmp.Or(field("username"), strings.TrimPrefix(field("subject"), acl.SubjectPrefix)))
 	switch f.Head.Code {
 	case wire.ReqDeleteUser:
 		return setsRow(row, is(""))
@@ -88,14 +88,14 @@ func readUserChange(f *wire.Frame) *Claim {
 		resource := field("resource")
 		return setsRow(row, func(value string) bool { return !hasRule(value, resource) })
 	case wire.ReqCreateACL, wire.ReqUpdateACL:
-		asked := fromJSON[wire.ACLInfo](string(f.Body)).Policies
+		asked := FromJSON[wire.ACLInfo](string(f.Body)).Policies
 		return setsRow(row, func(value string) bool {
 			return !slices.ContainsFunc(asked, func(p wire.PolicyInfo) bool {
 				return slices.ContainsFunc(p.Entries, func(e wire.PolicyEntry) bool { return !hasRule(value, e.Resource) })
 			})
 		})
 	}
-	asked := fromJSON[wire.UserInfo](string(f.Body))
+	asked := FromJSON[wire.UserInfo](string(f.Body))
 	return setsRow(row, func(value string) bool {
 		u := storedUser(value)
 		return value != "" &&
@@ -111,7 +111,7 @@ func readSettings(f *wire.Frame) *Claim {
 		_, err := strconv.Atoi(value)
 		return err != nil
 	})
-	return setsRow(overridesRow, func(value string) bool {
+	return setsRow(OverridesRow, func(value string) bool {
 		stored := strings.Fields(value)
 		return !slices.ContainsFunc(asked, func(line string) bool { return !slices.Contains(stored, line) })
 	})

@@ -36,20 +36,20 @@ func (h lockHistory) owner(k groupRowKey, client string) *lockOwner {
 }
 
 func readUnlock(f *wire.Frame) *Claim {
-	asked := fromJSON[wire.LockBatchRequest](string(f.Body))
+	asked := FromJSON[wire.LockBatchRequest](string(f.Body))
 	return &Claim{Arrived: func(w *Watch, group string, at Arrival) {
 		for _, q := range asked.Queues {
-			w.locks.owner(groupRowKey{group, queueRow("lock", asked.ConsumerGroup, q.Topic, q.QueueID)}, asked.ClientID).released = at.Number
+			w.locks.owner(groupRowKey{group, QueueRow("lock", asked.ConsumerGroup, q.Topic, q.QueueID)}, asked.ClientID).released = at.Number
 		}
 	}}
 }
 
 func readLock(f *wire.Frame) *Claim {
-	asked := fromJSON[wire.LockBatchRequest](string(f.Body))
+	asked := FromJSON[wire.LockBatchRequest](string(f.Body))
 	var rows []Row
 	granted := func(answer *wire.Frame) []Row {
-		for _, q := range fromJSON[wire.LockBatchResponse](string(answer.Body)).Locked {
-			rows = append(rows, queueRow("lock", asked.ConsumerGroup, q.Topic, q.QueueID))
+		for _, q := range FromJSON[wire.LockBatchResponse](string(answer.Body)).Locked {
+			rows = append(rows, QueueRow("lock", asked.ConsumerGroup, q.Topic, q.QueueID))
 		}
 		return rows
 	}

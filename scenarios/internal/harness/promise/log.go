@@ -30,13 +30,8 @@ type Log struct {
 	lastBytes []byte
 	buffer    []byte // of Skim
 	tables    tables
-	plain     map[queuePosition]ha.LogOffset     // the messages of the plain load
+	queues    map[QueueKey]*Queue
 	trailers  map[storage.RaftIndex]ha.LogOffset // in DLedger mode, the record that ends each Raft entry
-}
-
-type queuePosition struct {
-	queue  int32
-	offset int64
 }
 
 // Record is a message in the log.
@@ -56,8 +51,8 @@ func (l *Log) refresh(t judge.Logs, name string, cache *rowCache) (differs strin
 		first := t.MinOffset(group, id)
 		*l = Log{
 			truth: t, group: group, id: id, first: first, end: first,
-			tables:   tables{rows: map[Row]string{}, cache: cache, complete: first == 0},
-			plain:    map[queuePosition]ha.LogOffset{},
+			tables:   tables{rows: map[Row]string{}, cache: cache, ends: map[QueueKey]int64{}, complete: first == 0},
+			queues:   map[QueueKey]*Queue{},
 			trailers: map[storage.RaftIndex]ha.LogOffset{},
 		}
 	}
@@ -70,10 +65,9 @@ func (l *Log) refresh(t judge.Logs, name string, cache *rowCache) (differs strin
 		if marked := rec.Property(markProperty) != nil; marked || rec.Skipped {
 			l.marked = append(l.marked, markedRecord{at: rec.Log, unknown: !marked})
 		}
+		l.enter(rec)
 		switch string(rec.Topic) {
-		case storage.BarrierTopic:
-		case setup.Topic:
-			l.plain[queuePosition{rec.Queue, rec.QueueOffset}] = rec.Log
+		case storage.BarrierTopic, setup.Topic:
 		case storage.RaftTopic:
 			l.trailers[storage.RaftIndex(rec.QueueOffset+1)] = rec.Log
 		case storage.MetaTopic:

@@ -106,7 +106,7 @@ func (p *longPolls) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	}
 	for _, h := range p.held[from] {
 		awaited := h.stored == 0 && h.queue == f.SendOK.QueueID && h.offset == f.SendOK.QueueOffset
-		if awaited && p.w.Log(from).plain[queuePosition{h.queue, h.offset}] == judge.LogOf(f.SendOK) {
+		if awaited && p.w.Log(from).plain(h.queue, h.offset) == judge.LogOf(f.SendOK) {
 			h.stored = judge.LogOf(f.SendOK)
 		}
 		if h.stored > 0 {
@@ -204,8 +204,7 @@ func (p *longPolls) checkEnd(name string, queue int32, end int64) {
 	if b == nil || p.w.judge.Answering(name) == 0 {
 		return
 	}
-	at, known := p.w.Log(name).plain[queuePosition{queue, end - 1}]
-	if known && at >= b.Status().Confirm {
+	if at := p.w.Log(name).plain(queue, end-1); at >= b.Status().Confirm {
 		p.w.fail("end-unconfirmed", "%s says that queue %d ends at %d; its last message is at %d, and confirmed is %d",
 			name, queue, end, at, b.Status().Confirm)
 	}

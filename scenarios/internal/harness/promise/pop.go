@@ -24,8 +24,8 @@ var _ = declare(
 	Promise{"doubt of answers", []int32{wire.ReqDoubtAnswers}, withHeader(readDoubt)},
 	Promise{"hand-over", []int32{wire.ReqHandOver}, withHeader(readHandOver)},
 	Promise{"request mode", []int32{wire.ReqSetMessageRequestMode}, func(f *wire.Frame) *Claim {
-		m := fromJSON[wire.RequestMode](string(f.Body))
-		return setsRow(modeRow(m.ConsumerGroup, m.Topic), is(string(wire.MarshalBody(m))))
+		m := FromJSON[wire.RequestMode](string(f.Body))
+		return setsRow(ModeRow(m.ConsumerGroup, m.Topic), is(string(wire.MarshalBody(m))))
 	}},
 )
 
@@ -137,7 +137,7 @@ func readPop(f *wire.Frame) *Claim {
 
 func readBatchAck(f *wire.Frame) *Claim {
 	var handles []popHandle
-	for _, a := range fromJSON[wire.BatchAckRequest](string(f.Body)).Acks {
+	for _, a := range FromJSON[wire.BatchAckRequest](string(f.Body)).Acks {
 		offsets, _ := a.Offsets(1 << 16)
 		for _, offset := range offsets {
 			handles = append(handles, popHandle{popQueue{a.ConsumerGroup, a.Topic, a.QueueID}, offset, a.Token})

@@ -199,7 +199,7 @@ func (p *popHistory) delivered(r *wire.PopRequest, m popped, batch []popped, log
 	if !strings.HasPrefix(m.group, PopGroupPrefix) {
 		return
 	}
-	_, unordered := log.Sets(groupRow(m.group), func(row string) bool { return !fromJSON[wire.SubscriptionGroupConfig](row).ConsumeMessageOrderly })
+	_, unordered := log.Sets(GroupRow(m.group), func(row string) bool { return !FromJSON[wire.SubscriptionGroupConfig](row).ConsumeMessageOrderly })
 	row := m.flightRow(m.offset)
 	// A repeated pop gets its batch, even one from before the group became FIFO.
 	repeat := slices.ContainsFunc(log.Changes, func(c Change) bool { return c.At < success.at && c.Row == row && hasToken(m.token)(c.Value) })
@@ -207,8 +207,8 @@ func (p *popHistory) delivered(r *wire.PopRequest, m popped, batch []popped, log
 		popped: m, popSuccess: success, fifo: r.Order || (!unordered && !repeat), attemptID: r.AttemptID,
 		client: r.Client, owner: r.Owner, owners: []string{r.Owner, r.Client}, lasts: millis(r.InvisibleTime),
 	}
-	_, attemptAllowed := log.Sets(groupRow(m.group), func(row string) bool {
-		return row == "" || m.attempt <= fromJSON[wire.SubscriptionGroupConfig](row).RetryMaxTimes+1
+	_, attemptAllowed := log.Sets(GroupRow(m.group), func(row string) bool {
+		return row == "" || m.attempt <= FromJSON[wire.SubscriptionGroupConfig](row).RetryMaxTimes+1
 	})
 	if !attemptAllowed && !repeat {
 		p.fail("too-many-attempts", "%s delivers the message %s for attempt %d", d.node, m, m.attempt)

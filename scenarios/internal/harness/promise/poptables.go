@@ -23,7 +23,7 @@ type popQueue struct {
 }
 
 func (q popQueue) row(kind string, offset int64) Row {
-	return queueRow(kind, q.group, q.topic, q.id) + Row(" "+strconv.FormatInt(offset, 10))
+	return QueueRow(kind, q.group, q.topic, q.id) + Row(" "+strconv.FormatInt(offset, 10))
 }
 
 // flightRow is a message in flight.
@@ -33,7 +33,8 @@ func (q popQueue) flightRow(offset int64) Row { return q.row("flight", offset) }
 // dead letter, "dead" and the offset of the copy follow.
 func (q popQueue) endRow(offset int64) Row { return q.row("end", offset) }
 
-func modeRow(group, topic string) Row { return Row("mode " + group + " " + topic) }
+// ModeRow has the JSON of the mode in which a group reads a topic.
+func ModeRow(group, topic string) Row { return Row("mode " + group + " " + topic) }
 
 func hasToken(token wire.PopToken) func(string) bool {
 	prefix := strconv.Itoa(int(token)) + " "
@@ -95,7 +96,7 @@ func (t *tables) popUpdate(payload []byte, dead bool) {
 	if held := t.inFlight[q]; len(held) > 0 {
 		cursor = held[0]
 	}
-	t.set(queueRow("offset", q.group, q.topic, q.id), strconv.FormatInt(cursor, 10))
+	t.set(QueueRow("offset", q.group, q.topic, q.id), strconv.FormatInt(cursor, 10))
 }
 
 // putFlight always counts as a change: a request that repeats a value still rests on its record.
@@ -135,7 +136,7 @@ func (t *tables) commitFlights(q popQueue, offset int64) {
 	}
 	t.endFlights(q, offset)
 	if len(t.inFlight[q]) > 0 {
-		t.set(queueRow("offset", q.group, q.topic, q.id), strconv.FormatInt(t.inFlight[q][0], 10))
+		t.set(QueueRow("offset", q.group, q.topic, q.id), strconv.FormatInt(t.inFlight[q][0], 10))
 	}
 }
 

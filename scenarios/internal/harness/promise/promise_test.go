@@ -27,7 +27,7 @@ func checkpoint(part, parts uint32, entries ...[]byte) []byte {
 	return append(storage.MetaHeader{Version: 1, Checkpoint: true, ID: 1, Part: part, Parts: parts}.Append(nil), slices.Concat(entries...)...)
 }
 
-var committedRow = queueRow("offset", "g", "T", 0)
+var committedRow = QueueRow("offset", "g", "T", 0)
 
 func TestCheckpointMustRepeatTheRows(t *testing.T) {
 	for name, c := range map[string]struct {

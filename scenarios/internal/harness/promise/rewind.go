@@ -29,14 +29,14 @@ func readQuery(h *wire.QueryOffsetRequest) *Claim {
 	if h.ConsumerGroup != setup.WatchGroup && h.ConsumerGroup != setup.RebalancingGroup {
 		return nil
 	}
-	row, atArrival := queueRow("offset", h.ConsumerGroup, h.Topic, h.QueueID), int64(-1)
+	row, atArrival := QueueRow("offset", h.ConsumerGroup, h.Topic, h.QueueID), int64(-1)
 	check := func(w *Watch, made Made, told int64) {
 		if w.skips(checker.OffsetQuery, w.resets[[2]string{h.ConsumerGroup, h.Topic}]) {
 			return
 		}
 		commits, epoch, finding := w.offsets[groupRowKey{setup.GroupOf(made.Node), row}], made.Epoch, "stale-offset"
 		if epoch == 0 {
-			commits, epoch, finding = answeredBefore(commits, w.owesSince(made.Node)), anyEpoch, "rewind"
+			commits, epoch, finding = answeredBefore(commits, w.OwesSince(made.Node)), anyEpoch, "rewind"
 		}
 		if least := min(atArrival, leastOffset(commits, epoch, w.judge.Ledger.LossAllowed)); told < least {
 			w.fail(finding, "%s answers %d for %s; a commit of %d was answered before", made.Node, told, row, least)
@@ -62,7 +62,7 @@ func readQuery(h *wire.QueryOffsetRequest) *Claim {
 
 // OwedOffset is the least offset that the first group's newest master may tell for a queue of the plain load, or -1.
 func (w *Watch) OwedOffset(consumers string, queue int32) int64 {
-	commits := w.offsets[groupRowKey{setup.GroupName(0), queueRow("offset", consumers, setup.Topic, queue)}]
+	commits := w.offsets[groupRowKey{setup.GroupName(0), QueueRow("offset", consumers, setup.Topic, queue)}]
 	return leastOffset(commits, anyEpoch, w.judge.Ledger.LossAllowed)
 }
 
@@ -98,8 +98,8 @@ func (w *Watch) OnEvent(e event.Event) {
 	w.replicas[e.Node] = past
 }
 
-// owesSince is the instant before which a replica must know every answered commit.
-func (w *Watch) owesSince(name string) int64 {
+// OwesSince is the instant before which a replica must know every answered commit.
+func (w *Watch) OwesSince(name string) int64 {
 	past := w.replicas[name]
 	if w.truth.Mode() != broker.ModeClassic || w.nodes.Connected(name, w.broker(name).upstream) {
 		_, ledUntil := w.judge.Serving(name)

@@ -19,11 +19,11 @@ func newRowCache() *rowCache {
 }
 
 func (c *rowCache) topic(value string) Row {
-	return cached(c.topics, value, func() Row { return topicRow(fromJSON[wire.TopicConfig](value).TopicName) })
+	return cached(c.topics, value, func() Row { return TopicRow(FromJSON[wire.TopicConfig](value).TopicName) })
 }
 
 func (c *rowCache) group(value string) Row {
-	return cached(c.groups, value, func() Row { return groupRow(fromJSON[wire.SubscriptionGroupConfig](value).GroupName) })
+	return cached(c.groups, value, func() Row { return GroupRow(FromJSON[wire.SubscriptionGroupConfig](value).GroupName) })
 }
 
 func (c *rowCache) describe(row Row, value string) string {

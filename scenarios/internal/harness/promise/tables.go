@@ -29,15 +29,23 @@ type Change struct {
 	Value string
 }
 
-func topicRow(name string) Row { return Row("topic " + name) }
-func groupRow(name string) Row { return Row("group " + name) }
-func userRow(name string) Row  { return Row("user " + name) }
+// TopicRow has the JSON of a topic.
+func TopicRow(name string) Row { return Row("topic " + name) }
+
+// GroupRow has the JSON of a consumer group.
+func GroupRow(name string) Row { return Row("group " + name) }
+
+// UserRow has an encoded user.
+func UserRow(name string) Row { return Row("user " + name) }
+
+// FloorRow has the offset below which a queue's messages belong to a deleted topic.
+func FloorRow(q QueueKey) Row { return Row("floor " + q.Topic + " " + strconv.Itoa(int(q.ID))) }
 
 // offsetsRow stands for all offsets of a group.
 func offsetsRow(group string) Row { return Row("offsets " + group) }
 
-// queueRow is the "offset", "reset" or "lock" of a group on a queue.
-func queueRow(kind, group, topic string, queue int32) Row {
+// QueueRow is the "offset", "reset" or "lock" of a group on a queue.
+func QueueRow(kind, group, topic string, queue int32) Row {
 	return Row(kind + " " + group + " " + topic + " " + strconv.Itoa(int(queue)))
 }
 
@@ -50,7 +58,13 @@ func place(topic string, queue int32, offset int64) string {
 	return fmt.Sprintf("%s %d %d", topic, queue, offset)
 }
 
-const overridesRow Row = "overrides"
+// The rows that exist once. A version has its state version, timestamp and counter.
+const (
+	OverridesRow      Row = "overrides"
+	TopicsVersionRow  Row = "version topics"
+	GroupsVersionRow  Row = "version groups"
+	OffsetsVersionRow Row = "version offsets"
+)
 
 const dropped = "dropped"
 
@@ -66,6 +80,7 @@ type tables struct {
 	at       ha.LogOffset         // the record that is being applied
 	changes  []Change             // what that record has changed so far
 	inFlight map[popQueue][]int64 // ascending offsets
+	ends     map[QueueKey]int64   // where checkpoints say that queues have ended
 	// base is where the newest complete checkpoint begins, or 0. A broker needs the log from there on to derive the rows.
 	base ha.LogOffset
 }
@@ -81,6 +96,12 @@ const (
 	entryGroupDeleted   entryKind = 4
 	entryOffset         entryKind = 5
 	entryOffsetsDeleted entryKind = 6
+	entryTopicsVersion  entryKind = 7
+	entryGroupsVersion  entryKind = 8
+	entryOffsetsVersion entryKind = 9
+	entryFloor          entryKind = 10
+	entryFloorsDeleted  entryKind = 11
+	entryQueueEnd       entryKind = 12
 	entryLock           entryKind = 13
 	entryRelease        entryKind = 14
 	entryUser           entryKind = 24
@@ -102,7 +123,7 @@ var entryKinds = map[entryKind]func(t *tables, payload []byte){
 		t.set(t.cache.topic(value), value)
 	},
 	entryTopicDeleted: func(t *tables, p []byte) {
-		t.set(topicRow(string(p)), "")
+		t.set(TopicRow(string(p)), "")
 		gone := func(_, topic string) bool { return topic == string(p) }
 		t.dropOffsets(gone)
 		t.dropModes(gone)
@@ -112,22 +133,41 @@ var entryKinds = map[entryKind]func(t *tables, payload []byte){
 		t.set(t.cache.group(value), value)
 	},
 	entryGroupDeleted: func(t *tables, p []byte) {
-		t.set(groupRow(string(p)), "")
+		t.set(GroupRow(string(p)), "")
 		t.dropModes(func(group, _ string) bool { return group == string(p) })
 	},
 	entryOffset: func(t *tables, p []byte) {
 		r := fields{varint.Reader{Rest: p}}
 		q, offset := popQueue{r.text(), r.text(), r.queue()}, r.offset()
-		t.set(queueRow("offset", q.group, q.topic, q.id), strconv.FormatInt(offset, 10))
+		t.set(QueueRow("offset", q.group, q.topic, q.id), strconv.FormatInt(offset, 10))
 		t.commitFlights(q, offset)
 	},
 	entryOffsetsDeleted: func(t *tables, p []byte) {
 		t.dropOffsets(func(group, _ string) bool { return group == string(p) })
 		t.changes = append(t.changes, Change{t.at, offsetsRow(string(p)), dropped})
 	},
+	entryTopicsVersion:  func(t *tables, p []byte) { t.setVersion(TopicsVersionRow, p) },
+	entryGroupsVersion:  func(t *tables, p []byte) { t.setVersion(GroupsVersionRow, p) },
+	entryOffsetsVersion: func(t *tables, p []byte) { t.setVersion(OffsetsVersionRow, p) },
+	entryFloor: func(t *tables, p []byte) {
+		r := fields{varint.Reader{Rest: p}}
+		t.set(FloorRow(QueueKey{r.text(), r.queue()}), strconv.FormatInt(r.offset(), 10))
+	},
+	entryFloorsDeleted: func(t *tables, p []byte) {
+		for _, row := range slices.Sorted(maps.Keys(t.rows)) {
+			if strings.HasPrefix(string(row), "floor "+string(p)+" ") {
+				t.set(row, "")
+			}
+		}
+	},
+	entryQueueEnd: func(t *tables, p []byte) {
+		r := fields{varint.Reader{Rest: p}}
+		q := QueueKey{r.text(), r.queue()}
+		t.ends[q] = r.offset()
+	},
 	entryLock: func(t *tables, p []byte) {
 		r := fields{varint.Reader{Rest: p}}
-		t.set(queueRow("lock", r.text(), r.text(), r.queue()), r.text())
+		t.set(QueueRow("lock", r.text(), r.text(), r.queue()), r.text())
 	},
 	entryRelease: func(t *tables, p []byte) {
 		r := fields{varint.Reader{Rest: p}}
@@ -140,26 +180,26 @@ var entryKinds = map[entryKind]func(t *tables, payload []byte){
 	},
 	entryUser: func(t *tables, p []byte) {
 		if u, err := acl.DecodeUser(p); err == nil {
-			t.set(userRow(u.Name), string(p))
+			t.set(UserRow(u.Name), string(p))
 		}
 	},
-	entryUserDeleted: func(t *tables, p []byte) { t.set(userRow(string(p)), "") },
-	entryOverrides:   func(t *tables, p []byte) { t.set(overridesRow, string(p)) },
+	entryUserDeleted: func(t *tables, p []byte) { t.set(UserRow(string(p)), "") },
+	entryOverrides:   func(t *tables, p []byte) { t.set(OverridesRow, string(p)) },
 	entryReset: func(t *tables, p []byte) {
 		r := fields{varint.Reader{Rest: p}}
 		q := popQueue{r.text(), r.text(), r.queue()}
 		target := strconv.FormatInt(r.offset(), 10)
-		t.changes = append(t.changes, Change{t.at, queueRow("reset", q.group, q.topic, q.id), target})
+		t.changes = append(t.changes, Change{t.at, QueueRow("reset", q.group, q.topic, q.id), target})
 		if len(t.inFlight[q]) > 0 { // they held the offset at the first of them
 			t.endFlights(q, math.MaxInt64)
-			t.set(queueRow("offset", q.group, q.topic, q.id), target)
+			t.set(QueueRow("offset", q.group, q.topic, q.id), target)
 		}
 	},
 	entryPop:         func(t *tables, p []byte) { t.popUpdate(p, false) },
 	entryDeadLetters: func(t *tables, p []byte) { t.popUpdate(p, true) },
 	entryRequestMode: func(t *tables, p []byte) {
-		m := fromJSON[wire.RequestMode](string(p))
-		t.set(modeRow(m.ConsumerGroup, m.Topic), string(p))
+		m := FromJSON[wire.RequestMode](string(p))
+		t.set(ModeRow(m.ConsumerGroup, m.Topic), string(p))
 	},
 	entryRulesAdded:   func(t *tables, p []byte) { t.changeUser(p, withPart) },
 	entryRulesRemoved: func(t *tables, p []byte) { t.changeUser(p, withoutPart) },
@@ -168,16 +208,25 @@ var entryKinds = map[entryKind]func(t *tables, payload []byte){
 		group, topic := r.text(), r.text()
 		for queue := r.queue(); len(r.Rest) > 0 && r.Err == nil; queue++ {
 			if offset := r.offset() - 1; offset >= 0 {
-				t.set(queueRow("offset", group, topic, queue), strconv.FormatInt(offset, 10))
+				t.set(QueueRow("offset", group, topic, queue), strconv.FormatInt(offset, 10))
 			}
 		}
 	},
 }
 
+// setVersion takes the data version of a table. A checkpoint also lists one that was never set.
+func (t *tables) setVersion(row Row, payload []byte) {
+	r := varint.Reader{Rest: payload}
+	number := func() int64 { return int64(r.Uint(math.MaxUint64)) }
+	if v := (wire.DataVersion{StateVersion: number(), Timestamp: number(), Counter: number()}); v != (wire.DataVersion{}) {
+		t.set(row, fmt.Sprint(v.StateVersion, v.Timestamp, v.Counter))
+	}
+}
+
 // changeUser applies an entry that holds only some of a user's rules to the stored user. change adds or removes them.
 func (t *tables) changeUser(payload []byte, change func(u, part *acl.User) (*acl.User, error)) {
 	part := storedUser(string(payload))
-	old := t.rows[userRow(part.Name)]
+	old := t.rows[UserRow(part.Name)]
 	if old == "" && t.complete {
 		return
 	}
@@ -186,7 +235,7 @@ func (t *tables) changeUser(payload []byte, change func(u, part *acl.User) (*acl
 		u = storedUser(old)
 	}
 	if next, err := change(u, part); err == nil {
-		t.set(userRow(part.Name), string(next.Encode()))
+		t.set(UserRow(part.Name), string(next.Encode()))
 	}
 }
 
@@ -214,8 +263,8 @@ func (f *fields) text() string  { return string(f.Bytes(math.MaxInt32)) }
 func (f *fields) queue() int32  { return int32(f.Uint(math.MaxInt32)) }
 func (f *fields) offset() int64 { return int64(f.Uint(math.MaxInt64)) }
 
-// fromJSON returns the zero value for a text that does not decode.
-func fromJSON[T any](text string) (v T) {
+// FromJSON returns the zero value for a text that does not decode.
+func FromJSON[T any](text string) (v T) {
 	if wire.UnmarshalBody([]byte(text), &v) != nil {
 		return *new(T)
 	}
@@ -254,7 +303,7 @@ func (t *tables) apply(at ha.LogOffset, body []byte) (changes []Change, differs 
 		t.read(entries)
 	case h.Part == 1 || (t.partial != nil && h.Part == t.nextPart):
 		if h.Part == 1 {
-			t.partial = &tables{rows: make(map[Row]string, len(t.rows)), cache: t.cache, base: at}
+			t.partial = &tables{rows: make(map[Row]string, len(t.rows)), cache: t.cache, ends: t.ends, base: at}
 		}
 		t.partial.read(entries)
 		t.nextPart = h.Part + 1
@@ -285,7 +334,8 @@ func (t *tables) replace(rows map[Row]string) (differs string) {
 	maps.Copy(both, rows)
 	for _, row := range slices.Sorted(maps.Keys(both)) {
 		if t.rows[row] != rows[row] {
-			if t.complete && differs == "" {
+			// A master raises the versions in its first checkpoint.
+			if t.complete && differs == "" && !strings.HasPrefix(string(row), "version ") {
 				differs = fmt.Sprintf("the checkpoint at %d says that %s is %q, the records before it say %q", t.at, row, rows[row], t.rows[row])
 			}
 			t.set(row, rows[row])
@@ -299,9 +349,9 @@ func (t *tables) replace(rows map[Row]string) (differs string) {
 func describe(row Row, value string) string {
 	switch kind, _, _ := strings.Cut(string(row), " "); kind {
 	case "topic":
-		return fmt.Sprintf("topic %+v", fromJSON[wire.TopicConfig](value))
+		return fmt.Sprintf("topic %+v", FromJSON[wire.TopicConfig](value))
 	case "group":
-		return "group " + string(wire.MarshalBody(fromJSON[wire.SubscriptionGroupConfig](value)))
+		return "group " + string(wire.MarshalBody(FromJSON[wire.SubscriptionGroupConfig](value)))
 	case "user":
 		u := storedUser(value)
 		return fmt.Sprintf("user %+v %+v", u.Info(), u.ACL("").Policies)

@@ -15,6 +15,8 @@ import (
 // "workloads" names those of a run.
 type Workload struct {
 	Name string
+	// Always puts it into every random world.
+	Always bool
 	// SetUp adjusts a drawn setup, and reports whether the workload fits it. It may be nil.
 	SetUp func(rnd *prng.Source, s *setup.Setup) bool
 	// Needs names a user's setting under which the workload cannot run or be judged. It is then left out, and the report
@@ -40,7 +42,7 @@ func register(w Workload) bool {
 func Draw(key uint64, s *setup.Setup) {
 	for _, w := range registry {
 		rnd := prng.New(prng.Hash(key, prng.HashString(w.Name)))
-		if rnd.Chance(1, 3) && (w.SetUp == nil || w.SetUp(rnd, s)) {
+		if (w.Always || rnd.Chance(1, 3)) && (w.SetUp == nil || w.SetUp(rnd, s)) {
 			s.Workloads = append(s.Workloads, w.Name)
 		}
 	}

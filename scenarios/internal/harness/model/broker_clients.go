@@ -1,0 +1,5 @@
+package model
+
+type clients struct{}
+
+func (m *Model) sweepBroker(*process) {}

@@ -1,0 +1,297 @@
+package model
+
+import (
+	"cmp"
+	"math"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"lockstep/internal/event"
+	"lockstep/internal/ha"
+	"lockstep/node/broker"
+	"lockstep/node/wire"
+	"lockstep/node/wire/acl"
+	"lockstep/scenarios/internal/harness/faultmodel"
+	"lockstep/scenarios/internal/harness/judge"
+	"lockstep/scenarios/internal/harness/promise"
+	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/storage"
+)
+
+// brokerState is what the model follows of one incarnation of a broker, beside its disk.
+type brokerState struct {
+	o *broker.Options
+	// limited says that a limit is below its default, so that an ordinary load may meet it.
+	limited bool
+	// shown is the least that the confirm offset can be.
+	shown ha.LogOffset
+	// failedAt is when a write last failed.
+	failedAt int64
+	expiries []expiry
+	// changes counts truncations and changes of role. changedAt is the time of the last.
+	changes   int
+	changedAt int64
+	// writableSince is when it last began to take writes. It is math.MaxInt64 while it takes none.
+	writableSince int64
+	clients       clients
+}
+
+// expiry is a deletion of segments. The log begins at first afterwards.
+type expiry struct {
+	at    int64
+	first ha.LogOffset
+}
+
+func newBrokerState(o *broker.Options) *brokerState {
+	return &brokerState{o: o, limited: hasSmallLimit(o), writableSince: math.MaxInt64}
+}
+
+func hasSmallLimit(o *broker.Options) bool {
+	own, usual := reflect.ValueOf(*o), reflect.ValueOf(broker.DefaultOptions())
+	for _, f := range reflect.VisibleFields(own.Type()) {
+		isLimit := strings.HasPrefix(f.Name, "Max") || strings.HasPrefix(f.Name, "WaitTime") || strings.HasSuffix(f.Name, "Capacity")
+		if v := own.FieldByIndex(f.Index); isLimit && v.CanInt() && v.Int() < usual.FieldByIndex(f.Index).Int() {
+			return true
+		}
+	}
+	return false
+}
+
+func (b *brokerState) show(confirmed ha.LogOffset) { b.shown = max(b.shown, confirmed) }
+
+func (m *Model) seeBrokerEvent(p *process, e event.Event) {
+	b := p.broker
+	switch e.Kind {
+	case event.Truncated:
+		b.shown = 0
+		m.forgetDoubts(p.name)
+		fallthrough
+	case event.Serving, event.RoleApplied, event.Following, event.RebuildNeeded:
+		b.changes, b.changedAt = b.changes+1, e.At
+	case event.Demoted:
+		b.changes, b.changedAt = b.changes+1, e.At
+		b.writableSince = math.MaxInt64
+	case event.Writable:
+		b.writableSince = e.At
+	case event.NotWritable:
+		b.writableSince = math.MaxInt64
+	}
+}
+
+// OnDisk follows the end and the beginning of each broker's log.
+func (m *Model) OnDisk(name string, r *storage.Result) {
+	p := m.processes[name]
+	if p == nil || p.broker == nil {
+		return
+	}
+	switch b, now := p.broker, m.world.Now(); {
+	case r.Err != nil && r.Op.Lane != storage.LaneRead:
+		b.failedAt = now
+	case r.Op.Kind == storage.OpExpire:
+		b.expiries = append(b.expiries, expiry{now, ha.LogOffset(r.Offset)})
+	case r.Op.Kind == storage.OpTruncate:
+		b.shown = 0
+		b.changes++
+		m.forgetDoubts(name)
+	}
+}
+
+// atBroker is what an exchange notes of a broker.
+type atBroker struct {
+	// from is where its log ended on the disk when the request arrived, and to where it did when the answer left.
+	from, to  ha.LogOffset
+	shownThen ha.LogOffset
+	// epoch is the one in which it was master from the request to the answer, or 0.
+	epoch ha.MasterEpoch
+	// ledEver says that it was master at the request or at the answer.
+	ledEver bool
+	// steady says that it had one role all the time, and has not cut its log. writable says that it took writes all the time.
+	steady, writable bool
+	changesThen      int
+}
+
+func (x *Exchange) arriveAtBroker() {
+	_, x.from = x.log().Range()
+	x.shownThen, x.changesThen = x.broker.shown, x.broker.changes
+	x.epoch, _ = x.judge.Serving(x.name)
+}
+
+func (x *Exchange) leaveBroker() {
+	_, x.to = x.log().Range()
+	x.steady = x.changesThen == x.broker.changes && x.judge.InRole(x.name)
+	x.writable = x.broker.writableSince < x.Asked
+	x.ledEver = x.epoch != 0 || x.judge.Answering(x.name) != 0 || x.changesThen != x.broker.changes
+	if !x.steady {
+		x.epoch = 0
+	}
+	if x.changesThen != x.broker.changes {
+		x.shownThen = min(x.shownThen, x.broker.shown)
+	}
+}
+
+func (x *Exchange) log() *promise.Log { return x.promises.Log(x.name) }
+
+func (x *Exchange) options() *broker.Options { return x.broker.o }
+
+func (x *Exchange) group() string { return setup.GroupOf(x.name) }
+
+// leads is the fact that the broker is a serving master.
+func (x *Exchange) leads() Fact { return Fact{x.ledEver, x.epoch != 0} }
+
+// harmed reports whether a fault may have taken something from the broker's disk, or made it unreadable.
+func (x *Exchange) harmed() bool {
+	return judge.Harmed(x.truth.Truth, x.name) || len(x.truth.Scars(x.name)) > 0
+}
+
+// values lists what a row of the broker's tables has been during the exchange.
+func (x *Exchange) values(row promise.Row) []string { return x.tables().Values(row, x.from) }
+
+// tables returns the log for a look at its rows. A broker without a role may be deriving them anew.
+func (x *Exchange) tables() *promise.Log {
+	log := x.log()
+	x.readTables = true
+	x.SkipIf(!log.Complete() || !x.steady || x.epoch == 0 && x.harmed())
+	return log
+}
+
+// numbers is values for a row of numbers. An absent row has the given one.
+func (x *Exchange) numbers(row promise.Row, absent int64) (all []int64) {
+	for _, text := range x.values(row) {
+		n, err := strconv.ParseInt(text, 10, 64)
+		if err != nil {
+			n = absent
+		}
+		all = append(all, n)
+	}
+	return all
+}
+
+// overridden reports whether an operator has changed a setting at run time.
+func (x *Exchange) overridden(key string) bool {
+	return slices.ContainsFunc(x.log().Values(promise.OverridesRow, x.from), func(v string) bool { return strings.Contains(v, key+"=") })
+}
+
+// relays reports whether the answer passes on one that the broker has got. A slave sends a consumer back to the master.
+func (x *Exchange) relays(heard *wire.Frame) bool {
+	if heard.PullOK != nil && x.Answer.PullOK != nil {
+		heard = new(*heard)
+		heard.PullOK = new(*heard.PullOK)
+		heard.PullOK.SuggestWhichBrokerID = x.Answer.PullOK.SuggestWhichBrokerID
+	}
+	return saysTheSame(heard, x.Answer)
+}
+
+// brokerUnable has the causes that may explain the refusal of any request.
+func brokerUnable(x *Exchange) bool {
+	head := &x.Answer.Head
+	disturbed := !x.Calm(x.name, x.Asked)
+	switch head.Code {
+	case wire.CodeSystemBusy:
+		return x.broker.limited || x.setup.LoadPercent > 0 || x.epoch == 0 || !x.AllCalm(x.Asked) || !x.truth.Unscripted
+	case wire.CodeServiceNotAvailable, wire.CodeSlaveNotAvailable:
+		return x.epoch == 0 || disturbed && !x.writable
+	case wire.CodeSystemError:
+		return x.PassedOn || x.harmed() || !x.steady || x.misrouted() || x.broker.failedAt >= x.Asked
+	case wire.CodeNoPermission:
+		return x.guarded() && strings.HasPrefix(head.Remark, acl.DeniedRemark)
+	case wire.CodeGoAway:
+		return disturbed
+	}
+	return false
+}
+
+// refusesLiteTopic allows the refusal of a request for a lite topic.
+func (x *Exchange) refusesLiteTopic() {
+	name, _ := x.Request.Head.Ext.Get("liteTopic")
+	x.RefusesIf(Known(name != ""), wire.CodeInvalidParameter, "lite topics are not served")
+}
+
+// guarded reports whether the broker may check who asks.
+func (x *Exchange) guarded() bool { return x.setup.FromFiles() || !x.truth.Unscripted }
+
+// misrouted reports a request that names another broker group.
+func (x *Exchange) misrouted() bool {
+	meant, _ := x.Request.Head.Ext.Get("bname")
+	if x.Request.Pull != nil {
+		meant = x.Request.Pull.BrokerName
+	}
+	return meant != "" && meant != x.group()
+}
+
+// writes allows the refusals of a request that needs a record: the broker takes no writes, or its replicas or its disk are late.
+func (x *Exchange) writes() {
+	o := x.options()
+	timedOut := time.Duration(x.Answered-x.Asked) >= min(o.SlaveTimeout, o.SyncFlushTimeout)*9/10
+	unable := Maybe(x.epoch == 0 || !x.writable || timedOut || !x.AllCalm(x.Asked))
+	for _, code := range []int32{
+		wire.CodeSystemError, wire.CodeSystemBusy, wire.CodeServiceNotAvailable, wire.CodeSlaveNotAvailable, wire.CodeFlushSlaveTimeout, wire.CodeFlushDiskTimeout,
+	} {
+		x.RefusesIf(unable, code, "")
+	}
+}
+
+// brokerPatience is the time for which the request asks to be held, and the time that replicas, disks and peers may take.
+func brokerPatience(x *Exchange) time.Duration {
+	withheld := wire.MisreadsRefusal(&x.Request.Head) || x.Request.MayBeUnheard() || x.Request.Head.Code == wire.ReqSendBack
+	crowded := x.setup.LoadPercent > 0 || !x.truth.Unscripted || x.world.Unsent(x.name, x.id.session) > 0
+	if withheld || crowded || x.PassedOn || !x.AllCalm(x.Asked) {
+		return 0
+	}
+	var millis int64
+	if h, err := x.Request.PullRequest(); err == nil {
+		millis = h.SuspendTimeoutMillis
+	} else if h, err := x.Request.PopRequest(); err == nil {
+		millis = h.PollTime
+	}
+	const peersAndDisks = 10 * time.Second
+	o := x.options()
+	held := time.Duration(min(millis, time.Hour.Milliseconds())) * time.Millisecond
+	return held + held/10 + 2*max(o.SlaveTimeout, o.SyncFlushTimeout) + peersAndDisks
+}
+
+// brokerAddress draws a broker, mostly a master. Some questions go through a proxy.
+func brokerAddress(d *Draw) string {
+	g := d.Rnd.Intn(d.setup.Groups)
+	d.Node = setup.BrokerNode(g, d.Rnd.Intn(d.setup.Brokers()))
+	if master := d.masterOf(g); d.Rnd.Chance(2, 3) {
+		d.Node = cmp.Or(master, d.Node)
+		if d.setup.Proxies > 0 && d.Rnd.Chance(1, 3) {
+			return setup.Addr(setup.ProxyNode(d.Rnd.Intn(d.setup.Proxies)), setup.ProxyPort+1+g)
+		}
+	}
+	if d.processes[d.Node] == nil {
+		return ""
+	}
+	return setup.Addr(d.Node, setup.BrokerPort)
+}
+
+// masterOf is the broker of a group that serves in the highest epoch, or "".
+func (m *Model) masterOf(group int) (master string) {
+	var newest ha.MasterEpoch
+	for i := range m.setup.Brokers() {
+		if epoch, _ := m.judge.Serving(setup.BrokerNode(group, i)); epoch > newest {
+			master, newest = setup.BrokerNode(group, i), epoch
+		}
+	}
+	return master
+}
+
+// firstKept is where the broker may take its log to begin. It hears of a deletion a little later.
+func (x *Exchange) firstKept() (least, most ha.LogOffset) {
+	least, _ = x.log().Range()
+	most = least
+	for i, e := range x.broker.expiries {
+		if e.at <= x.Answered {
+			most = max(most, e.first)
+		}
+		if heard := e.at < faultmodel.Lately(x.Asked) && x.Calm(x.name, x.Asked); !heard && i == 0 {
+			least = 0 // the log may have been read only after this deletion
+		} else if heard {
+			least = max(least, e.first)
+		}
+	}
+	return least, most
+}
