@@ -68,7 +68,11 @@ func (s *Store) do(res *Result) {
 	case OpPull:
 		res.Bytes, res.Pull, res.Err = s.puller.Pull(op.Pull)
 	case OpSeek:
-		res.Offset, res.Err = s.puller.Seek(op.Pull.Topic, op.Pull.Queue, op.WallMillis)
+		if op.Off != 0 {
+			res.Offset, res.Err = s.puller.EndAt(op.Pull.Topic, op.Pull.Queue, int64(op.Off))
+		} else {
+			res.Offset, res.Err = s.puller.Seek(op.Pull.Topic, op.Pull.Queue, op.WallMillis)
+		}
 	case OpLoadMeta:
 		res.Records, res.Err = sysrecord.LoadMeta(s.puller, op.Off)
 	case OpEntries:

@@ -37,7 +37,7 @@ const (
 	OpExpire            // LaneMeta, or LaneLog on a full disk: remove whole segments that end at or below Off, and queue files below them
 	OpRead              // LaneRead: up to Max verified log bytes from Off, ending at a record's end and inside one segment
 	OpPull              // LaneRead: Pull
-	OpSeek              // LaneRead: Pull names the queue, WallMillis the store time to look for (code 29)
+	OpSeek              // LaneRead: Pull names the queue, WallMillis the store time to look for (code 29); or Off, if it is not 0, the log offset
 	OpLoadMeta          // LaneRead: newest complete metadata checkpoint below Off and all later metadata records (M2)
 	OpSuspect           // LaneMeta: leave the suspect mark with reason Name, durably
 	OpCleanStop         // LaneMeta: everything synced, then the clean-stop mark (last operation of a life)

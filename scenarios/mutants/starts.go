@@ -40,8 +40,22 @@ var _ = add(
 		Name: "start-ignores-other-broker-groups", Rule: "Q7",
 		Why:  "a group skips what a broker group has stored before the group first reaches it",
 		File: positionPart + "starts.go",
-		Old:  "start = min(start, earlier[id])", New: "start = max(start, earlier[id])",
+		Old:  "earlier *metadata.Start) {\n\tstart := s.Start\n", New: "earlier *metadata.Start) {\n\tearlier = nil; start := s.Start\n",
 		Drills: startDrills, Scope: "position-elsewhere",
+	},
+	Mutant{
+		Name: "start-lies-at-the-end-of-the-log", Rule: "Q7",
+		Why:  "a start that is stored as a log offset passes over what was sent before the group reached this broker group",
+		File: positionPart + "starts.go",
+		Old:  "start.Log = min(start.Log, earlier.Log)", New: "start.Log = max(start.Log, earlier.Log)",
+		Drills: startDrills,
+	},
+	Mutant{
+		Name: "old-start-is-located-too-high", Rule: "Q7",
+		Why:  "a master that finds a start on the disk passes over the first message since",
+		File: "node/broker/internal/metadata/locate.go",
+		Old:  "append(search.offsets, res.Offset)", New: "append(search.offsets, min(res.Offset+1, md.log.QueueEnd(k.Topic, queue.Queue)))",
+		Drills: startDrills,
 	},
 	Mutant{
 		Name: "silent-master-has-no-start", Rule: "Q7",
@@ -76,7 +90,7 @@ var _ = add(
 		Name: "deleted-group-gets-its-start-back", Rule: "Q7",
 		Why:  "a running group that is deleted in one broker group after the other repeats all since its first start",
 		File: peerStartsPart + "find.go",
-		Old:  "max(answers.Since(asked), sv.deleted[k.Group])", New: "answers.Since(asked)",
+		Old:  "deleted := sv.deleted[k.Group]", New: "deleted := int64(0)",
 		Drills: startDrills, Survivor: true,
 	},
 )

@@ -9,7 +9,7 @@ import (
 	"lockstep/node/wire"
 )
 
-// startWaits has the requests that wait while their group's start is open (Q7).
+// startWaits has the requests that wait while their group's start is open or not located (Q7).
 type startWaits struct {
 	byStart  map[metadata.OffsetKey][]func() // It has an entry for each question under way.
 	members  map[memberKey]*memberQuestion   // in their first rounds
@@ -36,7 +36,7 @@ func (b trackedBroker) AskForStart(k metadata.OffsetKey) bool {
 func (cs *Service) closeStart(k metadata.OffsetKey, found peerstarts.Found) {
 	waiting := cs.starts.byStart[k]
 	delete(cs.starts.byStart, k)
-	cs.positions.CloseStart(k, found.Elsewhere, found.Offsets)
+	cs.positions.CloseStart(k, found.Elsewhere, found.Start)
 	cs.metadata.StoreSubscriptions(cs.env.Now)
 	for _, resume := range waiting {
 		resume()
@@ -44,8 +44,8 @@ func (cs *Service) closeStart(k metadata.OffsetKey, found peerstarts.Found) {
 }
 
 // AdoptStart implements peerstarts.Consumers.
-func (cs *Service) AdoptStart(k metadata.OffsetKey, offsets []int64) {
-	cs.positions.AdoptStart(k, offsets)
+func (cs *Service) AdoptStart(k metadata.OffsetKey, start *metadata.Start) {
+	cs.positions.AdoptStart(k, start)
 	cs.metadata.StoreSubscriptions(cs.env.Now)
 }
 
@@ -90,9 +90,31 @@ func (cs *Service) awaitStarts(s node.SessionID, f *wire.Frame, starts []metadat
 
 // serveAfterStart carries out the verdict Await. The request passes all checks again, and a former master forwards it.
 func (cs *Service) serveAfterStart(s node.SessionID, f *wire.Frame, k metadata.OffsetKey) {
+	if _, open := cs.starts.byStart[k]; !open {
+		cs.serveAfterSearch(s, f, k)
+		return
+	}
 	cs.awaitStarts(s, f, []metadata.OffsetKey{k}, func(held *wire.Frame) {
 		cs.starts.resuming = true
 		cs.overview.ServeAgain(s, held)
 		cs.starts.resuming = false
 	})
+}
+
+// serveAfterSearch keeps a request until its group's start is located.
+func (cs *Service) serveAfterSearch(s node.SessionID, f *wire.Frame, k metadata.OffsetKey) {
+	var failure error
+	release := cs.keep(s, f, func(held *wire.Frame) {
+		if failure != nil {
+			cs.env.Reject(s, held, wire.CodeSystemError, "find the consumer group's start in its queues: "+failure.Error())
+			return
+		}
+		cs.overview.ServeAgain(s, held)
+	})
+	if release != nil {
+		cs.metadata.SearchStart(k, func(err error) {
+			failure = err
+			release()
+		})
+	}
 }

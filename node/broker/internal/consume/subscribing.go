@@ -38,6 +38,9 @@ func (cs *Service) Entered(group string, m *members.Member, first bool) {
 		cs.positions.BroadcasterJoined(m.Session, m.BroadcasterID(nil))
 	}
 	cs.heartbeat.note(cs, group, m)
+	for i := range m.Subs { // A group with a member has a lag, also before its first pull.
+		cs.metadata.SearchStart(metadata.OffsetKey{Group: group, Topic: m.Subs[i].Topic}, nil)
+	}
 }
 
 func (w *subscribing) note(cs *Service, group string, m *members.Member) {

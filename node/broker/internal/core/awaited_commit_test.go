@@ -126,7 +126,7 @@ func TestAwaitedCommitTakesAlongOnlyItsOwnQueueStates(t *testing.T) {
 	own, other := metadata.OffsetKey{Group: "tool", Topic: "T"}, metadata.OffsetKey{Group: "steady", Topic: "T"}
 	filters := []metadata.Filter{{Digest: 1, Text: "a"}, {Digest: 2, Text: "b"}}
 	for _, k := range []metadata.OffsetKey{own, other} {
-		h.b.metadata.SetSubscription(k, 0, filters)
+		h.b.metadata.SetFilters(k, filters)
 	}
 	h.run()
 	for _, k := range []metadata.OffsetKey{own, other} {

@@ -395,6 +395,7 @@ func (b *broker) settle() {
 	b.log.SettleUpkeep()
 	b.keys.Settle()
 	b.peers.SettleGained()
+	b.metadata.SettleStarts()
 	if b.env.HasNews() || b.env.Now.Mono >= b.due {
 		b.settleUplinks()
 	}

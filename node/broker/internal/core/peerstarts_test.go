@@ -150,12 +150,12 @@ func TestStartAtTheEndOfASegmentHasADate(t *testing.T) {
 	p := newPair(t)
 	p.b.join(3, "*", func(d *wire.ConsumerData) { d.ConsumeFromWhere = wire.ConsumeFromFirst })
 	p.send("a2", 5*time.Minute)
-	k, tables := metadata.OffsetKey{Group: "G", Topic: "T"}, &p.b.b.metadata
 	large := strings.Repeat("x", int(p.b.b.o.MappedFileSizeCommitLog)/2)
 	p.b.ok(p.b.send("T", 0, "", large))
 	padding := p.b.b.log.End()
 	p.b.ok(p.b.send("T", 0, "", large))
-	tables.SetSubscription(k, padding, tables.Subscription(k).Filters)
+	p.b.reopen(0) // at the floor, where a start has no time
+	p.b.b.metadata.FixStart(metadata.OffsetKey{Group: "G", Topic: "T"}, metadata.Start{Log: padding})
 	p.send("a3", time.Minute)
 	p.b.cool()
 	p.wantAtA("a3")

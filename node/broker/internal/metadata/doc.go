@@ -8,7 +8,8 @@
 // undecided discarded transactions, and the rules that a request has given to or taken from a user.
 // They need level 5.
 // Kind 48 holds the offsets of many queues in a checkpoint, and needs level 6.
-// Kinds 49 and 50 hold the starts and the filters of consumer groups, and need level 7.
+// Kinds 49 and 50 hold the starts and the filters of consumer groups, and need level 7. Kind 51 holds a start as one
+// log offset, and needs level 8.
 //
 // # Large tables
 //

@@ -124,7 +124,7 @@ func appendEntry(b []byte, e Entry) []byte {
 		payload = appendPending(nil, &e)
 	case popUpdate, popDeadLetters, putRequestMode:
 		payload = appendPop(nil, &e)
-	case putSubscription:
+	case putSubscription, putDatedSubscription:
 		payload = appendSubscription(payload, OffsetKey{e.Name, e.Topic}, e.subscription)
 	case putQueueState:
 		payload = appendQueueState(payload, OffsetKey{e.Name, e.Topic}, e.Queue, *e.queueState)
@@ -241,7 +241,7 @@ func decodeEntry(kind Kind, p []byte) (e Entry, err error) {
 		return decodePending(e, p)
 	case popUpdate, popDeadLetters, putRequestMode:
 		return decodePop(e, p)
-	case putSubscription, putQueueState:
+	case putSubscription, putDatedSubscription, putQueueState:
 		return decodeSubscription(e, p)
 	case PutLock:
 		return decodeLock(e, p)

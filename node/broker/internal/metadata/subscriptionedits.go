@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 
-	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/internal/unseen"
 	"lockstep/node/wire"
@@ -81,10 +80,11 @@ func (md *Tables) edit(k OffsetKey) *editedSubscription {
 	return row
 }
 
-// SetSubscription changes a group's filters, or fixes its start. It is written as soon as the log admits that.
-func (md *Tables) SetSubscription(k OffsetKey, started ha.LogOffset, filters []Filter) {
+// SetFilters changes a group's filters. They are written as soon as the log admits that.
+func (md *Tables) SetFilters(k OffsetKey, filters []Filter) {
 	row := md.edit(k)
-	next := Subscription{Started: started, Filters: slices.Clone(filters)}
+	next := row.Subscription
+	next.Filters = slices.Clone(filters)
 	for i := range next.Filters {
 		next.Filters[i].Text = strings.Clone(next.Filters[i].Text) // not a frame's
 	}
@@ -97,7 +97,6 @@ func (md *Tables) SetSubscription(k OffsetKey, started ha.LogOffset, filters []F
 	}
 	md.edits.bytes += filterBytes(next.Filters) - filterBytes(row.Filters)
 	md.edits.urgent = true
-	row.Started = started
 	row.Filters = next.Filters
 	row.End = 0
 }
@@ -166,7 +165,7 @@ func (md *Tables) flushSubscriptions(now node.Now, chosen func(OffsetKey) bool) 
 }
 
 func subscriptionEntry(k OffsetKey, s *Subscription) Entry {
-	return Entry{Kind: putSubscription, Name: k.Group, Topic: k.Topic, subscription: s}
+	return Entry{Kind: s.kind(), Name: k.Group, Topic: k.Topic, subscription: s}
 }
 
 // followDeletions does to the changed rows what entries are about to do to the replicated ones.
@@ -206,47 +205,9 @@ func (md *Tables) resetEdits(k OffsetKey, id int32) {
 	}
 }
 
-// StartOf is where a group begins in a queue in which it has no offset, or NoOffset if that is not fixed.
-func (md *Tables) StartOf(k OffsetKey, id int32) int64 {
-	s := md.Subscription(k)
-	if q := s.Queue(id); q.HasStart || s != nil && s.Started > 0 {
-		return max(q.Start, md.firstOffset(k.Topic, id))
-	}
-	return NoOffset
-}
-
 // Detached copies names that may point into a frame.
 func (k OffsetKey) Detached() OffsetKey {
 	return OffsetKey{strings.Clone(k.Group), strings.Clone(k.Topic)}
-}
-
-// HasStarted reports that a group has a start or an offset in a queue of a topic.
-func (md *Tables) HasStarted(k OffsetKey) bool {
-	if md.meta.Offsets[k] != nil || md.commits.pending[k] != nil {
-		return true
-	}
-	s := md.Subscription(k)
-	return s != nil && (s.Started > 0 || slices.ContainsFunc(s.Queues, func(q QueueState) bool { return q.HasStart }))
-}
-
-// StartedGroups lists in order the groups that have started a topic, as far as the log says.
-func (md *Tables) StartedGroups(topic string) []string {
-	groups, table := []string{}, &md.meta.subscriptions
-	for _, k := range slices.Concat(md.meta.OffsetKeys(), orderedKeys(&table.order, table.rows, compareRows)) {
-		if k.Topic == topic && md.HasStarted(k) {
-			groups = append(groups, k.Group)
-		}
-	}
-	slices.Sort(groups)
-	return slices.Compact(groups)
-}
-
-// CommittedOrStart is a group's offset in a queue, or else its start, or else NoOffset.
-func (md *Tables) CommittedOrStart(k OffsetKey, id int32) int64 {
-	if committed := md.Committed(k, id); committed != NoOffset {
-		return committed
-	}
-	return md.StartOf(k, id)
 }
 
 // Logged is a group's offset in the log, without the commits that this broker holds in memory.

@@ -11,13 +11,15 @@ import (
 	"lockstep/node/broker/internal/names"
 )
 
-// The entry kinds of the table of subscriptions. Both begin with group and topic.
+// The entry kinds of the table of subscriptions. All begin with group and topic.
 const (
 	// putSubscription goes on with Subscription.Started, and for each filter its digest, 1 for SQL92, and its text.
 	putSubscription Kind = 49
 	// putQueueState goes on with the queue, the start plus one or 0, the number of readers, for each its client,
 	// filter and version, and for each mark its filter and offset.
 	putQueueState Kind = 50
+	// putDatedSubscription is putSubscription with Subscription.StartMillis and Subscription.oldQueues after Started.
+	putDatedSubscription Kind = 51
 )
 
 // MaxFilters bounds the filters that are remembered for a group and topic.
@@ -29,18 +31,29 @@ const MaxReaders = 4
 // Subscription is what a consumer group has subscribed of a topic. Package position explains how it is used.
 // Only this package changes it.
 type Subscription struct {
-	// Started is the log's end when the group's start was fixed for all queues, or 0. A queue without a start of its own
-	// then begins at its first message.
+	// Started is the group's start in the log, or 0 while that is not fixed. Tables.StartOf says what it means in a queue.
 	Started ha.LogOffset
-	Filters []Filter
-	Queues  []QueueState // by id; those beyond it have the zero value
+	// StartMillis is the wall time of that start. It is 0 in one that was fixed below feature.StartByLogOffset.
+	StartMillis int64
+	Filters     []Filter
+	Queues      []QueueState // by id; those beyond it have the zero value
 	// End is behind the record that has stored Started and Filters. It is 0 while they are only in memory.
 	End ha.LogOffset
+
+	oldQueues int32   // The queues with lower ids begin at Started, and the others at their first messages.
+	located   []int64 // where Started lies in each of those, or nil; see locate.go
+}
+
+func (s *Subscription) kind() Kind {
+	if s.StartMillis != 0 {
+		return putDatedSubscription
+	}
+	return putSubscription
 }
 
 // QueueState is a group's state in one queue, beside its offset.
 type QueueState struct {
-	Start    int64 // where the group begins; the first commit removes it
+	Start    int64 // where the group begins at the latest; the first commit removes it
 	HasStart bool
 	Readers  []Reader // who has last begun at a mark, the oldest first
 	Marks    []Mark
@@ -101,6 +114,7 @@ const (
 	queueStateOverhead   = 64
 	readerBytes          = 32
 	markBytes            = 20
+	locatedBytes         = 8
 )
 
 func (k OffsetKey) nameBytes() int { return len(k.Group) + len(k.Topic) }
@@ -120,7 +134,7 @@ func (q QueueState) bytes(k OffsetKey) int {
 }
 
 func (s *Subscription) bytes(k OffsetKey) int {
-	n := subscriptionOverhead + k.nameBytes() + filterBytes(s.Filters) + queueStateOverhead*len(s.Queues)
+	n := subscriptionOverhead + k.nameBytes() + filterBytes(s.Filters) + queueStateOverhead*len(s.Queues) + locatedBytes*int(s.oldQueues)
 	for _, q := range s.Queues {
 		n += q.bytes(k)
 	}
@@ -149,6 +163,8 @@ type subscriptionTable struct {
 	rows  map[OffsetKey]*Subscription
 	order keyOrder[OffsetKey]
 	bytes int
+	// unlocated has rows that have got a start or an offset, until Tables.SettleStarts takes them.
+	unlocated []OffsetKey
 }
 
 func (t *subscriptionTable) open(k OffsetKey) *Subscription {
@@ -175,13 +191,31 @@ func (t *subscriptionTable) apply(e *Entry, end ha.LogOffset) {
 		return
 	}
 	t.bytes += filterBytes(e.subscription.Filters) - filterBytes(s.Filters)
-	s.Started = e.subscription.Started
+	t.bytes += s.setStart(e.subscription.Started, e.subscription.StartMillis, e.subscription.oldQueues)
 	s.Filters = e.subscription.Filters
 	s.End = max(end, 1) // The entries of a checkpoint have no end.
 }
 
+// setStart returns by how many bytes the row has grown.
+func (s *Subscription) setStart(started ha.LogOffset, millis int64, oldQueues int32) (growth int) {
+	growth = locatedBytes * int(oldQueues-s.oldQueues)
+	if started != s.Started || oldQueues != s.oldQueues {
+		s.located = nil
+	}
+	s.Started, s.StartMillis, s.oldQueues = started, millis, oldQueues
+	return growth
+}
+
+// noteLag follows a change of a row whose group has an offset. Statistics then need its start in the other queues.
+func (t *subscriptionTable) noteLag(k OffsetKey) {
+	if n := len(t.unlocated); t.rows[k].lacksLocation() && (n == 0 || t.unlocated[n-1] != k) {
+		t.unlocated = append(t.unlocated, k)
+	}
+}
+
 // dropStart follows a group's first offset in a queue.
 func (t *subscriptionTable) dropStart(k OffsetKey, id int32) {
+	t.noteLag(k)
 	s := t.rows[k]
 	if q := s.Queue(id); q.HasStart {
 		t.bytes += s.setQueue(k, id, QueueState{Readers: q.Readers, Marks: q.Marks})
@@ -212,7 +246,7 @@ func (t *subscriptionTable) appendRows(b []byte) []byte {
 	for _, k := range orderedKeys(&t.order, t.rows, compareRows) {
 		s := t.rows[k]
 		payload = appendSubscription(payload[:0], k, s)
-		b = appendFramed(b, putSubscription, payload)
+		b = appendFramed(b, s.kind(), payload)
 		for id, q := range s.Queues {
 			if !q.empty() {
 				payload = appendQueueState(payload[:0], k, int32(id), q)
@@ -225,6 +259,9 @@ func (t *subscriptionTable) appendRows(b []byte) []byte {
 
 func appendSubscription(b []byte, k OffsetKey, s *Subscription) []byte {
 	b = binary.AppendUvarint(appendText(appendText(b, k.Group), k.Topic), uint64(s.Started))
+	if s.kind() == putDatedSubscription {
+		b = binary.AppendUvarint(binary.AppendUvarint(b, uint64(s.StartMillis)), uint64(s.oldQueues))
+	}
 	for _, f := range s.Filters {
 		sql := byte(0)
 		if f.SQL {
@@ -255,20 +292,24 @@ func appendQueueState(b []byte, k OffsetKey, id int32, q QueueState) []byte {
 func decodeSubscription(e Entry, p []byte) (Entry, error) {
 	r := &varint.Reader{Rest: p}
 	e.Name, e.Topic = string(r.Bytes(MaxMetaName)), string(r.Bytes(MaxMetaName))
-	if e.Kind == putSubscription {
-		e.subscription = readSubscription(r)
-	} else {
+	if e.Kind == putQueueState {
 		e.Queue = int32(r.Uint(names.MaxQueues - 1))
 		e.queueState = readQueueState(r)
+	} else {
+		e.subscription = readSubscription(r, e.Kind)
 	}
-	if r.Err != nil || len(r.Rest) > 0 || e.Name == "" || e.Topic == "" {
+	if r.Err != nil || len(r.Rest) > 0 || e.Name == "" || e.Topic == "" || e.subscription != nil && e.subscription.kind() != e.Kind {
 		return e, errMetaShort
 	}
 	return e, nil
 }
 
-func readSubscription(r *varint.Reader) *Subscription {
+func readSubscription(r *varint.Reader, kind Kind) *Subscription {
 	s := &Subscription{Started: ha.LogOffset(r.Uint(maxNumber))}
+	if kind == putDatedSubscription {
+		s.StartMillis = int64(r.Uint(maxNumber))
+		s.oldQueues = int32(r.Uint(names.MaxQueues))
+	}
 	for r.Err == nil && len(r.Rest) > 0 && len(s.Filters) < MaxFilters {
 		f := Filter{Digest: FilterDigest(r.Uint(math.MaxUint64))}
 		f.SQL = r.Uint(1) == 1

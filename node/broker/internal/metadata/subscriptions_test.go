@@ -25,7 +25,11 @@ func drawSubscriptionEntry(t *rapid.T, k OffsetKey) Entry {
 	offset := rapid.Int64Range(0, 1<<50)
 	filters := rapid.SliceOfN(rapid.Custom(drawFilter), 0, 3).Draw(t, "filters")
 	if rapid.Bool().Draw(t, "head") {
-		return subscriptionEntry(k, &Subscription{Started: ha.LogOffset(offset.Draw(t, "started")), Filters: filters})
+		s := &Subscription{Started: ha.LogOffset(offset.Draw(t, "started")), Filters: filters}
+		if rapid.Bool().Draw(t, "dated") {
+			s.StartMillis, s.oldQueues = 1+offset.Draw(t, "millis"), rapid.Int32Range(0, 64).Draw(t, "old queues")
+		}
+		return subscriptionEntry(k, s)
 	}
 	q := &QueueState{}
 	if rapid.Bool().Draw(t, "has a start") {

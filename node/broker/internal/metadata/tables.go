@@ -25,6 +25,7 @@ type Tables struct {
 	tables         jsonTables                  // the tables as Java's files
 	commits        offsetCommits               // offset commits not yet in the log (M4, M6)
 	edits          subscriptionEdits           // changes of subscriptions not yet in the log
+	searches       startSearches               // for starts in their queues
 	held           map[heldKey]heldOffset      // commits at a classic slave
 	heldOrder      []heldKey                   // the keys of held, oldest first
 	reads          firstReads                  // at a classic slave

@@ -56,6 +56,8 @@ func (sv *Service) ServeStart(_ node.Now, s node.SessionID, f *wire.Frame) {
 	case h.ClientID != "":
 		reply := func(member *wire.StartResponse) { sv.env.ReplyOK(s, &request, member) }
 		sv.describeMember(k.Detached(), strings.Clone(h.ClientID), sv.env.Now.Mono.Add(memberHold), reply)
+	case sub != nil && sub.StartMillis != 0:
+		answer(sub.StartMillis)
 	case sub != nil && sub.Started > 0:
 		sv.dateOffset(sub.Started, answer)
 	case sv.metadata.HasStarted(k):
@@ -112,7 +114,7 @@ func (sv *Service) dateProgress(k metadata.OffsetKey, done func(millis int64)) {
 
 // dateNewestBefore finds the store time of the newest message that comes just before one of some offsets.
 func (sv *Service) dateNewestBefore(topic string, offsets []metadata.QueueOffset, done func(millis int64)) {
-	newest, open := ha.LogOffset(-1), 1
+	newest, open := unplaced, 1
 	reads := 0
 	take := func(at ha.LogOffset) {
 		newest = max(newest, at)
@@ -126,23 +128,14 @@ func (sv *Service) dateNewestBefore(topic string, offsets []metadata.QueueOffset
 		if que == nil || last < sv.metadata.MinOf(que) || last >= que.Next() {
 			continue
 		}
-		if e, hot := que.Entry(last); hot {
-			newest = max(newest, e.Log)
-			continue
-		}
-		if reads == maxDatedQueues {
-			continue
-		}
-		reads++
-		open++
-		args := storage.PullArgs{Topic: que.Topic(), Queue: o.Queue, Offset: last, MaxMsgs: 1}
-		sv.read(storage.Op{Kind: storage.OpEntries, Pull: args}, func(res *storage.Result) {
-			if res.Err != nil || len(res.Entries) == 0 {
-				take(-1)
-				return
+		if _, hot := que.Entry(last); !hot {
+			reads++
+			if reads > maxDatedQueues {
+				continue
 			}
-			take(res.Entries[0].Log)
-		})
+		}
+		open++
+		sv.placeOf(que, last, take)
 	}
-	take(-1)
+	take(unplaced)
 }

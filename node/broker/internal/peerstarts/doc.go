@@ -5,7 +5,7 @@
 // takes these steps:
 //
 //  1. It looks the topic's route up, and asks each other master for the age of the group's start (ask.go).
-//  2. That master reads the age from its log (answer.go). Nothing is stored for this purpose.
+//  2. That master has stored the time with the start. Below feature level 8, it reads the age from its log (answer.go).
 //  3. Package groupstart chooses a time, and each queue is searched for its first message since then (find.go).
 //
 // The first two steps have one second together. Whoever has not answered by then is silent: a name server, a broker group
@@ -20,6 +20,6 @@
 // # A worked failure
 //
 // A group starts at 10:00, while a firewall keeps it from broker group a. At 10:30 its first heartbeat reaches a, which asks b.
-// The record at b's Subscription.Started was stored 30 minutes ago. So a starts each queue at its first message since
+// Its start at b is 30 minutes old. So a starts each queue at its first message since
 // 10:00, by its own clock, and then answers the heartbeat.
 package peerstarts

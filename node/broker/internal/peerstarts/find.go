@@ -1,6 +1,10 @@
 package peerstarts
 
 import (
+	"cmp"
+
+	"lockstep/internal/ha"
+	"lockstep/node/broker/internal/commitlog"
 	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/traffic"
 	"lockstep/node/internal/groupstart"
@@ -12,8 +16,8 @@ import (
 type Found struct {
 	Elsewhere bool // one of them has a start
 	Silent    bool // one of them may have
-	// Offsets has each queue's first message since the group may have started. It is nil if neither of the above holds.
-	Offsets []int64
+	// Start has each queue's first message since the group may have started. It is nil if neither of the above holds.
+	Start *metadata.Start
 }
 
 // Find calls done once, in a later call of this part or of the log. The broker's role may have changed by then.
@@ -33,17 +37,61 @@ func (sv *Service) Find(k metadata.OffsetKey, done func(Found)) {
 			done(found)
 			return
 		}
-		since, open := max(answers.Since(asked), sv.deleted[k.Group]), topic.ReadQueueNums
-		found.Offsets = make([]int64, open)
-		for id := range topic.ReadQueueNums {
-			sv.Seek(k.Topic, id, since, func(offset int64) {
-				found.Offsets[id] = offset
-				open--
-				if open == 0 {
-					done(found)
-				}
-			})
+		deleted := sv.deleted[k.Group]
+		found.Start = &metadata.Start{Millis: max(cmp.Or(answers.Earliest, asked), deleted), Offsets: make([]int64, topic.ReadQueueNums)}
+		sv.seekAll(k.Topic, max(answers.Since(asked), deleted), found.Start, func() { done(found) })
+	})
+}
+
+// seekAll fills in each queue's first message since a time, and the log offset of the earliest. A queue that begins
+// at its first message has no say in that offset, so that a failed read repeats only its own queue.
+func (sv *Service) seekAll(topic string, millis int64, start *metadata.Start, done func()) {
+	start.Log = sv.log.End()
+	open := len(start.Offsets)
+	end := func() {
+		open--
+		if open == 0 {
+			done()
 		}
+	}
+	for id := range int32(len(start.Offsets)) {
+		sv.Seek(topic, id, millis, func(offset int64) {
+			que := sv.log.QueueOf(topic, id)
+			if que == nil || offset <= sv.metadata.MinOf(que) {
+				end()
+				return
+			}
+			sv.placeOf(que, offset, func(at ha.LogOffset) {
+				if at != unplaced {
+					start.Offsets[id] = offset
+					start.Log = min(start.Log, at)
+				}
+				end()
+			})
+		})
+	}
+}
+
+// unplaced is the log offset of a message whose entry cannot be read.
+const unplaced ha.LogOffset = -1
+
+// placeOf finds a message's log offset. That of a message which is still to come is the log's end.
+func (sv *Service) placeOf(que *commitlog.Queue, offset int64, done func(ha.LogOffset)) {
+	if offset >= que.Next() {
+		done(sv.log.End())
+		return
+	}
+	if e, hot := que.Entry(offset); hot {
+		done(e.Log)
+		return
+	}
+	args := storage.PullArgs{Topic: que.Topic(), Queue: que.ID(), Offset: offset, MaxMsgs: 1}
+	sv.read(storage.Op{Kind: storage.OpEntries, Pull: args}, func(res *storage.Result) {
+		if res.Err != nil || len(res.Entries) == 0 {
+			done(unplaced)
+			return
+		}
+		done(res.Entries[0].Log)
 	})
 }
 

@@ -100,7 +100,7 @@ func (sv *Service) adopt(topic gainedTopic, groups []string, silent bool) {
 		}
 		sv.Find(k, func(found Found) {
 			if found.Elsewhere {
-				sv.consumers.AdoptStart(k, found.Offsets)
+				sv.consumers.AdoptStart(k, found.Start)
 			}
 			sv.adopt(topic, groups[i+1:], silent || found.Silent)
 		})

@@ -19,6 +19,6 @@ type Consumers interface {
 	SeekHot(que *commitlog.Queue, millis int64) (offset int64, ok bool)
 	// BroadcasterOf describes a connected member.
 	BroadcasterOf(k metadata.OffsetKey, clientID string) Member
-	// AdoptStart fixes the start of a group that has none here. See Found.Offsets.
-	AdoptStart(k metadata.OffsetKey, offsets []int64)
+	// AdoptStart fixes the start of a group that has none here. See Found.Start.
+	AdoptStart(k metadata.OffsetKey, start *metadata.Start)
 }

@@ -255,7 +255,7 @@ func loadBroker(s *brokerState, r request) *modelBroker {
 	}
 	t.fences.set(modelQueue, unpackFence(s.fence))
 	if s.openStart.known {
-		t.openStarts[keyOf(modelQueue)] = &openStart{logEnd: logEnd, offsets: []int64{int64(s.openStart.offset)}, ofMember: s.openOfMember}
+		t.openStarts[keyOf(modelQueue)] = &openStart{Log: logEnd, Offsets: []int64{int64(s.openStart.offset)}, ofMember: s.openOfMember}
 	}
 	if s.begunDirectly {
 		t.usesOf(keyOf(modelQueue)).begun[0] = []begunReader{{modelReader(0, wide, presentVersion), sessionOf(0)}}
@@ -295,7 +295,7 @@ func (b *modelBroker) state() brokerState {
 	t, key := b.tracker, keyOf(modelQueue)
 	s := brokerState{modelTables: b.tables(), end: int8(b.end), elsewhere: b.elsewhere}
 	if open := t.openStarts[key]; open != nil {
-		s.openStart, s.openOfMember = small(open.offsets[0], true), open.ofMember
+		s.openStart, s.openOfMember = small(open.Offsets[0], true), open.ofMember
 	}
 	queue := commitlog.QueueKey{Topic: modelQueue.Topic}
 	if oldEnd, on := t.tail.ends[queue]; on {

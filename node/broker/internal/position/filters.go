@@ -67,7 +67,7 @@ func (t *Tracker) addFilter(k metadata.OffsetKey, f metadata.Filter) {
 		return
 	}
 	if len(sub.Filters) == 0 {
-		t.tables.SetSubscription(k, sub.Started, []metadata.Filter{f})
+		t.tables.SetFilters(k, []metadata.Filter{f})
 		return
 	}
 	uses := t.noteNamed(k, &sub)
@@ -140,7 +140,7 @@ func (t *Tracker) storeFilters(k metadata.OffsetKey, sub metadata.Subscription, 
 	for _, f := range after {
 		filters = append(filters, f.Filter)
 	}
-	t.tables.SetSubscription(k, sub.Started, filters)
+	t.tables.SetFilters(k, filters)
 }
 
 // reportForgotten counts the messages that the group has read after a filter's marks, unless one of the rest selects all that it does.

@@ -3,6 +3,7 @@ package position
 import (
 	"time"
 
+	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/broker/internal/commitlog"
 )
@@ -15,9 +16,10 @@ import (
 // discoveryTime covers a stock client's route poll, one more if its name server is silent, and its next heartbeat.
 const discoveryTime = 2 * time.Minute
 
-// promotionEnds is where the queues ended at a promotion. Its zero value is outdated.
+// promotionEnds is where the log and its queues ended at a promotion. Its zero value is outdated.
 type promotionEnds struct {
 	until node.Time
+	log   ha.LogOffset
 	ends  map[commitlog.QueueKey]int64
 }
 
@@ -27,6 +29,14 @@ func (t *Tracker) awaitsClients() bool {
 		t.promoted = promotionEnds{}
 	}
 	return t.promoted.ends != nil
+}
+
+// logEndForNewGroup is the end of the log for a group that starts there.
+func (t *Tracker) logEndForNewGroup() ha.LogOffset {
+	if t.awaitsClients() {
+		return min(t.log.Confirm(), t.promoted.log)
+	}
+	return t.log.Confirm()
 }
 
 // endForNewGroup is the end of a queue for a group that starts there.

@@ -28,12 +28,16 @@ type Tables interface {
 	Redirect(now node.Now, k metadata.GroupQueue, offset int64) (target int64, redirected bool)
 
 	StartOf(k metadata.OffsetKey, queue int32) int64
+	LatestStart(k metadata.OffsetKey, queue int32) int64
+	LocateStart(k metadata.OffsetKey) bool
+	HasRoomForStart(k metadata.OffsetKey, queues int32) bool
+	FixStart(k metadata.OffsetKey, start metadata.Start)
 	StartOfUnreadable(k metadata.OffsetKey, queue int32) int64
 
 	Subscription(k metadata.OffsetKey) *metadata.Subscription
 	SubscriptionCount() int
 	HasRoomFor(k metadata.OffsetKey, f metadata.Filter, queues int32) bool
-	SetSubscription(k metadata.OffsetKey, started ha.LogOffset, filters []metadata.Filter)
+	SetFilters(k metadata.OffsetKey, filters []metadata.Filter)
 	SetQueueState(k metadata.OffsetKey, queue int32, q metadata.QueueState)
 	StoreSubscriptions(now node.Now) bool
 }

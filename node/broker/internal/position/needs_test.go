@@ -62,7 +62,7 @@ func (b *modelBroker) serve() answer {
 		v := t.Subscribe(key, &consumer)
 		return answer{sole: v.Sole, unstored: v.Unstored}
 	case peersAnswer:
-		t.CloseStart(key, true, []int64{int64(b.elsewhere.offset)})
+		t.CloseStart(key, true, &metadata.Start{Log: logEnd, Offsets: []int64{int64(b.elsewhere.offset)}})
 	case missedMessage:
 		t.StartInOrder(pull, int64(b.offset))
 	case refusedSendBack:
@@ -132,9 +132,22 @@ func (b *modelBroker) StartOf(metadata.OffsetKey, int32) int64 {
 	return metadata.NoOffset
 }
 
-func (b *modelBroker) SetSubscription(_ metadata.OffsetKey, started ha.LogOffset, filters []metadata.Filter) {
+func (b *modelBroker) LatestStart(k metadata.OffsetKey, id int32) int64 { return b.StartOf(k, id) }
+func (b *modelBroker) LocateStart(metadata.OffsetKey) bool              { return true }
+func (b *modelBroker) HasRoomForStart(metadata.OffsetKey, int32) bool   { return true }
+
+func (b *modelBroker) FixStart(k metadata.OffsetKey, start metadata.Start) {
+	if q := b.subscription.Queue(0); start.Offsets[0] > 0 {
+		q.Start, q.HasStart = start.Offsets[0], true
+		b.SetQueueState(k, 0, q)
+	}
 	sub := b.edit()
-	sub.Started = started
+	sub.Started = start.Log
+	sub.End = 0
+}
+
+func (b *modelBroker) SetFilters(_ metadata.OffsetKey, filters []metadata.Filter) {
+	sub := b.edit()
 	sub.Filters = filters
 	sub.End = 0
 }

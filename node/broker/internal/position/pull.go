@@ -39,6 +39,9 @@ type Arrival struct {
 // Pull judges a pull when it arrives. If the pull passes at a master, it also stores the offset that the pull carries.
 // A pull that passes may still lie outside its queue: see Tracker.BeyondEnd.
 func (t *Tracker) Pull(p *Pull, a *Arrival) Verdict {
+	if !a.Consumer.Broadcasts && t.awaitsSearch(p.Queue) {
+		return Verdict{Action: Await}
+	}
 	t.fenceProgress(p)
 	t.noteFirstPull(p, a)
 	if !a.OneWay { // Nobody would hear of a move.

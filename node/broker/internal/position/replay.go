@@ -101,7 +101,7 @@ func (t *Tracker) StartInOrder(p *Pull, missed int64) bool {
 	m.startAgain(missed)
 	t.storeMarks(m)
 	sub := t.tables.Subscription(m.key)
-	t.tables.SetSubscription(m.key, sub.Started, sub.Filters) // so that Subscription.End follows the marks
+	t.tables.SetFilters(m.key, sub.Filters) // so that Subscription.End follows the marks
 	t.tables.StoreSubscriptions(t.broker.Now())
 	return true
 }

@@ -1,9 +1,6 @@
 package position
 
-import (
-	"lockstep/internal/ha"
-	"lockstep/node/broker/internal/metadata"
-)
+import "lockstep/node/broker/internal/metadata"
 
 // A stock client begins a queue without an offset at the end that the queue has when the client gains it, and commits
 // nothing until it has finished a message. So a master fixes where the group starts (Q7). The start is no offset: it
@@ -17,8 +14,7 @@ const maxOpenStarts = 4096
 
 // openStart is where a group starts unless it has started earlier elsewhere.
 type openStart struct {
-	logEnd  ha.LogOffset
-	offsets []int64 // by queue; 0 stands for the first message
+	metadata.Start
 	// ofMember says that the group has a consumer here. A query alone may be a tool's, so it only takes over a start.
 	ofMember bool
 }
@@ -51,7 +47,7 @@ func (t *Tracker) isFixed(k metadata.OffsetKey) bool {
 }
 
 func (t *Tracker) mayFixStart(k metadata.OffsetKey) bool {
-	return !t.isFixed(k) && t.log.IsMaster() && remembered(k) && t.tables.HasRoomFor(k, metadata.Filter{}, t.queuesOf(k))
+	return !t.isFixed(k) && t.log.IsMaster() && remembered(k) && t.tables.HasRoomForStart(k, t.queuesOf(k))
 }
 
 // queuesOf is 0 for an unknown topic. All its queues will start at their first messages.
@@ -62,12 +58,12 @@ func (t *Tracker) queuesOf(k metadata.OffsetKey) int32 {
 
 // startHere is the start of a group that is new everywhere. It also reports whether that passes over any message.
 func (t *Tracker) startHere(k metadata.OffsetKey) (s *openStart, skips bool) {
-	s = &openStart{logEnd: max(t.log.End(), 1), offsets: make([]int64, t.queuesOf(k))}
+	s = &openStart{Log: t.logEndForNewGroup(), Millis: t.broker.Now().Wall, Offsets: make([]int64, t.queuesOf(k))}
 	for id := range t.queuesOf(k) {
 		young := t.wholeLogIsYoung() && !t.broker.BeginningExpired(k.Topic, id)
 		if !young && t.lacksPosition(k, id) {
-			s.offsets[id] = t.endForNewGroup(k.Topic, id)
-			skips = skips || s.offsets[id] > t.broker.Bounds(k.Topic, id).First
+			s.Offsets[id] = t.endForNewGroup(k.Topic, id)
+			skips = skips || s.Offsets[id] > t.broker.Bounds(k.Topic, id).First
 		}
 	}
 	return s, skips
@@ -78,9 +74,9 @@ func (t *Tracker) lacksPosition(k metadata.OffsetKey, id int32) bool {
 	return !t.tables.Subscription(k).Queue(id).HasStart && t.tables.Committed(k, id) == metadata.NoOffset
 }
 
-// CloseStart takes the outcome of Broker.AskForStart. elsewhere says that another broker group has a start. earlier has
-// the first offset that the group may be owed in each queue, or is nil.
-func (t *Tracker) CloseStart(k metadata.OffsetKey, elsewhere bool, earlier []int64) {
+// CloseStart takes the outcome of Broker.AskForStart. elsewhere says that another broker group has a start. earlier is
+// from where the group may be owed messages, or nil.
+func (t *Tracker) CloseStart(k metadata.OffsetKey, elsewhere bool, earlier *metadata.Start) {
 	s := t.openStarts[k]
 	delete(t.openStarts, k)
 	if s != nil && (s.ofMember || elsewhere) && t.mayFixStart(k) {
@@ -89,7 +85,7 @@ func (t *Tracker) CloseStart(k metadata.OffsetKey, elsewhere bool, earlier []int
 }
 
 // AdoptStart takes over the start of another broker group, without a request of the group. earlier is as for CloseStart.
-func (t *Tracker) AdoptStart(k metadata.OffsetKey, earlier []int64) {
+func (t *Tracker) AdoptStart(k metadata.OffsetKey, earlier *metadata.Start) {
 	if t.openStarts[k] != nil {
 		t.CloseStart(k, true, earlier)
 	} else if t.mayFixStart(k) {
@@ -99,27 +95,28 @@ func (t *Tracker) AdoptStart(k metadata.OffsetKey, earlier []int64) {
 }
 
 // fixStart fixes the start of every queue of a topic.
-func (t *Tracker) fixStart(k metadata.OffsetKey, s *openStart, earlier []int64) {
-	for id := range min(int32(len(s.offsets)), t.queuesOf(k)) {
-		start := s.offsets[id]
-		if int(id) < len(earlier) {
-			start = min(start, earlier[id])
+func (t *Tracker) fixStart(k metadata.OffsetKey, s *openStart, earlier *metadata.Start) {
+	start := s.Start
+	start.Offsets = make([]int64, min(int32(len(s.Offsets)), t.queuesOf(k)))
+	for id := range int32(len(start.Offsets)) {
+		offset := s.Offsets[id]
+		if earlier != nil && int(id) < len(earlier.Offsets) {
+			offset = min(offset, earlier.Offsets[id])
 		}
-		if start > t.broker.Bounds(k.Topic, id).First && t.lacksPosition(k, id) {
-			t.setStart(k, id, start)
+		if offset > t.broker.Bounds(k.Topic, id).First && t.lacksPosition(k, id) {
+			start.Offsets[id] = offset
 		}
 	}
-	var filters []metadata.Filter
-	if sub := t.tables.Subscription(k); sub != nil {
-		filters = sub.Filters
+	if earlier != nil {
+		start.Log = min(start.Log, earlier.Log)
+		start.Millis = min(start.Millis, earlier.Millis)
 	}
-	t.tables.SetSubscription(k, s.logEnd, filters)
+	t.tables.FixStart(k, start)
 }
 
-func (t *Tracker) setStart(k metadata.OffsetKey, id int32, start int64) {
-	q := t.tables.Subscription(k).Queue(id)
-	q.Start, q.HasStart = start, true
-	t.tables.SetQueueState(k, id, q)
+// awaitsSearch reports that a request has to wait until the broker has located its group's start.
+func (t *Tracker) awaitsSearch(k metadata.GroupQueue) bool {
+	return t.storedOffset(k) == metadata.NoOffset && !t.tables.LocateStart(keyOf(k))
 }
 
 // awaitsStart reports that a request has to wait, because its consumer may begin at the end of a queue without a position.
@@ -132,7 +129,7 @@ func (t *Tracker) awaitsStart(c *Consumer, k metadata.GroupQueue, ofMember bool)
 	if t.isFixed(key) {
 		t.tables.StoreSubscriptions(t.broker.Now()) // before any message that is sent from now on
 	}
-	return open
+	return open || t.awaitsSearch(k)
 }
 
 // startFor is the group's start in a queue, or metadata.NoOffset if there is none or the consumer has its own idea.
@@ -146,10 +143,16 @@ func (t *Tracker) startFor(c *Consumer, k metadata.GroupQueue) int64 {
 // lowerStart follows a member's pull in a queue where its group has no offset, and lowers the start to it.
 func (t *Tracker) lowerStart(k metadata.GroupQueue, offset int64) {
 	key := keyOf(k)
-	if s := t.openStarts[key]; s != nil && int(k.Queue) < len(s.offsets) {
-		s.offsets[k.Queue] = min(s.offsets[k.Queue], offset)
+	if s := t.openStarts[key]; s != nil && int(k.Queue) < len(s.Offsets) && offset < s.Offsets[k.Queue] {
+		if s.Lowered == nil {
+			s.Lowered = map[int32]bool{}
+		}
+		s.Lowered[k.Queue] = true
+		s.Offsets[k.Queue] = offset
 	}
-	if offset < t.tables.StartOf(key, k.Queue) && t.storedOffset(k) == metadata.NoOffset {
-		t.setStart(key, k.Queue, offset)
+	if t.storedOffset(k) == metadata.NoOffset && offset < t.tables.LatestStart(key, k.Queue) {
+		q := t.tables.Subscription(key).Queue(k.Queue)
+		q.Start, q.HasStart = offset, true
+		t.tables.SetQueueState(key, k.Queue, q)
 	}
 }

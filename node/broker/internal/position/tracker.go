@@ -78,7 +78,7 @@ func (t *Tracker) Promoted(now node.Time, p Promotion) {
 	}
 	if !p.FirstMaster {
 		t.membersBack = now.Add(membersReturn)
-		t.promoted = promotionEnds{until: now.Add(discoveryTime), ends: t.broker.QueueEnds()}
+		t.promoted = promotionEnds{until: now.Add(discoveryTime), log: t.log.End(), ends: t.broker.QueueEnds()}
 	}
 }
 

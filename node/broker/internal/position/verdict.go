@@ -27,7 +27,7 @@ const (
 	Rewind
 	// MoveIfConfirmed moves a pull once this master has proved that it has no successor. Otherwise the pull stalls.
 	MoveIfConfirmed
-	// Await holds a query or a pull while its group's start is open. The request is then served again.
+	// Await holds a query or a pull while its group's start is open, or is not located. The request is then served again.
 	Await
 	// AskForMember holds a broadcaster's pull until all masters have said since when it is owed messages.
 	// See Tracker.MemberStarted.
