@@ -13,7 +13,7 @@ import (
 
 func oneCell(t *testing.T, events, name string) *cell {
 	t.Helper()
-	o := options{clients: "go-2.1.2 java-4.9.8", cells: name}
+	o := options{clients: "go-2.1.2 java-4.9.8 cpp", cells: name}
 	series, cells, err := o.choose(events)
 	if err != nil || len(cells) != 1 {
 		t.Fatalf("%s has the cells %v: %v", name, cells, err)
@@ -80,6 +80,27 @@ func TestDrawnPairsCanBePlayed(t *testing.T) {
 	for _, name := range slices.Concat(pairs, fixedPairs) {
 		if s, err := parseSeries(name); err != nil || len(s) != 2 {
 			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestALostRetryExcusesNoSkip(t *testing.T) {
+	for failed, excused := range map[string]bool{"1A": false, "1A 2A": true} {
+		cell, m := oneCell(t, "kill", "cpp/direct/push/tags"), member{name: "old", tags: "A"}
+		cell.listen(m, driver.Message{Body: "subscribes"})
+		cell.stage.began = cell.stage.began.Add(-time.Second)
+		for _, id := range []string{"1A", "2A"} {
+			sent := &message{run: id, Published: checker.Published{ID: id, Tag: "A"}}
+			cell.try(sent)
+			cell.acknowledge(sent)
+		}
+		for id := range strings.FieldsSeq(failed) {
+			cell.listen(m, driver.Message{Body: id, Attempt: 1, Failed: true, Finished: true})
+		}
+		r := cell.verdict()
+		r.Events = "kill"
+		if got := lookUp(r, checker.Finding{Name: "never-arrives"}) != nil; got != excused {
+			t.Errorf("1A and 2A are missing, and %s failed: excused = %v, want %v", failed, got, excused)
 		}
 	}
 }

@@ -19,6 +19,8 @@ type result struct {
 
 	Findings             []checker.Finding
 	Owed, Repeats, Fails int
+	// Skips says that a message is missing although no listener has failed it, or another of its batch.
+	Skips bool
 	// PauseSeconds is the longest time until a send was acknowledged, or from then until a consumer had the message.
 	// It leaves out runs with a failed message, which wait for a retry.
 	PauseSeconds float64
@@ -134,6 +136,9 @@ func (c *cell) verdict() result {
 		mayRepeat := func(id string) bool { return c.mayRepeat(subscriber, c.messages[id]) }
 		r.Findings = append(r.Findings, c.judge.Audit(subscriber, c.place, checker.Demands{Least: leastOwed, GoesOn: int64(c.stage.eventsEnded), MayRepeat: mayRepeat})...)
 		r.Repeats += len(c.judge.Repeats(subscriber))
+		for _, missing := range c.judge.Missing(subscriber, c.place) {
+			r.Skips = r.Skips || !c.failedRuns[c.messages[missing.ID].run]
+		}
 		for _, owed := range c.judge.Owed(subscriber, c.place) {
 			r.Owed++
 			switch m := c.messages[owed.ID]; {
