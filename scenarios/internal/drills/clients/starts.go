@@ -22,6 +22,7 @@ const (
 	broadcasterReturns harness.Variant = "broadcaster-returns"
 	secondRun          harness.Variant = "second-run"
 	secondRunFirst     harness.Variant = "second-run-from-first"
+	startIsOnDisk      harness.Variant = "restarted"
 
 	startedTopic = "DrillStarted"
 	groupBegan   = "the late group got a message"
@@ -41,8 +42,8 @@ var starts = steps.Fixed(steps.Scripted(6*time.Second, startsScript, harness.Dri
 	Story: "A consumer group starts an old topic at broker group b, and reaches a only after a has stored more messages. " +
 		"In silent-peer, a cannot reach b by then. In extended, a gets the topic after the start, and b is down by then. " +
 		"In broadcaster, the group's only member broadcasts. In broadcaster-returns, it was stopped meanwhile, and has an offset only at b. " +
-		"In two variants, a pull group starts at a and returns, at its default or from the first offset.",
-	Variants: []harness.Variant{startsElsewhere, peerIsSilent, topicIsExtended, broadcaster, broadcasterReturns, secondRun, secondRunFirst},
+		"In two variants, a pull group starts at a and returns, at its default or from the first offset. In restarted, a's brokers restart before a group returns.",
+	Variants: []harness.Variant{startsElsewhere, peerIsSilent, topicIsExtended, broadcaster, broadcasterReturns, secondRun, secondRunFirst, startIsOnDisk},
 	Pin:      func(*prng.Source, *harness.Setup) {},
 	Least:    checker.Activity{Marks: []string{groupBegan}},
 	Assertions: []harness.Assertion{
@@ -54,7 +55,7 @@ var starts = steps.Fixed(steps.Scripted(6*time.Second, startsScript, harness.Dri
 		steps.Assert("no replay", "it gets no older message, if all masters answer", func(r *harness.Run) string {
 			g := harness.State[lateGroup](r)
 			return steps.Unless(g.began >= g.owed, fmt.Sprintf("it began at offset %d, and its start is %d", g.began, g.owed))
-		}, startsElsewhere, broadcaster, secondRun),
+		}, startsElsewhere, broadcaster, secondRun, startIsOnDisk),
 	},
 }), func(s *harness.Setup) {
 	steps.Durable(s)
@@ -85,7 +86,7 @@ func startsScript(r *harness.Run, lasts time.Duration) {
 	wait := func(next func()) { r.After(pause, next) }
 
 	s, first := script{ask(b, create)}, b
-	if r.Setup.Is(secondRun, secondRunFirst) {
+	if r.Setup.Is(secondRun, secondRunFirst, startIsOnDisk) {
 		first = a
 	}
 	switch {
@@ -105,6 +106,10 @@ func startsScript(r *harness.Run, lasts time.Duration) {
 			r.Sever(sim.Cut, lasts/2, r.Resolve("@brokers/a"), r.Resolve("@brokers/b"))
 		case r.Setup.Is(topicIsExtended):
 			r.Strike(sim.CrashExit, lasts/2, r.Resolve("@brokers/b")...)
+		case r.Setup.Is(startIsOnDisk):
+			r.Strike(sim.CrashExit, time.Second, r.Resolve("@brokers/a")...)
+			r.After(2*time.Second, next) // A request to a dead node is not repeated.
+			return
 		default:
 			r.Strike(sim.CrashExit, time.Second, r.One("@slave/b/0"))
 		}
