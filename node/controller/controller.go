@@ -184,6 +184,9 @@ func (c *Controller) Applied() uint64 { return c.raft.Applied }
 // before its term, and the raft term it is in.
 func (c *Controller) Leading() (leads bool, term uint64) { return c.raft.Ready(), c.raft.CurrentTerm() }
 
+// Options returns the options in force. The caller must not change them.
+func (c *Controller) Options() *Options { return c.o }
+
 // Leader is the configured id of the leading controller as this one knows it, ""
 // when it knows none.
 func (c *Controller) Leader() string { return c.raft.LeaderNode() }

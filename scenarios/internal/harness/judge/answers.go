@@ -85,10 +85,12 @@ func (j *Judge) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 	id := requestID{to, s, f.Head.Opaque}
 	switch f.Head.Code {
 	case wire.ReqForceElection, wire.ReqCleanBrokerData:
-		group, _ := f.Head.Ext.Get("brokerName")
-		j.forced[strings.Clone(group)], j.switched = true, j.now()
+		if group, _ := f.Head.Ext.Get("brokerName"); j.setup.HasGroup(group) {
+			j.forced[strings.Clone(group)], j.switched = true, j.now()
+		}
 	case wire.ReqSwitchMaster, wire.ReqElectMaster:
-		if _, ofBroker := f.Head.Ext.Get("lsStore"); !ofBroker {
+		group, _ := f.Head.Ext.Get("brokerName")
+		if _, ofBroker := f.Head.Ext.Get("lsStore"); !ofBroker && (j.setup.HasGroup(group) || setup.IsBroker(to)) {
 			j.switched = j.now()
 		}
 	case wire.ReqRegisterBroker:

@@ -80,6 +80,10 @@ func (j *Judge) forgetExpiredRoute(e event.Event) {
 	if e.Kind != event.RouteChanged {
 		return
 	}
+	if !j.setup.HasGroup(e.Group) { // package model follows the brokers that it has made up
+		j.Invariants.LowerRoute(e)
+		return
+	}
 	brokers := j.registrants[routeID{e.Node, e.Group}]
 	if i, _ := indexOfHost(brokers, e.Text); i >= 0 && brokers[i].outlasted && j.Invariants.LowerRoute(e) {
 		Exempt(j, ExpiredEpoch)

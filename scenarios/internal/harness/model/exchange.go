@@ -32,7 +32,9 @@ type Exchange struct {
 	Heard    []*wire.Frame
 
 	atBroker
-	streams bool // a gRPC call has had an answer, and goes on
+	atController
+	expected expectation // at a name server
+	streams  bool        // a gRPC call has had an answer, and goes on
 	verdict
 }
 

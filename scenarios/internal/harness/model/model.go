@@ -33,6 +33,7 @@ type Model struct {
 	doubted   []*Exchange         // see Exchange.doubt
 	nextSweep int64
 	found     map[string]int // findings by name and request
+	beyondBrokers
 }
 
 // process is one incarnation of a server.
@@ -42,7 +43,11 @@ type process struct {
 	started  int64
 	open     []*Exchange
 	upstream map[requestID][]*Exchange // the requests that it has passed on
-	broker   *brokerState              // nil for other servers
+	// One of these is set.
+	broker     *brokerState
+	namesrv    *nameServer
+	controller *controllerState
+	proxy      *proxyState
 }
 
 // requestID names a request at one node.
@@ -60,7 +65,7 @@ func Start(
 ) func(rnd *prng.Source, healing bool) (addr string, requests []wire.Frame) {
 	m := &Model{
 		world: w, setup: s, judge: j, truth: judge.Written(t), promises: promises, fail: fail,
-		processes: map[string]*process{}, found: map[string]int{},
+		processes: map[string]*process{}, found: map[string]int{}, beyondBrokers: newBeyondBrokers(s),
 	}
 	w.Observe(m)
 	for _, start := range observers {
@@ -84,9 +89,7 @@ func (m *Model) OnLife(l sim.LifeChange) {
 	case kind == nil:
 	case l.Phase == sim.Booting:
 		p := &process{name: l.Node, kind: kind, started: m.world.Now(), upstream: map[requestID][]*Exchange{}}
-		if kind == brokers {
-			p.broker = newBrokerState(m.setup.View().Broker(l.Node))
-		}
+		m.begin(p)
 		m.processes[l.Node] = p
 	case l.Phase == sim.Down:
 		m.forgetDoubts(l.Node)
@@ -98,6 +101,8 @@ func (m *Model) OnLife(l sim.LifeChange) {
 func (m *Model) OnEvent(e event.Event) {
 	if p := m.processes[e.Node]; p != nil && p.broker != nil {
 		m.seeBrokerEvent(p, e)
+	} else if p != nil && p.namesrv != nil {
+		p.namesrv.see(e)
 	}
 }
 
@@ -151,6 +156,9 @@ func (m *Model) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	p := m.processes[from]
 	if p == nil {
 		return
+	}
+	if p.controller != nil {
+		m.follow(p)
 	}
 	if f.Replica != nil && f.Replica.Kind == wire.ReplicaAppend && p.broker != nil {
 		p.broker.show(f.Replica.Confirm)

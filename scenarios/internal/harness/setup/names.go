@@ -100,6 +100,9 @@ func IsBroker(node string) bool { return len(node) == 2 && node[0] >= 'a' && nod
 // IsServer reports whether a node is a broker, a controller, a name server or a proxy.
 func (s *Setup) IsServer(node string) bool { return slices.Contains(s.Servers(), node) }
 
+// HasGroup reports whether a name is that of a broker group of the run.
+func (s *Setup) HasGroup(name string) bool { return slices.Contains(Names(s.Groups, GroupName), name) }
+
 // Servers lists those nodes.
 func (s *Setup) Servers() []string {
 	return append(s.nodesWithFiles(), Names(s.Namesrvs, NamesrvNode)...)
@@ -113,6 +116,9 @@ const Watchers = 2
 
 // Topic is the topic every drill writes to.
 const Topic = "DrillTopic"
+
+// ProducerGroup is the producer group of the plain load.
+const ProducerGroup = "drill-producers"
 
 // WatchGroup is the consumer group of the watching consumers.
 const WatchGroup = "drill-watch"

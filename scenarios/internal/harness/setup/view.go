@@ -8,6 +8,7 @@ import (
 	"lockstep/internal/properties"
 	"lockstep/node/broker"
 	"lockstep/node/controller"
+	"lockstep/node/namesrv"
 	"lockstep/node/proxy"
 	"lockstep/storage"
 )
@@ -80,6 +81,17 @@ func (v *View) Broker(node string) *broker.Options {
 	}
 	return new(v.of.BrokerOptions(0, node))
 }
+
+// Proxy returns the options of one proxy.
+func (v *View) Proxy(node string) *proxy.Options {
+	if i := slices.Index(v.of.ProxyNodes(), node); i >= 0 {
+		return &v.proxies[i]
+	}
+	return new(v.of.ProxyOptions(node))
+}
+
+// Namesrv returns the options of one name server.
+func (v *View) Namesrv(node string) namesrv.Options { return v.of.NamesrvOptions(node) }
 
 // Brokers lists the options of all brokers.
 func (v *View) Brokers() (all []*broker.Options) {
