@@ -46,7 +46,7 @@ func falsifyAnswers(cmd *cobra.Command, patterns []string, list bool, gate trial
 	}
 	noticed, untold := printLies(out, tried)
 	for _, r := range gate.Failed {
-		fmt.Fprintf(out, "left out, because it fails without a lie: R:%d %.200s\n", r.Seed, r.Reason)
+		fmt.Fprintf(out, "left out, because it fails without a lie: %s:%d %.200s\n", r.Drill, r.Seed, r.Reason)
 	}
 	for _, misfit := range gate.Misfits {
 		fmt.Fprintf(out, "an answer does not fit its types in scenarios/mutants/lies: %s\n", misfit)
@@ -64,12 +64,12 @@ func falsifyAnswers(cmd *cobra.Command, patterns []string, list bool, gate trial
 
 func printLies(out io.Writer, tried []*trial.Lie) (noticed, untold int) {
 	for _, l := range tried {
-		verdict := fmt.Sprintf("UNNOTICED in the worlds %v", l.Seeds)
+		verdict := fmt.Sprintf("UNNOTICED in %v", l.Runs)
 		switch {
 		case l.Finding != "":
 			noticed++
-			verdict = fmt.Sprintf("R:%d %.140s", l.Seeds[len(l.Seeds)-1], l.Finding)
-		case len(l.Seeds) == 0:
+			verdict = fmt.Sprintf("%s %.140s", l.Runs[len(l.Runs)-1], l.Finding)
+		case len(l.Runs) == 0:
 			untold++
 			verdict = "UNTOLD: no world has such an answer"
 		}

@@ -95,7 +95,7 @@ func (k *kind) lies() (all []*Lie) {
 	if k.notFound != 0 {
 		whole("not-found", (*answer).succeeded, func(a *answer) { a.refuse(k.notFound) })
 	}
-	if k.header != nil || k.body != nil {
+	if k.header != nil || k.body != nil && (k.output == nil || k.output.Descriptor().Fields().Len() > 1) {
 		whole("empty", (*answer).hasContent, (*answer).empty)
 	}
 	whole("accepted", (*answer).refused, (*answer).accept)

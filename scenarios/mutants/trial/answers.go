@@ -3,6 +3,7 @@ package trial
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	"lockstep/scenarios"
@@ -16,11 +17,12 @@ const worldsPerRound = 10
 // Lie is what became of a falsified answer.
 type Lie struct {
 	*lies.Lie
-	Seeds   []uint64 // of the worlds in which it was told
+	Runs    []string // in which it was told, such as R:7
 	Finding string   // of the last of them; "" if no judge has noticed
 }
 
-// Answers tells lies in random worlds, until a judge notices each.
+// Answers tells lies in random worlds, until a judge notices each. Some answers need an operator whom no such world has.
+// So the scripted drills follow, unless Worlds is set.
 type Answers struct {
 	Jobs   int    // worker processes
 	First  uint64 // seed
@@ -32,35 +34,42 @@ type Answers struct {
 	Misfits []string
 	Runs    int
 
-	drill  *scenarios.Drill
 	honest []*scenarios.Report // that have passed
 }
 
-// Try fills in Seeds and Finding.
-func (a *Answers) Try(ctx context.Context, all []*Lie) (err error) {
-	if a.drill, err = scenarios.Find(randomWorld); err != nil {
-		return err
-	}
-	worlds := cmp.Or(a.Worlds, defaultWorlds)
+// Try fills in Runs and Finding.
+func (a *Answers) Try(ctx context.Context, all []*Lie) error {
+	rounds, err := a.rounds()
 	open := slices.Clone(all)
-	for done := 0; len(open) > 0 && done < worlds+a.Tries*worldsPerRound; done += worldsPerRound {
-		if err := a.survey(ctx, a.First+uint64(done), min(worldsPerRound, worlds-done)); err != nil {
-			return err
+	for _, round := range append(rounds, make([][]pool.Job, a.Tries-1)...) {
+		if err != nil || len(open) == 0 {
+			break
 		}
-		if err := a.tell(ctx, open); err != nil {
-			return err
-		}
-		open = slices.DeleteFunc(open, func(l *Lie) bool { return l.Finding != "" || len(l.Seeds) == a.Tries })
+		err = cmp.Or(a.survey(ctx, round), a.tell(ctx, open))
+		open = slices.DeleteFunc(open, func(l *Lie) bool { return l.Finding != "" || len(l.Runs) == a.Tries })
 	}
-	return nil
+	return err
 }
 
-// survey runs honest worlds, which count the chances of each lie.
-func (a *Answers) survey(ctx context.Context, first uint64, n int) error {
-	var jobs []pool.Job
-	for i := range n {
-		jobs = append(jobs, pool.Job{Drill: a.drill, Seed: first + uint64(i), Lie: lies.Honest})
+// rounds lists the honest runs.
+func (a *Answers) rounds() ([][]pool.Job, error) {
+	random, err := scenarios.Find(randomWorld)
+	var worlds, scripted []pool.Job
+	for i := range cmp.Or(a.Worlds, defaultWorlds) {
+		worlds = append(worlds, pool.Job{Drill: random, Seed: a.First + uint64(i), Lie: lies.Honest})
 	}
+	for _, d := range scenarios.Drills() {
+		if a.Worlds == 0 && d != random {
+			scripted = append(scripted, pool.Job{Drill: d, Seed: 1, Lie: lies.Honest})
+		}
+	}
+	return append(slices.Collect(slices.Chunk(worlds, worldsPerRound)), scripted), err
+}
+
+func nameOf(r *scenarios.Report) string { return fmt.Sprintf("%s:%d", r.Drill, r.Seed) }
+
+// survey makes honest runs, which count the chances of each lie.
+func (a *Answers) survey(ctx context.Context, jobs []pool.Job) error {
 	return a.run(ctx, jobs, func(r *scenarios.Report) {
 		a.Misfits = slices.Compact(slices.Sorted(slices.Values(append(a.Misfits, r.Lies.Misfits...))))
 		if r.Verdict == scenarios.Pass {
@@ -77,8 +86,12 @@ func (a *Answers) tell(ctx context.Context, open []*Lie) error {
 	byName := map[string]*Lie{}
 	for _, l := range open {
 		if world := a.bestWorld(l); world != nil {
-			l.Seeds, byName[l.Name] = append(l.Seeds, world.Seed), l
-			jobs = append(jobs, pool.Job{Drill: a.drill, Seed: world.Seed, Lie: l.Name, UntilFinding: true})
+			drill, err := scenarios.Find(world.Drill)
+			if err != nil {
+				return err
+			}
+			l.Runs, byName[l.Name] = append(l.Runs, nameOf(world)), l
+			jobs = append(jobs, pool.Job{Drill: drill, Seed: world.Seed, Lie: l.Name, UntilFinding: true})
 		}
 	}
 	return a.run(ctx, jobs, func(r *scenarios.Report) {
@@ -92,7 +105,7 @@ func (a *Answers) tell(ctx context.Context, open []*Lie) error {
 // which costs least if a judge notices at once. The others are those with the most chances.
 func (a *Answers) bestWorld(l *Lie) *scenarios.Report {
 	worlds := slices.DeleteFunc(slices.Clone(a.honest), func(r *scenarios.Report) bool {
-		return r.Lies.Chances[l.Name].Count == 0 || slices.Contains(l.Seeds, r.Seed)
+		return r.Lies.Chances[l.Name].Count == 0 || slices.Contains(l.Runs, nameOf(r))
 	})
 	if len(worlds) == 0 {
 		return nil
@@ -100,10 +113,10 @@ func (a *Answers) bestWorld(l *Lie) *scenarios.Report {
 	return slices.MinFunc(worlds, func(x, y *scenarios.Report) int {
 		cx, cy := x.Lies.Chances[l.Name], y.Lies.Chances[l.Name]
 		order := cmp.Compare(cy.Count, cx.Count)
-		if len(l.Seeds) == 0 {
+		if len(l.Runs) == 0 {
 			order = cmp.Compare(cx.First, cy.First)
 		}
-		return cmp.Or(order, cmp.Compare(x.Seed, y.Seed))
+		return cmp.Or(order, cmp.Compare(x.Seed, y.Seed), cmp.Compare(x.Drill, y.Drill))
 	})
 }
 

@@ -259,7 +259,7 @@ func (x *Exchange) leapt() bool {
 
 func allowsRegistration(x *Exchange, h *wire.RegisterToControllerRequest) {
 	if x.Answer.Head.Code != wire.CodeSuccess {
-		x.controller.refused[h.BrokerAddress] = true
+		x.controller.refused[h.BrokerName+" at "+h.BrokerAddress] = true
 	}
 	x.inSomeState(x.committed, func(s *appliedState) {
 		rec := s.recordOf(h.ClusterName, h.BrokerName)
@@ -456,7 +456,7 @@ func (x *Exchange) replicasOf(rec *controller.Record, got wire.ReplicasInfo) wir
 	for _, m := range rec.Members {
 		state := wire.ReplicaState{BrokerName: rec.Group, BrokerID: m.ID, BrokerAddress: m.Addr, Alive: true}
 		alive := x.alive(rec, &m)
-		state.Alive = alive.Always || alive.Ever && slices.Contains(slices.Concat(got.InSync, got.NotInSync), state)
+		state.Alive = alive.Always || alive.Ever && !x.disconnected(rec, &m) && slices.Contains(slices.Concat(got.InSync, got.NotInSync), state)
 		if m.ID == rec.Master {
 			want.MasterAddress = m.Addr
 		}

@@ -62,7 +62,8 @@ func allowsControllerHealth(x *Exchange) {
 		x.Wrong("its body does not decode: %v", err)
 	}
 	for _, r := range got.Refused {
-		Is(x, "whether it has refused "+r.Addr, x.controller.refused[r.Addr], true)
+		broker := r.Group + " at " + r.Addr
+		Is(x, "whether it has refused "+broker, x.controller.refused[broker], true)
 	}
 	x.inSomeState(0, func(s *appliedState) {
 		want := health.Controller{Voter: got.Voter, Voters: got.Voters, Applied: s.index, SlowDisk: got.SlowDisk, Refused: got.Refused}
@@ -126,7 +127,9 @@ func allowsControllerStatus(x *Exchange) {
 }
 
 // allVote reports that no controller can be a learner: none was added, and none has had a reason to join again.
-func (x *Exchange) allVote(s *appliedState) bool { return len(s.Added)+len(s.Removed) == 0 && !x.controllersTroubled() }
+func (x *Exchange) allVote(s *appliedState) bool {
+	return len(s.Added)+len(s.Removed) == 0 && !x.controllersTroubled()
+}
 
 // controllerMember takes from the answer what it may choose.
 func (x *Exchange) controllerMember(s *appliedState, v controller.Voter, got wire.ControllerMember) wire.ControllerMember {
@@ -140,7 +143,7 @@ func (x *Exchange) controllerMember(s *appliedState, v controller.Voter, got wir
 	if got.Role == wire.ControllerLeader || got.Role == wire.ControllerLearner && !settled {
 		want.Role = got.Role
 	}
-	want.Reachable = got.Reachable || settled && x.quorumCalm() && x.judge.FirstFault == 0
+	want.Reachable = got.Reachable || settled && x.quorumCalm()
 	return want
 }
 
@@ -241,7 +244,7 @@ func allowsBackup(x *Exchange) {
 func allowsRecovery(x *Exchange, k *wire.Consent) {
 	x.RefusesIf(Known(!consents(*k)), wire.CodeLossNotAccepted, "nobody has accepted the loss")
 	x.RefusesIf(Fact{Ever: true, Always: x.leading().Always}, wire.CodeInvalidRequest, "the controllers have a leader")
-	x.RefusesIf(Maybe(!x.leading().Always), wire.CodeSystemBusy, "")
+	x.RefusesIf(Maybe(true), wire.CodeSystemBusy, "") // it may be writing its store
 	x.Succeeded()
 }
 

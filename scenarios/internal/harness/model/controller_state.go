@@ -27,7 +27,7 @@ type controllerState struct {
 	reports    map[brokerID]*beat
 	generation uint64 // of its last lease
 	orders     map[order]bool
-	refused    map[string]bool // the addresses whose registrations it has refused
+	refused    map[string]bool // the brokers whose registrations it has refused
 }
 
 // appliedState is a controller's state after an entry of its log.
@@ -51,9 +51,11 @@ type brokerID struct {
 // beat is what a controller has heard of a broker.
 type beat struct {
 	at       int64
-	timeout  time.Duration // the longest for which it may count as alive
-	strained bool          // it has ever said so
-	damage   []string      // all that it has reported
+	timeout  time.Duration    // the longest for which it may count as alive
+	strained bool             // it has ever said so
+	damage   []string         // all that it has reported
+	sessions []node.SessionID // on which it has spoken
+	nonce    uint64           // of its last heartbeat, if that life was registered then
 }
 
 // atController is a controller as a request has found it.
@@ -225,6 +227,8 @@ func hearBroker(x *Exchange) {
 			who.id = ha.BrokerID(number(f.Value))
 		case "heartbeatTimeoutMills", "lsMaxTimeoutMillis":
 			news.timeout = max(news.timeout, time.Duration(number(f.Value))*time.Millisecond)
+		case "lsNonce":
+			news.nonce, _ = parseUnsigned(f.Value)
 		case "lsStrained":
 			news.strained = true
 		case "lsDamage":
@@ -236,7 +240,11 @@ func hearBroker(x *Exchange) {
 		b = &beat{}
 		x.controller.reports[who] = b
 	}
-	*b = beat{news.at, max(b.timeout, news.timeout), b.strained || news.strained, slices.Compact(append(b.damage, news.damage...))}
+	if rec := x.stateThen.recordOf("", who.group); x.Request.Head.Code != wire.ReqBrokerHeartbeat || rec == nil || rec.Member(who.id) == nil || rec.Member(who.id).Nonce != news.nonce {
+		news.nonce = 0
+	}
+	*b = beat{news.at, max(b.timeout, news.timeout), b.strained || news.strained, slices.Compact(append(b.damage, news.damage...)),
+		slices.Compact(append(b.sessions, x.id.session)), news.nonce}
 }
 
 // alive says whether the leader takes a member for alive.
@@ -254,6 +262,13 @@ func (x *Exchange) alive(rec *controller.Record, m *controller.Member) Fact {
 	p := x.processes[name]
 	runs := p != nil && p.started < b.at && x.Calm(name, x.Asked) && x.Calm(x.name, x.Asked) && x.Answered-b.at < int64(b.timeout) && x.truth.Unscripted
 	return Fact{Ever: !silent, Always: runs}
+}
+
+// disconnected reports a member whose connections to the leader have all ended.
+func (x *Exchange) disconnected(rec *controller.Record, m *controller.Member) bool {
+	b := x.controller.reports[brokerID{rec.Group, m.ID}]
+	return b != nil && b.nonce == m.Nonce && b.nonce != 0 && x.leading().Always && x.controller.ledFrom < b.at && x.Calm(x.name, x.Asked) &&
+		!slices.ContainsFunc(b.sessions, func(s node.SessionID) bool { return x.connected(x.name, s) })
 }
 
 // mayDoubt reports whether the controllers may suspect that they have lost entries.

@@ -31,6 +31,8 @@ type Exchange struct {
 	PassedOn bool
 	Heard    []*wire.Frame
 
+	servedAt int64 // when it has heard a success that can answer no other request
+
 	atBroker
 	atController
 	expected expectation // at a name server

@@ -27,6 +27,7 @@ func (d *Draw) call() wire.Frame {
 		call{wire.MethodQueryRoute, &pb.QueryRouteRequest{Topic: topic, Endpoints: endpoints}},
 		call{wire.MethodQueryRoute, &pb.QueryRouteRequest{Topic: topic}},
 		call{wire.MethodQueryAssignment, &pb.QueryAssignmentRequest{Topic: topic, Group: group, Endpoints: endpoints}},
+		call{wire.MethodTelemetry, d.settings(endpoints)},
 		call{wire.MethodHeartbeat, &pb.HeartbeatRequest{Group: setup.Pick(d.Rnd, nil, illegal)}},
 		call{wire.MethodTerminate, &pb.NotifyClientTerminationRequest{Group: setup.Pick(d.Rnd, nil, illegal)}},
 		call{wire.MethodAckMessage, &pb.AckMessageRequest{Topic: topic, Group: group, Entries: []*pb.AckMessageEntry{{ReceiptHandle: "none"}}}},
@@ -34,4 +35,14 @@ func (d *Draw) call() wire.Frame {
 		call{setup.Pick(d.Rnd, wire.MethodSendMessage, wire.MethodReceiveMessage, wire.MethodEndTransaction, wire.MethodRecallMessage), &pb.SendMessageRequest{}})
 	body, _ := proto.MarshalOptions{Deterministic: true}.Marshal(c.request) // its texts are UTF-8
 	return (&wire.Call{Method: c.method, ClientID: "questions"}).Frame(0, body)
+}
+
+// settings are those of any SDK's consumer without a subscription, or of a producer without a topic.
+func (d *Draw) settings(accessPoint *pb.Endpoints) *pb.TelemetryCommand {
+	s := &pb.Settings{AccessPoint: accessPoint, PubSub: &pb.Settings_Publishing{Publishing: &pb.Publishing{}},
+		UserAgent: &pb.UA{Language: setup.Pick(d.Rnd, pb.Language_JAVA, pb.Language_GOLANG, pb.Language_PYTHON, pb.Language_NODE_JS)}}
+	if d.Rnd.Chance(2, 3) {
+		s.PubSub = &pb.Settings_Subscription{Subscription: &pb.Subscription{Group: &pb.Resource{Name: "questions-grpc"}}}
+	}
+	return &pb.TelemetryCommand{Command: &pb.TelemetryCommand_Settings{Settings: s}}
 }

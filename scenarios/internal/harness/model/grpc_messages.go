@@ -107,11 +107,13 @@ func (x *Exchange) sendsOf(m *pb.Message) []*errand {
 func allowsCallSend(x *Exchange, r *pb.SendMessageRequest, got *pb.SendMessageResponse) {
 	messages, entries := r.GetMessages(), got.GetEntries()
 	if len(entries) == 0 {
-		g := grounds{mistaken: len(messages) == 0 || slices.ContainsFunc(messages, func(m *pb.Message) bool { return !x.isPlain(m) })}
+		g := grounds{refusal: pb.Code_MESSAGE_CORRUPTED, mistaken: slices.ContainsFunc(messages, func(m *pb.Message) bool { return !x.isPlain(m) })}
 		if len(messages) > 0 {
-			g.refusal = illegalName(nameOf(messages[0].GetTopic()), nil)
+			g.refusal, g.errands = illegalName(nameOf(messages[0].GetTopic()), nil), x.sendsOf(messages[0])
 		}
-		x.ok(got.GetStatus(), g)
+		if x.ok(got.GetStatus(), g) {
+			x.Wrong("it has no entry")
+		}
 		return
 	}
 	if !sumsUp(x, got.GetStatus(), entries, len(messages)) {
@@ -167,7 +169,7 @@ func transactionID(group string, half, at int64) string {
 
 func allowsCallEndTransaction(x *Exchange, r *pb.EndTransactionRequest, got *pb.EndTransactionResponse) {
 	decision := map[pb.TransactionResolution]int32{pb.TransactionResolution_COMMIT: wire.TransactionCommit, pb.TransactionResolution_ROLLBACK: wire.TransactionRollback}
-	x.ok(got.GetStatus(), grounds{refusal: illegalName(nameOf(r.GetTopic()), nil), mistaken: strings.Count(r.GetTransactionId(), "-") < 2,
+	x.ok(got.GetStatus(), grounds{refusal: illegalName(nameOf(r.GetTopic()), nil), badArgument: badIf(strings.Count(r.GetTransactionId(), "-") < 2, pb.Code_INVALID_TRANSACTION_ID),
 		errands: x.errandsOf(wire.ReqEndTransaction, func(e *errand) bool {
 			var h wire.EndTransactionRequest
 			return e.request.Header(&h) == nil && transactionID(e.group, h.TranStateTableOffset, h.CommitLogOffset) == r.GetTransactionId() &&
@@ -177,7 +179,7 @@ func allowsCallEndTransaction(x *Exchange, r *pb.EndTransactionRequest, got *pb.
 
 func allowsCallRecall(x *Exchange, r *pb.RecallMessageRequest, got *pb.RecallMessageResponse) {
 	errands, ids := x.errandsOf(wire.ReqRecallMessage, about("recallHandle", r.GetRecallHandle())), []string{""}
-	if x.ok(got.GetStatus(), grounds{refusal: illegalName(nameOf(r.GetTopic()), nil), mistaken: r.GetRecallHandle() == "", errands: errands}) {
+	if x.ok(got.GetStatus(), grounds{refusal: illegalName(nameOf(r.GetTopic()), nil), badArgument: badIf(r.GetRecallHandle() == "", pb.Code_BAD_REQUEST), errands: errands}) {
 		ids = nil
 		for _, e := range errands {
 			if id, has := e.answer.Head.Ext.Get("msgId"); has {
@@ -293,7 +295,8 @@ func allowsReceive(x *Exchange, r *pb.ReceiveMessageRequest, got []*pb.ReceiveMe
 	}
 	pops, invisible := x.popsFor(r), r.GetInvisibleDuration().AsDuration()
 	g := grounds{refusal: illegalName(nameOf(r.GetMessageQueue().GetTopic()), nameOf(r.GetGroup())), errands: pops,
-		mistaken: r.GetBatchSize() < 1 || !r.GetAutoRenew() && (invisible < leastInvisible || invisible > mostInvisible)}
+		badArgument: cmp.Or(badIf(!r.GetAutoRenew() && (invisible < leastInvisible || invisible > mostInvisible), pb.Code_ILLEGAL_INVISIBLE_TIME),
+			badIf(r.GetBatchSize() < 1, pb.Code_BAD_REQUEST))}
 	waited := time.Duration(x.Answered - x.Asked)
 	polled := waited >= min(r.GetLongPollingTimeout().AsDuration(), cmp.Or(x.Request.Call().Timeout, time.Hour)/2)*9/10 && waited > 0
 	endsEarly := !x.Calm(x.name, x.Asked) || x.proxy.goodbyes[x.Request.Call().ClientID] >= x.Asked
@@ -361,7 +364,13 @@ func (x *Exchange) receipt(code int32, group, topic *pb.Resource, handle string,
 
 func allowsCallAck(x *Exchange, r *pb.AckMessageRequest, got *pb.AckMessageResponse) {
 	if len(got.GetEntries()) == 0 {
-		x.ok(got.GetStatus(), grounds{mistaken: len(r.GetEntries()) == 0})
+		g := grounds{refusal: pb.Code_BAD_REQUEST}
+		for _, asked := range r.GetEntries() {
+			g = x.receipt(wire.ReqAck, r.GetGroup(), r.GetTopic(), asked.GetReceiptHandle(), nil)
+		}
+		if x.ok(got.GetStatus(), g) {
+			x.Wrong("it has no entry")
+		}
 		return
 	}
 	if !sumsUp(x, got.GetStatus(), got.GetEntries(), len(r.GetEntries())) {
@@ -380,7 +389,8 @@ func allowsCallChange(x *Exchange, r *pb.ChangeInvisibleDurationRequest, got *pb
 	g := x.receipt(wire.ReqChangeInvisible, r.GetGroup(), r.GetTopic(), r.GetReceiptHandle(), func(e *errand) bool {
 		return number(e.field("invisibleTime")) == invisible.Milliseconds() && (e.field("suspend") == "true") == r.GetSuspend()
 	})
-	if g.mistaken = invisible < 0 || invisible > mostInvisible; x.ok(got.GetStatus(), g) {
+	g.badArgument = badIf(invisible < 0 || invisible > mostInvisible, pb.Code_ILLEGAL_INVISIBLE_TIME)
+	if x.ok(got.GetStatus(), g) {
 		handles = nil
 		old, _ := strings.CutPrefix(r.GetReceiptHandle(), retryMark)
 		for _, e := range g.errands {

@@ -39,6 +39,7 @@ var callRows = map[wire.Method]func(*Exchange){
 func allowsCall(x *Exchange) {
 	if allows := callRows[x.Request.Call().Method]; allows != nil {
 		allows(x)
+		x.proxy.lastEnded[x.Request.Call().Method] = x.Answered
 	} else {
 		Is(x, "gRPC's status", wire.CallStatus(x.Answer.Head.Code), wire.CallNotServed)
 	}
@@ -99,8 +100,9 @@ func spellAll(m proto.Message) string { return strings.Join(strings.Fields(proto
 
 // grounds are what a call's status may rest on.
 type grounds struct {
-	// refusal, if set, is the only answer. mistaken allows any refusal that blames the client; the workload "sdk" knows which.
-	refusal  pb.Code
+	// If refusal or badArgument is set, the call must be refused with one of them.
+	refusal, badArgument pb.Code
+	// mistaken allows any refusal that blames the client. The workload "sdk" knows which.
 	mistaken bool
 	// errands are the requests that carry out the call. Unless optional is set, one of them must have succeeded.
 	errands  []*errand
@@ -111,7 +113,7 @@ type grounds struct {
 func (x *Exchange) ok(status *pb.Status, g grounds) bool {
 	code := status.GetCode()
 	if code == pb.Code_OK {
-		if g.refusal != 0 || !g.optional && !slices.ContainsFunc(g.errands, (*errand).succeeded) {
+		if g.refusal+g.badArgument != 0 || !g.optional && !slices.ContainsFunc(g.errands, (*errand).succeeded) {
 			x.Wrong("no broker has carried that out, so it must be refused")
 		}
 		return x.problem == ""
@@ -121,14 +123,31 @@ func (x *Exchange) ok(status *pb.Status, g grounds) bool {
 		return e.answered >= x.Asked && translates(e) && (code == pb.Code_UNAUTHORIZED || slices.Contains(preparations, e.request.Head.Code))
 	}
 	blamesClient := code >= pb.Code_BAD_REQUEST && code < pb.Code_INTERNAL_ERROR || code == pb.Code_NOT_IMPLEMENTED
-	unavailable := slices.Contains([]pb.Code{pb.Code_HA_NOT_AVAILABLE, pb.Code_INTERNAL_SERVER_ERROR, pb.Code_TOO_MANY_REQUESTS}, code)
+	unknownOutcome := code == pb.Code_INTERNAL_SERVER_ERROR && x.Answered > x.Asked
+	unavailable := code == pb.Code_HA_NOT_AVAILABLE || code == pb.Code_TOO_MANY_REQUESTS || unknownOutcome
+	justServed := len(g.errands) == 1 && g.errands[0].succeeded() && g.errands[0].answered == x.Answered && !x.hasTwin() && x.Calm(x.name, x.Asked)
 	switch {
-	case code == g.refusal && code != 0, g.mistaken && blamesClient, unavailable && x.outage():
+	case code != 0 && (code == g.refusal || code == g.badArgument), g.mistaken && g.refusal == 0 && blamesClient, unavailable && x.outage() && !justServed:
 	case slices.ContainsFunc(g.errands, translates), slices.ContainsFunc(x.proxy.errands, prepares):
 	default:
 		x.Wrong("nothing explains the status %v: %s", code, status.GetMessage())
 	}
 	return false
+}
+
+// hasTwin reports another open call of the same method, whose errands may look alike.
+func (x *Exchange) hasTwin() bool {
+	return x.proxy.lastEnded[x.Request.Call().Method] == x.Answered || slices.ContainsFunc(x.open, func(other *Exchange) bool {
+		return other != x && isCall(other) && !other.streams && other.Request.Call().Method == x.Request.Call().Method
+	})
+}
+
+// badIf is a grounds.badArgument.
+func badIf(bad bool, code pb.Code) pb.Code {
+	if bad {
+		return code
+	}
+	return 0
 }
 
 var preparations = []int32{wire.ReqGetRoute, wire.ReqGetTopicSettings, wire.ReqGetGroupSettings, wire.ReqNotification, wire.ReqHeartbeat}
@@ -256,7 +275,8 @@ func (x *Exchange) lookups(topic string) []*errand {
 }
 
 func allowsQueryRoute(x *Exchange, r *pb.QueryRouteRequest, got *pb.QueryRouteResponse) {
-	if x.ok(got.GetStatus(), grounds{refusal: illegalName(nameOf(r.GetTopic()), nil), optional: true}) {
+	g := grounds{refusal: illegalName(nameOf(r.GetTopic()), nil), errands: x.errandsOf(wire.ReqGetTopicSettings, about("topic", r.GetTopic().GetName())), optional: true}
+	if x.ok(got.GetStatus(), g) {
 		x.listsQueues(r.GetTopic(), r.GetEndpoints(), got.GetMessageQueues(), x.lookups(r.GetTopic().GetName()), func(readable, writable int32) (int32, int32) {
 			return 0, max(readable, writable, 1)
 		})
@@ -326,6 +346,9 @@ func allowsTelemetry(x *Exchange, r *pb.TelemetryCommand, got []*pb.TelemetryCom
 		g.errands, config = x.groupSettings(group.GetName())
 	case settings.GetPublishing() == nil:
 		g.refusal = pb.Code_UNRECOGNIZED_CLIENT_TYPE
+	}
+	if len(got) == 0 && wire.CallStatus(x.Answer.Head.Code) == wire.CallOpen {
+		x.Wrong("it has no message")
 	}
 	for _, command := range got {
 		switch check := command.GetRecoverOrphanedTransactionCommand(); {

@@ -114,7 +114,7 @@ func (m *Model) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 	}
 	id := requestID{s, f.Head.Opaque}
 	if f.Head.Response() {
-		p.hear(id, f)
+		p.hear(id, f, m.world.Now())
 		return
 	}
 	row := p.kind.row(f.Head.Code)
@@ -194,12 +194,15 @@ func (p *process) passOn(id requestID, f *wire.Frame) {
 	}
 }
 
-func (p *process) hear(id requestID, f *wire.Frame) {
+func (p *process) hear(id requestID, f *wire.Frame, now int64) {
 	if waiting := p.upstream[id]; waiting != nil {
 		delete(p.upstream, id)
 		kept := keep(f)
 		for _, x := range waiting {
 			x.Heard = append(x.Heard, kept)
+			if len(waiting) == 1 && f.Head.Code == wire.CodeSuccess {
+				x.servedAt = now
+			}
 		}
 	}
 }

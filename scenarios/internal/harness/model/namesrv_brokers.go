@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"hash/crc32"
-	"maps"
 	"math"
 	"net"
 	"slices"
@@ -16,6 +15,9 @@ import (
 	"lockstep/node"
 	"lockstep/node/wire"
 )
+
+// orderedTopics is the namespace whose keys a broker gets when it registers.
+const orderedTopics = "ORDER_TOPIC_CONFIG"
 
 // topicTable is the decoded body of a registration.
 type topicTable struct {
@@ -200,6 +202,7 @@ func (n *nameServer) welcome(g *routedGroup, b *registered, table *topicTable, c
 		_, has := table.TopicConfigTable[topic]
 		return !has && group != g.name && n.file.enrolled[group] == g.cluster && len(table.TopicConfigTable) > 1 && client == wire.Lockstep
 	}
+	ordered := n.keysIn(orderedTopics)
 	var must, may []string
 	for _, other := range n.groups {
 		for topic := range other.keyed {
@@ -221,9 +224,7 @@ func (n *nameServer) welcome(g *routedGroup, b *registered, table *topicTable, c
 			body, _ = Body[wire.Registered](x)
 		}
 		Lists(x, "the list of keyed topics that the broker lacks", body.KeyedElsewhere, must, may)
-		for _, topic := range slices.Sorted(maps.Keys(body.Table)) {
-			x.hasValue(topic, body.Table[topic], true, valuesOf(n.keys, storedKey{"ORDER_TOPIC_CONFIG", topic}))
-		}
+		x.hasKeys(body.Table, ordered)
 	}
 }
 

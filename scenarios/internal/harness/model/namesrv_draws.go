@@ -113,7 +113,7 @@ func (d *Draw) sometimesBare(f wire.Frame) wire.Frame {
 }
 
 func drawMemberGroup(d *Draw) wire.Frame {
-	if d.mayVisit() && d.Rnd.Chance(1, 2) {
+	if d.Rnd.Chance(1, 2) {
 		return drawAboutVisitor(wire.ReqGetMemberGroup)(d)
 	}
 	return d.sometimesBare(ask(wire.ReqGetMemberGroup, wire.MemberGroupRequest{ClusterName: setup.Pick(d.Rnd, setup.ClusterName, setup.ClusterName, visitorCluster), BrokerName: d.anyGroup()}))
@@ -170,7 +170,7 @@ func drawTopicsOfCluster(d *Draw) wire.Frame {
 func drawKey(code int32) func(*Draw) wire.Frame {
 	return func(d *Draw) wire.Frame {
 		key := func() wire.KVRequest {
-			return wire.KVRequest{Namespace: setup.Pick(d.Rnd, "left", "left", "right"), Key: strconv.Itoa(d.Rnd.Intn(3)), Value: strconv.Itoa(d.Rnd.Intn(1000))}
+			return wire.KVRequest{Namespace: setup.Pick(d.Rnd, "left", "left", orderedTopics), Key: strconv.Itoa(d.Rnd.Intn(3)), Value: strconv.Itoa(d.Rnd.Intn(1000))}
 		}
 		if d.Rnd.Chance(1, 2) {
 			d.Before = append(d.Before, ask(wire.ReqPutKV, key()))

@@ -234,6 +234,10 @@ func (n *nameServer) changePerms(x *Exchange, counter string, change func(int32)
 		for name, t := range g.keyed {
 			t.Perm = change(t.Perm)
 			g.keyed[name] = t
+			if len(g.members) == 0 { // a timer decides whether the server still knows the group
+				n.inherited[[2]string{name, g.name}], g.keyedKnown = true, false
+				delete(g.keyed, name)
+			}
 		}
 		count = len(g.topics)
 	}
@@ -278,7 +282,7 @@ func (n *nameServer) changeKey(x *Exchange, h *wire.KVRequest) expectation {
 	}
 }
 
-func valuesOf(keys map[storedKey][]*string, key storedKey) []*string {
+func valuesOf[K comparable](keys map[K][]*string, key K) []*string {
 	if values := keys[key]; values != nil {
 		return values
 	}
@@ -308,20 +312,29 @@ func (n *nameServer) listKeys(_ *Exchange, h *wire.KVRequest) expectation {
 	if h.Namespace == "" {
 		return malformed
 	}
-	keys := maps.Clone(n.keys)
+	keys := n.keysIn(h.Namespace)
 	return func(x *Exchange) {
 		x.RefusesIf(Maybe(true), wire.CodeQueryNotFound, "")
 		got, found := Body[wire.KVTable](x)
 		Is(x, "whether it lists keys", len(got.Table) > 0, found)
-		names := slices.Collect(maps.Keys(got.Table))
-		for key := range keys {
-			if key.space == h.Namespace {
-				names = append(names, key.key)
-			}
+		x.hasKeys(got.Table, keys)
+	}
+}
+
+// keysIn has the values that the keys of a namespace may have.
+func (n *nameServer) keysIn(space string) map[string][]*string {
+	keys := map[string][]*string{}
+	for key, values := range n.keys {
+		if key.space == space {
+			keys[key.key] = values
 		}
-		for _, name := range slices.Sorted(slices.Values(names)) {
-			value, listed := got.Table[name]
-			x.hasValue(name, value, listed, valuesOf(keys, storedKey{h.Namespace, name}))
-		}
+	}
+	return keys
+}
+
+func (x *Exchange) hasKeys(got map[string]string, keys map[string][]*string) {
+	for _, key := range slices.Concat(sortedKeys(got), sortedKeys(keys)) {
+		value, listed := got[key]
+		x.hasValue(key, value, listed, valuesOf(keys, key))
 	}
 }

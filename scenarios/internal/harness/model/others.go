@@ -17,6 +17,7 @@ type beyondBrokers struct {
 	topicTables     map[string]*topicTable // by the address of the broker that has last registered it
 	controllerNodes []string
 	masterChanged   int64            // when a broker has last begun or ceased to take writes
+	stalledUntil    int64            // when the last long retransmission of a proxy ends
 	keyQueues       map[string]int32 // see keepsQueue
 }
 
@@ -36,7 +37,7 @@ func (m *Model) begin(p *process) {
 		p.controller = &controllerState{reports: map[brokerID]*beat{}, orders: map[order]bool{}, refused: map[string]bool{}}
 	case proxies:
 		p.proxy = &proxyState{o: m.setup.View().Proxy(p.name), sent: map[requestID]*errand{}, routes: map[string][]wire.QueueData{},
-			kinds: map[string][]string{}, orderly: map[node.SessionID]bool{}, goodbyes: map[string]int64{}}
+			kinds: map[string][]string{}, orderly: map[node.SessionID]bool{}, goodbyes: map[string]int64{}, lastEnded: map[wire.Method]int64{}}
 	}
 }
 

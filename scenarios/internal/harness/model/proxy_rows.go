@@ -16,7 +16,7 @@ import (
 func init() {
 	proxies.declare([]Row{
 		{wire.ReqGetRoute, relayed(rewritesRoute), drawRoute},
-		{wire.ReqGetClusterInfo, relayed(rewritesClusterInfo), plain(wire.ReqGetClusterInfo)},
+		{wire.ReqGetClusterInfo, relayed(rewritesClusterInfo), drawClusterInfo},
 		{wire.ReqGetNotices, allowsProxyNotices, plain(wire.ReqGetNotices)},
 		{wire.ReqGetConsumerConnections, allowsMergedConnections, drawConnections(wire.ReqGetConsumerConnections)},
 		{wire.ReqGetProducerConnections, allowsMergedConnections, drawConnections(wire.ReqGetProducerConnections)},
@@ -31,6 +31,11 @@ func init() {
 	proxies.arrives[wire.ReqCall] = func(x *Exchange) {
 		if call := x.Request.Call(); call.Method == wire.MethodTerminate {
 			x.proxy.goodbyes[call.ClientID] = x.Asked
+		}
+	}
+	proxies.arrives[wire.ReqPull] = func(x *Exchange) {
+		if h := x.Request.Pull; h != nil && h.ConsumerGroup != setup.WatchGroup {
+			x.proxy.pulling = h.ConsumerGroup
 		}
 	}
 	proxies.arrives[wire.ReqCallEnd] = func(end *Exchange) {
@@ -90,12 +95,16 @@ func relayed(rewrite func(x *Exchange, heard *wire.Frame)) func(*Exchange) {
 func (x *Exchange) refusesByItself() bool {
 	const shortestHold = 40 * time.Millisecond
 	h := &x.Answer.Head
+	if x.servedAt == x.Answered && x.Calm(x.name, x.Asked) {
+		return false
+	}
 	held := x.Answered-x.Asked >= int64(min(shortestHold, x.proxy.o.Hold/2)) || !x.Calm(x.name, x.Asked) || wire.IsFlowControl(h.Remark)
+	timedOut := x.PassedOn && x.Answered-x.Asked >= int64(x.proxy.o.Hold) // the network may still be sending it again
 	switch h.Code {
 	case wire.CodeServiceNotAvailable:
-		return held && (x.outage() || len(x.Heard) > 0)
+		return held && (x.outage() || timedOut || len(x.Heard) > 0)
 	case wire.CodeSystemError:
-		return x.outage() && (x.PassedOn || held && strings.HasPrefix(h.Remark, wire.RemarkNameServerNotReady))
+		return timedOut || x.outage() && (x.PassedOn || held && strings.HasPrefix(h.Remark, wire.RemarkNameServerNotReady))
 	case wire.CodeRequestCodeNotSupported:
 		return !x.truth.Unscripted // only a drill asks a proxy as if it were a name server
 	}
@@ -220,11 +229,14 @@ func allowsMergedConnections(x *Exchange) {
 	}
 }
 
-// drawConnections asks for a group of the plain load, or for one that nobody is in.
+// drawConnections asks for a group that has members, or for one that nobody is in.
 func drawConnections(code int32) func(*Draw) wire.Frame {
 	return func(d *Draw) wire.Frame {
 		f := wire.NewRequest(code, 0, nil, nil)
-		f.Head.Ext.Set("consumerGroup", setup.Pick(d.Rnd, setup.WatchGroup, setup.WatchGroup, "nobody"))
+		f.Head.Ext.Set("consumerGroup", setup.Pick(d.Rnd, setup.WatchGroup, "nobody"))
+		if p := d.processes[d.Node]; p != nil && p.proxy.pulling != "" && d.Rnd.Chance(1, 2) {
+			f.Head.Ext.Set("consumerGroup", p.proxy.pulling)
+		}
 		f.Head.Ext.Set("producerGroup", setup.Pick(d.Rnd, setup.ProducerGroup, setup.ProducerGroup, "nobody"))
 		return f
 	}
@@ -234,8 +246,10 @@ func drawConnections(code int32) func(*Draw) wire.Frame {
 func drawRelayedMistakes(d *Draw) wire.Frame {
 	d.Addr = setup.Addr(d.Node, setup.ProxyPort+1)
 	mistake := func() wire.Frame {
-		return wire.NewRequest(setup.Pick(d.Rnd, wire.ReqSendMessageV2, wire.ReqSendBack, wire.ReqPull, wire.ReqHeartbeat, wire.ReqGetConsumerList,
+		f := wire.NewRequest(setup.Pick(d.Rnd, wire.ReqSendMessageV2, wire.ReqSendBack, wire.ReqPull, wire.ReqHeartbeat, wire.ReqGetConsumerList,
 			wire.ReqQueryConsumerOffset, wire.ReqUpdateConsumerOffset, wire.ReqLockBatch, wire.ReqPop, wire.ReqAck), 0, nil, nil)
+		wire.Java5.Announce(&f.Head)
+		return f
 	}
 	d.Before = append(d.Before, mistake(), mistake())
 	return mistake()

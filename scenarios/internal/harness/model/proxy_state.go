@@ -3,6 +3,7 @@ package model
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"lockstep/internal/event"
 	"lockstep/node"
@@ -21,10 +22,12 @@ type proxyState struct {
 	errands []*errand // with an answer, for the gRPC calls that are open
 	checks  []*errand // brokers' checks of transactions, in the present step
 
-	routes   map[string][]wire.QueueData // by topic: all that name servers have said
-	kinds    map[string][]string         // by topic: the message types that brokers have said
-	orderly  map[node.SessionID]bool     // the connections that have locked queues
-	goodbyes map[string]int64            // when each gRPC client has last said goodbye
+	routes    map[string][]wire.QueueData // by topic: all that name servers have said
+	kinds     map[string][]string         // by topic: the message types that brokers have said
+	orderly   map[node.SessionID]bool     // the connections that have locked queues
+	goodbyes  map[string]int64            // when each gRPC client has last said goodbye
+	lastEnded map[wire.Method]int64       // when a call of each method was last answered
+	pulling   string                      // a consumer group that has pulled lately
 }
 
 // errand is a request that a proxy has made, with its answer.
@@ -46,6 +49,13 @@ type errands struct {
 func (e *errands) OnEvent(ev event.Event) {
 	if ev.Kind == event.Writable || ev.Kind == event.NotWritable || ev.Kind == event.Demoted {
 		e.Model.masterChanged = ev.At
+	}
+}
+
+// OnRetransmit notes a packet that a proxy will long wait for.
+func (e *errands) OnRetransmit(from, to string, wait time.Duration) {
+	if wait >= time.Second/2 && (setup.IsProxy(from) || setup.IsProxy(to)) {
+		e.Model.stalledUntil = max(e.Model.stalledUntil, e.Model.world.Now()+int64(wait))
 	}
 }
 
@@ -153,5 +163,5 @@ func (x *Exchange) outage() bool {
 		}
 	}
 	limited := min(x.proxy.o.MaxClientBytes, x.proxy.o.MaxHeldBytes) < ampleBytes || x.setup.LoadPercent > 0
-	return !x.AllCalm(x.Asked) || x.masterChanged > faultmodel.Lately(x.Asked) || limited || !x.truth.Unscripted
+	return !x.AllCalm(x.Asked) || max(x.masterChanged, x.stalledUntil) > faultmodel.Lately(x.Asked) || limited || !x.truth.Unscripted
 }
