@@ -32,7 +32,14 @@ func (d *Draw) visitorVersion() wire.DataVersion {
 	return wire.DataVersion{StateVersion: d.Rnd.Between(1, 3), Counter: d.Rnd.Between(1, 2)}
 }
 
-func (d *Draw) visitorRegistration(spoil func(*wire.RegisterBrokerRequest)) wire.Frame {
+// registration is a visitor's, with the one topic that it must have.
+type registration struct {
+	*wire.RegisterBrokerRequest
+	*wire.DataVersion
+	shared *wire.TopicConfig
+}
+
+func (d *Draw) visitorRegistration(spoil func(registration)) wire.Frame {
 	h := d.visitor()
 	h.HAServerAddr, h.HeartbeatTimeoutMillis = h.BrokerAddr+"2", setup.Pick[int64](d.Rnd, 300, 1500, 4000)
 	h.EnableActingMaster = setup.Pick(d.Rnd, wire.Absent, wire.True, wire.False)
@@ -42,7 +49,9 @@ func (d *Draw) visitorRegistration(spoil func(*wire.RegisterBrokerRequest)) wire
 			Perm: setup.Pick(d.Rnd, wire.PermRead|wire.PermWrite, wire.PermRead|wire.PermWrite, wire.PermRead), TopicSysFlag: int32(d.Rnd.Intn(2)),
 			Order: topic == sharedTopic && d.Rnd.Chance(7, 8)}
 	}
-	spoil(&h)
+	shared := table.TopicConfigTable[sharedTopic]
+	spoil(registration{&h, &table.DataVersion, &shared})
+	table.TopicConfigTable[sharedTopic] = shared
 	return wire.NewRequest(wire.ReqRegisterBroker, 0, &h, wire.MarshalBody(wire.RegisterBrokerBody{Topics: table}))
 }
 
@@ -55,7 +64,7 @@ func (d *Draw) stir() {
 		return
 	}
 	for range d.Rnd.Intn(5) {
-		f := d.visitorRegistration(func(*wire.RegisterBrokerRequest) {})
+		f := d.visitorRegistration(func(registration) {})
 		if d.Rnd.Chance(1, 3) {
 			f = d.aboutVisitor(setup.Pick(d.Rnd, wire.ReqUnregisterBroker, wire.ReqUnregisterBroker, wire.ReqBrokerHeartbeat, wire.ReqWipeWritePerm, wire.ReqGetMemberGroup))
 		}
@@ -71,19 +80,21 @@ func stirred(draw func(*Draw) wire.Frame) func(*Draw) wire.Frame {
 }
 
 func drawRegistration(d *Draw) wire.Frame {
-	type header = *wire.RegisterBrokerRequest
 	d.stir()
 	if d.mayVisit() && d.Rnd.Chance(1, 2) {
-		return d.visitorRegistration(func(header) {})
+		return d.visitorRegistration(func(registration) {})
 	}
 	return d.visitorRegistration(setup.Pick(d.Rnd,
-		func(h header) { h.BrokerName = "a b" },
-		func(h header) { h.ClusterName = "a,b" },
-		func(h header) { h.BrokerAddr = "host" },
-		func(h header) { h.BrokerID = -1 },
-		func(h header) { h.HeartbeatTimeoutMillis = -1 },
-		func(h header) { h.BodyCRC32 = 1 },
-		func(h header) { h.Compressed = true }))
+		func(h registration) { h.BrokerName = "a b" },
+		func(h registration) { h.ClusterName = "a,b" },
+		func(h registration) { h.BrokerAddr = "host" },
+		func(h registration) { h.BrokerID = -1 },
+		func(h registration) { h.HeartbeatTimeoutMillis = -1 },
+		func(h registration) { h.StateVersion = -1 },
+		func(h registration) { h.shared.Perm = 16 },
+		func(h registration) { h.shared.ReadQueueNums = -1 },
+		func(h registration) { h.BodyCRC32 = 1 },
+		func(h registration) { h.Compressed = true }))
 }
 
 // aboutVisitor has the fields of any request that names a broker, a group or a topic.
@@ -135,7 +146,7 @@ func (d *Draw) routedTopic() string {
 
 func drawRoute(d *Draw) wire.Frame {
 	f := ask(wire.ReqGetRoute, wire.RouteRequest{Topic: d.routedTopic()})
-	if d.kindOfNode() == namesrvs && d.mayVisit() && d.Rnd.Chance(2, 3) {
+	if d.mayVisit() && d.Rnd.Chance(2, 3) {
 		d.stir()
 		f = ask(wire.ReqGetRoute, wire.RouteRequest{Topic: setup.Pick(d.Rnd, sharedTopic, sharedTopic, "visitor-x")})
 	}
@@ -146,8 +157,6 @@ func drawRoute(d *Draw) wire.Frame {
 	client.Announce(&f.Head)
 	return f
 }
-
-func (d *Draw) kindOfNode() *Server { return serverOf(d.Node) }
 
 func drawClusterInfo(d *Draw) wire.Frame {
 	d.stir()
