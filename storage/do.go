@@ -94,13 +94,18 @@ func (s *Store) do(res *Result) {
 		res.Usage, res.Err = s.fsys.Usage(storefs.DirCommitLog)
 	case OpIndex:
 		if res.Err = s.writable(); res.Err == nil {
-			res.Offset, res.Err = s.keys.Advance(int64(op.Off), op.Max)
+			_, res.Err = s.keys.Advance(int64(op.Off), op.Max)
+		}
+		if res.Err == nil {
+			res.Offset, res.Err = s.keys.Merge()
+			res.More = s.keys.MergeDue()
 		}
 	case OpLookup:
 		if s.writable() == nil {
 			_, _ = s.keys.Advance(int64(op.Off), lookupIndexBytes) // the look-up searches what is left, and OpIndex reports the error
 		}
 		res.Bytes, res.Key, res.Offset, res.Err = s.keys.Lookup(op.Key, op.Off, op.Confirm)
+		res.More = s.keys.MergeDue()
 	case OpScrub:
 		res.Err = s.scrub(res)
 	case OpBoot:

@@ -24,7 +24,7 @@ func keyed(keys string, size int) Draft {
 func (a *appender) indexAll() {
 	a.t.Helper()
 	for range 1000 {
-		if a.must(Op{Kind: OpIndex, Off: a.end, Max: 1 << 20}).Offset >= int64(a.end) {
+		if r := a.must(Op{Kind: OpIndex, Off: a.end, Max: 1 << 20}); r.Offset >= int64(a.end) && !r.More {
 			return
 		}
 	}
@@ -62,7 +62,7 @@ func TestKeyLookupsEqualTheLog(t *testing.T) {
 		rnd, fsys := prng.New(seed), vfs.NewMem(vfs.MemOptions{})
 		draw := func(n int) int { return int(rnd.Uint64() % uint64(n)) }
 		a := openStore(t, fsys, testOptions(seed))
-		for step := range 120 {
+		for step := range 240 {
 			lo, _, _ := a.s.log.Bounds()
 			stored := records(t, a.readLog(), storefs.LogOff(lo), testSegment)
 			files, err := storefs.ListDir(fsys, keyindex.Dir)
@@ -70,7 +70,7 @@ func TestKeyLookupsEqualTheLog(t *testing.T) {
 			switch n := draw(12); {
 			case n < 4 || len(stored) < 2:
 				for range draw(20) {
-					a.append(keyed(fmt.Sprintf("k%d k%d", draw(10), draw(10)), 1000))
+					a.append(keyed(fmt.Sprintf("k%03d k%03d", draw(10), draw(200)), 1000))
 				}
 				a.sync()
 				a.file()
@@ -86,12 +86,12 @@ func TestKeyLookupsEqualTheLog(t *testing.T) {
 				a.wall = wall
 			case n == 6:
 				a.rec.Min = storefs.LogOff(a.must(Op{Kind: OpExpire, Off: storefs.LogOff(lo + testSegment)}).Offset)
-			case n == 7 && len(files) > 0 && !vfs.IsAside(files[0]):
-				flipByte(t, fsys, keyindex.Dir+"/"+files[0], int64(draw(60+12+8)))
+			case n == 7 && len(files) > 0 && !slices.ContainsFunc(files, vfs.IsAside):
+				flipByte(t, fsys, keyindex.Dir+"/"+files[draw(len(files))], int64(draw(60+12)))
 			case n < 10:
 				a.indexAll()
 			default:
-				key := fmt.Sprintf("k%d", draw(10))
+				key := fmt.Sprintf("k%03d", draw(30))
 				want := slices.DeleteFunc(stored, func(raw []byte) bool {
 					r, _ := DecodeRecord(raw)
 					return !bytes.Contains(r.Properties, []byte(key))
@@ -103,7 +103,8 @@ func TestKeyLookupsEqualTheLog(t *testing.T) {
 		}
 		a.indexAll()
 		lo, end, _ := a.s.log.Bounds()
-		if files, _ := storefs.ListDir(fsys, keyindex.Dir); int64(len(files)) != (end-lo)/testSegment {
+		files, _ := storefs.ListDir(fsys, keyindex.Dir)
+		if runs := slices.DeleteFunc(slices.Clone(files), isDirectory); int64(len(runs)) != (end-lo)/testSegment {
 			t.Fatalf("seed %d: the log [%d, %d) has the index files %v", seed, lo, end, files)
 		}
 	}
@@ -151,6 +152,120 @@ func TestKeyIndexBoundsItsMemory(t *testing.T) {
 	for i, want := range a.stored {
 		if !bytes.Equal(a.lookUp(fmt.Sprint(i)).Bytes, want) {
 			t.Errorf("message %d is not found", i)
+		}
+	}
+}
+
+func isDirectory(name string) bool { return strings.HasSuffix(name, ".runs") }
+
+// keyedLog is a store whose log can grow by segments. Message n has the keys "all", "n-0", "n-1" and so on.
+type keyedLog struct {
+	*appender
+	fsys     *vfs.Mem
+	keysEach int
+}
+
+func newKeyedLog(t *testing.T, keysEach int, segment int64) *keyedLog {
+	fsys, o := vfs.NewMem(vfs.MemOptions{}), testOptions(1)
+	o.Segment, o.MaxRecord = segment, 32<<10
+	return &keyedLog{openStore(t, fsys, o), fsys, keysEach}
+}
+
+func (l *keyedLog) growTo(segments int64) {
+	for int64(l.end) <= segments*l.s.log.SegmentSize() {
+		keys := []string{"all"}
+		for i := range l.keysEach {
+			keys = append(keys, fmt.Sprintf("%d-%d", len(l.stored), i))
+		}
+		l.append(keyed(strings.Join(keys, " "), 1000))
+	}
+	l.sync()
+	l.file()
+}
+
+// mustFind looks message n up, and returns the calls of the file system that this took.
+func (l *keyedLog) mustFind(n int) uint64 {
+	l.t.Helper()
+	before := l.fsys.OpCount()
+	if r := l.lookUp(fmt.Sprintf("%d-%d", n, n%l.keysEach)); !bytes.Equal(r.Bytes, l.stored[n]) || r.Key.Incomplete != "" {
+		l.t.Fatalf("message %d: %d bytes, %+v", n, len(r.Bytes), r.Key)
+	}
+	return l.fsys.OpCount() - before
+}
+
+func (l *keyedLog) directories() []string {
+	files, err := storefs.ListDir(l.fsys, keyindex.Dir)
+	succeed(l.t.(*testing.T), err)
+	return slices.DeleteFunc(files, func(name string) bool { return !isDirectory(name) })
+}
+
+func TestTenTimesTheKeysCostAtMostThreeTimesTheReads(t *testing.T) {
+	const mostRuns = 260
+	l := newKeyedLog(t, 1, 64<<10)
+	var calls [mostRuns]uint64
+	for runs := 1; runs < mostRuns; runs++ {
+		l.growTo(int64(runs))
+		l.indexAll()
+		calls[runs] = l.mustFind(0)
+		if few := runs / 10; few >= 2 && calls[runs] > 3*calls[few] {
+			t.Errorf("a query takes %d calls with %d runs, and %d with %d", calls[few], few, calls[runs], runs)
+		}
+	}
+	for n := 0; n < len(l.stored); n += 7 {
+		l.mustFind(n)
+	}
+}
+
+// Directories of this size take several steps.
+func TestQueriesAreRightDuringMerges(t *testing.T) {
+	const segment = 512 << 10
+	l := newKeyedLog(t, 1500, segment)
+	l.growTo(9)
+	for more := true; more; {
+		r := l.must(Op{Kind: OpIndex, Off: l.end, Max: segment})
+		more = r.More || r.Offset < int64(l.end)
+		l.mustFind(int(r.Offset) % len(l.stored))
+		l.s.keys.Check()
+	}
+	if got := l.directories(); len(got) != 1 {
+		t.Fatalf("9 runs have the directories %v, want one", got)
+	}
+	// The directory's first seven runs expire, so the next one has fewer buckets than its source.
+	first := slices.IndexFunc(l.stored, func(raw []byte) bool { return physical(raw) >= 7*segment })
+	l.must(Op{Kind: OpExpire, Off: 7 * segment})
+	l.growTo(12)
+	l.indexAll()
+	if got := l.directories(); len(got) != 1 || !strings.HasPrefix(got[0], fmt.Sprintf("%020d", 7*segment)) {
+		t.Fatalf("after the expiry, the directories are %v", got)
+	}
+	for n := first; n < len(l.stored); n++ {
+		l.mustFind(n)
+	}
+}
+
+func TestDamagedDirectoryIsMadeAgain(t *testing.T) {
+	l := newKeyedLog(t, 1, 64<<10)
+	l.growTo(8)
+	l.indexAll()
+	name, sound := keyindex.Dir+"/"+l.directories()[0], l.mustFind(0)
+	info, err := l.fsys.Stat(name)
+	succeed(t, err)
+	for _, notice := range []func(){
+		func() {
+			for n := range l.stored {
+				l.mustFind(n)
+			}
+		},
+		func() { l.s.keys.Scrub(0, int64(l.end), func(string) {}) },
+	} {
+		flipByte(t, l.fsys, name, info.Size()-1)
+		notice()
+		if got := l.directories(); len(got) != 0 {
+			t.Fatalf("the damaged directory is kept: %v", got)
+		}
+		l.indexAll()
+		if calls := l.mustFind(0); calls != sound {
+			t.Errorf("a query takes %d calls, and took %d before the damage", calls, sound)
 		}
 	}
 }

@@ -157,6 +157,7 @@ type Result struct {
 	// Location: OpUsage, also if it fails. Whether a restart would open the same store.
 	Location vfs.Location
 	// More: OpCheckpoint has written or synced a part of the consume queues; the next one goes on.
+	// After OpIndex and OpLookup, the key index has files that a further OpIndex would merge.
 	More bool
 	// Key: OpLookup, unless it failed.
 	Key *KeyResult

@@ -24,7 +24,8 @@
 //   - dledger.ratio measures DLedger mode's send rate over controller mode's, with 64 producers on 4
 //     connections.
 //   - index.lookup and index.sends measure a look-up among 10 million keys (5 million with --quick),
-//     and the send rate with the key index over that without.
+//     and the send rate with the key index over that without. index.growth compares the index files
+//     that such a look-up reads with those in a store of a tenth of the size.
 //   - recovery-queues measures opening a store with 80,000 queues (8,000 with --quick) and 300 MiB of
 //     new log after a crash.
 //   - sim.standard measures simulated seconds for each CPU second of drill S1, with all faults and

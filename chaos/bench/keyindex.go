@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
+	"strings"
+	"sync/atomic"
 	"time"
 
 	"lockstep/chaos"
@@ -21,6 +23,7 @@ import (
 const (
 	indexSendsName  = "index.sends"
 	indexLookupName = "index.lookup"
+	indexGrowthName = "index.growth"
 	// lookupScale times Options.messages are searched: 10 million in a full run.
 	lookupScale = 50
 	lookups     = 500
@@ -28,12 +31,10 @@ const (
 
 // keyIndex measures the wanted rows of the key index.
 func (o Options) keyIndex(ctx context.Context) error {
-	if o.Wanted(indexLookupName) {
-		row, err := measureLookups(ctx, filepath.Join(o.Data, "keys"), int64(o.messages)*lookupScale)
-		if err != nil {
+	if o.Wanted(indexLookupName) || o.Wanted(indexGrowthName) {
+		if err := o.keyLookups(ctx); err != nil {
 			return err
 		}
-		o.Report(row)
 	}
 	if !o.Wanted(indexSendsName) {
 		return nil
@@ -42,28 +43,74 @@ func (o Options) keyIndex(ctx context.Context) error {
 		chaos.Options{Broker: []string{"messageIndexEnable=false"}}, chaos.Options{})
 }
 
-// measureLookups fills a store with messages that have two keys each, and looks some up.
-func measureLookups(ctx context.Context, dir string, messages int64) (row Row, err error) {
-	if err := vfs.MakeDir(dir); err != nil {
-		return row, err
-	}
-	s, _, err := storage.Open(vfs.OS(dir), storage.Options{Cluster: "bench", Group: "bench", Segment: segment, RequirePropCRC: true, Entropy: rand.Reader})
+// keyLookups gives each size a store of its own, because a query's cost follows the store and not its topic.
+func (o Options) keyLookups(ctx context.Context) error {
+	dir, messages := filepath.Join(o.Data, "keys"), int64(o.messages)*lookupScale
+	large, err := measureLookups(ctx, dir, messages)
 	if err != nil {
-		return row, err
+		return err
+	}
+	if o.Wanted(indexLookupName) {
+		o.Report(Row{Name: indexLookupName, What: fmt.Sprintf("99th percentile of a store's look-up by key among %d messages", messages), Unit: "ms",
+			Timing: true, Measured: millis(large.p99), Aim: 10, Less: true, P50: millis(large.p50), P99: millis(large.p99),
+			Note: fmt.Sprintf("indexing took %d ns a message", large.indexing.Nanoseconds()/messages)})
+	}
+	if !o.Wanted(indexGrowthName) {
+		return nil
+	}
+	small, err := measureLookups(ctx, dir, messages/10)
+	if err != nil {
+		return err
+	}
+	o.Report(Row{Name: indexGrowthName, What: fmt.Sprintf("index files that a look-up reads among %d messages, over those among a tenth", messages),
+		Measured: large.files / max(small.files, 1), Aim: 3, Less: true,
+		Note: fmt.Sprintf("%.1f and %.1f files; medians of %v and %v", large.files, small.files, large.p50, small.p50)})
+	return nil
+}
+
+type lookupCost struct {
+	indexing, p50, p99 time.Duration
+	files              float64 // that a look-up opens
+}
+
+// countedFS counts the index files that are opened.
+type countedFS struct {
+	vfs.FS
+	opened atomic.Int64
+}
+
+func (c *countedFS) Open(name string) (vfs.File, error) {
+	if strings.HasPrefix(name, "lockstep/index/") {
+		c.opened.Add(1)
+	}
+	return c.FS.Open(name)
+}
+
+// measureLookups fills a store with messages that have two keys each, and looks some up.
+func measureLookups(ctx context.Context, dir string, messages int64) (cost lookupCost, err error) {
+	if err := vfs.MakeDir(dir); err != nil {
+		return cost, err
+	}
+	files := &countedFS{FS: vfs.OS(dir)}
+	s, _, err := storage.Open(files, storage.Options{Cluster: "bench", Group: "bench", Segment: segment, RequirePropCRC: true, Entropy: rand.Reader})
+	if err != nil {
+		return cost, err
 	}
 	defer func() { err = errors.Join(err, s.Close(), os.RemoveAll(dir)) }()
 	end, err := writeKeyedLog(ctx, s, messages)
 	if err != nil {
-		return row, err
+		return cost, err
 	}
 	began := time.Now()
-	for at := int64(0); at < int64(end); {
+	for more := true; more; {
 		r := storage.Do(s, storage.Op{Kind: storage.OpIndex, Off: end, Max: 8 << 20})
-		if at = r.Offset; r.Err != nil {
-			return row, r.Err
+		if r.Err != nil {
+			return cost, r.Err
 		}
+		more = r.More || r.Offset < int64(end)
 	}
-	indexing := time.Since(began)
+	cost.indexing = time.Since(began)
+	files.opened.Store(0)
 	took := make([]time.Duration, lookups)
 	for i := range took {
 		query := &storage.KeyQuery{Topic: topic, Key: orderKey(messages * int64(i) / lookups), EndMillis: math.MaxInt64, MaxMsgs: 64, MaxBytes: 1 << 20}
@@ -71,14 +118,13 @@ func measureLookups(ctx context.Context, dir string, messages int64) (row Row, e
 		r := storage.Do(s, storage.Op{Kind: storage.OpLookup, Key: query, Off: end, Confirm: end})
 		took[i] = time.Since(began)
 		if _, reason := storage.DecodeRecord(r.Bytes); r.Err != nil || reason != "" || r.Key.Incomplete != "" {
-			return row, errors.Join(r.Err, fmt.Errorf("%s was not found exactly once", query.Key))
+			return cost, errors.Join(r.Err, fmt.Errorf("%s was not found exactly once", query.Key))
 		}
 	}
 	slices.Sort(took)
-	p99 := millis(took[lookups*99/100])
-	return Row{Name: indexLookupName, What: fmt.Sprintf("99th percentile of a store's look-up by key among %d messages", messages), Unit: "ms",
-		Timing: true, Measured: p99, Aim: 10, Less: true, P50: millis(took[lookups/2]), P99: p99,
-		Note: fmt.Sprintf("indexing took %d ns a message", indexing.Nanoseconds()/messages)}, nil
+	cost.p50, cost.p99 = took[lookups/2], took[lookups*99/100]
+	cost.files = float64(files.opened.Load()) / lookups
+	return cost, nil
 }
 
 func orderKey(i int64) string { return "order-" + strconv.FormatInt(i, 10) }

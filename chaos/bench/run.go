@@ -54,7 +54,7 @@ func sendName(flush, load string) string {
 
 // processNames are the rows that need the daemons.
 func processNames() []string {
-	return slices.Concat(loadNames(), failoverNames(), timerNames(), []string{indexLookupName, indexSendsName}, Topics.Names(), Connections.Names(), flatNames())
+	return slices.Concat(loadNames(), failoverNames(), timerNames(), []string{indexLookupName, indexGrowthName, indexSendsName}, Topics.Names(), Connections.Names(), flatNames())
 }
 
 // loadNames are the rows of a cluster without faults.

@@ -20,11 +20,19 @@ import (
 var featuresSource []byte
 
 // feature is a job of Features.java. It is measured through each of its interfaces, at two sizes.
+// All jobs share a store. A query by key costs what the whole store makes it cost, so it has one size here, and "drill bench" compares two.
 type feature struct {
 	job, title string
 	interfaces []string
 	size       int // the usual one
 	unit       string
+}
+
+func (f feature) sizes() []int {
+	if f.job == "key" {
+		return []int{f.size}
+	}
+	return []int{f.size, 10 * f.size}
 }
 
 var everyInterface = []string{"direct", "proxy", "gRPC"}
@@ -45,7 +53,7 @@ const leastFeatureTurn = 500 * time.Millisecond
 func featureWorkloads() (all []workload) {
 	for _, f := range features {
 		for _, via := range f.interfaces {
-			for _, size := range []int{f.size, 10 * f.size} {
+			for _, size := range f.sizes() {
 				name := row(fmt.Sprintf("%s, %s, %s %s", f.title, via, strings.TrimSuffix(number(float64(size)), ".0"), f.unit))
 				all = append(all, workload{name: name, applies: hasBrokers, run: func(ctx context.Context, c cluster, t turn) (figures, error) {
 					r, used, err := c.(*brokerGroup).featureTurn(ctx, fmt.Sprint(f.job, " ", via, " ", size), max(t.duration, leastFeatureTurn))

@@ -2,13 +2,17 @@ package keyindex
 
 import "lockstep/internal/invariant"
 
-// Check asserts that the runs do not overlap, and that the run in memory describes its keys.
+// Check asserts that neither runs nor directories overlap, and that the run in memory describes its keys.
 // A lookup skips a run by that description.
 func (x *Index) Check() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	for i := 1; i < len(x.ranges); i++ {
 		invariant.That(x.ranges[i-1].to <= x.ranges[i].from, "the key runs at %d and %d overlap", x.ranges[i-1].from, x.ranges[i].from)
+	}
+	for i := 1; i < len(x.directories); i++ {
+		before, after := x.directories[i-1], x.directories[i]
+		invariant.That(before.to() <= after.from(), "the key directories at %d and %d overlap", before.from(), after.from())
 	}
 	if len(x.entries) == 0 {
 		return

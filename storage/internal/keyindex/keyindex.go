@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"errors"
 	"hash/crc32"
-	"io"
 	"io/fs"
 	"math"
 	"slices"
@@ -38,6 +37,10 @@ type Index struct {
 	active  keyRun         // the run in memory, at the start of the first gap
 	entries []keyEntry     // its keys
 	chains  keyChains      // over entries
+
+	directories []*directory // ascending and disjoint
+	merge       *merge       // the directory that is being written, or nil
+	sinceMerge  int          // keys that were indexed since the last call of Merge
 }
 
 // New returns the index of a log. Its files are read at the first use.
@@ -82,25 +85,31 @@ func (x *Index) refresh() error {
 	for len(x.ranges) > 0 && x.ranges[0].from < lo {
 		x.drop(x.ranges[0].from)
 	}
+	for len(x.directories) > 0 && x.directories[0].to() <= lo {
+		x.dropDirectory(x.directories[0])
+	}
 	if from, _ := x.firstGap(); from != x.active.from {
 		x.begin(from)
 	}
 	return nil
 }
 
-// load keeps the runs that match the log and deletes all other files.
+// load keeps the runs and directories that match the log and deletes all other files.
 func (x *Index) load() error {
 	names, err := storefs.ListDir(x.fsys, Dir)
 	if err != nil {
 		return err
 	}
-	x.ranges = nil
+	x.ranges, x.directories, x.merge = nil, nil, nil
 	covered, _, _ := x.reader.Log.Bounds()
 	x.begin(covered)
 	for _, name := range names {
+		if from, ok := parseDirectoryName(name); ok && x.loadDirectory(from) {
+			continue
+		}
 		from, ok := storefs.ParseSegmentName(name)
 		run := keyRun{from: from}
-		if ok && from >= covered && run.withFile(x.fsys, run.readHeader) == nil && x.matchesLog(&run) {
+		if ok && from >= covered && run.table().withFile(x.fsys, run.readHeader) == nil && x.matchesLog(&run) {
 			x.ranges, covered = append(x.ranges, indexedRange{keyRun: run}), run.to
 		} else {
 			_ = x.fsys.Remove(Dir + "/" + name) // a file that stays is refused again
@@ -210,12 +219,13 @@ func (x *Index) Advance(end int64, budget int) (through int64, err error) {
 		return 0, storefs.ErrRange // its segment has just expired
 	}
 	stop := min(gapEnd, end, written)
-	if !x.full() {
+	if before := len(x.entries); !x.full() {
 		_, err = x.reader.Walk(x.active.to, stop, commitlog.WindowBytes, func(f *record.Found, at int64) bool {
 			x.add(f, at)
 			budget -= f.Size
 			return budget > 0 && !x.full()
 		})
+		x.sinceMerge += len(x.entries) - before
 	}
 	switch err = x.reader.Overtaken(x.cuts, err); {
 	case commitlog.Unreadable(err) && x.active.to == from:
@@ -236,7 +246,7 @@ func (x *Index) flush() (err error) {
 		x.begin(run.from)
 		return err
 	}
-	if x.lacks(run.entryPosition(run.keys)) {
+	if x.lacks(run.table().maxSize()) {
 		return storefs.ErrDiskFull
 	}
 	if err := x.fsys.MkdirAll(Dir); err != nil {
@@ -261,7 +271,7 @@ func Rebuild(fsys vfs.FS, reader *commitlog.Reader, end int64) (files int, err e
 	return len(index.ranges), err
 }
 
-// Scrub drops the damaged runs that begin in [from, to).
+// Scrub drops the damaged runs that begin in [from, to), and their directories if those are damaged.
 func (x *Index) Scrub(from, to int64, dropped func(file string)) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -272,15 +282,15 @@ func (x *Index) Scrub(from, to int64, dropped func(file string)) {
 		if run.skipped {
 			continue
 		}
-		err := run.withFile(x.fsys, func(f io.ReaderAt) error {
-			if cached, ok := f.(vfs.File); ok {
-				_ = cached.DropCache(0, run.entryPosition(run.keys)) // best effort
-			}
-			return run.verify(f)
-		})
-		if errors.Is(err, storefs.ErrCorrupt) || errors.Is(err, fs.ErrNotExist) {
+		x.scrubDirectory(&run.keyRun, dropped)
+		if isLost(run.table().withDevice(x.fsys, run.verify)) {
 			x.drop(run.from)
 			dropped(run.fileName())
 		}
 	}
+}
+
+// isLost reports that a file is damaged or missing.
+func isLost(err error) bool {
+	return errors.Is(err, storefs.ErrCorrupt) || errors.Is(err, fs.ErrNotExist)
 }

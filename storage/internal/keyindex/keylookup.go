@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"io"
 	"iter"
 	"slices"
 
@@ -57,6 +56,9 @@ type keySearch struct {
 	found   [][]byte // newest first
 	bytes   int
 	done    bool
+
+	consulted *directory // the last one that was read
+	holders   []uint32   // its runs that have the hash, ascending
 }
 
 // Lookup searches the log below end. It returns the matches that end at or below confirm,
@@ -74,7 +76,7 @@ func (x *Index) Lookup(query *KeyQuery, end, confirm ha.LogOffset) (records []by
 	s := keySearch{index: x, query: query, hash: hashKey([]byte(query.Topic), []byte(query.Key)), end: min(int64(end), written), confirm: confirm}
 	active, _ := x.find(x.active.from)
 	above := s.end
-	for i, r := range slices.Backward(slices.Insert(slices.Clone(x.ranges), active, indexedRange{keyRun: x.active})) {
+	for i, r := range slices.Backward(slices.Concat(x.ranges[:active], []indexedRange{{keyRun: x.active}}, x.ranges[active:])) {
 		s.scan(r.to, above)
 		above = r.from
 		switch {
@@ -84,7 +86,7 @@ func (x *Index) Lookup(query *KeyQuery, end, confirm ha.LogOffset) (records []by
 		case r.newest < s.query.BeginMillis || r.oldest > s.query.EndMillis:
 		case i == active:
 			s.follow(r.from, x.chains.backward(x.entries, s.hash))
-		default:
+		case s.mayHave(&r.keyRun):
 			s.searchRun(&r.keyRun)
 		}
 	}
@@ -97,13 +99,36 @@ func (x *Index) Lookup(query *KeyQuery, end, confirm ha.LogOffset) (records []by
 	return bytes.Join(s.found, nil), &s.KeyResult, x.active.to, err
 }
 
+// mayHave is false if a directory says that a run lacks the key. It reads one bucket for all runs of that directory.
+func (s *keySearch) mayHave(run *keyRun) bool {
+	d := s.index.directoryAt(run.from)
+	if d == nil {
+		return true
+	}
+	i, listed := d.indexOf(run)
+	if listed && d != s.consulted {
+		entries, err := d.lookUp(s.index.fsys, s.hash)
+		if err != nil {
+			if isLost(err) {
+				s.index.dropDirectory(d)
+			}
+			return true
+		}
+		s.consulted, s.holders = d, s.holders[:0]
+		for _, e := range entries {
+			if e.hash == s.hash {
+				s.holders = append(s.holders, e.position)
+			}
+		}
+		slices.Sort(s.holders)
+	}
+	_, has := slices.BinarySearch(s.holders, uint32(i))
+	return has || !listed
+}
+
 // searchRun reads one bucket. A damaged run is dropped, so that it is built again.
 func (s *keySearch) searchRun(run *keyRun) {
-	var entries []keyEntry
-	err := run.withFile(s.index.fsys, func(f io.ReaderAt) (err error) {
-		entries, err = run.readBucket(f, run.bucketOf(s.hash))
-		return err
-	})
+	entries, err := run.table().lookUp(s.index.fsys, s.hash)
 	if err != nil {
 		s.index.drop(run.from)
 		s.scan(run.from, run.to)

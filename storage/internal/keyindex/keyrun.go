@@ -2,10 +2,8 @@ package keyindex
 
 import (
 	"encoding/binary"
-	"errors"
 	"hash/crc32"
 	"io"
-	"math/bits"
 
 	"lockstep/storage/internal/record"
 	"lockstep/storage/internal/storefs"
@@ -18,13 +16,12 @@ const (
 	Dir            = storefs.DirLockstep + "/index"
 	runMagic       = "LSKEYS01"
 	runHeaderBytes = 60
-	runSlotBytes   = 12
-	keyEntryBytes  = 8
-	keysPerBucket  = 256
 	// A run ends with the record that reaches one of these limits, or with its segment. They
 	// bound the index's memory and what it reads again after a restart.
 	maxRunKeys  = 500_000
 	maxRunBytes = 256 << 20
+	// maxBucketKeys bounds what a damaged slot can make a reader allocate. All keys of a run can share a bucket.
+	maxBucketKeys = 8 * maxRunKeys
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -42,6 +39,10 @@ type keyEntry struct {
 	position uint32 // of the record, in bytes from the start of the run
 }
 
+func (e keyEntry) pack() uint64 { return uint64(e.hash)<<32 | uint64(e.position) }
+
+func unpack(v uint64) keyEntry { return keyEntry{keyHash(v >> 32), uint32(v)} }
+
 // keyRun describes the keys of the log range [from, to).
 type keyRun struct {
 	from, to       int64
@@ -53,28 +54,14 @@ type keyRun struct {
 
 func (r *keyRun) fileName() string { return storefs.SegmentName(Dir, r.from) }
 
-func (r *keyRun) buckets() uint32 { return 1 << bits.Len32(r.keys/keysPerBucket) }
-
-func (r *keyRun) bucketOf(h keyHash) uint32 { return uint32(h) & (r.buckets() - 1) }
-
-func slotPosition(bucket uint32) int64 { return runHeaderBytes + int64(bucket)*runSlotBytes }
-
-func (r *keyRun) entryPosition(i uint32) int64 {
-	return slotPosition(r.buckets()) + int64(i)*keyEntryBytes
-}
-
-// bucketSum is seeded so that neither zeros nor another bucket's bytes pass.
-func (r *keyRun) bucketSum(bucket uint32, entries []byte) uint32 {
-	return crc32.Update((r.fingerprint+bucket)<<1|1, castagnoli, entries)
-}
-
-func (r *keyRun) damagedAt(position int64, reason string) error {
-	return &storefs.DamageError{File: r.fileName(), Offset: position, Log: storefs.LogOff(r.from), Reason: reason, Remedy: storefs.RemedyRebuild}
+func (r *keyRun) table() *hashTable {
+	return &hashTable{file: r.fileName(), log: r.from, start: runHeaderBytes, keys: r.keys, seed: r.fingerprint}
 }
 
 // encode lays out the file. Each bucket keeps its entries in log order.
 func (r *keyRun) encode(entries []keyEntry) []byte {
-	file := make([]byte, r.entryPosition(r.keys))
+	t := r.table()
+	file := make([]byte, t.maxSize())
 	h := append(file[:0], runMagic...)
 	for _, v := range []int64{r.from, r.to, r.last, r.oldest, r.newest} {
 		h = binary.BigEndian.AppendUint64(h, uint64(v))
@@ -82,24 +69,21 @@ func (r *keyRun) encode(entries []keyEntry) []byte {
 	h = binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(h, r.fingerprint), r.keys)
 	binary.BigEndian.PutUint32(file[len(h):], crc32.Checksum(h, castagnoli))
 
-	next := make([]uint32, r.buckets()+1)
+	next := make([]uint32, t.buckets()+1)
 	for _, e := range entries {
-		next[r.bucketOf(e.hash)+1]++
+		next[t.bucketOf(e.hash)+1]++
 	}
-	for b := range r.buckets() {
+	for b := range t.buckets() {
 		next[b+1] += next[b]
 	}
 	for _, e := range entries {
-		b := r.bucketOf(e.hash)
-		binary.BigEndian.PutUint64(file[r.entryPosition(next[b]):], uint64(e.hash)<<32|uint64(e.position))
+		b := t.bucketOf(e.hash)
+		binary.BigEndian.PutUint64(file[t.entryPosition(next[b]):], e.pack())
 		next[b]++
 	}
-	first := uint32(0)
-	for b := range r.buckets() {
-		slot := file[slotPosition(b):]
-		binary.BigEndian.PutUint32(slot, first)
-		binary.BigEndian.PutUint32(slot[4:], next[b])
-		binary.BigEndian.PutUint32(slot[8:], r.bucketSum(b, file[r.entryPosition(first):r.entryPosition(next[b])]))
+	first, slots := uint32(0), file[:runHeaderBytes]
+	for b := range t.buckets() {
+		slots = t.appendSlot(slots, b, first, file[t.entryPosition(first):t.entryPosition(next[b])])
 		first = next[b]
 	}
 	return file
@@ -107,71 +91,30 @@ func (r *keyRun) encode(entries []keyEntry) []byte {
 
 // readHeader fills in a run of which only from is known.
 func (r *keyRun) readHeader(f io.ReaderAt) error {
-	h, err := r.readBytes(f, 0, runHeaderBytes)
+	t := r.table()
+	h, err := t.readBytes(f, 0, runHeaderBytes)
 	if err != nil {
 		return err
 	}
 	if string(h[:8]) != runMagic || crc32.Checksum(h[:56], castagnoli) != binary.BigEndian.Uint32(h[56:]) {
-		return r.damagedAt(0, "header checksum differs")
+		return t.damagedAt(0, "header checksum differs")
 	}
 	long := func(i int) int64 { return int64(binary.BigEndian.Uint64(h[8*i:])) }
 	r.to, r.last, r.oldest, r.newest = long(2), long(3), long(4), long(5)
 	r.fingerprint, r.keys = binary.BigEndian.Uint32(h[48:]), binary.BigEndian.Uint32(h[52:])
 	if long(1) != r.from || r.last < r.from || r.to <= r.last || r.keys > maxRunKeys+record.MaxProperties {
-		return r.damagedAt(0, "header does not describe this file")
+		return t.damagedAt(0, "header does not describe this file")
 	}
 	return nil
 }
 
-// readBucket returns the verified entries of one bucket.
-func (r *keyRun) readBucket(f io.ReaderAt, bucket uint32) ([]keyEntry, error) {
-	slot, err := r.readBytes(f, slotPosition(bucket), slotPosition(bucket+1))
-	if err != nil {
-		return nil, err
-	}
-	first, end := binary.BigEndian.Uint32(slot), binary.BigEndian.Uint32(slot[4:])
-	if first > end || end > r.keys {
-		return nil, r.damagedAt(slotPosition(bucket), "bucket lies outside the file")
-	}
-	b, err := r.readBytes(f, r.entryPosition(first), r.entryPosition(end))
-	if err != nil {
-		return nil, err
-	}
-	if r.bucketSum(bucket, b) != binary.BigEndian.Uint32(slot[8:]) {
-		return nil, r.damagedAt(r.entryPosition(first), "bucket checksum differs")
-	}
-	entries := make([]keyEntry, end-first)
-	for i := range entries {
-		v := binary.BigEndian.Uint64(b[i*keyEntryBytes:])
-		entries[i] = keyEntry{keyHash(v >> 32), uint32(v)}
-	}
-	return entries, nil
-}
-
 // verify reads the header and every bucket.
 func (r *keyRun) verify(f io.ReaderAt) error {
-	err := r.readHeader(f)
-	for b := uint32(0); err == nil && b < r.buckets(); b++ {
-		_, err = r.readBucket(f, b)
-	}
-	return err
-}
-
-func (r *keyRun) readBytes(f io.ReaderAt, from, to int64) ([]byte, error) {
-	b := make([]byte, to-from)
-	if n, err := f.ReadAt(b, from); n < len(b) {
-		return nil, r.damagedAt(from, "cannot be read: "+err.Error())
-	}
-	return b, nil
-}
-
-// withFile calls read with the run's open file.
-func (r *keyRun) withFile(fsys vfs.FS, read func(io.ReaderAt) error) error {
-	f, err := fsys.Open(r.fileName())
-	if err != nil {
+	if err := r.readHeader(f); err != nil {
 		return err
 	}
-	return errors.Join(read(f), f.Close())
+	t := r.table()
+	return t.verifySlots(f, 0, t.buckets())
 }
 
 // Verify reports each file of the index, with its damage or nil.
@@ -180,7 +123,10 @@ func Verify(fsys vfs.FS, report func(file string, damage error)) error {
 	for _, name := range names {
 		if from, ok := storefs.ParseSegmentName(name); ok {
 			run := keyRun{from: from}
-			report(run.fileName(), run.withFile(fsys, run.verify))
+			report(run.fileName(), run.table().withFile(fsys, run.verify))
+		} else if from, ok := parseDirectoryName(name); ok {
+			t := directoryTable(from)
+			report(t.file, t.withFile(fsys, func(f io.ReaderAt) error { return verifyDirectory(f, from) }))
 		}
 	}
 	return err

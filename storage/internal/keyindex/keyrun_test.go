@@ -2,6 +2,7 @@ package keyindex
 
 import (
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"slices"
 	"testing"
@@ -40,4 +41,31 @@ func FuzzKeyRun(f *testing.F) {
 			t.Fatal(err)
 		}
 	})
+}
+
+func sampleDirectory() []byte {
+	d := newDirectory([]listedRun{{0, 400, 200}, {400, 900, 100}}, 800, 7)
+	file, entries := d.header(), []byte(nil)
+	for slot := range d.buckets() {
+		entry := binary.BigEndian.AppendUint64(nil, keyEntry{keyHash(d.slotOf(slot)), 1}.pack())
+		file = d.appendSlot(file, d.slotOf(slot), slot, entry)
+		entries = append(entries, entry...)
+	}
+	return append(file, entries...)
+}
+
+func TestDirectoryChecksEveryByte(t *testing.T) {
+	file := sampleDirectory()
+	if err := verifyDirectory(bytes.NewReader(file), 0); err != nil {
+		t.Fatal(err)
+	}
+	for i := range file {
+		flipped := slices.Clone(file)
+		flipped[i] ^= 1 << (i % 8)
+		for _, b := range [][]byte{flipped, file[:i]} {
+			if err := verifyDirectory(bytes.NewReader(b), 0); !errors.Is(err, storefs.ErrCorrupt) {
+				t.Fatalf("byte %d of %d: %v", i, len(b), err)
+			}
+		}
+	}
 }

@@ -114,7 +114,7 @@ func (s *Service) lookUp(q *query) {
 			r.Err, r.Bytes = storage.ErrStale, nil
 		}
 		if r.Err == nil {
-			s.indexed = ha.LogOffset(r.Offset)
+			s.indexed, s.merging = ha.LogOffset(r.Offset), r.More
 		}
 		r.Bytes = s.withoutDeleted(r.Bytes)
 		q.doubt, q.retry = s.doubtOf(q, &r), now.Mono.Add(retryPause)

@@ -35,6 +35,7 @@ type Service struct {
 
 	busy    bool
 	indexed ha.LogOffset // nothing below is left to index
+	merging bool         // the index has files to merge
 	checked logShape     // when the index last looked at the log
 	resume  node.Time    // no indexing before
 	failure error        // of the last step
@@ -74,7 +75,7 @@ func (s *Service) Waiting() int { return len(s.waiting) }
 
 // indexDue is when the next indexing step may begin.
 func (s *Service) indexDue() node.Time {
-	behind := s.Backlog() >= min(batchBytes, s.o.MappedFileSizeCommitLog/4) || s.checked != s.shape()
+	behind := s.Backlog() >= min(batchBytes, s.o.MappedFileSizeCommitLog/4) || s.checked != s.shape() || s.merging
 	if !behind || !s.o.MessageIndexEnable || !s.log.Steady() {
 		return node.Never
 	}
@@ -116,10 +117,11 @@ func (s *Service) index() {
 		s.resume = now.Mono.Add(min(now.Mono.Sub(began), maxPause))
 		switch {
 		case r.Err == nil:
-			if ha.LogOffset(r.Offset) == s.indexed {
+			if ha.LogOffset(r.Offset) == s.indexed && !r.More {
 				s.resume = now.Mono.Add(retryPause) // no progress
 			}
 			s.indexed, s.checked = ha.LogOffset(r.Offset), shape
+			s.merging = r.More
 		case errors.Is(r.Err, storage.ErrStale), errors.Is(r.Err, storage.ErrRange):
 			s.resume = now.Mono.Add(retryPause)
 		default:
