@@ -100,6 +100,7 @@ func (b *broker) connect() {
 	b.repair.Connect(&b.o, &b.env, &b.role, &b.log, &b.store, repairedParts{b})
 	b.log.OnExpired = b.countUnread
 	b.metadata.OnDeleted = b.forgetDeleted
+	b.metadata.OnChanged = b.pop.TablesChanged
 	b.metadata.OnCreated = b.peers.Created
 	b.routes.Connect(&b.o, &b.env, &b.role, &b.store, &b.metadata)
 	b.metadata.Connect(&b.o, &b.env, log, &b.store, b.consumers())

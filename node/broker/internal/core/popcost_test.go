@@ -31,3 +31,35 @@ func TestAFormerFilterDoesNotMakeEveryWaitingPopSearch(t *testing.T) {
 		t.Errorf("a message costs %d after a change of the filter, and %d without one", changed, steady)
 	}
 }
+
+// Only the changes that concern a waiting pop wake it, so each kind must.
+func TestWaitingPopHearsOfItsOwnChanges(t *testing.T) {
+	unreadable, disabled := topicHeader("T", 1), wire.NewSubscriptionGroup("G")
+	unreadable.Perm, disabled.ConsumeEnable = wire.PermWrite, false
+	for name, c := range map[string]struct {
+		code   int32
+		header any
+		body   []byte
+		want   int32
+	}{
+		"topic's permission":  {wire.ReqCreateTopic, unreadable, nil, wire.CodeNoPermission},
+		"deleted topic":       {wire.ReqDeleteTopicInBroker, &wire.TopicRequest{Topic: "T"}, nil, wire.CodeTopicNotExist},
+		"disabled group":      {wire.ReqUpdateGroup, nil, wire.MarshalBody(disabled), wire.CodeNoPermission},
+		"broker's permission": {wire.ReqUpdateBrokerConfig, nil, []byte("brokerPermission=2\n"), wire.CodeNoPermission},
+		"reset":               {wire.ReqResetOffset, &wire.ResetOffsetRequest{Topic: "T", Group: "G", Force: true}, nil, wire.CodeSuccess},
+	} {
+		t.Run(name, func(t *testing.T) {
+			h := newPendingBench(t, benchOptions())
+			h.sendAll("a")
+			h.ok(h.ack(h.wantPop("a/1")[0]))
+			answer := h.startPop(waitFor(time.Minute))
+			if f := answer(); f != nil {
+				t.Fatalf("the pop does not wait: %d %s", f.Head.Code, f.Head.Remark)
+			}
+			h.call(c.code, c.header, c.body)
+			if f := answer(); f == nil || f.Head.Code != c.want {
+				t.Errorf("the waiting pop gets %v, want code %d", f, c.want)
+			}
+		})
+	}
+}

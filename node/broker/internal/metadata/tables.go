@@ -43,6 +43,7 @@ type Tables struct {
 	auditedOffsets offsetsAudit
 
 	OnDeleted DeletionListener   // may be nil
+	OnChanged func(Change)       // may be nil
 	OnCreated func(topic string) // follows a record that adds topics; may be nil
 	replaying bool               // ResetMeta applies records again
 

@@ -37,6 +37,7 @@ func (md *Tables) topicsChanged() {
 func (md *Tables) OptionsChanged() {
 	md.system = nil
 	md.topicsChanged()
+	md.announce(Change{})
 }
 
 // RegistrationGeneration rises whenever the table has to be registered again.

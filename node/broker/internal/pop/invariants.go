@@ -18,6 +18,7 @@ func (sv *Service) Check() {
 	for i, sub := range sv.all {
 		invariant.That(sub.index == i && sv.subscriptions[sub.key] == sub, "%v is not where its index says", sub.key)
 		invariant.That(sv.byTopic[sub.key.Topic] == sub.topic && sub.inAll.in == &sub.topic.all, "%v does not watch its topic", sub.key)
+		invariant.That(sub.inGroup.in != nil && sv.byGroup[sub.key.Group] == sub.inGroup.in, "%v does not watch its group", sub.key)
 		for _, p := range sub.polls {
 			invariant.That(!p.ended && p.held >= 0, "a poll of %v that has ended still waits", sub.key)
 			invariant.That(sub.anyTag.in != nil || len(sub.tags) > 0, "no message wakes the polls of %v", sub.key)

@@ -78,6 +78,7 @@ type subscription struct {
 	queued  bool // it will be served
 	held    int  // polls that go on waiting, in this pass
 	wake    node.Time
+	inGroup watcher
 	interest
 }
 
@@ -213,6 +214,10 @@ func (sv *Service) open(k inflight.Key) *subscription {
 		}
 		sub.topic = sv.byTopic[k.Topic]
 		sub.topic.all.add(&sub.inAll, sub)
+		if sv.byGroup[k.Group] == nil {
+			sv.byGroup[k.Group] = &watchers{}
+		}
+		sv.byGroup[k.Group].add(&sub.inGroup, sub)
 	}
 	return sub
 }
@@ -223,6 +228,10 @@ func (sv *Service) close(sub *subscription) {
 	sv.all = slices.Delete(sv.all, last, last+1)
 	delete(sv.subscriptions, sub.key)
 	sub.unwatch()
+	if len(sub.inGroup.in.list) == 1 {
+		delete(sv.byGroup, sub.key.Group)
+	}
+	sub.inGroup.leave()
 	if len(sub.topic.all.list) == 0 {
 		delete(sv.byTopic, topic)
 	}

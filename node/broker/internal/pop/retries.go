@@ -125,11 +125,7 @@ func (sv *Service) wakeForRetries(topic string) {
 	if !retry || sv.pollsOfGroup[group] == 0 {
 		return
 	}
-	for _, sub := range sv.all {
-		if sub.key.Group == group {
-			sv.touch(sub)
-		}
-	}
+	sv.touchAll(sv.byGroup[group])
 }
 
 // searchRetries is the search of a visitor in one queue.

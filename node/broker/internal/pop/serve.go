@@ -6,6 +6,7 @@ import (
 
 	"lockstep/node"
 	"lockstep/node/broker/internal/budget"
+	"lockstep/node/broker/internal/metadata"
 	"lockstep/node/broker/internal/replog"
 	"lockstep/node/wire"
 )
@@ -21,22 +22,49 @@ func (sv *Service) touch(sub *subscription) {
 	}
 }
 
-func (sv *Service) versions() tableVersions {
-	st := sv.metadata.State()
-	return tableVersions{st.TopicsVersion, st.GroupsVersion, sv.metadata.ResetCount(), sv.log.Generation()}
+// touchAll is touch for a set, which may be nil.
+func (sv *Service) touchAll(set *watchers) {
+	if set == nil {
+		return
+	}
+	for _, w := range set.list {
+		sv.touch(w.sub)
+	}
+}
+
+// TablesChanged has the polls of a topic or group tried again.
+func (sv *Service) TablesChanged(c metadata.Change) {
+	if len(sv.all) > 0 {
+		sv.changes = append(sv.changes, c)
+	}
+}
+
+// wakeChanged touches the subscriptions that the changes of the tables concern, and reports whether those are all.
+func (sv *Service) wakeChanged() (everything bool) {
+	for _, c := range sv.changes {
+		everything = everything || c == metadata.Change{}
+		if t := sv.byTopic[c.Topic]; t != nil {
+			sv.touchAll(&t.all)
+		}
+		sv.wakeForRetries(c.Topic)
+		sv.touchAll(sv.byGroup[c.Group])
+	}
+	sv.changes = nil
+	return everything
 }
 
 // LookAgain asks for another turn if a later part of the step has changed what polls depend on.
 func (sv *Service) LookAgain() {
-	if len(sv.all) > 0 && (len(sv.dirty) > 0 || sv.versions() != sv.seen) {
+	if len(sv.all) > 0 && (len(sv.dirty) > 0 || len(sv.changes) > 0 || sv.log.Generation() != sv.generation) {
 		sv.env.AnotherTurn()
 	}
 }
 
 // settlePolls tries the polls for which something may have changed.
 func (sv *Service) settlePolls() {
-	now, versions := sv.env.Now.Mono, sv.versions()
-	if versions.log != sv.seen.log {
+	now, otherLog := sv.env.Now.Mono, sv.log.Generation() != sv.generation
+	if otherLog {
+		sv.generation = sv.log.Generation()
 		for _, sub := range sv.all {
 			sub.forgetGaps()
 		}
@@ -47,8 +75,8 @@ func (sv *Service) settlePolls() {
 		}
 		sv.wakeForRetries(q.Topic())
 	}
-	if everything := versions != sv.seen || !sv.log.Leads(now); everything || now >= sv.wake {
-		sv.seen, sv.wake = versions, node.Never
+	if everything := sv.wakeChanged() || otherLog || !sv.log.Leads(now); everything || now >= sv.wake {
+		sv.wake = node.Never
 		for _, sub := range sv.all {
 			if everything || now >= sub.wake {
 				sv.touch(sub)
