@@ -272,7 +272,7 @@ func (cs *Service) view(s node.SessionID, f *wire.Frame, at ha.LogOffset, found 
 		view.answer(cs, record)
 		return
 	}
-	cs.log.Read(storage.Op{Kind: storage.OpRead, Off: at, Max: cs.o.MaxRecordBytes()},
+	cs.log.Read(storage.Op{Kind: storage.OpRead, Off: at, Max: 1},
 		func(now node.Now, res storage.Result) { view.done(cs, now, res) })
 }
 

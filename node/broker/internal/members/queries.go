@@ -33,7 +33,14 @@ func (t *Table) Online(group string) bool { return t.consumers[group] != nil }
 
 // Subscribers lists the connected groups that subscribe a topic.
 func (t *Table) Subscribers(topic string) []string {
-	return slices.DeleteFunc(names.SortedKeys(t.consumers), func(g string) bool { return !t.consumers[g].subscribes(topic) })
+	groups := []string{}
+	for name, g := range t.consumers { // tidy:unordered sorted below
+		if g.subscribes(topic) {
+			groups = append(groups, name)
+		}
+	}
+	slices.Sort(groups)
+	return groups
 }
 
 // Broadcasting reports the model of the group's last heartbeat.
