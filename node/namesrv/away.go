@@ -50,7 +50,7 @@ func (n *NameServer) noteKeyedTopics(g *group, r *registration) {
 			change(name, nil)
 		}
 	}
-	room := n.opt.MaxTopics - n.rosters.current.keyedTopics()
+	room := n.opt.MaxTopics - n.rosters.keyed().pairs
 	for _, name := range r.names {
 		t := table[name]
 		old, had := entry.Keyed[name]
@@ -71,13 +71,6 @@ func (n *NameServer) noteKeyedTopics(g *group, r *registration) {
 	}
 }
 
-func (r roster) keyedTopics() (n int) {
-	for _, entry := range r { // tidy:unordered only the sum is seen
-		n += len(entry.Keyed)
-	}
-	return n
-}
-
 // changeKeyedPerm follows an operator's change of a group's routes. It reports whether the roster has such topics.
 func (rs *rosters) changeKeyedPerm(group string, change func(int32) int32) bool {
 	keyed := rs.current[group].Keyed
@@ -90,20 +83,16 @@ func (rs *rosters) changeKeyedPerm(group string, change func(int32) int32) bool 
 
 // deleteKeyedTopic forgets a topic in one cluster, or in all for "". A dormant roster may be this cluster's, so it forgets the topic too.
 func (n *NameServer) deleteKeyedTopic(topic, cluster string) {
-	for i, r := range append([]roster{n.rosters.current}, n.rosters.dormant...) {
-		var groups []string
-		for name, entry := range r { // tidy:unordered sorted below
-			if _, has := entry.Keyed[topic]; has && (cluster == "" || entry.Cluster == cluster) {
-				groups = append(groups, name)
-			}
+	for _, name := range slices.Clone(n.rosters.keyed().groups[topic]) {
+		if entry := n.rosters.current[name]; cluster == "" || entry.Cluster == cluster {
+			n.changeRoster(rosterChange{Group: name, Master: entry.Master, Topic: topic})
 		}
-		slices.Sort(groups)
-		for _, name := range groups {
-			if dormant := i > 0; dormant {
-				delete(r[name].Keyed, topic)
+	}
+	for _, r := range n.rosters.dormant {
+		for _, entry := range r { // tidy:unordered each is changed alone
+			if _, has := entry.Keyed[topic]; has && (cluster == "" || entry.Cluster == cluster) {
+				delete(entry.Keyed, topic)
 				n.kv.due = n.kv.enabled
-			} else {
-				n.changeRoster(rosterChange{Group: name, Master: r[name].Master, Topic: topic})
 			}
 		}
 	}
@@ -121,13 +110,11 @@ func (rs *rosters) unretire(name string) {
 
 // awayQueues lists a topic's queues in the groups that have no registered master, by name.
 func (n *NameServer) awayQueues(topic string) (away []wire.QueueData) {
-	for name, entry := range n.rosters.current { // tidy:unordered sorted below
-		q, has := entry.Keyed[topic]
-		if g := n.groups.byName[name]; has && (g == nil || g.slot(masterRole) == nil) {
-			away = append(away, q.Queues)
+	for _, name := range n.rosters.keyed().groups[topic] {
+		if !n.hasMaster(name) {
+			away = append(away, n.rosters.current[name].Keyed[topic].Queues)
 		}
 	}
-	slices.SortFunc(away, byGroupName)
 	return away
 }
 

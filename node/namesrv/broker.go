@@ -152,6 +152,7 @@ func (n *NameServer) noticeLeast(g *group, before *member, offline string) {
 
 // CheckInvariants asserts the shape of the tables.
 func (n *NameServer) CheckInvariants() {
+	n.rosters.checkIndex()
 	members, topics := 0, 0
 	for _, g := range n.groups.sorted() {
 		g.check(n)

@@ -1,6 +1,10 @@
 package namesrv
 
-import "lockstep/node/wire"
+import (
+	"slices"
+
+	"lockstep/node/wire"
+)
 
 // routeData2PublishInfo in the Go client's internal/route.go calls sort.Slice on a route's queues, and compares their indexes.
 // That reverses a short list in place. It runs twice for each producer of a client instance, in no fixed order. So of two
@@ -31,10 +35,5 @@ func (n *NameServer) padQueues(r *wire.RouteData, topic string) {
 }
 
 func (n *NameServer) isFIFO(topic string) bool {
-	for _, entry := range n.rosters.current { // tidy:unordered any one decides
-		if entry.Keyed[topic].FIFO {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(n.rosters.keyed().groups[topic], func(group string) bool { return n.rosters.current[group].Keyed[topic].FIFO })
 }

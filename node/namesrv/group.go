@@ -135,12 +135,12 @@ type groupTable struct {
 	topics  int    // (topic, group) pairs
 	version uint64 // grows when a member or its epoch changes
 
-	carriers   map[string]int // groups by topic
-	topicNames []string       // its keys, sorted; nil after a change
+	carriers   map[string][]*group // by topic, each sorted by name
+	topicNames []string            // its keys, sorted; nil after a change
 }
 
 func newGroupTable() groupTable {
-	return groupTable{byName: map[string]*group{}, carriers: map[string]int{}, version: 1}
+	return groupTable{byName: map[string]*group{}, carriers: map[string][]*group{}, version: 1}
 }
 
 // sorted lists the groups by name. The slice is fresh: callers may drop groups.
@@ -196,7 +196,7 @@ func (t *groupTable) take(m *member) {
 func (t *groupTable) setTopic(g *group, topic string, q wire.QueueData) {
 	if _, had := g.topics[topic]; !had {
 		topic = strings.Clone(topic) // not a part of the registration's buffer
-		t.carry(topic, 1)
+		t.addCarrier(topic, g)
 	}
 	g.topics[topic] = q
 }
@@ -204,29 +204,41 @@ func (t *groupTable) setTopic(g *group, topic string, q wire.QueueData) {
 // deleteTopic removes a topic from g.
 func (t *groupTable) deleteTopic(g *group, topic string) {
 	if _, had := g.topics[topic]; had {
-		t.carry(topic, -1)
+		t.removeCarrier(topic, g)
 		delete(g.topics, topic)
 	}
 }
 
 func (t *groupTable) clearTopics(g *group) {
-	for topic := range g.topics { // tidy:unordered only counts change
-		t.carry(topic, -1)
+	for topic := range g.topics { // tidy:unordered each is removed alone
+		t.removeCarrier(topic, g)
 	}
 	clear(g.topics)
 }
 
-// carry counts one group more or less for a topic.
-func (t *groupTable) carry(topic string, change int) {
-	t.topics += change
-	before := t.carriers[topic]
-	t.carriers[topic] = before + change
-	if before+change == 0 {
-		delete(t.carriers, topic)
-	}
-	if before == 0 || before+change == 0 {
+func hasName(g *group, name string) int { return strings.Compare(g.name, name) }
+
+func (t *groupTable) addCarrier(topic string, g *group) {
+	carriers := t.carriers[topic]
+	if len(carriers) == 0 {
 		t.topicNames = nil
 	}
+	i, _ := slices.BinarySearchFunc(carriers, g.name, hasName)
+	t.carriers[topic] = slices.Insert(carriers, i, g)
+	t.topics++
+}
+
+func (t *groupTable) removeCarrier(topic string, g *group) {
+	carriers := t.carriers[topic]
+	i, found := slices.BinarySearchFunc(carriers, g.name, hasName)
+	invariant.That(found, "name server: %s does not carry %s", g.name, topic)
+	t.topics--
+	if len(carriers) > 1 {
+		t.carriers[topic] = slices.Delete(carriers, i, i+1)
+		return
+	}
+	delete(t.carriers, topic)
+	t.topicNames = nil
 }
 
 // allTopics lists the topics of all groups, sorted. Callers must not change the list.

@@ -88,7 +88,7 @@ func (j *journal) add(c rosterChange) bool {
 
 // changeRoster changes the current roster, and has that saved.
 func (n *NameServer) changeRoster(c rosterChange) {
-	n.rosters.current.apply(c)
+	n.rosters.apply(c)
 	if kv := &n.kv; kv.enabled && !kv.due {
 		kv.due = kv.failed || !kv.journal.add(c)
 	}

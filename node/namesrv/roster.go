@@ -35,7 +35,8 @@ type rosterEntry struct {
 // registers, or at once if the file is this cluster's own.
 type rosters struct {
 	current roster
-	dormant []roster // the newest first
+	index   *keyedIndex // of current; nil until keyed makes it
+	dormant []roster    // the newest first
 
 	overflowed bool     // a group has found the current roster full
 	retired    []string // the groups that this process has removed, the newest last
@@ -60,7 +61,7 @@ func (rs *rosters) wake(belongs func(roster) bool) {
 				}
 				r[name] = entry
 			}
-			rs.current = r
+			rs.current, rs.index = r, nil
 		} else {
 			others = append(others, r)
 		}
@@ -134,6 +135,7 @@ func (n *NameServer) forgetGroup(f *wire.Frame) answer {
 	for _, r := range n.rosters.all() {
 		delete(r, h.BrokerName)
 	}
+	n.rosters.index = nil
 	n.rosters.retire(h.BrokerName)
 	n.seekers = slices.DeleteFunc(n.seekers, func(s seeker) bool { return s.BrokerName == h.BrokerName })
 	return answer{changedKV: true}

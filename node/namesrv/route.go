@@ -53,10 +53,9 @@ func (n *NameServer) route(f *wire.Frame) answer {
 // routeOf collects the groups that carry a topic, by name.
 func (n *NameServer) routeOf(topic string) wire.RouteData {
 	r := wire.RouteData{BrokerDatas: []wire.BrokerData{}, QueueDatas: []wire.QueueData{}, FilterServerTable: map[string][]string{}}
-	for _, name := range n.groups.names {
-		g := n.groups.byName[name]
-		q, carries := g.topics[topic]
-		if !carries || len(g.members) == 0 {
+	for _, g := range n.groups.carriers[topic] {
+		q := g.topics[topic]
+		if len(g.members) == 0 {
 			continue
 		}
 		d := g.data()
@@ -177,7 +176,7 @@ func (n *NameServer) deleteTopic(f *wire.Frame) answer {
 	if why := nameFault(h.Topic); why != "" {
 		return *refuse(wire.CodeInvalidParameter, "delete topic refused: topic %.80q %s", h.Topic, why)
 	}
-	for _, g := range n.groups.sorted() {
+	for _, g := range slices.Clone(n.groups.carriers[h.Topic]) {
 		if h.ClusterName == "" || g.cluster == h.ClusterName {
 			n.groups.deleteTopic(g, h.Topic)
 		}

@@ -95,7 +95,7 @@ var _ = add(
 	Mutant{
 		Name: "topic-list-keeps-a-gone-topic", Rule: "routes",
 		Why:  "a name server lists a topic that no broker has any more",
-		File: "node/namesrv/group.go", Old: "if before == 0 || before+change == 0 {", New: "if before == 0 {",
+		File: "node/namesrv/group.go", Old: "delete(t.carriers, topic)\n\tt.topicNames = nil", New: "delete(t.carriers, topic)",
 		Drills: []string{"R"}, Seeds: 300,
 	},
 	Mutant{

@@ -27,7 +27,7 @@ var _ = add(
 	Mutant{
 		Name: "stopped-group-loses-its-keys", Rule: "FIFO keys",
 		Why:  "a proxy that starts during an outage moves FIFO keys past their backlog",
-		File: "node/namesrv/away.go", Old: "has && (g == nil", New: "false && has && (g == nil",
+		File: "node/namesrv/away.go", Old: "if !n.hasMaster(name) {", New: "if false && !n.hasMaster(name) {",
 		Drills: subscriptionDrills,
 	},
 	Mutant{
