@@ -30,6 +30,7 @@ func (s *State) ApplyAudited(c Command) Outcome {
 	for i := range was.Groups {
 		old := &was.Groups[i]
 		if r := s.Group(old.Key); r != nil {
+			r.Check()
 			r.CheckMembers()
 			r.CheckChange(old)
 			was.checkBoots(old, r)
