@@ -2,8 +2,11 @@ package check
 
 import (
 	"fmt"
+	"slices"
+	"time"
 
 	"lockstep/chaos/maelstrom/history"
+	"lockstep/checker"
 )
 
 // Names of the broadcast workload.
@@ -15,10 +18,17 @@ const (
 	NeverRead  = "never-read" // allowed: an acknowledged element that no read could show
 )
 
+// Latencies are Maelstrom's stable-latencies: how long it took until no read missed an element.
+type Latencies struct {
+	MedianMillis int64 `json:"medianMillis"`
+	MaxMillis    int64 `json:"maxMillis"`
+}
+
 // element is what is known of one broadcast value.
 type element struct {
 	op      *history.Op
-	known   int // place from which it is known: acknowledged, or read
+	known   int           // place from which it is known: acknowledged, or read
+	knownAt time.Duration // the time of that place
 	present *history.Op
 	absent  *history.Op // last read that began later than known and lacked it
 	lostIn  *history.Op // a final read that lacked it
@@ -33,7 +43,7 @@ func Broadcast(ops []*history.Op) Result {
 	elements := map[int64]*element{}
 	for _, op := range ops {
 		if op.F == history.Broadcast && op.Type != history.Fail {
-			elements[op.Msg] = &element{op: op, known: op.End}
+			elements[op.Msg] = &element{op: op, known: op.End, knownAt: op.Completed}
 		}
 	}
 	reads := broadcastReads(ops, elements, &c)
@@ -44,11 +54,18 @@ func Broadcast(ops []*history.Op) Result {
 			elements[k].see(r)
 		}
 	}
-	stable := 0
+	var latencies []time.Duration
 	for _, k := range keys {
-		stable += elements[k].judge(k, &c)
+		if e := elements[k]; e.judge(k, &c) {
+			latencies = append(latencies, e.stableLatency())
+		}
 	}
+	stable := len(latencies)
 	r := c.result("broadcast", fmt.Sprintf("%d elements, %d in every last read, %d reads", len(keys), stable, len(reads)))
+	if stable > 0 {
+		r.Stable = &Latencies{MedianMillis: checker.Percentile(latencies, 50).Milliseconds(), MaxMillis: slices.Max(latencies).Milliseconds()}
+		r.Notes = append(r.Notes, fmt.Sprintf("stable latency: median %d ms, maximum %d ms", r.Stable.MedianMillis, r.Stable.MaxMillis))
+	}
 	if stable == 0 && r.Verdict == Valid {
 		r.Verdict = Unknown
 		r.Notes = append(r.Notes, "no element was both broadcast and read, so nothing was shown")
@@ -77,8 +94,8 @@ func broadcastReads(ops []*history.Op, elements map[int64]*element, c *collector
 				c.add(Unexpected, op, "%s answered %d, which no broadcast added", name(op), v)
 			case r.has[v]:
 				c.add(Duplicated, op, "%s answered %d more than once", name(op), v)
-			default:
-				e.known = min(e.known, op.End)
+			case op.End < e.known:
+				e.known, e.knownAt = op.End, op.Completed
 			}
 			r.has[v] = true
 		}
@@ -102,8 +119,16 @@ func (e *element) see(r setRead) {
 	}
 }
 
-// judge reports one element and returns 1 when it is in the last reads.
-func (e *element) judge(k int64, c *collector) int {
+// stableLatency is the time from when the element was known to the start of the last read that missed it.
+func (e *element) stableLatency() time.Duration {
+	if e.absent == nil {
+		return 0
+	}
+	return max(0, e.absent.Invoked-e.knownAt)
+}
+
+// judge records the anomalies of one element, and reports whether it is in the last reads.
+func (e *element) judge(k int64, c *collector) bool {
 	missing := e.lostIn
 	if missing == nil && e.absent != nil && (e.present == nil || e.present.Begin < e.absent.Begin) {
 		missing = e.absent
@@ -111,14 +136,14 @@ func (e *element) judge(k int64, c *collector) int {
 	switch {
 	case missing != nil:
 		c.add(Lost, missing, "%d (%s) is not in %s", k, name(e.op), name(missing))
-		return 0
+		return false
 	case e.present == nil:
 		if e.op.Type == history.OK {
 			c.allow(NeverRead, e.op, "%d (%s): no read began after it", k, name(e.op))
 		}
-		return 0
+		return false
 	case e.stale > 0:
 		c.allow(Stale, e.absent, "%d was missed by %d reads that began after it was known, last by %s", k, e.stale, name(e.absent))
 	}
-	return 1
+	return true
 }

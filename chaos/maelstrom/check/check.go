@@ -41,10 +41,11 @@ type Anomaly struct {
 
 // Result is what a checker found.
 type Result struct {
-	Checker   string    `json:"checker"`
-	Verdict   Verdict   `json:"verdict"`
-	Anomalies []Anomaly `json:"anomalies,omitempty"`
-	Notes     []string  `json:"notes,omitempty"` // figures and remarks
+	Checker   string     `json:"checker"`
+	Verdict   Verdict    `json:"verdict"`
+	Anomalies []Anomaly  `json:"anomalies,omitempty"`
+	Notes     []string   `json:"notes,omitempty"`           // figures and remarks
+	Stable    *Latencies `json:"stableLatencies,omitempty"` // of broadcast
 }
 
 // Names are the names of the anomalies that make the result invalid, sorted.

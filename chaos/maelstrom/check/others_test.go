@@ -190,6 +190,24 @@ func TestBroadcast(t *testing.T) {
 	}
 }
 
+func TestStableLatencies(t *testing.T) {
+	h := &hist{}
+	// Element v is acknowledged at v seconds, and a read misses it for the last time some milliseconds later.
+	var known []int64
+	for v, missedAfter := range []time.Duration{300, 100, 700} {
+		at := time.Duration(v) * time.Second
+		h.add(0, int64(v), history.OK)
+		h.ops[len(h.ops)-1].Completed = at
+		h.read(1, known...).Invoked = at + time.Millisecond
+		h.read(1, known...).Invoked = at + missedAfter*time.Millisecond
+		known = append(known, int64(v))
+	}
+	h.read(1, known...)
+	if got, want := Broadcast(h.ops).Stable, (Latencies{MedianMillis: 300, MaxMillis: 700}); got == nil || *got != want {
+		t.Errorf("stable latencies = %+v, want %+v", got, want)
+	}
+}
+
 func TestSimple(t *testing.T) {
 	text := func(f, asked, answer string, ty history.Outcome) *history.Op {
 		return &history.Op{F: f, Text: asked, Answer: answer, Type: ty}

@@ -16,6 +16,8 @@ import (
 )
 
 // gossip serves the broadcast workload: a set of values that every node learns.
+// The node that a client has given a value sends it to all others at once, so it takes one hop.
+// They pass it on along the topology without haste, in case that node is cut off or dead.
 // Each neighbour has a list of what it is not known to have; the list is sent as
 // one message, again until it is acknowledged, so a neighbour behind a cut gets all
 // of it when the cut is over. Values are written to a file before they are
@@ -28,17 +30,18 @@ type gossip struct {
 	batch  uint64 // number of the newest message to a neighbour
 	values []json.RawMessage
 	known  map[string]bool
-	near   []*neighbour // empty before the topology, or a value, came
-	settop bool         // the topology was given
+	near   []*neighbour // all other nodes; empty before the topology, or a value, came
 }
 
 // neighbour is one node that values are sent to.
 type neighbour struct {
 	name    string
+	relayed bool  // it also gets the values that other nodes have sent
 	missing []int // indices of values, in order; the first sent are under way
 	sent    int
-	batch   uint64 // number of the message under way: no other one has it, in this life or another
-	at      node.Time
+	batch   uint64    // number of the message under way: no other one has it, in this life or another
+	at      node.Time // of the next message
+	due     node.Time // of the values that are not under way, or Never
 }
 
 // gossipMessage is what nodes and clients say about values.
@@ -64,6 +67,8 @@ const (
 	maxBatchBytes = 1 << 20
 	// gossipPause gathers values into one message.
 	gossipPause = 30 * time.Millisecond
+	// relayPause gathers the values that a neighbour has most likely got from their first node.
+	relayPause = time.Second
 	// gossipAgain is the time after which a batch is sent again.
 	gossipAgain = 400 * time.Millisecond
 )
@@ -126,54 +131,47 @@ func (g *gossip) receive(now node.Now, m *rpc.Message, say *gossipMessage) {
 		for _, n := range g.near {
 			if n.name == m.Src && n.batch == say.Batch && n.sent > 0 {
 				n.missing, n.sent = n.missing[n.sent:], 0
-				n.at = now.Mono
+				n.at = max(n.due, now.Mono)
 			}
 		}
 	}
 }
 
-// topology sets the neighbours; what each of them has is unknown.
+// topology says to which nodes the values of others are passed on.
 func (g *gossip) topology(now node.Now, t map[string][]string) {
-	g.settop = true
-	old := g.near
-	g.near = nil
-	names := slices.Clone(t[g.h.self])
-	slices.Sort(names)
-	for _, name := range slices.Compact(names) {
-		if name == g.h.self || !slices.Contains(g.h.nodes, name) {
-			continue // no message may go to an unknown name
-		}
-		i := slices.IndexFunc(old, func(n *neighbour) bool { return n.name == name })
-		if i >= 0 {
-			g.near = append(g.near, old[i])
-			continue
-		}
-		g.near = append(g.near, g.stranger(now, name))
+	g.all(now)
+	for _, n := range g.near {
+		n.relayed = slices.Contains(t[g.h.self], n.name)
 	}
 }
 
-func (g *gossip) stranger(now node.Now, name string) *neighbour {
-	n := &neighbour{name: name, at: now.Mono}
-	for i := range g.values {
-		n.missing = append(n.missing, i)
-	}
-	return n
-}
-
-// all makes every other node a neighbour until a topology says otherwise.
+// all makes every other node a neighbour; what each of them has is unknown.
 func (g *gossip) all(now node.Now) {
-	if g.settop || len(g.near) > 0 {
+	if len(g.near) > 0 {
 		return
 	}
 	for _, name := range g.h.nodes {
 		if name != g.h.self {
-			g.near = append(g.near, g.stranger(now, name))
+			n := &neighbour{name: name, relayed: true, due: node.Never}
+			n.queue(0, len(g.values), now.Mono)
+			g.near = append(g.near, n)
 		}
 	}
 }
 
+// queue adds the values [first, end), which are to be sent at a time or with an earlier message.
+func (n *neighbour) queue(first, end int, due node.Time) {
+	for i := first; i < end; i++ {
+		n.missing = append(n.missing, i)
+		n.due = min(n.due, due)
+	}
+	if n.sent == 0 {
+		n.at = n.due
+	}
+}
+
 // learn takes in values, all or none: the new ones are written down, then known, and
-// queued for every neighbour but the one they came from.
+// queued for other nodes. from is the node that has sent them, or "" for a client.
 func (g *gossip) learn(now node.Now, from string, values []json.RawMessage) *rpc.RPCError {
 	g.all(now)
 	fresh, refused := g.fresh(values)
@@ -189,14 +187,11 @@ func (g *gossip) learn(now node.Now, from string, values []json.RawMessage) *rpc
 		g.values = append(g.values, v)
 	}
 	for _, n := range g.near {
-		if n.name == from {
-			continue
-		}
-		if len(n.missing) == 0 {
-			n.at = now.Mono.Add(gossipPause)
-		}
-		for i := first; i < len(g.values); i++ {
-			n.missing = append(n.missing, i)
+		switch {
+		case from == "":
+			n.queue(first, len(g.values), now.Mono.Add(gossipPause))
+		case n.relayed && n.name != from:
+			n.queue(first, len(g.values), now.Mono.Add(relayPause))
 		}
 	}
 	return nil
@@ -260,6 +255,9 @@ func (g *gossip) settle(now node.Now) {
 			n.batch = g.batch
 			for size := 0; n.sent < len(n.missing) && n.sent < maxBatch && size < maxBatchBytes; n.sent++ {
 				size += len(g.values[n.missing[n.sent]])
+			}
+			if n.sent == len(n.missing) {
+				n.due = node.Never
 			}
 		}
 		// Sent again it is the same message, so that an answer to either one counts.

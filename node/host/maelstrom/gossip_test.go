@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"lockstep/internal/prng"
 	"lockstep/node"
 	"lockstep/node/host/maelstrom/rpc"
 )
@@ -154,4 +155,63 @@ func TestInitAgain(t *testing.T) {
 	}
 	h.box.put(fact{kind: factStop})
 	<-h.done
+}
+
+// TestGossipGlomersLimits runs challenge 3d in virtual time: 25 nodes in a grid, 100 ms between them, and 50 broadcasts
+// beside 50 reads a second.
+func TestGossipGlomersLimits(t *testing.T) {
+	const side, nodes, broadcasts = 5, 25, 150
+	const spacing, bound, messagesPerOperation = 20 * time.Millisecond, 400 * time.Millisecond, 30
+	synctest.Test(t, func(t *testing.T) {
+		r := newRouter(t, nodes)
+		r.latency = 100 * time.Millisecond
+		name := func(i int) string { return fmt.Sprint("n", i%nodes) }
+		grid := map[string][]string{}
+		for i := range nodes {
+			for j := range nodes {
+				if d := max(i-j, j-i); d == side || (d == 1 && i/side == j/side) {
+					grid[name(i)] = append(grid[name(i)], name(j))
+				}
+			}
+		}
+		for i := range nodes {
+			r.must(name(i), `"type":"topology","topology":`+text(grid), "topology_ok", time.Second)
+		}
+		before, draw := r.between.Load(), prng.New(1)
+		var sentAt []time.Time
+		for value := range broadcasts {
+			r.must(name(int(draw.Uint64()%nodes)), fmt.Sprintf(`"type":"broadcast","message":%d`, value), "broadcast_ok", time.Second)
+			sentAt = append(sentAt, time.Now())
+			var known []int
+			if err := json.Unmarshal([]byte(text(r.must(name(value), `"type":"read"`, "read_ok", time.Second)["messages"])), &known); err != nil {
+				t.Fatal(err)
+			}
+			for earlier, at := range sentAt {
+				if age := time.Since(at); age > bound && !slices.Contains(known, earlier) {
+					t.Fatalf("%s lacks %d after %v", name(value), earlier, age)
+				}
+			}
+			<-time.After(spacing)
+		}
+		<-time.After(5 * relayPause)
+		if each := (r.between.Load() - before) / (2 * broadcasts); each >= messagesPerOperation {
+			t.Errorf("%d messages for each operation, want fewer than %d", each, messagesPerOperation)
+		}
+	})
+}
+
+// TestValuesArePassedOn: a value that has reached one node gets to its neighbours without its first node.
+func TestValuesArePassedOn(t *testing.T) {
+	g := lonely(t, &folder{path: t.TempDir(), life: 1})
+	g.h.nodes = []string{"n0", "n1", "n2", "n3"}
+	g.topology(node.Now{}, map[string][]string{"n0": {"n1", "n2"}})
+	if err := g.learn(node.Now{}, "n1", values("1")); err != nil {
+		t.Fatal(err)
+	}
+	g.settle(node.Now{Mono: g.deadline()})
+	for _, n := range g.near {
+		if want := n.name == "n2"; (n.sent > 0) != want {
+			t.Errorf("%s is sent %d values", n.name, n.sent)
+		}
+	}
 }
