@@ -14,7 +14,7 @@ DIST_CONFIG ?= deploy/package/goreleaser.yaml
 export RAPID_SEED ?= 1
 export CGO_ENABLED ?= 0
 
-.PHONY: help exercises install dist test lint compat nightly race race-short drills live sweep replay bench world-costs bench-peers bench-overload extremes costs fuzz tidy chaos clients interop maelstrom explore mutants etcd-raft-bug migration soak guest
+.PHONY: help exercises install dist test lint compat nightly race race-short drills live sweep replay bench world-costs bench-peers bench-overload extremes costs growth fuzz tidy chaos clients interop maelstrom explore mutants etcd-raft-bug migration soak guest
 
 # The package that takes longest is named first, so that it does not begin last.
 # Vet would analyse every dependency as well; "make tidy" and CI run it.
@@ -90,7 +90,11 @@ extremes: ## Load real daemons at their default limits
 	$(if $(ARGS),,$(MAKE) costs)
 
 costs: ## Measure each request with extreme fields
-	LOCKSTEP_DEPTH=3 $(GO) test -count=1 -timeout 1h -v ./scenarios/costs -times -only '$(ONLY)'
+	LOCKSTEP_DEPTH=3 $(GO) test -count=1 -timeout 1h -v ./scenarios/costs -skip TestWorkFollowsItsJob -times -only '$(ONLY)'
+
+growth: ## Check that work does not grow with unrelated tables
+	LOCKSTEP_DEPTH=3 $(GO) test -count=1 -timeout 1h -v ./scenarios/costs -run TestWorkFollowsItsJob -times -only '$(ONLY)'
+	$(if $(ONLY),,$(GO) test -vet=off -count=1 -timeout 1h -tags explore -run TestGrowthKills ./scenarios/mutants)
 
 bench-peers: ## Compare speed with other brokers
 	$(GO) build -o bin/ ./cmd/lockstep ./cmd/drill

@@ -1,6 +1,8 @@
 package costs
 
 import (
+	"cmp"
+	"fmt"
 	"time"
 
 	pb "github.com/apache/rocketmq-clients/golang/v5/protocol/v2"
@@ -25,15 +27,18 @@ var (
 
 // client is a connection that reads all its answers and keeps only the latest.
 type client struct {
-	cluster *cluster
-	end     *end
-	grpc    bool
-	secret  acl.Secret
-	traced  *shape // learns what the daemon decodes; may be nil
-	opaque  int32
-	last    outcome
-	answer  *wire.Frame // the latest, if it is wanted
-	keeps   bool
+	cluster  *cluster
+	end      *end
+	grpc     bool
+	secret   acl.Secret
+	traced   *shape // learns what the daemon decodes; may be nil
+	opaque   int32
+	last     outcome
+	answer   *wire.Frame // the latest, if it is wanted
+	repeats  *wire.Frame // is sent again after each answer with a body; may be nil
+	keeps    bool
+	language string // "" is Java
+	refusal  string // the first answer that was no success
 }
 
 func (c *cluster) connect(addr string) *client {
@@ -50,7 +55,7 @@ func (k *client) close() { k.cluster.hangUp(k.end) }
 // post sends a request, and reports whether the wire takes it. A gRPC call has its token already.
 func (k *client) post(f wire.Frame) bool {
 	k.opaque++
-	f.Head.Opaque, f.Head.Language = k.opaque, "JAVA"
+	f.Head.Opaque, f.Head.Language = k.opaque, cmp.Or(k.language, "JAVA")
 	k.grpc = f.IsCall()
 	isAboutUsers := f.Head.Code >= wire.ReqCreateUser && f.Head.Code <= wire.ReqListACLs
 	if !k.grpc && (k.cluster.secure || isAboutUsers) {
@@ -79,6 +84,12 @@ func (k *client) ask(f wire.Frame) outcome {
 
 func (k *client) receive(f *wire.Frame, size int) {
 	k.cluster.meter.answered += int64(size)
+	if f.Head.Response() && !k.grpc && f.Head.Code != wire.CodeSuccess && k.refusal == "" {
+		k.refusal = fmt.Sprint(f.Head.Code, " ", f.Head.Remark)
+	}
+	if k.repeats != nil && len(f.Body) > 0 {
+		k.post(*k.repeats)
+	}
 	if !f.Head.Response() || f.Head.Opaque != k.opaque {
 		return
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	crand "crypto/rand"
 	"fmt"
+	"maps"
 	"net"
 	"slices"
 	"testing"
@@ -45,14 +46,19 @@ type cluster struct {
 	daemons []*daemon
 	store   *storage.Store
 	secure  bool
+	lasting bool // the name server has a file, the log counts as old, and clients and locks do not expire
+	rows    int  // that a filler has added
 	meter   meter
+	tally   *tally // nil unless the work of each daemon is being added up
 }
 
 // daemon is a machine and what its host keeps.
 type daemon struct {
 	name    string
 	machine node.Machine
+	boot    func() // sets machine and disk from what is stored
 	disk    func(storage.Op) storage.Result
+	files   *vfs.Mem // nil at controller and proxy
 	ends    map[node.SessionID]*end
 	lastID  node.SessionID
 	inbox   []fact
@@ -85,17 +91,28 @@ func must[T any](v T, err error) T {
 // newCluster returns a cluster whose master takes sends at the highest feature level. A secure one
 // checks signatures and node certificates.
 func newCluster(t testing.TB, secure bool) *cluster {
+	return (&cluster{t: t, secure: secure}).start()
+}
+
+func (c *cluster) start() *cluster {
+	c.now = node.Now{Mono: node.Time(time.Hour), Wall: 1_800_000_000_000}
+	c.addNameServer()
+	c.addController()
+	c.addBroker()
+	c.addProxy()
+	c.launch(c.daemons...)
+	return c
+}
+
+// launch starts daemons, and waits until the cluster takes sends.
+func (c *cluster) launch(daemons ...*daemon) {
 	random := crand.Reader // Raft draws its time-outs from it
 	crand.Reader = prng.New(1)
 	defer func() { crand.Reader = random }()
-	c := &cluster{t: t, now: node.Now{Mono: node.Time(time.Hour), Wall: 1_800_000_000_000}, secure: secure}
-	c.addNameServer()
-	c.addController()
-	master := c.addBroker()
-	c.addProxy()
-	policy := &acl.Policy{Authenticate: secure, Authorize: secure, VerifyNodes: secure, Cluster: clusterName,
+	policy := &acl.Policy{Authenticate: c.secure, Authorize: c.secure, VerifyNodes: c.secure, Cluster: clusterName,
 		Users: acl.Users{userName: {Name: userName, Secret: userSecret, Super: true}}}
-	for _, d := range c.daemons {
+	for _, d := range daemons {
+		c.tally.during(d, d.boot)
 		if m, ok := d.machine.(interface{ Protect(*acl.Policy) }); ok {
 			m.Protect(policy) // also without security, so that a super user can manage users
 		}
@@ -103,54 +120,101 @@ func newCluster(t testing.TB, secure bool) *cluster {
 	}
 	for range 600 {
 		c.pass(100 * time.Millisecond)
-		if gauge(master, "broker_feature_level") == float64(feature.Supported) && writable(master) && writable(c.daemon("proxy").machine) {
-			return c
+		if c.takesSends() {
+			return
 		}
 	}
-	t.Fatalf("the cluster does not start: %+v", master.Conditions())
-	return nil
+	c.t.Fatalf("the cluster does not start: %+v", c.daemon("broker").machine.Conditions())
+}
+
+func (c *cluster) takesSends() bool {
+	master := c.daemon("broker").machine
+	return gauge(master, "broker_feature_level") == float64(feature.Supported) && writable(master) && writable(c.daemon("proxy").machine)
+}
+
+// restart kills a daemon's process, and starts it again.
+func (c *cluster) restart(d *daemon) {
+	for _, id := range slices.Sorted(maps.Keys(d.ends)) {
+		c.hangUp(d.ends[id])
+	}
+	d.inbox = nil
+	if d.files != nil {
+		d.files.Crash(vfs.ProcessExit, vfs.KeepNothing)
+	}
+	c.launch(d)
 }
 
 func (c *cluster) addNameServer() {
+	const kvFile = "kv.json"
 	o := namesrv.DefaultOptions()
 	o.ListenAddr, o.NeedWaitForService = namesrvAddr, false
-	c.add("name server", must(namesrv.New(o)), nil)
+	d := c.add("name server")
+	d.files = vfs.NewMem(vfs.MemOptions{})
+	d.boot = func() {
+		m, disk := must(namesrv.New(o)), namesrv.Disk{FS: d.files, Name: kvFile}
+		if c.lasting {
+			content, _ := d.files.CachedFile(kvFile)
+			journal, _ := d.files.CachedFile(kvFile + namesrv.JournalSuffix)
+			must(0, m.PersistKV(content, journal))
+		}
+		d.machine = m
+		d.disk = func(op storage.Op) storage.Result {
+			result := storage.Result{Op: op}
+			disk.Do(&result)
+			return result
+		}
+	}
 }
 
 func (c *cluster) addController() {
 	o := controller.DefaultOptions()
 	o.SelfID, o.Initialise, o.Peers = "n0", true, []controller.Peer{{Node: "n0", Raft: "10.0.0.2:9880", Addr: controllerAddr}}
-	store, recovered, err := raftstore.OpenMemory(raftstore.NewMemory(), raftstore.Options{Node: "n0", NewStore: "store", UnsafeMemory: true})
-	if err != nil {
-		c.t.Fatal(err)
+	d, memory := c.add("controller"), raftstore.NewMemory()
+	d.boot = func() {
+		store, recovered, err := raftstore.OpenMemory(memory, raftstore.Options{Node: "n0", NewStore: "store", UnsafeMemory: true})
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		d.machine = must(controller.New(o, recovered))
+		d.disk = func(op storage.Op) storage.Result { return storage.Do(store, op) }
 	}
-	c.add("controller", must(controller.New(o, recovered)), func(op storage.Op) storage.Result { return storage.Do(store, op) })
 }
 
-func (c *cluster) addBroker() node.Machine {
+func (c *cluster) addBroker() {
 	o := broker.DefaultOptions()
 	o.BrokerClusterName, o.BrokerName, o.Address, o.HAAddress = clusterName, brokerName, brokerAddr, "10.0.0.3:10912"
 	o.ControllerAddr, o.NamesrvAddr = []string{controllerAddr}, []string{namesrvAddr}
 	o.TotalReplicas, o.MinInSyncReplicas, o.EnablePropertyFilter = 1, 1, true
-	store, recovered, err := storage.Open(vfs.NewMem(vfs.MemOptions{}), storage.Options{Cluster: clusterName, Group: brokerName,
-		Segment: o.MappedFileSizeCommitLog, RequirePropCRC: true, Entropy: prng.New(2)})
-	if err != nil {
-		c.t.Fatal(err)
+	if c.lasting {
+		o.ClientExpiry, o.RebalanceLockMaxLiveTime = 24*time.Hour, 24*time.Hour
+		o.YoungTopicBytes = 0
+		o.MappedFileSizeCommitLog = 16 * mib // a start after a kill reads the rest of the last segment
 	}
-	m := must(broker.New(o, recovered))
-	c.store = store
-	c.add("broker", m, func(op storage.Op) storage.Result { return storage.Do(store, op) })
-	return m
+	d, entropy := c.add("broker"), prng.New(2)
+	d.files = vfs.NewMem(vfs.MemOptions{})
+	d.boot = func() {
+		store, recovered, err := storage.Open(d.files, storage.Options{Cluster: clusterName, Group: brokerName,
+			Segment: o.MappedFileSizeCommitLog, RequirePropCRC: true, Entropy: entropy})
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		c.store = store
+		d.machine = must(broker.New(o, recovered))
+		d.disk = func(op storage.Op) storage.Result { return storage.Do(store, op) }
+	}
 }
 
 func (c *cluster) addProxy() {
 	o := proxy.DefaultOptions()
 	o.Host, o.BindAddress, o.NamesrvAddr, o.Groups = "10.0.0.4", "10.0.0.4", []string{namesrvAddr}, []string{brokerName}
-	c.add("proxy", must(proxy.New(o)), nil)
+	d := c.add("proxy")
+	d.boot = func() { d.machine = must(proxy.New(o)) }
 }
 
-func (c *cluster) add(name string, m node.Machine, disk func(storage.Op) storage.Result) {
-	c.daemons = append(c.daemons, &daemon{name: name, machine: m, disk: disk, ends: map[node.SessionID]*end{}})
+func (c *cluster) add(name string) *daemon {
+	d := &daemon{name: name, ends: map[node.SessionID]*end{}}
+	c.daemons = append(c.daemons, d)
+	return d
 }
 
 func (c *cluster) daemon(name string) *daemon {
@@ -270,6 +334,16 @@ const (
 // step reports whether it has spent its whole budget.
 func (c *cluster) step(d *daemon) (spent bool) {
 	var fx node.Effects
+	c.tally.during(d, func() { spent = c.feedAndSettle(d, &fx) })
+	c.perform(d, &fx)
+	return spent
+}
+
+func (c *cluster) feedAndSettle(d *daemon, fx *node.Effects) (spent bool) {
+	measure := measure
+	if c.lasting { // measuring each fact would take longer than most facts do
+		measure = unmeasured
+	}
 	stepper, _ := d.machine.(node.Stepper)
 	if stepper != nil {
 		stepper.BeginStep(c.now, drained{})
@@ -280,7 +354,7 @@ func (c *cluster) step(d *daemon) (spent bool) {
 		f := d.inbox[0]
 		d.inbox[0], d.inbox = fact{}, d.inbox[1:]
 		if f.frame != nil {
-			bytes += f.size + int(c.prepare(d, f))/4
+			bytes += f.size + int(c.prepare(d, f, measure))/4
 			if more, ok := f.frame.Prepared.(node.Deferred); ok {
 				bytes += int(more.SettleTime() / byteTime)
 			}
@@ -291,19 +365,19 @@ func (c *cluster) step(d *daemon) (spent bool) {
 		slowestFact = max(slowestFact, used.cpu)
 	}
 	step.cpu = min(step.cpu, feedTime+slowestFact) // a real host would have left the rest for later steps
-	step.add(measure(func() { d.machine.Settle(c.now, &fx) }))
+	step.add(measure(func() { d.machine.Settle(c.now, fx) }))
 	if stepper != nil {
 		work := stepper.StepWork()
 		c.meter.charged(d.name, work)
+		c.tally.add(d, charged, int64(work.Spent))
 		spent = work.Limit > 0 && work.Spent >= work.Limit
 	}
 	c.meter.step(d.name, step)
-	c.perform(d, &fx)
 	return spent
 }
 
 // prepare does what a host does outside the loop, and returns the frame's price.
-func (c *cluster) prepare(d *daemon, f fact) (price int64) {
+func (c *cluster) prepare(d *daemon, f fact, measure func(func()) usage) (price int64) {
 	if m, ok := d.machine.(node.Pricer); ok {
 		price = m.Price(f.frame, f.from.peer)
 	}
@@ -321,7 +395,9 @@ func (c *cluster) perform(d *daemon, fx *node.Effects) {
 		}
 	}
 	for _, op := range fx.Disk {
-		result := d.disk(op)
+		var result storage.Result
+		c.tally.during(d, func() { result = d.disk(op) })
+		c.tally.addDisk(d, &result)
 		d.inbox = append(d.inbox, fact{tell: func() { d.machine.DiskDone(c.now, &result) }})
 	}
 	for _, dial := range fx.Dials {
@@ -338,9 +414,12 @@ func (c *cluster) perform(d *daemon, fx *node.Effects) {
 func (c *cluster) send(from *end, f *wire.Frame) {
 	if to := from.other.client; to != nil && to.grpc { // no remoting frame carries such an answer
 		to.receive(f, len(f.Body))
+		c.tally.add(from.daemon, sent, int64(len(f.Body)))
 		return
 	}
-	if _, err := c.transmit(from, f); err != nil {
+	size, err := c.transmit(from, f)
+	c.tally.add(from.daemon, sent, int64(size))
+	if err != nil {
 		c.meter.fail("the %s has built a frame that ends its connection: %v", from.daemon.name, err)
 		c.hangUp(from)
 	}

@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	only = flag.String("only", "", "try the variants whose names match this regular expression, in long series")
+	only = flag.String("only", "", "try the variants, or the pairs of table and job, whose names match this regular expression")
 )
 
 const (

@@ -3,6 +3,8 @@
 // gRPC descriptors, and learn each request's fields from its handler, so a new one needs no edit here.
 // See docs/reference/limits.md.
 //
+// # Extreme fields
+//
 // A test makes each field in turn as long, as many, as deep, as large or as compressed as is accepted.
 // It sends that once and then a thousand times, or up to 16 MiB. If that leaves anything behind, it
 // makes every other request once. Then it closes the connection. It does the same with the unchanged
@@ -22,4 +24,25 @@
 //
 // "make test" tries a sample of the variants. "make costs" tries all, and lists the steps above 50 ms
 // of CPU time. No time fails it. ONLY='^broker/34 ' selects some by name. "make extremes" ends with it.
+//
+// # Large tables
+//
+// TestWorkFollowsItsJob fills one table of a cluster to a usual size, and that of a second cluster to ten times that.
+// Both then do each job: every request, a few stories of several requests, three idle minutes, a minute of light traffic,
+// the admin port's questions, and the start of each daemon. These are the bounds, for each daemon:
+//
+//   - A job takes at most twice the work in the second cluster.
+//   - A job that concerns all rows, such as a list of them, takes at most twenty times the work, or thirty
+//     times the CPU time. Its table names it.
+//   - A row keeps at most 2 KiB of memory, or what its table says.
+//
+// Work is the bytes allocated, sent, read and written, the calls of the file system, and what the broker charges to its budget.
+// No other process can change those counts. With -times, it is also the thread's CPU time, which alone shows a search
+// that allocates nothing. The lowest of several runs counts.
+//
+// Each row of limits.md needs a table in tables_test.go, or a place in limits_test.go. That file also lists the tables
+// that this cluster cannot fill, because it has one broker and no delays.
+//
+// "make test" tries three pairs of table and job, by counts. "make growth" tries all, with CPU times.
+// ONLY='^offsets: broker/33$' selects some by name.
 package costs

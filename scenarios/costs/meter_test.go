@@ -67,6 +67,11 @@ func measure(work func()) usage {
 	return usage{after.allocated - before.allocated, after.cpu - before.cpu}
 }
 
+func unmeasured(work func()) usage {
+	work()
+	return usage{}
+}
+
 // liveHeap is the memory that is in use.
 func liveHeap() int64 {
 	runtime.GC()

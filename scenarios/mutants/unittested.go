@@ -34,7 +34,7 @@ var _ = add(
 		Old:  "s.now.Mono > r.lastAnswer", New: "false",
 		Drills: []string{"M-grpc"}, Survivor: true,
 	},
-	// TestAFormerFilterDoesNotMakeEveryWaitingPopSearch
+	// TestAFormerFilterDoesNotMakeEveryWaitingPopSearch, and "filters of a group" in scenarios/costs
 	Mutant{
 		Name: "every-pop-searches-after-a-deployment", Rule: "C8",
 		Why:  "after a change of the filter, each message makes every waiting pop search every queue",
