@@ -4,13 +4,13 @@ import (
 	"cmp"
 	"math"
 	"reflect"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"lockstep/internal/event"
 	"lockstep/internal/ha"
+	"lockstep/node"
 	"lockstep/node/broker"
 	"lockstep/node/wire"
 	"lockstep/node/wire/acl"
@@ -37,6 +37,14 @@ type brokerState struct {
 	// writableSince is when it last began to take writes. It is math.MaxInt64 while it takes none.
 	writableSince int64
 	clients       clients
+	traffic       traffic
+	lockAsked     map[lockRequest]int64 // when each client last did
+	popAnswered   int64                 // when it last answered a pop
+	// written has the ends of the log at some times, oldest first. See sweepBroker.
+	written []logEnd
+
+	configured map[string]*wire.TopicConfig // the topics of its file
+	overridden map[string]*broker.Options   // by the text of the overrides
 }
 
 // expiry is a deletion of segments. The log begins at first afterwards.
@@ -46,7 +54,11 @@ type expiry struct {
 }
 
 func newBrokerState(o *broker.Options) *brokerState {
-	return &brokerState{o: o, limited: hasSmallLimit(o), writableSince: math.MaxInt64}
+	return &brokerState{
+		o: o, limited: hasSmallLimit(o), writableSince: math.MaxInt64,
+		traffic: traffic{pulled: map[string]int64{}}, lockAsked: map[lockRequest]int64{},
+		configured: configuredTopics(o), overridden: map[string]*broker.Options{"": o},
+	}
 }
 
 func hasSmallLimit(o *broker.Options) bool {
@@ -99,6 +111,34 @@ func (m *Model) OnDisk(name string, r *storage.Result) {
 	}
 }
 
+type logEnd struct {
+	at  int64
+	end ha.LogOffset
+}
+
+// confirmLimit is how long a master of a calm cluster may take to confirm a record that it has written.
+const confirmLimit = 5 * time.Second
+
+// sweepBroker looks for notices that are overdue, and takes what must be confirmed by now for shown.
+func (m *Model) sweepBroker(p *process) {
+	m.sweepClients(p)
+	b, now := p.broker, m.world.Now()
+	if b.writableSince > now || m.setup.LoadPercent > 0 || !m.truth.Unscripted {
+		b.written = nil
+		return
+	}
+	if n := len(b.written); n == 0 || now-b.written[n-1].at > int64(time.Second) {
+		_, end := m.promises.Log(p.name).Range()
+		b.written = append(b.written, logEnd{now, end})
+	}
+	if oldest := b.written[0]; now-oldest.at > int64(confirmLimit) {
+		b.written = b.written[1:]
+		if b.writableSince < oldest.at && m.AllCalm(oldest.at) && m.judge.Retransmitted == 0 {
+			b.show(oldest.end)
+		}
+	}
+}
+
 // atBroker is what an exchange notes of a broker.
 type atBroker struct {
 	// from is where its log ended on the disk when the request arrived, and to where it did when the answer left.
@@ -109,19 +149,43 @@ type atBroker struct {
 	// ledEver says that it was master at the request or at the answer.
 	ledEver bool
 	// steady says that it had one role all the time, and has not cut its log. writable says that it took writes all the time.
-	steady, writable bool
-	changesThen      int
+	steady, writable  bool
+	changesThen       int
+	wallThen, wallNow int64 // the broker's wall clock at the request and at the answer
+
+	// Of a heartbeat: its registrations, whether a new member joins, and whether the broker must ask for subscriptions.
+	// Of an unregistration: those that it ends, and whether a member leaves.
+	entered            []*registration
+	joins              bool
+	wantsSubscriptions Fact
+
+	// Of a request that the broker hands to a client: the connection and opaque of that call, and how it has ended.
+	calledOn       node.SessionID
+	call           int32
+	clientAnswered bool
+	clientSaid     int // the size of the body
 }
 
 func (x *Exchange) arriveAtBroker() {
 	_, x.from = x.log().Range()
 	x.shownThen, x.changesThen = x.broker.shown, x.broker.changes
 	x.epoch, _ = x.judge.Serving(x.name)
+	x.wallThen = x.world.WallMillis(x.name)
+	if !wire.IsSend(x.Request.Head.Code) {
+		x.dropClosed(x.process)
+	}
 }
 
 func (x *Exchange) leaveBroker() {
 	_, x.to = x.log().Range()
 	x.steady = x.changesThen == x.broker.changes && x.judge.InRole(x.name)
+	x.wallNow = x.world.WallMillis(x.name)
+	if x.Request.Head.Code == wire.ReqPop {
+		x.broker.popAnswered = x.Answered
+	}
+	if !wire.IsSend(x.Request.Head.Code) {
+		x.dropClosed(x.process)
+	}
 	x.writable = x.broker.writableSince < x.Asked
 	x.ledEver = x.epoch != 0 || x.judge.Answering(x.name) != 0 || x.changesThen != x.broker.changes
 	if !x.steady {
@@ -135,6 +199,12 @@ func (x *Exchange) leaveBroker() {
 func (x *Exchange) log() *promise.Log { return x.promises.Log(x.name) }
 
 func (x *Exchange) options() *broker.Options { return x.broker.o }
+
+// wall is what the broker's clock has shown during the exchange. A fault may have stepped it in between.
+func (x *Exchange) wall() Span {
+	slack := 1 + judge.Faults(x.truth.Truth).Clocks(x.Answered, func(name string) bool { return name == x.name }).Wall.Milliseconds()
+	return Span{x.wallThen - slack, x.wallNow + slack}
+}
 
 func (x *Exchange) group() string { return setup.GroupOf(x.name) }
 
@@ -167,11 +237,6 @@ func (x *Exchange) numbers(row promise.Row, absent int64) (all []int64) {
 		all = append(all, n)
 	}
 	return all
-}
-
-// overridden reports whether an operator has changed a setting at run time.
-func (x *Exchange) overridden(key string) bool {
-	return slices.ContainsFunc(x.log().Values(promise.OverridesRow, x.from), func(v string) bool { return strings.Contains(v, key+"=") })
 }
 
 // relays reports whether the answer passes on one that the broker has got. A slave sends a consumer back to the master.
@@ -231,6 +296,18 @@ func (x *Exchange) writes() {
 	} {
 		x.RefusesIf(unable, code, "")
 	}
+}
+
+// needsMaster demands that no other broker than a master answers with success.
+func (x *Exchange) needsMaster() {
+	if !x.ledEver && x.Answer.Head.Code == wire.CodeSuccess && x.steady {
+		x.Wrong("allowed is only a refusal, because the broker is no master")
+	}
+}
+
+func (x *Exchange) writesAsMaster() {
+	x.writes()
+	x.needsMaster()
 }
 
 // brokerPatience is the time for which the request asks to be held, and the time that replicas, disks and peers may take.

@@ -34,6 +34,14 @@ type Model struct {
 	nextSweep int64
 	found     map[string]int // findings by name and request
 	beyondBrokers
+
+	seed     uint64
+	uniques  int // see Draw.unique
+	readings map[subscription]*reading
+	commits  map[groupQueue][]commit
+	// decoded and defaultGroups save work. Every replica has the same rows.
+	decoded       map[string]any
+	defaultGroups map[string]*wire.SubscriptionGroupConfig
 }
 
 // process is one incarnation of a server.
@@ -61,11 +69,14 @@ type requestID struct {
 //
 //go:noinline
 func Start(
-	w *sim.World, s *setup.Setup, j *judge.Judge, t *judge.Truth, promises *promise.Watch, fail func(judge, name, format string, args ...any),
+	w *sim.World, seed uint64, s *setup.Setup, j *judge.Judge, t *judge.Truth, promises *promise.Watch,
+	fail func(judge, name, format string, args ...any),
 ) func(rnd *prng.Source, healing bool) (addr string, requests []wire.Frame) {
 	m := &Model{
 		world: w, setup: s, judge: j, truth: judge.Written(t), promises: promises, fail: fail,
 		processes: map[string]*process{}, found: map[string]int{}, beyondBrokers: newBeyondBrokers(s),
+		seed: seed, readings: map[subscription]*reading{}, commits: map[groupQueue][]commit{},
+		decoded: map[string]any{}, defaultGroups: map[string]*wire.SubscriptionGroupConfig{},
 	}
 	w.Observe(m)
 	for _, start := range observers {
@@ -115,6 +126,7 @@ func (m *Model) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 	id := requestID{s, f.Head.Opaque}
 	if f.Head.Response() {
 		p.hear(id, f, m.world.Now())
+		p.seeClientAnswer(id, f)
 		return
 	}
 	row := p.kind.row(f.Head.Code)
@@ -169,6 +181,9 @@ func (m *Model) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	id := requestID{s, f.Head.Opaque}
 	if !f.Head.Response() {
 		p.passOn(id, f)
+		if p.broker != nil {
+			m.seeCall(p, id, f)
+		}
 		return
 	}
 	i := slices.IndexFunc(p.open, func(x *Exchange) bool { return x.id == id })

@@ -9,6 +9,7 @@ import (
 	"lockstep/checker"
 	"lockstep/internal/ha"
 	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/storage"
 )
 
 // This file has what package model reads of a log.
@@ -138,4 +139,13 @@ func (l *Log) Rows(prefix string, since ha.LogOffset) (all []Row) {
 	}
 	slices.Sort(all)
 	return slices.Compact(all)
+}
+
+// Released finds the record that has ended a pending message.
+func (l *Log) Released(queue int32, offset int64) (at ha.LogOffset, ended bool) {
+	row := releaseRow(storage.PendingTopic, queue, offset)
+	if i := slices.IndexFunc(l.Changes, func(c Change) bool { return c.Row == row }); i >= 0 {
+		return l.Changes[i].At, true
+	}
+	return 0, false
 }
