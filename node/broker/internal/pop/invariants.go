@@ -44,7 +44,8 @@ func (sv *Service) checkPassedOver(sub *subscription, p *poll) {
 		if q == nil || (p.queue >= 0 && p.queue != id) {
 			continue
 		}
-		from := max(sv.metadata.State().Cursor(sub.key, id), q.Min())
+		first, _ := sv.bounds(sub.key.Topic, id) // a deleted topic's messages lie in front of it
+		from := max(sv.metadata.State().Cursor(sub.key, id), first)
 		passed := from
 		if s := p.skipped[id]; s.from <= from {
 			passed = max(from, s.to)

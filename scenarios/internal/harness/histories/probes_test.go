@@ -1,7 +1,6 @@
 package histories
 
 import (
-	"cmp"
 	"testing"
 
 	"lockstep/node/wire"
@@ -31,53 +30,44 @@ func TestProbes(t *testing.T) {
 // A probe makes attempts until one succeeds. A later attempt must not hide what an earlier one has met.
 func TestProbeOfADialogueHidesNoWrongAnswer(t *testing.T) {
 	run := func(s *server) {
-		s.Setup.Workloads = []string{"settings"}
+		s.Setup.Workloads = []string{"letters"}
 		s.Healing, s.Load.Stopped = true, true
 		workload.Start(s.Cluster).Probe()
 	}
 	once := func(change func(answer *wire.Frame)) func(*server) {
 		return func(s *server) {
-			s.after[wire.ReqGetTopicConfig] = func(f *wire.Frame) {
+			s.after[wire.ReqGetMaxOffset] = func(f *wire.Frame) {
 				change(f)
-				delete(s.after, wire.ReqGetTopicConfig)
+				delete(s.after, wire.ReqGetMaxOffset)
 			}
 		}
 	}
 	judgeWorkload(t, oneBroker, run, workload.Probed, []flaw{
 		{"one refusal", accepted, once(func(f *wire.Frame) { f.Head.Code = wire.CodeSystemBusy })},
-		{"one wrong answer", "wrong-answer", once(func(f *wire.Frame) { f.Body = []byte("{}") })},
+		{"one wrong answer", "wrong-answer", once(func(f *wire.Frame) { *f = successWith(wire.OffsetResponse{}) })},
 		{"one late wrong answer that follows no heartbeat", "wrong-answer", func(s *server) {
 			once(func(f *wire.Frame) {
-				f.Body = []byte("{}")
+				*f = successWith(wire.OffsetResponse{})
 				s.world.now += int64(s.Setup.View().Masters()[0].ClientExpiry)
 			})(s)
-		}},
-		{"the first drawn type of topic is always refused", "never-succeeds", func(s *server) {
-			first := ""
-			s.before[wire.ReqCreateTopic] = func(f *wire.Frame) {
-				attributes, _ := f.Head.Ext.Get("attributes")
-				if first = cmp.Or(first, attributes); attributes == first {
-					f.Head.Ext.Set("perm", "64")
-				}
-			}
 		}},
 	})
 }
 
 func TestOnlyAnExpiredHeartbeatExcusesAWrongAnswer(t *testing.T) {
 	run := func(s *server) {
-		s.Setup.Workloads = []string{"subscriptions"}
+		s.Setup.Workloads = []string{"scrape"}
 		s.Healing, s.Load.Stopped = true, true
 		workload.Start(s.Cluster).Probe()
 	}
 	answersWrongly := func(expired bool) func(*server) {
 		return func(s *server) {
-			s.after[wire.ReqGetMaxOffset] = func(f *wire.Frame) {
-				*f = successWith(wire.OffsetResponse{Offset: 99})
+			s.after[wire.ReqPull] = func(f *wire.Frame) {
+				f.Body = nil
 				if expired {
 					s.world.now += int64(s.Setup.View().Masters()[0].ClientExpiry)
 				}
-				delete(s.after, wire.ReqGetMaxOffset)
+				delete(s.after, wire.ReqPull)
 			}
 		}
 	}

@@ -156,24 +156,6 @@ func TestKeyProbes(t *testing.T) {
 	})
 }
 
-func TestInspectionWorkload(t *testing.T) {
-	run := func(s *server) {
-		s.storePlainMessage()
-		// These three are the name server's answers.
-		route := `{"queueDatas":[{"readQueueNums":3}],"brokerDatas":[{"brokerAddrs":{"0":"a1:10911"}}]}`
-		s.always(wire.ReqGetRoute, withBody(success(), []byte(route)))
-		s.always(wire.ReqPutKV, success())
-		s.always(wire.ReqGetKV, successWith(wire.KVResponse{Value: "plain"}))
-		s.run("inspection")
-	}
-	judgeWorkload(t, oneBroker, run, workload.Inspected, []flaw{
-		{"a wrong end", "wrong-answer", func(s *server) { s.always(wire.ReqGetMaxOffset, successWith(wire.OffsetResponse{Offset: 2})) }},
-		{"a wrong message", "wrong-answer", func(s *server) { s.garble(wire.ReqViewMessage, "plain", "other") }},
-		{"a wrong route", "wrong-answer", func(s *server) { s.garble(wire.ReqGetRoute, "a1", "a2") }},
-		{"a lasting refusal", "wrong-answer", func(s *server) { s.always(wire.ReqGetTopicStats, response(wire.CodeSystemBusy)) }},
-	})
-}
-
 func TestRegistersWorkload(t *testing.T) {
 	run := func(s *server) {
 		value := "0"

@@ -125,7 +125,7 @@ func (x *Exchange) enter(r *registration, light bool) {
 		switch {
 		case o.session != r.session: // the broker may replace it
 			o.sure, o.doubtedAfter = 0, x.Number
-		case sameJSON(o.ConsumerData, r.ConsumerData) && o.fingerprint == r.fingerprint:
+		case sameJSON(o.ConsumerData, r.ConsumerData) && o.Connection == r.Connection && o.fingerprint == r.fingerprint:
 			o.heard, o.refreshed = r.heard, x.Number
 			x.entered = append(x.entered, o)
 		default: // it ends once the broker has accepted the new one
@@ -329,12 +329,12 @@ func (x *Exchange) showsSubscription(group, topic string, got *wire.Subscription
 	// Members with one filter share it, and the version of any heartbeat may stay with it.
 	past := x.broker.clients.where(func(r *registration) bool { return r.GroupName == group })
 	OneOf(x, "its version", got.SubVersion, each(each(past, ofTopic), func(s *wire.SubscriptionData) int64 { return s.SubVersion })...)
-	tags := parseFilter(got.ExpressionType, got.SubString).tags
+	sets := each(each(past, ofTopic), func(s *wire.SubscriptionData) string { return strings.Join(s.TagsSet, " ") })
+	OneOf(x, "its set of tags", strings.Join(got.TagsSet, " "), sets...)
 	var codes []int32
-	for _, tag := range tags {
-		codes = append(codes, int32(storage.TagHash([]byte(tag))))
+	for _, tag := range got.TagsSet {
+		codes = append(codes, javaHash(tag))
 	}
-	Lists(x, "its set of tags", got.TagsSet, tags, nil)
 	Lists(x, "its set of codes", got.CodeSet, codes, nil)
 }
 

@@ -134,6 +134,7 @@ func (d *Draw) legalFilter(topic string, which int) wire.SubscriptionData {
 	if which == 3 {
 		s.ExpressionType = wire.ExpressionSQL92
 	}
+	s.TagsSet = parseFilter(s.ExpressionType, s.SubString).tags
 	return s
 }
 

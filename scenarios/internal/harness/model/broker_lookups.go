@@ -153,9 +153,9 @@ func (x *Exchange) showsPendingStates(records []checker.Record) {
 func (x *Exchange) released(queue int32, offset int64) Fact {
 	log := x.tables()
 	first, _ := log.Range()
-	at, ended := log.Released(queue, offset)
-	// A message may also end with its topic, or in a part of the log that has expired.
-	return Fact{ended || first > 0 || !x.writable, ended && at < x.from}
+	c, ended := log.Released(queue, offset)
+	// A discarded transaction can still be decided. A message may also have ended in a part of the log that has expired.
+	return Fact{ended || first > 0 || !x.writable, ended && c.At < x.from && !strings.HasPrefix(c.Value, discardedTopic)}
 }
 
 func allowsQueuePage(x *Exchange, h *wire.ConsumeQueueRequest) {

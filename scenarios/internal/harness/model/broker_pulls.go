@@ -260,8 +260,8 @@ func (p *pull) matchedNothing() {
 	case next > p.QueueOffset:
 		p.Within("nextBeginOffset", next, Span{p.QueueOffset, p.got.MaxOffset})
 		p.passesOver(p.QueueOffset, next)
-	case next < p.QueueOffset && p.sole:
-		p.Wrong("it sends the consumer back, and the group has only one filter")
+	case next < p.QueueOffset:
+		p.goesBack()
 	case p.epoch != 0 && p.sole && !p.guarded():
 		p.Wrong("a master lets the consumer ask again at the same offset")
 	}
@@ -281,8 +281,19 @@ func (p *pull) moved() {
 		p.Wrong("it moves the consumer to where it is")
 	case p.QueueOffset > q.stored.Least:
 		p.Within("the offset to move back to", next, Span{0, q.stored.Most})
+	default:
+		p.goesBack()
+	}
+}
+
+// goesBack allows a move back from an offset inside the queue. Without a failover or another filter, it ends at the group's offset.
+func (p *pull) goesBack() {
+	stored := p.committed(p.ConsumerGroup, p.Topic, p.QueueID)
+	switch {
 	case !p.mayDoubt():
 		p.Wrong("nothing explains a move back from an offset inside the queue")
+	case p.sole && p.epoch == 1 && !stored.lowered && p.world.Node(p.name).Life() == 1 && !wire.ClientOf(&p.Request.Head).CommitsAfterFailedSendBack:
+		p.Within("the offset to go back to", p.got.NextBeginOffset, Span{slices.Min(stored.values), p.QueueOffset})
 	}
 }
 

@@ -190,10 +190,12 @@ func (s *send) storedAsSent(rec *storage.Record, m sent, id string) {
 
 func (s *send) namesFirst(got *wire.SendMessageResponse, rec *storage.Record) {
 	x, key := s.Exchange, s.property("UNIQ_KEY")
-	if stored, _ := storage.Property(rec.Properties, "UNIQ_KEY"); key == "" && !s.Batch && rec.Physical >= x.from {
+	if stored, _ := storage.Property(rec.Properties, "UNIQ_KEY"); key == "" && rec.Physical >= x.from {
 		key = string(stored)
 	}
-	if key != "" {
+	if s.Batch { // its messages go by their offset ids
+		Is(x, "transactionId", got.TransactionID, "")
+	} else if key != "" {
 		Is(x, "transactionId", got.TransactionID, key)
 	}
 	held := string(rec.Topic) == storage.PendingTopic

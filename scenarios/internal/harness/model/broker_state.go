@@ -30,6 +30,7 @@ type brokerState struct {
 	shown ha.LogOffset
 	// failedAt is when a write last failed.
 	failedAt int64
+	writes   int // to the log
 	expiries []expiry
 	// changes counts truncations and changes of role. changedAt is the time of the last.
 	changes   int
@@ -102,6 +103,8 @@ func (m *Model) OnDisk(name string, r *storage.Result) {
 	switch b, now := p.broker, m.world.Now(); {
 	case r.Err != nil && r.Op.Lane != storage.LaneRead:
 		b.failedAt = now
+	case r.Op.Kind == storage.OpAppend:
+		b.writes++
 	case r.Op.Kind == storage.OpExpire:
 		b.expiries = append(b.expiries, expiry{now, ha.LogOffset(r.Offset)})
 	case r.Op.Kind == storage.OpTruncate:
@@ -151,6 +154,7 @@ type atBroker struct {
 	// steady says that it had one role all the time, and has not cut its log. writable says that it took writes all the time.
 	steady, writable  bool
 	changesThen       int
+	writesThen        int   // at the answer
 	wallThen, wallNow int64 // the broker's wall clock at the request and at the answer
 
 	// Of a heartbeat: its registrations, whether a new member joins, and whether the broker must ask for subscriptions.
@@ -179,6 +183,7 @@ func (x *Exchange) arriveAtBroker() {
 func (x *Exchange) leaveBroker() {
 	_, x.to = x.log().Range()
 	x.steady = x.changesThen == x.broker.changes && x.judge.InRole(x.name)
+	x.writesThen = x.broker.writes
 	x.wallNow = x.world.WallMillis(x.name)
 	if x.Request.Head.Code == wire.ReqPop {
 		x.broker.popAnswered = x.Answered
@@ -241,6 +246,9 @@ func (x *Exchange) numbers(row promise.Row, absent int64) (all []int64) {
 
 // relays reports whether the answer passes on one that the broker has got. A slave sends a consumer back to the master.
 func (x *Exchange) relays(heard *wire.Frame) bool {
+	if x.Answer.Head.Remark == wire.RemarkOffsetWasReset && !x.Request.Head.Sealed { // stock clients get RocketMQ's answer
+		return strings.HasPrefix(heard.Head.Remark, wire.RemarkOffsetWasReset) && x.Answer.Head.Code == wire.CodeSuccess
+	}
 	if heard.PullOK != nil && x.Answer.PullOK != nil {
 		heard = new(*heard)
 		heard.PullOK = new(*heard.PullOK)

@@ -73,14 +73,15 @@ func isTopicName(name string) bool {
 func isGroupName(name string) bool { return isName(name, longestGroup) }
 
 const (
-	templateTopic = "TBW102"
-	scheduleTopic = "SCHEDULE_TOPIC_XXXX"
-	readAndWrite  = wire.PermRead | wire.PermWrite
+	templateTopic  = "TBW102"
+	scheduleTopic  = "SCHEDULE_TOPIC_XXXX"
+	discardedTopic = "TRANS_CHECK_MAX_TIME_TOPIC"
+	readAndWrite   = wire.PermRead | wire.PermWrite
 )
 
 // closedTopics take no sends.
 var closedTopics = []string{
-	scheduleTopic, "RMQ_SYS_TRANS_HALF_TOPIC", "RMQ_SYS_TRANS_OP_HALF_TOPIC", "TRANS_CHECK_MAX_TIME_TOPIC", "SELF_TEST_TOPIC", "OFFSET_MOVED_EVENT",
+	scheduleTopic, "RMQ_SYS_TRANS_HALF_TOPIC", "RMQ_SYS_TRANS_OP_HALF_TOPIC", discardedTopic, "SELF_TEST_TOPIC", "OFFSET_MOVED_EVENT",
 }
 
 var systemGroups = []string{

@@ -10,8 +10,6 @@ import (
 
 	"lockstep/checker"
 	"lockstep/node/wire"
-	"lockstep/scenarios/internal/harness/faultmodel"
-	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/sim/testbed/script"
 )
 
@@ -88,10 +86,11 @@ const writeDelay = time.Second
 func (x *Exchange) judgeAgain() bool {
 	x.decide()
 	x.SkipIf(x.problem != "" && x.broker.changes != x.changesThen) // it may have dropped what it had not written
-	const stopsWrites = faultmodel.Freezes | faultmodel.FillsDisk | faultmodel.FailsIO
+	const batchesAhead = 3
 	lately := x.world.Now() - int64(writeDelay)
-	idle := !x.world.Busy(x.name) && x.world.DiskBacklog([]string{x.name}) == 0
-	mayLag := x.Answered > lately || !idle || x.broker.failedAt > lately || judge.Faults(x.truth.Truth).Suffered(x.name, stopsWrites, lately)
+	busy := x.world.Busy(x.name) || x.world.DiskBacklog([]string{x.name}) > 0 || x.broker.failedAt > lately
+	stalled := x.truth.Troubled(x.name, lately) && x.broker.writes < x.writesThen+batchesAhead
+	mayLag := x.Answered > lately || busy || stalled
 	if x.problem != "" && !x.skipped && mayLag {
 		return false
 	}

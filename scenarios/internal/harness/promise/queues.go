@@ -141,11 +141,11 @@ func (l *Log) Rows(prefix string, since ha.LogOffset) (all []Row) {
 	return slices.Compact(all)
 }
 
-// Released finds the record that has ended a pending message.
-func (l *Log) Released(queue int32, offset int64) (at ha.LogOffset, ended bool) {
+// Released finds the first record that has ended a pending message. The change's value names its copy, if it has one.
+func (l *Log) Released(queue int32, offset int64) (c Change, ended bool) {
 	row := releaseRow(storage.PendingTopic, queue, offset)
 	if i := slices.IndexFunc(l.Changes, func(c Change) bool { return c.Row == row }); i >= 0 {
-		return l.Changes[i].At, true
+		return l.Changes[i], true
 	}
-	return 0, false
+	return c, false
 }

@@ -186,6 +186,10 @@ func request(code int32, body []byte, fields ...string) wire.Frame {
 	return f
 }
 
+func headerRequest[H any](code int32, header H) wire.Frame {
+	return wire.NewRequest(code, 0, &header, nil)
+}
+
 func topicUpdate(topic string, queues int32) wire.Frame {
 	return wire.NewRequest(wire.ReqCreateTopic, 0, &wire.CreateTopicRequest{Topic: topic, DefaultTopic: "TBW102",
 		ReadQueueNums: queues, WriteQueueNums: queues, Perm: wire.PermRead | wire.PermWrite, TopicFilterType: "SINGLE_TAG"}, nil)

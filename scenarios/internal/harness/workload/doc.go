@@ -5,13 +5,14 @@
 //  1. Draw picks it for one random world in three. Its SetUp may adjust the setup, or decline it.
 //     Once the user's settings are applied, its Needs may still rule it out.
 //  2. Start gives it a Client: a node without faults, and a random source of its own. It sends its requests
-//     from Client.Every, beside the plain producers and consumers. Package promise judges each answer of a broker.
+//     from Client.Every, beside the plain producers and consumers. Packages model and promise judge each answer.
 //  3. Once the faults of a random world have healed, its Probe demands that each kind of its requests succeeds.
 //     In any drill, Client.Drain then runs the world until the workload has nothing left to do.
 //  4. Client.Finish judges what only the end of the run shows, usually from the last master's log.
 //
 // --set workloads=locks,tables selects workloads in any drill. These exist:
 //
+//   - "questions" is in every random world. It asks any server anything, as package model draws and judges it.
 //   - "batches" pipelines batches and single sends, reads them back, and commits with its pulls.
 //   - "consumer-type" moves a group with two topics between pull and pop, with retries and messages in
 //     flight.
@@ -22,11 +23,8 @@
 //   - "operator" moves the master and the controllers' leader. With spareController=true it adds and
 //     removes a controller. It removes lost brokers.
 //   - "registers" counts in a register of the controllers by compare-and-swap.
-//   - "requests" sends each request of the brokers' and name servers' dispatch tables.
 //   - "pop" pops, acknowledges and changes invisible times; behind a proxy, half of the time over gRPC.
 //   - "tables" changes topics, groups, offsets and settings, and with rootUser=true users and rules.
-//   - "inspection" asks the master, the controllers and a name server what operators ask, after the
-//     healing, until each answer agrees with the disks.
 //   - "locks" has three clients lock and unlock two queues.
 //   - "gateway" has two broker groups and two proxies. New gRPC consumers, whose calls go to either
 //     proxy, must get all that is sent after their first receive.
@@ -38,16 +36,10 @@
 // The others are dialogues: lists of requests whose answers follow from the earlier ones. One world in six draws each,
 // and "sdk" one in three of those with a proxy. Their probe is left out with a user's files or a held feature level.
 //
-//   - "assignment" lets the master share queues between two consumers.
 //   - "letters" replays a pop consumer's dead letter, and asks for the messages that no consumer gets.
-//   - "mistakes" sends malformed requests to the master, a name server and the controllers' leader.
 //   - "names" keeps keys in a name server, and registers a pair of RocketMQ's brokers whose master falls silent.
-//   - "retries" sends to a retry topic up to and beyond the group's limit, and makes illegal sends.
 //   - "scrape" reads the metrics of all servers, and compares a consumer's lag with its commit.
 //   - "sdk" is a whole gRPC session, from sign-in to goodbye.
-//   - "settings" changes the attributes of a topic and a group, with mistakes.
-//   - "subscriptions" pulls with the filter of a heartbeat, and makes a consumer's mistakes.
-//   - "support" reads an application's traffic, passes messages on to it, resets a broadcasting group, and reads back a user.
 //
 // Package stockclient plays the push consumers of "group" and "application". They are drawn from Java 4, Java 5, Go and C++,
 // except in the situations of KnownFaults. --set pushClients=go,cpp chooses among java4, java5, go and cpp instead.

@@ -20,6 +20,8 @@ const (
 	// Probes have a topic with one queue in the first broker group, so they disturb no workload's accounts.
 	probeTopic = "DrillProbe"
 	probeGroup = "drill-probe"
+	// probeListed is a group with a member, which probeGroup must not have.
+	probeListed = "drill-probe-listed"
 	// probePrefix begins the keys and names that probes make up.
 	probePrefix = "probe-"
 	// probePause follows a failed attempt.
@@ -195,8 +197,8 @@ func (p *probe) expectOffset(after string, want int64) {
 func probePull(p *probe) {
 	p.create(probeGroup)
 	sent := p.send(nil)
-	p.succeed(request(wire.ReqHeartbeat, anyBody(wire.ReqHeartbeat)))
-	p.succeed(headerRequest(wire.ReqGetConsumerList, wire.ConsumerGroupRequest{ConsumerGroup: toolGroup}))
+	p.succeed(heartbeatOf(probeGroup, probeListed, probeTopic))
+	p.succeed(headerRequest(wire.ReqGetConsumerList, wire.ConsumerGroupRequest{ConsumerGroup: probeListed}))
 	p.pull(sent.QueueOffset)
 	const toDeadLetters = -1 // leaves no timer behind
 	p.insist(func() {

@@ -192,3 +192,12 @@ func (s *sdkSession) listed() exchange {
 		return outcome{}
 	})
 }
+
+// drawRetryPolicy gives a group one of the two kinds of policy.
+func drawRetryPolicy(c *Client, g *wire.SubscriptionGroupConfig) {
+	first := c.Rnd.Between(1000, 3000)
+	g.RetryMaxTimes = int32(c.Rnd.Between(8, 20))
+	g.GroupRetryPolicy = setup.Pick(c.Rnd,
+		wire.GroupRetryPolicy{Type: "CUSTOMIZED", Customized: &wire.CustomizedRetryPolicy{Next: []int64{first, 2 * first}}},
+		wire.GroupRetryPolicy{Type: "EXPONENTIAL", Exponential: &wire.ExponentialRetryPolicy{Initial: first, Max: 4 * first, Multiplier: 2}})
+}

@@ -56,11 +56,14 @@ func Names() (all []string) {
 	return all
 }
 
+// retired are the workloads of earlier releases that "questions" has replaced. A plan may name them, and they do nothing.
+var retired = []string{"assignment", "inspection", "mistakes", "requests", "retries", "settings", "subscriptions", "support"}
+
 // Check reports a name that no workload has.
 func Check(names []string) error {
 	known := Names()
 	for _, name := range names {
-		if !slices.Contains(known, name) {
+		if !slices.Contains(known, name) && !slices.Contains(retired, name) {
 			return fmt.Errorf("no workload is called %q; there are %s", name, strings.Join(known, ", "))
 		}
 	}
