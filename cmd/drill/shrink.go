@@ -121,6 +121,9 @@ func describeShrunk(r shrink.Result, took time.Duration) string {
 	for _, f := range r.Plan.Faults {
 		fmt.Fprintf(&b, "    %s\n", sim.FormatFault(f))
 	}
+	if needed := shrink.Thresholds(r.Plan); len(needed) > 0 {
+		fmt.Fprintf(&b, "  settings: %s\n", strings.Join(needed, " "))
+	}
 	fmt.Fprintf(&b, "  %d runs in %.1fs: %s\n", r.Runs, took.Seconds(), r.Ending)
 	return b.String()
 }

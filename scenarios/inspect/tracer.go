@@ -142,6 +142,7 @@ func (t *tracer) OnFrame(from, to string, d netsim.Direction, f *wire.Frame) {
 	case c.role == asks:
 		id := requestID{d, f.Head.Opaque}
 		t.unserved[id], t.node(from).requests[id] = sent, sent
+		t.follower.noteRead(sent.number, f)
 	case c.role == answers && request != nil:
 		sent.answers = &answered
 		if sent.Cause == nil { // it has waited for a timer, or for its turn
@@ -149,7 +150,7 @@ func (t *tracer) OnFrame(from, to string, d netsim.Direction, f *wire.Frame) {
 		} else if timed := *sent.Cause; timed.Text == timerInput {
 			timed.Cause, sent.Cause = &request.Input, &timed
 		}
-		followed = followed || t.fates[request.number].followed
+		followed = t.follower.passesOver(request.number, f) || followed || t.fates[request.number].followed
 		t.fates[request.number].followed = followed
 		if !c.moreFollows {
 			delete(t.unserved, answered)

@@ -99,6 +99,8 @@ type rewindJudge struct {
 	world   rewindWorld
 	asked   map[pullID]judgedPull
 	relayed map[relayedMove]int
+	// watchersReset says that an operator has asked for a reset of the watchers. Package model judges where that takes them.
+	watchersReset bool
 }
 
 func newRewindJudge(w rewindWorld) *rewindJudge {
@@ -116,6 +118,9 @@ func (j *rewindJudge) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 	}
 	id := pullID{to, s, f.Head.Opaque}
 	delete(j.asked, id) // a restarted broker reuses session ids
+	if group, _ := f.Head.Ext.Get("group"); f.Head.Code == wire.ReqResetOffset && group == setup.WatchGroup {
+		j.watchersReset = true
+	}
 	if f.Head.Code != wire.ReqPull {
 		return
 	}
@@ -160,7 +165,7 @@ func (j *rewindJudge) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	switch {
 	case j.relayed[move] > 0:
 		j.relayed[move]--
-	case moved && pull.push && f.Head.Remark == wire.RemarkOffsetReset: // Q4 also moves members if nothing was lost
+	case moved && (pull.push || j.watchersReset) && f.Head.Remark == wire.RemarkOffsetReset: // Q4 also moves members if nothing was lost
 	case moved && j.world.replaced(from) && j.followsRule(from, pull, h.MaxOffset, h.NextBeginOffset):
 		j.world.exempt(judge.ReplacedMaster)
 	case f.Head.Code == wire.CodePullRetryImmediately && !pull.push && j.world.doubtsOwnAnswers(from):

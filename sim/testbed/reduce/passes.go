@@ -70,7 +70,7 @@ func (s *search) shrinkCluster() {
 	}
 }
 
-// dropNoise resets the simulated hardware. The product's configuration is never changed.
+// dropNoise resets the simulated hardware.
 func (s *search) dropNoise() {
 	hardware := func(x sim.Setting) bool { return strings.Contains(x.Name, ".") }
 	s.try(func(p *sim.Plan) { p.Settings = slices.DeleteFunc(p.Settings, hardware) })
@@ -79,6 +79,24 @@ func (s *search) dropNoise() {
 			s.try(func(p *sim.Plan) { p.Set(name, "false") })
 		}
 	}
+}
+
+// dropOptional leaves out the optional settings: all of them, or else halves, and so on down to single ones.
+func (s *search) dropOptional() {
+	if s.subject.Optional == nil {
+		return
+	}
+	var drop func(some []sim.Setting)
+	drop = func(some []sim.Setting) {
+		without := func(p *sim.Plan) {
+			p.Settings = slices.DeleteFunc(p.Settings, func(x sim.Setting) bool { return slices.Contains(some, x) })
+		}
+		if len(some) > 0 && !s.try(without) && len(some) > 1 {
+			drop(some[:len(some)/2])
+			drop(some[len(some)/2:])
+		}
+	}
+	drop(slices.DeleteFunc(slices.Clone(s.Plan.Settings), func(x sim.Setting) bool { return !s.subject.Optional(x) }))
 }
 
 // refinements are the optional parts of an action's text: further targets, and a chained step's timing.

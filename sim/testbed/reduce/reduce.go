@@ -29,6 +29,8 @@ type Subject struct {
 	PhaseOption string   // the setting that ends the faults, as a time after Start
 	Scripted    bool     // its assertions presume the whole plan
 
+	// Optional reports a setting that may be left out. It may be nil.
+	Optional func(s sim.Setting) bool
 	// Simpler lists faults to try in the place of one, simplest first. It may be nil.
 	Simpler func(f sim.Fault) []sim.Fault
 	// Thorough adds the passes that change several faults at once. They suit runs of milliseconds.
@@ -91,7 +93,7 @@ func Minimize(ctx context.Context, subject Subject, plan *sim.Plan, oracle Oracl
 		}
 		return oracle(ctx, clone(p))
 	}
-	passes := []func(){s.dropFaults, s.dropChoices, s.endSooner, s.shrinkCluster, s.dropNoise, s.narrowFaults, s.simplifyFaults, s.shortenFaults, s.closeGaps}
+	passes := []func(){s.dropFaults, s.dropChoices, s.endSooner, s.shrinkCluster, s.dropNoise, s.dropOptional, s.narrowFaults, s.simplifyFaults, s.shortenFaults, s.closeGaps}
 	if judge := s.want.Judge(); judge == "assertion" || judge == "expectation" {
 		if subject.Scripted {
 			s.Ending = Scripted

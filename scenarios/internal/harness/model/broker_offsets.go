@@ -74,9 +74,9 @@ func (o offsets) has(n int64) bool {
 
 func (o offsets) none() Fact { return Holds(o.values, func(n int64) bool { return n < 0 }) }
 
-// committed has the offsets of the log, and the commits that may not have reached it. Classic slaves keep
+// offsetsOf has the offsets of the log, and the commits that may not have reached it. Classic slaves keep
 // commits in memory, and hand them to their master.
-func (x *Exchange) committed(group, topic string, queue int32) offsets {
+func (x *Exchange) offsetsOf(group, topic string, queue int32) offsets {
 	o := offsets{values: x.numbers(promise.QueueRow("offset", group, topic, queue), -1)}
 	flushed := x.Asked - int64(2*x.options().CommitOffsetInterval+time.Second)
 	classic := x.truth.Mode() == broker.ModeClassic
@@ -106,7 +106,7 @@ func (x *Exchange) wasResetTo(group, topic string, queue int32, offset int64) bo
 // A push consumer is told its group's start, and one whose group has several filters that of its filter.
 // The workloads "group" and "application" judge those by the messages that the consumers get.
 func allowsOffsetQuery(x *Exchange, h *wire.QueryOffsetRequest) {
-	stored, q := x.committed(h.ConsumerGroup, h.Topic, h.QueueID), x.queue(h.Topic, h.QueueID)
+	stored, q := x.offsetsOf(h.ConsumerGroup, h.Topic, h.QueueID), x.queue(h.Topic, h.QueueID)
 	young := q.start.Most == 0 && len(x.broker.expiries) == 0 && int64(x.to)+x.setup.SegmentBytes < x.options().YoungTopicBytes
 	unset := stored.none()
 	x.RefusesIf(Fact{unset.Ever && (h.KeepUnset || !young || x.began() > 0), unset.Always && h.KeepUnset}, wire.CodeQueryNotFound, "the group has no offset")
@@ -187,7 +187,7 @@ func (x *Exchange) withOffsets(name func(groupQueue) string) (must, may []string
 		if n == "" {
 			continue
 		}
-		unset := x.committed(k.group, k.topic, k.id).none()
+		unset := x.offsetsOf(k.group, k.topic, k.id).none()
 		if !unset.Always {
 			may = append(may, n)
 		}
@@ -209,7 +209,7 @@ func allowsAllOffsets(x *Exchange) {
 		x.Within("the number of queues of "+key, int64(len(got.OffsetTable[key])), Span{1, mostQueues})
 		for _, id := range slices.Sorted(maps.Keys(got.OffsetTable[key])) {
 			listed = append(listed, key+" "+strconv.Itoa(int(id)))
-			x.isCommitted("the offset of "+key, got.OffsetTable[key][id], x.committed(group, topic, id))
+			x.isCommitted("the offset of "+key, got.OffsetTable[key][id], x.offsetsOf(group, topic, id))
 		}
 	}
 	must, may := x.withOffsets(func(k groupQueue) string { return k.topic + "@" + k.group + " " + strconv.Itoa(int(k.id)) })
@@ -322,7 +322,7 @@ func (x *Exchange) resetTarget(h *wire.ResetOffsetRequest, id int32) Span {
 
 // notForward bounds a target by the offsets that the group had before the reset's own record.
 func (x *Exchange) notForward(target Span, h *wire.ResetOffsetRequest, id int32) Span {
-	stored, logged := x.committed(h.Group, h.Topic, id), x.numbers(promise.QueueRow("offset", h.Group, h.Topic, id), -1)
+	stored, logged := x.offsetsOf(h.Group, h.Topic, id), x.numbers(promise.QueueRow("offset", h.Group, h.Topic, id), -1)
 	resets := x.values(promise.QueueRow("reset", h.Group, h.Topic, id))
 	if len(logged) == 2 && len(resets) == 2 && !x.reading(h.Group, h.Topic).pops { // the one change is its own
 		stored.values = slices.Delete(stored.values, 1, 2)

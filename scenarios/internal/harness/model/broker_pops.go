@@ -100,7 +100,7 @@ func (p *poll) available() (found Fact) {
 		if p.QueueID >= 0 && id != p.QueueID {
 			continue
 		}
-		q, stored := p.queue(p.Topic, id), p.committed(p.ConsumerGroup, p.Topic, id)
+		q, stored := p.queue(p.Topic, id), p.offsetsOf(p.ConsumerGroup, p.Topic, id)
 		certain := !stored.none().Ever && id < slices.Min(queues)
 		for _, m := range q.Messages {
 			if m.Offset < slices.Min(stored.values) && !stored.lowered || found.Always {

@@ -52,7 +52,7 @@ func (x *Exchange) showsProgress(table map[wire.MessageQueue]wire.ConsumeOffset,
 	f, _ := reading.soleFilter()
 	_, connected := x.consumers(group)
 	for id := range n {
-		row, q, stored := table[x.messageQueue(topicName, id)], x.queue(topicName, id), x.committed(group, topicName, id)
+		row, q, stored := table[x.messageQueue(topicName, id)], x.queue(topicName, id), x.offsetsOf(group, topicName, id)
 		if Holds(topic, func(t *wire.TopicConfig) bool { return t == nil || id >= t.ReadQueueNums }).Ever {
 			q.end.Least = 0
 		}
@@ -161,7 +161,7 @@ func allowsTimeSpans(x *Exchange, h *wire.GroupTopicRequest) {
 	reading := x.reading(h.Group, h.Topic)
 	f, _ := reading.soleFilter()
 	for i, span := range got.Spans {
-		q, stored := x.queue(h.Topic, int32(i)), x.committed(h.Group, h.Topic, int32(i))
+		q, stored := x.queue(h.Topic, int32(i)), x.offsetsOf(h.Group, h.Topic, int32(i))
 		Is(x, "the queue", span.Queue, x.messageQueue(h.Topic, int32(i)))
 		x.timeOf("the first time", span.First, q, q.start, -1)
 		x.timeOf("the last time", span.Last, q, Span{q.end.Least - 1, q.end.Most - 1}, -1)

@@ -274,7 +274,7 @@ func (p *pull) moved() {
 	case p.reading(p.ConsumerGroup, p.Topic).reset && p.wasResetTo(p.ConsumerGroup, p.Topic, p.QueueID, next):
 	case !p.ledEver:
 		p.Wrong("only a master moves a consumer")
-	case p.QueueOffset == -1 && (!p.sole || slices.Contains(p.committed(p.ConsumerGroup, p.Topic, p.QueueID).values, next)):
+	case p.QueueOffset == -1 && (!p.sole || slices.Contains(p.offsetsOf(p.ConsumerGroup, p.Topic, p.QueueID).values, next)):
 	case next > p.QueueOffset:
 		p.Within("the offset to move forward to", next, q.start)
 	case next == p.QueueOffset:
@@ -288,7 +288,7 @@ func (p *pull) moved() {
 
 // goesBack allows a move back from an offset inside the queue. Without a failover or another filter, it ends at the group's offset.
 func (p *pull) goesBack() {
-	stored := p.committed(p.ConsumerGroup, p.Topic, p.QueueID)
+	stored := p.offsetsOf(p.ConsumerGroup, p.Topic, p.QueueID)
 	switch {
 	case !p.mayDoubt():
 		p.Wrong("nothing explains a move back from an offset inside the queue")

@@ -59,7 +59,7 @@ func (x *Exchange) shows(m promise.Message) {
 	if m.End <= x.broker.shown || !fresh {
 		return
 	}
-	x.broker.show(m.End)
+	x.broker.show(m.End, x.Answered)
 	if raw := x.log().Raw(m.At); raw != nil && !x.harmed() {
 		x.judge.Ledger.Served(x.group(), x.truth.ID(x.name), x.epoch, raw, x.Answered)
 	}

@@ -107,7 +107,7 @@ func brokerRows() []Row {
 
 		{wire.ReqExchangeHAInfo, allowsReplicationAddress, nil},
 		{wire.ReqGetHAStatus, allowsReplicationStatus, plain(wire.ReqGetHAStatus)},
-		{wire.ReqSwitchMaster, allowsSwitch, nil},
+		{wire.ReqSwitchMaster, allowsLeaderSwitch, nil},
 		{wire.ReqGetEpochCache, allowsEpochs, plain(wire.ReqGetEpochCache)},
 		{wire.ReqRoleChanged, allowsRoleNotice, nil},
 

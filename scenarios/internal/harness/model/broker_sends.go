@@ -184,7 +184,7 @@ func (s *send) storedAsSent(rec *storage.Record, m sent, id string) {
 		x.broker.traffic.stored++
 	}
 	if o := x.options(); o.Mode == broker.ModeDLedger || o.Mode == broker.ModeController && o.AllAckInSyncStateSet && s.property("WAIT") != "false" {
-		x.broker.show(rec.End())
+		x.broker.show(rec.End(), x.Answered)
 	}
 }
 

@@ -28,6 +28,9 @@ type brokerState struct {
 	limited bool
 	// shown is the least that the confirm offset can be.
 	shown ha.LogOffset
+	told  logEnd // see tell
+	// opened is where its log ended at its start or its last truncation.
+	opened ha.LogOffset
 	// failedAt is when a write last failed.
 	failedAt int64
 	writes   int // to the log
@@ -73,13 +76,33 @@ func hasSmallLimit(o *broker.Options) bool {
 	return false
 }
 
-func (b *brokerState) show(confirmed ha.LogOffset) { b.shown = max(b.shown, confirmed) }
+// show notes an offset that the broker takes for confirmed. Of the records that it has found on its disk, it
+// may have to read the queue entries first.
+func (b *brokerState) show(confirmed ha.LogOffset, now int64) {
+	if confirmed >= b.opened {
+		b.shown = max(b.shown, confirmed)
+	} else {
+		b.tell(confirmed, now)
+	}
+}
+
+// tell notes an offset that the broker must show after showLimit.
+func (b *brokerState) tell(confirmed ha.LogOffset, now int64) {
+	if confirmed > b.shown && b.told.end <= b.shown {
+		b.told = logEnd{now, confirmed}
+	}
+}
+
+// showLimit is how long a calm broker may take to show what it knows to be confirmed.
+const showLimit = time.Second
 
 func (m *Model) seeBrokerEvent(p *process, e event.Event) {
 	b := p.broker
 	switch e.Kind {
+	case event.Started:
+		b.opened = e.Off
 	case event.Truncated:
-		b.shown = 0
+		b.shown, b.told, b.opened = 0, logEnd{}, min(e.Off, e.Off2)
 		m.forgetDoubts(p.name)
 		fallthrough
 	case event.Serving, event.RoleApplied, event.Following, event.RebuildNeeded:
@@ -108,7 +131,7 @@ func (m *Model) OnDisk(name string, r *storage.Result) {
 	case r.Op.Kind == storage.OpExpire:
 		b.expiries = append(b.expiries, expiry{now, ha.LogOffset(r.Offset)})
 	case r.Op.Kind == storage.OpTruncate:
-		b.shown = 0
+		b.shown, b.told = 0, logEnd{}
 		b.changes++
 		m.forgetDoubts(name)
 	}
@@ -126,6 +149,12 @@ const confirmLimit = 5 * time.Second
 func (m *Model) sweepBroker(p *process) {
 	m.sweepClients(p)
 	b, now := p.broker, m.world.Now()
+	if now-b.told.at > int64(showLimit) && b.told.end > b.shown {
+		if !m.truth.Troubled(p.name, b.told.at) && m.world.DiskBacklog([]string{p.name}) == 0 {
+			b.shown = b.told.end
+		}
+		b.told.at = now
+	}
 	if b.writableSince > now || m.setup.LoadPercent > 0 || !m.truth.Unscripted {
 		b.written = nil
 		return
@@ -137,7 +166,7 @@ func (m *Model) sweepBroker(p *process) {
 	if oldest := b.written[0]; now-oldest.at > int64(confirmLimit) {
 		b.written = b.written[1:]
 		if b.writableSince < oldest.at && m.AllCalm(oldest.at) && m.judge.Retransmitted == 0 {
-			b.show(oldest.end)
+			b.shown = max(b.shown, oldest.end)
 		}
 	}
 }

@@ -40,7 +40,9 @@ func allowsHealth(x *Exchange) {
 	if x.epoch == 0 || got.Master == nil {
 		return
 	}
-	Is(x, "the id", got.ID, x.truth.ID(x.name))
+	if x.truth.Mode() != broker.ModeClassic { // a classic master has the id 0
+		Is(x, "the id", got.ID, x.truth.ID(x.name))
+	}
 	Is(x, "the epoch", got.Epoch, x.epoch)
 	if o.Mode == broker.ModeController {
 		Lists(x, "the list of controllers", got.Controllers, o.ControllerAddr, nil)
@@ -88,7 +90,8 @@ func allowsPeerQuestion(x *Exchange, _ *wire.StartRequest) {
 }
 
 func allowsExpiry(x *Exchange) {
-	x.RefusesIf(Maybe(!x.AllCalm(x.Asked) || x.setup.DeletesSegments() || x.epoch == 0), wire.CodeSystemError, "")
+	// Retention waits only if there is a segment to delete.
+	x.RefusesIf(Maybe(int64(x.to) >= x.setup.SegmentBytes/2 || x.epoch == 0 || !x.Calm(x.name, x.Asked)), wire.CodeSystemError, "")
 	x.Succeeded()
 }
 
@@ -201,8 +204,8 @@ func allowsEpochs(x *Exchange) {
 	}
 }
 
-// allowsSwitch leaves the outcome of a switch in DLedger mode to the judges of Raft.
-func allowsSwitch(x *Exchange) {
+// allowsLeaderSwitch leaves the outcome of a switch in DLedger mode to the judges of Raft.
+func allowsLeaderSwitch(x *Exchange) {
 	x.SkipIf(x.Answer.Head.Code != wire.CodeSuccess)
 	x.tells("the success", true, Known(x.truth.Mode() == broker.ModeDLedger))
 }

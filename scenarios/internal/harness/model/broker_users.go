@@ -13,11 +13,6 @@ import (
 
 // Package promise demands the record behind a change of a user. The super user comes from the brokers' files.
 
-func (x *Exchange) field(key string) string {
-	value, _ := x.Request.Head.Ext.Get(key)
-	return value
-}
-
 func (x *Exchange) userName() string {
 	return cmp.Or(x.field("username"), strings.TrimPrefix(x.field("subject"), acl.SubjectPrefix))
 }

@@ -120,6 +120,9 @@ func (m *Model) OnEvent(e event.Event) {
 // OnDeliver opens an exchange, or notes the answer to a request that was passed on.
 func (m *Model) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 	p := m.processes[to]
+	if p != nil && p.broker != nil && f.Replica != nil && f.Replica.Kind == wire.ReplicaAppend {
+		p.broker.tell(min(f.Replica.Confirm, f.Replica.Offset), m.world.Now())
+	}
 	if p == nil || f.Link != wire.Remoting {
 		return
 	}
@@ -173,7 +176,7 @@ func (m *Model) OnSend(from string, s node.SessionID, f *wire.Frame) {
 		m.follow(p)
 	}
 	if f.Replica != nil && f.Replica.Kind == wire.ReplicaAppend && p.broker != nil {
-		p.broker.show(f.Replica.Confirm)
+		p.broker.show(f.Replica.Confirm, m.world.Now())
 	}
 	if f.Link != wire.Remoting {
 		return

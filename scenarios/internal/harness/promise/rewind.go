@@ -62,9 +62,15 @@ func readQuery(h *wire.QueryOffsetRequest) *Claim {
 
 // OwedOffset is the least offset that the first group's newest master may tell for a queue of the plain load, or -1.
 func (w *Watch) OwedOffset(consumers string, queue int32) int64 {
+	if w.WasReset(consumers, setup.Topic) {
+		return -1
+	}
 	commits := w.offsets[groupRowKey{setup.GroupName(0), QueueRow("offset", consumers, setup.Topic, queue)}]
 	return leastOffset(commits, anyEpoch, w.judge.Ledger.LossAllowed)
 }
+
+// WasReset reports whether a broker has been asked to reset a group's offsets in a topic.
+func (w *Watch) WasReset(group, topic string) bool { return w.resets[[2]string{group, topic}] }
 
 // answeredBefore returns the commits as if none had been answered from an instant on.
 func answeredBefore(commits []commit, instant int64) []commit {

@@ -71,6 +71,12 @@ func (t threshold) values() []int64 {
 	return slices.DeleteFunc(slices.Clone(ladder), func(v int64) bool { return v >= t.usual || v < floor || listed && floors[t.key] == 0 })
 }
 
+// IsSmallThreshold reports whether DrawThresholds can give a key this value.
+func IsSmallThreshold(key, value string) bool {
+	n, err := strconv.ParseInt(value, 10, 64)
+	return err == nil && slices.ContainsFunc(thresholds, func(t threshold) bool { return t.key == key && slices.Contains(t.values(), n) })
+}
+
 // DrawThresholds makes some counts, sizes and durations small. It keeps the keys that are set, and takes
 // only values that the daemons accept. A new key does not change what the others draw.
 func (s *Setup) DrawThresholds(seed uint64) {

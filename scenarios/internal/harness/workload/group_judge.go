@@ -213,7 +213,7 @@ func (h *deliveryHistory) mayHaveLostRetry(client *wire.Client, q *stockclient.Q
 // checkNoRepeat takes an answer with code 21.
 func (m *member) checkNoRepeat(q *stockclient.Queue, move *wire.PullResponse) {
 	g := m.group
-	if !g.history.needless(q, move) {
+	if !g.history.needless(q, move) || g.Promises.WasReset(setup.RebalancingGroup, setup.Topic) { // package model then judges the move
 		return
 	}
 	troubled := slices.ContainsFunc(g.Resolve("@brokers/a"), func(name string) bool { return g.Truth.Troubled(name, q.TakenAt) })

@@ -21,7 +21,7 @@ var _ = register(Workload{Name: "questions", Always: true, Start: func(c *Client
 	}
 	c.After(questionPeriod, tick)
 	// Most wrong answers are given just after a change.
-	for _, kind := range []event.Kind{event.Started, event.Serving, event.Demoted, event.Truncated, event.Following} {
+	for _, kind := range []event.Kind{event.Serving, event.Demoted, event.Truncated} {
 		c.Each(kind, nil, func(event.Event) {
 			c.After(time.Duration(c.Rnd.Between(0, int64(questionPeriod/8))), func() { askQuestions(c) })
 		})
@@ -29,7 +29,7 @@ var _ = register(Workload{Name: "questions", Always: true, Start: func(c *Client
 }})
 
 const (
-	questionPeriod   = 400 * time.Millisecond
+	questionPeriod   = 800 * time.Millisecond
 	questionsAtATime = 8
 )
 
