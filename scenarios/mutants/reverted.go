@@ -183,4 +183,11 @@ var _ = add(Mutant{
 	File: "storage/apply.go",
 	Old:  "mark.Confirm = r.confirm()", New: "",
 	Drills: []string{"R"}, Survivor: true,
+}, Mutant{
+	Name: "restart-hides-confirmed-messages", Rule: "P7",
+	Why:  "after a start, a broker shows none of its unconfirmed messages until the confirm offset has passed them all",
+	File: "node/broker/internal/commitlog/reveal.go",
+	Old:  "if r.busy || !cl.Steady() {",
+	New:  "if r.busy || !cl.Steady() || true {",
+	Plan: "confirm-stays-inside-the-recovered-tail",
 })

@@ -132,6 +132,7 @@ func (cl *Log) cutDone(r *storage.Result) {
 	cl.Arrivals.keep(cl.marks.min, c.at)
 	cl.repeats.Cut(c.at)
 	cl.queues.reset(r.Queues, c.at)
+	cl.queues.reveal.upTo = r.Op.Confirm
 	cl.confirm = min(cl.confirm, c.at)
 	listed := len(cl.epochs)
 	cl.epochs = cl.epochs.CutAt(c.at)
