@@ -18,12 +18,14 @@ import (
 	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/promise"
 	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/sim"
 	"lockstep/storage"
 )
 
 // brokerState is what the model follows of one incarnation of a broker, beside its disk.
 type brokerState struct {
-	o *broker.Options
+	o   *broker.Options
+	log *promise.Log // nil if the disk may have changed since it was read
 	// limited says that a limit is below its default, so that an ordinary load may meet it.
 	limited bool
 	// shown is the least that the confirm offset can be.
@@ -100,6 +102,7 @@ func (m *Model) seeBrokerEvent(p *process, e event.Event) {
 	b := p.broker
 	switch e.Kind {
 	case event.Started:
+		b.log = nil
 		b.opened = e.Off
 	case event.Truncated:
 		b.shown, b.told, b.opened = 0, logEnd{}, min(e.Off, e.Off2)
@@ -122,6 +125,9 @@ func (m *Model) OnDisk(name string, r *storage.Result) {
 	p := m.processes[name]
 	if p == nil || p.broker == nil {
 		return
+	}
+	if r.Op.Lane != storage.LaneRead && r.Op.Lane != storage.LaneQueue && r.Op.Kind != storage.OpSync {
+		p.broker.log = nil
 	}
 	switch b, now := p.broker, m.world.Now(); {
 	case r.Err != nil && r.Op.Lane != storage.LaneRead:
@@ -230,7 +236,22 @@ func (x *Exchange) leaveBroker() {
 	}
 }
 
-func (x *Exchange) log() *promise.Log { return x.promises.Log(x.name) }
+// log looks at the disk only if something may have changed it.
+func (x *Exchange) log() *promise.Log {
+	if x.broker.log == nil {
+		x.broker.log = x.promises.Log(x.name)
+	}
+	return x.broker.log
+}
+
+// OnFault forgets what was read of the disks.
+func (m *Model) OnFault(*sim.Fault, bool) {
+	for _, p := range m.processes { // tidy:unordered each is changed alone
+		if p.broker != nil {
+			p.broker.log = nil
+		}
+	}
+}
 
 func (x *Exchange) options() *broker.Options { return x.broker.o }
 

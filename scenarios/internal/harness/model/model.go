@@ -259,7 +259,7 @@ func saysTheSame(a, b *wire.Frame) bool {
 }
 
 // sweepPeriod is how often the model looks for what is overdue.
-const sweepPeriod = 100 * time.Millisecond
+const sweepPeriod = 250 * time.Millisecond
 
 func (m *Model) sweep() {
 	m.nextSweep = m.world.Now() + int64(sweepPeriod)

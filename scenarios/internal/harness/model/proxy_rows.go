@@ -179,7 +179,11 @@ func rewritesStoreHost(x *Exchange, f *wire.Frame) {
 func asksForSubscriptions(x *Exchange, f *wire.Frame) {
 	full := wire.EncodeExt(wire.ClientHeartbeatResponse{HeartbeatV2: true, SubChange: true})
 	var h wire.HeartbeatData
-	if f.Head.Code == wire.CodeSuccess && sameFields(x.Answer.Head.Ext, full) && (wire.UnmarshalBody(x.Request.Body, &h) != nil || h.WithoutSub) {
+	// A later heartbeat may have made it drop this one.
+	followed := slices.ContainsFunc(x.open, func(o *Exchange) bool {
+		return o.id.session == x.id.session && o.Request.Head.Code == wire.ReqHeartbeat
+	})
+	if f.Head.Code == wire.CodeSuccess && sameFields(x.Answer.Head.Ext, full) && (followed || wire.UnmarshalBody(x.Request.Body, &h) != nil || h.WithoutSub) {
 		f.Head.Ext = full
 	}
 }

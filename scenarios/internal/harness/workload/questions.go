@@ -30,7 +30,7 @@ var _ = register(Workload{Name: "questions", Always: true, Start: func(c *Client
 
 const (
 	questionPeriod   = 800 * time.Millisecond
-	questionsAtATime = 8
+	questionsAtATime = 6
 )
 
 // askQuestions does not ask Load.Offer, whose draws would shift those of the other workloads.
