@@ -17,9 +17,9 @@ import (
 	"lockstep/storage"
 )
 
-// registration is what the heartbeats on one connection say of one client in one group. A heartbeat that
-// says something else begins another registration.
-type registration struct {
+// membership is what the heartbeats on one connection say of one client in one group. A heartbeat that
+// says something else begins another one.
+type membership struct {
 	wire.ConsumerData // of a producer, only the group's name
 	wire.Connection
 	producer    bool
@@ -37,7 +37,7 @@ type registration struct {
 
 // clients has a broker's registrations, and the changes of groups whose notices are not due yet.
 type clients struct {
-	all     []*registration
+	all     []*membership
 	changes []groupChange
 }
 
@@ -47,7 +47,7 @@ type groupChange struct {
 	at     int64
 }
 
-func (c *clients) where(match func(*registration) bool) (found []*registration) {
+func (c *clients) where(match func(*membership) bool) (found []*membership) {
 	for _, r := range c.all {
 		if match(r) {
 			found = append(found, r)
@@ -56,14 +56,14 @@ func (c *clients) where(match func(*registration) bool) (found []*registration) 
 	return found
 }
 
-func (r *registration) isOf(group, client string, producer bool) bool {
+func (r *membership) isOf(group, client string, producer bool) bool {
 	return r.GroupName == group && r.ClientID == client && r.producer == producer
 }
 
 // leave ends a registration. If its client was surely a member and is none now, the others are owed a notice.
-func (c *clients) leave(r *registration, number int, now int64) {
+func (c *clients) leave(r *membership, number int, now int64) {
 	r.left = number + 1
-	stays := c.where(func(o *registration) bool { return o.left == 0 && o.isOf(r.GroupName, r.ClientID, r.producer) })
+	stays := c.where(func(o *membership) bool { return o.left == 0 && o.isOf(r.GroupName, r.ClientID, r.producer) })
 	if r.sure != 0 && !r.producer && len(stays) == 0 {
 		c.changes = append(c.changes, groupChange{r.GroupName, r.connectedAt, now})
 	}
@@ -92,10 +92,10 @@ func noteHeartbeat(x *Exchange) {
 	sender := wire.Connection{ClientAddr: peer.Addr, ClientID: data.ClientID, Language: x.Request.Head.Language, Version: x.Request.Head.Version}
 	x.wantsSubscriptions = Known(data.HeartbeatFingerprint == 0)
 	for _, p := range data.ProducerDataSet {
-		x.enter(&registration{ConsumerData: wire.ConsumerData{GroupName: p.GroupName}, Connection: sender, producer: true}, false)
+		x.enter(&membership{ConsumerData: wire.ConsumerData{GroupName: p.GroupName}, Connection: sender, producer: true}, false)
 	}
 	for _, consumer := range data.ConsumerDataSet {
-		x.enter(&registration{ConsumerData: consumer, Connection: sender, fingerprint: data.HeartbeatFingerprint}, data.WithoutSub)
+		x.enter(&membership{ConsumerData: consumer, Connection: sender, fingerprint: data.HeartbeatFingerprint}, data.WithoutSub)
 		for _, s := range consumer.Subscriptions {
 			x.noteFilter(consumer.GroupName, s.Topic, s.ExpressionType, s.SubString)
 		}
@@ -103,17 +103,17 @@ func noteHeartbeat(x *Exchange) {
 }
 
 // enter takes one group of a heartbeat. A light heartbeat keeps the subscriptions that the broker has of its client.
-func (x *Exchange) enter(r *registration, light bool) {
+func (x *Exchange) enter(r *membership, light bool) {
 	c := &x.broker.clients
 	r.session, r.entered, r.heard, r.connectedAt = x.id.session, x.Number, x.Asked, x.Number
-	earlier := c.where(func(o *registration) bool { return o.left == 0 && o.isOf(r.GroupName, r.ClientID, r.producer) })
+	earlier := c.where(func(o *membership) bool { return o.left == 0 && o.isOf(r.GroupName, r.ClientID, r.producer) })
 	if light {
 		known := Known(false)
 		r.Subscriptions = nil
 		if len(earlier) > 0 {
 			last := earlier[len(earlier)-1]
 			r.Subscriptions = last.Subscriptions
-			known = Holds(earlier, func(o *registration) bool { return o.fingerprint == r.fingerprint })
+			known = Holds(earlier, func(o *membership) bool { return o.fingerprint == r.fingerprint })
 			known.Always = known.Always && len(earlier) == 1 && x.surely(last)
 		}
 		x.wantsSubscriptions = x.wantsSubscriptions.Or(known.Not())
@@ -216,7 +216,7 @@ func allowsUnregister(x *Exchange, _ *wire.UnregisterClientRequest) {
 }
 
 // surely reports whether the broker must have had a registration during the whole exchange.
-func (x *Exchange) surely(r *registration) bool {
+func (x *Exchange) surely(r *membership) bool {
 	age := time.Duration(cmp.Or(x.Answered, x.Asked) - r.sureAt)
 	kept := age < x.options().ClientExpiry*8/10 && !x.clockDisturbed()
 	return r.sure != 0 && r.sure < x.Number && (r.left == 0 || r.left > x.Until+1) && kept
@@ -228,7 +228,7 @@ func (x *Exchange) clockDisturbed() bool {
 }
 
 // members returns the registrations that the broker must have had during the exchange, and those that it may have had.
-func (x *Exchange) members(match func(*registration) bool) (must, may []*registration) {
+func (x *Exchange) members(match func(*membership) bool) (must, may []*membership) {
 	expiry := x.options().ClientExpiry
 	for _, r := range x.broker.clients.where(match) {
 		expired := time.Duration(x.Asked-r.heard) > expiry+expiry/5+time.Second && x.Calm(x.name, r.heard) && !x.clockDisturbed()
@@ -242,19 +242,19 @@ func (x *Exchange) members(match func(*registration) bool) (must, may []*registr
 	return must, may
 }
 
-func (x *Exchange) consumers(group string) (must, may []*registration) {
-	return x.members(func(r *registration) bool { return r.GroupName == group && !r.producer })
+func (x *Exchange) consumers(group string) (must, may []*membership) {
+	return x.members(func(r *membership) bool { return r.GroupName == group && !r.producer })
 }
 
-func (x *Exchange) producers(group string) (must, may []*registration) {
-	return x.members(func(r *registration) bool { return r.GroupName == group && r.producer })
+func (x *Exchange) producers(group string) (must, may []*membership) {
+	return x.members(func(r *membership) bool { return r.GroupName == group && r.producer })
 }
 
 // nobody is the fact that a group has no member.
-func nobody(must, may []*registration) Fact { return Fact{len(must) == 0, len(may) == 0} }
+func nobody(must, may []*membership) Fact { return Fact{len(must) == 0, len(may) == 0} }
 
-func clientIDs(all []*registration) []string {
-	return sortedSet(each(all, func(r *registration) string { return r.ClientID }))
+func clientIDs(all []*membership) []string {
+	return sortedSet(each(all, func(r *membership) string { return r.ClientID }))
 }
 
 func allowsConsumerList(x *Exchange, h *wire.ConsumerGroupRequest) {
@@ -265,9 +265,9 @@ func allowsConsumerList(x *Exchange, h *wire.ConsumerGroupRequest) {
 	}
 }
 
-func (x *Exchange) listsConnections(got []wire.Connection, must, may []*registration) {
+func (x *Exchange) listsConnections(got []wire.Connection, must, may []*membership) {
 	text := func(c *wire.Connection) string { return string(wire.MarshalBody(*c)) }
-	ofClient := func(r *registration) string { return text(&r.Connection) }
+	ofClient := func(r *membership) string { return text(&r.Connection) }
 	var listed []string
 	for i := range got {
 		listed = append(listed, text(&got[i]))
@@ -292,18 +292,18 @@ func enumName(text string, byOrdinal []string) string {
 	return text
 }
 
-func (r *registration) broadcasts() bool {
+func (r *membership) broadcasts() bool {
 	return enumName(r.MessageModel, messageModels) == wire.ModelBroadcasting
 }
 
-func (r *registration) subscription(topic string) *wire.SubscriptionData {
+func (r *membership) subscription(topic string) *wire.SubscriptionData {
 	if i := slices.IndexFunc(r.Subscriptions, func(s wire.SubscriptionData) bool { return s.Topic == topic }); i >= 0 {
 		return &r.Subscriptions[i]
 	}
 	return nil
 }
 
-func subscribedTopics(all []*registration) (topics []string) {
+func subscribedTopics(all []*membership) (topics []string) {
 	for _, r := range all {
 		for _, s := range r.Subscriptions {
 			topics = append(topics, s.Topic)
@@ -324,10 +324,10 @@ func (x *Exchange) showsSubscription(group, topic string, got *wire.Subscription
 	brief := func(s *wire.SubscriptionData) string {
 		return strings.Join([]string{s.Topic, cmp.Or(s.ExpressionType, wire.ExpressionTag), s.SubString, strconv.FormatBool(s.ClassFilterMode)}, " ")
 	}
-	ofTopic := func(r *registration) *wire.SubscriptionData { return r.subscription(topic) }
+	ofTopic := func(r *membership) *wire.SubscriptionData { return r.subscription(topic) }
 	OneOf(x, "the subscription", brief(got), each(each(may, ofTopic), brief)...)
 	// Members with one filter share it, and the version of any heartbeat may stay with it.
-	past := x.broker.clients.where(func(r *registration) bool { return r.GroupName == group })
+	past := x.broker.clients.where(func(r *membership) bool { return r.GroupName == group })
 	OneOf(x, "its version", got.SubVersion, each(each(past, ofTopic), func(s *wire.SubscriptionData) int64 { return s.SubVersion })...)
 	sets := each(each(past, ofTopic), func(s *wire.SubscriptionData) string { return strings.Join(s.TagsSet, " ") })
 	OneOf(x, "its set of tags", strings.Join(got.TagsSet, " "), sets...)
@@ -346,8 +346,8 @@ func allowsConsumerConnections(x *Exchange, h *wire.ConsumerGroupRequest) {
 		return
 	}
 	x.listsConnections(got.ConnectionSet, must, may)
-	past := x.broker.clients.where(func(r *registration) bool { return r.GroupName == h.ConsumerGroup && !r.producer })
-	OneOf(x, "the kind of the group", [3]string{got.ConsumeType, got.MessageModel, got.ConsumeFromWhere}, each(past, func(r *registration) [3]string {
+	past := x.broker.clients.where(func(r *membership) bool { return r.GroupName == h.ConsumerGroup && !r.producer })
+	OneOf(x, "the kind of the group", [3]string{got.ConsumeType, got.MessageModel, got.ConsumeFromWhere}, each(past, func(r *membership) [3]string {
 		return [3]string{enumName(r.ConsumeType, consumeTypes), enumName(r.MessageModel, messageModels), enumName(r.ConsumeFromWhere, startingPoints)}
 	})...)
 	topics := slices.Sorted(maps.Keys(got.SubscriptionTable))
@@ -377,8 +377,8 @@ func allowsAllProducers(x *Exchange) {
 	if !ok {
 		return
 	}
-	must, may := x.members(func(r *registration) bool { return r.producer })
-	groupOf, groups := func(r *registration) string { return r.GroupName }, slices.Sorted(maps.Keys(got.Groups))
+	must, may := x.members(func(r *membership) bool { return r.producer })
+	groupOf, groups := func(r *membership) string { return r.GroupName }, slices.Sorted(maps.Keys(got.Groups))
 	Lists(x, "the table", groups, each(must, groupOf), each(may, groupOf))
 	for _, group := range groups {
 		must, may = x.producers(group)
@@ -393,13 +393,13 @@ func allowsAllProducers(x *Exchange) {
 }
 
 // callsClient names the refusals of a request that the broker hands to a client, and demands that a success has reached it.
-func (x *Exchange) callsClient(match func(*registration) bool) bool {
+func (x *Exchange) callsClient(match func(*membership) bool) bool {
 	x.RefusesIf(nobody(x.members(match)), wire.CodeSystemError, "the client is not connected")
 	x.RefusesIf(Maybe(x.calledOn != 0 && (!x.clientAnswered || !x.AllCalm(x.Asked))), wire.CodeSystemError, "")
 	if !x.Succeeded() {
 		return false
 	}
-	if _, may := x.members(match); !slices.ContainsFunc(may, func(r *registration) bool { return r.session == x.calledOn }) {
+	if _, may := x.members(match); !slices.ContainsFunc(may, func(r *membership) bool { return r.session == x.calledOn }) {
 		x.Wrong("the client has not got the request")
 	}
 	Is(x, "the size of the client's answer", len(x.Answer.Body), x.clientSaid)
@@ -452,20 +452,20 @@ func (p *process) seeClientAnswer(id requestID, f *wire.Frame) {
 }
 
 func allowsRunningInfo(x *Exchange, h *wire.ConsumerRunningInfoRequest) {
-	x.callsClient(func(r *registration) bool { return r.isOf(h.ConsumerGroup, h.ClientID, false) })
+	x.callsClient(func(r *membership) bool { return r.isOf(h.ConsumerGroup, h.ClientID, false) })
 }
 
 func allowsDirectConsumption(x *Exchange, h *wire.ConsumeDirectlyRequest) {
 	id, err := wire.ParseOffsetMessageID(h.MsgID)
 	x.RefusesIf(x.readable(id.Offset).Not().Or(Known(err != nil)), wire.CodeSystemError, "there is no such message")
-	x.callsClient(func(r *registration) bool { return r.isOf(h.ConsumerGroup, h.ClientID, false) })
+	x.callsClient(func(r *membership) bool { return r.isOf(h.ConsumerGroup, h.ClientID, false) })
 }
 
 func allowsReply(x *Exchange, h *wire.SendMessageRequest) {
 	x.RefusesIf(absent(x.topic(h.Topic)).And(x.isTemplate(h.DefaultTopic).Not()), wire.CodeTopicNotExist, "the topic does not exist")
 	x.RefusesIf(Known(h.Batch || len(x.Request.Body) > x.options().MaxMessageSize), wire.CodeMessageIllegal, "a reply is one message")
 	to := judge.Property(h.Properties, wire.PropReplyTo)
-	if x.callsClient(func(r *registration) bool { return r.producer && r.ClientID == to }) {
+	if x.callsClient(func(r *membership) bool { return r.producer && r.ClientID == to }) {
 		got, _ := Header[wire.SendMessageResponse](x)
 		o := x.options()
 		Is(x, "the answer", got, wire.SendMessageResponse{MsgID: "0", QueueID: max(h.QueueID, 0), Region: o.RegionID, TraceOn: strconv.FormatBool(o.TraceOn)})
@@ -490,10 +490,10 @@ func (m *Model) sweepClients(p *process) {
 		if now < change.at+int64(noticeLimit) {
 			return false
 		}
-		members := c.where(func(r *registration) bool { return r.GroupName == change.group && !r.producer })
+		members := c.where(func(r *membership) bool { return r.GroupName == change.group && !r.producer })
 		x := &Exchange{Model: m, process: p, Number: change.number, Until: m.arrivals, Answered: now}
 		silent := Holds(x.usableGroup(change.group), func(g *wire.SubscriptionGroupConfig) bool { return g == nil || !g.NotifyConsumerIDsChangedEnable })
-		if silent.Ever || !m.Calm(p.name, change.at) || slices.ContainsFunc(members, (*registration).broadcasts) {
+		if silent.Ever || !m.Calm(p.name, change.at) || slices.ContainsFunc(members, (*membership).broadcasts) {
 			return true
 		}
 		for _, r := range members {

@@ -116,7 +116,7 @@ func allowsOffsetQuery(x *Exchange, h *wire.QueryOffsetRequest) {
 	}
 	_, members := x.consumers(h.ConsumerGroup)
 	_, sole := x.reading(h.ConsumerGroup, h.Topic).soleFilter()
-	switch pushes := func(r *registration) bool { return enumName(r.ConsumeType, consumeTypes) == wire.ConsumePassively }; {
+	switch pushes := func(r *membership) bool { return enumName(r.ConsumeType, consumeTypes) == wire.ConsumePassively }; {
 	case h.KeepUnset || sole && !unset.Ever:
 		x.isCommitted("the offset", got.Offset, stored)
 	case stored.has(got.Offset) && got.Offset >= 0:
@@ -246,8 +246,8 @@ func allowsGroupsOfTopic(x *Exchange, h *wire.TopicRequest) {
 		return k.group
 	})
 	must = slices.DeleteFunc(must, func(group string) bool { return absent(x.storedGroup(group)).Ever }) // it may be deleted
-	sure, connected := x.members(func(r *registration) bool { return r.subscription(h.Topic) != nil })
-	groupOf := func(r *registration) string { return r.GroupName }
+	sure, connected := x.members(func(r *membership) bool { return r.subscription(h.Topic) != nil })
+	groupOf := func(r *membership) string { return r.GroupName }
 	Lists(x, "the list", got.GroupList, append(must, each(sure, groupOf)...), append(may, each(connected, groupOf)...))
 }
 

@@ -87,7 +87,7 @@ func topicsIn(table map[wire.MessageQueue]wire.ConsumeOffset) (topics []string) 
 // read only other topics, has no lag there.
 func (x *Exchange) owesProgress(group, topic string) bool {
 	_, connected := x.consumers(group)
-	other := func(r *registration) bool { return r.broadcasts() || r.subscription(topic) == nil }
+	other := func(r *membership) bool { return r.broadcasts() || r.subscription(topic) == nil }
 	empty := Holds(x.topic(topic), func(t *wire.TopicConfig) bool { return t == nil || t.ReadQueueNums == 0 })
 	return !empty.Ever && !slices.ContainsFunc(connected, other)
 }

@@ -90,7 +90,7 @@ func (p *pull) refusals() {
 	slaveReads := p.setting(func(o *broker.Options) bool { return o.SlaveReadEnable })
 	p.RefusesIf(p.leads().Or(slaveReads).Not(), wire.CodeSystemBusy, "only the master serves pulls")
 	must, may := p.consumers(p.ConsumerGroup)
-	own := func(r *registration) bool { return r.session == p.id.session }
+	own := func(r *membership) bool { return r.session == p.id.session }
 	p.ofTool = !slices.ContainsFunc(may, own) && p.Request.Member() == nil && p.SysFlag&wire.PullSubscription != 0 && p.SubVersion == 0
 	// A master that cannot tell where a member has begun lets it ask again.
 	p.RefusesIf(Maybe(!p.ofTool && (!p.writable || !p.AllCalm(p.Asked))), wire.CodeSystemError, "")
@@ -99,17 +99,17 @@ func (p *pull) refusals() {
 		p.refusesFilter(p.filter)
 		return
 	}
-	subscribes := func(r *registration) bool { return r.subscription(p.Topic) != nil }
+	subscribes := func(r *membership) bool { return r.subscription(p.Topic) != nil }
 	unsubscribed := Fact{!slices.ContainsFunc(must, subscribes), !slices.ContainsFunc(may, subscribes)}
 	p.RefusesIf(unsubscribed, wire.CodeSubscriptionNotExist, "no member subscribes the topic")
-	current := func(r *registration) bool {
+	current := func(r *membership) bool {
 		return own(r) && subscribes(r) && r.subscription(p.Topic).SubVersion >= p.SubVersion
 	}
-	alone := len(slices.DeleteFunc(slices.Clone(may), func(r *registration) bool { return !own(r) })) == 1
+	alone := len(slices.DeleteFunc(slices.Clone(may), func(r *membership) bool { return !own(r) })) == 1
 	p.RefusesIf(Maybe(!alone || !slices.ContainsFunc(must, current)), wire.CodeSubscriptionNotLatest, "")
 	barred := Holds(p.usableGroup(p.ConsumerGroup), func(g *wire.SubscriptionGroupConfig) bool { return g != nil && !g.ConsumeBroadcastEnable })
-	past := p.broker.clients.where(func(r *registration) bool { return r.GroupName == p.ConsumerGroup })
-	p.RefusesIf(Maybe(barred.Ever && slices.ContainsFunc(past, (*registration).broadcasts)), wire.CodeNoPermission, "")
+	past := p.broker.clients.where(func(r *membership) bool { return r.GroupName == p.ConsumerGroup })
+	p.RefusesIf(Maybe(barred.Ever && slices.ContainsFunc(past, (*membership).broadcasts)), wire.CodeNoPermission, "")
 	p.RefusesIf(Maybe(p.filter.sql && !p.setting(hasPropertyFilter).Always), wire.CodeSystemError, "")
 }
 

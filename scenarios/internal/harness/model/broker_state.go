@@ -194,7 +194,7 @@ type atBroker struct {
 
 	// Of a heartbeat: its registrations, whether a new member joins, and whether the broker must ask for subscriptions.
 	// Of an unregistration: those that it ends, and whether a member leaves.
-	entered            []*registration
+	entered            []*membership
 	joins              bool
 	wantsSubscriptions Fact
 

@@ -538,7 +538,7 @@ func (d *Draw) topic() string {
 // subscription draws any group, mostly with a topic that it reads.
 func (d *Draw) subscription() (group, topic string) {
 	if p := d.processes[d.Node]; p != nil && d.Rnd.Chance(1, 2) {
-		if all := p.broker.clients.where(func(r *registration) bool { return r.left == 0 && len(r.Subscriptions) > 0 }); len(all) > 0 {
+		if all := p.broker.clients.where(func(r *membership) bool { return r.left == 0 && len(r.Subscriptions) > 0 }); len(all) > 0 {
 			r := setup.Pick(d.Rnd, all...)
 			return r.GroupName, setup.Pick(d.Rnd, r.Subscriptions...).Topic
 		}
