@@ -83,6 +83,7 @@ func (k *client) checkDenial(t *testing.T, name string, request frame) {
 func (c *cluster) refusalOfLoneProxy(call frame) outcome {
 	lone := &cluster{t: c.t, now: c.now}
 	lone.addProxy()
+	lone.daemon("proxy").boot()
 	got := lone.connect(lookupAddr).askAtOnce(call)
 	if got == unanswered || got.code == wire.CodeSuccess {
 		return notAFrame
