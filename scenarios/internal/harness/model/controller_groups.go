@@ -1,6 +1,8 @@
 package model
 
 import (
+	"cmp"
+	"iter"
 	"slices"
 	"strings"
 
@@ -250,6 +252,52 @@ func allowsAlter(x *Exchange, h *wire.AlterSyncStateSetRequest) {
 			x.hasSet(rec)
 		}
 	})
+	for old, rec := range x.entries(h.ClusterName, h.BrokerName) {
+		if x.Answer.Head.Code == wire.CodeSuccess && old.SetEpoch == asked.SyncStateSetEpoch && rec.SetEpoch != old.SetEpoch {
+			x.alters(old, rec, h)
+		}
+	}
+}
+
+// alters demands the rest of what a change of the set records. Members that leave a set which is too small stay electable.
+func (x *Exchange) alters(old, rec *controller.Record, h *wire.AlterSyncStateSetRequest) {
+	Is(x, "the recorded master", [2]any{rec.MasterAt, rec.Epoch}, [2]any{old.MasterAt, old.Epoch})
+	Is(x, "the recorded minInSyncReplicas", rec.MinInSync, cmp.Or(h.MinInSync, old.MinInSync))
+	Is(x, "whether the recorded set prolongs the lease", rec.ReplicaLease, h.ReplicaLease && h.Policy == ha.AckAll)
+	x.Within("the recorded floor", int64(rec.Floor), Span{int64(old.Floor), int64(max(old.Floor, h.Floor))})
+	var retained ha.IDs
+	if len(rec.Set) < int(rec.MinInSync) && rec.MinInSync >= old.MinInSync {
+		retained = slices.DeleteFunc(slices.Clone(old.History()), rec.Set.Has)
+	}
+	Lists(x, "the record's list of retained members", rec.Retained, retained, nil)
+	for _, id := range rec.Set {
+		Is(x, "whether each member of the set is electable", rec.Member(id).Electable, true)
+	}
+}
+
+// entries gives a group's record before and after each log entry of the exchange, as far as the model has seen both.
+func (x *Exchange) entries(cluster, group string) iter.Seq2[*controller.Record, *controller.Record] {
+	return func(yield func(old, rec *controller.Record) bool) {
+		for s := x.stateThen; s.next != nil; s = s.next {
+			old, rec := s.recordOf(cluster, group), s.next.recordOf(cluster, group)
+			if s.next.index == s.index+1 && old != nil && rec != nil && !yield(old, rec) {
+				return
+			}
+		}
+	}
+}
+
+// replacesLife demands that a new life neither goes on as master, nor inherits the right to lead without the old one's log.
+func (x *Exchange) replacesLife(old, rec *controller.Record, h *wire.RegisterToControllerRequest) {
+	was, is := old.Member(h.BrokerID), rec.Member(h.BrokerID)
+	if !h.Known() || was == nil || !was.Registered || isRegistered(old, h.BrokerID, h.Identity) || !isRegistered(rec, h.BrokerID, h.Identity) {
+		return
+	}
+	Is(x, "whether the record says that the master is lost", rec.Lost, old.Lost || old.Master == h.BrokerID)
+	repeatsBoot := was.Store == h.Store && h.Boot <= was.BootFloor
+	if is.Electable && (!was.Electable || was.Store != h.Store || repeatsBoot || h.Claim == ha.ClaimBroken) || repeatsBoot && !is.Reused || is.BootFloor < h.Boot {
+		x.Wrong("the record trusts this life too much: %+v", *is)
+	}
 }
 
 // leapt reports that the exchange has had a state which the model has not seen.
@@ -274,7 +322,8 @@ func allowsRegistration(x *Exchange, h *wire.RegisterToControllerRequest) {
 		if !ok || m == nil {
 			return
 		}
-		if !isRegistered(rec, h.BrokerID, h.Identity) || m.Addr != h.BrokerAddress || m.HAAddr != h.HAAddress || m.Learner != h.Learner {
+		if !isRegistered(rec, h.BrokerID, h.Identity) || m.Addr != h.BrokerAddress || m.HAAddr != h.HAAddress || m.Learner != h.Learner || m.Replicas != h.TotalReplicas ||
+			m.Class != h.Class || rec.Highest < max(h.HighestEpoch, h.LastEpoch) {
 			x.Wrong("the record has another life or address: %+v", *m)
 		}
 		want := wire.RegisterToControllerResponse{ClusterName: h.ClusterName, BrokerName: h.BrokerName, MasterBrokerID: ha.NoBroker, MasterView: got.MasterView}
@@ -290,6 +339,9 @@ func allowsRegistration(x *Exchange, h *wire.RegisterToControllerRequest) {
 		OneOf(x, "the header", got, want)
 		x.hasSet(rec)
 	})
+	for old, rec := range x.entries(h.ClusterName, h.BrokerName) {
+		x.replacesLife(old, rec, h)
+	}
 }
 
 // namesMaster judges the answer to a request for an election. It names the recorded master.

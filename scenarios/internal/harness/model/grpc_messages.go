@@ -267,6 +267,7 @@ func (x *Exchange) allowsCheck(got *pb.RecoverOrphanedTransactionCommand) {
 }
 
 const (
+	longestPoll    = 20 * time.Second
 	leastInvisible = 10 * time.Second
 	mostInvisible  = 12 * time.Hour
 	// retryMark begins the handle of a message that lies in its group's retry topic.
@@ -298,9 +299,13 @@ func allowsReceive(x *Exchange, r *pb.ReceiveMessageRequest, got []*pb.ReceiveMe
 		badArgument: cmp.Or(badIf(!r.GetAutoRenew() && (invisible < leastInvisible || invisible > mostInvisible), pb.Code_ILLEGAL_INVISIBLE_TIME),
 			badIf(r.GetBatchSize() < 1, pb.Code_BAD_REQUEST))}
 	waited := time.Duration(x.Answered - x.Asked)
-	polled := waited >= min(r.GetLongPollingTimeout().AsDuration(), cmp.Or(x.Request.Call().Timeout, time.Hour)/2)*9/10 && waited > 0
+	polled := waited >= min(r.GetLongPollingTimeout().AsDuration(), longestPoll, cmp.Or(x.Request.Call().Timeout, time.Hour)/2)*9/10 && waited > 0
 	endsEarly := !x.Calm(x.name, x.Asked) || x.proxy.goodbyes[x.Request.Call().ClientID] >= x.Asked
-	if got[0].GetStatus().GetCode() == pb.Code_MESSAGE_NOT_FOUND && (polled && (len(pops) == 0 || x.outage()) || endsEarly) || !x.ok(got[0].GetStatus(), g) {
+	nothing := got[0].GetStatus().GetCode() == pb.Code_MESSAGE_NOT_FOUND
+	if nothing && !polled && !endsEarly && !x.outage() {
+		x.Wrong("it has waited only %v", waited)
+	}
+	if nothing && (polled && (len(pops) == 0 || x.outage()) || endsEarly) || !x.ok(got[0].GetStatus(), g) {
 		Is(x, "the number of parts", len(got), 1)
 		return
 	}

@@ -363,7 +363,6 @@ func allowsTelemetry(x *Exchange, r *pb.TelemetryCommand, got []*pb.TelemetryCom
 
 // allowsSettings demands the client's own settings, completed with the proxy's limits or the group's policy.
 func (x *Exchange) allowsSettings(asked, got *pb.Settings, groups []wire.SubscriptionGroupConfig) {
-	const poll = 20 * time.Second
 	want := proto.CloneOf(asked)
 	want.Metric = &pb.Metric{}
 	if p, o := want.GetPublishing(), x.proxy.o; p != nil {
@@ -372,7 +371,7 @@ func (x *Exchange) allowsSettings(asked, got *pb.Settings, groups []wire.Subscri
 	}
 	for _, group := range groups {
 		s := want.GetSubscription()
-		s.Fifo, s.ReceiveBatchSize, s.LongPollingTimeout = new(group.ConsumeMessageOrderly), new(int32(wire.MaxPopMessages)), durationpb.New(poll)
+		s.Fifo, s.ReceiveBatchSize, s.LongPollingTimeout = new(group.ConsumeMessageOrderly), new(int32(wire.MaxPopMessages)), durationpb.New(longestPoll)
 		want.BackoffPolicy = retryPolicy(&group, wire.SDKOf(asked.GetUserAgent().GetLanguage().String(), asked.GetUserAgent().GetVersion()), got.GetBackoffPolicy())
 		if proto.Equal(got, want) {
 			return

@@ -25,10 +25,13 @@ type topicTable struct {
 	wire.TopicConfigWrapper
 }
 
-// tableOf decodes a registration's topics, or returns nil. Most registrations repeat the last one of their broker.
+// tableOf decodes a registration's topics, or returns nil. Most registrations repeat the last one of some broker.
 func (m *Model) tableOf(addr string, body []byte) *topicTable {
-	if t := m.topicTables[addr]; t != nil && bytes.Equal(t.text, body) {
-		return t
+	for _, t := range m.topicTables {
+		if bytes.Equal(t.text, body) {
+			m.topicTables[addr] = t
+			return t
+		}
 	}
 	var b wire.RegisterBrokerBody
 	if len(body) > 0 && wire.UnmarshalRequest(body, &b) != nil {

@@ -63,7 +63,7 @@ func (d *Draw) stir() {
 	if !d.mayVisit() || d.setup.Certificates {
 		return
 	}
-	for range d.Rnd.Intn(5) {
+	for range d.Rnd.Intn(4) {
 		f := d.visitorRegistration(func(registration) {})
 		if d.Rnd.Chance(1, 3) {
 			f = d.aboutVisitor(setup.Pick(d.Rnd, wire.ReqUnregisterBroker, wire.ReqUnregisterBroker, wire.ReqBrokerHeartbeat, wire.ReqWipeWritePerm, wire.ReqGetMemberGroup))

@@ -232,9 +232,11 @@ func (n *nameServer) allowsWatch(x *Exchange, asked string) {
 				want.MasterEpochs[g.name] = master.epoch
 			}
 		}
-		got, _ := Body[wire.ClusterWatch](x)
-		maps.DeleteFunc(got.BrokerAddrTable, func(name string, d wire.BrokerData) bool { return len(d.BrokerAddrs) == 0 && n.groups[name] != nil })
-		x.sameBody(got, want)
+		if !bytes.Equal(x.Answer.Body, wire.MarshalBody(want)) { // it may still list a group without members
+			got, _ := Body[wire.ClusterWatch](x)
+			maps.DeleteFunc(got.BrokerAddrTable, func(name string, d wire.BrokerData) bool { return len(d.BrokerAddrs) == 0 && n.groups[name] != nil })
+			x.sameBody(got, want)
+		}
 		if due := max(x.Asked, n.changedAt); x.Answered > due+int64(promptly) && x.Calm(x.name, due) {
 			x.late(x.name, "the news of a change to a proxy", due)
 		}

@@ -53,7 +53,6 @@ func init() {
 
 // proxyPatience holds whatever the brokers do, because a proxy refuses a request that has waited too long.
 func proxyPatience(x *Exchange) time.Duration {
-	const longestPoll = 20 * time.Second // of a gRPC receive
 	o, f := x.proxy.o, x.Request
 	limit := o.Hold + o.AnswerTimeout + time.Second
 	switch pull, _ := f.PullRequest(); {
