@@ -14,11 +14,11 @@ import (
 	"lockstep/scenarios/internal/harness/faultmodel"
 )
 
-// namesLeader judges whom a controller takes for the leader. It may know none unless all is calm.
+// namesLeader judges whom a controller takes for the leader. After a fault it may know none, because a connection can stay dead for long.
 func (x *Exchange) namesLeader(got string) {
 	leader, since := x.leaderOf(x.controller.term)
 	member := slices.ContainsFunc(x.controller.latest.Voters, func(v controller.Voter) bool { return v.Node == x.controller.machine.Options().SelfID })
-	mustKnow := x.leading().Always || member && since < faultmodel.Lately(x.Asked) && x.quorumCalm()
+	mustKnow := x.leading().Always || member && since < faultmodel.Lately(x.Asked) && x.quorumCalm() && !x.controllersTroubled()
 	if leader != "" && x.termThen == x.controller.term && (got != "" || mustKnow) {
 		Is(x, "the leader", got, leader)
 	}
@@ -209,7 +209,7 @@ func allowsAddController(x *Exchange, h *wire.ControllerAction) {
 
 func allowsRemoveController(x *Exchange, h *wire.ControllerAction) {
 	member := x.hasVoter(h.ID)
-	x.RefusesIf(Maybe(member.Ever && !x.quorumCalm()), wire.CodeInvalidRequest, "") // the rest may be no majority
+	x.RefusesIf(Maybe(member.Ever && (!x.quorumCalm() || x.controllersTroubled())), wire.CodeInvalidRequest, "") // the rest may be no majority
 	x.RefusesIf(Fact{Ever: !member.Always, Always: !member.Ever && len(x.controller.latest.Removed) == 0}, wire.CodeInvalidRequest, "it has never been a member")
 	x.RefusesIf(Maybe(h.ID == x.controller.machine.Options().SelfID), wire.CodeNotLeader, "") // it hands over first
 	if x.Succeeded() {

@@ -163,5 +163,6 @@ func (x *Exchange) outage() bool {
 		}
 	}
 	limited := min(x.proxy.o.MaxClientBytes, x.proxy.o.MaxHeldBytes) < ampleBytes || x.setup.LoadPercent > 0
-	return !x.AllCalm(x.Asked) || max(x.masterChanged, x.stalledUntil) > faultmodel.Lately(x.Asked) || limited || !x.truth.Unscripted
+	deadConnection := x.judge.FirstFault > 0 && x.Answered-x.Asked >= int64(x.proxy.o.Hold) // it may outlast its fault
+	return deadConnection || !x.AllCalm(x.Asked) || max(x.masterChanged, x.stalledUntil) > faultmodel.Lately(x.Asked) || limited || !x.truth.Unscripted
 }
