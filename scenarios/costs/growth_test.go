@@ -111,7 +111,7 @@ func (tb *table) holds(f *filled) bool {
 func (tb *table) tryJobs(t *testing.T, jobs []job) (left []job) {
 	usual, large := tb.filled(t, tb.usual), tb.filled(t, growth*tb.usual)
 	for n, j := range jobs {
-		if n > 0 && !(tb.holds(usual) && tb.holds(large)) {
+		if n > 0 && (!tb.holds(usual) || !tb.holds(large)) {
 			return append(left, jobs[n:]...)
 		}
 		if !tb.try(t, j, usual, large, n == 0) {
@@ -147,7 +147,7 @@ func (tb *table) try(t *testing.T, j job, usual, large *filled, first bool) bool
 	for try := 0; try == 0 || (try < mostTries && len(findings) > 0); try++ {
 		for _, timed := range []bool{false, true} {
 			for run := 0; (run == 0 || (run < shortRuns && !j.long)) && (!timed || *times); run++ {
-				if j.long && !(tb.holds(usual) && tb.holds(large)) {
+				if j.long && (!tb.holds(usual) || !tb.holds(large)) {
 					*usual, *large = *tb.filled(t, usual.rows), *tb.filled(t, large.rows)
 				}
 				usual.measure(j, timed, &small)

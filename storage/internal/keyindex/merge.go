@@ -219,7 +219,7 @@ func (m *merge) next(fsys vfs.FS) (slots, entries []byte, failed *mergeSource, e
 		if s.open, err = fsys.Open(s.file); err != nil {
 			return nil, nil, s, err
 		}
-		defer s.open.Close() // it is only read
+		defer func() { _ = s.open.Close() }() // it is only read
 	}
 	// Repeated keys make few entries, so the number of buckets bounds a step too.
 	const mostBuckets = mergeStepBytes / (keysPerBucket / 2 * keyEntryBytes)
