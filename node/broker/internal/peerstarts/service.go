@@ -82,6 +82,7 @@ func (sv *Service) read(op storage.Op, done func(*storage.Result)) {
 func (sv *Service) issueReads() {
 	for sv.reading < maxReading && sv.reads.Len() > 0 {
 		r := sv.reads.Pop()
+		sv.reads.Shrink()
 		sv.reading++
 		sv.log.Read(r.op, func(_ node.Now, res storage.Result) {
 			sv.reading--
