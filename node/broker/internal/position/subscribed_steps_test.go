@@ -291,7 +291,7 @@ func (s *subscribedStepper) takeQueue(i int8) {
 	}
 	begin(w.master.query(i, w.consumer(i)))
 	if s.sideChannel {
-		begin(w.master.query(tool, modelConsumer{}))
+		begin(w.master.query(tool, modelConsumer{polls: m.polls}))
 	}
 	if s.failedQuery && !m.goClient { // That client leaves the queue to its next rebalance.
 		w.master.serve(request{kind: endRequest, connection: i})
