@@ -250,14 +250,14 @@ var table = []section{
 		{"stale-read", "A read returns no less than was answered before, and no more than was asked for."},
 		{"swapped-twice", "Only one request raises the counter to a given value."},
 	}},
-	{"names", "The name servers' keys.", []rule{
-		{"key-lost", "A name server with a file keeps each key that it has acknowledged."},
-	}},
 	{"consent", "Requests that can lose data.", []rule{
 		{"not-refused", "Such a request is refused unless the operator accepts the loss."},
 	}},
 	{"answer", "Each request that reaches a server, and its answer.", []rule{
-		{"wrong", "An answer is right at some instant between its request and its departure, and a refusal has a cause."},
+		{"wrong", "A broker's answer is right at some instant between its request and its departure, and a refusal has a cause."},
+		{"wrong-namesrv", "A name server's answer follows from the registrations, connections and keys that it has got."},
+		{"wrong-controller", "A controller's answer shows its replicated state, and a change of that state is the one that was asked for."},
+		{"wrong-proxy", "A proxy's answer is a server's answer to the same request, or its translation into gRPC. Its own refusal has a cause."},
 		{"late", "A server that nothing disturbs answers each request in time, and sends each notice that is due."},
 	}},
 	{"workload", "Any workload.", []rule{

@@ -1,6 +1,6 @@
 description: The name servers restart while a tool keeps keys in them.
 settings:
-  workloads: names
+  workloads: questions
   namesrvFiles: true
 load:
   rate: 4

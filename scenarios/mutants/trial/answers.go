@@ -51,6 +51,9 @@ func (a *Answers) Try(ctx context.Context, all []*Lie) error {
 	return err
 }
 
+// operatorVariants have the only successful rebuild and the only scripted forced election, by drill.
+var operatorVariants = map[string]string{"D4": "rebuild", "D6": "one-survivor-forced"}
+
 // rounds lists the honest runs.
 func (a *Answers) rounds() ([][]pool.Job, error) {
 	random, err := scenarios.Find(randomWorld)
@@ -61,6 +64,9 @@ func (a *Answers) rounds() ([][]pool.Job, error) {
 	for _, d := range scenarios.Drills() {
 		if a.Worlds == 0 && d != random {
 			scripted = append(scripted, pool.Job{Drill: d, Seed: 1, Lie: lies.Honest})
+		}
+		if variant := operatorVariants[d.ID]; a.Worlds == 0 && variant != "" {
+			scripted = append(scripted, pool.Job{Drill: d, Seed: 2, Lie: lies.Honest, Settings: []scenarios.Option{{Name: "variant", Value: variant}}})
 		}
 	}
 	return append(slices.Collect(slices.Chunk(worlds, worldsPerRound)), scripted), err
@@ -91,7 +97,7 @@ func (a *Answers) tell(ctx context.Context, open []*Lie) error {
 				return err
 			}
 			l.Runs, byName[l.Name] = append(l.Runs, nameOf(world)), l
-			jobs = append(jobs, pool.Job{Drill: drill, Seed: world.Seed, Lie: l.Name, UntilFinding: true})
+			jobs = append(jobs, pool.Job{Drill: drill, Seed: world.Seed, Settings: world.Set, Lie: l.Name, UntilFinding: true})
 		}
 	}
 	return a.run(ctx, jobs, func(r *scenarios.Report) {

@@ -195,6 +195,7 @@ func (c *callStory) transact(undecided, decided *sentMessage) {
 		}
 	})
 	undecided.SystemProperties.MessageType, decided.SystemProperties.MessageType = pb.MessageType_TRANSACTION, pb.MessageType_TRANSACTION
+	undecided.SystemProperties.Keys = []string{"undecided"}
 	c.producer.Send(undecided.Message, func(*pb.SendResultEntry) {})
 	c.producer.Send(decided.Message, func(entry *pb.SendResultEntry) {
 		c.r.After(grpcStory/2, func() {

@@ -58,6 +58,11 @@ var findingRules = map[string]findingRule{
 	"repair":      {scope: always},
 	"strict":      {scope: always},
 
+	// These answers do not depend on what a broker's log holds.
+	"answer/wrong-namesrv":    {scope: always},
+	"answer/wrong-controller": {scope: always},
+	"answer/wrong-proxy":      {scope: always},
+
 	"invariant":             {scope: untilFork},
 	"members":               {scope: untilFork},
 	"ledger":                {scope: untilFork},

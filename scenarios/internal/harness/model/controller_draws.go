@@ -86,6 +86,12 @@ func drawControllerSettings(d *Draw) wire.Frame {
 	return wire.NewRequest(wire.ReqUpdateControllerConfig, 0, nil, []byte(line))
 }
 
+// drawAudit often asks the last controller, which may be a spare that is no member yet.
+func drawAudit(d *Draw) wire.Frame {
+	d.Addr = setup.Pick(d.Rnd, d.Addr, setup.Addr(d.controllerNodes[len(d.controllerNodes)-1], setup.ControllerPort))
+	return wire.NewRequest(wire.ReqGetAudit, 0, nil, nil)
+}
+
 func drawAuditNote(d *Draw) wire.Frame {
 	consent := wire.Consent{AcceptLoss: !d.Healing && d.Rnd.Chance(2, 3), Reason: setup.Pick(d.Rnd, "a question", "a question", " ")}
 	return ask(wire.ReqAppendAudit, wire.AuditNote{Action: "note", Target: strconv.Itoa(d.Rnd.Intn(1000)), Risk: setup.Pick(d.Rnd, "", "none"), Consent: consent})

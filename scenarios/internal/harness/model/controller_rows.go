@@ -33,7 +33,7 @@ func controllerRows() []Row {
 		{wire.ReqTransferLeader, atLeader(withHeader(allowsTransfer)), drawTransfer},
 		{wire.ReqBackupControllers, atLeader(allowsBackup), plain(wire.ReqBackupControllers)},
 		{wire.ReqRecoverControllers, withHeader(allowsRecovery), plain(wire.ReqRecoverControllers)},
-		{wire.ReqGetAudit, allowsAudit, plain(wire.ReqGetAudit)},
+		{wire.ReqGetAudit, allowsAudit, drawAudit},
 		{wire.ReqAppendAudit, atLeader(withHeader(allowsAuditNote)), drawAuditNote},
 		{wire.ReqReadRegister, atLeader(withHeader(allowsReadRegister)), drawRegister(wire.ReqReadRegister)},
 		{wire.ReqWriteRegister, atLeader(withHeader(allowsWriteRegister)), drawRegister(wire.ReqWriteRegister)},

@@ -11,6 +11,7 @@ import (
 	"lockstep/node/wire"
 	"lockstep/node/wire/acl"
 	"lockstep/scenarios/internal/harness/faultmodel"
+	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/setup"
 )
 
@@ -180,7 +181,7 @@ func controllerUnable(x *Exchange) bool {
 		return !x.leading().Always || stopping
 	case wire.CodeSystemError: // no quorum has answered in time
 		waited := x.world.Clock(x.name).Mono.Sub(x.monoThen) >= x.controller.machine.Options().RequestTimeout
-		return waited || x.leading().Ever && (!x.leading().Always || stopping)
+		return waited || x.leading().Ever && !x.leading().Always
 	case wire.CodeSystemBusy: // Raft takes no entry during a hand-over, or the record is in doubt
 		return !x.leading().Always || x.judge.FirstFault > 0 || x.controller.latest.Recovered
 	}
@@ -273,7 +274,9 @@ func (x *Exchange) disconnected(rec *controller.Record, m *controller.Member) bo
 
 // mayDoubt reports whether the controllers may suspect that they have lost entries.
 func (x *Exchange) mayDoubt(rec *controller.Record) bool {
-	return rec.Doubted || x.controllersTroubled()
+	return rec.Doubted || x.controller.latest.Recovered || x.judge.Rollbacks > 0 || slices.ContainsFunc(x.controllerNodes, func(name string) bool {
+		return x.truth.AtRisk(name) || x.judge.Emptied(name) || judge.Harmed(x.truth.Truth, name)
+	})
 }
 
 // controllersTroubled reports whether a fault has ever touched one of them.

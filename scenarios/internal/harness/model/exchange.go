@@ -74,7 +74,7 @@ func (x *Exchange) conclude() {
 		return
 	}
 	if name := wire.RequestName(x.Request.Head.Code); x.counts(name) {
-		x.fail("answer", "wrong", "%s answers %s at %s with %s: %s",
+		x.fail("answer", x.kind.finding, "%s answers %s at %s with %s: %s",
 			x.name, describe(name, x.Request), script.Instant(x.Answered), describe(wire.ResponseName(x.Answer.Head.Code), x.Answer), x.problem)
 	}
 }

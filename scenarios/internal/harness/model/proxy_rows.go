@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strconv"
@@ -31,11 +32,6 @@ func init() {
 	proxies.arrives[wire.ReqCall] = func(x *Exchange) {
 		if call := x.Request.Call(); call.Method == wire.MethodTerminate {
 			x.proxy.goodbyes[call.ClientID] = x.Asked
-		}
-	}
-	proxies.arrives[wire.ReqPull] = func(x *Exchange) {
-		if h := x.Request.Pull; h != nil && h.ConsumerGroup != setup.WatchGroup {
-			x.proxy.pulling = h.ConsumerGroup
 		}
 	}
 	proxies.arrives[wire.ReqCallEnd] = func(end *Exchange) {
@@ -237,8 +233,10 @@ func drawConnections(code int32) func(*Draw) wire.Frame {
 	return func(d *Draw) wire.Frame {
 		f := wire.NewRequest(code, 0, nil, nil)
 		f.Head.Ext.Set("consumerGroup", setup.Pick(d.Rnd, setup.WatchGroup, "nobody"))
-		if p := d.processes[d.Node]; p != nil && p.proxy.pulling != "" && d.Rnd.Chance(1, 2) {
-			f.Head.Ext.Set("consumerGroup", p.proxy.pulling)
+		if group := d.ownGroup(); d.Rnd.Chance(1, 2) { // a consumer of its own has a filter
+			d.Addr, d.Node = setup.Addr(d.Node, setup.ProxyPort+1), cmp.Or(d.masterOf(0), setup.BrokerNode(0, 0))
+			d.Before = append(d.Before, askWithBody(wire.ReqHeartbeat, d.heartbeat(d.ownClient(), group)))
+			f.Head.Ext.Set("consumerGroup", group)
 		}
 		f.Head.Ext.Set("producerGroup", setup.Pick(d.Rnd, setup.ProducerGroup, setup.ProducerGroup, "nobody"))
 		return f

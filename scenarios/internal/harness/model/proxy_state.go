@@ -27,7 +27,6 @@ type proxyState struct {
 	orderly   map[node.SessionID]bool     // the connections that have locked queues
 	goodbyes  map[string]int64            // when each gRPC client has last said goodbye
 	lastEnded map[wire.Method]int64       // when a call of each method was last answered
-	pulling   string                      // a consumer group that has pulled lately
 }
 
 // errand is a request that a proxy has made, with its answer.

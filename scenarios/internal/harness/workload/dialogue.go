@@ -126,7 +126,7 @@ func (t *talk) drawJudged(master string) (judged []exchange) {
 				t.unanswered--
 				calm := alone && own == t.current && t.undisturbed(d.servers, began) && t.stillLeads(master, epoch)
 				skip := o.refused || !calm || t.mayBeForgotten(master, registered)
-				if x.about != aPause && !t.Judge.Checks.Skips(checker.DialogueAnswer, skip) && o.problem != "" {
+				if !t.Judge.Checks.Skips(checker.DialogueAnswer, skip) && o.problem != "" {
 					t.Fail(t.workload.Name, "wrong-answer", "%s: %s", x.about, o.problem)
 				}
 				if o.registers && registered == 0 {
@@ -220,30 +220,6 @@ func registering(x exchange) exchange {
 
 var anySuccess = ifSuccess(func(*wire.Frame) outcome { return outcome{} })
 
-// isRefused demands a refusal with a code. Another one may have a cause of its own.
-func (p party) isRefused(about string, f wire.Frame, code int32) exchange {
-	return p.asks(about, func() wire.Frame { return f }, refusedWith(code))
-}
-
-func refusedWith(code int32) func(*wire.Frame) outcome {
-	return func(answer *wire.Frame) outcome {
-		switch answer.Head.Code {
-		case code:
-			return outcome{}
-		case wire.CodeSuccess:
-			return outcome{problem: "it succeeds"}
-		}
-		return refusalOf(answer)
-	}
-}
-
-const aPause = "a pause"
-
-// waits lets time pass.
-func (c *Client) waits(d time.Duration) exchange {
-	return exchange{aPause, func(done func(outcome)) { c.After(d, func() { done(outcome{}) }) }}
-}
-
 func refusalOf(answer *wire.Frame) outcome {
 	return notYet("it gets " + wire.ResponseName(answer.Head.Code) + ": " + answer.Head.Remark)
 }
@@ -255,23 +231,6 @@ func ifSuccess(judge func(*wire.Frame) outcome) func(*wire.Frame) outcome {
 		}
 		return judge(answer)
 	}
-}
-
-// saying judges an answer by its JSON body.
-func saying[T comparable, B wireBody](want T, read func(B) T) func(*wire.Frame) outcome {
-	return func(answer *wire.Frame) outcome {
-		var b B
-		if err := wire.UnmarshalBody(answer.Body, &b); err != nil {
-			return outcome{problem: err.Error()}
-		}
-		return differs(read(b), want)
-	}
-}
-
-// wireBody is the bodies that dialogues read.
-type wireBody interface {
-	wire.RouteData | wire.TopicList | wire.KVTable | wire.TopicConfig | wire.SubscriptionGroupConfig | wire.Assignments | wire.ClusterInfo |
-		wire.BrokerStats | wire.ConsumeQueuePage | wire.UserInfo | wire.ACLInfo | []wire.UserDigest
 }
 
 // some draws n of the exchanges.

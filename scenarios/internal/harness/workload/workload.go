@@ -57,7 +57,7 @@ func Names() (all []string) {
 }
 
 // retired are the workloads of earlier releases that "questions" has replaced. A plan may name them, and they do nothing.
-var retired = []string{"assignment", "inspection", "mistakes", "requests", "retries", "settings", "subscriptions", "support"}
+var retired = []string{"assignment", "inspection", "mistakes", "names", "requests", "retries", "settings", "subscriptions", "support"}
 
 // Check reports a name that no workload has.
 func Check(names []string) error {
