@@ -253,7 +253,8 @@ func allowsAudit(x *Exchange) {
 		if x.Answer.Head.Code == wire.CodeNotLeader && s.Cluster != "" && x.Calm(x.name, x.Asked) {
 			x.Wrong("each member may read the audit log")
 		}
-		x.RefusesIf(Known(s.Cluster == ""), wire.CodeNotLeader, "it is no member")
+		spare := x.judge.FirstFault == 0 && x.truth.Unscripted && slices.Contains(x.controllerNodes[x.setup.Controllers:], x.name)
+		x.RefusesIf(Fact{Ever: s.Cluster == "", Always: s.Cluster == "" && spare}, wire.CodeNotLeader, "it is no member")
 		x.says(nil, wire.MarshalBody(wire.AuditLog{Records: s.Audit}))
 	})
 }

@@ -11,7 +11,6 @@ import (
 	"lockstep/node/wire"
 	"lockstep/node/wire/acl"
 	"lockstep/scenarios/internal/harness/faultmodel"
-	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/setup"
 )
 
@@ -272,11 +271,9 @@ func (x *Exchange) disconnected(rec *controller.Record, m *controller.Member) bo
 		!slices.ContainsFunc(b.sessions, func(s node.SessionID) bool { return x.connected(x.name, s) })
 }
 
-// mayDoubt reports whether the controllers may suspect that they have lost entries.
+// mayDoubt reports whether the controllers may suspect that they have lost entries. Only a restart loses any.
 func (x *Exchange) mayDoubt(rec *controller.Record) bool {
-	return rec.Doubted || x.controller.latest.Recovered || x.judge.Rollbacks > 0 || slices.ContainsFunc(x.controllerNodes, func(name string) bool {
-		return x.truth.AtRisk(name) || x.judge.Emptied(name) || judge.Harmed(x.truth.Truth, name)
-	})
+	return rec.Doubted || x.controller.latest.Recovered || x.judge.Rollbacks > 0 || x.controllerRestarted
 }
 
 // controllersTroubled reports whether a fault has ever touched one of them.

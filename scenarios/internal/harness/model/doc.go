@@ -1,7 +1,8 @@
 // Package model is the reference model of the servers. It says which answers each request may get, and draws requests.
 //
 // It sees each request as it reaches a server, and each answer as it leaves. It knows the simulated disks (through
-// package promise), the requests, the connections, the faults and the brokers' changes of role. It asks no server.
+// package promise), the requests, the connections, the faults and the brokers' changes of role. It sends no request
+// to learn a state.
 // An answer must be right at some instant between the request's arrival and the answer's departure. A refusal needs a
 // cause, and a server that nothing disturbs must answer in time.
 //
@@ -28,6 +29,15 @@
 //     truncation: to a consumer, to a replica, or by an acknowledgement that all replicas have earned. An answer that
 //     shows more counts as a delivery of that message, so the ledger demands its copies.
 //   - Its clients follow from the heartbeats and the connections.
+//
+// # What is known of the other servers
+//
+//   - A name server's state follows from its requests and connections. So the model carries out each request as it
+//     arrives. Only the instant at which a silent broker expires is the server's, within bounds.
+//   - A controller's replicated state is read from its machine, and package promise compares it with the other
+//     controllers'. An answer must show that state, and a read of the leader must not be older than any controller's.
+//   - A proxy has no state of its own. A gRPC answer must be the translation of what brokers have answered during
+//     the call, to requests that translate the call.
 //
 // # Answers that are passed on
 //

@@ -74,8 +74,22 @@ func (x *Exchange) conclude() {
 		return
 	}
 	if name := wire.RequestName(x.Request.Head.Code); x.counts(name) {
-		x.fail("answer", x.kind.finding, "%s answers %s at %s with %s: %s",
+		x.failAs(x.kind, "%s answers %s at %s with %s: %s",
 			x.name, describe(name, x.Request), script.Instant(x.Answered), describe(wire.ResponseName(x.Answer.Head.Code), x.Answer), x.problem)
+	}
+}
+
+// failAs reports a wrong answer under the rule of its kind of server.
+func (m *Model) failAs(kind *Server, format string, args ...any) {
+	switch kind {
+	case namesrvs:
+		m.fail("answer", "wrong-namesrv", format, args...)
+	case controllers:
+		m.fail("answer", "wrong-controller", format, args...)
+	case proxies:
+		m.fail("answer", "wrong-proxy", format, args...)
+	default:
+		m.fail("answer", "wrong", format, args...)
 	}
 }
 

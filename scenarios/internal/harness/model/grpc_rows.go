@@ -154,6 +154,9 @@ var preparations = []int32{wire.ReqGetRoute, wire.ReqGetTopicSettings, wire.ReqG
 
 // statusesOf lists what a server's refusal may become.
 func statusesOf(f *wire.Frame) []pb.Code {
+	if full, _ := f.Head.Ext.Get("pollingFull"); full == "true" {
+		return []pb.Code{pb.Code_TOO_MANY_REQUESTS}
+	}
 	codes, known := map[int32][]pb.Code{
 		wire.CodeSuccess:                 nil,
 		wire.CodeSystemError:             {pb.Code_INTERNAL_SERVER_ERROR, pb.Code_HA_NOT_AVAILABLE},

@@ -100,7 +100,7 @@ func (m *Model) OnLife(l sim.LifeChange) {
 	case kind == nil:
 	case l.Phase == sim.Booting:
 		p := &process{name: l.Node, kind: kind, started: m.world.Now(), upstream: map[requestID][]*Exchange{}}
-		m.begin(p)
+		m.begin(p, l.Ordinal > 1)
 		m.processes[l.Node] = p
 	case l.Phase == sim.Down:
 		m.forgetDoubts(l.Node)

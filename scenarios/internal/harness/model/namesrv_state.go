@@ -155,7 +155,7 @@ func (n *nameServer) see(e event.Event) {
 	}
 	b := g.at(e.Text)
 	if silent := n.now().Sub(b.heard); silent < b.timeout && !n.lost && n.counts("expiry") {
-		n.fail("answer", "wrong-namesrv", "%s drops %s from its routes after %v of silence, and allowed is %v", n.node, b.BrokerAddr, silent, b.timeout)
+		n.failAs(namesrvs, "%s drops %s from its routes after %v of silence, and allowed is %v", n.node, b.BrokerAddr, silent, b.timeout)
 	}
 	n.remove(g, b)
 }

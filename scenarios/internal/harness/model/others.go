@@ -13,12 +13,13 @@ import (
 
 // beyondBrokers is what the model keeps about name servers, controllers and proxies across their restarts.
 type beyondBrokers struct {
-	nameFiles       map[string]*nameFile   // by node
-	topicTables     map[string]*topicTable // by the address of the broker that has last registered it
-	controllerNodes []string
-	masterChanged   int64            // when a broker has last begun or ceased to take writes
-	stalledUntil    int64            // when the last long retransmission of a proxy ends
-	keyQueues       map[string]int32 // see keepsQueue
+	nameFiles           map[string]*nameFile   // by node
+	topicTables         map[string]*topicTable // by the address of the broker that has last registered it
+	controllerNodes     []string
+	controllerRestarted bool
+	masterChanged       int64            // when a broker has last begun or ceased to take writes
+	stalledUntil        int64            // when the last long retransmission of a proxy ends
+	keyQueues           map[string]int32 // see keepsQueue
 }
 
 func newBeyondBrokers(s *setup.Setup) beyondBrokers {
@@ -27,13 +28,14 @@ func newBeyondBrokers(s *setup.Setup) beyondBrokers {
 }
 
 // begin gives an incarnation the state of its kind.
-func (m *Model) begin(p *process) {
+func (m *Model) begin(p *process, restarts bool) {
 	switch p.kind {
 	case brokers:
 		p.broker = newBrokerState(m.setup.View().Broker(p.name))
 	case namesrvs:
 		p.namesrv = m.newNameServer(p.name)
 	case controllers:
+		m.controllerRestarted = m.controllerRestarted || restarts
 		p.controller = &controllerState{reports: map[brokerID]*beat{}, orders: map[order]bool{}, refused: map[string]bool{}}
 	case proxies:
 		p.proxy = &proxyState{o: m.setup.View().Proxy(p.name), sent: map[requestID]*errand{}, routes: map[string][]wire.QueueData{},

@@ -21,9 +21,8 @@ const anyCode = -1
 
 // Server is one kind of server.
 type Server struct {
-	finding string // the name of a wrong answer
-	rows    map[int32]*Row
-	drawn   []*Row // those with Draw
+	rows  map[int32]*Row
+	drawn []*Row // those with Draw
 	// arrives has the functions that see a request as it arrives, also a one-way request.
 	arrives map[int32]func(x *Exchange)
 
@@ -37,16 +36,16 @@ type Server struct {
 
 // The kinds of server. Each has a file whose init function gives it its rows.
 var (
-	brokers     = newServer("wrong")
-	namesrvs    = newServer("wrong-namesrv")
-	controllers = newServer("wrong-controller")
-	proxies     = newServer("wrong-proxy")
+	brokers     = newServer()
+	namesrvs    = newServer()
+	controllers = newServer()
+	proxies     = newServer()
 
 	servers = []*Server{brokers, namesrvs, controllers, proxies}
 )
 
-func newServer(finding string) *Server {
-	return &Server{finding: finding, rows: map[int32]*Row{}, arrives: map[int32]func(*Exchange){}}
+func newServer() *Server {
+	return &Server{rows: map[int32]*Row{}, arrives: map[int32]func(*Exchange){}}
 }
 
 func serverOf(name string) *Server {
