@@ -299,10 +299,14 @@ func allowsReceive(x *Exchange, r *pb.ReceiveMessageRequest, got []*pb.ReceiveMe
 		badArgument: cmp.Or(badIf(!r.GetAutoRenew() && (invisible < leastInvisible || invisible > mostInvisible), pb.Code_ILLEGAL_INVISIBLE_TIME),
 			badIf(r.GetBatchSize() < 1, pb.Code_BAD_REQUEST))}
 	waited := time.Duration(x.Answered - x.Asked)
-	polled := waited >= min(r.GetLongPollingTimeout().AsDuration(), longestPoll, cmp.Or(x.Request.Call().Timeout, time.Hour)/2)*9/10 && waited > 0
+	poll := min(r.GetLongPollingTimeout().AsDuration(), longestPoll, cmp.Or(x.Request.Call().Timeout, time.Hour)/2)*9/10
+	polled := waited >= poll && waited > 0
 	endsEarly := !x.Calm(x.name, x.Asked) || x.proxy.goodbyes[x.Request.Call().ClientID] >= x.Asked
 	nothing := got[0].GetStatus().GetCode() == pb.Code_MESSAGE_NOT_FOUND
-	if nothing && !polled && !endsEarly && !x.outage() {
+	askedToWait := slices.ContainsFunc(pops, func(e *errand) bool { // a broker may end the poll early
+		return time.Duration(number(e.field("pollTime")))*time.Millisecond+waited >= poll
+	})
+	if nothing && !polled && !askedToWait && !endsEarly && !x.outage() {
 		x.Wrong("it has waited only %v", waited)
 	}
 	if nothing && (polled && (len(pops) == 0 || x.outage()) || endsEarly) || !x.ok(got[0].GetStatus(), g) {
