@@ -253,7 +253,7 @@ func allowsAudit(x *Exchange) {
 		if x.Answer.Head.Code == wire.CodeNotLeader && s.Cluster != "" && x.Calm(x.name, x.Asked) {
 			x.Wrong("each member may read the audit log")
 		}
-		spare := x.judge.FirstFault == 0 && x.truth.Unscripted && slices.Contains(x.controllerNodes[x.setup.Controllers:], x.name)
+		spare := !x.spareInvited && x.truth.Unscripted && slices.Contains(x.controllerNodes[x.setup.Controllers:], x.name)
 		x.RefusesIf(Fact{Ever: s.Cluster == "", Always: s.Cluster == "" && spare}, wire.CodeNotLeader, "it is no member")
 		x.says(nil, wire.MarshalBody(wire.AuditLog{Records: s.Audit}))
 	})

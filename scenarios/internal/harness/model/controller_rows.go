@@ -52,6 +52,8 @@ func init() {
 				hearBroker(x)
 			case wire.ReqSwitchMaster, wire.ReqElectMaster, wire.ReqRebuildReplica:
 				noteOrder(x)
+			case wire.ReqAddController:
+				x.spareInvited = x.spareInvited || x.field("controllerId") != ""
 			}
 		}
 		rows[i].Allows = func(x *Exchange) {

@@ -299,7 +299,7 @@ func allowsReceive(x *Exchange, r *pb.ReceiveMessageRequest, got []*pb.ReceiveMe
 		badArgument: cmp.Or(badIf(!r.GetAutoRenew() && (invisible < leastInvisible || invisible > mostInvisible), pb.Code_ILLEGAL_INVISIBLE_TIME),
 			badIf(r.GetBatchSize() < 1, pb.Code_BAD_REQUEST))}
 	waited := time.Duration(x.Answered - x.Asked)
-	poll := min(r.GetLongPollingTimeout().AsDuration(), longestPoll, cmp.Or(x.Request.Call().Timeout, time.Hour)/2)*9/10
+	poll := min(r.GetLongPollingTimeout().AsDuration(), longestPoll, cmp.Or(x.Request.Call().Timeout, time.Hour)/2) * 9 / 10
 	polled := waited >= poll && waited > 0
 	endsEarly := !x.Calm(x.name, x.Asked) || x.proxy.goodbyes[x.Request.Call().ClientID] >= x.Asked
 	nothing := got[0].GetStatus().GetCode() == pb.Code_MESSAGE_NOT_FOUND

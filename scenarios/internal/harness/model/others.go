@@ -17,6 +17,7 @@ type beyondBrokers struct {
 	topicTables         map[string]*topicTable // by the address of the broker that has last registered it
 	controllerNodes     []string
 	controllerRestarted bool
+	spareInvited        bool             // an operator has asked to add a controller
 	masterChanged       int64            // when a broker has last begun or ceased to take writes
 	stalledUntil        int64            // when the last long retransmission of a proxy ends
 	keyQueues           map[string]int32 // see keepsQueue
