@@ -117,6 +117,10 @@
 //   - A broker's tables are not compared while it has no role or truncates its log, nor if its disk does
 //     not catch up with it within half a second. Tables and the order of a FIFO queue are not judged
 //     between a torn or skipped record, or the start of a log that has expired, and the next checkpoint.
+//   - The reference model does not compare a broker's answer with its tables if the broker has changed its role
+//     since the request, has no role, or is a slave with a harmed disk. Nor does it while the log lacks a checkpoint.
+//     After a start or a failover, a broker may show less than its predecessor, until it has confirmed that much itself.
+//     Consumers then get messages late or twice, and skip none.
 //   - A dialogue's answers are not judged after a fault at its servers or a change of master, nor once its
 //     first heartbeat is older than channelExpiredTimeout.
 //   - A subscription is owed nothing once a deployment has dropped it, not even what was sent before. Its duty is not

@@ -6,6 +6,7 @@
 //	harness    Drill, Run: draw the setup, build the cluster, run the phases
 //	   ├─ workload   one file for each feature: set-up, load and check
 //	   │    └─ stockclient  RocketMQ's push consumers, by the table wire.Habits
+//	   ├─ model      the allowed answers of each request, and how to draw one
 //	   ├─ healing    the last phase: which nodes are healed, and whether they converge
 //	   ├─ boot       machines and stores from a setup
 //	   ├─ hostnames  rewrites broker ids as hosts, for reports

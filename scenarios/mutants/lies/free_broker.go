@@ -10,6 +10,7 @@ var freeOfBrokers = []free{
 	{"a statistic that mqadmin only shows", []string{
 		"broker/GET_BROKER_RUNTIME_INFO/body.*", "broker/GET_BROKER_HA_STATUS/body.*Timestamp", "broker/POLLING_INFO/pollingNum",
 	}},
+	{"an estimate of the backlog, which clients only log", []string{"broker/POP_MESSAGE/restNum", "broker/PEEK_MESSAGE/restNum"}},
 	{"a measurement or a diagnosis that lockstep admin only shows", []string{
 		"broker/LOCKSTEP_GET_HEALTH/body.*Millis", "broker/LOCKSTEP_GET_HEALTH/body.diskUsedPercent", "broker/LOCKSTEP_GET_HEALTH/body.recentRepairs",
 		"broker/LOCKSTEP_GET_HEALTH/body.master.overloadedAtBytesPerSecond", "broker/LOCKSTEP_GET_HEALTH/body.master.replicas.lagBytes",

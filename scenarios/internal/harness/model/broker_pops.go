@@ -22,6 +22,7 @@ const longestInvisible = 7 * 24 * time.Hour
 func notePoll(x *Exchange) {
 	if h, err := x.Request.PopRequest(); err == nil && !parseFilter(h.ExpType, h.Exp).illegal {
 		x.reading(h.ConsumerGroup, h.Topic).pops = true
+		x.broker.lastPoll[strings.Clone(h.ConsumerGroup)] = x.Number
 		x.reading(h.ConsumerGroup, wire.RetryPrefix+h.ConsumerGroup).pops = true
 		if x.Request.Head.Code == wire.ReqPop || h.Exp != "" {
 			x.noteFilter(h.ConsumerGroup, h.Topic, h.ExpType, h.Exp)
@@ -116,7 +117,28 @@ func (p *poll) available() (found Fact) {
 	return found
 }
 
+// hasTaken reports whether the log shows that the pop has put a message in flight: no other pop of its group was under way.
+func (p *poll) hasTaken() bool {
+	ofGroup := func(o *Exchange) bool {
+		return o.Request.Head.Code == wire.ReqPop && o.field("consumerGroup") == p.ConsumerGroup
+	}
+	alone := p.broker.lastPoll[p.ConsumerGroup] == p.Number && p.broker.popBefore < p.Asked && !slices.ContainsFunc(p.open, ofGroup)
+	if !alone || p.code != wire.ReqPop || !p.writable || !p.AllCalm(p.Asked) || p.world.Now() != p.Answered {
+		return false
+	}
+	prefix := flightPrefix(p.ConsumerGroup, p.Topic)
+	return slices.ContainsFunc(p.log().Rows(prefix, p.from), func(row promise.Row) bool {
+		name, values := strings.TrimPrefix(string(row), prefix), p.log().Values(row, p.from)
+		token := parseFlight(name, values[len(values)-1]).token
+		return token != 0 && token != parseFlight(name, values[0]).token
+	})
+}
+
 func (p *poll) foundNothing() {
+	if p.hasTaken() {
+		p.Wrong("the log says that it has taken a message")
+		return
+	}
 	// A later request may dismiss the poll of a proxy or an owner, and small limits hold messages back.
 	if p.AttemptID != "" || p.Owner != "" || p.Client != "" || p.broker.limited || !p.AllCalm(p.Asked) || p.setup.LoadPercent > 0 {
 		return
@@ -136,6 +158,12 @@ func (p *poll) notified() {
 	_, stated := p.Answer.Head.Ext.Get("hasMsg")
 	Is(p.Exchange, "the presence of hasMsg", stated, true)
 	p.tells("pollingFull", got.PollingFull, Maybe(p.broker.limited && !got.HasMsg))
+	used, mayBeUsed := p.topicsOf(p.ConsumerGroup)
+	started := Fact{slices.Contains(mayBeUsed, p.Topic), slices.Contains(used, p.Topic) && len(p.values(promise.QueueRow("offset", p.ConsumerGroup, p.Topic, 0))[0]) > 0}
+	p.tells("the group's start", got.StartedAt != wire.NotStarted, started.Or(Maybe(p.Retries)))
+	if got.StartedAt != wire.NotStarted && !p.Start { // a proxy may name the time of the start itself
+		p.Within("the time of the group's start", got.StartedAt, Span{wire.StartedLongAgo, p.wall().Most + 2*p.setup.WallOffset().Milliseconds()})
+	}
 	if got.HasMsg {
 		p.tells("hasMsg", true, p.available())
 	} else if !got.PollingFull {

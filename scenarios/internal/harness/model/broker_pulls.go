@@ -272,8 +272,8 @@ func (p *pull) moved() {
 	next, q := p.got.NextBeginOffset, p.queue
 	switch {
 	case p.reading(p.ConsumerGroup, p.Topic).reset && p.wasResetTo(p.ConsumerGroup, p.Topic, p.QueueID, next):
-	case !p.ledEver:
-		p.Wrong("only a master moves a consumer")
+	case !p.ledEver && (p.ofTool || next > p.QueueOffset):
+		p.Wrong("a slave only moves a member back")
 	case p.QueueOffset == -1 && (!p.sole || slices.Contains(p.offsetsOf(p.ConsumerGroup, p.Topic, p.QueueID).values, next)):
 	case next > p.QueueOffset:
 		p.Within("the offset to move forward to", next, q.start)

@@ -45,7 +45,9 @@ type brokerState struct {
 	clients       clients
 	traffic       traffic
 	lockAsked     map[lockRequest]int64 // when each client last did
-	popAnswered   int64                 // when it last answered a pop
+	// popAnswered is when it last answered a pop, and popBefore when it answered the one before.
+	popAnswered, popBefore int64
+	lastPoll               map[string]int // the number of each group's last pop or notification
 	// written has the ends of the log at some times, oldest first. See sweepBroker.
 	written []logEnd
 
@@ -62,7 +64,7 @@ type expiry struct {
 func newBrokerState(o *broker.Options) *brokerState {
 	return &brokerState{
 		o: o, limited: hasSmallLimit(o), writableSince: math.MaxInt64,
-		traffic: traffic{pulled: map[string]int64{}}, lockAsked: map[lockRequest]int64{},
+		traffic: traffic{pulled: map[string]int64{}}, lockAsked: map[lockRequest]int64{}, lastPoll: map[string]int{},
 		configured: configuredTopics(o), overridden: map[string]*broker.Options{"": o},
 	}
 }
@@ -221,7 +223,7 @@ func (x *Exchange) leaveBroker() {
 	x.writesThen = x.broker.writes
 	x.wallNow = x.world.WallMillis(x.name)
 	if x.Request.Head.Code == wire.ReqPop {
-		x.broker.popAnswered = x.Answered
+		x.broker.popAnswered, x.broker.popBefore = x.Answered, x.broker.popAnswered
 	}
 	if !wire.IsSend(x.Request.Head.Code) {
 		x.dropClosed(x.process)
@@ -346,13 +348,18 @@ func (x *Exchange) misrouted() bool {
 
 // writes allows the refusals of a request that needs a record: the broker takes no writes, or its replicas or its disk are late.
 func (x *Exchange) writes() {
+	if x.Answer.Head.Code == wire.CodeSuccess {
+		return
+	}
 	o := x.options()
 	timedOut := time.Duration(x.Answered-x.Asked) >= min(o.SlaveTimeout, o.SyncFlushTimeout)*9/10
-	unable := Maybe(x.epoch == 0 || !x.writable || timedOut || !x.AllCalm(x.Asked))
-	for _, code := range []int32{
-		wire.CodeSystemError, wire.CodeSystemBusy, wire.CodeServiceNotAvailable, wire.CodeSlaveNotAvailable, wire.CodeFlushSlaveTimeout, wire.CodeFlushDiskTimeout,
-	} {
+	unable := Maybe(x.epoch == 0 || !x.writable || timedOut || x.truth.Troubled(x.name, x.Asked))
+	for _, code := range []int32{wire.CodeSystemError, wire.CodeFlushSlaveTimeout, wire.CodeFlushDiskTimeout} {
 		x.RefusesIf(unable, code, "")
+	}
+	// These promise that nothing was done. A master also gives them while a slow peer holds its log up.
+	for _, code := range []int32{wire.CodeSystemBusy, wire.CodeServiceNotAvailable, wire.CodeSlaveNotAvailable} {
+		x.RefusesIf(unable.Or(Maybe(!x.AllCalm(x.Asked))), code, "")
 	}
 }
 

@@ -29,7 +29,7 @@ var _ = register(Workload{Name: "questions", Always: true, Start: func(c *Client
 }})
 
 const (
-	questionPeriod   = 800 * time.Millisecond
+	questionPeriod   = 500 * time.Millisecond
 	questionsAtATime = 6
 )
 
