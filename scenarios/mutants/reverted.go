@@ -190,4 +190,11 @@ var _ = add(Mutant{
 	Old:  "if r.busy || !cl.Steady() {",
 	New:  "if r.busy || !cl.Steady() || true {",
 	Plan: "confirm-stays-inside-the-recovered-tail",
+}, Mutant{
+	Name: "negative-queue-ends-the-broker", Rule: "M4",
+	Why:  "an offset query for a negative queue crashes a master that holds a commit of that group in memory",
+	File: "node/broker/internal/metadata/offsets.go",
+	Old:  "r == nil || queue < 0 || int(queue) >= len(r.offsets)",
+	New:  "r == nil || int(queue) >= len(r.offsets)",
+	Plan: "offset-query-for-a-negative-queue",
 })
