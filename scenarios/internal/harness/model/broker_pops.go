@@ -353,7 +353,8 @@ func allowsAssignment(x *Exchange, asked *wire.AssignmentRequest) {
 	broadcasts := asked.MessageModel == wire.ModelBroadcasting
 	illegal := !isName(asked.Topic, longestRetryTopic) || !broadcasts && asked.StrategyName != byAverage && asked.StrategyName != byCircle
 	x.RefusesIf(Known(illegal), wire.CodeInvalidParameter, "the topic or the strategy is illegal")
-	x.RefusesIf(Fact{asked.Topic != setup.Topic || !x.AllCalm(x.Asked), asked.Topic == absentTopic}, wire.CodeTopicNotExist, "the topic has no route")
+	unrouted := asked.Topic != setup.Topic || x.broker.refusedAt >= x.Asked || !x.AllCalm(x.Asked)
+	x.RefusesIf(Fact{unrouted, asked.Topic == absentTopic}, wire.CodeTopicNotExist, "the topic has no route")
 	must, may := x.consumers(asked.ConsumerGroup)
 	x.RefusesIf(Maybe(!slices.Contains(clientIDs(must), asked.ClientID)), wire.CodeConsumerNotOnline, "")
 	got, ok := Body[wire.Assignments](x)

@@ -254,6 +254,7 @@ func allowsSendBack(x *Exchange, h *wire.SendBackRequest) {
 	x.RefusesIf(gone.Or(Known(isInternal(k.Topic))), wire.CodeSystemError, "there is no such message")
 	x.RefusesIf(absent(x.usableGroup(h.Group)), wire.CodeGroupNotExist, "the group does not exist")
 	x.RefusesIf(Maybe(x.broker.limited), wire.CodeTopicNotExist, "")
+	x.RefusesIf(Maybe(x.broker.limited), wire.CodeServiceNotAvailable, "") // maxPendingMessages
 	x.RefusesIf(Maybe(x.guarded()), wire.CodeNoPermission, "")
 	replays := x.Request.Head.Code == wire.ReqReplayDeadLetter
 	x.RefusesIf(Known(replays && found && k.Topic != wire.DLQPrefix+h.Group), wire.CodeInvalidParameter, "it is no dead letter of the group")

@@ -32,7 +32,8 @@ type brokerState struct {
 	shown ha.LogOffset
 	told  logEnd // see tell
 	// opened is where its log ended at its start or its last truncation.
-	opened ha.LogOffset
+	opened    ha.LogOffset
+	refusedAt int64 // when another server last refused a request of its own
 	// failedAt is when a write last failed.
 	failedAt int64
 	writes   int // to the log

@@ -130,6 +130,9 @@ func (m *Model) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 	if f.Head.Response() {
 		p.hear(id, f, m.world.Now())
 		p.seeClientAnswer(id, f)
+		if p.broker != nil && f.Head.Code != wire.CodeSuccess {
+			p.broker.refusedAt = m.world.Now()
+		}
 		return
 	}
 	row := p.kind.row(f.Head.Code)
