@@ -47,7 +47,7 @@ func allowsLock(x *Exchange, body *wire.LockBatchRequest) {
 		}
 	}
 	o := x.options()
-	if !x.writable || x.doubtsLocks() || o.MaxQueueLocks < broker.DefaultOptions().MaxQueueLocks {
+	if !x.writable || x.doubtsLocks() || setup.HasFewLocks(o) {
 		return
 	}
 	lasts := int64(o.RebalanceLockMaxLiveTime+o.RebalanceLockMaxLiveTime/5) + int64(time.Second)
@@ -91,7 +91,7 @@ func allowsUnlock(x *Exchange, body *wire.LockBatchRequest) {
 // drawLock leaves a small table of locks to the workload "locks", whose probe needs room.
 func drawLock(code int32) func(*Draw) wire.Frame {
 	return func(d *Draw) wire.Frame {
-		if d.setup.View().Broker(d.Node).MaxQueueLocks < broker.DefaultOptions().MaxQueueLocks {
+		if setup.HasFewLocks(d.setup.View().Broker(d.Node)) {
 			return none
 		}
 		body := wire.LockBatchRequest{ConsumerGroup: "drill-asker-ordered", ClientID: rarely(d, d.ownClient(), "")}

@@ -3,7 +3,6 @@ package model
 import (
 	"cmp"
 	"math"
-	"reflect"
 	"strconv"
 	"strings"
 	"time"
@@ -64,21 +63,10 @@ type expiry struct {
 
 func newBrokerState(o *broker.Options) *brokerState {
 	return &brokerState{
-		o: o, limited: hasSmallLimit(o), writableSince: math.MaxInt64,
+		o: o, limited: setup.HasSmallLimit(o), writableSince: math.MaxInt64,
 		traffic: traffic{pulled: map[string]int64{}}, lockAsked: map[lockRequest]int64{}, lastPoll: map[string]int{},
 		configured: configuredTopics(o), overridden: map[string]*broker.Options{"": o},
 	}
-}
-
-func hasSmallLimit(o *broker.Options) bool {
-	own, usual := reflect.ValueOf(*o), reflect.ValueOf(broker.DefaultOptions())
-	for _, f := range reflect.VisibleFields(own.Type()) {
-		isLimit := strings.HasPrefix(f.Name, "Max") || strings.HasPrefix(f.Name, "WaitTime") || strings.HasSuffix(f.Name, "Capacity")
-		if v := own.FieldByIndex(f.Index); isLimit && v.CanInt() && v.Int() < usual.FieldByIndex(f.Index).Int() {
-			return true
-		}
-	}
-	return false
 }
 
 // show notes an offset that the broker takes for confirmed. Of the records that it has found on its disk, it

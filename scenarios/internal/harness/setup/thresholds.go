@@ -119,3 +119,20 @@ func (s *Setup) readersAccept(key string) bool {
 	}
 	return !slices.Contains(proxyKeys(), key) || s.ProxyOptions(ProxyNode(0)).Validate() == nil
 }
+
+// HasSmallLimit reports whether any limit of a broker is below its default.
+func HasSmallLimit(o *broker.Options) bool {
+	own, usual := reflect.ValueOf(*o), reflect.ValueOf(broker.DefaultOptions())
+	for _, f := range reflect.VisibleFields(own.Type()) {
+		isLimit := strings.HasPrefix(f.Name, "Max") || strings.HasPrefix(f.Name, "WaitTime") || strings.HasSuffix(f.Name, "Capacity")
+		if v := own.FieldByIndex(f.Index); isLimit && v.CanInt() && v.Int() < usual.FieldByIndex(f.Index).Int() {
+			return true
+		}
+	}
+	return false
+}
+
+// HasFewLocks reports whether a broker has less room for queue locks than by default.
+func HasFewLocks(o *broker.Options) bool {
+	return o.MaxQueueLocks < broker.DefaultOptions().MaxQueueLocks
+}

@@ -8,7 +8,7 @@ import (
 )
 
 // One client asks any server anything at any time. Package model draws the requests, and judges the answers.
-var _ = register(Workload{Name: "questions", Always: true, Start: func(c *Client) {
+var _ = register(Workload{Name: "questions", Often: true, Start: func(c *Client) {
 	if c.Question == nil {
 		return
 	}
