@@ -79,6 +79,7 @@ func allowsPoll(x *Exchange) {
 		p.code == wire.ReqPop && !Span{1, longestInvisible.Milliseconds()}.Has(h.InvisibleTime)
 	x.RefusesIf(Known(illegal), wire.CodeInvalidParameter, "the number of messages or the invisible time is illegal")
 	x.RefusesIf(Maybe(x.broker.limited), wire.CodePollingFull, "")
+	x.RefusesIf(Maybe(h.AttemptID != "" && !x.AllCalm(x.Asked)), wire.CodeSystemError, "") // the batch of a repeat was not read in time
 	switch code := x.Answer.Head.Code; {
 	case code == wire.CodePollingTimeout && p.code == wire.ReqPop, code == wire.CodePullNotFound && p.code == wire.ReqPeek:
 		p.foundNothing()
