@@ -48,6 +48,13 @@ var _ = add(
 		Drills: firstPullDrills, Scope: "position-pull-vip",
 	},
 	Mutant{
+		Name: "application-is-told-the-true-end", Rule: "Q7",
+		Why:  "an application that asks for its offset and for the end by itself skips what was sent between two runs",
+		File: positionPart + "ownposition.go",
+		Old:  "begins := (first || r.lowestPull.known) && ", New: "begins := c.Reader.Version > 0 && first && ",
+		Drills: firstPullDrills,
+	},
+	Mutant{
 		Name: "newcomer-gets-the-old-filter", Rule: "Q10",
 		Why:  "a Go consumer whose first pull overtakes its heartbeat is served with the filter that it replaces",
 		File: positionPart + "newcomers.go",

@@ -75,16 +75,35 @@ func TestRunningPullConsumerIsToldItsTrueLag(t *testing.T) {
 	}
 }
 
-func TestAnApplicationThatAsksByItselfIsToldTheTrueEnd(t *testing.T) {
+// It makes the same requests as a lag monitor, and may heed no move.
+func TestAnApplicationThatAsksByItselfIsToldTheStartOnce(t *testing.T) {
 	for name, subscriptions := range map[string][]wire.SubscriptionData{"assign": nil, "DefaultMQPullConsumer": {sub("T", "*", 0)}} {
 		m := newSecondRunBench(t).join(3, "*", polls)
 		m.leave()
 		m.data.Subscriptions = subscriptions
 		m.h.ok(m.beat())
-		if end := m.ask(wire.ReqQueryConsumerOffset, wire.ReqGetMaxOffset); end != "5" {
-			t.Errorf("%s: it is told the end %s, want 5", name, end)
+		if ends := m.ask(wire.ReqQueryConsumerOffset, wire.ReqGetMaxOffset, wire.ReqQueryConsumerOffset, wire.ReqGetMaxOffset); ends != "3 5" {
+			t.Errorf("%s: it is told the ends %s, want 3 5", name, ends)
 		}
 	}
+}
+
+func TestAnApplicationThatAsksBeforeEachPullSkipsNothing(t *testing.T) {
+	h := newAgedBench(t)
+	h.join(2, "*", polls).leave()
+	m := &stockMember{h: h, session: 3} // before its heartbeat
+	polls(&m.data)
+	for _, sent := range []string{"", "", "a4 a5"} {
+		h.sendTagged(sent)
+		if end := m.ask(wire.ReqQueryConsumerOffset, wire.ReqGetMaxOffset); end != "3" {
+			t.Fatalf("after %q it is told the end %s, want 3", sent, end)
+		}
+		if sent == "" {
+			h.want(m.pull(3, 0), wire.CodePullNotFound, "")
+		}
+	}
+	m.offset = 3
+	m.read("a4 a5")
 }
 
 func TestPullConsumerIsSentBackUntilItFollows(t *testing.T) {

@@ -22,6 +22,7 @@ const (
 	seeksAfterRestart   harness.Variant = "seek"
 	broadcasterRestarts harness.Variant = "restarted-broadcaster"
 	vipChannel          harness.Variant = "vip-channel"
+	applicationAsks     harness.Variant = "application-asks"
 	newGoFilter         harness.Variant = "new-go-filter"
 
 	firstPullTopic = "DrillFirstPull"
@@ -44,9 +45,9 @@ var firstPull = steps.Fixed(steps.Scripted(25*time.Second, firstPullScript, harn
 	Economy: harness.Frugal,
 	Story: "In the variants reverted-*, all brokers restart, and a consumer returns with an offset that this log had not reached, " +
 		"as after a revert to a snapshot. In seek, it has chosen that offset, and in restarted-broadcaster it has reached it on an earlier connection. " +
-		"In vip-channel, a pull consumer asks for the end on " +
-		"a second connection. In new-go-filter, the first pull of a Go consumer with a new filter overtakes its heartbeat.",
-	Variants: []harness.Variant{revertedPush, revertedPull, revertedBroadcaster, seeksAfterRestart, vipChannel, newGoFilter, broadcasterRestarts},
+		"In vip-channel, a pull consumer asks for the end twice on a second connection. In application-asks, it asks before its heartbeat, and heeds no move. " +
+		"In new-go-filter, the first pull of a Go consumer with a new filter overtakes its heartbeat.",
+	Variants: []harness.Variant{revertedPush, revertedPull, revertedBroadcaster, seeksAfterRestart, vipChannel, newGoFilter, broadcasterRestarts, applicationAsks},
 	Pin:      func(*prng.Source, *harness.Setup) {},
 	Begin: func(r *harness.Run) {
 		harness.State[firstPuller](r).other = r.AddRequester("first-pull-other", func(*wire.Frame) {})
@@ -68,22 +69,27 @@ var firstPull = steps.Fixed(steps.Scripted(25*time.Second, firstPullScript, harn
 func firstPullScript(r *harness.Run, _ time.Duration) {
 	c := harness.State[firstPuller](r)
 	c.r, c.client, c.tags, c.owed = r, wire.Java4, "*", 1
-	c.polls = r.Setup.Is(revertedPull, seeksAfterRestart, vipChannel)
+	c.polls = r.Setup.Is(revertedPull, seeksAfterRestart, vipChannel, applicationAsks)
 	create := wire.NewRequest(wire.ReqCreateTopic, 0, &wire.CreateTopicRequest{Topic: firstPullTopic, DefaultTopic: "TBW102",
 		ReadQueueNums: 1, WriteQueueNums: 1, Perm: wire.PermRead | wire.PermWrite, TopicFilterType: "SINGLE_TAG"}, nil)
 	queue := &wire.QueueOffsetRequest{Topic: firstPullTopic}
 	query := wire.NewRequest(wire.ReqQueryConsumerOffset, 0, &wire.QueryOffsetRequest{ConsumerGroup: consumerGroup, Topic: firstPullTopic}, nil)
+	end := wire.NewRequest(wire.ReqGetMaxOffset, 0, queue, nil)
 	own, other := r.Post, c.other
 	pullAt := func(offset int64) func(func()) { return func(func()) { c.pull(offset) } }
 
 	s := script{c.ask(own, create), c.send("A")}
-	if r.Setup.Is(vipChannel, newGoFilter) {
+	if r.Setup.Is(vipChannel, newGoFilter, applicationAsks) {
 		r.Strike(sim.CrashExit, time.Second, r.One("@slave/a/0"))
 	}
 	switch {
 	case r.Setup.Is(vipChannel):
-		s = append(s, c.ask(own, c.heartbeat("new")), c.send("B"), c.send("A"), c.ask(other, query),
-			c.ask(other, wire.NewRequest(wire.ReqGetMaxOffset, 0, queue, nil)), c.send("A"), pullAt(3))
+		s = append(s, c.ask(own, c.heartbeat("new")), c.send("B"), c.send("A"), c.ask(other, query), c.ask(other, end),
+			c.ask(other, query), c.ask(other, end), c.send("A"), pullAt(3))
+	case r.Setup.Is(applicationAsks):
+		s = append(s, c.ask(other, c.heartbeat("old")), c.send("B"), c.send("A"), c.ask(own, query), func(func()) {
+			askUntilDone(r, "@master/a", end, c.beginAtToldEnd)
+		})
 	case r.Setup.Is(newGoFilter):
 		c.client, c.tags = wire.Go, "A"
 		old := c.heartbeat("old")
@@ -172,4 +178,15 @@ func (c *firstPuller) pull(offset int64) {
 			c.pull(next.NextBeginOffset)
 		}
 	})
+}
+
+// beginAtToldEnd stands for an application that takes no other offset than this answer.
+func (c *firstPuller) beginAtToldEnd(answer *wire.Frame) {
+	var told wire.OffsetResponse
+	if answer.Header(&told) == nil && told.Offset != c.owed {
+		c.got = told.Offset
+		c.r.Mark(gotMessage)
+		return
+	}
+	c.pull(told.Offset)
 }

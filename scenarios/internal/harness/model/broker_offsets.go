@@ -109,6 +109,7 @@ func allowsOffsetQuery(x *Exchange, h *wire.QueryOffsetRequest) {
 	stored, q := x.offsetsOf(h.ConsumerGroup, h.Topic, h.QueueID), x.queue(h.Topic, h.QueueID)
 	young := q.start.Most == 0 && len(x.broker.expiries) == 0 && int64(x.to)+x.setup.SegmentBytes < x.options().YoungTopicBytes
 	unset := stored.none()
+	x.noteNoOffset(h)
 	x.RefusesIf(Fact{unset.Ever && (h.KeepUnset || !young || x.began() > 0), unset.Always && h.KeepUnset}, wire.CodeQueryNotFound, "the group has no offset")
 	got, ok := Header[wire.OffsetResponse](x)
 	if !ok {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"lockstep/node"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness/promise"
 	"lockstep/scenarios/internal/harness/setup"
@@ -90,7 +91,28 @@ func allowsQueueEnd(x *Exchange, h *wire.QueueOffsetRequest) {
 		x.Within("the end", got.Offset, q.stored)
 		return
 	}
+	if asked := (askedQueue{x.id.session, h.Topic, h.QueueID}); x.broker.toldNone[asked] {
+		delete(x.broker.toldNone, asked)
+		q.end.Least = q.start.Least // a consumer that chooses the end is told its group's start (Q7)
+	}
 	x.ends("the end", q, got.Offset)
+}
+
+// askedQueue is a queue on one connection.
+type askedQueue struct {
+	session node.SessionID
+	topic   string
+	id      int32
+}
+
+func (x *Exchange) noteNoOffset(h *wire.QueryOffsetRequest) {
+	if x.Answer.Head.Code != wire.CodeQueryNotFound || h.KeepUnset {
+		return
+	}
+	if x.broker.toldNone == nil {
+		x.broker.toldNone = map[askedQueue]bool{}
+	}
+	x.broker.toldNone[askedQueue{x.id.session, strings.Clone(h.Topic), h.QueueID}] = true
 }
 
 func allowsQueueStart(x *Exchange, h *wire.QueueOffsetRequest) {

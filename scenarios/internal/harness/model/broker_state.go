@@ -23,8 +23,10 @@ import (
 
 // brokerState is what the model follows of one incarnation of a broker, beside its disk.
 type brokerState struct {
-	o   *broker.Options
-	log *promise.Log // nil if the disk may have changed since it was read
+	// toldNone has the queues in which a connection was told that a group has no offset, and has not asked for the end since.
+	toldNone map[askedQueue]bool
+	o        *broker.Options
+	log      *promise.Log // nil if the disk may have changed since it was read
 	// limited says that a limit is below its default, so that an ordinary load may meet it.
 	limited bool
 	// shown is the least that the confirm offset can be.
