@@ -51,4 +51,9 @@
 //
 // "drill bench --only large" does the same for two pauses that should hardly grow: that of a restart with
 // deduplication on a full segment, and that of a failover behind a proxy with many idle consumers.
+//
+// # What does not help
+//
+// Trials have found no useful gain in profile-guided builds, or in reading backlogs through mmap. The
+// simulator's profile is flat, so no single change makes it much faster.
 package bench

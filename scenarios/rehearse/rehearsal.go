@@ -15,6 +15,16 @@
 //
 // Without the consumer group, the arithmetic gave 30.3 % of the link and a catch-up of 130 s. The run gave 31.2 % and
 // 133 s.
+//
+// # The first seed
+//
+// If a heartbeat or the check of the set has a period over 0.5 s, the first seed repeats the fault at up to 20 points
+// of the period.
+//
+// docs/reference/rehearsals.md compares the worst waits of the first seed with those of the real Java client. Each
+// row is of three runs on a busy machine, with two to six producers and consumers, spread over the poll interval.
+// The exception is the 12.5 s of a killed proxy behind a load balancer. That is the worst of three kills in one run
+// with four producers, on an idle machine. With a load average over 30 on two cores, producers waited 13.9 s.
 package rehearse
 
 import (

@@ -8,6 +8,9 @@
 //   - For three time-outs, its delays are four times the others' and longer by an eighth of the
 //     time-out. A slave that is 400 ms away thus leaves the set after about 5 s.
 //
+// A disk that has taken a second for a write does not count as fast for the next 3 s, which can delay a
+// hand-over for that long.
+//
 // # Leaving the set
 //
 // A slave whose connection closes leaves the set at once, unless the set would fall below

@@ -27,7 +27,9 @@
 //     world's CPU time plus 3 s. A changed habit of the random worlds (package habit) kills too.
 //
 // The rate is the killed among the changed and the killed. Survivors do not fail the command, and a
-// seed that fails without a mutant is left out.
+// seed that fails without a mutant is left out. A sample that has guided new checks gives too high a
+// rate, so measure with a fresh seed. Without --stages, the survivors of the worlds go on to the corpus,
+// the drills and the unit tests.
 //
 // The sample is one build, with a switch for each mutant. Each world first runs with all switches off,
 // and notes which mutants would have decided otherwise. Only those are tried in it, and none after its

@@ -18,7 +18,10 @@
 // A lone broker cannot tell a long stop from a clock that was set forward during a short one. Nor can one whose peers
 // are silent. But such a step lies between the beginnings of two segments, or between the last and the start. So on a disk below
 // diskMaxUsedSpaceRatio, the longest of those pauses does not count towards the age of a readable segment. Under a
-// steady load that keeps one segment more. It ends once the process has run for fileReservedTime.
+// steady load that keeps one segment more, and on an idle broker the last fileReservedTime of traffic. It covers one
+// step of any size, and ends once the process has run for fileReservedTime.
+//
+// A master that wrote while its clock was behind keeps its own copy until that clock is stepped.
 //
 // # When replicas disagree
 //
