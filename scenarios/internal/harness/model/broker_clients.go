@@ -78,7 +78,8 @@ func (m *Model) dropClosed(p *process) {
 		case m.connected(p.name, r.session):
 			r.connectedAt = m.arrivals
 		default:
-			c.leave(r, m.arrivals-1, m.world.Now())
+			// The last request may have come first. It has if the connection was open at its arrival.
+			c.leave(r, max(m.arrivals-1, r.connectedAt), m.world.Now())
 		}
 	}
 }

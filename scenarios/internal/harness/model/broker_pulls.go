@@ -262,9 +262,19 @@ func (p *pull) matchedNothing() {
 		p.passesOver(p.QueueOffset, next)
 	case next < p.QueueOffset:
 		p.goesBack()
-	case p.epoch != 0 && p.sole && !p.guarded():
+	case p.epoch != 0 && p.sole && !p.guarded() && !p.mayBeRefiltered():
 		p.Wrong("a master lets the consumer ask again at the same offset")
 	}
+}
+
+// mayBeRefiltered reports whether a member may have changed its subscriptions during the pull, also those of another topic.
+// The broker then ends all held pulls of the group, so that none passes a message over by an old filter.
+func (p *pull) mayBeRefiltered() bool {
+	past := p.broker.clients.where(func(r *membership) bool { return r.GroupName == p.ConsumerGroup && !r.producer })
+	return slices.ContainsFunc(past, func(r *membership) bool {
+		differs := func(o *membership) bool { return o != r && o.ClientID == r.ClientID }
+		return r.heard >= p.Asked && slices.ContainsFunc(past, differs)
+	})
 }
 
 // moved allows a move forward only to the queue's start or by a reset.
