@@ -33,6 +33,35 @@ func (l Logs) Durable(group string, b ha.BrokerID, off ha.LogOffset, n int) []by
 	return l.log(group, b, off, n, (*vfs.Mem).SyncedAt)
 }
 
+// CachedIs compares what Cached returns. It reads page by page, which copies nothing.
+func (l Logs) CachedIs(group string, b ha.BrokerID, off ha.LogOffset, want []byte) bool {
+	for len(want) > 0 {
+		n := min(len(want), l.restOfPage(off))
+		if !bytes.Equal(l.Cached(group, b, off, n), want[:n]) {
+			return false
+		}
+		off, want = off+ha.LogOffset(n), want[n:]
+	}
+	return true
+}
+
+// AppendCached appends what Cached returns to a buffer. It appends nothing if a part is missing.
+func (l Logs) AppendCached(buffer []byte, group string, b ha.BrokerID, off ha.LogOffset, n int) []byte {
+	out := buffer
+	for end := off + ha.LogOffset(n); off < end; {
+		piece := l.Cached(group, b, off, min(int(end-off), l.restOfPage(off)))
+		if len(piece) == 0 {
+			return buffer
+		}
+		off, out = off+ha.LogOffset(len(piece)), append(out, piece...)
+	}
+	return out
+}
+
+func (l Logs) restOfPage(off ha.LogOffset) int {
+	return vfs.PageSize - int(int64(off)%l.setup.SegmentBytes%vfs.PageSize)
+}
+
 // DurableIs compares what Durable returns.
 func (l Logs) DurableIs(group string, b ha.BrokerID, off ha.LogOffset, want []byte) bool {
 	if disk := l.seat(group, b).disk; disk != nil && disk.Sound() {

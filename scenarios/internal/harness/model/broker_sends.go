@@ -2,6 +2,7 @@ package model
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"encoding/binary"
 	"slices"
@@ -71,7 +72,7 @@ func allowsSend(x *Exchange) {
 	if h.Batch {
 		s.messages = splitBatch(x.Request.Body)
 	}
-	s.timer = slices.ContainsFunc(timerProperties, func(name string) bool { return s.property(name) != "" })
+	s.timer = strings.Contains(h.Properties, "TIMER_") && slices.ContainsFunc(timerProperties, func(name string) bool { return s.property(name) != "" })
 	s.level, s.half = s.property(storage.PropDelay) != "", s.property("TRAN_MSG") == "true"
 	x.writesAsMaster()
 	s.refusesTarget()
@@ -114,14 +115,8 @@ func (s *send) refusesMessage() {
 	for _, m := range s.messages {
 		illegal = illegal || len(m.body) == 0 || len(m.body) > o.MaxMessageSize
 	}
-	var seconds int64
-	for _, name := range append([]string{storage.PropDelay}, timerProperties...) {
-		n, err := strconv.ParseInt(s.property(name), 10, 64)
-		illegal = illegal || s.property(name) != "" && err != nil
-		if name == timerProperties[0] {
-			seconds = n
-		}
-	}
+	seconds, numeric := s.delay()
+	illegal = illegal || !numeric
 	large := int64(len(s.Request.Body)) > min(int64(o.MaxMessageSize), s.setup.SegmentBytes/2)
 	s.RefusesIf(Known(illegal || seconds > o.TimerMaxDelaySec).Or(Maybe(large || s.guarded())), wire.CodeMessageIllegal, "the message is illegal")
 	flag := s.SysFlag & storage.FlagTransactionMask
@@ -131,6 +126,22 @@ func (s *send) refusesMessage() {
 	// Flow control looks at waits, and at the sends that a broker holds.
 	crowded := s.broker.limited || s.setup.LoadPercent > 0 || s.guarded() || time.Duration(s.Answered-s.Asked) > 100*time.Millisecond
 	s.RefusesIf(Maybe(crowded), wire.CodeServiceNotAvailable, "")
+}
+
+// delay returns the delay in seconds that a send asks for, and whether all its properties of time are numbers.
+func (s *send) delay() (seconds int64, numeric bool) {
+	if !s.timer && !s.level {
+		return 0, true
+	}
+	numeric = true
+	for _, name := range append([]string{storage.PropDelay}, timerProperties...) {
+		n, err := strconv.ParseInt(cmp.Or(s.property(name), "0"), 10, 64)
+		numeric = numeric && err == nil
+		if name == timerProperties[0] {
+			seconds = n
+		}
+	}
+	return seconds, numeric
 }
 
 // stored compares the answer and the request with the records that the answer names.

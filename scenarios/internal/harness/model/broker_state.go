@@ -345,12 +345,12 @@ func (x *Exchange) writes() {
 	o := x.options()
 	timedOut := time.Duration(x.Answered-x.Asked) >= min(o.SlaveTimeout, o.SyncFlushTimeout)*9/10
 	unable := Maybe(x.epoch == 0 || !x.writable || timedOut || x.truth.Troubled(x.name, x.Asked))
-	for _, code := range []int32{wire.CodeSystemError, wire.CodeFlushSlaveTimeout, wire.CodeFlushDiskTimeout} {
+	switch code := x.Answer.Head.Code; code {
+	case wire.CodeSystemError, wire.CodeFlushSlaveTimeout, wire.CodeFlushDiskTimeout:
 		x.RefusesIf(unable, code, "")
-	}
-	// These promise that nothing was done. A master also gives them while a slow peer holds its log up.
-	for _, code := range []int32{wire.CodeSystemBusy, wire.CodeServiceNotAvailable, wire.CodeSlaveNotAvailable} {
-		x.RefusesIf(unable.Or(Maybe(!x.AllCalm(x.Asked))), code, "")
+	case wire.CodeSystemBusy, wire.CodeServiceNotAvailable, wire.CodeSlaveNotAvailable:
+		// These promise that nothing was done. A master also gives them while a slow peer holds its log up.
+		x.RefusesIf(Maybe(unable.Ever || !x.AllCalm(x.Asked)), code, "")
 	}
 }
 

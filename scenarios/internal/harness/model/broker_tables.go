@@ -131,7 +131,11 @@ func (x *Exchange) topic(name string) (all []*wire.TopicConfig) {
 			continue
 		}
 		for _, o := range x.settings() {
-			all = append(all, configuredTopics(o)[name])
+			configured := x.broker.configured
+			if o != x.broker.o {
+				configured = configuredTopics(o)
+			}
+			all = append(all, configured[name])
 		}
 	}
 	return all

@@ -28,11 +28,12 @@ type Model struct {
 	promises *promise.Watch
 	fail     func(judge, name, format string, args ...any)
 
-	processes map[string]*process // by node; nil for a node that is no server
-	arrivals  int                 // the last Exchange.Number
-	doubted   []*Exchange         // see Exchange.doubt
-	nextSweep int64
-	found     map[string]int // findings by name and request
+	serverNodes []string
+	processes   map[string]*process // by node; nil for a node that is no server
+	arrivals    int                 // the last Exchange.Number
+	doubted     []*Exchange         // see Exchange.doubt
+	nextSweep   int64
+	found       map[string]int // findings by name and request
 	beyondBrokers
 
 	seed     uint64
@@ -74,7 +75,7 @@ func Start(
 ) func(rnd *prng.Source, healing bool) (addr string, requests []wire.Frame) {
 	m := &Model{
 		world: w, setup: s, judge: j, truth: judge.Written(t), promises: promises, fail: fail,
-		processes: map[string]*process{}, found: map[string]int{}, beyondBrokers: newBeyondBrokers(s),
+		serverNodes: s.Servers(), processes: map[string]*process{}, found: map[string]int{}, beyondBrokers: newBeyondBrokers(s),
 		seed: seed, readings: map[subscription]*reading{}, commits: map[groupQueue][]commit{},
 		decoded: map[string]any{}, defaultGroups: map[string]*wire.SubscriptionGroupConfig{},
 	}
@@ -292,7 +293,7 @@ func (m *Model) Calm(name string, since int64) bool {
 
 // AllCalm reports whether every server has run, and been calm, since an instant.
 func (m *Model) AllCalm(since int64) bool {
-	return !slices.ContainsFunc(m.setup.Servers(), func(name string) bool {
+	return !slices.ContainsFunc(m.serverNodes, func(name string) bool {
 		p := m.processes[name]
 		return p == nil || p.started > faultmodel.Lately(since) || !m.Calm(name, since)
 	})

@@ -1,7 +1,6 @@
 package promise
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/binary"
 	"slices"
@@ -47,7 +46,7 @@ type Record struct {
 // refresh reads what is new on the disk. If a checkpoint contradicts the records before it, differs says how.
 func (l *Log) refresh(t judge.Logs, name string, cache *rowCache) (differs string) {
 	group, id := setup.GroupOf(name), t.ID(name)
-	if len(l.lastBytes) == 0 || l.id != id || !bytes.Equal(l.lastBytes, t.Cached(group, id, l.last, len(l.lastBytes))) {
+	if len(l.lastBytes) == 0 || l.id != id || !t.CachedIs(group, id, l.last, l.lastBytes) {
 		first := t.MinOffset(group, id)
 		*l = Log{
 			truth: t, group: group, id: id, first: first, end: first,
@@ -83,7 +82,7 @@ func (l *Log) refresh(t judge.Logs, name string, cache *rowCache) (differs strin
 		}
 	})
 	if last >= 0 {
-		l.last, l.lastBytes = last, append(l.lastBytes[:0], t.Cached(group, id, last, int(l.end-last))...)
+		l.last, l.lastBytes = last, t.AppendCached(l.lastBytes[:0], group, id, last, int(l.end-last))
 	}
 	return differs
 }
