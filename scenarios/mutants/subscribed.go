@@ -101,6 +101,10 @@ var _ = add(
 		Why:  "a group that began during an outage skips what was sent until it has found the new master",
 		File: positionPart + "lateclients.go",
 		Old:  "return min(visible, max(first, p.ends[k]))", New: "return visible",
+		Edits: []Edit{{
+			File: positionPart + "lateclients.go",
+			Old:  "return min(t.log.Confirm(), t.promoted.log)", New: "return t.log.Confirm()",
+		}},
 		Plan: "group-starts-during-an-outage", Scope: "position-late",
 	},
 	Mutant{
