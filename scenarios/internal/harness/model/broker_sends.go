@@ -103,6 +103,11 @@ func (s *send) refusesTarget() {
 		// It may have keys in another broker group, or meet maxTopics.
 		s.RefusesIf(Maybe(s.setup.Groups > 1 || s.broker.limited), wire.CodeTopicNotExist, "")
 	}
+	// After a fault, a send with a key may arrive behind its producer's later ones. Storing it would break their order.
+	if s.Answer.Head.Code == wire.CodeSystemError && s.judge.FirstFault != 0 {
+		keyed := Holds(topic, func(t *wire.TopicConfig) bool { return t != nil && (t.Order || t.TakesMessageGroups()) })
+		s.RefusesIf(Maybe(keyed.Ever), wire.CodeSystemError, "")
+	}
 	beyond := Holds(topic, func(t *wire.TopicConfig) bool {
 		return t != nil && (s.QueueID >= allQueues(t) || s.QueueID < 0 && t.WriteQueueNums == 0)
 	})
