@@ -48,10 +48,10 @@ var _ = add(
 		Drills: firstPullDrills, Scope: "position-pull-vip",
 	},
 	Mutant{
-		Name: "application-is-told-the-true-end", Rule: "Q7",
+		Name: "application-is-told-no-offset", Rule: "Q7",
 		Why:  "an application that asks for its offset and for the end by itself skips what was sent between two runs",
-		File: positionPart + "ownposition.go",
-		Old:  "begins := (first || r.lowestPull.known) && ", New: "begins := c.Reader.Version > 0 && first && ",
+		File: positionPart + "query.go",
+		Old:  "c.mayBeApplication() && t.hasPulledStart(k)", New: "false",
 		Drills: firstPullDrills,
 	},
 	Mutant{

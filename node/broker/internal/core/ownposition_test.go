@@ -75,35 +75,16 @@ func TestRunningPullConsumerIsToldItsTrueLag(t *testing.T) {
 	}
 }
 
-// It makes the same requests as a lag monitor, and may heed no move.
-func TestAnApplicationThatAsksByItselfIsToldTheStartOnce(t *testing.T) {
+func TestAnApplicationThatAsksByItselfIsToldTheTrueEnd(t *testing.T) {
 	for name, subscriptions := range map[string][]wire.SubscriptionData{"assign": nil, "DefaultMQPullConsumer": {sub("T", "*", 0)}} {
 		m := newSecondRunBench(t).join(3, "*", polls)
 		m.leave()
 		m.data.Subscriptions = subscriptions
 		m.h.ok(m.beat())
-		if ends := m.ask(wire.ReqQueryConsumerOffset, wire.ReqGetMaxOffset, wire.ReqQueryConsumerOffset, wire.ReqGetMaxOffset); ends != "3 5" {
-			t.Errorf("%s: it is told the ends %s, want 3 5", name, ends)
+		if end := m.ask(wire.ReqQueryConsumerOffset, wire.ReqGetMaxOffset); end != "5" {
+			t.Errorf("%s: it is told the end %s, want 5", name, end)
 		}
 	}
-}
-
-func TestAnApplicationThatAsksBeforeEachPullSkipsNothing(t *testing.T) {
-	h := newAgedBench(t)
-	h.join(2, "*", polls).leave()
-	m := &stockMember{h: h, session: 3} // before its heartbeat
-	polls(&m.data)
-	for _, sent := range []string{"", "", "a4 a5"} {
-		h.sendTagged(sent)
-		if end := m.ask(wire.ReqQueryConsumerOffset, wire.ReqGetMaxOffset); end != "3" {
-			t.Fatalf("after %q it is told the end %s, want 3", sent, end)
-		}
-		if sent == "" {
-			h.want(m.pull(3, 0), wire.CodePullNotFound, "")
-		}
-	}
-	m.offset = 3
-	m.read("a4 a5")
 }
 
 func TestPullConsumerIsSentBackUntilItFollows(t *testing.T) {
@@ -150,4 +131,33 @@ func TestLowestPullBeforeTheFirstHeartbeatIsTheStart(t *testing.T) {
 	h.join(2, "*", polls)
 	h.failOver()
 	h.join(3, "*").wantQuery(2)
+}
+
+func TestAnApplicationIsToldWhereItHasFirstPulled(t *testing.T) {
+	for name, subscriptions := range map[string][]wire.SubscriptionData{"assign": nil, "DefaultMQPullConsumer": {sub("T", "*", 0)}} {
+		for _, pullsFirst := range []bool{false, true} {
+			h := newAgedBench(t)
+			m := &stockMember{h: h, session: 2, id: name}
+			m.data = wire.ConsumerData{GroupName: "G", ConsumeType: wire.ConsumeActively, MessageModel: wire.ModelClustering,
+				ConsumeFromWhere: wire.ConsumeFromLast, Subscriptions: subscriptions}
+			if pullsFirst {
+				m.pull(3, 0)
+				h.ok(m.beat())
+			} else {
+				h.ok(m.beat())
+				m.wantQuery(-1) // It may choose the first offset.
+				m.pull(3, 0)
+			}
+			m.leave()
+			h.sendTagged("a4 a5")
+			h.failOver()
+			m.session = 3
+			m.wantQuery(3)
+			h.ok(m.beat())
+			m.wantQuery(3)
+			if end := m.ask(wire.ReqGetMaxOffset); end != "5" {
+				t.Errorf("%s: it is told the end %s, want 5", name, end)
+			}
+		}
+	}
 }

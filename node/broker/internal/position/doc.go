@@ -34,7 +34,8 @@
 // (filters.go). A group's start is fixed once (starts.go), so that a member which gains a queue later
 // begins there too. It is no later than the start in the topic's other broker groups, which package peerstarts finds.
 // A new master also allows for groups that began while it was away (lateclients.go). A consumer that may have its own
-// idea is not told the start as its offset. It begins there if it chooses the end (ownposition.go, sidechoices.go). A broadcaster has a start
+// idea is not told the start as its offset. It begins there if it chooses the end (ownposition.go, sidechoices.go).
+// An application that asks by itself has a start only where it has pulled (applications.go). A broadcaster has a start
 // of its own, which its first heartbeat or its offsets in other queues show (broadcasters.go).
 //
 // # Several filters (Q8)

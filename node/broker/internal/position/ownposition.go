@@ -1,16 +1,14 @@
 package position
 
 import (
-	"cmp"
-
 	"lockstep/node"
 	"lockstep/node/broker/internal/metadata"
 )
 
 // Only a push consumer's heartbeat says where it wants to begin. That of a pull consumer always says "at the end". So any
 // other consumer is told that its group has no offset, and chooses by itself. If it asks for the queue's end straight after
-// that, it is told the group's start (Q7). That request names no group, and a seek compares its target with the answer. So any
-// other request for the end gets the truth. A consumer that then begins there is sent back at its first pull.
+// that, it is told the group's start (Q7). That request names no group, and a seek compares its target with the answer. So it
+// gets the truth unless the broker is sure who asks. A consumer that then begins there is sent back at its first pull.
 
 // choice is what a connection has asked about a queue since its last pull there.
 type choice uint8
@@ -31,29 +29,26 @@ func ofAnyGroup(topic string, queue int32) metadata.GroupQueue {
 	return metadata.GroupQueue{Topic: topic, Queue: queue}
 }
 
-// toldNoOffset follows that answer to a consumer's query. Only the first one begins a choice, because the consumer may have
-// given up a query that is answered later.
+// toldNoOffset follows that answer to a consumer's query. Only the first one counts, because the consumer may have given up
+// a query that is answered later.
 func (t *Tracker) toldNoOffset(s node.SessionID, c *Consumer, k metadata.GroupQueue) {
 	if !c.Registered {
 		t.sideChoices.toldNoOffset(t.now(), s, k)
 	}
-	r, next := t.records.get(s, k), t.records.get(s, ofAnyGroup(k.Topic, k.Queue))
-	first := !r.toldNoneAt.known && t.records.counts.toldNone < maxFirstPulls
-	if first {
-		r.toldNoneAt = some(t.broker.Bounds(k.Topic, k.Queue).Visible)
-		t.records.set(s, k, r)
-	}
-	if next.choice == sought {
+	r := t.records.get(s, k)
+	if r.toldNoneAt.known || t.records.counts.toldNone >= maxFirstPulls {
 		return
 	}
-	if first {
-		next = record{choice: undecided}
+	r.toldNoneAt = some(t.broker.Bounds(k.Topic, k.Queue).Visible)
+	t.records.set(s, k, r)
+	if t.records.get(s, ofAnyGroup(k.Topic, k.Queue)).choice == sought {
+		return
 	}
-	// An application may ask before each pull, and heed no move. One that never pulls is a monitor, and one that has read
-	// on asks for its lag.
-	begins := (first || r.lowestPull.known) && !r.readOn
-	if start := t.startFor(c, k); start != metadata.NoOffset && begins && !t.members.SeveralGroupsOn(s) {
-		next.choice = cmp.Or(next.choice, undecided)
+	next := record{choice: undecided}
+	// Only a subscription with a version is a client's own, which then asks by itself. With DefaultMQPullConsumer or assign(),
+	// or after a first pull, it is the application that asks, perhaps for its lag or to seek.
+	byClient := c.Reader.Version > 0 && !r.lowestPull.known && !t.members.SeveralGroupsOn(s)
+	if start := t.startFor(c, k); start != metadata.NoOffset && byClient {
 		next.nextEnd = some(start)
 	}
 	t.records.setChoice(s, k.Topic, k.Queue, next)

@@ -126,8 +126,8 @@ func (t *Tracker) checkBeginning(p *Pull, a *Arrival, severalFilters bool) Verdi
 		e.setFixedStart(t.startFor(c, k))
 	}
 	v := decide(gainedQueue, e).verdict(e)
-	if v.Action == Pass && e.lowestPull != metadata.NoOffset && p.Offset > e.lowestPull {
-		t.records.noteReadOn(p.Session, k)
+	if (v.Action == Pass || v.Action == Rewind) && atMaster && c.isApplication() && c.FromLast && e.lowestPull != metadata.NoOffset {
+		t.startAtPull(k, e.lowestPull)
 	}
 	if v.Action == Pass && atMaster && (c.Registered || early) && e.lowestPull != metadata.NoOffset {
 		t.lowerStart(k, e.lowestPull)

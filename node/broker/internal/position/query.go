@@ -19,8 +19,8 @@ type Query struct {
 
 // Query says where a consumer begins. A group without an offset begins at the first message of a queue that is empty or
 // young: all of it is still stored, and its first message is near the log's end. Beginning at the end would skip what
-// arrives between this answer and the first pull. In an old queue a push consumer is told its group's start. Any other consumer
-// decides by itself (ownposition.go).
+// arrives between this answer and the first pull. In an old queue a push consumer is told its group's start, and an application
+// where it has first pulled (applications.go). Any other consumer decides by itself (ownposition.go).
 func (t *Tracker) Query(q *Query) Verdict {
 	k := q.Queue
 	stored := t.storedOffset(k)
@@ -70,7 +70,7 @@ func (t *Tracker) answerQuery(q *Query, young bool) Verdict {
 		return Verdict{Action: Await}
 	}
 	e := evidence{stored: t.storedOffset(k), young: young, first: t.broker.Bounds(k.Topic, k.Queue).First}
-	if c.Pushes {
+	if c.Pushes || c.mayBeApplication() && t.hasPulledStart(k) {
 		e.setFixedStart(t.startFor(&c, k))
 	}
 	if m := t.marksFor(t.OriginOf(q.Session, q.Named, keyOf(k)), k, metadata.NoOffset); m != nil {

@@ -23,8 +23,6 @@ type record struct {
 	trusted bool
 	// lowestPull is the lowest offset that it has pulled while its consumer or its group had no offset (Q7, Q9).
 	lowestPull optionalOffset
-	// readOn says that a higher pull than that one has passed.
-	readOn bool
 	// toldNoneAt is the queue's visible end when it was told that the group has no offset. It lasts until it has begun (Q7).
 	toldNoneAt optionalOffset
 	// steadySince is when it has last begun at its group's position, or 0 (Q11).
@@ -34,7 +32,7 @@ type record struct {
 	// The next three are only in the records of ofAnyGroup, which hold nothing else.
 	choice  choice
 	toldEnd int64          // with askedForEnd
-	nextEnd optionalOffset // the answer if its next request asks for the end
+	nextEnd optionalOffset // with undecided: the answer if its next request asks for the end
 	// reset is the target of a reset that a broadcasting consumer has yet to follow (M11).
 	reset optionalOffset
 }
@@ -134,16 +132,9 @@ func (rs *records) notePull(s node.SessionID, k metadata.GroupQueue, offset int6
 	return offset
 }
 
-func (rs *records) noteReadOn(s node.SessionID, k metadata.GroupQueue) {
-	if r := rs.get(s, k); !r.readOn {
-		r.readOn = true
-		rs.set(s, k, r)
-	}
-}
-
 func (rs *records) forgetPulls(s node.SessionID, k metadata.GroupQueue) {
 	if r := rs.get(s, k); r.lowestPull.known {
-		r.lowestPull, r.readOn = optionalOffset{}, false
+		r.lowestPull = optionalOffset{}
 		rs.set(s, k, r)
 	}
 }

@@ -122,7 +122,7 @@ func (t *Tracker) awaitsSearch(k metadata.GroupQueue) bool {
 // awaitsStart reports that a request has to wait, because its consumer may begin at the end of a queue without a position.
 func (t *Tracker) awaitsStart(c *Consumer, k metadata.GroupQueue, ofMember bool) bool {
 	key := keyOf(k)
-	if !c.FromLast || c.Broadcasts || t.isFixed(key) || !t.lacksPosition(key, k.Queue) {
+	if !c.FromLast || c.Broadcasts || c.isApplication() || t.isFixed(key) || !t.lacksPosition(key, k.Queue) {
 		return false
 	}
 	open := t.needStart(key, ofMember)
@@ -151,8 +151,12 @@ func (t *Tracker) lowerStart(k metadata.GroupQueue, offset int64) {
 		s.Offsets[k.Queue] = offset
 	}
 	if t.storedOffset(k) == metadata.NoOffset && offset < t.tables.LatestStart(key, k.Queue) {
-		q := t.tables.Subscription(key).Queue(k.Queue)
-		q.Start, q.HasStart = offset, true
-		t.tables.SetQueueState(key, k.Queue, q)
+		t.setStart(k, offset)
 	}
+}
+
+func (t *Tracker) setStart(k metadata.GroupQueue, offset int64) {
+	q := t.tables.Subscription(keyOf(k)).Queue(k.Queue)
+	q.Start, q.HasStart = offset, true
+	t.tables.SetQueueState(keyOf(k), k.Queue, q)
 }

@@ -35,7 +35,7 @@ func (t *Tracker) Subscribe(k metadata.OffsetKey, c *Consumer) (v Subscribed) {
 	if sub == nil { // there was no room
 		return v
 	}
-	if sub.Started == 0 && c.FromLast && !c.Pops {
+	if sub.Started == 0 && c.FromLast && !c.Pops && !c.isApplication() {
 		v.Open = t.needStart(k, true)
 		v.FixedQueues = int(t.queuesOf(k))
 	}
@@ -53,9 +53,14 @@ func (t *Tracker) Subscribe(k metadata.OffsetKey, c *Consumer) (v Subscribed) {
 // looked like a tool's. Now the lowest of them may fix or lower the group's start.
 func (t *Tracker) Joined(s node.SessionID, group string, fromLast bool) {
 	for _, k := range t.records.pulledQueues(s, group) {
-		if _, exists := t.tables.Topic(k.Topic); exists && fromLast {
+		c, lowest := t.members.ConsumerOn(s, keyOf(k)), t.records.get(s, k).lowestPull.offset
+		switch _, exists := t.tables.Topic(k.Topic); {
+		case !exists || !fromLast:
+		case c.isApplication():
+			t.startAtPull(k, lowest)
+		default:
 			t.needStart(keyOf(k), true)
 		}
-		t.lowerStart(k, t.records.get(s, k).lowestPull.offset)
+		t.lowerStart(k, lowest)
 	}
 }

@@ -293,10 +293,6 @@ func (s *subscribedStepper) takeQueue(i int8) {
 	if s.sideChannel {
 		begin(w.master.query(tool, modelConsumer{polls: m.polls}))
 	}
-	if s.sideChannel && m.polls { // Its first answer is lost.
-		w.master.query(tool, modelConsumer{polls: true})
-		begin(w.master.query(tool, modelConsumer{polls: true}))
-	}
 	if s.failedQuery && !m.goClient { // That client leaves the queue to its next rebalance.
 		w.master.serve(request{kind: endRequest, connection: i})
 		m.holds, m.position, m.progress = true, w.master.end, none

@@ -45,7 +45,7 @@ var firstPull = steps.Fixed(steps.Scripted(25*time.Second, firstPullScript, harn
 	Economy: harness.Frugal,
 	Story: "In the variants reverted-*, all brokers restart, and a consumer returns with an offset that this log had not reached, " +
 		"as after a revert to a snapshot. In seek, it has chosen that offset, and in restarted-broadcaster it has reached it on an earlier connection. " +
-		"In vip-channel, a pull consumer asks for the end twice on a second connection. In application-asks, it asks before its heartbeat, and heeds no move. " +
+		"In vip-channel, a pull consumer asks for the end on a second connection. In application-asks, it returns after a run without a commit, and heeds no move. " +
 		"In new-go-filter, the first pull of a Go consumer with a new filter overtakes its heartbeat.",
 	Variants: []harness.Variant{revertedPush, revertedPull, revertedBroadcaster, seeksAfterRestart, vipChannel, newGoFilter, broadcasterRestarts, applicationAsks},
 	Pin:      func(*prng.Source, *harness.Setup) {},
@@ -84,12 +84,12 @@ func firstPullScript(r *harness.Run, _ time.Duration) {
 	}
 	switch {
 	case r.Setup.Is(vipChannel):
-		s = append(s, c.ask(own, c.heartbeat("new")), c.send("B"), c.send("A"), c.ask(other, query), c.ask(other, end),
-			c.ask(other, query), c.ask(other, end), c.send("A"), pullAt(3))
+		s = append(s, c.ask(own, c.heartbeat("new")), c.send("B"), c.send("A"), c.ask(other, query), c.ask(other, end), c.send("A"), pullAt(3))
 	case r.Setup.Is(applicationAsks):
-		s = append(s, c.ask(other, c.heartbeat("old")), c.send("B"), c.send("A"), c.ask(own, query), func(func()) {
-			askUntilDone(r, "@master/a", end, c.beginAtToldEnd)
-		})
+		firstRun := &wire.PullRequest{ConsumerGroup: consumerGroup, Topic: firstPullTopic, QueueOffset: 1, MaxMsgNums: 1,
+			SysFlag: wire.PullSubscription, Subscription: "*"}
+		s = append(s, c.ask(other, c.heartbeat("old")), c.send("B"), c.ask(other, wire.NewRequest(wire.ReqPull, 0, firstRun, nil)),
+			c.send("A"), func(func()) { c.beginAsApplication(query, end) })
 	case r.Setup.Is(newGoFilter):
 		c.client, c.tags = wire.Go, "A"
 		old := c.heartbeat("old")
@@ -151,6 +151,9 @@ func (c *firstPuller) heartbeat(id string) wire.Frame {
 	if c.polls {
 		d.ConsumeType = wire.ConsumeActively
 	}
+	if c.r.Setup.Is(vipChannel) { // a lite pull consumer that has subscribed
+		d.Subscriptions[0].SubVersion = 1
+	}
 	if c.r.Setup.Is(revertedBroadcaster, broadcasterRestarts) {
 		d.MessageModel = wire.ModelBroadcasting
 	}
@@ -180,13 +183,15 @@ func (c *firstPuller) pull(offset int64) {
 	})
 }
 
-// beginAtToldEnd stands for an application that takes no other offset than this answer.
-func (c *firstPuller) beginAtToldEnd(answer *wire.Frame) {
-	var told wire.OffsetResponse
-	if answer.Header(&told) == nil && told.Offset != c.owed {
-		c.got = told.Offset
-		c.r.Mark(gotMessage)
-		return
-	}
-	c.pull(told.Offset)
+// beginAsApplication takes its group's offset, or else the queue's end, and heeds no move.
+func (c *firstPuller) beginAsApplication(query, end wire.Frame) {
+	askUntilDone(c.r, "@master/a", query, func(answer *wire.Frame) {
+		var told wire.OffsetResponse
+		if answer.Head.Code != wire.CodeSuccess {
+			c.beginAsApplication(end, end)
+		} else if answer.Header(&told) == nil {
+			c.got = told.Offset
+			c.r.Mark(gotMessage)
+		}
+	})
 }

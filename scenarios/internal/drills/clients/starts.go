@@ -150,6 +150,7 @@ func (g *lateGroup) heartbeat() wire.Frame {
 		ConsumeFromWhere: wire.ConsumeFromLast, Subscriptions: []wire.SubscriptionData{{Topic: startedTopic, SubString: "*"}}}
 	if g.polls {
 		d.ConsumeType = wire.ConsumeActively
+		d.Subscriptions[0].SubVersion = 1 // a lite pull consumer that has subscribed
 	}
 	if g.broadcasts {
 		d.MessageModel = wire.ModelBroadcasting

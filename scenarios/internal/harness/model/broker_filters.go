@@ -88,6 +88,8 @@ type reading struct {
 	filters []string // each kind and expression, with a blank between them
 	reset   bool
 	pops    bool
+	// asks says that a consumer has pulled with its own subscription. Such a pull can fix the start that offset queries tell.
+	asks bool
 }
 
 func (m *Model) reading(group, topic string) *reading {

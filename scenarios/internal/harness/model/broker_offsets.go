@@ -123,7 +123,8 @@ func allowsOffsetQuery(x *Exchange, h *wire.QueryOffsetRequest) {
 	case stored.has(got.Offset) && got.Offset >= 0:
 	case !unset.Ever:
 		x.Within("the offset of the filter", got.Offset, Span{0, max(slices.Max(stored.values), q.stored.Most)})
-	case slices.ContainsFunc(members, pushes) || x.Request.Member() != nil || absent(x.topic(h.Topic)).Ever || h.Topic != setup.Topic:
+	case slices.ContainsFunc(members, pushes) || x.Request.Member() != nil || absent(x.topic(h.Topic)).Ever || h.Topic != setup.Topic,
+		x.reading(h.ConsumerGroup, h.Topic).asks:
 		x.Within("the group's start", got.Offset, Span{0, q.stored.Most})
 	default:
 		x.Within("the start of the queue", got.Offset, q.start)
