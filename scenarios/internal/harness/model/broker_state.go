@@ -292,6 +292,10 @@ func (x *Exchange) relays(heard *wire.Frame) bool {
 	if x.Answer.Head.Remark == wire.RemarkOffsetWasReset && !x.Request.Head.Sealed { // stock clients get RocketMQ's answer
 		return strings.HasPrefix(heard.Head.Remark, wire.RemarkOffsetWasReset) && x.Answer.Head.Code == wire.CodeSuccess
 	}
+	if x.Request.Head.Code == wire.ReqHeartbeat { // a broker forwards with the proxy's relay
+		heard = keep(heard)
+		asksForSubscriptions(x, heard)
+	}
 	if heard.PullOK != nil && x.Answer.PullOK != nil {
 		heard = new(*heard)
 		heard.PullOK = new(*heard.PullOK)

@@ -170,7 +170,7 @@ func rewritesStoreHost(x *Exchange, f *wire.Frame) {
 	}
 }
 
-// asksForSubscriptions lets a proxy ask for the full form of a heartbeat, which it needs for a replay.
+// asksForSubscriptions lets a relay ask for the full form of a heartbeat, which it needs for a replay.
 func asksForSubscriptions(x *Exchange, f *wire.Frame) {
 	full := wire.EncodeExt(wire.ClientHeartbeatResponse{HeartbeatV2: true, SubChange: true})
 	var h wire.HeartbeatData
