@@ -260,7 +260,9 @@ func (x *Exchange) alive(rec *controller.Record, m *controller.Member) Fact {
 	since := max(b.at, x.controller.ledFrom)
 	silent := x.Asked-since > int64(b.timeout+b.timeout/clockShare+time.Second) && x.Calm(x.name, since)
 	p := x.processes[name]
-	runs := p != nil && p.started < b.at && x.Calm(name, x.Asked) && x.Calm(x.name, x.Asked) && x.Answered-b.at < int64(b.timeout) && x.truth.Unscripted
+	// A restarted broker may speak long before it registers, for example while it repairs its log.
+	ofRegisteredLife := b.nonce != 0 && b.nonce == m.Nonce
+	runs := ofRegisteredLife && p != nil && p.started < b.at && x.Calm(name, x.Asked) && x.Calm(x.name, x.Asked) && x.Answered-b.at < int64(b.timeout) && x.truth.Unscripted
 	return Fact{Ever: !silent, Always: runs}
 }
 
