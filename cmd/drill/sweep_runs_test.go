@@ -75,7 +75,7 @@ func TestWithSelectsTheSeedsWhosePlanHasTheVerb(t *testing.T) {
 func TestWithRefusesWhatSelectsNothing(t *testing.T) {
 	for words, want := range map[string]string{
 		"--drill R --seeds 1..9 --with disk-lie":                   "disk-full, disk-lies,",
-		"--drill R --seeds 1..9 --with=":                           "workloads: application, assignment,",
+		"--drill R --seeds 1..9 --with=":                           "workloads: application, batches,",
 		"--drill R --seeds 1..9 --with fork-record,rot-everywhere": "no plan of seeds 1..9 has that",
 		"--drill R --seeds 1..99999999 --with locks":               "add --runs N",
 		"--drill R --runs 0":                                       "--runs 0",

@@ -375,8 +375,23 @@ func drawReset(d *Draw) wire.Frame {
 	case d.seed%resetShare == 0 && !d.Healing && d.Rnd.Chance(1, 3): // never forward, so they must still get every message
 		h.Group, h.Topic, h.Force = setup.Pick(d.Rnd, setup.WatchGroup, setup.RebalancingGroup), setup.Topic, false
 		h.Timestamp = d.time(d.log().Queue(promise.QueueKey{Topic: setup.Topic}))
+		if !d.hasEveryOffset(h.Group) { // A queue without an offset goes to that time, even forward.
+			h.Timestamp = 0
+		}
 	case d.Rnd.Chance(1, 3):
 		h.QueueID, h.Offset = &k.ID, new(d.offset(q)+int64(d.Rnd.Intn(2)))
 	}
 	return ask(wire.ReqResetOffset, h)
+}
+
+// hasEveryOffset reports that a group has committed in each queue of the drill's topic.
+func (d *Draw) hasEveryOffset(group string) bool {
+	for id := range int32(d.setup.Queues) {
+		_, end := d.log().Range()
+		values := d.log().Values(promise.QueueRow("offset", group, setup.Topic, id), end)
+		if len(values) == 0 || slices.Contains(values, "") {
+			return false
+		}
+	}
+	return true
 }

@@ -42,6 +42,7 @@ type brokerState struct {
 	// changes counts truncations and changes of role. changedAt is the time of the last.
 	changes   int
 	changedAt int64
+	demoted   bool // in this life
 	// writableSince is when it last began to take writes. It is math.MaxInt64 while it takes none.
 	writableSince int64
 	clients       clients
@@ -104,6 +105,7 @@ func (m *Model) seeBrokerEvent(p *process, e event.Event) {
 	case event.Serving, event.RoleApplied, event.Following, event.RebuildNeeded:
 		b.changes, b.changedAt = b.changes+1, e.At
 	case event.Demoted:
+		b.demoted = true
 		b.changes, b.changedAt = b.changes+1, e.At
 		b.writableSince = math.MaxInt64
 	case event.Writable:
@@ -354,7 +356,9 @@ func (x *Exchange) writes() {
 		x.RefusesIf(unable, code, "")
 	case wire.CodeSystemBusy, wire.CodeServiceNotAvailable, wire.CodeSlaveNotAvailable:
 		// These promise that nothing was done. A master also gives them while a slow peer holds its log up.
-		x.RefusesIf(Maybe(unable.Ever || !x.AllCalm(x.Asked)), code, "")
+		// Once it has been replaced, it refuses the sends of older connections, however late they come.
+		outdated := x.broker.demoted && code == wire.CodeServiceNotAvailable && wire.IsSend(x.Request.Head.Code)
+		x.RefusesIf(Maybe(unable.Ever || outdated || !x.AllCalm(x.Asked)), code, "")
 	}
 }
 
