@@ -10,7 +10,7 @@ var _ = add(
 		Name: "pull-consumer-is-told-the-start", Rule: "Q7",
 		Why:  "a lite pull group that has run once ignores CONSUME_FROM_FIRST_OFFSET",
 		File: positionPart + "query.go",
-		Old:  "if c.Pushes {", New: "if true {",
+		Old:  "if c.Pushes || ", New: "if true || ",
 		Drills: startDrills,
 	},
 	Mutant{

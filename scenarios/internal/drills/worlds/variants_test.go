@@ -66,7 +66,7 @@ func TestWorkloadsReachEveryPromise(t *testing.T) {
 
 func TestUnknownWorkloadIsRefused(t *testing.T) {
 	err := harness.Check(randomWorld, 1, []harness.Option{{Name: "workloads", Value: "locks,lokcs"}})
-	if err == nil || !strings.Contains(err.Error(), `no workload is called "lokcs"; there are application, assignment`) {
+	if err == nil || !strings.Contains(err.Error(), `no workload is called "lokcs"; there are application, batches`) {
 		t.Errorf("got %v", err)
 	}
 }
