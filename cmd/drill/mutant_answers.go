@@ -6,6 +6,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -21,7 +22,7 @@ func falsifyAnswers(cmd *cobra.Command, patterns []string, list bool, gate trial
 	if err = errors.Join(err, atLeast("jobs", gate.Jobs, 1), atLeast("seeds", gate.Worlds, 0), atLeast("tries", gate.Tries, 1)); err != nil {
 		return err
 	}
-	out := cmd.OutOrStdout()
+	out := new(strings.Builder)
 	var tried []*trial.Lie
 	free := map[string]int{}
 	for _, l := range chosen {
@@ -35,7 +36,8 @@ func falsifyAnswers(cmd *cobra.Command, patterns []string, list bool, gate trial
 		}
 	}
 	if list {
-		return nil
+		_, err := io.WriteString(cmd.OutOrStdout(), out.String())
+		return err
 	}
 	ctx, stop := untilSignal(cmd)
 	defer stop()
@@ -56,13 +58,16 @@ func falsifyAnswers(cmd *cobra.Command, patterns []string, list bool, gate trial
 	}
 	fmt.Fprintf(out, "\n%d lies: %d noticed, %d free, %d unnoticed, %d that no world could tell; %d runs, %.0f CPU s\n",
 		len(chosen), noticed, len(chosen)-len(tried), len(tried)-noticed-untold, untold, gate.Runs, childrenCPU().Seconds())
+	if _, err := io.WriteString(cmd.OutOrStdout(), out.String()); err != nil {
+		return err
+	}
 	if noticed < len(tried) || len(gate.Misfits) > 0 {
 		return errFailed
 	}
 	return nil
 }
 
-func printLies(out io.Writer, tried []*trial.Lie) (noticed, untold int) {
+func printLies(out *strings.Builder, tried []*trial.Lie) (noticed, untold int) {
 	for _, l := range tried {
 		verdict := fmt.Sprintf("UNNOTICED in %v", l.Runs)
 		switch {

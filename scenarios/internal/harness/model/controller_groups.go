@@ -66,7 +66,7 @@ func allowsBrokerHeartbeat(x *Exchange) {
 		x.Wrong("exactly the leader advises")
 	}
 	from := uint64(0)
-	if got.LeaseGrant.Granted() {
+	if got.Granted() {
 		from = x.committed
 		if got.Generation <= x.controller.generation {
 			x.Wrong("the lease's generation must be above %d", x.controller.generation)
@@ -105,7 +105,7 @@ func (x *Exchange) allowsLease(rec *controller.Record, h *wire.BrokerHeartbeat, 
 // allowsAdvice demands a cause for each order that a heartbeat's answer gives.
 func (x *Exchange) allowsAdvice(rec *controller.Record, id ha.BrokerID, got *wire.HeartbeatResponse) {
 	needs := func(given bool, what string, cause bool) {
-		if given && !(cause && x.leading().Ever) {
+		if given && (!cause || !x.leading().Ever) {
 			x.Wrong("nothing explains %s", what)
 		}
 	}
