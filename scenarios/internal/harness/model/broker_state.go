@@ -353,7 +353,8 @@ func (x *Exchange) writes() {
 	unable := Maybe(x.epoch == 0 || !x.writable || timedOut || x.truth.Troubled(x.name, x.Asked))
 	switch code := x.Answer.Head.Code; code {
 	case wire.CodeSystemError, wire.CodeFlushSlaveTimeout, wire.CodeFlushDiskTimeout:
-		x.RefusesIf(unable, code, "")
+		overloaded := x.Answer.Head.Remark == wire.RemarkStillWaits && !x.AllCalm(x.Asked) // it stands for CodeSystemBusy
+		x.RefusesIf(unable.Or(Maybe(overloaded)), code, "")
 	case wire.CodeSystemBusy, wire.CodeServiceNotAvailable, wire.CodeSlaveNotAvailable:
 		// These promise that nothing was done. A master also gives them while a slow peer holds its log up.
 		// Once it has been replaced, it refuses the sends of older connections, however late they come.
