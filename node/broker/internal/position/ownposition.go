@@ -5,8 +5,8 @@ import (
 	"lockstep/node/broker/internal/metadata"
 )
 
-// Only a push consumer's heartbeat says where it wants to begin. That of a pull consumer always says "at the end". So any
-// other consumer is told that its group has no offset, and chooses by itself. If it asks for the queue's end straight after
+// Only a push consumer's heartbeat says where it wants to begin. That of a pull consumer always says "at the end". So a
+// subscribed one is told that its group has no offset, and chooses by itself. If it asks for the queue's end straight after
 // that, it is told the group's start (Q7). That request names no group, and a seek compares its target with the answer. So it
 // gets the truth unless the broker is sure who asks. A consumer that then begins there is sent back at its first pull.
 
