@@ -82,7 +82,8 @@ func TestStartCostsOneEntryForAnyNumberOfQueues(t *testing.T) {
 	}
 }
 
-func TestQueryWaitsUntilTheStartIsLocated(t *testing.T) {
+// queryDuringSearch asks a restarted broker whose disk does not answer the search for the start.
+func queryDuringSearch(t *testing.T) (*bench, wire.Frame) {
 	h := newStartedBench(t, feature.StartByLogOffset)
 	h.reopen(time.Second)
 	h.stuck = true
@@ -90,6 +91,11 @@ func TestQueryWaitsUntilTheStartIsLocated(t *testing.T) {
 	query := h.request(wire.ReqQueryConsumerOffset, &wire.QueryOffsetRequest{ConsumerGroup: "G", Topic: "T"}, nil)
 	h.put(1, query)
 	h.run()
+	return h, query
+}
+
+func TestQueryWaitsUntilTheStartIsLocated(t *testing.T) {
+	h, query := queryDuringSearch(t)
 	if f := h.answer(1, query.Head.Opaque); f != nil {
 		t.Fatalf("the query is answered before the search has ended: %+v", f.Head)
 	}
@@ -100,13 +106,7 @@ func TestQueryWaitsUntilTheStartIsLocated(t *testing.T) {
 }
 
 func TestFailedSearchOfAStartIsRepeated(t *testing.T) {
-	h := newStartedBench(t, feature.StartByLogOffset)
-	h.reopen(time.Second)
-	h.stuck = true
-	h.join(1, "*")
-	query := h.request(wire.ReqQueryConsumerOffset, &wire.QueryOffsetRequest{ConsumerGroup: "G", Topic: "T"}, nil)
-	h.put(1, query)
-	h.run()
+	h, query := queryDuringSearch(t)
 	for i, op := range h.held {
 		if op.Kind == storage.OpSeek {
 			h.held = append(h.held[:i], h.held[i+1:]...)
