@@ -59,5 +59,8 @@ func (t *Sessions[T]) Close(s node.SessionID) {
 	}
 }
 
+// LastAccepted is the newest session that the node has accepted, open or not, or 0.
+func (t *Sessions[T]) LastAccepted() node.SessionID { return node.SessionID(max(len(t.accepted)-1, 0)) }
+
 // Len is how many are open.
 func (t *Sessions[T]) Len() int { return t.open }

@@ -395,15 +395,20 @@ func allowsAllProducers(x *Exchange) {
 
 // callsClient names the refusals of a request that the broker hands to a client, and demands that a success has reached it.
 func (x *Exchange) callsClient(match func(*membership) bool) bool {
-	x.RefusesIf(nobody(x.members(match)), wire.CodeSystemError, "the client is not connected")
-	x.RefusesIf(Maybe(x.calledOn != 0 && (!x.clientAnswered || !x.AllCalm(x.Asked))), wire.CodeSystemError, "")
+	if x.calledOn == 0 {
+		x.RefusesIf(nobody(x.members(match)), wire.CodeSystemError, "the client is not connected")
+	} else { // a broker that was held up may see the time-out first
+		x.RefusesIf(Maybe(!x.clientAnswered || x.truth.Troubled(x.name, x.Asked)), wire.CodeSystemError, "")
+	}
 	if !x.Succeeded() {
 		return false
 	}
 	if _, may := x.members(match); !slices.ContainsFunc(may, func(r *membership) bool { return r.session == x.calledOn }) {
 		x.Wrong("the client has not got the request")
 	}
-	Is(x, "the size of the client's answer", len(x.Answer.Body), x.clientSaid)
+	if x.Request.Head.Code != wire.ReqSendReply && x.Request.Head.Code != wire.ReqSendReplyV2 {
+		Is(x, "the client's answer", string(x.Answer.Body), x.clientSaid)
+	}
 	return true
 }
 
@@ -447,7 +452,7 @@ func (x *Exchange) causes(call *wire.Frame) bool {
 func (p *process) seeClientAnswer(id requestID, f *wire.Frame) {
 	for _, x := range p.open {
 		if x.calledOn == id.session && x.call == id.opaque {
-			x.clientAnswered, x.clientSaid = f.Head.Code == wire.CodeSuccess, len(f.Body)
+			x.clientAnswered, x.clientSaid = f.Head.Code == wire.CodeSuccess, string(f.Body)
 		}
 	}
 }

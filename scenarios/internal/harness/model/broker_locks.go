@@ -47,7 +47,8 @@ func allowsLock(x *Exchange, body *wire.LockBatchRequest) {
 		}
 	}
 	o := x.options()
-	if !x.writable || x.logMayBeHeldUp() || x.doubtsLocks() || setup.HasFewLocks(o) {
+	// A master that waits for its disk or a replica admits no record, and grants no lock that a successor could lack.
+	if !x.writable || x.groupTroubled(x.Asked) || x.doubtsLocks() || setup.HasFewLocks(o) {
 		return
 	}
 	lasts := int64(o.RebalanceLockMaxLiveTime+o.RebalanceLockMaxLiveTime/5) + int64(time.Second)
@@ -61,14 +62,6 @@ func allowsLock(x *Exchange, body *wire.LockBatchRequest) {
 			x.Wrong("it leaves out queue %d, which no other client holds", q.QueueID)
 		}
 	}
-}
-
-// logMayBeHeldUp reports a fault at a broker of the group. A master that waits for its disk or a replica admits no
-// record, and grants no lock that a successor could lack. The client asks again.
-func (x *Exchange) logMayBeHeldUp() bool {
-	return slices.ContainsFunc(x.serverNodes, func(name string) bool {
-		return setup.IsBroker(name) && setup.GroupOf(name) == x.group() && x.truth.Troubled(name, x.Asked)
-	})
 }
 
 // doubtsLocks reports a new master whose log lacks the epoch before its own. That one may have renewed locks which this log has ended.

@@ -116,6 +116,7 @@ func allowsKeyQuery(x *Exchange, h *wire.QueryMessageRequest) {
 	} else if x.Answer.Head.Code == wire.CodeSuccess {
 		head, _ := Header[wire.QueryMessageResponse](x)
 		x.Within("the index's time", head.IndexLastUpdateTimestamp, x.wall())
+		x.isBoundary("the index's offset", ha.LogOffset(head.IndexLastUpdatePhyOffset))
 		x.Within("the index's offset", head.IndexLastUpdatePhyOffset, Span{int64(x.shownThen), int64(x.to) + x.setup.SegmentBytes})
 	}
 }

@@ -236,17 +236,21 @@ func (x *Exchange) topicsOf(group string) (must, may []string) {
 	})
 }
 
+func (x *Exchange) groupsOf(topic string) (must, may []string) {
+	return x.withOffsets(func(k groupQueue) string {
+		if k.topic != topic {
+			return ""
+		}
+		return k.group
+	})
+}
+
 func allowsGroupsOfTopic(x *Exchange, h *wire.TopicRequest) {
 	got, ok := Body[wire.GroupList](x)
 	if !ok {
 		return
 	}
-	must, may := x.withOffsets(func(k groupQueue) string {
-		if k.topic != h.Topic {
-			return ""
-		}
-		return k.group
-	})
+	must, may := x.groupsOf(h.Topic)
 	must = slices.DeleteFunc(must, func(group string) bool { return absent(x.storedGroup(group)).Ever }) // it may be deleted
 	sure, connected := x.members(func(r *membership) bool { return r.subscription(h.Topic) != nil })
 	groupOf := func(r *membership) string { return r.GroupName }

@@ -22,6 +22,9 @@ const longestInvisible = 7 * 24 * time.Hour
 func notePoll(x *Exchange) {
 	if h, err := x.Request.PopRequest(); err == nil && !parseFilter(h.ExpType, h.Exp).illegal {
 		x.reading(h.ConsumerGroup, h.Topic).pops = true
+		if h.AttemptID != "" {
+			x.repeated, x.attempts[strings.Clone(h.AttemptID)] = x.attempts[h.AttemptID], true
+		}
 		x.broker.lastPoll[strings.Clone(h.ConsumerGroup)] = x.Number
 		x.reading(h.ConsumerGroup, wire.RetryPrefix+h.ConsumerGroup).pops = true
 		if x.Request.Head.Code == wire.ReqPop || h.Exp != "" {
@@ -79,7 +82,7 @@ func allowsPoll(x *Exchange) {
 		p.code == wire.ReqPop && !Span{1, longestInvisible.Milliseconds()}.Has(h.InvisibleTime)
 	x.RefusesIf(Known(illegal), wire.CodeInvalidParameter, "the number of messages or the invisible time is illegal")
 	x.RefusesIf(Maybe(x.broker.limited), wire.CodePollingFull, "")
-	x.RefusesIf(Maybe(h.AttemptID != "" && !x.AllCalm(x.Asked)), wire.CodeSystemError, "") // the batch of a repeat was not read in time
+	x.RefusesIf(Maybe(x.repeated && !x.AllCalm(x.Asked)), wire.CodeSystemError, "") // the batch of a repeat was not read in time
 	switch code := x.Answer.Head.Code; {
 	case code == wire.CodePollingTimeout && p.code == wire.ReqPop, code == wire.CodePullNotFound && p.code == wire.ReqPeek:
 		p.foundNothing()
@@ -223,6 +226,9 @@ func (p *poll) delivers(topic string, rec *checker.Record, raw []byte, token wir
 	if p.code == wire.ReqPop && !slices.ContainsFunc(states, func(f flight) bool { return f.token == token && f.attempts == repeats+1 }) {
 		x.Wrong("the message with offset %d has had %d attempts, and the log says %+v", rec.QueueOffset, repeats+1, states)
 	}
+	if p.code == wire.ReqPeek && repeats != 0 && !slices.ContainsFunc(states, func(f flight) bool { return f.attempts == repeats }) {
+		x.Wrong("the message with offset %d has had %d attempts, and the log says %+v", rec.QueueOffset, repeats, states)
+	}
 	if fresh := states[0].token == 0 && len(states) <= 2 && repeats == 0; fresh && topic == p.Topic && !p.filter.selects(rec).Ever {
 		x.Wrong("the filter rejects the message with offset %d", rec.QueueOffset)
 	}
@@ -354,7 +360,7 @@ func allowsAssignment(x *Exchange, asked *wire.AssignmentRequest) {
 	broadcasts := asked.MessageModel == wire.ModelBroadcasting
 	illegal := !isName(asked.Topic, longestRetryTopic) || !broadcasts && asked.StrategyName != byAverage && asked.StrategyName != byCircle
 	x.RefusesIf(Known(illegal), wire.CodeInvalidParameter, "the topic or the strategy is illegal")
-	unrouted := asked.Topic != setup.Topic || x.broker.refusedAt >= x.Asked || !x.AllCalm(x.Asked)
+	unrouted := asked.Topic != setup.Topic || x.broker.unroutedAt >= x.Asked || !x.AllCalm(x.Asked)
 	x.RefusesIf(Fact{unrouted, asked.Topic == absentTopic}, wire.CodeTopicNotExist, "the topic has no route")
 	must, may := x.consumers(asked.ConsumerGroup)
 	x.RefusesIf(Maybe(!slices.Contains(clientIDs(must), asked.ClientID)), wire.CodeConsumerNotOnline, "")

@@ -109,6 +109,14 @@ func (x *Exchange) noteNoOffset(h *wire.QueryOffsetRequest) {
 	if x.Answer.Head.Code != wire.CodeQueryNotFound || h.KeepUnset {
 		return
 	}
+	// Only a client that has subscribed by itself gives its subscription a version. A proxy may have named it in the query.
+	_, members := x.consumers(h.ConsumerGroup)
+	subscribed := func(r *membership) bool {
+		return r.subscription(h.Topic) != nil && r.subscription(h.Topic).SubVersion > 0
+	}
+	if !slices.ContainsFunc(members, subscribed) && x.Request.Member() == nil {
+		return
+	}
 	if x.broker.toldNone == nil {
 		x.broker.toldNone = map[askedQueue]bool{}
 	}

@@ -13,12 +13,12 @@ func brokerRows() []Row {
 		{wire.ReqRelayHello, allowsSuccess, nil},
 		{wire.ReqGetHealth, allowsHealth, plain(wire.ReqGetHealth)},
 		{wire.ReqGetUsage, allowsUsage, plain(wire.ReqGetUsage)},
-		{wire.ReqGetNotices, allowsSuccess, plain(wire.ReqGetNotices)},
-		{wire.ReqGetGroupNotices, withHeader(allowsAny[wire.ConsumerGroupRequest]), drawAboutGroup(wire.ReqGetGroupNotices)},
+		{wire.ReqGetNotices, allowsNotices, plain(wire.ReqGetNotices)},
+		{wire.ReqGetGroupNotices, withHeader(allowsGroupNotices), drawAboutGroup(wire.ReqGetGroupNotices)},
 		{wire.ReqReadLog, withHeader(allowsLogRead), nil},
-		{wire.ReqSkipDamaged, allowsSkip, nil},
-		{wire.ReqGetStart, withHeader(allowsPeerQuestion), nil},
-		{wire.ReqGetStartedGroups, withHeader(allowsPeerQuestion), nil},
+		{wire.ReqSkipDamaged, withHeader(allowsSkip), drawSkip},
+		{wire.ReqGetStart, withHeader(allowsStart), drawStart(wire.ReqGetStart)},
+		{wire.ReqGetStartedGroups, withHeader(allowsStartedGroups), drawStart(wire.ReqGetStartedGroups)},
 
 		{wire.ReqPull, allowsPull, drawPull(wire.ReqPull)},
 		{wire.ReqLitePull, allowsPull, drawPull(wire.ReqLitePull)},
@@ -105,11 +105,11 @@ func brokerRows() []Row {
 		{wire.ReqGetACL, allowsRules, drawAboutUser(wire.ReqGetACL)},
 		{wire.ReqListACLs, allowsAllRules, drawAboutUser(wire.ReqListACLs)},
 
-		{wire.ReqExchangeHAInfo, allowsReplicationAddress, nil},
+		{wire.ReqExchangeHAInfo, allowsReplicationAddress, plain(wire.ReqExchangeHAInfo)},
 		{wire.ReqGetHAStatus, allowsReplicationStatus, plain(wire.ReqGetHAStatus)},
-		{wire.ReqSwitchMaster, allowsLeaderSwitch, nil},
+		{wire.ReqSwitchMaster, withHeader(allowsLeaderSwitch), drawLeaderSwitch},
 		{wire.ReqGetEpochCache, allowsEpochs, plain(wire.ReqGetEpochCache)},
-		{wire.ReqRoleChanged, allowsRoleNotice, nil},
+		{wire.ReqRoleChanged, allowsRoleNotice, plain(wire.ReqRoleChanged)},
 
 		{wire.ReqEndTransaction, withHeader(allowsDecision), drawDecision},
 		{wire.ReqRecallMessage, withHeader(allowsRecall), drawRecall},
@@ -128,6 +128,7 @@ func init() {
 		wire.ReqPull: notePull, wire.ReqLitePull: notePull, wire.ReqPop: notePoll, wire.ReqNotification: notePoll,
 		wire.ReqHeartbeat: noteHeartbeat, wire.ReqUnregisterClient: noteUnregister,
 		wire.ReqUpdateConsumerOffset: noteCommit, wire.ReqResetOffset: noteReset, wire.ReqLockBatch: noteLock,
+		wire.ReqGetHealth: noteStreams, wire.ReqGetHAStatus: noteStreams,
 	}
 }
 
@@ -147,9 +148,6 @@ func sometimesBare(draw func(*Draw) wire.Frame) func(*Draw) wire.Frame {
 }
 
 func allowsSuccess(x *Exchange) { x.Succeeded() }
-
-// allowsAny demands a success for each request that decodes.
-func allowsAny[H any](x *Exchange, _ *H) { x.Succeeded() }
 
 // allowsWrite demands a success of a master that takes writes.
 func allowsWrite(x *Exchange) {

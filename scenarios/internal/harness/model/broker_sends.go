@@ -20,10 +20,18 @@ import (
 	"lockstep/storage"
 )
 
+// sender is a host and a topic that it sends to.
+type sender struct{ host, topic string }
+
 func noteSend(x *Exchange) {
-	if x.Request.SendTopic() == setup.Topic {
+	from := sender{x.hostOf(x.name, x.id.session), x.Request.SendTopic()}
+	if from.topic == setup.Topic {
 		x.broker.traffic.offered += 1 + int64(len(splitBatch(x.Request.Body)))
 	}
+	if x.broker.senders[from] < x.id.session {
+		x.broker.senders[sender{from.host, strings.Clone(from.topic)}] = x.id.session
+	}
+	x.overtaken = x.broker.senders[from] > x.id.session
 }
 
 // sent is one message of a send.
@@ -103,8 +111,8 @@ func (s *send) refusesTarget() {
 		// It may have keys in another broker group, or meet maxTopics.
 		s.RefusesIf(Maybe(s.setup.Groups > 1 || s.broker.limited), wire.CodeTopicNotExist, "")
 	}
-	// After a fault, a send with a key may arrive behind its producer's later ones. Storing it would break their order.
-	if s.Answer.Head.Code == wire.CodeSystemError && s.judge.FirstFault != 0 {
+	// A send with a key may arrive after its producer's later ones. Storing it would break their order.
+	if s.overtaken {
 		keyed := Holds(topic, func(t *wire.TopicConfig) bool { return t != nil && (t.Order || t.TakesMessageGroups()) })
 		s.RefusesIf(Maybe(keyed.Ever), wire.CodeSystemError, "")
 	}
@@ -159,6 +167,9 @@ func (s *send) stored() {
 	}
 	Is(s.Exchange, "the region", got.Region, o.RegionID)
 	Is(s.Exchange, "TRACE_ON", got.TraceOn, strconv.FormatBool(o.TraceOn))
+	if got.Durability != "" { // the ledger demands the copies that it claims for the plain load
+		OneOf(s.Exchange, "the durability", got.Durability, wire.DurabilityLocal, wire.DurabilityReceived, wire.DurabilityReplicated)
+	}
 	Is(s.Exchange, "batchUniqId", got.BatchUniqID, "")
 	for i, text := range ids {
 		id, err := wire.ParseOffsetMessageID(text)

@@ -33,8 +33,8 @@ type brokerState struct {
 	shown ha.LogOffset
 	told  logEnd // see tell
 	// opened is where its log ended at its start or its last truncation.
-	opened    ha.LogOffset
-	refusedAt int64 // when another server last refused a request of its own
+	opened     ha.LogOffset
+	unroutedAt int64 // when a name server last told it of no route
 	// failedAt is when a write last failed.
 	failedAt int64
 	writes   int // to the log
@@ -42,7 +42,12 @@ type brokerState struct {
 	// changes counts truncations and changes of role. changedAt is the time of the last.
 	changes   int
 	changedAt int64
-	demoted   bool // in this life
+	// outdated is the newest connection that it had accepted when it last lost its role, or just after.
+	outdated  node.SessionID
+	demotedAt int64
+	senders   map[sender]node.SessionID // the newest connection of each
+	streams   []stream
+	portrait  selfPortrait
 	// writableSince is when it last began to take writes. It is math.MaxInt64 while it takes none.
 	writableSince int64
 	clients       clients
@@ -67,7 +72,7 @@ type expiry struct {
 func newBrokerState(o *broker.Options) *brokerState {
 	return &brokerState{
 		o: o, limited: setup.HasSmallLimit(o), writableSince: math.MaxInt64,
-		traffic: traffic{pulled: map[string]int64{}}, lockAsked: map[lockRequest]int64{}, lastPoll: map[string]int{},
+		traffic: traffic{pulled: map[string]int64{}}, lockAsked: map[lockRequest]int64{}, lastPoll: map[string]int{}, senders: map[sender]node.SessionID{},
 		configured: configuredTopics(o), overridden: map[string]*broker.Options{"": o},
 	}
 }
@@ -105,7 +110,8 @@ func (m *Model) seeBrokerEvent(p *process, e event.Event) {
 	case event.Serving, event.RoleApplied, event.Following, event.RebuildNeeded:
 		b.changes, b.changedAt = b.changes+1, e.At
 	case event.Demoted:
-		b.demoted = true
+		b.demotedAt = e.At
+		b.outdated = math.MaxUint64
 		b.changes, b.changedAt = b.changes+1, e.At
 		b.writableSince = math.MaxInt64
 	case event.Writable:
@@ -150,6 +156,9 @@ const confirmLimit = 5 * time.Second
 func (m *Model) sweepBroker(p *process) {
 	m.sweepClients(p)
 	b, now := p.broker, m.world.Now()
+	if b.outdated == math.MaxUint64 && now-b.demotedAt > int64(time.Second) && !m.truth.Troubled(p.name, now-int64(time.Second)) {
+		b.outdated = m.world.Node(p.name).LastAccepted()
+	}
 	if now-b.told.at > int64(showLimit) && b.told.end > b.shown {
 		if !m.truth.Troubled(p.name, b.told.at) && m.world.DiskBacklog([]string{p.name}) == 0 {
 			b.shown = b.told.end
@@ -193,11 +202,20 @@ type atBroker struct {
 	joins              bool
 	wantsSubscriptions Fact
 
+	// Of a request for a report: the open streams, and how many the broker had ever had.
+	streamsThen   []stream
+	streamsBefore int
+
+	// Of a pop: an earlier one has had its attempt id.
+	repeated bool
+	// Of a send: a newer connection of its host has sent to its topic.
+	overtaken bool
+
 	// Of a request that the broker hands to a client: the connection and opaque of that call, and how it has ended.
 	calledOn       node.SessionID
 	call           int32
 	clientAnswered bool
-	clientSaid     int // the size of the body
+	clientSaid     string
 }
 
 func (x *Exchange) arriveAtBroker() {
@@ -353,12 +371,13 @@ func (x *Exchange) writes() {
 	unable := Maybe(x.epoch == 0 || !x.writable || timedOut || x.truth.Troubled(x.name, x.Asked))
 	switch code := x.Answer.Head.Code; code {
 	case wire.CodeSystemError, wire.CodeFlushSlaveTimeout, wire.CodeFlushDiskTimeout:
-		overloaded := x.Answer.Head.Remark == wire.RemarkStillWaits && !x.AllCalm(x.Asked) // it stands for CodeSystemBusy
+		// A client that may not hear a refusal gets "outcome unknown" in the place of CodeSystemBusy.
+		overloaded := code == wire.CodeSystemError && x.Request.MayBeUnheard() && !x.AllCalm(x.Asked)
 		x.RefusesIf(unable.Or(Maybe(overloaded)), code, "")
 	case wire.CodeSystemBusy, wire.CodeServiceNotAvailable, wire.CodeSlaveNotAvailable:
 		// These promise that nothing was done. A master also gives them while a slow peer holds its log up.
 		// Once it has been replaced, it refuses the sends of older connections, however late they come.
-		outdated := x.broker.demoted && code == wire.CodeServiceNotAvailable && wire.IsSend(x.Request.Head.Code)
+		outdated := x.id.session <= x.broker.outdated && code == wire.CodeServiceNotAvailable && wire.IsSend(x.Request.Head.Code)
 		x.RefusesIf(Maybe(unable.Ever || outdated || !x.AllCalm(x.Asked)), code, "")
 	}
 }

@@ -2,13 +2,12 @@ package model
 
 import (
 	"bytes"
-	"encoding/json"
+	"cmp"
 	"slices"
 	"strconv"
 	"strings"
 
 	"lockstep/internal/ha"
-	"lockstep/internal/health"
 	"lockstep/internal/properties"
 	"lockstep/node/broker"
 	"lockstep/node/wire"
@@ -23,70 +22,14 @@ func (x *Exchange) endsLog(what string, got ha.LogOffset) {
 	if int64(got)%x.setup.SegmentBytes != 0 || got < x.from || int64(got) > int64(end)+x.setup.SegmentBytes {
 		x.Within(what, int64(got), Span{int64(x.from), int64(end)})
 	}
+	x.isBoundary(what, got)
 }
 
-func allowsHealth(x *Exchange) {
-	var got health.Broker
-	if !x.Succeeded() {
-		return
+// beginsLog demands the start of the oldest segment. A slave that has copied a log begins where that did.
+func (x *Exchange) beginsLog(what string, got ha.LogOffset) {
+	if least, most := x.firstKept(); x.steady && !x.mayBeDamaged() {
+		x.Within(what, int64(got), Span{int64(least), int64(most)})
 	}
-	Is(x, "the error of its body", json.Unmarshal(x.Answer.Body, &got), nil)
-	o := x.options()
-	Is(x, "the group", got.Group, x.group())
-	Is(x, "the mode", string(got.Mode), x.truth.Mode().String())
-	Is(x, "the role of a learner", got.Learner, o.AsyncLearner)
-	x.tells("the role of a master", got.Master != nil, x.leads())
-	x.endsLog("the log's end", got.End)
-	if x.epoch == 0 || got.Master == nil {
-		return
-	}
-	if x.truth.Mode() != broker.ModeClassic { // a classic master has the id 0
-		Is(x, "the id", got.ID, x.truth.ID(x.name))
-	}
-	Is(x, "the epoch", got.Epoch, x.epoch)
-	if o.Mode == broker.ModeController {
-		Lists(x, "the list of controllers", got.Controllers, o.ControllerAddr, nil)
-	}
-	x.tells("the refusal of writes", got.Master.Refusal != "", Maybe(!x.writable))
-	x.tells("the damage of the store", got.Damage != "" || got.Suspect || got.MissesFiles || got.Unlinked || got.Moved, Maybe(x.harmed()))
-}
-
-// allowsUsage judges the lists of the largest topics and of the subscriptions.
-func allowsUsage(x *Exchange) {
-	var got health.Usage
-	if !x.Succeeded() {
-		return
-	}
-	Is(x, "the error of its body", json.Unmarshal(x.Answer.Body, &got), nil)
-}
-
-func allowsLogRead(x *Exchange, h *wire.ReadLogRequest) {
-	x.SkipIf(x.Answer.Head.Code != wire.CodeSuccess && (x.guarded() || !x.AllCalm(x.Asked)))
-	got, ok := Header[wire.ReadLogResponse](x)
-	if !ok {
-		return
-	}
-	if x.epoch != 0 {
-		Is(x, "the master's epoch", got.MasterEpoch, x.epoch)
-	}
-	if h.Expiry || got.Salvaged || h.SearchEnd > h.Offset || len(x.Answer.Body) == 0 || !x.steady {
-		return
-	}
-	stored := x.truth.Cached(x.group(), x.truth.ID(x.name), h.Offset, len(x.Answer.Body))
-	Is(x, "the equality of its bytes and the log's", stored == nil || bytes.Equal(stored, x.Answer.Body) || x.judge.Forged != nil, true)
-}
-
-// allowsSkip leaves a refusal to the operator of the drill, who repeats the request until the log is whole.
-func allowsSkip(x *Exchange) {
-	x.SkipIf(x.Answer.Head.Code != wire.CodeSuccess)
-	x.tells("the success", true, Maybe(x.harmed()))
-}
-
-// allowsPeerQuestion demands that a master answers another broker group's. The workloads "gateway" and "application"
-// judge the starts that follow from its answer.
-func allowsPeerQuestion(x *Exchange, _ *wire.StartRequest) {
-	x.writesAsMaster()
-	x.Succeeded()
 }
 
 func allowsExpiry(x *Exchange) {
@@ -114,26 +57,47 @@ func drawSettingsUpdate(d *Draw) wire.Frame {
 	return wire.NewRequest(wire.ReqUpdateBrokerConfig, 0, nil, []byte(setup.Pick(d.Rnd, fixedKey+"other", "maxMsgsNumBatch"+noNumber)))
 }
 
-// allowsSettings compares the keys that have one spelling with the broker's options.
+// shownKeys are the options that a broker shows beside those that can change at run time, in the spelling of its file.
+var shownKeys = []string{
+	"brokerName", "brokerClusterName", "flushDiskType", "allAckInSyncStateSet", "inSyncReplicas", "totalReplicas", "writeLease",
+	"mappedFileSizeCommitLog", "maxMessageSize", "traceOn", "regionId", "maxOffsetRows", "timerWheelEnable", "timerMaxDelaySec",
+	"recallMessageEnable", "rejectTransactionMessage", "defaultMessageRequestMode", "transactionCheckMax",
+}
+
 func allowsSettings(x *Exchange) {
 	head, ok := Header[wire.BrokerConfigResponse](x)
 	if !ok {
 		return
 	}
 	OneOf(x, "the version", promise.FromJSON[wire.DataVersion](head.Version), x.versions(promise.TopicsVersionRow)...)
-	lines := strings.Split(string(x.Answer.Body), "\n")
-	for _, key := range []string{
-		"brokerName", "brokerClusterName", "maxMessageSize", "traceOn", "flushDiskType", "allAckInSyncStateSet", "timerWheelEnable",
-		"autoCreateTopicEnable", "autoCreateSubscriptionGroup", "brokerPermission", "defaultTopicQueueNums", "maxMsgsNumBatch", "slaveReadEnable",
-	} {
-		if !slices.ContainsFunc(x.settings(), func(o *broker.Options) bool {
-			return slices.Contains(lines, properties.FormatSome(o, func(k string) bool { return k == key })[0])
-		}) {
-			x.Wrong("it lacks the broker's value of %s", key)
+	got := sortedSet(strings.Split(strings.TrimSpace(string(x.Answer.Body)), "\n"))
+	overrides, keys := x.values(promise.OverridesRow), slices.Concat(shownKeys, broker.RuntimeKeys())
+	var want []string
+	for i, o := range x.settings() {
+		want = append(properties.FormatSome(o, func(key string) bool { return slices.Contains(keys, key) }),
+			"brokerAddr="+o.Address,
+			"namesrvAddr="+strings.Join(o.NamesrvAddr, ";"),
+			"controllerAddr="+strings.Join(o.ControllerAddr, ";"),
+			"enableControllerMode="+strconv.FormatBool(o.Mode == broker.ModeController),
+			"enableDLegerCommitLog="+strconv.FormatBool(o.Mode == broker.ModeDLedger),
+			"runtimeOverrides="+overrides[i],
+			"minInSyncReplicas="+strconv.Itoa(o.MinInSync()),
+			"messageDelayLevel="+cmp.Or(string(o.MessageDelayLevel), rocketMQDelays),
+			"brokerRole="+o.BrokerRole.String())
+		if x.epoch == 0 && (!x.ledEver || slices.Contains(got, slaveRole)) {
+			want[len(want)-1] = slaveRole
+		}
+		if slices.Equal(got, sortedSet(want)) {
+			return
 		}
 	}
-	x.tells("the role of a slave", slices.Contains(lines, "brokerRole=SLAVE"), Maybe(x.epoch == 0))
+	Lists(x, "the configuration", got, want, nil)
 }
+
+const (
+	slaveRole      = "brokerRole=SLAVE"
+	rocketMQDelays = "1s 5s 10s 30s 1m 2m 3m 4m 5m 6m 7m 8m 9m 10m 20m 30m 1h 2h"
+)
 
 func allowsRuntimeInfo(x *Exchange) {
 	got, ok := Body[wire.KVTable](x)
@@ -158,59 +122,4 @@ func allowsDelayOffsets(x *Exchange) {
 		Is(x, "the number of offsets", len(got.OffsetTable), 0)
 		Is(x, "the version", got.DataVersion, wire.DataVersion{})
 	}
-}
-
-func allowsReplicationAddress(x *Exchange) {
-	x.RefusesIf(x.leads().Not(), wire.CodeSystemError, "the broker is no master")
-	if got, ok := Header[wire.ExchangeHAInfo](x); ok {
-		Is(x, "the addresses", got.MasterAddress+" "+got.MasterHAAddress, x.options().Address+" "+x.options().HAAddress)
-		x.Within("the durable offset", int64(got.MasterFlushOffset), Span{0, int64(x.to) + x.setup.SegmentBytes})
-	}
-}
-
-func allowsReplicationStatus(x *Exchange) {
-	got, ok := Body[wire.HARuntimeInfo](x)
-	if !ok {
-		return
-	}
-	x.tells("the role of a master", got.Master, x.leads())
-	x.endsLog("the log's end", got.MasterCommitLogMaxOffset)
-	x.Within("the number of slaves in sync", int64(got.InSyncSlaveNums), Span{-1, int64(x.setup.Brokers() - 1)})
-	for _, c := range got.Connections {
-		Is(x, "a slave's lag", c.Diff, int64(got.MasterCommitLogMaxOffset-c.SlaveAckOffset))
-		x.Within("a slave's offset", int64(c.SlaveAckOffset), Span{0, int64(got.MasterCommitLogMaxOffset)})
-	}
-}
-
-func allowsEpochs(x *Exchange) {
-	got, ok := Body[wire.EpochCache](x)
-	if !ok {
-		return
-	}
-	Is(x, "the group", got.ClusterName+" "+got.BrokerName, setup.ClusterName+" "+x.group())
-	x.endsLog("the log's end", got.MaxOffset)
-	if x.epoch == 0 || x.truth.Mode() != broker.ModeController {
-		return
-	}
-	Is(x, "the id", got.BrokerID, x.truth.ID(x.name))
-	start := x.judge.BeginOf(x.group(), x.epoch)
-	if past := x.truth.Past(x.group(), got.BrokerID, start); past != nil || start == 0 {
-		want := wire.NewEpochCache(append(past, ha.EpochStart{Epoch: x.epoch, Start: start}), 0).EpochList
-		if x.began() > 0 || len(x.broker.expiries) > 0 { // the oldest may have gone
-			want = want[max(0, len(want)-max(len(got.EpochList), 1)):]
-			x.SkipIf(len(got.EpochList) > len(want))
-		}
-		OneOf(x, "the list of epochs", got.EpochList, want)
-	}
-}
-
-// allowsLeaderSwitch leaves the outcome of a switch in DLedger mode to the judges of Raft.
-func allowsLeaderSwitch(x *Exchange) {
-	x.SkipIf(x.Answer.Head.Code != wire.CodeSuccess)
-	x.tells("the success", true, Known(x.truth.Mode() == broker.ModeDLedger))
-}
-
-func allowsRoleNotice(x *Exchange) {
-	x.SkipIf(x.guarded())
-	x.Succeeded()
 }

@@ -124,6 +124,9 @@ func allowsAllUsers(x *Exchange) {
 		names, listed = append(names, u.Username), append(listed, text(u))
 	}
 	filter, salt := x.field("filter"), x.field(wire.SaltField)
+	if salt != "" {
+		OneOf(x, "the protection", acl.Protection(x.answerField(wire.ProtectionField)), acl.ChecksNothing, acl.ChecksSignatures, acl.ChecksRules)
+	}
 	x.tells("the presence of the super user", slices.Contains(names, setup.Root), Known(strings.Contains(setup.Root, filter)))
 	x.listsUsers(names, listed, filter, func(u *acl.User) string {
 		d := wire.UserDigest{Username: u.Name, UserType: u.Info().UserType, UserStatus: u.Info().UserStatus}

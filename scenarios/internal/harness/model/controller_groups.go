@@ -306,8 +306,8 @@ func (x *Exchange) leapt() bool {
 }
 
 func allowsRegistration(x *Exchange, h *wire.RegisterToControllerRequest) {
-	if x.Answer.Head.Code != wire.CodeSuccess {
-		x.controller.refused[h.BrokerName+" at "+h.BrokerAddress] = true
+	if x.Answer.Head.Code == wire.CodeSuccess {
+		x.controller.refused[h.BrokerName+" at "+h.BrokerAddress]--
 	}
 	x.inSomeState(x.committed, func(s *appliedState) {
 		rec := s.recordOf(h.ClusterName, h.BrokerName)

@@ -2,7 +2,6 @@ package model
 
 import (
 	"bytes"
-	"encoding/json"
 	"slices"
 	"strings"
 
@@ -14,11 +13,11 @@ import (
 	"lockstep/scenarios/internal/harness/faultmodel"
 )
 
-// namesLeader judges whom a controller takes for the leader. After a fault it may know none, because a connection can stay dead for long.
+// namesLeader judges whom a controller takes for the leader. It may know none unless all is calm.
 func (x *Exchange) namesLeader(got string) {
 	leader, since := x.leaderOf(x.controller.term)
 	member := slices.ContainsFunc(x.controller.latest.Voters, func(v controller.Voter) bool { return v.Node == x.controller.machine.Options().SelfID })
-	mustKnow := x.leading().Always || member && since < faultmodel.Lately(x.Asked) && x.quorumCalm() && !x.controllersTroubled()
+	mustKnow := x.leading().Always || member && since < faultmodel.Lately(x.Asked) && x.quorumCalm()
 	if leader != "" && x.termThen == x.controller.term && (got != "" || mustKnow) {
 		Is(x, "the leader", got, leader)
 	}
@@ -54,16 +53,13 @@ func allowsControllerMetadata(x *Exchange) {
 }
 
 func allowsControllerHealth(x *Exchange) {
-	var got health.Controller
-	if !x.Succeeded() {
+	got, ok := report[health.Controller](x)
+	if !ok {
 		return
-	}
-	if err := json.Unmarshal(x.Answer.Body, &got); err != nil {
-		x.Wrong("its body does not decode: %v", err)
 	}
 	for _, r := range got.Refused {
 		broker := r.Group + " at " + r.Addr
-		Is(x, "whether it has refused "+broker, x.controller.refused[broker], true)
+		Is(x, "whether it has refused "+broker, x.controller.refused[broker] > 0, true)
 	}
 	x.inSomeState(0, func(s *appliedState) {
 		want := health.Controller{Voter: got.Voter, Voters: got.Voters, Applied: s.index, SlowDisk: got.SlowDisk, Refused: got.Refused}
@@ -209,7 +205,7 @@ func allowsAddController(x *Exchange, h *wire.ControllerAction) {
 
 func allowsRemoveController(x *Exchange, h *wire.ControllerAction) {
 	member := x.hasVoter(h.ID)
-	x.RefusesIf(Maybe(member.Ever && (!x.quorumCalm() || x.controllersTroubled())), wire.CodeInvalidRequest, "") // the rest may be no majority
+	x.RefusesIf(Maybe(member.Ever && !x.quorumCalm()), wire.CodeInvalidRequest, "") // the rest may be no majority
 	x.RefusesIf(Fact{Ever: !member.Always, Always: !member.Ever && len(x.controller.latest.Removed) == 0}, wire.CodeInvalidRequest, "it has never been a member")
 	x.RefusesIf(Maybe(h.ID == x.controller.machine.Options().SelfID), wire.CodeNotLeader, "") // it hands over first
 	if x.Succeeded() {

@@ -27,7 +27,8 @@ type controllerState struct {
 	reports    map[brokerID]*beat
 	generation uint64 // of its last lease
 	orders     map[order]bool
-	refused    map[string]bool // the brokers whose registrations it has refused
+	// refused counts each broker's registrations without a success. A refusal is not sent if its connection has closed.
+	refused map[string]int
 }
 
 // appliedState is a controller's state after an entry of its log.
@@ -207,6 +208,11 @@ func (x *Exchange) field(key string) string {
 	return value
 }
 
+func (x *Exchange) answerField(key string) string {
+	value, _ := x.Answer.Head.Ext.Get(key)
+	return value
+}
+
 func number(text string) int64 {
 	n, _ := strconv.ParseInt(text, 10, 64) // an absent field is 0
 	return n
@@ -216,6 +222,9 @@ func number(text string) int64 {
 func hearBroker(x *Exchange) {
 	if x.stateThen == nil {
 		return
+	}
+	if x.Request.Head.Code == wire.ReqRegisterToController {
+		x.controller.refused[x.field("brokerName")+" at "+x.field("brokerAddress")]++
 	}
 	var who brokerID
 	news := beat{at: x.Asked, timeout: x.controller.machine.Options().HeartbeatTimeout}

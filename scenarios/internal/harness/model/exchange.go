@@ -43,6 +43,7 @@ type verdict struct {
 	explained bool   // the answer is a refusal that has a cause
 	problem   string // the first thing that is wrong
 	skipped   bool   // the model cannot know
+	malformed bool   // it is wrong whatever the state is
 	// readTables says that the verdict rests on tables which the disk may not have yet.
 	readTables bool
 }
@@ -56,7 +57,7 @@ func (x *Exchange) answer(f *wire.Frame) {
 		x.leaveBroker()
 	}
 	x.decide()
-	if x.problem != "" && x.readTables && !x.skipped {
+	if x.problem != "" && x.readTables && !x.skipped && !x.malformed {
 		x.Answer = keep(f)
 		x.doubted = append(x.doubted, x)
 		return
@@ -70,7 +71,7 @@ func (x *Exchange) decide() {
 }
 
 func (x *Exchange) conclude() {
-	if x.judge.Checks.Skips(checker.ModelAnswer, x.skipped) || x.problem == "" {
+	if x.judge.Checks.Skips(checker.ModelAnswer, x.skipped && !x.malformed) || x.problem == "" {
 		return
 	}
 	if name := wire.RequestName(x.Request.Head.Code); x.counts(name) {
@@ -163,6 +164,11 @@ func (x *Exchange) Wrong(format string, args ...any) {
 	}
 }
 
+// Malformed is Wrong for an answer that no state allows. It counts also if SkipIf holds.
+func (x *Exchange) Malformed(format string, args ...any) {
+	x.problem, x.malformed = fmt.Sprintf(format, args...), true
+}
+
 // SkipIf counts the answer as not judged if a condition holds, and returns the condition.
 func (x *Exchange) SkipIf(unknown bool) bool {
 	x.skipped = x.skipped || unknown
@@ -209,7 +215,7 @@ func (x *Exchange) RefusesIf(cause Fact, code int32, why string) {
 
 func (x *Exchange) refusesMalformed() {
 	if x.Answer.Head.Code == wire.CodeSuccess {
-		x.Wrong("allowed is only a refusal, because the request is malformed")
+		x.Malformed("allowed is only a refusal, because the request is malformed")
 	}
 }
 
@@ -230,7 +236,7 @@ func Header[H any](x *Exchange) (h H, ok bool) {
 		return h, false
 	}
 	if err := x.Answer.Header(&h); err != nil {
-		x.Wrong("its header does not decode: %v", err)
+		x.Malformed("its header does not decode: %v", err)
 		return h, false
 	}
 	return h, true
@@ -242,7 +248,7 @@ func Body[B any](x *Exchange) (body B, ok bool) {
 		return body, false
 	}
 	if err := wire.UnmarshalBody(x.Answer.Body, &body); err != nil || len(x.Answer.Body) == 0 {
-		x.Wrong("its body does not decode: %v", err)
+		x.Malformed("its body does not decode: %v", err)
 		return body, false
 	}
 	return body, true

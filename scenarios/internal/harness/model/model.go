@@ -3,6 +3,7 @@ package model
 import (
 	"bytes"
 	"slices"
+	"strings"
 	"time"
 
 	"lockstep/checker"
@@ -28,12 +29,14 @@ type Model struct {
 	promises *promise.Watch
 	fail     func(judge, name, format string, args ...any)
 
-	serverNodes []string
-	processes   map[string]*process // by node; nil for a node that is no server
-	arrivals    int                 // the last Exchange.Number
-	doubted     []*Exchange         // see Exchange.doubt
-	nextSweep   int64
-	found       map[string]int // findings by name and request
+	serverNodes  []string
+	processes    map[string]*process // by node; nil for a node that is no server
+	arrivals     int                 // the last Exchange.Number
+	doubted      []*Exchange         // see Exchange.doubt
+	nextSweep    int64
+	found        map[string]int   // findings by name and request
+	stalledUntil map[string]int64 // by node: when its last long retransmission ends
+	attempts     map[string]bool  // the attempt ids of all pops
 	beyondBrokers
 
 	seed     uint64
@@ -76,6 +79,7 @@ func Start(
 	m := &Model{
 		world: w, setup: s, judge: j, truth: judge.Written(t), promises: promises, fail: fail,
 		serverNodes: s.Servers(), processes: map[string]*process{}, found: map[string]int{}, beyondBrokers: newBeyondBrokers(s),
+		stalledUntil: map[string]int64{}, attempts: map[string]bool{},
 		seed: seed, readings: map[subscription]*reading{}, commits: map[groupQueue][]commit{},
 		decoded: map[string]any{}, defaultGroups: map[string]*wire.SubscriptionGroupConfig{},
 	}
@@ -121,8 +125,11 @@ func (m *Model) OnEvent(e event.Event) {
 // OnDeliver opens an exchange, or notes the answer to a request that was passed on.
 func (m *Model) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 	p := m.processes[to]
-	if p != nil && p.broker != nil && f.Replica != nil && f.Replica.Kind == wire.ReplicaAppend {
-		p.broker.tell(min(f.Replica.Confirm, f.Replica.Offset), m.world.Now())
+	if p != nil && p.broker != nil && f.Replica != nil {
+		p.broker.seeReplication(s, f)
+		if f.Replica.Kind == wire.ReplicaAppend {
+			p.broker.tell(min(f.Replica.Confirm, f.Replica.Offset), m.world.Now())
+		}
 	}
 	if p == nil || f.Link != wire.Remoting {
 		return
@@ -131,8 +138,8 @@ func (m *Model) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 	if f.Head.Response() {
 		p.hear(id, f, m.world.Now())
 		p.seeClientAnswer(id, f)
-		if p.broker != nil && f.Head.Code != wire.CodeSuccess {
-			p.broker.refusedAt = m.world.Now()
+		if p.broker != nil && f.Head.Code != wire.CodeSuccess && setup.IsNamesrv(m.hostOf(to, s)) {
+			p.broker.unroutedAt = m.world.Now()
 		}
 		return
 	}
@@ -179,8 +186,11 @@ func (m *Model) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	if p.controller != nil {
 		m.follow(p)
 	}
-	if f.Replica != nil && f.Replica.Kind == wire.ReplicaAppend && p.broker != nil {
-		p.broker.show(f.Replica.Confirm, m.world.Now())
+	if f.Replica != nil && p.broker != nil {
+		p.broker.seeReplication(s, f)
+		if f.Replica.Kind == wire.ReplicaAppend {
+			p.broker.show(f.Replica.Confirm, m.world.Now())
+		}
 	}
 	if f.Link != wire.Remoting {
 		return
@@ -302,6 +312,27 @@ func (m *Model) AllCalm(since int64) bool {
 func (m *Model) connected(name string, s node.SessionID) bool {
 	_, open := m.world.Node(name).Peer(s)
 	return open
+}
+
+// hostOf names the node at the far end of an open connection.
+func (m *Model) hostOf(name string, s node.SessionID) string {
+	peer, _ := m.world.Node(name).Peer(s)
+	host, _, _ := strings.Cut(peer.Addr, ":")
+	return host
+}
+
+// OnRetransmit notes a packet that a node will long wait for.
+func (m *Model) OnRetransmit(from, to string, wait time.Duration) {
+	if wait >= time.Second/2 {
+		until := m.world.Now() + int64(wait)
+		m.stalledUntil[from], m.stalledUntil[to] = max(m.stalledUntil[from], until), max(m.stalledUntil[to], until)
+	}
+}
+
+// stalled reports whether the network has long held a packet of a node, at some time since an instant.
+func (m *Model) stalled(name string, since int64) bool {
+	until, ever := m.stalledUntil[name]
+	return ever && until > since
 }
 
 // maxRepeats bounds the findings of one name about one kind of request.

@@ -19,7 +19,6 @@ type beyondBrokers struct {
 	controllerRestarted bool
 	spareInvited        bool             // an operator has asked to add a controller
 	masterChanged       int64            // when a broker has last begun or ceased to take writes
-	stalledUntil        int64            // when the last long retransmission of a proxy ends
 	keyQueues           map[string]int32 // see keepsQueue
 }
 
@@ -37,7 +36,7 @@ func (m *Model) begin(p *process, restarts bool) {
 		p.namesrv = m.newNameServer(p.name)
 	case controllers:
 		m.controllerRestarted = m.controllerRestarted || restarts
-		p.controller = &controllerState{reports: map[brokerID]*beat{}, orders: map[order]bool{}, refused: map[string]bool{}}
+		p.controller = &controllerState{reports: map[brokerID]*beat{}, orders: map[order]bool{}, refused: map[string]int{}}
 	case proxies:
 		p.proxy = &proxyState{o: m.setup.View().Proxy(p.name), sent: map[requestID]*errand{}, routes: map[string][]wire.QueueData{},
 			kinds: map[string][]string{}, orderly: map[node.SessionID]bool{}, goodbyes: map[string]int64{}, lastEnded: map[wire.Method]int64{}}

@@ -2,8 +2,6 @@ package model
 
 import (
 	"slices"
-	"strings"
-	"time"
 
 	"lockstep/internal/event"
 	"lockstep/node"
@@ -51,13 +49,6 @@ func (e *errands) OnEvent(ev event.Event) {
 	}
 }
 
-// OnRetransmit notes a packet that a proxy will long wait for.
-func (e *errands) OnRetransmit(from, to string, wait time.Duration) {
-	if wait >= time.Second/2 && (setup.IsProxy(from) || setup.IsProxy(to)) {
-		e.Model.stalledUntil = max(e.Model.stalledUntil, e.Model.world.Now()+int64(wait))
-	}
-}
-
 func isCall(x *Exchange) bool { return x.Request.IsCall() }
 
 // OnSend notes a request.
@@ -85,8 +76,7 @@ func (e *errands) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 	p, id, now := e.Model.processes[to], requestID{s, f.Head.Opaque}, e.Model.world.Now()
 	ps := p.proxy
 	group := func() string {
-		peer, _ := e.Model.world.Node(to).Peer(s)
-		if host, _, _ := strings.Cut(peer.Addr, ":"); setup.IsBroker(host) {
+		if host := e.Model.hostOf(to, s); setup.IsBroker(host) {
 			return setup.GroupOf(host)
 		}
 		return ""
@@ -162,6 +152,6 @@ func (x *Exchange) outage() bool {
 		}
 	}
 	limited := min(x.proxy.o.MaxClientBytes, x.proxy.o.MaxHeldBytes) < ampleBytes || x.setup.LoadPercent > 0
-	deadConnection := x.judge.FirstFault > 0 && x.Answered-x.Asked >= int64(x.proxy.o.Hold) // it may outlast its fault
-	return deadConnection || !x.AllCalm(x.Asked) || max(x.masterChanged, x.stalledUntil) > faultmodel.Lately(x.Asked) || limited || !x.truth.Unscripted
+	lately := faultmodel.Lately(x.Asked)
+	return !x.AllCalm(x.Asked) || x.masterChanged > lately || x.stalled(x.name, lately) || limited || !x.truth.Unscripted
 }

@@ -1,0 +1,206 @@
+package model
+
+import (
+	"bytes"
+	"math"
+	"slices"
+	"strings"
+
+	"lockstep/internal/ha"
+	"lockstep/node/broker"
+	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/setup"
+	"lockstep/storage"
+)
+
+// These rows judge what brokers ask each other.
+
+// needsNode demands a node certificate, if the cluster has any.
+func (x *Exchange) needsNode() {
+	x.RefusesIf(Known(!x.fromNode()), wire.CodeNoPermission, "the sender has no node certificate")
+}
+
+// selfPortrait is what a broker has last said of itself in an answer to wire.ReqReadLog.
+type selfPortrait struct {
+	store, log ha.StoreID
+	nonce      int64
+	changes    int
+}
+
+func allowsLogRead(x *Exchange, h *wire.ReadLogRequest) {
+	x.SkipIf(x.Answer.Head.Code != wire.CodeSuccess && (x.guarded() || !x.AllCalm(x.Asked)))
+	got, ok := Header[wire.ReadLogResponse](x)
+	if !ok {
+		return
+	}
+	x.staysItself(&got)
+	x.describesLog(&got)
+	x.describesEpoch(h.Offset, &got)
+	if x.epoch != 0 {
+		Is(x, "the master's epoch", got.MasterEpoch, x.epoch)
+	}
+	x.tells("the role of a master", got.MasterEpoch != 0 || got.MasterStart != 0, Maybe(x.ledEver))
+	reads := h.Bytes > 0 && !h.Expiry
+	x.tells("damaged", got.Damaged, Maybe(reads && (x.mayBeDamaged() || !x.settled())))
+	x.tells("inside", got.Inside, Maybe(reads && !x.begins(h.Offset)))
+	x.tells("equal", got.Equal, Maybe(reads && h.Compare && len(x.Answer.Body) == 0))
+	x.tells("salvaged", got.Salvaged, Maybe(reads && h.Salvaged && len(x.Answer.Body) > 0))
+	switch {
+	case h.Expiry:
+		x.givesOpinion()
+	case len(x.Answer.Body) > 0 && !got.Salvaged && h.SearchEnd <= h.Offset && x.steady:
+		stored := x.truth.Cached(x.group(), x.truth.ID(x.name), h.Offset, len(x.Answer.Body))
+		Is(x, "the equality of its bytes and the log's", stored == nil || bytes.Equal(stored, x.Answer.Body) || x.judge.Forged != nil, true)
+	}
+}
+
+// mayBeDamaged reports whether a fault has ever touched a broker of the group. A slave copies its master's gaps.
+func (x *Exchange) mayBeDamaged() bool { return x.groupTroubled(0) }
+
+// groupTroubled reports a fault at a broker of the group since an instant.
+func (x *Exchange) groupTroubled(since int64) bool {
+	return slices.ContainsFunc(x.serverNodes, func(name string) bool {
+		return setup.IsBroker(name) && setup.GroupOf(name) == x.group() && x.truth.Troubled(name, since)
+	})
+}
+
+// staysItself demands one store and nonce for an incarnation, and one name for its log until that is cut.
+func (x *Exchange) staysItself(got *wire.ReadLogResponse) {
+	if x.world.Now() != x.Answered {
+		return
+	}
+	before := x.broker.portrait
+	x.broker.portrait = selfPortrait{ha.StoreID(strings.Clone(string(got.Store))), ha.StoreID(strings.Clone(string(got.Log))), got.Nonce, x.broker.changes}
+	if got.Store == "" {
+		x.Malformed("it names no store")
+	}
+	if before.store != "" {
+		Is(x, "the store", got.Store, before.store)
+		Is(x, "the nonce", got.Nonce, before.nonce)
+	}
+	if before.log != "" && before.changes == x.broker.changes && x.settled() {
+		Is(x, "the log's name", got.Log, before.log)
+	}
+}
+
+func (x *Exchange) describesLog(got *wire.ReadLogResponse) {
+	if !x.steady || x.mayBeDamaged() {
+		return
+	}
+	x.beginsLog("the log's start", got.Min)
+	Is(x, "the number of missing bytes", got.Gap, 0)
+	Is(x, "the number of invalid bytes", got.Litter, 0)
+	x.Within("the written end", int64(got.End), Span{int64(x.shownThen) - x.setup.SegmentBytes, int64(x.to) + x.setup.SegmentBytes})
+	x.isBoundary("the written end", got.End)
+}
+
+// describesEpoch demands the epochs as their masters have begun them. Only a rewritten history uses a number twice.
+func (x *Exchange) describesEpoch(at ha.LogOffset, got *wire.ReadLogResponse) {
+	if got.EpochStart > at || got.EpochEnd != 0 && got.EpochEnd <= at {
+		x.Wrong("its epoch does not hold the offset")
+	}
+	if x.truth.Mode() != broker.ModeController || !x.setup.Strict || !x.truth.Unscripted || x.judge.Rollbacks > 0 {
+		return
+	}
+	Is(x, "the start of the epoch", got.EpochStart, x.judge.BeginOf(x.group(), got.Epoch))
+	Is(x, "the start of the master's epoch", got.MasterStart, x.judge.BeginOf(x.group(), got.MasterEpoch))
+	newest, _ := x.truth.Newest(x.group())
+	x.Within("the epoch", int64(got.Epoch), Span{0, int64(newest)})
+	ends := []ha.LogOffset{0}
+	for later := got.Epoch + 1; later <= newest; later++ {
+		ends = append(ends, x.judge.BeginOf(x.group(), later))
+	}
+	OneOf(x, "the end of the epoch", got.EpochEnd, ends...)
+}
+
+// givesOpinion judges what the replicas' retention rests on.
+func (x *Exchange) givesOpinion() {
+	got, ok := Body[wire.ExpiryOpinion](x)
+	if !ok {
+		return
+	}
+	x.Within("the clock", got.ClockMillis, x.wall())
+	Is(x, "the retention time of its file", got.FileMillis, x.options().FileReservedTime.Milliseconds())
+	Is(x, "the list of dates", got.Dates, storage.ParseSegmentDates(got.Dates).String())
+	x.tells("the role of a master", got.Leads, Fact{x.ledEver, x.writable && x.settled()})
+	x.tells("its recovery", got.Recovering, Maybe(!x.steady))
+	if got.OverrideMillis != 0 && x.steady {
+		OneOf(x, "the retention time of its log", got.OverrideMillis, each(x.settings(), func(o *broker.Options) int64 { return o.FileReservedTime.Milliseconds() })...)
+	}
+}
+
+// allowsSkip demands a placeholder for a success. A refusal is left to the drill's operator, who asks until the log is whole.
+func allowsSkip(x *Exchange, h *wire.SkipDamagedRequest) {
+	if x.Answer.Head.Code == wire.CodeSuccess {
+		x.tells("the success", true, Maybe(x.harmed() && consents(h.Consent)))
+	}
+}
+
+// drawSkip gives no consent.
+func drawSkip(d *Draw) wire.Frame {
+	return ask(wire.ReqSkipDamaged, wire.SkipDamagedRequest{Offset: ha.LogOffset(d.logOffset())})
+}
+
+// hasStarted is the fact that a group has begun to read a topic here. A start without offsets needs a consumer.
+func (x *Exchange) hasStarted(group, topic string) Fact {
+	must, may := x.topicsOf(group)
+	reading := x.readings[subscription{group, topic}]
+	return Fact{slices.Contains(may, topic) || reading != nil && (len(reading.filters) > 0 || reading.pops), slices.Contains(must, topic)}
+}
+
+// allowsStart leaves the age of a start to the workloads "gateway" and "application", which judge the starts that follow from it.
+func allowsStart(x *Exchange, h *wire.StartRequest) {
+	x.needsNode()
+	x.writesAsMaster()
+	got, ok := Header[wire.StartResponse](x)
+	if !ok {
+		return
+	}
+	if x.answerField("started") == "" {
+		x.Malformed("it does not say whether the group has started")
+	}
+	ofMember := h.ClientID != ""
+	started := x.hasStarted(h.ConsumerGroup, h.Topic)
+	x.tells("started", got.Started, Fact{started.Ever || ofMember, started.Always && !ofMember})
+	x.tells("resumed", got.Resumed, Maybe(ofMember))
+	x.tells("incomplete", got.Incomplete, Maybe(ofMember))
+	x.tells("the presence of an age", got.AgeMillis != 0, Maybe(got.Started))
+	x.tells("the presence of the age of its offsets", got.ResumedAgeMillis != 0, Maybe(got.Resumed))
+	x.Within("the age", min(got.AgeMillis, got.ResumedAgeMillis), Span{0, math.MaxInt64})
+}
+
+func allowsStartedGroups(x *Exchange, h *wire.StartRequest) {
+	x.needsNode()
+	x.writesAsMaster()
+	got, ok := Body[wire.GroupList](x)
+	if !ok {
+		return
+	}
+	must, _ := x.groupsOf(h.Topic)
+	may := slices.DeleteFunc(slices.Clone(got.GroupList), func(group string) bool { return !x.hasStarted(group, h.Topic).Ever })
+	Lists(x, "the list", got.GroupList, must, may)
+}
+
+func drawStart(code int32) func(*Draw) wire.Frame {
+	return func(d *Draw) wire.Frame {
+		group, topic := d.subscription()
+		return ask(code, wire.StartRequest{BrokerName: rarely(d, setup.GroupOf(d.Node), "other"), ConsumerGroup: group, Topic: topic})
+	}
+}
+
+// begins reports whether a record of the broker's log begins at an offset.
+func (x *Exchange) begins(at ha.LogOffset) bool {
+	rec, damage := storage.DecodeRecord(x.log().Raw(at))
+	return damage == "" && rec.Physical == at
+}
+
+// isBoundary demands that a master's offset lies between two records. A slave may have got only a part of one.
+func (x *Exchange) isBoundary(what string, got ha.LogOffset) {
+	first, end := x.log().Range()
+	if _, kept := x.firstKept(); x.epoch == 0 || x.harmed() || got <= max(first, kept) || got >= end || x.begins(got) {
+		return
+	}
+	if padding := x.log().Raw(got); len(padding) == 0 || (int64(got)+int64(len(padding)))%x.setup.SegmentBytes != 0 {
+		x.Wrong("%s is %d, which lies inside a record", what, got)
+	}
+}
