@@ -50,3 +50,12 @@ func (n *Net) Connections(a, b int) (all, halfOpen int) {
 	}
 	return all, halfOpen
 }
+
+// EachHalfOpen calls see with the two nodes of each half-open connection that one end at least takes to be open.
+func (n *Net) EachHalfOpen(see func(a, b int)) {
+	for i := range n.streams {
+		if s := &n.streams[i]; s.used && s.pipe[0].black && (s.side[0] == open || s.side[1] == open) {
+			see(s.node[0], s.node[1])
+		}
+	}
+}

@@ -29,6 +29,11 @@ func (o *outbox) UnsentTotal() int64 {
 	return o.net.UnsentToClients(o.index)
 }
 
+// EachHalfOpen calls see with the two nodes of each half-open connection that one of them has not given up.
+func (w *World) EachHalfOpen(see func(a, b string)) {
+	w.net.EachHalfOpen(func(a, b int) { see(w.nodes[a].spec.Name, w.nodes[b].spec.Name) })
+}
+
 // Unsent is the bytes that a node has sent on a session and that have not arrived.
 func (w *World) Unsent(name string, s node.SessionID) int64 {
 	if n := w.byName[name]; n != nil {

@@ -39,6 +39,11 @@ type (
 	successor struct {
 		ID string `ext:"controllerId"`
 	}
+	nextLeader struct { // the part of wire.ElectMasterResponse that DLedger mode has
+		ID       int64 `ext:"masterBrokerId"`
+		Epoch    int64 `ext:"masterEpoch,always"`
+		SetEpoch int64 `ext:"syncStateSetEpoch,always"`
+	}
 	userDigests struct {
 		Protection string `ext:"lsProtection"`
 	}
@@ -71,7 +76,7 @@ var brokerAnswers = map[int32]types{
 	wire.ReqExchangeHAInfo:   {header: header[wire.ExchangeHAInfo]()},
 	wire.ReqGetHAStatus:      {body: fastjson[wire.HARuntimeInfo]()},
 	wire.ReqGetEpochCache:    {body: fastjson[wire.EpochCache]()},
-	wire.ReqSwitchMaster:     {header: header[wire.ElectMasterResponse]()},
+	wire.ReqSwitchMaster:     {header: header[nextLeader]()},
 	wire.ReqReadLog: {header: header[wire.ReadLogResponse](), body: opaque,
 		variant: &types{field: "expiry", header: header[wire.ReadLogResponse](), body: fastjson[wire.ExpiryOpinion]()}},
 

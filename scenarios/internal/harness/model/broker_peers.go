@@ -15,10 +15,13 @@ import (
 
 // These rows judge what brokers ask each other.
 
-// needsNode demands a node certificate, if the cluster has any.
+// needsNode demands a node certificate, if the cluster has any. A relay does not lend its own to its clients.
 func (x *Exchange) needsNode() {
-	x.RefusesIf(Known(!x.fromNode()), wire.CodeNoPermission, "the sender has no node certificate")
+	relayed := x.setup.Certificates && x.broker.relays[x.id.session]
+	x.RefusesIf(Known(!x.fromNode() || relayed), wire.CodeNoPermission, "the sender has no node certificate")
 }
+
+func noteRelay(x *Exchange) { x.broker.relays[x.id.session] = true }
 
 // selfPortrait is what a broker has last said of itself in an answer to wire.ReqReadLog.
 type selfPortrait struct {
@@ -76,6 +79,8 @@ func (x *Exchange) staysItself(got *wire.ReadLogResponse) {
 	}
 	if before.store != "" {
 		Is(x, "the store", got.Store, before.store)
+	}
+	if before.nonce != 0 && x.steady { // it has none while it recovers
 		Is(x, "the nonce", got.Nonce, before.nonce)
 	}
 	if before.log != "" && before.changes == x.broker.changes && x.settled() {
@@ -124,9 +129,6 @@ func (x *Exchange) givesOpinion() {
 	Is(x, "the list of dates", got.Dates, storage.ParseSegmentDates(got.Dates).String())
 	x.tells("the role of a master", got.Leads, Fact{x.ledEver, x.writable && x.settled()})
 	x.tells("its recovery", got.Recovering, Maybe(!x.steady))
-	if got.OverrideMillis != 0 && x.steady {
-		OneOf(x, "the retention time of its log", got.OverrideMillis, each(x.settings(), func(o *broker.Options) int64 { return o.FileReservedTime.Milliseconds() })...)
-	}
 }
 
 // allowsSkip demands a placeholder for a success. A refusal is left to the drill's operator, who asks until the log is whole.

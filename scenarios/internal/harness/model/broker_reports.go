@@ -52,7 +52,7 @@ func allowsHealth(x *Exchange) {
 		return
 	}
 	if mode == broker.ModeClassic {
-		Is(x, "the id", got.ID, o.BrokerID)
+		OneOf(x, "the id", got.ID, o.BrokerID, x.truth.ID(x.name)) // a store keeps the id that controllers have given it
 	} else {
 		Is(x, "the id", got.ID, x.truth.ID(x.name))
 	}

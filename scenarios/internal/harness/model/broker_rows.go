@@ -128,7 +128,7 @@ func init() {
 		wire.ReqPull: notePull, wire.ReqLitePull: notePull, wire.ReqPop: notePoll, wire.ReqNotification: notePoll,
 		wire.ReqHeartbeat: noteHeartbeat, wire.ReqUnregisterClient: noteUnregister,
 		wire.ReqUpdateConsumerOffset: noteCommit, wire.ReqResetOffset: noteReset, wire.ReqLockBatch: noteLock,
-		wire.ReqGetHealth: noteStreams, wire.ReqGetHAStatus: noteStreams,
+		wire.ReqGetHealth: noteStreams, wire.ReqGetHAStatus: noteStreams, wire.ReqRelayHello: noteRelay,
 	}
 }
 

@@ -46,6 +46,7 @@ type brokerState struct {
 	outdated  node.SessionID
 	demotedAt int64
 	senders   map[sender]node.SessionID // the newest connection of each
+	relays    map[node.SessionID]bool   // the connections of proxies and forwarding brokers
 	streams   []stream
 	portrait  selfPortrait
 	// writableSince is when it last began to take writes. It is math.MaxInt64 while it takes none.
@@ -72,7 +73,8 @@ type expiry struct {
 func newBrokerState(o *broker.Options) *brokerState {
 	return &brokerState{
 		o: o, limited: setup.HasSmallLimit(o), writableSince: math.MaxInt64,
-		traffic: traffic{pulled: map[string]int64{}}, lockAsked: map[lockRequest]int64{}, lastPoll: map[string]int{}, senders: map[sender]node.SessionID{},
+		traffic: traffic{pulled: map[string]int64{}}, lockAsked: map[lockRequest]int64{}, lastPoll: map[string]int{},
+		senders: map[sender]node.SessionID{}, relays: map[node.SessionID]bool{},
 		configured: configuredTopics(o), overridden: map[string]*broker.Options{"": o},
 	}
 }

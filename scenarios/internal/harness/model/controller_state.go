@@ -296,7 +296,8 @@ func (x *Exchange) controllersTroubled() bool {
 func (x *Exchange) quorumCalm() bool {
 	return x.termThen == x.controller.term && !slices.ContainsFunc(x.controllerNodes[:x.setup.Controllers], func(name string) bool {
 		p := x.processes[name]
-		return p == nil || p.controller.term != x.termThen || p.started > faultmodel.Lately(x.Asked) || !x.Calm(name, x.Asked)
+		lately := faultmodel.Lately(x.Asked)
+		return p == nil || p.controller.term != x.termThen || p.started > lately || !x.Calm(name, x.Asked) || x.stalled(name, lately)
 	})
 }
 

@@ -35,7 +35,7 @@ type Model struct {
 	doubted      []*Exchange         // see Exchange.doubt
 	nextSweep    int64
 	found        map[string]int   // findings by name and request
-	stalledUntil map[string]int64 // by node: when its last long retransmission ends
+	stalledUntil map[string]int64 // by node; see stalled
 	attempts     map[string]bool  // the attempt ids of all pops
 	beyondBrokers
 
@@ -277,6 +277,11 @@ const sweepPeriod = 250 * time.Millisecond
 
 func (m *Model) sweep() {
 	m.nextSweep = m.world.Now() + int64(sweepPeriod)
+	m.world.EachHalfOpen(func(a, b string) { // Its time-out runs from its next data, which may come long after the fault.
+		if serverOf(a) != nil && serverOf(b) != nil {
+			m.stall(a, b, sweepPeriod)
+		}
+	})
 	m.doubted = slices.DeleteFunc(m.doubted, (*Exchange).judgeAgain)
 	for _, n := range m.world.Nodes() {
 		p := m.processes[n.Name()]
@@ -324,12 +329,17 @@ func (m *Model) hostOf(name string, s node.SessionID) string {
 // OnRetransmit notes a packet that a node will long wait for.
 func (m *Model) OnRetransmit(from, to string, wait time.Duration) {
 	if wait >= time.Second/2 {
-		until := m.world.Now() + int64(wait)
-		m.stalledUntil[from], m.stalledUntil[to] = max(m.stalledUntil[from], until), max(m.stalledUntil[to], until)
+		m.stall(from, to, wait)
 	}
 }
 
-// stalled reports whether the network has long held a packet of a node, at some time since an instant.
+func (m *Model) stall(a, b string, wait time.Duration) {
+	until := m.world.Now() + int64(wait)
+	m.stalledUntil[a] = max(m.stalledUntil[a], until)
+	m.stalledUntil[b] = max(m.stalledUntil[b], until)
+}
+
+// stalled reports whether a node has had a half-open connection to a server, or a long retransmission, since an instant.
 func (m *Model) stalled(name string, since int64) bool {
 	until, ever := m.stalledUntil[name]
 	return ever && until > since
