@@ -17,11 +17,27 @@ import (
 
 // needsNode demands a node certificate, if the cluster has any. A relay does not lend its own to its clients.
 func (x *Exchange) needsNode() {
-	relayed := x.setup.Certificates && x.broker.relays[x.id.session]
+	relayed := (x.setup.Certificates || x.setup.RootUser) && x.broker.relays[x.id.session]
 	x.RefusesIf(Known(!x.fromNode() || relayed), wire.CodeNoPermission, "the sender has no node certificate")
 }
 
 func noteRelay(x *Exchange) { x.broker.relays[x.id.session] = true }
+
+func allowsRelayHello(x *Exchange) {
+	peer, open := x.world.Node(x.name).Peer(x.id.session)
+	x.RefusesIf(Fact{x.setup.Certificates && peer.Trust == wire.TrustNone, x.setup.Certificates && peer.Trust == wire.TrustNone && open},
+		wire.CodeNoPermission, "the sender has no certificate")
+	x.Succeeded()
+}
+
+// drawRelayHello asks only where it is refused, because it would change what the connection's later requests mean.
+func drawRelayHello(d *Draw) wire.Frame {
+	if !d.setup.Certificates {
+		return none
+	}
+	d.Addr = setup.Addr(d.Node, setup.BrokerPort)
+	return wire.NewRequest(wire.ReqRelayHello, 0, nil, nil)
+}
 
 // selfPortrait is what a broker has last said of itself in an answer to wire.ReqReadLog.
 type selfPortrait struct {

@@ -10,7 +10,7 @@ func brokerRows() []Row {
 		{wire.ReqSendBatch, allowsSend, drawBatch},
 		{wire.ReqSendBack, withHeader(allowsSendBack), drawSendBack(wire.ReqSendBack)},
 		{wire.ReqReplayDeadLetter, withHeader(allowsSendBack), drawSendBack(wire.ReqReplayDeadLetter)},
-		{wire.ReqRelayHello, allowsSuccess, nil},
+		{wire.ReqRelayHello, allowsRelayHello, drawRelayHello},
 		{wire.ReqGetHealth, allowsHealth, plain(wire.ReqGetHealth)},
 		{wire.ReqGetUsage, allowsUsage, plain(wire.ReqGetUsage)},
 		{wire.ReqGetNotices, allowsNotices, plain(wire.ReqGetNotices)},
