@@ -2,7 +2,8 @@ package lies
 
 // Reasons that several servers share.
 const (
-	remark = "a remark for people"
+	remark      = "a remark for people"
+	alwaysEmpty = "the list is always empty in the simulator, and a ghost in it is judged"
 )
 
 // freeOfOthers lists the lies of name servers, controllers and proxies that no judge needs to notice.
@@ -14,7 +15,10 @@ var freeOfOthers = []free{
 		"proxy/LOCKSTEP_GET_NOTICES/empty", "proxy/LOCKSTEP_GET_NOTICES/body.refusals*", "proxy/LOCKSTEP_GET_NOTICES/body.nearlyFull*",
 		"controller/LOCKSTEP_GET_HEALTH/body.slowDisk", "controller/LOCKSTEP_GET_HEALTH/body.refused:missing"}},
 	{"it only brings a broker's next heartbeat forward", []string{"controller/BROKER_HEARTBEAT/lsAgain", "controller/BROKER_HEARTBEAT/lsReportInMillis"}},
-	{"the list is always empty in the simulator, and a ghost in it is judged", []string{
+	{alwaysEmpty, []string{
+		"controller/LOCKSTEP_FORCE_ELECTION/lsRetained", "controller/LOCKSTEP_FORCE_ELECTION/lsRetained:missing",
+		"proxy/GET_ROUTEINFO_BY_TOPIC/body.lsRetired", "proxy/GET_ROUTEINFO_BY_TOPIC/body.lsRetired:missing",
+		"proxy/GET_BROKER_CLUSTER_INFO/body.lsSeekers.*", "proxy/GET_BROKER_CLUSTER_INFO/body.lsSeekers:missing",
 		"*/GET_ROUTEINFO_BY_TOPIC/body.filterServerTable.*", "*/GET_ROUTEINFO_BY_TOPIC/body.filterServerTable:missing",
 		"[cnp]*/LOCKSTEP_GET_NOTICES/body.*:missing", "[cnp]*/LOCKSTEP_GET_NOTICES/body.*.*", "[cnp]*/LOCKSTEP_GET_NOTICES/body.warnings", "[cn]*/LOCKSTEP_GET_NOTICES/empty",
 		"grpc/Telemetry/body.settings.metric.endpoints.addresses.*", "grpc/Telemetry/body.settings.metric.endpoints.addresses:missing"}},

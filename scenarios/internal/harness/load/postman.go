@@ -199,5 +199,9 @@ func NewPostman(wake func(), serve func(addr string, f *wire.Frame)) *Postman {
 // Reply answers a server's request with success.
 func (p *Postman) Reply(addr string, request *wire.Frame) {
 	l := p.line(addr)
-	l.letters = append(l.letters, wire.NewResponse(&request.Head, wire.CodeSuccess, nil, []byte(`{"spentTimeMills":1}`)))
+	var body []byte
+	if code := request.Head.Code; code == wire.ReqGetConsumerRunningInfo || code == wire.ReqConsumeDirectly {
+		body = []byte(`{"remark":"seen"}`) // a tool waits for it
+	}
+	l.letters = append(l.letters, wire.NewResponse(&request.Head, wire.CodeSuccess, nil, body))
 }

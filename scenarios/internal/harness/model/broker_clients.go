@@ -406,9 +406,7 @@ func (x *Exchange) callsClient(match func(*membership) bool) bool {
 	if _, may := x.members(match); !slices.ContainsFunc(may, func(r *membership) bool { return r.session == x.calledOn }) {
 		x.Wrong("the client has not got the request")
 	}
-	if x.Request.Head.Code != wire.ReqSendReply && x.Request.Head.Code != wire.ReqSendReplyV2 {
-		Is(x, "the client's answer", string(x.Answer.Body), x.clientSaid)
-	}
+	Is(x, "the client's answer", string(x.Answer.Body), x.clientSaid)
 	return true
 }
 

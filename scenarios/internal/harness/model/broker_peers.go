@@ -9,6 +9,7 @@ import (
 	"lockstep/internal/ha"
 	"lockstep/node/broker"
 	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/storage"
 )
@@ -60,7 +61,7 @@ func allowsLogRead(x *Exchange, h *wire.ReadLogRequest) {
 	}
 	x.tells("the role of a master", got.MasterEpoch != 0 || got.MasterStart != 0, Maybe(x.ledEver))
 	reads := h.Bytes > 0 && !h.Expiry
-	x.tells("damaged", got.Damaged, Maybe(reads && (x.mayBeDamaged() || !x.settled())))
+	x.tells("damaged", got.Damaged, Maybe(reads && (x.mayBeDamaged() || !x.steady)))
 	x.tells("inside", got.Inside, Maybe(reads && !x.begins(h.Offset)))
 	x.tells("equal", got.Equal, Maybe(reads && h.Compare && len(x.Answer.Body) == 0))
 	x.tells("salvaged", got.Salvaged, Maybe(reads && h.Salvaged && len(x.Answer.Body) > 0))
@@ -70,11 +71,20 @@ func allowsLogRead(x *Exchange, h *wire.ReadLogRequest) {
 	case len(x.Answer.Body) > 0 && !got.Salvaged && h.SearchEnd <= h.Offset && x.steady:
 		stored := x.truth.Cached(x.group(), x.truth.ID(x.name), h.Offset, len(x.Answer.Body))
 		Is(x, "the equality of its bytes and the log's", stored == nil || bytes.Equal(stored, x.Answer.Body) || x.judge.Forged != nil, true)
+	case len(x.Answer.Body) == 0 && reads && !got.Equal && !got.Damaged && (!h.Compare || x.epoch != 0) && x.steady && !x.harmed():
+		if _, kept := x.firstKept(); kept <= h.Offset && h.Offset < min(got.End, x.shownThen) && x.begins(h.Offset) {
+			x.Wrong("allowed is the record at that offset")
+		}
 	}
 }
 
-// mayBeDamaged reports whether a fault has ever touched a broker of the group. A slave copies its master's gaps.
-func (x *Exchange) mayBeDamaged() bool { return x.groupTroubled(0) }
+// mayBeDamaged reports whether a fault has ever harmed a disk of the group. A slave copies its master's gaps.
+func (x *Exchange) mayBeDamaged() bool {
+	return slices.ContainsFunc(x.serverNodes, func(name string) bool {
+		ofGroup := setup.IsBroker(name) && setup.GroupOf(name) == x.group()
+		return ofGroup && (judge.Harmed(x.truth.Truth, name) || judge.Losses(x.truth.Truth, name) > 0 || x.judge.Emptied(name))
+	})
+}
 
 // groupTroubled reports a fault at a broker of the group since an instant.
 func (x *Exchange) groupTroubled(since int64) bool {
@@ -99,7 +109,7 @@ func (x *Exchange) staysItself(got *wire.ReadLogResponse) {
 	if before.nonce != 0 && x.steady { // it has none while it recovers
 		Is(x, "the nonce", got.Nonce, before.nonce)
 	}
-	if before.log != "" && before.changes == x.broker.changes && x.settled() {
+	if before.log != "" && before.changes == x.broker.changes && x.steady {
 		Is(x, "the log's name", got.Log, before.log)
 	}
 }
@@ -111,7 +121,6 @@ func (x *Exchange) describesLog(got *wire.ReadLogResponse) {
 	x.beginsLog("the log's start", got.Min)
 	Is(x, "the number of missing bytes", got.Gap, 0)
 	Is(x, "the number of invalid bytes", got.Litter, 0)
-	x.Within("the written end", int64(got.End), Span{int64(x.shownThen) - x.setup.SegmentBytes, int64(x.to) + x.setup.SegmentBytes})
 	x.isBoundary("the written end", got.End)
 }
 
@@ -144,6 +153,7 @@ func (x *Exchange) givesOpinion() {
 	Is(x, "the retention time of its file", got.FileMillis, x.options().FileReservedTime.Milliseconds())
 	Is(x, "the list of dates", got.Dates, storage.ParseSegmentDates(got.Dates).String())
 	x.tells("the role of a master", got.Leads, Fact{x.ledEver, x.writable && x.settled()})
+	OneOf(x, "the retention time of its log", got.OverrideMillis, append([]int64{0}, x.retentions...)...)
 	x.tells("its recovery", got.Recovering, Maybe(!x.steady))
 }
 
@@ -212,13 +222,13 @@ func (x *Exchange) begins(at ha.LogOffset) bool {
 	return damage == "" && rec.Physical == at
 }
 
-// isBoundary demands that a master's offset lies between two records. A slave may have got only a part of one.
+// isBoundary demands that an offset lies between two records of the log, or at its end.
 func (x *Exchange) isBoundary(what string, got ha.LogOffset) {
-	first, end := x.log().Range()
-	if _, kept := x.firstKept(); x.epoch == 0 || x.harmed() || got <= max(first, kept) || got >= end || x.begins(got) {
+	first, end := x.tables().Range()
+	if _, kept := x.firstKept(); x.harmed() || got <= max(first, kept) || got == end || int64(got)%x.setup.SegmentBytes == 0 || x.begins(got) {
 		return
 	}
 	if padding := x.log().Raw(got); len(padding) == 0 || (int64(got)+int64(len(padding)))%x.setup.SegmentBytes != 0 {
-		x.Wrong("%s is %d, which lies inside a record", what, got)
+		x.Wrong("%s is %d, where no record begins or ends", what, got)
 	}
 }

@@ -380,7 +380,7 @@ func allowsAssignment(x *Exchange, asked *wire.AssignmentRequest) {
 					queues = append(queues, wire.MessageQueue{BrokerName: setup.GroupName(group), Topic: asked.Topic, QueueID: int32(i % x.setup.Queues)})
 				}
 			}
-			if len(queues) > 0 || !x.AllCalm(x.Asked) {
+			if len(queues) > 0 {
 				allowed = append(allowed, fmt.Sprint(share(asked, mode, queues, clientIDs(must))))
 			}
 		}
@@ -497,8 +497,9 @@ func drawModeUpdate(d *Draw) wire.Frame {
 }
 
 func drawAssignment(d *Draw) wire.Frame {
+	client, group := d.member()
 	return askWithBody(wire.ReqQueryAssignment, wire.AssignmentRequest{
-		Topic: rarely(d, setup.Topic, absentTopic), ConsumerGroup: d.ownGroup(), ClientID: d.ownClient(),
+		Topic: rarely(d, setup.Topic, absentTopic), ConsumerGroup: group, ClientID: client,
 		StrategyName: rarely(d, setup.Pick(d.Rnd, byAverage, byCircle), "NEAREST"), MessageModel: rarely(d, wire.ModelClustering, wire.ModelBroadcasting),
 	})
 }

@@ -17,7 +17,7 @@ type stream struct {
 	started bool // the slave has said where the transfer begins
 
 	// At a master.
-	slave       ha.BrokerID
+	slave       ha.Incarnation
 	learner     bool
 	acked, sent ha.LogOffset
 
@@ -31,7 +31,7 @@ func (s stream) atSlave() bool { return s.session&node.Dialled != 0 }
 func (b *brokerState) seeReplication(session node.SessionID, f *wire.Frame) {
 	h := f.Replica
 	if h.Kind == wire.ReplicaHello {
-		b.streams = append(b.streams, stream{session: session, slave: h.Self.Broker, learner: h.Learner})
+		b.streams = append(b.streams, stream{session: session, slave: h.Self, learner: h.Learner})
 		return
 	}
 	for i := len(b.streams) - 1; i >= 0; i-- {
@@ -54,7 +54,7 @@ func (b *brokerState) seeReplication(session node.SessionID, f *wire.Frame) {
 // noteStreams keeps the open streams as a request for a report has found them.
 func noteStreams(x *Exchange) {
 	x.streamsThen = slices.DeleteFunc(slices.Clone(x.broker.streams), func(s stream) bool { return !x.connected(x.name, s.session) })
-	x.streamsBefore = len(x.broker.streams)
+	x.streamsBefore, x.alteringThen = len(x.broker.streams), x.broker.advice.altering
 }
 
 // transfer is a stream during an exchange.
@@ -75,14 +75,51 @@ func (x *Exchange) transfers(atSlave bool) (all []transfer) {
 			continue
 		}
 		if now.atSlave() == atSlave {
+			// A broker that was held up may have given the stream up in the very step of the request.
+			replaced := slices.ContainsFunc(x.broker.streams[i+1:], func(s stream) bool { return s.slave.Broker == now.slave.Broker })
+			kept := x.connected(x.name, now.session) && !replaced && x.steady && x.Calm(x.name, x.Asked)
 			all = append(all, transfer{
-				stream: now, runs: Fact{now.started || atSlave, then.started && x.connected(x.name, now.session) && x.settled()},
+				stream: now, runs: Fact{now.started || atSlave, then.started && kept},
 				acks:  Span{int64(then.acked), int64(now.acked)},
 				sends: Span{int64(then.sent), int64(now.sent)}, confirms: Span{int64(then.confirm), int64(now.confirm)},
 			})
 		}
 	}
 	return all
+}
+
+// advice is what a master has heard from the controllers.
+type advice struct {
+	at       int64 // when their leader last answered a heartbeat
+	against  bool  // it has ever called a slave unelectable or impaired
+	altering bool  // the master's last request to change the set has had no success
+	alter    requestID
+}
+
+func (a *advice) seeRequest(id requestID, f *wire.Frame) {
+	if f.Head.Code == wire.ReqAlterSyncStateSet {
+		a.altering, a.alter = true, id
+	}
+}
+
+// seeAnswer reads the few fields that it needs, because heartbeats are frequent.
+func (a *advice) seeAnswer(id requestID, f *wire.Frame, now int64) {
+	a.altering = a.altering && (id != a.alter || f.Head.Code != wire.CodeSuccess)
+	for _, field := range f.Head.Ext {
+		switch field.Key {
+		case "lsAdvised":
+			a.at = now
+		case "lsUnelectable", "lsImpaired":
+			a.against = true
+		}
+	}
+}
+
+// knownSet returns the committed SyncStateSet, if the master must know it.
+func (x *Exchange) knownSet() (set ha.IDs, known bool) {
+	newest, set := x.truth.Newest(x.group())
+	stable := !x.alteringThen && !x.broker.advice.altering && x.world.Now() == x.Answered && x.writable
+	return set, stable && x.truth.Mode() == broker.ModeController && x.epoch == newest && x.judge.Rollbacks == 0 && x.setup.Strict
 }
 
 // Times after which a broker group must be whole again.
@@ -132,7 +169,9 @@ func allowsReplicationStatus(x *Exchange) {
 			inSync++
 		}
 	}
-	if x.settled() {
+	if set, known := x.knownSet(); known {
+		Is(x, "the number of slaves in sync", int(got.InSyncSlaveNums), len(set)-1)
+	} else if x.settled() {
 		Is(x, "the number of slaves in sync", got.InSyncSlaveNums, inSync)
 	}
 	if x.truth.Mode() == broker.ModeDLedger {
@@ -147,7 +186,9 @@ func (x *Exchange) showsSlaves(got []wire.HAConnectionInfo) {
 	var listed, must, may []string
 	for _, t := range x.transfers(false) {
 		peer, open := x.world.Node(x.name).Peer(t.session)
-		x.SkipIf(!open) // its address has gone with it
+		if !open { // its address has gone with it
+			return
+		}
 		if t.runs.Ever {
 			may = append(may, peer.Addr)
 		}
@@ -158,6 +199,9 @@ func (x *Exchange) showsSlaves(got []wire.HAConnectionInfo) {
 			if c.Addr == peer.Addr && x.world.Now() == x.Answered {
 				x.Within("a slave's offset", int64(c.SlaveAckOffset), t.acks)
 				x.Within("the offset from which it is sent more", int64(c.TransferFromWhere), t.sends)
+				if _, known := x.knownSet(); known {
+					Is(x, "whether a slave is in sync", c.InSync, x.judge.InSet(x.group(), t.slave))
+				}
 			}
 		}
 	}

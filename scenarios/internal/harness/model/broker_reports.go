@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+	"time"
 
 	"lockstep/internal/ha"
 	"lockstep/internal/health"
@@ -37,7 +38,7 @@ func allowsHealth(x *Exchange) {
 	Is(x, "the role of a learner", got.Learner, o.AsyncLearner)
 	x.tells("the role of a master", got.Master != nil, x.leads())
 	x.tells("its recovery", got.Recovering, Maybe(!x.steady))
-	x.tells("a reason why it is not ready", got.Unready != "", Maybe(!x.settled() || x.mayBeDamaged()))
+	x.tells("a reason why it is not ready", got.Unready != "", Maybe(!x.writable || !x.AllCalm(x.Asked) || x.mayBeDamaged()))
 	x.endsLog("the log's end", got.End)
 	var controllers []string
 	if mode == broker.ModeController {
@@ -80,8 +81,9 @@ func (x *Exchange) showsDisk(got *health.Broker) {
 // showsPolicy judges the numbers from which "lockstep admin ok-to-stop" tells whether sends go on without a broker.
 func (x *Exchange) showsPolicy(got *health.Master) {
 	o, all := x.options(), int64(x.setup.Brokers())
+	unadvised := time.Duration(x.Answered-x.broker.advice.at) > 2*o.BrokerHeartbeatInterval || !x.Calm(x.name, x.Asked)
 	x.tells("the refusal of writes", got.Refusal != "", Maybe(!x.writable))
-	x.tells("the loss of the controllers", got.ControllersLost, Maybe(o.Mode == broker.ModeController && !x.settled()))
+	x.tells("the loss of the controllers", got.ControllersLost, Maybe(o.Mode == broker.ModeController && unadvised))
 	if x.truth.Mode() == broker.ModeDLedger {
 		majority := int(all/2 + 1)
 		Is(x, "the expected replicas, the floor and the acknowledgements", [3]int{got.Expected, got.Floor, got.Acks}, [3]int{int(all), majority, majority})
@@ -100,42 +102,62 @@ func (x *Exchange) showsPolicy(got *health.Master) {
 	x.Within("the number of expected replicas", int64(got.Expected), Span{int64(1 + inSync), int64(most)})
 }
 
-// showsReplicas demands the slaves that the streams show. In a settled group, each is in sync and well.
+// showsReplicas demands the slaves that the streams and the committed set show. In a settled group, each is in sync and well.
 func (x *Exchange) showsReplicas(got []health.Replica, end ha.LogOffset) {
-	settled, connected := x.settled(), 0
-	for i, r := range got {
-		known := judge.HostOf(x.truth.Truth, x.group(), r.ID) != "" || slices.ContainsFunc(x.broker.streams, func(s stream) bool { return s.slave == r.ID })
-		if i > 0 && r.ID <= got[i-1].ID || !known && !x.mayBeDamaged() {
-			x.Wrong("the group has no further broker with the id %d", r.ID)
+	whole, raft := x.settled() && !x.mayBeDamaged(), x.truth.Mode() == broker.ModeDLedger
+	var listed, must, may []ha.BrokerID
+	for _, r := range got {
+		listed = append(listed, r.ID)
+		if judge.HostOf(x.truth.Truth, x.group(), r.ID) != "" || x.mayBeDamaged() { // a lost disk has had another id
+			may = append(may, r.ID)
 		}
 		x.Within("a slave's offset", int64(r.Acked), Span{0, int64(end)})
-		x.tells("the damage of a slave", r.Impaired, Maybe(x.mayBeDamaged()))
-		if r.Connected {
-			connected++
+		x.tells("impaired", r.Impaired, Maybe(x.broker.advice.against || raft && x.groupTroubled(0)))
+		if raft {
+			Is(x, "whether a follower is a learner or unelectable", r.Learner || r.Unelectable, false)
+		} else if x.world.Now() == x.Answered {
+			x.showsSlave(r)
 		}
-		if x.truth.Mode() != broker.ModeDLedger && x.world.Now() == x.Answered {
-			x.showsStream(r)
-		}
-		if settled && r.Connected && !x.mayBeDamaged() {
-			Is(x, "whether a slave is in sync", r.InSync, !r.Learner)
-			x.tells("unelectable", r.Unelectable, Maybe(r.Learner))
+		if whole {
+			Is(x, "whether a slave is connected and in sync", [2]bool{r.Connected, r.InSync}, [2]bool{true, !r.Learner})
 		}
 	}
-	if settled && !x.mayBeDamaged() {
-		Is(x, "the number of connected replicas", connected, x.setup.Brokers()-1)
-		Is(x, "the number of replicas", len(got), connected)
+	for _, t := range x.transfers(false) {
+		may = append(may, t.slave.Broker)
+		if t.runs.Always {
+			must = append(must, t.slave.Broker)
+		}
+	}
+	if set, known := x.knownSet(); known {
+		must = append(must, set.Without(x.truth.ID(x.name))...)
+	}
+	Lists(x, "the list of replicas", listed, must, may)
+	if whole || raft {
+		Is(x, "the number of replicas", len(got), x.setup.Brokers()-1)
 	}
 }
 
-func (x *Exchange) showsStream(r health.Replica) {
-	streams := slices.DeleteFunc(x.transfers(false), func(t transfer) bool { return t.slave != r.ID })
+func (x *Exchange) showsSlave(r health.Replica) {
+	streams := slices.DeleteFunc(x.transfers(false), func(t transfer) bool { return t.slave.Broker != r.ID })
 	runs := Known(false)
 	for _, t := range streams {
 		runs = runs.Or(t.runs)
 	}
 	x.tells("the connection of a slave", r.Connected, runs)
-	if r.Connected && !slices.ContainsFunc(streams, func(t transfer) bool { return t.learner == r.Learner && t.acks.Has(int64(r.Acked)) }) {
+	set, known := x.knownSet()
+	if known {
+		Is(x, "whether a slave is in sync", r.InSync, set.Has(r.ID))
+	}
+	if !r.Connected {
+		Is(x, "the role and the offset of a slave without a stream", [2]any{r.Learner, r.Acked}, [2]any{false, ha.LogOffset(0)})
+		return
+	}
+	if !slices.ContainsFunc(streams, func(t transfer) bool { return t.learner == r.Learner && t.acks.Has(int64(r.Acked)) }) {
 		x.Wrong("no stream of slave %d has that offset and that role", r.ID)
+	}
+	if known {
+		restarted := Holds(streams, func(t transfer) bool { return !x.judge.InSet(x.group(), t.slave) })
+		x.tells("unelectable", r.Unelectable, restarted.Or(Maybe(x.broker.advice.against)))
 	}
 }
 

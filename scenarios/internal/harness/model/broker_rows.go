@@ -129,6 +129,7 @@ func init() {
 		wire.ReqHeartbeat: noteHeartbeat, wire.ReqUnregisterClient: noteUnregister,
 		wire.ReqUpdateConsumerOffset: noteCommit, wire.ReqResetOffset: noteReset, wire.ReqLockBatch: noteLock,
 		wire.ReqGetHealth: noteStreams, wire.ReqGetHAStatus: noteStreams, wire.ReqRelayHello: noteRelay,
+		wire.ReqUpdateBrokerConfig: noteSettings,
 	}
 }
 
@@ -146,8 +147,6 @@ func sometimesBare(draw func(*Draw) wire.Frame) func(*Draw) wire.Frame {
 		return f
 	}
 }
-
-func allowsSuccess(x *Exchange) { x.Succeeded() }
 
 // allowsWrite demands a success of a master that takes writes.
 func allowsWrite(x *Exchange) {

@@ -48,6 +48,7 @@ type brokerState struct {
 	senders   map[sender]node.SessionID // the newest connection of each
 	relays    map[node.SessionID]bool   // the connections of proxies and forwarding brokers
 	streams   []stream
+	advice    advice
 	portrait  selfPortrait
 	// writableSince is when it last began to take writes. It is math.MaxInt64 while it takes none.
 	writableSince int64
@@ -207,6 +208,7 @@ type atBroker struct {
 	// Of a request for a report: the open streams, and how many the broker had ever had.
 	streamsThen   []stream
 	streamsBefore int
+	alteringThen  bool // see advice
 
 	// Of a pop: an earlier one has had its attempt id.
 	repeated bool

@@ -6,11 +6,13 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"lockstep/internal/ha"
 	"lockstep/internal/properties"
 	"lockstep/node/broker"
 	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/faultmodel"
 	"lockstep/scenarios/internal/harness/promise"
 	"lockstep/scenarios/internal/harness/setup"
 )
@@ -27,6 +29,9 @@ func (x *Exchange) endsLog(what string, got ha.LogOffset) {
 
 // beginsLog demands the start of the oldest segment. A slave that has copied a log begins where that did.
 func (x *Exchange) beginsLog(what string, got ha.LogOffset) {
+	if int64(got)%x.setup.SegmentBytes != 0 {
+		x.Malformed("%s is %d, where no segment begins", what, got)
+	}
 	if least, most := x.firstKept(); x.steady && !x.mayBeDamaged() {
 		x.Within(what, int64(got), Span{int64(least), int64(most)})
 	}
@@ -34,8 +39,16 @@ func (x *Exchange) beginsLog(what string, got ha.LogOffset) {
 
 func allowsExpiry(x *Exchange) {
 	// Retention waits only if there is a segment to delete.
-	x.RefusesIf(Maybe(int64(x.to) >= x.setup.SegmentBytes/2 || x.epoch == 0 || !x.Calm(x.name, x.Asked)), wire.CodeSystemError, "")
+	expires := x.options().FileReservedTime < time.Hour || len(x.retentions) > 0 || x.guarded() || x.clockDisturbed()
+	x.RefusesIf(Maybe(expires || !x.steady || x.groupTroubled(faultmodel.Lately(x.Asked))), wire.CodeSystemError, "")
 	x.Succeeded()
+}
+
+func noteSettings(x *Exchange) {
+	var o broker.Options
+	if changes, err := properties.Parse("", x.Request.Body); err == nil && changes.Bind(&o) == nil && o.FileReservedTime != 0 {
+		x.retentions = append(x.retentions, o.FileReservedTime.Milliseconds())
+	}
 }
 
 func allowsSettingsUpdate(x *Exchange) {

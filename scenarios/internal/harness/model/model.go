@@ -37,6 +37,7 @@ type Model struct {
 	found        map[string]int   // findings by name and request
 	stalledUntil map[string]int64 // by node; see stalled
 	attempts     map[string]bool  // the attempt ids of all pops
+	retentions   []int64          // the retention times that operators have asked for, in milliseconds
 	beyondBrokers
 
 	seed     uint64
@@ -138,6 +139,9 @@ func (m *Model) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 	if f.Head.Response() {
 		p.hear(id, f, m.world.Now())
 		p.seeClientAnswer(id, f)
+		if p.broker != nil {
+			p.broker.advice.seeAnswer(id, f, m.world.Now())
+		}
 		if p.broker != nil && f.Head.Code != wire.CodeSuccess && setup.IsNamesrv(m.hostOf(to, s)) {
 			p.broker.unroutedAt = m.world.Now()
 		}
@@ -200,6 +204,7 @@ func (m *Model) OnSend(from string, s node.SessionID, f *wire.Frame) {
 		p.passOn(id, f)
 		if p.broker != nil {
 			m.seeCall(p, id, f)
+			p.broker.advice.seeRequest(id, f)
 		}
 		return
 	}
