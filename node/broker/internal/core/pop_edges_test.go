@@ -72,6 +72,14 @@ func TestRepeatedPopGetsItsWholeBatchOrFails(t *testing.T) {
 		t.Error("the repeat has got a part of its batch")
 	}
 
+	limit := h.b.o.MaxTransferBytesOnMessageInMemory
+	h.b.o.MaxTransferBytesOnMessageInMemory = 1
+	second = h.startPop(attempt("second"))
+	if h.pass(50 * time.Millisecond); len(h.ok(second()).Body) != size {
+		t.Error("after the limit was lowered, the repeat has got a part of its batch")
+	}
+	h.b.o.MaxTransferBytesOnMessageInMemory = limit
+
 	h.b.o.MaxDiskReads = 0
 	h.b.env.Budget.Reading("G", 1)
 	second = h.startPop(attempt("second"))

@@ -292,8 +292,9 @@ func (pl *plan) roomInFlight() bool {
 }
 
 // fits charges a record to the answer. The first always fits, and one that does not ends the search.
+// A repeat gets its whole batch, also if the limit has been lowered since.
 func (pl *plan) fits(r *storage.Record) bool {
-	if pl.bytes > 0 && pl.bytes+r.Size() > pl.maxBytes() {
+	if pl.repeats == 0 && pl.bytes > 0 && pl.bytes+r.Size() > pl.maxBytes() {
 		pl.taken = pl.poll.max
 		return false
 	}
