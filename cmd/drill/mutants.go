@@ -83,7 +83,7 @@ notices each within a few random worlds. That needs no build. Names may be patte
 	c.Flags().StringVar(&explain, "explain", "", "shrink the run that finds the mutant, and write its plan, its timeline and the binary to `DIR`")
 	c.Flags().StringVar(&share, "share", "", "I/N: only the I-th of N parts")
 	c.Flags().BoolVar(&answers, "answers", false, "falsify each field of each kind of answer, and check that the judges notice")
-	c.Flags().IntVar(&tries, "tries", 4, "with --answers: in how many worlds a lie is told before it counts as unnoticed")
+	c.Flags().IntVar(&tries, "tries", 8, "with --answers: in how many worlds a lie is told before it counts as unnoticed")
 	sample.addFlags(c)
 	for _, other := range []string{"generate", "generated", "stages", "together", "share", "explain", "keep", "random", "then-drills"} {
 		c.MarkFlagsMutuallyExclusive("answers", other)

@@ -53,7 +53,7 @@ func allowsHealth(x *Exchange) {
 		return
 	}
 	if mode == broker.ModeClassic {
-		OneOf(x, "the id", got.ID, o.BrokerID, x.truth.ID(x.name)) // a store keeps the id that controllers have given it
+		OneOf(x, "the id", got.ID, 0, x.truth.ID(x.name)) // an operator may have swapped the roles
 	} else {
 		Is(x, "the id", got.ID, x.truth.ID(x.name))
 	}
@@ -80,7 +80,7 @@ func (x *Exchange) showsDisk(got *health.Broker) {
 
 // showsPolicy judges the numbers from which "lockstep admin ok-to-stop" tells whether sends go on without a broker.
 func (x *Exchange) showsPolicy(got *health.Master) {
-	o, all := x.options(), int64(x.setup.Brokers())
+	o, all := x.asMaster(), int64(x.setup.Brokers())
 	unadvised := time.Duration(x.Answered-x.broker.advice.at) > 2*o.BrokerHeartbeatInterval || !x.Calm(x.name, x.Asked)
 	x.tells("the refusal of writes", got.Refusal != "", Maybe(!x.writable))
 	x.tells("the loss of the controllers", got.ControllersLost, Maybe(o.Mode == broker.ModeController && unadvised))

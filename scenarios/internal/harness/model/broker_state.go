@@ -27,6 +27,8 @@ type brokerState struct {
 	toldNone map[askedQueue]bool
 	o        *broker.Options
 	log      *promise.Log // nil if the disk may have changed since it was read
+	// recovered says that it has read its store. Until then it knows no table and no queue.
+	recovered bool
 	// limited says that a limit is below its default, so that an ordinary load may meet it.
 	limited bool
 	// shown is the least that the confirm offset can be.
@@ -104,7 +106,7 @@ func (m *Model) seeBrokerEvent(p *process, e event.Event) {
 	b := p.broker
 	switch e.Kind {
 	case event.Started:
-		b.log = nil
+		b.log, b.recovered = nil, true
 		b.opened = e.Off
 	case event.Truncated:
 		b.shown, b.told, b.opened = 0, logEnd{}, min(e.Off, e.Off2)
@@ -272,6 +274,15 @@ func (m *Model) OnFault(*sim.Fault, bool) {
 
 func (x *Exchange) options() *broker.Options { return x.broker.o }
 
+// asMaster returns the options with which the broker would lead. A classic slave that is promoted gets the first master's role.
+func (x *Exchange) asMaster() *broker.Options {
+	o := *x.broker.o
+	if o.Mode == broker.ModeClassic {
+		o.BrokerRole = x.setup.View().Broker(setup.BrokerNode(setup.GroupIndex(x.group()), 0)).BrokerRole
+	}
+	return &o
+}
+
 // wall is what the broker's clock has shown during the exchange. A fault may have stepped it in between.
 func (x *Exchange) wall() Span {
 	slack := 1 + judge.Faults(x.truth.Truth).Clocks(x.Answered, func(name string) bool { return name == x.name }).Wall.Milliseconds()
@@ -383,6 +394,17 @@ func (x *Exchange) writes() {
 		// Once it has been replaced, it refuses the sends of older connections, however late they come.
 		outdated := x.id.session <= x.broker.outdated && code == wire.CodeServiceNotAvailable && wire.IsSend(x.Request.Head.Code)
 		x.RefusesIf(Maybe(unable.Ever || outdated || !x.AllCalm(x.Asked)), code, "")
+	}
+}
+
+// needsStore demands that a broker which waits for a repair of its store answers only those who can help.
+func (x *Exchange) needsStore() {
+	switch x.Request.Head.Code {
+	case wire.ReqGetHealth, wire.ReqReadLog, wire.ReqSkipDamaged:
+	default:
+		if !x.broker.recovered && x.Answer.Head.Code == wire.CodeSuccess {
+			x.Malformed("allowed is only a refusal, because the broker has not recovered its store")
+		}
 	}
 }
 

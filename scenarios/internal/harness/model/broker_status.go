@@ -96,7 +96,7 @@ func allowsSettings(x *Exchange) {
 			"runtimeOverrides="+overrides[i],
 			"minInSyncReplicas="+strconv.Itoa(o.MinInSync()),
 			"messageDelayLevel="+cmp.Or(string(o.MessageDelayLevel), rocketMQDelays),
-			"brokerRole="+o.BrokerRole.String())
+			"brokerRole="+x.asMaster().BrokerRole.String())
 		if x.epoch == 0 && (!x.ledEver || slices.Contains(got, slaveRole)) {
 			want[len(want)-1] = slaveRole
 		}

@@ -68,6 +68,9 @@ func (x *Exchange) answer(f *wire.Frame) {
 func (x *Exchange) decide() {
 	x.verdict = verdict{}
 	x.row.Allows(x)
+	if x.broker != nil {
+		x.needsStore()
+	}
 }
 
 func (x *Exchange) conclude() {

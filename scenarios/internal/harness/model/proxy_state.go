@@ -147,7 +147,7 @@ func (x *Exchange) errandsOf(code int32, matches func(*errand) bool) (all []*err
 func (x *Exchange) outage() bool {
 	const ampleBytes = 4 << 20
 	for g := range x.setup.Groups {
-		if x.masterOf(g) == "" {
+		if master := x.processes[x.masterOf(g)]; master == nil || master.broker.writableSince > x.Asked {
 			return true
 		}
 	}
