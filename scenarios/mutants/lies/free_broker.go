@@ -28,5 +28,8 @@ var freeOfBrokers = []free{
 		"broker/CLEAN_UNUSED_TOPIC/accepted", "broker/CLEAN_EXPIRED_CONSUMEQUEUE/accepted", "broker/DELETE_EXPIRED_COMMITLOG/accepted",
 	}},
 	{"an operator asks again until the log is whole, and the drill fails if it never is", []string{"broker/LOCKSTEP_SKIP_DAMAGED/refused"}},
+	{"only a broker that has stopped, or that checks rights, refuses this request of Lockstep's own", []string{
+		"broker/LOCKSTEP_GET_HEALTH/accepted", "broker/LOCKSTEP_READ_LOG+expiry/accepted",
+	}},
 	{"controllers send it one-way, so nobody hears a success", []string{"broker/NOTIFY_BROKER_ROLE_CHANGED/refused"}},
 }

@@ -26,6 +26,7 @@ var freeOfOthers = []free{
 	{"a proxy never sends this command, and any other than its two is judged wrong", []string{
 		"grpc/Telemetry/body.verify_message_*", "grpc/Telemetry/body.*thread_stack_trace*", "grpc/Telemetry/body.reconnect_endpoints_command.*",
 		"grpc/Telemetry/body.notify_unsubscribe_lite_command.*"}},
+	{"a controller that is no member has an empty audit log, so that answer is true as well", []string{"controller/LOCKSTEP_GET_AUDIT/accepted"}},
 	{"the request is always refused", []string{"namesrv/UPDATE_NAMESRV_CONFIG/refused", "grpc/SyncLiteSubscription/refused"}},
 	{"only a user without the right is refused, and simulated name servers and controllers have no users", []string{
 		"namesrv/GET_ALL_TOPIC_LIST_FROM_NAMESERVER/accepted", "namesrv/GET_BROKER_CLUSTER_INFO*/accepted", "namesrv/GET_NAMESRV_CONFIG/accepted",

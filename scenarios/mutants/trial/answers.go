@@ -14,6 +14,9 @@ import (
 // worldsPerRound is how many honest worlds are added before each open lie is tried once more.
 const worldsPerRound = 10
 
+// furtherWorlds follow the scripted drills, for as long as a lie has not been told often enough.
+const furtherWorlds = 400
+
 // Lie is what became of a falsified answer.
 type Lie struct {
 	*lies.Lie
@@ -58,7 +61,7 @@ var operatorVariants = map[string]string{"D4": "rebuild", "D6": "one-survivor-fo
 func (a *Answers) rounds() ([][]pool.Job, error) {
 	random, err := scenarios.Find(randomWorld)
 	var worlds, scripted []pool.Job
-	for i := range cmp.Or(a.Worlds, defaultWorlds) {
+	for i := range cmp.Or(a.Worlds, defaultWorlds+furtherWorlds) {
 		worlds = append(worlds, pool.Job{Drill: random, Seed: a.First + uint64(i), Lie: lies.Honest})
 	}
 	for _, d := range scenarios.Drills() {
@@ -69,7 +72,8 @@ func (a *Answers) rounds() ([][]pool.Job, error) {
 			scripted = append(scripted, pool.Job{Drill: d, Seed: 2, Lie: lies.Honest, Settings: []scenarios.Option{{Name: "variant", Value: variant}}})
 		}
 	}
-	return append(slices.Collect(slices.Chunk(worlds, worldsPerRound)), scripted), err
+	rounds := slices.Collect(slices.Chunk(worlds, worldsPerRound))
+	return slices.Insert(rounds, min(len(rounds), defaultWorlds/worldsPerRound), scripted), err
 }
 
 func nameOf(r *scenarios.Report) string { return fmt.Sprintf("%s:%d", r.Drill, r.Seed) }
@@ -107,8 +111,8 @@ func (a *Answers) tell(ctx context.Context, open []*Lie) error {
 	})
 }
 
-// bestWorld is one in which the lie has not been told yet, or nil. The first is the one with the earliest chance,
-// which costs least if a judge notices at once. The others are those with the most chances.
+// bestWorld is one in which the lie has not been told yet, or nil. It is in turn the one with the earliest chance,
+// which costs least and comes before the faults, and the one with the most chances.
 func (a *Answers) bestWorld(l *Lie) *scenarios.Report {
 	worlds := slices.DeleteFunc(slices.Clone(a.honest), func(r *scenarios.Report) bool {
 		return r.Lies.Chances[l.Name].Count == 0 || slices.Contains(l.Runs, nameOf(r))
@@ -119,7 +123,7 @@ func (a *Answers) bestWorld(l *Lie) *scenarios.Report {
 	return slices.MinFunc(worlds, func(x, y *scenarios.Report) int {
 		cx, cy := x.Lies.Chances[l.Name], y.Lies.Chances[l.Name]
 		order := cmp.Compare(cy.Count, cx.Count)
-		if len(l.Runs) == 0 {
+		if len(l.Runs)%2 == 0 {
 			order = cmp.Compare(cx.First, cy.First)
 		}
 		return cmp.Or(order, cmp.Compare(x.Seed, y.Seed), cmp.Compare(x.Drill, y.Drill))

@@ -53,7 +53,7 @@ func allowsLogRead(x *Exchange, h *wire.ReadLogRequest) {
 	if !ok {
 		return
 	}
-	x.staysItself(&got)
+	x.atOnce(func() { x.staysItself(&got) })
 	x.describesLog(&got)
 	x.describesEpoch(h.Offset, &got)
 	if x.epoch != 0 {
@@ -95,13 +95,10 @@ func (x *Exchange) groupTroubled(since int64) bool {
 
 // staysItself demands one store and nonce for an incarnation, and one name for its log until that is cut.
 func (x *Exchange) staysItself(got *wire.ReadLogResponse) {
-	if x.world.Now() != x.Answered {
-		return
-	}
 	before := x.broker.portrait
 	x.broker.portrait = selfPortrait{ha.StoreID(strings.Clone(string(got.Store))), ha.StoreID(strings.Clone(string(got.Log))), got.Nonce, x.broker.changes}
 	if got.Store == "" {
-		x.Malformed("it names no store")
+		x.Wrong("it names no store")
 	}
 	if before.store != "" {
 		Is(x, "the store", got.Store, before.store)

@@ -118,7 +118,7 @@ func (a *advice) seeAnswer(id requestID, f *wire.Frame, now int64) {
 // knownSet returns the committed SyncStateSet, if the master must know it.
 func (x *Exchange) knownSet() (set ha.IDs, known bool) {
 	newest, set := x.truth.Newest(x.group())
-	stable := !x.alteringThen && !x.broker.advice.altering && x.world.Now() == x.Answered && x.writable
+	stable := !x.alteringThen && !x.broker.advice.altering && x.writable
 	return set, stable && x.truth.Mode() == broker.ModeController && x.epoch == newest && x.judge.Rollbacks == 0 && x.setup.Strict
 }
 
@@ -169,17 +169,19 @@ func allowsReplicationStatus(x *Exchange) {
 			inSync++
 		}
 	}
-	if set, known := x.knownSet(); known {
-		Is(x, "the number of slaves in sync", int(got.InSyncSlaveNums), len(set)-1)
-	} else if x.settled() {
-		Is(x, "the number of slaves in sync", got.InSyncSlaveNums, inSync)
-	}
-	if x.truth.Mode() == broker.ModeDLedger {
-		x.showsFollowers(&got)
-	} else {
-		x.showsSlaves(got.Connections)
-	}
-	x.showsUpstream(got.Client, got.MasterCommitLogMaxOffset)
+	x.atOnce(func() {
+		if set, known := x.knownSet(); known {
+			Is(x, "the number of slaves in sync", int(got.InSyncSlaveNums), len(set)-1)
+		} else if x.settled() {
+			Is(x, "the number of slaves in sync", got.InSyncSlaveNums, inSync)
+		}
+		if x.truth.Mode() == broker.ModeDLedger {
+			x.showsFollowers(&got)
+		} else {
+			x.showsSlaves(got.Connections)
+		}
+		x.showsUpstream(got.Client, got.MasterCommitLogMaxOffset)
+	})
 }
 
 func (x *Exchange) showsSlaves(got []wire.HAConnectionInfo) {
@@ -196,7 +198,7 @@ func (x *Exchange) showsSlaves(got []wire.HAConnectionInfo) {
 			must = append(must, peer.Addr)
 		}
 		for _, c := range got {
-			if c.Addr == peer.Addr && x.world.Now() == x.Answered {
+			if c.Addr == peer.Addr {
 				x.Within("a slave's offset", int64(c.SlaveAckOffset), t.acks)
 				x.Within("the offset from which it is sent more", int64(c.TransferFromWhere), t.sends)
 				if _, known := x.knownSet(); known {
@@ -208,9 +210,7 @@ func (x *Exchange) showsSlaves(got []wire.HAConnectionInfo) {
 	for _, c := range got {
 		listed = append(listed, c.Addr)
 	}
-	if x.world.Now() == x.Answered {
-		Lists(x, "the list of slaves", listed, must, may)
-	}
+	Lists(x, "the list of slaves", listed, must, may)
 }
 
 func (x *Exchange) showsFollowers(got *wire.HARuntimeInfo) {
@@ -240,7 +240,7 @@ func (x *Exchange) showsUpstream(got wire.HAClientInfo, end ha.LogOffset) {
 		return
 	}
 	Is(x, "a slave's end", got.MaxOffset, end)
-	if !x.settled() || x.ledEver || x.world.Now() != x.Answered {
+	if !x.settled() || x.ledEver {
 		return
 	}
 	Is(x, "whether it follows its master", got.Activated, true)

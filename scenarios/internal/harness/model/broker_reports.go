@@ -38,7 +38,9 @@ func allowsHealth(x *Exchange) {
 	Is(x, "the role of a learner", got.Learner, o.AsyncLearner)
 	x.tells("the role of a master", got.Master != nil, x.leads())
 	x.tells("its recovery", got.Recovering, Maybe(!x.steady))
-	x.tells("a reason why it is not ready", got.Unready != "", Maybe(!x.writable || !x.AllCalm(x.Asked) || x.mayBeDamaged()))
+	x.atOnce(func() {
+		x.tells("a reason why it is not ready", got.Unready != "", Maybe(x.mayBeDamaged() || !x.settled() && !(x.writable && x.AllCalm(x.Asked))))
+	})
 	x.endsLog("the log's end", got.End)
 	var controllers []string
 	if mode == broker.ModeController {
@@ -59,8 +61,10 @@ func allowsHealth(x *Exchange) {
 	}
 	if x.epoch != 0 && got.Master != nil {
 		Is(x, "the epoch", got.Epoch, x.epoch)
-		x.showsPolicy(got.Master)
-		x.showsReplicas(got.Master.Replicas, got.End)
+		x.atOnce(func() {
+			x.showsPolicy(got.Master)
+			x.showsReplicas(got.Master.Replicas, got.End)
+		})
 	}
 }
 
@@ -115,7 +119,7 @@ func (x *Exchange) showsReplicas(got []health.Replica, end ha.LogOffset) {
 		x.tells("impaired", r.Impaired, Maybe(x.broker.advice.against || raft && x.groupTroubled(0)))
 		if raft {
 			Is(x, "whether a follower is a learner or unelectable", r.Learner || r.Unelectable, false)
-		} else if x.world.Now() == x.Answered {
+		} else {
 			x.showsSlave(r)
 		}
 		if whole {

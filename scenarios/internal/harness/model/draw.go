@@ -1,6 +1,9 @@
 package model
 
 import (
+	"slices"
+	"time"
+
 	"lockstep/internal/prng"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness/setup"
@@ -20,6 +23,9 @@ type Draw struct {
 
 // Question draws a request of any row. It returns no requests if the drawn row has none to make now.
 func (m *Model) Question(rnd *prng.Source, healing bool) (addr string, requests []wire.Frame) {
+	if addr, requests := m.tour(rnd, healing); requests != nil {
+		return addr, requests
+	}
 	total := 0
 	for _, s := range servers {
 		total += len(s.drawn)
@@ -41,6 +47,25 @@ func (m *Model) Question(rnd *prng.Source, healing bool) (addr string, requests 
 		break
 	}
 	return "", nil
+}
+
+// tour makes every request of the first broker that is found waiting for its store. Drawn requests would seldom meet one.
+func (m *Model) tour(rnd *prng.Source, healing bool) (addr string, requests []wire.Frame) {
+	const usualStart = 500 * time.Millisecond
+	i := slices.IndexFunc(m.serverNodes, func(name string) bool {
+		p := m.processes[name]
+		return p != nil && p.broker != nil && !p.broker.recovered && m.world.Now()-p.started > int64(usualStart)
+	})
+	if m.toured || i < 0 {
+		return "", nil
+	}
+	m.toured, addr = true, setup.Addr(m.serverNodes[i], setup.BrokerPort)
+	for _, row := range brokers.drawn {
+		if f := row.Draw(&Draw{Model: m, Rnd: rnd, Node: m.serverNodes[i], Addr: addr, Healing: healing}); f.Head.Code != 0 {
+			requests = append(requests, f)
+		}
+	}
+	return addr, requests
 }
 
 // none is what a Row.Draw returns if it has no request to make.

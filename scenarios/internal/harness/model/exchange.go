@@ -43,7 +43,7 @@ type verdict struct {
 	explained bool   // the answer is a refusal that has a cause
 	problem   string // the first thing that is wrong
 	skipped   bool   // the model cannot know
-	malformed bool   // it is wrong whatever the state is
+	firm      bool   // the problem stands whatever the tables are
 	// readTables says that the verdict rests on tables which the disk may not have yet.
 	readTables bool
 }
@@ -57,7 +57,7 @@ func (x *Exchange) answer(f *wire.Frame) {
 		x.leaveBroker()
 	}
 	x.decide()
-	if x.problem != "" && x.readTables && !x.skipped && !x.malformed {
+	if x.problem != "" && x.readTables && !x.skipped && !x.firm {
 		x.Answer = keep(f)
 		x.doubted = append(x.doubted, x)
 		return
@@ -74,7 +74,7 @@ func (x *Exchange) decide() {
 }
 
 func (x *Exchange) conclude() {
-	if x.judge.Checks.Skips(checker.ModelAnswer, x.skipped && !x.malformed) || x.problem == "" {
+	if x.judge.Checks.Skips(checker.ModelAnswer, x.skipped && !x.firm) || x.problem == "" {
 		return
 	}
 	if name := wire.RequestName(x.Request.Head.Code); x.counts(name) {
@@ -169,7 +169,19 @@ func (x *Exchange) Wrong(format string, args ...any) {
 
 // Malformed is Wrong for an answer that no state allows. It counts also if SkipIf holds.
 func (x *Exchange) Malformed(format string, args ...any) {
-	x.problem, x.malformed = fmt.Sprintf(format, args...), true
+	x.problem, x.firm = fmt.Sprintf(format, args...), true
+}
+
+// atOnce judges by what the model knows only as the answer leaves, such as the connections. Its findings are firm.
+func (x *Exchange) atOnce(judge func()) {
+	if x.world.Now() != x.Answered || x.firm {
+		return
+	}
+	earlier := x.problem
+	x.problem = ""
+	judge()
+	x.firm = x.problem != ""
+	x.problem = cmp.Or(x.problem, earlier)
 }
 
 // SkipIf counts the answer as not judged if a condition holds, and returns the condition.

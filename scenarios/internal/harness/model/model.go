@@ -38,6 +38,7 @@ type Model struct {
 	stalledUntil map[string]int64 // by node; see stalled
 	attempts     map[string]bool  // the attempt ids of all pops
 	retentions   []int64          // the retention times that operators have asked for, in milliseconds
+	toured       bool             // see tour
 	beyondBrokers
 
 	seed     uint64
@@ -201,7 +202,9 @@ func (m *Model) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	}
 	id := requestID{s, f.Head.Opaque}
 	if !f.Head.Response() {
-		p.passOn(id, f)
+		if p.broker == nil || s&node.Dialled != 0 { // a broker's call to a client has its own rule
+			p.passOn(id, f)
+		}
 		if p.broker != nil {
 			m.seeCall(p, id, f)
 			p.broker.advice.seeRequest(id, f)
