@@ -421,7 +421,8 @@ func (m *Model) seeCall(p *process, id requestID, f *wire.Frame) {
 			}
 		}
 	case wire.ReqGetConsumerRunningInfo, wire.ReqConsumeDirectly, wire.ReqPushReply:
-		if i := slices.IndexFunc(p.open, func(x *Exchange) bool { return x.calledOn == 0 && x.causes(f) }); i >= 0 {
+		waits := func(x *Exchange) bool { return x.calledOn == 0 && x.causes(f) && m.connected(p.name, x.id.session) }
+		if i := slices.IndexFunc(p.open, waits); i >= 0 {
 			p.open[i].calledOn, p.open[i].call = id.session, id.opaque
 		}
 	}

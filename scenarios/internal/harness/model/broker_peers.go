@@ -49,6 +49,7 @@ type selfPortrait struct {
 
 func allowsLogRead(x *Exchange, h *wire.ReadLogRequest) {
 	x.SkipIf(x.Answer.Head.Code != wire.CodeSuccess && (x.guarded() || !x.AllCalm(x.Asked)))
+	x.RefusesIf(Maybe(h.Offset < x.lastExpired()), wire.CodeSystemBusy, "") // retention has overtaken the read
 	got, ok := Header[wire.ReadLogResponse](x)
 	if !ok {
 		return

@@ -83,7 +83,7 @@ func allowsPoll(x *Exchange) {
 	x.RefusesIf(Known(illegal), wire.CodeInvalidParameter, "the number of messages or the invisible time is illegal")
 	x.RefusesIf(Maybe(x.broker.limited), wire.CodePollingFull, "")
 	// The batch of a repeat was not read in time, or retention has deleted it.
-	x.RefusesIf(Maybe(x.repeated && (!x.AllCalm(x.Asked) || x.began() > 0 || len(x.broker.expiries) > 0)), wire.CodeSystemError, "")
+	x.RefusesIf(Maybe(x.repeated && (!x.AllCalm(x.Asked) || x.lastExpired() > 0)), wire.CodeSystemError, "")
 	switch code := x.Answer.Head.Code; {
 	case code == wire.CodePollingTimeout && p.code == wire.ReqPop, code == wire.CodePullNotFound && p.code == wire.ReqPeek:
 		p.foundNothing()

@@ -12,6 +12,7 @@ import (
 
 	"lockstep/checker"
 	"lockstep/internal/ha"
+	"lockstep/node"
 	"lockstep/node/broker"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness/judge"
@@ -28,10 +29,16 @@ func noteSend(x *Exchange) {
 	if from.topic == setup.Topic {
 		x.broker.traffic.offered += 1 + int64(len(splitBatch(x.Request.Body)))
 	}
-	if x.broker.senders[from] < x.id.session {
-		x.broker.senders[sender{from.host, strings.Clone(from.topic)}] = x.id.session
+	x.overtaken = x.broker.overtakes(from, x.id.session)
+}
+
+// overtakes notes a send, and reports whether a newer connection of its sender has come first.
+func (b *brokerState) overtakes(from sender, s node.SessionID) bool {
+	newest := b.senders[from]
+	if newest < s {
+		b.senders[sender{from.host, strings.Clone(from.topic)}] = s
 	}
-	x.overtaken = x.broker.senders[from] > x.id.session
+	return newest > s
 }
 
 // sent is one message of a send.

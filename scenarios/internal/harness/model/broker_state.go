@@ -466,6 +466,14 @@ func (m *Model) masterOf(group int) (master string) {
 	return master
 }
 
+// lastExpired is where the log begins after the newest deletion, or 0.
+func (x *Exchange) lastExpired() ha.LogOffset {
+	if n := len(x.broker.expiries); n > 0 {
+		return x.broker.expiries[n-1].first
+	}
+	return ha.LogOffset(x.began())
+}
+
 // firstKept is where the broker may take its log to begin. It hears of a deletion a little later.
 func (x *Exchange) firstKept() (least, most ha.LogOffset) {
 	least, _ = x.log().Range()

@@ -12,7 +12,7 @@ import (
 	"lockstep/internal/properties"
 	"lockstep/node/broker"
 	"lockstep/node/wire"
-	"lockstep/scenarios/internal/harness/faultmodel"
+	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/promise"
 	"lockstep/scenarios/internal/harness/setup"
 )
@@ -38,9 +38,10 @@ func (x *Exchange) beginsLog(what string, got ha.LogOffset) {
 }
 
 func allowsExpiry(x *Exchange) {
-	// Retention waits only if there is a segment to delete.
-	expires := x.options().FileReservedTime < time.Hour || len(x.retentions) > 0 || x.guarded() || x.clockDisturbed()
-	x.RefusesIf(Maybe(expires || !x.steady || x.groupTroubled(faultmodel.Lately(x.Asked))), wire.CodeSystemError, "")
+	// Retention waits only if there is a segment to delete, or for a checkpoint that the replicas have yet to confirm.
+	stepped := judge.Faults(x.truth.Truth).Clocks(x.Answered, setup.IsBroker).Wall > time.Minute
+	expires := x.options().FileReservedTime < time.Hour || len(x.retentions) > 0 || x.guarded() || stepped
+	x.RefusesIf(Maybe(expires || !x.settled()), wire.CodeSystemError, "")
 	x.Succeeded()
 }
 

@@ -289,6 +289,13 @@ func (x *Exchange) popsFor(r *pb.ReceiveMessageRequest) []*errand {
 	})
 }
 
+// leaves reports that a client's goodbye was under way during the exchange. A proxy may carry it out after a later receive has arrived.
+func (x *Exchange) leaves(client string) bool {
+	said, ever := x.proxy.goodbyes[client]
+	isGoodbye := func(o *Exchange) bool { return o.Request.IsCall() && o.Request.Call().Method == wire.MethodTerminate }
+	return ever && (said >= x.Asked || x.proxy.lastEnded[wire.MethodTerminate] >= x.Asked || slices.ContainsFunc(x.open, isGoodbye))
+}
+
 func allowsReceive(x *Exchange, r *pb.ReceiveMessageRequest, got []*pb.ReceiveMessageResponse) {
 	if len(got) == 0 {
 		x.Wrong("it has no status")
@@ -301,7 +308,7 @@ func allowsReceive(x *Exchange, r *pb.ReceiveMessageRequest, got []*pb.ReceiveMe
 	waited := time.Duration(x.Answered - x.Asked)
 	poll := min(r.GetLongPollingTimeout().AsDuration(), longestPoll, cmp.Or(x.Request.Call().Timeout, time.Hour)/2) * 9 / 10
 	polled := waited >= poll && waited > 0
-	endsEarly := !x.Calm(x.name, x.Asked) || x.proxy.goodbyes[x.Request.Call().ClientID] >= x.Asked
+	endsEarly := !x.Calm(x.name, x.Asked) || x.leaves(x.Request.Call().ClientID)
 	nothing := got[0].GetStatus().GetCode() == pb.Code_MESSAGE_NOT_FOUND
 	askedToWait := slices.ContainsFunc(pops, func(e *errand) bool { // a broker may end the poll early
 		return time.Duration(number(e.field("pollTime")))*time.Millisecond+waited >= poll
