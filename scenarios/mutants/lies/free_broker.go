@@ -9,6 +9,7 @@ var freeOfBrokers = []free{
 	}},
 	{"a statistic that mqadmin only shows", []string{
 		"broker/GET_BROKER_RUNTIME_INFO/body.*", "broker/GET_BROKER_HA_STATUS/body.*Timestamp", "broker/POLLING_INFO/pollingNum", "broker/POLLING_INFO/empty",
+		"broker/QUERY_CONSUME_TIME_SPAN/body.consumeTimeSpanSet.delayTime",
 	}},
 	{"an estimate of the backlog, which clients only log", []string{"broker/POP_MESSAGE/restNum", "broker/PEEK_MESSAGE/restNum"}},
 	{"a measurement or a diagnosis that lockstep admin only shows", []string{

@@ -173,7 +173,7 @@ func allowsQueuePage(x *Exchange, h *wire.ConsumeQueueRequest) {
 	x.Within("the first index", got.MinIndex, q.start)
 	x.ends("the last index", q, got.MaxIndex)
 	x.showsSubscription(h.ConsumerGroup, h.Topic, got.Subscription)
-	f := filter{unread: true}
+	var f filter
 	if s := got.Subscription; s != nil {
 		f = parseFilter(s.ExpressionType, s.SubString)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"lockstep/checker"
 	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/faultmodel"
 	"lockstep/scenarios/internal/harness/promise"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/storage"
@@ -128,7 +129,7 @@ func (p *poll) hasTaken() bool {
 		return o.Request.Head.Code == wire.ReqPop && o.field("consumerGroup") == p.ConsumerGroup
 	}
 	alone := p.broker.lastPoll[p.ConsumerGroup] == p.Number && p.broker.popBefore < p.Asked && !slices.ContainsFunc(p.open, ofGroup)
-	if !alone || p.code != wire.ReqPop || !p.writable || !p.AllCalm(p.Asked) || p.world.Now() != p.Answered {
+	if !alone || p.code != wire.ReqPop || !p.writable || p.groupTroubled(faultmodel.Lately(p.Asked)) {
 		return false
 	}
 	prefix := flightPrefix(p.ConsumerGroup, p.Topic)
@@ -140,10 +141,11 @@ func (p *poll) hasTaken() bool {
 }
 
 func (p *poll) foundNothing() {
-	if p.hasTaken() {
-		p.Wrong("the log says that it has taken a message")
-		return
-	}
+	p.atOnce(func() {
+		if p.hasTaken() {
+			p.Wrong("the log says that it has taken a message")
+		}
+	})
 	// A later request may dismiss the poll of a proxy or an owner, and small limits hold messages back.
 	if p.AttemptID != "" || p.Owner != "" || p.Client != "" || p.broker.limited || !p.AllCalm(p.Asked) || p.setup.LoadPercent > 0 {
 		return

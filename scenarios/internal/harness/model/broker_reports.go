@@ -39,7 +39,8 @@ func allowsHealth(x *Exchange) {
 	x.tells("the role of a master", got.Master != nil, x.leads())
 	x.tells("its recovery", got.Recovering, Maybe(!x.steady))
 	x.atOnce(func() {
-		x.tells("a reason why it is not ready", got.Unready != "", Maybe(x.mayBeDamaged() || !x.settled() && !(x.writable && x.AllCalm(x.Asked))))
+		ready := x.writable && x.epoch != 0 && !x.truth.Troubled(x.name, x.Asked) || x.settled() && !x.mayBeDamaged()
+		x.tells("a reason why it is not ready", got.Unready != "", Maybe(!ready || strings.HasPrefix(got.Unready, health.DiskSpeed)))
 	})
 	x.endsLog("the log's end", got.End)
 	var controllers []string

@@ -39,9 +39,10 @@ func (x *Exchange) beginsLog(what string, got ha.LogOffset) {
 
 func allowsExpiry(x *Exchange) {
 	// Retention waits only if there is a segment to delete, or for a checkpoint that the replicas have yet to confirm.
+	hasOldSegment := int64(x.to) >= x.setup.SegmentBytes/2
 	stepped := judge.Faults(x.truth.Truth).Clocks(x.Answered, setup.IsBroker).Wall > time.Minute
 	expires := x.options().FileReservedTime < time.Hour || len(x.retentions) > 0 || x.guarded() || stepped
-	x.RefusesIf(Maybe(expires || !x.settled()), wire.CodeSystemError, "")
+	x.RefusesIf(Maybe(hasOldSegment && (expires || !x.settled()) || !x.steady || x.truth.Troubled(x.name, x.Asked)), wire.CodeSystemError, "")
 	x.Succeeded()
 }
 
