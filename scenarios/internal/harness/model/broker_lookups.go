@@ -173,9 +173,9 @@ func allowsQueuePage(x *Exchange, h *wire.ConsumeQueueRequest) {
 	x.Within("the first index", got.MinIndex, q.start)
 	x.ends("the last index", q, got.MaxIndex)
 	x.showsSubscription(h.ConsumerGroup, h.Topic, got.Subscription)
-	var f filter
+	selects := func(*checker.Record) Fact { return Known(false) }
 	if s := got.Subscription; s != nil {
-		f = parseFilter(s.ExpressionType, s.SubString)
+		selects = parseFilter(s.ExpressionType, s.SubString).selects
 	}
 	var owed []promise.Message
 	for offset := h.Index; offset < min(h.Index+int64(h.Count), got.MaxIndex); offset++ {
@@ -190,7 +190,7 @@ func allowsQueuePage(x *Exchange, h *wire.ConsumeQueueRequest) {
 		if rec, ok := x.record(owed[i]); ok {
 			tag := int64(javaHash(string(rec.Property("TAGS"))))
 			Is(x, "an entry", e, wire.ConsumeQueueEntry{Matches: e.Matches, LogOffset: int64(rec.Log), Size: int32(rec.Size), TagHash: tag})
-			x.tells("the match of an entry", e.Matches, f.selects(&rec))
+			x.tells("the match of an entry", e.Matches, selects(&rec))
 		}
 	}
 }

@@ -127,7 +127,9 @@ func allowsOffsetQuery(x *Exchange, h *wire.QueryOffsetRequest) {
 		x.reading(h.ConsumerGroup, h.Topic).asks:
 		x.Within("the group's start", got.Offset, Span{0, q.stored.Most})
 	default:
-		x.Within("the start of the queue", got.Offset, q.start)
+		if chosen := (Span{1, min(x.reading(h.ConsumerGroup, h.Topic).pulledTo, q.stored.Most)}); !chosen.Has(got.Offset) {
+			x.Within("the start of the queue", got.Offset, q.start)
+		}
 	}
 }
 

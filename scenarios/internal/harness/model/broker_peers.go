@@ -19,7 +19,8 @@ import (
 // needsNode demands a node certificate, if the cluster has any. A relay does not lend its own to its clients.
 func (x *Exchange) needsNode() {
 	relayed := (x.setup.Certificates || x.setup.RootUser) && x.broker.relays[x.id.session]
-	x.RefusesIf(Known(!x.fromNode() || relayed), wire.CodeNoPermission, "the sender has no node certificate")
+	gone := !x.connected(x.name, x.id.session) // and its certificate with it
+	x.RefusesIf(Fact{!x.fromNode() || relayed, !x.fromNode() && !gone || relayed}, wire.CodeNoPermission, "the sender has no node certificate")
 }
 
 func noteRelay(x *Exchange) { x.broker.relays[x.id.session] = true }
@@ -98,10 +99,10 @@ func (x *Exchange) groupTroubled(since int64) bool {
 func (x *Exchange) staysItself(got *wire.ReadLogResponse) {
 	before := x.broker.portrait
 	x.broker.portrait = selfPortrait{ha.StoreID(strings.Clone(string(got.Store))), ha.StoreID(strings.Clone(string(got.Log))), got.Nonce, x.broker.changes}
-	if got.Store == "" {
+	if got.Store == "" && x.steady { // a broker that recovers may not have read it
 		x.Wrong("it names no store")
 	}
-	if before.store != "" {
+	if before.store != "" && got.Store != "" {
 		Is(x, "the store", got.Store, before.store)
 	}
 	if before.nonce != 0 && x.steady { // it has none while it recovers

@@ -21,9 +21,9 @@ func notePull(x *Exchange) {
 	if h.SysFlag&wire.PullSubscription != 0 && !parseFilter(h.ExpressionType, h.Subscription).illegal {
 		x.noteFilter(h.ConsumerGroup, h.Topic, h.ExpressionType, h.Subscription)
 	}
-	if h.SysFlag&wire.PullSubscription != 0 {
-		x.reading(h.ConsumerGroup, h.Topic).asks = true
-	}
+	reading := x.reading(h.ConsumerGroup, h.Topic)
+	reading.asks = reading.asks || h.SysFlag&wire.PullSubscription != 0
+	reading.pulledTo = max(reading.pulledTo, h.QueueOffset)
 	if h.SysFlag&wire.PullCommitOffset != 0 {
 		x.commitArrives(h.ConsumerGroup, h.Topic, h.QueueID, h.CommitOffset, true)
 	}

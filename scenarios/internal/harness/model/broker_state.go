@@ -393,7 +393,8 @@ func (x *Exchange) writes() {
 		// These promise that nothing was done. A master also gives them while a slow peer holds its log up.
 		// Once it has been replaced, it refuses the sends of older connections, however late they come.
 		outdated := x.id.session <= x.broker.outdated && code == wire.CodeServiceNotAvailable && wire.IsSend(x.Request.Head.Code)
-		x.RefusesIf(Maybe(unable.Ever || outdated || !x.AllCalm(x.Asked)), code, "")
+		crowded := code == wire.CodeServiceNotAvailable && len(x.open) >= o.MaxWaiters/2 // the rest may be one-way, or its own
+		x.RefusesIf(Maybe(unable.Ever || outdated || crowded || !x.AllCalm(x.Asked)), code, "")
 	}
 }
 

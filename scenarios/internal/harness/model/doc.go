@@ -28,7 +28,8 @@
 //   - Its confirm offset is on no disk. It is at least what the broker has shown since its start or its last
 //     truncation: to a consumer, to a replica, or by an acknowledgement that all replicas have earned. An answer that
 //     shows more counts as a delivery of that message, so the ledger demands its copies.
-//   - Its clients follow from the heartbeats and the connections.
+//   - Its clients follow from the heartbeats and the connections, and its slaves from the frames of replication.
+//     Neither can be judged again later, so such findings are made at once (Exchange.atOnce).
 //
 // # What is known of the other servers
 //

@@ -205,8 +205,9 @@ func (h *deliveryHistory) needless(q *stockclient.Queue, move *wire.PullResponse
 
 // mayHaveLostRetry reports a member that Q11 may move back, because its master may see it on a new connection.
 // troubled says that a fault may have broken a relay's connection since it took the queue.
-func (h *deliveryHistory) mayHaveLostRetry(client *wire.Client, q *stockclient.Queue, troubled bool) bool {
-	newMaster := slices.ContainsFunc(h.masters, func(m mastership) bool { return m.at >= q.TakenAt })
+// elected says that a master is elected and does not serve yet. Its slaves may follow it already.
+func (h *deliveryHistory) mayHaveLostRetry(client *wire.Client, q *stockclient.Queue, troubled, elected bool) bool {
+	newMaster := elected || slices.ContainsFunc(h.masters, func(m mastership) bool { return m.at >= q.TakenAt })
 	return client.CommitsAfterFailedSendBack && (q.Reconnected || newMaster || troubled)
 }
 
@@ -219,8 +220,9 @@ func (m *member) checkNoRepeat(q *stockclient.Queue, move *wire.PullResponse) {
 	troubled := slices.ContainsFunc(g.Resolve("@brokers/a"), func(name string) bool { return g.Truth.Troubled(name, q.TakenAt) })
 	slavesServe := slices.ContainsFunc(g.Resolve("@brokers/a"), func(name string) bool { return g.Setup.View().Broker(name).SlaveReadEnable })
 	masters := g.history.masters
+	newest, _ := g.Truth.Newest(setup.GroupName(0))
 	switch {
-	case g.history.mayHaveLostRetry(m.Client, q, troubled):
+	case g.history.mayHaveLostRetry(m.Client, q, troubled, newest > g.Judge.Led[setup.GroupName(0)]):
 		judge.Exempt(g.Judge, judge.LostRetry)
 	case slavesServe && len(masters) > 0 && judge.FearsRevert(g.Judge, masters[len(masters)-1].node):
 		judge.Exempt(g.Judge, judge.RestartedMaster)

@@ -77,9 +77,13 @@ func TestWhoMayGoBackForALostRetry(t *testing.T) {
 		"after a fault":       {wire.CPP, stockclient.Queue{TakenAt: 6}, true, true},
 		"another client":      {wire.Java4, stockclient.Queue{TakenAt: 4, Reconnected: true}, true, false},
 	} {
-		if got := h.mayHaveLostRetry(c.client, &c.queue, c.troubled); got != c.want {
+		if got := h.mayHaveLostRetry(c.client, &c.queue, c.troubled, false); got != c.want {
 			t.Errorf("%s: %t, want %t", name, got, c.want)
 		}
+	}
+	steady := &stockclient.Queue{TakenAt: 6}
+	if !h.mayHaveLostRetry(wire.CPP, steady, false, true) || h.mayHaveLostRetry(wire.Java4, steady, false, true) {
+		t.Error("an elected master that does not serve yet must excuse the move of a C++ member, and of no other")
 	}
 }
 
