@@ -197,4 +197,11 @@ var _ = add(Mutant{
 	Old:  "r == nil || queue < 0 || int(queue) >= len(r.offsets)",
 	New:  "r == nil || int(queue) >= len(r.offsets)",
 	Plan: "offset-query-for-a-negative-queue",
+}, Mutant{
+	Name: "forwarder-keeps-a-clients-answer", Rule: "forwarding",
+	Why:    "mqadmin's call to a consumer times out if that consumer's heartbeats reach the master through a slave",
+	File:   "node/broker/internal/core/requests.go",
+	Old:    "\t\t\tb.forward.returnAnswer(s, f)\n",
+	New:    "",
+	Drills: []string{"M-stranded"},
 })

@@ -144,6 +144,13 @@ func (fw *forwarder) take(by answerer, s node.SessionID, f *wire.Frame) bool {
 	return true
 }
 
+// returnAnswer takes a client's answer to a call that the master has made through this broker.
+func (fw *forwarder) returnAnswer(s node.SessionID, f *wire.Frame) {
+	if fw.relay != nil && fw.relay.TargetOf(s) != nil {
+		fw.relay.Receive(fw.env.Now.Mono, s, f)
+	}
+}
+
 func (fw *forwarder) start() {
 	if fw.relay == nil {
 		c := relay.DefaultConfig()
@@ -167,6 +174,7 @@ func (b *broker) receiveLingering(s node.SessionID, f *wire.Frame) {
 	case fw.env.KindOf(s) != env.SessionClient:
 		fw.env.Close(s)
 	case f.Head.Response():
+		fw.returnAnswer(s, f)
 	case h != nil && h.by.route(standing) != toHandler && fw.take(h.by, s, f):
 	case code == wire.ReqRelayHello:
 		fw.serveHello(fw.env.Now, s, f)

@@ -148,7 +148,9 @@ func (b *broker) Prepare(now node.Now, f *wire.Frame, p node.Peer) {
 func (b *broker) serve(now node.Now, s node.SessionID, f *wire.Frame) {
 	switch h := b.handlers[f.Head.Code]; {
 	case f.Head.Response():
-		b.members.ClientAnswered(s, f)
+		if !b.members.ClientAnswered(s, f) {
+			b.forward.returnAnswer(s, f)
+		}
 	case h == nil:
 		b.env.Reject(s, f, wire.CodeRequestCodeNotSupported, notSupported(f.Head.Code))
 	case b.refusesMisrouted(s, f):

@@ -61,19 +61,20 @@ func (t *Table) CallClient(caller node.SessionID, f *wire.Frame, to *Member, out
 	t.env.Budget.Sent(to.Session, len(out.Body)+out.HeaderBytes())
 }
 
-// ClientAnswered passes a client's response to the caller that waits for it, if any.
-func (t *Table) ClientAnswered(s node.SessionID, f *wire.Frame) {
+// ClientAnswered passes a client's response to the caller that waits for it, and reports whether one does.
+func (t *Table) ClientAnswered(s node.SessionID, f *wire.Frame) bool {
 	i := slices.IndexFunc(t.calls, func(c *clientCall) bool { return c.Answers(s, f) })
 	if i < 0 {
-		return
+		return false
 	}
 	c := t.calls[i]
 	t.calls = slices.Delete(t.calls, i, i+1)
 	if f.Head.Code != wire.CodeSuccess {
 		t.failCall(c, "refused the request: "+f.Head.Remark)
-		return
+	} else {
+		t.env.Reply(c.caller, &c.request, wire.CodeSuccess, "", c.success, f.Body)
 	}
-	t.env.Reply(c.caller, &c.request, wire.CodeSuccess, "", c.success, f.Body)
+	return true
 }
 
 func (t *Table) failCall(c *clientCall, why string) {

@@ -27,6 +27,9 @@ var stranded = steps.Fixed(steps.Scripted(45*time.Second, strandedScript, harnes
 		steps.Assert("shared queues", "the member at the slave gets messages, and leaves the other member its queues", func(r *harness.Run) string {
 			return steps.Unless(r.Judge.Marks[workload.StrandedShares] > 0, "it has got no message, or has kept every queue")
 		}),
+		steps.Assert("reached by tools", "the member at the slave answers a call that a tool makes at the master", func(r *harness.Run) string {
+			return steps.Unless(r.Judge.Marks[workload.StrandedAnswers] > 0, "no answer has come back")
+		}),
 	},
 }), func(s *harness.Setup) {
 	steps.Durable(s)

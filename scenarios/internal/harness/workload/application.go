@@ -23,6 +23,8 @@ const (
 	PullWaited = "a pull waited for a heartbeat"
 	// StrandedShares marks a message of a process at a slave that has only its share of the queues.
 	StrandedShares = "a stranded consumer shares the queues"
+	// StrandedAnswers marks that process's answer to a tool, which has asked the master.
+	StrandedAnswers = "a stranded consumer answers a tool"
 	// ReleaseStarted marks the start of the first process with a new release.
 	ReleaseStarted = "a new release started"
 )

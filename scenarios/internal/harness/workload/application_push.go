@@ -120,6 +120,14 @@ func (p *pushProcess) FindRoute(found func(stockclient.Route)) {
 	found(route)
 }
 
+// askForOwnStatus plays "mqadmin consumerStatus". The master's call and its answer pass through the slave.
+func (p *pushProcess) askForOwnStatus() {
+	h := &wire.ConsumerRunningInfoRequest{ConsumerGroup: applicationGroup, ClientID: p.id}
+	if master := p.One("@master/a"); master != "" {
+		p.Ask(setup.Addr(master, setup.BrokerPort), wire.NewRequest(wire.ReqGetConsumerRunningInfo, 0, h, nil), func(*wire.Frame) { p.Mark(StrandedAnswers) })
+	}
+}
+
 func (p *pushProcess) isStranded() bool {
 	return p.app.name == Stranded && p.app.processes[1].consumer == p
 }
@@ -155,6 +163,7 @@ func (p *pushProcess) Handled(q *stockclient.Queue, messages []stockclient.Messa
 	}
 	if p.isStranded() && p.consumer.Owned(q.Topic, 0) == nil {
 		p.Mark(StrandedShares)
+		p.askForOwnStatus()
 	}
 	p.app.excuseOverlap(q)
 	p.app.noteFinished(q, messages)
