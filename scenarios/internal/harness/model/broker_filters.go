@@ -90,6 +90,8 @@ type reading struct {
 	pops    bool
 	// asks says that a consumer has pulled with its own subscription. Such a pull can fix the start that offset queries tell.
 	asks bool
+	// positioned says that a consumer has pulled, committed or asked for its offset.
+	positioned bool
 	// pulledTo is the highest offset of a pull. A member that has chosen its own position gives its filter that start.
 	pulledTo int64
 }

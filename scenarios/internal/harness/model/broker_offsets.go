@@ -50,7 +50,15 @@ func isStockCommit(f *wire.Frame) bool {
 func noteCommit(x *Exchange) {
 	var h wire.UpdateOffsetRequest
 	if x.Request.Header(&h) == nil {
+		x.reading(h.ConsumerGroup, h.Topic).positioned = true
 		x.commitArrives(h.ConsumerGroup, h.Topic, h.QueueID, h.CommitOffset, isStockCommit(x.Request))
+	}
+}
+
+func noteOffsetQuery(x *Exchange) {
+	var h wire.QueryOffsetRequest
+	if x.Request.Header(&h) == nil && !h.KeepUnset {
+		x.reading(h.ConsumerGroup, h.Topic).positioned = true
 	}
 }
 

@@ -171,8 +171,9 @@ func drawSkip(d *Draw) wire.Frame {
 // hasStarted is the fact that a group has begun to read a topic here. A start without offsets needs a consumer.
 func (x *Exchange) hasStarted(group, topic string) Fact {
 	must, may := x.topicsOf(group)
-	reading := x.readings[subscription{group, topic}]
-	return Fact{slices.Contains(may, topic) || reading != nil && (len(reading.filters) > 0 || reading.pops), slices.Contains(must, topic)}
+	r := x.reading(group, topic)
+	used := len(r.filters) > 0 || r.pops || r.reset || r.positioned
+	return Fact{slices.Contains(may, topic) || used, slices.Contains(must, topic)}
 }
 
 // allowsStart leaves the age of a start to the workloads "gateway" and "application", which judge the starts that follow from it.

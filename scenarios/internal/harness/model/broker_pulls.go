@@ -23,6 +23,7 @@ func notePull(x *Exchange) {
 	}
 	reading := x.reading(h.ConsumerGroup, h.Topic)
 	reading.asks = reading.asks || h.SysFlag&wire.PullSubscription != 0
+	reading.positioned = true
 	reading.pulledTo = max(reading.pulledTo, h.QueueOffset)
 	if h.SysFlag&wire.PullCommitOffset != 0 {
 		x.commitArrives(h.ConsumerGroup, h.Topic, h.QueueID, h.CommitOffset, true)

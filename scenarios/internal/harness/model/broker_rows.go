@@ -129,7 +129,7 @@ func init() {
 		wire.ReqHeartbeat: noteHeartbeat, wire.ReqUnregisterClient: noteUnregister,
 		wire.ReqUpdateConsumerOffset: noteCommit, wire.ReqResetOffset: noteReset, wire.ReqLockBatch: noteLock,
 		wire.ReqGetHealth: noteStreams, wire.ReqGetHAStatus: noteStreams, wire.ReqRelayHello: noteRelay,
-		wire.ReqUpdateBrokerConfig: noteSettings,
+		wire.ReqUpdateBrokerConfig: noteSettings, wire.ReqQueryConsumerOffset: noteOffsetQuery,
 	}
 }
 

@@ -107,6 +107,7 @@ func (m *Model) seeBrokerEvent(p *process, e event.Event) {
 	switch e.Kind {
 	case event.Started:
 		b.log, b.recovered = nil, true
+		b.portrait = selfPortrait{} // it may have opened its store again
 		b.opened = e.Off
 	case event.Truncated:
 		b.shown, b.told, b.opened = 0, logEnd{}, min(e.Off, e.Off2)
@@ -146,6 +147,7 @@ func (m *Model) OnDisk(name string, r *storage.Result) {
 		b.shown, b.told = 0, logEnd{}
 		b.changes++
 		m.forgetDoubts(name)
+		m.promises.Log(name) // It must see the cut, before a copy brings the same bytes back.
 	}
 }
 
@@ -425,7 +427,8 @@ func (x *Exchange) writesAsMaster() {
 func brokerPatience(x *Exchange) time.Duration {
 	withheld := wire.MisreadsRefusal(&x.Request.Head) || x.Request.MayBeUnheard() || x.Request.Head.Code == wire.ReqSendBack
 	crowded := x.setup.LoadPercent > 0 || !x.truth.Unscripted || x.world.Unsent(x.name, x.id.session) > 0
-	if withheld || crowded || x.PassedOn || !x.AllCalm(x.Asked) {
+	owesClientsAnswer := x.id.session&node.Dialled != 0 && len(x.Heard) > 0 // to the master whose call it has passed on
+	if withheld || crowded || x.PassedOn && !owesClientsAnswer || !x.AllCalm(x.Asked) {
 		return 0
 	}
 	var millis int64

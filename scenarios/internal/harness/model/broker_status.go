@@ -42,7 +42,7 @@ func allowsExpiry(x *Exchange) {
 	hasOldSegment := int64(x.to) >= x.setup.SegmentBytes/2
 	stepped := judge.Faults(x.truth.Truth).Clocks(x.Answered, setup.IsBroker).Wall > time.Minute
 	expires := x.options().FileReservedTime < time.Hour || len(x.retentions) > 0 || x.guarded() || stepped
-	x.RefusesIf(Maybe(hasOldSegment && (expires || !x.settled()) || !x.steady || x.truth.Troubled(x.name, x.Asked)), wire.CodeSystemError, "")
+	x.RefusesIf(Maybe(hasOldSegment && (expires || !x.settled()) || !x.steady || !x.Calm(x.name, x.Asked)), wire.CodeSystemError, "")
 	x.Succeeded()
 }
 

@@ -321,7 +321,9 @@ func allowsQueryAssignment(x *Exchange, r *pb.QueryAssignmentRequest, got *pb.Qu
 // allowsCallHeartbeat lets no broker's failure through, because a client would avoid this proxy.
 func allowsCallHeartbeat(x *Exchange, r *pb.HeartbeatRequest, got *pb.HeartbeatResponse) {
 	g := grounds{optional: true}
-	if r.GetGroup().GetName() != "" && r.GetClientType() != pb.ClientType_PRODUCER {
+	// A heartbeat that waits in vain for a broker's verdict on its sender succeeds, and nobody has read it.
+	unread := x.Answered > x.Asked && got.GetStatus().GetCode() == pb.Code_OK
+	if r.GetGroup().GetName() != "" && r.GetClientType() != pb.ClientType_PRODUCER && !unread {
 		g.refusal = illegalName(nil, nameOf(r.GetGroup()))
 	}
 	if code := got.GetStatus().GetCode(); !x.ok(got.GetStatus(), g) && code >= pb.Code_INTERNAL_ERROR {

@@ -202,9 +202,7 @@ func (m *Model) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	}
 	id := requestID{s, f.Head.Opaque}
 	if !f.Head.Response() {
-		if p.broker == nil || s&node.Dialled != 0 { // a broker's call to a client has its own rule
-			p.passOn(id, f)
-		}
+		p.passOn(id, f)
 		if p.broker != nil {
 			m.seeCall(p, id, f)
 			p.broker.advice.seeRequest(id, f)
@@ -227,7 +225,8 @@ func (m *Model) OnSend(from string, s node.SessionID, f *wire.Frame) {
 // passOn notes a request that a server makes, if one that it holds asks the same.
 func (p *process) passOn(id requestID, f *wire.Frame) {
 	for _, x := range p.open {
-		if x.Request.Head.Code == f.Head.Code && asksTheSame(x.Request, f) {
+		callsClient := p.broker != nil && (id.session|x.id.session)&node.Dialled == 0 // that has its own rule
+		if !callsClient && x.Request.Head.Code == f.Head.Code && asksTheSame(x.Request, f) {
 			x.PassedOn = true
 			p.upstream[id] = append(p.upstream[id], x)
 		}
