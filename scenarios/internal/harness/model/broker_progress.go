@@ -99,6 +99,11 @@ func allowsProgress(x *Exchange, h *wire.ConsumeStatsRequest) {
 	}
 	must, may := x.topicsOf(h.ConsumerGroup)
 	may = append(may, wire.RetryPrefix+h.ConsumerGroup)
+	for _, topic := range topicsIn(got.OffsetTable) {
+		if x.hasStarted(h.ConsumerGroup, topic).Ever {
+			may = append(may, topic)
+		}
+	}
 	if h.TopicList != "" {
 		must, may = strings.Split(h.TopicList, ";"), nil
 	} else if h.Topic != "" {
@@ -140,6 +145,11 @@ func allowsAllProgress(x *Exchange, h *wire.BrokerConsumeStatsRequest) {
 	}
 	must, may := x.withOffsets(func(k groupQueue) string { return k.topic + "@" + k.group })
 	may = append(may, must...)
+	for _, name := range listed { // a group may have a start, and no offset yet
+		if topic, group, _ := strings.Cut(name, "@"); x.hasStarted(group, topic).Ever {
+			may = append(may, name)
+		}
+	}
 	must = slices.DeleteFunc(must, func(name string) bool {
 		topic, group, _ := strings.Cut(name, "@")
 		return h.OrderedOnly || !x.owesProgress(group, topic) || absent(x.storedGroup(group)).Ever

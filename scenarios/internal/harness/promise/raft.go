@@ -78,7 +78,7 @@ func (p *raftPromises) OnSend(from string, _ node.SessionID, f *wire.Frame) {
 	var term, vote uint64
 	var holds bool
 	if setup.IsBroker(from) {
-		term, vote, holds = p.dledgerMember(from, storage.RaftIndex(m.index))
+		term, vote, holds = p.dledgerMember(from, storage.RaftIndex(m.index), m.term)
 	} else if stored, ok := p.w.raftStore(from); ok {
 		term, vote, holds = stored.Hard.Term, stored.Hard.Vote, stored.LastIndex() >= m.index
 	} else {
@@ -103,8 +103,27 @@ func (p *raftPromises) OnSend(from string, _ node.SessionID, f *wire.Frame) {
 
 var voteFile = regexp.MustCompile(`\nterm=(\d+)\nfor=(\d+)\n`)
 
-// dledgerMember reads a broker's durable vote, and whether it holds an entry durably.
-func (p *raftPromises) dledgerMember(name string, index storage.RaftIndex) (term, vote uint64, holds bool) {
+// lastDurableTerm is the term of the last entry that a power loss would leave, from an index on, or 0.
+func (p *raftPromises) lastDurableTerm(log *Log, from storage.RaftIndex) (term uint64) {
+	for index := from; ; index++ {
+		at, known := log.trailers[index]
+		trailer := log.raw(at)
+		if !known || trailer == nil || !p.w.truth.DurableIs(log.group, log.id, at, trailer) {
+			return term
+		}
+		rec, reason := storage.DecodeRecord(trailer)
+		if reason != "" {
+			return term
+		}
+		if e, err := storage.DecodeTrailer(&rec); err == nil {
+			term = uint64(e.Term)
+		}
+	}
+}
+
+// dledgerMember reads a broker's durable vote, and whether it holds an entry durably. It looks at the log's terms only if
+// the vote's is below the wanted one.
+func (p *raftPromises) dledgerMember(name string, index storage.RaftIndex, wanted uint64) (term, vote uint64, holds bool) {
 	disk := p.w.nodes.Disk(name)
 	size, _ := disk.DurableSize(storage.NameRaftVote)
 	raw, _ := disk.DurableAt(storage.NameRaftVote, 0, int(size))
@@ -116,11 +135,10 @@ func (p *raftPromises) dledgerMember(name string, index storage.RaftIndex) (term
 	if at, known := log.trailers[index]; known {
 		trailer := log.raw(at)
 		holds = trailer == nil || p.w.truth.DurableIs(log.group, log.id, at, trailer) // nil: it has expired
-		rec, reason := storage.DecodeRecord(trailer)
-		if holds && reason == "" {
+		if holds && term < wanted {
 			// A start takes the term of its last entry, with no vote, if the file is behind.
-			if e, err := storage.DecodeTrailer(&rec); err == nil && uint64(e.Term) > term {
-				return uint64(e.Term), 0, true
+			if last := p.lastDurableTerm(log, index); last > term {
+				return last, 0, true
 			}
 		}
 		return term, vote, holds
