@@ -65,7 +65,8 @@
 //   - A broker that answers as master after a later epoch has served may move a consumer back from beyond
 //     its visible end: with code 21, to the target of Q6. That never excuses a skip.
 //   - With slaveReadEnable, the first master after a restart of its whole group may move a member back, and send a watcher
-//     back with code 20. It cannot tell the restart from a revert, nor what a slave has served (Q4). A classic master may
+//     back with code 20. It cannot tell the restart from a revert, nor what a slave has served (Q4). A predecessor that a fault
+//     has struck within its first second does not count. A classic master may
 //     send a watcher back too, if its claim was broken or another broker was master before. So may any master of an
 //     unclean, all-back or rebuilt election.
 //   - Wiped controllers may elect an epoch again, if no broker has begun to lead it or a later one, and

@@ -1,6 +1,9 @@
 package judge
 
 import (
+	"slices"
+	"time"
+
 	"lockstep/checker"
 	"lockstep/internal/event"
 	"lockstep/scenarios/internal/harness/setup"
@@ -42,15 +45,27 @@ func Exempt(j *Judge, x Exemption) {
 	j.Checks.Skips(exemptsFrom[x], true)
 }
 
-// FearsRevert reports a master that has a predecessor, and since whose start no other broker of its group has begun to serve.
-func FearsRevert(j *Judge, master string) (fears bool) {
-	for _, e := range j.Events {
+// FearsRevert reports a master that has a predecessor, and that has had no time since its start to catch up with another master.
+func FearsRevert(j *Judge, master string) bool {
+	return metNoMaster(j.Events, j.Struck, master) && j.Answering(master) > 1
+}
+
+// catchUpTime is how long a new master must serve undisturbed before its slaves must have caught up with it.
+const catchUpTime = time.Second
+
+func metNoMaster(events []event.Event, faults []Struck, master string) (fears bool) {
+	endsAtOnce := func(serving event.Event) bool {
+		return slices.ContainsFunc(faults, func(s Struck) bool {
+			return s.At >= serving.At && s.At < serving.At+int64(catchUpTime) && slices.Contains(s.Fault.Nodes, serving.Node)
+		})
+	}
+	for _, e := range events {
 		switch {
 		case e.Kind == event.Started && e.Node == master:
 			fears = true
-		case e.Kind == event.Serving && e.Node != master && setup.GroupOf(e.Node) == setup.GroupOf(master):
+		case e.Kind == event.Serving && e.Node != master && setup.GroupOf(e.Node) == setup.GroupOf(master) && !endsAtOnce(e):
 			fears = false
 		}
 	}
-	return fears && j.Answering(master) > 1
+	return fears
 }

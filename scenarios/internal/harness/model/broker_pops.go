@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"lockstep/checker"
+	"lockstep/node/broker"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness/faultmodel"
 	"lockstep/scenarios/internal/harness/promise"
@@ -82,7 +83,7 @@ func allowsPoll(x *Exchange) {
 	illegal := p.code != wire.ReqNotification && !Span{1, wire.MaxPopMessages}.Has(int64(h.MaxMsgNums)) ||
 		p.code == wire.ReqPop && !Span{1, longestInvisible.Milliseconds()}.Has(h.InvisibleTime)
 	x.RefusesIf(Known(illegal), wire.CodeInvalidParameter, "the number of messages or the invisible time is illegal")
-	x.RefusesIf(Maybe(x.broker.limited), wire.CodePollingFull, "")
+	x.RefusesIf(Maybe(x.fewPolls()), wire.CodePollingFull, "")
 	// The batch of a repeat was not read in time, or retention has deleted it.
 	x.RefusesIf(Maybe(x.repeated && (!x.AllCalm(x.Asked) || x.lastExpired() > 0)), wire.CodeSystemError, "")
 	switch code := x.Answer.Head.Code; {
@@ -94,6 +95,11 @@ func allowsPoll(x *Exchange) {
 	default:
 		p.found()
 	}
+}
+
+// fewPolls reports a broker that may have less room for waiting polls than by default.
+func (x *Exchange) fewPolls() bool {
+	return x.broker.limited || x.options().PopPollingSize < broker.DefaultOptions().PopPollingSize
 }
 
 // available is the fact that the poll can get a message. It is certain only of queues with an offset and without messages in flight.
@@ -164,7 +170,7 @@ func (p *poll) notified() {
 	got, _ := Header[wire.NotificationResponse](p.Exchange)
 	_, stated := p.Answer.Head.Ext.Get("hasMsg")
 	Is(p.Exchange, "the presence of hasMsg", stated, true)
-	p.tells("pollingFull", got.PollingFull, Maybe(p.broker.limited && !got.HasMsg))
+	p.tells("pollingFull", got.PollingFull, Maybe(p.fewPolls() && !got.HasMsg))
 	used, mayBeUsed := p.topicsOf(p.ConsumerGroup)
 	started := Fact{slices.Contains(mayBeUsed, p.Topic), slices.Contains(used, p.Topic) && len(p.values(promise.QueueRow("offset", p.ConsumerGroup, p.Topic, 0))[0]) > 0}
 	p.tells("the group's start", got.StartedAt != wire.NotStarted, started.Or(Maybe(p.Retries)))

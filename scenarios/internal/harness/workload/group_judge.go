@@ -220,9 +220,11 @@ func (m *member) checkNoRepeat(q *stockclient.Queue, move *wire.PullResponse) {
 	troubled := slices.ContainsFunc(g.Resolve("@brokers/a"), func(name string) bool { return g.Truth.Troubled(name, q.TakenAt) })
 	slavesServe := slices.ContainsFunc(g.Resolve("@brokers/a"), func(name string) bool { return g.Setup.View().Broker(name).SlaveReadEnable })
 	masters := g.history.masters
-	newest, _ := g.Truth.Newest(setup.GroupName(0))
+	_, elected := g.Judge.First(event.Following, func(e event.Event) bool {
+		return setup.GroupOf(e.Node) == setup.GroupName(0) && e.Epoch > g.Judge.Led[setup.GroupName(0)]
+	})
 	switch {
-	case g.history.mayHaveLostRetry(m.Client, q, troubled, newest > g.Judge.Led[setup.GroupName(0)]):
+	case g.history.mayHaveLostRetry(m.Client, q, troubled, elected):
 		judge.Exempt(g.Judge, judge.LostRetry)
 	case slavesServe && len(masters) > 0 && judge.FearsRevert(g.Judge, masters[len(masters)-1].node):
 		judge.Exempt(g.Judge, judge.RestartedMaster)
