@@ -25,7 +25,8 @@ func notePoll(x *Exchange) {
 	if h, err := x.Request.PopRequest(); err == nil && !parseFilter(h.ExpType, h.Exp).illegal {
 		x.reading(h.ConsumerGroup, h.Topic).pops = true
 		if h.AttemptID != "" {
-			x.repeated, x.attempts[strings.Clone(h.AttemptID)] = x.attempts[h.AttemptID], true
+			x.try = x.attempts[h.AttemptID] + 1
+			x.attempts[strings.Clone(h.AttemptID)] = x.try
 		}
 		x.broker.lastPoll[strings.Clone(h.ConsumerGroup)] = x.Number
 		x.reading(h.ConsumerGroup, wire.RetryPrefix+h.ConsumerGroup).pops = true
@@ -84,8 +85,8 @@ func allowsPoll(x *Exchange) {
 		p.code == wire.ReqPop && !Span{1, longestInvisible.Milliseconds()}.Has(h.InvisibleTime)
 	x.RefusesIf(Known(illegal), wire.CodeInvalidParameter, "the number of messages or the invisible time is illegal")
 	x.RefusesIf(Maybe(x.fewPolls()), wire.CodePollingFull, "")
-	// The batch of a repeat was not read in time, or retention has deleted it.
-	x.RefusesIf(Maybe(x.repeated && (!x.AllCalm(x.Asked) || x.lastExpired() > 0)), wire.CodeSystemError, "")
+	// The batch of a repeat was not read in time, or retention has deleted it. Or a later try has taken a batch first.
+	x.RefusesIf(Maybe(x.try > 1 && (!x.AllCalm(x.Asked) || x.lastExpired() > 0) || x.attempts[h.AttemptID] > x.try), wire.CodeSystemError, "")
 	switch code := x.Answer.Head.Code; {
 	case code == wire.CodePollingTimeout && p.code == wire.ReqPop, code == wire.CodePullNotFound && p.code == wire.ReqPeek:
 		p.foundNothing()

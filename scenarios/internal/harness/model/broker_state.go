@@ -214,8 +214,8 @@ type atBroker struct {
 	streamsBefore int
 	alteringThen  bool // see advice
 
-	// Of a pop: an earlier one has had its attempt id.
-	repeated bool
+	// Of a pop with an attempt id: how many have had that id, with this one.
+	try int
 	// Of a send: a newer connection of its host has sent to its topic.
 	overtaken bool
 

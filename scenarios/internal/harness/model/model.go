@@ -36,7 +36,7 @@ type Model struct {
 	nextSweep    int64
 	found        map[string]int   // findings by name and request
 	stalledUntil map[string]int64 // by node; see stalled
-	attempts     map[string]bool  // the attempt ids of all pops
+	attempts     map[string]int   // the number of pops with each attempt id
 	retentions   []int64          // the retention times that operators have asked for, in milliseconds
 	toured       bool             // see tour
 	beyondBrokers
@@ -81,7 +81,7 @@ func Start(
 	m := &Model{
 		world: w, setup: s, judge: j, truth: judge.Written(t), promises: promises, fail: fail,
 		serverNodes: s.Servers(), processes: map[string]*process{}, found: map[string]int{}, beyondBrokers: newBeyondBrokers(s),
-		stalledUntil: map[string]int64{}, attempts: map[string]bool{},
+		stalledUntil: map[string]int64{}, attempts: map[string]int{},
 		seed: seed, readings: map[subscription]*reading{}, commits: map[groupQueue][]commit{},
 		decoded: map[string]any{}, defaultGroups: map[string]*wire.SubscriptionGroupConfig{},
 	}

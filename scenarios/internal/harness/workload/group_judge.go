@@ -211,6 +211,15 @@ func (h *deliveryHistory) mayHaveLostRetry(client *wire.Client, q *stockclient.Q
 	return client.CommitsAfterFailedSendBack && (q.Reconnected || newMaster || troubled)
 }
 
+// awaitsElectedMaster reports an epoch that the controllers or a DLedger follower know, and whose master does not serve yet.
+func (m *member) awaitsElectedMaster() bool {
+	group := setup.GroupName(0)
+	led := m.group.Judge.Led[group]
+	recorded, _ := m.group.Truth.Newest(group)
+	_, followed := m.group.Judge.First(event.Following, func(e event.Event) bool { return setup.GroupOf(e.Node) == group && e.Epoch > led })
+	return recorded > led || followed
+}
+
 // checkNoRepeat takes an answer with code 21.
 func (m *member) checkNoRepeat(q *stockclient.Queue, move *wire.PullResponse) {
 	g := m.group
@@ -220,11 +229,8 @@ func (m *member) checkNoRepeat(q *stockclient.Queue, move *wire.PullResponse) {
 	troubled := slices.ContainsFunc(g.Resolve("@brokers/a"), func(name string) bool { return g.Truth.Troubled(name, q.TakenAt) })
 	slavesServe := slices.ContainsFunc(g.Resolve("@brokers/a"), func(name string) bool { return g.Setup.View().Broker(name).SlaveReadEnable })
 	masters := g.history.masters
-	_, elected := g.Judge.First(event.Following, func(e event.Event) bool {
-		return setup.GroupOf(e.Node) == setup.GroupName(0) && e.Epoch > g.Judge.Led[setup.GroupName(0)]
-	})
 	switch {
-	case g.history.mayHaveLostRetry(m.Client, q, troubled, elected):
+	case g.history.mayHaveLostRetry(m.Client, q, troubled, m.awaitsElectedMaster()):
 		judge.Exempt(g.Judge, judge.LostRetry)
 	case slavesServe && len(masters) > 0 && judge.FearsRevert(g.Judge, masters[len(masters)-1].node):
 		judge.Exempt(g.Judge, judge.RestartedMaster)
