@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"lockstep/checker"
-	"lockstep/node/broker"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness/faultmodel"
 	"lockstep/scenarios/internal/harness/promise"
@@ -100,7 +99,7 @@ func allowsPoll(x *Exchange) {
 
 // fewPolls reports a broker that may have less room for waiting polls than by default.
 func (x *Exchange) fewPolls() bool {
-	return x.broker.limited || x.options().PopPollingSize < broker.DefaultOptions().PopPollingSize
+	return x.broker.limited || setup.HasFewPolls(x.options())
 }
 
 // available is the fact that the poll can get a message. It is certain only of queues with an offset and without messages in flight.

@@ -16,7 +16,11 @@ import (
 // namesLeader judges whom a controller takes for the leader. It may know none unless all is calm.
 func (x *Exchange) namesLeader(got string) {
 	leader, since := x.leaderOf(x.controller.term)
-	member := slices.ContainsFunc(x.controller.latest.Voters, func(v controller.Voter) bool { return v.Node == x.controller.machine.Options().SelfID })
+	// A removed controller may never hear of its removal.
+	member := !slices.ContainsFunc(append(x.otherControllers(), x.controller), func(c *controllerState) bool {
+		_, votes := c.latest.VoterOf(x.controller.machine.Options().SelfID)
+		return !votes && (c.leads || c == x.controller)
+	})
 	mustKnow := x.leading().Always || member && since < faultmodel.Lately(x.Asked) && x.quorumCalm()
 	if leader != "" && x.termThen == x.controller.term && (got != "" || mustKnow) {
 		Is(x, "the leader", got, leader)

@@ -136,3 +136,8 @@ func HasSmallLimit(o *broker.Options) bool {
 func HasFewLocks(o *broker.Options) bool {
 	return o.MaxQueueLocks < broker.DefaultOptions().MaxQueueLocks
 }
+
+// HasFewPolls reports whether a broker has less room for a subscription's waiting pops than by default.
+func HasFewPolls(o *broker.Options) bool {
+	return o.PopPollingSize < broker.DefaultOptions().PopPollingSize
+}
