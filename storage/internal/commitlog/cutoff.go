@@ -12,13 +12,17 @@ import (
 // its store file or its abort file. The functions of this file tell the two apart.
 
 // next is record.Next for bytes of this log. Every read uses it, so that none returns what another calls damaged.
-func (r *Reader) next(b []byte, at int64) record.Found {
-	f := record.Next(b, storefs.LogOff(at), r.Check(at))
+func (r *Reader) next(b []byte, at int64) (f record.Found) {
+	r.nextInto(&f, b, at)
+	return f
+}
+
+func (r *Reader) nextInto(f *record.Found, b []byte, at int64) {
+	f.Read(b, storefs.LogOff(at), r.Check(at))
 	// With a single zero the digits of the CRC are whole, and record.Next has recognised them.
 	if r.Strict && bytes.HasSuffix(f.Record.Properties, []byte{0, 0}) && r.followsChecksum(at) {
-		return record.Corrupt("zeros in the place of the property checksum")
+		*f = record.Corrupt("zeros in the place of the property checksum")
 	}
-	return f
 }
 
 // mayBeCutOff reports a record that ends in a zero, as one does that reaches beyond a short file.

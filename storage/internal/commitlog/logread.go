@@ -165,21 +165,30 @@ var ErrNoRecord = errors.New("entry points to no record of its size")
 // Record returns the verified record of size bytes at off. window, when it holds
 // the record already, saves the read; it is refilled otherwise.
 func (r *Reader) Record(off int64, size int, w *Window) (record.Record, error) {
+	var f record.Found
+	if err := r.RecordInto(&f, off, size, w); err != nil {
+		return record.Record{}, err
+	}
+	return f.Record, nil
+}
+
+// RecordInto is Record without its copies.
+func (r *Reader) RecordInto(f *record.Found, off int64, size int, w *Window) error {
 	if !w.holds(off, size) || w.cuts != r.Log.cuts.Load() {
 		if err := r.refill(w, off, size); err != nil {
-			return record.Record{}, err
+			return err
 		}
 	}
 	b, cuts := w.buf[off-w.off:][:size], w.cuts
-	f := r.next(b, off)
+	r.nextInto(f, b, off)
 	if f.Kind == record.FoundRecord && f.Size == size {
-		return f.Record, r.Overtaken(cuts, nil)
+		return r.Overtaken(cuts, nil)
 	}
 	// A record that says where it lies, or how long it is, is there and damaged.
 	if f.Kind == record.FoundCorrupt && (int64(binary.BigEndian.Uint64(b[record.PosPhysical:])) == off || record.SizeOf(b) == size) {
-		return record.Record{}, r.Overtaken(cuts, r.Log.DamageAt(off, f.Reason))
+		return r.Overtaken(cuts, r.Log.DamageAt(off, f.Reason))
 	}
-	return record.Record{}, r.Overtaken(cuts, ErrNoRecord)
+	return r.Overtaken(cuts, ErrNoRecord)
 }
 
 // refill reads the record of size bytes at off into a window.

@@ -70,6 +70,8 @@ func (p *Puller) scan(a PullArgs) (bytes []byte, res PullResult, err error) {
 		hi = min(hi, a.End)
 	}
 	room := make([]byte, chunk*UnitBytes)
+	var found record.Found
+	r := &found.Record
 	for passed, spent := 0, 0; res.Next < hi && res.Scanned < MaxPullScan; {
 		units, toRead, err := q.nextUnits(room, res.Next, hi, a.Tags)
 		if err != nil {
@@ -102,8 +104,7 @@ func (p *Puller) scan(a PullArgs) (bytes []byte, res PullResult, err error) {
 				if res.Matched >= maxMsgs || (res.Matched > 0 && len(bytes)+int(u.Size) > maxBytes) {
 					return bytes, res, nil
 				}
-				r, err := p.Record(q, res.Next, u, window)
-				if err != nil {
+				if err := p.recordInto(&found, q, res.Next, u, window); err != nil {
 					return bytes, res, err
 				}
 				if bytes == nil && wantsAll {
@@ -113,7 +114,7 @@ func (p *Puller) scan(a PullArgs) (bytes []byte, res PullResult, err error) {
 					if res.Scanned > 0 && (spent >= a.MaxCost || passed > maxPassedBytes) {
 						return bytes, res, nil
 					}
-					selected, cost := a.Select(r)
+					selected, cost := a.Select(*r)
 					spent += cost
 					if wanted = selected; !wanted {
 						passed += int(u.Size)
@@ -159,20 +160,28 @@ func (p *Puller) checkBeyond(q *Queue, off int64, u Unit) error {
 // Record returns the record a unit points to, once it proved to be that queue's. It is
 // valid until the window is used again.
 func (p *Puller) Record(q *Queue, off int64, u Unit, w *commitlog.Window) (record.Record, error) {
-	r, err := p.Reader.Record(u.Log, int(u.Size), w)
-	switch {
-	case errors.Is(err, commitlog.ErrNoRecord):
-		return record.Record{}, q.damagedAt(off, u, err.Error())
-	case errors.Is(err, storefs.ErrRange): // expired or cut meanwhile, unless the unit is damaged
-		return record.Record{}, &unitError{error: err, queue: q, offset: off}
-	case commitlog.IsUnread(err): // the bad page may begin in an earlier record, which has to be repaired first
-		return record.Record{}, &unitError{error: err, queue: q, offset: off}
-	case err != nil:
+	var f record.Found
+	if err := p.recordInto(&f, q, off, u, w); err != nil {
 		return record.Record{}, err
-	case r.QueueID != q.ID || r.QueueOffset != off || string(r.Topic) != q.Topic:
-		return record.Record{}, q.damagedAt(off, u, fmt.Sprintf("entry points to the record of %s/%d offset %d", r.Topic, r.QueueID, r.QueueOffset))
 	}
-	return r, nil
+	return f.Record, nil
+}
+
+func (p *Puller) recordInto(f *record.Found, q *Queue, off int64, u Unit, w *commitlog.Window) error {
+	r := &f.Record
+	switch err := p.Reader.RecordInto(f, u.Log, int(u.Size), w); {
+	case errors.Is(err, commitlog.ErrNoRecord):
+		return q.damagedAt(off, u, err.Error())
+	case errors.Is(err, storefs.ErrRange): // expired or cut meanwhile, unless the unit is damaged
+		return &unitError{error: err, queue: q, offset: off}
+	case commitlog.IsUnread(err): // the bad page may begin in an earlier record, which has to be repaired first
+		return &unitError{error: err, queue: q, offset: off}
+	case err != nil:
+		return err
+	case r.QueueID != q.ID || r.QueueOffset != off || string(r.Topic) != q.Topic:
+		return q.damagedAt(off, u, fmt.Sprintf("entry points to the record of %s/%d offset %d", r.Topic, r.QueueID, r.QueueOffset))
+	}
+	return nil
 }
 
 // Seek returns the smallest offset of a queue whose record was stored at or after

@@ -52,32 +52,36 @@ type Found struct {
 // record's own PHYSICALOFFSET must equal at, so that stale bytes of a recycled
 // or truncated region are never taken for data.
 func Next(b []byte, at ha.LogOffset, c Check) (f Found) {
+	f.Read(b, at, c)
+	return f
+}
+
+// Read is Next in place, for loops over many records: a Found is large, and its copies cost a pull a twentieth of its time.
+func (f *Found) Read(b []byte, at ha.LogOffset, c Check) {
 	if len(b) < BlankHeader {
-		return Found{Kind: FoundMore, Size: BlankHeader}
+		*f = Found{Kind: FoundMore, Size: BlankHeader}
+		return
 	}
 	size := int64(binary.BigEndian.Uint32(b))
 	magic := binary.BigEndian.Uint32(b[PosMagic:])
-	if size == 0 && magic == 0 {
-		return Found{Kind: FoundUnwritten}
+	switch reason := Plausible(size, magic, at, c); {
+	case size == 0 && magic == 0:
+		*f = Found{Kind: FoundUnwritten}
+	case magic == MagicBlank:
+		*f = nextBlank(size, at, c)
+	case reason != "":
+		*f = Corrupt(reason)
+	case int64(len(b)) < size:
+		*f = Found{Kind: FoundMore, Size: int(size)}
+	default:
+		*f = Found{Kind: FoundRecord, Size: int(size)}
+		if reason = f.Record.decode(b[:size:size]); reason == "" {
+			reason = f.Record.Verify(at, c.PropCRC)
+		}
+		if reason != "" {
+			*f = Corrupt(reason)
+		}
 	}
-	if magic == MagicBlank {
-		return nextBlank(size, at, c)
-	}
-	if reason := Plausible(size, magic, at, c); reason != "" {
-		return Corrupt(reason)
-	}
-	if int64(len(b)) < size {
-		return Found{Kind: FoundMore, Size: int(size)}
-	}
-	reason := f.Record.decode(b[:size:size])
-	if reason == "" {
-		reason = f.Record.Verify(at, c.PropCRC)
-	}
-	if reason != "" {
-		return Corrupt(reason)
-	}
-	f.Kind, f.Size = FoundRecord, int(size)
-	return f
 }
 
 // Corrupt is the verdict on damaged bytes.
