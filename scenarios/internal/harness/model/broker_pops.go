@@ -28,6 +28,9 @@ func notePoll(x *Exchange) {
 			x.attempts[strings.Clone(h.AttemptID)] = x.try
 		}
 		x.broker.lastPoll[strings.Clone(h.ConsumerGroup)] = x.Number
+		if _, known := x.broker.firstPoll[subscription{h.ConsumerGroup, h.Topic}]; !known {
+			x.broker.firstPoll[subscription{strings.Clone(h.ConsumerGroup), strings.Clone(h.Topic)}] = x.Asked
+		}
 		x.reading(h.ConsumerGroup, wire.RetryPrefix+h.ConsumerGroup).pops = true
 		if x.Request.Head.Code == wire.ReqPop || h.Exp != "" {
 			x.noteFilter(h.ConsumerGroup, h.Topic, h.ExpType, h.Exp)
@@ -84,8 +87,9 @@ func allowsPoll(x *Exchange) {
 		p.code == wire.ReqPop && !Span{1, longestInvisible.Milliseconds()}.Has(h.InvisibleTime)
 	x.RefusesIf(Known(illegal), wire.CodeInvalidParameter, "the number of messages or the invisible time is illegal")
 	x.RefusesIf(Maybe(x.fewPolls()), wire.CodePollingFull, "")
-	// The batch of a repeat was not read in time, or retention has deleted it. Or a later try has taken a batch first.
-	x.RefusesIf(Maybe(x.try > 1 && (!x.AllCalm(x.Asked) || x.lastExpired() > 0) || x.attempts[h.AttemptID] > x.try), wire.CodeSystemError, "")
+	// The batch of another try, also of a later one, was not read in time, or retention has deleted it.
+	x.RefusesIf(Maybe(x.attempts[h.AttemptID] > 1 && (!x.AllCalm(x.Asked) || x.lastExpired() > 0)), wire.CodeSystemError, "")
+	x.RefusesIf(Maybe(p.endsBeforeItsStart()), wire.CodeSystemError, "")
 	switch code := x.Answer.Head.Code; {
 	case code == wire.CodePollingTimeout && p.code == wire.ReqPop, code == wire.CodePullNotFound && p.code == wire.ReqPeek:
 		p.foundNothing()
@@ -95,6 +99,16 @@ func allowsPoll(x *Exchange) {
 	default:
 		p.found()
 	}
+}
+
+// endsBeforeItsStart reports a pop from the end that a later try has ended while its group's start was new. "No message"
+// would promise all later messages, and a failover can still undo the start.
+func (p *poll) endsBeforeItsStart() bool {
+	if p.code != wire.ReqPop || p.InitMode != wire.PopFromLast || p.attempts[p.AttemptID] <= p.try {
+		return false
+	}
+	first := p.broker.firstPoll[subscription{p.ConsumerGroup, p.Topic}]
+	return p.Answered-first < int64(writeDelay)
 }
 
 // fewPolls reports a broker that may have less room for waiting polls than by default.

@@ -59,7 +59,8 @@ type brokerState struct {
 	lockAsked     map[lockRequest]int64 // when each client last did
 	// popAnswered is when it last answered a pop, and popBefore when it answered the one before.
 	popAnswered, popBefore int64
-	lastPoll               map[string]int // the number of each group's last pop or notification
+	lastPoll               map[string]int         // the number of each group's last pop or notification
+	firstPoll              map[subscription]int64 // when the first one for each topic arrived
 	// written has the ends of the log at some times, oldest first. See sweepBroker.
 	written []logEnd
 
@@ -77,7 +78,7 @@ func newBrokerState(o *broker.Options) *brokerState {
 	return &brokerState{
 		o: o, limited: setup.HasSmallLimit(o), writableSince: math.MaxInt64,
 		traffic: traffic{pulled: map[string]int64{}}, lockAsked: map[lockRequest]int64{}, lastPoll: map[string]int{},
-		senders: map[sender]node.SessionID{}, relays: map[node.SessionID]bool{},
+		senders: map[sender]node.SessionID{}, relays: map[node.SessionID]bool{}, firstPoll: map[subscription]int64{},
 		configured: configuredTopics(o), overridden: map[string]*broker.Options{"": o},
 	}
 }

@@ -62,6 +62,48 @@ func TestARetransmissionExcusesOnlyItsNodesAndItsTime(t *testing.T) {
 	}
 }
 
+func TestOnlyAClientsOwnGoodbyeEndsItsReceive(t *testing.T) {
+	p := &process{proxy: &proxyState{goodbyes: map[string]int64{}}}
+	call := func(method wire.Method, client string, asked, answered int64) *Exchange {
+		f := (&wire.Call{Method: method, ClientID: client}).Frame(1, nil)
+		x := &Exchange{process: p, Request: &f, Asked: asked, Answered: answered}
+		x.noteGoodbye()
+		return x
+	}
+	call(wire.MethodTerminate, "before", 1, 9)
+	call(wire.MethodTerminate, "during", 1, 11)
+	call(wire.MethodAckMessage, "acknowledges", 11, 12)
+	p.open = []*Exchange{call(wire.MethodTerminate, "unanswered", 2, 0)}
+	receive := &Exchange{process: p, Asked: 10}
+	for client, want := range map[string]bool{"before": false, "during": true, "acknowledges": false, "unanswered": true, "silent": false} {
+		if got := receive.leaves(client); got != want {
+			t.Errorf("%s: leaves = %t, want %t", client, got, want)
+		}
+	}
+}
+
+func TestALaterTryExcusesOnlyThePopOfANewGroup(t *testing.T) {
+	for _, c := range []struct {
+		why      string
+		try      int
+		initMode int32
+		answered time.Duration
+		want     bool
+	}{
+		{"the first of two tries", 1, wire.PopFromLast, time.Millisecond, true},
+		{"the last try", 2, wire.PopFromLast, time.Millisecond, false},
+		{"a pop from the first message", 1, wire.PopFromLast + 1, time.Millisecond, false},
+		{"a start that is a second old", 1, wire.PopFromLast, time.Second, false},
+	} {
+		x := &Exchange{Model: &Model{attempts: map[string]int{"id": 2}}, process: &process{broker: &brokerState{}}, Answered: int64(c.answered)}
+		x.try = c.try
+		p := &poll{Exchange: x, PopRequest: wire.PopRequest{AttemptID: "id", InitMode: c.initMode}, code: wire.ReqPop}
+		if got := p.endsBeforeItsStart(); got != c.want {
+			t.Errorf("%s: excused = %t, want %t", c.why, got, c.want)
+		}
+	}
+}
+
 func TestAFindingAboutConnectionsIsFirm(t *testing.T) {
 	x := &Exchange{Model: emptyModel(t)}
 	x.Wrong("the disk may lag")

@@ -292,8 +292,18 @@ func (x *Exchange) popsFor(r *pb.ReceiveMessageRequest) []*errand {
 // leaves reports that a client's goodbye was under way during the exchange. A proxy may carry it out after a later receive has arrived.
 func (x *Exchange) leaves(client string) bool {
 	said, ever := x.proxy.goodbyes[client]
-	isGoodbye := func(o *Exchange) bool { return o.Request.IsCall() && o.Request.Call().Method == wire.MethodTerminate }
-	return ever && (said >= x.Asked || x.proxy.lastEnded[wire.MethodTerminate] >= x.Asked || slices.ContainsFunc(x.open, isGoodbye))
+	return ever && said >= x.Asked || slices.ContainsFunc(x.open, func(o *Exchange) bool { return o.isGoodbye() && o.Request.Call().ClientID == client })
+}
+
+func (x *Exchange) isGoodbye() bool {
+	return x.Request.IsCall() && x.Request.Call().Method == wire.MethodTerminate
+}
+
+// noteGoodbye follows the arrival of a call, and its answer.
+func (x *Exchange) noteGoodbye() {
+	if x.isGoodbye() {
+		x.proxy.goodbyes[x.Request.Call().ClientID] = max(x.Asked, x.Answered)
+	}
 }
 
 func allowsReceive(x *Exchange, r *pb.ReceiveMessageRequest, got []*pb.ReceiveMessageResponse) {

@@ -40,6 +40,7 @@ func allowsCall(x *Exchange) {
 	if allows := callRows[x.Request.Call().Method]; allows != nil {
 		allows(x)
 		x.proxy.lastEnded[x.Request.Call().Method] = x.Answered
+		x.noteGoodbye()
 	} else {
 		Is(x, "gRPC's status", wire.CallStatus(x.Answer.Head.Code), wire.CallNotServed)
 	}

@@ -29,11 +29,7 @@ func init() {
 		{wire.ReqCallMessage, nil, nil},
 		{wire.ReqCallEnd, nil, nil},
 	})
-	proxies.arrives[wire.ReqCall] = func(x *Exchange) {
-		if call := x.Request.Call(); call.Method == wire.MethodTerminate {
-			x.proxy.goodbyes[call.ClientID] = x.Asked
-		}
-	}
+	proxies.arrives[wire.ReqCall] = (*Exchange).noteGoodbye
 	proxies.arrives[wire.ReqCallEnd] = func(end *Exchange) {
 		end.open = slices.DeleteFunc(end.open, func(x *Exchange) bool { return x.id == end.id && !x.streams })
 	}

@@ -23,7 +23,7 @@ type proxyState struct {
 	routes    map[string][]wire.QueueData // by topic: all that name servers have said
 	kinds     map[string][]string         // by topic: the message types that brokers have said
 	orderly   map[node.SessionID]bool     // the connections that have locked queues
-	goodbyes  map[string]int64            // when each gRPC client has last said goodbye
+	goodbyes  map[string]int64            // when each gRPC client's last goodbye arrived, or was answered
 	lastEnded map[wire.Method]int64       // when a call of each method was last answered
 }
 

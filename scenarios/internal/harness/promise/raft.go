@@ -104,14 +104,10 @@ func (p *raftPromises) OnSend(from string, _ node.SessionID, f *wire.Frame) {
 var voteFile = regexp.MustCompile(`\nterm=(\d+)\nfor=(\d+)\n`)
 
 // lastDurableTerm is the term of the last entry that a power loss would leave, from an index on, or 0.
-func (p *raftPromises) lastDurableTerm(log *Log, from storage.RaftIndex) (term uint64) {
+// durable returns an entry's trailer, or nil if a power loss may take it.
+func lastDurableTerm(from storage.RaftIndex, durable func(storage.RaftIndex) []byte) (term uint64) {
 	for index := from; ; index++ {
-		at, known := log.trailers[index]
-		trailer := log.raw(at)
-		if !known || trailer == nil || !p.w.truth.DurableIs(log.group, log.id, at, trailer) {
-			return term
-		}
-		rec, reason := storage.DecodeRecord(trailer)
+		rec, reason := storage.DecodeRecord(durable(index))
 		if reason != "" {
 			return term
 		}
@@ -119,6 +115,15 @@ func (p *raftPromises) lastDurableTerm(log *Log, from storage.RaftIndex) (term u
 			term = uint64(e.Term)
 		}
 	}
+}
+
+func (l *Log) durableTrailer(index storage.RaftIndex) []byte {
+	if at, known := l.trailers[index]; known {
+		if trailer := l.raw(at); trailer != nil && l.truth.DurableIs(l.group, l.id, at, trailer) {
+			return trailer
+		}
+	}
+	return nil
 }
 
 // dledgerMember reads a broker's durable vote, and whether it holds an entry durably. It looks at the log's terms only if
@@ -137,7 +142,7 @@ func (p *raftPromises) dledgerMember(name string, index storage.RaftIndex, wante
 		holds = trailer == nil || p.w.truth.DurableIs(log.group, log.id, at, trailer) // nil: it has expired
 		if holds && term < wanted {
 			// A start takes the term of its last entry, with no vote, if the file is behind.
-			if last := p.lastDurableTerm(log, index); last > term {
+			if last := lastDurableTerm(index, log.durableTrailer); last > term {
 				return last, 0, true
 			}
 		}
