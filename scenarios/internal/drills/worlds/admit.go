@@ -84,7 +84,7 @@ func (c *chain) leaveOut(why string) {
 func (c *chain) state() *faultmodel.State {
 	r := c.run
 	w := &faultmodel.State{Now: r.World.Now(), Until: c.until,
-		AllVote:     notVoting(r) == "" && harness.State[repairJudge](r).controller == "",
+		AllVote:     notVoting(r) == "" && !spareLacksItsVote(r) && harness.State[repairJudge](r).controller == "",
 		Controllers: harness.Names(r.Setup.Controllers, harness.ControllerNode),
 		Front:       []string{harness.ProducerNode(0), harness.NamesrvNode(0)},
 	}

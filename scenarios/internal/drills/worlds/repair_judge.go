@@ -143,6 +143,24 @@ func notVoting(r *harness.Run) string {
 	return ""
 }
 
+// spareLacksItsVote reports that a quorum counts the spare controller, which cannot vote.
+func spareLacksItsVote(r *harness.Run) bool {
+	if r.Setup.Spares() == 0 {
+		return false
+	}
+	if spare, up := r.World.Node(harness.ControllerNode(r.Setup.Controllers)).Machine().(*controller.Controller); up && spare.Votes() {
+		return false
+	}
+	return slices.ContainsFunc(r.Resolve(controllers), func(n string) bool {
+		c, up := r.World.Node(n).Machine().(*controller.Controller)
+		if !up {
+			return false
+		}
+		state, _ := c.State()
+		return len(state.Voters) > r.Setup.Controllers
+	})
+}
+
 // notWhole says what is still damaged or down, or is "".
 func (j *repairJudge) notWhole(r *harness.Run) string {
 	for _, n := range steps.Others(r.Resolve(brokers), r.Gone...) {

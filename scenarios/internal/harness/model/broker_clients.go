@@ -56,6 +56,14 @@ func (c *clients) where(match func(*membership) bool) (found []*membership) {
 	return found
 }
 
+// displaced reports that another member of the group has sent a later heartbeat on the member's connection. A pull does not
+// name its client, so the broker then waits for the next heartbeat, also if that other member has left.
+func (c *clients) displaced(r *membership) bool {
+	return slices.ContainsFunc(c.all, func(o *membership) bool {
+		return o.session == r.session && o.GroupName == r.GroupName && !o.producer && max(o.entered, o.refreshed) > max(r.entered, r.refreshed)
+	})
+}
+
 func (r *membership) isOf(group, client string, producer bool) bool {
 	return r.GroupName == group && r.ClientID == client && r.producer == producer
 }

@@ -107,7 +107,7 @@ func (p *pull) refusals() {
 	unsubscribed := Fact{!slices.ContainsFunc(must, subscribes), !slices.ContainsFunc(may, subscribes)}
 	p.RefusesIf(unsubscribed, wire.CodeSubscriptionNotExist, "no member subscribes the topic")
 	current := func(r *membership) bool {
-		return own(r) && subscribes(r) && r.subscription(p.Topic).SubVersion >= p.SubVersion
+		return own(r) && subscribes(r) && r.subscription(p.Topic).SubVersion >= p.SubVersion && !p.broker.clients.displaced(r)
 	}
 	alone := len(slices.DeleteFunc(slices.Clone(may), func(r *membership) bool { return !own(r) })) == 1
 	p.RefusesIf(Maybe(!alone || !slices.ContainsFunc(must, current)), wire.CodeSubscriptionNotLatest, "")

@@ -90,9 +90,10 @@ func (x *Exchange) transfers(atSlave bool) (all []transfer) {
 
 // advice is what a master has heard from the controllers.
 type advice struct {
-	at       int64 // when their leader last answered a heartbeat
-	against  bool  // it has ever called a slave unelectable or impaired
-	altering bool  // the master's last request to change the set has had no success
+	at       int64          // when their leader last answered a heartbeat, and not for the first time
+	from     node.SessionID // of the last such answer, or of a new leader's first
+	against  bool           // it has ever called a slave unelectable or impaired
+	altering bool           // the master's last request to change the set has had no success
 	alter    requestID
 }
 
@@ -108,7 +109,10 @@ func (a *advice) seeAnswer(id requestID, f *wire.Frame, now int64) {
 	for _, field := range f.Head.Ext {
 		switch field.Key {
 		case "lsAdvised":
-			a.at = now
+			if a.from == id.session { // A new leader's first answer only makes the broker ask who leads.
+				a.at = now
+			}
+			a.from = id.session
 		case "lsUnelectable", "lsImpaired":
 			a.against = true
 		}

@@ -104,6 +104,40 @@ func TestALaterTryExcusesOnlyThePopOfANewGroup(t *testing.T) {
 	}
 }
 
+func TestOnlyALaterHeartbeatOfItsGroupOnItsConnectionDisplacesAMember(t *testing.T) {
+	member := func(group string, session node.SessionID, entered, refreshed int) *membership {
+		return &membership{ConsumerData: wire.ConsumerData{GroupName: group}, session: session, entered: entered, refreshed: refreshed}
+	}
+	for why, c := range map[string]struct {
+		other *membership
+		want  bool
+	}{
+		"a later first heartbeat": {member("g", 1, 6, 0), true},
+		"a later second one":      {member("g", 1, 1, 6), true},
+		"an earlier one":          {member("g", 1, 4, 0), false},
+		"another group":           {member("h", 1, 6, 0), false},
+		"another connection":      {member("g", 2, 6, 0), false},
+	} {
+		own := member("g", 1, 2, 5)
+		if got := (&clients{all: []*membership{own, c.other}}).displaced(own); got != c.want {
+			t.Errorf("%s: displaced = %t, want %t", why, got, c.want)
+		}
+	}
+}
+
+func TestAdviceCountsFromALeadersSecondAnswer(t *testing.T) {
+	var a advice
+	advised := &wire.Frame{Head: wire.Head{Ext: wire.Ext{{Key: "lsAdvised", Value: "true"}}}}
+	for i, c := range []struct {
+		from node.SessionID
+		want int64
+	}{{1, 0}, {1, 1}, {2, 1}, {2, 3}, {2, 4}} {
+		if a.seeAnswer(requestID{session: c.from}, advised, int64(i)); a.at != c.want {
+			t.Errorf("after answer %d: advised at %d, want %d", i, a.at, c.want)
+		}
+	}
+}
+
 func TestAFindingAboutConnectionsIsFirm(t *testing.T) {
 	x := &Exchange{Model: emptyModel(t)}
 	x.Wrong("the disk may lag")
