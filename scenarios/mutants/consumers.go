@@ -51,4 +51,10 @@ var _ = add(
 		File: "storage/internal/tables/tables.go", Old: "Unexplained: !foreign", New: "Unexplained: false",
 		Drills: []string{"M-damaged-table"},
 	},
+	Mutant{
+		Name: "send-back-allows-one-more-retry", Rule: "dead letters",
+		Why:  "a message that has used up its retries is delivered once more",
+		File: "node/broker/internal/produce/sendback.go", Old: "} else if retries >= limit ||", New: "} else if retries > limit ||",
+		Drills: []string{"R"}, Seeds: 300,
+	},
 )

@@ -51,4 +51,12 @@ var _ = add(
 		File: "node/proxy/internal/messaging/start.go", Old: "return notStarted", New: "return noMessage",
 		Drills: []string{"R"}, Seeds: 1000, Plan: "first-receive-at-a-stopping-proxy-beside-a-paused-one",
 	},
+	Mutant{
+		Name: "grpc-check-names-another-transaction", Rule: "proxy",
+		Why:    "a gRPC producer's answer to a check is refused, so the message that it commits there is never delivered",
+		File:   "node/proxy/internal/messaging/transaction.go",
+		Old:    "transaction{from.target.Group, h.TranStateTableOffset, h.CommitLogOffset}",
+		New:    "transaction{from.target.Group, h.CommitLogOffset, h.TranStateTableOffset}",
+		Drills: []string{"R"}, Seeds: 300,
+	},
 )

@@ -419,6 +419,9 @@ func drawSendBack(code int32) func(*Draw) wire.Frame {
 		q := d.log().Queue(promise.QueueKey{Topic: topic})
 		if m, found := q.At(d.offset(q)); found {
 			h.Offset = int64(m.At) + rarely[int64](d, 0, 1)
+			if m.Offset%2 == 0 && code == wire.ReqSendBack { // It has just used up its retries.
+				h.DelayLevel, h.MaxReconsumeTimes = 0, new(int32(0))
+			}
 		}
 		return ask(code, h)
 	}

@@ -22,12 +22,19 @@ const (
 	sdkTopic  = "DrillSDK"
 	sdkGroup  = "drill-sdk"
 	sdkQueues = 2
+	// briefCheckInterval lets a session wait for the check of its transaction.
+	briefCheckInterval = time.Second
 )
 
 // A RocketMQ 5 client goes through a whole session at a proxy: it signs in, reads its route, settings and assignment,
 // sends each type of message, makes mistakes, receives, and says goodbye. Each message must arrive as it was sent.
 var _ = register(withDialogue(Workload{Name: "sdk",
-	SetUp: func(_ *prng.Source, s *setup.Setup) bool { return s.Proxies > 0 },
+	SetUp: func(_ *prng.Source, s *setup.Setup) bool {
+		if s.Proxies > 0 && !slices.Contains(s.Workloads, LateCommitWorkload) {
+			s.SetKey("transactionCheckInterval", strconv.FormatInt(briefCheckInterval.Milliseconds(), 10))
+		}
+		return s.Proxies > 0
+	},
 	Needs: func(v *setup.View) setup.Setting { return cmp.Or(noTimers(v), noRecalls(v), noTransactions(v)) },
 }, func(c *Client) func(string) dialogue {
 	l := &sdkLoad{Client: c, sent: map[string]string{}, cancelled: map[string]bool{}}

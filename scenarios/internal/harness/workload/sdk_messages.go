@@ -150,8 +150,18 @@ func (s *sdkSession) sendTransaction() []exchange {
 		s.sendOne("a half message", sent, func(p *pb.SystemProperties) {
 			p.MessageType, p.OrphanedTransactionRecoveryDuration = pb.MessageType_TRANSACTION, durationpb.New(time.Second)
 		}),
-		calls(s, "the end of a transaction", wire.MethodEndTransaction, end, anyAnswer[*pb.EndTransactionResponse]),
+		s.afterCheck(calls(s, "the end of a transaction", wire.MethodEndTransaction, end, anyAnswer[*pb.EndTransactionResponse])),
 	}
+}
+
+// afterCheck delays an exchange until the master has had time to check the session's transaction, if that is soon.
+// The reference model judges the check as the proxy passes it on.
+func (s *sdkSession) afterCheck(x exchange) exchange {
+	if s.Healing || s.Setup.View().Broker(setup.BrokerNode(0, 0)).TransactionCheckInterval > briefCheckInterval {
+		return x
+	}
+	wait := time.Second + briefCheckInterval*3/2
+	return exchange{x.about, func(done func(outcome)) { s.After(wait, func() { x.start(done) }) }}
 }
 
 // consume receives at least one message, compares each with its send, and acknowledges them in one call.
