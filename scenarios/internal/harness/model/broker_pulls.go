@@ -285,6 +285,9 @@ func (p *pull) mayBeRefiltered() bool {
 // moved allows a move forward only to the queue's start or by a reset.
 func (p *pull) moved() {
 	next, q := p.got.NextBeginOffset, p.queue
+	if p.ledEver && p.world.Now() == p.Answered && storesTarget(p.QueueOffset, next, p.offsetsOf(p.ConsumerGroup, p.Topic, p.QueueID)) {
+		defer p.commitArrives(p.ConsumerGroup, p.Topic, p.QueueID, next, false) // It must not excuse this answer.
+	}
 	switch {
 	case p.reading(p.ConsumerGroup, p.Topic).reset && p.wasResetTo(p.ConsumerGroup, p.Topic, p.QueueID, next):
 	case !p.ledEver && (p.ofTool || next > p.QueueOffset):
@@ -300,6 +303,9 @@ func (p *pull) moved() {
 		p.goesBack()
 	}
 }
+
+// storesTarget reports a move whose target a master may commit as the group's first offset.
+func storesTarget(from, to int64, stored offsets) bool { return to < from && stored.none().Ever }
 
 // goesBack allows a move back from an offset inside the queue. Without a failover or another filter, it ends at the group's offset.
 func (p *pull) goesBack() {

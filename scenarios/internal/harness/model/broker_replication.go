@@ -265,9 +265,17 @@ func allowsReplicationAddress(x *Exchange) {
 	x.RefusesIf(x.leads().Not(), wire.CodeSystemError, "the broker is no master")
 	if got, ok := Header[wire.ExchangeHAInfo](x); ok {
 		Is(x, "the addresses", got.MasterAddress+" "+got.MasterHAAddress, x.options().Address+" "+x.options().HAAddress)
-		x.Within("the durable offset", int64(got.MasterFlushOffset), Span{0, int64(x.to)})
+		x.Within("the durable offset", int64(got.MasterFlushOffset), Span{0, paddedEnd(int64(x.to), len(x.log().Raw(x.to)), x.setup.SegmentBytes)})
 		x.isBoundary("the durable offset", got.MasterFlushOffset)
 	}
+}
+
+// paddedEnd is the end of a log whose last record ends at end, and is followed by so many bytes. Only padding fills a segment.
+func paddedEnd(end int64, following int, segmentBytes int64) int64 {
+	if padded := end + int64(following); padded%segmentBytes == 0 {
+		return padded
+	}
+	return end
 }
 
 func allowsEpochs(x *Exchange) {

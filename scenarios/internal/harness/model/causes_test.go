@@ -1,12 +1,14 @@
 package model
 
 import (
+	"slices"
 	"testing"
 	"time"
 
 	"lockstep/internal/ha"
 	"lockstep/node"
 	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
 )
 
@@ -134,6 +136,44 @@ func TestAdviceCountsFromALeadersSecondAnswer(t *testing.T) {
 	}{{1, 0}, {1, 1}, {2, 1}, {2, 3}, {2, 4}} {
 		if a.seeAnswer(requestID{session: c.from}, advised, int64(i)); a.at != c.want {
 			t.Errorf("after answer %d: advised at %d, want %d", i, a.at, c.want)
+		}
+	}
+}
+
+func TestOnlyPaddingExtendsALog(t *testing.T) {
+	for following, want := range map[int]int64{0: 90, 5: 90, 10: 100} {
+		if got := paddedEnd(90, following, 100); got != want {
+			t.Errorf("with %d bytes after the last record: end = %d, want %d", following, got, want)
+		}
+	}
+}
+
+func TestTheSpareDisturbsOnlyAQuorumThatHasIt(t *testing.T) {
+	m := &Model{setup: &setup.Setup{Controllers: 3}}
+	m.controllerNodes = []string{"c1", "c2", "c3", "c4"}
+	for _, voters := range []int{3, 4} {
+		state := &appliedState{}
+		state.Voters = slices.Grow(state.Voters, voters)[:voters]
+		x := &Exchange{Model: m, process: &process{controller: &controllerState{latest: state}}}
+		if got := x.quorumNodes(); len(got) != voters {
+			t.Errorf("with %d voters: the quorum is %v", voters, got)
+		}
+	}
+}
+
+func TestOnlyAMoveBackGivesAGroupItsFirstOffset(t *testing.T) {
+	for _, c := range []struct {
+		why      string
+		from, to int64
+		stored   int64
+		want     bool
+	}{
+		{"a move back without an offset", 3, 0, -1, true},
+		{"a move forward", 0, 3, -1, false},
+		{"a group that has an offset", 3, 0, 2, false},
+	} {
+		if got := storesTarget(c.from, c.to, offsets{values: []int64{c.stored}}); got != c.want {
+			t.Errorf("%s: stored = %t, want %t", c.why, got, c.want)
 		}
 	}
 }

@@ -292,9 +292,17 @@ func (x *Exchange) controllersTroubled() bool {
 	return x.controller.latest.Recovered || slices.ContainsFunc(x.controllerNodes, func(name string) bool { return x.truth.Troubled(name, 0) })
 }
 
+// quorumNodes are the controllers, with the spare if this one counts it as a member.
+func (x *Exchange) quorumNodes() []string {
+	if len(x.controller.latest.Voters) > x.setup.Controllers {
+		return x.controllerNodes
+	}
+	return x.controllerNodes[:x.setup.Controllers]
+}
+
 // quorumCalm reports whether every controller has run undisturbed, and this one has known of no election, for a while.
 func (x *Exchange) quorumCalm() bool {
-	return x.termThen == x.controller.term && !slices.ContainsFunc(x.controllerNodes[:x.setup.Controllers], func(name string) bool {
+	return x.termThen == x.controller.term && !slices.ContainsFunc(x.quorumNodes(), func(name string) bool {
 		p := x.processes[name]
 		lately := faultmodel.Lately(x.Asked)
 		return p == nil || p.controller.term != x.termThen || p.started > lately || !x.Calm(name, x.Asked) || x.stalled(name, lately)
