@@ -213,6 +213,12 @@ func (r *recovery) settleQueues() error {
 	if len(r.queues.Snapshot()) == 0 {
 		r.redo = r.dispatched > r.log.MinOffset()
 	}
+	for _, q := range r.queues.Snapshot() { // also without a list, and in a queue that is short
+		if r.beginsInGap(q) {
+			q.DropEntries(r.dispatched)
+			r.redo = true
+		}
+	}
 	if !r.listed {
 		// Only the list can tell a queue that is short. Another broker never had one, and its own
 		// rule says from where to dispatch, unless the log was ours before our files were lost.
@@ -238,7 +244,7 @@ func (r *recovery) settleQueues() error {
 			}
 		case lo > want.Min && storefs.LogOff(r.log.MinOffset()) == r.list.LogMin:
 			r.redo = true // its beginning is gone, and not because the log's is
-		case lo > want.Min && !q.ExpiredInOrder(want.Min), r.beginsInGap(q):
+		case lo > want.Min && !q.ExpiredInOrder(want.Min):
 			q.DropEntries(r.dispatched)
 			r.redo = true
 		}

@@ -61,6 +61,13 @@ var _ = add(
 		Drills: []string{"D9"}, Seeds: 500,
 	},
 	Mutant{
+		Name: "unlisted-queue-begins-in-a-gap", Rule: "R6",
+		Why:  "A broker cannot start if it has lost its first segment, its list of queues, and the first entry of its epochs' queue.",
+		File: "storage/apply.go",
+		Old:  "if r.beginsInGap(q) {", New: "if r.listed && r.beginsInGap(q) {",
+		Drills: []string{"R"}, Seeds: 1000, Plan: "gap-without-a-list-of-queues",
+	},
+	Mutant{
 		Name: "misplaced-entry-ends-a-queue", Rule: "R6",
 		Why:  "A short queue ends with a misplaced entry of a damaged record, and its rebuild passes over the missing messages.",
 		File: "storage/apply.go",
