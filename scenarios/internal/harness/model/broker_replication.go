@@ -65,6 +65,15 @@ type transfer struct {
 	acks, sends, confirms Span
 }
 
+// maySend is how far a master can have sent its log. After a fault, its slave may have closed the connection, and no
+// observer sees what the master still writes to that.
+func (t transfer) maySend(end ha.LogOffset, calm bool) Span {
+	if calm {
+		return t.sends
+	}
+	return Span{t.sends.Least, max(t.sends.Most, int64(end))}
+}
+
 // transfers lists the streams that may have been open during the exchange, of a master or of a slave.
 func (x *Exchange) transfers(atSlave bool) (all []transfer) {
 	for i, now := range x.broker.streams {
@@ -182,13 +191,13 @@ func allowsReplicationStatus(x *Exchange) {
 		if x.truth.Mode() == broker.ModeDLedger {
 			x.showsFollowers(&got)
 		} else {
-			x.showsSlaves(got.Connections)
+			x.showsSlaves(got.Connections, got.MasterCommitLogMaxOffset)
 		}
 		x.showsUpstream(got.Client, got.MasterCommitLogMaxOffset)
 	})
 }
 
-func (x *Exchange) showsSlaves(got []wire.HAConnectionInfo) {
+func (x *Exchange) showsSlaves(got []wire.HAConnectionInfo, end ha.LogOffset) {
 	var listed, must, may []string
 	for _, t := range x.transfers(false) {
 		peer, open := x.world.Node(x.name).Peer(t.session)
@@ -204,7 +213,7 @@ func (x *Exchange) showsSlaves(got []wire.HAConnectionInfo) {
 		for _, c := range got {
 			if c.Addr == peer.Addr {
 				x.Within("a slave's offset", int64(c.SlaveAckOffset), t.acks)
-				x.Within("the offset from which it is sent more", int64(c.TransferFromWhere), t.sends)
+				x.Within("the offset from which it is sent more", int64(c.TransferFromWhere), t.maySend(end, x.Calm(x.name, x.Asked)))
 				if _, known := x.knownSet(); known {
 					Is(x, "whether a slave is in sync", c.InSync, x.judge.InSet(x.group(), t.slave))
 				}

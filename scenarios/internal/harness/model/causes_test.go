@@ -178,6 +178,15 @@ func TestOnlyAMoveBackGivesAGroupItsFirstOffset(t *testing.T) {
 	}
 }
 
+func TestOnlyADisturbedMasterSendsUnseen(t *testing.T) {
+	seen := transfer{sends: Span{10, 20}}
+	for calm, want := range map[bool]Span{true: {10, 20}, false: {10, 30}} {
+		if got := seen.maySend(30, calm); got != want {
+			t.Errorf("calm = %t: it may have sent %v, want %v", calm, got, want)
+		}
+	}
+}
+
 func TestAFindingAboutConnectionsIsFirm(t *testing.T) {
 	x := &Exchange{Model: emptyModel(t)}
 	x.Wrong("the disk may lag")
