@@ -59,13 +59,18 @@ func metNoMaster(events []event.Event, faults []Struck, master string) (fears bo
 			return s.At >= serving.At && s.At < serving.At+int64(catchUpTime) && slices.Contains(s.Fault.Nodes, serving.Node)
 		})
 	}
+	// Only the masters before its own promotion count. One that is cut off hears nothing of its successor.
+	var met, leads bool
 	for _, e := range events {
 		switch {
 		case e.Kind == event.Started && e.Node == master:
 			fears = true
+			met, leads = false, false
+		case e.Kind == event.Serving && e.Node == master:
+			fears, leads = fears && !met, true
 		case e.Kind == event.Serving && e.Node != master && setup.GroupOf(e.Node) == setup.GroupOf(master) && !endsAtOnce(e):
-			fears = false
+			met = true
 		}
 	}
-	return fears
+	return fears && (leads || !met)
 }

@@ -27,3 +27,23 @@ func TestOnlyAMasterThatIsStruckAtOnceLeavesTheFearOfARevert(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAPredecessorEndsTheFearOfARevert(t *testing.T) {
+	for _, c := range []struct {
+		why     string
+		masters []string
+		want    bool
+	}{
+		{"a successor", []string{"a3", "a1"}, true},
+		{"a predecessor", []string{"a1", "a3"}, false},
+		{"a master between its two turns", []string{"a3", "a1", "a3"}, false},
+	} {
+		events := []event.Event{{Kind: event.Started, Node: "a3"}}
+		for _, name := range c.masters {
+			events = append(events, event.Event{Kind: event.Serving, Node: name})
+		}
+		if got := metNoMaster(events, nil, "a3"); got != c.want {
+			t.Errorf("%s: fears = %t, want %t", c.why, got, c.want)
+		}
+	}
+}

@@ -101,14 +101,14 @@ func allowsPoll(x *Exchange) {
 	}
 }
 
-// endsBeforeItsStart reports a pop from the end that a later try has ended while its group's start was new. "No message"
-// would promise all later messages, and a failover can still undo the start.
+// endsBeforeItsStart reports a pop from the end that a later try or its owner may have ended while its group's start was
+// not confirmed. "No message" would promise all later messages, and a failover can still undo the start.
 func (p *poll) endsBeforeItsStart() bool {
-	if p.code != wire.ReqPop || p.InitMode != wire.PopFromLast || p.attempts[p.AttemptID] <= p.try {
+	if p.code != wire.ReqPop || p.InitMode != wire.PopFromLast || p.attempts[p.AttemptID] <= p.try && p.Owner == "" {
 		return false
 	}
 	first := p.broker.firstPoll[subscription{p.ConsumerGroup, p.Topic}]
-	return p.Answered-first < int64(writeDelay)
+	return p.Answered-first < int64(writeDelay) || !p.AllCalm(first)
 }
 
 // fewPolls reports a broker that may have less room for waiting polls than by default.

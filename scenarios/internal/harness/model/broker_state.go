@@ -110,6 +110,12 @@ func (m *Model) seeBrokerEvent(p *process, e event.Event) {
 		b.log, b.recovered = nil, true
 		b.portrait = selfPortrait{} // it may have opened its store again
 		b.opened = e.Off
+	case event.PromotionBegun:
+		// A slave shows only what it has synced, and with this class its master confirms more. Those last messages are then
+		// late, until the new master has its set. No consumer is moved because of them.
+		if b.o.AckClass == ha.ClassReceived {
+			b.told = logEnd{}
+		}
 	case event.Truncated:
 		b.shown, b.told, b.opened = 0, logEnd{}, min(e.Off, e.Off2)
 		m.forgetDoubts(p.name)

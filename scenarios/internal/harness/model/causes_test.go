@@ -5,8 +5,10 @@ import (
 	"testing"
 	"time"
 
+	"lockstep/internal/event"
 	"lockstep/internal/ha"
 	"lockstep/node"
+	"lockstep/node/broker"
 	"lockstep/node/wire"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
@@ -84,24 +86,38 @@ func TestOnlyAClientsOwnGoodbyeEndsItsReceive(t *testing.T) {
 	}
 }
 
-func TestALaterTryExcusesOnlyThePopOfANewGroup(t *testing.T) {
+func TestALaterTryOrAReleaseExcusesOnlyThePopOfANewGroup(t *testing.T) {
 	for _, c := range []struct {
 		why      string
 		try      int
+		owner    string
 		initMode int32
 		answered time.Duration
 		want     bool
 	}{
-		{"the first of two tries", 1, wire.PopFromLast, time.Millisecond, true},
-		{"the last try", 2, wire.PopFromLast, time.Millisecond, false},
-		{"a pop from the first message", 1, wire.PopFromLast + 1, time.Millisecond, false},
-		{"a start that is a second old", 1, wire.PopFromLast, time.Second, false},
+		{"the first of two tries", 1, "", wire.PopFromLast, time.Millisecond, true},
+		{"the last try", 2, "", wire.PopFromLast, time.Millisecond, false},
+		{"the last try of an owner", 2, "push", wire.PopFromLast, time.Millisecond, true},
+		{"a pop from the first message", 1, "push", wire.PopFromFirst, time.Millisecond, false},
+		{"a start that is a second old", 1, "push", wire.PopFromLast, time.Second, false},
 	} {
 		x := &Exchange{Model: &Model{attempts: map[string]int{"id": 2}}, process: &process{broker: &brokerState{}}, Answered: int64(c.answered)}
 		x.try = c.try
-		p := &poll{Exchange: x, PopRequest: wire.PopRequest{AttemptID: "id", InitMode: c.initMode}, code: wire.ReqPop}
+		p := &poll{Exchange: x, PopRequest: wire.PopRequest{AttemptID: "id", Owner: c.owner, InitMode: c.initMode}, code: wire.ReqPop}
 		if got := p.endsBeforeItsStart(); got != c.want {
 			t.Errorf("%s: excused = %t, want %t", c.why, got, c.want)
+		}
+	}
+}
+
+func TestOnlyASlaveThatAcknowledgesUnsyncedMayForgetAConfirmation(t *testing.T) {
+	for class, want := range map[ha.AckClass]ha.LogOffset{ha.ClassDurable: 100, ha.ClassReceived: 0} {
+		b := &brokerState{o: &broker.Options{}}
+		b.o.AckClass = class
+		b.tell(100, 1)
+		new(Model).seeBrokerEvent(&process{broker: b}, event.Event{Kind: event.PromotionBegun})
+		if b.told.end != want {
+			t.Errorf("%v: it must show %d, want %d", class, b.told.end, want)
 		}
 	}
 }
