@@ -37,6 +37,7 @@
 // and "sdk" one in three of those with a proxy. Their probe is left out with a user's files or a held feature level.
 //
 //   - "letters" replays a pop consumer's dead letter, and asks for the messages that no consumer gets.
+//   - "positions" takes new consumer groups through the rules on starts, moves, store hosts and filters. Strict worlds draw it.
 //   - "scrape" reads the metrics of all servers, and compares a consumer's lag with its commit.
 //   - "sdk" is a whole gRPC session, from sign-in to goodbye.
 //
