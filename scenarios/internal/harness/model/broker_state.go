@@ -36,7 +36,8 @@ type brokerState struct {
 	told  logEnd // see tell
 	// opened is where its log ended at its start or its last truncation.
 	opened     ha.LogOffset
-	unroutedAt int64 // when a name server last told it of no route
+	unroutedAt int64       // when a name server last told it of no route
+	lookup     routeLookup // its last
 	// failedAt is when a write last failed.
 	failedAt int64
 	writes   int // to the log
@@ -66,6 +67,12 @@ type brokerState struct {
 
 	configured map[string]*wire.TopicConfig // the topics of its file
 	overridden map[string]*broker.Options   // by the text of the overrides
+}
+
+// routeLookup is a broker's request for a route.
+type routeLookup struct {
+	at      int64
+	session node.SessionID
 }
 
 // expiry is a deletion of segments. The log begins at first afterwards.

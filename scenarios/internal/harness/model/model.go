@@ -206,6 +206,9 @@ func (m *Model) OnSend(from string, s node.SessionID, f *wire.Frame) {
 		if p.broker != nil {
 			m.seeCall(p, id, f)
 			p.broker.advice.seeRequest(id, f)
+			if f.Head.Code == wire.ReqGetRoute {
+				p.broker.lookup = routeLookup{m.world.Now(), s}
+			}
 		}
 		return
 	}
