@@ -178,10 +178,8 @@ func (b *broker) receiveLingering(s node.SessionID, f *wire.Frame) {
 	case h != nil && h.by.route(standing) != toHandler && fw.take(h.by, s, f):
 	case code == wire.ReqRelayHello:
 		fw.serveHello(fw.env.Now, s, f)
-	case (code == wire.ReqHeartbeat || code == wire.ReqUnregisterClient) && fw.led: // It names the members for which it forwards.
+	case (code == wire.ReqHeartbeat || code == wire.ReqUnregisterClient) && !b.repair.Halted(): // It names the members for which it forwards.
 		h.serve(fw.env.Now, s, f)
-	case code == wire.ReqHeartbeat, code == wire.ReqUnregisterClient:
-		fw.env.ReplyOK(s, f, nil)
 	default:
 		fw.env.Reject(s, f, wire.CodeServiceNotAvailable, "service not available: the broker has stopped and only forwards (forwardAfterStopMillis)")
 	}

@@ -79,13 +79,14 @@ func (c *clients) leave(r *membership, number int, now int64) {
 
 // dropClosed ends the registrations of closed connections.
 func (m *Model) dropClosed(p *process) {
-	c := &p.broker.clients
+	c, host := &p.broker.clients, m.world.Node(p.name)
 	for _, r := range c.all {
-		switch {
-		case r.left != 0:
-		case m.connected(p.name, r.session):
+		if r.left != 0 {
+			continue
+		}
+		if _, open := host.Peer(r.session); open {
 			r.connectedAt = m.arrivals
-		default:
+		} else {
 			// The last request may have come first. It has if the connection was open at its arrival.
 			c.leave(r, max(m.arrivals-1, r.connectedAt), m.world.Now())
 		}
@@ -154,7 +155,7 @@ func allowsHeartbeat(x *Exchange, data *wire.HeartbeatData) {
 	x.writes() // a new subscription waits for its record
 	x.RefusesIf(Known(data.ClientID == "" || len(data.ClientID) > longestClientID), wire.CodeInvalidParameter, "the client id is illegal")
 	got, ok := Header[wire.ClientHeartbeatResponse](x)
-	if !ok || len(x.Answer.Head.Ext) == 0 && !x.Calm(x.name, x.Asked) { // a broker that has stopped only forwards
+	if !ok {
 		return
 	}
 	Is(x, "the support of light heartbeats", got.HeartbeatV2, true)
