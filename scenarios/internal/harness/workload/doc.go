@@ -12,7 +12,7 @@
 //
 // --set workloads=locks,tables selects workloads in any drill. These exist:
 //
-//   - "questions" is in two random worlds of three. It asks any server anything, as package model draws and judges it.
+//   - "questions" is in half of the random worlds. It asks any server anything, as package model draws and judges it.
 //   - "batches" pipelines batches and single sends, reads them back, and commits with its pulls.
 //   - "consumer-type" moves a group with two topics between pull and pop, with retries and messages in
 //     flight.

@@ -15,7 +15,7 @@ import (
 // "workloads" names those of a run.
 type Workload struct {
 	Name string
-	// Often puts it into twice as many random worlds.
+	// Often puts it into half of the random worlds.
 	Often bool
 	// SetUp adjusts a drawn setup, and reports whether the workload fits it. It may be nil.
 	SetUp func(rnd *prng.Source, s *setup.Setup) bool
@@ -38,11 +38,11 @@ func register(w Workload) bool {
 	return true
 }
 
-// Draw gives a setup each workload with probability 1/3, or 2/3. Adding a workload does not change which others a key draws.
+// Draw gives a setup each workload with probability 1/3, or 1/2. Adding a workload does not change which others a key draws.
 func Draw(key uint64, s *setup.Setup) {
 	for _, w := range registry {
 		rnd := prng.New(prng.Hash(key, prng.HashString(w.Name)))
-		if (rnd.Chance(1, 3) || w.Often && rnd.Chance(1, 2)) && (w.SetUp == nil || w.SetUp(rnd, s)) {
+		if (rnd.Chance(1, 3) || w.Often && rnd.Chance(1, 4)) && (w.SetUp == nil || w.SetUp(rnd, s)) {
 			s.Workloads = append(s.Workloads, w.Name)
 		}
 	}
