@@ -232,6 +232,8 @@ func (m *member) checkNoRepeat(q *stockclient.Queue, move *wire.PullResponse) {
 	switch {
 	case g.history.mayHaveLostRetry(m.Client, q, troubled, m.awaitsElectedMaster()):
 		judge.Exempt(g.Judge, judge.LostRetry)
+	case slavesServe && formerMaster(g.Cluster) != "": // It has read at a slave that follows the successor.
+		judge.Exempt(g.Judge, judge.ReplacedMaster)
 	case slavesServe && len(masters) > 0 && judge.FearsRevert(g.Judge, masters[len(masters)-1].node):
 		judge.Exempt(g.Judge, judge.RestartedMaster)
 	default:
