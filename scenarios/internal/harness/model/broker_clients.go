@@ -430,7 +430,9 @@ func (m *Model) seeCall(p *process, id requestID, f *wire.Frame) {
 			}
 		}
 	case wire.ReqGetConsumerRunningInfo, wire.ReqConsumeDirectly, wire.ReqPushReply:
-		waits := func(x *Exchange) bool { return x.calledOn == 0 && x.causes(f) && m.connected(p.name, x.id.session) }
+		waits := func(x *Exchange) bool { // A master that was elected again may have forwarded a request to itself.
+			return x.calledOn == 0 && !x.PassedOn && x.causes(f) && m.connected(p.name, x.id.session)
+		}
 		if i := slices.IndexFunc(p.open, waits); i >= 0 {
 			p.open[i].calledOn, p.open[i].call = id.session, id.opaque
 		}

@@ -66,6 +66,22 @@ func hasKey(rec *checker.Record, h *wire.QueryMessageRequest) Fact {
 	return Fact{unique || listed, unique || listed && !h.Unique}
 }
 
+// hasUnconfirmedKey reports a message with the key of a query that the broker need not have shown yet.
+func (x *Exchange) hasUnconfirmedKey(h *wire.QueryMessageRequest) bool {
+	x.readTables = true // It may not be on the disk yet.
+	for id := range slices.Max(append(each(x.topic(h.Topic), readQueues), 0)) {
+		for _, m := range slices.Backward(x.log().Queue(promise.QueueKey{Topic: h.Topic, ID: id}).Messages) {
+			if m.At < x.shownThen {
+				break
+			}
+			if rec, ok := x.record(m); ok && hasKey(&rec, h).Ever {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // allowsKeyQuery also judges the query for delayed and half messages.
 func allowsKeyQuery(x *Exchange, h *wire.QueryMessageRequest) {
 	const uniqueKeyMatches = 32
@@ -78,7 +94,7 @@ func allowsKeyQuery(x *Exchange, h *wire.QueryMessageRequest) {
 	x.RefusesIf(Known(illegal), wire.CodeSystemError, "the query is illegal, or there is no index")
 	x.RefusesIf(Known(h.Topic == storage.MetaTopic || h.Topic == storage.PendingTopic), wire.CodeNoPermission, "the topic is internal")
 	incomplete := strings.HasPrefix(x.Answer.Head.Remark, wire.RemarkQueryIncomplete)
-	x.RefusesIf(Maybe(incomplete && (!x.AllCalm(x.Asked) || x.harmed() || x.setup.LoadPercent > 0) || !x.writable), wire.CodeServiceNotAvailable, "")
+	x.RefusesIf(Maybe(incomplete && (!x.AllCalm(x.Asked) || x.harmed() || x.setup.LoadPercent > 0 || x.hasUnconfirmedKey(h)) || !x.writable), wire.CodeServiceNotAvailable, "")
 	if x.Answer.Head.Code == wire.CodeQueryNotFound && !x.ledEver {
 		x.Wrong("only a master knows that there is no such message")
 	}

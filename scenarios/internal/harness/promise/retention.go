@@ -80,7 +80,14 @@ func (x *retention) OnDisk(name string, r *storage.Result) {
 	if x.w.skips(checker.SegmentAge, err != nil || forced) {
 		return
 	}
-	byClock := time.Duration(x.w.nodes.WallMillis(name)-first.StoreMillis) * time.Millisecond
+	now, storeTimes := x.w.nodes.WallMillis(name), []int64{first.StoreMillis}
+	_, end := log.Range()
+	for at := r.Op.Off; at < end; at += ha.LogOffset(x.w.setup.SegmentBytes) {
+		if later, err := checker.ParseRecord(log.raw(at)); err == nil {
+			storeTimes = append(storeTimes, later.StoreMillis)
+		}
+	}
+	byClock := ageByClock(now, storeTimes)
 	aloneWithRoom := x.w.setup.Brokers() == 1 && !x.short[name]
 	if expiredEarly(o.FileReservedTime, age, byClock, aloneWithRoom || slices.Contains(x.wrote[name], r.Op.Off)) {
 		x.w.fail("expired-early", "%s deletes its log below %d, which is %v old, and %v by its clock; fileReservedTime is %v",
@@ -93,6 +100,12 @@ func (x *retention) noteRoom(name string, r *storage.Result) {
 	if errors.Is(r.Err, storage.ErrDiskFull) || measured && 100*r.Usage.Ratio() >= float64(x.w.setup.View().Broker(name).DiskMaxUsedSpaceRatio) {
 		x.short[name] = true
 	}
+}
+
+// ageByClock dates a segment by the first records of the later ones. A broker passes over a store time in its future.
+func ageByClock(nowMillis int64, storeTimes []int64) time.Duration {
+	past := max(slices.IndexFunc(storeTimes, func(millis int64) bool { return millis <= nowMillis }), 0)
+	return time.Duration(nowMillis-storeTimes[past]) * time.Millisecond
 }
 
 // expiredEarly allows for the drift of a monotonic clock, and for a step too small for the writer to correct.

@@ -22,3 +22,18 @@ func TestOnlyAnotherWritersSegmentHasTheClocksExcuse(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAStoreTimeInTheFutureIsPassedOver(t *testing.T) {
+	for _, c := range []struct {
+		storeTimes []int64
+		want       time.Duration
+	}{
+		{[]int64{9000, 1000}, time.Second},
+		{[]int64{20_000, 1000}, 9 * time.Second},
+		{[]int64{20_000, 30_000}, -10 * time.Second},
+	} {
+		if got := ageByClock(10_000, c.storeTimes); got != c.want {
+			t.Errorf("with the store times %v: age = %v, want %v", c.storeTimes, got, c.want)
+		}
+	}
+}
