@@ -117,7 +117,14 @@ func (c *chain) checkSuccessor(e event.Event) {
 	standing := slices.DeleteFunc(slices.Clone(r.Truth.Brokers(e.Group)), func(id ha.BrokerID) bool {
 		return id == rec.Master || state.Loss(r.Truth.Node(e.Group, id)) > faultmodel.NoLoss
 	})
-	if faultmodel.Covers(c.model, state, faultmodel.Losses{lead: faultmodel.ForGood}) && len(controller.Successors(rec, standing)) == 0 {
+	losses := faultmodel.Losses{}
+	for _, id := range standing {
+		if name := r.Truth.Node(e.Group, id); r.Truth.Outrun(name) { // It has discarded its log, and its copy does not count yet.
+			losses[name] = faultmodel.DiskLoss
+		}
+	}
+	losses[lead] = faultmodel.ForGood
+	if faultmodel.Covers(c.model, state, losses) && len(controller.Successors(rec, standing)) == 0 {
 		r.Fail("members", "no-successor", "if %s were gone now, none of the brokers %v could win: the set is %v, and %v are retained", lead, standing, rec.Set, rec.Retained)
 	}
 }
