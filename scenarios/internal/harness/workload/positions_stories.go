@@ -85,6 +85,9 @@ func (s *story) commitAfterMove() dialogue {
 
 // storeHost: a C++ consumer sends a failed message back to its store host, so that must be the master of today.
 func (s *story) storeHost() dialogue {
+	if s.Setup.FromFiles() { // Those brokers have no addresses of their own.
+		return dialogue{}
+	}
 	s.client = wire.CPP
 	var oldest wire.OffsetResponse
 	fromFirst := s.member("*")
