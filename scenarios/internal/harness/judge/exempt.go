@@ -56,7 +56,8 @@ const catchUpTime = time.Second
 func metNoMaster(events []event.Event, faults []Struck, master string) (fears bool) {
 	endsAtOnce := func(serving event.Event) bool {
 		return slices.ContainsFunc(faults, func(s Struck) bool {
-			return s.At >= serving.At && s.At < serving.At+int64(catchUpTime) && slices.Contains(s.Fault.Nodes, serving.Node)
+			named := slices.Concat(append([][]string{s.Fault.Nodes}, s.Fault.Sides...)...)
+			return s.At >= serving.At && s.At < serving.At+int64(catchUpTime) && slices.Contains(named, serving.Node)
 		})
 	}
 	// Only the masters before its own promotion count. One that is cut off hears nothing of its successor.

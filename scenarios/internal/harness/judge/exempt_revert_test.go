@@ -21,9 +21,10 @@ func TestOnlyAMasterThatIsStruckAtOnceLeavesTheFearOfARevert(t *testing.T) {
 		{"an earlier fault", "a2", 7 * time.Second, false},
 		{"a fault at another broker", "a1", 8040 * time.Millisecond, false},
 	} {
-		faults := []Struck{{At: int64(c.at), Fault: &sim.Fault{Nodes: []string{c.node}}}}
-		if got := metNoMaster(events, faults, "a3"); got != c.want {
-			t.Errorf("%s: fears = %t, want %t", c.why, got, c.want)
+		for _, f := range []*sim.Fault{{Nodes: []string{c.node}}, {Sides: [][]string{{c.node}, {"a3"}}}} {
+			if got := metNoMaster(events, []Struck{{At: int64(c.at), Fault: f}}, "a3"); got != c.want {
+				t.Errorf("%s, %+v: fears = %t, want %t", c.why, f, got, c.want)
+			}
 		}
 	}
 }
