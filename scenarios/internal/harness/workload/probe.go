@@ -26,6 +26,8 @@ const (
 	probePrefix = "probe-"
 	// probePause follows a failed attempt.
 	probePause = 500 * time.Millisecond
+	// probeRepeats is how often an attempt makes a request again whose outcome is unknown.
+	probeRepeats = 3
 )
 
 // probe is one attempt to make each kind of a workload's requests succeed in the healed cluster. Under faults any
@@ -97,20 +99,30 @@ func (p *probe) await(what, addr string, send func(done func())) {
 // insist repeats a request whose refusals are withheld, as those of a Go client's send-back are. Each would otherwise
 // double the time-out, and leave a world in which writes often time out too few attempts.
 func (p *probe) insist(request func()) {
-	const repeats = 3
 	if p.failure != "" {
 		return
 	}
 	timeout := p.timeout
 	request()
-	for i := 0; i < repeats && p.failure != ""; i++ {
+	for i := 0; i < probeRepeats && p.failure != ""; i++ {
 		p.failure, p.timeout = "", timeout
 		request()
 	}
 }
 
-// succeedAt demands a success from an address, and returns it.
+// succeedAt demands a success from an address, and returns it. It repeats a write that has timed out: on a lossy
+// network so many do that a whole attempt may never pass without one.
 func (p *probe) succeedAt(addr string, f wire.Frame) *wire.Frame {
+	answer := p.ask(addr, f)
+	for i := 0; i < probeRepeats && answer.Head.Code == wire.CodeFlushSlaveTimeout; i++ {
+		answer = p.ask(addr, f)
+	}
+	p.expect(answer.Head.Code == wire.CodeSuccess, "%s gets %s from %s: %s",
+		wire.RequestName(f.Head.Code), wire.ResponseName(answer.Head.Code), addr, answer.Head.Remark)
+	return answer
+}
+
+func (p *probe) ask(addr string, f wire.Frame) *wire.Frame {
 	what, answer := wire.RequestName(f.Head.Code), new(wire.Frame)
 	p.await(what, addr, func(done func()) {
 		p.post.Ask(addr, f, func(got *wire.Frame) {
@@ -121,7 +133,6 @@ func (p *probe) succeedAt(addr string, f wire.Frame) *wire.Frame {
 			done()
 		})
 	})
-	p.expect(answer.Head.Code == wire.CodeSuccess, "%s gets %s from %s: %s", what, wire.ResponseName(answer.Head.Code), addr, answer.Head.Remark)
 	return answer
 }
 
