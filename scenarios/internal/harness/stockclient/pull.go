@@ -22,6 +22,7 @@ const (
 
 // Answer is the end of a pull. If it has failed, only Asked is set.
 type Answer struct {
+	From   string // the address
 	Asked  int64
 	Failed bool
 	Head   *wire.Head
@@ -79,7 +80,7 @@ func (q *Queue) pullRequest(addr string) wire.Frame {
 var pullOutcomes = []int32{wire.CodeSuccess, wire.CodePullNotFound, wire.CodePullRetryImmediately, wire.CodePullOffsetMoved}
 
 func (q *Queue) pulled(addr string, asked int64, f *wire.Frame) {
-	c, a := q.consumer, Answer{Asked: asked}
+	c, a := q.consumer, Answer{From: addr, Asked: asked}
 	a.Failed = f == nil || !slices.Contains(pullOutcomes, f.Head.Code) || f.Header(&a.PullResponse) != nil
 	if !a.Failed {
 		a.Head = &f.Head

@@ -2,6 +2,7 @@ package workload
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"lockstep/checker"
@@ -220,19 +221,26 @@ func (m *member) awaitsElectedMaster() bool {
 	return recorded > led || followed
 }
 
+// mayComeFrom reports whether an answer from an address may be a broker's. Proxies and slaves pass answers on, and masters do not.
+func mayComeFrom(addr, broker string, leads func(node string) bool) bool {
+	host, _, _ := strings.Cut(addr, ":")
+	return broker != "" && (host == broker || !setup.IsBroker(host) || !leads(host))
+}
+
 // checkNoRepeat takes an answer with code 21.
-func (m *member) checkNoRepeat(q *stockclient.Queue, move *wire.PullResponse) {
-	g := m.group
+func (m *member) checkNoRepeat(q *stockclient.Queue, a *stockclient.Answer) {
+	g, move := m.group, &a.PullResponse
 	if !g.history.needless(q, move) || g.Promises.WasReset(setup.RebalancingGroup, setup.Topic) { // package model then judges the move
 		return
 	}
 	troubled := slices.ContainsFunc(g.Resolve("@brokers/a"), func(name string) bool { return g.Truth.Troubled(name, q.TakenAt) })
 	slavesServe := slices.ContainsFunc(g.Resolve("@brokers/a"), func(name string) bool { return g.Setup.View().Broker(name).SlaveReadEnable })
 	masters := g.history.masters
+	leads := func(node string) bool { return g.Judge.Answering(node) != 0 }
 	switch {
 	case g.history.mayHaveLostRetry(m.Client, q, troubled, m.awaitsElectedMaster()):
 		judge.Exempt(g.Judge, judge.LostRetry)
-	case slavesServe && formerMaster(g.Cluster) != "": // It has read at a slave that follows the successor.
+	case slavesServe && mayComeFrom(a.From, formerMaster(g.Cluster), leads): // It has read at a slave that follows the successor.
 		judge.Exempt(g.Judge, judge.ReplacedMaster)
 	case slavesServe && len(masters) > 0 && judge.FearsRevert(g.Judge, masters[len(masters)-1].node):
 		judge.Exempt(g.Judge, judge.RestartedMaster)

@@ -120,7 +120,7 @@ func (m *member) answered(q *stockclient.Queue, a *stockclient.Answer) (pause ti
 	case a.Failed:
 		m.spins[q.ID] = 0
 	case a.Head.Code == wire.CodePullOffsetMoved:
-		m.checkNoRepeat(q, &a.PullResponse)
+		m.checkNoRepeat(q, a)
 		if a.NextBeginOffset <= q.Position {
 			m.group.Mark(MovedBack)
 		}

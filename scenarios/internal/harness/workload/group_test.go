@@ -108,3 +108,21 @@ func TestWhichMovesAreNeedless(t *testing.T) {
 		}
 	}
 }
+
+func TestAMasterDoesNotAnswerForItsPredecessor(t *testing.T) {
+	leads := func(node string) bool { return node == "a1" || node == "a2" }
+	for _, c := range []struct {
+		why, from, replaced string
+		want                bool
+	}{
+		{"the replaced master", "a1:10911", "a1", true},
+		{"a slave", "a3:10911", "a1", true},
+		{"a proxy", "proxy1:8081", "a1", true},
+		{"the successor", "a2:10911", "a1", false},
+		{"no replaced master", "a3:10911", "", false},
+	} {
+		if got := mayComeFrom(c.from, c.replaced, leads); got != c.want {
+			t.Errorf("%s: excused = %t, want %t", c.why, got, c.want)
+		}
+	}
+}
