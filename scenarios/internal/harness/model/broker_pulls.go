@@ -239,7 +239,7 @@ func (p *pull) mayDoubt() bool {
 func (p *pull) foundNothing() {
 	Is(p.Exchange, "nextBeginOffset", p.got.NextBeginOffset, p.QueueOffset)
 	waited, asked := time.Duration(p.Answered-p.Asked), time.Duration(p.SuspendTimeoutMillis)*time.Millisecond
-	const longestStall = 2 * time.Second
+	const shortestStall, longestStall = 100 * time.Millisecond, 2 * time.Second
 	expiring := p.queue.start.Least < p.queue.start.Most
 	stalls := (p.mayDoubt() || expiring) && (waited < longestStall || !p.Calm(p.name, p.Asked))
 	switch {
@@ -250,9 +250,13 @@ func (p *pull) foundNothing() {
 	case p.QueueOffset > p.queue.stored.Most+unwrittenMessages && !p.mayDoubt() && p.writable:
 		p.Wrong("allowed is only a move, because the queue ends at %d", p.queue.stored.Most)
 	}
-	const longestHold = 30 * time.Second
+	longestHold := 30 * time.Second
+	if stalls {
+		longestHold = shortestStall
+	}
+	endsEarly := stalls && !p.ofTool // at its member's heartbeat
 	holds := p.setting(func(o *broker.Options) bool { return o.LongPollingEnable }).Always && p.SysFlag&wire.PullSuspend != 0
-	if holds && !stalls && !p.broker.limited && p.epoch != 0 && p.Calm(p.name, p.Asked) && !p.clockDisturbed() && waited < min(asked, longestHold)*8/10 {
+	if holds && !endsEarly && !p.broker.limited && p.epoch != 0 && p.Calm(p.name, p.Asked) && !p.clockDisturbed() && waited < min(asked, longestHold)*8/10 {
 		p.Wrong("the pull was held for %v, and has asked for %v", waited, asked)
 	}
 }

@@ -427,8 +427,8 @@ func (x *Exchange) needsStore() {
 
 // needsMaster demands that no other broker than a master answers with success.
 func (x *Exchange) needsMaster() {
-	if !x.ledEver && x.Answer.Head.Code == wire.CodeSuccess && x.steady {
-		x.Wrong("allowed is only a refusal, because the broker is no master")
+	if !x.ledEver && x.Answer.Head.Code == wire.CodeSuccess {
+		x.Malformed("allowed is only a refusal, because the broker is no master")
 	}
 }
 
