@@ -50,8 +50,11 @@ func flightPrefix(group, topic string) string { return "flight " + group + " " +
 
 // parseFlight reads the rest of a row's name after flightPrefix, and its value. An absent row has the token 0.
 func parseFlight(name, value string) (f flight) {
-	var until, receive uint64
-	_, _ = fmt.Sscan(name+" "+value, &f.queue, &f.offset, &f.token, &until, &receive, &f.attempts)
+	queue, offset, _ := strings.Cut(name, " ")
+	f.queue, f.offset = int32(number(queue)), number(offset)
+	if words := strings.Fields(value); len(words) > 0 { // token, until, receive, attempts
+		f.token, f.attempts = wire.PopToken(number(words[0])), int32(number(words[3]))
+	}
 	return f
 }
 

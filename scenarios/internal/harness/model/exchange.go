@@ -20,6 +20,8 @@ type Exchange struct {
 	row *Row
 	id  requestID
 
+	request wire.Frame // saves an allocation for Request
+
 	Request, Answer *wire.Frame
 	// Asked is when the request reached the server, and Answered when the answer left it.
 	Asked, Answered int64

@@ -153,7 +153,8 @@ func (m *Model) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 		return
 	}
 	m.arrivals++
-	x := &Exchange{Model: m, process: p, row: row, id: id, Number: m.arrivals, Asked: m.world.Now(), Request: keep(f)}
+	x := &Exchange{Model: m, process: p, row: row, id: id, Number: m.arrivals, Asked: m.world.Now(), request: asSent(f)}
+	x.Request = &x.request
 	if p.broker != nil {
 		x.arriveAtBroker()
 	}
@@ -165,19 +166,14 @@ func (m *Model) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 	}
 }
 
-// keep copies a frame, whose buffers its sender may use again.
-func keep(f *wire.Frame) *wire.Frame {
-	kept := f.Detached()
-	kept.Prepared, kept.Caller = nil, nil
-	kept.Head.Ext = slices.Clone(f.Head.Ext)
-	if f.SendOK != nil {
-		kept.SendOK = new(*f.SendOK)
-	}
-	if f.PullOK != nil {
-		kept.PullOK = new(*f.PullOK)
-	}
-	return kept
+// asSent copies a frame without its receiver's notes. What it refers to never changes (node.Machine).
+func asSent(f *wire.Frame) wire.Frame {
+	sent := *f
+	sent.Prepared, sent.Caller = nil, nil
+	return sent
 }
+
+func keep(f *wire.Frame) *wire.Frame { return new(asSent(f)) }
 
 // OnSend judges an answer as it leaves.
 func (m *Model) OnSend(from string, s node.SessionID, f *wire.Frame) {

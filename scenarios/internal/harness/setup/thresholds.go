@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	"lockstep/internal/prng"
@@ -122,15 +123,26 @@ func (s *Setup) readersAccept(key string) bool {
 
 // HasSmallLimit reports whether any limit of a broker is below its default.
 func HasSmallLimit(o *broker.Options) bool {
-	own, usual := reflect.ValueOf(*o), reflect.ValueOf(broker.DefaultOptions())
-	for _, f := range reflect.VisibleFields(own.Type()) {
+	own := reflect.ValueOf(o).Elem()
+	return slices.ContainsFunc(defaultLimits(), func(l defaultLimit) bool { return own.FieldByIndex(l.index).Int() < l.value })
+}
+
+// defaultLimit is a field of broker.Options.
+type defaultLimit struct {
+	index []int
+	value int64
+}
+
+var defaultLimits = sync.OnceValue(func() (all []defaultLimit) {
+	usual := reflect.ValueOf(broker.DefaultOptions())
+	for _, f := range reflect.VisibleFields(usual.Type()) {
 		isLimit := strings.HasPrefix(f.Name, "Max") || strings.HasPrefix(f.Name, "WaitTime") || strings.HasSuffix(f.Name, "Capacity")
-		if v := own.FieldByIndex(f.Index); isLimit && v.CanInt() && v.Int() < usual.FieldByIndex(f.Index).Int() {
-			return true
+		if v := usual.FieldByIndex(f.Index); isLimit && v.CanInt() {
+			all = append(all, defaultLimit{f.Index, v.Int()})
 		}
 	}
-	return false
-}
+	return all
+})
 
 // HasFewLocks reports whether a broker has less room for queue locks than by default.
 func HasFewLocks(o *broker.Options) bool {
