@@ -123,14 +123,14 @@ func (p *pull) header() {
 	Is(p.Exchange, "offsetDelta", p.got.OffsetDelta, 0)
 	Is(p.Exchange, "forbiddenType", p.got.ForbiddenType, 0)
 	group, next := p.usableGroup(p.ConsumerGroup), []int64{0}
-	OneOf(p.Exchange, "topicSysFlag", p.got.TopicSysFlag, each(p.topic(p.Topic), func(t *wire.TopicConfig) int32 { return t.TopicSysFlag })...)
-	OneOf(p.Exchange, "groupSysFlag", p.got.GroupSysFlag, each(group, func(g *wire.SubscriptionGroupConfig) int32 { return g.GroupSysFlag })...)
+	among(p.Exchange, "topicSysFlag", p.got.TopicSysFlag, each(p.topic(p.Topic), func(t *wire.TopicConfig) int32 { return t.TopicSysFlag })...)
+	among(p.Exchange, "groupSysFlag", p.got.GroupSysFlag, each(group, func(g *wire.SubscriptionGroupConfig) int32 { return g.GroupSysFlag })...)
 	if p.setting(func(o *broker.Options) bool { return o.SlaveReadEnable }).Ever {
 		for _, g := range present(group) {
 			next = append(next, g.BrokerID, g.WhichBrokerWhenConsumeSlowly)
 		}
 	}
-	OneOf(p.Exchange, "the broker to ask next", p.got.SuggestWhichBrokerID, next...)
+	among(p.Exchange, "the broker to ask next", p.got.SuggestWhichBrokerID, next...)
 	if p.Answer.Head.Code != wire.CodeSuccess {
 		Is(p.Exchange, "the size of the body", len(p.Answer.Body), 0)
 	}
@@ -232,8 +232,18 @@ func keyOf(rec *checker.Record) string {
 
 // mayDoubt reports whether a master may doubt the puller's position. It then holds the pull briefly, or moves it back.
 // That needs a member, or a tail that a failover may have lost. Package position's search judges those rules.
-func (p *pull) mayDoubt() bool {
-	return !p.ofTool || !p.sole || p.epoch != 1 || p.reading(p.ConsumerGroup, p.Topic).reset || p.world.Node(p.name).Life() > 1
+func (p *pull) mayDoubt() bool { return !p.ofTool || p.mayDoubtAnybody() }
+
+func (p *pull) mayDoubtAnybody() bool {
+	return !p.sole || p.epoch != 1 || p.reading(p.ConsumerGroup, p.Topic).reset || p.world.Node(p.name).Life() > 1
+}
+
+// mayStall is mayDoubt for the answer "no new message". Inside its queue, an undisturbed first master gives that only
+// to a Go member that awaits its heartbeat, and to a C++ member whose send-backs fail.
+func (p *pull) mayStall() bool {
+	c := wire.ClientOf(&p.Request.Head)
+	outside := p.QueueOffset >= p.queue.stored.Least
+	return p.mayDoubtAnybody() || !p.ofTool && (outside || c.ForgetsOtherOffsets || c.CommitsAfterFailedSendBack || !p.Calm(p.name, p.Asked))
 }
 
 func (p *pull) foundNothing() {
@@ -241,7 +251,7 @@ func (p *pull) foundNothing() {
 	waited, asked := time.Duration(p.Answered-p.Asked), time.Duration(p.SuspendTimeoutMillis)*time.Millisecond
 	const shortestStall, longestStall = 100 * time.Millisecond, 2 * time.Second
 	expiring := p.queue.start.Least < p.queue.start.Most
-	stalls := (p.mayDoubt() || expiring) && (waited < longestStall || !p.Calm(p.name, p.Asked))
+	stalls := (p.mayStall() || expiring) && (waited < longestStall || !p.Calm(p.name, p.Asked))
 	switch {
 	case stalls:
 	case p.QueueOffset < p.got.MaxOffset:

@@ -278,6 +278,13 @@ func OneOf[T any](x *Exchange, what string, got T, allowed ...T) {
 	}
 }
 
+// among is a quicker OneOf for values that can be compared.
+func among[T comparable](x *Exchange, what string, got T, allowed ...T) {
+	if !slices.Contains(allowed, got) {
+		OneOf(x, what, got, allowed...)
+	}
+}
+
 // Is is OneOf for a single value that can be compared.
 func Is[T comparable](x *Exchange, what string, got, want T) {
 	if got != want {
