@@ -25,6 +25,22 @@ func (m *Mem) CachedAt(name string, off int64, n int) (b []byte, ok bool) {
 	return m.truth(name, off, n, inCache)
 }
 
+// FirstName is the first name that List would return, or "". It sorts nothing.
+func (m *Mem) FirstName(dir string) (first string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	ino, err := m.lookup(dir, inCache)
+	if err != nil {
+		return ""
+	}
+	for name := range ino.live { // tidy:unordered only the least is kept
+		if first == "" || name < first {
+			first = name
+		}
+	}
+	return first
+}
+
 // DurableEqual reports whether want is durable at off of name; it never copies.
 func (m *Mem) DurableEqual(name string, off int64, want []byte) bool {
 	m.mu.Lock()

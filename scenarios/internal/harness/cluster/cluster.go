@@ -146,7 +146,7 @@ func (c *Cluster) watchRoles() {
 		c.Promises.Promoted(e.Node)
 		c.soon(checker.Tables, func() bool {
 			serving, _ := c.Judge.Serving(e.Node)
-			return serving != e.Epoch || c.Promises.CheckTables(e.Node)
+			return serving != e.Epoch || c.Promises.CheckTables(e.Node, promise.Derivations{})
 		})
 	})
 	c.Each(event.AlterRefused, ofBroker, func(event.Event) { c.CheckDerived() })
@@ -157,7 +157,7 @@ func (c *Cluster) watchRoles() {
 				c.Promises.CheckBeliefs(e.Node)
 			}
 			master := c.Truth.Node(group, c.Truth.Refresh(group).Master)
-			return c.serves(master) && c.Promises.CheckReplica(e.Node, master)
+			return c.serves(master) && c.Promises.CheckReplica(e.Node, master, promise.Derivations{})
 		})
 	})
 }
@@ -170,16 +170,17 @@ func (c *Cluster) serves(node string) bool {
 
 // CheckDerived compares what each broker has derived with its log and with its master, where that is possible now.
 func (c *Cluster) CheckDerived() {
+	rows := promise.Derivations{}
 	for _, n := range c.Nodes {
 		if !setup.IsBroker(n) || !c.Judge.InRole(n) || c.World.Host() != "sim" {
 			continue
 		}
-		if !c.Promises.CheckTables(n) {
+		if !c.Promises.CheckTables(n, rows) {
 			c.Judge.Checks.Skips(checker.Tables, true)
 		}
 		c.Promises.CheckBeliefs(n)
 		master := c.Truth.Node(setup.GroupOf(n), c.Truth.Refresh(setup.GroupOf(n)).Master)
-		if master != n && c.serves(master) && !c.Promises.CheckReplica(n, master) {
+		if master != n && c.serves(master) && !c.Promises.CheckReplica(n, master, rows) {
 			c.Judge.Checks.Skips(checker.ReplicaTables, true)
 		}
 	}

@@ -17,6 +17,7 @@ import (
 	"lockstep/scenarios/internal/harness/cluster"
 	"lockstep/scenarios/internal/harness/faultmodel"
 	"lockstep/scenarios/internal/harness/judge"
+	"lockstep/scenarios/internal/harness/promise"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
 	"lockstep/storage/vfs"
@@ -297,7 +298,7 @@ func (h *Healing) dledgerCore(all []string) []string {
 func (h *Healing) Converged() {
 	h.Quiet = true
 	for _, n := range h.healed {
-		if setup.IsBroker(n) && h.World.Host() == "sim" && !h.Promises.CheckTables(n) {
+		if setup.IsBroker(n) && h.World.Host() == "sim" && !h.Promises.CheckTables(n, promise.Derivations{}) {
 			h.Judge.Checks.Skips(checker.Tables, true)
 		}
 	}

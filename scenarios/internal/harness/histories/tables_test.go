@@ -22,8 +22,8 @@ func TestTables(t *testing.T) {
 			}
 		}
 	}
-	withLog := func(w *promise.Watch) bool { return w.CheckTables("a2") }
-	withMaster := func(w *promise.Watch) bool { return w.CheckReplica("a2", "a1") }
+	withLog := func(w *promise.Watch) bool { return w.CheckTables("a2", promise.Derivations{}) }
+	withMaster := func(w *promise.Watch) bool { return w.CheckReplica("a2", "a1", promise.Derivations{}) }
 	checkpoint := func(offset int64) func(*history) {
 		return func(h *history) {
 			h.store("a1", offsetRecord(4))

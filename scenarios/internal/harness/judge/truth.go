@@ -272,11 +272,7 @@ func (t *Truth) MinOffset(group string, b ha.BrokerID) ha.LogOffset {
 	if node == "" {
 		return 0
 	}
-	names, err := t.disk(node).List("commitlog")
-	if err != nil || len(names) == 0 {
-		return 0
-	}
-	n, err := strconv.ParseInt(names[0], 10, 64)
+	n, err := strconv.ParseInt(t.disk(node).FirstName("commitlog"), 10, 64)
 	if err != nil {
 		return 0
 	}

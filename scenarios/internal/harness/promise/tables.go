@@ -361,9 +361,19 @@ func describe(row Row, value string) string {
 	return ""
 }
 
+// Derivations lets the checks of one instant share what each broker has derived.
+type Derivations map[*broker.Broker][]string
+
+func (d Derivations) of(b *broker.Broker) []string {
+	if d[b] == nil {
+		d[b] = b.Derived()
+	}
+	return d[b]
+}
+
 // CheckTables demands that a broker's tables are what the log on its disk says (M1). It reports false
 // if the disk has yet to catch up with the broker.
-func (w *Watch) CheckTables(name string) bool {
+func (w *Watch) CheckTables(name string, rows Derivations) bool {
 	b, _ := w.world.Machine(name).(*broker.Broker)
 	if b == nil {
 		return true
@@ -387,7 +397,7 @@ func (w *Watch) CheckTables(name string) bool {
 			want = append(want, text)
 		}
 	}
-	got := slices.DeleteFunc(b.Derived(), func(text string) bool {
+	got := slices.DeleteFunc(slices.Clone(rows.of(b)), func(text string) bool {
 		kind, _, _ := strings.Cut(text, " ")
 		return !slices.Contains([]string{"topic", "group", "user", "offset", "lock"}, kind)
 	})
@@ -418,7 +428,7 @@ func RowsDiffer(want, got []string) string {
 
 // CheckReplica demands that a slave has derived the same as its master, as soon as their logs are equal.
 // A later checkpoint would hide what a truncation or a restart left behind. It reports false if the logs differ.
-func (w *Watch) CheckReplica(slave, master string) bool {
+func (w *Watch) CheckReplica(slave, master string, rows Derivations) bool {
 	a, _ := w.world.Machine(slave).(*broker.Broker)
 	b, _ := w.world.Machine(master).(*broker.Broker)
 	if a == nil || b == nil {
@@ -433,7 +443,7 @@ func (w *Watch) CheckReplica(slave, master string) bool {
 		return false
 	}
 	w.judge.Checks.Made(checker.ReplicaTables)
-	if why := RowsDiffer(b.Derived(), a.Derived()); why != "" {
+	if why := RowsDiffer(rows.of(b), rows.of(a)); why != "" {
 		w.fail("replica-differs", "%s and its master %s have one log up to %d: %s", slave, master, end, why)
 	}
 	return true
