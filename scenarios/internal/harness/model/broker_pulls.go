@@ -254,8 +254,8 @@ func (p *pull) foundNothing() {
 	stalls := (p.mayStall() || expiring) && (waited < longestStall || !p.Calm(p.name, p.Asked))
 	switch {
 	case stalls:
-	case p.QueueOffset < p.got.MaxOffset:
-		p.Wrong("allowed is the message with offset %d", p.QueueOffset)
+	case p.QueueOffset < p.got.MaxOffset: // No later fault or filter excuses that.
+		p.atOnce(func() { p.Wrong("allowed is the message with offset %d", p.QueueOffset) })
 	case !p.AllCalm(p.Asked): // a master moves nobody until other servers have confirmed that it has no successor (Q6)
 	case p.QueueOffset > p.queue.stored.Most+unwrittenMessages && !p.mayDoubt() && p.writable:
 		p.Wrong("allowed is only a move, because the queue ends at %d", p.queue.stored.Most)
