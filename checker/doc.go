@@ -63,7 +63,8 @@
 //   - A C++ member may be moved back after a new connection, a new master or a broker's fault since it took the queue.
 //   - A consumer may spin if maxHeldPulls is below 100, or polls are held for 50 ms at most.
 //   - A broker that answers as master after a later epoch has served may move a consumer back from beyond
-//     its visible end: with code 21, to the target of Q6. That never excuses a skip.
+//     its visible end: with code 21, to the target of Q6. That never excuses a skip. With slaveReadEnable it may
+//     also move a member back that has read at a slave of its successor.
 //   - With slaveReadEnable, the first master after a restart of its whole group may move a member back, and send a watcher
 //     back with code 20. It cannot tell the restart from a revert, nor what a slave has served (Q4). A predecessor that a fault
 //     has struck within its first second does not count. A classic master may
@@ -122,6 +123,8 @@
 //     since the request, has no role, or is a slave with a harmed disk. Nor does it while the log lacks a checkpoint.
 //     After a start or a failover, a broker may show less than its predecessor, until it has confirmed that much itself.
 //     Consumers then get messages late or twice, and skip none.
+//   - Each row of that model names the causes for which it allows a refusal, an empty answer or a move back. A leader
+//     of the controllers may be busy after any fault of the run, because its record may be in doubt.
 //   - A dialogue's answers are not judged after a fault at its servers or a change of master, nor once its
 //     first heartbeat is older than channelExpiredTimeout.
 //   - A subscription is owed nothing once a deployment has dropped it, not even what was sent before. Its duty is not
@@ -160,6 +163,7 @@
 //     of a disk that a fault has filled or harmed.
 //   - A DLedger member whose disk was ever replaced or rolled back may doubt its store at any time. So may
 //     a slave that retention has passed, until it has healed.
+//   - When a successor is demanded, a slave that retention has passed counts as a lost disk until it has healed.
 //   - Any earlier harm to a disk explains the repair of a derived file on it.
 //   - A controller that has ever lost power need not notice the damage of its store. None need notice
 //     it in a write that its crash has cut short, or in a snapshot that it has just replaced.

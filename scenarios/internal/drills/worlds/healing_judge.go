@@ -117,14 +117,23 @@ func (c *chain) checkSuccessor(e event.Event) {
 	standing := slices.DeleteFunc(slices.Clone(r.Truth.Brokers(e.Group)), func(id ha.BrokerID) bool {
 		return id == rec.Master || state.Loss(r.Truth.Node(e.Group, id)) > faultmodel.NoLoss
 	})
-	losses := faultmodel.Losses{}
-	for _, id := range standing {
-		if name := r.Truth.Node(e.Group, id); r.Truth.Outrun(name) { // It has discarded its log, and its copy does not count yet.
-			losses[name] = faultmodel.DiskLoss
-		}
-	}
-	losses[lead] = faultmodel.ForGood
-	if faultmodel.Covers(c.model, state, losses) && len(controller.Successors(rec, standing)) == 0 {
+	outrun := func(name string) bool { return setup.GroupOf(name) == e.Group && r.Truth.Outrun(name) }
+	if owesSuccessor(c.model, state, lead, outrun) && len(controller.Successors(rec, standing)) == 0 {
 		r.Fail("members", "no-successor", "if %s were gone now, none of the brokers %v could win: the set is %v, and %v are retained", lead, standing, rec.Set, rec.Retained)
 	}
+}
+
+// owesSuccessor reports whether the model covers the loss of a master. A replica that retention has outrun has
+// discarded its log, and its new copy does not count yet.
+func owesSuccessor(model *faultmodel.Settings, state *faultmodel.State, master string, outrun func(name string) bool) bool {
+	losses := faultmodel.Losses{}
+	for _, g := range state.Groups {
+		for _, x := range g.Replicas {
+			if x.Loss == faultmodel.NoLoss && outrun(x.Name) {
+				losses[x.Name] = faultmodel.DiskLoss
+			}
+		}
+	}
+	losses[master] = faultmodel.ForGood
+	return faultmodel.Covers(model, state, losses)
 }

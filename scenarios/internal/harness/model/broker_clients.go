@@ -430,13 +430,17 @@ func (m *Model) seeCall(p *process, id requestID, f *wire.Frame) {
 			}
 		}
 	case wire.ReqGetConsumerRunningInfo, wire.ReqConsumeDirectly, wire.ReqPushReply:
-		waits := func(x *Exchange) bool { // A master that was elected again may have forwarded a request to itself.
-			return x.calledOn == 0 && !x.PassedOn && x.causes(f) && m.connected(p.name, x.id.session)
-		}
+		waits := func(x *Exchange) bool { return x.awaits(f) && m.connected(p.name, x.id.session) }
 		if i := slices.IndexFunc(p.open, waits); i >= 0 {
 			p.open[i].calledOn, p.open[i].call = id.session, id.opaque
 		}
 	}
+}
+
+// awaits reports whether a request to a client may be made for this exchange. A master that was elected again may have
+// forwarded a request to itself. The call then belongs to the copy.
+func (x *Exchange) awaits(call *wire.Frame) bool {
+	return x.calledOn == 0 && !x.PassedOn && x.causes(call)
 }
 
 // causes reports whether a request to a client carries what this one has asked for.

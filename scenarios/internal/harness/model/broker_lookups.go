@@ -69,17 +69,21 @@ func hasKey(rec *checker.Record, h *wire.QueryMessageRequest) Fact {
 // hasUnconfirmedKey reports a message with the key of a query that the broker need not have shown yet.
 func (x *Exchange) hasUnconfirmedKey(h *wire.QueryMessageRequest) bool {
 	x.readTables = true // It may not be on the disk yet.
+	keyed := func(m promise.Message) bool {
+		rec, ok := x.record(m)
+		return ok && hasKey(&rec, h).Ever
+	}
 	for id := range slices.Max(append(each(x.topic(h.Topic), readQueues), 0)) {
-		for _, m := range slices.Backward(x.log().Queue(promise.QueueKey{Topic: h.Topic, ID: id}).Messages) {
-			if m.At < x.shownThen {
-				break
-			}
-			if rec, ok := x.record(m); ok && hasKey(&rec, h).Ever {
-				return true
-			}
+		if anyFrom(x.log().Queue(promise.QueueKey{Topic: h.Topic, ID: id}), x.shownThen, keyed) {
+			return true
 		}
 	}
 	return false
+}
+
+// anyFrom reports whether a queue has a matching message at a log offset or behind it.
+func anyFrom(q promise.Queue, from ha.LogOffset, match func(promise.Message) bool) bool {
+	return slices.ContainsFunc(q.Messages, func(m promise.Message) bool { return m.At >= from && match(m) })
 }
 
 // allowsKeyQuery also judges the query for delayed and half messages.

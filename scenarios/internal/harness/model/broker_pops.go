@@ -381,18 +381,17 @@ const (
 	byCircle  = "AVG_BY_CIRCLE"
 )
 
-// lostLookup reports that the broker has asked for a route during the exchange, on a connection that has ended since.
-// It may have been dead since a fault long ago.
-func (x *Exchange) lostLookup() bool {
-	return x.broker.lookup.at >= x.Asked && !x.connected(x.name, x.broker.lookup.session)
-}
+// lostSince reports a lookup that was made since an instant, on a connection that has ended.
+// That may have been dead since a fault long ago.
+func (l routeLookup) lostSince(asked int64, connected bool) bool { return l.at >= asked && !connected }
 
 // allowsAssignment judges the shares of the plain load's topic, whose queues never change. Its route may lack a broker group.
 func allowsAssignment(x *Exchange, asked *wire.AssignmentRequest) {
 	broadcasts := asked.MessageModel == wire.ModelBroadcasting
 	illegal := !isName(asked.Topic, longestRetryTopic) || !broadcasts && asked.StrategyName != byAverage && asked.StrategyName != byCircle
 	x.RefusesIf(Known(illegal), wire.CodeInvalidParameter, "the topic or the strategy is illegal")
-	unrouted := asked.Topic != setup.Topic || x.broker.unroutedAt >= x.Asked || !x.AllCalm(x.Asked) || x.lostLookup()
+	lost := x.broker.lookup.lostSince(x.Asked, x.connected(x.name, x.broker.lookup.session))
+	unrouted := asked.Topic != setup.Topic || x.broker.unroutedAt >= x.Asked || !x.AllCalm(x.Asked) || lost
 	x.RefusesIf(Fact{unrouted, asked.Topic == absentTopic}, wire.CodeTopicNotExist, "the topic has no route")
 	must, may := x.consumers(asked.ConsumerGroup)
 	x.RefusesIf(Maybe(!slices.Contains(clientIDs(must), asked.ClientID)), wire.CodeConsumerNotOnline, "")

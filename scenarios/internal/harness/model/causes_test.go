@@ -10,6 +10,7 @@ import (
 	"lockstep/node"
 	"lockstep/node/broker"
 	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/promise"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/sim"
 )
@@ -250,5 +251,35 @@ func TestTheSetIsUnknownUntilItsChangeHasSucceeded(t *testing.T) {
 	answer(alter, wire.CodeSuccess)
 	if a.altering {
 		t.Error("the set is unknown after the success")
+	}
+}
+
+func TestOnlyALookupOfThisExchangeCanBeLost(t *testing.T) {
+	lookup := routeLookup{at: 5}
+	if !lookup.lostSince(5, false) {
+		t.Error("a lookup on a dead connection is not lost")
+	}
+	if lookup.lostSince(6, false) || lookup.lostSince(5, true) {
+		t.Error("an earlier lookup, or one on a live connection, excuses a missing route")
+	}
+}
+
+func TestACallBelongsToTheCopyOfAForwardedRequest(t *testing.T) {
+	call := &wire.Frame{Head: wire.Head{Code: wire.ReqGetConsumerRunningInfo}}
+	for passedOn, want := range map[bool]bool{false: true, true: false} {
+		if got := (&Exchange{Request: call, PassedOn: passedOn}).awaits(call); got != want {
+			t.Errorf("passed on = %t: it awaits the call = %t, want %t", passedOn, got, want)
+		}
+	}
+}
+
+func TestOnlyAnUnconfirmedMatchExcusesAnIncompleteQuery(t *testing.T) {
+	q := promise.Queue{Messages: []promise.Message{{At: 100}, {At: 200}}}
+	first := func(m promise.Message) bool { return m.At == 100 }
+	if !anyFrom(q, 100, first) {
+		t.Error("an unconfirmed match does not count")
+	}
+	if anyFrom(q, 200, first) {
+		t.Error("a confirmed match counts, or an unconfirmed message without the key")
 	}
 }
