@@ -283,3 +283,14 @@ func TestOnlyAnUnconfirmedMatchExcusesAnIncompleteQuery(t *testing.T) {
 		t.Error("a confirmed match counts, or an unconfirmed message without the key")
 	}
 }
+
+func TestANameServerListsOnlyARegisteredMaster(t *testing.T) {
+	member := func(role int64) []*registered { return []*registered{{BrokerID: role}} }
+	n := &nameServer{groups: map[string]*routedGroup{"led": {members: member(masterRole), ledSince: 5}, "slave": {members: member(1)}}}
+	if !n.listsMaster("led", 5) {
+		t.Error("a registered master excuses a proxy's refusal")
+	}
+	if n.listsMaster("led", 4) || n.listsMaster("slave", 5) || n.listsMaster("unknown", 5) {
+		t.Error("a later master, a slave or an unknown group counts as listed")
+	}
+}

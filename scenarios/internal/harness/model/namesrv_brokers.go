@@ -139,6 +139,9 @@ func (n *nameServer) admit(g *routedGroup, b *registered, table *topicTable) {
 	if !repeats || old.epoch != b.epoch {
 		n.change()
 	}
+	if !repeats && b.BrokerID == masterRole {
+		g.ledSince = n.world.Now()
+	}
 	g.members = append(slices.DeleteFunc(g.members, func(m *registered) bool { return m == old || m.BrokerAddr == b.BrokerAddr }), b)
 	slices.SortFunc(g.members, func(a, b *registered) int { return cmp.Compare(a.BrokerID, b.BrokerID) })
 	n.hear(b, b.session)

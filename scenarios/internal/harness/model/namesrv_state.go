@@ -59,6 +59,7 @@ type routedGroup struct {
 	keyed         map[string]keyedTopic // those that take message groups; they outlast the members
 	keyedKnown    bool                  // a master has registered all of them, so the file no longer counts
 	emptied       node.Time             // when its last member has left
+	ledSince      int64                 // when its master has first registered, by the world's clock
 
 	// floor is the highest epoch of a member, now or within the expiry time. A master below it is deposed.
 	floor     ha.MasterEpoch
@@ -127,6 +128,12 @@ func (n *nameServer) running() (all []*routedGroup) {
 	}
 	slices.SortFunc(all, func(a, b *routedGroup) int { return cmp.Compare(a.name, b.name) })
 	return all
+}
+
+// listsMaster reports whether a group has had one registered master since an instant.
+func (n *nameServer) listsMaster(group string, since int64) bool {
+	g := n.groups[group]
+	return g != nil && g.slot(masterRole) != nil && g.ledSince <= since
 }
 
 // catchUp ends the registrations of closed connections, and demands the end of those that have long been silent.

@@ -147,7 +147,13 @@ func (x *Exchange) errandsOf(code int32, matches func(*errand) bool) (all []*err
 func (x *Exchange) outage() bool {
 	const ampleBytes = 4 << 20
 	for g := range x.setup.Groups {
-		if master := x.processes[x.masterOf(g)]; master == nil || master.broker.writableSince > x.Asked {
+		// A name server that has lost power hears of a master only with its next registration.
+		lists := func(name string) bool {
+			p := x.processes[name]
+			return p != nil && p.namesrv != nil && p.namesrv.listsMaster(setup.GroupName(g), x.Asked)
+		}
+		master := x.processes[x.masterOf(g)]
+		if master == nil || master.broker.writableSince > x.Asked || !slices.ContainsFunc(x.serverNodes, lists) {
 			return true
 		}
 	}
