@@ -61,6 +61,7 @@
 //   - A broker that restarts with an inherited epoch and no record may doubt its store, but only
 //     because its log is empty and was not in that epoch.
 //   - A C++ member may be moved back after a new connection, a new master or a broker's fault since it took the queue.
+//     So may one that has asked a slave for its offset within 5 s after a new master began.
 //   - A consumer may spin if maxHeldPulls is below 100, or polls are held for 50 ms at most.
 //   - A broker that answers as master after a later epoch has served may move a consumer back from beyond
 //     its visible end: with code 21, to the target of Q6. That never excuses a skip. With slaveReadEnable it may

@@ -14,6 +14,7 @@ type Queue struct {
 	Subscription
 	ID      int32
 	TakenAt int64
+	AskedAt string // the address that has got its offset query
 
 	Position int64 // the offset of the next pull
 	// Progress is what the consumer commits. After a fresh start it is NoOffset, until a message is handled or a pull finds none.
@@ -50,8 +51,9 @@ func (c *Consumer) take(s Subscription, id int32) {
 		return
 	}
 	h := &wire.QueryOffsetRequest{ConsumerGroup: c.Group, Topic: q.Topic, QueueID: id}
-	c.Ask(c.coordinator(), wire.NewRequest(wire.ReqQueryConsumerOffset, 0, h, nil), q.queried)
-	q.queriedOn = c.connectionTo(c.coordinator())
+	q.AskedAt = c.coordinator()
+	c.Ask(q.AskedAt, wire.NewRequest(wire.ReqQueryConsumerOffset, 0, h, nil), q.queried)
+	q.queriedOn = c.connectionTo(q.AskedAt)
 }
 
 func (q *Queue) queried(answer *wire.Frame) {

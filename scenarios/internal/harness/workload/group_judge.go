@@ -10,6 +10,7 @@ import (
 	"lockstep/internal/ha"
 	"lockstep/node/broker"
 	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/faultmodel"
 	"lockstep/scenarios/internal/harness/judge"
 	"lockstep/scenarios/internal/harness/setup"
 	"lockstep/scenarios/internal/harness/stockclient"
@@ -208,7 +209,11 @@ func (h *deliveryHistory) needless(q *stockclient.Queue, move *wire.PullResponse
 // troubled says that a fault may have broken a relay's connection since it took the queue.
 // elected says that a master is elected and does not serve yet. Its slaves may follow it already.
 func (h *deliveryHistory) mayHaveLostRetry(client *wire.Client, q *stockclient.Queue, troubled, elected bool) bool {
-	newMaster := elected || slices.ContainsFunc(h.masters, func(m mastership) bool { return m.at >= q.TakenAt })
+	newMaster := elected || slices.ContainsFunc(h.masters, func(m mastership) bool {
+		// A member with an old route asks a slave, which may lack a lower commit that the new master has just taken.
+		host, _, _ := strings.Cut(q.AskedAt, ":")
+		return m.at >= q.TakenAt || setup.IsBroker(host) && host != m.node && m.at >= faultmodel.Lately(q.TakenAt)
+	})
 	return client.CommitsAfterFailedSendBack && (q.Reconnected || newMaster || troubled)
 }
 

@@ -65,13 +65,15 @@ func TestAMasterIsSecondOnlyBehindAnUncleanBarrier(t *testing.T) {
 }
 
 func TestWhoMayGoBackForALostRetry(t *testing.T) {
-	h := deliveryHistory{masters: []mastership{{at: 5}}}
+	h := deliveryHistory{masters: []mastership{{at: 5, node: "a1"}}}
 	for name, c := range map[string]struct {
 		client         *wire.Client
 		queue          stockclient.Queue
 		troubled, want bool
 	}{
-		"a steady C++ member": {wire.CPP, stockclient.Queue{TakenAt: 6}, false, false},
+		"a steady C++ member": {wire.CPP, stockclient.Queue{TakenAt: 6, AskedAt: "a1:10911"}, false, false},
+		"told by a slave":     {wire.CPP, stockclient.Queue{TakenAt: 6, AskedAt: "a2:10911"}, false, true},
+		"told by it later":    {wire.CPP, stockclient.Queue{TakenAt: 6e9, AskedAt: "a2:10911"}, false, false},
 		"after a reconnect":   {wire.CPP, stockclient.Queue{TakenAt: 6, Reconnected: true}, false, true},
 		"at a new master":     {wire.CPP, stockclient.Queue{TakenAt: 4}, false, true},
 		"after a fault":       {wire.CPP, stockclient.Queue{TakenAt: 6}, true, true},
