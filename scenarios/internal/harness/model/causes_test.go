@@ -294,3 +294,16 @@ func TestANameServerListsOnlyARegisteredMaster(t *testing.T) {
 		t.Error("a later master, a slave or an unknown group counts as listed")
 	}
 }
+
+func TestOnlyHeartbeatsOfOneConnectionOverlap(t *testing.T) {
+	p := &process{}
+	arrive := func(s node.SessionID) *Exchange {
+		x := &Exchange{process: p, id: requestID{session: s}, Request: &wire.Frame{Head: wire.Head{Code: wire.ReqHeartbeat}}}
+		x.noteOverlap()
+		p.open = append(p.open, x)
+		return x
+	}
+	if first, other, second := arrive(1), arrive(2), arrive(1); !first.overlapped || !second.overlapped || other.overlapped {
+		t.Errorf("overlapped: the first %t, the second %t, that of another connection %t", first.overlapped, second.overlapped, other.overlapped)
+	}
+}

@@ -31,7 +31,8 @@ type Exchange struct {
 	PassedOn bool
 	Heard    []*wire.Frame
 
-	servedAt int64 // when it has heard a success that can answer no other request
+	servedAt   int64 // when it has heard a success that can answer no other request
+	overlapped bool  // see noteOverlap
 
 	atBroker
 	atController

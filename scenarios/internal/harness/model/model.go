@@ -158,6 +158,9 @@ func (m *Model) OnDeliver(to string, s node.SessionID, f *wire.Frame) {
 	if p.broker != nil {
 		x.arriveAtBroker()
 	}
+	if f.Head.Code == wire.ReqHeartbeat {
+		x.noteOverlap()
+	}
 	if arrives := p.kind.arrives[f.Head.Code]; arrives != nil {
 		arrives(x)
 	}

@@ -168,15 +168,20 @@ func rewritesStoreHost(x *Exchange, f *wire.Frame) {
 	}
 }
 
+// noteOverlap marks the heartbeats of one connection that are open together. One may make a relay drop the other.
+func (x *Exchange) noteOverlap() {
+	for _, o := range x.open {
+		if o.id.session == x.id.session && o.Request.Head.Code == wire.ReqHeartbeat {
+			o.overlapped, x.overlapped = true, true
+		}
+	}
+}
+
 // asksForSubscriptions lets a relay ask for the full form of a heartbeat, which it needs for a replay.
 func asksForSubscriptions(x *Exchange, f *wire.Frame) {
 	full := wire.EncodeExt(wire.ClientHeartbeatResponse{HeartbeatV2: true, SubChange: true})
 	var h wire.HeartbeatData
-	// A later heartbeat may have made it drop this one.
-	followed := slices.ContainsFunc(x.open, func(o *Exchange) bool {
-		return o.id.session == x.id.session && o.Request.Head.Code == wire.ReqHeartbeat
-	})
-	if f.Head.Code == wire.CodeSuccess && sameFields(x.Answer.Head.Ext, full) && (followed || wire.UnmarshalBody(x.Request.Body, &h) != nil || h.WithoutSub) {
+	if f.Head.Code == wire.CodeSuccess && sameFields(x.Answer.Head.Ext, full) && (x.overlapped || wire.UnmarshalBody(x.Request.Body, &h) != nil || h.WithoutSub) {
 		f.Head.Ext = full
 	}
 }
