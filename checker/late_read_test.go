@@ -96,3 +96,24 @@ func TestReplacedMasterServesWhatAnEarlierElectionLost(t *testing.T) {
 		}
 	}
 }
+
+// Broker 2, a slave that is cut off, serves a message after an unclean election and a clean one.
+func TestSlaveServesAMessageWhoseLossIsExcused(t *testing.T) {
+	for _, c := range []struct {
+		name   string
+		served []byte
+		want   string
+	}{
+		{"the same record", record("a", 0, 0), ""},
+		{"another record of the key", record("a", 0, 1), "seen-lost"},
+	} {
+		w, l := acknowledged(all, true)
+		l.Promoted(Promotion{Group: "g", Master: 3, Epoch: 2, Unclean: true, Electable: ha.NewIDs(3)})
+		l.Promoted(Promotion{Group: "g", Master: 3, Epoch: 3})
+		w.cached[2], w.durable[2] = c.served, c.served
+		l.Served("g", 2, 0, c.served, 2e9)
+		if got := names(l.Findings()); got != c.want || l.LossAllowed("a") != (c.want == "") {
+			t.Errorf("%s: %q, want %q; the loss is allowed: %t", c.name, got, c.want, l.LossAllowed("a"))
+		}
+	}
+}

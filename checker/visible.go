@@ -21,6 +21,9 @@ func (l *Ledger) Served(group string, master ha.BrokerID, epoch ha.MasterEpoch, 
 	}
 	known := l.newest[string(r.key())]
 	for _, m := range [2]*message{known.find(group, r.Log, toProducer), known.find(group, r.Log, toConsumer)} {
+		if m != nil && m.allowed && epoch == 0 && hashOf(raw) == m.hash && !l.holds(&m.account.promoted, m) {
+			return // A slave has yet to cut its log. That is no second loss.
+		}
 		if m == nil || m.lost { // another copy may have come to a place whose message is lost
 			continue
 		}
