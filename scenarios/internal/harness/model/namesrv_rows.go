@@ -63,9 +63,12 @@ func init() {
 		rows = append(rows, Row{r.code, allowsExpected, r.draw})
 		namesrvs.arrives[r.code] = func(x *Exchange) {
 			x.namesrv.catchUp()
-			if forNodes[r.code] && !x.fromNode() {
+			switch {
+			case slices.Contains(x.namesrv.hungUp, x.id.session):
+				x.expected = func(x *Exchange) { x.Wrong("it must have closed the connection of an expired broker") }
+			case forNodes[r.code] && !x.fromNode():
 				x.expected = refusalWith(wire.CodeNoPermission, "the sender has no node certificate")
-			} else {
+			default:
 				x.expected = r.serve(x.namesrv, x)
 			}
 		}

@@ -28,6 +28,7 @@ type nameServer struct {
 	enrolled map[string]string // the cluster of each group that has registered, until an operator removes it
 	retired  []string          // the groups that an operator has removed
 	seekers  []seeker
+	hungUp   []node.SessionID        // what still arrives on these has no effect
 	keys     map[storedKey][]*string // the values that each key may have; nil stands for none
 	file     *nameFile
 	// firstRun says that the file was empty at the start. inherited has the keyed topics that it may have had.
@@ -165,6 +166,15 @@ func (n *nameServer) see(e event.Event) {
 		n.failAs(namesrvs, "%s drops %s from its routes after %v of silence, and allowed is %v", n.node, b.BrokerAddr, silent, b.timeout)
 	}
 	n.remove(g, b)
+	n.hangUp(b.session)
+}
+
+// hangUp follows the expiry of a broker. The server closes its connection, unless another broker lives on it.
+func (n *nameServer) hangUp(s node.SessionID) {
+	livesOn := func(b *registered) bool { return b.session == s }
+	if !slices.ContainsFunc(n.running(), func(g *routedGroup) bool { return g.member(livesOn) != nil }) {
+		n.hungUp = append(n.hungUp, s)
+	}
 }
 
 func (n *nameServer) hear(b *registered, session node.SessionID) {
