@@ -36,6 +36,12 @@ type ClockObserver interface {
 	OnSendAt(from string, s *node.Send, now node.Time)
 }
 
+// DropObserver is an Observer that also sees the frames for connections which have ended before their sender knows it.
+type DropObserver interface {
+	// OnDrop is called in the place of OnSend.
+	OnDrop(from string, s node.SessionID, f *wire.Frame)
+}
+
 // IssueObserver is an Observer that also sees a disk operation before it has any effect.
 type IssueObserver interface {
 	// OnIssue: the node's disk is about to perform op.

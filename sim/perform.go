@@ -123,6 +123,9 @@ func (w *World) send(n *host, at int64, s *node.Send) {
 	end, ok := w.net.Find(n.index, s.To)
 	if !ok {
 		w.stats.Dropped++
+		for _, o := range w.dropObservers {
+			o.OnDrop(n.spec.Name, s.To, &s.Frame)
+		}
 		return
 	}
 	if s.Before != 0 && n.clock.now(at).Mono >= s.Before {

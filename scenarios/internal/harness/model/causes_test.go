@@ -307,3 +307,24 @@ func TestOnlyHeartbeatsOfOneConnectionOverlap(t *testing.T) {
 		t.Errorf("overlapped: the first %t, the second %t, that of another connection %t", first.overlapped, second.overlapped, other.overlapped)
 	}
 }
+
+func TestOnlyTheSameRequestOnADeadConnectionCountsAsPassedOn(t *testing.T) {
+	request := func(body string) *wire.Frame {
+		return new(wire.NewRequest(wire.ReqLockBatch, 0, nil, []byte(body)))
+	}
+	same, other := &Exchange{Request: request("a")}, &Exchange{Request: request("b")}
+	p := &process{proxy: &proxyState{}, open: []*Exchange{same, other}, upstream: map[requestID][]*Exchange{}}
+	(&Model{processes: map[string]*process{"proxy1": p}}).OnDrop("proxy1", node.Dialled|1, request("a"))
+	if !same.PassedOn || other.PassedOn {
+		t.Errorf("passed on: the same request %t, another %t", same.PassedOn, other.PassedOn)
+	}
+}
+
+func TestANameServerKeepsTheConnectionOfAnotherBroker(t *testing.T) {
+	n := &nameServer{groups: map[string]*routedGroup{"a": {members: []*registered{{session: 1}}}}}
+	n.hangUp(1)
+	n.hangUp(2)
+	if !slices.Equal(n.hungUp, []node.SessionID{2}) {
+		t.Errorf("it has closed the connections %v, want only 2", n.hungUp)
+	}
+}

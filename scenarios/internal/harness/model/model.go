@@ -224,6 +224,13 @@ func (m *Model) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	x.answer(f)
 }
 
+// OnDrop notes a request that a proxy has written to a dead connection. It cannot know that nobody got it.
+func (m *Model) OnDrop(from string, s node.SessionID, f *wire.Frame) {
+	if p := m.processes[from]; p != nil && p.proxy != nil && f.Link == wire.Remoting && !f.Head.Response() {
+		p.passOn(requestID{s, f.Head.Opaque}, f)
+	}
+}
+
 // passOn notes a request that a server makes, if one that it holds asks the same.
 func (p *process) passOn(id requestID, f *wire.Frame) {
 	for _, x := range p.open {

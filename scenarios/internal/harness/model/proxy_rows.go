@@ -95,9 +95,7 @@ func (x *Exchange) refusesByItself() bool {
 	case wire.CodeServiceNotAvailable:
 		return held && (x.outage() || timedOut || len(x.Heard) > 0)
 	case wire.CodeSystemError:
-		// It cannot tell if it has written a request to a connection that had just died, and no observer sees that frame.
-		unseen := x.Answered-x.Asked >= int64(x.proxy.o.Hold)
-		return timedOut || x.outage() && (x.PassedOn || unseen || held && strings.HasPrefix(h.Remark, wire.RemarkNameServerNotReady))
+		return timedOut || x.outage() && (x.PassedOn || held && strings.HasPrefix(h.Remark, wire.RemarkNameServerNotReady))
 	case wire.CodeRequestCodeNotSupported:
 		return !x.truth.Unscripted // only a drill asks a proxy as if it were a name server
 	}
