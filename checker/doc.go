@@ -68,9 +68,9 @@
 //     also move a member back that has read at a slave of its successor.
 //   - With slaveReadEnable, the first master after a restart of its whole group may move a member back, and send a watcher
 //     back with code 20. It cannot tell the restart from a revert, nor what a slave has served (Q4). A predecessor that a fault
-//     has struck within its first second does not count. A classic master may
-//     send a watcher back too, if its claim was broken or another broker was master before. So may any master of an
-//     unclean, all-back or rebuilt election.
+//     has struck within its first second does not count. Once it has been replaced, it needs no slaveReadEnable to send a
+//     watcher back. A classic master may send a watcher back too, if its claim was broken or another broker was master
+//     before. So may any master of an unclean, all-back or rebuilt election.
 //   - Wiped controllers may elect an epoch again, if no broker has begun to lead it or a later one, and
 //     no running broker has heard of it.
 //   - A name server may name an earlier master again, if no registration with a later epoch has reached it

@@ -30,6 +30,8 @@ type rewindWorld interface {
 	replaced(broker string) bool
 	// doubtsOwnAnswers reports a master that cannot trust a position just because it has served that far (Q4).
 	doubtsOwnAnswers(broker string) bool
+	// fearsRevert reports the first master after a restart of its group. It cannot trust a position from its successor either.
+	fearsRevert(broker string) bool
 	// stored is the broker's offset of the members for a queue, or -1.
 	stored(broker string, queue int32) int64
 }
@@ -51,8 +53,10 @@ func (r rewindRun) doubtsOwnAnswers(name string) bool {
 	_, unclean := r.Judge.First(event.Elected, func(e event.Event) bool {
 		return e.Group == setup.GroupOf(name) && e.Epoch == r.Judge.Answering(name) && slices.Contains(withoutProof, e.Text)
 	})
-	return unclean || judge.FearsRevert(r.Judge, name) && (slavesServe > 0 || r.Setup.Mode == broker.ModeClassic && signsOfLoss > 0)
+	return unclean || r.fearsRevert(name) && (slavesServe > 0 || r.Setup.Mode == broker.ModeClassic && signsOfLoss > 0)
 }
+
+func (r rewindRun) fearsRevert(name string) bool { return judge.FearsRevert(r.Judge, name) }
 
 func (r rewindRun) judged() { r.Judge.Checks.Made(checker.MoveBack) }
 
@@ -168,7 +172,8 @@ func (j *rewindJudge) OnSend(from string, s node.SessionID, f *wire.Frame) {
 	case moved && (pull.push || j.watchersReset) && f.Head.Remark == wire.RemarkOffsetReset: // Q4 also moves members if nothing was lost
 	case moved && j.world.replaced(from) && j.followsRule(from, pull, h.MaxOffset, h.NextBeginOffset):
 		j.world.exempt(judge.ReplacedMaster)
-	case f.Head.Code == wire.CodePullRetryImmediately && !pull.push && j.world.doubtsOwnAnswers(from):
+	case f.Head.Code == wire.CodePullRetryImmediately && !pull.push &&
+		(j.world.doubtsOwnAnswers(from) || j.world.fearsRevert(from) && j.world.replaced(from)):
 		j.world.exempt(judge.RestartedMaster)
 	default:
 		j.world.Fail("offsets", "moved-back", "%s sends a consumer from offset %d back to %d: %s", from, pull.offset, h.NextBeginOffset, f.Head.Remark)

@@ -15,7 +15,8 @@ func (g *splitGroup) Fail(_, name, _ string, _ ...any)  { g.verdict += name }
 func (g *splitGroup) exempt(judge.Exemption)            { g.verdict += "exempt" }
 func (*splitGroup) doubtsOwnAnswers(broker string) bool { return broker == "a4" }
 func (*splitGroup) judged()                             {}
-func (*splitGroup) replaced(broker string) bool         { return broker == "a1" }
+func (*splitGroup) replaced(broker string) bool         { return broker == "a1" || broker == "a5" }
+func (*splitGroup) fearsRevert(broker string) bool      { return broker == "a5" || broker == "a6" }
 func (*splitGroup) stored(string, int32) int64          { return 2 }
 
 // Each pull is at offset 9 with the progress 4. The queue ends at 6.
@@ -42,6 +43,9 @@ func TestRewindJudge(t *testing.T) {
 		"after the end":                {"a1", member, moved, 7, false, "moved-back"},
 		"from a slave after a restart": {"a4", watcher, wire.CodePullRetryImmediately, 6, false, "exempt"},
 		"the same without a restart":   {"a2", watcher, wire.CodePullRetryImmediately, 6, false, "moved-back"},
+		"restarted, then replaced":     {"a5", watcher, wire.CodePullRetryImmediately, 6, false, "exempt"},
+		"only restarted":               {"a6", watcher, wire.CodePullRetryImmediately, 6, false, "moved-back"},
+		"only replaced":                {"a1", watcher, wire.CodePullRetryImmediately, 6, false, "moved-back"},
 		"only passed on":               {"a3", member, moved, 2, true, ""},
 	} {
 		world := &splitGroup{}
