@@ -154,7 +154,8 @@
 //     it lost writes.
 //   - For eight entries after a change of members, a majority of the smaller membership commits.
 //   - The failover after the healing may take longer by the waits for packets that servers lose meanwhile,
-//     or still await at its start. It is not timed within half a heartbeat time-out after a change of the leader.
+//     or still await at its start. Once a controller has restarted, it is not timed within half a heartbeat time-out
+//     after a change of the leader.
 //   - A controller that the operator has removed need not rejoin, nor start.
 //   - A controller with a lost branch of the log is not judged until it has rejoined the others.
 //   - What rolled-back controllers commit under epochs that were in use never comes into force, nor does
