@@ -204,4 +204,11 @@ var _ = add(Mutant{
 	Old:    "\t\t\tb.forward.returnAnswer(s, f)\n",
 	New:    "",
 	Drills: []string{"M-stranded"},
+}, Mutant{
+	Name: "idle-poll-holds-up-a-repeat", Rule: "pop",
+	Why:  "a repeated pop that has read its batch from the disk does not get it while another poll of its group finds nothing",
+	File: "node/broker/internal/pop/round.go",
+	Old:  " && !pl.table().Received(pl.sub.key, p.receive)\n",
+	New:  "\n",
+	Plan: "repeated-pop-behind-an-idle-poll",
 })

@@ -106,3 +106,20 @@ func TestPopsInRotationReachEveryQueue(t *testing.T) {
 		}
 	}
 }
+
+// Another poll's empty search says nothing about a batch that is in flight.
+func TestRepeatedPopDoesNotWaitBehindAnIdlePoll(t *testing.T) {
+	h := newPendingBench(t, benchOptions())
+	attempt := func(r *wire.PopRequest) { r.AttemptID, r.Owner = "first", "first" }
+	h.sendAll("a")
+	h.wantPop("a/1", attempt)
+
+	h.reopenPop()
+	idle := h.startPop(waitFor(time.Minute))
+	repeat := h.startPop(attempt, waitFor(time.Minute))
+	h.pass(50 * time.Millisecond)
+	h.wantPopped(repeat(), "a/1")
+	if idle() != nil {
+		t.Error("the idle poll has been answered")
+	}
+}

@@ -59,6 +59,12 @@ func (pl *plan) noteDrained() {
 	}
 }
 
+// isDrained reports whether a poll's search would find nothing, as another one's has. A repeated pop looks for its own batch.
+func (pl *plan) isDrained() bool {
+	p := pl.poll
+	return slices.Contains(pl.drained, pl.filterOf()) && !p.order && !pl.table().Received(pl.sub.key, p.receive)
+}
+
 // try reports whether the poll has ended.
 func (pl *plan) try() bool {
 	r, p := pl.round, pl.poll
@@ -78,7 +84,7 @@ func (pl *plan) try() bool {
 	case r.mayVisit(p):
 		pl.move()
 		return true
-	case slices.Contains(r.drained, pl.filterOf()) && !first && now < p.end && !p.order:
+	case !first && now < p.end && pl.isDrained():
 	case (p.takes() || p.starts || p.away) && !r.start(p):
 		pl.working = true
 	default:
