@@ -239,7 +239,8 @@ func (p *pull) mayDoubtAnybody() bool {
 }
 
 // mayStall is mayDoubt for the answer "no new message". Inside its queue, an undisturbed first master gives that only
-// to a Go member that awaits its heartbeat, and to a C++ member whose send-backs fail.
+// to a Go member that awaits its heartbeat, and to a C++ member whose send-backs fail. The model follows neither state,
+// so it allows a stall to every member of those two clients.
 func (p *pull) mayStall() bool {
 	c := wire.ClientOf(&p.Request.Head)
 	outside := p.QueueOffset >= p.queue.stored.Least

@@ -209,11 +209,13 @@ func (h *deliveryHistory) needless(q *stockclient.Queue, move *wire.PullResponse
 // troubled says that a fault may have broken a relay's connection since it took the queue.
 // elected says that a master is elected and does not serve yet. Its slaves may follow it already.
 func (h *deliveryHistory) mayHaveLostRetry(client *wire.Client, q *stockclient.Queue, troubled, elected bool) bool {
-	newMaster := elected || slices.ContainsFunc(h.masters, func(m mastership) bool {
+	newMaster := elected
+	if !elected && len(h.masters) > 0 {
 		// A member with an old route asks a slave, which may lack a lower commit that the new master has just taken.
+		m := h.masters[len(h.masters)-1]
 		host, _, _ := strings.Cut(q.AskedAt, ":")
-		return m.at >= q.TakenAt || setup.IsBroker(host) && host != m.node && m.at >= faultmodel.Lately(q.TakenAt)
-	})
+		newMaster = m.at >= q.TakenAt || setup.IsBroker(host) && host != m.node && m.at >= faultmodel.Lately(q.TakenAt)
+	}
 	return client.CommitsAfterFailedSendBack && (q.Reconnected || newMaster || troubled)
 }
 

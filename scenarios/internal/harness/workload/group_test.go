@@ -65,7 +65,7 @@ func TestAMasterIsSecondOnlyBehindAnUncleanBarrier(t *testing.T) {
 }
 
 func TestWhoMayGoBackForALostRetry(t *testing.T) {
-	h := deliveryHistory{masters: []mastership{{at: 5, node: "a1"}}}
+	h := deliveryHistory{masters: []mastership{{at: 3, node: "a2"}, {at: 5, node: "a1"}}}
 	for name, c := range map[string]struct {
 		client         *wire.Client
 		queue          stockclient.Queue
