@@ -55,6 +55,13 @@ var _ = add(
 		Drills: firstPullDrills,
 	},
 	Mutant{
+		Name: "application-is-dated-by-a-quiet-queue", Rule: "Q7",
+		Why:  "a new application that begins at the end gets the old messages of a second broker group",
+		File: positionPart + "pull.go",
+		Old:  "\t\tt.notePullTime(keyOf(k))\n", New: "",
+		Plan: "application-begins-at-two-groups",
+	},
+	Mutant{
 		Name: "newcomer-gets-the-old-filter", Rule: "Q10",
 		Why:  "a Go consumer whose first pull overtakes its heartbeat is served with the filter that it replaces",
 		File: positionPart + "newcomers.go",

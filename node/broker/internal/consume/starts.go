@@ -49,6 +49,9 @@ func (cs *Service) AdoptStart(k metadata.OffsetKey, start *metadata.Start) {
 	cs.metadata.StoreSubscriptions(cs.env.Now)
 }
 
+// PulledAt implements peerstarts.Consumers.
+func (cs *Service) PulledAt(k metadata.OffsetKey) int64 { return cs.positions.PulledAt(k) }
+
 // keep holds a request without its body. release calls resume unless the connection has ended. It is nil if the request was refused.
 func (cs *Service) keep(s node.SessionID, f *wire.Frame, resume func(*wire.Frame)) (release func()) {
 	if cs.env.Budget.Full(s) {

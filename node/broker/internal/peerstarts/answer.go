@@ -60,10 +60,12 @@ func (sv *Service) ServeStart(_ node.Now, s node.SessionID, f *wire.Frame) {
 		answer(sub.StartMillis)
 	case sub != nil && sub.Started > 0:
 		sv.dateOffset(sub.Started, answer)
-	case sv.metadata.HasStarted(k):
-		sv.dateProgress(k, answer)
-	default:
+	case !sv.metadata.HasStarted(k):
 		sv.env.ReplyOK(s, f, &wire.StartResponse{})
+	case sv.consumers.PulledAt(k) != 0:
+		answer(sv.consumers.PulledAt(k))
+	default:
+		sv.dateProgress(k, answer)
 	}
 }
 

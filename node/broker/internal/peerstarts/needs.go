@@ -19,6 +19,8 @@ type Consumers interface {
 	SeekHot(que *commitlog.Queue, millis int64) (offset int64, ok bool)
 	// BroadcasterOf describes a connected member.
 	BroadcasterOf(k metadata.OffsetKey, clientID string) Member
+	// PulledAt is when a group that chooses its own offsets began, by the wall clock, or 0 if that is not known.
+	PulledAt(k metadata.OffsetKey) int64
 	// AdoptStart fixes the start of a group that has none here. See Found.Start.
 	AdoptStart(k metadata.OffsetKey, start *metadata.Start)
 }

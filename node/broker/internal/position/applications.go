@@ -6,6 +6,9 @@ import "lockstep/node/broker/internal/metadata"
 // purpose, and it may heed no move. So it always gets the true end, and its heartbeat fixes no start. Its first pull in a
 // queue fixes the start of that queue alone, which then answers its offset queries (Q7).
 
+// maxPullTimes bounds Tracker.pullTimes. Beyond it, all are forgotten.
+const maxPullTimes = 1 << 14
+
 // isApplication reports such a consumer. Only a client's own subscription has a version.
 func (c *Consumer) isApplication() bool {
 	return c.Registered && !c.Pushes && !c.Pops && !c.Broadcasts && c.Reader.Version == 0
@@ -33,3 +36,18 @@ func (t *Tracker) startAtPull(k metadata.GroupQueue, offset int64) {
 	t.setStart(k, offset)
 	t.tables.StoreSubscriptions(t.broker.Now()) // before any message that is sent from now on
 }
+
+// notePullTime comes before such a consumer's pull may give its group a first position in the topic.
+func (t *Tracker) notePullTime(k metadata.OffsetKey) {
+	if !remembered(k) || t.tables.HasStarted(k) {
+		return
+	}
+	if len(t.pullTimes) >= maxPullTimes {
+		clear(t.pullTimes)
+	}
+	t.pullTimes[k.Detached()] = t.broker.Now().Wall
+}
+
+// PulledAt is when an application has pulled a topic just before its group got a position there, or 0 if this master has
+// not seen that. The position itself does not say so, because the message before it may be days old.
+func (t *Tracker) PulledAt(k metadata.OffsetKey) (millis int64) { return t.pullTimes[k] }

@@ -27,6 +27,7 @@ type Tables interface {
 	CheckCommit(k metadata.OffsetKey, queue int32, offset int64) *replog.Refusal
 	Redirect(now node.Now, k metadata.GroupQueue, offset int64) (target int64, redirected bool)
 
+	HasStarted(k metadata.OffsetKey) bool
 	StartOf(k metadata.OffsetKey, queue int32) int64
 	LatestStart(k metadata.OffsetKey, queue int32) int64
 	LocateStart(k metadata.OffsetKey) bool

@@ -132,6 +132,10 @@ func (b *modelBroker) StartOf(metadata.OffsetKey, int32) int64 {
 	return metadata.NoOffset
 }
 
+func (b *modelBroker) HasStarted(k metadata.OffsetKey) bool {
+	return b.stored != metadata.NoOffset || b.StartOf(k, 0) != metadata.NoOffset
+}
+
 func (b *modelBroker) LatestStart(k metadata.OffsetKey, id int32) int64 { return b.StartOf(k, id) }
 func (b *modelBroker) LocateStart(metadata.OffsetKey) bool              { return true }
 func (b *modelBroker) HasRoomForStart(metadata.OffsetKey, int32) bool   { return true }

@@ -126,6 +126,9 @@ func (t *Tracker) checkBeginning(p *Pull, a *Arrival, severalFilters bool) Verdi
 		e.setFixedStart(t.startFor(c, k))
 	}
 	v := decide(gainedQueue, e).verdict(e)
+	if atMaster && c.mayBeApplication() && e.keepsOwnOffsets() && e.lowestPull != metadata.NoOffset {
+		t.notePullTime(keyOf(k))
+	}
 	if (v.Action == Pass || v.Action == Rewind) && atMaster && c.isApplication() && c.FromLast && e.lowestPull != metadata.NoOffset {
 		t.startAtPull(k, e.lowestPull)
 	}

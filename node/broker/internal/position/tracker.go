@@ -29,6 +29,7 @@ type Tracker struct {
 	retries     retries
 	promoted    promotionEnds
 	openStarts  map[metadata.OffsetKey]*openStart
+	pullTimes   map[metadata.OffsetKey]int64 // see PulledAt
 	filterUses  map[metadata.OffsetKey]*filterUses
 	membersBack node.Time // its predecessor's members have sent a heartbeat by then
 }
@@ -43,6 +44,7 @@ func NewTracker(o *config.Options, n Needs) *Tracker {
 		newcomers:  map[node.SessionID]node.Time{},
 		retries:    retries{turn: 1, failed: map[metadata.GroupQueue]failedSendBack{}},
 		openStarts: map[metadata.OffsetKey]*openStart{},
+		pullTimes:  map[metadata.OffsetKey]int64{},
 		filterUses: map[metadata.OffsetKey]*filterUses{},
 	}
 }
@@ -60,6 +62,7 @@ func (t *Tracker) RoleChanged() {
 	t.retries.doubtAll()
 	t.promoted = promotionEnds{}
 	clear(t.openStarts)
+	clear(t.pullTimes)
 	clear(t.filterUses)
 	t.membersBack = 0
 }

@@ -23,6 +23,7 @@ const (
 	secondRun          harness.Variant = "second-run"
 	secondRunFirst     harness.Variant = "second-run-from-first"
 	startIsOnDisk      harness.Variant = "restarted"
+	applicationBegins  harness.Variant = "application"
 
 	startedTopic = "DrillStarted"
 	groupBegan   = "the late group got a message"
@@ -31,6 +32,7 @@ const (
 // lateGroup is a consumer group that starts, stops, and then reads one queue of broker group a.
 type lateGroup struct {
 	polls      bool // it is a pull consumer
+	assigns    bool // it has not subscribed
 	broadcasts bool
 	owed       int64 // the first offset that it must get
 	began      int64 // the first offset that it has got
@@ -42,10 +44,12 @@ var starts = steps.Fixed(steps.Scripted(6*time.Second, startsScript, harness.Dri
 	Story: "A consumer group starts an old topic at broker group b, and reaches a only after a has stored more messages. " +
 		"In silent-peer, a cannot reach b by then. In extended, a gets the topic after the start, and b is down by then. " +
 		"In broadcaster, the group's only member broadcasts. In broadcaster-returns, it was stopped meanwhile, and has an offset only at b. " +
-		"In two variants, a pull group starts at a and returns, at its default or from the first offset. In restarted, a's brokers restart before a group returns.",
-	Variants: []harness.Variant{startsElsewhere, peerIsSilent, topicIsExtended, broadcaster, broadcasterReturns, secondRun, secondRunFirst, startIsOnDisk},
-	Pin:      func(*prng.Source, *harness.Setup) {},
-	Least:    checker.Activity{Marks: []string{groupBegan}},
+		"In two variants, a pull group starts at a and returns, at its default or from the first offset. In restarted, a's brokers restart before a group returns. " +
+		"In application, a pull consumer that chooses its own offsets begins at the end of a quiet queue of b, and asks a before its heartbeat.",
+	Variants: []harness.Variant{startsElsewhere, peerIsSilent, topicIsExtended, broadcaster, broadcasterReturns, secondRun, secondRunFirst, startIsOnDisk,
+		applicationBegins},
+	Pin:   func(*prng.Source, *harness.Setup) {},
+	Least: checker.Activity{Marks: []string{groupBegan}},
 	Assertions: []harness.Assertion{
 		steps.NoLoss,
 		steps.Assert("no skip", "the group gets every message that a has stored since its start", func(r *harness.Run) string {
@@ -55,7 +59,7 @@ var starts = steps.Fixed(steps.Scripted(6*time.Second, startsScript, harness.Dri
 		steps.Assert("no replay", "it gets no older message, if all masters answer", func(r *harness.Run) string {
 			g := harness.State[lateGroup](r)
 			return steps.Unless(g.began >= g.owed, fmt.Sprintf("it began at offset %d, and its start is %d", g.began, g.owed))
-		}, startsElsewhere, broadcaster, secondRun, startIsOnDisk),
+		}, startsElsewhere, broadcaster, secondRun, startIsOnDisk, applicationBegins),
 	},
 }), func(s *harness.Setup) {
 	steps.Durable(s)
@@ -76,7 +80,8 @@ func startsScript(r *harness.Run, lasts time.Duration) {
 	const a, b, pause = "@master/a", "@master/b", 500 * time.Millisecond
 	g := harness.State[lateGroup](r)
 	g.broadcasts = r.Setup.Is(broadcaster, broadcasterReturns)
-	g.polls = r.Setup.Is(secondRun, secondRunFirst) || steps.Choice(r, 2) == 0
+	g.assigns = r.Setup.Is(applicationBegins)
+	g.polls = r.Setup.Is(secondRun, secondRunFirst, applicationBegins) || steps.Choice(r, 2) == 0
 	ask := func(role string, f wire.Frame) func(next func()) {
 		return func(next func()) { askUntilDone(r, role, f, func(*wire.Frame) { next() }) }
 	}
@@ -94,6 +99,11 @@ func startsScript(r *harness.Run, lasts time.Duration) {
 		s = append(s, ask(b, g.heartbeat()), ask(a, create))
 	case r.Setup.Is(broadcasterReturns):
 		s = append(s, ask(b, send), ask(b, send), ask(a, create))
+	case g.assigns:
+		findNothing := func(next func()) {
+			r.Post.Post(harness.Addr(r.One(b), harness.BrokerPort), g.pullRequest(1), func(*wire.Frame) { next() })
+		}
+		s = append(s, ask(b, send), wait, ask(a, create), ask(a, send), wait, ask(b, g.heartbeat()), findNothing, wait)
 	default:
 		s = append(s, ask(a, create), ask(a, send), wait, ask(first, g.heartbeat()), wait)
 	}
@@ -118,11 +128,19 @@ func startsScript(r *harness.Run, lasts time.Duration) {
 	if r.Setup.Is(broadcasterReturns) {
 		s = append(s, ask(b, g.heartbeat()), ask(b, g.pullRequest(1)))
 	}
-	s = append(s, ask(a, g.heartbeat()), func(next func()) {
+	var chosen int64
+	choose := func(next func()) {
 		g.choose(r, func(offset int64) {
-			askUntilDone(r, a, send, func(*wire.Frame) { g.pull(r, offset) })
+			chosen = offset
+			next()
 		})
-	})
+	}
+	if g.assigns {
+		s = append(s, choose, ask(a, g.heartbeat()))
+	} else {
+		s = append(s, ask(a, g.heartbeat()), choose)
+	}
+	s = append(s, ask(a, send), func(func()) { g.pull(r, chosen) })
 	s.run()
 }
 
@@ -150,6 +168,8 @@ func (g *lateGroup) heartbeat() wire.Frame {
 		ConsumeFromWhere: wire.ConsumeFromLast, Subscriptions: []wire.SubscriptionData{{Topic: startedTopic, SubString: "*"}}}
 	if g.polls {
 		d.ConsumeType = wire.ConsumeActively
+	}
+	if g.polls && !g.assigns {
 		d.Subscriptions[0].SubVersion = 1 // a lite pull consumer that has subscribed
 	}
 	if g.broadcasts {
