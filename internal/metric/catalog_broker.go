@@ -9,7 +9,7 @@ var brokerSections = []Section{
 		{"broker_master_epoch", nil, "The master epoch that this broker knows. It rises with each election."},
 		{"broker_sync_state_set_epoch", nil, "The SyncStateSet epoch that this broker knows. It rises with each change of the set."},
 		{"broker_sync_state_set_size", nil, "Replicas in the SyncStateSet, including the master."},
-		{"broker_feature_level", nil, "The feature level that this broker's group uses."},
+		{"broker_feature_level", nil, "The feature level that this broker's group uses. A classic slave shows that of its own release."},
 		{"broker_replica_sessions", nil, "Replication connections from slaves to this master."},
 		{"broker_replica_lag_bytes", nil, "Bytes by which this master's slowest slave lags."},
 		{"broker_replica_lag_millis", nil, "Milliseconds by which this master's slowest slave lags."},
