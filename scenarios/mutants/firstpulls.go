@@ -62,6 +62,21 @@ var _ = add(
 		Plan: "application-begins-at-two-groups",
 	},
 	Mutant{
+		Name: "application-takes-over-no-start", Rule: "Q7",
+		Why:  "an application that has read only one broker group skips what another has stored since",
+		File: positionPart + "starts.go",
+		Old:  "c.Broadcasts || t.isFixed(key)", New: "c.Broadcasts || c.isApplication() || t.isFixed(key)",
+		Plan: "application-joins-a-second-group",
+	},
+	// TestAnApplicationIsSentBackOnlyOnce
+	Mutant{
+		Name: "application-is-sent-back-for-ever", Rule: "Q7",
+		Why:  "an application that heeds no move gets no message",
+		File: positionPart + "pull.go",
+		Old:  "v.Action == Rewind && c.isApplication() {", New: "false {",
+		Drills: firstPullDrills, Survivor: true,
+	},
+	Mutant{
 		Name: "newcomer-gets-the-old-filter", Rule: "Q10",
 		Why:  "a Go consumer whose first pull overtakes its heartbeat is served with the filter that it replaces",
 		File: positionPart + "newcomers.go",

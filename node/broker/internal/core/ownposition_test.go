@@ -95,6 +95,20 @@ func TestPullConsumerIsSentBackUntilItFollows(t *testing.T) {
 	m.read("a4 a5")
 }
 
+// Many applications take the next offset only from an answer with messages.
+func TestAnApplicationIsSentBackOnlyOnce(t *testing.T) {
+	m := newSecondRunBench(t).join(3, "*", polls)
+	m.leave()
+	m.data.Subscriptions = nil
+	m.h.ok(m.beat())
+	m.ask(wire.ReqQueryConsumerOffset, wire.ReqGetMaxOffset)
+	m.h.sendTagged("a6")
+	if first := m.pull(5, 0); first.Head.Code != wire.CodePullRetryImmediately || extInt(t, first, "nextBeginOffset") != "3" {
+		t.Errorf("its first pull gets %+v, want to be sent back to 3", first.Head)
+	}
+	m.h.ok(m.pull(5, 0))
+}
+
 func TestPullConsumerGoesBackToAnOffsetThatCameMeanwhile(t *testing.T) {
 	h := newSecondRunBench(t)
 	m := h.join(3, "*", polls)

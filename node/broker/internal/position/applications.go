@@ -4,7 +4,8 @@ import "lockstep/node/broker/internal/metadata"
 
 // With DefaultMQPullConsumer or assign(), it is the application that asks for offsets and ends, in any order and for any
 // purpose, and it may heed no move. So it always gets the true end, and its heartbeat fixes no start. Its first pull in a
-// queue fixes the start of that queue alone, which then answers its offset queries (Q7).
+// queue fixes the start of that queue alone, which then answers its offset queries (Q7). Its query takes over the start of
+// another broker group, as a tool's does. It is sent back there once if it then begins at the end.
 
 // maxPullTimes bounds Tracker.pullTimes. Beyond it, all are forgotten.
 const maxPullTimes = 1 << 14

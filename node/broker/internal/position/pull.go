@@ -112,7 +112,7 @@ func (t *Tracker) checkBeginning(p *Pull, a *Arrival, severalFilters bool) Verdi
 	atMaster := t.log.IsMaster()
 	// The C++ client can pull before its first heartbeat. At a new master, that must not cost it the allowance.
 	early := !c.Registered && p.Progress == UnknownProgress
-	mayWait := c.Registered || early && !a.Waited && !t.records.get(p.Session, k).lowestPull.known
+	mayWait := c.Registered && !c.isApplication() || early && !a.Waited && !t.records.get(p.Session, k).lowestPull.known
 	if mayWait && !knowsOffset && t.awaitsStart(c, k, c.Registered || t.awaitsClients()) {
 		return Verdict{Action: Await}
 	}
@@ -131,6 +131,9 @@ func (t *Tracker) checkBeginning(p *Pull, a *Arrival, severalFilters bool) Verdi
 	}
 	if (v.Action == Pass || v.Action == Rewind) && atMaster && c.isApplication() && c.FromLast && e.lowestPull != metadata.NoOffset {
 		t.startAtPull(k, e.lowestPull)
+	}
+	if v.Action == Rewind && c.isApplication() { // One that heeds no move would never get a message.
+		t.hasBegun(p)
 	}
 	if v.Action == Pass && atMaster && (c.Registered || early) && e.lowestPull != metadata.NoOffset {
 		t.lowerStart(k, e.lowestPull)

@@ -66,7 +66,7 @@ func (t *Tracker) answerQuery(q *Query, young bool) Verdict {
 	}
 	begins := t.storedOffset(k) == metadata.NoOffset && t.tables.CheckCommit(keyOf(k), k.Queue, 0) == nil
 	mayWait := begins && !young && !q.Waited
-	if mayWait && t.awaitsStart(&c, k, c.Registered) || !young && t.awaitsSearch(k) {
+	if mayWait && t.awaitsStart(&c, k, c.Registered && !c.isApplication()) || !young && t.awaitsSearch(k) {
 		return Verdict{Action: Await}
 	}
 	e := evidence{stored: t.storedOffset(k), young: young, first: t.broker.Bounds(k.Topic, k.Queue).First}

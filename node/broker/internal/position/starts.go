@@ -15,7 +15,7 @@ const maxOpenStarts = 4096
 // openStart is where a group starts unless it has started earlier elsewhere.
 type openStart struct {
 	metadata.Start
-	// ofMember says that the group has a consumer here. A query alone may be a tool's, so it only takes over a start.
+	// ofMember says that the group has a consumer here. The query of a tool or an application only takes over a start.
 	ofMember bool
 }
 
@@ -122,7 +122,7 @@ func (t *Tracker) awaitsSearch(k metadata.GroupQueue) bool {
 // awaitsStart reports that a request has to wait, because its consumer may begin at the end of a queue without a position.
 func (t *Tracker) awaitsStart(c *Consumer, k metadata.GroupQueue, ofMember bool) bool {
 	key := keyOf(k)
-	if !c.FromLast || c.Broadcasts || c.isApplication() || t.isFixed(key) || !t.lacksPosition(key, k.Queue) {
+	if !c.FromLast || c.Broadcasts || t.isFixed(key) || !t.lacksPosition(key, k.Queue) {
 		return false
 	}
 	open := t.needStart(key, ofMember)

@@ -24,6 +24,7 @@ const (
 	secondRunFirst     harness.Variant = "second-run-from-first"
 	startIsOnDisk      harness.Variant = "restarted"
 	applicationBegins  harness.Variant = "application"
+	applicationJoins   harness.Variant = "application-joins"
 
 	startedTopic = "DrillStarted"
 	groupBegan   = "the late group got a message"
@@ -45,9 +46,10 @@ var starts = steps.Fixed(steps.Scripted(6*time.Second, startsScript, harness.Dri
 		"In silent-peer, a cannot reach b by then. In extended, a gets the topic after the start, and b is down by then. " +
 		"In broadcaster, the group's only member broadcasts. In broadcaster-returns, it was stopped meanwhile, and has an offset only at b. " +
 		"In two variants, a pull group starts at a and returns, at its default or from the first offset. In restarted, a's brokers restart before a group returns. " +
-		"In application, a pull consumer that chooses its own offsets begins at the end of a quiet queue of b, and asks a before its heartbeat.",
+		"In application, a pull consumer that chooses its own offsets begins at the end of a quiet queue of b, and asks a before its heartbeat. " +
+		"In application-joins, it asks after that.",
 	Variants: []harness.Variant{startsElsewhere, peerIsSilent, topicIsExtended, broadcaster, broadcasterReturns, secondRun, secondRunFirst, startIsOnDisk,
-		applicationBegins},
+		applicationBegins, applicationJoins},
 	Pin:   func(*prng.Source, *harness.Setup) {},
 	Least: checker.Activity{Marks: []string{groupBegan}},
 	Assertions: []harness.Assertion{
@@ -59,7 +61,7 @@ var starts = steps.Fixed(steps.Scripted(6*time.Second, startsScript, harness.Dri
 		steps.Assert("no replay", "it gets no older message, if all masters answer", func(r *harness.Run) string {
 			g := harness.State[lateGroup](r)
 			return steps.Unless(g.began >= g.owed, fmt.Sprintf("it began at offset %d, and its start is %d", g.began, g.owed))
-		}, startsElsewhere, broadcaster, secondRun, startIsOnDisk, applicationBegins),
+		}, startsElsewhere, broadcaster, secondRun, startIsOnDisk, applicationBegins, applicationJoins),
 	},
 }), func(s *harness.Setup) {
 	steps.Durable(s)
@@ -80,8 +82,8 @@ func startsScript(r *harness.Run, lasts time.Duration) {
 	const a, b, pause = "@master/a", "@master/b", 500 * time.Millisecond
 	g := harness.State[lateGroup](r)
 	g.broadcasts = r.Setup.Is(broadcaster, broadcasterReturns)
-	g.assigns = r.Setup.Is(applicationBegins)
-	g.polls = r.Setup.Is(secondRun, secondRunFirst, applicationBegins) || steps.Choice(r, 2) == 0
+	g.assigns = r.Setup.Is(applicationBegins, applicationJoins)
+	g.polls = g.assigns || r.Setup.Is(secondRun, secondRunFirst) || steps.Choice(r, 2) == 0
 	ask := func(role string, f wire.Frame) func(next func()) {
 		return func(next func()) { askUntilDone(r, role, f, func(*wire.Frame) { next() }) }
 	}
@@ -135,7 +137,7 @@ func startsScript(r *harness.Run, lasts time.Duration) {
 			next()
 		})
 	}
-	if g.assigns {
+	if r.Setup.Is(applicationBegins) {
 		s = append(s, choose, ask(a, g.heartbeat()))
 	} else {
 		s = append(s, ask(a, g.heartbeat()), choose)
