@@ -18,7 +18,8 @@
 //     refused, a repeated send may be answered with its place, and consumers need not get it.
 //   - A message has at most one copy for each try that got no definite answer, and one more if it was
 //     acknowledged. Inside the deduplication window it has one, unless retention
-//     has deleted the original. A proxy's resend adds none, unless a broker has restarted with a wrong wall clock.
+//     has deleted the original. At a new or restarted master, the window is shorter by the error of the wall clocks.
+//     A proxy's resend adds none, unless a broker has restarted with a wrong wall clock.
 //   - An acknowledgement needs the copies of the committed set, or of the previous set until the master
 //     hears of the change. A copy counts if the disk held it when its broker acknowledged it.
 //   - A member whose store a fault has taken is not asked for older messages until it is proposed

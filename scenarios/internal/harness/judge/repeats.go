@@ -57,11 +57,12 @@ func (j *Judge) AllowOneCopy(ops []checker.Op) {
 const workloadMessages = 5000
 
 // ageAtLastTry is the greatest age that a broker may see in a send's first copy when its last try arrives.
-// A broker that has restarted in between reads that age from wall clocks.
+// A broker that has restarted in between reads that age from wall clocks, and so does a new master.
 func (j *Judge) ageAtLastTry(op *checker.Op) time.Duration {
 	age := time.Duration(max(0, j.lastTry[op.Key]-op.Invoke))
 	age += age / 10 // clocks drift
-	if len(j.restartedBetweenTries(op)) > 0 {
+	duringSend := func(e event.Event) bool { return op.Invoke < e.At && e.At <= op.Return }
+	if len(j.restartedBetweenTries(op)) > 0 || j.Count(event.Serving, duringSend) > 0 {
 		age += j.wallError()
 	}
 	return age

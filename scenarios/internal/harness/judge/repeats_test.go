@@ -5,12 +5,16 @@ import (
 	"time"
 
 	"lockstep/checker"
+	"lockstep/internal/event"
 	"lockstep/sim"
 )
 
 func TestWindowPromisesOneCopyOnlyInside(t *testing.T) {
 	restart := func(h *history) { h.OnLife(sim.LifeChange{Node: "a1", Phase: sim.Up, Ordinal: 2}) }
 	step := func(h *history) { h.fault(sim.WallStep, "a1", time.Hour.Milliseconds(), nil) }
+	failover := func(h *history) {
+		h.Events = append(h.Events, event.Event{Kind: event.Serving, Node: "a2", At: h.now()})
+	}
 	firstTry := func(h *history) {
 		h.setup.Groups = 1
 		h.setup.SetKey("deduplicationWindowMillis", "10s")
@@ -30,6 +34,8 @@ func TestWindowPromisesOneCopyOnlyInside(t *testing.T) {
 		"after a restart":           {"duplicated", restart},
 		"after a step of the clock": {"duplicated", step},
 		"after both":                {"", func(h *history) { step(h); restart(h) }},
+		"after a failover":          {"duplicated", failover},
+		"after a step and that":     {"", func(h *history) { step(h); failover(h) }},
 		"with room for one message": {"", func(h *history) { h.setup.SetKey("deduplicationMaxMessages", "1") }},
 		"with room for all":         {"duplicated", func(h *history) { h.setup.SetKey("deduplicationMaxMessages", "10000") }},
 	}.run(t, firstTry, retry)
