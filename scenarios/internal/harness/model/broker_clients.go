@@ -513,7 +513,8 @@ func (m *Model) sweepClients(p *process) {
 		members := c.where(func(r *membership) bool { return r.GroupName == change.group && !r.producer })
 		x := &Exchange{Model: m, process: p, Number: change.number, Until: m.arrivals, Answered: now}
 		silent := Holds(x.usableGroup(change.group), func(g *wire.SubscriptionGroupConfig) bool { return g == nil || !g.NotifyConsumerIDsChangedEnable })
-		if silent.Ever || !m.Calm(p.name, change.at) || slices.ContainsFunc(members, (*membership).broadcasts) {
+		disturbed := !m.Calm(p.name, change.at) || m.world.Node(p.name).Stopping() // It may forward for minutes after its stop.
+		if silent.Ever || disturbed || slices.ContainsFunc(members, (*membership).broadcasts) {
 			return true
 		}
 		for _, r := range members {

@@ -8,6 +8,7 @@ import (
 
 	"lockstep/checker"
 	"lockstep/node/wire"
+	"lockstep/scenarios/internal/harness/faultmodel"
 	"lockstep/scenarios/internal/harness/setup"
 )
 
@@ -87,6 +88,7 @@ type subscription struct{ group, topic string }
 type reading struct {
 	filters []string // each kind and expression, with a blank between them
 	reset   bool
+	resetAt int64 // when the last one arrived
 	pops    bool
 	// asks says that a consumer has pulled with its own subscription. Such a pull can fix the start that offset queries tell.
 	asks bool
@@ -94,6 +96,11 @@ type reading struct {
 	positioned bool
 	// pulledTo is the highest offset of a pull. A member that has chosen its own position gives its filter that start.
 	pulledTo int64
+}
+
+// resetEnds reports a reset that may end the wait of a pull which arrived at an instant. It may first search its queues.
+func (r *reading) resetEnds(asked int64) bool {
+	return r.reset && r.resetAt >= faultmodel.Lately(asked)
 }
 
 func (m *Model) reading(group, topic string) *reading {

@@ -48,7 +48,7 @@ func allowsLock(x *Exchange, body *wire.LockBatchRequest) {
 	}
 	o := x.options()
 	// A master that waits for its disk or a replica admits no record, and grants no lock that a successor could lack.
-	if !x.writable || x.groupTroubled(x.Asked) || x.doubtsLocks() || setup.HasFewLocks(o) {
+	if !x.writable || x.groupTroubled(x.Asked) || x.doubtsLocks() || setup.HasFewLocks(o) || setup.HasFewWaiters(o) {
 		return
 	}
 	lasts := int64(o.RebalanceLockMaxLiveTime+o.RebalanceLockMaxLiveTime/5) + int64(time.Second)

@@ -65,7 +65,8 @@ func noteOffsetQuery(x *Exchange) {
 func noteReset(x *Exchange) {
 	var h wire.ResetOffsetRequest
 	if x.Request.Header(&h) == nil {
-		x.reading(h.Group, h.Topic).reset = true
+		r := x.reading(h.Group, h.Topic)
+		r.reset, r.resetAt = true, x.Asked
 	}
 }
 

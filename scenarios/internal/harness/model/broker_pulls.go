@@ -266,6 +266,7 @@ func (p *pull) foundNothing() {
 		longestHold = shortestStall
 	}
 	endsEarly := stalls && !p.ofTool // at its member's heartbeat
+	endsEarly = endsEarly || p.reading(p.ConsumerGroup, p.Topic).resetEnds(p.Asked)
 	holds := p.setting(func(o *broker.Options) bool { return o.LongPollingEnable }).Always && p.SysFlag&wire.PullSuspend != 0
 	if holds && !endsEarly && !p.broker.limited && p.epoch != 0 && p.Calm(p.name, p.Asked) && !p.clockDisturbed() && waited < min(asked, longestHold)*8/10 {
 		p.Wrong("the pull was held for %v, and has asked for %v", waited, asked)

@@ -146,7 +146,8 @@ const (
 // settled reports that each broker of the group has had the time to get in sync, and nothing has disturbed it since.
 func (x *Exchange) settled() bool {
 	recovered := x.Asked - int64(recoveryTime)
-	return x.truth.Unscripted && x.setup.LoadPercent == 0 && !slices.ContainsFunc(x.serverNodes, func(name string) bool {
+	keepsUp := x.setup.LoadPercent == 0 && x.setup.SlowCopies() == ""
+	return x.truth.Unscripted && keepsUp && !slices.ContainsFunc(x.serverNodes, func(name string) bool {
 		p := x.processes[name]
 		if p == nil || x.truth.Troubled(name, recovered) || x.stalled(name, recovered) {
 			return true

@@ -171,7 +171,14 @@ type logEnd struct {
 }
 
 // confirmLimit is how long a master of a calm cluster may take to confirm a record that it has written.
-const confirmLimit = 5 * time.Second
+// A DLedger leader finds a member that has returned only with its heartbeats, which follow from the election timeout.
+func confirmLimit(o *broker.Options) time.Duration {
+	const usual = 5 * time.Second
+	if o.Mode == broker.ModeDLedger {
+		return max(usual, 2*o.DLegerElectionTimeout)
+	}
+	return usual
+}
 
 // sweepBroker looks for notices that are overdue, and takes what must be confirmed by now for shown.
 func (m *Model) sweepBroker(p *process) {
@@ -194,9 +201,9 @@ func (m *Model) sweepBroker(p *process) {
 		_, end := m.promises.Log(p.name).Range()
 		b.written = append(b.written, logEnd{now, end})
 	}
-	if oldest := b.written[0]; now-oldest.at > int64(confirmLimit) {
+	if oldest := b.written[0]; now-oldest.at > int64(confirmLimit(b.o)) {
 		b.written = b.written[1:]
-		if b.writableSince < oldest.at && m.AllCalm(oldest.at) && m.judge.Retransmitted == 0 {
+		if b.writableSince < oldest.at && m.AllCalm(oldest.at) && m.judge.Retransmitted == 0 && m.setup.SlowCopies() == "" {
 			b.shown = max(b.shown, oldest.end)
 		}
 	}

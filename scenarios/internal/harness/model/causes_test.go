@@ -328,3 +328,31 @@ func TestANameServerKeepsTheConnectionOfAnotherBroker(t *testing.T) {
 		t.Errorf("it has closed the connections %v, want only 2", n.hungUp)
 	}
 }
+
+func TestOnlyARecentResetEndsAHeldPull(t *testing.T) {
+	const asked = int64(time.Minute)
+	for _, c := range []struct {
+		r    reading
+		want bool
+	}{
+		{reading{}, false},
+		{reading{reset: true, resetAt: asked - int64(10*time.Second)}, false},
+		{reading{reset: true, resetAt: asked + int64(time.Second)}, true},
+	} {
+		if got := c.r.resetEnds(asked); got != c.want {
+			t.Errorf("%+v: %t, want %t", c.r, got, c.want)
+		}
+	}
+}
+
+func TestOnlyALongElectionTimeoutDelaysAConfirmation(t *testing.T) {
+	o := broker.DefaultOptions()
+	o.Mode = broker.ModeDLedger
+	usual := confirmLimit(&o)
+	o.DLegerElectionTimeout = time.Minute
+	slow := confirmLimit(&o)
+	o.Mode = broker.ModeController
+	if usual != 5*time.Second || slow != 2*time.Minute || confirmLimit(&o) != usual {
+		t.Errorf("the limits are %v, %v with a long timeout, and %v without DLedger", usual, slow, confirmLimit(&o))
+	}
+}

@@ -149,6 +149,11 @@ func HasFewLocks(o *broker.Options) bool {
 	return o.MaxQueueLocks < broker.DefaultOptions().MaxQueueLocks
 }
 
+// HasFewWaiters reports whether fewer requests than by default may wait for their records' confirmation.
+func HasFewWaiters(o *broker.Options) bool {
+	return o.MaxWaiters < broker.DefaultOptions().MaxWaiters
+}
+
 // HasFewPolls reports whether a broker has less room for a subscription's waiting pops than by default.
 func HasFewPolls(o *broker.Options) bool {
 	return o.PopPollingSize < broker.DefaultOptions().PopPollingSize

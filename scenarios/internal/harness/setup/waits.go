@@ -72,9 +72,17 @@ func (s *Setup) SlowRecovery() Setting {
 	if t := s.View().slowestTimer(); t.total() >= time.Duration(s.StuckAfter()) {
 		return t.setting()
 	}
+	return s.SlowCopies()
+}
+
+// SlowCopies names a setting under which masters copy less than the load offers.
+func (s *Setup) SlowCopies() Setting {
+	if !s.FromFiles() {
+		return ""
+	}
 	offered := int64(s.Rate * (s.BodyBytes + recordRoom))
 	return s.View().MasterWith("maxHaTransferByteInSecond", func(o *broker.Options) bool {
-		return s.FromFiles() && o.MaxHATransferByteInSecond > 0 && o.MaxHATransferByteInSecond < offered
+		return o.MaxHATransferByteInSecond > 0 && o.MaxHATransferByteInSecond < offered
 	})
 }
 
