@@ -66,7 +66,8 @@ func tryValue(t *testing.T, file, line string, seeds []uint64) {
 		if rep.Verdict != harness.Pass && !tooSlowToRecover && !refused(seed) {
 			t.Errorf("R:%d: %s", seed, rep.Reason)
 		}
-		if most := 3 * time.Duration(r.Setup.StuckAfter()); rep.SimulatedSeconds > most.Seconds() {
+		// A stuck world waits three times: beside a lasting fault, for its healing, and for a write. Its faults take less than a fourth.
+		if most := 4 * time.Duration(r.Setup.StuckAfter()); rep.SimulatedSeconds > most.Seconds() {
 			t.Errorf("R:%d lasts %.0fs, and may last %v", seed, rep.SimulatedSeconds, most)
 		}
 		if t.Failed() {
