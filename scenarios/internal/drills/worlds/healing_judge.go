@@ -58,7 +58,9 @@ func evidenceOf(r *harness.Run, name string, b *broker.Broker) faultmodel.Eviden
 	_, e.Doubts = disk.DurableSize(storage.NameBrokenClaim)
 	if r.Setup.Mode == broker.ModeController {
 		e.Member = r.Judge.InSet(group, b.Status().Self) && len(r.Truth.Refresh(group).Set) >= r.Setup.Min
-		e.Roleless, e.Rejoined = b.Status().Role == event.RoleNone, r.Truth.Rejoined(name)
+		// A life that repeats a boot can follow its master before it is registered. The controllers distrust it once it is.
+		registered := slices.ContainsFunc(b.Conditions(), func(c node.Condition) bool { return c.Name == "registered" && c.OK })
+		e.Roleless, e.Rejoined = b.Status().Role == event.RoleNone, r.Truth.Rejoined(name) && registered
 		return e
 	}
 	e.Member = ready(b.Conditions())
