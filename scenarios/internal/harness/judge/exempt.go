@@ -55,9 +55,11 @@ const catchUpTime = time.Second
 
 func metNoMaster(events []event.Event, faults []Struck, master string) (fears bool) {
 	endsAtOnce := func(serving event.Event) bool {
-		return slices.ContainsFunc(faults, func(s Struck) bool {
+		soon := func(at int64) bool { return at >= serving.At && at < serving.At+int64(catchUpTime) }
+		demoted := func(e event.Event) bool { return e.Kind == event.Demoted && e.Node == serving.Node && soon(e.At) }
+		return slices.ContainsFunc(events, demoted) || slices.ContainsFunc(faults, func(s Struck) bool {
 			named := slices.Concat(append([][]string{s.Fault.Nodes}, s.Fault.Sides...)...)
-			return s.At >= serving.At && s.At < serving.At+int64(catchUpTime) && slices.Contains(named, serving.Node)
+			return soon(s.At) && slices.Contains(named, serving.Node)
 		})
 	}
 	// Only the masters before its own promotion count. One that is cut off hears nothing of its successor.

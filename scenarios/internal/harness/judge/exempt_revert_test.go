@@ -48,3 +48,18 @@ func TestOnlyAPredecessorEndsTheFearOfARevert(t *testing.T) {
 		}
 	}
 }
+
+// A master that is elected while it stops hands over at once, without a further fault.
+func TestOnlyAnEarlyDemotionCutsAMastershipShort(t *testing.T) {
+	for after, want := range map[time.Duration]bool{40 * time.Millisecond: true, 2 * time.Second: false} {
+		events := []event.Event{
+			{Kind: event.Started, Node: "a1"},
+			{Kind: event.Serving, Node: "a2", At: int64(time.Second)},
+			{Kind: event.Demoted, Node: "a2", At: int64(time.Second + after)},
+			{Kind: event.Serving, Node: "a1", At: int64(4 * time.Second)},
+		}
+		if got := metNoMaster(events, nil, "a1"); got != want {
+			t.Errorf("demoted after %v: %t, want %t", after, got, want)
+		}
+	}
+}
